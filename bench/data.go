@@ -66,7 +66,8 @@ func (d *dataRun) writeLog(ctx context.Context, c simulate.Config, rows int64) (
 	lines := &lineCounter{to: w, limit: -1}
 	if rows > 0 {
 		const enough = 1 << 28 // the simulator's maximum number of students
-		c.Students, lines.limit = enough, rows+1
+		c.Students = enough
+		lines.limit = rows + 1
 	}
 	done := make(chan struct{})
 	go func() {
@@ -96,7 +97,8 @@ type lineCounter struct {
 func (c *lineCounter) Write(p []byte) (int, error) {
 	size := 0
 	for line := range bytes.Lines(p) {
-		if size += len(line); line[len(line)-1] == '\n' {
+		size += len(line)
+		if line[len(line)-1] == '\n' {
 			c.count++
 		}
 		if c.count == c.limit {
@@ -119,10 +121,12 @@ func (d *dataRun) importAndShard(ctx context.Context) ([]Metric, error) {
 	d.marks[0] = time.Now()
 	made, err := runStage(ctx, env, stagekind.Import,
 		wire.ImportSettings{File: "simulated", Columns: settings.DefaultColumns()}, map[string]string{"events": d.log})
-	if d.marks[2] = time.Now(); err == nil {
+	d.marks[2] = time.Now()
+	if err == nil {
 		made, err = runStage(ctx, env, stagekind.Shard, wire.ShardSettings{MultiSkill: lake.Combine, Shards: shards, Items: true}, made)
 	}
-	d.marks[3], d.shards = time.Now(), made["shards"]
+	d.shards = made["shards"]
+	d.marks[3] = time.Now()
 	return append(d.metrics(d.marks[3].Sub(d.marks[0])), Metric{"peak-MB", float64(peak()) / 1e6}), err
 }
 
@@ -157,14 +161,16 @@ func (d *dataRun) metrics(took time.Duration) []Metric {
 // 10 ms. The returned function stops the sampling and returns the maximum in bytes.
 func watchMemory() (peak func() uint64) {
 	debug.FreeOSMemory()
-	stop, result := make(chan struct{}), make(chan uint64)
+	stop := make(chan struct{})
+	result := make(chan uint64)
 	go func() {
 		tick := time.NewTicker(10 * time.Millisecond)
 		defer tick.Stop()
 		samples := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
 		for highest, stopped := uint64(0), false; ; {
 			metrics.Read(samples)
-			if highest = max(highest, samples[0].Value.Uint64()-samples[1].Value.Uint64()); stopped {
+			highest = max(highest, samples[0].Value.Uint64()-samples[1].Value.Uint64())
+			if stopped {
 				result <- highest
 				return
 			}

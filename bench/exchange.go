@@ -20,7 +20,8 @@ type exchange struct {
 func newExchange(ctx context.Context, n, size int) (*exchange, error) {
 	x := &exchange{}
 	for range n {
-		x.conns, x.bytes = append(x.conns, make([]net.Conn, n)), append(x.bytes, make([]byte, size))
+		x.conns = append(x.conns, make([]net.Conn, n))
+		x.bytes = append(x.bytes, make([]byte, size))
 		in := make([][]byte, n)
 		for peer := range in {
 			in[peer] = make([]byte, size/n)
@@ -62,7 +63,8 @@ func (x *exchange) run(rank int) error { return errors.Join(x.hop(rank), x.hop(r
 
 func (x *exchange) hop(rank int) error {
 	return runRanks(2*len(x.conns), func(k int) (err error) {
-		peer, c := k/2, x.conns[rank][k/2]
+		peer := k / 2
+		c := x.conns[rank][k/2]
 		switch {
 		case c == nil:
 		case k%2 == 0:

@@ -24,7 +24,8 @@ type sandbox struct {
 // reaches only the benchmark, which then cleans up.
 func (s sandbox) command(ctx context.Context, program string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, program, args...)
-	cmd.Dir, cmd.Env = s.dir, []string{"HOME=" + s.dir, "TMPDIR=" + s.dir, "GOMAXPROCS=" + strconv.Itoa(s.threads)}
+	cmd.Dir = s.dir
+	cmd.Env = []string{"HOME=" + s.dir, "TMPDIR=" + s.dir, "GOMAXPROCS=" + strconv.Itoa(s.threads)}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	return cmd
@@ -96,7 +97,8 @@ func startDevCluster(ctx context.Context, s sandbox, binary string, workers int)
 		_, err = c.stop()
 		return nil, cmp.Or(ctx.Err(), err, errors.New("it did not print its address"))
 	}
-	c.addr, c.pid = ready.Addr, c.cmd.Process.Pid
+	c.addr = ready.Addr
+	c.pid = c.cmd.Process.Pid
 	return c, nil
 }
 

@@ -71,9 +71,11 @@ func (b JobBenchmark) jobRunner(binary string) func(context.Context, sandbox) ([
 		if err != nil {
 			return nil, o, fmt.Errorf("start a cluster: %w", err)
 		}
-		stopSampling, start := samplePeakMemory(cluster.pid), time.Now()
+		stopSampling := samplePeakMemory(cluster.pid)
+		start := time.Now()
 		out, clientCPU, err := b.runJob(ctx, s, binary, cluster.addr)
-		total, peaks := time.Since(start), stopSampling()
+		total := time.Since(start)
+		peaks := stopSampling()
 		clusterCPU, clusterErr := cluster.stop()
 		if err != nil {
 			return nil, o, fmt.Errorf("run the job: %w", errors.Join(err, clusterErr))
@@ -84,7 +86,8 @@ func (b JobBenchmark) jobRunner(binary string) func(context.Context, sandbox) ([
 		}
 		metrics, err := job.metrics(total, clusterCPU+clientCPU, peaks)
 		if b.ImportOnly {
-			metrics, err = job.importMetrics(peaks), nil
+			metrics = job.importMetrics(peaks)
+			err = nil
 		}
 		r := job.Result
 		return metrics, JobOutcome{
@@ -154,7 +157,9 @@ func (j finishedJob) metrics(total, cpu time.Duration, peaks []memorySample) ([]
 			return nil, fmt.Errorf("the job does not report the times of its %s stage", name)
 		}
 	}
-	imported, trained, tested := j.seconds("import", "shard"), j.seconds("train", "train"), j.seconds("test", "test")
+	imported := j.seconds("import", "shard")
+	trained := j.seconds("train", "train")
+	tested := j.seconds("test", "test")
 	metrics := []Metric{
 		{"ns/op", float64(total.Nanoseconds())},
 		{JobWaiting, max(total.Seconds()-imported-trained-tested, 0)},
@@ -167,7 +172,8 @@ func (j finishedJob) metrics(total, cpu time.Duration, peaks []memorySample) ([]
 	if j.Result.Rate > 0 {
 		metrics = append(metrics, Metric{JobSteps, float64(j.Result.TrainAnswers) / j.Result.Rate})
 	}
-	if metrics = append(metrics, j.importMemory(peaks)...); len(peaks) > 0 {
+	metrics = append(metrics, j.importMemory(peaks)...)
+	if len(peaks) > 0 {
 		metrics = append(metrics, Metric{JobMemory, peaks[len(peaks)-1].megabytes})
 	}
 	return metrics, nil
@@ -184,7 +190,8 @@ type memorySample struct {
 func samplePeakMemory(pid int) (stop func() []memorySample) {
 	var all []memorySample
 	sample := func() {
-		at, peak := time.Now().UnixMilli(), procField(fmt.Sprintf("/proc/%d/status", pid), "VmHWM")
+		at := time.Now().UnixMilli()
+		peak := procField(fmt.Sprintf("/proc/%d/status", pid), "VmHWM")
 		if kibibytes, err := strconv.ParseFloat(strings.TrimSuffix(peak, " kB"), 64); err == nil {
 			all = append(all, memorySample{at, kibibytes * 1024 / 1e6})
 		}

@@ -18,9 +18,11 @@ const peakTime = 30 * time.Millisecond
 // measures the GPU if on.GPU is set, and otherwise each supported CPU instruction set (cpu.Path). The portable kernels
 // are only a reference implementation, so they are measured only if nothing else is supported.
 func Kernels(loads []Load, on On) ([]Scenario, func(), error) {
-	paths, all := []cpu.Path{"cuda"}, []Scenario{}
+	paths := []cpu.Path{"cuda"}
+	all := []Scenario{}
 	if !on.GPU {
-		paths, all = cpu.Paths(), append(all, memoryCopy(on.Threads))
+		paths = cpu.Paths()
+		all = append(all, memoryCopy(on.Threads))
 	}
 	var open []io.Closer
 	done := func() {

@@ -74,7 +74,8 @@ func newBandwidth(threads int) *bandwidth {
 		for k := range from { // write to the buffer, because the OS maps all untouched pages to one shared zero page
 			from[k] = byte(k)
 		}
-		b.from, b.to = append(b.from, from), append(b.to, make([]byte, copied))
+		b.from = append(b.from, from)
+		b.to = append(b.to, make([]byte, copied))
 	}
 	return b
 }

@@ -138,7 +138,8 @@ func (r *Race) Run(ctx context.Context, count int, lines io.Writer) (machine Mac
 
 // race runs one workload. An untimed round compares the losses, and count timed rounds follow.
 func (o *runner) race(ctx context.Context, event string, field []*peer, count int, lines io.Writer) ([]Versus, error) {
-	all, times := make([]Versus, len(field)), make([][]float64, len(field)+1)
+	all := make([]Versus, len(field))
+	times := make([][]float64, len(field)+1)
 	for k, p := range field {
 		var err error
 		if all[k], err = o.qualify(ctx, event, p); err != nil {
@@ -149,9 +150,11 @@ func (o *runner) race(ctx context.Context, event string, field []*peer, count in
 	for range count {
 		var own float64
 		for k := -1; k < len(field); k++ { // k == -1 stands for cohort itself
-			name, do := "cohort", o.do
+			name := "cohort"
+			do := o.do
 			if k >= 0 {
-				name, do = field[k].Name, field[k].do
+				name = field[k].Name
+				do = field[k].do
 			}
 			got, err := do(ctx, event)
 			if err != nil {
@@ -196,10 +199,13 @@ func (o *runner) qualify(ctx context.Context, event string, p *peer) (v Versus, 
 func (v *Versus) compare(n float64, theirs, own []float64) {
 	var rates, ours, ratios []float64
 	for k := range theirs {
-		rates, ours = append(rates, n/theirs[k]), append(ours, n/own[k])
+		rates = append(rates, n/theirs[k])
+		ours = append(ours, n/own[k])
 		ratios = append(ratios, theirs[k]/own[k])
 	}
-	v.Rates, v.Own, v.Ratio = spreadOf(rates), spreadOf(ours), spreadOf(ratios)
+	v.Rates = spreadOf(rates)
+	v.Own = spreadOf(ours)
+	v.Ratio = spreadOf(ratios)
 	v.Best = slices.Min(theirs) / slices.Min(own)
 }
 

@@ -19,7 +19,8 @@ var errReKTInBF16 = errors.New("--bf16 requires --kind dkt, because rekt models 
 
 // ReKT returns the same load for a ReKT model with the given number of items and a batch size of 32.
 func (l Load) ReKT(items int) Load {
-	l.Name, l.Batch = "rekt/"+l.Name, 32
+	l.Name = "rekt/" + l.Name
+	l.Batch = 32
 	l.Shape = rekt.NewShape(l.Shape.Skills, items, l.Shape.Hidden)
 	return l
 }
@@ -104,7 +105,8 @@ func (e *rektEngine) Prepare(all, own []kernels.Sequence) {
 
 // run measures an epoch.
 func (e *rektEngine) run(ctx context.Context, of Epoch) ([]Metric, error) {
-	e.spent, e.flop = map[string]time.Duration{}, 0
+	e.spent = map[string]time.Duration{}
+	e.flop = 0
 	phases := []string{"begin", "gradients", "reduce", "update", "evaluate"}
 	return of.measure(ctx, e, e.Peak, e.spent, phases, func() float64 { return e.flop })
 }
@@ -207,7 +209,8 @@ func (s *rektStepper) measure(f func() error, part string) ([]Metric, error) {
 		if part == "" {
 			flop += p.FLOP
 		} else if p.Name == part {
-			flop, d = p.FLOP, p.Time/time.Duration(s.threads)
+			flop = p.FLOP
+			d = p.Time / time.Duration(s.threads)
 			m.Value = float64(d.Nanoseconds())
 		}
 	}

@@ -130,7 +130,8 @@ func (o *runner) do(ctx context.Context, event string) (r outcome, err error) {
 	err = dkt.TrainNetwork(ctx, c, data, dkt.NetworkOf(o.engine, c.Shape), dkt.Member{Size: 1}, dkt.Alone{}, st, silent{})
 	r.Seconds = time.Since(start).Seconds()
 	if err == nil {
-		r.Loss, r.AUC = st.History[0].Loss, st.History[0].Valid.AUC
+		r.Loss = st.History[0].Loss
+		r.AUC = st.History[0].Valid.AUC
 	}
 	return r, err
 }

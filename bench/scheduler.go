@@ -66,7 +66,8 @@ func (s *Scheduler) Close() {
 // stage uploads a small log and runs the pipeline once, so that later jobs find their data stages cached.
 func (s *Scheduler) stage(ctx context.Context) error {
 	c := simulate.DefaultConfig()
-	c.Students, c.Answers = 300, 30
+	c.Students = 300
+	c.Answers = 30
 	var log bytes.Buffer
 	if _, err := simulate.WriteCSV(&log, c); err != nil {
 		return err
@@ -76,10 +77,14 @@ func (s *Scheduler) stage(ctx context.Context) error {
 		return err
 	}
 	s.spec = jobfile.DefaultSpec()
-	s.spec.Name, s.spec.Kind = "staged", "pipeline"
-	s.spec.Data.Events, s.spec.Data.EventsName = "sha256:"+hash, "simulated.csv"
-	s.spec.Model.Embed, s.spec.Model.Hidden = 32, 32
-	s.spec.Train.Epochs, s.spec.Train.Workers = 1, jobfile.UpTo(2)
+	s.spec.Name = "staged"
+	s.spec.Kind = "pipeline"
+	s.spec.Data.Events = "sha256:" + hash
+	s.spec.Data.EventsName = "simulated.csv"
+	s.spec.Model.Embed = 32
+	s.spec.Model.Hidden = 32
+	s.spec.Train.Epochs = 1
+	s.spec.Train.Workers = jobfile.UpTo(2)
 	_, err = s.submit(ctx)
 	return err
 }

@@ -78,7 +78,8 @@ func (b *Secure) compare(name string, times int, do func(s *secureSide, ctx cont
 				took[side] = append(took[side], float64(d.Nanoseconds()))
 			}
 		}
-		plain, encrypted := median(took[0]), median(took[1])
+		plain := median(took[0])
+		encrypted := median(took[1])
 		return []Metric{{"ns/op", encrypted}, {"of_plain", encrypted / plain}}, nil
 	}}
 }

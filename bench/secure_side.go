@@ -71,10 +71,14 @@ func (s *secureSide) start(ctx context.Context, dir string, students int) error 
 		return err
 	}
 	s.spec = jobfile.DefaultSpec()
-	s.spec.Name, s.spec.Fresh = "secure", true
-	s.spec.Data.Events, s.spec.Data.EventsName = "sha256:"+hash, "simulated.csv"
-	s.spec.Model.Embed, s.spec.Model.Hidden = 64, 64
-	s.spec.Train.Epochs, s.spec.Train.Workers = 5, jobfile.Workers{Min: 1, Max: 2, Grow: jobfile.GrowAlways}
+	s.spec.Name = "secure"
+	s.spec.Fresh = true
+	s.spec.Data.Events = "sha256:" + hash
+	s.spec.Data.EventsName = "simulated.csv"
+	s.spec.Model.Embed = 64
+	s.spec.Model.Hidden = 64
+	s.spec.Train.Epochs = 5
+	s.spec.Train.Workers = jobfile.Workers{Min: 1, Max: 2, Grow: jobfile.GrowAlways}
 	s.content = bytes.Repeat([]byte("0123456789abcdef"), blobSize/16)
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err
@@ -98,7 +102,8 @@ const gigabit = 1e9 / 8
 
 // join connects the members of both allreduce groups.
 func (s *secureSide) join(ctx context.Context) (err error) {
-	s.vectors, s.sums = randomGradients(2), randomGradients(2)
+	s.vectors = randomGradients(2)
+	s.sums = randomGradients(2)
 	for k, rate := range []float64{0, gigabit} {
 		by := plainLink(rate)
 		if s.tls {

@@ -105,7 +105,8 @@ func NewServing(ctx context.Context, a Asked) (s *Serving, err error) {
 		if err != nil {
 			return s, err
 		}
-		s.codes, s.bodies = append(s.codes, codes), append(s.bodies, text)
+		s.codes = append(s.codes, codes)
+		s.bodies = append(s.bodies, text)
 	}
 	if s.choices, err = encodeChoices(a.Shape.Skills); err != nil {
 		return s, err
@@ -193,7 +194,8 @@ func (s *Serving) Scenarios() []Scenario {
 
 // measureModel measures inference without HTTP, on a single goroutine, with n sequences per batch.
 func (s *Serving) measureModel(n int) ([]Metric, error) {
-	lane, sequences := s.model.NewLane(), 0
+	lane := s.model.NewLane()
+	sequences := 0
 	start := time.Now()
 	for time.Since(start) < s.asked.Time/4 {
 		runs := make([]*cpu.Run, n)
@@ -242,7 +244,8 @@ func (s *Serving) do(ctx context.Context, method, url string, body []byte) error
 // closed returns a closed-loop benchmark, in which each client sends its next request as soon as it gets a response.
 func (s *Serving) closed(ask func(ctx context.Context, k int) error) func(ctx context.Context) ([]Metric, error) {
 	return func(ctx context.Context) ([]Metric, error) {
-		t, used := Traffic{start: time.Now()}, processorTime()
+		t := Traffic{start: time.Now()}
+		used := processorTime()
 		var asked atomic.Int64
 		var wg sync.WaitGroup
 		for range s.asked.Clients {

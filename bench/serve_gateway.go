@@ -71,10 +71,15 @@ func (s *served) train(ctx context.Context, a Asked) error {
 		return err
 	}
 	spec := jobfile.DefaultSpecOf(a.Shape.Architecture)
-	spec.Name, spec.Kind = benchModel, "pipeline"
-	spec.Data.Events, spec.Data.EventsName, spec.Data.Window = "sha256:"+hash, "simulated.csv", a.Length+1
-	spec.Model.Embed, spec.Model.Hidden = jobfile.Embed(a.Shape.Embed), a.Shape.Hidden
-	spec.Train.Epochs, spec.Train.Workers = 1, jobfile.UpTo(1)
+	spec.Name = benchModel
+	spec.Kind = "pipeline"
+	spec.Data.Events = "sha256:" + hash
+	spec.Data.EventsName = "simulated.csv"
+	spec.Data.Window = a.Length + 1
+	spec.Model.Embed = jobfile.Embed(a.Shape.Embed)
+	spec.Model.Hidden = a.Shape.Hidden
+	spec.Train.Epochs = 1
+	spec.Train.Workers = jobfile.UpTo(1)
 	spec.Register = jobfile.RegisterSpec{Model: benchModel, Promote: true}
 	spec.Gates = jobfile.GatesSpec{FoldSpread: 0.99} // accepts any model
 	spec.Deploy = jobfile.DefaultDeploy()

@@ -28,7 +28,9 @@ func Dense(hidden int) Load {
 // Ragged is like Dense, but its sequence lengths vary as in the ASSISTments 2009 dataset.
 func Ragged(hidden int) Load {
 	l := Dense(hidden)
-	l.Name, l.Steps, l.Ragged = fmt.Sprintf("ragged/H=%d", hidden), 60, true
+	l.Name = fmt.Sprintf("ragged/H=%d", hidden)
+	l.Steps = 60
+	l.Ragged = true
 	return l
 }
 

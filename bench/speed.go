@@ -26,7 +26,8 @@ func TrainingSpeed(ctx context.Context, l Load, threads int, path cpu.Path, d ti
 		if err != nil {
 			return 0, err
 		}
-		state, start := dkt.NewState(e.Config), time.Now()
+		state := dkt.NewState(e.Config)
+		start := time.Now()
 		if err := dkt.TrainNetwork(ctx, e.Config, e.Data, network, dkt.Member{Size: 1}, dkt.Alone{}, state, silent{}); err != nil {
 			return 0, err
 		}

@@ -69,7 +69,8 @@ func (t *Traffic) note(d time.Duration, err error) {
 	if err == nil {
 		return
 	}
-	if t.failed++; len(t.faults) < maxFaults {
+	t.failed++
+	if len(t.faults) < maxFaults {
 		t.faults = append(t.faults, err)
 	}
 }
@@ -106,7 +107,9 @@ func (t *Traffic) Sum() Flow {
 		f.mean += v / float64(f.Requests)
 	}
 	slices.Sort(ns)
-	f.P50, f.P99, f.Max = quantileOfSorted(ns, 0.50), quantileOfSorted(ns, 0.99), quantileOfSorted(ns, 1)
+	f.P50 = quantileOfSorted(ns, 0.50)
+	f.P99 = quantileOfSorted(ns, 0.99)
+	f.Max = quantileOfSorted(ns, 1)
 	return f
 }
 

@@ -49,12 +49,14 @@ func (l Load) histories(n int) []dataplane.History {
 	all := make([]dataplane.History, n)
 	for k, s := range l.sequences(n) {
 		h := &all[k]
-		h.Student, h.Item = fmt.Sprintf("%032x", k), s.Items
+		h.Student = fmt.Sprintf("%032x", k)
+		h.Item = s.Items
 		for t, x := range s.In {
 			h.Skill = append(h.Skill, x%int32(l.Shape.Skills))
 			h.Correct = append(h.Correct, uint8(int(x)/l.Shape.Skills))
 			if t == len(s.In)-1 {
-				h.Skill, h.Correct = append(h.Skill, s.Ask[t]), append(h.Correct, s.Right[t])
+				h.Skill = append(h.Skill, s.Ask[t])
+				h.Correct = append(h.Correct, s.Right[t])
 			}
 		}
 	}

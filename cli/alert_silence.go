@@ -105,7 +105,8 @@ func (p *program) alertSilencesCommand() *cli.Command {
 		if err != nil {
 			return err
 		}
-		now, shown := time.Now(), []wire.Silence{}
+		now := time.Now()
+		shown := []wire.Silence{}
 		for _, s := range silences {
 			if c.Bool("all") || s.Until > now.UnixMilli() {
 				shown = append(shown, s)

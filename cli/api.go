@@ -151,15 +151,17 @@ func resolveFiles(ctx context.Context, spec *jobfile.Spec, dir string, hashOf fu
 		if err != nil {
 			return err
 		}
-		name, pack := filepath.Base(path), f.key == "data.events" && isNamedAfterStudent(ctx, path, spec.Data)
+		name := filepath.Base(path)
+		pack := f.key == "data.events" && isNamedAfterStudent(ctx, path, spec.Data)
 		if pack {
 			name = neutralName
 		}
-		hash, err := hashOf(path, pack || f.key == "data.events" && isDirectory(path))
+		hash, err := hashOf(path, pack || (f.key == "data.events" && isDirectory(path)))
 		if err != nil {
 			return err
 		}
-		*f.name, *f.path = name, "sha256:"+hash
+		*f.name = name
+		*f.path = "sha256:" + hash
 	}
 	return nil
 }

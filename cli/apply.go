@@ -53,7 +53,8 @@ func (p *program) apply(c *cli.Context) error {
 		if action := changes[k].Action; action == apply.Keep || action == apply.Wait {
 			continue
 		}
-		if changed = true; c.Bool("dry-run") {
+		changed = true
+		if c.Bool("dry-run") {
 			continue
 		}
 		if err := changes[k].Do(c.Context); err != nil {

@@ -113,7 +113,9 @@ func sinceFlag(c *cli.Context) (time.Time, error) {
 func (p *program) printChecks(checks []wire.AuditCheck) error {
 	err := printList(p, checks, func(c wire.AuditCheck) string { return c.Coordinator },
 		"COORDINATOR | LINES | KNOWN TO THE CLUSTER | RESULT", func(c wire.AuditCheck) []string {
-			lines, known, result := "-", "-", "whole"
+			lines := "-"
+			known := "-"
+			result := "whole"
 			if c.Last > 0 {
 				lines = fmt.Sprintf("%d–%d", c.First, c.Last)
 			}
@@ -193,7 +195,8 @@ func (t auditTrail) export(ctx context.Context, w io.Writer) (lines int, err err
 			}
 			lines++
 		}
-		if q.From = page.Next; page.End {
+		q.From = page.Next
+		if page.End {
 			return lines, nil
 		}
 	}

@@ -77,7 +77,9 @@ func (r *auditReader) fill(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		r.query.From, r.query.Last, r.end = page.Next, 0, page.End
+		r.query.From = page.Next
+		r.query.Last = 0
+		r.end = page.End
 		r.student = page.Student
 		for _, text := range page.Lines {
 			var line wire.AuditLine
@@ -111,7 +113,9 @@ type writeKey struct {
 func keyOf(l wire.AuditLine) writeKey {
 	k := writeKey{log: l.Log}
 	if len(l.Counts) > 0 {
-		k.who, k.from, k.firstStudent = l.Who, l.From, strings.Join(l.Students[:min(1, len(l.Students))], "")
+		k.who = l.Who
+		k.from = l.From
+		k.firstStudent = strings.Join(l.Students[:min(1, len(l.Students))], "")
 	}
 	return k
 }
@@ -131,7 +135,8 @@ func (t *tail) printAll(ctx context.Context, readers []*auditReader) error {
 				if ctx.Err() != nil || !isUnreachable(err) {
 					return err
 				}
-				last, silent[r] = err, true
+				last = err
+				silent[r] = true
 				t.p.talk("coordinator %s is not responding; records that exist only on that coordinator are missing", r.id)
 				continue
 			}
@@ -191,7 +196,7 @@ func (t *tail) followOne(ctx context.Context, r *auditReader) error {
 func (t *tail) print(r *auditReader, l wire.AuditLine) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if l.Kind == wire.AuditPosition || l.Kind == wire.AuditWrite && t.shown[keyOf(l)] {
+	if l.Kind == wire.AuditPosition || (l.Kind == wire.AuditWrite && t.shown[keyOf(l)]) {
 		return nil
 	}
 	if l.Kind == wire.AuditWrite {

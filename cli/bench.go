@@ -98,7 +98,8 @@ func (p *program) benchKernels(c *cli.Context) error {
 		name := l.Name
 		for _, b := range batches {
 			if c.IsSet("batch") && l.Batch != b {
-				l.Batch, l.Name = b, fmt.Sprintf("%s/B=%d", name, b)
+				l.Batch = b
+				l.Name = fmt.Sprintf("%s/B=%d", name, b)
 			}
 			loads = append(loads, l)
 		}
@@ -139,7 +140,8 @@ func (p *program) benchTrain(c *cli.Context) error {
 	sized := func(load func(int) bench.Load) func(int) bench.Load {
 		return func(hidden int) bench.Load {
 			l := load(hidden)
-			if l.Shape.Skills = c.Int("skills"); c.Bool("direct") {
+			l.Shape.Skills = c.Int("skills")
+			if c.Bool("direct") {
 				l.Shape.Embed = 0
 			}
 			return l
@@ -191,7 +193,8 @@ func logFlags() []cli.Flag {
 func logOf(c *cli.Context) bench.Log {
 	l := bench.Log{Events: c.String("events"), Folds: c.String("split"), Fold: c.Int("fold"), Window: 200}
 	if at := strings.LastIndexByte(l.Folds, ':'); at >= 0 {
-		l.Folds, l.Column = l.Folds[:at], l.Folds[at+1:]
+		l.Column = l.Folds[at+1:]
+		l.Folds = l.Folds[:at]
 	}
 	return l
 }
@@ -211,7 +214,9 @@ func (p *program) benchDataCommand() *cli.Command {
 
 func (p *program) benchData(c *cli.Context) error {
 	config := simulate.DefaultConfig()
-	config.Students, config.Skills, config.Answers = c.Int("students"), c.Int("skills"), c.Int("answers")
+	config.Students = c.Int("students")
+	config.Skills = c.Int("skills")
+	config.Answers = c.Int("answers")
 	if err := config.Validate(); err != nil {
 		return usagef("%s", strings.ReplaceAll(err.Error(), "\n", "; "))
 	}

@@ -71,8 +71,10 @@ func (p *program) benchJob(c *cli.Context) (err error) {
 // jobBenchmarkOf validates the flags and returns the benchmark that they describe. Dir is not set yet, and Events is
 // empty if the events must be simulated.
 func jobBenchmarkOf(c *cli.Context) (b bench.JobBenchmark, err error) {
-	b.Threads, b.Workers = c.Int("threads"), c.Int("workers")
-	b.Interleaved, b.ImportOnly = c.Bool("interleaved"), c.Bool("import-only")
+	b.Threads = c.Int("threads")
+	b.Workers = c.Int("workers")
+	b.Interleaved = c.Bool("interleaved")
+	b.ImportOnly = c.Bool("import-only")
 	for _, name := range []string{"count", "threads", "workers"} {
 		if n := c.Int(name); n < 1 || n > 256 {
 			return b, usagef("--%s is %d; it must be from 1 to 256", name, n)
@@ -128,7 +130,8 @@ func (p *program) runJobBenchmark(ctx context.Context, b bench.JobBenchmark, stu
 	if b.Events == "" {
 		p.talk("simulating %s", plural(students, "student"))
 		config := simulate.DefaultConfig()
-		config.Students, b.Events = students, filepath.Join(b.Dir, "events.csv")
+		config.Students = students
+		b.Events = filepath.Join(b.Dir, "events.csv")
 		write := simulate.WriteCSV
 		if b.Interleaved {
 			write = simulate.WriteInterleaved

@@ -114,7 +114,8 @@ func (p *program) run(ctx context.Context, call *call) error {
 
 // readCommonFlags reads the flags that every command has. formats lists the command's valid output formats.
 func (p *program) readCommonFlags(c *cli.Context, formats []string) error {
-	p.format, p.quiet = c.String("output"), c.Bool("quiet")
+	p.format = c.String("output")
+	p.quiet = c.Bool("quiet")
 	if !slices.Contains(formats, p.format) {
 		return usagef("--output %q is unknown; known: %s", p.format, strings.Join(formats, ", "))
 	}

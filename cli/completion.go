@@ -42,9 +42,11 @@ func (p *program) complete() {
 	if at, err := strconv.Atoi(p.env["COMP_POINT"]); err == nil && at >= 0 && at < utf8.RuneCountInString(line) {
 		line = string([]rune(line)[:at])
 	}
-	words, begun := strings.Fields(line), ""
+	words := strings.Fields(line)
+	begun := ""
 	if len(words) > 1 && !strings.HasSuffix(line, " ") {
-		begun, words = words[len(words)-1], words[:len(words)-1]
+		begun = words[len(words)-1]
+		words = words[:len(words)-1]
 	}
 	for _, word := range p.mayFollow(words[min(1, len(words)):], begun) {
 		if strings.HasPrefix(word, begun) {

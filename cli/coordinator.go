@@ -77,7 +77,8 @@ func (p *program) coordinator(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	config.Version, config.Logger = versionText(), log.Logger
+	config.Version = versionText()
+	config.Logger = log.Logger
 	config.Founds = func() bool { return namesNoOthers(c) }
 	config.JoinToken = func() (string, error) { return p.nodeSecret(c.String("config"), "join_token", f.JoinToken) }
 	founds := len(f.Join) == 0 && !pki.Exists(f.DataDir) && f.StaticTokens.Admin == ""

@@ -59,7 +59,8 @@ func dataOf(c *cli.Context, path string) (jobfile.DataSpec, error) {
 	refineActivityColumns(c, path, header, &s.Columns)
 	isMatrix := c.IsSet("student") && s.Columns.Correct.Column == "" && detect.WideHint(header) != ""
 	if wide, ok := detect.GuessWide(header); ok || isMatrix || slices.Contains(c.StringSlice("set"), "data.layout="+jobfile.Wide) {
-		s.Layout, s.Columns = jobfile.Wide, wide
+		s.Layout = jobfile.Wide
+		s.Columns = wide
 	}
 	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && !c.IsSet("student") {
 		// Guess the student column from its values, but only for a single file. In a directory, the guess could pick a
@@ -82,7 +83,8 @@ func checkDetected(s jobfile.DataSpec, found decode.Table) error {
 	var fields, flags []string
 	for _, f := range columnFields(&s.Columns) {
 		if *f.column == "" && f.flag != "item" {
-			fields, flags = append(fields, "the "+f.flag+" column"), append(flags, "--"+f.flag+" COLUMN")
+			fields = append(fields, "the "+f.flag+" column")
+			flags = append(flags, "--"+f.flag+" COLUMN")
 		}
 	}
 	if len(fields) == 0 {
@@ -93,7 +95,8 @@ func checkDetected(s jobfile.DataSpec, found decode.Table) error {
 		hint = "The cells hold lists of answers, so the file is read with data.layout: sequences."
 	}
 	if s.Layout == jobfile.Wide || (s.Columns.Student == "" && detect.WideHint(found.Header) != "") {
-		fields, flags = []string{"the student column"}, []string{"--student COLUMN"}
+		fields = []string{"the student column"}
+		flags = []string{"--student COLUMN"}
 		hint = "If each row is a student without an ID, pass --student '$row'."
 	}
 	return fmt.Errorf("%s: cannot detect %s from the column names: pass %s. %s %s",

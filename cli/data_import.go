@@ -32,7 +32,8 @@ summary, and a "data" section that you can paste into a job file.`
 // importSpec returns the job that imports a file, with the columns that are given or detected.
 func (p *program) importSpec(c *cli.Context, path string) (spec jobfile.Spec, err error) {
 	spec = jobfile.DefaultSpec()
-	spec.Kind, spec.Name = "import", c.String("name")
+	spec.Kind = "import"
+	spec.Name = c.String("name")
 	if spec.Data, err = dataOf(c, path); err != nil {
 		return spec, err
 	}
@@ -42,7 +43,8 @@ func (p *program) importSpec(c *cli.Context, path string) (spec jobfile.Spec, er
 		}
 	}
 	if spec.Name == "" {
-		if spec.Name = nameOf(path); isNamedAfterStudent(c.Context, spec.Data.Events, spec.Data) {
+		spec.Name = nameOf(path)
+		if isNamedAfterStudent(c.Context, spec.Data.Events, spec.Data) {
 			spec.Name = neutralName
 		}
 	}

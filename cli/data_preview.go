@@ -85,7 +85,8 @@ func (p *program) previewImport(ctx context.Context, spec jobfile.Spec) error {
 }
 
 func (p *program) printAnswers(answers []stage.PreviewAnswer) error {
-	header, rows := "STUDENT | ITEM | SKILLS | CORRECT | TIME", make([][]string, len(answers))
+	header := "STUDENT | ITEM | SKILLS | CORRECT | TIME"
+	rows := make([][]string, len(answers))
 	hasElapsed := false
 	for _, a := range answers {
 		hasElapsed = hasElapsed || a.ElapsedMS > 0

@@ -20,7 +20,7 @@ import (
 // reviewColumns checks the detected columns against their values, and reports the choices that the user may want to change.
 // It ignores read errors, because the import reports them.
 func (p *program) reviewColumns(c *cli.Context, s *jobfile.DataSpec) {
-	if info, err := os.Stat(s.Events); err != nil || !info.IsDir() && !info.Mode().IsRegular() {
+	if info, err := os.Stat(s.Events); err != nil || (!info.IsDir() && !info.Mode().IsRegular()) {
 		return // the log is stored in the cluster, or is a pipe that can be read only once
 	}
 	log, err := localLog(c.Context, s.Events)
@@ -33,7 +33,8 @@ func (p *program) reviewColumns(c *cli.Context, s *jobfile.DataSpec) {
 		return
 	}
 	p.reviewGuesses(c, log, header, s)
-	activity, models := detect.ActivityColumn(header), detect.SkillModels(header)
+	activity := detect.ActivityColumn(header)
+	models := detect.SkillModels(header)
 	switch {
 	case c.IsSet("skill") || slices.ContainsFunc(c.StringSlice("set"), func(set string) bool { return strings.HasPrefix(set, "data.columns.skill=") }):
 	case c.IsSet("preset") && (s.Columns.Skill != "KC (Default)" || detect.MatchColumn(s.Columns.Skill, header) >= 0):

@@ -228,7 +228,7 @@ func stopLeftOvers(ctx context.Context, api *client.Client) error {
 		return err
 	}
 	for _, j := range jobs {
-		if j.Name != demoName && !strings.HasPrefix(j.Name, demoName+"-") || j.Kind != "pipeline" || j.Status.Final() {
+		if (j.Name != demoName && !strings.HasPrefix(j.Name, demoName+"-")) || j.Kind != "pipeline" || j.Status.Final() {
 			continue
 		}
 		if _, err := api.Stop(ctx, j.ID, wire.StopRequest{Reason: "its demo was interrupted"}); err != nil {

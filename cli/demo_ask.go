@@ -53,7 +53,8 @@ func exampleRequests(skills []string, model string) []example {
 	some := skills[:min(2, len(skills))]
 	last := some[len(some)-1]
 	q := scoring{Instances: []answered{{[]string{some[0], some[0], last}, []int{0, 1, 1}}}}
-	q.Params.Skills, q.Params.Output = some, "named"
+	q.Params.Skills = some
+	q.Params.Output = "named"
 	return []example{
 		{"/invocations" + query, compactJSON(q)},
 		{"/v1/students/ada/attempts" + query, compactJSON(attempt{"ada-1", some[0], true})},
@@ -122,7 +123,8 @@ func postJSON(ctx context.Context, url, body string) (json.RawMessage, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the response of %s: %w", url, err)
 	}
-	if answer = bytes.TrimSpace(answer); r.StatusCode != http.StatusOK || !json.Valid(answer) {
+	answer = bytes.TrimSpace(answer)
+	if r.StatusCode != http.StatusOK || !json.Valid(answer) {
 		return nil, fmt.Errorf("%s responded with %s: %s", url, r.Status, oneLine(string(answer)))
 	}
 	return answer, nil

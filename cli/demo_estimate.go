@@ -112,10 +112,12 @@ func estimateRows(ctx context.Context, path string) (float64, error) {
 		if err != nil {
 			return err
 		}
-		if size += info.Size(); first == "" && size > 0 {
+		size += info.Size()
+		if first == "" && size > 0 {
 			first = file
 		}
-		if files++; files == maxFiles {
+		files++
+		if files == maxFiles {
 			return fs.SkipAll
 		}
 		return ctx.Err()

@@ -148,7 +148,8 @@ func (d *demonstration) await(ctx context.Context) (version int, err error) {
 			return 0, &exitError{code: exitJobFailed, text: fmt.Sprintf("model %s is not serving: %s", d.model, valueOrDash(oneLine(s.Reason)))}
 		}
 		index = next
-		if sleep.For(limited, followEvery/10); ctx.Err() != nil {
+		sleep.For(limited, followEvery/10)
+		if ctx.Err() != nil {
 			return 0, ctx.Err()
 		}
 	}
@@ -162,7 +163,8 @@ func (d *demonstration) serveUntilDone(ctx context.Context, forever bool) error 
 	if !forever {
 		timer := time.NewTimer(maxStay)
 		defer timer.Stop()
-		after, end = timer.C, end+"; it stops automatically in an hour"
+		after = timer.C
+		end = end + "; it stops automatically in an hour"
 	}
 	more := []string{"cohort job status --addr " + d.url + " " + d.job}
 	if d.version > 0 {

@@ -28,10 +28,14 @@ func demoSpec(c *cli.Context) (jobfile.Spec, error) {
 		}
 	}
 	s := jobfile.DefaultSpecOf(demoKind(c))
-	s.Name, s.Kind, s.Data = demoName, "pipeline", data
+	s.Name = demoName
+	s.Kind = "pipeline"
+	s.Data = data
 	s.Data.Shards = c.Int("shards")
-	s.Train.Workers, s.Train.Seed = jobfile.UpTo(c.Int("workers")), uint32(c.Uint("seed"))
-	s.Register, s.Deploy = jobfile.RegisterSpec{Model: demoName, Promote: true}, jobfile.DefaultDeploy()
+	s.Train.Workers = jobfile.UpTo(c.Int("workers"))
+	s.Train.Seed = uint32(c.Uint("seed"))
+	s.Register = jobfile.RegisterSpec{Model: demoName, Promote: true}
+	s.Deploy = jobfile.DefaultDeploy()
 	s.Split.Seed = uint32(max(0, c.Int("fold")))
 	if s.Data.Events == "" {
 		if c.IsSet("split") {
@@ -47,11 +51,13 @@ func demoSpec(c *cli.Context) (jobfile.Spec, error) {
 		}
 	}
 	if c.IsSet("epochs") {
-		s.Train.Epochs, s.DefaultEpochs = c.Int("epochs"), false
+		s.Train.Epochs = c.Int("epochs")
+		s.DefaultEpochs = false
 	}
 	s.Train.Kernels = c.String("kernels")
 	s.Model.Inputs = strings.FieldsFunc(c.String("inputs"), func(r rune) bool { return r == ',' })
-	if s.Tune.Epochs = min(trialEpochs, s.Train.Epochs); s.Tune.Epochs <= s.Tune.Rungs[0] {
+	s.Tune.Epochs = min(trialEpochs, s.Train.Epochs)
+	if s.Tune.Epochs <= s.Tune.Rungs[0] {
 		s.Tune.Rungs = nil
 	}
 	checkedSpec, err := checkSpec(s, c.StringSlice("set")...)
@@ -93,8 +99,12 @@ func specForSimulation(s jobfile.Spec) jobfile.Spec {
 	s.Data.Events = "simulated.csv"
 	s.Data.Columns = settings.DefaultColumns()
 	if s.Model.Kind != jobfile.ReKT {
-		s.Model.Embed, s.Model.Hidden = 64, 64
-		s.Train.Batch, s.Train.Epochs, s.Train.Patience, s.Train.LR = 32, 40, 4, 0.003
+		s.Model.Embed = 64
+		s.Model.Hidden = 64
+		s.Train.Batch = 32
+		s.Train.Epochs = 40
+		s.Train.Patience = 4
+		s.Train.LR = 0.003
 	}
 	s.Gates = jobfile.DefaultGates()
 	s.Gates.Improvement = demoGain
@@ -110,7 +120,9 @@ func specForLog(s jobfile.Spec) jobfile.Spec {
 	s.Register.Model = nameOf(s.Data.Events)
 	s.Name = demoName + "-" + s.Register.Model[:min(len(s.Register.Model), 50)] // use one job name per log, because the drift check compares the data of jobs with the same name
 	s.Gates = jobfile.DefaultGates()
-	s.Gates.AUC, s.Gates.Accuracy, s.Gates.Improvement = 0, 0, demoGain
+	s.Gates.AUC = 0
+	s.Gates.Accuracy = 0
+	s.Gates.Improvement = demoGain
 	s.Tune = demoStudy(s.Model.Kind, 0)
 	return s
 }
@@ -119,7 +131,10 @@ func specForLog(s jobfile.Spec) jobfile.Spec {
 // pruned after the first epoch.
 func demoStudy(kind string, trials int) jobfile.TuneSpec {
 	t := jobfile.DefaultTune()
-	t.Trials, t.Sampler, t.Rungs, t.Reduction = trials, "grid", []int{1}, 2
+	t.Trials = trials
+	t.Sampler = "grid"
+	t.Rungs = []int{1}
+	t.Reduction = 2
 	rates := []any{0.001, 0.003}
 	if kind == jobfile.ReKT { // ReKT's learning rate decays to 0 during training, so it needs a higher initial value
 		rates = []any{0.01, 0.02}
@@ -143,8 +158,11 @@ func foldSplit(s *jobfile.SplitSpec, text string, fold, folds int) error {
 	if fold < 1 || fold > folds {
 		return usagef("--fold is %d; want 1 to %d", fold, folds)
 	}
-	s.File, s.Column = text[:k], text[k+1:]
-	s.Test, s.Valid, s.Seed = float64(fold), float64(fold%folds+1), 0
+	s.File = text[:k]
+	s.Column = text[k+1:]
+	s.Test = float64(fold)
+	s.Valid = float64(fold%folds + 1)
+	s.Seed = 0
 	return nil
 }
 

@@ -25,7 +25,8 @@ automatic rollout, so you must also shift the remaining traffic manually.`
 }
 
 func (p *program) deployPromote(c *cli.Context) error {
-	model, percent := c.Args().First(), int(c.Uint("percent"))
+	model := c.Args().First()
+	percent := int(c.Uint("percent"))
 	if percent < 1 || percent > 100 {
 		return usagef("--percent %d: want 1 to 100", percent)
 	}

@@ -173,15 +173,16 @@ func (p *program) followDeployment(ctx context.Context, api *client.Client, mode
 		case ctx.Err() != nil:
 			return d, ctx.Err()
 		case err == nil:
-			gone, index = time.Time{}, next
+			gone = time.Time{}
+			index = next
 			if line := progressOf(d, version); line != told {
 				p.talk("%s", line)
 				told = line
 			}
-			if d.Next != version || !d.Auto && readyAll(d, version) {
+			if d.Next != version || (!d.Auto && readyAll(d, version)) {
 				return d, nil
 			}
-		case !isUnreachable(err) || !gone.IsZero() && time.Since(gone) > followAway:
+		case !isUnreachable(err) || (!gone.IsZero() && time.Since(gone) > followAway):
 			return d, err
 		case gone.IsZero():
 			gone = time.Now()
@@ -217,7 +218,7 @@ func readyAll(d wire.DeploymentView, version int) bool {
 
 // deployEnd returns an error if the rollout stopped before the version went live.
 func deployEnd(d wire.DeploymentView, version int) error {
-	if d.Next == version || len(d.Routes) == 1 && d.Routes[0].Version == version {
+	if d.Next == version || (len(d.Routes) == 1 && d.Routes[0].Version == version) {
 		return nil
 	}
 	return &exitError{code: exitJobFailed, text: "version " + strconv.Itoa(version) + " did not go live: " + valueOrDash(d.Reason)}

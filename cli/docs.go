@@ -38,10 +38,12 @@ The output is formatted on a terminal and is Markdown otherwise.
 // scripts get a plain table.
 func (p *program) listTopics() error {
 	var rows []docs.Page
-	grouped, part := onTerminal(p.out.w) && p.format != "json" && !p.quiet, ""
+	grouped := onTerminal(p.out.w) && p.format != "json" && !p.quiet
+	part := ""
 	for _, page := range docs.Pages() {
 		if grouped && page.Part != part {
-			rows, part = append(rows, docs.Page{}, docs.Page{Name: page.Part + ":"}), page.Part
+			rows = append(rows, docs.Page{}, docs.Page{Name: page.Part + ":"})
+			part = page.Part
 		}
 		page.Text = ""
 		rows = append(rows, page)
@@ -118,7 +120,8 @@ func formatPage(text string, color bool, width int) string {
 	var table [][]string
 	code := false
 	for line := range strings.Lines(docs.StripComment(text)) {
-		heading, fence := strings.HasPrefix(line, "#") && !code, strings.HasPrefix(line, "```")
+		heading := strings.HasPrefix(line, "#") && !code
+		fence := strings.HasPrefix(line, "```")
 		if !code && !fence && !heading {
 			line = strings.ReplaceAll(pageCode.ReplaceAllString(pageLink.ReplaceAllString(line, "$1"), "$1"), `\<`, "<")
 		}

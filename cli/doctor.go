@@ -73,7 +73,8 @@ func checkMemory() finding {
 	const minMemoryMB = 1024 // more than enough for the ASSISTments 2009 dataset
 	f := finding{Check: "memory", Status: "ok", Detail: formatBytes(device.Inventory().MemoryMB << 20)}
 	if device.Inventory().MemoryMB < minMemoryMB {
-		f.Status, f.Detail = "warn", f.Detail+": this may be too little, because an import holds its events in memory"
+		f.Status = "warn"
+		f.Detail = f.Detail + ": this may be too little, because an import holds its events in memory"
 	}
 	return f
 }

@@ -113,7 +113,8 @@ func checkCoordinators(all []checkup) []finding {
 			lost = append(lost, u.id+": "+u.err.Error())
 			continue
 		}
-		if low, high = min(low, u.skew), max(high, u.skew); u.skew.Abs() > tolerableSkew {
+		low, high = min(low, u.skew), max(high, u.skew)
+		if u.skew.Abs() > tolerableSkew {
 			clocks = append(clocks, fmt.Sprintf("the clock of %s is off by %v", u.id, u.skew.Round(time.Millisecond)))
 		}
 		for _, port := range u.Unreachable {

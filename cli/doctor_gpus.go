@@ -26,7 +26,8 @@ func trainOnGPUs(ctx context.Context, gpus []wire.GPU, open device.OpenGPU) (lis
 		name := fmt.Sprintf("%s, %s, compute capability %.1f", gpu.Name, formatBytes(gpu.MemoryMB<<20), gpu.Capability)
 		f := finding{fmt.Sprintf("gpu %d", k), "ok", name + ": training gives the same weights as on the CPU"}
 		if err := device.CheckGPU(ctx, open, cuda.Options{Ordinal: k}); err != nil {
-			f.Status, f.Detail = "bad", fmt.Sprintf("%s: %v; a worker will not use this GPU", name, err)
+			f.Status = "bad"
+			f.Detail = fmt.Sprintf("%s: %v; a worker will not use this GPU", name, err)
 		}
 		list = append(list, f)
 	}

@@ -52,7 +52,7 @@ func exitCode(err error, c *call) int {
 		return 0
 	}
 	code := classOf(err)
-	plan := c != nil && (c.name() == "cohort job plan" || c.name() == "cohort apply" && c.hasAny([]string{"dry-run"}))
+	plan := c != nil && (c.name() == "cohort job plan" || (c.name() == "cohort apply" && c.hasAny([]string{"dry-run"})))
 	if plan && !errors.Is(err, errWouldChange) && code != exitInterrupted {
 		return exitPlanError
 	}
@@ -109,7 +109,7 @@ func codeOf(c wire.Code) int {
 // report prints an error to stderr. Job file errors are printed one per line.
 func (p *program) report(err error, c *call) {
 	var exit *exitError
-	if err == nil || errors.As(err, &exit) && exit.quiet {
+	if err == nil || (errors.As(err, &exit) && exit.quiet) {
 		return
 	}
 	if spec, ok := errors.AsType[*jobfile.SpecError](err); ok {
@@ -126,7 +126,8 @@ func (p *program) report(err error, c *call) {
 	if rest, ok := strings.CutPrefix(text, name); !ok || rest == "" {
 		text = name + ": " + text
 	}
-	if text += adviceFor(err); p.lines != nil {
+	text += adviceFor(err)
+	if p.lines != nil {
 		p.lines.Error(text) //nolint:sloglint // a user-facing message, not a constant
 		return
 	}

@@ -17,7 +17,8 @@ const maxExamples = 3
 // examplesOf returns the examples of the command with the given full name, such as "cohort job run".
 func examplesOf(name string) (examples []string) {
 	for line := range strings.Lines(exampleLines) {
-		if line = strings.TrimSpace(line); strings.HasPrefix(line+" ", name+" ") && len(examples) < maxExamples {
+		line = strings.TrimSpace(line)
+		if strings.HasPrefix(line+" ", name+" ") && len(examples) < maxExamples {
 			examples = append(examples, line)
 		}
 	}

@@ -150,7 +150,8 @@ func (p *program) printStudent(f wire.StudentFeatures) error {
 	p.printf("\n")
 	rows := make([][]string, len(f.Events))
 	for k, e := range f.Events {
-		right, elapsed := "wrong", "-"
+		right := "wrong"
+		elapsed := "-"
 		if e.Correct {
 			right = "right"
 		}

@@ -53,12 +53,14 @@ func (p *program) follow(ctx context.Context, api *client.Client, id string) (wi
 		case ctx.Err() != nil:
 			return j, ctx.Err()
 		case err == nil:
-			gone, index, id = time.Time{}, next, cmp.Or(j.ID, id) // pin the ID, because a name could later select a newer run
+			gone = time.Time{}
+			index = next
+			id = cmp.Or(j.ID, id) // pin the ID, because a name could later select a newer run
 			d.Show(j)
 			if j.Status.Final() {
 				return j, nil
 			}
-		case !isUnreachable(err) || !gone.IsZero() && time.Since(gone) > followAway:
+		case !isUnreachable(err) || (!gone.IsZero() && time.Since(gone) > followAway):
 			return j, err
 		case gone.IsZero():
 			gone = time.Now()

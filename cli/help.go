@@ -31,7 +31,8 @@ run, 1 if a stage would run, and 255 on an error.
 
 // help prints the help text of the call's command. The user requested it, so it goes to stdout.
 func (p *program) help(c *call) error {
-	leaf, width := c.leaf(), terminalWidth(p.out.w)
+	leaf := c.leaf()
+	width := terminalWidth(p.out.w)
 	var rows [][]string
 	title := "Commands:"
 	switch {

@@ -76,7 +76,8 @@ func readDifferences(ctx context.Context, api *client.Client, runs []wire.Compar
 func (p *program) printComparison(c comparison) error {
 	rows := c.table(fourDigits, "-")
 	for k, row := range rows { // replace the nickname, star and note columns with one column after the ID
-		nickname, last := "nickname", len(row)-markColumns
+		nickname := "nickname"
+		last := len(row) - markColumns
 		if k > 0 {
 			nickname = starredNickname(c.Runs[k-1].Nickname, c.Runs[k-1].Marks)
 		}
@@ -125,7 +126,9 @@ func (c comparison) table(number func(float64) string, none string) [][]string {
 		for _, s := range c.Settings {
 			row = append(row, settingText(s.Values[k], none))
 		}
-		valid, test, difference := slices.Repeat([]string{none}, 6), []string{none, none, none}, []string{none, none, none}
+		valid := slices.Repeat([]string{none}, 6)
+		test := []string{none, none, none}
+		difference := []string{none, none, none}
 		if b := r.Best; b != nil && r.Last != nil {
 			valid = []string{fmt.Sprint(r.Last.Epoch), fmt.Sprint(b.Epoch), number(b.Loss), number(b.ValidLoss), number(b.ValidAUC), number(b.ValidAccuracy)}
 		}

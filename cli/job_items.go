@@ -37,7 +37,7 @@ func lacksItemColumn(ctx context.Context, data jobfile.DataSpec, dir string) boo
 
 // checkLocalLog returns an error if the first rows of a file or directory cannot be read with the given data section.
 func checkLocalLog(ctx context.Context, path string, data jobfile.DataSpec) error {
-	if info, err := os.Stat(path); err != nil || !info.IsDir() && !info.Mode().IsRegular() { // a pipe can be read only once
+	if info, err := os.Stat(path); err != nil || (!info.IsDir() && !info.Mode().IsRegular()) { // a pipe can be read only once
 		return errors.Join(err, errors.New("not a file or directory"))
 	}
 	log, err := localLog(ctx, path)
@@ -45,6 +45,7 @@ func checkLocalLog(ctx context.Context, path string, data jobfile.DataSpec) erro
 		return err
 	}
 	m := table.NewMapper(data.Columns, mask.New(nil), table.Bounds{})
-	m.Encoding, m.Sequences = data.Encoding, data.Layout == jobfile.Sequences
+	m.Encoding = data.Encoding
+	m.Sequences = data.Layout == jobfile.Sequences
 	return table.Check(ctx, log, m, 1)
 }

@@ -32,7 +32,9 @@ func (p *program) jobLogsCommand() *cli.Command {
 // logs prints a job's log page by page. If tail is not 0, it prints only the last tail lines of the existing log. After
 // a followed job ends, the log is read once more, because the last lines may arrive after the final status.
 func (p *program) logs(ctx context.Context, api *client.Client, id string, follow bool, tail int) error {
-	wait, from, last := time.Duration(0), uint64(0), !follow
+	wait := time.Duration(0)
+	from := uint64(0)
+	last := !follow
 	var held []wire.LogLine // buffers the last lines for --tail until the existing log has been read
 	for {
 		page, err := api.Logs(ctx, id, from, wait)
@@ -48,7 +50,8 @@ func (p *program) logs(ctx context.Context, api *client.Client, id string, follo
 		if err := p.logLines(append(held, page.Lines...)); err != nil {
 			return err
 		}
-		held, tail = nil, 0
+		held = nil
+		tail = 0
 		if len(page.Lines) > 0 {
 			id, _, _ = strings.Cut(page.Lines[0].Task, "/") // pin the ID, because a name could later select a newer run
 			continue
@@ -61,7 +64,8 @@ func (p *program) logs(ctx context.Context, api *client.Client, id string, follo
 			return err
 		}
 		id = cmp.Or(j.ID, id)
-		wait, last = logPage, j.Status.Final()
+		wait = logPage
+		last = j.Status.Final()
 		if last {
 			wait = 0
 		}

@@ -57,7 +57,8 @@ func metricsTable(m wire.JobMetrics) [][]string {
 		"job", "stage", "fold", "trial", "epoch", "loss", "valid_loss", "valid_auc", "valid_accuracy", "learning_rate", "seconds",
 	}}
 	for _, s := range m.Stages {
-		fold, trial := "", ""
+		fold := ""
+		trial := ""
 		if s.Fold > 0 {
 			fold = fmt.Sprint(s.Fold)
 		}

@@ -28,7 +28,8 @@ empty. To join the rows to your own tables, use id, or mask your student IDs wit
 }
 
 func (p *program) jobPredictions(c *cli.Context) error {
-	path, format := c.String("to"), p.format
+	path := c.String("to")
+	format := p.format
 	if ending := strings.TrimPrefix(filepath.Ext(path), "."); !c.IsSet("output") && slices.Contains([]string{predictions.Parquet, predictions.JSON}, ending) {
 		format = ending
 	}

@@ -61,7 +61,8 @@ func checkFiles(ctx context.Context, spec *jobfile.Spec, dir string) error {
 		return nil //nolint:nilerr // there is no single local file to read; the job itself checks a directory
 	}
 	m := table.NewMapper(spec.Data.Columns, mask.New(nil), table.Bounds{})
-	m.Encoding, m.Sequences = spec.Data.Encoding, spec.Data.Layout == jobfile.Sequences
+	m.Encoding = spec.Data.Encoding
+	m.Sequences = spec.Data.Layout == jobfile.Sequences
 	m.SetFilters(spec.Data.Filter)
 	if lookup := paths["data.lookup.file"]; lookup != "" {
 		var err error

@@ -26,7 +26,9 @@ func (p *program) jobWait(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	ctx, id, limit := c.Context, c.Args().First(), c.Duration("timeout")
+	ctx := c.Context
+	id := c.Args().First()
+	limit := c.Duration("timeout")
 	if limit > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, limit, errTimeout)

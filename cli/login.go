@@ -139,7 +139,7 @@ func (p *program) trustedAuthority(c *cli.Context, addrs []string) (string, erro
 		return id, nil
 	}
 	id, err := access.FindAuthority(c.Context, &net.Dialer{Timeout: 5 * time.Second}, hostAndPort(addrs[0]))
-	if errors.Is(err, access.ErrPlain) || err == nil && id == "" {
+	if errors.Is(err, access.ErrPlain) || (err == nil && id == "") {
 		return "", nil
 	}
 	if err != nil {

@@ -33,7 +33,7 @@ func (p *program) replaceFirstToken(c *cli.Context, addrs []string, first, name 
 	}
 	id := tokenID(first)
 	_, err = api.RevokeToken(c.Context, id)
-	if reply, ok := errors.AsType[*wire.Error](err); err == nil || ok && reply.Code == wire.CodeNotFound {
+	if reply, ok := errors.AsType[*wire.Error](err); err == nil || (ok && reply.Code == wire.CodeNotFound) {
 		return me, nil
 	}
 	return me, fmt.Errorf("you are logged in, but revoking the bootstrap admin token failed, so that token may still be valid; log in again or run \"cohort token revoke %s\": %w", id, err)

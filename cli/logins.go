@@ -42,7 +42,7 @@ func (p *program) loginsPath() string {
 func (p *program) readLogins() (l logins, err error) {
 	path := p.loginsPath()
 	text, err := os.ReadFile(path)
-	if path == "" || errors.Is(err, fs.ErrNotExist) || err == nil && len(strings.TrimSpace(string(text))) == 0 {
+	if path == "" || errors.Is(err, fs.ErrNotExist) || (err == nil && len(strings.TrimSpace(string(text))) == 0) {
 		return l, nil
 	}
 	if err != nil {

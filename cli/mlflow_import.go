@@ -114,7 +114,8 @@ func (p *program) runImport(ctx context.Context, im *importer.Importer) (importe
 		for shown := (importer.Progress{}); sleep.For(running, importProgressEvery); {
 			if progress := im.Progress(); progress != shown {
 				p.talk("%s: %s of %s; %s of artifacts transferred", progress.Phase, groupDigits(progress.Done), groupDigits(progress.Total), formatBytes(progress.Bytes))
-				if shown = progress; progress.Retry != "" {
+				shown = progress
+				if progress.Retry != "" {
 					p.talk("retrying: %s", oneLine(progress.Retry))
 				}
 			}

@@ -42,11 +42,13 @@ func splitRef(ref string) (name, version string, err error) {
 // splitAnyRef is like splitRef, but also accepts the names of external models, which may contain "@". Such a name must
 // be followed by @VERSION.
 func splitAnyRef(ref string) (name, version string, err error) {
-	name, at := ref, strings.LastIndex(ref, "@")
+	name = ref
+	at := strings.LastIndex(ref, "@")
 	if at >= 0 {
-		name, version = ref[:at], ref[at+1:]
+		name = ref[:at]
+		version = ref[at+1:]
 	}
-	if name == "" || at >= 0 && version == "" {
+	if name == "" || (at >= 0 && version == "") {
 		return "", "", usagef("%q is not a valid model reference: want NAME or NAME@VERSION", ref)
 	}
 	return name, version, nil

@@ -81,7 +81,8 @@ func deletableVersions(m wire.ModelView, keep int) (free []wire.ModelVersion) {
 		if !idle || v.Version == m.Previous || aliasesOf(m.Model, v.Version) != "" {
 			continue
 		}
-		if newer[v.External != nil]++; newer[v.External != nil] > keep {
+		newer[v.External != nil]++
+		if newer[v.External != nil] > keep {
 			free = append(free, v)
 		}
 	}

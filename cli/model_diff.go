@@ -67,7 +67,8 @@ func versionFields(s modelShown) map[string]string {
 	m := s.Lineage
 	m.Skills = nil
 	all := fields.Of(m)
-	all["stage"], all["skills"] = string(s.Stage), fmt.Sprint(len(s.Lineage.Skills))
+	all["stage"] = string(s.Stage)
+	all["skills"] = fmt.Sprint(len(s.Lineage.Skills))
 	for _, name := range s.Lineage.Skills {
 		all["skill "+name] = "there"
 	}

@@ -59,7 +59,8 @@ func (p *program) modelAliasCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			q.Model, q.Version = v.Model, v.Version
+			q.Model = v.Model
+			q.Version = v.Version
 		}
 		out, err := api.SetAlias(c.Context, q)
 		if err != nil {

@@ -61,13 +61,15 @@ func (p *program) printItems(r wire.ItemsReply) error {
 	}
 	rows := make([][]string, len(r.Items))
 	for k, i := range r.Items {
-		report, live := []string{"-", "-", "-", "-"}, []string{"-", "-"}
+		report := []string{"-", "-", "-", "-"}
+		live := []string{"-", "-"}
 		finding := ""
 		if x := i.Report; x != nil {
-			report, finding = []string{
+			report = []string{
 				groupDigits(x.Students), fmt.Sprintf("%.0f %% (%.0f to %.0f)", 100*x.Correct.Value, 100*x.Correct.Low, 100*x.Correct.High),
 				withMargin(x.Difficulty), withMargin(x.Discrimination),
-			}, x.Text
+			}
+			finding = x.Text
 		}
 		if i.Answers > 0 {
 			live = []string{groupDigits(i.Answers), fmt.Sprintf("%+.1f", i.Deviation)}

@@ -58,9 +58,11 @@ func (p *program) modelScore(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	spec.Name, spec.Score.Model = nameOf("score-"+strings.ReplaceAll(version.Model, ".", "-")), fmt.Sprintf("%s@%d", version.Model, version.Version)
+	spec.Name = nameOf("score-" + strings.ReplaceAll(version.Model, ".", "-"))
+	spec.Score.Model = fmt.Sprintf("%s@%d", version.Model, version.Version)
 	if spec.Source.Kind == settings.Attempts {
-		spec.Course, spec.KeepHistory = version.Course, version.KeepHistory
+		spec.Course = version.Course
+		spec.KeepHistory = version.KeepHistory
 	}
 	if err := readAsTrained(c, api, &version.ModelVersion, &spec); err != nil {
 		return err
@@ -93,7 +95,8 @@ func (p *program) modelScore(c *cli.Context) error {
 // scoreSpecOf returns the job that the flags describe, without its name and model.
 func scoreSpecOf(c *cli.Context) (spec jobfile.Spec, err error) {
 	spec = jobfile.DefaultSpec()
-	spec.Kind, spec.Mask.Key = "score", c.String("mask-key")
+	spec.Kind = "score"
+	spec.Mask.Key = c.String("mask-key")
 	if spec.Score, err = scoreOutputOf(c.String("to"), c.String("format")); err != nil {
 		return spec, err
 	}
@@ -105,14 +108,16 @@ func scoreSpecOf(c *cli.Context) (spec jobfile.Spec, err error) {
 	if err != nil {
 		return spec, usagef("--at %q is not a date such as 2027-06-14 or a time such as 2027-06-14T08:00:00+02:00", c.String("at"))
 	}
-	if spec.Score.At = at.Format(time.RFC3339Nano); at.Equal(now.Truncate(time.Second)) {
+	spec.Score.At = at.Format(time.RFC3339Nano)
+	if at.Equal(now.Truncate(time.Second)) {
 		spec.Score.At = jobfile.Run // use the cluster's clock, which also timestamps the attempts
 	}
 	switch events := c.String("events"); events {
 	case "":
 		err = usagef("--events is missing: name a file, dataset:ID or attempts")
 	case settings.Attempts:
-		spec.Source.Kind, spec.Data.Columns = events, settings.AttemptColumns()
+		spec.Source.Kind = events
+		spec.Data.Columns = settings.AttemptColumns()
 	default:
 		spec.Data.Events = events
 		in, _ := os.Stat(events) // a missing file is reported when it is read
@@ -134,14 +139,18 @@ func readAsTrained(c *cli.Context, api *client.Client, v *wire.ModelVersion, spe
 	if err != nil && !c.IsSet("mask-key") {
 		return fmt.Errorf("pass --mask-key, because the job file of %s cannot be read: %w", refOf(v), err)
 	}
-	if spec.Mask.Key = cmp.Or(spec.Mask.Key, trained.Mask.Key); spec.Source.Kind != "" {
+	spec.Mask.Key = cmp.Or(spec.Mask.Key, trained.Mask.Key)
+	if spec.Source.Kind != "" {
 		return nil
 	}
-	events, asTrained := spec.Data.Events, trained.Data.WithoutSkillNames()
+	events := spec.Data.Events
+	asTrained := trained.Data.WithoutSkillNames()
 	namesColumns := slices.ContainsFunc(columnFlags(), func(f cli.Flag) bool { return c.IsSet(f.Names()[0]) })
 	asTrained.Columns.Groups = nil
 	if err == nil && !namesColumns && checkLocalLog(c.Context, events, asTrained) == nil {
-		spec.Data.Columns, spec.Data.Layout, spec.Data.Encoding = asTrained.Columns, asTrained.Layout, asTrained.Encoding
+		spec.Data.Columns = asTrained.Columns
+		spec.Data.Layout = asTrained.Layout
+		spec.Data.Encoding = asTrained.Encoding
 		return nil
 	}
 	spec.Data, err = dataOf(c, events)
@@ -178,7 +187,8 @@ func scoreOutputOf(to, format string) (s jobfile.ScoreSpec, err error) {
 		}
 	}
 	byName := jobfile.ScoreFormatOf(file)
-	if s.Format = cmp.Or(format, byName, "parquet"); s.Format != "parquet" && s.Format != "csv" {
+	s.Format = cmp.Or(format, byName, "parquet")
+	if s.Format != "parquet" && s.Format != "csv" {
 		return s, usagef("--format %q is unknown; known: parquet, csv", format)
 	}
 	if s.To == "" && format == "" && strings.EqualFold(filepath.Ext(file), ".json") {

@@ -111,7 +111,7 @@ func verifyVersion(ctx context.Context, api *client.Client, v *wire.ModelVersion
 // verified. It returns false for a missing file, because that is a verification failure.
 func clusterIsSilent(err error) bool {
 	reply, ok := errors.AsType[*wire.Error](err)
-	return ok && reply.Code != wire.CodeNotFound || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
+	return (ok && reply.Code != wire.CodeNotFound) || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
 }
 
 func checkSignature(ctx context.Context, api *client.Client, v *wire.ModelVersion) (fault, err error) {

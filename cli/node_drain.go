@@ -18,7 +18,8 @@ func (p *program) drainCommand(name, usage string, drain bool) *cli.Command {
 		if err != nil {
 			return err
 		}
-		node, do := c.Args().First(), api.Undrain
+		node := c.Args().First()
+		do := api.Undrain
 		if drain {
 			do = api.Drain
 		}

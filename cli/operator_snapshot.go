@@ -259,7 +259,8 @@ func (p *program) showSnapshot(m *backup.Manifest, tokens []heldToken, damage er
 	whole := damage == nil
 	if p.format == "json" {
 		s := snapshotOf(m)
-		s.Whole, s.Tokens = &whole, tokens
+		s.Whole = &whole
+		s.Tokens = tokens
 		return p.printJSON(s)
 	}
 	if p.quiet {

@@ -92,10 +92,13 @@ func (v *verification) run(ctx context.Context, api *client.Client, q wire.Verif
 		}
 		for _, step := range r.Coordinators {
 			v.add(step)
-			files, bytes = files+step.Blobs, bytes+step.Bytes
+			files = files + step.Blobs
+			bytes = bytes + step.Bytes
 		}
-		if q.Next = r.Next; len(r.Next) == 0 {
-			v.Needed, v.Lost = r.Needed, r.Lost
+		q.Next = r.Next
+		if len(r.Next) == 0 {
+			v.Needed = r.Needed
+			v.Lost = r.Lost
 			// Remove restored blobs from the list of written-off blobs. The cluster does so too, but only after a short
 			// delay.
 			v.WrittenOff = slices.DeleteFunc(r.WrittenOff, func(b wire.LostBlob) bool {
@@ -109,10 +112,13 @@ func (v *verification) run(ctx context.Context, api *client.Client, q wire.Verif
 func (v *verification) add(step wire.VerifiedCopies) {
 	k := slices.IndexFunc(v.Coordinators, func(c wire.VerifiedCopies) bool { return c.Coordinator == step.Coordinator })
 	if k < 0 {
-		k, v.Coordinators = len(v.Coordinators), append(v.Coordinators, wire.VerifiedCopies{Coordinator: step.Coordinator})
+		k = len(v.Coordinators)
+		v.Coordinators = append(v.Coordinators, wire.VerifiedCopies{Coordinator: step.Coordinator})
 	}
 	sum := &v.Coordinators[k]
-	sum.Blobs, sum.Bytes, sum.Repaired = sum.Blobs+step.Blobs, sum.Bytes+step.Bytes, sum.Repaired+step.Repaired
+	sum.Blobs = sum.Blobs + step.Blobs
+	sum.Bytes = sum.Bytes + step.Bytes
+	sum.Repaired = sum.Repaired + step.Repaired
 	if step.Error != "" {
 		sum.Error = step.Error
 	}

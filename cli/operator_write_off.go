@@ -23,7 +23,8 @@ backup".`
 }
 
 func (p *program) writeOff(c *cli.Context) error {
-	hash, q := c.Args().First(), wire.WriteOffRequest{Reason: c.String("reason"), DryRun: true}
+	hash := c.Args().First()
+	q := wire.WriteOffRequest{Reason: c.String("reason"), DryRun: true}
 	if !lake.ValidHash(hash) {
 		return usagef("%q is not the hash of a blob: give all 64 hexadecimal digits, as \"cohort operator verify\" prints them", hash)
 	}
@@ -50,7 +51,8 @@ func (p *program) writeOff(c *cli.Context) error {
 		if err := p.confirmWriteOff(c); err != nil {
 			return err
 		}
-		result, q.DryRun = "is written off", false
+		result = "is written off"
+		q.DryRun = false
 		if r, err = api.WriteOff(c.Context, hash, q); err != nil {
 			return err
 		}

@@ -141,7 +141,9 @@ func (c *call) flag(w string, rest []string) (used int, err error) {
 		if len(rest) == 0 {
 			return 0, usagef("flag --%s needs a value", name)
 		}
-		value, set, used = rest[0], true, 1
+		value = rest[0]
+		set = true
+		used = 1
 	}
 	c.flags = append(c.flags, given{name: name, value: value, set: set})
 	return used, nil

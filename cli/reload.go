@@ -35,7 +35,9 @@ func (p *program) reloadCoordinator(c *cli.Context, n *node.CoordinatorNode, log
 		return
 	}
 	changed := changedKeys(*f, next)
-	f.Log, f.Alerts, f.Backup = next.Log, next.Alerts, next.Backup
+	f.Log = next.Log
+	f.Alerts = next.Alerts
+	f.Backup = next.Backup
 	log.reportReload(changed, changedKeys(*f, next))
 }
 

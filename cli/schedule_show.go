@@ -55,9 +55,11 @@ func (p *program) printFirings(s wire.ScheduleView) error {
 	}
 	rows := make([][]string, 0, len(s.History))
 	for _, f := range slices.Backward(s.History) {
-		status, note := string(f.State), f.Reason
+		status := string(f.State)
+		note := f.Reason
 		if f.State == wire.FiringStarted {
-			status, note = string(f.Status), f.Problem
+			status = string(f.Status)
+			note = f.Problem
 		}
 		if f.Warning != "" {
 			note = "warning: " + f.Warning

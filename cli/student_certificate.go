@@ -38,7 +38,8 @@ verification failed.`
 }
 
 func (p *program) studentCertificate(c *cli.Context) error {
-	first, file := c.Args().Get(0), c.Args().Get(1)
+	first := c.Args().Get(0)
+	file := c.Args().Get(1)
 	if first == verifyWord {
 		if file == "" {
 			return usagef("verify requires a certificate FILE")
@@ -159,7 +160,8 @@ func readBounded(path string, maxBytes int64) ([]byte, error) {
 // publicKey returns the cluster's public key with the given ID. It reads --key if that flag is set, and otherwise
 // queries the cluster.
 func (p *program) publicKey(c *cli.Context, id string) ([]byte, error) {
-	keys, from := []wire.SigningKey(nil), "the cluster"
+	keys := []wire.SigningKey(nil)
+	from := "the cluster"
 	if path := c.String("key"); path != "" {
 		text, err := readBounded(path, longestCertificate)
 		if err != nil {

@@ -42,10 +42,12 @@ func isNamedAfterStudent(ctx context.Context, path string, data jobfile.DataSpec
 	if strings.Contains(data.Columns.Student, "$file") {
 		return true
 	}
-	ids, masker := studentIDs{}, mask.New(nil)
+	ids := studentIDs{}
+	masker := mask.New(nil)
 	masker.Forgotten = ids
 	m := table.NewMapper(data.Columns, masker, table.Bounds{})
-	m.Encoding, m.Sequences = data.Encoding, data.Layout == jobfile.Sequences
+	m.Encoding = data.Encoding
+	m.Sequences = data.Layout == jobfile.Sequences
 	_ = table.Check(ctx, decode.LocalFile(path), m, checkRows) // the job reports what is wrong with the file
 	return mask.NewRedactor(func(id string) bool { return ids[id] && (len(ids) == 1 || len(id) >= distinctiveID) }).Name(name) != name
 }

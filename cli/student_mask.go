@@ -55,7 +55,8 @@ func (p *program) studentMask(c *cli.Context) error {
 	if err != nil {
 		return usagef("--key: %v", err)
 	}
-	masker, all := mask.New(key), []maskedStudent{}
+	masker := mask.New(key)
+	all := []maskedStudent{}
 	seen := map[string]bool{}
 	err = p.eachStudentID(c, func(id string) error {
 		if seen[id] && p.format != "text" {
@@ -63,7 +64,8 @@ func (p *program) studentMask(c *cli.Context) error {
 		}
 		id = strings.Clone(id)
 		masked, err := table.MaskStudent(masker, id)
-		seen[id], all = true, append(all, maskedStudent{id, masked})
+		seen[id] = true
+		all = append(all, maskedStudent{id, masked})
 		return err
 	})
 	if err != nil {
@@ -108,7 +110,8 @@ func scanStudentColumn(ctx context.Context, path, column string, visit func(id s
 		if err != nil {
 			return err
 		}
-		if column = detect.GuessColumns(header).Student; column == "" {
+		column = detect.GuessColumns(header).Student
+		if column == "" {
 			return usagef("%s: cannot detect the student column: pass --column COLUMN. The file has these columns: %s", file.Name, strings.Join(header, ", "))
 		}
 	}

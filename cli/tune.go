@@ -42,9 +42,11 @@ func (p *program) tuneList(c *cli.Context) error {
 	now := time.Now()
 	return printList(p, all, func(s wire.StudyView) string { return s.Job },
 		"JOB | NAME | STATUS | SUBMITTED | SAMPLER | TRIALS | FAILED | VALUE | BEST SETTINGS", func(s wire.StudyView) []string {
-			value, settings := "-", "-"
+			value := "-"
+			settings := "-"
 			if s.Best != nil {
-				value, settings = fmt.Sprintf("%.4f", s.Best.Value), formatSettings(s.Best.Params)
+				value = fmt.Sprintf("%.4f", s.Best.Value)
+				settings = formatSettings(s.Best.Params)
 			}
 			return []string{
 				s.Job, s.Name, string(s.Status), timeAgo(s.Submitted, now), s.Sampler,

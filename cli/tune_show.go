@@ -68,7 +68,9 @@ func (p *program) tuneTrials(c *cli.Context) error {
 }
 
 func trialRow(t wire.TrialView) []string {
-	mark, value, took := "", "-", "-"
+	mark := ""
+	value := "-"
+	took := "-"
 	if t.Best {
 		mark = "*"
 	}

@@ -42,7 +42,8 @@ func (p *program) worker(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	config.Version, config.Logger = versionText(), log.Logger
+	config.Version = versionText()
+	config.Logger = log.Logger
 	n, err := node.StartWorker(c.Context, config)
 	if err != nil {
 		return err

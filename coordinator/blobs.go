@@ -11,7 +11,8 @@ import (
 // openBlobs sets up the blob store. It is either a store that all coordinators share (Config.Blobs) or a replicated
 // store with Config.Own as the local replica.
 func (n *Node) openBlobs() {
-	if n.core.Blobs = n.cfg.Blobs; n.cfg.Own == nil {
+	n.core.Blobs = n.cfg.Blobs
+	if n.cfg.Own == nil {
 		return
 	}
 	n.replica = blobs.New(blobs.Config{

@@ -23,7 +23,8 @@ func (n *Node) checkUp() wire.Checkup {
 		LastShed: n.admission.LastShed(),
 	}
 	hash := n.consensus.StateHash()
-	c.StateIndex, c.StateHash = hash.Index, hash.Hash
+	c.StateIndex = hash.Index
+	c.StateHash = hash.Hash
 	if err := n.disk.Fault(); err != nil {
 		c.DiskFault = err.Error()
 	}

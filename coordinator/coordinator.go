@@ -288,7 +288,8 @@ func (n *Node) resumePlan() (*rejoin.Plan, error) {
 	plan, err := rejoin.Resume(n.cfg.DataDir)
 	if plan != nil {
 		plan.Keys = n.cfg.Keys
-		n.cfg.Peers, n.cfg.Join = nil, slices.Concat(n.cfg.Join, plan.Join)
+		n.cfg.Peers = nil
+		n.cfg.Join = slices.Concat(n.cfg.Join, plan.Join)
 	}
 	return plan, err
 }
@@ -309,7 +310,8 @@ func (n *Node) membershipConfig() membership.Config {
 
 // openMembership opens the stream server and then starts gossip, which advertises the stream server's addresses.
 func (n *Node) openMembership(ctx context.Context, plan *rejoin.Plan) (err error) {
-	c, m := n.cfg, n.membershipConfig()
+	c := n.cfg
+	m := n.membershipConfig()
 	m.Plan = plan
 	if c.Stream != nil {
 		n.streams, err = joblogs.Open(ctx, joblogs.Config{

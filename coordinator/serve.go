@@ -109,7 +109,8 @@ func (n *Node) serveAPI() {
 	var logs routes.Logs = joblogs.NewMemoryLogs()
 	urls := func() string { return "" }
 	if n.streams != nil {
-		logs, urls = n.streams, n.streams.URLs
+		logs = n.streams
+		urls = n.streams.URLs
 	}
 	var copies blobs.Own
 	if n.replica != nil {

@@ -40,7 +40,7 @@ type CourseFilter struct {
 
 // Includes reports whether the filter selects an attempt.
 func (f CourseFilter) Includes(a *Attempt) bool {
-	return a.Course == f.Course || f.HistoryOf != "" && (a.Model == f.HistoryOf || a.Model == "")
+	return a.Course == f.Course || (f.HistoryOf != "" && (a.Model == f.HistoryOf || a.Model == ""))
 }
 
 // ForeignIDSuffix returns the suffix that a dataset adds to the ID of an attempt from another course. IDs are unique

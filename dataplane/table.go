@@ -51,7 +51,7 @@ func (c *Column) Same(k int, d *Column, j int) bool {
 	case KindFloat:
 	}
 	x, y := c.Floats[k], d.Floats[j]
-	return x == y || x != x && y != y
+	return x == y || (x != x && y != y)
 }
 
 // Table is a small table in memory. All columns have the same length.
@@ -91,7 +91,8 @@ func (t *Table) SameColumns(o *Table) bool {
 // Append appends rows [from, to) of o, which must have the same columns.
 func (t *Table) Append(o *Table, from, to int) {
 	for k := range t.Columns {
-		c, d := &t.Columns[k], &o.Columns[k]
+		c := &t.Columns[k]
+		d := &o.Columns[k]
 		switch c.Kind {
 		case KindText:
 			c.Texts = append(c.Texts, d.Texts[from:to]...)

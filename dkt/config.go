@@ -60,7 +60,7 @@ func (c Config) Validate() error {
 	need(min(c.Beta1, c.Beta2) >= 0 && max(c.Beta1, c.Beta2) < 1, "the betas are %g and %g; they must be at least 0 and less than 1", c.Beta1, c.Beta2)
 	need(c.Clip >= 0, "clip is %g, want at least 0", c.Clip)
 	need(c.Patience >= 0, "patience is %d, want at least 0", c.Patience)
-	need(c.MinGain == 0 || c.MinGain > 0 && c.Rate.Restarts, "minimum gain is %g, want 0, or above 0 with restarts", c.MinGain)
+	need(c.MinGain == 0 || (c.MinGain > 0 && c.Rate.Restarts), "minimum gain is %g, want 0, or above 0 with restarts", c.MinGain)
 	faults = append(faults, c.Rate.Validate())
 	return errors.Join(faults...)
 }
@@ -86,7 +86,7 @@ func (r Rate) Validate() error {
 	if !(r.Base > 0) {
 		faults = append(faults, fmt.Errorf("learning rate is %g; it must be above 0", r.Base))
 	}
-	if r.Falls < 0 || r.Falls > 0 && r.Cosine {
+	if r.Falls < 0 || (r.Falls > 0 && r.Cosine) {
 		faults = append(faults, fmt.Errorf("invalid linear learning rate decay over %d epochs (cosine: %t): the number of epochs must be 0 or more, and exactly 0 with a cosine schedule", r.Falls, r.Cosine))
 	}
 	if r.Restarts && r.Falls == 0 {
@@ -106,7 +106,8 @@ func (r Rate) AtStep(epoch, step, steps int) float64 {
 	}
 	first, length := r.cycle(epoch)
 	all := length * steps
-	done, rate := (epoch-first)*steps+step, r.Base
+	done := (epoch-first)*steps + step
+	rate := r.Base
 	if done < r.Warmup {
 		rate *= float64(done+1) / float64(r.Warmup)
 	}
@@ -123,7 +124,8 @@ func (r Rate) At(epoch int) float64 {
 	if !r.Cosine {
 		return r.Base
 	}
-	at, cycle := epoch, r.Cycle
+	at := epoch
+	cycle := r.Cycle
 	for at >= cycle {
 		at -= cycle
 		cycle *= max(r.Mult, 1)

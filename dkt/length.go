@@ -9,9 +9,11 @@ func (r Rate) cycle(epoch int) (first, length int) {
 	if !r.Restarts || epoch < r.Falls {
 		return 0, r.Falls
 	}
-	first, length = r.Falls, (r.Falls+1)/2
+	first = r.Falls
+	length = (r.Falls + 1) / 2
 	for epoch >= first+length {
-		first, length = first+length, 2*length
+		first = first + length
+		length = 2 * length
 	}
 	return first, length
 }

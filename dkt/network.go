@@ -69,7 +69,8 @@ func (n *lstm) Begin(p *kernels.Params, m, v []float32, seqs []kernels.Sequence)
 // soon as they are final.
 func (n *lstm) Gradients(seqs []kernels.Sequence, d kernels.Dropout, r kernels.Reduction) error {
 	_, size := r.Seat()
-	n.sums.Stays, n.sums.OnTable = size == 1, nil
+	n.sums.Stays = size == 1
+	n.sums.OnTable = nil
 	if size > 1 {
 		n.sums.OnTable = func() { r.Start(n.sums.T()) }
 	}
@@ -87,16 +88,19 @@ const sharedRows = 1024
 // and of layer 0's input weights from the input table's sums.
 func (n *lstm) Reduce(r kernels.Reduction) error {
 	rank, size := r.Seat()
-	rest, pending := n.sums.Data, 0
+	rest := n.sums.Data
+	pending := 0
 	if size > 1 { // Gradients has already started reducing Sums.T
-		rest, pending = rest[len(n.sums.T()):], 1
+		rest = rest[len(n.sums.T()):]
+		pending = 1
 	}
 	r.Start(rest)
 	if err := r.Wait(); err != nil {
 		return err
 	}
 	if len(n.sums.Rows) < sharedRows || n.sums.Shape.Direct() {
-		rank, size = 0, 1
+		rank = 0
+		size = 1
 	}
 	if err := n.DeriveShare(n.params, &n.sums, rank, size, &n.derived); err != nil {
 		return err

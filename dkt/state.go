@@ -71,7 +71,7 @@ func (s *State) Extend(c Config) { s.Done = s.isOver(c) }
 
 // isOver reports whether training should stop instead of starting another epoch.
 func (s *State) isOver(c Config) bool {
-	return s.Epoch >= c.Epochs || c.Patience > 0 && s.Since >= c.Patience || c.hasStalled(s.History)
+	return s.Epoch >= c.Epochs || (c.Patience > 0 && s.Since >= c.Patience) || c.hasStalled(s.History)
 }
 
 // StepReport is what an Observer gets after each step.

@@ -158,7 +158,8 @@ func (t *trainer) runEpoch(ctx context.Context) error {
 // runStep runs one step on the current batch: this member computes its share, the members reduce
 // the sums, and each updates its weights. steps is the number of steps of the epoch.
 func (t *trainer) runStep(ctx context.Context, steps int) error {
-	st, n := t.st, t.n
+	st := t.st
+	n := t.n
 	if err := n.Begin(st.Params, st.Moment1, st.Moment2, t.current.all); err != nil {
 		return err
 	}
@@ -189,7 +190,8 @@ func (t *trainer) runStep(ctx context.Context, steps int) error {
 		return err
 	}
 	counts := n.Counters()
-	answers, loss := counts[kernels.CountAnswers], counts[kernels.CountLoss]
+	answers := counts[kernels.CountAnswers]
+	loss := counts[kernels.CountLoss]
 	t.st.Answers += answers
 	t.st.Loss += loss
 	t.st.Step++
@@ -251,7 +253,8 @@ func (st *State) NextAdam(c Config) kernels.AdamStep { return st.nextAdam(c, c.R
 
 // nextAdam is like NextAdam for the given learning rate.
 func (st *State) nextAdam(c Config, rate float64) kernels.AdamStep {
-	b1, b2 := cmp.Or(c.Beta1, beta1), cmp.Or(c.Beta2, beta2)
+	b1 := cmp.Or(c.Beta1, beta1)
+	b2 := cmp.Or(c.Beta2, beta2)
 	st.Power1 = float64(st.Power1 * b1)
 	st.Power2 = float64(st.Power2 * b2)
 	return kernels.AdamStep{
@@ -280,7 +283,9 @@ func (t *trainer) finishEpoch(ctx context.Context, steps int) error {
 		Answers: st.Answers, Valid: valid,
 	}
 	st.Epoch++
-	st.Step, st.Loss, st.Answers = 0, 0, 0
+	st.Step = 0
+	st.Loss = 0
+	st.Answers = 0
 	report.Best = st.recordValidation(valid, t.c)
 	if report.Best && t.d.Best != nil {
 		*t.d.Best = Validation{Weights: st.BestHash, Logits: logits}
@@ -294,7 +299,8 @@ func (t *trainer) finishEpoch(ctx context.Context, steps int) error {
 // is the best so far.
 func (st *State) recordValidation(valid metric.Binary, c Config) bool {
 	if st.Best == nil || valid.AUC > st.Mark+c.MinDelta {
-		st.Mark, st.Since = valid.AUC, 0
+		st.Mark = valid.AUC
+		st.Since = 0
 	} else {
 		st.Since++
 	}
@@ -305,6 +311,7 @@ func (st *State) recordValidation(valid metric.Binary, c Config) bool {
 	copying.Go(func() { st.Best = &kernels.Params{Shape: st.Params.Shape, Data: slices.Clone(st.Params.Data)} })
 	st.BestHash = kernels.HashWeights(st.Params)
 	copying.Wait()
-	st.BestEpoch, st.BestValid = st.Epoch, valid
+	st.BestEpoch = st.Epoch
+	st.BestValid = valid
 	return true
 }

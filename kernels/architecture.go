@@ -127,7 +127,8 @@ func (lstm) Init(p *Params, seed uint32) {
 		}
 		tensor++
 	}
-	own, kinds := p.E()[:2*s.Skills*s.RowWidth()], p.E()[2*s.Skills*s.RowWidth():]
+	own := p.E()[:2*s.Skills*s.RowWidth()]
+	kinds := p.E()[2*s.Skills*s.RowWidth():]
 	bound := 1 / math.Sqrt(float64(s.Hidden))
 	one := func(w [4]uint32) float64 { return UniformWithin(bound, w[0]) }
 	embed := one

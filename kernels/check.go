@@ -22,7 +22,8 @@ func NewCheck(s Shape) Check { return Check{s, NewPlaces(s.Rows()), NewPlaces(s.
 // Sequences returns an error if a sequence is empty, if its In and Ask differ in length, or if it
 // has an id that is out of range for the shape.
 func (c *Check) Sequences(seqs []Sequence) error {
-	rows, asks := uint32(c.shape.Rows()), uint32(c.shape.Asks())
+	rows := uint32(c.shape.Rows())
+	asks := uint32(c.shape.Asks())
 	for _, s := range seqs {
 		if len(s.In) == 0 || len(s.In) != len(s.Ask) {
 			return fmt.Errorf("sequence %d has %d interactions, but %d target skills", s.ID, len(s.In), len(s.Ask))
@@ -77,7 +78,7 @@ func (c *Check) Places(g *Sums) error {
 func (p *Places) assign(ids []int32) bool {
 	p.Clear()
 	for n, id := range ids {
-		if id < 0 || int(id) >= len(p.at) || n > 0 && id <= ids[n-1] {
+		if id < 0 || int(id) >= len(p.at) || (n > 0 && id <= ids[n-1]) {
 			return false
 		}
 		p.Add(id)

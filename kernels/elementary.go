@@ -115,7 +115,8 @@ func CosPi(x float64) float64 {
 		x = 2 - x
 	}
 	if x > 0.5 {
-		x, sign = 1-x, -1
+		x = 1 - x
+		sign = -1
 	}
 	if x > 0.25 {
 		return sign * sine(float64(piHigh*(0.5-x)))

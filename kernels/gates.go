@@ -73,7 +73,8 @@ func Tanh(x float32) float32 {
 	var y float32
 	if a < TanhSplit {
 		z := a * a
-		odd, even := TanhOdd(), TanhEven()
+		odd := TanhOdd()
+		even := TanhEven()
 		y = float32(a*horner(odd[:], z)) / horner(even[:], z)
 	} else {
 		y = 1 + -2/(exp32(a+a)+1)

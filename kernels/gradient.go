@@ -92,17 +92,22 @@ func (d *Gradient) Norm() float64 { return Norm(d.Spans()) }
 // of 256 entries of Params.Data, and then the blocks are added in ascending order.
 func Norm(spans iter.Seq2[int, []float32]) float64 {
 	const block = 256
-	total, sum, current := 0.0, 0.0, 0
+	total := 0.0
+	sum := 0.0
+	current := 0
 	for at, part := range spans {
 		for len(part) > 0 {
 			if at/block != current {
-				total, sum, current = total+sum, 0, at/block
+				total = total + sum
+				sum = 0
+				current = at / block
 			}
 			n := min(len(part), block-at%block)
 			for _, g := range part[:n] {
 				sum += float64(float64(g) * float64(g))
 			}
-			at, part = at+n, part[n:]
+			at = at + n
+			part = part[n:]
 		}
 	}
 	return math.Sqrt(total + sum)

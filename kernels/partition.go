@@ -24,7 +24,8 @@ func (d *Partitioner) Deal(seqs []Sequence, members int) [][]int {
 // positive. Each sequence goes to the member that would finish it first.
 func (d *Partitioner) DealBy(seqs []Sequence, shares []int) [][]int {
 	members := len(shares)
-	d.order, d.load = d.order[:0], append(d.load[:0], make([]int, members)...)
+	d.order = d.order[:0]
+	d.load = append(d.load[:0], make([]int, members)...)
 	for k := range seqs {
 		d.order = append(d.order, k)
 	}

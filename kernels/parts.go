@@ -18,7 +18,9 @@ type Vocabulary struct {
 
 // Shape returns s with Skills, Levels and Kinds set to those of the vocabulary.
 func (v Vocabulary) Shape(s Shape) Shape {
-	s.Skills, s.Levels, s.Kinds = v.Skills, v.Levels, 0
+	s.Skills = v.Skills
+	s.Levels = v.Levels
+	s.Kinds = 0
 	if v.Levels+v.Paces > 0 {
 		s.Kinds = 2 * max(v.Levels, 1) * max(v.Paces, 1)
 	}

@@ -78,7 +78,8 @@ func (g *Sums) Len() int { return g.headOffset() + len(g.Asked)*(g.Shape.Hidden+
 
 // layerOffset returns the offset of layer l in Data; for l = Layers, the end of the last layer.
 func (g *Sums) layerOffset(l int) int {
-	s, at := g.Shape, len(g.Rows)*g.Shape.Width()
+	s := g.Shape
+	at := len(g.Rows) * g.Shape.Width()
 	for k := range l {
 		at += s.Hidden * s.Width()
 		if k > 0 {
@@ -139,7 +140,8 @@ type Derived struct {
 
 // Reset sizes d for the given number of rows and sets all entries to zero.
 func (d *Derived) Reset(s Shape, rows int) {
-	d.Shape, d.Rows = s, rows
+	d.Shape = s
+	d.Rows = rows
 	d.Data = slices.Grow(d.Data[:0], d.Len())[:d.Len()]
 	clear(d.Data)
 }

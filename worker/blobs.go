@@ -43,7 +43,8 @@ func (p *retryingBlobs) retry(ctx context.Context, what string, f func() error) 
 			return err
 		}
 		if e, ok := errors.AsType[*wire.Error](err); ok && e.Code == wire.CodeInternal {
-			if internal++; internal == maxInternalErrors {
+			internal++
+			if internal == maxInternalErrors {
 				return err
 			}
 		}

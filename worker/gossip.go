@@ -22,7 +22,8 @@ func (n *Node) startGossip(ctx context.Context) error {
 		return nil
 	}
 	c := *n.cfg.Gossip
-	c.Name, c.Logger = n.cfg.ID, n.log
+	c.Name = n.cfg.ID
+	c.Logger = n.log
 	c.Meta = gossip.Meta{Role: string(wire.RoleWorker), Version: n.cfg.Version}
 	g, err := gossip.New(c)
 	if err != nil {

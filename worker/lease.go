@@ -137,7 +137,8 @@ func (n *Node) renewOnce(ctx context.Context, session string) (gone bool, err er
 	if reply.Gone {
 		return true, nil
 	}
-	lost, revoked := map[wire.TokenOf]bool{}, []*runningTask{}
+	lost := map[wire.TokenOf]bool{}
+	revoked := []*runningTask{}
 	for _, t := range reply.Lost {
 		lost[t] = true
 	}

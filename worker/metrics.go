@@ -37,7 +37,8 @@ func (c *collector) Collect(ch chan<- prometheus.Metric) {
 	default:
 	}
 	c.node.mu.Lock()
-	tasks, draining := len(c.node.tasks), 0.0
+	tasks := len(c.node.tasks)
+	draining := 0.0
 	if c.node.draining {
 		draining = 1
 	}

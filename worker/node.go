@@ -153,7 +153,8 @@ func (n *Node) Close() error {
 	err := errors.Join(n.hub.Close(), n.gossipClient.close())
 	n.mu.Lock()
 	conn := n.ownStream
-	n.ownStream, n.fetcher = nil, nil
+	n.ownStream = nil
+	n.fetcher = nil
 	n.mu.Unlock()
 	if conn != nil {
 		conn.Close()
@@ -172,7 +173,8 @@ func (n *Node) runSessions(ctx context.Context) {
 		n.runSession(ctx, session)
 		n.tasksWG.Wait()
 		n.mu.Lock()
-		n.tasks, n.viewIndex = map[string]*runningTask{}, 0
+		n.tasks = map[string]*runningTask{}
+		n.viewIndex = 0
 		n.mu.Unlock()
 	}
 }
@@ -238,7 +240,8 @@ func (n *Node) mustRegisterAgain(level int) bool {
 func (n *Node) applyRegistration(reply wire.RegisterReply) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.viewIndex, n.featureLevel = max(n.viewIndex, reply.Index), reply.Level
+	n.viewIndex = max(n.viewIndex, reply.Index)
+	n.featureLevel = reply.Level
 	n.gossipClient.setCoordinators(reply.Gossip)
 	if n.streamURL != reply.Stream && n.cfg.Stream == nil {
 		n.streamURL = reply.Stream
@@ -277,7 +280,8 @@ func (n *Node) shardFetcher(ctx context.Context) *fetch.Fetcher {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.fetcher == nil || n.fetcherStream != conn {
-		n.fetcher, n.fetcherStream = fetch.New(n.cfg.cacheDir(), n.cfg.Blobs, conn, n.log).WithKeys(n.cfg.Keys), conn
+		n.fetcher = fetch.New(n.cfg.cacheDir(), n.cfg.Blobs, conn, n.log).WithKeys(n.cfg.Keys)
+		n.fetcherStream = conn
 	}
 	return n.fetcher
 }
@@ -291,7 +295,8 @@ func (n *Node) fetchShards(ctx context.Context, set string) (*lake.ShardSet, *pa
 // nil if there is no stream; shards are then read from the lake.
 func (n *Node) streamConn(ctx context.Context) *stream.Conn {
 	n.mu.Lock()
-	url, conn := n.streamURL, n.cfg.Stream
+	url := n.streamURL
+	conn := n.cfg.Stream
 	if n.ownStream != nil {
 		conn = n.ownStream
 	}

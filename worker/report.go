@@ -67,7 +67,8 @@ func (r *reports) setProgress(token wire.TokenOf, p wire.Progress) {
 	e := r.entryFor(token)
 	e.add(p.Lines...)
 	p.Lines = nil
-	p.Task, p.Token = token.Task, token.Token
+	p.Task = token.Task
+	p.Token = token.Token
 	e.progress = p
 }
 
@@ -161,9 +162,14 @@ func (r *reports) take(token wire.TokenOf) (p wire.Progress, dropped int, ok boo
 	if e == nil || !e.changed {
 		return p, 0, false
 	}
-	p, dropped = e.progress, e.dropped
-	p.Task, p.Token, p.Lines = token.Task, token.Token, e.lines
-	e.lines, e.dropped, e.changed = nil, 0, false
+	p = e.progress
+	dropped = e.dropped
+	p.Task = token.Task
+	p.Token = token.Token
+	p.Lines = e.lines
+	e.lines = nil
+	e.dropped = 0
+	e.changed = false
 	return p, dropped, true
 }
 

@@ -43,7 +43,8 @@ func startRoundRequester(ctx context.Context, api Coordinator, token wire.TokenO
 func (q *roundRequester) set(request *wire.RoundRequest) {
 	if request != nil {
 		copied := *request
-		copied.Task, copied.Token = q.token.Task, q.token.Token
+		copied.Task = q.token.Task
+		copied.Token = q.token.Token
 		request = &copied
 	}
 	q.mu.Lock()

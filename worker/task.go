@@ -68,7 +68,8 @@ func (n *Node) runTask(base, work context.Context, t *runningTask) {
 		n.reports.forget(t.token())
 		return
 	}
-	result.Task, result.Token = t.a.Task.ID, t.a.Task.Token
+	result.Token = t.a.Task.Token
+	result.Task = t.a.Task.ID
 	if err != nil {
 		result.Cause = causeOf(work, err)
 		result.DiscardState = train.DiscardsState(err)

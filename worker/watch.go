@@ -29,7 +29,8 @@ func (n *Node) watchAssignments(ctx context.Context, session string) {
 			b.wait(ctx) // the reply came from a lagging follower
 			continue
 		}
-		b, index = backoff{}, reply.Index
+		b = backoff{}
+		index = reply.Index
 	}
 }
 

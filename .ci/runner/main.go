@@ -55,7 +55,8 @@ func runTier(ctx context.Context, soak bool, names []string) error {
 	}
 	r := runner{out: os.Stdout, reports: "bin/reports", deadline: suiteDeadline, limit: timeLimit, minCoverage: minCoverage}
 	if soak {
-		r.deadline, r.limit = soakDeadline, 0
+		r.deadline = soakDeadline
+		r.limit = 0
 	}
 	for _, s := range allSuites() {
 		if s.coverage {

@@ -115,7 +115,8 @@ func (r runner) runCommand(ctx context.Context, s suite, out io.Writer) result {
 	defer cancel()
 	deadline, _ := ctx.Deadline()
 	cmd := exec.CommandContext(ctx, "nice", "-n", s.niceness(), "bash", "-euo", "pipefail", "-c", s.command)
-	cmd.Stdout, cmd.Stderr = out, out
+	cmd.Stdout = out
+	cmd.Stderr = out
 	// This process's environment comes after the suite's, so the user can override the suite's iteration counts.
 	// TEST_TIMEOUT expires before the deadline, so that "go test" can print the stacks of a test that hangs.
 	report := filepath.Join(r.reports, s.name)

@@ -26,7 +26,8 @@ func selectSuites(all []suite, soak bool, names []string) ([]suite, error) {
 	if soak {
 		for k := range selected {
 			s := &selected[k]
-			s.env, s.lane = strings.Fields(s.soakEnv), alone // measurements need a quiet machine
+			s.env = strings.Fields(s.soakEnv)
+			s.lane = alone // measurements need a quiet machine
 		}
 	}
 	return selected, nil

@@ -58,7 +58,8 @@ func lowPrioritySuites() []suite {
 		},
 	}
 	for k := range suites {
-		suites[k].lane, suites[k].lowPriority = busy, true
+		suites[k].lane = busy
+		suites[k].lowPriority = true
 	}
 	return suites
 }

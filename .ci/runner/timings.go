@@ -43,7 +43,8 @@ func printSlowest(w io.Writer, dir string) error {
 		if err != nil {
 			return err
 		}
-		packages, tests = append(packages, p...), append(tests, t...)
+		packages = append(packages, p...)
+		tests = append(tests, t...)
 	}
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "SLOWEST PACKAGES\tSUITE\tWALL SECONDS\tCPU SECONDS")
@@ -71,15 +72,18 @@ func readTimings(file string) (packages, tests []timing, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	byPackage, byTest := map[string]timing{}, map[string]timing{}
+	byPackage := map[string]timing{}
+	byTest := map[string]timing{}
 	for line := range bytes.Lines(content) {
 		var e event
 		if json.Unmarshal(line, &e) != nil { // a suite that was killed may leave half a line
 			continue
 		}
-		sums, name := byPackage, strings.TrimPrefix(e.Package, "cohort/")
+		sums := byPackage
+		name := strings.TrimPrefix(e.Package, "cohort/")
 		if e.Test != "" {
-			sums, name = byTest, name+" "+e.Test
+			sums = byTest
+			name = name + " " + e.Test
 		}
 		if !strings.Contains(e.Test, "/") {
 			sums[name] = timing{

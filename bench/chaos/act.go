@@ -45,7 +45,8 @@ func (t *Trial) act(ctx context.Context, e Event, undo bool) error {
 func (t *Trial) leader(ctx context.Context) (id string) {
 	err := poll(ctx, func() error {
 		s, err := t.API.Status(ctx)
-		if id = s.Leader; err == nil && id == "" {
+		id = s.Leader
+		if err == nil && id == "" {
 			err = errors.New("nobody leads")
 		}
 		return err

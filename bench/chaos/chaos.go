@@ -62,7 +62,8 @@ func (l Layout) Configure(binary, dir string) (*Cluster, error) {
 		}
 		c.Addrs = append(c.Addrs, ports[0])
 	}
-	c.HTTP, c.API = c.Addrs[0], client.New(c.Addrs, client.Options{Actor: "chaos"})
+	c.HTTP = c.Addrs[0]
+	c.API = client.New(c.Addrs, client.Options{Actor: "chaos"})
 	for k := range l.Workers {
 		id := WorkerID(k)
 		text, err := l.worker(id, k, c.Addrs)

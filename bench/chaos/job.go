@@ -32,7 +32,8 @@ func (c *Cluster) Command(ctx context.Context, args ...string) (string, error) {
 func (c *Cluster) Run(ctx context.Context, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, c.Binary, args...)
 	var out, stderr bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &stderr
+	cmd.Stdout = &out
+	cmd.Stderr = &stderr
 	if err := cmd.Run(); err != nil {
 		return out.String(), fmt.Errorf("cohort %s: %w: %s", strings.Join(args, " "), err, strings.TrimSpace(stderr.String()))
 	}

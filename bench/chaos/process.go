@@ -71,12 +71,16 @@ func (c *Cluster) Start(ids ...string) error {
 			return fmt.Errorf("start %s: %w", id, err)
 		}
 		cmd := exec.Command(c.Binary, p.args...) //nolint:noctx // outlives any one call; Signal and Close end it
-		cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = c.Dir, c.Env, out, out
+		cmd.Dir = c.Dir
+		cmd.Env = c.Env
+		cmd.Stdout = out
+		cmd.Stderr = out
 		if err := cmd.Start(); err != nil {
 			return errors.Join(fmt.Errorf("start %s: %w", id, err), out.Close())
 		}
 		done := make(chan struct{})
-		p.cmd, p.done = cmd, done
+		p.cmd = cmd
+		p.done = done
 		go func() {
 			defer close(done)
 			_ = cmd.Wait()                                           // the exit status is logged below

@@ -78,7 +78,9 @@ func (t *Trial) Run(ctx context.Context, m Model, workers int, s Schedule) (o Ou
 	err = errors.Join(err, <-played)
 	lost, ledgerErr := book.missing(ctx)
 	steps, stepsErr := t.Steps(id)
-	o.Job, o.Took, o.Stalls = job, took, findStalls(steps, o.Hits, workers)
+	o.Job = job
+	o.Took = took
+	o.Stalls = findStalls(steps, o.Hits, workers)
 	o.Faults = append(wentBack(steps), o.broken(lost)...)
 	return o, errors.Join(err, ledgerErr, stepsErr)
 }

@@ -71,7 +71,8 @@ func (c *Client) Do(ctx context.Context, q Request, read func(*http.Response) er
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	s, start := c.beginRequest(q.Host), time.Now()
+	s := c.beginRequest(q.Host)
+	start := time.Now()
 	defer c.endRequest(s)
 	deadline := start.Add(c.config.Timeout)
 	if err := s.takeSlot(ctx, deadline); err != nil {

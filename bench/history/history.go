@@ -49,7 +49,8 @@ func (h *History) Append(log, value string, do func() error) error {
 func (h *History) change(of map[string][]porcupine.Operation, key, value string, do func() error) error {
 	o := porcupine.Operation{Input: change(value), Call: h.now()}
 	err := do()
-	if o.Return = h.now(); err != nil {
+	o.Return = h.now()
+	if err != nil {
 		o.Return = never
 	}
 	h.add(of, key, o)

@@ -48,7 +48,8 @@ func placeInLog(key string, ops []porcupine.Operation, found []string) (placed [
 	counts := 0
 	for _, o := range ops {
 		if o.Input == nil {
-			placed, counts = append(placed, o), counts+1
+			placed = append(placed, o)
+			counts = counts + 1
 			continue
 		}
 		value := string(o.Input.(change))

@@ -20,7 +20,8 @@ type predictor struct {
 func (p *predictor) add(q wire.Question, correct bool, at int64) {
 	a := p.input(q)
 	a.Right = correct
-	a.Asked, a.Answered = at, at
+	a.Asked = at
+	a.Answered = at
 	p.pending = append(p.pending, a)
 }
 

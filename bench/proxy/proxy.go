@@ -105,7 +105,8 @@ func (n *Network) sender(node string) *sender {
 // carry forwards a caller's connection to the target node. It returns when both sides have closed, one side fails, or
 // the link is reset.
 func (n *Network) carry(from net.Conn, caller, node, target string) {
-	there, back := n.link(caller, node), n.link(node, caller)
+	there := n.link(caller, node)
+	back := n.link(node, caller)
 	defer from.Close() //nolint:errcheck // the connection is finished
 	ctx, cancel := context.WithCancel(n.ctx)
 	defer cancel()

@@ -89,7 +89,9 @@ func reportPairs(out io.Writer, before, after [][]float64) error {
 	for row, name := range comparedRows() {
 		var olds, news, ratios []float64
 		for k := range before {
-			olds, news, ratios = append(olds, before[k][row]), append(news, after[k][row]), append(ratios, after[k][row]/before[k][row])
+			olds = append(olds, before[k][row])
+			news = append(news, after[k][row])
+			ratios = append(ratios, after[k][row]/before[k][row])
 		}
 		text = fmt.Appendf(text, "%s\t%.3f\t%.3f\t%.2f\t%.2f to %.2f\n", name, 1e3*median(olds), 1e3*median(news), median(ratios), slices.Min(ratios), slices.Max(ratios))
 	}

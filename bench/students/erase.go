@@ -66,7 +66,8 @@ func (c *cluster) erase(ctx context.Context, student int) error {
 			return false, err
 		}
 		if len(r.Disks) > 0 && !backdated {
-			backdated, err = true, c.backdateBlobs()
+			backdated = true
+			err = c.backdateBlobs()
 		}
 		return len(r.Disks) == 0, err
 	})

@@ -30,7 +30,8 @@ type step struct {
 
 func (c *cluster) runSteps(ctx context.Context, into *costs, steps ...step) error {
 	for _, s := range steps {
-		began, before := time.Now(), c.cpu(c.IDs()...)
+		began := time.Now()
+		before := c.cpu(c.IDs()...)
 		if err := s.run(ctx, into); err != nil {
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
@@ -92,7 +93,8 @@ deploy: {replicas: 1, p99_ms: 60000, calibration: 1}
 
 // rebuildAndDeploy trains and deploys the model while the coordinators rebuild their indexes.
 func (c *cluster) rebuildAndDeploy(ctx context.Context, into *costs) error {
-	before, began := c.cpu(c.coordinators[0]), time.Now()
+	before := c.cpu(c.coordinators[0])
+	began := time.Now()
 	if err := c.Start(worker); err != nil {
 		return err
 	}
@@ -103,7 +105,8 @@ func (c *cluster) rebuildAndDeploy(ctx context.Context, into *costs) error {
 	if err := c.awaitIndex(ctx); err != nil {
 		return err
 	}
-	into.rebuild, into.rebuildElapsed = c.cpu(c.coordinators[0])-before, time.Since(began).Seconds()
+	into.rebuild = c.cpu(c.coordinators[0]) - before
+	into.rebuildElapsed = time.Since(began).Seconds()
 	c.log.Info("the index is rebuilt", "elapsed", time.Since(began).Round(100*time.Millisecond))
 	if err := c.awaitJob(ctx, job.ID); err != nil {
 		return err

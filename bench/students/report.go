@@ -68,7 +68,8 @@ func report(out io.Writer, o options, small, large costs) error {
 	}
 	var exceeded []string
 	for _, r := range rowsOf(small, large) {
-		second, ratio := fmt.Sprintf("%.2f", r.large), "-"
+		second := fmt.Sprintf("%.2f", r.large)
+		ratio := "-"
 		if r.smallOnly {
 			second = "-"
 		} else if r.small > 0 {
@@ -76,7 +77,8 @@ func report(out io.Writer, o options, small, large costs) error {
 		}
 		limit, ok := r.check()
 		if !ok {
-			limit, exceeded = limit+": EXCEEDED", append(exceeded, r.name)
+			limit = limit + ": EXCEEDED"
+			exceeded = append(exceeded, r.name)
 		} else if limit != "" {
 			limit += ": ok"
 		}

@@ -86,7 +86,8 @@ func (c *cluster) measureRequests(ctx context.Context, into *costs) error {
 
 // measureStudents reads n students who are in no cache, and then records single attempts for the same students.
 func (c *cluster) measureStudents(ctx context.Context, into *costs, t traffic, n, attemptsEach int, student func(k int) int) (err error) {
-	read, singleAttempts := 0, attemptsEach*n
+	read := 0
+	singleAttempts := attemptsEach * n
 	into.coldRead, read, err = c.costPerRead(ctx, t, n, func(ctx context.Context, k int) error {
 		view, err := c.API.Student(ctx, modelName, studentID(student(k)))
 		if err == nil && (view.Model == nil || view.Answers != attemptsPerStudent) {
@@ -129,7 +130,8 @@ func (c *cluster) sendLiveAttempts(ctx context.Context) error {
 
 // send records n new attempts of a student in one request.
 func (c *cluster) send(ctx context.Context, student, n int) error {
-	random, all := rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), make([]wire.Attempt, n)
+	random := rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))
+	all := make([]wire.Attempt, n)
 	for k := range all {
 		all[k] = newAttempt(random, student)
 	}

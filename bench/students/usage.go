@@ -21,7 +21,8 @@ func (c *cluster) cpu(ids ...string) (seconds float64) {
 
 // load returns the CPU seconds per second that each node uses during the next interval, and their sum.
 func (c *cluster) load(ctx context.Context, interval time.Duration) (byNode map[string]float64, sum float64) {
-	byNode, began := map[string]float64{}, time.Now()
+	byNode = map[string]float64{}
+	began := time.Now()
 	for _, id := range c.IDs() {
 		byNode[id] = c.cpu(id)
 	}
@@ -55,7 +56,8 @@ func (c *cluster) measureIdle(ctx context.Context) error {
 // cost runs the given function, and returns the CPU seconds that all nodes spend on it, including the background
 // activity that it causes. It subtracts the idle load.
 func (c *cluster) cost(ctx context.Context, work func() error) (float64, error) {
-	before, began := c.cpu(c.IDs()...), time.Now()
+	before := c.cpu(c.IDs()...)
+	began := time.Now()
 	if err := work(); err != nil {
 		return 0, err
 	}
@@ -75,7 +77,8 @@ func (c *cluster) measureDisk() (u diskUsage, err error) {
 	for _, s := range c.sealed {
 		missing[s.Hash] = true
 	}
-	dir, n := filepath.Join(c.Dir, c.coordinators[0]), float64(c.attempts())
+	dir := filepath.Join(c.Dir, c.coordinators[0])
+	n := float64(c.attempts())
 	err = errors.Join(
 		walkFiles(filepath.Join(dir, "gateway"), func(_ string, f fs.FileInfo) error {
 			u.index += float64(f.Size()) / n

@@ -46,7 +46,8 @@ func (w workload) attempts() int { return w.students * attemptsPerStudent }
 func (w workload) segments() iter.Seq[[]wire.Attempt] {
 	return func(yield func([]wire.Attempt) bool) {
 		random := rand.New(rand.NewPCG(1, 2))
-		segment, seq := make([]wire.Attempt, 0, segmentLength), 0
+		segment := make([]wire.Attempt, 0, segmentLength)
+		seq := 0
 		for first := 0; first < w.students; first += w.active {
 			for _, k := range random.Perm(min(w.active, w.students-first) * attemptsPerStudent) {
 				seq++
@@ -66,7 +67,10 @@ func (w workload) segments() iter.Seq[[]wire.Attempt] {
 func (w workload) sealedAttempt(random *rand.Rand, student, seq int) wire.Attempt {
 	a := newAttempt(random, student)
 	age := time.Duration(w.attempts()-seq)*attemptInterval + time.Duration(random.Int64N(int64(attemptInterval)))
-	a.Student, a.Seq, a.Time, a.Model = studentID(student), uint64(seq), w.end.Add(-age).UnixMicro(), modelName
+	a.Student = studentID(student)
+	a.Seq = uint64(seq)
+	a.Time = w.end.Add(-age).UnixMicro()
+	a.Model = modelName
 	return a
 }
 
@@ -74,7 +78,8 @@ func (w workload) sealedAttempt(random *rand.Rand, student, seq int) wire.Attemp
 func newAttempt(random *rand.Rand, student int) wire.Attempt {
 	skill := (student + random.IntN(skillsPerStudent)) % skills
 	item := skill*itemsPerSkill + random.IntN(itemsPerSkill)
-	ability, difficulty := float64(student%7)/2-1, float64(item%9)/3-1.5
+	ability := float64(student%7)/2 - 1
+	difficulty := float64(item%9)/3 - 1.5
 	return wire.Attempt{
 		ID: newUUID(random), Skill: strconv.Itoa(skill), Item: "q" + strconv.Itoa(item),
 		Correct: random.Float64() < 1/(1+math.Exp(difficulty-ability)), Elapsed: 2_000 + random.Int64N(60_000),

@@ -49,7 +49,8 @@ func Read(path string) (*Folder, error) {
 	if err != nil {
 		return nil, err
 	}
-	f, faults := &Folder{}, []jobfile.Fault{}
+	f := &Folder{}
+	faults := []jobfile.Fault{}
 	for _, one := range paths {
 		err := f.add(one)
 		if spec, ok := errors.AsType[*jobfile.SpecError](err); ok {
@@ -58,7 +59,8 @@ func Read(path string) (*Folder, error) {
 			faults = append(faults, jobfile.Fault{Where: one, Text: err.Error()})
 		}
 	}
-	if faults = append(faults, f.findTwins()...); len(faults) > 0 {
+	faults = append(faults, f.findTwins()...)
+	if len(faults) > 0 {
 		return nil, &jobfile.SpecError{Faults: faults}
 	}
 	return f, nil

@@ -83,7 +83,8 @@ func (p *Planner) planAlerts(ctx context.Context, f *Folder) ([]Change, error) {
 	case "":
 		c.Action = Create
 	default:
-		c.Action, c.Fields = Update, fields.Compare(fields.OfYAML(current.Text), fields.OfYAML(f.alerts.text))
+		c.Action = Update
+		c.Fields = fields.Compare(fields.OfYAML(current.Text), fields.OfYAML(f.alerts.text))
 	}
 	c.do = func(ctx context.Context) error {
 		_, err := p.API.PutAlertSettings(ctx, wire.PutAlertSettings{Text: f.alerts.text, CheckIndex: current.ModifyIndex})
@@ -124,7 +125,8 @@ func (p *Planner) planSchedules(ctx context.Context, f *Folder) ([]Change, error
 
 func (p *Planner) planSchedule(ctx context.Context, s scheduleFile, stored map[string]wire.ScheduleView) (c Change, err error) {
 	c = Change{What: "schedule", Name: s.spec.Name, File: s.path, Action: Create}
-	spec, dir := s.spec, filepath.Dir(s.path)
+	spec := s.spec
+	dir := filepath.Dir(s.path)
 	if err := p.Resolve(ctx, &spec, dir, false); err != nil {
 		return c, err
 	}
@@ -138,7 +140,8 @@ func (p *Planner) planSchedule(ctx context.Context, s scheduleFile, stored map[s
 		c.Action = Keep
 		return c, nil
 	case there:
-		c.Action, c.Fields = Update, fields.Compare(fields.OfYAML(had.Spec), fields.OfYAML(text))
+		c.Action = Update
+		c.Fields = fields.Compare(fields.OfYAML(had.Spec), fields.OfYAML(text))
 	}
 	if _, err := p.API.Plan(ctx, text); err != nil { // let the coordinators validate the file too, because they may run a different release
 		return c, err //nolint:wrapcheck // the error already describes the problem
@@ -169,7 +172,8 @@ func (p *Planner) planDeployment(ctx context.Context, f deploymentFile) (c Chang
 	c = Change{What: "deployment", Name: model, File: f.path, Action: Create}
 	v, err := p.API.Version(ctx, model, f.Deployment.Version)
 	if reply, ok := errors.AsType[*wire.Error](err); ok && reply.Code == wire.CodeNotFound {
-		c.Action, c.Why = Wait, fmt.Sprintf("model %s has no version %s yet", model, f.Deployment.Version)
+		c.Action = Wait
+		c.Why = fmt.Sprintf("model %s has no version %s yet", model, f.Deployment.Version)
 		return c, nil
 	}
 	if err != nil {
@@ -185,8 +189,11 @@ func (p *Planner) planDeployment(ctx context.Context, f deploymentFile) (c Chang
 			served = busiestVersion(current.Routes)
 		}
 		before, after := fields.Of(current.Spec), fields.Of(f.Deploy)
-		before["version"], after["version"] = fmt.Sprint(served), fmt.Sprint(v.Version)
-		if c.Action, c.Fields = Update, fields.Compare(before, after); len(c.Fields) == 0 {
+		before["version"] = fmt.Sprint(served)
+		after["version"] = fmt.Sprint(v.Version)
+		c.Action = Update
+		c.Fields = fields.Compare(before, after)
+		if len(c.Fields) == 0 {
 			c.Action = Keep
 			return c, nil
 		}
@@ -196,7 +203,9 @@ func (p *Planner) planDeployment(ctx context.Context, f deploymentFile) (c Chang
 		return c, err //nolint:wrapcheck // the error already names the coordinator
 	}
 	if refused := m.RefuseRolledBack(&v.ModelVersion); refused != nil {
-		c.Action, c.Fields, c.Why = Wait, nil, refused.Message
+		c.Action = Wait
+		c.Fields = nil
+		c.Why = refused.Message
 		return c, nil //nolint:nilerr // waiting is a part of the plan, not a failure
 	}
 	c.do = func(ctx context.Context) error {
@@ -212,7 +221,8 @@ func busiestVersion(routes []wire.Route) (version int) {
 	maxPercent := 0
 	for _, r := range routes {
 		if r.Percent > maxPercent {
-			version, maxPercent = r.Version, r.Percent
+			version = r.Version
+			maxPercent = r.Percent
 		}
 	}
 	return version

@@ -89,7 +89,8 @@ func collect(ctx context.Context, api *client.Client, m *Manifest, cpuSeconds in
 		return nil, results[0].missing[0].Err
 	}
 	for _, c := range append(results, workers) {
-		files, m.Missing = append(files, c.files...), append(m.Missing, c.missing...)
+		files = append(files, c.files...)
+		m.Missing = append(m.Missing, c.missing...)
 	}
 	manifest, err := json.MarshalIndent(m, "", "  ")
 	return append(files, file{"manifest.json", manifest}), err

@@ -80,7 +80,8 @@ func position(name string) (part string, index int) {
 
 // Find returns the page of a topic. It also accepts a former name of the topic, or the page's file name.
 func Find(topic string) (Page, bool) {
-	pages, topic := Pages(), strings.TrimSuffix(strings.ToLower(topic), ".md")
+	pages := Pages()
+	topic = strings.TrimSuffix(strings.ToLower(topic), ".md")
 	for _, name := range []string{Aliases()[topic], topic} {
 		if k := slices.IndexFunc(pages, func(p Page) bool { return p.Name == name }); k >= 0 {
 			return pages[k], true

@@ -38,7 +38,8 @@ type indexed struct {
 // and simple inflections. A section must contain at least half of the query's terms. Rare terms count more than
 // common terms, and headings count more than text.
 func Search(pages []Page, query string) []Match {
-	wanted, sections := termsOf(query), index(pages)
+	wanted := termsOf(query)
+	sections := index(pages)
 	weights := map[string]float64{}
 	for _, term := range wanted {
 		n := 0
@@ -62,9 +63,11 @@ func Search(pages []Page, query string) []Match {
 func index(pages []Page) (all []indexed) {
 	for _, p := range pages {
 		for _, s := range p.Sections() {
-			topic, heading := p.Name+"#"+s.Anchor, s.Heading
+			topic := p.Name + "#" + s.Anchor
+			heading := s.Heading
 			if s.Level == 1 {
-				topic, heading = p.Name, heading+" "+p.Name
+				topic = p.Name
+				heading = heading + " " + p.Name
 			}
 			_, body, _ := strings.Cut(s.Text, "\n")
 			all = append(all, indexed{
@@ -79,7 +82,8 @@ func index(pages []Page) (all []indexed) {
 
 // match scores the section. The score is 0 if the section does not match.
 func (s indexed) match(wanted []string, weights map[string]float64) Match {
-	m, found := s.Match, 0
+	m := s.Match
+	found := 0
 	if weightOf(s.text, wanted, weights) == 0 {
 		return m
 	}
@@ -112,7 +116,8 @@ func (s indexed) bestPassage(wanted []string, weights map[string]float64) (best 
 			weight *= phraseFactor
 		}
 		if k == 0 || weight > maxWeight {
-			best, maxWeight = passage, weight
+			best = passage
+			maxWeight = weight
 		}
 	}
 	return best, maxWeight
@@ -154,7 +159,8 @@ func passagesOf(markdown string) (all []string) {
 		case open && !strings.HasPrefix(line, "|") && !strings.HasPrefix(line, "- "):
 			all[len(all)-1] += " " + line
 		default:
-			all, open = append(all, strings.Trim(strings.TrimPrefix(line, "- "), "| ")), true
+			all = append(all, strings.Trim(strings.TrimPrefix(line, "- "), "| "))
+			open = true
 		}
 	}
 	for k := range all {

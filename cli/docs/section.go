@@ -24,13 +24,15 @@ var (
 // Sections splits the page at its headings.
 func (p Page) Sections() []Section {
 	var all []Section
-	seen, code := map[string]int{}, false
+	seen := map[string]int{}
+	code := false
 	for line := range strings.Lines(StripComment(p.Text)) {
 		code = code != isFence(line)
 		if m := headingLine.FindStringSubmatch(line); m != nil && !code {
 			heading := plainText(m[2])
 			anchor := anchorOf(heading)
-			if seen[anchor]++; seen[anchor] > 1 {
+			seen[anchor]++
+			if seen[anchor] > 1 {
 				anchor += "-" + strconv.Itoa(seen[anchor]-1)
 			}
 			all = append(all, Section{Heading: heading, Anchor: anchor, Level: len(m[1])})

@@ -51,7 +51,8 @@ func flattenFields(path string, v any, into map[string]string) {
 
 // Compare returns the fields that differ, sorted by name.
 func Compare(a, b map[string]string) []Difference {
-	names, found := maps.Clone(a), []Difference{}
+	names := maps.Clone(a)
+	found := []Difference{}
 	if names == nil {
 		names = map[string]string{}
 	}

@@ -82,7 +82,8 @@ func advertiseInGossip(ctx context.Context, c *gossip.Config, host string, r *ne
 	ctx, cancel := context.WithTimeout(ctx, nameWait)
 	defer cancel()
 	own := ownName{host, r, machineAddresses}
-	c.Host, c.Resolve = host, own.refresh
+	c.Host = host
+	c.Resolve = own.refresh
 	c.Advertise, err = own.await(ctx, log)
 	return err
 }
@@ -115,7 +116,7 @@ func (n ownName) refresh(ctx context.Context, current string) string {
 		return current
 	}
 	all, err := n.lookup(ctx)
-	if err != nil || !n.isLocal(all[0]) && slices.Contains(all, ip) {
+	if err != nil || (!n.isLocal(all[0]) && slices.Contains(all, ip)) {
 		return current
 	}
 	return all[0].String()

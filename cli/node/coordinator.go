@@ -155,7 +155,7 @@ func (c Coordinator) speaksTLS() bool {
 		return a != "" && checkAddress("", a, false) != nil
 	})
 	hasTokens := c.StaticTokens != access.StaticTokens{}
-	return c.TLS.enabled(c.DataDir) || c.TLS.Mode == "" && !c.Insecure && (hasTokens || reachable && len(c.Join) == 0)
+	return c.TLS.enabled(c.DataDir) || (c.TLS.Mode == "" && !c.Insecure && (hasTokens || (reachable && len(c.Join) == 0)))
 }
 
 // wiring opens a coordinator's dependencies, and tracks them so that they can be closed if a later step fails.
@@ -195,7 +195,8 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 		"http": w.HTTP, "raft": w.Raft, "gossip": w.Gossip, "stream": w.Stream, "routes": w.Routes, "join": w.Join,
 		"advertise": w.Advertise, "insecure": w.Insecure, "tls.mode": w.TLS.Mode, "tls.names": w.TLS.Names,
 	}
-	config.StaticTokens, config.PlainAPI = w.StaticTokens, w.TLS.PlainAPI && w.TLS.Mode != TLSBoth
+	config.StaticTokens = w.StaticTokens
+	config.PlainAPI = w.TLS.PlainAPI && w.TLS.Mode != TLSBoth
 	if config.Receivers, err = notify.Open(w.Alerts.Receivers); err != nil {
 		return config, err
 	}
@@ -212,7 +213,8 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 		config.Credentials = w.protection.credentials
 	}
 	tcp := (&net.Dialer{Timeout: time.Second, Resolver: w.resolver}).DialContext
-	config.Dial, config.Probe = w.hosts.Dialer(w.protection.dialer(tcp, wire.RoleCoordinator, wire.RoleWorker)), w.hosts.Dialer(tcp)
+	config.Dial = w.hosts.Dialer(w.protection.dialer(tcp, wire.RoleCoordinator, wire.RoleWorker))
+	config.Probe = w.hosts.Dialer(tcp)
 	if config.HTTP, err = w.listen(ctx, "http", w.HTTP); err != nil {
 		return config, err
 	}
@@ -241,8 +243,10 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 	if t, ok := config.Raft.(io.Closer); ok {
 		w.opened[len(w.opened)-1] = t // closing the transport also closes the listener
 	}
-	config.JoinToken, config.Founds = w.JoinToken, w.Founds
-	if config.Join = w.Join; len(w.Join) == 0 {
+	config.JoinToken = w.JoinToken
+	config.Founds = w.Founds
+	config.Join = w.Join
+	if len(w.Join) == 0 {
 		config.Peers = []consensus.Peer{{ID: w.ID, Addr: string(config.Raft.LocalAddr())}}
 	}
 	own, err := lake.OpenFolder(filepath.Join(w.DataDir, "blobs"))
@@ -267,7 +271,7 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 // else. A bootstrapping coordinator creates the certificate authority later, once it is the leader.
 func (w *wiring) joinByTLS(ctx context.Context) (protection, error) {
 	p, err := openProtection(w.TLS, w.DataDir, w.keys, wire.RoleCoordinator, w.ID, hostsOf(w.HTTP, w.Advertise, w.TLS.Names), w.Logger)
-	if err != nil || len(w.Join) == 0 || p.plain && w.TLS.JoinToken == "" {
+	if err != nil || len(w.Join) == 0 || (p.plain && w.TLS.JoinToken == "") {
 		return p, err
 	}
 	return p, p.obtainCertificate(ctx, w.TLS, w.Join, w.Logger)
@@ -278,7 +282,7 @@ func (w *wiring) joinByTLS(ctx context.Context) (protection, error) {
 func (w *wiring) reached(l net.Listener) string {
 	addr := l.Addr().String()
 	at, ok := l.Addr().(*net.TCPAddr)
-	if ok && w.host != "" && (at.IP.IsUnspecified() || at.IP.IsLoopback() && net.ParseIP(w.Advertise).IsLoopback()) {
+	if ok && w.host != "" && (at.IP.IsUnspecified() || (at.IP.IsLoopback() && net.ParseIP(w.Advertise).IsLoopback())) {
 		return net.JoinHostPort(w.host, strconv.Itoa(at.Port))
 	}
 	return addr

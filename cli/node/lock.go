@@ -107,7 +107,8 @@ func signLock(f *os.File) (time.Time, error) {
 func unusableFolder(err error) error { return fmt.Errorf("%w: %s", ErrFolder, err.Error()) }
 
 func orUnknown(pid string) string {
-	if pid = strings.TrimSpace(pid); pid == "" {
+	pid = strings.TrimSpace(pid)
+	if pid == "" {
 		return "(unknown)"
 	}
 	return pid

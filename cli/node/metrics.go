@@ -16,13 +16,15 @@ import (
 // serveMetrics serves a worker's metrics, profiles and probes until the server is closed. With TLS, metrics and profiles
 // require a token.
 func serveMetrics(l net.Listener, node *worker.Node, c Worker) *http.Server {
-	mux, log := http.NewServeMux(), c.Logger
+	mux := http.NewServeMux()
+	log := c.Logger
 	handler := machine.Handler(machine.Registry(c.DataDir, node.Metrics()), log)
 	var profiles http.Handler = http.HandlerFunc(serveProfile)
 	if p := c.protection; p.credentials != nil {
 		l = pki.Listen(l, p.credentials.PublicServer(nil), p.plain)
 		guard := &scrapeGuard{coordinators: c.Coordinators, credentials: p.credentials}
-		handler, profiles = guard.wrap(handler), guard.requireAdmin(profiles)
+		handler = guard.wrap(handler)
+		profiles = guard.requireAdmin(profiles)
 	}
 	mux.Handle("GET /metrics", handler)
 	mux.Handle("GET /v1/debug/pprof/{profile}", profiles)

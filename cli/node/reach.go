@@ -41,7 +41,7 @@ func findRoute(ctx context.Context, resolver *net.Resolver, coordinators []strin
 		to, _ := conn.RemoteAddr().(*net.UDPAddr)
 		_ = conn.Close() // nothing was sent
 		r := route{(&net.IPAddr{IP: from.IP, Zone: from.Zone}).String(), !from.IP.Equal(to.IP) && !to.IP.IsLoopback()}
-		if found.host == "" || r.elsewhere && !found.elsewhere || !isLoopback(r.host) && isLoopback(found.host) {
+		if found.host == "" || (r.elsewhere && !found.elsewhere) || (!isLoopback(r.host) && isLoopback(found.host)) {
 			found = r
 		}
 	}
@@ -79,7 +79,7 @@ func (c *Worker) advertisedHost() (host string, hasPort bool) {
 // needsRoute reports whether any of the worker's addresses must be derived from its route to the coordinators.
 func (c *Worker) needsRoute() bool {
 	return slices.ContainsFunc([]string{c.Listen, c.Serve, c.Gossip}, func(addr string) bool {
-		return addr == OwnAddress || c.Advertise == "" && isUnspecified(addr)
+		return addr == OwnAddress || (c.Advertise == "" && isUnspecified(addr))
 	})
 }
 

@@ -32,7 +32,8 @@ type CoordinatorNode struct {
 
 // superviseNode starts a goroutine that restarts an already running node when necessary.
 func superviseNode(c Coordinator, first *opened, lock *Folder) *CoordinatorNode {
-	c.HTTP, c.Raft = first.http, first.raft // keep system-chosen ports across restarts
+	c.HTTP = first.http
+	c.Raft = first.raft // keep system-chosen ports across restarts
 	ctx, stop := context.WithCancel(context.Background())
 	n := &CoordinatorNode{config: c, lock: lock, refused: make(chan error, 1), stop: stop, ended: make(chan struct{}), node: first}
 	go func() {
@@ -115,7 +116,8 @@ func (n *CoordinatorNode) Reload(alerts jobfile.AlertsSpec, backups backup.Sched
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.config.Alerts, n.config.Backups = alerts, backups
+	n.config.Alerts = alerts
+	n.config.Backups = backups
 	n.node.Reload(coordinator.Reloadable{Rules: alerts.Filled().Rules, Receivers: receivers, Backups: backups})
 	return nil
 }

@@ -62,7 +62,7 @@ func (t TLS) Validate() error {
 // enabled reports whether TLS is turned on. If Mode is empty, TLS is on if the node has a join token, or a certificate
 // in dir.
 func (t TLS) enabled(dir string) bool {
-	return t.Mode == TLSOn || t.Mode == TLSBoth || t.Mode == "" && (t.JoinToken != "" || pki.Exists(dir))
+	return t.Mode == TLSOn || t.Mode == TLSBoth || (t.Mode == "" && (t.JoinToken != "" || pki.Exists(dir)))
 }
 
 // protection adds TLS to a node's connections.
@@ -96,7 +96,8 @@ func (p protection) dialer(dial pki.DialFunc, peers ...wire.Role) pki.DialFunc {
 // gossip adds the encryption keys to a gossip configuration.
 func (p protection) gossip(c *gossip.Config) *gossip.Config {
 	if p.credentials != nil {
-		c.Keys, c.Plain = p.credentials.GossipKeys(), p.plain
+		c.Keys = p.credentials.GossipKeys()
+		c.Plain = p.plain
 	}
 	return c
 }
@@ -127,7 +128,7 @@ func (p protection) obtainCertificate(ctx context.Context, t TLS, coordinators [
 	for logged := ""; ; {
 		err := p.join(ctx, t.JoinToken, coordinators)
 		reply, refused := errors.AsType[*wire.Error](err)
-		if err == nil || ctx.Err() != nil || refused && reply.Code != wire.CodeNoLeader {
+		if err == nil || ctx.Err() != nil || (refused && reply.Code != wire.CodeNoLeader) {
 			return err
 		}
 		if err.Error() != logged {
@@ -257,7 +258,8 @@ func ownCertificate(t TLS, log *slog.Logger) func() *tls.Certificate {
 			log.Warn("the new certificate cannot be used yet", "file", t.Cert, "error", err)
 			return current
 		}
-		current, read = &next, info.ModTime()
+		current = &next
+		read = info.ModTime()
 		return current
 	}
 }

@@ -132,7 +132,8 @@ func StartWorker(ctx context.Context, c Worker) (*WorkerNode, error) {
 	if err != nil {
 		return nil, errors.Join(err, n.Close())
 	}
-	n.metrics, n.metricsAddr = serveMetrics(scraped, node, c), scraped.Addr().String()
+	n.metrics = serveMetrics(scraped, node, c)
+	n.metricsAddr = scraped.Addr().String()
 	return n, nil
 }
 

@@ -126,7 +126,8 @@ func (s *stageBar) words(width int) string {
 const almostDone = 0.999
 
 func (s *stageBar) show(j wire.JobView, v wire.StageView) {
-	done, parts := 0.0, []string{string(v.Status)}
+	done := 0.0
+	parts := []string{string(v.Status)}
 	switch reports := reportsOf(j, v.Name); {
 	case v.Status == wire.Done:
 		done = 1
@@ -140,7 +141,8 @@ func (s *stageBar) show(j wire.JobView, v wire.StageView) {
 		parts = s.running(reports, done)
 		done = min(done, almostDone)
 	case len(v.Parts) > 0:
-		done, parts = partsDone(v), []string{PartsLine(v)}
+		done = partsDone(v)
+		parts = []string{PartsLine(v)}
 	case v.Reason != "":
 		parts = append(parts, OneLine(v.Reason))
 	}
@@ -158,7 +160,8 @@ func partsDone(v wire.StageView) float64 {
 
 func (s *stageBar) running(reports []wire.Progress, done float64) []string {
 	if s.first == 0 {
-		s.first, s.start = done, time.Now()
+		s.first = done
+		s.start = time.Now()
 	}
 	r, _ := furthestReport(reports)
 	var parts []string
@@ -181,7 +184,8 @@ func (s *stageBar) pace(r wire.Progress) []string {
 	}
 	parts := []string{GroupDigits(r.Done)}
 	if s.row == 0 || r.Done < s.row {
-		s.row, s.since = r.Done, time.Now()
+		s.row = r.Done
+		s.since = time.Now()
 	} else if passed := time.Since(s.since).Seconds(); passed > 1 {
 		parts = append(parts, GroupDigits(int64(float64(r.Done-s.row)/passed))+"/s")
 	}

@@ -75,11 +75,13 @@ func (p *Plain) deployment(j wire.JobView) {
 const countEvery = 2 * time.Second
 
 func (p *Plain) count(j wire.JobView) {
-	text, now := StageCounts(j), time.Now()
-	if text == p.counts || now.Sub(p.said) < countEvery && !j.Status.Final() {
+	text := StageCounts(j)
+	now := time.Now()
+	if text == p.counts || (now.Sub(p.said) < countEvery && !j.Status.Final()) {
 		return
 	}
-	p.counts, p.said = text, now
+	p.counts = text
+	p.said = now
 	p.Report(text)
 }
 
@@ -141,6 +143,7 @@ func (p *Plain) parts(s wire.StageView, text, parts string) {
 	if text == p.stages[s.Name] {
 		return
 	}
-	p.stages[s.Name], p.told[s.Name] = text, now
+	p.stages[s.Name] = text
+	p.told[s.Name] = now
 	p.Report(s.Name + " " + text)
 }

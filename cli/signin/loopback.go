@@ -57,7 +57,7 @@ func (f *flow) inBrowser(ctx context.Context) (Result, error) {
 	secret := rand.Text()
 	f.config.RedirectURL = c.redirect
 	address := f.config.AuthCodeURL(c.state, oauth2.S256ChallengeOption(c.verifier), gooidc.Nonce(oidc.Nonce(secret)))
-	if u, err := url.Parse(address); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
+	if u, err := url.Parse(address); err != nil || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http") {
 		return Result{}, errors.New("the login provider does not publish an authorization endpoint")
 	}
 	if err := f.show(ctx, address, at); err != nil {

@@ -81,7 +81,7 @@ func (r Request) run(ctx context.Context) (Result, error) {
 	if r.Device && !offered {
 		return Result{}, errors.New("the login provider does not support device login: log in without --device")
 	}
-	if r.Device || r.Browser == nil && offered {
+	if r.Device || (r.Browser == nil && offered) {
 		result, err := f.onDevice(ctx)
 		if r.Device || !errors.Is(err, errNoDevice) {
 			return result, err

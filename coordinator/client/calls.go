@@ -85,7 +85,8 @@ func (c *Client) History(ctx context.Context, name string, limit int) (r []wire.
 // listJobPages reads up to limit jobs, in as many requests as the coordinator's page size requires. firstPage
 // returns the path and query of the first page of a given size.
 func (c *Client) listJobPages(ctx context.Context, limit int, firstPage func(size int) string) ([]wire.JobView, error) {
-	jobs, before := []wire.JobView{}, ""
+	jobs := []wire.JobView{}
+	before := ""
 	for {
 		size := min(limit-len(jobs), wire.MaxListLimit)
 		var page []wire.JobView
@@ -95,7 +96,8 @@ func (c *Client) listJobPages(ctx context.Context, limit int, firstPage func(siz
 		if len(jobs) > 0 && len(page) > 0 && page[0].CreateIndex >= jobs[len(jobs)-1].CreateIndex {
 			return nil, fmt.Errorf("the coordinator does not support paginated job lists: upgrade the coordinator, or use a limit of at most %d", wire.MaxListLimit)
 		}
-		if jobs = append(jobs, page...); len(page) < size || len(jobs) >= limit {
+		jobs = append(jobs, page...)
+		if len(page) < size || len(jobs) >= limit {
 			return jobs, nil
 		}
 		before = "&before=" + strconv.FormatUint(page[len(page)-1].CreateIndex, 10)

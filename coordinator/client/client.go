@@ -63,7 +63,8 @@ func New(addrs []string, o Options) *Client {
 		authority = o.Authority
 	}
 	if authority == "" && c.http == nil && access.IsStatic(o.Token) {
-		scheme, c.http = "https://", &http.Client{Transport: newDiscoveringTransport(o.Token, addrs)}
+		scheme = "https://"
+		c.http = &http.Client{Transport: newDiscoveringTransport(o.Token, addrs)}
 	}
 	if authority != "" {
 		scheme = "https://"
@@ -130,7 +131,8 @@ func (c *Client) send(ctx context.Context, k call) (*http.Response, error) {
 	if len(c.addrs) == 0 {
 		return nil, &wire.Error{Code: wire.CodeInvalid, Message: "no coordinator address is known: set --addr or COHORT_ADDR"}
 	}
-	began, failed := time.Now(), failures{}
+	began := time.Now()
+	failed := failures{}
 	giveUp := began.Add(c.patience)
 	for tries := 1; ; tries++ {
 		at := c.at.Load()
@@ -237,7 +239,8 @@ func statusError(k call, r *http.Response, text []byte) *wire.Error {
 	}
 	message := r.Header.Get(wire.HeaderError)
 	if mlflow, ok := parseMLflowError(text); ok {
-		if message = mlflow; r.StatusCode == http.StatusBadRequest {
+		message = mlflow
+		if r.StatusCode == http.StatusBadRequest {
 			code = wire.CodeInvalid
 		}
 	}

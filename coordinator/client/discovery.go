@@ -39,7 +39,8 @@ func (t *discoveringTransport) RoundTrip(req *http.Request) (*http.Response, err
 	if req.URL.Scheme == "http" {
 		return t.explicit.RoundTrip(req)
 	}
-	ctx, host := req.Context(), req.URL.Host
+	ctx := req.Context()
+	host := req.URL.Host
 	server, err := t.server(ctx, host)
 	if err != nil {
 		if req.Body != nil {
@@ -54,7 +55,7 @@ func (t *discoveringTransport) RoundTrip(req *http.Request) (*http.Response, err
 	r, err := server.RoundTrip(req)
 	// Repeat the discovery after a failure, because the server may have a new CA or may have switched to TLS. A TLS
 	// server responds to plain HTTP with status 400.
-	if err != nil && ctx.Err() == nil || err == nil && server.plain && r.StatusCode == http.StatusBadRequest {
+	if (err != nil && ctx.Err() == nil) || (err == nil && server.plain && r.StatusCode == http.StatusBadRequest) {
 		t.forget(host, server)
 	}
 	return r, err

@@ -49,7 +49,8 @@ func (c *Client) NextQuestionWith(ctx context.Context, model, student string, q 
 
 // studentsPath returns the path and query of a student's resource.
 func studentsPath(student, rest, model string, s wire.Selection) string {
-	path, query := "/v1/students/"+escapePath(student)+rest, s.Query()
+	path := "/v1/students/" + escapePath(student) + rest
+	query := s.Query()
 	if model != "" {
 		query.Set("model", model)
 	}

@@ -16,7 +16,8 @@ type failures map[string]error
 // unavailable returns the error for a call that no coordinator served. The error includes the reason given by a
 // coordinator that responded, and lists the addresses that did not respond.
 func (f failures) unavailable(addrs []string) error {
-	reason, silent := "", []string{}
+	reason := ""
+	silent := []string{}
 	for _, addr := range addrs {
 		var reply *wire.Error
 		switch err := f[addr]; {

@@ -48,7 +48,8 @@ func Parse(line string, zone *time.Location) (Line, error) {
 	}
 	parsed, err := cron.NewParser(options).Parse(line)
 	var ok bool
-	if l.fields, ok = parsed.(*cron.SpecSchedule); err != nil || !ok {
+	l.fields, ok = parsed.(*cron.SpecSchedule)
+	if err != nil || !ok {
 		return Line{}, fmt.Errorf(`%q is not a known schedule; use @yearly, @monthly, @weekly, @daily, @hourly or five fields such as "*/30 * * * *"`, line)
 	}
 	l.fields.Location = time.UTC

@@ -28,10 +28,12 @@ func (l Line) DaysBefore(at int64, days int) int64 {
 func (l Line) LosesTime(after int64, span time.Duration) bool {
 	end := time.UnixMilli(after).AddDate(1, 0, 0).UnixMilli()
 	for at, next := l.Next(after), int64(0); at != 0 && at < end; at = next {
-		if next = l.Next(at); next == 0 {
+		next = l.Next(at)
+		if next == 0 {
 			return false
 		}
-		from, to := time.UnixMilli(at).In(l.zone), time.UnixMilli(next).In(l.zone)
+		from := time.UnixMilli(at).In(l.zone)
+		to := time.UnixMilli(next).In(l.zone)
 		if to.Sub(from) > span && wallClock(to).Sub(wallClock(from)) <= span {
 			return true
 		}

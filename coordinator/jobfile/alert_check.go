@@ -313,7 +313,7 @@ func (r AlertReceiver) checkURL(at string, note Noter) {
 	case secret.IsReference(r.URL):
 	case r.Kind == "slack":
 		note(at+".url", "is a secret: use a reference ("+secret.Forms+")")
-	case err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https":
+	case err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https"):
 		note(at+".url", "is neither an http or https URL nor a reference ("+secret.Forms+")")
 	case u.User != nil:
 		note(at+".url", "contains a password: use a reference to the URL instead ("+secret.Forms+")")

@@ -16,10 +16,11 @@ func fillColumns(root *yaml.Node, s *Spec) {
 	if fieldAt(root, "data", "preset") != nil {
 		return // a preset names every column that its dataset has
 	}
-	c, defaults := &s.Data.Columns, settings.DefaultColumns()
+	c := &s.Data.Columns
+	defaults := settings.DefaultColumns()
 	fill := func(column *string, name string, key ...string) bool {
 		node := fieldAt(root, append([]string{"data", "columns"}, key...)...)
-		if *column != "" || node != nil && node.Tag != "!!null" {
+		if *column != "" || (node != nil && node.Tag != "!!null") {
 			return false
 		}
 		*column = name
@@ -44,7 +45,7 @@ func fillColumns(root *yaml.Node, s *Spec) {
 func (s *Spec) usesItem() bool {
 	c := s.Data.Columns
 	splitsSkills := c.SkillSeparator != "" && c.SkillSeparator != settings.OneSkill
-	if s.Data.Lookup.File != "" || splitsSkills && c.ID == "" {
+	if s.Data.Lookup.File != "" || (splitsSkills && c.ID == "") {
 		return true
 	}
 	return s.Kind != "import" && !s.readsDataset() && (s.Model.ReadsItems() || slices.Contains(s.Model.Inputs, "difficulty"))

@@ -32,7 +32,7 @@ func setLayout(root *yaml.Node, spec *Spec) {
 func (s *DataSpec) HasNames() bool {
 	c := s.Columns
 	return s.Layout == Wide || len(c.Missing) > 0 || c.SkillSeparator == settings.OneSkill || c.Together != "" ||
-		c.Updated != "" && c.Updated != settings.FirstRecord // FirstRecord needs no feature level, because older releases always use the first record
+		(c.Updated != "" && c.Updated != settings.FirstRecord) // FirstRecord needs no feature level, because older releases always use the first record
 }
 
 // HasEpoch reports whether data.columns.time_unit includes an epoch, as in "s since 2001-01-01". An epoch requires the
@@ -133,7 +133,9 @@ func (s DataSpec) Section() (string, error) {
 func dropEqual(m, other *yaml.Node) {
 	kept := m.Content[:0]
 	for k := 0; k+1 < len(m.Content); k += 2 {
-		key, value, same := m.Content[k], m.Content[k+1], fieldAt(other, m.Content[k].Value)
+		key := m.Content[k]
+		value := m.Content[k+1]
+		same := fieldAt(other, m.Content[k].Value)
 		if value.Kind == yaml.MappingNode {
 			if same == nil || same.Kind != yaml.MappingNode {
 				same = &yaml.Node{Kind: yaml.MappingNode}
@@ -141,7 +143,7 @@ func dropEqual(m, other *yaml.Node) {
 			dropEqual(value, same)
 			value.Style = yaml.FlowStyle
 		}
-		empty := len(value.Content) == 0 && value.Value == "" || value.Tag == "!!null"
+		empty := (len(value.Content) == 0 && value.Value == "") || value.Tag == "!!null"
 		if !empty && (same == nil || value.Kind != yaml.ScalarNode || same.Value != value.Value) {
 			kept = append(kept, key, value)
 		}

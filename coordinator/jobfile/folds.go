@@ -18,7 +18,9 @@ func numberFolds(root *yaml.Node) {
 	}
 	for _, key := range []string{"test", "valid"} {
 		if node := fieldAt(root, "split", key); node != nil && node.Kind == yaml.ScalarNode && node.Tag == "!!str" {
-			node.Value, node.Tag, node.Style = strconv.Itoa(value.Fold(node.Value)), "!!int", 0
+			node.Value = strconv.Itoa(value.Fold(node.Value))
+			node.Tag = "!!int"
+			node.Style = 0
 		}
 	}
 }

@@ -37,7 +37,9 @@ func (s Spec) defaults() Spec {
 		d.Train = d.Train.WithoutFalling()
 	}
 	d.Model.Kind = ""
-	d.Tune, d.Gates, d.Deploy = DefaultTune(), DefaultGates(), DefaultDeploy()
+	d.Tune = DefaultTune()
+	d.Gates = DefaultGates()
+	d.Deploy = DefaultDeploy()
 	return d
 }
 

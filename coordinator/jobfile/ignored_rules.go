@@ -44,7 +44,8 @@ func (f *ignoredFinder) checkJob() {
 func (s *Spec) readsDataset() bool { return strings.HasPrefix(s.Data.Events, "dataset:") }
 
 func (f *ignoredFinder) checkData() {
-	c, source := f.spec.Data.Columns, f.spec.Source.Kind
+	c := f.spec.Data.Columns
+	source := f.spec.Source.Kind
 	if f.spec.HasHistory() {
 		source = "" // the job also reads an exported file, to which the data keys do apply
 	}

@@ -32,7 +32,7 @@ func (s Spec) omitsEpochs() bool {
 // hasLengthRule reports whether train.length applies to the job: the model kind supports it, and the job either sets it
 // or omits train.epochs.
 func hasLengthRule(s *Spec) bool {
-	return s.omitsEpochs() || s.Model.Describe().Rules && s.Train.Length != ""
+	return s.omitsEpochs() || (s.Model.Describe().Rules && s.Train.Length != "")
 }
 
 // withoutEpochs returns the specification as a YAML mapping that lacks train.epochs. Every release can parse such a

@@ -19,11 +19,14 @@ var _ = DefineModel(ModelKind{
 })
 
 func sizeOfDKT(m ModelSpec, skills int64) ModelSize {
-	hidden, layers, embed := int64(m.Hidden), int64(max(m.Layers, 1)), int64(m.Embed)
+	hidden := int64(m.Hidden)
+	layers := int64(max(m.Layers, 1))
+	embed := int64(m.Embed)
 	gates := 4 * hidden
 	size := ModelSize{Row: gates, Units: hidden * layers}
 	if m.Embed == Direct { // the rows of the input table are parameters, not computed
-		embed, size.Row = gates, 0
+		embed = gates
+		size.Row = 0
 	}
 	size.Parameters = skills*(2*embed+hidden+1) + layers*gates*(embed+hidden+1)
 	return size
@@ -33,7 +36,8 @@ func checkDKT(report Report, s *ModelSpec) {
 	if s.Engine != "" {
 		report.oneOf("model.engine", s.Engine, "kernels", "graph")
 	}
-	switch report.oneOf("model.cell", s.Cell, "lstm", "gru", "rnn"); {
+	report.oneOf("model.cell", s.Cell, "lstm", "gru", "rnn")
+	switch {
 	case s.Engine == "graph" && len(s.Inputs) > 0:
 		report("model.inputs", "requires engine: kernels; the graph engine uses only skill and correctness")
 	case s.Engine != "graph" && (s.Cell == "gru" || s.Cell == "rnn"):

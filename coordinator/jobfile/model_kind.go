@@ -116,7 +116,7 @@ func (m ModelSpec) UsesGPU() bool {
 // the CPU. The job file must have been validated.
 func (s *Spec) GPUNeed() (percent int, orCPU bool) {
 	percent, orCPU, _ = s.Train.GPUShare()
-	if !s.Model.UsesGPU() || orCPU && s.Model.Describe().GPUOnRequest {
+	if !s.Model.UsesGPU() || (orCPU && s.Model.Describe().GPUOnRequest) {
 		return 0, false
 	}
 	return percent, orCPU
@@ -158,7 +158,8 @@ func setKindDefaults(root *yaml.Node, s *Spec) {
 		s.setDefaultsOf(name.Value)
 	}
 	if name := fieldAt(root, "train", "schedule"); name != nil && name.Value != Falling {
-		s.Train, s.DefaultEpochs = s.Train.WithoutFalling(), false
+		s.Train = s.Train.WithoutFalling()
+		s.DefaultEpochs = false
 	}
 	if fieldAt(root, "train", "epochs") != nil {
 		s.DefaultEpochs = false

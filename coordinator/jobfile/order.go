@@ -6,7 +6,8 @@ import "slices"
 // Stages without dependencies come first. If there is a cycle, order omits the stages that are in the cycle or depend
 // on it, and circular is the lowest index in one cycle. Otherwise circular is −1.
 func Order(waits [][]int) (order []int, circular int) {
-	open, next := make([]int, len(waits)), make([][]int, len(waits))
+	open := make([]int, len(waits))
+	next := make([][]int, len(waits))
 	for k, before := range waits {
 		open[k] = len(before)
 		for _, b := range before {
@@ -20,7 +21,8 @@ func Order(waits [][]int) (order []int, circular int) {
 	}
 	for at := 0; at < len(order); at++ {
 		for _, n := range next[order[at]] {
-			if open[n]--; open[n] == 0 {
+			open[n]--
+			if open[n] == 0 {
 				order = append(order, n)
 			}
 		}

@@ -158,7 +158,7 @@ func (d *decoder) checkMask(m MaskSpec) {
 	}
 	kind, name, ok := strings.Cut(m.Key, ":")
 	switch {
-	case !ok || kind != "env" && kind != "file" && !secret.IsReference(m.Key):
+	case !ok || (kind != "env" && kind != "file" && !secret.IsReference(m.Key)):
 		d.at("mask.key", "must be a reference ("+secret.Forms+"), not the key itself")
 	case name == "":
 		d.at("mask.key", "has no name or path after %q", kind+":")
@@ -166,7 +166,8 @@ func (d *decoder) checkMask(m MaskSpec) {
 }
 
 func (d *decoder) checkSplit(s *SplitSpec, data DataSpec) {
-	if d.checkSplitBy(s); s.By != "" || s.testPeriod() != "" {
+	d.checkSplitBy(s)
+	if s.By != "" || s.testPeriod() != "" {
 		d.checkTimeSplit(s)
 		return
 	}
@@ -254,7 +255,7 @@ func (d *decoder) checkTrain(s *TrainSpec) {
 		d.at("train.gpu", "is %q; it must be auto, none, or a fraction of GPU memory greater than 0 and at most 1", s.GPU)
 	}
 	d.oneOf("train.precision", s.Precision, "fp32", "bf16")
-	if s.LR < 0 || s.LR == 0 && s.Schedule != Falling {
+	if s.LR < 0 || (s.LR == 0 && s.Schedule != Falling) {
 		d.at("train.lr", "is %v; the learning rate must be greater than 0", s.LR)
 	}
 	d.between("train.cycle", float64(s.Cycle), 0, 1<<20)

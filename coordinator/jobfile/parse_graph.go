@@ -29,7 +29,8 @@ func (d *decoder) checkNodes(job string, stages []GraphNode, builtin []string) {
 		if d.hasMaxFaults() {
 			return
 		}
-		g, path := &stages[k], fmt.Sprintf("stages[%d]", k)
+		g := &stages[k]
+		path := fmt.Sprintf("stages[%d]", k)
 		g.fillDefaults(d.has(path + ".tasks"))
 		d.checkName(path+".name", g.Name)
 		if taken[g.Name] {
@@ -98,7 +99,8 @@ func (d *decoder) checkKind(path string, g *GraphNode) {
 
 // checkSettings decodes the settings of a stage into its kind's type and checks them.
 func (d *decoder) checkSettings(path string, kind stagekind.Kind) {
-	written, settings := d.settings[path], stagekind.Of(kind).Settings
+	written := d.settings[path]
+	settings := stagekind.Of(kind).Settings
 	if settings == nil {
 		if written != nil {
 			d.at(path, "do not apply to kind %s", kind)

@@ -12,13 +12,15 @@ func Nearest(word string, known []string) string {
 	if len(word) > maxTypo {
 		return ""
 	}
-	best, bestDistance := "", max(1, len(word)/3)+1
+	best := ""
+	bestDistance := max(1, len(word)/3) + 1
 	for _, k := range known {
 		if len(k) >= len(word)+bestDistance {
 			continue // the difference in length alone is too large
 		}
 		if n := editDistance(word, k); n < bestDistance && n < max(len(word), len(k)) {
-			best, bestDistance = k, n
+			best = k
+			bestDistance = n
 		}
 	}
 	return best
@@ -28,7 +30,8 @@ func Nearest(word string, known []string) string {
 // into b.
 func editDistance(a, b string) int {
 	var before []int
-	last, row := make([]int, len(b)+1), make([]int, len(b)+1)
+	last := make([]int, len(b)+1)
+	row := make([]int, len(b)+1)
 	for j := range last {
 		last[j] = j
 	}

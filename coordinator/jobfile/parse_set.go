@@ -83,10 +83,12 @@ func putNode(n *yaml.Node, path []string, leaf *yaml.Node, line int) {
 			key := &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: path[0], Line: line}
 			n.Content = append(n.Content, key, next)
 		case len(path) == 1 || n.Content[k+1].Kind != yaml.MappingNode:
-			n.Content[k].Line, n.Content[k+1] = line, next
+			n.Content[k].Line = line
+			n.Content[k+1] = next
 		default:
 			next = n.Content[k+1]
 		}
-		n, path = next, path[1:]
+		n = next
+		path = path[1:]
 	}
 }

@@ -32,7 +32,8 @@ func (d *decoder) decodeMap(n *yaml.Node, v reflect.Value, path string) {
 	}
 	v.Set(reflect.MakeMap(v.Type()))
 	for k := 0; k+1 < len(n.Content); k += 2 {
-		key, full := n.Content[k].Value, path+"."+n.Content[k].Value
+		key := n.Content[k].Value
+		full := path + "." + n.Content[k].Value
 		if v.MapIndex(reflect.ValueOf(key)).IsValid() {
 			d.addFault(n.Content[k].Line, "%s is given twice, first on line %d", full, d.lines[full])
 			continue
@@ -225,7 +226,8 @@ const maxPairs = 20_000
 // to the job's settings, and reports the first error of each hyperparameter.
 func (d *decoder) checkCombinations(s *Spec) {
 	names := slices.Sorted(maps.Keys(s.Tune.Space))
-	ends, total := make([][]json.RawMessage, len(names)), 1
+	ends := make([][]json.RawMessage, len(names))
+	total := 1
 	for k, name := range names {
 		ends[k] = s.Tune.Space[name].endValues()
 		total = min(total*len(ends[k]), maxCombinations+1)
@@ -263,7 +265,8 @@ func tryCombinations(ends [][]json.RawMessage, at []int, try func()) {
 		try()
 		k := 0
 		for ; k < len(at); k++ {
-			if at[k]++; at[k] < len(ends[k]) {
+			at[k]++
+			if at[k] < len(ends[k]) {
 				break
 			}
 			at[k] = 0
@@ -284,7 +287,8 @@ func tryPairs(ends [][]json.RawMessage, at []int, try func()) {
 					try()
 				}
 			}
-			at[a], at[b] = 0, 0
+			at[a] = 0
+			at[b] = 0
 		}
 	}
 }
@@ -304,7 +308,8 @@ func (d *decoder) tryCombination(s *Spec, names []string, ends [][]json.RawMessa
 		return
 	}
 	trial := *s
-	trial.Model, trial.Train = model, train
+	trial.Model = model
+	trial.Train = train
 	trialDecoder := newDecoder(d.file, nil)
 	trialDecoder.lines = d.lines
 	trialDecoder.checkModel(&trial.Model)
@@ -359,7 +364,8 @@ func (s *Spec) builtinStages() []string {
 	if s.CrossValidate.Folds > 0 {
 		names = append(names, CrossStage)
 	}
-	if names = append(names, modelStages(s)...); s.Scores() {
+	names = append(names, modelStages(s)...)
+	if s.Scores() {
 		names = append(names, ScoreStage, ExportStage)
 	}
 	return names

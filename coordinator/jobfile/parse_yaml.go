@@ -40,7 +40,9 @@ func (d *decoder) addFault(line int, format string, args ...any) {
 	}
 	f := Fault{Where: d.file, Line: line, Text: fmt.Sprintf(format, args...)}
 	if line < 0 {
-		f.Where, f.Line, f.Set = "--set "+d.set[-line-1], 0, true
+		f.Where = "--set " + d.set[-line-1]
+		f.Line = 0
+		f.Set = true
 	}
 	d.faults = append(d.faults, f)
 }
@@ -199,7 +201,8 @@ func (d *decoder) decodeStruct(n *yaml.Node, v reflect.Value, path string) {
 	}
 	seen := map[string]int{}
 	for k := 0; k+1 < len(n.Content) && !d.hasMaxFaults(); k += 2 {
-		key, child := n.Content[k], n.Content[k+1]
+		key := n.Content[k]
+		child := n.Content[k+1]
 		full := strings.TrimPrefix(path+"."+key.Value, ".")
 		if first := seen[key.Value]; first != 0 {
 			d.addFault(key.Line, "%s is given twice, first on line %d", full, first)
@@ -264,19 +267,22 @@ func (d *decoder) decodeScalar(n *yaml.Node, v reflect.Value, path string) {
 		}
 	case reflect.Bool:
 		var b bool
-		if want = "true or false"; n.Tag == "!!bool" && n.Decode(&b) == nil {
+		want = "true or false"
+		if n.Tag == "!!bool" && n.Decode(&b) == nil {
 			v.SetBool(b)
 			return
 		}
 	case reflect.Float64:
 		var x float64
 		number := (n.Tag == "!!int" || n.Tag == "!!float") && n.Decode(&x) == nil
-		if want = "a number"; number && !math.IsNaN(x) && !math.IsInf(x, 0) {
+		want = "a number"
+		if number && !math.IsNaN(x) && !math.IsInf(x, 0) {
 			v.SetFloat(x)
 			return
 		}
 	default:
-		if want = parseWhole(n, v); want == "" {
+		want = parseWhole(n, v)
+		if want == "" {
 			return
 		}
 	}

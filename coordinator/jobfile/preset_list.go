@@ -34,7 +34,9 @@ func setASSISTments2009(s *DataSpec) {
 
 func setASSISTments2012(s *DataSpec) {
 	s.Columns = settings.DefaultColumns()
-	s.Columns.Time, s.Columns.ID, s.Columns.Elapsed = "start_time", "problem_log_id", "ms_first_response"
+	s.Columns.Time = "start_time"
+	s.Columns.ID = "problem_log_id"
+	s.Columns.Elapsed = "ms_first_response"
 }
 
 // The ASSISTments 2015 log has no item column and no timestamps, only the order of the answers.
@@ -101,7 +103,8 @@ func setSteps(s *DataSpec, correct, skill string) {
 
 func setKDDCup(s *DataSpec, skill string) {
 	setSteps(s, "Correct First Attempt", skill)
-	s.Columns.Elapsed, s.Columns.ElapsedUnit = "Step Duration (sec)", "s"
+	s.Columns.Elapsed = "Step Duration (sec)"
+	s.Columns.ElapsedUnit = "s"
 }
 
 // The Eedi file has no timestamps, which are in a separate table, so the row number serves as the time. SubjectId lists

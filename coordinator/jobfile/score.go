@@ -70,9 +70,11 @@ func (d *decoder) checkScoreJob(s *Spec) {
 // checkScore checks the score section and fills in its defaults.
 func (d *decoder) checkScore(s *Spec) {
 	c := &s.Score
-	c.Model, c.At = cmp.Or(c.Model, s.Register.Model), cmp.Or(c.At, Run)
+	c.Model = cmp.Or(c.Model, s.Register.Model)
+	c.At = cmp.Or(c.At, Run)
 	name, version, hasVersion := strings.Cut(c.Model, "@")
-	if d.checkName("score.model", name); hasVersion && (version == "" || strings.Contains(version, "@")) {
+	d.checkName("score.model", name)
+	if hasVersion && (version == "" || strings.Contains(version, "@")) {
 		d.at("score.model", "%q is not a model reference: use NAME or NAME@VERSION", c.Model)
 	}
 	if why := s.Model.Unserved(); s.Kind == "pipeline" && name == s.Register.Model && !d.bad["model.kind"] && why != "" {

@@ -23,7 +23,9 @@ type Size struct {
 
 // AddStage counts one more stage.
 func (s *Size) AddStage(tasks, dependencies int) {
-	s.Stages, s.Tasks, s.Dependencies = s.Stages+1, s.Tasks+tasks, s.Dependencies+dependencies
+	s.Stages = s.Stages + 1
+	s.Tasks = s.Tasks + tasks
+	s.Dependencies = s.Dependencies + dependencies
 }
 
 // Check returns an error if a job of this size may not be submitted. ParseSpec does not call it,
@@ -65,13 +67,16 @@ const (
 
 // isTooLarge reports whether a document exceeds the limits once its aliases are expanded.
 func isTooLarge(root *yaml.Node) bool {
-	values, size := 1, 0
+	values := 1
+	size := 0
 	for pending := []*yaml.Node{root}; len(pending) > 0; {
 		n := pending[len(pending)-1]
 		if n.Kind == yaml.AliasNode {
 			n = n.Alias
 		}
-		if values, size = values+len(n.Content), size+len(n.Value); values > maxValues || size > maxValueBytes {
+		values = values + len(n.Content)
+		size = size + len(n.Value)
+		if values > maxValues || size > maxValueBytes {
 			return true
 		}
 		pending = append(pending[:len(pending)-1], n.Content...)

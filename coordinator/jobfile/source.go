@@ -93,7 +93,7 @@ const Run = "run"
 func (d *decoder) checkBounds(s *SourceSpec) {
 	var bounds [2]time.Time
 	for k, b := range []struct{ path, value string }{{"source.from", s.From}, {"source.to", s.To}} {
-		if b.value == "" || b.value == Run && k == 1 {
+		if b.value == "" || (b.value == Run && k == 1) {
 			continue
 		}
 		if w, ok := ParseWindow(b.value); ok && k == 0 {

@@ -16,7 +16,7 @@ func checkRegistry(d *decoder, r *RegistrySpec) {
 	switch {
 	case r.URL == "":
 		d.at(path+".url", "is missing: use http://HOST:PORT or https://HOST:PORT")
-	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "":
+	case err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "":
 		d.at(path+".url", "is not a URL such as https://registry.example.org:8081")
 	case u.User != nil:
 		d.at(path+".url", "contains credentials: move them to source.kafka.registry.user and password")
@@ -33,7 +33,8 @@ func checkRegistry(d *decoder, r *RegistrySpec) {
 // maps.
 func checkTopicColumns(d *decoder, k *KafkaSpec, all Columns) {
 	for _, topic := range slices.Sorted(maps.Keys(k.Columns)) {
-		c, path := k.Columns[topic], "source.kafka.columns."+topic
+		c := k.Columns[topic]
+		path := "source.kafka.columns." + topic
 		if !slices.Contains(k.Topics, topic) {
 			d.at(path, "is not listed in source.kafka.topics")
 		}

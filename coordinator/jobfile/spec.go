@@ -254,7 +254,10 @@ func (t TrainSpec) WithoutFalling() TrainSpec {
 	if t.Schedule != Falling {
 		return t
 	}
-	t.Schedule, t.Batch, t.LR, t.Patience = "constant", cmp.Or(t.Batch, 64), cmp.Or(t.LR, 0.002), cmp.Or(t.Patience, 10)
+	t.Schedule = "constant"
+	t.Batch = cmp.Or(t.Batch, 64)
+	t.LR = cmp.Or(t.LR, 0.002)
+	t.Patience = cmp.Or(t.Patience, 10)
 	if t.Epochs == fallingEpochs {
 		t.Epochs = 200
 	}

@@ -51,20 +51,23 @@ func (s SplitSpec) MarshalYAML() (any, error) {
 // takeTestPeriod handles a split.test that is a duration or a date. It stores the value in s and replaces it with 0 in
 // the document, so that the key can be decoded as a number. The returned function restores the document.
 func takeTestPeriod(root *yaml.Node, s *SplitSpec) (restore func()) {
-	node, by := fieldAt(root, "split", "test"), fieldAt(root, "split", "by")
-	if node == nil || node.Kind != yaml.ScalarNode || node.Tag != "!!str" && node.Tag != "!!timestamp" {
+	node := fieldAt(root, "split", "test")
+	by := fieldAt(root, "split", "by")
+	if node == nil || node.Kind != yaml.ScalarNode || (node.Tag != "!!str" && node.Tag != "!!timestamp") {
 		return func() {}
 	}
 	switch given := (SplitSpec{TestDuration: node.Value, TestFrom: node.Value}); {
 	case given.TestStart() != 0:
 		s.TestFrom = node.Value
-	case given.TestSpan() != 0 || by != nil && by.Value == SplitByTime:
+	case given.TestSpan() != 0 || (by != nil && by.Value == SplitByTime):
 		s.TestDuration = node.Value
 	default:
 		return func() {}
 	}
 	written := *node
-	node.Value, node.Tag, node.Style = "0", "!!int", 0
+	node.Value = "0"
+	node.Tag = "!!int"
+	node.Style = 0
 	return func() { *node = written }
 }
 

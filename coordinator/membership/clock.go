@@ -28,7 +28,8 @@ func (n *Node) ConfirmTime(ctx context.Context) (service.Interval, error) {
 		now := n.Now().Round(0)
 		return service.Interval{Earliest: n.anchors.earliest(now), Latest: now}, nil
 	}
-	times, quorum := n.readClocks(ctx, voters), len(voters)/2+1
+	times := n.readClocks(ctx, voters)
+	quorum := len(voters)/2 + 1
 	if len(times) < quorum {
 		return service.Interval{}, fmt.Errorf("the time cannot be confirmed: %d of %d coordinators have responded", len(times), len(voters))
 	}

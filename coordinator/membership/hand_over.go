@@ -109,7 +109,8 @@ func (p *progress) update(term, applied uint64, waiting bool) time.Duration {
 // othersHaveHealthyQuorum reports whether the other voters could elect a leader and commit without this node. If their disks are
 // slow too, an election would only add to the delay.
 func (n *Node) othersHaveHealthyQuorum(ctx context.Context) bool {
-	others, healthy := n.otherVoters(), 0
+	others := n.otherVoters()
+	healthy := 0
 	for _, s := range n.queryStatus(ctx, others) {
 		if hasHealthyDisk(s) {
 			healthy++

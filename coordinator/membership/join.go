@@ -33,7 +33,8 @@ func (n *Node) Refused() <-chan error { return n.refused }
 func (n *Node) maintain(ctx context.Context) {
 	// contacted is true once a join request has been accepted. A restarted node whose configuration lists other
 	// coordinators sends a request even if it is already a voter.
-	contacted, lastLogged := len(n.Contacts) == 0, ""
+	contacted := len(n.Contacts) == 0
+	lastLogged := ""
 	// A node with a provisional cluster applies its whole log first, so that no write is lost if it rejoins an older
 	// cluster.
 	for n.Consensus.Provisional() && !n.Consensus.CaughtUp() {
@@ -45,7 +46,8 @@ func (n *Node) maintain(ctx context.Context) {
 		if n.findOlderCluster(ctx) {
 			return
 		}
-		wait, err := memberInterval, error(nil)
+		wait := memberInterval
+		err := error(nil)
 		if !n.isJoined(contacted) {
 			err = n.join(ctx)
 			contacted = err == nil
@@ -101,7 +103,7 @@ func (n *Node) isFinal(err error) bool {
 func (n *Node) isJoined(contacted bool) bool {
 	self := n.ownMember()
 	leader, _ := n.Consensus.Leader()
-	return len(n.contacts()) == 0 || contacted && leader != "" && n.isInGossip(leader) && self.Voter && self.Addr == n.RaftAddr
+	return len(n.contacts()) == 0 || (contacted && leader != "" && n.isInGossip(leader) && self.Voter && self.Addr == n.RaftAddr)
 }
 
 // isInGossip reports whether gossip reports a coordinator as alive. It is always true if gossip is disabled.
@@ -138,7 +140,7 @@ func (n *Node) join(ctx context.Context) error {
 	var refusal, last error
 	for _, addr := range n.contacts() {
 		err := n.joinAt(ctx, addr)
-		if err == nil || ctx.Err() != nil || n.isFinal(err) && n.Consensus.Cluster() != "" {
+		if err == nil || ctx.Err() != nil || (n.isFinal(err) && n.Consensus.Cluster() != "") {
 			return err
 		}
 		if last = err; refusal == nil && isRefusal(err) {
@@ -157,7 +159,8 @@ func (n *Node) joinAt(ctx context.Context, addr string) error {
 	if err != nil {
 		return err
 	}
-	if n.updatePeers(r.Coordinators); r.Voter {
+	n.updatePeers(r.Coordinators)
+	if r.Voter {
 		return nil
 	}
 	if err := n.Consensus.WithholdVote(r.Index); err != nil {
@@ -169,7 +172,8 @@ func (n *Node) joinAt(ctx context.Context, addr string) error {
 	if err := n.catchUp(ctx, r.Index); err != nil {
 		return err
 	}
-	q.Cluster, q.Vote = r.Cluster, true
+	q.Cluster = r.Cluster
+	q.Vote = true
 	if _, err = n.requestJoin(ctx, addr, q); err == nil {
 		n.Log.Info("became a voter in the cluster", "index", r.Index)
 	}

@@ -34,16 +34,21 @@ func (n *Node) List() []wire.Coordinator {
 		}
 	}
 	configured, _ := n.Consensus.Members() // an error means that Raft is shutting down
-	known, leader := n.peers.all(), ""
-	if leader, _ = n.Consensus.Leader(); leader == "" {
+	known := n.peers.all()
+	leader := ""
+	leader, _ = n.Consensus.Leader()
+	if leader == "" {
 		leader = "-"
 	}
 	for _, c := range configured {
 		v := found[c.ID]
 		if !v.Alive {
-			v.HTTP, v.Gossip = known[c.ID].HTTP, known[c.ID].Gossip
+			v.HTTP = known[c.ID].HTTP
+			v.Gossip = known[c.ID].Gossip
 		}
-		v.Raft, v.Voter, v.Leader = c.Addr, c.Voter, c.ID == leader
+		v.Raft = c.Addr
+		v.Voter = c.Voter
+		v.Leader = c.ID == leader
 		v.Provisional = c.ID == n.ID && n.gossip != nil && n.Consensus.Provisional()
 		found[c.ID] = v
 	}
@@ -171,7 +176,9 @@ func (n *Node) findDuplicate(ctx context.Context, q wire.JoinRequest) string {
 func (n *Node) Remove(ctx context.Context, id string) error {
 	n.changing.Lock()
 	defer n.changing.Unlock()
-	found, voters, alive := false, 0, 0
+	found := false
+	voters := 0
+	alive := 0
 	for _, c := range n.List() {
 		switch {
 		case c.ID == id && c.Raft != "":

@@ -84,7 +84,8 @@ func Open(c Config) (*Node, error) {
 		Role: string(wire.RoleCoordinator), HTTP: c.HTTPAddr, Version: c.Version, Level: c.Level, Since: c.Since.UnixMilli(),
 		Raft: c.RaftAddr, Cluster: n.clusterPrefix(),
 	}
-	g.Meta.Stream, g.Meta.Route = c.Stream, c.Route
+	g.Meta.Stream = c.Stream
+	g.Meta.Route = c.Route
 	var err error
 	if n.gossip, err = gossip.New(g); err != nil {
 		return nil, err

@@ -100,7 +100,8 @@ func planSurvival(ctx context.Context, dir, id string, survivor *consensus.Survi
 	}
 	r := newRecovery(dir, id, &survivor.Replayed)
 	r.survivor = survivor
-	voters, alive := 0, []string{}
+	voters := 0
+	alive := []string{}
 	for _, m := range survivor.Members {
 		if m.Voter {
 			voters++

@@ -27,7 +27,7 @@ func GiveUpVote(ctx context.Context, c Config) (wire.JoinReply, error) {
 				continue
 			}
 			r, err := n.requestJoin(ctx, addr, n.joinRequest(""))
-			if e, ok := errors.AsType[*wire.Error](err); err == nil || ok && e.Code == wire.CodeConflict {
+			if e, ok := errors.AsType[*wire.Error](err); err == nil || (ok && e.Code == wire.CodeConflict) {
 				return r, err
 			}
 		}

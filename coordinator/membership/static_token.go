@@ -108,7 +108,7 @@ func (n *Node) claim(ctx context.Context, addr, authority string) error {
 // isClaimed reports whether a member of an older cluster has recently tried to reach this coordinator.
 func (n *Node) isClaimed() bool {
 	at := n.claimed.Load()
-	return n.Consensus.Claimed() || at != nil && time.Since(*at) < claimDuration
+	return n.Consensus.Claimed() || (at != nil && time.Since(*at) < claimDuration)
 }
 
 // transportOf returns an HTTP transport that connects to another cluster's coordinators with the credentials c.

@@ -67,7 +67,7 @@ type PutSilence struct {
 // Holds reports whether the silence suppresses the notifications of the incident a. now is the current time in Unix
 // milliseconds.
 func (s *Silence) Holds(a *Alert, now int64) bool {
-	if now >= s.Until || s.Rule != "" && s.Rule != a.Rule {
+	if now >= s.Until || (s.Rule != "" && s.Rule != a.Rule) {
 		return false
 	}
 	for k, v := range s.Labels {

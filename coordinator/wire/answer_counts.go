@@ -57,7 +57,8 @@ const minOutcomes = 10
 // Measure returns the metrics for which there are enough answers. It takes the midpoint of a bin as the P(correct) of
 // the answers in that bin.
 func (c *AnswerCounts) Measure() (m LiveMeasures) {
-	wrong, gap := int64(0), 0.0
+	wrong := int64(0)
+	gap := 0.0
 	for first := 0; first < probabilityBins; first += probabilityBins / calibrationBins {
 		off := 0.0 // predicted minus observed correct answers in one calibration bin
 		for bin := first; bin < first+probabilityBins/calibrationBins; bin++ {

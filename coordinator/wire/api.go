@@ -122,9 +122,12 @@ type Membership struct {
 // over a task.
 func (m Membership) AtLeast(old Membership) Membership {
 	if old.Recoveries > m.Recoveries {
-		m.Recoveries, m.LastMS = old.Recoveries, old.LastMS
+		m.Recoveries = old.Recoveries
+		m.LastMS = old.LastMS
 	}
-	m.Twice, m.Reload, m.WorstMS = max(m.Twice, old.Twice), max(m.Reload, old.Reload), max(m.WorstMS, old.WorstMS)
+	m.Twice = max(m.Twice, old.Twice)
+	m.Reload = max(m.Reload, old.Reload)
+	m.WorstMS = max(m.WorstMS, old.WorstMS)
 	return m
 }
 

@@ -106,7 +106,8 @@ func SignErasure(c ErasureCertificate, key ed25519.PrivateKey) (s SignedErasure,
 	if err != nil {
 		return s, err
 	}
-	s.Key, s.Signature = KeyID(public), hex.EncodeToString(ed25519.Sign(key, text))
+	s.Key = KeyID(public)
+	s.Signature = hex.EncodeToString(ed25519.Sign(key, text))
 	return s, nil
 }
 
@@ -189,9 +190,11 @@ func (c *ErasureCertificate) Describe() string {
 }
 
 func describeUnsearched(all []UnsearchedFiles) (text string) {
-	files, learned := 0, []string{}
+	files := 0
+	learned := []string{}
 	for _, u := range all {
-		if files += u.Files; u.Learned {
+		files += u.Files
+		if u.Learned {
 			learned = append(learned, u.Location)
 		}
 	}

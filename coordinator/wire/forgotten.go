@@ -53,7 +53,8 @@ type ForgottenSet struct {
 
 // NewForgottenSet returns a set of the given students.
 func NewForgottenSet(students []*ForgottenStudent) *ForgottenSet {
-	s, salts := &ForgottenSet{records: map[string]string{}}, map[string]bool{}
+	s := &ForgottenSet{records: map[string]string{}}
+	salts := map[string]bool{}
 	for _, f := range students {
 		if salt := string(f.Salt); !salts[salt] {
 			salts[salt] = true

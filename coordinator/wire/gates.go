@@ -107,7 +107,8 @@ func improvementGate(bound float64, e Evaluation) GateResult {
 	gain := fmt.Sprintf("AUC is %+.2f %% against %s (95 %%: %+.2f to %+.2f %%)", 100*e.Gain, baselineOf(e), 100*e.GainLow, 100*e.GainHigh)
 	switch {
 	case e.NewMasteryRule:
-		r.Pass, r.Text = true, "the weights are those of "+baselineOf(e)+", and only the rule for mastery has changed"
+		r.Pass = true
+		r.Text = "the weights are those of " + baselineOf(e) + ", and only the rule for mastery has changed"
 	case r.Pass:
 		r.Text = fmt.Sprintf("%s, at least %+.4g %%", gain, 100*bound)
 	case e.Gain >= bound:
@@ -129,7 +130,8 @@ func logisticGate(e Evaluation) GateResult {
 		return r
 	}
 	r.Bound = e.Logistic.AUC
-	if r.Text = fmt.Sprintf("AUC %.4f is not above a logistic regression's %.4f", r.Value, r.Bound); r.Pass {
+	r.Text = fmt.Sprintf("AUC %.4f is not above a logistic regression's %.4f", r.Value, r.Bound)
+	if r.Pass {
 		r.Text = fmt.Sprintf("AUC %.4f is above a logistic regression's %.4f", r.Value, r.Bound)
 	}
 	return r
@@ -139,7 +141,9 @@ func foldSpread(bound float64, e Evaluation) GateResult {
 	r := GateResult{Name: "fold_spread", Value: e.Spread, Bound: bound, Pass: e.Spread <= bound}
 	switch {
 	case len(e.Folds) == 0:
-		r.Value, r.Pass, r.Text = 0, true, "there was no cross-validation: the spread of folds does not apply"
+		r.Value = 0
+		r.Pass = true
+		r.Text = "there was no cross-validation: the spread of folds does not apply"
 	case r.Pass:
 		r.Text = fmt.Sprintf("AUC spreads by %.2f %% over %d folds, at most %.4g %%", 100*e.Spread, len(e.Folds), 100*bound)
 	default:
@@ -152,7 +156,8 @@ func qualityGate(e Evaluation) GateResult {
 	r := GateResult{Name: "quality", Bound: 1, Pass: e.Quality == QualityPassed}
 	switch {
 	case r.Pass:
-		r.Value, r.Text = 1, "the data passed its checks"
+		r.Value = 1
+		r.Text = "the data passed its checks"
 	case e.Quality == "":
 		r.Text = "nothing is known of the data's checks"
 	default:
@@ -166,7 +171,8 @@ func FailedGates(results []GateResult) (names, texts string) {
 	var n, t []string
 	for _, r := range results {
 		if !r.Pass {
-			n, t = append(n, r.Name), append(t, r.Text)
+			n = append(n, r.Name)
+			t = append(t, r.Text)
 		}
 	}
 	return strings.Join(n, ", "), strings.Join(t, "; ")

@@ -64,6 +64,7 @@ func (s *scanner) readName() (name string, ok bool) {
 		return name, ok && !strings.ContainsFunc(name, needsDecoding)
 	}
 	rest := strings.TrimLeft(string(*s), "0123456789")
-	name, *s = string((*s)[:len(*s)-len(rest)]), scanner(rest)
+	name = string((*s)[:len(*s)-len(rest)])
+	*s = scanner(rest)
 	return name, name != ""
 }

@@ -24,7 +24,8 @@ func marginGate(margin float64, e Evaluation) GateResult {
 	e.Of = e.Paired()
 	r := GateResult{Name: "margin", Value: e.Of.AUC - e.Against.AUC, Bound: -margin}
 	r.Pass = e.Of.AUC >= e.Against.AUC-margin
-	if r.Text = fmt.Sprintf("AUC %.4f is at most %.4g below the %.4f of %s", e.Of.AUC, margin, e.Against.AUC, baselineOf(e)); !r.Pass {
+	r.Text = fmt.Sprintf("AUC %.4f is at most %.4g below the %.4f of %s", e.Of.AUC, margin, e.Against.AUC, baselineOf(e))
+	if !r.Pass {
 		r.Text = fmt.Sprintf("AUC %.4f is more than %.4g below the %.4f of %s, which learned from students who are forgotten: "+
 			"train the model on other data or settings, or have an admin promote this version with --force", e.Of.AUC, margin, e.Against.AUC, baselineOf(e))
 	}

@@ -35,7 +35,8 @@ type ExportSettings struct {
 // parameters of To.
 func (s ExportSettings) Destination(job string) (directory, name string) {
 	u, err := url.Parse(s.To)
-	if name = job + "." + s.Format; err != nil {
+	name = job + "." + s.Format
+	if err != nil {
 		return s.To, name // the URL is invalid; the caller gets the error when it opens the bucket
 	}
 	if jobfile.ScoreFormatOf(u.Path) != "" {

@@ -45,7 +45,8 @@ func ReadFrame(r io.Reader, limit int64) (status int, payload []byte, err error)
 		return 0, nil, ErrFrameTooLong
 	}
 	for err == nil && int64(len(payload)) < size { // the memory grows with the data, whatever the header claims
-		have, n := len(payload), int(min(size-int64(len(payload)), MaxStreamedStep))
+		have := len(payload)
+		n := int(min(size-int64(len(payload)), MaxStreamedStep))
 		payload = slices.Grow(payload, n)[:have+n]
 		_, err = io.ReadFull(r, payload[have:])
 	}
@@ -73,15 +74,24 @@ func AppendStep(b []byte, q *StepRequest) []byte {
 
 // ParseStep is the inverse of AppendStep. The result shares no memory with b.
 func ParseStep(b []byte) (q StepRequest, err error) {
-	r, hasMasteries := stepReader{rest: b}, false
+	r := stepReader{rest: b}
+	hasMasteries := false
 	r.flags(&q.Planned, &q.Brief, &q.OmitP, &q.OmitNext, &q.Uncorrected, &q.AlsoUncorrected, &hasMasteries)
-	q.From, q.Recall, q.At = r.number(), r.number(), int64(r.number())
-	q.Student, q.Overused, q.Seed, q.Learned = r.text(), r.text(), r.text(), r.text()
+	q.From = r.number()
+	q.Recall = r.number()
+	q.At = int64(r.number())
+	q.Student = r.text()
+	q.Overused = r.text()
+	q.Seed = r.text()
+	q.Learned = r.text()
 	q.Attempts = make([]StepAttempt, r.length(5))
 	for k := range q.Attempts {
 		a := &q.Attempts[k]
 		r.flags(&a.Correct, &a.Simultaneous)
-		a.Elapsed, a.Answered, a.Skill, a.Item = int64(r.number()), int64(r.number()), r.text(), r.text()
+		a.Elapsed = int64(r.number())
+		a.Answered = int64(r.number())
+		a.Skill = r.text()
+		a.Item = r.text()
 	}
 	q.Ask = make([]Question, r.length(2))
 	for k := range q.Ask {
@@ -134,7 +144,8 @@ type stepReader struct {
 func (r *stepReader) number() uint64 {
 	n, size := binary.Uvarint(r.rest)
 	if size <= 0 {
-		r.rest, r.err = nil, errTruncatedStep
+		r.rest = nil
+		r.err = errTruncatedStep
 		return 0
 	}
 	r.rest = r.rest[size:]
@@ -152,7 +163,8 @@ func (r *stepReader) flags(flags ...*bool) {
 func (r *stepReader) length(minBytes int) int {
 	n := r.number()
 	if n > uint64(len(r.rest)/minBytes) {
-		r.rest, r.err = nil, errTruncatedStep
+		r.rest = nil
+		r.err = errTruncatedStep
 		return 0
 	}
 	return int(n)
@@ -160,6 +172,7 @@ func (r *stepReader) length(minBytes int) int {
 
 func (r *stepReader) text() (text string) {
 	n := r.length(1)
-	text, r.rest = string(r.rest[:n]), r.rest[n:]
+	text = string(r.rest[:n])
+	r.rest = r.rest[n:]
 	return text
 }

@@ -79,7 +79,8 @@ func groupCalibrationGate(limit float64, worst *StudentGroup) GateResult {
 		r.Text = fmt.Sprintf("no group was measured: the gate needs a dataset with data.columns.groups and at least %d test students", MinGroupStudents)
 		return r
 	}
-	r.Value, r.Pass = *worst.CalibrationLow, *worst.CalibrationLow <= limit
+	r.Value = *worst.CalibrationLow
+	r.Pass = *worst.CalibrationLow <= limit
 	verdict := "significantly above"
 	if r.Pass {
 		verdict = "not significantly above"

@@ -61,7 +61,8 @@ func UpgradeOf(level int, all []Coordinator) Upgrade {
 	if !u.Pending() {
 		return u
 	}
-	latest, known := int64(0), true
+	latest := int64(0)
+	known := true
 	for _, c := range all {
 		if !c.Voter {
 			continue
@@ -69,7 +70,8 @@ func UpgradeOf(level int, all []Coordinator) Upgrade {
 		if c.Level < u.Next {
 			u.Behind = append(u.Behind, c)
 		}
-		latest, known = max(latest, c.Since), known && c.Since > 0
+		latest = max(latest, c.Since)
+		known = known && c.Since > 0
 	}
 	if known && len(u.Behind) == 0 {
 		u.Due = latest + UpgradeWait.Milliseconds()
@@ -85,7 +87,8 @@ func (u Upgrade) WithWorkers(all []*Node) Upgrade {
 			continue
 		}
 		for kind := range stagekind.Versions() {
-			current, next := stagekind.VersionAt(kind, u.Level), stagekind.VersionAt(kind, u.Next)
+			current := stagekind.VersionAt(kind, u.Level)
+			next := stagekind.VersionAt(kind, u.Next)
 			if n.Runs(&Stage{Kind: kind, Code: current}) && !n.Runs(&Stage{Kind: kind, Code: next}) {
 				u.Workers = append(u.Workers, n.ID)
 				break

@@ -126,7 +126,8 @@ func (r *Keyring) Run(ctx context.Context) {
 		if err != nil && err.Error() != lastError {
 			r.log.Warn("cannot rewrap the keys of the data directory", "error", err)
 		}
-		if lastError = ""; err != nil {
+		lastError = ""
+		if err != nil {
 			lastError = err.Error()
 		}
 	}

@@ -96,7 +96,8 @@ func (t *Temp) load(start int64) error {
 	if t.chunk == nil {
 		t.chunk = make([]byte, chunkSize)
 	}
-	t.start, t.chunk = start, t.chunk[:min(chunkSize, t.size-start)]
+	t.start = start
+	t.chunk = t.chunk[:min(chunkSize, t.size-start)]
 	if _, err := t.plain.ReadAt(t.chunk, start); err != nil && !errors.Is(err, io.EOF) {
 		t.chunk = t.chunk[:0]
 		return fmt.Errorf("read temporary file: %w", err)

@@ -35,7 +35,8 @@ func ReadAnswersBefore(ctx context.Context, b Blobs, dataset, multiSkill string,
 	if err != nil {
 		return nil, err
 	}
-	parts, students := make([]partNames, len(m.Parts)), make([][]dataplane.Answered, len(m.Parts))
+	parts := make([]partNames, len(m.Parts))
+	students := make([][]dataplane.Answered, len(m.Parts))
 	err = inParallel(ctx, len(parts), m.Events, func() func(context.Context, int) error {
 		return func(ctx context.Context, k int) (err error) {
 			parts[k], err = m.readHistories(ctx, b, k, dataset, multiSkill, cut, func(h *dataplane.Answered) error {
@@ -156,7 +157,9 @@ func (a *historyBuilder) buildSeparate(b *eventBatch, from, to int) *dataplane.A
 		if b.elapsed != nil {
 			elapsed = b.elapsed.int(from + k)
 		}
-		c.Correct[k], c.Together[k], last = b.correct.bit(from+k), boolToBit(k > 0 && at == last), at
+		c.Correct[k] = b.correct.bit(from + k)
+		c.Together[k] = boolToBit(k > 0 && at == last)
+		last = at
 		setTimes(c, k, at, elapsed)
 	}
 	return a.finish(b.student.text(from))
@@ -164,7 +167,8 @@ func (a *historyBuilder) buildSeparate(b *eventBatch, from, to int) *dataplane.A
 
 // build converts the events of a student to a history, which is valid until the next call.
 func (a *historyBuilder) build(events []dataplane.Event) *dataplane.Answered {
-	c, steps := &a.columns, 0
+	c := &a.columns
+	steps := 0
 	resizeHistory(c, len(events)) // each event produces at most one step
 	merged := a.merge(events)
 	for k := range merged {
@@ -172,7 +176,8 @@ func (a *historyBuilder) build(events []dataplane.Event) *dataplane.Answered {
 		together := k > 0 && of.first.Moment().Is(merged[k-1].first.Moment())
 		for n, skill := range of.steps(a.multiSkill) {
 			a.setStep(steps, of.first, skill)
-			c.Again[steps], c.Together[steps] = boolToBit(n > 0), boolToBit(n == 0 && together)
+			c.Again[steps] = boolToBit(n > 0)
+			c.Together[steps] = boolToBit(n == 0 && together)
 			steps++
 		}
 	}
@@ -183,9 +188,11 @@ func (a *historyBuilder) build(events []dataplane.Event) *dataplane.Answered {
 // finish returns the history in a.columns.
 func (a *historyBuilder) finish(student string) *dataplane.Answered {
 	h := &a.history
-	*h, h.Student = a.columns, student
+	h.Student = student
+	*h = a.columns
 	if !slices.ContainsFunc(h.Answered, isTime) {
-		h.Answered, h.Asked = nil, nil
+		h.Answered = nil
+		h.Asked = nil
 	}
 	for _, marks := range []*[]uint8{&h.Again, &h.Together} {
 		if bytes.IndexByte(*marks, 1) < 0 {
@@ -197,9 +204,14 @@ func (a *historyBuilder) finish(student string) *dataplane.Answered {
 
 // resizeHistory sets the length of the columns that historyBuilder fills.
 func resizeHistory(h *dataplane.Answered, n int) {
-	h.Skill, h.Item, h.Elapsed = resized(h.Skill, n), resized(h.Item, n), resized(h.Elapsed, n)
-	h.Correct, h.Again, h.Together = resized(h.Correct, n), resized(h.Again, n), resized(h.Together, n)
-	h.Answered, h.Asked = resized(h.Answered, n), resized(h.Asked, n)
+	h.Skill = resized(h.Skill, n)
+	h.Item = resized(h.Item, n)
+	h.Elapsed = resized(h.Elapsed, n)
+	h.Correct = resized(h.Correct, n)
+	h.Again = resized(h.Again, n)
+	h.Together = resized(h.Together, n)
+	h.Answered = resized(h.Answered, n)
+	h.Asked = resized(h.Asked, n)
 }
 
 // resized returns a slice of length n. It reuses the backing array of s, without clearing it, if n is within its
@@ -211,18 +223,23 @@ func (a *historyBuilder) setStep(k int, e *dataplane.Event, skill string) {
 	skillNumber, _ := a.skills.Add(skill)
 	itemNumber, _ := a.items.Add(e.Item)
 	c := &a.columns
-	c.Skill[k], c.Item[k], c.Correct[k] = int32(skillNumber), int32(itemNumber), boolToBit(e.Correct)
+	c.Skill[k] = int32(skillNumber)
+	c.Item[k] = int32(itemNumber)
+	c.Correct[k] = boolToBit(e.Correct)
 	setTimes(c, k, e.Time, e.Elapsed)
 }
 
 // setTimes sets the times of step k from an event's time and response time.
 func setTimes(h *dataplane.Answered, k int, at, elapsed int64) {
-	answered, asked := int64(0), int64(0)
+	answered := int64(0)
+	asked := int64(0)
 	if value.Clock(at) {
 		answered = at / 1000
 		asked = answered - elapsed
 	}
-	h.Answered[k], h.Asked[k], h.Elapsed[k] = answered, asked, int32(elapsed)
+	h.Answered[k] = answered
+	h.Asked[k] = asked
+	h.Elapsed[k] = int32(elapsed)
 }
 
 // boolToBit returns 1 for true and 0 for false. It compiles without a branch, which matters because the CPU cannot

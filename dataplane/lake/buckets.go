@@ -48,7 +48,8 @@ const (
 // small in a log that is sorted by time or by student. If the difference overflows, decoding wraps around to the
 // correct time.
 func (b *bucket) appendEvent(to []byte, v *dataplane.Event, item, skill uint32, file int) []byte {
-	to, b.lastTime = binary.AppendVarint(to, v.Time-b.lastTime), v.Time
+	to = binary.AppendVarint(to, v.Time-b.lastTime)
+	b.lastTime = v.Time
 	flags := len(to)
 	to = binary.AppendUvarint(append(to, boolToBit(v.Correct)*isCorrect), uint64(item))
 	to = binary.AppendUvarint(binary.AppendUvarint(to, uint64(skill)), uint64(file))
@@ -136,13 +137,15 @@ func (s *bucketSorter) groupByStudent(b *bucket) (starts []int) {
 		events += int(s.events.places[student].events)
 	}
 	s.keys = resized(s.keys, events)
-	r, time := recordReader{data: s.records}, int64(0)
+	r := recordReader{data: s.records}
+	time := int64(0)
 	for r.at < len(r.data) {
 		next := &starts[r.uvarint()+1]
 		from, to := r.span()
 		r.at = from
 		time += r.varint()
-		s.keys[*next], r.at = eventKey{time, r.at}, to
+		s.keys[*next] = eventKey{time, r.at}
+		r.at = to
 		*next++
 	}
 	return starts
@@ -165,11 +168,15 @@ func (s *bucketSorter) readSimple(c *simpleEvents, keys []eventKey) bool {
 	for k, key := range keys {
 		r := recordReader{s.records, key.at}
 		flags := r.byte()
-		if flags&^(isCorrect|hasElapsed) != 0 || k > 0 && key.time == keys[k-1].time {
+		if flags&^(isCorrect|hasElapsed) != 0 || (k > 0 && key.time == keys[k-1].time) {
 			return false
 		}
-		c.time[k], c.correct[k], c.item[k], c.skill[k] = key.time, flags&isCorrect != 0, uint32(r.uvarint()), uint32(r.uvarint())
-		if c.right += int64(flags & isCorrect); flags&hasElapsed != 0 {
+		c.time[k] = key.time
+		c.correct[k] = flags&isCorrect != 0
+		c.item[k] = uint32(r.uvarint())
+		c.skill[k] = uint32(r.uvarint())
+		c.right += int64(flags & isCorrect)
+		if flags&hasElapsed != 0 {
 			r.uvarint() // the file
 			c.elapsed[k] = int64(r.uvarint())
 		}
@@ -183,7 +190,9 @@ func (s *bucketSorter) sorted(student string, keys []eventKey) []arrivedEvent {
 	clear(s.rows)
 	for k, key := range keys {
 		e := &s.rows[k]
-		e.Student, e.Time, e.arrival = student, key.time, key.at
+		e.Student = student
+		e.Time = key.time
+		e.arrival = key.at
 		s.readEvent(e, &recordReader{s.records, key.at})
 	}
 	sortEvents(s.rows)
@@ -209,8 +218,12 @@ func sortByTime(keys []eventKey) {
 // readEvent decodes the fields that follow the time in a record from appendEvent.
 func (s *bucketSorter) readEvent(e *arrivedEvent, r *recordReader) {
 	flags := r.byte()
-	e.item, e.skill, e.file = uint32(r.uvarint()), uint32(r.uvarint()), int(r.uvarint())
-	e.Item, e.Skill, e.Correct = s.items[e.item], s.skills[e.skill], flags&isCorrect != 0
+	e.item = uint32(r.uvarint())
+	e.skill = uint32(r.uvarint())
+	e.file = int(r.uvarint())
+	e.Item = s.items[e.item]
+	e.Skill = s.skills[e.skill]
+	e.Correct = flags&isCorrect != 0
 	if flags&hasElapsed != 0 {
 		e.Elapsed = int64(r.uvarint())
 	}
@@ -218,7 +231,9 @@ func (s *bucketSorter) readEvent(e *arrivedEvent, r *recordReader) {
 		e.ID = s.textAt(r.span())
 	}
 	if flags&hasOthers != 0 {
-		e.Order, e.Rank, e.Updated = r.varint(), r.varint(), r.varint()
+		e.Order = r.varint()
+		e.Rank = r.varint()
+		e.Updated = r.varint()
 		e.Together = s.textAt(r.span())
 	}
 	if flags&hasGroups != 0 {

@@ -114,8 +114,12 @@ func eachEvent(visit func(*dataplane.Event) error) func(*eventBatch) error {
 // read sets e to the event in a row.
 func (b *eventBatch) read(row int, e *dataplane.Event) {
 	*e = dataplane.Event{}
-	e.Student, e.Time, e.ID = b.student.text(row), b.time.int(row), b.id.text(row)
-	e.Item, e.Skill, e.Correct = b.item.text(row), b.skill.text(row), b.correct.bit(row) != 0
+	e.Student = b.student.text(row)
+	e.Time = b.time.int(row)
+	e.ID = b.id.text(row)
+	e.Item = b.item.text(row)
+	e.Skill = b.skill.text(row)
+	e.Correct = b.correct.bit(row) != 0
 	if b.elapsed != nil {
 		e.Elapsed = b.elapsed.int(row)
 	}
@@ -135,7 +139,8 @@ func (b *eventBatch) read(row int, e *dataplane.Event) {
 
 // studentEnd returns the row after the last row of the student in the given row.
 func (b *eventBatch) studentEnd(row int) int {
-	indices, end := b.student.indices, row+1
+	indices := b.student.indices
+	end := row + 1
 	for end < len(indices) && (indices[end] == indices[row] || b.student.text(end) == b.student.text(row)) {
 		end++
 	}
@@ -149,9 +154,10 @@ func (b *eventBatch) areSeparate(from, to int) bool {
 	if b.together != nil || b.id.runs == nil || b.item.runs == nil || b.skill.runs == nil {
 		return false
 	}
-	ids, hasIDs := b.id.indices, b.id.text(from) != ""
+	ids := b.id.indices
+	hasIDs := b.id.text(from) != ""
 	for row := from + 1; row < to; row++ {
-		if hasIDs && ids[row] <= ids[row-1] || !hasIDs && (ids[row] != ids[from] || b.time.int(row) <= b.time.int(row-1)) {
+		if (hasIDs && ids[row] <= ids[row-1]) || (!hasIDs && (ids[row] != ids[from] || b.time.int(row) <= b.time.int(row-1))) {
 			return false
 		}
 	}

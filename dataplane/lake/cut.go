@@ -62,7 +62,8 @@ func CutBefore(ctx context.Context, b Blobs, dataset string, from int64) (*Cut, 
 	if err != nil {
 		return nil, err
 	}
-	if slices.Sort(times); len(times) > 0 && !value.Clock(times[len(times)-1]) {
+	slices.Sort(times)
+	if len(times) > 0 && !value.Clock(times[len(times)-1]) {
 		return nil, ErrNoClock
 	}
 	return cutSorted(times, from-1)
@@ -84,7 +85,8 @@ func cutSorted(times []int64, at int64) (*Cut, error) {
 func answerTimes(ctx context.Context, b Blobs, dataset string) (times []int64, err error) {
 	var counted Timeline
 	err = ReadEvents(ctx, b, dataset, func(e dataplane.Event) error {
-		if counted.Add(&e); counted.Answers > int64(len(times)) {
+		counted.Add(&e)
+		if counted.Answers > int64(len(times)) {
 			times = append(times, e.Time)
 		}
 		return nil

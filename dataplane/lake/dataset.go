@@ -85,10 +85,12 @@ func newPartWriter(ev *Events, items, skills []string) *partWriter {
 func (w *partWriter) encode(k int, p *Part, found *Found) ([]byte, error) {
 	ev := w.events
 	w.file.last.time.repeats = &ev.times[k]
-	merger, counted := recordMerger{Found: found, once: ev.Once, unchanged: ev.Uncorrected}, Timeline{}
+	merger := recordMerger{Found: found, once: ev.Once, unchanged: ev.Uncorrected}
+	counted := Timeline{}
 	err := w.eachStudent(k, func(student string, keys []eventKey) {
 		if w.readSimple(&w.simple, keys) {
-			counted.Answers, counted.Right = counted.Answers+int64(len(keys)), counted.Right+w.simple.right
+			counted.Answers = counted.Answers + int64(len(keys))
+			counted.Right = counted.Right + w.simple.right
 			w.file.addSimple(student, &w.simple, w.items, w.skills)
 			return
 		}
@@ -101,12 +103,14 @@ func (w *partWriter) encode(k int, p *Part, found *Found) ([]byte, error) {
 		for n := range rows {
 			e := &rows[n]
 			if ev.Unplaced {
-				e.Order, e.Rank = 0, 0
+				e.Order = 0
+				e.Rank = 0
 			}
 			w.file.add(e)
 		}
 	})
-	if p.Events = int64(w.file.rows()); err != nil || p.Events == 0 {
+	p.Events = int64(w.file.rows())
+	if err != nil || p.Events == 0 {
 		return nil, err
 	}
 	found.Counts = counted.Counts
@@ -115,7 +119,8 @@ func (w *partWriter) encode(k int, p *Part, found *Found) ([]byte, error) {
 	if err := w.file.finish(&out, ev.hasElapsed); err != nil {
 		return nil, err
 	}
-	p.Bytes, w.lastSize = int64(out.Len()), out.Len()
+	p.Bytes = int64(out.Len())
+	w.lastSize = out.Len()
 	return out.Bytes(), nil
 }
 

@@ -135,14 +135,17 @@ func (c *dictionaryColumn) encodeBlock(rows int) {
 		if c.rows == 0 {
 			c.low, c.high = math.MaxInt64, math.MinInt64
 		}
-		c.low, c.high = min(c.low, slices.Min(c.waiting)), max(c.high, slices.Max(c.waiting))
+		c.low = min(c.low, slices.Min(c.waiting))
+		c.high = max(c.high, slices.Max(c.waiting))
 		c.lookUpInts()
 	}
 	c.indices = c.texts.AddAll(c.indices, c.pending)
 	c.runs.Add(c.indices)
 	c.runs.AddRepeated(c.indices[0], rows-len(c.indices))
 	c.rows += rows
-	c.waiting, c.pending, c.indices = c.waiting[:0], c.pending[:0], c.indices[:0]
+	c.waiting = c.waiting[:0]
+	c.pending = c.pending[:0]
+	c.indices = c.indices[:0]
 }
 
 // lookUpInts appends the dictionary indices of c.waiting to c.indices.
@@ -167,7 +170,7 @@ func (c *dictionaryColumn) check(rows int, last bool) {
 		c.encodeBlock(rows)
 	}
 	width := max(1, bits.Len(uint(c.entries()-1)))
-	if c.rows == 0 || !last && maxPageBytes(c.rows, width) < pageBytes {
+	if c.rows == 0 || (!last && maxPageBytes(c.rows, width) < pageBytes) {
 		return
 	}
 	p := indexPage{rows: c.rows, low: c.low, high: c.high}
@@ -176,8 +179,10 @@ func (c *dictionaryColumn) check(rows int, last bool) {
 		p.low, p.high = int64(low), int64(high)
 	}
 	c.buffer = c.runs.Flush(append(c.buffer[:0], byte(width)), width)
-	p.compressed, p.size = compressPage(c.buffer), len(c.buffer)
-	c.pages, c.rows = append(c.pages, p), 0
+	p.compressed = compressPage(c.buffer)
+	p.size = len(c.buffer)
+	c.pages = append(c.pages, p)
+	c.rows = 0
 }
 
 // maxPageBytes returns the Arrow library's upper bound on the size of a page whose indices have width bits.
@@ -193,15 +198,18 @@ func (c *dictionaryColumn) extremes() (low, high uint32) {
 		occurs[index/64] |= 1 << (index % 64)
 		low, high = index, index
 	}
-	lowest, highest := c.texts.Text(low), c.texts.Text(high)
+	lowest := c.texts.Text(low)
+	highest := c.texts.Text(high)
 	for k, word := range occurs {
 		for ; word != 0; word &= word - 1 {
 			index := uint32(64*k + bits.TrailingZeros64(word))
 			switch text := c.texts.Text(index); {
 			case text < lowest:
-				low, lowest = index, text
+				low = index
+				lowest = text
 			case text > highest:
-				high, highest = index, text
+				high = index
+				highest = text
 			}
 		}
 	}

@@ -120,7 +120,8 @@ func (f *tableComparer) match(x, y *FeatureTable) {
 
 // comparePart compares two parts by merging their rows, which are sorted by key.
 func (f *tableComparer) comparePart(s, t *dataplane.Table) {
-	k, j := 0, 0
+	k := 0
+	j := 0
 	for k < s.Rows() || j < t.Rows() {
 		c := f.compareKeys(s, k, t, j)
 		switch {

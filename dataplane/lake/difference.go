@@ -95,7 +95,8 @@ func (d *Difference) findInPart(ctx context.Context, b Blobs, part int, old, upd
 	}
 	switch {
 	case was == nil || is == nil || Same(was, is):
-		d.Was, d.Is = was, is
+		d.Was = was
+		d.Is = is
 	case slices.ContainsFunc(all[1][at:], func(e dataplane.Event) bool { return Same(&e, was) }):
 		d.Is = is // the old event appears later in the new dataset, so this event was added
 	default:
@@ -145,7 +146,8 @@ func Differences(ctx context.Context, b Blobs, was, is string) (removed, added [
 		if err != nil {
 			return nil, nil, err
 		}
-		removed, added = append(removed, subtractEvents(x, y)...), append(added, subtractEvents(y, x)...)
+		removed = append(removed, subtractEvents(x, y)...)
+		added = append(added, subtractEvents(y, x)...)
 	}
 	return removed, added, nil
 }
@@ -158,7 +160,8 @@ func subtractEvents(all, other []dataplane.Event) (left []dataplane.Event) {
 		have[e]++
 	}
 	for _, e := range all {
-		if have[e]--; have[e] < 0 {
+		have[e]--
+		if have[e] < 0 {
 			left = append(left, e)
 		}
 	}

@@ -52,7 +52,8 @@ func (f *Folder) Digests() (map[string]string, error) {
 	defer f.digests.mu.Unlock()
 	all := map[string]string{}
 	for k := range f.digests.dirs {
-		prefix, d := hex.EncodeToString([]byte{byte(k)}), &f.digests.dirs[k]
+		prefix := hex.EncodeToString([]byte{byte(k)})
+		d := &f.digests.dirs[k]
 		if f.digests.written[k].Swap(false) {
 			*d = dirDigest{}
 		}

@@ -72,7 +72,8 @@ func (e *Eraser) look(hash, mask string, students func(visit func(student string
 	if found, ok := e.holds[hash]; ok {
 		return len(found) > 0, nil
 	}
-	last, found := "", []string{}
+	last := ""
+	found := []string{}
 	err := students(func(student string) {
 		if student == last {
 			return
@@ -83,12 +84,14 @@ func (e *Eraser) look(hash, mask string, students func(visit func(student string
 		}
 	})
 	if errors.Is(err, ErrWrittenOff) {
-		e.lost[hash], err = true, nil
+		e.lost[hash] = true
+		err = nil
 	}
 	if err != nil {
 		return false, err
 	}
-	e.holds[hash], e.Clean[hash] = found, len(found) == 0 && !e.lost[hash]
+	e.Clean[hash] = len(found) == 0 && !e.lost[hash]
+	e.holds[hash] = found
 	return len(found) > 0, nil
 }
 
@@ -123,7 +126,8 @@ func (e *Eraser) dataset(ctx context.Context, id string, join bool) (successor s
 	if err != nil {
 		return "", err
 	}
-	holding, affected := make([]bool, len(m.Parts)), false
+	holding := make([]bool, len(m.Parts))
+	affected := false
 	for k, p := range m.Parts {
 		holding[k], err = e.look(p.Hash, m.Mask, func(visit func(string)) error {
 			return m.ReadPart(ctx, e.blobs, k, func(v dataplane.Event) error { visit(v.Student); return nil })
@@ -132,9 +136,10 @@ func (e *Eraser) dataset(ctx context.Context, id string, join bool) (successor s
 			return "", fmt.Errorf("dataset %s: %w", id, err)
 		}
 		if e.lost[p.Hash] {
-			e.lost[id], m.Parts[k] = true, Part{}
+			e.lost[id] = true
+			m.Parts[k] = Part{}
 		}
-		affected = affected || holding[k] || e.lost[id] && e.DropLost
+		affected = affected || holding[k] || (e.lost[id] && e.DropLost)
 	}
 	successor = id
 	if affected {
@@ -155,11 +160,13 @@ type remaining struct {
 
 // eachRemaining calls visit for each event of part k whose student is not erased. first marks a student's first event.
 func (e *Eraser) eachRemaining(ctx context.Context, m *Manifest, k int, visit func(v dataplane.Event, first bool) error) error {
-	last, erased := "", false
+	last := ""
+	erased := false
 	return m.ReadPart(ctx, e.blobs, k, func(v dataplane.Event) error {
 		first := v.Student != last
 		if first {
-			last, erased = v.Student, e.forgotten.FindMasked(m.Mask, v.Student) != ""
+			last = v.Student
+			erased = e.forgotten.FindMasked(m.Mask, v.Student) != ""
 		}
 		if erased {
 			return nil
@@ -171,7 +178,8 @@ func (e *Eraser) eachRemaining(ctx context.Context, m *Manifest, k int, visit fu
 // rewrite stores a dataset without the erased students. holding[k] is true if part k contains any of them. Only those
 // parts are rewritten, unless the erasure renames skills or items or removes the response time column.
 func (e *Eraser) rewrite(ctx context.Context, id string, m *Manifest, holding []bool, join bool) (successor string, err error) {
-	left, hadElapsed := remaining{items: map[string]bool{}, skills: map[string]bool{}}, false
+	left := remaining{items: map[string]bool{}, skills: map[string]bool{}}
+	hadElapsed := false
 	for k := range m.Parts {
 		if holding[k] {
 			if err := m.ReadPart(ctx, e.blobs, k, func(v dataplane.Event) error { hadElapsed = hadElapsed || v.Elapsed > 0; return nil }); err != nil {
@@ -182,7 +190,9 @@ func (e *Eraser) rewrite(ctx context.Context, id string, m *Manifest, holding []
 			if first {
 				left.students++
 			}
-			left.items[v.Item], left.skills[v.Skill], left.elapsed = true, true, left.elapsed || v.Elapsed > 0
+			left.items[v.Item] = true
+			left.skills[v.Skill] = true
+			left.elapsed = left.elapsed || v.Elapsed > 0
 			return nil
 		})
 		if err != nil {
@@ -195,11 +205,14 @@ func (e *Eraser) rewrite(ctx context.Context, id string, m *Manifest, holding []
 	skills := slices.SortedFunc(maps.Keys(left.skills), dataplane.Shortlex)
 	renamed := join && (joinChanges(slices.Collect(maps.Keys(left.items))) || joinChanges(skills))
 	e.renamed[id] = e.renamed[id] || renamed
-	if hadElapsed && !left.elapsed || renamed {
+	if (hadElapsed && !left.elapsed) || renamed {
 		return e.rewriteAll(ctx, m, join)
 	}
 	changed := *m
-	changed.Parts, changed.Skills, changed.Students, changed.Events = slices.Clone(m.Parts), skills, left.students, 0
+	changed.Parts = slices.Clone(m.Parts)
+	changed.Skills = skills
+	changed.Students = left.students
+	changed.Events = 0
 	for k := range changed.Parts {
 		if holding[k] {
 			events := NewEvents()
@@ -283,7 +296,8 @@ func (e *Eraser) Folds(ctx context.Context, hash string) (successor string, err 
 			delete(f.Table, student)
 		}
 	}
-	e.holds[hash], e.Clean[hash] = found, len(found) == 0
+	e.holds[hash] = found
+	e.Clean[hash] = len(found) == 0
 	if len(found) == 0 {
 		return hash, nil
 	}
@@ -302,7 +316,8 @@ func (e *Eraser) HasShards(ctx context.Context, id string) (holds bool, err erro
 		if err != nil {
 			return false, fmt.Errorf("shard set %s, shard %d: %w", id, k, err)
 		}
-		holds, e.lost[id] = holds || found, e.lost[id] || e.lost[shard.Hash]
+		holds = holds || found
+		e.lost[id] = e.lost[id] || e.lost[shard.Hash]
 	}
 	if holds || s.Cut == nil {
 		return holds, nil
@@ -364,7 +379,8 @@ func (e *Eraser) HasFeatures(ctx context.Context, id string) (holds bool, err er
 			if err != nil {
 				return false, fmt.Errorf("feature set %s: %w", id, err)
 			}
-			holds, e.lost[id] = holds || found, e.lost[id] || e.lost[p.Hash]
+			holds = holds || found
+			e.lost[id] = e.lost[id] || e.lost[p.Hash]
 		}
 	}
 	return holds, nil
@@ -377,7 +393,8 @@ func (e *Eraser) Segment(ctx context.Context, s dataplane.Segment) (successor da
 		return s, nil
 	}
 	var all []dataplane.Attempt
-	seen, holds := map[string]bool{}, false
+	seen := map[string]bool{}
+	holds := false
 	err = ReadAttempts(ctx, e.blobs, s, func(a dataplane.Attempt) error {
 		erased, ok := seen[a.Student]
 		if !ok {
@@ -388,7 +405,8 @@ func (e *Eraser) Segment(ctx context.Context, s dataplane.Segment) (successor da
 			e.VisitAttempt(&a, erased)
 		}
 		if erased {
-			a, holds = dataplane.Attempt{Seq: a.Seq}, true
+			a = dataplane.Attempt{Seq: a.Seq}
+			holds = true
 		}
 		all = append(all, a)
 		return nil
@@ -396,7 +414,8 @@ func (e *Eraser) Segment(ctx context.Context, s dataplane.Segment) (successor da
 	if holds {
 		e.holds[s.Hash] = []string{""}
 	}
-	if successor = s; err == nil && holds {
+	successor = s
+	if err == nil && holds {
 		successor, err = WriteAttempts(ctx, e.blobs, all)
 	}
 	if err == nil {

@@ -71,7 +71,8 @@ func (f *eventFile) add(e *arrivedEvent) {
 	g.together.setText(row, e.Together)
 	g.groups.setText(row, e.Groups)
 	g.correct = append(g.correct, e.Correct)
-	if g.unchecked++; g.unchecked == checkRows {
+	g.unchecked++
+	if g.unchecked == checkRows {
 		g.check(false)
 	}
 }
@@ -89,7 +90,8 @@ func (f *eventFile) addSimple(student string, c *simpleEvents, items, skills []s
 			g.elapsed.setInt(g.unchecked+k, elapsed)
 		}
 		g.correct = append(g.correct, c.correct[from:to]...)
-		if g.unchecked += to - from; g.unchecked == checkRows {
+		g.unchecked += to - from
+		if g.unchecked == checkRows {
 			g.check(false)
 		}
 	}
@@ -99,7 +101,8 @@ func (f *eventFile) addSimple(student string, c *simpleEvents, items, skills []s
 func (f *eventFile) openGroup() *eventGroup {
 	if len(f.last.correct) == f.groupRows {
 		f.last.check(true)
-		f.groups, f.last = append(f.groups, f.last), newEventGroup()
+		f.groups = append(f.groups, f.last)
+		f.last = newEventGroup()
 	}
 	return f.last
 }
@@ -121,7 +124,8 @@ func (b *fileBuffer) Tell() int64 { return int64(b.Len()) }
 func (f *eventFile) finish(out *fileBuffer, elapsed bool) error {
 	defer f.reset()
 	f.last.check(true)
-	groups, has := append(f.groups, f.last), map[string]bool{}
+	groups := append(f.groups, f.last)
+	has := map[string]bool{}
 	for _, g := range groups {
 		for name, c := range g.byName() {
 			has[name] = has[name] || !c.isEmpty()
@@ -155,12 +159,15 @@ func (f *eventFile) reset() {
 	for _, c := range f.last.byName() {
 		c.reset()
 	}
-	f.groups, f.last.correct = nil, f.last.correct[:0]
+	f.groups = nil
+	f.last.correct = f.last.correct[:0]
 }
 
 // write writes a row group. has[name] is true if that column has a non-zero value anywhere in the file.
 func (g *eventGroup) write(out *fileBuffer, meta *metadata.RowGroupMetaDataBuilder, ordinal int16, has map[string]bool) error {
-	props, columns, total := writerProperties(), g.byName(), int64(0)
+	props := writerProperties()
+	columns := g.byName()
+	total := int64(0)
 	for k := range meta.NumColumns() {
 		chunk := meta.NextColumnChunk()
 		name := chunk.Descr().Name()
@@ -174,9 +181,11 @@ func (g *eventGroup) write(out *fileBuffer, meta *metadata.RowGroupMetaDataBuild
 		} else {
 			w := file.NewColumnChunkWriter(chunk, pages, props).(*file.BooleanColumnChunkWriter)
 			_, err = w.WriteBatch(g.correct, nil, nil)
-			err, size = errors.Join(err, w.Close()), w.TotalBytesWritten()
+			err = errors.Join(err, w.Close())
+			size = w.TotalBytesWritten()
 		}
-		if total += size; err != nil {
+		total += size
+		if err != nil {
 			return fmt.Errorf("column %s: %w", name, err)
 		}
 	}
@@ -195,7 +204,8 @@ func writeDictionaryColumn(to file.PageWriter, chunk *metadata.ColumnChunkMetaDa
 	if err != nil {
 		return 0, err
 	}
-	ofPage, ofChunk := metadata.NewStatistics(chunk.Descr(), memory.DefaultAllocator), metadata.NewStatistics(chunk.Descr(), memory.DefaultAllocator)
+	ofPage := metadata.NewStatistics(chunk.Descr(), memory.DefaultAllocator)
+	ofChunk := metadata.NewStatistics(chunk.Descr(), memory.DefaultAllocator)
 	for _, p := range c.pages {
 		switch s := ofPage.(type) {
 		case *metadata.Int64Statistics:

@@ -120,7 +120,8 @@ type EventColumns struct {
 // AddColumns is like calling Add for each event, but faster.
 func (e *Events) AddColumns(c *EventColumns) error {
 	e.skillNumbers = e.skills.AddAll(e.skillNumbers[:0], c.Skill)
-	if e.itemNumbers = e.items.AddAll(e.itemNumbers[:0], c.Item); c.Item == nil {
+	e.itemNumbers = e.items.AddAll(e.itemNumbers[:0], c.Item)
+	if c.Item == nil {
 		none, _ := e.items.Add("")
 		e.itemNumbers = slices.Repeat([]uint32{none}, len(c.Time))
 	}
@@ -135,7 +136,11 @@ func (e *Events) AddColumns(c *EventColumns) error {
 			}
 			e.known[number] = e.last + 1
 		}
-		v.Time, v.Correct, v.ID, v.Elapsed, v.Order = c.Time[k], c.Correct[k], valueAt(c.ID, k), valueAt(c.Elapsed, k), valueAt(c.Order, k)
+		v.Time = c.Time[k]
+		v.Correct = c.Correct[k]
+		v.ID = valueAt(c.ID, k)
+		v.Elapsed = valueAt(c.Elapsed, k)
+		v.Order = valueAt(c.Order, k)
 		if err := e.add(&v, &e.places[e.known[number]-1], e.itemNumbers[k], e.skillNumbers[k]); err != nil {
 			return err
 		}
@@ -172,7 +177,8 @@ func (e *Events) setStudent(student string) error {
 		return fmt.Errorf("a masked student id of %d bytes is empty or too long", len(student))
 	}
 	var isNew bool
-	if e.last, isNew = e.students.Add(student); isNew {
+	e.last, isNew = e.students.Add(student)
+	if isNew {
 		k := dataplane.StudentShard(student, dataplane.Parts)*partBuckets + bucketOf(student)
 		b := &e.buckets[k]
 		e.places = append(e.places, studentPlace{bucket: uint32(k), index: uint32(len(b.students))})
@@ -193,7 +199,8 @@ func (e *Events) Items() []string { return e.items.All() }
 
 // names returns the names of items and skills by number, as they are after JoinNumbers.
 func (e *Events) names() (items, skills []string) {
-	items, skills = e.items.All(), e.skills.All()
+	items = e.items.All()
+	skills = e.skills.All()
 	for k := range items {
 		items[k] = e.Joined(dataplane.Event{Item: items[k]}).Item
 	}

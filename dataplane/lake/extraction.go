@@ -71,10 +71,12 @@ func (e *Extraction) SkillName(skill string) string {
 	if name := e.SkillNames[value.ID(skill)]; name != "" {
 		return name
 	}
-	parts, named := strings.Split(skill, dataplane.SkillsBetween), false
+	parts := strings.Split(skill, dataplane.SkillsBetween)
+	named := false
 	for k, part := range parts {
 		if name := e.SkillNames[value.ID(part)]; name != "" {
-			parts[k], named = name, true
+			parts[k] = name
+			named = true
 		}
 	}
 	if !named {

@@ -212,7 +212,8 @@ func (m *Manifest) ReadStudent(ctx context.Context, b Blobs, id string, visit fu
 func (m *Manifest) ReadStudents(ctx context.Context, b Blobs, ids []string, visit func(dataplane.Event) error) error {
 	err := m.ReadPart(ctx, b, dataplane.StudentShard(ids[0], dataplane.Parts), func(e dataplane.Event) error {
 		for e.Student > ids[0] {
-			if ids = ids[1:]; len(ids) == 0 {
+			ids = ids[1:]
+			if len(ids) == 0 {
 				return errPassed
 			}
 		}

@@ -50,7 +50,9 @@ func ReadStudentGroups(ctx context.Context, b Blobs, dataset string, wanted func
 	var values []string // the current student's values; nil if the student is not wanted
 	visit := func(e *dataplane.Event) error {
 		if e.Student != student {
-			if student, values = strings.Clone(e.Student), nil; wanted(student) {
+			student = strings.Clone(e.Student)
+			values = nil
+			if wanted(student) {
 				values = make([]string, len(m.Groups))
 				g.Values[student] = values
 			}

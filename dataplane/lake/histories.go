@@ -49,13 +49,15 @@ type historyReader struct {
 // advance reads the student of the next history.
 func (r *historyReader) advance() (err error) {
 	if r.at == len(r.data) {
-		if r.student = ""; len(r.blocks) == 0 {
+		r.student = ""
+		if len(r.blocks) == 0 {
 			return nil
 		}
 		if r.data, err = r.spill.read(r.data[:0], r.blocks[0]); err != nil {
 			return err
 		}
-		r.at, r.blocks = 0, r.blocks[1:]
+		r.at = 0
+		r.blocks = r.blocks[1:]
 	}
 	from, to := r.span()
 	r.student = string(r.data[from:to])
@@ -69,8 +71,11 @@ func (r *historyReader) history(columns shardColumns) dataplane.History {
 	columns.impose(&h)
 	answered := int64(0)
 	for k := range n {
-		flags, skill, item := r.byte(), r.uvarint(), r.uvarint()
-		h.Skill[k], h.Correct[k] = r.numbers.skills[skill], flags&isCorrect
+		flags := r.byte()
+		skill := r.uvarint()
+		item := r.uvarint()
+		h.Skill[k] = r.numbers.skills[skill]
+		h.Correct[k] = flags & isCorrect
 		if columns.item {
 			h.Item[k] = r.numbers.items[item]
 		}

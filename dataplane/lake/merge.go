@@ -22,7 +22,9 @@ type answer struct {
 
 // merge returns the answers of a student, whose events are in canonical order. They are valid until the next call.
 func (m *merger) merge(events []dataplane.Event) []answer {
-	m.merged, m.byKey, m.firsts = m.merged[:0], dataplane.Emptied(m.byKey), slices.Grow(m.firsts[:0], len(events))[:len(events)]
+	m.merged = m.merged[:0]
+	m.byKey = dataplane.Emptied(m.byKey)
+	m.firsts = slices.Grow(m.firsts[:0], len(events))[:len(events)]
 	m.sole.fill(len(events), func(k int) *dataplane.Event { return &events[k] })
 	for k := range events {
 		if e := &events[k]; m.sole.isSole(k) || !m.joinEarlier(e) {

@@ -86,7 +86,8 @@ func compareBool(a, b bool) int {
 // Order, which need no rank, and events that did not come from an ordered file, such as those read back from a dataset.
 // The items 12 and 12.0 get the same rank, so that ranks do not depend on whether JoinNumbers later merges them.
 func rankAnswers(rows []arrivedEvent) {
-	file, next := 0, int64(0)
+	file := 0
+	next := int64(0)
 	ranks := map[string]int64{} // by item
 	for k := range rows {
 		r := &rows[k]
@@ -94,7 +95,8 @@ func rankAnswers(rows []arrivedEvent) {
 			continue
 		}
 		if r.file != file {
-			file, next = r.file, 0
+			file = r.file
+			next = 0
 			clear(ranks)
 		}
 		item := value.WithoutDecimals(r.Item)
@@ -131,7 +133,8 @@ func shuffleTied(tied []arrivedEvent) {
 	}
 	draw := randomBitsOf(tied[0].Student, tied[0].Time)
 	all := make([]keyedEvent, len(tied))
-	answer, number := uint64(0), uint32(0)
+	answer := uint64(0)
+	number := uint32(0)
 	for k := range tied {
 		key, ok := tied[k].AnswerKey()
 		if k == 0 || !ok || key != keyOf(&tied[k-1]) {

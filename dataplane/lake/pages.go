@@ -61,10 +61,13 @@ func (r *columnReader) nextPage() error {
 	for r.pages.Next() {
 		p := r.pages.Page()
 		if _, is := p.(*file.DictionaryPage); is {
-			r.dictionary, r.numbers = r.plainValuesOf(p), nil
+			r.dictionary = r.plainValuesOf(p)
+			r.numbers = nil
 			continue
 		}
-		r.next, r.rows, r.runs = 0, int(p.NumValues()), nil
+		r.next = 0
+		r.rows = int(p.NumValues())
+		r.runs = nil
 		switch data := p.Data(); {
 		case r.rows == 0:
 			continue
@@ -92,7 +95,8 @@ func (r *columnReader) available() (int, error) {
 
 // decode reads the next n rows into r.from and r.indices.
 func (r *columnReader) decode(n int) error {
-	r.from, r.indices = &r.dictionary, resized(r.indices, n)
+	r.from = &r.dictionary
+	r.indices = resized(r.indices, n)
 	if r.runs == nil {
 		r.from = &r.plain
 		for k := range r.indices {
@@ -140,7 +144,9 @@ func (r *columnReader) numberIn(names *intern.Texts, numbers []int32, from int) 
 
 // read replaces the values of c with the column's next n values.
 func (r *columnReader) read(n int, c *dataplane.Column) error {
-	c.Texts, c.Ints, c.Floats = c.Texts[:0], c.Ints[:0], c.Floats[:0]
+	c.Texts = c.Texts[:0]
+	c.Ints = c.Ints[:0]
+	c.Floats = c.Floats[:0]
 	for n > 0 {
 		count, err := r.available()
 		if err == nil {

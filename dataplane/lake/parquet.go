@@ -29,9 +29,11 @@ func parquetSchema(columns []TableColumn) (*schema.GroupNode, error) {
 		var physical parquet.Type
 		switch c.Type {
 		case dataplane.KindText:
-			logical, physical = schema.StringLogicalType{}, parquet.Types.ByteArray
+			logical = schema.StringLogicalType{}
+			physical = parquet.Types.ByteArray
 		case dataplane.KindInt:
-			logical, physical = schema.NewIntLogicalType(64, true), parquet.Types.Int64
+			logical = schema.NewIntLogicalType(64, true)
+			physical = parquet.Types.Int64
 		case dataplane.KindFloat:
 			physical = parquet.Types.Double
 		case kindBool:
@@ -73,7 +75,8 @@ func writeParquet(t *dataplane.Table, more ...parquet.WriterProperty) ([]byte, e
 	props := writerProperties(more...)
 	var out bytes.Buffer
 	w := file.NewParquetWriter(&out, root, file.WithWriterProps(props), file.WithWriteMetadata(metadata.KeyValueMetadata{}))
-	rows, maxRows := t.Rows(), int(props.MaxRowGroupLength())
+	rows := t.Rows()
+	maxRows := int(props.MaxRowGroupLength())
 	for from := 0; from == 0 || from < rows; from += maxRows { // run at least once, because even a file without rows has a row group
 		if err := writeRowGroup(w.AppendRowGroup(), t, from, min(from+maxRows, rows)); err != nil {
 			return nil, fmt.Errorf("write Parquet: %w", err)
@@ -213,7 +216,8 @@ func checkFooter(f *file.Reader, rows, size int64) error {
 			if g.NumRows() < 0 || chunk.NumValues() != g.NumRows() {
 				return fmt.Errorf("%w: Parquet: column %d has %d rows, but %d values", ErrCorrupt, c, g.NumRows(), chunk.NumValues())
 			}
-			at, length := chunk.DataPageOffset(), chunk.TotalCompressedSize()
+			at := chunk.DataPageOffset()
+			length := chunk.TotalCompressedSize()
 			if chunk.HasDictionaryPage() {
 				at = min(at, chunk.DictionaryPageOffset())
 			}

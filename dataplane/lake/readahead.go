@@ -71,7 +71,8 @@ func (r *aheadReader) Read(p []byte) (int, error) {
 		}
 		var more bool
 		r.at = 0
-		if r.piece, more = <-r.full; !more {
+		r.piece, more = <-r.full
+		if !more {
 			return 0, r.err
 		}
 	}

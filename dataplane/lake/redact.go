@@ -23,11 +23,13 @@ func RedactSkipped(r *mask.Redactor, all []SkippedFiles) []SkippedFiles {
 // RedactExtraction removes the IDs of erased students from the file names in a manifest, and reports whether it changed
 // any.
 func RedactExtraction(r *mask.Redactor, e *Extraction) (changed bool) {
-	dropped, skipped := slices.Clone(e.Dropped), RedactSkipped(r, e.Skipped)
+	dropped := slices.Clone(e.Dropped)
+	skipped := RedactSkipped(r, e.Skipped)
 	for k := range dropped {
 		dropped[k].At = r.Place(dropped[k].At)
 	}
 	changed = !slices.Equal(dropped, e.Dropped) || !slices.Equal(skipped, e.Skipped)
-	e.Dropped, e.Skipped = dropped, skipped
+	e.Dropped = dropped
+	e.Skipped = skipped
 	return changed
 }

@@ -40,7 +40,8 @@ func CompareRejects(a, b Reject) int {
 // comparePlaces compares two strings in natural order, in which runs of digits are compared by value.
 func comparePlaces(a, b string) int {
 	for a != "" && b != "" {
-		na, nb := countDigits(a), countDigits(b)
+		na := countDigits(a)
+		nb := countDigits(b)
 		if na == 0 || nb == 0 {
 			if a[0] != b[0] {
 				return cmp.Compare(a[0], b[0])

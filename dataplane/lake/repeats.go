@@ -20,7 +20,8 @@ func (f *repeatFilter) add(time int64) {
 	if time <= f.last && f.started && f.repeats < maxRepeats {
 		f.addRepeat(time)
 	}
-	f.last, f.started = time, true
+	f.last = time
+	f.started = true
 }
 
 // addRepeat adds a time that is not after the previous time.
@@ -29,7 +30,8 @@ func (f *repeatFilter) addRepeat(time int64) {
 		f.repeats = maxRepeats
 		return
 	}
-	if f.repeats++; f.bits == nil {
+	f.repeats++
+	if f.bits == nil {
 		f.bits = new([1 << repeatBits / 64]uint64)
 	}
 	f.bits[repeatHash(time)/64] |= 1 << (repeatHash(time) % 64)

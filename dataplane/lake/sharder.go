@@ -51,7 +51,8 @@ func newSharder(ctx context.Context, b Blobs, dataset string, o ShardOptions, he
 		set:    ShardSet{Dataset: dataset, Mask: m.Mask, MultiSkill: o.MultiSkill, Cut: o.Cut, Shards: make([]ShardInfo, o.Shards)},
 		events: m.Events, spill: &spill{dir: o.TempDir, room: held}, logs: make([][]recordLog, len(m.Parts)),
 	}
-	parts, columns := make([]partNames, len(m.Parts)), make([]shardColumns, len(m.Parts))
+	parts := make([]partNames, len(m.Parts))
+	columns := make([]shardColumns, len(m.Parts))
 	err = inParallel(ctx, len(parts), m.Events, func() func(context.Context, int) error {
 		return func(ctx context.Context, k int) (err error) {
 			s.logs[k] = make([]recordLog, o.Shards)
@@ -84,8 +85,10 @@ func newSharder(ctx context.Context, b Blobs, dataset string, o ShardOptions, he
 
 // Write stores the shards, and returns their manifest and its ID. If items is true, the shards include History.Item.
 func (s *Sharder) Write(ctx context.Context, b Blobs, items bool) (*ShardSet, string, error) {
-	set, columns := s.set, s.columns
-	set.Shards, columns.item = slices.Clone(set.Shards), items
+	set := s.set
+	columns := s.columns
+	set.Shards = slices.Clone(set.Shards)
+	columns.item = items
 	id, err := set.write(ctx, b, s.Items, items, s.events, func(k int, add func(dataplane.History) error) error {
 		return s.eachHistory(k, columns, add)
 	})

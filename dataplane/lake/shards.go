@@ -76,12 +76,15 @@ func WriteAnswers(
 		return nil, "", err
 	}
 	s = &ShardSet{Dataset: a.Dataset, Mask: a.Mask, MultiSkill: a.MultiSkill, Skills: a.Skills, Inputs: in, Cut: a.Cut, Shards: make([]ShardInfo, shards)}
-	columns, members, steps := shardColumns{item: items}, make([][]*dataplane.Answered, shards), int64(0)
+	columns := shardColumns{item: items}
+	members := make([][]*dataplane.Answered, shards)
+	steps := int64(0)
 	for k := range a.Students {
 		h := &a.Students[k]
 		columns.note(h)
 		shard := dataplane.StudentShard(h.Student, shards)
-		members[shard], steps = append(members[shard], h), steps+int64(len(h.Skill))
+		members[shard] = append(members[shard], h)
+		steps = steps + int64(len(h.Skill))
 	}
 	id, err = s.write(ctx, b, a.Items, items, steps, func(k int, add func(dataplane.History) error) error {
 		for _, member := range members[k] {
@@ -112,8 +115,10 @@ func (c *shardColumns) note(h *dataplane.Answered) {
 
 // add enables the columns that are enabled in o, except for item.
 func (c *shardColumns) add(o shardColumns) {
-	c.again, c.together = c.again || o.again, c.together || o.together
-	c.answered, c.asked = c.answered || o.answered, c.asked || o.asked
+	c.again = c.again || o.again
+	c.together = c.together || o.together
+	c.answered = c.answered || o.answered
+	c.asked = c.asked || o.asked
 }
 
 // impose makes a history's optional columns match c. It removes the disabled columns, and fills missing ones with
@@ -140,7 +145,8 @@ func setColumn[V any](column *[]V, have bool, rows int) {
 func (s *ShardSet) write(
 	ctx context.Context, b Blobs, items []string, hasItems bool, events int64, fill func(k int, add func(dataplane.History) error) error,
 ) (id string, err error) {
-	if s.Version = manifestVersion; hasItems {
+	s.Version = manifestVersion
+	if hasItems {
 		if s.Items, err = writeJSON(ctx, b, items); err != nil {
 			return "", fmt.Errorf("store items: %w", err)
 		}
@@ -157,7 +163,8 @@ func (s *ShardSet) write(
 	for k := range s.Shards {
 		info := &s.Shards[k]
 		info.Hash = hashes[k]
-		s.Students, s.Answers = s.Students+info.Students, s.Answers+info.Answers
+		s.Students = s.Students + info.Students
+		s.Answers = s.Answers + info.Answers
 	}
 	return writeJSON(ctx, b, s)
 }
@@ -167,7 +174,8 @@ func (s *ShardSet) write(
 func encodeShard(info *ShardInfo, encoder *arrowipc.Encoder, fill func(add func(dataplane.History) error) error) ([]byte, error) {
 	*info = ShardInfo{Messages: []Message{}}
 	err := fill(func(h dataplane.History) error {
-		info.Students, info.Answers = info.Students+1, info.Answers+int64(len(h.Skill))
+		info.Students = info.Students + 1
+		info.Answers = info.Answers + int64(len(h.Skill))
 		if err := encoder.Add(h); err != nil {
 			return fmt.Errorf("encode shard: %w", err)
 		}
@@ -193,7 +201,8 @@ func (s ShardInfo) Cut(all []byte) ([][]byte, error) {
 		if m.Bytes < 0 || m.Bytes > int64(len(all)) {
 			return nil, fmt.Errorf("%w: shard %s is truncated", ErrCorrupt, s.Hash)
 		}
-		messages, all = append(messages, all[:m.Bytes]), all[m.Bytes:]
+		messages = append(messages, all[:m.Bytes])
+		all = all[m.Bytes:]
 	}
 	return messages, nil
 }

@@ -21,14 +21,16 @@ type soleFilter struct {
 // fill rebuilds the filter from a student's n events.
 func (f *soleFilter) fill(n int, event func(k int) *dataplane.Event) {
 	const sparse = 16 // minimum number of slots per event
-	if f.all = differInTime(n, event); f.all {
+	f.all = differInTime(n, event)
+	if f.all {
 		return
 	}
 	if f.counts == nil {
 		f.seed = maphash.MakeSeed()
 	}
 	size := 1 << bits.Len(uint(sparse*n))
-	f.places, f.counts = f.places[:0], slices.Grow(f.counts[:0], size)[:size]
+	f.places = f.places[:0]
+	f.counts = slices.Grow(f.counts[:0], size)[:size]
 	clear(f.counts)
 	for k := range n {
 		e := event(k)
@@ -37,7 +39,8 @@ func (f *soleFilter) fill(n int, event func(k int) *dataplane.Event) {
 			hash = maphash.String(f.seed, e.ID)
 		}
 		place := uint32(hash) & uint32(size-1)
-		f.places, f.counts[place] = append(f.places, place), min(f.counts[place]+1, 2)
+		f.places = append(f.places, place)
+		f.counts[place] = min(f.counts[place]+1, 2)
 	}
 }
 
@@ -46,7 +49,7 @@ func differInTime(n int, event func(k int) *dataplane.Event) bool {
 	var last int64
 	for k := range n {
 		e := event(k)
-		if e.ID != "" || k > 0 && e.Time <= last {
+		if e.ID != "" || (k > 0 && e.Time <= last) {
 			return false
 		}
 		last = e.Time

@@ -91,7 +91,8 @@ func (l *recordLog) flush(to *spill, minBytes int) error {
 		return nil
 	}
 	b, err := to.put(l.tail)
-	l.blocks, l.tail = append(l.blocks, b), l.tail[:0]
+	l.blocks = append(l.blocks, b)
+	l.tail = l.tail[:0]
 	return err
 }
 
@@ -120,7 +121,8 @@ func (r *recordReader) byte() byte {
 func (r *recordReader) uvarint() (v uint64) {
 	for shift := 0; ; shift += 7 {
 		b := r.byte()
-		if v |= uint64(b&0x7f) << (shift & 63); b < 0x80 {
+		v |= uint64(b&0x7f) << (shift & 63)
+		if b < 0x80 {
 			return v
 		}
 	}

@@ -93,7 +93,8 @@ func readTable(ctx context.Context, b Blobs, columns []TableColumn, p TablePart,
 			for n := range c.Texts {
 				c.Texts[n] = strings.Clone(c.Texts[n]) // so that a retained string does not keep its whole page alive
 			}
-			own.Columns, t.Columns[k] = append(own.Columns, c), dataplane.Column{Name: c.Name, Kind: c.Kind}
+			own.Columns = append(own.Columns, c)
+			t.Columns[k] = dataplane.Column{Name: c.Name, Kind: c.Kind}
 		}
 		return visit(own)
 	})

@@ -46,9 +46,11 @@ func valuesOf(e *dataplane.Event) eventValues { return eventValues{e.Skill, e.Co
 
 // Add counts the next event. Events must come in canonical order.
 func (t *Timeline) Add(e *dataplane.Event) {
-	together, isNext := t.hasLast && t.last.Time == e.Time && t.last.Student == e.Student, true
+	together := t.hasLast && t.last.Time == e.Time && t.last.Student == e.Student
+	isNext := true
 	if !together {
-		if t.lastLoose = false; t.seen == nil || len(t.seen) > 0 {
+		t.lastLoose = false
+		if t.seen == nil || len(t.seen) > 0 {
 			t.seen = dataplane.Emptied(t.seen)
 		}
 	} else if key, known := e.AnswerKey(); known {
@@ -74,14 +76,15 @@ func (t *Timeline) Add(e *dataplane.Event) {
 		}
 		t.lastUnordered = tied
 	}
-	t.last, t.hasLast = *e, true
+	t.last = *e
+	t.hasLast = true
 }
 
 // addStudent is equivalent to calling Add for each of a student's events, but skips the comparisons for an event whose
 // time is unique.
 func (t *Timeline) addStudent(rows []arrivedEvent) {
 	for k := range rows {
-		if e := &rows[k].Event; k > 0 && rows[k-1].Time == e.Time || k+1 < len(rows) && rows[k+1].Time == e.Time {
+		if e := &rows[k].Event; (k > 0 && rows[k-1].Time == e.Time) || (k+1 < len(rows) && rows[k+1].Time == e.Time) {
 			t.Add(e)
 		} else {
 			t.countAnswer(e)
@@ -143,10 +146,13 @@ func (m *recordMerger) merge(rows []arrivedEvent) []arrivedEvent {
 	if m.unchanged && !m.once {
 		return rows
 	}
-	if m.sole.fill(len(rows), func(k int) *dataplane.Event { return &rows[k].Event }); m.sole.all {
+	m.sole.fill(len(rows), func(k int) *dataplane.Event { return &rows[k].Event })
+	if m.sole.all {
 		return rows
 	}
-	m.kept, m.repeats, m.places = rows[:0], m.repeats[:0], dataplane.Emptied(m.places)
+	m.kept = rows[:0]
+	m.repeats = m.repeats[:0]
+	m.places = dataplane.Emptied(m.places)
 	for k := range rows {
 		switch {
 		case !m.sole.isSole(k):
@@ -177,9 +183,11 @@ func (m *recordMerger) add(e arrivedEvent) {
 	}
 	first := &m.kept[at]
 	if m.once {
-		if m.Repeated++; m.Repeated == 1 {
+		m.Repeated++
+		if m.Repeated == 1 {
 			m.Repeat = e.Event
-			m.Repeat.ID, m.Repeat.Together = strings.Clone(e.ID), strings.Clone(e.Together) // clone, because substrings would keep the whole bucket in memory
+			m.Repeat.ID = strings.Clone(e.ID)
+			m.Repeat.Together = strings.Clone(e.Together) // clone, because substrings would keep the whole bucket in memory
 			m.Repeat.Groups = strings.Clone(e.Groups)
 		}
 	} else {
@@ -200,5 +208,8 @@ func (m *recordMerger) add(e arrivedEvent) {
 
 // takeOutcome copies the outcome of another record of the same answer to e.
 func (e *arrivedEvent) takeOutcome(other *arrivedEvent) {
-	e.Correct, e.Elapsed, e.Updated, e.arrival = other.Correct, other.Elapsed, other.Updated, other.arrival
+	e.Correct = other.Correct
+	e.Elapsed = other.Elapsed
+	e.Updated = other.Updated
+	e.arrival = other.arrival
 }

@@ -38,7 +38,7 @@ func (f *Folder) RemoveUnused(hash string, before time.Time) (removed bool, err 
 	f.using.Lock()
 	defer f.using.Unlock()
 	u, err := f.Usage(hash)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && u.Last.After(before) {
+	if errors.Is(err, fs.ErrNotExist) || (err == nil && u.Last.After(before)) {
 		return false, nil
 	}
 	if err == nil {

@@ -52,7 +52,8 @@ func (m *Masker) HasForgotten(masked string) bool {
 func (m *Masker) Mask(student string) string {
 	if len(m.masked) == 0 || student != m.lastID {
 		var isNew bool
-		if m.last, isNew = m.seen.Add(student); isNew {
+		m.last, isNew = m.seen.Add(student)
+		if isNew {
 			m.masked = append(m.masked, m.compute(student))
 		}
 		m.lastID = m.seen.Text(m.last)

@@ -67,10 +67,11 @@ var compoundNumber = regexp.MustCompile(`\b(\d{4}-\d\d-\d\d|\d\d:\d\d:\d\d|\d+(\
 // redact scans text from left to right, and replaces the longest erased ID that starts at each word boundary. If
 // keepNumbers is true, it leaves standalone numbers unchanged.
 func (r *Redactor) redact(text string, keepNumbers bool) string {
-	bounds, compounds := wordBoundaries(text), compoundNumber.FindAllStringIndex(text, -1)
+	bounds := wordBoundaries(text)
+	compounds := compoundNumber.FindAllStringIndex(text, -1)
 	isID := func(from, to int) bool {
 		id := text[from:to]
-		if id != strings.TrimSpace(id) || !strings.ContainsFunc(id, isAlphanumeric) || keepNumbers && isLoneNumber(text, from, to) {
+		if id != strings.TrimSpace(id) || !strings.ContainsFunc(id, isAlphanumeric) || (keepNumbers && isLoneNumber(text, from, to)) {
 			return false
 		}
 		for _, c := range compounds {
@@ -120,7 +121,7 @@ func isAlphanumeric(c rune) bool { return unicode.IsLetter(c) || unicode.IsDigit
 func wordBoundaries(text string) (bounds []int) {
 	last := ' '
 	for k, c := range text {
-		if !isAlphanumeric(c) || !isAlphanumeric(last) || unicode.IsDigit(c) != unicode.IsDigit(last) || unicode.IsUpper(c) && unicode.IsLower(last) {
+		if !isAlphanumeric(c) || !isAlphanumeric(last) || unicode.IsDigit(c) != unicode.IsDigit(last) || (unicode.IsUpper(c) && unicode.IsLower(last)) {
 			bounds = append(bounds, k)
 		}
 		last = c

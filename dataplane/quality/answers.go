@@ -13,7 +13,9 @@ func (g *gates) duplicates() Gate {
 	if g.seen == 0 {
 		return gateNotApplicable(name, "there are no events")
 	}
-	byID, byTime, alike := g.counts.causes[causeID], g.counts.causes[causeSameTime], g.counts.answers.Alike
+	byID := g.counts.causes[causeID]
+	byTime := g.counts.causes[causeSameTime]
+	alike := g.counts.answers.Alike
 	var why []string
 	if n := byID + byTime; n > 0 || alike == 0 {
 		how := "equal id, item and skill"
@@ -52,7 +54,8 @@ func (g *gates) order() Gate {
 	}
 	gate.Text = fmt.Sprintf("%s: %s of %s share their time with others of the student, and were put in order by lot",
 		name, groupDigits(a.Unordered), plural(a.Answers, "answer"))
-	if gate.Status = Noted; value > maxUnordered {
+	gate.Status = Noted
+	if value > maxUnordered {
 		gate.Status = Warned
 		gate.Text += "; map data.columns.order, or a finer time"
 	}

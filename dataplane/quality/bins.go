@@ -54,7 +54,8 @@ func newBinning(ref []answers, skills int) binning {
 		}
 	}
 	bins := min(maxBins, max(4, len(ref)/studentsPerBin))
-	met, rare := 0, notRare
+	met := 0
+	rare := notRare
 	for k, n := range students {
 		if n == 0 {
 			continue
@@ -66,7 +67,8 @@ func newBinning(ref []answers, skills int) binning {
 			b.rare[k] = rare
 		}
 	}
-	b.bins, b.rares = 1+min(met, bins), int(rare)
+	b.bins = 1 + min(met, bins)
+	b.rares = int(rare)
 	return b
 }
 
@@ -90,7 +92,8 @@ func rateTenths(ref []binnedStudent) (of [rateCells]uint8, n int) {
 	for _, u := range ref {
 		count[u.rate]++
 	}
-	before, last := 0, -1
+	before := 0
+	last := -1
 	for c := range count {
 		tenth := min(10*(2*before+count[c])/(2*len(ref)), 9)
 		if tenth != last {

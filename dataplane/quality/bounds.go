@@ -17,16 +17,17 @@ type Bounds struct {
 
 // Outside reports whether an event is out of bounds. It also counts the event for Check.
 func (b *Bounds) Outside(e *dataplane.Event) bool {
-	if b.checked++; value.Clock(e.Time) {
+	b.checked++
+	if value.Clock(e.Time) {
 		b.dated++
 	}
-	return b.To != 0 && e.Time >= b.To || b.From != 0 && e.Time < b.From
+	return (b.To != 0 && e.Time >= b.To) || (b.From != 0 && e.Time < b.From)
 }
 
 // Check returns an error if fewer than half of the events have a real date, because their times then cannot be compared
 // with the bounds. It tolerates a few corrupt times, which the gates check.
 func (b *Bounds) Check() error {
-	if b.From == 0 && b.To == 0 || 2*b.dated >= b.checked {
+	if (b.From == 0 && b.To == 0) || 2*b.dated >= b.checked {
 		return nil
 	}
 	return fmt.Errorf("%s of %s times lie outside of 1990 to 2100: they give an order and no time, or have another unit than data.columns.time_unit says. "+

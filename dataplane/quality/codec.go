@@ -95,10 +95,12 @@ func (u *unpacker) student() (v student) {
 		return v
 	}
 	v.cells = make([]cell, 0, n)
-	last, total := cell{day: wholeDay}, int64(0)
+	last := cell{day: wholeDay}
+	total := int64(0)
 	for k := range n {
 		c := u.cell(last, k == 0)
-		if total += int64(c.n); u.err == nil && total > maxCount {
+		total += int64(c.n)
+		if u.err == nil && total > maxCount {
 			u.err = errors.New("too many answers")
 		}
 		if u.err != nil {
@@ -123,7 +125,8 @@ const maxCount = 1 << 30
 // cell reads the next cell, whose day and skill are stored as differences from last. first is true for a student's
 // first cell.
 func (u *unpacker) cell(last cell, first bool) cell {
-	step, skill := u.uint32(), u.uint32()
+	step := u.uint32()
+	skill := u.uint32()
 	c := cell{n: u.uint32(), right: u.uint32()}
 	if u.err != nil {
 		return c
@@ -138,7 +141,8 @@ func (u *unpacker) cell(last cell, first bool) cell {
 		}
 		skill += last.skill
 	}
-	c.day, c.skill = last.day+int32(step), skill
+	c.day = last.day + int32(step)
+	c.skill = skill
 	return c
 }
 

@@ -74,13 +74,16 @@ func Compare(accepted, candidate *Profile) *Drift {
 		return d
 	}
 	f, ref, cand := p.binSides(accepted.Skills, candidate.Skills)
-	a, c := sumOf(ref), sumOf(cand)
-	d.Accepted, d.Candidate = describeSide(p.ref, a), describeSide(p.cand, c)
+	a := sumOf(ref)
+	c := sumOf(cand)
+	d.Accepted = describeSide(p.ref, a)
+	d.Candidate = describeSide(p.cand, c)
 	tested := [numStatistics]bool{}
 	for k := range tested {
 		tested[k] = k != activityKS || !p.mostlySame
 	}
-	value, bound := f.measure(c, a), f.bounds(ref, len(cand), tested)
+	value := f.measure(c, a)
+	bound := f.bounds(ref, len(cand), tested)
 	for k, name := range statisticNames() {
 		s := Statistic{Gate: name[0], Name: name[1], Value: value[k], Bound: bound[k], Alarm: tested[k] && value[k] > bound[k]}
 		if !tested[k] {
@@ -96,7 +99,8 @@ func Compare(accepted, candidate *Profile) *Drift {
 // skills of the two profiles.
 func (p *pairing) binSides(accepted, candidate []Skill) (f *comparisonBins, ref, cand []binnedStudent) {
 	bins := newBinning(p.ref, len(accepted))
-	ref, cand = binStudents(p.ref, bins), binStudents(p.cand, bins.translate(accepted, candidate))
+	ref = binStudents(p.ref, bins)
+	cand = binStudents(p.cand, bins.translate(accepted, candidate))
 	f = &comparisonBins{bins: bins.bins, rares: bins.rares}
 	f.tenth, f.tenths = rateTenths(ref)
 	return f, ref, cand
@@ -116,7 +120,8 @@ const maxMoved = 5
 
 // movedSkills returns the skills whose fraction of the answers changed most.
 func movedSkills(p pairing, ref, cand []Skill) []Moved {
-	was, is := skillShares(p.ref, ref), skillShares(p.cand, cand)
+	was := skillShares(p.ref, ref)
+	is := skillShares(p.cand, cand)
 	var all []Moved
 	seen := map[string]bool{}
 	for _, names := range [][]Skill{ref, cand} {
@@ -134,7 +139,8 @@ func movedSkills(p pairing, ref, cand []Skill) []Moved {
 
 // skillShares returns each skill's fraction of the weighted answers, and the fraction of its answers that are correct.
 func skillShares(all []answers, names []Skill) map[string][2]float64 {
-	n, right := make([]int64, len(names)), make([]int64, len(names))
+	n := make([]int64, len(names))
+	right := make([]int64, len(names))
 	var sum int64
 	for _, a := range all {
 		for _, s := range a.skills {

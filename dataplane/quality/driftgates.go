@@ -53,7 +53,8 @@ func (d *Drift) gate(of string) Gate {
 			worst = s
 		}
 	}
-	gate.Value, gate.Bound = &worst.Value, &worst.Bound
+	gate.Value = &worst.Value
+	gate.Bound = &worst.Bound
 	why := d.change(of)
 	if gate.Status == Failed {
 		gate.Text = fmt.Sprintf("%s: %s %s is above %s: %s", gate.Name, worst.Name, formatApart(worst.Value, worst.Bound), formatApart(worst.Bound, worst.Value), why)

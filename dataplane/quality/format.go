@@ -12,7 +12,8 @@ func groupDigits[T int | int64](n T) string {
 	s := strconv.FormatInt(int64(n), 10)
 	sign := ""
 	if s[0] == '-' {
-		sign, s = "-", s[1:]
+		sign = "-"
+		s = s[1:]
 	}
 	var b strings.Builder
 	for k := range len(s) {

@@ -55,7 +55,8 @@ func boundedGate(name string, value, bound float64, failed bool, beyond, within,
 	shown := formatApart(value, bound)
 	switch {
 	case bound == 0:
-		g.Status, g.Bound = Noted, nil
+		g.Status = Noted
+		g.Bound = nil
 		g.Text = fmt.Sprintf("%s %s: %s (no bound is set)", name, shown, why)
 	case failed:
 		g.Status = Failed
@@ -103,7 +104,8 @@ func (g *gates) mainFault() string {
 	text, rows := g.rejects.mostFrequent()
 	for c := causeElapsed; c <= causeSkew; c++ {
 		if n := g.counts.causes[c]; n > rows {
-			text, rows = c.String(), n
+			text = c.String()
+			rows = n
 		}
 	}
 	if rows == 0 {
@@ -151,9 +153,11 @@ func (g *gates) minClass() Gate {
 	if t.events == 0 {
 		return gateNotApplicable(name, "there are no events")
 	}
-	rarer, what := t.right, "right"
+	rarer := t.right
+	what := "right"
 	if 2*t.right > t.events {
-		rarer, what = t.events-t.right, "wrong"
+		rarer = t.events - t.right
+		what = "wrong"
 	}
 	return gateAtLeast(name, ratioOf(rarer, t.events), g.in.Spec.MinClass, "%s of %s %s", groupDigits(rarer), plural(t.events, "answer"), verbFor(rarer)+" "+what)
 }
@@ -169,7 +173,8 @@ func verbFor(n int64) string {
 func (g *gates) minEvents() Gate {
 	const name = "min_events"
 	bound := max(g.in.Spec.MinEvents, 1)
-	v, b := float64(g.counts.events), float64(bound)
+	v := float64(g.counts.events)
+	b := float64(bound)
 	gate := Gate{Name: name, Status: Passed, Value: &v, Bound: &b}
 	gate.Text = fmt.Sprintf("%s: %s of %s, at least %s", name, plural(g.counts.events, "event"), plural(g.counts.students, "student"), groupDigits(bound))
 	if g.counts.events < bound {

@@ -55,7 +55,8 @@ func (j *quarantine) causes(first bool, e *dataplane.Event) (out [2]cause) {
 	}
 	kept := before
 	for way := range out {
-		switch out[way] = j.limits.causeOf(way, e); {
+		out[way] = j.limits.causeOf(way, e)
+		switch {
 		case out[way] != causeNone:
 		case before&(1<<way) != 0:
 			out[way] = repeats
@@ -133,7 +134,8 @@ func (f *Filter) reject(e *dataplane.Event, c cause) lake.Reject {
 	}
 	switch c {
 	case causeElapsed:
-		r.Column, r.Reason = "elapsed", fmt.Sprintf("a response time of %d ms", e.Elapsed)
+		r.Column = "elapsed"
+		r.Reason = fmt.Sprintf("a response time of %d ms", e.Elapsed)
 	case causeEarly, causeLate:
 		r.Reason = fmt.Sprintf("%s is no time of a log that is extracted on %s", f.moment(e.Time), formatDate(f.quarantine.limits.at))
 	case causeSkew:

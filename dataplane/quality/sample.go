@@ -60,7 +60,8 @@ func (s *sampler) add(day int32, skill uint32, right bool) {
 	if !s.hasAnswers {
 		s.hasAnswers = true
 		s.of++
-		s.cells, s.day = s.cells[:0], day
+		s.cells = s.cells[:0]
+		s.day = day
 		clear(s.cellOfSkill)
 	}
 	if s.full && s.hash >= s.limit {
@@ -104,7 +105,8 @@ func (s *sampler) endStudent() {
 func (s *sampler) trim() {
 	slices.SortFunc(s.kept, func(a, b student) int { return cmp.Compare(a.hash, b.hash) })
 	if len(s.kept) > maxSample {
-		s.limit, s.full = s.kept[maxSample].hash, true
+		s.limit = s.kept[maxSample].hash
+		s.full = true
 		clear(s.kept[maxSample:])
 		s.kept = s.kept[:maxSample]
 	}

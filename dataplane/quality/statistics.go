@@ -65,14 +65,16 @@ func ks(a, b []int64, na, nb int64) float64 {
 // psi returns the population stability index, Σ (p − q)·log(p/q), of two histograms. sa and sb are
 // added to each bin of a and of b.
 func psi(a, b []int64, sa, sb float64) float64 {
-	na, nb := float64(sa*float64(len(a))), float64(sb*float64(len(b)))
+	na := float64(sa * float64(len(a)))
+	nb := float64(sb * float64(len(b)))
 	for k := range a {
 		na += float64(a[k])
 		nb += float64(b[k])
 	}
 	sum := 0.0
 	for k := range a {
-		p, q := (float64(a[k])+sa)/na, (float64(b[k])+sb)/nb
+		p := (float64(a[k]) + sa) / na
+		q := (float64(b[k]) + sb) / nb
 		sum += float64((p - q) * kernels.Log(p/q))
 	}
 	return sum
@@ -81,7 +83,8 @@ func psi(a, b []int64, sa, sb float64) float64 {
 // skillRate returns the sum over bins of the PSI of correct and wrong answers, weighted by each bin's fraction of the
 // answers.
 func (f *comparisonBins) skillRate(a, b *sideTotals) float64 {
-	sa, sb := a.smoothing(), b.smoothing()
+	sa := a.smoothing()
+	sb := b.smoothing()
 	sum := 0.0
 	for k := int(unseenBin) + 1; k < f.bins; k++ {
 		p := (float64(a.right[k]) + sa) / (float64(a.n[k]) + float64(2*sa))

@@ -66,11 +66,13 @@ type textWriter struct{ w *bufio.Writer }
 
 // paragraph writes wrapped text. first is the indent of the first line, and next is the indent of the other lines.
 func (p *textWriter) paragraph(first, next, text string) {
-	out, empty := first, true
+	out := first
+	empty := true
 	for word := range strings.FieldsSeq(strings.Map(printableRune, reword.Stored(text))) {
 		if !empty && utf8.RuneCountInString(out)+1+utf8.RuneCountInString(word) > width {
 			p.writeLine(out)
-			out, empty = next, true
+			out = next
+			empty = true
 		}
 		if !empty {
 			out += " "

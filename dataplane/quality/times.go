@@ -14,12 +14,14 @@ func (g *gates) freshness() Gate {
 		return gateNotApplicable(name, "there are no events")
 	}
 	age := max(g.limits.at-g.counts.last, 0)
-	value, bound := hoursOf(age), hoursOf(g.limits.maxAge)
+	value := hoursOf(age)
+	bound := hoursOf(g.limits.maxAge)
 	summary := fmt.Sprintf("the newest event, of %s, is %s old", formatMoment(g.counts.last), formatSpan(age))
 	gate := Gate{Name: name, Status: Passed, Value: &value, Bound: &bound}
 	switch {
 	case g.limits.maxAge == 0:
-		gate.Status, gate.Bound = Off, nil
+		gate.Status = Off
+		gate.Bound = nil
 		gate.Text = fmt.Sprintf("%s: %s (no bound is set)", name, summary)
 	case age > g.limits.maxAge:
 		gate.Status = Failed

@@ -37,13 +37,15 @@ func pairProfiles(ref, cand *Profile) pairing {
 	why := "event times are no clock in both"
 	if ref.Clock && cand.Clock {
 		var p *pairing
-		if p, why = pairRecentDays(ref, cand); p != nil {
+		p, why = pairRecentDays(ref, cand)
+		if p != nil {
 			return *p
 		}
 	}
 	p := pairing{ref: answersWithin(&ref.Whole, days{wholeDay, 0}), cand: answersWithin(&cand.Whole, days{wholeDay, 0})}
 	p.description = "whole histories with whole histories, since " + why
-	if p.mostlySame = 2*shareOfKnown(&ref.Whole, &cand.Whole) > 1; p.mostlySame {
+	p.mostlySame = 2*shareOfKnown(&ref.Whole, &cand.Whole) > 1
+	if p.mostlySame {
 		p.description += "; most students are in both"
 	}
 	return p

@@ -95,5 +95,5 @@ const (
 
 // IsRecordPart reports whether a column name selects a Kafka record's key, timestamp or one of its headers.
 func IsRecordPart(name string) bool {
-	return name == RecordKey || name == RecordTime || strings.HasPrefix(name, RecordHeader) && len(name) > len(RecordHeader)
+	return name == RecordKey || name == RecordTime || (strings.HasPrefix(name, RecordHeader) && len(name) > len(RecordHeader))
 }

@@ -68,7 +68,7 @@ const (
 func (l *Lake) HasForms() bool {
 	address, query, _ := strings.Cut(l.URL, "?")
 	values, _ := url.ParseQuery(query) // package jobfile reports a malformed query
-	return strings.HasPrefix(address, Azure+"://") || strings.HasPrefix(address, "s3://") && values.Has(RequesterPays)
+	return strings.HasPrefix(address, Azure+"://") || (strings.HasPrefix(address, "s3://") && values.Has(RequesterPays))
 }
 
 // PostgresFull is the mode in which each run reads all rows.

@@ -59,7 +59,7 @@ func parseAttemptPlan(plan json.RawMessage) (p attemptPlan, err error) {
 		return p, attemptFault("the plan has version %d, but this binary reads version %d", p.Version, attemptPlanVersion)
 	}
 	for k, s := range p.Segments {
-		if s.First == 0 || s.Last < s.First || !lake.ValidHash(s.Hash) || k > 0 && s.First != p.Segments[k-1].Last+1 {
+		if s.First == 0 || s.Last < s.First || !lake.ValidHash(s.Hash) || (k > 0 && s.First != p.Segments[k-1].Last+1) {
 			return p, attemptFault("the plan is corrupt: segment %d", k)
 		}
 	}

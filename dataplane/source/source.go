@@ -81,7 +81,9 @@ func Open(ctx context.Context, s settings.Source, c Cluster) (Source, error) {
 	case "lake":
 		l, err := files.Open(ctx, s.Lake)
 		if err == nil {
-			l.LegacyPlans, l.Redactor, l.Mapper = c.Earlier, c.Redactor, c.Mapper
+			l.LegacyPlans = c.Earlier
+			l.Redactor = c.Redactor
+			l.Mapper = c.Mapper
 		}
 		return opened(l, err)
 	case settings.Attempts:

@@ -105,7 +105,8 @@ func (a *Appender) Settle(ctx context.Context) { a.awaitLines(ctx, false) }
 func (a *Appender) awaitLines(ctx context.Context, waiting bool) bool {
 	for ctx.Err() == nil {
 		a.mu.Lock()
-		have, changed := len(a.waiting) > 0, a.changed
+		have := len(a.waiting) > 0
+		changed := a.changed
 		a.mu.Unlock()
 		if have == waiting {
 			return true

@@ -90,7 +90,8 @@ func (s *Server) joinCluster(members map[string]string) error {
 	}
 	s.stop()               // stops the standalone server
 	_ = s.c.Routes.Close() // releases the reserved port; fails only if it is already closed
-	s.joined, s.routes = true, routes
+	s.joined = true
+	s.routes = routes
 	return s.start(s.memberOptions())
 }
 
@@ -108,14 +109,16 @@ func (s *Server) memberOptions() *server.Options {
 	host := s.route.IP.String()
 	o.Cluster = server.ClusterOpts{Name: "cohort", Host: host, Port: s.route.Port, Advertise: s.advertisedHost(host)}
 	if s.c.TLS != nil && !s.c.Plain {
-		o.Cluster.TLSConfig, o.Cluster.TLSTimeout = s.c.TLS, tlsTimeout.Seconds()
+		o.Cluster.TLSConfig = s.c.TLS
+		o.Cluster.TLSTimeout = tlsTimeout.Seconds()
 	}
 	// Sort the routes now. Otherwise ReloadOptions would reorder them in place while other goroutines read them.
 	for _, addr := range slices.Sorted(maps.Values(s.routes)) {
 		o.Routes = append(o.Routes, &url.URL{Scheme: "nats-route", Host: addr})
 	}
 	system := server.NewAccount(server.DEFAULT_SYSTEM_ACCOUNT)
-	o.Accounts, o.SystemAccount = []*server.Account{system}, system.Name
+	o.Accounts = []*server.Account{system}
+	o.SystemAccount = system.Name
 	o.Users = []*server.User{{Username: systemUser, Password: s.secret, Account: system}}
 	return o
 }

@@ -18,7 +18,7 @@ const minFreeBytes = 32 << 20
 // It does nothing for a healthy server.
 func (s *Server) stopIfDiskFull() error {
 	running := s.running()
-	if running == nil || running.JetStreamEnabled() && !s.diskFull.Load() {
+	if running == nil || (running.JetStreamEnabled() && !s.diskFull.Load()) {
 		return nil
 	}
 	s.mu.Lock()

@@ -57,7 +57,8 @@ func (c *Conn) ReadLog(ctx context.Context, job string, from uint64, limit int, 
 			if err != nil {
 				return lines, next, fmt.Errorf("read log: %w", err)
 			}
-			lines, next = append(lines, readEntry(m)), m.Sequence+1
+			lines = append(lines, readEntry(m))
+			next = m.Sequence + 1
 			if len(lines) == limit {
 				break
 			}

@@ -128,12 +128,17 @@ func (s *Server) start(o *server.Options) error {
 func (s *Server) withListener(o *server.Options) *server.Options {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	o.DontListen, o.Host, o.Port, o.ClientAdvertise = s.c.Host == "", s.c.Host, s.port, s.advertisedHost(s.c.Host)
+	o.DontListen = s.c.Host == ""
+	o.Port = s.port
+	o.ClientAdvertise = s.advertisedHost(s.c.Host)
+	o.Host = s.c.Host
 	if o.Port == 0 {
 		o.Port = server.RANDOM_PORT
 	}
 	if s.c.TLS != nil {
-		o.TLSConfig, o.TLSTimeout, o.AllowNonTLS = s.c.TLS, tlsTimeout.Seconds(), s.c.Plain
+		o.TLSConfig = s.c.TLS
+		o.TLSTimeout = tlsTimeout.Seconds()
+		o.AllowNonTLS = s.c.Plain
 	}
 	return o
 }
@@ -166,7 +171,8 @@ func stopServer(s *server.Server) {
 func (s *Server) stop() {
 	s.mu.Lock()
 	running := s.server
-	s.server, s.replicas = nil, 0
+	s.server = nil
+	s.replicas = 0
 	s.mu.Unlock()
 	if running != nil {
 		stopServer(running)

@@ -64,7 +64,8 @@ func (a *accounts) add(student, site string) (isErased bool) {
 	if isErased, ok := a.erased[account{student, site}]; ok {
 		return isErased
 	}
-	student, site = strings.Clone(student), strings.Clone(site)
+	student = strings.Clone(student)
+	site = strings.Clone(site)
 	isErased = a.matchErased && slices.ContainsFunc(a.otherIDs(student, site), a.mask.IsErased)
 	a.erased[account{student, site}] = isErased
 	if !isErased && !value.Missing(site) {

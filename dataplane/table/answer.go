@@ -16,7 +16,7 @@ import (
 // splitSkills parses a skill cell and stores its skills in m.skills.
 func (m *Mapper) splitSkills(text string) *schema.Fault {
 	m.skills = m.skills[:0]
-	if m.c.SkillSeparator == "" && m.c.Missing == nil && (m.digits && text != "" || literal.IsWhole(text)) {
+	if m.c.SkillSeparator == "" && m.c.Missing == nil && ((m.digits && text != "") || literal.IsWhole(text)) {
 		m.skills = append(m.skills, text)
 		return nil
 	}
@@ -45,7 +45,8 @@ func (m *Mapper) splitSkills(text string) *schema.Fault {
 }
 
 func (m *Mapper) addSkill(text string) {
-	switch text = value.Name(text); {
+	text = value.Name(text)
+	switch {
 	case m.IsMissing(text):
 		if text != "" {
 			m.markers[schema.FieldSkill] = text
@@ -68,7 +69,8 @@ func isErrorCell(text string) bool {
 // such as an ungraded answer, a question worth 0 points, or partial credit without a threshold.
 func (m *Mapper) parseAnswer(v *schema.Values) (right bool, left string, fault *schema.Fault) {
 	text := v[schema.FieldCorrect]
-	if right, left, fault = m.parseGrade(text, v[schema.FieldKey]); fault == nil || m.Rules.Before(schema.ExportRules) {
+	right, left, fault = m.parseGrade(text, v[schema.FieldKey])
+	if fault == nil || m.Rules.Before(schema.ExportRules) {
 		return right, left, fault
 	}
 	if reason := unscoredReason(text); reason != "" {

@@ -57,10 +57,11 @@ func (m *Mapper) detectUnit(number string) (name string, at int64) {
 // timeIn converts a number to Unix microseconds.
 func (m *Mapper) timeIn(number string, unit value.TimeUnit) (int64, bool) {
 	at, ok := timeparse.Number(number, unit.Scale)
-	if !ok || unit.Epoch > 0 && at > math.MaxInt64-unit.Epoch || unit.Epoch < 0 && at < math.MinInt64-unit.Epoch {
+	if !ok || (unit.Epoch > 0 && at > math.MaxInt64-unit.Epoch) || (unit.Epoch < 0 && at < math.MinInt64-unit.Epoch) {
 		return 0, false
 	}
-	if at += unit.Epoch; unit.Local && m.zone != time.UTC {
+	at += unit.Epoch
+	if unit.Local && m.zone != time.UTC {
 		t := time.UnixMicro(at).UTC()
 		at = time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), t.Nanosecond(), m.zone).UnixMicro()
 	}
@@ -75,7 +76,8 @@ func (m *Mapper) EpochWarning(now time.Time) string {
 	if unit, ok := value.ParseTimeUnit(name); !ok || unit.Scale != name || m.numeric.first == 0 {
 		return ""
 	}
-	first, last := time.UnixMicro(m.numeric.first).UTC(), time.UnixMicro(m.numeric.last).UTC()
+	first := time.UnixMicro(m.numeric.first).UTC()
+	last := time.UnixMicro(m.numeric.last).UTC()
 	var advice string
 	switch {
 	case name == "ns" && last.Year() <= 1990:

@@ -57,7 +57,9 @@ type numberSpan struct {
 
 func (s *numberSpan) add(n int) {
 	if !s.any {
-		s.low, s.high, s.any = n, n, true
+		s.low = n
+		s.high = n
+		s.any = true
 	}
 	s.low, s.high = min(s.low, n), max(s.high, n)
 }
@@ -85,7 +87,8 @@ func (c *columnFacts) add(text string, belowLevel10 bool) {
 	_, day := timeparse.Read(text, timeparse.DayFirst, time.UTC, belowLevel10)
 	_, month := timeparse.Read(text, timeparse.MonthFirst, time.UTC, belowLevel10)
 	if day == timeparse.NoFault || month == timeparse.NoFault {
-		c.notDayFirst, c.notMonthFirst = c.notDayFirst || day != timeparse.NoFault, c.notMonthFirst || month != timeparse.NoFault
+		c.notDayFirst = c.notDayFirst || day != timeparse.NoFault
+		c.notMonthFirst = c.notMonthFirst || month != timeparse.NoFault
 		return
 	}
 	switch mark, sure := decimalMark(text); {
@@ -116,7 +119,7 @@ func decimalMark(text string) (mark byte, sure bool) {
 // ambiguous after examining the column.
 func (m *Mapper) plainNumber(f schema.Field, text string) (number string, ok bool) {
 	mark, sure := decimalMark(text)
-	if mark == 0 || mark == '.' && (sure || !m.semicolons) {
+	if mark == 0 || (mark == '.' && (sure || !m.semicolons)) {
 		return strings.ReplaceAll(text, ",", ""), true
 	}
 	decimal := mark
@@ -167,14 +170,16 @@ func serialDate(text string) (float64, bool) {
 // hasSerials reports whether all times in the file are serial dates, and at least one has a time of day.
 func (m *Mapper) hasSerials() bool {
 	if m.serials == nil && m.columnScan != nil {
-		all, timed := true, false
+		all := true
+		timed := false
 		err := m.columnScan(m.names[schema.FieldTime], func(text string) bool {
 			text = strings.TrimSpace(text)
 			if value.Missing(text) {
 				return true
 			}
 			v, ok := serialDate(text)
-			all, timed = ok, timed || v != math.Trunc(v)
+			all = ok
+			timed = timed || v != math.Trunc(v)
 			return all
 		})
 		found := err == nil && all && timed
@@ -196,15 +201,18 @@ func (m *Mapper) sampleTimes() *timeSample {
 	if m.sample != nil {
 		return m.sample
 	}
-	s, seen := &timeSample{compact: true}, 0
+	s := &timeSample{compact: true}
+	seen := 0
 	if m.columnScan != nil {
 		err := m.columnScan(m.names[schema.FieldTime], func(text string) bool {
-			if text = strings.TrimSpace(text); value.Missing(text) {
+			text = strings.TrimSpace(text)
+			if value.Missing(text) {
 				return true
 			}
 			_, fault := timeparse.Read(m.withoutZoneName(text), timeparse.DayFirst, time.UTC, m.Rules.Before(schema.TimeRules))
 			_, compact := compactDate(text)
-			s.dates, s.compact = s.dates || fault == timeparse.NoFault, s.compact && compact
+			s.dates = s.dates || fault == timeparse.NoFault
+			s.compact = s.compact && compact
 			seen++
 			return seen < maxSamples && !s.dates
 		})

@@ -28,12 +28,13 @@ func (m *Mapper) SetFilters(filters []settings.Filter) {
 	m.filters = nil
 	for k, s := range filters[:min(len(filters), settings.MaxFilters)] {
 		f := rowFilter{column: s.Column, listed: slices.Concat(s.Keep, s.Drop), matched: map[string]*bool{}, keep: len(s.Keep) > 0, reason: s.Column + " is excluded by data.filter"}
-		if f.field = schema.Field(slices.Index(m.names[:schema.FieldKey], s.Column)); f.field < 0 {
+		f.field = schema.Field(slices.Index(m.names[:schema.FieldKey], s.Column))
+		if f.field < 0 {
 			f.field = schema.FieldFilter + schema.Field(k)
 			m.names[f.field] = s.Column
 		}
-		f.merged = f.field == schema.FieldSkill && slices.Contains(m.c.MergeSpellings, settings.MergeSkill) ||
-			f.field == schema.FieldItem && slices.Contains(m.c.MergeSpellings, settings.MergeItem)
+		f.merged = (f.field == schema.FieldSkill && slices.Contains(m.c.MergeSpellings, settings.MergeSkill)) ||
+			(f.field == schema.FieldItem && slices.Contains(m.c.MergeSpellings, settings.MergeItem))
 		for _, text := range f.listed {
 			f.matched[f.filterValue(text)] = new(false)
 		}
@@ -43,7 +44,8 @@ func (m *Mapper) SetFilters(filters []settings.Filter) {
 
 // filterValue returns the form in which values are compared. Sources spell the same number or boolean differently.
 func (f *rowFilter) filterValue(text string) string {
-	switch text = value.ID(text); {
+	text = value.ID(text)
+	switch {
 	case f.merged:
 		return value.Spelling(text)
 	case strings.EqualFold(text, "true"), strings.EqualFold(text, "false"):

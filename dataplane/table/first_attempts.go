@@ -45,12 +45,16 @@ func (m *Mapper) stepOf(seed maphash.Seed, v *schema.Values) uint64 {
 func (r *Reader) findDroppedAttempts(read func(*Reader) error) error {
 	found := &droppedAttempts{seed: maphash.MakeSeed(), earliest: map[uint64]attemptPlace{}}
 	early := r.earlyReader(r.c, found.add)
-	early.names, early.Lookup, early.filters, early.voided = r.names, r.Lookup, slices.Clone(r.filters), r.voided
+	early.names = r.names
+	early.Lookup = r.Lookup
+	early.filters = slices.Clone(r.filters)
+	early.voided = r.voided
 	if err := read(early); err != nil {
 		return err
 	}
 	if len(found.earliest) > 0 {
-		found.rows, r.attempts = 0, found
+		r.attempts = found
+		found.rows = 0
 	}
 	return nil
 }
@@ -71,7 +75,8 @@ func (d *droppedAttempts) add(m *Mapper, v *schema.Values) {
 	if strings.HasPrefix(left, m.names[schema.FieldSkill]+" is ") {
 		order = math.MaxInt64 // sort this row last among rows with the same time, which may be the same attempt with a valid skill
 	}
-	step, place := m.stepOf(d.seed, v), attemptPlace{at, order, d.rows}
+	step := m.stepOf(d.seed, v)
+	place := attemptPlace{at, order, d.rows}
 	if earliest, ok := d.earliest[step]; !ok || place.isBefore(earliest) {
 		d.earliest[step] = place
 	}

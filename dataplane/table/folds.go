@@ -25,8 +25,10 @@ type FoldOptions struct {
 func ReadFolds(ctx context.Context, f decode.File, o FoldOptions) (*lake.Folds, error) {
 	folds := lake.NewFolds(o.Mask.Fingerprint())
 	var names [schema.NumFields]string
-	names[schema.FieldStudent], names[schema.FieldOrder] = o.Student, o.Column
-	f.Keys[schema.FieldStudent], f.Keys[schema.FieldOrder] = "split.student", "split.column"
+	names[schema.FieldStudent] = o.Student
+	names[schema.FieldOrder] = o.Column
+	f.Keys[schema.FieldStudent] = "split.student"
+	f.Keys[schema.FieldOrder] = "split.column"
 	return folds, f.Scan(ctx, names, func(row int64, v *schema.Values) error {
 		fault := func(column, text string) error {
 			return &dataplane.InputError{File: f.Name, Row: row, Column: column, Text: text}

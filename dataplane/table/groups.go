@@ -22,10 +22,12 @@ type groupCells struct {
 // groupsOf returns the value of Event.Groups for a row. It accepts any text, so that group columns do not change which
 // rows are kept.
 func (m *Mapper) groupsOf(v *schema.Values) string {
-	g, changed := &m.groups, false
+	g := &m.groups
+	changed := false
 	for k := range m.c.Groups {
 		if cell := v[schema.FieldGroup+schema.Field(k)]; cell != g.cells[k] {
-			g.cells[k], changed = strings.Clone(cell), true
+			g.cells[k] = strings.Clone(cell)
+			changed = true
 			g.values[k] = m.groupValue(g.cells[k])
 			g.hadValue[k] = g.hadValue[k] || g.values[k] != ""
 		}

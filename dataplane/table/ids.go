@@ -81,9 +81,11 @@ func (m *Mapper) isDecimal(f schema.Field, text string) bool {
 	}
 	if m.decimals[f] == nil {
 		const maxSamples = 1000
-		all, seen := true, 0
+		all := true
+		seen := 0
 		err := m.columnScan(m.names[f], func(text string) bool {
-			if text = strings.TrimSpace(text); !value.Missing(text) {
+			text = strings.TrimSpace(text)
+			if !value.Missing(text) {
 				all = decimalBytes(text) > 0
 				seen++
 			}

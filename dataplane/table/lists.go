@@ -49,7 +49,8 @@ func listElements(text string, quoted bool) (all []string, ok bool) {
 	}
 	for text != "" {
 		var element string
-		if element, text, ok = cutElement(text, quoted); !ok {
+		element, text, ok = cutElement(text, quoted)
+		if !ok {
 			return nil, false
 		}
 		all = append(all, element)
@@ -100,7 +101,8 @@ func withoutEscapes(text string, mark byte) string {
 	for text != "" {
 		r, _, rest, err := strconv.UnquoteChar(text, mark)
 		if err != nil { // not a valid escape sequence, so keep the backslash
-			r, rest = rune(text[0]), text[1:]
+			r = rune(text[0])
+			rest = text[1:]
 		}
 		out.WriteRune(r)
 		text = rest

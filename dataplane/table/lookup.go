@@ -77,10 +77,12 @@ func (l *Lookup) addRow(item string, row lookupRow) bool {
 	all.key = cmp.Or(all.key, row.key)
 	switch {
 	case all.skill == "" && row.skill != "":
-		all.skill, all.name = row.skill, cmp.Or(row.name, all.name)
+		all.skill = row.skill
+		all.name = cmp.Or(row.name, all.name)
 	case row.skill != "" && value.ID(row.skill) != value.ID(all.skill) && !slices.Contains(all.more, row.skill):
 		l.named = append(l.named, all, row)
-		all.more, all.name = append(all.more, row.skill), ""
+		all.more = append(all.more, row.skill)
+		all.name = ""
 	}
 	l.rows[strings.Clone(item)] = all
 	return true
@@ -93,10 +95,12 @@ func ReadLookup(ctx context.Context, f decode.File, s settings.Lookup, c setting
 	var names [schema.NumFields]string
 	names[schema.FieldItem] = cmp.Or(s.On, c.Item)
 	if s.IsBySkill(c) {
-		l.rows, names[schema.FieldItem] = nil, cmp.Or(s.On, c.Skill)
+		l.rows = nil
+		names[schema.FieldItem] = cmp.Or(s.On, c.Skill)
 	}
 	if l.has(c.SkillName) {
-		names[schema.FieldSkillName], f.Keys[schema.FieldSkillName] = c.SkillName, "data.lookup.take"
+		names[schema.FieldSkillName] = c.SkillName
+		f.Keys[schema.FieldSkillName] = "data.lookup.take"
 	}
 	if l.has(c.Skill) {
 		names[schema.FieldSkill] = c.Skill
@@ -104,7 +108,9 @@ func ReadLookup(ctx context.Context, f decode.File, s settings.Lookup, c setting
 	if l.has(c.Correct.Equals) {
 		names[schema.FieldKey] = c.Correct.Equals
 	}
-	f.Keys[schema.FieldItem], f.Keys[schema.FieldSkill], f.Keys[schema.FieldKey] = "data.lookup.on", "data.lookup.take", "data.lookup.take"
+	f.Keys[schema.FieldItem] = "data.lookup.on"
+	f.Keys[schema.FieldSkill] = "data.lookup.take"
+	f.Keys[schema.FieldKey] = "data.lookup.take"
 	return l, f.Scan(ctx, names, func(number int64, v *schema.Values) error {
 		item := value.ID(v[schema.FieldItem])
 		row := lookupRow{
@@ -130,7 +136,8 @@ func ReadLookup(ctx context.Context, f decode.File, s settings.Lookup, c setting
 
 // presentText returns a trimmed copy of text, or "" if text marks a missing value.
 func presentText(missing []string, text string) string {
-	if text = strings.TrimSpace(text); isMissing(missing, text) {
+	text = strings.TrimSpace(text)
+	if isMissing(missing, text) {
 		return ""
 	}
 	return strings.Clone(text)

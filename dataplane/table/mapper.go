@@ -101,11 +101,14 @@ func NewMapper(c settings.Columns, mask *mask.Masker, bounds Bounds) *Mapper {
 
 // beginColumns resets the per-file state for a new file.
 func (m *Mapper) beginColumns(scan schema.ColumnScan, semicolons bool) {
-	m.columnScan, m.semicolons = scan, semicolons
-	m.order, m.orderFault = timeparse.DateOrderOf(m.c.TimeFormat), nil
+	m.columnScan = scan
+	m.semicolons = semicolons
+	m.order = timeparse.DateOrderOf(m.c.TimeFormat)
+	m.orderFault = nil
 	m.facts = [schema.NumFields]*columnFacts{}
 	m.decimals = [schema.NumFields]*bool{}
-	m.serials, m.sample = nil, nil
+	m.serials = nil
+	m.sample = nil
 	m.maxScore = nil
 }
 
@@ -161,9 +164,11 @@ func (m *Mapper) fault(f schema.Field, format string, args ...any) *schema.Fault
 // normalises v in place. The event shares its strings with v and is valid until the next call. If a rule drops the row,
 // the second result is the reason. If the row is not a valid event, the third result is the reason.
 func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, left string, fault *schema.Fault) {
-	e, m.event = &m.event, dataplane.Event{}
+	e = &m.event
+	m.event = dataplane.Event{}
 	if m.filters != nil || m.voided != nil || m.attempts != nil || m.parents {
-		if left = m.selectRow(v); left != "" {
+		left = m.selectRow(v)
+		if left != "" {
 			return e, left, nil
 		}
 	}
@@ -175,37 +180,50 @@ func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, left string, fault
 	if slices.Contains(m.c.Correct.Drop, v[schema.FieldCorrect]) {
 		return e, m.names[schema.FieldCorrect] + " is " + cmp.Or(v[schema.FieldCorrect], "empty"), nil
 	}
-	if left, fault = m.findSkills(v); fault != nil || left != "" {
+	left, fault = m.findSkills(v)
+	if fault != nil || left != "" {
 		return e, left, fault
 	}
-	if e.Correct, left, fault = m.parseAnswer(v); fault != nil || left != "" {
+	e.Correct, left, fault = m.parseAnswer(v)
+	if fault != nil || left != "" {
 		return e, left, fault
 	}
-	if e.Time, fault = m.timeOf(v[schema.FieldTime]); fault != nil {
+	e.Time, fault = m.timeOf(v[schema.FieldTime])
+	if fault != nil {
 		return e, "", fault
 	}
-	if b := m.bounds; e.Time < b.From && b.From != 0 || e.Time >= b.To && b.To != 0 {
+	if b := m.bounds; (e.Time < b.From && b.From != 0) || (e.Time >= b.To && b.To != 0) {
 		return e, m.names[schema.FieldTime] + " is outside from and to", nil
 	}
-	if e.Elapsed, fault = m.elapsedOf(v[schema.FieldElapsed]); fault != nil {
+	e.Elapsed, fault = m.elapsedOf(v[schema.FieldElapsed])
+	if fault != nil {
 		return e, "", fault
 	}
 	ok := false
-	if e.Order, ok = parseOrder(v[schema.FieldOrder]); !ok {
+	e.Order, ok = parseOrder(v[schema.FieldOrder])
+	if !ok {
 		return e, "", m.fault(schema.FieldOrder, "the value is no whole number")
 	}
-	if e.Updated, ok = m.parseUpdated(v[schema.FieldUpdated]); !ok {
+	e.Updated, ok = m.parseUpdated(v[schema.FieldUpdated])
+	if !ok {
 		return e, "", m.fault(schema.FieldUpdated, "the value is neither a whole number nor a time such as 2006-01-02 15:04:05")
 	}
-	if e.Student = m.mask.Mask(v[schema.FieldStudent]); e.Student == "" {
+	e.Student = m.mask.Mask(v[schema.FieldStudent])
+	if e.Student == "" {
 		return e, dataplane.ForgottenReason, nil
 	}
-	if left = m.dependentReason(v); left != "" {
+	left = m.dependentReason(v)
+	if left != "" {
 		return e, left, nil
 	}
-	e.ID, e.Skill, e.Item, e.Together = v[schema.FieldID], m.skills[0], v[schema.FieldItem], v[schema.FieldTogether]
+	e.ID = v[schema.FieldID]
+	e.Skill = m.skills[0]
+	e.Item = v[schema.FieldItem]
+	e.Together = v[schema.FieldTogether]
 	if !(m.kinds[schema.FieldID] | m.kinds[schema.FieldItem] | m.kinds[schema.FieldTogether]).Within(literal.WordBytes) {
-		e.ID, e.Item, e.Together = value.ID(e.ID), value.Name(e.Item), value.ID(e.Together)
+		e.ID = value.ID(e.ID)
+		e.Item = value.Name(e.Item)
+		e.Together = value.ID(e.Together)
 	}
 	if len(m.c.Groups) > 0 {
 		e.Groups = m.groupsOf(v)
@@ -220,7 +238,8 @@ func (m *Mapper) findSkills(v *schema.Values) (left string, fault *schema.Fault)
 	var more []string
 	if m.Lookup != nil {
 		found := false
-		if more, found = m.Lookup.find(v); !found {
+		more, found = m.Lookup.find(v)
+		if !found {
 			return m.names[schema.FieldItem] + " is not in " + m.Lookup.file, nil
 		}
 	}
@@ -252,8 +271,10 @@ func (m *Mapper) isOtherActivity(v *schema.Values) bool {
 // expectDigits tells the mapper whether the values in the next rows contain only digits, as in most logs with numeric
 // IDs. checkValues neither changes nor rejects such values, so Event does not call it for them.
 func (m *Mapper) expectDigits(digits bool) {
-	if m.digits = digits && m.c.Missing == nil && m.Lookup == nil; m.digits {
-		m.kinds, m.markers = [schema.NumFields]literal.ByteKinds{}, schema.Values{}
+	m.digits = digits && m.c.Missing == nil && m.Lookup == nil
+	if m.digits {
+		m.kinds = [schema.NumFields]literal.ByteKinds{}
+		m.markers = schema.Values{}
 	}
 }
 
@@ -289,7 +310,8 @@ func (m *Mapper) normalise(v *schema.Values) *schema.Fault {
 		if m.markers[f] != "" {
 			m.markers[f] = ""
 		}
-		if m.kinds[f] = literal.KindsOf(v[f]); m.kinds[f].Within(literal.DigitByte) && (m.c.Missing == nil || v[f] == "") {
+		m.kinds[f] = literal.KindsOf(v[f])
+		if m.kinds[f].Within(literal.DigitByte) && (m.c.Missing == nil || v[f] == "") {
 			continue
 		}
 		if !m.kinds[f].Within(literal.WordBytes) {
@@ -302,7 +324,8 @@ func (m *Mapper) normalise(v *schema.Values) *schema.Fault {
 			}
 		}
 		if m.IsMissing(v[f]) && (schema.Field(f) != schema.FieldCorrect || !m.namesAnswer(v[f])) {
-			m.markers[f], v[f] = v[f], ""
+			m.markers[f] = v[f]
+			v[f] = ""
 		}
 	}
 	return nil
@@ -359,7 +382,7 @@ func (m *Mapper) elapsedOf(text string) (int64, *schema.Fault) {
 			return elapsed, nil
 		}
 	}
-	if !m.Rules.Before(schema.FormRules) && (m.semicolons || !isPlain && strings.ContainsAny(text, ", \u00a0\u202f")) {
+	if !m.Rules.Before(schema.FormRules) && (m.semicolons || (!isPlain && strings.ContainsAny(text, ", \u00a0\u202f"))) {
 		number, ok := m.plainNumber(schema.FieldElapsed, strings.Map(withoutSpace, text))
 		if !ok {
 			return 0, m.formFault(schema.FieldElapsed, "the comma may stand before decimals or between thousands: write numbers such as 1234.5")

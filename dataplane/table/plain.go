@@ -28,7 +28,8 @@ type plainBatch struct {
 
 // takesColumns reports whether the Reader uses only the callbacks, settings and columns that takePlain supports.
 func (r *Reader) takesColumns() bool {
-	c, names := &r.c, &r.names
+	c := &r.c
+	names := &r.names
 	return r.EmitColumns != nil && r.Reject == nil && r.Rows == nil && r.Answer == nil && r.visit == nil &&
 		!r.Rules.Before(schema.TimeRules) && !r.Sequences && r.Lookup == nil && r.bounds == Bounds{} &&
 		r.filters == nil && r.voided == nil && r.attempts == nil && r.revisions == nil && r.accounts == nil && !r.parents &&
@@ -60,28 +61,30 @@ func (r *Reader) loadPlain(b *decode.Batch) {
 			continue
 		}
 		right, left, fault := r.parseGrade(text, "")
-		if p.correct[k] = right; left != "" || fault != nil || slices.Contains(r.c.Correct.Drop, text) {
+		p.correct[k] = right
+		if left != "" || fault != nil || slices.Contains(r.c.Correct.Drop, text) {
 			p.general[k] = 1
 		}
 	}
 	p.order = p.parseNumbers(p.order, schema.FieldOrder, parseOrder)
 	p.elapsed = p.parseNumbers(p.elapsed, schema.FieldElapsed, func(text string) (int64, bool) {
 		elapsed, ok := parseElapsed(text, r.c.ElapsedUnit)
-		return elapsed, ok && (literal.AreDigits(text) || !r.semicolons && literal.KindsOf(text).Within(literal.NumberBytes))
+		return elapsed, ok && (literal.AreDigits(text) || (!r.semicolons && literal.KindsOf(text).Within(literal.NumberBytes)))
 	})
 }
 
 // checkCells marks the rows whose value of a field checkValues or splitSkills may change or reject.
 func (p *plainBatch) checkCells(b *decode.Batch, f schema.Field) {
-	required, isName := f == schema.FieldStudent || f == schema.FieldSkill, isID(f) || f == schema.FieldSkill
-	if f >= schema.FieldGroup || b.Digits && !required {
+	required := f == schema.FieldStudent || f == schema.FieldSkill
+	isName := isID(f) || f == schema.FieldSkill
+	if f >= schema.FieldGroup || (b.Digits && !required) {
 		return
 	}
 	for k, text := range p.cells[f] {
 		plain := text != "" || !required
 		if text != "" && !b.Digits {
 			plain = (b.Printable || literal.IsPrintable(text)) && text[0] != ' ' && text[len(text)-1] != ' ' &&
-				(!isName || literal.IsName(text)) && (text[0] <= '9' && text[0] >= '0' || !value.Missing(text))
+				(!isName || literal.IsName(text)) && ((text[0] <= '9' && text[0] >= '0') || !value.Missing(text))
 		}
 		if !plain {
 			p.general[k] = 1
@@ -94,7 +97,8 @@ func (p *plainBatch) parseNumbers(to []int64, f schema.Field, parse func(string)
 	to = resized(to, len(p.cells[f]))
 	for k, text := range p.cells[f] {
 		ok := false
-		if to[k], ok = parse(text); !ok {
+		to[k], ok = parse(text)
+		if !ok {
 			p.general[k] = 1
 		}
 	}
@@ -114,12 +118,18 @@ func (r *Reader) takePlain(from int) (int, error) {
 	e := &p.events
 	n = r.maskStudents(e, p.cells[schema.FieldStudent][from:][:n])
 	e.Time = r.appendTimes(e.Time[:0], p.cells[schema.FieldTime][from:][:n])
-	if n = len(e.Time); n == 0 {
+	n = len(e.Time)
+	if n == 0 {
 		return 0, nil
 	}
-	e.Student, e.Number, e.Correct = e.Student[:n], e.Number[:n], p.correct[from:][:n]
-	e.Item, e.Skill, e.ID = rowsOf(p.cells[schema.FieldItem], from, n), rowsOf(p.cells[schema.FieldSkill], from, n), rowsOf(p.cells[schema.FieldID], from, n)
-	e.Elapsed, e.Order = rowsOf(p.elapsed, from, n), rowsOf(p.order, from, n)
+	e.Student = e.Student[:n]
+	e.Number = e.Number[:n]
+	e.Correct = p.correct[from:][:n]
+	e.Item = rowsOf(p.cells[schema.FieldItem], from, n)
+	e.Skill = rowsOf(p.cells[schema.FieldSkill], from, n)
+	e.ID = rowsOf(p.cells[schema.FieldID], from, n)
+	e.Elapsed = rowsOf(p.elapsed, from, n)
+	e.Order = rowsOf(p.order, from, n)
 	for k, name := range rowsOf(p.cells[schema.FieldSkillName], from, n) {
 		r.skills = append(r.skills[:0], e.Skill[k])
 		at := position{time: e.Time[k]}
@@ -128,24 +138,32 @@ func (r *Reader) takePlain(from int) (int, error) {
 		}
 		r.noteSkillNames(name, at)
 	}
-	r.Stats.Rows, r.Stats.Kept = r.Stats.Rows+int64(n), r.Stats.Kept+int64(n)
+	r.Stats.Rows = r.Stats.Rows + int64(n)
+	r.Stats.Kept = r.Stats.Kept + int64(n)
 	r.survey.countAnswers(e.Number, r.mask.Len())
 	return n, r.EmitColumns(e)
 }
 
 // maskStudents sets e.Student and e.Number. It stops at the first erased student, and returns the number of rows before it.
 func (m *Mapper) maskStudents(e *lake.EventColumns, ids []string) int {
-	students, numbers := resized(e.Student, len(ids)), resized(e.Number, len(ids))
-	e.Student, e.Number = students, numbers
-	last, masked, number := "", "", uint32(0)
+	students := resized(e.Student, len(ids))
+	numbers := resized(e.Number, len(ids))
+	e.Student = students
+	e.Number = numbers
+	last := ""
+	masked := ""
+	number := uint32(0)
 	for k, id := range ids {
 		if id != last {
-			if masked = m.mask.Mask(id); masked == "" {
+			masked = m.mask.Mask(id)
+			if masked == "" {
 				return k
 			}
-			last, number = id, uint32(m.mask.Last())
+			last = id
+			number = uint32(m.mask.Last())
 		}
-		students[k], numbers[k] = masked, number
+		students[k] = masked
+		numbers[k] = number
 	}
 	return len(ids)
 }

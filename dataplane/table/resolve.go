@@ -14,7 +14,9 @@ import (
 // answer's newest record also drops the older ones. For such logs, Resolve first calls read with other readers to find
 // these rows. All other logs are read only once.
 func (r *Reader) Resolve(read func(*Reader) error) error {
-	r.voided, r.attempts, r.revisions = nil, nil, nil
+	r.voided = nil
+	r.attempts = nil
+	r.revisions = nil
 	r.names[schema.FieldStatement] = ""
 	if r.Rules.Before(schema.CheckedRules) {
 		return read(r)
@@ -40,7 +42,9 @@ func (r *Reader) Resolve(read func(*Reader) error) error {
 // rows.
 func (r *Reader) earlyReader(c settings.Columns, visit func(early *Mapper, v *schema.Values)) *Reader {
 	m := NewMapper(c, r.mask, r.bounds)
-	m.Rules, m.Encoding, m.Sequences = r.Rules, r.Encoding, r.Sequences
+	m.Rules = r.Rules
+	m.Encoding = r.Encoding
+	m.Sequences = r.Sequences
 	return &Reader{
 		Mapper: m, Again: r.Again, Rows: r.Rows, visit: func(v *schema.Values) { visit(m, v) },
 		Emit: func(dataplane.Event) error { return nil }, Reject: func(lake.Reject) error { return nil },

@@ -91,7 +91,8 @@ func (r *Review) shufflesTies(field schema.Field) bool {
 func (r *Review) isSortedBySkill() bool {
 	finished := map[string]bool{}
 	for k := 1; k < len(r.rows); k++ {
-		previous, skill := r.rows[k-1][schema.FieldSkill], r.rows[k][schema.FieldSkill]
+		previous := r.rows[k-1][schema.FieldSkill]
+		skill := r.rows[k][schema.FieldSkill]
 		if finished[skill] {
 			return false
 		}

@@ -47,12 +47,15 @@ func (m *Mapper) answerOf(seed maphash.Seed, v *schema.Values) (answer uint64, o
 func (r *Reader) findFilteredRevisions(read func(*Reader) error) error {
 	found := &filteredRevisions{seed: maphash.MakeSeed(), newest: map[uint64]revision{}}
 	early := r.earlyReader(r.c, found.add)
-	early.names, early.Lookup, early.filters = r.names, r.Lookup, slices.Clone(r.filters)
+	early.names = r.names
+	early.Lookup = r.Lookup
+	early.filters = slices.Clone(r.filters)
 	if err := read(early); err != nil {
 		return err
 	}
 	if len(found.newest) > 0 {
-		found.rows, r.revisions = 0, found
+		r.revisions = found
+		found.rows = 0
 	}
 	return nil
 }

@@ -69,7 +69,8 @@ func (r *Reader) takeBatch(b *decode.Batch) error {
 	for ; k < b.N; k++ {
 		if plain {
 			n, err := r.takePlain(k)
-			if k += n; err != nil || k == b.N {
+			k += n
+			if err != nil || k == b.N {
 				return err
 			}
 		}

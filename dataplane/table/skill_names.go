@@ -47,7 +47,8 @@ func (m *Mapper) noteSkillNames(text string, at position) {
 func (m *Mapper) splitNames(text string) []string {
 	skills := m.skills
 	defer func() { m.skills = skills }()
-	if m.skills = nil; m.splitSkills(text) != nil {
+	m.skills = nil
+	if m.splitSkills(text) != nil {
 		return nil
 	}
 	return m.skills

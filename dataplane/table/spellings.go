@@ -19,7 +19,8 @@ func (m *Mapper) mergeSpellings(v *schema.Values) {
 	}
 	merged := m.skills[:0]
 	for _, skill := range m.skills {
-		if skill = m.spellingOf(skill); skill != "" && !slices.Contains(merged, skill) {
+		skill = m.spellingOf(skill)
+		if skill != "" && !slices.Contains(merged, skill) {
 			merged = append(merged, skill)
 		}
 	}
@@ -29,7 +30,8 @@ func (m *Mapper) mergeSpellings(v *schema.Values) {
 // spellingOf returns value.Spelling(name), or "" if the result is a missing-value marker, as it is for "None.". An
 // incremental run would drop such a name when it reads the previous dataset, so a full run must drop it too.
 func (m *Mapper) spellingOf(name string) string {
-	if name = value.Spelling(name); m.IsMissing(name) {
+	name = value.Spelling(name)
+	if m.IsMissing(name) {
 		return ""
 	}
 	return name

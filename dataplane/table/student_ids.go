@@ -24,7 +24,8 @@ func MaskStudent(masker *mask.Masker, id string) (string, error) {
 	if !utf8.ValidString(id) {
 		return "", errors.New("the text is not UTF-8")
 	}
-	if id = value.Name(id); id == "" {
+	id = value.Name(id)
+	if id == "" {
 		return "", nil
 	}
 	if !literal.KindsOf(id).IsWord() {
@@ -39,7 +40,8 @@ func MaskStudent(masker *mask.Masker, id string) (string, error) {
 // until visit returns. An error from visit is returned as an *InputError that names the row.
 func ScanStudents(ctx context.Context, f decode.File, column string, visit func(id string) error) error {
 	var names [schema.NumFields]string
-	names[schema.FieldStudent], f.Keys[schema.FieldStudent] = column, "--column"
+	names[schema.FieldStudent] = column
+	f.Keys[schema.FieldStudent] = "--column"
 	return f.Scan(ctx, names, func(row int64, v *schema.Values) error {
 		if err := visit(v[schema.FieldStudent]); err != nil {
 			return &dataplane.InputError{File: f.Name, Row: row, Column: column, Text: err.Error()}

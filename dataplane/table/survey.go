@@ -99,7 +99,9 @@ func (f *fileSurvey) addStudent(id string) {
 	case !ok || n < f.last:
 		f.unordered = true
 	case f.students == 0:
-		f.first, f.last, f.students = n, n, 1
+		f.first = n
+		f.last = n
+		f.students = 1
 	case n > f.last:
 		f.last = n
 		f.students++
@@ -139,7 +141,8 @@ func questionNumber(name string) (int64, bool) {
 
 // surveyFile finishes the survey of the current file and starts a new survey.
 func (r *Reader) surveyFile() {
-	s, f := &r.survey, &r.survey.file
+	s := &r.survey
+	f := &r.survey.file
 	// IDs that count up from 1 may be per-file response numbers, but class lists also number students that way. Do not
 	// count the file if the column's name suggests students and some students have several rows.
 	if f.countsUp() && (!namesStudents(r.c.Student) || f.rows == f.students) {
@@ -149,7 +152,8 @@ func (r *Reader) surveyFile() {
 		s.compareQuestions(r.isWide())
 	}
 	if f.questions == nil {
-		f.questions, s.questions = map[string]uint64{}, map[string]uint64{}
+		f.questions = map[string]uint64{}
+		s.questions = map[string]uint64{}
 	}
 	clear(f.questions)
 	*f = fileSurvey{remaining: surveyRows, questions: f.questions}
@@ -159,7 +163,8 @@ func (r *Reader) surveyFile() {
 // s.sharing if they clash. Files with one row per answer normally share items, so they clash only if most shared
 // numbers have different skills than before.
 func (s *survey) compareQuestions(wide bool) {
-	shared, changed := 0, 0
+	shared := 0
+	changed := 0
 	for name, skills := range s.file.questions {
 		earlier, ok := s.questions[name]
 		if ok {
@@ -169,7 +174,7 @@ func (s *survey) compareQuestions(wide bool) {
 			changed++
 		}
 	}
-	if wide && shared > 0 || changed > 1 && 2*changed > shared {
+	if (wide && shared > 0) || (changed > 1 && 2*changed > shared) {
 		s.sharing++
 	}
 	if len(s.questions) < maxQuestions {

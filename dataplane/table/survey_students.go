@@ -27,7 +27,8 @@ func placeholderOf(id string) string {
 	if strings.ContainsAny(name, "0123456789") {
 		return "" // an id such as guest17 identifies one guest
 	}
-	switch name = value.Spelling(strings.Trim(name, "()[]<>")); name {
+	name = value.Spelling(strings.Trim(name, "()[]<>"))
+	switch name {
 	case "anonymous", "anonymous user", "anonymoususer", "anonymous student", "anon", "anonym", "anonyme", "anónimo", "anônimo", "anonimo", "anoniem",
 		"anonim", "anonyymi", "anonymní", "névtelen", "ανώνυμος", "ẩn danh", "مجهول", "אנונימי",
 		"anonimowy", "анонимный", "аноним", "匿名", "익명",
@@ -51,7 +52,8 @@ func (r *Reader) findPlaceholders() (word string, rows int64) {
 		case found == "":
 			other = max(other, answers)
 		case answers > top:
-			word, top = found, answers
+			word = found
+			top = answers
 			fallthrough
 		default:
 			rows += answers

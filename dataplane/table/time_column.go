@@ -49,7 +49,8 @@ func (p TimeParser) Order(text string) (int64, *schema.Fault) {
 
 // cellValue trims a cell, and returns an empty string for a marker of a missing value.
 func cellValue(text string) string {
-	if text = strings.TrimSpace(text); value.Missing(text) {
+	text = strings.TrimSpace(text)
+	if value.Missing(text) {
 		return ""
 	}
 	return text

@@ -48,7 +48,9 @@ func (s *voidedStatements) reason(id string) string {
 func statementID(text string) string { return strings.ToLower(strings.TrimSpace(text)) }
 
 func (s *voidedStatements) add(id, verb, object string) {
-	if id, object = statementID(id), statementID(object); object == "" || !strings.HasSuffix(strings.TrimSpace(verb), "/verbs/voided") {
+	id = statementID(id)
+	object = statementID(object)
+	if object == "" || !strings.HasSuffix(strings.TrimSpace(verb), "/verbs/voided") {
 		return
 	}
 	s.targets[strings.Clone(object)] = false
@@ -62,7 +64,8 @@ func (s *voidedStatements) add(id, verb, object string) {
 func statementColumns(c settings.Columns) (_ settings.Columns, ok bool) {
 	for _, name := range schema.OperandNames(c.Student, c.Correct.Column) {
 		if parts := xapiColumn.FindStringSubmatch(name); parts != nil {
-			path, separator := parts[1], parts[2]+parts[3]
+			path := parts[1]
+			separator := parts[2] + parts[3]
 			return settings.Columns{Student: path + "verb" + separator + "id", Item: path + "object" + separator + "id", ID: path + "id"}, true
 		}
 	}

@@ -29,7 +29,8 @@ func SkillMean(train, test *sequence.Set, skills int) (metric.Binary, error) {
 // SkillMeanLogits returns SkillMean's logits for the predicted answers of test.
 func SkillMeanLogits(train, test *sequence.Set, skills int) ([]float32, error) {
 	const imaginary = 5
-	right, asked := make([]float64, skills), make([]float64, skills)
+	right := make([]float64, skills)
+	asked := make([]float64, skills)
 	var allRight, all float64
 	for _, s := range train.All() {
 		for t, k := range s.Ask {

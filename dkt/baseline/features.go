@@ -59,7 +59,8 @@ func (w *walk) through(s *kernels.Sequence, visit func(t int, x []feature)) {
 	w.grow(s)
 	next := 0 // next answer to count
 	for t := range s.In {
-		known, item := t+1, int32(0)
+		known := t + 1
+		item := int32(0)
 		if s.Known != nil {
 			known = int(s.Known[t])
 		}
@@ -80,7 +81,8 @@ func (w *walk) decode(interaction int32) (skill, outcome int32) {
 	if interaction >= skills {
 		outcome = 1
 	}
-	if skill = interaction - outcome*skills; skill >= skills { // the id may also encode a difficulty level or a response-time bin
+	skill = interaction - outcome*skills
+	if skill >= skills { // the id may also encode a difficulty level or a response-time bin
 		skill %= skills
 	}
 	return skill, outcome
@@ -115,7 +117,8 @@ func (w *walk) logCounts(c *answerCounts) (right, wrong float64) {
 
 // features returns the features for predicting the next answer, which is on the given skill and item.
 func (w *walk) features(skill int, item int32) []feature {
-	k, own := &w.skills[skill], shared+3*skill
+	k := &w.skills[skill]
+	own := shared + 3*skill
 	right, wrong := w.logCounts(k)
 	anyRight, anyWrong := w.logCounts(&w.all)
 	x := append(w.x[:0],

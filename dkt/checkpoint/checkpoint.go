@@ -49,11 +49,13 @@ func splitTensors(prefix string, s kernels.Shape, data []float32) []tensor {
 // joinTensors returns the flat vector of the tensors whose names begin with prefix. They must be contiguous in the
 // file.
 func joinTensors(prefix string, s kernels.Shape, c *contents) ([]float32, error) {
-	begin, at := int64(-1), int64(-1)
+	begin := int64(-1)
+	at := int64(-1)
 	for _, want := range s.Tensors() {
 		got, ok := c.entries[prefix+want.Name]
 		if begin < 0 {
-			begin, at = got.Offsets[0], got.Offsets[0]
+			begin = got.Offsets[0]
+			at = got.Offsets[0]
 		}
 		if !ok || !slices.Equal(got.Shape, want.Size) || got.Offsets[0] != at {
 			return nil, fmt.Errorf("%w: tensor %q has shape %v at offset %d; expected shape %v at offset %d",
@@ -91,7 +93,10 @@ func State(st *dkt.State, of string) (*File, error) {
 		tensors = append(tensors, splitTensors("best.", s, st.Best.Data)...)
 	}
 	rest := *st
-	rest.Params, rest.Moment1, rest.Moment2, rest.Best = nil, nil, nil, nil
+	rest.Params = nil
+	rest.Moment1 = nil
+	rest.Moment2 = nil
+	rest.Best = nil
 	text, err := json.Marshal(scalars{rest, s, st.Best != nil})
 	if err != nil {
 		return nil, fmt.Errorf("encode state: %w", err)
@@ -183,7 +188,8 @@ func Weights(p *kernels.Params, skills []string, in *dataplane.Inputs) (*File, e
 
 // WeightsOf is like Weights, for any Model. It sets Shape and Hash from p.
 func WeightsOf(p *kernels.Params, m Model) (*File, error) {
-	m.Shape, m.Hash = p.Shape, kernels.HashWeights(p)
+	m.Shape = p.Shape
+	m.Hash = kernels.HashWeights(p)
 	text, err := json.Marshal(m)
 	if err != nil {
 		return nil, fmt.Errorf("encode model: %w", err)

@@ -117,7 +117,8 @@ func (s *LearnedStack) Add(position uint64, added LearnedSums) {
 			sum.Answers += had.Answers
 			sum.Right += had.Right
 		}
-		s.sums[item], changed[item] = &sum, &sum
+		s.sums[item] = &sum
+		changed[item] = &sum
 	}
 	top := Learned{Began: s.began, Position: position, Questions: changed.sorted()}
 	for n := len(s.layers); n > 0 && len(s.layers[n-1].Questions) <= 2*len(top.Questions); n-- {
@@ -167,11 +168,13 @@ func mergeQuestions(older, newer []LearnedQuestion) []LearnedQuestion {
 	for len(older) > 0 && len(newer) > 0 {
 		switch strings.Compare(older[0].Item, newer[0].Item) {
 		case -1:
-			all, older = append(all, older[0]), older[1:]
+			all = append(all, older[0])
+			older = older[1:]
 		case 0:
 			older = older[1:]
 		default:
-			all, newer = append(all, newer[0]), newer[1:]
+			all = append(all, newer[0])
+			newer = newer[1:]
 		}
 	}
 	return append(append(all, older...), newer...)

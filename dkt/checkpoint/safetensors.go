@@ -168,7 +168,8 @@ func (e entry) isConsistent() bool {
 // readData reads size bytes of data and checks that nothing follows and that the hash is right. It
 // allocates memory only as data arrives, because size may be wrong.
 func (c *contents) readData(r io.Reader, size int64) error {
-	sum, piece := sha256.New(), make([]byte, window)
+	sum := sha256.New()
+	piece := make([]byte, window)
 	for left := size; left > 0; {
 		p := piece[:min(left, window)]
 		switch _, err := io.ReadFull(r, p); {

@@ -84,7 +84,8 @@ func (c *Collector) Add(student string, events []dataplane.Event) {
 			c.addAnswer(e)
 		}
 	}
-	if s.to = len(c.firstAttempts); s.to > s.from {
+	s.to = len(c.firstAttempts)
+	if s.to > s.from {
 		c.students = append(c.students, s)
 	}
 }
@@ -127,7 +128,8 @@ func (c *Collector) Fit(ctx context.Context, report func(iteration int)) ([]Item
 	if err != nil {
 		return nil, fit, err
 	}
-	medians, discrimination := c.medians(), c.discriminations()
+	medians := c.medians()
+	discrimination := c.discriminations()
 	rows := make([]ItemRow, len(c.items))
 	for k := range rows {
 		i := &c.items[k]
@@ -155,9 +157,11 @@ func (c *Collector) sort() {
 		order[k] = uint32(k)
 	}
 	slices.SortFunc(order, func(a, b uint32) int { return strings.Compare(c.items[a].name, c.items[b].name) })
-	rank, sorted := make([]uint32, len(order)), make([]item, len(order))
+	rank := make([]uint32, len(order))
+	sorted := make([]item, len(order))
 	for k, n := range order {
-		rank[n], sorted[k] = uint32(k), c.items[n]
+		sorted[k] = c.items[n]
+		rank[n] = uint32(k)
 		c.numbers[sorted[k].name] = uint32(k)
 	}
 	c.items = sorted
@@ -174,7 +178,8 @@ func (c *Collector) medians() []float64 {
 	slices.SortFunc(c.times, func(a, b timing) int {
 		return cmp.Or(cmp.Compare(a.item, b.item), cmp.Compare(a.elapsed, b.elapsed))
 	})
-	m, at := make([]float64, len(c.items)), 0
+	m := make([]float64, len(c.items))
+	at := 0
 	for k := range c.items {
 		n := int(c.items[k].timed)
 		m[k] = notANumber()
@@ -204,7 +209,8 @@ func (c *Collector) discriminations() []float64 {
 			total += float64(a & 1)
 		}
 		for _, a := range own {
-			u, t := float64(a&1), &all[a>>1]
+			u := float64(a & 1)
+			t := &all[a>>1]
 			x := (total - u) / float64(len(own)-1)
 			t.n++
 			t.u += u
@@ -216,7 +222,8 @@ func (c *Collector) discriminations() []float64 {
 	r := make([]float64, len(all))
 	for k, t := range all {
 		n := t.n
-		varU, varX := t.u/n-float64(t.u/n*(t.u/n)), t.xx/n-float64(t.x/n*(t.x/n))
+		varU := t.u/n - float64(t.u/n*(t.u/n))
+		varX := t.xx/n - float64(t.x/n*(t.x/n))
 		r[k] = notANumber()
 		if n > 2 && varU > minVariance && varX > minVariance {
 			r[k] = (t.ux/n - float64(t.u/n*(t.x/n))) / math.Sqrt(float64(varU*varX))

@@ -81,7 +81,9 @@ func (r *rasch) solve(ctx context.Context, report func(iteration int)) (f Fit, e
 		f.Converged = r.maximise(stepGain(f.Iterations)) < tolerance
 		report(f.Iterations)
 	}
-	f.AbilitySD, f.DifficultyMean, f.DifficultySD = r.sigma, r.mu, r.tau
+	f.AbilitySD = r.sigma
+	f.DifficultyMean = r.mu
+	f.DifficultySD = r.tau
 	return f, nil
 }
 
@@ -101,9 +103,13 @@ func stepGain(iteration int) float64 {
 func (r *rasch) sumExpectations() {
 	for k, b := range r.b {
 		r.easiness[k] = kernels.Exp(-b)
-		r.slope[k], r.complete[k], r.lost[k] = 0, 0, 0
+		r.slope[k] = 0
+		r.complete[k] = 0
+		r.lost[k] = 0
 	}
-	r.first, r.second, r.reliable = 0, 0, 0
+	r.first = 0
+	r.second = 0
+	r.reliable = 0
 	for k, s := range r.students {
 		r.addStudent(k, r.answers[s.from:s.to])
 	}
@@ -120,7 +126,8 @@ func (r *rasch) addStudent(k int, answers []uint32) {
 		odds[q] = kernels.Exp(at[q])
 	}
 	r.posterior(answers, &at, &odds, &weight)
-	mean, square := 0.0, 0.0
+	mean := 0.0
+	square := 0.0
 	for q, w := range weight {
 		mean += float64(w * at[q])
 		square += float64(float64(w*at[q]) * at[q])
@@ -131,7 +138,9 @@ func (r *rasch) addStudent(k int, answers []uint32) {
 	r.reliable += float64(rho * rho)
 	for _, a := range answers {
 		i := a >> 1
-		easy, p, pp := r.easiness[i], 0.0, 0.0
+		easy := r.easiness[i]
+		p := 0.0
+		pp := 0.0
 		for q, o := range odds {
 			e := float64(o * easy)
 			v := e / (1 + e)
@@ -150,7 +159,8 @@ func (r *rasch) addStudent(k int, answers []uint32) {
 func (r *rasch) findMode(theta float64, answers []uint32) (mode, deviation float64) {
 	precision := 1 / float64(r.sigma*r.sigma)
 	for range 50 {
-		slope, curve := -float64(theta*precision), precision
+		slope := -float64(theta * precision)
+		curve := precision
 		odds := kernels.Exp(theta)
 		for _, a := range answers {
 			e := float64(odds * r.easiness[a>>1])
@@ -210,7 +220,9 @@ func (r *rasch) posterior(answers []uint32, at, odds, weight *[nodes]float64) {
 // maximise updates the parameters from the sums and returns the largest change.
 func (r *rasch) maximise(gain float64) float64 {
 	copy(r.before, r.b)
-	sigma, tau, mu := r.sigma, r.tau, r.mu
+	sigma := r.sigma
+	tau := r.tau
+	mu := r.mu
 	r.shiftScale()
 	pull := 1 / float64(r.tau*r.tau)
 	for k, b := range r.b {
@@ -227,7 +239,8 @@ func (r *rasch) maximise(gain float64) float64 {
 // shiftScale shifts abilities and difficulties by the same amount to maximise their priors, which leaves the likelihood
 // of the answers unchanged. It also updates sigma.
 func (r *rasch) shiftScale() {
-	n, precision := float64(len(r.students)), 1/float64(r.sigma*r.sigma)
+	n := float64(len(r.students))
+	precision := 1 / float64(r.sigma*r.sigma)
 	shift := (float64(r.first*precision) + r.mu/meanVariance) / (float64(n*precision) + 1/meanVariance)
 	squares := r.second - float64(2*float64(shift*r.first)) + float64(n*float64(shift*shift))
 	r.sigma += float64(r.sigma * r.scoringStep(r.sigma, squares, n, r.reliable))
@@ -245,7 +258,8 @@ func (r *rasch) shiftScale() {
 func (r *rasch) updatePrior(gain float64) {
 	var off, spread, reliable, reliable2 float64
 	for k, b := range r.b {
-		d, rho := b-r.mu, r.reliability(k)
+		d := b - r.mu
+		rho := r.reliability(k)
 		off += d
 		spread += float64(d*d) + r.variance(k)
 		reliable += rho

@@ -54,20 +54,24 @@ const All = 0
 // measured up to the student's own last answer, so that the row does not depend on other students' events.
 func (s *Student) Row(cut int64) UserRow {
 	r := s.row
-	r.Student, r.History = s.id, s.Digest()
+	r.Student = s.id
+	r.History = s.Digest()
 	r.Accuracy = ratioOf(r.Right, r.Answers)
 	r.RecentAnswers = int64(len(s.recent))
 	r.RecentAccuracy = ratioOf(countTrue(s.recent), r.RecentAnswers)
-	r.Skills, r.Items = int64(len(s.skills)), int64(len(s.items))
+	r.Skills = int64(len(s.skills))
+	r.Items = int64(len(s.items))
 	r.Timed = int64(len(s.elapsed))
 	r.ElapsedMean = ratioOf(s.total, r.Timed)
 	sorted := slices.Sorted(slices.Values(s.elapsed))
 	r.ElapsedMedian = median(sorted)
-	r.SpacingAnswers, r.SpacingTime = notANumber(), notANumber()
+	r.SpacingAnswers = notANumber()
+	r.SpacingTime = notANumber()
 	if s.spaced > 0 {
 		r.SpacingAnswers = s.logAnswers / float64(s.spaced)
 	}
-	r.SessionAnswers, r.SessionMinutes = notANumber(), notANumber()
+	r.SessionAnswers = notANumber()
+	r.SessionMinutes = notANumber()
 	if s.settings.Clock && r.Answers > 0 {
 		if s.spaced > 0 {
 			r.SpacingTime = s.logSeconds / float64(s.spaced)

@@ -154,7 +154,8 @@ func (s *Student) countPractice(e *dataplane.Event) {
 		}
 	}
 	k.attempts++
-	k.last, k.at = e.Time, s.row.Answers
+	k.last = e.Time
+	k.at = s.row.Answers
 	if !e.Correct {
 		k.streak = 0
 		return

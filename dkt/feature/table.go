@@ -95,7 +95,8 @@ const (
 // Recut updates row k of a Users table for a new cutoff time, which must select the same events of that student. Only
 // SinceFirst and SinceLast depend on the cutoff.
 func Recut(users *dataplane.Table, k int, s Settings, cut int64) {
-	first, last := users.Column(firstName).Ints[k], users.Column(lastName).Ints[k]
+	first := users.Column(firstName).Ints[k]
+	last := users.Column(lastName).Ints[k]
 	a, b := timesSince(s.Clock, first, last, cut)
 	users.Column(sinceFirstName).Floats[k], users.Column(sinceLastName).Floats[k] = a, b
 }

@@ -73,13 +73,17 @@ func (m *model) step(b *build, l int, x *gorgonia.Node, before state) state {
 	case RNN:
 		return state{h: gate(0, gorgonia.Tanh)}
 	case GRU:
-		r, z := gate(0, gorgonia.Sigmoid), gate(1, gorgonia.Sigmoid)
+		r := gate(0, gorgonia.Sigmoid)
+		z := gate(1, gorgonia.Sigmoid)
 		in, rec := m.preActivations(b, l, 2, x, before.h)
 		n := b.apply(gorgonia.Tanh, b.add(in, b.hadamard(r, rec)))
 		return state{h: b.add(n, b.hadamard(z, b.sub(before.h, n)))}
 	case LSTM:
 	}
-	i, f, g, o := gate(0, gorgonia.Sigmoid), gate(1, gorgonia.Sigmoid), gate(2, gorgonia.Tanh), gate(3, gorgonia.Sigmoid)
+	i := gate(0, gorgonia.Sigmoid)
+	f := gate(1, gorgonia.Sigmoid)
+	g := gate(2, gorgonia.Tanh)
+	o := gate(3, gorgonia.Sigmoid)
 	c := b.add(b.hadamard(i, g), b.hadamard(f, before.c))
 	return state{h: b.hadamard(o, b.apply(gorgonia.Tanh, c)), c: c}
 }

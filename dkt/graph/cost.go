@@ -115,7 +115,8 @@ func (m *model) stepAll(b *build) (loss *gorgonia.Node, after gorgonia.Nodes) {
 			before.c = m.addState()
 		}
 		next := m.step(b, l, x, before)
-		if after = append(after, next.h); m.cell.hasCellState() {
+		after = append(after, next.h)
+		if m.cell.hasCellState() {
 			after = append(after, next.c)
 		}
 		x = b.hadamard(next.h, m.mask(l))
@@ -147,12 +148,14 @@ func (m *model) loss(b *build, hd *gorgonia.Node) *gorgonia.Node {
 	row := b.mul(asked, m.head.node)
 	z := b.add(b.mul(hd, b.apply(transposeNode, row)), b.mul(asked, m.offset.node))
 	sign := m.input("y", 1, 1, func(to []float64, in stepInput) {
-		if to[0] = 0; in.isAsked() {
+		to[0] = 0
+		if in.isAsked() {
 			to[0] = -float64(in.seq.Right[in.t])
 		}
 	})
 	there := m.input("w", 1, 1, func(to []float64, in stepInput) {
-		if to[0] = 0; in.isAsked() {
+		to[0] = 0
+		if in.isAsked() {
 			to[0] = 1
 		}
 	})

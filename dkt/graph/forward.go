@@ -35,11 +35,14 @@ func addProduct(to, v, m []float32) {
 // logits sets z to the logits of the asked answers.
 func (f *forward) logits(s kernels.Sequence, z []float32) error {
 	shape := f.p.Shape
-	h, c := make([][]float32, shape.Layers), make([][]float32, shape.Layers)
+	h := make([][]float32, shape.Layers)
+	c := make([][]float32, shape.Layers)
 	for l := range h {
-		h[l], c[l] = make([]float32, shape.Hidden), make([]float32, shape.Hidden)
+		h[l] = make([]float32, shape.Hidden)
+		c[l] = make([]float32, shape.Hidden)
 	}
-	in, rec := make([]float32, shape.Width()), make([]float32, shape.Width())
+	in := make([]float32, shape.Width())
+	rec := make([]float32, shape.Width())
 	for t, x := range s.In {
 		f.tableRow(x, in)
 		for l := range h {
@@ -73,11 +76,13 @@ func (f *forward) step(in, rec, h, c []float32) {
 		case RNN:
 			h[u] = kernels.Tanh(gate(0))
 		case GRU:
-			r, z := kernels.Sigmoid(gate(0)), kernels.Sigmoid(gate(1))
+			r := kernels.Sigmoid(gate(0))
+			z := kernels.Sigmoid(gate(1))
 			new := kernels.Tanh(in[2*n+u] + float32(r*rec[2*n+u]))
 			h[u] = new + float32(z*(h[u]-new))
 		case LSTM:
-			i, g := kernels.Sigmoid(gate(0)), kernels.Tanh(gate(2))
+			i := kernels.Sigmoid(gate(0))
+			g := kernels.Tanh(gate(2))
 			c[u] = float32(i*g) + float32(kernels.Sigmoid(gate(1))*c[u])
 			h[u] = float32(kernels.Sigmoid(gate(3)) * kernels.Tanh(c[u]))
 		}

@@ -81,13 +81,16 @@ func (m *model) addWeight(name string, rows, cols, offset, stride int) weight {
 
 // addLayer adds the leaves of layer l.
 func (m *model) addLayer(l int) (made layer) {
-	s, width := m.shape, m.shape.Width()
-	in, bias := s.Hidden, 1
+	s := m.shape
+	width := m.shape.Width()
+	in := s.Hidden
+	bias := 1
 	if l == 0 {
 		in = s.Embed
 	}
 	if l == 0 && s.Direct() {
-		in, bias = s.EmbedRows(), 0
+		in = s.EmbedRows()
+		bias = 0
 	}
 	for gate := range m.cell.gates() {
 		name := fmt.Sprintf("%d.%d", l, gate)

@@ -25,7 +25,8 @@ func (e *Engine) narrowTo(s kernels.Sequence) (n *narrowModel, own kernels.Seque
 	n = &narrowModel{rows: distinctIDs(s.In), asked: distinctIDs(s.Ask)}
 	shape := from.Shape
 	skills := max((len(n.rows)+1)/2, len(n.asked))
-	shape.Embed, shape.Skills = 0, (skills+sizeStep-1)/sizeStep*sizeStep
+	shape.Embed = 0
+	shape.Skills = (skills + sizeStep - 1) / sizeStep * sizeStep
 	n.p = kernels.NewParams(shape)
 	for k, x := range n.rows {
 		e.forward.tableRow(x, n.p.E()[k*shape.Width():][:shape.Width()])
@@ -42,7 +43,8 @@ func (e *Engine) narrowTo(s kernels.Sequence) (n *narrowModel, own kernels.Seque
 		n.p.Bout()[k] = from.Bout()[q]
 	}
 	own = s
-	own.In, own.Ask = renumberIDs(s.In, n.rows), renumberIDs(s.Ask, n.asked)
+	own.In = renumberIDs(s.In, n.rows)
+	own.Ask = renumberIDs(s.Ask, n.asked)
 	return n, own
 }
 
@@ -60,7 +62,9 @@ func renumberIDs(ids, of []int32) []int32 {
 // scatter adds grad, a gradient in the order of the narrow model's parameters, to the sums of the
 // whole model.
 func (n *narrowModel) scatter(g *kernels.Sums, grad []float64, d *fixedPoint) {
-	shape, width, hidden := n.p.Shape, n.p.Shape.Width(), n.p.Shape.Hidden
+	shape := n.p.Shape
+	width := n.p.Shape.Width()
+	hidden := n.p.Shape.Hidden
 	at := 0
 	next := func(size int) []float64 {
 		at += size
@@ -79,7 +83,8 @@ func (n *narrowModel) scatter(g *kernels.Sums, grad []float64, d *fixedPoint) {
 			d.add("B", g.B(l), next(width))
 		}
 	}
-	wout, bout := next(shape.HeadRows()*hidden), next(shape.HeadRows())
+	wout := next(shape.HeadRows() * hidden)
+	bout := next(shape.HeadRows())
 	for k, q := range n.asked {
 		n.addRow(d, "Wout", g.Wout(), placeOf(g.Asked, q), hidden, wout[k*hidden:][:hidden])
 		n.addRow(d, "Bout", g.Bout(), placeOf(g.Asked, q), 1, bout[k:k+1])

@@ -82,7 +82,8 @@ func (m *Model) CodeOf(skill int, right bool, item string, elapsed int32) int32 
 	if m.inputs == nil {
 		return code
 	}
-	level, pace := int32(0), int32(m.inputs.Pace(elapsed))
+	level := int32(0)
+	pace := int32(m.inputs.Pace(elapsed))
 	if m.levels > 1 {
 		level = int32(m.inputs.Level(int32(skill), item))
 	}
@@ -91,13 +92,15 @@ func (m *Model) CodeOf(skill int, right bool, item string, elapsed int32) int32 
 
 // interaction converts an answer's code to the kernels' interaction id (an element of Sequence.In).
 func (m *Model) interaction(code int32) int32 {
-	value, plain := code/int32(2*m.skills), code%int32(2*m.skills)
+	value := code / int32(2*m.skills)
+	plain := code % int32(2*m.skills)
 	return plain/2 + int32(m.skills)*(plain%2+2*value)
 }
 
 // ask converts an answer's code to the kernels' question id (an element of Sequence.Ask).
 func (m *Model) ask(code int32) int32 {
-	value, plain := code/int32(2*m.skills), code%int32(2*m.skills)
+	value := code / int32(2*m.skills)
+	plain := code % int32(2*m.skills)
 	return plain/2 + int32(m.skills)*(value%int32(m.levels))
 }
 

@@ -145,7 +145,8 @@ func (m *Model) addRun(s *Step, codes []int32, at int, last bool) {
 		r.To = make([]float32, m.p.StateLen())
 		s.window.cell = r.To
 	}
-	s.Runs, s.asked = append(s.Runs, r), append(s.asked, a)
+	s.Runs = append(s.Runs, r)
+	s.asked = append(s.asked, a)
 }
 
 // LeaveOut drops the predictions of the answers that were submitted together with the previous answer, as training
@@ -164,9 +165,11 @@ func (s *Step) LeaveOut(simultaneous func(k int) bool) {
 // Call it before the runs are executed, and later pass the same codes to Ask.
 func (s *Step) Select(allSkills bool, codes []int32) {
 	r := s.Runs[len(s.Runs)-1]
-	r.Select, r.Sigmoid = []int32{}, true
+	r.Select = []int32{}
+	r.Sigmoid = true
 	if allSkills {
-		r.Select, s.skills = slices.Clip(s.m.asks), s.m.skills
+		r.Select = slices.Clip(s.m.asks)
+		s.skills = s.m.skills
 	}
 	r.Select = slices.Grow(r.Select, len(codes))
 	for _, code := range codes {
@@ -181,13 +184,16 @@ func (s *Step) Select(allSkills bool, codes []int32) {
 // executed. A question is encoded like an answer (see CodeOf), and its outcome is ignored. The result for Unknown is
 // -1.
 func (s *Step) Ask(codes []int32) []float32 {
-	p, last, next := make([]float32, len(codes)), s.Runs[len(s.Runs)-1], s.skills
+	p := make([]float32, len(codes))
+	last := s.Runs[len(s.Runs)-1]
+	next := s.skills
 	for k, code := range codes {
 		switch {
 		case code == Unknown:
 			p[k] = -1
 		case last.Select != nil:
-			p[k], next = last.Logits[next], next+1
+			p[k] = last.Logits[next]
+			next = next + 1
 		default:
 			p[k] = kernels.Sigmoid(last.Logits[s.m.ask(code)])
 		}

@@ -10,7 +10,8 @@ import (
 // Proportion is a Fit that estimates an item's difficulty as the logit of its fraction of wrong answers, smoothed by
 // adding half an answer to each outcome.
 func Proportion(a Answers, trains func(student string) bool) map[string]dataplane.Difficulty {
-	right, answers := make([]int64, len(a.Items)), make([]int64, len(a.Items))
+	right := make([]int64, len(a.Items))
+	answers := make([]int64, len(a.Items))
 	for h := range a.selected(trains) {
 		for k, item := range h.Item {
 			right[item] += int64(h.Correct[k])
@@ -49,7 +50,8 @@ type difficultyView struct {
 func (o Options) fitView(a Answers, skills int, trains func(student string) bool) difficultyView {
 	v := difficultyView{items: o.Fit(a, trains), means: make([]float64, skills)}
 	count := make([]int64, skills)
-	sum, all := 0.0, int64(0)
+	sum := 0.0
+	all := int64(0)
 	for h := range a.selected(trains) {
 		for k, skill := range h.Skill {
 			value := v.items[a.Items[h.Item[k]]].Value
@@ -86,7 +88,8 @@ func (f *Fitted) addLevels(a Answers, skills int, o Options) error {
 	values := make([][]float64, len(a.Students))
 	var trainValues []float64
 	for s, h := range a.Students {
-		v, trains := whole, o.Trains(h.Student)
+		v := whole
+		trains := o.Trains(h.Student)
 		if trains {
 			v = parts[dataplane.StudentShard(h.Student, len(parts))]
 		}
@@ -98,7 +101,9 @@ func (f *Fitted) addLevels(a Answers, skills int, o Options) error {
 		}
 	}
 	f.Items = whole.items
-	f.Inputs.Means, f.Inputs.Pull, f.Inputs.Levels = whole.means, o.Pull, quantileBounds(trainValues, o.Levels)
+	f.Inputs.Means = whole.means
+	f.Inputs.Pull = o.Pull
+	f.Inputs.Levels = quantileBounds(trainValues, o.Levels)
 	for s := range a.Students {
 		h := &a.Students[s]
 		h.Level = make([]uint8, len(h.Skill))
@@ -120,7 +125,8 @@ func quantileBounds[T int32 | float64](values []T, parts int) []T {
 	last := values[0]
 	for k := 1; k < parts; k++ {
 		if v := values[k*len(values)/parts]; v > last {
-			cuts, last = append(cuts, v), v
+			cuts = append(cuts, v)
+			last = v
 		}
 	}
 	return cuts

@@ -30,7 +30,8 @@ func Calibration(z []float32, right []uint8) []Bin {
 	for k := range table {
 		b := Bin{Low: float64(k) / bins, High: float64(k+1) / bins, Answers: int64(t.count[k])}
 		if b.Answers > 0 {
-			b.Predicted, b.Observed = t.predicted[k]/t.count[k], t.observed[k]/t.count[k]
+			b.Predicted = t.predicted[k] / t.count[k]
+			b.Observed = t.observed[k] / t.count[k]
 		}
 		table[k] = b
 	}

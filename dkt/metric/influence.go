@@ -61,7 +61,8 @@ func (r ranking) eachPlacement(all [2]float64, visit func(student, kind uint32, 
 		for _, code := range ties {
 			visit(code>>2, code&1, placement[code&1])
 		}
-		first, below = k+1, [2]float64{below[0] + equal[0], below[1] + equal[1]}
+		first = k + 1
+		below = [2]float64{below[0] + equal[0], below[1] + equal[1]}
 	}
 }
 

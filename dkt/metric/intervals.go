@@ -34,11 +34,13 @@ func (s Sample) Intervals(seed uint32, resamples int) (auc *Interval, calibratio
 	students := s.sumByStudent(influence)
 	counts := slices.Repeat([]int32{1}, len(students))
 	all := weightedSum(students, counts)
-	shifts, distances := make([]float64, resamples), make([]float64, resamples)
+	shifts := make([]float64, resamples)
+	distances := make([]float64, resamples)
 	for k := range resamples {
 		drawStudents(counts, seed, uint32(k))
 		drawn := weightedSum(students, counts)
-		shifts[k], distances[k] = drawn.influence, drawn.distance(&all)
+		shifts[k] = drawn.influence
+		distances[k] = drawn.distance(&all)
 	}
 	slices.Sort(shifts)
 	slices.Sort(distances)
@@ -83,7 +85,8 @@ func weightedSum(students []studentSums, counts []int32) (sum studentSums) {
 		if count == 0 {
 			continue
 		}
-		n, s := float64(count), &students[k]
+		n := float64(count)
+		s := &students[k]
 		for bin := range bins {
 			sum.residuals[bin] += float64(n * s.residuals[bin])
 		}

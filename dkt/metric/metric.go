@@ -115,7 +115,9 @@ func sumAnswers(z []float32, right []uint8) (t answerSums) {
 		}
 		t.bins.add(p, y)
 		if x >= 0 {
-			t.hits, t.found, t.called = t.hits+y, t.found+y, t.called+1
+			t.hits = t.hits + y
+			t.found = t.found + y
+			t.called = t.called + 1
 		} else {
 			t.hits += 1 - y
 		}
@@ -127,7 +129,8 @@ func sumAnswers(z []float32, right []uint8) (t answerSums) {
 func (t *answerSums) metrics(auc float64) Binary {
 	var answers, rights float64
 	for k := range bins {
-		answers, rights = answers+t.bins.count[k], rights+t.bins.observed[k]
+		answers = answers + t.bins.count[k]
+		rights = rights + t.bins.observed[k]
 	}
 	b := Binary{AUC: auc, Answers: int64(answers), Accuracy: t.hits / answers, LogLoss: t.loss / answers, Calibration: t.bins.gap() / answers}
 	if t.called+rights > 0 {

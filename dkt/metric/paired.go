@@ -146,7 +146,8 @@ func newRanking(z []float32, p Paired) ranking {
 	sortByKey(sorted)
 	r := make(ranking, len(z))
 	for at, e := range sorted {
-		if r[at] = e.value; at+1 == len(sorted) || sorted[at+1].key != e.key {
+		r[at] = e.value
+		if at+1 == len(sorted) || sorted[at+1].key != e.key {
 			r[at] |= 2
 		}
 	}
@@ -166,7 +167,8 @@ func (r ranking) auc(counts []int32) (auc float64, ok bool) {
 			twice += tieRight * (2*wrongs + tieWrong)
 			rights += tieRight
 			wrongs += tieWrong
-			tieRight, tieWrong = 0, 0
+			tieRight = 0
+			tieWrong = 0
 		}
 	}
 	if rights == 0 || wrongs == 0 {

@@ -8,10 +8,12 @@ func Part(z []float32, right []uint8, in []bool) (Binary, error) {
 			n++
 		}
 	}
-	some, are := make([]float32, 0, n), make([]uint8, 0, n)
+	some := make([]float32, 0, n)
+	are := make([]uint8, 0, n)
 	for k, yes := range in {
 		if yes {
-			some, are = append(some, z[k]), append(are, right[k])
+			some = append(some, z[k])
+			are = append(are, right[k])
 		}
 	}
 	return Compute(some, are)

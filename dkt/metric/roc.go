@@ -26,7 +26,8 @@ func ROC(z []float32, right []uint8) []ROCPoint {
 	}
 	last := ROCPoint{1, 1}
 	curve := []ROCPoint{last}
-	aboveRight, aboveWrong := rights, wrongs // answers with higher logits
+	aboveRight := rights
+	aboveWrong := wrongs // answers with higher logits
 	for tieRight, tieWrong := range countTies(z, right) {
 		aboveRight -= tieRight
 		aboveWrong -= tieWrong

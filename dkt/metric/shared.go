@@ -22,7 +22,8 @@ func ComputeShared(z []float32, right []uint8, rank, size int, sum func([]int64)
 	sums := total.sums()
 	v := make([]int64, sharedBlocks*len(sums)+1) // the bits of each block's sums, and then countPairs
 	for block := sharedBlocks * rank / size; block < sharedBlocks*(rank+1)/size; block++ {
-		from, end := len(z)*block/sharedBlocks, len(z)*(block+1)/sharedBlocks
+		from := len(z) * block / sharedBlocks
+		end := len(z) * (block + 1) / sharedBlocks
 		t := sumAnswers(z[from:end], right[from:end])
 		for k, x := range t.sums() {
 			v[block*len(sums)+k] = int64(math.Float64bits(*x))
@@ -75,7 +76,8 @@ func countPairs(z []float32, right []uint8, low, high uint64) (twice int64) {
 	var within []sortEntry
 	wrongs := int64(0) // wrong answers with a lower key
 	for k, v := range z {
-		key, label := uint64(sortKey(v)), min(right[k], 1)
+		key := uint64(sortKey(v))
+		label := min(right[k], 1)
 		wrongs += int64((key-low)>>63) &^ int64(label) // without a branch, which would be unpredictable
 		if key-low < high-low {
 			within = append(within, sortEntry{uint32(key), uint32(label)})

@@ -26,9 +26,11 @@ func sortByKey(entries []sortEntry) {
 	}
 	from, to := entries, make([]sortEntry, len(entries))
 	for pass := range counts { // after an even number of passes, the result is in entries
-		next, start := &counts[pass], 0
+		next := &counts[pass]
+		start := 0
 		for digit, n := range next {
-			next[digit], start = start, start+n
+			next[digit] = start
+			start = start + n
 		}
 		for _, e := range from {
 			digit := uint8(e.key >> (8 * pass))

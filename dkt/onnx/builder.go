@@ -97,7 +97,8 @@ func (b *builder) output(name value, typeProto message, v value) {
 // otherwise.
 func (b *builder) optionalInput(name value, typeProto message, fallback value) value {
 	b.input(name, optionalType(typeProto))
-	given, missing := b.subgraph(string(name)+" is given"), b.subgraph(string(name)+" is left out")
+	given := b.subgraph(string(name) + " is given")
+	missing := b.subgraph(string(name) + " is left out")
 	given.output(b.newValue(string(name)), nil, given.op("OptionalGetElement", name))
 	missing.output(b.newValue(string(name)), nil, fallback)
 	return b.op("If", b.op("OptionalHasElement", name), graphAttribute("then_branch", given.graph), graphAttribute("else_branch", missing.graph))

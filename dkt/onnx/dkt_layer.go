@@ -16,10 +16,13 @@ func layerWeights(p *kernels.Params, l int) []message {
 	s := p.Shape
 	width := s.Width()
 	name := func(of string) string { return fmt.Sprintf("%s%d", of, l) }
-	wx, bias := p.Wx(l), p.B(l)
+	wx := p.Wx(l)
+	bias := p.B(l)
 	input := len(wx) / width
 	if input == 0 {
-		input, wx, bias = width, identityMatrix(width), make([]float32, width)
+		input = width
+		wx = identityMatrix(width)
+		bias = make([]float32, width)
 	}
 	b := make([]float32, 2*width) // ONNX adds two biases; the second stays zero
 	copy(b, byGate(bias, 1, s.Hidden))

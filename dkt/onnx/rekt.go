@@ -55,7 +55,8 @@ func rektGraph(p *kernels.Params, m checkpoint.Model, memory int) message {
 	b := rektBuilder{newBuilder(rekt.Name), p.Shape, m, map[string][]float32{}}
 	data := m.ServedWeights(p).Data
 	for _, t := range p.Shape.Tensors() {
-		b.tensors[t.Name], data = data[:t.Len()], data[t.Len():]
+		b.tensors[t.Name] = data[:t.Len()]
+		data = data[t.Len():]
 	}
 	a := b.answerInputs()
 	q, planned := b.questionInputs()
@@ -69,7 +70,8 @@ func rektGraph(p *kernels.Params, m checkpoint.Model, memory int) message {
 	}
 
 	// The answers and the questions go through the embeddings and the head as one list.
-	count, askCount := b.op("Shape", a.skill), b.op("Shape", q.skill)
+	count := b.op("Shape", a.skill)
+	askCount := b.op("Shape", q.skill)
 	parts := b.op("Concat", count, askCount, axis(0))
 	all := questions{skill: b.op("Concat", a.skill, q.skill, axis(0)), item: b.op("Concat", a.item, q.item, axis(0))}
 	embedded := b.embed(all)
@@ -96,7 +98,8 @@ func rektGraph(p *kernels.Params, m checkpoint.Model, memory int) message {
 }
 
 func (b rektBuilder) answerInputs() (a answers) {
-	names, numbers := tensorType(texts, "answers"), tensorType(int64s, "answers")
+	names := tensorType(texts, "answers")
+	numbers := tensorType(int64s, "answers")
 	a.skill = b.optionalInput("skill", names, b.texts())
 	count := b.op("Shape", a.skill)
 	zeros := b.op("Expand", 0, count)
@@ -104,11 +107,15 @@ func (b rektBuilder) answerInputs() (a answers) {
 		return b.inputAsLongAs("skill", a.skill, name, typeProto, fallback)
 	}
 	a.item = column("item", names, b.op("Expand", b.texts(""), count))
-	correct, time := column("correct", numbers, b.ints([]int{0})), column("time_us", numbers, b.op("Expand", anyTime, count))
-	elapsed, page := column("elapsed_ms", numbers, zeros), column("together", numbers, zeros)
+	correct := column("correct", numbers, b.ints([]int{0}))
+	time := column("time_us", numbers, b.op("Expand", anyTime, count))
+	elapsed := column("elapsed_ms", numbers, zeros)
+	page := column("together", numbers, zeros)
 
-	a.right, a.answered = b.cast(b.op("Greater", correct, 0), int64s), b.milliseconds(time)
-	if a.asked = a.answered; b.shape.Clocks == rekt.TwoClocks {
+	a.right = b.cast(b.op("Greater", correct, 0), int64s)
+	a.answered = b.milliseconds(time)
+	a.asked = a.answered
+	if b.shape.Clocks == rekt.TwoClocks {
 		a.asked = b.op("Where", b.op("Equal", a.answered, 0), 0, b.op("Sub", a.answered, b.atLeastZero(elapsed)))
 	}
 	a.joins = b.givenTogether(page, b.op("Where", b.op("OptionalHasElement", value("time_us")), time, zeros))
@@ -157,7 +164,8 @@ func (b rektBuilder) rowsOf(name string, data []float32) value {
 // embed returns the sum of each question's skill embedding (Es) and item embedding (Ei), with shape [N, H]. An unknown
 // skill gets the mean row of Es, and an unknown item gets row 0 of Ei.
 func (b rektBuilder) embed(q questions) value {
-	es, h := b.tensors["Es"], b.shape.Hidden
+	es := b.tensors["Es"]
+	h := b.shape.Hidden
 	mean := make([]float32, h)
 	for u := range mean {
 		sum := 0.0
@@ -182,7 +190,8 @@ func writeReKT(file *message, own map[string]any, p *kernels.Params, m checkpoin
 		return fmt.Errorf("onnx: window is %d answers; it must be at least 2", window)
 	}
 	memory := rekt.Windows(window) * window
-	own["items"], own["memory"] = append([]string{}, m.Items...), memory
+	own["items"] = append([]string{}, m.Items...)
+	own["memory"] = memory
 	file.addBytes(7, rektGraph(p, m, memory))
 	file.addBytes(8, operatorSet(mlDomain, mlOpset))
 	return nil

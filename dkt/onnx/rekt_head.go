@@ -44,14 +44,16 @@ func (b rektBuilder) logits(q questions, planned, embedded value, r reading) hea
 		for k, stream := range streamNames() {
 			lengths := b.pauseLengths(q.asked, planned, r, rows[k])
 			rhythm, forgotten := b.pauseTables(stream)
-			a, w = b.op("Add", a, b.op("Gather", rhythm, lengths)), b.op("Sub", w, b.op("Gather", forgotten, lengths))
+			a = b.op("Add", a, b.op("Gather", rhythm, lengths))
+			w = b.op("Sub", w, b.op("Gather", forgotten, lengths))
 		}
 	}
 	output := b.op("Relu", a)
 	if !b.shape.Floor {
 		return headLogits{faded: b.outputLayer(output, w)}
 	}
-	z, floor := b.outputLayer(output, b.matrix("w")), b.floors(embedded, noItem)
+	z := b.outputLayer(output, b.matrix("w"))
+	floor := b.floors(embedded, noItem)
 	divisor := b.op("Sub", b.floats("one", nil, 1), b.sumRows(b.op("Mul", output, w), h)) // 1 + the amount forgotten (Y in kernels/DESIGN.md)
 	faded := b.op("Min", z, b.op("Add", floor, b.op("Mul", b.op("Relu", b.op("Sub", z, floor)), b.op("Reciprocal", divisor))))
 	return headLogits{faded: faded, unfaded: z, floor: floor}
@@ -123,7 +125,8 @@ func (b rektBuilder) pauseTables(stream string) (rhythm, forgotten value) {
 	added := slices.Clone(b.tensors[stream+".Tr"])
 	lost := make([]float32, len(added))
 	for _, f := range b.tensors[stream+".F"] {
-		added, lost = append(added, added[len(added)-h]), append(lost, kernels.FMA(f, f, lost[len(lost)-h]))
+		added = append(added, added[len(added)-h])
+		lost = append(lost, kernels.FMA(f, f, lost[len(lost)-h]))
 	}
 	return b.rowsOf(stream+".Tr", added), b.rowsOf(stream+".D", lost)
 }
@@ -134,7 +137,8 @@ func (b rektBuilder) corrections(items value) value {
 	offsets := []float32{0}
 	for _, q := range b.model.Questions {
 		if q.Item != "" {
-			names, offsets = append(names, q.Item), append(offsets, q.Correction())
+			names = append(names, q.Item)
+			offsets = append(offsets, q.Correction())
 		}
 	}
 	return b.op("Gather", b.floats("corrections", []int{len(offsets)}, offsets...), b.lookUp(items, names))

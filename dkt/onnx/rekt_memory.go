@@ -67,10 +67,13 @@ func (b rektBuilder) readAnswers(had table, a answers, x, names value, memory in
 		rows: b.op("Add", b.op("Unsqueeze", firstRows, []int{1}), []int{studentStream, skillStream, itemStream}),
 	})
 	out := b.opWithOutputs(5, "Loop", count, value(""), last, last, b.op("Gather", had.cells, last), graphAttribute("body", body))
-	last, read, cells := out[0], out[3], out[4]
+	last = out[0]
+	read := out[3]
+	cells := out[4]
 
 	added := b.op("Range", 0, b.op("Mul", count, streams), 1)
-	streamOf, answerOf := b.op("Mod", added, streams), b.op("Div", added, streams)
+	streamOf := b.op("Mod", added, streams)
+	answerOf := b.op("Div", added, streams)
 	r.table = b.concatTables(had, table{
 		names: b.op("Gather", names, added),
 		marks: b.columns(streamOf, b.op("Gather", positions, answerOf), b.op("Gather", a.answered, answerOf)),
@@ -126,10 +129,14 @@ type steps struct {
 // and the three LSTM states after the answer.
 func (b rektBuilder) loopBody(s steps) message {
 	h := b.shape.Hidden
-	rowsType, cellsType := tensorType(int64s, "slots"), tensorType(float, "slots", 2*h)
+	rowsType := tensorType(int64s, "slots")
+	cellsType := tensorType(float, "slots", 2*h)
 	b.builder = b.subgraph("answer")
-	t, running := b.input("t", tensorType(int64s)), b.input("running", tensorType(bools))
-	last, known, cells := b.input("last", rowsType), b.input("known", rowsType), b.input("cells", cellsType)
+	t := b.input("t", tensorType(int64s))
+	running := b.input("running", tensorType(bools))
+	last := b.input("last", rowsType)
+	known := b.input("known", rowsType)
+	cells := b.input("cells", cellsType)
 
 	slots := b.op("Gather", s.slots, t)
 	last = b.op("Where", b.op("Gather", s.begins, t), 0, last)
@@ -154,7 +161,10 @@ func (b rektBuilder) lstmStep(gates, before value) value {
 	u := b.floats("U", []int{streams, h, kernels.Gates * h}, slices.Concat(b.tensors["student.U"], b.tensors["skill.U"], b.tensors["item.U"])...)
 	hc := b.opWithOutputs(2, "Split", b.op("Unsqueeze", before, []int{1}), axis(2))
 	z := b.opWithOutputs(kernels.Gates, "Split", b.op("Add", gates, b.op("MatMul", hc[0], u)), axis(2))
-	i, f, g, o := b.op("Sigmoid", z[0]), b.op("Sigmoid", z[1]), b.op("Tanh", z[2]), b.op("Sigmoid", z[3])
+	i := b.op("Sigmoid", z[0])
+	f := b.op("Sigmoid", z[1])
+	g := b.op("Tanh", z[2])
+	o := b.op("Sigmoid", z[3])
 	c := b.op("Add", b.op("Mul", f, hc[1]), b.op("Mul", i, g))
 	return b.op("Reshape", b.op("Concat", b.op("Mul", o, b.op("Tanh", c)), c, axis(2)), []int{streams, 2 * h})
 }

@@ -251,7 +251,8 @@ func beginsMoment(h *dataplane.History, row int) bool {
 // MomentsOf maps each row of a history to the first row of the group that it was submitted with. A row submitted alone
 // maps to itself.
 func MomentsOf(h dataplane.History) []int32 {
-	all, first := make([]int32, len(h.Skill)), int32(0)
+	all := make([]int32, len(h.Skill))
+	first := int32(0)
 	for k := range all {
 		if beginsMoment(&h, k) {
 			first = int32(k)

@@ -53,11 +53,13 @@ func Week(c Config, d Drift, week int, yield func(Answer) error) (Stats, error) 
 	}
 	w := newWorld(c)
 	w.drift(d, week)
-	clock, student := int64(0), -1
+	clock := int64(0)
+	student := -1
 	var pause *stream
 	return w.learners(week*c.Students, func(a Answer) error {
 		if a.Student != student {
-			student, pause = a.Student, newStream(c.Seed, streamClock, uint32(a.Student))
+			student = a.Student
+			pause = newStream(c.Seed, streamClock, uint32(a.Student))
 			clock = int64(pause.below(weekLength - sitting))
 		}
 		a.At = clock

@@ -53,7 +53,8 @@ func interleave(c Config, yield func(Answer) error) (Stats, error) {
 	if err := c.Validate(); err != nil {
 		return Stats{}, fmt.Errorf("simulate: %w", err)
 	}
-	w, stats := newWorld(c), Stats{Students: c.Students, Skills: c.Skills}
+	w := newWorld(c)
+	stats := Stats{Students: c.Students, Skills: c.Skills}
 	var active sessions
 	for next := 0; next < c.Students || len(active) > 0; {
 		if at := int64(next) * (weekLength - sitting) / int64(c.Students); next < c.Students && (len(active) == 0 || at <= active[0].at) {
@@ -70,7 +71,8 @@ func interleave(c Config, yield func(Answer) error) (Stats, error) {
 			return stats, err
 		}
 		s.at += int64(shortest + s.pause.below(longest-shortest))
-		if s.left--; s.left == 0 {
+		s.left--
+		if s.left == 0 {
 			heap.Pop(&active)
 		} else {
 			heap.Fix(&active, 0)

@@ -39,12 +39,14 @@ func ReturningWeek(c Config, d Drift, week, stay int, yield func(Answer) error) 
 // answers. It returns nil if the learner drops out before that week.
 func lastWeekOf(student int, worlds []*world) (answers []Answer) {
 	c := worlds[0].c
-	l, r := newLearner(worlds[0], student), newStream(c.Seed, streamReturn, uint32(student))
+	l := newLearner(worlds[0], student)
+	r := newStream(c.Seed, streamReturn, uint32(student))
 	for n, w := range worlds {
 		if n > 0 && r.uniform() >= returns {
 			return nil
 		}
-		l.w, answers = w, answers[:0]
+		l.w = w
+		answers = answers[:0]
 		clock := int64(r.below(weekLength - sitting))
 		for range l.length(c.Answers) {
 			a := l.answer()

@@ -31,7 +31,8 @@ func newStream(seed uint32, trial int, name string) *stream {
 // word returns the next random word.
 func (s *stream) word() uint32 {
 	if s.used == len(s.words) {
-		s.words, s.used = kernels.Philox(s.key, s.ctr), 0
+		s.words = kernels.Philox(s.key, s.ctr)
+		s.used = 0
 		s.ctr[1]++
 	}
 	s.used++

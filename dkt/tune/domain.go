@@ -27,7 +27,7 @@ func (p Param) Check() error {
 	need(p.Step >= 0 && p.Step <= 0x1p53, "a step of %g", p.Step)
 	need(p.Step == 0 || (p.High-p.Low)/p.Step <= 1<<31, "more than 2^31 steps of %g", p.Step)
 	need(!p.Log || p.Low > 0, "a logarithmic range cannot start at %g", p.Low)
-	need(!p.Log || p.Step == 0 || p.Int && p.Step == 1, "a logarithmic range cannot have a step")
+	need(!p.Log || p.Step == 0 || (p.Int && p.Step == 1), "a logarithmic range cannot have a step")
 	if p.Int {
 		need(math.Floor(p.Low) == p.Low && math.Floor(p.High) == p.High && math.Floor(p.Step) == p.Step,
 			"the integer range from %g to %g with step %g is not valid", p.Low, p.High, p.Step)

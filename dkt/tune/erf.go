@@ -14,7 +14,8 @@ func erf(x float64) float64 {
 		return math.Copysign(1, x)
 	}
 	z := float64(a * a)
-	term, sum := a, a
+	term := a
+	sum := a
 	for n := 1; term > float64(sum*0x1p-54); n++ {
 		term = float64(term*float64(2*z)) / float64(2*n+1)
 		sum += term

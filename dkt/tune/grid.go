@@ -12,7 +12,8 @@ const maxGrid = 1 << 20
 func gridSize(domains []domain) int {
 	size := 1
 	for _, d := range domains {
-		if size *= d.count(); size > maxGrid {
+		size *= d.count()
+		if size > maxGrid {
 			break
 		}
 	}
@@ -23,10 +24,12 @@ func gridSize(domains []domain) int {
 // sampled all regions of the space.
 func (s Study) gridPoints(domains []domain) [][]float64 {
 	points := make([][]float64, gridSize(domains))
-	draws, order := make([]uint64, len(points)), make([]int, len(points))
+	draws := make([]uint64, len(points))
+	order := make([]int, len(points))
 	for k := range points {
 		c := newStream(s.Seed, k, "")
-		draws[k], order[k] = uint64(c.word())<<32|uint64(c.word()), k
+		draws[k] = uint64(c.word())<<32 | uint64(c.word())
+		order[k] = k
 		points[k] = make([]float64, len(domains))
 		at := k
 		for j, d := range domains {

@@ -20,7 +20,8 @@ func (s Study) Importance(results []Result) map[string]float64 {
 	var points [][]float64
 	for n, p := range w.points {
 		if r, ok := w.results[rungID{n, 0}]; ok && !r.fails() {
-			value, points = append(value, r.Value), append(points, p)
+			value = append(value, r.Value)
+			points = append(points, p)
 		}
 	}
 	for k, d := range w.domains {
@@ -61,7 +62,8 @@ func explainedVariance(value []float64, part []int) float64 {
 	if len(value) == 0 {
 		return 0
 	}
-	count, sum := map[int]int{}, map[int]float64{}
+	count := map[int]int{}
+	sum := map[int]float64{}
 	mean := 0.0
 	for k, v := range value {
 		count[part[k]]++
@@ -69,10 +71,12 @@ func explainedVariance(value []float64, part []int) float64 {
 		mean += v
 	}
 	mean /= float64(len(value))
-	within, all := 0.0, 0.0
+	within := 0.0
+	all := 0.0
 	for k, v := range value {
 		p := part[k]
-		in, of := v-sum[p]/float64(count[p]), v-mean
+		in := v - sum[p]/float64(count[p])
+		of := v - mean
 		within += float64(in * in)
 		all += float64(of * of)
 	}

@@ -36,7 +36,8 @@ func (s Study) Best(results []Result) (number int, value float64, ok bool) {
 	var best Result
 	for _, r := range s.furthestResults(results) {
 		if !r.fails() && (!ok || compareResults(r, best) < 0) {
-			best, ok = r, true
+			best = r
+			ok = true
 		}
 	}
 	return best.Number, best.Value, ok

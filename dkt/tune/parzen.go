@@ -29,7 +29,8 @@ func observationWeights(n int) []float64 {
 	for k := range w {
 		w[k] = 1
 	}
-	old, lowest := max(n-25, 0), 1/float64(max(n, 1))
+	old := max(n-25, 0)
+	lowest := 1 / float64(max(n, 1))
 	for k := range old {
 		w[k] = lowest + float64((1-lowest)*float64(float64(k)/float64(max(old-1, 1))))
 	}
@@ -47,7 +48,8 @@ func observationWeights(n int) []float64 {
 func pickWeighted(w []float64, c *stream) int {
 	u := c.uniform()
 	for k, x := range w[:len(w)-1] {
-		if u -= x; u < 0 {
+		u -= x
+		if u < 0 {
 			return k
 		}
 	}
@@ -141,7 +143,8 @@ func (n *normalMixture) draw(c *stream) float64 {
 // density returns a probability if the domain is discrete. Otherwise it returns a density without the factor 1/√(2π),
 // which cancels in the ratio of two densities.
 func (n *normalMixture) density(x float64) float64 {
-	sum, at := 0.0, n.d.scaled(x)
+	sum := 0.0
+	at := n.d.scaled(x)
 	half := float64(n.d.Step / 2)
 	for k, s := range n.scale {
 		if n.d.isDiscrete() {

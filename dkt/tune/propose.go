@@ -64,14 +64,16 @@ func (s Study) proposeTPE(n int, domains []domain, seen []observation, unseen []
 	for _, part := range [][]observation{order[:below], order[below:]} {
 		slices.SortFunc(part, func(a, b observation) int { return cmp.Compare(a.Number, b.Number) })
 	}
-	good, bad := pointsOf(order[:below]), append(pointsOf(order[below:]), unseen...)
+	good := pointsOf(order[:below])
+	bad := append(pointsOf(order[below:]), unseen...)
 	point := make([]float64, len(domains))
 	for k, d := range domains {
 		if d.count() == 1 {
 			point[k] = d.at(0)
 			continue
 		}
-		best, rest := newParzen(d, columnOf(good, k)), newParzen(d, columnOf(bad, k))
+		best := newParzen(d, columnOf(good, k))
+		rest := newParzen(d, columnOf(bad, k))
 		point[k] = chooseCandidate(best, rest, newStream(s.Seed, n, d.Name))
 	}
 	return point
@@ -89,7 +91,8 @@ func chooseCandidate(good, bad parzen, c *stream) (chosen float64) {
 		}
 		tried = append(tried, x)
 		if gain := good.density(x) / bad.density(x); gain > best {
-			best, chosen = gain, x
+			best = gain
+			chosen = x
 		}
 	}
 	return chosen

@@ -55,7 +55,8 @@ func (w *Walk) update(results []Result) {
 	}
 	for at, r := range known {
 		if current, ok := w.results[at]; !ok || current != r {
-			w.points, w.brackets = nil, map[int]bracketResult{}
+			w.points = nil
+			w.brackets = map[int]bracketResult{}
 			break
 		}
 	}

@@ -27,7 +27,9 @@ func (e *Engine) Adam(theta, m, v []float32, grad *kernels.Gradient, a kernels.A
 			grad.Data[k] *= a.Shrink
 		}
 	}
-	e.call.gradient, e.call.adam, e.call.absent = grad, vector.ScalarsOf(a), absent
+	e.call.gradient = grad
+	e.call.adam = vector.ScalarsOf(a)
+	e.call.absent = absent
 	if err := e.runPhase(adamTask); err != nil || absent == kernels.AbsentNever {
 		return err
 	}
@@ -90,7 +92,9 @@ func (e *Engine) beginUpdate(theta, m, v []float32) error {
 	for k, data := range [][]float32{theta, m, v} {
 		e.call.state[k] = kernels.Params{Shape: d.Shape, Data: data}
 	}
-	p, q, r := &e.call.state[0], &e.call.state[1], &e.call.state[2]
+	p := &e.call.state[0]
+	q := &e.call.state[1]
+	r := &e.call.state[2]
 	e.call.tables = [3]table{
 		{p.E(), q.E(), r.E(), d.RowWidth(), e.applied[0]},
 		{p.Wout(), q.Wout(), r.Wout(), d.Hidden, e.applied[1]},
@@ -102,9 +106,12 @@ func (e *Engine) beginUpdate(theta, m, v []float32) error {
 // adamTask updates thread k's share of the LSTM layers and of the rows in the gradient. It applies each row's deferred
 // updates first.
 func adamTask(e *Engine, k int, _ *thread) error {
-	c, n := &e.call, len(e.threads)
+	c := &e.call
+	n := len(e.threads)
 	g := c.gradient
-	theta, m, v := &c.state[0], &c.state[1], &c.state[2]
+	theta := &c.state[0]
+	m := &c.state[1]
+	v := &c.state[2]
 	from, to := shareOf(len(g.LSTM()), k, n)
 	e.ops.Adam(theta.LSTM()[from:to], m.LSTM()[from:to], v.LSTM()[from:to], g.LSTM()[from:to], &c.adam)
 	for i, grad := range [][]float32{g.E(), g.Wout(), g.Bout()} {

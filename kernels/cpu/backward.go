@@ -12,8 +12,10 @@ import (
 // gates with their gradients dG, and adds dG to the gradient of the table (layer 0) or of the bias (other layers). For
 // l > 0, it also writes the gradient of the layer's input to t.state[l-1].head.
 func (t *thread) backward(l int) error {
-	d, w := &t.e.d, &t.wave
-	layer, columns := &t.e.w.layers[l], d.backwardColumns(d.Hidden)
+	d := &t.e.d
+	w := &t.wave
+	layer := &t.e.w.layers[l]
+	columns := d.backwardColumns(d.Hidden)
 	for at, k := range slices.Backward(w.ticks) {
 		cells := w.cells[k.first:k.end]
 		for n, c := range cells {
@@ -47,16 +49,20 @@ func (t *thread) backward(l int) error {
 // t.state[l]. It stores dG in that row and in t.z, and adds it to the sums. It returns false if an entry is out of
 // range.
 func (t *thread) cellGradient(l, n, row int) bool {
-	d, w, s := &t.e.d, &t.wave, &t.state[l]
+	d := &t.e.d
+	w := &t.wave
+	s := &t.state[l]
 	c := w.cells[row]
-	q, head := &w.seqs[c.seq], t.head
+	q := &w.seqs[c.seq]
+	head := t.head
 	if l == d.Layers-1 {
 		asked, _ := t.e.w.headRow(d, q.Ask[c.step])
 		t.applyDropout(l, row, head, asked, t.dz[row])
 	} else {
 		head = s.head[row*d.hq:]
 	}
-	dg, args := s.gates(row), &t.backs
+	dg := s.gates(row)
+	args := &t.backs
 	*args = vector.BackwardArgs{Gates: &dg[0], Stride: 4 * d.hp, N: d.hp, Tc: s.tc(row), Head: &head[0], Carry: &t.carry[int(c.slot)*d.hq]}
 	if c.step > 0 {
 		args.Before = s.c(int(c.before))
@@ -84,7 +90,9 @@ func (t *thread) addWeightGradients(l int) error {
 // addMatrixGradient adds the gradient of one of layer l's weight matrices to sums. The matrix's input at step t is the
 // row of inputs for step t − lag. Each entry is accumulated per sequence, from the last step to the first.
 func (t *thread) addMatrixGradient(l int, name string, sums []int64, inputs []float32, lag int) error {
-	d, w, s := &t.e.d, &t.wave, &t.state[l]
+	d := &t.e.d
+	w := &t.wave
+	s := &t.state[l]
 	t.factors.reset()
 	for k := 0; k < len(w.seqs) && len(w.seqs[k].In) > lag; k++ { // sequences are sorted longest first
 		rows := w.rowsOf(k)
@@ -93,7 +101,8 @@ func (t *thread) addMatrixGradient(l int, name string, sums []int64, inputs []fl
 		}
 		t.factors.lengths = append(t.factors.lengths, len(rows)-lag)
 	}
-	t.outer.Exact, t.outer.BF16 = false, t.bf16
+	t.outer.Exact = false
+	t.outer.BF16 = t.bf16
 	if k := t.addOuterProducts(sums, d.Hidden, d.np); k >= 0 {
 		return &kernels.NonFiniteError{Tensor: name, Sequence: w.seqs[k].ID, Step: -1}
 	}

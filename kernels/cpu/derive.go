@@ -62,7 +62,8 @@ func (e *Engine) DeriveShare(p *kernels.Params, g *kernels.Sums, rank, size int,
 		return nil
 	}
 	v := &e.derive
-	if v.runs = kernels.ShareBlocks(g.Rows, rank, size, v.runs[:0]); len(v.runs) == 0 {
+	v.runs = kernels.ShareBlocks(g.Rows, rank, size, v.runs[:0])
+	if len(v.runs) == 0 {
 		return nil
 	}
 	v.first = v.runs[0].First
@@ -89,7 +90,9 @@ func packInput(e *Engine, k int, _ *thread) error {
 // computes dE[x][e] as the dot product of dT[x] and Wx[e] (see gatedProduct). It also adds the rows to the thread's
 // partial sum of layer 0's dB, which storeInputs collects.
 func deriveRows(e *Engine, k int, t *thread) error {
-	d, v, c := e.d, &e.derive, &e.call
+	d := e.d
+	v := &e.derive
+	c := &e.call
 	clear(t.bias)
 	first, last := shareOf(v.runs[len(v.runs)-1].End-v.first, k, len(e.threads))
 	for ; first < last; first += slots {
@@ -119,7 +122,8 @@ func deriveRows(e *Engine, k int, t *thread) error {
 // deriveInputs computes thread k's share of the panels of layer 0's dWx. Within each block of row ids, it sums the
 // products E[x]·dT[x] in float32. It then converts the blocks' sums to fixed point and adds them up.
 func deriveInputs(e *Engine, k int, t *thread) error {
-	d, v := e.d, &e.derive
+	d := e.d
+	v := &e.derive
 	size := d.Embed * d.columns
 	first, last := shareOf(d.panels(), k, len(e.threads))
 	if first == last {
@@ -137,7 +141,8 @@ func deriveInputs(e *Engine, k int, t *thread) error {
 		}
 		t.factors.lengths = append(t.factors.lengths, r.End-r.First)
 	}
-	t.outer.Exact, t.outer.BF16 = true, nil
+	t.outer.Exact = true
+	t.outer.BF16 = nil
 	if t.addOuterProducts(v.sums[first*size:], d.Embed, (last-first)*d.columns) >= 0 {
 		return &kernels.NonFiniteError{Tensor: "the gradient of Wx", Step: -1}
 	}
@@ -147,7 +152,9 @@ func deriveInputs(e *Engine, k int, t *thread) error {
 // storeInputs copies thread k's share of layer 0's dWx to the result. Thread 0 also adds up the threads' partial sums
 // of dB.
 func storeInputs(e *Engine, k int, _ *thread) error {
-	d, v, to := e.d, &e.derive, e.call.derived
+	d := e.d
+	v := &e.derive
+	to := e.call.derived
 	first, last := shareOf(d.Embed, k, len(e.threads))
 	for r := range d.gateRuns(0, d.panels()) {
 		for row := first; row < last; row++ {
@@ -196,7 +203,10 @@ func (c *call) interactionSums() []int64 {
 // gatherParts accumulates the gradient of each parameter row, for thread k's share of the columns. It is needed for
 // models with kinds or levels, in which the row of an interaction or question is the sum of two parameter rows.
 func gatherParts(e *Engine, k int, _ *thread) error {
-	c, v, g, n := &e.call, &e.derive, e.call.sums, len(e.threads)
+	c := &e.call
+	v := &e.derive
+	g := e.call.sums
+	n := len(e.threads)
 	if e.d.Kinds > 0 {
 		gatherSums(v.parts[0], c.interactionSums(), c.gradient.Rows, g.Rows, e.d.EmbedParts, k, n)
 	}
@@ -230,13 +240,19 @@ func gatherSums(to, from []int64, parts, whole []int32, of func(int32) (int32, i
 
 // meanTask computes thread k's share of each tensor of the mean gradient.
 func meanTask(e *Engine, k int, _ *thread) error {
-	d, v, g, out := e.d, &e.derive, e.call.sums, e.call.gradient
-	rows, wout, bout := e.call.interactionSums(), g.Wout(), g.Bout()
+	d := e.d
+	v := &e.derive
+	g := e.call.sums
+	out := e.call.gradient
+	rows := e.call.interactionSums()
+	wout := g.Wout()
+	bout := g.Bout()
 	if d.Kinds > 0 {
 		rows = v.parts[0]
 	}
 	if d.Levels > 0 {
-		wout, bout = v.parts[1], v.parts[2]
+		wout = v.parts[1]
+		bout = v.parts[2]
 	}
 	if err := v.meanShare(e, "E", out.E(), rows, k); err != nil {
 		return err

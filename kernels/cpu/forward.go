@@ -28,7 +28,9 @@ func (t *thread) forward(l int) error {
 // preActivate computes the gate pre-activations of a tick's cells into t.z. In layer 0 it skips cells that start a
 // sequence, because their pre-activations equal their rows of the input table (weights.table).
 func (t *thread) preActivate(l int, k tick) {
-	d, w, s := t.e.d, &t.wave, &t.state[l]
+	d := t.e.d
+	w := &t.wave
+	s := &t.state[l]
 	layer := &t.e.w.layers[l]
 	if l > 0 {
 		for n := range k.end - k.first {
@@ -71,8 +73,11 @@ func (t *thread) chainStart(l, n int, c cell) *float32 {
 // activate computes the gates and the state of a tick's nth cell from its pre-activations, stores them in the given
 // row, and applies dropout.
 func (t *thread) activate(l, n, row int) {
-	d, s, c := &t.e.d, &t.state[l], t.wave.cells[row]
-	h, args := s.h[row*d.hq:], &t.forwards
+	d := &t.e.d
+	s := &t.state[l]
+	c := t.wave.cells[row]
+	h := s.h[row*d.hq:]
+	args := &t.forwards
 	*args = vector.ForwardArgs{Z: &t.z[n*d.gq], Stride: 4 * d.hp, N: d.hp, Gates: &s.gates(row)[0], C: s.c(row), Tc: s.tc(row), H: &h[0]}
 	if c.step > 0 {
 		args.Before = s.c(int(c.before))
@@ -109,7 +114,8 @@ func (t *thread) applyDropout(l, row int, dst, src []float32, factor float32) {
 	d := &t.e.d
 	t.scales = vector.ScaleArgs{Dst: &dst[0], Src: &src[0], N: d.hp, Factor: factor}
 	if t.drop.Rate > 0 {
-		t.scales.Keep, t.scales.Gain = &t.state[l].keep[row*d.keepBytes()], t.drop.Gain()
+		t.scales.Keep = &t.state[l].keep[row*d.keepBytes()]
+		t.scales.Gain = t.drop.Gain()
 	}
 	t.e.ops.Scale(&t.scales)
 }

@@ -14,7 +14,9 @@ type heads struct{ logit, right, loss, slope scores }
 // computeHeads runs the output layer (the head) on the cells of a tick. It computes the logits and, in training, the
 // losses, their derivatives dz and the head's gradients.
 func (t *thread) computeHeads(k tick) error {
-	d, w, h := &t.e.d, &t.wave, &t.heads
+	d := &t.e.d
+	w := &t.wave
+	h := &t.heads
 	outputs := t.topOutput
 	if t.drop.Rate == 0 {
 		outputs = t.state[d.Layers-1].h[k.first*d.hq:]
@@ -35,7 +37,8 @@ func (t *thread) computeHeads(k tick) error {
 	t.scores = vector.ScoreArgs{Z: &h.logit[0], Right: &h.right[0], Loss: &h.loss[0], Slope: &h.slope[0], N: len(h.logit)}
 	t.e.ops.Score(&t.scores)
 	for n, c := range w.cells[k.first:k.end] {
-		s, dz := &w.seqs[c.seq], t.dz[k.first+n:][:1]
+		s := &w.seqs[c.seq]
+		dz := t.dz[k.first+n:][:1]
 		if s.Right[c.step] == kernels.Unasked {
 			dz[0] = 0
 			continue
@@ -46,7 +49,8 @@ func (t *thread) computeHeads(k tick) error {
 		}
 		t.sums.counts[kernels.CountLoss] += q
 		t.sums.counts[kernels.CountAnswers]++
-		if dz[0] = h.slope[n]; !t.addHeadGradient(s.Ask[c.step], outputs[n*d.hq:], dz) {
+		dz[0] = h.slope[n]
+		if !t.addHeadGradient(s.Ask[c.step], outputs[n*d.hq:], dz) {
 			return &kernels.NonFiniteError{Tensor: "Wout", Sequence: s.ID, Step: int(c.step)}
 		}
 	}

@@ -59,7 +59,8 @@ func (l *Lane) All(runs []*Run) error {
 	slices.SortStableFunc(queue, func(a, b *Run) int { return len(b.In) - len(a.In) })
 	next := func() (r *Run) {
 		if len(queue) > 0 {
-			r, queue = queue[0], queue[1:]
+			r = queue[0]
+			queue = queue[1:]
 		}
 		return r
 	}
@@ -119,11 +120,13 @@ func (l *Lane) finishEmpty(r *Run) {
 func (l *Lane) admit(r *Run) {
 	row := l.active
 	l.active++
-	l.runs[row], l.step[row] = r, 0
+	l.runs[row] = r
+	l.step[row] = 0
 	if r.From == nil {
 		return
 	}
-	l.runs[row], l.runs[l.continuing] = l.runs[l.continuing], r
+	l.runs[row] = l.runs[l.continuing]
+	l.runs[l.continuing] = r
 	row = l.continuing
 	l.continuing++
 	d := l.p.e.d
@@ -135,7 +138,8 @@ func (l *Lane) admit(r *Run) {
 
 // stateRow returns part k of a row's state: h of layer 0, c of layer 0, h of layer 1, and so on.
 func (l *Lane) stateRow(k, row int) []float32 {
-	d, s := l.p.e.d, &l.layers[k/2]
+	d := l.p.e.d
+	s := &l.layers[k/2]
 	if k%2 == 0 {
 		return s.h[row*d.hq:][:d.hp]
 	}
@@ -144,7 +148,8 @@ func (l *Lane) stateRow(k, row int) []float32 {
 
 // predictAsked sets Run.Before for the row's next step, if Run.Ask requests a prediction at that step.
 func (l *Lane) predictAsked(row int) {
-	r, t := l.runs[row], l.step[row]
+	r := l.runs[row]
+	t := l.step[row]
 	if t < len(r.Ask) && r.Ask[t] >= 0 {
 		l.p.setLogit(r, l.topOutput(row), r.Ask[t], &r.Before[t])
 	}
@@ -157,7 +162,8 @@ func (l *Lane) topOutput(row int) []float32 { return l.stateRow(2*(l.p.e.d.Layer
 func (l *Lane) advance() {
 	d := l.p.e.d
 	for k := range l.layers {
-		s, w := &l.layers[k], &l.p.e.w.layers[k]
+		s := &l.layers[k]
+		w := &l.p.e.w.layers[k]
 		if k > 0 {
 			for row := range l.active {
 				l.starts[row] = unsafe.Pointer(&w.bias[0])
@@ -178,7 +184,8 @@ func (l *Lane) advance() {
 			l.activate(k, row)
 		}
 	}
-	l.current, l.continuing = 1-l.current, l.active
+	l.current = 1 - l.current
+	l.continuing = l.active
 }
 
 // chainStart returns a row's input term in layer k, to which the recurrent product h·U is added. In layer 0 the term is
@@ -193,7 +200,8 @@ func (l *Lane) chainStart(k, row int) *float32 {
 
 // activate computes the gates and the state of a row in layer k from its pre-activations.
 func (l *Lane) activate(k, row int) {
-	d, s := l.p.e.d, &l.layers[k]
+	d := l.p.e.d
+	s := &l.layers[k]
 	at := row * d.hq
 	args := &l.t.forwards
 	*args = vector.ForwardArgs{
@@ -213,7 +221,8 @@ func (l *Lane) activate(k, row int) {
 func (l *Lane) removeFinished(done func(*Run)) {
 	for row := 0; row < l.active; {
 		r := l.runs[row]
-		if l.step[row]++; l.step[row] < len(r.In) {
+		l.step[row]++
+		if l.step[row] < len(r.In) {
 			l.predictAsked(row)
 			row++
 			continue

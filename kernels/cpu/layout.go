@@ -30,7 +30,8 @@ func roundUp(n, m int) int { return (n + m - 1) / m * m }
 func padShape(s kernels.Shape, o vector.Ops) dims {
 	d := dims{Shape: s, hp: roundUp(s.Hidden, 8)}
 	d.np = kernels.Gates * d.hp
-	d.hq, d.gq = oddLines(d.hp), oddLines(d.np)
+	d.hq = oddLines(d.hp)
+	d.gq = oddLines(d.np)
 	d.rq = oddLines(d.np + 2*roundUp(d.hp, 16))
 	_, d.columns = o.Tile()
 	return d
@@ -71,7 +72,8 @@ type gateRun struct {
 func (d dims) gateRuns(from, until int) iter.Seq[gateRun] {
 	return func(yield func(gateRun) bool) {
 		for n := from * d.columns; n < until*d.columns; {
-			g, u := n/d.hp, n%d.hp
+			g := n / d.hp
+			u := n % d.hp
 			width := min(d.columns-n%d.columns, d.hp-u)
 			if units := min(width, d.Hidden-u); units > 0 && !yield(gateRun{n / d.columns, n % d.columns, g*d.Hidden + u, units}) {
 				return

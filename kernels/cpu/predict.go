@@ -88,7 +88,7 @@ func (p *Predictor) Check(r *Run) error {
 	switch {
 	case r.Select != nil && len(r.Logits) != len(r.Select):
 		return fmt.Errorf("the output buffer holds %d logits, but %d outputs are selected", len(r.Logits), len(r.Select))
-	case r.Ask != nil && len(r.Ask) != len(r.In) || len(r.Ask) != len(r.Before):
+	case (r.Ask != nil && len(r.Ask) != len(r.In)) || len(r.Ask) != len(r.Before):
 		return fmt.Errorf("the lengths differ: %d interactions, %d target skills and an output buffer for %d predictions", len(r.In), len(r.Ask), len(r.Before))
 	case r.Select == nil && r.Logits != nil && len(r.Logits) != d.Asks():
 		return fmt.Errorf("the output buffer holds %d logits, but the model has %d outputs", len(r.Logits), d.Asks())

@@ -39,7 +39,9 @@ func (t *thread) product(p product) {
 	for r, start := range p.start[:p.rows] {
 		copy(p.c[r*p.cRow:], unsafe.Slice((*float32)(start), d.np))
 	}
-	t.products.B, t.products.Start, t.products.Add = &p.rounded.forward[0], nil, 1
+	t.products.B = &p.rounded.forward[0]
+	t.products.Start = nil
+	t.products.Add = 1
 	t.bf16.Product(&t.products)
 }
 
@@ -61,7 +63,8 @@ func (t *thread) gatedProduct(rows, columns int, b packed, c []float32, cRow int
 			if part.columns == 0 {
 				continue
 			}
-			panel, width := part.at*d.Width(), min(d.columns, part.columns)
+			panel := part.at * d.Width()
+			width := min(d.columns, part.columns)
 			t.products = vector.ProductArgs{
 				A: &t.z[k], ARow: 4 * d.gq, B: &b.backward[panel+k*width], BPanel: 4 * d.Width() * d.columns,
 				C: &c[part.at], CRow: 4 * cRow, K: min(block, d.Width()-k), Rows: rows, Columns: part.columns, Add: k, Ahead: t.products.Ahead,
@@ -83,7 +86,11 @@ type factors struct {
 	lengths     []int
 }
 
-func (f *factors) reset() { f.left, f.right, f.lengths = f.left[:0], f.right[:0], f.lengths[:0] }
+func (f *factors) reset() {
+	f.left = f.left[:0]
+	f.right = f.right[:0]
+	f.lengths = f.lengths[:0]
+}
 
 func (f *factors) addLink(left, right unsafe.Pointer) {
 	f.left, f.right = append(f.left, left), append(f.right, right)

@@ -95,10 +95,12 @@ func totalAll(e *Engine, k int, t *thread) error {
 
 // totalTable sets thread k's share of g.T to the sums over all threads.
 func totalTable(e *Engine, k int, _ *thread) error {
-	d, g := e.d, e.call.sums
+	d := e.d
+	g := e.call.sums
 	first, last := shareOf(len(g.Rows), k, len(e.threads))
 	for at := first; at < last; at++ {
-		to, fresh := g.T()[at*d.Width():][:d.Width()], true
+		to := g.T()[at*d.Width():][:d.Width()]
+		fresh := true
 		for _, t := range e.threads {
 			if from := t.sums.table.Find(g.Rows[at]); from >= 0 {
 				e.addRow(to, t.sums.table.place(from), fresh)
@@ -114,10 +116,13 @@ func totalTable(e *Engine, k int, _ *thread) error {
 
 // totalHead sets thread k's share of g's Wout and Bout to the sums over all threads.
 func totalHead(e *Engine, k int) {
-	d, g := e.d, e.call.sums
+	d := e.d
+	g := e.call.sums
 	first, last := shareOf(len(g.Asked), k, len(e.threads))
 	for at := first; at < last; at++ {
-		to, bias, fresh := g.Wout()[at*d.Hidden:][:d.Hidden], g.Bout()[at:at+1], true
+		to := g.Wout()[at*d.Hidden:][:d.Hidden]
+		bias := g.Bout()[at : at+1]
+		fresh := true
 		for _, t := range e.threads {
 			if from := t.sums.head.Find(g.Asked[at]); from >= 0 {
 				row := t.sums.head.place(from)

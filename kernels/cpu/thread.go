@@ -75,7 +75,8 @@ func (s *layerState) ahead(k tick) vector.Ahead {
 }
 
 func newThread(e *Engine, bf16 bool) *thread {
-	d, floats := e.d, vector.Allocate[float32]
+	d := e.d
+	floats := vector.Allocate[float32]
 	t := &thread{
 		e: e, z: floats(slots * d.gq), operand: floats(slots * d.hq), after: floats(slots * d.hq), carry: floats(slots * d.hq),
 		head: floats(d.hq), topOutput: floats(slots * d.hq), scaled: floats(d.hp + 8), embed: floats(slots * d.Embed),
@@ -93,7 +94,8 @@ func newThread(e *Engine, bf16 bool) *thread {
 
 // grow makes room for a wave of n steps.
 func (t *thread) grow(n int) {
-	d, floats := &t.e.d, vector.Allocate[float32]
+	d := &t.e.d
+	floats := vector.Allocate[float32]
 	if n > t.rows {
 		t.rows = n + n/8 // so that a slightly larger wave needs no new memory
 		t.dz = floats(t.rows)
@@ -147,7 +149,8 @@ func gradientsTask(e *Engine, k int, t *thread) error {
 		t.sums = newSums(e.d)
 	}
 	t.sums.clear()
-	t.drop, t.logits = e.call.drop, nil
+	t.drop = e.call.drop
+	t.logits = nil
 	t.wave.seqs = t.wave.seqs[:0] // so that recurrentTask sees an empty wave if this thread has no sequences
 	return t.runWaves(e.call.seqs, e.parts[k])
 }
@@ -166,6 +169,7 @@ func allGradients(e *Engine, k int, t *thread) error {
 
 // logitsTask computes the logits of thread k's sequences.
 func logitsTask(e *Engine, k int, t *thread) error {
-	t.drop, t.logits = kernels.Dropout{}, e.call.logits
+	t.drop = kernels.Dropout{}
+	t.logits = e.call.logits
 	return t.runWaves(e.call.seqs, e.parts[k])
 }

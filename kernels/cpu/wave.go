@@ -36,11 +36,15 @@ type cell struct{ seq, step, slot, before int32 }
 // plan fills the wave with a prefix of part, and returns the remainder. The slice part holds indices into seqs, longest
 // sequence first.
 func (w *wave) plan(seqs []kernels.Sequence, part []int) []int {
-	w.seqs, w.index, w.first = w.seqs[:0], w.index[:0], w.first[:0]
+	w.seqs = w.seqs[:0]
+	w.index = w.index[:0]
+	w.first = w.first[:0]
 	rows := 0
 	for len(part) > 0 && (len(w.seqs) < slots || rows+len(seqs[part[0]].In) <= waveRows) {
 		s := seqs[part[0]]
-		w.seqs, w.index, w.first = append(w.seqs, s), append(w.index, part[0]), append(w.first, rows)
+		w.seqs = append(w.seqs, s)
+		w.index = append(w.index, part[0])
+		w.first = append(w.first, rows)
 		rows += len(s.In)
 		part = part[1:]
 	}
@@ -69,7 +73,8 @@ func (w *wave) assignSlots(n int) int {
 
 // listTicks fills w.ticks, w.cells and w.rows for the given number of ticks.
 func (w *wave) listTicks(ticks int) {
-	w.ticks, w.cells = w.ticks[:0], w.cells[:0]
+	w.ticks = w.ticks[:0]
+	w.cells = w.cells[:0]
 	var step, head, before [slots]int32 // per slot: the next step, the position in the queue, and the latest row
 	for range ticks {
 		t := tick{first: len(w.cells)}
@@ -88,7 +93,8 @@ func (w *wave) listTicks(ticks int) {
 		for n, c := range w.cells[t.first:] {
 			before[c.slot] = int32(t.first + n)
 			w.rows[w.first[c.seq]+int(c.step)] = before[c.slot]
-			if step[c.slot]++; w.last(c) {
+			step[c.slot]++
+			if w.last(c) {
 				step[c.slot] = 0
 				head[c.slot]++
 			}

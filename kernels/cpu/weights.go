@@ -64,14 +64,16 @@ func newPacked(d dims, bf16 bool) packed {
 
 // pack fills thread k's share of p from a matrix of H × 4H.
 func (p packed) pack(e *Engine, m []float32, k int) {
-	d, n := e.d, len(e.threads)
+	d := e.d
+	n := len(e.threads)
 	from, to := shareOf(d.panels(), k, n)
 	d.packForward(p.forward, m, d.Hidden, from, to)
 	e.packBackward(p.backward, m, d.Hidden, k, n)
 	if p.rounded == nil {
 		return
 	}
-	bf16, size := e.threads[k].bf16, d.Hidden*d.columns
+	bf16 := e.threads[k].bf16
+	size := d.Hidden * d.columns
 	for at := from * size; at < to*size; at += size {
 		bf16.PackPanel(p.rounded.forward[at:], p.forward[at:][:size], d.columns)
 	}
@@ -97,7 +99,10 @@ func (e *Engine) Load(p *kernels.Params) error {
 
 // loadTask packs thread k's share of the weights.
 func loadTask(e *Engine, k int, _ *thread) error {
-	d, w, p, n := e.d, &e.w, e.w.params, len(e.threads)
+	d := e.d
+	w := &e.w
+	p := e.w.params
+	n := len(e.threads)
 	from, to := shareOf(d.panels(), k, n)
 	if !d.Direct() {
 		d.packForward(w.input, p.Wx(0), d.Embed, from, to)
@@ -149,7 +154,8 @@ func (w *weights) addHead(d dims, ask int32) {
 		return
 	}
 	own, more := d.HeadParts(ask)
-	a, b := w.wout[int(own)*d.hp:][:d.hp], w.wout[int(more)*d.hp:][:d.hp]
+	a := w.wout[int(own)*d.hp:][:d.hp]
+	b := w.wout[int(more)*d.hp:][:d.hp]
 	for k, v := range a {
 		row[k] = v + b[k]
 	}
@@ -194,7 +200,8 @@ func (t *thread) embeddingRow(p *kernels.Params, x int32) []float32 {
 
 // copyRows fills the table rows [from, to) of a direct model by copying them from E.
 func (t *thread) copyRows(from, to int) {
-	d, w := t.e.d, &t.e.w
+	d := t.e.d
+	w := &t.e.w
 	for ; from < to; from++ {
 		d.padGates(w.table.place(from), t.embeddingRow(w.params, w.table.IDs[from]))
 	}
@@ -202,7 +209,8 @@ func (t *thread) copyRows(from, to int) {
 
 // foldPlaces computes the table rows [from, to) as B + E[x]·Wx. Each sum starts from the bias.
 func (t *thread) foldPlaces(from, to int) {
-	d, w := t.e.d, &t.e.w
+	d := t.e.d
+	w := &t.e.w
 	for k := range t.starts {
 		t.starts[k] = unsafe.Pointer(&w.layers[0].bias[0])
 	}

@@ -113,7 +113,8 @@ func serveParent(args []string, open func(Options) (Device, error)) error {
 	if d, ok := s.device.(pinner); ok {
 		d.pin(staging)
 	}
-	requests, replies := bufio.NewReader(os.NewFile(4, "requests")), os.NewFile(5, "replies")
+	requests := bufio.NewReader(os.NewFile(4, "requests"))
+	replies := os.NewFile(5, "replies")
 	for r := new(request); ; {
 		if _, err := io.ReadFull(requests, bytesOfOne(r)); errors.Is(err, io.EOF) {
 			return nil

@@ -97,7 +97,8 @@ func (e *Engine) Mean(g *kernels.Sums, derived *kernels.Derived, out *kernels.Gr
 	}
 	e.writeMaps(g.Rows, g.Asked)
 	n := e.ParamCount()
-	whole, grad := e.Reserve(&e.whole, n, 8), e.Reserve(&e.model.Grad, n, 4)
+	whole := e.Reserve(&e.whole, n, 8)
+	grad := e.Reserve(&e.model.Grad, n, 4)
 	e.Fill(whole, 0, 8*n)
 	e.Fill(e.errorMark(), 0xff, 8)
 	add := func(part func(*kernels.Params) []float32, from Pointer, own, rows, width int) {
@@ -105,7 +106,8 @@ func (e *Engine) Mean(g *kernels.Sums, derived *kernels.Derived, out *kernels.Gr
 			to: whole + 2*(e.paramPointer(part)-e.model.Params.at), from: from, n: int32(rows), width: int32(width),
 		}
 		if own >= 0 {
-			args.own, args.more = e.own[own], e.own[own+1]
+			args.more = e.own[own+1]
+			args.own = e.own[own]
 		}
 		LaunchEach(e.Queue, "scatter_rows", rows*width, args)
 	}

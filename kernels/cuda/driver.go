@@ -213,7 +213,8 @@ func (g *gpu) Read(to []byte, from Pointer) error {
 	return g.do(func() error {
 		ran := g.running
 		g.isCopying = false // the read waits for all earlier copies
-		if g.running = false; !ran {
+		g.running = false
+		if !ran {
 			return cu.MemcpyDtoH(unsafe.Pointer(&to[0]), cu.DevicePtr(from), int64(len(to)))
 		}
 		if err := g.end.Record(cu.Stream{}); err != nil {

@@ -57,7 +57,8 @@ func New(s kernels.Shape, d Device, p Precision) (*Engine, error) {
 	}
 	q := NewQueue(d)
 	e := &Engine{Shape: s, Queue: q, model: NewModel(s, q), checker: kernels.NewCheck(s), layers: make([]layer, s.Layers)}
-	e.bf16, e.forms = p == BF16, fittingForms(e.limits, p, s.Hidden)
+	e.bf16 = p == BF16
+	e.forms = fittingForms(e.limits, p, s.Hidden)
 	e.groups = max(1, e.limits.Processors/tileOf(s.Hidden, s.Width()).count(s.Hidden, s.Width()))
 	return e, nil
 }
@@ -189,7 +190,8 @@ func (e *Engine) Logits(seqs []kernels.Sequence, z [][]float32) error {
 // placeOccurring adds the ids that occur in seqs to e.checker's id sets. If it is cheaper, it adds every id of the
 // shape instead.
 func (e *Engine) placeOccurring(seqs []kernels.Sequence) {
-	rows, asks := &e.checker.Rows, &e.checker.Asks
+	rows := &e.checker.Rows
+	asks := &e.checker.Asks
 	rows.Clear()
 	asks.Clear()
 	if e.Rows()+e.Asks() < 100*len(seqs) {
@@ -230,7 +232,9 @@ func (e *Engine) countFitting(seqs []kernels.Sequence) (n, rows, longest int) {
 		if n > 0 && rows+len(s.In) > room {
 			break
 		}
-		n, rows, longest = n+1, rows+len(s.In), max(longest, len(s.In))
+		n = n + 1
+		rows = rows + len(s.In)
+		longest = max(longest, len(s.In))
 	}
 	return n, rows, longest
 }

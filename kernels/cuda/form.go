@@ -60,10 +60,13 @@ func (f form) forwardShared(hidden int) int {
 }
 
 func (f form) backwardShared(hidden int) int {
-	weights, slopes, parts := ((hidden+3)/4*(4*f.units+1)+overread)*4, 4*f.units+overread, (hidden+31)/32
+	weights := ((hidden+3)/4*(4*f.units+1) + overread) * 4
+	slopes := 4*f.units + overread
+	parts := (hidden + 31) / 32
 	if f.precision == BF16 {
 		depth := (f.units + 3) / 4
-		weights, slopes = (hidden+15)/16*depth*128, 8*depth
+		weights = (hidden + 15) / 16 * depth * 128
+		slopes = 8 * depth
 	}
 	if f.cluster > 1 {
 		parts *= 2
@@ -114,7 +117,8 @@ func fittingForms(l Limits, p Precision, hidden int) (fit []form) {
 // cycles estimates the clock cycles of the forward pass. In each time step, a thread computes dot products of length H,
 // and the multiprocessor reads their operands one warp at a time. Each time step also has a fixed overhead.
 func (f form) cycles(l Limits, hidden, sequences, rows, longest int) int {
-	warps, slots := f.threads()/32, f.slots*min(l.clusters(f.cluster), (sequences+f.slots-1)/f.slots)
+	warps := f.threads() / 32
+	slots := f.slots * min(l.clusters(f.cluster), (sequences+f.slots-1)/f.slots)
 	tick := hidden * max(f.slots*((warps+3)/4), warps*(2+(f.slots+7)/8))
 	if f.precision == BF16 {
 		tick /= 8
@@ -128,7 +132,8 @@ func chooseForm(fit []form, l Limits, hidden, sequences, rows, longest int) (bes
 	bestCycles := 0
 	for _, f := range fit {
 		if c := f.cycles(l, hidden, sequences, rows, longest); best.cluster == 0 || c < bestCycles {
-			best, bestCycles = f, c
+			best = f
+			bestCycles = c
 		}
 	}
 	return best

@@ -51,9 +51,12 @@ func (e *Engine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, g *kernel
 	e.Fill(e.errorMark(), 0xff, 8)
 	err := e.waves(seqs, true, func(int) {
 		e.forward(d)
-		h, w := e.headArgs(e.output(e.Layers-1, d)), &e.wave
-		h.rights, h.dz = w.at(w.rights), e.Reserve(&e.dz, w.rows, 4)
-		h.sums, h.biases = e.sumPointer(g, g.Wout()), e.sumPointer(g, g.Bout())
+		h := e.headArgs(e.output(e.Layers-1, d))
+		w := &e.wave
+		h.rights = w.at(w.rights)
+		h.dz = e.Reserve(&e.dz, w.rows, 4)
+		h.sums = e.sumPointer(g, g.Wout())
+		h.biases = e.sumPointer(g, g.Bout())
 		h.answers = e.sumPointer(g, g.Counters()[kernels.CountAnswers:])
 		h.loss = e.sumPointer(g, g.Counters()[kernels.CountLoss:])
 		LaunchEach(e.Queue, "head_rows", 16*w.rows, h)

@@ -73,7 +73,8 @@ func (d *Model) Norm(kernel string) (float64, error) {
 // BeginUpdate uploads the parameters theta and their moments m and v, unless the device already has newer copies. The
 // device's copies then count as newer until Settle. It returns the arguments for an Adam update of all entries.
 func (d *Model) BeginUpdate(theta, m, v []float32, a kernels.AdamStep) (AdamArgs, error) {
-	q, n := d.queue, d.n
+	q := d.queue
+	n := d.n
 	if len(theta) != n || len(m) != n || len(v) != n {
 		return AdamArgs{}, errShape
 	}
@@ -84,7 +85,8 @@ func (d *Model) BeginUpdate(theta, m, v []float32, a kernels.AdamStep) (AdamArgs
 		if err := q.TakeError(); err != nil {
 			return AdamArgs{}, err
 		}
-		d.host, d.deviceNewer = &kernels.Params{Shape: d.shape, Data: theta}, true
+		d.host = &kernels.Params{Shape: d.shape, Data: theta}
+		d.deviceNewer = true
 	}
 	args := AdamArgs{
 		theta: d.Params.at, m: d.m.at, v: d.v.at, grad: d.Grad.at, n: int64(n),
@@ -92,7 +94,8 @@ func (d *Model) BeginUpdate(theta, m, v []float32, a kernels.AdamStep) (AdamArgs
 		minusRate: -a.Rate, root: a.Root, epsilon: a.Epsilon, minusDecay: -a.Decay,
 	}
 	if a.Shrink != 0 {
-		args.clip, args.shrink = 1, a.Shrink
+		args.clip = 1
+		args.shrink = a.Shrink
 	}
 	return args, nil
 }
@@ -101,8 +104,13 @@ func (d *Model) BeginUpdate(theta, m, v []float32, a kernels.AdamStep) (AdamArgs
 // to a list of row ids on the device; if it is 0, the first n rows are updated.
 func (a AdamArgs) Part(first int, rows Pointer, n, width int) AdamArgs {
 	at := Pointer(4 * first)
-	a.theta, a.m, a.v, a.grad = a.theta+at, a.m+at, a.v+at, a.grad+at
-	a.rows, a.n, a.width = rows, int64(n*width), int32(width)
+	a.theta = a.theta + at
+	a.m = a.m + at
+	a.v = a.v + at
+	a.grad = a.grad + at
+	a.rows = rows
+	a.n = int64(n * width)
+	a.width = int32(width)
 	return a
 }
 

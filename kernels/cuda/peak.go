@@ -14,7 +14,9 @@ func (q *Queue) Busy() time.Duration {
 // returns 0 after an error.
 func (q *Queue) Peak(d time.Duration) float64 {
 	const threads, chains, maxRounds = 256, 16, 1 << 14
-	rounds, blocks, one := 4, 8*q.limits.Processors, []float32{0}
+	rounds := 4
+	blocks := 8 * q.limits.Processors
+	one := []float32{0}
 	at := q.Reserve(&q.word, 1, 8)
 	run := func() {
 		Launch(q, "burn_processors", blocks, threads, 0, burnArgs{at, int32(rounds), 0})
@@ -24,12 +26,14 @@ func (q *Queue) Peak(d time.Duration) float64 {
 	// Longer launches hide the cost of launching, but a slow device must not take much longer than d.
 	for ; rounds < maxRounds && q.err == nil; rounds *= 4 {
 		start := time.Now()
-		if run(); time.Since(start) > d/2 {
+		run()
+		if time.Since(start) > d/2 {
 			break
 		}
 	}
-	start, times := time.Now(), 0
-	for ; times == 0 || q.err == nil && time.Since(start) < d; times++ {
+	start := time.Now()
+	times := 0
+	for ; times == 0 || (q.err == nil && time.Since(start) < d); times++ {
 		run()
 	}
 	took := time.Since(start).Seconds()

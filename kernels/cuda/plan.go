@@ -66,7 +66,10 @@ func (w *wave) byRow(of func(*kernels.Sequence) []int32) list {
 
 // plan builds the wave for seqs and uploads its lists. If training is true, the sequences must have labels.
 func (w *wave) plan(e *Engine, seqs []kernels.Sequence, training bool) {
-	w.seqs, w.first, w.rows, w.ints = seqs, w.first[:0], 0, w.ints[:0]
+	w.seqs = seqs
+	w.first = w.first[:0]
+	w.rows = 0
+	w.ints = w.ints[:0]
 	for _, s := range seqs {
 		w.first = append(w.first, w.rows)
 		w.rows += len(s.In)
@@ -93,7 +96,8 @@ func (w *wave) addSequences(training bool) {
 	}
 	w.in = w.byRow(func(s *kernels.Sequence) []int32 { return s.In })
 	w.ask = w.byRow(func(s *kernels.Sequence) []int32 { return s.Ask })
-	if w.right = 0; training {
+	w.right = 0
+	if training {
 		w.right = w.newList()
 		all := bytesOf(w.extend((w.rows + 3) / 4))
 		for k, s := range w.seqs {

@@ -66,7 +66,8 @@ func startProcess(ctx context.Context, o Options, grace time.Duration) (*process
 	p := &process{cmd: cmd, stop: stop}
 	cmd.Args[0] = os.Args[0]
 	cmd.Stderr = &p.stderr
-	cmd.Cancel, cmd.WaitDelay = nil, grace
+	cmd.Cancel = nil
+	cmd.WaitDelay = grace
 	if err := p.spawn(); err != nil {
 		p.release()
 		return nil, fmt.Errorf("GPU %d: cannot start the GPU subprocess: %w", o.Ordinal, err)
@@ -111,7 +112,8 @@ func (p *process) spawn() error {
 // release frees the parent's resources for a child that is not running.
 func (p *process) release() {
 	p.stop()
-	_, _ = p.toChild.Close(), p.replies.Close() // either may be nil or already closed
+	_ = p.toChild.Close()
+	_ = p.replies.Close() // either may be nil or already closed
 	if p.staging != nil {
 		unmapFile(p.staging)
 		p.staging = nil
@@ -196,7 +198,9 @@ func (p *process) sendWith(r request, name string, data []byte) error {
 			return err
 		}
 	}
-	r.offset, r.bytes, r.name = p.staged, len(data), len(name)
+	r.offset = p.staged
+	r.bytes = len(data)
+	r.name = len(name)
 	p.staged += copy(p.staging[p.staged:], data)
 	p.staged += copy(p.staging[p.staged:], name)
 	p.staged = min((p.staged+63)&^63, stagingBytes)

@@ -48,7 +48,8 @@ func tileOf(height, width int) (best tile) {
 	for down := 2; down <= min(tileHigh/8, (height+15)/16*2); down += 2 {
 		t := tile{down, min(128/down, (width+15)/16, tileWide/16) * 2}
 		if all := t.count(height, width) * (1024 + down + t.across); bestCost == 0 || all < bestCost {
-			best, bestCost = t, all
+			best = t
+			bestCost = all
 		}
 	}
 	return best
@@ -80,10 +81,13 @@ type outer struct {
 
 // outer launches the kernel for p.
 func (e *Engine) outer(p outer) {
-	kernel, t := "outer_sums", tileOf(p.height, p.width)
+	kernel := "outer_sums"
+	t := tileOf(p.height, p.width)
 	threads := (t.down*t.across + 31) / 32 * 32
 	if p.bf16 && e.bf16 {
-		kernel, t, threads = "tensor_outer", tile{64 / 8, 128 / 8}, 256
+		kernel = "tensor_outer"
+		t = tile{64 / 8, 128 / 8}
+		threads = 256
 	}
 	tiles := t.count(p.height, p.width)
 	Launch(e.Queue, kernel, tiles*p.groups, threads, tileShared, outerArgs{

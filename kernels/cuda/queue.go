@@ -35,13 +35,15 @@ func (b *Buffer) At() Pointer { return b.at }
 
 // Reserve returns the address of b, after growing it to at least n entries of size bytes.
 func (q *Queue) Reserve(b *Buffer, n, size int) Pointer {
-	if n *= size; n <= b.size || q.err != nil {
+	n *= size
+	if n <= b.size || q.err != nil {
 		return b.at
 	}
 	if b.size > 0 {
 		q.err = q.dev.Free(b.at)
 	}
-	if *b = (Buffer{}); q.err == nil {
+	*b = (Buffer{})
+	if q.err == nil {
 		b.at, q.err = q.dev.Alloc(n)
 	}
 	if q.err == nil {

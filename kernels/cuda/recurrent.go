@@ -18,7 +18,9 @@ func (e *Engine) unitTiles() int { return (e.Hidden + stepUnits - 1) / stepUnits
 // eachTimeStep runs the kernel named by pack to pack layer l's weights. It then calls launch for each time step of the
 // wave.
 func (e *Engine) eachTimeStep(l int, pack string, backwards bool, launch func(blocks int, args timeStepArgs)) {
-	r, layer, padded := &e.recurrence, e.layerArgs(l), e.unitTiles()*stepUnits
+	r := &e.recurrence
+	layer := e.layerArgs(l)
+	padded := e.unitTiles() * stepUnits
 	rowTiles := func(rows int) int { return (rows + stepRows - 1) / stepRows }
 	args := timeStepArgs{
 		weights: e.Reserve(&r.weights, padded*padded, 4*4),
@@ -28,7 +30,8 @@ func (e *Engine) eachTimeStep(l int, pack string, backwards bool, launch func(bl
 	}
 	LaunchEach(e.Queue, pack, padded*padded, packingArgs{to: args.weights, u: layer.u, hidden: layer.hidden})
 	e.wave.eachStep(backwards, func(rows Pointer, n int) {
-		args.rows, args.n = rows, int32(n)
+		args.rows = rows
+		args.n = int32(n)
 		launch(rowTiles(n)*e.unitTiles(), args)
 		args.from, args.to, args.previous = args.to, args.from, args.n
 	})

@@ -5,7 +5,8 @@ import "cohort/kernels"
 // layerArgs returns the arguments that the forward and the backward kernel of layer l have in
 // common.
 func (e *Engine) layerArgs(l int) layerArgs {
-	s, w := &e.layers[l], &e.wave
+	s := &e.layers[l]
+	w := &e.wave
 	return layerArgs{
 		u:     e.paramPointer(func(p *kernels.Params) []float32 { return p.U(l) }),
 		cells: w.at(w.cells), first: w.at(w.ticks), gates: s.gates.at, c: s.c.at, tc: s.tc.at,
@@ -29,10 +30,12 @@ func (e *Engine) forward(d kernels.Dropout) {
 		for _, b := range []*Buffer{&s.c, &s.tc, &s.h} {
 			e.Reserve(b, w.rows*e.Hidden, 4)
 		}
-		start, starts := e.table.at, w.at(w.places)
+		start := e.table.at
+		starts := w.at(w.places)
 		gates := e.Reserve(&s.gates, w.rows*e.Width(), 4)
 		if l > 0 {
-			start, starts = gates, 0
+			start = gates
+			starts = 0
 			e.product(product{
 				a: e.output(l-1, d).at, b: e.paramPointer(func(p *kernels.Params) []float32 { return p.Wx(l) }),
 				start: e.paramPointer(func(p *kernels.Params) []float32 { return p.B(l) }),
@@ -82,9 +85,11 @@ func (e *Engine) backward(d kernels.Dropout, g *kernels.Sums) {
 	e.applyDropout(head, e.wout.at, w.at(w.asks), e.dz.at, e.Layers-1, d)
 	for l := e.Layers - 1; l >= 0; l-- {
 		s := &e.layers[l]
-		sums, places := e.sumPointer(g, g.T()), w.at(w.places)
+		sums := e.sumPointer(g, g.T())
+		places := w.at(w.places)
 		if l > 0 {
-			sums, places = e.sumPointer(g, g.B(l)), 0
+			sums = e.sumPointer(g, g.B(l))
+			places = 0
 		}
 		if e.form.cluster > 0 {
 			f := e.form
@@ -101,8 +106,10 @@ func (e *Engine) backward(d kernels.Dropout, g *kernels.Sums) {
 		if l == 0 {
 			break
 		}
-		outer.a, outer.runs = e.output(l-1, d).at, w.at(w.below)
-		outer.sums, outer.tensor = e.sumPointer(g, g.Wx(l)), tensorWx
+		outer.a = e.output(l-1, d).at
+		outer.runs = w.at(w.below)
+		outer.sums = e.sumPointer(g, g.Wx(l))
+		outer.tensor = tensorWx
 		e.outer(outer)
 		e.product(product{
 			a: s.gates.at, b: e.paramPointer(func(p *kernels.Params) []float32 { return p.Wx(l) }),

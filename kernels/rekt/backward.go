@@ -51,8 +51,11 @@ func (t *thread) learnHeads() error {
 
 // findSums maps rows of Es and Ei to rows of the thread's sums, in t.skillSum and t.itemSum.
 func (t *thread) findSums(skills, items []int32) {
-	t.skillSum, t.itemSum = resize(t.skillSum, len(skills)), resize(t.itemSum, len(skills))
-	of, skillSum, itemSum := &t.sums.rows, t.skillSum, t.itemSum
+	t.skillSum = resize(t.skillSum, len(skills))
+	t.itemSum = resize(t.itemSum, len(skills))
+	of := &t.sums.rows
+	skillSum := t.skillSum
+	itemSum := t.itemSum
 	for k, id := range skills {
 		skillSum[k], itemSum[k] = of.skills.Of(id), of.items.Of(items[k])
 	}
@@ -62,7 +65,9 @@ func (t *thread) findSums(skills, items []int32) {
 // with their gradients dG, and stream.dh with the gradient of the LSTM's input. The caller must still apply the dropout
 // mask to stream.dh.
 func (t *thread) backward(k int) {
-	c, s, w := &t.wave.streams[k], &t.streams[k], &t.e.w.lstm[k]
+	c := &t.wave.streams[k]
+	s := &t.streams[k]
+	w := &t.e.w.lstm[k]
 	t.backs = vector.BackwardArgs{Stride: 4 * t.x.width, GateRow: 4 * s.gates.width, StateRow: 4 * t.x.width}
 	for d := len(c.first) - 2; d >= 0; d-- {
 		from, end := c.depth(d)
@@ -83,9 +88,13 @@ func (t *thread) backwardRows(k, depth, from, end int, after bool) {
 	if from == end {
 		return
 	}
-	c, s, p := &t.wave.streams[k], &t.streams[k], &t.backs
+	c := &t.wave.streams[k]
+	s := &t.streams[k]
+	p := &t.backs
 	n := from - c.first[depth]
-	p.Gates, p.Tc, p.Head = s.gates.first(from), s.tc.first(from), s.dh.first(from)
+	p.Gates = s.gates.first(from)
+	p.Tc = s.tc.first(from)
+	p.Head = s.dh.first(from)
 	p.Carry = s.carry.first(n)
 	p.Before, p.After = nil, nil
 	if depth > 0 {
@@ -94,19 +103,24 @@ func (t *thread) backwardRows(k, depth, from, end int, after bool) {
 	if after {
 		p.After = s.after.first(n)
 	}
-	p.N, p.More = t.x.width, end-from-1
+	p.N = t.x.width
+	p.More = end - from - 1
 	t.e.tiles.ops.Backward(p)
 }
 
 // addWeights adds the gradients of the weights of stream k's LSTM, sequence by sequence.
 func (t *thread) addWeights(k int) error {
-	c, s, h, sums := &t.wave.streams[k], &t.streams[k], t.x.width, t.sums.lstm[k]
+	c := &t.wave.streams[k]
+	s := &t.streams[k]
+	h := t.x.width
+	sums := t.sums.lstm[k]
 	if c.steps() == 0 {
 		return nil
 	}
 	inputs := t.inputs
 	if k == item { // the item stream's U is handled below, so here x is followed directly by the bias's 1 (see panelsOf)
-		inputs, sums = inputs.right(h), sums[:(h+1)*4*h]
+		inputs = inputs.right(h)
+		sums = sums[:(h+1)*4*h]
 	} else {
 		t.copyRows(c.steps(), inputs.right(h).by(t.order), s.h.by(c.earlier))
 	}
@@ -115,7 +129,8 @@ func (t *thread) addWeights(k int) error {
 		return err
 	}
 	deep := &t.deep
-	if deep.find(c); len(deep.rows) == 0 {
+	deep.find(c)
+	if len(deep.rows) == 0 {
 		return nil
 	}
 	t.copyRows(len(deep.rows), inputs.by(t.order), s.h.by(deep.earlier))
@@ -135,22 +150,29 @@ func (t *thread) addSteps(sums []int64, inputs rows, s *stream, readers, rows []
 type deepSteps struct{ readers, rows, earlier []int32 }
 
 func (d *deepSteps) find(c *chains) {
-	d.readers, d.rows, d.earlier = d.readers[:0], d.rows[:0], d.earlier[:0]
+	d.readers = d.readers[:0]
+	d.rows = d.rows[:0]
+	d.earlier = d.earlier[:0]
 	for k, row := range c.earlier {
 		if row >= 0 {
-			d.readers, d.rows, d.earlier = append(d.readers, c.readers[k]), append(d.rows, c.rows[k]), append(d.earlier, row)
+			d.readers = append(d.readers, c.readers[k])
+			d.rows = append(d.rows, c.rows[k])
+			d.earlier = append(d.earlier, row)
 		}
 	}
 }
 
 // embedBack sums the gradients of each answer's LSTM inputs and adds them to the gradients of the embeddings.
 func (t *thread) embedBack() error {
-	w, h, s := &t.wave, t.x.width, &t.sums
+	w := &t.wave
+	h := t.x.width
+	s := &t.sums
 	for _, end := range w.first[1:] { // clear each sequence's last row; the student stream overwrites all the others below
 		clear(t.x.at(end - 1))
 	}
 	for k := range t.streams {
-		c, add := &w.streams[k], t.addDropped
+		c := &w.streams[k]
+		add := t.addDropped
 		if k == student {
 			add = t.dropOut
 		}

@@ -38,38 +38,59 @@ func (c *chains) layOut() {
 	c.findReaders()
 	c.sortChains(c.findChains())
 	n := len(c.readers)
-	c.of, c.rows, c.on, c.earlier = resize(c.of, n), resize(c.rows, n), resize(c.on, n), resize(c.earlier, n)
-	of, rows, on, earlier := c.of, c.rows[:n], c.on[:n], c.earlier[:n]
+	c.of = resize(c.of, n)
+	c.rows = resize(c.rows, n)
+	c.on = resize(c.on, n)
+	c.earlier = resize(c.earlier, n)
+	of := c.of
+	rows := c.rows[:n]
+	on := c.on[:n]
+	earlier := c.earlier[:n]
 	for k, a := range c.readers {
-		at, before := c.nodes[a], c.before[a]
+		at := c.nodes[a]
+		before := c.before[a]
 		row := int32(c.first[at.steps-1]) + c.place[at.chain]
-		c.read[a], of[row] = row, before
-		rows[k], on[k], earlier[k] = row, before, c.read[before]
+		c.read[a] = row
+		of[row] = before
+		earlier[k] = c.read[before]
+		rows[k] = row
+		on[k] = before
 	}
 }
 
 // findReaders lists the answers that have a previous answer in the stream, and resets every entry of c.read to -1.
 func (c *chains) findReaders() {
-	readers, read, n := resize(c.readers, len(c.before)), resize(c.read, len(c.before)), 0
+	readers := resize(c.readers, len(c.before))
+	read := resize(c.read, len(c.before))
+	n := 0
 	for a, before := range c.before {
-		readers[n], read[a] = int32(a), -1
+		readers[n] = int32(a)
+		read[a] = -1
 		n += int(1 + before>>31)
 	}
-	c.readers, c.read = readers[:n], read
+	c.readers = readers[:n]
+	c.read = read
 }
 
 // findChains fills c.nodes and c.length, and returns the length of the longest chain.
 func (c *chains) findChains() (depths int) {
-	nodes, length, count, longest := resize(c.nodes, len(c.before)), resize(c.length, len(c.readers)), int32(0), int32(0)
+	nodes := resize(c.nodes, len(c.before))
+	length := resize(c.length, len(c.readers))
+	count := int32(0)
+	longest := int32(0)
 	clear(nodes)
 	for _, a := range c.readers {
 		at := &nodes[c.before[a]]
 		fresh := (at.steps - 1) >> 31 // -1 if the step begins a chain
-		chain, steps := at.chain|count&fresh, at.steps+1
-		nodes[a], length[chain] = node{chain, steps}, steps
-		count, longest = count-fresh, max(longest, steps)
+		chain := at.chain | count&fresh
+		steps := at.steps + 1
+		nodes[a] = node{chain, steps}
+		length[chain] = steps
+		count = count - fresh
+		longest = max(longest, steps)
 	}
-	c.nodes, c.length = nodes, length[:count]
+	c.nodes = nodes
+	c.length = length[:count]
 	return int(longest)
 }
 
@@ -93,7 +114,9 @@ func (c *chains) sortChains(depths int) {
 		place[k] = longer[n]
 		longer[n]++
 	}
-	c.longer, c.first, c.place = longer, first, place
+	c.longer = longer
+	c.first = first
+	c.place = place
 }
 
 // steps returns the number of steps.

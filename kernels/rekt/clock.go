@@ -36,7 +36,8 @@ func pauseLength(clocks int, answered, asked int64) int {
 	if answered == 0 || asked == 0 {
 		return unknownPause
 	}
-	length, end := 0, max(asked-answered+1, 0)
+	length := 0
+	end := max(asked-answered+1, 0)
 	for _, pause := range &pauses { // a binary search would mispredict most of its branches
 		length -= int((pause - end) >> 63) // adds 1 if asked−answered reaches this bound
 	}
@@ -84,7 +85,8 @@ func (w *weights) packClocks(t tiles, s kernels.Shape) {
 	if s.Clocks == NoClock {
 		return
 	}
-	h, p := s.Hidden, &w.params
+	h := s.Hidden
+	p := &w.params
 	var change [streams][]float32 // per stream and pause bucket, what to add to the output weights: minus the cumulative sum of F²
 	for k := range change {
 		change[k] = make([]float32, (forgetRows+1)*h)

@@ -56,10 +56,15 @@ func (t *thread) draw(to []uint32, stride int, purpose uint32, first, counters i
 		return
 	}
 	p := &t.keeps
-	p.Rows, p.Sources = len(t.sources), &t.sources[0]
-	p.Dst, p.Stride = &to[0], 4*stride
-	p.Key0, p.Key1 = t.drop.Seed, purpose
-	p.C0, p.First, p.Counters = t.drop.Epoch, uint32(first), counters
+	p.Rows = len(t.sources)
+	p.Sources = &t.sources[0]
+	p.Dst = &to[0]
+	p.Stride = 4 * stride
+	p.Key0 = t.drop.Seed
+	p.Key1 = purpose
+	p.C0 = t.drop.Epoch
+	p.First = uint32(first)
+	p.Counters = counters
 	p.Least = threshold
 	t.e.tiles.ops.KeepRows(p)
 }

@@ -130,7 +130,9 @@ func (e *Engine) Logits(seqs []kernels.Sequence, z [][]float32) error {
 		return err
 	}
 	err := e.runParts(seqs, func(_ int, t *thread) error {
-		t.drop, t.logits, t.ask = kernels.Dropout{}, z, e.ask
+		t.drop = kernels.Dropout{}
+		t.logits = z
+		t.ask = e.ask
 		return t.runWaves()
 	})
 	if err != nil {
@@ -143,7 +145,9 @@ func (e *Engine) Logits(seqs []kernels.Sequence, z [][]float32) error {
 // computes the member's sums. It returns a *kernels.NonFiniteError if a value is out of range.
 func (e *Engine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, _ kernels.Reduction) error {
 	err := e.runParts(seqs, func(k int, t *thread) error {
-		t.drop, t.logits, t.ask = d, nil, toLearn
+		t.drop = d
+		t.logits = nil
+		t.ask = toLearn
 		if err := t.sums.reset(&e.step, t.seqs, &t.memory); err != nil {
 			return err
 		}

@@ -19,8 +19,10 @@ func fade(z, floor, forgotten float32) (logit, retained, lost float32) {
 	if forgotten <= 0 || z <= floor { // false for NaN, so that a NaN propagates to the logit
 		return z, 1, 0
 	}
-	above, retained := z-floor, 1/(1+min(forgotten, maxForgotten))
-	if logit = kernels.FMA(above, retained, floor); logit > z {
+	above := z - floor
+	retained = 1 / (1 + min(forgotten, maxForgotten))
+	logit = kernels.FMA(above, retained, floor)
+	if logit > z {
 		logit = z
 	}
 	return logit, retained, float32(above*retained) * retained
@@ -36,7 +38,8 @@ type floors struct {
 }
 
 func (f *floors) grow(n, h int) {
-	f.question.width, f.fresh.width = h, h
+	f.question.width = h
+	f.fresh.width = h
 	f.question.grow(n)
 	f.fresh.grow(n)
 	f.active = resize(f.active, n*h/8)
@@ -47,8 +50,12 @@ func (f *floors) grow(n, h int) {
 
 // findFloors computes the logit of each head's question for a student without answers, and without dropout.
 func (t *thread) findFloors() {
-	w, p, d, f := &t.e.w, &t.e.w.params, &t.heads, &t.floors
-	n, h := t.heads.count(), t.x.width
+	w := &t.e.w
+	p := &t.e.w.params
+	d := &t.heads
+	f := &t.floors
+	n := t.heads.count()
+	h := t.x.width
 	f.grow(n, h)
 	t.starts = resize(t.starts, n)
 	for k := range n {
@@ -62,7 +69,9 @@ func (t *thread) findFloors() {
 
 // applyFloors lowers the heads' logits to account for forgetting during their pauses.
 func (t *thread) applyFloors() {
-	d, f, n := &t.heads, &t.floors, t.heads.count()
+	d := &t.heads
+	f := &t.floors
+	n := t.heads.count()
 	t.findFloors()
 	t.dotRows(n, d.output.by(t.order), t.e.w.ends.by(d.end), f.forgotten)
 	for k := range n {
@@ -73,7 +82,8 @@ func (t *thread) applyFloors() {
 // splitSlopes applies the chain rule through fade. It replaces heads.slope with the derivatives of the loss with
 // respect to z, and floors.lost with the negated derivatives with respect to Y. No gradient flows into the floor.
 func (t *thread) splitSlopes() {
-	d, f := &t.heads, &t.floors
+	d := &t.heads
+	f := &t.floors
 	for k, slope := range d.slope[:t.heads.count()] {
 		d.slope[k], f.lost[k] = slope*f.retained[k], slope*f.lost[k]
 	}
@@ -82,7 +92,8 @@ func (t *thread) splitSlopes() {
 // scaleByLost returns each head's ReLU output r multiplied by floors.lost. These rows are summed into the gradient of
 // the forgetting tables.
 func (t *thread) scaleByLost() vector.RowSet {
-	d, to := &t.heads, t.floors.question.by(t.order)
+	d := &t.heads
+	to := t.floors.question.by(t.order)
 	t.rowDrops = vector.DropRowsArgs{
 		Rows: t.heads.count(), Groups: t.x.width / vector.GroupUnits, Dst: to, Src: d.output.by(t.order),
 		Keep: t.keepBits(placeOutput), Factor: &t.floors.lost[0], Gain: 1,

@@ -9,7 +9,9 @@ import (
 // forward runs the LSTM of stream k. It computes the input terms of all steps in one matrix product. It then computes
 // the first step of every chain, the second step of every chain, and so on.
 func (t *thread) forward(k int) {
-	c, s, w := &t.wave.streams[k], &t.streams[k], &t.e.w.lstm[k]
+	c := &t.wave.streams[k]
+	s := &t.streams[k]
+	w := &t.e.w.lstm[k]
 	h := t.x.width
 	if c.steps() == 0 {
 		return
@@ -24,8 +26,13 @@ func (t *thread) forward(k int) {
 			p.Before = s.c.first(c.first[d-1])
 		}
 		gates := s.gates.first(from)
-		p.Z, p.Gates, p.C, p.Tc, p.H = gates, gates, s.c.first(from), s.tc.first(from), s.h.first(from)
-		p.N, p.More = h, end-from-1
+		p.Z = gates
+		p.Gates = gates
+		p.C = s.c.first(from)
+		p.Tc = s.tc.first(from)
+		p.H = s.h.first(from)
+		p.N = h
+		p.More = end - from - 1
 		t.e.tiles.ops.Forward(p)
 	}
 }
@@ -35,8 +42,13 @@ const sparseRate = 0.2
 
 // beginSteps initialises the pre-activations of all steps of stream k to their input terms, B + x·Wx.
 func (t *thread) beginSteps(k int) {
-	c, gates, h, lstm := &t.wave.streams[k], t.streams[k].gates, t.x.width, t.e.w.params.lstm[k]
-	x, keep, bias := t.x.by(c.of), t.keepBits(placeInput+k), lstm[2*h*4*h:]
+	c := &t.wave.streams[k]
+	gates := t.streams[k].gates
+	h := t.x.width
+	lstm := t.e.w.params.lstm[k]
+	x := t.x.by(c.of)
+	keep := t.keepBits(placeInput + k)
+	bias := lstm[2*h*4*h:]
 	if h == vector.GroupUnits && t.drop.Rate >= sparseRate {
 		t.multiplySparse(c.steps(), x, keep, t.gain, lstm[:h*4*h], bias, gates)
 		return

@@ -53,7 +53,8 @@ func resize[T any](v []T, n int) []T { return slices.Grow(v[:0], n)[:n] }
 
 // planHeads lists the questions of the wave and draws their dropout.
 func (t *thread) planHeads(ask asking) {
-	w, d := &t.wave, &t.heads
+	w := &t.wave
+	d := &t.heads
 	d.list(t.e.shape, w, ask)
 	d.findVias(w)
 	t.chooseSources(d.answer)
@@ -81,7 +82,8 @@ func (t *thread) part(k int) vector.RowSet { return t.heads.joined.right(k * t.x
 // beginChains returns, for each head, the address of the values to which the product with Wo is added: the bias plus
 // the gap and pause terms.
 func (t *thread) beginChains() []unsafe.Pointer {
-	w, d := &t.e.w, &t.heads
+	w := &t.e.w
+	d := &t.heads
 	if t.e.shape.Clocks != NoClock {
 		t.sumRows(d.count(), d.a.by(t.order), w.starts.by(d.start), w.rhythm.by(d.rhythm), t.none())
 		return d.eachA
@@ -97,7 +99,8 @@ func (t *thread) beginChains() []unsafe.Pointer {
 // joinItems adds the item LSTM's contribution to the heads in questions.repeats, and stores those sums in heads.itemA.
 // It returns the address of each head's sum so far, in heads.itemA or heads.a.
 func (t *thread) joinItems() []unsafe.Pointer {
-	d, n := &t.heads, len(t.heads.repeats)
+	d := &t.heads
+	n := len(t.heads.repeats)
 	if n == 0 {
 		return d.eachA
 	}
@@ -114,8 +117,13 @@ func (t *thread) joinItems() []unsafe.Pointer {
 
 // join runs the heads' forward pass and computes their logits.
 func (t *thread) join() {
-	w, p, d, n := &t.e.w, &t.e.w.params, &t.heads, t.heads.count()
-	h, a, q := t.x.width, d.a.by(t.order), t.part(questionPart)
+	w := &t.e.w
+	p := &t.e.w.params
+	d := &t.heads
+	n := t.heads.count()
+	h := t.x.width
+	a := d.a.by(t.order)
+	q := t.part(questionPart)
 	t.sumRows(n, q, rows{h, p.es}.by(d.skill), rows{h, p.ei}.by(d.item), t.none())
 	t.dropOut(n, q, q, t.keepBits(placeQuestion))
 	for k := range questionPart {
@@ -147,7 +155,8 @@ func (t *thread) outputWeights() vector.RowSet {
 
 // score adds the losses to the sums, and computes their derivatives with respect to the logits.
 func (t *thread) score() error {
-	d, n := &t.heads, t.heads.count()
+	d := &t.heads
+	n := t.heads.count()
 	if bad := slices.IndexFunc(d.logits, func(z float32) bool { return !kernels.Finite(z) }); bad >= 0 {
 		return t.faultAt("logit", bad)
 	}
@@ -166,8 +175,12 @@ func (t *thread) score() error {
 // outputBack adds the gradients of w, b, Bo and the gap and pause tables to the sums. It overwrites a with its
 // gradient.
 func (t *thread) outputBack() error {
-	d, n, h := &t.heads, t.heads.count(), t.x.width
-	output, a, s := d.output.by(t.order), d.a.by(t.order), &t.sums
+	d := &t.heads
+	n := t.heads.count()
+	h := t.x.width
+	output := d.output.by(t.order)
+	a := d.a.by(t.order)
+	s := &t.sums
 	forgetting := output // the rows to add to the gradient of the forgetting tables
 	if t.e.shape.Floor {
 		t.splitSlopes()
@@ -178,7 +191,9 @@ func (t *thread) outputBack() error {
 		Rows: n, Groups: h / vector.GroupUnits, Dst: output, Src: output, Keep: t.keepBits(placeOutput), Factor: &d.slope[0], Gain: 1,
 	}
 	t.e.tiles.ops.DropRows(&t.rowDrops)
-	t.rowDrops.Dst, t.rowDrops.Src, t.rowDrops.Gain = a, t.outputWeights(), t.gain
+	t.rowDrops.Src = t.outputWeights()
+	t.rowDrops.Dst = a
+	t.rowDrops.Gain = t.gain
 	t.e.tiles.ops.DropRows(&t.rowDrops)
 	if t.e.shape.Floor {
 		t.addSlopesOfForgetting()
@@ -200,7 +215,9 @@ func (t *thread) outputBack() error {
 // joinBack runs the backward pass through Wo. It adds the gradients of Wo and of the questions' embeddings to the sums,
 // and computes the gradients of the streams' h.
 func (t *thread) joinBack() error {
-	d, n, h := &t.heads, t.heads.count(), t.x.width
+	d := &t.heads
+	n := t.heads.count()
+	h := t.x.width
 	t.runs.split(t.wave.seqs, d.first, t.order[:n])
 	if err := t.addOuter("Wo", t.sums.head[:3*h*h], d.joined, vector.Factor{Rows: d.eachA[:n], Width: h}); err != nil {
 		return err
@@ -231,7 +248,9 @@ func (t *thread) joinBack() error {
 
 // joinItemsBack runs the backward pass of joinItems.
 func (t *thread) joinItemsBack() error {
-	d, n, h := &t.heads, len(t.heads.repeats), t.x.width
+	d := &t.heads
+	n := len(t.heads.repeats)
+	h := t.x.width
 	if n == 0 {
 		return nil
 	}

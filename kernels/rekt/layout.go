@@ -46,8 +46,9 @@ func (architecture) Check(s kernels.Shape) error {
 		return fmt.Errorf("model shape %+v needs at least one skill, and a hidden size that is a multiple of %d units", s, unitGroup)
 	}
 	plain := s
-	plain.Clocks, plain.Floor = NoClock, false
-	if plain != NewShape(s.Skills, s.Items, s.Hidden) || s.Clocks < NoClock || s.Clocks > TwoClocks || s.Floor && s.Clocks == NoClock {
+	plain.Clocks = NoClock
+	plain.Floor = false
+	if plain != NewShape(s.Skills, s.Items, s.Hidden) || s.Clocks < NoClock || s.Clocks > TwoClocks || (s.Floor && s.Clocks == NoClock) {
 		return fmt.Errorf("model shape %+v has sizes that are not valid for a rekt model", s)
 	}
 	return nil
@@ -124,7 +125,8 @@ func viewOf[T float32 | int64](s kernels.Shape, data []T) view[T] {
 func viewRows[T float32 | int64](s kernels.Shape, skills, items int, data []T) (v view[T]) {
 	h := s.Hidden
 	next := func(n int) (part []T) {
-		part, data = data[:n:n], data[n:]
+		part = data[:n:n]
+		data = data[n:]
 		return part
 	}
 	v.es, v.ei, v.a = next(skills*h), next(items*h), next(2*h)

@@ -44,7 +44,8 @@ type watch struct {
 // start begins the first part.
 func (w *watch) start() {
 	if w.on {
-		w.last, w.flop = time.Now(), 0
+		w.last = time.Now()
+		w.flop = 0
 	}
 }
 
@@ -56,7 +57,8 @@ func (w *watch) end(part int) {
 	now := time.Now()
 	w.elapsed[part] += now.Sub(w.last)
 	w.flops[part] += w.flop
-	w.last, w.flop = now, 0
+	w.last = now
+	w.flop = 0
 }
 
 // Parts returns the cost of each part of Gradients and Logits since the previous call. The first call turns measurement

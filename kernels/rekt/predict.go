@@ -245,7 +245,8 @@ func (l *Lane) Add(m *Memory, a Answer) {
 	m.Answers = append(m.Answers, a)
 	m.student = l.step(m, student, a, m.student)
 	if of := m.on(a.Skill); of != nil {
-		of.last, of.cell = n, l.step(m, skill, a, of.cell)
+		of.last = n
+		of.cell = l.step(m, skill, a, of.cell)
 	} else {
 		m.skills = append(m.skills, skillMemory{a.Skill, n, l.step(m, skill, a, cell{})})
 	}
@@ -319,21 +320,26 @@ func (l *Lane) Ask(m *Memory, q Answer) float32 {
 
 // Predict is like Ask, and also returns the logit without the student's correction (see Memory.Observe).
 func (l *Lane) Predict(m *Memory, q Answer) (logit, uncorrected float32) {
-	t, h := l.t, l.p.e.shape.Hidden
+	t := l.t
+	h := l.p.e.shape.Hidden
 	in := l.joined.at(0)
 	clear(in)
 	copy(in, m.student.h())
-	bySkill, byItem, w := 0, unknownItem, waits{}
+	bySkill := 0
+	byItem := unknownItem
+	w := waits{}
 	if n := len(m.Answers); n > 0 {
 		w[student] = l.pause(m, n-1, q)
 	}
 	if of := m.on(q.Skill); of != nil {
 		copy(in[h:], of.cell.h())
-		bySkill, w[skill] = gapRow(len(m.Answers)-of.last), l.pause(m, of.last, q)
+		bySkill = gapRow(len(m.Answers) - of.last)
+		w[skill] = l.pause(m, of.last, q)
 	}
 	if q.Item != 0 {
 		c, ago := l.itemCell(m, q.Item)
-		if byItem = gapRow(ago); c.units != nil {
+		byItem = gapRow(ago)
+		if c.units != nil {
 			copy(in[2*h:], c.h())
 			w[item] = l.pause(m, len(m.Answers)-ago, q)
 		}
@@ -362,7 +368,8 @@ func (l *Lane) floor(q Answer) float32 {
 // logit returns the logit for the ReLU output r after the pauses w. With Shape.Floor, the logit does not include
 // forgetting yet, and the caller passes both results to fade. Otherwise the second result is 0.
 func (l *Lane) logit(r []float32, w waits) (z, forgotten float32) {
-	e, row := l.p.e, w.forgotten()
+	e := l.p.e
+	row := w.forgotten()
 	if !e.shape.Floor {
 		return e.tiles.ops.Dot(r, e.w.ends.at(row)) + e.w.params.b[0], 0
 	}
@@ -380,7 +387,9 @@ func (l *Lane) AskAll(m *Memory, logits []float32) { l.AskAllAt(m, Answer{}, log
 
 // AskAllAt is like AskAll, but uses the time in q. Terms that several skills share are computed only once.
 func (l *Lane) AskAllAt(m *Memory, q Answer, logits []float32) {
-	t, p, h := l.t, l.p, l.p.e.shape.Hidden
+	t := l.t
+	p := l.p
+	h := l.p.e.shape.Hidden
 	before := waits{} // the pauses for any skill that has no answer in m
 	if n := len(m.Answers); n > 0 {
 		before[student] = l.pause(m, n-1, q)
@@ -390,8 +399,10 @@ func (l *Lane) AskAllAt(m *Memory, q Answer, logits []float32) {
 	for k := range m.skills {
 		of := beginning{gapRow(len(m.Answers) - m.skills[k].last), before}
 		of.waits[skill] = l.pause(m, m.skills[k].last, q)
-		if l.metBegun[k] = slices.Index(l.begun, of); l.metBegun[k] < 0 {
-			l.metBegun[k], l.begun = len(l.begun), append(l.begun, of)
+		l.metBegun[k] = slices.Index(l.begun, of)
+		if l.metBegun[k] < 0 {
+			l.metBegun[k] = len(l.begun)
+			l.begun = append(l.begun, of)
 		}
 	}
 	own := l.none
@@ -408,19 +419,22 @@ func (l *Lane) AskAllAt(m *Memory, q Answer, logits []float32) {
 	l.asked = slices.Grow(l.asked[:0], p.Skills())[:p.Skills()]
 	l.starts = slices.Grow(l.starts[:0], p.Skills())[:p.Skills()]
 	for s := range l.starts {
-		l.starts[s], l.asked[s] = unsafe.Pointer(&l.begins.at(0)[0]), before
+		l.starts[s] = unsafe.Pointer(&l.begins.at(0)[0])
+		l.asked[s] = before
 	}
 	l.met.grow(len(m.skills))
 	l.metStates.grow(len(m.skills))
 	t.starts = t.starts[:0]
 	for k := range m.skills {
-		of, row := &m.skills[k], len(t.starts)
+		of := &m.skills[k]
+		row := len(t.starts)
 		if of.skill < 0 {
 			continue
 		}
 		copy(l.metStates.at(row), of.cell.h())
 		t.starts = append(t.starts, unsafe.Pointer(&l.begins.at(l.metBegun[k])[0]))
-		l.starts[of.skill], l.asked[of.skill] = unsafe.Pointer(&l.met.at(row)[0]), l.begun[l.metBegun[k]].waits
+		l.asked[of.skill] = l.begun[l.metBegun[k]].waits
+		l.starts[of.skill] = unsafe.Pointer(&l.met.at(row)[0])
 	}
 	t.multiply(len(t.starts), l.metStates, p.join[skill], t.starts, l.met)
 	t.multiply(p.Skills(), p.questions, p.join[streams], l.starts, l.heads)

@@ -44,7 +44,8 @@ func (p matrix) pack(s tiles, m []float32) {
 	type line = [16]float32 // an array is copied inline, without a call
 	for at := 0; at < p.n; at += len(line{}) {
 		column := at & (s.columns - 1)
-		to, from := p.data[(at-column)*p.k+column:], m[at:]
+		to := p.data[(at-column)*p.k+column:]
+		from := m[at:]
 		for row := range p.k {
 			entries := line(from[row*p.n:])
 			*(*line)(to[row*s.columns:]) = entries
@@ -67,9 +68,17 @@ func (t *thread) multiply(n int, a rows, b matrix, start []unsafe.Pointer, c row
 	}
 	t.watch.flop += 2 * n * b.k * b.n
 	p := &t.product // set field by field: copying the whole struct costs as much as multiplying a few rows
-	p.A, p.B, p.C, p.Start = &a.data[0], &b.data[0], &c.data[0], unsafe.SliceData(start)
-	p.ARow, p.BPanel, p.CRow, p.At = 4*a.width, 4*b.depth*t.e.tiles.columns, 4*c.width, 0
-	p.K, p.Rows, p.Columns = b.k, n, b.n
+	p.A = &a.data[0]
+	p.B = &b.data[0]
+	p.C = &c.data[0]
+	p.Start = unsafe.SliceData(start)
+	p.ARow = 4 * a.width
+	p.BPanel = 4 * b.depth * t.e.tiles.columns
+	p.CRow = 4 * c.width
+	p.At = 0
+	p.K = b.k
+	p.Rows = n
+	p.Columns = b.n
 	t.e.tiles.ops.Product(p)
 }
 
@@ -94,10 +103,13 @@ type chainRuns struct {
 // split computes the runs. The last argument has one answer or head index per row, in ascending order. A row belongs to
 // sequence k if its index is in [first[k], first[k+1]).
 func (c *chainRuns) split(seqs []kernels.Sequence, first []int, numbers []int32) {
-	c.lengths, c.sequences = c.lengths[:0], c.sequences[:0]
+	c.lengths = c.lengths[:0]
+	c.sequences = c.sequences[:0]
 	for k := range seqs {
 		if n, _ := slices.BinarySearch(numbers, int32(first[k+1])); n > 0 {
-			c.lengths, c.sequences, numbers = append(c.lengths, n), append(c.sequences, seqs[k].ID), numbers[n:]
+			c.lengths = append(c.lengths, n)
+			c.sequences = append(c.sequences, seqs[k].ID)
+			numbers = numbers[n:]
 		}
 	}
 }

@@ -42,11 +42,15 @@ func (d *questions) count() int { return len(d.answer) }
 // list finds the wave's questions and sizes the per-head slices.
 func (d *questions) list(s kernels.Shape, w *wave, ask asking) {
 	d.first = append(d.first[:0], 0)
-	answer, label, n := resize(d.answer, len(w.skill)), resize(d.label, len(w.skill)), 0
+	answer := resize(d.answer, len(w.skill))
+	label := resize(d.label, len(w.skill))
+	n := 0
 	for k := range w.seqs {
-		q, begin := &w.seqs[k], int32(w.first[k])
+		q := &w.seqs[k]
+		begin := int32(w.first[k])
 		if q.First && ask == toLearn {
-			answer[n], label[n] = begin, float32(q.In[0]/int32(s.Skills))
+			label[n] = float32(q.In[0] / int32(s.Skills))
+			answer[n] = begin
 			n++
 		}
 		for step := range q.In {
@@ -60,7 +64,8 @@ func (d *questions) list(s kernels.Shape, w *wave, ask asking) {
 		}
 		d.first = append(d.first, n)
 	}
-	d.answer, d.label = answer[:n], label[:n]
+	d.answer = answer[:n]
+	d.label = label[:n]
 	for _, v := range []*[]int32{&d.known, &d.hidden, &d.skill, &d.item, &d.skillGap, &d.itemGap, &d.start, &d.rhythm, &d.end} {
 		*v = resize(*v, n)
 	}
@@ -75,11 +80,13 @@ func (d *questions) findVias(w *wave) {
 		copy(v, d.answer)
 	}
 	for k := range w.seqs {
-		visible, begin := w.seqs[k].Known, int32(w.first[k])
+		visible := w.seqs[k].Known
+		begin := int32(w.first[k])
 		for n := d.first[k]; n < d.first[k+1] && visible != nil; n++ {
 			if a := d.answer[n]; a > begin {
 				known := begin + visible[a-begin-1]
-				d.known[n], d.via[student][n] = known, known
+				d.known[n] = known
+				d.via[student][n] = known
 				d.via[skill][n], d.via[item][n] = w.streams[skill].readerBefore(a, known), w.streams[item].readerBefore(a, known)
 			}
 		}
@@ -88,7 +95,9 @@ func (d *questions) findVias(w *wave) {
 
 // hideItems fills d.hidden, d.skill and d.item. In training, the item of head n is hidden if bit 0 of kept[n] is clear.
 func (d *questions) hideItems(w *wave, ask asking, kept []uint32) {
-	hidden, skills, items := d.hidden, d.skill, d.item
+	hidden := d.hidden
+	skills := d.skill
+	items := d.item
 	for n, a := range d.answer {
 		hide := (w.item[a] - 1) >> 31
 		switch ask {
@@ -109,15 +118,23 @@ func (d *questions) findReads(w *wave) {
 	}
 	findGaps(d.skillGap, w.streams[skill].before, d.via[skill], d.known)
 	findGaps(d.itemGap, w.streams[item].before, d.via[item], d.known)
-	repeats, reads, count := resize(d.repeats, d.count()), resize(d.repeatReads, d.count()), 0
-	read, itemGap := d.read[item], d.itemGap
+	repeats := resize(d.repeats, d.count())
+	reads := resize(d.repeatReads, d.count())
+	count := 0
+	read := d.read[item]
+	itemGap := d.itemGap
 	for n, hide := range d.hidden {
-		row, gap := read[n]|hide, itemGap[n]&^hide|unknownItem&hide
-		read[n], itemGap[n], d.start[n] = row, gap, d.skillGap[n]*itemGaps+gap
-		repeats[count], reads[count] = int32(n), row
+		row := read[n] | hide
+		gap := itemGap[n]&^hide | unknownItem&hide
+		d.start[n] = d.skillGap[n]*itemGaps + gap
+		read[n] = row
+		itemGap[n] = gap
+		repeats[count] = int32(n)
+		reads[count] = row
 		count += int(1 + row>>31)
 	}
-	d.repeats, d.repeatReads = repeats[:count], reads[:count]
+	d.repeats = repeats[:count]
+	d.repeatReads = reads[:count]
 }
 
 // findGaps sets rows[n] to head n's row in a gap table. The other arguments are one stream's chains.before and
@@ -137,7 +154,8 @@ func (d *questions) findPauses(clocks int, w *wave) {
 		return
 	}
 	for k := range w.seqs {
-		q, begin := &w.seqs[k], int32(w.first[k])
+		q := &w.seqs[k]
+		begin := int32(w.first[k])
 		for n := d.first[k]; n < d.first[k+1]; n++ {
 			var lengths waits
 			for stream := range lengths {
@@ -147,7 +165,8 @@ func (d *questions) findPauses(clocks int, w *wave) {
 				}
 				d.pause[stream][n], d.forget[stream][n] = int32(min(lengths[stream], longPause)), int32(max(-1, lengths[stream]-longPause-1))
 			}
-			d.rhythm[n], d.end[n] = int32(lengths.rhythm()), int32(lengths.forgotten())
+			d.rhythm[n] = int32(lengths.rhythm())
+			d.end[n] = int32(lengths.forgotten())
 		}
 	}
 }

@@ -98,7 +98,9 @@ func (e *Engine) Reduce(r kernels.Reduction) error {
 	if answers <= 0 {
 		return fmt.Errorf("rekt: cannot average the gradient: the step has %d answers", answers)
 	}
-	s, scale, n := &e.step, kernels.Scale(answers), e.pool.Threads()
+	s := &e.step
+	scale := kernels.Scale(answers)
+	n := e.pool.Threads()
 	err := e.pool.Run(func(k int) error {
 		for _, r := range s.shares(k, n) {
 			if !e.tiles.ops.Mean(s.mean[r[0]:r[1]], s.data[r[0]:r[1]], scale) {
@@ -115,7 +117,8 @@ func (e *Engine) Reduce(r kernels.Reduction) error {
 
 // Norm returns the L2 norm of the mean gradient.
 func (e *Engine) Norm() (float64, error) {
-	s, h := &e.step, e.shape.Hidden
+	s := &e.step
+	h := e.shape.Hidden
 	return kernels.Norm(func(yield func(int, []float32) bool) {
 		for at, id := range s.skills.IDs {
 			if !yield(int(id)*h, s.gradient.es[at*h:][:h]) {

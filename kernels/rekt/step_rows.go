@@ -33,7 +33,9 @@ func (s *StepRows) Items() *kernels.Places { return &s.items }
 
 // Assign assigns a row to each skill and item in the sequences, which must have passed Check.
 func (s *StepRows) Assign(seqs []kernels.Sequence) {
-	seen, skills, items := s.seen, int32(s.shape.Skills), int32(s.shape.Items)
+	seen := s.seen
+	skills := int32(s.shape.Skills)
+	items := int32(s.shape.Items)
 	mark := func(id int32) { seen[id>>6] |= 1 << (id & 63) }
 	for k := range seqs {
 		mark(seqs[k].In[0] % skills)
@@ -80,7 +82,7 @@ func (s *StepRows) Covers(seqs []kernels.Sequence) error {
 			missing = missing || s.skills.Find(id) < 0
 		}
 		for _, id := range q.Items {
-			missing = missing || int(id) <= s.shape.Items && s.items.Find(id) < 0
+			missing = missing || (int(id) <= s.shape.Items && s.items.Find(id) < 0)
 		}
 		if missing {
 			return fmt.Errorf("rekt: sequence %d does not belong to the current step", q.ID)

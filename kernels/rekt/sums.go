@@ -26,7 +26,8 @@ func (s *sums) reset(of *step, seqs []kernels.Sequence, memory *vector.Arena) er
 		s.rows = NewStepRows(of.shape)
 	}
 	s.rows.Assign(seqs)
-	s.skillRows, s.itemRows = findRows(s.skillRows, &of.skills, s.rows.skills.IDs), findRows(s.itemRows, &of.items, s.rows.items.IDs)
+	s.skillRows = findRows(s.skillRows, &of.skills, s.rows.skills.IDs)
+	s.itemRows = findRows(s.itemRows, &of.items, s.rows.items.IDs)
 	unlabelled := func(q kernels.Sequence) bool { return len(q.Right) != len(q.In) }
 	if slices.Contains(s.skillRows, -1) || slices.Contains(s.itemRows, -1) || slices.ContainsFunc(seqs, unlabelled) {
 		return cmp.Or(of.Covers(seqs), errNotBegun)
@@ -34,7 +35,8 @@ func (s *sums) reset(of *step, seqs []kernels.Sequence, memory *vector.Arena) er
 	s.data = vector.Take[int64](memory, s.rows.Len())
 	clear(s.data)
 	s.view = viewRows(of.shape, len(s.skillRows), len(s.itemRows), s.data)
-	s.dense, s.counters = s.data[len(s.es)+len(s.ei):], s.data[len(s.data)-kernels.CountLen:]
+	s.dense = s.data[len(s.es)+len(s.ei):]
+	s.counters = s.data[len(s.data)-kernels.CountLen:]
 	return nil
 }
 
@@ -68,7 +70,8 @@ func panelsOf(h int) (all []panels) {
 					p.rows = append(p.rows, int32(tensor+row*columns))
 				}
 			}
-			all, at = append(all, p), at+len(p.rows)*columns
+			all = append(all, p)
+			at = at + len(p.rows)*columns
 		}
 	}
 	add(4*h, [][2]int{{0, 2*h + 1}})
@@ -84,7 +87,8 @@ func shareOf(things, k, n int) (from, end int) { return things * k / n, things *
 // shares returns the three ranges of the step's sums that thread k of n handles: one in Es, one in Ei and one in the
 // other tensors. A thread gets the same ranges in every phase of a step, so that they stay in its core's cache.
 func (s *step) shares(k, n int) (ranges [3][2]int) {
-	h, at := s.shape.Hidden, 0
+	h := s.shape.Hidden
+	at := 0
 	for part, size := range [][2]int{{len(s.skills.IDs), h}, {len(s.items.IDs), h}, {s.others - kernels.CountLen, 1}} {
 		from, end := shareOf(size[0], k, n)
 		ranges[part], at = [2]int{at + from*size[1], at + end*size[1]}, at+size[0]*size[1]
@@ -101,9 +105,13 @@ func (s *step) clearShare(k, n int) {
 
 // total adds every thread's sums to the step's sums, within the ranges that thread k handles.
 func (s *step) total(threads []*thread, k int) {
-	n, h, own := len(threads), s.shape.Hidden, threads[k]
-	dense, last := s.data[len(s.sums.es)+len(s.sums.ei):], s.panels[len(s.panels)-1]
-	rest, counters := last.at+len(last.rows)*last.columns, len(dense)-kernels.CountLen
+	n := len(threads)
+	h := s.shape.Hidden
+	own := threads[k]
+	dense := s.data[len(s.sums.es)+len(s.sums.ei):]
+	last := s.panels[len(s.panels)-1]
+	rest := last.at + len(last.rows)*last.columns
+	counters := len(dense) - kernels.CountLen
 	if k == n-1 {
 		clear(dense[counters:])
 	}

@@ -97,7 +97,8 @@ func newThread(e *Engine) *thread {
 // begin starts a call in which the thread processes the sequences whose indices are in part.
 func (t *thread) begin(seqs []kernels.Sequence, part []int) {
 	t.memory.Release(0)
-	t.seqs, t.index = resize(t.seqs, len(part)), part
+	t.seqs = resize(t.seqs, len(part))
+	t.index = part
 	for k, at := range part {
 		t.seqs[k] = seqs[at]
 	}
@@ -169,6 +170,8 @@ func (t *thread) sum(to, a, b []float32) {
 
 // embed computes each answer's LSTM input x.
 func (t *thread) embed() {
-	h, w, p := t.x.width, &t.wave, &t.e.w.params
+	h := t.x.width
+	w := &t.wave
+	p := &t.e.w.params
 	t.sumRows(len(w.skill), t.x.by(t.order), rows{h, p.es}.by(w.skill), rows{h, p.ei}.by(w.row), rows{h, p.a}.by(w.right))
 }

@@ -35,13 +35,15 @@ type wave struct {
 
 // plan fills the wave with a prefix of seqs, which must be sorted longest first.
 func (w *wave) plan(s kernels.Shape, seqs []kernels.Sequence) {
-	answers, n := 0, 0
+	answers := 0
+	n := 0
 	w.first = append(w.first[:0], 0)
 	for ; n < len(seqs) && (n < minSequences || answers+len(seqs[n].Items) <= waveAnswers); n++ {
 		answers += len(seqs[n].Items)
 		w.first = append(w.first, answers)
 	}
-	w.seqs, w.source = seqs[:n], resize(w.source, answers)
+	w.seqs = seqs[:n]
+	w.source = resize(w.source, answers)
 	for _, v := range []*[]int32{&w.skill, &w.item, &w.row, &w.right, &w.streams[student].before, &w.streams[skill].before, &w.streams[item].before} {
 		*v = resize(*v, answers)
 	}
@@ -58,7 +60,8 @@ func (w *wave) plan(s kernels.Shape, seqs []kernels.Sequence) {
 
 // setAnswers fills the answers in [from, end) from a sequence, and finds the earlier answers that each one reads.
 func (w *wave) setAnswers(s kernels.Shape, q *kernels.Sequence, from, end int) {
-	skills, items := int32(s.Skills), int32(s.Items)
+	skills := int32(s.Skills)
+	items := int32(s.Items)
 	w.skill[from] = q.In[0] % skills
 	copy(w.skill[from+1:end], q.Ask)
 	copy(w.item[from:end], q.Items)
@@ -67,10 +70,13 @@ func (w *wave) setAnswers(s kernels.Shape, q *kernels.Sequence, from, end int) {
 		right[t] = 1 + (in-skills)>>31 // 1 if in ≥ skills, which means a correct answer
 	}
 	right[len(q.In)] = 0
-	row, source, before := w.row[from:end], w.source[from:end], w.streams[student].before[from:end]
+	row := w.row[from:end]
+	source := w.source[from:end]
+	before := w.streams[student].before[from:end]
 	for t, n := range q.Items {
 		row[t] = n &^ ((items - n) >> 31) // 0 for an item without an embedding
-		source[t], before[t] = uint64(q.ID)<<32|uint64(t), int32(from+t-1)
+		source[t] = uint64(q.ID)<<32 | uint64(t)
+		before[t] = int32(from + t - 1)
 	}
 	before[0] = -1
 	w.skills.link(w.streams[skill].before[from:end], w.skill[from:end], int32(from), -1)
@@ -105,7 +111,8 @@ func (l *lastAnswers) link(before, ids []int32, first, none int32) {
 	if need := 1 + int(slices.Max(ids)); need > len(l.last) {
 		l.last = make([]int32, 2*need)
 	}
-	last, begin := l.last, l.count+1
+	last := l.last
+	begin := l.count + 1
 	for t, id := range ids {
 		earlier := last[id] - begin // negative if the last answer belongs to another sequence
 		before[t] = (first + earlier) | earlier>>31

@@ -62,10 +62,15 @@ func (w *weights) pack(s tiles, shape kernels.Shape, task int) {
 		w.packHead(s, shape)
 		return
 	}
-	h, stream := w.starts.width, (task-1)/2
-	m, to, back := w.params.lstm[stream], w.lstm[stream].x, w.lstm[stream].xBack
+	h := w.starts.width
+	stream := (task - 1) / 2
+	m := w.params.lstm[stream]
+	to := w.lstm[stream].x
+	back := w.lstm[stream].xBack
 	if task%2 == 0 {
-		m, to, back = m[4*h*h:], w.lstm[stream].h, w.lstm[stream].hBack
+		m = m[4*h*h:]
+		to = w.lstm[stream].h
+		back = w.lstm[stream].hBack
 	}
 	to.pack(s, m)
 	back.packTransposed(s, m)
@@ -73,7 +78,8 @@ func (w *weights) pack(s tiles, shape kernels.Shape, task int) {
 
 // packHead packs the head's matrices and computes its lookup tables.
 func (w *weights) packHead(s tiles, shape kernels.Shape) {
-	h, head := w.starts.width, w.params.head
+	h := w.starts.width
+	head := w.params.head
 	w.packClocks(s, shape)
 	w.join.pack(s, head)
 	if w.sparseBack != nil {

@@ -31,7 +31,8 @@ func (a *Arena) Release(position int) {
 
 // Take returns n uninitialised entries, aligned to a cache line. n must be at least 1.
 func Take[T float32 | int64](a *Arena, n int) []T {
-	at, lines := a.used, (n*int(unsafe.Sizeof(T(0)))+cacheLine-1)/cacheLine
+	at := a.used
+	lines := (n*int(unsafe.Sizeof(T(0))) + cacheLine - 1) / cacheLine
 	a.used += lines * cacheLine / 8
 	a.maxUsed = max(a.maxUsed, a.used)
 	if a.used > len(a.block) {

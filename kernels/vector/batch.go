@@ -88,7 +88,10 @@ func (s RowSet) Floats(r, groups int) []float32 {
 
 func (portable) SumRows(p *SumRowsArgs) {
 	for r := range p.Rows {
-		dst, a, b, c := p.Dst.Floats(r, p.Groups), p.A.Floats(r, p.Groups), p.B.Floats(r, p.Groups), p.C.Floats(r, p.Groups)
+		dst := p.Dst.Floats(r, p.Groups)
+		a := p.A.Floats(r, p.Groups)
+		b := p.B.Floats(r, p.Groups)
+		c := p.C.Floats(r, p.Groups)
 		for u := range dst {
 			dst[u] = float32(a[u]+b[u]) + c[u]
 		}
@@ -97,7 +100,9 @@ func (portable) SumRows(p *SumRowsArgs) {
 
 // dropRow returns a function that computes the value of unit u of row r after dropout.
 func (p *DropRowsArgs) dropRow(r int) func(u int) float32 {
-	src, keep, factor := p.Src.Floats(r, p.Groups), (*byte)(p.Keep.at(r)), float32(1)
+	src := p.Src.Floats(r, p.Groups)
+	keep := (*byte)(p.Keep.at(r))
+	factor := float32(1)
 	if p.Factor != nil {
 		factor = *OffsetPointer(p.Factor, 4*r)
 	}
@@ -111,7 +116,8 @@ func (p *DropRowsArgs) dropRow(r int) func(u int) float32 {
 
 func (portable) DropRows(p *DropRowsArgs) {
 	for r := range p.Rows {
-		dst, entry := p.Dst.Floats(r, p.Groups), p.dropRow(r)
+		dst := p.Dst.Floats(r, p.Groups)
+		entry := p.dropRow(r)
 		for u := range dst {
 			dst[u] = entry(u)
 		}
@@ -120,7 +126,8 @@ func (portable) DropRows(p *DropRowsArgs) {
 
 func (portable) AddRows(p *DropRowsArgs) {
 	for r := range p.Rows {
-		dst, entry := p.Dst.Floats(r, p.Groups), p.dropRow(r)
+		dst := p.Dst.Floats(r, p.Groups)
+		entry := p.dropRow(r)
 		for u := range dst {
 			dst[u] += entry(u)
 		}
@@ -168,7 +175,8 @@ func (o portable) AdamRows(p *AdamRowsArgs) {
 }
 
 func (portable) Score(p *ScoreArgs) {
-	loss, slope := unsafe.Slice(p.Loss, p.N), unsafe.Slice(p.Slope, p.N)
+	loss := unsafe.Slice(p.Loss, p.N)
+	slope := unsafe.Slice(p.Slope, p.N)
 	right := unsafe.Slice(p.Right, p.N)
 	for k, z := range unsafe.Slice(p.Z, p.N) {
 		loss[k], slope[k] = kernels.CrossEntropy(z, right[k] != 0), kernels.Sigmoid(z)-right[k]

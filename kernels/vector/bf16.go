@@ -68,7 +68,8 @@ func NewBF16(o Ops) *BF16 {
 func (b *BF16) sampleProduct() []float32 {
 	const rows, k = 4, 16
 	_, columns := b.ops.Tile()
-	numbers, c := make([]float32, k*(rows+columns)), make([]float32, rows*columns)
+	numbers := make([]float32, k*(rows+columns))
+	c := make([]float32, rows*columns)
 	for n := range numbers {
 		word := kernels.Philox([2]uint32{}, [4]uint32{uint32(n)})
 		numbers[n] = math.Float32frombits(word[0]&0x807fffff | (115+word[1]%16)<<23)
@@ -119,14 +120,16 @@ func (b *BF16) Product(p *ProductArgs) {
 		b.ops.round(row, unsafe.Slice(OffsetPointer(p.A, r*p.ARow), p.K))
 		clear(row[p.K:])
 	}
-	p.A, p.ARow = &b.rounded[0], 4*width
+	p.A = &b.rounded[0]
+	p.ARow = 4 * width
 	if b.pairs == nil {
 		b.ops.Product(p)
 		return
 	}
 	b.pairing = pairArgs{p.A, p.A, 64, len(b.rounded) / 32, &alongRow}
 	b.pairs.pairUp(&b.pairing)
-	p.ARow, p.K = p.ARow/2, b.PanelRows(p.K)
+	p.ARow = p.ARow / 2
+	p.K = b.PanelRows(p.K)
 	b.pairs.pairProduct(p)
 }
 
@@ -138,7 +141,8 @@ func (b *BF16) evenRuns(lengths []int, right Factor, left []Factor) ([]int, Fact
 	}
 	b.factors = slices.Grow(b.factors[:0], 1+len(left))[:1+len(left)]
 	for k := range b.factors {
-		f, rows := right, b.factors[k].Rows[:0]
+		f := right
+		rows := b.factors[k].Rows[:0]
 		if k > 0 {
 			f = left[k-1]
 		}
@@ -146,7 +150,9 @@ func (b *BF16) evenRuns(lengths []int, right Factor, left []Factor) ([]int, Fact
 			b.zeros = make([]float32, f.Width)
 		}
 		for _, n := range lengths {
-			if rows, f.Rows = append(rows, f.Rows[:n]...), f.Rows[n:]; n%2 == 1 {
+			rows = append(rows, f.Rows[:n]...)
+			f.Rows = f.Rows[n:]
+			if n%2 == 1 {
 				rows = append(rows, unsafe.Pointer(&b.zeros[0]))
 			}
 		}

@@ -38,12 +38,17 @@ type KeepRowsArgs struct {
 // once per row.)
 func (p *KeepRowsArgs) prepare() {
 	const signs = 1<<63 | 1<<31 // AVX2 compares only signed numbers
-	k0, k1 := p.Key0, p.Key1
+	k0 := p.Key0
+	k1 := p.Key1
 	for round := range p.keys {
-		p.keys[round][0], p.keys[round][1] = k0, k1
-		k0, k1 = k0+kernels.PhiloxW0, k1+kernels.PhiloxW1
+		p.keys[round][0] = k0
+		p.keys[round][1] = k1
+		k0 = k0 + kernels.PhiloxW0
+		k1 = k1 + kernels.PhiloxW1
 	}
-	p.least, p.last[0], p.last[1] = p.Least^1<<31, uint64(k0)<<32^signs, uint64(k1)<<32^signs
+	p.least = p.Least ^ 1<<31
+	p.last[0] = uint64(k0)<<32 ^ signs
+	p.last[1] = uint64(k1)<<32 ^ signs
 	first := uint64(p.C0) * kernels.PhiloxM0
 	p.keys[1][1] ^= uint32(first)
 	for n := range p.Counters {

@@ -69,11 +69,15 @@ type Strided struct {
 // AddStrided is like Add for a single left factor, which the kernels read in place. It does not use BF16.
 func (s *OuterSum) AddStrided(sums []int64, lengths []int, right Factor, left Strided) int {
 	return eachGroup(lengths, func(lengths []int, first, links int) bool {
-		last, good := left.Data[(first+links-1)*left.Stride:][:left.Width], true
+		last := left.Data[(first+links-1)*left.Stride:][:left.Width]
+		good := true
 		for column := 0; column < right.Width; column += s.width {
 			p := s.packRight(right, first, links, column, lengths)
-			p.a, p.linkBytes, p.tileBytes = &last[0], -4*left.Stride, 4*s.height
-			p.c, p.rows = &sums[column*left.Width:][:s.width*left.Width][0], left.Width
+			p.a = &last[0]
+			p.linkBytes = -4 * left.Stride
+			p.tileBytes = 4 * s.height
+			p.c = &sums[column*left.Width:][:s.width*left.Width][0]
+			p.rows = left.Width
 			good = s.ops.outer(p) && good
 		}
 		return good
@@ -85,7 +89,8 @@ func (s *OuterSum) AddStrided(sums []int64, lengths []int, right Factor, left St
 // with such a sum, or -1 if there is none.
 func eachGroup(lengths []int, add func(lengths []int, first, links int) bool) int {
 	for first, row := 0, 0; first < len(lengths); {
-		end, links := first+1, lengths[first]
+		end := first + 1
+		links := lengths[first]
 		for ; end < len(lengths) && links+lengths[end] <= groupLinks; end++ {
 			links += lengths[end]
 		}
@@ -95,29 +100,38 @@ func eachGroup(lengths []int, add func(lengths []int, first, links int) bool) in
 			}
 			return first
 		}
-		first, row = end, row+links
+		first = end
+		row = row + links
 	}
 	return -1
 }
 
 // addGroup implements Add for the runs in rows [first, first+links). It returns false if a chain is out of range.
 func (s *OuterSum) addGroup(sums []int64, lengths []int, first, links int, right Factor, left []Factor) bool {
-	tiles, packed := s.packLeft(first, links, left), links // packed is the number of rows, which BF16 may halve
+	tiles := s.packLeft(first, links, left)
+	packed := links // packed is the number of rows, which BF16 may halve
 	if s.BF16 != nil {
-		packed, lengths = s.BF16.narrowLinks(s.left, tiles, links, s.height, packSlack), s.BF16.narrowLengths(lengths)
+		packed = s.BF16.narrowLinks(s.left, tiles, links, s.height, packSlack)
+		lengths = s.BF16.narrowLengths(lengths)
 	}
-	good, size := true, s.height*packed+packSlack
+	good := true
+	size := s.height*packed + packSlack
 	for column := 0; column < right.Width; column += s.width {
 		p := s.packRight(right, first, links, column, lengths)
 		if s.BF16 != nil {
 			s.BF16.narrowLinks(s.right, 1, links, s.width, 0)
 		}
-		p.links, p.linkBytes, p.tileBytes = packed, 4*s.height, 4*size
+		p.links = packed
+		p.linkBytes = 4 * s.height
+		p.tileBytes = 4 * size
 		tile := 0
 		for _, f := range left {
-			p.a, p.c, p.rows = &s.left[tile*size], &sums[0], f.Width
+			p.a = &s.left[tile*size]
+			p.c = &sums[0]
+			p.rows = f.Width
 			good = s.addPanel(p) && good
-			sums, tile = sums[f.Width*s.width:], tile+s.tilesOf(f)
+			sums = sums[f.Width*s.width:]
+			tile = tile + s.tilesOf(f)
 		}
 	}
 	return good
@@ -127,15 +141,24 @@ func (s *OuterSum) addGroup(sums []int64, lengths []int, first, links int, right
 // for outer, in which the caller must still set the left factor and the sums.
 func (s *OuterSum) packRight(right Factor, first, links, column int, lengths []int) *outerArgs {
 	s.right = Resize(s.right, links*s.width)
-	rows, p := right.Rows[first:first+links], &s.args
-	s.panel.rows, s.panel.n, s.panel.at, s.panel.dst = &rows[0], links, 4*column, &s.right[0]
+	rows := right.Rows[first : first+links]
+	p := &s.args
+	s.panel.rows = &rows[0]
+	s.panel.n = links
+	s.panel.at = 4 * column
+	s.panel.dst = &s.right[0]
 	s.ops.packPanel(&s.panel)
-	p.b, p.links = &s.right[0], links
-	p.lengths, p.chains = &lengths[0], len(lengths)
+	p.b = &s.right[0]
+	p.links = links
+	p.lengths = &lengths[0]
+	p.chains = len(lengths)
 	p.exact = s.Exact
-	p.fetches, p.worst = 0, [16]uint32{}
+	p.fetches = 0
+	p.worst = [16]uint32{}
 	if column+s.width < right.Width {
-		p.ahead, p.aheadAt, p.fetches = &rows[0], 4*(column+s.width), links
+		p.ahead = &rows[0]
+		p.aheadAt = 4 * (column + s.width)
+		p.fetches = links
 	}
 	return p
 }
@@ -201,17 +224,21 @@ func (o portable) outer(p *outerArgs) bool { return outerRowByRow(o, o.Product, 
 // set.
 func outerRowByRow(o Ops, multiply func(*ProductArgs), p *outerArgs) bool {
 	height, width := o.Tile()
-	column, chains, good := make([]float32, p.links), make([]float32, width), true
+	column := make([]float32, p.links)
+	chains := make([]float32, width)
+	good := true
 	var product ProductArgs
 	for r := range p.rows {
 		for k := range column {
 			column[k] = *OffsetPointer(p.a, r/height*p.tileBytes+k*p.linkBytes+4*(r%height))
 		}
-		sums, k := unsafe.Slice(OffsetPointer(p.c, 8*r*width), width), 0
+		sums := unsafe.Slice(OffsetPointer(p.c, 8*r*width), width)
+		k := 0
 		for _, links := range slices.Backward(unsafe.Slice(p.lengths, p.chains)) {
 			product = ProductArgs{A: &column[k], B: OffsetPointer(p.b, 4*k*width), C: &chains[0], K: links, Rows: 1, Columns: width}
 			multiply(&product)
-			if k += links; p.exact {
+			k += links
+			if p.exact {
 				good = o.Fixed(sums, chains) && good
 			} else {
 				good = AddGradients(o, sums, chains) && good
@@ -230,12 +257,16 @@ func (k outerKernels) run(o Ops, p *outerArgs) bool {
 		return outerRowByRow(o, o.Product, p)
 	}
 	height, width := o.Tile()
-	whole, rest := p.rows/height, p.rows%height
-	if p.tiles = whole; whole > 0 {
+	whole := p.rows / height
+	rest := p.rows % height
+	p.tiles = whole
+	if whole > 0 {
 		k[height-1](p)
 	}
 	if rest > 0 {
-		p.a, p.c, p.tiles = OffsetPointer(p.a, whole*p.tileBytes), OffsetPointer(p.c, 8*whole*height*width), 1
+		p.a = OffsetPointer(p.a, whole*p.tileBytes)
+		p.c = OffsetPointer(p.c, 8*whole*height*width)
+		p.tiles = 1
 		k[rest-1](p)
 	}
 	return allFit(&p.worst)

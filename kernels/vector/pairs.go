@@ -27,8 +27,10 @@ type pairArgs struct {
 // Values of pairArgs.halves.
 var acrossRows, alongRow = func() (across, along [32]uint16) { //nolint:gochecknoglobals // constant tables
 	for lane := range uint16(16) {
-		across[2*lane+1], across[2*lane] = 2*lane+1, 32+2*lane+1 // the same lane of both registers
-		along[2*lane+1], along[2*lane] = 4*lane+1, 4*lane+3      // adjacent lanes
+		across[2*lane+1] = 2*lane + 1
+		across[2*lane] = 32 + 2*lane + 1 // the same lane of both registers
+		along[2*lane+1] = 4*lane + 1
+		along[2*lane] = 4*lane + 3 // adjacent lanes
 	}
 	return across, along
 }()

@@ -50,8 +50,11 @@ func movePointers(bytes int, pointers ...**float32) {
 }
 
 func (portable) forward(p *ForwardArgs) {
-	z, g := gatesOf(p.Z, p.Stride, p.N), gatesOf(p.Gates, p.Stride, p.N)
-	c, tc, h := unsafe.Slice(p.C, p.N), unsafe.Slice(p.Tc, p.N), unsafe.Slice(p.H, p.N)
+	z := gatesOf(p.Z, p.Stride, p.N)
+	g := gatesOf(p.Gates, p.Stride, p.N)
+	c := unsafe.Slice(p.C, p.N)
+	tc := unsafe.Slice(p.Tc, p.N)
+	h := unsafe.Slice(p.H, p.N)
 	for u := range p.N {
 		g[0][u] = kernels.Sigmoid(z[0][u])
 		g[1][u] = kernels.Sigmoid(z[1][u])
@@ -79,8 +82,13 @@ func (portable) backward(p *BackwardArgs) {
 	z := gatesOf(p.Gates, p.Stride, p.N)
 	fma := kernels.FMA
 	for u := range p.N {
-		i, f, g, o := z[0][u], z[1][u], z[2][u], z[3][u]
-		tc, dh, carry := *OffsetPointer(p.Tc, 4*u), *OffsetPointer(p.Head, 4*u), float32(0)
+		i := z[0][u]
+		f := z[1][u]
+		g := z[2][u]
+		o := z[3][u]
+		tc := *OffsetPointer(p.Tc, 4*u)
+		dh := *OffsetPointer(p.Head, 4*u)
+		carry := float32(0)
 		if p.After != nil {
 			dh += *OffsetPointer(p.After, 4*u)
 			carry = *OffsetPointer(p.Carry, 4*u)
@@ -98,7 +106,8 @@ func (portable) backward(p *BackwardArgs) {
 }
 
 func (portable) Scale(p *ScaleArgs) {
-	dst, src := unsafe.Slice(p.Dst, p.N), unsafe.Slice(p.Src, p.N)
+	dst := unsafe.Slice(p.Dst, p.N)
+	src := unsafe.Slice(p.Src, p.N)
 	for u, x := range src {
 		dst[u] = x * p.Factor
 		if p.Keep == nil {
@@ -112,7 +121,9 @@ func (portable) Scale(p *ScaleArgs) {
 }
 
 func (portable) Add(p *AddArgs) {
-	dst, a, b := unsafe.Slice(p.Dst, p.N), unsafe.Slice(p.A, p.N), unsafe.Slice(p.B, p.N)
+	dst := unsafe.Slice(p.Dst, p.N)
+	a := unsafe.Slice(p.A, p.N)
+	b := unsafe.Slice(p.B, p.N)
 	for u := range dst {
 		dst[u] = a[u] + b[u]
 	}

@@ -46,7 +46,8 @@ func (portable) Product(p *ProductArgs) { portableProduct(p, kernels.FMA) }
 // portableProduct computes a matrix product. The callback adds one term, x·y, to a running sum.
 func portableProduct(p *ProductArgs, link func(x, y, chain float32) float32) {
 	for at := 0; at < p.Columns; at += portableColumns {
-		width, b := min(portableColumns, p.Columns-at), OffsetPointer(p.B, at/portableColumns*p.BPanel)
+		width := min(portableColumns, p.Columns-at)
+		b := OffsetPointer(p.B, at/portableColumns*p.BPanel)
 		for r := range p.Rows {
 			var room [portableColumns]float32
 			chains := room[:width]
@@ -85,13 +86,20 @@ func (k productKernels) run(p *ProductArgs, columns int) {
 	tiles := (p.Rows + len(k) - 1) / len(k)
 	low, high := p.Rows/tiles, p.Rows%tiles
 	panels := max(1, cachedWeights/(4*p.K*columns))
-	a, b, c, start, at := p.A, p.B, p.C, p.Start, p.At
+	a := p.A
+	b := p.B
+	c := p.C
+	start := p.Start
+	at := p.At
 	for panel := 0; panel*columns < p.Columns; panel += panels {
 		left := panel * columns
 		for tile, row := 0, 0; tile < tiles; tile++ {
-			p.A, p.B, p.C = OffsetPointer(a, row*p.ARow), OffsetPointer(b, panel*p.BPanel), OffsetPointer(c, row*p.CRow+4*left)
+			p.A = OffsetPointer(a, row*p.ARow)
+			p.B = OffsetPointer(b, panel*p.BPanel)
+			p.C = OffsetPointer(c, row*p.CRow+4*left)
 			if start != nil {
-				p.Start, p.At = OffsetPointer(start, row*pointerSize), at+4*left
+				p.Start = OffsetPointer(start, row*pointerSize)
+				p.At = at + 4*left
 			}
 			height := low
 			if tile < high {
@@ -106,17 +114,21 @@ func (k productKernels) run(p *ProductArgs, columns int) {
 // runRows computes a row of tiles, width columns wide, with the widest tiles that fit.
 func (k productKernels) runRows(p *ProductArgs, height, width, columns int) {
 	for size := 2; ; size-- {
-		kernel, each := k[height-1][size], columns<<size/2
+		kernel := k[height-1][size]
+		each := columns << size / 2
 		if kernel == nil || width < each {
 			continue
 		}
 		rest := width & (each - 1) // columns is a power of two
 		done := width - rest
 		p.rounds = done >> bits.TrailingZeros(uint(each))
-		if kernel(p); rest == 0 {
+		kernel(p)
+		if rest == 0 {
 			return
 		}
-		p.B, p.C, p.At = OffsetPointer(p.B, done/columns*p.BPanel), OffsetPointer(p.C, 4*done), p.At+4*done
+		p.B = OffsetPointer(p.B, done/columns*p.BPanel)
+		p.C = OffsetPointer(p.C, 4*done)
+		p.At = p.At + 4*done
 		width = rest
 	}
 }

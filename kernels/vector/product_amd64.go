@@ -31,9 +31,11 @@ func (avx2) packPanel(p *packPanelArgs)   { avx2PackPanel(p) }
 func (avx512) packPanel(p *packPanelArgs) { avx512PackPanel(p) }
 
 func (o avx2) Transpose(dst []float32, dstRow int, src []float32, srcRow, rows, columns int) {
-	whole, r := columns&^7, 0
+	whole := columns &^ 7
+	r := 0
 	for ; whole > 0 && r+4 <= rows; r += 4 {
-		_, _ = dst[(whole-1)*dstRow+r+3], src[(r+3)*srcRow+whole-1]
+		_ = dst[(whole-1)*dstRow+r+3]
+		_ = src[(r+3)*srcRow+whole-1]
 		avx2Transpose(&transposeArgs{&dst[r], 4 * dstRow, &src[r*srcRow], 4 * srcRow, whole / 8})
 	}
 	if r < rows {

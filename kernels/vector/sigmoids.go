@@ -21,7 +21,9 @@ func (s *Sigmoids) Apply(ops Ops, z []float32) {
 		if len(s.scratch) < 3*n {
 			s.scratch = make([]float32, 3*n)
 		}
-		wrong, loss, slope := s.scratch[:n], s.scratch[n:], s.scratch[2*n:]
+		wrong := s.scratch[:n]
+		loss := s.scratch[n:]
+		slope := s.scratch[2*n:]
 		clear(wrong)
 		s.args = ScoreArgs{Z: &z[0], Right: &wrong[0], Loss: &loss[0], Slope: &slope[0], N: n}
 		ops.Score(&s.args) // for the label 0, the derivative of the loss is the sigmoid

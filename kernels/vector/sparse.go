@@ -21,7 +21,8 @@ type SparseProductArgs struct {
 func (portable) SparseProduct(p *SparseProductArgs) {
 	columns := p.Groups * GroupUnits
 	for r := range p.Rows {
-		a, c := p.A.Floats(r, 1), p.C.Floats(r, p.Groups)
+		a := p.A.Floats(r, 1)
+		c := p.C.Floats(r, p.Groups)
 		copy(c, unsafe.Slice(p.Start, columns))
 		for keep := *(*uint32)(p.Keep.at(r)); keep != 0; keep &= keep - 1 {
 			k := bits.TrailingZeros32(keep)

@@ -82,7 +82,8 @@ func sealFrame(b []byte, h *header) []byte {
 	b = b[:headerLen+h.length()]
 	order := binary.NativeEndian
 	order.PutUint32(b[4:], magic)
-	b[8], b[9] = byte(h.kind), byte(h.phase)
+	b[8] = byte(h.kind)
+	b[9] = byte(h.phase)
 	order.PutUint16(b[10:], h.rank)
 	order.PutUint32(b[12:], h.values)
 	order.PutUint64(b[16:], h.stage)
@@ -169,7 +170,9 @@ func readFrame(r io.Reader, b []byte) (header, error) {
 	if _, err := io.ReadFull(r, b[headerLen:]); err != nil {
 		return header{}, fmt.Errorf("payload: %w", err)
 	}
-	if want, got := binary.NativeEndian.Uint32(b), checksum(b); want != got {
+	want := binary.NativeEndian.Uint32(b)
+	got := checksum(b)
+	if want != got {
 		return header{}, fmt.Errorf("%w: the checksum is %08x, not %08x", ErrFrame, got, want)
 	}
 	if h.kind == kindSparse && !isSparsePayload(b[headerLen:], int(h.values)) {

@@ -119,7 +119,8 @@ func (g *Group) spanOf(rank int, v []int64) (s span, at int) {
 	if !g.dense {
 		return stripedSpan(v, rank, len(g.members)), 0
 	}
-	lo, hi := len(v)*rank/len(g.members), len(v)*(rank+1)/len(g.members)
+	lo := len(v) * rank / len(g.members)
+	hi := len(v) * (rank + 1) / len(g.members)
 	return contiguousSpan(v[lo:hi]), lo
 }
 
@@ -128,8 +129,10 @@ func (g *Group) spanOf(rank int, v []int64) (s span, at int) {
 // theirs.
 func (g *Group) reduce(ctx context.Context, h header, v []int64) error {
 	own, at := g.spanOf(g.rank, v)
-	scatter, gather := h, h
-	scatter.phase, gather.phase = phaseScatter, phaseGather
+	scatter := h
+	gather := h
+	scatter.phase = phaseScatter
+	gather.phase = phaseGather
 	for _, p := range g.peers {
 		if err := g.receiveInto(p, scatter, own, at); err != nil {
 			return err
@@ -157,7 +160,8 @@ func (g *Group) reduce(ctx context.Context, h header, v []int64) error {
 func (g *Group) sendValues(h header, s span, at int, to ...*peer) error {
 	for s.n > 0 {
 		n := min(s.n, chunkVals)
-		h.offset, h.values = uint32(at), uint32(n)
+		h.offset = uint32(at)
+		h.values = uint32(n)
 		if h.kind == kindSparse {
 			h.wide = packRows(g.sendBuf[headerLen:], s, n)
 		} else {
@@ -169,7 +173,8 @@ func (g *Group) sendValues(h header, s span, at int, to ...*peer) error {
 				return err
 			}
 		}
-		s, at = s.skip(n), at+n
+		s = s.skip(n)
+		at = at + n
 	}
 	return nil
 }

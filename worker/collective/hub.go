@@ -206,7 +206,8 @@ func (h *Hub) expire(key memberKey, v *waitingConn) {
 	}
 	found := len(remaining) < len(list)
 	h.waitingConns -= len(list) - len(remaining)
-	if h.waiting[key] = remaining; len(remaining) == 0 {
+	h.waiting[key] = remaining
+	if len(remaining) == 0 {
 		delete(h.waiting, key)
 	}
 	h.mu.Unlock()

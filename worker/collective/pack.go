@@ -19,7 +19,8 @@ func (h *header) length() int {
 	if h.kind == kindSparse {
 		return int(h.wide)
 	}
-	n, wide := int(h.values), bits.OnesCount32(h.wide)
+	n := int(h.values)
+	wide := bits.OnesCount32(h.wide)
 	last := max(n-1, 0) / blockVals
 	if h.wide>>last != 0 { // the last block, which may be shorter, is int64
 		return 4*n + 4*(wide-1)*blockVals + 4*(n-last*blockVals)
@@ -37,7 +38,8 @@ func packValues(b []byte, v []int64) (wide uint32) {
 			wide |= 1 << k
 			size = 8 * n
 		}
-		b, v = b[size:], v[n:]
+		b = b[size:]
+		v = v[n:]
 	}
 	return wide
 }
@@ -58,7 +60,8 @@ func unpackValues(v []int64, b []byte, wide uint32, add bool) {
 			addMasked(v[:n], numbersIn[int64](b, n), keep)
 			size = 8 * n
 		}
-		b, v = b[size:], v[n:]
+		b = b[size:]
+		v = v[n:]
 	}
 }
 

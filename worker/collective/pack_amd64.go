@@ -4,10 +4,12 @@ import "golang.org/x/sys/cpu"
 
 // narrowValues is like narrowPortable, but converts eight values at a time if the CPU has AVX2.
 func narrowValues(to []int32, v []int64) bool {
-	eights, fits := len(v)/8, true
+	eights := len(v) / 8
+	fits := true
 	if eights > 0 && cpu.X86.HasAVX2 {
 		fits = narrow8(&to[0], &v[0], eights)
-		to, v = to[8*eights:], v[8*eights:]
+		to = to[8*eights:]
+		v = v[8*eights:]
 	}
 	return narrowPortable(to, v) && fits
 }
@@ -16,7 +18,8 @@ func narrowValues(to []int32, v []int64) bool {
 func widenValues(v []int64, from []int32, keep int64) {
 	if eights := len(v) / 8; eights > 0 && cpu.X86.HasAVX2 {
 		widen8(&v[0], &from[0], eights, keep)
-		v, from = v[8*eights:], from[8*eights:]
+		v = v[8*eights:]
+		from = from[8*eights:]
 	}
 	addMasked(v, from, keep)
 }

@@ -85,7 +85,9 @@ func (g *Group) sendEmpty(p *peer, h header) error {
 
 // seal stamps h with this member's rank, stage and round, and completes the frame in b.
 func (g *Group) seal(b []byte, h header) []byte {
-	h.rank, h.stage, h.round = uint16(g.rank), g.stage, g.round
+	h.rank = uint16(g.rank)
+	h.stage = g.stage
+	h.round = g.round
 	return sealFrame(b, &h)
 }
 

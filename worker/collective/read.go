@@ -90,7 +90,8 @@ func (g *Group) receiveData(p *peer, h header, b []byte) ([]byte, error) {
 	if last < 0 {
 		return make([]byte, frameLen), nil
 	}
-	b, p.freeBufs = p.freeBufs[last], p.freeBufs[:last]
+	b = p.freeBufs[last]
+	p.freeBufs = p.freeBufs[:last]
 	return b, nil
 }
 
@@ -98,7 +99,8 @@ func (g *Group) receiveData(p *peer, h header, b []byte) ([]byte, error) {
 // does not match the target. The caller holds vectorMu.
 func (g *Group) fillTarget(p *peer, h *header, b []byte) error {
 	t := &p.targets[0]
-	n, want := int(h.values), &t.h
+	n := int(h.values)
+	want := &t.h
 	if h.kind != want.kind || h.call != want.call || h.epoch != want.epoch || h.step != want.step ||
 		h.total != want.total || h.phase != want.phase || int(h.offset) != t.at || !t.span.canSkip(n) {
 		return fmt.Errorf("%w: member %d is at epoch %d step %d (%d values), but this member is at epoch %d step %d (%d values)",
@@ -109,7 +111,9 @@ func (g *Group) fillTarget(p *peer, h *header, b []byte) error {
 	} else {
 		unpackValues(t.span.v[:n], b[headerLen:], h.wide, add)
 	}
-	if t.span, t.at = t.span.skip(n), t.at+n; t.span.n == 0 {
+	t.span = t.span.skip(n)
+	t.at = t.at + n
+	if t.span.n == 0 {
 		p.targets = slices.Delete(p.targets, 0, 1)
 		g.countFilled(h.phase)
 	}

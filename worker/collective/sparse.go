@@ -22,7 +22,8 @@ func contiguousSpan(v []int64) span { return span{v, len(v), blockVals} }
 
 // stripedSpan returns the span made of blocks rank, rank+members, rank+2·members and so on of v.
 func stripedSpan(v []int64, rank, members int) span {
-	v, stride := v[min(rank*blockVals, len(v)):], members*blockVals
+	v = v[min(rank*blockVals, len(v)):]
+	stride := members * blockVals
 	return span{v, len(v)/stride*blockVals + min(len(v)%stride, blockVals), stride}
 }
 
@@ -31,7 +32,7 @@ func (s span) index(k int) int { return k/blockVals*s.stride + k%blockVals }
 
 // canSkip reports whether the first k values can be removed from the span.
 func (s span) canSkip(k int) bool {
-	return k == s.n || k < s.n && (k%blockVals == 0 || s.stride == blockVals)
+	return k == s.n || (k < s.n && (k%blockVals == 0 || s.stride == blockVals))
 }
 
 // skip returns the span without its first k values. canSkip(k) must be true.
@@ -58,10 +59,12 @@ func packRows(b []byte, s span, n int) uint32 {
 		case !slices.ContainsFunc(row, func(x int64) bool { return x != 0 }):
 			table[k] = 0
 		case narrowValues(numbersIn[int32](rows, len(row)), row):
-			table[k], rows = 4, rows[4*len(row):]
+			table[k] = 4
+			rows = rows[4*len(row):]
 		default:
 			copy(numbersIn[int64](rows, len(row)), row)
-			table[k], rows = 8, rows[8*len(row):]
+			table[k] = 8
+			rows = rows[8*len(row):]
 		}
 	}
 	return uint32(len(b) - len(rows))

@@ -93,8 +93,10 @@ func compareTraining(kind string, s kernels.Shape, onGPU, onCPU dkt.Network) err
 
 // trainBriefly trains two steps with dropout, and returns the weights followed by the Adam moments.
 func trainBriefly(s kernels.Shape, n dkt.Network) ([]float32, error) {
-	p, seqs := kernels.InitParams(s, 1), checkSequences(s)
-	m, v := make([]float32, len(p.Data)), make([]float32, len(p.Data))
+	p := kernels.InitParams(s, 1)
+	seqs := checkSequences(s)
+	m := make([]float32, len(p.Data))
+	v := make([]float32, len(p.Data))
 	for epoch := range uint32(2) {
 		if err := n.Begin(p, m, v, seqs); err != nil {
 			return nil, err
@@ -118,11 +120,15 @@ func checkSequences(s kernels.Shape) []kernels.Sequence {
 	seqs := make([]kernels.Sequence, 3)
 	for k := range seqs {
 		q := kernels.Sequence{ID: uint32(k), Items: []int32{1}}
-		skill, right := int32(k), int32(1)
+		skill := int32(k)
+		right := int32(1)
 		for t := range int32(3 + k) {
 			q.In = append(q.In, skill+checkSkills*right)
-			skill, right = (skill+t)%checkSkills, (t+int32(k))%2
-			q.Ask, q.Right, q.Items = append(q.Ask, skill), append(q.Right, uint8(right)), append(q.Items, 1+3*t%checkItems)
+			skill = (skill + t) % checkSkills
+			right = (t + int32(k)) % 2
+			q.Ask = append(q.Ask, skill)
+			q.Right = append(q.Right, uint8(right))
+			q.Items = append(q.Items, 1+3*t%checkItems)
 		}
 		if s.Clocks != rekt.NoClock {
 			for t := range q.Items {

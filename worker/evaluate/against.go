@@ -53,7 +53,8 @@ func (c *comparison) baselineLogits(ctx context.Context) ([]float32, error) {
 	if c.production == nil {
 		return z, nil
 	}
-	p, m := c.production.weights, c.production.Model
+	p := c.production.weights
+	m := c.production.Model
 	if want := input.Vocabulary(len(m.Skills), m.Inputs).Shape(p.Shape); p.Shape != want || len(m.Items) != p.Shape.Items {
 		return nil, inputf("the production weights %s have shape %+v, but their vocabulary implies %+v", c.a.Stage.Inputs["production"], p.Shape, want)
 	}
@@ -179,7 +180,8 @@ func (c *comparison) translateTest(ctx context.Context, m checkpoint.Model, stud
 	known := make([]int32, len(c.data.Skills))
 	for k, name := range c.data.Skills {
 		id, ok := ids.Find(name)
-		if known[k] = int32(id); !ok {
+		known[k] = int32(id)
+		if !ok {
 			known[k] = -1
 		}
 	}
@@ -188,15 +190,17 @@ func (c *comparison) translateTest(ctx context.Context, m checkpoint.Model, stud
 		return nil, err
 	}
 	t := &translation{vocabulary: input.Vocabulary(len(m.Skills), m.Inputs), set: &sequence.Set{}, simultaneous: train.PredictsSimultaneous(m.Shape)}
-	windows, items := c.testWindows(students, count*c.s.Window), c.data.ItemNames
+	windows := c.testWindows(students, count*c.s.Window)
+	items := c.data.ItemNames
 	otherInputs := m.Inputs != nil && !reflect.DeepEqual(m.Inputs, c.data.Inputs)
-	if otherInputs || m.ReadsItems() && items == nil {
+	if otherInputs || (m.ReadsItems() && items == nil) {
 		if items, err = c.addFromEvents(ctx, m.Inputs, known, windows); err != nil {
 			return nil, err
 		}
 	}
 	if m.ReadsItems() {
-		t.names, t.items = items, sequence.NumberItems(items, m.Items)
+		t.names = items
+		t.items = sequence.NumberItems(items, m.Items)
 	}
 	if m.SkillsOnly {
 		clear(t.items)
@@ -222,7 +226,8 @@ func (c *comparison) checkSharedSkills(known *value.Vocabulary) error {
 // testWindows cuts the test histories into windows of the given number of rows.
 func (c *comparison) testWindows(students *packed.Histories, rows int) (all []window) {
 	for _, h := range students.Unpack() {
-		predicted, moments := c.data.Asked(h, c.s.Window, c.simultaneous), sequence.MomentsOf(h)
+		predicted := c.data.Asked(h, c.s.Window, c.simultaneous)
+		moments := sequence.MomentsOf(h)
 		part := func(values []uint8, from, end int) []uint8 {
 			if values == nil {
 				return make([]uint8, end-from)
@@ -263,22 +268,27 @@ func (w *window) clearUnused(v kernels.Vocabulary) {
 // the window's first predicted answer. The result is the corresponding index for the next window.
 func (t *translation) appendWindow(w window, known []int32, at int) int {
 	var q kernels.Sequence
-	last, moment, kept := -1, int32(-1), int32(0)
+	last := -1
+	moment := int32(-1)
+	kept := int32(0)
 	for k, skill := range w.skill {
 		skill = known[skill]
 		if skill >= 0 && w.moment[k] != moment {
-			moment, kept = w.moment[k], int32(len(q.In))
+			moment = w.moment[k]
+			kept = int32(len(q.In))
 			if last >= 0 {
 				kept++
 			}
 		}
 		if skill >= 0 && t.items != nil {
 			q.Items = append(q.Items, t.items[w.item[k]])
-			q.Answered, q.Asked = append(q.Answered, w.answered[k]), append(q.Asked, w.asked[k])
+			q.Answered = append(q.Answered, w.answered[k])
+			q.Asked = append(q.Asked, w.asked[k])
 		}
 		if skill >= 0 && last >= 0 {
 			q.In = append(q.In, t.vocabulary.Interaction(known[w.skill[last]], w.right[last], w.level[last], w.pace[last]))
-			q.Ask, q.Right = append(q.Ask, t.vocabulary.Ask(skill, w.level[k])), append(q.Right, w.predicted[k])
+			q.Ask = append(q.Ask, t.vocabulary.Ask(skill, w.level[k]))
+			q.Right = append(q.Right, w.predicted[k])
 			if t.simultaneous {
 				q.Known = append(q.Known, kept)
 			}
@@ -347,7 +357,8 @@ func (c *comparison) mappingOf(ctx context.Context, in *dataplane.Inputs, names 
 // itemsByName returns a model's item difficulties, keyed by the names that the data uses for the items.
 func itemsByName(items map[string]dataplane.Difficulty, names []string) map[string]dataplane.Difficulty {
 	known := slices.Sorted(maps.Keys(items))
-	vocabulary, found := value.NewVocabulary(known), map[string]dataplane.Difficulty{}
+	vocabulary := value.NewVocabulary(known)
+	found := map[string]dataplane.Difficulty{}
 	for _, name := range names {
 		if k, ok := vocabulary.Find(name); ok {
 			found[name] = items[known[k]]
@@ -358,7 +369,8 @@ func itemsByName(items map[string]dataplane.Difficulty, names []string) map[stri
 
 // setInputs sets the difficulty level and the response-time bin of answer i.
 func (w *window) setInputs(i int, m *input.Mapping, in *dataplane.Inputs, known []int32, elapsed int32, item string) {
-	w.level[i], w.pace[i] = 0, m.Pace(elapsed)
+	w.level[i] = 0
+	w.pace[i] = m.Pace(elapsed)
 	if skill := known[w.skill[i]]; skill >= 0 && len(in.Means) > 0 {
 		w.level[i] = m.Level(skill, item)
 	}

@@ -59,7 +59,8 @@ func Evaluate(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 	if err != nil {
 		return r, err
 	}
-	in, written := a.Stage.Inputs, s.TestSettings
+	in := a.Stage.Inputs
+	written := s.TestSettings
 	if s.TestSettings, err = tunedSettings(ctx, env, in, s.TestSettings); err != nil {
 		return r, err
 	}
@@ -105,7 +106,7 @@ func (c *comparison) evaluate(ctx context.Context, written wire.TestSettings) (r
 	e.NewMasteryRule = c.newMasteryRule && a.Stage.CodeVersion() >= stagekind.VersionAt(stagekind.Evaluate, stagekind.MasteryEvidence)
 	out := evaluated{tested: newTested(data), Evaluation: e}
 	var answers *lake.PackedAnswers
-	if a.Stage.CodeVersion() >= firsts || s.Baselines && data.ItemNames == nil {
+	if a.Stage.CodeVersion() >= firsts || (s.Baselines && data.ItemNames == nil) {
 		if answers, err = readAnswers(ctx, env, data); err != nil {
 			return r, err
 		}
@@ -129,7 +130,8 @@ func (c *comparison) evaluate(ctx context.Context, written wire.TestSettings) (r
 	if err := c.storeReport(ctx, e, out.StudentGroups); err != nil {
 		return r, err
 	}
-	r.Outputs["report"], r.Evaluation = e.Report, e
+	r.Outputs["report"] = e.Report
+	r.Evaluation = e
 	r.Result, err = json.Marshal(out)
 	env.Logger.Info("evaluated", "auc", e.Of.AUC, "against", e.Against.AUC, "gain", e.Gain, "gain_low", e.GainLow,
 		"gain_high", e.GainHigh, "answers", e.Of.Answers)
@@ -191,7 +193,8 @@ func addEarlierFindings(ctx context.Context, env task.Env, in map[string]string,
 		if err := json.Unmarshal(text, &cross); err != nil {
 			return fmt.Errorf("cross-validation %s: %w", hash, err)
 		}
-		e.Folds, e.Spread = cross.AUC, cross.Spread
+		e.Folds = cross.AUC
+		e.Spread = cross.Spread
 	}
 	hash := in["report"]
 	if hash == "" {
@@ -205,7 +208,8 @@ func addEarlierFindings(ctx context.Context, env task.Env, in map[string]string,
 	if err != nil {
 		return fmt.Errorf("cannot read the report of the data checks: %w", err)
 	}
-	if e.Quality = found.Failure; found.OK {
+	e.Quality = found.Failure
+	if found.OK {
 		e.Quality = wire.QualityPassed
 	}
 	return nil

@@ -89,7 +89,8 @@ func (c *comparison) groupByHistory() (earlier, pauses []int8) {
 		if moments == nil || h.Student != student {
 			student = h.Student
 			moments = sequence.MomentsOf(*h)
-			before, answers = 0, 0
+			before = 0
+			answers = 0
 			last = map[int32]int{}
 		}
 		for ; before < int(moments[row]); before++ {
@@ -102,7 +103,8 @@ func (c *comparison) groupByHistory() (earlier, pauses []int8) {
 		if !ok {
 			previous = -1
 		}
-		earlier, pauses = append(earlier, metric.EarlierGroup(answers)), append(pauses, groupOfPause(h, previous, row))
+		earlier = append(earlier, metric.EarlierGroup(answers))
+		pauses = append(pauses, groupOfPause(h, previous, row))
 	})
 	return earlier, pauses
 }

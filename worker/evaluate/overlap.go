@@ -46,7 +46,8 @@ func readLineage(ctx context.Context, b lake.Blobs, l *wire.Lineage) (m wire.Mod
 		return m, fmt.Errorf("manifest %s: %w", l.Manifest, err)
 	}
 	if r := l.Remaining; r != nil {
-		m.Dataset, m.Folds = r.Dataset, r.Folds
+		m.Dataset = r.Dataset
+		m.Folds = r.Folds
 	}
 	return m, nil
 }
@@ -154,8 +155,12 @@ func (c *comparison) compareUnseen(
 	if k := slices.IndexFunc(e.Segments, func(s wire.Segment) bool { return s.Name == wire.FirstAnswers }); k >= 0 {
 		e.Overlap.FirstAnswers = &e.Segments[k]
 	}
-	e.Overlap.Compared, e.Overlap.Of = data.Tested.Len(), &found.Of
-	e.Against, e.Segments = found.Against, found.Segments
-	e.Gain, e.GainLow, e.GainHigh = found.Gain, found.GainLow, found.GainHigh
+	e.Overlap.Compared = data.Tested.Len()
+	e.Overlap.Of = &found.Of
+	e.Against = found.Against
+	e.Segments = found.Segments
+	e.Gain = found.Gain
+	e.GainLow = found.GainLow
+	e.GainHigh = found.GainHigh
 	return part, nil
 }

@@ -126,7 +126,8 @@ func (p *prediction) each(known *packed.Histories, items []string, ids map[strin
 					a.Time = h.Answered[first+t+1]
 				}
 				a.ID = id.at(first + t + 1)
-				if next++; !yield(a) {
+				next++
+				if !yield(a) {
 					return
 				}
 			}

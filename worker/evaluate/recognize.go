@@ -22,20 +22,23 @@ const signatureEvents = 8
 // if the two datasets masked their student ids with different keys. A student qualifies if wasHeldOut recognizes the
 // student's events, or if all of them are newer than the production model's dataset.
 func (c *comparison) unseenByAnswers(ctx context.Context, d *trainingData) (map[string]bool, error) {
-	learned, latest := map[uint64]bool{}, int64(0) // learned maps each signature to whether the model was trained on that student
+	learned := map[uint64]bool{}
+	latest := int64(0) // learned maps each signature to whether the model was trained on that student
 	err := eachStudent(ctx, c.env.Blobs, d.dataset, func(student string, events []uint64, _, last int64) {
 		signature := hashEvents(events[max(len(events)-signatureEvents, 0):])
-		learned[signature], latest = learned[signature] || d.learned(student), max(latest, last)
+		learned[signature] = learned[signature] || d.learned(student)
+		latest = max(latest, last)
 	})
 	if err != nil {
 		return nil, err
 	}
-	tested, unseen := map[string]bool{}, map[string]bool{}
+	tested := map[string]bool{}
+	unseen := map[string]bool{}
 	for student := range c.data.Tested.Students() {
 		tested[student] = true
 	}
 	err = eachStudent(ctx, c.env.Blobs, c.data.Set.Dataset, func(student string, events []uint64, first, _ int64) {
-		if tested[student] && (value.Clock(latest) && first > latest || wasHeldOut(events, learned)) {
+		if tested[student] && ((value.Clock(latest) && first > latest) || wasHeldOut(events, learned)) {
 			unseen[student] = true
 		}
 	})
@@ -74,18 +77,23 @@ func eachStudent(
 		tied = len(events)
 	}
 	endStudent := func() {
-		if endTime(); len(events) > 0 {
+		endTime()
+		if len(events) > 0 {
 			visit(student, events, first, last)
 		}
 	}
 	err := lake.ReadEvents(ctx, b, dataset, func(e dataplane.Event) error {
 		if e.Student != student {
 			endStudent()
-			student, events, first, tied = e.Student, events[:0], e.Time, 0
+			student = e.Student
+			events = events[:0]
+			first = e.Time
+			tied = 0
 		} else if e.Time != last {
 			endTime()
 		}
-		events, last = append(events, hashEvent(&e)), e.Time
+		events = append(events, hashEvent(&e))
+		last = e.Time
 		return nil
 	})
 	if err == nil {

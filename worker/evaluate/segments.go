@@ -63,11 +63,13 @@ func (c *comparison) measureSegment(name string, in []bool, emptyNote string) wi
 	if err == nil {
 		var baseline metric.Binary
 		if baseline, err = metric.Part(c.paired.Baseline, c.paired.Right, in); err == nil {
-			s.Candidate, s.Baseline = wire.Measures(candidate), wire.Measures(baseline)
+			s.Candidate = wire.Measures(candidate)
+			s.Baseline = wire.Measures(baseline)
 			return s
 		}
 	}
-	if s.Note = err.Error(); errors.Is(err, metric.ErrEmpty) {
+	s.Note = err.Error()
+	if errors.Is(err, metric.ErrEmpty) {
 		s.Note = emptyNote
 	}
 	return s
@@ -86,7 +88,8 @@ func (c *comparison) ofNewStudents() []bool {
 // answers, and stops before their combined fraction of the test answers exceeds rareShare.
 func (c *comparison) ofRareSkills() []bool {
 	skills := len(c.data.Skills)
-	trained, tested := c.countAnswers(sequence.Train), c.countAnswers(sequence.Test)
+	trained := c.countAnswers(sequence.Train)
+	tested := c.countAnswers(sequence.Test)
 	order := make([]int, skills)
 	for k := range order {
 		order[k] = k
@@ -95,7 +98,8 @@ func (c *comparison) ofRareSkills() []bool {
 	rare := make([]bool, skills)
 	sum := int64(0)
 	for _, k := range order {
-		if sum += tested[k]; float64(sum) > rareShare*float64(len(c.places)) {
+		sum += tested[k]
+		if float64(sum) > rareShare*float64(len(c.places)) {
 			break
 		}
 		rare[k] = true

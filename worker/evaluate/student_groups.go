@@ -46,7 +46,8 @@ func measureStudentGroups(
 // answersByStudent returns the predicted answers by masked student ID. It omits students without a predicted answer.
 // The slices share the memory of logits, because a student's sequences are adjacent in a set.
 func answersByStudent(test *sequence.Set, logits []float32) map[string]*studentAnswers {
-	all, right := map[string]*studentAnswers{}, test.Right()
+	all := map[string]*studentAnswers{}
+	right := test.Right()
 	start, end := 0, 0
 	for k, q := range test.All() {
 		for _, label := range q.Right {
@@ -55,7 +56,8 @@ func answersByStudent(test *sequence.Set, logits []float32) map[string]*studentA
 			}
 		}
 		if isLast := k+1 == test.Len() || test.Student(k+1) != test.Student(k); isLast && end > start {
-			all[test.Student(k)], start = &studentAnswers{logits[start:end], right[start:end]}, end
+			all[test.Student(k)] = &studentAnswers{logits[start:end], right[start:end]}
+			start = end
 		}
 	}
 	return all
@@ -132,12 +134,14 @@ func (m groupMeter) measure(g *wire.StudentGroup, students []string) error {
 	var s metric.Sample
 	for number, student := range slices.Sorted(slices.Values(students)) {
 		a := m.answers[student]
-		s.Logits, s.Right = append(s.Logits, a.logits...), append(s.Right, a.right...)
+		s.Logits = append(s.Logits, a.logits...)
+		s.Right = append(s.Right, a.right...)
 		for range a.right {
 			s.Student = append(s.Student, int32(number))
 		}
 	}
-	g.Students, g.Answers = len(students), int64(len(s.Right))
+	g.Students = len(students)
+	g.Answers = int64(len(s.Right))
 	if g.Students < wire.MinGroupStudents {
 		return nil
 	}
@@ -145,9 +149,13 @@ func (m groupMeter) measure(g *wire.StudentGroup, students []string) error {
 	if err != nil {
 		return err
 	}
-	g.Calibration, g.CalibrationLow, g.CalibrationHigh = &calibration.Value, &calibration.Low, &calibration.High
+	g.Calibration = &calibration.Value
+	g.CalibrationLow = &calibration.Low
+	g.CalibrationHigh = &calibration.High
 	if enoughForAUC(s.Right) {
-		g.AUC, g.AUCLow, g.AUCHigh = &auc.Value, &auc.Low, &auc.High
+		g.AUC = &auc.Value
+		g.AUCLow = &auc.Low
+		g.AUCHigh = &auc.High
 	}
 	return nil
 }

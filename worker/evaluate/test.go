@@ -186,6 +186,7 @@ func tunedSettings(
 	ctx context.Context, env task.Env, in map[string]string, s wire.TestSettings,
 ) (wire.TestSettings, error) {
 	merged, err := train.TunedSettings(ctx, env, in, wire.TrainSettings{Model: s.Model, Train: s.Train})
-	s.Model, s.Train = merged.Model, merged.Train
+	s.Model = merged.Model
+	s.Train = merged.Train
 	return s, err
 }

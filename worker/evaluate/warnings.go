@@ -57,7 +57,8 @@ func (out *tested) orderWarning(ctx context.Context, c *comparison) (string, err
 		return "", nil
 	}
 	const advice = ": map data.columns.time to a column of dates, or set split.by: student"
-	students, newcomers := c.data.Tested.Len(), 0
+	students := c.data.Tested.Len()
+	newcomers := 0
 	for student := range c.data.Tested.Students() {
 		if c.data.IsAfterCut(student, 0) {
 			newcomers++
@@ -85,13 +86,19 @@ func (out *tested) orderWarning(ctx context.Context, c *comparison) (string, err
 // timesRestart reports whether most students have an answer at the dataset's earliest time. That happens if the time
 // column is a counter that restarts for each student.
 func timesRestart(ctx context.Context, b lake.Blobs, dataset string) (bool, error) {
-	student, earliest, students, atEarliest := "", int64(math.MaxInt64), 0, 0
+	student := ""
+	earliest := int64(math.MaxInt64)
+	students := 0
+	atEarliest := 0
 	err := lake.ReadEvents(ctx, b, dataset, func(e dataplane.Event) error {
 		if e.Student == student {
 			return nil // only a student's first event matters, because it is the earliest
 		}
-		if student, students = e.Student, students+1; e.Time < earliest {
-			earliest, atEarliest = e.Time, 0
+		student = e.Student
+		students = students + 1
+		if e.Time < earliest {
+			earliest = e.Time
+			atEarliest = 0
 		}
 		if e.Time == earliest {
 			atEarliest++

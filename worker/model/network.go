@@ -126,7 +126,8 @@ type Stored struct {
 // FindName looks up a skill or an item by name. A request's JSON number 12.0 is parsed as the name "12", so if "12" is
 // not in the vocabulary, FindName also tries "12.0".
 func FindName(v *value.Vocabulary, name string) (id int, known bool) {
-	if id, known = v.Find(name); !known && name != "" && value.WithoutDecimals(name+".0") == name {
+	id, known = v.Find(name)
+	if !known && name != "" && value.WithoutDecimals(name+".0") == name {
 		return v.Find(name + ".0")
 	}
 	return id, known

@@ -79,14 +79,16 @@ func (p *partScorer) addEvent(ctx context.Context, e *dataplane.Event) error {
 func (p *partScorer) endStudent() {
 	if len(p.events) > 0 && (p.erased == nil || p.erased.FindMasked(p.data.Mask, p.events[0].Student) == "") {
 		steps := lake.Steps(p.events, p.scorer.Manifest.MultiSkill)
-		p.batch, p.answers = append(p.batch, steps), p.answers+len(steps)
+		p.batch = append(p.batch, steps)
+		p.answers = p.answers + len(steps)
 	}
 	p.events = p.events[:0]
 }
 
 // scoreBatch scores and writes the students of the batch, and empties it.
 func (p *partScorer) scoreBatch(ctx context.Context) error {
-	skills, errs := make([][]scores.Skill, len(p.batch)), make([]error, len(p.batch))
+	skills := make([][]scores.Skill, len(p.batch))
+	errs := make([]error, len(p.batch))
 	var running sync.WaitGroup
 	for k, steps := range p.batch {
 		running.Go(func() { skills[k], errs[k] = p.scorer.Score(ctx, steps, p.header.At) })
@@ -101,6 +103,7 @@ func (p *partScorer) scoreBatch(ctx context.Context) error {
 		}
 	}
 	p.students += len(p.batch)
-	p.batch, p.answers = nil, 0
+	p.batch = nil
+	p.answers = 0
 	return nil
 }

@@ -55,7 +55,8 @@ func (f *frame) add(where func() string, student, skill, correct, item any, t ti
 	k, known := f.index[name]
 	if !known {
 		k = len(f.rows)
-		f.index[name], f.rows = k, append(f.rows, history{})
+		f.index[name] = k
+		f.rows = append(f.rows, history{})
 	}
 	f.rows[k].add(a, t)
 	return nil
@@ -94,10 +95,12 @@ func (m *served) parseSplit(text []byte) ([]history, error) {
 	if err != nil {
 		return nil, err
 	}
-	f, width := m.newFrame(), jsonscan.Len(columns)
+	f := m.newFrame()
+	width := jsonscan.Len(columns)
 	for k, cells := range jsonscan.Elements(data) {
 		where := func() string { return fmt.Sprintf("dataframe_split.data[%d]", k) }
-		row, count := jsonRow{}, 0
+		row := jsonRow{}
+		count := 0
 		for at, cell := range jsonscan.Elements(cells) {
 			if c := slices.Index(places[:], at); c >= 0 {
 				row[c] = cell
@@ -117,7 +120,8 @@ func (m *served) parseSplit(text []byte) ([]history, error) {
 // locateColumns returns the index of each of the frameColumns in a header, or -1 for an absent optional column.
 func locateColumns(what string, indexOf func(column string) int) (places [len(jsonRow{})]int, err error) {
 	for k, want := range frameColumns() {
-		if places[k] = indexOf(want); places[k] < 0 && k < len(requiredColumns()) {
+		places[k] = indexOf(want)
+		if places[k] < 0 && k < len(requiredColumns()) {
 			return places, badRequest("%s: column %q is missing; the required columns are %s", what, want, strings.Join(requiredColumns(), ", "))
 		}
 	}

@@ -106,7 +106,7 @@ func contentType(req *http.Request) (string, error) {
 			err = errors.New("a parameter")
 		}
 	}
-	if err != nil || kind != "application/json" && kind != "text/csv" {
+	if err != nil || (kind != "application/json" && kind != "text/csv") {
 		return "", &requestError{http.StatusUnsupportedMediaType, fmt.Sprintf(
 			"This predictor only supports the content types text/csv and application/json, with no parameter but charset=utf-8. Got %q.", given)}
 	}

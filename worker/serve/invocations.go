@@ -88,11 +88,14 @@ const unknownSkill = -1
 // knows none of the request's skills.
 func (m *served) unknownSkills(rows []history) (names []string, err error) {
 	const maxNames = 100
-	known, seen := false, map[string]bool{}
+	known := false
+	seen := map[string]bool{}
 	for _, row := range rows {
 		for _, a := range row.answers {
-			if known = known || a.Skill >= 0; a.Skill < 0 && !seen[a.Name] && len(names) < maxNames {
-				seen[a.Name], names = true, append(names, a.Name)
+			known = known || a.Skill >= 0
+			if a.Skill < 0 && !seen[a.Name] && len(names) < maxNames {
+				seen[a.Name] = true
+				names = append(names, a.Name)
 			}
 		}
 	}
@@ -111,9 +114,11 @@ func (m *served) predictions(rows [][]float32, q query) []byte {
 			q.skills[k] = k
 		}
 	}
-	open, end := byte('['), byte(']')
+	open := byte('[')
+	end := byte(']')
 	if q.named {
-		open, end = '{', '}'
+		open = '{'
+		end = '}'
 	}
 	b := append(make([]byte, 0, 32+len(rows)*len(q.skills)*12), `{"predictions": [`...)
 	for row, p := range rows {
@@ -150,7 +155,8 @@ func appendStrings(b []byte, field string, list []string) []byte {
 	}
 	before := `, "` + field + `": [`
 	for _, text := range list {
-		b, before = append(append(b, before...), quoteJSON(text)...), ", "
+		b = append(append(b, before...), quoteJSON(text)...)
+		before = ", "
 	}
 	return append(b, ']')
 }

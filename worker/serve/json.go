@@ -20,7 +20,8 @@ func checkObject(text []byte) ([]byte, error) {
 	if json.Valid(text) {
 		return text, nil
 	}
-	if text = replaceNaN(text); !json.Valid(text) {
+	text = replaceNaN(text)
+	if !json.Valid(text) {
 		return nil, badRequest("the request is not valid JSON: %v", json.Unmarshal(text, new(struct{})))
 	}
 	return text, nil
@@ -28,7 +29,8 @@ func checkObject(text []byte) ([]byte, error) {
 
 // replaceNaN replaces NaN and Infinity by null. Python writes them for the empty cells of a data frame.
 func replaceNaN(text []byte) []byte {
-	replaced, copied := make([]byte, 0, len(text)+bytes.Count(text, []byte("NaN"))), 0
+	replaced := make([]byte, 0, len(text)+bytes.Count(text, []byte("NaN")))
+	copied := 0
 	quoted := false
 	for at := 0; at < len(text); at++ {
 		switch c := text[at]; {
@@ -39,7 +41,8 @@ func replaceNaN(text []byte) []byte {
 		case !quoted && (c == 'N' || c == 'I' || c == '-'):
 			for _, word := range [...]string{"NaN", "Infinity", "-Infinity"} {
 				if bytes.HasPrefix(text[at:], []byte(word)) {
-					replaced, copied = append(append(replaced, text[copied:at]...), "null"...), at+len(word)
+					replaced = append(append(replaced, text[copied:at]...), "null"...)
+					copied = at + len(word)
 					at = copied - 1
 					break
 				}

@@ -95,7 +95,8 @@ func (l *learnedQuestions) begin(hash string) *learnedLoad {
 		}
 	}
 	load := &learnedLoad{hash: hash, began: time.Now(), done: make(chan struct{})}
-	if l.kept = append(l.kept, load); len(l.kept) > learnedKept {
+	l.kept = append(l.kept, load)
+	if len(l.kept) > learnedKept {
 		l.kept = l.kept[1:]
 	}
 	if l.ctx.Err() != nil {
@@ -111,7 +112,8 @@ func (l *learnedQuestions) begin(hash string) *learnedLoad {
 			}
 			return
 		}
-		load.position, load.corrections = position, found
+		load.position = position
+		load.corrections = found
 	})
 	return load
 }

@@ -25,12 +25,14 @@ func (m *served) parseJSON(text []byte) (q query, err error) {
 	formats := scoring.Formats()
 	values := make([][]byte, len(formats)+1)
 	jsonscan.Lookup(text, append(formats, "params"), values)
-	found, data := "", []byte(nil)
+	found := ""
+	data := []byte(nil)
 	for k, name := range formats {
 		if values[k] != nil && found != "" {
 			return q, badRequest("the request has both %s and %s; send exactly one of %s", found, name, strings.Join(formats, ", "))
 		} else if values[k] != nil {
-			found, data = name, values[k]
+			found = name
+			data = values[k]
 		}
 	}
 	switch found {
@@ -61,7 +63,8 @@ func (m *served) parseRows(field string, text []byte) (all []history, err error)
 		if k == 0 && isRecord(row) {
 			return m.parseRecords(field, text)
 		}
-		at, parse := fmt.Sprintf("%s[%d]", field, k), m.parseCodes
+		at := fmt.Sprintf("%s[%d]", field, k)
+		parse := m.parseCodes
 		if jsonscan.IsObject(row) {
 			parse = m.parseNamed
 		}
@@ -176,7 +179,8 @@ func (m *served) answer(place func(field string) string, skill, correct, item an
 	if !ok || names == "" {
 		return a, badRequest("%s is %s; expected the name of a skill, or a list of names", place("skill"), showValue(skill))
 	}
-	if a = m.answerOn(names, ""); a.Skill < 0 && m.unknownAt != nil && *m.unknownAt == "" {
+	a = m.answerOn(names, "")
+	if a.Skill < 0 && m.unknownAt != nil && *m.unknownAt == "" {
 		*m.unknownAt = place("skill")
 	}
 	if a.Right, err = readCorrect(func() string { return place("correct") }, correct); err != nil || item == nil {
@@ -199,7 +203,8 @@ func asSkill(v any) (name string, ok bool) {
 	}
 	names := make([]string, len(list))
 	for k, element := range list {
-		if names[k], ok = asName(element); !ok {
+		names[k], ok = asName(element)
+		if !ok {
 			return "", false
 		}
 		names[k] = value.Name(names[k])
@@ -210,7 +215,8 @@ func asSkill(v any) (name string, ok bool) {
 // findSkill returns the model's number for a skill name. In a combination of skills, such as 12+45, the order of the
 // names does not matter.
 func (m *served) findSkill(name string) (id int, known bool) {
-	if id, known = model.FindName(m.ids, name); !known && strings.Contains(name, dataplane.SkillsBetween) {
+	id, known = model.FindName(m.ids, name)
+	if !known && strings.Contains(name, dataplane.SkillsBetween) {
 		id, known = m.ids.Find(dataplane.CombineSkills(strings.Split(name, dataplane.SkillsBetween)))
 	}
 	return id, known
@@ -246,7 +252,8 @@ func (m *served) parseParams(text []byte, q *query) error {
 			skills = v
 		case "output":
 			output := jsonscan.Text(v)
-			if q.named = string(output) == "named"; !q.named && string(output) != "list" {
+			q.named = string(output) == "named"
+			if !q.named && string(output) != "list" {
 				return badRequest(`params.output is %s; expected "list" or "named"`, shortenValue(output))
 			}
 		case "at":
@@ -281,13 +288,15 @@ func (m *served) parsePicked(names []byte, q *query) error {
 		}
 		id, known := m.findSkill(name)
 		if !known {
-			q.skills, q.unknown = append(q.skills, unknownSkill), append(q.unknown, name)
+			q.skills = append(q.skills, unknownSkill)
+			q.unknown = append(q.unknown, name)
 			continue
 		}
 		if seen[id] {
 			return badRequest("params.skills[%d]: skill %q is listed twice", k, m.skills[id])
 		}
-		seen[id], q.skills = true, append(q.skills, id)
+		seen[id] = true
+		q.skills = append(q.skills, id)
 	}
 	if len(q.unknown) == count {
 		return m.refuseUnknown("params.skills[0]", q.unknown[0])

@@ -74,22 +74,28 @@ func (s *Scorer) practisedSkills(steps []dataplane.Event, answers []model.Answer
 		a := &answers[k]
 		place, seen := places[a.Skill]
 		if !seen {
-			place, places[a.Skill] = len(skills), len(skills)
+			place = len(skills)
+			places[a.Skill] = len(skills)
 			skill := scores.Skill{Name: a.Name, P: scores.None, Mastery: scores.None, Unknown: a.Skill < 0 && !s.model.acceptsAnySkill()}
 			if a.Skill >= 0 {
-				skill.Name, skill.P = s.model.skills[a.Skill], o.P[a.Skill]
+				skill.Name = s.model.skills[a.Skill]
+				skill.P = o.P[a.Skill]
 			}
 			skills = append(skills, skill)
 		}
 		skill := &skills[place]
-		skill.Answers, skill.LastID, skill.LastTime = skill.Answers+1, steps[k].ID, a.Answered
+		skill.Answers = skill.Answers + 1
+		skill.LastID = steps[k].ID
+		skill.LastTime = a.Answered
 	}
 	for _, unknown := range o.More {
 		skills[places[model.UnknownNumber(unknown.Name)]].P = unknown.P
 	}
 	for k := range o.Mastery {
 		skill := &skills[places[o.Mastery[k].Skill]]
-		skill.Mastery, skill.Mastered, skill.Status = o.Mastery[k].P, o.Judged[k].Mastered, o.Judged[k].Status
+		skill.Mastery = o.Mastery[k].P
+		skill.Mastered = o.Judged[k].Mastered
+		skill.Status = o.Judged[k].Status
 	}
 	return skills
 }

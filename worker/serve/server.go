@@ -96,7 +96,8 @@ func (s *Server) add(h http.Handler) *mount {
 		defer context.AfterFunc(ended, cancel)()
 		within := req.WithContext(ctx) //nolint:contextcheck // derived from the request's context, and also cancelled with the replica
 		url := *req.URL
-		url.Path, url.RawPath = strings.TrimPrefix(url.Path, m.path), ""
+		url.Path = strings.TrimPrefix(url.Path, m.path)
+		url.RawPath = ""
 		within.URL = &url
 		h.ServeHTTP(w, within)
 	})

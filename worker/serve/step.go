@@ -76,7 +76,8 @@ func (r *Replica) runStep(ctx context.Context, q wire.StepRequest, room []byte) 
 		return nil, 0, err
 	}
 	cached := r.states.Get(q.Student)
-	had, asked := cached.stateFor(q.From, answers), r.model.readQuestions(q.Ask)
+	had := cached.stateFor(q.From, answers)
+	asked := r.model.readQuestions(q.Ask)
 	ask := model.Questions{
 		All: asked, At: q.At, Planned: q.Planned, Recall: q.Recall, Masteries: r.model.selectMasteries(q.Masteries),
 		Uncorrected: q.Uncorrected, AlsoUncorrected: q.AlsoUncorrected, AllSkills: !q.Brief && (!q.OmitP || !q.OmitNext),
@@ -165,7 +166,9 @@ func (m *served) readAttempts(q wire.StepRequest) ([]model.Answer, error) {
 // readAttempt converts an attempt to a network input.
 func (m *served) readAttempt(a wire.StepAttempt) model.Answer {
 	read := m.answerOn(a.Skill, a.Item)
-	read.Elapsed, read.Right, read.Simultaneous = int32(min(a.Elapsed, math.MaxInt32)), a.Correct, a.Simultaneous
+	read.Elapsed = int32(min(a.Elapsed, math.MaxInt32))
+	read.Right = a.Correct
+	read.Simultaneous = a.Simultaneous
 	if value.Clock(a.Answered) {
 		read.Answered = a.Answered / 1000
 		read.Asked = read.Answered - a.Elapsed
@@ -208,7 +211,8 @@ func (m *served) selectMasteries(names []string) func([]mastery.Skill) []mastery
 			if all[k].Skill >= 0 {
 				name = m.skills[all[k].Skill]
 			}
-			if name = value.Name(name); hasDecimals(name) {
+			name = value.Name(name)
+			if hasDecimals(name) {
 				return all
 			}
 			if wanted[name] {

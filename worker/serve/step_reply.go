@@ -28,8 +28,10 @@ func (m *served) appendStepReply(b []byte, position uint64, o reply, questions [
 	b = m.appendShortFields(b, o, questions)
 	b = appendList(b, "\n,\"before\":[", o.Before)
 	b = appendList(b, "\n,\"after\":[", o.After)
-	if b = append(b, "\n,\"p\":{"...); o.omitP {
-		o.P, o.More = nil, nil
+	b = append(b, "\n,\"p\":{"...)
+	if o.omitP {
+		o.P = nil
+		o.More = nil
 	}
 	for k, v := range o.P {
 		if k > 0 {
@@ -134,7 +136,9 @@ func (m *served) appendMastery(b []byte, o reply) []byte {
 	open := byte('{')
 	for k := range o.Mastery {
 		s := &o.Mastery[k]
-		if b, open = append(b, open), ','; s.Skill >= 0 {
+		b = append(b, open)
+		open = ','
+		if s.Skill >= 0 {
 			b = append(b, m.quoted[s.Skill]...)
 		} else {
 			b = append(b, quoteJSON(s.Name)...)
@@ -163,7 +167,9 @@ func (m *served) appendMastery(b []byte, o reply) []byte {
 func (m *served) appendBeyondSkills(b []byte, skills []*mastery.Skill) []byte {
 	open := `,"beyond_skills":[`
 	for _, s := range skills {
-		if b, open = append(b, open...), ","; s.Skill >= 0 {
+		b = append(b, open...)
+		open = ","
+		if s.Skill >= 0 {
 			b = append(b, m.quoted[s.Skill]...)
 		} else {
 			b = append(b, quoteJSON(s.Name)...)

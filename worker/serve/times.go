@@ -161,7 +161,8 @@ func (r *timeReader) read(k int, h history) (answers []model.Answer, timed bool)
 	timed = slices.ContainsFunc(cells, func(c timeCells) bool { return c.timed })
 	for n, c := range cells {
 		elapsed, _ := parse(r.parser.Elapsed, c.elapsed, "a response time in the column elapsed is ignored", "write milliseconds")
-		h.answers[n].Elapsed, rows[n].index = int32(elapsed), n
+		h.answers[n].Elapsed = int32(elapsed)
+		rows[n].index = n
 		if timed {
 			rows[n].order, _ = parse(r.parser.Order, c.order, "a value in the column order is ignored", "write whole numbers")
 			rows[n].time, timed = parse(r.parser.Time, c.time, "the column time is ignored and the rows are read in the given order",
@@ -208,7 +209,8 @@ func (all *warnings) add(sequence int, text string) {
 	if k < 0 {
 		*all = append(*all, warning{text, sequence, sequence, 1})
 	} else if w := &(*all)[k]; w.last != sequence {
-		w.last, w.count = sequence, w.count+1
+		w.last = sequence
+		w.count = w.count + 1
 	}
 }
 

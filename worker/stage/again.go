@@ -23,9 +23,13 @@ func (x *extractor) recordedPlans(ctx context.Context) (plans []*lake.Plan, err 
 			if err := x.checkMask(ctx, e.Dataset); err != nil {
 				return nil, err
 			}
-			x.made.At, x.recordedDataset, x.recordedRejects, x.read.Again = e.At, e.Dataset, e.Rejects, true
+			x.made.At = e.At
+			x.recordedDataset = e.Dataset
+			x.recordedRejects = e.Rejects
+			x.read.Again = true
 		}
-		if hash = e.Base; e.Plan == "" {
+		hash = e.Base
+		if e.Plan == "" {
 			continue // extractions of files have no plan: the whole file is read
 		}
 		p, err := lake.ReadPlan(ctx, x.env.Blobs, e.Plan)

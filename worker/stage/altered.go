@@ -43,7 +43,8 @@ func (x *extractor) firstChange(ctx context.Context, removed, added []dataplane.
 		if err != nil {
 			return nil, err
 		}
-		fault.File, d.Is = at, event
+		fault.File = at
+		d.Is = event
 	}
 	for k := range removed {
 		if d.Is == nil || lake.Same(&removed[k], d.Is) {
@@ -57,7 +58,8 @@ func (x *extractor) firstChange(ctx context.Context, removed, added []dataplane.
 			return nil, err
 		}
 	}
-	switch fault.Text += d.String(); {
+	fault.Text += d.String()
+	switch {
 	case d.Was == nil && len(removed) > 0:
 		fault.Text += "; " + (&lake.Difference{Was: &removed[0]}).String()
 	case len(removed) > 1 || len(added) > 1:
@@ -81,7 +83,9 @@ func (x *extractor) describeNewReject(ctx context.Context, fault *dataplane.Inpu
 	}
 	for _, j := range x.rejects {
 		if !were[j] {
-			fault.File, fault.Column, fault.Text = j.At, j.Column, reword.Stored(j.Reason)+"; "
+			fault.File = j.At
+			fault.Column = j.Column
+			fault.Text = reword.Stored(j.Reason) + "; "
 			return nil
 		}
 	}
@@ -100,7 +104,8 @@ func (x *extractor) locateFirst(
 	wanted := make(map[dataplane.Event]string, len(candidates))
 	for _, e := range candidates {
 		groups := e.Groups
-		e.Rank, e.Groups = 0, ""
+		e.Rank = 0
+		e.Groups = ""
 		wanted[e] = groups
 	}
 	x.read = &table.Reader{
@@ -113,7 +118,8 @@ func (x *extractor) locateFirst(
 				return nil
 			}
 			e.Groups = groups
-			place, event = at(), &e
+			place = at()
+			event = &e
 			return errLocated
 		},
 	}

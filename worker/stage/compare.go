@@ -35,7 +35,8 @@ func runCompare(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Ta
 		return r, err
 	}
 	var same reproduced
-	if same.Dataset = a.Stage.Inputs["dataset"]; same.Dataset != "" {
+	same.Dataset = a.Stage.Inputs["dataset"]
+	if same.Dataset != "" {
 		d, err := lake.FirstDifference(ctx, env.Blobs, m.Dataset, same.Dataset)
 		if err != nil {
 			return r, fmt.Errorf("compare datasets: %w", err)
@@ -57,7 +58,8 @@ func runCompare(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Ta
 		if err != nil {
 			return r, err
 		}
-		if same.Weights = made.Hash; same.Weights != m.WeightsHash {
+		same.Weights = made.Hash
+		if same.Weights != m.WeightsHash {
 			return r, differs("the weights hash to %s, not %s", same.Weights, m.WeightsHash)
 		}
 	}

@@ -33,7 +33,8 @@ func (x *extractor) resolveRules(ctx context.Context) error {
 		x.made.Rules = e.Rules
 		x.made.JoinsByIdentity = e.JoinsByIdentity
 	}
-	x.mask.AsWritten, x.rules = x.made.MasksAsWritten(), readingRules(stagekind.Extract, x.made.Rules)
+	x.mask.AsWritten = x.made.MasksAsWritten()
+	x.rules = readingRules(stagekind.Extract, x.made.Rules)
 	return nil
 }
 
@@ -57,7 +58,8 @@ func newestRules(version int) int {
 // the event's names with the current rules, and drops the event if its skill now counts as missing.
 func (x *extractor) addEarlierEvent(e dataplane.Event) error {
 	if e.Student != x.earlier.student {
-		x.earlier.student, x.earlier.forgotten = strings.Clone(e.Student), x.mask.HasForgotten(e.Student)
+		x.earlier.student = strings.Clone(e.Student)
+		x.earlier.forgotten = x.mask.HasForgotten(e.Student)
 	}
 	if x.earlier.forgotten {
 		return nil
@@ -67,7 +69,8 @@ func (x *extractor) addEarlierEvent(e dataplane.Event) error {
 		x.made.Dropped = addCounts(x.made.Dropped, []table.Drop{{Reason: x.read.Columns()[schema.FieldSkill] + " is empty", Rows: 1}})
 		return nil
 	}
-	if e.Skill = value.Name(e.Skill); x.read.IsMissing(e.Item) {
+	e.Skill = value.Name(e.Skill)
+	if x.read.IsMissing(e.Item) {
 		e.Item = ""
 	}
 	e.Item = value.Name(e.Item)

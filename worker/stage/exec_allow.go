@@ -69,7 +69,7 @@ func entryMatches(entry, program string) bool {
 		return ok
 	}
 	found, err := exec.LookPath(entry)
-	return entry == program || err == nil && filepath.Clean(found) == program
+	return entry == program || (err == nil && filepath.Clean(found) == program)
 }
 
 // lookPathCause returns the innermost error, because the wrapping errors repeat the program's name.

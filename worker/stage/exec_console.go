@@ -73,7 +73,8 @@ func (c *console) add(line string) {
 	}
 	if c.omitted > 0 {
 		c.pending = append(c.pending, fmt.Sprintf("(%d lines left out)", c.omitted))
-		c.omitted, c.omittedTail = 0, nil
+		c.omitted = 0
+		c.omittedTail = nil
 	}
 	c.lineAllowance--
 	c.byteAllowance -= float64(len(line))
@@ -117,11 +118,13 @@ const lineEnds = "\n\r"
 func (p *outputStream) Write(b []byte) (int, error) {
 	p.console.mu.Lock()
 	defer p.console.mu.Unlock()
-	n, skipped := len(b), false
+	n := len(b)
+	skipped := false
 	p.console.refill()
 	for len(b) > 0 {
 		if !skipped && !p.console.hasAllowance() {
-			b, skipped = p.skipOmitted(b), true
+			b = p.skipOmitted(b)
+			skipped = true
 		}
 		end := bytes.IndexAny(b, lineEnds)
 		if end < 0 {
@@ -140,7 +143,8 @@ func (p *outputStream) Write(b []byte) (int, error) {
 func (p *outputStream) skipOmitted(b []byte) []byte {
 	from := len(b)
 	for range keptLines + 1 {
-		if from = bytes.LastIndexAny(b[:from], lineEnds); from < 0 {
+		from = bytes.LastIndexAny(b[:from], lineEnds)
+		if from < 0 {
 			return b
 		}
 	}

@@ -67,7 +67,8 @@ func runExtract(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Ta
 	}
 	x.events.SpillTo(env.TempDir)
 	defer x.events.Close()
-	x.events.Unplaced, x.events.Groups = x.unplaced, s.Columns.Groups
+	x.events.Unplaced = x.unplaced
+	x.events.Groups = s.Columns.Groups
 	if err := x.prepareMask(ctx, a.Level); err != nil {
 		return r, err
 	}
@@ -255,7 +256,8 @@ func (x *extractor) committedPlan(ctx context.Context, src source.Source) (*lake
 	if err != nil {
 		return nil, err
 	}
-	x.made.Base, x.made.At = plan.Base, plan.At
+	x.made.Base = plan.Base
+	x.made.At = plan.At
 	return plan, nil
 }
 
@@ -293,8 +295,12 @@ func (x *extractor) continueFrom(ctx context.Context, base string) (lastRead tim
 		return lastRead, inputf("mask key %s differs from the key used when the source was last read: to read the whole source again, set fresh: true", cmp.Or(x.s.MaskKey, "(none)"))
 	}
 	x.env.Progress(wire.Progress{Message: "reusing previously extracted events"})
-	x.made.Rows, x.made.Kept, x.made.Rejected = b.Rows, b.Kept, b.Rejected
-	x.made.Dropped, x.made.Rejects, x.made.SkillNames = b.Dropped, b.Rejects, b.SkillNames
+	x.made.Rows = b.Rows
+	x.made.Kept = b.Kept
+	x.made.Rejected = b.Rejected
+	x.made.Dropped = b.Dropped
+	x.made.Rejects = b.Rejects
+	x.made.SkillNames = b.SkillNames
 	x.made.Sites = b.Sites
 	return time.UnixMilli(b.At), lake.ReadEvents(ctx, x.env.Blobs, cmp.Or(b.Written, b.Dataset), x.addEarlierEvent)
 }
@@ -303,7 +309,8 @@ func (x *extractor) continueFrom(ctx context.Context, base string) (lastRead tim
 // result.
 func (x *extractor) finish(ctx context.Context, r *wire.TaskResult) error {
 	x.countHistory()
-	read, surveyed := x.read.Stats, cmp.Or(x.history, x.read)
+	read := x.read.Stats
+	surveyed := cmp.Or(x.history, x.read)
 	if x.events.Len() == 0 {
 		return &dataplane.InputError{File: x.name(), Text: explainNoEvents(surveyed)}
 	}
@@ -323,9 +330,13 @@ func (x *extractor) finish(ctx context.Context, r *wire.TaskResult) error {
 		x.made.Rejects = append(slices.Clone(x.made.Rejects), hash)
 	}
 	e := &x.made
-	e.Dataset, e.Columns = id, columnNames(x.read.Columns())
-	e.Rows, e.Kept, e.Rejected = e.Rows+read.Rows, e.Kept+read.Kept, e.Rejected+read.Rejected
-	e.Dropped, e.Skipped = addCounts(e.Dropped, read.Dropped), read.Skipped
+	e.Dataset = id
+	e.Columns = columnNames(x.read.Columns())
+	e.Rows = e.Rows + read.Rows
+	e.Kept = e.Kept + read.Kept
+	e.Rejected = e.Rejected + read.Rejected
+	e.Dropped = addCounts(e.Dropped, read.Dropped)
+	e.Skipped = read.Skipped
 	if names := surveyed.SkillNames(); e.SkillNames == nil {
 		e.SkillNames = names
 	} else {
@@ -364,7 +375,8 @@ func (x *extractor) firstReject() *lake.Reject {
 // continues.
 func (x *extractor) writeDataset(ctx context.Context) (m *lake.Manifest, id string, err error) {
 	written := x.events
-	if x.events = written.JoinNumbers(); x.events != written && x.source.Kind != "" {
+	x.events = written.JoinNumbers()
+	if x.events != written && x.source.Kind != "" {
 		if _, x.made.Written, err = lake.WriteDataset(ctx, x.env.Blobs, written, x.mask.Fingerprint()); err != nil {
 			return nil, "", err
 		}

@@ -95,7 +95,10 @@ func (x *extractor) countHistory() {
 		return
 	}
 	s := x.history.Stats
-	x.made.Rows, x.made.Kept, x.made.Rejected, x.made.Dropped = s.Rows, s.Kept, s.Rejected, addCounts(nil, s.Dropped)
+	x.made.Rows = s.Rows
+	x.made.Kept = s.Kept
+	x.made.Rejected = s.Rejected
+	x.made.Dropped = addCounts(nil, s.Dropped)
 	if joined := x.joiner.dropped; joined > 0 {
 		x.made.Kept -= joined
 		x.made.Dropped = addCounts(x.made.Dropped, []table.Drop{{Reason: joinedReason, Rows: joined}})

@@ -53,8 +53,9 @@ func (l *loggedAnswers) covers(e *dataplane.Event) bool {
 		return true
 	}
 	a, ok := l.attempts[l.hash(e.Student, e.ID)]
-	if ok && (a.skill != l.hash(e.Skill, "") || a.correct != e.Correct && !a.corrected) {
-		e.ID, ok = "", false
+	if ok && (a.skill != l.hash(e.Skill, "") || (a.correct != e.Correct && !a.corrected)) {
+		e.ID = ""
+		ok = false
 	}
 	return ok
 }

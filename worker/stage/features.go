@@ -64,7 +64,8 @@ func runFeatures(ctx context.Context, env task.Env, a wire.Assignment) (r wire.T
 	if f.settings, err = settingsFrom(s.Spec); err != nil {
 		return r, err
 	}
-	if f.settings.Of = feature.Version; a.Stage.CodeVersion() < orderedRules {
+	f.settings.Of = feature.Version
+	if a.Stage.CodeVersion() < orderedRules {
 		f.settings.Of = 1
 	}
 	f.items.Of = f.settings.Of
@@ -172,7 +173,8 @@ func (f *featureBuilder) trainingStudents(ctx context.Context, folds string) (fu
 	return func(student string) bool {
 		fold, ok := table.Fold(student)
 		if !ok {
-			f.unknown, f.example = f.unknown+1, student
+			f.unknown = f.unknown + 1
+			f.example = student
 		}
 		return ok && sequence.PartByFold(fold, int(split.Test), int(split.Valid)) == sequence.Train
 	}, nil

@@ -31,7 +31,8 @@ func (f *featureBuilder) buildStudentTables(ctx context.Context) error {
 // buildPart builds part k of the users and skills tables. If the part's events and the cutoff time are unchanged, it
 // reuses the whole part of the earlier set. Otherwise it reuses the rows of students whose events have not changed.
 func (f *featureBuilder) buildPart(ctx context.Context, k int) error {
-	users, skills := f.set.Table(feature.Users), f.set.Table(feature.Skills)
+	users := f.set.Table(feature.Users)
+	skills := f.set.Table(feature.Skills)
 	whole, err := f.isPartUnchanged(ctx, k)
 	if err != nil {
 		return err
@@ -130,7 +131,8 @@ func (p *partBuilder) open(ctx context.Context, k int) error {
 		return p.skipBase(err)
 	}
 	if users.SameColumns(p.users) && skills.SameColumns(p.skills) {
-		p.oldUsers, p.oldSkills = users, skills
+		p.oldUsers = users
+		p.oldSkills = skills
 	}
 	return nil
 }
@@ -165,7 +167,8 @@ func (p *partBuilder) addStudent(id string, events []dataplane.Event) {
 	for _, e := range events {
 		s.Add(e)
 	}
-	users, skills := feature.UserTable([]feature.UserRow{s.Row(f.s.Cut)}), feature.SkillTable(s.Skills())
+	users := feature.UserTable([]feature.UserRow{s.Row(f.s.Cut)})
+	skills := feature.SkillTable(s.Skills())
 	p.users.Append(users, 0, users.Rows())
 	p.skills.Append(skills, 0, skills.Rows())
 }

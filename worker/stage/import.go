@@ -78,7 +78,8 @@ func newImporter(env task.Env, a wire.Assignment) (*importer, error) {
 }
 
 func (i *importer) run(ctx context.Context, a wire.Assignment) (r wire.TaskResult, err error) {
-	env, s := i.env, i.s
+	env := i.env
+	s := i.s
 	if err := i.prepareMask(ctx, a.Level); err != nil {
 		return r, err
 	}

@@ -58,7 +58,9 @@ func (i *importer) collectEvents(ctx context.Context, keep func(e *dataplane.Eve
 			events.Close()
 		}
 	}()
-	events.Once, events.Unplaced, events.Uncorrected = true, i.unplaced, i.isUncorrected()
+	events.Once = true
+	events.Unplaced = i.unplaced
+	events.Uncorrected = i.isUncorrected()
 	events.Groups = i.s.Columns.Groups
 	i.from, i.to = math.MaxInt64, math.MinInt64
 	missing := map[string]bool{}
@@ -103,7 +105,8 @@ func (i *importer) collectEvents(ctx context.Context, keep func(e *dataplane.Eve
 // noteTimes extends the range of the events' times. If check is true, it also adds the times to i.times.
 func (i *importer) noteTimes(times []int64, check bool) {
 	for _, at := range times {
-		if i.from, i.to = min(i.from, at), max(i.to, at); check {
+		i.from, i.to = min(i.from, at), max(i.to, at)
+		if check {
 			i.times.Add(at)
 		}
 	}
@@ -152,7 +155,9 @@ func (i *importer) isUncorrected() bool {
 
 // setForms configures a reader's rules, encoding, layout, filters and lookup table.
 func (i *importer) setForms(ctx context.Context, to *table.Reader) (err error) {
-	to.Rules, to.Encoding, to.Sequences = i.rules, i.s.Encoding, i.s.Layout == jobfile.Sequences
+	to.Rules = i.rules
+	to.Encoding = i.s.Encoding
+	to.Sequences = i.s.Layout == jobfile.Sequences
 	to.FirstSkillNames = i.firstSkillNames
 	i.resolveFilterColumns(ctx)
 	to.SetFilters(i.s.Filter)

@@ -35,7 +35,8 @@ func omittedRows(dropped []lake.Count, rejected int64, first *lake.Reject) (all 
 	if rejected > 0 {
 		omitted := wire.LeftOut{Count: rejected, What: leftRow, Reason: "invalid"}
 		if first != nil {
-			omitted.At, omitted.Reason = first.Place(), "invalid; in the first such row, "+first.Reason
+			omitted.At = first.Place()
+			omitted.Reason = "invalid; in the first such row, " + first.Reason
 		}
 		all = append(all, omitted)
 	}

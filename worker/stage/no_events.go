@@ -10,7 +10,8 @@ import (
 
 // explainNoEvents explains why an import or an extraction has no events.
 func explainNoEvents(read *table.Reader) string {
-	rows, dropped := read.Stats.Rows, read.Stats.Dropped
+	rows := read.Stats.Rows
+	dropped := read.Stats.Dropped
 	switch {
 	case read.FirstReject() != nil:
 		return fmt.Sprintf("none of the %d rows is a valid event; the first error: %v", rows, read.FirstReject())

@@ -93,7 +93,8 @@ func (i *importer) warnOfQuestionNumbers(f table.Findings) string {
 	}
 	var merged, flags, keys []string
 	add := func(field, column string) {
-		merged, keys = append(merged, "one "+field), append(keys, "data.columns."+field)
+		merged = append(merged, "one "+field)
+		keys = append(keys, "data.columns."+field)
 		flags = append(flags, fmt.Sprintf("--%s '$file + %s'", field, column))
 	}
 	if f.Shared == schema.FieldItem {
@@ -129,11 +130,13 @@ func (i *importer) warnOfSpellings(skills, items []string) (all []string) {
 func findSpellings(names []string) (n int, a, b string) {
 	// A log may have millions of items. To save memory, groups is keyed by the hash of the normalized form, and has an
 	// entry only if some name is not already in that form.
-	seed, groups := maphash.MakeSeed(), map[uint64]int32{}
+	seed := maphash.MakeSeed()
+	groups := map[uint64]int32{}
 	hashes := make([]uint64, len(names))
 	for k, name := range names {
 		spelling := value.Spelling(name)
-		if hashes[k] = maphash.String(seed, spelling); spelling != name {
+		hashes[k] = maphash.String(seed, spelling)
+		if spelling != name {
 			groups[hashes[k]] = 0
 		}
 	}
@@ -145,8 +148,10 @@ func findSpellings(names []string) (n int, a, b string) {
 	var example uint64
 	for k, name := range names {
 		if groups[hashes[k]] > 1 {
-			if n++; n == 1 || name < a {
-				a, example = name, hashes[k]
+			n++
+			if n == 1 || name < a {
+				a = name
+				example = hashes[k]
 			}
 		}
 	}

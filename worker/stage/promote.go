@@ -69,7 +69,8 @@ func runPromote(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Ta
 		if !only {
 			return r, &GateError{refused.Message}
 		}
-		out.Promoted, out.Why = false, refused.Message
+		out.Promoted = false
+		out.Why = refused.Message
 	}
 	if out.Promoted && s.Deploy != nil {
 		if err := awaitServing(ctx, env, s.Name, version, index); err != nil {

@@ -24,13 +24,15 @@ const (
 // step. The last argument is the Raft index at which the deployment was accepted. If the version cannot serve, the
 // error is not retryable.
 func awaitServing(ctx context.Context, env task.Env, model string, version int, started uint64) error {
-	deadline, index := time.Now().Add(serveWithin), uint64(0)
+	deadline := time.Now().Add(serveWithin)
+	index := uint64(0)
 	for {
 		d, next, err := env.Registry.Deployment(ctx, model, index)
 		if err != nil {
 			return fmt.Errorf("cannot read the deployment of model %s: %w", model, err)
 		}
-		if index = next; index >= started { // ignore older views: a new leader may not have applied the deployment's start yet
+		index = next
+		if index >= started { // ignore older views: a new leader may not have applied the deployment's start yet
 			serves, waiting, failure := servingState(d, version)
 			if serves {
 				return nil
@@ -56,7 +58,7 @@ func awaitServing(ctx context.Context, env task.Env, model string, version int, 
 // the version is waiting for, and the second why it cannot serve without manual intervention.
 func servingState(d wire.DeploymentView, version int) (serves bool, waiting, failure string) {
 	k := slices.IndexFunc(d.Versions, func(v wire.DeployedVersion) bool { return v.Version == version })
-	if k < 0 || d.Share(version) == 0 && d.Next != version {
+	if k < 0 || (d.Share(version) == 0 && d.Next != version) {
 		return false, "", fmt.Sprintf("the deployment is %s: %s", d.Status, d.Reason)
 	}
 	v := d.Versions[k]

@@ -73,7 +73,7 @@ func (c *rulesCheck) checkPrevious(ctx context.Context) error {
 		return nil
 	}
 	previous, err := lake.ReadExtraction(ctx, c.env.Blobs, c.a.Previous)
-	if errors.Is(err, lake.ErrNotFound) || err == nil && previous.Rules >= c.newest {
+	if errors.Is(err, lake.ErrNotFound) || (err == nil && previous.Rules >= c.newest) {
 		return nil
 	}
 	if err != nil {
@@ -147,13 +147,17 @@ func (c *rulesCheck) compareRules(ctx context.Context, whole bool) (differ bool,
 // if the rules reject the input. If plan is empty, dryRun sets it to a new plan for the whole source.
 func (c *rulesCheck) dryRun(ctx context.Context, rules int, plan *string) (dataset string, err error) {
 	c.env.Progress(wire.Progress{Message: "comparing the reading rules with those of earlier runs"})
-	env, a := c.env, c.a
-	env.Logger, env.Progress = slog.New(slog.DiscardHandler), func(wire.Progress) {}
+	env := c.env
+	a := c.a
+	env.Logger = slog.New(slog.DiscardHandler)
+	env.Progress = func(wire.Progress) {}
 	env.Commit = func(_ context.Context, made string) (string, bool, error) {
 		*plan = made
 		return made, false, nil
 	}
-	a.Stage.Code, a.Stage.Plan, a.Stage.Inputs = max(rules, orderedRules), *plan, maps.Clone(a.Stage.Inputs)
+	a.Stage.Code = max(rules, orderedRules)
+	a.Stage.Plan = *plan
+	a.Stage.Inputs = maps.Clone(a.Stage.Inputs)
 	delete(a.Stage.Inputs, "base")
 	r, err := runExtract(ctx, env, a)
 	if _, rejected := errors.AsType[*dataplane.InputError](err); rejected {

@@ -110,7 +110,8 @@ func trimHistory(h *dataplane.History, code int) {
 		h.Together = nil
 	}
 	if code < clockRules {
-		h.Answered, h.Asked = nil, nil
+		h.Answered = nil
+		h.Asked = nil
 	}
 }
 

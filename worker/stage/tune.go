@@ -79,7 +79,10 @@ func tunedResult(study tune.Study, trials map[string]wire.Trial) (result wire.Tu
 	if !ok {
 		return result, inputf(`tune: all of the study's %d trials failed; "tune trials" shows why, and "job retry --from tune" runs them again`, len(failed))
 	}
-	result.Number, result.Value, result.Failed, result.Importance = number, value, len(failed), study.Importance(results)
+	result.Number = number
+	result.Value = value
+	result.Failed = len(failed)
+	result.Importance = study.Importance(results)
 	result.Best = byRung[[2]int{number, 0}].Params
 	return result, nil
 }

@@ -142,7 +142,8 @@ func (v *validator) visitEvents(ctx context.Context, message string, visit func(
 	n := int64(0)
 	v.excluded = 0
 	return lake.ReadEvents(ctx, v.env.Blobs, v.extraction.Dataset, func(e dataplane.Event) error {
-		if n++; n%reportRows == 0 {
+		n++
+		if n%reportRows == 0 {
 			v.env.Progress(wire.Progress{Message: message, Done: n, Total: max(n, v.extraction.Kept)})
 		}
 		if v.bounds.Outside(&e) {
@@ -215,10 +216,12 @@ func (v *validator) writeAccepted(ctx context.Context, report *quality.Report) (
 		v.out["dataset"] = v.extraction.Dataset
 		return nil, nil //nolint:nilnil // the coordinator has a record of the dataset already
 	}
-	clean, filter := lake.NewEvents(), v.check.Filter()
+	clean := lake.NewEvents()
+	filter := v.check.Filter()
 	clean.SpillTo(v.env.TempDir)
 	defer clean.Close()
-	clean.Unplaced, clean.Uncorrected = v.unplaced, true // the extraction has already resolved contradictory records of an answer
+	clean.Unplaced = v.unplaced
+	clean.Uncorrected = true // the extraction has already resolved contradictory records of an answer
 	err := v.visitEvents(ctx, "separating quarantined events", func(e dataplane.Event) error {
 		if keep, _ := filter.Event(e); keep {
 			return clean.Add(e)

@@ -29,7 +29,8 @@ func Main(ctx context.Context) int {
 	runtime.LockOSThread()
 	unix.CloseOnExec(requestFD)
 	unix.CloseOnExec(reportFD)
-	request, report := os.NewFile(requestFD, "request"), os.NewFile(reportFD, "report")
+	request := os.NewFile(requestFD, "request")
+	report := os.NewFile(reportFD, "report")
 	var c Command
 	d := gob.NewDecoder(request)
 	if err := d.Decode(&c); err != nil {
@@ -67,7 +68,8 @@ func superviseCommand(ctx context.Context, c Command) Outcome {
 	}
 	o.Stuck = stuck
 	if r.ended() {
-		o.Exit, o.Signal = r.status.ExitStatus(), 0
+		o.Exit = r.status.ExitStatus()
+		o.Signal = 0
 		if r.status.Signaled() {
 			o.Signal = int(r.status.Signal())
 		}
@@ -135,7 +137,8 @@ func awaitCommand(ctx context.Context, o *Outcome, c Command, r *reaper) {
 		case <-r.main:
 			return
 		case <-stop:
-			stop, o.Stopped = nil, true
+			stop = nil
+			o.Stopped = true
 			signalTree(unix.SIGTERM)
 			kill = time.After(Grace)
 		case <-kill:

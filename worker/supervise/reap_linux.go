@@ -79,7 +79,8 @@ func killTree(noChildren <-chan struct{}) (found, left int) {
 			grown = false
 			for _, pid := range descendantsOf(os.Getpid()) {
 				if !seen[pid] {
-					seen[pid], grown = true, true
+					seen[pid] = true
+					grown = true
 					_ = unix.Kill(pid, unix.SIGSTOP) // the process may have exited
 				}
 			}

@@ -28,12 +28,16 @@ func runCommand(ctx context.Context, c Command, stdout, stderr io.Writer) (Outco
 		return Outcome{}, err
 	}
 	defer closeAll(ours)
-	request, report := ours[0], ours[1]
+	request := ours[0]
+	report := ours[1]
 	cmd := exec.CommandContext(ctx, "/proc/self/exe", Word) // the running binary, even if its file has been replaced
 	cmd.Env = []string{}
-	cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = stdout, stderr, theirs
+	cmd.Stdout = stdout
+	cmd.Stderr = stderr
+	cmd.ExtraFiles = theirs
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // Ctrl-C must reach only the worker
-	cmd.Cancel, cmd.WaitDelay = request.Close, exitWait
+	cmd.Cancel = request.Close
+	cmd.WaitDelay = exitWait
 	err = cmd.Start()
 	closeAll(theirs)
 	if err != nil {

@@ -62,7 +62,8 @@ func parentOf(pid int) (parent int, zombie bool) {
 // which is cheap but counts shared pages repeatedly. It reads the more expensive proportional sizes only if that sum
 // exceeds the limit.
 func memoryExceeds(pids []int, limit int64) bool {
-	resident, proportional := int64(0), int64(0)
+	resident := int64(0)
+	proportional := int64(0)
 	for _, pid := range pids {
 		resident += residentSize(pid)
 	}

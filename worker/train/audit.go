@@ -165,7 +165,8 @@ func (a *auditor) audit() (own shareResult, err error) {
 	if err != nil {
 		return own, err
 	}
-	computed, recomputed := all[0], all[1]
+	computed := all[0]
+	recomputed := all[1]
 	for checker := range a.seat.Size {
 		owner := a.ownerFor(checker)
 		if computed[owner] != recomputed[checker] {

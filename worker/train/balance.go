@@ -93,7 +93,8 @@ func (b *balancer) exchangeTimes(ctx context.Context) error {
 		return err
 	}
 	b.shares = rebalanceShares(b.shares, times)
-	b.steps, b.answerTimes = 0, b.answerTimes[:0]
+	b.steps = 0
+	b.answerTimes = b.answerTimes[:0]
 	return nil
 }
 
@@ -110,7 +111,8 @@ func rebalanceShares(shares []int, times []int64) []int {
 	for _, t := range times {
 		total += one / t
 	}
-	updated, changed := make([]int, len(shares)), false
+	updated := make([]int, len(shares))
+	changed := false
 	for rank, t := range times {
 		updated[rank] = max(int((1000*(one/t)+total/2)/total), 1)
 		changed = changed || 5*max(updated[rank]-shares[rank], shares[rank]-updated[rank]) > shares[rank]

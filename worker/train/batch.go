@@ -49,18 +49,21 @@ type Size struct {
 // Values that t does not set are derived from the data size, the epochs and the window. They never depend on the number
 // of workers.
 func BatchAndRate(t jobfile.TrainSpec, data Size, window int) (batch int, rate float64) {
-	batch, rate = baseBatch, baseRate
+	batch = baseBatch
+	rate = baseRate
 	r, grows := batchRuleOf(t.BatchScaling)
 	switch {
 	case data.Answers < fewAnswers:
-		batch, rate = baseBatch/2, 2*baseRate
+		batch = baseBatch / 2
+		rate = 2 * baseRate
 	case grows && t.Batch == 0:
 		steady := data.Sequences * min(t.Epochs, countedEpochs) / r.minSteps
 		step := min(int(data.Answers/1_000_000)*r.perMillion, steady, r.maxAnswers/window, r.maxSequences)
 		batch = max(step/max(t.Accumulate, 1)/baseBatch, 1) * baseBatch
 		rate = min(scaledRate(batch), r.maxRate)
 	}
-	if batch = cmp.Or(t.Batch, batch); isLargeBatch(t, batch) {
+	batch = cmp.Or(t.Batch, batch)
+	if isLargeBatch(t, batch) {
 		rate = min(scaledRate(batch*max(t.Accumulate, 1)), r.maxRate)
 	}
 	return batch, cmp.Or(t.LR, rate)
@@ -75,7 +78,10 @@ func isLargeBatch(t jobfile.TrainSpec, batch int) bool {
 // gradients sooner, and a warm-up makes the high learning rate safe. The validation set of such a log is large too, so
 // the members share its metrics.
 func tuneForLargeBatch(c *dkt.Config) {
-	c.Beta1, c.Beta2, c.Rate.Warmup, c.SharedMetrics = 0.8, 0.95, 30, true
+	c.Beta1 = 0.8
+	c.Beta2 = 0.95
+	c.Rate.Warmup = 30
+	c.SharedMetrics = true
 }
 
 // scaledRate returns baseRate·√(batch/baseBatch), rounded to three decimals. IEEE 754 defines the result of each
@@ -122,6 +128,7 @@ func WithChosenBatch(ctx context.Context, env task.Env, inputs map[string]string
 	if err := json.Unmarshal(text, &chosen); err != nil {
 		return t, inputf("batch size %s is corrupt: %v", hash, err)
 	}
-	t.Batch, t.LR = chosen.Batch, chosen.LR
+	t.Batch = chosen.Batch
+	t.LR = chosen.LR
 	return t, nil
 }

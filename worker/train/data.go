@@ -167,7 +167,8 @@ func describePart(p sequence.Part, byFold bool, s wire.Split) string {
 	if s.Folds > 0 {
 		return fmt.Sprintf("cross_validate fold %d of %d", s.Fold, s.Folds)
 	}
-	name, value := "test", s.Test
+	name := "test"
+	value := s.Test
 	switch {
 	case p == sequence.Train && s.ByTime():
 		return fmt.Sprintf("the answers before the cut, without valid %v", s.Valid)
@@ -176,7 +177,8 @@ func describePart(p sequence.Part, byFold bool, s wire.Split) string {
 	case p == sequence.Train:
 		return fmt.Sprintf("the remainder after test %v and valid %v", s.Test, s.Valid)
 	case p == sequence.Valid:
-		name, value = "valid", s.Valid
+		name = "valid"
+		value = s.Valid
 	}
 	if byFold {
 		return fmt.Sprintf("%s: fold %v of column %s", name, value, s.Column)

@@ -55,7 +55,8 @@ func (r *epochReporter) latest() []wire.EpochMetrics {
 // run sends new epochs until finish is called or ctx ends. After a rejection it resends all epochs, because
 // coordinators do not store any epochs while a cluster upgrade is unfinished.
 func (r *epochReporter) run(ctx context.Context) {
-	sent, pause := 0, epochsEvery
+	sent := 0
+	pause := epochsEvery
 	for ended := false; !ended; {
 		ended = r.sleep(ctx, pause)
 		pause = epochsEvery
@@ -65,7 +66,8 @@ func (r *epochReporter) run(ctx context.Context) {
 		}
 		if err := r.env.Epochs(ctx, epochs[sent:]); err != nil {
 			r.env.Logger.Debug("metrics of epochs not stored yet", "error", err)
-			sent, pause = 0, epochsRefused
+			sent = 0
+			pause = epochsRefused
 			continue
 		}
 		sent = len(epochs)

@@ -83,7 +83,8 @@ func (m *member) restoreCheckpoint(ctx context.Context, r wire.Round) (err error
 func (m *member) shareNewestState(
 	ctx context.Context, g *collective.Group, seat dkt.Member, r wire.Round, positions []int64, furthest int64,
 ) error {
-	from, behind := slices.Index(positions, furthest), []int(nil)
+	from := slices.Index(positions, furthest)
+	behind := []int(nil)
 	for rank, p := range positions {
 		if p < furthest {
 			behind = append(behind, rank)

@@ -57,20 +57,24 @@ func (c *Corpus) ReadItems(ctx context.Context, b lake.Blobs) (*lake.PackedAnswe
 // The sequences lack difficulty levels and response-time bins. They are suitable for baselines, but a model's engine
 // cannot read them.
 func (c *Corpus) After(ctx context.Context, b lake.Blobs, at int64) (_ *Corpus, err error) {
-	t, set := c.timed, c.Set
+	t := c.timed
+	set := c.Set
 	later := *t.past
 	if later.until, err = t.readRowsUntil(ctx, b, at); err != nil {
 		return nil, fmt.Errorf("read the answers after the cut: %w", err)
 	}
 	var numbers []int32
 	later.Skills, numbers = extendSkills(set.Skills, t.answers.Skills)
-	later.Inputs, later.validated, later.Parts[sequence.Valid] = nil, nil, &sequence.Set{}
+	later.Inputs = nil
+	later.validated = nil
+	later.Parts[sequence.Valid] = &sequence.Set{}
 	later.testCut.Vocabulary = kernels.Vocabulary{Skills: len(later.Skills)}
 	if later.Parts[sequence.Train], err = t.plainTrainingPart(later.testCut); err != nil {
 		return nil, fmt.Errorf("cut windows: %w", err)
 	}
 	if later.ItemNames != nil {
-		later.ItemNames, later.numbers = t.answers.Items, sequence.NumberItems(t.answers.Items, later.Items)
+		later.ItemNames = t.answers.Items
+		later.numbers = sequence.NumberItems(t.answers.Items, later.Items)
 	}
 	later.testCut.Items = later.numbers
 	later.testCut.Only = func(h *dataplane.History, row int) bool {
@@ -104,11 +108,13 @@ func (t *timeSplit) readRowsUntil(ctx context.Context, b lake.Blobs, at int64) (
 // extendSkills returns the known skills, followed by any names that are not among them. The second result holds each
 // name's index in that list. Names are matched the same way as in replicas.
 func extendSkills(known, names []string) (skills []string, numbers []int32) {
-	skills, vocabulary := slices.Clone(known), value.NewVocabulary(known)
+	skills = slices.Clone(known)
+	vocabulary := value.NewVocabulary(known)
 	for _, name := range names {
 		k, ok := vocabulary.Find(name)
 		if !ok {
-			k, skills = len(skills), append(skills, name)
+			k = len(skills)
+			skills = append(skills, name)
 		}
 		numbers = append(numbers, int32(k))
 	}

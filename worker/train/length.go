@@ -46,7 +46,8 @@ func (j *Job) adoptLength(ctx context.Context, hash string) error {
 	if err := json.Unmarshal(text, &chosen); err != nil {
 		return inputf("training length %s is corrupt: %v", hash, err)
 	}
-	j.config.Epochs, j.config.MinGain = chosen.Epochs, 0
+	j.config.Epochs = chosen.Epochs
+	j.config.MinGain = 0
 	return nil
 }
 

@@ -94,9 +94,11 @@ func fillSample(validated, trained *packed.Histories) *packed.Histories {
 func promiseMastery(
 	p *kernels.Params, m checkpoint.Model, path vector.Path, threads int, c, tested *Corpus, target float64, version int,
 ) (*wire.MasteryResult, error) {
-	rule, students := mastery.ThresholdsOnly(), c.validated
+	rule := mastery.ThresholdsOnly()
+	students := c.validated
 	if version >= stagekind.VersionAt(stagekind.Train, stagekind.MasteryEvidence) {
-		rule, students = mastery.NewRule(nil, c.varied), packed.Concat(c.validated, c.sampled)
+		rule = mastery.NewRule(nil, c.varied)
+		students = packed.Concat(c.validated, c.sampled)
 	}
 	tracks, err := predictTracks(p, m, path, threads, c, students)
 	if err != nil {

@@ -66,7 +66,8 @@ func (m *member) train(ctx context.Context) (err error) {
 		m.saver.finish(err != nil && ctx.Err() == nil && !DiscardsState(err))
 		m.monitor.reporter.finish()
 		m.closing.Wait()
-		m.j.rate, m.j.membership = m.monitor.rate(m.monitor.rateSince), m.monitor.membership()
+		m.j.rate = m.monitor.rate(m.monitor.rateSince)
+		m.j.membership = m.monitor.membership()
 	}()
 	if !m.gang {
 		stopChecks := m.links.start(ctx)

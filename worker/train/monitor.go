@@ -59,9 +59,11 @@ func (m *monitor) beginRound(r wire.Round, seat dkt.Member, st *dkt.State) {
 	if n := len(st.History); n > 0 {
 		m.lastEpoch = st.History[n-1]
 	}
-	m.savesCheckpoints, m.pace = seat.Rank == 0, paceMeter{round: r.Number}
+	m.savesCheckpoints = seat.Rank == 0
+	m.pace = paceMeter{round: r.Number}
 	if m.epoch != st.Epoch {
-		m.epoch, m.epochSince = st.Epoch, time.Time{}
+		m.epoch = st.Epoch
+		m.epochSince = time.Time{}
 		if st.Step == 0 {
 			m.epochSince = m.now()
 		}
@@ -81,7 +83,8 @@ func (m *monitor) pauseRate(now time.Time) {
 	if m.answersSince > 0 {
 		m.finishedTime += m.rounds.lastStep.Sub(m.rateSince)
 	}
-	m.answersSince, m.rateSince = 0, now
+	m.answersSince = 0
+	m.rateSince = now
 }
 
 // rate returns the training throughput in answers per second, excluding validation time.
@@ -162,7 +165,8 @@ func (m *monitor) waitingProgress(st *dkt.State) wire.Progress {
 
 // progress returns a progress report. epoch is counted from 1, and step is the number of completed steps in that epoch.
 func (m *monitor) progress(message string, epoch, step int) wire.Progress {
-	membership, epochs := m.membership(), m.config.PlannedEpochs(epoch-1)
+	membership := m.membership()
+	epochs := m.config.PlannedEpochs(epoch - 1)
 	var pace *wire.Pace
 	if m.reportsPace {
 		pace = m.pace.latest
@@ -184,7 +188,8 @@ func (m *monitor) EpochDone(r dkt.EpochReport, st *dkt.State) error {
 	if !m.epochSince.IsZero() {
 		m.epochSeconds[r.Epoch] = now.Sub(m.epochSince).Round(time.Millisecond).Seconds()
 	}
-	m.epoch, m.epochSince = r.Epoch, now
+	m.epoch = r.Epoch
+	m.epochSince = now
 	m.reportEpochs(st)
 	if m.savesCheckpoints {
 		m.saver.enqueue(st, m.membership().Round)

@@ -25,15 +25,20 @@ type paceMeter struct {
 // record adds a step whose computation began at the given time. shares is balancer.shares.
 func (m *paceMeter) record(begin time.Time, compute time.Duration, shares []int) {
 	if m.since.IsZero() {
-		m.since, m.previous = begin, begin
+		m.since = begin
+		m.previous = begin
 		return
 	}
-	m.steps, m.computes, m.previous = append(m.steps, begin.Sub(m.previous)), append(m.computes, compute), begin
+	m.steps = append(m.steps, begin.Sub(m.previous))
+	m.computes = append(m.computes, compute)
+	m.previous = begin
 	if len(m.steps) < paceSteps || begin.Sub(m.since) < paceTime {
 		return
 	}
 	m.latest = &wire.Pace{Round: m.round, StepNS: median(m.steps).Nanoseconds(), ComputeNS: median(m.computes).Nanoseconds(), Shares: shares}
-	m.since, m.steps, m.computes = begin, m.steps[:0], m.computes[:0]
+	m.since = begin
+	m.steps = m.steps[:0]
+	m.computes = m.computes[:0]
 }
 
 // median returns the median of at least one duration.

@@ -29,7 +29,8 @@ func supportedPauses(set *sequence.Set, skills int) *checkpoint.SupportedPauses 
 			return nil
 		}
 		if n == 0 || set.Student(n) != set.Student(n-1) {
-			student.hasStudent, skill.hasStudent = false, false
+			student.hasStudent = false
+			skill.hasStudent = false
 		}
 		read := 0
 		for t, right := range q.Right {
@@ -67,14 +68,16 @@ func (s *pauseSample) add(answered, asked int64) {
 	}
 	pause := max(asked-answered, 0)
 	if !s.hasStudent {
-		s.byStudent, s.hasStudent = append(s.byStudent, 0), true
+		s.byStudent = append(s.byStudent, 0)
+		s.hasStudent = true
 	}
 	last := &s.byStudent[len(s.byStudent)-1]
 	*last = max(*last, pause)
 	if pause <= s.threshold && len(s.longest) >= minPauseAnswers {
 		return
 	}
-	if s.longest = append(s.longest, pause); len(s.longest) == 8*minPauseAnswers {
+	s.longest = append(s.longest, pause)
+	if len(s.longest) == 8*minPauseAnswers {
 		slices.Sort(s.longest)
 		s.longest = slices.Delete(s.longest, 0, len(s.longest)-minPauseAnswers)
 		s.threshold = s.longest[0]

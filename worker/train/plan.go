@@ -15,7 +15,8 @@ import (
 // configFrom returns the training configuration for a job's settings. It returns a *model.InputError if the settings
 // are invalid.
 func configFrom(s wire.TrainSettings, data *Corpus) (dkt.Config, error) {
-	t, m := s.Train, s.Model
+	t := s.Train
+	m := s.Model
 	kind, err := kindOf(m.Kind)
 	if err != nil {
 		return dkt.Config{}, err
@@ -40,7 +41,9 @@ func configFrom(s wire.TrainSettings, data *Corpus) (dkt.Config, error) {
 		}
 	}
 	if t.Length == jobfile.LengthAuto {
-		c.Epochs, c.Rate.Restarts, c.MinGain = t.MaxEpochs(), true, minCycleGain
+		c.Epochs = t.MaxEpochs()
+		c.Rate.Restarts = true
+		c.MinGain = minCycleGain
 	}
 	if t.Schedule == "cosine" {
 		c.Rate = dkt.Rate{Base: t.LR, Cosine: true, Min: t.MinLR, Cycle: t.Cycle, Mult: t.CycleMult}
@@ -60,9 +63,11 @@ func configFrom(s wire.TrainSettings, data *Corpus) (dkt.Config, error) {
 // checkStepSize returns a *model.InputError if the sums of a step might not be exact. Earlier versions of the stage keep
 // their lower limit, so that workers of two releases reject the same jobs.
 func checkStepSize(c dkt.Config, s wire.TrainSettings, version int) error {
-	answers, limit := s.Model.AnswersPerWindow(s.Window), s.Model.MaxAnswers()
+	answers := s.Model.AnswersPerWindow(s.Window)
+	limit := s.Model.MaxAnswers()
 	if version < stagekind.VersionAt(stagekind.Train, stagekind.LargerBatches) {
-		answers, limit = s.Window-1, jobfile.MaxContributions/max(s.Model.Describe().Contributions, 1)
+		answers = s.Window - 1
+		limit = jobfile.MaxContributions / max(s.Model.Describe().Contributions, 1)
 	}
 	if n := c.Batch * c.Accumulate * answers; n > limit {
 		return inputf("train: a step has up to %d answers, but the maximum for exact gradient sums is %d: use a smaller batch", n, limit)

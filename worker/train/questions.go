@@ -105,7 +105,8 @@ func (s *questionSums) predict(ctx context.Context, e dkt.Predictor, p *kernels.
 func (s *questionSums) add(set *sequence.Set, z []float32) {
 	for _, q := range set.All() {
 		answers := q.Answers()
-		s.p, z = append(s.p[:0], z[:answers]...), z[answers:]
+		s.p = append(s.p[:0], z[:answers]...)
+		z = z[answers:]
 		s.p = append(s.p, make([]float32, vector.ScoreUnits-answers%vector.ScoreUnits)...) // pad to whole vectors, which avoids the slower scalar path
 		s.sigmoids.Apply(s.ops, s.p)
 		k := 0
@@ -128,7 +129,8 @@ func (s *questionSums) addOtherMembers(ctx context.Context, r dkt.Reducer) error
 		return err
 	}
 	for k := range s.byNumber {
-		s.byNumber[k].Excess, s.byNumber[k].Variance = v[2*k], v[2*k+1]
+		s.byNumber[k].Excess = v[2*k]
+		s.byNumber[k].Variance = v[2*k+1]
 	}
 	return nil
 }
@@ -159,7 +161,8 @@ func CorrectionsOf(m checkpoint.Model, names []string, numbers []int32) Correcti
 	for k := range m.Questions {
 		known[k] = m.Questions[k].Item
 	}
-	all, vocabulary := Corrections{}, value.NewVocabulary(known)
+	all := Corrections{}
+	vocabulary := value.NewVocabulary(known)
 	for k, name := range names {
 		if at, ok := vocabulary.Find(name); ok && numbers[k] != 0 {
 			all[numbers[k]] = m.Questions[at].Correction()

@@ -38,7 +38,8 @@ func newRowReader(shape kernels.Shape, m checkpoint.Model, skills, items []strin
 		return r
 	}
 	for k, n := range sequence.NumberItems(items, m.Items) {
-		if r.items[k] = int64(n); int(n) > len(m.Items) {
+		r.items[k] = int64(n)
+		if int(n) > len(m.Items) {
 			r.items[k] = -int64(n)
 		}
 	}
@@ -49,7 +50,8 @@ func newRowReader(shape kernels.Shape, m checkpoint.Model, skills, items []strin
 func (r *rowReader) answer(h *dataplane.History, row int) model.Row {
 	a := model.Row{Skill: r.skills[h.Skill[row]], Item: r.items[h.Item[row]], Right: h.Correct[row] == 1}
 	if h.Answered != nil {
-		a.Asked, a.Answered = h.Answered[row], h.Answered[row]
+		a.Asked = h.Answered[row]
+		a.Answered = h.Answered[row]
 	}
 	if h.Asked != nil && r.clocks == kernels.TwoClocks {
 		a.Asked = h.Asked[row]
@@ -179,7 +181,8 @@ func replayAll(p *kernels.Params, m checkpoint.Model, path vector.Path, threads,
 	if err != nil {
 		return fmt.Errorf("kernels: %w", err)
 	}
-	capacity, threads := windowsOf(kind, window)*window, max(threads, 1)
+	capacity := windowsOf(kind, window) * window
+	threads = max(threads, 1)
 	var running sync.WaitGroup
 	for first := range threads {
 		running.Go(func() {

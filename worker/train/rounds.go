@@ -24,7 +24,9 @@ func (r *roundStats) begin(number uint64, at int64) {
 	if r.reducing == at {
 		r.membership.Twice++
 	}
-	r.reducing, r.steps, r.recent = 0, 0, r.recent[:0]
+	r.reducing = 0
+	r.steps = 0
+	r.recent = r.recent[:0]
 	r.resuming = r.membership.Round != 0 && !r.tookOver
 	r.tookOver = false
 	r.membership.Round = number
@@ -43,7 +45,9 @@ func (r *roundStats) stepDone(now time.Time) (stall time.Duration, followed bool
 		r.membership.LastMS = stall.Milliseconds()
 		r.membership.WorstMS = max(r.membership.WorstMS, r.membership.LastMS)
 	}
-	r.lastStep, r.resuming, r.reducing = now, false, 0
+	r.lastStep = now
+	r.resuming = false
+	r.reducing = 0
 	r.steps++
 	return stall, followed
 }

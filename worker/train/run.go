@@ -217,7 +217,8 @@ func (j *Job) Finish(ctx context.Context, st *dkt.State) (r wire.TaskResult, err
 	m.CorrectsStudents = rules.CorrectsStudents
 	m.UntrainedSkills = rules.UntrainedSkills
 	if j.version >= clockRules {
-		if m.Questions = j.questions; !j.sharesFinish() {
+		m.Questions = j.questions
+		if !j.sharesFinish() {
 			if m.Questions, err = j.sumQuestions(ctx, st, dkt.Member{Size: 1}, dkt.Alone{}); err != nil {
 				return r, err
 			}

@@ -46,7 +46,8 @@ func (b *build) apply(line string) error {
 	literal := !strings.ContainsAny(argument, " \t$\"'\\") // a single word that Docker does not expand
 	switch {
 	case line == "FROM scratch":
-		b.layers, b.config = nil, runConfig{}
+		b.layers = nil
+		b.config = runConfig{}
 	case line == "ADD bin/rootfs.tar /":
 		return b.addLayer(RootFS())
 	case line == "COPY bin/cohort /usr/bin/cohort":

@@ -33,7 +33,8 @@ func Image(binary []byte, tag string) ([]byte, error) {
 	for _, layer := range b.layers {
 		sum := fmt.Sprintf("%x", sha256.Sum256(layer))
 		entries = append(entries, entry{name: sum + ".tar", mode: 0o644, data: layer})
-		layerNames, diffIDs = append(layerNames, sum+".tar"), append(diffIDs, "sha256:"+sum)
+		layerNames = append(layerNames, sum+".tar")
+		diffIDs = append(diffIDs, "sha256:"+sum)
 	}
 	config, err := json.Marshal(map[string]any{
 		"architecture": arch, "os": "linux", "created": "1970-01-01T00:00:00Z", "config": b.config,

@@ -50,7 +50,8 @@ func Report(ctx context.Context, env map[string]string, node Node, log *slog.Log
 		log.Warn("cannot connect to the service manager", "error", err)
 		return s
 	}
-	s.conn, s.watchdog = conn, watchdogOf(env)
+	s.conn = conn
+	s.watchdog = watchdogOf(env)
 	ctx, s.stop = context.WithCancel(ctx)
 	s.loop.Go(func() { s.run(ctx, node) })
 	return s

@@ -60,7 +60,9 @@ func (a *api) createToken(r *http.Request, t wire.Token) (wire.SubmitReply, erro
 	if err := a.checkRoleLevel(t.Role); err != nil {
 		return wire.SubmitReply{}, err
 	}
-	t.ID, t.By, t.Created = access.TokenID(t.Hash), access.Of(r.Context()).Name, time.Now().UnixMilli()
+	t.ID = access.TokenID(t.Hash)
+	t.By = access.Of(r.Context()).Name
+	t.Created = time.Now().UnixMilli()
 	return a.proposeForID(r, wire.CmdPutToken, wire.PutToken{Token: t})
 }
 
@@ -79,9 +81,11 @@ func (a *api) listAuthorities(_ *http.Request) (wire.CAReply, error) {
 // that the coordinator has no TLS, and lets the client send its token unencrypted. A coordinator with TLS therefore
 // never returns such a proof, and no coordinator returns one for a join token.
 func (a *api) proveAuthority(r *http.Request) (wire.CAProof, error) {
-	authority, tokens := "", []string{a.StaticTokens.Admin, a.AdminToken}
+	authority := ""
+	tokens := []string{a.StaticTokens.Admin, a.AdminToken}
 	if a.Credentials != nil {
-		if authority = a.Credentials.AuthorityID(); authority == "" {
+		authority = a.Credentials.AuthorityID()
+		if authority == "" {
 			return wire.CAProof{}, &wire.Error{Code: wire.CodeNoLeader, Message: "coordinator " + a.ID + " has no certificate yet"}
 		}
 		tokens = append(tokens, a.StaticTokens.Coordinator, a.StaticTokens.Worker)
@@ -102,7 +106,8 @@ func (a *api) rotateAuthority(r *http.Request, q wire.RotateCARequest) (wire.Sub
 	if grace < minGrace {
 		return wire.SubmitReply{}, service.Invalid("a grace period of %v is too short: nodes need %v to receive the new certificate authority (CA)", grace, minGrace)
 	}
-	all, now := a.State.Read().Authorities(nil), time.Now()
+	all := a.State.Read().Authorities(nil)
+	now := time.Now()
 	if len(all) == 0 {
 		return wire.SubmitReply{}, noAuthority()
 	}
@@ -124,13 +129,14 @@ func noAuthority() error {
 // issueCertificate signs a certificate for a node that authenticated with a join token or with its current certificate.
 func (a *api) issueCertificate(r *http.Request, q wire.CertificateRequest) (wire.CertificateReply, error) {
 	id := access.Of(r.Context())
-	if id.Node != q.Role || id.NodeID != q.ID && (id.NodeID != "" || !id.Joining) {
+	if id.Node != q.Role || (id.NodeID != q.ID && (id.NodeID != "" || !id.Joining)) {
 		return wire.CertificateReply{}, &wire.Error{
 			Code:    wire.CodeDenied,
 			Message: "this token or certificate is not valid for " + string(q.Role) + " " + q.ID + ": create a join token with \"cohort operator join-token\"",
 		}
 	}
-	all, now := a.State.Read().Authorities(nil), time.Now()
+	all := a.State.Read().Authorities(nil)
+	now := time.Now()
 	if len(all) == 0 {
 		return wire.CertificateReply{}, noAuthority()
 	}

@@ -41,7 +41,8 @@ func (a *api) listAlerts(r *http.Request, v *state.View, on *state.Watch) ([]wir
 	if ended > 0 {
 		found = slices.Concat(found, v.EndedAlerts(on, min(ended, wire.MaxListLimit)))
 	}
-	views, silences := []wire.AlertView{}, v.Silences(on)
+	views := []wire.AlertView{}
+	silences := v.Silences(on)
 	for _, k := range found {
 		views = append(views, alertView(k, silences))
 	}

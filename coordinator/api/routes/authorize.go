@@ -58,7 +58,8 @@ func (a *api) identify(r *http.Request) (access.Identity, error) {
 	}
 	switch role, node := peerOf(r); {
 	case a.isOpen(r):
-		id.Role, id.From = wire.AccessAdmin, cmp.Or(forwarded.From, id.From)
+		id.Role = wire.AccessAdmin
+		id.From = cmp.Or(forwarded.From, id.From)
 	case role == wire.RoleCoordinator && r.Header.Get(headerFor) != "":
 		return forwarded, nil
 	case role != "":
@@ -111,8 +112,12 @@ func (a *api) holderOf(ctx context.Context, text string, id access.Identity) (ac
 			Code: wire.CodeUnauthenticated, Message: "the token " + t.Name + " expired on " + time.UnixMilli(t.Expires).UTC().Format(time.DateTime),
 		}
 	}
-	id.Name, id.Role, id.Node, id.NodeID = t.Name, t.Role, t.Node, t.NodeID
-	id.Also, id.Joining = t.Also, t.Role == wire.AccessNode
+	id.Name = t.Name
+	id.Role = t.Role
+	id.Node = t.Node
+	id.NodeID = t.NodeID
+	id.Also = t.Also
+	id.Joining = t.Role == wire.AccessNode
 	return id, nil
 }
 
@@ -127,12 +132,14 @@ func (a *api) findToken(ctx context.Context, hash string) (*wire.Token, bool) {
 	ctx, cancel := context.WithTimeout(ctx, replicationWait)
 	defer cancel()
 	for {
-		v, on := a.State.Read(), &state.Watch{}
+		v := a.State.Read()
+		on := &state.Watch{}
 		if t, ok := v.TokenOf(hash); ok {
 			return t, true
 		}
 		_, leads := a.Consensus.Serving() //nolint:contextcheck // only the boolean result is used
-		if v.Tokens(on); leads || on.Wait(ctx) != nil {
+		v.Tokens(on)
+		if leads || on.Wait(ctx) != nil {
 			return nil, false
 		}
 	}
@@ -159,7 +166,8 @@ func kindOf(id access.Identity) route.Callers {
 
 // checkAccess returns an error unless the caller may use the route. node is the {node} parameter of the path.
 func checkAccess(rt *route.Route, id access.Identity, node string) error {
-	may, kind := rt.Callers, kindOf(id)
+	may := rt.Callers
+	kind := kindOf(id)
 	open := !id.Proven && id.Role == wire.AccessAdmin // a connection without TLS
 	switch {
 	case open && may != 0:

@@ -91,7 +91,8 @@ func fillRange(b *wire.Backfill, q wire.BackfillRequest, when jobfile.ScheduleSp
 	case len(times) > placement.MostBackfill:
 		return nil, service.Invalid("the schedule has more than %d runs from %s to %s: choose a shorter range", placement.MostBackfill, q.From, q.To)
 	}
-	b.Total, b.Next = len(times), times[0]
+	b.Total = len(times)
+	b.Next = times[0]
 	return times, nil
 }
 

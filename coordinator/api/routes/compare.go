@@ -18,7 +18,9 @@ const maxCompared = 500
 // compareJobs returns the metrics of several jobs, and the settings in which they differ. The request either lists the
 // jobs, or selects the newest jobs with a name.
 func (a *api) compareJobs(r *http.Request, v *state.View, on *state.Watch) (wire.Comparison, error) {
-	refs, name, curves := r.URL.Query()["job"], r.URL.Query().Get("name"), r.URL.Query().Get("epochs") != "no"
+	refs := r.URL.Query()["job"]
+	name := r.URL.Query().Get("name")
+	curves := r.URL.Query().Get("epochs") != "no"
 	if (len(refs) == 0) == (name == "") || len(refs) > maxCompared {
 		return wire.Comparison{}, service.Invalid("parameter \"job\" is given %d times: either specify 1 to %d jobs to compare, each with job=JOB, or use name=NAME to compare all runs with that name", len(refs), maxCompared)
 	}
@@ -59,7 +61,8 @@ func differentSettings(all []map[string]any) []wire.ComparedSetting {
 	}
 	different := []wire.ComparedSetting{}
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
-		s, differ := wire.ComparedSetting{Key: key, Values: make([]any, len(all))}, false
+		s := wire.ComparedSetting{Key: key, Values: make([]any, len(all))}
+		differ := false
 		first := -1
 		for k, run := range all {
 			if run == nil {

@@ -15,7 +15,7 @@ import (
 // unless it is the scheme's default port.
 func CheckOrigin(text string) error {
 	u, err := url.Parse(text)
-	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "" {
+	if err != nil || (u.Scheme != "https" && u.Scheme != "http") || u.Host == "" {
 		return fmt.Errorf("%q is not an origin such as https://app.example.org: list each origin in full", text)
 	}
 	if strings.ContainsFunc(u.Host, func(r rune) bool { return r > '~' }) {

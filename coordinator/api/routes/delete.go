@@ -11,7 +11,8 @@ import (
 // deleteJob deletes a finished job. It fails if the job is still needed. It also rejects a name that several jobs
 // share, because the newest job is rarely the intended one.
 func (a *api) deleteJob(r *http.Request, q wire.DeleteRequest) (wire.SubmitReply, error) {
-	v, ref := a.State.Read(), r.PathValue("job")
+	v := a.State.Read()
+	ref := r.PathValue("job")
 	j, err := service.FindJob(v, nil, ref)
 	if err != nil {
 		return wire.SubmitReply{}, err
@@ -24,7 +25,8 @@ func (a *api) deleteJob(r *http.Request, q wire.DeleteRequest) (wire.SubmitReply
 
 // deleteDataset deletes a dataset. With WithJobs, it also deletes the finished jobs that read the dataset.
 func (a *api) deleteDataset(r *http.Request, q wire.DeleteRequest) (wire.SubmitReply, error) {
-	v, ref := a.State.Read(), r.PathValue("id")
+	v := a.State.Read()
+	ref := r.PathValue("id")
 	d, err := findDataset(v, nil, ref)
 	if err != nil {
 		return wire.SubmitReply{}, err

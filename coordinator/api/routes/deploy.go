@@ -90,7 +90,8 @@ func (a *api) startDeployment(r *http.Request, q wire.DeployRequest) (wire.Outco
 
 // startReplicas proposes the deployment of a version. If rollback is true, the deployment is marked as a rollback.
 func (a *api) startReplicas(r *http.Request, q wire.DeployRequest, rollback bool) (wire.Outcome, error) {
-	model, view := r.PathValue("model"), a.State.Read()
+	model := r.PathValue("model")
+	view := a.State.Read()
 	if q.Default {
 		if err := wire.CheckDefaultModel(view.Level()); err != nil {
 			return wire.Outcome{}, err
@@ -190,19 +191,22 @@ func (a *api) routeToNext(_ wire.TrafficRequest, c *wire.MoveTraffic) error {
 // rollBack sends the traffic back to an earlier version. The traffic moves immediately if that version's replicas are
 // still running. Otherwise it moves when the first new replica is ready.
 func (a *api) rollBack(r *http.Request, q wire.TrafficRequest) (wire.Outcome, error) {
-	model, view := r.PathValue("model"), a.State.Read()
+	model := r.PathValue("model")
+	view := a.State.Read()
 	d, ok := view.Deployment(nil, model)
 	if !ok {
 		return wire.Outcome{}, notFound("deployment of model", model)
 	}
-	kept, target := d.Previous, q.Version
+	kept := d.Previous
+	target := q.Version
 	switch {
 	case d.Returning != "":
 		kept = d.Next
 	case d.Next != 0:
 		kept = d.Base()
 	case target == 0 && kept == 0 && d.Base() != 0:
-		if target = versionBefore(view.History(nil, model), d.Base()); target == 0 {
+		target = versionBefore(view.History(nil, model), d.Base())
+		if target == 0 {
 			return wire.Outcome{}, &wire.Error{Code: wire.CodeConflict, Message: fmt.Sprintf(
 				"model %s has nothing to roll back to: version %d is the oldest that has been in production", model, d.Base())}
 		}

@@ -116,7 +116,7 @@ func (a *api) expandJobFile(ctx context.Context, text string, run placement.Run)
 func (a *api) estimateImports(stages []wire.Stage, level int) {
 	for k := range stages {
 		s := &stages[k]
-		if a.Copies == nil || s.Kind != stagekind.Import && s.Kind != stagekind.Extract {
+		if a.Copies == nil || (s.Kind != stagekind.Import && s.Kind != stagekind.Extract) {
 			continue
 		}
 		if file, err := a.Copies.Usage(s.Inputs["events"]); err == nil { // fails if the stage reads no file, or this coordinator has no copy yet

@@ -51,7 +51,8 @@ func (a *api) retryAcrossLeaders(try route.Func, w http.ResponseWriter, r *http.
 	var deadline time.Time
 	for pause := firstRetryPause; ; pause = min(2*pause, longestRetryPause) {
 		request := r.WithContext(r.Context())
-		request.Body, request.ContentLength = http.NoBody, int64(len(body))
+		request.Body = http.NoBody
+		request.ContentLength = int64(len(body))
 		if len(body) > 0 {
 			request.Body = io.NopCloser(bytes.NewReader(body))
 		}

@@ -124,7 +124,8 @@ func (u *underWay) begin(id access.Identity) (done func(), err error) {
 	return func() {
 		u.mu.Lock()
 		defer u.mu.Unlock()
-		if u.count[who]--; u.count[who] == 0 {
+		u.count[who]--
+		if u.count[who] == 0 {
 			delete(u.count, who)
 		}
 	}, nil

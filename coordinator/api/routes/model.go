@@ -97,7 +97,8 @@ func (a *api) getVersionEvaluation(r *http.Request, view *state.View) (wire.Eval
 
 // getHistory returns a model's changes. The parameter "at" limits them to changes up to that time.
 func (a *api) getHistory(r *http.Request, v *state.View, on *state.Watch) (wire.HistoryReply, error) {
-	name, at := r.PathValue("model"), int64(0)
+	name := r.PathValue("model")
+	at := int64(0)
 	if s := r.URL.Query().Get("at"); s != "" {
 		t, err := time.Parse(time.RFC3339, s)
 		if err != nil {
@@ -115,7 +116,8 @@ func (a *api) getHistory(r *http.Request, v *state.View, on *state.Watch) (wire.
 		}
 	}
 	replayed := wire.Replay(reply.Changes)
-	reply.Production, reply.Staging = replayed.Production(), replayed.Staging()
+	reply.Production = replayed.Production()
+	reply.Staging = replayed.Staging()
 	return reply, nil
 }
 
@@ -136,7 +138,8 @@ func (a *api) listKeys(_ *http.Request, v *state.View, on *state.Watch) ([]*wire
 // admin is decided by the token, never by the request body.
 func (a *api) promoteVersion(rollback bool) route.Handler {
 	return route.JSON(func(r *http.Request, q wire.Promote) (_ wire.Outcome, err error) {
-		q.Model, q.Rollback = r.PathValue("model"), rollback
+		q.Model = r.PathValue("model")
+		q.Rollback = rollback
 		if v, ok := a.State.Read().Version(nil, q.Model, q.Version); ok && !rollback && q.Stage == wire.Production {
 			if err := service.CheckServable(r.Context(), a.Blobs, v, "promoted to production"); err != nil {
 				return wire.Outcome{}, err
@@ -150,14 +153,20 @@ func (a *api) promoteVersion(rollback bool) route.Handler {
 }
 
 func (a *api) setAlias(r *http.Request, q wire.SetModel) (wire.Outcome, error) {
-	if q.Model, q.Notes, q.AnyAlias = r.PathValue("model"), nil, false; q.Alias == "" {
+	q.Model = r.PathValue("model")
+	q.Notes = nil
+	q.AnyAlias = false
+	if q.Alias == "" {
 		return wire.Outcome{}, service.Invalid("alias is missing")
 	}
 	return a.propose(r, wire.CmdSetModel, q)
 }
 
 func (a *api) setNotes(r *http.Request, q wire.SetModel) (wire.Outcome, error) {
-	q.Model, q.Alias, q.Drop, q.AnyAlias = r.PathValue("model"), "", false, false
+	q.Model = r.PathValue("model")
+	q.Alias = ""
+	q.Drop = false
+	q.AnyAlias = false
 	if q.Notes == nil || len(*q.Notes) > service.LongestNotes {
 		return wire.Outcome{}, service.Invalid("\"notes\" must be a string of at most %d bytes", service.LongestNotes)
 	}

@@ -90,6 +90,7 @@ func (a *api) setNodeStatus(to wire.NodeStatus) route.Handler {
 }
 
 func (a *api) listAssignments(r *http.Request, v *state.View, on *state.Watch) (wire.TasksReply, error) {
-	id, session := r.PathValue("node"), r.URL.Query().Get("session")
+	id := r.PathValue("node")
+	session := r.URL.Query().Get("session")
 	return wire.TasksReply{Index: v.Index(), Assignments: v.Assignments(on, id, session)}, nil
 }

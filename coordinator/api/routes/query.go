@@ -38,7 +38,8 @@ func watch[R any](a *api, f func(r *http.Request, v *state.View, on *state.Watch
 		ctx, cancel := context.WithTimeout(r.Context(), q.wait)
 		defer cancel()
 		for {
-			v, on := a.State.Read(), &state.Watch{}
+			v := a.State.Read()
+			on := &state.Watch{}
 			reply, err := f(r, v, on)
 			if err != nil {
 				return err

@@ -29,7 +29,8 @@ func (a *api) relayOf(rt route.Route) route.Route {
 func (a *api) relay(w http.ResponseWriter, r *http.Request, id, path string) error {
 	if id == a.ID {
 		local := r.Clone(r.Context())
-		local.URL.Path, local.URL.RawPath = path, ""
+		local.URL.Path = path
+		local.URL.RawPath = ""
 		a.mux.ServeHTTP(w, local)
 		return nil
 	}

@@ -17,7 +17,8 @@ import (
 // reproduceVersion submits a job that retrains a version from its signed manifest. It fails if the manifest does not
 // match what was registered.
 func (a *api) reproduceVersion(r *http.Request, q wire.ReproduceRequest) (wire.SubmitReply, error) {
-	view, model := a.State.Read(), r.PathValue("model")
+	view := a.State.Read()
+	model := r.PathValue("model")
 	v, made, err := findVersionAndJob(view, model, q.Version)
 	if err != nil {
 		return wire.SubmitReply{}, err

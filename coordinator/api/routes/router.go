@@ -17,7 +17,8 @@ import (
 // register adds a route to the mux, wrapped in the access checks and the request limits.
 func (a *api) register(rt route.Route) {
 	a.routes[rt.Pattern] = rt
-	h, classOf := a.place(rt), classifier(rt)
+	h := a.place(rt)
+	classOf := classifier(rt)
 	a.mux.HandleFunc(rt.Pattern, func(w http.ResponseWriter, r *http.Request) {
 		r, err := a.admit(&rt, r)
 		if err == nil {
@@ -54,7 +55,7 @@ func (a *api) place(rt route.Route) route.Func {
 // recordRequests wraps h so that requests for student data are recorded in the audit trail.
 func (a *api) recordRequests(rt route.Route, h route.Func) route.Func {
 	write := rt.Has(route.WritesStudents)
-	if a.Audit == nil || !write && !rt.Has(route.ReadsStudents) {
+	if a.Audit == nil || (!write && !rt.Has(route.ReadsStudents)) {
 		return h
 	}
 	next := a.Audit.Record(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -21,7 +21,7 @@ import (
 // register that version.
 func checkScoredModel(v *state.View, spec jobfile.Spec) error {
 	name, _, hasVersion := strings.Cut(spec.Score.Model, "@")
-	if !spec.Scores() || name == spec.Register.Model && (spec.Register.Promote || hasVersion) {
+	if !spec.Scores() || (name == spec.Register.Model && (spec.Register.Promote || hasVersion)) {
 		return nil
 	}
 	version, ok := v.ScoredVersion(placement.ScoreSettings(spec))

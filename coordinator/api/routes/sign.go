@@ -28,7 +28,8 @@ func (a *api) signModel(ctx context.Context, q *wire.TaskResult) error {
 	if _, known := view.Key(nil, a.Key.ID); !known {
 		return &wire.Error{Code: wire.CodeNoLeader, Message: "this coordinator's signing key is not registered with the cluster yet"}
 	}
-	q.Version.Key, q.Version.Signature = a.Key.ID, ed25519.Sign(a.Sign, wire.SignedText(q.Version.Manifest))
+	q.Version.Key = a.Key.ID
+	q.Version.Signature = ed25519.Sign(a.Sign, wire.SignedText(q.Version.Manifest))
 	return nil
 }
 

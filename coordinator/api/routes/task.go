@@ -119,7 +119,8 @@ func addReports(t *wire.TrainingView, reports map[string]wire.Progress) {
 	t.Twice = all.Twice
 	t.Reloads = all.Reload
 	t.Recoveries = all.Recoveries
-	t.LastMS, t.WorstMS = all.LastMS, all.WorstMS
+	t.LastMS = all.LastMS
+	t.WorstMS = all.WorstMS
 	for k := range t.Members {
 		m := &t.Members[k]
 		if q := reports[m.Task].Membership; q != nil && q.Round == t.Round {
@@ -137,7 +138,9 @@ func (p *Progress) fill(view *wire.JobView, isPart func(task string) bool) {
 	reports := p.jobs[view.ID]
 	for _, q := range reports {
 		if q.Epoch >= view.Epoch && q.Epochs > 0 && !isPart(q.Task) {
-			view.Epoch, view.Epochs, view.Rate = q.Epoch, q.Epochs, max(view.Rate, q.Rate)
+			view.Epoch = q.Epoch
+			view.Epochs = q.Epochs
+			view.Rate = max(view.Rate, q.Rate)
 			view.LengthNote = q.LengthNote
 			if q.Loss != 0 {
 				view.Loss = q.Loss

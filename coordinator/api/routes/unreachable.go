@@ -57,7 +57,8 @@ func (a *api) unreachableWarning(v *state.View, j *wire.Job) string {
 		}
 	}
 	slices.Sort(all)
-	if all = slices.Compact(all); len(all) == 0 {
+	all = slices.Compact(all)
+	if len(all) == 0 {
 		return ""
 	}
 	if len(all) > maxUnreachable {

@@ -58,10 +58,12 @@ func hideInJob(v *state.View, j wire.JobView) {
 		if !privacy.ReadsRawData(s.Kind) {
 			continue
 		}
-		s.Result, s.Reason = privacy.HideInResult(s.Result, &settings), privacy.HideStageError(s.Status, s.Reason)
+		s.Result = privacy.HideInResult(s.Result, &settings)
+		s.Reason = privacy.HideStageError(s.Status, s.Reason)
 		for n := range s.TaskList {
 			task := &s.TaskList[n]
-			if task.Reason = privacy.HideStageError(task.Status, task.Reason); task.Error != "" {
+			task.Reason = privacy.HideStageError(task.Status, task.Reason)
+			if task.Error != "" {
 				task.Error = privacy.HiddenError
 			}
 		}

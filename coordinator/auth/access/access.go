@@ -26,7 +26,7 @@ type Identity struct {
 // IsNode reports whether a node sent the request. Without TLS, the name that the caller claims is trusted.
 func (id Identity) IsNode() bool {
 	return id.Role == wire.AccessNode ||
-		!id.Proven && (strings.HasPrefix(id.Name, string(wire.RoleWorker)+" ") || strings.HasPrefix(id.Name, string(wire.RoleCoordinator)+" "))
+		(!id.Proven && (strings.HasPrefix(id.Name, string(wire.RoleWorker)+" ") || strings.HasPrefix(id.Name, string(wire.RoleCoordinator)+" ")))
 }
 
 type contextKey struct{}

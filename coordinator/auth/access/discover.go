@@ -51,7 +51,7 @@ func Discover(ctx context.Context, addr, token string) (authority string, err er
 // coordinator with TLS never gives that proof, so an attacker cannot downgrade a connection to it.
 func ConfirmPlain(ctx context.Context, addr, token string) error {
 	authority, _, err := requestProof(ctx, "http://"+addr, token)
-	if errors.Is(err, ErrNoProof) || err == nil && authority != "" {
+	if errors.Is(err, ErrNoProof) || (err == nil && authority != "") {
 		return fmt.Errorf("%w and did not prove that it knows the token, so the token was not sent: "+
 			"omit the token, or use the address http://%s to send it unencrypted", ErrPlain, addr)
 	}

@@ -43,7 +43,8 @@ func (s StaticTokens) Validate(adminToken string) error {
 		owners[adminToken] = "admin_token"
 	}
 	for _, t := range [][2]string{{"admin", s.Admin}, {"coordinator", s.Coordinator}, {"worker", s.Worker}} {
-		key, token := "static_tokens."+t[0], t[1]
+		key := "static_tokens." + t[0]
+		token := t[1]
 		switch {
 		case token == "":
 			continue
@@ -63,7 +64,9 @@ func (s StaticTokens) Validate(adminToken string) error {
 
 // Find returns the record of the static token with the given secret.
 func (s StaticTokens) Find(secret string) (*wire.Token, bool) {
-	isAdmin, isCoordinator, isWorker := Matches(s.Admin, secret), Matches(s.Coordinator, secret), Matches(s.Worker, secret)
+	isAdmin := Matches(s.Admin, secret)
+	isCoordinator := Matches(s.Coordinator, secret)
+	isWorker := Matches(s.Worker, secret)
 	switch {
 	case isWorker:
 		return &wire.Token{Name: "static worker token", Role: wire.AccessNode, Node: wire.RoleWorker}, true
@@ -78,7 +81,8 @@ func (s StaticTokens) Find(secret string) (*wire.Token, bool) {
 // Matches reports whether secret equals a configured token. An empty token matches nothing. Hashes are compared in
 // constant time, so the duration reveals neither the token's content nor its length.
 func Matches(token, secret string) bool {
-	want, got := sha256.Sum256([]byte(token)), sha256.Sum256([]byte(secret))
+	want := sha256.Sum256([]byte(token))
+	got := sha256.Sum256([]byte(secret))
 	return subtle.ConstantTimeCompare(want[:], got[:]) == 1 && token != ""
 }
 
@@ -88,7 +92,8 @@ func Matches(token, secret string) bool {
 func Prove(nonce, challenge, authority string, tokens ...string) (proof string, ok bool) {
 	for _, token := range tokens {
 		if IsStatic(token) && hmac.Equal([]byte(challenge), []byte(challengeOf(token, nonce))) {
-			proof, ok = proofOf(token, nonce, authority), true
+			proof = proofOf(token, nonce, authority)
+			ok = true
 		}
 	}
 	return proof, ok

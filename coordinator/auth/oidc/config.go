@@ -95,7 +95,7 @@ func (c Config) checkIssuer(path string, note func(path, format string, args ...
 	switch {
 	case c.Issuer == "":
 		note(path, "is missing: set it to the URL of an OpenID Connect provider, such as https://login.example.org")
-	case err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http":
+	case err != nil || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http"):
 		note(path, "is not a URL such as https://login.example.org")
 	case u.User != nil || u.RawQuery != "" || u.Fragment != "":
 		note(path, "must not contain a user, password, query or fragment")

@@ -48,7 +48,8 @@ func (c Config) rolesOf(groups []string) (roles []wire.Access) {
 		if !slices.ContainsFunc(groups, func(g string) bool { return c.Groups[g] == role }) {
 			continue
 		}
-		if roles = append(roles, role); role == wire.AccessAdmin || role == wire.AccessOperator {
+		roles = append(roles, role)
+		if role == wire.AccessAdmin || role == wire.AccessOperator {
 			break
 		}
 	}

@@ -33,7 +33,7 @@ func (c Config) checkPage(path string, note func(path, format string, args ...an
 	}
 	u, err := url.Parse(c.Page)
 	if err != nil || u.Host == "" || u.Path != "/" || u.RawQuery != "" || u.Fragment != "" || u.User != nil ||
-		u.Scheme != "https" && (u.Scheme != "http" || !isThisMachine(u.Hostname())) {
+		(u.Scheme != "https" && (u.Scheme != "http" || !isThisMachine(u.Hostname()))) {
 		note(path, "is not the URL of this coordinator's web UI, such as https://cohort.example.org:7070/")
 	}
 }

@@ -44,7 +44,8 @@ func (v *Verifier) identify(token *gooidc.IDToken) (Person, error) {
 	if err != nil {
 		return p, err
 	}
-	p.Role, p.Also = roles[0], wire.ListRoles(roles[1:]...)
+	p.Role = roles[0]
+	p.Also = wire.ListRoles(roles[1:]...)
 	return p, nil
 }
 

@@ -83,7 +83,7 @@ func parseAuthority(a wire.Authority) (*x509.Certificate, crypto.Signer, error) 
 
 // Issue signs a node's certificate.
 func Issue(a wire.Authority, q wire.CertificateRequest, now time.Time) ([]byte, error) {
-	if q.ID == "" || q.Role != wire.RoleCoordinator && q.Role != wire.RoleWorker {
+	if q.ID == "" || (q.Role != wire.RoleCoordinator && q.Role != wire.RoleWorker) {
 		return nil, errors.New("a certificate request must contain a node id and a role (coordinator or worker)")
 	}
 	public, err := x509.ParsePKIXPublicKey(q.Key)

@@ -22,10 +22,11 @@ type DialFunc func(ctx context.Context, network, addr string) (net.Conn, error)
 // TLS before, because a node that aborts a handshake while shutting down may accept only TLS after its restart.
 func (c *Credentials) Dialer(dial DialFunc, plain bool, peers ...wire.Role) DialFunc {
 	config := c.Client(peers...)
-	withoutTLS, withTLS := &recentSet{}, &sync.Map{}
+	withoutTLS := &recentSet{}
+	withTLS := &sync.Map{}
 	return func(ctx context.Context, network, addr string) (net.Conn, error) {
 		conn, err := dial(ctx, network, addr)
-		if err != nil || plain && (c.currentIdentity() == nil || withoutTLS.has(addr)) {
+		if err != nil || (plain && (c.currentIdentity() == nil || withoutTLS.has(addr))) {
 			return conn, err
 		}
 		secure := tls.Client(conn, config)

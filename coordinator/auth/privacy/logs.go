@@ -17,7 +17,8 @@ func SplitLog(lines []wire.LogLine) (others, naming []wire.LogLine) {
 			continue
 		}
 		continues := strings.HasPrefix(l.Text, "    ") && !strings.HasPrefix(l.Text, "     ")
-		if inParagraph = strings.HasPrefix(l.Text, "  left out: ") || inParagraph && continues; inParagraph {
+		inParagraph = strings.HasPrefix(l.Text, "  left out: ") || (inParagraph && continues)
+		if inParagraph {
 			naming = append(naming, l)
 		} else {
 			others = append(others, l)

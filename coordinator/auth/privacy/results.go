@@ -55,7 +55,8 @@ func RedactResult(r *mask.Redactor, result json.RawMessage) json.RawMessage {
 		if l.What != "file" {
 			l.At = r.Place(l.At)
 		} else if name := r.Name(l.At); name != l.At {
-			l.At, l.Reason = name, unknownFormat
+			l.At = name
+			l.Reason = unknownFormat
 		}
 		return l
 	}, func(form string) string {

@@ -113,7 +113,8 @@ func (s *Store) Put(ctx context.Context, r io.Reader) (hash string, size int64, 
 // a majority has the blob, replicate waits for the slower coordinators for as long as the majority took, but at least
 // minGrace. It then cancels their transfers, and they copy the blob later themselves.
 func (s *Store) replicate(ctx context.Context, hash string) error {
-	began, t := time.Now(), s.newVotes()
+	began := time.Now()
+	t := s.newVotes()
 	responses, stop := s.queryAll(ctx, t.others, func(ctx context.Context, c Copies) (bool, error) {
 		return true, s.sendTo(ctx, c, hash)
 	})
@@ -125,7 +126,8 @@ func (s *Store) replicate(ctx context.Context, hash string) error {
 			if !more {
 				return t.checkMajority("blob " + hash + " is stored on")
 			}
-			if t.count(r); t.yes >= t.majority() && graceOver == nil {
+			t.count(r)
+			if t.yes >= t.majority() && graceOver == nil {
 				graceOver = time.After(max(minGrace, time.Since(began)))
 			}
 		case <-graceOver:
@@ -202,7 +204,8 @@ func (s *Store) fetch(ctx context.Context, hash string) error {
 		return hasBlob(ctx, c, hash)
 	})
 	defer stop()
-	t.yes, t.no = 0, t.yes // this coordinator lacks the blob, so its vote is a no
+	t.no = t.yes
+	t.yes = 0 // this coordinator lacks the blob, so its vote is a no
 	corrupt := 0
 	for r := range responses {
 		if r.yes {
@@ -215,7 +218,7 @@ func (s *Store) fetch(ctx context.Context, hash string) error {
 		}
 		t.count(r)
 	}
-	if t.no >= t.majority() || corrupt > 0 && t.no+corrupt == t.voters {
+	if t.no >= t.majority() || (corrupt > 0 && t.no+corrupt == t.voters) {
 		return fmt.Errorf("%w: %s: %w", lake.ErrNotFound, hash, ErrLost)
 	}
 	err := t.unavailable("blob " + hash + " is not on this coordinator, and too few other coordinators respond")

@@ -86,7 +86,8 @@ func (tx *Tx) checksum() (c checksum, err error) {
 		if string(name) == checksumBucket {
 			return nil
 		}
-		if c.Buckets += crc(name, nil, nil); !tx.outdated {
+		c.Buckets += crc(name, nil, nil)
+		if !tx.outdated {
 			return nil
 		}
 		return b.ForEach(func(key, value []byte) error {

@@ -47,7 +47,8 @@ type file struct {
 func openFile(r io.ReaderAt, size int64) (*file, error) {
 	f := &file{ReaderAt: r}
 	for id := range int64(2) {
-		page, offset := make([]byte, headerSize+metaSize), id*int64(f.meta.PageSize)
+		page := make([]byte, headerSize+metaSize)
+		offset := id * int64(f.meta.PageSize)
 		if offset+int64(len(page)) > size {
 			return nil, corruption("the file is truncated")
 		}
@@ -121,29 +122,38 @@ type element struct {
 // parsePage returns the elements of a B+tree page. Their keys must be ascending and in the range low ≤ key < high, and
 // the first key must equal low. A nil bound means no limit.
 func parsePage(page, low, high []byte) (all []element, isLeaf bool, err error) {
-	kind, count := uint16At(page, 8), int(uint16At(page, 10))
+	kind := uint16At(page, 8)
+	count := int(uint16At(page, 10))
 	invalid := func() ([]element, bool, error) {
 		return nil, false, corruption("page %d is invalid", uint64At(page, 0))
 	}
 	next := uint64(headerSize + count*elementSize) // the keys and values follow the elements without gaps
-	if isLeaf = kind == leafPage; !isLeaf && (kind != branchPage || count == 0) || next > uint64(len(page)) {
+	isLeaf = kind == leafPage
+	if (!isLeaf && (kind != branchPage || count == 0)) || next > uint64(len(page)) {
 		return invalid()
 	}
 	all = make([]element, count)
 	for k := range all {
-		e, at := &all[k], headerSize+k*elementSize
+		e := &all[k]
+		at := headerSize + k*elementSize
 		var position, keySize, valueSize uint64
 		if isLeaf {
-			e.flags, position, keySize, valueSize = uint32At(page, at), uint32At(page, at+4), uint32At(page, at+8), uint32At(page, at+12)
+			e.flags = uint32At(page, at)
+			position = uint32At(page, at+4)
+			keySize = uint32At(page, at+8)
+			valueSize = uint32At(page, at+12)
 		} else {
-			position, keySize, e.child = uint32At(page, at), uint32At(page, at+4), uint64At(page, at+8)
+			position = uint32At(page, at)
+			keySize = uint32At(page, at+4)
+			e.child = uint64At(page, at+8)
 		}
 		if uint64(at)+position != next || keySize == 0 || next+keySize+valueSize > uint64(len(page)) {
 			return invalid()
 		}
-		e.key, e.value = page[next:next+keySize], page[next+keySize:next+keySize+valueSize]
+		e.key = page[next : next+keySize]
+		e.value = page[next+keySize : next+keySize+valueSize]
 		next += keySize + valueSize
-		if k > 0 && bytes.Compare(all[k-1].key, e.key) >= 0 || high != nil && bytes.Compare(e.key, high) >= 0 {
+		if (k > 0 && bytes.Compare(all[k-1].key, e.key) >= 0) || (high != nil && bytes.Compare(e.key, high) >= 0) {
 			return invalid()
 		}
 	}
@@ -201,7 +211,8 @@ func (f *file) walkBucket(bucket element, visit func(element) error) error {
 
 // freeIDs returns the number of page IDs in a free list, and the bytes that begin with the first ID.
 func freeIDs(page []byte) (count uint64, ids []byte) {
-	count, ids = uint16At(page, 10), page[headerSize:]
+	count = uint16At(page, 10)
+	ids = page[headerSize:]
 	if count == longCount {
 		return uint64At(ids, 0), ids[8:]
 	}

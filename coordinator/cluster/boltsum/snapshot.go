@@ -178,9 +178,11 @@ func (n node) child(k int) uint64 { return uint64At(n.element(k), 8) }
 
 func (n node) key(k int) []byte {
 	e := n.element(k)
-	position, size := uint32At(e, 0), uint32At(e, 4)
+	position := uint32At(e, 0)
+	size := uint32At(e, 4)
 	if n.isLeaf() {
-		position, size = uint32At(e, 4), uint32At(e, 8)
+		position = uint32At(e, 4)
+		size = uint32At(e, 8)
 	}
 	return e[position:][:size:size]
 }

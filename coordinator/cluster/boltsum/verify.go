@@ -64,7 +64,8 @@ func verify(r io.ReaderAt, size int64) error {
 	if err := f.checkFreePages(); err != nil {
 		return err
 	}
-	if found.TxID = f.meta.TxID; stored.TxID == found.TxID && stored != found {
+	found.TxID = f.meta.TxID
+	if stored.TxID == found.TxID && stored != found {
 		return corruption("the keys and values do not match their checksum")
 	}
 	return nil

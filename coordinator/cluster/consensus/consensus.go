@@ -195,7 +195,8 @@ func (n *Node) start(c Config, s stores) error {
 	if overNetwork {
 		t.stream.cluster.Store(n.cluster)
 		n.addresses = t.addresses
-		t.quiet.stopped, t.pauses = n.stopped, n.elections.pauses
+		t.quiet.stopped = n.stopped
+		t.pauses = n.elections.pauses
 		s.logs = watchedLog{s.logs, t.quiet}
 	}
 	if !hasState && len(c.Bootstrap) > 0 {
@@ -239,11 +240,15 @@ func (n *Node) wrapStores(s stores) (stores, error) {
 func raftConfig(c Config) *raft.Config {
 	conf := raft.DefaultConfig()
 	conf.LocalID = raft.ServerID(c.ID)
-	conf.HeartbeatTimeout, conf.ElectionTimeout = c.Timings.Heartbeat, c.Timings.Election
-	conf.LeaderLeaseTimeout, conf.CommitTimeout = c.Timings.Lease, c.Timings.Commit
+	conf.HeartbeatTimeout = c.Timings.Heartbeat
+	conf.ElectionTimeout = c.Timings.Election
+	conf.LeaderLeaseTimeout = c.Timings.Lease
+	conf.CommitTimeout = c.Timings.Commit
 	conf.Logger = adaptLogger(c.Logger, nil)
 	snaps := cmp.Or(c.Snapshots, DefaultSnapshots())
-	conf.SnapshotInterval, conf.SnapshotThreshold, conf.TrailingLogs = snaps.Every, snaps.After, snaps.Keep
+	conf.SnapshotInterval = snaps.Every
+	conf.SnapshotThreshold = snaps.After
+	conf.TrailingLogs = snaps.Keep
 	return conf
 }
 
@@ -262,8 +267,10 @@ const enqueueTimeout = 10 * time.Second
 // members return ErrNotLeader. A command above the state's feature level is rejected, because a voter with an older
 // binary might not know it. Propose records the client's address from ctx (access.Of) in the command.
 func (n *Node) Propose(ctx context.Context, env wire.Envelope) (wire.Outcome, error) {
-	need, have := max(env.Number.Level(), env.Needs), n.state.Read().Level()
-	if env.From = access.Of(ctx).From; have < wire.CmdPutAudit.Level() {
+	need := max(env.Number.Level(), env.Needs)
+	have := n.state.Read().Level()
+	env.From = access.Of(ctx).From
+	if have < wire.CmdPutAudit.Level() {
 		env.From = ""
 	}
 	if need > have {

@@ -46,7 +46,8 @@ func (e *elections) read(msg string, args []any) {
 	case raftStepsDown:
 		e.log.Warn("stepping down as leader: too few coordinators respond", append([]any{"silent", e.silences()}, e.paused()...)...)
 	case raftElection:
-		leader, r := fmt.Sprint(valueOf(args, "last-leader-id")), e.raft.Load()
+		leader := fmt.Sprint(valueOf(args, "last-leader-id"))
+		r := e.raft.Load()
 		if leader == "" || r == nil {
 			return // there was no leader, or the member has just started
 		}

@@ -43,7 +43,8 @@ func (in *inbox) correct(r raft.AppendEntriesRequest) *raft.AppendEntriesRequest
 	// Skip the consistency check if the previous entry is the snapshot's last entry. If the log extends beyond the
 	// snapshot, Raft would look for that entry only in the log, and reject the request.
 	if s := in.snapshot.Load(); s != nil && *s == (position{r.PrevLogEntry, r.PrevLogTerm}) {
-		r.PrevLogEntry, r.PrevLogTerm = 0, 0
+		r.PrevLogEntry = 0
+		r.PrevLogTerm = 0
 	}
 	return &r
 }

@@ -64,7 +64,8 @@ func (s *sink) Accept(name string, level hclog.Level, msg string, args ...any) {
 func (s *sink) shouldWarn(msg string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r, now := s.reported[msg], time.Now()
+	r := s.reported[msg]
+	now := time.Now()
 	if r == nil {
 		r = &report{}
 		s.reported[msg] = r
@@ -73,7 +74,7 @@ func (s *sink) shouldWarn(msg string) bool {
 		r.first = now
 	}
 	r.last = now
-	if now.Sub(r.warned) < warnEvery || isAboutSilence(msg) && now.Sub(r.first) < restartTime {
+	if now.Sub(r.warned) < warnEvery || (isAboutSilence(msg) && now.Sub(r.first) < restartTime) {
 		return false
 	}
 	r.warned = now

@@ -47,7 +47,8 @@ func (n *Node) Voters() ([]string, error) {
 // it is false, an existing voter stays a voter (see Demote). Only the leader can change the configuration; on other
 // members, Admit, Demote and Remove return ErrNotLeader.
 func (n *Node) Admit(ctx context.Context, m Member) error {
-	id, addr := raft.ServerID(m.ID), raft.ServerAddress(m.Addr)
+	id := raft.ServerID(m.ID)
+	addr := raft.ServerAddress(m.Addr)
 	if m.Voter {
 		return n.await(ctx, func() raft.Future { return n.raft.AddVoter(id, addr, 0, enqueueTimeout) })
 	}

@@ -61,7 +61,8 @@ func (o *operations) begin(start func() raft.Future) (done <-chan error, ok bool
 func (o *operations) end() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.open--; o.open == 0 && o.closed {
+	o.open--
+	if o.open == 0 && o.closed {
 		close(o.idle)
 	}
 }
@@ -70,7 +71,8 @@ func (o *operations) end() {
 func (o *operations) close() {
 	o.mu.Lock()
 	if !o.closed {
-		if o.closed = true; o.open == 0 {
+		o.closed = true
+		if o.open == 0 {
 			close(o.idle)
 		}
 	}

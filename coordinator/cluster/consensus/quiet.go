@@ -94,7 +94,8 @@ func (q *quiet) note(id raft.ServerID, r *raft.AppendEntriesRequest, got *raft.A
 func (q *quiet) noteEntry(l *raft.Log) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.index, q.term = l.Index, l.Term
+	q.index = l.Index
+	q.term = l.Term
 	q.announce()
 }
 

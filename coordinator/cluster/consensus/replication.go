@@ -78,7 +78,8 @@ func (t *replication) AppendEntries(id raft.ServerID, target raft.ServerAddress,
 func limitBatch(entries []*raft.Log) []*raft.Log {
 	size := 0
 	for k, e := range entries {
-		if size += len(e.Data); size > maxBatchBytes && k > 0 {
+		size += len(e.Data)
+		if size > maxBatchBytes && k > 0 {
 			return entries[:k]
 		}
 	}
@@ -92,7 +93,8 @@ func (t *replication) record(id raft.ServerID, f acknowledgment) {
 	case old.term > f.term:
 		return
 	case old.term == f.term:
-		f.sent, f.match = max(f.sent, old.sent), max(f.match, old.match)
+		f.sent = max(f.sent, old.sent)
+		f.match = max(f.match, old.match)
 	}
 	t.followers[id] = f
 	if t.changed != nil {

@@ -37,7 +37,7 @@ func (n *Node) TransferLeadership(ctx context.Context, to string) error {
 	}
 	defer n.transferring.Store(false)
 	hasEnded := func() bool { return !n.IsLeader() || n.Term() != term }
-	err = n.pollTransfer(ctx, func() bool { return hasEnded() || n.proposals.Load() == 0 && n.hasWholeLog(to, term) })
+	err = n.pollTransfer(ctx, func() bool { return hasEnded() || (n.proposals.Load() == 0 && n.hasWholeLog(to, term)) })
 	if err == nil && !hasEnded() {
 		err = n.replication.TimeoutNow(raft.ServerID(to), raft.ServerAddress(all[k].Addr), &raft.TimeoutNowRequest{RPCHeader: n.header}, &raft.TimeoutNowResponse{})
 	}

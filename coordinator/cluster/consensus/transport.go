@@ -41,7 +41,8 @@ func NewTransportOver(l net.Listener, addr string, dial Dial, log *slog.Logger) 
 	if _, _, err := net.SplitHostPort(addr); err != nil {
 		return nil, fmt.Errorf("raft address: %w", err)
 	}
-	s, a := &streamLayer{Listener: l, dial: dial, advertised: hostPort(addr), log: log}, &addresses{}
+	s := &streamLayer{Listener: l, dial: dial, advertised: hostPort(addr), log: log}
+	a := &addresses{}
 	t := &transport{stream: s, addresses: a, quiet: newQuiet(), requests: make(chan raft.RPC, maxQueuedRequests), closed: make(chan struct{})}
 	t.NetworkTransport = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream: s, MaxPool: poolSize, Timeout: rpcTimeout, Logger: adaptLogger(log, nil), ServerAddressProvider: a,
@@ -123,7 +124,8 @@ type streamLayer struct {
 const refusalInterval = time.Minute
 
 func (s *streamLayer) logRefusal(from net.Addr, reason error) {
-	last, now := s.logged.Load(), time.Now().UnixNano()
+	last := s.logged.Load()
+	now := time.Now().UnixNano()
 	if now-last > int64(refusalInterval) && s.logged.CompareAndSwap(last, now) {
 		s.log.Warn("rejected a coordinator of another cluster", "address", from, "reason", reason)
 	}

@@ -51,7 +51,9 @@ func (m *Monitor) Track(name string, run func() error) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	delete(m.running, w)
-	w.ended, w.err, m.last[name] = time.Now(), err, w
+	m.last[name] = w
+	w.ended = time.Now()
+	w.err = err
 	return err
 }
 

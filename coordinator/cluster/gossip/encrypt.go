@@ -39,7 +39,8 @@ func (g *Gossip) shouldEncrypt(missing func() []string) bool {
 		if m.Name == g.conf.Name && m.Role == g.conf.Meta.Role {
 			continue
 		}
-		if others++; !m.Keys {
+		others++
+		if !m.Keys {
 			return false
 		}
 	}

@@ -132,20 +132,27 @@ func (g *Gossip) open(port int) error {
 	c := g.conf
 	conf := memberlist.DefaultLANConfig()
 	if c.Transport == nil {
-		conf.BindAddr, conf.BindPort, conf.AdvertisePort = c.Bind, port, port
+		conf.BindAddr = c.Bind
+		conf.BindPort = port
+		conf.AdvertisePort = port
 		if c.advertises() {
 			conf.AdvertiseAddr = g.advertised
 		}
 	}
-	conf.ProbeInterval, conf.ProbeTimeout = 500*time.Millisecond, 250*time.Millisecond
+	conf.ProbeInterval = 500 * time.Millisecond
+	conf.ProbeTimeout = 250 * time.Millisecond
 	conf.SuspicionMult = 2            // a member that does not respond is declared dead after about a second
 	conf.TCPTimeout = 2 * time.Second // a join tries its addresses in turn, and some may no longer exist
 	conf.EnableCompression = false    // messages are small
 	if c.Keys != nil {
-		conf.Keyring, conf.GossipVerifyIncoming, conf.GossipVerifyOutgoing = c.Keys.Ring(), !c.Plain, g.encrypts
+		conf.Keyring = c.Keys.Ring()
+		conf.GossipVerifyIncoming = !c.Plain
+		conf.GossipVerifyOutgoing = g.encrypts
 	}
-	conf.Name, conf.Transport = fullName(c.Meta.Role, c.Name), c.Transport
-	conf.Delegate, conf.Events = g.meta, eventDelegate{g}
+	conf.Name = fullName(c.Meta.Role, c.Name)
+	conf.Transport = c.Transport
+	conf.Delegate = g.meta
+	conf.Events = eventDelegate{g}
 	conf.LogOutput = g.lines
 	list, err := memberlist.Create(conf)
 	if err != nil {
@@ -213,7 +220,9 @@ func (g *Gossip) Find(role, name string) (found Member, ok bool) {
 	newest := ""
 	for full, m := range g.alive {
 		if m.Name == name && m.Role == role && full > newest {
-			newest, found, ok = full, m, true
+			newest = full
+			found = m
+			ok = true
 		}
 	}
 	return found, ok
@@ -289,7 +298,8 @@ func (e eventDelegate) NotifyUpdate(n *memberlist.Node) { e.notify(n, true) }
 func (e eventDelegate) notify(n *memberlist.Node, alive bool) {
 	m := memberOf(n)
 	e.g.mu.Lock()
-	if e.g.seen[n.Name] = alive; alive {
+	e.g.seen[n.Name] = alive
+	if alive {
 		e.g.alive[n.Name] = m
 	} else {
 		delete(e.g.alive, n.Name)

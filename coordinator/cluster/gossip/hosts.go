@@ -25,18 +25,21 @@ func (h *Hosts) Dialer(dial Dial) Dial {
 // Locate replaces the host name in addr, HOST:PORT, with the IP address of the live member that advertises
 // the name. If there is no such member, it returns addr unchanged, so that DNS resolves the name.
 func (h *Hosts) Locate(addr string) string {
-	g, name := h.gossip.Load(), hostOf(addr)
+	g := h.gossip.Load()
+	name := hostOf(addr)
 	if g == nil || name == "" || net.ParseIP(name) != nil {
 		return addr
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	located, newest := addr, ""
+	located := addr
+	newest := ""
 	for full, m := range g.alive {
 		// Prefer the newest process, because a node's previous process may not have been declared dead yet.
 		started := full[strings.LastIndex(full, "/")+1:]
 		if started > newest && strings.EqualFold(m.hostName(), name) {
-			located, newest = replaceHost(addr, name, hostOf(m.Addr)), started
+			located = replaceHost(addr, name, hostOf(m.Addr))
+			newest = started
 		}
 	}
 	return located
@@ -56,7 +59,8 @@ func (m Member) hostName() string {
 // get the IP address, so that peers need no DNS to reach those ports. The HTTP and Stream fields keep the name, because
 // other nodes store these addresses.
 func (meta Meta) withAddress(name, ip string) Meta {
-	meta.Raft, meta.Route = replaceHost(meta.Raft, name, ip), replaceHost(meta.Route, name, ip)
+	meta.Raft = replaceHost(meta.Raft, name, ip)
+	meta.Route = replaceHost(meta.Route, name, ip)
 	if meta.HTTP == "" {
 		meta.Host = name
 	}

@@ -32,7 +32,8 @@ func NewDisk(seed uint64) *Disk {
 func (d *Disk) Delay(minDelay, maxDelay time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.minDelay, d.maxDelay = minDelay, max(minDelay, maxDelay)
+	d.minDelay = minDelay
+	d.maxDelay = max(minDelay, maxDelay)
 }
 
 // Freeze blocks all new writes until Heal or CutPower.
@@ -56,7 +57,9 @@ func (d *Disk) CutPower() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	close(d.cut)
-	d.cut, d.thawed, d.err = make(chan struct{}), nil, errPowerCut
+	d.cut = make(chan struct{})
+	d.thawed = nil
+	d.err = errPowerCut
 }
 
 // Heal ends all faults and delays.
@@ -66,7 +69,8 @@ func (d *Disk) Heal() {
 	if d.thawed != nil {
 		close(d.thawed)
 	}
-	d.minDelay, d.maxDelay = 0, 0
+	d.minDelay = 0
+	d.maxDelay = 0
 	d.thawed = nil
 	d.err = nil
 }
@@ -74,12 +78,15 @@ func (d *Disk) Heal() {
 // Write blocks for the duration of one write. Write and Close implement diskwatch.Probe.
 func (d *Disk) Write() error {
 	d.mu.Lock()
-	wait, thawed, cut, err := d.minDelay, d.thawed, d.cut, d.err
+	wait := d.minDelay
+	thawed := d.thawed
+	cut := d.cut
+	err := d.err
 	if d.maxDelay > d.minDelay {
 		wait += time.Duration(d.rng.Int64N(int64(d.maxDelay - d.minDelay)))
 	}
 	d.mu.Unlock()
-	if err != nil || thawed == nil && wait == 0 {
+	if err != nil || (thawed == nil && wait == 0) {
 		return err
 	}
 	var synced <-chan time.Time

@@ -37,7 +37,9 @@ func (h *Host) findListener(ctx context.Context, addr string) (*listener, *Host,
 	}
 	for {
 		h.net.mu.Lock()
-		l, to, healed := h.net.listeners[addr], h.net.byIP[ip], h.net.healed
+		l := h.net.listeners[addr]
+		to := h.net.byIP[ip]
+		healed := h.net.healed
 		state := linkOpen
 		if to != nil {
 			state = h.net.links[sortedPair(h.Name, to.Name)]

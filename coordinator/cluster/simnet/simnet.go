@@ -74,7 +74,8 @@ func (n *Network) Host(name string) *Host {
 	h := n.hosts[name]
 	if h == nil {
 		h = &Host{net: n, Name: name, IP: fmt.Sprintf("10.0.%d.%d", len(n.hosts)/250, len(n.hosts)%250+1), port: 1000}
-		n.hosts[name], n.byIP[h.IP] = h, h
+		n.hosts[name] = h
+		n.byIP[h.IP] = h
 	}
 	return h
 }
@@ -153,7 +154,8 @@ func (n *Network) Drop(share float64) {
 func (n *Network) Delay(minDelay, maxDelay time.Duration) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.minDelay, n.maxDelay = minDelay, max(minDelay, maxDelay)
+	n.minDelay = minDelay
+	n.maxDelay = max(minDelay, maxDelay)
 }
 
 // drawDelivery randomly chooses a message's delay and whether it is lost. It also returns the state of the link. A
@@ -162,7 +164,7 @@ func (n *Network) drawDelivery(from, to string) (delay time.Duration, state link
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	state = n.links[sortedPair(from, to)]
-	lost = state != linkOpen || n.lossRate > 0 && n.rng.Float64() < n.lossRate
+	lost = state != linkOpen || (n.lossRate > 0 && n.rng.Float64() < n.lossRate)
 	return n.delay(), state, lost
 }
 

@@ -117,7 +117,7 @@ func (c *conn) await(changed <-chan struct{}, until time.Time) error {
 
 // earlierTime returns the earlier of two times, ignoring a zero time.
 func earlierTime(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
+	if a.IsZero() || (!b.IsZero() && b.Before(a)) {
 		return b
 	}
 	return a
@@ -193,7 +193,8 @@ func (c *conn) Write(p []byte) (int, error) {
 			return sent, os.ErrDeadlineExceeded
 		}
 		n, err := c.out.write(p[sent:], delay)
-		if sent += n; err != nil {
+		sent += n
+		if err != nil {
 			return sent, err
 		}
 		if n == 0 {
@@ -215,7 +216,8 @@ func (q *pipe) write(p []byte, delay time.Duration) (n int, err error) {
 	case q.readClosed:
 		return 0, ErrReset
 	}
-	if n = min(len(p), pipeSize-q.size); n == 0 {
+	n = min(len(p), pipeSize-q.size)
+	if n == 0 {
 		return 0, nil
 	}
 	at := time.Now().Add(delay)

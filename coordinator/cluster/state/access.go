@@ -51,7 +51,7 @@ func (t *tx) putAuthority(c wire.PutAuthority) (string, *wire.Error) {
 		newest = all[len(all)-1].ID
 	}
 	a := c.Authority
-	if newest != c.After || a.ID == "" || len(all) > 0 && a.Since <= all[len(all)-1].Since {
+	if newest != c.After || a.ID == "" || (len(all) > 0 && a.Since <= all[len(all)-1].Since) {
 		return "", refuseWith(wire.CodeConflict, "the cluster has another authority by now")
 	}
 	for _, old := range all {

@@ -54,7 +54,9 @@ func markNotified(a *wire.Alert, receiver string, at int64) {
 func (t *tx) putAlert(a wire.Alert) {
 	old := t.alert(a.ID)
 	if old == nil {
-		a.By, a.Note, a.CreateIndex = "", "", t.index
+		a.By = ""
+		a.Note = ""
+		a.CreateIndex = t.index
 		t.setAlert(a, func(*wire.Alert) {})
 		return
 	}
@@ -97,7 +99,11 @@ func (t *tx) ackAlert(c wire.AckAlert) (string, *wire.Error) {
 	case a.Status == wire.AlertAcknowledged && a.By == c.By && a.Note == c.Note:
 		return "", refuseWith(wire.CodeConflict, "alert %s is acknowledged by %s already", a.ID, a.By)
 	}
-	t.setAlert(*a, func(a *wire.Alert) { a.Status, a.By, a.Note = wire.AlertAcknowledged, c.By, c.Note })
+	t.setAlert(*a, func(a *wire.Alert) {
+		a.Status = wire.AlertAcknowledged
+		a.By = c.By
+		a.Note = c.Note
+	})
 	return a.ID, nil
 }
 
@@ -112,14 +118,16 @@ func (t *tx) putSilence(c wire.PutSilence) (string, *wire.Error) {
 		return "", refuseWith(wire.CodeConflict, "silence %s exists", s.ID)
 	case old != nil:
 		ended := *old
-		ended.Until, ended.ModifyIndex = min(old.Until, s.Until), t.index
+		ended.Until = min(old.Until, s.Until)
+		ended.ModifyIndex = t.index
 		t.put(tableSilences, &ended)
 	case s.Until <= t.now:
 		return "", refuseWith(wire.CodeNotFound, "no silence %s", s.ID)
 	case s.Reason == "":
 		return "", refuseWith(wire.CodeInvalid, "a silence needs a reason")
 	default:
-		s.CreateIndex, s.ModifyIndex = t.index, t.index
+		s.CreateIndex = t.index
+		s.ModifyIndex = t.index
 		t.put(tableSilences, &s)
 	}
 	t.dropSilences()

@@ -47,7 +47,9 @@ func (t *tx) appendAttempts(c wire.AppendAttempts) (string, *wire.Error) {
 			return "", refuseWith(wire.CodeInvalid, "attempts[%d]: an id, a student and a skill are needed", k)
 		}
 	}
-	l, salts, rest := attemptLog(t.Txn), forgottenSalts(t.Txn), c.Attempts
+	l := attemptLog(t.Txn)
+	salts := forgottenSalts(t.Txn)
+	rest := c.Attempts
 	for k, n := range c.Requests {
 		if n < 0 || n > len(rest) {
 			return "", refuseWith(wire.CodeInvalid, "requests of more than %d attempts", len(c.Attempts))
@@ -69,11 +71,12 @@ func (t *tx) appendAttempts(c wire.AppendAttempts) (string, *wire.Error) {
 // appendRequest appends the attempts of one request, skipping duplicates and erased students.
 func (t *tx) appendRequest(l *wire.AttemptLog, salts [][]byte, request []wire.Attempt, after int64) {
 	for _, a := range request {
-		if _, logged := findAttempt(t.Txn, a.Student, a.Key()); logged && a.Corrects == 0 || isForgotten(t.Txn, salts, a.Student) {
+		if _, logged := findAttempt(t.Txn, a.Student, a.Key()); (logged && a.Corrects == 0) || isForgotten(t.Txn, salts, a.Student) {
 			continue
 		}
 		l.Last++
-		if a.Seq = l.Last; a.Time == 0 {
+		a.Seq = l.Last
+		if a.Time == 0 {
 			a.Time = t.assignTime(l, after)
 			after = max(after, a.Time)
 		}
@@ -99,7 +102,8 @@ const maxClockLag = 60_000_000
 func (t *tx) assignTime(l *wire.AttemptLog, after int64) int64 {
 	now := t.now * 1000
 	if l.Time > now+maxClockLag && t.level() >= wire.LevelClockRecovery {
-		l.Ahead, l.Time = max(l.Ahead, l.Time), 0
+		l.Ahead = max(l.Ahead, l.Time)
+		l.Time = 0
 	}
 	l.Time = max(now, l.Time+1)
 	if l.Ahead < l.Time || after < l.Time {
@@ -142,7 +146,8 @@ func findAttempt(txn *memdb.Txn, student, key string) (wire.AttemptPosition, boo
 // sealAttempts replaces the oldest attempts in the tail with a segment, whose blob now holds them. Segments must be
 // contiguous.
 func (t *tx) sealAttempts(c wire.SealAttempts) (string, *wire.Error) {
-	s, l := c.Segment, attemptLog(t.Txn)
+	s := c.Segment
+	l := attemptLog(t.Txn)
 	switch {
 	case s.First != l.Sealed+1:
 		return "", refuseWith(wire.CodeConflict, "the log is sealed up to %d: a segment from %d does not follow", l.Sealed, s.First)
@@ -159,10 +164,13 @@ func (t *tx) sealAttempts(c wire.SealAttempts) (string, *wire.Error) {
 	}
 	t.noteSpellings(s.First, sealed)
 	l.Known = t.rememberSealed(sealed)
-	if l.Sealed, l.Oldest = s.Last, 0; l.Sealed < l.Last {
+	l.Sealed = s.Last
+	l.Oldest = 0
+	if l.Sealed < l.Last {
 		l.Oldest = firstRecord[attempt](t.Txn, tableAttempts, "id", s.Last+1).Come
 	}
-	s.CreateIndex, s.ModifyIndex = t.index, t.index
+	s.CreateIndex = t.index
+	s.ModifyIndex = t.index
 	t.put(tableSegments, &s)
 	t.put(tableLog, &l)
 	return "", nil

@@ -70,7 +70,8 @@ func (t *tx) rememberSealed(sealed []*attempt) int {
 		last = &block{First: sealed[0].Seq}
 	}
 	t.put(tableKnown, last.withAttempts(sealed))
-	blocks, count := listRecords[block](nil, t.Txn, tableKnown, "id"), 0
+	blocks := listRecords[block](nil, t.Txn, tableKnown, "id")
+	count := 0
 	for _, b := range blocks {
 		count += b.Count
 	}
@@ -91,7 +92,8 @@ func (t *tx) dropKnown(first, last uint64) (dropped int) {
 		kept := &block{First: b.First}
 		for k := range b.Count {
 			if seq := b.First + uint64(binary.BigEndian.Uint32(b.entry(k)[digestSize:])); seq < first || seq > last {
-				kept.Count, kept.Entries = kept.Count+1, append(kept.Entries, b.entry(k)...)
+				kept.Count = kept.Count + 1
+				kept.Entries = append(kept.Entries, b.entry(k)...)
 			}
 		}
 		if kept.Count < b.Count {

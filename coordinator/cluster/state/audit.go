@@ -31,13 +31,14 @@ func (t *tx) putAudit(c wire.PutAudit) (string, *wire.Error) {
 		next = *old
 	}
 	switch {
-	case c.After != next.Head.Seq || !c.Lost && c.Head.Seq <= next.Head.Seq:
+	case c.After != next.Head.Seq || (!c.Lost && c.Head.Seq <= next.Head.Seq):
 		return "", refuseWith(wire.CodeConflict, "the audit trail of %s reaches line %d already", c.Coordinator, next.Head.Seq)
 	case c.Lost && next.Head.Seq > 0:
 		next.Lost = append(slices.Clone(next.Lost), next.Head)
 		next.Lost = next.Lost[max(0, len(next.Lost)-keepLostHeads):]
 	}
-	next.Head, next.ModifyIndex = *c.Head, t.index
+	next.Head = *c.Head
+	next.ModifyIndex = t.index
 	t.put(tableAudit, &next)
 	return c.Coordinator, nil
 }
@@ -49,7 +50,8 @@ func (t *tx) noteRemovedLines(c wire.PutAudit) (string, *wire.Error) {
 		return "", refuseWith(wire.CodeConflict, "the cluster does not know line %d of the audit trail of %s", c.Removed.Seq, c.Coordinator)
 	}
 	next := *old
-	next.Removed, next.ModifyIndex = c.Removed, t.index
+	next.Removed = c.Removed
+	next.ModifyIndex = t.index
 	t.put(tableAudit, &next)
 	return c.Coordinator, nil
 }

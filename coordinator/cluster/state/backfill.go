@@ -29,9 +29,16 @@ func (t *tx) putBackfill(c wire.PutBackfill) (string, *wire.Error) {
 		return "", refuseWith(wire.CodeInvalid, "a backfill needs a firing and at least one run at a time")
 	}
 	b.ID = fmt.Sprintf("%s-b%d", s.Name, s.Made+1)
-	b.Active, b.Started, b.Done, b.Failed = nil, 0, 0, 0
-	b.Status, b.Reason, b.Created, b.Ended = wire.Running, "", t.now, 0
-	b.CreateIndex, b.ModifyIndex = t.index, t.index
+	b.Active = nil
+	b.Started = 0
+	b.Done = 0
+	b.Failed = 0
+	b.Status = wire.Running
+	b.Reason = ""
+	b.Created = t.now
+	b.Ended = 0
+	b.CreateIndex = t.index
+	b.ModifyIndex = t.index
 	t.put(tableBackfills, &b)
 	t.setSchedule(*s, func(s *wire.Schedule) { s.Made++ })
 	return b.ID, nil
@@ -59,7 +66,9 @@ func (t *tx) stopBackfill(c wire.StopBackfill) (string, *wire.Error) {
 	}
 	t.setBackfill(*b, func(b *wire.Backfill) {
 		t.countEndedRuns(b)
-		b.Status, b.Reason, b.Ended = wire.Stopped, reason, t.now
+		b.Status = wire.Stopped
+		b.Reason = reason
+		b.Ended = t.now
 	})
 	return b.ID, nil
 }
@@ -77,7 +86,8 @@ func (t *tx) countEndedRuns(b *wire.Backfill) {
 		default:
 			// Do not copy the job's failure reason. It may quote student data, and an erasure redacts it only in the
 			// job.
-			if b.Failed++; b.Reason == "" && t.level() >= wire.LevelBackfillCauses {
+			b.Failed++
+			if b.Reason == "" && t.level() >= wire.LevelBackfillCauses {
 				b.Reason = "see cohort job status " + id
 			}
 		}
@@ -138,11 +148,17 @@ func (t *tx) concludeBackfill(b *wire.Backfill) {
 	}
 	switch {
 	case Halted(b):
-		b.Status, b.Reason, b.Ended = wire.Failed, "a run failed, and stop_on_failure is set"+cause, t.now
+		b.Status = wire.Failed
+		b.Reason = "a run failed, and stop_on_failure is set" + cause
+		b.Ended = t.now
 	case b.Next != 0 || len(b.Active) > 0:
 	case b.Failed > 0:
-		b.Status, b.Reason, b.Ended = wire.Failed, fmt.Sprintf("%d of %d runs failed%s", b.Failed, b.Total, cause), t.now
+		b.Status = wire.Failed
+		b.Reason = fmt.Sprintf("%d of %d runs failed%s", b.Failed, b.Total, cause)
+		b.Ended = t.now
 	default:
-		b.Status, b.Reason, b.Ended = wire.Done, "", t.now
+		b.Status = wire.Done
+		b.Reason = ""
+		b.Ended = t.now
 	}
 }

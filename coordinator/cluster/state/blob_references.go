@@ -33,7 +33,8 @@ func (v *View) References() []Reference {
 	for _, d := range v.Datasets(nil) {
 		r.addStandalone(d.ID, stagekind.ContentDataset, "dataset %s (%s)", d.ID, d.Name)
 	}
-	makers, byName := map[string]stagekind.Kind{}, contentByName()
+	makers := map[string]stagekind.Kind{}
+	byName := contentByName()
 	for s := range eachRecord[wire.Stage](v, tableStages, "id") {
 		for _, name := range slices.Sorted(maps.Keys(s.Outputs)) {
 			makers[s.Outputs[name]] = s.Kind
@@ -75,7 +76,8 @@ func (r *references) add(hash string, c stagekind.Content, format string, args .
 
 func (r *references) addStandalone(hash string, c stagekind.Content, format string, args ...any) {
 	n := len(r.all)
-	if r.add(hash, c, format, args...); len(r.all) > n {
+	r.add(hash, c, format, args...)
+	if len(r.all) > n {
 		r.all[n].Standalone = true
 	}
 }

@@ -22,12 +22,15 @@ type results struct {
 
 func (r *results) record(index uint64, result string) {
 	if r.other == nil {
-		r.first, r.other = index, map[uint64]string{}
+		r.first = index
+		r.other = map[uint64]string{}
 	}
-	if r.last = index; result == ResultOK {
+	r.last = index
+	if result == ResultOK {
 		return
 	}
-	r.other[index], r.order = result, append(r.order, index)
+	r.other[index] = result
+	r.order = append(r.order, index)
 	if len(r.order) > keepResults {
 		r.first = r.order[0] + 1
 		delete(r.other, r.order[0])

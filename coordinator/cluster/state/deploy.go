@@ -21,7 +21,8 @@ func (t *tx) deployment(model string) *wire.Deployment {
 func (t *tx) setDeployment(d wire.Deployment, change func(*wire.Deployment)) {
 	before := d.Routes
 	d.Routes = slices.Clone(d.Routes)
-	if d.Jobs = maps.Clone(d.Jobs); d.Jobs == nil {
+	d.Jobs = maps.Clone(d.Jobs)
+	if d.Jobs == nil {
 		d.Jobs = map[int]string{}
 	}
 	change(&d)
@@ -62,7 +63,8 @@ func versionWithAllTraffic(routes []wire.Route) int {
 
 // normalizeRoutes sorts routes by version and drops routes with 0%. It returns an error unless the routes sum to 100%.
 func normalizeRoutes(routes []wire.Route) ([]wire.Route, *wire.Error) {
-	normalized, sum := []wire.Route{}, 0
+	normalized := []wire.Route{}
+	sum := 0
 	for _, r := range routes {
 		if r.Percent < 0 || r.Percent > 100 {
 			return nil, refuseWith(wire.CodeInvalid, "version %d is to have %d %% of the traffic; want 0 to 100", r.Version, r.Percent)
@@ -70,7 +72,8 @@ func normalizeRoutes(routes []wire.Route) ([]wire.Route, *wire.Error) {
 		if slices.ContainsFunc(normalized, func(s wire.Route) bool { return s.Version == r.Version }) {
 			return nil, refuseWith(wire.CodeInvalid, "version %d is routed twice", r.Version)
 		}
-		if sum += r.Percent; r.Percent > 0 {
+		sum += r.Percent
+		if r.Percent > 0 {
 			normalized = append(normalized, r)
 		}
 	}

@@ -34,7 +34,8 @@ func (t *tx) moveReplica(c wire.MoveReplica) (string, *wire.Error) {
 	next := wire.Task{
 		ID: TaskID(k.Job, k.Stage, index), Job: k.Job, Stage: k.Stage, Index: index, Status: wire.Pending, Replaces: k.ID,
 	}
-	next.CreateIndex, next.ModifyIndex = t.index, t.index
+	next.CreateIndex = t.index
+	next.ModifyIndex = t.index
 	t.put(tableTasks, &next)
 	place := wire.Placement{Task: next.ID, Node: c.Node, Session: c.Session, Granted: c.Granted}
 	return next.ID, t.assignTask(place, false)

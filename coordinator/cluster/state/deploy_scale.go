@@ -35,7 +35,8 @@ func (t *tx) changeSpec(d *wire.Deployment, version int, spec jobfile.DeploySpec
 			continue
 		}
 		next := wire.Task{ID: TaskID(job, ServeStage, index), Job: job, Stage: ServeStage, Index: index, Status: wire.Pending}
-		next.CreateIndex, next.ModifyIndex = t.index, t.index
+		next.CreateIndex = t.index
+		next.ModifyIndex = t.index
 		t.put(tableTasks, &next)
 		wanted = append(wanted, &next)
 	}

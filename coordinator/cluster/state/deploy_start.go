@@ -19,7 +19,8 @@ func (t *tx) startDeployment(c wire.StartDeployment) (string, *wire.Error) {
 		return "", err
 	case deployed:
 		t.changeSpec(d, c.Version, c.Spec)
-		if d = t.deployment(c.Model); t.makesDefault(c) {
+		d = t.deployment(c.Model)
+		if t.makesDefault(c) {
 			t.setDeployment(*d, func(d *wire.Deployment) { d.DefaultIndex = t.index })
 		}
 		return c.Model, nil
@@ -41,7 +42,10 @@ func (t *tx) startDeployment(c wire.StartDeployment) (string, *wire.Error) {
 		d.Spec = c.Spec
 		d.Auto = c.Auto
 		d.Started = t.now
-		d.Reason, d.Forced, d.ForcedBy, d.Undone = fmt.Sprintf("waits for replicas of version %d", c.Version), "", "", false
+		d.Reason = fmt.Sprintf("waits for replicas of version %d", c.Version)
+		d.Forced = ""
+		d.ForcedBy = ""
+		d.Undone = false
 		if d.Previous == c.Version {
 			d.Previous = 0 // the incoming version cannot also be the rollback target
 		}
@@ -51,8 +55,10 @@ func (t *tx) startDeployment(c wire.StartDeployment) (string, *wire.Error) {
 		if c.Force && t.level() >= wire.LevelForcedBy {
 			d.ForcedBy = t.actor
 		}
-		if d.Returning = ""; c.Rollback {
-			d.Returning, d.ForcedBy = rollbackReason(wire.MoveTraffic{Reason: c.Reason}), t.actor
+		d.Returning = ""
+		if c.Rollback {
+			d.Returning = rollbackReason(wire.MoveTraffic{Reason: c.Reason})
+			d.ForcedBy = t.actor
 		}
 		if t.makesDefault(c) {
 			d.DefaultIndex = t.index
@@ -82,11 +88,12 @@ func (t *tx) checkStart(c wire.StartDeployment) (d *wire.Deployment, deployed bo
 	case d == nil:
 		d = &wire.Deployment{Model: c.Model}
 	default:
-		if d, err = t.checkDeployment(c.Model, c.CheckIndex); err != nil {
+		d, err = t.checkDeployment(c.Model, c.CheckIndex)
+		if err != nil {
 			return nil, false, err
 		}
 	}
-	if d.Next == c.Version || d.Next == 0 && versionWithAllTraffic(d.Routes) == c.Version {
+	if d.Next == c.Version || (d.Next == 0 && versionWithAllTraffic(d.Routes) == c.Version) {
 		return d, true, nil
 	}
 	if d.Next != 0 {

@@ -38,13 +38,17 @@ func (t *tx) stopAllVersions(d *wire.Deployment, reason string) {
 		t.endReplicas(d.Jobs[version], reason)
 	}
 	t.setDeployment(*d, func(d *wire.Deployment) {
-		d.Status, d.Reason, d.Moved, d.Undone = wire.Ended, reason, t.now, false
+		d.Status = wire.Ended
+		d.Reason = reason
+		d.Moved = t.now
+		d.Undone = false
 		d.Routes = nil
 		d.Jobs = map[int]string{}
 		d.Next = 0
 		d.Previous = 0
 		d.Forced = ""
 		d.ForcedBy = ""
-		d.TrafficIndex, d.DefaultIndex = 0, 0
+		d.TrafficIndex = 0
+		d.DefaultIndex = 0
 	})
 }

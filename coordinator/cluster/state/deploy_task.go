@@ -11,7 +11,8 @@ import (
 // and cause from the task.
 func (t *tx) failReplica(k *wire.Task, s *wire.Stage, c wire.TaskResult) {
 	if c.Error == "" {
-		c.Error, c.Cause = "the replica ended by itself", wire.CauseTask
+		c.Error = "the replica ended by itself"
+		c.Cause = wire.CauseTask
 	}
 	t.returnToPending(k, s, c.Cause, c.Error)
 	left := t.task(k.ID)
@@ -20,7 +21,8 @@ func (t *tx) failReplica(k *wire.Task, s *wire.Stage, c wire.TaskResult) {
 	}
 	t.setTask(*left, func(k *wire.Task) {
 		k.Failures++
-		k.Error, k.Cause = c.Error, c.Cause
+		k.Error = c.Error
+		k.Cause = c.Cause
 		k.Pause = t.now + backoff(k.Failures)
 		k.Reason = fmt.Sprintf("failed %d times, tried again after a pause: %s", k.Failures, c.Error)
 	})

@@ -52,12 +52,14 @@ type trafficMove struct {
 // checkTraffic returns the changes that a command would make, or the reason to reject it. It only reads, so the leader
 // can call it before proposing the command.
 func (t *tx) checkTraffic(c wire.MoveTraffic) (m trafficMove, err *wire.Error) {
-	if m.from, err = t.checkDeployment(c.Model, c.CheckIndex); err != nil {
+	m.from, err = t.checkDeployment(c.Model, c.CheckIndex)
+	if err != nil {
 		return m, err
 	}
 	m.routes = c.Routes
 	if c.Rollback {
-		if m.routes, err = rollbackRoutes(m.from); err != nil {
+		m.routes, err = rollbackRoutes(m.from)
+		if err != nil {
 			return m, err
 		}
 		if m.routes == nil {
@@ -65,7 +67,8 @@ func (t *tx) checkTraffic(c wire.MoveTraffic) (m trafficMove, err *wire.Error) {
 			return m, nil
 		}
 	}
-	if m.routes, err = normalizeRoutes(m.routes); err != nil {
+	m.routes, err = normalizeRoutes(m.routes)
+	if err != nil {
 		return m, err
 	}
 	if err := t.checkRoutes(m.from, m.routes); err != nil {
@@ -129,7 +132,9 @@ func (t *tx) promotionOf(d *wire.Deployment, version int, c wire.MoveTraffic) (*
 		Force: c.Force, Admin: c.Admin, Reason: c.Reason,
 	}
 	if d.Forced != "" && version == d.Next {
-		p.Force, p.Admin, p.Reason = true, true, d.Forced // an admin forced the rollout when it started
+		p.Force = true
+		p.Admin = true
+		p.Reason = d.Forced // an admin forced the rollout when it started
 	}
 	if c.Rollback {
 		if !slices.Contains(t.replayHistory(d.Model).Past, version) {
@@ -148,10 +153,14 @@ func (t *tx) storeRoutes(m trafficMove, c wire.MoveTraffic) {
 		if len(d.Routes) == 0 && t.level() >= wire.LevelDefaultModel {
 			d.TrafficIndex = t.index
 		}
-		d.Routes, d.Moved, d.Undone = m.routes, t.now, c.Auto && c.Rollback && d.Returning == ""
+		d.Routes = m.routes
+		d.Moved = t.now
+		d.Undone = c.Auto && c.Rollback && d.Returning == ""
 		all := versionWithAllTraffic(m.routes)
 		if all == 0 {
-			d.Status, d.Reason, d.Returning = wire.Shifting, c.Reason, ""
+			d.Status = wire.Shifting
+			d.Reason = c.Reason
+			d.Returning = ""
 			d.Auto = d.Auto && c.Auto // once a user splits the traffic manually, the leader no longer moves it
 			for _, r := range m.routes {
 				if r.Version != before {
@@ -160,15 +169,20 @@ func (t *tx) storeRoutes(m trafficMove, c wire.MoveTraffic) {
 			}
 			return
 		}
-		d.Status, d.Reason = wire.Live, c.Reason
+		d.Status = wire.Live
+		d.Reason = c.Reason
 		if before != 0 && before != all {
 			d.Previous = before
 		}
 		if c.Rollback {
-			d.Status, d.Reason = wire.RolledBack, rollbackReason(c)
+			d.Status = wire.RolledBack
+			d.Reason = rollbackReason(c)
 			d.Previous = 0 // a second rollback must not undo the first
 		}
-		d.Next, d.Forced, d.ForcedBy, d.Returning = 0, "", "", ""
+		d.Next = 0
+		d.Forced = ""
+		d.ForcedBy = ""
+		d.Returning = ""
 	})
 }
 
@@ -198,7 +212,8 @@ func (t *tx) dropVersion(d *wire.Deployment, version int, status wire.Deployment
 		d.Reason = fmt.Sprintf("version %d: %s", version, reason)
 		d.Returning = ""
 		if len(d.Routes) == 0 {
-			d.Status, d.DefaultIndex = wire.Ended, 0
+			d.Status = wire.Ended
+			d.DefaultIndex = 0
 		}
 	})
 }

@@ -65,7 +65,8 @@ func DeploymentView(v *View, w *Watch, d *wire.Deployment) wire.DeploymentView {
 		all := v.Tasks(w, d.Jobs[version], ServeStage)
 		tasks := WantedReplicas(all)
 		row := wire.DeployedVersion{Version: version, Job: d.Jobs[version], Percent: d.Share(version), Wanted: len(tasks), Addrs: readyAddrs(all)}
-		if row.Ready = len(readyAddrs(tasks)); len(row.Addrs) == 0 {
+		row.Ready = len(readyAddrs(tasks))
+		if len(row.Addrs) == 0 {
 			row.Addrs = []string{}
 		}
 		row.Reason = unreadyReason(v, w, d.Jobs[version], tasks)

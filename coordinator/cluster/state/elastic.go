@@ -21,12 +21,14 @@ func (t *tx) formRound(c wire.FormRound) (string, *wire.Error) {
 	if t.level() >= wire.LevelLinkChecks {
 		r.Witnesses = c.Witnesses
 	}
-	r.CreateIndex, r.ModifyIndex = t.index, t.index
+	r.CreateIndex = t.index
+	r.ModifyIndex = t.index
 	if s.Checkpoint != nil {
 		r.Checkpoints = append([]wire.Checkpoint{*s.Checkpoint}, s.Earlier...)
 	}
 	if before := firstRecord[wire.Round](t.Txn, tableRounds, "id", s.Job, s.Name); before != nil && before.Number == c.After {
-		r.Count, r.Losses = before.Count+1, before.Losses+c.Lost
+		r.Count = before.Count + 1
+		r.Losses = before.Losses + c.Lost
 	}
 	for _, m := range c.Members {
 		k, refused := t.checkToken(m.Task, m.Token)
@@ -110,7 +112,8 @@ func (t *tx) deleteCheckpoints(s *wire.Stage) {
 	if s.Checkpoint != nil {
 		t.garbage = append(t.garbage, s.Checkpoint.Hash)
 	}
-	s.Checkpoint, s.Earlier = nil, nil
+	s.Checkpoint = nil
+	s.Earlier = nil
 }
 
 // completeElastic marks all tasks of an elastic stage as done. It is called when the first task finishes, because all
@@ -118,7 +121,11 @@ func (t *tx) deleteCheckpoints(s *wire.Stage) {
 func (t *tx) completeElastic(s *wire.Stage) {
 	for _, k := range t.tasks(s.Job, s.Name) {
 		if k.Status != wire.Done {
-			t.setTask(*k, func(k *wire.Task) { k.Status, k.Reason, k.Token = wire.Done, "", 0 })
+			t.setTask(*k, func(k *wire.Task) {
+				k.Status = wire.Done
+				k.Reason = ""
+				k.Token = 0
+			})
 		}
 	}
 	t.setStage(*s, t.deleteCheckpoints)

@@ -31,7 +31,8 @@ func (t *tx) erase(c wire.Erase) (string, *wire.Error) {
 		if old == nil || old.Last != s.Last || s.Hash == "" {
 			return "", refuseWith(wire.CodeConflict, "the attempt log has no segment from %d to %d", s.First, s.Last)
 		}
-		s.CreateIndex, s.ModifyIndex = old.CreateIndex, t.index
+		s.CreateIndex = old.CreateIndex
+		s.ModifyIndex = t.index
 		t.put(tableSegments, &s)
 		t.restartQuestions(s.Last)
 	}
@@ -61,9 +62,11 @@ func (t *tx) erase(c wire.Erase) (string, *wire.Error) {
 		t.put(tableErased, &erasedFile{hash, t.index})
 	}
 	for _, id := range c.Students {
-		if f := firstRecord[wire.ForgottenStudent](t.Txn, tableForgotten, "id", id); f != nil && (f.Erased == 0 || c.Redactions != nil && !f.Redacted) {
+		if f := firstRecord[wire.ForgottenStudent](t.Txn, tableForgotten, "id", id); f != nil && (f.Erased == 0 || (c.Redactions != nil && !f.Redacted)) {
 			done := *f
-			done.Erased, done.Redacted, done.ModifyIndex = cmp.Or(f.Erased, t.now), c.Redactions != nil, t.index
+			done.Erased = cmp.Or(f.Erased, t.now)
+			done.Redacted = c.Redactions != nil
+			done.ModifyIndex = t.index
 			t.put(tableForgotten, &done)
 		}
 	}

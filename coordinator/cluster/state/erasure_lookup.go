@@ -92,7 +92,8 @@ func (t *tx) subtractedSums(all []wire.SubtractedSums) (records []*wire.Question
 		}
 		next := *had
 		if s.Blob != had.Blob {
-			next.Blob, next.Bases = s.Blob, "" // the new blob is self-contained, and the old base blobs still include the student
+			next.Blob = s.Blob
+			next.Bases = "" // the new blob is self-contained, and the old base blobs still include the student
 		}
 		next.ModifyIndex = t.index
 		records = append(records, &next)

@@ -15,13 +15,15 @@ func (t *tx) redact(r *wire.Redactions) {
 	}
 	for _, s := range r.Stages {
 		editRecord(t, tableStages, func(old *wire.Stage) bool {
-			old.Reason, old.Result = s.Reason, s.Result
+			old.Reason = s.Reason
+			old.Result = s.Result
 			return old.Meta == s.Meta
 		}, s.Job, s.Name)
 	}
 	for _, k := range r.Tasks {
 		editRecord(t, tableTasks, func(old *wire.Task) bool {
-			old.Reason, old.Error = k.Reason, k.Error
+			old.Reason = k.Reason
+			old.Error = k.Error
 			return old.Meta == k.Meta
 		}, k.ID)
 	}
@@ -62,7 +64,8 @@ func (t *tx) replacePlans(replaced map[string]string) {
 			continue
 		}
 		s := *old
-		if s.Plan = replaced[old.Plan]; s.Key != "" {
+		s.Plan = replaced[old.Plan]
+		if s.Key != "" {
 			_, keyed := t.resolver(s.Job).resolve(&s)
 			s.Key = resultKey(&s, keyed)
 		}

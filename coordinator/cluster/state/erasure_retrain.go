@@ -59,7 +59,8 @@ func addLearnedFrom(r *wire.RemainingData, students []string) *wire.RemainingDat
 // putErasures stores erasure certificates.
 func (t *tx) putErasures(c wire.PutErasures) (string, *wire.Error) {
 	for _, e := range c.Erasures {
-		e.CreateIndex, e.ModifyIndex = t.index, t.index
+		e.CreateIndex = t.index
+		e.ModifyIndex = t.index
 		t.put(tableErasures, &e)
 	}
 	return "", nil

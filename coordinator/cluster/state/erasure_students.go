@@ -24,7 +24,10 @@ func (t *tx) forgetStudents(c wire.ForgetStudents) (string, *wire.Error) {
 		if firstRecord[wire.ForgottenStudent](t.Txn, tableForgotten, "id", s.ID) != nil {
 			continue
 		}
-		s.Erased, s.Redacted, s.CreateIndex, s.ModifyIndex = 0, false, t.index, t.index
+		s.Erased = 0
+		s.Redacted = false
+		s.CreateIndex = t.index
+		s.ModifyIndex = t.index
 		t.put(tableForgotten, &s)
 		added = append(added, &s)
 	}
@@ -38,7 +41,8 @@ func (t *tx) forgetStudents(c wire.ForgetStudents) (string, *wire.Error) {
 
 // emptyTail empties the students' attempts in the tail of the log. The attempts keep their log positions.
 func (t *tx) emptyTail(students []*wire.ForgottenStudent) {
-	set, seen := wire.NewForgottenSet(students), map[string]bool{}
+	set := wire.NewForgottenSet(students)
+	seen := map[string]bool{}
 	for _, a := range listRecords[attempt](nil, t.Txn, tableAttempts, "id") {
 		forgotten, ok := seen[a.Student]
 		if !ok {
@@ -83,7 +87,8 @@ func (t *tx) noteCleanedDisk(c wire.CleanedDisk) (string, *wire.Error) {
 	if old != nil && old.Through >= c.Through {
 		return "", nil
 	}
-	c.CreateIndex, c.ModifyIndex = t.index, t.index
+	c.CreateIndex = t.index
+	c.ModifyIndex = t.index
 	t.put(tableCleaned, &c)
 	return "", nil
 }

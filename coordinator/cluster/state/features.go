@@ -12,9 +12,12 @@ import (
 // newest set again.
 func (t *tx) putFeatures(f wire.FeatureSet, job string) {
 	f.Job = job
-	f.CreateIndex, f.ModifyIndex, f.Created = t.index, t.index, t.now
+	f.CreateIndex = t.index
+	f.ModifyIndex = t.index
+	f.Created = t.now
 	if old := firstRecord[wire.FeatureSet](t.Txn, tableFeatures, "id", f.Name, f.ID); old != nil {
-		f.CreateIndex, f.Created = old.CreateIndex, old.Created
+		f.CreateIndex = old.CreateIndex
+		f.Created = old.Created
 	}
 	t.put(tableFeatures, &f)
 }

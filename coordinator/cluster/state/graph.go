@@ -32,8 +32,12 @@ func (t *tx) putStages(job string, stages []wire.Stage) *wire.Error {
 				s.Waits++
 			}
 		}
-		s.Job, s.Order = job, order+k+1
-		s.Key, s.Plan, s.Reused, s.Resolved = "", "", "", nil
+		s.Job = job
+		s.Order = order + k + 1
+		s.Key = ""
+		s.Plan = ""
+		s.Reused = ""
+		s.Resolved = nil
 		s.Code = t.codeVersion(&s)
 		s.CreateIndex = t.index
 		t.resetStage(&s, nil)
@@ -64,9 +68,16 @@ func (t *tx) resetStage(s *wire.Stage, from *wire.Checkpoint) {
 		t.deleteCheckpoints(s)
 		t.deleteEpochs(s)
 	}
-	s.Status, s.Reason = wire.Pending, ""
-	s.Outputs, s.Result, s.Round, s.Checkpoint = nil, nil, 0, from
-	s.Started, s.Ended, s.Cause, s.Limit = 0, 0, wire.CauseNone, 0
+	s.Status = wire.Pending
+	s.Reason = ""
+	s.Outputs = nil
+	s.Result = nil
+	s.Round = 0
+	s.Checkpoint = from
+	s.Started = 0
+	s.Ended = 0
+	s.Cause = wire.CauseNone
+	s.Limit = 0
 	s.ModifyIndex = t.index
 	if s.Waits == 0 {
 		s.Reason = "waits for " + workerFor(s)
@@ -98,7 +109,12 @@ func (t *tx) makeReady(job, name string) {
 // reuseResult completes a stage with a cached result.
 func (t *tx) reuseResult(job, name string, kept *wire.CachedResult) {
 	for _, k := range t.tasks(job, name) {
-		t.setTask(*k, func(k *wire.Task) { k.Status, k.Reason, k.Token, k.Node = wire.Done, "", 0, "" })
+		t.setTask(*k, func(k *wire.Task) {
+			k.Status = wire.Done
+			k.Reason = ""
+			k.Token = 0
+			k.Node = ""
+		})
 	}
 	t.setStage(*t.stage(job, name), func(s *wire.Stage) {
 		s.Status = wire.Done
@@ -133,7 +149,11 @@ func (t *tx) unblockSuccessors(job, name string) {
 // it.
 func (t *tx) completeStage(s *wire.Stage) {
 	done := *s
-	t.setStage(done, func(s *wire.Stage) { s.Status, s.Reason, s.Ended = wire.Done, "", t.now })
+	t.setStage(done, func(s *wire.Stage) {
+		s.Status = wire.Done
+		s.Reason = ""
+		s.Ended = t.now
+	})
 	t.cacheResult(t.stage(s.Job, s.Name))
 	t.unblockSuccessors(s.Job, s.Name)
 }
@@ -156,7 +176,10 @@ func (t *tx) advance(job, stage string) {
 func (t *tx) advanceStage(j *wire.Job, s *wire.Stage) {
 	if failed := firstRecord[wire.Task](t.Txn, tableTasks, "failed", s.Job, s.Name); failed != nil {
 		t.setStage(*s, func(s *wire.Stage) {
-			s.Status, s.Reason, s.Cause, s.Ended = wire.Failed, failed.Error, failed.Cause, t.now
+			s.Status = wire.Failed
+			s.Reason = failed.Error
+			s.Cause = failed.Cause
+			s.Ended = t.now
 		})
 		if t.isFanPart(s) {
 			t.stopTasks(s, "another task of the stage failed")
@@ -173,17 +196,21 @@ func (t *tx) advanceStage(j *wire.Job, s *wire.Stage) {
 	next := *s
 	switch {
 	case t.exists(tableTasks, "held", s.Job, s.Name) || t.exists(tableTasks, "done", s.Job, s.Name):
-		next.Status, next.Reason = wire.Running, ""
+		next.Status = wire.Running
+		next.Reason = ""
 		if next.Started == 0 {
 			next.Started = t.now
 		}
 	case s.Waits == 0 && undone.Failures > 0:
 		// A source outage may last minutes, so show the reason for the retry on the stage.
-		next.Status, next.Reason = wire.Pending, undone.Reason
+		next.Status = wire.Pending
+		next.Reason = undone.Reason
 	case s.Waits == 0:
-		next.Status, next.Reason = wire.Pending, "waits for "+workerFor(s)
+		next.Status = wire.Pending
+		next.Reason = "waits for " + workerFor(s)
 	default:
-		next.Status, next.Reason = wire.Pending, ""
+		next.Status = wire.Pending
+		next.Reason = ""
 	}
 	if next.Status != s.Status || next.Reason != s.Reason {
 		t.setStage(next, func(*wire.Stage) {})
@@ -200,7 +227,8 @@ func (t *tx) advanceJob(id string) {
 	next.Reason = ""
 	switch {
 	case !t.exists(tableStages, "open", id):
-		next.Status, next.Ended = wire.Done, t.now
+		next.Status = wire.Done
+		next.Ended = t.now
 	case t.exists(tableStages, "running", id):
 		next.Status = wire.Running
 	default:

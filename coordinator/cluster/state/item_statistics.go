@@ -12,7 +12,8 @@ func (t *tx) putQuestions(c wire.PutQuestions) (string, *wire.Error) {
 	if t.version(c.Model, c.Version) == nil {
 		return "", refuseUnknownVersion(c.Model, c.Version)
 	}
-	log, had := attemptLog(t.Txn), firstRecord[wire.QuestionSums](t.Txn, tableQuestions, "id", c.Model, uint64(c.Version))
+	log := attemptLog(t.Txn)
+	had := firstRecord[wire.QuestionSums](t.Txn, tableQuestions, "id", c.Model, uint64(c.Version))
 	if had == nil && c.CheckIndex == 0 && c.Blob == "" {
 		t.put(tableQuestions, &wire.QuestionSums{
 			Model: c.Model, Version: c.Version, Began: log.Last, Position: log.Last, Meta: wire.Meta{CreateIndex: t.index, ModifyIndex: t.index},
@@ -22,18 +23,23 @@ func (t *tx) putQuestions(c wire.PutQuestions) (string, *wire.Error) {
 	switch {
 	case had == nil || had.ModifyIndex != c.CheckIndex:
 		return "", refuseWith(wire.CodeConflict, "the sums of the questions of %s@%d have changed", c.Model, c.Version)
-	case c.Blob == "" && c.Counts == "" || c.Position <= had.Position || c.Position > log.Sealed:
+	case (c.Blob == "" && c.Counts == "") || c.Position <= had.Position || c.Position > log.Sealed:
 		return "", refuseWith(wire.CodeInvalid, "sums of questions up to %d; they reach %d, and the log is sealed up to %d", c.Position, had.Position, log.Sealed)
 	case c.Bases != "" && t.level() < wire.LevelScale:
 		return "", refuseWith(wire.CodeInvalid, "item statistics in several blobs need feature level %d", wire.LevelScale)
 	}
 	next := *had
-	next.Position, next.Blob, next.Bases, next.ModifyIndex = c.Position, c.Blob, c.Bases, t.index
-	if next.Inputs = c.Inputs; had.Blob != "" && had.Inputs != c.Inputs {
+	next.Position = c.Position
+	next.Blob = c.Blob
+	next.Bases = c.Bases
+	next.ModifyIndex = t.index
+	next.Inputs = c.Inputs
+	if had.Blob != "" && had.Inputs != c.Inputs {
 		next.Inputs = ""
 	}
 	if c.Counts != "" {
-		next.Counts, next.Counted = c.Counts, c.Position
+		next.Counts = c.Counts
+		next.Counted = c.Position
 	}
 	t.put(tableQuestions, &next)
 	return "", nil
@@ -72,8 +78,12 @@ func (t *tx) restartQuestions(last uint64) {
 // resetSums clears a version's item sums, so that the leader recomputes them from the log.
 func (t *tx) resetSums(q *wire.QuestionSums) {
 	next := *q
-	if next.ModifyIndex = t.index; q.Blob != "" {
-		next.Position, next.Blob, next.Bases, next.Inputs = q.Began, "", "", ""
+	next.ModifyIndex = t.index
+	if q.Blob != "" {
+		next.Position = q.Began
+		next.Blob = ""
+		next.Bases = ""
+		next.Inputs = ""
 	}
 	t.put(tableQuestions, &next)
 }

@@ -22,11 +22,14 @@ func (t *tx) newJob(j wire.Job, stages []wire.Stage) (string, *wire.Error) {
 	if t.job(j.ID) != nil {
 		return "", refuseWith(wire.CodeConflict, "job %s exists", j.ID)
 	}
-	j.Status, j.Reason, j.Submitted = wire.Pending, "", t.now
+	j.Status = wire.Pending
+	j.Reason = ""
+	j.Submitted = t.now
 	if j.At == 0 {
 		j.At = t.now
 	}
-	j.CreateIndex, j.ModifyIndex = t.index, t.index
+	j.CreateIndex = t.index
+	j.ModifyIndex = t.index
 	t.shareSpec(&j)
 	t.put(tableJobs, &j)
 	if err := t.putStages(j.ID, stages); err != nil {
@@ -87,16 +90,28 @@ func refuseStale(j *wire.Job, check uint64) *wire.Error {
 func (t *tx) endJob(j *wire.Job, status wire.Status, reason string) {
 	for _, s := range listRecords[wire.Stage](nil, t.Txn, tableStages, "open", j.ID) {
 		t.stopTasks(s, reason)
-		t.setStage(*s, func(s *wire.Stage) { s.Status, s.Reason, s.Ended = wire.Stopped, reason, t.now })
+		t.setStage(*s, func(s *wire.Stage) {
+			s.Status = wire.Stopped
+			s.Reason = reason
+			s.Ended = t.now
+		})
 	}
-	t.setJob(*t.job(j.ID), func(j *wire.Job) { j.Status, j.Reason, j.Ended = status, reason, t.now })
+	t.setJob(*t.job(j.ID), func(j *wire.Job) {
+		j.Status = status
+		j.Reason = reason
+		j.Ended = t.now
+	})
 }
 
 // stopTasks stops a stage's unfinished tasks.
 func (t *tx) stopTasks(s *wire.Stage, reason string) {
 	for _, k := range listRecords[wire.Task](nil, t.Txn, tableTasks, "undone", s.Job, s.Name) {
 		if !k.Status.Final() {
-			t.setTask(*k, func(k *wire.Task) { k.Status, k.Reason, k.Token = wire.Stopped, reason, 0 })
+			t.setTask(*k, func(k *wire.Task) {
+				k.Status = wire.Stopped
+				k.Reason = reason
+				k.Token = 0
+			})
 		}
 	}
 }
@@ -124,7 +139,12 @@ func (t *tx) retryJob(c wire.RetryJob) (string, *wire.Error) {
 	if len(rerun) == 0 {
 		return "", refuseWith(wire.CodeConflict, "job %s is done: say from which stage to run it again", j.ID)
 	}
-	t.setJob(*j, func(j *wire.Job) { j.Status, j.Reason, j.Ended, j.Marks.Dismissed = wire.Pending, "", 0, false })
+	t.setJob(*j, func(j *wire.Job) {
+		j.Status = wire.Pending
+		j.Reason = ""
+		j.Ended = 0
+		j.Marks.Dismissed = false
+	})
 	t.dropStages(dropped)
 	t.restartStages(j.ID, c.From, rerun)
 	t.advanceJob(j.ID)
@@ -136,14 +156,15 @@ func (t *tx) retryJob(c wire.RetryJob) (string, *wire.Error) {
 // the dropped list, because the leader will add new parts. A fan-out stage that was only interrupted keeps its parts,
 // even the failed ones, because their results determined which parts were added later.
 func (t *tx) stagesToRetry(job, from string) (rerun, dropped []*wire.Stage) {
-	retried, newParts := map[string]bool{}, map[string]bool{}
+	retried := map[string]bool{}
+	newParts := map[string]bool{}
 	for _, s := range t.stages(job) { // in order, so that the dependencies of s are visited before s
 		if newParts[s.Of] {
 			dropped = append(dropped, s)
 			continue
 		}
 		waits := slices.ContainsFunc(s.After, func(a string) bool { return retried[a] })
-		if s.Status == wire.Done && s.Name != from && !waits || s.Status == wire.Failed && t.isFanPart(s) {
+		if (s.Status == wire.Done && s.Name != from && !waits) || (s.Status == wire.Failed && t.isFanPart(s)) {
 			continue
 		}
 		retried[s.Name] = true
@@ -186,7 +207,10 @@ func (t *tx) restartStages(job, from string, stages []*wire.Stage) {
 				k.Node = ""
 				k.Token = 0
 				k.Granted = wire.Resources{}
-				k.Failures, k.Pause, k.Error, k.Cause = 0, 0, "", wire.CauseNone
+				k.Failures = 0
+				k.Pause = 0
+				k.Error = ""
+				k.Cause = wire.CauseNone
 			})
 		}
 	}

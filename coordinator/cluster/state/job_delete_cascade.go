@@ -33,7 +33,8 @@ func (t *tx) dropJobs(jobs map[string]*wire.Job) {
 			d := firstRecord[wire.Dataset](t.Txn, tableDatasets, "id", hash)
 			if d != nil && j.Kind == kindImport && !d.Imported {
 				imported := *d
-				imported.Imported, imported.ModifyIndex = true, t.index
+				imported.Imported = true
+				imported.ModifyIndex = t.index
 				t.put(tableDatasets, &imported)
 			} else if d != nil {
 				inQuestion[hash] = true
@@ -59,7 +60,8 @@ func (t *tx) dropJobs(jobs map[string]*wire.Job) {
 // unpacked. To save time, it decompresses a packed job only if the job may have a reference that could prevent a
 // deletion and that has not been found yet.
 func (t *tx) remaining(dropped map[string]*wire.Job, files map[string]bool) remaining {
-	r, open := remaining{}, t.mentionsInQuestion(files)
+	r := remaining{}
+	open := t.mentionsInQuestion(files)
 	add := func(s *wire.Stage) {
 		for _, m := range mentionsOf(s) {
 			r[m] = true

@@ -29,7 +29,8 @@ func (t *tx) parts(job, parent string) []*wire.Stage {
 // closeFan closes a fan to new parts and sets its inputs. It rejects the command while any part is unfinished. Closing
 // a closed fan does nothing.
 func (t *tx) closeFan(c wire.CloseFanOut) (string, *wire.Error) {
-	j, s := t.job(c.Job), t.stage(c.Job, c.Stage)
+	j := t.job(c.Job)
+	s := t.stage(c.Job, c.Stage)
 	switch {
 	case j == nil || s == nil:
 		return "", refuseWith(wire.CodeNotFound, "no stage %s in job %q", c.Stage, c.Job)
@@ -51,7 +52,10 @@ func (t *tx) closeFan(c wire.CloseFanOut) (string, *wire.Error) {
 			return "", refuseWith(wire.CodeConflict, "input %s of stage %s is %q, of no stage that is done", name, s.Name, c.Inputs[name])
 		}
 	}
-	t.setStage(*s, func(s *wire.Stage) { s.Closed, s.Inputs = true, c.Inputs })
+	t.setStage(*s, func(s *wire.Stage) {
+		s.Closed = true
+		s.Inputs = c.Inputs
+	})
 	left := firstRecord[waits](t.Txn, tableWaits, "id", j.ID, s.Name).N - 1
 	t.setWaits(j.ID, s.Name, left)
 	if left == 0 {
@@ -80,7 +84,8 @@ func (t *tx) checkFansOpen(job string, stages []wire.Stage) *wire.Error {
 // s.Waits, so that it cannot start before it is closed.
 func reopenFan(s *wire.Stage) {
 	if s.Fan {
-		s.Closed, s.Inputs = false, nil
+		s.Closed = false
+		s.Inputs = nil
 		s.Waits++
 	}
 }

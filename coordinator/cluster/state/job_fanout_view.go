@@ -23,7 +23,8 @@ type partCount struct {
 
 // countParts counts the parts among a job's stages and returns the other stages.
 func (m summary) countParts(stages []*wire.Stage) []*wire.Stage {
-	kept, part := make([]*wire.Stage, 0, len(stages)), map[string]bool{}
+	kept := make([]*wire.Stage, 0, len(stages))
+	part := map[string]bool{}
 	for _, s := range stages {
 		if s.Of == "" {
 			kept = append(kept, s)
@@ -78,7 +79,8 @@ func (m summary) addTo(sv *wire.StageView) {
 	if c == nil {
 		return
 	}
-	sv.Parts, sv.Best = map[wire.Status]int{}, c.best
+	sv.Parts = map[wire.Status]int{}
+	sv.Best = c.best
 	for _, s := range c.groups {
 		sv.Parts[s]++
 	}
@@ -92,7 +94,8 @@ func (m summary) addTo(sv *wire.StageView) {
 		return
 	}
 	if sv.Parts[wire.Running] > 0 {
-		sv.Status, sv.Reason = wire.Running, ""
+		sv.Status = wire.Running
+		sv.Reason = ""
 	} else if c.reason != "" {
 		sv.Reason = c.reason
 	}

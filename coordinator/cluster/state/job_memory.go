@@ -89,7 +89,7 @@ func (v *View) tooLittleMemory(w *Watch, s *wire.Stage) string {
 	}
 	var largest *wire.Node
 	for _, n := range v.Nodes(w) {
-		if n.Status != wire.NodeReady || !n.Runs(s) || stagekind.Of(s.Kind).NeedsPermission && !n.Exec {
+		if n.Status != wire.NodeReady || !n.Runs(s) || (stagekind.Of(s.Kind).NeedsPermission && !n.Exec) {
 			continue
 		}
 		if n.Resources.MemoryMB == 0 || n.Resources.MemoryMB >= need {

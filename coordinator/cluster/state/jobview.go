@@ -36,7 +36,8 @@ func JobView(v *View, w *Watch, j *wire.Job, limit int) wire.JobView {
 		view.Spec = "" // job lists do not need the job file, which may be long
 		return view
 	}
-	stages, parts := v.Stages(w, j.ID), summary{}
+	stages := v.Stages(w, j.ID)
+	parts := summary{}
 	for k, s := range stages {
 		stages[k] = v.withWaitReason(w, s)
 	}
@@ -109,7 +110,8 @@ func (v *View) waitReason(s *wire.Stage) string {
 func mergeResult(job, stage map[string]json.RawMessage) {
 	var earlier, added []string
 	both := json.Unmarshal(stage["warnings"], &added) == nil && json.Unmarshal(job["warnings"], &earlier) == nil
-	if maps.Copy(job, stage); both {
+	maps.Copy(job, stage)
+	if both {
 		job["warnings"] = must(json.Marshal(append(earlier, added...)))
 	}
 }

@@ -42,7 +42,8 @@ func (t *tx) appendJournal(c wire.AppendJournal) (string, *wire.Error) {
 
 // sealJournal replaces the oldest entries of the tail, or a range of existing segments, with a new segment.
 func (t *tx) sealJournal(c wire.SealJournal) (string, *wire.Error) {
-	j, s := journalOf(t.Txn, c.Journal), c.Segment
+	j := journalOf(t.Txn, c.Journal)
+	s := c.Segment
 	first := slices.IndexFunc(j.Segments, func(old wire.JournalSegment) bool { return old.First == s.First })
 	last := slices.IndexFunc(j.Segments, func(old wire.JournalSegment) bool { return old.Last == s.Last })
 	switch {

@@ -115,12 +115,12 @@ type JobFilter struct {
 
 // matches reports whether a job passes the filter, ignoring Name. Search must be in lower case.
 func (f JobFilter) matches(j *wire.Job) bool {
-	if j.Submitted < f.Since || f.Status != "" && j.Status != f.Status || f.Before > 0 && j.CreateIndex >= f.Before || f.Starred && !j.Marks.Starred {
+	if j.Submitted < f.Since || (f.Status != "" && j.Status != f.Status) || (f.Before > 0 && j.CreateIndex >= f.Before) || (f.Starred && !j.Marks.Starred) {
 		return false
 	}
 	has := func(text string) bool { return strings.Contains(strings.ToLower(text), f.Search) }
 	// A default nickname must match in full, since a substring would match unrelated jobs.
-	return has(j.ID) || has(j.Marks.Note) || has(j.Marks.Nickname) || strings.Contains(f.Search, "-") && j.NicknameOrDefault() == f.Search
+	return has(j.ID) || has(j.Marks.Note) || has(j.Marks.Nickname) || (strings.Contains(f.Search, "-") && j.NicknameOrDefault() == f.Search)
 }
 
 // clockSkew is the assumed maximum difference between the clocks of two leaders, in milliseconds.
@@ -128,12 +128,15 @@ const clockSkew = 60_000
 
 // JobsWith lists up to limit jobs that match f, newest first. A limit of 0 means all.
 func (v *View) JobsWith(w *Watch, f JobFilter, limit int) (found []*wire.Job) {
-	index, args := "age", []any{}
+	index := "age"
+	args := []any{}
 	switch {
 	case f.Name != "":
-		index, args = "name", []any{f.Name}
+		index = "name"
+		args = []any{f.Name}
 	case f.Status != "":
-		index, args = "status", []any{string(f.Status)}
+		index = "status"
+		args = []any{string(f.Status)}
 	}
 	w.add(must(v.txn.Get(tableJobs, index, args...)).WatchCh())
 	w.add(v.dropped)

@@ -38,7 +38,8 @@ func (v *View) LostBlobs() wire.LostBlobs { return v.blobHealth().Lost }
 
 // IncompleteBackup returns the newest backup if it is incomplete, or nil.
 func (v *View) IncompleteBackup() *wire.Backup {
-	b, good := v.blobHealth().IncompleteBackup, v.Backup()
+	b := v.blobHealth().IncompleteBackup
+	good := v.Backup()
 	if b != nil && good != nil && good.Taken >= b.Taken {
 		return nil
 	}

@@ -27,7 +27,8 @@ func (v *View) JobMetrics(w *Watch, j *wire.Job) wire.JobMetrics {
 			continue
 		}
 		if len(of.Epochs) == 0 { // the rung has no epochs yet
-			of.Epochs, of.Best = m.Stages[before].Epochs, m.Stages[before].Best
+			of.Epochs = m.Stages[before].Epochs
+			of.Best = m.Stages[before].Best
 		}
 		m.Stages[before] = of
 	}
@@ -41,10 +42,13 @@ func (v *View) stageMetrics(w *Watch, s *wire.Stage) wire.StageMetrics {
 	}
 	var set wire.TrialSettings // also decodes a train stage, because TrialSettings embeds the training settings
 	if json.Unmarshal(s.Settings, &set) == nil {
-		m.Fold, m.Planned, m.Length = set.Split.Fold, set.Train.MaxEpochs(), set.Train.Length
+		m.Fold = set.Split.Fold
+		m.Planned = set.Train.MaxEpochs()
+		m.Length = set.Train.Length
 	}
 	if s.Kind == stagekind.Trial {
-		m.Trial, m.Planned = &set.Number, set.Epochs
+		m.Trial = &set.Number
+		m.Planned = set.Epochs
 	}
 	if best := wire.BestEpoch(m.Epochs); best != nil {
 		m.Best = best.Epoch
@@ -54,7 +58,8 @@ func (v *View) stageMetrics(w *Watch, s *wire.Stage) wire.StageMetrics {
 
 // Epochs returns the epochs of a training stage. If the stage reused a result, it returns the original stage's epochs.
 func (v *View) Epochs(w *Watch, s *wire.Stage) []wire.EpochMetrics {
-	job, stage := s.Job, s.Name
+	job := s.Job
+	stage := s.Name
 	if s.Reused != "" {
 		job, stage, _ = strings.Cut(s.Reused, "/")
 	}

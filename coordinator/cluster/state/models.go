@@ -62,7 +62,9 @@ func (t *tx) putVersion(v wire.ModelVersion, change func(*wire.ModelVersion)) {
 
 // appendChange appends a change to its model's history.
 func (t *tx) appendChange(c wire.ModelChange) {
-	c.Index, c.Time, c.Actor = t.index, t.now, t.actor
+	c.Index = t.index
+	c.Time = t.now
+	c.Actor = t.actor
 	t.put(tableHistory, &c)
 }
 

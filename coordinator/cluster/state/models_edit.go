@@ -19,7 +19,8 @@ func (t *tx) putKey(c wire.PutKey) (string, *wire.Error) {
 	if firstRecord[wire.SigningKey](t.Txn, tableKeys, "id", k.ID) != nil {
 		return "", refuseWith(wire.CodeConflict, "key %s is known", k.ID)
 	}
-	k.CreateIndex, k.ModifyIndex = t.index, t.index
+	k.CreateIndex = t.index
+	k.ModifyIndex = t.index
 	t.put(tableKeys, &k)
 	return k.ID, nil
 }

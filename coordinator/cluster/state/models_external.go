@@ -77,7 +77,10 @@ func externalIn(m *wire.Model, stage wire.ModelStage) []int {
 
 // moveExternal moves an external version to another stage. It never displaces another version.
 func (t *tx) moveExternal(v *wire.ModelVersion, c wire.ModelChange) {
-	c.Model, c.Version, c.From, c.External = v.Model, v.Version, v.Stage, true
+	c.Model = v.Model
+	c.Version = v.Version
+	c.From = v.Stage
+	c.External = true
 	t.putVersion(*v, func(v *wire.ModelVersion) { v.Stage = c.To })
 	t.putModel(*t.model(v.Model), func(m *wire.Model) { listExternalIn(m, v.Version, c.To) })
 	t.appendChange(c)
@@ -105,7 +108,7 @@ func (t *tx) checkCopy(v *wire.ModelVersion) (failed string, err *wire.Error) {
 		return "evaluation", err
 	}
 	failed, err = t.checkGates(t.model(original.Model), original)
-	if err == nil || failed == failedBaseline && (original.Model != v.Model || original.Stage == wire.Production) {
+	if err == nil || (failed == failedBaseline && (original.Model != v.Model || original.Stage == wire.Production)) {
 		return "", nil
 	}
 	return failed, refuseWith(err.Code, "version %d of model %s is a copy, and %s", v.Version, v.Model, err.Message)

@@ -13,7 +13,9 @@ const importReason = "imported from an MLflow server"
 
 // importModel creates a model, or replaces its description, tags and aliases.
 func (t *tx) importModel(c wire.ImportModel) (string, *wire.Error) {
-	m, what, err := &wire.Model{Name: c.Model}, wire.ChangeCreated, t.checkFreeName(c.Model)
+	m := &wire.Model{Name: c.Model}
+	what := wire.ChangeCreated
+	err := t.checkFreeName(c.Model)
 	if c.CheckIndex != 0 {
 		what = wire.ChangeImported
 		m, err = t.checkImportable(c.Model, c.CheckIndex)
@@ -29,7 +31,11 @@ func (t *tx) importModel(c wire.ImportModel) (string, *wire.Error) {
 			return "", refuseUnknownVersion(c.Model, n)
 		}
 	}
-	t.putModel(*m, func(m *wire.Model) { m.Description, m.Tags, m.Aliases = c.Description, c.Tags, c.Aliases })
+	t.putModel(*m, func(m *wire.Model) {
+		m.Description = c.Description
+		m.Tags = c.Tags
+		m.Aliases = c.Aliases
+	})
 	t.appendChange(wire.ModelChange{Model: c.Model, What: what, Reason: importReason, Imported: &c.Times})
 	return c.Model, nil
 }
@@ -61,7 +67,9 @@ func (t *tx) importVersion(c wire.ImportVersion) (string, *wire.Error) {
 		Model: m.Name, Version: c.Version, What: wire.ChangeRegistered, To: c.Stage, Reason: importReason, External: true, Imported: &c.Times,
 	}
 	if old := t.version(m.Name, c.Version); old != nil {
-		v, change.What, change.From = *old, wire.ChangeImported, old.Stage
+		v = *old
+		change.What = wire.ChangeImported
+		change.From = old.Stage
 	} else if t.wasAssigned(m, c.Version) {
 		return "", refuseWith(wire.CodeConflict, "version %d of model %s was deleted, and its number is not reused", c.Version, m.Name)
 	}

@@ -141,7 +141,8 @@ func (t *tx) rollBackModel(p wire.Promote) *wire.Error {
 	if p.Version == 0 {
 		p.Version = m.Previous
 	}
-	v, past := t.version(m.Name, p.Version), t.replayHistory(m.Name).Past
+	v := t.version(m.Name, p.Version)
+	past := t.replayHistory(m.Name).Past
 	switch {
 	case p.Version == 0:
 		return refuseWith(wire.CodeConflict, "model %s has nothing to roll back to: no version was in production before", m.Name)
@@ -164,7 +165,9 @@ func (t *tx) rollBackModel(p wire.Promote) *wire.Error {
 // moveVersion moves a version to another stage. It also updates the displaced version, the model and the history.
 func (t *tx) moveVersion(v *wire.ModelVersion, c wire.ModelChange) {
 	m := t.model(v.Model)
-	c.Model, c.Version, c.From = v.Model, v.Version, v.Stage
+	c.Model = v.Model
+	c.Version = v.Version
+	c.From = v.Stage
 	switch c.To {
 	case wire.Production:
 		c.Before = m.Production
@@ -178,7 +181,9 @@ func (t *tx) moveVersion(v *wire.ModelVersion, c wire.ModelChange) {
 	t.appendChange(c)
 	replayed := t.replayHistory(m.Name)
 	t.putModel(*t.model(m.Name), func(m *wire.Model) {
-		m.Production, m.Previous, m.Staging = replayed.Production(), replayed.Previous(), replayed.Staging()
+		m.Production = replayed.Production()
+		m.Previous = replayed.Previous()
+		m.Staging = replayed.Staging()
 	})
 }
 

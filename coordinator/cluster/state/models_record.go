@@ -41,12 +41,17 @@ func (t *tx) putEvaluation(s *wire.Stage, e wire.Evaluation) *wire.Error {
 		return refuseWith(wire.CodeInvalid, "stage %s/%s evaluated weights %q against %q, its inputs are %q and %q",
 			s.Job, s.Name, e.Candidate, e.BaselineWeights, s.Resolved["weights"], s.Resolved["production"])
 	}
-	e.ID, e.Job, e.Model = s.Job+"/"+s.Name, s.Job, settings.Name
-	if e.Baseline = t.baselineVersion(e.Model, e.BaselineWeights); e.Baseline == 0 && e.BaselineWeights != "" {
+	e.ID = s.Job + "/" + s.Name
+	e.Job = s.Job
+	e.Model = settings.Name
+	e.Baseline = t.baselineVersion(e.Model, e.BaselineWeights)
+	if e.Baseline == 0 && e.BaselineWeights != "" {
 		return refuseWith(wire.CodeInvalid, "stage %s/%s: model %s has had no version of weights %q in production", s.Job, s.Name, e.Model, e.BaselineWeights)
 	}
-	e.Gates, e.Created = settings.CheckGates(e), t.now
-	e.CreateIndex, e.ModifyIndex = t.index, t.index
+	e.Gates = settings.CheckGates(e)
+	e.Created = t.now
+	e.CreateIndex = t.index
+	e.ModifyIndex = t.index
 	if old := firstRecord[wire.Evaluation](t.Txn, tableEvaluations, "id", e.ID); old != nil {
 		e.CreateIndex = old.CreateIndex
 	}
@@ -81,15 +86,21 @@ func (t *tx) registerVersion(s *wire.Stage, c *wire.TaskResult) (version int, re
 	if refused := t.checkVersion(s, &v, settings.Name); refused != nil {
 		return 0, refused
 	}
-	v.Job, v.Evaluation, v.AUC = s.Job, "", 0
+	v.Job = s.Job
+	v.Evaluation = ""
+	v.AUC = 0
 	if e := firstRecord[wire.Evaluation](t.Txn, tableEvaluations, "id", s.Job+"/"+settings.Evaluation); e != nil && e.Candidate == v.Weights && e.Model == v.Model {
-		v.Evaluation, v.AUC = e.ID, e.Of.AUC
+		v.Evaluation = e.ID
+		v.AUC = e.Of.AUC
 	}
 	if old := firstRecord[wire.ModelVersion](t.Txn, tableVersions, "manifest", v.Model, v.Manifest); old != nil {
 		if old.Stage != wire.Production {
 			// Update the evaluation, except for the production version. That version would be compared with itself, so
 			// it keeps the evaluation that it was promoted with.
-			t.putVersion(*old, func(o *wire.ModelVersion) { o.Evaluation, o.AUC = v.Evaluation, v.AUC })
+			t.putVersion(*old, func(o *wire.ModelVersion) {
+				o.Evaluation = v.Evaluation
+				o.AUC = v.AUC
+			})
 		}
 		return old.Version, nil
 	}
@@ -102,9 +113,12 @@ func (t *tx) registerVersion(s *wire.Stage, c *wire.TaskResult) (version int, re
 	v.Created = t.now
 	v.Notes = ""
 	v.Meta = wire.Meta{}
-	v.Tags, v.External, v.CourseSettings = nil, nil, settings.CourseSettings
+	v.Tags = nil
+	v.External = nil
+	v.CourseSettings = settings.CourseSettings
 	t.putModel(m, func(m *wire.Model) {
-		if m.Versions = v.Version; m.External != nil {
+		m.Versions = v.Version
+		if m.External != nil {
 			editExternal(m, func(e *wire.ExternalVersions) { e.LastTrained = v.Version })
 		}
 	})
@@ -138,6 +152,7 @@ func withVersion(result json.RawMessage, model string, version int) json.RawMess
 	if json.Unmarshal(result, &all) != nil || all == nil {
 		all = map[string]json.RawMessage{}
 	}
-	all["model"], all["version"] = must(json.Marshal(model)), must(json.Marshal(version))
+	all["model"] = must(json.Marshal(model))
+	all["version"] = must(json.Marshal(version))
 	return must(json.Marshal(all))
 }

@@ -35,7 +35,7 @@ func (t *tx) recordRollback(model string, version int, reason string) {
 func (t *tx) readmitVersion(model string, version int, byRollback bool) {
 	if v := t.version(model, version); v != nil {
 		t.dropRollbacks(model, func(r wire.Rollback) bool {
-			return r.Version == version || !byRollback && r.WeightsHash == v.WeightsHash
+			return r.Version == version || (!byRollback && r.WeightsHash == v.WeightsHash)
 		})
 	}
 }
@@ -46,7 +46,8 @@ func (t *tx) dropRollbacks(model string, drop func(wire.Rollback) bool) {
 		return
 	}
 	t.putModel(*m, func(m *wire.Model) {
-		if m.Rollbacks = slices.DeleteFunc(slices.Clone(m.Rollbacks), drop); len(m.Rollbacks) == 0 {
+		m.Rollbacks = slices.DeleteFunc(slices.Clone(m.Rollbacks), drop)
+		if len(m.Rollbacks) == 0 {
 			m.Rollbacks = nil // nil, to match a state restored from a snapshot
 		}
 	})
@@ -56,7 +57,7 @@ func (t *tx) dropRollbacks(model string, drop func(wire.Rollback) bool) {
 // versions that were in production before the change. Forcing an earlier version back into production also counts as a
 // rollback.
 func (t *tx) trackProduction(c wire.ModelChange, past []int) {
-	back := c.What == wire.ChangeRolledBack || c.Passed != "" && c.Version < c.Before && slices.Contains(past, c.Version)
+	back := c.What == wire.ChangeRolledBack || (c.Passed != "" && c.Version < c.Before && slices.Contains(past, c.Version))
 	t.readmitVersion(c.Model, c.Version, back)
 	for k := len(past) - 1; back && k >= 0 && past[k] != c.Version; k-- {
 		t.recordRollback(c.Model, past[k], c.Reason)

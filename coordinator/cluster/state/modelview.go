@@ -36,7 +36,8 @@ func (v *View) VersionNamed(w *Watch, model, name string) (*wire.ModelVersion, b
 	if !ok {
 		return nil, false
 	}
-	n, trained := m.Aliases[name], m.LastTrained() > 0
+	n := m.Aliases[name]
+	trained := m.LastTrained() > 0
 	switch stage := wire.ModelStage(name); {
 	case stage == wire.Production && trained:
 		n = m.Production

@@ -32,7 +32,8 @@ func (v *View) Attention(w *Watch, now int64) []wire.Attention {
 // failedJobs returns the recent failed jobs that were neither dismissed nor followed by a successful or active run of
 // the same name.
 func (v *View) failedJobs(w *Watch, now int64) []wire.Attention {
-	found, seen := []wire.Attention{}, map[string]bool{}
+	found := []wire.Attention{}
+	seen := map[string]bool{}
 	for _, j := range v.JobsWith(w, JobFilter{Status: wire.Failed}, maxFailures) {
 		if seen[j.Name] {
 			continue
@@ -62,7 +63,7 @@ func (v *View) waitingVersion(w *Watch, m *wire.Model) (wire.Attention, bool) {
 		return wire.Attention{}, false
 	}
 	d, deployed := v.Deployment(w, m.Name)
-	if j, ok := v.Job(w, version.Job); !ok || j.Marks.Dismissed || !j.Status.Final() || deployed && d.Next == version.Version {
+	if j, ok := v.Job(w, version.Job); !ok || j.Marks.Dismissed || !j.Status.Final() || (deployed && d.Next == version.Version) {
 		return wire.Attention{}, false // the job was dismissed, or the job or the rollout is still in progress
 	}
 	a := wire.Attention{Kind: wire.Promotable, Job: version.Job, Model: m.Name, Version: version.Version, Reason: "it passes its gates", Since: version.Created}
@@ -75,13 +76,17 @@ func (v *View) waitingVersion(w *Watch, m *wire.Model) (wire.Attention, bool) {
 	case takenBack && !d.Undone:
 		return wire.Attention{}, false // a user rolled it back
 	case takenBack:
-		a.Kind, a.Reason, a.Since = wire.TrafficTakenBack, d.Reason, d.Moved
+		a.Kind = wire.TrafficTakenBack
+		a.Reason = d.Reason
+		a.Since = d.Moved
 	case rolledBack != nil:
-		a.Kind, a.Reason = wire.NotPromoted, rolledBack.Message
+		a.Kind = wire.NotPromoted
+		a.Reason = rolledBack.Message
 	case version.Starter:
 		return wire.Attention{}, false // it has no gates, and a failed deployment fails its job
 	case !evaluated:
-		a.Kind, a.Reason = wire.NotPromoted, "it has no evaluation"
+		a.Kind = wire.NotPromoted
+		a.Reason = "it has no evaluation"
 	case e.Candidate == e.BaselineWeights:
 		return wire.Attention{}, false // its weights were in production already
 	case e.KeepsStarter(e.Gates):
@@ -90,7 +95,8 @@ func (v *View) waitingVersion(w *Watch, m *wire.Model) (wire.Attention, bool) {
 		a.Kind = wire.NotPromoted
 		_, a.Reason = wire.FailedGates(e.Gates)
 	case e.Baseline != m.Production:
-		a.Kind, a.Reason = wire.NotPromoted, "it was compared with "+orNone(e.Baseline)+", but production now has "+orNone(m.Production)
+		a.Kind = wire.NotPromoted
+		a.Reason = "it was compared with " + orNone(e.Baseline) + ", but production now has " + orNone(m.Production)
 	}
 	return a, true
 }

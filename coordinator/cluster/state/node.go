@@ -18,8 +18,10 @@ func (t *tx) registerNode(c wire.RegisterNode) (string, *wire.Error) {
 		t.noteInterrupted(old)
 		t.releaseNode(n.ID, wire.CauseNode)
 	}
-	n.Status, n.Reason = wire.NodeReady, ""
-	n.CreateIndex, n.ModifyIndex = t.index, t.index
+	n.Status = wire.NodeReady
+	n.Reason = ""
+	n.CreateIndex = t.index
+	n.ModifyIndex = t.index
 	if old != nil {
 		n.CreateIndex = old.CreateIndex
 	}
@@ -32,7 +34,8 @@ func (t *tx) registerNode(c wire.RegisterNode) (string, *wire.Error) {
 	if t.level() < wire.LevelVersions {
 		n.Stages = nil // coordinators that run the previous release would not store the stage versions
 	} else if old != nil && old.Session == n.Session && old.Status == wire.NodeDraining {
-		n.Status, n.Reason = old.Status, old.Reason
+		n.Status = old.Status
+		n.Reason = old.Reason
 	}
 	if t.level() < wire.LevelWorkerHealth {
 		t.put(tableNodes, withoutHealth(n))
@@ -56,7 +59,10 @@ func (t *tx) nodeStatus(c wire.SetNodeStatus) (string, *wire.Error) {
 	if c.Status == wire.NodeDown {
 		t.noteInterrupted(n)
 	}
-	t.setNode(*t.node(n.ID), func(n *wire.Node) { n.Status, n.Reason = c.Status, c.Reason })
+	t.setNode(*t.node(n.ID), func(n *wire.Node) {
+		n.Status = c.Status
+		n.Reason = c.Reason
+	})
 	if c.Status == wire.NodeDown {
 		t.releaseNode(n.ID, wire.CauseNode)
 	}

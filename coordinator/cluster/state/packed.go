@@ -98,7 +98,8 @@ func appendRow(b []byte, table string, record any) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	key, waits := indexKeys(table, "id", record)[0], 0
+	key := indexKeys(table, "id", record)[0]
+	waits := 0
 	if s, ok := record.(*wire.Stage); ok {
 		waits = s.Waits
 	}
@@ -113,9 +114,11 @@ func cutRow(b []byte) (r *row, rest []byte) {
 	var head [4]int
 	for k := range head {
 		n, size := binary.Uvarint(b)
-		head[k], b = int(n), b[size:]
+		head[k] = int(n)
+		b = b[size:]
 	}
-	key, end := head[2], head[2]+head[3]
+	key := head[2]
+	end := head[2] + head[3]
 	return &row{table: packedTables[head[0]], waits: head[1], key: b[:key:key], text: b[key:end:end]}, b[end:]
 }
 
@@ -198,7 +201,8 @@ func (o *openedJob) index(table, index string) []indexEntry {
 
 // find returns the entries of an index whose keys match args. The caller must not change them.
 func (p *packedJob) find(table, index string, args ...any) []indexEntry {
-	entries, prefix := p.open().index(table, index), must(keyed[any]{}.FromArgs(args...))
+	entries := p.open().index(table, index)
+	prefix := must(keyed[any]{}.FromArgs(args...))
 	first, _ := slices.BinarySearchFunc(entries, indexEntry{key: prefix}, compareEntries)
 	end := first
 	for end < len(entries) && bytes.HasPrefix(entries[end].key, prefix) {

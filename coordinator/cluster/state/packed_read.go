@@ -51,7 +51,8 @@ func findRecord(w *Watch, txn *memdb.Txn, table, index string, args ...any) any 
 	}
 	var owners []*packedJob
 	if p, repacked := packedOwner(txn, table, index, args); p != nil {
-		owners, changed = []*packedJob{p}, repacked
+		owners = []*packedJob{p}
+		changed = repacked
 	} else if table == tableKept && len(args) > 0 {
 		owners = linkedJobs(w, txn, linkResult+args[0].(string))
 	}

@@ -106,7 +106,8 @@ func (t *tx) packJob(id string) {
 		p.addFingerprints(r.record)
 	}
 	p.data = bytes.Clone(zstdframe.Compress(rows))
-	p.links, p.mentions = sortedSet(p.links), sortedSet(p.mentions)
+	p.links = sortedSet(p.links)
+	p.mentions = sortedSet(p.mentions)
 	for _, r := range records {
 		must(0, t.Txn.Delete(r.table, r.record))
 	}
@@ -188,7 +189,8 @@ func (set mentionSet) add(mention string) {
 
 func (set mentionSet) remove(mention string) {
 	f := fingerprint(mention)
-	if set[f] = slices.DeleteFunc(set[f], func(m string) bool { return m == mention }); len(set[f]) == 0 {
+	set[f] = slices.DeleteFunc(set[f], func(m string) bool { return m == mention })
+	if len(set[f]) == 0 {
 		delete(set, f)
 	}
 }
@@ -222,7 +224,8 @@ func containsHash(text []byte, hashes map[string]string) bool {
 	const length = 64
 	digits := 0
 	for k, c := range text {
-		if digits++; (c < '0' || c > '9') && (c < 'a' || c > 'f') {
+		digits++
+		if (c < '0' || c > '9') && (c < 'a' || c > 'f') {
 			digits = 0
 		}
 		if digits == length {

@@ -45,7 +45,8 @@ func (t *tx) putSchedule(c wire.PutSchedule) (string, *wire.Error) {
 	s.Waiting = nil
 	s.Runs = nil
 	s.Made = 0
-	s.CreateIndex, s.ModifyIndex = t.index, t.index
+	s.CreateIndex = t.index
+	s.ModifyIndex = t.index
 	old, err := t.checkSchedule(s.Name, c.CheckIndex)
 	if err != nil && (err.Code != wire.CodeNotFound || c.CheckIndex != 0) {
 		return "", err
@@ -58,7 +59,7 @@ func (t *tx) putSchedule(c wire.PutSchedule) (string, *wire.Error) {
 		s.Waiting = old.Waiting
 		s.Runs = old.Runs
 		s.Made = old.Made
-		if old.Paused || old.When.Cron == s.When.Cron && old.When.Zone == s.When.Zone {
+		if old.Paused || (old.When.Cron == s.When.Cron && old.When.Zone == s.When.Zone) {
 			s.Next = old.Next // do not lose a run that is already due
 		}
 	}
@@ -75,7 +76,10 @@ func (t *tx) pauseSchedule(c wire.SetSchedule) (string, *wire.Error) {
 	if s.Paused == c.Paused {
 		return "", refuseWith(wire.CodeConflict, "schedule %s is %s", s.Name, map[bool]string{true: "paused already", false: "not paused"}[c.Paused])
 	}
-	t.setSchedule(*s, func(s *wire.Schedule) { s.Paused, s.Next = c.Paused, c.Next })
+	t.setSchedule(*s, func(s *wire.Schedule) {
+		s.Paused = c.Paused
+		s.Next = c.Next
+	})
 	return s.Name, nil
 }
 
@@ -102,9 +106,12 @@ func (t *tx) fireSchedule(c wire.FireSchedule) (string, *wire.Error) {
 	case s.Paused || c.At == 0 || s.Next != c.At:
 		return "", refuseWith(wire.CodeConflict, "schedule %s has no firing for %d to settle", s.Name, c.At)
 	case len(c.Firings) == 0 && 0 < c.Next && c.Next < c.At && t.level() >= wire.LevelClockRecovery:
-		t.setSchedule(*s, func(s *wire.Schedule) { s.Next, s.Last = c.Next, min(s.Last, t.now) })
+		t.setSchedule(*s, func(s *wire.Schedule) {
+			s.Next = c.Next
+			s.Last = min(s.Last, t.now)
+		})
 		return s.Name, nil
-	case len(c.Firings) == 0 || c.Next != 0 && c.Next <= c.At:
+	case len(c.Firings) == 0 || (c.Next != 0 && c.Next <= c.At):
 		return "", refuseWith(wire.CodeInvalid, "schedule %s: %d firings from %d to %d", s.Name, len(c.Firings), c.At, c.Next)
 	}
 	t.setSchedule(*s, func(s *wire.Schedule) {
@@ -149,7 +156,8 @@ func (t *tx) startRun(c wire.StartRun) (string, *wire.Error) {
 	if len(s.Waiting) == 0 || s.Waiting[0].At != c.At || s.Waiting[0].By != c.By {
 		return "", refuseWith(wire.CodeConflict, "schedule %s: the run for %d is not the next that waits", s.Name, c.At)
 	}
-	f, before := s.Waiting[0], t.runningJob(s)
+	f := s.Waiting[0]
+	before := t.runningJob(s)
 	switch {
 	case s.Paused && f.By != wire.ByTrigger:
 		return "", refuseWith(wire.CodeConflict, "schedule %s is paused", s.Name)
@@ -167,9 +175,13 @@ func (t *tx) beginRun(s *wire.Schedule, f wire.Firing, problem string, c wire.Su
 	if problem == "" {
 		problem = t.submitRun(c)
 	}
-	f.State, f.Reason, f.Job = wire.FiringStarted, "", c.Job.ID
+	f.State = wire.FiringStarted
+	f.Reason = ""
+	f.Job = c.Job.ID
 	if problem != "" {
-		f.State, f.Reason, f.Job = wire.FiringSkipped, problem, ""
+		f.State = wire.FiringSkipped
+		f.Reason = problem
+		f.Job = ""
 	}
 	t.setSchedule(*s, func(s *wire.Schedule) {
 		t.recordFiring(s, f)
@@ -203,7 +215,8 @@ func (t *tx) triggerSchedule(c wire.TriggerSchedule) (string, *wire.Error) {
 	if err != nil {
 		return "", err
 	}
-	f, before := wire.Firing{At: c.At, By: wire.ByTrigger, State: wire.FiringWaiting}, t.runningJob(s)
+	f := wire.Firing{At: c.At, By: wire.ByTrigger, State: wire.FiringWaiting}
+	before := t.runningJob(s)
 	idle := before == nil && (s.Paused || len(s.Waiting) == 0)
 	switch {
 	case t.job(c.Job.ID) != nil:

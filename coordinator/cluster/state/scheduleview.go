@@ -36,7 +36,10 @@ func ScheduleView(v *View, w *Watch, s *wire.Schedule) wire.ScheduleView {
 		for _, f := range list {
 			fv := wire.FiringView{Firing: f}
 			if j, ok := v.Job(w, f.Job); ok && f.Job != "" {
-				fv.Status, fv.Problem, fv.Warning, fv.Ended = j.Status, j.Reason, j.Warning, j.Ended
+				fv.Status = j.Status
+				fv.Problem = j.Reason
+				fv.Warning = j.Warning
+				fv.Ended = j.Ended
 			}
 			view.History = append(view.History, fv)
 		}

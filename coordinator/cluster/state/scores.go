@@ -42,7 +42,8 @@ func (t *tx) selectScoredVersion(s *wire.Stage) {
 		if key := firstRecord[wire.SigningKey](t.Txn, tableKeys, "id", v.Key); key != nil {
 			set.Selected.Public = key.Public
 		}
-		s.Resolved["manifest"], s.Resolved["weights"] = v.Manifest, v.Weights
+		s.Resolved["manifest"] = v.Manifest
+		s.Resolved["weights"] = v.Weights
 	}
 	s.Settings = must(json.Marshal(set))
 }

@@ -57,19 +57,22 @@ type resolver struct {
 // if the stage's settings and unmarked inputs have not changed since that run, the input keeps the value that it had in
 // that run. A run without new data therefore has the same key, and hits the cache.
 func (r resolver) resolve(s *wire.Stage) (all, keyed map[string]string) {
-	all, keyed = map[string]string{}, map[string]string{}
+	all = map[string]string{}
+	keyed = map[string]string{}
 	for name, value := range s.Inputs {
 		if isMarked(value) {
 			continue
 		}
 		if model, ok := strings.CutPrefix(value, wire.ModelInput); ok {
-			if value = r.weights(model); value == "" {
+			value = r.weights(model)
+			if value == "" {
 				continue
 			}
 		} else if stage, output, ok := strings.Cut(value, "/"); ok {
 			value = r.output(stage, output)
 		}
-		all[name], keyed[name] = value, value
+		all[name] = value
+		keyed[name] = value
 	}
 	latest := r.latestResult(s.Line)
 	same := latest != nil && latest.Bare == resultKey(s, keyed)
@@ -151,7 +154,8 @@ func (t *tx) cachedResult(s *wire.Stage) *wire.CachedResult {
 func (t *tx) cacheResult(s *wire.Stage) {
 	if s.Key != "" {
 		k := &wire.CachedResult{Key: s.Key, Job: s.Job, Stage: s.Name, Outputs: s.Outputs, Result: s.Result}
-		k.CreateIndex, k.ModifyIndex = t.index, t.index
+		k.CreateIndex = t.index
+		k.ModifyIndex = t.index
 		t.put(tableKept, k)
 	}
 	if s.Line == "" {
@@ -167,7 +171,8 @@ func (t *tx) cacheResult(s *wire.Stage) {
 	h := &wire.LatestResult{
 		Line: s.Line, Bare: resultKey(s, bare), Inputs: maps.Clone(s.Resolved), Plan: s.Plan, Outputs: s.Outputs, Job: s.Job, Stage: s.Name,
 	}
-	h.CreateIndex, h.ModifyIndex = t.index, t.index
+	h.CreateIndex = t.index
+	h.ModifyIndex = t.index
 	t.put(tableHeads, h)
 }
 

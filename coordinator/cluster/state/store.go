@@ -84,7 +84,8 @@ func (s *Store) Apply(index uint64, env wire.Envelope) wire.Outcome {
 	if err != nil {
 		t.Abort()
 		t = &tx{Txn: s.db.Txn(true), index: index, now: env.Time, actor: env.Actor}
-		out.Code, out.Error = err.Code, err.Message
+		out.Code = err.Code
+		out.Error = err.Message
 	}
 	s.applied.record(index, resultOf(out))
 	s.addGarbage(t.garbage)

@@ -42,11 +42,13 @@ func (v *View) StudyOf(w *Watch, job string) (*wire.Stage, bool) {
 func StudyView(v *View, w *Watch, s *wire.Stage, table bool) wire.StudyView {
 	view := wire.StudyView{Job: s.Job, Status: s.Status, Reason: s.Reason}
 	if j, ok := v.Job(w, s.Job); ok {
-		view.Name, view.Submitted = j.Name, j.Submitted
+		view.Name = j.Name
+		view.Submitted = j.Submitted
 	}
 	var set wire.TuneSettings
 	if json.Unmarshal(s.Settings, &set) == nil {
-		view.Sampler, view.Trials = set.Tune.Sampler, set.Tune.Trials
+		view.Sampler = set.Tune.Sampler
+		view.Trials = set.Tune.Trials
 	}
 	trials := trialsOf(v, w, s, table)
 	for _, t := range trials {
@@ -62,7 +64,8 @@ func StudyView(v *View, w *Watch, s *wire.Stage, table bool) wire.StudyView {
 		}
 	}
 	if view.Running > 0 && s.Status == wire.Pending {
-		view.Status, view.Reason = wire.Running, ""
+		view.Status = wire.Running
+		view.Reason = ""
 	}
 	markBestTrial(&view, trials, s.Result)
 	if table {
@@ -96,7 +99,8 @@ func trialsOf(v *View, w *Watch, s *wire.Stage, nodes bool) []wire.TrialView {
 		}
 		t.Ended = part.Ended
 		if part.Status == wire.Done && json.Unmarshal(part.Result, &result) == nil {
-			t.Value, t.Epochs = &result.Value, result.Epochs
+			t.Value = &result.Value
+			t.Epochs = result.Epochs
 		}
 		if nodes {
 			t.Nodes = nodesOf(v.Tasks(w, part.Job, part.Name))

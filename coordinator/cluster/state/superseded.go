@@ -20,7 +20,8 @@ func (s *superseded) add(hashes []string) {
 	defer s.mu.Unlock()
 	for _, hash := range hashes {
 		if s.newer == nil || len(s.newer) == keepSuperseded {
-			s.newer, s.older = map[string]bool{}, s.newer
+			s.older = s.newer
+			s.newer = map[string]bool{}
 		}
 		s.newer[hash] = true
 	}

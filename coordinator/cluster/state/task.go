@@ -62,7 +62,8 @@ func (t *tx) advanceStages(set stageSet) {
 // assignTask assigns one task to one node. It returns an error if the task or the node has changed since the leader's
 // decision, or if the node lacks free resources.
 func (t *tx) assignTask(p wire.Placement, gang bool) *wire.Error {
-	k, n := t.task(p.Task), t.node(p.Node)
+	k := t.task(p.Task)
+	n := t.node(p.Node)
 	switch {
 	case k == nil:
 		return refuseWith(wire.CodeNotFound, "no task %s", p.Task)
@@ -115,7 +116,8 @@ func (t *tx) formGang(placements []wire.Placement) *wire.Error {
 	k := t.task(placements[0].Task)
 	s := t.stage(k.Job, k.Stage)
 	r := wire.Round{Job: s.Job, Stage: s.Name, Number: t.index}
-	r.CreateIndex, r.ModifyIndex = t.index, t.index
+	r.CreateIndex = t.index
+	r.ModifyIndex = t.index
 	if s.Checkpoint != nil {
 		r.From = s.Checkpoint.Hash
 	}
@@ -179,7 +181,11 @@ func (t *tx) taskResult(c wire.TaskResult) (string, *wire.Error) {
 // completeTask marks a task as done and stores its outputs in the stage. For a gang, only the outputs of rank 0 are
 // stored.
 func (t *tx) completeTask(k *wire.Task, s *wire.Stage, c wire.TaskResult) {
-	t.setTask(*k, func(k *wire.Task) { k.Status, k.Reason, k.Token = wire.Done, "", 0 })
+	t.setTask(*k, func(k *wire.Task) {
+		k.Status = wire.Done
+		k.Reason = ""
+		k.Token = 0
+	})
 	if s.Run == jobfile.Elastic {
 		t.completeElastic(s)
 		s = t.stage(s.Job, s.Name)
@@ -207,9 +213,13 @@ func (t *tx) completeTask(k *wire.Task, s *wire.Stage, c wire.TaskResult) {
 
 // putDataset stores a dataset. The ID is a content hash, so a recreated dataset keeps its original creation time.
 func (t *tx) putDataset(d wire.Dataset) {
-	d.CreateIndex, d.ModifyIndex, d.Created = t.index, t.index, t.now
+	d.CreateIndex = t.index
+	d.ModifyIndex = t.index
+	d.Created = t.now
 	if old := firstRecord[wire.Dataset](t.Txn, tableDatasets, "id", d.ID); old != nil {
-		d.CreateIndex, d.Created, d.Imported = old.CreateIndex, old.Created, old.Imported
+		d.CreateIndex = old.CreateIndex
+		d.Created = old.Created
+		d.Imported = old.Imported
 	}
 	t.put(tableDatasets, &d)
 }
@@ -233,12 +243,16 @@ func (t *tx) failTask(k *wire.Task, s *wire.Stage, c wire.TaskResult) {
 			k.Token = 0
 		})
 		// Keep the outputs and the result, which may explain the failure.
-		t.setStage(*s, func(s *wire.Stage) { s.Outputs, s.Result = c.Outputs, c.Result })
+		t.setStage(*s, func(s *wire.Stage) {
+			s.Outputs = c.Outputs
+			s.Result = c.Result
+		})
 		return
 	}
 	t.returnToPending(k, s, c.Cause, c.Error)
 	t.setTask(*t.task(k.ID), func(k *wire.Task) {
-		k.Failures, k.Error = failures, c.Error
+		k.Failures = failures
+		k.Error = c.Error
 		k.Pause = t.now + backoff(max(failures, 1))
 		k.Reason = fmt.Sprintf("failed %d of %d times, tried again after a pause: %s", failures, s.Retries+1, c.Error)
 	})
@@ -312,7 +326,7 @@ func (t *tx) putCheckpoint(c wire.PutCheckpoint) (string, *wire.Error) {
 		return "", refused
 	}
 	s := t.stage(k.Job, k.Stage)
-	if old := s.Checkpoint; old != nil && (c.Checkpoint.Epoch < old.Epoch || c.Checkpoint.Epoch == old.Epoch && c.Checkpoint.Step <= old.Step) {
+	if old := s.Checkpoint; old != nil && (c.Checkpoint.Epoch < old.Epoch || (c.Checkpoint.Epoch == old.Epoch && c.Checkpoint.Step <= old.Step)) {
 		return s.Name, nil
 	}
 	t.setStage(*s, func(s *wire.Stage) {

@@ -115,7 +115,8 @@ func (t *tx) setTask(k wire.Task, change func(*wire.Task)) {
 	token := k.Token
 	change(&k)
 	if k.Token != token || k.Status != wire.Running {
-		k.Addr, k.Recalled = "", ""
+		k.Addr = ""
+		k.Recalled = ""
 	}
 	k.ModifyIndex = t.index
 	t.put(tableTasks, &k)

@@ -61,7 +61,7 @@ func (v *View) Index() uint64 {
 func (s *Store) AwaitIndex(ctx context.Context, index uint64) error {
 	for {
 		on := &Watch{}
-		if m, ok := getRecord[meta](s.Read(), on, tableMeta, "meta"); index == 0 || ok && m.Index >= index {
+		if m, ok := getRecord[meta](s.Read(), on, tableMeta, "meta"); index == 0 || (ok && m.Index >= index) {
 			return nil
 		}
 		if err := on.Wait(ctx); err != nil {
@@ -201,8 +201,10 @@ func (v *View) Assignments(w *Watch, node, session string) []wire.Assignment {
 	for _, k := range tasks {
 		s, _ := v.Stage(nil, k.Job, k.Stage)
 		a := wire.Assignment{Task: *k, Stage: *s}
-		a.Stage.Inputs, a.Stage.Resolved = s.Resolved, nil
-		a.Production, a.Previous = v.productionLineage(s), v.previousExtraction(s)
+		a.Stage.Inputs = s.Resolved
+		a.Stage.Resolved = nil
+		a.Production = v.productionLineage(s)
+		a.Previous = v.previousExtraction(s)
 		if level := v.Level(); level >= wire.LevelSafeguards {
 			a.Level = level
 		}
@@ -212,7 +214,7 @@ func (v *View) Assignments(w *Watch, node, session string) []wire.Assignment {
 		if h := firstRecord[wire.LatestResult](v.txn, tableHeads, "id", s.Line); h != nil && s.Line != "" && !s.Fresh {
 			a.Last = h.Plan
 		}
-		if r, ok := v.Round(w, k.Job, k.Stage); ok && (r.Number == k.Token || s.Run == jobfile.Elastic && r.Number == s.Round) {
+		if r, ok := v.Round(w, k.Job, k.Stage); ok && (r.Number == k.Token || (s.Run == jobfile.Elastic && r.Number == s.Round)) {
 			a.Round = r
 		}
 		found = append(found, a)

@@ -30,10 +30,12 @@ func (v *View) withWaitReason(w *Watch, s *wire.Stage) *wire.Stage {
 		explained.Reason = fmt.Sprintf("waits for a worker that supports version %d of %s stages: upgrade the workers", s.CodeVersion(), s.Kind)
 		return &explained
 	}
-	if explained.Reason = v.lacksCapableGPU(w, s); explained.Reason != "" {
+	explained.Reason = v.lacksCapableGPU(w, s)
+	if explained.Reason != "" {
 		return &explained
 	}
-	if explained.Reason = v.tooLarge(w, s); explained.Reason != "" {
+	explained.Reason = v.tooLarge(w, s)
+	if explained.Reason != "" {
 		return &explained
 	}
 	explained.Resources.MemoryMB = v.MemoryFor(s)

@@ -21,7 +21,8 @@ func (v *View) lacksCapableGPU(w *Watch, s *wire.Stage) string {
 			case n.GPURuns(k, s):
 				return ""
 			case n.GPUs[k].Capability > best.Capability:
-				best, owner = n.GPUs[k], n.ID
+				best = n.GPUs[k]
+				owner = n.ID
 			}
 		}
 	}

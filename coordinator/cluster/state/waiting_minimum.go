@@ -10,9 +10,11 @@ import (
 // tooManyTasks returns an explanation if a stage must start more tasks together than the usable workers can hold, even
 // when they are idle. It returns "" if they have room, or if no worker can hold any task.
 func (v *View) tooManyTasks(w *Watch, s *wire.Stage) string {
-	need, key := s.Min, "train.workers.min"
+	need := s.Min
+	key := "train.workers.min"
 	if s.Run == jobfile.Gang {
-		need, key = s.Tasks, "its number of tasks"
+		need = s.Tasks
+		key = "its number of tasks"
 	}
 	if need <= 1 || s.Resources.Cores == 0 {
 		return ""

@@ -43,7 +43,8 @@ func (t *tx) replaceLostSegment(hash string, placeholder wire.AttemptSegment) *w
 	if old == nil || old.Hash != hash || old.Last != placeholder.Last || placeholder.Hash == "" || placeholder.Hash == hash {
 		return refuseWith(wire.CodeConflict, "blob %s is not the segment with attempts %d to %d", hash, placeholder.First, placeholder.Last)
 	}
-	placeholder.CreateIndex, placeholder.ModifyIndex = old.CreateIndex, t.index
+	placeholder.CreateIndex = old.CreateIndex
+	placeholder.ModifyIndex = t.index
 	t.put(tableSegments, &placeholder)
 	t.put(tableErased, &erasedFile{hash, t.index})
 	t.restartQuestions(old.Last)
@@ -90,9 +91,13 @@ func (t *tx) dropLostSums(hash string) {
 			continue
 		}
 		next := *q
-		next.Position, next.Blob, next.Bases, next.ModifyIndex = q.Began, "", "", t.index
+		next.Position = q.Began
+		next.Blob = ""
+		next.Bases = ""
+		next.ModifyIndex = t.index
 		if q.Counts == hash {
-			next.Counts, next.Counted = "", 0
+			next.Counts = ""
+			next.Counted = 0
 		}
 		t.put(tableQuestions, &next)
 	}
@@ -109,7 +114,8 @@ func (t *tx) reinstateBlob(c wire.ReinstateBlob) (string, *wire.Error) {
 	for _, f := range listRecords[wire.ForgottenStudent](nil, t.Txn, tableForgotten, "id") {
 		if f.Erased != 0 && f.ModifyIndex > w.CreateIndex {
 			reopened := *f
-			reopened.Erased, reopened.ModifyIndex = 0, t.index
+			reopened.Erased = 0
+			reopened.ModifyIndex = t.index
 			t.put(tableForgotten, &reopened)
 			t.dropLookup(f.ID)
 		}

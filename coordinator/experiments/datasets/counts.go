@@ -100,7 +100,8 @@ func (s *sums) add(e dataplane.Event) error {
 	if isNext || e.Skill != s.skill { // skip duplicate records from the source
 		s.addToSkill(&e)
 	}
-	s.student, s.skill = e.Student, e.Skill
+	s.student = e.Student
+	s.skill = e.Skill
 	return nil
 }
 
@@ -146,7 +147,9 @@ func (s *sums) finish() *wire.DatasetCounts {
 		Answers: s.timeline.Answers, Right: s.timeline.Right, PerStudent: s.perStudent(), Months: []wire.AnswersOf{}, BySkill: s.bySkill(),
 	}
 	if len(s.days) > 0 {
-		c.From, c.To, c.Months = s.from/1000, s.to/1000, s.byMonth()
+		c.From = s.from / 1000
+		c.To = s.to / 1000
+		c.Months = s.byMonth()
 	}
 	return c
 }
@@ -157,7 +160,9 @@ func (s *sums) byMonth() (months []wire.AnswersOf) {
 		if len(months) == 0 || months[len(months)-1].Name != name {
 			months = append(months, wire.AnswersOf{Name: name})
 		}
-		if d, month := s.days[day], &months[len(months)-1]; d != nil {
+		d := s.days[day]
+		month := &months[len(months)-1]
+		if d != nil {
 			month.Answers += d.Answers
 			month.Right += d.Right
 		}

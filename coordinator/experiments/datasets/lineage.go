@@ -199,7 +199,8 @@ func describeSource(s *wire.ExtractSettings) string {
 }
 
 func columnsOf(s *wire.ExtractSettings) []wire.DatasetColumn {
-	columns, keys := []wire.DatasetColumn{}, schema.FieldKeys()
+	columns := []wire.DatasetColumn{}
+	keys := schema.FieldKeys()
 	for field, name := range table.NewMapper(s.Columns, nil, table.Bounds{}).Columns() {
 		if name != "" {
 			columns = append(columns, wire.DatasetColumn{Field: strings.TrimPrefix(keys[field], "columns."), Column: name})

@@ -57,7 +57,8 @@ func (x *index) commitQueued(ctx context.Context) {
 				} else {
 					shared = append(shared, s)
 				}
-				if size += len(s.entry.Data); size >= commandBytes {
+				size += len(s.entry.Data)
+				if size >= commandBytes {
 					break
 				}
 				s = x.takeQueued()

@@ -39,7 +39,8 @@ func (c *Changes) Put(key string, r Record, series []byte) {
 	if c.byKey[key] == nil {
 		c.byKey[key] = &change{}
 	}
-	c.byKey[key].record, c.byKey[key].series = r, append(c.byKey[key].series, series...)
+	c.byKey[key].record = r
+	c.byKey[key].series = append(c.byKey[key].series, series...)
 }
 
 // Delete deletes a key's record and series.
@@ -102,7 +103,8 @@ func loadIndex(ctx context.Context, core service.Core, name string, m Machine) (
 		return nil, err
 	}
 	life, end := context.WithCancel(ctx)
-	x.ended, x.end = life.Done(), end
+	x.ended = life.Done()
+	x.end = end
 	return x, nil
 }
 
@@ -168,7 +170,8 @@ func (x *index) catchUp(v *state.View) (map[uint64]result, error) {
 		if !ok {
 			return nil, fmt.Errorf("journal entry %d was already compacted into a blob by another leader", x.tail.last+1)
 		}
-		if x.tail.last++; x.tail.last == x.tail.first {
+		x.tail.last++
+		if x.tail.last == x.tail.first {
 			x.tail.began = x.Now()
 		}
 		value, err := x.machine.Apply(e.Data, x.tail)

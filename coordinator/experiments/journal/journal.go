@@ -79,7 +79,8 @@ func (j *Journal[M]) Lead(ctx context.Context) {
 func (j *Journal[M]) publish(x *index, failure error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.current, j.failure = x, failure
+	j.current = x
+	j.failure = failure
 	close(j.changed)
 	j.changed = make(chan struct{})
 }
@@ -91,9 +92,11 @@ func (j *Journal[M]) awaitIndex(ctx context.Context) (*index, error) {
 			return nil, err
 		}
 		j.mu.Lock()
-		x, failure, changed := j.current, j.failure, j.changed
+		x := j.current
+		failure := j.failure
+		changed := j.changed
 		j.mu.Unlock()
-		if failure != nil || x != nil && x.isValid() {
+		if failure != nil || (x != nil && x.isValid()) {
 			return x, failure
 		}
 		select {

@@ -30,14 +30,16 @@ func (x *index) scrub(ctx context.Context) error {
 			return err
 		}
 	}
-	dirty, newest := make([]bool, len(x.segments)), map[string]rowKind{}
+	dirty := make([]bool, len(x.segments))
+	newest := map[string]rowKind{}
 	for k, s := range slices.Backward(x.segments) {
 		for key, at := range s.places {
 			kind, superseded := newest[key]
 			if !superseded {
-				kind, newest[key] = at.kind, at.kind
+				kind = at.kind
+				newest[key] = at.kind
 			}
-			dirty[k] = dirty[k] || kind == isDeletion || superseded && (at.namesBlobs || at.kind == isDeletion)
+			dirty[k] = dirty[k] || kind == isDeletion || (superseded && (at.namesBlobs || at.kind == isDeletion))
 		}
 	}
 	for k := range dirty { // oldest first, so that a deleted key's data is gone before its deletion marker is dropped

@@ -49,7 +49,7 @@ func (x *index) sealOrMerge(ctx context.Context) (worked bool, err error) {
 	}
 	j := x.State.Read().Journal(x.name)
 	x.mu.RLock()
-	old := x.frozen != nil || x.tail.last >= x.tail.first && x.Now().Sub(x.tail.began) >= tailAge
+	old := x.frozen != nil || (x.tail.last >= x.tail.first && x.Now().Sub(x.tail.began) >= tailAge)
 	x.mu.RUnlock()
 	if old || j.Last-j.Sealed >= tailLength || j.TailBytes >= tailBytes {
 		before := x.revision
@@ -67,7 +67,8 @@ func (x *index) sealOrMerge(ctx context.Context) (worked bool, err error) {
 func (x *index) sealTail(ctx context.Context) error {
 	x.mu.Lock()
 	if x.frozen == nil && x.tail.last >= x.tail.first {
-		x.frozen, x.tail = x.tail, newChanges(x.tail.last)
+		x.frozen = x.tail
+		x.tail = newChanges(x.tail.last)
 	}
 	frozen := x.frozen
 	x.mu.Unlock()
@@ -88,7 +89,8 @@ func (x *index) sealTail(ctx context.Context) error {
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.segments, x.frozen = append(slices.Clip(x.segments), s), nil
+	x.segments = append(slices.Clip(x.segments), s)
+	x.frozen = nil
 	return nil
 }
 

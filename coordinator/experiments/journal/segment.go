@@ -58,7 +58,8 @@ func (p place) cut(blob []byte) ([]byte, error) {
 }
 
 func newSegment(stored wire.JournalSegment, rows []row) *segment {
-	s, offset := &segment{stored, make(map[string]place, len(rows))}, 0
+	s := &segment{stored, make(map[string]place, len(rows))}
+	offset := 0
 	for _, r := range rows {
 		s.places[r.key] = place{offset, r.length, r.kind, len(r.blobs) > 0}
 		offset += r.length
@@ -70,9 +71,11 @@ func newSegment(stored wire.JournalSegment, rows []row) *segment {
 func writeSegment(ctx context.Context, blobs lake.Blobs, first, last uint64, rows []row) (*segment, error) {
 	var series []byte
 	for k := range rows {
-		rows[k].length, series = len(rows[k].series), append(series, rows[k].series...)
+		rows[k].length = len(rows[k].series)
+		series = append(series, rows[k].series...)
 	}
-	records, list := encodeRows(rows), encodeList(rows)
+	records := encodeRows(rows)
+	list := encodeList(rows)
 	s := wire.JournalSegment{First: first, Last: last, Bytes: int64(len(records) + len(series))}
 	for hash, content := range map[*string][]byte{&s.Records: zstdframe.Compress(records), &s.Series: series, &s.Named: list} {
 		if len(content) == 0 {
@@ -119,7 +122,8 @@ func decodeRows(data []byte) (rows []row, err error) {
 	}
 	takeLength := func() int {
 		n, size := binary.Uvarint(rest)
-		if ok = ok && size > 0 && n < 1<<31; !ok {
+		ok = ok && size > 0 && n < 1<<31
+		if !ok {
 			return 0
 		}
 		rest = rest[size:]
@@ -127,7 +131,8 @@ func decodeRows(data []byte) (rows []row, err error) {
 	}
 	takeField := func() (field []byte) {
 		if n := takeLength(); n <= len(rest) {
-			field, rest = rest[:n:n], rest[n:]
+			field = rest[:n:n]
+			rest = rest[n:]
 		} else {
 			ok = false
 		}
@@ -135,7 +140,8 @@ func decodeRows(data []byte) (rows []row, err error) {
 	}
 	for len(rest) > 0 && ok {
 		r := row{kind: rowKind(rest[0])}
-		if rest = rest[1:]; r.kind != hasRecord && r.kind != hasSeries && r.kind != isDeletion {
+		rest = rest[1:]
+		if r.kind != hasRecord && r.kind != hasSeries && r.kind != isDeletion {
 			return nil, fmt.Errorf("row %d has the unknown kind %q", len(rows)+1, r.kind)
 		}
 		r.length, r.key, r.record, r.blobs = takeLength(), string(takeField()), takeField(), strings.Fields(string(takeField()))

@@ -97,7 +97,8 @@ func (s *server) downloadArtifact(w http.ResponseWriter, r *http.Request) error 
 		return notFound("artifact %.200q does not exist", at)
 	}
 	content := &checkedContent{SectionReader: io.NewSectionReader(artifact.NewReader(r.Context(), s.Blobs, f.Parts), 0, artifact.Size(f.Parts))}
-	if serveFile(w, r, at, content); content.failure != nil {
+	serveFile(w, r, at, content)
+	if content.failure != nil {
 		if r.Context().Err() == nil {
 			s.Log.Warn("an artifact was not read completely", "error", content.failure)
 		}
@@ -145,7 +146,8 @@ func serveFile(w http.ResponseWriter, r *http.Request, at string, content io.Rea
 // checkWritable returns the cleaned path of an artifact, or an error if clients may not write or delete it.
 func (s *server) checkWritable(at string) (string, error) {
 	at, err := cleanPath(at)
-	v, parts := s.State.Read(), strings.Split(at, "/")
+	v := s.State.Read()
+	parts := strings.Split(at, "/")
 	version, _ := findModelFolder(v, at)
 	switch {
 	case err != nil:

@@ -46,7 +46,8 @@ func (s *server) getCurves(q *request) (any, error) {
 	var histories [][]tracking.Point
 	for start, k := 0, 1; k <= len(points); k++ {
 		if k == len(points) || points[k].Key != points[start].Key {
-			histories, start = append(histories, points[start:k]), k
+			histories = append(histories, points[start:k])
+			start = k
 		}
 	}
 	limit := min(max(curveBudget/max(len(histories), 1), minCurvePoints), maxCurvePoints)
@@ -73,7 +74,8 @@ func newCurve(history []tracking.Point, limit int) curve {
 		return history[k].Step
 	}
 	for _, k := range downsampleHistory(history, limit) {
-		c.X, c.Values = append(c.X, xOf(k)), append(c.Values, history[k].Value)
+		c.X = append(c.X, xOf(k))
+		c.Values = append(c.Values, history[k].Value)
 	}
 	for k, p := range history {
 		if isFinite(p.Value) {
@@ -107,7 +109,9 @@ func downsampleHistory(history []tracking.Point, limit int) []int {
 
 // appendExtremes appends the indexes of the minimum, the maximum and the first non-finite point of history[start:end].
 func appendExtremes(kept []int, history []tracking.Point, start, end int) []int {
-	low, high, invalid := -1, -1, -1
+	low := -1
+	high := -1
+	invalid := -1
 	for k := start; k < end; k++ {
 		switch v := history[k].Value; {
 		case !isFinite(v):

@@ -112,13 +112,19 @@ func (s *server) importRecord(ctx context.Context, q *tracking.Import) (any, err
 	var err error
 	switch {
 	case q.Experiment != nil:
-		c.Experiment, what, err = q.Experiment, "experiment "+q.Experiment.Name, checkImportedExperiment(q.Experiment)
+		what = "experiment " + q.Experiment.Name
+		err = checkImportedExperiment(q.Experiment)
+		c.Experiment = q.Experiment
 	case q.Run != nil && findTraining(s.State.Read(), q.Run.ID) != nil:
 		err = refuseTraining(q.Run.ID)
 	case q.Run != nil:
-		c.Run, what, err = q.Run, "run "+q.Run.ID, checkImportedRun(q.Run)
+		what = "run " + q.Run.ID
+		err = checkImportedRun(q.Run)
+		c.Run = q.Run
 	case q.Model != nil:
-		c.Model, what, err = q.Model, "logged model "+q.Model.ID, checkImportedModel(q.Model)
+		what = "logged model " + q.Model.ID
+		err = checkImportedModel(q.Model)
+		c.Model = q.Model
 	}
 	if err := cmp.Or(err, s.VerifyLeader(ctx)); err != nil {
 		return nil, err
@@ -150,8 +156,10 @@ func (s *server) importPoints(ctx context.Context, q *pointsImport) (any, error)
 		of := cmp.Or(p.Of, &tracking.Of{})
 		err = cmp.Or(err, checkKey("key", p.Key), checkCharacters("run_id", of.Run, maxKeyLen),
 			checkCharacters("dataset_name", of.Dataset, maxNameLen), checkCharacters("dataset_digest", of.Digest, maxNameLen))
-		if q.Points[k].Of = nil; ofModel {
-			of.Model, q.Points[k].Of = model, of
+		q.Points[k].Of = nil
+		if ofModel {
+			q.Points[k].Of = of
+			of.Model = model
 		}
 	}
 	if err != nil {

@@ -43,7 +43,8 @@ func (s *server) importItem(ctx context.Context, item registryItem) (any, error)
 	if err != nil {
 		return nil, err
 	}
-	verdict, equal := base.Decide(item.current, item.origin.Digest, item.overwrite), item.current == item.origin.Digest
+	verdict := base.Decide(item.current, item.origin.Digest, item.overwrite)
+	equal := item.current == item.origin.Digest
 	if equal && item.newer {
 		verdict = tracking.Copied
 	}
@@ -84,7 +85,8 @@ func (s *server) importModel(ctx context.Context, q *modelImport) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	v, owner := s.State.Read(), registryOwner(c.Model, c.Times.Created)
+	v := s.State.Read()
+	owner := registryOwner(c.Model, c.Times.Created)
 	known, err := readStore(ctx, s, func(store *tracking.Store) (bool, error) {
 		for alias, n := range c.Aliases {
 			if _, exists := v.Version(nil, c.Model, n); exists && store.Origin(owner, strconv.Itoa(n)) != nil {
@@ -113,7 +115,8 @@ func (s *server) importModel(ctx context.Context, q *modelImport) (any, error) {
 		if known && q.CreateOnly {
 			return tracking.Imported{Verdict: tracking.Unchanged}, nil
 		}
-		c.CheckIndex, item.current = m.ModifyIndex, digestOfModel(m.Description, m.Tags, m.Aliases)
+		c.CheckIndex = m.ModifyIndex
+		item.current = digestOfModel(m.Description, m.Tags, m.Aliases)
 		item.newer = c.Times.Updated > described.Updated
 	}
 	item.body = c
@@ -151,13 +154,16 @@ func (s *server) importVersion(ctx context.Context, q *versionImport) (any, erro
 	}
 	item := registryItem{overwrite: q.Overwrite, command: wire.CmdImportVersion}
 	var before wire.External
-	c.Stage, c.CheckIndex = stage, 0
+	c.Stage = stage
+	c.CheckIndex = 0
 	if old, ok := v.Version(nil, c.Model, c.Version); ok {
 		if old.External == nil || old.Created != c.Times.Created {
 			return nil, alreadyExists("a different version was registered with this number in cohort: register the source's version again")
 		}
-		before, c.CheckIndex = *old.External, old.ModifyIndex
-		item.current, item.newer = digestOfVersion(old.Stage, old.Notes, old.Tags, before), c.Times.Updated > model.describeListed(old).Updated
+		before = *old.External
+		c.CheckIndex = old.ModifyIndex
+		item.current = digestOfVersion(old.Stage, old.Notes, old.Tags, before)
+		item.newer = c.Times.Updated > model.describeListed(old).Updated
 	}
 	if c.External, err = s.resolveImportedSource(ctx, v, c.External, before); err != nil {
 		return nil, err
@@ -177,7 +183,7 @@ func (s *server) resolveImportedSource(ctx context.Context, v *state.View, e, be
 	}
 	location := cmp.Or(e.Location, e.Source)
 	files := parseAddress(location)
-	if files.scheme == "models" || !files.isLocal() && !files.isPlain() {
+	if files.scheme == "models" || (!files.isLocal() && !files.isPlain()) {
 		return e, invalidSource(location, "The location of an imported version must be an absolute address of files, without '.' and '..'")
 	}
 	if files.scheme == "runs" {

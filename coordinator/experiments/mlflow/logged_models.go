@@ -41,9 +41,13 @@ type loggedModelReply struct {
 // describeLoggedModel returns a logged model with the full history of its metrics.
 func (s *server) describeLoggedModel(ctx context.Context, m *tracking.Model) (reply loggedModelReply, err error) {
 	info := &reply.Info
-	info.ID, info.Experiment, info.Run = m.ID, m.Experiment, m.Run
-	info.Name, info.Type = m.Name, m.Type
-	info.Created, info.Updated = m.Created, m.Updated
+	info.ID = m.ID
+	info.Experiment = m.Experiment
+	info.Run = m.Run
+	info.Name = m.Name
+	info.Type = m.Type
+	info.Created = m.Created
+	info.Updated = m.Updated
 	info.ArtifactURI = m.Location
 	info.Tags = m.Tags
 	reply.Data.Params = m.Params
@@ -116,10 +120,12 @@ func (m searchedModel) Lookup(f search.Field) (search.Value, bool) {
 	if f.Kind != search.Metric {
 		return m.Model.Lookup(f)
 	}
-	key, dataset := f.Key, datasetRef{}
+	key := f.Key
+	dataset := datasetRef{}
 	for k, clause := range m.search.OrderBy {
 		if strings.HasPrefix(f.Key, "#") && f.Key == fmt.Sprint("#", k) {
-			key, dataset = strings.TrimPrefix(clause.Field, "metrics."), clause.datasetRef
+			key = strings.TrimPrefix(clause.Field, "metrics.")
+			dataset = clause.datasetRef
 		}
 	}
 	return m.Latest(func(p tracking.Point) bool { return p.Key == key && dataset.has(p) && m.search.counts(p) })

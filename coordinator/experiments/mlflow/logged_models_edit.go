@@ -26,7 +26,8 @@ type modelChange struct {
 }
 
 func (q *modelChange) readPath(r *http.Request) {
-	q.id, q.tag = r.PathValue("model"), r.PathValue("tag")
+	q.id = r.PathValue("model")
+	q.tag = r.PathValue("tag")
 }
 
 // check validates the parameters and tags. It allows longer values than for a run, because a model's parameters are

@@ -49,7 +49,8 @@ func findModelFolder(v *state.View, path string) (version *wire.ModelVersion, re
 	parts := strings.Split(strings.Trim(path, "/"), "/")
 	if len(parts) >= 3 && parts[0] == modelsFolder {
 		n, _ := strconv.Atoi(parts[2]) // 0 on error, which matches no version
-		if version, _ = v.Version(nil, parts[1], n); version != nil && version.External != nil {
+		version, _ = v.Version(nil, parts[1], n)
+		if version != nil && version.External != nil {
 			return nil, ""
 		}
 		return version, strings.Join(parts[3:], "/")
@@ -68,7 +69,8 @@ func findModelFolder(v *state.View, path string) (version *wire.ModelVersion, re
 func listModelFolder(v *state.View, folder string) (found []fileInfo) {
 	version, rest := findModelFolder(v, folder)
 	if version == nil {
-		if version, rest = findModelFolder(v, folder+"/model"); version != nil && rest == "" {
+		version, rest = findModelFolder(v, folder+"/model")
+		if version != nil && rest == "" {
 			return []fileInfo{{Path: "model", IsDir: true}}
 		}
 		return nil

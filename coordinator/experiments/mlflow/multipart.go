@@ -45,7 +45,9 @@ func (q *multipart) readPath(r *http.Request) {
 	if r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https" {
 		scheme = "https"
 	}
-	q.folder, q.origin, q.authorization = r.PathValue("path"), scheme+"://"+r.Host, r.Header.Get("Authorization")
+	q.folder = r.PathValue("path")
+	q.origin = scheme + "://" + r.Host
+	q.authorization = r.Header.Get("Authorization")
 }
 
 // target returns the path of the artifact.
@@ -61,7 +63,8 @@ func (s *server) createUpload(_ context.Context, q *multipart) (any, error) {
 	if q.Count < 1 || q.Count > maxParts {
 		return nil, service.Invalid("Invalid value %d for parameter 'num_parts' supplied: it must be between 1 and %d", q.Count, maxParts)
 	}
-	headers, credentials := map[string]string{}, make([]map[string]any, q.Count)
+	headers := map[string]string{}
+	credentials := make([]map[string]any, q.Count)
 	if q.authorization != "" {
 		headers["Authorization"] = q.authorization
 	}

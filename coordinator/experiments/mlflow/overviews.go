@@ -96,7 +96,8 @@ func (s *server) sampleHistories(q *request) (any, error) {
 	}
 	return s.replyHistories(q, ids, maxCompared*limit, func(all []tracking.Point) (sample []tracking.Point) {
 		all = slices.DeleteFunc(all, isOutside)
-		if slices.SortStableFunc(all, func(a, b tracking.Point) int { return cmp.Compare(a.Step, b.Step) }); len(all) <= limit {
+		slices.SortStableFunc(all, func(a, b tracking.Point) int { return cmp.Compare(a.Step, b.Step) })
+		if len(all) <= limit {
 			return all
 		}
 		for k := range limit - 1 {

@@ -48,7 +48,8 @@ func searchPage[R search.Record](q *request, schema search.Schema, all []R) (pag
 
 // parsePage returns the offset and size of the requested page. A page token is the page's offset.
 func parsePage(q *request, defaultSize int) (first, size int, err error) {
-	if size = defaultSize; q.MaxResults != "" {
+	size = defaultSize
+	if q.MaxResults != "" {
 		if size, err = strconv.Atoi(string(q.MaxResults)); err != nil || size < 1 || size > maxPageSize {
 			return 0, 0, service.Invalid("Invalid value %.40s for parameter 'max_results' supplied: it must be between 1 and %d", q.MaxResults, maxPageSize)
 		}
@@ -61,7 +62,8 @@ func parsePage(q *request, defaultSize int) (first, size int, err error) {
 
 // cutPage returns a page of all, and the next page's token if more items follow.
 func cutPage[T any](all []T, first, size int) (page []T, next string) {
-	if all = all[min(first, len(all)):]; len(all) > size {
+	all = all[min(first, len(all)):]
+	if len(all) > size {
 		next = strconv.Itoa(first + size)
 	}
 	return all[:min(size, len(all))], next

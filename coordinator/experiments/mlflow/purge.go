@@ -102,7 +102,8 @@ func (s *Service) ListUnsearched(ctx context.Context) ([]wire.UnsearchedFiles, e
 	var files []*tracking.File
 	var held []string
 	if err := s.journal.Read(ctx, func(store *tracking.Store) error {
-		files, held = store.FilesIn(""), store.LearnedFolders()
+		files = store.FilesIn("")
+		held = store.LearnedFolders()
 		return nil
 	}); err != nil {
 		return nil, err

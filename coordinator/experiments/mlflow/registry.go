@@ -69,14 +69,18 @@ func describeModel(v *state.View, m *wire.Model) *registeredModel {
 			continue
 		}
 		if c.Imported != nil {
-			if model.changed[c.Version] = c.Imported.Updated; c.Version == 0 {
-				model.Created, model.Updated = c.Imported.Created, max(model.Updated, c.Imported.Updated)
+			model.changed[c.Version] = c.Imported.Updated
+			if c.Version == 0 {
+				model.Created = c.Imported.Created
+				model.Updated = max(model.Updated, c.Imported.Updated)
 			}
 			continue
 		}
-		model.changed[c.Version], model.changed[c.Before] = c.Time, c.Time
+		model.changed[c.Version] = c.Time
+		model.changed[c.Before] = c.Time
 		if c.What != wire.ChangeNote {
-			model.Created, model.Updated = cmp.Or(model.Created, c.Time), c.Time
+			model.Created = cmp.Or(model.Created, c.Time)
+			model.Updated = c.Time
 		}
 		if c.What == wire.ChangeRenamed {
 			model.renamed = c.Time
@@ -104,11 +108,15 @@ func (m *registeredModel) describeListed(record *wire.ModelVersion) *modelVersio
 		Stage: stageNames[record.Stage], Description: record.Notes, Status: "READY", Tags: versionTags(m.view, record), record: record,
 	}
 	if e := record.External; e != nil {
-		version.Source, version.location = e.Source, cmp.Or(e.Location, e.Source)
-		version.RunID, version.RunLink, version.ModelID = e.Run, e.RunLink, e.LoggedModel
+		version.location = cmp.Or(e.Location, e.Source)
+		version.Source = e.Source
+		version.RunID = e.Run
+		version.RunLink = e.RunLink
+		version.ModelID = e.LoggedModel
 	} else {
 		version.Source = versionLocation(m.Name, record.Version)
-		version.RunID, version.location = record.Job, version.Source
+		version.RunID = record.Job
+		version.location = version.Source
 	}
 	return version
 }
@@ -130,7 +138,8 @@ func versionTags(v *state.View, record *wire.ModelVersion) tracking.Pairs {
 	maps.Copy(tags, record.Tags)
 	if record.External != nil {
 		var isCopy bool
-		if record, isCopy = v.Version(nil, record.External.Original.Model, record.External.Original.Version); !isCopy {
+		record, isCopy = v.Version(nil, record.External.Original.Model, record.External.Original.Version)
+		if !isCopy {
 			return sortedTags(tags)
 		}
 		tags["cohort.copy_of"] = fmt.Sprintf("%s@%d", record.Model, record.Version)
@@ -144,7 +153,8 @@ func versionTags(v *state.View, record *wire.ModelVersion) tracking.Pairs {
 	}
 	if e, ok := v.Evaluation(nil, record.Evaluation); ok {
 		_, failed := wire.FailedGates(e.Gates)
-		tags["cohort.gates"], tags["cohort.test_auc"] = cmp.Or(failed, "passed"), fmt.Sprintf("%.4f", e.Of.AUC)
+		tags["cohort.gates"] = cmp.Or(failed, "passed")
+		tags["cohort.test_auc"] = fmt.Sprintf("%.4f", e.Of.AUC)
 	}
 	return sortedTags(tags)
 }

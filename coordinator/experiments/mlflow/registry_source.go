@@ -46,7 +46,8 @@ func (s *server) createVersion(q *request) (any, error) {
 	if q.ModelID != "" {
 		s.noteVersion(ctx, q.ModelID, q.Name, out.ID)
 	}
-	q.view, q.Version = s.State.Read(), out.ID
+	q.view = s.State.Read()
+	q.Version = out.ID
 	return getVersion(q)
 }
 
@@ -76,7 +77,9 @@ func (s *server) resolveSource(q *request) (e wire.External, err error) {
 		if err != nil {
 			return e, err
 		}
-		if folder, e.Run = logged.Location, cmp.Or(e.Run, logged.Run); source.scheme == "models" {
+		folder = logged.Location
+		e.Run = cmp.Or(e.Run, logged.Run)
+		if source.scheme == "models" {
 			e.Location = folder
 		}
 	}
@@ -142,7 +145,8 @@ func resolveModelsSource(v *state.View, e *wire.External) error {
 	var err error
 	switch at := strings.LastIndex(name, "@"); {
 	case !hasSlash && at < 0:
-		if e.LoggedModel = cmp.Or(e.LoggedModel, name); e.LoggedModel != name {
+		e.LoggedModel = cmp.Or(e.LoggedModel, name)
+		if e.LoggedModel != name {
 			return invalidSource(e.Source, "model_id refers to a different logged model")
 		}
 		return nil
@@ -162,7 +166,9 @@ func resolveModelsSource(v *state.View, e *wire.External) error {
 		return invalidSource(e.Source, "run_id and model_id must match those of the source version")
 	}
 	e.Source = fmt.Sprintf("models:/%s/%d", of.Name, of.Version)
-	e.Location, e.Run, e.LoggedModel = of.location, of.RunID, of.ModelID
+	e.Location = of.location
+	e.Run = of.RunID
+	e.LoggedModel = of.ModelID
 	return nil
 }
 
@@ -246,7 +252,7 @@ func (a address) isLocal() bool { return a.scheme == "" || a.scheme == "file" }
 // isPlain reports whether an address has an empty or clean absolute path, and contains no ".." elements or control
 // characters.
 func (a address) isPlain() bool {
-	return (a.path == "" || path.IsAbs(a.path) && path.Clean(a.path) == a.path) &&
+	return (a.path == "" || (path.IsAbs(a.path) && path.Clean(a.path) == a.path)) &&
 		!slices.Contains(strings.Split(a.decoded, "/"), "..") && !strings.ContainsFunc(a.decoded, func(r rune) bool { return r < ' ' })
 }
 

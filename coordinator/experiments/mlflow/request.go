@@ -63,14 +63,16 @@ func readRequest(r *http.Request, v *state.View) (*request, error) {
 	} else {
 		err = decodeBody(r, &q)
 	}
-	q.http, q.view = r, v
+	q.http = r
+	q.view = v
 	return &q, err
 }
 
 func (q *request) readQuery(r *http.Request) error {
 	fields := map[string]any{}
 	for name, values := range r.URL.Query() {
-		if fields[name] = values[0]; name == "order_by" || name == "stages" {
+		fields[name] = values[0]
+		if name == "order_by" || name == "stages" {
 			fields[name] = values
 		}
 	}

@@ -51,8 +51,12 @@ type runReply struct {
 
 func describeRun(r *tracking.Run) (reply runReply) {
 	reply.Info = describeRunInfo(r)
-	reply.Data.Metrics, reply.Data.Params, reply.Data.Tags = r.Metrics, r.Params, r.Tags
-	reply.Inputs.Datasets, reply.Inputs.Models, reply.Outputs.Models = r.Datasets, r.Inputs, r.Outputs
+	reply.Data.Metrics = r.Metrics
+	reply.Data.Params = r.Params
+	reply.Data.Tags = r.Tags
+	reply.Inputs.Datasets = r.Datasets
+	reply.Inputs.Models = r.Inputs
+	reply.Outputs.Models = r.Outputs
 	return reply
 }
 

@@ -50,7 +50,8 @@ func New(c Config) *Service {
 
 // Declare returns the service's routes and background loops.
 func (s *Service) Declare() service.Service {
-	mux, calls := http.NewServeMux(), s.trackingCalls()
+	mux := http.NewServeMux()
+	calls := s.trackingCalls()
 	maps.Copy(calls, s.registryCalls())
 	maps.Copy(calls, s.importCalls())
 	for pattern, serve := range calls {
@@ -120,18 +121,22 @@ func (s *server) faultOf(r *http.Request, err error) *wire.Error {
 // writeError writes an error in the format of MLflow's server. MLflow clients retry after the statuses 429, 500 and
 // 503.
 func writeError(w http.ResponseWriter, e *wire.Error) {
-	code, status := "INTERNAL_ERROR", e.Code.Status()
+	code := "INTERNAL_ERROR"
+	status := e.Code.Status()
 	switch e.Code {
 	case wire.CodeInvalid:
 		code = "INVALID_PARAMETER_VALUE"
 	case wire.CodeNotFound:
 		code = "RESOURCE_DOES_NOT_EXIST"
 	case wire.CodeMethod:
-		code, status = "ENDPOINT_NOT_FOUND", http.StatusNotFound
+		code = "ENDPOINT_NOT_FOUND"
+		status = http.StatusNotFound
 	case wire.CodeGate, wire.CodeConflict, wire.CodeRolledBack, codeUpgrading:
-		code, status = "INVALID_STATE", http.StatusBadRequest
+		code = "INVALID_STATE"
+		status = http.StatusBadRequest
 	case tracking.CodeExists:
-		code, status = "RESOURCE_ALREADY_EXISTS", http.StatusBadRequest
+		code = "RESOURCE_ALREADY_EXISTS"
+		status = http.StatusBadRequest
 	case wire.CodeDenied:
 		code = "PERMISSION_DENIED"
 	case wire.CodeUnauthenticated:

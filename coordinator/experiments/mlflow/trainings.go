@@ -54,7 +54,8 @@ type training struct {
 
 func (t *training) load() *tracking.Run {
 	if t.read != nil {
-		t.run, t.read = t.read(t.job), nil
+		t.run = t.read(t.job)
+		t.read = nil
 	}
 	return t.run
 }
@@ -94,7 +95,8 @@ func (s *server) trainingReader(v *state.View) func(*wire.Job) *tracking.Run {
 		key := runKey{j.ID, j.ModifyIndex, j.Submitted, erased}
 		r := s.ended.Get(key)
 		if r == nil {
-			if r = readTraining(v, j); j.Status.Final() {
+			r = readTraining(v, j)
+			if j.Status.Final() {
 				s.ended.Put(key, r)
 			}
 		}
@@ -131,9 +133,11 @@ func decodeResult(members map[string]json.RawMessage) (r jobResult) {
 
 func readTraining(v *state.View, j *wire.Job) *tracking.Run {
 	compared, members := runs.Of(v, nil, j)
-	r, result := runOfJob(j), decodeResult(members)
+	r := runOfJob(j)
+	result := decodeResult(members)
 	compared.Epochs = compared.Epochs[max(0, len(compared.Epochs)-1):]
-	r.Datasets, r.Metrics = datasetsOf(v, j), pointsOf(j, compared, members)
+	r.Datasets = datasetsOf(v, j)
+	r.Metrics = pointsOf(j, compared, members)
 	slices.SortFunc(r.Metrics, func(a, b tracking.Point) int { return cmp.Compare(a.Key, b.Key) })
 	params := map[string]string{"model.kind": jobfile.DKT} // the default, which a job file may omit
 	for key, value := range runs.Settings(j, members) {
@@ -153,7 +157,8 @@ func readTraining(v *state.View, j *wire.Job) *tracking.Run {
 	if result.Version > 0 {
 		tags["cohort.model"] = fmt.Sprintf("models:/%s/%d", result.Model, result.Version)
 	}
-	r.Params, r.Tags = pairsOf(params), pairsOf(tags)
+	r.Params = pairsOf(params)
+	r.Tags = pairsOf(tags)
 	return r
 }
 
@@ -196,8 +201,10 @@ func datasetsOf(v *state.View, j *wire.Job) []tracking.DatasetInput {
 	for _, s := range v.Stages(nil, j.ID) {
 		if d, ok := v.Dataset(nil, s.Resolved["dataset"]); ok && s.Kind == stagekind.Shard {
 			in := tracking.DatasetInput{Tags: tracking.Pairs{{Key: tracking.ContextTag, Value: "training"}}}
-			in.Dataset.Name, in.Dataset.Digest = d.Name, fmt.Sprintf("%.*s", tracking.DigestLength, d.ID)
-			in.Dataset.SourceType, in.Dataset.Source = "cohort", fmt.Sprintf(`{"dataset": %q}`, d.ID)
+			in.Dataset.Name = d.Name
+			in.Dataset.Digest = fmt.Sprintf("%.*s", tracking.DigestLength, d.ID)
+			in.Dataset.SourceType = "cohort"
+			in.Dataset.Source = fmt.Sprintf(`{"dataset": %q}`, d.ID)
 			return []tracking.DatasetInput{in}
 		}
 	}

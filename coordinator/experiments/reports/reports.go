@@ -64,7 +64,8 @@ func (s *reports) serveReport(r *http.Request) (wire.JobReport, error) {
 	if err != nil {
 		return wire.JobReport{}, err
 	}
-	report.Skills, report.SkillsLeftOut = found.skills, found.skillsLeftOut
+	report.Skills = found.skills
+	report.SkillsLeftOut = found.skillsLeftOut
 	if report.SkillNames, err = s.readSkillNames(r.Context(), v, j, found.skills); err != nil {
 		return wire.JobReport{}, err
 	}
@@ -163,7 +164,8 @@ func (s *reports) summaryOf(ctx context.Context, v *state.View, j *wire.Job) (*s
 
 // serveDifferences compares the test AUC of the first job with the test AUC of each other job.
 func (s *reports) serveDifferences(r *http.Request) (_ []wire.TestDifference, err error) {
-	refs, v := r.URL.Query()["job"], s.State.Read()
+	refs := r.URL.Query()["job"]
+	v := s.State.Read()
 	if len(refs) == 0 || len(refs) > maxCompared {
 		return nil, service.Invalid("parameter \"job\" is given %d times: specify 1 to %d jobs, each with job=JOB", len(refs), maxCompared)
 	}

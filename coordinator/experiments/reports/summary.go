@@ -87,8 +87,11 @@ func (t *tested) add(answers []predictions.Answer) error {
 		if a.Right {
 			right = 1
 		}
-		t.logit, t.right, t.student = append(t.logit, a.Logit), append(t.right, right), append(t.student, student)
-		skill.logit, skill.right = append(skill.logit, a.Logit), append(skill.right, right)
+		t.logit = append(t.logit, a.Logit)
+		t.right = append(t.right, right)
+		t.student = append(t.student, student)
+		skill.logit = append(skill.logit, a.Logit)
+		skill.right = append(skill.right, right)
 		skill.predicted += a.P()
 	}
 	return nil
@@ -98,7 +101,8 @@ func (t *tested) add(answers []predictions.Answer) error {
 // counts of wrong and right answers. Both the numbering and the hash are independent of the order of the predictions.
 func (t *tested) numberStudents() (sum [sha256.Size]byte) {
 	ids := slices.Sorted(maps.Keys(t.students))
-	numbers, counts := make([]int32, len(ids)), make([][2]uint32, len(ids))
+	numbers := make([]int32, len(ids))
+	counts := make([][2]uint32, len(ids))
 	for number, id := range ids {
 		numbers[t.students[id]] = int32(number)
 	}
@@ -121,7 +125,8 @@ func (t *tested) numberStudents() (sum [sha256.Size]byte) {
 // measureSkills returns the metrics of each skill, sorted by descending number of answers.
 func (t *tested) measureSkills() (all []wire.TestedSkill) {
 	for name, s := range t.bySkill {
-		n, rights := len(s.right), bytes.Count(s.right, []byte{1})
+		n := len(s.right)
+		rights := bytes.Count(s.right, []byte{1})
 		m := wire.TestedSkill{Skill: name, Answers: int64(n), Right: float64(rights) / float64(n), Predicted: s.predicted / float64(n)}
 		if auc, err := metric.AUC(s.logit, s.right); err == nil && min(rights, n-rights) >= minAnswersForAUC {
 			m.AUC = &auc

@@ -16,7 +16,8 @@ func Of(v *state.View, on *state.Watch, j *wire.Job) (wire.ComparedRun, map[stri
 	run := wire.ComparedRun{ID: j.ID, Name: j.Name, Nickname: j.NicknameOrDefault(), Marks: j.Marks, Status: j.Status, Submitted: j.Submitted, Ended: j.Ended}
 	for _, s := range v.Stages(on, j.ID) {
 		if s.Kind == stagekind.Train && s.Of == "" {
-			run.Stage, run.Epochs = s.Name, v.Epochs(on, s)
+			run.Stage = s.Name
+			run.Epochs = v.Epochs(on, s)
 		}
 	}
 	run.Best = wire.BestEpoch(run.Epochs)
@@ -45,7 +46,8 @@ func Settings(j *wire.Job, result map[string]json.RawMessage) map[string]any {
 	}
 	if json.Unmarshal(result["tune"], &tuned) == nil {
 		if m, t, err := jobfile.Overlay(spec.Model, spec.Train, tuned.Best); err == nil {
-			spec.Model, spec.Train = m, t
+			spec.Model = m
+			spec.Train = t
 		}
 	}
 	spec.Name = "" // a run has a separate field for the name

@@ -85,7 +85,8 @@ func batchesByStudent(all []wire.Attempt) (batches [][]wire.Attempt) {
 		if a.Student == "" { // the student was erased
 			continue
 		}
-		a.Seq, a.Sent = 0, 0
+		a.Seq = 0
+		a.Sent = 0
 		k, ok := last[a.Student]
 		if !ok || len(batches[k]) == batchSize || IsCorrection(&a) || IsCorrection(&batches[k][0]) || batches[k][0].Model != a.Model {
 			k = len(batches)

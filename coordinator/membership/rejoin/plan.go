@@ -58,7 +58,8 @@ type Plan struct {
 // Start saves the plan and sets aside the provisional cluster's files in the data directory dir. The caller must have
 // closed everything that uses them. v is the provisional cluster's last state.
 func (p Plan) Start(dir string, v *state.View) error {
-	p.dir, p.Moved = dir, false
+	p.dir = dir
+	p.Moved = false
 	if err := os.MkdirAll(p.asideFolder(), 0o700); err != nil {
 		return fmt.Errorf("cannot archive the data of the temporary (provisional) cluster that this coordinator is leaving: %w", err)
 	}

@@ -134,7 +134,8 @@ func (d *evaluator) since(when string, f problem) int64 {
 
 // openOrUpdate opens an incident, or updates the open one if its problems have changed.
 func (d *evaluator) openOrUpdate(r jobfile.AlertRule, key string, problems []problem, open *wire.Alert) {
-	text, labels := describeProblems(problems), sharedLabels(problems)
+	text := describeProblems(problems)
+	labels := sharedLabels(problems)
 	if open == nil {
 		d.out.Changes = append(d.out.Changes, wire.Alert{
 			ID: incidentID(r.Name, key, d.Now), Rule: r.Name, Labels: labels, Status: wire.AlertFiring, Text: text,
@@ -146,9 +147,11 @@ func (d *evaluator) openOrUpdate(r jobfile.AlertRule, key string, problems []pro
 		return
 	}
 	a := *open
-	a.Text, a.Labels = text, labels
+	a.Text = text
+	a.Labels = labels
 	if len(problems) > a.Count {
-		a.Count, a.Grown = len(problems), afterNotices(d.Now, open)
+		a.Count = len(problems)
+		a.Grown = afterNotices(d.Now, open)
 	}
 	d.out.Changes = append(d.out.Changes, a)
 }
@@ -156,7 +159,8 @@ func (d *evaluator) openOrUpdate(r jobfile.AlertRule, key string, problems []pro
 // resolve ends an incident.
 func (d *evaluator) resolve(open *wire.Alert) {
 	a := *open
-	a.Status, a.Ended = wire.AlertResolved, afterNotices(d.Now, open)
+	a.Status = wire.AlertResolved
+	a.Ended = afterNotices(d.Now, open)
 	d.out.Changes = append(d.out.Changes, a)
 }
 

@@ -182,7 +182,8 @@ func findLateBackup(in Input, add func(string, problem)) {
 		todo: "Search the leader's log for \"a backup failed\" to find the cause. To save a backup now, run \"cohort operator snapshot save WHERE\"",
 	}
 	if b := in.View.Backup(); b != nil {
-		if f.since = b.Taken + in.Facts.BackupEvery; f.since > in.Now {
+		f.since = b.Taken + in.Facts.BackupEvery
+		if f.since > in.Now {
 			return
 		}
 		f.text = "the last good backup of the cluster is from " + time.UnixMilli(b.Taken).UTC().Format("2006-01-02 15:04Z")

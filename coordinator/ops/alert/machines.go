@@ -13,7 +13,8 @@ import (
 
 // findLostCoordinators adds the Raft members that are down. It ignores coordinators that were removed from the cluster.
 func findLostCoordinators(in Input, add func(string, problem)) {
-	voters, up := 0, 0
+	voters := 0
+	up := 0
 	for _, c := range in.Facts.Coordinators {
 		if c.Voter {
 			voters++

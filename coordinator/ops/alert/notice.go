@@ -67,7 +67,9 @@ func Due(m Mail) []Notice {
 			}
 			n := Notice{Receiver: r, Kind: kind, Alert: *a, After: notified, At: max(m.Now, a.Grown, a.Ended), Held: silent && kind == Over}
 			if kind == Fired && a.Status == wire.AlertResolved { // announce the incident as firing first; the resolved notice follows
-				n.At, n.Alert.Status, n.Alert.Ended = a.Ended-1, wire.AlertFiring, 0
+				n.At = a.Ended - 1
+				n.Alert.Status = wire.AlertFiring
+				n.Alert.Ended = 0
 			}
 			due = append(due, n)
 		}

@@ -31,7 +31,8 @@ func findClockSkew(in Input, add func(string, problem)) {
 // coordinator whose hash is not shared by a majority of them.
 func findStateMismatch(in Input, add func(string, problem)) {
 	for id, c := range in.Facts.Checkups {
-		compared, equal := 0, 0
+		compared := 0
+		equal := 0
 		for _, other := range in.Facts.Checkups {
 			if other.StateIndex == c.StateIndex {
 				compared++

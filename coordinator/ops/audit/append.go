@@ -31,14 +31,20 @@ func (l *Log) Append(lines ...wire.AuditLine) error {
 
 // append does the work of Append. The caller holds mu.
 func (l *Log) append(lines []wire.AuditLine) error {
-	head, position, summed := l.head, l.position, l.summed
+	head := l.head
+	position := l.position
+	summed := l.summed
 	var text []byte
 	for _, line := range lines {
-		line.Seq, line.Before, line.Node = head.Seq+1, head.Hash, l.Node
+		line.Seq = head.Seq + 1
+		line.Before = head.Hash
+		line.Node = l.Node
 		if line.Log == 0 {
-			line.Log, line.Summed = position, summed
+			line.Log = position
+			line.Summed = summed
 		} else {
-			position, summed = max(position, line.Log), cmp.Or(line.Summed, line.Log)
+			position = max(position, line.Log)
+			summed = cmp.Or(line.Summed, line.Log)
 		}
 		if line.Summed == line.Log {
 			line.Summed = 0
@@ -59,7 +65,9 @@ func (l *Log) append(lines []wire.AuditLine) error {
 	}
 	l.size += int64(len(text))
 	l.head = head
-	l.position, l.marked, l.summed = position, position, summed
+	l.position = position
+	l.marked = position
+	l.summed = summed
 	l.dirty = true
 	close(l.changed)
 	l.changed = make(chan struct{})
@@ -94,7 +102,7 @@ const fileTime = 24 * time.Hour
 // too old. The caller holds mu.
 func (l *Log) prepareFile() error {
 	if l.file != nil {
-		if err := l.cutTorn(); err != nil || l.size < l.FileSize && (l.size == 0 || time.Since(l.begun) < fileTime) {
+		if err := l.cutTorn(); err != nil || (l.size < l.FileSize && (l.size == 0 || time.Since(l.begun) < fileTime)) {
 			return err
 		}
 	}
@@ -108,6 +116,8 @@ func (l *Log) prepareFile() error {
 			l.Logger.Warn("an audit trail file was not closed cleanly", "error", err)
 		}
 	}
-	l.file, l.size, l.begun = next, 0, time.Now()
+	l.file = next
+	l.size = 0
+	l.begun = time.Now()
 	return durable.SyncFolder(l.Dir)
 }

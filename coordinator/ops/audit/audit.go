@@ -120,7 +120,8 @@ func (l *Log) sync() error {
 	l.syncing.Lock()
 	defer l.syncing.Unlock()
 	l.mu.Lock()
-	file, dirty := l.file, l.dirty
+	file := l.file
+	dirty := l.dirty
 	l.dirty = false
 	l.mu.Unlock()
 	if file == nil || !dirty {

@@ -86,7 +86,9 @@ func (f *follower) restart() {
 	defer f.summing.Unlock()
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.read, f.recorded, f.sums = f.summed, f.position, sums{}
+	f.read = f.summed
+	f.recorded = f.position
+	f.sums = sums{}
 }
 
 // recordBatch records the next batch of entries and reports whether more may follow.
@@ -103,7 +105,8 @@ func (f *follower) recordBatch() (more bool, err error) {
 			f.reportFailure(err)
 			return false, err
 		}
-		if more = ok; !ok {
+		more = ok
+		if !ok {
 			break
 		}
 		lines = append(lines, f.linesOf(e)...)
@@ -126,7 +129,8 @@ func (f *follower) recordBatch() (more bool, err error) {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.position, f.summed = max(f.position, f.read), summed
+	f.position = max(f.position, f.read)
+	f.summed = summed
 	return more, nil
 }
 
@@ -137,7 +141,8 @@ func (f *follower) linesOf(e consensus.Entry) (lines []wire.AuditLine) {
 	if f.sums.endBefore(e) {
 		lines = f.sums.lines()
 		for k := range lines {
-			lines[k].Log, lines[k].Summed = max(f.read, f.recorded), f.sums.first-1
+			lines[k].Log = max(f.read, f.recorded)
+			lines[k].Summed = f.sums.first - 1
 		}
 		lines[len(lines)-1].Summed = f.read // only the last line advances Summed, so a partial write is redone on restart
 		f.sums = sums{}
@@ -150,7 +155,8 @@ func (f *follower) linesOf(e consensus.Entry) (lines []wire.AuditLine) {
 		return lines
 	}
 	if line, ok := f.lineOf(e, f.read); ok {
-		line.Log, line.Summed = e.Index, e.Index
+		line.Log = e.Index
+		line.Summed = e.Index
 		if f.sums.first > 0 {
 			line.Summed = f.sums.first - 1
 		}

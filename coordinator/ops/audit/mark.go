@@ -10,7 +10,8 @@ import (
 // after the index, so the entries up to it may be deleted.
 func (l *Log) MarkPosition() (index uint64, err error) {
 	l.mu.Lock()
-	index, marked := l.summed, l.position == l.marked
+	index = l.summed
+	marked := l.position == l.marked
 	l.mu.Unlock()
 	if !marked {
 		if err := l.Append(wire.AuditLine{Kind: wire.AuditPosition, Time: time.Now().UnixMilli()}); err != nil {

@@ -92,7 +92,8 @@ func (f file) offsetOf(seq uint64) int64 {
 	const near = 64 << 10
 	low, high := int64(0), f.size // the start of line seq is between low and high
 	for high-low > near {
-		middle, number := low+(high-low)/2, uint64(0)
+		middle := low + (high-low)/2
+		number := uint64(0)
 		start := middle
 		_, _ = f.eachLine(middle, func(text []byte) bool { // on a read error, the search continues in the lower half
 			if start > middle {
@@ -132,7 +133,8 @@ func errNoKey() error {
 func (l *Log) Read(ctx context.Context, q Query) (wire.AuditPage, error) {
 	mark := ""
 	if q.Student != "" {
-		if mark = l.Hash(q.Student); mark == "" {
+		mark = l.Hash(q.Student)
+		if mark == "" {
 			return wire.AuditPage{}, errNoKey()
 		}
 	}
@@ -142,11 +144,13 @@ func (l *Log) Read(ctx context.Context, q Query) (wire.AuditPage, error) {
 		l.summing.Lock()
 		sums := l.openSums(q, mark)
 		l.mu.Lock()
-		changed, last := l.changed, l.head.Seq
+		changed := l.changed
+		last := l.head.Seq
 		l.mu.Unlock()
 		l.summing.Unlock()
 		page, err := l.readPage(q, mark, last)
-		if page.Student = mark; page.End {
+		page.Student = mark
+		if page.End {
 			page.Sums = sums
 		}
 		if err != nil || len(page.Lines) > 0 || !page.End {
@@ -165,7 +169,7 @@ func (l *Log) Read(ctx context.Context, q Query) (wire.AuditPage, error) {
 // l.summing.
 func (l *Log) openSums(q Query, mark string) []wire.AuditLine {
 	return slices.DeleteFunc(l.sums.lines(), func(line wire.AuditLine) bool {
-		return line.Time < q.Since || mark != "" && !slices.Contains(line.Students, mark)
+		return line.Time < q.Since || (mark != "" && !slices.Contains(line.Students, mark))
 	})
 }
 
@@ -207,6 +211,7 @@ func (l *Log) readPage(q Query, mark string, last uint64) (wire.AuditPage, error
 			return page, err
 		}
 	}
-	page.Next, page.End = max(page.Next, last+1), true
+	page.Next = max(page.Next, last+1)
+	page.End = true
 	return page, nil
 }

@@ -56,7 +56,8 @@ func (r *recorder) begin() {
 
 // Write implements http.ResponseWriter.
 func (r *recorder) Write(b []byte) (int, error) {
-	if r.begin(); r.refused {
+	r.begin()
+	if r.refused {
 		return len(b), nil
 	}
 	return r.ResponseWriter.Write(b)
@@ -64,7 +65,8 @@ func (r *recorder) Write(b []byte) (int, error) {
 
 // ReadFrom implements io.ReaderFrom, which the server uses to send files.
 func (r *recorder) ReadFrom(from io.Reader) (int64, error) {
-	if r.begin(); r.refused {
+	r.begin()
+	if r.refused {
 		return 0, http.ErrAbortHandler
 	}
 	return io.Copy(r.ResponseWriter, from)

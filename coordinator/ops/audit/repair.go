@@ -56,10 +56,14 @@ func (l *Log) repair() error {
 		if l.file, err = os.OpenFile(f.path, os.O_APPEND|os.O_WRONLY, 0o600); err != nil {
 			return err
 		}
-		l.size, l.head.Seq, l.begun = end, f.first-1, f.begun()
+		l.size = end
+		l.head.Seq = f.first - 1
+		l.begun = f.begun()
 		if last != nil {
 			l.head = wire.AuditHead{Seq: last.Seq, Hash: last.hash}
-			l.position, l.marked, l.summed = last.Log, last.Log, cmp.Or(last.Summed, last.Log)
+			l.position = last.Log
+			l.marked = last.Log
+			l.summed = cmp.Or(last.Summed, last.Log)
 		}
 		break
 	}

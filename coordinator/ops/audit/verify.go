@@ -16,7 +16,8 @@ func (l *Log) Verify(known *wire.AuditTrail) (wire.AuditCheck, error) {
 	var heads []wire.AuditHead
 	if known != nil {
 		heads = append(append(heads, known.Lost...), known.Head)
-		c.Head, c.Removed = &known.Head, known.Removed
+		c.Head = &known.Head
+		c.Removed = known.Removed
 	}
 	end := l.Head() // the last line to check; lines appended during the check are ignored
 	files, err := l.files()
@@ -97,7 +98,8 @@ func (v *verifier) check(f file, text []byte) (more bool) {
 	}
 	err := json.Unmarshal(text, &line)
 	if v.first == 0 && line.Seq > 1 && line.Seq <= v.removed.Seq+1 {
-		want, v.last = line.Seq, v.removed
+		want = line.Seq
+		v.last = v.removed
 		if line.Seq <= v.removed.Seq { // the retention rules have not finished deleting the old files
 			v.last = wire.AuditHead{Seq: line.Seq - 1, Hash: line.Before}
 		}

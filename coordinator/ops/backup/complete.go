@@ -52,7 +52,8 @@ func (s *saver) findMissing(ctx context.Context, v *state.View, m *Manifest, hel
 		if err != nil && !isLost(err) {
 			return nil, err
 		}
-		if held[b.Hash] = err == nil && !b.Unreadable; !held[b.Hash] {
+		held[b.Hash] = err == nil && !b.Unreadable
+		if !held[b.Hash] {
 			missing = append(missing, wire.LostBlob{Hash: b.Hash, What: b.What})
 		}
 	}

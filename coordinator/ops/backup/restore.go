@@ -185,7 +185,8 @@ func restore(
 	if err != nil {
 		return r, err
 	}
-	if forgotten = append(forgotten, more...); len(forgotten) > 0 {
+	forgotten = append(forgotten, more...)
+	if len(forgotten) > 0 {
 		if err := to.ForgetRecords(ctx, forgotten); err != nil {
 			return r, err
 		}

@@ -229,7 +229,8 @@ func (s *saver) saveState(ctx context.Context, r io.Reader) (Text, int64, error)
 	if err != nil {
 		return Text{}, 0, err
 	}
-	complete, writeErr := false, error(nil)
+	complete := false
+	writeErr := error(nil)
 	err = forEachLine(r, func(line []byte) error {
 		complete = state.IsLastLine(line)
 		writeErr = w.addLine(line)
@@ -279,7 +280,8 @@ func (s *saver) copyBlob(ctx context.Context, hash string) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if delete(s.damaged, hash); errors.Is(err, lake.ErrCorrupt) {
+	delete(s.damaged, hash)
+	if errors.Is(err, lake.ErrCorrupt) {
 		s.damaged[hash] = true
 	}
 	return err

@@ -142,7 +142,8 @@ func (s *Service) serveRestore(w http.ResponseWriter, r *http.Request) error {
 func (s *Service) restore(
 	ctx context.Context, from io.Reader, index uint64, hash string,
 ) (reply wire.RestoreReply, err error) {
-	sum, next := sha256.New(), state.New()
+	sum := sha256.New()
+	next := state.New()
 	f, err := atrest.CopyToTemp(s.DataDir, io.TeeReader(from, sum))
 	if err != nil {
 		return reply, fmt.Errorf("keep snapshot: %w", err)

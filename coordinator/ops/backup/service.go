@@ -142,7 +142,8 @@ func (s *Service) saveIfDue(ctx context.Context, b Schedule) (due time.Time, err
 	if err != nil {
 		return due, err
 	}
-	if due = s.nextDue(newest, b); time.Now().Before(due) {
+	due = s.nextDue(newest, b)
+	if time.Now().Before(due) {
 		return due, nil
 	}
 	began := time.Now()
@@ -212,7 +213,7 @@ func newestSnapshot(ctx context.Context, where string, keys atrest.Keys) (*Manif
 	defer from.Close() //nolint:errcheck // read only
 	m, err := Read(ctx, from, "")
 	reply, ok := errors.AsType[*wire.Error](err)
-	if ok && reply.Code == wire.CodeNotFound || errors.Is(err, fs.ErrNotExist) || errors.Is(err, ErrDamaged) {
+	if (ok && reply.Code == wire.CodeNotFound) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, ErrDamaged) {
 		return nil, nil
 	}
 	return m, err

@@ -199,7 +199,8 @@ func forEachLine(r io.Reader, visit func(line []byte) error) error {
 				return err
 			}
 		}
-		if long = long[:0]; errors.Is(err, io.EOF) {
+		long = long[:0]
+		if errors.Is(err, io.EOF) {
 			return nil
 		}
 		if err != nil {

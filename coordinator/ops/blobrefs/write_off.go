@@ -13,7 +13,7 @@ func (l *Lister) Dependents(hash string) []string {
 	users := map[string][]string{}
 	for from, links := range l.manifests {
 		for _, to := range links {
-			if from.format == plan || from.format == baseExtraction || from.format == extraction && to.format != partList && to.format != plan {
+			if from.format == plan || from.format == baseExtraction || (from.format == extraction && to.format != partList && to.format != plan) {
 				continue
 			}
 			users[to.hash] = append(users[to.hash], from.hash)
@@ -34,12 +34,13 @@ func (l *Lister) Dependents(hash string) []string {
 func Restorable(v *state.View) (blobs []Blob) {
 	lastErasure := uint64(0)
 	for _, f := range v.ForgottenStudents(nil) {
-		if lastErasure = max(lastErasure, f.ModifyIndex); f.Erased == 0 {
+		lastErasure = max(lastErasure, f.ModifyIndex)
+		if f.Erased == 0 {
 			lastErasure = v.Index() + 1
 		}
 	}
 	for _, w := range v.WrittenOffBlobs() {
-		if v.HasJournalRecords(w.Hash) || w.CreateIndex > lastErasure && !v.IsErased(w.Hash) {
+		if v.HasJournalRecords(w.Hash) || (w.CreateIndex > lastErasure && !v.IsErased(w.Hash)) {
 			blobs = append(blobs, Blob{Hash: w.Hash, What: w.What})
 		}
 	}

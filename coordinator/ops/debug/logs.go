@@ -42,7 +42,8 @@ func (l lineWriter) Write(line []byte) (int, error) {
 	if len(l.lines) < maxRecords {
 		l.lines = append(l.lines, slices.Clone(line))
 	} else {
-		l.lines[l.next], l.next = slices.Clone(line), (l.next+1)%maxRecords
+		l.lines[l.next] = slices.Clone(line)
+		l.next = (l.next + 1) % maxRecords
 	}
 	return len(line), nil
 }

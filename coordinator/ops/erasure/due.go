@@ -32,7 +32,7 @@ func IsDue(v *state.View) bool {
 // wire.LevelSafeguards left the student's ID in file names, so it becomes pending again when the cluster reaches that
 // level.
 func isPending(v *state.View, s *wire.ForgottenStudent) bool {
-	return s.Erased == 0 || !s.Redacted && v.Level() >= wire.LevelSafeguards
+	return s.Erased == 0 || (!s.Redacted && v.Level() >= wire.LevelSafeguards)
 }
 
 // HasUploads reports whether an uploaded file still contains erased students' data. It detects this from a finished job

@@ -65,7 +65,8 @@ func (s *search) find(ctx context.Context, v *state.View, now time.Time) (Found,
 		successors: map[string]string{}, replaceable: map[string]bool{}, uploads: map[string]bool{}, makers: map[string]stagekind.Kind{},
 		incomplete: map[string]bool{},
 	}
-	f.eraser.DropLost, f.eraser.Clean = len(pendingStudents(v)) > 0, s.cleanFiles(v)
+	f.eraser.DropLost = len(pendingStudents(v)) > 0
+	f.eraser.Clean = s.cleanFiles(v)
 	for _, w := range v.WrittenOffBlobs() {
 		f.found.Unsearched = append(f.found.Unsearched, w.Hash)
 	}
@@ -156,7 +157,7 @@ func (f *finder) look(ctx context.Context, c stagekind.Content, hash string) (su
 // reason.
 func (f *finder) isTainted(hash string) bool {
 	successor, ok := f.successors[hash]
-	return hash == wire.ErasedFile || ok && successor != hash
+	return hash == wire.ErasedFile || (ok && successor != hash)
 }
 
 // findInJobs searches the inputs and outputs of the jobs' stages.
@@ -172,7 +173,8 @@ func (f *finder) findInJobs(ctx context.Context, jobs []*wire.Job) error {
 }
 
 func (f *finder) findInStage(ctx context.Context, s *wire.Stage, ended bool) error {
-	kind, learns := stagekind.Of(s.Kind), false
+	kind := stagekind.Of(s.Kind)
+	learns := false
 	for name, hash := range inputsOf(s) {
 		c := kind.Inputs[name]
 		f.replaceable[hash] = f.replaceable[hash] || ended
@@ -199,7 +201,8 @@ func (f *finder) findInStage(ctx context.Context, s *wire.Stage, ended bool) err
 		}
 	}
 	if learns && ended && s.Checkpoint != nil && lake.ValidHash(s.Checkpoint.Hash) {
-		f.successors[s.Checkpoint.Hash], f.replaceable[s.Checkpoint.Hash] = "", true
+		f.successors[s.Checkpoint.Hash] = ""
+		f.replaceable[s.Checkpoint.Hash] = true
 	}
 	if ended {
 		f.findUploads(s)
@@ -213,7 +216,7 @@ func (f *finder) isServing(weights string) bool {
 		if v.Weights != weights {
 			continue
 		}
-		if j, ok := f.view.Job(nil, v.Job); f.view.VersionInUse(v) != "" || ok && isReading(j) {
+		if j, ok := f.view.Job(nil, v.Job); f.view.VersionInUse(v) != "" || (ok && isReading(j)) {
 			return true
 		}
 	}
@@ -226,15 +229,16 @@ func (f *finder) findUploads(s *wire.Stage) {
 	if s.Kind != stagekind.Import && s.Kind != stagekind.Extract {
 		return
 	}
-	holds, certain := wire.LeftOutForgotten(s.Result), true
+	holds := wire.LeftOutForgotten(s.Result)
+	certain := true
 	for name, hash := range s.Outputs {
-		holds = holds || name != "extraction" && f.isTainted(hash) // ignore the extraction, which may be tainted only by a redacted file name
+		holds = holds || (name != "extraction" && f.isTainted(hash)) // ignore the extraction, which may be tainted only by a redacted file name
 		certain = certain && !f.incomplete[hash]
 	}
 	for name, hash := range inputsOf(s) {
 		if isUpload(s, name) && lake.ValidHash(hash) && (holds || s.Status != wire.Done || f.namesStudent(s)) {
 			f.successors[hash] = ""
-			f.uploads[hash] = f.uploads[hash] || holds && certain
+			f.uploads[hash] = f.uploads[hash] || (holds && certain)
 		}
 	}
 }

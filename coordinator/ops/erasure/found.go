@@ -24,7 +24,8 @@ func (s *Service) serveFind(r *http.Request, q wire.ForgetStudentsRequest) (wire
 }
 
 func (s *Service) find(ctx context.Context, students []wire.StudentToForget) ([]wire.FoundStudent, error) {
-	v, found := s.State.Read(), make([]wire.FoundStudent, len(students))
+	v := s.State.Read()
+	found := make([]wire.FoundStudent, len(students))
 	whose := map[string]map[string][]int{} // mask key fingerprint → masked ID → indexes in the slice found
 	for k, student := range students {
 		s.NoteStudent(ctx, student.Student)
@@ -50,7 +51,8 @@ func (s *Service) find(ctx context.Context, students []wire.StudentToForget) ([]
 		masked := slices.Collect(maps.Keys(whose[d.Mask]))
 		in, err := lake.FindStudents(ctx, blobs, d.ID, masked)
 		if _, lost := errors.AsType[*lostError](err); lost || errors.Is(err, lake.ErrWrittenOff) {
-			in, err = masked, nil // assume that all the students are in the lost file
+			in = masked
+			err = nil // assume that all the students are in the lost file
 		}
 		if err != nil {
 			return nil, err //nolint:wrapcheck // the error already names the dataset

@@ -92,7 +92,8 @@ func (f *finder) remainingWithoutManifest(ctx context.Context, v *wire.ModelVers
 			dataset = inputsOf(s)["dataset"]
 		}
 	}
-	if students = pendingStudents(f.view); lake.ValidHash(dataset) {
+	students = pendingStudents(f.view)
+	if lake.ValidHash(dataset) {
 		if successor, err := f.look(ctx, stagekind.ContentDataset, dataset); err != nil || successor == dataset {
 			return nil, nil, err
 		}

@@ -47,7 +47,8 @@ func (m *metrics) collectors() []prometheus.Collector {
 
 // begin starts measuring a phase, and returns the function that ends the measurement.
 func (m *metrics) begin(phase string) (end func()) {
-	began, used := time.Now(), processCPU()
+	began := time.Now()
+	used := processCPU()
 	return func() {
 		m.seconds.WithLabelValues(phase).Add(time.Since(began).Seconds())
 		m.cpu.WithLabelValues(phase).Add(max(processCPU()-used, 0).Seconds())

@@ -16,7 +16,7 @@ import (
 // remaining data, which is the training data without those students, and whether the weights can be dropped.
 func (f *finder) findLearned(ctx context.Context) error {
 	for _, v := range f.view.AllVersions() {
-		if j, ok := f.view.Job(nil, v.Job); !v.HasWeights() || ok && isReading(j) {
+		if j, ok := f.view.Job(nil, v.Job); !v.HasWeights() || (ok && isReading(j)) {
 			continue // an unfinished job may still promote the version
 		}
 		l := wire.LearnedVersion{Model: v.Model, Version: v.Version, DropWeights: f.view.VersionInUse(v) == ""}
@@ -30,12 +30,13 @@ func (f *finder) findLearned(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("read the data of model %s@%d: %w", v.Model, v.Version, err)
 		}
-		if v.Remaining == nil && l.Remaining == nil || v.Remaining != nil && len(l.Students) == 0 && !l.DropWeights {
+		if (v.Remaining == nil && l.Remaining == nil) || (v.Remaining != nil && len(l.Students) == 0 && !l.DropWeights) {
 			continue
 		}
 		f.found.Learned = append(f.found.Learned, l)
 		if l.DropWeights && !f.isServing(v.Weights) {
-			f.successors[v.Weights], f.replaceable[v.Weights] = "", true
+			f.successors[v.Weights] = ""
+			f.replaceable[v.Weights] = true
 		}
 	}
 	return nil

@@ -20,7 +20,9 @@ func (s *Service) followProgress(ctx context.Context) {
 		if err != nil {
 			continue // the coordinator is shutting down
 		}
-		rewriting, cleaning, drop := 0, 0, false
+		rewriting := 0
+		cleaning := 0
+		drop := false
 		for _, f := range v.ForgottenStudents(nil) {
 			switch {
 			case f.Erased == 0:

@@ -59,7 +59,8 @@ func (f *finder) redactAll(ctx context.Context, jobs []*wire.Job) error {
 // the job's blobs from removal by adding them to the map named read, and makes the erasure wait if the job contains a
 // student's ID.
 func (f *finder) redactJob(ctx context.Context, j *wire.Job, read map[string]bool) error {
-	stages, ended := f.view.Stages(nil, j.ID), j.Status.Final()
+	stages := f.view.Stages(nil, j.ID)
+	ended := j.Status.Final()
 	texts := &wire.Redactions{}
 	if ended {
 		texts = f.found.Redactions
@@ -122,7 +123,8 @@ func (f *finder) redactTexts(j *wire.Job, stages []*wire.Stage, texts *wire.Reda
 		texts.Jobs = append(texts.Jobs, wire.Job{ID: j.ID, Reason: reason, Meta: j.Meta})
 	}
 	for _, s := range stages {
-		reason, result := errs.Replace(s.Reason), s.Result
+		reason := errs.Replace(s.Reason)
+		result := s.Result
 		if privacy.ReadsRawData(s.Kind) {
 			result = privacy.RedactResult(f.redactor.names, result)
 		}

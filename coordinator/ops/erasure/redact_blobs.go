@@ -36,7 +36,8 @@ func (b *blobRedactor) successor(ctx context.Context, hash string, f rewrite) (s
 	}
 	successor, err := f(ctx, hash)
 	if isGone(err) {
-		successor, err = hash, nil
+		successor = hash
+		err = nil
 	}
 	b.successors[hash] = successor
 	return successor, err
@@ -85,7 +86,7 @@ func (b *blobRedactor) rewritePlan(ctx context.Context, hash string) (string, er
 	if p.Base, err = b.successor(ctx, base, b.rewriteBase); err != nil {
 		return "", err
 	}
-	if p.Source, b.holding[hash], err = files.RedactPlan(b.names, p.Source); err != nil || !b.holding[hash] && p.Base == base {
+	if p.Source, b.holding[hash], err = files.RedactPlan(b.names, p.Source); err != nil || (!b.holding[hash] && p.Base == base) {
 		return hash, err
 	}
 	return lake.WritePlan(ctx, b.blobs, p)
@@ -98,7 +99,8 @@ func (b *blobRedactor) rewriteRejects(ctx context.Context, hash string) (string,
 		// could recreate the very blob that was erased.
 		isEvent := strings.HasPrefix(r.At, "event ") && !strings.Contains(r.At, ", row ")
 		if at := b.names.Place(r.At); at != r.At && !isEvent {
-			r.At, b.holding[hash] = at, true
+			r.At = at
+			b.holding[hash] = true
 		}
 		all = append(all, r)
 		return nil
@@ -122,7 +124,8 @@ func (b *blobRedactor) rewriteReport(ctx context.Context, hash string) (string, 
 	if slices.Equal(skipped, report.Rows.Skipped) {
 		return hash, nil
 	}
-	report.Rows.Skipped, b.holding[hash] = skipped, true
+	report.Rows.Skipped = skipped
+	b.holding[hash] = true
 	if text, err = report.Encode(); err != nil {
 		return "", err
 	}

@@ -35,7 +35,8 @@ func (s *Service) retrain(ctx context.Context) {
 			wait = min(2*wait, maxRetrainWait)
 			s.Log.Warn("models trained on erased students could not be retrained yet; retrying", "error", err, "again_in", wait)
 		} else {
-			seen, wait = v.Index(), time.Second
+			seen = v.Index()
+			wait = time.Second
 		}
 	}
 }

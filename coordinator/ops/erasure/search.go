@@ -31,7 +31,8 @@ func (s *search) cleanFiles(v *state.View) map[string]bool {
 		key = append(key, w.Hash)
 	}
 	if s.clean == nil || !slices.Equal(key, s.cleanFor) {
-		s.clean, s.cleanFor = map[string]bool{}, key
+		s.clean = map[string]bool{}
+		s.cleanFor = key
 	}
 	return s.clean
 }

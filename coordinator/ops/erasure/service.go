@@ -86,7 +86,8 @@ const (
 
 // eraseFiles runs erasure passes whenever they are due, while this coordinator is the leader.
 func (s *Service) eraseFiles(ctx context.Context) {
-	lastUploads, batched := time.Time{}, 0
+	lastUploads := time.Time{}
+	batched := 0
 	search := &search{blobs: s.Blobs, seqsOf: s.SeqsOf, log: s.Log, metrics: s.metrics}
 	for sleep.For(ctx, time.Second) {
 		v := s.State.Read()
@@ -95,7 +96,8 @@ func (s *Service) eraseFiles(ctx context.Context) {
 		}
 		due := IsDue(v)
 		if !due && time.Since(lastUploads) > uploadsEvery {
-			lastUploads, due = time.Now(), HasUploads(v)
+			lastUploads = time.Now()
+			due = HasUploads(v)
 		}
 		if !due {
 			continue
@@ -257,7 +259,8 @@ func (s *Service) list() (r wire.ForgottenReply, err error) {
 		r.Blocked = (*failed).Error()
 	}
 	r.MLflowUnsearched = v.AwaitedSegment() != ""
-	through, clean := v.ErasedThrough(), map[string]bool{}
+	through := v.ErasedThrough()
+	clean := map[string]bool{}
 	for _, d := range v.CleanedDisks() {
 		clean[d.Coordinator] = d.Through >= through
 	}

@@ -29,7 +29,8 @@ func (n *Node) EraseLogLines(ctx context.Context, v *state.View) error {
 			if len(page.Lines) == 0 {
 				break
 			}
-			lines, from = append(lines, page.Lines...), page.Next
+			lines = append(lines, page.Lines...)
+			from = page.Next
 		}
 		_, naming := privacy.SplitLog(lines)
 		for _, line := range slices.Backward(naming) { // erase a message's first line last, because a retry needs it to find the remaining lines

@@ -65,7 +65,9 @@ const (
 // maintainAdminToken keeps AdminTokenFile up to date until ctx ends.
 func (s *Service) maintainAdminToken(ctx context.Context) {
 	for ctx.Err() == nil {
-		v, on, interval := s.State.Read(), &state.Watch{}, adminTokenInterval
+		v := s.State.Read()
+		on := &state.Watch{}
+		interval := adminTokenInterval
 		v.Tokens(on)
 		if err := s.updateAdminTokenFile(ctx, v); err != nil {
 			if reply, ok := errors.AsType[*wire.Error](err); ctx.Err() == nil && (!ok || reply.Code != wire.CodeNoLeader) {
@@ -82,7 +84,8 @@ func (s *Service) maintainAdminToken(ctx context.Context) {
 // updateAdminTokenFile creates AdminTokenFile once the token is committed, and removes it once the token is revoked or
 // has expired.
 func (s *Service) updateAdminTokenFile(ctx context.Context, v *state.View) error {
-	path, next := filepath.Join(s.DataDir, AdminTokenFile), filepath.Join(s.DataDir, newAdminTokenFile)
+	path := filepath.Join(s.DataDir, AdminTokenFile)
+	next := filepath.Join(s.DataDir, newAdminTokenFile)
 	secret, err := readTokenSecret(next)
 	if err != nil {
 		return err

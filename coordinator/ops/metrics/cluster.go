@@ -19,7 +19,10 @@ const (
 
 // collectScheduler exports the workers, their cores, and the tasks that run or wait.
 func (s *scrape) collectScheduler() {
-	status, free, used, placed := map[wire.NodeStatus]int{}, 0, 0, 0
+	status := map[wire.NodeStatus]int{}
+	free := 0
+	used := 0
+	placed := 0
 	for _, n := range s.v.Nodes(nil) {
 		status[n.Status]++
 		tasks := s.v.TasksOf(nil, n.ID)
@@ -43,7 +46,8 @@ func (s *scrape) collectScheduler() {
 
 // collectQueue counts the runnable tasks that are not assigned to a worker.
 func (s *scrape) collectQueue() {
-	waiting, retried := 0, 0
+	waiting := 0
+	retried := 0
 	for _, j := range s.v.OpenJobs() {
 		for st := range s.v.Ready(j.ID) {
 			for k := range s.v.Pending(j.ID, st.Name) {
@@ -61,7 +65,8 @@ func (s *scrape) collectQueue() {
 
 // collectJobs counts the jobs by status, and exports the training metrics of the newest jobs.
 func (s *scrape) collectJobs() {
-	counts, exported := map[wire.Status]int{}, 0
+	counts := map[wire.Status]int{}
+	exported := 0
 	for k, j := range s.v.Jobs(nil, 0) { // newest first
 		counts[j.Status]++
 		if k < maxJobs && exported < maxNames && s.collectTraining(j) {
@@ -87,7 +92,7 @@ func (s *scrape) collectTraining(j *wire.Job) bool {
 		if q.Membership != nil {
 			memberships[stage[1]] = q.Membership.AtLeast(memberships[stage[1]])
 		}
-		if b, ok := best[stage[1]]; !ok || q.Epoch > b.Epoch || q.Epoch == b.Epoch && q.ValidAUC > b.ValidAUC {
+		if b, ok := best[stage[1]]; !ok || q.Epoch > b.Epoch || (q.Epoch == b.Epoch && q.ValidAUC > b.ValidAUC) {
 			best[stage[1]] = q
 		}
 	}
@@ -161,9 +166,11 @@ func (s *scrape) collectRounds(j *wire.Job, stage string, membership wire.Member
 // collectPipelines exports the result of the last run and the last data validation for each of the newest job names. It
 // also exports the next run time of each schedule.
 func (s *scrape) collectPipelines() {
-	ended, succeeded, checked := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	ended := map[string]bool{}
+	succeeded := map[string]bool{}
+	checked := map[string]bool{}
 	for _, j := range s.v.Jobs(nil, maxJobs) {
-		if !j.Status.Final() || j.Status == wire.Stopped || len(ended) == maxNames && !ended[j.Name] {
+		if !j.Status.Final() || j.Status == wire.Stopped || (len(ended) == maxNames && !ended[j.Name]) {
 			continue
 		}
 		if !ended[j.Name] {

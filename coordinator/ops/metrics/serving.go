@@ -35,7 +35,8 @@ func (s *scrape) collectDeployments() {
 
 // collectAttempts exports the size of the attempt log.
 func (s *scrape) collectAttempts() {
-	log, bytes := s.v.AttemptLog(), int64(0)
+	log := s.v.AttemptLog()
+	bytes := int64(0)
 	for _, g := range s.v.AttemptSegments(0) {
 		bytes += g.Bytes
 	}

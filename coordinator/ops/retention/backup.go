@@ -29,7 +29,8 @@ func (s *Service) SelectForBackup(ctx context.Context, v *state.View, held []str
 func ForBackup(
 	ctx context.Context, v *state.View, files Files, blobs lake.Blobs, held []string, superseded func(hash string) bool,
 ) (selected []string, err error) {
-	since, recent := UnusedSince(v, wire.LeastGrace, time.Now()), map[string]bool{}
+	since := UnusedSince(v, wire.LeastGrace, time.Now())
+	recent := map[string]bool{}
 	for _, hash := range held {
 		u, err := files.Usage(hash)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {

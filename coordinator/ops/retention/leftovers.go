@@ -25,7 +25,8 @@ func findLeftovers(found Found, v *state.View, erased int64) leftovers {
 	l := leftovers{jobs: lastJobChange(v)}
 	for hash, used := range found.LastUse {
 		if used.UnixMilli() <= erased && used.After(l.lastUse) {
-			l.newest, l.lastUse = hash, used
+			l.newest = hash
+			l.lastUse = used
 		}
 	}
 	return l
@@ -44,7 +45,8 @@ func (l *leftovers) areWaiting(files Files, v *state.View, grace time.Duration) 
 // lastJobChange returns the latest index at which a job was submitted or ended. Such a job may reference a leftover.
 func lastJobChange(v *state.View) (index uint64) {
 	for _, j := range v.Jobs(nil, 0) {
-		if index = max(index, j.CreateIndex); j.Status.Final() {
+		index = max(index, j.CreateIndex)
+		if j.Status.Final() {
 			index = max(index, j.ModifyIndex)
 		}
 	}

@@ -70,13 +70,14 @@ func Needed(ctx context.Context, v *state.View, blobs lake.Blobs, known func(has
 	// Each journal segment has a blob that lists its files, in the field Named. That list may have been stored after
 	// the caller listed the store, and may refer to old blobs that otherwise look unused. Always treat the list as
 	// known, so that those blobs are kept.
-	held, listing := known, map[string]bool{}
+	held := known
+	listing := map[string]bool{}
 	for _, j := range v.Journals() {
 		for _, s := range j.Segments {
 			listing[s.Named] = true
 		}
 	}
-	known = func(hash string) bool { return (held(hash) || hash != "" && listing[hash]) && !v.IsErased(hash) }
+	known = func(hash string) bool { return (held(hash) || (hash != "" && listing[hash])) && !v.IsErased(hash) }
 	m := &marker{blobs: blobs, known: known, seen: map[string]reach{}}
 	for _, s := range v.AttemptSegments(0) {
 		if known(s.Hash) {
@@ -121,7 +122,7 @@ type extraction struct {
 // follow adds the blobs that a blob references.
 func (m *marker) follow(ctx context.Context, v visit) error {
 	text, err := readText(ctx, m.blobs, v.hash)
-	if errors.Is(err, lake.ErrNotFound) || err == nil && len(text) == 0 {
+	if errors.Is(err, lake.ErrNotFound) || (err == nil && len(text) == 0) {
 		return nil // a lost blob or a non-JSON blob has no references to follow
 	}
 	if err != nil {
@@ -154,7 +155,7 @@ func readText(ctx context.Context, blobs lake.Blobs, hash string) ([]byte, error
 	}
 	defer r.Close() //nolint:errcheck // read only
 	b := bufio.NewReader(r)
-	if first, err := b.Peek(1); errors.Is(err, io.EOF) || err == nil && first[0] != '{' && first[0] != '[' {
+	if first, err := b.Peek(1); errors.Is(err, io.EOF) || (err == nil && first[0] != '{' && first[0] != '[') {
 		return nil, nil
 	}
 	return io.ReadAll(b)

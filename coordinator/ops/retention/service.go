@@ -68,7 +68,8 @@ func (s *Service) Declare() service.Service {
 		Run: []func(context.Context){s.removeOldCheckpoints},
 	}
 	if s.Files != nil && s.Rules.Grace >= wire.LeastGrace { // only tests can configure a shorter grace period
-		d.Run, d.Lead = append(d.Run, s.sweep), append(d.Lead, s.applyRules)
+		d.Run = append(d.Run, s.sweep)
+		d.Lead = append(d.Lead, s.applyRules)
 	}
 	return d
 }
@@ -101,14 +102,17 @@ func nextSweep() time.Time { return time.Now().Truncate(sweepEvery).Add(sweepEve
 
 // sweep removes this coordinator's unreferenced blobs every hour and after every deletion, until ctx ends.
 func (s *Service) sweep(ctx context.Context) {
-	next, seen := nextSweep(), s.State.LastDeletion()
+	next := nextSweep()
+	seen := s.State.LastDeletion()
 	// Sweep once at startup, because the node may have stopped between a deletion and its sweep.
 	for pending := true; sleep.For(ctx, time.Second); {
 		if last := s.State.LastDeletion(); last != seen {
-			seen, pending = last, true
+			seen = last
+			pending = true
 		}
 		if time.Now().After(next) {
-			next, pending = nextSweep(), true
+			next = nextSweep()
+			pending = true
 		}
 		if !pending {
 			continue
@@ -253,7 +257,8 @@ func (s *Service) removeUnused(ctx context.Context, grace time.Duration) (found 
 // submitted and the output of killed tasks. It returns an error as long as an unreferenced blob from before the latest
 // erasure may remain. It must not be called concurrently.
 func (s *Service) RemoveLeftovers(ctx context.Context, v *state.View) error {
-	grace, erased := min(s.Rules.Grace, wire.LeastGrace), int64(0)
+	grace := min(s.Rules.Grace, wire.LeastGrace)
+	erased := int64(0)
 	for _, f := range v.ForgottenStudents(nil) {
 		erased = max(erased, f.Erased)
 	}
@@ -274,7 +279,8 @@ func (s *Service) RemoveLeftovers(ctx context.Context, v *state.View) error {
 	if s.isHeld() { // a backup began during the sweep, which then skipped the remaining blobs
 		return errors.New("unreferenced files cannot be removed now: a backup is being saved")
 	}
-	if s.leftovers = findLeftovers(found, v, erased); s.leftovers.newest != "" {
+	s.leftovers = findLeftovers(found, v, erased)
+	if s.leftovers.newest != "" {
 		return errLeftovers
 	}
 	return nil
@@ -296,7 +302,8 @@ func (s *Service) clean(ctx context.Context, dryRun bool) (reply wire.CleanReply
 	before := s.State.Read()
 	expired := Expired(before, s.Rules, now.Earliest)
 	reply = wire.CleanReply{Grace: s.Rules.Grace.Milliseconds(), Jobs: expired, Datasets: []wire.Dataset{}}
-	after, found := before, Found{}
+	after := before
+	found := Found{}
 	if dryRun {
 		env, err := state.Envelope(wire.CmdDeleteJobs, commandOf(expired), "", "")
 		if err != nil {
@@ -329,7 +336,10 @@ func (s *Service) clean(ctx context.Context, dryRun bool) (reply wire.CleanReply
 			reply.Datasets = append(reply.Datasets, *d)
 		}
 	}
-	reply.Files, reply.Bytes = found.Gone.Files, found.Gone.Bytes
-	reply.Fresh, reply.FreshBytes, reply.Needed = found.Fresh.Files, found.Fresh.Bytes, found.Needed.Bytes
+	reply.Files = found.Gone.Files
+	reply.Bytes = found.Gone.Bytes
+	reply.FreshBytes = found.Fresh.Bytes
+	reply.Fresh = found.Fresh.Files
+	reply.Needed = found.Needed.Bytes
 	return reply, nil
 }

@@ -33,7 +33,8 @@ func (s *scrubber) watchLost(ctx context.Context) {
 			if err != nil && ctx.Err() == nil {
 				s.Log.Warn("the search for lost blobs failed and will be retried", "error", err)
 			}
-			if clean = current; err != nil || len(f.lost) > 0 {
+			clean = current
+			if err != nil || len(f.lost) > 0 {
 				clean = baseline{}
 			}
 		}
@@ -75,7 +76,8 @@ func (s *scrubber) recordLost(ctx context.Context) (findings, error) {
 		return f, err
 	}
 	v := s.State.Read()
-	before, current := v.LostBlobs(), wire.LostBlobs{Count: len(f.lost), Blobs: f.lost[:min(len(f.lost), wire.MaxLostBlobs)]}
+	before := v.LostBlobs()
+	current := wire.LostBlobs{Count: len(f.lost), Blobs: f.lost[:min(len(f.lost), wire.MaxLostBlobs)]}
 	if current.Count == before.Count && slices.Equal(current.Blobs, before.Blobs) {
 		return f, nil
 	}
@@ -111,7 +113,8 @@ func (s *scrubber) findLost(ctx context.Context) (f findings, err error) {
 	if err != nil {
 		return f, err
 	}
-	wasLost, lost := map[string]bool{}, map[string]bool{}
+	wasLost := map[string]bool{}
+	lost := map[string]bool{}
 	for _, b := range v.LostBlobs().Blobs {
 		wasLost[b.Hash] = true
 	}
@@ -130,7 +133,8 @@ func (s *scrubber) findLost(ctx context.Context) (f findings, err error) {
 			return f, err
 		}
 	}
-	f.needed, f.lost = len(all), describeLost(all, lost)
+	f.needed = len(all)
+	f.lost = describeLost(all, lost)
 	return f, nil
 }
 

@@ -61,7 +61,8 @@ func New(c Config) service.Service {
 		route.Anywhere("POST /v1/copies/verify", route.Coordinator, route.JSON(s.serveVerifyCopies), "Verify and repair a batch of this coordinator's blobs"),
 	}}
 	if c.Files != nil {
-		d.Run, d.Lead = append(d.Run, s.scrub), append(d.Lead, s.watchLost)
+		d.Run = append(d.Run, s.scrub)
+		d.Lead = append(d.Lead, s.watchLost)
 	}
 	return d
 }
@@ -128,7 +129,8 @@ func (t *throttle) Write(p []byte) (int, error) {
 
 func (t *throttle) charge(bytes int) {
 	const burst = 1 << 20
-	if t.bytes += bytes; t.bytes >= burst {
+	t.bytes += bytes
+	if t.bytes >= burst {
 		t.pause(time.Duration(t.bytes) * time.Second / bytesPerSecond)
 		t.bytes = 0
 	}

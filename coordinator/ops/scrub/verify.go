@@ -37,7 +37,8 @@ func (s *scrubber) serveVerify(r *http.Request, q wire.VerifyRequest) (wire.Veri
 		if err != nil {
 			return wire.VerifyReply{}, err
 		}
-		reply.Needed, reply.Lost = f.needed, f.lost
+		reply.Needed = f.needed
+		reply.Lost = f.lost
 		reply.WrittenOff = s.listWrittenOff()
 	}
 	return reply, nil
@@ -58,15 +59,17 @@ func (s *scrubber) errNoBlobs() error {
 // stepAll runs scrubber.step concurrently on each coordinator that still has blobs to verify.
 func (s *scrubber) stepAll(ctx context.Context, q wire.VerifyRequest) []wire.VerifiedCopies {
 	members := slices.DeleteFunc(slices.Clone(s.Coordinators()), func(c wire.Coordinator) bool {
-		return c.Raft == "" || len(q.Next) > 0 && q.Next[c.ID] == ""
+		return c.Raft == "" || (len(q.Next) > 0 && q.Next[c.ID] == "")
 	})
 	results := make([]wire.VerifiedCopies, len(members))
 	var calls sync.WaitGroup
 	for k, c := range members {
 		calls.Go(func() {
 			result, err := s.stepAt(ctx, c, wire.VerifyCopiesRequest{After: q.Next[c.ID], Quick: q.Quick})
-			if result.Coordinator = c.ID; err != nil {
-				result.Next, result.Error = "", err.Error()
+			result.Coordinator = c.ID
+			if err != nil {
+				result.Next = ""
+				result.Error = err.Error()
 			}
 			results[k] = result
 		})
@@ -119,7 +122,8 @@ func (s *scrubber) readBlobs(ctx context.Context, after string, result *wire.Ver
 		if repaired, _ := s.Files.Verify(ctx, hash, byteCounter{&result.Bytes}); repaired {
 			result.Repaired++
 		}
-		if result.Blobs++; time.Since(began) >= stepTime {
+		result.Blobs++
+		if time.Since(began) >= stepTime {
 			result.Next = hash
 			break
 		}

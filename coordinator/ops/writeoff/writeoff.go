@@ -47,7 +47,8 @@ const maxReasonBytes = 1000
 
 func (s *Service) serveWriteOff(r *http.Request, q wire.WriteOffRequest) (wire.WriteOffReply, error) {
 	hash := r.PathValue("hash")
-	switch q.Reason = strings.TrimSpace(q.Reason); {
+	q.Reason = strings.TrimSpace(q.Reason)
+	switch {
 	case !lake.ValidHash(hash):
 		return wire.WriteOffReply{}, service.Invalid("%q is not the hash of a blob: give all 64 hexadecimal digits, as \"cohort operator verify\" prints them", hash)
 	case q.Reason == "" && !q.DryRun:

@@ -75,7 +75,8 @@ func (l *loop) run(ctx context.Context) {
 	studies := map[string]placement.Looked{} // kept between calls of placement.Trials
 	rounds := placement.Rounds{}
 	for {
-		changed, ticks := l.State.Changed(), ticker.C // get the channel before reading the state, so that no change is missed
+		changed := l.State.Changed()
+		ticks := ticker.C // get the channel before reading the state, so that no change is missed
 		if l.updateLeadership(ctx) {
 			if wait := l.decide(ctx, studies, rounds); wait > 0 {
 				due.Reset(wait)
@@ -189,7 +190,8 @@ func (l *loop) resumeWorkers(ctx context.Context) {
 // formRounds proposes the next rounds of elastic stages. It returns the time until the next call, or 0 if no call is
 // needed until the state changes or a new request arrives.
 func (l *loop) formRounds(ctx context.Context, failed placement.Rounds) time.Duration {
-	v, now := l.State.Read(), l.leader.now()
+	v := l.State.Read()
+	now := l.leader.now()
 	decisions, next := placement.FormRounds(v, l.leader.pending(v), failed, now)
 	for _, d := range decisions {
 		l.Try(ctx, d.Number, d.Body)
@@ -242,7 +244,7 @@ func (l *loop) fireSchedules(ctx context.Context) time.Duration {
 
 // shorterWait returns the shorter of two waits, where 0 means no limit.
 func shorterWait(a, b time.Duration) time.Duration {
-	if a == 0 || b != 0 && b < a {
+	if a == 0 || (b != 0 && b < a) {
 		return b
 	}
 	return a

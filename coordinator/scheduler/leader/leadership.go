@@ -40,7 +40,8 @@ func (l *Leadership) Serving() (context.Context, bool) {
 // also true if the Raft term has changed, because the node then lost and regained the leadership. On a new leader,
 // begin blocks until the state is up to date.
 func (l *Leadership) begin(ctx context.Context) (leads, isNew bool) {
-	if _, leads = l.Serving(); leads {
+	_, leads = l.Serving()
+	if leads {
 		return true, false
 	}
 	l.stop()
@@ -95,6 +96,7 @@ func (l *Leadership) stop() {
 	defer l.mu.Unlock()
 	if l.end != nil {
 		l.end(consensus.ErrNotLeader)
-		l.ctx, l.end = nil, nil
+		l.ctx = nil
+		l.end = nil
 	}
 }

@@ -64,7 +64,8 @@ func (l *Leases) extendAfterPause() {
 	now := time.Now()
 	if pause := now.Sub(l.checked); !l.checked.IsZero() && pause > maxCheckGap {
 		for id, at := range l.renewed {
-			if at = at.Add(pause); at.After(now) {
+			at = at.Add(pause)
+			if at.After(now) {
 				at = now
 			}
 			l.renewed[id] = at

@@ -23,7 +23,7 @@ func (l *loop) raiseFeatureLevel(ctx context.Context) {
 	if u.Check() != nil {
 		return
 	}
-	if level == wire.InitialLevel || u.Due > 0 && l.hasPassed(ctx, u.Due) {
+	if level == wire.InitialLevel || (u.Due > 0 && l.hasPassed(ctx, u.Due)) {
 		l.Log.Info("raising the feature level", "from", level, "to", u.Next)
 		l.Try(ctx, wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: u.Next})
 	}

@@ -60,7 +60,8 @@ func Decide(v *state.View, now int64) (decisions []Decision, next int64) {
 
 // placeJobs assigns as many tasks as possible for jobs that have the same priority.
 func (p *planner) placeJobs(jobs []*wire.Job) {
-	p.growing, p.unplaced = nil, nil
+	p.growing = nil
+	p.unplaced = nil
 	for _, j := range jobs {
 		for s := range p.v.Ready(j.ID) {
 			if p.isFull(s) && len(p.unplaced) > 0 {
@@ -131,7 +132,8 @@ func (p *planner) placeStage(s *wire.Stage) {
 			p.next = min(p.next, k.Pause)
 			continue
 		}
-		if pending = append(pending, k); len(pending) >= maxPlacements && s.Run != jobfile.Gang {
+		pending = append(pending, k)
+		if len(pending) >= maxPlacements && s.Run != jobfile.Gang {
 			break
 		}
 	}

@@ -26,14 +26,17 @@ func (p *planner) placeElastic(s *wire.Stage, pending []*wire.Task) {
 	}
 	p.occupied[s.Job+"/"+s.Name] = occupied
 	g := growingStage{s: s, failed: failuresOf(p.v.Tasks(nil, s.Job, s.Name)), first: len(p.batch)}
-	free, working := maps.Clone(p.free), maps.Clone(occupied)
+	free := maps.Clone(p.free)
+	working := maps.Clone(occupied)
 	for _, k := range pending {
 		if held+g.placed >= s.Min {
 			break
 		}
 		o, ok := p.memberOffer(s, occupied, g.failed)
 		if !ok {
-			p.free, p.batch, p.placed = free, p.batch[:g.first], p.placed-g.placed
+			p.free = free
+			p.batch = p.batch[:g.first]
+			p.placed = p.placed - g.placed
 			p.occupied[s.Job+"/"+s.Name] = working
 			p.postpone(s, len(pending), s.Min-held)
 			return

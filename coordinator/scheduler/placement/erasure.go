@@ -102,19 +102,28 @@ func CheckingJob(made *wire.Job, m wire.ModelManifest) (string, error) {
 		return "", err
 	}
 	check := jobfile.DefaultSpec()
-	check.Name, check.Kind = m.Model, spec.Kind
-	check.Data, check.Mask, check.Split = spec.Data.WithoutSkillNames(), spec.Mask, spec.Split
-	check.Data.Events, check.Data.EventsName = RemainingEvents, ""
+	check.Name = m.Model
+	check.Kind = spec.Kind
+	check.Data = spec.Data.WithoutSkillNames()
+	check.Mask = spec.Mask
+	check.Split = spec.Split
+	check.Data.Events = RemainingEvents
+	check.Data.EventsName = ""
 	check.Data.Filter = nil // the filter may list student IDs, and the events file is already filtered
 	if spec.Split.File != "" {
-		check.Split.File, check.Split.FileName = besideEvents(spec.Split.FileName, "folds.csv"), ""
+		check.Split.File = besideEvents(spec.Split.FileName, "folds.csv")
+		check.Split.FileName = ""
 	}
 	if check.Data.Lookup.File != "" {
-		check.Data.Lookup.File, check.Data.Lookup.FileName = besideEvents(spec.Data.Lookup.FileName, "lookup.csv"), ""
+		check.Data.Lookup.File = besideEvents(spec.Data.Lookup.FileName, "lookup.csv")
+		check.Data.Lookup.FileName = ""
 	}
 	check.Validate = jobfile.ValidateSpec{Skew: spec.Validate.Skew} // keep only validate.skew, because the data has already passed the other checks
-	workers, gpu := check.Train.Workers, spec.Train.GPU
-	check.Model, check.Train = m.Spec, m.Train
-	check.Train.Workers, check.Train.GPU = workers, gpu
+	workers := check.Train.Workers
+	gpu := spec.Train.GPU
+	check.Model = m.Spec
+	check.Train = m.Train
+	check.Train.Workers = workers
+	check.Train.GPU = gpu
 	return check.Text()
 }

@@ -156,7 +156,8 @@ func testSettings(spec jobfile.Spec, split wire.Split) wire.TestSettings {
 // differ only in these settings share a cache key. The exception is bf16 on CPUs, whose results differ from bf16 on
 // GPUs.
 func withoutLayout(t jobfile.TrainSpec) jobfile.TrainSpec {
-	if t.Workers = (jobfile.Workers{}); !t.BF16OnCPU() {
+	t.Workers = (jobfile.Workers{})
+	if !t.BF16OnCPU() {
 		t.GPU = ""
 	}
 	return t
@@ -169,7 +170,8 @@ func shardStage(b *builder, spec jobfile.Spec, split wire.Split, data map[string
 	s := wire.ShardSettings{MultiSkill: spec.Data.MultiSkill, Shards: spec.Data.Shards, Inputs: spec.Model.Inputs, Items: spec.Model.ReadsItems()}
 	inputs := map[string]string{dataset: data[dataset]}
 	if len(s.Inputs) > 0 {
-		s.Split, inputs = &split, data
+		s.Split = &split
+		inputs = data
 	} else if split.ByTime() {
 		s.Split = &wire.Split{Time: split.Time}
 	}
@@ -179,14 +181,20 @@ func shardStage(b *builder, spec jobfile.Spec, split wire.Split, data map[string
 func importStage(spec jobfile.Spec) wire.Stage {
 	b := builder{}
 	s := wire.ImportSettings{Name: spec.Name, File: spec.Data.EventsName, Columns: spec.Data.Columns, MaskKey: spec.Mask.Key}
-	s.Layout, s.Encoding, s.Lookup, s.Filter = spec.Data.Layout, spec.Data.Encoding, spec.Data.Lookup, spec.Data.Filter
+	s.Layout = spec.Data.Layout
+	s.Encoding = spec.Data.Encoding
+	s.Lookup = spec.Data.Lookup
+	s.Filter = spec.Data.Filter
 	inputs := map[string]string{events: strings.TrimPrefix(spec.Data.Events, "sha256:")}
 	if spec.Data.Lookup.File != "" {
-		inputs[lookup], s.Lookup.File = strings.TrimPrefix(spec.Data.Lookup.File, "sha256:"), ""
+		inputs[lookup] = strings.TrimPrefix(spec.Data.Lookup.File, "sha256:")
+		s.Lookup.File = ""
 	}
 	if spec.Split.File != "" {
 		inputs[folds] = strings.TrimPrefix(spec.Split.File, "sha256:")
-		s.FoldFile, s.FoldStudent, s.FoldColumn = spec.Split.FileName, spec.Split.Student, spec.Split.Column
+		s.FoldFile = spec.Split.FileName
+		s.FoldStudent = spec.Split.Student
+		s.FoldColumn = spec.Split.Column
 	}
 	return wire.Stage{Name: "import", Kind: stagekind.Import, Inputs: inputs, Settings: b.settings(s)}
 }

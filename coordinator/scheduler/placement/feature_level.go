@@ -13,7 +13,8 @@ import (
 // checkFeatureLevel rejects a job that uses a key that nodes at the given feature level would ignore or misread.
 func checkFeatureLevel(spec jobfile.Spec, level int) error {
 	gpuPercent, _ := spec.GPUNeed()
-	columns, rules := spec.Data.Columns, spec.NamedRules()
+	columns := spec.Data.Columns
+	rules := spec.NamedRules()
 	lacksItems := (spec.Kind == "train" || spec.Kind == "pipeline") && spec.Model.ReadsItems() && columns.Item == "" &&
 		!strings.HasPrefix(spec.Data.Events, "dataset:")
 	for _, feature := range []struct {
@@ -59,7 +60,8 @@ func checkFeatureLevel(spec jobfile.Spec, level int) error {
 // entry, as earlier releases count them.
 func maxContributions(spec jobfile.Spec) float64 {
 	largest := func(key string, value int) float64 {
-		domain, n := spec.Tune.Space[key], float64(value)
+		domain := spec.Tune.Space[key]
+		n := float64(value)
 		if domain.High != nil {
 			n = max(n, *domain.High)
 		}

@@ -100,7 +100,8 @@ func fireDue(s *wire.Schedule, run *wire.Job, now int64) (Decision, bool) {
 	if err != nil {
 		return Decision{}, false // this release does not know the time zone; the run stays due until a newer release is the leader
 	}
-	due, limit := []int64{s.Next}, maxFirings
+	due := []int64{s.Next}
+	limit := maxFirings
 	if s.When.Catchup == jobfile.CatchupAll {
 		limit = wire.KeepFirings - len(s.Waiting) // further runs stay due until the queue has room
 	}
@@ -164,7 +165,8 @@ func applyOverlap(s *wire.Schedule, run *wire.Job, at int64) []wire.Firing {
 		return []wire.Firing{f}
 	}
 	if countKeptFirings(s) >= wire.KeepFirings { // an earlier catch-up policy may have filled the queue
-		f.State, f.Reason = wire.FiringSkipped, fmt.Sprintf("%d scheduled runs are already waiting", wire.KeepFirings)
+		f.State = wire.FiringSkipped
+		f.Reason = fmt.Sprintf("%d scheduled runs are already waiting", wire.KeepFirings)
 		return []wire.Firing{f}
 	}
 	switch s.When.Overlap {
@@ -172,7 +174,8 @@ func applyOverlap(s *wire.Schedule, run *wire.Job, at int64) []wire.Firing {
 		var all []wire.Firing
 		for _, w := range s.Waiting {
 			if w.By == wire.ByCron {
-				w.State, w.Reason = wire.FiringSkipped, "a newer scheduled run replaced it in the queue (overlap: queue)"
+				w.State = wire.FiringSkipped
+				w.Reason = "a newer scheduled run replaced it in the queue (overlap: queue)"
 				all = append(all, w)
 			}
 		}
@@ -180,7 +183,8 @@ func applyOverlap(s *wire.Schedule, run *wire.Job, at int64) []wire.Firing {
 	case jobfile.OverlapStop:
 		return []wire.Firing{f}
 	}
-	f.State, f.Reason = wire.FiringSkipped, "earlier runs are still waiting (overlap: skip)"
+	f.State = wire.FiringSkipped
+	f.Reason = "earlier runs are still waiting (overlap: skip)"
 	if run != nil {
 		f.Reason = run.ID + " is still running (overlap: skip)"
 	}
@@ -244,7 +248,8 @@ func expandAt(j wire.Job, run Run) (wire.Job, []wire.Stage, error) {
 		return j, nil, err
 	}
 	if s.Text != j.Spec {
-		j.Spec, j.SpecHash = s.Text, s.Hash()
+		j.Spec = s.Text
+		j.SpecHash = s.Hash()
 	}
 	return j, s.Stages, nil
 }

@@ -98,7 +98,8 @@ func (p *planner) reserveGPUs(s *wire.Stage, missing int) {
 // spareCores returns the number of a node's free cores that may be granted as extra cores. It holds back one core for
 // each GPU that has room for another task, up to half of the node's cores.
 func (p *planner) spareCores(n *wire.Node) int {
-	free, kept := p.free[n.ID], 0
+	free := p.free[n.ID]
+	kept := 0
 	for _, percent := range free.GPUs {
 		if percent > 0 {
 			kept++
@@ -111,9 +112,11 @@ func (p *planner) spareCores(n *wire.Node) int {
 // and at most the same fraction of the node's cores as it has of the node's GPUs, so that there are enough cores for
 // all GPUs.
 func usableCores(n *wire.Node, granted wire.Resources) int {
-	own, all := 0, 0
+	own := 0
+	all := 0
 	for k, offered := range n.Resources.GPUs {
-		own, all = own+granted.GPUs[k], all+offered
+		own = own + granted.GPUs[k]
+		all = all + offered
 	}
 	if own == 0 {
 		return n.Resources.Cores

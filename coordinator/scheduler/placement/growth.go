@@ -86,17 +86,20 @@ func (p *paces) limitAfter(current wire.Pace, s *wire.Stage, onGPUs bool, now in
 	fewerMayHelp := func(size int) bool { return onGPUs || mostlyWaits(p.bySize[size]) }
 	size := len(current.Shares)
 	if now-p.since > paceLife {
-		p.since, p.round = now, 0
+		p.since = now
+		p.round = 0
 		clear(p.bySize)
 	}
 	if p.round != current.Round {
-		p.round, p.bySize[size] = current.Round, current
+		p.round = current.Round
+		p.bySize[size] = current
 	}
 	sizes := slices.Sorted(maps.Keys(p.bySize))
-	largest, at := sizes[len(sizes)-1], slices.Index(sizes, size)
+	largest := sizes[len(sizes)-1]
+	at := slices.Index(sizes, size)
 	if fewerMayHelp(largest) {
 		half := max((size+1)/2, s.Min)
-		isHalfKnown := half >= size || at > 0 && sizes[at-1] >= half
+		isHalfKnown := half >= size || (at > 0 && sizes[at-1] >= half)
 		if !isHalfKnown && fewerMayHelp(size) && p.fastest(sizes[at:]) == size {
 			return half
 		}

@@ -46,8 +46,9 @@ func (r *rollout) checkBounds(live Live, last, current Health) {
 			since = r.now
 		}
 		current.breaches[key] = since
-		if over := r.isDue(since + wait); r.broken == "" || over && !r.overdue {
-			r.broken, r.overdue = b.text, over
+		if over := r.isDue(since + wait); r.broken == "" || (over && !r.overdue) {
+			r.broken = b.text
+			r.overdue = over
 			if b.bound != "calibration" { // the calibration check covers the whole rollout, so its message omits the period
 				r.broken += r.boundPeriod()
 			}

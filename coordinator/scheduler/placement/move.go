@@ -97,12 +97,14 @@ func (m *mover) noteArrivals() {
 		case !known:
 			a = arrival{since: m.now, wait: steadyTime}
 		case ready && (!a.ready || a.session != n.Session):
-			if a.wait = min(2*a.wait, maxSteadyTime); m.now-a.since > maxSteadyTime {
+			a.wait = min(2*a.wait, maxSteadyTime)
+			if m.now-a.since > maxSteadyTime {
 				a.wait = steadyTime
 			}
 			a.since = m.now
 		}
-		a.session, a.ready = n.Session, ready
+		a.session = n.Session
+		a.ready = ready
 		if m.isBusy(n.ID) {
 			a.busyUntil = m.now + busyMemory
 		}
@@ -114,11 +116,13 @@ func (m *mover) noteArrivals() {
 // Its replicas are then not rebalanced, because the rollout waits until all of them are ready.
 func (m *mover) moveOf(s *wire.Stage, rollingOut bool) {
 	tasks := m.v.Tasks(nil, s.Job, s.Name)
-	moving, failing := false, false
+	moving := false
+	failing := false
 	for _, k := range tasks {
 		if k.Replaces != "" {
 			m.endReplaced(k)
-			moving, failing = moving || k.Failures == 0, failing || k.Failures > 0
+			moving = moving || k.Failures == 0
+			failing = failing || k.Failures > 0
 		}
 	}
 	if moving {
@@ -198,7 +202,8 @@ func (m *mover) evenOut(s *wire.Stage, replicas []*wire.Task) {
 	on := map[string]int{}
 	var from *wire.Task
 	for _, k := range replicas {
-		if on[k.Node]++; from == nil || on[k.Node] > on[from.Node] {
+		on[k.Node]++
+		if from == nil || on[k.Node] > on[from.Node] {
 			from = k
 		}
 	}

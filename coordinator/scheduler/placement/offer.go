@@ -52,7 +52,7 @@ func (p *planner) retryOfferOf(s *wire.Stage, n *wire.Node, free wire.Resources,
 	if n.Resources.MemoryMB == 0 && s.Kind != stagekind.Exec {
 		o.granted.MemoryMB = 0 // the worker's memory is unknown, so the estimate cannot be checked
 	}
-	if !free.Covers(o.granted) || stagekind.Of(s.Kind).NeedsPermission && !n.Exec || !n.Runs(s) {
+	if !free.Covers(o.granted) || (stagekind.Of(s.Kind).NeedsPermission && !n.Exec) || !n.Runs(s) {
 		return o, false
 	}
 	takenGPUs, isTaken := taken[n.ID]
@@ -83,7 +83,8 @@ func (p *planner) bestRetryOffer(s *wire.Stage, taken places, failed failures) (
 	for _, n := range p.nodes {
 		o, ok := p.retryOfferOf(s, n, p.reservedGPUs.subtractFrom(n.ID, p.free[n.ID]), taken, failed)
 		if ok && (!found || p.isBetter(s, o, best)) {
-			best, found = o, true
+			best = o
+			found = true
 		}
 	}
 	return best, found

@@ -60,7 +60,8 @@ func (r Run) version(k stagekind.Kind) int { return stagekind.VersionAt(k, max(r
 
 // addAfter adds a stage that depends on the named stages.
 func (b *builder) addAfter(s wire.Stage, after ...string) {
-	if s.After = after; after == nil {
+	s.After = after
+	if after == nil {
 		s.After = []string{}
 	}
 	b.add(s)
@@ -118,7 +119,8 @@ func validateStage(b *builder, spec jobfile.Spec, run Run) wire.Stage {
 	if spec.Source.Kind == settings.Attempts {
 		// Do not require an item or a response time. They are optional in attempts, and a job file cannot unset these
 		// columns.
-		set.Columns.Item, set.Columns.Elapsed = "", ""
+		set.Columns.Item = ""
+		set.Columns.Elapsed = ""
 	}
 	if spec.HasHistory() {
 		set.Columns.ID = "" // events from the history file need no IDs, so the column is not validated
@@ -174,7 +176,8 @@ func featuresStage(b *builder, spec jobfile.Spec, run Run, split wire.Split) wir
 func splitSettings(spec jobfile.Spec, from string) (wire.Split, map[string]string) {
 	split := wire.Split{Column: spec.Split.Column, Test: spec.Split.Test, Valid: spec.Split.Valid, Seed: spec.Split.Seed}
 	if spec.Split.By == jobfile.SplitByTime {
-		split.Test, split.Time = 0, wire.TimeSplit{Span: spec.Split.TestSpan().Milliseconds(), Fraction: spec.Split.Test, From: spec.Split.TestStart()}
+		split.Time = wire.TimeSplit{Span: spec.Split.TestSpan().Milliseconds(), Fraction: spec.Split.Test, From: spec.Split.TestStart()}
+		split.Test = 0
 	}
 	inputs := map[string]string{shards: "shard/" + shards}
 	if spec.Split.File != "" {

@@ -56,7 +56,8 @@ func (b *builder) addPromotion(spec jobfile.Spec, set wire.PromoteSettings) {
 func evaluateStage(b *builder, spec jobfile.Spec, split wire.Split, inputs map[string]string) wire.Stage {
 	s := testStage(b, evaluate, spec, split, inputs)
 	s.Kind = stagekind.Evaluate
-	s.Inputs[dataset], s.Inputs[report] = "validate/"+dataset, "validate/"+report
+	s.Inputs[dataset] = "validate/" + dataset
+	s.Inputs[report] = "validate/" + report
 	s.Inputs[production] = wire.ModelInput + spec.Register.Model
 	if spec.CrossValidate.Folds > 0 {
 		s.Inputs[cross] = jobfile.CrossStage + "/" + cross

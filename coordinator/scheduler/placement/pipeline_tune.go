@@ -60,24 +60,31 @@ func (b *builder) addFolds(spec jobfile.Spec, split wire.Split, data, inputs map
 func (b *builder) addFold(spec jobfile.Spec, split wire.Split, data, inputs map[string]string, after string, fold int) (test string) {
 	name := jobfile.FoldStage(fold)
 	spec.Mastered = jobfile.MasteredSpec{} // folds do not fit mastery thresholds
-	split.Folds, split.Fold = spec.CrossValidate.Folds, fold
-	waits, inputs := []string{after}, maps.Clone(inputs)
+	split.Folds = spec.CrossValidate.Folds
+	split.Fold = fold
+	waits := []string{after}
+	inputs = maps.Clone(inputs)
 	if len(spec.Model.Inputs) > 0 {
 		s := shardStage(b, spec, split, data)
-		s.Name, s.Of = name+".shard", jobfile.CrossStage
+		s.Name = name + ".shard"
+		s.Of = jobfile.CrossStage
 		b.addAfter(s, "validate")
 		inputs[shards] = s.Name + "/" + shards
 		waits = append(waits, s.Name)
 	}
 	train := trainStage(b, spec, split, inputs)
-	train.Name, train.Of, train.Tasks = name, jobfile.CrossStage, 1
+	train.Name = name
+	train.Of = jobfile.CrossStage
+	train.Tasks = 1
 	if spec.Train.Length == jobfile.LengthAuto { // the folds use the number of epochs that the final training chose
 		train.Inputs = maps.Clone(inputs)
-		train.Inputs[length], waits = "train/"+length, append(waits, "train")
+		train.Inputs[length] = "train/" + length
+		waits = append(waits, "train")
 	}
 	b.addAfter(train, waits...)
 	s := testStage(b, name+".test", spec, split, inputs)
-	s.Of, s.Inputs[weights] = jobfile.CrossStage, name+"/"+weights
+	s.Of = jobfile.CrossStage
+	s.Inputs[weights] = name + "/" + weights
 	set := testSettings(spec, split)
 	set.Baselines = false
 	s.Settings = b.settings(set)

@@ -60,7 +60,8 @@ func (p *planner) recallLower(priority int) {
 		if found < w.minTasks {
 			continue
 		}
-		soon, p.reserved = left, true
+		soon = left
+		p.reserved = true
 		if len(victims) > 0 {
 			lower = slices.DeleteFunc(lower, func(k *wire.Task) bool { return slices.Contains(victims, tokenOf(k)) })
 			p.decisions = append(p.decisions, Decision{wire.CmdRecallTasks, wire.RecallTasks{
@@ -93,7 +94,8 @@ func (p *planner) findPlaces(w unplacedTasks, soon map[string]wire.Resources, lo
 			break
 		}
 		for _, k := range leaving {
-			left[k.Node], victims = left[k.Node].Plus(k.Granted), append(victims, tokenOf(k))
+			left[k.Node] = left[k.Node].Plus(k.Granted)
+			victims = append(victims, tokenOf(k))
 		}
 		lower = slices.DeleteFunc(slices.Clone(lower), func(k *wire.Task) bool { return slices.Contains(leaving, k) })
 		left[o.node.ID] = left[o.node.ID].Less(o.granted)

@@ -18,10 +18,12 @@ import (
 func Reproduce(spec jobfile.Spec, run Run, m wire.ModelManifest, hash string) ([]wire.Stage, error) {
 	b := builder{}
 	s := extractStage(&b, spec, Run{At: run.At, Backfill: true, Level: run.Level})
-	s.Inputs["recorded"], s.Line = m.Extraction, ""
+	s.Inputs["recorded"] = m.Extraction
+	s.Line = ""
 	b.addAfter(s)
 	s = validateStage(&b, spec, run)
-	s.Inputs, s.Line = map[string]string{extraction: "extract/" + extraction}, ""
+	s.Inputs = map[string]string{extraction: "extract/" + extraction}
+	s.Line = ""
 	set := wire.ValidateSettings{Name: spec.Name, Spec: jobfile.ValidateSpec{Skew: spec.Validate.Skew}, Columns: spec.Data.Columns}
 	setMovingBounds(&set, spec, run)
 	set.Exclude = jobfile.ExclusionSet(spec.Data.Exclude)

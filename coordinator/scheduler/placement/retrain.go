@@ -115,13 +115,19 @@ func evaluationQuality(v *state.View, old *wire.ModelVersion) string {
 // manifest. The new version is deployed if the model is deployed, and does not have to improve on the old version.
 func retrainingSpec(v *state.View, spec jobfile.Spec, run Run, m wire.ModelManifest) jobfile.Spec {
 	layout := spec.Train
-	spec.Model, spec.Train = m.Spec, m.Train
-	spec.Train.Workers, spec.Train.GPU = layout.Workers, layout.GPU
-	spec.Tune, spec.CrossValidate = jobfile.TuneSpec{}, jobfile.CrossValidateSpec{}
+	spec.Model = m.Spec
+	spec.Train = m.Train
+	spec.Train.Workers = layout.Workers
+	spec.Train.GPU = layout.GPU
+	spec.Tune = jobfile.TuneSpec{}
+	spec.CrossValidate = jobfile.CrossValidateSpec{}
 	spec.Score = jobfile.ScoreSpec{}
 	spec.FixWindow(run.At)
-	spec.Schedule, spec.Stages, spec.Fresh = jobfile.ScheduleSpec{}, nil, false
-	spec.Gates.Improvement, spec.Gates.FoldSpread = 0, 0
+	spec.Schedule = jobfile.ScheduleSpec{}
+	spec.Stages = nil
+	spec.Fresh = false
+	spec.Gates.Improvement = 0
+	spec.Gates.FoldSpread = 0
 	spec.Register.Promote = true
 	if run.Backfill && spec.Source.To == "" {
 		spec.Source.To = jobfile.Run // the retraining job is not a backfill, but must exclude later events too
@@ -154,11 +160,15 @@ type retraining struct {
 
 // build adds the stages. quality is the result of the original data quality checks.
 func (r *retraining) build(quality string) error {
-	data, inputs := map[string]string{dataset: r.old.Remaining.Dataset}, map[string]string{shards: "shard/" + shards}
+	data := map[string]string{dataset: r.old.Remaining.Dataset}
+	inputs := map[string]string{shards: "shard/" + shards}
 	if hash := r.old.Remaining.Folds; hash != "" {
-		data[folds], inputs[folds] = hash, hash
+		data[folds] = hash
+		inputs[folds] = hash
 	}
-	b, spec, split := &r.b, r.spec, r.m.Split
+	b := &r.b
+	spec := r.spec
+	split := r.m.Split
 	b.addAfter(shardStage(b, spec, split, data))
 	after := []string{evaluate}
 	if r.m.Features != "" {
@@ -181,7 +191,8 @@ func (r *retraining) build(quality string) error {
 
 func (r *retraining) featuresStage(data map[string]string) wire.Stage {
 	s := featuresStage(&r.b, r.spec, r.run, r.m.Split)
-	s.Inputs, s.Line = data, "" // clear Line, so that regular runs do not build on the features of a retraining
+	s.Inputs = data
+	s.Line = "" // clear Line, so that regular runs do not build on the features of a retraining
 	return s
 }
 
@@ -199,7 +210,8 @@ func (r *retraining) evaluateStage(inputs map[string]string, quality string) wir
 func (r *retraining) registerStage(inputs map[string]string) wire.Stage {
 	s := registerStage(&r.b, r.spec, r.m.Split, inputs)
 	s.Inputs[dataset] = r.old.Remaining.Dataset
-	if s.Inputs[extraction] = r.old.Remaining.Extraction; r.old.Remaining.Extraction == "" {
+	s.Inputs[extraction] = r.old.Remaining.Extraction
+	if r.old.Remaining.Extraction == "" {
 		delete(s.Inputs, extraction)
 	}
 	if r.m.Features == "" {

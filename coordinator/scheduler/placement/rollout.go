@@ -85,7 +85,9 @@ func (r *rollout) rollBack() {
 
 // moveTraffic stores the command in r.decision. If the state would reject the command, it returns that error instead.
 func (r *rollout) moveTraffic(c wire.MoveTraffic) *wire.Error {
-	c.Model, c.Auto, c.CheckIndex = r.d.Model, true, r.d.ModifyIndex
+	c.Model = r.d.Model
+	c.Auto = true
+	c.CheckIndex = r.d.ModifyIndex
 	if refused := r.v.Refused(c); refused != nil {
 		return refused
 	}
@@ -117,7 +119,7 @@ func (r *rollout) advanceTraffic() {
 		}
 		return
 	}
-	if !d.Auto || d.Returning != "" || share > 0 && (r.broken != "" || !r.isDue(d.Moved+d.Spec.HoldMS())) {
+	if !d.Auto || d.Returning != "" || (share > 0 && (r.broken != "" || !r.isDue(d.Moved+d.Spec.HoldMS()))) {
 		return
 	}
 	c := r.nextTraffic(share)
@@ -135,7 +137,8 @@ func (r *rollout) advanceTraffic() {
 
 // nextTraffic returns the next traffic split, given the new version's current share in percent.
 func (r *rollout) nextTraffic(share int) wire.MoveTraffic {
-	base, next := r.d.Base(), r.d.Next
+	base := r.d.Base()
+	next := r.d.Next
 	if r.d.Spec.Strategy == "canary" && base != 0 {
 		for _, percent := range r.d.Spec.Canary {
 			if percent > share {
@@ -168,14 +171,17 @@ func (r *rollout) allReady() bool {
 
 // endUnready stops a new version whose replicas fail too often or take too long to become ready.
 func (r *rollout) endUnready() {
-	tasks, retries, fresh := r.nextTasks(), 0, false
+	tasks := r.nextTasks()
+	retries := 0
+	fresh := false
 	if s, ok := r.v.Stage(nil, r.d.Jobs[r.d.Next], state.ServeStage); ok {
 		retries = s.Retries
 	}
 	if j, ok := r.v.Job(nil, r.d.Jobs[r.d.Next]); ok {
 		fresh = j.Submitted == r.d.Started // the tasks' failure counts matter only if the job was started for this rollout
 	}
-	ready, reason := 0, ""
+	ready := 0
+	reason := ""
 	for _, k := range tasks {
 		switch {
 		case k.Serves():
@@ -209,12 +215,14 @@ func (r *rollout) endUnused() {
 		if !isUnused {
 			continue
 		}
-		keep, reason := int64(keepOthers), "no longer receives traffic"
+		keep := int64(keepOthers)
+		reason := "no longer receives traffic"
 		if q, ok := r.v.Questions(r.d.Model, version); ok && q.HasUncounted() {
 			keep = keepPrevious // the replicas must still predict the answers that the version has served
 		}
 		if version == r.d.Previous {
-			keep, reason = keepPrevious, "the next version has been serving for an hour"
+			keep = keepPrevious
+			reason = "the next version has been serving for an hour"
 		}
 		if r.isDue(since + keep) {
 			r.endReplicas(version, reason)

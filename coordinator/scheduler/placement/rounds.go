@@ -127,7 +127,8 @@ func inspectRound(v *state.View, s *wire.Stage, requests map[string]PendingReque
 			delete(held, m.Task)
 			a.members = append(a.members, k)
 			if w, ok := request(k); ok {
-				a.broken[k.ID], a.since = w, min(a.since, w.At)
+				a.broken[k.ID] = w
+				a.since = min(a.since, w.At)
 			}
 		}
 	}
@@ -137,7 +138,8 @@ func inspectRound(v *state.View, s *wire.Stage, requests map[string]PendingReque
 			a.leaving++
 		case now < memory.exclusions[k.ID].until:
 		case ok:
-			a.ready, a.waiting = append(a.ready, k), min(a.waiting, w.At)
+			a.ready = append(a.ready, k)
+			a.waiting = min(a.waiting, w.At)
 		default:
 			a.loading++
 		}
@@ -159,7 +161,7 @@ func (a *roundState) decideRound() (d *wire.FormRound, wait int64) {
 		return nil, a.nextExclusionEnd() // the current round continues unchanged
 	case len(next) < max(a.s.Min, 1):
 		next = nil
-		if len(a.members) == 0 || broken && !a.hasRecalled() {
+		if len(a.members) == 0 || (broken && !a.hasRecalled()) {
 			return nil, a.nextExclusionEnd() // too few tasks; wait for more
 		}
 	case len(a.members) == 0 && a.leaving > 0:
@@ -195,7 +197,7 @@ func (a *roundState) waitUntil() int64 {
 func (a *roundState) stayingMembers() []*wire.Task {
 	stay := slices.DeleteFunc(slices.Clone(a.members), func(k *wire.Task) bool {
 		_, asked := a.broken[k.ID]
-		return k.Recalled != "" || a.countSilent() > 0 && !asked
+		return k.Recalled != "" || (a.countSilent() > 0 && !asked)
 	})
 	if a.isBroken() {
 		return a.excludeAccused(stay)

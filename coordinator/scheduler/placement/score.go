@@ -28,7 +28,9 @@ func expandScore(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	default:
 		spec.Register.Model = ScoreSettings(spec).Model // keep_history refers to the model that is used for scoring
 		s := extractStage(&b, spec, run)
-		if s.Version, s.Fresh = run.version(s.Kind), spec.Fresh; run.Backfill {
+		s.Version = run.version(s.Kind)
+		s.Fresh = spec.Fresh
+		if run.Backfill {
 			s.Line = ""
 		}
 		b.add(s)
@@ -49,9 +51,11 @@ func (b *builder) addPipelineScoring(spec jobfile.Spec, run Run) {
 // output.
 func (b *builder) addScoring(spec jobfile.Spec, run Run, data string, after ...string) {
 	set := ScoreSettings(spec)
-	if set.At = run.At; spec.Score.At != jobfile.Run {
+	set.At = run.At
+	if spec.Score.At != jobfile.Run {
 		at, err := jobfile.ParseBound(spec.Score.At)
-		set.At, b.err = at.UnixMilli(), errors.Join(b.err, err)
+		set.At = at.UnixMilli()
+		b.err = errors.Join(b.err, err)
 	}
 	scored := map[string]string{dataset: data}
 	if spec.Kind == "score" { // a pipeline scores its validated dataset, which lacks the excluded answers
@@ -78,7 +82,8 @@ func ScoreSettings(spec jobfile.Spec) wire.ScoreSettings {
 	name, version, _ := strings.Cut(spec.Score.Model, "@")
 	set := wire.ScoreSettings{Model: name, Versions: []string{version}}
 	if version == "" {
-		if set.Versions[0] = string(wire.Production); spec.Kind == "score" {
+		set.Versions[0] = string(wire.Production)
+		if spec.Kind == "score" {
 			set.Versions = append(set.Versions, wire.Latest)
 		}
 	}

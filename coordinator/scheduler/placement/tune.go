@@ -36,13 +36,14 @@ func Trials(v *state.View, last map[string]Looked) []Decision {
 				seen = Looked{made: fan.ModifyIndex, parts: -1}
 			}
 			n := countEnded(parts)
-			if fan.Kind != stagekind.Tune || seen.parts == len(parts) && seen.ended == n || !fanIsReady(v, fan) {
+			if fan.Kind != stagekind.Tune || (seen.parts == len(parts) && seen.ended == n) || !fanIsReady(v, fan) {
 				continue
 			}
 			if d, ok := stepStudy(v, fan, parts, &seen); ok {
 				decisions = append(decisions, d)
 			} else {
-				seen.parts, seen.ended = len(parts), n
+				seen.parts = len(parts)
+				seen.ended = n
 			}
 			last[id] = seen
 		}
@@ -86,7 +87,8 @@ func stepStudy(v *state.View, fan *wire.Stage, parts []*wire.Stage, seen *Looked
 	if s.Check() != nil {
 		return closeFan(fan, nil), true // after the study is closed, its own stage runs and reports the invalid settings
 	}
-	known, running := map[string]bool{}, 0
+	known := map[string]bool{}
+	running := 0
 	var results []tune.Result
 	for _, p := range parts {
 		known[p.Name] = true
@@ -147,7 +149,8 @@ func trialStage(v *state.View, fan *wire.Stage, set wire.TuneSettings, a tune.Ac
 	}
 	if a.Rung > 0 {
 		before := jobfile.TrialStage(fan.Name, a.Number, a.Rung-1)
-		s.After, s.Inputs["state"] = []string{before}, before+"/state"
+		s.After = []string{before}
+		s.Inputs["state"] = before + "/state"
 	}
 	return s
 }

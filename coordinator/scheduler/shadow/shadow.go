@@ -111,7 +111,8 @@ func (c *Comparison) measure(s *predictions) wire.LiveQuality {
 // clustered by student. The threshold is the normal mixture bound of Robbins (1970, Statistical Methods Related to the
 // Law of the Iterated Logarithm), which remains valid when the test is repeated as the sample grows.
 func (c *Comparison) isSignificant() bool {
-	n, excess := float64(len(c.students)), c.candidate.logLoss-c.baseline.logLoss
+	n := float64(len(c.students))
+	excess := c.candidate.logLoss - c.baseline.logLoss
 	if n < minStudents || excess <= 0 {
 		return false
 	}
@@ -136,7 +137,9 @@ func Worse(c *wire.LiveComparison, maxBias float64) string {
 	}
 	text := fmt.Sprintf("on the same %d answers of %d students, its log loss is %.3f against %.3f for version %d",
 		c.Answers, c.Students, c.Candidate.LogLoss, c.Baseline.LogLoss, c.Version)
-	switch bias, before := math.Abs(c.Candidate.Bias), math.Abs(c.Baseline.Bias); {
+	bias := math.Abs(c.Candidate.Bias)
+	before := math.Abs(c.Baseline.Bias)
+	switch {
 	case bias > maxBias && bias-before > maxBias/2:
 		return fmt.Sprintf("%s, and its mean prediction is off by %.2f against %.2f (the calibration limit is %g)", text, bias, before, maxBias)
 	case c.Baseline.AUC-c.Candidate.AUC >= minAUCLoss:

@@ -128,5 +128,5 @@ func (c *Controller) ConnContext(ctx context.Context, conn net.Conn) context.Con
 // net/http watches a connection only after the handler has read the body.
 func hasClientGone(ctx context.Context) bool {
 	c, ok := ctx.Value(connectionKey{}).(*connection)
-	return ctx.Err() != nil || ok && isClosedByPeer(c.conn)
+	return ctx.Err() != nil || (ok && isClosedByPeer(c.conn))
 }

@@ -185,13 +185,16 @@ func (l *limiter) measure(now time.Time) {
 	} else if l.growing >= growingWindows && backlog > max(toleratedBurst, completedIn(toleratedDelay)) {
 		l.beginOverload(now)
 	}
-	l.windowStart, l.completed, l.backlog = now, 0, backlog
+	l.windowStart = now
+	l.completed = 0
+	l.backlog = backlog
 	l.dispatch()
 }
 
 // beginOverload shortens the queue. It rejects the oldest waiters, whose clients are the most likely to give up.
 func (l *limiter) beginOverload(now time.Time) {
-	l.overloaded, l.lastShed = true, now
+	l.overloaded = true
+	l.lastShed = now
 	for l.queue.Len() > l.shortQueue() {
 		w, _ := l.queue.Front().Value.(*waiter)
 		l.dequeue(w, false)

@@ -49,7 +49,7 @@ func Seed(student string, answers uint64) string {
 func (c Candidates) Choose(target float64, seed string) Choice {
 	all := func(int) bool { return true }
 	first := c.nearest(target, seed, all)
-	if first.Index < 0 || !c.IsOverused(first.Index) && !c.IsLearned(first.Index) {
+	if first.Index < 0 || (!c.IsOverused(first.Index) && !c.IsLearned(first.Index)) {
 		return first
 	}
 	afterRun, remaining := c.without(all, c.IsOverused)
@@ -58,7 +58,8 @@ func (c Candidates) Choose(target float64, seed string) Choice {
 		return first
 	}
 	second := c.nearest(target, seed, preferred)
-	second.SkippedRun, second.SkippedLearned = c.Len-remaining, remaining-second.Compared
+	second.SkippedRun = c.Len - remaining
+	second.SkippedLearned = remaining - second.Compared
 	return second
 }
 
@@ -68,7 +69,8 @@ func (c Candidates) without(eligible, skip func(k int) bool) (narrowed func(k in
 	before := 0
 	for k := range c.Len {
 		if eligible(k) {
-			if before++; !skip(k) {
+			before++
+			if !skip(k) {
 				remaining++
 			}
 		}
@@ -81,7 +83,9 @@ func (c Candidates) without(eligible, skip func(k int) bool) (narrowed func(k in
 
 // nearest returns one of the eligible questions that are tied for the smallest distance to the target.
 func (c Candidates) nearest(target float64, seed string, eligible func(k int) bool) Choice {
-	choice, distance, lowest := Choice{Index: -1}, math.Inf(1), uint64(0)
+	choice := Choice{Index: -1}
+	distance := math.Inf(1)
+	lowest := uint64(0)
 	for k := range c.Len {
 		if eligible(k) {
 			choice.Compared++
@@ -97,7 +101,8 @@ func (c Candidates) nearest(target float64, seed string, eligible func(k int) bo
 		}
 		q := c.Question(k)
 		if rank := Hash(seed, q.Skill, q.Item); choice.Index < 0 || rank < lowest {
-			choice.Index, lowest = k, rank
+			choice.Index = k
+			lowest = rank
 		}
 	}
 	return choice

@@ -77,7 +77,8 @@ func appendChunkHeader(to []byte, position uint64, p progress) []byte {
 
 // open places the cursor before the first entry of a chunk.
 func (c *chunkCursor) open(chunk []byte) {
-	c.rest, c.corrupt = chunk, false
+	c.rest = chunk
+	c.corrupt = false
 	c.first = c.number()
 	c.end = c.first
 	c.current = entry{progress: progress{Disorder: c.number(), Newest: int64(c.number()), Corrections: c.number()}}
@@ -90,7 +91,8 @@ func (c *chunkCursor) open(chunk []byte) {
 func (c *chunkCursor) number() uint64 {
 	n, size := binary.Uvarint(c.rest)
 	if size <= 0 {
-		c.rest, c.corrupt = nil, true
+		c.rest = nil
+		c.corrupt = true
 		return 0
 	}
 	c.rest = c.rest[size:]
@@ -102,7 +104,8 @@ func (c *chunkCursor) next() bool {
 	if len(c.rest) == 0 {
 		return false
 	}
-	flags, e := c.rest[0], &c.current
+	flags := c.rest[0]
+	e := &c.current
 	c.rest = c.rest[1:]
 	delta := c.number()
 	if delta == marksFollow {
@@ -112,7 +115,9 @@ func (c *chunkCursor) next() bool {
 	e.Seq += delta
 	zigzag := c.number()
 	e.Time += int64(zigzag>>1) ^ -int64(zigzag&1)
-	e.Correct, e.Corrects, e.Elapsed = flags&flagCorrect != 0, 0, 0
+	e.Correct = flags&flagCorrect != 0
+	e.Corrects = 0
+	e.Elapsed = 0
 	if flags&flagCorrects != 0 {
 		e.Corrects = c.number()
 	}
@@ -136,15 +141,19 @@ func (c *chunkCursor) readText(k int) {
 	}
 	lengths := uint64(c.rest[0])
 	c.rest = c.rest[1:]
-	shared, size := lengths/shortRest, lengths%shortRest
+	shared := lengths / shortRest
+	size := lengths % shortRest
 	if lengths == longLengths {
-		shared, size = c.number(), c.number()
+		shared = c.number()
+		size = c.number()
 	}
 	if shared > uint64(len(c.texts[k])) || size > uint64(len(c.rest)) {
-		c.rest, c.corrupt = nil, true
+		c.rest = nil
+		c.corrupt = true
 		return
 	}
-	c.texts[k], c.rest = append(c.texts[k][:shared], c.rest[:size]...), c.rest[size:]
+	c.texts[k] = append(c.texts[k][:shared], c.rest[:size]...)
+	c.rest = c.rest[size:]
 }
 
 // skipToEnd moves the cursor to the last entry of the chunk.
@@ -172,7 +181,9 @@ func (c *chunkCursor) entry() entry {
 
 // appendAttempt appends an attempt to a chunk. The cursor must be at the end of the chunk, and moves to the new entry.
 func (c *chunkCursor) appendAttempt(chunk []byte, a *wire.Attempt) []byte {
-	start, e, flags := len(chunk), entryOf(a, progress{}), byte(0)
+	start := len(chunk)
+	e := entryOf(a, progress{})
+	flags := byte(0)
 	chunk = append(chunk, 0)
 	if e.marks != c.current.marks {
 		chunk = binary.AppendUvarint(append(chunk, marksFollow), uint64(e.marks))
@@ -183,10 +194,12 @@ func (c *chunkCursor) appendAttempt(chunk []byte, a *wire.Attempt) []byte {
 		flags |= flagCorrect
 	}
 	if e.Corrects != 0 {
-		flags, chunk = flags|flagCorrects, binary.AppendUvarint(chunk, e.Corrects)
+		flags = flags | flagCorrects
+		chunk = binary.AppendUvarint(chunk, e.Corrects)
 	}
 	if e.Elapsed != 0 {
-		flags, chunk = flags|flagElapsed, binary.AppendUvarint(chunk, uint64(e.Elapsed))
+		flags = flags | flagElapsed
+		chunk = binary.AppendUvarint(chunk, uint64(e.Elapsed))
 	}
 	for k, text := range [textCount]string{e.Skill, e.Item, e.Together, e.model, e.course, a.ID} {
 		c.packed = packText(c.packed[:0], text)
@@ -249,7 +262,10 @@ func packText(to []byte, text string) []byte {
 
 // packHex packs a text of even length. ok is false unless it is a UUID or hexadecimal, with all letters in one case.
 func packHex(to []byte, text string) (packed []byte, ok bool) {
-	start, form, hasLower, digits := len(to), byte(formHex), false, 0
+	start := len(to)
+	form := byte(formHex)
+	hasLower := false
+	digits := 0
 	if len(text) == uuidLength && text[8] == '-' {
 		form |= formUUID
 	}
@@ -265,13 +281,16 @@ func packHex(to []byte, text string) (packed []byte, ok bool) {
 		case '0' <= digit && digit <= '9':
 			digit -= '0'
 		case 'a' <= digit && digit <= 'f':
-			digit, hasLower = digit-'a'+10, true
+			digit = digit - 'a' + 10
+			hasLower = true
 		case 'A' <= digit && digit <= 'F':
-			digit, form = digit-'A'+10, form|formUpper
+			digit = digit - 'A' + 10
+			form = form | formUpper
 		default:
 			return nil, false
 		}
-		if digits++; digits%2 == 1 {
+		digits++
+		if digits%2 == 1 {
 			to = append(to, digit<<4)
 		} else {
 			to[len(to)-1] |= digit
@@ -286,7 +305,8 @@ func unpackText(packed []byte, previous string) string {
 	if len(packed) == 0 {
 		return ""
 	}
-	form, text := packed[0], packed[1:]
+	form := packed[0]
+	text := packed[1:]
 	if form != formPlain {
 		text = hex.AppendEncode(make([]byte, 0, 64), text)
 	}

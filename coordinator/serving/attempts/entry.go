@@ -69,7 +69,7 @@ func (p progress) after(e *entry) progress {
 	if e.Corrects != 0 {
 		p.Corrections++
 	}
-	if e.Corrects != 0 || value.Clock(e.Time) && e.Time < p.Newest {
+	if e.Corrects != 0 || (value.Clock(e.Time) && e.Time < p.Newest) {
 		p.Disorder = e.Seq
 	}
 	if value.Clock(e.Time) {

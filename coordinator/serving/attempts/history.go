@@ -51,13 +51,16 @@ func (l *Log) historyOf(ctx context.Context, v *state.View, scope *Scope, studen
 		return nil, err
 	}
 	h := history{index: l.index, Student: student, Lost: lost, through: through, selections: l.selections}
-	h.count, h.indexed, h.newest = end.count, end.progress, end.newest
+	h.count = end.count
+	h.indexed = end.progress
+	h.newest = end.newest
 	return h.withTail(v, scope)
 }
 
 // withTail sets the entries of h that are not in the index, selects the entries in a scope, and returns h.
 func (h *history) withTail(v *state.View, scope *Scope) (*history, error) {
-	h.sum, h.ids = h.indexed, map[string]int{}
+	h.sum = h.indexed
+	h.ids = map[string]int{}
 	h.JoinsByIdentity = v.Level() >= wire.LevelJoinedAnswers
 	tail := v.AttemptsOf(h.Student)
 	h.tail = make([]entry, 0, len(tail))
@@ -71,7 +74,8 @@ func (h *history) withTail(v *state.View, scope *Scope) (*history, error) {
 				a.Corrects = corrected.Seq
 			}
 			e := entryOf(a, h.sum)
-			h.sum, h.ids[a.Key()] = e.progress, len(h.tail)
+			h.sum = e.progress
+			h.ids[a.Key()] = len(h.tail)
 			h.tail = append(h.tail, e)
 		}
 	}
@@ -169,14 +173,14 @@ func (h *history) correctedInIndex(seq uint64) (corrected uint64, err error) {
 // the model's course has changed.
 func (h *history) lookUp(id string) (e entry, ok bool, err error) {
 	own := h.scope.course()
-	if e, ok, err = h.newestOf(wire.AttemptKey(id, own)); err != nil || ok && h.scope.includesEntry(&e) {
+	if e, ok, err = h.newestOf(wire.AttemptKey(id, own)); err != nil || (ok && h.scope.includesEntry(&e)) {
 		return e, ok, err
 	}
 	for _, course := range h.selected.courses {
 		if course == own {
 			continue
 		}
-		if other, found, err := h.newestOf(wire.AttemptKey(id, course)); err != nil || found && h.scope.includesEntry(&other) {
+		if other, found, err := h.newestOf(wire.AttemptKey(id, course)); err != nil || (found && h.scope.includesEntry(&other)) {
 			return other, found, err
 		}
 	}
@@ -188,7 +192,8 @@ func (h *history) versionsOf(id string) (all []entry, err error) {
 	e, ok, err := h.lookUp(id)
 	for ok && err == nil {
 		all = append(all, e)
-		if ok = e.Corrects != 0; ok {
+		ok = e.Corrects != 0
+		if ok {
 			e, err = h.entryAt(e.Corrects)
 		}
 	}

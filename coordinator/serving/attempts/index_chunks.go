@@ -98,7 +98,8 @@ func (x *chunkLayout) seqOf(tx *boltsum.Snapshot, student, key string) (seq uint
 	var c chunkCursor
 	mask := access.MaskStudent(x.key, student)
 	plainID, plainCourse, _ := strings.Cut(key, "\xff") // see wire.AttemptKey
-	id, course := packText(nil, plainID), packText(nil, plainCourse)
+	id := packText(nil, plainID)
+	course := packText(nil, plainCourse)
 	search := func() error {
 		for c.next() {
 			if bytes.Equal(c.texts[textID], id) && bytes.Equal(c.texts[textCourse], course) {
@@ -169,7 +170,8 @@ func (x *chunkLayout) scan(tx *boltsum.Snapshot, mask []byte, from, to uint64, v
 		return err
 	}
 	for at := from; at < to; {
-		c, before := &head, at
+		c := &head
+		before := at
 		if at < head.first {
 			c = &full
 			if err := x.openFull(tx, c, mask, at/chunkLength); err != nil {

@@ -26,7 +26,8 @@ func (x *chunkLayout) groupByStudent(attempts []wire.Attempt) (batches []student
 		}
 		at, ok := known[a.Student]
 		if !ok {
-			at, known[a.Student] = len(batches), len(batches)
+			at = len(batches)
+			known[a.Student] = len(batches)
 			batches = append(batches, studentBatch{mask: [access.MaskBytes]byte(access.MaskStudent(x.key, a.Student))})
 		}
 		batches[at].attempts = append(batches[at].attempts, a)
@@ -71,7 +72,8 @@ func (x *chunkLayout) add(db *boltsum.Guard, attempts []wire.Attempt) error {
 				}
 				batches = batches[1:]
 			}
-			if done = len(batches) == 0; done {
+			done = len(batches) == 0
+			if done {
 				return writeThrough(tx, attempts[len(attempts)-1].Seq)
 			}
 			return nil

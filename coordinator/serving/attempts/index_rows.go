@@ -41,7 +41,8 @@ func (x *rowLayout) add(db *boltsum.Guard, attempts []wire.Attempt) error {
 }
 
 func (x *rowLayout) put(tx *boltsum.Tx, attempts []wire.Attempt) error {
-	students, c := map[string]studentEnd{}, x.cipher
+	students := map[string]studentEnd{}
+	c := x.cipher
 	for _, a := range attempts {
 		if a.Student == "" {
 			continue
@@ -54,7 +55,8 @@ func (x *rowLayout) put(tx *boltsum.Tx, attempts []wire.Attempt) error {
 				return err
 			}
 		}
-		e, at := entryOf(&a, end.progress), placeKey(student, end.count)
+		e := entryOf(&a, end.progress)
+		at := placeKey(student, end.count)
 		students[a.Student] = studentEnd{count: end.count + 1, progress: e.progress}
 		if err := errors.Join(tx.Put(bucketIDs, c.id(student, a.Key()), encodeNumber(a.Seq)), tx.Put(bucketAttempts, at, c.seal(at, encodeEntry(&e)))); err != nil {
 			return err

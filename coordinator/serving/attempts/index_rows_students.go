@@ -54,7 +54,8 @@ func (x *rowLayout) decodeStudent(mask, sealed []byte) (s indexedStudent, err er
 
 // maskWith rewrites bucketStudents if the mask key has changed, for example when the cluster gets its first audit key.
 func (x *rowLayout) maskWith(db *boltsum.Guard, key []byte) error {
-	at, same := []byte(keyMask), false
+	at := []byte(keyMask)
+	same := false
 	err := db.View(func(tx *boltsum.Snapshot) error {
 		sealed := tx.Get(bucketMeta, at)
 		if sealed == nil {

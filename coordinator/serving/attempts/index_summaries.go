@@ -79,7 +79,8 @@ func (x *chunkLayout) students(tx *boltsum.Snapshot, after []byte, limit int) (f
 		var fields [3]uint64
 		for k := range fields {
 			var n int
-			if fields[k], n = binary.Uvarint(value); n <= 0 {
+			fields[k], n = binary.Uvarint(value)
+			if n <= 0 {
 				return nil, errCorruptIndex
 			}
 			value = value[n:]

@@ -81,7 +81,8 @@ func readFreeList(file *os.File, pageSize, txID int64) (ids []int64, err error) 
 	var short uint16
 	read(txID%2*pageSize+boltFreeListOffset, &page)
 	read(page*pageSize+boltCountOffset, &short)
-	count, at := int64(short), page*pageSize+boltHeaderSize
+	count := int64(short)
+	at := page*pageSize + boltHeaderSize
 	if short == boltLongCount {
 		read(at, &count)
 		at += 8
@@ -109,7 +110,8 @@ func confirmFree(tx *bolt.Tx, ids []int64) error {
 
 // zeroPages fills the given pages with zeros, skipping pages that are already zero.
 func zeroPages(file *os.File, pageSize int64, ids []int64) error {
-	page, zeros := make([]byte, pageSize), make([]byte, pageSize)
+	page := make([]byte, pageSize)
+	zeros := make([]byte, pageSize)
 	for _, id := range ids {
 		if _, err := file.ReadAt(page, id*pageSize); err != nil {
 			return err

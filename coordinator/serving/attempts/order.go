@@ -15,12 +15,14 @@ type ordered struct {
 // orderEntries sorts a student's entries by time, breaks ties by arrival order, and replaces corrected answers with
 // their corrections. An extraction of the log orders the entries in the same way.
 func orderEntries(entries []entry) *ordered {
-	slots, slotOf := make([]entry, 0, len(entries)), make(map[uint64]int, len(entries))
+	slots := make([]entry, 0, len(entries))
+	slotOf := make(map[uint64]int, len(entries))
 	for _, e := range entries {
 		seq := e.Seq
 		k, corrects := slotOf[e.Corrects]
 		if corrects {
-			e.Seq, e.progress = slots[k].Seq, slots[k].progress // a correction keeps the original entry's tie-breakers
+			e.Seq = slots[k].Seq
+			e.progress = slots[k].progress // a correction keeps the original entry's tie-breakers
 			slots[k] = e
 		} else {
 			k = len(slots)
@@ -38,7 +40,8 @@ func orderEntries(entries []entry) *ordered {
 	o := &ordered{answers: make([]Answer, len(slots)), entries: make([]entry, len(slots)), places: make(map[uint64]uint64, len(entries))}
 	place := make([]uint64, len(slots))
 	for at, k := range order {
-		o.answers[at], place[k] = slots[k].Answer, uint64(at)
+		o.answers[at] = slots[k].Answer
+		place[k] = uint64(at)
 		o.entries[at] = slots[k]
 	}
 	for seq, k := range slotOf {

@@ -27,7 +27,8 @@ type pacer struct {
 // there were any and whether the command is full.
 func (p *pacer) fill(ctx context.Context, gather func() (grew, full bool)) {
 	defer func() { p.lastStart = time.Now() }()
-	now, due := time.Now(), p.lastStart.Add(commitInterval)
+	now := time.Now()
+	due := p.lastStart.Add(commitInterval)
 	if _, full := gather(); full || !now.Before(due) || now.Before(p.pausedUntil) {
 		return
 	}
@@ -39,6 +40,7 @@ func (p *pacer) fill(ctx context.Context, gather func() (grew, full bool)) {
 	if grew, _ := gather(); grew {
 		p.idleWaits = 0
 	} else if p.idleWaits++; p.idleWaits == maxIdleWaits {
-		p.idleWaits, p.pausedUntil = 0, time.Now().Add(pacingPause)
+		p.idleWaits = 0
+		p.pausedUntil = time.Now().Add(pacingPause)
 	}
 }

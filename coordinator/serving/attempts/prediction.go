@@ -22,7 +22,9 @@ func Describe(predictions []Prediction, at []uint64, answers []Answer) {
 	for k := range predictions {
 		wanted[at[k]] = append(wanted[at[k]], &predictions[k])
 	}
-	before, last, seen := 0, map[string]int{}, map[string]bool{} // count, last index by skill, and items of the answers before the current simultaneous group
+	before := 0
+	last := map[string]int{}
+	seen := map[string]bool{} // count, last index by skill, and items of the answers before the current simultaneous group
 	for k := range answers {
 		if k == 0 || !answers[k].Is(answers[k-1].Moment) {
 			for ; before < k; before++ {
@@ -34,7 +36,9 @@ func Describe(predictions []Prediction, at []uint64, answers []Answer) {
 		}
 		for _, p := range wanted[uint64(k)] {
 			a := &answers[k]
-			p.Earlier, p.Pause, p.Again = metric.EarlierGroup(before), metric.FirstOnSkill, seen[value.Name(a.Item)]
+			p.Earlier = metric.EarlierGroup(before)
+			p.Pause = metric.FirstOnSkill
+			p.Again = seen[value.Name(a.Item)]
 			p.IsOpening = before == 0
 			if previous, ok := last[value.Name(a.Skill)]; ok {
 				p.Pause = metric.PauseGroup(answers[previous].milliseconds(), a.asked())

@@ -171,7 +171,8 @@ func (f *fileIndex) swap(next index) error {
 	defer f.writing.Unlock()
 	f.replacing.Lock()
 	defer f.replacing.Unlock()
-	old, path := f.path, strings.TrimSuffix(with.path, filepath.Ext(with.path))
+	old := f.path
+	path := strings.TrimSuffix(with.path, filepath.Ext(with.path))
 	if err := os.Rename(with.path, path); err != nil {
 		return err
 	}
@@ -196,6 +197,9 @@ func (m *memoryIndex) swap(next index) error {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.newest, m.ids, m.entries, m.maskKey = with.newest, with.ids, with.entries, with.maskKey // a copy in one direction is enough, because next is not used afterwards
+	m.newest = with.newest
+	m.ids = with.ids
+	m.entries = with.entries
+	m.maskKey = with.maskKey // a copy in one direction is enough, because next is not used afterwards
 	return nil
 }

@@ -154,7 +154,9 @@ func (h *history) selectCorrections(all []wire.Attempt, now time.Time) (chosen [
 		case ok && e.isSame(&a) && !repairsTime(&a, &e, now):
 			continue
 		case ok:
-			a.Corrects, a.Model, a.Course = e.Seq, e.model, e.course // every scope that includes the answer must include its correction
+			a.Corrects = e.Seq
+			a.Model = e.model
+			a.Course = e.course // every scope that includes the answer must include its correction
 			a.Amends = false
 			if a.Time == 0 {
 				a.Time = e.Time
@@ -179,14 +181,16 @@ func conflictError(k int, e *entry) error {
 // locate returns the history up to the last of the given attempts. It returns nil if any of them is missing from the
 // log or was recorded with different content. index is the Raft index of the command that added the new attempts.
 func (h *history) locate(v *state.View, all []wire.Attempt, index uint64) (*Recorded, error) {
-	sent, last := make([]sentAttempt, len(all)), uint64(0)
+	sent := make([]sentAttempt, len(all))
+	last := uint64(0)
 	for k := range all {
 		versions, err := h.versionsOf(all[k].ID)
 		if err != nil || !slices.ContainsFunc(versions, func(e entry) bool { return e.isSame(&all[k]) }) {
 			return nil, err
 		}
 		e := versions[0]
-		sent[k], last = sentAttempt{entry: e, skill: all[k].Skill}, max(last, e.Seq)
+		sent[k] = sentAttempt{entry: e, skill: all[k].Skill}
+		last = max(last, e.Seq)
 		if index != 0 && e.Corrects == 0 {
 			at, ok := v.FindAttempt(h.Student, wire.AttemptKey(all[k].ID, e.course))
 			sent[k].fresh = ok && at.Index == index
@@ -208,7 +212,8 @@ func (l *Log) HasWrongClock(a *wire.Attempt) bool {
 // wire.LevelCorrections and above, it keeps the original time in Sent. Below that level, it also clears every attempt's
 // Together field.
 func (l *Log) withoutWrongClocks(all []wire.Attempt) []wire.Attempt {
-	checked, marks := slices.Clone(all), l.State.Read().Level() >= wire.LevelCorrections
+	checked := slices.Clone(all)
+	marks := l.State.Read().Level() >= wire.LevelCorrections
 	for k := range checked {
 		if a := &checked[k]; l.HasWrongClock(a) {
 			if marks {
@@ -234,7 +239,8 @@ func nameSubmissions(all []wire.Attempt) {
 			continue
 		}
 		if other := first[a.Sent]; other != nil {
-			other.Together, a.Together = other.ID, other.ID
+			other.Together = other.ID
+			a.Together = other.ID
 		} else {
 			first[a.Sent] = a
 		}

@@ -64,7 +64,8 @@ func (h *history) withRequest(seq uint64, sent []sentAttempt) (*Recorded, error)
 	if err != nil {
 		return nil, err
 	}
-	r.From, r.sent = r.End, sent
+	r.From = r.End
+	r.sent = sent
 	for k := range sent {
 		a := &sent[k]
 		r.Skills = append(r.Skills, a.skill)
@@ -145,14 +146,15 @@ type Logged struct {
 func (r *Recorded) Find(ids []string, after uint64) (map[string][]Logged, error) {
 	found := map[string][]Logged{}
 	for _, course := range r.selected.courses {
-		own, suffix := course == r.scope.course(), dataplane.ForeignIDSuffix(course)
+		own := course == r.scope.course()
+		suffix := dataplane.ForeignIDSuffix(course)
 		for _, id := range ids {
 			logged := id
 			if !own {
 				logged = strings.TrimSuffix(id, suffix)
 			}
 			key := wire.AttemptKey(logged, course)
-			if _, inTail := r.ids[key]; id == "" || !inTail && after >= r.through { // every attempt has an ID, so an empty ID cannot match
+			if _, inTail := r.ids[key]; id == "" || (!inTail && after >= r.through) { // every attempt has an ID, so an empty ID cannot match
 				continue
 			}
 			e, ok, err := r.newestOf(key)
@@ -160,7 +162,8 @@ func (r *Recorded) Find(ids []string, after uint64) (map[string][]Logged, error)
 				if r.scope.includesEntry(&e) {
 					found[id] = append(found[id], Logged{e.Answer, e.Seq, e.Corrects != 0})
 				}
-				if ok = e.Corrects > after; ok {
+				ok = e.Corrects > after
+				if ok {
 					e, err = r.entryAt(e.Corrects)
 				}
 			}

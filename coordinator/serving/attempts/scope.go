@@ -93,7 +93,7 @@ func (s *Scope) includes(to destination, skill string) bool {
 	case s.Course == "":
 		// Attempts that were sent to this model count regardless of their course. Otherwise a rollback to a version
 		// without a course would hide answers.
-		return to.model == "" || to.model == s.model || to.course == "" && s.knows(skill)
+		return to.model == "" || to.model == s.model || (to.course == "" && s.knows(skill))
 	case to.course == s.Course:
 		return true
 	}
@@ -121,8 +121,8 @@ func (s *Skills) Has(name string) bool {
 		_, ok := s.names.Find(name)
 		return ok
 	}
-	return has(name) || value.WithoutDecimals(name+".0") == name && has(name+".0") ||
-		strings.Contains(name, dataplane.SkillsBetween) && has(dataplane.CombineSkills(strings.Split(name, dataplane.SkillsBetween)))
+	return has(name) || (value.WithoutDecimals(name+".0") == name && has(name+".0")) ||
+		(strings.Contains(name, dataplane.SkillsBetween) && has(dataplane.CombineSkills(strings.Split(name, dataplane.SkillsBetween))))
 }
 
 const (
@@ -156,7 +156,7 @@ func (l *Log) ScopeOf(ctx context.Context, model string, version int) (*Scope, e
 		return NewScope(model, v.CourseSettings), nil
 	}
 	s := l.scopes.Get(v.Manifest)
-	if s == nil || s.err != nil && time.Since(s.at) > manifestRetry {
+	if s == nil || (s.err != nil && time.Since(s.at) > manifestRetry) {
 		s = l.loadScope(ctx, v)
 		l.scopes.Put(v.Manifest, s)
 	}

@@ -29,14 +29,17 @@ type run struct{ position, rank uint64 }
 // add examines the student's next entry, and includes it in the selection if it is in the scope.
 func (s *selection) add(scope *Scope, e *entry) {
 	position := s.scanned
-	if s.scanned, s.lastSeq = position+1, e.Seq; !scope.includesEntry(e) {
+	s.scanned = position + 1
+	s.lastSeq = e.Seq
+	if !scope.includesEntry(e) {
 		return
 	}
 	if n := len(s.runs); n == 0 || s.runs[n-1].position+s.count-s.runs[n-1].rank != position {
 		s.runs = append(s.runs, run{position, s.count})
 	}
 	s.count++
-	if s.sum = s.sum.after(e); s.sum.Disorder == e.Seq {
+	s.sum = s.sum.after(e)
+	if s.sum.Disorder == e.Seq {
 		s.disorders = append(s.disorders, e.Seq)
 	}
 	if !slices.Contains(s.courses, e.course) {
@@ -83,7 +86,8 @@ func collectSelected[T any](h *history, from, to uint64, part func(entry) T) ([]
 	found := make([]T, 0, to-from)
 	add := func(e entry) { found = append(found, part(e)) }
 	for k := sort.Search(len(s.runs), func(k int) bool { return s.runs[k].rank > from }) - 1; from < to; k++ {
-		end, offset := min(to, s.endOfRun(k)), s.runs[k].position-s.runs[k].rank
+		end := min(to, s.endOfRun(k))
+		offset := s.runs[k].position - s.runs[k].rank
 		if err := h.visit(from+offset, end+offset, add); err != nil {
 			return nil, err
 		}
@@ -119,7 +123,9 @@ func newSelectionCache() *selectionCache {
 
 // setScope selects the entries that a scope includes.
 func (h *history) setScope(scope *Scope) error {
-	if h.scope, h.selected = scope, (selection{}); h.total() == 0 {
+	h.scope = scope
+	h.selected = (selection{})
+	if h.total() == 0 {
 		return nil
 	}
 	key := selectionKey{scope.Key(), h.Student, h.Lost}

@@ -37,7 +37,7 @@ func (l *Log) MaskedID(student string) string {
 // previous page, or "" for the first page.
 func (l *Log) Students(ctx context.Context, after string, limit int) (r wire.StudentsReply, err error) {
 	from, err := hex.DecodeString(after)
-	if err != nil || len(from) != 0 && len(from) != access.MaskBytes {
+	if err != nil || (len(from) != 0 && len(from) != access.MaskBytes) {
 		return r, apiError(wire.CodeInvalid, "parameter \"after\" is not a masked student id: pass the value of \"next\" from the previous response")
 	}
 	v := l.State.Read()
@@ -69,7 +69,8 @@ func (l *Log) Students(ctx context.Context, after string, limit int) (r wire.Stu
 // addTail merges the attempts that are not indexed yet into a page of students. The page starts after the mask "after",
 // and the index is complete up to the Seq "through". The result may be longer than the page.
 func addTail(v *state.View, key []byte, page []maskedStudent, after []byte, through uint64) []maskedStudent {
-	indexed, places := len(page), map[string]int{} // each student's index in page, or -1 if the student is on an earlier page
+	indexed := len(page)
+	places := map[string]int{} // each student's index in page, or -1 if the student is on an earlier page
 	for _, a := range v.AttemptTail(0) {
 		if a.Seq <= through || a.Student == "" {
 			continue
@@ -77,18 +78,21 @@ func addTail(v *state.View, key []byte, page []maskedStudent, after []byte, thro
 		at, known := places[a.Student]
 		if !known {
 			s := maskedStudent{mask: access.MaskStudent(key, a.Student)}
-			switch at, known = slices.BinarySearchFunc(page[:indexed], s, compareMasks); {
+			at, known = slices.BinarySearchFunc(page[:indexed], s, compareMasks)
+			switch {
 			case bytes.Compare(s.mask, after) <= 0:
 				at = -1
 			case !known:
-				at, page = len(page), append(page, s)
+				at = len(page)
+				page = append(page, s)
 			}
 			places[a.Student] = at
 		}
 		if at < 0 || a.Seq <= page[at].seq {
 			continue
 		}
-		if page[at].last = max(page[at].last, a.Time); a.Corrects == 0 {
+		page[at].last = max(page[at].last, a.Time)
+		if a.Corrects == 0 {
 			page[at].count++
 		}
 	}

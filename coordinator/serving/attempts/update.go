@@ -33,7 +33,8 @@ func (l *Log) CheckIndex() error {
 	if lag <= l.MaxIndexLag {
 		return nil
 	}
-	sealed, cause := max(lag, l.State.Read().AttemptLog().Sealed), ""
+	sealed := max(lag, l.State.Read().AttemptLog().Sealed)
+	cause := ""
 	if err := l.updateError.Load(); err != nil && *err != nil {
 		cause = fmt.Sprintf(" (last error: %v)", *err)
 	}
@@ -53,7 +54,7 @@ func (l *Log) updateForRequest(ctx context.Context, v *state.View) error {
 // be missing, because Seal indexes a segment before it commits it.
 func (l *Log) updateIndex(ctx context.Context, v *state.View) error {
 	through, err := l.index.through()
-	if err != nil || indexFits(through, v) && !l.mustClear(through, v) {
+	if err != nil || (indexFits(through, v) && !l.mustClear(through, v)) {
 		return err
 	}
 	if !l.CaughtUp() { // a state that has not caught up can be behind the index; do not clear the index because of that
@@ -87,8 +88,8 @@ func indexFits(through uint64, v *state.View) bool {
 // another log if it is ahead of the log, or if it masks student IDs with another cluster's audit key.
 func (l *Log) mustClear(through uint64, v *state.View) bool {
 	format := l.index.format()
-	return through > v.AttemptLog().Last || format != nil && !bytes.Equal(format, v.AuditKey()) ||
-		through == 0 && !bytes.Equal(format, l.formatFor(v))
+	return through > v.AttemptLog().Last || (format != nil && !bytes.Equal(format, v.AuditKey())) ||
+		(through == 0 && !bytes.Equal(format, l.formatFor(v)))
 }
 
 // clearIndex replaces the index by an empty one.
@@ -114,7 +115,8 @@ func (l *Log) addSegments(ctx context.Context, to index, v *state.View) error {
 	if err != nil {
 		return err
 	}
-	segments, sealed := v.AttemptSegments(through), v.AttemptLog().Sealed
+	segments := v.AttemptSegments(through)
+	sealed := v.AttemptLog().Sealed
 	if len(segments) == 0 {
 		return nil
 	}
@@ -138,7 +140,8 @@ func (l *Log) addSegments(ctx context.Context, to index, v *state.View) error {
 		if err := l.addToIndex(to, batch); err != nil {
 			return err
 		}
-		if batch = batch[:0]; isLong {
+		batch = batch[:0]
+		if isLong {
 			l.Logger.Info("building the index of attempts", "indexed", s.Last, "sealed", sealed)
 		}
 	}

@@ -76,7 +76,8 @@ func fitPositions(skills int, paths [][]int) []float64 {
 
 // agreementOf returns the fraction of the pairs of skills that students have met in the order of the positions.
 func agreementOf(positions []float64, paths [][]int) float64 {
-	agreeing, pairs := 0, 0
+	agreeing := 0
+	pairs := 0
 	for _, path := range paths {
 		for k, skill := range path {
 			for _, earlier := range path[max(0, k-pairWindow):k] {

@@ -72,7 +72,8 @@ func (g *Gateway) answerAttempts(w http.ResponseWriter, r *http.Request, recorde
 		if lost := context.Cause(r.Context()); lost != nil {
 			return lost // leadership was lost; the client retries on the next leader, which deduplicates the attempts
 		}
-		reply.Why, status = why.Error(), http.StatusAccepted
+		reply.Why = why.Error()
+		status = http.StatusAccepted
 	}
 	g.markDegraded(w)
 	if reply.Model != nil {

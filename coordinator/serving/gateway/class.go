@@ -45,7 +45,8 @@ func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
 		Students []json.RawMessage `json:"students"`
 		At       string            `json:"at"`
 	}
-	reply.Students, reply.At = make([]json.RawMessage, len(students)), at.Format(time.RFC3339)
+	reply.Students = make([]json.RawMessage, len(students))
+	reply.At = at.Format(time.RFC3339)
 	group, ctx := errgroup.WithContext(r.Context())
 	group.SetLimit(classRequests)
 	for k, student := range students {
@@ -54,7 +55,8 @@ func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
 			if err != nil {
 				return err
 			}
-			s, step := wire.StudentStanding{Student: student, Answers: history.End}, (*stepReply)(nil)
+			s := wire.StudentStanding{Student: student, Answers: history.End}
+			step := (*stepReply)(nil)
 			a, err := g.askState(ctx, g.resolveModel(r), history, (*timeline).end, at, only)
 			if ctx.Err() != nil {
 				return ctx.Err()
@@ -63,8 +65,11 @@ func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
 				s.Why = err.Error()
 			} else {
 				step = &a.stepReply
-				s.Answers, s.Model, s.Next = a.seen.end(), &a.model, a.advice()
-				s.Beyond, s.BeyondSkills = a.Beyond, a.BeyondSkills
+				s.Answers = a.seen.end()
+				s.Model = &a.model
+				s.Next = a.advice()
+				s.Beyond = a.Beyond
+				s.BeyondSkills = a.BeyondSkills
 				s.Stuck = a.stuck
 			}
 			if withProgress && step != nil {

@@ -177,7 +177,8 @@ func (g *Gateway) currentTable() *table {
 // updateTable rebuilds the routing table from the current deployments, and logs a change of the default model. The
 // caller must hold g.updating.
 func (g *Gateway) updateTable() {
-	old, changed := g.table.Load(), g.State.Changed() // subscribe before reading the state, so that no change is missed
+	old := g.table.Load()
+	changed := g.State.Changed() // subscribe before reading the state, so that no change is missed
 	next := newTable(old, g.Deployments())
 	next.stateChanged = changed
 	g.table.Store(next)

@@ -66,8 +66,12 @@ var errBusy = errors.New("the replicas are busy")
 func (s *replicaSearch) run(ctx context.Context) (reply *replicaResponse, from *replica, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	s.begun, s.failedVersions, s.tried, s.waiting = time.Now(), map[int]bool{}, map[*replica]bool{}, map[*replica]bool{}
-	s.ended, s.over = make(chan sendResult, 1), make(chan struct{})
+	s.begun = time.Now()
+	s.failedVersions = map[int]bool{}
+	s.tried = map[*replica]bool{}
+	s.waiting = map[*replica]bool{}
+	s.ended = make(chan sendResult, 1)
+	s.over = make(chan struct{})
 	r := s.nextReplica()
 	if r == nil {
 		defer close(s.over)
@@ -99,7 +103,8 @@ func (s *replicaSearch) run(ctx context.Context) (reply *replicaResponse, from *
 		finish(0)
 	})
 	defer slow.Stop()
-	if send(); slow.Stop() {
+	send()
+	if slow.Stop() {
 		finish(s.hang)
 	} else if hedging.Wait(); panicked != nil {
 		panic(panicked)
@@ -277,7 +282,8 @@ func (s *replicaSearch) await(ctx context.Context, of *replica, d time.Duration)
 // evaluate records the outcome of a request to a replica. It reports whether the response can be returned to the
 // client.
 func (s *replicaSearch) evaluate(ctx context.Context, o sendResult) bool {
-	r, err := o.from, o.err
+	r := o.from
+	err := o.err
 	switch {
 	case errors.As(err, &s.final):
 		s.giveUp(ctx, s.final)
@@ -324,7 +330,8 @@ func (s *replicaSearch) passOver(r *replica, err error) {
 
 // giveUp ends the search with an error. It logs the error unless the client has disconnected.
 func (s *replicaSearch) giveUp(ctx context.Context, err *finalError) {
-	if s.final = err; ctx.Err() == nil {
+	s.final = err
+	if ctx.Err() == nil {
 		s.g.Logger.Warn("a request was abandoned", "error", err)
 	}
 }

@@ -108,7 +108,8 @@ func avoidSlow(ordered []*replica, now int64) {
 	}
 	for k, r := range ordered {
 		if r.version == ordered[0].version && !r.latency.slow.Load() && !r.isPenalized(now) {
-			ordered[0], ordered[k] = r, ordered[0]
+			ordered[k] = ordered[0]
+			ordered[0] = r
 			return
 		}
 	}

@@ -69,7 +69,8 @@ func (c *choice) wasLearned(skill string, m wire.Mastery) bool {
 // or the student has not practised the skill.
 func (c *choice) masteries(p []float64, shown map[string]wire.Mastery) map[string]wire.Mastery {
 	names := slices.Sorted(maps.Keys(shown))
-	met, all := value.NewVocabulary(names), map[string]wire.Mastery{}
+	met := value.NewVocabulary(names)
+	all := map[string]wire.Mastery{}
 	for k, skill := range c.needed {
 		all[skill] = wire.Mastery{P: p[k]}
 		if at, ok := met.Find(skill); ok {

@@ -191,7 +191,8 @@ func liveStatistics(v int, seen []wire.LiveWindow) wire.LiveStats {
 	}
 	left := s.Requests - s.Requests/100 // rank of the request at the 99th percentile
 	for b, n := range sum {
-		if left -= n; left <= 0 && s.Requests > 0 {
+		left -= n
+		if left <= 0 && s.Requests > 0 {
 			s.P99MS = float64(bucketEnd(b)) / 1000
 			break
 		}

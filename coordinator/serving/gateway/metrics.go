@@ -60,7 +60,8 @@ func (r *recorder) WriteHeader(status int) {
 // headers, because labels from the request could create an unbounded number of time series.
 func (g *Gateway) instrument(path string, serve func(http.ResponseWriter, *http.Request) error) func(http.ResponseWriter, *http.Request) error {
 	return func(w http.ResponseWriter, r *http.Request) error {
-		rec, start := &recorder{w, http.StatusOK}, time.Now()
+		rec := &recorder{w, http.StatusOK}
+		start := time.Now()
 		err := serve(rec, r)
 		if err != nil {
 			rec.status = service.Fault(err).Code.Status()

@@ -55,7 +55,9 @@ func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	reply := c.choose(a.Asked, shown)
-	reply.Student, reply.Model, reply.Beyond = student, a.model, a.isBeyond(reply.Next)
+	reply.Student = student
+	reply.Model = a.model
+	reply.Beyond = a.isBeyond(reply.Next)
 	if q.At != "" {
 		reply.At = at.Format(time.RFC3339)
 	}
@@ -156,7 +158,8 @@ func (c *choice) choose(asked []float64, shown map[string]wire.Mastery) wire.Nex
 	for k, q := range c.questions {
 		if _, known := blocked[q.Skill]; !known && len(c.After[q.Skill]) > 0 {
 			needs := c.missing(q.Skill, needed)
-			if blocked[q.Skill] = len(needs) > 0; blocked[q.Skill] {
+			blocked[q.Skill] = len(needs) > 0
+			if blocked[q.Skill] {
 				r.Blocked = append(r.Blocked, wire.BlockedSkill{Skill: q.Skill, Needs: needs})
 			}
 		}

@@ -101,7 +101,8 @@ func (c *choice) learnedSkills(shown map[string]wire.Mastery) map[string]bool {
 		return nil // with a date and no target, the weakest skill on that date is chosen, even if it is learned today
 	}
 	names := slices.Sorted(maps.Keys(shown))
-	met, learned := value.NewVocabulary(names), map[string]bool{}
+	met := value.NewVocabulary(names)
+	learned := map[string]bool{}
 	for _, skill := range c.listedSkills() {
 		if at, ok := met.Find(skill); ok {
 			m := shown[names[at]]

@@ -38,7 +38,8 @@ func (c *choice) unknownSkills(asked []float64) (names []string) {
 	seen := map[string]bool{}
 	for k, q := range c.asked {
 		if (asked[k] < 0 || c.unknown[q.Skill]) && !seen[q.Skill] {
-			seen[q.Skill], names = true, append(names, q.Skill)
+			seen[q.Skill] = true
+			names = append(names, q.Skill)
 		}
 	}
 	return names

@@ -141,7 +141,8 @@ func checkListed(field string, k int, name string) (string, error) {
 
 // parseAfter returns the prerequisites of each skill, normalized, sorted and deduplicated.
 func parseAfter(q wire.NextRequest) (map[string][]string, error) {
-	after, n := map[string][]string{}, 0
+	after := map[string][]string{}
+	n := 0
 	for name, needs := range q.After {
 		skill, err := checkName("a skill in after", skillOfKey(q, value.Name(name)), maxName)
 		if err != nil {
@@ -156,7 +157,8 @@ func parseAfter(q wire.NextRequest) (map[string][]string, error) {
 		}
 		slices.Sort(after[skill])
 		after[skill] = slices.Compact(after[skill])
-		if n += len(needs); n > maxNeeded {
+		n += len(needs)
+		if n > maxNeeded {
 			return nil, invalidRequest("field \"after\" has more than %d prerequisite skills", maxNeeded)
 		}
 	}

@@ -32,7 +32,8 @@ func (g *Gateway) predict(ctx context.Context, name string, recorded *attempts.R
 		return t.joined.FirstPositionFrom(t.From)
 	}
 	ask := only.questions()
-	ask.checksSkills, ask.alsoUncorrected = true, true
+	ask.checksSkills = true
+	ask.alsoUncorrected = true
 	a, err := g.askModel(ctx, name, recorded, from, ask)
 	if err != nil {
 		return nil, err
@@ -46,7 +47,9 @@ func (g *Gateway) predict(ctx context.Context, name string, recorded *attempts.R
 	if err := only.narrow(a); err != nil {
 		return nil, err
 	}
-	reply.Model, reply.Next, reply.BeyondSkills = &a.model, a.advice(), a.BeyondSkills
+	reply.Model = &a.model
+	reply.Next = a.advice()
+	reply.BeyondSkills = a.BeyondSkills
 	reply.Stuck = a.stuck
 	g.countOutcomes(a)
 	g.queueShadow(a)
@@ -99,9 +102,15 @@ type questions struct {
 
 // request converts q to a wire.StepRequest. It leaves the student and the answers unset.
 func (q questions) request() (r wire.StepRequest) {
-	r.Brief, r.Masteries, r.Learned, r.Uncorrected = q.brief, q.masteries, q.learned, q.uncorrected
-	r.OmitP, r.OmitNext, r.AlsoUncorrected = q.omitP, q.omitNext, q.alsoUncorrected
-	r.Ask, r.Planned = q.list, q.planned
+	r.Brief = q.brief
+	r.Masteries = q.masteries
+	r.Learned = q.learned
+	r.Uncorrected = q.uncorrected
+	r.OmitP = q.omitP
+	r.OmitNext = q.omitNext
+	r.AlsoUncorrected = q.alsoUncorrected
+	r.Ask = q.list
+	r.Planned = q.planned
 	if !q.at.IsZero() {
 		r.At = q.at.UnixMilli()
 	}
@@ -117,7 +126,8 @@ var errOvertaken = errors.New("a replica has already seen newer answers from thi
 func (g *Gateway) askAbout(
 	ctx context.Context, name string, history *attempts.Recorded, from func(*timeline) uint64, ask questions,
 ) (*modelAnswer, error) {
-	ask.recall, ask.newest = true, true
+	ask.recall = true
+	ask.newest = true
 	a, err := g.askModel(ctx, name, history, from, ask)
 	if !errors.Is(err, errOvertaken) {
 		return a, err
@@ -135,7 +145,8 @@ func (g *Gateway) askState(
 	ctx context.Context, name string, history *attempts.Recorded, from func(*timeline) uint64, at time.Time, only selection,
 ) (*modelAnswer, error) {
 	ask := only.questions()
-	ask.at, ask.planned = at, true
+	ask.at = at
+	ask.planned = true
 	a, err := g.askAbout(ctx, name, history, from, ask)
 	if err != nil {
 		return nil, err
@@ -163,7 +174,8 @@ func (g *Gateway) askModel(
 			ask := ask // a copy, because requests to several versions may run concurrently
 			ask.learned = g.learnedBy(m.name, r.version)
 			if err == nil && ask.checksSkills && seen.Scope().Skills() == nil {
-				ask.omitP, ask.brief = false, false
+				ask.omitP = false
+				ask.brief = false
 			}
 			var student *advice.Student
 			if err == nil && ask.traces {

@@ -28,13 +28,16 @@ func decodeStep(text []byte) (s stepReply, err error) {
 	var long stepReply
 	short, ok := long.cutLongFields(text)
 	if !ok {
-		short, long = text, stepReply{}
+		short = text
+		long = stepReply{}
 	}
 	if err := json.Unmarshal(short, &s); err != nil {
 		return s, fmt.Errorf("decode a replica's step: %w", err)
 	}
-	s.Before, s.After = preferSet(long.Before, s.Before), preferSet(long.After, s.After)
-	s.P, s.Mastery = preferSet(long.P, s.P), preferSet(long.Mastery, s.Mastery)
+	s.Before = preferSet(long.Before, s.Before)
+	s.After = preferSet(long.After, s.After)
+	s.P = preferSet(long.P, s.P)
+	s.Mastery = preferSet(long.Mastery, s.Mastery)
 	return s, nil
 }
 
@@ -116,7 +119,8 @@ func (n numbers) value(k uint64) float64 {
 // load stores the number at index k in *to, and returns the pointer to it. It returns nil if the number is missing or
 // negative.
 func (n numbers) load(k uint64, to *float64) *float64 {
-	if *to = n.value(k); *to < 0 {
+	*to = n.value(k)
+	if *to < 0 {
 		return nil
 	}
 	return to

@@ -135,7 +135,8 @@ func (g *Gateway) status(w http.ResponseWriter, _ *http.Request) error {
 	_, leads := g.Serving()
 	quiet := g.sinceContact()
 	s := wire.GatewayStatus{Gateway: g.ID, Degraded: quiet > degradedAfter, Leader: leads, Silence: quiet.Seconds(), Models: []wire.GatewayModel{}}
-	t, now := g.table.Load(), time.Now().UnixNano()
+	t := g.table.Load()
+	now := time.Now().UnixNano()
 	for _, name := range slices.Sorted(maps.Keys(t.models)) {
 		m := t.models[name]
 		row := wire.GatewayModel{Model: name, Routes: m.routes, Replicas: []wire.GatewayReplica{}, Live: []wire.LiveStats{}}

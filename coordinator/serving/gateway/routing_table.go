@@ -130,7 +130,8 @@ func (t *table) hasAddr(addr string) bool {
 
 // find returns a model by name. An empty name means the default model.
 func (t *table) find(name string) (*model, error) {
-	if name = cmp.Or(name, t.defaultModel); name == "" {
+	name = cmp.Or(name, t.defaultModel)
+	if name == "" {
 		return nil, apiError(wire.CodeNotFound, "no model is deployed")
 	}
 	m := t.models[name]
@@ -147,9 +148,11 @@ func (t *table) find(name string) (*model, error) {
 // own higher buckets, so raising the newest version's percentage never moves a student back to an older version.
 func (m *model) orderVersions(share int) []int {
 	order := slices.DeleteFunc(slices.Clone(m.routes), func(r wire.Route) bool { return r.Percent <= 0 })
-	chosen, sum := 0, 0
+	chosen := 0
+	sum := 0
 	for _, r := range order {
-		if sum += r.Percent; share < sum {
+		sum += r.Percent
+		if share < sum {
 			chosen = r.Version
 			break
 		}

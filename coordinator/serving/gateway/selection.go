@@ -33,7 +33,8 @@ func parseSelection(r *http.Request, known ...string) (s selection, err error) {
 			return s, err
 		}
 		if !seen[name] {
-			seen[name], s.Skills = true, append(s.Skills, name)
+			seen[name] = true
+			s.Skills = append(s.Skills, name)
 		}
 	}
 	if query.Has("fields") {
@@ -58,7 +59,8 @@ func (s selection) questions() questions {
 	q := questions{omitP: some || !s.has(wire.FieldP), omitNext: some || !s.has(wire.FieldNext), masteries: s.Skills}
 	q.traces = s.has(wire.FieldNext) || s.has(wire.FieldMastery)
 	if !s.has(wire.FieldMastery) {
-		if q.brief = q.omitP && q.omitNext; !some {
+		q.brief = q.omitP && q.omitNext
+		if !some {
 			q.masteries = []string{}
 		}
 	}
@@ -104,10 +106,14 @@ func (s selection) narrowSkills(r *modelAnswer) error {
 		return err
 	}
 	names := slices.Sorted(maps.Keys(shown))
-	practised, beyond := value.NewVocabulary(names), value.NewVocabulary(r.BeyondSkills)
-	p, mastery := map[string]float64{}, map[string]json.RawMessage{}
+	practised := value.NewVocabulary(names)
+	beyond := value.NewVocabulary(r.BeyondSkills)
+	p := map[string]float64{}
+	mastery := map[string]json.RawMessage{}
 	var open []string
-	r.Next, r.BeyondSkills, r.Mastery = "", nil, nil
+	r.Next = ""
+	r.BeyondSkills = nil
+	r.Mastery = nil
 	for k, skill := range s.Skills {
 		at, isPractised := practised.Find(skill)
 		if isPractised {

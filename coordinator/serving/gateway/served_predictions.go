@@ -76,7 +76,8 @@ func (s *servedPredictions) find(model string, version int, seen *timeline, seqs
 		if err != nil || slot.inputs != inputs {
 			return nil
 		}
-		found[k].P, found[k].Mastered = slot.p, slot.mastered
+		found[k].P = slot.p
+		found[k].Mastered = slot.mastered
 	}
 	return found
 }

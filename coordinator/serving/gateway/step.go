@@ -27,7 +27,7 @@ func (g *Gateway) requestStep(
 	for range maxStepTries {
 		recall := from - min(from, begin)
 		a, err := g.sendStep(ctx, r, seen, from, recall, ask)
-		if err != nil || a.status != http.StatusOK && a.status != http.StatusConflict {
+		if err != nil || (a.status != http.StatusOK && a.status != http.StatusConflict) {
 			return a, err
 		}
 		reply, err := decodeStep(a.body)
@@ -65,7 +65,9 @@ func (g *Gateway) sendStep(
 	ctx context.Context, r *replica, seen *timeline, from, recall uint64, ask questions,
 ) (_ *replicaResponse, err error) {
 	q := ask.request()
-	q.Student, q.From, q.Recall = seen.stateKey(), from, recall
+	q.Student = seen.stateKey()
+	q.From = from
+	q.Recall = recall
 	if q.Attempts, err = seen.steps(from, seen.end()); err != nil {
 		return nil, &finalError{err}
 	}

@@ -85,7 +85,7 @@ func (g *Gateway) openStream(ctx context.Context, r *replica) (*stream, error) {
 	}
 	req.Header = http.Header{"Connection": {"Upgrade"}, "Upgrade": {wire.StepProtocol}}
 	reply, err := g.transport.RoundTrip(req)
-	if op, ok := errors.AsType[*net.OpError](err); err != nil && (ctx.Err() != nil || ok && op.Op == "dial") {
+	if op, ok := errors.AsType[*net.OpError](err); err != nil && (ctx.Err() != nil || (ok && op.Op == "dial")) {
 		return nil, err
 	}
 	if err != nil {
@@ -159,7 +159,8 @@ func (p *idleStreams) closeIdle(d time.Duration) {
 			all[0].close()
 			all = all[1:]
 		}
-		if p.byReplica[r] = all; len(all) == 0 {
+		p.byReplica[r] = all
+		if len(all) == 0 {
 			delete(p.byReplica, r)
 		}
 	}

@@ -130,7 +130,8 @@ func (g *Gateway) tryUntilAnswer(ctx context.Context, addr string) {
 		if err == nil || ctx.Err() != nil {
 			return
 		}
-		if silent++; silent >= silentPings || !errors.Is(err, context.DeadlineExceeded) {
+		silent++
+		if silent >= silentPings || !errors.Is(err, context.DeadlineExceeded) {
 			g.suspects.markUnreachable(addr)
 		}
 		if !sleep.For(ctx, pingInterval) {

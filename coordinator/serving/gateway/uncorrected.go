@@ -103,7 +103,8 @@ func (g *Gateway) askUncorrected(ctx context.Context, name string, version int, 
 		if at >= uint64(len(a.Before)) {
 			return nil, fmt.Errorf("a replica returned no prediction for answer %d", place)
 		}
-		before[k].P, before[k].Mastered = float32(a.Before.value(at)), a.wasMastered(at)
+		before[k].P = float32(a.Before.value(at))
+		before[k].Mastered = a.wasMastered(at)
 	}
 	return before, nil
 }

@@ -68,7 +68,8 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 	if !only.has(wire.FieldHistory) {
-		limit, before = 0, math.MaxUint64
+		limit = 0
+		before = math.MaxUint64
 	}
 	page := func(t *timeline) (begin, end uint64) {
 		end = min(t.end(), before)
@@ -82,10 +83,14 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 	}, at, only)
 	reply := wire.StudentView{Student: student, Masked: g.Attempts.MaskedID(student), At: at.Format(time.RFC3339)}
 	if why != nil {
-		reply.Why, a = why.Error(), &modelAnswer{seen: g.expectedTimeline(r.Context(), g.resolveModel(r), history)}
+		reply.Why = why.Error()
+		a = &modelAnswer{seen: g.expectedTimeline(r.Context(), g.resolveModel(r), history)}
 	} else {
-		reply.Model, reply.Next, reply.Beyond = &a.model, a.advice(), a.Beyond
-		reply.MasteredRight, reply.BeyondSkills = a.MasteredRight, a.BeyondSkills
+		reply.Model = &a.model
+		reply.Next = a.advice()
+		reply.Beyond = a.Beyond
+		reply.MasteredRight = a.MasteredRight
+		reply.BeyondSkills = a.BeyondSkills
 		reply.Stuck = a.stuck
 		setVersionHeaders(w, a.model.Name, a.model.Version)
 	}
@@ -99,7 +104,9 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	reply.Answers, reply.FromData, reply.Older = a.seen.end(), a.seen.joined.FromData(), begin
+	reply.Answers = a.seen.end()
+	reply.FromData = a.seen.joined.FromData()
+	reply.Older = begin
 	g.markDegraded(w)
 	text, err := a.addTo(struct {
 		*wire.StudentView
@@ -115,12 +122,16 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 // history converts a page of answers to the API's type, newest first. begin is the position of page[0]. It adds the
 // prediction before each answer and the mastery after it.
 func (a *modelAnswer) history(begin uint64, page []attempts.Answer) []wire.StudentAnswer {
-	all, said := make([]wire.StudentAnswer, len(page)), make([]float64, 2*len(page))
+	all := make([]wire.StudentAnswer, len(page))
+	said := make([]float64, 2*len(page))
 	for k := range page {
-		at, from, to := begin+uint64(k), &page[k], &all[len(page)-1-k]
+		at := begin + uint64(k)
+		from := &page[k]
+		to := &all[len(page)-1-k]
 		*to = wire.StudentAnswer{At: at, Skill: from.Skill, Item: from.Item, Correct: from.Correct, Time: from.Time, Elapsed: from.Elapsed}
 		if at >= a.from {
-			to.P, to.Mastery = a.Before.load(at-a.from, &said[2*k]), a.After.load(at-a.from, &said[2*k+1])
+			to.P = a.Before.load(at-a.from, &said[2*k])
+			to.Mastery = a.After.load(at-a.from, &said[2*k+1])
 		}
 		if _, logged := a.seen.joined.AttemptAt(at); !logged {
 			to.Source = wire.SourceData

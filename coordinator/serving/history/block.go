@@ -41,7 +41,8 @@ type blockReader struct {
 func (r *blockReader) number() int64 {
 	n, size := binary.Varint(r.data)
 	if size <= 0 {
-		r.data, r.err = nil, errBadBlock
+		r.data = nil
+		r.err = errBadBlock
 		return 0
 	}
 	r.data = r.data[size:]
@@ -51,10 +52,12 @@ func (r *blockReader) number() int64 {
 func (r *blockReader) text() (text []byte) {
 	n := r.number()
 	if n < 0 || n > int64(len(r.data)) {
-		r.data, r.err = nil, errBadBlock
+		r.data = nil
+		r.err = errBadBlock
 		return nil
 	}
-	text, r.data = r.data[:n], r.data[n:]
+	text = r.data[:n]
+	r.data = r.data[n:]
 	return text
 }
 
@@ -62,7 +65,9 @@ func (r *blockReader) text() (text []byte) {
 func findInBlock(block []byte, masked string) ([]dataplane.Event, error) {
 	r := blockReader{data: block}
 	for len(r.data) > 0 {
-		if student, events := r.text(), r.text(); r.err == nil && string(student) == masked {
+		student := r.text()
+		events := r.text()
+		if r.err == nil && string(student) == masked {
 			return decodeEvents(events, masked)
 		}
 	}
@@ -70,11 +75,18 @@ func findInBlock(block []byte, masked string) ([]dataplane.Event, error) {
 }
 
 func decodeEvents(data []byte, masked string) (events []dataplane.Event, err error) {
-	r, e := blockReader{data: data}, dataplane.Event{Student: masked}
+	r := blockReader{data: data}
+	e := dataplane.Event{Student: masked}
 	for len(r.data) > 0 {
 		e.Time += r.number()
-		e.Order, e.Rank, e.Elapsed, e.Correct = r.number(), r.number(), r.number(), r.number() != 0
-		e.ID, e.Item, e.Skill, e.Together = string(r.text()), string(r.text()), string(r.text()), string(r.text())
+		e.Order = r.number()
+		e.Rank = r.number()
+		e.Elapsed = r.number()
+		e.Correct = r.number() != 0
+		e.ID = string(r.text())
+		e.Item = string(r.text())
+		e.Skill = string(r.text())
+		e.Together = string(r.text())
 		events = append(events, e)
 	}
 	return events, r.err

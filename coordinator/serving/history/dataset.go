@@ -44,7 +44,8 @@ func (s *Store) datasetOf(ctx context.Context, v *wire.ModelVersion) (*dataset, 
 	}
 	d, err := s.openDataset(ctx, v)
 	if isGone(err) {
-		d, err = s.missing(v, err), nil
+		d = s.missing(v, err)
+		err = nil
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read the training data of %s@%d: %w", v.Model, v.Version, err)
@@ -63,7 +64,8 @@ func (s *Store) openDataset(ctx context.Context, v *wire.ModelVersion) (*dataset
 		return nil, fmt.Errorf("%w: manifest: %w", lake.ErrCorrupt, err)
 	}
 	if v.Remaining != nil {
-		m.Dataset, m.Extraction = v.Remaining.Dataset, v.Remaining.Extraction
+		m.Dataset = v.Remaining.Dataset
+		m.Extraction = v.Remaining.Extraction
 	} else if s.Extraction != nil {
 		m.Extraction = s.Extraction(v, m.Extraction)
 	}
@@ -85,7 +87,8 @@ func (s *Store) openDataset(ctx context.Context, v *wire.ModelVersion) (*dataset
 		if err != nil {
 			return nil, err
 		}
-		d.asWritten, d.unseen = e.MasksAsWritten(), e.MasksUnseen()
+		d.asWritten = e.MasksAsWritten()
+		d.unseen = e.MasksUnseen()
 		if d.zone, err = time.LoadLocation(e.TimeZone); err != nil {
 			return nil, fmt.Errorf("%w: extraction: %w", lake.ErrCorrupt, err)
 		}
@@ -107,6 +110,7 @@ func (s *Store) missing(v *wire.ModelVersion, err error) *dataset {
 // mask returns the masked ID that dataset d uses for a student.
 func (s *Store) mask(d *dataset, student string) string {
 	m := mask.New(s.MaskKey) // not reused, because a Masker caches every student
-	m.AsWritten, m.Unseen = d.asWritten, d.unseen
+	m.AsWritten = d.asWritten
+	m.Unseen = d.unseen
 	return m.Mask(student)
 }

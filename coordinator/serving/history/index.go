@@ -82,7 +82,8 @@ func buildIndex(ctx context.Context, b lake.Blobs, dir string, p datasetPart) (*
 			}
 			w.student = e.Student
 		}
-		w.events, w.time = appendEvent(w.events, &e, w.time), e.Time
+		w.events = appendEvent(w.events, &e, w.time)
+		w.time = e.Time
 		return nil
 	})
 	if err == nil {
@@ -116,14 +117,16 @@ func (w *indexWriter) endStudent(size int) error {
 		w.ref.first = strings.Clone(w.student) // the original string would keep a whole batch of events in memory
 	}
 	w.block = appendText(appendText(w.block, w.student), w.events)
-	w.events, w.time = w.events[:0], 0
+	w.events = w.events[:0]
+	w.time = 0
 	if len(w.block) < size {
 		return nil
 	}
 	sealed := w.index.cipher.Seal(w.block[:0], w.ref.nonce(), w.block, nil)
 	w.ref.size = int64(len(sealed))
 	w.index.blocks = append(w.index.blocks, w.ref)
-	w.block, w.ref = sealed[:0], blockRef{offset: w.ref.offset + w.ref.size}
+	w.block = sealed[:0]
+	w.ref = blockRef{offset: w.ref.offset + w.ref.size}
 	if _, err := w.out.Write(sealed); err != nil {
 		return fmt.Errorf("write block: %w", err)
 	}

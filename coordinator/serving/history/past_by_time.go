@@ -88,7 +88,9 @@ func (p *Past) comparisonFor(log *attempts.Recorded, newest uint64) (*comparison
 		if err != nil {
 			return nil, err
 		}
-		if c.first, c.older = first, len(p.answers); first != 0 {
+		c.first = first
+		c.older = len(p.answers)
+		if first != 0 {
 			c.older = sort.Search(len(p.answers), func(k int) bool { return p.answers[k].Time >= begin })
 		}
 		if err := p.compare(c, log); err != nil {
@@ -115,7 +117,7 @@ func (p *Past) compare(c *comparison, log *attempts.Recorded) error {
 	}
 	for k, id := range ids {
 		for _, a := range found[id] {
-			if seq, ok := c.logged[k]; ok && seq <= a.Seq || !isSame(&p.answers[k], &a) {
+			if seq, ok := c.logged[k]; (ok && seq <= a.Seq) || !isSame(&p.answers[k], &a) {
 				continue
 			}
 			if c.logged == nil {

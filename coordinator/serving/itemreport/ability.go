@@ -45,12 +45,14 @@ func EstimateAbilities(responses []Response) {
 		skills = append(skills, skillFit{responses: responses[from:to]})
 	}
 	const maxSteps, tolerance = 20, 0.02
-	general, variance := 0.0, 0.0
+	general := 0.0
+	variance := 0.0
 	for step, moved := 0, math.Inf(1); step < maxSteps && moved > tolerance; step++ {
 		general, variance, moved = newtonStep(general, skills)
 	}
 	for _, s := range skills {
-		c, ability := s.shrinkage(), general+s.offset
+		c := s.shrinkage()
+		ability := general + s.offset
 		v := c*skillVariance + c*c*variance
 		for k := range s.responses { // leave-one-out: one Newton step removes the response's own influence from the estimate
 			r := &s.responses[k]
@@ -62,9 +64,11 @@ func EstimateAbilities(responses []Response) {
 
 // newtonStep updates the offsets, and returns the new general ability, its posterior variance and the largest change.
 func newtonStep(general float64, skills []skillFit) (next, variance, moved float64) {
-	gradient, precision := -general/studentVariance, 1/studentVariance
+	gradient := -general / studentVariance
+	precision := 1 / studentVariance
 	for k := range skills {
-		s, residual := &skills[k], 0.0
+		s := &skills[k]
+		residual := 0.0
 		s.weight = 0
 		for _, r := range s.responses {
 			p := sigmoid(general + s.offset + float64(r.Easiness))

@@ -44,7 +44,8 @@ type period struct {
 func (p *period) add(bin, students, correct int32) {
 	k := slices.IndexFunc(p.Cells, func(c [3]int32) bool { return c[0] == bin })
 	if k < 0 {
-		k, p.Cells = len(p.Cells), append(p.Cells, [3]int32{bin})
+		k = len(p.Cells)
+		p.Cells = append(p.Cells, [3]int32{bin})
 	}
 	p.Cells[k][1] += students
 	p.Cells[k][2] += correct
@@ -61,7 +62,7 @@ func (p *period) students() (n int32) {
 // or 0 if unknown; an answer with an unknown time joins the newest period, even if that period is full.
 func (i *Item) Add(at int64, ability float32, correct bool) {
 	const day = 24 * 3600e3
-	if n := len(i.Periods); n == 0 || at != 0 && i.Periods[n-1].students() >= periodSize {
+	if n := len(i.Periods); n == 0 || (at != 0 && i.Periods[n-1].students() >= periodSize) {
 		i.mergePeriods()
 		i.Periods = append(i.Periods, period{Day: int32(at / day)})
 	}

@@ -69,8 +69,11 @@ func describeItems(sources ...*Counts) (all []*Finding) {
 		t := tableOf(f.periods)
 		students, _ := t.total()
 		easiness := t.easiness()
-		f.Students, f.Correct, f.ByAbility = int64(students), t.share(), t.byAbility()
-		f.Difficulty, f.Discrimination = estimate{-easiness.value, easiness.err}.interval(), t.slope().interval()
+		f.Students = int64(students)
+		f.Correct = t.share()
+		f.ByAbility = t.byAbility()
+		f.Difficulty = estimate{-easiness.value, easiness.err}.interval()
+		f.Discrimination = t.slope().interval()
 	}
 	return all
 }
@@ -145,7 +148,8 @@ func findFlatItems(items []*Finding) {
 	p := make([]float64, len(items))
 	for k, f := range items {
 		d := f.Discrimination
-		if p[k] = 1; d.Value < lowSlope/2 {
+		p[k] = 1
+		if d.Value < lowSlope/2 {
 			p[k] = upperTail((lowSlope - d.Value) / ((d.High - d.Value) / z95))
 		}
 	}
@@ -155,7 +159,8 @@ func findFlatItems(items []*Finding) {
 }
 
 func findChanges(items []*Finding) {
-	p, changes := make([]float64, len(items)), make([]change, len(items))
+	p := make([]float64, len(items))
+	changes := make([]change, len(items))
 	for k, f := range items {
 		p[k] = 1
 		f.changes = findCandidates(f.periods)
@@ -184,7 +189,8 @@ type change struct {
 func findCandidates(periods []period) (changes []change) {
 	const minZ = 2.0
 	for from := 1; from < len(periods); from++ {
-		before, after := tableOf(periods[:from]), tableOf(periods[from:])
+		before := tableOf(periods[:from])
+		after := tableOf(periods[from:])
 		earlier, _ := before.total()
 		if later, _ := after.total(); min(earlier, later) < MinStudents {
 			continue

@@ -41,15 +41,19 @@ func (t *table) regress(slopeVariance float64) (intercept, slope estimate) {
 	const interceptVariance, maxSteps, tolerance = 16, 30, 1e-4
 	slope.value = 1
 	for range maxSteps {
-		g0, g1 := -intercept.value/interceptVariance, (1-slope.value)/slopeVariance
-		h00, h01, h11 := 1.0/interceptVariance, 0.0, 1/slopeVariance
+		g0 := -intercept.value / interceptVariance
+		g1 := (1 - slope.value) / slopeVariance
+		h00 := 1.0 / interceptVariance
+		h01 := 0.0
+		h11 := 1 / slopeVariance
 		for bin, c := range t {
 			if c.students == 0 {
 				continue
 			}
 			x := abilityOf(bin)
 			p := sigmoid(intercept.value + slope.value*x)
-			residual, weight := c.correct-c.students*p, c.students*p*(1-p)
+			residual := c.correct - c.students*p
+			weight := c.students * p * (1 - p)
 			g0 += residual
 			g1 += residual * x
 			h00 += weight
@@ -57,7 +61,8 @@ func (t *table) regress(slopeVariance float64) (intercept, slope estimate) {
 			h11 += weight * x * x
 		}
 		det := h00*h11 - h01*h01
-		d0, d1 := (h11*g0-h01*g1)/det, (h00*g1-h01*g0)/det
+		d0 := (h11*g0 - h01*g1) / det
+		d1 := (h00*g1 - h01*g0) / det
 		damping := max(1, math.Abs(d0), math.Abs(d1))
 		intercept = estimate{intercept.value + d0/damping, math.Sqrt(h11 / det)}
 		slope = estimate{slope.value + d1/damping, math.Sqrt(h00 / det)}
@@ -90,9 +95,12 @@ func (t *table) byAbility() (groups []wire.AbilityGroup) {
 		students += c.students
 		correct += c.correct
 		abilities += c.students * abilityOf(bin)
-		if left -= c.students; students >= size && left >= minSize || students >= minSize && left == 0 {
+		left -= c.students
+		if (students >= size && left >= minSize) || (students >= minSize && left == 0) {
 			groups = append(groups, wire.AbilityGroup{Ability: abilities / students, Students: int64(students), Correct: int64(correct)})
-			students, correct, abilities = 0, 0, 0
+			students = 0
+			correct = 0
+			abilities = 0
 		}
 	}
 	return groups

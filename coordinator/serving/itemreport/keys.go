@@ -33,9 +33,11 @@ func newCurve(p func(ability float64) float64) (c curve) {
 // logLikelihoods returns the log likelihood of a table under each curve, as if the table had at most maxStudents students.
 func logLikelihoods(curves []curve, t *table, maxStudents float64) []float64 {
 	students, _ := t.total()
-	all, temper := make([]float64, len(curves)), min(1, maxStudents/students)
+	all := make([]float64, len(curves))
+	temper := min(1, maxStudents/students)
 	for bin, c := range t {
-		correct, wrong := temper*c.correct, temper*(c.students-c.correct)
+		correct := temper * c.correct
+		wrong := temper * (c.students - c.correct)
 		for k := 0; k < len(all) && c.students > 0; k++ {
 			all[k] += correct*curves[k].logCorrect[bin] + wrong*curves[k].logWrong[bin]
 		}
@@ -47,11 +49,13 @@ func logLikelihoods(curves []curve, t *table, maxStudents float64) []float64 {
 // arguments are logarithms.
 func logMean(weights, likelihoods []float64) float64 {
 	const negligible = 15 // skip terms that are smaller than the largest term by a factor of e^15
-	largest, sum := math.Inf(-1), 0.0
+	largest := math.Inf(-1)
+	sum := 0.0
 	for k, w := range weights {
 		switch term := w + likelihoods[k]; {
 		case term > largest:
-			largest, sum = term, 1+sum*math.Exp(largest-term)
+			sum = 1 + sum*math.Exp(largest-term)
+			largest = term
 		case term > largest-negligible:
 			sum += math.Exp(term - largest)
 		}
@@ -109,7 +113,8 @@ func (k *keyTest) withPrior(center, spread float64) *keyTest {
 // ifWrong returns the log probability of a table if the key is wrong. weights has the log probability of each
 // combination of easiness and slope.
 func (k *keyTest) ifWrong(weights []float64, t *table) float64 {
-	third, half := math.Log(1.0/3), math.Log(0.5)
+	third := math.Log(1.0 / 3)
+	half := math.Log(0.5)
 	return logMean([]float64{third, third, third}, []float64{
 		logMean(weights, logLikelihoods(k.twoOptions, t, maxEvidence)),
 		logMean(weights, logLikelihoods(k.fourOptions, t, maxEvidence)),
@@ -150,11 +155,14 @@ func (k *keyTest) wrongKey(periods []period, changes []change) (logOdds float64,
 	all := tableOf(periods)
 	logOdds = math.Log(wrongOdds) + k.logBayesFactor(&all)
 	for _, c := range changes {
-		before, after := tableOf(periods[:c.from]), tableOf(periods[c.from:])
+		before := tableOf(periods[:c.from])
+		after := tableOf(periods[c.from:])
 		if evidence := k.logBayesFactor(&after); evidence < repaired {
-			logOdds, from = math.Log(wrongOdds)+evidence, 0
+			logOdds = math.Log(wrongOdds) + evidence
+			from = 0
 		} else if odds := k.logOddsOfBreak(&before, &after); odds > logOdds {
-			logOdds, from = odds, c.from
+			logOdds = odds
+			from = c.from
 		}
 	}
 	return logOdds, from

@@ -24,11 +24,13 @@ func (c *Counts) Abilities(history []Answer) map[int]float32 {
 	seen := map[string]bool{}
 	for row, a := range history {
 		if id := value.ID(a.Item); id != "" && !seen[id] {
-			seen[id], rows = true, append(rows, row)
+			seen[id] = true
+			rows = append(rows, row)
 		}
 	}
 	slices.SortStableFunc(rows, func(a, b int) int { return cmp.Compare(history[a].Skill, history[b].Skill) })
-	responses, skill := make([]Response, len(rows)), int32(0)
+	responses := make([]Response, len(rows))
+	skill := int32(0)
 	for k, row := range rows {
 		if k > 0 && history[row].Skill != history[rows[k-1]].Skill {
 			skill++
@@ -49,7 +51,8 @@ func (c *Counts) Abilities(history []Answer) map[int]float32 {
 // AddLive counts a live answer, given at a time in Unix milliseconds. trained has the counts of the training data. ability is
 // used only if first is true, which means that the student had not answered the item before.
 func (c *Counts) AddLive(trained *Counts, a Answer, at int64, first bool, ability float32) {
-	id, limit := value.ID(a.Item), maxLiveItems
+	id := value.ID(a.Item)
+	limit := maxLiveItems
 	if trained.Items[id] != nil {
 		limit *= 2
 	}
@@ -60,7 +63,8 @@ func (c *Counts) AddLive(trained *Counts, a Answer, at int64, first bool, abilit
 	if item == nil {
 		return
 	}
-	if item.Answers++; first {
+	item.Answers++
+	if first {
 		item.Add(at, ability, a.Correct)
 	}
 }

@@ -44,9 +44,11 @@ func explainFinding(kind string, periods []period, from int) string {
 	if from == 0 {
 		return explainAnswers(&after) + "."
 	}
-	earlier, later := "At first", "Later"
+	earlier := "At first"
+	later := "Later"
 	if date := periods[from].date(); date != "" {
-		earlier, later = "Before "+date, "Since then"
+		earlier = "Before " + date
+		later = "Since then"
 	}
 	text := fmt.Sprintf("%s, %s answered correctly. %s, ", earlier, before.everyone().describe("%.0f students"), later)
 	if kind == wire.ItemEasier || kind == wire.ItemHarder {

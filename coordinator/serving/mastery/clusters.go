@@ -53,7 +53,8 @@ func (c *clusters) variance() *big.Rat {
 	if c.right == 0 || c.right == nextAnswers*c.moments {
 		return big.NewRat(1, 16*(c.moments+4))
 	}
-	ratio, term := big.NewRat(c.right, c.moments), new(big.Rat)
+	ratio := big.NewRat(c.right, c.moments)
+	term := new(big.Rat)
 	sum := big.NewRat(c.rightSquared, 1)
 	sum.Sub(sum, term.Mul(ratio, big.NewRat(2*c.product, 1)))
 	sum.Add(sum, term.Mul(term.Mul(ratio, ratio), big.NewRat(c.momentsSquared, 1)))

@@ -38,7 +38,7 @@ func (e *Evidence) Add(correct bool) {
 // an easy skill has a high prediction before any answer.
 func (e *Evidence) Sufficient() bool {
 	wrong := bits.OnesCount16(e.wrong & (1<<recentAnswers - 1))
-	return e.run >= convincingRun || wrong <= maxRecentWrong && 2*wrong < e.Answers
+	return e.run >= convincingRun || (wrong <= maxRecentWrong && 2*wrong < e.Answers)
 }
 
 // variety tracks whether a student's recent correct answers on a skill were on different items.
@@ -53,9 +53,10 @@ func (v *variety) add(item int64, earlier int) {
 	if v.item != 0 && v.item != item {
 		v.switched = earlier
 	}
-	v.item, v.unnamed = item, item == 0
+	v.item = item
+	v.unnamed = item == 0
 }
 
 func (v *variety) isVaried(answers int) bool {
-	return v.unnamed || v.switched > 0 && answers-v.switched < recentAnswers
+	return v.unnamed || (v.switched > 0 && answers-v.switched < recentAnswers)
 }

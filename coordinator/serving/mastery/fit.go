@@ -112,7 +112,8 @@ type fitter struct {
 func Fit(tracks []Track, rule *Rule, target float64, threads int) (*wire.MasteryPromise, wire.MasterySupport) {
 	p := &wire.MasteryPromise{Right: target, From: make([]float64, len(wire.MasteryRows()))}
 	f := fitter{tracks: tracks, rule: rule.withThresholds(p), threads: threads, target: new(big.Rat).SetFloat64(target)}
-	f.support.Students, f.minAdded = int64(len(tracks)), f.target
+	f.support.Students = int64(len(tracks))
+	f.minAdded = f.target
 	if !rule.thresholdsOnly {
 		f.minAdded = new(big.Rat).Sub(f.target, big.NewRat(1, 10))
 	}
@@ -189,7 +190,7 @@ func (f *fitter) noteSupport(c *clusters) {
 func keepPromise(rows []clusters, thresholds []float64, target *big.Rat) bool {
 	for k := range rows {
 		c := &rows[k]
-		if thresholds[k] > 0 && !c.confirm(target) || c.students >= MinStudents && c.share().Cmp(target) < 0 {
+		if (thresholds[k] > 0 && !c.confirm(target)) || (c.students >= MinStudents && c.share().Cmp(target) < 0) {
 			return false
 		}
 	}

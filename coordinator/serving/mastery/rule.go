@@ -63,7 +63,8 @@ func (r *Rule) Promises() bool { return r.promise != nil && r.promise.HasThresho
 // withThresholds returns a copy of the rule with other thresholds, even if they are all 0.
 func (r *Rule) withThresholds(p *wire.MasteryPromise) *Rule {
 	with := *r
-	with.promise, with.thresholds = p, p
+	with.promise = p
+	with.thresholds = p
 	if !r.thresholdsOnly {
 		with.longRun = LongRun(p.Right)
 	}

@@ -39,7 +39,8 @@ func (m *Skill) Add(at uint64, right bool, p float32) {
 	if right == (p > m.P) && p != m.P {
 		copy(m.moved[:], m.moved[1:])
 		m.moved[moves-1] = move{at, p - m.P}
-		m.P, m.Text = p, ""
+		m.P = p
+		m.Text = ""
 	}
 }
 
@@ -51,7 +52,8 @@ func Encode(all []Skill) {
 		if m.Text != "" {
 			continue
 		}
-		b, open := strconv.AppendFloat(append(room[:0], `"p":`...), float64(m.P), 'g', -1, 32), `,"moved":[`
+		b := strconv.AppendFloat(append(room[:0], `"p":`...), float64(m.P), 'g', -1, 32)
+		open := `,"moved":[`
 		for _, v := range m.moved {
 			if v.by != 0 {
 				b = strconv.AppendUint(append(append(b, open...), `{"at":`...), v.at, 10)

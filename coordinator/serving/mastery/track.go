@@ -21,9 +21,11 @@ type Track struct {
 
 // countNextCorrect returns Track.next for a history.
 func countNextCorrect(h dataplane.History) []int8 {
-	next, rows := make([]int8, len(h.Skill)), map[int32][]int{}
+	next := make([]int8, len(h.Skill))
+	rows := map[int32][]int{}
 	for k, skill := range h.Skill {
-		next[k], rows[skill] = -1, append(rows[skill], k)
+		rows[skill] = append(rows[skill], k)
+		next[k] = -1
 		if first := len(rows[skill]) - nextAnswers; first >= 0 {
 			correct := int8(0)
 			for _, row := range rows[skill][first:] {
@@ -72,7 +74,8 @@ func (t *Track) MasteredMoments(rule *Rule, yield func(row, answers int)) (c Cov
 		practised, earned bool  // whether the skill is already counted in c.Practised and c.Earned
 	}
 	answered, asked := sequence.TimesOf(t.History, 0, len(t.Skill))
-	moments, skills := sequence.MomentsOf(t.History), map[int32]*skillState{}
+	moments := sequence.MomentsOf(t.History)
+	skills := map[int32]*skillState{}
 	var clock, before Clock // before is the clock at the start of the current group of simultaneous answers
 	for k, skill := range t.Skill {
 		s := skills[skill]

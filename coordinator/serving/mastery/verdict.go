@@ -85,7 +85,7 @@ func (v *Verdict) Add(rule *Rule, c Clock, a Answer, predict func(pause int64) f
 			v.lasts++
 		}
 	}
-	v.Earned = v.lasts > 0 || v.Earned && a.Correct
+	v.Earned = v.lasts > 0 || (v.Earned && a.Correct)
 }
 
 // threshold returns the P(correct) that the skill must reach after the last answer. It returns 0 if the skill cannot be
@@ -136,7 +136,8 @@ func (v *Verdict) At(rule *Rule, c Clock, at int64) Judgement {
 	case !v.Earned && v.Correct == v.Answers && rule.thresholds.Threshold(v.Answers) == 0:
 		j.Mastered = wire.TooFew
 	default:
-		j.Mastered, j.Lapsed = wire.NotMastered, v.Earned
+		j.Mastered = wire.NotMastered
+		j.Lapsed = v.Earned
 	}
 	return j
 }

@@ -120,7 +120,8 @@ func (c *liveCounts) addSegment(segment wire.AttemptSegment, groups map[group][]
 				continue
 			}
 			p, known := correctedOf(e, trained, learned)
-			bin, groups := int64(wire.BinOf(p)), groupsOf(e, known)
+			bin := int64(wire.BinOf(p))
+			groups := groupsOf(e, known)
 			if e.corrects {
 				c.add(days[e.first], groups, bin, e.wasRight, -1)
 			}

@@ -29,7 +29,8 @@ func itemCountsOf(v *state.View, model string, version int) (hash string, err er
 	if j, ok := v.Job(nil, m.Job); ok && !j.Status.Final() && !stage.Status.Final() {
 		return "", errReportPending
 	}
-	if hash = stage.Outputs[stagekind.ItemCounts]; v.IsWrittenOff(hash) {
+	hash = stage.Outputs[stagekind.ItemCounts]
+	if v.IsWrittenOff(hash) {
 		return "", nil
 	}
 	return hash, nil
@@ -89,7 +90,8 @@ func (s *Service) rateAnswers(ctx context.Context, of *wire.QuestionSums, items 
 	var counted []*entry
 	for k := range entries {
 		if e := &entries[k]; !e.corrects && e.item != "" {
-			seqs, counted = append(seqs, e.first), append(counted, e)
+			seqs = append(seqs, e.first)
+			counted = append(counted, e)
 		}
 	}
 	if len(seqs) == 0 {

@@ -39,7 +39,8 @@ func newReportCache() reportCache {
 
 // findingsOf returns the item report of a version, or nil if it has none. The caller must not change it.
 func (s *Service) findingsOf(ctx context.Context, v *state.View, m wire.ServedModel) (_ []*itemreport.Finding, err error) {
-	a, key := &analysis{}, fmt.Sprint(m.Name, "@", m.Version)
+	a := &analysis{}
+	key := fmt.Sprint(m.Name, "@", m.Version)
 	if a.trained, err = itemCountsOf(v, m.Name, m.Version); a.trained == "" {
 		return nil, err
 	}
@@ -67,7 +68,8 @@ func (s *Service) findingsOf(ctx context.Context, v *state.View, m wire.ServedMo
 func (s *Service) WrongKeys(ctx context.Context) map[string][]string {
 	s.reports.mu.Lock()
 	defer s.reports.mu.Unlock()
-	v, found := s.State.Read(), map[string][]string{}
+	v := s.State.Read()
+	found := map[string][]string{}
 	for _, d := range v.Deployments(nil) {
 		served, err := servedVersion(v, d.Model)
 		if err != nil {

@@ -51,7 +51,8 @@ func (s *Service) serveItems(r *http.Request) (reply wire.ItemsReply, err error)
 		return reply, err
 	}
 	reply.Items = report.annotate(joinItems(report.findings, live))
-	reply.Total, reply.Items = len(reply.Items), reply.Items[:min(limit, len(reply.Items))]
+	reply.Total = len(reply.Items)
+	reply.Items = reply.Items[:min(limit, len(reply.Items))]
 	return reply, nil
 }
 
@@ -73,7 +74,7 @@ func whyNoReport(v *state.View, m wire.ServedModel) string {
 func reportedVersion(v *state.View, ref string) (wire.ServedModel, error) {
 	name, alias, _ := strings.Cut(ref, "@")
 	served, err := servedVersion(v, name)
-	if err == nil && alias == "" || name == "" {
+	if (err == nil && alias == "") || name == "" {
 		return served, err
 	}
 	version, ok := v.VersionNamed(nil, name, cmp.Or(alias, wire.Latest))
@@ -86,7 +87,9 @@ func reportedVersion(v *state.View, ref string) (wire.ServedModel, error) {
 // joinItems merges the live statistics into the item reports. Items with a finding come first. The other items follow
 // by descending absolute deviation, which counts as 0 if the item has too few live answers.
 func joinItems(findings []*itemreport.Finding, live []wire.LiveItem) []wire.LiveItem {
-	all, places, found := make([]wire.LiveItem, len(findings)), make(map[string]int, len(findings)), 0
+	all := make([]wire.LiveItem, len(findings))
+	places := make(map[string]int, len(findings))
+	found := 0
 	for k, f := range findings {
 		all[k] = wire.LiveItem{Item: f.Item, Report: &f.ItemReport}
 		places[value.ID(f.Item)] = k
@@ -149,7 +152,8 @@ func servedVersion(v *state.View, model string) (m wire.ServedModel, err error) 
 		}
 		for _, r := range d.Routes {
 			if r.Percent > highest {
-				m, highest = wire.ServedModel{Name: d.Model, Version: r.Version}, r.Percent
+				m = wire.ServedModel{Name: d.Model, Version: r.Version}
+				highest = r.Percent
 			}
 		}
 		if highest > 0 {
@@ -166,7 +170,8 @@ func servedVersion(v *state.View, model string) (m wire.ServedModel, err error) 
 // training. The Deviation of the result allows for the uncertainty of that correction. For an item without training
 // answers, the uncertainty is the prior variance.
 func compareWithTraining(trained checkpoint.Question, live checkpoint.LearnedQuestion) wire.LiveItem {
-	excess, variance := float64(live.Excess)/kernels.FixedOne, float64(live.Variance)/kernels.FixedOne
+	excess := float64(live.Excess) / kernels.FixedOne
+	variance := float64(live.Variance) / kernels.FixedOne
 	surprise := excess - float64(trained.Correction())*variance
 	both := checkpoint.Question{Excess: trained.Excess + live.Excess, Variance: trained.Variance + live.Variance}
 	item := wire.LiveItem{

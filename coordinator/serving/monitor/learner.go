@@ -83,7 +83,8 @@ func (l *learner) store(ctx context.Context, b lake.Blobs) (c wire.PutQuestions,
 		if err != nil {
 			return c, err //nolint:wrapcheck // the error already names the operation
 		}
-		c.Blob, c.Bases = hash, strings.Join(bases, " ")
+		c.Blob = hash
+		c.Bases = strings.Join(bases, " ")
 	}
 	if l.counted {
 		c.Counts, err = writeCounts(ctx, b, l.live)
@@ -115,7 +116,8 @@ func (c *stackCache) take(q *wire.QuestionSums) *checkpoint.LearnedStack {
 	defer c.mu.Unlock()
 	key := versionKey{q.Model, q.Version}
 	cached := c.byVersion[key]
-	if delete(c.byVersion, key); cached.hash != q.Blob {
+	delete(c.byVersion, key)
+	if cached.hash != q.Blob {
 		return nil
 	}
 	return cached.sums

@@ -27,7 +27,8 @@ func (s *Service) serveLive(r *http.Request) (wire.LiveReport, error) {
 	if err != nil {
 		return wire.LiveReport{}, err
 	}
-	v, name := s.State.Read(), r.PathValue("model")
+	v := s.State.Read()
+	name := r.PathValue("model")
 	m := wire.ServedModel{Name: name}
 	if r.URL.Query().Get("version") != "" {
 		m.Version, err = wholeNumber(r, "version", 0, 1<<30)
@@ -86,7 +87,8 @@ func (s *Service) reportLive(ctx context.Context, v *state.View, m wire.ServedMo
 		return cmp.Or(cmp.Compare(a.Day, b.Day), cmp.Compare(a.Version, b.Version))
 	})
 	promised, err := s.promiseOf(ctx, version)
-	if reply.Mastered.Promised = promised; promised == 0 {
+	reply.Mastered.Promised = promised
+	if promised == 0 {
 		reply.Mastered = nil
 	}
 	return reply, err
@@ -114,7 +116,8 @@ func (l liveSums) add(splits map[string]map[string]binCounts) *wire.AnswerCounts
 			if l[key] == nil {
 				l[key] = &wire.AnswerCounts{}
 			}
-			if bins.addTo(l[key]); split == byEarlier {
+			bins.addTo(l[key])
+			if split == byEarlier {
 				bins.addTo(all)
 			}
 		}
@@ -143,6 +146,7 @@ func (l liveSums) describe(reply *wire.LiveReport) {
 	reply.LiveMeasures = all.Measure()
 	if c := l[splitGroup{byMastery, wire.Mastered}]; c != nil {
 		m := c.Measure()
-		reply.Mastered.Answers, reply.Mastered.Right = m.Answers, m.Right
+		reply.Mastered.Answers = m.Answers
+		reply.Mastered.Right = m.Right
 	}
 }

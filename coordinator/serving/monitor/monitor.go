@@ -126,7 +126,8 @@ const (
 // attempt log. Only later answers count for the version, so this cannot wait for the periodic Service.learn loop.
 func (s *Service) beginWithTraffic(ctx context.Context) {
 	for ctx.Err() == nil {
-		v, change := s.State.Read(), &state.Watch{}
+		v := s.State.Read()
+		change := &state.Watch{}
 		for _, d := range v.Deployments(change) {
 			for _, r := range d.Routes {
 				if r.Percent > 0 {
@@ -248,7 +249,8 @@ func (s *Service) addSegments(ctx context.Context, v *state.View, l *learner) er
 			return err
 		}
 		l.countItems(segment, answers)
-		if l.add(segment, answers); time.Since(began) > commitEvery {
+		l.add(segment, answers)
+		if time.Since(began) > commitEvery {
 			return nil
 		}
 	}

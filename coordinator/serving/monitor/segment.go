@@ -51,7 +51,8 @@ func groupOf(v *state.View, student string, seq uint64) group {
 // answer. Predictions use the student's history up to the end of the answer's segment, so they include late answers
 // that arrived by then. A correction gets the prediction of the answer that it corrects.
 func (s *Service) predictSegment(ctx context.Context, v *state.View, l *learner, segment wire.AttemptSegment) (map[group][]entry, error) {
-	of, items := l.had, l.items
+	of := l.had
+	items := l.items
 	if segment.Last <= of.Counted {
 		items = nil // the item report has these answers already
 	}

@@ -15,7 +15,8 @@ import (
 // serveSkills returns the display names of a model's skills. They come from the newest trained version, so that new names
 // appear without a promotion.
 func (s *Service) serveSkills(r *http.Request) (wire.SkillsReply, error) {
-	v, reply := s.State.Read(), wire.SkillsReply{Models: []string{}, Names: map[string]string{}}
+	v := s.State.Read()
+	reply := wire.SkillsReply{Models: []string{}, Names: map[string]string{}}
 	for _, d := range v.DefaultOrder(nil) {
 		if len(d.Routes) > 0 {
 			reply.Models = append(reply.Models, d.Model)

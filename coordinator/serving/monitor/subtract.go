@@ -77,7 +77,8 @@ func (s *Service) subtractFrom(ctx context.Context, v *state.View, had *wire.Que
 	if err != nil {
 		return "", err
 	}
-	sums, part := learned.Sums(), checkpoint.LearnedSums{}
+	sums := learned.Sums()
+	part := checkpoint.LearnedSums{}
 	addTo(part, answers, trained)
 	if err := subtractPart(sums, part); err != nil {
 		return "", err

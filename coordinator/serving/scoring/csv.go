@@ -33,7 +33,10 @@ func (c *counter) countCSV(body []byte) error {
 // countCSVRows returns the number of rows that are not empty, including the header. It rejects
 // large rows, because encoding/csv copies a row several times and allocates 40 bytes for each field.
 func countCSVRows(body []byte) (rows int, err error) {
-	start, commas, quoted, inRow := 0, 0, false, false
+	start := 0
+	commas := 0
+	quoted := false
+	inRow := false
 	for at, b := range body {
 		switch {
 		case at-start > maxRowBytes:
@@ -43,13 +46,16 @@ func countCSVRows(body []byte) (rows int, err error) {
 		case quoted, b == '\r':
 			continue
 		case b == '\n':
-			start, commas, inRow = at+1, 0, false
+			start = at + 1
+			commas = 0
+			inRow = false
 			continue
 		case b == ',':
 			commas++
 		}
 		if !inRow {
-			rows, inRow = rows+1, true
+			rows = rows + 1
+			inRow = true
 		}
 		if commas >= maxColumns {
 			return 0, fmt.Errorf("row %d of the CSV has more than %d columns: send only student, skill, correct and item", rows, maxColumns)

@@ -50,20 +50,25 @@ func (c *counter) countJSON(body []byte) (err error) {
 
 // countRows counts a list whose rows are sequences, or the records of a data frame.
 func (c *counter) countRows(field string, rows []byte) error {
-	names, values := []string{studentColumn, "skills"}, make([][]byte, 2)
+	names := []string{studentColumn, "skills"}
+	values := make([][]byte, 2)
 	sequences := 0
 	for _, row := range jsonscan.Elements(rows) {
 		jsonscan.Lookup(row, names, values)
 		answers := 1
-		switch student, skills := values[0], values[1]; {
+		student := values[0]
+		skills := values[1]
+		switch {
 		case student != nil:
 			if err := c.addStudent(jsonscan.Text(student)); err != nil {
 				return err
 			}
 		case skills != nil:
-			answers, sequences = jsonscan.Len(skills), sequences+1
+			answers = jsonscan.Len(skills)
+			sequences = sequences + 1
 		case jsonscan.IsArray(row):
-			answers, sequences = jsonscan.Len(row), sequences+1
+			answers = jsonscan.Len(row)
+			sequences = sequences + 1
 		}
 		if sequences > MaxSequences {
 			return fmt.Errorf("%s has %d sequences, at most %d are allowed: split it into several requests", field, jsonscan.Len(rows), MaxSequences)

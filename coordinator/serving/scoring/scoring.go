@@ -44,7 +44,8 @@ type counter struct {
 }
 
 func (c *counter) addAnswers(n int) error {
-	if c.answers += n; c.answers > MaxAnswers {
+	c.answers += n
+	if c.answers > MaxAnswers {
 		return fmt.Errorf("the request has more than %d answers: split it into several requests", MaxAnswers)
 	}
 	return nil
@@ -61,6 +62,7 @@ func (c *counter) addStudent(id []byte) error {
 		c.seen = map[string]bool{}
 	}
 	student := string(id)
-	c.seen[student], c.students = true, append(c.students, student)
+	c.seen[student] = true
+	c.students = append(c.students, student)
 	return nil
 }

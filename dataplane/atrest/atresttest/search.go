@@ -70,7 +70,8 @@ func (s *Search) Add(name string, secrets ...string) {
 func (s *Search) match(data []byte, found map[string]bool) {
 	var last uint64
 	for k, c := range data {
-		if last = last<<8 | uint64(c); !s.ends[uint16(last)] || k < 7 {
+		last = last<<8 | uint64(c)
+		if !s.ends[uint16(last)] || k < 7 {
 			continue
 		}
 		for _, f := range s.forms[last] {

@@ -139,7 +139,8 @@ func Join(pieces []dataplane.History) []dataplane.History {
 				*to = append(slices.Clip(*to), *more...)
 			}
 			last.Item = append(slices.Clip(last.Item), p.Item...)
-			last.Answered, last.Asked = append(slices.Clip(last.Answered), p.Answered...), append(slices.Clip(last.Asked), p.Asked...)
+			last.Answered = append(slices.Clip(last.Answered), p.Answered...)
+			last.Asked = append(slices.Clip(last.Asked), p.Asked...)
 			continue
 		}
 		out = append(out, p)

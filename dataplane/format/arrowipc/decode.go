@@ -19,7 +19,8 @@ func DecodeHistories(message []byte) (h []dataplane.History, err error) {
 	defer func() {
 		// Arrow's reader panics on corrupt offsets and lengths.
 		if p := recover(); p != nil {
-			h, err = nil, fmt.Errorf("%w: %v", ErrFormat, firstLine(p))
+			h = nil
+			err = fmt.Errorf("%w: %v", ErrFormat, firstLine(p))
 		}
 	}()
 	if len(message) > dataplane.MaxPayload {

@@ -38,9 +38,11 @@ func (c *Encoder) Add(v dataplane.History) error {
 	e := optionalColumnsOf(v)
 	if !c.started {
 		if e != c.columns {
-			c.columns, c.stream = e, nil
+			c.columns = e
+			c.stream = nil
 		}
-		c.started, c.perAnswer = true, e.answerBytes()
+		c.started = true
+		c.perAnswer = e.answerBytes()
 	}
 	if err := c.columns.check(&v); err != nil {
 		return err
@@ -70,7 +72,8 @@ func (c *Encoder) Finish() ([][]byte, error) {
 		}
 	}
 	messages := c.messages
-	c.messages, c.started = nil, false
+	c.messages = nil
+	c.started = false
 	return messages, nil
 }
 
@@ -105,17 +108,20 @@ func (e optionalColumns) check(v *dataplane.History) error {
 // cutPiece removes the first n answers from a history, and returns them.
 func (e optionalColumns) cutPiece(v *dataplane.History, n int) dataplane.History {
 	piece := dataplane.History{Student: v.Student, Skill: v.Skill[:n], Correct: v.Correct[:n]}
-	v.Skill, v.Correct = v.Skill[n:], v.Correct[n:]
+	v.Skill = v.Skill[n:]
+	v.Correct = v.Correct[n:]
 	cut := e.pointers(&piece)
 	for k, rest := range e.pointers(v) {
-		*cut[k], *rest = (*rest)[:n], (*rest)[n:]
+		*cut[k] = (*rest)[:n]
+		*rest = (*rest)[n:]
 	}
 	if e.item {
 		piece.Item, v.Item = v.Item[:n], v.Item[n:]
 	}
 	times := e.times(&piece)
 	for k, rest := range e.times(v) {
-		*times[k], *rest = (*rest)[:n], (*rest)[n:]
+		*times[k] = (*rest)[:n]
+		*rest = (*rest)[n:]
 	}
 	return piece
 }
@@ -132,7 +138,8 @@ func (c *Encoder) endMessage() error {
 	rec := b.NewRecord()
 	defer rec.Release()
 	if c.stream == nil {
-		c.stream, c.schema = ipc.NewWriter(&c.out, ipc.WithSchema(rec.Schema()), ipc.WithZstd(), ipc.WithCompressConcurrency(1)), nil
+		c.stream = ipc.NewWriter(&c.out, ipc.WithSchema(rec.Schema()), ipc.WithZstd(), ipc.WithCompressConcurrency(1))
+		c.schema = nil
 	}
 	c.out.Reset()
 	if err := c.stream.Write(rec); err != nil {
@@ -145,7 +152,9 @@ func (c *Encoder) endMessage() error {
 	if len(message) > dataplane.MaxMessage {
 		return fmt.Errorf("message of %d bytes exceeds the limit of %d", len(message), dataplane.MaxMessage)
 	}
-	c.messages, c.group, c.used = append(c.messages, message), c.group[:0], 0
+	c.messages = append(c.messages, message)
+	c.group = c.group[:0]
+	c.used = 0
 	return nil
 }
 

@@ -28,14 +28,16 @@ func Recognise(sample []byte, last bool, score func(row []string) int) Found {
 	if named, ok := namedSeparator(sample); ok {
 		separators = []byte{named}
 	}
-	best, highest := Found{Dialect: common}, -1
+	best := Found{Dialect: common}
+	highest := -1
 	best.Separator = separators[0]
 	for _, separator := range separators {
 		d := common
 		d.Separator = separator
 		for k, row := range firstRows(sample, last, d) {
 			if s := score(row); s > highest {
-				best, highest = Found{d, k}, s
+				best = Found{d, k}
+				highest = s
 			}
 		}
 	}

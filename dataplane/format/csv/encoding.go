@@ -142,11 +142,13 @@ func (r *recoder) convert() {
 		}
 	}
 	for k, c := range r.raw {
-		if r.run++; c < utf8.RuneSelf {
+		r.run++
+		if c < utf8.RuneSelf {
 			r.run = 0
 		}
 		if r.run >= foreignRun || isMixed(r.raw[k:]) || isForeign(r.raw, k) {
-			if r.unknown = true; !r.lenient {
+			r.unknown = true
+			if !r.lenient {
 				r.err = ErrEncoding
 				break
 			}
@@ -166,7 +168,7 @@ func isMixed(text []byte) bool {
 // symbol such as ³ or ¿ between two letters.
 func isForeign(text []byte, at int) bool {
 	isLetter := func(k int) bool {
-		return k >= 0 && k < len(text) && (text[k]|0x20 >= 'a' && text[k]|0x20 <= 'z' || text[k] >= 0xc0)
+		return k >= 0 && k < len(text) && ((text[k]|0x20 >= 'a' && text[k]|0x20 <= 'z') || text[k] >= 0xc0)
 	}
 	switch text[at] {
 	case 0xa1, 0xa3, 0xa5, 0xaf, 0xb3, 0xb9, 0xbc, 0xbe, 0xbf:

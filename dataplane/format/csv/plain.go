@@ -46,9 +46,12 @@ func (p *PlainRows) AppendFields(to [][]byte, row int) [][]byte {
 // AppendCells copies some columns of n rows, row by row, to the end of text. It appends the end of each copy to ends.
 func (p *PlainRows) AppendCells(text []byte, ends []uint32, from, n int, columns []int) ([]byte, []uint32) {
 	const short = 16 // copying this many bytes takes two instructions, where copy calls a function
-	bounds, at, next := p.bounds[from*p.Width:][:n*p.Width+1], len(text), len(ends)
+	bounds := p.bounds[from*p.Width:][:n*p.Width+1]
+	at := len(text)
+	next := len(ends)
 	ends = slices.Grow(ends, n*len(columns))[:next+n*len(columns)]
-	source, last := p.text[:cap(p.text)], p.Width-1
+	source := p.text[:cap(p.text)]
+	last := p.Width - 1
 	for text = text[:cap(text)]; len(bounds) > 1; bounds = bounds[p.Width:] {
 		for _, column := range columns {
 			start, end := int(bounds[column])+1, int(bounds[column+1])
@@ -88,7 +91,8 @@ func (r *Reader) PeekPlain(limit int) PlainRows {
 		return PlainRows{}
 	}
 	ends := x.ends[x.done:][:1+min(x.left(), limit)]
-	n, width := 0, ends[1]-ends[0]
+	n := 0
+	width := ends[1] - ends[0]
 	for width > 1 && n+1 < len(ends) && ends[n+1]-ends[n] == width && int(x.delimiters[ends[n+1]]-x.delimiters[ends[n]]) <= r.maxRowBytes {
 		n++
 	}
@@ -100,7 +104,8 @@ func (r *Reader) SkipPlain(n int) {
 	x := &r.lines
 	x.done += n
 	r.buf = x.text[x.delimiters[x.ends[x.done]]+1:]
-	r.row, r.width = r.row+int64(n), int(x.ends[x.done]-x.ends[x.done-1])
+	r.row = r.row + int64(n)
+	r.width = int(x.ends[x.done] - x.ends[x.done-1])
 }
 
 // build indexes the complete lines before the first quote in text, and reports whether there are any.
@@ -110,19 +115,24 @@ func (x *lineIndex) build(text []byte, d Dialect) bool {
 		size = len(text)
 	}
 	size = bytes.LastIndexByte(text[:size], d.LineEnd) + 1
-	delimiters, ends := append(x.delimiters[:0], -1), append(x.ends[:0], 0)
+	delimiters := append(x.delimiters[:0], -1)
+	ends := append(x.ends[:0], 0)
 	for at := 0; at < size; at += blockBytes {
 		block := (*[blockBytes]byte)(text[at : at+blockBytes])
 		found := positionsOf(d.Separator, d.LineEnd, block) & (1<<min(size-at, blockBytes) - 1)
-		n, lines := len(delimiters), len(ends)
-		delimiters, ends = slices.Grow(delimiters, blockBytes)[:n+blockBytes], slices.Grow(ends, blockBytes)[:lines+blockBytes]
+		n := len(delimiters)
+		lines := len(ends)
+		delimiters = slices.Grow(delimiters, blockBytes)[:n+blockBytes]
+		ends = slices.Grow(ends, blockBytes)[:lines+blockBytes]
 		for ; found != 0; found &= found - 1 {
 			k := bits.TrailingZeros64(found) % blockBytes
-			delimiters[n], ends[lines] = int32(at+k), int32(n)
+			delimiters[n] = int32(at + k)
+			ends[lines] = int32(n)
 			n++
 			lines += int((uint32(block[k]^d.LineEnd) - 1) >> 31) // adds 1 at a line end, without a branch
 		}
-		delimiters, ends = delimiters[:n], ends[:lines]
+		delimiters = delimiters[:n]
+		ends = ends[:lines]
 	}
 	*x = lineIndex{text: text, delimiters: delimiters, ends: ends}
 	return size > 0
@@ -132,7 +142,8 @@ func (x *lineIndex) build(text []byte, d Dialect) bool {
 func positionsOf(a, b byte, block *[blockBytes]byte) (found uint64) {
 	const ones, low = 0x0101010101010101, 0x7f7f7f7f7f7f7f7f
 	const gather = 0x0002040810204081 // multiplying by this moves the highest bit of byte k to bit 56+k
-	as, bs := ones*uint64(a), ones*uint64(b)
+	as := ones * uint64(a)
+	bs := ones * uint64(b)
 	for at := 0; at < blockBytes; at += 8 {
 		word := binary.LittleEndian.Uint64(block[at : at+8])
 		x, y := word^as, word^bs

@@ -119,9 +119,11 @@ func (r *Reader) fill() {
 	have := copy(r.store, r.buf)
 	n, err := r.in.Read(r.store[have:])
 	if at := bytes.IndexByte(r.store[have:have+n], 0); at >= 0 {
-		n, err = at, ErrNUL
+		n = at
+		err = ErrNUL
 	}
-	r.buf, r.failed = r.store[:have+n], err
+	r.buf = r.store[:have+n]
+	r.failed = err
 }
 
 // scan returns the size of the first row in data, and records its fields in r.spans. An empty line has no spans. last
@@ -130,12 +132,14 @@ func (r *Reader) fill() {
 func (r *Reader) scan(data []byte, last bool) (size int, whole bool, fault error) {
 	r.spans = r.spans[:0]
 	for at := 0; ; at++ {
-		s, end := span{from: at}, at
+		s := span{from: at}
+		end := at
 		opens := at < len(data) && data[at] == '"' && !r.Literal
 		quoted := opens
 		if opens {
 			found := closed
-			if s, found = r.closingQuote(data, at+1, last); r.Separator == '\t' {
+			s, found = r.closingQuote(data, at+1, last)
+			if r.Separator == '\t' {
 				quoted, found = r.checkTabbed(data, s, found, last)
 			}
 			if quoted && found != closed {
@@ -208,7 +212,8 @@ func (r *Reader) closingQuote(data []byte, from int, last bool) (span, quote) {
 			s.escaped = s.escaped || bytes.Contains(data[s.from:s.to], []byte("\r\n"))
 			return s, closed
 		case slashed:
-			s.backslash, s.escaped = true, true
+			s.backslash = true
+			s.escaped = true
 		default:
 			return s, wrong
 		}

@@ -41,7 +41,8 @@ func (r *Reader) skipLine(in *skipped) (more bool) {
 			return true
 		}
 		in.add(r.buf)
-		if r.buf = r.buf[:0]; r.failed != nil {
+		r.buf = r.buf[:0]
+		if r.failed != nil {
 			return false
 		}
 		r.fill()
@@ -66,8 +67,10 @@ func (s *skipped) add(text []byte) {
 		case c == '"' && !s.slashed:
 			s.quotes++
 		case s.quotes%2 == 1 && (c == s.Separator || c == s.LineEnd):
-			s.quoted, s.quotes, s.begins = false, 0, c == s.Separator
-		case s.quotes%2 == 0 || c != ' ' && c != '\r': // spaces and '\r' may appear between the closing quote and the end of the field
+			s.quoted = false
+			s.quotes = 0
+			s.begins = c == s.Separator
+		case s.quotes%2 == 0 || (c != ' ' && c != '\r'): // spaces and '\r' may appear between the closing quote and the end of the field
 			s.quotes = 0
 		}
 		s.slashed = s.Backslash && c == '\\' && !s.slashed

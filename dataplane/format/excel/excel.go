@@ -64,7 +64,8 @@ func (r *Rows) NextSheet() error {
 	if err := r.Close(); err != nil {
 		return err
 	}
-	r.sheet, r.at = nil, 0
+	r.sheet = nil
+	r.at = 0
 	for len(r.left) > 0 {
 		next := r.left[0]
 		r.left = r.left[1:]
@@ -73,7 +74,8 @@ func (r *Rows) NextSheet() error {
 			return err
 		}
 		if err = s.next(); err == nil {
-			r.sheet, r.name = s, next.name
+			r.sheet = s
+			r.name = next.name
 			return nil
 		}
 		s.Close() //nolint:errcheck // read only
@@ -98,7 +100,8 @@ func (r *Rows) Next() ([]string, error) {
 			return nil, err
 		}
 	}
-	if r.at++; r.at < r.sheet.row {
+	r.at++
+	if r.at < r.sheet.row {
 		return nil, nil
 	}
 	return r.sheet.cells, nil

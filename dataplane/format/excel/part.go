@@ -77,7 +77,8 @@ func (p *part) token() (xml.Token, error) {
 // children. Phonetic readings (<rPh>) are skipped.
 func (p *part) text(element string) (string, error) {
 	p.buf = p.buf[:0]
-	inValue, inPronunciation := false, false
+	inValue := false
+	inPronunciation := false
 	for {
 		t, err := p.token()
 		if err != nil {
@@ -95,7 +96,8 @@ func (p *part) text(element string) (string, error) {
 			if t.Name.Local == element {
 				return string(p.buf), nil
 			}
-			inValue, inPronunciation = false, inPronunciation && t.Name.Local != "rPh"
+			inValue = false
+			inPronunciation = inPronunciation && t.Name.Local != "rPh"
 		}
 	}
 }

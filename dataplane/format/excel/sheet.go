@@ -48,7 +48,8 @@ func (s *sheet) next() error {
 				return err
 			}
 		case xml.EndElement:
-			if s.done = t.Name.Local == "sheetData"; s.done {
+			s.done = t.Name.Local == "sheetData"
+			if s.done {
 				if err := s.finish(); err != nil {
 					return err
 				}
@@ -67,7 +68,8 @@ func (s *sheet) readRow(row xml.StartElement) error {
 	if number <= s.row || number > maxRows {
 		return damaged("%s: row %d follows row %d", s.name, number, s.row)
 	}
-	s.row, s.cells = number, s.cells[:0]
+	s.row = number
+	s.cells = s.cells[:0]
 	for column := 0; ; {
 		t, err := s.token()
 		if err != nil {
@@ -78,7 +80,8 @@ func (s *sheet) readRow(row xml.StartElement) error {
 			if t.Name.Local != "c" {
 				continue
 			}
-			if column++; attribute(t, "r") != "" {
+			column++
+			if attribute(t, "r") != "" {
 				column = columnNumber(attribute(t, "r"))
 			}
 			if err := s.readCell(t, column); err != nil {
@@ -94,7 +97,8 @@ func (s *sheet) readRow(row xml.StartElement) error {
 
 // readCell reads a cell and adds its text to the row, unless it is empty.
 func (s *sheet) readCell(cell xml.StartElement, column int) error {
-	kind, style := attribute(cell, "t"), attribute(cell, "s")
+	kind := attribute(cell, "t")
+	style := attribute(cell, "s")
 	text, err := s.text("c")
 	if err != nil || text == "" {
 		return err

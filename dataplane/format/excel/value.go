@@ -104,7 +104,7 @@ func (b *workbook) readStyles(name string) error {
 	}
 	for _, s := range styles.Styles {
 		date, ok := own[s.Format]
-		b.dates = append(b.dates, date || !ok && isBuiltInDate(s.Format))
+		b.dates = append(b.dates, date || (!ok && isBuiltInDate(s.Format)))
 	}
 	return nil
 }
@@ -121,5 +121,5 @@ func isDate(format string) bool {
 // isBuiltInDate reports whether a built-in number format is for dates or times. Some of these formats are
 // locale-specific (ECMA-376 part 1, 18.8.30).
 func isBuiltInDate(id int) bool {
-	return 14 <= id && id <= 22 || 27 <= id && id <= 36 || 45 <= id && id <= 47 || 50 <= id && id <= 58
+	return (14 <= id && id <= 22) || (27 <= id && id <= 36) || (45 <= id && id <= 47) || (50 <= id && id <= 58)
 }

@@ -90,12 +90,14 @@ func (x *Fields) extract(value string, v *schema.Values) (quoted [schema.NumFiel
 	p := parser{s: value, x: x, out: v}
 	p.skipSpace()
 	if p.at == len(value) || value[p.at] != '{' {
-		if p.skip(0); p.end() {
+		p.skip(0)
+		if p.end() {
 			return quoted, &schema.Fault{Text: "the value is not a JSON object"}
 		}
 		return quoted, p.fault()
 	}
-	if p.object(1, &x.top); !p.end() {
+	p.object(1, &x.top)
+	if !p.end() {
 		return quoted, p.fault()
 	}
 	return p.quoted, p.checkFields()

@@ -43,7 +43,8 @@ func (p *parser) end() bool {
 	if p.problem != "" {
 		return false
 	}
-	if p.skipSpace(); p.at < len(p.s) {
+	p.skipSpace()
+	if p.at < len(p.s) {
 		return p.fail("more text after the end")
 	}
 	return true
@@ -58,7 +59,8 @@ func (p *parser) skipSpace() {
 
 // consume skips white space, and then skips c if it is the next byte. It reports whether c was skipped.
 func (p *parser) consume(c byte) bool {
-	if p.skipSpace(); p.at < len(p.s) && p.s[p.at] == c {
+	p.skipSpace()
+	if p.at < len(p.s) && p.s[p.at] == c {
 		p.at++
 		return true
 	}
@@ -76,7 +78,8 @@ func (p *parser) object(depth int, look *paths) bool {
 		return true
 	}
 	for {
-		if p.skipSpace(); p.at == len(p.s) || p.s[p.at] != '"' {
+		p.skipSpace()
+		if p.at == len(p.s) || p.s[p.at] != '"' {
 			return p.fail("no key")
 		}
 		key, ok := p.parseString()
@@ -115,10 +118,14 @@ func (p *parser) member(depth int, look *paths, key string) bool {
 		if p.depth[f] != 0 && depth > p.depth[f] {
 			continue
 		}
-		p.out[f], p.depth[f], p.composite[f], p.quoted[f] = text, depth, group, p.s[start] == '"'
+		p.quoted[f] = p.s[start] == '"'
+		p.out[f] = text
+		p.depth[f] = depth
+		p.composite[f] = group
 		if f == schema.FieldSkill && p.s[start] == '[' {
 			joined, flat := joinList(p.s[start:p.at])
-			p.out[f], p.composite[f] = joined, !flat
+			p.out[f] = joined
+			p.composite[f] = !flat
 		}
 	}
 	return true
@@ -171,7 +178,8 @@ func (p *parser) value(depth int, deeper bool, into *paths) (text string, group,
 
 // skip checks any value without storing it.
 func (p *parser) skip(depth int) bool {
-	if p.skipSpace(); p.at == len(p.s) {
+	p.skipSpace()
+	if p.at == len(p.s) {
 		return p.fail("no value")
 	}
 	switch c := p.s[p.at]; c {
@@ -234,12 +242,14 @@ func (p *parser) number() bool {
 		return p.fail("no value")
 	}
 	if p.at < len(p.s) && p.s[p.at] == '.' {
-		if p.at++; !p.digits() {
+		p.at++
+		if !p.digits() {
 			return p.fail("no digit")
 		}
 	}
 	if p.at < len(p.s) && (p.s[p.at] == 'e' || p.s[p.at] == 'E') {
-		if p.at++; p.at < len(p.s) && (p.s[p.at] == '+' || p.s[p.at] == '-') {
+		p.at++
+		if p.at < len(p.s) && (p.s[p.at] == '+' || p.s[p.at] == '-') {
 			p.at++
 		}
 		if !p.digits() {
@@ -286,7 +296,8 @@ func (p *parser) skipString() (escaped, ok bool) {
 		case c < ' ':
 			return escaped, p.fail("a control character")
 		case c == '\\':
-			if escaped = true; !p.escape() {
+			escaped = true
+			if !p.escape() {
 				return escaped, p.fail("no such escape")
 			}
 		}
@@ -311,14 +322,16 @@ func skipPlainWords(s string, at int) int {
 
 // escape validates an escape sequence and advances to its last character.
 func (p *parser) escape() bool {
-	if p.at++; p.at == len(p.s) {
+	p.at++
+	if p.at == len(p.s) {
 		return false
 	}
 	if p.s[p.at] != 'u' {
 		return strings.IndexByte(`"\/bfnrt`, p.s[p.at]) >= 0
 	}
 	for range 4 {
-		if p.at++; p.at == len(p.s) || strings.IndexByte("0123456789abcdefABCDEF", p.s[p.at]) < 0 {
+		p.at++
+		if p.at == len(p.s) || strings.IndexByte("0123456789abcdefABCDEF", p.s[p.at]) < 0 {
 			return false
 		}
 	}

@@ -107,7 +107,9 @@ func (v *valueScanner) scan(piece []byte) (n int, ended bool) {
 		case v.escaped:
 			v.escaped = false
 		case v.inString:
-			if v.escaped, v.inString = c == '\\', c != '"'; !v.inString && v.depth == 0 {
+			v.escaped = c == '\\'
+			v.inString = c != '"'
+			if !v.inString && v.depth == 0 {
 				return k + 1, true
 			}
 		case c == '"':
@@ -117,7 +119,8 @@ func (v *valueScanner) scan(piece []byte) (n int, ended bool) {
 		case v.depth == 0 && (c == ',' || c == '}' || c == ']' || isJSONSpace(c)):
 			return k, true
 		case c == '}', c == ']':
-			if v.depth--; v.depth == 0 {
+			v.depth--
+			if v.depth == 0 {
 				return k + 1, true
 			}
 		}

@@ -24,7 +24,8 @@ type Cursor struct{ rest []byte }
 
 // Open returns a cursor before the first element of an array. Any other value has no elements.
 func Open(array []byte) Cursor {
-	if array = skipSeparators(array); !IsArray(array) {
+	array = skipSeparators(array)
+	if !IsArray(array) {
 		return Cursor{}
 	}
 	return Cursor{array[1:]}
@@ -135,7 +136,8 @@ func HasLongerThan(text []byte, limit int) bool {
 	for k := 0; k < len(text) && len(outer) <= maxDepth; k++ {
 		switch c := text[k]; {
 		case c == ',':
-			if commas++; commas >= limit {
+			commas++
+			if commas >= limit {
 				return true
 			}
 		case c == '"':
@@ -145,9 +147,11 @@ func HasLongerThan(text []byte, limit int) bool {
 			}
 			k += n - 1
 		case classes[c] == opener:
-			outer, commas = append(outer, commas), 0
+			outer = append(outer, commas)
+			commas = 0
 		case classes[c] == closer && len(outer) > 0:
-			outer, commas = outer[:len(outer)-1], outer[len(outer)-1]
+			commas = outer[len(outer)-1]
+			outer = outer[:len(outer)-1]
 		}
 	}
 	return false
@@ -213,7 +217,8 @@ func containerLength(text []byte) int {
 		case opener:
 			depth++
 		case closer:
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				return k + 1
 			}
 		}

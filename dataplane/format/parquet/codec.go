@@ -59,7 +59,8 @@ func decodeLegacyLZ4(dst, src []byte) ([]byte, error) {
 func decodeHadoopLZ4(dst, src []byte) bool {
 	for left := 0; len(src) >= 4; { // left counts the bytes that the current frame still lacks
 		size := int64(binary.BigEndian.Uint32(src))
-		switch src = src[4:]; {
+		src = src[4:]
+		switch {
 		case left == 0 && size <= int64(len(dst)):
 			left = int(size)
 		case left == 0 || size > int64(len(src)):
@@ -69,7 +70,9 @@ func decodeHadoopLZ4(dst, src []byte) bool {
 			if err != nil {
 				return false
 			}
-			dst, src, left = dst[len(block):], src[size:], left-len(block)
+			dst = dst[len(block):]
+			src = src[size:]
+			left = left - len(block)
 		}
 	}
 	return len(src) == 0 && len(dst) == 0

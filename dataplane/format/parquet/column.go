@@ -52,7 +52,8 @@ func (c *columnReader) read(texts []string) error {
 		if err := c.readRows(texts[:n]); err != nil {
 			return err
 		}
-		c.left, texts = c.left-n, texts[n:]
+		c.left = c.left - n
+		texts = texts[n:]
 	}
 	return nil
 }
@@ -80,7 +81,8 @@ func (c *columnReader) readRows(texts []string) error {
 		return err
 	}
 	for k := len(texts) - 1; k >= 0 && nonNull <= k; k-- {
-		if texts[k] = ""; level[k] == c.maxLevel {
+		texts[k] = ""
+		if level[k] == c.maxLevel {
 			nonNull--
 			texts[k] = texts[nonNull]
 		}
@@ -157,7 +159,8 @@ func (c *columnReader) start(n int, e parquet.Encoding, data []byte) (err error)
 		}
 		width := 0
 		if len(data) > 0 {
-			width, data = int(data[0]), data[1:]
+			width = int(data[0])
+			data = data[1:]
 		}
 		c.values, err = newIndexed(c.dict, data, width)
 	case c.bools && e == parquet.Encodings.Plain:

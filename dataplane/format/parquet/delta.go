@@ -20,13 +20,15 @@ type deltas struct {
 
 func newDeltas(data []byte) (*deltas, error) {
 	d := &deltas{data: data, first: true}
-	block, minis := d.uvarint(), d.uvarint()
+	block := d.uvarint()
+	minis := d.uvarint()
 	d.left = d.uvarint()
 	d.value = d.varint()
 	if d.data == nil || minis == 0 || minis > 1<<10 || block == 0 || block > 1<<20 || block%(minis*8) != 0 {
 		return nil, errDeltas
 	}
-	d.miniblocks, d.miniblockSize = int(minis), int(block/minis)
+	d.miniblocks = int(minis)
+	d.miniblockSize = int(block / minis)
 	return d, nil
 }
 
@@ -35,7 +37,8 @@ var errDeltas = fmt.Errorf("%w: a delta-encoded page cannot be read", errDamaged
 // uvarint reads a varint. If there is none, it sets data to nil.
 func (d *deltas) uvarint() uint64 {
 	v, size := binary.Uvarint(d.data)
-	if d.data = d.data[max(size, 0):]; size <= 0 {
+	d.data = d.data[max(size, 0):]
+	if size <= 0 {
 		d.data = nil
 	}
 	return v
@@ -77,18 +80,24 @@ func (d *deltas) next() (int64, error) {
 // nextMiniblock starts the next miniblock.
 func (d *deltas) nextMiniblock() error {
 	if len(d.widths) == 0 {
-		if d.minDelta = d.varint(); d.data == nil || len(d.data) < d.miniblocks {
+		d.minDelta = d.varint()
+		if d.data == nil || len(d.data) < d.miniblocks {
 			return errDeltas
 		}
-		d.widths, d.data = d.data[:d.miniblocks], d.data[d.miniblocks:]
+		d.widths = d.data[:d.miniblocks]
+		d.data = d.data[d.miniblocks:]
 	}
-	d.width, d.widths = int(d.widths[0]), d.widths[1:]
+	d.width = int(d.widths[0])
+	d.widths = d.widths[1:]
 	// The last miniblock may lack the padding after its last value.
 	size := min(d.width*d.miniblockSize/8, len(d.data))
 	if d.width > 64 || uint64(size)*8 < min(uint64(d.miniblockSize), d.left+1)*uint64(d.width) {
 		return errDeltas
 	}
-	d.bits, d.data, d.at, d.miniblockLeft = d.data[:size], d.data[size:], 0, d.miniblockSize
+	d.bits = d.data[:size]
+	d.data = d.data[size:]
+	d.at = 0
+	d.miniblockLeft = d.miniblockSize
 	return nil
 }
 
@@ -135,7 +144,8 @@ func (l *lengths) next() ([]byte, error) {
 	}
 	n := l.lengths[0]
 	raw := l.data[:n]
-	l.lengths, l.data = l.lengths[1:], l.data[n:]
+	l.lengths = l.lengths[1:]
+	l.data = l.data[n:]
 	return raw, nil
 }
 
@@ -178,7 +188,7 @@ func (p *prefixes) append(buf []byte, t *valueText) ([]byte, error) {
 	}
 	p.last = append(p.last[:p.shared[0]], end...)
 	p.shared = p.shared[1:]
-	if len(p.last) > maxPageBytes || t.width > 0 && len(p.last) != t.width {
+	if len(p.last) > maxPageBytes || (t.width > 0 && len(p.last) != t.width) {
 		return buf, errShortPage
 	}
 	return t.appendRaw(buf, p.last), nil

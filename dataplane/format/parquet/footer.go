@@ -57,7 +57,8 @@ func (f *File) knownTypes() (known *metadata.FileMetaData, ok bool) {
 	}
 	for _, column := range footer.FileMetaData.Schema {
 		if t := column.LogicalType; t != nil && t.CountSetFieldsLogicalType() == 0 {
-			column.LogicalType, ok = nil, true
+			column.LogicalType = nil
+			ok = true
 		}
 	}
 	data, err := footer.Serialize(context.Background())

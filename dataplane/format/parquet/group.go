@@ -42,12 +42,14 @@ func (f *File) openColumn(meta *metadata.RowGroupMetaData, leaf int) (textReader
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errDamaged, err)
 	}
-	column, n := f.meta.MetaData().Schema.Column(leaf), chunk.NumValues()
+	column := f.meta.MetaData().Schema.Column(leaf)
+	n := chunk.NumValues()
 	isList := column.MaxRepetitionLevel() > 0
-	if n < meta.NumRows() || n > meta.NumRows() && !isList || n/maxRowsPerByte > f.src.size {
+	if n < meta.NumRows() || (n > meta.NumRows() && !isList) || n/maxRowsPerByte > f.src.size {
 		return nil, errRowCounts
 	}
-	start, size := chunk.DataPageOffset(), chunk.TotalCompressedSize()
+	start := chunk.DataPageOffset()
+	size := chunk.TotalCompressedSize()
 	if at := chunk.DictionaryPageOffset(); chunk.HasDictionaryPage() && at > 0 && at < start {
 		start = at
 	}
@@ -73,7 +75,8 @@ func (f *File) openColumn(meta *metadata.RowGroupMetaData, leaf int) (textReader
 func (g *RowGroup) Read(n int, texts [][]string) error {
 	return g.file.guard(func() error {
 		for k, c := range g.columns {
-			if texts[k] = texts[k][:0]; c == nil {
+			texts[k] = texts[k][:0]
+			if c == nil {
 				continue
 			}
 			texts[k] = slices.Grow(texts[k], n)[:n]

@@ -13,7 +13,8 @@ import (
 // FindList returns the index of the column that holds the elements of the named list, or −1. The column's path depends
 // on the writer: skills.list.element, skills.bag.array, skills.array or skills.
 func (f *File) FindList(name string) int {
-	all, found := f.meta.MetaData().Schema, -1
+	all := f.meta.MetaData().Schema
+	found := -1
 	for k := range all.NumColumns() {
 		if !strings.HasPrefix(value.Name(all.Column(k).Path()), name+".") {
 			continue
@@ -88,7 +89,8 @@ func (l *listReader) next() (string, error) {
 			}
 			l.buf = append(l.buf, text...)
 		}
-		l.texts, l.levels = l.texts[1:], l.levels[1:]
+		l.texts = l.texts[1:]
+		l.levels = l.levels[1:]
 	}
 	return string(l.buf), nil
 }
@@ -104,10 +106,12 @@ func (l *listReader) readAhead() error {
 		}
 	}
 	n := min(l.left, elementsAhead)
-	l.texts, l.levels = make([]string, n), make([]uint32, n)
+	l.texts = make([]string, n)
+	l.levels = make([]uint32, n)
 	if err := l.repetitions.Read(l.levels); err != nil {
 		return err
 	}
-	l.left, l.total = l.left-n, l.total-int64(n)
+	l.left = l.left - n
+	l.total = l.total - int64(n)
 	return l.readRows(l.texts)
 }

@@ -83,7 +83,8 @@ func (r *pageReader) unpack(p *page, stored []byte) (err error) {
 	if levels > min(len(stored), p.size) {
 		return fmt.Errorf("%w: a page is too short for its repetition and definition levels", errDamaged)
 	}
-	p.levels, p.data = stored[:levels:levels], stored[levels:]
+	p.levels = stored[:levels:levels]
+	p.data = stored[levels:]
 	switch size := p.size - levels; {
 	case size == 0: // a page of nulls may have no compressed bytes, which most codecs reject
 		p.data = nil

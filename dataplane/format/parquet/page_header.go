@@ -38,7 +38,8 @@ type fieldID [2]int16
 //
 //nolint:contextcheck // it decodes bytes in memory
 func parsePageHeader(data []byte) (h pageHeader, length int, err error) {
-	in, f := &thrift.TMemoryBuffer{Buffer: bytes.NewBuffer(data)}, map[fieldID]int32{}
+	in := &thrift.TMemoryBuffer{Buffer: bytes.NewBuffer(data)}
+	f := map[fieldID]int32{}
 	if err := readFields(context.Background(), thrift.NewTCompactProtocolConf(in, nil), 0, f); err != nil {
 		return h, 0, fmt.Errorf("%w: a page header cannot be decoded", errDamaged)
 	}
@@ -46,13 +47,17 @@ func parsePageHeader(data []byte) (h pageHeader, length int, err error) {
 	h = pageHeader{kind: f[fieldID{1}], size: int(f[fieldID{2}]), storedSize: int(f[fieldID{3}]), crc: uint32(crc), hasCRC: hasCRC}
 	switch h.kind {
 	case dataPageV1:
-		h.values, h.encoding = int(f[fieldID{5, 1}]), parquet.Encoding(f[fieldID{5, 2}])
-		h.definitionEncoding, h.repetitionEncoding = parquet.Encoding(f[fieldID{5, 3}]), parquet.Encoding(f[fieldID{5, 4}])
+		h.values = int(f[fieldID{5, 1}])
+		h.encoding = parquet.Encoding(f[fieldID{5, 2}])
+		h.definitionEncoding = parquet.Encoding(f[fieldID{5, 3}])
+		h.repetitionEncoding = parquet.Encoding(f[fieldID{5, 4}])
 	case dictionaryPage:
 		h.values = int(f[fieldID{7, 1}])
 	case dataPageV2:
-		h.values, h.encoding = int(f[fieldID{8, 1}]), parquet.Encoding(f[fieldID{8, 4}])
-		h.definitionBytes, h.repetitionBytes = int(f[fieldID{8, 5}]), int(f[fieldID{8, 6}])
+		h.values = int(f[fieldID{8, 1}])
+		h.encoding = parquet.Encoding(f[fieldID{8, 4}])
+		h.definitionBytes = int(f[fieldID{8, 5}])
+		h.repetitionBytes = int(f[fieldID{8, 6}])
 		compressed, isSet := f[fieldID{8, 7}]
 		h.uncompressed = isSet && compressed == 0
 	}
@@ -85,7 +90,8 @@ func readFields(ctx context.Context, p thrift.TProtocol, outer int16, into map[f
 		case kind == thrift.BOOL:
 			var set bool
 			set, err = p.ReadBool(ctx)
-			if into[key] = 0; set {
+			into[key] = 0
+			if set {
 				into[key] = 1
 			}
 		case kind == thrift.STRUCT && outer == 0 && id > 0:

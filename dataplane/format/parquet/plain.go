@@ -48,16 +48,19 @@ func newPlain(t valueText, e parquet.Encoding, data []byte, n int) (textReader, 
 }
 
 func (p *plainReader) read(texts []string) (err error) {
-	p.buf, p.ends = p.buf[:0], p.ends[:0]
+	p.buf = p.buf[:0]
+	p.ends = p.ends[:0]
 	for range texts {
 		if p.buf, err = p.next.append(p.buf, &p.text); err != nil {
 			return err
 		}
 		p.ends = append(p.ends, len(p.buf))
 	}
-	all, from := string(p.buf), 0
+	all := string(p.buf)
+	from := 0
 	for k, end := range p.ends {
-		texts[k], from = all[from:end], end
+		texts[k] = all[from:end]
+		from = end
 	}
 	return nil
 }

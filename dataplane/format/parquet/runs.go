@@ -52,7 +52,8 @@ func (r *Runs) Read(out []uint32) error {
 				out[k] = r.value
 			}
 		}
-		r.left, out = r.left-n, out[n:]
+		r.left = r.left - n
+		out = out[n:]
 	}
 	return nil
 }
@@ -68,7 +69,10 @@ func (r *Runs) next() error {
 	if header&1 == 1 {
 		// The last group may lack the padding after its last value.
 		size = min(n*r.width, len(r.data))
-		r.bits, r.data, r.at, r.left = r.data[:size], r.data[size:], 0, n*8
+		r.bits = r.data[:size]
+		r.data = r.data[size:]
+		r.at = 0
+		r.left = n * 8
 		if r.width > 0 {
 			r.left = min(r.left, size*8/r.width)
 		}
@@ -78,7 +82,9 @@ func (r *Runs) next() error {
 	if size > len(r.data) {
 		return errShortPage
 	}
-	r.value, r.bits, r.left = 0, nil, n
+	r.value = 0
+	r.bits = nil
+	r.left = n
 	for k := range size {
 		r.value |= uint32(r.data[k]) << (8 * k)
 	}

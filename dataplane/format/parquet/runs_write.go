@@ -28,16 +28,19 @@ type repeat struct {
 func (w *RunWriter) Add(values []uint32) {
 	for len(values) > 0 {
 		if w.open {
-			last, n := &w.repeats[len(w.repeats)-1], 0
+			last := &w.repeats[len(w.repeats)-1]
+			n := 0
 			for n < len(values) && values[n] == last.value {
 				n++
 			}
 			last.count += n
-			values, w.open = values[n:], n == len(values)
+			w.open = n == len(values)
+			values = values[n:]
 			continue
 		}
 		n := min(len(values), runGroup-len(w.packed)%runGroup)
-		w.packed, values = append(w.packed, values[:n]...), values[n:]
+		w.packed = append(w.packed, values[:n]...)
+		values = values[n:]
 		if len(w.packed)%runGroup == 0 {
 			w.repeatLast(runGroup)
 		}
@@ -64,7 +67,8 @@ func (w *RunWriter) repeatLast(n int) {
 		}
 	}
 	w.repeats = append(w.repeats, repeat{from, n, w.packed[from]})
-	w.packed, w.open = w.packed[:from], true
+	w.packed = w.packed[:from]
+	w.open = true
 }
 
 // Values yields each distinct value at least once, in no particular order.
@@ -97,12 +101,15 @@ func (w *RunWriter) Flush(out []byte, width int) []byte {
 	}
 	from := 0
 	for _, r := range w.repeats {
-		out, from = appendPacked(out, w.packed[from:r.after], width), r.after
+		out = appendPacked(out, w.packed[from:r.after], width)
+		from = r.after
 		out = binary.AppendUvarint(out, uint64(r.count)<<1)
 		out = binary.LittleEndian.AppendUint32(out, r.value)[:len(out)+(width+7)/8]
 	}
 	out = appendPacked(out, w.packed[from:], width)
-	w.packed, w.repeats, w.open = w.packed[:0], w.repeats[:0], false
+	w.packed = w.packed[:0]
+	w.repeats = w.repeats[:0]
+	w.open = false
 	return out
 }
 
@@ -111,12 +118,15 @@ func appendPacked(out []byte, values []uint32, width int) []byte {
 	for len(values) > 0 {
 		n := min(len(values), maxGroups*runGroup)
 		out = append(out, byte(n/runGroup<<1|1))
-		word, filled := uint64(0), 0
+		word := uint64(0)
+		filled := 0
 		for _, v := range values[:n] {
 			word |= uint64(v) << filled
-			if filled += width; filled >= 32 {
+			filled += width
+			if filled >= 32 {
 				out = binary.LittleEndian.AppendUint32(out, uint32(word))
-				word, filled = word>>32, filled-32
+				word = word >> 32
+				filled = filled - 32
 			}
 		}
 		out = binary.LittleEndian.AppendUint32(out, uint32(word))[:len(out)+filled/8]

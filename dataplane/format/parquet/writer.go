@@ -57,7 +57,8 @@ func NewWriter(w io.Writer, fields []Field) (*Writer, error) {
 		if err != nil {
 			return nil, fmt.Errorf("column %s: %w", f.Name, err)
 		}
-		nodes, options = append(nodes, node), append(options, parquet.WithDictionaryFor(f.Name, !f.Distinct))
+		nodes = append(nodes, node)
+		options = append(options, parquet.WithDictionaryFor(f.Name, !f.Distinct))
 	}
 	root, err := schema.NewGroupNode("schema", parquet.Repetitions.Repeated, nodes, -1)
 	if err != nil {
@@ -73,10 +74,12 @@ func (f Field) node() (schema.Node, error) {
 	if f.Required {
 		repetition = parquet.Repetitions.Required
 	}
-	logical, physical := schema.LogicalType(schema.NoLogicalType{}), parquet.Types.Int64
+	logical := schema.LogicalType(schema.NoLogicalType{})
+	physical := parquet.Types.Int64
 	switch f.Type {
 	case Text:
-		logical, physical = schema.StringLogicalType{}, parquet.Types.ByteArray
+		logical = schema.StringLogicalType{}
+		physical = parquet.Types.ByteArray
 	case Float64:
 		physical = parquet.Types.Double
 	case Int32:
@@ -93,7 +96,8 @@ func add[T any](b *Buffer, values *[]T, v T, valid bool) {
 		b.defined = append(b.defined, 0)
 		return
 	}
-	*values, b.defined = append(*values, v), append(b.defined, 1)
+	b.defined = append(b.defined, 1)
+	*values = append(*values, v)
 }
 
 // AddText adds a value to a column of type Text.

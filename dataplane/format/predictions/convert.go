@@ -71,7 +71,9 @@ func newCSVEncoder(w io.Writer) *csvEncoder {
 func (e *csvEncoder) write(answers []Answer) error {
 	for k := range answers {
 		a := &answers[k]
-		at, right, fold := "", "0", ""
+		at := ""
+		right := "0"
+		fold := ""
 		if a.Time != 0 {
 			at = string(appendTime(nil, a.Time))
 		}

@@ -26,7 +26,8 @@ func newParquetEncoder(w io.Writer) (parquetEncoder, error) {
 func (e parquetEncoder) write(answers []Answer) error {
 	c := e.Columns
 	for k := range answers {
-		a, right := &answers[k], int32(0)
+		a := &answers[k]
+		right := int32(0)
 		if a.Right {
 			right = 1
 		}

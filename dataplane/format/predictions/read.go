@@ -60,8 +60,10 @@ func appendAnswers(to []Answer, r arrow.Record) ([]Answer, error) {
 	for k := range texts {
 		texts[k] = textsOf(r.Column(k).(*array.Dictionary))
 	}
-	times, logits := r.Column(columnTime).(*array.Timestamp), r.Column(columnLogit).(*array.Float32)
-	rights, folds := r.Column(columnRight).(*array.Boolean), r.Column(columnFold).(*array.Int32)
+	times := r.Column(columnTime).(*array.Timestamp)
+	logits := r.Column(columnLogit).(*array.Float32)
+	rights := r.Column(columnRight).(*array.Boolean)
+	folds := r.Column(columnFold).(*array.Int32)
 	var ids *array.String
 	if r.NumCols() > columnID {
 		ids = r.Column(columnID).(*array.String)
@@ -91,7 +93,8 @@ func appendAnswers(to []Answer, r arrow.Record) ([]Answer, error) {
 // textsOf returns a function that looks up the string in a row. The function returns false if the dictionary index is
 // out of range.
 func textsOf(column *array.Dictionary) func(row int) (string, bool) {
-	names, numbers := column.Dictionary().(*array.String), column.Indices().(*array.Int32)
+	names := column.Dictionary().(*array.String)
+	numbers := column.Indices().(*array.Int32)
 	return func(row int) (string, bool) {
 		k := numbers.Value(row)
 		if k < 0 || int(k) >= names.Len() {

@@ -56,7 +56,8 @@ type batch struct {
 
 func newBatch(hasIDs bool) *batch {
 	schema := storedSchema(hasIDs)
-	mem, timeType := memory.DefaultAllocator, schema.Field(columnTime).Type.(*arrow.TimestampType)
+	mem := memory.DefaultAllocator
+	timeType := schema.Field(columnTime).Type.(*arrow.TimestampType)
 	b := &batch{
 		schema: schema, students: newNames(), items: newNames(), skills: newNames(),
 		times: array.NewTimestampBuilder(mem, timeType), logits: array.NewFloat32Builder(mem),
@@ -122,7 +123,8 @@ func (n *names) add(text string) {
 	k, known := n.numbers[text]
 	if !known {
 		k = int32(len(n.texts))
-		n.numbers[text], n.texts = k, append(n.texts, text)
+		n.numbers[text] = k
+		n.texts = append(n.texts, text)
 	}
 	n.rows.Append(k)
 }

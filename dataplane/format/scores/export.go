@@ -46,14 +46,17 @@ const maxUnknownSkills = 3
 
 // add counts the rows of a student.
 func (t *Totals) add(skills []Skill) {
-	t.Students, t.Rows = t.Students+1, t.Rows+int64(len(skills))
+	t.Students = t.Students + 1
+	t.Rows = t.Rows + int64(len(skills))
 	undated := false
 	for k := range skills {
 		s := &skills[k]
-		if undated = undated || s.LastTime == 0; !s.Unknown {
+		undated = undated || s.LastTime == 0
+		if !s.Unknown {
 			continue
 		}
-		if t.UnknownRows++; len(t.UnknownSkills) < maxUnknownSkills && !slices.Contains(t.UnknownSkills, s.Name) {
+		t.UnknownRows++
+		if len(t.UnknownSkills) < maxUnknownSkills && !slices.Contains(t.UnknownSkills, s.Name) {
 			t.UnknownSkills = append(t.UnknownSkills, s.Name)
 		}
 	}
@@ -95,7 +98,8 @@ func (p Parts) Export(ctx context.Context, w io.Writer, format string) (t Totals
 
 func (p Parts) eachRow(ctx context.Context, visit func(*Header, string, *Skill) error) (t Totals, err error) {
 	addStudent := func(h Header, student string, skills []Skill) error {
-		if t.Header = h; p.Erased != nil && p.Erased.FindMasked(h.Mask, student) != "" {
+		t.Header = h
+		if p.Erased != nil && p.Erased.FindMasked(h.Mask, student) != "" {
 			return nil
 		}
 		t.add(skills)

@@ -116,7 +116,8 @@ func Read(r io.Reader, visit func(h Header, student string, skills []Skill) erro
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
-		if record.Reset(); err == nil {
+		record.Reset()
+		if err == nil {
 			_, err = io.CopyN(&record, in, size)
 		}
 		if err != nil {
@@ -172,7 +173,8 @@ func (d *decoder) skill(format int) Skill {
 func (d *decoder) number() int64 {
 	v, size := binary.Varint(d.rest)
 	if size <= 0 {
-		d.rest, d.corrupt = nil, true
+		d.rest = nil
+		d.corrupt = true
 		return 0
 	}
 	d.rest = d.rest[size:]
@@ -182,7 +184,8 @@ func (d *decoder) number() int64 {
 func (d *decoder) text() string {
 	size := d.number()
 	if size < 0 || size > int64(len(d.rest)) {
-		d.rest, d.corrupt = nil, true
+		d.rest = nil
+		d.corrupt = true
 		return ""
 	}
 	s := string(d.rest[:size])

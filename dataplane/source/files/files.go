@@ -82,7 +82,7 @@ func openStore(ctx context.Context, location string) (store, error) {
 		return openBucket(ctx, location)
 	}
 	u, err := url.Parse(location)
-	if err != nil || u.Host != "" && u.Host != "localhost" {
+	if err != nil || (u.Host != "" && u.Host != "localhost") {
 		return nil, &dataplane.InputError{File: location, Text: "a file URL must have three slashes before its path"}
 	}
 	return openFolder(u.Path)
@@ -173,7 +173,7 @@ func (l *Source) leaveOutOthers(ctx context.Context, v *inventory, s *listing.Se
 		_, old := known.get(name)
 		return !old && !isParquetOrCSV(name)
 	})
-	if err != nil || len(others) == len(s.Data) && len(known) == 0 { // if no file is a log, skip none, so that Read reports the missing columns
+	if err != nil || (len(others) == len(s.Data) && len(known) == 0) { // if no file is a log, skip none, so that Read reports the missing columns
 		return err
 	}
 	s.Skipped = append(s.Skipped, others...)

@@ -103,7 +103,8 @@ func (f folders) set(full, digest string) {
 
 func (f folders) get(full string) (digest string, ok bool) {
 	folder, name := path.Split(full)
-	if digest, ok = f[folder][name]; !ok && len(f[hashedPrefix]) > 0 {
+	digest, ok = f[folder][name]
+	if !ok && len(f[hashedPrefix]) > 0 {
 		digest, ok = f[hashedPrefix][strings.TrimPrefix(hashName(full), hashedPrefix)]
 	}
 	return digest, ok

@@ -44,7 +44,8 @@ func (p *lakePlan) redact(r *mask.Redactor) (changed bool) {
 		if isHashed(name) || r.Name(name) == name {
 			return name
 		}
-		changed, p.Hashed = true, true
+		changed = true
+		p.Hashed = true
 		return hashName(name)
 	}
 	for k := range p.New {
@@ -58,7 +59,8 @@ func (p *lakePlan) redact(r *mask.Redactor) (changed bool) {
 	}
 	skipped := lake.RedactSkipped(r, p.Skipped)
 	changed = changed || !slices.Equal(skipped, p.Skipped)
-	p.Earlier, p.Skipped = earlier, skipped
+	p.Earlier = earlier
+	p.Skipped = skipped
 	return changed
 }
 

@@ -45,7 +45,8 @@ func (l *Source) selectFiles(ctx context.Context) (v *inventory, s listing.Selec
 		return nil, s, err
 	}
 	v = &inventory{objects: map[string]storedObject{}}
-	v.Root, v.Rules = l.store.String(), l.rules()
+	v.Root = l.store.String()
+	v.Rules = l.rules()
 	v.Open = func(name string) (io.ReadCloser, error) {
 		r, err := openStream(ctx, v.objects[name].in, v.objects[name].object)
 		if isStale(err) {

@@ -102,7 +102,8 @@ func avroValues(names [schema.NumFields]string, written *avro.Schema, raw []byte
 		if depth == 0 && !schema.IsOptional(schema.Field(f)) {
 			return jsonrow.MissingFault(name, record)
 		}
-		if v[f], ok = avroField(schema.Field(f), value); !ok {
+		v[f], ok = avroField(schema.Field(f), value)
+		if !ok {
 			return jsonrow.CompositeFault(schema.Field(f), name)
 		}
 	}
@@ -121,7 +122,8 @@ func findField(record map[string]any, name string) (found any, depth int) {
 		}
 		inner, _ := record[name[:at]].(map[string]any)
 		if value, below := findField(inner, name[at+1:]); below > 0 && (depth == 0 || below+1 < depth) {
-			found, depth = value, below+1
+			found = value
+			depth = below + 1
 		}
 	}
 	return found, depth
@@ -141,7 +143,8 @@ func avroField(f schema.Field, decoded any) (text string, ok bool) {
 		if _, isBool := element.(bool); isBool {
 			return "", false
 		}
-		if text, ok = avroText(element); !ok {
+		text, ok = avroText(element)
+		if !ok {
 			return "", false
 		}
 		all = append(all, text)

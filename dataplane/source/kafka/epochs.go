@@ -33,7 +33,7 @@ func (k *Source) supportsEpochs(ctx context.Context) (bool, error) {
 	const current = 2 // the first version whose requests include the current leader epoch
 	compares := false
 	for _, a := range answer.ApiKeys {
-		compares = compares || a.ApiKey == int16(kmsg.OffsetForLeaderEpoch) && a.MaxVersion >= current
+		compares = compares || (a.ApiKey == int16(kmsg.OffsetForLeaderEpoch) && a.MaxVersion >= current)
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -59,13 +59,16 @@ func (k *Source) checkLogs(ctx context.Context, spans []span) error {
 // an error if so. It skips spans without an epoch. current is the leader epoch that the broker must have, or −1 to
 // accept any epoch.
 func checkNotCut(ctx context.Context, from kmsg.Requestor, current int32, spans ...span) error {
-	request, unanswered := kmsg.NewPtrOffsetForLeaderEpochRequest(), map[string]span{}
+	request := kmsg.NewPtrOffsetForLeaderEpochRequest()
+	unanswered := map[string]span{}
 	for _, s := range spans {
 		if s.Epoch == nil || s.End == 0 {
 			continue
 		}
 		part := kmsg.NewOffsetForLeaderEpochRequestTopicPartition()
-		part.Partition, part.CurrentLeaderEpoch, part.LeaderEpoch = s.Partition, current, *s.Epoch
+		part.Partition = s.Partition
+		part.CurrentLeaderEpoch = current
+		part.LeaderEpoch = *s.Epoch
 		if n := len(request.Topics); n == 0 || request.Topics[n-1].Topic != s.topic {
 			topic := kmsg.NewOffsetForLeaderEpochRequestTopic()
 			topic.Topic = s.topic

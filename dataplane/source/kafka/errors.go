@@ -88,7 +88,7 @@ func (k *Source) loginRefusal() error {
 
 // missingTLS returns a hint to append to login errors if the mechanism usually requires TLS and TLS is disabled.
 func (k *Source) missingTLS() string {
-	if m := k.login.Mechanism; k.overTLS || m != settings.SASLOAuth && m != settings.SASLAWS {
+	if m := k.login.Mechanism; k.overTLS || (m != settings.SASLOAuth && m != settings.SASLAWS) {
 		return ""
 	}
 	return "; brokers usually accept " + k.login.Mechanism + " over TLS only: see source.kafka.tls.enabled"

@@ -66,7 +66,8 @@ func (f *fetcher) fetch(ctx context.Context) ([]*kgo.Record, error) {
 	}, part, f.k.unpack, nil)
 	switch {
 	case next > f.next:
-		f.next, f.failingSince = next, time.Time{}
+		f.next = next
+		f.failingSince = time.Time{}
 	case got.Err != nil:
 		return nil, f.retry(ctx, fmt.Errorf("kafka: the broker sent corrupt data: %w", got.Err))
 	case stableOffset(part) < f.End:
@@ -109,13 +110,18 @@ func (f *fetcher) request(ctx context.Context) (*kmsg.FetchResponseTopicPartitio
 		return nil, err
 	}
 	part := kmsg.NewFetchRequestTopicPartition()
-	part.Partition, part.FetchOffset, part.PartitionMaxBytes = f.Partition, f.next, fetchBytes
+	part.Partition = f.Partition
+	part.FetchOffset = f.next
+	part.PartitionMaxBytes = fetchBytes
 	part.CurrentLeaderEpoch = leader.epoch // a leader with a different epoch rejects the request
 	topic := kmsg.NewFetchRequestTopic()
-	topic.Topic, topic.TopicID = f.topic, id
+	topic.Topic = f.topic
+	topic.TopicID = id
 	topic.Partitions = append(topic.Partitions, part)
 	request := kmsg.NewPtrFetchRequest()
-	request.MinBytes, request.MaxBytes, request.MaxWaitMillis = 1, fetchBytes, fetchWait
+	request.MinBytes = 1
+	request.MaxBytes = fetchBytes
+	request.MaxWaitMillis = fetchWait
 	request.IsolationLevel = committed
 	if f.lookAhead {
 		request.IsolationLevel = uncommitted
@@ -142,7 +148,8 @@ func (f *fetcher) checkLog(ctx context.Context, broker *kgo.Broker, epoch int32)
 	}
 	want := f.span
 	if want.Epoch == nil {
-		want.Epoch, want.End = f.lastEpoch, f.next
+		want.Epoch = f.lastEpoch
+		want.End = f.next
 	}
 	if err := checkNotCut(ctx, broker, epoch, want); err != nil {
 		return err

@@ -59,12 +59,14 @@ func parseKafkaPlan(raw json.RawMessage) (p kafkaPlan, err error) {
 		return p, &dataplane.InputError{File: "kafka", Text: fmt.Sprintf("the plan is corrupt: %v", err)}
 	}
 	for _, t := range p.Topics {
-		if id, err := hex.DecodeString(t.ID); err != nil || len(id) != 0 && len(id) != len(topicMeta{}.id) {
+		if id, err := hex.DecodeString(t.ID); err != nil || (len(id) != 0 && len(id) != len(topicMeta{}.id)) {
 			return p, &dataplane.InputError{File: "kafka", Text: fmt.Sprintf("the plan is corrupt: topic id %q", t.ID)}
 		}
 		for k := range t.Partitions {
 			s := &t.Partitions[k]
-			if s.topic, s.id = t.Topic, t.ID; s.Start < 0 || s.End < s.Start {
+			s.topic = t.Topic
+			s.id = t.ID
+			if s.Start < 0 || s.End < s.Start {
 				return p, s.fault("the plan is corrupt: offsets %d to %d", s.Start, s.End)
 			}
 		}
@@ -233,7 +235,8 @@ func (k *Source) requestOffsets(ctx context.Context, topics []string) ([]kafkaTo
 			if err != nil {
 				return nil, err
 			}
-			if s.Start, s.End = first.Offset, last.Offset; compares && last.LeaderEpoch >= 0 {
+			s.Start, s.End = first.Offset, last.Offset
+			if compares && last.LeaderEpoch >= 0 {
 				s.Epoch = &last.LeaderEpoch
 			}
 			t.Partitions = append(t.Partitions, s)

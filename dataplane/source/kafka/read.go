@@ -161,7 +161,8 @@ func (k *Source) readSpan(ctx context.Context, s span, values *valueReader, out 
 		}
 		rows := make([]kafkaRow, len(records))
 		for j, record := range records {
-			rows[j].offset, rows[j].tombstone = record.Offset, record.Value == nil
+			rows[j].offset = record.Offset
+			rows[j].tombstone = record.Value == nil
 			if rows[j].tombstone {
 				continue
 			}

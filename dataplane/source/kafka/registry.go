@@ -149,7 +149,8 @@ func faultySchema(format string, args ...any) valueSchema {
 // schema that cannot be parsed is skipped, which makes the referencing schema fail later.
 func (r *schemaRegistry) parseReferences(ctx context.Context, cache *avro.SchemaCache, s sr.Schema, done map[sr.SchemaReference]bool) error {
 	for _, ref := range s.References {
-		if ref.Name = ""; done[ref] {
+		ref.Name = ""
+		if done[ref] {
 			continue
 		}
 		done[ref] = true

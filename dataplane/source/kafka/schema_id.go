@@ -99,7 +99,8 @@ func (v *valueReader) explainHeaders(record *kgo.Record) string {
 func lastHeader(record *kgo.Record, name string) (raw []byte, found bool) {
 	for _, h := range record.Headers {
 		if h.Key == name {
-			raw, found = h.Value, true
+			raw = h.Value
+			found = true
 		}
 	}
 	return raw, found

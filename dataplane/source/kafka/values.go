@@ -43,7 +43,8 @@ func (k *Source) valueReaders(names [schema.NumFields]string, spans []span, r *t
 		v.inValue = v.names
 		for f, name := range v.names {
 			if settings.IsRecordPart(name) {
-				v.inValue[f], v.parts = "", append(v.parts, schema.Field(f))
+				v.inValue[f] = ""
+				v.parts = append(v.parts, schema.Field(f))
 			}
 		}
 		all[s.topic] = v
@@ -77,7 +78,8 @@ func (v *valueReader) read(ctx context.Context, record *kgo.Record, out *schema.
 	}
 	for _, f := range v.parts {
 		var fault *schema.Fault
-		if out[f], fault = recordPart(record, v.names[f], schema.IsOptional(f)); fault != nil {
+		out[f], fault = recordPart(record, v.names[f], schema.IsOptional(f))
+		if fault != nil {
 			return fault, nil
 		}
 	}
@@ -139,7 +141,8 @@ func recordPart(record *kgo.Record, name string, optional bool) (string, *schema
 		raw = record.Key
 	default:
 		var found bool
-		if raw, found = lastHeader(record, strings.TrimPrefix(name, settings.RecordHeader)); !found && !optional {
+		raw, found = lastHeader(record, strings.TrimPrefix(name, settings.RecordHeader))
+		if !found && !optional {
 			return "", &schema.Fault{Column: name, Text: "the record has no such header"}
 		}
 	}

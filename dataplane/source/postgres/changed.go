@@ -46,7 +46,8 @@ func (p *Source) describeChanges(ctx context.Context, plan *pgPlan) error {
 	var missing int64
 	var text []string
 	for k, r := range short {
-		if missing += r.rows - r.left; k >= pgNamedRanges {
+		missing += r.rows - r.left
+		if k >= pgNamedRanges {
 			continue
 		}
 		one, err := s.describe(ctx, t, plan, r)
@@ -81,7 +82,8 @@ FROM %s WHERE %s GROUP BY 1`, t.key, t.id.KeyType, plan.rowsSQL(s.snap.xidSQL())
 			n[k], _ = strconv.ParseInt(string(row[k]), 10, 64) // the server returns a number
 		}
 		if k := n[0] - 1; k >= 0 && k < int64(len(found)) {
-			found[k].left, found[k].others = n[1], n[2]
+			found[k].left = n[1]
+			found[k].others = n[2]
 		}
 		return nil
 	})
@@ -97,13 +99,17 @@ FROM %s WHERE %s GROUP BY 1`, t.key, t.id.KeyType, plan.rowsSQL(s.snap.xidSQL())
 // describe returns a message about an incomplete range. It lists the first few keys of rows that were updated or added
 // there since the plan was made.
 func (s *pgSession) describe(ctx context.Context, t *pgTarget, plan *pgPlan, r pgIncomplete) (string, error) {
-	key, less, last := plan.Key, "<=", plan.Last
+	key := plan.Key
+	less := "<="
+	last := plan.Last
 	if r.at+1 < len(plan.Ranges) {
-		less, last = "<", plan.Ranges[r.at+1].First
+		less = "<"
+		last = plan.Ranges[r.at+1].First
 	}
 	first := plan.Ranges[r.at].First
 	text := fmt.Sprintf("%d of %d with %s from %s", r.rows-r.left, r.rows, key, schema.ClipValue(first))
-	if text += " to "; less == "<" {
+	text += " to "
+	if less == "<" {
 		text += "before "
 	}
 	text += schema.ClipValue(last)

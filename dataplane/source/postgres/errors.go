@@ -32,7 +32,8 @@ func (p *Source) connectError(ctx context.Context, err error) error {
 
 // loginError returns the error for a login that the server has refused.
 func (p *Source) loginError(e *pgconn.PgError) error {
-	text, class := pgOutages()[e.Code], pgClass(e)
+	text := pgOutages()[e.Code]
+	class := pgClass(e)
 	if text != "" {
 		return fmt.Errorf("%s: %s (SQLSTATE %s)", p.urlName(), text, e.Code)
 	}
@@ -98,7 +99,8 @@ func (p *Source) queryError(ctx context.Context, err error) error {
 // statementFault converts a server error. The result is an *InputError if the statement itself is wrong, so that a
 // retry would fail too.
 func (p *Source) statementFault(e *pgconn.PgError) error {
-	text, class := "", pgClass(e)
+	text := ""
+	class := pgClass(e)
 	switch {
 	case e.Code == "42501":
 		return deniedError{&dataplane.InputError{File: p.name(), Text: "the user may not read it (SQLSTATE 42501)"}}

@@ -153,7 +153,8 @@ func (p *Source) readAll(ctx context.Context, raw json.RawMessage, r *table.Read
 	if err != nil {
 		return err
 	}
-	cols.names, cols.formats = append(cols.names, hash), append(cols.formats, pgBinary)
+	cols.names = append(cols.names, hash)
+	cols.formats = append(cols.formats, pgBinary)
 	sql := fmt.Sprintf("SELECT %s FROM %s ORDER BY 1, %d", strings.Join(cols.names, ", "), t.from, len(cols.names))
 	found := pgFullPlan{Version: pgFullVersion, Source: t.id.Source}
 	err = s.stream(ctx, t, sql, nil, cols, r, func(row [][]byte) error {

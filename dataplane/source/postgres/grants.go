@@ -25,12 +25,15 @@ func (p *Source) describeDenied(ctx context.Context, err error, columns ...strin
 		return err
 	}
 	table, missing := p.deniedColumns(ctx, columns)
-	names, grant := strings.Join(missing, ", "), ""
+	names := strings.Join(missing, ", ")
+	grant := ""
 	switch {
 	case len(missing) == 0:
-		names, grant = "it", "USAGE on its schema, and SELECT on every table that it reads"
+		names = "it"
+		grant = "USAGE on its schema, and SELECT on every table that it reads"
 	case len(missing) == len(columns):
-		names, grant = "it", "SELECT ON "+table
+		names = "it"
+		grant = "SELECT ON " + table
 	default:
 		grant = fmt.Sprintf("SELECT (%s) ON %s", names, table)
 	}
@@ -57,7 +60,8 @@ FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid
 WHERE c.oid = to_regclass($1) AND a.attname = ANY ($2::text[]) AND NOT has_column_privilege(c.oid, a.attnum, 'SELECT')
 ORDER BY a.attnum < 0, a.attnum`
 	err = s.forEachRow(ctx, sql, []string{p.spec.Table, pgArray(columns)}, func(row [][]byte) error {
-		table, missing = string(row[0]), append(missing, string(row[1]))
+		table = string(row[0])
+		missing = append(missing, string(row[1]))
 		return nil
 	})
 	if err != nil {

@@ -101,8 +101,10 @@ func (t *pgTarget) selectColumns(m *table.Mapper, key string) (*pgColumns, error
 			return nil, err
 		}
 		format, read := pgFieldReader(schema.Field(f), t.columns[k].DataTypeOID, m.Rules.Before(schema.TimeRules))
-		c.at[f], c.read[f] = len(c.names), read
-		c.names, c.formats = append(c.names, "q."+pgQuote(name)), append(c.formats, format)
+		c.at[f] = len(c.names)
+		c.read[f] = read
+		c.names = append(c.names, "q."+pgQuote(name))
+		c.formats = append(c.formats, format)
 	}
 	return c, nil
 }
@@ -155,9 +157,11 @@ func (c *pgColumns) values(row [][]byte, buf []byte, v *schema.Values) ([]byte, 
 		}
 		end[f] = len(buf)
 	}
-	text, start := string(buf), 0
+	text := string(buf)
+	start := 0
 	for f, e := range end {
-		v[f], start = text[start:e], e
+		v[f] = text[start:e]
+		start = e
 	}
 	return buf, nil
 }
@@ -185,7 +189,8 @@ func (c *pgRowCheck) accept(key []byte) bool {
 		c.begin += r.Rows
 		c.next++
 	}
-	if c.rows++; c.rows == c.plan.New {
+	c.rows++
+	if c.rows == c.plan.New {
 		c.last = append(c.last, key...)
 	}
 	return c.rows <= c.plan.New

@@ -58,7 +58,8 @@ func (s *pgSession) summary(ctx context.Context, t *pgTarget, before *pgPlan) (*
 	}
 	sum := &pgSummary{rows: n[0], oldRows: n[1], sum: row[4], oldSum: row[5], first: row[7], last: row[8], hasRange: pgHasMin(t.keyOID)}
 	if t.contentSQL(s.p.Watched) != "" {
-		sum.content, sum.oldContent = row[9], row[10]
+		sum.content = row[9]
+		sum.oldContent = row[10]
 	}
 	if n[2] > 0 {
 		return nil, &dataplane.InputError{File: t.name, Column: s.p.spec.Key, Text: fmt.Sprintf("the key is NULL in %d rows", n[2])}
@@ -86,9 +87,11 @@ func (s *pgSession) summarySQL(t *pgTarget, before *pgPlan) string {
 	if pgHasMin(t.keyOID) {
 		bounds = "min(k) FILTER (WHERE NOT old), max(k) FILTER (WHERE NOT old)"
 	}
-	content, contentSums := t.contentSQL(s.p.Watched), ""
+	content := t.contentSQL(s.p.Watched)
+	contentSums := ""
 	if content != "" {
-		content, contentSums = ", "+content+" AS c", ", sum(c), sum(c) FILTER (WHERE old)"
+		content = ", " + content + " AS c"
+		contentSums = ", sum(c), sum(c) FILTER (WHERE old)"
 	}
 	return fmt.Sprintf(`SELECT count(*), count(*) FILTER (WHERE old), count(*) FILTER (WHERE k IS NULL), count(*) FILTER (WHERE id IS NULL),
 coalesce(sum(h), 0), coalesce(sum(h) FILTER (WHERE old), 0), array_agg(DISTINCT id) FILTER (WHERE id >= %d), %s%s
@@ -106,7 +109,7 @@ func (p *pgPlan) taken() *xidSet {
 
 // checkUnchanged returns an error if the rows that were extracted before have changed since.
 func (s *pgSession) checkUnchanged(t *pgTarget, sum *pgSummary, before *pgPlan) error {
-	if before == nil || sum.oldRows == before.Rows && sum.oldSum == before.Sum {
+	if before == nil || (sum.oldRows == before.Rows && sum.oldSum == before.Sum) {
 		return nil
 	}
 	text := fmt.Sprintf("of %d previously extracted rows, only %d are unchanged; the others were changed or deleted", before.Rows, sum.oldRows)
@@ -137,7 +140,8 @@ func (s *pgSession) ranges(ctx context.Context, t *pgTarget, sum *pgSummary, pla
 			"the open transaction (see xact_start in pg_stat_activity)", t.name, pgMaxSpans)
 	}
 	long := max(int64(s.p.spec.Batch), (plan.New+pgMaxRanges-1)/pgMaxRanges)
-	where, params := "NOT "+plan.Before.containsSQL(s.snap.xidSQL()), []string(nil)
+	where := "NOT " + plan.Before.containsSQL(s.snap.xidSQL())
+	params := []string(nil)
 	if sum.hasRange {
 		where += fmt.Sprintf(" AND %s >= $1::%s AND %[1]s <= $2::%[2]s", t.key, t.id.KeyType)
 		params = []string{sum.first, sum.last}
@@ -157,7 +161,8 @@ SELECT k, row_number() OVER w AS n, k = lag(k) OVER w AS twice FROM (SELECT %s A
 		if (n-1)%long == 0 {
 			plan.Ranges = append(plan.Ranges, pgRange{First: string(row[1]), Rows: min(long, plan.New-n+1)})
 		}
-		seen, plan.Last = n, string(row[1])
+		seen = n
+		plan.Last = string(row[1])
 		return nil
 	})
 	if err == nil && seen != plan.New {

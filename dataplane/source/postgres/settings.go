@@ -88,11 +88,13 @@ func parsePgOptions(text string) (all []pgSetting, ok bool) {
 // splitPgOptions splits text at whitespace. A backslash escapes the next character.
 func splitPgOptions(text string) (words []string) {
 	var word strings.Builder
-	inWord, escaped := false, false
+	inWord := false
+	escaped := false
 	for _, c := range text {
 		switch {
 		case !escaped && c == '\\':
-			escaped, inWord = true, true
+			escaped = true
+			inWord = true
 			continue
 		case !escaped && strings.ContainsRune(" \t\n\r\v\f", c):
 			if inWord {
@@ -103,7 +105,8 @@ func splitPgOptions(text string) (words []string) {
 			continue
 		}
 		word.WriteRune(c)
-		inWord, escaped = true, false
+		inWord = true
+		escaped = false
 	}
 	if inWord {
 		words = append(words, word.String())

@@ -78,9 +78,13 @@ UNION ALL SELECT 0, 0, '', '' ORDER BY 1 DESC LIMIT 1`
 	}
 	oid, _ := strconv.ParseUint(row[0], 10, 32)  // the server returns a number
 	file, _ := strconv.ParseUint(row[1], 10, 32) // the value is empty for a partitioned table, which gives 0
-	t.id.Source, t.id.OID, t.id.File = row[2], uint32(oid), uint32(file)
-	t.name, t.from = row[2], row[2]+" AS q"
-	switch kind = row[3]; {
+	t.id.Source = row[2]
+	t.id.OID = uint32(oid)
+	t.id.File = uint32(file)
+	t.name = row[2]
+	t.from = row[2] + " AS q"
+	kind = row[3]
+	switch {
 	case slices.Contains([]string{"r", "p", "m", "v"}, kind), kind == "f" && s.p.ReadsAll():
 		return kind, nil
 	case kind == "f":
@@ -131,7 +135,8 @@ func (s *pgSession) findKey(ctx context.Context, t *pgTarget) error {
 	if err != nil {
 		return err
 	}
-	t.id.Key, t.id.KeyType = s.p.spec.Key, row[0]
+	t.id.Key = s.p.spec.Key
+	t.id.KeyType = row[0]
 	return nil
 }
 

@@ -15,7 +15,8 @@ import (
 func StartGoogle(t *testing.T) {
 	t.Helper()
 	installed := installProgram(t, "python")
-	at, log := porttest.Address(t), filepath.Join(t.TempDir(), "log")
+	at := porttest.Address(t)
+	log := filepath.Join(t.TempDir(), "log")
 	host, port, _ := strings.Cut(at, ":")
 	program := filepath.Join(filepath.Dir(installed), "gcp-storage-emulator")
 	Start(t, log, program, "start", "--host", host, "--port", port, "--in-memory", "--default-bucket", "lake")

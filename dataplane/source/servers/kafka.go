@@ -57,7 +57,8 @@ func StartKafka(t testing.TB) *Kafka {
 	}
 	server := exec.Command("sh", "-c", `"$@" & cat; kill -KILL $!; wait`, "sh", //nolint:noctx // it exits when its input closes
 		"java", "-Xms256m", "-Xmx512m", "-XX:+UseSerialGC", compilers, "-cp", jars, "kafka.Kafka", config)
-	server.Stdout, server.Stderr = log, log
+	server.Stdout = log
+	server.Stderr = log
 	in, err := server.StdinPipe()
 	if err != nil {
 		t.Fatal(err)

@@ -18,7 +18,8 @@ import (
 func (s *Postgres) Pooler(t *testing.T, database string) string {
 	t.Helper()
 	port := FreePort(t)
-	users, config := filepath.Join(s.dir, "users"), filepath.Join(s.dir, "pgbouncer.ini")
+	users := filepath.Join(s.dir, "users")
+	config := filepath.Join(s.dir, "pgbouncer.ini")
 	for path, text := range map[string]string{
 		users: fmt.Sprintf("%q %q\n", PostgresUser, PostgresPassword),
 		config: fmt.Sprintf("[databases]\n* = host=127.0.0.1 port=%d\n[pgbouncer]\npool_mode = transaction\nlisten_addr = 127.0.0.1\nlisten_port = %d\n"+

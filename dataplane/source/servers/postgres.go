@@ -110,7 +110,8 @@ func (s *Postgres) Start(options ...string) {
 		args = append(args, "-c", o)
 	}
 	s.cmd = s.command("postgres", args...)
-	s.cmd.Stdout, s.cmd.Stderr = &s.out, &s.out
+	s.cmd.Stdout = &s.out
+	s.cmd.Stderr = &s.out
 	if err := s.cmd.Start(); err != nil {
 		s.t.Fatal(err)
 	}

@@ -57,7 +57,8 @@ func StartS3(t testing.TB) *S3 {
 			s.Setenv(name, value)
 		}
 	}
-	at, log := porttest.Address(t), filepath.Join(dir, "log")
+	at := porttest.Address(t)
+	log := filepath.Join(dir, "log")
 	s := &S3{endpoint: "http://" + at, Dir: filepath.Join(dir, "data")}
 	s.process = Start(t, log, installed, "--port", at, "--access", s3User, "--secret", S3Secret, "--quiet",
 		"posix", "--sidecar", filepath.Join(dir, "meta"), filepath.Join(dir, "data"))

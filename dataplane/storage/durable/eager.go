@@ -18,7 +18,8 @@ func NewEagerWriter(f *os.File) *EagerWriter { return &EagerWriter{file: f} }
 // Write implements io.Writer.
 func (w *EagerWriter) Write(p []byte) (int, error) {
 	n, err := w.file.Write(p)
-	if w.written += int64(n); w.written-w.started >= eagerBytes {
+	w.written += int64(n)
+	if w.written-w.started >= eagerBytes {
 		startWriteback(w.file, w.started, eagerBytes)
 		w.started += eagerBytes
 	}

@@ -96,7 +96,7 @@ func (m *azureMetadata) UnmarshalXML(d *xml.Decoder, start xml.StartElement) err
 		return err
 	}
 	for _, one := range all.Any {
-		m.isFolder = m.isFolder || strings.EqualFold(one.XMLName.Local, "hdi_isfolder") && strings.EqualFold(one.Text, "true")
+		m.isFolder = m.isFolder || (strings.EqualFold(one.XMLName.Local, "hdi_isfolder") && strings.EqualFold(one.Text, "true"))
 	}
 	return nil
 }

@@ -111,7 +111,8 @@ func (l *azureLogin) override(query url.Values) error {
 
 // server returns the address of the storage account.
 func (l *azureLogin) server() string {
-	protocol, domain := cmp.Or(l.protocol, l.connection["DefaultEndpointsProtocol"], "https"), cmp.Or(l.domain, "blob.core.windows.net")
+	protocol := cmp.Or(l.protocol, l.connection["DefaultEndpointsProtocol"], "https")
+	domain := cmp.Or(l.domain, "blob.core.windows.net")
 	switch {
 	case strings.HasPrefix(domain, "127.0.0.1"), strings.HasPrefix(domain, "localhost"), l.local:
 		return protocol + "://" + domain + "/" + l.account
@@ -139,7 +140,8 @@ func openAzure(u *url.URL) (service, error) {
 		b.token = l.token
 	case len(l.connection) > 0:
 		server = cmp.Or(l.connection["BlobEndpoint"], cmp.Or(l.connection["DefaultEndpointsProtocol"], "https")+"://"+l.account+".blob."+cmp.Or(l.connection["EndpointSuffix"], "core.windows.net"))
-		l.key, b.token = l.connection["AccountKey"], strings.TrimPrefix(l.connection["SharedAccessSignature"], "?")
+		l.key = l.connection["AccountKey"]
+		b.token = strings.TrimPrefix(l.connection["SharedAccessSignature"], "?")
 		if l.key == "" && b.token == "" {
 			return nil, &Error{Kind: Refused, Text: "AZURE_STORAGE_CONNECTION_STRING has neither AccountKey nor SharedAccessSignature"}
 		}
@@ -151,7 +153,7 @@ func openAzure(u *url.URL) (service, error) {
 		b.sign = (&azureIdentity{source: identity}).sign
 	}
 	at, err := url.Parse(strings.TrimSuffix(server, "/"))
-	if err != nil || at.Host == "" || at.Scheme != "https" && at.Scheme != "http" {
+	if err != nil || at.Host == "" || (at.Scheme != "https" && at.Scheme != "http") {
 		return nil, &Error{Kind: Refused, Text: "the address of the storage account is not valid: protocol must be http or https, and domain must be " +
 			"a host such as blob.core.windows.net"}
 	}

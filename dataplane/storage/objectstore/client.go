@@ -112,7 +112,8 @@ func (c *client) roundTrip(ctx context.Context, q request, dog *watchdog) (*http
 	}
 	if len(q.body) > 0 {
 		newBody := func() io.ReadCloser { return io.NopCloser(watchedUpload{bytes.NewReader(q.body), dog}) }
-		r.Body, r.ContentLength = newBody(), int64(len(q.body))
+		r.Body = newBody()
+		r.ContentLength = int64(len(q.body))
 		r.GetBody = func() (io.ReadCloser, error) { return newBody(), nil }
 	}
 	if q.header != nil {

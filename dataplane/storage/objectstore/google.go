@@ -160,7 +160,8 @@ func (u *googleUpload) put(ctx context.Context, part []byte, last bool) error {
 		}
 		stored := int64(-1) // offset of the last stored byte; stays -1 without a Range header
 		_, _ = fmt.Sscanf(answer.Header.Get("Range"), "bytes=0-%d", &stored)
-		switch stored++; {
+		stored++
+		switch {
 		case stored == end && !last:
 			u.sent = end
 			return nil

@@ -26,9 +26,12 @@ func noLoginNow(why string) *Error {
 // awsLoginError returns the error for AWS credentials that were not found or not issued.
 func awsLoginError(err error) *Error {
 	var answered interface{ HTTPStatusCode() int }
-	code, text, status := "", "", 0
+	code := ""
+	text := ""
+	status := 0
 	if refused, ok := errors.AsType[smithy.APIError](err); ok {
-		code, text = refused.ErrorCode(), strings.Trim(refused.ErrorCode()+": "+refused.ErrorMessage(), ": ")
+		code = refused.ErrorCode()
+		text = strings.Trim(refused.ErrorCode()+": "+refused.ErrorMessage(), ": ")
 	}
 	if errors.As(err, &answered) {
 		status = answered.HTTPStatusCode()

@@ -56,7 +56,8 @@ func (r *reader) open() error {
 		_ = answer.Body.Close() // read only
 		return err
 	}
-	r.body, r.version = answer.Body, cmp.Or(version, r.version)
+	r.body = answer.Body
+	r.version = cmp.Or(version, r.version)
 	if r.end < 0 && answer.ContentLength >= 0 {
 		r.end = r.at + answer.ContentLength
 	}

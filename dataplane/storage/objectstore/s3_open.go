@@ -129,7 +129,7 @@ func openS3(ctx context.Context, u *url.URL) (service, error) {
 	if o.key != "" {
 		b.encrypt.Set("X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id", o.key)
 	}
-	b.checksums = o.requestChecksums == "when_supported" || o.requestChecksums == "" && config.RequestChecksumCalculation != aws.RequestChecksumCalculationWhenRequired
+	b.checksums = o.requestChecksums == "when_supported" || (o.requestChecksums == "" && config.RequestChecksumCalculation != aws.RequestChecksumCalculationWhenRequired)
 	b.validate = o.responseChecksums == "when_supported"
 	return b, nil
 }
@@ -153,7 +153,8 @@ func (o *s3Options) address(ctx context.Context, name string, config aws.Config)
 		return "", "", errRegion
 	}
 	service = "s3"
-	server, pathStyle := o.endpoint, o.pathStyle
+	server := o.endpoint
+	pathStyle := o.pathStyle
 	if server == "" {
 		server = configuredEndpoint(ctx, config)
 	}
@@ -167,7 +168,7 @@ func (o *s3Options) address(ctx context.Context, name string, config aws.Config)
 		server = "https://" + server
 	}
 	at, err := url.Parse(strings.TrimSuffix(server, "/"))
-	if err != nil || at.Host == "" || at.Scheme != "https" && at.Scheme != "http" {
+	if err != nil || at.Host == "" || (at.Scheme != "https" && at.Scheme != "http") {
 		return "", "", errors.New("the endpoint is not an address such as https://HOST:PORT")
 	}
 	if o.http {
@@ -195,10 +196,12 @@ func (o *s3Options) amazonHost(ctx context.Context, name string, config aws.Conf
 		return "", "", errRegion
 	}
 	dualStack, fips := endpointSettings(ctx, config)
-	host, service = "s3", "s3"
+	host = "s3"
+	service = "s3"
 	directory := directoryBucket.FindStringSubmatch(name)
 	if directory != nil {
-		host, service = "s3express", "s3express"
+		host = "s3express"
+		service = "s3express"
 	} else if o.accelerate {
 		host = "s3-accelerate"
 	}

@@ -73,7 +73,8 @@ func resolve(ref, whose string, getenv func(string) string, trim func(string) st
 	case kind == "vault" && isVaultField(name):
 		text, err := readVault(name, whose, getenv)
 		if err == nil {
-			if text = trim(text); text != "" {
+			text = trim(text)
+			if text != "" {
 				return text, nil
 			}
 			err = errors.New("the field is empty")

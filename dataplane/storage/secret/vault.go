@@ -69,7 +69,7 @@ func openVault(whose string, getenv func(string) string) (*vault, error) {
 		return nil, fmt.Errorf("%s has no VAULT_ADDR: set it to the URL of the Vault server", whose)
 	}
 	u, err := url.Parse(address)
-	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+	if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") {
 		return nil, errors.New("VAULT_ADDR is not an http or https URL")
 	}
 	roots, err := readRoots(setting("CACERT"))
@@ -78,9 +78,11 @@ func openVault(whose string, getenv func(string) string) (*vault, error) {
 	}
 	// Vault agents renew the token file before the token expires, so the file is reread for each secret. Errors omit
 	// the file's name, in case the variable holds the token itself.
-	file, from := setting("TOKEN_FILE"), "the file of VAULT_TOKEN_FILE"
+	file := setting("TOKEN_FILE")
+	from := "the file of VAULT_TOKEN_FILE"
 	if file == "" {
-		file, from = path.Join(getenv("HOME"), ".vault-token"), "VAULT_TOKEN_FILE is not set, and ~/.vault-token"
+		file = path.Join(getenv("HOME"), ".vault-token")
+		from = "VAULT_TOKEN_FILE is not set, and ~/.vault-token"
 	}
 	token, err := readFile(file, strings.TrimSpace)
 	if err != nil {
@@ -115,7 +117,7 @@ func readRoots(file string) (*x509.CertPool, error) {
 // checkRedirect allows one redirect, from a standby server to the active server. It rejects a redirect from HTTPS to
 // HTTP, because the request carries the token.
 func checkRedirect(to *http.Request, via []*http.Request) error {
-	if len(via) > 1 || via[0].URL.Scheme == "https" && to.URL.Scheme != "https" {
+	if len(via) > 1 || (via[0].URL.Scheme == "https" && to.URL.Scheme != "https") {
 		return errors.New("the server redirects more than once, or from https to http")
 	}
 	return nil

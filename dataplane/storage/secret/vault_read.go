@@ -63,7 +63,8 @@ func (v *vault) get(ctx context.Context, name string, data any) error {
 // the URL.
 func (v *vault) getOnce(ctx context.Context, name string, data any) error {
 	u := *v.address
-	u.Path, u.RawPath = path.Join("/", u.Path, "v1", name), ""
+	u.Path = path.Join("/", u.Path, "v1", name)
+	u.RawPath = ""
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), http.NoBody)
 	if err != nil {
 		return errors.Unwrap(err)

@@ -119,7 +119,8 @@ func (t *Texts) addLong(text string, hash uint64) (number uint32, isNew bool) {
 		})
 	}
 	mask := t.slots.mask()
-	at, tag := uint32(hash>>32)&mask, uint32(hash)&^mask
+	at := uint32(hash>>32) & mask
+	tag := uint32(hash) &^ mask
 	for ; t.slots[at] != 0; at = (at + 1) & mask {
 		if slot := t.slots[at]; slot&^mask == tag && t.Text(slot&mask-1) == text {
 			return slot&mask - 1, false
@@ -161,7 +162,9 @@ func (t *Texts) Bytes() []byte { return t.data }
 func (t *Texts) Reset() {
 	clear(t.slots)
 	clear(t.short.slots)
-	t.data, t.starts, t.short = t.data[:0], t.starts[:0], shortTable{slots: t.short.slots}
+	t.data = t.data[:0]
+	t.starts = t.starts[:0]
+	t.short = shortTable{slots: t.short.slots}
 }
 
 // Ints assigns sequential numbers to integers. The zero value is an empty table.
@@ -180,8 +183,10 @@ func (t *Ints) Add(v int64) uint32 {
 	if t.slots.isFull(t.Len()) {
 		t.slots = t.slots.grown(t.Len(), func(number uint32) (uint64, bool) { return hashInt(t.Int(number)), true })
 	}
-	hash, mask := hashInt(v), t.slots.mask()
-	at, tag := uint32(hash>>32)&mask, uint32(hash)&^mask
+	hash := hashInt(v)
+	mask := t.slots.mask()
+	at := uint32(hash>>32) & mask
+	tag := uint32(hash) &^ mask
 	for ; t.slots[at] != 0; at = (at + 1) & mask {
 		if slot := t.slots[at]; slot&^mask == tag && t.Int(slot&mask-1) == v {
 			return slot&mask - 1

@@ -81,6 +81,7 @@ func (b *Backoff) Next() time.Duration {
 	if time.Since(b.last) > resetAfter {
 		b.delay = 0
 	}
-	b.last, b.delay = time.Now(), min(max(2*b.delay, minDelay), maxDelay)
+	b.last = time.Now()
+	b.delay = min(max(2*b.delay, minDelay), maxDelay)
 	return b.delay
 }

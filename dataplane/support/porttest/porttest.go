@@ -52,7 +52,8 @@ func address(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Ito
 // reserve claims an even port, and reports whether the claim succeeded and the port is free. A UDP socket on port+1
 // acts as a lock that other processes can see.
 func reserve(port int) bool {
-	ctx, config := context.Background(), net.ListenConfig{}
+	ctx := context.Background()
+	config := net.ListenConfig{}
 	claim, err := config.ListenPacket(ctx, "udp", address(port+1))
 	if err != nil {
 		return false

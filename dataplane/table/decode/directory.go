@@ -73,7 +73,10 @@ type member struct {
 func newDirectoryReader(ctx context.Context, of *File, names [schema.NumFields]string) *directoryReader {
 	r := &directoryReader{ctx: ctx, names: of.allNames(names), earlier: of.directory.Earlier}
 	for _, f := range of.directory.Files {
-		f.header, f.Keys, f.names, f.skipped = of.header, of.Keys, of.names, of.skipped
+		f.header = of.header
+		f.Keys = of.Keys
+		f.names = of.names
+		f.skipped = of.skipped
 		f.sequences = of.sequences
 		f.RawPoints = of.RawPoints
 		if f.Encoding == "" {

@@ -46,13 +46,16 @@ func (f *File) checkHeader(header []string, isText bool) error {
 		return nil
 	}
 	if m.isLog(header, f.ownNames(m.reader.names)) {
-		if m.accepted = true; isText {
+		m.accepted = true
+		if isText {
 			m.header = header
 		}
 		return nil
 	}
-	if m.cause = listing.NoColumns; isText && !f.Rules.Before(schema.ExportRules) && slices.ContainsFunc(header, isNumeric) && len(header) > 2 {
-		m.cause, m.firstRow = listing.NoHeader, header
+	m.cause = listing.NoColumns
+	if isText && !f.Rules.Before(schema.ExportRules) && slices.ContainsFunc(header, isNumeric) && len(header) > 2 {
+		m.cause = listing.NoHeader
+		m.firstRow = header
 	}
 	return errOther
 }
@@ -87,7 +90,7 @@ func (m *member) isLog(header []string, names [schema.NumFields]string) bool {
 	if isAboutAnswers {
 		m.matches = matches
 	}
-	return m.file.header == nil && matches == named || isAboutAnswers && matches > 1
+	return (m.file.header == nil && matches == named) || (isAboutAnswers && matches > 1)
 }
 
 var jsonKey = regexp.MustCompile(`("[^"\n]+")\s*:`)
@@ -104,7 +107,7 @@ func (f *File) checkJSON(text *bufio.Reader) error {
 		if err != nil && !errors.Is(err, io.EOF) {
 			return nil //nolint:nilerr // the error recurs when the file is read
 		}
-		if m.isJSONLog(sample) || err == nil && size == text.Size() {
+		if m.isJSONLog(sample) || (err == nil && size == text.Size()) {
 			m.accepted = true
 			return nil
 		}

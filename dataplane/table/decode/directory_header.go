@@ -61,12 +61,14 @@ func (r *directoryReader) link() error {
 		if err != nil {
 			return err
 		}
-		if m.before = before; header != nil {
+		m.before = before
+		if header != nil {
 			lender := &member{file: m.file, header: header}
 			for _, waiting := range r.byName[from:k] {
 				waiting.after = lender
 			}
-			before, from = lender, k
+			before = lender
+			from = k
 		}
 	}
 	return nil

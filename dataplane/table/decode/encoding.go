@@ -41,7 +41,8 @@ func (f *File) checkEncoding(cells []byte) error {
 	if g == nil || f.Rules.Before(schema.CheckedRules) {
 		return nil
 	}
-	if g.matters = g.matters || !csv.IsASCII(cells); g.matters && g.encoding() == csv.UnknownEncoding {
+	g.matters = g.matters || !csv.IsASCII(cells)
+	if g.matters && g.encoding() == csv.UnknownEncoding {
 		return f.textError(0, csv.ErrEncoding)
 	}
 	return nil

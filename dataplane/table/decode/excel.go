@@ -19,7 +19,8 @@ func (f *File) decodeExcel(s *sender, c *spooled) error {
 		return f.fault("%v", err)
 	}
 	defer book.Close() //nolint:errcheck // read only
-	found, left := 0, []string{}
+	found := 0
+	left := []string{}
 	for {
 		rows := &sheetRows{sheet: book, ignoreMerges: f.Rules.Before(schema.ExportRules)}
 		if err := rows.findHeader(f.headerScorer(s.names)); err != nil {
@@ -31,7 +32,8 @@ func (f *File) decodeExcel(s *sender, c *spooled) error {
 			}
 			f.noteSheet(c, book.Name())
 			sheet := *f
-			if found++; found > 1 {
+			found++
+			if found > 1 {
 				sheet.Name += "/" + book.Name()
 			}
 			if err := sheet.decodeTable(s, rows, func() string { return "Excel workbook" }); err != nil {
@@ -140,7 +142,8 @@ func (r *sheetRows) read() (row sheetRow, err error) {
 // findHeader reads the first rows, and drops those above the header.
 func (r *sheetRows) findHeader(score func(row []string) int) error {
 	const headerRows = 20
-	best, highest := 0, -1
+	best := 0
+	highest := -1
 	for k := range headerRows {
 		row, err := r.read()
 		if errors.Is(err, io.EOF) {
@@ -151,10 +154,13 @@ func (r *sheetRows) findHeader(score func(row []string) int) error {
 		}
 		r.ahead = append(r.ahead, sheetRow{slices.Clone(row.cells), row.merged})
 		if s := score(row.filled(0)); s > highest {
-			best, highest = k, s
+			best = k
+			highest = s
 		}
 	}
-	r.row, r.headerRow, r.ahead = int64(best), int64(best)+1, r.ahead[min(best, len(r.ahead)):]
+	r.row = int64(best)
+	r.headerRow = int64(best) + 1
+	r.ahead = r.ahead[min(best, len(r.ahead)):]
 	if len(r.ahead) > 0 {
 		r.ahead[0] = sheetRow{cells: r.ahead[0].filled(0)}
 	}
@@ -183,7 +189,8 @@ func (r *sheetRows) next() (_ [][]byte, err error) {
 	r.row++
 	var next sheetRow
 	if len(r.ahead) > 0 {
-		next, r.ahead = r.ahead[0], r.ahead[1:]
+		next = r.ahead[0]
+		r.ahead = r.ahead[1:]
 	} else if next, err = r.read(); err != nil {
 		return nil, err
 	}

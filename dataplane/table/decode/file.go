@@ -66,7 +66,8 @@ func LocalFile(path string) File {
 func Batches(ctx context.Context, all []File, names [schema.NumFields]string, sequences bool, take func(*Batch) error) (skipped []listing.Skip, err error) {
 	err = decodeAhead(ctx, names, take, func(s *sender) error {
 		for _, f := range all {
-			f.sequences, f.skipped = sequences, &skipped
+			f.sequences = sequences
+			f.skipped = &skipped
 			if err := f.decode(s); err != nil {
 				return err
 			}

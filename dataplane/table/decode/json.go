@@ -20,7 +20,7 @@ import (
 func startsJSON(text *bufio.Reader) bool {
 	head, _ := text.Peek(readAhead)
 	head = bytes.TrimSpace(head)
-	return bytes.HasPrefix(head, []byte("{")) || bytes.HasPrefix(head, []byte("[")) && bytes.HasPrefix(bytes.TrimSpace(head[1:]), []byte("{"))
+	return bytes.HasPrefix(head, []byte("{")) || (bytes.HasPrefix(head, []byte("[")) && bytes.HasPrefix(bytes.TrimSpace(head[1:]), []byte("{")))
 }
 
 // jsonForm is the format description that users see for a JSON file.
@@ -61,7 +61,8 @@ func (f *File) decodeObjects(s *sender, objects jsonObjects) (err error) {
 	columns.prepare(s.ctx)
 	number := int64(0)
 	for object, err := range objects {
-		if number++; err != nil {
+		number++
+		if err != nil {
 			if flushed := w.flush(); flushed != nil {
 				return flushed
 			}
@@ -113,7 +114,8 @@ func (c *jsonColumns) locate(field schema.Field, name string) ([]int, error) {
 	}
 	pass := slices.IndexFunc(c.passes, func(p jsonPass) bool { return p.names[field] == "" })
 	if pass < 0 {
-		pass, c.passes = len(c.passes), append(c.passes, jsonPass{})
+		pass = len(c.passes)
+		c.passes = append(c.passes, jsonPass{})
 	}
 	c.passes[pass].names[field] = name
 	c.passes[pass].lenient[field] = isAlternative
@@ -180,7 +182,7 @@ func (f *File) hasKey(ctx context.Context, name string) bool {
 		return nil
 	})
 	var fault *dataplane.InputError
-	return errors.Is(err, ErrEnough) || errors.As(err, &fault) && fault.Column != "" // a fault in the column means that the key exists but holds a list or object
+	return errors.Is(err, ErrEnough) || (errors.As(err, &fault) && fault.Column != "") // a fault in the column means that the key exists but holds a list or object
 }
 
 // keySample collects the keys of the first objects, because a single object may lack some keys.

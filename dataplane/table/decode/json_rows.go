@@ -114,7 +114,8 @@ func visitLines(in *bufio.Reader, visit func(line []byte) error) error {
 		if err != nil && !errors.Is(err, io.EOF) {
 			return err
 		}
-		if line = bytes.TrimSpace(line); len(line) > 0 {
+		line = bytes.TrimSpace(line)
+		if len(line) > 0 {
 			if err := visit(line); err != nil {
 				return err
 			}
@@ -144,8 +145,8 @@ func (f *File) findShape(s *sender, text *bufio.Reader) (*jsonShape, error) {
 		}
 	}
 	outer.keys = keys.all
-	whole := outer.kind == inList && len(outer.keys) > 0 || keysOf(line) != nil // true if the sample contains the complete first object
-	if f.Rules.Before(schema.ExportRules) || whole && f.scoreKeys(s, outer) == math.MaxInt {
+	whole := (outer.kind == inList && len(outer.keys) > 0) || keysOf(line) != nil // true if the sample contains the complete first object
+	if f.Rules.Before(schema.ExportRules) || (whole && f.scoreKeys(s, outer) == math.MaxInt) {
 		return outer, nil
 	}
 	var found listSurvey
@@ -194,14 +195,19 @@ type listSurvey struct {
 // found so far. The error recurs, with its row number, when the rows are read.
 func (f *File) surveyLists(s *sender, text *bufio.Reader) (found listSurvey) {
 	const maxLists = 1000
-	stream, kind := &jsonrow.Stream{In: text}, inObject
+	stream := &jsonrow.Stream{In: text}
+	kind := inObject
 	if stream.Expect('[') == nil {
-		kind, found.more = inPages, true
+		kind = inPages
+		found.more = true
 	}
 	err := stream.Lists("", func(path string) error {
-		keys, rows, sampling := f.newKeySample(s), 0, len(found.lists) < maxLists
+		keys := f.newKeySample(s)
+		rows := 0
+		sampling := len(found.lists) < maxLists
 		err := stream.Elements(func(element []byte) error {
-			rows, sampling = rows+1, sampling && jsonscan.IsObject(element) && keys.add(element)
+			rows = rows + 1
+			sampling = sampling && jsonscan.IsObject(element) && keys.add(element)
 			return nil
 		})
 		list := &jsonShape{kind: kind, path: path, keys: keys.all}
@@ -231,13 +237,15 @@ func (f *File) chooseShape(s *sender, outer *jsonShape, found listSurvey) (*json
 		return nil, f.jsonError(1, found.err)
 	}
 	var best []*jsonShape
-	highest, outerScore := 0, f.scoreKeys(s, outer)
+	highest := 0
+	outerScore := f.scoreKeys(s, outer)
 	for _, list := range found.lists {
 		if list.isNamedIn(s.names) {
 			return list, nil
 		}
 		if score := f.scoreKeys(s, list); score > highest {
-			best, highest = []*jsonShape{list}, score
+			best = []*jsonShape{list}
+			highest = score
 		} else if score == highest {
 			best = append(best, list)
 		}
@@ -283,7 +291,8 @@ func (shape *jsonShape) withoutPath(name string) string {
 // ambiguousLists returns the error for an object in which several lists may hold the rows.
 func (f *File) ambiguousLists(s *sender, lists []*jsonShape) error {
 	const maxNames = 5
-	keys, own := lists[0].keys, f.ownNames(s.names)
+	keys := lists[0].keys
+	own := f.ownNames(s.names)
 	if detect.MatchColumn(own[schema.FieldCorrect], keys) >= 0 && detect.MatchColumn(own[schema.FieldStudent], keys) < 0 {
 		// Do not print the names of the lists, because they may be student IDs.
 		return f.fault("the JSON object has %d lists of answers that lack the student column: write one list in which each answer names its student", len(lists))

@@ -48,9 +48,11 @@ type jsonRows struct {
 func (r *jsonRows) collectKeys(f *File, text *bufio.Reader) error {
 	const maxColumns = 1 << 14 // the same limit as Excel's
 	var keys []string
-	number, widest := int64(0), 0
+	number := int64(0)
+	widest := 0
 	for object, err := range f.shape.objects(text) {
-		if number++; err != nil {
+		number++
+		if err != nil {
 			return f.jsonError(number, err)
 		}
 		keys = keys[:0]
@@ -60,7 +62,9 @@ func (r *jsonRows) collectKeys(f *File, text *bufio.Reader) error {
 			return f.fault("the objects have more than %d different keys, which is too many for data.layout: wide", maxColumns)
 		case len(keys) > widest: // take the column order from the object with the most keys
 			others := r.header
-			widest, r.header, r.index = len(keys), nil, map[string]int{}
+			widest = len(keys)
+			r.header = nil
+			r.index = map[string]int{}
 			r.addKeys(keys)
 			r.addKeys(others)
 		default:
@@ -83,14 +87,16 @@ func (r *jsonRows) addKeys(keys []string) {
 		if k > 0 {
 			at = slices.Index(r.header, keys[k-1]) + 1
 		}
-		r.header, r.index[key] = slices.Insert(r.header, at, key), at
+		r.header = slices.Insert(r.header, at, key)
+		r.index[key] = at
 	}
 }
 
 func (r *jsonRows) number() int64 { return r.row }
 
 func (r *jsonRows) next() ([][]byte, error) {
-	if r.row++; r.row == 0 {
+	r.row++
+	if r.row == 0 {
 		return toBytes(r.header), nil
 	}
 	object, err, ok := r.pull()
@@ -114,7 +120,7 @@ func visitMembers(object []byte, visit func(key string, text []byte)) error {
 	if len(object) > dataplane.MaxLine {
 		return errLongObject
 	}
-	if !jsonscan.IsObject(object) || !json.Valid(object) && !json.Valid(withoutNaN(object)) {
+	if !jsonscan.IsObject(object) || (!json.Valid(object) && !json.Valid(withoutNaN(object))) {
 		return errNotObject
 	}
 	var walk func(prefix string, object []byte)

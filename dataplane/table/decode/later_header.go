@@ -67,7 +67,8 @@ func (h *headerWords) count(row [][]byte) (names, filled int) {
 		if len(cell) == 0 {
 			continue
 		}
-		if filled++; cell[0] > '9' && len(cell) <= maxNameBytes {
+		filled++
+		if cell[0] > '9' && len(cell) <= maxNameBytes {
 			h.word = appendWord(h.word[:0], cell)
 			if h.known[string(h.word)] || usual[string(h.word)] {
 				names++
@@ -100,7 +101,7 @@ func (t *tableDecoder) isHeader(row [][]byte) bool {
 		return true
 	}
 	texts := textsOf(row)
-	return len(texts) == t.width && t.hasName(texts, schema.FieldStudent) && t.hasName(texts, schema.FieldCorrect) || detect.HasNames(texts, t.file.allNames(t.w.s.names))
+	return (len(texts) == t.width && t.hasName(texts, schema.FieldStudent) && t.hasName(texts, schema.FieldCorrect)) || detect.HasNames(texts, t.file.allNames(t.w.s.names))
 }
 
 // isAnswer reports whether a row has 1 or 0 in the answer column, which quickly rules out a header.
@@ -127,7 +128,8 @@ func (f *File) allNames(names [schema.NumFields]string) [schema.NumFields]string
 
 // followHeader skips an additional header, and uses its column positions for the rows that follow.
 func (t *tableDecoder) followHeader(row [][]byte) error {
-	number, header := t.rows.number(), textsOf(row)
+	number := t.rows.number()
+	header := textsOf(row)
 	var err error
 	if !slices.Equal(header, t.header) {
 		err = t.useHeader(header)

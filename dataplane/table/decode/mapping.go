@@ -59,7 +59,9 @@ type locator func(field schema.Field, name string) ([]int, error)
 
 // bind resolves the expressions for a table with the given header.
 func (f *File) bind(header []string, names [schema.NumFields]string, locate locator) (*mapping, error) {
-	m, wide, partitions := &mapping{}, schema.IsWide(names), f.partitionsOutside(header)
+	m := &mapping{}
+	wide := schema.IsWide(names)
+	partitions := f.partitionsOutside(header)
 	for _, field := range schema.NamedFields(names) {
 		e := expression{field: field, cell: -1, separator: separatorOf(field), listed: f.sequences && schema.IsListed(field) && !schema.IsBuiltIn(names[field])}
 		e.mayBeEmpty = field == schema.FieldCorrect && !f.Rules.Before(schema.CheckedRules)
@@ -173,7 +175,7 @@ func (f *File) ownNames(names [schema.NumFields]string) [schema.NumFields]string
 			continue
 		}
 		names[field] = strings.Join(slices.DeleteFunc(schema.OperandNames(name), func(name string) bool {
-			return schema.IsBuiltIn(name) || !schema.IsWideName(name) && detect.MatchColumn(name, partitions.names) >= 0
+			return schema.IsBuiltIn(name) || (!schema.IsWideName(name) && detect.MatchColumn(name, partitions.names) >= 0)
 		}), schema.JoinOperator)
 	}
 	return names

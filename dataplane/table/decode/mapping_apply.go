@@ -102,9 +102,11 @@ func (e *expression) join(values []string) string {
 // n elements. If a list has a different length, the result has that length instead, so that the caller can report the
 // mismatch.
 func (e *expression) joinLists(values []string, separator string, n int) string {
-	lists, length := make([][]string, len(values)), n
+	lists := make([][]string, len(values))
+	length := n
 	for k, text := range values {
-		if lists[k] = strings.Split(text, separator); len(lists[k]) > 1 && len(lists[k]) != n {
+		lists[k] = strings.Split(text, separator)
+		if len(lists[k]) > 1 && len(lists[k]) != n {
 			length = len(lists[k])
 		}
 	}

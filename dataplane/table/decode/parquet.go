@@ -49,13 +49,17 @@ func (f *File) decodeParquet(s *sender, content io.ReaderAt, size int64) error {
 	if !f.Rules.Before(schema.ExportRules) { // before schema.ExportRules, numbers such as 20240331 only order the rows, so no rereading is needed
 		again = f.ColumnScanner(s.ctx, s.names)
 	}
-	in, first := parquetReader{file: p, columns: m.columns}, int64(1)
+	in := parquetReader{file: p, columns: m.columns}
+	first := int64(1)
 	for {
 		if more, err := in.advance(); !more {
 			return err
 		}
 		b := s.batch()
-		b.File, b.First, b.mapping, b.Again = f.Name, first, m, again
+		b.File = f.Name
+		b.First = first
+		b.mapping = m
+		b.Again = again
 		if b.columns, b.N, err = in.read(b.columns, batchRows); err != nil {
 			return err
 		}
@@ -70,7 +74,8 @@ func (f *File) decodeParquet(s *sender, content io.ReaderAt, size int64) error {
 // elements, which detection does not recognise. If no plain column holds the skills, a list of skills is therefore
 // returned under the list's own name. No other field can be a list.
 func nameSkillList(p *parquet.File) []string {
-	header, names := p.Columns(), p.Names()
+	header := p.Columns()
+	names := p.Names()
 	if detect.GuessColumns(header).Skill != "" {
 		return header
 	}
@@ -106,7 +111,8 @@ func (sharedParts) Close() error { return nil }
 
 // parquetColumn returns the index of the column with the given path. Only the skill column may be a list.
 func (f *File) parquetColumn(p *parquet.File, field schema.Field, name string) (int, error) {
-	key, names := f.fieldKeys()[field], p.Columns()
+	key := f.fieldKeys()[field]
+	names := p.Columns()
 	k, err := f.findColumn(key, name, names)
 	if k < 0 && field == schema.FieldSkill {
 		if k := p.FindList(value.Name(name)); k >= 0 {
@@ -126,7 +132,7 @@ func (f *File) parquetColumn(p *parquet.File, field schema.Field, name string) (
 	if err != nil {
 		return 0, err
 	}
-	if depth := p.ListDepth(k); depth > 1 || depth == 1 && field != schema.FieldSkill {
+	if depth := p.ListDepth(k); depth > 1 || (depth == 1 && field != schema.FieldSkill) {
 		return 0, &dataplane.InputError{File: f.Name, Column: name, Text: "is a list, but " + key + " needs a single value"}
 	}
 	return k, nil
@@ -147,14 +153,16 @@ func (r *parquetReader) advance() (more bool, err error) {
 		if r.group, err = r.file.RowGroup(r.opened, r.columns); err != nil {
 			return false, err
 		}
-		r.opened, r.left = r.opened+1, r.group.Rows
+		r.opened = r.opened + 1
+		r.left = r.group.Rows
 	}
 	return r.left > 0, nil
 }
 
 // read returns up to limit rows, column by column. It overwrites the slices in reuse if possible. Call advance first.
 func (r *parquetReader) read(reuse [][]string, limit int) (columns [][]string, n int, err error) {
-	if columns = reuse; len(columns) != len(r.columns) {
+	columns = reuse
+	if len(columns) != len(r.columns) {
 		columns = make([][]string, len(r.columns))
 	}
 	n = int(min(r.left, int64(limit)))
@@ -186,7 +194,8 @@ func (r *parquetRows) number() int64 { return r.row }
 
 func (r *parquetRows) next() (row [][]byte, err error) {
 	const rowsAhead = 256 // small, because there may be thousands of columns
-	if r.row++; r.row == 0 {
+	r.row++
+	if r.row == 0 {
 		return r.cells, nil
 	}
 	if r.at == r.n {
@@ -199,7 +208,8 @@ func (r *parquetRows) next() (row [][]byte, err error) {
 		r.at = 0
 	}
 	for k, column := range r.columns {
-		if r.cells[k] = r.cells[k][:0]; len(column) > 0 {
+		r.cells[k] = r.cells[k][:0]
+		if len(column) > 0 {
 			r.cells[k] = append(r.cells[k], column[r.at]...)
 		}
 	}

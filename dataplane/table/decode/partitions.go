@@ -27,7 +27,9 @@ func (f *File) partitionsOutside(header []string) (p partitions) {
 	segments := strings.Split(strings.ReplaceAll(f.Name, `\`, "/"), "/")
 	for _, dir := range segments[:len(segments)-1] {
 		name, text, ok := strings.Cut(dir, "=")
-		if name, text = decodePercent(name), decodePercent(text); !ok || name == "" || isContainer(dir) || detect.MatchColumn(name, header) >= 0 {
+		name = decodePercent(name)
+		text = decodePercent(text)
+		if !ok || name == "" || isContainer(dir) || detect.MatchColumn(name, header) >= 0 {
 			continue
 		}
 		if text == nullPartition {
@@ -36,7 +38,8 @@ func (f *File) partitionsOutside(header []string) (p partitions) {
 		if k := slices.Index(p.names, name); k >= 0 {
 			p.values[k] = text
 		} else {
-			p.names, p.values = append(p.names, name), append(p.values, text)
+			p.names = append(p.names, name)
+			p.values = append(p.values, text)
 		}
 	}
 	return p
@@ -61,7 +64,8 @@ func decodePercent(text string) string {
 // one of the file's own columns in column detection, because partitions are less precise. For example, date=2026-03-16
 // must not replace the timestamps in the file.
 func (f *File) withPartitions(header []string) []string {
-	all, own := slices.Clone(header), guessNames(header)
+	all := slices.Clone(header)
+	own := guessNames(header)
 	for _, name := range f.partitionsOutside(header).names {
 		more := guessNames(append(slices.Clip(all), name))
 		if field := slices.Index(more[:], name); field < 0 || own[field] == "" {
@@ -75,7 +79,8 @@ func (f *File) withPartitions(header []string) []string {
 func guessNames(header []string) [schema.NumFields]string {
 	c := detect.GuessColumns(header)
 	if wide, _ := detect.GuessWide(header); len(detect.FindQuestions(header)) > 0 {
-		if c.Student = wide.Student; wide.Time != schema.ColumnRow {
+		c.Student = wide.Student
+		if wide.Time != schema.ColumnRow {
 			c.Time = wide.Time
 		}
 	}

@@ -11,12 +11,14 @@ import (
 func (t *tableDecoder) takePlainRows(from *csv.Reader) (err error) {
 	for rows := from.PeekPlain(batchRows); rows.Len() > 0; rows = from.PeekPlain(batchRows) {
 		for k, n := 0, 0; k < rows.Len(); k += n {
-			if n = t.countOrdinary(&rows, k, t.w.room()); n > 0 {
+			n = t.countOrdinary(&rows, k, t.w.room())
+			if n > 0 {
 				t.w.addPlain(&rows, k, n, from.Row()+1)
 				from.SkipPlain(n)
 				err = t.w.end()
 			} else {
-				n, t.fields = 1, rows.AppendFields(t.fields[:0], k)
+				n = 1
+				t.fields = rows.AppendFields(t.fields[:0], k)
 				from.SkipPlain(n)
 				err = t.takeRow(t.fields)
 			}
@@ -31,11 +33,15 @@ func (t *tableDecoder) takePlainRows(from *csv.Reader) (err error) {
 // countOrdinary counts the consecutive rows, up to a limit, that takeRow would only pass to addAnswer. An outcome of 0 or
 // 1 rules out a header and a blank row, and a student with a digit rules out a summary.
 func (t *tableDecoder) countOrdinary(rows *csv.PlainRows, from, limit int) int {
-	students, outcomes := t.places[schema.FieldStudent], t.places[schema.FieldCorrect]
+	students := t.places[schema.FieldStudent]
+	outcomes := t.places[schema.FieldCorrect]
 	if rows.Width != t.width || len(students) != 1 || len(outcomes) != 1 || isBit(t.header[outcomes[0]]) || t.questions != nil || !t.students.seen {
 		return 0
 	}
-	k, end, student, outcome := from, min(rows.Len(), from+limit), students[0], outcomes[0]
+	k := from
+	end := min(rows.Len(), from+limit)
+	student := students[0]
+	outcome := outcomes[0]
 	for k < end && isBit(rows.Field(k, outcome)) && hasDigit(rows.Field(k, student)) {
 		k++
 	}
@@ -60,6 +66,8 @@ func (w *batchBuilder) addPlain(rows *csv.PlainRows, from, n int, number int64) 
 	for k := 1; k < n; k++ {
 		numbers = append(numbers, number+int64(k))
 	}
-	b.numbers, b.N, w.next = numbers, b.N+n-1, w.next+int64(n-1)
+	b.numbers = numbers
+	b.N = b.N + n - 1
+	w.next = w.next + int64(n-1)
 	w.arena, b.bounds = rows.AppendCells(w.arena, b.bounds, from, n, w.mapping.columns)
 }

@@ -26,7 +26,10 @@ func (t *tableDecoder) useHeader(header []string) error {
 	if err := t.w.flush(); err != nil { // flush first, because all rows of a batch must share one mapping
 		return err
 	}
-	t.mapping, t.w.mapping, t.header, t.width = m, m, header, len(header)
+	t.mapping = m
+	t.w.mapping = m
+	t.header = header
+	t.width = len(header)
 	t.minWidth = t.file.requiredWidth(header, t.w.s.names)
 	if !t.file.Rules.Before(schema.FormRules) && !detect.ArePositions(t.file.ownNames(t.w.s.names)) {
 		t.headers.add(header)
@@ -39,7 +42,8 @@ func (t *tableDecoder) takeRow(row [][]byte) error {
 	if t.file.Rules.Before(schema.FormRules) {
 		return t.addRow(row)
 	}
-	switch row = t.fit(row); {
+	row = t.fit(row)
+	switch {
 	case isBlank(row):
 		return nil
 	case t.isHeader(row):

@@ -122,11 +122,15 @@ func (s *sender) textBuffer(text io.Reader) *bufio.Reader {
 func (s *sender) batch() *Batch {
 	select {
 	case b := <-s.free:
-		b.numbers, b.questions = b.numbers[:0], b.questions[:0]
-		b.Faults, b.Left = nil, nil
+		b.numbers = b.numbers[:0]
+		b.questions = b.questions[:0]
+		b.Faults = nil
+		b.Left = nil
 		b.Again = nil
 		b.Form = ""
-		b.Semicolons, b.Digits, b.Printable = false, false, false
+		b.Semicolons = false
+		b.Digits = false
+		b.Printable = false
 		b.width = 0
 		return b
 	default:
@@ -191,7 +195,8 @@ func (b *Batch) cell(k, cell int) string {
 func (b *Batch) Values(k int, v *schema.Values) {
 	*v = schema.Values{}
 	fields := b.mapping.fields
-	all, bounds := b.all, b.bounds[k*b.width:]
+	all := b.all
+	bounds := b.bounds[k*b.width:]
 	for n := range fields {
 		switch e := &fields[n]; {
 		case e.cell < 0:
@@ -217,7 +222,9 @@ func (b *Batch) AppendColumn(to []string, f schema.Field) []string {
 	case b.width == 0:
 		return append(to, b.columns[cell][:b.N]...)
 	}
-	all, bounds, width := b.all, b.bounds, b.width
+	all := b.all
+	bounds := b.bounds
+	width := b.width
 	to = slices.Grow(to, b.N)[:len(to)+b.N]
 	for k, at := len(to)-b.N, cell; k < len(to); k, at = k+1, at+width {
 		to[k] = all[bounds[at]:bounds[at+1]]
@@ -276,12 +283,14 @@ func (w *batchBuilder) begin(number int64) *Batch {
 
 // addCells appends the mapped columns of a table row to the current row.
 func (w *batchBuilder) addCells(row [][]byte) {
-	arena, bounds := w.arena, w.b.bounds
+	arena := w.arena
+	bounds := w.b.bounds
 	for _, column := range w.mapping.columns {
 		arena = append(arena, row[column]...)
 		bounds = append(bounds, uint32(len(arena)))
 	}
-	w.arena, w.b.bounds = arena, bounds
+	w.arena = arena
+	w.b.bounds = bounds
 }
 
 // addText appends a cell to the current row.
@@ -332,11 +341,14 @@ func (w *batchBuilder) flush() error {
 		return nil
 	}
 	b := w.b
-	b.all, w.b = string(w.arena), nil
-	cells, digits := w.arena, literal.HasOnlyDigits(w.arena)
+	b.all = string(w.arena)
+	w.b = nil
+	cells := w.arena
+	digits := literal.HasOnlyDigits(w.arena)
 	if digits || literal.IsPrintable(b.all) {
 		b.Printable = !slices.ContainsFunc(b.mapping.fields, isComputed)
-		b.Digits, cells = b.Printable && digits, nil // checkEncoding need not search ASCII cells
+		b.Digits = b.Printable && digits
+		cells = nil // checkEncoding need not search ASCII cells
 	}
 	if err := w.file.checkEncoding(cells); err != nil {
 		return err

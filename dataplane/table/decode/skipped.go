@@ -23,11 +23,14 @@ func CountSkipped(files []listing.Skip) []lake.SkippedFiles {
 		if f.Cause == listing.Ending {
 			key.Ending = listing.EndingOf(f.Name)
 		}
-		count, name := counts[key], strings.ToValidUTF8(f.Name, "?")
+		count := counts[key]
+		name := strings.ToValidUTF8(f.Name, "?")
 		if count.Files == 0 || name < count.Example {
 			count.Example = name
 		}
-		count.Cause, count.Ending, count.Files = key.Cause, key.Ending, count.Files+1
+		count.Cause = key.Cause
+		count.Ending = key.Ending
+		count.Files = count.Files + 1
 		counts[key] = count
 	}
 	all := slices.SortedFunc(maps.Values(counts), func(a, b lake.SkippedFiles) int {

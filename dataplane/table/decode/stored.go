@@ -126,7 +126,10 @@ func OmittedEntry(s listing.Skip) *zip.FileHeader {
 // entry returns a file in an archive.
 func (f *File) entry(z *zip.File) File {
 	part := *f
-	part.Name, part.depth, part.member, part.OpenParts = f.Name+"/"+z.Name, f.depth+1, nil, nil
+	part.Name = f.Name + "/" + z.Name
+	part.depth = f.depth + 1
+	part.member = nil
+	part.OpenParts = nil
 	part.Open = func(context.Context) (io.ReadCloser, error) {
 		rc, err := z.Open()
 		return entryReader{rc, &part}, part.zipError(err)

@@ -73,7 +73,8 @@ func (r *blockRows) next() ([][]byte, error) {
 				return nil, err
 			}
 		}
-		if r.at++; r.valueAt(r.AnswerLine) != schema.Padding {
+		r.at++
+		if r.valueAt(r.AnswerLine) != schema.Padding {
 			return r.answerRow(), nil
 		}
 	}
@@ -90,7 +91,8 @@ func (r *blockRows) header() []string {
 // answerRow returns the row of the current answer.
 func (r *blockRows) answerRow() [][]byte {
 	r.position++
-	skill, at := r.valueAt(r.SkillLine), strconv.FormatInt(r.position, 10)
+	skill := r.valueAt(r.SkillLine)
+	at := strconv.FormatInt(r.position, 10)
 	if r.Lines == detect.PyKTLines {
 		skill = strings.ReplaceAll(skill, "_", value.ListSeparator)
 	}
@@ -117,7 +119,8 @@ func (r *blockRows) valueAt(line int) string {
 
 // readBlock reads and checks the lines of the next student.
 func (r *blockRows) readBlock() error {
-	r.block, r.at = r.block[:0], 0
+	r.block = r.block[:0]
+	r.at = 0
 	for len(r.block) < r.Lines {
 		line, err := r.in.Next()
 		switch {
@@ -158,7 +161,8 @@ func (r *blockRows) countOf(head detect.ValueLine) (count int, ok bool) {
 // checkBlock returns an error if the lines of the block disagree about the number of answers. The error does not show
 // the stated count, which may be a student ID.
 func (r *blockRows) checkBlock() error {
-	head, source := r.block[0], r.block[0]
+	head := r.block[0]
+	source := r.block[0]
 	count, ok := r.countOf(head)
 	if !ok {
 		return r.file.fault("line %d should begin a student, but differs from the first line of the file: each student needs %d lines", head.Number, r.Lines)

@@ -49,7 +49,7 @@ func (s *idForm) add(id []byte) {
 // hasDigit reports whether id contains a digit or an @. Personal names and summary labels contain neither.
 func hasDigit(id []byte) bool {
 	for _, c := range id {
-		if '0' <= c && c <= '9' || c == '@' {
+		if ('0' <= c && c <= '9') || c == '@' {
 			return true
 		}
 	}
@@ -75,7 +75,7 @@ func (t *tableDecoder) isSummary(row [][]byte) bool {
 	case surelySummary:
 		return true
 	case maybeStudent:
-		return t.students.seen && !t.students.words || t.lacksValue(row)
+		return (t.students.seen && !t.students.words) || t.lacksValue(row)
 	case noSummary:
 	}
 	if !t.students.words {

@@ -43,7 +43,8 @@ func (f *File) decodeText(s *sender, in *bufio.Reader) error {
 	}
 	found := csv.Found{Dialect: csv.Standard()}
 	if !f.Rules.Before(schema.FormRules) {
-		own, score := f.ownNames(s.names), f.headerScorer(s.names)
+		own := f.ownNames(s.names)
+		score := f.headerScorer(s.names)
 		named := !detect.ArePositions(own)
 		found = csv.Recognise(sample, err != nil, func(row []string) int {
 			named = named || detect.HasNames(row, own)
@@ -144,7 +145,8 @@ func (f *File) decodeTable(s *sender, rows tableRows, describe func() string) er
 
 // takeRemainingRows sends the rows after the first.
 func (t *tableDecoder) takeRemainingRows(describe func() string) error {
-	f, rows := t.file, t.rows
+	f := t.file
+	rows := t.rows
 	text, isText := rows.(textRows)
 	for {
 		if isText {

@@ -47,7 +47,8 @@ func unpack(in *bufio.Reader) (*bufio.Reader, error) {
 	for range maxLayers {
 		found := false
 		for _, p := range compressions() {
-			if found = startsWith(in, p.magic); !found {
+			found = startsWith(in, p.magic)
+			if !found {
 				continue
 			}
 			r, err := p.open(in)

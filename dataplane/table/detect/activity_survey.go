@@ -67,7 +67,8 @@ type keySet uint32
 func NewActivitySurvey(header []string) *ActivitySurvey {
 	s := &ActivitySurvey{shapes: map[keySet]bool{}, kinds: map[string]bool{}}
 	var ok bool
-	if s.guess, ok = xapiColumns(header); ok {
+	s.guess, ok = xapiColumns(header)
+	if ok {
 		s.results = []string{"result.success", "result.score.scaled", "result.score.raw + result.score.max"}
 		s.keys = slices.Concat([]string{"verb.id", "object.id", "id", "timestamp", "stored", accountSite}, agentIdentifiers())
 	} else if s.guess, ok = caliperColumns(header); ok {

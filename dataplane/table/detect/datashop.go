@@ -48,7 +48,8 @@ func SkillModels(header []string) (models []string) {
 
 // transactionColumns returns the columns of DataShop's transaction export. ok is false for any other header.
 func transactionColumns(header []string) (c settings.Columns, ok bool) {
-	c, models := settings.TransactionColumns(), SkillModels(header)
+	c = settings.TransactionColumns()
+	models := SkillModels(header)
 	if len(models) == 0 || MatchColumn("Attempt At Step", header) < 0 {
 		return c, false
 	}
@@ -60,7 +61,8 @@ func transactionColumns(header []string) (c settings.Columns, ok bool) {
 
 // stepColumns returns the columns of DataShop's student-step export. ok is false for any other header.
 func stepColumns(header []string) (c settings.Columns, ok bool) {
-	correct, models := firstColumn(header, []string{"First Attempt", "Correct First Attempt"}), SkillModels(header)
+	correct := firstColumn(header, []string{"First Attempt", "Correct First Attempt"})
+	models := SkillModels(header)
 	if correct == "" || len(models) == 0 {
 		return c, false
 	}

@@ -115,7 +115,8 @@ func WithMaximum(column string, header []string) string {
 // date and the time of day. Otherwise it returns the guessed column unchanged.
 func joinClock(found string, header []string) string {
 	for _, names := range [][2]string{{"date", "time"}, {"date", "hour"}, {"Datum", "Uhrzeit"}, {"Datum", "Zeit"}, {"date", "heure"}, {"fecha", "hora"}} {
-		day, clock := MatchColumn(names[0], header), MatchColumn(names[1], header)
+		day := MatchColumn(names[0], header)
+		clock := MatchColumn(names[1], header)
 		if day >= 0 && clock >= 0 && (found == header[day] || found == header[clock]) {
 			return header[day] + " + " + header[clock]
 		}

@@ -75,7 +75,10 @@ var addressOrDate = regexp.MustCompile(`^\s*(\S+@\S+\.\w|\d{1,4}[-/.]\d\d?[-/.]\
 // empty cell, or an ID with a digit next to an outcome. The first cell may be empty, because pandas and R do not name
 // the column of row numbers.
 func AreNames(row []string) bool {
-	usual, withDigits, hasOutcome, hasValue := 0, 0, false, false
+	usual := 0
+	withDigits := 0
+	hasOutcome := false
+	hasValue := false
 	for k, cell := range row {
 		if addressOrDate.MatchString(cell) {
 			return false
@@ -88,9 +91,9 @@ func AreNames(row []string) bool {
 		if strings.ContainsFunc(cell, unicode.IsDigit) {
 			withDigits++
 		}
-		hasValue = hasValue || k > 0 && value.Missing(cell) || strings.Contains(cell, "@") || strings.IndexFunc(LooseName(cell), unicode.IsDigit) == 0
+		hasValue = hasValue || (k > 0 && value.Missing(cell)) || strings.Contains(cell, "@") || strings.IndexFunc(LooseName(cell), unicode.IsDigit) == 0
 	}
-	return usual >= 2 || !hasValue && (usual > 0 || withDigits == 0 || !hasOutcome && 2*withDigits < len(row))
+	return usual >= 2 || (!hasValue && (usual > 0 || withDigits == 0 || (!hasOutcome && 2*withDigits < len(row))))
 }
 
 // isUsualName reports whether a text is one of FieldNames.

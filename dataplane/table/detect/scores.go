@@ -13,7 +13,8 @@ func (q *Question) ShareOf(row [][]byte) (share string, answered bool) {
 	if q.solution == 0 {
 		return q.Share(string(row[q.Score]))
 	}
-	given, right := value.ID(string(row[q.Response])), value.ID(string(row[q.solution]))
+	given := value.ID(string(row[q.Response]))
+	right := value.ID(string(row[q.solution]))
 	if strings.EqualFold(given, right) {
 		return "1", right != ""
 	}
@@ -31,7 +32,8 @@ func (q *Question) Share(text string) (share string, answered bool) {
 	case !ok && q.NoPoints:
 		return "0 / 0", true // the mapper skips and counts this score, as it does in tables with one row per answer
 	case !ok:
-		points, maxPoints = text, q.maxPoints
+		points = text
+		maxPoints = q.maxPoints
 	}
 	if v, ok := ParsePoints(points); ok && maxPoints > 0 {
 		return strconv.FormatFloat(v/maxPoints, 'f', -1, 64), true

@@ -80,7 +80,9 @@ func Blocks(sample []byte) *BlockLayout {
 	best := 0
 	for _, shape := range blockShapes() {
 		if found, score := shape.match(lines); score > best {
-			layout.blockShape, blocks, best = shape, found, score
+			layout.blockShape = shape
+			blocks = found
+			best = score
 		}
 	}
 	if best == 0 {
@@ -140,13 +142,17 @@ func (l *BlockLayout) interpretHeads(blocks [][]ValueLine) {
 	last := l.HeadWidth - 1
 	switch {
 	case l.isCount(blocks, last):
-		l.CountField, l.IdField = last, last-1
+		l.CountField = last
+		l.IdField = last - 1
 	case l.isCount(blocks, 0):
-		l.CountField, l.IdField = 0, last
+		l.CountField = 0
+		l.IdField = last
 	case l.isID(blocks, last):
-		l.CountField, l.IdField = -1, last
+		l.CountField = -1
+		l.IdField = last
 	default: // the counts are wrong; the reader reports this
-		l.CountField, l.IdField = last, last-1
+		l.CountField = last
+		l.IdField = last - 1
 	}
 }
 
@@ -155,7 +161,7 @@ func (l *BlockLayout) isCount(blocks [][]ValueLine, field int) bool {
 	equal := 0
 	for _, block := range blocks {
 		count, err := strconv.Atoi(block[0].Values[field])
-		if err == nil && (count == len(block[l.AnswerLine].Values) || count == len(block[l.SkillLine].Values) && count > 1) {
+		if err == nil && (count == len(block[l.AnswerLine].Values) || (count == len(block[l.SkillLine].Values) && count > 1)) {
 			equal++
 		}
 	}

@@ -34,7 +34,7 @@ func cutUUID(name string) (before, after string, found bool) {
 	const shape = "00000000-0000-0000-0000-000000000000"
 	masked := []byte(name)
 	for k, c := range masked {
-		if '0' <= c && c <= '9' || 'a' <= c && c <= 'f' {
+		if ('0' <= c && c <= '9') || ('a' <= c && c <= 'f') {
 			masked[k] = '0'
 		}
 	}

@@ -34,7 +34,7 @@ func HasTableEnding(name string) bool {
 // isDocument reports whether name looks like a document, an image, a program or a backup copy.
 func isDocument(name string) bool {
 	base := strings.ToLower(path.Base(name))
-	return hasDocumentEnding(base) || hasSuffix(base, ".bak", ".orig", "~") || hasDocumentPrefix(base) && !HasTableEnding(base)
+	return hasDocumentEnding(base) || hasSuffix(base, ".bak", ".orig", "~") || (hasDocumentPrefix(base) && !HasTableEnding(base))
 }
 
 func hasDocumentPrefix(base string) bool { return hasPrefix(base, "readme", "license", "licence") }
@@ -61,7 +61,7 @@ func IsLogByEarlierRules(name string) bool {
 func IsHidden(name string) bool {
 	dir, base := path.Split(name)
 	for segment := range strings.SplitSeq(dir, "/") {
-		if hasPrefix(segment, ".") || hasPrefix(segment, "_") && !isPartition(segment) {
+		if hasPrefix(segment, ".") || (hasPrefix(segment, "_") && !isPartition(segment)) {
 			return true
 		}
 	}
@@ -80,7 +80,7 @@ func isUnfinished(name string) bool {
 	dir, base := path.Split(name)
 	base = strings.ToLower(base)
 	download, isDownload := strings.CutSuffix(base, ".part")
-	return stagingDirectory.MatchString(dir) || isDownload && HasTableEnding(download) || strings.Contains(base, ".inprogress") ||
+	return stagingDirectory.MatchString(dir) || (isDownload && HasTableEnding(download)) || strings.Contains(base, ".inprogress") ||
 		hasSuffix(base, "._copying_", ".in-progress", ".pending", ".tmp", ".gstmp", ".partial", ".filepart", ".crdownload")
 }
 
@@ -93,13 +93,13 @@ func isAuxiliary(name string) bool {
 		}
 	}
 	return base == "" || hasPrefix(base, "._", "~$") || hasSuffix(strings.ToLower(base), ".crc", ".md5", ".sha1", ".sha256") ||
-		hasPrefix(base, ".", "_") && !HasTableEnding(base) && !hasSuffix(base, ".json") && !isUnfinished(base)
+		(hasPrefix(base, ".", "_") && !HasTableEnding(base) && !hasSuffix(base, ".json") && !isUnfinished(base))
 }
 
 // IsOpaque reports whether the content of a directory with this base name is irrelevant, as with .git. A listing only
 // needs an entry for the directory itself.
 func IsOpaque(directory string) bool {
-	return directory == macResources || directory == deltaLog || hasPrefix(directory, ".") && !isUnfinished(directory+"/")
+	return directory == macResources || directory == deltaLog || (hasPrefix(directory, ".") && !isUnfinished(directory+"/"))
 }
 
 func hasPrefix(s string, prefixes ...string) bool {

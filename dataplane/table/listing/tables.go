@@ -52,7 +52,7 @@ func isMetadataDirectory(name string) bool {
 // or ends in a slash.
 func (f TableFormat) RootOf(name string) (root string, ok bool) {
 	at := strings.LastIndex("/"+name, "/"+f.Prefix)
-	if at < 0 || f.rest != nil && !f.rest(name[at+len(f.Prefix):]) {
+	if at < 0 || (f.rest != nil && !f.rest(name[at+len(f.Prefix):])) {
 		return "", false
 	}
 	return name[:at], true

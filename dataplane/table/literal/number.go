@@ -37,7 +37,8 @@ func ParseDecimal(s string, places int) (int64, bool) {
 		if v > math.MaxInt64/10-1 {
 			return 0, false
 		}
-		if v *= 10; k < len(part) {
+		v *= 10
+		if k < len(part) {
 			v += int64(part[k] - '0')
 		}
 	}
@@ -53,7 +54,8 @@ func AreDigits(s string) bool { return KindsOf(s).Within(DigitByte) }
 // parseExponent parses a number such as 1.7356503e9, which spreadsheets and data frames write.
 func parseExponent(s string, places int) (int64, bool) {
 	v, err := strconv.ParseFloat(s, 64)
-	if v = math.Round(v * math.Pow10(places)); err != nil || math.Abs(v) >= math.MaxInt64 {
+	v = math.Round(v * math.Pow10(places))
+	if err != nil || math.Abs(v) >= math.MaxInt64 {
 		return 0, false
 	}
 	return int64(v), true

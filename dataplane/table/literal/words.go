@@ -99,7 +99,8 @@ func IsPrintable(text string) bool {
 func IsName(text string) bool {
 	var kinds ByteKinds
 	for k := range len(text) {
-		if kinds |= kindOfByte[text[k]]; kinds&letterByte != 0 {
+		kinds |= kindOfByte[text[k]]
+		if kinds&letterByte != 0 {
 			first, last := text[0], text[len(text)-1]
 			return first != '-' && (kindOfByte[first] | kindOfByte[last]).Within(WordBytes)
 		}

@@ -58,15 +58,18 @@ func TypedRecord(t testing.TB) arrow.Record {
 	var fields []arrow.Field
 	var columns []arrow.Array
 	for _, c := range Typed() {
-		name, kind := c.Name, c.Type
+		name := c.Name
+		kind := c.Type
 		if outer, inner, ok := strings.Cut(name, "."); ok {
-			name, kind = outer, arrow.StructOf(arrow.Field{Name: inner, Type: kind, Nullable: true})
+			name = outer
+			kind = arrow.StructOf(arrow.Field{Name: inner, Type: kind, Nullable: true})
 		}
 		values, _, err := array.FromJSON(memory.DefaultAllocator, kind, strings.NewReader(c.JSON))
 		if err != nil {
 			t.Fatal(c.Name, err)
 		}
-		fields, columns = append(fields, arrow.Field{Name: name, Type: kind, Nullable: true}), append(columns, values)
+		fields = append(fields, arrow.Field{Name: name, Type: kind, Nullable: true})
+		columns = append(columns, values)
 	}
 	return array.NewRecord(arrow.NewSchema(fields, nil), columns, 3)
 }

@@ -31,10 +31,12 @@ func EndSentence(text string) string {
 // NearestName returns the entry of all that is closest to name, provided that the edit distance is at most about a
 // third of name's length. Otherwise it returns "".
 func NearestName(name string, all []string) string {
-	best, minDistance := "", len(name)/3+2
+	best := ""
+	minDistance := len(name)/3 + 2
 	for _, a := range all {
 		if d := editDistance(strings.ToLower(name), strings.ToLower(a)); d < minDistance {
-			best, minDistance = a, d
+			best = a
+			minDistance = d
 		}
 	}
 	return best

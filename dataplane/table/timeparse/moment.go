@@ -53,7 +53,7 @@ func parseMoment(text string, order DateOrder, zone *time.Location) (int64, Faul
 	}
 	local := time.Date(p.year, time.Month(p.month), p.day, p.hour, p.minute, p.second, p.nano, time.UTC)
 	const shortestMonth = 28
-	if p.month < 1 || p.month > 12 || p.day < 1 || p.day > shortestMonth && local.Day() != p.day {
+	if p.month < 1 || p.month > 12 || p.day < 1 || (p.day > shortestMonth && local.Day() != p.day) {
 		return 0, NotMoment // an impossible date such as 31 February
 	}
 	if p.zoned {
@@ -102,19 +102,25 @@ func (p *momentParser) take(prefix string) bool {
 // the seconds. parseDate and parseClock would give the same result.
 func (p *momentParser) takeISO() bool {
 	s := p.rest
-	if len(s) < len(time.DateTime) || s[4] != '-' || s[7] != '-' || s[10] != ' ' && s[10] != 'T' || s[13] != ':' || s[16] != ':' {
+	if len(s) < len(time.DateTime) || s[4] != '-' || s[7] != '-' || (s[10] != ' ' && s[10] != 'T') || s[13] != ':' || s[16] != ':' {
 		return false
 	}
 	var pairs [7]int
 	for k, at := range [...]int{0, 2, 5, 8, 11, 14, 17} {
-		tens, ones := s[at]-'0', s[at+1]-'0'
+		tens := s[at] - '0'
+		ones := s[at+1] - '0'
 		if tens > 9 || ones > 9 {
 			return false
 		}
 		pairs[k] = int(10*tens + ones)
 	}
-	p.year, p.month, p.day = 100*pairs[0]+pairs[1], pairs[2], pairs[3]
-	p.hour, p.minute, p.second, p.rest = pairs[4], pairs[5], pairs[6], s[len(time.DateTime):]
+	p.year = 100*pairs[0] + pairs[1]
+	p.month = pairs[2]
+	p.day = pairs[3]
+	p.hour = pairs[4]
+	p.minute = pairs[5]
+	p.second = pairs[6]
+	p.rest = s[len(time.DateTime):]
 	return true
 }
 
@@ -140,7 +146,9 @@ func (p *momentParser) parseDate(order DateOrder) {
 		return
 	}
 	if digits == 4 {
-		p.year, p.month, p.day = a, b, c
+		p.year = a
+		p.month = b
+		p.day = c
 		return
 	}
 	if last == 2 {
@@ -166,14 +174,16 @@ func (p *momentParser) setDay(a, b int, order DateOrder) {
 	case order == UnknownOrder && a <= 12 && b <= 12 && a != b:
 		p.fault = Ambiguous
 	case order == MonthFirst, order == UnknownOrder && b > 12:
-		p.month, p.day = a, b
+		p.month = a
+		p.day = b
 	default:
-		p.day, p.month = a, b
+		p.day = a
+		p.month = b
 	}
 }
 
 func hasLetter(s string) bool {
-	return strings.ContainsFunc(s, func(r rune) bool { return r >= 'A' && r <= 'Z' || r >= 'a' && r <= 'z' })
+	return strings.ContainsFunc(s, func(r rune) bool { return (r >= 'A' && r <= 'Z') || (r >= 'a' && r <= 'z') })
 }
 
 // parseNamedMonth parses dates such as "31 Dec 2024", "Dec 31, 2024" and "Tue, 31-Dec-2024". The year may follow the
@@ -183,7 +193,8 @@ func (p *momentParser) parseNamedMonth() {
 	if parts := strings.Split(words[0], "-"); len(parts) == 3 {
 		words = append(parts, words[1:]...)
 	}
-	clock, after := "", ""
+	clock := ""
+	after := ""
 	for _, word := range words {
 		number, err := strconv.Atoi(word)
 		switch {
@@ -201,7 +212,8 @@ func (p *momentParser) parseNamedMonth() {
 			after += " " + word // AM, PM or a zone
 		}
 	}
-	if p.rest = clock + after; p.year == 0 || p.month == 0 || p.day == 0 {
+	p.rest = clock + after
+	if p.year == 0 || p.month == 0 || p.day == 0 {
 		p.fault = NotMoment
 	}
 }
@@ -268,7 +280,8 @@ func (p *momentParser) parseFraction() {
 	for range 9 - digits {
 		value *= 10
 	}
-	if p.nano = value; digits == 9 {
+	p.nano = value
+	if digits == 9 {
 		p.rest = strings.TrimLeft(p.rest, "0123456789")
 	}
 }
@@ -288,10 +301,12 @@ func (p *momentParser) parseHalf() {
 		if len(half) < len(h.text) || !strings.EqualFold(half[:len(h.text)], h.text) {
 			continue
 		}
-		if p.rest = half[len(h.text):]; p.hour < 1 || p.hour > 12 {
+		p.rest = half[len(h.text):]
+		if p.hour < 1 || p.hour > 12 {
 			p.fault = NotMoment
 		}
-		if p.hour %= 12; h.pm {
+		p.hour %= 12
+		if h.pm {
 			p.hour += 12
 		}
 		return
@@ -310,7 +325,8 @@ func (p *momentParser) parseZone() {
 	}
 	p.zoned = true
 	named := p.take("UTC") || p.take("GMT") || p.take("Z") || p.take("z")
-	if p.rest = strings.TrimSpace(p.rest); p.rest == "" && named {
+	p.rest = strings.TrimSpace(p.rest)
+	if p.rest == "" && named {
 		return
 	}
 	sign := 1
@@ -322,10 +338,10 @@ func (p *momentParser) parseZone() {
 	}
 	hours, _ := p.number(2)
 	minutes := 0
-	if p.take(":") || p.rest != "" && p.rest[0] != ' ' && p.rest[0] != '[' {
+	if p.take(":") || (p.rest != "" && p.rest[0] != ' ' && p.rest[0] != '[') {
 		minutes, _ = p.number(2)
 	}
-	if strings.HasPrefix(p.rest, "[") && strings.HasSuffix(p.rest, "]") || strings.HasPrefix(p.rest, " ") && !strings.ContainsAny(p.rest, "0123456789") {
+	if (strings.HasPrefix(p.rest, "[") && strings.HasSuffix(p.rest, "]")) || (strings.HasPrefix(p.rest, " ") && !strings.ContainsAny(p.rest, "0123456789")) {
 		p.rest = "" // Java and Go repeat the zone by name: +01:00[Europe/Berlin], +0000 UTC
 	}
 	if p.rest != "" || hours > 18 || minutes > 59 {

@@ -147,9 +147,11 @@ func plainDate(text string) (plain string, fault Fault) {
 	if clock := leadingClock.FindString(text); clock != "" {
 		text = strings.TrimLeft(text[len(clock):], " ,") + " " + clock
 	}
-	date, rest := "", ""
+	date := ""
+	rest := ""
 	if parts := numericDate.FindStringSubmatch(text); parts != nil && parts[3] == parts[5] && areBeside(parts[1]) {
-		date, rest = parts[2]+parts[3]+parts[4]+parts[3]+parts[6], parts[7]
+		date = parts[2] + parts[3] + parts[4] + parts[3] + parts[6]
+		rest = parts[7]
 	} else if date, rest, fault = namedDate(text); fault != NoFault {
 		return "", fault
 	}
@@ -175,7 +177,9 @@ func namedDate(text string) (date, rest string, fault Fault) {
 	var year, month, day int
 	var dotted, sure, unknown bool
 	for part, at := nextPart(text, 0); part != ""; part, at = nextPart(text, at) {
-		number, known, isNumber := 0, datedWord{}, !literal.IsNoDigit(rune(part[0]))
+		number := 0
+		known := datedWord{}
+		isNumber := !literal.IsNoDigit(rune(part[0]))
 		if isNumber {
 			number, _ = strconv.Atoi(part) //nolint:errcheck // overlong numbers are rejected below
 		} else {
@@ -183,9 +187,11 @@ func namedDate(text string) (date, rest string, fault Fault) {
 		}
 		switch {
 		case isNumber && len(part) <= 2 && day == 0:
-			day, dotted = number, strings.HasPrefix(text[at:], ".")
-		case isNumber && year == 0 && (len(part) == 4 || len(part) == 2 && day > 0 && (month > 0 || unknown)):
-			if year = number; len(part) == 2 {
+			day = number
+			dotted = strings.HasPrefix(text[at:], ".")
+		case isNumber && year == 0 && (len(part) == 4 || (len(part) == 2 && day > 0 && (month > 0 || unknown))):
+			year = number
+			if len(part) == 2 {
 				year += 2000
 			}
 		case isNumber:
@@ -193,7 +199,8 @@ func namedDate(text string) (date, rest string, fault Fault) {
 		case known.month == 0 && !known.beside, known.croatian && dotted:
 			unknown = true
 		case known.month > 0 && !sure:
-			month, sure = known.month, !known.beside
+			month = known.month
+			sure = !known.beside
 		}
 		if year > 0 && day > 0 && (month > 0 || unknown) {
 			switch {
@@ -215,7 +222,8 @@ func plainClock(text string) (clock string, ok bool) {
 	text = strings.TrimLeft(text, " ,.")
 	for text != "" && (text[0] < '0' || text[0] > '9') { // skip the words between the date and the time
 		if h, after := cutHalf(text); h != "" {
-			afternoon, text = h, strings.TrimLeft(after, " ,.")
+			afternoon = h
+			text = strings.TrimLeft(after, " ,.")
 			continue
 		}
 		word, end := nextPart(text, 0)
@@ -233,7 +241,8 @@ func plainClock(text string) (clock string, ok bool) {
 	}
 	zone := strings.TrimLeft(parts[5], " ")
 	if h, after := cutHalf(zone); h != "" {
-		afternoon, zone = h, after
+		afternoon = h
+		zone = after
 	}
 	if parts[2] == "" && afternoon == "" && !startsWithAny(zone, "h", "Uhr") {
 		return "", false // a bare number is not a time of day

@@ -53,7 +53,8 @@ func CutZoneName(text string) (rest, name string) {
 	}
 	year := ""
 	if n := len(text) - len(" 2006"); n > 0 && text[n] == ' ' && literal.AreDigits(text[n+1:]) {
-		text, year = text[:n], text[n:]
+		year = text[n:]
+		text = text[:n]
 	}
 	name = text[len(strings.TrimRightFunc(text, func(r rune) bool { return !unicode.IsSpace(r) })):]
 	if !ianaName.MatchString(name) {

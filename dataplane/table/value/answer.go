@@ -20,7 +20,7 @@ func Answer(text string) (right, known bool) {
 
 // answerNumber parses 1 and 0 followed by zero decimals, such as 1.0, or 1,0 with a decimal comma.
 func answerNumber(s string) (right, known bool) {
-	if len(s) < 3 || s[0] != '0' && s[0] != '1' || s[1] != '.' && s[1] != ',' {
+	if len(s) < 3 || (s[0] != '0' && s[0] != '1') || (s[1] != '.' && s[1] != ',') {
 		return false, false
 	}
 	known = strings.Trim(s[2:], "0") == ""

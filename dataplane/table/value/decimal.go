@@ -28,11 +28,13 @@ func AppendDecimal(buf []byte, v *big.Int, scale int) []byte {
 	if missing := scale + 1 - len(digits); missing > 0 {
 		digits = append(slices.Repeat([]byte{'0'}, missing), digits...)
 	}
-	whole, part := digits[:len(digits)-scale], digits[len(digits)-scale:]
+	whole := digits[:len(digits)-scale]
+	part := digits[len(digits)-scale:]
 	for len(part) > 0 && part[len(part)-1] == '0' {
 		part = part[:len(part)-1]
 	}
-	if buf = append(buf, whole...); len(part) > 0 {
+	buf = append(buf, whole...)
+	if len(part) > 0 {
 		buf = append(append(buf, '.'), part...)
 	}
 	return buf

@@ -12,7 +12,8 @@ import (
 // whitespace, replaces each run of whitespace with one space, and removes invisible characters. It also applies Unicode
 // NFC, so é equals e followed by a combining accent.
 func Name(s string) string {
-	if s = strings.TrimSpace(s); isPlainName(s) {
+	s = strings.TrimSpace(s)
+	if isPlainName(s) {
 		return s
 	}
 	if utf8.ValidString(s) {
@@ -40,12 +41,15 @@ const nonJoiner = "\u200c"
 func visibleText(s string) string {
 	var out strings.Builder
 	out.Grow(len(s))
-	letter := ' '            // the last base character, ignoring accents
-	space, hold := false, "" // pending space and non-joiner, written only if a visible character follows
+	letter := ' ' // the last base character, ignoring accents
+	space := false
+	hold := "" // pending space and non-joiner, written only if a visible character follows
 	for _, r := range s {
 		switch {
 		case unicode.IsSpace(r):
-			space, hold, letter = out.Len() > 0, "", ' '
+			space = out.Len() > 0
+			hold = ""
+			letter = ' '
 			continue
 		case isInvisible(r):
 			continue
@@ -62,7 +66,9 @@ func visibleText(s string) string {
 		}
 		out.WriteString(hold)
 		out.WriteRune(r)
-		if space, hold = false, ""; !unicode.Is(unicode.Inherited, r) {
+		space = false
+		hold = ""
+		if !unicode.Is(unicode.Inherited, r) {
 			letter = r
 		}
 	}
@@ -76,7 +82,7 @@ func isInvisible(r rune) bool {
 	case '\u00ad', '\u061c', '\u200b', '\u200e', '\u200f', '\ufeff':
 		return true
 	}
-	return '\u202a' <= r && r <= '\u202e' || '\u2060' <= r && r <= '\u206f'
+	return ('\u202a' <= r && r <= '\u202e') || ('\u2060' <= r && r <= '\u206f')
 }
 
 // isJoined reports whether a joiner after letter can affect rendering. It cannot in scripts whose letters have only one

@@ -28,12 +28,15 @@ func Spelling(name string) string {
 			end++
 		}
 		if end == k {
-			out, k = append(out, plain[k]), k+1
+			out = append(out, plain[k])
+			k = k + 1
 			continue
 		}
-		out, k = append(out, []rune(plainPunctuation(plain[:k], string(plain[k:end]), plain[end:]))...), end
+		out = append(out, []rune(plainPunctuation(plain[:k], string(plain[k:end]), plain[end:]))...)
+		k = end
 	}
-	if name = string(out); !strings.ContainsAny(name, "/(") {
+	name = string(out)
+	if !strings.ContainsAny(name, "/(") {
 		return name
 	}
 	return spaceAroundSymbol.ReplaceAllString(name, "$1")
@@ -98,5 +101,5 @@ func isWord(text []rune) bool {
 			return false
 		}
 	}
-	return len(text) == wordLetters || len(text) > 0 && unicode.Is(unicode.Han, text[0])
+	return len(text) == wordLetters || (len(text) > 0 && unicode.Is(unicode.Han, text[0]))
 }

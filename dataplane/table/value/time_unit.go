@@ -25,7 +25,7 @@ func ParseTimeUnit(text string) (unit TimeUnit, ok bool) {
 		return TimeUnit{Scale: "100ns", Epoch: windowsEpoch}, true
 	}
 	scale, date, found := strings.Cut(text, " since ")
-	if !found || scale != "s" && scale != "ms" && scale != "us" && scale != "ns" {
+	if !found || (scale != "s" && scale != "ms" && scale != "us" && scale != "ns") {
 		return unit, false
 	}
 	epoch, err := time.Parse(time.DateOnly, date)

@@ -28,7 +28,8 @@ func NewVocabulary(names []string) *Vocabulary {
 // Find returns the index of a name. It tries an exact match first, so a model that was trained with two forms of a name
 // still distinguishes them.
 func (v *Vocabulary) Find(name string) (k int, known bool) {
-	if k, known = v.exact[name]; !known {
+	k, known = v.exact[name]
+	if !known {
 		k, known = v.forms[v.normalForm(name)]
 	}
 	return k, known
@@ -36,7 +37,8 @@ func (v *Vocabulary) Find(name string) (k int, known bool) {
 
 // normalForm returns the normal form of a name in this vocabulary.
 func (v *Vocabulary) normalForm(name string) string {
-	if name = Name(name); v.wholeNumbers {
+	name = Name(name)
+	if v.wholeNumbers {
 		return withoutAnyDecimals(name)
 	}
 	return name

@@ -138,7 +138,8 @@ func (e *Engine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, r kernels
 	}
 	e.prepareAnnounced()
 	_, members := r.Seat()
-	if e.alone = members == 1; e.alone {
+	e.alone = members == 1
+	if e.alone {
 		return e.readSums(e.counterIndex())
 	}
 	return e.readSums(0)
@@ -185,7 +186,9 @@ func (e *Engine) Reduce(r kernels.Reduction) error {
 	if !e.alone {
 		cuda.Write(e.Queue, e.sums.At(), shared)
 	}
-	s, sums, n := e.shape, e.sumTensors(), e.counterIndex()
+	s := e.shape
+	sums := e.sumTensors()
+	n := e.counterIndex()
 	e.Fill(e.Reserve(&e.model.Grad, e.model.Len(), 4), 0, 4*e.model.Len())
 	cuda.LaunchEach(e.Queue, "rekt_mean_gradient", n, meanArgs{
 		to: e.model.Grad.At(), params: e.model.Params.At(), sums: sums.es, ids: e.ids.At(), worst: e.sumPointer(e.markIndex()),
@@ -206,8 +209,10 @@ func (e *Engine) Update(p *kernels.Params, m, v []float32, a kernels.AdamStep, _
 	if err != nil {
 		return err
 	}
-	s, items := e.shape, len(e.rows.Items().IDs)
-	ei, rest := s.Skills*s.Hidden, (s.Skills+s.Items+1)*s.Hidden
+	s := e.shape
+	items := len(e.rows.Items().IDs)
+	ei := s.Skills * s.Hidden
+	rest := (s.Skills + s.Items + 1) * s.Hidden
 	cuda.LaunchEach(e.Queue, "rekt_update", max(ei, items*s.Hidden, len(p.Data)-rest), updateArgs{
 		skills: all.Part(0, 0, ei, 1),
 		items:  all.Part(ei, e.ids.At()+cuda.Pointer(4*len(e.rows.Skills().IDs)), items, s.Hidden),

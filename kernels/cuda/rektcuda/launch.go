@@ -49,8 +49,11 @@ func (e *Engine) modelArgs() waveArgs {
 // trainingArgs is like modelArgs for the current training step.
 func (e *Engine) trainingArgs(d kernels.Dropout) waveArgs {
 	args := e.modelArgs()
-	args.training, args.sums, args.worst = 1, e.sumTensors(), e.sumPointer(e.markIndex())
-	args.count, args.loss = e.sumPointer(e.counterIndex()+kernels.CountAnswers), e.sumPointer(e.counterIndex()+kernels.CountLoss)
+	args.training = 1
+	args.sums = e.sumTensors()
+	args.worst = e.sumPointer(e.markIndex())
+	args.count = e.sumPointer(e.counterIndex() + kernels.CountAnswers)
+	args.loss = e.sumPointer(e.counterIndex() + kernels.CountLoss)
 	args.transposed = e.Reserve(&e.transposed, e.matrixEntries(), 4)
 	args.drop = dropout{seed: d.Seed, purpose: kernels.PurposeDropout, epoch: d.Epoch, least: d.DropThreshold(), gain: d.Gain()}
 	if d.Rate > 0 {
@@ -71,7 +74,8 @@ func (e *Engine) forward(args waveArgs) {
 // backward completes the backward pass that forward began, and adds the wave's losses and gradients to the sums.
 func (e *Engine) backward(args waveArgs) {
 	const answersOfThread = 4 // each thread adds several answers, to reduce contention on the counters
-	n, h := int(args.n), e.shape.Hidden
+	n := int(args.n)
+	h := e.shape.Hidden
 	cuda.LaunchEach(e.Queue, "rekt_add_losses", (n+answersOfThread-1)/answersOfThread, args)
 	cuda.LaunchEach(e.Queue, "rekt_gather_reads", streams*n*h, args)
 	e.launchStreams("rekt_backward", args)

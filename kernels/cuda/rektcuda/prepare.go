@@ -18,15 +18,20 @@ type nextStep struct {
 
 // Prepare implements dkt.Preparer.
 func (e *Engine) Prepare(all, own []kernels.Sequence) {
-	e.next.announced, e.next.announcedOwn = all, own
+	e.next.announced = all
+	e.next.announcedOwn = own
 }
 
 // prepareAnnounced does the host-side work for the step that was passed to Prepare. If a sequence is invalid, it leaves
 // the step unprepared, so that Begin or Gradients reports the error.
 func (e *Engine) prepareAnnounced() {
 	n := &e.next
-	all, own := n.announced, n.announcedOwn
-	n.announced, n.announcedOwn, n.all, n.own = nil, nil, nil, nil
+	all := n.announced
+	own := n.announcedOwn
+	n.announced = nil
+	n.announcedOwn = nil
+	n.all = nil
+	n.own = nil
 	if len(all) == 0 || n.rows.Check(all) != nil {
 		return
 	}
@@ -41,7 +46,8 @@ func (e *Engine) prepareAnnounced() {
 func (e *Engine) assignRows(seqs []kernels.Sequence) error {
 	n := &e.next
 	isPrepared := isSameSlice(n.all, seqs)
-	if n.all = nil; isPrepared {
+	n.all = nil
+	if isPrepared {
 		e.rows, n.rows = n.rows, e.rows
 		return nil
 	}
@@ -58,7 +64,8 @@ func (e *Engine) assignRows(seqs []kernels.Sequence) error {
 func (e *Engine) takePreparedLists(seqs []kernels.Sequence) bool {
 	n := &e.next
 	isPrepared := n.all == nil && isSameSlice(n.own, seqs) && len(n.lists.answers) <= e.answerRoom()
-	if n.own = nil; isPrepared {
+	n.own = nil
+	if isPrepared {
 		e.wave.lists, n.lists = n.lists, e.wave.lists
 	}
 	return isPrepared

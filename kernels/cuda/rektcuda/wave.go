@@ -30,7 +30,9 @@ type lists struct {
 // and takes more while the total number of answers is at most room. In training, the argument rows maps skills and
 // items to rows of the gradient sums. In an evaluation it is nil.
 func (w *lists) fill(s kernels.Shape, seqs []kernels.Sequence, rows *rekt.StepRows, room int) int {
-	w.sequences, w.answers, w.times = w.sequences[:0], w.answers[:0], w.times[:0]
+	w.sequences = w.sequences[:0]
+	w.answers = w.answers[:0]
+	w.times = w.times[:0]
 	for k := range seqs {
 		if k > 0 && len(w.answers)+len(seqs[k].Items) > room {
 			break
@@ -44,7 +46,8 @@ func (w *lists) fill(s kernels.Shape, seqs []kernels.Sequence, rows *rekt.StepRo
 func (e *Engine) writeWave(args *waveArgs) {
 	w := &e.wave
 	n := len(w.answers)
-	args.n, args.sequenceCount = int32(n), int32(len(w.sequences))
+	args.n = int32(n)
+	args.sequenceCount = int32(len(w.sequences))
 
 	args.times = e.Reserve(&w.written, n, listBytes)
 	args.answers = args.times + cuda.Pointer(n*timesBytes)
@@ -72,7 +75,8 @@ func (w *lists) addSequence(s kernels.Shape, q *kernels.Sequence, rows *rekt.Ste
 			a.right = 1
 		}
 		if t == 0 {
-			a.skill, a.label = q.In[0]%skills, kernels.Unasked
+			a.skill = q.In[0] % skills
+			a.label = kernels.Unasked
 		} else {
 			a.skill = q.Ask[t-1]
 		}

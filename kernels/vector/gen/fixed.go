@@ -46,7 +46,9 @@ func (a *assembler) fixed() {
 // addFixed converts the kth chunk of src, which is half a register long, to fixed point and adds it to dst. The scaling
 // is by a power of two, so it is exact. AVX-512 then rounds to an integer in one instruction.
 func (a *assembler) addFixed(k int) {
-	x, y, z := a.half(4+4*k), a.half(5+4*k), a.v(6+4*k)
+	x := a.half(4 + 4*k)
+	y := a.half(5 + 4*k)
+	z := a.v(6 + 4*k)
 	a.op("VMOVUPS %d(SI), %s", k*a.bytes()/2, x)
 	a.op("VANDPS %s, %s, %s", a.half(3), x, y)
 	a.op("VPMAXUD %s, %s, %s", y, a.half(2), a.half(2))
@@ -70,9 +72,11 @@ func (a *assembler) addFixed(k int) {
 func (a *assembler) mean() {
 	a.function("mean", "meanArgs")
 	a.load("DI", "SI", "CX")
-	or, move := "VPOR", "VMOVDQU"
+	or := "VPOR"
+	move := "VMOVDQU"
 	if a.wide() {
-		or, move = "VPORQ", "VMOVDQU64"
+		or = "VPORQ"
+		move = "VMOVDQU64"
 	} else { // AVX2 converts the two 32-bit halves separately; their sum is exact
 		a.op("VBROADCASTSD %s, Y8", a.long("low", 0x4330000000000000))   // 2^52
 		a.op("VBROADCASTSD %s, Y9", a.long("high", 0x4530000080000000))  // 2^84 + 2^63

@@ -19,9 +19,11 @@ func (a *assembler) keep() {
 	const spare, threshold, number, key, factor = 8, 10, 11, 12, 14 // register numbers; spare, key and factor use two registers each
 	a.function("keep", "KeepArgs")
 	a.load("DI", "CX")
-	move, lanes := "VMOVDQU", []uint64{0, 2, 1, 3} // the counters are permuted so that gather's shuffles put them back in order
+	move := "VMOVDQU"
+	lanes := []uint64{0, 2, 1, 3} // the counters are permuted so that gather's shuffles put them back in order
 	if a.wide() {
-		move, lanes = "VMOVDQU32", []uint64{0, 4, 1, 5, 2, 6, 3, 7}
+		move = "VMOVDQU32"
+		lanes = []uint64{0, 4, 1, 5, 2, 6, 3, 7}
 	}
 	a.op("%s %s, %s", move, a.long("lanes", lanes...), a.v(number))
 	a.op("VPBROADCASTD %s, %s", a.word(kernels.PhiloxM0), a.v(factor))

@@ -102,7 +102,9 @@ func (a *assembler) multiplyWords(c counters) {
 
 // beginRows precomputes, for the rows in vector v, the Philox terms that are the same for all counters.
 func (a *assembler) beginRows(v int) {
-	x, y, key := a.v(4*v), a.v(4*v+1), a.v(keepKey0)
+	x := a.v(4 * v)
+	y := a.v(4*v + 1)
+	key := a.v(keepKey0)
 	withKey := func(round, word int, register string) {
 		a.op("VPBROADCASTD %s, %s", keepKey(round, word), key)
 		a.op("VXORPS %s, %s, %[2]s", key, register)
@@ -147,9 +149,12 @@ func (a *assembler) beginCounter() (state [keepVectors]counters) {
 func (a *assembler) endCounter(v int, c counters) {
 	a.multiplyWords(c)
 	for _, half := range [][3]int{{c[2], c[1], keepKey0}, {c[0], c[3], keepKey1}} {
-		words, other, key := half[0], half[1], half[2]
+		words := half[0]
+		other := half[1]
+		key := half[2]
 		a.op("VPSLLQ $32, %s, %[1]s", a.v(other))
-		if a.mix(key, other, words); a.wide() {
+		a.mix(key, other, words)
+		if a.wide() {
 			a.op("VPCMPGTD %s, %s, K1", a.v(words), a.v(keepThreshold))
 			a.op("VPMOVM2D K1, %s", a.v(words))
 			continue
@@ -167,7 +172,8 @@ func (a *assembler) endCounter(v int, c counters) {
 
 // endRows interleaves the bits of even and odd words, inverts them and writes them to the rows at DI.
 func (a *assembler) endRows(v int) {
-	odd, even := a.v(4*v), a.v(4*v+1)
+	odd := a.v(4 * v)
+	even := a.v(4*v + 1)
 	a.op("VMOVUPS %s, %s", keepSlot(v, rowDropped), odd)
 	a.op("VPSRLQ $32, %s, %s", odd, even)
 	a.op("VPADDD %s, %[1]s, %[1]s", odd)

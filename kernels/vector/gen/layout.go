@@ -6,7 +6,8 @@ func (a *assembler) packTiles() {
 	a.function("packTiles", "packTilesArgs")
 	a.load("R8", "R9", "DX", "R12", "R14", "SI", "DI")
 	for k, mask := range []string{"SI", "DI"} {
-		if a.op("VMOVUPS (%s), %s", mask, a.v(1+k)); a.wide() {
+		a.op("VMOVUPS (%s), %s", mask, a.v(1+k))
+		if a.wide() {
 			a.op("VPMOVD2M Z%d, K%[1]d", 1+k)
 		}
 	}

@@ -38,7 +38,8 @@ func writeFiles() error {
 func assembleKernels(i isa) *assembler {
 	a := &assembler{isa: i, names: map[uint32]string{}, longs: map[string]bool{}}
 	a.products()
-	if a.pairs = a.wide(); a.pairs {
+	a.pairs = a.wide()
+	if a.pairs {
 		a.products()
 	}
 	a.sparseProduct(3)

@@ -13,7 +13,8 @@ import (
 // out-of-order window. The functions must use different registers.
 func (a *assembler) merge(functions ...func()) {
 	whole := a.text
-	parts, longest := make([][]string, len(functions)), 0
+	parts := make([][]string, len(functions))
+	longest := 0
 	for k, f := range functions {
 		a.text = bytes.Buffer{}
 		f()
@@ -142,14 +143,17 @@ func (a *assembler) chain(c []float32, v, out string) {
 // endTanh completes kernels.Tanh, given e^(2|x|) + 1 in f.exp. It computes the numerators and denominators of both of
 // Tanh's formulas, selects one pair per lane, and divides once.
 func (a *assembler) endTanh(f activation) {
-	t, above := f.argument, f.scale
+	t := f.argument
+	above := f.scale
 	below, _ := a.sharedRegisters()
-	odd, even := kernels.TanhOdd(), kernels.TanhEven()
+	odd := kernels.TanhOdd()
+	even := kernels.TanhEven()
 	a.op("VMULPS %s, %[1]s, %s", f.magnitude, t)
 	a.chain(odd[:], t, above)
 	a.chain(even[:], t, below)
 	a.op("VMULPS %s, %s, %[1]s", above, f.magnitude)
-	if a.spread(-2, t); a.wide() {
+	a.spread(-2, t)
+	if a.wide() {
 		a.op("VCMPPS.BCST $5, %s, %s, K1", a.constant(kernels.TanhSplit), f.magnitude) // not less than
 		a.op("VMOVAPS %s, K1, %s", t, above)
 		a.op("VMOVAPS %s, K1, %s", f.exp, below)

@@ -87,7 +87,9 @@ func (a *assembler) fixedConstants(t tile) {
 // the accumulator.
 func (a *assembler) addAccumulator(t tile, n int) {
 	free := t.rows * t.vectors
-	y, low, high := a.v(n), free+2, free+3
+	y := a.v(n)
+	low := free + 2
+	high := free + 3
 	if a.wide() {
 		a.op("VMULPS %s, %s, %s", a.v(free), y, a.v(low))
 		a.op("VANDPS %s, %s, %s", a.v(free+1), y, y)

@@ -48,7 +48,8 @@ func (i isa) tiles(rows int) []tile {
 
 // products generates the product and outer-product kernels for each tile height, and their tables.
 func (a *assembler) products() {
-	products, outers := "", ""
+	products := ""
+	outers := ""
 	for rows := 1; rows <= a.height; rows++ {
 		products += "{"
 		for _, t := range a.tiles(rows) {
@@ -224,7 +225,7 @@ func (a *assembler) clearTile(t tile) {
 // within the unrolled loop.
 func (a *assembler) link(t tile, of operands, k int) {
 	free := t.rows * t.vectors
-	if t.rows == 1 && !a.pairs || t.vectors == 4 && !a.wide() { // keep A in registers and stream B
+	if (t.rows == 1 && !a.pairs) || (t.vectors == 4 && !a.wide()) { // keep A in registers and stream B
 		for r := range t.rows {
 			from, _ := of.left(k, r)
 			a.op("VBROADCASTSS %s, %s", from, a.v(free+r))

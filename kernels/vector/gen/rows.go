@@ -45,7 +45,8 @@ func (a *assembler) forwardGates(vectors int) {
 	}
 	a.activations(all...)
 	for v := range vectors {
-		r, first := each*v, fmt.Sprintf("first%dof%d", v, vectors)
+		r := each * v
+		first := fmt.Sprintf("first%dof%d", v, vectors)
 		for g := range 4 {
 			a.op("VMOVUPS %s, %s", a.v(r+g), gate("R9", v, g))
 		}

@@ -44,7 +44,8 @@ func (a *assembler) chain64(c []float64, v, out string) {
 func (a *assembler) crossEntropy(from, half int) {
 	v := func(n int) string { return a.v(from + n) }
 	const hinge, x, n, p, u, f, s, z = 0, 1, 2, 3, 4, 5, 6, 7
-	at, mask := half*a.bytes()/2, fmt.Sprintf("K%d", 3+half)
+	at := half * a.bytes() / 2
+	mask := fmt.Sprintf("K%d", 3+half)
 	a.op("VCVTPS2PD %d(SI)(BX*1), %s", at, v(x))
 	a.op("VCVTPS2PD %d(DI)(BX*1), %s", at, v(n))
 	a.op("VMULPD %s, %s, %s", v(x), v(n), v(n))
@@ -99,7 +100,8 @@ func (a *assembler) exp64(x, n, p, t string) {
 	a.op("VSUBPD %s, %s, %s", t, x, x)
 	a.op("VMULPD %s, %s, %s", a.double(kernels.Ln2Lo), n, t)
 	a.op("VSUBPD %s, %s, %s", t, x, x)
-	inverse, factorial := []float64{0.5}, 2.0
+	inverse := []float64{0.5}
+	factorial := 2.0
 	for k := 3.0; k <= 13; k++ {
 		factorial *= k
 		inverse = append([]float64{1 / factorial}, inverse...)

@@ -7,7 +7,8 @@ import "fmt"
 // from memory.
 func (a *assembler) sparseProduct(groups int) {
 	const factor, gain = 14, 15
-	fields, vectors := batchSets+3*setSize, groups*a.vectors()
+	fields := batchSets + 3*setSize
+	vectors := groups * a.vectors()
 	if vectors > factor {
 		vectors /= 2
 	}

@@ -115,7 +115,8 @@ func (b *Batcher[T]) runAlone(l Lane[T], r *T) (failed error) {
 	}
 	b.observe(1)
 	next := func() (first *T) {
-		first, r = r, nil
+		first = r
+		r = nil
 		return first
 	}
 	if err := l.Serve(next, func(_ *T, err error) { failed = err }); err != nil {
@@ -181,7 +182,8 @@ func (b *Batcher[T]) runLane(l *sharedLane[T]) {
 				if w != nil {
 					w.request.runEnded(context.Cause(w.request.ctx)) // skip the run, because its request was cancelled
 				}
-				if w = b.poll(); w == nil {
+				w = b.poll()
+				if w == nil {
 					return nil
 				}
 			}

@@ -120,7 +120,8 @@ func (n *network) Step(ctx context.Context, had model.State, from uint64, answer
 		return o, err //nolint:wrapcheck // a run's error is returned unchanged
 	}
 	if q.Recall > 0 {
-		if before, ok = after.Predicted(from - q.Recall); !ok {
+		before, ok = after.Predicted(from - q.Recall)
+		if !ok {
 			window := uint64(n.m.Window())
 			return model.Outcome{From: "need", Need: (from - q.Recall) / window * window}, nil
 		}

@@ -16,7 +16,8 @@ func (n *network) findBeyond(s *state, at int64) (student bool, skills []*master
 	if n.clocks == kernels.NoClock || len(given) == 0 {
 		return false, nil
 	}
-	last, first := given[len(given)-1].Answered, s.position-uint64(len(given))
+	last := given[len(given)-1].Answered
+	first := s.position - uint64(len(given))
 	at = cmp.Or(at, last)
 	exceeds := func(answered, supported int64) bool { return answered != 0 && max(at-answered, 0) > supported }
 	for k := range s.mastery { // skip skills whose last answer is no longer in s.memory: the model sees no pause for them

@@ -27,7 +27,8 @@ func (n *network) CorrectionsWith(below model.Corrections, hash string, changed 
 		if item == 0 {
 			continue
 		}
-		live, sum := []checkpoint.Question{q.Question}, n.questions[item]
+		live := []checkpoint.Question{q.Question}
+		sum := n.questions[item]
 		for _, other := range all.Find(item).Live {
 			if other.Item != q.Item {
 				live = append(live, other)

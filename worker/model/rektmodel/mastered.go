@@ -24,7 +24,8 @@ func (l lane) judgeSkills(r *run, at rekt.Answer) {
 // whether the skill counted as mastered after the previous answer on that skill. Consecutive answers on one skill that
 // were given together get the same result.
 func (l lane) updateVerdict(r *run, k int, m *mastery.Skill) (before bool) {
-	s, a := &r.state, r.answers[k]
+	s := &r.state
+	a := r.answers[k]
 	before = l.rule.Promises() && m.Verdict.WasMastered()
 	if n := len(s.memory.Answers); n > 1 && r.joins(k) && s.memory.Answers[n-2].Skill == m.Skill {
 		before = s.trace[len(s.trace)-1].mastered

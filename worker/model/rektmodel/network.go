@@ -81,7 +81,8 @@ func (n *network) read(a model.Answer) rekt.Answer {
 	} else if a.Item != "" && !n.skillsOnly {
 		r.Item = model.UnknownNumber(a.Item)
 	}
-	if r.Answered = a.Answered; n.clocks == kernels.TwoClocks {
+	r.Answered = a.Answered
+	if n.clocks == kernels.TwoClocks {
 		r.Asked = a.Asked
 	} else {
 		r.Asked = a.Answered
@@ -214,10 +215,12 @@ func (l lane) Serve(next func() *run, ended func(*run, error)) error {
 			l.askSkills(r, at)
 		}
 		for _, q := range r.ask {
-			q.Asked, q.Planned = at.Asked, at.Planned
+			q.Asked = at.Asked
+			q.Planned = at.Planned
 			r.asked = append(r.asked, l.ask(r, q))
 		}
-		if r.mastery = r.state.mastery; r.wanted != nil {
+		r.mastery = r.state.mastery
+		if r.wanted != nil {
 			r.mastery = r.wanted(r.mastery)
 		}
 		l.judgeSkills(r, at)
@@ -246,7 +249,8 @@ func (l lane) ask(r *run, q rekt.Answer) float32 {
 // makeRoom resets the LSTM states if s.memory already holds the maximum number of answers.
 func (s *state) makeRoom(capacity int) {
 	if len(s.memory.Answers) == capacity {
-		s.memory, s.trace = &rekt.Memory{}, slices.Clone(s.trace[max(0, len(s.trace)-infer.Remembered):])
+		s.memory = &rekt.Memory{}
+		s.trace = slices.Clone(s.trace[max(0, len(s.trace)-infer.Remembered):])
 		s.memory.KeepItems()
 		s.observes = false
 	}
@@ -264,7 +268,8 @@ func (l lane) addMoments(r *run) {
 		if asked == nil || !r.joins(from) {
 			s.makeRoom(r.capacity)
 			s.observes = l.correctsStudents && len(s.memory.Answers) > 0
-			if asked = s.memory; end == len(r.answers) {
+			asked = s.memory
+			if end == len(r.answers) {
 				s.asked = s.memory.Frozen()
 			}
 		}
@@ -296,7 +301,8 @@ func (l lane) remember(s *state, a rekt.Answer, before prediction) {
 
 // add adds answer k to a run's state. If r.steps is set, it also updates the trace and the skill's mastery.
 func (l lane) add(r *run, k int, before prediction) {
-	s, a := &r.state, r.answers[k]
+	s := &r.state
+	a := r.answers[k]
 	s.makeRoom(r.capacity)
 	if !r.steps {
 		l.remember(s, a, before)
@@ -331,23 +337,27 @@ func (s *state) masteryOf(skill int64) *mastery.Skill {
 func (n *network) readAtOnce(answers []model.Answer) []rekt.Answer {
 	all := n.readAll(answers)
 	for k := range all {
-		all[k].Asked, all[k].Answered = 1, 1
+		all[k].Asked = 1
+		all[k].Answered = 1
 	}
 	return all
 }
 
 func (n *network) AfterEach(ctx context.Context, sequences [][]model.Answer, at int64, large bool) ([][]float32, error) {
-	runs, p := make([]*run, len(sequences)), make([][]float32, len(sequences))
+	runs := make([]*run, len(sequences))
+	p := make([][]float32, len(sequences))
 	for k, s := range sequences {
 		r := &run{capacity: n.capacity, p: make([]float32, n.p.Skills()), state: state{memory: &rekt.Memory{}}}
-		remembered, last := s[(len(s)-1)/n.capacity*n.capacity:], s[len(s)-1].Answered
+		remembered := s[(len(s)-1)/n.capacity*n.capacity:]
+		last := s[len(s)-1].Answered
 		if last == 0 {
 			r.answers = n.readAtOnce(remembered)
 		} else if r.answers = n.readAll(remembered); at != 0 {
 			r.at = rekt.Answer{Asked: max(at, last), Planned: true}
 		}
 		r.joins = func(k int) bool { return remembered[k].Simultaneous }
-		runs[k], p[k] = r, r.p
+		runs[k] = r
+		p[k] = r.p
 	}
 	if err := n.Run(ctx, large, runs...); err != nil {
 		return nil, err
@@ -371,18 +381,21 @@ func (n *network) Step(ctx context.Context, had model.State, from uint64, answer
 	at := 0
 	switch s, ok := had.(*state); {
 	case ok && s.continues(from, read) && s.position-from+q.Recall <= uint64(len(s.trace)):
-		o.From, at = "state", int(s.position-from)
+		o.From = "state"
+		at = int(s.position - from)
 		r.trace = slices.Clip(s.trace[len(s.trace)-at-int(q.Recall):])
 		r.state = state{s.position, s.memory.Clone(), slices.Clip(s.trace), s.mastery, s.asked, s.clock, s.observes}
 		if at < len(read) {
 			r.state.mastery = append(make([]mastery.Skill, 0, len(s.mastery)+1), s.mastery...)
 		}
 	case from == 0:
-		o.From, r.state.memory = "window", &rekt.Memory{}
+		o.From = "window"
+		r.state.memory = &rekt.Memory{}
 	default:
 		return model.Outcome{From: "need"}, nil
 	}
-	r.answers, r.names = read[at:], func(k int) string { return answers[at+k].Name }
+	r.answers = read[at:]
+	r.names = func(k int) string { return answers[at+k].Name }
 	r.joins = func(k int) bool { return answers[at+k].Simultaneous }
 	if !q.Uncorrected && len(r.answers) <= batch.ShortRun {
 		err = n.RunShort(ctx, r)
@@ -392,9 +405,11 @@ func (n *network) Step(ctx context.Context, had model.State, from uint64, answer
 	if err != nil {
 		return o, err
 	}
-	o.Before, o.After = make([]float64, len(r.trace)), make([]float32, len(r.trace))
+	o.Before = make([]float64, len(r.trace))
+	o.After = make([]float32, len(r.trace))
 	for k, t := range r.trace {
-		o.Before[k], o.After[k] = t.before(correct), t.mastery
+		o.Before[k] = t.before(correct)
+		o.After[k] = t.mastery
 		if q.AlsoUncorrected {
 			o.BeforeUncorrected = append(o.BeforeUncorrected, t.before(nil))
 		}
@@ -405,8 +420,12 @@ func (n *network) Step(ctx context.Context, had model.State, from uint64, answer
 	o.Beyond, o.BeyondSkills = n.findBeyond(&r.state, q.At)
 	after := r.state // copy, so that the cache does not retain the run and the whole request
 	o.State = &after
-	o.P, o.More = r.p, r.more
-	o.Asked, o.Mastery = r.asked, r.mastery
-	o.Judged, o.Learned, o.Promised = r.judged, r.learned, n.promised
+	o.P = r.p
+	o.More = r.more
+	o.Asked = r.asked
+	o.Mastery = r.mastery
+	o.Judged = r.judged
+	o.Learned = r.learned
+	o.Promised = n.promised
 	return o, nil
 }

@@ -126,7 +126,8 @@ func (s *Students) WithInputs() *Students {
 	for k := range s.List {
 		h := &s.List[k]
 		for t, right := range h.Correct {
-			h.Level, h.Pace = append(h.Level, uint8((k+t+int(right))%3)), append(h.Pace, uint8((7*k+t)%3))
+			h.Level = append(h.Level, uint8((k+t+int(right))%3))
+			h.Pace = append(h.Pace, uint8((7*k+t)%3))
 		}
 	}
 	return s
@@ -146,7 +147,8 @@ func NewStudents(students int) *Students {
 			if r.Float64() < 0.2+0.5*able+0.2*float64(skill%2) {
 				right = 1
 			}
-			h.Skill, h.Correct = append(h.Skill, int32(skill)), append(h.Correct, right)
+			h.Skill = append(h.Skill, int32(skill))
+			h.Correct = append(h.Correct, right)
 		}
 		s.List = append(s.List, h)
 	}

@@ -83,7 +83,8 @@ func (p *Provider) RotateKey() {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.key, p.keyID = key, rand.Text()
+	p.key = key
+	p.keyID = rand.Text()
 }
 
 // Announce sets a key in the discovery document. A nil value removes the key.
@@ -141,7 +142,8 @@ func (p *Provider) Token(changes map[string]any) string {
 
 func (p *Provider) sign(changes map[string]any) string {
 	claims := maps.Clone(p.claims)
-	claims["iat"], claims["exp"] = time.Now().Unix(), time.Now().Add(time.Hour).Unix()
+	claims["iat"] = time.Now().Unix()
+	claims["exp"] = time.Now().Add(time.Hour).Unix()
 	for key, value := range changes {
 		set(claims, key, value)
 	}

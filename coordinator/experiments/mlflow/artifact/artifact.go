@@ -119,7 +119,8 @@ func (r *Reader) ReadAt(into []byte, offset int64) (n int, err error) {
 		if err := r.load(p); err != nil {
 			return n, fmt.Errorf("read artifact part %d of %d: %w", k+1, len(r.parts), err)
 		}
-		n, offset = n+copy(into[n:], r.data[offset:]), 0
+		n = n + copy(into[n:], r.data[offset:])
+		offset = 0
 	}
 	if n < len(into) {
 		return n, io.EOF
@@ -139,6 +140,7 @@ func (r *Reader) load(p Part) error {
 	if !ok || int64(len(data)) != p.Size {
 		return fmt.Errorf("blob %s is not the expected %d-byte part of an artifact", p.Hash, p.Size)
 	}
-	r.loaded, r.data = p.Hash, data
+	r.loaded = p.Hash
+	r.data = data
 	return nil
 }

@@ -89,12 +89,14 @@ func (im *Importer) listFiles(ctx context.Context, f artifactRoot, dir string) (
 	entries, err := readAll[file](ctx, im, http.MethodGet, call, "files", query)
 	for _, e := range entries {
 		name := path.Base(e.Path)
-		switch e.Path = path.Join(dir, name); {
+		e.Path = path.Join(dir, name)
+		switch {
 		case name == "." || name == ".." || name == "/":
 			err = cmp.Or(err, fmt.Errorf("the directory %q has an entry named %q", dir, name))
 		case e.IsDir:
 			below, failed := im.listFiles(ctx, f, e.Path)
-			files, err = append(files, below...), cmp.Or(err, failed)
+			files = append(files, below...)
+			err = cmp.Or(err, failed)
 		default:
 			files = append(files, e)
 		}
@@ -105,9 +107,11 @@ func (im *Importer) listFiles(ctx context.Context, f artifactRoot, dir string) (
 // copyFile streams a file from the source server to a path below root in the cluster. It skips the file if its
 // fingerprint matches the entry in stamps, which an earlier import stored.
 func (im *Importer) copyFile(ctx context.Context, o owner, f file, root string, stamps map[string]string) (tracking.Verdict, error) {
-	to, stamp := path.Join(root, f.Path), ""
+	to := path.Join(root, f.Path)
+	stamp := ""
 	if o.ended != "" {
-		if stamp = tracking.Digest(o.ended, f.Size); stamps[tracking.FilePart(to)] == stamp {
+		stamp = tracking.Digest(o.ended, f.Size)
+		if stamps[tracking.FilePart(to)] == stamp {
 			return tracking.Unchanged, nil
 		}
 	}
@@ -147,7 +151,8 @@ type download struct {
 func (d *download) Read(p []byte) (int, error) {
 	n, err := d.body.Read(p)
 	d.im.bytes.Add(int64(n))
-	if d.missing -= int64(n); errors.Is(err, io.EOF) && d.missing > 0 {
+	d.missing -= int64(n)
+	if errors.Is(err, io.EOF) && d.missing > 0 {
 		err = io.ErrUnexpectedEOF
 	}
 	if err != nil && !errors.Is(err, io.EOF) && !d.closed.Load() {

@@ -122,13 +122,15 @@ func readAll[T any](ctx context.Context, im *Importer, method, path, list string
 		if err := errors.Join(decodeField(page, list, &entries), decodeField(page, "next_page_token", &token)); err != nil {
 			return nil, err
 		}
-		if all = append(all, entries...); token == "" {
+		all = append(all, entries...)
+		if token == "" {
 			return all, nil
 		}
 		if seen[token] {
 			return nil, errors.New("the MLflow server repeats a page token")
 		}
-		seen[token], f["page_token"] = true, token
+		seen[token] = true
+		f["page_token"] = token
 	}
 }
 

@@ -70,7 +70,8 @@ func (im *Importer) copyExperiment(ctx context.Context, e sourceExperiment) (run
 	err := im.write(ctx, "record", tracking.Import{Overwrite: im.Overwrite, Experiment: &tracking.Experiment{
 		ID: e.ID, Name: im.nameInCohort(e.Name), Created: int64(e.Created), Updated: int64(e.Updated), Deleted: deletionOf(e.Lifecycle), Tags: e.Tags,
 	}}, &result)
-	if im.record(ctx, &im.summary.Experiments, item, result.Verdict, err); err != nil {
+	im.record(ctx, &im.summary.Experiments, item, result.Verdict, err)
+	if err != nil {
 		return nil, nil, false
 	}
 	if result.Merged && result.ID != tracking.DefaultExperiment {
@@ -103,12 +104,14 @@ func (im *Importer) listMembers(ctx context.Context, resource, list string, f fi
 			Model string `json:"model_id"`
 		}
 	}
-	f["experiment_ids"], f["max_results"] = []string{from}, pageSize
+	f["experiment_ids"] = []string{from}
+	f["max_results"] = pageSize
 	all, err := readAll[listed](ctx, im, http.MethodPost, trackingAPI+resource+"/search", list, f)
 	seen := map[string]bool{} // an entry can appear twice if new entries shift the pages during the listing
 	for _, each := range all {
 		if id := cmp.Or(each.Info.Model, each.Info.Run); !seen[id] {
-			seen[id], members = true, append(members, member{id, to})
+			seen[id] = true
+			members = append(members, member{id, to})
 		}
 	}
 	return members, err

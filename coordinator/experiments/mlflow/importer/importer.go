@@ -58,7 +58,8 @@ type Importer struct {
 
 // New returns an importer.
 func New(c Config) *Importer {
-	c.Parallel, c.Backoff = max(c.Parallel, 1), cmp.Or(c.Backoff, 250*time.Millisecond)
+	c.Parallel = max(c.Parallel, 1)
+	c.Backoff = cmp.Or(c.Backoff, 250*time.Millisecond)
 	return &Importer{
 		Config: c, places: map[string]place{}, withheld: map[string]error{}, unusedNames: maps.Clone(c.Rename),
 		summary: Summary{Failures: []Remark{}, Notes: []Remark{}},
@@ -80,7 +81,8 @@ func (im *Importer) Run(ctx context.Context) (Summary, error) {
 	if err == nil {
 		im.copyRegistry(ctx)
 	}
-	im.summary.Bytes, im.summary.Finished = im.bytes.Load(), err == nil && ctx.Err() == nil
+	im.summary.Bytes = im.bytes.Load()
+	im.summary.Finished = err == nil && ctx.Err() == nil
 	if im.summary.Finished {
 		for name := range im.unusedNames {
 			im.fail(ctx, "--rename "+name, errors.New("no experiment or registered model with this name was found"))

@@ -33,7 +33,8 @@ type sourcePoint struct {
 func convertPoints(all []sourcePoint, model string) []tracking.Point {
 	points := make([]tracking.Point, len(all))
 	for k, p := range all {
-		if points[k] = (tracking.Point{Key: p.Key, Value: p.Value, Time: int64(p.Time), Step: int64(p.Step)}); model != "" {
+		points[k] = (tracking.Point{Key: p.Key, Value: p.Value, Time: int64(p.Time), Step: int64(p.Step)})
+		if model != "" {
 			points[k].Of = &tracking.Of{Model: model, Run: p.Run, Dataset: p.Dataset, Digest: p.Digest}
 		}
 	}

@@ -86,7 +86,8 @@ func (im *Importer) copyModel(ctx context.Context, m sourceModel, versions []sou
 		Overwrite  bool `json:"overwrite"`
 		CreateOnly bool `json:"create_only"`
 	}{Overwrite: im.Overwrite, CreateOnly: true}
-	request.CreateModel, request.Times = wire.CreateModel{Model: name, Description: m.Description, Tags: m.tagMap()}, m.times()
+	request.CreateModel = wire.CreateModel{Model: name, Description: m.Description, Tags: m.tagMap()}
+	request.Times = m.times()
 	var created, updated tracking.Imported
 	if err := im.write(ctx, "registered-model", request, &created); err != nil || created.Verdict == tracking.Deleted {
 		return created.Verdict, err
@@ -96,7 +97,8 @@ func (im *Importer) copyModel(ctx context.Context, m sourceModel, versions []sou
 		verdict, err := im.copyVersion(ctx, item, name, v)
 		im.record(ctx, &im.summary.Versions, item, verdict, err)
 	}
-	request.CreateOnly, request.Aliases = false, map[string]int{}
+	request.CreateOnly = false
+	request.Aliases = map[string]int{}
 	for _, a := range m.Aliases {
 		request.Aliases[a.Alias] = int(a.Version)
 	}
@@ -123,7 +125,8 @@ func (im *Importer) copyVersion(ctx context.Context, item, model string, v sourc
 	}
 	external := wire.External{Source: v.Source, Location: location, Run: v.Run, RunLink: v.RunLink, LoggedModel: v.LoggedModel}
 	if v.Source == from {
-		external.Source, external.Location = location, ""
+		external.Source = location
+		external.Location = ""
 	}
 	var result tracking.Imported
 	err = im.write(ctx, "model-version", struct {

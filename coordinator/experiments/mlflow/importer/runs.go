@@ -66,7 +66,8 @@ func (im *Importer) copyRun(ctx context.Context, m member) {
 	item := "run " + m.id
 	err := im.read(ctx, http.MethodGet, trackingAPI+"runs/get", fields{"run_id": m.id}, &reply)
 	if err == nil {
-		r, info := reply.Run, reply.Run.Info
+		r := reply.Run
+		info := reply.Run.Info
 		o := owner{
 			item: item, key: tracking.RunKey(m.id), root: runRoot(m.id, info.Location),
 			points: func() ([]tracking.Point, error) { return im.readHistories(ctx, m.id, r.Data.Metrics) },
@@ -125,7 +126,8 @@ func (im *Importer) copyLoggedModel(ctx context.Context, m member) {
 	var result tracking.Imported
 	item := "logged model " + m.id
 	err := im.read(ctx, http.MethodGet, trackingAPI+"logged-models/"+url.PathEscape(m.id), nil, &reply)
-	info, data := reply.Model.Info, reply.Model.Data
+	info := reply.Model.Info
+	data := reply.Model.Data
 	if err != nil {
 		im.locked(func() { im.unlisted = true }) // the model's artifact location is unknown, so im.places is incomplete
 	}

@@ -37,22 +37,28 @@ type Source struct {
 // and TLS, and MLFLOW_WORKSPACE. They mean the same as for MLflow's client. Credentials in the address take precedence.
 func NewSource(address string, env map[string]string) (*Source, error) {
 	u, err := url.Parse(address)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.RawQuery != "" || strings.Contains(u.Path+u.Fragment, "@") {
+	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" || u.RawQuery != "" || strings.Contains(u.Path+u.Fragment, "@") {
 		return nil, errors.New("the URL must be the http:// or https:// address of an MLflow server") // omit the URL: it may contain a password
 	}
-	user, password, token := env["MLFLOW_TRACKING_USERNAME"], env["MLFLOW_TRACKING_PASSWORD"], env["MLFLOW_TRACKING_TOKEN"]
+	user := env["MLFLOW_TRACKING_USERNAME"]
+	password := env["MLFLOW_TRACKING_PASSWORD"]
+	token := env["MLFLOW_TRACKING_TOKEN"]
 	basic := user != "" && password != ""
 	if u.User != nil {
-		user, basic = u.User.Username(), true
+		user = u.User.Username()
+		basic = true
 		password, _ = u.User.Password()
 	}
-	u.User, u.Fragment = nil, ""
+	u.User = nil
+	u.Fragment = ""
 	s := &Source{url: strings.TrimRight(u.String(), "/"), workspace: strings.TrimSpace(env["MLFLOW_WORKSPACE"])}
 	if basic {
 		encoded := base64.StdEncoding.EncodeToString([]byte(user + ":" + password))
-		s.authorization, s.secrets = "Basic "+encoded, []string{encoded, cmp.Or(password, encoded)}
+		s.authorization = "Basic " + encoded
+		s.secrets = []string{encoded, cmp.Or(password, encoded)}
 	} else if token != "" {
-		s.authorization, s.secrets = "Bearer "+token, []string{token}
+		s.authorization = "Bearer " + token
+		s.secrets = []string{token}
 	}
 	config, err := readTLSConfig(env)
 	if err != nil {
@@ -152,7 +158,8 @@ func (s *Source) open(ctx context.Context, path string, body []byte) (io.ReadClo
 	case err != nil:
 		return nil, s.errorf(statusNeverReached, "%v", err)
 	}
-	if s.reached.Store(true); r.StatusCode == http.StatusOK {
+	s.reached.Store(true)
+	if r.StatusCode == http.StatusOK {
 		return r.Body, nil
 	}
 	defer r.Body.Close() //nolint:errcheck // read only

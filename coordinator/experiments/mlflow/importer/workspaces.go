@@ -40,7 +40,8 @@ func (im *Importer) checkWorkspaces(ctx context.Context) error {
 		return fmt.Errorf("the MLflow server does not list the workspace %q: set MLFLOW_WORKSPACE to one of %s", current, strings.Join(names, ", "))
 	}
 	for _, name := range names {
-		item, advice := fmt.Sprintf("workspace %q", name), fmt.Errorf("this import copies only the workspace %q: run the command again with MLFLOW_WORKSPACE=%s", current, name)
+		item := fmt.Sprintf("workspace %q", name)
+		advice := fmt.Errorf("this import copies only the workspace %q: run the command again with MLFLOW_WORKSPACE=%s", current, name)
 		switch {
 		case name == current:
 		case chosen == "":

@@ -49,7 +49,8 @@ func (s Schema) parseCondition(t *tokens) (c condition, err error) {
 		return c, err
 	}
 	if c.field.Kind == Tag || c.field.Kind == Param {
-		if c.absent = t.skip("IS NULL"); c.absent || t.skip("IS NOT NULL") {
+		c.absent = t.skip("IS NULL")
+		if c.absent || t.skip("IS NOT NULL") {
 			c.holds = func(Value) bool { return !c.absent }
 			return c, nil
 		}
@@ -60,7 +61,8 @@ func (s Schema) parseCondition(t *tokens) (c condition, err error) {
 }
 
 func parseNumberTest(t *tokens) (func(Value) bool, error) {
-	operator, token := t.next(), t.next()
+	operator := t.next()
+	token := t.next()
 	bound, err := strconv.ParseFloat(token, 64)
 	test := map[string]func(Value) bool{
 		"=": func(v Value) bool { return v.Number == bound }, "!=": func(v Value) bool { return v.Number != bound },

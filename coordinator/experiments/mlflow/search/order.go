@@ -25,7 +25,8 @@ func (s Schema) ParseOrder(clauses ...string) (o Order, err error) {
 		if err == nil {
 			key.field, _, err = s.field(t.next())
 		}
-		if key.descending = t.skip("DESC"); !key.descending {
+		key.descending = t.skip("DESC")
+		if !key.descending {
 			t.skip("ASC")
 		}
 		if err == nil && len(t) > 0 {
@@ -80,10 +81,12 @@ func selectAmong[R Record](all []R, from int, f Filter, o Order, limit int) (bes
 		if !f.Matches(all[next.index]) {
 			continue
 		}
-		if o.lookUp(all[next.index], next.cells); worst != nil && o.compare(next, *worst) > 0 {
+		o.lookUp(all[next.index], next.cells)
+		if worst != nil && o.compare(next, *worst) > 0 {
 			continue
 		}
-		if best = append(best, candidate{next.index, slices.Clone(next.cells)}); len(best) >= 2*limit {
+		best = append(best, candidate{next.index, slices.Clone(next.cells)})
+		if len(best) >= 2*limit {
 			best = o.keepFirst(best, limit)
 			worst = new(best[limit-1])
 		}

@@ -73,7 +73,8 @@ func (s Schema) field(name string) (f Field, numeric bool, err error) {
 		if own, ok := s.Aliases[f.Key]; ok {
 			f.Key = own
 		}
-		if numeric = slices.Contains(s.Numbers, f.Key); !numeric && !slices.Contains(s.Texts, f.Key) {
+		numeric = slices.Contains(s.Numbers, f.Key)
+		if !numeric && !slices.Contains(s.Texts, f.Key) {
 			known := slices.Concat(s.Texts, s.Numbers, slices.Sorted(maps.Keys(s.Aliases)))
 			return f, false, fmt.Errorf("%q is not an attribute; known: %s", f.Key, strings.Join(known, ", "))
 		}

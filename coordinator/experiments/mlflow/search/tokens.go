@@ -19,7 +19,8 @@ func splitTokens(text string) (all tokens, err error) {
 		if m == nil {
 			return nil, fmt.Errorf("cannot parse %.40s: is a quote missing?", strings.TrimSpace(text))
 		}
-		all, text = append(all, m[1]), text[len(m[0]):]
+		all = append(all, m[1])
+		text = text[len(m[0]):]
 	}
 	return all, nil
 }

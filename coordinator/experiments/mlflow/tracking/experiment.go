@@ -111,7 +111,8 @@ func (t *tx) createExperiment(e *Experiment) (*Experiment, error) {
 	}
 	t.put(&counter{t.nextExperimentID()})
 	e.ID = strconv.Itoa(t.lastID.Experiment)
-	e.Created, e.Updated = t.now, t.now
+	e.Created = t.now
+	e.Updated = t.now
 	e.Tags = Pairs{}.With(e.Tags...)
 	e.Location = cmp.Or(e.Location, Scheme+e.ID)
 	t.put(e)
@@ -140,10 +141,12 @@ func (t *tx) editExperiment(c *EditExperiment) (*Experiment, error) {
 		if err := t.checkNameIsFree(c.Name); err != nil {
 			return nil, err
 		}
-		e.Name, e.Updated = c.Name, t.now
+		e.Name = c.Name
+		e.Updated = t.now
 	}
 	var had bool
-	if e.Tags, had = e.Tags.With(c.Tags...).without(c.DropTag); c.DropTag != "" && !had {
+	e.Tags, had = e.Tags.With(c.Tags...).without(c.DropTag)
+	if c.DropTag != "" && !had {
 		return nil, refuseWith(wire.CodeNotFound, "No tag with name: %s in experiment %s", c.DropTag, e.ID)
 	}
 	t.put(&e)
@@ -161,7 +164,8 @@ func (t *tx) setExperimentDeleted(id string, deleted bool) (*Experiment, error) 
 		return nil, refuseInvalid("experiment %s contains cohort training runs and cannot be deleted: delete its runs instead", old.ID)
 	}
 	e := *old
-	e.Deleted, e.Updated = t.timeOfDeletion(deleted), t.now
+	e.Deleted = t.timeOfDeletion(deleted)
+	e.Updated = t.now
 	t.put(&e)
 	for _, r := range t.AppendRuns(nil, e.ID) {
 		changed := *r

@@ -20,7 +20,8 @@ func PathOf(location string) (string, bool) {
 	if err != nil {
 		return "", false
 	}
-	rest, ours := u.Path, u.Scheme+":/" == Scheme
+	rest := u.Path
+	ours := u.Scheme+":/" == Scheme
 	if u.Scheme == "http" || u.Scheme == "https" {
 		_, rest, ours = strings.Cut(u.Path, "/api/2.0/mlflow-artifacts/artifacts/")
 	}
@@ -41,7 +42,8 @@ func (f *File) addTo(s *Store) {
 		if s.folders[folder] == nil {
 			s.folders[folder] = map[string]*File{}
 		}
-		s.folders[folder][name], at = entry, folder
+		s.folders[folder][name] = entry
+		at = folder
 	}
 }
 

@@ -84,7 +84,8 @@ func (s *Store) planExperiment(e Experiment, overwrite bool, now int64) (*Import
 	if e.Created == 0 {
 		owner += Digest(e.Name)
 	}
-	o, namesake := s.Origin(owner, ""), s.ExperimentNamed(e.Name)
+	o := s.Origin(owner, "")
+	namesake := s.ExperimentNamed(e.Name)
 	switch {
 	case o == nil && namesake == nil:
 		return s.planNewExperiment(e, owner, now), nil
@@ -103,7 +104,9 @@ func (s *Store) planExperiment(e Experiment, overwrite bool, now int64) (*Import
 	if namesake != nil && namesake != old {
 		return nil, refuseWith(CodeExists, "its new name belongs to experiment %s in cohort: choose another name with --rename", namesake.ID)
 	}
-	e.ID, e.Location, e.Deleted = old.ID, old.Location, importedDeletion(e.Deleted != 0, old.Deleted, now)
+	e.ID = old.ID
+	e.Location = old.Location
+	e.Deleted = importedDeletion(e.Deleted != 0, old.Deleted, now)
 	plan.writes = []record{&e, &Origin{Owner: owner, Experiment: e.ID, Digest: e.digest()}}
 	return plan, nil
 }
@@ -115,22 +118,28 @@ func (s *Store) planNewExperiment(e Experiment, owner string, now int64) *Import
 	if id, _ := strconv.Atoi(e.ID); strconv.Itoa(id) != e.ID || id <= s.lastID.Experiment || s.importedIDs[e.ID] {
 		e.ID = strconv.Itoa(s.nextExperimentID())
 	}
-	e.Location, e.Deleted = Scheme+e.ID, importedDeletion(e.Deleted != 0, 0, now)
-	plan.ID, plan.writes = e.ID, []record{&e, &Origin{Owner: owner, Experiment: e.ID, Digest: e.digest()}}
+	e.Location = Scheme + e.ID
+	e.Deleted = importedDeletion(e.Deleted != 0, 0, now)
+	plan.writes = []record{&e, &Origin{Owner: owner, Experiment: e.ID, Digest: e.digest()}}
+	plan.ID = e.ID
 	return plan
 }
 
 // planMerge adds the source's tags to an experiment that cohort already had. All other fields stay as they are.
 func (s *Store) planMerge(e Experiment, o Origin, overwrite bool) *Imported {
-	plan, old := &Imported{Verdict: Deleted, ID: o.Experiment, Merged: true}, s.experiments[o.Experiment]
+	plan := &Imported{Verdict: Deleted, ID: o.Experiment, Merged: true}
+	old := s.experiments[o.Experiment]
 	if old == nil {
 		return plan
 	}
-	merged, incoming := *old, Digest(append(Pairs{}, e.Tags...))
+	merged := *old
+	incoming := Digest(append(Pairs{}, e.Tags...))
 	merged.Tags = old.Tags.With(e.Tags...)
 	losesNothing := slices.Equal(merged.Tags, merged.Tags.With(old.Tags...))
-	if plan.Verdict = o.Decide(Digest(append(Pairs{}, old.Tags...)), incoming, overwrite || losesNothing); plan.Verdict == Copied {
-		o.Digest, plan.writes = incoming, []record{&merged}
+	plan.Verdict = o.Decide(Digest(append(Pairs{}, old.Tags...)), incoming, overwrite || losesNothing)
+	if plan.Verdict == Copied {
+		o.Digest = incoming
+		plan.writes = []record{&merged}
 	}
 	if plan.Verdict == Copied || s.Origin(o.Owner, "") == nil {
 		plan.writes = append(plan.writes, &o)
@@ -144,7 +153,9 @@ func (r *Run) digest() string {
 		return ""
 	}
 	content := *r
-	content.Metrics, content.Logged, content.Deleted = nil, 0, min(r.Deleted, 1)
+	content.Metrics = nil
+	content.Logged = 0
+	content.Deleted = min(r.Deleted, 1)
 	return Digest(content)
 }
 
@@ -163,7 +174,9 @@ func refuseTakenID(id string) error {
 }
 
 func (s *Store) planRun(r Run, overwrite bool, now int64) (*Imported, error) {
-	o, old, before := s.Origin(r.key(), ""), s.runs[r.ID], Run{Experiment: r.Experiment}
+	o := s.Origin(r.key(), "")
+	old := s.runs[r.ID]
+	before := Run{Experiment: r.Experiment}
 	if old != nil {
 		before = *old
 	}
@@ -184,11 +197,13 @@ func (s *Store) planRun(r Run, overwrite bool, now int64) (*Imported, error) {
 		return &Imported{Verdict: Deleted, Location: r.Location}, nil
 	}
 	restored := old != nil && old.Deleted == 0 // a run that was restored individually stays active even if its experiment is deleted
-	r.Metrics, r.Deleted = before.Metrics, importedDeletion(r.Deleted != 0 || e.Deleted != 0 && !restored, before.Deleted, now)
+	r.Metrics = before.Metrics
+	r.Deleted = importedDeletion(r.Deleted != 0 || (e.Deleted != 0 && !restored), before.Deleted, now)
 	r.Logged = max(before.Logged, min(*cmp.Or(r.End, &r.Start), now))
 	plan := &Imported{Verdict: o.Decide(old.digest(), r.digest(), overwrite), Location: cmp.Or(before.Location, r.Location)}
 	if plan.Verdict == Copied {
-		plan.Location, plan.writes = r.Location, []record{&r, &Origin{Owner: r.key(), Digest: r.digest()}}
+		plan.Location = r.Location
+		plan.writes = []record{&r, &Origin{Owner: r.key(), Digest: r.digest()}}
 	}
 	if plan.Verdict == Conflict {
 		plan.writes = planDatasets(before, r.Datasets)
@@ -218,12 +233,16 @@ func (m *Model) digest() string {
 		return ""
 	}
 	content := *m
-	content.Metrics, content.Read, content.Deleted = nil, nil, min(m.Deleted, 1)
+	content.Metrics = nil
+	content.Read = nil
+	content.Deleted = min(m.Deleted, 1)
 	return Digest(content)
 }
 
 func (s *Store) planModel(m Model, overwrite bool) (*Imported, error) {
-	o, old, before := s.Origin(m.key(), ""), s.models[m.ID], Model{Experiment: m.Experiment}
+	o := s.Origin(m.key(), "")
+	old := s.models[m.ID]
+	before := Model{Experiment: m.Experiment}
 	if old != nil {
 		before = *old
 	}
@@ -233,14 +252,18 @@ func (s *Store) planModel(m Model, overwrite bool) (*Imported, error) {
 	case old != nil && o == nil:
 		return nil, refuseTakenID(m.ID)
 	}
-	m.Experiment, m.Metrics, m.Read, m.Deleted = before.Experiment, before.Metrics, before.Read, 0
+	m.Experiment = before.Experiment
+	m.Metrics = before.Metrics
+	m.Read = before.Read
+	m.Deleted = 0
 	m.Location = importedLocation(m.Location, before.Location, Scheme+m.Experiment+"/models/"+m.ID+"/artifacts")
 	if s.experiments[m.Experiment] == nil {
 		return &Imported{Verdict: Deleted, Location: m.Location}, nil
 	}
 	plan := &Imported{Verdict: o.Decide(old.digest(), m.digest(), overwrite), Location: cmp.Or(before.Location, m.Location)}
 	if plan.Verdict == Copied {
-		plan.Location, plan.writes = m.Location, []record{&m, &Origin{Owner: m.key(), Digest: m.digest()}}
+		plan.Location = m.Location
+		plan.writes = []record{&m, &Origin{Owner: m.key(), Digest: m.digest()}}
 	}
 	return plan, nil
 }
@@ -248,7 +271,9 @@ func (s *Store) planModel(m Model, overwrite bool) (*Imported, error) {
 // importedOwner returns the imported run or logged model with the given key.
 func (s *Store) importedOwner(key string) (*Run, *Model, error) {
 	_, id, _ := strings.Cut(key, "/")
-	if r, m := s.runs[id], s.models[id]; s.Origin(key, "") != nil && (r != nil || m != nil) {
+	r := s.runs[id]
+	m := s.models[id]
+	if s.Origin(key, "") != nil && (r != nil || m != nil) {
 		return r, m, nil
 	}
 	return nil, nil, refuseWith(wire.CodeNotFound, "%.100s has not been imported, or was deleted", key)
@@ -264,11 +289,13 @@ func (t *tx) importPoints(o *Origin, points []Point) error {
 	var series []byte
 	var latest int64
 	for _, p := range points {
-		series, latest = p.appendTo(series), max(latest, p.Time)
+		series = p.appendTo(series)
+		latest = max(latest, p.Time)
 	}
 	if run != nil {
 		r := *run
-		r.Metrics, r.Logged = withLatest(r.Metrics, points), max(r.Logged, min(latest, t.now))
+		r.Metrics = withLatest(r.Metrics, points)
+		r.Logged = max(r.Logged, min(latest, t.now))
 		t.put(&r, series...)
 	} else {
 		m := *model

@@ -106,8 +106,12 @@ func (t *tx) createModel(m *Model) (*Model, error) {
 	if m.Params, err = (Pairs{}).withParams(m.Params, "the model"); err != nil {
 		return nil, err
 	}
-	m.Experiment, m.Location, m.Status = e.ID, LocationIn(e.Location, "models/"+m.ID+"/artifacts"), "PENDING"
-	m.Created, m.Updated, m.Tags = t.now, t.now, Pairs{}.With(m.Tags...)
+	m.Experiment = e.ID
+	m.Location = LocationIn(e.Location, "models/"+m.ID+"/artifacts")
+	m.Status = "PENDING"
+	m.Created = t.now
+	m.Updated = t.now
+	m.Tags = Pairs{}.With(m.Tags...)
 	t.put(m)
 	return m, nil
 }
@@ -133,14 +137,17 @@ func (t *tx) editModel(c *EditModel) (*Model, error) {
 		return nil, err
 	}
 	var had bool
-	if m.Tags, had = m.Tags.With(c.Tags...).without(c.DropTag); c.DropTag != "" && !had {
+	m.Tags, had = m.Tags.With(c.Tags...).without(c.DropTag)
+	if c.DropTag != "" && !had {
 		return nil, refuseWith(wire.CodeNotFound, "No tag with key '%s' in model %s", c.DropTag, m.ID)
 	}
 	if c.Version != "" {
 		m.Tags = m.Tags.With(Pair{versionsTag, appendToList(m.Tags.Get(versionsTag), c.Version)})
 	}
 	if c.Status != "" || c.Delete {
-		m.Status, m.Deleted, m.Updated = cmp.Or(c.Status, m.Status), cmp.Or(m.Deleted, t.timeOfDeletion(c.Delete)), t.now
+		m.Status = cmp.Or(c.Status, m.Status)
+		m.Deleted = cmp.Or(m.Deleted, t.timeOfDeletion(c.Delete))
+		m.Updated = t.now
 	}
 	t.put(&m)
 	return &m, nil

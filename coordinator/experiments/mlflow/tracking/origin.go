@@ -44,7 +44,8 @@ func (o *Origin) addTo(s *Store) {
 	if s.origins[o.Owner] == nil {
 		s.origins[o.Owner] = map[string]*Origin{}
 	}
-	if s.origins[o.Owner][o.Part] = o; o.Experiment != "" {
+	s.origins[o.Owner][o.Part] = o
+	if o.Experiment != "" {
 		s.importedIDs[o.Experiment] = true
 	}
 }

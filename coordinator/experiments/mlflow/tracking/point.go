@@ -90,10 +90,12 @@ func (r *pointReader) number() int64 {
 }
 
 func (r *pointReader) take(n int64) (taken []byte) {
-	if r.broken = r.broken || n < 0 || n > int64(len(r.rest)); r.broken {
+	r.broken = r.broken || n < 0 || n > int64(len(r.rest))
+	if r.broken {
 		return make([]byte, 8)
 	}
-	taken, r.rest = r.rest[:n], r.rest[n:]
+	taken = r.rest[:n]
+	r.rest = r.rest[n:]
 	return taken
 }
 
@@ -105,7 +107,9 @@ func DecodePoints(series []byte, key string) (points []Point, err error) {
 	for r := (pointReader{rest: series}); len(r.rest) > 0; {
 		name := r.take(r.number())
 		p := Point{Value: Float(math.Float64frombits(binary.LittleEndian.Uint64(r.take(8))))}
-		if p.Time, p.Step = r.number(), r.number(); r.number() != 0 {
+		p.Time = r.number()
+		p.Step = r.number()
+		if r.number() != 0 {
 			p.Of = &Of{Model: r.text(), Run: r.text(), Dataset: r.text(), Digest: r.text()}
 		}
 		if r.broken {
@@ -114,7 +118,8 @@ func DecodePoints(series []byte, key string) (points []Point, err error) {
 		if key != "" && key != string(name) {
 			continue
 		}
-		if p.Key = keys[string(name)]; p.Key == "" {
+		p.Key = keys[string(name)]
+		if p.Key == "" {
 			p.Key = string(name)
 			keys[p.Key] = p.Key
 		}

@@ -78,14 +78,14 @@ func (s *Store) findDoomed(c *Purge) doomed {
 		}
 	}
 	for _, r := range s.runs {
-		if isDue(r.Deleted) || erasing && s.erased.hasAny(findIDs(r.Datasets...)) {
+		if isDue(r.Deleted) || (erasing && s.erased.hasAny(findIDs(r.Datasets...))) {
 			d.runs = append(d.runs, r)
 		} else {
 			delete(d.experiments, r.Experiment) // an individually restored run keeps its experiment from being purged
 		}
 	}
 	for _, m := range s.models {
-		if isDue(m.Deleted) || d.experiments[m.Experiment] != nil || erasing && s.erased.hasAny(s.readBy(m)) {
+		if isDue(m.Deleted) || d.experiments[m.Experiment] != nil || (erasing && s.erased.hasAny(s.readBy(m))) {
 			d.models = append(d.models, m)
 		}
 	}
@@ -119,7 +119,8 @@ func (t *tx) purge(c *Purge) {
 		t.changes.Delete(e.key())
 	}
 	for _, h := range slices.Collect(maps.Values(t.held)) {
-		if t.deleteFiles(h.Path, c.Needed); len(t.FilesIn(h.Path)) == 0 {
+		t.deleteFiles(h.Path, c.Needed)
+		if len(t.FilesIn(h.Path)) == 0 {
 			delete(t.held, h.Path)
 			t.changes.Delete(h.key())
 		}

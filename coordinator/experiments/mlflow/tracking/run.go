@@ -68,14 +68,17 @@ func (r *Run) addTo(s *Store) {
 	if s.runs[r.ID] == nil {
 		s.places[r.ID], s.runsOf[r.Experiment] = len(s.runsOf[r.Experiment]), append(s.runsOf[r.Experiment], nil)
 	}
-	s.runs[r.ID], s.runsOf[r.Experiment][s.places[r.ID]] = r, r
+	s.runsOf[r.Experiment][s.places[r.ID]] = r
+	s.runs[r.ID] = r
 }
 
 // removeFrom removes the run from s. In s.runsOf, the experiment's last run moves into the gap.
 func (r *Run) removeFrom(s *Store) {
-	all, place := s.runsOf[r.Experiment], s.places[r.ID]
+	all := s.runsOf[r.Experiment]
+	place := s.places[r.ID]
 	last := all[len(all)-1]
-	all[place], s.places[last.ID] = last, place
+	all[place] = last
+	s.places[last.ID] = place
 	s.runsOf[r.Experiment] = slices.Delete(all, len(all)-1, len(all))
 	delete(s.runs, r.ID)
 	delete(s.places, r.ID)
@@ -160,7 +163,8 @@ func (s *Store) AppendRuns(to []*Run, experiment string) []*Run {
 // LocationIn appends a path to an artifact location, preserving the location's query string.
 func LocationIn(location, path string) string {
 	folder, query, hasQuery := strings.Cut(location, "?")
-	if folder = strings.TrimSuffix(folder, "/") + "/" + path; hasQuery {
+	folder = strings.TrimSuffix(folder, "/") + "/" + path
+	if hasQuery {
 		return folder + "?" + query
 	}
 	return folder
@@ -226,7 +230,8 @@ func (t *tx) editRun(c *EditRun, points []Point) (*Run, error) {
 		points[k].Of = nil
 		series = points[k].appendTo(series)
 	}
-	r.Metrics, r.Logged = withLatest(r.Metrics, points), t.now
+	r.Metrics = withLatest(r.Metrics, points)
+	r.Logged = t.now
 	t.put(&r, series...)
 	return &r, nil
 }
@@ -239,19 +244,23 @@ func (r *Run) edit(c *EditRun) (err error) {
 		}
 	}
 	var had bool
-	if r.Tags, had = r.Tags.With(c.Tags...).without(c.DropTag); c.DropTag != "" && !had {
+	r.Tags, had = r.Tags.With(c.Tags...).without(c.DropTag)
+	if c.DropTag != "" && !had {
 		return refuseWith(wire.CodeNotFound, "No tag with name: %s in run %s", c.DropTag, r.ID)
 	}
 	if before := r.Tags.Get(modelsTag); c.Model != "" && !strings.Contains(before, c.Model) {
 		r.Tags = r.Tags.With(Pair{modelsTag, appendToList(before, c.Model)})
 	}
-	r.Name, r.Status, r.End = cmp.Or(r.Tags.Get(NameTag), r.Name), cmp.Or(c.Status, r.Status), cmp.Or(c.End, r.End)
+	r.Name = cmp.Or(r.Tags.Get(NameTag), r.Name)
+	r.Status = cmp.Or(c.Status, r.Status)
+	r.End = cmp.Or(c.End, r.End)
 	for k, in := range c.Datasets {
 		c.Datasets[k].Tags = Pairs{}.With(in.Tags...)
 	}
 	r.Datasets = appendNew(r.Datasets, c.Datasets, func(in DatasetInput) [2]string { return [2]string{in.Dataset.Name, in.Dataset.Digest} })
 	itself := func(use ModelUse) ModelUse { return use }
-	r.Inputs, r.Outputs = appendNew(r.Inputs, c.Inputs, itself), appendNew(r.Outputs, c.Outputs, itself)
+	r.Inputs = appendNew(r.Inputs, c.Inputs, itself)
+	r.Outputs = appendNew(r.Outputs, c.Outputs, itself)
 	return nil
 }
 

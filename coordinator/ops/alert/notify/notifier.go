@@ -137,7 +137,8 @@ func (b *queue) run(ctx context.Context) {
 			if !b.pause(ctx, wait) {
 				return
 			}
-			if n, ok = b.next(); !ok {
+			n, ok = b.next()
+			if !ok {
 				wait = 0
 				continue
 			}
@@ -157,7 +158,8 @@ func (b *queue) pause(ctx context.Context, wait time.Duration) bool {
 	if wait > 0 {
 		timer := time.NewTimer(wait)
 		defer timer.Stop()
-		wake, elapsed = nil, timer.C
+		wake = nil
+		elapsed = timer.C
 	}
 	select {
 	case <-ctx.Done():

@@ -24,7 +24,8 @@ func (w *watcher) askCoordinators(ctx context.Context, now time.Time) {
 	defer cancel()
 	var mu sync.Mutex
 	var calls sync.WaitGroup
-	members, latest := w.Coordinators(), map[string]wire.Checkup{}
+	members := w.Coordinators()
+	latest := map[string]wire.Checkup{}
 	w.offsets = map[string]time.Duration{}
 	for _, one := range members {
 		if last, known := w.checkups[one.ID]; known {
@@ -42,7 +43,8 @@ func (w *watcher) askCoordinators(ctx context.Context, now time.Time) {
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			latest[one.ID], w.offsets[one.ID] = reply, time.UnixMilli(reply.Time).Sub(w.Now())
+			latest[one.ID] = reply
+			w.offsets[one.ID] = time.UnixMilli(reply.Time).Sub(w.Now())
 		})
 	}
 	calls.Wait()

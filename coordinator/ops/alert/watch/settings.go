@@ -48,7 +48,8 @@ func (c *Config) effective(file Settings, stored wire.AlertSettings) Settings {
 	if err != nil {
 		c.Log.Warn("this coordinator cannot notify every receiver in the alert settings", "error", err)
 	}
-	file.Rules, file.Receivers = rules, receivers
+	file.Rules = rules
+	file.Receivers = receivers
 	return file
 }
 

@@ -113,7 +113,9 @@ func (w *watcher) checkRules(ctx context.Context, now time.Time) {
 	w.countLeaderChanges(now)
 	v := w.State.Read()
 	if !w.Leads() || v.Level() < wire.CmdPutAlerts.Level() {
-		w.seen, w.began, w.asked = nil, time.Time{}, time.Time{}
+		w.seen = nil
+		w.began = time.Time{}
+		w.asked = time.Time{}
 		w.notifier.Sync(nil)
 		return
 	}

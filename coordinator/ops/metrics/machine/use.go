@@ -67,7 +67,8 @@ func (m *Meter) Use() (Use, bool) {
 		m.known = false
 		return Use{}, false
 	}
-	busy, all := busySeconds(stat.CPUTotal)-busySeconds(m.last), allSeconds(stat.CPUTotal)-allSeconds(m.last)
+	busy := busySeconds(stat.CPUTotal) - busySeconds(m.last)
+	all := allSeconds(stat.CPUTotal) - allSeconds(m.last)
 	m.last = stat.CPUTotal
 	if isFirst || all <= 0 {
 		return m.use, m.known

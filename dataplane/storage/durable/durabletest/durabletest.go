@@ -83,7 +83,8 @@ func (d *Disk) Sync(path string) error {
 			if filepath.Dir(at) != path {
 				continue
 			}
-			if d.names[at] = d.current[at]; d.current[at] == nil {
+			d.names[at] = d.current[at]
+			if d.current[at] == nil {
 				delete(d.names, at)
 			}
 		}
