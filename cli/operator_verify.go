@@ -92,8 +92,8 @@ func (v *verification) run(ctx context.Context, api *client.Client, q wire.Verif
 		}
 		for _, step := range r.Coordinators {
 			v.add(step)
-			files = files + step.Blobs
-			bytes = bytes + step.Bytes
+			files += step.Blobs
+			bytes += step.Bytes
 		}
 		q.Next = r.Next
 		if len(r.Next) == 0 {
@@ -116,9 +116,9 @@ func (v *verification) add(step wire.VerifiedCopies) {
 		v.Coordinators = append(v.Coordinators, wire.VerifiedCopies{Coordinator: step.Coordinator})
 	}
 	sum := &v.Coordinators[k]
-	sum.Blobs = sum.Blobs + step.Blobs
-	sum.Bytes = sum.Bytes + step.Bytes
-	sum.Repaired = sum.Repaired + step.Repaired
+	sum.Blobs += step.Blobs
+	sum.Bytes += step.Bytes
+	sum.Repaired += step.Repaired
 	if step.Error != "" {
 		sum.Error = step.Error
 	}

@@ -321,7 +321,8 @@ func (n *Node) openMembership(ctx context.Context, plan *rejoin.Plan) (err error
 		if err != nil {
 			return err
 		}
-		m.Stream, m.Route = c.Stream.URL(), c.Stream.Route()
+		m.Stream = c.Stream.URL()
+		m.Route = c.Stream.Route()
 	}
 	n.members, err = membership.Open(m)
 	return err

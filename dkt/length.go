@@ -12,7 +12,7 @@ func (r Rate) cycle(epoch int) (first, length int) {
 	first = r.Falls
 	length = (r.Falls + 1) / 2
 	for epoch >= first+length {
-		first = first + length
+		first += length
 		length = 2 * length
 	}
 	return first, length

@@ -98,7 +98,7 @@ func Norm(spans iter.Seq2[int, []float32]) float64 {
 	for at, part := range spans {
 		for len(part) > 0 {
 			if at/block != current {
-				total = total + sum
+				total += sum
 				sum = 0
 				current = at / block
 			}
@@ -106,7 +106,7 @@ func Norm(spans iter.Seq2[int, []float32]) float64 {
 			for _, g := range part[:n] {
 				sum += float64(float64(g) * float64(g))
 			}
-			at = at + n
+			at += n
 			part = part[n:]
 		}
 	}

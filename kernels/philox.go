@@ -24,20 +24,21 @@ const (
 // Philox returns four random words: Philox4x32-10 (Salmon et al., SC 2011), ten rounds over the
 // counter ctr. It is a pure function without state, so that any member can draw any number.
 func Philox(key [2]uint32, ctr [4]uint32) [4]uint32 {
+	// Copy to locals, because the compiler does not keep arrays in registers.
 	c0 := ctr[0]
 	c1 := ctr[1]
 	c2 := ctr[2]
 	c3 := ctr[3]
 	k0 := key[0]
-	k1 := key[1] // copy to locals, because the compiler does not keep arrays in registers
+	k1 := key[1]
 	for range 10 {
 		a, b := uint64(c0)*PhiloxM0, uint64(c2)*PhiloxM1
 		c0 = uint32(b>>32) ^ c1 ^ k0
 		c1 = uint32(b)
 		c2 = uint32(a>>32) ^ c3 ^ k1
 		c3 = uint32(a)
-		k0 = k0 + PhiloxW0
-		k1 = k1 + PhiloxW1
+		k0 += PhiloxW0
+		k1 += PhiloxW1
 	}
 	return [4]uint32{c0, c1, c2, c3}
 }

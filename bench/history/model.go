@@ -49,7 +49,7 @@ func placeInLog(key string, ops []porcupine.Operation, found []string) (placed [
 	for _, o := range ops {
 		if o.Input == nil {
 			placed = append(placed, o)
-			counts = counts + 1
+			counts++
 			continue
 		}
 		value := string(o.Input.(change))

@@ -219,17 +219,8 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 		return config, err
 	}
 	config.HTTPAddr = w.reached(config.HTTP)
-	if c := w.protection.credentials; c != nil {
-		own := ownCertificate(w.TLS, w.Logger)
-		config.HTTP = pki.Listen(config.HTTP, admission.PaceHandshakes(c.PublicServer(own)), w.protection.plain || config.PlainAPI) //nolint:contextcheck // each handshake has its own context
-		config.CertificateEnds = func() time.Time {
-			if own != nil {
-				if cert := own(); cert != nil {
-					return cert.Leaf.NotAfter
-				}
-			}
-			return c.Ends()
-		}
+	if w.protection.credentials != nil {
+		w.serveAPIOverTLS(&config) //nolint:contextcheck // each handshake has its own context
 	}
 	raft, err := w.listen(ctx, "raft", w.Raft)
 	if err != nil {
@@ -265,6 +256,22 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 	}
 	config.Stream, err = w.startStream(ctx)
 	return config, err
+}
+
+// serveAPIOverTLS adds TLS to the API's listener.
+func (w *wiring) serveAPIOverTLS(config *coordinator.Config) {
+	credentials := w.protection.credentials
+	own := ownCertificate(w.TLS, w.Logger)
+	server := admission.PaceHandshakes(credentials.PublicServer(own))
+	config.HTTP = pki.Listen(config.HTTP, server, w.protection.plain || config.PlainAPI)
+	config.CertificateEnds = func() time.Time {
+		if own != nil {
+			if cert := own(); cert != nil {
+				return cert.Leaf.NotAfter
+			}
+		}
+		return credentials.Ends()
+	}
 }
 
 // joinByTLS opens the coordinator's credentials. A joining coordinator gets its certificate before it starts anything

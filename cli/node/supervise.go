@@ -32,8 +32,9 @@ type CoordinatorNode struct {
 
 // superviseNode starts a goroutine that restarts an already running node when necessary.
 func superviseNode(c Coordinator, first *opened, lock *Folder) *CoordinatorNode {
+	// Keep system-chosen ports across restarts.
 	c.HTTP = first.http
-	c.Raft = first.raft // keep system-chosen ports across restarts
+	c.Raft = first.raft
 	ctx, stop := context.WithCancel(context.Background())
 	n := &CoordinatorNode{config: c, lock: lock, refused: make(chan error, 1), stop: stop, ended: make(chan struct{}), node: first}
 	go func() {

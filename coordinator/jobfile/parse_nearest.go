@@ -47,7 +47,9 @@ func editDistance(a, b string) int {
 				row[j] = min(row[j], before[j-2]+1)
 			}
 		}
-		before, last, row = last, row, slices.Clone(last)
+		before = last
+		last = row
+		row = slices.Clone(before)
 	}
 	return last[len(b)]
 }

@@ -23,9 +23,9 @@ type Size struct {
 
 // AddStage counts one more stage.
 func (s *Size) AddStage(tasks, dependencies int) {
-	s.Stages = s.Stages + 1
-	s.Tasks = s.Tasks + tasks
-	s.Dependencies = s.Dependencies + dependencies
+	s.Stages++
+	s.Tasks += tasks
+	s.Dependencies += dependencies
 }
 
 // Check returns an error if a job of this size may not be submitted. ParseSpec does not call it,
@@ -74,8 +74,8 @@ func isTooLarge(root *yaml.Node) bool {
 		if n.Kind == yaml.AliasNode {
 			n = n.Alias
 		}
-		values = values + len(n.Content)
-		size = size + len(n.Value)
+		values += len(n.Content)
+		size += len(n.Value)
 		if values > maxValues || size > maxValueBytes {
 			return true
 		}

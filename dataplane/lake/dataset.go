@@ -90,7 +90,7 @@ func (w *partWriter) encode(k int, p *Part, found *Found) ([]byte, error) {
 	err := w.eachStudent(k, func(student string, keys []eventKey) {
 		if w.readSimple(&w.simple, keys) {
 			counted.Answers = counted.Answers + int64(len(keys))
-			counted.Right = counted.Right + w.simple.right
+			counted.Right += w.simple.right
 			w.file.addSimple(student, &w.simple, w.items, w.skills)
 			return
 		}

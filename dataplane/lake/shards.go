@@ -163,8 +163,8 @@ func (s *ShardSet) write(
 	for k := range s.Shards {
 		info := &s.Shards[k]
 		info.Hash = hashes[k]
-		s.Students = s.Students + info.Students
-		s.Answers = s.Answers + info.Answers
+		s.Students += info.Students
+		s.Answers += info.Answers
 	}
 	return writeJSON(ctx, b, s)
 }
@@ -174,7 +174,7 @@ func (s *ShardSet) write(
 func encodeShard(info *ShardInfo, encoder *arrowipc.Encoder, fill func(add func(dataplane.History) error) error) ([]byte, error) {
 	*info = ShardInfo{Messages: []Message{}}
 	err := fill(func(h dataplane.History) error {
-		info.Students = info.Students + 1
+		info.Students++
 		info.Answers = info.Answers + int64(len(h.Skill))
 		if err := encoder.Add(h); err != nil {
 			return fmt.Errorf("encode shard: %w", err)

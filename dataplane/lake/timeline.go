@@ -186,8 +186,9 @@ func (m *recordMerger) add(e arrivedEvent) {
 		m.Repeated++
 		if m.Repeated == 1 {
 			m.Repeat = e.Event
+			// Clone, because substrings would keep the whole bucket in memory.
 			m.Repeat.ID = strings.Clone(e.ID)
-			m.Repeat.Together = strings.Clone(e.Together) // clone, because substrings would keep the whole bucket in memory
+			m.Repeat.Together = strings.Clone(e.Together)
 			m.Repeat.Groups = strings.Clone(e.Groups)
 		}
 	} else {

@@ -138,8 +138,8 @@ func (r *Reader) takePlain(from int) (int, error) {
 		}
 		r.noteSkillNames(name, at)
 	}
-	r.Stats.Rows = r.Stats.Rows + int64(n)
-	r.Stats.Kept = r.Stats.Kept + int64(n)
+	r.Stats.Rows += int64(n)
+	r.Stats.Kept += int64(n)
 	r.survey.countAnswers(e.Number, r.mask.Len())
 	return n, r.EmitColumns(e)
 }

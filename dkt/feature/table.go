@@ -98,7 +98,8 @@ func Recut(users *dataplane.Table, k int, s Settings, cut int64) {
 	first := users.Column(firstName).Ints[k]
 	last := users.Column(lastName).Ints[k]
 	a, b := timesSince(s.Clock, first, last, cut)
-	users.Column(sinceFirstName).Floats[k], users.Column(sinceLastName).Floats[k] = a, b
+	users.Column(sinceFirstName).Floats[k] = a
+	users.Column(sinceLastName).Floats[k] = b
 }
 
 // SkillTable builds the "skills" table from rows.

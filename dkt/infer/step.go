@@ -193,7 +193,7 @@ func (s *Step) Ask(codes []int32) []float32 {
 			p[k] = -1
 		case last.Select != nil:
 			p[k] = last.Logits[next]
-			next = next + 1
+			next++
 		default:
 			p[k] = kernels.Sigmoid(last.Logits[s.m.ask(code)])
 		}

@@ -115,9 +115,9 @@ func sumAnswers(z []float32, right []uint8) (t answerSums) {
 		}
 		t.bins.add(p, y)
 		if x >= 0 {
-			t.hits = t.hits + y
-			t.found = t.found + y
-			t.called = t.called + 1
+			t.hits += y
+			t.found += y
+			t.called++
 		} else {
 			t.hits += 1 - y
 		}

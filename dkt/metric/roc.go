@@ -26,8 +26,9 @@ func ROC(z []float32, right []uint8) []ROCPoint {
 	}
 	last := ROCPoint{1, 1}
 	curve := []ROCPoint{last}
+	// Answers with higher logits.
 	aboveRight := rights
-	aboveWrong := wrongs // answers with higher logits
+	aboveWrong := wrongs
 	for tieRight, tieWrong := range countTies(z, right) {
 		aboveRight -= tieRight
 		aboveWrong -= tieWrong

@@ -30,7 +30,7 @@ func sortByKey(entries []sortEntry) {
 		start := 0
 		for digit, n := range next {
 			next[digit] = start
-			start = start + n
+			start += n
 		}
 		for _, e := range from {
 			digit := uint8(e.key >> (8 * pass))

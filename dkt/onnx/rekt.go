@@ -66,7 +66,8 @@ func rektGraph(p *kernels.Params, m checkpoint.Model, memory int) message {
 		had, sums = b.splitSums(had)
 	}
 	if m.SkillsOnly {
-		a.item, q.item = b.noItems(a.item), b.noItems(q.item)
+		a.item = b.noItems(a.item)
+		q.item = b.noItems(q.item)
 	}
 
 	// The answers and the questions go through the embeddings and the head as one list.

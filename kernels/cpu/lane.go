@@ -236,7 +236,8 @@ func (l *Lane) removeFinished(done func(*Run)) {
 		for k := range 2 * len(l.layers) {
 			copy(l.stateRow(k, row), l.stateRow(k, l.active))
 		}
-		l.runs[row], l.step[row] = l.runs[l.active], l.step[l.active]
+		l.runs[row] = l.runs[l.active]
+		l.step[row] = l.step[l.active]
 		l.runs[l.active] = nil
 		done(r)
 	}

@@ -232,8 +232,8 @@ func (e *Engine) countFitting(seqs []kernels.Sequence) (n, rows, longest int) {
 		if n > 0 && rows+len(s.In) > room {
 			break
 		}
-		n = n + 1
-		rows = rows + len(s.In)
+		n++
+		rows += len(s.In)
 		longest = max(longest, len(s.In))
 	}
 	return n, rows, longest

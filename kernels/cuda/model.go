@@ -104,10 +104,10 @@ func (d *Model) BeginUpdate(theta, m, v []float32, a kernels.AdamStep) (AdamArgs
 // to a list of row ids on the device; if it is 0, the first n rows are updated.
 func (a AdamArgs) Part(first int, rows Pointer, n, width int) AdamArgs {
 	at := Pointer(4 * first)
-	a.theta = a.theta + at
-	a.m = a.m + at
-	a.v = a.v + at
-	a.grad = a.grad + at
+	a.theta += at
+	a.m += at
+	a.v += at
+	a.grad += at
 	a.rows = rows
 	a.n = int64(n * width)
 	a.width = int32(width)

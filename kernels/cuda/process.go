@@ -112,8 +112,9 @@ func (p *process) spawn() error {
 // release frees the parent's resources for a child that is not running.
 func (p *process) release() {
 	p.stop()
+	// Either may be nil or already closed.
 	_ = p.toChild.Close()
-	_ = p.replies.Close() // either may be nil or already closed
+	_ = p.replies.Close()
 	if p.staging != nil {
 		unmapFile(p.staging)
 		p.staging = nil

@@ -33,7 +33,8 @@ func (e *Engine) eachTimeStep(l int, pack string, backwards bool, launch func(bl
 		args.rows = rows
 		args.n = int32(n)
 		launch(rowTiles(n)*e.unitTiles(), args)
-		args.from, args.to, args.previous = args.to, args.from, args.n
+		args.from, args.to = args.to, args.from
+		args.previous = args.n
 	})
 }
 

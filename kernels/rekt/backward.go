@@ -57,7 +57,8 @@ func (t *thread) findSums(skills, items []int32) {
 	skillSum := t.skillSum
 	itemSum := t.itemSum
 	for k, id := range skills {
-		skillSum[k], itemSum[k] = of.skills.Of(id), of.items.Of(items[k])
+		skillSum[k] = of.skills.Of(id)
+		itemSum[k] = of.items.Of(items[k])
 	}
 }
 

@@ -86,7 +86,7 @@ func (c *chains) findChains() (depths int) {
 		steps := at.steps + 1
 		nodes[a] = node{chain, steps}
 		length[chain] = steps
-		count = count - fresh
+		count -= fresh
 		longest = max(longest, steps)
 	}
 	c.nodes = nodes

@@ -129,15 +129,20 @@ func viewRows[T float32 | int64](s kernels.Shape, skills, items int, data []T) (
 		data = data[n:]
 		return part
 	}
-	v.es, v.ei, v.a = next(skills*h), next(items*h), next(2*h)
+	v.es = next(skills * h)
+	v.ei = next(items * h)
+	v.a = next(2 * h)
 	for k := range v.lstm {
 		v.lstm[k] = next((2*h + 1) * 4 * h)
 	}
 	v.head = next((4*h + 1) * h)
-	v.ts, v.ti = next(skillGaps*h), next(itemGaps*h)
-	v.w, v.b = next(h), next(1)
+	v.ts = next(skillGaps * h)
+	v.ti = next(itemGaps * h)
+	v.w = next(h)
+	v.b = next(1)
 	for k := 0; k < streams && s.Clocks != NoClock; k++ {
-		v.rhythm[k], v.forget[k] = next(pauseRows*h), next(forgetRows*h)
+		v.rhythm[k] = next(pauseRows * h)
+		v.forget[k] = next(forgetRows * h)
 	}
 	return v
 }

@@ -70,7 +70,10 @@ func (d *questions) list(s kernels.Shape, w *wave, ask asking) {
 		*v = resize(*v, n)
 	}
 	for k := range streams {
-		d.via[k], d.read[k], d.pause[k], d.forget[k] = resize(d.via[k], n), resize(d.read[k], n), resize(d.pause[k], n), resize(d.forget[k], n)
+		d.via[k] = resize(d.via[k], n)
+		d.read[k] = resize(d.read[k], n)
+		d.pause[k] = resize(d.pause[k], n)
+		d.forget[k] = resize(d.forget[k], n)
 	}
 }
 
@@ -87,7 +90,8 @@ func (d *questions) findVias(w *wave) {
 				known := begin + visible[a-begin-1]
 				d.known[n] = known
 				d.via[student][n] = known
-				d.via[skill][n], d.via[item][n] = w.streams[skill].readerBefore(a, known), w.streams[item].readerBefore(a, known)
+				d.via[skill][n] = w.streams[skill].readerBefore(a, known)
+				d.via[item][n] = w.streams[item].readerBefore(a, known)
 			}
 		}
 	}
@@ -107,7 +111,9 @@ func (d *questions) hideItems(w *wave, ask asking, kept []uint32) {
 			hide = -1
 		case byItem:
 		}
-		hidden[n], skills[n], items[n] = hide, w.skill[a], w.row[a]&^hide
+		hidden[n] = hide
+		skills[n] = w.skill[a]
+		items[n] = w.row[a] &^ hide
 	}
 }
 
@@ -163,7 +169,8 @@ func (d *questions) findPauses(clocks int, w *wave) {
 					before := w.streams[stream].before[d.via[stream][n]]
 					lengths[stream] = pauseLength(clocks, q.Answered[before-begin], q.Asked[d.answer[n]-begin])
 				}
-				d.pause[stream][n], d.forget[stream][n] = int32(min(lengths[stream], longPause)), int32(max(-1, lengths[stream]-longPause-1))
+				d.pause[stream][n] = int32(min(lengths[stream], longPause))
+				d.forget[stream][n] = int32(max(-1, lengths[stream]-longPause-1))
 			}
 			d.rhythm[n] = int32(lengths.rhythm())
 			d.end[n] = int32(lengths.forgotten())

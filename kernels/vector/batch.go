@@ -179,6 +179,7 @@ func (portable) Score(p *ScoreArgs) {
 	slope := unsafe.Slice(p.Slope, p.N)
 	right := unsafe.Slice(p.Right, p.N)
 	for k, z := range unsafe.Slice(p.Z, p.N) {
-		loss[k], slope[k] = kernels.CrossEntropy(z, right[k] != 0), kernels.Sigmoid(z)-right[k]
+		loss[k] = kernels.CrossEntropy(z, right[k] != 0)
+		slope[k] = kernels.Sigmoid(z) - right[k]
 	}
 }

@@ -43,8 +43,8 @@ func (p *KeepRowsArgs) prepare() {
 	for round := range p.keys {
 		p.keys[round][0] = k0
 		p.keys[round][1] = k1
-		k0 = k0 + kernels.PhiloxW0
-		k1 = k1 + kernels.PhiloxW1
+		k0 += kernels.PhiloxW0
+		k1 += kernels.PhiloxW1
 	}
 	p.least = p.Least ^ 1<<31
 	p.last[0] = uint64(k0)<<32 ^ signs
@@ -53,7 +53,8 @@ func (p *KeepRowsArgs) prepare() {
 	p.keys[1][1] ^= uint32(first)
 	for n := range p.Counters {
 		second := uint64(uint32(first>>32)^(p.First+uint32(n))^p.Key1) * kernels.PhiloxM1
-		p.firsts[n][0], p.firsts[n][1] = uint32(second>>32)^p.keys[1][0], uint32(second)^p.keys[2][0]
+		p.firsts[n][0] = uint32(second>>32) ^ p.keys[1][0]
+		p.firsts[n][1] = uint32(second) ^ p.keys[2][0]
 	}
 }
 

@@ -101,7 +101,7 @@ func eachGroup(lengths []int, add func(lengths []int, first, links int) bool) in
 			return first
 		}
 		first = end
-		row = row + links
+		row += links
 	}
 	return -1
 }
@@ -131,7 +131,7 @@ func (s *OuterSum) addGroup(sums []int64, lengths []int, first, links int, right
 			p.rows = f.Width
 			good = s.addPanel(p) && good
 			sums = sums[f.Width*s.width:]
-			tile = tile + s.tilesOf(f)
+			tile += s.tilesOf(f)
 		}
 	}
 	return good

@@ -27,10 +27,12 @@ type pairArgs struct {
 // Values of pairArgs.halves.
 var acrossRows, alongRow = func() (across, along [32]uint16) { //nolint:gochecknoglobals // constant tables
 	for lane := range uint16(16) {
+		// The same lane of both registers.
 		across[2*lane+1] = 2*lane + 1
-		across[2*lane] = 32 + 2*lane + 1 // the same lane of both registers
+		across[2*lane] = 32 + 2*lane + 1
+		// Adjacent lanes.
 		along[2*lane+1] = 4*lane + 1
-		along[2*lane] = 4*lane + 3 // adjacent lanes
+		along[2*lane] = 4*lane + 3
 	}
 	return across, along
 }()

@@ -174,7 +174,7 @@ func (g *Group) sendValues(h header, s span, at int, to ...*peer) error {
 			}
 		}
 		s = s.skip(n)
-		at = at + n
+		at += n
 	}
 	return nil
 }

@@ -112,7 +112,7 @@ func (g *Group) fillTarget(p *peer, h *header, b []byte) error {
 		unpackValues(t.span.v[:n], b[headerLen:], h.wide, add)
 	}
 	t.span = t.span.skip(n)
-	t.at = t.at + n
+	t.at += n
 	if t.span.n == 0 {
 		p.targets = slices.Delete(p.targets, 0, 1)
 		g.countFilled(h.phase)

@@ -22,8 +22,8 @@ const signatureEvents = 8
 // if the two datasets masked their student ids with different keys. A student qualifies if wasHeldOut recognizes the
 // student's events, or if all of them are newer than the production model's dataset.
 func (c *comparison) unseenByAnswers(ctx context.Context, d *trainingData) (map[string]bool, error) {
-	learned := map[uint64]bool{}
-	latest := int64(0) // learned maps each signature to whether the model was trained on that student
+	learned := map[uint64]bool{} // learned maps each signature to whether the model was trained on that student
+	latest := int64(0)
 	err := eachStudent(ctx, c.env.Blobs, d.dataset, func(student string, events []uint64, _, last int64) {
 		signature := hashEvents(events[max(len(events)-signatureEvents, 0):])
 		learned[signature] = learned[signature] || d.learned(student)

@@ -95,7 +95,7 @@ func timesRestart(ctx context.Context, b lake.Blobs, dataset string) (bool, erro
 			return nil // only a student's first event matters, because it is the earliest
 		}
 		student = e.Student
-		students = students + 1
+		students++
 		if e.Time < earliest {
 			earliest = e.Time
 			atEarliest = 0

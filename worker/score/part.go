@@ -80,7 +80,7 @@ func (p *partScorer) endStudent() {
 	if len(p.events) > 0 && (p.erased == nil || p.erased.FindMasked(p.data.Mask, p.events[0].Student) == "") {
 		steps := lake.Steps(p.events, p.scorer.Manifest.MultiSkill)
 		p.batch = append(p.batch, steps)
-		p.answers = p.answers + len(steps)
+		p.answers += len(steps)
 	}
 	p.events = p.events[:0]
 }

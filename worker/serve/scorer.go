@@ -84,7 +84,7 @@ func (s *Scorer) practisedSkills(steps []dataplane.Event, answers []model.Answer
 			skills = append(skills, skill)
 		}
 		skill := &skills[place]
-		skill.Answers = skill.Answers + 1
+		skill.Answers++
 		skill.LastID = steps[k].ID
 		skill.LastTime = a.Answered
 	}

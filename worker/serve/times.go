@@ -210,7 +210,7 @@ func (all *warnings) add(sequence int, text string) {
 		*all = append(*all, warning{text, sequence, sequence, 1})
 	} else if w := &(*all)[k]; w.last != sequence {
 		w.last = sequence
-		w.count = w.count + 1
+		w.count++
 	}
 }
 

@@ -76,7 +76,8 @@ func runExtract(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Ta
 	if err := x.resolveRules(ctx); err != nil {
 		return r, err
 	}
-	x.mask.Unseen, x.events.Uncorrected = x.made.MasksUnseen(), x.isUncorrected()
+	x.mask.Unseen = x.made.MasksUnseen()
+	x.events.Uncorrected = x.isUncorrected()
 	bounds, err := boundsOf(s.Source)
 	if err != nil {
 		return r, err
@@ -332,9 +333,9 @@ func (x *extractor) finish(ctx context.Context, r *wire.TaskResult) error {
 	e := &x.made
 	e.Dataset = id
 	e.Columns = columnNames(x.read.Columns())
-	e.Rows = e.Rows + read.Rows
-	e.Kept = e.Kept + read.Kept
-	e.Rejected = e.Rejected + read.Rejected
+	e.Rows += read.Rows
+	e.Kept += read.Kept
+	e.Rejected += read.Rejected
 	e.Dropped = addCounts(e.Dropped, read.Dropped)
 	e.Skipped = read.Skipped
 	if names := surveyed.SkillNames(); e.SkillNames == nil {

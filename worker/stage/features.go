@@ -173,7 +173,7 @@ func (f *featureBuilder) trainingStudents(ctx context.Context, folds string) (fu
 	return func(student string) bool {
 		fold, ok := table.Fold(student)
 		if !ok {
-			f.unknown = f.unknown + 1
+			f.unknown++
 			f.example = student
 		}
 		return ok && sequence.PartByFold(fold, int(split.Test), int(split.Valid)) == sequence.Train

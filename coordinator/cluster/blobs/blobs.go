@@ -204,8 +204,9 @@ func (s *Store) fetch(ctx context.Context, hash string) error {
 		return hasBlob(ctx, c, hash)
 	})
 	defer stop()
+	// This coordinator lacks the blob, so its vote is a no.
 	t.no = t.yes
-	t.yes = 0 // this coordinator lacks the blob, so its vote is a no
+	t.yes = 0
 	corrupt := 0
 	for r := range responses {
 		if r.yes {

@@ -92,7 +92,7 @@ func (t *tx) dropKnown(first, last uint64) (dropped int) {
 		kept := &block{First: b.First}
 		for k := range b.Count {
 			if seq := b.First + uint64(binary.BigEndian.Uint32(b.entry(k)[digestSize:])); seq < first || seq > last {
-				kept.Count = kept.Count + 1
+				kept.Count++
 				kept.Entries = append(kept.Entries, b.entry(k)...)
 			}
 		}

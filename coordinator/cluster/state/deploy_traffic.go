@@ -132,9 +132,10 @@ func (t *tx) promotionOf(d *wire.Deployment, version int, c wire.MoveTraffic) (*
 		Force: c.Force, Admin: c.Admin, Reason: c.Reason,
 	}
 	if d.Forced != "" && version == d.Next {
+		// An admin forced the rollout when it started.
 		p.Force = true
 		p.Admin = true
-		p.Reason = d.Forced // an admin forced the rollout when it started
+		p.Reason = d.Forced
 	}
 	if c.Rollback {
 		if !slices.Contains(t.replayHistory(d.Model).Past, version) {

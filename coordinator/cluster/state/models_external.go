@@ -59,7 +59,8 @@ func listExternalIn(m *wire.Model, version int, stage wire.ModelStage) {
 		return list
 	}
 	editExternal(m, func(e *wire.ExternalVersions) {
-		e.Production, e.Staging = with(e.Production, stage == wire.Production), with(e.Staging, stage == wire.Staging)
+		e.Production = with(e.Production, stage == wire.Production)
+		e.Staging = with(e.Staging, stage == wire.Staging)
 	})
 }
 

@@ -144,7 +144,10 @@ func decodeRows(data []byte) (rows []row, err error) {
 		if r.kind != hasRecord && r.kind != hasSeries && r.kind != isDeletion {
 			return nil, fmt.Errorf("row %d has the unknown kind %q", len(rows)+1, r.kind)
 		}
-		r.length, r.key, r.record, r.blobs = takeLength(), string(takeField()), takeField(), strings.Fields(string(takeField()))
+		r.length = takeLength()
+		r.key = string(takeField())
+		r.record = takeField()
+		r.blobs = strings.Fields(string(takeField()))
 		rows = append(rows, r)
 	}
 	if !ok {

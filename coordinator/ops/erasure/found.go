@@ -51,8 +51,9 @@ func (s *Service) find(ctx context.Context, students []wire.StudentToForget) ([]
 		masked := slices.Collect(maps.Keys(whose[d.Mask]))
 		in, err := lake.FindStudents(ctx, blobs, d.ID, masked)
 		if _, lost := errors.AsType[*lostError](err); lost || errors.Is(err, lake.ErrWrittenOff) {
+			// Assume that all the students are in the lost file.
 			in = masked
-			err = nil // assume that all the students are in the lost file
+			err = nil
 		}
 		if err != nil {
 			return nil, err //nolint:wrapcheck // the error already names the dataset

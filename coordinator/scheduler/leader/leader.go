@@ -75,8 +75,8 @@ func (l *loop) run(ctx context.Context) {
 	studies := map[string]placement.Looked{} // kept between calls of placement.Trials
 	rounds := placement.Rounds{}
 	for {
-		changed := l.State.Changed()
-		ticks := ticker.C // get the channel before reading the state, so that no change is missed
+		changed := l.State.Changed() // get the channel before reading the state, so that no change is missed
+		ticks := ticker.C
 		if l.updateLeadership(ctx) {
 			if wait := l.decide(ctx, studies, rounds); wait > 0 {
 				due.Reset(wait)

@@ -36,7 +36,7 @@ func (p *planner) placeElastic(s *wire.Stage, pending []*wire.Task) {
 		if !ok {
 			p.free = free
 			p.batch = p.batch[:g.first]
-			p.placed = p.placed - g.placed
+			p.placed -= g.placed
 			p.occupied[s.Job+"/"+s.Name] = working
 			p.postpone(s, len(pending), s.Min-held)
 			return

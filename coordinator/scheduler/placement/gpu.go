@@ -116,7 +116,7 @@ func usableCores(n *wire.Node, granted wire.Resources) int {
 	all := 0
 	for k, offered := range n.Resources.GPUs {
 		own = own + granted.GPUs[k]
-		all = all + offered
+		all += offered
 	}
 	if own == 0 {
 		return n.Resources.Cores

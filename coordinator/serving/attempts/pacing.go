@@ -39,7 +39,10 @@ func (p *pacer) fill(ctx context.Context, gather func() (grew, full bool)) {
 	sleep.For(ctx, time.Until(due))
 	if grew, _ := gather(); grew {
 		p.idleWaits = 0
-	} else if p.idleWaits++; p.idleWaits == maxIdleWaits {
+		return
+	}
+	p.idleWaits++
+	if p.idleWaits == maxIdleWaits {
 		p.idleWaits = 0
 		p.pausedUntil = time.Now().Add(pacingPause)
 	}

@@ -197,9 +197,10 @@ func (m *memoryIndex) swap(next index) error {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	// A copy in one direction is enough, because next is not used afterwards.
 	m.newest = with.newest
 	m.ids = with.ids
 	m.entries = with.entries
-	m.maskKey = with.maskKey // a copy in one direction is enough, because next is not used afterwards
+	m.maskKey = with.maskKey
 	return nil
 }

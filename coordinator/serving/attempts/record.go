@@ -154,9 +154,10 @@ func (h *history) selectCorrections(all []wire.Attempt, now time.Time) (chosen [
 		case ok && e.isSame(&a) && !repairsTime(&a, &e, now):
 			continue
 		case ok:
+			// Every scope that includes the answer must include its correction.
 			a.Corrects = e.Seq
 			a.Model = e.model
-			a.Course = e.course // every scope that includes the answer must include its correction
+			a.Course = e.course
 			a.Amends = false
 			if a.Time == 0 {
 				a.Time = e.Time

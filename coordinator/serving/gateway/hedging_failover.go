@@ -106,7 +106,10 @@ func (s *replicaSearch) run(ctx context.Context) (reply *replicaResponse, from *
 	send()
 	if slow.Stop() {
 		finish(s.hang)
-	} else if hedging.Wait(); panicked != nil {
+		return reply, from, err
+	}
+	hedging.Wait()
+	if panicked != nil {
 		panic(panicked)
 	}
 	return reply, from, err

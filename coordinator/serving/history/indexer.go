@@ -112,8 +112,11 @@ func (s *Store) indexNextPart(ctx context.Context, failed failures) (tried bool)
 			}
 			if x, err := buildIndex(ctx, s.Blobs, s.Dir, p); err == nil {
 				s.indexes.put(hash, x)
-			} else if failed[hash] = time.Now(); ctx.Err() == nil && !isGone(err) { // missing data is not logged here, because Find logs it
-				s.Logger.Warn("could not index a model's training data: the first request of a student is slower until a retry succeeds", "part", hash, "error", err)
+			} else {
+				failed[hash] = time.Now()
+				if ctx.Err() == nil && !isGone(err) { // missing data is not logged here, because Find logs it
+					s.Logger.Warn("could not index a model's training data: the first request of a student is slower until a retry succeeds", "part", hash, "error", err)
+				}
 			}
 			tried = true
 			return

@@ -25,7 +25,8 @@ type curve struct{ logCorrect, logWrong [bins]float64 }
 
 func newCurve(p func(ability float64) float64) (c curve) {
 	for bin := range bins {
-		c.logCorrect[bin], c.logWrong[bin] = math.Log(p(abilityOf(bin))), math.Log(1-p(abilityOf(bin)))
+		c.logCorrect[bin] = math.Log(p(abilityOf(bin)))
+		c.logWrong[bin] = math.Log(1 - p(abilityOf(bin)))
 	}
 	return c
 }

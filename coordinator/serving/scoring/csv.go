@@ -54,7 +54,7 @@ func countCSVRows(body []byte) (rows int, err error) {
 			commas++
 		}
 		if !inRow {
-			rows = rows + 1
+			rows++
 			inRow = true
 		}
 		if commas >= maxColumns {

@@ -65,10 +65,10 @@ func (c *counter) countRows(field string, rows []byte) error {
 			}
 		case skills != nil:
 			answers = jsonscan.Len(skills)
-			sequences = sequences + 1
+			sequences++
 		case jsonscan.IsArray(row):
 			answers = jsonscan.Len(row)
-			sequences = sequences + 1
+			sequences++
 		}
 		if sequences > MaxSequences {
 			return fmt.Errorf("%s has %d sequences, at most %d are allowed: split it into several requests", field, jsonscan.Len(rows), MaxSequences)

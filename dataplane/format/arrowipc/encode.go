@@ -116,7 +116,8 @@ func (e optionalColumns) cutPiece(v *dataplane.History, n int) dataplane.History
 		*rest = (*rest)[n:]
 	}
 	if e.item {
-		piece.Item, v.Item = v.Item[:n], v.Item[n:]
+		piece.Item = v.Item[:n]
+		v.Item = v.Item[n:]
 	}
 	times := e.times(&piece)
 	for k, rest := range e.times(v) {

@@ -104,7 +104,7 @@ func (r *Reader) SkipPlain(n int) {
 	x := &r.lines
 	x.done += n
 	r.buf = x.text[x.delimiters[x.ends[x.done]]+1:]
-	r.row = r.row + int64(n)
+	r.row += int64(n)
 	r.width = int(x.ends[x.done] - x.ends[x.done-1])
 }
 

@@ -72,7 +72,7 @@ func decodeHadoopLZ4(dst, src []byte) bool {
 			}
 			dst = dst[len(block):]
 			src = src[size:]
-			left = left - len(block)
+			left -= len(block)
 		}
 	}
 	return len(src) == 0 && len(dst) == 0

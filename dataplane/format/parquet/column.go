@@ -52,7 +52,7 @@ func (c *columnReader) read(texts []string) error {
 		if err := c.readRows(texts[:n]); err != nil {
 			return err
 		}
-		c.left = c.left - n
+		c.left -= n
 		texts = texts[n:]
 	}
 	return nil

@@ -111,7 +111,7 @@ func (l *listReader) readAhead() error {
 	if err := l.repetitions.Read(l.levels); err != nil {
 		return err
 	}
-	l.left = l.left - n
-	l.total = l.total - int64(n)
+	l.left -= n
+	l.total -= int64(n)
 	return l.readRows(l.texts)
 }

@@ -70,7 +70,7 @@ func (c *chunkReader) fetch(n int) error {
 	if _, err := c.src.ReadAt(next[len(c.ahead):], c.at); err != nil {
 		return err
 	}
-	c.at = c.at + more
+	c.at += more
 	c.ahead = next
 	return nil
 }

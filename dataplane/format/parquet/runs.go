@@ -52,7 +52,7 @@ func (r *Runs) Read(out []uint32) error {
 				out[k] = r.value
 			}
 		}
-		r.left = r.left - n
+		r.left -= n
 		out = out[n:]
 	}
 	return nil

@@ -126,7 +126,7 @@ func appendPacked(out []byte, values []uint32, width int) []byte {
 			if filled >= 32 {
 				out = binary.LittleEndian.AppendUint32(out, uint32(word))
 				word = word >> 32
-				filled = filled - 32
+				filled -= 32
 			}
 		}
 		out = binary.LittleEndian.AppendUint32(out, uint32(word))[:len(out)+filled/8]

@@ -46,7 +46,7 @@ const maxUnknownSkills = 3
 
 // add counts the rows of a student.
 func (t *Totals) add(skills []Skill) {
-	t.Students = t.Students + 1
+	t.Students++
 	t.Rows = t.Rows + int64(len(skills))
 	undated := false
 	for k := range skills {

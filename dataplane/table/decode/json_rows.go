@@ -206,7 +206,7 @@ func (f *File) surveyLists(s *sender, text *bufio.Reader) (found listSurvey) {
 		rows := 0
 		sampling := len(found.lists) < maxLists
 		err := stream.Elements(func(element []byte) error {
-			rows = rows + 1
+			rows++
 			sampling = sampling && jsonscan.IsObject(element) && keys.add(element)
 			return nil
 		})

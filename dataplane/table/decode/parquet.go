@@ -153,7 +153,7 @@ func (r *parquetReader) advance() (more bool, err error) {
 		if r.group, err = r.file.RowGroup(r.opened, r.columns); err != nil {
 			return false, err
 		}
-		r.opened = r.opened + 1
+		r.opened++
 		r.left = r.group.Rows
 	}
 	return r.left > 0, nil

@@ -30,7 +30,7 @@ func CountSkipped(files []listing.Skip) []lake.SkippedFiles {
 		}
 		count.Cause = key.Cause
 		count.Ending = key.Ending
-		count.Files = count.Files + 1
+		count.Files++
 		counts[key] = count
 	}
 	all := slices.SortedFunc(maps.Values(counts), func(a, b lake.SkippedFiles) int {

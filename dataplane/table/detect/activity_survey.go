@@ -66,13 +66,15 @@ type keySet uint32
 // NewActivitySurvey returns a survey for a log with the given header, or nil if the log is neither xAPI nor Caliper.
 func NewActivitySurvey(header []string) *ActivitySurvey {
 	s := &ActivitySurvey{shapes: map[keySet]bool{}, kinds: map[string]bool{}}
-	var ok bool
-	s.guess, ok = xapiColumns(header)
-	if ok {
+	var isXAPI bool
+	s.guess, isXAPI = xapiColumns(header)
+	if !isXAPI {
+		s.guess, s.isCaliper = caliperColumns(header)
+	}
+	if isXAPI {
 		s.results = []string{"result.success", "result.score.scaled", "result.score.raw + result.score.max"}
 		s.keys = slices.Concat([]string{"verb.id", "object.id", "id", "timestamp", "stored", accountSite}, agentIdentifiers())
-	} else if s.guess, ok = caliperColumns(header); ok {
-		s.isCaliper = true
+	} else if s.isCaliper {
 		s.results = []string{"generated.scoreGiven + generated.maxScore"}
 		s.keys = []string{
 			"action", "eventTime", "id", "object.id", "object.count", "object.endedAtTime", "object.startedAtTime",

@@ -45,8 +45,11 @@ func parseMoment(text string, order DateOrder, zone *time.Location) (int64, Faul
 	if p.takeISO() {
 		p.parseFraction()
 		p.parseAfterSeconds()
-	} else if p.parseDate(order); p.fault == NoFault && p.rest != "" {
-		p.parseClock()
+	} else {
+		p.parseDate(order)
+		if p.fault == NoFault && p.rest != "" {
+			p.parseClock()
+		}
 	}
 	if p.fault != NoFault {
 		return 0, p.fault
@@ -157,7 +160,8 @@ func (p *momentParser) parseDate(order DateOrder) {
 			return
 		}
 		if order == YearFirst {
-			a, c, order = c, a, DayFirst
+			a, c = c, a
+			order = DayFirst
 		}
 		c += 2000 // two-digit years are assumed to be in the 2000s
 	}

@@ -152,8 +152,11 @@ func plainDate(text string) (plain string, fault Fault) {
 	if parts := numericDate.FindStringSubmatch(text); parts != nil && parts[3] == parts[5] && areBeside(parts[1]) {
 		date = parts[2] + parts[3] + parts[4] + parts[3] + parts[6]
 		rest = parts[7]
-	} else if date, rest, fault = namedDate(text); fault != NoFault {
-		return "", fault
+	} else {
+		date, rest, fault = namedDate(text)
+		if fault != NoFault {
+			return "", fault
+		}
 	}
 	clock, ok := plainClock(rest)
 	if !ok {

@@ -42,8 +42,9 @@ func visibleText(s string) string {
 	var out strings.Builder
 	out.Grow(len(s))
 	letter := ' ' // the last base character, ignoring accents
+	// Pending space and non-joiner, written only if a visible character follows.
 	space := false
-	hold := "" // pending space and non-joiner, written only if a visible character follows
+	hold := ""
 	for _, r := range s {
 		switch {
 		case unicode.IsSpace(r):

@@ -29,7 +29,7 @@ func Spelling(name string) string {
 		}
 		if end == k {
 			out = append(out, plain[k])
-			k = k + 1
+			k++
 			continue
 		}
 		out = append(out, []rune(plainPunctuation(plain[:k], string(plain[k:end]), plain[end:]))...)

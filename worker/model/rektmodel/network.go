@@ -320,7 +320,8 @@ func (l lane) add(r *run, k int, before prediction) {
 	m.Add(s.position, a.Right, l.ask(r, rekt.Answer{Skill: a.Skill, Asked: a.Answered}))
 	s.position++
 	one := around{a.Item, before.logit, m.P, l.updateVerdict(r, k, m)}
-	r.trace, s.trace = append(r.trace, one), append(s.trace, one)
+	r.trace = append(r.trace, one)
+	s.trace = append(s.trace, one)
 }
 
 // masteryOf returns the student's mastery of a skill, or nil if the student has not practised it.
@@ -352,8 +353,11 @@ func (n *network) AfterEach(ctx context.Context, sequences [][]model.Answer, at 
 		last := s[len(s)-1].Answered
 		if last == 0 {
 			r.answers = n.readAtOnce(remembered)
-		} else if r.answers = n.readAll(remembered); at != 0 {
-			r.at = rekt.Answer{Asked: max(at, last), Planned: true}
+		} else {
+			r.answers = n.readAll(remembered)
+			if at != 0 {
+				r.at = rekt.Answer{Asked: max(at, last), Planned: true}
+			}
 		}
 		r.joins = func(k int) bool { return remembered[k].Simultaneous }
 		runs[k] = r
