@@ -17,6 +17,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dkt/simulate"
 )
 
@@ -194,7 +195,7 @@ func (p *program) demoIn(ctx context.Context, c *cli.Context, dir string, spec j
 	p.talk("page     %s is the web UI, which shows the progress", cluster.URL())
 	p.talk("gates    %s", gatesLine(spec.Gates))
 	// The demo shows all workers at work, even if they share a core. The directory of an earlier release has a lower level.
-	if status, err := api.Status(ctx); err == nil && status.Level >= wire.LevelGrowthLimit {
+	if status, err := api.Status(ctx); err == nil && status.Level >= featurelevel.GrowthLimit {
 		spec.Train.Workers.Grow = jobfile.GrowAlways
 	}
 	id, err := p.submit(ctx, api, spec, "")

@@ -113,7 +113,7 @@ func (n *Node) executeTask(ctx context.Context, t *runningTask, log *slog.Logger
 	if err := context.Cause(ctx); err != nil {
 		return r, err
 	}
-	if f := n.fault(); f != nil && f.Evidence == wire.EvidenceProof { // below wire.LevelWorkerHealth, such a worker still gets tasks
+	if f := n.fault(); f != nil && f.Evidence == wire.EvidenceProof { // below featurelevel.WorkerHealth, such a worker still gets tasks
 		return r, fmt.Errorf("worker %s runs no tasks until it is restarted: %s", n.cfg.ID, f.Reason)
 	}
 	requests := startRoundRequester(ctx, n.cfg.API, t.token())

@@ -76,7 +76,7 @@ func makeDataDir(dir string) error {
 }
 
 // Formats of the lock file's two lines. The first line is 20 bytes long and holds the owner's process ID. The second
-// line holds a feature level and the value of Folder.Since. Binaries older than wire.LevelVersions write only the
+// line holds a feature level and the value of Folder.Since. Binaries older than featurelevel.StageVersions write only the
 // process ID, which resets Folder.Since.
 const (
 	lockHolder = "%-19d\n"

@@ -1,10 +1,10 @@
 package jobfile
 
-import "cohort/coordinator/stagekind"
+import "cohort/dataplane/featurelevel"
 
 // Repetition-aware knowledge tracing: LSTMs for the student, the skill and the item.
 var _ = DefineModel(ModelKind{
-	Name: ReKT, Items: true, Mastery: true, Contributions: 2, Rules: true, GPUOnRequest: true, GPULevel: stagekind.ReKTOnGPUs,
+	Name: ReKT, Items: true, Mastery: true, Contributions: 2, Rules: true, GPUOnRequest: true, GPULevel: featurelevel.ReKTOnGPUs,
 	Defaults: func(s *Spec) {
 		s.Model = ModelSpec{Kind: ReKT, Hidden: 32, Dropout: 0.3}
 		s.Train.Schedule = Falling

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"math"
 
-	"cohort/coordinator/stagekind"
+	"cohort/dataplane/featurelevel"
 )
 
 // A rule is a setting whose default has changed between releases. If a file omits the setting, it stays empty after
@@ -54,8 +54,8 @@ func rules() []rule {
 	hasRules := func(s *Spec) bool { return s.Model.Describe().Rules }
 	// A job that sets train.batch does not need train.batch_scaling.
 	hasBatchRule := func(s *Spec) bool { return hasRules(s) && (s.Train.Batch == 0 || s.Train.BatchScaling != "") }
-	reliable := func(value string) []ruleDefault { return []ruleDefault{{stagekind.ReliablePredictions, value, nil}} }
-	scalings := []ruleDefault{{stagekind.LargerBatches, BatchScalingLarge, leavesRateAndBatchOpen}, {stagekind.LargeBatches, BatchScalingAuto, nil}}
+	reliable := func(value string) []ruleDefault { return []ruleDefault{{featurelevel.ReliablePredictions, value, nil}} }
+	scalings := []ruleDefault{{featurelevel.LargerBatches, BatchScalingLarge, leavesRateAndBatchOpen}, {featurelevel.LargeBatches, BatchScalingAuto, nil}}
 	return []rule{
 		{"model.forgetting", ForgettingUnbounded, reliable(ForgettingBounded), func(s *Spec) *string { return &s.Model.Forgetting }, hasRules},
 		{"train.first_answers", FirstAnswersExcluded, reliable(FirstAnswersIncluded), func(s *Spec) *string { return &s.Train.FirstAnswers }, hasRules},

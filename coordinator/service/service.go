@@ -18,6 +18,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 )
 
@@ -129,7 +130,7 @@ func CheckLevel(v *state.View, n wire.Number) error {
 
 // CheckStarted returns a retryable error until a new cluster has set its feature level.
 func CheckStarted(v *state.View) error {
-	if v.Level() == wire.InitialLevel {
+	if v.Level() == featurelevel.Initial {
 		return &wire.Error{Code: wire.CodeNoLeader, Message: "the cluster is still starting: try again shortly"}
 	}
 	return nil

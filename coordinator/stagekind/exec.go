@@ -1,7 +1,9 @@
 package stagekind
 
+import "cohort/dataplane/featurelevel"
+
 // Exec runs a command on a worker that allows it. Its settings are in the key "exec" of the job
 // file, not in "settings".
 const Exec Kind = "exec"
 
-var _ = define(Exec, Definition{Levels: []int{1}, FailsExternally: true, Reusable: true, NeedsPermission: true, Listed: []string{"graph", "pipeline"}})
+var _ = define(Exec, Definition{Levels: []int{featurelevel.Initial}, FailsExternally: true, Reusable: true, NeedsPermission: true, Listed: []string{"graph", "pipeline"}})

@@ -1,17 +1,16 @@
 package stagekind
 
+import "cohort/dataplane/featurelevel"
+
 // Items counts the answers to each item of a dataset, for the item report of a model version.
 const Items Kind = "item-report"
-
-// ItemReports is the first feature level at which pipelines have a stage of kind Items.
-const ItemReports = 22
 
 // ItemCounts is the name of an Items stage's output. The output has no data of individual students, so an erasure keeps
 // it.
 const ItemCounts = "items"
 
 var _ = define(Items, Definition{
-	Levels:  []int{ItemReports},
+	Levels:  []int{featurelevel.ItemReports},
 	Inputs:  contents{"dataset": ContentDataset},
 	Outputs: contents{ItemCounts: ContentGeneral},
 	Memory:  Memory{First: 160, Event: 70, Packed: 20},

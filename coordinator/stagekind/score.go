@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"cohort/dataplane"
+	"cohort/dataplane/featurelevel"
 )
 
 // The stages that score all students of a dataset.
@@ -16,11 +17,11 @@ const (
 
 var (
 	_ = define(Score, Definition{
-		Levels:  []int{BatchScores, MasteryEvidence, UnmetTargets},
+		Levels:  []int{featurelevel.BatchScores, featurelevel.MasteryEvidence, featurelevel.UnmetTargets},
 		Inputs:  contents{"dataset": ContentDataset, "manifest": ContentGeneral, "weights": ContentLearned},
 		Outputs: scoreParts(),
 	})
-	_ = define(Export, Definition{Levels: []int{BatchScores, MasteryEvidence}, FailsExternally: true, Inputs: contents{"dataset": ContentDataset}})
+	_ = define(Export, Definition{Levels: []int{featurelevel.BatchScores, featurelevel.MasteryEvidence}, FailsExternally: true, Inputs: contents{"dataset": ContentDataset}})
 )
 
 // ScorePart returns the name of the score stage's output for part k of the dataset. A part without scores has no output.

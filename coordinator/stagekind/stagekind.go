@@ -60,9 +60,6 @@ type Memory struct {
 	Packed int64
 }
 
-// PackedHistories is the first feature level at which all workers keep histories in the form of package packed.
-const PackedHistories = 23
-
 // Settings are the settings of a stage of one kind, decoded from a job file.
 type Settings interface {
 	// Check calls report for each error, with the key of the invalid setting. The message is appended to the key, so it
@@ -106,6 +103,16 @@ func VersionAt(k Kind, level int) int {
 		}
 	}
 	return version
+}
+
+// LevelOf returns the feature level that introduced a version of a kind's code. A version that is out of range counts as the
+// nearest version. LevelOf returns 0 for an unknown kind.
+func LevelOf(k Kind, version int) int {
+	levels := definitions[k].Levels
+	if len(levels) == 0 {
+		return 0
+	}
+	return levels[min(max(version, 1), len(levels))-1]
 }
 
 // Versions returns the versions of each kind that this binary can run. Workers report them when

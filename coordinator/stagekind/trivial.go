@@ -1,5 +1,7 @@
 package stagekind
 
+import "cohort/dataplane/featurelevel"
+
 // Stage kinds for testing a cluster. Noop ends immediately, and Idle runs until it is stopped.
 const (
 	Noop Kind = "noop"
@@ -7,8 +9,8 @@ const (
 )
 
 var (
-	_ = define(Noop, Definition{Levels: []int{1}, FailsExternally: true, Listed: []string{"graph"}, Settings: func() Settings { return &NoopSettings{} }})
-	_ = define(Idle, Definition{Levels: []int{1}, Listed: []string{"graph"}, Service: true})
+	_ = define(Noop, Definition{Levels: []int{featurelevel.Initial}, FailsExternally: true, Listed: []string{"graph"}, Settings: func() Settings { return &NoopSettings{} }})
+	_ = define(Idle, Definition{Levels: []int{featurelevel.Initial}, Listed: []string{"graph"}, Service: true})
 )
 
 // NoopSettings can make a noop stage fail, to test retries and alerts.

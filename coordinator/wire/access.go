@@ -15,9 +15,6 @@ const (
 	AccessNode     Access = "node"     // act as a worker or a coordinator
 )
 
-// LevelTeachers is the first feature level with the teacher role, and with tokens that have several roles.
-const LevelTeachers = 22
-
 // Roles lists the roles, in descending order of precedence.
 func Roles() []Access {
 	return []Access{AccessAdmin, AccessOperator, AccessViewer, AccessTeacher, AccessApp, AccessNode}

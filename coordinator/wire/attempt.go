@@ -37,10 +37,6 @@ type AttemptLog struct {
 	JoinedFrom uint64 `json:"joined_from,omitempty"`
 }
 
-// LevelJoinedAnswers is the first feature level at which attempts are joined with exported answers by identity, and have
-// the fields Untimed and Amends.
-const LevelJoinedAnswers = 23
-
 // AttemptPosition is the position of an attempt in the log.
 type AttemptPosition struct {
 	Seq   uint64 `json:"seq"`

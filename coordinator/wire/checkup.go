@@ -9,10 +9,6 @@ const CertificateNotice = 14 * 24 * time.Hour
 // CorruptSnapshotNotice is how long a corrupt Raft snapshot is reported after it has been replaced.
 const CorruptSnapshotNotice = 15 * time.Minute
 
-// LevelFileAlerts is the first feature level at which stored alert settings may have a rule for the condition
-// "file-corrupt".
-const LevelFileAlerts = 23
-
 // Checkup is a coordinator's report on its machine and on its connectivity to the other coordinators.
 type Checkup struct {
 	Node     string `json:"node"`

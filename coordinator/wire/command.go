@@ -5,77 +5,31 @@ import (
 	"strings"
 
 	"cohort/coordinator/jobfile"
+	"cohort/dataplane/featurelevel"
 )
 
 // FeatureLevel is the highest feature level that this binary supports. A leader proposes no command above the cluster's
 // current level. Data that an earlier release cannot read is written only once View.Level() has reached the level that
 // introduced it. See "A new feature level" in coordinator/cluster/state/DESIGN.md.
-const FeatureLevel = 23
-
-// LevelClockRecovery is the first feature level at which the timestamps of new attempts and the next runs of schedules
-// move back when a fast clock is corrected.
-const LevelClockRecovery = 22
-
-// LevelVersions is the first feature level at which workers report the stage versions that they can run.
-const LevelVersions = 5
-
-// LevelDefaultModel is the first feature level at which a user can choose the default model, which serves requests that
-// name no model.
-const LevelDefaultModel = 9
-
-// LevelCorrections is the first feature level at which an attempt can be corrected, and at which the log accepts either
-// all attempts of a request or none.
-const LevelCorrections = 10
-
-// LevelSenders is the first feature level at which AppendAttempts names the senders, so that audit trails can summarise
-// attempts by sender. From this level on, the oldest lines of a trail can also be removed.
-const LevelSenders = 11
-
-// LevelLiveCounts is the first feature level at which live answers are counted by predicted probability.
-const LevelLiveCounts = 12
-
-// LevelScaling is the first feature level at which a deployed version's settings and number of replicas can be changed.
-const LevelScaling = 12
-
-// LevelRunTimes is the first feature level at which stages record when they ran.
-const LevelRunTimes = 13
-
-// LevelExternal is the first feature level at which the cluster stores data from other programs: external model
-// versions and journals.
-const LevelExternal = 14
-
-// LevelSafeguards is the first feature level at which the state records rolled-back versions, incomplete backups, blobs
-// that were written off, and the compute capability of each GPU.
-const LevelSafeguards = 15
-
-// LevelCourses is the first feature level at which an attempt is stored with the model that it was sent to, and with
-// that model's course.
-const LevelCourses = 16
-
-// LevelScale is the first feature level at which the cost of erasing a student, and of updating live item statistics,
-// does not grow with the length of the attempt log.
-const LevelScale = 17
-
-// LevelDividedEvaluation is the first feature level at which several workers evaluate a model together.
-const LevelDividedEvaluation = 23
+const FeatureLevel = featurelevel.Newest
 
 // MinDividedEvents is the size of a dataset from which an evaluation takes longer than forming a round of workers.
 const MinDividedEvents = 1_000_000
 
-// levelOf returns the feature level that a graph of stages needs. Fan-out stages and model inputs need level 3, and
-// elastic stages need level 4. Older coordinators would run such stages as if they were ordinary ones.
+// levelOf returns the feature level that a graph of stages needs. Older coordinators would run fan-out and elastic
+// stages as if they were ordinary stages.
 func levelOf(stages []Stage) int {
-	level := 1
+	level := featurelevel.Initial
 	for _, s := range stages {
 		if s.Run == jobfile.Elastic {
-			return 4
+			return featurelevel.ElasticStages
 		}
 		if s.Fan || s.Of != "" {
-			level = 3
+			level = featurelevel.FanOut
 		}
 		for _, from := range s.Inputs {
 			if strings.HasPrefix(from, ModelInput) {
-				level = 3
+				level = featurelevel.FanOut
 			}
 		}
 	}
@@ -182,10 +136,6 @@ type TaskResult struct {
 	Skip string `json:"skip,omitempty"`
 }
 
-// LevelAudits is the first feature level at which the members of a training round compare their arithmetic, and a result can
-// set DiscardState. It raised the version of the train stage.
-const LevelAudits = 23
-
 // ReleaseTasks takes tasks away from their workers, for example after a lease has expired or during a drain. It skips a
 // task whose current token differs from the given token.
 type ReleaseTasks struct {
@@ -212,9 +162,6 @@ type RecallTasks struct {
 	Tasks  []TokenOf `json:"tasks"`
 	Reason string    `json:"reason"`
 }
-
-// LevelGrowthLimit is the first feature level at which an elastic stage gives up workers that do not make it faster.
-const LevelGrowthLimit = 22
 
 // LimitStage sets the Limit of an elastic stage, and recalls the tasks beyond that limit.
 type LimitStage struct {

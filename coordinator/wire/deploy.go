@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"cohort/coordinator/jobfile"
+	"cohort/dataplane/featurelevel"
 )
 
 // Route is the percentage of the traffic that a version receives.
@@ -105,7 +106,7 @@ type ServeSettings struct {
 
 // CheckCacheSize returns an error if a deployment sets a cache size that the cluster cannot store at its feature level.
 func CheckCacheSize(spec jobfile.DeploySpec, level int) error {
-	if spec.CacheMB == 0 || level >= LevelScale {
+	if spec.CacheMB == 0 || level >= featurelevel.Scale {
 		return nil
 	}
 	return &Error{
@@ -232,10 +233,3 @@ type AttemptSegment struct {
 
 // ServeName returns the name of the jobs that serve a version.
 func ServeName(model string, version int) string { return fmt.Sprintf("%s-v%d", model, version) }
-
-// LevelForcedBy is the first feature level at which a deployment records who overrode the gates.
-const LevelForcedBy = 21
-
-// LevelDeepRollback is the first feature level at which a rollback can start replicas of an earlier version that is no
-// longer running.
-const LevelDeepRollback = 22

@@ -1,6 +1,9 @@
 package wire
 
-import "cohort/coordinator/jobfile"
+import (
+	"cohort/coordinator/jobfile"
+	"cohort/dataplane/featurelevel"
+)
 
 // HTTP routes for deployments:
 //
@@ -32,7 +35,7 @@ type DeployRequest struct {
 
 // CheckDefaultModel returns an error if the feature level is too low for setting the default model (LevelDefaultModel).
 func CheckDefaultModel(level int) error {
-	if level >= LevelDefaultModel {
+	if level >= featurelevel.DefaultModel {
 		return nil
 	}
 	return &Error{

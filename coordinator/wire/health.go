@@ -5,10 +5,6 @@ import (
 	"strings"
 )
 
-// LevelWorkerHealth is the first feature level at which workers are suspended, and at which a task records where it has
-// failed.
-const LevelWorkerHealth = 23
-
 // Evidence is the ground for a worker's suspension.
 type Evidence string
 

@@ -1,9 +1,5 @@
 package wire
 
-// LevelLinkChecks is the first feature level at which a round has witnesses, and at which a worker is suspended for
-// links that fail their checks.
-const LevelLinkChecks = 23
-
 // Links is the result of a member's check of its links to other workers, by node ID. The value is false for a link that
 // is cut or too slow for training.
 type Links map[string]bool

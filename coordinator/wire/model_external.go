@@ -1,6 +1,10 @@
 package wire
 
-import "fmt"
+import (
+	"fmt"
+
+	"cohort/dataplane/featurelevel"
+)
 
 // External locates the files of a version that was not registered by a pipeline of this cluster. An external version
 // has no weights or manifest, so it is never served, and it never displaces another version from a stage.
@@ -112,10 +116,10 @@ type ImportVersion struct {
 }
 
 // Level returns the feature level that the command's fields need.
-func (c Promote) Level() int { return levelIf(c.ArchiveExternal, LevelExternal) }
+func (c Promote) Level() int { return levelIf(c.ArchiveExternal, featurelevel.External) }
 
 // Level returns the feature level that the command's fields need.
-func (c SetModel) Level() int { return levelIf(c.AnyAlias, LevelExternal) }
+func (c SetModel) Level() int { return levelIf(c.AnyAlias, featurelevel.External) }
 
 func levelIf(needed bool, level int) int {
 	if needed {

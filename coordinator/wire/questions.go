@@ -28,10 +28,6 @@ type QuestionSums struct {
 	Meta
 }
 
-// LevelRetiredCounts is the first feature level at which the answers that a version has served are counted even after
-// it has lost its traffic.
-const LevelRetiredCounts = 23
-
 // HasUncounted reports whether a version that has lost its traffic has served attempts that are not counted yet.
 func (q *QuestionSums) HasUncounted() bool { return max(q.Position, q.Counted) < q.Until }
 

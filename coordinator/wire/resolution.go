@@ -1,8 +1,5 @@
 package wire
 
-// LevelResolutions is the first feature level at which a finding of the item report can be resolved.
-const LevelResolutions = 23
-
 // The values of ItemResolution.Verdict.
 const (
 	// VerdictSound dismisses a finding until the evidence changes.

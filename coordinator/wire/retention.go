@@ -69,7 +69,3 @@ type DeletedJob struct {
 	Ended int64  `json:"ended_ms"`
 	Why   string `json:"why"`
 }
-
-// LevelClockSetbacks is the first feature level at which the state records when the leader's clock was set back, so that
-// retention keeps the jobs of that period.
-const LevelClockSetbacks = 23

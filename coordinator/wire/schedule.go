@@ -52,9 +52,6 @@ const (
 	ByTrigger = "trigger"
 )
 
-// LevelBackfillCauses is the first feature level at which a failed backfill's Reason says why one of its runs failed.
-const LevelBackfillCauses = 22
-
 // Backfill runs a schedule's job once for each scheduled time in a past range. It keeps the job file and cron
 // expression that the schedule had when the backfill was created.
 type Backfill struct {

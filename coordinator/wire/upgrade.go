@@ -8,9 +8,6 @@ import (
 	"cohort/coordinator/stagekind"
 )
 
-// InitialLevel is the feature level of a new cluster, until its first leader has raised it.
-const InitialLevel = 1
-
 // UpgradeWait is how long all voters must support a feature level before the cluster switches to it automatically.
 // Until then, a downgrade to the previous release is possible.
 const UpgradeWait = 24 * time.Hour

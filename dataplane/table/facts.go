@@ -29,7 +29,7 @@ func (m *Mapper) factsOf(f schema.Field) *columnFacts {
 	}
 	facts := &columnFacts{}
 	add := func(text string) bool {
-		facts.add(m.withoutZoneName(strings.TrimSpace(text)), m.Rules.Before(schema.TimeRules))
+		facts.add(m.withoutZoneName(strings.TrimSpace(text)), m.Rules)
 		return true
 	}
 	if err := m.columnScan(m.names[f], add); err != nil {
@@ -82,10 +82,10 @@ func (c *columnFacts) isYearFirst() bool {
 	return c.first.high-c.first.low < c.last.high-c.last.low && c.last.low > 0 && c.last.high <= 31
 }
 
-func (c *columnFacts) add(text string, belowLevel10 bool) {
+func (c *columnFacts) add(text string, rules schema.Rules) {
 	c.addShortDate(text)
-	_, day := timeparse.Read(text, timeparse.DayFirst, time.UTC, belowLevel10)
-	_, month := timeparse.Read(text, timeparse.MonthFirst, time.UTC, belowLevel10)
+	_, day := timeparse.Read(text, timeparse.DayFirst, time.UTC, rules)
+	_, month := timeparse.Read(text, timeparse.MonthFirst, time.UTC, rules)
 	if day == timeparse.NoFault || month == timeparse.NoFault {
 		c.notDayFirst = c.notDayFirst || day != timeparse.NoFault
 		c.notMonthFirst = c.notMonthFirst || month != timeparse.NoFault
@@ -209,7 +209,7 @@ func (m *Mapper) sampleTimes() *timeSample {
 			if value.Missing(text) {
 				return true
 			}
-			_, fault := timeparse.Read(m.withoutZoneName(text), timeparse.DayFirst, time.UTC, m.Rules.Before(schema.TimeRules))
+			_, fault := timeparse.Read(m.withoutZoneName(text), timeparse.DayFirst, time.UTC, m.Rules)
 			_, compact := compactDate(text)
 			s.dates = s.dates || fault == timeparse.NoFault
 			s.compact = s.compact && compact

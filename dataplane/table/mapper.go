@@ -356,7 +356,7 @@ func (m *Mapper) parseUpdated(s string) (int64, bool) {
 	if n, ok := literal.ParseWhole(s); ok {
 		return n, true
 	}
-	at, fault := timeparse.Read(s, timeparse.DateOrderOf(m.c.TimeFormat), m.zone, false)
+	at, fault := timeparse.Read(s, timeparse.DateOrderOf(m.c.TimeFormat), m.zone, schema.NewestRules)
 	if fault != timeparse.NoFault {
 		at, fault = m.readTime(s, timeparse.DateOrderOf(m.c.TimeFormat))
 	}

@@ -88,7 +88,7 @@ func isDate(parser TimeParser, text string, numbersCount bool) bool {
 	}
 	text, _ = timeparse.CutZoneName(text)
 	return slices.ContainsFunc([]timeparse.DateOrder{timeparse.DayFirst, timeparse.MonthFirst}, func(order timeparse.DateOrder) bool {
-		_, fault := timeparse.Read(text, order, time.UTC, false)
+		_, fault := timeparse.Read(text, order, time.UTC, schema.NewestRules)
 		return fault == timeparse.NoFault
 	})
 }

@@ -11,33 +11,33 @@ import (
 
 // readTime parses a date and time in any form, including forms with a zone name.
 func (m *Mapper) readTime(text string, order timeparse.DateOrder) (int64, timeparse.Fault) {
-	at, fault := timeparse.Read(text, order, m.zone, m.Rules.Before(schema.TimeRules))
+	at, fault := timeparse.Read(text, order, m.zone, m.Rules)
 	if fault == timeparse.NoFault || fault == timeparse.Ambiguous || m.Rules.Before(schema.ExportRules) {
 		return at, fault
 	}
 	text = strings.ReplaceAll(text, "\u2212", "-") // some locales write negative offsets with the Unicode minus sign
 	rest, name := timeparse.CutZoneName(text)
 	if name == "" {
-		return timeparse.Read(text, order, m.zone, false)
+		return timeparse.Read(text, order, m.zone, schema.NewestRules)
 	}
 	if timeparse.IsKolibriTime(text) && !m.Rules.Before(schema.IdentityRules) {
-		return timeparse.Read(rest, order, time.UTC, false)
+		return timeparse.Read(rest, order, time.UTC, schema.NewestRules)
 	}
 	if zone := timeparse.NamedLocation(name); zone != nil {
-		return timeparse.Read(rest, order, zone, false)
+		return timeparse.Read(rest, order, zone, schema.NewestRules)
 	}
-	wall, fault := timeparse.Read(rest, order, time.UTC, false)
+	wall, fault := timeparse.Read(rest, order, time.UTC, schema.NewestRules)
 	if fault != timeparse.NoFault {
 		return 0, fault
 	}
-	if shifted, _ := timeparse.Read(rest, order, time.FixedZone("", 1), false); shifted == wall {
+	if shifted, _ := timeparse.Read(rest, order, time.FixedZone("", 1), schema.NewestRules); shifted == wall {
 		return wall, timeparse.NoFault // the zone argument had no effect, so the text has its own offset, which takes precedence over the name
 	}
 	name = strings.ToUpper(name)
 	if known, ok := timeparse.ZoneAbbreviations()[name]; ok {
 		return known.Resolve(name, wall, m.zone)
 	}
-	if at, fault := timeparse.Read(rest+" "+name, order, m.zone, false); fault == timeparse.NoFault {
+	if at, fault := timeparse.Read(rest+" "+name, order, m.zone, schema.NewestRules); fault == timeparse.NoFault {
 		return at, timeparse.NoFault // the name was an offset in brackets, such as (UTC+01:00)
 	}
 	return 0, timeparse.UnknownZone

@@ -6,18 +6,15 @@ import (
 	"slices"
 	"strings"
 
-	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 )
 
-// idsLevel is the first feature level at which test and evaluate stages store answer IDs.
-const idsLevel = 19
-
 // storesIDs reports whether this version of a test or evaluation stage stores the IDs of the predicted answers.
 func storesIDs(s wire.Stage) bool {
-	return s.CodeVersion() >= stagekind.VersionAt(s.Kind, idsLevel)
+	return s.CodeLevel() >= featurelevel.AnswerIDs
 }
 
 // readIDs returns the answer IDs of each test student, keyed by masked student ID, with one ID per history row.

@@ -11,6 +11,7 @@ import (
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/quality"
 	"cohort/dkt/metric"
@@ -34,16 +35,6 @@ func Tasks() task.Table {
 func inputf(format string, args ...any) error {
 	return &model.InputError{Text: fmt.Sprintf(format, args...)}
 }
-
-// Code versions of the evaluate stage. Each constant is the first version with the feature.
-const (
-	modelKinds = 2 // the evaluation includes the logistic baseline's metrics
-	curves     = 3 // reports have ROC curves and per-skill metrics
-	firsts     = 4 // first answers to a question are measured separately
-	predicted  = 5 // predictions are stored
-	groups     = 5 // reports have metrics for groups of answers, and first answers are compared with the per-skill mean
-	overlaps   = 6 // the production model is not tested on students that it was trained on
-)
 
 // evaluated is the result of an evaluation, as JSON.
 type evaluated struct {
@@ -103,10 +94,10 @@ func (c *comparison) evaluate(ctx context.Context, written wire.TestSettings) (r
 	if err := c.predict(ctx); err != nil {
 		return r, err
 	}
-	e.NewMasteryRule = c.newMasteryRule && a.Stage.CodeVersion() >= stagekind.VersionAt(stagekind.Evaluate, stagekind.MasteryEvidence)
+	e.NewMasteryRule = c.newMasteryRule && a.Stage.CodeLevel() >= featurelevel.MasteryEvidence
 	out := evaluated{tested: newTested(data), Evaluation: e}
 	var answers *lake.PackedAnswers
-	if a.Stage.CodeVersion() >= firsts || (s.Baselines && data.ItemNames == nil) {
+	if a.Stage.CodeLevel() >= featurelevel.FirstAnswers || (s.Baselines && data.ItemNames == nil) {
 		if answers, err = readAnswers(ctx, env, data); err != nil {
 			return r, err
 		}
@@ -151,18 +142,18 @@ func (c *comparison) run(ctx context.Context, p *plan) error {
 func (out *evaluated) measureAll(ctx context.Context, c *comparison, answers *lake.PackedAnswers, outputs map[string]string) error {
 	e := out.Evaluation
 	z := c.paired.Candidate
-	version := c.a.Stage.CodeVersion()
+	level := c.a.Stage.CodeLevel()
 	var p plan
 	c.addMetrics(&p, e, &out.Test)
 	b := c.addBaselines(&p, answers)
-	if version >= predicted {
+	if level >= featurelevel.Predictions {
 		made := prediction{data: c.data, test: c.test, logits: z, answers: answers, withIDs: storesIDs(c.a.Stage)}
 		made.addTo(ctx, &p, c.env.Blobs, outputs)
 	}
 	out.addStudentGroups(ctx, &p, c, z)
 	out.addBySkill(&p, c)
 	c.addGain(&p, e)
-	if version >= firsts {
+	if level >= featurelevel.FirstAnswers {
 		c.addFirstAnswers(&p, answers, e)
 	}
 	if err := c.run(ctx, &p); err != nil {
@@ -172,7 +163,7 @@ func (out *evaluated) measureAll(ctx context.Context, c *comparison, answers *la
 	if worst := wire.WorstCalibrated(out.StudentGroups); worst >= 0 {
 		e.WorstGroup = &out.StudentGroups[worst]
 	}
-	if c.s.Baselines && version >= modelKinds {
+	if c.s.Baselines && level >= featurelevel.ModelKinds {
 		e.Logistic = new(wire.Measures(b.logistic))
 	}
 	if c.s.Gates.Starter {

@@ -3,6 +3,7 @@ package evaluate
 import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dkt/metric"
 )
@@ -14,7 +15,7 @@ func (c *comparison) addFirstAnswers(p *plan, answers *lake.PackedAnswers, e *wi
 		return
 	}
 	in, again := c.ofFirstAnswers(answers)
-	hasGroups := c.a.Stage.CodeVersion() >= groups
+	hasGroups := c.a.Stage.CodeLevel() >= featurelevel.AnswerGroups
 	if hasGroups {
 		c.questions = func() []int8 { return c.groupByQuestion(answers, in) }
 	}

@@ -16,10 +16,6 @@ import (
 	"cohort/worker/train"
 )
 
-// testPredictions is the first code version of the test stage that stores predictions. The constant "predicted" is its
-// counterpart for the evaluate stage.
-const testPredictions = 3
-
 // outputPredictions is the name of the output with the predictions of a test or an evaluation.
 const outputPredictions = "predictions"
 

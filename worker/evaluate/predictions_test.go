@@ -14,6 +14,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/format/predictions"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/packed"
@@ -147,7 +148,7 @@ func TestThePredictionsAreThoseThatWereMeasured(t *testing.T) {
 			if again, err := run(t.Context(), env, a); err != nil || again.Outputs["predictions"] != result.Outputs["predictions"] {
 				t.Errorf("run again: %v, then %v, %v", result.Outputs, again.Outputs, err)
 			}
-			a.Stage.Code = stagekind.VersionAt(c.kind, idsLevel)
+			a.Stage.Code = stagekind.VersionAt(c.kind, featurelevel.AnswerIDs)
 			withIDs, err := run(t.Context(), env, a)
 			if err != nil {
 				t.Fatal(err)

@@ -7,8 +7,8 @@ import (
 	"fmt"
 
 	"cohort/coordinator/serving/curriculum"
-	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dkt/checkpoint"
 	"cohort/worker/task"
@@ -46,7 +46,7 @@ func Register(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 	if made.Cut, err = readCut(ctx, env.Blobs, in["shards"], s.Split); err != nil {
 		return r, err
 	}
-	if made.Dataset != "" && a.Stage.CodeVersion() >= stagekind.VersionAt(stagekind.Register, stagekind.Curricula) {
+	if made.Dataset != "" && a.Stage.CodeLevel() >= featurelevel.Curricula {
 		if made.Curriculum, err = curriculum.Fit(ctx, env.Blobs, made.Dataset, s.MultiSkill, s.Model.Describe().Mastery); err != nil {
 			return r, err
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dkt/metric"
 )
@@ -15,10 +16,10 @@ func (c *comparison) storeReport(ctx context.Context, e *wire.Evaluation, studen
 	out := wire.EvaluationReport{Evaluation: e}
 	out.StudentGroups = studentGroups
 	var p plan
-	if c.a.Stage.CodeVersion() >= groups {
+	if c.a.Stage.CodeLevel() >= featurelevel.AnswerGroups {
 		out.Groups = c.addGroups(&p)
 	}
-	if c.a.Stage.CodeVersion() >= curves {
+	if c.a.Stage.CodeLevel() >= featurelevel.EvaluationCurves {
 		c.addCurves(&p, &out)
 	}
 	c.addCalibration(&p, &out.Calibration.Candidate, c.paired.Candidate)

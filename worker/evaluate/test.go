@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dkt"
 	"cohort/dkt/checkpoint"
@@ -79,7 +80,7 @@ func (c *comparison) runTest(ctx context.Context, weights *kernels.Params, m che
 		return r, err
 	}
 	made := prediction{data: c.data, test: c.test, logits: z, fold: c.s.Split.Fold, withIDs: storesIDs(c.a.Stage)}
-	storesPredictions := c.a.Stage.CodeVersion() >= testPredictions
+	storesPredictions := c.a.Stage.CodeLevel() >= featurelevel.Predictions
 	if c.data.ItemNames == nil && (c.s.Baselines || storesPredictions) {
 		if made.answers, err = readAnswers(ctx, c.env, c.data); err != nil {
 			return r, err

@@ -13,6 +13,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/format/scores"
 	"cohort/dataplane/lake"
 	"cohort/worker/serve"
@@ -62,7 +63,7 @@ func runScore(ctx context.Context, env task.Env, a wire.Assignment, erased datap
 		}
 		p.extraction = *extraction
 	}
-	if a.Stage.CodeVersion() < stagekind.VersionAt(stagekind.Score, stagekind.MasteryEvidence) {
+	if a.Stage.CodeLevel() < featurelevel.MasteryEvidence {
 		p.header.Format = scores.FormatWithoutStatus
 	} else {
 		p.header.ReadsPauses = scorer.ReadsPauses()

@@ -6,6 +6,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/format/scores"
 	"cohort/worker/model"
 )
@@ -100,8 +101,8 @@ func (s *Scorer) practisedSkills(steps []dataplane.Event, answers []model.Answer
 	return skills
 }
 
-// usesMasteryFallback reports whether the stage is a score stage from before stagekind.UnmetTargets. Workers of the
+// usesMasteryFallback reports whether the stage is a score stage from before featurelevel.UnmetTargets. Workers of the
 // previous release may score other parts of the same job, and all parts must follow one rule.
 func usesMasteryFallback(s wire.Stage) bool {
-	return s.Kind == stagekind.Score && s.CodeVersion() < stagekind.VersionAt(stagekind.Score, stagekind.UnmetTargets)
+	return s.Kind == stagekind.Score && s.CodeLevel() < featurelevel.UnmetTargets
 }

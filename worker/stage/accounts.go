@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/table"
 )
 
@@ -31,7 +32,7 @@ func adviseOnSites(found table.AccountFindings, isFile bool) string {
 // An increment does not know the names that earlier runs read, so it warns of any second site.
 func (x *extractor) recordSites(read *table.Reader) {
 	const maxSites = 2
-	if x.a.Stage.CodeVersion() < identityRules {
+	if x.a.Stage.CodeLevel() < featurelevel.CheckedGuesses {
 		return
 	}
 	found := read.Accounts()

@@ -6,6 +6,7 @@ import (
 
 	"cohort/coordinator/stagekind"
 	"cohort/dataplane"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/table"
 	"cohort/dataplane/table/schema"
@@ -16,12 +17,12 @@ import (
 // an earlier extraction uses the earlier version. Rows that were already read may be gone from the source, so their
 // events and masked student IDs must stay unchanged. Names and the order of answers always follow the current rules.
 func (x *extractor) resolveRules(ctx context.Context) error {
-	x.made.Rules = newestRules(x.a.Stage.CodeVersion())
-	if x.a.Stage.CodeVersion() >= joinRules {
+	x.made.Rules = newestRules(x.a.Stage.CodeLevel())
+	if x.a.Stage.CodeLevel() >= featurelevel.JoinedAnswers {
 		x.made.JoinsByIdentity = x.hasHistory()
 		x.made.TimeZone = x.s.Columns.TimeZone
 	}
-	x.firstSkillNames = x.a.Stage.CodeVersion() < joinRules
+	x.firstSkillNames = x.a.Stage.CodeLevel() < featurelevel.JoinedAnswers
 	for _, earlier := range []string{x.in["base"], x.in["recorded"]} {
 		if earlier == "" {
 			continue
@@ -34,25 +35,27 @@ func (x *extractor) resolveRules(ctx context.Context) error {
 		x.made.JoinsByIdentity = e.JoinsByIdentity
 	}
 	x.mask.AsWritten = x.made.MasksAsWritten()
-	x.rules = readingRules(stagekind.Extract, x.made.Rules)
+	x.rules = schema.Rules(stagekind.LevelOf(stagekind.Extract, x.made.Rules))
 	return nil
 }
 
-// newestRules returns the first version of the extract stage that converts rows as the given version does. It returns 0 for the
-// versions before orderedRules.
-func newestRules(version int) int {
-	switch {
-	case version >= identityRules:
-		return identityRules
-	case version >= checkedRules:
-		return checkedRules
-	case version >= exportRules:
-		return exportRules
-	case version >= orderedRules:
-		return min(version, timeRules)
+// newestRules returns the first version of the extract stage that converts rows as the stage does at a feature level. An
+// extraction stores this number. It is 0 below featurelevel.FileOrder.
+func newestRules(level int) int {
+	changes := []int{
+		featurelevel.CheckedGuesses, featurelevel.CheckedExports, featurelevel.PlatformExports,
+		featurelevel.LocalTimes, featurelevel.DataForms, featurelevel.FileOrder,
+	}
+	for _, change := range changes {
+		if level >= change {
+			return extractVersionAt(change)
+		}
 	}
 	return 0
 }
+
+// extractVersionAt returns the version of the extract stage at a feature level.
+func extractVersionAt(level int) int { return stagekind.VersionAt(stagekind.Extract, level) }
 
 // addEarlierEvent copies an event from the previous extraction's dataset, unless its student is erased. It normalizes
 // the event's names with the current rules, and drops the event if its skill now counts as missing.

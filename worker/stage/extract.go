@@ -13,6 +13,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/source"
@@ -60,7 +61,7 @@ func runExtract(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Ta
 	}
 	x := &extractor{
 		importer: importer{
-			env: env, s: s.ImportSettings, in: a.Stage.Inputs, unplaced: a.Stage.CodeVersion() < orderedRules,
+			env: env, s: s.ImportSettings, in: a.Stage.Inputs, unplaced: a.Stage.CodeLevel() < featurelevel.FileOrder,
 			fixedColumns: s.Source.Kind == settings.Attempts && a.Stage.Inputs["events"] == "",
 		},
 		a: a, source: s.Source, course: s.Attempts, events: lake.NewEvents(),
@@ -162,7 +163,7 @@ func (x *extractor) readAll(ctx context.Context) error {
 	}
 	src, err := source.Open(ctx, x.source, source.Cluster{
 		Blobs: x.env.Blobs, Attempts: x.env.Attempts, Course: x.course, Earlier: x.unplaced, Redactor: x.redactor, Mapper: x.read.Mapper,
-		WatchValues: x.a.Stage.CodeVersion() >= checkedRules, BeforeAttempt: x.joiner.noteAttempt,
+		WatchValues: x.a.Stage.CodeLevel() >= featurelevel.CheckedExports, BeforeAttempt: x.joiner.noteAttempt,
 	})
 	if err != nil {
 		return err

@@ -61,7 +61,7 @@ func (l *loggedAnswers) covers(e *dataplane.Event) bool {
 }
 
 // readUntilFirstAttempts reads the answers of the file that precede each student's first attempt, and then the attempt
-// log. It is the rule of the stage versions below joinRules, whose datasets must still be reproduced.
+// log. It is the rule of the stage versions below featurelevel.JoinedAnswers, whose datasets must still be reproduced.
 func (x *extractor) readUntilFirstAttempts(ctx context.Context, readLog func(*table.Reader) error) error {
 	logged := newLoggedAnswers()
 	if err := readLog(&table.Reader{Mapper: x.read.Mapper, Emit: logged.add, Reject: func(lake.Reject) error { return nil }}); err != nil {

@@ -9,6 +9,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dkt/feature"
 	"cohort/dkt/sequence"
@@ -65,7 +66,7 @@ func runFeatures(ctx context.Context, env task.Env, a wire.Assignment) (r wire.T
 		return r, err
 	}
 	f.settings.Of = feature.Version
-	if a.Stage.CodeVersion() < orderedRules {
+	if a.Stage.CodeLevel() < featurelevel.FileOrder {
 		f.settings.Of = 1
 	}
 	f.items.Of = f.settings.Of

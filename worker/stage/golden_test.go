@@ -132,7 +132,3 @@ func TestEarlierVersionsWriteEarlierFormats(t *testing.T) {
 		}
 	}
 }
-
-// formRules is the first version of the import and extract stages that supports more separators, encodings, date
-// formats and correctness values than a plain CSV file uses.
-const formRules = 3

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/quality"
@@ -45,11 +45,11 @@ type importer struct {
 	s        wire.ImportSettings
 	in       map[string]string
 	mask     *mask.Masker
-	redactor *mask.Redactor // removes the IDs of erased students; nil below wire.LevelSafeguards
+	redactor *mask.Redactor // removes the IDs of erased students; nil below featurelevel.Safeguards
 	folds    *lake.Folds    // nil without a fold file
 	rules    schema.Rules
 	from, to int64 // earliest and latest event times, in microseconds
-	unplaced bool  // true if answers with the same time do not keep their file order; see orderedRules
+	unplaced bool  // true if answers with the same time do not keep their file order; see featurelevel.FileOrder
 
 	fixedColumns bool // true if the source is the attempt log, whose column mapping is fixed and needs no warnings
 
@@ -73,7 +73,7 @@ func newImporter(env task.Env, a wire.Assignment) (*importer, error) {
 	if err != nil {
 		return nil, err
 	}
-	i := &importer{env: env, s: s, in: a.Stage.Inputs, unplaced: a.Stage.CodeVersion() < orderedRules, rules: readingRules(stagekind.Import, a.Stage.CodeVersion())}
+	i := &importer{env: env, s: s, in: a.Stage.Inputs, unplaced: a.Stage.CodeLevel() < featurelevel.FileOrder, rules: schema.Rules(a.Stage.CodeLevel())}
 	return i, nil
 }
 
@@ -150,7 +150,7 @@ func (i *importer) prepareMask(ctx context.Context, level int) error {
 	if i.env.Forgotten != nil {
 		i.mask.Forgotten, err = i.env.Forgotten(ctx)
 	}
-	if i.mask.Forgotten != nil && level >= wire.LevelSafeguards {
+	if i.mask.Forgotten != nil && level >= featurelevel.Safeguards {
 		i.redactor = mask.NewRedactor(i.mask.Forgotten.Has)
 	}
 	return err

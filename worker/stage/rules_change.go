@@ -11,6 +11,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/settings"
 	"cohort/worker/task"
@@ -41,10 +42,10 @@ type rulesCheck struct {
 // runExtractAndCompareRules is runExtract, with a warning if a correction of the reading rules affects the pipeline's data.
 func runExtractAndCompareRules(ctx context.Context, env task.Env, a wire.Assignment) (wire.TaskResult, error) {
 	r, err := runExtract(ctx, env, a)
-	if err != nil || r.Skip != "" || a.Stage.CodeVersion() < checkedRules || a.Stage.Inputs["recorded"] != "" {
+	if err != nil || r.Skip != "" || a.Stage.CodeLevel() < featurelevel.CheckedExports || a.Stage.Inputs["recorded"] != "" {
 		return r, err
 	}
-	c := &rulesCheck{env: env, a: a, newest: newestRules(a.Stage.CodeVersion()), result: &r}
+	c := &rulesCheck{env: env, a: a, newest: newestRules(a.Stage.CodeLevel()), result: &r}
 	if c.s, err = settingsOf[wire.ExtractSettings](a.Stage); err != nil {
 		return r, err
 	}
@@ -108,7 +109,7 @@ func (c *rulesCheck) checkContinued(ctx context.Context) error {
 	if c.result.Outputs["extraction"], err = lake.WriteExtraction(ctx, c.env.Blobs, e); err != nil {
 		return fmt.Errorf("write extraction: %w", err)
 	}
-	hasIgnoredJoins := max(base.Rules, base.ComparedRules) < checkedRules
+	hasIgnoredJoins := max(base.Rules, base.ComparedRules) < extractVersionAt(featurelevel.CheckedExports)
 	switch p := c.s.Source.Postgres; {
 	case e.Outdated:
 		return c.warn(outdatedRulesWarning)
@@ -155,7 +156,7 @@ func (c *rulesCheck) dryRun(ctx context.Context, rules int, plan *string) (datas
 		*plan = made
 		return made, false, nil
 	}
-	a.Stage.Code = max(rules, orderedRules)
+	a.Stage.Code = max(rules, extractVersionAt(featurelevel.FileOrder))
 	a.Stage.Plan = *plan
 	a.Stage.Inputs = maps.Clone(a.Stage.Inputs)
 	delete(a.Stage.Inputs, "base")

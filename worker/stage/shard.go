@@ -10,6 +10,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/worker/task"
 )
@@ -65,9 +66,9 @@ func runShard(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 
 // writeShards writes shards without holding the answers in memory.
 func writeShards(ctx context.Context, env task.Env, stage wire.Stage, s wire.ShardSettings, cut *lake.Cut) (*lake.ShardSet, string, error) {
-	code := stage.CodeVersion()
+	level := stage.CodeLevel()
 	sharder, err := lake.NewSharder(ctx, env.Blobs, stage.Inputs["dataset"], lake.ShardOptions{
-		MultiSkill: s.MultiSkill, Shards: s.Shards, TempDir: env.TempDir, Cut: cut, Trim: func(h *dataplane.History) { trimHistory(h, code) },
+		MultiSkill: s.MultiSkill, Shards: s.Shards, TempDir: env.TempDir, Cut: cut, Trim: func(h *dataplane.History) { trimHistory(h, level) },
 	})
 	if err != nil {
 		return nil, "", fmt.Errorf("read answers: %w", err)
@@ -88,7 +89,7 @@ func writeShardsWithInputs(ctx context.Context, env task.Env, stage wire.Stage, 
 		return nil, "", fmt.Errorf("read answers: %w", err)
 	}
 	for k := range answers.Students {
-		trimHistory(&answers.Students[k].History, stage.CodeVersion())
+		trimHistory(&answers.Students[k].History, stage.CodeLevel())
 	}
 	in, err := addInputs(ctx, env, stage.Inputs, s, answers)
 	if err != nil {
@@ -101,15 +102,15 @@ func writeShardsWithInputs(ctx context.Context, env task.Env, stage wire.Stage, 
 	return set, id, nil
 }
 
-// trimHistory clears the fields of h that the given code version of the shard stage does not write.
-func trimHistory(h *dataplane.History, code int) {
-	if code < orderedRules {
+// trimHistory clears the fields of h that the shard stage does not write at a feature level.
+func trimHistory(h *dataplane.History, level int) {
+	if level < featurelevel.FileOrder {
 		h.Again = nil
 	}
-	if code < momentRules {
+	if level < featurelevel.SimultaneousAnswers {
 		h.Together = nil
 	}
-	if code < clockRules {
+	if level < featurelevel.Clocks {
 		h.Answered = nil
 		h.Asked = nil
 	}

@@ -10,7 +10,6 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
-	"cohort/dataplane/table/schema"
 	"cohort/worker/task"
 )
 
@@ -32,40 +31,6 @@ func Tasks() task.Table {
 		stagekind.Validate: runValidate,
 	}
 }
-
-// orderedRules is the first stage version in which datasets keep the file order of answers with the same time, and
-// shards mark the rows that are not predicted. Older releases can read neither format, so earlier stage versions are
-// used until a cluster upgrade is finished.
-const orderedRules = 2
-
-// timeRules is the first version of the import and extract stages that reads values by schema.TimeRules. From this
-// version on, imports drop answers with implausible times.
-const timeRules = 4
-
-// exportRules is the first version of the extract stage that reads rows by schema.ExportRules.
-const exportRules = 6
-
-// checkedRules is the first version of the extract stage that reads rows by schema.CheckedRules.
-const checkedRules = 8
-
-// joinRules is the first version of the extract stage that joins a history file with the attempt log by identity, and
-// that gives a renamed skill its newest name.
-const joinRules = 9
-
-// identityRules is the first version of the extract stage that reads rows by schema.IdentityRules.
-const identityRules = 9
-
-// readingRules returns the rules by which a version of the import or extract stage reads rows.
-func readingRules(kind stagekind.Kind, version int) schema.Rules {
-	levels := stagekind.Of(kind).Levels
-	return schema.Rules(levels[min(max(version, 1), len(levels))-1])
-}
-
-// momentRules is the first version of the shard stage that marks answers which were given together.
-const momentRules = 4
-
-// clockRules is the first version of the shard stage that keeps the times of answers.
-const clockRules = 5
 
 // settingsOf decodes a stage's settings.
 func settingsOf[T any](s wire.Stage) (t T, err error) {

@@ -9,6 +9,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/exclusion"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/quality"
 	"cohort/dataplane/support/reword"
@@ -36,7 +37,7 @@ type validator struct {
 	env task.Env
 	s   wire.ValidateSettings
 	// unplaced is true if answers with the same time do not keep their file order, as in stage versions before
-	// orderedRules.
+	// featurelevel.FileOrder.
 	unplaced   bool
 	in         map[string]string
 	extraction *lake.Extraction // the extraction to check
@@ -54,7 +55,7 @@ func runValidate(ctx context.Context, env task.Env, a wire.Assignment) (r wire.T
 		return r, err
 	}
 	v := &validator{
-		env: env, s: s, unplaced: a.Stage.CodeVersion() < orderedRules, in: a.Stage.Inputs,
+		env: env, s: s, unplaced: a.Stage.CodeLevel() < featurelevel.FileOrder, in: a.Stage.Inputs,
 		bounds: quality.Bounds{From: s.From, To: s.To}, out: map[string]string{},
 	}
 	r.Outputs = v.out

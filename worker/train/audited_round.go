@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"hash/fnv"
 
-	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dkt"
 	"cohort/dkt/sequence"
 	"cohort/kernels/cuda"
@@ -56,7 +56,7 @@ func checkKernels(env task.Env, path vector.Path) error {
 // startAudits returns the auditor of a round, or nil if the round is not audited. Workers that do not audit can run only earlier
 // versions of the stage.
 func (m *member) startAudits(ctx context.Context, g dkt.Reducer, seat dkt.Member, r wire.Round, b *balancer) (*auditor, error) {
-	if seat.Size == 1 || vector.FloatSums || m.j.version < stagekind.VersionAt(stagekind.Train, wire.LevelAudits) {
+	if seat.Size == 1 || vector.FloatSums || m.j.level < featurelevel.Audits {
 		return nil, nil
 	}
 	a := &auditor{Network: m.j.engine, seat: seat, balancer: b, sum: auditSum(ctx, g), reference: m.j.arithmetic.reference}

@@ -2,9 +2,9 @@ package train
 
 import (
 	"cohort/coordinator/serving/mastery"
-	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/packed"
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/sequence"
@@ -89,14 +89,14 @@ func fillSample(validated, trained *packed.Histories) *packed.Histories {
 }
 
 // promiseMastery fits mastery thresholds, so that the fraction of correct answers on mastered skills reaches target. It
-// fits them on students of the first corpus, and measures them on the test part of the second. version is the code
-// version of the train stage.
+// fits them on students of the first corpus, and measures them on the test part of the second. level is the code
+// level of the train stage.
 func promiseMastery(
-	p *kernels.Params, m checkpoint.Model, path vector.Path, threads int, c, tested *Corpus, target float64, version int,
+	p *kernels.Params, m checkpoint.Model, path vector.Path, threads int, c, tested *Corpus, target float64, level int,
 ) (*wire.MasteryResult, error) {
 	rule := mastery.ThresholdsOnly()
 	students := c.validated
-	if version >= stagekind.VersionAt(stagekind.Train, stagekind.MasteryEvidence) {
+	if level >= featurelevel.MasteryEvidence {
 		rule = mastery.NewRule(nil, c.varied)
 		students = packed.Concat(c.validated, c.sampled)
 	}
@@ -105,7 +105,7 @@ func promiseMastery(
 		return nil, err
 	}
 	promise, support := mastery.Fit(tracks, rule, target, threads)
-	if version >= stagekind.VersionAt(stagekind.Train, stagekind.UnmetTargets) {
+	if level >= featurelevel.UnmetTargets {
 		support.Capped = isFullSample(students.Len(), students.TotalRows())
 		if !promise.HasThreshold() {
 			lower := mastery.LowerTarget(tracks, rule, target, support, threads)
@@ -129,7 +129,7 @@ func promiseMastery(
 }
 
 // requiresEvidence reports whether this version of the stage uses the mastery rule that requires a minimum of evidence
-// from a student's answers, in addition to a threshold on P(correct). See stagekind.MasteryEvidence.
+// from a student's answers, in addition to a threshold on P(correct). See featurelevel.MasteryEvidence.
 func (j *Job) requiresEvidence() bool {
-	return j.version >= stagekind.VersionAt(stagekind.Train, stagekind.MasteryEvidence)
+	return j.level >= featurelevel.MasteryEvidence
 }

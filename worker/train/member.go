@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dkt"
 	"cohort/dkt/sequence"
 	"cohort/worker/collective"
@@ -20,10 +20,6 @@ import (
 // In a round of an elastic stage, the members wait for each other to connect for joinWait plus the duration of two
 // steps.
 const joinWait = 2 * time.Second
-
-// sparseRules is the first version of the train and trial stages in which members send gradient vectors in a sparse
-// encoding. Workers that lack this encoding can run only earlier versions.
-const sparseRules = 7
 
 // member is a task that trains with other tasks in successive rounds. Its state outlives each round: if another member
 // is lost, it resumes from its last completed step. Its methods are not safe for concurrent use.
@@ -170,7 +166,7 @@ func (m *member) takePartInRound(parent context.Context, r wire.Round) (err erro
 	}
 	g, err := collective.Join(ctx, collective.Config{
 		Round: r, Rank: seat.Rank, Hub: m.env.Hub, Dial: m.env.Dial, Timings: timings, Logger: m.env.Logger,
-		Dense: m.j.version < sparseRules,
+		Dense: m.j.level < featurelevel.SparseGradients,
 	})
 	m.joinFailed = err != nil
 	if err != nil {
@@ -202,7 +198,7 @@ func (m *member) reportLoss(ctx context.Context, g *collective.Group, r wire.Rou
 // trainInRound trains from the state that the members have agreed on.
 func (m *member) trainInRound(ctx context.Context, g *collective.Group, seat dkt.Member, r wire.Round) error {
 	m.monitor.beginRound(r, seat, m.st)
-	m.monitor.reportsPace = seat.Rank == 0 && !m.gang && m.j.version >= stagekind.VersionAt(stagekind.Train, wire.LevelGrowthLimit)
+	m.monitor.reportsPace = seat.Rank == 0 && !m.gang && m.j.level >= featurelevel.GrowthLimit
 	data := dkt.Data{Train: m.j.data.Parts[sequence.Train], Valid: m.j.data.Parts[sequence.Valid], Best: &m.j.validation}
 	b := newBalancer(g, seat, m.monitor.now)
 	b.computed = &m.links.computed

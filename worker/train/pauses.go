@@ -8,10 +8,6 @@ import (
 	"cohort/kernels"
 )
 
-// pauseRules is the first version of the train stage that records in the model which pause lengths the training data
-// supports.
-const pauseRules = 5
-
 // A model supports a pause length if the training data has enough pauses that long or longer: at least minPauseAnswers
 // of them, from at least minPauseStudents students.
 const (

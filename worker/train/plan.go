@@ -2,8 +2,8 @@ package train
 
 import (
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dkt"
 	"cohort/dkt/sequence"
 	"cohort/kernels/cpu"
@@ -62,10 +62,10 @@ func configFrom(s wire.TrainSettings, data *Corpus) (dkt.Config, error) {
 
 // checkStepSize returns a *model.InputError if the sums of a step might not be exact. Earlier versions of the stage keep
 // their lower limit, so that workers of two releases reject the same jobs.
-func checkStepSize(c dkt.Config, s wire.TrainSettings, version int) error {
+func checkStepSize(c dkt.Config, s wire.TrainSettings, level int) error {
 	answers := s.Model.AnswersPerWindow(s.Window)
 	limit := s.Model.MaxAnswers()
-	if version < stagekind.VersionAt(stagekind.Train, stagekind.LargerBatches) {
+	if level < featurelevel.LargerBatches {
 		answers = s.Window - 1
 		limit = jobfile.MaxContributions / max(s.Model.Describe().Contributions, 1)
 	}

@@ -13,9 +13,6 @@ import (
 	"cohort/kernels/vector"
 )
 
-// clockRules is the first version of the train and trial stages whose models store a correction for each question.
-const clockRules = 3
-
 // sumQuestions returns each item's summed prediction errors, from which its correction is computed. It uses the best
 // weights' predictions on the training and validation data. Each member predicts a part of the sequences.
 func (j *Job) sumQuestions(ctx context.Context, st *dkt.State, seat dkt.Member, r dkt.Reducer) ([]checkpoint.Question, error) {

@@ -82,3 +82,6 @@ func TestTrain_SparseFramesDoNotAffectTheWeights(t *testing.T) {
 		}
 	}
 }
+
+// sparseRules is the version of the train and trial stages at featurelevel.SparseGradients.
+const sparseRules = 7

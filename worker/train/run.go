@@ -10,8 +10,8 @@ import (
 	"math"
 
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dkt"
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/metric"
@@ -34,7 +34,7 @@ type Job struct {
 	arithmetic arithmetic
 	rate       float64 // training answers per second
 	membership wire.Membership
-	version    int // code version of the stage
+	level      int // see wire.Stage.CodeLevel
 	mastered   jobfile.MasteredSpec
 	threads    int
 	path       vector.Path           // CPU kernels for computations outside the engine
@@ -79,7 +79,7 @@ func openJob(ctx context.Context, env task.Env, a wire.Assignment, s wire.TrainS
 	if err != nil {
 		return nil, err
 	}
-	if err := data.checkSkillsOnly(a.Stage.CodeVersion()); err != nil {
+	if err := data.checkSkillsOnly(a.Stage.CodeLevel()); err != nil {
 		return nil, err
 	}
 	if s.Train.FirstAnswers == jobfile.FirstAnswersIncluded {
@@ -89,7 +89,7 @@ func openJob(ctx context.Context, env task.Env, a wire.Assignment, s wire.TrainS
 	if err != nil {
 		return nil, err
 	}
-	if err := checkStepSize(config, s, a.Stage.CodeVersion()); err != nil {
+	if err := checkStepSize(config, s, a.Stage.CodeLevel()); err != nil {
 		return nil, err
 	}
 	e, err := NewEngine(env, a, config.Shape, s.Model, s.Train)
@@ -103,7 +103,7 @@ func openJob(ctx context.Context, env task.Env, a wire.Assignment, s wire.TrainS
 		"train_answers", data.Parts[sequence.Train].Answers(), "valid_answers", data.Parts[sequence.Valid].Answers(),
 		"batch", config.Batch, "learning_rate", config.Rate.Base, "kernels", string(e.Path()), "threads", max(a.Task.Granted.Cores, 1))
 	return &Job{
-		env: env, config: config, cell: cellOf(s.Model), data: data, engine: e, version: a.Stage.CodeVersion(), mastered: s.Mastered,
+		env: env, config: config, cell: cellOf(s.Model), data: data, engine: e, level: a.Stage.CodeLevel(), mastered: s.Mastered,
 		threads: a.Task.Granted.Cores, path: cmp.Or(KernelPath(env, s.Train), vector.Best()),
 		arithmetic: arithmeticOf(env, a, config, s, e.Path()),
 	}, nil
@@ -181,7 +181,7 @@ func (j *Job) promiseMastery(ctx context.Context, p *kernels.Params, m checkpoin
 			return nil, err
 		}
 	}
-	return promiseMastery(p, m, j.path, j.threads, j.data, tested, j.mastered.Right, j.version)
+	return promiseMastery(p, m, j.path, j.threads, j.data, tested, j.mastered.Right, j.level)
 }
 
 // putChoices stores the settings that training chose and that later stages need, and adds them to outputs.
@@ -198,7 +198,7 @@ func (j *Job) putChoices(ctx context.Context, st *dkt.State, outputs map[string]
 // sharesFinish reports whether the members compute the item corrections together, before their last round ends. Workers
 // that compute them alone can run only earlier versions of the stage.
 func (j *Job) sharesFinish() bool {
-	return j.version >= stagekind.VersionAt(stagekind.Train, stagekind.LargerBatches)
+	return j.level >= featurelevel.LargerBatches
 }
 
 // Finish stores the best weights and returns the task's result. The outputs of all members are the
@@ -216,7 +216,7 @@ func (j *Job) Finish(ctx context.Context, st *dkt.State) (r wire.TaskResult, err
 	rules := j.servingRules()
 	m.CorrectsStudents = rules.CorrectsStudents
 	m.UntrainedSkills = rules.UntrainedSkills
-	if j.version >= clockRules {
+	if j.level >= featurelevel.ItemCorrections {
 		m.Questions = j.questions
 		if !j.sharesFinish() {
 			if m.Questions, err = j.sumQuestions(ctx, st, dkt.Member{Size: 1}, dkt.Alone{}); err != nil {
@@ -225,7 +225,7 @@ func (j *Job) Finish(ctx context.Context, st *dkt.State) (r wire.TaskResult, err
 		}
 		m.LongestPause = longestPause(j.data.Parts[sequence.Train])
 	}
-	if j.version >= pauseRules {
+	if j.level >= featurelevel.SupportedPauses {
 		m.Pauses = supportedPauses(j.data.Parts[sequence.Train], len(j.data.Skills))
 	}
 	if j.requiresEvidence() {

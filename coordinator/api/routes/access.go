@@ -10,6 +10,7 @@ import (
 	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 func (a *api) accessRoutes() []route.Route {
@@ -160,7 +161,7 @@ func (a *api) revokeToken(r *http.Request) (wire.SubmitReply, error) {
 // checkRoleLevel rejects the teacher role until the cluster upgrade is finished, because older coordinators do not know
 // that role.
 func (a *api) checkRoleLevel(role wire.Access) error {
-	if role == wire.AccessTeacher && a.State.Read().Level() < wire.LevelTeachers {
+	if role == wire.AccessTeacher && a.State.Read().Level() < featurelevel.Teachers {
 		return service.Conflict(`the role teacher requires a finished cluster upgrade: run "cohort operator upgrade finish"`)
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // LiveStats provides the gateways' recent measurements for each version of a model.
@@ -216,7 +217,7 @@ func (a *api) rollBack(r *http.Request, q wire.TrafficRequest) (wire.Outcome, er
 			Model: model, Rollback: true, Reason: q.Reason, CheckIndex: cmp.Or(q.CheckIndex, d.ModifyIndex),
 		})
 	}
-	if view.Level() < wire.LevelDeepRollback {
+	if view.Level() < featurelevel.DeepRollback {
 		return wire.Outcome{}, &wire.Error{Code: wire.CodeConflict, Message: fmt.Sprintf(
 			`version %d cannot be restored in one step until the cluster upgrade is finished: run "cohort model rollback %s@%[1]d", `+
 				`then "cohort deploy start %[2]s@%[1]d"`, target, model)}

@@ -23,6 +23,7 @@ import (
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 func (a *api) jobRoutes() []route.Route {
@@ -106,7 +107,7 @@ func (a *api) expandJobFile(ctx context.Context, text string, run placement.Run)
 	if err := checkScoredModel(a.State.Read(), s.Spec); err != nil {
 		return s, err
 	}
-	if run.Level >= memory.Level {
+	if run.Level >= featurelevel.MemoryEstimates {
 		a.estimateImports(s.Stages, run.Level)
 	}
 	return s, nil

@@ -9,6 +9,7 @@ import (
 	"cohort/coordinator/auth/oidc"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 func (a *api) loginRoutes() []route.Route {
@@ -79,7 +80,7 @@ func (a *api) logIn(r *http.Request, q wire.LoginRequest) (wire.LoginReply, erro
 	if err := a.checkRoleLevel(t.Role); err != nil {
 		return wire.LoginReply{}, err
 	}
-	if a.State.Read().Level() >= wire.LevelTeachers {
+	if a.State.Read().Level() >= featurelevel.Teachers {
 		t.Also = person.Also
 	}
 	r = r.WithContext(access.With(r.Context(), access.Identity{Name: person.Name, Role: person.Role, From: access.Of(r.Context()).From, Proven: true}))

@@ -11,6 +11,7 @@ import (
 	"cohort/coordinator/service"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/format/predictions"
 )
 
@@ -55,7 +56,7 @@ func (a *api) getPredictions(w http.ResponseWriter, r *http.Request) error {
 // nothing if the cluster's feature level is too low.
 func (a *api) recordPredictionsDownload(r *http.Request, v *state.View, j *wire.Job) error {
 	for _, s := range v.Stages(nil, j.ID) {
-		if s.Kind == stagekind.Shard && v.Level() >= stagekind.BatchScores {
+		if s.Kind == stagekind.Shard && v.Level() >= featurelevel.BatchScores {
 			_, err := a.propose(r, wire.CmdRecordDownload, wire.RecordDownload{Job: j.ID, Dataset: s.Resolved["dataset"]})
 			return err
 		}
@@ -106,7 +107,7 @@ func predictionsOf(v *state.View, j *wire.Job) (files []string, err error) {
 			return refuse("ended before stage %s tested the model: resume the job with \"cohort job retry %s\"", s.Name, j.ID)
 		case hash == wire.ErasedFile:
 			return refuse("no longer has predictions because students in its data were erased: run the job again")
-		case hash == "" && v.Level() < stagekind.Predictions:
+		case hash == "" && v.Level() < featurelevel.Predictions:
 			return refuse("has no predictions because the cluster upgrade is not finished: run \"cohort operator upgrade finish\", then run the job again")
 		case hash == "":
 			return refuse("ran on an earlier release of cohort, which did not store predictions: run the job again")

@@ -10,10 +10,8 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
-
-// Level is the first feature level at which the scheduler uses memory estimates.
-const Level = 8
 
 // Data describes the size of a stage's input. A zero field means that the value is unknown.
 type Data struct {
@@ -36,7 +34,7 @@ func Estimate(s *wire.Stage, level int, data func() Data) int64 {
 	if n == (stagekind.Memory{}) {
 		return 0
 	}
-	if n.Packed > 0 && level >= stagekind.PackedHistories {
+	if n.Packed > 0 && level >= featurelevel.PackedHistories {
 		n.Event = n.Packed
 	}
 	d := data()
@@ -78,20 +76,17 @@ const ofFile, importBuffers = 8, 80 << 20
 // Beyond largeImport bytes, an import's memory grows by less than half of the file's size.
 const largeImport = 1 << 30
 
-// spillLevel is the feature level below which a worker may hold all events of an import in memory.
-const spillLevel = 12
-
 // OfFile returns how many MB importing a file of size bytes adds to a worker's memory use at the given feature level,
 // or 0 if the amount is negligible. A compressed file needs more, by an unknown amount.
 func OfFile(size int64, level int) int64 {
 	if size*ofFile < negligible {
 		return 0
 	}
-	if level < spillLevel {
+	if level < featurelevel.SpilledImports {
 		return (size*ofFile + negligible) >> 20
 	}
 	bytes := min(size*ofFile, importBuffers+size*3/2)
-	if level >= stagekind.PackedHistories {
+	if level >= featurelevel.PackedHistories {
 		bytes = min(bytes, largeImport+size/2)
 	}
 	return (bytes + negligible) >> 20

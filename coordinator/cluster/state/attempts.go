@@ -6,6 +6,7 @@ import (
 	"github.com/hashicorp/go-memdb"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // The attempt log has two parts. The tail holds the recent attempts and is stored in the state. Older attempts are
@@ -83,7 +84,7 @@ func (t *tx) appendRequest(l *wire.AttemptLog, salts [][]byte, request []wire.At
 		if l.Oldest == 0 {
 			l.Oldest = t.now
 		}
-		if l.JoinedFrom == 0 && t.level() >= wire.LevelJoinedAnswers {
+		if l.JoinedFrom == 0 && t.level() >= featurelevel.JoinedAnswers {
 			l.JoinedFrom = a.Seq
 		}
 		t.put(tableAttempts, &attempt{a, t.index, t.now})
@@ -101,7 +102,7 @@ const maxClockLag = 60_000_000
 // except for students who already have later answers.
 func (t *tx) assignTime(l *wire.AttemptLog, after int64) int64 {
 	now := t.now * 1000
-	if l.Time > now+maxClockLag && t.level() >= wire.LevelClockRecovery {
+	if l.Time > now+maxClockLag && t.level() >= featurelevel.ClockRecovery {
 		l.Ahead = max(l.Ahead, l.Time)
 		l.Time = 0
 	}

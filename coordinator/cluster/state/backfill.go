@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 func (t *tx) backfill(id string) *wire.Backfill {
@@ -87,7 +88,7 @@ func (t *tx) countEndedRuns(b *wire.Backfill) {
 			// Do not copy the job's failure reason. It may quote student data, and an erasure redacts it only in the
 			// job.
 			b.Failed++
-			if b.Reason == "" && t.level() >= wire.LevelBackfillCauses {
+			if b.Reason == "" && t.level() >= featurelevel.BackfillCauses {
 				b.Reason = "see cohort job status " + id
 			}
 		}
@@ -143,7 +144,7 @@ func Halted(b *wire.Backfill) bool { return b.StopOnFailure && b.Failed > 0 }
 // of a run's failure, which becomes part of the final reason.
 func (t *tx) concludeBackfill(b *wire.Backfill) {
 	cause := ""
-	if b.Reason != "" && t.level() >= wire.LevelBackfillCauses {
+	if b.Reason != "" && t.level() >= featurelevel.BackfillCauses {
 		cause = ": " + b.Reason
 	}
 	switch {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // DefaultOrder lists the active deployments in order of precedence. The first is the default, which serves requests
@@ -32,5 +33,5 @@ func trafficSince(d *wire.Deployment) uint64 { return cmp.Or(d.TrafficIndex, d.C
 // makesDefault reports whether a command makes its model the default. It is always false below LevelDefaultModel,
 // because coordinators that run the previous release would not store the default.
 func (t *tx) makesDefault(c wire.StartDeployment) bool {
-	return c.Default && t.level() >= wire.LevelDefaultModel
+	return c.Default && t.level() >= featurelevel.DefaultModel
 }

@@ -8,11 +8,12 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // changeSpec applies new settings to a deployed version, and scales it to spec.Replicas.
 func (t *tx) changeSpec(d *wire.Deployment, version int, spec jobfile.DeploySpec) {
-	if t.level() < wire.LevelScaling || reflect.DeepEqual(d.Spec, spec) {
+	if t.level() < featurelevel.Scaling || reflect.DeepEqual(d.Spec, spec) {
 		return
 	}
 	resizesCache := spec.CacheMB != d.Spec.CacheMB

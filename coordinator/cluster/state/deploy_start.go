@@ -5,6 +5,7 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // kindServe is the kind of the jobs whose tasks are replicas.
@@ -52,7 +53,7 @@ func (t *tx) startDeployment(c wire.StartDeployment) (string, *wire.Error) {
 		if c.Force {
 			d.Forced = c.Reason
 		}
-		if c.Force && t.level() >= wire.LevelForcedBy {
+		if c.Force && t.level() >= featurelevel.ForcedBy {
 			d.ForcedBy = t.actor
 		}
 		d.Returning = ""

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // moveTraffic changes how traffic is split among versions. A version that gets all the traffic is promoted to
@@ -151,7 +152,7 @@ func (t *tx) promotionOf(d *wire.Deployment, version int, c wire.MoveTraffic) (*
 func (t *tx) storeRoutes(m trafficMove, c wire.MoveTraffic) {
 	t.setDeployment(*m.from, func(d *wire.Deployment) {
 		before := d.Base()
-		if len(d.Routes) == 0 && t.level() >= wire.LevelDefaultModel {
+		if len(d.Routes) == 0 && t.level() >= featurelevel.DefaultModel {
 			d.TrafficIndex = t.index
 		}
 		d.Routes = m.routes

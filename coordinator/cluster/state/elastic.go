@@ -3,6 +3,7 @@ package state
 import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // formRound stores the next round of an elastic stage. It rejects the command unless the stage is still in round
@@ -18,7 +19,7 @@ func (t *tx) formRound(c wire.FormRound) (string, *wire.Error) {
 		return "", refuseWith(wire.CodeConflict, "stage %s/%s is in round %d, not %d", s.Job, s.Name, s.Round, c.After)
 	}
 	r := wire.Round{Job: s.Job, Stage: s.Name, Number: t.index, Orderly: c.Orderly, Count: 1, Losses: c.Lost}
-	if t.level() >= wire.LevelLinkChecks {
+	if t.level() >= featurelevel.LinkChecks {
 		r.Witnesses = c.Witnesses
 	}
 	r.CreateIndex = t.index

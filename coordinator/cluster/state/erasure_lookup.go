@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // irregularSegment marks a segment of the attempt log that every erasure must scan in full. Such a segment may contain
@@ -14,7 +15,7 @@ type irregularSegment struct {
 	First uint64 `json:"first"`
 }
 
-// markSegmentsIrregular marks all existing segments as irregular when the cluster reaches wire.LevelScale. The next
+// markSegmentsIrregular marks all existing segments as irregular when the cluster reaches featurelevel.Scale. The next
 // erasure unmarks the segments that turn out to be regular.
 func (t *tx) markSegmentsIrregular() {
 	for _, s := range listRecords[wire.AttemptSegment](nil, t.Txn, tableSegments, "id") {
@@ -27,7 +28,7 @@ func (t *tx) markSegmentsIrregular() {
 // be older than that erasure and still have the student's data, while the index has only the emptied attempt.
 func (t *tx) noteSpellings(first uint64, sealed []*attempt) {
 	escapesLookup := func(a *attempt) bool { return a.Student == "" || !wire.IsRegularID(a.Student) }
-	if t.level() >= wire.LevelScale && slices.ContainsFunc(sealed, escapesLookup) {
+	if t.level() >= featurelevel.Scale && slices.ContainsFunc(sealed, escapesLookup) {
 		t.put(tableIrregular, &irregularSegment{first})
 	}
 }
@@ -55,7 +56,7 @@ func (t *tx) updateSpellings(c wire.Erase) {
 // erasure find the students in the attempt index.
 func (t *tx) addLookups(c wire.ForgetStudents) {
 	// A restore may have replaced the audit key since the leader used it to compute the masks.
-	if t.level() < wire.LevelScale || c.LookupKey != wire.LookupKeyID((&View{txn: t.Txn}).AuditKey()) {
+	if t.level() < featurelevel.Scale || c.LookupKey != wire.LookupKeyID((&View{txn: t.Txn}).AuditKey()) {
 		return
 	}
 	for _, l := range c.Lookups {
@@ -108,7 +109,7 @@ func (v *View) ErasureLookup(id string) (l *wire.ErasureLookup, ok bool) {
 }
 
 // IrregularSegments returns the first log position of each segment that may contain an ID for which wire.IsRegularID is
-// false. The list is complete only at wire.LevelScale and above.
+// false. The list is complete only at featurelevel.Scale and above.
 func (v *View) IrregularSegments() (firsts []uint64) {
 	for s := range eachRecord[irregularSegment](v, tableIrregular, "id") {
 		firsts = append(firsts, s.First)

@@ -5,6 +5,7 @@ import (
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // A binary must stop when the state reaches a feature level that it does not know, because later log entries would
@@ -28,7 +29,7 @@ func checkVersion(env wire.Envelope) {
 
 // snapshotVersion returns the version to write in the first line of a snapshot at the given feature level.
 func snapshotVersion(level int) int {
-	if level < wire.LevelVersions {
+	if level < featurelevel.StageVersions {
 		return 1
 	}
 	return level
@@ -40,7 +41,7 @@ func checkSnapshotVersion(version int) error {
 	switch {
 	case version > wire.FeatureLevel:
 		return fmt.Errorf("%w: it has feature level %d, this binary knows %d: upgrade it", ErrNewer, version, wire.FeatureLevel)
-	case version != 1 && version < wire.LevelVersions:
+	case version != 1 && version < featurelevel.StageVersions:
 		return fmt.Errorf("%w: version %d is unknown", ErrSnapshot, version)
 	}
 	return nil
@@ -58,10 +59,10 @@ func (t *tx) featureLevel(c wire.SetFeatureLevel) (string, *wire.Error) {
 	before := m.Level
 	m.Level = c.Level
 	t.put(tableMeta, &m)
-	if before < wire.LevelSafeguards && c.Level >= wire.LevelSafeguards {
+	if before < featurelevel.Safeguards && c.Level >= featurelevel.Safeguards {
 		t.recordEarlierRollbacks()
 	}
-	if before < wire.LevelScale && c.Level >= wire.LevelScale {
+	if before < featurelevel.Scale && c.Level >= featurelevel.Scale {
 		t.markSegmentsIrregular()
 	}
 	return "", nil
@@ -71,7 +72,7 @@ func (t *tx) meta() meta {
 	if m := firstRecord[meta](t.Txn, tableMeta, "id", "meta"); m != nil {
 		return *m
 	}
-	return meta{Level: 1}
+	return meta{Level: featurelevel.Initial}
 }
 
 func (t *tx) level() int { return t.meta().Level }
@@ -81,7 +82,7 @@ func (t *tx) level() int { return t.meta().Level }
 // coordinators have the same version table for a given level.
 func (t *tx) codeVersion(s *wire.Stage) int {
 	switch level := t.level(); {
-	case level < wire.LevelVersions:
+	case level < featurelevel.StageVersions:
 		return 0
 	case s.Version > 0:
 		return s.Version

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // putQuestions creates or advances a version's online item sums. It rejects an update if the stored sums have changed
@@ -25,8 +26,8 @@ func (t *tx) putQuestions(c wire.PutQuestions) (string, *wire.Error) {
 		return "", refuseWith(wire.CodeConflict, "the sums of the questions of %s@%d have changed", c.Model, c.Version)
 	case (c.Blob == "" && c.Counts == "") || c.Position <= had.Position || c.Position > log.Sealed:
 		return "", refuseWith(wire.CodeInvalid, "sums of questions up to %d; they reach %d, and the log is sealed up to %d", c.Position, had.Position, log.Sealed)
-	case c.Bases != "" && t.level() < wire.LevelScale:
-		return "", refuseWith(wire.CodeInvalid, "item statistics in several blobs need feature level %d", wire.LevelScale)
+	case c.Bases != "" && t.level() < featurelevel.Scale:
+		return "", refuseWith(wire.CodeInvalid, "item statistics in several blobs need feature level %d", featurelevel.Scale)
 	}
 	next := *had
 	next.Position = c.Position
@@ -48,7 +49,7 @@ func (t *tx) putQuestions(c wire.PutQuestions) (string, *wire.Error) {
 // recordTrafficEnds sets QuestionSums.Until for the versions that have just lost their traffic, and clears it for those
 // that have traffic. It keeps ModifyIndex, because an update that the leader is computing remains valid.
 func (t *tx) recordTrafficEnds(d *wire.Deployment, before []wire.Route) {
-	if t.level() < wire.LevelRetiredCounts || slices.Equal(before, d.Routes) {
+	if t.level() < featurelevel.RetiredCounts || slices.Equal(before, d.Routes) {
 		return
 	}
 	for _, r := range slices.Concat(before, d.Routes) {

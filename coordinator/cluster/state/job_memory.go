@@ -9,12 +9,13 @@ import (
 	"cohort/coordinator/cluster/memory"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // MemoryFor returns the memory in MB that a task of the stage needs, from the job file or else as an estimate. 0 means
 // negligible or unknown.
 func (v *View) MemoryFor(s *wire.Stage) int64 {
-	if s.Resources.MemoryMB > 0 || v.Level() < memory.Level {
+	if s.Resources.MemoryMB > 0 || v.Level() < featurelevel.MemoryEstimates {
 		return s.Resources.MemoryMB
 	}
 	return memory.Estimate(s, v.Level(), func() memory.Data { return v.dataOf(s) })

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // A model lists its rolled-back versions, so that pipelines cannot redeploy them automatically.
@@ -20,7 +21,7 @@ func (t *tx) checkUnattended(v *wire.ModelVersion, unattended bool) *wire.Error 
 // recordRollback records that a version was rolled back.
 func (t *tx) recordRollback(model string, version int, reason string) {
 	v := t.version(model, version)
-	if v == nil || t.level() < wire.LevelSafeguards {
+	if v == nil || t.level() < featurelevel.Safeguards {
 		return
 	}
 	t.dropRollbacks(model, func(r wire.Rollback) bool { return r.Version == version })
@@ -81,7 +82,7 @@ func (t *tx) trackTraffic(m trafficMove, c wire.MoveTraffic) {
 }
 
 // recordEarlierRollbacks creates rollback records from the models' histories when the cluster reaches
-// wire.LevelSafeguards. It misses canaries that never reached production, because they are not in the history.
+// featurelevel.Safeguards. It misses canaries that never reached production, because they are not in the history.
 func (t *tx) recordEarlierRollbacks() {
 	for _, m := range listRecords[wire.Model](nil, t.Txn, tableModels, "id") {
 		history := dereferenceChanges(listRecords[wire.ModelChange](nil, t.Txn, tableHistory, "id", m.Name))

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // registerNode marks a node as ready under its session. A new session means that the worker has restarted, so the old
@@ -25,19 +26,19 @@ func (t *tx) registerNode(c wire.RegisterNode) (string, *wire.Error) {
 	if old != nil {
 		n.CreateIndex = old.CreateIndex
 	}
-	if t.level() < wire.LevelSafeguards { // coordinators that run the previous release would not store the GPUs' compute capabilities
+	if t.level() < featurelevel.Safeguards { // coordinators that run the previous release would not store the GPUs' compute capabilities
 		n.GPUs = slices.Clone(n.GPUs)
 		for k := range n.GPUs {
 			n.GPUs[k].Capability = 0
 		}
 	}
-	if t.level() < wire.LevelVersions {
+	if t.level() < featurelevel.StageVersions {
 		n.Stages = nil // coordinators that run the previous release would not store the stage versions
 	} else if old != nil && old.Session == n.Session && old.Status == wire.NodeDraining {
 		n.Status = old.Status
 		n.Reason = old.Reason
 	}
-	if t.level() < wire.LevelWorkerHealth {
+	if t.level() < featurelevel.WorkerHealth {
 		t.put(tableNodes, withoutHealth(n))
 	} else {
 		t.putWithHealth(n, t.node(n.ID))

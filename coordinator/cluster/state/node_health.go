@@ -4,9 +4,10 @@ import (
 	"slices"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
-// withoutHealth returns a node without the fields that coordinators below wire.LevelWorkerHealth would not store.
+// withoutHealth returns a node without the fields that coordinators below featurelevel.WorkerHealth would not store.
 func withoutHealth(n wire.Node) *wire.Node {
 	n.Process = ""
 	n.Fault = nil
@@ -44,7 +45,7 @@ func (t *tx) putWithHealth(n wire.Node, old *wire.Node) {
 // noteInterrupted records the tasks that a worker is about to lose. A draining worker is expected to leave, so its tasks
 // are not recorded.
 func (t *tx) noteInterrupted(n *wire.Node) {
-	if t.level() < wire.LevelWorkerHealth || n.Status != wire.NodeReady {
+	if t.level() < featurelevel.WorkerHealth || n.Status != wire.NodeReady {
 		return
 	}
 	var held []string

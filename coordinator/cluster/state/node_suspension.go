@@ -4,6 +4,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // Durations of suspensions, in milliseconds.
@@ -17,7 +18,7 @@ const (
 
 // CanSuspend reports whether a SuspendNode command with the given evidence would be accepted for the node.
 func (v *View) CanSuspend(n *wire.Node, e wire.Evidence) bool {
-	return v.Level() >= wire.LevelWorkerHealth && checkSuspension(n, e, v.Nodes(nil)) == nil
+	return v.Level() >= featurelevel.WorkerHealth && checkSuspension(n, e, v.Nodes(nil)) == nil
 }
 
 // checkSuspension returns an error if the evidence does not suffice to suspend n, which is one of the nodes in all.

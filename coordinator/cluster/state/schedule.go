@@ -5,6 +5,7 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 func (t *tx) schedule(name string) *wire.Schedule {
@@ -105,7 +106,7 @@ func (t *tx) fireSchedule(c wire.FireSchedule) (string, *wire.Error) {
 		return "", err
 	case s.Paused || c.At == 0 || s.Next != c.At:
 		return "", refuseWith(wire.CodeConflict, "schedule %s has no firing for %d to settle", s.Name, c.At)
-	case len(c.Firings) == 0 && 0 < c.Next && c.Next < c.At && t.level() >= wire.LevelClockRecovery:
+	case len(c.Firings) == 0 && 0 < c.Next && c.Next < c.At && t.level() >= featurelevel.ClockRecovery:
 		t.setSchedule(*s, func(s *wire.Schedule) {
 			s.Next = c.Next
 			s.Last = min(s.Last, t.now)

@@ -21,7 +21,7 @@ type meta struct {
 	Level int    `json:"level"` // feature level
 	// Requests is the number of records in the request table.
 	Requests int      `json:"requests"`
-	Clock    logClock `json:"clock,omitzero"` // empty below wire.LevelClockSetbacks
+	Clock    logClock `json:"clock,omitzero"` // empty below featurelevel.ClockSetbacks
 }
 
 // request stores the outcome of a command under its request ID, to deduplicate retries.

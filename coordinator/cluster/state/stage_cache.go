@@ -10,6 +10,7 @@ import (
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // These prefixes mark an input that comes from the latest result in the stage's series. A series (Stage.Line) consists
@@ -123,7 +124,7 @@ func (t *tx) latestResult(line string) *wire.LatestResult {
 // previousExtraction returns the hash of the extraction that was last validated in an extract stage's pipeline, or "".
 // It looks in the validate stage's series, because an extract stage that reads a file has no series.
 func (v *View) previousExtraction(s *wire.Stage) string {
-	if s.Kind != stagekind.Extract || v.Level() < stagekind.CheckedExports {
+	if s.Kind != stagekind.Extract || v.Level() < featurelevel.CheckedExports {
 		return ""
 	}
 	t := &tx{Txn: v.txn}

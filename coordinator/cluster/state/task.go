@@ -9,6 +9,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // TaskID returns the id of a stage's task number k, counted from 0.
@@ -154,7 +155,7 @@ func (t *tx) taskResult(c wire.TaskResult) (string, *wire.Error) {
 	if refused != nil {
 		return "", refused
 	}
-	if c.DiscardState && c.Error != "" && t.level() >= wire.LevelAudits {
+	if c.DiscardState && c.Error != "" && t.level() >= featurelevel.Audits {
 		t.discardTraining(k, c.Error)
 	}
 	s := t.stage(k.Job, k.Stage)

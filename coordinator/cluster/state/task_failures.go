@@ -6,6 +6,7 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 const (
@@ -20,7 +21,7 @@ func (t *tx) isRecent(when int64) bool { return max(t.now-when, when-t.now) <= h
 
 // recordFailure adds a failure to a task's record, and returns the changed task.
 func (t *tx) recordFailure(k *wire.Task, f wire.TaskFailure) *wire.Task {
-	if t.level() < wire.LevelWorkerHealth {
+	if t.level() < featurelevel.WorkerHealth {
 		return k
 	}
 	f.At = t.now

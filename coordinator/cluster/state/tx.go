@@ -3,9 +3,10 @@ package state
 import (
 	"fmt"
 
-	"cohort/coordinator/wire"
-
 	"github.com/hashicorp/go-memdb"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // tx is the write transaction of one command. Its methods change records; nothing is visible to
@@ -144,7 +145,7 @@ func (t *tx) recordOutcome(id string, out wire.Outcome) {
 		must(0, t.Delete(tableRequests, oldest))
 	}
 	m.Index = t.index
-	if m.Level >= wire.LevelClockSetbacks {
+	if m.Level >= featurelevel.ClockSetbacks {
 		m.Clock = m.Clock.after(t.index, t.now)
 	}
 	t.put(tableMeta, &m)

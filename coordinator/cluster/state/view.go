@@ -5,10 +5,11 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/hashicorp/go-memdb"
+
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
-
-	"github.com/hashicorp/go-memdb"
+	"cohort/dataplane/featurelevel"
 )
 
 // View is a consistent snapshot of the state; it never changes and may be used from any
@@ -205,7 +206,7 @@ func (v *View) Assignments(w *Watch, node, session string) []wire.Assignment {
 		a.Stage.Resolved = nil
 		a.Production = v.productionLineage(s)
 		a.Previous = v.previousExtraction(s)
-		if level := v.Level(); level >= wire.LevelSafeguards {
+		if level := v.Level(); level >= featurelevel.Safeguards {
 			a.Level = level
 		}
 		if j, ok := v.Job(nil, k.Job); ok {

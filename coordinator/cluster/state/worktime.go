@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // maxSpans is the maximum length of Stage.Ran. Beyond it, the two oldest spans are merged into one with the same total
@@ -15,7 +16,7 @@ const maxSpans = 16
 func (t *tx) noteRunning(s *wire.Stage) {
 	n := len(s.Ran)
 	open := n > 0 && s.Ran[n-1][1] == 0
-	if open == (s.Status == wire.Running) || t.level() < wire.LevelRunTimes {
+	if open == (s.Status == wire.Running) || t.level() < featurelevel.RunTimes {
 		return
 	}
 	s.Ran = slices.Clone(s.Ran)

@@ -11,6 +11,7 @@ import (
 	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 type handler func(w http.ResponseWriter, r *http.Request) error
@@ -148,7 +149,7 @@ func readStore[T any](ctx context.Context, s *server, f func(*tracking.Store) (T
 // its level yet passes the check, so that the commit fails instead, with an error that clients retry.
 func (s *server) checkLevel(n wire.Number) error {
 	v := s.State.Read()
-	if err := service.CheckLevel(v, n); err != nil && v.Level() > wire.InitialLevel {
+	if err := service.CheckLevel(v, n); err != nil && v.Level() > featurelevel.Initial {
 		return &wire.Error{Code: codeUpgrading, Message: service.Fault(err).Message}
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/storage/archive"
 	"cohort/dataplane/storage/durable"
 )
@@ -77,7 +78,7 @@ func (s *Service) retire(ctx context.Context) error {
 
 // removeExpired removes the oldest files if they have expired.
 func (s *Service) removeExpired(ctx context.Context, files []fullFile) error {
-	if len(files) == 0 || s.c.Rules.Keep == 0 || s.c.State.Read().Level() < wire.LevelSenders {
+	if len(files) == 0 || s.c.Rules.Keep == 0 || s.c.State.Read().Level() < featurelevel.Senders {
 		return nil
 	}
 	now, err := s.c.TrueTime(ctx)

@@ -3,6 +3,7 @@ package erasure
 import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 )
 
@@ -29,10 +30,10 @@ func IsDue(v *state.View) bool {
 }
 
 // isPending reports whether a student's erasure is unfinished. An erasure that finished at a feature level below
-// wire.LevelSafeguards left the student's ID in file names, so it becomes pending again when the cluster reaches that
+// featurelevel.Safeguards left the student's ID in file names, so it becomes pending again when the cluster reaches that
 // level.
 func isPending(v *state.View, s *wire.ForgottenStudent) bool {
-	return s.Erased == 0 || (!s.Redacted && v.Level() >= wire.LevelSafeguards)
+	return s.Erased == 0 || (!s.Redacted && v.Level() >= featurelevel.Safeguards)
 }
 
 // HasUploads reports whether an uploaded file still contains erased students' data. It detects this from a finished job

@@ -13,6 +13,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 )
 
@@ -38,7 +39,7 @@ type finder struct {
 	blobs     lake.Blobs
 	eraser    *lake.Eraser
 	forgotten *wire.ForgottenSet
-	redactor  *blobRedactor // nil if the feature level is below wire.LevelSafeguards
+	redactor  *blobRedactor // nil if the feature level is below featurelevel.Safeguards
 	now       time.Time
 
 	successors  map[string]string         // maps each searched blob to its replacement: the same hash if unchanged, "" if deleted
@@ -71,7 +72,7 @@ func (s *search) find(ctx context.Context, v *state.View, now time.Time) (Found,
 		f.found.Unsearched = append(f.found.Unsearched, w.Hash)
 	}
 	f.found.Replaced = map[string]string{}
-	if v.Level() >= wire.LevelSafeguards {
+	if v.Level() >= featurelevel.Safeguards {
 		f.startRedacting()
 	}
 	if err := f.findInLog(ctx); err != nil {

@@ -12,6 +12,7 @@ import (
 	"cohort/coordinator/ops/blobrefs"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 )
 
@@ -42,7 +43,7 @@ func (b *searchedBlobs) Get(ctx context.Context, hash string) (io.ReadCloser, er
 		return io.NopCloser(bytes.NewReader(data)), err
 	}
 	r, err := b.Blobs.Get(ctx, hash)
-	if !errors.Is(err, lake.ErrNotFound) || b.view.IsErased(hash) || b.view.Level() < wire.LevelSafeguards {
+	if !errors.Is(err, lake.ErrNotFound) || b.view.IsErased(hash) || b.view.Level() < featurelevel.Safeguards {
 		return r, err
 	}
 	if b.needed == nil {

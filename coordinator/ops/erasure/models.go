@@ -9,6 +9,7 @@ import (
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 )
 
@@ -64,7 +65,7 @@ func (f *finder) lookAgain(ctx context.Context, r *wire.RemainingData) (students
 
 // changesOthers reports whether rewriting a dataset also changed the answers of the remaining students.
 func (f *finder) changesOthers(dataset string) bool {
-	return f.view.Level() >= wire.LevelScale && f.isTainted(dataset) && (f.eraser.IsRenamed(dataset) || f.incomplete[dataset])
+	return f.view.Level() >= featurelevel.Scale && f.isTainted(dataset) && (f.eraser.IsRenamed(dataset) || f.incomplete[dataset])
 }
 
 // findRemaining computes the remaining training data of a version whose Remaining is still nil, and stores it in l.
@@ -84,7 +85,7 @@ func (f *finder) findRemaining(ctx context.Context, v *wire.ModelVersion, l *wir
 	l.Remaining, l.Students, err = f.remainingData(ctx, v, &m)
 	// The extraction records how the dataset's student IDs were masked. Without it, retraining may give the remaining
 	// students different masked IDs.
-	losesExtraction := l.Remaining != nil && m.Extraction != "" && l.Remaining.Extraction == "" && f.view.Level() >= wire.LevelScale
+	losesExtraction := l.Remaining != nil && m.Extraction != "" && l.Remaining.Extraction == "" && f.view.Level() >= featurelevel.Scale
 	l.OthersChanged = f.changesOthers(m.Dataset) || losesExtraction
 	return err
 }

@@ -4,6 +4,7 @@ import (
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/table/value"
 )
@@ -28,7 +29,7 @@ func NewRecord(salt []byte, student string, keys [][]byte, masked map[string]str
 // addLookup adds to c the student's key in the attempt index, as a wire.ErasureLookup. It does nothing if the cluster
 // has no audit key or its feature level is too low.
 func addLookup(v *state.View, c *wire.ForgetStudents, record, student string) {
-	if key := v.AuditKey(); key != nil && v.Level() >= wire.LevelScale {
+	if key := v.AuditKey(); key != nil && v.Level() >= featurelevel.Scale {
 		c.LookupKey = wire.LookupKeyID(key)
 		c.Lookups = append(c.Lookups, wire.ErasureLookup{ID: record, Masks: [][]byte{access.MaskStudent(key, value.StoredID(student))}})
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // raiseFeatureLevel raises the cluster's feature level to the highest level that all voters support. In a new cluster
@@ -17,13 +18,13 @@ func (l *loop) raiseFeatureLevel(ctx context.Context) {
 		return
 	}
 	u := wire.UpgradeOf(level, l.Coordinators())
-	if level != wire.InitialLevel {
+	if level != featurelevel.Initial {
 		u = u.WithWorkers(v.Nodes(nil))
 	}
 	if u.Check() != nil {
 		return
 	}
-	if level == wire.InitialLevel || (u.Due > 0 && l.hasPassed(ctx, u.Due)) {
+	if level == featurelevel.Initial || (u.Due > 0 && l.hasPassed(ctx, u.Due)) {
 		l.Log.Info("raising the feature level", "from", level, "to", u.Next)
 		l.Try(ctx, wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: u.Next})
 	}

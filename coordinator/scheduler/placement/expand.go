@@ -15,6 +15,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // Run holds everything other than the job file that a job's stages depend on.
@@ -47,7 +48,7 @@ func Expand(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 // divideEvaluations lets the test of a large log use as many workers as the training. The folds of a cross-validation already run
 // side by side.
 func divideEvaluations(stages []wire.Stage, spec jobfile.Spec, level int) {
-	if level < wire.LevelDividedEvaluation || spec.Train.Workers.Max < 2 {
+	if level < featurelevel.DividedEvaluation || spec.Train.Workers.Max < 2 {
 		return
 	}
 	for k := range stages {
@@ -63,7 +64,7 @@ const maxEvaluationTasks = 8
 
 // expandKind returns the stages for the job's kind, if the cluster's feature level supports the job.
 func expandKind(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
-	if run.Level < stagekind.Clocks {
+	if run.Level < featurelevel.Clocks {
 		spec.Train = spec.Train.WithoutFalling()
 	}
 	if err := checkFeatureLevel(spec, run.Level); err != nil {

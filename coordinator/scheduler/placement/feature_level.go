@@ -6,8 +6,7 @@ import (
 	"strings"
 
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/stagekind"
-	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // checkFeatureLevel rejects a job that uses a key that nodes at the given feature level would ignore or misread.
@@ -22,32 +21,32 @@ func checkFeatureLevel(spec jobfile.Spec, level int) error {
 		level int
 		what  string // the beginning of the error message
 	}{
-		{spec.Model.Kind != "" || spec.Gates.Logistic, stagekind.ModelKinds, "model.kind and gates.logistic require"},
-		{spec.Data.HasForms() || spec.Source.HasForms(), stagekind.DataForms, `some keys under "data" or "source" require`},
-		{spec.Data.HasNames(), stagekind.LocalTimes, `some keys under "data" or "source" require`},
-		{spec.Data.HasEpoch(), stagekind.PlatformExports, "data.columns.time_unit with an epoch requires"},
-		{len(columns.MergeSpellings) > 0, stagekind.PlatformExports, "data.columns.merge_spellings requires"},
-		{len(columns.Groups) > 0 || spec.Gates.GroupCalibration != 0, stagekind.StudentGroups, "data.columns.groups and gates.group_calibration require"},
-		{spec.Mastered.Right > 0, stagekind.Clocks, `the key "mastered" requires`},
+		{spec.Model.Kind != "" || spec.Gates.Logistic, featurelevel.ModelKinds, "model.kind and gates.logistic require"},
+		{spec.Data.HasForms() || spec.Source.HasForms(), featurelevel.DataForms, `some keys under "data" or "source" require`},
+		{spec.Data.HasNames(), featurelevel.LocalTimes, `some keys under "data" or "source" require`},
+		{spec.Data.HasEpoch(), featurelevel.PlatformExports, "data.columns.time_unit with an epoch requires"},
+		{len(columns.MergeSpellings) > 0, featurelevel.PlatformExports, "data.columns.merge_spellings requires"},
+		{len(columns.Groups) > 0 || spec.Gates.GroupCalibration != 0, featurelevel.StudentGroups, "data.columns.groups and gates.group_calibration require"},
+		{spec.Mastered.Right > 0, featurelevel.Clocks, `the key "mastered" requires`},
 		{gpuPercent > 0, spec.Model.Describe().GPULevel, "train.gpu for a model of kind " + spec.Model.Kind + " requires"},
-		{spec.Train.BF16OnCPU(), stagekind.BF16OnCPUs, "train.precision bf16 with train.gpu none requires"},
-		{spec.Train.BatchScaling == jobfile.BatchScalingLarge, stagekind.LargerBatches, "train.batch_scaling large requires"},
-		{maxContributions(spec) > jobfile.MaxContributions, stagekind.LargerBatches, "a train.batch of this size requires"},
-		{spec.Train.Workers.Grow != "", wire.LevelGrowthLimit, "train.workers.grow requires"},
-		{spec.Train.BatchScaling != "", stagekind.LargeBatches, "train.batch_scaling requires"},
-		{len(rules) > 0, stagekind.ReliablePredictions, strings.Join(rules[:min(len(rules), 1)], "") + " requires"},
-		{spec.Split.By != "", stagekind.TimeSplits, "split.by: time requires"},
-		{spec.Split.TestFrom != "", stagekind.CheckedSplits, "a date in split.test requires"},
-		{spec.Deploy.CacheMB != 0, wire.LevelScale, "deploy.cache_mb requires"},
-		{spec.Course != "", wire.LevelCourses, `the key "course" requires`},
-		{lacksItems, stagekind.ReliablePredictions, "model.kind rekt without data.columns.item requires"},
-		{columns.SkillName != "", stagekind.CheckedExports, "data.columns.skill_name requires"},
-		{len(spec.Data.Filter) > 0, stagekind.CheckedExports, "data.filter requires"},
-		{spec.HasHistory(), stagekind.CheckedExports, "data.events together with source.kind attempts requires"},
-		{spec.Register.Starter, stagekind.Starters, "register.starter requires"},
-		{len(spec.Data.Exclude) > 0, wire.LevelResolutions, "data.exclude requires"},
-		{spec.Data.HasAlternatives(), stagekind.CheckedGuesses, `"||" in a column name requires`},
-		{spec.Scores(), stagekind.BatchScores, `the key "score" requires`},
+		{spec.Train.BF16OnCPU(), featurelevel.BF16OnCPUs, "train.precision bf16 with train.gpu none requires"},
+		{spec.Train.BatchScaling == jobfile.BatchScalingLarge, featurelevel.LargerBatches, "train.batch_scaling large requires"},
+		{maxContributions(spec) > jobfile.MaxContributions, featurelevel.LargerBatches, "a train.batch of this size requires"},
+		{spec.Train.Workers.Grow != "", featurelevel.GrowthLimit, "train.workers.grow requires"},
+		{spec.Train.BatchScaling != "", featurelevel.LargeBatches, "train.batch_scaling requires"},
+		{len(rules) > 0, featurelevel.ReliablePredictions, strings.Join(rules[:min(len(rules), 1)], "") + " requires"},
+		{spec.Split.By != "", featurelevel.TimeSplits, "split.by: time requires"},
+		{spec.Split.TestFrom != "", featurelevel.CheckedSplits, "a date in split.test requires"},
+		{spec.Deploy.CacheMB != 0, featurelevel.Scale, "deploy.cache_mb requires"},
+		{spec.Course != "", featurelevel.Courses, `the key "course" requires`},
+		{lacksItems, featurelevel.ReliablePredictions, "model.kind rekt without data.columns.item requires"},
+		{columns.SkillName != "", featurelevel.CheckedExports, "data.columns.skill_name requires"},
+		{len(spec.Data.Filter) > 0, featurelevel.CheckedExports, "data.filter requires"},
+		{spec.HasHistory(), featurelevel.CheckedExports, "data.events together with source.kind attempts requires"},
+		{spec.Register.Starter, featurelevel.Starters, "register.starter requires"},
+		{len(spec.Data.Exclude) > 0, featurelevel.Resolutions, "data.exclude requires"},
+		{spec.Data.HasAlternatives(), featurelevel.CheckedGuesses, `"||" in a column name requires`},
+		{spec.Scores(), featurelevel.BatchScores, `the key "score" requires`},
 	} {
 		if feature.used && level < feature.level {
 			return fmt.Errorf("%s a finished cluster upgrade; run cohort operator upgrade finish", feature.what)

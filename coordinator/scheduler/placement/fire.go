@@ -7,10 +7,8 @@ import (
 	"cohort/coordinator/cron"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
-
-// firingLevel is the first feature level that supports schedules. A firing is one scheduled run of a schedule.
-const firingLevel = 2
 
 // grace is how late a scheduled run may start and still count as on time, in milliseconds. It is much longer than a
 // leader election.
@@ -23,7 +21,7 @@ const maxFirings = 1000
 // milliseconds. Each schedule or backfill takes at most one step per call, because its next step depends on the result.
 // All returned commands are valid in v. next is the earliest time at which more work is due, or 0.
 func Due(v *state.View, now int64) (decisions []Decision, next int64) {
-	if v.Level() < firingLevel {
+	if v.Level() < featurelevel.Schedules {
 		return nil, 0
 	}
 	wake := func(at int64) {
@@ -51,7 +49,7 @@ func Due(v *state.View, now int64) (decisions []Decision, next int64) {
 // Rewinds returns commands that reset each schedule whose next run is later than its cron expression allows at time
 // now. This happens if a schedule ran or was stored while the leader's clock was ahead.
 func Rewinds(v *state.View, now int64) (decisions []Decision) {
-	if v.Level() < wire.LevelClockRecovery {
+	if v.Level() < featurelevel.ClockRecovery {
 		return nil
 	}
 	for _, s := range v.Schedules(nil) {

@@ -8,6 +8,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // maxWitnesses is the maximum number of witnesses of a round.
@@ -19,7 +20,7 @@ func chooseWitnesses(v *state.View, members []*wire.Task) (witnesses []wire.Witn
 	for _, k := range members {
 		used[k.Node] = true
 	}
-	if len(used) != 2 || v.Level() < wire.LevelLinkChecks {
+	if len(used) != 2 || v.Level() < featurelevel.LinkChecks {
 		return nil
 	}
 	for _, n := range v.Nodes(nil) {

@@ -4,12 +4,12 @@ import (
 	"slices"
 	"testing"
 
-	"cohort/coordinator/cluster/memory"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // sized adds a worker with 8 cores and the given memory in GB.
@@ -114,7 +114,7 @@ func TestAJobThatFitsNowhereSaysSoAndStartsWhenItDoes(t *testing.T) {
 func TestEstimatesCountOnceTheUpgradeIsFinished(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: memory.Level - 1})
+	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: featurelevel.MemoryEstimates - 1})
 	c.dataset("large", 100e6)
 	c.sized("a", 1)
 	c.train("one", "large")

@@ -7,6 +7,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // Delays for moving replicas, in milliseconds.
@@ -15,9 +16,6 @@ const (
 	maxSteadyTime = 10 * 60_000 // upper limit of that wait, which doubles each time a flapping worker returns
 	bothServe     = 1_000       // how long the old and the new replica overlap, so that every gateway learns the new address
 )
-
-// levelMoves is the first feature level that supports moving replicas.
-const levelMoves = 8
 
 // Moves is what the leader remembers between two calls of MoveReplicas. A new leader starts with the
 // zero value.
@@ -53,7 +51,7 @@ func MoveReplicas(v *state.View, now int64, faults ReplicaFaults, last Moves) (d
 	m := &mover{v: v, now: now, next: math.MaxInt64, unreachable: faults.Unreachable, slow: faults.Slow, last: last}
 	m.current = Moves{arrivals: map[string]arrival{}, ready: map[wire.TokenOf]int64{}}
 	m.noteArrivals()
-	if v.Level() >= levelMoves {
+	if v.Level() >= featurelevel.ReplicaMoves {
 		for _, d := range v.Deployments(nil) {
 			for _, version := range slices.Sorted(maps.Keys(d.Jobs)) {
 				if s, ok := v.Stage(nil, d.Jobs[version], state.ServeStage); ok && !s.Status.Final() {

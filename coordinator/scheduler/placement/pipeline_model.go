@@ -10,6 +10,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // Names of stages, inputs and outputs that follow the training.
@@ -110,7 +111,7 @@ func promoteStage(b *builder, spec jobfile.Spec, set wire.PromoteSettings) wire.
 func (b *builder) addItemReport(spec jobfile.Spec, level int, data string) {
 	const name = string(stagekind.Items)
 	taken := slices.ContainsFunc(spec.Stages, func(s jobfile.GraphNode) bool { return s.Name == name })
-	if spec.Register.Model == "" || spec.Data.Columns.Item == "" || level < stagekind.ItemReports || taken {
+	if spec.Register.Model == "" || spec.Data.Columns.Item == "" || level < featurelevel.ItemReports || taken {
 		return
 	}
 	after := register

@@ -8,7 +8,7 @@ import (
 )
 
 // Suspend returns the decision to suspend a worker on the evidence of other workers. It returns false if the state
-// would reject the command: below wire.LevelWorkerHealth, if the worker is already suspended, or if it is the last
+// would reject the command: below featurelevel.WorkerHealth, if the worker is already suspended, or if it is the last
 // usable worker and the evidence is a suspicion.
 func Suspend(v *state.View, node string, f wire.NodeFault) (Decision, bool) {
 	n, ok := v.Node(nil, node)

@@ -5,6 +5,7 @@ import (
 
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // maxBatch is the number of attempts at which a batch is full. A batch may exceed it, because requests are never split.
@@ -92,13 +93,13 @@ func (l *Log) commitBatch(ctx context.Context, batch []*request) {
 			continue
 		}
 		command.Attempts = append(command.Attempts, p.attempts...)
-		if level >= wire.LevelCorrections {
+		if level >= featurelevel.Corrections {
 			command.Requests = append(command.Requests, len(p.attempts))
 		}
-		if level >= wire.LevelSenders {
+		if level >= featurelevel.Senders {
 			command.Senders = append(command.Senders, p.sender)
 		}
-		if level >= wire.LevelClockRecovery {
+		if level >= featurelevel.ClockRecovery {
 			command.After = append(command.After, p.after)
 		}
 	}

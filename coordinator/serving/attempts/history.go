@@ -6,6 +6,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/table/value"
 )
 
@@ -27,7 +28,7 @@ type history struct {
 	sum     progress       // summary of all the entries
 
 	// JoinsByIdentity selects the rule that joins the history with exported answers. If it is false, the rule of the
-	// feature levels below wire.LevelJoinedAnswers applies.
+	// feature levels below featurelevel.JoinedAnswers applies.
 	JoinsByIdentity bool
 
 	scope      *Scope
@@ -61,7 +62,7 @@ func (l *Log) historyOf(ctx context.Context, v *state.View, scope *Scope, studen
 func (h *history) withTail(v *state.View, scope *Scope) (*history, error) {
 	h.sum = h.indexed
 	h.ids = map[string]int{}
-	h.JoinsByIdentity = v.Level() >= wire.LevelJoinedAnswers
+	h.JoinsByIdentity = v.Level() >= featurelevel.JoinedAnswers
 	tail := v.AttemptsOf(h.Student)
 	h.tail = make([]entry, 0, len(tail))
 	for k := range tail {

@@ -13,7 +13,7 @@ import (
 	"cohort/coordinator/cluster/boltsum"
 )
 
-// chunkLayout is the index file's layout from feature level wire.LevelScale on. It stores each student's entries in
+// chunkLayout is the index file's layout from feature level featurelevel.Scale on. It stores each student's entries in
 // chunks, keyed by the student's masked ID (mask). See DESIGN.md.
 type chunkLayout struct {
 	cipher *indexCipher

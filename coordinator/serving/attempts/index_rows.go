@@ -14,7 +14,7 @@ import (
 	"cohort/dataplane"
 )
 
-// rowLayout is the index file's layout below feature level wire.LevelScale, and in the previous release. It stores two
+// rowLayout is the index file's layout below feature level featurelevel.Scale, and in the previous release. It stores two
 // database keys per attempt.
 type rowLayout struct{ cipher *indexCipher }
 
@@ -91,7 +91,7 @@ func encodeEntry(e *entry) []byte {
 	}
 	v = append(append(append(append(v, correct), e.Skill...), 0), e.Item...)
 	v = append(append(v, 0), e.Together...)
-	if e.model == "" { // below wire.LevelCourses, no entry has a model, so the previous release can still read the file
+	if e.model == "" { // below featurelevel.Courses, no entry has a model, so the previous release can still read the file
 		return v
 	}
 	return append(append(append(append(v, 0), e.model...), 0), e.course...)

@@ -22,10 +22,9 @@ func Describe(predictions []Prediction, at []uint64, answers []Answer) {
 	for k := range predictions {
 		wanted[at[k]] = append(wanted[at[k]], &predictions[k])
 	}
-	// Count, last index by skill, and items of the answers before the current simultaneous group.
-	before := 0
-	last := map[string]int{}
-	seen := map[string]bool{}
+	before := 0               // number of answers before the current simultaneous group
+	last := map[string]int{}  // index of the last of those answers, by skill
+	seen := map[string]bool{} // the items of those answers
 	for k := range answers {
 		if k == 0 || !answers[k].Is(answers[k-1].Moment) {
 			for ; before < k; before++ {

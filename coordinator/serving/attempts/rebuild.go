@@ -12,6 +12,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/storage/durable"
 	"cohort/dataplane/support/sleep"
 )
@@ -56,7 +57,7 @@ func (l *Log) isOutdated() bool {
 // formatFor returns the format that the index should have (see index.format). The previous release can neither read a
 // chunkLayout file nor erase students from it, so that layout is not used while a downgrade is still possible.
 func (l *Log) formatFor(v *state.View) []byte {
-	if l.Dir == "" || v.Level() < wire.LevelScale {
+	if l.Dir == "" || v.Level() < featurelevel.Scale {
 		return nil
 	}
 	return v.AuditKey()

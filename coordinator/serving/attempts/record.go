@@ -9,6 +9,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/table/value"
 )
 
@@ -27,7 +28,7 @@ func forgottenError() error {
 // the leader.
 //
 // It returns an error with wire.CodeConflict if an ID already belongs to a different attempt, or if the student was
-// erased. At feature level wire.LevelCourses and above, the attempts are stored with the scope's model and course.
+// erased. At feature level featurelevel.Courses and above, the attempts are stored with the scope's model and course.
 func (l *Log) Record(ctx context.Context, scope *Scope, student string, all []wire.Attempt) (*Recorded, error) {
 	return l.record(ctx, scope, student, all, (*history).selectNew)
 }
@@ -36,10 +37,10 @@ func (l *Log) Record(ctx context.Context, scope *Scope, student string, all []wi
 // keeps the time of the recorded attempt. Correct returns an error with wire.CodeConflict if the recorded attempt is
 // for another question.
 func (l *Log) Correct(ctx context.Context, scope *Scope, student string, a wire.Attempt) (*Recorded, error) {
-	if l.State.Read().Level() < wire.LevelCorrections {
+	if l.State.Read().Level() < featurelevel.Corrections {
 		return nil, apiError(wire.CodeConflict, "attempts cannot be corrected until the cluster upgrade is finished: see \"cohort operator upgrade status\"")
 	}
-	a.Amends = l.State.Read().Level() >= wire.LevelJoinedAnswers
+	a.Amends = l.State.Read().Level() >= featurelevel.JoinedAnswers
 	return l.record(ctx, scope, student, []wire.Attempt{a}, func(h *history, all []wire.Attempt) ([]wire.Attempt, error) {
 		return h.selectCorrections(all, l.Now())
 	})
@@ -66,7 +67,7 @@ func (l *Log) record(
 		}
 		index := uint64(0)
 		level := l.State.Read().Level()
-		if level >= wire.LevelCorrections {
+		if level >= featurelevel.Corrections {
 			nameSubmissions(chosen)
 		}
 		if len(chosen) > 0 {
@@ -83,7 +84,7 @@ func (l *Log) record(
 		}
 		if r, err := h.locate(l.State.Read(), all, index); r != nil || err != nil {
 			if r != nil {
-				r.NamesSender = index != 0 && level >= wire.LevelSenders
+				r.NamesSender = index != 0 && level >= featurelevel.Senders
 			}
 			return r, err
 		}
@@ -94,10 +95,10 @@ func (l *Log) record(
 // annotate sets the fields of the attempts that the coordinator determines, as far as the feature level allows.
 func annotate(all []wire.Attempt, scope *Scope, level int) {
 	for k := range all {
-		if level >= wire.LevelJoinedAnswers {
+		if level >= featurelevel.JoinedAnswers {
 			all[k].Untimed = all[k].Time == 0
 		}
-		if scope != nil && level >= wire.LevelCourses {
+		if scope != nil && level >= featurelevel.Courses {
 			all[k].Model = scope.model
 			all[k].Course = scope.Course
 		}
@@ -210,11 +211,11 @@ func (l *Log) HasWrongClock(a *wire.Attempt) bool {
 }
 
 // withoutWrongClocks returns a copy of the attempts in which implausible times are set to 0. At feature level
-// wire.LevelCorrections and above, it keeps the original time in Sent. Below that level, it also clears every attempt's
+// featurelevel.Corrections and above, it keeps the original time in Sent. Below that level, it also clears every attempt's
 // Together field.
 func (l *Log) withoutWrongClocks(all []wire.Attempt) []wire.Attempt {
 	checked := slices.Clone(all)
-	marks := l.State.Read().Level() >= wire.LevelCorrections
+	marks := l.State.Read().Level() >= featurelevel.Corrections
 	for k := range checked {
 		if a := &checked[k]; l.HasWrongClock(a) {
 			if marks {

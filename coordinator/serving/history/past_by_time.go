@@ -17,7 +17,7 @@ type comparison struct {
 }
 
 // joinByTime joins the dataset's answers with the attempts by the rule of the feature levels below
-// wire.LevelJoinedAnswers: the student's first attempt ends the dataset's answers.
+// featurelevel.JoinedAnswers: the student's first attempt ends the dataset's answers.
 func (p *Past) joinByTime(log *attempts.Recorded) (*Joined, error) {
 	before, err := p.before(log)
 	if err != nil {

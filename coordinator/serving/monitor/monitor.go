@@ -24,6 +24,7 @@ import (
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/support/lru"
 	"cohort/dataplane/support/sleep"
 	"cohort/dataplane/table/value"
@@ -151,7 +152,7 @@ func (s *Service) begin(ctx context.Context, v *state.View, model string, versio
 // isTracked reports whether the cluster's feature level can store statistics of a version's live answers.
 func (s *Service) isTracked(ctx context.Context, v *state.View, model string, version int) bool {
 	switch {
-	case v.Level() >= wire.LevelLiveCounts:
+	case v.Level() >= featurelevel.LiveCounts:
 		return true
 	case v.Level() < wire.CmdPutQuestions.Level():
 		return false
@@ -205,10 +206,10 @@ func (s *Service) catchUp(ctx context.Context, v *state.View, model string, vers
 		return nil
 	}
 	known, err := s.trainedOf(ctx, v, model, version)
-	if err != nil || (!known.learns() && v.Level() < wire.LevelLiveCounts) {
+	if err != nil || (!known.learns() && v.Level() < featurelevel.LiveCounts) {
 		return err
 	}
-	l := learner{had: had, trained: known, counts: v.Level() >= wire.LevelLiveCounts, layers: v.Level() >= wire.LevelScale, sums: s.stacks.take(had)}
+	l := learner{had: had, trained: known, counts: v.Level() >= featurelevel.LiveCounts, layers: v.Level() >= featurelevel.Scale, sums: s.stacks.take(had)}
 	if err := l.read(ctx, s.Blobs); err != nil {
 		return err
 	}
@@ -229,7 +230,7 @@ func (s *Service) catchUp(ctx context.Context, v *state.View, model string, vers
 	if err != nil {
 		return err
 	}
-	if c.Blob != "" && v.Level() >= wire.LevelScale && s.historyMisses() == misses {
+	if c.Blob != "" && v.Level() >= featurelevel.Scale && s.historyMisses() == misses {
 		c.Inputs = s.inputsDigest(scope)
 	}
 	s.Try(ctx, wire.CmdPutQuestions, c)

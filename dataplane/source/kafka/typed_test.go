@@ -50,20 +50,18 @@ func TestKafkaReadsLocalTimesInTheirZone(t *testing.T) {
 	b := kafkatest.NewBroker(t)
 	b.Create(t, "a", 1)
 	b.Send(t, "a", 0, withSchema(localID, string(raw)))
-	for belowLevel10, hour := range map[bool]int{false: 14, true: 10} {
+	for rules, hour := range map[schema.Rules]int{schema.NewestRules: 14, schema.FormRules: 10} {
 		s := kafkatest.Open(t, settings.Kafka{Brokers: b.Brokers, Topics: []string{"a"}, Registry: spec})
 		c := kafkatest.Columns()
 		c.Student, c.TimeZone = "user", "America/New_York"
 		var k kafkatest.Taken
 		r := k.Reader(c)
-		if belowLevel10 {
-			r.Rules = schema.FormRules
-		}
+		r.Rules = rules
 		if err := s.Read(t.Context(), kafkatest.Plan(t, s, nil), r); err != nil {
 			t.Fatal(err)
 		}
 		if len(k.Events) != 1 || time.UnixMicro(k.Events[0].Time).UTC().Hour() != hour {
-			t.Errorf("below level 10 %t: %+v, %+v", belowLevel10, k.Events, k.Rejects)
+			t.Errorf("rules %d: %+v, %+v", rules, k.Events, k.Rejects)
 		}
 	}
 }

@@ -8,10 +8,10 @@ import (
 )
 
 // pgFieldReader returns the wire format in which to request a field, and the function that converts its values to text.
-// An array is read as a list of skills in the skill column, and as plain text elsewhere. If belowLevel10 is true, a
-// timestamp without a zone is read as UTC, as in datasets that were first extracted below feature level 10.
-func pgFieldReader(f schema.Field, oid uint32, belowLevel10 bool) (int16, pgAppend) {
-	if oid == pgOIDTimestamp && !belowLevel10 {
+// An array is read as a list of skills in the skill column, and as plain text elsewhere. The rules before
+// schema.TimeRules read a timestamp without a zone as UTC.
+func pgFieldReader(f schema.Field, oid uint32, rules schema.Rules) (int16, pgAppend) {
+	if oid == pgOIDTimestamp && !rules.Before(schema.TimeRules) {
 		return pgBinary, appendPgLocalTime
 	}
 	types := pgtype.NewMap()

@@ -297,15 +297,15 @@ func TestValuesOfTheBinaryProtocol(t *testing.T) {
 func TestPostgresTimestampsHaveNoZone(t *testing.T) {
 	at := be(int64(750_000))
 	for _, test := range []struct {
-		oid          uint32
-		belowLevel10 bool
-		want         string
+		oid   uint32
+		rules schema.Rules
+		want  string
 	}{
-		{pgOIDTimestamp, false, "2000-01-01T00:00:00.75"},
-		{pgOIDTimestamp, true, "2000-01-01T00:00:00.75Z"},
-		{pgOIDTimestamptz, false, "2000-01-01T00:00:00.75Z"},
+		{pgOIDTimestamp, schema.TimeRules, "2000-01-01T00:00:00.75"},
+		{pgOIDTimestamp, schema.FormRules, "2000-01-01T00:00:00.75Z"},
+		{pgOIDTimestamptz, schema.TimeRules, "2000-01-01T00:00:00.75Z"},
 	} {
-		_, read := pgFieldReader(schema.FieldTime, test.oid, test.belowLevel10)
+		_, read := pgFieldReader(schema.FieldTime, test.oid, test.rules)
 		if got, err := read(nil, at); string(got) != test.want || err != nil {
 			t.Errorf("%+v: %s, %v", test, got, err)
 		}

@@ -100,7 +100,7 @@ func (t *pgTarget) selectColumns(m *table.Mapper, key string) (*pgColumns, error
 		if err != nil {
 			return nil, err
 		}
-		format, read := pgFieldReader(schema.Field(f), t.columns[k].DataTypeOID, m.Rules.Before(schema.TimeRules))
+		format, read := pgFieldReader(schema.Field(f), t.columns[k].DataTypeOID, m.Rules)
 		c.at[f] = len(c.names)
 		c.read[f] = read
 		c.names = append(c.names, "q."+pgQuote(name))

@@ -44,12 +44,12 @@ func TestOnlyArraysOfSkillsAreLists(t *testing.T) {
 		{schema.FieldSkill, pgtype.TextOID, "{a,b}", "{a,b}"},
 		{schema.FieldItem, pgtype.TextArrayOID, "{a,b}", "{a,b}"},
 	} {
-		format, read := pgFieldReader(test.field, test.oid, false)
+		format, read := pgFieldReader(test.field, test.oid, schema.NewestRules)
 		if got, err := read([]byte("x"), []byte(test.value)); string(got) != "x"+test.want || err != nil || format != pgText {
 			t.Errorf("%s: %q, %v", test.value, got, err)
 		}
 	}
-	_, read := pgFieldReader(schema.FieldSkill, pgtype.TextArrayOID, false)
+	_, read := pgFieldReader(schema.FieldSkill, pgtype.TextArrayOID, schema.NewestRules)
 	if _, err := read(nil, []byte("{a")); !errors.Is(err, errPgValue) {
 		t.Error(err)
 	}

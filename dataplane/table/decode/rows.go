@@ -347,8 +347,8 @@ func (w *batchBuilder) flush() error {
 	digits := literal.HasOnlyDigits(w.arena)
 	if digits || literal.IsPrintable(b.all) {
 		b.Printable = !slices.ContainsFunc(b.mapping.fields, isComputed)
-		b.Digits = b.Printable && digits // checkEncoding need not search ASCII cells
-		cells = nil
+		b.Digits = b.Printable && digits
+		cells = nil // checkEncoding need not search ASCII cells
 	}
 	if err := w.file.checkEncoding(cells); err != nil {
 		return err

@@ -48,12 +48,12 @@ func isoDate(text string) string {
 // given date. Any other number may be a time since midnight in an unknown unit.
 func hasOwnDate(text, date string) bool {
 	if !literal.IsNumber(text) {
-		_, day := Read(text, DayFirst, time.UTC, false)
-		_, month := Read(text, MonthFirst, time.UTC, false)
+		_, day := Read(text, DayFirst, time.UTC, schema.NewestRules)
+		_, month := Read(text, MonthFirst, time.UTC, schema.NewestRules)
 		return day == NoFault || month == NoFault
 	}
 	const near = 7 * 24 * 60 * 60 * Micro // allow a week, because a partition's date may be the day on which its rows arrived
-	midnight, fault := Read(date, UnknownOrder, time.UTC, false)
+	midnight, fault := Read(date, UnknownOrder, time.UTC, schema.NewestRules)
 	for _, unit := range UnixUnits {
 		if at, ok := Number(text, unit); ok && fault == NoFault && midnight-near < at && at < midnight+near {
 			return true

@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"cohort/dataplane/table/literal"
+	"cohort/dataplane/table/schema"
 )
 
 // Browsers and spreadsheets write localised dates such as "January 4, 2026 at 2:05 PM", "4. Januar 2026 um 14:05" or
@@ -277,11 +278,11 @@ func cutHalf(text string) (found, after string) {
 	return found, strings.TrimLeft(text[len(parts[0]):], " ")
 }
 
-// Read parses a date and time in any supported form, and returns Unix microseconds. If belowLevel10 is true, it applies
-// the rules before schema.TimeRules, which do not accept localised dates.
-func Read(text string, order DateOrder, zone *time.Location, belowLevel10 bool) (int64, Fault) {
+// Read parses a date and time in any supported form, and returns Unix microseconds. The rules before schema.TimeRules do
+// not accept localised dates.
+func Read(text string, order DateOrder, zone *time.Location, rules schema.Rules) (int64, Fault) {
 	at, fault := parseMoment(text, order, zone)
-	if fault == NoFault || fault == Ambiguous || belowLevel10 {
+	if fault == NoFault || fault == Ambiguous || rules.Before(schema.TimeRules) {
 		return at, fault
 	}
 	switch plain, unread := plainDate(text); unread {

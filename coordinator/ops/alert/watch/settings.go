@@ -9,6 +9,7 @@ import (
 	"cohort/coordinator/ops/alert/notify"
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // parseSettings parses stored alert settings. If a secret cannot be resolved, it returns the rules and receivers as
@@ -29,7 +30,7 @@ func checkSettings(text string, level int) error {
 		return service.Invalid("%v", err)
 	}
 	written, _ := jobfile.ParseAlerts("alerts", []byte(text)) // valid, and without the default rules
-	levels := map[string]int{jobfile.WhenFileCorrupt: wire.LevelFileAlerts, jobfile.WhenWorkerSuspended: wire.LevelWorkerHealth}
+	levels := map[string]int{jobfile.WhenFileCorrupt: featurelevel.FileAlerts, jobfile.WhenWorkerSuspended: featurelevel.WorkerHealth}
 	for _, r := range written.Rules {
 		if level < levels[r.When] {
 			return service.Conflict("a rule cannot watch %q until the cluster upgrade is finished: see \"cohort operator upgrade status\"", r.When)

@@ -1,0 +1,266 @@
+// Package featurelevel is the table of cohort's format versions. A feature level is the version number of a cluster's
+// stored formats and replicated commands, and each constant is the first level with one feature.
+//
+// Code that writes something new compares a constant with the cluster's level (state.View.Level), or in a task with the
+// level of its stage (wire.Stage.CodeLevel). The numbers are stored, so they never change. The package stagekind lists the
+// levels that changed each kind of stage. See "A new feature level" in coordinator/cluster/state/DESIGN.md.
+package featurelevel
+
+// Newest is the highest level that this binary supports.
+const Newest = 23
+
+// Levels 1 to 4.
+const (
+	// Initial is the level of a new cluster, until its first leader has raised it.
+	Initial = 1
+
+	// Schedules adds schedules, backfills and cached stage results.
+	Schedules = 2
+
+	// Registry adds model versions, deployments, the attempt log and alerts.
+	Registry = 3
+	// FanOut adds stages that fan out, and inputs that refer to the model in production.
+	FanOut = 3
+
+	// ElasticStages adds training rounds whose members can change.
+	ElasticStages = 4
+)
+
+// Level 5.
+const (
+	// StageVersions makes workers report the stage versions that they can run.
+	StageVersions = 5
+	// FileOrder makes datasets keep the file order of answers with the same time. Shards mark the rows that are not
+	// predicted.
+	FileOrder = 5
+	// Backups adds the records of backups.
+	Backups = 5
+)
+
+// Level 6.
+const (
+	// ModelKinds adds kinds of models other than DKT. Evaluations include the logistic baseline.
+	ModelKinds = 6
+)
+
+// Level 7.
+const (
+	// DataForms lets job files describe the format of the data, such as its layout, encoding and time format.
+	DataForms = 7
+	// AccessControl adds tokens, the certificate authority and the audit trail.
+	AccessControl = 7
+	// EpochRecords adds the metrics of each epoch to the state.
+	EpochRecords = 7
+)
+
+// Level 8.
+const (
+	// Erasure adds the erasure of students and the deletion of jobs.
+	Erasure = 8
+	// EvaluationCurves adds ROC curves and per-skill metrics to evaluation reports.
+	EvaluationCurves = 8
+	// MemoryEstimates makes the scheduler use memory estimates.
+	MemoryEstimates = 8
+	// ReplicaMoves lets a replica move to another worker.
+	ReplicaMoves = 8
+)
+
+// Level 9.
+const (
+	// DefaultModel lets a user choose the model that serves requests that name no model.
+	DefaultModel = 9
+)
+
+// Level 10.
+const (
+	// Corrections lets an attempt be corrected. The log accepts either all attempts of a request or none.
+	Corrections = 10
+	// FirstAnswers makes evaluations report separate metrics for first answers to a question.
+	FirstAnswers = 10
+	// LocalTimes applies data.columns.time_zone to typed timestamps without a zone, and reads dates and IDs in more
+	// formats. An import skips answers with an implausible time.
+	LocalTimes = 10
+	// SimultaneousAnswers makes shards mark answers that were submitted together.
+	SimultaneousAnswers = 10
+)
+
+// Level 11.
+const (
+	// AnswerGroups adds metrics by group of answers to evaluation reports, and compares first answers with the per-skill
+	// mean.
+	AnswerGroups = 11
+	// Clocks makes shards store the times of answers, and models use the time between answers.
+	Clocks = 11
+	// ItemCorrections makes a model store a correction for each item, which live answers update.
+	ItemCorrections = 11
+	// Predictions makes tests and evaluations store their predictions of individual answers.
+	Predictions = 11
+	// Senders makes AppendAttempts name the senders, so that audit trails can summarise attempts by sender. The oldest
+	// lines of a trail can be removed.
+	Senders = 11
+)
+
+// Level 12.
+const (
+	// AlertSettings stores the alert rules in the state.
+	AlertSettings = 12
+	// BF16OnCPUs lets a job file request bf16 training on CPUs. It changed no stage version, because a worker without
+	// support rejects the task with an explanation.
+	BF16OnCPUs = 12
+	// LiveCounts counts live answers by predicted probability.
+	LiveCounts = 12
+	// ReKTOnGPUs lets a job file request a GPU for a rekt model. It changed no stage version, because a worker that cannot
+	// use its GPU computes identical results on the CPU.
+	ReKTOnGPUs = 12
+	// Scaling lets a user change a deployed version's settings and number of replicas.
+	Scaling = 12
+	// SpilledImports guarantees that no worker holds all events of an import in memory.
+	SpilledImports = 12
+)
+
+// Level 13.
+const (
+	// JobMarks lets a user annotate a job.
+	JobMarks = 13
+	// RunTimes makes stages record when they ran.
+	RunTimes = 13
+)
+
+// Level 14.
+const (
+	// External stores data from other programs: external model versions and journals.
+	External = 14
+	// GraphSteps invalidates cached training results, because earlier graph engines computed wrong gradients for nodes
+	// with equal hashes. It changes only cache keys: every stage version runs the corrected code.
+	GraphSteps = 14
+)
+
+// Level 15.
+const (
+	// GuardedPromotions compares a candidate with production only on students that neither model was trained on.
+	// Promotions respect rollbacks, and wait until a deployed version is serving.
+	GuardedPromotions = 15
+	// Safeguards records rolled-back versions, incomplete backups, blobs that were written off, and the compute capability
+	// of each GPU.
+	Safeguards = 15
+)
+
+// Level 16.
+const (
+	// Courses stores an attempt with the model that it was sent to, and with that model's course. An extraction can read a
+	// single course.
+	Courses = 16
+	// ReliablePredictions gives new jobs the current training rules, such as bounded forgetting. See
+	// jobfile.Spec.WithCurrentRules.
+	ReliablePredictions = 16
+	// SkillsOnly lets a model that reads items, such as rekt, train on data without items.
+	SkillsOnly = 16
+	// SupportedPauses records in a model which pause lengths its training data supports.
+	SupportedPauses = 16
+)
+
+// Level 17.
+const (
+	// Scale makes the cost of erasing a student, and of updating live item statistics, independent of the length of the
+	// attempt log.
+	Scale = 17
+)
+
+// Level 18.
+const (
+	// PlatformExports makes imports and lake sources skip uncommitted files, and read quiz scores and .NET ticks correctly.
+	PlatformExports = 18
+)
+
+// Level 19.
+const (
+	// AnswerIDs stores the IDs of the answers with the predictions of a test or an evaluation.
+	AnswerIDs = 19
+	// BatchScores lets a job score all students.
+	BatchScores = 19
+	// StudentGroups makes datasets store the groups of students, and evaluations report on them.
+	StudentGroups = 19
+	// TimeSplits lets a job hold out the latest answers instead of students.
+	TimeSplits = 19
+)
+
+// Level 20.
+const (
+	// LargeBatches makes the default batch size of rekt grow with the training data.
+	LargeBatches = 20
+	// SparseGradients makes the members of a training round send their gradients in a sparse encoding.
+	SparseGradients = 20
+)
+
+// Level 21.
+const (
+	// ForcedBy makes a deployment record who overrode the gates.
+	ForcedBy = 21
+	// ModelImports adds the import of models and versions from an MLflow server.
+	ModelImports = 21
+)
+
+// Level 22.
+const (
+	// BackfillCauses makes a failed backfill say why one of its runs failed.
+	BackfillCauses = 22
+	// CheckedExports makes an import apply rows that amend other rows. Rows can be filtered, skills can have display
+	// names, and a job can read an exported file followed by the attempt log.
+	CheckedExports = 22
+	// CheckedSplits lets a split by time start its test period at a date. Test stages warn about misleading test sets.
+	CheckedSplits = 22
+	// ClockRecovery moves the timestamps of new attempts and the next runs of schedules back when a fast clock is corrected.
+	ClockRecovery = 22
+	// DeepRollback lets a rollback start replicas of an earlier version that is no longer running.
+	DeepRollback = 22
+	// GrowthLimit makes an elastic stage give up workers that do not make it faster.
+	GrowthLimit = 22
+	// ItemReports adds the item report to pipelines.
+	ItemReports = 22
+	// LargerBatches adds train.batch_scaling large, and steps of more than jobfile.MaxContributions terms. The members of
+	// a round share the work after the last epoch.
+	LargerBatches = 22
+	// MasteryEvidence counts a skill as mastered only if the student's own answers support it. Each practised skill has a
+	// status.
+	MasteryEvidence = 22
+	// Teachers adds the teacher role, and tokens that have several roles.
+	Teachers = 22
+)
+
+// Level 23.
+const (
+	// Audits makes the members of a training round compare their arithmetic. A task's result can discard the stage's state.
+	Audits = 23
+	// CheckedGuesses makes imports and extractions use the whole identity of students and answers, and check a detected
+	// mapping against the data.
+	CheckedGuesses = 23
+	// ClockSetbacks records when the leader's clock was set back, so that retention keeps the jobs of that period.
+	ClockSetbacks = 23
+	// Curricula adds a curriculum to a model's manifest.
+	Curricula = 23
+	// DividedEvaluation lets several workers evaluate a model together.
+	DividedEvaluation = 23
+	// FileAlerts lets stored alert settings have a rule for the condition "file-corrupt".
+	FileAlerts = 23
+	// JoinedAnswers joins attempts with exported answers by their identity, and gives a renamed skill its newest name.
+	// Attempts have the fields Untimed and Amends.
+	JoinedAnswers = 23
+	// LinkChecks gives a round witnesses, and suspends a worker whose links fail their checks.
+	LinkChecks = 23
+	// PackedHistories guarantees that all workers keep histories in the form of package packed.
+	PackedHistories = 23
+	// Resolutions lets a user resolve a finding of the item report.
+	Resolutions = 23
+	// RetiredCounts counts the answers that a version has served even after it has lost its traffic.
+	RetiredCounts = 23
+	// Starters adds the starter model, and stages that can be skipped.
+	Starters = 23
+	// StudentCorrections makes a new rekt model correct its predictions for each student, and predict skills without
+	// training answers like unknown skills.
+	StudentCorrections = 23
+	// UnmetTargets stops a mastery target without a threshold from falling back to the default threshold. Training
+	// searches for a lower target.
+	UnmetTargets = 23
+	// WorkerHealth suspends unhealthy workers, and makes a task record where it has failed.
+	WorkerHealth = 23
+)
