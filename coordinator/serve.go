@@ -10,15 +10,12 @@ import (
 
 	"cohort/coordinator/api/routes"
 	"cohort/coordinator/cluster/blobs"
-	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/ops/joblogs"
 	"cohort/coordinator/ops/keys"
 	"cohort/coordinator/ops/metrics"
 	"cohort/coordinator/ops/metrics/machine"
-	"cohort/coordinator/scheduler/leader"
 	"cohort/coordinator/service/admission"
 	"cohort/coordinator/service/route"
-	"cohort/coordinator/wire"
 	"cohort/dataplane/support/panics"
 	"cohort/dataplane/support/sleep"
 )
@@ -98,19 +95,11 @@ func (s *server) end() error {
 	return nil
 }
 
-// leaderAPI implements routes.Consensus.
-type leaderAPI struct {
-	*consensus.Node
-	*leader.Leadership
-}
-
 // serveAPI replaces the startup handler with the API.
 func (n *Node) serveAPI() {
 	var logs routes.Logs = joblogs.NewMemoryLogs()
-	urls := func() string { return "" }
 	if n.streams != nil {
 		logs = n.streams
-		urls = n.streams.URLs
 	}
 	var copies blobs.Own
 	if n.replica != nil {
@@ -121,16 +110,42 @@ func (n *Node) serveAPI() {
 		State: n.core.State, Raft: n.consensus.Stats, Progress: progress.Of, Leads: n.leader.Leads, Live: n.live().Live,
 	}))...)
 	api := routes.New(routes.Deps{
-		ID: n.cfg.ID, Version: n.cfg.Version, State: n.core.State, Consensus: leaderAPI{n.consensus, n.leader.Leadership},
-		LeaderURL: n.members.LeaderURL, Transport: n.members.Transport, Blobs: n.core.Blobs, Copies: copies, Members: n.members,
-		Majority: n.members.Majority, DiskFull: n.cfg.DiskFull, Disk: n.disk, BlobProxy: n.blobProxy,
-		CheckIndex: n.gateway.Attempts.CheckIndex, SlowReplicas: n.gateway.SlowReplicas,
-		Stopping: n.server.stopping.Load, Logs: logs, Leases: n.leader, Progress: progress, RoundRequests: n.leader, Live: n.live(),
-		StreamURLs: urls, Alive: n.isAlive, Logger: n.core.Log, Sign: n.core.Sign, Key: keys.PublicKey(n.core.Sign, n.cfg.ID),
-		StaticTokens: n.cfg.StaticTokens, Credentials: n.cfg.Credentials, PlainAPI: n.cfg.PlainAPI,
-		AdminToken: n.cfg.AdminToken, Login: n.cfg.Login, Origins: n.cfg.Origins, Routes: n.serviceRoutes(), Audit: n.audit,
-		Metrics: machine.Handler(registry, n.core.Log), Now: n.cfg.Now, ConnectError: n.reachability.ConnectError,
-		Admission: n.admission, RecentLogs: n.recentLogs, Settings: n.settings,
+		ID:      n.cfg.ID,
+		Version: n.cfg.Version,
+		Logger:  n.core.Log,
+		Now:     n.cfg.Now,
+		Routes:  n.serviceRoutes(),
+
+		State:     n.core.State,
+		Consensus: leaderAPI{n.consensus, n.leader.Leadership},
+		Election:  n.members,
+		Members:   n.members,
+		Transport: n.members.Transport,
+		Blobs:     n.core.Blobs,
+
+		Local:      localAPI{n},
+		Copies:     copies,
+		Disk:       n.disk,
+		Admission:  n.admission,
+		Metrics:    machine.Handler(registry, n.core.Log),
+		RecentLogs: n.recentLogs,
+
+		Workers:       workersAPI{n},
+		Leases:        n.leader,
+		Logs:          logs,
+		Progress:      progress,
+		RoundRequests: n.leader,
+		Live:          n.live(),
+
+		Audit:        n.audit,
+		Sign:         n.core.Sign,
+		Key:          keys.PublicKey(n.core.Sign, n.cfg.ID),
+		AdminToken:   n.cfg.AdminToken,
+		StaticTokens: n.cfg.StaticTokens,
+		Credentials:  n.cfg.Credentials,
+		PlainAPI:     n.cfg.PlainAPI,
+		Login:        n.cfg.Login,
+		Origins:      n.cfg.Origins,
 	})
 	n.routes = api.Routes
 	n.server.api.Store(&api.Handler)
@@ -145,11 +160,4 @@ func (n *Node) live() routes.LiveStats {
 		return n.cfg.Live
 	}
 	return n.gateway
-}
-
-// isAlive reports whether a worker is alive according to gossip or holds an unexpired lease. Both are checked because a
-// worker may run without gossip.
-func (n *Node) isAlive(id string) bool {
-	_, alive := n.members.FindGossip(wire.RoleWorker, id)
-	return alive || n.leader.IsHeld(id)
 }

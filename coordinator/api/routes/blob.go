@@ -43,8 +43,8 @@ func (a *api) blobHandlers(store lake.Blobs) (get route.Func, put route.Handler)
 // onHealthyDisk returns a handler that calls h, or forwards the request if this coordinator cannot write to its disk.
 func (a *api) onHealthyDisk(h route.Func) route.Func {
 	return func(w http.ResponseWriter, r *http.Request) error {
-		if a.BlobProxy != nil && r.Header.Get(headerForwarded) == "" {
-			if base := a.BlobProxy(r.Context(), r.ContentLength); base != "" {
+		if r.Header.Get(headerForwarded) == "" {
+			if base := a.Local.BlobProxy(r.Context(), r.ContentLength); base != "" {
 				return a.forwardTo(r.Context(), base, w, r)
 			}
 		}

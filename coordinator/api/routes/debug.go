@@ -46,10 +46,7 @@ func (a *api) getRecentLogs(w http.ResponseWriter, _ *http.Request) error {
 }
 
 func (a *api) getSettings(w http.ResponseWriter, _ *http.Request) error {
-	if a.Settings == nil {
-		return notFound("configuration of coordinator", a.ID)
-	}
-	return route.WriteJSON(w, 0, a.Settings())
+	return route.WriteJSON(w, 0, a.Local.Settings())
 }
 
 func (a *api) getMetrics(w http.ResponseWriter, r *http.Request) error {

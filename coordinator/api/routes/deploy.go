@@ -59,9 +59,7 @@ func (a *api) getDeployment(r *http.Request, v *state.View, on *state.Watch) (wi
 // deploymentView returns state.DeploymentView with the live statistics added.
 func (a *api) deploymentView(v *state.View, on *state.Watch, d *wire.Deployment) wire.DeploymentView {
 	view := state.DeploymentView(v, on, d)
-	if a.SlowReplicas != nil {
-		markSlow(view.Versions, a.SlowReplicas())
-	}
+	markSlow(view.Versions, a.Workers.SlowReplicas())
 	if a.Live == nil {
 		return view
 	}

@@ -37,8 +37,8 @@ func TestAnErrorIsAnsweredByWhatItIs(t *testing.T) {
 	} {
 		var log bytes.Buffer
 		s := &solo{state: state.New()}
-		noQuorum := func() *membership.Majority { return &membership.Majority{Up: 1, Voters: 3} } // without a quorum, the API does not retry the request
-		h := routes.New(routes.Deps{ID: "c1", Majority: noQuorum, State: s.state, Consensus: s, Logger: slog.New(slog.NewTextHandler(&log, nil)), Routes: []route.Route{
+		noQuorum := routes.FakeNode{Voters: &membership.Majority{Up: 1, Voters: 3}} // without a quorum, the API does not retry the request
+		h := routes.New(routes.Deps{ID: "c1", Election: noQuorum, State: s.state, Consensus: s, Logger: slog.New(slog.NewTextHandler(&log, nil)), Routes: []route.Route{
 			route.OnLeader("POST /v1/students/{student}/attempts", route.App, route.Raw(nil, nil, func(http.ResponseWriter, *http.Request) error { return c.err }), "").With(route.Idempotent),
 		}})
 		w := httptest.NewRecorder()

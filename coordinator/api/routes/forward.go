@@ -17,7 +17,7 @@ func (a *api) forward(w http.ResponseWriter, r *http.Request) error {
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	defer context.AfterFunc(a.Consensus.LeaderTerm(), cancel)() //nolint:contextcheck // a leader change also cancels the request
-	return a.forwardTo(ctx, a.LeaderURL(), w, r)
+	return a.forwardTo(ctx, a.Election.LeaderURL(), w, r)
 }
 
 // forwardTo sends a request to the coordinator at a base URL, and copies the response.
@@ -38,7 +38,7 @@ func (a *api) forwardTo(ctx context.Context, base string, w http.ResponseWriter,
 
 // askLeader sends a request to the leader. The caller must close the response body.
 func (a *api) askLeader(ctx context.Context, r *http.Request) (*http.Response, error) {
-	return a.ask(ctx, a.LeaderURL(), r)
+	return a.ask(ctx, a.Election.LeaderURL(), r)
 }
 
 func (a *api) ask(ctx context.Context, base string, r *http.Request) (*http.Response, error) {

@@ -85,10 +85,7 @@ func (f failingReader) Read([]byte) (int, error) { return 0, f.err }
 
 // lacksQuorum reports whether this node knows that too few coordinators are available to elect a leader.
 func (a *api) lacksQuorum() bool {
-	if a.Majority == nil {
-		return false
-	}
-	m := a.Majority()
+	m := a.Election.Majority()
 	return m != nil && m.Up-len(m.Full) <= m.Voters/2
 }
 

@@ -42,7 +42,7 @@ func TestHandleAcrossLeaders_RetriesOnlyLeaderChanges(t *testing.T) {
 		}
 		a := newAPI(Deps{
 			State: state.New(), Consensus: leading{}, Logger: slog.New(slog.DiscardHandler),
-			Majority: func() *membership.Majority { return &membership.Majority{Up: c.up, Voters: 3} },
+			Election: FakeNode{Voters: &membership.Majority{Up: c.up, Voters: 3}},
 			Routes:   []route.Route{route.OnLeader("POST /v1/students/{student}/attempts", route.App, route.Raw(nil, nil, serve), "").With(route.Idempotent | route.Large)},
 		})
 		w, body := httptest.NewRecorder(), strings.NewReader(strings.Repeat(" ", c.size))
@@ -55,7 +55,7 @@ func TestHandleAcrossLeaders_RetriesOnlyLeaderChanges(t *testing.T) {
 
 func TestServing_FailsDuringShutdown(t *testing.T) {
 	t.Parallel()
-	a := newAPI(Deps{State: state.New(), Logger: slog.New(slog.DiscardHandler), Stopping: func() bool { return true }})
+	a := newAPI(Deps{State: state.New(), Logger: slog.New(slog.DiscardHandler), Local: FakeNode{IsStopping: true}})
 	a.hasServed.Store(true)
 	w := httptest.NewRecorder()
 	a.mux.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/serving", nil))

@@ -41,7 +41,7 @@ func (a *api) getNode(r *http.Request, v *state.View, on *state.Watch) (wire.Nod
 }
 
 func (a *api) nodeView(v *state.View, on *state.Watch, n *wire.Node) wire.NodeView {
-	view := wire.NodeView{Node: *n, Alive: a.Alive(n.ID), Machine: a.Leases.Machine(n.ID), Tasks: []string{}}
+	view := wire.NodeView{Node: *n, Alive: a.Workers.Alive(n.ID), Machine: a.Leases.Machine(n.ID), Tasks: []string{}}
 	view.Reason = state.DrainReason(v, on, n)
 	tasks := v.TasksOf(on, n.ID)
 	view.Unreachable = a.unreachablePorts(n, tasks)
@@ -60,7 +60,7 @@ func (a *api) registerNode(r *http.Request, n wire.Node) (wire.RegisterReply, er
 		return wire.RegisterReply{}, err
 	}
 	a.Leases.Registered(n.ID)
-	reply := wire.RegisterReply{Index: out.Index, Stream: a.StreamURLs(), LeaseMS: a.Leases.Length().Milliseconds(), Level: level}
+	reply := wire.RegisterReply{Index: out.Index, Stream: a.Workers.StreamURLs(), LeaseMS: a.Leases.Length().Milliseconds(), Level: level}
 	for _, c := range a.Members.List() {
 		if c.Alive && c.Gossip != "" {
 			reply.Gossip = append(reply.Gossip, c.Gossip)

@@ -29,10 +29,8 @@ func (a *api) probeRoutes() []route.Route {
 // noLeader returns the error for a request that needs a leader when none is available.
 func (a *api) noLeader() error {
 	reason := "no leader is known: an election is in progress, or too few coordinators are up"
-	if a.Majority != nil {
-		if m := a.Majority(); m != nil {
-			reason = m.Reason()
-		}
+	if m := a.Election.Majority(); m != nil {
+		reason = m.Reason()
 	}
 	return &wire.Error{Code: wire.CodeNoLeader, Message: reason}
 }
@@ -48,7 +46,7 @@ func (a *api) getReady(r *http.Request) (wire.ReadyReply, error) {
 		if err := a.checkDisk(); err != nil {
 			return wire.ReadyReply{}, err
 		}
-		if err := a.checkIndex(); err != nil {
+		if err := a.Local.CheckIndex(); err != nil {
 			return wire.ReadyReply{}, err
 		}
 	}
@@ -62,7 +60,7 @@ const headerLogOnly = "Cohort-Log-Only"
 // checkDisk fails while this node cannot write.
 func (a *api) checkDisk() error {
 	fault := a.Disk.Fault() // check Fault first, because DiskFull can block on a stalled disk
-	if (fault == nil || errors.Is(fault, syscall.ENOSPC)) && a.DiskFull != nil && a.DiskFull() {
+	if (fault == nil || errors.Is(fault, syscall.ENOSPC)) && a.Local.DiskFull() {
 		return &wire.Error{Code: wire.CodeNoLeader, Message: "the disk of coordinator " + a.ID + " is full: it cannot accept writes"}
 	}
 	if fault != nil {
@@ -71,21 +69,13 @@ func (a *api) checkDisk() error {
 	return nil
 }
 
-// checkIndex fails while this node is rebuilding its attempt index.
-func (a *api) checkIndex() error {
-	if a.CheckIndex == nil {
-		return nil
-	}
-	return a.CheckIndex()
-}
-
 // getServing reports whether a load balancer should send requests to this node. Once the node has caught up, the result
 // does not depend on other nodes, because predictions need no quorum.
 //
 // A rebuild of the attempt index does not affect the result either. Followers forward student requests to the leader
 // anyway, and after a restore all nodes rebuild at once, which would leave the load balancer without a target.
 func (a *api) getServing(r *http.Request) (wire.ServingReply, error) {
-	if a.Stopping != nil && a.Stopping() {
+	if a.Local.Stopping() {
 		return wire.ServingReply{}, &wire.Error{Code: wire.CodeNoLeader, Message: "coordinator " + a.ID + " is shutting down"}
 	}
 	if !a.hasServed.Load() {
@@ -160,6 +150,6 @@ func (a *api) getStatus(_ *http.Request, v *state.View) (wire.StatusReply, error
 	}
 	return wire.StatusReply{
 		Node: a.ID, Leader: id, Peers: peers, Index: v.Index(), Level: v.Level(), Version: a.Version,
-		DiskFull: a.DiskFull != nil && a.DiskFull(), DiskSlow: a.Disk.IsSlow(), RebuildingIndex: a.checkIndex() != nil,
+		DiskFull: a.Local.DiskFull(), DiskSlow: a.Disk.IsSlow(), RebuildingIndex: a.Local.CheckIndex() != nil,
 	}, nil
 }

@@ -37,7 +37,7 @@ func TestWhetherTheClusterTakesWrites(t *testing.T) {
 	} {
 		a := newAPI(Deps{
 			ID: "c1", State: state.New(), Consensus: s.node, Logger: slog.New(slog.DiscardHandler),
-			LeaderURL: func() string { return "" }, Majority: func() *membership.Majority { return s.counts },
+			Election: FakeNode{Voters: s.counts},
 		})
 		w := httptest.NewRecorder()
 		a.mux.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/ready", nil))
@@ -57,7 +57,7 @@ func TestACoordinatorThatIsBehindIsNotReady(t *testing.T) {
 	defer leader.Close()
 	a := newAPI(Deps{
 		ID: "c1", State: state.New(), Consensus: leaderless{}, Logger: slog.New(slog.DiscardHandler),
-		LeaderURL: func() string { return leader.URL }, Transport: http.DefaultTransport,
+		Election: FakeNode{Leader: leader.URL}, Transport: http.DefaultTransport,
 	})
 	ask := func(path string) (int, string) {
 		w := httptest.NewRecorder()
@@ -81,7 +81,7 @@ func TestACoordinatorThatIsBehindIsNotReady(t *testing.T) {
 	if status, body := ask("/ready"); status != http.StatusOK || !strings.Contains(body, `"leader":"c2"`) {
 		t.Errorf("caught up: %d %s", status, body)
 	}
-	a.DiskFull = func() bool { return true }
+	a.Local = FakeNode{HasFullDisk: true}
 	if status, body := ask("/ready"); status != http.StatusServiceUnavailable || !strings.Contains(body, "the disk of coordinator c1 is full") {
 		t.Errorf("with a full disk: %d %s", status, body)
 	}

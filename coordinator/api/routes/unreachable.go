@@ -16,11 +16,8 @@ const maxUnreachable = 3
 // describeUnreachable returns the reason why the leader cannot connect to a worker's address, or nil if there is no
 // known problem. key is the address's configuration key.
 func (a *api) describeUnreachable(worker, key, addr string) []string {
-	if a.ConnectError == nil {
-		return nil
-	}
 	addr, _, _ = strings.Cut(addr, "/") // the address of a replica has a path
-	if err := a.ConnectError(worker, addr); err != nil {
+	if err := a.Workers.ConnectError(worker, addr); err != nil {
 		return []string{fmt.Sprintf("the leader cannot reach worker %s at %s (%s port): %v", worker, addr, key, err)}
 	}
 	return nil

@@ -21,9 +21,7 @@ func TestGetJob_WarnsOfUnreachablePortsThatItUses(t *testing.T) {
 	b.must(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{ID: "w", Session: "s", Addr: listen, Resources: wire.Resources{Cores: 9}}})
 	api := routes.New(routes.Deps{
 		State: b.state, Consensus: b.solo, Progress: routes.NewProgress(),
-		ConnectError: func(_, addr string) error {
-			return map[string]error{listen: errors.New("timeout"), serve: errors.New("timeout")}[addr]
-		},
+		Workers: routes.FakeNode{ConnectErrors: map[string]error{listen: errors.New("timeout"), serve: errors.New("timeout")}},
 	})
 	for run, want := range map[jobfile.RunKind]string{jobfile.Batch: "", jobfile.Gang: listen, jobfile.Service: serve} {
 		id := string(run) + "-a1"

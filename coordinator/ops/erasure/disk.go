@@ -10,19 +10,22 @@ import (
 	"cohort/dataplane/support/sleep"
 )
 
-// Disk has the hooks that remove student data from a coordinator's disk. The hooks need not remove the blobs that the
-// state lists as erased, because removeFiles does that.
-type Disk struct {
-	// Begun is called at the start of each cleanup, with the Raft index of the latest erasure command.
-	Begun func(through uint64)
+// Disk is the disk of this coordinator, from which erased students' data must be removed.
+type Disk interface {
+	// BeginCleanup is called at the start of each cleanup, with the Raft index of the latest erasure command.
+	BeginCleanup(through uint64)
 	// Compacted returns the index up to which the Raft log has been deleted.
-	Compacted func() uint64
-	// Clean lists the cleanup steps in order. Each step removes the students' data from one component of the
-	// coordinator. A step that returns an error is retried.
-	Clean []func(ctx context.Context, v *state.View, through uint64) error
-	// Report tells the leader that the disk is clean.
-	Report func(ctx context.Context, d wire.CleanedDisk) error
+	Compacted() uint64
+	// CleanupSteps returns the same steps on every call, in order. They need not remove the blobs that the state lists as
+	// erased, because removeFiles does that.
+	CleanupSteps() []CleanupStep
+	// ReportClean tells the leader that the disk is clean.
+	ReportClean(ctx context.Context, d wire.CleanedDisk) error
 }
+
+// CleanupStep removes the students' data from one component of the coordinator. through is the Raft index of the latest
+// erasure command. A step that returns an error is retried.
+type CleanupStep func(ctx context.Context, v *state.View, through uint64) error
 
 const (
 	// After a failed cleanup, a coordinator waits for cleanRetry, or for cleanPauseFactor times as long as the cleanup
@@ -40,7 +43,7 @@ func (s *Service) cleanDisk(ctx context.Context) {
 		v := s.State.Read()
 		v.WatchErased(&change)
 		began := time.Now()
-		s.Disk.Begun(v.ErasedThrough())
+		s.Disk.BeginCleanup(v.ErasedThrough())
 		end := s.metrics.begin(phaseDisk)
 		err := s.removeFiles(v)
 		if err == nil {
@@ -70,13 +73,13 @@ func (s *Service) removeFiles(v *state.View) error {
 	return nil
 }
 
-// cleanedSteps counts the steps of Disk.Clean that have succeeded for an erasure, so that a retry does not repeat them.
+// cleanedSteps counts the cleanup steps that have succeeded for an erasure, so that a retry does not repeat them.
 type cleanedSteps struct {
 	through uint64
 	count   int
 }
 
-// cleanRest runs the steps of Disk.Clean and then reports the disk as clean. It does nothing if the disk is already
+// cleanRest runs the cleanup steps and then reports the disk as clean. It does nothing if the disk is already
 // clean.
 func (s *Service) cleanRest(ctx context.Context, v *state.View, done *cleanedSteps) error {
 	through := v.ErasedThrough()
@@ -86,13 +89,14 @@ func (s *Service) cleanRest(ctx context.Context, v *state.View, done *cleanedSte
 	if done.through != through {
 		*done = cleanedSteps{through: through}
 	}
-	for ; done.count < len(s.Disk.Clean); done.count++ {
-		if err := s.Disk.Clean[done.count](ctx, v, through); err != nil {
+	steps := s.Disk.CleanupSteps()
+	for ; done.count < len(steps); done.count++ {
+		if err := steps[done.count](ctx, v, through); err != nil {
 			return err
 		}
 	}
 	s.Log.Info("this disk no longer holds data of erased students", "through", through)
-	return s.Disk.Report(ctx, wire.CleanedDisk{Coordinator: s.ID, Through: through})
+	return s.Disk.ReportClean(ctx, wire.CleanedDisk{Coordinator: s.ID, Through: through})
 }
 
 // cleanedThrough returns the Raft index of the last erasure for which a coordinator has cleaned its disk. It caps the

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 
+	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 )
@@ -28,8 +29,8 @@ func (s *Service) find(ctx context.Context, students []wire.StudentToForget) ([]
 	found := make([]wire.FoundStudent, len(students))
 	whose := map[string]map[string][]int{} // mask key fingerprint → masked ID → indexes in the slice found
 	for k, student := range students {
-		s.NoteStudent(ctx, student.Student)
-		attempts, err := s.Attempts(ctx, student.Student)
+		service.NoteStudents(ctx, student.Student)
+		attempts, err := s.Attempts.Count(ctx, student.Student)
 		if err != nil {
 			return nil, err
 		}

@@ -120,7 +120,7 @@ func (s *Service) eraseOrDeferRuns(ctx context.Context, v *state.View, datasets 
 		return nil
 	}
 	c.ErasedRuns = v.DeferredRuns()
-	return s.EraseRuns(ctx, slices.Concat(datasets, c.ErasedRuns))
+	return s.Runs.EraseRuns(ctx, slices.Concat(datasets, c.ErasedRuns))
 }
 
 // lostFiles lists the written-off blobs for an erasure certificate.

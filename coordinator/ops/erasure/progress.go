@@ -47,7 +47,7 @@ func (s *Service) cleanedEverywhere(v *state.View) (uint64, error) {
 	if through == 0 {
 		return 0, nil
 	}
-	all, err := s.Coordinators()
+	all, err := s.Members.IDs()
 	for _, id := range all {
 		through = min(through, cleanedThrough(v, id, math.MaxUint64))
 	}

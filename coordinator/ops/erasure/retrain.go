@@ -75,7 +75,7 @@ func (s *Service) certifyDue(ctx context.Context, v *state.View) error {
 	var unsearched []wire.UnsearchedFiles
 	if v.AwaitedSegment() == "" {
 		var err error
-		if unsearched, err = s.ListUnsearched(ctx); err != nil {
+		if unsearched, err = s.Runs.ListUnsearched(ctx); err != nil {
 			return err
 		}
 	}

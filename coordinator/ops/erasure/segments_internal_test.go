@@ -29,6 +29,41 @@ type leader struct {
 	log *attempts.Log
 }
 
+// testLog is an attempt log whose lookups fail with lookupErr, if that is set.
+type testLog struct {
+	*attempts.Log
+	lookupErr error
+}
+
+func (testLog) Count(context.Context, string) (uint64, error) { return 0, errors.ErrUnsupported }
+
+func (l testLog) SeqsOfMask(ctx context.Context, mask []byte) ([]uint64, error) {
+	if l.lookupErr != nil {
+		return nil, l.lookupErr
+	}
+	return l.Log.SeqsOfMask(ctx, mask)
+}
+
+type noSums struct{}
+
+func (noSums) Subtract(context.Context, *state.View, []wire.Attempt) ([]wire.SubtractedSums, error) {
+	return nil, nil
+}
+
+type noRuns struct{ Runs }
+
+func (noRuns) EraseRuns(context.Context, []string) error { return nil }
+
+// stepsDisk is a disk with the given cleanup steps, whose Raft log was never compacted.
+type stepsDisk struct {
+	Disk
+	steps []CleanupStep
+}
+
+func (stepsDisk) Compacted() uint64 { return 0 }
+
+func (d stepsDisk) CleanupSteps() []CleanupStep { return d.steps }
+
 func newLeader(t *testing.T, level int) *leader {
 	t.Helper()
 	store, index := state.New(), uint64(0)
@@ -44,9 +79,7 @@ func newLeader(t *testing.T, level int) *leader {
 	l.check(err)
 	t.Cleanup(func() { l.check(log.Close()) })
 	l.Service = &Service{metrics: newMetrics(), Config: Config{
-		Core: core, SeqsOf: log.SeqsOfMask, AwaitSeal: log.AwaitSeal,
-		Subtract:  func(context.Context, *state.View, []wire.Attempt) ([]wire.SubtractedSums, error) { return nil, nil },
-		EraseRuns: func(context.Context, []string) error { return nil },
+		Core: core, Attempts: testLog{Log: log}, ItemSums: noSums{}, Runs: noRuns{},
 	}}
 	l.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: level})
 	l.apply(wire.CmdPutAudit, wire.PutAudit{Key: []byte("key")})
@@ -93,7 +126,7 @@ func (l *leader) command(student string) wire.ForgetStudents {
 func (l *leader) finish() int {
 	l.t.Helper()
 	before := testutil.ToFloat64(l.metrics.segments)
-	s := &search{blobs: l.Blobs, seqsOf: l.SeqsOf, log: l.Log, metrics: l.metrics}
+	s := &search{blobs: l.Blobs, seqsOf: l.Attempts.SeqsOfMask, log: l.Log, metrics: l.metrics}
 	for again := true; again; {
 		var err error
 		again, err = l.eraseFound(l.t.Context(), s)
@@ -137,7 +170,7 @@ func TestErase_ReadsOnlyTheStudentsSegments(t *testing.T) {
 			l.apply(wire.CmdForgetStudents, c)
 		}, 6, 0},
 		"index not available": {func(l *leader) {
-			l.SeqsOf = func(context.Context, []byte) ([]uint64, error) { return nil, errors.New("being rebuilt") }
+			l.Attempts = testLog{Log: l.log, lookupErr: errors.New("being rebuilt")}
 			l.apply(wire.CmdForgetStudents, l.command("12"))
 		}, 6, 1},
 	} {
@@ -262,7 +295,7 @@ func TestCleanRest_ResumesAtTheFailedStep(t *testing.T) {
 	l.apply(wire.CmdForgetStudents, l.command("ada"))
 	l.finish()
 	calls := 0
-	l.Disk = Disk{Compacted: func() uint64 { return 0 }, Clean: []func(context.Context, *state.View, uint64) error{
+	l.Disk = stepsDisk{steps: []CleanupStep{
 		func(context.Context, *state.View, uint64) error { calls++; return nil },
 		func(context.Context, *state.View, uint64) error { return errors.New("not yet") },
 	}}

@@ -23,25 +23,44 @@ import (
 type Config struct {
 	service.Core
 	MaskKey []byte // key that masks student IDs in datasets; if empty, only the default key is known
-	// Coordinators returns the ids of all coordinators.
-	Coordinators func() ([]string, error)
-	// Attempts returns how many attempts of a student are in the attempt log.
-	Attempts func(ctx context.Context, student string) (uint64, error)
-	// SeqsOf looks up the log positions of a student's attempts in the index. mask comes from a wire.ErasureLookup.
-	SeqsOf func(ctx context.Context, mask []byte) ([]uint64, error)
+
+	Attempts AttemptLog
+	Disk     Disk
+	ItemSums ItemSums
+	Members  Members
+	Runs     Runs
+}
+
+// AttemptLog is the part of the attempt log that erasure needs.
+type AttemptLog interface {
+	// Count returns how many attempts of a student are in the log.
+	Count(ctx context.Context, student string) (uint64, error)
+	// SeqsOfMask looks up the log positions of a student's attempts in the index. mask comes from a wire.ErasureLookup.
+	SeqsOfMask(ctx context.Context, mask []byte) ([]uint64, error)
 	// AwaitSeal waits until every seal in progress has failed or been applied to the state. A seal moves the tail of
-	// the attempt log into a segment.
-	AwaitSeal func(ctx context.Context) error
-	// Subtract returns the per-item statistics (item sums) without the contributions of the attempts in emptied. The
-	// segments of v must still contain those attempts. The result omits the sums that must be reset instead.
-	Subtract func(ctx context.Context, v *state.View, emptied []wire.Attempt) ([]wire.SubtractedSums, error)
-	// NoteStudent adds a student to the audit record of the current request.
-	NoteStudent func(ctx context.Context, student string)
-	Disk        Disk
-	// EraseRuns erases the MLflow runs that used the datasets with the given IDs.
-	EraseRuns func(ctx context.Context, datasets []string) error
+	// the log into a segment.
+	AwaitSeal(ctx context.Context) error
+}
+
+// ItemSums holds the per-item statistics of live answers.
+type ItemSums interface {
+	// Subtract returns the sums without the contributions of the attempts in emptied. The segments of v must still contain
+	// those attempts. The result omits the sums that must be reset instead.
+	Subtract(ctx context.Context, v *state.View, emptied []wire.Attempt) ([]wire.SubtractedSums, error)
+}
+
+// Members lists the cluster's coordinators.
+type Members interface {
+	// IDs returns the IDs of all coordinators.
+	IDs() ([]string, error)
+}
+
+// Runs is the store of MLflow runs.
+type Runs interface {
+	// EraseRuns erases the runs that used the datasets with the given IDs.
+	EraseRuns(ctx context.Context, datasets []string) error
 	// ListUnsearched lists the files that clients have stored and that erasure does not search.
-	ListUnsearched func(ctx context.Context) ([]wire.UnsearchedFiles, error)
+	ListUnsearched(ctx context.Context) ([]wire.UnsearchedFiles, error)
 }
 
 // Service erases students from the state, from models and from this coordinator's disk.
@@ -88,7 +107,7 @@ const (
 func (s *Service) eraseFiles(ctx context.Context) {
 	lastUploads := time.Time{}
 	batched := 0
-	search := &search{blobs: s.Blobs, seqsOf: s.SeqsOf, log: s.Log, metrics: s.metrics}
+	search := &search{blobs: s.Blobs, seqsOf: s.Attempts.SeqsOfMask, log: s.Log, metrics: s.metrics}
 	for sleep.For(ctx, time.Second) {
 		v := s.State.Read()
 		if len(v.ForgottenStudents(nil)) == 0 {
@@ -136,7 +155,7 @@ func (s *Service) settledView(ctx context.Context) (v *state.View, settled map[s
 	for _, f := range s.State.Read().ForgottenStudents(nil) {
 		settled[f.ID] = true
 	}
-	err = s.AwaitSeal(ctx)
+	err = s.Attempts.AwaitSeal(ctx)
 	return s.State.Read(), settled, err
 }
 
@@ -175,7 +194,7 @@ func (s *Service) eraseFound(ctx context.Context, search *search) (again bool, e
 
 func (s *Service) serveForget(r *http.Request, q wire.ForgetStudentsRequest) (wire.ForgottenReply, error) {
 	for _, student := range q.Students {
-		s.NoteStudent(r.Context(), student.Student)
+		service.NoteStudents(r.Context(), student.Student)
 	}
 	v := s.State.Read()
 	if err := service.CheckLevel(v, wire.CmdDeleteJobs); err != nil {
@@ -264,7 +283,7 @@ func (s *Service) list() (r wire.ForgottenReply, err error) {
 	for _, d := range v.CleanedDisks() {
 		clean[d.Coordinator] = d.Through >= through
 	}
-	all, err := s.Coordinators()
+	all, err := s.Members.IDs()
 	for _, id := range all {
 		if through > 0 && !clean[id] {
 			r.Disks = append(r.Disks, id)

@@ -44,7 +44,7 @@ func (s *Service) subtract(ctx context.Context, searched, v *state.View, found *
 			return errors.New("a segment of the attempt log was replaced during the search")
 		}
 	}
-	found.Sums, err = s.Subtract(ctx, v, found.Emptied)
+	found.Sums, err = s.ItemSums.Subtract(ctx, v, found.Emptied)
 	return err
 }
 
