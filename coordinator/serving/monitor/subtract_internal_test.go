@@ -29,6 +29,22 @@ type erasing struct {
 	sent   []wire.Attempt
 }
 
+// erasureLog implements erasure.AttemptLog.
+type erasureLog struct{ *attempts.Log }
+
+func (erasureLog) Count(context.Context, string) (uint64, error) { return 0, errors.ErrUnsupported }
+
+// subtractFunc implements erasure.ItemSums.
+type subtractFunc func(context.Context, *state.View, []wire.Attempt) ([]wire.SubtractedSums, error)
+
+func (f subtractFunc) Subtract(ctx context.Context, v *state.View, emptied []wire.Attempt) ([]wire.SubtractedSums, error) {
+	return f(ctx, v, emptied)
+}
+
+type noRuns struct{ erasure.Runs }
+
+func (noRuns) EraseRuns(context.Context, []string) error { return nil }
+
 func newErasing(t *testing.T) *erasing {
 	t.Helper()
 	return newErasingAt(t, wire.FeatureLevel)
@@ -41,8 +57,7 @@ func newErasingAt(t *testing.T, level int) *erasing {
 	c.apply(wire.CmdPutAudit, wire.PutAudit{Key: []byte("key")})
 	c.setReplicas(map[int]string{1: "replicas"})
 	c.config = erasure.Config{
-		Core: c.Core, SeqsOf: c.log.SeqsOfMask, AwaitSeal: c.log.AwaitSeal, Subtract: c.Subtract,
-		EraseRuns: func(context.Context, []string) error { return nil },
+		Core: c.Core, Attempts: erasureLog{c.log}, ItemSums: subtractFunc(c.Subtract), Runs: noRuns{},
 	}
 	for k := range 4 {
 		c.answer(wire.Attempt{ID: fmt.Sprint("own ", k), Student: "ada", Skill: "s", Item: "only hers", Correct: k%2 == 0})
@@ -150,10 +165,10 @@ func TestSubtract_EqualsReplay(t *testing.T) {
 		"concurrent PutQuestions": func(c *erasing) {
 			c.addSegment()
 			c.request()
-			c.config.Subtract = func(ctx context.Context, v *state.View, emptied []wire.Attempt) ([]wire.SubtractedSums, error) {
+			c.config.ItemSums = subtractFunc(func(ctx context.Context, v *state.View, emptied []wire.Attempt) ([]wire.SubtractedSums, error) {
 				defer c.learnNow()
 				return c.Subtract(ctx, v, emptied)
-			}
+			})
 			c.lead(c.t.Context())
 		},
 		"leader lost before the command": func(c *erasing) { c.loseLeader(false) },
@@ -239,12 +254,12 @@ func TestSubtract_FallsBackToReset(t *testing.T) {
 			c.restoreWith(map[string]any{"versions": changed})
 		},
 		"sums keep changing": func(c *erasing) {
-			c.config.Subtract = func(ctx context.Context, v *state.View, emptied []wire.Attempt) ([]wire.SubtractedSums, error) {
+			c.config.ItemSums = subtractFunc(func(ctx context.Context, v *state.View, emptied []wire.Attempt) ([]wire.SubtractedSums, error) {
 				c.answer(wire.Attempt{ID: fmt.Sprint("more ", v.Index()), Student: "ben", Skill: "s", Item: "q1"})
 				c.seal()
 				defer c.learnNow()
 				return c.Subtract(ctx, v, emptied)
-			}
+			})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
