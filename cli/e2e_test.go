@@ -22,6 +22,7 @@ import (
 	"cohort/cli/node"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/envtest"
 	"cohort/dataplane/support/leaktest"
 	"cohort/dataplane/support/porttest"
 	"cohort/dkt/simulate"
@@ -33,7 +34,10 @@ func TestMain(m *testing.M) {
 		// With os.Exit, the test binary would write coverage messages into the command's output.
 		syscall.Exit(cli.Main(context.Background(), os.Args, nil, nil, nil, nil))
 	}
-	os.Exit(leaktest.Run(m))
+	cleanup := envtest.Isolate()
+	code := leaktest.Run(m)
+	cleanup()
+	os.Exit(code)
 }
 
 // long skips the test if -short is set.

@@ -16,6 +16,8 @@ import (
 	"syscall"
 	"text/tabwriter"
 	"time"
+
+	"cohort/dataplane/support/envtest"
 )
 
 const (
@@ -49,6 +51,7 @@ func main() {
 }
 
 func runTier(ctx context.Context, soak bool, names []string) error {
+	defer envtest.Isolate()()
 	suites, err := selectSuites(allSuites(), soak, names)
 	if err != nil {
 		return err

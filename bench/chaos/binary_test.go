@@ -4,12 +4,16 @@ import (
 	"fmt"
 	"os"
 	"testing"
+
+	"cohort/dataplane/support/envtest"
 )
 
 var programs Programs
 
 func TestMain(m *testing.M) {
+	cleanup := envtest.Isolate()
 	code := m.Run()
+	cleanup()
 	if *group != "" && !groupRan.Load() {
 		fmt.Fprintf(os.Stderr, "no test is in the group %q\n", *group)
 		code = 1

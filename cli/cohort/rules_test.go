@@ -94,6 +94,28 @@ func TestOnlyMainExits(t *testing.T) {
 	})
 }
 
+// The package bench/chaos starts real processes, which would inherit the address and the login of the user's cluster.
+func TestTests_IsolateTheEnvironmentBeforeStartingProcesses(t *testing.T) {
+	t.Parallel()
+	startsProcesses := map[string]bool{"bench/chaos": true}
+	isolates := map[string]bool{}
+	goFiles(t, true, func(path string, _ *token.FileSet, f *ast.File) {
+		for _, spec := range f.Imports {
+			switch spec.Path.Value {
+			case `"cohort/bench/chaos"`:
+				startsProcesses[filepath.Dir(path)] = true
+			case `"cohort/dataplane/support/envtest"`:
+				isolates[filepath.Dir(path)] = true
+			}
+		}
+	})
+	for dir := range startsProcesses {
+		if !isolates[dir] {
+			t.Errorf("%s starts processes: call envtest.Isolate in its TestMain", dir)
+		}
+	}
+}
+
 func TestTheTopLevelIsFixed(t *testing.T) {
 	t.Parallel()
 	want := []string{"Makefile", "README.md", "bench", "cli", "coordinator", "dataplane", "dkt", "go.mod", "go.sum", "kernels", "worker"}

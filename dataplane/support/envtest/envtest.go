@@ -13,7 +13,9 @@ func Clear() {
 	inherited := os.Environ()
 	os.Clearenv()
 	for _, entry := range inherited {
-		if name, value, _ := strings.Cut(entry, "="); name == "PATH" || name == "TMPDIR" || strings.HasPrefix(name, "COHORT_") {
+		name, value, _ := strings.Cut(entry, "=")
+		configuresTests := strings.HasPrefix(name, "COHORT_") && !isUserSetting(name)
+		if name == "PATH" || name == "TMPDIR" || configuresTests {
 			setVariable(name, value)
 		}
 	}
@@ -26,8 +28,4 @@ func Clear() {
 	setVariable("GOOGLE_APPLICATION_CREDENTIALS", os.DevNull)
 }
 
-func setVariable(name, value string) {
-	if err := os.Setenv(name, value); err != nil {
-		panic(err)
-	}
-}
+func setVariable(name, value string) { must(os.Setenv(name, value)) }

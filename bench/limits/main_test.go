@@ -1,0 +1,12 @@
+package limits
+
+import (
+	"testing"
+
+	"cohort/dataplane/support/envtest"
+)
+
+func TestMain(m *testing.M) {
+	defer envtest.Isolate()()
+	m.Run()
+}
