@@ -46,7 +46,7 @@ run: build ## run the whole pipeline in one process, from an event log to a serv
 	  $(if $(DATA),--data-dir $(DATA)) $(if $(EVENTS),--events $(EVENTS)) $(if $(SPLIT),--split $(SPLIT))
 
 test: ## test every package, in minutes; unchanged packages use Go's test cache
-	$(TEST) -short -timeout 20m ./... ./.ci/runner
+	$(TEST) -short -timeout 20m ./... ./.ci/runner ./.ci/statements
 
 # The suites to run, such as SUITES="web python". The default is all suites.
 SUITES ?=
@@ -64,7 +64,7 @@ kubernetes: ## test the Helm chart on a real single-node Kubernetes; needs root;
 suites: bin/runner ## list the suites
 	@bin/runner -list
 
-bin/runner: $(wildcard .ci/runner/*.go)
+bin/runner: $(wildcard .ci/runner/*.go dataplane/support/envtest/*.go)
 	@$(GO) build -o $@ ./.ci/runner
 
 build: bin/rootfs.tar ## build the static binary, bin/cohort
@@ -103,8 +103,9 @@ packages: $(BUILD) ## build bin/cohort.deb and bin/cohort.rpm, with systemd unit
 
 check: lint test ## run lint and test; do this before a commit
 
-lint: ## run golangci-lint, and check that go.mod is tidy
-	$(TOOL) golangci-lint run ./... ./.ci/runner
+lint: ## check the style of statements, run golangci-lint, and check that go.mod is tidy
+	$(GO) run ./.ci/statements
+	$(TOOL) golangci-lint run ./... ./.ci/runner ./.ci/statements
 	$(GO) mod tidy -diff
 
 fmt: ## format with gofumpt and goimports

@@ -19,7 +19,8 @@ func (n *Node) openConsensus(ctx context.Context) (err error) {
 		Snapshots: c.Cut, State: n.core.State, Keys: c.Keys, Logger: n.core.Log, WrapStores: c.Disk, Disk: n.disk,
 	}
 	var corruption error
-	if n.consensus, corruption = consensus.Open(config); !errors.Is(corruption, consensus.ErrCorrupt) {
+	n.consensus, corruption = consensus.Open(config)
+	if !errors.Is(corruption, consensus.ErrCorrupt) {
 		return corruption
 	}
 	const waiting = "has corrupt Raft data, and keeps it until a quorum of the other coordinators can replace it"

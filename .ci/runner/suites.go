@@ -75,7 +75,7 @@ func clusterSuites() []suite {
 		directorySuite("worker", ".ci/gotest ./worker/...", ""),
 		directorySuite("coordinator", "RAPID_CHECKS=${RAPID_CHECKS:-30} .ci/gotest ./coordinator/...", "COHORT_SEEDS=1000 RAPID_CHECKS=100"),
 		directorySuite("cli", ".ci/gotest ./cli/...", ""),
-		directorySuite("bench", ".ci/gotest $(go list ./bench/... | grep -v /chaos$) ./.ci/runner", ""),
+		directorySuite("bench", ".ci/gotest $(go list ./bench/... | grep -v /chaos$) ./.ci/runner ./.ci/statements", ""),
 		{
 			name: "race", about: "the race detector on concurrent packages", soakEnv: "LIGHT=",
 			command: "COHORT_LIGHT_RACE=${LIGHT-1} .ci/race",

@@ -27,7 +27,7 @@ jobs:
           fetch-depth: 0 # the compatibility and upgrade tests build earlier commits
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 20
       - uses: actions/cache@v4
         with:
           path: |

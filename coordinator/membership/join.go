@@ -143,7 +143,8 @@ func (n *Node) join(ctx context.Context) error {
 		if err == nil || ctx.Err() != nil || (n.isFinal(err) && n.Consensus.Cluster() != "") {
 			return err
 		}
-		if last = err; refusal == nil && isRefusal(err) {
+		last = err
+		if refusal == nil && isRefusal(err) {
 			refusal = err
 		}
 		n.joinGossipOf(ctx, addr)

@@ -107,7 +107,8 @@ func serveParent(args []string, open func(Options) (Device, error)) error {
 		return fmt.Errorf("%s can be started only by a worker: %w", childArg, err)
 	}
 	s := server{staging: staging}
-	if s.device, s.failed = open(Options{ordinal, share, args[4], args[5]}); s.failed == nil {
+	s.device, s.failed = open(Options{ordinal, share, args[4], args[5]})
+	if s.failed == nil {
 		defer s.device.Close() //nolint:errcheck // Close fails after a GPU fault, and the process is exiting anyway
 	}
 	if d, ok := s.device.(pinner); ok {

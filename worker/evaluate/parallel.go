@@ -18,7 +18,8 @@ func runParallel(ctx context.Context, cores int, functions ...func() error) erro
 	group.SetLimit(max(cores, 1))
 	for k, f := range functions {
 		group.Go(func() error {
-			if errs[k] = ctx.Err(); errs[k] == nil {
+			errs[k] = ctx.Err()
+			if errs[k] == nil {
 				errs[k] = panics.Catch(ctx, f)
 			}
 			return nil

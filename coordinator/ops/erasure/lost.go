@@ -48,7 +48,8 @@ func (b *searchedBlobs) Get(ctx context.Context, hash string) (io.ReadCloser, er
 	}
 	if b.needed == nil {
 		var failed error
-		if b.needed, failed = blobrefs.List(ctx, b.view, b.Blobs.Get); failed != nil {
+		b.needed, failed = blobrefs.List(ctx, b.view, b.Blobs.Get)
+		if failed != nil {
 			return nil, failed
 		}
 	}

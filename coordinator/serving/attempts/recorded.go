@@ -90,7 +90,8 @@ func (r *Recorded) In(scope *Scope) (*Recorded, error) {
 		return r, r.unreadable
 	}
 	h := *r.history
-	if h.unreadable = h.setScope(scope); h.unreadable != nil {
+	h.unreadable = h.setScope(scope)
+	if h.unreadable != nil {
 		return nil, h.unreadable
 	}
 	return h.withRequest(r.Seq, r.sent)
