@@ -163,8 +163,8 @@ func (e Epoch) shared(ctx context.Context, engines []*cpu.Engine) (time.Duration
 	}
 	start := time.Now()
 	err = runRanks(len(engines), func(rank int) error {
-		seat := dkt.Member{Rank: rank, Size: len(engines)}
-		return dkt.TrainNetwork(ctx, e.Config, e.Data, dkt.NetworkOf(engines[rank], e.Config.Shape), seat, m.groups[rank], states[rank], silent{})
+		member := dkt.Member{Rank: rank, Size: len(engines)}
+		return dkt.TrainNetwork(ctx, e.Config, e.Data, dkt.NetworkOf(engines[rank], e.Config.Shape), member, m.groups[rank], states[rank], silent{})
 	})
 	return time.Since(start), err
 }

@@ -52,7 +52,7 @@ func copyMemory(context.Context) ([]Metric, error) {
 
 // dataRun passes a log through the data stages of a job.
 type dataRun struct {
-	blobs       *lake.Folder
+	blobs       *lake.DirStore
 	dir         string
 	log, shards string // blob hashes
 	rows, bytes int64  // size of the log

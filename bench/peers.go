@@ -40,8 +40,8 @@ type Peer struct {
 
 // Peers returns the competitors whose programs, dkt.py and onednn, are in folder. python is an interpreter with
 // PyTorch.
-func Peers(folder, python string, on On) []Peer {
-	script := filepath.Join(folder, "dkt.py")
+func Peers(dir, python string, on On) []Peer {
+	script := filepath.Join(dir, "dkt.py")
 	if on.GPU {
 		of := func(name, mode string) Peer {
 			return Peer{Name: name, Command: []string{python, script, mode}, Sorted: mode[0] == 'm', Coarse: strings.Contains(name, "bf16") || strings.Contains(name, "tf32")}
@@ -58,7 +58,7 @@ func Peers(folder, python string, on On) []Peer {
 	return []Peer{
 		{Name: "torch-usual", Command: []string{python, script, "usual"}},
 		{Name: "torch-mended", Command: []string{python, script, "mended"}, Sorted: true},
-		{Name: "onednn", Command: []string{filepath.Join(folder, "onednn")}, Sorted: true},
+		{Name: "onednn", Command: []string{filepath.Join(dir, "onednn")}, Sorted: true},
 	}
 }
 
@@ -100,20 +100,20 @@ func NewRace(ctx context.Context, l Log, hidden int, on On, peers []Peer) (*Race
 // Run runs count rounds of each workload. In a round, cohort and each competitor run once. It writes a line in Go's
 // benchmark format for each of these runs.
 func (r *Race) Run(ctx context.Context, count int, lines io.Writer) (machine Machine, all []Versus, err error) {
-	folder, err := os.MkdirTemp("", "cohort-race-")
+	dir, err := os.MkdirTemp("", "cohort-race-")
 	if err != nil {
 		return machine, nil, err
 	}
-	defer os.RemoveAll(folder) //nolint:errcheck // temporary
-	own, err := newRunner(r)   //nolint:contextcheck // the GPU's helper process exits when its engine is closed
+	defer os.RemoveAll(dir)  //nolint:errcheck // temporary
+	own, err := newRunner(r) //nolint:contextcheck // the GPU's helper process exits when its engine is closed
 	if err != nil {
 		return machine, nil, err
 	}
 	defer own.close()
-	if err := own.write(folder); err != nil {
+	if err := own.write(dir); err != nil {
 		return machine, nil, err
 	}
-	field, err := startAll(ctx, r.Peers, folder, r.On.Threads)
+	field, err := startAll(ctx, r.Peers, dir, r.On.Threads)
 	defer func() {
 		for _, p := range field {
 			p.stop()
@@ -219,9 +219,9 @@ type peer struct {
 }
 
 // startAll starts the competitors. After an error, it also returns the competitors that it has already started.
-func startAll(ctx context.Context, all []Peer, folder string, threads int) (field []*peer, err error) {
+func startAll(ctx context.Context, all []Peer, dir string, threads int) (field []*peer, err error) {
 	for _, c := range all {
-		p, err := startPeer(ctx, c, folder, threads)
+		p, err := startPeer(ctx, c, dir, threads)
 		if err != nil {
 			return field, err
 		}
@@ -230,9 +230,9 @@ func startAll(ctx context.Context, all []Peer, folder string, threads int) (fiel
 	return field, nil
 }
 
-func startPeer(ctx context.Context, c Peer, folder string, threads int) (*peer, error) {
+func startPeer(ctx context.Context, c Peer, dir string, threads int) (*peer, error) {
 	p := &peer{Peer: c}
-	args := append(slices.Clone(c.Command[1:]), folder, strconv.Itoa(threads))
+	args := append(slices.Clone(c.Command[1:]), dir, strconv.Itoa(threads))
 	p.cmd = exec.CommandContext(ctx, c.Command[0], args...) //nolint:gosec // the user's own competitors
 	// Idle threads must not spin, or a competitor that has finished would slow down the others.
 	p.cmd.Env = append(os.Environ(), "OMP_NUM_THREADS="+strconv.Itoa(threads), "OMP_WAIT_POLICY=passive")

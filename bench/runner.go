@@ -75,7 +75,7 @@ func (o *runner) answers(event string) int {
 
 // write writes the competitors' input files to a directory as little-endian vectors. Each sequence is stored as its
 // length, followed by the model's inputs, the skills to predict, and the correctness labels.
-func (o *runner) write(folder string) error {
+func (o *runner) write(dir string) error {
 	c := o.of.Epoch.Config
 	meta := map[string]any{"skills": c.Shape.Skills, "embed": c.Shape.Embed, "hidden": c.Shape.Hidden, "batch": c.Batch, "lr": c.Rate.Base}
 	text, err := json.Marshal(meta)
@@ -84,19 +84,19 @@ func (o *runner) write(folder string) error {
 	}
 	numbers := []float32{float32(c.Shape.Skills), float32(c.Shape.Embed), float32(c.Shape.Hidden), float32(c.Batch), float32(c.Rate.Base)}
 	return errors.Join(
-		os.WriteFile(filepath.Join(folder, "meta.json"), text, 0o600),
-		writeBinary(folder, "meta.f32", numbers), writeBinary(folder, "weights.f32", kernels.InitParams(c.Shape, c.Seed).Data),
-		writeBinary(folder, "dense.i32", flattenSequences(o.dense.seqs)), writeBinary(folder, "train.i32", flattenSequences(o.train)),
-		writeBinary(folder, "sorted.i32", flattenSequences(o.sorted)), writeBinary(folder, "valid.i32", flattenSequences(o.of.Epoch.Data.Valid.Seqs)),
+		os.WriteFile(filepath.Join(dir, "meta.json"), text, 0o600),
+		writeBinary(dir, "meta.f32", numbers), writeBinary(dir, "weights.f32", kernels.InitParams(c.Shape, c.Seed).Data),
+		writeBinary(dir, "dense.i32", flattenSequences(o.dense.seqs)), writeBinary(dir, "train.i32", flattenSequences(o.train)),
+		writeBinary(dir, "sorted.i32", flattenSequences(o.sorted)), writeBinary(dir, "valid.i32", flattenSequences(o.of.Epoch.Data.Valid.Seqs)),
 	)
 }
 
-func writeBinary(folder, name string, v any) error {
+func writeBinary(dir, name string, v any) error {
 	var b bytes.Buffer
 	if err := binary.Write(&b, binary.LittleEndian, v); err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(folder, name), b.Bytes(), 0o600)
+	return os.WriteFile(filepath.Join(dir, name), b.Bytes(), 0o600)
 }
 
 func flattenSequences(seqs []kernels.Sequence) (v []int32) {

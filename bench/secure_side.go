@@ -32,7 +32,7 @@ type secureSide struct {
 	sums     [][]int64   // each member's result
 	http     *http.Client
 	question []byte // body of a prediction request
-	blobs    *lake.Folder
+	blobs    *lake.DirStore
 	content  []byte       // blob contents; writeBlob changes the first 8 bytes
 	hash     string       // hash of the last blob written
 	spec     jobfile.Spec // the training job
@@ -87,7 +87,7 @@ func (s *secureSide) start(ctx context.Context, dir string, students int) error 
 	if err != nil {
 		return err
 	}
-	s.blobs, err = lake.OpenFolder(filepath.Join(dir, "blobs"))
+	s.blobs, err = lake.OpenDirStore(filepath.Join(dir, "blobs"))
 	if err == nil {
 		s.blobs.WithKeys(keys)
 	}

@@ -67,7 +67,7 @@ type store interface {
 }
 
 // upload stores a local file or directory under its hash, unless the cluster already has it. If pack is true, path is
-// an event log, and upload stores the zip archive that packFolder makes of it.
+// an event log, and upload stores the zip archive that packDir makes of it.
 func (p *program) upload(ctx context.Context, to store, path string, pack bool) (hash string, err error) {
 	f, err := openClientFile(ctx, path, pack)
 	if err != nil {
@@ -111,11 +111,11 @@ func hashContent(ctx context.Context, f *os.File) (hash string, size int64, err 
 }
 
 // openClientFile opens a local file for upload. For a directory, it returns a zip archive of all files that are not
-// hidden. If pack is true, path is an event log, and the result is the zip archive that packFolder makes of it.
+// hidden. If pack is true, path is an event log, and the result is the zip archive that packDir makes of it.
 func openClientFile(ctx context.Context, path string, pack bool) (*os.File, error) {
 	switch {
 	case pack:
-		return packFolder(ctx, path)
+		return packDir(ctx, path)
 	case isDirectory(path):
 		return packAll(ctx, path)
 	}

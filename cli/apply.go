@@ -28,12 +28,12 @@ Exit codes with --dry-run: 0 no changes, 1 changes are pending, 255 error.`
 }
 
 func (p *program) apply(c *cli.Context) error {
-	folder, err := apply.Read(c.Args().First())
+	dir, err := apply.Read(c.Args().First())
 	if err != nil {
 		p.talk("nothing was changed because of these errors:")
 		return err
 	}
-	p.talkWarnings(folder.Warnings)
+	p.talkWarnings(dir.Warnings)
 	api, err := p.client(c)
 	if err != nil {
 		return err
@@ -44,7 +44,7 @@ func (p *program) apply(c *cli.Context) error {
 		}
 		return p.resolve(ctx, api.Blobs(), spec, dir)
 	}}
-	changes, err := planner.Plan(c.Context, folder)
+	changes, err := planner.Plan(c.Context, dir)
 	if err != nil {
 		return fmt.Errorf("nothing was changed: %w", err)
 	}

@@ -15,8 +15,8 @@ import (
 	"cohort/dataplane/support/porttest"
 )
 
-// writeFolder writes files, keyed by relative path, to a temporary directory and returns the directory.
-func writeFolder(t *testing.T, files map[string]string) string {
+// writeDir writes files, keyed by relative path, to a temporary directory and returns the directory.
+func writeDir(t *testing.T, files map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
 	for name, text := range files {
@@ -44,7 +44,7 @@ func TestAFolderIsApplied(t *testing.T) {
 	for k := range 10 {
 		files[fmt.Sprint("jobs/", k, ".yaml")] = scheduled(fmt.Sprint("job-", k), "'0 4 * * *'")
 	}
-	dir := writeFolder(t, files)
+	dir := writeDir(t, files)
 	run := func(code int, flags ...string) (changes map[string]string, o outcome) {
 		t.Helper()
 		o = cohort(t, "", nil, append([]string{"apply", "-f", dir, "--addr", url, "-o", "json"}, flags...)...)
@@ -109,7 +109,7 @@ func TestWrongFoldersAreRefused(t *testing.T) {
 		"a.yaml:2: ":                               {"a.yaml": "name: x\nkind: ["},
 		"a.yaml: the file is larger than 1048576 ": {"a.yaml": strings.Repeat("#", 1<<20+1)},
 	} {
-		o := cohort(t, "", nil, "apply", "-f", writeFolder(t, files), "--addr", "127.0.0.1:1")
+		o := cohort(t, "", nil, "apply", "-f", writeDir(t, files), "--addr", "127.0.0.1:1")
 		if o.code != 1 || !strings.Contains(o.err, want) || !strings.Contains(o.err, "nothing was changed") {
 			t.Errorf("want %q: exit code %d, %s", want, o.code, o.err)
 		}
@@ -127,13 +127,13 @@ func TestAppliedAlertsAreSent(t *testing.T) {
 	address := porttest.Address(t)
 	background(t, "coordinator", "--config", write(t, "c.yaml", "id: c\ndata_dir: "+t.TempDir()+"\nhttp: "+address+"\nraft: 127.0.0.1:0\ngossip: "+porttest.Address(t)+"\nstream: "+porttest.Address(t)+"\n"))
 	until(t, "the coordinator", func() bool { return cohort(t, "", nil, "alert", "list", "--addr", address).code == 0 })
-	dir := writeFolder(t, map[string]string{"alerts.yaml": "alerts:\n  receivers: [{name: hook, kind: webhook, url: '" + hook.URL + "'}]\n  rules: [{name: idle, when: no-workers, for: 1s}]\n"})
+	dir := writeDir(t, map[string]string{"alerts.yaml": "alerts:\n  receivers: [{name: hook, kind: webhook, url: '" + hook.URL + "'}]\n  rules: [{name: idle, when: no-workers, for: 1s}]\n"})
 	cohort(t, "", nil, "apply", "-f", dir, "--addr", address).expect(t, 0, "")
 	select {
 	case <-told:
 	case <-time.After(time.Minute):
 		t.Error("nobody was told")
 	}
-	wrong := writeFolder(t, map[string]string{"alerts.yaml": "alerts: {receivers: [{name: chat, kind: slack, url: 'env:COHORT_NOT_SET'}]}"})
+	wrong := writeDir(t, map[string]string{"alerts.yaml": "alerts: {receivers: [{name: chat, kind: slack, url: 'env:COHORT_NOT_SET'}]}"})
 	cohort(t, "", nil, "apply", "-f", wrong, "--addr", address).expect(t, 1, "COHORT_NOT_SET")
 }

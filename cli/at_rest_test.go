@@ -181,14 +181,14 @@ func TestNoFileHasAStudentsIDOrASecretOnceThereIsAKey(t *testing.T) {
 			t.Errorf("no message to %s was recorded: %v", name, err)
 		}
 	}
-	recoverFolder(t, dir, disk)
+	recoverDir(t, dir, disk)
 	if got := find.In(t, dir); len(got) > 0 {
 		t.Errorf("after a recovery %v are in clear", got)
 	}
 }
 
-// recoverFolder runs "operator recover" on the first coordinator's data directory, which requires the encryption key.
-func recoverFolder(t *testing.T, dir string, disk atrest.Setting) {
+// recoverDir runs "operator recover" on the first coordinator's data directory, which requires the encryption key.
+func recoverDir(t *testing.T, dir string, disk atrest.Setting) {
 	t.Helper()
 	args := []string{"operator", "recover", "--yes", "--data-dir", filepath.Join(dir, "c1")}
 	cohort(t, "", nil, args...).expect(t, 1, "--key-file")

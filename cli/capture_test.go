@@ -21,7 +21,7 @@ import (
 type capture struct {
 	socket int
 	name   func(port uint16) string // returns the name of the coordinator's listener at a port, or "" for a worker's port
-	create func(folder, name string) *os.File
+	create func(dir, name string) *os.File
 	flows  map[flow]*recordedFlow
 	ending atomic.Bool
 	ended  chan struct{}
@@ -44,7 +44,7 @@ const captureBuffer = 256 << 20
 
 // startCapture starts recording the packets of an address. It returns os.ErrPermission if the process may not open
 // packet sockets.
-func startCapture(address netip.Addr, name func(port uint16) string, create func(folder, name string) *os.File) (*capture, error) {
+func startCapture(address netip.Addr, name func(port uint16) string, create func(dir, name string) *os.File) (*capture, error) {
 	// A socket with protocol 0 receives nothing until it is bound, so no packet arrives before the filter is attached.
 	socket, err := unix.Socket(unix.AF_PACKET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {

@@ -79,9 +79,9 @@ func (p *program) coordinator(c *cli.Context) error {
 	}
 	config.Version = versionText()
 	config.Logger = log.Logger
-	config.Founds = func() bool { return namesNoOthers(c) }
+	config.Bootstraps = func() bool { return namesNoOthers(c) }
 	config.JoinToken = func() (string, error) { return p.nodeSecret(c.String("config"), "join_token", f.JoinToken) }
-	founds := len(f.Join) == 0 && !pki.Exists(f.DataDir) && f.StaticTokens.Admin == ""
+	bootstraps := len(f.Join) == 0 && !pki.Exists(f.DataDir) && f.StaticTokens.Admin == ""
 	node.RelaxCollector(c.Context)
 	n, err := node.StartCoordinator(c.Context, config)
 	if err != nil {
@@ -89,7 +89,7 @@ func (p *program) coordinator(c *cli.Context) error {
 	}
 	p.talk("coordinator %s at %s, data in %s", f.ID, n.URL(), f.DataDir)
 	path = filepath.Join(f.DataDir, keys.AdminTokenFile)
-	if _, err := os.Stat(path); strings.HasPrefix(n.URL(), "https://") && (founds || err == nil) {
+	if _, err := os.Stat(path); strings.HasPrefix(n.URL(), "https://") && (bootstraps || err == nil) {
 		p.talk("to log in as the first admin, run: cohort login --token-file %s %s", path, strings.TrimPrefix(n.URL(), "https://"))
 	}
 	service := systemd.Report(c.Context, p.env, n, log.Logger)

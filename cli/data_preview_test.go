@@ -15,15 +15,15 @@ var unreachable = []string{"COHORT_ADDR=ftp://"}
 
 func TestDataImportPreview_ReportsWhatTheImportReports(t *testing.T) {
 	t.Parallel()
-	folder := schoolFolder(t)
-	preview := cohort(t, "", unreachable, "data", "import", "--preview", "--mask-key", "env:ONLY_ON_WORKERS", folder)
+	dir := schoolDir(t)
+	preview := cohort(t, "", unreachable, "data", "import", "--preview", "--mask-key", "env:ONLY_ON_WORKERS", dir)
 	preview.expect(t, 0, "")
 	expectLines(t, preview.out, `STUDENT +ITEM +SKILLS +CORRECT +TIME`, `pupil-0 +c +add +false +2024-01-06T10:00:00Z`)
 	table, summary, _ := strings.Cut(preview.out, "\n\n")
 	if got := strings.Count(table, "\n"); got != 10 {
 		t.Errorf("got %d answers, want 10", got)
 	}
-	imported := cohort(t, "", nil, "data", "import", folder, "--addr", startCluster(t, 1).URL())
+	imported := cohort(t, "", nil, "data", "import", dir, "--addr", startCluster(t, 1).URL())
 	if !strings.Contains(summary, "left out: 30 rows") || !strings.HasSuffix(imported.out, summary) {
 		t.Errorf("the preview ends with\n%s\nand the import prints\n%s", summary, imported.out)
 	}

@@ -26,14 +26,14 @@ func schoolLog() string {
 	return log.String()
 }
 
-// schoolFolder returns a directory that holds schoolLog in a file named after a student.
-func schoolFolder(t *testing.T) string {
+// schoolDir returns a directory that holds schoolLog in a file named after a student.
+func schoolDir(t *testing.T) string {
 	t.Helper()
-	folder := filepath.Join(t.TempDir(), "school")
-	if err := os.CopyFS(folder, os.DirFS(filepath.Dir(write(t, "pupil-0.csv", schoolLog())))); err != nil {
+	dir := filepath.Join(t.TempDir(), "school")
+	if err := os.CopyFS(dir, os.DirFS(filepath.Dir(write(t, "pupil-0.csv", schoolLog())))); err != nil {
 		t.Fatal(err)
 	}
-	return folder
+	return dir
 }
 
 func expectLines(t *testing.T, out string, patterns ...string) {
@@ -49,9 +49,9 @@ func TestADatasetIsShownAsItWasImportedAndWithoutWhoIsForgotten(t *testing.T) {
 	t.Parallel()
 	f := &forgetting{t: t}
 	f.start()
-	folder := schoolFolder(t)
+	dir := schoolDir(t)
 	show := func() string { return f.run("data", "show", strings.TrimSpace(f.run("data", "list", "-q").out)).out }
-	expectLines(t, f.run("data", "import", folder).out, `data 210 events of 30 students on 2 skills`, ` +180 answers, 67 % right.*`, `model: \{kind: rekt\}`)
+	expectLines(t, f.run("data", "import", dir).out, `data 210 events of 30 students on 2 skills`, ` +180 answers, 67 % right.*`, `model: \{kind: rekt\}`)
 	expectLines(t, f.run("data", "list").out, `ID +NAME +EVENTS .*`, `\w+ +school +210 .*`)
 	expectLines(t, show(),
 		`source +school`, `columns +student: learner, item: question, skill: skill, correct: correct, time: timestamp`,
@@ -91,7 +91,7 @@ func TestAViewerIsShownADatasetWithoutPlacesThatNameAStudent(t *testing.T) {
 	t.Parallel()
 	c := newSecureCluster(t)
 	c.worker("w1", c.joinToken())
-	c.run("data", "import", schoolFolder(t)).expect(t, 0, "")
+	c.run("data", "import", schoolDir(t)).expect(t, 0, "")
 	id := strings.TrimSpace(c.run("data", "list", "-q").out)
 	for role, place := range map[string]string{"viewer": "", "operator": ` \(school/pupil-0.csv, row 2\)`} {
 		token := write(t, "token", c.run("token", "create", role, "--role", role).out)

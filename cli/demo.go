@@ -99,7 +99,7 @@ func (p *program) demo(c *cli.Context) error {
 	}
 	ctx, stop := p.untilAbandoned(c.Context)
 	defer stop()
-	dir, remove, err := demoFolder(c.String("data-dir"))
+	dir, remove, err := demoDir(c.String("data-dir"))
 	if err != nil {
 		return err
 	}
@@ -146,9 +146,9 @@ func runPromptly(ctx context.Context, f func(context.Context) error) error {
 	}
 }
 
-// demoFolder returns dir or, if dir is empty, a new temporary directory. The returned function deletes the directory
+// demoDir returns dir or, if dir is empty, a new temporary directory. The returned function deletes the directory
 // only if it is temporary.
-func demoFolder(dir string) (path string, remove func(), err error) {
+func demoDir(dir string) (path string, remove func(), err error) {
 	if dir != "" {
 		return dir, func() {}, nil
 	}

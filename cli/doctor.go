@@ -37,7 +37,7 @@ func (p *program) doctor(c *cli.Context) error {
 	if err := c.Err(); err != nil {
 		return err
 	}
-	list = append(list, checkFolder(c.String("data-dir")), checkLoopback(c.Context))
+	list = append(list, checkDir(c.String("data-dir")), checkLoopback(c.Context))
 	cluster, err := p.checkCluster(c)
 	if err := cmp.Or(c.Err(), err); err != nil {
 		return err
@@ -79,9 +79,9 @@ func checkMemory() finding {
 	return f
 }
 
-// checkFolder checks the data directory by writing and syncing a small file, as a node would, and reports the free
+// checkDir checks the data directory by writing and syncing a small file, as a node would, and reports the free
 // space.
-func checkFolder(dir string) finding {
+func checkDir(dir string) finding {
 	bad := func(err error) finding { return finding{"data folder", "bad", err.Error()} }
 	existing := dir
 	for {

@@ -16,8 +16,8 @@ import (
 	"cohort/dkt/simulate"
 )
 
-// folderSize returns the total size of the files below a directory, in MB.
-func folderSize(b *testing.B, dir string) float64 {
+// dirSize returns the total size of the files below a directory, in MB.
+func dirSize(b *testing.B, dir string) float64 {
 	b.Helper()
 	total := int64(0)
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
@@ -44,12 +44,12 @@ func ignoreGone(err error) error {
 	return err
 }
 
-// BenchmarkDataFolder measures how a coordinator's data directory grows with small jobs:
+// BenchmarkDataDir measures how a coordinator's data directory grows with small jobs:
 //
-//	go test ./cli -run '^$' -bench DataFolder -benchtime 200x -timeout 1h
+//	go test ./cli -run '^$' -bench DataDir -benchtime 200x -timeout 1h
 //
 // Each job is the same training run with a different seed. Garbage collection runs after each tenth of the jobs.
-func BenchmarkDataFolder(b *testing.B) {
+func BenchmarkDataDir(b *testing.B) {
 	for name, rules := range map[string]wire.Retention{
 		"all": {Grace: time.Hour}, "newest=20": {Newest: 20, Grace: time.Nanosecond},
 	} {
@@ -65,13 +65,13 @@ func BenchmarkDataFolder(b *testing.B) {
 					continue
 				}
 				cohort(b, "", nil, "operator", "gc", "--addr", c.URL()).expect(b, 0, "")
-				parts := []string{fmt.Sprintf("| %d | %.1f", k+1, folderSize(b, dir))}
+				parts := []string{fmt.Sprintf("| %d | %.1f", k+1, dirSize(b, dir))}
 				for _, part := range []string{"blobs", "stream", "raft"} {
-					parts = append(parts, fmt.Sprintf("%.1f", folderSize(b, filepath.Join(dir, part))))
+					parts = append(parts, fmt.Sprintf("%.1f", dirSize(b, filepath.Join(dir, part))))
 				}
 				b.Log(strings.Join(parts, " | "), "|")
 			}
-			b.ReportMetric(folderSize(b, dir), "MB")
+			b.ReportMetric(dirSize(b, dir), "MB")
 		})
 	}
 }

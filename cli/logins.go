@@ -66,7 +66,7 @@ func (p *program) keepLogin(next savedLogin) error {
 	if err != nil {
 		return fmt.Errorf("write logins: %w", err)
 	}
-	if err := durable.MakeFolder(filepath.Dir(path)); err != nil {
+	if err := durable.MakeDir(filepath.Dir(path)); err != nil {
 		return fmt.Errorf("write logins: %w", err)
 	}
 	return durable.WriteFile(p.disk, path, text)

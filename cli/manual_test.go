@@ -67,7 +67,7 @@ func TestTheManualsExamplesRun(t *testing.T) {
 	anyURL := regexp.MustCompile(`\w+://[^\s/']+`)
 	isForeign := func(address string) bool { return address != url && address != emptyMLflow.URL }
 
-	folder := t.TempDir()
+	dir := t.TempDir()
 	first := func(list string) string {
 		return strings.Fields(cohort(t, "", nil, list, "list", "-q", "--addr", url).out + " none")[0]
 	}
@@ -90,14 +90,14 @@ func TestTheManualsExamplesRun(t *testing.T) {
 			}
 			line = strings.Replace(line, "resolve algebra q17", "resolve dkt "+item, 1)
 			line, output, _ := strings.Cut(line, " > ")
-			words := strings.Fields(strings.NewReplacer("riiid train.csv", "riiid "+presetSamples+"/riiid/train.csv", "log.csv", events, "score algebra", "score dkt", "items algebra", "items dkt", "scores.parquet", folder+"/scores.parquet", "answers.csv", folder+"/answers.csv", "/mnt/backup/cohort/", folder+"/backup/", "train.yaml", folder+"/train.yaml", "JOB", first("job"), "revoke ID", "revoke "+first("token")).Replace(line))[1:]
+			words := strings.Fields(strings.NewReplacer("riiid train.csv", "riiid "+presetSamples+"/riiid/train.csv", "log.csv", events, "score algebra", "score dkt", "items algebra", "items dkt", "scores.parquet", dir+"/scores.parquet", "answers.csv", dir+"/answers.csv", "/mnt/backup/cohort/", dir+"/backup/", "train.yaml", dir+"/train.yaml", "JOB", first("job"), "revoke ID", "revoke "+first("token")).Replace(line))[1:]
 			o := cohort(t, "", []string{"COHORT_ADDR=" + url}, words...)
 			if o.code != 0 {
 				t.Errorf("%s: %s: exit code %d\n%s%s", p.Name, line, o.code, o.out, o.err)
 			}
 			if output != "" { // the command prints a job file template; fill in the log's path, as a reader would
 				text := regexp.MustCompile(`events: \S+`).ReplaceAllString(o.out, "events: "+events)
-				if err := os.WriteFile(filepath.Join(folder, output), []byte(text), 0o644); err != nil {
+				if err := os.WriteFile(filepath.Join(dir, output), []byte(text), 0o644); err != nil {
 					t.Fatal(err)
 				}
 			}

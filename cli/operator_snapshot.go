@@ -77,7 +77,7 @@ func (p *program) saveSnapshot(c *cli.Context) error {
 	if err != nil {
 		return errors.Join(s.Incomplete(), fmt.Errorf("the snapshot was saved, but the list of erased students could not be saved to the same location: %w", err))
 	}
-	p.warnOfDamage(s.Manifest)
+	p.warnOfCorruption(s.Manifest)
 	switch {
 	case p.format == "json":
 		if err := p.printJSON(snapshotOf(s.Manifest)); err != nil {
@@ -129,8 +129,8 @@ func (p *program) progress(verb string) backup.Report {
 	}
 }
 
-func (p *program) warnOfDamage(m *backup.Manifest) {
-	for _, hash := range m.Damaged {
+func (p *program) warnOfCorruption(m *backup.Manifest) {
+	for _, hash := range m.Corrupt {
 		if slices.ContainsFunc(m.Missing, func(b wire.LostBlob) bool { return b.Hash == hash }) {
 			continue
 		}
@@ -143,7 +143,7 @@ type snapshot struct {
 	Name string `json:"name"`
 	wire.SnapshotPoint
 	Bytes   int64           `json:"bytes"`
-	Damaged []string        `json:"damaged,omitempty"`
+	Corrupt []string        `json:"damaged,omitempty"`
 	Missing []wire.LostBlob `json:"missing,omitempty"` // needed blobs that the snapshot lacks
 	Whole   *bool           `json:"whole,omitempty"`   // nil if the snapshot was not verified
 
@@ -168,7 +168,7 @@ func tokensOf(ctx context.Context, from backup.Reader, m *backup.Manifest) (held
 }
 
 func snapshotOf(m *backup.Manifest) snapshot {
-	return snapshot{Name: m.Name, SnapshotPoint: m.SnapshotPoint, Bytes: m.Bytes, Damaged: m.Damaged, Missing: m.Missing}
+	return snapshot{Name: m.Name, SnapshotPoint: m.SnapshotPoint, Bytes: m.Bytes, Corrupt: m.Corrupt, Missing: m.Missing}
 }
 
 func (p *program) snapshotListCommand() *cli.Command {
@@ -187,11 +187,11 @@ func (p *program) snapshotListCommand() *cli.Command {
 			return err
 		}
 		var all []snapshot
-		var damaged []error // keep going, because the intact snapshots may be urgently needed
+		var corrupt []error // keep going, because the intact snapshots may be urgently needed
 		for _, name := range names {
 			m, err := backup.Read(c.Context, from, name)
 			if err != nil {
-				damaged = append(damaged, err)
+				corrupt = append(corrupt, err)
 				continue
 			}
 			all = append(all, snapshotOf(m))
@@ -199,7 +199,7 @@ func (p *program) snapshotListCommand() *cli.Command {
 		err = printList(p, all, func(s snapshot) string { return s.Name }, "NAME | TAKEN | JOBS | VERSIONS | ATTEMPTS | SIZE | MISSING", func(s snapshot) []string {
 			return []string{s.Name, toTheMinute(s.Taken), groupDigits(s.Contents.Jobs), groupDigits(s.Contents.Versions), groupDigits(int64(s.Contents.Attempts)), formatBytes(s.Bytes), groupDigits(len(s.Missing))}
 		})
-		return errors.Join(append(damaged, err)...)
+		return errors.Join(append(corrupt, err)...)
 	})
 	c.Description = placeHelp
 	return c
@@ -216,17 +216,17 @@ func (p *program) snapshotInspectCommand() *cli.Command {
 			return err
 		}
 		defer from.Close() //nolint:errcheck // read only
-		damage := backup.Check(c.Context, from, m, p.progress("read"))
+		corruption := backup.Check(c.Context, from, m, p.progress("read"))
 		var tokens []heldToken
-		if damage == nil || errors.Is(damage, backup.ErrIncomplete) {
+		if corruption == nil || errors.Is(corruption, backup.ErrIncomplete) {
 			if tokens, err = tokensOf(c.Context, from, m); err != nil {
-				damage = err
+				corruption = err
 			}
 		}
-		if err := p.showSnapshot(m, tokens, damage); err != nil {
+		if err := p.showSnapshot(m, tokens, corruption); err != nil {
 			return err
 		}
-		return damage
+		return corruption
 	})
 	c.Description = placeHelp + `
 
@@ -255,8 +255,8 @@ func openSnapshot(c *cli.Context) (backup.Place, *backup.Manifest, error) {
 }
 
 // showSnapshot prints a snapshot with the result of backup.Check.
-func (p *program) showSnapshot(m *backup.Manifest, tokens []heldToken, damage error) error {
-	whole := damage == nil
+func (p *program) showSnapshot(m *backup.Manifest, tokens []heldToken, corruption error) error {
+	whole := corruption == nil
 	if p.format == "json" {
 		s := snapshotOf(m)
 		s.Whole = &whole
@@ -269,12 +269,12 @@ func (p *program) showSnapshot(m *backup.Manifest, tokens []heldToken, damage er
 	}
 	state := "whole"
 	switch {
-	case errors.Is(damage, backup.ErrIncomplete):
+	case errors.Is(corruption, backup.ErrIncomplete):
 		state = "incomplete: lacks " + plural(len(m.Missing), "needed blob")
 	case !whole:
 		state = "damaged"
-	case len(m.Damaged) > 0:
-		state = "whole, without " + plural(len(m.Damaged), "corrupt blob") + " that nothing needs"
+	case len(m.Corrupt) > 0:
+		state = "whole, without " + plural(len(m.Corrupt), "corrupt blob") + " that nothing needs"
 	}
 	n := m.Contents
 	err := p.printTable("KEY | VALUE", [][]string{
@@ -326,12 +326,12 @@ func (p *program) restoreSnapshot(c *cli.Context) error {
 		if err := to.CheckRestore(c.Context); err != nil {
 			return err
 		}
-		damage := backup.Check(c.Context, from, m, p.progress("read"))
-		if damage != nil && (!c.Bool("allow-incomplete") || !errors.Is(damage, backup.ErrIncomplete)) {
-			return adviseOnIncomplete(damage)
+		corruption := backup.Check(c.Context, from, m, p.progress("read"))
+		if corruption != nil && (!c.Bool("allow-incomplete") || !errors.Is(corruption, backup.ErrIncomplete)) {
+			return adviseOnIncomplete(corruption)
 		}
 		p.talk("nothing was changed: the cluster is empty, and the snapshot can be restored")
-		return p.showSnapshot(m, nil, damage)
+		return p.showSnapshot(m, nil, corruption)
 	}
 	forgotten, err := readForgottenFile(c.String("forgotten"))
 	if err != nil {
@@ -348,7 +348,7 @@ func (p *program) restoreSnapshot(c *cli.Context) error {
 	if err := m.Incomplete(); err != nil {
 		p.talk("%v. Repair from an earlier backup with \"cohort operator verify --from WHERE\"", err)
 	}
-	p.warnOfDamage(m)
+	p.warnOfCorruption(m)
 	if tokens, err := tokensOf(c.Context, from, m); err == nil && len(tokens) > 0 {
 		p.talk("%s not restored: create replacements with \"cohort token create\"; \"cohort operator snapshot inspect -o json\" lists the old tokens",
 			plural(len(tokens), "token"))

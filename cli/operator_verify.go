@@ -76,7 +76,7 @@ func openBackup(c *cli.Context) (backup.Place, error) {
 		return nil, fmt.Errorf("--from: %w", err)
 	}
 	// The blobs are usable even if the newest manifest is corrupt.
-	if _, err := backup.Read(c.Context, from, ""); err != nil && !errors.Is(err, backup.ErrDamaged) {
+	if _, err := backup.Read(c.Context, from, ""); err != nil && !errors.Is(err, backup.ErrCorrupt) {
 		_ = from.Close() // read only
 		return nil, fmt.Errorf("--from %s: %w", backup.PlaceName(c.String("from")), err)
 	}
@@ -136,7 +136,7 @@ func (p *program) restoreLost(ctx context.Context, api *client.Client, from back
 			switch err := backup.RestoreBlob(ctx, from, b.Hash, backup.API{Client: api}); {
 			case err == nil:
 				v.Restored = append(v.Restored, b)
-			case errors.Is(err, backup.ErrDamaged):
+			case errors.Is(err, backup.ErrCorrupt):
 				p.talk("cannot restore %s: %v", b.What, err)
 			case !errors.Is(err, fs.ErrNotExist):
 				return fmt.Errorf("restore %s: %w", b.What, err)

@@ -132,16 +132,16 @@ func diskSecrets(t *testing.T, paths ...string) (all []string) {
 func privateKeys(t *testing.T, dir string, disk atrest.Setting, ids ...string) (all []string) {
 	t.Helper()
 	for _, id := range ids {
-		folder := filepath.Join(dir, id)
-		ring, err := disk.OpenExisting(folder, "test", slog.New(slog.DiscardHandler))
+		directory := filepath.Join(dir, id)
+		ring, err := disk.OpenExisting(directory, "test", slog.New(slog.DiscardHandler))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if text, err := ring.Keys().ReadFile(filepath.Join(folder, "signing.key")); err == nil {
+		if text, err := ring.Keys().ReadFile(filepath.Join(directory, "signing.key")); err == nil {
 			block, _ := pem.Decode(text)
 			all = append(all, privateKey(t, block.Bytes)...)
 		}
-		if text, err := ring.Keys().ReadFile(filepath.Join(folder, "tls.json")); err == nil {
+		if text, err := ring.Keys().ReadFile(filepath.Join(directory, "tls.json")); err == nil {
 			var node struct{ Key []byte }
 			if err := json.Unmarshal(text, &node); err != nil {
 				t.Fatal(err)
@@ -151,7 +151,7 @@ func privateKeys(t *testing.T, dir string, disk atrest.Setting, ids ...string) (
 		if id != "c1" || disk.Key == "" {
 			continue
 		}
-		log, err := consensus.OpenSurvivor(filepath.Join(folder, "raft"), true, ring, slog.New(slog.DiscardHandler))
+		log, err := consensus.OpenSurvivor(filepath.Join(directory, "raft"), true, ring, slog.New(slog.DiscardHandler))
 		if err != nil {
 			t.Fatal(err)
 		}

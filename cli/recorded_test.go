@@ -117,12 +117,12 @@ func (r *recorded) worker(id string, protected node.TLS) {
 }
 
 // file creates a uniquely named file in a subdirectory of the records.
-func (r *recorded) file(folder, name string) *os.File {
-	folder = filepath.Join(r.records, folder)
-	err := os.MkdirAll(folder, 0o700)
+func (r *recorded) file(dir, name string) *os.File {
+	dir = filepath.Join(r.records, dir)
+	err := os.MkdirAll(dir, 0o700)
 	if err == nil {
 		var f *os.File
-		if f, err = os.Create(filepath.Join(folder, fmt.Sprintf("%s %d", name, r.files.Add(1)))); err == nil {
+		if f, err = os.Create(filepath.Join(dir, fmt.Sprintf("%s %d", name, r.files.Add(1)))); err == nil {
 			return f
 		}
 	}

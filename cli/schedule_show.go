@@ -34,7 +34,7 @@ func (p *program) printSchedule(s wire.ScheduleView) error {
 		p.printf(", finish by %s", s.When.FinishBy)
 	}
 	p.printf("\n")
-	if err := p.printFirings(s); err != nil || len(s.Backfills) == 0 {
+	if err := p.printScheduledRuns(s); err != nil || len(s.Backfills) == 0 {
 		return err
 	}
 	rows := make([][]string, len(s.Backfills))
@@ -48,8 +48,8 @@ func (p *program) printSchedule(s wire.ScheduleView) error {
 	return p.printTable("BACKFILL | STATUS | RANGE | DONE | FAILED | RUNNING | LEFT | REASON", rows)
 }
 
-// printFirings lists the scheduled runs, newest first.
-func (p *program) printFirings(s wire.ScheduleView) error {
+// printScheduledRuns lists the scheduled runs, newest first.
+func (p *program) printScheduledRuns(s wire.ScheduleView) error {
 	if len(s.History) == 0 {
 		return nil
 	}

@@ -124,8 +124,8 @@ func TestAStudyRunsOnceAndIsExtended(t *testing.T) {
 		}
 	}
 	cohort(t, "", nil, "tune", "extend", longer.ID, "--trials", "7", "--addr", url).expect(t, 2, "is too low")
-	afresh, _ := run("job", "retry", longer.ID, "--from", "tune")
-	if got := studyAt(t, url, afresh.ID); searched(t, got) != searched(t, more) || got.Table[6].Reused == "" {
+	fromScratch, _ := run("job", "retry", longer.ID, "--from", "tune")
+	if got := studyAt(t, url, fromScratch.ID); searched(t, got) != searched(t, more) || got.Table[6].Reused == "" {
 		t.Errorf("run again from tune: %s", searched(t, got))
 	}
 	tuneTables(t, url, longer.ID, more)

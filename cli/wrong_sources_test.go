@@ -98,10 +98,10 @@ func (w *wrongs) clock(change func(k int, at time.Time) time.Time) func(int, []s
 }
 
 // lake writes one file to a directory, and returns a source section that reads the directory.
-func (w *wrongs) lake(t *testing.T, folder, name string, content []byte) string {
+func (w *wrongs) lake(t *testing.T, dir, name string, content []byte) string {
 	t.Helper()
-	w.file(t, folder+"/"+name, string(content))
-	return fmt.Sprintf("source: {kind: lake, lake: {url: %q}}\n", filepath.Join(w.dir, folder))
+	w.file(t, dir+"/"+name, string(content))
+	return fmt.Sprintf("source: {kind: lake, lake: {url: %q}}\n", filepath.Join(w.dir, dir))
 }
 
 // parquetOf returns the first n rows of the log as a Parquet file.

@@ -59,7 +59,7 @@ func tryStartSingle(t *testing.T, dir string, lease time.Duration, change ...fun
 	if err != nil {
 		t.Fatal(err)
 	}
-	blobs, err := lake.OpenFolder(filepath.Join(dir, "blobs"))
+	blobs, err := lake.OpenDirStore(filepath.Join(dir, "blobs"))
 	if err != nil {
 		t.Fatal(err)
 	}

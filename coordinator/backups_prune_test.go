@@ -17,7 +17,7 @@ import (
 // Expired backups are removed soon after a reload sets a retention period.
 func TestTheLeaderRemovesOldBackups(t *testing.T) {
 	t.Parallel()
-	blobs, err := lake.OpenFolder(t.TempDir())
+	blobs, err := lake.OpenDirStore(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -76,12 +76,12 @@ func TestBackupsGoWhereAURLWithParametersSays(t *testing.T) {
 	} {
 		t.Setenv(name, value)
 	}
-	folder := filepath.Join(t.TempDir(), "auto")
+	dir := filepath.Join(t.TempDir(), "auto")
 	for to, same := range map[string]string{
 		"s3://lake/backups?endpoint=" + url.QueryEscape(server.URL) + "&region=eu-central-1&request_checksum_calculation=when_required&use_path_style=true": "",
-		"file://" + folder + "?metadata=skip": folder,
+		"file://" + dir + "?metadata=skip": dir,
 	} {
-		blobs, err := lake.OpenFolder(t.TempDir())
+		blobs, err := lake.OpenDirStore(t.TempDir())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -19,7 +19,7 @@ const portTimeout = time.Second
 func (n *Node) checkUp() wire.Checkup {
 	c := wire.Checkup{
 		Node: n.cfg.ID, Time: n.cfg.Now().UnixMilli(), Stream: n.cfg.Stream == nil || n.cfg.Stream.Ready(),
-		Founds: n.cfg.Founds != nil && n.cfg.Founds() && !n.members.RejoinsByStaticToken(), Unreachable: []string{}, Panics: n.panics.list(),
+		Founds: n.cfg.Bootstraps != nil && n.cfg.Bootstraps() && !n.members.RejoinsByStaticToken(), Unreachable: []string{}, Panics: n.panics.list(),
 		LastShed: n.admission.LastShed(),
 	}
 	hash := n.consensus.StateHash()

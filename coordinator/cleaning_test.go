@@ -74,7 +74,7 @@ func TestNoDiskHasAnErasedStudent(t *testing.T) {
 	t.Parallel()
 	dirs, streams := map[string]string{}, map[string]*stream.Server{}
 	nodes := startThree(t, func(c *coordinator.Config) {
-		own, err := lake.OpenFolder(filepath.Join(c.DataDir, "blobs"))
+		own, err := lake.OpenDirStore(filepath.Join(c.DataDir, "blobs"))
 		if err != nil {
 			t.Fatal(err)
 		}

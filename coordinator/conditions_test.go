@@ -273,7 +273,7 @@ func newTroubled(t *testing.T, seed uint64, when string, to notify.Receiver) *tr
 			if when != jobfile.WhenBackupLate && when != jobfile.WhenBlobLost {
 				return
 			}
-			own, err := lake.OpenFolder(filepath.Join(c.DataDir, "blobs"))
+			own, err := lake.OpenDirStore(filepath.Join(c.DataDir, "blobs"))
 			s.must(err)
 			c.Blobs, c.Own, c.Backups = nil, own, backup.Schedule{To: s.place() + "/", Every: 10 * time.Minute}
 		},

@@ -77,8 +77,8 @@ type Config struct {
 	Join   []string       // API addresses of other coordinators, through which this node joins their cluster
 	// JoinToken returns a join token for the cluster at the Join addresses. The node needs the token if it has
 	// bootstrapped its own cluster, which has a different certificate authority (CA). It may be nil.
-	JoinToken func() (string, error)
-	Founds    func() bool // reports whether this node would bootstrap a cluster if started with an empty DataDir; may be nil
+	JoinToken  func() (string, error)
+	Bootstraps func() bool // reports whether this node would bootstrap a cluster if started with an empty DataDir; may be nil
 
 	Live   routes.LiveStats // statistics of deployed versions; defaults to the gateway's statistics
 	Own    blobs.Own        // this node's replica of the coordinators' blob store

@@ -28,7 +28,7 @@ func newGrowingCluster(t *testing.T, change ...func(*coordinator.Config)) *simCl
 		if c.ID == "c1" {
 			c.Peers, c.Join = []consensus.Peer{{ID: "c1", Addr: "c1"}}, nil
 		}
-		own, err := lake.OpenFolder(filepath.Join(c.DataDir, "blobs"))
+		own, err := lake.OpenDirStore(filepath.Join(c.DataDir, "blobs"))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -27,7 +27,7 @@ const stayWeeks = 4
 const reportedError = 0.005
 
 // returningJob returns a weekly job that promotes every version, so that each reported AUC has a live AUC to compare with.
-func returningJob(folder, split string) string {
+func returningJob(dir, split string) string {
 	return fmt.Sprintf(`name: weekly
 kind: pipeline
 schedule: {cron: '30 2 * * 1', zone: Europe/Berlin, finish_by: 6h}
@@ -39,7 +39,7 @@ model: {embed: 16, hidden: 16}
 train: {batch: 32, epochs: 12, lr: 0.01, patience: 3}
 register: {model: tutor, promote: true}
 gates: {auc: 0, accuracy: 0, improvement: 0}
-`, folder, split)
+`, dir, split)
 }
 
 // returningWeek returns the answers of week n, grouped by student. Their timestamps are moved back by a week, because
@@ -71,7 +71,7 @@ func (q *quarterSimulation) writeReturningWeek(n int) {
 			fmt.Fprintf(log, "%s,%s,%s,%s,%t,%d\n", a.ID, id, a.Item, a.Skill, a.Correct, a.Time/1000)
 		}
 	}
-	if err := os.WriteFile(filepath.Join(q.folder, fmt.Sprintf("week-%02d.csv", n)), log.Bytes(), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(q.dir, fmt.Sprintf("week-%02d.csv", n)), log.Bytes(), 0o600); err != nil {
 		q.t.Fatal(err)
 	}
 }
@@ -105,7 +105,7 @@ func meanGap(t *testing.T, split string) (gap float64) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		withKey := func(c *coordinator.Config) { c.MaskKey = []byte(mask.DefaultKey) } // the key lets the gateway find a student's history in the training data
-		job := func(folder string) string { return returningJob(folder, split) }
+		job := func(dir string) string { return returningJob(dir, split) }
 		q := startQuarter(t, firstQuarter(t), withKey, job, (*quarterSimulation).writeReturningWeek)
 		defer q.close()
 		for k := range quarterWeeks {

@@ -50,7 +50,7 @@ func students(seed uint32) (simulate.Config, simulate.Drift) {
 }
 
 // retrainingJob returns the job file of the weekly training run, which reads events from a directory.
-func retrainingJob(folder string) string {
+func retrainingJob(dir string) string {
 	return fmt.Sprintf(`name: weekly
 kind: pipeline
 schedule: {cron: '30 2 * * 1', zone: Europe/Berlin, finish_by: 6h}
@@ -61,7 +61,7 @@ data:
 model: {embed: 16, hidden: 16}
 train: {batch: 32, epochs: 12, lr: 0.01, patience: 3}
 register: {model: tutor, promote: true}
-`, folder)
+`, dir)
 }
 
 // scores holds the AUCs of three models on one week's answers: the first production model, the current production model
@@ -74,7 +74,7 @@ type quarterSimulation struct {
 	*yearSimulation
 	config simulate.Config
 	drift  simulate.Drift
-	folder string
+	dir    string
 	monday time.Time // when week 0 begins
 	first  int       // the first version that reached production
 	last   int       // the version that was in production the previous week
@@ -91,16 +91,16 @@ func newQuarter(t *testing.T, seed uint32) *quarterSimulation {
 // startQuarter starts a cluster, calls write for each of the first historyWeeks weeks, and schedules the job that reads
 // those files. configure may be nil.
 func startQuarter(
-	t *testing.T, seed uint32, configure func(*coordinator.Config), job func(folder string) string, write func(q *quarterSimulation, n int),
+	t *testing.T, seed uint32, configure func(*coordinator.Config), job func(dir string) string, write func(q *quarterSimulation, n int),
 ) *quarterSimulation {
 	t.Helper()
 	w := startSimCluster(&simCluster{
 		t: t, ids: []string{"c1"}, cut: consensus.Snapshots{Every: 5 * time.Second, After: 200, Keep: 50}, configure: configure,
 	}, uint64(seed))
 	q := &quarterSimulation{yearSimulation: &yearSimulation{simCluster: w}, monday: time.Date(2000, 1, 3, 0, 0, 0, 0, time.UTC)}
-	q.folder = filepath.Join(w.dir, "events")
+	q.dir = filepath.Join(w.dir, "events")
 	q.config, q.drift = students(seed)
-	if err := os.Mkdir(q.folder, 0o755); err != nil {
+	if err := os.Mkdir(q.dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
 	q.api = w.client("laptop")
@@ -110,7 +110,7 @@ func startQuarter(
 	q.stopAll()
 	q.sleepUntil(q.weekStart(historyWeeks))
 	q.startAll(false)
-	if _, err := q.api.PutSchedule(t.Context(), wire.ScheduleRequest{Spec: job(q.folder)}); err != nil {
+	if _, err := q.api.PutSchedule(t.Context(), wire.ScheduleRequest{Spec: job(q.dir)}); err != nil {
 		t.Fatal(err)
 	}
 	q.stopAll()
@@ -127,7 +127,7 @@ func (q *quarterSimulation) writeWeek(n int) {
 	if _, err := simulate.WriteWeek(&log, q.config, q.drift, n, q.weekStart(n).UnixMilli()); err != nil {
 		q.t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(q.folder, fmt.Sprintf("week-%02d.csv", n)), log.Bytes(), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(q.dir, fmt.Sprintf("week-%02d.csv", n)), log.Bytes(), 0o600); err != nil {
 		q.t.Fatal(err)
 	}
 }

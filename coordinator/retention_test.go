@@ -18,7 +18,7 @@ import (
 func keeper(t *testing.T, dir string, change ...func(*coordinator.Config)) (*coordinator.Node, *client.Client) {
 	t.Helper()
 	n := startSingle(t, dir, longLease, append(change, func(c *coordinator.Config) {
-		c.Own, c.Blobs = c.Blobs.(*lake.Folder), nil
+		c.Own, c.Blobs = c.Blobs.(*lake.DirStore), nil
 		if c.Retention == (wire.Retention{}) {
 			c.Retention = wire.Retention{Grace: time.Hour}
 		}

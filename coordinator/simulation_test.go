@@ -80,7 +80,7 @@ func newSimClusterWith(t *testing.T, seed uint64, rules []jobfile.AlertRule, rec
 func startSimCluster(w *simCluster, seed uint64) *simCluster {
 	t := w.t
 	t.Helper()
-	w.net, w.dir, w.blobs, w.log = simnet.New(seed), folder(t), lake.NewMemory(), slog.New(slog.DiscardHandler)
+	w.net, w.dir, w.blobs, w.log = simnet.New(seed), dir(t), lake.NewMemory(), slog.New(slog.DiscardHandler)
 	w.coordinators, w.workers = map[string]*coordinator.Node{}, map[string]*worker.Node{}
 	if os.Getenv("COHORT_LOG") != "" {
 		w.log = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelInfo}))
@@ -188,9 +188,9 @@ func (w *simCluster) close() {
 	sleep(time.Minute) // let gossip's pending probes finish, because the simulated clock stops when the test returns
 }
 
-// folder returns a temporary directory. It prefers an in-memory file system, because thousands of syncs to a disk are
+// dir returns a temporary directory. It prefers an in-memory file system, because thousands of syncs to a disk are
 // slow.
-func folder(t *testing.T) string {
+func dir(t *testing.T) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("/dev/shm", "cohort-sim-") //nolint:usetesting // t.TempDir is on a disk
 	if err != nil {

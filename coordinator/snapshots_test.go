@@ -135,7 +135,7 @@ func TestACoordinatorGoesOnAloneWithItsFolder(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	own := func(c *coordinator.Config) {
-		blobs, err := lake.OpenFolder(filepath.Join(dir, "blobs"))
+		blobs, err := lake.OpenDirStore(filepath.Join(dir, "blobs"))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -13,9 +13,9 @@ import (
 // Measure computes the metrics of the weights p on a set of sequences. Each member predicts a share of the sequences,
 // and all members get the same result.
 func Measure(
-	ctx context.Context, b Predictor, p *kernels.Params, set *sequence.Set, seat Member, r Reducer,
+	ctx context.Context, b Predictor, p *kernels.Params, set *sequence.Set, member Member, r Reducer,
 ) (metric.Binary, error) {
-	measured, _, err := newEvaluator(set, seat, false).evaluate(ctx, b, p, reduceCall{r, 0, 0})
+	measured, _, err := newEvaluator(set, member, false).evaluate(ctx, b, p, reduceCall{r, 0, 0})
 	return measured, err
 }
 
@@ -54,18 +54,18 @@ type setShare struct {
 	steps   int     // number of steps in the whole set
 }
 
-func shareOfSet(set *sequence.Set, seat Member) setShare {
+func shareOfSet(set *sequence.Set, member Member) setShare {
 	all := setShare{set: set, indices: make([]int32, set.Len()), starts: make([]int, set.Len())}
 	for k := range set.Len() {
 		all.indices[k] = int32(k)
 		all.starts[k] = all.steps
 		all.steps += set.Steps(k)
 	}
-	if seat.Size == 1 {
+	if member.Size == 1 {
 		return all
 	}
 	own := setShare{set: set, steps: all.steps}
-	for _, k := range new(kernels.Partitioner).Deal(outlinesOf(set), seat.Size)[seat.Rank] {
+	for _, k := range new(kernels.Partitioner).Deal(outlinesOf(set), member.Size)[member.Rank] {
 		own.indices = append(own.indices, int32(k))
 		own.starts = append(own.starts, all.starts[k])
 	}
@@ -111,21 +111,21 @@ func (s setShare) predict(b Predictor, p *kernels.Params) ([]float32, error) {
 // evaluator measures weights on one set together with the other members. It can be used repeatedly.
 type evaluator struct {
 	set           *sequence.Set
-	seat          Member
+	member        Member
 	own           setShare
 	right         []uint8
 	sharesMetrics bool    // see Config.SharedMetrics
 	bits          []int64 // see gatherLogits
 }
 
-func newEvaluator(set *sequence.Set, seat Member, sharesMetrics bool) *evaluator {
-	return &evaluator{set: set, seat: seat, own: shareOfSet(set, seat), right: set.Right(), sharesMetrics: sharesMetrics}
+func newEvaluator(set *sequence.Set, member Member, sharesMetrics bool) *evaluator {
+	return &evaluator{set: set, member: member, own: shareOfSet(set, member), right: set.Right(), sharesMetrics: sharesMetrics}
 }
 
 // evaluate returns the metrics of the weights p, and the logits of the predicted answers.
 func (e *evaluator) evaluate(ctx context.Context, b Predictor, p *kernels.Params, c reduceCall) (metric.Binary, []float32, error) {
 	z, err := e.own.predict(b, p)
-	if err == nil && e.seat.Size > 1 {
+	if err == nil && e.member.Size > 1 {
 		err = e.gatherLogits(ctx, z, c)
 	}
 	if err != nil {
@@ -136,7 +136,7 @@ func (e *evaluator) evaluate(ctx context.Context, b Predictor, p *kernels.Params
 		measured, err := metric.Compute(z, e.right)
 		return measured, z, err
 	}
-	measured, err := metric.ComputeShared(z, e.right, e.seat.Rank, e.seat.Size, func(v []int64) error { return c.sum(ctx, v) })
+	measured, err := metric.ComputeShared(z, e.right, e.member.Rank, e.member.Size, func(v []int64) error { return c.sum(ctx, v) })
 	return measured, z, err
 }
 

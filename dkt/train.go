@@ -69,7 +69,7 @@ var (
 // TrainNetwork trains from state st until the run is done. All members of the round call it with the same Config, Data
 // and State. After an error, st is at the last completed step, and another call can continue from there.
 func TrainNetwork(
-	ctx context.Context, c Config, d Data, n Network, seat Member, r Reducer, st *State, o Observer,
+	ctx context.Context, c Config, d Data, n Network, member Member, r Reducer, st *State, o Observer,
 ) error {
 	if err := c.Validate(); err != nil {
 		return err
@@ -81,7 +81,7 @@ func TrainNetwork(
 		return ErrNoValid
 	}
 	ctx, cancel := context.WithCancel(ctx)
-	t := &trainer{c: c, d: d, n: n, seat: seat, r: r, st: st, o: o, queue: newReduceQueue(ctx, r)}
+	t := &trainer{c: c, d: d, n: n, member: member, r: r, st: st, o: o, queue: newReduceQueue(ctx, r)}
 	defer t.ahead.running.Wait()
 	defer t.queue.close()
 	defer cancel()
@@ -95,13 +95,13 @@ func TrainNetwork(
 
 // trainer is the state of one call to TrainNetwork.
 type trainer struct {
-	c    Config
-	d    Data
-	n    Network
-	seat Member
-	r    Reducer
-	st   *State
-	o    Observer
+	c      Config
+	d      Data
+	n      Network
+	member Member
+	r      Reducer
+	st     *State
+	o      Observer
 
 	queue         *reduceQueue
 	dealer        kernels.Partitioner
@@ -130,8 +130,8 @@ func (t *trainer) drawNext(order []int32) {
 	b := &t.next
 	b.all = t.ahead.take(t.d.Train, order, t.c.Batch*t.c.Accumulate)
 	b.own = b.own[:0]
-	if t.seat.Deal == nil && len(b.all) > 0 {
-		b.setShare(t.dealer.Deal(b.all, t.seat.Size)[t.seat.Rank])
+	if t.member.Deal == nil && len(b.all) > 0 {
+		b.setShare(t.dealer.Deal(b.all, t.member.Size)[t.member.Rank])
 	}
 }
 
@@ -174,7 +174,7 @@ func (t *trainer) runStep(ctx context.Context, steps int) error {
 	if err := n.Gradients(mine, drop, t); err != nil {
 		return err
 	}
-	if t.seat.Turn != nil && t.seat.Turn() {
+	if t.member.Turn != nil && t.member.Turn() {
 		n.Counters()[kernels.CountTurn] = 1
 	}
 	if err := n.Reduce(t); err != nil {
@@ -206,7 +206,7 @@ func (t *trainer) runStep(ctx context.Context, steps int) error {
 }
 
 // Seat implements kernels.Reduction.
-func (t *trainer) Seat() (rank, size int) { return t.seat.Rank, t.seat.Size }
+func (t *trainer) Seat() (rank, size int) { return t.member.Rank, t.member.Size }
 
 // Start implements kernels.Reduction.
 func (t *trainer) Start(v []int64) { t.queue.add(t.st.Epoch, t.st.Step, v) }
@@ -222,12 +222,12 @@ func fixedMean(sum, n int64) float64 { return float64(sum) / kernels.FixedOne / 
 
 // ownSequences returns this member's share of the current batch.
 func (t *trainer) ownSequences(ctx context.Context) ([]kernels.Sequence, error) {
-	if t.seat.Deal != nil {
-		parts, err := t.seat.Deal(ctx, t.current.all)
+	if t.member.Deal != nil {
+		parts, err := t.member.Deal(ctx, t.current.all)
 		if err != nil {
 			return nil, err
 		}
-		t.current.setShare(parts[t.seat.Rank])
+		t.current.setShare(parts[t.member.Rank])
 	}
 	return t.current.own, nil
 }
@@ -272,7 +272,7 @@ func (t *trainer) finishEpoch(ctx context.Context, steps int) error {
 		return err
 	}
 	if t.validator == nil {
-		t.validator = newEvaluator(t.d.Valid, t.seat, t.c.SharedMetrics)
+		t.validator = newEvaluator(t.d.Valid, t.member, t.c.SharedMetrics)
 	}
 	valid, logits, err := t.validator.evaluate(ctx, t.n, st.Params, reduceCall{t.r, uint32(st.Epoch), uint32(steps)})
 	if err != nil {

@@ -160,11 +160,11 @@ func (s *snapshots) changeOnePercent() {
 // oldCluster simulates a cluster that has run for years, with finished jobs, model versions and attempts.
 type oldCluster struct {
 	state *state.Store
-	blobs *lake.Folder
+	blobs *lake.DirStore
 }
 
 func newOldCluster(ctx context.Context, dir string) (*oldCluster, error) {
-	blobs, err := lake.OpenFolder(dir)
+	blobs, err := lake.OpenDirStore(dir)
 	if err != nil {
 		return nil, err
 	}

@@ -256,7 +256,7 @@ func (s *trio) rejoined() {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		found, err := filepath.Glob(filepath.Join(s.Dir, "c1", rejoin.Folder, "*", "rejoin.json"))
+		found, err := filepath.Glob(filepath.Join(s.Dir, "c1", rejoin.Dir, "*", "rejoin.json"))
 		s.must(err)
 		if len(found) == 1 {
 			return

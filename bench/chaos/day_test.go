@@ -333,16 +333,16 @@ const ownDisk = "size=4g"
 func (d *day) mountDisks() {
 	d.t.Helper()
 	for _, id := range d.IDs() {
-		folder := filepath.Join(d.Dir, id)
-		if err := os.Mkdir(folder, 0o700); err != nil {
+		dir := filepath.Join(d.Dir, id)
+		if err := os.Mkdir(dir, 0o700); err != nil {
 			d.t.Fatal(err)
 		}
-		if err := syscall.Mount("tmpfs", folder, "tmpfs", 0, ownDisk); err != nil {
+		if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, ownDisk); err != nil {
 			d.t.Logf("no disk will be full, since small ones can't be mounted: %v", err)
 			return
 		}
 		d.t.Cleanup(func() {
-			if err := syscall.Unmount(folder, 0); err != nil {
+			if err := syscall.Unmount(dir, 0); err != nil {
 				d.t.Error(err)
 			}
 		})

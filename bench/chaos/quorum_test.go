@@ -109,15 +109,15 @@ func (q *quorum) configureAgain(id, text string) error {
 // mountSmallDisk mounts a tmpfs for c3's data directory. This requires root.
 func (q *quorum) mountSmallDisk() {
 	q.t.Helper()
-	folder := filepath.Join(q.Dir, "small")
-	q.must(os.Mkdir(folder, 0o700))
-	if err := syscall.Mount("tmpfs", folder, "tmpfs", 0, smallDisk); err != nil {
+	dir := filepath.Join(q.Dir, "small")
+	q.must(os.Mkdir(dir, 0o700))
+	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, smallDisk); err != nil {
 		q.t.Logf("no disk will be full, since a small one can't be mounted: %v", err)
 		return
 	}
-	q.small = folder
-	q.must(os.Mkdir(filepath.Join(folder, "c3"), 0o700))
-	q.must(os.Symlink(filepath.Join(folder, "c3"), filepath.Join(q.Dir, "c3")))
+	q.small = dir
+	q.must(os.Mkdir(filepath.Join(dir, "c3"), 0o700))
+	q.must(os.Symlink(filepath.Join(dir, "c3"), filepath.Join(q.Dir, "c3")))
 }
 
 func (q *quorum) must(err error) {
@@ -191,7 +191,7 @@ func (q *quorum) act(e Event, undo bool) {
 		q.fillDisk(undo)
 	case Lost:
 		if !undo {
-			q.loseFolder(id)
+			q.loseDir(id)
 		}
 	default:
 		q.t.Fatalf("event %s is unknown", e)
@@ -222,8 +222,8 @@ func (q *quorum) fillDisk(undo bool) {
 	q.must(f.Close())
 }
 
-// loseFolder kills a coordinator, empties its data directory and restarts it.
-func (q *quorum) loseFolder(id string) {
+// loseDir kills a coordinator, empties its data directory and restarts it.
+func (q *quorum) loseDir(id string) {
 	q.t.Helper()
 	q.awaitHealth()
 	q.must(q.Signal(id, syscall.SIGKILL))

@@ -68,7 +68,7 @@ func TestTheReleaseBeforeCanReturnUntilTheUpgradeIsFinished(t *testing.T) {
 
 	s.endAll()
 	s.Binary = before
-	s.refusesTheFolder()
+	s.refusesTheDir()
 	s.runBinary(current, "the new release, after the one before was refused")
 	s.holds(had)
 }
@@ -199,8 +199,8 @@ func (s *site) atLevel(level int, pending bool) {
 	}
 }
 
-// refusesTheFolder starts the coordinator, which must exit and log that its binary is too old.
-func (s *site) refusesTheFolder() {
+// refusesTheDir starts the coordinator, which must exit and log that its binary is too old.
+func (s *site) refusesTheDir() {
 	s.t.Helper()
 	old, err := os.ReadFile(s.LogFile("c1"))
 	if err == nil {

@@ -21,9 +21,9 @@ func TestTheUseOfAProcessIsReadFromItsFiles(t *testing.T) {
 	if got, err := parseUse(stat, memory); err != nil || got != want {
 		t.Errorf("%+v, %v; want %+v", got, err, want)
 	}
-	for _, damaged := range [][2]string{{"", memory}, {stat[:40], memory}, {strings.Replace(stat, "150", "x", 1), memory}, {stat, ""}} {
-		if _, err := parseUse(damaged[0], damaged[1]); err == nil {
-			t.Errorf("%q is accepted", damaged)
+	for _, corrupt := range [][2]string{{"", memory}, {stat[:40], memory}, {strings.Replace(stat, "150", "x", 1), memory}, {stat, ""}} {
+		if _, err := parseUse(corrupt[0], corrupt[1]); err == nil {
+			t.Errorf("%q is accepted", corrupt)
 		}
 	}
 }

@@ -106,9 +106,9 @@ type Use struct {
 // Use returns the total resource usage of the nodes.
 func (c *Cluster) Use() (sum Use, err error) {
 	for _, n := range c.nodes {
-		folder := fmt.Sprintf("/proc/%d/", n.Process.Pid)
-		stat, err := os.ReadFile(folder + "stat")
-		memory, err2 := os.ReadFile(folder + "smaps_rollup")
+		dir := fmt.Sprintf("/proc/%d/", n.Process.Pid)
+		stat, err := os.ReadFile(dir + "stat")
+		memory, err2 := os.ReadFile(dir + "smaps_rollup")
 		if err := errors.Join(err, err2); err != nil {
 			return sum, fmt.Errorf("a node has ended: %w", err)
 		}

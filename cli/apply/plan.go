@@ -45,7 +45,7 @@ func (c *Change) Do(ctx context.Context) error {
 	return nil
 }
 
-// Planner compares the desired state in a Folder with a cluster.
+// Planner compares the desired state in a Directory with a cluster.
 type Planner struct {
 	API *client.Client
 	// Resolve replaces a job's file paths, which are relative to dir, with their hashes. If upload is set, it also
@@ -56,8 +56,8 @@ type Planner struct {
 
 // Plan returns the changes in the order in which to apply them, including entries for unchanged resources. It does not
 // modify the cluster.
-func (p *Planner) Plan(ctx context.Context, f *Folder) (all []Change, err error) {
-	for _, plan := range []func(context.Context, *Folder) ([]Change, error){p.planAlerts, p.planSchedules, p.planDeployments} {
+func (p *Planner) Plan(ctx context.Context, f *Directory) (all []Change, err error) {
+	for _, plan := range []func(context.Context, *Directory) ([]Change, error){p.planAlerts, p.planSchedules, p.planDeployments} {
 		changes, err := plan(ctx, f)
 		if err != nil {
 			return nil, err
@@ -67,7 +67,7 @@ func (p *Planner) Plan(ctx context.Context, f *Folder) (all []Change, err error)
 	return all, nil
 }
 
-func (p *Planner) planAlerts(ctx context.Context, f *Folder) ([]Change, error) {
+func (p *Planner) planAlerts(ctx context.Context, f *Directory) ([]Change, error) {
 	if f.alerts == nil {
 		return nil, nil
 	}
@@ -93,7 +93,7 @@ func (p *Planner) planAlerts(ctx context.Context, f *Folder) ([]Change, error) {
 	return []Change{c}, nil
 }
 
-func (p *Planner) planSchedules(ctx context.Context, f *Folder) ([]Change, error) {
+func (p *Planner) planSchedules(ctx context.Context, f *Directory) ([]Change, error) {
 	all, err := p.API.Schedules(ctx)
 	if err != nil {
 		return nil, err //nolint:wrapcheck // the error already names the coordinator
@@ -156,7 +156,7 @@ func (p *Planner) planSchedule(ctx context.Context, s scheduleFile, stored map[s
 	return c, nil
 }
 
-func (p *Planner) planDeployments(ctx context.Context, f *Folder) (changes []Change, err error) {
+func (p *Planner) planDeployments(ctx context.Context, f *Directory) (changes []Change, err error) {
 	for _, d := range f.deployments {
 		c, err := p.planDeployment(ctx, d)
 		if err != nil {

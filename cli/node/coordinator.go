@@ -41,7 +41,7 @@ type Coordinator struct {
 	Routes                     string                 // listen address for the other coordinators' stream servers; if empty, a free port on Stream's host
 	Join                       []string               // API addresses of the cluster to join; if empty, a node without data bootstraps a new cluster
 	JoinToken                  func() (string, error) // returns a token for joining the cluster at Join; may be nil; see coordinator.Config
-	Founds                     func() bool            // reports whether the node would bootstrap a cluster if DataDir were empty; may be nil
+	Bootstraps                 func() bool            // reports whether the node would bootstrap a cluster if DataDir were empty; may be nil
 	Advertise                  string                 // host that other nodes use to reach wildcard listeners
 	Insecure                   bool                   // allow addresses that other machines can reach, even without TLS
 	TLS                        TLS
@@ -111,7 +111,7 @@ type opened struct {
 	http, raft string // actual listen addresses, as HOST:PORT
 }
 
-// open starts the node on its data directory. The time argument is the value of Folder.Since for that directory.
+// open starts the node on its data directory. The time argument is the value of Directory.Since for that directory.
 func (c Coordinator) open(ctx context.Context, since time.Time) (*opened, error) {
 	if _, err := rejoin.Resume(c.DataDir); err != nil { // finish an interrupted rejoin before anything is created in the directory
 		return nil, err
@@ -161,7 +161,7 @@ func (c Coordinator) speaksTLS() bool {
 // wiring opens a coordinator's dependencies, and tracks them so that they can be closed if a later step fails.
 type wiring struct {
 	Coordinator
-	since  time.Time // when this feature level began using DataDir; see Folder.Since
+	since  time.Time // when this feature level began using DataDir; see Directory.Since
 	opened []io.Closer
 	raft   string // actual Raft listen address, as HOST:PORT
 	host   string // host advertised for wildcard listeners; see findHost
@@ -235,12 +235,12 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 		w.opened[len(w.opened)-1] = t // closing the transport also closes the listener
 	}
 	config.JoinToken = w.JoinToken
-	config.Founds = w.Founds
+	config.Bootstraps = w.Bootstraps
 	config.Join = w.Join
 	if len(w.Join) == 0 {
 		config.Peers = []consensus.Peer{{ID: w.ID, Addr: string(config.Raft.LocalAddr())}}
 	}
-	own, err := lake.OpenFolder(filepath.Join(w.DataDir, "blobs"))
+	own, err := lake.OpenDirStore(filepath.Join(w.DataDir, "blobs"))
 	if err != nil {
 		return config, err
 	}

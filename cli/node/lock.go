@@ -20,12 +20,12 @@ import (
 var (
 	// ErrLocked means that another process is using the data directory.
 	ErrLocked = errors.New("data directory is in use")
-	// ErrFolder means that the data directory cannot be created or written to.
-	ErrFolder = errors.New("data directory cannot be used")
+	// ErrDir means that the data directory cannot be created or written to.
+	ErrDir = errors.New("data directory cannot be used")
 )
 
-// Folder is a node's data directory, locked by this process. Close releases the lock.
-type Folder struct {
+// Directory is a node's data directory, locked by this process. Close releases the lock.
+type Directory struct {
 	io.Closer
 	// Since is when a binary of the current feature level first used the directory. It is reset whenever a binary of
 	// another level has used the directory.
@@ -34,13 +34,13 @@ type Folder struct {
 
 // Lock creates a node's data directory if necessary, and locks it. The lock is held until it is closed or the process
 // exits, even by a crash.
-func Lock(dir string) (*Folder, error) {
+func Lock(dir string) (*Directory, error) {
 	if err := makeDataDir(dir); err != nil {
-		return nil, unusableFolder(err)
+		return nil, unusableDir(err)
 	}
 	f, err := os.OpenFile(filepath.Join(dir, "lock"), os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {
-		return nil, unusableFolder(err)
+		return nil, unusableDir(err)
 	}
 	if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
 		holder, _ := io.ReadAll(io.LimitReader(f, 20))
@@ -48,14 +48,14 @@ func Lock(dir string) (*Folder, error) {
 		if errors.Is(err, unix.EWOULDBLOCK) {
 			return nil, fmt.Errorf("%w: %s is locked by process %s; stop that process or choose another directory", ErrLocked, dir, orUnknown(string(holder)))
 		}
-		return nil, unusableFolder(err)
+		return nil, unusableDir(err)
 	}
 	since, err := signLock(f)
 	if err != nil {
 		f.Close() //nolint:errcheck // the first error is returned
-		return nil, unusableFolder(err)
+		return nil, unusableDir(err)
 	}
-	return &Folder{f, since}, nil
+	return &Directory{f, since}, nil
 }
 
 // makeDataDir creates a directory and its missing parents, so that they survive a power cut.
@@ -69,21 +69,21 @@ func makeDataDir(dir string) error {
 	err := os.MkdirAll(dir, 0o755)
 	for _, path := range missing {
 		if err == nil {
-			err = durable.SyncFolder(filepath.Dir(path))
+			err = durable.SyncDir(filepath.Dir(path))
 		}
 	}
 	return err
 }
 
 // Formats of the lock file's two lines. The first line is 20 bytes long and holds the owner's process ID. The second
-// line holds a feature level and the value of Folder.Since. Binaries older than featurelevel.StageVersions write only the
-// process ID, which resets Folder.Since.
+// line holds a feature level and the value of Directory.Since. Binaries older than featurelevel.StageVersions write only the
+// process ID, which resets Directory.Since.
 const (
 	lockHolder = "%-19d\n"
 	lockLevel  = "level %d since %d\n"
 )
 
-// signLock writes this process's ID and feature level to the lock file, and returns the value for Folder.Since.
+// signLock writes this process's ID and feature level to the lock file, and returns the value for Directory.Since.
 func signLock(f *os.File) (time.Time, error) {
 	text, err := io.ReadAll(f)
 	if err != nil {
@@ -102,9 +102,9 @@ func signLock(f *os.File) (time.Time, error) {
 	return time.UnixMilli(since), f.Truncate(int64(len(signed)))
 }
 
-// unusableFolder returns an ErrFolder with the text of err. It does not wrap err, so that a failure to create the
+// unusableDir returns an ErrDir with the text of err. It does not wrap err, so that a failure to create the
 // directory does not match fs.ErrNotExist.
-func unusableFolder(err error) error { return fmt.Errorf("%w: %s", ErrFolder, err.Error()) }
+func unusableDir(err error) error { return fmt.Errorf("%w: %s", ErrDir, err.Error()) }
 
 func orUnknown(pid string) string {
 	pid = strings.TrimSpace(pid)

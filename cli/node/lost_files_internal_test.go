@@ -175,9 +175,9 @@ func TestStartCoordinator_LosesNothingSilentlyWithADamagedFile(t *testing.T) {
 			var cases errgroup.Group
 			cases.SetLimit(6)
 			for _, file := range files {
-				for name, damage := range damages {
+				for name, corrupt := range damages {
 					cases.Go(func() error {
-						t.Run(file+"/"+name, func(t *testing.T) { original.clone(t).checkStart(t, file, damage) })
+						t.Run(file+"/"+name, func(t *testing.T) { original.clone(t).checkStart(t, file, corrupt) })
 						return nil
 					})
 				}
@@ -189,9 +189,9 @@ func TestStartCoordinator_LosesNothingSilentlyWithADamagedFile(t *testing.T) {
 
 // checkStart damages a file and starts the coordinator. If the coordinator refuses to start, checkStart follows
 // the advice in the error.
-func (d *usedDirectory) checkStart(t *testing.T, file string, damage func(path string) error) {
+func (d *usedDirectory) checkStart(t *testing.T, file string, corrupt func(path string) error) {
 	t.Helper()
-	if err := damage(filepath.Join(d.config.DataDir, file)); err != nil {
+	if err := corrupt(filepath.Join(d.config.DataDir, file)); err != nil {
 		t.Fatal(err)
 	}
 	n, refusal := StartCoordinator(t.Context(), d.config)

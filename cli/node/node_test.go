@@ -178,7 +178,7 @@ func TestAFolderThatCannotBeUsed(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, dir := range []string{filepath.Join(file, "below"), filepath.Dir(locked)} {
-		if _, err := node.Lock(dir); !errors.Is(err, node.ErrFolder) || errors.Is(err, os.ErrNotExist) {
+		if _, err := node.Lock(dir); !errors.Is(err, node.ErrDir) || errors.Is(err, os.ErrNotExist) {
 			t.Errorf("%s: got %v", dir, err)
 		}
 	}

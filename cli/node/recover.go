@@ -15,7 +15,7 @@ import (
 // Recovery is a planned recovery of a coordinator. It holds the lock on the coordinator's data directory.
 type Recovery struct {
 	*membership.Recovery
-	lock  *Folder
+	lock  *Directory
 	audit audit.Config
 }
 

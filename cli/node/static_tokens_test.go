@@ -70,7 +70,7 @@ func newStaticCluster(t *testing.T, host string) *staticCluster {
 		id := fmt.Sprint("c", k)
 		s.configs[k] = node.Coordinator{
 			ID: id, DataDir: t.TempDir(), HTTP: reserve(), Raft: reserve(), Gossip: reserve(), Logger: s.logger(id),
-			Founds: func() bool { return k == 0 },
+			Bootstraps: func() bool { return k == 0 },
 		}
 		s.addrs = append(s.addrs, s.configs[k].HTTP)
 	}

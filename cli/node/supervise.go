@@ -21,7 +21,7 @@ const reopenPause = 200 * time.Millisecond
 // cluster.
 type CoordinatorNode struct {
 	config  Coordinator
-	lock    *Folder
+	lock    *Directory
 	refused chan error
 	stop    context.CancelFunc
 	ended   chan struct{} // closed when the supervisor goroutine has exited
@@ -31,7 +31,7 @@ type CoordinatorNode struct {
 }
 
 // superviseNode starts a goroutine that restarts an already running node when necessary.
-func superviseNode(c Coordinator, first *opened, lock *Folder) *CoordinatorNode {
+func superviseNode(c Coordinator, first *opened, lock *Directory) *CoordinatorNode {
 	// Keep system-chosen ports across restarts.
 	c.HTTP = first.http
 	c.Raft = first.raft

@@ -48,7 +48,7 @@ func (n *Node) requestOlderCertificate(ctx context.Context) error {
 // useOlderCertificate gets a certificate from the coordinators at addrs, unless a certificate from their CA is already
 // stored, and makes olderClient use it.
 func (n *Node) useOlderCertificate(ctx context.Context, addrs []string, token, authority string) error {
-	dir := filepath.Join(n.DataDir, rejoin.NextFolder)
+	dir := filepath.Join(n.DataDir, rejoin.NextDir)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}

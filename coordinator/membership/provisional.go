@@ -48,7 +48,7 @@ func (n *Node) findOlderCluster(ctx context.Context) bool {
 			Cluster: r.Cluster, Join: apiAddresses(r.Coordinators, n.ID), From: n.Consensus.Cluster(), Keys: n.Keys,
 		}
 		n.Log.Warn("this coordinator is a member of an older cluster; the cluster that it bootstrapped is set aside",
-			"cluster", r.Cluster, "address", addr, "folder", rejoin.Folder)
+			"cluster", r.Cluster, "address", addr, "folder", rejoin.Dir)
 		close(n.superseded)
 		return true
 	}

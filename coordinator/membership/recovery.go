@@ -76,7 +76,7 @@ func PlanRecovery(ctx context.Context, dir, id string, keys *atrest.Keyring, log
 			return nil, errors.Join(err, survivor.Close())
 		}
 	}
-	blobs, err := lake.OpenFolder(filepath.Join(dir, "blobs"))
+	blobs, err := lake.OpenDirStore(filepath.Join(dir, "blobs"))
 	if err == nil {
 		r.Missing, err = missingBlobs(ctx, r.replayed.State.Read(), blobs.WithKeys(keys))
 	}
@@ -200,7 +200,7 @@ func missingBlobs(ctx context.Context, v *state.View, blobs lake.Blobs) (missing
 
 // Run makes the coordinator the only member of a new cluster, which other coordinators can join with empty data
 // directories. The stream server has lost its quorum too. Its directory, which holds the job logs, is therefore moved
-// to rejoin.Folder, and the server starts empty.
+// to rejoin.Dir, and the server starts empty.
 func (r *Recovery) Run() error {
 	aside, err := r.recoverRaft()
 	if err != nil {
@@ -225,7 +225,7 @@ func (r *Recovery) recoverRaft() (aside string, err error) {
 	if r.salvage != nil {
 		return r.runSalvage()
 	}
-	aside = filepath.Join(r.dir, rejoin.Folder, "lost-"+cmp.Or(r.survivor.Cluster, "cluster"))
+	aside = filepath.Join(r.dir, rejoin.Dir, "lost-"+cmp.Or(r.survivor.Cluster, "cluster"))
 	return aside, r.survivor.Recover(r.ID)
 }
 

@@ -83,14 +83,14 @@ func planSalvage(ctx context.Context, dir, id string, keys *atrest.Keyring, log 
 // runSalvage keeps a copy of the corrupt Raft directory, and replaces its content with the salvaged state. It returns
 // the directory that holds the copy, where rejoin.EraseAttempts finds it.
 func (r *Recovery) runSalvage() (aside string, err error) {
-	parent := filepath.Join(r.dir, rejoin.Folder)
-	if err := durable.MakeFolder(parent); err != nil {
+	parent := filepath.Join(r.dir, rejoin.Dir)
+	if err := durable.MakeDir(parent); err != nil {
 		return "", fmt.Errorf("keep a copy of the corrupt files: %w", err)
 	}
 	aside, err = os.MkdirTemp(parent, time.Now().UTC().Format("corrupt-20060102-"))
 	if err == nil {
 		r.Copy = filepath.Join(aside, "raft")
-		err = errors.Join(copyTree(filepath.Join(r.dir, "raft"), r.Copy), durable.SyncFolder(parent))
+		err = errors.Join(copyTree(filepath.Join(r.dir, "raft"), r.Copy), durable.SyncDir(parent))
 	}
 	if err != nil {
 		return "", fmt.Errorf("keep a copy of the corrupt files: %w", errors.Join(err, os.RemoveAll(aside)))
@@ -109,7 +109,7 @@ func copyTree(from, to string) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if err := durable.MakeFolder(to); err != nil {
+	if err := durable.MakeDir(to); err != nil {
 		return err
 	}
 	for _, e := range entries {
@@ -150,5 +150,5 @@ func removeFiles(dir string) error {
 			err = errors.Join(err, os.Remove(filepath.Join(dir, e.Name())))
 		}
 	}
-	return errors.Join(err, durable.SyncFolder(dir))
+	return errors.Join(err, durable.SyncDir(dir))
 }

@@ -57,7 +57,7 @@ func decrypt(keys Keys, data []byte) ([]byte, error) {
 	return io.ReadAll(r)
 }
 
-func isRefused(err error) bool { return errors.Is(err, ErrDamaged) || errors.Is(err, ErrUnknownKey) }
+func isRefused(err error) bool { return errors.Is(err, ErrCorrupt) || errors.Is(err, ErrUnknownKey) }
 
 func TestAFileIsReadAsItWasWritten(t *testing.T) {
 	t.Parallel()
@@ -116,7 +116,7 @@ func TestAValueIsOpenedInItsPlaceOnly(t *testing.T) {
 		if got, err := keys.Open(sealed, place); err != nil || !bytes.Equal(got, plain) {
 			r.Fatalf("%q, %v", got, err)
 		}
-		if _, err := keys.Open(sealed, append(place, 0)); !errors.Is(err, ErrDamaged) {
+		if _, err := keys.Open(sealed, append(place, 0)); !errors.Is(err, ErrCorrupt) {
 			r.Fatalf("in another place: %v", err)
 		}
 		at := rapid.IntRange(len(magic), len(sealed)-1).Draw(r, "altered")
@@ -145,28 +145,28 @@ func TestWithoutAKeyAllStaysAsItIs(t *testing.T) {
 	}
 }
 
-// folder is a data directory and the file that holds its secret.
-type folder struct {
+// directory is a data directory and the file that holds its secret.
+type directory struct {
 	t           *testing.T
 	dir, secret string
 }
 
-func newFolder(t *testing.T) folder {
-	return folder{t, t.TempDir(), filepath.Join(t.TempDir(), "secret")}
+func newDir(t *testing.T) directory {
+	return directory{t, t.TempDir(), filepath.Join(t.TempDir(), "secret")}
 }
 
-func (f folder) setSecret(lines ...string) {
+func (f directory) setSecret(lines ...string) {
 	f.t.Helper()
 	if err := os.WriteFile(f.secret, []byte(strings.Join(lines, "")), 0o600); err != nil {
 		f.t.Fatal(err)
 	}
 }
 
-func (f folder) open() (*Keyring, error) {
+func (f directory) open() (*Keyring, error) {
 	return Setting{"file:" + f.secret}.Open(f.dir, "test", slog.New(slog.DiscardHandler))
 }
 
-func (f folder) mustOpen() *Keyring {
+func (f directory) mustOpen() *Keyring {
 	f.t.Helper()
 	r, err := f.open()
 	if err != nil {
@@ -177,7 +177,7 @@ func (f folder) mustOpen() *Keyring {
 
 func TestANewSecretTakesThePlaceOfTheOldOneWithoutARestart(t *testing.T) {
 	t.Parallel()
-	f := newFolder(t)
+	f := newDir(t)
 	first, second := newLine(), newLine()
 	f.setSecret(first)
 	ring := f.mustOpen()
@@ -210,7 +210,7 @@ func TestANewSecretTakesThePlaceOfTheOldOneWithoutARestart(t *testing.T) {
 
 func TestAFolderIsNotOpenedWithoutItsSecret(t *testing.T) {
 	t.Parallel()
-	f := newFolder(t)
+	f := newDir(t)
 	f.setSecret(newLine())
 	f.mustOpen()
 	keys, err := os.ReadFile(filepath.Join(f.dir, keysFile))
@@ -250,7 +250,7 @@ func TestAFolderIsNotOpenedWithoutItsSecret(t *testing.T) {
 
 func TestLostKeysAreNotReplaced(t *testing.T) {
 	t.Parallel()
-	f := newFolder(t)
+	f := newDir(t)
 	f.setSecret(newLine())
 	path, keys := filepath.Join(f.dir, "file"), filepath.Join(f.dir, keysFile)
 	if err := f.mustOpen().Keys().WriteFile(path, []byte("text")); err != nil {

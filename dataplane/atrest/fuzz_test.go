@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Decrypting arbitrary bytes either succeeds or fails with ErrDamaged or ErrUnknownKey.
+// Decrypting arbitrary bytes either succeeds or fails with ErrCorrupt or ErrUnknownKey.
 func FuzzEncryptedData(f *testing.F) {
 	keys := newKeys(f)
 	value, err := keys.Seal([]byte("value"), nil)

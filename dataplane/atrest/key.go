@@ -21,8 +21,8 @@ import (
 var (
 	// ErrUnknownKey means that the data was encrypted with a key that is not available.
 	ErrUnknownKey = errors.New("encrypted with a key that is not available")
-	// ErrDamaged means that the encrypted data was modified or truncated.
-	ErrDamaged = errors.New("encrypted data is corrupt")
+	// ErrCorrupt means that the encrypted data was modified or truncated.
+	ErrCorrupt = errors.New("encrypted data is corrupt")
 )
 
 // Keys is a list of 32-byte keys. The first key encrypts, and any key can decrypt. With an empty list, data is written
@@ -156,7 +156,7 @@ func (k Keys) Open(value, context []byte) ([]byte, error) {
 		return value, nil
 	}
 	if len(value) < headerSize {
-		return nil, ErrDamaged
+		return nil, ErrCorrupt
 	}
 	found, err := k.find(keyID(value[len(magic):idEnd]))
 	if err != nil {
@@ -168,7 +168,7 @@ func (k Keys) Open(value, context []byte) ([]byte, error) {
 	}
 	plain, err := c.Open(nil, make([]byte, c.NonceSize()), value[headerSize:], context)
 	if err != nil {
-		return nil, ErrDamaged
+		return nil, ErrCorrupt
 	}
 	return plain, nil
 }

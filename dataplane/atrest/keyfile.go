@@ -74,12 +74,12 @@ func unwrapKeys(text []byte, secrets Keys) (data Keys, wrapID keyID, err error) 
 			return nil, wrapID, fmt.Errorf("key %s: %w", id, err)
 		}
 		if len(raw) != keyBytes || !IsEncrypted(w.Key) {
-			return nil, wrapID, fmt.Errorf("key %s: %w", id, ErrDamaged)
+			return nil, wrapID, fmt.Errorf("key %s: %w", id, ErrCorrupt)
 		}
 		data = append(data, key{id, raw})
 	}
 	if len(data) == 0 {
-		return nil, wrapID, fmt.Errorf("%w: it has no key", ErrDamaged)
+		return nil, wrapID, fmt.Errorf("%w: it has no key", ErrCorrupt)
 	}
 	return data, wrapID, nil
 }

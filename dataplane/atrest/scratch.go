@@ -66,7 +66,7 @@ func (s *Scratch) Read(to []byte, at Extent) ([]byte, error) {
 	}
 	to, err := s.cipher.Open(to, s.nonce(at), sealed, nil)
 	if err != nil {
-		return nil, fmt.Errorf("temporary file: %w", ErrDamaged)
+		return nil, fmt.Errorf("temporary file: %w", ErrCorrupt)
 	}
 	return to, nil
 }

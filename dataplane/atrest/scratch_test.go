@@ -40,7 +40,7 @@ func TestAScratchFileHasNoNameAndShowsNothing(t *testing.T) {
 	if _, err := s.file.WriteAt([]byte{^stored[0]}, 0); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Read(nil, extents[0]); !errors.Is(err, ErrDamaged) {
+	if _, err := s.Read(nil, extents[0]); !errors.Is(err, ErrCorrupt) {
 		t.Errorf("an altered block: %v", err)
 	}
 }

@@ -61,7 +61,7 @@ type plainWriter struct{ io.Writer }
 func (plainWriter) Close() error { return nil }
 
 // NewReader returns a reader that decrypts the output of NewWriter from r. Unencrypted data is passed through. Errors
-// wrap ErrUnknownKey or ErrDamaged, or come from r.
+// wrap ErrUnknownKey or ErrCorrupt, or come from r.
 func (k Keys) NewReader(r io.Reader) (io.Reader, error) {
 	b := bufio.NewReaderSize(r, headerSize)
 	header, err := b.Peek(headerSize)
@@ -72,7 +72,7 @@ func (k Keys) NewReader(r io.Reader) (io.Reader, error) {
 		return b, nil
 	}
 	if errors.Is(err, io.EOF) {
-		return nil, ErrDamaged
+		return nil, ErrCorrupt
 	}
 	if err != nil {
 		return nil, err
@@ -90,18 +90,18 @@ func (k Keys) NewReader(r io.Reader) (io.Reader, error) {
 	if err != nil {
 		return nil, fmt.Errorf("decrypt: %w", err)
 	}
-	plain := &damageReader{decrypted}
+	plain := &corruptionReader{decrypted}
 	_, err = io.ReadFull(plain, make([]byte, 1))
 	return plain, err
 }
 
-// damageReader wraps DARE errors in ErrDamaged.
-type damageReader struct{ io.Reader }
+// corruptionReader wraps DARE errors in ErrCorrupt.
+type corruptionReader struct{ io.Reader }
 
-func (r *damageReader) Read(p []byte) (int, error) {
+func (r *corruptionReader) Read(p []byte) (int, error) {
 	n, err := r.Reader.Read(p)
-	if _, damaged := errors.AsType[sio.Error](err); damaged {
-		err = fmt.Errorf("%w (%w)", ErrDamaged, err)
+	if _, corrupt := errors.AsType[sio.Error](err); corrupt {
+		err = fmt.Errorf("%w (%w)", ErrCorrupt, err)
 	}
 	return n, err
 }
@@ -110,7 +110,7 @@ func (r *damageReader) Read(p []byte) (int, error) {
 func PlainSize(size int64) (int64, error) {
 	n, err := sio.DecryptedSize(uint64(max(0, size-int64(headerSize))))
 	if err != nil || n == 0 {
-		return 0, fmt.Errorf("%w: %d bytes is not a valid size for an encrypted file", ErrDamaged, size)
+		return 0, fmt.Errorf("%w: %d bytes is not a valid size for an encrypted file", ErrCorrupt, size)
 	}
 	return int64(n) - 1, nil
 }

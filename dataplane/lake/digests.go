@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// prefixCount is the number of directories in a Folder: one for each first byte of a hash.
+	// prefixCount is the number of directories in a DirStore: one for each first byte of a hash.
 	prefixCount = 256
 	// modTimeStep is an upper bound on the resolution of file modification times. Two changes to a directory that are
 	// less than this far apart may leave the same modification time.
@@ -24,7 +24,7 @@ const (
 	digestMaxAge = 6 * time.Hour
 )
 
-// digestCache has the digest of each directory of a Folder.
+// digestCache has the digest of each directory of a DirStore.
 type digestCache struct {
 	written [prefixCount]atomic.Bool // true if this process has changed the directory since it was last read
 
@@ -47,7 +47,7 @@ func (c *digestCache) invalidate(hash string) {
 // Digests summarizes which blobs the store has. It groups the hashes by their first two digits, and returns a digest for
 // each group that is not empty. Two stores have equal digests for a prefix if they have the same blobs with that prefix.
 // Digests reads only the directories that have changed, and also notices changes by other processes.
-func (f *Folder) Digests() (map[string]string, error) {
+func (f *DirStore) Digests() (map[string]string, error) {
 	f.digests.mu.Lock()
 	defer f.digests.mu.Unlock()
 	all := map[string]string{}

@@ -15,13 +15,13 @@ import (
 
 // WithKeys sets the keys that encrypt new files, and returns f. It must be called before the store is used. Blobs are
 // still named by the hash of their plaintext. Unencrypted files remain readable, and EncryptAll encrypts them.
-func (f *Folder) WithKeys(keys *atrest.Keyring) *Folder {
+func (f *DirStore) WithKeys(keys *atrest.Keyring) *DirStore {
 	f.keys = keys
 	return f
 }
 
 // encrypt copies r to a file in encrypted form, and returns the size of the plaintext.
-func (f *Folder) encrypt(to io.Writer, r io.Reader) (size int64, err error) {
+func (f *DirStore) encrypt(to io.Writer, r io.Reader) (size int64, err error) {
 	w, err := f.keys.Keys().NewWriter(to)
 	if err != nil {
 		return 0, err
@@ -33,12 +33,12 @@ func (f *Folder) encrypt(to io.Writer, r io.Reader) (size int64, err error) {
 // decrypt returns a reader of a file's plaintext. If the start of the file cannot be decrypted, decrypt returns the raw
 // file, because it may be an unencrypted blob that only looks encrypted. If the file is in fact corrupt, the caller's
 // hash check detects it.
-func (f *Folder) decrypt(file *os.File) (io.ReadCloser, error) {
+func (f *DirStore) decrypt(file *os.File) (io.ReadCloser, error) {
 	if f.keys == nil {
 		return file, nil
 	}
 	r, err := f.keys.Keys().NewReader(file)
-	if errors.Is(err, atrest.ErrDamaged) || errors.Is(err, atrest.ErrUnknownKey) {
+	if errors.Is(err, atrest.ErrCorrupt) || errors.Is(err, atrest.ErrUnknownKey) {
 		_, err = file.Seek(0, io.SeekStart)
 		return file, err
 	}
@@ -53,7 +53,7 @@ type decryptedFile struct {
 
 func (d *decryptedFile) Read(p []byte) (int, error) {
 	n, err := d.Reader.Read(p)
-	if errors.Is(err, atrest.ErrDamaged) {
+	if errors.Is(err, atrest.ErrCorrupt) {
 		err = fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
 	return n, err
@@ -65,7 +65,7 @@ const encryptPage = 1000
 // EncryptAll encrypts all unencrypted blobs, and returns how many it encrypted. The store can be used meanwhile, and
 // EncryptAll sleeps half of the time to limit its load. If a blob cannot be encrypted, it continues with the others and
 // returns the first error.
-func (f *Folder) EncryptAll(ctx context.Context) (count int, err error) {
+func (f *DirStore) EncryptAll(ctx context.Context) (count int, err error) {
 	if f.keys == nil {
 		return 0, nil
 	}
@@ -94,7 +94,7 @@ func (f *Folder) EncryptAll(ctx context.Context) (count int, err error) {
 
 // encryptBlob encrypts a blob's file if necessary, and reports whether it did. It does not verify the hash, so a
 // corrupt blob is detected only when it is next read.
-func (f *Folder) encryptBlob(ctx context.Context, hash string) (done bool, err error) {
+func (f *DirStore) encryptBlob(ctx context.Context, hash string) (done bool, err error) {
 	file, err := os.Open(f.path(hash))
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil

@@ -33,7 +33,7 @@ func blobFiles(t *testing.T, dir string) map[string][]byte {
 func TestBlobsAreEncryptedUnderTheSameHash(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	plain, err := lake.OpenFolder(dir)
+	plain, err := lake.OpenDirStore(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +87,7 @@ func TestBlobsAreEncryptedUnderTheSameHash(t *testing.T) {
 func TestAnAlteredEncryptedBlobIsCorrupt(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	b, err := lake.OpenFolder(dir)
+	b, err := lake.OpenDirStore(dir)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -255,10 +255,10 @@ func FuzzDamagedTable(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		damaged := table
-		damaged.Parts = slices.Clone(table.Parts)
-		damaged.Parts[k].Hash = hash
-		rows, err := damaged.Read(t.Context(), b, k)
+		corrupt := table
+		corrupt.Parts = slices.Clone(table.Parts)
+		corrupt.Parts[k].Hash = hash
+		rows, err := corrupt.Read(t.Context(), b, k)
 		if err == nil && (rows.Check() != nil || rows.Rows() != 2) {
 			t.Errorf("%d rows are read of two", rows.Rows())
 		}

@@ -24,7 +24,7 @@ import (
 
 func stores(t *testing.T) map[string]lake.Blobs {
 	t.Helper()
-	folder, err := lake.OpenFolder(t.TempDir())
+	dir, err := lake.OpenDirStore(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,7 +32,7 @@ func stores(t *testing.T) map[string]lake.Blobs {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return map[string]lake.Blobs{"folder": folder, "cache": cache, "memory": lake.NewMemory()}
+	return map[string]lake.Blobs{"folder": dir, "cache": cache, "memory": lake.NewMemory()}
 }
 
 func TestABlobComesBackUnderItsHash(t *testing.T) {
@@ -69,7 +69,7 @@ func (broken) Read(p []byte) (int, error) { p[0] = 1; return 1, io.ErrClosedPipe
 
 func TestAFailedPutLeavesNothing(t *testing.T) {
 	dir := t.TempDir()
-	b, err := lake.OpenFolder(dir)
+	b, err := lake.OpenDirStore(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +87,7 @@ func TestAFailedPutLeavesNothing(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "tmp", "put-torn"), []byte("x"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := lake.OpenFolder(dir); err != nil {
+	if _, err := lake.OpenDirStore(dir); err != nil {
 		t.Fatal(err)
 	}
 	if left, _ := filepath.Glob(filepath.Join(dir, "tmp", "*")); len(left) != 0 {
@@ -97,7 +97,7 @@ func TestAFailedPutLeavesNothing(t *testing.T) {
 
 func TestAnAlteredBlobIsNotReturned(t *testing.T) {
 	dir := t.TempDir()
-	b, err := lake.OpenFolder(dir)
+	b, err := lake.OpenDirStore(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -117,7 +117,7 @@ func TestAnAlteredBlobIsNotReturned(t *testing.T) {
 	if err := b.Remove(hash); err != nil {
 		t.Errorf("a second removal: %v", err)
 	}
-	if _, err := lake.OpenFolder(filepath.Join("/proc", "no-such")); err == nil {
+	if _, err := lake.OpenDirStore(filepath.Join("/proc", "no-such")); err == nil {
 		t.Error("a folder that can't be made was opened")
 	}
 }

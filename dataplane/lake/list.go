@@ -10,7 +10,7 @@ import (
 
 // List returns the hashes of up to limit blobs that sort after the given hash, in ascending order. If after is empty,
 // the list starts at the first hash.
-func (f *Folder) List(after string, limit int) ([]string, error) {
+func (f *DirStore) List(after string, limit int) ([]string, error) {
 	parts, err := os.ReadDir(f.dir)
 	if err != nil {
 		return nil, fmt.Errorf("list blobs: %w", err)

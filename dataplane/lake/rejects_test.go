@@ -166,7 +166,7 @@ func TestDamagedRejectsAreRefused(t *testing.T) {
 		}
 	}
 	dir := t.TempDir()
-	f, err := lake.OpenFolder(dir)
+	f, err := lake.OpenDirStore(dir)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,9 +17,9 @@ import (
 	"cohort/dataplane/storage/durable"
 )
 
-// Folder is a blob store in a directory. A blob is the file HASH[:2]/HASH. It is written under a temporary name and
+// DirStore is a blob store in a directory. A blob is the file HASH[:2]/HASH. It is written under a temporary name and
 // then renamed, so a file that is named by a hash is always complete.
-type Folder struct {
+type DirStore struct {
 	dir     string
 	durable bool            // sync files and directories to disk
 	keys    *atrest.Keyring // nil: files are not encrypted
@@ -30,38 +30,38 @@ type Folder struct {
 	digests digestCache
 }
 
-var _ Blobs = (*Folder)(nil)
+var _ Blobs = (*DirStore)(nil)
 
-// tempFolder is the subdirectory for blobs that are being written.
-const tempFolder = "tmp"
+// tempDir is the subdirectory for blobs that are being written.
+const tempDir = "tmp"
 
-// OpenFolder opens or creates a durable store, in which Put syncs the file and its directory to disk. It removes
+// OpenDirStore opens or creates a durable store, in which Put syncs the file and its directory to disk. It removes
 // temporary files left by a killed process, so no other process may be using the directory.
-func OpenFolder(dir string) (*Folder, error) { return openFolder(dir, true) }
+func OpenDirStore(dir string) (*DirStore, error) { return openDir(dir, true) }
 
 // OpenCache opens a store that may lose blobs in a power cut, and creates it if needed.
-func OpenCache(dir string) (*Folder, error) { return openFolder(dir, false) }
+func OpenCache(dir string) (*DirStore, error) { return openDir(dir, false) }
 
-func openFolder(dir string, isDurable bool) (*Folder, error) {
-	tmp := filepath.Join(dir, tempFolder)
+func openDir(dir string, isDurable bool) (*DirStore, error) {
+	tmp := filepath.Join(dir, tempDir)
 	if err := os.RemoveAll(tmp); err != nil { // remove files left by a killed process
 		return nil, fmt.Errorf("clean blob store: %w", err)
 	}
 	err := os.MkdirAll(tmp, 0o755)
 	if err == nil && isDurable {
-		err = durable.SyncFolder(filepath.Dir(dir)) // sync the parent, because dir may have just been created
+		err = durable.SyncDir(filepath.Dir(dir)) // sync the parent, because dir may have just been created
 	}
 	if err != nil {
 		return nil, fmt.Errorf("make blob store: %w", err)
 	}
-	return &Folder{dir: dir, durable: isDurable}, nil
+	return &DirStore{dir: dir, durable: isDurable}, nil
 }
 
-func (f *Folder) path(hash string) string { return filepath.Join(f.dir, hash[:2], hash) }
+func (f *DirStore) path(hash string) string { return filepath.Join(f.dir, hash[:2], hash) }
 
 // Put implements Blobs. If it fails, for example because the disk is full, it leaves no file
 // behind.
-func (f *Folder) Put(ctx context.Context, r io.Reader) (hash string, size int64, err error) {
+func (f *DirStore) Put(ctx context.Context, r io.Reader) (hash string, size int64, err error) {
 	sum := sha256.New()
 	size, err = f.write(io.TeeReader(ContextReader(ctx, r), sum), func(temp string) error {
 		hash = hex.EncodeToString(sum.Sum(nil))
@@ -75,8 +75,8 @@ func (f *Folder) Put(ctx context.Context, r io.Reader) (hash string, size int64,
 
 // write copies r to a temporary file, and calls publish with the file's path to give it its final name. It returns the
 // size of the content. After an error, it removes the file.
-func (f *Folder) write(r io.Reader, publish func(temp string) error) (size int64, err error) {
-	w, err := os.CreateTemp(filepath.Join(f.dir, tempFolder), "put-")
+func (f *DirStore) write(r io.Reader, publish func(temp string) error) (size int64, err error) {
+	w, err := os.CreateTemp(filepath.Join(f.dir, tempDir), "put-")
 	if err != nil {
 		return 0, err
 	}
@@ -100,7 +100,7 @@ func (f *Folder) write(r io.Reader, publish func(temp string) error) (size int64
 }
 
 // publish renames a finished file to its hash.
-func (f *Folder) publish(from, hash string) error {
+func (f *DirStore) publish(from, hash string) error {
 	to := f.path(hash)
 	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 		return err
@@ -112,7 +112,7 @@ func (f *Folder) publish(from, hash string) error {
 	if !f.durable {
 		return nil
 	}
-	return errors.Join(durable.SyncFolder(filepath.Dir(to)), durable.SyncFolder(f.dir))
+	return errors.Join(durable.SyncDir(filepath.Dir(to)), durable.SyncDir(f.dir))
 }
 
 // ContextReader returns a reader that reads from r and fails as soon as ctx has ended.
@@ -132,7 +132,7 @@ func (c *contextReader) Read(b []byte) (int, error) {
 }
 
 // Get implements Blobs.
-func (f *Folder) Get(_ context.Context, hash string) (io.ReadCloser, error) {
+func (f *DirStore) Get(_ context.Context, hash string) (io.ReadCloser, error) {
 	if !ValidHash(hash) {
 		return nil, fmt.Errorf("%w: %q is not a hash", ErrNotFound, hash)
 	}
@@ -151,7 +151,7 @@ func (f *Folder) Get(_ context.Context, hash string) (io.ReadCloser, error) {
 }
 
 // Has implements Blobs. It counts as a use of the blob. See RemoveUnused.
-func (f *Folder) Has(_ context.Context, hash string) (bool, error) {
+func (f *DirStore) Has(_ context.Context, hash string) (bool, error) {
 	if !ValidHash(hash) {
 		return false, nil
 	}
@@ -166,7 +166,7 @@ func (f *Folder) Has(_ context.Context, hash string) (bool, error) {
 }
 
 // Remove deletes a blob if it exists. Caches use it to discard a corrupt blob.
-func (f *Folder) Remove(hash string) error {
+func (f *DirStore) Remove(hash string) error {
 	f.replacing.Lock()
 	defer f.replacing.Unlock()
 	if err := os.Remove(f.path(hash)); err != nil && !errors.Is(err, fs.ErrNotExist) {

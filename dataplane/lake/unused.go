@@ -19,7 +19,7 @@ type Usage struct {
 }
 
 // Usage returns the usage of a blob. The error is fs.ErrNotExist if there is no such blob.
-func (f *Folder) Usage(hash string) (u Usage, err error) {
+func (f *DirStore) Usage(hash string) (u Usage, err error) {
 	if !ValidHash(hash) {
 		return u, fs.ErrNotExist
 	}
@@ -32,7 +32,7 @@ func (f *Folder) Usage(hash string) (u Usage, err error) {
 
 // RemoveUnused deletes a blob unless it was used after the given time, and reports whether it deleted the blob. Passing
 // a time in the past protects blobs that Put has just stored or Has has just found.
-func (f *Folder) RemoveUnused(hash string, before time.Time) (removed bool, err error) {
+func (f *DirStore) RemoveUnused(hash string, before time.Time) (removed bool, err error) {
 	f.replacing.Lock()
 	defer f.replacing.Unlock()
 	f.using.Lock()
@@ -49,7 +49,7 @@ func (f *Folder) RemoveUnused(hash string, before time.Time) (removed bool, err 
 }
 
 // noteUse updates a blob's last-use time.
-func (f *Folder) noteUse(hash string) error {
+func (f *DirStore) noteUse(hash string) error {
 	f.using.Lock()
 	defer f.using.Unlock()
 	u, err := f.Usage(hash)
@@ -60,7 +60,7 @@ func (f *Folder) noteUse(hash string) error {
 }
 
 // rename gives a finished file its final name. The blob then counts as just used, even if it replaces an older file.
-func (f *Folder) rename(from, to string) error {
+func (f *DirStore) rename(from, to string) error {
 	f.using.Lock()
 	defer f.using.Unlock()
 	return os.Rename(from, to)

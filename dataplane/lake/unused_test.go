@@ -9,7 +9,7 @@ import (
 
 // RemoveUnused must keep a blob that was stored or found by Has after the cutoff time.
 func TestAUsedBlobIsNotRemoved(t *testing.T) {
-	f, err := OpenFolder(t.TempDir())
+	f, err := OpenDirStore(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}

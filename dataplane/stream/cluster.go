@@ -51,7 +51,7 @@ func (s *Server) Follow(ctx context.Context, members map[string]string) error {
 func (s *Server) leaveCluster() error {
 	if s.joined {
 		s.stop()
-		if err := os.RemoveAll(s.folder(true)); err != nil {
+		if err := os.RemoveAll(s.dir(true)); err != nil {
 			return fmt.Errorf("stream server: cannot leave the cluster: %w", err)
 		}
 		s.joined = false
@@ -59,7 +59,7 @@ func (s *Server) leaveCluster() error {
 	if s.running() != nil {
 		return nil
 	}
-	return s.start(s.options(s.folder(false)))
+	return s.start(s.options(s.dir(false)))
 }
 
 // joinCluster makes the server a member of the cluster. If it already is a member, joinCluster updates its routes. The
@@ -105,7 +105,7 @@ func (s *Server) Route() string {
 
 // memberOptions returns the options of a server that is a member of the cluster.
 func (s *Server) memberOptions() *server.Options {
-	o := s.options(s.folder(true))
+	o := s.options(s.dir(true))
 	host := s.route.IP.String()
 	o.Cluster = server.ClusterOpts{Name: "cohort", Host: host, Port: s.route.Port, Advertise: s.advertisedHost(host)}
 	if s.c.TLS != nil && !s.c.Plain {

@@ -86,7 +86,7 @@ func (s *Server) checkErased(erasure uint64) error {
 			}
 		}
 	}
-	files := filepath.Join(s.folder(s.joined), "jetstream", "*")
+	files := filepath.Join(s.dir(s.joined), "jetstream", "*")
 	deleted, err1 := filepath.Glob(filepath.Join(files, "streams", ".*")) // NATS renames a stream's directory before deleting it
 	logs, err2 := filepath.Glob(filepath.Join(files, "_js_", "S-*"))      // the streams' Raft logs
 	for _, dir := range logs {

@@ -73,7 +73,7 @@ func NewServer(c ServerConfig) (*Server, error) {
 	if c.Routes != nil {
 		s.route, _ = c.Routes.Addr().(*net.TCPAddr)
 	}
-	_, err := os.Stat(s.folder(true))
+	_, err := os.Stat(s.dir(true))
 	s.joined = err == nil
 	return s, nil
 }
@@ -91,9 +91,9 @@ func StartServer(ctx context.Context, c ServerConfig) (*Server, error) {
 	return s, nil
 }
 
-// folder returns the directory for JetStream's files, in cluster mode if joined is true. Cluster mode has its own
+// dir returns the directory for JetStream's files, in cluster mode if joined is true. Cluster mode has its own
 // directory, because NATS would otherwise delete the streams that the server stored while it was standalone.
-func (s *Server) folder(joined bool) string {
+func (s *Server) dir(joined bool) string {
 	if joined {
 		return filepath.Join(s.c.Dir, "cluster")
 	}

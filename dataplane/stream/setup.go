@@ -117,11 +117,11 @@ func (c *Conn) findStreams(ctx context.Context, replicas int) error {
 // server on the old directory, and deletes the directory at the end. After a crash or an error, the next call resumes
 // the move.
 func (s *Server) moveLogs(ctx context.Context, to *Conn) error {
-	old := filepath.Join(s.folder(false), "jetstream")
+	old := filepath.Join(s.dir(false), "jetstream")
 	if _, err := os.Stat(old); errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
-	alone, err := startServer(s.options(s.folder(false)), debugLogger{s.c.Logger, new(atomic.Bool)})
+	alone, err := startServer(s.options(s.dir(false)), debugLogger{s.c.Logger, new(atomic.Bool)})
 	if err != nil {
 		return err
 	}

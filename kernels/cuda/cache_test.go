@@ -34,9 +34,9 @@ func TestTheCacheGivesOnlyWhatWasCompiledOfTheSame(t *testing.T) {
 	for k := range whole {
 		flipped := slices.Clone(whole)
 		flipped[k] ^= 1
-		for _, damaged := range [][]byte{flipped, whole[:k]} {
-			if err := os.WriteFile(c.pathOf(m), damaged, 0o600); err != nil || c.get(m) != nil {
-				t.Errorf("of %q: %q, %v", damaged, c.get(m), err)
+		for _, corrupt := range [][]byte{flipped, whole[:k]} {
+			if err := os.WriteFile(c.pathOf(m), corrupt, 0o600); err != nil || c.get(m) != nil {
+				t.Errorf("of %q: %q, %v", corrupt, c.get(m), err)
 			}
 		}
 	}

@@ -32,12 +32,12 @@ func TestRecordedPositionsAreReadAgain(t *testing.T) {
 	s := wire.ExtractSettings{ImportSettings: importSettings(), Source: jobfile.SourceSpec{Kind: "lake", Lake: jobfile.LakeSpec{URL: dir}}}
 	s.FoldFile, s.FoldStudent, s.FoldColumn = "", "", ""
 	day("a.csv", "ann,p1,s1,1,1\nann,p2,s2,maybe,2\n")
-	first, plan, err := b.extractFolder(s, "", "", "")
+	first, plan, err := b.extractDir(s, "", "", "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	day("b.csv", "bob,p1,s1,1,3\n")
-	second, _, err := b.extractFolder(s, first.Outputs["extraction"], plan, "")
+	second, _, err := b.extractDir(s, first.Outputs["extraction"], plan, "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -26,7 +26,7 @@ func TestAnExtractionGoesOnFromThatOfAnEarlierRelease(t *testing.T) {
 	s := wire.ExtractSettings{ImportSettings: importSettings(), Source: jobfile.SourceSpec{Kind: "lake", Lake: jobfile.LakeSpec{URL: dir}}}
 	s.FoldFile, s.FoldStudent, s.FoldColumn = "", "", ""
 	write("a.csv", "7.0,p1,s1,1,1\n")
-	first, plan, err := b.extractFolderAs(1, s, "", "", "")
+	first, plan, err := b.extractDirAs(1, s, "", "", "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,7 +59,7 @@ func TestAnExtractionGoesOnFromThatOfAnEarlierRelease(t *testing.T) {
 		t.Fatal(err)
 	}
 	write("b.csv", "7.0,p1,\u00e9,1,9\n")
-	second, _, err := b.extractFolderAs(2, s, base, plan, "")
+	second, _, err := b.extractDirAs(2, s, base, plan, "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -34,12 +34,12 @@ func runExec(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskR
 	if err != nil {
 		return r, err
 	}
-	folder, err := newWorkFolder(env.Dir, a.Stage.Name)
+	dir, err := newWorkDir(env.Dir, a.Stage.Name)
 	if err != nil {
 		return r, err
 	}
-	defer folder.remove(env.Logger)
-	if err := folder.fetch(ctx, env, a.Stage.Inputs); err != nil {
+	defer dir.remove(env.Logger)
+	if err := dir.fetch(ctx, env, a.Stage.Inputs); err != nil {
 		return r, err
 	}
 	c := newConsole(secrets, func(lines []string) {
@@ -47,7 +47,7 @@ func runExec(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskR
 	})
 	env.Progress(wire.Progress{Message: "running " + s.Command[0]})
 	outcome, err := supervise.Run(ctx, supervise.Command{
-		Path: program, Args: s.Command, Dir: folder.dir, MemoryMB: s.MemoryMB, Env: folder.environment(vars),
+		Path: program, Args: s.Command, Dir: dir.dir, MemoryMB: s.MemoryMB, Env: dir.environment(vars),
 	}, c.out, c.err)
 	c.close()
 	if ended := context.Cause(ctx); ended != nil {
@@ -63,7 +63,7 @@ func runExec(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskR
 	if outcome.Killed > 0 {
 		env.Logger.Warn("the command left processes running: they were killed", "processes", outcome.Killed)
 	}
-	r.Outputs, err = folder.store(ctx, env, s.Outputs)
+	r.Outputs, err = dir.store(ctx, env, s.Outputs)
 	if err != nil {
 		return r, fmt.Errorf("%s: %w", prefix, err)
 	}

@@ -21,15 +21,15 @@ import (
 	"cohort/worker/task"
 )
 
-// workFolder is the directory in which one attempt of an exec stage runs. File access goes through an os.Root, so that
+// workDir is the directory in which one attempt of an exec stage runs. File access goes through an os.Root, so that
 // names cannot escape the directory.
-type workFolder struct {
+type workDir struct {
 	dir  string
 	root *os.Root
 }
 
-// newWorkFolder creates a work directory for a stage inside the given parent directory. The caller must call remove.
-func newWorkFolder(under, stage string) (*workFolder, error) {
+// newWorkDir creates a work directory for a stage inside the given parent directory. The caller must call remove.
+func newWorkDir(under, stage string) (*workDir, error) {
 	if under == "" {
 		return nil, errors.New("exec: this worker has no directory for commands")
 	}
@@ -40,7 +40,7 @@ func newWorkFolder(under, stage string) (*workFolder, error) {
 	if err != nil {
 		return nil, fmt.Errorf("exec: make directory: %w", err)
 	}
-	w := &workFolder{dir: dir}
+	w := &workDir{dir: dir}
 	if err := os.Mkdir(filepath.Join(dir, jobfile.TemporaryFolder), 0o700); err != nil {
 		return nil, errors.Join(fmt.Errorf("exec: make directory: %w", err), os.RemoveAll(dir))
 	}
@@ -59,7 +59,7 @@ func plainRune(r rune) rune {
 }
 
 // environment returns the command's environment: a few default variables, and the variables that the job declares.
-func (w *workFolder) environment(declared []string) []string {
+func (w *workDir) environment(declared []string) []string {
 	var vars []string
 	for _, v := range []string{
 		"PATH=" + searchPath(), "HOME=" + w.dir, "TMPDIR=" + filepath.Join(w.dir, jobfile.TemporaryFolder), "LANG=C.UTF-8",
@@ -73,7 +73,7 @@ func (w *workFolder) environment(declared []string) []string {
 }
 
 // fetch writes the inputs to files. inputs maps file names to content hashes.
-func (w *workFolder) fetch(ctx context.Context, env task.Env, inputs map[string]string) error {
+func (w *workDir) fetch(ctx context.Context, env task.Env, inputs map[string]string) error {
 	for k, name := range slices.Sorted(maps.Keys(inputs)) {
 		env.Progress(wire.Progress{Message: "fetching " + name, Done: int64(k), Total: int64(len(inputs))})
 		if err := checkFile(name); err != nil {
@@ -89,7 +89,7 @@ func (w *workFolder) fetch(ctx context.Context, env task.Env, inputs map[string]
 	return nil
 }
 
-func (w *workFolder) fetchOne(ctx context.Context, blobs lake.Blobs, name, hash string) (err error) {
+func (w *workDir) fetchOne(ctx context.Context, blobs lake.Blobs, name, hash string) (err error) {
 	if err := w.root.MkdirAll(path.Dir(name), 0o700); err != nil {
 		return err
 	}
@@ -116,7 +116,7 @@ func checkFile(name string) error {
 }
 
 // store stores the output files as blobs, and returns their content hashes by name.
-func (w *workFolder) store(ctx context.Context, env task.Env, names []string) (map[string]string, error) {
+func (w *workDir) store(ctx context.Context, env task.Env, names []string) (map[string]string, error) {
 	outputs := map[string]string{}
 	for k, name := range names {
 		env.Progress(wire.Progress{Message: "storing " + name, Done: int64(k), Total: int64(len(names))})
@@ -132,7 +132,7 @@ func (w *workFolder) store(ctx context.Context, env task.Env, names []string) (m
 	return outputs, nil
 }
 
-func (w *workFolder) storeOne(ctx context.Context, blobs lake.Blobs, name string) (hash string, err error) {
+func (w *workDir) storeOne(ctx context.Context, blobs lake.Blobs, name string) (hash string, err error) {
 	f, err := w.root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0) // without O_NONBLOCK, opening a named pipe would wait for a writer
 	if err != nil {
 		return "", explainOutputError(err)
@@ -165,7 +165,7 @@ func explainOutputError(err error) error {
 
 // remove deletes the directory. If that fails, it makes the subdirectories writable and tries again, because the
 // command may have created read-only directories.
-func (w *workFolder) remove(log *slog.Logger) {
+func (w *workDir) remove(log *slog.Logger) {
 	_ = w.root.Close()
 	err := os.RemoveAll(w.dir)
 	if err != nil {

@@ -68,7 +68,7 @@ func TestAnExtractionOfTheAttemptLogReadsEachAttemptOnce(t *testing.T) {
 	l := &attemptLog{t: t, blobs: b.env.Blobs}
 	b.env.Attempts = l.seal
 	s := wire.ExtractSettings{ImportSettings: wire.ImportSettings{Name: "school", Columns: settings.AttemptColumns()}, Source: jobfile.SourceSpec{Kind: settings.Attempts}}
-	if _, _, err := b.extractFolder(s, "", "", ""); err == nil || !strings.Contains(err.Error(), "the attempt log: no events") {
+	if _, _, err := b.extractDir(s, "", "", ""); err == nil || !strings.Contains(err.Error(), "the attempt log: no events") {
 		t.Errorf("an empty log: %v", err)
 	}
 	base, last := "", ""
@@ -76,7 +76,7 @@ func TestAnExtractionOfTheAttemptLogReadsEachAttemptOnce(t *testing.T) {
 		for k := range 4 {
 			l.add([]string{"ann", "bob"}[k%2], fmt.Sprint(n*4+k), "s1", k < 2)
 		}
-		r, plan, err := b.extractFolder(s, base, last, "")
+		r, plan, err := b.extractDir(s, base, last, "")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -87,12 +87,12 @@ func TestAnExtractionOfTheAttemptLogReadsEachAttemptOnce(t *testing.T) {
 				t.Fatalf("after %d attempts: %v", l.last, got)
 			}
 		}
-		full, _, err := b.extractFolder(s, "", "", "")
+		full, _, err := b.extractDir(s, "", "", "")
 		if err != nil || full.Outputs["dataset"] != r.Outputs["dataset"] {
 			t.Errorf("in full %v, by increments %v: %v", full.Outputs, r.Outputs, err)
 		}
 	}
-	if _, same, err := b.extractFolder(s, base, last, ""); !errors.Is(err, ErrReused) || same != last {
+	if _, same, err := b.extractDir(s, base, last, ""); !errors.Is(err, ErrReused) || same != last {
 		t.Errorf("with nothing new: %q, %v", same, err)
 	}
 	text, err := lake.ReadPlan(t.Context(), b.env.Blobs, last)
@@ -103,11 +103,11 @@ func TestAnExtractionOfTheAttemptLogReadsEachAttemptOnce(t *testing.T) {
 	l.last, l.segments = 20, nil
 	l.add("ann", "x", "s1", true)
 	var fault *dataplane.InputError
-	if _, _, err := b.extractFolder(s, base, last, ""); !errors.As(err, &fault) || !strings.Contains(err.Error(), "the next attempt in the log is 21") {
+	if _, _, err := b.extractDir(s, base, last, ""); !errors.As(err, &fault) || !strings.Contains(err.Error(), "the next attempt in the log is 21") {
 		t.Errorf("another log: %v", err)
 	}
 	b.env.Attempts = nil
-	if _, _, err := b.extractFolder(s, "", "", ""); !errors.As(err, &fault) {
+	if _, _, err := b.extractDir(s, "", "", ""); !errors.As(err, &fault) {
 		t.Errorf("a worker without the log: %v", err)
 	}
 }
@@ -129,7 +129,7 @@ func TestExtract_ReadsOneCourseOfTheAttemptLog(t *testing.T) {
 		{Course: "algebra"}:                     {"1": 1},
 		{Course: "algebra", HistoryOf: "tutor"}: {"old@": 1, "1@": 1, "1": 1},
 	} {
-		r, _, err := b.extractFolder(wire.ExtractSettings{
+		r, _, err := b.extractDir(wire.ExtractSettings{
 			ImportSettings: wire.ImportSettings{Name: "school", Columns: settings.AttemptColumns()},
 			Source:         jobfile.SourceSpec{Kind: settings.Attempts}, Attempts: filter,
 		}, "", "", "")

@@ -89,12 +89,12 @@ func TestExtract_KeepsGroupsAcrossIncrements(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if last, plan, err = b.extractFolder(s, last.Outputs["extraction"], plan, ""); err != nil {
+		if last, plan, err = b.extractDir(s, last.Outputs["extraction"], plan, ""); err != nil {
 			t.Fatal(err)
 		}
 	}
 	b.expectGroups(last.Outputs["dataset"], map[string][]string{"ann": {"east", "9"}, "bob": {"south", "7"}})
-	if full, _, err := b.extractFolder(s, "", "", ""); err != nil || full.Outputs["dataset"] != last.Outputs["dataset"] {
+	if full, _, err := b.extractDir(s, "", "", ""); err != nil || full.Outputs["dataset"] != last.Outputs["dataset"] {
 		t.Errorf("a full extraction gives %v, %v; want the dataset of %v", full.Outputs, err, last.Outputs)
 	}
 }

@@ -88,11 +88,11 @@ func TestADatasetBegunEarlierKeepsItsStudents(t *testing.T) {
 		}
 	}
 	write("a.csv", "ann  lee,p1,sets\u200b,1,1\nann lee,p2,sets,0,2\n")
-	begun, plan, err := b.extractFolderAs(timeRules-1, s, "", "", "")
+	begun, plan, err := b.extractDirAs(timeRules-1, s, "", "", "")
 	check(begun, err, 2, "sets")
 	write("b.csv", "ann  lee,p1,\"['maps']\",1,3\n")
-	more, _, err := b.extractFolder(s, begun.Outputs["extraction"], plan, "")
+	more, _, err := b.extractDir(s, begun.Outputs["extraction"], plan, "")
 	check(more, err, 2, "sets", "['maps']")
-	fresh, _, err := b.extractFolder(s, "", "", "")
+	fresh, _, err := b.extractDir(s, "", "", "")
 	check(fresh, err, 1, "maps", "sets")
 }

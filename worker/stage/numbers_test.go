@@ -33,11 +33,11 @@ func TestNumbersAreJoinedAlikeByIncrementsAndInFull(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, day.name), []byte("user,problem,skill,correct,time\n"+day.rows), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		more, plan, err := b.extractFolder(s, base, last, "")
+		more, plan, err := b.extractDir(s, base, last, "")
 		if err != nil {
 			t.Fatal(err)
 		}
-		full, _, err := b.extractFolder(s, "", "", "")
+		full, _, err := b.extractDir(s, "", "", "")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -66,7 +66,7 @@ func TestAnAlteredRowIsFoundAmongJoinedNumbers(t *testing.T) {
 		}
 	}
 	write("1")
-	first, _, err := b.extractFolder(s, "", "", "")
+	first, _, err := b.extractDir(s, "", "", "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -40,7 +40,7 @@ func TestCheckMapping_WarnsOfResultsThatMakeNoSense(t *testing.T) {
 	} {
 		s := lakeSettings(t, importSettings().Columns)
 		writeLakeFile(t, s, 0, c.text)
-		r, _, err := newStageRunner(t).extractFolder(s, "", "", "")
+		r, _, err := newStageRunner(t).extractDir(s, "", "", "")
 		got := joinedWarnings(t, r, err)
 		if !strings.Contains(got, c.want) || (c.want == "" && got != "") || strings.Contains(got, "\n") {
 			t.Errorf("%s: got warnings %q, want %q", name, got, c.want)
@@ -55,12 +55,12 @@ func TestExtract_WarnsIfEarlierRulesCutBracketedSkills(t *testing.T) {
 		s := lakeSettings(t, importSettings().Columns)
 		s.Columns.SkillSeparator = "~~"
 		writeLakeFile(t, s, 0, longLog("ann,a,"+skills))
-		first, plan, err := b.extractFolderAs(identityRules-1, s, "", "", "")
+		first, plan, err := b.extractDirAs(identityRules-1, s, "", "", "")
 		if err != nil {
 			t.Fatal(err)
 		}
 		writeLakeFile(t, s, 1, longLog("ann,b,sum"))
-		r, _, err := b.extractFolder(s, first.Outputs["extraction"], plan, "")
+		r, _, err := b.extractDir(s, first.Outputs["extraction"], plan, "")
 		if got := joinedWarnings(t, r, err); strings.Contains(got, outdatedRulesWarning) != isCut {
 			t.Errorf("%s: got warnings %q, want a warning about the rules: %t", skills, got, isCut)
 		}

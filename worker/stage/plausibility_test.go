@@ -84,7 +84,7 @@ func TestCheckPlausibility_WarnsOnlyOfImplausibleLogs(t *testing.T) {
 		for k, text := range c.files {
 			writeLakeFile(t, s, k, text)
 		}
-		r, _, err := newStageRunner(t).extractFolder(s, "", "", "")
+		r, _, err := newStageRunner(t).extractDir(s, "", "", "")
 		var out struct{ Dataset imported }
 		if err != nil || json.Unmarshal(r.Result, &out) != nil {
 			t.Fatalf("%s: %s, %v", name, r.Result, err)
@@ -105,7 +105,7 @@ func TestMergeSpellings_IncrementsEqualAFullRun(t *testing.T) {
 	var err error
 	for k, rows := range []string{"ann,Qa,Area ann,qb,None. ann,qb,C++", "bob,qa,area. bob,QB,c"} {
 		writeLakeFile(t, s, k, longLog(rows))
-		if more, plan, err = b.extractFolder(s, more.Outputs["extraction"], plan, ""); err != nil {
+		if more, plan, err = b.extractDir(s, more.Outputs["extraction"], plan, ""); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -113,7 +113,7 @@ func TestMergeSpellings_IncrementsEqualAFullRun(t *testing.T) {
 	writeLakeFile(t, clean, 0, longLog("ann,qa,area ann,qb, ann,qb,c++"))
 	writeLakeFile(t, clean, 1, longLog("bob,qa,area bob,qb,c"))
 	for _, s := range []wire.ExtractSettings{s, clean} {
-		if full, _, err := b.extractFolder(s, "", "", ""); err != nil || full.Outputs["dataset"] != more.Outputs["dataset"] {
+		if full, _, err := b.extractDir(s, "", "", ""); err != nil || full.Outputs["dataset"] != more.Outputs["dataset"] {
 			t.Errorf("got %v, %v; want the dataset of %v", full.Outputs, err, more.Outputs)
 		}
 	}

@@ -51,7 +51,7 @@ func TestExtract_WarnsOfVoidingInLaterIncrement(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, fmt.Sprint(day, ".jsonl")), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		r, plan, err := b.extractFolder(s, base, last, "")
+		r, plan, err := b.extractDir(s, base, last, "")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -27,7 +27,7 @@ func TestExtract_GivesARenamedSkillItsNewestName(t *testing.T) {
 	}
 	expect := func(want map[string]string, code int, base, lastPlan string) (extraction, plan string) {
 		t.Helper()
-		r, plan, err := b.extractFolderAs(code, s, base, lastPlan, "")
+		r, plan, err := b.extractDirAs(code, s, base, lastPlan, "")
 		if err != nil {
 			t.Fatal(err)
 		}

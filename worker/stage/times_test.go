@@ -100,7 +100,7 @@ func TestTimesWithoutAZoneStayAsTheyWereBegun(t *testing.T) {
 	}
 	times := func(code int, base, last string) (hours []int, extraction, plan string) {
 		t.Helper()
-		r, plan, err := b.extractFolderAs(code, s, base, last, "")
+		r, plan, err := b.extractDirAs(code, s, base, last, "")
 		if err != nil {
 			t.Fatal(err)
 		}

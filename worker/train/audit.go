@@ -21,7 +21,7 @@ const closingSample = 2
 // share of another member, and the members compare digests of the gradient sums before they add them up.
 type auditor struct {
 	dkt.Network
-	seat     dkt.Member
+	member   dkt.Member
 	balancer *balancer
 	// sum adds a vector up across the members.
 	sum func(v []int64) error
@@ -64,7 +64,7 @@ func (a *auditor) open(kind int64, p *kernels.Params) error {
 	}
 	a.kinds = all[0]
 	weights := all[1]
-	for rank := range a.seat.Size {
+	for rank := range a.member.Size {
 		if weights[rank] != weights[a.ownerFor(rank)] {
 			return &ArithmeticError{text: "the members' weights differ, so training restarts from scratch"}
 		}
@@ -74,10 +74,10 @@ func (a *auditor) open(kind int64, p *kernels.Params) error {
 
 // gather exchanges values between the members. The result holds, for each argument, its values by rank.
 func (a *auditor) gather(own ...int64) ([][]int64, error) {
-	flat := make([]int64, len(own)*a.seat.Size)
-	all := slices.Collect(slices.Chunk(flat, a.seat.Size))
+	flat := make([]int64, len(own)*a.member.Size)
+	all := slices.Collect(slices.Chunk(flat, a.member.Size))
 	for k, value := range own {
-		all[k][a.seat.Rank] = value
+		all[k][a.member.Rank] = value
 	}
 	return all, a.sum(flat)
 }
@@ -85,9 +85,9 @@ func (a *auditor) gather(own ...int64) ([][]int64, error) {
 // ownerFor returns the rank whose share the given rank recomputes: the next member of the same kind. It returns the given
 // rank if there is no such member.
 func (a *auditor) ownerFor(checker int) int {
-	owner := (checker + 1) % a.seat.Size
+	owner := (checker + 1) % a.member.Size
 	for a.kinds[owner] != a.kinds[checker] {
-		owner = (owner + 1) % a.seat.Size
+		owner = (owner + 1) % a.member.Size
 	}
 	return owner
 }
@@ -140,10 +140,10 @@ func (a *auditor) Gradients(seqs []kernels.Sequence, d kernels.Dropout, r kernel
 // close audits a few sequences with the state st, whose result is not used. It finds a fault that began after the last audited
 // step, before the faulty member leaves or delivers the result.
 func (a *auditor) close(st *dkt.State, c dkt.Config, train *sequence.Set) error {
-	sample := train.Slice(0, min(train.Len(), closingSample*a.seat.Size, c.Batch*c.Accumulate)).Sequences()
+	sample := train.Slice(0, min(train.Len(), closingSample*a.member.Size, c.Batch*c.Accumulate)).Sequences()
 	a.step = auditedStep{
 		params: st.Params, moment1: st.Moment1, moment2: st.Moment2, all: sample,
-		parts:   new(kernels.Partitioner).Deal(sample, a.seat.Size),
+		parts:   new(kernels.Partitioner).Deal(sample, a.member.Size),
 		dropout: kernels.Dropout{Seed: c.Seed, Rate: c.Dropout},
 	}
 	_, err := a.audit()
@@ -153,11 +153,11 @@ func (a *auditor) close(st *dkt.State, c dkt.Config, train *sequence.Set) error 
 // audit computes another member's share and then this member's, and compares the digests of all members. The engine is left
 // with the sums of this member's share.
 func (a *auditor) audit() (own shareResult, err error) {
-	other, err := a.computeShare(a.Network, a.ownerFor(a.seat.Rank))
+	other, err := a.computeShare(a.Network, a.ownerFor(a.member.Rank))
 	if err != nil {
 		return own, err
 	}
-	own, err = a.computeShare(a.Network, a.seat.Rank)
+	own, err = a.computeShare(a.Network, a.member.Rank)
 	if err != nil {
 		return own, err
 	}
@@ -167,7 +167,7 @@ func (a *auditor) audit() (own shareResult, err error) {
 	}
 	computed := all[0]
 	recomputed := all[1]
-	for checker := range a.seat.Size {
+	for checker := range a.member.Size {
 		owner := a.ownerFor(checker)
 		if computed[owner] != recomputed[checker] {
 			return own, a.resolve(vote{owner, computed[owner]}, vote{checker, recomputed[checker]})
@@ -189,7 +189,7 @@ func (a *auditor) computeShare(n dkt.Network, rank int) (shareResult, error) {
 	if err := n.Begin(s.params, s.moment1, s.moment2, s.all); err != nil {
 		return shareResult{}, err
 	}
-	held := &heldReduction{seat: a.seat}
+	held := &heldReduction{member: a.member}
 	err := n.Gradients(s.shareOf(rank), s.dropout, held)
 	if _, ok := errors.AsType[*kernels.NonFiniteError](err); ok {
 		return shareResult{overflow: err}, nil
@@ -209,11 +209,11 @@ var errHeld = errors.New("the gradient sums are held for an audit")
 
 // heldReduction is a kernels.Reduction that collects the vectors instead of summing them.
 type heldReduction struct {
-	seat    dkt.Member
+	member  dkt.Member
 	vectors [][]int64
 }
 
-func (h *heldReduction) Seat() (rank, size int) { return h.seat.Rank, h.seat.Size }
+func (h *heldReduction) Seat() (rank, size int) { return h.member.Rank, h.member.Size }
 func (h *heldReduction) Start(v []int64)        { h.vectors = append(h.vectors, v) }
 func (h *heldReduction) Wait() error            { return errHeld }
 

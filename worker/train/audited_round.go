@@ -55,11 +55,11 @@ func checkKernels(env task.Env, path vector.Path) error {
 
 // startAudits returns the auditor of a round, or nil if the round is not audited. Workers that do not audit can run only earlier
 // versions of the stage.
-func (m *member) startAudits(ctx context.Context, g dkt.Reducer, seat dkt.Member, r wire.Round, b *balancer) (*auditor, error) {
-	if seat.Size == 1 || vector.FloatSums || m.j.level < featurelevel.Audits {
+func (m *member) startAudits(ctx context.Context, g dkt.Reducer, member dkt.Member, r wire.Round, b *balancer) (*auditor, error) {
+	if member.Size == 1 || vector.FloatSums || m.j.level < featurelevel.Audits {
 		return nil, nil
 	}
-	a := &auditor{Network: m.j.engine, seat: seat, balancer: b, sum: auditSum(ctx, g), reference: m.j.arithmetic.reference}
+	a := &auditor{Network: m.j.engine, member: member, balancer: b, sum: auditSum(ctx, g), reference: m.j.arithmetic.reference}
 	a.checkKernels = func() error { return checkKernels(m.j.env, m.j.path) }
 	for _, peer := range r.Members {
 		a.nodes = append(a.nodes, peer.Node)

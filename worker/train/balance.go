@@ -30,9 +30,9 @@ type balancer struct {
 }
 
 // newBalancer returns a balancer that begins with equal shares.
-func newBalancer(sums dkt.Reducer, seat dkt.Member, now func() time.Time) *balancer {
-	equal := slices.Repeat([]int{max(1000/seat.Size, 1)}, seat.Size)
-	return &balancer{sums: sums, rank: seat.Rank, now: now, shares: equal, computed: new(atomic.Int64)}
+func newBalancer(sums dkt.Reducer, member dkt.Member, now func() time.Time) *balancer {
+	equal := slices.Repeat([]int{max(1000/member.Size, 1)}, member.Size)
+	return &balancer{sums: sums, rank: member.Rank, now: now, shares: equal, computed: new(atomic.Int64)}
 }
 
 // partition implements dkt.Partition. It divides a step's sequences in proportion to b.shares.

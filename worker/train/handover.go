@@ -35,20 +35,20 @@ func positionOf(st *dkt.State) int64 {
 //
 // Up-to-date members start a training step right after the last exchange. A member that takes part in an exchange must
 // therefore stay for that step, even if a newer round is waiting; see member.stays.
-func (m *member) agreeOnState(ctx context.Context, g *collective.Group, seat dkt.Member, r wire.Round) error {
+func (m *member) agreeOnState(ctx context.Context, g *collective.Group, member dkt.Member, r wire.Round) error {
 	stored := int64(1) // the position of the initial state
 	if len(r.Checkpoints) > 0 {
 		stored = statePosition(r.Checkpoints[0].Epoch, r.Checkpoints[0].Step)
 	}
 	for restored := false; ; restored = true {
-		positions := make([]int64, seat.Size)
-		positions[seat.Rank] = positionOf(m.st)
+		positions := make([]int64, member.Size)
+		positions[member.Rank] = positionOf(m.st)
 		m.stays.Store(true)
 		if err := g.Reduce(ctx, math.MaxUint32, 0, positions); err != nil {
 			return err
 		}
 		if furthest := slices.Max(positions); restored || furthest >= stored {
-			return m.shareNewestState(ctx, g, seat, r, positions, furthest)
+			return m.shareNewestState(ctx, g, member, r, positions, furthest)
 		}
 		m.stays.Store(false)
 		if err := m.restoreCheckpoint(ctx, r); err != nil {
@@ -81,7 +81,7 @@ func (m *member) restoreCheckpoint(ctx context.Context, r wire.Round) (err error
 // shareNewestState copies the newest state to all members that are behind. The lowest rank that has the state sends it.
 // positions holds each rank's position, and furthest is their maximum.
 func (m *member) shareNewestState(
-	ctx context.Context, g *collective.Group, seat dkt.Member, r wire.Round, positions []int64, furthest int64,
+	ctx context.Context, g *collective.Group, member dkt.Member, r wire.Round, positions []int64, furthest int64,
 ) error {
 	from := slices.Index(positions, furthest)
 	behind := []int(nil)
@@ -93,10 +93,10 @@ func (m *member) shareNewestState(
 	if len(behind) == 0 {
 		return nil
 	}
-	if seat.Rank == from {
+	if member.Rank == from {
 		return sendState(ctx, g, from, behind, m.st)
 	}
-	st, err := receiveState(ctx, g, from, behind, slices.Contains(behind, seat.Rank))
+	st, err := receiveState(ctx, g, from, behind, slices.Contains(behind, member.Rank))
 	if st != nil {
 		m.st = st
 		m.monitor.noteTakeover()

@@ -55,8 +55,8 @@ func checkpointInEpoch(t *testing.T, r *round, s wire.TrainSettings, epochs int)
 	}
 	defer j.Close()
 	st, data := dkt.NewState(j.config), dkt.Data{Train: j.data.Parts[0], Valid: j.data.Parts[1]}
-	seat := dkt.Member{Size: 1, Turn: func() bool { return st.Epoch == epochs }}
-	if err := dkt.TrainNetwork(t.Context(), j.config, data, j.engine, seat, dkt.Alone{}, st, silentObserver{}); !errors.Is(err, dkt.ErrTurn) {
+	member := dkt.Member{Size: 1, Turn: func() bool { return st.Epoch == epochs }}
+	if err := dkt.TrainNetwork(t.Context(), j.config, data, j.engine, member, dkt.Alone{}, st, silentObserver{}); !errors.Is(err, dkt.ErrTurn) {
 		t.Fatalf("got %v, want %v", err, dkt.ErrTurn)
 	}
 	hash, err := putState(t.Context(), j.env, st, "")

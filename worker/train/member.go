@@ -155,17 +155,17 @@ func (m *member) takePartInRound(parent context.Context, r wire.Round) (err erro
 		cancel(nil)
 		watching.Wait()
 	}()
-	seat := dkt.Member{Rank: r.Rank(m.task.ID), Size: len(r.Members)}
+	member := dkt.Member{Rank: r.Rank(m.task.ID), Size: len(r.Members)}
 	if !m.gang {
-		seat.Turn = func() bool { return m.env.Updates.HasRoundAfter(r.Number) }
+		member.Turn = func() bool { return m.env.Updates.HasRoundAfter(r.Number) }
 	}
-	m.links.beginRound(r, seat.Rank)
+	m.links.beginRound(r, member.Rank)
 	timings := m.env.Timings
 	if !m.gang { // a short timeout suffices: all members are already running, and at worst one must first finish a step
 		timings.Join = joinWait + 2*m.monitor.medianStep()
 	}
 	g, err := collective.Join(ctx, collective.Config{
-		Round: r, Rank: seat.Rank, Hub: m.env.Hub, Dial: m.env.Dial, Timings: timings, Logger: m.env.Logger,
+		Round: r, Rank: member.Rank, Hub: m.env.Hub, Dial: m.env.Dial, Timings: timings, Logger: m.env.Logger,
 		Dense: m.j.level < featurelevel.SparseGradients,
 	})
 	m.joinFailed = err != nil
@@ -176,10 +176,10 @@ func (m *member) takePartInRound(parent context.Context, r wire.Round) (err erro
 	if !m.gang {
 		watching.Go(func() { m.reportLoss(ctx, g, r) })
 	}
-	if err := m.agreeOnState(ctx, g, seat, r); err != nil {
+	if err := m.agreeOnState(ctx, g, member, r); err != nil {
 		return err
 	}
-	return m.trainInRound(ctx, g, seat, r)
+	return m.trainInRound(ctx, g, member, r)
 }
 
 // reportLoss requests a new round as soon as a member is lost, even while this member is computing.
@@ -196,32 +196,32 @@ func (m *member) reportLoss(ctx context.Context, g *collective.Group, r wire.Rou
 }
 
 // trainInRound trains from the state that the members have agreed on.
-func (m *member) trainInRound(ctx context.Context, g *collective.Group, seat dkt.Member, r wire.Round) error {
-	m.monitor.beginRound(r, seat, m.st)
-	m.monitor.reportsPace = seat.Rank == 0 && !m.gang && m.j.level >= featurelevel.GrowthLimit
+func (m *member) trainInRound(ctx context.Context, g *collective.Group, member dkt.Member, r wire.Round) error {
+	m.monitor.beginRound(r, member, m.st)
+	m.monitor.reportsPace = member.Rank == 0 && !m.gang && m.j.level >= featurelevel.GrowthLimit
 	data := dkt.Data{Train: m.j.data.Parts[sequence.Train], Valid: m.j.data.Parts[sequence.Valid], Best: &m.j.validation}
-	b := newBalancer(g, seat, m.monitor.now)
+	b := newBalancer(g, member, m.monitor.now)
 	b.computed = &m.links.computed
-	if seat.Size > 1 {
-		seat.Deal = b.partition
+	if member.Size > 1 {
+		member.Deal = b.partition
 	}
-	audits, err := m.startAudits(ctx, g, seat, r, b)
+	audits, err := m.startAudits(ctx, g, member, r, b)
 	if err != nil {
 		return err
 	}
 	var network dkt.Network = m.j.engine
 	if audits != nil {
 		network = audits
-		seat.Deal = audits.partition
+		member.Deal = audits.partition
 	}
-	err = dkt.TrainNetwork(ctx, m.j.config, data, timedNetwork{network, b, &m.monitor.pace}, seat, &steppedGroup{g, m.monitor, b}, m.st,
+	err = dkt.TrainNetwork(ctx, m.j.config, data, timedNetwork{network, b, &m.monitor.pace}, member, &steppedGroup{g, m.monitor, b}, m.st,
 		m.monitor)
 	if err == nil && m.j.sharesFinish() {
-		m.j.questions, err = m.j.sumQuestions(ctx, m.st, seat, g)
+		m.j.questions, err = m.j.sumQuestions(ctx, m.st, member, g)
 	}
 	err = m.endAudits(audits, err)
 	if err == nil {
-		err = agreeOnHash(ctx, g, seat, m.st.BestHash)
+		err = agreeOnHash(ctx, g, member, m.st.BestHash)
 	}
 	return explainDivergence(err, m.j.config, m.st.Epoch)
 }

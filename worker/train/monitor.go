@@ -55,11 +55,11 @@ func newMonitor(env task.Env, s *saver, r *epochReporter, c dkt.Config) *monitor
 }
 
 // beginRound records that the member starts a round with the state st.
-func (m *monitor) beginRound(r wire.Round, seat dkt.Member, st *dkt.State) {
+func (m *monitor) beginRound(r wire.Round, member dkt.Member, st *dkt.State) {
 	if n := len(st.History); n > 0 {
 		m.lastEpoch = st.History[n-1]
 	}
-	m.savesCheckpoints = seat.Rank == 0
+	m.savesCheckpoints = member.Rank == 0
 	m.pace = paceMeter{round: r.Number}
 	if m.epoch != st.Epoch {
 		m.epoch = st.Epoch
@@ -73,7 +73,7 @@ func (m *monitor) beginRound(r wire.Round, seat dkt.Member, st *dkt.State) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.rounds.begin(r.Number, positionOf(st))
-	m.env.Logger.Info("round begins", "round", r.Number, "members", seat.Size, "rank", seat.Rank, "epoch", st.Epoch,
+	m.env.Logger.Info("round begins", "round", r.Number, "members", member.Size, "rank", member.Rank, "epoch", st.Epoch,
 		"step", st.Step)
 }
 

@@ -15,7 +15,7 @@ import (
 
 // sumQuestions returns each item's summed prediction errors, from which its correction is computed. It uses the best
 // weights' predictions on the training and validation data. Each member predicts a part of the sequences.
-func (j *Job) sumQuestions(ctx context.Context, st *dkt.State, seat dkt.Member, r dkt.Reducer) ([]checkpoint.Question, error) {
+func (j *Job) sumQuestions(ctx context.Context, st *dkt.State, member dkt.Member, r dkt.Reducer) ([]checkpoint.Question, error) {
 	c := j.data
 	if c.ItemNames == nil {
 		return nil, nil
@@ -24,10 +24,10 @@ func (j *Job) sumQuestions(ctx context.Context, st *dkt.State, seat dkt.Member, 
 	if err != nil {
 		return nil, err
 	}
-	_, trained := consecutivePart(c.Parts[sequence.Train], seat)
+	_, trained := consecutivePart(c.Parts[sequence.Train], member)
 	unpredicted := []*sequence.Set{trained}
 	served := j.servingRules().ServedWeights(st.Best)
-	earlier, valid := consecutivePart(c.Parts[sequence.Valid], seat)
+	earlier, valid := consecutivePart(c.Parts[sequence.Valid], member)
 	if j.validation.Weights == st.BestHash && served == st.Best {
 		sums.add(valid, j.validation.Logits[earlier.Answers():])
 	} else { // the best epoch was validated before this task joined or resumed, or with other embeddings for untrained skills
@@ -53,9 +53,9 @@ func (j *Job) sumQuestions(ctx context.Context, st *dkt.State, seat dkt.Member, 
 
 // consecutivePart divides sequences into consecutive parts, and returns the sequences before a member's part and the part
 // itself. The sequences are sorted by masked student ID, so all parts have about the same number of answers.
-func consecutivePart(set *sequence.Set, seat dkt.Member) (earlier, own *sequence.Set) {
-	from := set.Len() * seat.Rank / seat.Size
-	end := set.Len() * (seat.Rank + 1) / seat.Size
+func consecutivePart(set *sequence.Set, member dkt.Member) (earlier, own *sequence.Set) {
+	from := set.Len() * member.Rank / member.Size
+	end := set.Len() * (member.Rank + 1) / member.Size
 	return set.Slice(0, from), set.Slice(from, end)
 }
 

@@ -135,23 +135,23 @@ func (j *Job) Restore(ctx context.Context, from string) (*dkt.State, error) {
 
 // agreeOnHash returns an error that wraps collective.ErrDiverged unless all members have the same weights. It gathers
 // the hashes with a reduction: each member writes its hash, one byte per element, into its own part of the vector.
-func agreeOnHash(ctx context.Context, g dkt.Reducer, seat dkt.Member, hash string) error {
+func agreeOnHash(ctx context.Context, g dkt.Reducer, member dkt.Member, hash string) error {
 	sum, err := hex.DecodeString(hash)
 	if err != nil {
 		return fmt.Errorf("weights hash %q: %w", hash, err)
 	}
-	all := make([]int64, len(sum)*seat.Size)
-	own := all[len(sum)*seat.Rank:][:len(sum)]
+	all := make([]int64, len(sum)*member.Size)
+	own := all[len(sum)*member.Rank:][:len(sum)]
 	for k, b := range sum {
 		own[k] = int64(b)
 	}
 	if err := g.Reduce(ctx, math.MaxUint32, 0, all); err != nil {
 		return err
 	}
-	for rank := range seat.Size {
+	for rank := range member.Size {
 		for k, b := range sum {
 			if all[rank*len(sum)+k] != int64(b) {
-				return fmt.Errorf("%w: member %d has different weights from member %d", collective.ErrDiverged, rank, seat.Rank)
+				return fmt.Errorf("%w: member %d has different weights from member %d", collective.ErrDiverged, rank, member.Rank)
 			}
 		}
 	}

@@ -74,7 +74,7 @@ func (a *auditor) resolve(owner, checker vote) *ArithmeticError {
 		names = append(names, a.nodes[rank])
 	}
 	return &ArithmeticError{
-		faulty: slices.Contains(faulty, a.seat.Rank),
+		faulty: slices.Contains(faulty, a.member.Rank),
 		text:   fmt.Sprintf("%s, and a third computation showed that %s is wrong, so training restarts from scratch", mismatch, strings.Join(names, " and ")),
 	}
 }
@@ -119,7 +119,7 @@ func (a *auditor) collectVotes(owner, checker int) ([]vote, error) {
 		compute = func() (shareResult, error) { return a.computeReference(owner) }
 	}
 	var own shareResult
-	if slices.Contains(voters, a.seat.Rank) {
+	if slices.Contains(voters, a.member.Rank) {
 		var err error
 		if own, err = compute(); err != nil {
 			return nil, err

@@ -24,9 +24,9 @@ type Machine struct {
 // Boot boots the Debian root file system in the directory debian. The directory is not modified.
 func Boot(t testing.TB, debian string) *Machine {
 	t.Helper()
-	folder := t.TempDir()
+	dir := t.TempDir()
 	ctx, kill := context.WithCancel(context.Background())
-	cmd := exec.CommandContext(ctx, "./boot", debian, folder)
+	cmd := exec.CommandContext(ctx, "./boot", debian, dir)
 	var output bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &output, &output
 	if err := cmd.Start(); err != nil {
@@ -48,7 +48,7 @@ func Boot(t testing.TB, debian string) *Machine {
 		}
 	})
 	Until(t, "a machine has started", func() bool {
-		text, err := os.ReadFile(filepath.Join(folder, "pid"))
+		text, err := os.ReadFile(filepath.Join(dir, "pid"))
 		m.pid = strings.TrimSpace(string(text))
 		if err != nil || m.pid == "" {
 			return false

@@ -16,11 +16,11 @@ import (
 // prepared returns the path of a file in the directory that the ./test script has prepared.
 func prepared(t *testing.T, name string) string {
 	t.Helper()
-	folder := os.Getenv("COHORT_PREPARED")
-	if folder == "" {
+	dir := os.Getenv("COHORT_PREPARED")
+	if dir == "" {
 		t.Skip("needs packages and a Debian: the suite packages makes them")
 	}
-	return filepath.Join(folder, name)
+	return filepath.Join(dir, name)
 }
 
 func TestTwoBuildsOfACommitHaveTheSameBytes(t *testing.T) {

@@ -35,7 +35,7 @@ func collectRoutes() error {
 	defer os.RemoveAll(dir) //nolint:errcheck // a temporary directory
 	raft, raftErr := net.Listen("tcp", "127.0.0.1:0")
 	api, apiErr := net.Listen("tcp", "127.0.0.1:0")
-	own, ownErr := lake.OpenFolder(filepath.Join(dir, "blobs"))
+	own, ownErr := lake.OpenDirStore(filepath.Join(dir, "blobs"))
 	if err := errors.Join(raftErr, apiErr, ownErr); err != nil {
 		return err
 	}

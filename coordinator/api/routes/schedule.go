@@ -52,7 +52,7 @@ func (a *api) getSchedule(r *http.Request, v *state.View, on *state.Watch) (wire
 // names the job that the backfill is waiting for.
 func scheduleView(v *state.View, on *state.Watch, s *wire.Schedule) wire.ScheduleView {
 	view := state.ScheduleView(v, on, s)
-	view.Upcoming = upcomingFirings(s)
+	view.Upcoming = upcomingScheduledRuns(s)
 	for k := range view.Backfills {
 		b := &view.Backfills[k]
 		if b.Status.Final() || b.Left == 0 || b.Running >= b.Parallel {
@@ -68,8 +68,8 @@ func scheduleView(v *state.View, on *state.Watch, s *wire.Schedule) wire.Schedul
 // maxUpcoming is the number of upcoming runs in a schedule's view.
 const maxUpcoming = 5
 
-// upcomingFirings returns the times of the next scheduled runs. A paused schedule has none.
-func upcomingFirings(s *wire.Schedule) []int64 {
+// upcomingScheduledRuns returns the times of the next scheduled runs. A paused schedule has none.
+func upcomingScheduledRuns(s *wire.Schedule) []int64 {
 	line, err := s.When.Line()
 	if err != nil || s.Paused || s.Next == 0 {
 		return []int64{}
@@ -94,7 +94,7 @@ func (a *api) putSchedule(r *http.Request, q wire.ScheduleRequest) (wire.SubmitR
 	s := wire.Schedule{
 		Name: spec.Name, Kind: spec.Kind, Priority: spec.Priority, Spec: q.Spec, SpecHash: hashText(q.Spec), When: spec.Schedule.Filled(),
 	}
-	if s.Next, err = a.nextFiring(s.Name, s.When); err != nil {
+	if s.Next, err = a.nextScheduledRun(s.Name, s.When); err != nil {
 		return wire.SubmitReply{}, err
 	}
 	return a.proposeForID(r, wire.CmdPutSchedule, wire.PutSchedule{Schedule: s, CheckIndex: q.CheckIndex})
@@ -105,9 +105,9 @@ func hashText(text string) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// nextFiring returns the first scheduled time that is after both now and the last recorded run. The recorded run may be
+// nextScheduledRun returns the first scheduled time that is after both now and the last recorded run. The recorded run may be
 // later than now if a previous leader's clock was ahead.
-func (a *api) nextFiring(name string, when jobfile.ScheduleSpec) (int64, error) {
+func (a *api) nextScheduledRun(name string, when jobfile.ScheduleSpec) (int64, error) {
 	line, err := when.Line()
 	if err != nil {
 		return 0, service.Invalid("schedule: %v", err)
@@ -137,7 +137,7 @@ func (a *api) pauseSchedule(paused bool) route.Handler {
 		}
 		c := wire.SetSchedule{Name: s.Name, Paused: paused, CheckIndex: q.CheckIndex}
 		if !paused {
-			if c.Next, err = a.nextFiring(s.Name, s.When); err != nil {
+			if c.Next, err = a.nextScheduledRun(s.Name, s.When); err != nil {
 				return wire.SubmitReply{}, err
 			}
 		}

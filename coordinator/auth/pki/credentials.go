@@ -80,7 +80,7 @@ func Open(dir string, disk atrest.Keys, role wire.Role, id string, hosts []strin
 	if err == nil {
 		err = json.Unmarshal(text, &s)
 	}
-	if _, isMalformed := errors.AsType[*json.SyntaxError](err); isMalformed || errors.Is(err, atrest.ErrDamaged) {
+	if _, isMalformed := errors.AsType[*json.SyntaxError](err); isMalformed || errors.Is(err, atrest.ErrCorrupt) {
 		return nil, fmt.Errorf("the certificate of %s %s is corrupt: %w; delete %s to get a new certificate. A node that joined its "+
 			"cluster also needs a new token (cohort operator join-token)", role, id, err, c.path)
 	}

@@ -20,7 +20,7 @@ import (
 // site is a coordinator in a test. It has a replicated store and a local store, which the other sites access as
 // blobs.Copies.
 type site struct {
-	*lake.Folder
+	*lake.DirStore
 	dir    string
 	store  *blobs.Store
 	down   bool
@@ -35,14 +35,14 @@ func (s *site) Has(ctx context.Context, hash string) (bool, error) {
 	if s.down {
 		return false, errDown
 	}
-	return s.Folder.Has(ctx, hash)
+	return s.DirStore.Has(ctx, hash)
 }
 
 func (s *site) Get(ctx context.Context, hash string) (io.ReadCloser, error) {
 	if s.down {
 		return nil, errDown
 	}
-	return s.Folder.Get(ctx, hash)
+	return s.DirStore.Get(ctx, hash)
 }
 
 func (s *site) Send(ctx context.Context, _ string, open func() (io.ReadCloser, error)) error {
@@ -61,7 +61,7 @@ func (s *site) List(_ context.Context, after string) ([]string, error) {
 	if s.down {
 		return nil, errDown
 	}
-	page, err := s.Folder.List(after, cmp.Or(s.page, 2))
+	page, err := s.DirStore.List(after, cmp.Or(s.page, 2))
 	s.listed += len(page)
 	return page, err
 }
@@ -73,7 +73,7 @@ func (s *site) Digests(context.Context) (map[string]string, error) {
 	case s.old:
 		return nil, &wire.Error{Code: wire.CodeNotFound}
 	}
-	return s.Folder.Digests()
+	return s.DirStore.Digests()
 }
 
 // cluster returns n coordinators, all of which are voters.
@@ -83,12 +83,12 @@ func cluster(t testing.TB, n int) []*site {
 	members := make([]blobs.Member, n)
 	for k := range all {
 		dir := t.TempDir()
-		own, err := lake.OpenFolder(dir)
+		own, err := lake.OpenDirStore(dir)
 		if err != nil {
 			t.Fatal(err)
 		}
 		id := fmt.Sprint("c", k+1)
-		all[k] = &site{Folder: own, dir: dir}
+		all[k] = &site{DirStore: own, dir: dir}
 		all[k].store = blobs.New(blobs.Config{
 			ID: id, Own: own, Members: func() []blobs.Member { return members }, Logger: slog.New(slog.DiscardHandler),
 		})
@@ -99,7 +99,7 @@ func cluster(t testing.TB, n int) []*site {
 
 func (s *site) holds(t *testing.T, text string) bool {
 	t.Helper()
-	has, err := s.Folder.Has(t.Context(), lake.Hash([]byte(text)))
+	has, err := s.DirStore.Has(t.Context(), lake.Hash([]byte(text)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -246,7 +246,7 @@ func TestAnErasedBlobIsNotTakenAgain(t *testing.T) {
 	}
 	hash := lake.Hash([]byte("of a student"))
 	config := all[0].store.Config
-	config.Own, config.IsErased = all[0].Folder, func(h string) bool { return h == hash }
+	config.Own, config.IsErased = all[0].DirStore, func(h string) bool { return h == hash }
 	knows := blobs.New(config)
 	if has, err := knows.Has(t.Context(), hash); has || err != nil || !all[0].holds(t, "of a student") {
 		t.Errorf("it is said to be there: %t, %v", has, err)

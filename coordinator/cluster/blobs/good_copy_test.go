@@ -12,7 +12,7 @@ import (
 func TestFindGoodCopy_AsksEveryCoordinator(t *testing.T) {
 	t.Parallel()
 	all := cluster(t, 3)
-	hash, err := lake.Write(t.Context(), all[2].Folder, []byte("content"))
+	hash, err := lake.Write(t.Context(), all[2].DirStore, []byte("content"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -55,14 +55,14 @@ func (n *Node) Compacted() uint64 {
 }
 
 const (
-	snapshotFolder = "snapshots"
-	unfinished     = ".tmp" // name suffix of a snapshot that is being written
+	snapshotDir = "snapshots"
+	unfinished  = ".tmp" // name suffix of a snapshot that is being written
 )
 
 // removeSnapshots removes the snapshots in dir that were taken before the given index. This includes snapshots that a
 // killed process removed only in part, which the snapshot store does not list.
 func removeSnapshots(dir string, before uint64) error {
-	return removeSnapshotFolders(dir, func(name string) bool {
+	return removeSnapshotDirs(dir, func(name string) bool {
 		index, ok := indexOfSnapshot(name)
 		return ok && index < before
 	})
@@ -73,18 +73,18 @@ func removeSnapshots(dir string, before uint64) error {
 func removeUnfinished(dir string) error {
 	return errors.Join(
 		os.RemoveAll(filepath.Join(dir, logFile+newSuffix)),
-		removeSnapshotFolders(dir, func(name string) bool { return strings.HasSuffix(name, unfinished) }),
+		removeSnapshotDirs(dir, func(name string) bool { return strings.HasSuffix(name, unfinished) }),
 	)
 }
 
-func removeSnapshotFolders(dir string, remove func(name string) bool) error {
-	all, err := os.ReadDir(filepath.Join(dir, snapshotFolder))
+func removeSnapshotDirs(dir string, remove func(name string) bool) error {
+	all, err := os.ReadDir(filepath.Join(dir, snapshotDir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	for _, entry := range all {
 		if entry.IsDir() && remove(entry.Name()) {
-			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, snapshotFolder, entry.Name())))
+			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, snapshotDir, entry.Name())))
 		}
 	}
 	if err != nil {

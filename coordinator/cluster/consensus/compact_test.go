@@ -84,7 +84,7 @@ func TestCompactLeavesNothingOfEarlierCommands(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			killed := filepath.Join(dir, snapshotFolder, "2-9-1"+unfinished)
+			killed := filepath.Join(dir, snapshotDir, "2-9-1"+unfinished)
 			if err := errors.Join(os.Mkdir(killed, 0o700), os.WriteFile(filepath.Join(killed, "state.bin"), []byte(secretText), 0o600),
 				os.WriteFile(filepath.Join(dir, logFile+newSuffix), []byte(secretText), 0o600)); err != nil {
 				t.Fatal(err)
@@ -147,7 +147,7 @@ func TestFollowersCatchUpWithACompactedLog(t *testing.T) {
 	has(follower, 22)
 	silence(t, lead, "3")
 	has(follower, 23)
-	if got, _ := filepath.Glob(filepath.Join(dir, snapshotFolder, "*")); len(got) != 2 {
+	if got, _ := filepath.Glob(filepath.Join(dir, snapshotDir, "*")); len(got) != 2 {
 		t.Errorf("the follower has the snapshots %v, want its own and the leader's", got)
 	}
 }

@@ -67,7 +67,7 @@ func Reset(dir string, keys *atrest.Keyring, cluster string, index uint64) error
 		if err != nil {
 			return err
 		}
-		return errors.Join(os.RemoveAll(filepath.Join(dir, snapshotFolder)), durable.SyncFolder(dir))
+		return errors.Join(os.RemoveAll(filepath.Join(dir, snapshotDir)), durable.SyncDir(dir))
 	})
 	if err != nil {
 		return fmt.Errorf("reset %s: %w", dir, err)

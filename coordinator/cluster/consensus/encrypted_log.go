@@ -37,5 +37,5 @@ func encryptLog(path string, keys *atrest.Keyring) error {
 	if err := os.Rename(path+newSuffix, path); err != nil {
 		return fmt.Errorf("encrypt %s: %w", path, err)
 	}
-	return durable.SyncFolder(filepath.Dir(path))
+	return durable.SyncDir(filepath.Dir(path))
 }

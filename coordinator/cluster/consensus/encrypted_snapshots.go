@@ -29,7 +29,7 @@ func openSnapshots(c Config) (*encryptedSnapshots, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open snapshots: %w", err)
 	}
-	return &encryptedSnapshots{files, filepath.Join(c.Dir, snapshotFolder), c.Keys}, nil
+	return &encryptedSnapshots{files, filepath.Join(c.Dir, snapshotDir), c.Keys}, nil
 }
 
 // Create implements raft.SnapshotStore.

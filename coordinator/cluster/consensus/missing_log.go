@@ -31,7 +31,7 @@ func verifyLog(dir string, used bool) error {
 	case info.Size() > 0:
 		return boltsum.Verify(path)
 	}
-	snapshots, err := listSnapshots(filepath.Join(dir, snapshotFolder))
+	snapshots, err := listSnapshots(filepath.Join(dir, snapshotDir))
 	if err != nil {
 		return err
 	}
@@ -65,7 +65,7 @@ func listSnapshots(dir string) (ids []string, err error) {
 // a partial file. prepare is called before the new file takes effect, and may be nil.
 func writeEmptyLog(dir string, keys *atrest.Keyring, prepare func(*store) error) error {
 	path := filepath.Join(dir, logFile)
-	if err := errors.Join(durable.MakeFolder(dir), os.RemoveAll(path+newSuffix)); err != nil {
+	if err := errors.Join(durable.MakeDir(dir), os.RemoveAll(path+newSuffix)); err != nil {
 		return err
 	}
 	empty, err := openStore(path+newSuffix, keys)

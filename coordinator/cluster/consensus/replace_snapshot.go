@@ -70,7 +70,7 @@ func (n *Node) replaceSnapshot(corrupt raft.SnapshotMeta) error {
 	if n.snapshots.newestMeta().ID == corrupt.ID {
 		return fmt.Errorf("no other snapshot includes Raft log entry %d", corrupt.Index)
 	}
-	return os.RemoveAll(filepath.Join(n.dir, snapshotFolder, corrupt.ID))
+	return os.RemoveAll(filepath.Join(n.dir, snapshotDir, corrupt.ID))
 }
 
 // storeSnapshot stores content as a new snapshot with the index, the term and the members of meta.

@@ -90,7 +90,7 @@ func (c diskCluster) compact(n *Node) string {
 	}
 	_, index := n.Reach()
 	c.must(n.Compact(c.t.Context(), index))
-	return filepath.Join(n.dir, snapshotFolder, n.snapshots.newestMeta().ID)
+	return filepath.Join(n.dir, snapshotDir, n.snapshots.newestMeta().ID)
 }
 
 // awaitReplacement waits until the follower has the silences of compact and the leader has removed the snapshot.

@@ -72,7 +72,7 @@ func (s *store) rewrite() error {
 	}
 	old := s.db
 	s.db = next.db
-	if err := durable.SyncFolder(filepath.Dir(s.path)); err != nil {
+	if err := durable.SyncDir(filepath.Dir(s.path)); err != nil {
 		// A power failure could bring back the old file, which would lack all later writes.
 		return fmt.Errorf("rewrite %s failed, so the log accepts no more writes: %w", s.path, errors.Join(err, next.db.Close(), old.Close()))
 	}

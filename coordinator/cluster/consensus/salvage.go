@@ -60,7 +60,7 @@ func ReadSalvage(dir string, keys *atrest.Keyring, log *slog.Logger) (*Salvage, 
 }
 
 func (s *Salvage) loadNewestSnapshot() error {
-	ids, err := listSnapshots(filepath.Join(s.config.Dir, snapshotFolder))
+	ids, err := listSnapshots(filepath.Join(s.config.Dir, snapshotDir))
 	if err != nil || len(ids) == 0 {
 		return err
 	}
@@ -256,7 +256,7 @@ func (s *Salvage) renameIntactLog(name []byte) error {
 }
 
 func (s *Salvage) writeSnapshot(self Peer, index, term uint64) error {
-	if err := durable.MakeFolder(filepath.Join(s.config.Dir, snapshotFolder)); err != nil {
+	if err := durable.MakeDir(filepath.Join(s.config.Dir, snapshotDir)); err != nil {
 		return err
 	}
 	files, err := openSnapshots(s.config)

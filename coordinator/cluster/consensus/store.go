@@ -113,7 +113,7 @@ func (s *store) GetLog(index uint64, l *raft.Log) error {
 			return raft.ErrLogNotFound
 		}
 		text, err := s.keys.Keys().Open(b, indexKey(index))
-		if errors.Is(err, atrest.ErrDamaged) {
+		if errors.Is(err, atrest.ErrCorrupt) {
 			err = fmt.Errorf("%w: %w", ErrCorrupt, err)
 		}
 		if err != nil {

@@ -32,7 +32,7 @@ func openStores(c Config) (stores, error) {
 		mem := raft.NewInmemStore()
 		return stores{mem, mem, raft.NewInmemSnapshotStore(), nil}, nil
 	}
-	if err := durable.MakeFolder(filepath.Join(c.Dir, snapshotFolder)); err != nil {
+	if err := durable.MakeDir(filepath.Join(c.Dir, snapshotDir)); err != nil {
 		return stores{}, fmt.Errorf("make raft folder: %w", err)
 	}
 	log, err := openStore(filepath.Join(c.Dir, logFile), c.Keys)
@@ -41,7 +41,7 @@ func openStores(c Config) (stores, error) {
 	}
 	snaps, err := openSnapshots(c)
 	if err == nil {
-		err = errors.Join(durable.SyncFolder(c.Dir), checkStores(log, snaps)) // sync the directory, because the log file may be new
+		err = errors.Join(durable.SyncDir(c.Dir), checkStores(log, snaps)) // sync the directory, because the log file may be new
 	}
 	if err != nil {
 		return stores{}, errors.Join(err, log.Close())

@@ -119,15 +119,15 @@ func (t *tx) fireSchedule(c wire.FireSchedule) (string, *wire.Error) {
 		s.Next = c.Next
 		for _, f := range c.Firings {
 			s.Last = max(s.Last, f.At)
-			t.recordFiring(s, f)
+			t.recordScheduledRun(s, f)
 		}
 	})
 	return s.Name, nil
 }
 
-// recordFiring adds a scheduled run to the queue if it is waiting, and otherwise to the history. It first removes any
+// recordScheduledRun adds a scheduled run to the queue if it is waiting, and otherwise to the history. It first removes any
 // queued entry for the same run.
-func (t *tx) recordFiring(s *wire.Schedule, f wire.Firing) {
+func (t *tx) recordScheduledRun(s *wire.Schedule, f wire.Firing) {
 	f.Settled = t.now
 	s.Waiting = slices.DeleteFunc(slices.Clone(s.Waiting), func(w wire.Firing) bool { return w.At == f.At && w.By == f.By })
 	if f.State == wire.FiringWaiting {
@@ -185,7 +185,7 @@ func (t *tx) beginRun(s *wire.Schedule, f wire.Firing, problem string, c wire.Su
 		f.Job = ""
 	}
 	t.setSchedule(*s, func(s *wire.Schedule) {
-		t.recordFiring(s, f)
+		t.recordScheduledRun(s, f)
 		if f.Job != "" {
 			s.Run = f.Job
 		}
@@ -223,7 +223,7 @@ func (t *tx) triggerSchedule(c wire.TriggerSchedule) (string, *wire.Error) {
 	case t.job(c.Job.ID) != nil:
 		return "", refuseWith(wire.CodeConflict, "schedule %s: job %s exists already", s.Name, c.Job.ID)
 	case !idle && s.When.Overlap == jobfile.OverlapQueue && len(s.Waiting) == 0:
-		t.setSchedule(*s, func(s *wire.Schedule) { t.recordFiring(s, f) })
+		t.setSchedule(*s, func(s *wire.Schedule) { t.recordScheduledRun(s, f) })
 		return c.Job.ID, nil
 	case !idle && before != nil && s.When.Overlap != jobfile.OverlapStop:
 		return "", refuseWith(wire.CodeConflict, "schedule %s: %s goes on (overlap: %s)", s.Name, before.ID, s.When.Overlap)

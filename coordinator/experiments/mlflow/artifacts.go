@@ -27,10 +27,10 @@ type fileInfo struct {
 	Size  *int64 `json:"file_size,omitempty"` // nil for a directory or for a file that is generated on demand
 }
 
-// listFolder lists the entries of a directory. Like MLflow's server, it returns nothing for a file or a missing path.
-func (s *server) listFolder(ctx context.Context, v *state.View, folder string) ([]fileInfo, error) {
-	found := listModelFolder(v, folder)
-	entries, err := readStore(ctx, s, func(store *tracking.Store) (map[string]*tracking.File, error) { return store.Folder(folder), nil })
+// listDir lists the entries of a directory. Like MLflow's server, it returns nothing for a file or a missing path.
+func (s *server) listDir(ctx context.Context, v *state.View, dir string) ([]fileInfo, error) {
+	found := listModelDir(v, dir)
+	entries, err := readStore(ctx, s, func(store *tracking.Store) (map[string]*tracking.File, error) { return store.Dir(dir), nil })
 	for _, name := range slices.Sorted(maps.Keys(entries)) {
 		info := fileInfo{Path: name, IsDir: entries[name] == nil}
 		if !info.IsDir {
@@ -42,11 +42,11 @@ func (s *server) listFolder(ctx context.Context, v *state.View, folder string) (
 }
 
 func (s *server) listArtifacts(q *request) (any, error) {
-	folder, err := cleanPath(q.Path)
+	dir, err := cleanPath(q.Path)
 	if err != nil {
 		return nil, err
 	}
-	found, err := s.listFolder(q.http.Context(), q.view, folder)
+	found, err := s.listDir(q.http.Context(), q.view, dir)
 	return listReply("files", found, ""), err
 }
 
@@ -59,8 +59,8 @@ func (s *server) listLoggedModelArtifacts(q *request) (any, error) {
 }
 
 // listBelow lists a directory under the artifact root of a run or logged model. The paths are relative to that root.
-func (s *server) listBelow(q *request, folder string, locate func(*request) (string, error)) (any, error) {
-	folder, err := cleanPath(folder)
+func (s *server) listBelow(q *request, dir string, locate func(*request) (string, error)) (any, error) {
+	dir, err := cleanPath(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -72,9 +72,9 @@ func (s *server) listBelow(q *request, folder string, locate func(*request) (str
 	if err != nil {
 		return nil, err
 	}
-	found, err := s.listFolder(q.http.Context(), q.view, path.Join(root, folder))
+	found, err := s.listDir(q.http.Context(), q.view, path.Join(root, dir))
 	for k := range found {
-		found[k].Path = path.Join(folder, found[k].Path)
+		found[k].Path = path.Join(dir, found[k].Path)
 	}
 	reply := listReply("files", found, "")
 	reply["root_uri"] = location
@@ -86,7 +86,7 @@ func (s *server) downloadArtifact(w http.ResponseWriter, r *http.Request) error 
 	if err != nil {
 		return err
 	}
-	if version, file := findModelFolder(s.State.Read(), at); version != nil && slices.Contains(modelFiles, file) {
+	if version, file := findModelDir(s.State.Read(), at); version != nil && slices.Contains(modelFiles, file) {
 		return s.downloadModelFile(w, r, version, file)
 	}
 	f, err := readStore(r.Context(), s, func(store *tracking.Store) (*tracking.File, error) { return store.File(at), nil })
@@ -148,13 +148,13 @@ func (s *server) checkWritable(at string) (string, error) {
 	at, err := cleanPath(at)
 	v := s.State.Read()
 	parts := strings.Split(at, "/")
-	version, _ := findModelFolder(v, at)
+	version, _ := findModelDir(v, at)
 	switch {
 	case err != nil:
 		return "", err
 	case at == "":
 		return "", missingField("path")
-	case version != nil || isModelFolder(v, parts):
+	case version != nil || isModelDir(v, parts):
 		return "", service.Invalid("%q is read-only, because cohort generates the artifacts of model versions registered by a pipeline", at)
 	case len(parts) > 1 && parts[0] == tracking.DefaultExperiment && findTraining(v, parts[1]) != nil:
 		return "", refuseTraining(parts[1])
@@ -225,8 +225,8 @@ func (s *server) deleteArtifacts(w http.ResponseWriter, r *http.Request) error {
 // ownerOf returns the artifact directory of the run or logged model that contains a path. For other paths it returns
 // the top-level directory. Unlike a file name, the result cannot identify a student.
 func ownerOf(at string) string {
-	if folder, _, ok := strings.Cut(at+"/", "/artifacts/"); ok {
-		return folder + "/artifacts"
+	if dir, _, ok := strings.Cut(at+"/", "/artifacts/"); ok {
+		return dir + "/artifacts"
 	}
 	if first, _, ok := strings.Cut(at, "/"); ok {
 		return first

@@ -20,8 +20,8 @@ import (
 
 const (
 	artifactScheme = tracking.Scheme
-	// modelsFolder contains a directory NAME/VERSION for each version.
-	modelsFolder = "models"
+	// modelsDir contains a directory NAME/VERSION for each version.
+	modelsDir = "models"
 )
 
 //go:embed cohort_model.py
@@ -39,15 +39,15 @@ var modelFiles = []string{"MLmodel", "code/cohort_model.py", "model.onnx", "pyth
 
 // versionLocation returns the artifact location of a version that a pipeline registered.
 func versionLocation(model string, version int) string {
-	return fmt.Sprintf("%s%s/%s/%d", artifactScheme, modelsFolder, model, version)
+	return fmt.Sprintf("%s%s/%s/%d", artifactScheme, modelsDir, model, version)
 }
 
-// findModelFolder returns the pipeline-registered version whose artifact directory contains path, or nil. rest is the
+// findModelDir returns the pipeline-registered version whose artifact directory contains path, or nil. rest is the
 // path within that directory. A version has two such directories: models/NAME/VERSION, and "model" in the artifacts of
 // the run that trained it.
-func findModelFolder(v *state.View, path string) (version *wire.ModelVersion, rest string) {
+func findModelDir(v *state.View, path string) (version *wire.ModelVersion, rest string) {
 	parts := strings.Split(strings.Trim(path, "/"), "/")
-	if len(parts) >= 3 && parts[0] == modelsFolder {
+	if len(parts) >= 3 && parts[0] == modelsDir {
 		n, _ := strconv.Atoi(parts[2]) // 0 on error, which matches no version
 		version, _ = v.Version(nil, parts[1], n)
 		if version != nil && version.External != nil {
@@ -65,11 +65,11 @@ func findModelFolder(v *state.View, path string) (version *wire.ModelVersion, re
 	return version, strings.Join(parts[4:], "/")
 }
 
-// listModelFolder lists the generated model files (see modelFiles) and their subdirectories in a directory.
-func listModelFolder(v *state.View, folder string) (found []fileInfo) {
-	version, rest := findModelFolder(v, folder)
+// listModelDir lists the generated model files (see modelFiles) and their subdirectories in a directory.
+func listModelDir(v *state.View, dir string) (found []fileInfo) {
+	version, rest := findModelDir(v, dir)
 	if version == nil {
-		version, rest = findModelFolder(v, folder+"/model")
+		version, rest = findModelDir(v, dir+"/model")
 		if version != nil && rest == "" {
 			return []fileInfo{{Path: "model", IsDir: true}}
 		}

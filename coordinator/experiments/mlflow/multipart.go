@@ -32,7 +32,7 @@ type multipart struct {
 	Count integer        `json:"num_parts"`
 	Parts []uploadedPart `json:"parts"`
 
-	folder, origin, authorization string
+	dir, origin, authorization string
 }
 
 type uploadedPart struct {
@@ -45,14 +45,14 @@ func (q *multipart) readPath(r *http.Request) {
 	if r.TLS != nil || r.Header.Get("X-Forwarded-Proto") == "https" {
 		scheme = "https"
 	}
-	q.folder = r.PathValue("path")
+	q.dir = r.PathValue("path")
 	q.origin = scheme + "://" + r.Host
 	q.authorization = r.Header.Get("Authorization")
 }
 
 // target returns the path of the artifact.
 func (q *multipart) target() string {
-	return strings.TrimPrefix(q.folder+"/"+path.Base(strings.ReplaceAll(q.Name, `\`, "/")), "/")
+	return strings.TrimPrefix(q.dir+"/"+path.Base(strings.ReplaceAll(q.Name, `\`, "/")), "/")
 }
 
 // createUpload tells the client to send its parts to the same coordinator, with the same token.

@@ -82,14 +82,14 @@ func (s *server) purge(ctx context.Context, c *tracking.Purge) error {
 }
 
 // listNeeded returns the artifact directories on this server that hold the files of registered versions.
-func listNeeded(v *state.View) (folders []string) {
+func listNeeded(v *state.View) (dirs []string) {
 	for _, version := range v.ExternalVersions() {
-		if folder, ours := tracking.PathOf(cmp.Or(version.External.Location, version.External.Source)); ours {
-			folders = append(folders, folder)
+		if dir, ours := tracking.PathOf(cmp.Or(version.External.Location, version.External.Source)); ours {
+			dirs = append(dirs, dir)
 		}
 	}
-	slices.Sort(folders)
-	return slices.Compact(folders)
+	slices.Sort(dirs)
+	return slices.Compact(dirs)
 }
 
 // maxListed is the maximum number of directories in an erasure certificate. If there are more, the certificate lists
@@ -104,35 +104,35 @@ func (s *Service) ListUnsearched(ctx context.Context) ([]wire.UnsearchedFiles, e
 	var held []string
 	if err := s.journal.Read(ctx, func(store *tracking.Store) error {
 		files = store.FilesIn("")
-		held = store.LearnedFolders()
+		held = store.LearnedDirs()
 		return nil
 	}); err != nil {
 		return nil, err
 	}
 	learned := map[string]bool{}
-	for _, folder := range held {
-		learned[ownerOf(folder)] = true
+	for _, dir := range held {
+		learned[ownerOf(dir)] = true
 	}
-	byFolder := map[string]wire.UnsearchedFiles{}
+	byDir := map[string]wire.UnsearchedFiles{}
 	for _, f := range files {
-		addUnsearched(byFolder, ownerOf(f.Path), wire.UnsearchedFiles{Files: 1, Bytes: artifact.Size(f.Parts), Learned: learned[ownerOf(f.Path)]})
+		addUnsearched(byDir, ownerOf(f.Path), wire.UnsearchedFiles{Files: 1, Bytes: artifact.Size(f.Parts), Learned: learned[ownerOf(f.Path)]})
 	}
 	for _, depth := range []int{1, 0} { // group by experiment, then into a single entry
-		if len(byFolder) <= maxListed {
+		if len(byDir) <= maxListed {
 			break
 		}
 		coarser := map[string]wire.UnsearchedFiles{}
-		for folder, u := range byFolder {
-			if parts := strings.Split(folder, "/"); !u.Learned {
-				folder = path.Join(parts[:depth]...)
+		for dir, u := range byDir {
+			if parts := strings.Split(dir, "/"); !u.Learned {
+				dir = path.Join(parts[:depth]...)
 			}
-			addUnsearched(coarser, folder, u)
+			addUnsearched(coarser, dir, u)
 		}
-		byFolder = coarser
+		byDir = coarser
 	}
-	return slices.SortedFunc(maps.Values(byFolder), func(a, b wire.UnsearchedFiles) int { return cmp.Compare(a.Location, b.Location) }), nil
+	return slices.SortedFunc(maps.Values(byDir), func(a, b wire.UnsearchedFiles) int { return cmp.Compare(a.Location, b.Location) }), nil
 }
 
-func addUnsearched(to map[string]wire.UnsearchedFiles, folder string, u wire.UnsearchedFiles) {
-	to[folder] = wire.UnsearchedFiles{Location: artifactScheme + folder, Files: to[folder].Files + u.Files, Bytes: to[folder].Bytes + u.Bytes, Learned: u.Learned}
+func addUnsearched(to map[string]wire.UnsearchedFiles, dir string, u wire.UnsearchedFiles) {
+	to[dir] = wire.UnsearchedFiles{Location: artifactScheme + dir, Files: to[dir].Files + u.Files, Bytes: to[dir].Bytes + u.Bytes, Learned: u.Learned}
 }

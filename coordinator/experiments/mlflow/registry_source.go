@@ -71,19 +71,19 @@ func (s *server) resolveSource(q *request) (e wire.External, err error) {
 			return e, err
 		}
 	}
-	var folder string // location of the logged model
+	var dir string // location of the logged model
 	if e.LoggedModel != "" && e.Location == "" {
 		logged, err := s.findLoggedModel(q.http.Context(), e.LoggedModel, false)
 		if err != nil {
 			return e, err
 		}
-		folder = logged.Location
+		dir = logged.Location
 		e.Run = cmp.Or(e.Run, logged.Run)
 		if source.scheme == "models" {
-			e.Location = folder
+			e.Location = dir
 		}
 	}
-	if source.isLocal() && !source.isWithin(parseAddress(folder)) && !s.isInRun(q, source) {
+	if source.isLocal() && !source.isWithin(parseAddress(dir)) && !s.isInRun(q, source) {
 		return e, invalidSource(e.Source, "To use a local path as a model version source, specify the run or the logged model that contains it")
 	}
 	if source.scheme == "runs" { // resolve the location before findOriginal, because it may turn out to be a pipeline version's directory
@@ -108,7 +108,7 @@ func resolveRunsPath(store *tracking.Store, at string) string {
 		return ""
 	}
 	location := tracking.LocationIn(r.Location, below)
-	if folder, ours := tracking.PathOf(location); ours && len(store.FilesIn(folder)) > 0 {
+	if dir, ours := tracking.PathOf(location); ours && len(store.FilesIn(dir)) > 0 {
 		return location
 	}
 	for _, use := range r.Outputs {
@@ -190,19 +190,19 @@ func findOriginal(v *state.View, location string) (wire.VersionRef, error) {
 	case a.scheme+":/" != artifactScheme:
 		return wire.VersionRef{}, nil
 	}
-	if version, _ := findModelFolder(v, file); version != nil {
+	if version, _ := findModelDir(v, file); version != nil {
 		return wire.VersionRef{Model: version.Model, Version: version.Version}, nil
 	}
-	if isModelFolder(v, strings.Split(file, "/")) {
+	if isModelDir(v, strings.Split(file, "/")) {
 		return wire.VersionRef{}, invalidSource(location, "No version registered by a pipeline has files at that location")
 	}
 	return wire.VersionRef{}, nil
 }
 
-// isModelFolder reports whether a path, split into its elements, is inside a directory that belongs to a pipeline
+// isModelDir reports whether a path, split into its elements, is inside a directory that belongs to a pipeline
 // version or may later belong to one.
-func isModelFolder(v *state.View, parts []string) bool {
-	if len(parts) >= 3 && parts[0] == modelsFolder {
+func isModelDir(v *state.View, parts []string) bool {
+	if len(parts) >= 3 && parts[0] == modelsDir {
 		_, err := strconv.Atoi(parts[2])
 		return err == nil
 	}
@@ -257,6 +257,6 @@ func (a address) isPlain() bool {
 }
 
 // isWithin reports whether a local address equals folder, which must be local, or is inside it.
-func (a address) isWithin(folder address) bool {
-	return folder.isLocal() && folder.path != "" && strings.HasPrefix(path.Clean(a.path)+"/", path.Clean(folder.path)+"/")
+func (a address) isWithin(dir address) bool {
+	return dir.isLocal() && dir.path != "" && strings.HasPrefix(path.Clean(a.path)+"/", path.Clean(dir.path)+"/")
 }

@@ -57,7 +57,7 @@ func (p *Plan) SendAttempts(
 
 // readState reads the provisional cluster's last state.
 func (p *Plan) readState() (*state.View, error) {
-	f, err := os.Open(filepath.Join(p.asideFolder(), stateFile))
+	f, err := os.Open(filepath.Join(p.asideDir(), stateFile))
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the archived state of the temporary (provisional) cluster that this coordinator left: %w", err)
 	}

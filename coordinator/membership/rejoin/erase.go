@@ -21,7 +21,7 @@ func (p *Plan) IsFinished() bool {
 // and the files that a recovery kept. The lists of other writes are kept. It must not be called while an unfinished
 // plan needs the files.
 func EraseAttempts(dir string) error {
-	aside, err := filepath.Glob(filepath.Join(dir, Folder, "*"))
+	aside, err := filepath.Glob(filepath.Join(dir, Dir, "*"))
 	for _, cluster := range aside {
 		for _, name := range []string{stateFile, stateFile + ".new", "raft", "gateway", "stream"} { // "audit" is kept, because it holds only hashed IDs
 			err = errors.Join(err, os.RemoveAll(filepath.Join(cluster, name)))

@@ -20,15 +20,15 @@ import (
 	"cohort/dataplane/storage/durable"
 )
 
-// Names of files and directories in a data directory. A finished plan is moved into Folder. Only EraseAttempts deletes
-// files in Folder.
+// Names of files and directories in a data directory. A finished plan is moved into Dir. Only EraseAttempts deletes
+// files in Dir.
 const (
 	planFile = "rejoin.json"
-	// NextFolder holds the certificate from the older cluster and its key. When the provisional cluster is set aside,
+	// NextDir holds the certificate from the older cluster and its key. When the provisional cluster is set aside,
 	// these files replace the files of the same name in the data directory.
-	NextFolder = "rejoin"
-	// Folder has one subdirectory for each cluster that was set aside, named after the cluster.
-	Folder = "set-aside"
+	NextDir = "rejoin"
+	// Dir has one subdirectory for each cluster that was set aside, named after the cluster.
+	Dir = "set-aside"
 
 	// stateFile holds the last state of a cluster that was set aside, in that cluster's subdirectory.
 	stateFile = "state.jsonl"
@@ -37,10 +37,10 @@ const (
 	WritesFile = "writes.json"
 )
 
-// clusterFolders returns the subdirectories of a data directory that are specific to one cluster. Blobs are not
+// clusterDirs returns the subdirectories of a data directory that are specific to one cluster. Blobs are not
 // included, because they are content-addressed and the other coordinators copy any that they lack. The signing key is
 // not included either, because it belongs to the coordinator.
-func clusterFolders() []string { return []string{"raft", "gateway", "stream", "audit"} }
+func clusterDirs() []string { return []string{"raft", "gateway", "stream", "audit"} }
 
 // Plan describes how a coordinator rejoins an older cluster. It is stored in the data directory before any file is
 // moved, so that a killed coordinator can resume it.
@@ -60,10 +60,10 @@ type Plan struct {
 func (p Plan) Start(dir string, v *state.View) error {
 	p.dir = dir
 	p.Moved = false
-	if err := os.MkdirAll(p.asideFolder(), 0o700); err != nil {
+	if err := os.MkdirAll(p.asideDir(), 0o700); err != nil {
 		return fmt.Errorf("cannot archive the data of the temporary (provisional) cluster that this coordinator is leaving: %w", err)
 	}
-	err := durable.Replace(durable.OS{}, filepath.Join(p.asideFolder(), stateFile), func(w io.Writer) error {
+	err := durable.Replace(durable.OS{}, filepath.Join(p.asideDir(), stateFile), func(w io.Writer) error {
 		encrypted, err := p.Keys.Keys().NewWriter(w)
 		if err != nil {
 			return err
@@ -80,7 +80,7 @@ func (p Plan) Start(dir string, v *state.View) error {
 	if err := p.save(); err != nil {
 		return err
 	}
-	return p.moveFolders()
+	return p.moveDirs()
 }
 
 // Resume reads the unfinished plan in a data directory and moves the files that have not been moved yet. It returns nil
@@ -97,34 +97,34 @@ func Resume(dir string) (*Plan, error) {
 	if err := json.Unmarshal(text, p); err != nil {
 		return nil, fmt.Errorf("read %s: %w", filepath.Join(dir, planFile), err)
 	}
-	return p, p.moveFolders()
+	return p, p.moveDirs()
 }
 
 // Finish marks the plan as finished. Call it only after the older cluster has acknowledged all attempts and has made
 // the coordinator a voter.
 func (p *Plan) Finish() error {
-	if err := os.Rename(filepath.Join(p.dir, planFile), filepath.Join(p.asideFolder(), planFile)); err != nil {
+	if err := os.Rename(filepath.Join(p.dir, planFile), filepath.Join(p.asideDir(), planFile)); err != nil {
 		return fmt.Errorf("finish rejoin plan: %w", err)
 	}
-	return durable.SyncFolder(p.dir)
+	return durable.SyncDir(p.dir)
 }
 
-// asideFolder returns the directory that the provisional cluster's files are moved to.
-func (p *Plan) asideFolder() string { return filepath.Join(p.dir, Folder, p.From) }
+// asideDir returns the directory that the provisional cluster's files are moved to.
+func (p *Plan) asideDir() string { return filepath.Join(p.dir, Dir, p.From) }
 
 func (p *Plan) save() error {
 	return writeJSON(filepath.Join(p.dir, planFile), p)
 }
 
-// moveFolders moves the provisional cluster's remaining subdirectories out of the way. A killed process may already
+// moveDirs moves the provisional cluster's remaining subdirectories out of the way. A killed process may already
 // have moved some of them. Nothing in the data directory may be opened until it returns, because new files would be
 // moved too.
-func (p *Plan) moveFolders() error {
+func (p *Plan) moveDirs() error {
 	if p.Moved {
 		return nil
 	}
-	for _, part := range clusterFolders() {
-		err := os.Rename(filepath.Join(p.dir, part), filepath.Join(p.asideFolder(), part))
+	for _, part := range clusterDirs() {
+		err := os.Rename(filepath.Join(p.dir, part), filepath.Join(p.asideDir(), part))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("set %s aside: %w", part, err)
 		}
@@ -132,16 +132,16 @@ func (p *Plan) moveFolders() error {
 	if err := p.moveNextFiles(); err != nil {
 		return err
 	}
-	if err := errors.Join(durable.SyncFolder(p.asideFolder()), durable.SyncFolder(p.dir)); err != nil {
+	if err := errors.Join(durable.SyncDir(p.asideDir()), durable.SyncDir(p.dir)); err != nil {
 		return fmt.Errorf("cannot archive the data of the temporary (provisional) cluster that this coordinator is leaving: %w", err)
 	}
 	p.Moved = true
 	return p.save()
 }
 
-// moveNextFiles moves the files in NextFolder into the data directory, unless an earlier call has done so.
+// moveNextFiles moves the files in NextDir into the data directory, unless an earlier call has done so.
 func (p *Plan) moveNextFiles() error {
-	next := filepath.Join(p.dir, NextFolder)
+	next := filepath.Join(p.dir, NextDir)
 	files, err := os.ReadDir(next)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil

@@ -49,8 +49,8 @@ func founded(t *testing.T, blobs lake.Blobs, n int) *state.View {
 	return s.Read()
 }
 
-// folder returns a data directory with the given subdirectories, each containing one file.
-func folder(t *testing.T, parts ...string) string {
+// dir returns a data directory with the given subdirectories, each containing one file.
+func dir(t *testing.T, parts ...string) string {
 	t.Helper()
 	dir := t.TempDir()
 	for _, part := range parts {
@@ -92,7 +92,7 @@ func ids(t *testing.T, p *Plan, blobs lake.Blobs) map[string][]string {
 func TestAFolderIsSetAsideWithAllThatWasAcknowledged(t *testing.T) {
 	t.Parallel()
 	blobs := lake.NewMemory()
-	dir := folder(t, "raft", "gateway", "stream", "blobs")
+	dir := dir(t, "raft", "gateway", "stream", "blobs")
 	if p, err := Resume(dir); p != nil || err != nil {
 		t.Fatalf("without a plan: %+v, %v", p, err)
 	}
@@ -100,7 +100,7 @@ func TestAFolderIsSetAsideWithAllThatWasAcknowledged(t *testing.T) {
 	if err := (Plan{Cluster: "old", From: "new", Join: []string{"a:1"}, Keys: keys}).Start(dir, founded(t, blobs, 7)); err != nil {
 		t.Fatal(err)
 	}
-	if state, err := os.ReadFile(filepath.Join(dir, Folder, "new", stateFile)); !atrest.IsEncrypted(state) || err != nil {
+	if state, err := os.ReadFile(filepath.Join(dir, Dir, "new", stateFile)); !atrest.IsEncrypted(state) || err != nil {
 		t.Errorf("the state that is set aside is not encrypted, %v", err)
 	}
 	write(t, filepath.Join(dir, "raft", "file"), "of the older cluster")
@@ -131,14 +131,14 @@ func TestAFolderIsSetAsideWithAllThatWasAcknowledged(t *testing.T) {
 // A plan is completed no matter at which point a process was killed while moving the directories.
 func TestACrashWhileAFolderIsSetAside(t *testing.T) {
 	t.Parallel()
-	for done := range len(clusterFolders()) + 1 {
-		blobs, dir := lake.NewMemory(), folder(t, clusterFolders()...)
+	for done := range len(clusterDirs()) + 1 {
+		blobs, dir := lake.NewMemory(), dir(t, clusterDirs()...)
 		p := Plan{Cluster: "old", From: "new", dir: dir}
 		if err := p.Start(dir, founded(t, blobs, 5)); err != nil {
 			t.Fatal(err)
 		}
-		for _, part := range clusterFolders()[done:] { // as if these had not been moved yet
-			if err := os.Rename(filepath.Join(p.asideFolder(), part), filepath.Join(dir, part)); err != nil {
+		for _, part := range clusterDirs()[done:] { // as if these had not been moved yet
+			if err := os.Rename(filepath.Join(p.asideDir(), part), filepath.Join(dir, part)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -146,16 +146,16 @@ func TestACrashWhileAFolderIsSetAside(t *testing.T) {
 			t.Fatal(err)
 		}
 		write(t, filepath.Join(dir, "tls.json"), "of the provisional cluster")
-		write(t, filepath.Join(dir, NextFolder, "tls.json"), "of the older one")
+		write(t, filepath.Join(dir, NextDir, "tls.json"), "of the older one")
 		again, err := Resume(dir)
 		if err != nil || !again.Moved {
 			t.Fatalf("after %d parts: %+v, %v", done, again, err)
 		}
-		if text, err := os.ReadFile(filepath.Join(dir, "tls.json")); string(text) != "of the older one" || holds(filepath.Join(dir, NextFolder)) {
+		if text, err := os.ReadFile(filepath.Join(dir, "tls.json")); string(text) != "of the older one" || holds(filepath.Join(dir, NextDir)) {
 			t.Errorf("after %d parts the certificate is %s, %v", done, text, err)
 		}
-		for _, part := range clusterFolders() {
-			if holds(filepath.Join(dir, part)) || !holds(filepath.Join(p.asideFolder(), part, "file")) {
+		for _, part := range clusterDirs() {
+			if holds(filepath.Join(dir, part)) || !holds(filepath.Join(p.asideDir(), part, "file")) {
 				t.Errorf("after %d parts: %s is not set aside", done, part)
 			}
 		}
@@ -181,7 +181,7 @@ func TestSendingEndsWithTheFirstError(t *testing.T) {
 // After an erasure, the directory that was set aside has no student data but still lists the other writes.
 func TestAnErasureLeavesTheListOfWrites(t *testing.T) {
 	dir := t.TempDir()
-	aside := filepath.Join(dir, Folder, "old")
+	aside := filepath.Join(dir, Dir, "old")
 	for _, name := range []string{stateFile, WritesFile, planFile, "raft/log.db", "gateway/attempts-3.db", "audit/1.jsonl"} {
 		write(t, filepath.Join(aside, name), "text")
 	}

@@ -70,12 +70,12 @@ func (p *Plan) writeList(v *state.View) error {
 	if len(all) == 0 {
 		return nil
 	}
-	return writeJSON(filepath.Join(p.asideFolder(), WritesFile), all)
+	return writeJSON(filepath.Join(p.asideDir(), WritesFile), all)
 }
 
 // Writes returns the writes to the provisional cluster, and the path of the file that lists them.
 func (p *Plan) Writes() (all []Write, path string, err error) {
-	path = filepath.Join(p.asideFolder(), WritesFile)
+	path = filepath.Join(p.asideDir(), WritesFile)
 	all, err = readWrites(path)
 	return all, path, err
 }
@@ -98,7 +98,7 @@ func readWrites(path string) (all []Write, err error) {
 // CountWrites returns the total number of writes in all WritesFiles of a data directory. After dealing with the writes,
 // an operator moves the file away, so that they no longer count.
 func CountWrites(dir string) (n int, err error) {
-	files, err := filepath.Glob(filepath.Join(dir, Folder, "*", WritesFile))
+	files, err := filepath.Glob(filepath.Join(dir, Dir, "*", WritesFile))
 	if err != nil {
 		return 0, fmt.Errorf("cannot list the archived writes of the temporary (provisional) cluster that this coordinator left: %w", err)
 	}

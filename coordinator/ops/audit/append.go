@@ -119,5 +119,5 @@ func (l *Log) prepareFile() error {
 	l.file = next
 	l.size = 0
 	l.begun = time.Now()
-	return durable.SyncFolder(l.Dir)
+	return durable.SyncDir(l.Dir)
 }

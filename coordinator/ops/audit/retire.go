@@ -102,7 +102,7 @@ func (s *Service) removeExpired(ctx context.Context, files []fullFile) error {
 		}
 	}
 	s.c.Log.Info("old audit trail files were removed", "files", old, "through", last.Seq)
-	return durable.SyncFolder(s.c.Trail.Dir)
+	return durable.SyncDir(s.c.Trail.Dir)
 }
 
 // commitRemoval commits the number and hash of the last line that is about to be removed, so that Verify knows where the

@@ -55,8 +55,8 @@ import (
 // Format is the format version of the manifest and of the files that it references.
 const Format = 1
 
-// ErrDamaged means that a part of a snapshot is missing or differs from what was saved.
-var ErrDamaged = errors.New("snapshot is corrupt")
+// ErrCorrupt means that a part of a snapshot is missing or differs from what was saved.
+var ErrCorrupt = errors.New("snapshot is corrupt")
 
 // Manifest describes a snapshot.
 type Manifest struct {
@@ -65,8 +65,8 @@ type Manifest struct {
 	State    Text  `json:"state"`     // lines of JSON
 	BlobList Text  `json:"blob_list"` // one line "HASH SIZE" per blob, sorted by hash
 	Bytes    int64 `json:"bytes"`     // size of all files that the snapshot needs, without the manifest
-	// Damaged lists the blobs that no coordinator could provide intact. They are not in the snapshot.
-	Damaged []string `json:"damaged,omitempty"`
+	// Corrupt lists the blobs that no coordinator could provide intact. They are not in the snapshot.
+	Corrupt []string `json:"damaged,omitempty"`
 	// Missing lists the blobs that the state needs but the snapshot lacks. If there are any, the snapshot is
 	// incomplete.
 	Missing []wire.LostBlob `json:"missing,omitempty"`
@@ -99,7 +99,7 @@ type Writer interface {
 }
 
 const (
-	manifestFolder = "snapshots/"
+	manifestDir    = "snapshots/"
 	manifestSuffix = ".json"
 	// nameTimeLayout makes the names of manifests sort by time.
 	nameTimeLayout = "20060102T150405.000Z"
@@ -129,8 +129,8 @@ func (m *Manifest) encode() ([]byte, error) {
 
 // List returns the names of the snapshots in a backup location, oldest first.
 func List(ctx context.Context, from Reader) (names []string, err error) {
-	err = from.List(ctx, manifestFolder, func(name string, _ int64) {
-		if name, ok := strings.CutSuffix(strings.TrimPrefix(name, manifestFolder), manifestSuffix); ok {
+	err = from.List(ctx, manifestDir, func(name string, _ int64) {
+		if name, ok := strings.CutSuffix(strings.TrimPrefix(name, manifestDir), manifestSuffix); ok {
 			names = append(names, name)
 		}
 	})
@@ -142,7 +142,7 @@ func List(ctx context.Context, from Reader) (names []string, err error) {
 }
 
 // Read reads and verifies the manifest of a snapshot. An empty name selects the newest snapshot. The error wraps
-// ErrDamaged if the manifest is corrupt, and is a wire.Error with CodeNotFound if there are no snapshots.
+// ErrCorrupt if the manifest is corrupt, and is a wire.Error with CodeNotFound if there are no snapshots.
 func Read(ctx context.Context, from Reader, name string) (*Manifest, error) {
 	if name == "" {
 		names, err := List(ctx, from)
@@ -157,7 +157,7 @@ func Read(ctx context.Context, from Reader, name string) (*Manifest, error) {
 		}
 		name = names[len(names)-1]
 	}
-	r, err := from.Open(ctx, manifestFolder+name+manifestSuffix)
+	r, err := from.Open(ctx, manifestDir+name+manifestSuffix)
 	if err != nil {
 		return nil, fmt.Errorf("snapshot %s: %w", name, err)
 	}
@@ -167,11 +167,11 @@ func Read(ctx context.Context, from Reader, name string) (*Manifest, error) {
 		return nil, fmt.Errorf("snapshot %s: %w", name, err)
 	}
 	if !strings.HasSuffix(name, "-"+hashOf(text)[:checksumLength]) {
-		return nil, fmt.Errorf("%w: the manifest of %s was altered", ErrDamaged, name)
+		return nil, fmt.Errorf("%w: the manifest of %s was altered", ErrCorrupt, name)
 	}
 	m := &Manifest{Name: name}
 	if err := json.Unmarshal(text, m); err != nil {
-		return nil, fmt.Errorf("%w: read the manifest of %s: %w", ErrDamaged, name, err)
+		return nil, fmt.Errorf("%w: read the manifest of %s: %w", ErrCorrupt, name, err)
 	}
 	if m.Format > Format {
 		return nil, &wire.Error{
@@ -181,7 +181,7 @@ func Read(ctx context.Context, from Reader, name string) (*Manifest, error) {
 	}
 	for _, hash := range slices.Concat(m.State.Parts, m.BlobList.Parts) {
 		if !lake.ValidHash(hash) {
-			return nil, fmt.Errorf("%w: the manifest of %s contains %q, which is not a hash", ErrDamaged, name, hash)
+			return nil, fmt.Errorf("%w: the manifest of %s contains %q, which is not a hash", ErrCorrupt, name, hash)
 		}
 	}
 	return m, nil

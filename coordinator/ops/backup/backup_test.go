@@ -302,7 +302,7 @@ func TestADamagedSnapshotIsRefused(t *testing.T) {
 		}
 		to := newCluster(t)
 		_, err = backup.Restore(t.Context(), from, m, nil, to, nil)
-		if !errors.Is(err, backup.ErrDamaged) || !strings.Contains(err.Error(), filepath.Base(path)) {
+		if !errors.Is(err, backup.ErrCorrupt) || !strings.Contains(err.Error(), filepath.Base(path)) {
 			t.Errorf("%s is %s: %v", path, harm, err)
 		}
 		if len(to.blobs) > 0 || !to.state.Read().Empty() {
@@ -334,7 +334,7 @@ func TestAnAlteredManifestIsRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := backup.Read(t.Context(), from, ""); !errors.Is(err, backup.ErrDamaged) || !strings.Contains(err.Error(), s.Name) {
+	if _, err := backup.Read(t.Context(), from, ""); !errors.Is(err, backup.ErrCorrupt) || !strings.Contains(err.Error(), s.Name) {
 		t.Errorf("%v", err)
 	}
 }
@@ -450,7 +450,7 @@ func TestABlobThatNoCoordinatorHasWholeIsNamed(t *testing.T) {
 	c.blobs[hash] = []byte("altered")
 	for _, where := range []string{t.TempDir(), filepath.Join(t.TempDir(), "all.zip")} {
 		s, err := backup.SaveTo(t.Context(), c, where, nil, nil)
-		if err != nil || !slices.Equal(s.Damaged, []string{hash}) || s.Blobs != 30 {
+		if err != nil || !slices.Equal(s.Corrupt, []string{hash}) || s.Blobs != 30 {
 			t.Fatalf("%+v, %v", s.Manifest, err)
 		}
 		if to := restored(t, where, nil); len(to.blobs) != 30 {

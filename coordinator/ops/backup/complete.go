@@ -86,7 +86,7 @@ func listMissing(ctx context.Context, from Reader, v *state.View, blobs []blob) 
 }
 
 // RestoreBlob copies one blob from a backup location to a cluster. The error wraps fs.ErrNotExist if no snapshot has
-// the blob, and ErrDamaged if its file is corrupt. The cluster rejects a blob that it has erased.
+// the blob, and ErrCorrupt if its file is corrupt. The cluster rejects a blob that it has erased.
 func RestoreBlob(ctx context.Context, from Reader, hash string, to Target) error {
 	if !lake.ValidHash(hash) {
 		return fmt.Errorf("%q is not the hash of a blob", hash)
@@ -99,7 +99,7 @@ func RestoreBlob(ctx context.Context, from Reader, hash string, to Target) error
 	_ = r.Close() // read only
 	switch {
 	case errors.Is(err, lake.ErrCorrupt), errors.Is(err, zip.ErrChecksum):
-		return fmt.Errorf("%w: %s was altered", ErrDamaged, blobFile(hash))
+		return fmt.Errorf("%w: %s was altered", ErrCorrupt, blobFile(hash))
 	case err != nil:
 		return err
 	}

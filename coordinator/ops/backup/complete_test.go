@@ -168,7 +168,7 @@ func TestRestoreBlob_RejectsACorruptFile(t *testing.T) {
 	}
 	from, _ := openNewest(t, where, nil)
 	to := newCluster(t)
-	if err := backup.RestoreBlob(t.Context(), from, part, to); !errors.Is(err, backup.ErrDamaged) || len(to.blobs) > 0 {
-		t.Errorf("got %d blobs, %v, want none and ErrDamaged", len(to.blobs), err)
+	if err := backup.RestoreBlob(t.Context(), from, part, to); !errors.Is(err, backup.ErrCorrupt) || len(to.blobs) > 0 {
+		t.Errorf("got %d blobs, %v, want none and ErrCorrupt", len(to.blobs), err)
 	}
 }

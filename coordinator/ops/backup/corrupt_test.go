@@ -29,7 +29,7 @@ func TestCheck_GivesNoVerdictWhenInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	err = backup.Check(ctx, from, saved.Manifest, func(int, int64) { cancel() })
-	if !errors.Is(err, context.Canceled) || errors.Is(err, backup.ErrDamaged) {
+	if !errors.Is(err, context.Canceled) || errors.Is(err, backup.ErrCorrupt) {
 		t.Errorf("got the error %v, want %v", err, context.Canceled)
 	}
 }

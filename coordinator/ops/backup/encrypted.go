@@ -17,7 +17,7 @@ import (
 // encryptedPrefix is the prefix of the names of all encrypted files.
 const encryptedPrefix = "key-"
 
-func folderOf(keyID string) string { return encryptedPrefix + keyID + "/" }
+func dirOf(keyID string) string { return encryptedPrefix + keyID + "/" }
 
 // encryptingWriter encrypts the files that it stores with the first of its keys.
 type encryptingWriter struct {
@@ -38,22 +38,22 @@ func (w *encryptingWriter) Put(ctx context.Context, name string, r io.Reader) er
 	if err != nil {
 		return err
 	}
-	return w.Writer.Put(ctx, folderOf(w.keys.IDs()[0])+name, encrypted)
+	return w.Writer.Put(ctx, dirOf(w.keys.IDs()[0])+name, encrypted)
 }
 
 func (w *encryptingWriter) Open(ctx context.Context, name string) (io.ReadCloser, error) {
-	return openEncrypted(ctx, w.Writer, w.keys, folderOf(w.keys.IDs()[0])+name)
+	return openEncrypted(ctx, w.Writer, w.keys, dirOf(w.keys.IDs()[0])+name)
 }
 
 func (w *encryptingWriter) List(ctx context.Context, prefix string, visit func(name string, size int64)) error {
-	return listEncrypted(ctx, w.Writer, folderOf(w.keys.IDs()[0]), prefix, visit)
+	return listEncrypted(ctx, w.Writer, dirOf(w.keys.IDs()[0]), prefix, visit)
 }
 
 // listEncrypted visits the files in a key's directory. It reports their relative names and plaintext sizes.
-func listEncrypted(ctx context.Context, from Reader, folder, prefix string, visit func(name string, size int64)) error {
-	return from.List(ctx, folder+prefix, func(name string, size int64) {
+func listEncrypted(ctx context.Context, from Reader, dir, prefix string, visit func(name string, size int64)) error {
+	return from.List(ctx, dir+prefix, func(name string, size int64) {
 		if plain, err := atrest.PlainSize(size); err == nil { // a file with an invalid size is corrupt and is skipped
-			visit(name[len(folder):], plain)
+			visit(name[len(dir):], plain)
 		}
 	})
 }
@@ -66,7 +66,7 @@ type decryptingPlace struct {
 
 func (p *decryptingPlace) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 	for _, id := range p.keys.IDs() {
-		file, err := openEncrypted(ctx, p.Place, p.keys, folderOf(id)+name)
+		file, err := openEncrypted(ctx, p.Place, p.keys, dirOf(id)+name)
 		if !errors.Is(err, fs.ErrNotExist) {
 			return file, err
 		}
@@ -98,17 +98,17 @@ func (f *decryptedFile) Read(p []byte) (int, error) {
 	return n, alteredError(f.name, err)
 }
 
-// alteredError wraps ErrDamaged around err if err indicates that the file was altered.
+// alteredError wraps ErrCorrupt around err if err indicates that the file was altered.
 func alteredError(name string, err error) error {
-	if errors.Is(err, atrest.ErrDamaged) || errors.Is(err, atrest.ErrUnknownKey) {
-		return fmt.Errorf("%w: %s was altered: %w", ErrDamaged, name, err)
+	if errors.Is(err, atrest.ErrCorrupt) || errors.Is(err, atrest.ErrUnknownKey) {
+		return fmt.Errorf("%w: %s was altered: %w", ErrCorrupt, name, err)
 	}
 	return err
 }
 
 func (p *decryptingPlace) List(ctx context.Context, prefix string, visit func(name string, size int64)) error {
 	for _, id := range p.keys.IDs() {
-		if err := listEncrypted(ctx, p.Place, folderOf(id), prefix, visit); err != nil {
+		if err := listEncrypted(ctx, p.Place, dirOf(id), prefix, visit); err != nil {
 			return err
 		}
 	}

@@ -140,7 +140,7 @@ func TestADamagedEncryptedSnapshotIsRefused(t *testing.T) {
 			if kind == "snapshots" {
 				_, err = backup.Read(t.Context(), from, m.Name)
 			}
-			if !errors.Is(err, backup.ErrDamaged) {
+			if !errors.Is(err, backup.ErrCorrupt) {
 				t.Errorf("%s, %s: %v", path, what, err)
 			}
 		}

@@ -13,10 +13,10 @@ import (
 	"cohort/dataplane/storage/archive"
 )
 
-// forgottenFolder holds the list of erased students, with one file per version of the list. A restore reads these
+// forgottenDir holds the list of erased students, with one file per version of the list. A restore reads these
 // lists, so that it erases the students again if the snapshot predates their erasure.
 
-const forgottenFolder = "forgotten/"
+const forgottenDir = "forgotten/"
 
 // SaveForgotten stores the list of erased students in a backup directory or bucket. It does nothing for a zip file,
 // which holds a single snapshot whose state contains the list at that time.
@@ -34,7 +34,7 @@ func SaveForgotten(ctx context.Context, location string, keys atrest.Keys, stude
 	}
 	defer store.Close() //nolint:errcheck // Put has already made the files durable
 	to := encryptFiles(store, keys)
-	name := forgottenFolder + hashOf(text) + manifestSuffix
+	name := forgottenDir + hashOf(text) + manifestSuffix
 	if _, err := readForgotten(ctx, to, name); err == nil {
 		return nil
 	}
@@ -44,7 +44,7 @@ func SaveForgotten(ctx context.Context, location string, keys atrest.Keys, stude
 // ReadForgotten returns the union of all lists of erased students in a backup location.
 func ReadForgotten(ctx context.Context, from Reader) (students []wire.ForgottenStudent, err error) {
 	var names []string
-	if err := from.List(ctx, forgottenFolder, func(name string, _ int64) { names = append(names, name) }); err != nil {
+	if err := from.List(ctx, forgottenDir, func(name string, _ int64) { names = append(names, name) }); err != nil {
 		return nil, err
 	}
 	known := map[string]bool{}
@@ -74,10 +74,10 @@ func readForgotten(ctx context.Context, from Reader, name string) (list []wire.F
 		return nil, fmt.Errorf("read the list of erased students: %w", err)
 	}
 	if !strings.HasSuffix(name, hashOf(text)+manifestSuffix) {
-		return nil, fmt.Errorf("%w: the list of erased students %s was altered", ErrDamaged, name)
+		return nil, fmt.Errorf("%w: the list of erased students %s was altered", ErrCorrupt, name)
 	}
 	if err := json.Unmarshal(text, &list); err != nil {
-		return nil, fmt.Errorf("%w: read the list of erased students %s: %w", ErrDamaged, name, err)
+		return nil, fmt.Errorf("%w: read the list of erased students %s: %w", ErrCorrupt, name, err)
 	}
 	return list, nil
 }

@@ -35,7 +35,7 @@ func (f files) List(_ context.Context, _ string, visit func(name string, size in
 }
 
 // FuzzRead checks that an arbitrary manifest and blob list with valid checksums cause no panic, and no error other than
-// ErrDamaged or a wire.Error.
+// ErrCorrupt or a wire.Error.
 func FuzzRead(f *testing.F) {
 	f.Add([]byte(`{"format":1,"state":{"parts":["x"]}}`), []byte("x 1\n"))
 	f.Add([]byte(`{"format":2}`), []byte(""))
@@ -67,7 +67,7 @@ func readAny(t *testing.T, z *zstd.Encoder, manifest, blobs []byte) {
 	if err == nil {
 		err = backup.Check(t.Context(), place, read, nil)
 	}
-	if _, refused := errors.AsType[*wire.Error](err); err != nil && !refused && !errors.Is(err, backup.ErrDamaged) {
+	if _, refused := errors.AsType[*wire.Error](err); err != nil && !refused && !errors.Is(err, backup.ErrCorrupt) {
 		t.Errorf("%v", err)
 	}
 }

@@ -19,9 +19,9 @@ import (
 // least one of two concurrent processes sees the other. All times are file modification times, which come from the
 // location's clock.
 const (
-	lockFolder = "locks/"
-	saveLock   = lockFolder + "save-"
-	pruneLock  = lockFolder + "prune-"
+	lockDir   = "locks/"
+	saveLock  = lockDir + "save-"
+	pruneLock = lockDir + "prune-"
 
 	// maxSave is the age at which a save's lock expires, since its process may have died. A save that outlives its lock
 	// fails if the location was pruned in the meantime.
@@ -84,7 +84,7 @@ func (l *placeLock) add(ctx context.Context, kind string) error {
 // listOthers returns the files of other locks, and sets l.taken.
 func (l *placeLock) listOthers(ctx context.Context) (others []archive.File, err error) {
 	l.taken = time.Time{}
-	err = l.store.ListFiles(ctx, lockFolder, func(f archive.File) {
+	err = l.store.ListFiles(ctx, lockDir, func(f archive.File) {
 		if f.Name == l.names[0] {
 			l.taken = f.Modified
 		} else if !slices.Contains(l.names, f.Name) {
@@ -152,7 +152,7 @@ type lockedWriter struct {
 }
 
 func (w lockedWriter) Put(ctx context.Context, name string, r io.Reader) error {
-	if strings.HasPrefix(name, manifestFolder) {
+	if strings.HasPrefix(name, manifestDir) {
 		if err := w.lock.confirm(ctx); err != nil {
 			return err
 		}

@@ -87,10 +87,10 @@ func saveToStore(ctx context.Context, from Cluster, to archive.Store, keys atres
 	return Save(ctx, from, lockedWriter{encryptFiles(to, keys), lock}, report)
 }
 
-// FolderLocation returns location in a form that names a directory, even if the directory does not exist yet. It
+// DirLocation returns location in a form that names a directory, even if the directory does not exist yet. It
 // appends a slash to a path, because SaveTo would otherwise create a zip file. A URL is returned unchanged: it always
 // names a directory or bucket, and may end in query parameters.
-func FolderLocation(location string) string {
+func DirLocation(location string) string {
 	if isURL(location) {
 		return location
 	}

@@ -123,8 +123,8 @@ type survey struct {
 // storedManifest is a manifest together with its file.
 type storedManifest struct {
 	*Manifest
-	folder string // the key's directory, or empty for an unencrypted snapshot
-	file   archive.File
+	dir  string // the key's directory, or empty for an unencrypted snapshot
+	file archive.File
 }
 
 // findOld returns the snapshots to remove, oldest first. It adds the files of all other snapshots to s.needed.
@@ -152,11 +152,11 @@ func (s *survey) findOld(ctx context.Context, all []storedManifest, keep time.Du
 	return old, nil
 }
 
-// folders returns the directories with readable snapshots: "" for unencrypted snapshots, and one directory per key.
-func (s *survey) folders() []string {
+// dirs returns the directories with readable snapshots: "" for unencrypted snapshots, and one directory per key.
+func (s *survey) dirs() []string {
 	all := []string{""}
 	for _, id := range s.keys.IDs() {
-		all = append(all, folderOf(id))
+		all = append(all, dirOf(id))
 	}
 	return all
 }
@@ -168,18 +168,18 @@ func (s *survey) readManifests(ctx context.Context) (all []storedManifest, err e
 		return nil, err
 	}
 	from := &decryptingPlace{s.store, s.keys}
-	for _, folder := range s.folders() {
+	for _, dir := range s.dirs() {
 		for _, f := range s.files {
-			name, inFolder := strings.CutPrefix(f.Name, folder+manifestFolder)
+			name, inDir := strings.CutPrefix(f.Name, dir+manifestDir)
 			name, isManifest := strings.CutSuffix(name, manifestSuffix)
-			if !inFolder || !isManifest {
+			if !inDir || !isManifest {
 				continue
 			}
 			m, err := Read(ctx, from, name)
 			if err != nil {
 				return nil, err
 			}
-			all = append(all, storedManifest{m, folder, f})
+			all = append(all, storedManifest{m, dir, f})
 		}
 	}
 	slices.SortFunc(all, func(a, b storedManifest) int { return strings.Compare(a.Name, b.Name) })
@@ -195,13 +195,13 @@ func (s *survey) addNeeds(m storedManifest, parts *textReader) (complete bool, e
 		complete = complete && there
 	}
 	for _, hash := range m.State.Parts {
-		add(m.folder + partFile(hash))
+		add(m.dir + partFile(hash))
 	}
 	for _, hash := range m.BlobList.Parts {
-		list := m.folder + partFile(hash)
+		list := m.dir + partFile(hash)
 		add(list)
 		if _, known := s.blobs[list]; !known { // cached, because snapshots share most parts
-			if s.blobs[list], err = readBlobFiles(parts, hash, m.folder); err != nil {
+			if s.blobs[list], err = readBlobFiles(parts, hash, m.dir); err != nil {
 				return false, err
 			}
 		}
@@ -213,14 +213,14 @@ func (s *survey) addNeeds(m storedManifest, parts *textReader) (complete bool, e
 }
 
 // readBlobFiles returns the file names of the blobs in one part of a blob list.
-func readBlobFiles(parts *textReader, hash, folder string) (names []string, err error) {
+func readBlobFiles(parts *textReader, hash, dir string) (names []string, err error) {
 	if err := parts.loadPart(hash); err != nil {
 		return nil, err
 	}
 	err = forEachLine(bytes.NewReader(parts.part), func(line []byte) error {
 		b, err := parseBlob(line)
 		if err == nil {
-			names = append(names, folder+blobFile(b.hash))
+			names = append(names, dir+blobFile(b.hash))
 		}
 		return err
 	})
@@ -230,10 +230,10 @@ func readBlobFiles(parts *textReader, hash, folder string) (names []string, err 
 // unneeded returns the names of the files that no snapshot needs. It omits recent files, which an interrupted save may
 // have left for the next save to reuse.
 func (s *survey) unneeded() (names []string) {
-	for _, folder := range s.folders() {
+	for _, dir := range s.dirs() {
 		for name, f := range s.files {
-			inFolder := strings.HasPrefix(name, folder+"blobs/") || strings.HasPrefix(name, folder+"parts/")
-			if inFolder && !s.needed[name] && s.now.Sub(f.Modified) > maxSave {
+			inDir := strings.HasPrefix(name, dir+"blobs/") || strings.HasPrefix(name, dir+"parts/")
+			if inDir && !s.needed[name] && s.now.Sub(f.Modified) > maxSave {
 				names = append(names, name)
 			}
 		}

@@ -39,7 +39,7 @@ func openAging(t *testing.T, kind string) agingPlace {
 		p.where, p.age = s.URL("backups"), s.Age
 	} else {
 		dir := t.TempDir()
-		p.where, p.age = dir, func(by time.Duration) { ageFolder(t, dir, by) }
+		p.where, p.age = dir, func(by time.Duration) { ageDir(t, dir, by) }
 	}
 	store, err := archive.OpenStore(t.Context(), p.where)
 	if err != nil {
@@ -49,7 +49,7 @@ func openAging(t *testing.T, kind string) agingPlace {
 	return p
 }
 
-func ageFolder(t *testing.T, dir string, by time.Duration) {
+func ageDir(t *testing.T, dir string, by time.Duration) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
@@ -218,7 +218,7 @@ func TestNothingIsRemovedBesideADamagedSnapshot(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err = backup.Prune(t.Context(), p.where, nil, keep, false)
-		if !errors.Is(err, backup.ErrDamaged) || !strings.Contains(err.Error(), last) || len(p.names(t, nil)) != 2 {
+		if !errors.Is(err, backup.ErrCorrupt) || !strings.Contains(err.Error(), last) || len(p.names(t, nil)) != 2 {
 			t.Errorf("%s is damaged: %v", name, err)
 		}
 		if err := os.WriteFile(path, text, 0o600); err != nil {

@@ -43,7 +43,7 @@ func readBlobList(ctx context.Context, from Reader, m *Manifest) (all []blob, er
 // parseBlob parses a line of a list of blobs.
 func parseBlob(line []byte) (b blob, err error) {
 	if _, err := fmt.Sscanf(string(line), "%64s %d\n", &b.hash, &b.size); err != nil || !lake.ValidHash(b.hash) {
-		return b, fmt.Errorf("%w: the list of blobs cannot be read", ErrDamaged)
+		return b, fmt.Errorf("%w: the list of blobs cannot be read", ErrCorrupt)
 	}
 	return b, nil
 }
@@ -58,7 +58,7 @@ func Tokens(ctx context.Context, from Reader, m *Manifest) ([]*wire.Token, error
 	return v.Tokens(nil), nil
 }
 
-// Check reads all files of a snapshot. If a file is corrupt, the error names it and wraps ErrDamaged. If the state
+// Check reads all files of a snapshot. If a file is corrupt, the error names it and wraps ErrCorrupt. If the state
 // needs blobs that the snapshot lacks, the error wraps ErrIncomplete. Check fills in m.Missing if it is empty, because
 // previous releases did not set it.
 func Check(ctx context.Context, from Reader, m *Manifest, report Report) error {
@@ -94,10 +94,10 @@ func loadState(ctx context.Context, from Reader, m *Manifest) (*state.View, erro
 	defer r.Close() //nolint:errcheck // Close never fails
 	s := state.New()
 	if err := s.Restore(r); err != nil {
-		if errors.Is(err, ErrDamaged) || errors.Is(err, state.ErrNewer) || ctx.Err() != nil {
+		if errors.Is(err, ErrCorrupt) || errors.Is(err, state.ErrNewer) || ctx.Err() != nil {
 			return nil, err
 		}
-		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
+		return nil, fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
 	if _, err := io.Copy(io.Discard, r); err != nil { // the checksum is verified only at EOF
 		return nil, err

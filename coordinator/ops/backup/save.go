@@ -101,7 +101,7 @@ type saver struct {
 	stored     map[string]int64 // sizes of the files that this save has stored or verified, by name
 	files      int
 	added      int64
-	damaged    map[string]bool // blobs that were corrupt when they were last read
+	corrupt    map[string]bool // blobs that were corrupt when they were last read
 }
 
 // storeFiles takes a snapshot and stores all of its files but the manifest.
@@ -112,7 +112,7 @@ func (s *saver) storeFiles(ctx context.Context) (*Manifest, error) {
 	}
 	defer snapshot.Close() //nolint:errcheck // read only
 	m := &Manifest{Format: Format, SnapshotPoint: snapshot.SnapshotPoint}
-	s.damaged = map[string]bool{}
+	s.corrupt = map[string]bool{}
 	v, err := s.saveAndLoadState(ctx, m, snapshot.State)
 	if err != nil {
 		return nil, err
@@ -131,14 +131,14 @@ func (s *saver) storeFiles(ctx context.Context) (*Manifest, error) {
 	if m.Missing, err = s.findMissing(ctx, v, m, held); err != nil {
 		return nil, err
 	}
-	m.Damaged = slices.Sorted(maps.Keys(s.damaged))
+	m.Corrupt = slices.Sorted(maps.Keys(s.corrupt))
 	return m, s.saveBlobList(ctx, m, held)
 }
 
 func (s *saver) storeManifest(ctx context.Context, m *Manifest) (Saved, error) {
 	text, err := m.encode()
 	if err == nil {
-		err = s.to.Put(ctx, manifestFolder+m.Name+manifestSuffix, bytes.NewReader(text))
+		err = s.to.Put(ctx, manifestDir+m.Name+manifestSuffix, bytes.NewReader(text))
 	}
 	if err != nil {
 		return Saved{}, err
@@ -280,9 +280,9 @@ func (s *saver) copyBlob(ctx context.Context, hash string) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.damaged, hash)
+	delete(s.corrupt, hash)
 	if errors.Is(err, lake.ErrCorrupt) {
-		s.damaged[hash] = true
+		s.corrupt[hash] = true
 	}
 	return err
 }

@@ -127,7 +127,7 @@ func (s *Service) saveIfDue(ctx context.Context, b Schedule) (due time.Time, err
 	if s.State.Read().Empty() {
 		return time.Now(), nil
 	}
-	where := FolderLocation(b.To)
+	where := DirLocation(b.To)
 	keys, err := b.keys()
 	if err != nil {
 		return due, err
@@ -194,7 +194,7 @@ func (s *Service) prune(ctx context.Context, b Schedule) {
 	var p Pruned
 	if err == nil {
 		ahead := s.Now().Sub(now.Earliest) // a directory's file times come from the local clock, so add its maximum lead to Keep
-		p, err = Prune(ctx, FolderLocation(b.To), keys, b.Keep+ahead, false)
+		p, err = Prune(ctx, DirLocation(b.To), keys, b.Keep+ahead, false)
 	}
 	if err != nil && ctx.Err() == nil {
 		s.Log.Warn("old backups were not removed", "from", PlaceName(b.To), "error", err, "again_in", pruneInterval)
@@ -213,7 +213,7 @@ func newestSnapshot(ctx context.Context, where string, keys atrest.Keys) (*Manif
 	defer from.Close() //nolint:errcheck // read only
 	m, err := Read(ctx, from, "")
 	reply, ok := errors.AsType[*wire.Error](err)
-	if (ok && reply.Code == wire.CodeNotFound) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, ErrDamaged) {
+	if (ok && reply.Code == wire.CodeNotFound) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, ErrCorrupt) {
 		return nil, nil
 	}
 	return m, err

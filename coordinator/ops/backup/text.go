@@ -83,7 +83,7 @@ func (w *textWriter) finish() (Text, error) {
 }
 
 // textReader reads a text from its parts. At the end, Read verifies the checksum of the whole text. On a mismatch it
-// returns an error that wraps ErrDamaged instead of io.EOF.
+// returns an error that wraps ErrCorrupt instead of io.EOF.
 type textReader struct {
 	ctx  context.Context //nolint:containedctx // Read has no parameter for it
 	from Reader
@@ -107,7 +107,7 @@ func (r *textReader) Read(p []byte) (int, error) {
 	for len(r.part) == 0 {
 		if r.next == len(r.text.Parts) {
 			if got := hex.EncodeToString(r.sum.Sum(nil)); got != r.text.SHA256 {
-				return 0, fmt.Errorf("%w: its content has the hash %s, not %s", ErrDamaged, got, r.text.SHA256)
+				return 0, fmt.Errorf("%w: its content has the hash %s, not %s", ErrCorrupt, got, r.text.SHA256)
 			}
 			return 0, io.EOF
 		}
@@ -128,7 +128,7 @@ func (r *textReader) loadPart(hash string) error {
 		return err
 	}
 	if r.part, err = r.zstd.DecodeAll(packed, r.part[:0]); err != nil {
-		return fmt.Errorf("%w: %s: %w", ErrDamaged, partFile(hash), err)
+		return fmt.Errorf("%w: %s: %w", ErrCorrupt, partFile(hash), err)
 	}
 	r.sum.Write(r.part)
 	return nil
@@ -153,28 +153,28 @@ func readFile(ctx context.Context, from Reader, name, hash string) ([]byte, erro
 func copyFile(ctx context.Context, from Reader, name, hash string, to io.Writer) (int64, error) {
 	r, err := from.Open(ctx, name)
 	if err != nil {
-		return 0, damagedError(name, err)
+		return 0, corruptError(name, err)
 	}
 	defer r.Close() //nolint:errcheck // read only
 	sum := sha256.New()
 	n, err := io.Copy(io.MultiWriter(to, sum), r)
 	if err != nil {
-		return n, damagedError(name, err)
+		return n, corruptError(name, err)
 	}
 	if got := hex.EncodeToString(sum.Sum(nil)); got != hash {
-		return n, fmt.Errorf("%w: %s was altered: its hash is %s", ErrDamaged, name, got)
+		return n, fmt.Errorf("%w: %s was altered: its hash is %s", ErrCorrupt, name, got)
 	}
 	return n, nil
 }
 
-// damagedError returns an error that wraps ErrDamaged if err means that a file is missing or corrupt. Otherwise it
+// corruptError returns an error that wraps ErrCorrupt if err means that a file is missing or corrupt. Otherwise it
 // returns err.
-func damagedError(name string, err error) error {
+func corruptError(name string, err error) error {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("%w: %s is missing", ErrDamaged, name)
+		return fmt.Errorf("%w: %s is missing", ErrCorrupt, name)
 	case errors.Is(err, zip.ErrChecksum), errors.Is(err, zip.ErrFormat):
-		return fmt.Errorf("%w: %s was altered", ErrDamaged, name)
+		return fmt.Errorf("%w: %s was altered", ErrCorrupt, name)
 	}
 	return err
 }

@@ -32,7 +32,7 @@ func LoadSigningKey(dir string, keys atrest.Keys) (ed25519.PrivateKey, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return createKeyFile(path, keys)
 	}
-	if errors.Is(err, atrest.ErrDamaged) {
+	if errors.Is(err, atrest.ErrCorrupt) {
 		return nil, corruptKeyError(path, "cannot be decrypted")
 	}
 	if err != nil {

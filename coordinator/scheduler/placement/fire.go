@@ -14,8 +14,8 @@ import (
 // leader election.
 const grace = 60_000
 
-// maxFirings limits the scheduled runs in one command.
-const maxFirings = 1000
+// maxScheduledRuns limits the scheduled runs in one command.
+const maxScheduledRuns = 1000
 
 // Due returns the commands for the schedules and backfills that are due. now is the leader's clock in Unix
 // milliseconds. Each schedule or backfill takes at most one step per call, because its next step depends on the result.
@@ -99,7 +99,7 @@ func fireDue(s *wire.Schedule, run *wire.Job, now int64) (Decision, bool) {
 		return Decision{}, false // this release does not know the time zone; the run stays due until a newer release is the leader
 	}
 	due := []int64{s.Next}
-	limit := maxFirings
+	limit := maxScheduledRuns
 	if s.When.Catchup == jobfile.CatchupAll {
 		limit = wire.KeepFirings - len(s.Waiting) // further runs stay due until the queue has room
 	}
@@ -162,7 +162,7 @@ func applyOverlap(s *wire.Schedule, run *wire.Job, at int64) []wire.Firing {
 	if run == nil && len(s.Waiting) == 0 {
 		return []wire.Firing{f}
 	}
-	if countKeptFirings(s) >= wire.KeepFirings { // an earlier catch-up policy may have filled the queue
+	if countKeptScheduledRuns(s) >= wire.KeepFirings { // an earlier catch-up policy may have filled the queue
 		f.State = wire.FiringSkipped
 		f.Reason = fmt.Sprintf("%d scheduled runs are already waiting", wire.KeepFirings)
 		return []wire.Firing{f}
@@ -189,8 +189,8 @@ func applyOverlap(s *wire.Schedule, run *wire.Job, at int64) []wire.Firing {
 	return []wire.Firing{f}
 }
 
-// countKeptFirings counts the waiting runs that a new scheduled run would not replace.
-func countKeptFirings(s *wire.Schedule) int {
+// countKeptScheduledRuns counts the waiting runs that a new scheduled run would not replace.
+func countKeptScheduledRuns(s *wire.Schedule) int {
 	n := 0
 	for _, w := range s.Waiting {
 		if w.By != wire.ByCron || s.When.Overlap != jobfile.OverlapQueue {

@@ -144,7 +144,7 @@ func trialStage(v *state.View, fan *wire.Stage, set wire.TuneSettings, a tune.Ac
 	s := wire.Stage{
 		Name: jobfile.TrialStage(fan.Name, a.Number, a.Rung), Kind: stagekind.Trial, Run: jobfile.Gang, Of: fan.Name,
 		After: fan.After, Inputs: maps.Clone(set.Inputs), Settings: text, Tasks: 1, Retries: taskRetries,
-		Resources: wire.Resources{Cores: 1}, Version: stagekind.VersionAt(stagekind.Trial, v.Level()), Fresh: runsAfresh(v, fan),
+		Resources: wire.Resources{Cores: 1}, Version: stagekind.VersionAt(stagekind.Trial, v.Level()), Fresh: runsFromScratch(v, fan),
 		GPU: fan.GPU, OrCPU: fan.OrCPU,
 	}
 	if a.Rung > 0 {
@@ -155,9 +155,9 @@ func trialStage(v *state.View, fan *wire.Stage, set wire.TuneSettings, a tune.Ac
 	return s
 }
 
-// runsAfresh reports whether trials must ignore cached results. That is the case if Fresh is set for the whole job, but
+// runsFromScratch reports whether trials must ignore cached results. That is the case if Fresh is set for the whole job, but
 // not if it is set only for the study stage.
-func runsAfresh(v *state.View, fan *wire.Stage) bool {
+func runsFromScratch(v *state.View, fan *wire.Stage) bool {
 	return fan.Fresh && !slices.ContainsFunc(fan.After, func(name string) bool {
 		s, ok := v.Stage(nil, fan.Job, name)
 		return !ok || !s.Fresh

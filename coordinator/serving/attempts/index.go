@@ -82,7 +82,7 @@ func openIndex(dir string, keys *atrest.Keyring) (index, error) {
 	if err == nil {
 		return found, nil
 	}
-	if _, is := err.(*damageError); !is { //nolint:errorlint // openFileIndex does not wrap it
+	if _, is := err.(*corruptionError); !is { //nolint:errorlint // openFileIndex does not wrap it
 		return nil, err
 	}
 	// Nothing is lost: updateIndex fills the new file from the segments.

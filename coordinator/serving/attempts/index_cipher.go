@@ -48,7 +48,7 @@ func openIndexCipher(tx *boltsum.Tx, keys atrest.Keys) (*indexCipher, error) {
 
 func newIndexCipher(secret []byte) (*indexCipher, error) {
 	if len(secret) != 2*sha256.Size {
-		return nil, fmt.Errorf("load the encryption key of the index: %w", atrest.ErrDamaged)
+		return nil, fmt.Errorf("load the encryption key of the index: %w", atrest.ErrCorrupt)
 	}
 	block, err := aes.NewCipher(secret[:sha256.Size])
 	if err != nil {

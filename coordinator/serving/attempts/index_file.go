@@ -75,25 +75,25 @@ const growthStep = 1 << 20
 // lockTimeout is how long to wait for another process that has locked the file.
 const lockTimeout = time.Second
 
-// damageError means that a file is not a valid index.
-type damageError struct{ err error }
+// corruptionError means that a file is not a valid index.
+type corruptionError struct{ err error }
 
-func (e *damageError) Error() string { return e.err.Error() }
+func (e *corruptionError) Error() string { return e.err.Error() }
 
-// openFileIndex opens an index file, or creates it in the given format (see index.format). It returns a *damageError if
+// openFileIndex opens an index file, or creates it in the given format (see index.format). It returns a *corruptionError if
 // the file is corrupt or its encryption keys are lost.
 func openFileIndex(path string, keys *atrest.Keyring, format []byte) (*fileIndex, error) {
 	if err := boltsum.Verify(path); errors.Is(err, boltsum.ErrCorrupt) {
-		return nil, &damageError{err}
+		return nil, &corruptionError{err}
 	} else if err != nil {
 		return nil, err
 	}
 	db, err := bolt.Open(path, 0o600, &bolt.Options{Timeout: lockTimeout})
 	if err != nil {
 		err = fmt.Errorf("open %s: %w", path, err)
-		for _, damage := range []error{bolterrors.ErrInvalid, bolterrors.ErrVersionMismatch, bolterrors.ErrChecksum} {
-			if errors.Is(err, damage) {
-				return nil, &damageError{err}
+		for _, corruption := range []error{bolterrors.ErrInvalid, bolterrors.ErrVersionMismatch, bolterrors.ErrChecksum} {
+			if errors.Is(err, corruption) {
+				return nil, &corruptionError{err}
 			}
 		}
 		return nil, err
@@ -112,8 +112,8 @@ func openFileIndex(path string, keys *atrest.Keyring, format []byte) (*fileIndex
 	}
 	if err != nil {
 		err = errors.Join(fmt.Errorf("initialize %s: %w", path, err), db.Close())
-		if errors.Is(err, atrest.ErrUnknownKey) || errors.Is(err, atrest.ErrDamaged) || errors.Is(err, errCorruptIndex) {
-			return nil, &damageError{err}
+		if errors.Is(err, atrest.ErrUnknownKey) || errors.Is(err, atrest.ErrCorrupt) || errors.Is(err, errCorruptIndex) {
+			return nil, &corruptionError{err}
 		}
 		return nil, err
 	}

@@ -186,7 +186,7 @@ func (f *fileIndex) swap(next index) error {
 	f.db, with.db = with.db, f.db
 	f.guard, with.guard = with.guard, f.guard
 	f.layout, with.layout = with.layout, f.layout
-	return durable.SyncFolder(filepath.Dir(path))
+	return durable.SyncDir(filepath.Dir(path))
 }
 
 func (*memoryIndex) begin([]byte, string) (index, error) { return newMemoryIndex(), nil }

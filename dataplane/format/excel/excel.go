@@ -22,16 +22,16 @@ const (
 )
 
 var (
-	errDamaged   = errors.New("the Excel workbook is corrupt")
+	errCorrupt   = errors.New("the Excel workbook is corrupt")
 	errEncrypted = errors.New("the Excel workbook is encrypted: save it without a password")
 	errOld       = errors.New("is an old .xls workbook: save it as .xlsx or CSV")
 	errForeign   = errors.New("is not an .xlsx workbook: save it as .xlsx or CSV")
 	errTooLarge  = errors.New("the Excel workbook is too large: save it as CSV")
 )
 
-// damaged returns an error that wraps errDamaged with the given details.
-func damaged(format string, args ...any) error {
-	return fmt.Errorf("%w: %w", errDamaged, fmt.Errorf(format, args...))
+// corrupt returns an error that wraps errCorrupt with the given details.
+func corrupt(format string, args ...any) error {
+	return fmt.Errorf("%w: %w", errCorrupt, fmt.Errorf(format, args...))
 }
 
 // Rows reads the rows of a sheet. It starts with the first visible sheet that has a value.

@@ -12,7 +12,7 @@ import (
 // explainNoZip returns a helpful error for a file that could not be opened as a ZIP file.
 func explainNoZip(r io.ReaderAt, err error) error {
 	if !errors.Is(err, zip.ErrFormat) {
-		return damaged("%w", err)
+		return corrupt("%w", err)
 	}
 	var head [512]byte
 	if _, err := r.ReadAt(head[:], 0); err != nil && !errors.Is(err, io.EOF) {
@@ -20,7 +20,7 @@ func explainNoZip(r io.ReaderAt, err error) error {
 	}
 	switch {
 	case bytes.HasPrefix(head[:], []byte("PK\x03\x04")):
-		return damaged("the file is truncated")
+		return corrupt("the file is truncated")
 	case !bytes.HasPrefix(head[:], []byte("\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1")):
 		return errForeign
 	}

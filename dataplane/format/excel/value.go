@@ -14,7 +14,7 @@ func (b *workbook) cellText(kind, style, v string) (string, error) {
 	case "s":
 		k, err := strconv.Atoi(strings.TrimSpace(v))
 		if err != nil || k < 0 || k >= len(b.texts) {
-			return "", damaged("shared string %s is missing", v)
+			return "", corrupt("shared string %s is missing", v)
 		}
 		return b.texts[k], nil
 	case "str", "inlineStr":

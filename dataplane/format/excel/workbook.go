@@ -110,16 +110,16 @@ func (b *workbook) readMain(name string) error {
 // relations returns the relations of a part, or of the whole file if name is empty. Their targets are resolved to part
 // names.
 func (b *workbook) relations(name string) ([]relation, error) {
-	folder, base := path.Split(name)
+	dir, base := path.Split(name)
 	var all struct {
 		Relations []relation `xml:"Relationship"`
 	}
-	if err := b.decode(path.Join(folder, "_rels", base+".rels"), &all); err != nil {
+	if err := b.decode(path.Join(dir, "_rels", base+".rels"), &all); err != nil {
 		return nil, err
 	}
 	for k, r := range all.Relations {
 		if !strings.HasPrefix(r.Target, "/") {
-			r.Target = path.Join(folder, r.Target)
+			r.Target = path.Join(dir, r.Target)
 		}
 		all.Relations[k].Target = strings.TrimPrefix(r.Target, "/")
 	}
@@ -130,7 +130,7 @@ func (b *workbook) relations(name string) ([]relation, error) {
 func (b *workbook) open(name string, limit int) (*part, error) {
 	f := b.parts[strings.ToLower(name)]
 	if f == nil {
-		return nil, damaged("%s is missing", name)
+		return nil, corrupt("%s is missing", name)
 	}
 	return openPart(f, limit)
 }

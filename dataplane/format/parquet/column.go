@@ -130,7 +130,7 @@ func (c *columnReader) startV1(p page) (err error) {
 // cutLevels splits data into the levels at its start and the remaining bytes. maxLevel is the highest possible level.
 func cutLevels(data []byte, e parquet.Encoding, maxLevel uint32) (levels *Runs, rest []byte, err error) {
 	if e != parquet.Encodings.RLE {
-		return nil, nil, fmt.Errorf("%w: the levels use the unsupported encoding %v", errDamaged, e)
+		return nil, nil, fmt.Errorf("%w: the levels use the unsupported encoding %v", errCorrupt, e)
 	}
 	part, rest, err := cutSized(data)
 	return NewRuns(part, levelWidth(maxLevel)), rest, err
@@ -155,7 +155,7 @@ func (c *columnReader) start(n int, e parquet.Encoding, data []byte) (err error)
 	switch {
 	case e == parquet.Encodings.RLEDict || e == parquet.Encodings.PlainDict:
 		if c.dict == nil {
-			return fmt.Errorf("%w: a dictionary is missing", errDamaged)
+			return fmt.Errorf("%w: a dictionary is missing", errCorrupt)
 		}
 		width := 0
 		if len(data) > 0 {
@@ -180,7 +180,7 @@ func (c *columnReader) start(n int, e parquet.Encoding, data []byte) (err error)
 func (c *columnReader) readDict(p page) error {
 	n := p.values
 	if c.dict != nil || n > len(p.data) {
-		return fmt.Errorf("%w: a dictionary page of %d values is truncated, or is the second dictionary in its column chunk", errDamaged, n)
+		return fmt.Errorf("%w: a dictionary page of %d values is truncated, or is the second dictionary in its column chunk", errCorrupt, n)
 	}
 	values, err := newPlain(c.text, parquet.Encodings.Plain, p.data, n)
 	if err != nil {

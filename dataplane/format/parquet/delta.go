@@ -32,7 +32,7 @@ func newDeltas(data []byte) (*deltas, error) {
 	return d, nil
 }
 
-var errDeltas = fmt.Errorf("%w: a delta-encoded page cannot be read", errDamaged)
+var errDeltas = fmt.Errorf("%w: a delta-encoded page cannot be read", errCorrupt)
 
 // uvarint reads a varint. If there is none, it sets data to nil.
 func (d *deltas) uvarint() uint64 {

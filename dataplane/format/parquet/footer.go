@@ -18,7 +18,7 @@ func (f *File) readFooter() error {
 		return recoverPanic(func() (err error) {
 			f.meta, err = file.NewParquetReader(f.src.seeker(), o...)
 			if err != nil {
-				err = fmt.Errorf("%w: %w", errDamaged, err)
+				err = fmt.Errorf("%w: %w", errCorrupt, err)
 			}
 			return err
 		})

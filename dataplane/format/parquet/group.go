@@ -40,7 +40,7 @@ func (f *File) RowGroup(k int, columns []int) (*RowGroup, error) {
 func (f *File) openColumn(meta *metadata.RowGroupMetaData, leaf int) (textReader, error) {
 	chunk, err := meta.ColumnChunk(leaf)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errDamaged, err)
+		return nil, fmt.Errorf("%w: %w", errCorrupt, err)
 	}
 	column := f.meta.MetaData().Schema.Column(leaf)
 	n := chunk.NumValues()
@@ -54,7 +54,7 @@ func (f *File) openColumn(meta *metadata.RowGroupMetaData, leaf int) (textReader
 		start = at
 	}
 	if start < 0 || size < 0 || start > f.src.size-size {
-		return nil, fmt.Errorf("%w: a column lies outside the file", errDamaged)
+		return nil, fmt.Errorf("%w: a column lies outside the file", errCorrupt)
 	}
 	pages := &pageReader{column: column.Path(), bytes: &chunkReader{src: f.src, at: start, end: start + size}, verify: f.Checksums, left: n}
 	if pages.decompress, err = newDecompressor(chunk.Compression()); err != nil {

@@ -78,11 +78,11 @@ func (l *listReader) next() (string, error) {
 			break
 		}
 		if n == 0 && !begins {
-			return "", fmt.Errorf("%w: a list has no beginning", errDamaged)
+			return "", fmt.Errorf("%w: a list has no beginning", errCorrupt)
 		}
 		if text := l.texts[0]; text != "" {
 			if len(l.buf)+len(text) > maxPageBytes {
-				return "", fmt.Errorf("%w: a list is too long", errDamaged)
+				return "", fmt.Errorf("%w: a list is too long", errCorrupt)
 			}
 			if len(l.buf) > 0 {
 				l.buf = append(l.buf, value.ListSeparator...)

@@ -21,7 +21,7 @@ type pageReader struct {
 	left       int64        // number of values in the remaining data pages
 }
 
-var errShortColumn = fmt.Errorf("%w: a column is truncated", errDamaged)
+var errShortColumn = fmt.Errorf("%w: a column is truncated", errCorrupt)
 
 // next returns the next page.
 func (r *pageReader) next() (p page, err error) {
@@ -32,14 +32,14 @@ func (r *pageReader) next() (p page, err error) {
 		return p, err
 	}
 	if size := max(p.size, p.storedSize); size > maxPageBytes {
-		return p, fmt.Errorf("%w: a page of %d bytes", errDamaged, size)
+		return p, fmt.Errorf("%w: a page of %d bytes", errCorrupt, size)
 	}
 	stored, err := r.bytes.take(p.storedSize)
 	if err != nil {
 		return p, err
 	}
 	if r.verify && p.hasCRC && crc32.ChecksumIEEE(stored) != p.crc {
-		return p, fmt.Errorf("%w: a page of column %q does not match its checksum; copy or export the file again", errDamaged, r.column)
+		return p, fmt.Errorf("%w: a page of column %q does not match its checksum; copy or export the file again", errCorrupt, r.column)
 	}
 	switch p.kind {
 	case dataPageV1, dataPageV2:
@@ -81,7 +81,7 @@ func (r *pageReader) readHeader() (pageHeader, error) {
 func (r *pageReader) unpack(p *page, stored []byte) (err error) {
 	levels := p.repetitionBytes + p.definitionBytes
 	if levels > min(len(stored), p.size) {
-		return fmt.Errorf("%w: a page is too short for its repetition and definition levels", errDamaged)
+		return fmt.Errorf("%w: a page is too short for its repetition and definition levels", errCorrupt)
 	}
 	p.levels = stored[:levels:levels]
 	p.data = stored[levels:]
@@ -90,10 +90,10 @@ func (r *pageReader) unpack(p *page, stored []byte) (err error) {
 		p.data = nil
 	case r.decompress != nil && !p.uncompressed:
 		if p.data, err = r.decompress(make([]byte, size), p.data); err != nil {
-			return fmt.Errorf("%w: %w", errDamaged, err)
+			return fmt.Errorf("%w: %w", errCorrupt, err)
 		}
 		if len(p.data) != size && p.kind != dataPageV2 { // version 2 does not need an exact size, because its levels are stored separately
-			return fmt.Errorf("%w: a page has %d bytes instead of %d", errDamaged, len(p.data), size)
+			return fmt.Errorf("%w: a page has %d bytes instead of %d", errCorrupt, len(p.data), size)
 		}
 	}
 	return nil

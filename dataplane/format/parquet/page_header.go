@@ -41,7 +41,7 @@ func parsePageHeader(data []byte) (h pageHeader, length int, err error) {
 	in := &thrift.TMemoryBuffer{Buffer: bytes.NewBuffer(data)}
 	f := map[fieldID]int32{}
 	if err := readFields(context.Background(), thrift.NewTCompactProtocolConf(in, nil), 0, f); err != nil {
-		return h, 0, fmt.Errorf("%w: a page header cannot be decoded", errDamaged)
+		return h, 0, fmt.Errorf("%w: a page header cannot be decoded", errCorrupt)
 	}
 	crc, hasCRC := f[fieldID{4}]
 	h = pageHeader{kind: f[fieldID{1}], size: int(f[fieldID{2}]), storedSize: int(f[fieldID{3}]), crc: uint32(crc), hasCRC: hasCRC}
@@ -62,7 +62,7 @@ func parsePageHeader(data []byte) (h pageHeader, length int, err error) {
 		h.uncompressed = isSet && compressed == 0
 	}
 	if _, hasSize := f[fieldID{3}]; !hasSize || min(h.size, h.storedSize, h.values, h.definitionBytes, h.repetitionBytes) < 0 {
-		return h, 0, fmt.Errorf("%w: a page header has a missing or negative size", errDamaged)
+		return h, 0, fmt.Errorf("%w: a page header has a missing or negative size", errCorrupt)
 	}
 	return h, len(data) - in.Len(), nil
 }

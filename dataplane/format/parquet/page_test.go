@@ -49,7 +49,7 @@ func TestPageReader_VerifiesChecksums(t *testing.T) {
 			t.Errorf("intact page of type %d: %v", kind, err)
 		}
 		data[len(data)-1] ^= 1
-		if _, err := readPage(data, compress.Codecs.Uncompressed, true); !errors.Is(err, errDamaged) || !strings.Contains(err.Error(), "checksum") {
+		if _, err := readPage(data, compress.Codecs.Uncompressed, true); !errors.Is(err, errCorrupt) || !strings.Contains(err.Error(), "checksum") {
 			t.Errorf("corrupt page of type %d: got %v, want a checksum error", kind, err)
 		}
 		if _, err := readPage(data, compress.Codecs.Uncompressed, false); err != nil {
@@ -101,7 +101,7 @@ func TestPageReader_ReadsLegacyLZ4(t *testing.T) {
 		if p, err := readPage(storedPage(dataPageV1, len(text), stored), compress.Codecs.Lz4, true); err != nil || !bytes.Equal(p.data, text) {
 			t.Errorf("%s: got %q, %v; want the text", name, p.data, err)
 		}
-		if _, err := readPage(storedPage(dataPageV1, len(text), stored[:len(stored)/2]), compress.Codecs.Lz4, true); !errors.Is(err, errDamaged) {
+		if _, err := readPage(storedPage(dataPageV1, len(text), stored[:len(stored)/2]), compress.Codecs.Lz4, true); !errors.Is(err, errCorrupt) {
 			t.Errorf("truncated %s: got %v, want a corrupt file", name, err)
 		}
 	}
@@ -114,7 +114,7 @@ func FuzzPageReader(f *testing.F) {
 		f.Add(storedPage(dataPageV2, 2+len(text), append([]byte{6, 1}, stored...)))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if _, err := readPage(data, compress.Codecs.Lz4, false); err != nil && !errors.Is(err, errDamaged) {
+		if _, err := readPage(data, compress.Codecs.Lz4, false); err != nil && !errors.Is(err, errCorrupt) {
 			t.Errorf("got %v, want a corrupt file", err)
 		}
 	})

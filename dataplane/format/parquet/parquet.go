@@ -76,15 +76,15 @@ func (f *File) guard(do func() error) error {
 func recoverPanic(do func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("%w: %v", errDamaged, p)
+			err = fmt.Errorf("%w: %v", errCorrupt, p)
 		}
 	}()
 	return do()
 }
 
 var (
-	errDamaged   = errors.New("the Parquet file is corrupt")
-	errRowCounts = fmt.Errorf("%w: its row counts are inconsistent", errDamaged)
+	errCorrupt   = errors.New("the Parquet file is corrupt")
+	errRowCounts = fmt.Errorf("%w: its row counts are inconsistent", errCorrupt)
 )
 
 // checkMagic returns an error unless the file ends in Parquet's magic bytes. The error says whether

@@ -219,7 +219,7 @@ func TestDifferencesOfNarrowNumbersWrapRound(t *testing.T) {
 func TestARunThatIsCutOffIsToldSo(t *testing.T) {
 	t.Parallel()
 	for width, data := range map[int][]byte{8: {2<<1 | 1, 1, 2}, 1: {2<<1 | 1, 3}, 9: {5 << 1, 1}, 32: {1<<1 | 1, 1, 0, 0}} {
-		if err := NewRuns(data, width).Read(make([]uint32, 9)); !errors.Is(err, errDamaged) {
+		if err := NewRuns(data, width).Read(make([]uint32, 9)); !errors.Is(err, errCorrupt) {
 			t.Errorf("width %d: %v", width, err)
 		}
 	}

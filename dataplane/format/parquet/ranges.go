@@ -26,7 +26,7 @@ func (r *rangeReader) ReadAt(p []byte, off int64) (int, error) {
 		return 0, r.err
 	}
 	if off < 0 || off > r.size-int64(len(p)) {
-		return 0, fmt.Errorf("%w: it is truncated", errDamaged)
+		return 0, fmt.Errorf("%w: it is truncated", errCorrupt)
 	}
 	if r.tail == nil {
 		tail := make([]byte, min(r.size, tailBytes))

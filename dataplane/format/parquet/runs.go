@@ -30,7 +30,7 @@ func levelWidth(maxLevel uint32) int { return bits.Len32(maxLevel) }
 // cutSized splits data into a leading length-prefixed part and the rest.
 func cutSized(data []byte) (part, rest []byte, err error) {
 	if len(data) < 4 || uint64(binary.LittleEndian.Uint32(data)) > uint64(len(data)-4) {
-		return nil, nil, fmt.Errorf("%w: an encoded section extends beyond the end of its page", errDamaged)
+		return nil, nil, fmt.Errorf("%w: an encoded section extends beyond the end of its page", errCorrupt)
 	}
 	end := 4 + int(binary.LittleEndian.Uint32(data))
 	return data[4:end], data[end:], nil
@@ -92,7 +92,7 @@ func (r *Runs) next() error {
 	return nil
 }
 
-var errShortPage = fmt.Errorf("%w: a page holds fewer values than its header declares", errDamaged)
+var errShortPage = fmt.Errorf("%w: a page holds fewer values than its header declares", errCorrupt)
 
 // unpackBits fills out with values of width bits, where width is at most 32. It starts at bit offset at in data, which
 // must contain all the values. It returns the bit offset after the last value.
@@ -126,7 +126,7 @@ type indexed struct {
 
 func newIndexed(texts []string, data []byte, width int) (*indexed, error) {
 	if width > 32 {
-		return nil, fmt.Errorf("%w: dictionary indices of %d bits are too wide", errDamaged, width)
+		return nil, fmt.Errorf("%w: dictionary indices of %d bits are too wide", errCorrupt, width)
 	}
 	return &indexed{texts, NewRuns(data, width), nil}, nil
 }
@@ -141,7 +141,7 @@ func (x *indexed) read(texts []string) error {
 	}
 	for k, n := range number {
 		if int(n) >= len(x.texts) {
-			return fmt.Errorf("%w: index %d is out of range for a dictionary of %d values", errDamaged, n, len(x.texts))
+			return fmt.Errorf("%w: index %d is out of range for a dictionary of %d values", errCorrupt, n, len(x.texts))
 		}
 		texts[k] = x.texts[n]
 	}

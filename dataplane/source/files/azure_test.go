@@ -31,7 +31,7 @@ type azureBlob struct {
 	data     []byte
 	version  int
 	encoding string // Content-Encoding in its metadata
-	folder   bool
+	dir      bool
 }
 
 func newFakeAzure(t *testing.T) (a *fakeAzure, location string) {
@@ -101,7 +101,7 @@ func (a *fakeAzure) list(w http.ResponseWriter, query url.Values) {
 			continue
 		}
 		mark := ""
-		if b.folder && strings.Contains(query.Get("include"), "metadata") {
+		if b.dir && strings.Contains(query.Get("include"), "metadata") {
 			mark = "<Metadata><hdi_isfolder>true</hdi_isfolder></Metadata>"
 		}
 		fmt.Fprintf(w, "<Blob><Name>%s</Name><Properties><Last-Modified>Sun, 01 Nov 2026 00:00:00 GMT</Last-Modified><Etag>0x%d</Etag><Content-Length>%d</Content-Length></Properties>%s</Blob>",
@@ -120,7 +120,7 @@ func (a *fakeAzure) put(name string, b azureBlob) {
 func TestAzureIsReadByETag(t *testing.T) {
 	a, location := newFakeAzure(t)
 	rows := logtest.Answers(300)
-	a.put("logs/day=1.parquet", azureBlob{folder: true}) // a directory marker; Spark's directory names can end in .parquet
+	a.put("logs/day=1.parquet", azureBlob{dir: true}) // a directory marker; Spark's directory names can end in .parquet
 	a.put("logs/day=1.parquet/a.parquet", azureBlob{data: logtest.ParquetBytes(t, rows[:200])})
 	l := openLake(t, location, "")
 	var got []dataplane.Event

@@ -77,7 +77,7 @@ func openStore(ctx context.Context, location string) (store, error) {
 	scheme, _, ok := strings.Cut(location, "://")
 	switch {
 	case !ok:
-		return openFolder(location)
+		return openDir(location)
 	case scheme != "file":
 		return openBucket(ctx, location)
 	}
@@ -85,7 +85,7 @@ func openStore(ctx context.Context, location string) (store, error) {
 	if err != nil || (u.Host != "" && u.Host != "localhost") {
 		return nil, &dataplane.InputError{File: location, Text: "a file URL must have three slashes before its path"}
 	}
-	return openFolder(u.Path)
+	return openDir(u.Path)
 }
 
 // Plan implements source.Source. It lists the files and compares them with the previous plan. Files that have since
@@ -140,7 +140,7 @@ func (l *Source) rules() schema.Rules {
 // newObjects returns the objects that no earlier plan has read. It returns an error if a file that was read has
 // changed. It also fails if an overwrite has removed such a file, because the replacement files would duplicate its
 // answers.
-func newObjects(all []object, removed []string, known folders) (fresh []object, err error) {
+func newObjects(all []object, removed []string, known dirs) (fresh []object, err error) {
 	for _, name := range removed {
 		if _, old := known.get(name); old {
 			return nil, &dataplane.InputError{File: name, Text: "was extracted before, and a later write has removed it; to read the whole source again, set fresh: true"}
@@ -164,7 +164,7 @@ func newObjects(all []object, removed []string, known folders) (fresh []object, 
 // leaveOutOthers moves files that are not logs from s.Data to s.Skipped. Files such as manifests and notes must stay
 // out of plans, because they are often rewritten, and a change to a planned file is an error. New Parquet and CSV files
 // are nearly always logs, so they are not checked until they are read.
-func (l *Source) leaveOutOthers(ctx context.Context, v *inventory, s *listing.Selection, known folders) error {
+func (l *Source) leaveOutOthers(ctx context.Context, v *inventory, s *listing.Selection, known dirs) error {
 	if l.Mapper == nil || l.Mapper.Rules.Before(schema.ExportRules) {
 		return nil
 	}

@@ -46,7 +46,7 @@ const lakePlanVersion = 1
 type lakePlan struct {
 	Version int      `json:"version"`
 	New     []object `json:"new"` // the objects to read, sorted by their real (unhashed) names
-	Earlier folders  `json:"earlier,omitempty"`
+	Earlier dirs     `json:"earlier,omitempty"`
 	// Skipped counts the files that existed but were not read.
 	Skipped []lake.SkippedFiles `json:"skipped,omitempty"`
 	// Hashed is set if some names were replaced by their hashes to hide an erased student's ID. Releases below feature
@@ -54,8 +54,8 @@ type lakePlan struct {
 	Hashed bool `json:"hashed,omitempty"`
 }
 
-// folders holds object digests, keyed by directory and then by base name.
-type folders map[string]map[string]string
+// dirs holds object digests, keyed by directory and then by base name.
+type dirs map[string]map[string]string
 
 // parseLakePlan decodes a plan. It returns an empty plan for nil.
 func parseLakePlan(plan json.RawMessage) (p lakePlan, err error) {
@@ -82,10 +82,10 @@ func (p lakePlan) encode() (json.RawMessage, error) {
 }
 
 // known returns the digests of all objects that p and earlier plans have read.
-func (p lakePlan) known() folders {
-	all := folders{}
-	for folder, names := range p.Earlier {
-		all[folder] = maps.Clone(names)
+func (p lakePlan) known() dirs {
+	all := dirs{}
+	for dir, names := range p.Earlier {
+		all[dir] = maps.Clone(names)
 	}
 	for _, o := range p.New {
 		all.set(o.Name, o.digest())
@@ -93,17 +93,17 @@ func (p lakePlan) known() folders {
 	return all
 }
 
-func (f folders) set(full, digest string) {
-	folder, name := path.Split(full)
-	if f[folder] == nil {
-		f[folder] = map[string]string{}
+func (f dirs) set(full, digest string) {
+	dir, name := path.Split(full)
+	if f[dir] == nil {
+		f[dir] = map[string]string{}
 	}
-	f[folder][name] = digest
+	f[dir][name] = digest
 }
 
-func (f folders) get(full string) (digest string, ok bool) {
-	folder, name := path.Split(full)
-	digest, ok = f[folder][name]
+func (f dirs) get(full string) (digest string, ok bool) {
+	dir, name := path.Split(full)
+	digest, ok = f[dir][name]
 	if !ok && len(f[hashedPrefix]) > 0 {
 		digest, ok = f[hashedPrefix][strings.TrimPrefix(hashName(full), hashedPrefix)]
 	}

@@ -74,7 +74,7 @@ func (l *Source) refreshVersions(ctx context.Context, all []object) error {
 }
 
 // earlierFiles returns the files that earlier plans have read, and that are still unchanged.
-func (l *Source) earlierFiles(ctx context.Context, earlier folders, m *table.Mapper) ([]decode.File, error) {
+func (l *Source) earlierFiles(ctx context.Context, earlier dirs, m *table.Mapper) ([]decode.File, error) {
 	var all []object
 	err := l.store.list(ctx, l.pattern.prefix(), func(o object) error {
 		if digest, _ := earlier.get(o.Name); digest == o.digest() {

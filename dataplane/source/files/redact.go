@@ -51,10 +51,10 @@ func (p *lakePlan) redact(r *mask.Redactor) (changed bool) {
 	for k := range p.New {
 		p.New[k].Name = hide(p.New[k].Name)
 	}
-	earlier := folders{}
-	for folder, names := range p.Earlier {
+	earlier := dirs{}
+	for dir, names := range p.Earlier {
 		for name, digest := range names {
-			earlier.set(hide(folder+name), digest)
+			earlier.set(hide(dir+name), digest)
 		}
 	}
 	skipped := lake.RedactSkipped(r, p.Skipped)

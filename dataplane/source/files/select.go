@@ -177,7 +177,7 @@ func (l *Source) rejectTable(ctx context.Context, in store, dir string) error {
 // SelectLocal selects the files in a local directory by the rules of a lake source without a pattern. Their names are
 // relative to the directory. It returns an error if there is no file to read.
 func SelectLocal(ctx context.Context, dir string) (*decode.Directory, error) {
-	st, err := openFolder(dir)
+	st, err := openDir(dir)
 	if err != nil {
 		return nil, err
 	}

@@ -44,8 +44,8 @@ func StartS3(t testing.TB) *S3 {
 	t.Helper()
 	installed := installProgram(t, "s3")
 	dir := t.TempDir()
-	for _, folder := range []string{"data/lake", "meta"} {
-		if err := os.MkdirAll(filepath.Join(dir, folder), 0o755); err != nil {
+	for _, directory := range []string{"data/lake", "meta"} {
+		if err := os.MkdirAll(filepath.Join(dir, directory), 0o755); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -50,22 +50,22 @@ func OpenStore(ctx context.Context, location string) (Store, error) {
 	scheme, rest, isURL := strings.Cut(location, "://")
 	switch {
 	case !isURL:
-		return &folder{location}, nil
+		return &directory{location}, nil
 	case scheme == "file":
 		if !strings.HasPrefix(rest, "/") {
 			return nil, fmt.Errorf("%s: a file URL must have three slashes before its path", location)
 		}
-		return &folder{folderOfURL(rest)}, nil
+		return &directory{dirOfURL(rest)}, nil
 	case scheme != "s3" && scheme != "gs" && scheme != "azblob":
 		return nil, fmt.Errorf("%s: the location must be a path, file://, s3://, gs:// or azblob://, not %s://", location, scheme)
 	}
 	return openBucket(ctx, location)
 }
 
-// folderOfURL returns the directory of a file URL, given the part after "file://". It drops any "?query" suffix,
+// dirOfURL returns the directory of a file URL, given the part after "file://". It drops any "?query" suffix,
 // because parameters apply only to buckets. The exception is an existing directory whose name includes that suffix,
 // since it may already hold files.
-func folderOfURL(rest string) string {
+func dirOfURL(rest string) string {
 	if info, err := os.Stat(rest); err == nil && info.IsDir() {
 		return rest
 	}

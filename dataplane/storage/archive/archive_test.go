@@ -27,7 +27,7 @@ func stores(t *testing.T) map[string]Store {
 		t.Fatal(err)
 	}
 	return map[string]Store{
-		"folder": &folder{filepath.Join(t.TempDir(), "not", "there", "yet")},
+		"folder": &directory{filepath.Join(t.TempDir(), "not", "there", "yet")},
 		"bucket": inBucket,
 	}
 }
@@ -122,7 +122,7 @@ func TestAStoreRemovesFiles(t *testing.T) {
 // If another process removes a file during a listing, the remaining files must still be listed.
 func TestAFileThatVanishesHidesNoOthers(t *testing.T) {
 	t.Parallel()
-	s := &folder{t.TempDir()}
+	s := &directory{t.TempDir()}
 	for _, name := range []string{"a/1", "a/2", "b/3"} {
 		if err := s.Put(t.Context(), name, strings.NewReader("text")); err != nil {
 			t.Fatal(err)
@@ -221,7 +221,7 @@ func TestParametersAreNoPartOfAFoldersName(t *testing.T) {
 		}
 	}
 	put("file://" + dir + "/new?metadata=skip")
-	if d := cmp.Diff(map[string]int64{"a": 4}, list(t, &folder{dir + "/new"}, "")); d != "" {
+	if d := cmp.Diff(map[string]int64{"a": 4}, list(t, &directory{dir + "/new"}, "")); d != "" {
 		t.Error(d)
 	}
 	there := dir + "/there?metadata=skip" // if a directory with this full name exists, it is used
@@ -229,7 +229,7 @@ func TestParametersAreNoPartOfAFoldersName(t *testing.T) {
 		t.Fatal(err)
 	}
 	put("file://" + there)
-	if d := cmp.Diff(map[string]int64{"a": 4}, list(t, &folder{there}, "")); d != "" {
+	if d := cmp.Diff(map[string]int64{"a": 4}, list(t, &directory{there}, "")); d != "" {
 		t.Error(d)
 	}
 }

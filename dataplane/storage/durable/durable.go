@@ -73,13 +73,13 @@ func Rename(disk Disk, from, to string) error {
 	return disk.Sync(filepath.Dir(to))
 }
 
-// MakeFolder durably creates a directory and any missing parents, with mode 0700.
-func MakeFolder(path string) error {
+// MakeDir durably creates a directory and any missing parents, with mode 0700.
+func MakeDir(path string) error {
 	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	parent := filepath.Dir(path)
-	if err := MakeFolder(parent); err != nil {
+	if err := MakeDir(parent); err != nil {
 		return err
 	}
 	if err := os.Mkdir(path, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -88,8 +88,8 @@ func MakeFolder(path string) error {
 	return OS{}.Sync(parent)
 }
 
-// SyncFolder makes a directory's entries durable.
-func SyncFolder(path string) error { return OS{}.Sync(path) }
+// SyncDir makes a directory's entries durable.
+func SyncDir(path string) error { return OS{}.Sync(path) }
 
 // OS implements Disk with the real file system.
 type OS struct{}

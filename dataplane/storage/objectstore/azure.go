@@ -66,7 +66,7 @@ func (b *azureBucket) list(ctx context.Context, prefix, page string) ([]Object, 
 	}
 	var all []Object
 	for _, o := range found.Blobs.Blob {
-		if o.Metadata.isFolder {
+		if o.Metadata.isDir {
 			continue
 		}
 		name := o.Name.Text
@@ -82,7 +82,7 @@ func (b *azureBucket) list(ctx context.Context, prefix, page string) ([]Object, 
 // azureMetadata is the metadata of a listed object. Accounts with a hierarchical namespace list directories as empty
 // objects, and mark them in the metadata. The name alone does not distinguish them from files, because Spark writes
 // directories whose names end in .parquet.
-type azureMetadata struct{ isFolder bool }
+type azureMetadata struct{ isDir bool }
 
 // UnmarshalXML implements xml.Unmarshaler. It ignores the case of element names, which varies.
 func (m *azureMetadata) UnmarshalXML(d *xml.Decoder, start xml.StartElement) error {
@@ -96,7 +96,7 @@ func (m *azureMetadata) UnmarshalXML(d *xml.Decoder, start xml.StartElement) err
 		return err
 	}
 	for _, one := range all.Any {
-		m.isFolder = m.isFolder || (strings.EqualFold(one.XMLName.Local, "hdi_isfolder") && strings.EqualFold(one.Text, "true"))
+		m.isDir = m.isDir || (strings.EqualFold(one.XMLName.Local, "hdi_isfolder") && strings.EqualFold(one.Text, "true"))
 	}
 	return nil
 }

@@ -31,8 +31,8 @@ type Fetcher struct {
 	conn  *stream.Conn // nil if only the lake is used
 	log   *slog.Logger
 
-	once  sync.Once    // opens cache
-	cache *lake.Folder // nil if there is no cache
+	once  sync.Once      // opens cache
+	cache *lake.DirStore // nil if there is no cache
 
 	streamRetryAt atomic.Int64 // when the stream may be tried again, Unix milliseconds
 }
@@ -71,7 +71,7 @@ func (f *Fetcher) WithKeys(keys *atrest.Keyring) *Fetcher {
 }
 
 // openCache opens the cache on the first call. If that fails, it returns nil, and the worker continues without a cache.
-func (f *Fetcher) openCache() *lake.Folder {
+func (f *Fetcher) openCache() *lake.DirStore {
 	f.once.Do(func() {
 		if f.dir == "" {
 			return

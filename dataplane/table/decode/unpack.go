@@ -75,11 +75,11 @@ func (u *unpacked) Read(p []byte) (int, error) {
 
 // packError wraps err in errPacked if it indicates corrupt compressed data. It returns I/O errors unchanged.
 func packError(err error) error {
-	var damaged bzip2.StructuralError
+	var corrupt bzip2.StructuralError
 	switch {
 	case err == nil, errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return err
-	case errors.Is(err, gzip.ErrHeader), errors.Is(err, gzip.ErrChecksum), errors.As(err, &damaged),
+	case errors.Is(err, gzip.ErrHeader), errors.Is(err, gzip.ErrChecksum), errors.As(err, &corrupt),
 		strings.HasPrefix(err.Error(), "xz: "), strings.HasPrefix(err.Error(), "lzma: "), isZstdError(err):
 		return fmt.Errorf("%w (%v)", errPacked, err) //nolint:errorlint // the cause is only for display
 	}

@@ -38,12 +38,12 @@ func (f *File) key() string { return "file/" + f.Path }
 
 func (f *File) addTo(s *Store) {
 	for at, entry := f.Path, f; at != ""; entry = nil {
-		folder, name := splitPath(at)
-		if s.folders[folder] == nil {
-			s.folders[folder] = map[string]*File{}
+		dir, name := splitPath(at)
+		if s.dirs[dir] == nil {
+			s.dirs[dir] = map[string]*File{}
 		}
-		s.folders[folder][name] = entry
-		at = folder
+		s.dirs[dir][name] = entry
+		at = dir
 	}
 }
 
@@ -57,36 +57,36 @@ func (f *File) blobs() (hashes []string) {
 	return hashes
 }
 
-func splitPath(at string) (folder, name string) {
-	folder, name = path.Split(at)
-	return strings.TrimSuffix(folder, "/"), name
+func splitPath(at string) (dir, name string) {
+	dir, name = path.Split(at)
+	return strings.TrimSuffix(dir, "/"), name
 }
 
 // isIn reports whether a path equals folder or is inside it. An empty folder matches only the empty path.
-func isIn(at, folder string) bool {
-	rest, ok := strings.CutPrefix(at, folder)
+func isIn(at, dir string) bool {
+	rest, ok := strings.CutPrefix(at, dir)
 	return ok && (rest == "" || rest[0] == '/')
 }
 
-func isInAny(at string, folders []string) bool {
-	return slices.ContainsFunc(folders, func(folder string) bool { return isIn(at, folder) })
+func isInAny(at string, dirs []string) bool {
+	return slices.ContainsFunc(dirs, func(dir string) bool { return isIn(at, dir) })
 }
 
 // File returns the file at a path, or nil.
 func (s *Store) File(at string) *File {
-	folder, name := splitPath(at)
-	return s.folders[folder][name]
+	dir, name := splitPath(at)
+	return s.dirs[dir][name]
 }
 
-// Folder returns the entries of a directory by name. A nil value marks a subdirectory.
-func (s *Store) Folder(at string) map[string]*File { return maps.Clone(s.folders[at]) }
+// Dir returns the entries of a directory by name. A nil value marks a subdirectory.
+func (s *Store) Dir(at string) map[string]*File { return maps.Clone(s.dirs[at]) }
 
 // FilesIn returns the file at a path, or all files below a directory, in unspecified order.
 func (s *Store) FilesIn(at string) (all []*File) {
 	if f := s.File(at); f != nil {
 		return []*File{f}
 	}
-	for name := range s.folders[at] {
+	for name := range s.dirs[at] {
 		all = append(all, s.FilesIn(path.Join(at, name))...)
 	}
 	return all
@@ -97,12 +97,12 @@ func (t *tx) checkFile(f *File) error {
 	if err := t.checkNotGone(strings.Split(f.Path, "/")...); err != nil {
 		return err
 	}
-	if f.Path == "" || len(t.folders[f.Path]) > 0 {
+	if f.Path == "" || len(t.dirs[f.Path]) > 0 {
 		return refuseInvalid("%q is a directory and cannot be used as a file", f.Path)
 	}
-	for folder, _ := splitPath(f.Path); folder != ""; folder, _ = splitPath(folder) {
-		if t.File(folder) != nil {
-			return refuseInvalid("%q is a file and cannot be used as a directory", folder)
+	for dir, _ := splitPath(f.Path); dir != ""; dir, _ = splitPath(dir) {
+		if t.File(dir) != nil {
+			return refuseInvalid("%q is a file and cannot be used as a directory", dir)
 		}
 	}
 	return nil
@@ -131,11 +131,11 @@ func (t *tx) deleteFiles(at string, keep []string) {
 			continue
 		}
 		t.changes.Delete(f.key())
-		for gone := f.Path; gone != "" && len(t.folders[gone]) == 0; {
-			folder, name := splitPath(gone)
-			delete(t.folders, gone)
-			delete(t.folders[folder], name)
-			gone = folder
+		for gone := f.Path; gone != "" && len(t.dirs[gone]) == 0; {
+			dir, name := splitPath(gone)
+			delete(t.dirs, gone)
+			delete(t.dirs[dir], name)
+			gone = dir
 		}
 	}
 }

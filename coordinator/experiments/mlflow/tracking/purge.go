@@ -31,9 +31,9 @@ func (h *Held) addTo(s *Store) { s.held[h.Path] = h }
 // Encode implements journal.Record.
 func (h *Held) Encode() ([]byte, []string, error) { return encodeRecord(h) }
 
-// LearnedFolders returns the paths of the Held directories whose runs used data of erased students, in unspecified
+// LearnedDirs returns the paths of the Held directories whose runs used data of erased students, in unspecified
 // order.
-func (s *Store) LearnedFolders() (paths []string) {
+func (s *Store) LearnedDirs() (paths []string) {
 	for _, h := range s.held {
 		if s.erased.hasAny(h.Read) {
 			paths = append(paths, h.Path)
@@ -135,7 +135,7 @@ func (t *tx) release(r record, id, location string, read []string) {
 	if t.erased.hasAny(read) {
 		t.put(&erasedOwner{id})
 	}
-	if folder, ours := PathOf(location); ours && strings.HasSuffix(folder, id+"/artifacts") && len(t.FilesIn(folder)) > 0 {
-		t.put(&Held{folder, read})
+	if dir, ours := PathOf(location); ours && strings.HasSuffix(dir, id+"/artifacts") && len(t.FilesIn(dir)) > 0 {
+		t.put(&Held{dir, read})
 	}
 }

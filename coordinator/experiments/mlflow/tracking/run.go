@@ -162,12 +162,12 @@ func (s *Store) AppendRuns(to []*Run, experiment string) []*Run {
 
 // LocationIn appends a path to an artifact location, preserving the location's query string.
 func LocationIn(location, path string) string {
-	folder, query, hasQuery := strings.Cut(location, "?")
-	folder = strings.TrimSuffix(folder, "/") + "/" + path
+	dir, query, hasQuery := strings.Cut(location, "?")
+	dir = strings.TrimSuffix(dir, "/") + "/" + path
 	if hasQuery {
-		return folder + "?" + query
+		return dir + "?" + query
 	}
-	return folder
+	return dir
 }
 
 func (t *tx) createRun(r *Run) (*Run, error) {

@@ -121,7 +121,7 @@ func TestALostFirstCoordinatorWithTLSFindsItsClusterAgain(t *testing.T) {
 	t.Parallel() // the test mostly waits for elections and asserts no durations
 	joinGroup(t, "bootstrap")
 	rounds := foundings(t)
-	for name, founds := range map[string]bool{"without join": true, "with join": false} {
+	for name, bootstraps := range map[string]bool{"without join": true, "with join": false} {
 		t.Run(name, func(t *testing.T) {
 			s := newSecuredRefounding(t)
 			lacking, start := 0, time.Now()
@@ -131,7 +131,7 @@ func TestALostFirstCoordinatorWithTLSFindsItsClusterAgain(t *testing.T) {
 				s.byFirst(3)
 				s.kill("c1")
 				s.wipe()
-				if founds {
+				if bootstraps {
 					s.writeFile()
 					s.foundAgain(round)
 					s.until("the others have a cluster", voters(2))
@@ -139,7 +139,7 @@ func TestALostFirstCoordinatorWithTLSFindsItsClusterAgain(t *testing.T) {
 				}
 				s.writeFile(s.joinOthers(), "join_token: "+s.joinToken(wire.RoleCoordinator))
 				s.must(s.Start("c1"))
-				if founds {
+				if bootstraps {
 					s.rejoined()
 				}
 				lacking += s.check()

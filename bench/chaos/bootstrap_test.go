@@ -169,7 +169,7 @@ func (s *refounding) check() (lacking int) {
 // rejoined.
 func (s *refounding) listed() (all []rejoin.Write) {
 	s.t.Helper()
-	files, err := filepath.Glob(filepath.Join(s.Dir, "c1", rejoin.Folder, "*", rejoin.WritesFile))
+	files, err := filepath.Glob(filepath.Join(s.Dir, "c1", rejoin.Dir, "*", rejoin.WritesFile))
 	s.must(err)
 	for _, path := range files {
 		text, err := os.ReadFile(path)

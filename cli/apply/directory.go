@@ -17,8 +17,8 @@ import (
 	"cohort/coordinator/jobfile"
 )
 
-// Folder holds the desired state that a set of files declares.
-type Folder struct {
+// Directory holds the desired state that a set of files declares.
+type Directory struct {
 	Warnings []string // each begins with the path of its file
 
 	schedules   []scheduleFile
@@ -44,12 +44,12 @@ type deploymentFile struct {
 type alertsFile struct{ path, text string }
 
 // Read reads one file, or all .yaml and .yml files under a directory. Its error lists the problems in all files.
-func Read(path string) (*Folder, error) {
+func Read(path string) (*Directory, error) {
 	paths, err := listFiles(path)
 	if err != nil {
 		return nil, err
 	}
-	f := &Folder{}
+	f := &Directory{}
 	faults := []jobfile.Fault{}
 	for _, one := range paths {
 		err := f.add(one)
@@ -85,7 +85,7 @@ func listFiles(path string) (paths []string, err error) {
 }
 
 // add reads one file. Its top-level keys determine whether it declares alerts, a deployment or a schedule.
-func (f *Folder) add(path string) error {
+func (f *Directory) add(path string) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return err
@@ -115,14 +115,14 @@ func (f *Folder) add(path string) error {
 	return err
 }
 
-func (f *Folder) addWarnings(path string, warnings []string) {
+func (f *Directory) addWarnings(path string, warnings []string) {
 	for _, w := range warnings {
 		f.Warnings = append(f.Warnings, path+": "+w)
 	}
 }
 
 // addDeployment reads a deployment file. section is the value of its "deploy" key.
-func (f *Folder) addDeployment(path string, text []byte, section yaml.Node) error {
+func (f *Directory) addDeployment(path string, text []byte, section yaml.Node) error {
 	d := deploymentFile{path: path, Deploy: jobfile.DefaultDeploy()}
 	d.Deployment.Version = "production"
 	err := jobfile.ParseChecked(path, text, &d, func(note jobfile.Noter) {
@@ -141,7 +141,7 @@ func (f *Folder) addDeployment(path string, text []byte, section yaml.Node) erro
 }
 
 // findTwins returns a fault for each schedule or deployment that an earlier file already defines.
-func (f *Folder) findTwins() (faults []jobfile.Fault) {
+func (f *Directory) findTwins() (faults []jobfile.Fault) {
 	first := map[string]string{}
 	check := func(what, path string) {
 		if other, ok := first[what]; ok {
@@ -164,7 +164,7 @@ func (f *Folder) findTwins() (faults []jobfile.Fault) {
 }
 
 // names returns the sorted names of the declared schedules.
-func (f *Folder) names() []string {
+func (f *Directory) names() []string {
 	names := make([]string, len(f.schedules))
 	for k, s := range f.schedules {
 		names[k] = s.spec.Name

@@ -15,39 +15,39 @@ import (
 	"cohort/dataplane/storage/durable"
 )
 
-// folder is a Store in a local directory. Each file is written under a temporary name, synced and then renamed.
-type folder struct{ dir string }
+// directory is a Store in a local directory. Each file is written under a temporary name, synced and then renamed.
+type directory struct{ dir string }
 
 const (
-	// tempFolder is the subdirectory for files that are being written. Leftovers of killed processes are removed after
+	// tempDir is the subdirectory for files that are being written. Leftovers of killed processes are removed after
 	// tempAge, by which time no process can still be writing them.
-	tempFolder = ".new"
-	tempAge    = 48 * time.Hour
+	tempDir = ".new"
+	tempAge = 48 * time.Hour
 )
 
-func (f *folder) path(name string) string { return filepath.Join(f.dir, filepath.FromSlash(name)) }
+func (f *directory) path(name string) string { return filepath.Join(f.dir, filepath.FromSlash(name)) }
 
-func (f *folder) Put(ctx context.Context, name string, r io.Reader) error {
-	err := errors.Join(durable.MakeFolder(f.path(tempFolder)), durable.MakeFolder(filepath.Dir(f.path(name))))
+func (f *directory) Put(ctx context.Context, name string, r io.Reader) error {
+	err := errors.Join(durable.MakeDir(f.path(tempDir)), durable.MakeDir(filepath.Dir(f.path(name))))
 	if err != nil {
 		return fmt.Errorf("write %s: %w", f.path(name), err)
 	}
-	return durable.ReplaceShared(f.path(tempFolder), f.path(name), 0o600, func(w io.Writer) error {
+	return durable.ReplaceShared(f.path(tempDir), f.path(name), 0o600, func(w io.Writer) error {
 		_, err := io.Copy(w, lake.ContextReader(ctx, r))
 		return err
 	})
 }
 
-func (f *folder) Open(_ context.Context, name string) (io.ReadCloser, error) {
+func (f *directory) Open(_ context.Context, name string) (io.ReadCloser, error) {
 	return os.Open(f.path(name))
 }
 
-func (f *folder) List(ctx context.Context, prefix string, visit func(name string, size int64)) error {
+func (f *directory) List(ctx context.Context, prefix string, visit func(name string, size int64)) error {
 	return f.ListFiles(ctx, prefix, func(file File) { visit(file.Name, file.Size) })
 }
 
 // ListFiles implements Store. It also removes temporary files that are older than tempAge.
-func (f *folder) ListFiles(ctx context.Context, prefix string, visit func(File)) error {
+func (f *directory) ListFiles(ctx context.Context, prefix string, visit func(File)) error {
 	if _, err := os.Stat(f.dir); errors.Is(err, fs.ErrNotExist) { // the first Put creates the directory
 		return nil
 	}
@@ -67,7 +67,7 @@ func (f *folder) ListFiles(ctx context.Context, prefix string, visit func(File))
 			return err
 		}
 		switch name := filepath.ToSlash(relative); {
-		case strings.HasPrefix(name, tempFolder+"/"):
+		case strings.HasPrefix(name, tempDir+"/"):
 			if time.Since(info.ModTime()) > tempAge {
 				return removeFile(path)
 			}
@@ -82,7 +82,7 @@ func (f *folder) ListFiles(ctx context.Context, prefix string, visit func(File))
 	return nil
 }
 
-func (f *folder) Remove(ctx context.Context, names ...string) error {
+func (f *directory) Remove(ctx context.Context, names ...string) error {
 	changed := map[string]bool{}
 	for _, name := range names {
 		if err := errors.Join(ctx.Err(), removeFile(f.path(name))); err != nil {
@@ -91,7 +91,7 @@ func (f *folder) Remove(ctx context.Context, names ...string) error {
 		changed[filepath.Dir(f.path(name))] = true
 	}
 	for dir := range changed {
-		if err := durable.SyncFolder(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := durable.SyncDir(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("remove files in %s: %w", dir, err)
 		}
 	}
@@ -106,4 +106,4 @@ func removeFile(path string) error {
 	return nil
 }
 
-func (f *folder) Close() error { return nil }
+func (f *directory) Close() error { return nil }

@@ -37,9 +37,9 @@ func localLog(ctx context.Context, path string) (decode.File, error) {
 	return d.File(filepath.Base(path)), nil
 }
 
-// packFolder returns an open zip archive of an event log, which is either a single file or the selected files of a
+// packDir returns an open zip archive of an event log, which is either a single file or the selected files of a
 // directory. For a skipped file, the archive records only the name and the reason.
-func packFolder(ctx context.Context, dir string) (*os.File, error) {
+func packDir(ctx context.Context, dir string) (*os.File, error) {
 	if !isDirectory(dir) {
 		return writeArchive(dir, func(w *zip.Writer) error { return addFile(ctx, w, filepath.Base(dir), dir) })
 	}

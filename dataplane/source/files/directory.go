@@ -16,22 +16,22 @@ import (
 	"cohort/dataplane/table/listing"
 )
 
-// folder is a store in the worker's file system. Unreadable files cause an error. Symbolic links are followed.
-type folder struct{ dir string }
+// directory is a store in the worker's file system. Unreadable files cause an error. Symbolic links are followed.
+type directory struct{ dir string }
 
-func openFolder(dir string) (store, error) {
+func openDir(dir string) (store, error) {
 	info, err := os.Stat(dir)
 	if err != nil {
-		return nil, folderError(dir, err)
+		return nil, dirError(dir, err)
 	}
 	if !info.IsDir() {
 		return nil, &dataplane.InputError{File: dir, Text: "is not a directory"}
 	}
-	return &folder{dir}, nil
+	return &directory{dir}, nil
 }
 
-// folderError returns an *InputError if retrying will not help, and a plain error otherwise.
-func folderError(name string, err error) error {
+// dirError returns an *InputError if retrying will not help, and a plain error otherwise.
+func dirError(name string, err error) error {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return &dataplane.InputError{File: name, Text: "no such file or directory"}
@@ -41,31 +41,31 @@ func folderError(name string, err error) error {
 	return fmt.Errorf("read %s: %w", name, err)
 }
 
-func (f *folder) String() string { return f.dir }
+func (f *directory) String() string { return f.dir }
 
-func (f *folder) parent() store {
+func (f *directory) parent() store {
 	dir, err := filepath.EvalSymlinks(f.dir)
 	if err == nil {
 		dir, err = filepath.Abs(dir)
 	}
 	if above := filepath.Dir(dir); err == nil && above != dir {
-		return &folder{above}
+		return &directory{above}
 	}
 	return nil
 }
 
-func (f *folder) Close() error { return nil }
+func (f *directory) Close() error { return nil }
 
-func (f *folder) list(ctx context.Context, prefix string, visit func(object) error) error {
+func (f *directory) list(ctx context.Context, prefix string, visit func(object) error) error {
 	return f.walk(ctx, "", prefix, visit)
 }
 
 // walk calls visit for the files under a directory, and follows symbolic links. The parameter below is that directory's
 // path relative to the root, and is either empty or ends in a slash.
-func (f *folder) walk(ctx context.Context, below, prefix string, visit func(object) error) error {
+func (f *directory) walk(ctx context.Context, below, prefix string, visit func(object) error) error {
 	entries, err := os.ReadDir(filepath.Join(f.dir, filepath.FromSlash(below)))
 	if err != nil {
-		return folderError(f.String()+"/"+below, err)
+		return dirError(f.String()+"/"+below, err)
 	}
 	for _, entry := range entries {
 		name := below + entry.Name()
@@ -87,11 +87,11 @@ func (f *folder) walk(ctx context.Context, below, prefix string, visit func(obje
 }
 
 // visitEntry calls visit for a file, or for the files below a directory.
-func (f *folder) visitEntry(ctx context.Context, name, prefix string, visit func(object) error) error {
+func (f *directory) visitEntry(ctx context.Context, name, prefix string, visit func(object) error) error {
 	info, err := os.Stat(f.path(name))
 	switch {
 	case err != nil:
-		return folderError(name, err)
+		return dirError(name, err)
 	case info.IsDir() && listing.IsOpaque(path.Base(name)):
 		return visit(object{Name: name + "/"})
 	case info.IsDir():
@@ -106,18 +106,18 @@ func (f *folder) visitEntry(ctx context.Context, name, prefix string, visit func
 // Although the directory is hidden, it must be readable, because it decides which files are selected.
 func isRecord(name string) bool { return path.Base(name)+"/" == listing.SinkLogPrefix }
 
-func (f *folder) path(name string) string { return filepath.Join(f.dir, filepath.FromSlash(name)) }
+func (f *directory) path(name string) string { return filepath.Join(f.dir, filepath.FromSlash(name)) }
 
 // fileVersion returns the version of a file: its modification time.
 func fileVersion(info fs.FileInfo) string { return strconv.FormatInt(info.ModTime().UnixNano(), 10) }
 
-func (f *folder) open(_ context.Context, o object) (content, error) {
+func (f *directory) open(_ context.Context, o object) (content, error) {
 	r, err := os.Open(f.path(o.Name))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, vanishedError(o)
 	}
 	if err != nil {
-		return nil, folderError(o.Name, err)
+		return nil, dirError(o.Name, err)
 	}
 	c := &localFile{r, o}
 	if err := c.check(); err != nil {
@@ -137,7 +137,7 @@ type localFile struct {
 func (f *localFile) check() error {
 	info, err := f.Stat()
 	if err != nil {
-		return folderError(f.planned.Name, err)
+		return dirError(f.planned.Name, err)
 	}
 	if info.Size() != f.planned.Size || fileVersion(info) != f.planned.Version {
 		return changedError(f.planned)
