@@ -61,7 +61,7 @@ func questionsOn(words string) (all []wire.AskedQuestion) {
 	return all
 }
 
-func TestChoose_Skill(t *testing.T) {
+func TestChoose_SelectsSkillFromAnswerHistory(t *testing.T) {
 	t.Parallel()
 	const stuck = "0000000000"
 	after := map[string][]string{"b": {"a"}}
@@ -141,7 +141,7 @@ func TestChoose_RepeatsAnItemOnlyAfterOthers(t *testing.T) {
 	}
 }
 
-func TestChoose_ItemNearestToTheTargetWithinTheSkill(t *testing.T) {
+func TestChoose_SelectsItemNearestToTargetWithinSkill(t *testing.T) {
 	t.Parallel()
 	questions := questionsOn("a1 b1 a2 a3")
 	for k, p := range []float64{0.2, advice.Target, 0.6, 0.99} {
@@ -152,7 +152,7 @@ func TestChoose_ItemNearestToTheTargetWithinTheSkill(t *testing.T) {
 	}
 }
 
-func TestKnown_WeighsAnswersByTheItem(t *testing.T) {
+func TestKnown_WeighsAnswersByItemEasiness(t *testing.T) {
 	t.Parallel()
 	known := func(item string, correct bool) float64 {
 		l := newLearner(&wire.Curriculum{Easiness: map[string]float64{"easy": 1.5, "hard": -1.5}})
@@ -179,7 +179,7 @@ func TestStuck_NeedsManyAnswersWithoutProgress(t *testing.T) {
 	}
 }
 
-func TestIsDone_OutlastsAHoliday(t *testing.T) {
+func TestIsDone_StaysTrueAfterLongPause(t *testing.T) {
 	t.Parallel()
 	l := newLearner(nil).play("a111 +400")
 	if known := l.Known("a", l.now.UnixMilli()); !l.IsDone("a") || known > 0.3 || known < advice.DefaultTracing().Prior {

@@ -75,7 +75,7 @@ func namesOf(c *wire.Curriculum) (names []string) {
 
 func oneSkill(*rand.Rand, int) []string { return []string{"a"} }
 
-func TestFit_FindsTheOrderOfStudentsWhoEachSawAPart(t *testing.T) {
+func TestFit_RecoversSkillOrderFromPartialHistories(t *testing.T) {
 	t.Parallel()
 	order := []string{"h", "c", "f", "a", "g", "b", "e", "d"}
 	part := func(random *rand.Rand, student int) []string {
@@ -104,7 +104,7 @@ func TestFit_FindsNoOrderInRandomPractice(t *testing.T) {
 	}
 }
 
-func TestFit_MovesHalfwayToTheParametersOfTheData(t *testing.T) {
+func TestFit_AveragesFittedAndDefaultParameters(t *testing.T) {
 	t.Parallel()
 	c := course{path: oneSkill, truth: wire.Tracing{Prior: 0.65, Learn: 0.35, Guess: 0.1, Slip: 0.05}}.fit(t, true)
 	got := c.Skills[0].Tracing

@@ -29,7 +29,7 @@ func replay(all []wire.StepAttempt) map[string]float64 {
 
 // The test mixes new attempts with retried requests, replica cache losses, seals and leader changes. Each attempt must
 // be in the log exactly once, and each response must match a replay of the log up to that attempt.
-func TestAnswersAreThoseOfAReplay(t *testing.T) {
+func TestRecordAttempts_ResponsesMatchLogReplayDespiteFailures(t *testing.T) {
 	for _, disk := range []bool{false, true} {
 		t.Run(fmt.Sprintf("disk=%t", disk), func(t *testing.T) {
 			dir := ""
@@ -91,7 +91,7 @@ func TestAnswersAreThoseOfAReplay(t *testing.T) {
 }
 
 // Concurrent requests store each attempt once, and need fewer Raft commands than there are requests.
-func TestConcurrentRequestsShareCommands(t *testing.T) {
+func TestRecordAttempts_BatchesConcurrentRequestsIntoFewerRaftCommands(t *testing.T) {
 	o := newFakeCluster(t, "")
 	o.mu.Lock() // blocks the commits, so that the requests queue up
 	const clients, each = 30, 4
@@ -116,7 +116,7 @@ func TestConcurrentRequestsShareCommands(t *testing.T) {
 	}
 }
 
-func TestTheLogIsSealedWhereItIsAskedFor(t *testing.T) {
+func TestSealAttempts_SealsLogAndReturnsSegments(t *testing.T) {
 	o := newFakeCluster(t, "")
 	o.attempt("bob", "1", "s1", true)
 	status, text, _ := o.send("/v1/attempts/seal?after=0", "")
@@ -128,7 +128,7 @@ func TestTheLogIsSealedWhereItIsAskedFor(t *testing.T) {
 	}
 }
 
-func TestAnAttemptIsKeptWhereNoModelAnswers(t *testing.T) {
+func TestRecordAttempts_StoresAttemptIfNoModelResponds(t *testing.T) {
 	o := newFakeCluster(t, "")
 	status, r := o.attempt("ann", "1", "s1", true)
 	if status != http.StatusAccepted || r.Model != nil || !strings.Contains(r.Why, "no model is deployed") {
@@ -150,7 +150,7 @@ func TestAnAttemptIsKeptWhereNoModelAnswers(t *testing.T) {
 
 // If a coordinator loses the leadership after it has committed an attempt, it fails the request, so that the next
 // leader can respond with a prediction.
-func TestALostLeaderDoesNotAnswerWithoutAPrediction(t *testing.T) {
+func TestRecordAttempts_FailsIfLeadershipIsLostAfterCommit(t *testing.T) {
 	o := newFakeCluster(t, "")
 	o.deploy(deployed(trafficRoutes(100), []*fake{newFake(t)}))
 	o.deploy(deployed(trafficRoutes(100), nil)) // removes the replica, so that the request waits
@@ -166,7 +166,7 @@ func TestALostLeaderDoesNotAnswerWithoutAPrediction(t *testing.T) {
 	}
 }
 
-func TestAnAttemptIsNotAnsweredBeforeItIsCommitted(t *testing.T) {
+func TestRecordAttempts_DoesNotPredictIfCommitFails(t *testing.T) {
 	o := newFakeCluster(t, "")
 	f := newFake(t)
 	o.deploy(deployed(trafficRoutes(100), []*fake{f}))
@@ -180,7 +180,7 @@ func TestAnAttemptIsNotAnsweredBeforeItIsCommitted(t *testing.T) {
 
 // A different attempt with an ID that is already in use is rejected and does not change the log, both before and after
 // sealing. Sending the same attempt again is not an error.
-func TestAnIDOfAnotherAttemptIsRefused(t *testing.T) {
+func TestRecordAttempts_RejectsDifferentAttemptWithSameID(t *testing.T) {
 	o := newFakeCluster(t, t.TempDir())
 	o.deploy(deployed(trafficRoutes(100), []*fake{newFake(t)}))
 	const path = "/v1/students/ann/attempts"
@@ -207,7 +207,7 @@ func TestAnIDOfAnotherAttemptIsRefused(t *testing.T) {
 }
 
 // Different Unicode encodings of an accent name the same skill, so a retried attempt is still deduplicated.
-func TestAnAccentMakesNoOtherAttempt(t *testing.T) {
+func TestRecordAttempts_DeduplicatesAcrossUnicodeEncodings(t *testing.T) {
 	o := newFakeCluster(t, "")
 	for _, skill := range []string{"fra\u00e7ais", "frac\u0327ais", " fra\u00e7ais "} {
 		if status, text, _ := o.send("/v1/students/ann/attempts", attemptText("1", skill, true)); status != http.StatusAccepted {
@@ -220,7 +220,7 @@ func TestAnAccentMakesNoOtherAttempt(t *testing.T) {
 }
 
 // An answer with several skills is stored under one combined skill name, regardless of the skills' order and JSON type.
-func TestSeveralSkillsAreJoined(t *testing.T) {
+func TestRecordAttempts_CombinesSeveralSkillsIntoOneName(t *testing.T) {
 	o := newFakeCluster(t, "")
 	for k, skills := range []string{`["45", "12"]`, `[12, 45, 12]`, `["12", 45]`, `["12+45"]`} {
 		if status, text, _ := o.send("/v1/students/ann/attempts", fmt.Sprintf(`{"id":"%d","skills":%s,"correct":true}`, k, skills)); status != http.StatusAccepted {
@@ -234,7 +234,7 @@ func TestSeveralSkillsAreJoined(t *testing.T) {
 	}
 }
 
-func TestWrongAttemptsAreRefusedByTheirField(t *testing.T) {
+func TestRecordAttempts_ErrorNamesInvalidField(t *testing.T) {
 	o := newFakeCluster(t, "")
 	many := `{"attempts":[` + strings.Repeat(attemptText("1", "s", true)+",", maxAttempts) + attemptText("1", "s", true) + `]}`
 	for body, want := range map[string]string{

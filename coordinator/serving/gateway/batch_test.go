@@ -72,7 +72,7 @@ func (o *slowReplicas) invoke(ctx context.Context, size int) (*httptest.Response
 	return w, time.Since(start)
 }
 
-func TestABatchHasAMinuteAndIsComputedOnce(t *testing.T) {
+func TestBatch_IsNotHedgedAndTimesOutAfterOneMinute(t *testing.T) {
 	for name, c := range map[string]struct {
 		size, status int
 		firstTakes   time.Duration // delay of the first replica
@@ -100,7 +100,7 @@ func TestABatchHasAMinuteAndIsComputedOnce(t *testing.T) {
 	}
 }
 
-func TestABatchLeavesADeadReplica(t *testing.T) {
+func TestBatch_FailsOverFromDeadReplica(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := newSlowReplicas(t, time.Hour)
 		defer o.close()
@@ -111,7 +111,7 @@ func TestABatchLeavesADeadReplica(t *testing.T) {
 	})
 }
 
-func TestAClientThatGoesAwayEndsItsBatch(t *testing.T) {
+func TestBatch_IsCancelledWhenClientDisconnects(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := newSlowReplicas(t, time.Hour)
 		defer o.close()
@@ -123,7 +123,7 @@ func TestAClientThatGoesAwayEndsItsBatch(t *testing.T) {
 	})
 }
 
-func TestAnAnswerThatIsTooLongIsComputedOnce(t *testing.T) {
+func TestProxy_RejectsOversizedResponseWithoutRetry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := newSlowReplicas(t, 0)
 		defer o.close()

@@ -13,7 +13,7 @@ import (
 )
 
 // A request for a class returns the same results as separate requests for its students.
-func TestAClassStandsWhereItsStudentsStand(t *testing.T) {
+func TestStandings_MatchesIndividualStudentResponses(t *testing.T) {
 	o := newFakeCluster(t, "")
 	o.deploy(deployed(trafficRoutes(100), []*fake{newFake(t), newFake(t)}))
 	var class wire.StandingsRequest

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestDatesAreReadInTheirTimeZone(t *testing.T) {
+func TestParseDate_UsesTheGivenTimeZone(t *testing.T) {
 	t.Parallel()
 	now := time.Date(2027, 3, 1, 12, 30, 0, 5, time.UTC)
 	for _, k := range []struct{ at, zone, want string }{

@@ -23,7 +23,7 @@ func withEvidence(c *choice, answers map[string]string) {
 
 // The model's mastery status decides whether a prerequisite is met. If the request sets a threshold or the model
 // reports no status, the mastery level decides instead, and the student must also have enough correct answers.
-func TestPrerequisites_NeedEvidence(t *testing.T) {
+func TestPrerequisites_RequireLearnedStatusOrEnoughCorrectAnswers(t *testing.T) {
 	t.Parallel()
 	shown := map[string]wire.Mastery{
 		"low": {P: 0.7, Status: wire.StatusLearned}, "rusty": {P: 0.9, Status: wire.StatusDue}, "high": {P: 0.9, Status: wire.StatusLearning},

@@ -19,7 +19,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestLatenciesFallIntoBucketsThatEndAboveThem(t *testing.T) {
+func TestLatencyBucket_UpperBoundIsSlightlyAboveLatency(t *testing.T) {
 	at := -1
 	for us := int64(0); us < 100_000_000; us += 1 + us/50 {
 		k := latencyBucket(time.Duration(us) * time.Microsecond)
@@ -33,7 +33,7 @@ func TestLatenciesFallIntoBucketsThatEndAboveThem(t *testing.T) {
 	}
 }
 
-func TestLiveStatisticsAreOfLately(t *testing.T) {
+func TestLiveStats_CoverOnlyRecentRequestsAndAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := &Gateway{Config: Config{State: state.New()}, meters: meters{all: map[version]*meter{}}, reports: reports{all: map[string]report{}}}
 		for k := range 200 {
@@ -82,7 +82,7 @@ func TestLiveStatisticsAreOfLately(t *testing.T) {
 	})
 }
 
-func TestTheGatewayMeasuresWhatItHandsOn(t *testing.T) {
+func TestLiveStats_CountForwardedRequestsAndPredictions(t *testing.T) {
 	o := newFakeCluster(t, "")
 	good, bad := newFake(t), newFake(t)
 	bad.status.Store(http.StatusInternalServerError)
@@ -119,7 +119,7 @@ func TestTheGatewayMeasuresWhatItHandsOn(t *testing.T) {
 }
 
 // If all replicas of a version fail, the errors count for that version, even though another version responds.
-func TestAVersionThatDoesNotAnswerIsToBlame(t *testing.T) {
+func TestLiveStats_CountErrorsForFailedVersionAfterFailover(t *testing.T) {
 	o := newFakeCluster(t, "")
 	good, dead := newFake(t), newFake(t)
 	o.deploy(deployed(trafficRoutes(50, 50), []*fake{good}, []*fake{dead}))
@@ -155,7 +155,7 @@ func removeFromIndex(t *testing.T, path, student string, place uint64) {
 }
 
 // If the gateway cannot read its index, the response reports the error, and no replica is penalized.
-func TestAFaultOfTheIndexIsNoReplicas(t *testing.T) {
+func TestGateway_DoesNotPenalizeReplicaForIndexError(t *testing.T) {
 	dir := t.TempDir()
 	o := newFakeCluster(t, dir)
 	o.deploy(deployed(trafficRoutes(100), []*fake{newFake(t), newFake(t)}))

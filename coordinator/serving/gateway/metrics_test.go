@@ -10,7 +10,7 @@ import (
 )
 
 // Metric labels name the model that responded, never an arbitrary name from the request.
-func TestRequestsAreCountedByWhoAnswered(t *testing.T) {
+func TestMetrics_LabelRequestsWithRespondingModel(t *testing.T) {
 	o := newFakeCluster(t, "")
 	dead, f := newFake(t), newFake(t)
 	dead.kill()

@@ -20,7 +20,7 @@ func (o *fakeCluster) next(student, body string) (r wire.NextReply) {
 	return r
 }
 
-func TestNext_UnlocksByTheProbabilityOfKnowing(t *testing.T) {
+func TestNext_UnblocksSkillOncePrerequisiteIsKnown(t *testing.T) {
 	o := newFakeCluster(t, "")
 	o.deploy(deployed(trafficRoutes(100), []*fake{newFake(t)}))
 	const body = `{"skills":["s2","s1"],"after":{"s2":["s1"]}}`
@@ -43,7 +43,7 @@ func TestNext_UnlocksByTheProbabilityOfKnowing(t *testing.T) {
 	}
 }
 
-func TestNext_AnswersWithoutAModel(t *testing.T) {
+func TestNext_ChoosesQuestionWithoutAModel(t *testing.T) {
 	o := newFakeCluster(t, "")
 	const body = `{"skills":["subtract","add"],"after":{"subtract":["add"]}}`
 	for k, want := range []string{"add", "add", "add", "subtract"} {

@@ -11,7 +11,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestNext_LimitsTheRunOnOneSkill(t *testing.T) {
+func TestNext_LimitsConsecutiveQuestionsOnOneSkill(t *testing.T) {
 	o := newFakeCluster(t, "")
 	o.deploy(deployed(trafficRoutes(100), []*fake{newFake(t)}))
 	ask := func(student, body string) string {

@@ -48,7 +48,7 @@ func chooseFrom(t *testing.T, body string, shown map[string]wire.Mastery, p ...f
 	return r
 }
 
-func TestTheNearestQuestionIsNext(t *testing.T) {
+func TestNext_ChoosesQuestionNearestToTarget(t *testing.T) {
 	mastery := map[string]wire.Mastery{"1": {P: 0.9}, "2": {P: 0.5}}
 	for _, c := range []struct {
 		name, body string
@@ -85,7 +85,7 @@ func TestTheNearestQuestionIsNext(t *testing.T) {
 
 // Some kinds of model predict P(correct) even for skills that they do not know. The response still lists such skills as
 // unknown, because their names may be misspelt.
-func TestUnknownSkillsAreNamedWhereverTheyStand(t *testing.T) {
+func TestNext_ListsUnknownSkillsFromAllRequestFields(t *testing.T) {
 	body := `{"skills":["1","sest",2.0],"after":{"2.0":["1","mpas"],"stes":["1"]}}`
 	q, err := parseNext(httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/", strings.NewReader(body)))
 	if err != nil {
@@ -102,7 +102,7 @@ func TestUnknownSkillsAreNamedWhereverTheyStand(t *testing.T) {
 	}
 }
 
-func TestWrongRequestsForTheNextQuestionNameTheField(t *testing.T) {
+func TestParseNext_ErrorNamesInvalidField(t *testing.T) {
 	o := newFakeCluster(t, "")
 	for body, want := range map[string]string{
 		``:              "the body",
@@ -146,7 +146,7 @@ func readAs[T any](t *testing.T, o *fakeCluster, path string) (v T) {
 
 // Every page of a student's view has the same predictions as the response to the last attempt. Reading does not change
 // the state.
-func TestAStudentIsReadWithoutAnAnswer(t *testing.T) {
+func TestView_ReturnsLatestPredictionsWithoutChangingState(t *testing.T) {
 	o := newFakeCluster(t, "")
 	if v := readAs[wire.StudentView](t, o, "/v1/students/ann"); v.Answers != 0 || v.History == nil || v.Model != nil || !strings.Contains(v.Why, "no model") {
 		t.Errorf("before the first answer: %+v", v)
@@ -193,7 +193,7 @@ func TestAStudentIsReadWithoutAnAnswer(t *testing.T) {
 
 // A student who always answers correctly is asked every question before any question repeats. Another student is asked
 // the questions in a different order. A repeated request returns the same question.
-func TestNoQuestionComesAgainWhileOthersAreLeft(t *testing.T) {
+func TestNext_AsksEveryQuestionBeforeRepeating(t *testing.T) {
 	o := newFakeCluster(t, "")
 	o.deploy(deployed(trafficRoutes(100), []*fake{newFake(t)}))
 	var items []string
@@ -233,7 +233,7 @@ func TestNoQuestionComesAgainWhileOthersAreLeft(t *testing.T) {
 }
 
 // The fast scanner and the standard JSON decoder produce the same request.
-func TestItemsAreReadHoweverTheyAreWritten(t *testing.T) {
+func TestDecodeNext_FastScannerMatchesStandardDecoder(t *testing.T) {
 	t.Parallel()
 	want := wire.NextRequest{Items: []wire.Question{{Item: "7", Skill: "é"}, {Item: "1.5", Skill: "b"}}, Target: 0.5}
 	for _, items := range []string{

@@ -12,7 +12,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestProgress_IsTheSameForAStudentAndAClass(t *testing.T) {
+func TestProgress_MatchesBetweenStudentAndClassResponses(t *testing.T) {
 	o := newFakeCluster(t, "")
 	o.deploy(deployed(trafficRoutes(100), []*fake{newFake(t)}))
 	for k := range 11 {
@@ -46,7 +46,7 @@ func TestProgress_IsTheSameForAStudentAndAClass(t *testing.T) {
 	}
 }
 
-func TestProgress_StatusWithoutMasteryNeedsEvidence(t *testing.T) {
+func TestProgress_RequiresEvidenceIfModelReportsNoMastery(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		outcomes string

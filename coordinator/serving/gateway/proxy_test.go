@@ -36,7 +36,7 @@ func (o *fakeCluster) get(path string) (int, string, http.Header) {
 	return r.StatusCode, string(text), r.Header
 }
 
-func TestARequestIsHandedOnAsItIs(t *testing.T) {
+func TestProxy_ForwardsRequestAndResponseUnchanged(t *testing.T) {
 	o := newFakeCluster(t, "")
 	f := newFake(t)
 	if status, text, _ := o.get("/ping"); status != http.StatusNotFound || text != "\n" {
@@ -85,7 +85,7 @@ func TestARequestIsHandedOnAsItIs(t *testing.T) {
 }
 
 // A request that names no model goes to the default model, regardless of which other models are deployed.
-func TestTheDefaultModelAnswersRequestsThatNameNone(t *testing.T) {
+func TestRouting_UsesDefaultModelIfNoneIsNamed(t *testing.T) {
 	o := newFakeCluster(t, "")
 	first, second := deployed(trafficRoutes(100), []*fake{newFake(t)}), deployed(trafficRoutes(100), []*fake{newFake(t)})
 	first.Model, second.Model = "z", "a"
@@ -111,7 +111,7 @@ func TestTheDefaultModelAnswersRequestsThatNameNone(t *testing.T) {
 	check("another has no replica yet", "a")
 }
 
-func TestAChangeOfTheDefaultModelIsLogged(t *testing.T) {
+func TestRouting_LogsChangeOfDefaultModel(t *testing.T) {
 	var text bytes.Buffer
 	models := []Deployed{{Model: "z", Routes: trafficRoutes(100)}, {Model: "a", Routes: trafficRoutes(100)}}
 	g := New(Config{State: state.New(), Deployments: func() []Deployed { return models }, Logger: slog.New(slog.NewTextHandler(&text, nil))})
@@ -177,7 +177,7 @@ func until(t *testing.T, what string, ok func() bool) {
 }
 
 // No request fails while replicas are killed and added, or while traffic moves to a new version and back.
-func TestNoRequestFailsWhenReplicasDieOrTrafficMoves(t *testing.T) {
+func TestProxy_NoRequestFailsWhenReplicasDieOrTrafficMoves(t *testing.T) {
 	o := newFakeCluster(t, "")
 	a, b, c := newFake(t), newFake(t), newFake(t)
 	o.deploy(deployed(trafficRoutes(100), []*fake{a, b}))
@@ -212,7 +212,7 @@ func TestNoRequestFailsWhenReplicasDieOrTrafficMoves(t *testing.T) {
 	}
 }
 
-func TestABusyReplicaIsPassedOver(t *testing.T) {
+func TestProxy_FailsOverFromBusyReplica(t *testing.T) {
 	o := newFakeCluster(t, "")
 	busy, free := newFake(t), newFake(t)
 	busy.status.Store(http.StatusServiceUnavailable)
@@ -228,7 +228,7 @@ func TestABusyReplicaIsPassedOver(t *testing.T) {
 	}
 }
 
-func TestARequestOfAStudentGoesWhereHisStateIs(t *testing.T) {
+func TestRouting_KeepsStudentOnOneReplica(t *testing.T) {
 	o := newFakeCluster(t, "")
 	replicas := []*fake{newFake(t), newFake(t), newFake(t)}
 	o.deploy(deployed(trafficRoutes(100), replicas))
@@ -251,7 +251,7 @@ func TestARequestOfAStudentGoesWhereHisStateIs(t *testing.T) {
 
 // A version's fraction of the students matches its traffic percentage. When the percentage rises, no student returns to
 // the older version.
-func TestTrafficIsDealtByPercent(t *testing.T) {
+func TestRouting_SplitsStudentsByTrafficPercentage(t *testing.T) {
 	newTo := func(percent int) map[string]bool {
 		m := &model{routes: trafficRoutes(100-percent, percent), pools: map[int][]*replica{1: {{version: 1, addr: "a"}}, 2: {{version: 2, addr: "b"}}}}
 		found := map[string]bool{}
@@ -284,7 +284,7 @@ func TestTrafficIsDealtByPercent(t *testing.T) {
 	}
 }
 
-func TestTheLeastLoadedReplicaIsAskedFirst(t *testing.T) {
+func TestRouting_PrefersLeastLoadedReplica(t *testing.T) {
 	a, b, c := &replica{version: 1, addr: "a"}, &replica{version: 1, addr: "b"}, &replica{version: 1, addr: "c"}
 	m := &model{routes: trafficRoutes(100), pools: map[int][]*replica{1: {a, b, c}}}
 	a.outstanding.Store(3)
@@ -297,7 +297,7 @@ func TestTheLeastLoadedReplicaIsAskedFirst(t *testing.T) {
 	}
 }
 
-func TestAGatewayWithoutALeaderSaysSo(t *testing.T) {
+func TestGateway_MarksResponsesDegradedWithoutLeader(t *testing.T) {
 	o := newFakeCluster(t, "")
 	o.deploy(deployed(trafficRoutes(100), []*fake{newFake(t)}))
 	o.quiet.Store(true)
@@ -318,7 +318,7 @@ func TestAGatewayWithoutALeaderSaysSo(t *testing.T) {
 
 // A request that names no model keeps the model that it was first resolved to, even if another model is deployed during
 // its retries.
-func TestARequestStaysWithItsModel(t *testing.T) {
+func TestProxy_KeepsResolvedModelDuringRetries(t *testing.T) {
 	o := newFakeCluster(t, "")
 	other := deployed(trafficRoutes(100), []*fake{newFake(t)})
 	other.Model = "other"
@@ -340,7 +340,7 @@ func TestARequestStaysWithItsModel(t *testing.T) {
 }
 
 // When the only worker with replicas restarts, requests wait until a new replica is serving.
-func TestRequestsWaitForTheNextReplica(t *testing.T) {
+func TestProxy_WaitsForReplacementReplica(t *testing.T) {
 	o := newFakeCluster(t, "")
 	first, second := newFake(t), newFake(t)
 	o.deploy(deployed(trafficRoutes(100), []*fake{first}))
@@ -363,7 +363,7 @@ func TestRequestsWaitForTheNextReplica(t *testing.T) {
 }
 
 // A coordinator that has just started may learn about a model before it learns about the model's replicas.
-func TestRequestsWaitForTheFirstReplica(t *testing.T) {
+func TestProxy_WaitsForFirstReplicaAfterStartup(t *testing.T) {
 	o := newFakeCluster(t, "")
 	o.deploy(deployed(trafficRoutes(100), nil))
 	status := make(chan int)

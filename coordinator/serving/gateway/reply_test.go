@@ -8,7 +8,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestAStepIsTheSameInAnyLayout(t *testing.T) {
+func TestDecodeStep_GivesSameResultForAnyLineLayout(t *testing.T) {
 	t.Parallel()
 	want := stepReply{
 		StepReply: wire.StepReply{Position: 2}, Before: numbers{[]byte("-1"), []byte("1e-05")},
@@ -50,7 +50,7 @@ func FuzzDecodeStep(f *testing.F) {
 	})
 }
 
-func TestStepReply_IsBeyondForChosenSkill(t *testing.T) {
+func TestIsBeyond_IsTrueOnlyForListedSkills(t *testing.T) {
 	t.Parallel()
 	s, err := decodeStep([]byte("{\"position\":3,\"beyond_skills\":[\"7\"]\n}\n"))
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 )
 
 // Once a rollback is acknowledged, no request reaches the version that was rolled back.
-func TestARequestGoesWhereTheLastWriteSays(t *testing.T) {
+func TestRouting_ReflectsRollbackImmediately(t *testing.T) {
 	o := newFakeCluster(t, "")
 	one, two := []*fake{newFake(t)}, []*fake{newFake(t)}
 	for k := range 40 {

@@ -48,7 +48,7 @@ func TestPredictedBefore_ReusesServedPredictions(t *testing.T) {
 	}
 }
 
-func TestServedPredictions_BelongToOneVersion(t *testing.T) {
+func TestServedPredictions_AreNotReusedForAnotherVersion(t *testing.T) {
 	l := newLearner(t)
 	l.use(newRealReplica(t, realShapes()["rekt"], current))
 	l.give(2)

@@ -11,7 +11,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestStandings_UseTheDate(t *testing.T) {
+func TestStandings_PredictsForRequestedDate(t *testing.T) {
 	o := newFakeCluster(t, t.TempDir())
 	o.use(newRealReplica(t, realShapes()["rekt"], current))
 	o.attempt("ada", "1", "3", true)

@@ -72,7 +72,7 @@ func (l *learner) next(needs string) string {
 }
 
 // Responses do not depend on what a replica has cached or on which release it runs.
-func TestRepliesFollowFromTheAnswersAlone(t *testing.T) {
+func TestStep_ResponsesDoNotDependOnReplicaCacheOrRelease(t *testing.T) {
 	for name, shape := range realShapes() {
 		t.Run(name, func(t *testing.T) {
 			l, reference := newLearner(t), newRealReplica(t, shape, forgetful)
@@ -110,7 +110,7 @@ func TestRepliesFollowFromTheAnswersAlone(t *testing.T) {
 	}
 }
 
-func TestAReplicaIsSentOnlyWhatItLacks(t *testing.T) {
+func TestStep_SendsOnlyUncachedAnswersToReplica(t *testing.T) {
 	for name, shape := range realShapes() {
 		t.Run(name, func(t *testing.T) {
 			l, r, other := newLearner(t), newRealReplica(t, shape, current), newRealReplica(t, shape, current)
@@ -149,7 +149,7 @@ func TestAReplicaIsSentOnlyWhatItLacks(t *testing.T) {
 }
 
 // A single page with thousands of answers has the same prediction for each answer as the earlier, shorter pages had.
-func TestAWholeHistoryHasWhatTheModelSaidOfEachAnswer(t *testing.T) {
+func TestView_LargePageHasSamePredictionsAsSmallPages(t *testing.T) {
 	for name, shape := range realShapes() {
 		t.Run(name, func(t *testing.T) {
 			l := newLearner(t)
@@ -171,7 +171,7 @@ func TestAWholeHistoryHasWhatTheModelSaidOfEachAnswer(t *testing.T) {
 }
 
 // A replica may still cache the state of an erased student, but no response may reveal that state.
-func TestAForgottenStudentIsNotRecalled(t *testing.T) {
+func TestView_DoesNotRevealCachedStateOfErasedStudent(t *testing.T) {
 	for name, shape := range realShapes() {
 		t.Run(name, func(t *testing.T) {
 			l := newLearner(t)

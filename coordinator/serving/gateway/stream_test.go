@@ -21,7 +21,7 @@ func (o *fakeCluster) useDirectly(r *realReplica) *replica {
 	return o.table.Load().models["m"].pools[1][0]
 }
 
-func TestDeliverStep_GetsTheSameResponsesOnAStream(t *testing.T) {
+func TestDeliverStep_StreamResponsesMatchHTTP(t *testing.T) {
 	for name, shape := range realShapes() {
 		t.Run(name, func(t *testing.T) {
 			l, direct, reference := newLearner(t), newRealReplica(t, shape, current), newRealReplica(t, shape, forgetful)
@@ -120,7 +120,7 @@ type closeCounter struct {
 
 func (c *closeCounter) Close() error { c.closed++; return nil }
 
-func TestIdleStreams_CloseExpiredAndLateStreams(t *testing.T) {
+func TestIdleStreams_ClosesExpiredStreamsAndStreamsReturnedAfterClose(t *testing.T) {
 	var p idleStreams
 	r, conn := &replica{}, &closeCounter{}
 	old, recent := &stream{conn: conn}, &stream{conn: conn}

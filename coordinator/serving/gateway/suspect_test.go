@@ -13,7 +13,7 @@ import (
 
 // The leader probes the reported replicas. It marks only the dead replica as unreachable, until that replica is no
 // longer deployed.
-func TestTheLeaderTriesReplicasThatDoNotAnswer(t *testing.T) {
+func TestProbe_MarksOnlyDeadReplicaUnreachable(t *testing.T) {
 	o := newFakeCluster(t, "")
 	good, bad := newFake(t), newFake(t)
 	o.deploy(deployed(trafficRoutes(100), []*fake{good, bad}))
@@ -46,7 +46,7 @@ func TestTheLeaderTriesReplicasThatDoNotAnswer(t *testing.T) {
 }
 
 // If one replica hangs, the request is hedged to the other replica.
-func TestAHangingReplicaCostsAMoment(t *testing.T) {
+func TestHedging_SendsRequestToSecondReplicaIfFirstHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := newSlowReplicas(t, 400*time.Millisecond)
 		defer o.close()
@@ -60,7 +60,7 @@ func TestAHangingReplicaCostsAMoment(t *testing.T) {
 
 // If all replicas of a canary hang, the previous version responds instead. The requests count as failures of the
 // canary, so that it is rolled back.
-func TestAHangingVersionCountsAsFailed(t *testing.T) {
+func TestHedging_CountsHangingCanaryAsFailed(t *testing.T) {
 	o := newFakeCluster(t, "")
 	hangs := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body) // the server notices a disconnect only after the body has been read

@@ -83,7 +83,7 @@ func (o *fakeCluster) answer(student, attempt string) (r wire.AttemptsReply) {
 }
 
 // A student from the training data gets the same responses as a new student who has sent the same history as attempts.
-func TestAKnownStudentBeginsWithHerHistory(t *testing.T) {
+func TestTimeline_IncludesAnswersFromTrainingData(t *testing.T) {
 	o, versions := newFakeCluster(t, ""), map[int]*wire.ModelVersion{}
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
@@ -138,7 +138,7 @@ func TestAKnownStudentBeginsWithHerHistory(t *testing.T) {
 
 // The second version's training data includes the attempts, which arrived out of order. Both versions must see the same
 // answers, without duplicates.
-func TestAnAnswerInTheDataAndTheLogCountsOnce(t *testing.T) {
+func TestTimeline_DeduplicatesAnswersInTrainingDataAndLog(t *testing.T) {
 	o, versions := newFakeCluster(t, ""), map[int]*wire.ModelVersion{}
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
@@ -182,7 +182,7 @@ func TestAnAnswerInTheDataAndTheLogCountsOnce(t *testing.T) {
 }
 
 // A late or corrected answer is placed in the history by its time, even if that puts it between training answers.
-func TestALateAnswerChangesWhatFollows(t *testing.T) {
+func TestTimeline_OrdersLateAndCorrectedAnswersByTime(t *testing.T) {
 	o, versions := newFakeCluster(t, ""), map[int]*wire.ModelVersion{}
 	events := past(rand.New(rand.NewPCG(1, 1)), "late", 7)
 	events[3].Correct = true // with the outcome of the late answer, it would be the same answer
@@ -218,7 +218,7 @@ func TestALateAnswerChangesWhatFollows(t *testing.T) {
 }
 
 // If the mask key is wrong or the training data is missing, a student's history starts at the first attempt.
-func TestNobodyIsFoundWithAnotherKeyOrWithoutData(t *testing.T) {
+func TestTimeline_HasOnlyAttemptsIfMaskKeyIsWrongOrDataIsMissing(t *testing.T) {
 	o, versions := newFakeCluster(t, ""), map[int]*wire.ModelVersion{}
 	o.deploy(deployed(trafficRoutes(100), []*fake{newFake(t)}))
 	o.learnFrom(versions, 1, past(rand.New(rand.NewPCG(1, 1)), "ann", 5))
@@ -248,7 +248,7 @@ func TestNobodyIsFoundWithAnotherKeyOrWithoutData(t *testing.T) {
 }
 
 // A step request marks simultaneous answers correctly, regardless of the position at which it starts.
-func TestStepsSayWhatWasGivenTogether(t *testing.T) {
+func TestTimelineSteps_MarksSimultaneousAnswers(t *testing.T) {
 	o := newFakeCluster(t, "")
 	status, text, _ := o.send("/v1/students/ann/attempts", `{"attempts":[`+timed("1", "s1", true, morning)+","+timed("2", "s1", true, morning)+","+timed("3", "s1", true, morning+1)+`]}`)
 	if status != http.StatusAccepted { // no model is deployed

@@ -11,7 +11,7 @@ import (
 )
 
 // The prediction for an answer does not depend on later log entries, including late answers and corrections.
-func TestWhatWasPredictedStays(t *testing.T) {
+func TestPredictedBefore_IgnoresLaterLogEntries(t *testing.T) {
 	o := newFakeCluster(t, "")
 	o.deploy(deployed(trafficRoutes(50, 50), []*fake{newFake(t)}, []*fake{newFake(t)}))
 	seed := rand.Uint64()

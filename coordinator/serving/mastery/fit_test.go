@@ -11,7 +11,7 @@ import (
 	"cohort/dataplane"
 )
 
-func TestClusters_ConfirmATarget(t *testing.T) {
+func TestClusters_ConfirmTargetOnlyWithStatisticalConfidence(t *testing.T) {
 	t.Parallel()
 	type students struct{ count, moments, right int64 } // moments and right are per student
 	for name, c := range map[string]struct {
@@ -49,7 +49,7 @@ func repeatedTracks(answers string, p ...float32) []Track {
 	return slices.Repeat([]Track{{History: h, pauses: 1, p: p, next: countNextCorrect(h)}}, 100)
 }
 
-func TestFit_FindsTheLowestThresholdThatHolds(t *testing.T) {
+func TestFit_FindsLowestThresholdThatReachesTarget(t *testing.T) {
 	t.Parallel()
 	// In these tracks, only the verdict after the third answer can be positive. Three more answers follow it.
 	third := func(p float32, next string) []Track { return repeatedTracks("001"+next, 0, 0, p, 0, 0, 0) }
@@ -74,7 +74,7 @@ func TestFit_FindsTheLowestThresholdThatHolds(t *testing.T) {
 	}
 }
 
-func TestFit_GivesLaterRowsWithFewStudentsTheEarlierThreshold(t *testing.T) {
+func TestFit_ReusesPreviousThresholdForRowWithFewStudents(t *testing.T) {
 	t.Parallel()
 	promise, _ := Fit(repeatedTracks("111111", 0, 0, .92, .92, .92, .92), NewRule(nil, nil), 0.85, 2)
 	if d := cmp.Diff([]float64{0, .9, .9, .9}, promise.From); d != "" {
@@ -99,7 +99,7 @@ func TestWarning_NamesTheCause(t *testing.T) {
 	}
 }
 
-func TestLowerTarget_IsTheHighestThatFits(t *testing.T) {
+func TestLowerTarget_ReturnsHighestAchievableTarget(t *testing.T) {
 	t.Parallel()
 	p := []float32{0, 0, .92, 0, 0, 0}
 	rule := NewRule(nil, nil)

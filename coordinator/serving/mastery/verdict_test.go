@@ -23,7 +23,7 @@ type event struct {
 	want     string
 }
 
-func TestVerdict_FollowsAnswersAndTime(t *testing.T) {
+func TestVerdict_ChangesWithAnswersAndElapsedTime(t *testing.T) {
 	t.Parallel()
 	const yes, no = wire.Mastered, wire.NotMastered
 	flat, gained := []float64{.8, .8, .8, .8}, event{correct: true, p: .85, want: yes} // after gained, the skill stays mastered for 36 hours
@@ -67,7 +67,7 @@ func TestVerdict_FollowsAnswersAndTime(t *testing.T) {
 	}
 }
 
-func TestPauseStarts_AreThoseThatReKTDistinguishes(t *testing.T) {
+func TestPauseStarts_MatchReKTPauseBounds(t *testing.T) {
 	t.Parallel()
 	bounds := rekt.PauseBounds(kernels.TwoClocks)
 	if want := bounds[len(bounds)-(Pauses-1):]; !slices.Equal(pauseStarts[1:], want) {
@@ -89,7 +89,7 @@ func judge(rule *Rule, answers string, p float32, pause int64) Judgement {
 	return v.At(rule, clock, start+pause)
 }
 
-func TestVerdict_NeedsEvidenceAndVariety(t *testing.T) {
+func TestVerdict_RequiresEnoughCorrectAnswersOnDifferentItems(t *testing.T) {
 	t.Parallel()
 	early := &wire.MasteryPromise{Right: .8, From: []float64{.8, .8, 0, 0}}
 	varied, single, untargeted := NewRule(early, []int32{1}), NewRule(early, nil), NewRule(nil, []int32{1})
@@ -120,7 +120,7 @@ func TestVerdict_NeedsEvidenceAndVariety(t *testing.T) {
 }
 
 // Of all sequences of 12 coin flips, at most 5 % count as sufficient evidence.
-func TestEvidence_ConvincesForFewCoinFlippers(t *testing.T) {
+func TestEvidence_IsRarelySufficientForRandomGuesses(t *testing.T) {
 	t.Parallel()
 	const answers = 12
 	convinced := 0
@@ -138,7 +138,7 @@ func TestEvidence_ConvincesForFewCoinFlippers(t *testing.T) {
 	}
 }
 
-func TestVerdict_NeedsTheLongRunIfNoThresholdFits(t *testing.T) {
+func TestVerdict_RequiresLongCorrectStreakIfNoThresholdFits(t *testing.T) {
 	t.Parallel()
 	for target, run := range map[float64]int{.8: 11, .9: 22, .95: 30} {
 		rule := NewRule(&wire.MasteryPromise{Right: target, From: make([]float64, 4)}, []int32{1})

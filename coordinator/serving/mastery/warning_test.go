@@ -7,7 +7,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestWarning_NamesTheRunAndTheLowerTarget(t *testing.T) {
+func TestWarning_ReportsRequiredStreakAndSuggestsLowerTarget(t *testing.T) {
 	t.Parallel()
 	for want, lower := range map[string]*float64{
 		"lower mastered.right to 0.83,": new(0.83),
@@ -26,7 +26,7 @@ func TestWarning_NamesTheRunAndTheLowerTarget(t *testing.T) {
 	}
 }
 
-func TestWarning_AdvisesMoreStudentsOnlyBelowTheCap(t *testing.T) {
+func TestWarning_SuggestsMoreStudentsOnlyIfSampleIsNotFull(t *testing.T) {
 	t.Parallel()
 	unmet := wire.MasteryPromise{Right: 0.9}
 	fitted := wire.MasteryPromise{Right: 0.9, From: []float64{0, .9, .9, .9}}

@@ -9,7 +9,7 @@ import (
 	"cohort/dkt/checkpoint"
 )
 
-func TestAdd_MovesTheSkillMoreThanOtherSkills(t *testing.T) {
+func TestAdd_ChangesAnsweredSkillMoreThanOtherSkills(t *testing.T) {
 	t.Parallel()
 	settings := rating.DefaultSettings()
 	for _, correct := range []bool{true, false} {
@@ -40,7 +40,7 @@ func TestAdd_AnswersOfOneSubmissionDoNotPredictEachOther(t *testing.T) {
 	}
 }
 
-func TestEasiness_CountsAnItemsAnswersOnce(t *testing.T) {
+func TestEasiness_DoesNotDoubleCountItemAndSkillAnswers(t *testing.T) {
 	t.Parallel()
 	var sums checkpoint.Question
 	for k := range 1000 {
