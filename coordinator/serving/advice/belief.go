@@ -15,8 +15,8 @@ const (
 	// MoveOn is the probability at which a skill needs no more practice, and satisfies prerequisites. It is the
 	// customary criterion of knowledge tracing (Corbett and Anderson 1995).
 	MoveOn = 0.95
-	// comeBack is the probability below which errors reopen a skill, and a pause makes it due for review.
-	comeBack = 0.75
+	// reopenBelow is the probability below which errors reopen a skill, and a pause makes it due for review.
+	reopenBelow = 0.75
 	// maxKnown caps the probability, so that two errors in a row reopen a skill after any number of correct answers.
 	maxKnown = 0.99
 	// maxStuck is the probability below which a student shows no progress.
@@ -38,7 +38,7 @@ type Belief struct {
 	halfLife float64 // in milliseconds
 	answered int64   // time of the last answer in Unix milliseconds; 0 if unknown
 
-	isDone bool   // known has reached MoveOn, and no error has taken it below comeBack since
+	isDone bool   // known has reached MoveOn, and no error has taken it below reopenBelow since
 	tries  int32  // answers since the skill was last done
 	wrong  uint16 // bit k is set if the answer k places before the last was wrong
 }
@@ -80,7 +80,7 @@ func (b *Belief) Add(t wire.Tracing, easiness float64, correct bool, at int64) (
 		b.isDone = b.isDone || b.known >= MoveOn
 	} else {
 		b.wrong |= 1
-		b.isDone = b.isDone && b.known >= comeBack
+		b.isDone = b.isDone && b.known >= reopenBelow
 	}
 	if b.isDone {
 		b.tries = 0

@@ -44,7 +44,7 @@ type option struct {
 type options struct {
 	open   option // the first skill that is neither done nor stuck
 	stuck  option // the stuck skill that was asked longest ago
-	faded  option // the done skill that a pause has taken furthest below comeBack
+	faded  option // the done skill that a pause has taken furthest below reopenBelow
 	oldest option // the done skill that was asked longest ago
 	// stuckFirst is true if a stuck skill precedes open in the curriculum.
 	stuckFirst bool
@@ -76,7 +76,7 @@ func (s *Student) ChooseSkill(r SkillRequest) SkillChoice {
 		choice.Purpose = Prerequisite
 		return choice
 	}
-	choice.Skill, choice.Purpose = s.chooseAmong(bestOf(available, r.Now), choice.StuckOn != "")
+	choice.Skill, choice.Purpose = s.chooseAmong(bestByPurpose(available, r.Now), choice.StuckOn != "")
 	return choice
 }
 
@@ -91,7 +91,7 @@ func (s *Student) chooseResting(resting []option, now int64) (choice SkillChoice
 	if len(others) == 0 {
 		others = resting
 	}
-	choice.Skill, choice.Purpose = s.chooseAmong(bestOf(others, now), false)
+	choice.Skill, choice.Purpose = s.chooseAmong(bestByPurpose(others, now), false)
 	return choice
 }
 
@@ -110,9 +110,9 @@ func (s *Student) findDoubtful(prerequisites []string, available []option, now i
 	return weakest
 }
 
-// bestOf returns the best of the skills for each purpose.
-func bestOf(all []option, now int64) (best options) {
-	lowest := comeBack
+// bestByPurpose returns the best of the skills for each purpose.
+func bestByPurpose(all []option, now int64) (best options) {
+	lowest := reopenBelow
 	for _, o := range all {
 		switch {
 		case o.record != nil && o.record.isDone:

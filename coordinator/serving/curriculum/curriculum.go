@@ -52,8 +52,8 @@ func (s *sample) fit(withTracing bool) *wire.Curriculum {
 	return c
 }
 
-// round keeps two decimals, which is more than the estimates support, and keeps the manifest short.
-func round(x float64) float64 { return math.Round(100*x) / 100 }
+// roundToHundredths keeps two decimals, which is more than the estimates support, and keeps the manifest short.
+func roundToHundredths(x float64) float64 { return math.Round(100*x) / 100 }
 
 // maxSample is the number of events after which no further student is read. A few numbers per skill need no more.
 const maxSample = 500_000

@@ -33,11 +33,11 @@ func (s *sample) fitEasiness() map[string]float64 {
 		curve := learningCurve(sequences)
 		for _, sequence := range sequences {
 			for k, a := range sequence {
-				one := sums[a.item]
-				one.answers++
-				one.excess += indicatorOf(a.correct) - curve[k]
-				one.variance += curve[k] * (1 - curve[k])
-				sums[a.item] = one
+				itemSum := sums[a.item]
+				itemSum.answers++
+				itemSum.excess += indicatorOf(a.correct) - curve[k]
+				itemSum.variance += curve[k] * (1 - curve[k])
+				sums[a.item] = itemSum
 			}
 		}
 	}
@@ -45,12 +45,12 @@ func (s *sample) fitEasiness() map[string]float64 {
 	byAnswers := func(a, b string) int { return cmp.Or(cmp.Compare(sums[b].answers, sums[a].answers), cmp.Compare(a, b)) }
 	easiness := map[string]float64{}
 	for _, item := range slices.SortedFunc(maps.Keys(sums), byAnswers) {
-		one := sums[item]
-		if one.answers < minItemAnswers || len(easiness) == maxItems {
+		itemSum := sums[item]
+		if itemSum.answers < minItemAnswers || len(easiness) == maxItems {
 			break
 		}
-		if logits := one.excess / (one.variance + easinessPrior); math.Abs(logits) >= minEasiness {
-			easiness[item] = round(logits)
+		if logits := itemSum.excess / (itemSum.variance + easinessPrior); math.Abs(logits) >= minEasiness {
+			easiness[item] = roundToHundredths(logits)
 		}
 	}
 	return easiness

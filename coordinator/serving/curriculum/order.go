@@ -22,20 +22,20 @@ func commonOrder(skills []string, paths [][]string) (ordered []string, isCommon 
 	for k, name := range skills {
 		numbers[name] = k
 	}
-	var numbered [][]int
+	var numberedPaths [][]int
 	for _, path := range paths {
-		var own []int
+		var numberedPath []int
 		for _, name := range path {
 			if k, listed := numbers[name]; listed {
-				own = append(own, k)
+				numberedPath = append(numberedPath, k)
 			}
 		}
-		if len(own) > 1 {
-			numbered = append(numbered, own)
+		if len(numberedPath) > 1 {
+			numberedPaths = append(numberedPaths, numberedPath)
 		}
 	}
-	positions := fitPositions(len(skills), numbered)
-	if agreementOf(positions, numbered) < minAgreement {
+	positions := fitPositions(len(skills), numberedPaths)
+	if agreementOf(positions, numberedPaths) < minAgreement {
 		return skills, false
 	}
 	ordered = slices.Clone(skills)

@@ -42,15 +42,15 @@ func (s *sample) addStudent(steps []dataplane.Event) {
 			skill.sequences = append(skill.sequences, nil)
 		}
 		skill.answers++
-		own := &skill.sequences[len(skill.sequences)-1]
-		if len(*own) == maxSequence {
+		sequence := &skill.sequences[len(skill.sequences)-1]
+		if len(*sequence) == maxSequence {
 			continue
 		}
 		a := answer{item: value.ID(e.Item), correct: e.Correct}
 		if value.Clock(e.Time) {
 			a.at = e.Time / 1000
 		}
-		*own = append(*own, a)
+		*sequence = append(*sequence, a)
 	}
 	s.paths = append(s.paths, path)
 }

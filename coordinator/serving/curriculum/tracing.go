@@ -32,11 +32,13 @@ func fitTracing(sequences [][]answer) *wire.Tracing {
 			counts.add(t, sequence)
 		}
 		t = wire.Tracing{
-			Prior: counts.prior.within(0.01, 0.75), Learn: counts.learn.within(0.05, 0.4),
-			Guess: counts.guess.within(0.05, 0.45), Slip: counts.slip.within(0.02, 0.2),
+			Prior: counts.prior.clamped(0.01, 0.75), Learn: counts.learn.clamped(0.05, 0.4),
+			Guess: counts.guess.clamped(0.05, 0.45), Slip: counts.slip.clamped(0.02, 0.2),
 		}
 	}
-	mix := func(fitted, fixed float64) float64 { return round(fittedWeight*fitted + (1-fittedWeight)*fixed) }
+	mix := func(fitted, fixed float64) float64 {
+		return roundToHundredths(fittedWeight*fitted + (1-fittedWeight)*fixed)
+	}
 	return &wire.Tracing{
 		Prior: mix(t.Prior, defaults.Prior), Learn: mix(t.Learn, defaults.Learn),
 		Guess: mix(t.Guess, defaults.Guess), Slip: mix(t.Slip, defaults.Slip),
@@ -51,8 +53,8 @@ func (r *rate) add(events, chances float64) {
 	r.chances += chances
 }
 
-// within returns the rate, limited to a range in which knowing a skill still shows in the answers.
-func (r *rate) within(lo, hi float64) float64 {
+// clamped returns the rate, limited to a range in which knowing a skill still shows in the answers.
+func (r *rate) clamped(lo, hi float64) float64 {
 	return min(max((r.events+lo)/(r.chances+1), lo), hi)
 }
 

@@ -14,11 +14,11 @@ import (
 // responds with the model's prediction after the last attempt. If no prediction is available, it responds with status
 // 202 and the reason.
 func (g *Gateway) recordAttempts(w http.ResponseWriter, r *http.Request) error {
-	student, all, err := parseAttempts(w, r)
+	student, submitted, err := parseAttempts(w, r)
 	if err != nil {
 		return err
 	}
-	only, err := parseSelection(r, stateFields()...)
+	selected, err := parseSelection(r, stateFields()...)
 	if err != nil {
 		return err
 	}
@@ -26,11 +26,11 @@ func (g *Gateway) recordAttempts(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	recorded, err := g.Attempts.Record(r.Context(), scope, student, all)
+	recorded, err := g.Attempts.Record(r.Context(), scope, student, submitted)
 	if err != nil {
 		return err
 	}
-	return g.answerAttempts(w, r, recorded, all, only)
+	return g.respondToAttempts(w, r, recorded, submitted, selected)
 }
 
 // correctAttempt handles PUT /v1/students/{student}/attempts/{id} on the leader. The attempt replaces the recorded
@@ -40,7 +40,7 @@ func (g *Gateway) correctAttempt(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	only, err := parseSelection(r, stateFields()...)
+	selected, err := parseSelection(r, stateFields()...)
 	if err != nil {
 		return err
 	}
@@ -52,22 +52,22 @@ func (g *Gateway) correctAttempt(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return g.answerAttempts(w, r, recorded, []wire.Attempt{a}, only)
+	return g.respondToAttempts(w, r, recorded, []wire.Attempt{a}, selected)
 }
 
-// answerAttempts writes the response to a request whose attempts have been committed.
-func (g *Gateway) answerAttempts(w http.ResponseWriter, r *http.Request, recorded *attempts.Recorded, all []wire.Attempt, only selection) error {
+// respondToAttempts writes the response to a request whose attempts have been committed.
+func (g *Gateway) respondToAttempts(w http.ResponseWriter, r *http.Request, recorded *attempts.Recorded, submitted []wire.Attempt, selected selection) error {
 	if recorded.NamesSender {
 		service.NoteCommitted(r.Context())
 	}
-	reply := wire.AttemptsReply{Student: recorded.Student, Accepted: len(all)}
-	for k := range all {
-		if g.Attempts.HasWrongClock(&all[k]) {
-			reply.WrongClock = append(reply.WrongClock, all[k].ID)
+	reply := wire.AttemptsReply{Student: recorded.Student, Accepted: len(submitted)}
+	for k := range submitted {
+		if g.Attempts.HasWrongClock(&submitted[k]) {
+			reply.WrongClock = append(reply.WrongClock, submitted[k].ID)
 		}
 	}
 	status := http.StatusOK
-	step, why := g.predict(r.Context(), g.resolveModel(r), recorded, only, &reply)
+	step, why := g.predict(r.Context(), g.resolveModel(r), recorded, selected, &reply)
 	if why != nil {
 		if lost := context.Cause(r.Context()); lost != nil {
 			return lost // leadership was lost; the client retries on the next leader, which deduplicates the attempts
@@ -79,7 +79,7 @@ func (g *Gateway) answerAttempts(w http.ResponseWriter, r *http.Request, recorde
 	if reply.Model != nil {
 		setVersionHeaders(w, reply.Model.Name, reply.Model.Version)
 	}
-	text, err := step.addTo(reply)
+	text, err := step.marshalWith(reply)
 	if err != nil {
 		return err
 	}

@@ -20,7 +20,7 @@ var errBatchTimeout = fmt.Errorf("the batch timed out after %.0f s: send fewer s
 // batch, the replica's timeout is longer than the context's, so the context expires first.
 func withTimeouts(ctx context.Context, size int) (context.Context, context.CancelFunc, time.Duration) {
 	if size <= batchSize {
-		return ctx, func() {}, attemptTimeout
+		return ctx, func() {}, replicaTimeout
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, batchTimeout, errBatchTimeout)
 	return ctx, cancel, 2 * batchTimeout

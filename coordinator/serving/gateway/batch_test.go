@@ -82,7 +82,7 @@ func TestBatch_IsNotHedgedAndTimesOutAfterOneMinute(t *testing.T) {
 	}{
 		"slow batch":      {batchSize + 1, http.StatusOK, 59 * time.Second, 59 * time.Second, 1, 0, 0},
 		"endless batch":   {batchSize + 1, http.StatusGatewayTimeout, time.Hour, 60 * time.Second, 1, 1, 0},
-		"hanging replica": {batchSize, http.StatusOK, time.Hour, hangTime, 2, 1, 1},
+		"hanging replica": {batchSize, http.StatusOK, time.Hour, hedgeDelay, 2, 1, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -127,7 +127,7 @@ func TestProxy_RejectsOversizedResponseWithoutRetry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := newSlowReplicas(t, 0)
 		defer o.close()
-		o.maxAnswer = 0
+		o.maxResponse = 0
 		w, _ := o.invoke(t.Context(), 1)
 		if w.Code != http.StatusBadRequest || !strings.Contains(w.Body.String(), "send fewer sequences") || o.calls.Load() != 1 {
 			t.Errorf("%d %s, %d calls", w.Code, w.Body, o.calls.Load())

@@ -31,11 +31,11 @@ func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	only, err := parseSelection(r, stateFields()...)
+	selected, err := parseSelection(r, stateFields()...)
 	if err != nil {
 		return err
 	}
-	withProgress, err := wantsProgress(r, only)
+	withProgress, err := wantsProgress(r, selected)
 	if err != nil {
 		return err
 	}
@@ -57,7 +57,7 @@ func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
 			}
 			s := wire.StudentStanding{Student: student, Answers: history.End}
 			step := (*stepReply)(nil)
-			a, err := g.askState(ctx, g.resolveModel(r), history, (*timeline).end, at, only)
+			a, err := g.askState(ctx, g.resolveModel(r), history, (*timeline).end, at, selected)
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}
@@ -77,7 +77,7 @@ func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
 					return err
 				}
 			}
-			reply.Students[k], err = step.addTo(s)
+			reply.Students[k], err = step.marshalWith(s)
 			return err
 		})
 	}
@@ -106,7 +106,7 @@ func parseClass(w http.ResponseWriter, r *http.Request) (q wire.StandingsRequest
 		return q, err
 	}
 	if err := json.Unmarshal(text, &q); err != nil {
-		return q, fieldFault("", `{"students": […]}`, "students", err)
+		return q, fieldError("", `{"students": […]}`, "students", err)
 	}
 	if len(q.Students) == 0 || len(q.Students) > maxClass {
 		return q, invalidRequest("field students has %d ids, but must have 1 to %d", len(q.Students), maxClass)

@@ -144,19 +144,19 @@ func (t *timeline) isExcluded(set exclusion.Set, position uint64, a *attempts.An
 	return set.Covers(a.Item, logged[0].Time), nil
 }
 
-// countingSeqs returns the Seqs of the attempts that are not excluded from the timeline, and their indexes in seqs.
-func (t *timeline) countingSeqs(seqs []uint64) (counting []uint64, indexes []int, err error) {
+// includedSeqs returns the Seqs of the attempts that are not excluded from the timeline, and their indexes in seqs.
+func (t *timeline) includedSeqs(seqs []uint64) (included []uint64, indexes []int, err error) {
 	for k, seq := range seqs {
 		place, err := t.PlaceOf(seq)
 		if err != nil {
 			return nil, nil, err
 		}
 		if !t.joined.IsOmitted(place) {
-			counting = append(counting, seq)
+			included = append(included, seq)
 			indexes = append(indexes, k)
 		}
 	}
-	return counting, indexes, nil
+	return included, indexes, nil
 }
 
 // FreshSeqs is like attempts.Recorded.FreshSeqs, but omits the attempts that are excluded.

@@ -54,19 +54,19 @@ type Config struct {
 
 // Timeouts and intervals of the gateway.
 const (
-	retryTime       = 2 * time.Second        // time limit for retrying a request on other replicas
-	holdTime        = 8 * time.Second        // replaces retryTime for /invocations if no replica is reachable; long enough for a new replica to start
-	hangTime        = 250 * time.Millisecond // time after which an unanswered request is also sent to the next replica (hedging)
-	studentHangTime = time.Second            // replaces hangTime for student requests; longer, because the next replica first needs the history
-	downTime        = 100 * time.Millisecond // minimum time between two tries of a replica that could not be dialled
-	attemptTimeout  = 10 * time.Second       // timeout for a single replica, unless the request is a batch
-	penaltyTime     = time.Second            // how long a replica is tried last after a failure
-	retryPause      = 25 * time.Millisecond  // pause between two rounds over the replicas
-	tableDelay      = 5 * time.Millisecond   // minimum time between two background updates of the routing table
-	contactInterval = 250 * time.Millisecond // interval between checks for a leader
-	degradedAfter   = 10 * time.Second       // time without a leader after which responses are marked as degraded
-	idleTime        = 30 * time.Second       // time after which an idle connection is closed; an idle stream lasts up to twice as long
-	reportInterval  = time.Second            // interval between reports to the leader
+	retryTime         = 2 * time.Second        // time limit for retrying a request on other replicas
+	holdTime          = 8 * time.Second        // replaces retryTime for /invocations if no replica is reachable; long enough for a new replica to start
+	hedgeDelay        = 250 * time.Millisecond // time after which an unanswered request is also sent to the next replica (hedging)
+	studentHedgeDelay = time.Second            // replaces hedgeDelay for student requests; longer, because the next replica first needs the history
+	downTime          = 100 * time.Millisecond // minimum time between two tries of a replica that could not be dialled
+	replicaTimeout    = 10 * time.Second       // timeout for a single replica, unless the request is a batch
+	penaltyTime       = time.Second            // how long a replica is tried last after a failure
+	retryPause        = 25 * time.Millisecond  // pause between two rounds over the replicas
+	tableDelay        = 5 * time.Millisecond   // minimum time between two background updates of the routing table
+	contactInterval   = 250 * time.Millisecond // interval between checks for a leader
+	degradedAfter     = 10 * time.Second       // time without a leader after which responses are marked as degraded
+	idleTime          = 30 * time.Second       // time after which an idle connection is closed; an idle stream lasts up to twice as long
+	reportInterval    = time.Second            // interval between reports to the leader
 )
 
 // Limits of the connections to replicas.
@@ -81,7 +81,7 @@ type Gateway struct {
 	Config
 	transport    *http.Transport
 	streams      idleStreams
-	maxAnswer    int64 // maximum size of a replica's response in bytes
+	maxResponse  int64 // maximum size of a replica's response in bytes
 	table        atomic.Pointer[table]
 	updating     sync.Mutex    // held while the table is replaced
 	requestCount atomic.Uint64 // counts proxied requests; a hash of the count picks each request's version and breaks ties between replicas
@@ -101,7 +101,7 @@ type Gateway struct {
 // when it is done.
 func New(c Config) *Gateway {
 	g := &Gateway{
-		Config: c, meters: meters{all: map[version]*meter{}}, reports: reports{all: map[string]report{}}, metrics: newMetrics(), maxAnswer: maxAnswer,
+		Config: c, meters: meters{byVersion: map[version]*meter{}}, reports: reports{byGateway: map[string]report{}}, metrics: newMetrics(), maxResponse: maxResponse,
 		suspects: newSuspects(), shadows: shadows{queue: make(chan shadowRequest, shadowQueue), byModel: map[string]*comparison{}},
 		served: newServedPredictions(), traced: newTracedCache(), excluder: newExcluder(),
 		transport: &http.Transport{

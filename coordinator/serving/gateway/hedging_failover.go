@@ -18,11 +18,11 @@ import (
 // replicaSearch sends one request to one replica after another until a replica responds. It moves on when a replica
 // fails (failover) or is slow (hedging). It is not safe for concurrent use.
 type replicaSearch struct {
-	g        *Gateway
-	name     string        // model name
-	batch    bool          // disables hedging and live statistics; see batchSize
-	patience time.Duration // how long to retry if no replica is reachable; if replicas are only busy, the limit is retryTime
-	hang     time.Duration // hedging delay: if a replica is silent for this long, the request is also sent to the next replica
+	g          *Gateway
+	name       string        // model name
+	batch      bool          // disables hedging and live statistics; see batchSize
+	retryLimit time.Duration // how long to retry if no replica is reachable; if replicas are only busy, the limit is retryTime
+	hang       time.Duration // hedging delay: if a replica is silent for this long, the request is also sent to the next replica
 	// candidates returns the currently eligible replicas, best first.
 	candidates func() []*replica
 	// prepare returns the function that sends the request to a replica. The time spent in prepare does not count
@@ -30,11 +30,11 @@ type replicaSearch struct {
 	// replicas, and must return promptly when its context ends.
 	prepare func(ctx context.Context, r *replica) (sendRequest, error)
 
-	begun          time.Time
+	started        time.Time
 	tried          map[*replica]bool // replicas that were tried in this round
-	waiting        map[*replica]bool // replicas with a request in flight
-	ended          chan sendResult
-	over           chan struct{} // closed when the search stops receiving from ended
+	inFlight       map[*replica]bool // replicas with a request in flight
+	results        chan sendResult
+	done           chan struct{} // closed when the search stops receiving from results
 	lastErr        error         // error of the most recently tried replica
 	final          *finalError   // an error that ends the search
 	failedVersions map[int]bool  // versions for which a failure has been counted
@@ -55,7 +55,7 @@ type sendResult struct {
 var errBusy = errors.New("the replicas are busy")
 
 // run tries one replica after another until a replica responds with a status other than 503 (busy). If a replica is
-// silent for s.hang, its request stays in flight and is also sent to the next replica. The first response wins, so the
+// silent for s.hedgeDelay, its request stays in flight and is also sent to the next replica. The first response wins, so the
 // request must be idempotent.
 //
 // If all replicas fail, run pauses and starts another round. It also waits if the model has just lost its last replica,
@@ -66,28 +66,28 @@ var errBusy = errors.New("the replicas are busy")
 func (s *replicaSearch) run(ctx context.Context) (reply *replicaResponse, from *replica, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	s.begun = time.Now()
+	s.started = time.Now()
 	s.failedVersions = map[int]bool{}
 	s.tried = map[*replica]bool{}
-	s.waiting = map[*replica]bool{}
-	s.ended = make(chan sendResult, 1)
-	s.over = make(chan struct{})
+	s.inFlight = map[*replica]bool{}
+	s.results = make(chan sendResult, 1)
+	s.done = make(chan struct{})
 	r := s.nextReplica()
 	if r == nil {
-		defer close(s.over)
+		defer close(s.done)
 		return s.search(ctx)
 	}
-	send, start := s.begin(ctx, r)
+	send, start := s.prepareSend(ctx, r)
 	if send == nil {
 		return nil, nil, s.final
 	}
 	var panicked any
-	finish := func(hang time.Duration) {
+	finish := func(delay time.Duration) {
 		defer cancel() // ends the first request if another replica has responded
-		defer close(s.over)
-		if o := s.awaitReplica(ctx, r, start, hang); o != nil {
-			reply, from, err = s.answer(o)
-		} else if err = s.failure(ctx); err == nil {
+		defer close(s.done)
+		if result := s.awaitReplica(ctx, r, start, delay); result != nil {
+			reply, from, err = s.finishWith(result)
+		} else if err = s.fatalError(ctx); err == nil {
 			reply, from, err = s.search(ctx)
 		}
 	}
@@ -119,17 +119,17 @@ func (s *replicaSearch) run(ctx context.Context) (reply *replicaResponse, from *
 func (s *replicaSearch) search(ctx context.Context) (*replicaResponse, *replica, error) {
 	for ; ; clear(s.tried) {
 		for r := s.nextReplica(); r != nil; r = s.nextReplica() {
-			if o := s.tryReplica(ctx, r); o != nil {
-				return s.answer(o)
+			if result := s.tryReplica(ctx, r); result != nil {
+				return s.finishWith(result)
 			}
-			if err := s.failure(ctx); err != nil {
+			if err := s.fatalError(ctx); err != nil {
 				return nil, nil, err
 			}
 		}
-		if len(s.tried) == 0 && len(s.waiting) == 0 && s.lastErr == nil && !s.g.justLost(s.name, s.patience) {
+		if len(s.tried) == 0 && len(s.inFlight) == 0 && s.lastErr == nil && !s.g.justLostLastReplica(s.name, s.retryLimit) {
 			return nil, nil, errNoReplica
 		}
-		if len(s.waiting) == 0 && s.isTimeOver() {
+		if len(s.inFlight) == 0 && s.isTimeOver() {
 			for _, r := range s.candidates() {
 				s.markFailed(r.version)
 			}
@@ -138,28 +138,28 @@ func (s *replicaSearch) search(ctx context.Context) (*replicaResponse, *replica,
 		if !errors.Is(s.lastErr, errBusy) {
 			admission.Park(ctx) // requests for other models must not queue behind this failover
 		}
-		if o := s.await(ctx, nil, retryPause); o != nil {
-			return s.answer(o)
+		if result := s.await(ctx, nil, retryPause); result != nil {
+			return s.finishWith(result)
 		}
-		if err := s.failure(ctx); err != nil {
+		if err := s.fatalError(ctx); err != nil {
 			return nil, nil, err
 		}
 	}
 }
 
-// answer ends the search with a replica's response. If the request is still in flight on a replica of another version,
+// finishWith ends the search with a replica's response. If the request is still in flight on a replica of another version,
 // it counts as failed for that version, because without hedging the client would have had no response.
-func (s *replicaSearch) answer(o *sendResult) (*replicaResponse, *replica, error) {
-	for r := range s.waiting {
-		if r.version != o.from.version {
+func (s *replicaSearch) finishWith(result *sendResult) (*replicaResponse, *replica, error) {
+	for r := range s.inFlight {
+		if r.version != result.from.version {
 			s.countFailure(r.version)
 		}
 	}
-	return o.reply, o.from, nil
+	return result.reply, result.from, nil
 }
 
-// failure returns the error that must end the search immediately, or nil.
-func (s *replicaSearch) failure(ctx context.Context) error {
+// fatalError returns the error that must end the search immediately, or nil.
+func (s *replicaSearch) fatalError(ctx context.Context) error {
 	if s.final != nil {
 		return s.final
 	}
@@ -168,15 +168,15 @@ func (s *replicaSearch) failure(ctx context.Context) error {
 
 // isTimeOver reports whether the time limit for retries has passed.
 func (s *replicaSearch) isTimeOver() bool {
-	limit := s.patience
+	limit := s.retryLimit
 	if errors.Is(s.lastErr, errBusy) {
 		limit = retryTime
 	}
-	return time.Since(s.begun) > limit
+	return time.Since(s.started) > limit
 }
 
-// justLost reports whether a model lost its last replica less than the given duration ago.
-func (g *Gateway) justLost(name string, within time.Duration) bool {
+// justLostLastReplica reports whether a model lost its last replica less than the given duration ago.
+func (g *Gateway) justLostLastReplica(name string, within time.Duration) bool {
 	m := g.table.Load().models[name]
 	return m != nil && time.Since(m.lostAt) < within
 }
@@ -186,7 +186,7 @@ func (s *replicaSearch) nextReplica() *replica {
 	now := time.Now().UnixNano()
 	for _, r := range s.candidates() {
 		switch {
-		case s.tried[r] || s.waiting[r]:
+		case s.tried[r] || s.inFlight[r]:
 		case r.isDown(now):
 			s.lastErr = cmp.Or(s.lastErr, errBroken)
 		default:
@@ -205,7 +205,7 @@ func (e *finalError) Unwrap() error { return e.error }
 // tryReplica sends the request to a replica and returns the first response, which may come from a replica that was
 // tried earlier. It returns nil if the replica fails or stays silent for the hedging delay.
 func (s *replicaSearch) tryReplica(ctx context.Context, r *replica) *sendResult {
-	send, start := s.begin(ctx, r)
+	send, start := s.prepareSend(ctx, r)
 	if send == nil {
 		return nil
 	}
@@ -215,40 +215,40 @@ func (s *replicaSearch) tryReplica(ctx context.Context, r *replica) *sendResult 
 
 var errPanicked = errors.New("the request to a replica panicked")
 
-// begin prepares the request to a replica. It returns a function that sends the request and passes the result to
-// s.ended. The function is nil after a final error.
-func (s *replicaSearch) begin(ctx context.Context, r *replica) (send func(), start time.Time) {
+// prepareSend prepares the request to a replica. It returns a function that sends the request and passes the result to
+// s.results. The function is nil after a final error.
+func (s *replicaSearch) prepareSend(ctx context.Context, r *replica) (send func(), start time.Time) {
 	s.tried[r] = true
 	request, err := s.prepare(ctx, r)
 	if err != nil {
 		s.giveUp(ctx, &finalError{err})
 		return nil, start
 	}
-	s.waiting[r] = true
+	s.inFlight[r] = true
 	start = time.Now()
 	return func() {
-		o := sendResult{from: r, start: start, err: &finalError{errPanicked}}
+		result := sendResult{from: r, start: start, err: &finalError{errPanicked}}
 		defer func() { // also after a panic, so that a search on another goroutine ends
 			select {
-			case s.ended <- o:
-			case <-s.over:
+			case s.results <- result:
+			case <-s.done:
 			}
 		}()
-		o.reply, o.err = request(ctx)
+		result.reply, result.err = request(ctx)
 	}, start
 }
 
-// awaitReplica waits for the request that was sent to r at the given time. Its result is that of tryReplica. hang is
+// awaitReplica waits for the request that was sent to r at the given time. Its result is that of tryReplica. delay is
 // the remainder of the hedging delay.
-func (s *replicaSearch) awaitReplica(ctx context.Context, r *replica, start time.Time, hang time.Duration) *sendResult {
-	for ; ; hang = s.hang {
-		o := s.await(ctx, r, hang)
-		if o != nil || s.final != nil || !s.waiting[r] {
-			return o
+func (s *replicaSearch) awaitReplica(ctx context.Context, r *replica, start time.Time, delay time.Duration) *sendResult {
+	for ; ; delay = s.hang {
+		result := s.await(ctx, r, delay)
+		if result != nil || s.final != nil || !s.inFlight[r] {
+			return result
 		}
-		if !s.batch && ctx.Err() == nil && r.answered.Load() < start.UnixNano() {
+		if !s.batch && ctx.Err() == nil && r.lastResponse.Load() < start.UnixNano() {
 			s.g.recordLatency(s.name, r, start) // a lower bound, because another replica probably responds first
-			s.passOver(r, fmt.Errorf("a replica does not respond: %w", context.DeadlineExceeded))
+			s.demote(r, fmt.Errorf("a replica does not respond: %w", context.DeadlineExceeded))
 			return nil
 		}
 	}
@@ -257,26 +257,26 @@ func (s *replicaSearch) awaitReplica(ctx context.Context, r *replica, start time
 // await waits up to d for a usable response from any replica, and returns it. It returns nil on a timeout or a final
 // error. If a replica is given, await also returns nil when that replica fails. Otherwise it also returns nil when ctx
 // ends.
-func (s *replicaSearch) await(ctx context.Context, of *replica, d time.Duration) *sendResult {
+func (s *replicaSearch) await(ctx context.Context, awaited *replica, d time.Duration) *sendResult {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
-	gone := ctx.Done()
-	if of != nil {
-		gone = nil // ignore ctx: cancellation ends the replica's request promptly, and the result must still be counted
+	cancelled := ctx.Done()
+	if awaited != nil {
+		cancelled = nil // ignore ctx: cancellation ends the replica's request promptly, and the result must still be counted
 	}
 	for {
 		select {
-		case o := <-s.ended:
-			delete(s.waiting, o.from)
-			if s.evaluate(ctx, o) {
-				return &o
+		case result := <-s.results:
+			delete(s.inFlight, result.from)
+			if s.evaluate(ctx, result) {
+				return &result
 			}
-			if s.final != nil || o.from == of {
+			if s.final != nil || result.from == awaited {
 				return nil
 			}
 		case <-timer.C:
 			return nil
-		case <-gone:
+		case <-cancelled:
 			return nil
 		}
 	}
@@ -284,23 +284,23 @@ func (s *replicaSearch) await(ctx context.Context, of *replica, d time.Duration)
 
 // evaluate records the outcome of a request to a replica. It reports whether the response can be returned to the
 // client.
-func (s *replicaSearch) evaluate(ctx context.Context, o sendResult) bool {
-	r := o.from
-	err := o.err
+func (s *replicaSearch) evaluate(ctx context.Context, result sendResult) bool {
+	r := result.from
+	err := result.err
 	switch {
 	case errors.As(err, &s.final):
 		s.giveUp(ctx, s.final)
 		return false
-	case err == nil && o.reply.status != http.StatusServiceUnavailable:
-		r.noteAnswer()
-		if !s.batch && o.reply.status == http.StatusOK {
-			s.g.recordLatency(s.name, r, o.start)
+	case err == nil && result.reply.status != http.StatusServiceUnavailable:
+		r.noteResponse()
+		if !s.batch && result.reply.status == http.StatusOK {
+			s.g.recordLatency(s.name, r, result.start)
 		}
 		s.g.metrics.replicaRequests.WithLabelValues(s.name, strconv.Itoa(r.version), "answered").Inc()
-		s.countRequest(r.version, o.start, o.reply.status >= http.StatusInternalServerError)
+		s.countRequest(r.version, result.start, result.reply.status >= http.StatusInternalServerError)
 		return true
 	case err == nil:
-		r.answered.Store(time.Now().UnixNano())
+		r.lastResponse.Store(time.Now().UnixNano())
 		err = errBusy
 	case errors.Is(context.Cause(ctx), errBatchTimeout):
 		s.g.metrics.replicaRequests.WithLabelValues(s.name, strconv.Itoa(r.version), "failed").Inc()
@@ -316,13 +316,13 @@ func (s *replicaSearch) evaluate(ctx context.Context, o sendResult) bool {
 		}
 		err = errBroken
 	}
-	s.passOver(r, err)
+	s.demote(r, err)
 	s.countFailure(r.version)
 	return false
 }
 
-// passOver records that a replica failed with err. For a while, other replicas are tried first.
-func (s *replicaSearch) passOver(r *replica, err error) {
+// demote records that a replica failed with err. For a while, other replicas are tried first.
+func (s *replicaSearch) demote(r *replica, err error) {
 	s.lastErr = err
 	s.g.metrics.replicaRequests.WithLabelValues(s.name, strconv.Itoa(r.version), "failed").Inc()
 	r.penalize()
@@ -353,7 +353,7 @@ func (s *replicaSearch) countFailure(v int) {
 func (s *replicaSearch) markFailed(v int) {
 	if !s.failedVersions[v] {
 		s.failedVersions[v] = true
-		s.countRequest(v, s.begun, true)
+		s.countRequest(v, s.started, true)
 	}
 }
 

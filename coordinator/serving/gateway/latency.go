@@ -16,10 +16,10 @@ const (
 	slowMargin    = 30 * time.Millisecond
 	latencyLife   = 30 * time.Second // how long the latency of a window remains valid
 
-	slowWindows    = 2                // consecutive slow windows after which a replica gets less traffic
-	slowShare      = 10               // a slow replica keeps one in this many of its requests, which show when it recovers
-	lastingWindows = 4                // consecutive slow windows after which a replica is reported to the leader
-	lastingTime    = 10 * time.Second // minimum time that those windows must span
+	slowWindows     = 2                // consecutive slow windows after which a replica gets less traffic
+	slowSampleEvery = 10               // a slow replica keeps one in this many of its requests, which show when it recovers
+	lastingWindows  = 4                // consecutive slow windows after which a replica is reported to the leader
+	lastingTime     = 10 * time.Second // minimum time that those windows must span
 )
 
 // latency measures how fast a replica responds. Its methods are safe for concurrent use.
@@ -103,7 +103,7 @@ func (g *Gateway) recordLatency(name string, r *replica, start time.Time) {
 // avoidSlow takes replicas in the order in which a request would try them. If the first is slow, it usually moves the
 // next replica of that version that is in good order to the front.
 func avoidSlow(ordered []*replica, now int64) {
-	if len(ordered) == 0 || !ordered[0].latency.slow.Load() || ordered[0].latency.offered.Add(1)%slowShare == 0 {
+	if len(ordered) == 0 || !ordered[0].latency.slow.Load() || ordered[0].latency.offered.Add(1)%slowSampleEvery == 0 {
 		return
 	}
 	for k, r := range ordered {

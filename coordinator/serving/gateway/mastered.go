@@ -12,16 +12,16 @@ import (
 
 // usesStatus reports whether m.Status decides if a skill is learned. It is false if the request sets a threshold or the
 // model reports no status. The mastery level m.P is then compared with a threshold instead.
-func (c *choice) usesStatus(m wire.Mastery) bool { return c.Mastered == 0 && m.Status != "" }
+func (c *chooser) usesStatus(m wire.Mastery) bool { return c.Mastered == 0 && m.Status != "" }
 
 // threshold returns the minimum mastery level of a learned skill. It applies if usesStatus is false.
-func (c *choice) threshold() float64 { return cmp.Or(c.Mastered, mastery.DefaultThreshold) }
+func (c *chooser) threshold() float64 { return cmp.Or(c.Mastered, mastery.DefaultThreshold) }
 
 // gatherEvidence fills c.evidence from the student's answers on the skills of the request. It does nothing if
 // usesStatus is true for every skill, because the evidence is then not needed.
-func (c *choice) gatherEvidence(seen *timeline, shown map[string]wire.Mastery) error {
-	decided := len(shown) > 0 || len(c.needed) == 0
-	for _, m := range shown {
+func (c *chooser) gatherEvidence(seen *timeline, reported map[string]wire.Mastery) error {
+	decided := len(reported) > 0 || len(c.prerequisites) == 0
+	for _, m := range reported {
 		decided = decided && c.usesStatus(m)
 	}
 	if decided {
@@ -46,7 +46,7 @@ func (c *choice) gatherEvidence(seen *timeline, shown map[string]wire.Mastery) e
 }
 
 // isProven reports whether the student's own answers are enough for a skill to count as learned.
-func (c *choice) isProven(skill string) bool {
+func (c *chooser) isProven(skill string) bool {
 	e := c.evidence[skill]
 	return e != nil && provesMastery(e)
 }
@@ -58,30 +58,30 @@ func provesMastery(e *mastery.Evidence) bool {
 
 // wasLearned reports whether a skill satisfies a prerequisite. A skill that is due for review still satisfies it, so
 // that a holiday does not lock the rest of a course.
-func (c *choice) wasLearned(skill string, m wire.Mastery) bool {
+func (c *chooser) wasLearned(skill string, m wire.Mastery) bool {
 	if c.usesStatus(m) {
 		return m.Status != wire.StatusLearning
 	}
 	return m.P >= c.threshold() && c.isProven(skill)
 }
 
-// masteries returns the mastery of each prerequisite skill. It falls back to P(correct) if the model reports no mastery
+// prerequisiteMasteries returns the mastery of each prerequisite skill. It falls back to P(correct) if the model reports no mastery
 // or the student has not practised the skill.
-func (c *choice) masteries(p []float64, shown map[string]wire.Mastery) map[string]wire.Mastery {
-	names := slices.Sorted(maps.Keys(shown))
+func (c *chooser) prerequisiteMasteries(p []float64, reported map[string]wire.Mastery) map[string]wire.Mastery {
+	names := slices.Sorted(maps.Keys(reported))
 	met := value.NewVocabulary(names)
 	all := map[string]wire.Mastery{}
-	for k, skill := range c.needed {
+	for k, skill := range c.prerequisites {
 		all[skill] = wire.Mastery{P: p[k]}
 		if at, ok := met.Find(skill); ok {
-			all[skill] = shown[names[at]]
+			all[skill] = reported[names[at]]
 		}
 	}
 	return all
 }
 
-// missing returns the prerequisites of a skill that the student has not learned.
-func (c *choice) missing(skill string, needed map[string]wire.Mastery) (needs []wire.NeededSkill) {
+// unmetPrerequisites returns the prerequisites of a skill that the student has not learned.
+func (c *chooser) unmetPrerequisites(skill string, needed map[string]wire.Mastery) (needs []wire.NeededSkill) {
 	if c.byPolicy {
 		return c.unmetByPolicy(skill, needed)
 	}

@@ -11,7 +11,7 @@ import (
 
 // withEvidence sets the evidence of a choice. answers has a string per skill, in which 1 is a correct answer and 0 a
 // wrong answer.
-func withEvidence(c *choice, answers map[string]string) {
+func withEvidence(c *chooser, answers map[string]string) {
 	c.evidence = map[string]*mastery.Evidence{}
 	for skill, all := range answers {
 		c.evidence[skill] = &mastery.Evidence{}

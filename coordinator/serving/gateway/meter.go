@@ -24,8 +24,8 @@ type version struct {
 
 // meters holds this gateway's live statistics by version.
 type meters struct {
-	mu  sync.Mutex // guards the field below
-	all map[version]*meter
+	mu        sync.Mutex // guards the field below
+	byVersion map[version]*meter
 }
 
 // get returns the meter of a version, and creates it if there is none.
@@ -33,10 +33,10 @@ func (m *meters) get(model string, v int) *meter {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	key := version{model, v}
-	if m.all[key] == nil {
-		m.all[key] = &meter{created: time.Now()}
+	if m.byVersion[key] == nil {
+		m.byVersion[key] = &meter{created: time.Now()}
 	}
-	return m.all[key]
+	return m.byVersion[key]
 }
 
 // windows returns the recent statistics by model and version. An empty model name selects all models. It also removes
@@ -44,24 +44,24 @@ func (m *meters) get(model string, v int) *meter {
 func (m *meters) windows(now time.Time, model string) map[string]map[int]wire.LiveWindow {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	found := map[string]map[int]wire.LiveWindow{}
-	for key, one := range m.all {
+	byModel := map[string]map[int]wire.LiveWindow{}
+	for key, versionMeter := range m.byVersion {
 		if model != "" && key.model != model {
 			continue
 		}
-		w := one.window(now)
+		w := versionMeter.window(now)
 		if w.Requests == 0 && w.Answers == 0 {
-			if now.Sub(one.created) > answerAge {
-				delete(m.all, key)
+			if now.Sub(versionMeter.created) > answerAge {
+				delete(m.byVersion, key)
 			}
 			continue
 		}
-		if found[key.model] == nil {
-			found[key.model] = map[int]wire.LiveWindow{}
+		if byModel[key.model] == nil {
+			byModel[key.model] = map[int]wire.LiveWindow{}
 		}
-		found[key.model][key.version] = w
+		byModel[key.model][key.version] = w
 	}
-	return found
+	return byModel
 }
 
 // meter counts the requests to one model version, and compares the version's predictions with the students' actual
@@ -105,10 +105,10 @@ func (m *meter) addRequest(now time.Time, took time.Duration, failed bool) {
 }
 
 // addAnswer counts a student's answer. p is the P(correct) that was predicted for it.
-func (m *meter) addAnswer(p float64, right bool) {
+func (m *meter) addAnswer(p float64, correct bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.answers[m.next] = outcome{time.Now().UnixNano(), p, right}
+	m.answers[m.next] = outcome{time.Now().UnixNano(), p, correct}
 	m.next = (m.next + 1) % maxAnswers
 }
 
@@ -166,11 +166,11 @@ func bucketEnd(bucket int) int64 {
 }
 
 // liveStatistics merges the statistics that several gateways have reported for version v.
-func liveStatistics(v int, seen []wire.LiveWindow) wire.LiveStats {
+func liveStatistics(v int, windows []wire.LiveWindow) wire.LiveStats {
 	s := wire.LiveStats{Version: v}
 	var sum [latencyBuckets]int64
 	var answers wire.AnswerCounts
-	for _, w := range seen {
+	for _, w := range windows {
 		if s.Since == 0 || w.Since < s.Since {
 			s.Since = w.Since
 		}

@@ -35,7 +35,7 @@ func TestLatencyBucket_UpperBoundIsSlightlyAboveLatency(t *testing.T) {
 
 func TestLiveStats_CoverOnlyRecentRequestsAndAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := &Gateway{Config: Config{State: state.New()}, meters: meters{all: map[version]*meter{}}, reports: reports{all: map[string]report{}}}
+		g := &Gateway{Config: Config{State: state.New()}, meters: meters{byVersion: map[version]*meter{}}, reports: reports{byGateway: map[string]report{}}}
 		for k := range 200 {
 			took := time.Millisecond
 			if k >= 195 {
@@ -70,13 +70,13 @@ func TestLiveStats_CoverOnlyRecentRequestsAndAnswers(t *testing.T) {
 			t.Errorf("ten seconds later: %+v", s)
 		}
 		<-time.After(answerAge)
-		if all := g.Live("m"); len(all) != 0 || len(g.meters.all) != 1 {
+		if all := g.Live("m"); len(all) != 0 || len(g.meters.byVersion) != 1 {
 			t.Errorf("much later: %+v", all)
 		}
 		g.Serving = func() (context.Context, bool) { return t.Context(), true }
 		g.LeaderURL = func() string { return "" }
 		g.sendReport(t.Context())
-		if len(g.meters.all) != 0 {
+		if len(g.meters.byVersion) != 0 {
 			t.Error("the leader forgets nothing")
 		}
 	})

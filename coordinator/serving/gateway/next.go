@@ -22,7 +22,7 @@ func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	only, err := parseNextSelection(r)
+	selected, err := parseNextSelection(r)
 	if err != nil {
 		return err
 	}
@@ -34,27 +34,27 @@ func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	c := newChoice(q)
-	var a *modelAnswer
+	c := newChooser(q)
+	var a *modelResponse
 	isUntrained := g.hasNoModel(r.Context(), g.resolveModel(r), student)
 	if isUntrained {
-		a, err = g.answerWithoutModel(history, c.asked, at)
+		a, err = g.predictWithoutModel(history, c.asked, at)
 	} else {
-		a, err = g.askAbout(r.Context(), g.resolveModel(r), history, (*timeline).end, questions{
-			list: c.asked, at: at, planned: q.At != "", brief: true, masteries: c.wantedMasteries(), traces: true,
+		a, err = g.askAbout(r.Context(), g.resolveModel(r), history, (*timeline).end, stepQuery{
+			questions: c.asked, at: at, planned: q.At != "", brief: true, masteries: c.wantedMasteries(), needsStudent: true,
 		})
 	}
 	if err != nil {
-		return modelFault(err)
+		return modelAPIError(err)
 	}
-	shown, err := bySkill[wire.Mastery](a.Mastery)
+	reported, err := decodeBySkill[wire.Mastery](a.Mastery)
 	if err != nil {
 		return err
 	}
-	if err := c.readStudent(a, shown, at); err != nil {
+	if err := c.readStudent(a, reported, at); err != nil {
 		return err
 	}
-	reply := c.choose(a.Asked, shown)
+	reply := c.choose(a.Asked, reported)
 	reply.Student = student
 	reply.Model = a.model
 	reply.Beyond = a.isBeyond(reply.Next)
@@ -67,14 +67,14 @@ func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 	} else {
 		setVersionHeaders(w, a.model.Name, a.model.Version)
 	}
-	only.narrowNext(&reply)
+	selected.narrowNext(&reply)
 	g.markDegraded(w)
 	return writeJSON(w, reply)
 }
 
-// modelFault converts an error from askModel to an API error. If no replica responded, the result has status 503,
+// modelAPIError converts an error from askModel to an API error. If no replica responded, the result has status 503,
 // because that is not an internal error of the coordinator.
-func modelFault(err error) error {
+func modelAPIError(err error) error {
 	if _, refused := errors.AsType[*wire.Error](err); refused {
 		return err
 	}
@@ -84,18 +84,18 @@ func modelFault(err error) error {
 	return apiError(wire.CodeNoLeader, "no model responded: %v", err)
 }
 
-// choice selects the next question from the candidates of a request. The result depends only on the request, the
+// chooser selects the next question from the candidates of a request. The result depends only on the request, the
 // student's answers and the model's predictions.
-type choice struct {
+type chooser struct {
 	wire.NextRequest
-	questions []wire.Question // the candidates, in request order
-	needed    []string        // prerequisite skills, sorted; never nil
+	candidates    []wire.Question // the candidates, in request order
+	prerequisites []string        // prerequisite skills, sorted; never nil
 	// asked lists the questions that are sent to the model: first the candidates, then one question per prerequisite
-	// skill, then one per skill from waitingSkills.
+	// skill, then one per skill from unlistedDependents.
 	asked    []wire.Question
 	unknown  map[string]bool // skills that the model does not know, even if it predicts a P(correct) for them
 	recent   advice.Recent
-	variety  string                       // seed for breaking ties; differs by student and number of answers
+	seed     string                       // seed for breaking ties; differs by student and number of answers
 	evidence map[string]*mastery.Evidence // by skill; see gatherEvidence
 
 	byPolicy bool // see followsPolicy
@@ -107,33 +107,33 @@ type choice struct {
 	chosen   advice.Choice
 }
 
-func newChoice(q wire.NextRequest) *choice {
+func newChooser(q wire.NextRequest) *chooser {
 	q.MaxConsecutive = cmp.Or(q.MaxConsecutive, advice.MaxConsecutive)
-	c := &choice{NextRequest: q, questions: q.Items, needed: []string{}, byPolicy: followsPolicy(q)}
+	c := &chooser{NextRequest: q, candidates: q.Items, prerequisites: []string{}, byPolicy: followsPolicy(q)}
 	if q.At == "" {
 		c.Target = cmp.Or(q.Target, advice.Target)
 	}
 	for _, skill := range q.Skills {
-		c.questions = append(c.questions, wire.Question{Skill: skill})
+		c.candidates = append(c.candidates, wire.Question{Skill: skill})
 	}
 	for _, needs := range q.After {
-		c.needed = append(c.needed, needs...)
+		c.prerequisites = append(c.prerequisites, needs...)
 	}
-	slices.Sort(c.needed)
-	c.needed = slices.Compact(c.needed)
-	c.asked = append(make([]wire.Question, 0, len(c.questions)+len(c.needed)+len(q.After)), c.questions...)
-	for _, skill := range slices.Concat(c.needed, c.waitingSkills()) {
+	slices.Sort(c.prerequisites)
+	c.prerequisites = slices.Compact(c.prerequisites)
+	c.asked = append(make([]wire.Question, 0, len(c.candidates)+len(c.prerequisites)+len(q.After)), c.candidates...)
+	for _, skill := range slices.Concat(c.prerequisites, c.unlistedDependents()) {
 		c.asked = append(c.asked, wire.Question{Skill: skill})
 	}
 	return c
 }
 
 // readStudent collects what the choice needs to know about the student at a time.
-func (c *choice) readStudent(a *modelAnswer, shown map[string]wire.Mastery, at time.Time) (err error) {
+func (c *chooser) readStudent(a *modelResponse, reported map[string]wire.Mastery, at time.Time) (err error) {
 	c.noteUnknown(a.AskedUnknown)
 	c.student = a.student
 	c.now = at.UnixMilli()
-	c.variety = advice.Seed(a.seen.Student, a.seen.end())
+	c.seed = advice.Seed(a.seen.Student, a.seen.end())
 	if len(c.Items) > 0 {
 		if c.recent, err = a.seen.recentItems(); err != nil {
 			return err
@@ -142,22 +142,22 @@ func (c *choice) readStudent(a *modelAnswer, shown map[string]wire.Mastery, at t
 	if c.byPolicy {
 		return nil
 	}
-	if err := c.findRun(a.seen); err != nil {
+	if err := c.findOverusedSkill(a.seen); err != nil {
 		return err
 	}
-	return c.gatherEvidence(a.seen, shown)
+	return c.gatherEvidence(a.seen, reported)
 }
 
 // choose selects a question among those whose prerequisites are met. asked[k] is the model's P(correct) for c.asked[k],
-// or negative if the model does not know the skill. shown is the model's mastery estimate by skill.
-func (c *choice) choose(asked []float64, shown map[string]wire.Mastery) wire.NextReply {
+// or negative if the model does not know the skill. reported is the model's mastery estimate by skill.
+func (c *chooser) choose(asked []float64, reported map[string]wire.Mastery) wire.NextReply {
 	r := wire.NextReply{Target: c.Target, Unknown: c.unknownSkills(asked)}
-	needed := c.masteries(asked[len(c.questions):], shown)
+	needed := c.prerequisiteMasteries(asked[len(c.candidates):], reported)
 	blocked := map[string]bool{}
-	open := make([]wire.AskedQuestion, 0, len(c.questions))
-	for k, q := range c.questions {
+	open := make([]wire.AskedQuestion, 0, len(c.candidates))
+	for k, q := range c.candidates {
 		if _, known := blocked[q.Skill]; !known && len(c.After[q.Skill]) > 0 {
-			needs := c.missing(q.Skill, needed)
+			needs := c.unmetPrerequisites(q.Skill, needed)
 			blocked[q.Skill] = len(needs) > 0
 			if blocked[q.Skill] {
 				r.Blocked = append(r.Blocked, wire.BlockedSkill{Skill: q.Skill, Needs: needs})
@@ -175,7 +175,7 @@ func (c *choice) choose(asked []float64, shown map[string]wire.Mastery) wire.Nex
 	if c.byPolicy {
 		c.decide(&r, open)
 	} else {
-		c.pickNearest(&r, open, shown)
+		c.pickNearest(&r, open, reported)
 	}
 	return r
 }

@@ -15,9 +15,9 @@ import (
 func followsPolicy(q wire.NextRequest) bool { return q.Target == 0 && q.At == "" && q.Mastered == 0 }
 
 // decide sets the question of a response by the policy.
-func (c *choice) decide(r *wire.NextReply, open []wire.AskedQuestion) {
+func (c *chooser) decide(r *wire.NextReply, open []wire.AskedQuestion) {
 	c.decision = c.student.Choose(advice.Request{
-		Questions: open, After: c.After, MaxConsecutive: c.MaxConsecutive, Now: c.now, Recent: c.recent, Seed: c.variety,
+		Questions: open, After: c.After, MaxConsecutive: c.MaxConsecutive, Now: c.now, Recent: c.recent, Seed: c.seed,
 	})
 	r.Next = c.decision.Question
 	r.Recent = c.decision.Skipped
@@ -29,7 +29,7 @@ func (c *choice) decide(r *wire.NextReply, open []wire.AskedQuestion) {
 
 // unmetByPolicy returns the prerequisites of a skill from which the student cannot move on yet. A skill with the status
 // learned always satisfies a prerequisite.
-func (c *choice) unmetByPolicy(skill string, needed map[string]wire.Mastery) (needs []wire.NeededSkill) {
+func (c *chooser) unmetByPolicy(skill string, needed map[string]wire.Mastery) (needs []wire.NeededSkill) {
 	for _, before := range c.After[skill] {
 		m := needed[before]
 		if c.student.IsDone(before) || (m.Status != "" && m.Status != wire.StatusLearning) {
@@ -51,20 +51,20 @@ func (c *choice) unmetByPolicy(skill string, needed map[string]wire.Mastery) (ne
 }
 
 // explainDecision returns the sentences that explain the policy's choice.
-func explainDecision(r *wire.NextReply, c *choice) (all []string) {
+func explainDecision(r *wire.NextReply, c *chooser) (sentences []string) {
 	d := &c.decision
-	all = append(all, explainPurpose(d.SkillChoice, *r.Known))
+	sentences = append(sentences, explainPurpose(d.SkillChoice, *r.Known))
 	if d.StuckOn != "" && d.Purpose != advice.Prerequisite {
-		all = append(all, fmt.Sprintf("The student is stuck on skill %s, so another question comes first.", d.StuckOn))
+		sentences = append(sentences, fmt.Sprintf("The student is stuck on skill %s, so another question comes first.", d.StuckOn))
 	}
 	if d.Overused != "" {
-		all = append(all, explainOveruse(d.Overused, c.MaxConsecutive))
+		sentences = append(sentences, explainOveruse(d.Overused, c.MaxConsecutive))
 	}
 	if d.Items.Compared > 1 {
-		all = append(all, fmt.Sprintf("Of %s on the skill, this item is closest to the target of %.2f, with a predicted probability of a correct answer of %.2f.",
-			countOf(d.Items.Compared, "eligible question"), r.Target, r.Next.P))
+		sentences = append(sentences, fmt.Sprintf("Of %s on the skill, this item is closest to the target of %.2f, with a predicted probability of a correct answer of %.2f.",
+			formatCount(d.Items.Compared, "eligible question"), r.Target, r.Next.P))
 	}
-	return all
+	return sentences
 }
 
 func explainPurpose(choice advice.SkillChoice, known float64) string {

@@ -11,28 +11,28 @@ import (
 )
 
 // listedSkills returns the distinct skills of the request's questions, sorted.
-func (c *choice) listedSkills() []string {
+func (c *chooser) listedSkills() []string {
 	listed := map[string]bool{}
-	for _, q := range c.questions {
+	for _, q := range c.candidates {
 		listed[q.Skill] = true
 	}
 	return slices.Sorted(maps.Keys(listed))
 }
 
 // wantedMasteries returns the skills whose mastery is needed to choose a question. The result is never nil.
-func (c *choice) wantedMasteries() []string {
+func (c *chooser) wantedMasteries() []string {
 	if c.byPolicy {
-		return c.needed
+		return c.prerequisites
 	}
 	if listed := c.listedSkills(); len(listed) > 1 {
-		return append(listed, c.needed...)
+		return append(listed, c.prerequisites...)
 	}
-	return c.needed
+	return c.prerequisites
 }
 
-// findRun sets c.overused if the student's last MaxConsecutive answers were all on one skill of the request.
-func (c *choice) findRun(seen *timeline) error {
-	skill, err := seen.runOf(c.MaxConsecutive)
+// findOverusedSkill sets c.overused if the student's last MaxConsecutive answers were all on one skill of the request.
+func (c *chooser) findOverusedSkill(seen *timeline) error {
+	skill, err := seen.repeatedSkill(c.MaxConsecutive)
 	c.overused = findAmong(c.listedSkills(), skill)
 	return err
 }
@@ -48,8 +48,8 @@ func findAmong(names []string, name string) string {
 	return ""
 }
 
-// runOf returns the skill of the student's last n answers, or "" if they are not all on one skill.
-func (t *timeline) runOf(n int) (string, error) {
+// repeatedSkill returns the skill of the student's last n answers, or "" if they are not all on one skill.
+func (t *timeline) repeatedSkill(n int) (string, error) {
 	end := t.end()
 	if end < uint64(n) {
 		return "", nil
@@ -66,8 +66,8 @@ func (t *timeline) runOf(n int) (string, error) {
 }
 
 // pickNearest sets the question of a response to the one nearest to the target.
-func (c *choice) pickNearest(r *wire.NextReply, open []wire.AskedQuestion, shown map[string]wire.Mastery) {
-	learned := c.learnedSkills(shown)
+func (c *chooser) pickNearest(r *wire.NextReply, open []wire.AskedQuestion, reported map[string]wire.Mastery) {
+	learned := c.learnedSkills(reported)
 	eligible := c.withoutRecent(open, learned)
 	r.Considered = len(eligible)
 	r.Recent = len(open) - len(eligible)
@@ -77,7 +77,7 @@ func (c *choice) pickNearest(r *wire.NextReply, open []wire.AskedQuestion, shown
 		Question:   func(k int) wire.Question { return eligible[k].Question },
 		IsOverused: func(k int) bool { return eligible[k].Skill == c.overused },
 		IsLearned:  func(k int) bool { return learned[eligible[k].Skill] },
-	}.Choose(c.Target, c.variety)
+	}.Choose(c.Target, c.seed)
 	if c.chosen.Index >= 0 {
 		r.Next = &eligible[c.chosen.Index]
 	}
@@ -85,7 +85,7 @@ func (c *choice) pickNearest(r *wire.NextReply, open []wire.AskedQuestion, shown
 
 // withoutRecent removes the questions that the student was asked recently. If that leaves none on a skill that needs
 // practice, the oldest questions on those skills are repeated.
-func (c *choice) withoutRecent(open []wire.AskedQuestion, learned map[string]bool) []wire.AskedQuestion {
+func (c *chooser) withoutRecent(open []wire.AskedQuestion, learned map[string]bool) []wire.AskedQuestion {
 	needsPractice := func(q wire.AskedQuestion) bool { return !learned[q.Skill] && q.Skill != c.overused }
 	fresh := c.recent.Without(open)
 	if slices.ContainsFunc(fresh, needsPractice) {
@@ -96,16 +96,16 @@ func (c *choice) withoutRecent(open []wire.AskedQuestion, learned map[string]boo
 }
 
 // learnedSkills returns the request's skills that are learned and not due for review.
-func (c *choice) learnedSkills(shown map[string]wire.Mastery) map[string]bool {
+func (c *chooser) learnedSkills(reported map[string]wire.Mastery) map[string]bool {
 	if c.At != "" && c.Target == 0 {
 		return nil // with a date and no target, the weakest skill on that date is chosen, even if it is learned today
 	}
-	names := slices.Sorted(maps.Keys(shown))
+	names := slices.Sorted(maps.Keys(reported))
 	met := value.NewVocabulary(names)
 	learned := map[string]bool{}
 	for _, skill := range c.listedSkills() {
 		if at, ok := met.Find(skill); ok {
-			m := shown[names[at]]
+			m := reported[names[at]]
 			learned[skill] = c.wasLearned(skill, m) && (!c.usesStatus(m) || m.Status == wire.StatusLearned)
 		}
 	}

@@ -16,14 +16,14 @@ import (
 )
 
 // choiceWithoutAnswers returns the choice for a new student.
-func choiceWithoutAnswers(q wire.NextRequest) *choice {
-	c := newChoice(q)
+func choiceWithoutAnswers(q wire.NextRequest) *chooser {
+	c := newChooser(q)
 	c.student = advice.NewCourse(nil, nil).NewStudent()
 	return c
 }
 
 // nearestChoice is like choiceWithoutAnswers, but sets the default target if the request would follow the policy.
-func nearestChoice(q wire.NextRequest) *choice {
+func nearestChoice(q wire.NextRequest) *chooser {
 	if followsPolicy(q) {
 		q.Target = advice.Target
 	}

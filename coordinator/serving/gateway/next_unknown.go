@@ -4,18 +4,18 @@ import (
 	"slices"
 )
 
-// waitingSkills returns, in sorted order, the skills that have prerequisites but are neither candidates nor
+// unlistedDependents returns, in sorted order, the skills that have prerequisites but are neither candidates nor
 // prerequisites themselves. They are sent to the model only to detect misspelt names.
-func (c *choice) waitingSkills() (names []string) {
+func (c *chooser) unlistedDependents() (names []string) {
 	if len(c.After) == 0 {
 		return nil
 	}
-	listed := make(map[string]bool, len(c.questions))
-	for _, q := range c.questions {
+	listed := make(map[string]bool, len(c.candidates))
+	for _, q := range c.candidates {
 		listed[q.Skill] = true
 	}
 	for skill, needs := range c.After {
-		if _, needed := slices.BinarySearch(c.needed, skill); len(needs) > 0 && !listed[skill] && !needed {
+		if _, needed := slices.BinarySearch(c.prerequisites, skill); len(needs) > 0 && !listed[skill] && !needed {
 			names = append(names, skill)
 		}
 	}
@@ -24,9 +24,9 @@ func (c *choice) waitingSkills() (names []string) {
 }
 
 // noteUnknown records the skills that the model does not know, given the indexes of their questions in c.asked.
-func (c *choice) noteUnknown(places []int) {
-	c.unknown = make(map[string]bool, len(places))
-	for _, k := range places {
+func (c *chooser) noteUnknown(indexes []int) {
+	c.unknown = make(map[string]bool, len(indexes))
+	for _, k := range indexes {
 		if k < len(c.asked) {
 			c.unknown[c.asked[k].Skill] = true
 		}
@@ -34,7 +34,7 @@ func (c *choice) noteUnknown(places []int) {
 }
 
 // unknownSkills returns the skills of the request that the model does not know, in the order of c.asked.
-func (c *choice) unknownSkills(asked []float64) (names []string) {
+func (c *chooser) unknownSkills(asked []float64) (names []string) {
 	seen := map[string]bool{}
 	for k, q := range c.asked {
 		if (asked[k] < 0 || c.unknown[q.Skill]) && !seen[q.Skill] {

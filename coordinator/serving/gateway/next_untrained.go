@@ -26,9 +26,9 @@ func (g *Gateway) hasNoModel(ctx context.Context, name, student string) bool {
 	return err == nil
 }
 
-// answerWithoutModel predicts questions by knowledge tracing alone, in the form of a model's response.
-func (g *Gateway) answerWithoutModel(history *attempts.Recorded, list []wire.Question, at time.Time) (*modelAnswer, error) {
-	a := &modelAnswer{seen: &timeline{Recorded: history}}
+// predictWithoutModel predicts questions by knowledge tracing alone, in the form of a model's response.
+func (g *Gateway) predictWithoutModel(history *attempts.Recorded, list []wire.Question, at time.Time) (*modelResponse, error) {
+	a := &modelResponse{seen: &timeline{Recorded: history}}
 	if err := g.excluder.apply(g.State.Read(), 0, a.seen); err != nil {
 		return nil, &finalError{err}
 	}

@@ -34,16 +34,16 @@ func invalidRequest(format string, args ...any) error {
 
 // joinSkills returns the combined skill of an answer that has several skills. Training combines skills in the same way
 // if data.multi_skill is "combine".
-func joinSkills(at string, all []wire.SkillName) (string, error) {
+func joinSkills(prefix string, all []wire.SkillName) (string, error) {
 	var parts []string
 	for k, n := range all {
-		name, err := checkName(fmt.Sprintf("%sskills[%d]", at, k), value.Name(string(n)), maxName)
+		name, err := checkName(fmt.Sprintf("%sskills[%d]", prefix, k), value.Name(string(n)), maxName)
 		if err != nil {
 			return "", err
 		}
 		parts = append(parts, name)
 	}
-	return checkName(at+"skills", dataplane.CombineSkills(parts), maxName)
+	return checkName(prefix+"skills", dataplane.CombineSkills(parts), maxName)
 }
 
 // studentOf returns the student ID from the request path. Its errors do not contain the ID.
@@ -65,8 +65,8 @@ func parseAttempts(w http.ResponseWriter, r *http.Request) (student string, all 
 	if err := json.Unmarshal(text, &fields); err != nil || fields == nil {
 		return "", nil, invalidRequest(`the body is not a JSON object: send one attempt, or {"attempts": [...]}`)
 	}
-	one := func(at string, text []byte) error {
-		a, err := parseAttempt(at, text, student, "")
+	one := func(prefix string, text []byte) error {
+		a, err := parseAttempt(prefix, text, student, "")
 		all = append(all, a)
 		return err
 	}
@@ -132,15 +132,15 @@ func parseCorrection(w http.ResponseWriter, r *http.Request) (a wire.Attempt, er
 
 // parseAttempt parses one attempt. Errors prefix field names with the parameter "at", such as "attempts[3].". The
 // parameter "known" is the attempt's ID from the URL path, or "" if the path has none.
-func parseAttempt(at string, text []byte, student, known string) (a wire.Attempt, err error) {
+func parseAttempt(prefix string, text []byte, student, known string) (a wire.Attempt, err error) {
 	var f wire.AttemptRequest
 	d := json.NewDecoder(strings.NewReader(string(text)))
 	d.DisallowUnknownFields()
 	if err := d.Decode(&f); err != nil {
-		return a, fieldFault(at, "an attempt", "id, item, skill, correct, skills, time_us, elapsed_ms, together", err)
+		return a, fieldError(prefix, "an attempt", "id, item, skill, correct, skills, time_us, elapsed_ms, together", err)
 	}
 	if s := strings.TrimSpace(f.Student); s != "" && s != student {
-		return a, invalidRequest("%sstudent differs from the student in the path", at)
+		return a, invalidRequest("%sstudent differs from the student in the path", prefix)
 	}
 	if f.ID == nil && known != "" {
 		f.ID = &known
@@ -149,55 +149,55 @@ func parseAttempt(at string, text []byte, student, known string) (a wire.Attempt
 	case known != "" && strings.TrimSpace(*f.ID) != known:
 		return a, invalidRequest("id differs from the id in the path")
 	case f.ID == nil:
-		return a, invalidRequest("%sid is missing: each attempt needs an id, so that it counts only once if it is sent again", at)
+		return a, invalidRequest("%sid is missing: each attempt needs an id, so that it counts only once if it is sent again", prefix)
 	case f.Skill == nil && len(f.Skills) == 0:
-		return a, invalidRequest("%sskill is missing", at)
+		return a, invalidRequest("%sskill is missing", prefix)
 	case f.Skill != nil && f.Skills != nil:
-		return a, invalidRequest("%sskill and skills are both set: use only one of them", at)
+		return a, invalidRequest("%sskill and skills are both set: use only one of them", prefix)
 	case f.Correct == nil:
-		return a, invalidRequest("%scorrect is missing: set it to true or false", at)
+		return a, invalidRequest("%scorrect is missing: set it to true or false", prefix)
 	case f.Elapsed < 0 || f.Elapsed > dataplane.MaxElapsed:
-		return a, invalidRequest("%selapsed_ms is %d, but must be between 0 and %d", at, f.Elapsed, int64(dataplane.MaxElapsed))
+		return a, invalidRequest("%selapsed_ms is %d, but must be between 0 and %d", prefix, f.Elapsed, int64(dataplane.MaxElapsed))
 	}
 	a = wire.Attempt{Student: student, Correct: *f.Correct, Time: f.Time, Elapsed: f.Elapsed}
-	if a.ID, err = checkName(at+"id", *f.ID, maxID); err != nil {
+	if a.ID, err = checkName(prefix+"id", *f.ID, maxID); err != nil {
 		return a, err
 	}
 	if f.Skill != nil {
-		a.Skill, err = checkName(at+"skill", value.Name(string(*f.Skill)), maxName)
+		a.Skill, err = checkName(prefix+"skill", value.Name(string(*f.Skill)), maxName)
 	} else {
-		a.Skill, err = joinSkills(at, f.Skills)
+		a.Skill, err = joinSkills(prefix, f.Skills)
 	}
 	if err != nil {
 		return a, err
 	}
 	if f.Item != "" {
-		if a.Item, err = checkName(at+"item", value.Name(string(f.Item)), maxName); err != nil {
+		if a.Item, err = checkName(prefix+"item", value.Name(string(f.Item)), maxName); err != nil {
 			return a, err
 		}
 	}
 	if f.Together != "" {
-		a.Together, err = checkName(at+"together", value.ID(string(f.Together)), maxID)
+		a.Together, err = checkName(prefix+"together", value.ID(string(f.Together)), maxID)
 	}
 	return a, err
 }
 
-// fieldFault converts a JSON decoding error to an API error that names the field. The parameter "what" describes the
+// fieldError converts a JSON decoding error to an API error that names the field. The parameter "what" describes the
 // expected object, and "known" lists its valid fields.
-func fieldFault(at, what, known string, err error) error {
+func fieldError(prefix, what, known string, err error) error {
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		if wrong.Field == "" {
-			return invalidRequest("%s must be %s, as a JSON object", cmp.Or(strings.TrimSuffix(at, "."), "the body"), what)
+			return invalidRequest("%s must be %s, as a JSON object", cmp.Or(strings.TrimSuffix(prefix, "."), "the body"), what)
 		}
 		want := map[string]string{
 			"bool": "true or false", "int64": "a whole number", "float64": "a number", "string": "a string", "slice": "a list", "struct": "an object", "map": "an object",
 		}
-		return invalidRequest("%s%s is a %s, but must be %s", at, wrong.Field, wrong.Value, cmp.Or(want[wrong.Type.Name()], want[wrong.Type.Kind().String()]))
+		return invalidRequest("%s%s is a %s, but must be %s", prefix, wrong.Field, wrong.Value, cmp.Or(want[wrong.Type.Name()], want[wrong.Type.Kind().String()]))
 	}
 	if field, ok := strings.CutPrefix(err.Error(), "json: unknown field "); ok {
-		return invalidRequest("%s%s is unknown; known: %s", at, strings.Trim(field, `"`), known)
+		return invalidRequest("%s%s is unknown; known: %s", prefix, strings.Trim(field, `"`), known)
 	}
-	return invalidRequest("%s is not a JSON object", cmp.Or(strings.TrimSuffix(at, "."), "the body"))
+	return invalidRequest("%s is not a JSON object", cmp.Or(strings.TrimSuffix(prefix, "."), "the body"))
 }
 
 // checkName returns a name without surrounding whitespace, which is also trimmed from training data. It returns an

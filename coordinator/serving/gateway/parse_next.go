@@ -35,7 +35,7 @@ type nextFields struct {
 }
 
 func (f *nextFields) request() wire.NextRequest {
-	q := wire.NextRequest{Skills: textsOf(f.Skills), Target: f.Target, Mastered: f.Mastered, At: f.At, Zone: f.Zone, MaxConsecutive: f.MaxConsecutive}
+	q := wire.NextRequest{Skills: namesToStrings(f.Skills), Target: f.Target, Mastered: f.Mastered, At: f.At, Zone: f.Zone, MaxConsecutive: f.MaxConsecutive}
 	for _, i := range f.Items {
 		q.Items = append(q.Items, wire.Question{Item: string(i.Item), Skill: string(i.Skill)})
 	}
@@ -43,12 +43,12 @@ func (f *nextFields) request() wire.NextRequest {
 		q.After = make(map[string][]string, len(f.After))
 	}
 	for skill, needs := range f.After {
-		q.After[skill] = textsOf(needs)
+		q.After[skill] = namesToStrings(needs)
 	}
 	return q
 }
 
-func textsOf(names []wire.SkillName) (texts []string) {
+func namesToStrings(names []wire.SkillName) (texts []string) {
 	for _, n := range names {
 		texts = append(texts, string(n))
 	}
@@ -79,7 +79,7 @@ func decodeNextInto(body []byte, to any) error {
 	d := json.NewDecoder(bytes.NewReader(body))
 	d.DisallowUnknownFields()
 	if err := d.Decode(to); err != nil {
-		return fieldFault("", "a request", "skills, items, target, after, mastered, max_consecutive, at, zone", err)
+		return fieldError("", "a request", "skills, items, target, after, mastered, max_consecutive, at, zone", err)
 	}
 	if _, err := d.Token(); err != io.EOF { //nolint:errorlint // Token returns io.EOF unwrapped
 		return invalidRequest("the body has extra data after the JSON object")

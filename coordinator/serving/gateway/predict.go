@@ -24,17 +24,17 @@ const maxFirstAttempts = 1000
 //
 // The prediction depends only on the student's history up to that attempt, so a retried request gets the same
 // prediction.
-func (g *Gateway) predict(ctx context.Context, name string, recorded *attempts.Recorded, only selection, reply *wire.AttemptsReply) (*stepReply, error) {
+func (g *Gateway) predict(ctx context.Context, name string, recorded *attempts.Recorded, selected selection, reply *wire.AttemptsReply) (*stepReply, error) {
 	from := func(t *timeline) uint64 {
 		if t.End-t.From > maxFirstAttempts {
 			return t.end() - min(t.end(), 1)
 		}
 		return t.joined.FirstPositionFrom(t.From)
 	}
-	ask := only.questions()
-	ask.checksSkills = true
-	ask.alsoUncorrected = true
-	a, err := g.askModel(ctx, name, recorded, from, ask)
+	query := selected.stepQuery()
+	query.checksSkills = true
+	query.alsoUncorrected = true
+	a, err := g.askModel(ctx, name, recorded, from, query)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +44,7 @@ func (g *Gateway) predict(ctx context.Context, name string, recorded *attempts.R
 	if a.Unknown > 0 && len(reply.Unknown) > 0 {
 		reply.Why = fmt.Sprintf("the model does not know skill %q: the attempt is stored but does not affect predictions", reply.Unknown[0])
 	}
-	if err := only.narrow(a); err != nil {
+	if err := selected.narrow(a); err != nil {
 		return nil, err
 	}
 	reply.Model = &a.model
@@ -57,32 +57,32 @@ func (g *Gateway) predict(ctx context.Context, name string, recorded *attempts.R
 	return &a.stepReply, nil
 }
 
-// modelAnswer is a model's response about one student.
-type modelAnswer struct {
+// modelResponse is a model's response about one student.
+type modelResponse struct {
 	stepReply
 	model wire.ServedModel
 	seen  *timeline // the student's answers as the version sees them
 	from  uint64    // timeline position of the first answer that the response covers
 
-	student *advice.Student // nil unless questions.traces was set
+	student *advice.Student // nil unless stepQuery.needsStudent was set
 	now     int64           // time of the questions in Unix milliseconds; 0 means just after the last answer
 	stuck   []string        // set by selection.narrow
 }
 
 // advice returns the skill to practise next, or nil if the model advises none.
-func (a *modelAnswer) advice() *wire.Advice {
+func (a *modelResponse) advice() *wire.Advice {
 	if a.Next == "" {
 		return nil
 	}
 	return &wire.Advice{Skill: a.Next, P: a.NextP}
 }
 
-// questions specifies what a replica should predict after a student's answers, in addition to P(correct) for each
+// stepQuery specifies what a replica should predict after a student's answers, in addition to P(correct) for each
 // skill.
-type questions struct {
-	list    []wire.Question
-	at      time.Time // when the questions will be asked; zero means immediately after the last answer
-	planned bool      // see wire.StepRequest
+type stepQuery struct {
+	questions []wire.Question
+	at        time.Time // when the questions will be asked; zero means immediately after the last answer
+	planned   bool      // see wire.StepRequest
 
 	brief           bool     // see wire.StepRequest
 	omitP           bool     // see wire.StepRequest
@@ -92,16 +92,16 @@ type questions struct {
 	uncorrected     bool     // see wire.StepRequest
 	alsoUncorrected bool     // see wire.StepRequest
 
-	traces bool // the caller needs modelAnswer.student
-	recall bool // the replica has probably seen the answers, so they are sent only on a cache miss
-	newest bool // if the replica has newer answers, return errOvertaken instead of replaying the history
+	needsStudent    bool // the caller needs modelResponse.student
+	recall          bool // the replica has probably seen the answers, so they are sent only on a cache miss
+	failIfOvertaken bool // if the replica has newer answers, return errOvertaken instead of replaying the history
 	// checksSkills is true if the caller will call unknownSkills on the response. If the version's manifest is not
 	// available, unknownSkills needs P(correct) for every skill.
 	checksSkills bool
 }
 
 // request converts q to a wire.StepRequest. It leaves the student and the answers unset.
-func (q questions) request() (r wire.StepRequest) {
+func (q stepQuery) request() (r wire.StepRequest) {
 	r.Brief = q.brief
 	r.Masteries = q.masteries
 	r.Learned = q.learned
@@ -109,7 +109,7 @@ func (q questions) request() (r wire.StepRequest) {
 	r.OmitP = q.omitP
 	r.OmitNext = q.omitNext
 	r.AlsoUncorrected = q.alsoUncorrected
-	r.Ask = q.list
+	r.Ask = q.questions
 	r.Planned = q.planned
 	if !q.at.IsZero() {
 		r.At = q.at.UnixMilli()
@@ -124,61 +124,61 @@ var errOvertaken = errors.New("a replica has already seen newer answers from thi
 // replica's cached state is too new, and it would have to replay all answers. In that case askAbout reads the history
 // again and retries once.
 func (g *Gateway) askAbout(
-	ctx context.Context, name string, history *attempts.Recorded, from func(*timeline) uint64, ask questions,
-) (*modelAnswer, error) {
-	ask.recall = true
-	ask.newest = true
-	a, err := g.askModel(ctx, name, history, from, ask)
+	ctx context.Context, name string, history *attempts.Recorded, from func(*timeline) uint64, query stepQuery,
+) (*modelResponse, error) {
+	query.recall = true
+	query.failIfOvertaken = true
+	a, err := g.askModel(ctx, name, history, from, query)
 	if !errors.Is(err, errOvertaken) {
 		return a, err
 	}
 	if history, err = g.Attempts.HistoryOf(ctx, history.Scope(), history.Student); err != nil {
 		return nil, &finalError{err}
 	}
-	ask.newest = false
-	return g.askModel(ctx, name, history, from, ask)
+	query.failIfOvertaken = false
+	return g.askModel(ctx, name, history, from, query)
 }
 
 // askState returns the selected parts of a student's knowledge state at the given time. See askModel for the parameter
 // named from.
 func (g *Gateway) askState(
-	ctx context.Context, name string, history *attempts.Recorded, from func(*timeline) uint64, at time.Time, only selection,
-) (*modelAnswer, error) {
-	ask := only.questions()
-	ask.at = at
-	ask.planned = true
-	a, err := g.askAbout(ctx, name, history, from, ask)
+	ctx context.Context, name string, history *attempts.Recorded, from func(*timeline) uint64, at time.Time, selected selection,
+) (*modelResponse, error) {
+	query := selected.stepQuery()
+	query.at = at
+	query.planned = true
+	a, err := g.askAbout(ctx, name, history, from, query)
 	if err != nil {
 		return nil, err
 	}
-	return a, only.narrow(a)
+	return a, selected.narrow(a)
 }
 
 // askModel sends a student's answers and the questions to a replica of the named model, or of the default model if name
 // is empty. It calls from to get the position of the first answer to send, because positions differ between model
 // versions.
 func (g *Gateway) askModel(
-	ctx context.Context, name string, recorded *attempts.Recorded, from func(*timeline) uint64, ask questions,
-) (*modelAnswer, error) {
+	ctx context.Context, name string, recorded *attempts.Recorded, from func(*timeline) uint64, query stepQuery,
+) (*modelResponse, error) {
 	m, err := g.find(name)
 	if err != nil {
 		return nil, err
 	}
 	s := replicaSearch{
-		g: g, name: m.name, patience: retryTime, hang: studentHangTime,
+		g: g, name: m.name, retryLimit: retryTime, hang: studentHedgeDelay,
 		candidates: func() []*replica {
 			return g.candidates(m.name, func(m *model) []*replica { return m.byStudent(recorded.Student) })
 		},
 		prepare: func(ctx context.Context, r *replica) (sendRequest, error) {
 			seen, err := g.timelineOf(ctx, m.name, r.version, recorded)
-			ask := ask // a copy, because requests to several versions may run concurrently
-			ask.learned = g.learnedBy(m.name, r.version)
+			ask := query // a copy, because requests to several versions may run concurrently
+			ask.learned = g.itemStatsHash(m.name, r.version)
 			if err == nil && ask.checksSkills && seen.Scope().Skills() == nil {
 				ask.omitP = false
 				ask.brief = false
 			}
 			var student *advice.Student
-			if err == nil && ask.traces {
+			if err == nil && ask.needsStudent {
 				student, err = g.traceStudent(r.version, seen)
 			}
 			return func(ctx context.Context) (*replicaResponse, error) {
@@ -195,31 +195,31 @@ func (g *Gateway) askModel(
 	case a.status != http.StatusOK:
 		return nil, fmt.Errorf("the model could not make a prediction: %s", errorMessage(a))
 	}
-	a.answer.model = wire.ServedModel{Name: m.name, Version: by.version, Learned: a.answer.Learned}
-	return a.answer, nil
+	a.decoded.model = wire.ServedModel{Name: m.name, Version: by.version, Learned: a.decoded.Learned}
+	return a.decoded, nil
 }
 
 // requestAdvisedStep is requestStep for a traced student, who may be nil. If the caller wants the next skill among all of
 // the model's skills, the policy chooses it, and the replica only predicts it. The replica chooses only if the version's
 // skills are not available.
 func (g *Gateway) requestAdvisedStep(
-	ctx context.Context, r *replica, seen *timeline, begin uint64, ask questions, student *advice.Student,
+	ctx context.Context, r *replica, seen *timeline, begin uint64, query stepQuery, student *advice.Student,
 ) (*replicaResponse, error) {
-	now := ask.request().At
+	now := query.request().At
 	next := ""
-	if student != nil && !ask.brief && !ask.omitNext {
+	if student != nil && !query.brief && !query.omitNext {
 		next = recommendSkill(student, skillsToRecommend(student, seen.Scope()), now)
 	}
-	asked := len(ask.list)
+	asked := len(query.questions)
 	if next != "" {
-		ask.list = append(slices.Clip(ask.list), wire.Question{Skill: next})
-		ask.omitNext = true
+		query.questions = append(slices.Clip(query.questions), wire.Question{Skill: next})
+		query.omitNext = true
 	}
-	response, err := g.requestStep(ctx, r, seen, begin, ask)
-	if err != nil || response.answer == nil {
+	response, err := g.requestStep(ctx, r, seen, begin, query)
+	if err != nil || response.decoded == nil {
 		return response, err
 	}
-	a := response.answer
+	a := response.decoded
 	a.student = student
 	a.now = now
 	if next != "" {
@@ -241,10 +241,10 @@ func errorMessage(a *replicaResponse) string {
 }
 
 // unknownSkills filters skills down to the distinct names that the model does not know.
-func (a *modelAnswer) unknownSkills(skills []string) (unknown []string, err error) {
+func (a *modelResponse) unknownSkills(skills []string) (unknown []string, err error) {
 	known := a.seen.Scope().Skills()
 	if known == nil { // the manifest is not available, so use the skills that the reply has predictions for
-		p, err := bySkill[float64](a.P)
+		p, err := decodeBySkill[float64](a.P)
 		if err != nil || len(p) == 0 {
 			return nil, err
 		}
@@ -259,7 +259,7 @@ func (a *modelAnswer) unknownSkills(skills []string) (unknown []string, err erro
 }
 
 // countOutcomes adds the prediction and the outcome of each new attempt to the live statistics.
-func (g *Gateway) countOutcomes(a *modelAnswer) {
+func (g *Gateway) countOutcomes(a *modelResponse) {
 	for k := range uint64(len(a.Before)) {
 		attempt, ok := a.seen.joined.AttemptAt(a.from + k)
 		p := a.Before.value(k)

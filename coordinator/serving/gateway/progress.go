@@ -14,7 +14,7 @@ import (
 
 // wantsProgress reads the query parameter progress. Progress is optional, because it takes a pass over all of the
 // student's answers.
-func wantsProgress(r *http.Request, only selection) (bool, error) {
+func wantsProgress(r *http.Request, selected selection) (bool, error) {
 	text := r.URL.Query().Get("progress")
 	if text == "" {
 		return false, nil
@@ -23,19 +23,19 @@ func wantsProgress(r *http.Request, only selection) (bool, error) {
 	if err != nil {
 		return false, invalidRequest(`parameter "progress" is %.40q, but must be true or false`, text)
 	}
-	if wanted && (only.Fields != nil || len(only.Skills) > 0) {
+	if wanted && (selected.Fields != nil || len(selected.Skills) > 0) {
 		return false, invalidRequest(`parameter "progress" needs the whole knowledge state: remove "skill" and "fields"`)
 	}
 	return wanted, nil
 }
 
 // progress summarises the student's practised skills. The request must have selected all skills and fields.
-func (a *modelAnswer) progress() (*wire.StudentProgress, error) {
-	masteries, err := bySkill[wire.Mastery](a.Mastery)
+func (a *modelResponse) progress() (*wire.StudentProgress, error) {
+	masteries, err := decodeBySkill[wire.Mastery](a.Mastery)
 	if err != nil {
 		return nil, err
 	}
-	p, err := bySkill[float64](a.P)
+	p, err := decodeBySkill[float64](a.P)
 	if err != nil {
 		return nil, err
 	}

@@ -43,7 +43,7 @@ func (g *Gateway) proxy(w http.ResponseWriter, r *http.Request) error {
 	}
 	students, err := scoring.Inspect(r.Header.Get("Content-Type"), body)
 	if err != nil {
-		g.writeFault(w, invalidRequest("%v", err))
+		g.writeScoringError(w, invalidRequest("%v", err))
 		return nil
 	}
 	service.NoteStudents(r.Context(), students...)
@@ -56,7 +56,7 @@ func (g *Gateway) proxy(w http.ResponseWriter, r *http.Request) error {
 		err = m.checkServes(version)
 	}
 	if err != nil {
-		g.writeFault(w, err)
+		g.writeScoringError(w, err)
 		return nil
 	}
 	number := g.requestCount.Add(1)
@@ -72,14 +72,14 @@ func (g *Gateway) proxy(w http.ResponseWriter, r *http.Request) error {
 		prepare: func(_ context.Context, r *replica) (sendRequest, error) {
 			return func(ctx context.Context) (*replicaResponse, error) { return g.send(ctx, r, c) }, nil
 		},
-		name: m.name, batch: len(body) > batchSize, patience: retryTime, hang: hangTime,
+		name: m.name, batch: len(body) > batchSize, retryLimit: retryTime, hang: hedgeDelay,
 	}
 	if r.Method == http.MethodPost {
-		s.patience = holdTime
+		s.retryLimit = holdTime
 	}
 	a, by, err := s.run(ctx)
 	if err != nil {
-		g.writeFault(w, err)
+		g.writeScoringError(w, err)
 		return nil
 	}
 	maps.Copy(w.Header(), forwardedHeader(a.header))
@@ -126,8 +126,8 @@ func (g *Gateway) markDegraded(w http.ResponseWriter) {
 	}
 }
 
-// writeFault writes an error with the status and error code of the MLflow scoring protocol.
-func (g *Gateway) writeFault(w http.ResponseWriter, err error) {
+// writeScoringError writes an error with the status and error code of the MLflow scoring protocol.
+func (g *Gateway) writeScoringError(w http.ResponseWriter, err error) {
 	g.markDegraded(w)
 	refused, is := errors.AsType[*wire.Error](err)
 	switch {
@@ -162,7 +162,7 @@ func (g *Gateway) health(w http.ResponseWriter, r *http.Request) error {
 	case err == nil && m.hasReplica():
 		return g.proxy(w, r)
 	case errors.Is(err, errStarting):
-		g.writeFault(w, err)
+		g.writeScoringError(w, err)
 		return nil
 	}
 	g.markDegraded(w)

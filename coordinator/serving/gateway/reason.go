@@ -11,61 +11,61 @@ import (
 
 // reasonOf explains why a response recommends its question, or why it recommends none. isNew is true if the student has
 // no answers yet.
-func reasonOf(r *wire.NextReply, c *choice, isNew bool) string {
-	var all []string
+func reasonOf(r *wire.NextReply, c *chooser, isNew bool) string {
+	var sentences []string
 	switch {
 	case r.Next == nil:
-		all = append(all, "None of the questions is eligible now.")
+		sentences = append(sentences, "None of the questions is eligible now.")
 	case c.byPolicy:
-		all = explainDecision(r, c)
+		sentences = explainDecision(r, c)
 	default:
-		all = explainNearest(r, c, isNew)
+		sentences = explainNearest(r, c, isNew)
 	}
 	if len(r.Blocked) > 0 {
-		all = append(all, explainBlock(r.Blocked[0], c))
+		sentences = append(sentences, explainBlock(r.Blocked[0], c))
 		if n := len(r.Blocked); n > 1 {
-			all = append(all, fmt.Sprintf("In total, %s are blocked: see the blocked field.", countOf(n, "skill")))
+			sentences = append(sentences, fmt.Sprintf("In total, %s are blocked: see the blocked field.", formatCount(n, "skill")))
 		}
 	}
 	if len(r.Unknown) > 0 {
-		all = append(all, fmt.Sprintf("The model does not know %s, such as %s.", countOf(len(r.Unknown), "skill"), r.Unknown[0]))
+		sentences = append(sentences, fmt.Sprintf("The model does not know %s, such as %s.", formatCount(len(r.Unknown), "skill"), r.Unknown[0]))
 	}
-	return strings.Join(all, " ")
+	return strings.Join(sentences, " ")
 }
 
 // explainNearest returns the sentences that explain the choice of the question nearest to the target.
-func explainNearest(r *wire.NextReply, c *choice, isNew bool) (all []string) {
+func explainNearest(r *wire.NextReply, c *chooser, isNew bool) (sentences []string) {
 	if r.At != "" && r.Target == 0 {
-		all = append(all, fmt.Sprintf("The predicted probability of a correct answer is %.2f on %s, the lowest of %s.",
-			r.Next.P, r.At[:len(time.DateOnly)], countOf(c.chosen.Compared, "eligible question")))
+		sentences = append(sentences, fmt.Sprintf("The predicted probability of a correct answer is %.2f on %s, the lowest of %s.",
+			r.Next.P, r.At[:len(time.DateOnly)], formatCount(c.chosen.Compared, "eligible question")))
 	} else {
-		all = append(all, fmt.Sprintf("The predicted probability of a correct answer is %.2f, the closest to the target of %.2f among %s.",
-			r.Next.P, r.Target, countOf(c.chosen.Compared, "eligible question")))
+		sentences = append(sentences, fmt.Sprintf("The predicted probability of a correct answer is %.2f, the closest to the target of %.2f among %s.",
+			r.Next.P, r.Target, formatCount(c.chosen.Compared, "eligible question")))
 	}
 	if c.chosen.Tied > 0 {
-		all = append(all, fmt.Sprintf("It is nearly tied with %s; ties are broken differently for each student.", countOf(c.chosen.Tied, "other question")))
+		sentences = append(sentences, fmt.Sprintf("It is nearly tied with %s; ties are broken differently for each student.", formatCount(c.chosen.Tied, "other question")))
 	}
 	if r.Recent > 0 {
-		all = append(all, fmt.Sprintf("Skipped %s that the student was asked recently.", countOf(r.Recent, "question")))
+		sentences = append(sentences, fmt.Sprintf("Skipped %s that the student was asked recently.", formatCount(r.Recent, "question")))
 	}
 	if c.chosen.SkippedRun > 0 {
-		all = append(all, explainOveruse(c.overused, c.MaxConsecutive))
+		sentences = append(sentences, explainOveruse(c.overused, c.MaxConsecutive))
 	}
 	if c.chosen.SkippedLearned > 0 {
-		all = append(all, fmt.Sprintf("Skipped %s on mastered skills.", countOf(c.chosen.SkippedLearned, "question")))
+		sentences = append(sentences, fmt.Sprintf("Skipped %s on mastered skills.", formatCount(c.chosen.SkippedLearned, "question")))
 	}
 	if isNew {
-		all = append(all, "The student has no answers yet, so this is the model's prediction for any new student.")
+		sentences = append(sentences, "The student has no answers yet, so this is the model's prediction for any new student.")
 	}
-	return all
+	return sentences
 }
 
 func explainOveruse(skill string, maxConsecutive int) string {
-	return fmt.Sprintf("Skipped skill %s after %s in a row (max_consecutive).", skill, countOf(maxConsecutive, "answer"))
+	return fmt.Sprintf("Skipped skill %s after %s in a row (max_consecutive).", skill, formatCount(maxConsecutive, "answer"))
 }
 
 // explainBlock explains why a skill is blocked, by its first unmet prerequisite.
-func explainBlock(b wire.BlockedSkill, c *choice) string {
+func explainBlock(b wire.BlockedSkill, c *chooser) string {
 	need := b.Needs[0]
 	if c.byPolicy && need.Mastery != nil {
 		return fmt.Sprintf("Skill %s is blocked until the student knows %s: the probability is %.2f, and %.2f is required.",
@@ -88,10 +88,10 @@ func masteryText(n wire.NeededSkill, wanted float64) string {
 	return fmt.Sprintf(": mastery is %.2f, and %.2f is required", *n.Mastery, wanted)
 }
 
-// countOf formats a count with its noun, such as "2 questions".
-func countOf(n int, what string) string {
+// formatCount formats a count with its noun, such as "2 questions".
+func formatCount(n int, noun string) string {
 	if n != 1 {
-		what += "s"
+		noun += "s"
 	}
-	return fmt.Sprint(n, " ", what)
+	return fmt.Sprint(n, " ", noun)
 }

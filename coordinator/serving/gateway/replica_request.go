@@ -12,7 +12,7 @@ import (
 
 // Size limits for a replica's response, in bytes. A response has one number per sequence and skill.
 const (
-	maxAnswer = 256 << 20
+	maxResponse = 256 << 20
 
 	maxPresized = 1 << 20 // maximum size that is preallocated for a response
 )
@@ -29,21 +29,21 @@ type replicaRequest struct {
 // replicaResponse is a replica's complete response. The gateway buffers it before relaying it, so that the request can
 // fail over if the replica dies in the middle of the response.
 type replicaResponse struct {
-	status int
-	header http.Header
-	body   []byte
-	answer *modelAnswer // the decoded response to a step request; nil for other requests
+	status  int
+	header  http.Header
+	body    []byte
+	decoded *modelResponse // the decoded response to a step request; nil for other requests
 }
 
 // send sends c to one replica and returns the complete response.
-func (g *Gateway) send(ctx context.Context, r *replica, c replicaRequest) (*replicaResponse, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+func (g *Gateway) send(ctx context.Context, r *replica, request replicaRequest) (*replicaResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, request.timeout)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, c.method, "http://"+r.addr+c.uri, bytes.NewReader(c.body))
+	req, err := http.NewRequestWithContext(ctx, request.method, "http://"+r.addr+request.uri, bytes.NewReader(request.body))
 	if err != nil {
 		return nil, err
 	}
-	req.Header = c.header
+	req.Header = request.header
 	r.outstanding.Add(1)
 	defer r.outstanding.Add(-1)
 	reply, err := g.transport.RoundTrip(req)
@@ -51,7 +51,7 @@ func (g *Gateway) send(ctx context.Context, r *replica, c replicaRequest) (*repl
 		return nil, err
 	}
 	defer reply.Body.Close() //nolint:errcheck // read only
-	return readResponse(reply, g.maxAnswer)
+	return readResponse(reply, g.maxResponse)
 }
 
 // readResponse reads a replica's complete response. It returns a *finalError if the body is longer than maxBytes.

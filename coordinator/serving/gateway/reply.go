@@ -126,9 +126,9 @@ func (n numbers) load(k uint64, to *float64) *float64 {
 	return to
 }
 
-// addTo encodes reply as JSON, and adds the fields "p" and "mastery" from s, if s is not nil and has them. reply must
+// marshalWith encodes reply as JSON, and adds the fields "p" and "mastery" from s, if s is not nil and has them. reply must
 // encode as a non-empty object without those fields.
-func (s *stepReply) addTo(reply any) ([]byte, error) {
+func (s *stepReply) marshalWith(reply any) ([]byte, error) {
 	text, err := json.Marshal(reply)
 	if err != nil || s == nil {
 		return text, err
@@ -149,8 +149,8 @@ func (s *stepReply) closeObject(text []byte) []byte {
 	return append(text, '}')
 }
 
-// bySkill decodes a per-skill field of a step response. It returns a nil map if the field is absent.
-func bySkill[V any](written json.RawMessage) (all map[string]V, err error) {
+// decodeBySkill decodes a per-skill field of a step response. It returns a nil map if the field is absent.
+func decodeBySkill[V any](written json.RawMessage) (all map[string]V, err error) {
 	if len(written) == 0 {
 		return nil, nil
 	}

@@ -22,8 +22,8 @@ const maxReport = 4 << 20
 
 // reports holds the latest report from every other gateway. Only the leader receives reports.
 type reports struct {
-	mu  sync.Mutex        // guards the field below
-	all map[string]report // by the gateway's ID
+	mu        sync.Mutex        // guards the field below
+	byGateway map[string]report // by the gateway's ID
 }
 
 // report is a gateway's report with its arrival time.
@@ -33,21 +33,21 @@ type report struct {
 }
 
 // store stores a report, and removes those that are too old.
-func (r *reports) store(one wire.GatewayReport) {
+func (r *reports) store(received wire.GatewayReport) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	now := time.Now()
-	maps.DeleteFunc(r.all, func(_ string, old report) bool { return now.Sub(old.at) > reportAge })
-	r.all[one.Gateway] = report{now, one}
+	maps.DeleteFunc(r.byGateway, func(_ string, old report) bool { return now.Sub(old.at) > reportAge })
+	r.byGateway[received.Gateway] = report{now, received}
 }
 
 // windows returns the other gateways' statistics for a model, as one map by version for each gateway.
 func (r *reports) windows(model string, now time.Time) (all []map[int]wire.LiveWindow) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, one := range r.all {
-		if now.Sub(one.at) <= reportAge {
-			all = append(all, one.Models[model])
+	for _, received := range r.byGateway {
+		if now.Sub(received.at) <= reportAge {
+			all = append(all, received.Models[model])
 		}
 	}
 	return all
@@ -57,9 +57,9 @@ func (r *reports) windows(model string, now time.Time) (all []map[int]wire.LiveW
 func (r *reports) slowVerdicts(now time.Time) (all []map[string]bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, one := range r.all {
-		if now.Sub(one.at) <= reportAge {
-			all = append(all, one.Slow)
+	for _, received := range r.byGateway {
+		if now.Sub(received.at) <= reportAge {
+			all = append(all, received.Slow)
 		}
 	}
 	return all
@@ -112,18 +112,18 @@ func (g *Gateway) sendReport(ctx context.Context, silent ...string) {
 	_ = reply.Body.Close()                 // read only
 }
 
-// takeReport handles POST /v1/gateway/stats on the leader. It stores another gateway's report.
-func (g *Gateway) takeReport(w http.ResponseWriter, r *http.Request) error {
+// receiveReport handles POST /v1/gateway/stats on the leader. It stores another gateway's report.
+func (g *Gateway) receiveReport(w http.ResponseWriter, r *http.Request) error {
 	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxReport))
 	if err != nil {
 		return invalidRequest("the body cannot be read, or is longer than %d bytes", maxReport)
 	}
-	var one wire.GatewayReport
-	if err := json.Unmarshal(text, &one); err != nil || one.Gateway == "" {
+	var received wire.GatewayReport
+	if err := json.Unmarshal(text, &received); err != nil || received.Gateway == "" {
 		return invalidRequest("the body is not a gateway report")
 	}
-	g.reports.store(one)
-	for _, addr := range one.Silent {
+	g.reports.store(received)
+	for _, addr := range received.Silent {
 		g.suspects.add(addr)
 	}
 	w.WriteHeader(http.StatusNoContent)

@@ -33,7 +33,7 @@ type model struct {
 	name   string
 	routes []wire.Route       // sorted by version
 	pools  map[int][]*replica // by version, sorted by address
-	lostAt time.Time          // when the model lost its last replica (see lossOf); zero if it has a replica
+	lostAt time.Time          // when the model lost its last replica (see replicaLossTime); zero if it has a replica
 }
 
 // replica is a process that serves a version of a model at one address.
@@ -43,17 +43,17 @@ type replica struct {
 	outstanding    atomic.Int64 // number of requests in flight
 	penalizedUntil atomic.Int64 // the replica is tried last until this time, in Unix nanoseconds
 	downUntil      atomic.Int64 // the replica is skipped until this time after a failed dial, in Unix nanoseconds
-	answered       atomic.Int64 // time of the last response, in Unix nanoseconds
+	lastResponse   atomic.Int64 // time of the last response, in Unix nanoseconds
 	offersStreams  atomic.Bool  // the replica accepts step streams; see wire.StepProtocol
 	noStreamsUntil atomic.Int64 // steps use HTTP until this time after a failed upgrade, in Unix nanoseconds
 	latency        latency
 }
 
-// noteAnswer records that the replica has responded, and clears its penalties.
-func (r *replica) noteAnswer() {
+// noteResponse records that the replica has responded, and clears its penalties.
+func (r *replica) noteResponse() {
 	r.penalizedUntil.Store(0)
 	r.downUntil.Store(0)
-	r.answered.Store(time.Now().UnixNano())
+	r.lastResponse.Store(time.Now().UnixNano())
 }
 
 // markDown makes requests skip this replica for downTime. Otherwise thousands of waiting requests might each try to
@@ -84,17 +84,17 @@ func newTable(old *table, all []Deployed) *table {
 				m.pools[v] = append(m.pools[v], old.reuseReplica(d.Model, v, addr))
 			}
 		}
-		m.lostAt = old.lossOf(m)
+		m.lostAt = old.replicaLossTime(m)
 		t.models[d.Model] = m
 		t.defaultModel = cmp.Or(t.defaultModel, d.Model)
 	}
 	return t
 }
 
-// lossOf returns when the model next lost its last replica, or the zero time if it has a replica. t is the previous
+// replicaLossTime returns when the model next lost its last replica, or the zero time if it has a replica. t is the previous
 // table and may be nil. A new model without replicas counts as having just lost them, because a starting coordinator
 // may learn about a model before it learns about the replicas.
-func (t *table) lossOf(next *model) time.Time {
+func (t *table) replicaLossTime(next *model) time.Time {
 	switch {
 	case next.hasReplica():
 		return time.Time{}
@@ -143,16 +143,16 @@ func (t *table) find(name string) (*model, error) {
 
 // orderVersions returns the versions that have traffic, in the order in which a request tries them.
 //
-// share is the request's traffic bucket, from 0 to 99. Each version owns as many consecutive buckets as its traffic
-// percentage. The version that owns share comes first, and the others follow by descending percentage. Newer versions
+// bucket is the request's traffic bucket, from 0 to 99. Each version owns as many consecutive buckets as its traffic
+// percentage. The version that owns bucket comes first, and the others follow by descending percentage. Newer versions
 // own higher buckets, so raising the newest version's percentage never moves a student back to an older version.
-func (m *model) orderVersions(share int) []int {
+func (m *model) orderVersions(bucket int) []int {
 	order := slices.DeleteFunc(slices.Clone(m.routes), func(r wire.Route) bool { return r.Percent <= 0 })
 	chosen := 0
 	sum := 0
 	for _, r := range order {
 		sum += r.Percent
-		if share < sum {
+		if bucket < sum {
 			chosen = r.Version
 			break
 		}
@@ -190,10 +190,10 @@ type candidate struct {
 
 // orderReplicas returns the replicas in the order in which a request tries them: by version, and by
 // rank within a version. Replicas that failed a moment ago come last, and a slow replica rarely comes first.
-func (m *model) orderReplicas(share int, rank func(*replica) uint64) []*replica {
+func (m *model) orderReplicas(bucket int, rank func(*replica) uint64) []*replica {
 	now := time.Now().UnixNano()
 	var all []candidate
-	for place, v := range m.orderVersions(share) {
+	for place, v := range m.orderVersions(bucket) {
 		for _, r := range m.pools[v] {
 			all = append(all, candidate{r, r.isPenalized(now), place, rank(r)})
 		}
@@ -227,8 +227,8 @@ func (m *model) byLoad(number uint64) []*replica {
 // byStudent orders the replicas for a student by rendezvous hashing. The order is stable while the set of replicas is
 // unchanged, so requests reach the replica that has cached the student's state.
 func (m *model) byStudent(student string) []*replica {
-	return m.orderReplicas(shareOf(student), func(r *replica) uint64 { return advice.Hash(student, r.addr) })
+	return m.orderReplicas(trafficBucket(student), func(r *replica) uint64 { return advice.Hash(student, r.addr) })
 }
 
-// shareOf returns a student's traffic bucket, from 0 to 99. See orderVersions.
-func shareOf(student string) int { return int(advice.Hash(student, "") % 100) }
+// trafficBucket returns a student's traffic bucket, from 0 to 99. See orderVersions.
+func trafficBucket(student string) int { return int(advice.Hash(student, "") % 100) }

@@ -75,7 +75,7 @@ func (g *Gateway) historyOf(ctx context.Context, name, student string) (*attempt
 // model. It also works for a model that is not serving, because attempts are accepted at any time.
 func (g *Gateway) scopeFor(ctx context.Context, name, student string) (*attempts.Scope, error) {
 	if m, err := g.find(name); err == nil {
-		if versions := m.orderVersions(shareOf(student)); len(versions) > 0 {
+		if versions := m.orderVersions(trafficBucket(student)); len(versions) > 0 {
 			return g.scopeOf(ctx, m.name, versions[0]), nil
 		}
 		name = m.name

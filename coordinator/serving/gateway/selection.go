@@ -51,13 +51,13 @@ func parseSelection(r *http.Request, known ...string) (s selection, err error) {
 // has reports whether an optional field is selected.
 func (s selection) has(field string) bool { return s.Fields == nil || slices.Contains(s.Fields, field) }
 
-// questions returns the replica request for this selection. Each selected skill is sent as a question, because replicas
+// stepQuery returns the replica request for this selection. Each selected skill is sent as a question, because replicas
 // of every release support questions. A replica of an older release also returns unselected fields; selection.narrow
 // removes them.
-func (s selection) questions() questions {
+func (s selection) stepQuery() stepQuery {
 	some := len(s.Skills) > 0
-	q := questions{omitP: some || !s.has(wire.FieldP), omitNext: some || !s.has(wire.FieldNext), masteries: s.Skills}
-	q.traces = s.has(wire.FieldNext) || s.has(wire.FieldMastery)
+	q := stepQuery{omitP: some || !s.has(wire.FieldP), omitNext: some || !s.has(wire.FieldNext), masteries: s.Skills}
+	q.needsStudent = s.has(wire.FieldNext) || s.has(wire.FieldMastery)
 	if !s.has(wire.FieldMastery) {
 		q.brief = q.omitP && q.omitNext
 		if !some {
@@ -65,13 +65,13 @@ func (s selection) questions() questions {
 		}
 	}
 	for _, skill := range s.Skills {
-		q.list = append(q.list, wire.Question{Skill: skill})
+		q.questions = append(q.questions, wire.Question{Skill: skill})
 	}
 	return q
 }
 
-// narrow reduces a replica's response to the selected skills and fields. The request must have used s.questions().
-func (s selection) narrow(r *modelAnswer) error {
+// narrow reduces a replica's response to the selected skills and fields. The request must have used s.stepQuery().
+func (s selection) narrow(r *modelResponse) error {
 	if len(s.Skills) > 0 {
 		if err := s.narrowSkills(r); err != nil {
 			return err
@@ -100,12 +100,12 @@ func (s selection) narrow(r *modelAnswer) error {
 // narrowSkills reduces the per-skill fields of a response to the selected skills, spelled as in the request. As in a
 // full response, a skill that the model does not know has a prediction only if the student has practised it, and is
 // never recommended.
-func (s selection) narrowSkills(r *modelAnswer) error {
-	shown, err := bySkill[json.RawMessage](r.Mastery)
+func (s selection) narrowSkills(r *modelResponse) error {
+	reported, err := decodeBySkill[json.RawMessage](r.Mastery)
 	if err != nil {
 		return err
 	}
-	names := slices.Sorted(maps.Keys(shown))
+	names := slices.Sorted(maps.Keys(reported))
 	practised := value.NewVocabulary(names)
 	beyond := value.NewVocabulary(r.BeyondSkills)
 	p := map[string]float64{}
@@ -117,7 +117,7 @@ func (s selection) narrowSkills(r *modelAnswer) error {
 	for k, skill := range s.Skills {
 		at, isPractised := practised.Find(skill)
 		if isPractised {
-			mastery[skill] = shown[names[at]]
+			mastery[skill] = reported[names[at]]
 		}
 		if _, ok := beyond.Find(skill); ok {
 			r.BeyondSkills = append(r.BeyondSkills, skill)

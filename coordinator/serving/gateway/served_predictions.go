@@ -52,7 +52,7 @@ func (s *servedPredictions) hashInputs(model string, version int, seen *timeline
 }
 
 // keep stores the predictions for the attempts that a request added. An older replica returns none.
-func (s *servedPredictions) keep(a *modelAnswer) {
+func (s *servedPredictions) keep(a *modelResponse) {
 	for _, seq := range a.seen.FreshSeqs() {
 		inputs, place, err := s.hashInputs(a.model.Name, a.model.Version, a.seen, seq)
 		at := place - a.from
@@ -67,7 +67,7 @@ func (s *servedPredictions) keep(a *modelAnswer) {
 
 // find returns the predictions before the attempts with the given Seqs, or nil if any of them is missing.
 func (s *servedPredictions) find(model string, version int, seen *timeline, seqs []uint64) []attempts.Prediction {
-	found := make([]attempts.Prediction, len(seqs))
+	predictions := make([]attempts.Prediction, len(seqs))
 	for k, seq := range seqs {
 		inputs, _, err := s.hashInputs(model, version, seen, seq)
 		s.mu.Lock()
@@ -76,8 +76,8 @@ func (s *servedPredictions) find(model string, version int, seen *timeline, seqs
 		if err != nil || slot.inputs != inputs {
 			return nil
 		}
-		found[k].P = slot.p
-		found[k].Mastered = slot.mastered
+		predictions[k].P = slot.p
+		predictions[k].Mastered = slot.mastered
 	}
-	return found
+	return predictions
 }

@@ -29,7 +29,7 @@ func (g *Gateway) routes() []route.Route {
 		route.Anywhere("/version", route.Anyone, route.Raw(nil, route.Text, g.health), "Get the cohort release of the serving replica", route.Model),
 		route.Anywhere("GET /v1/gateway/status", route.Readers, route.Raw(nil, wire.GatewayStatus{}, g.status),
 			"Get the status of this coordinator's gateway"),
-		route.OnLeader("POST /v1/gateway/stats", route.Coordinator, route.Raw(wire.GatewayReport{}, nil, g.takeReport),
+		route.OnLeader("POST /v1/gateway/stats", route.Coordinator, route.Raw(wire.GatewayReport{}, nil, g.receiveReport),
 			"Report a gateway's statistics to the leader"),
 		// Coordinators may use this route, because a coordinator that rejoins its cluster resends the attempts that it
 		// accepted in the meantime.

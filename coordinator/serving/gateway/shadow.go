@@ -47,9 +47,9 @@ type comparison struct {
 	shadow.Comparison
 }
 
-// with calls f with a trial's comparison while holding the lock. If the model's current comparison belongs to another
+// withComparison calls f with a trial's comparison while holding the lock. If the model's current comparison belongs to another
 // trial, it is replaced by an empty comparison first.
-func (s *shadows) with(t trial, f func(*shadow.Comparison)) {
+func (s *shadows) withComparison(t trial, f func(*shadow.Comparison)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if c := s.byModel[t.model]; c == nil || c.trial != t {
@@ -71,12 +71,12 @@ func (g *Gateway) trialOf(model string) (t trial, ok bool) {
 
 // queueShadow queues a request's new attempts so that the baseline version predicts them too. It does so only if the
 // candidate version served the request.
-func (g *Gateway) queueShadow(a *modelAnswer) {
+func (g *Gateway) queueShadow(a *modelResponse) {
 	t, wanted := g.trialOf(a.model.Name)
 	if !wanted || t.candidate != a.model.Version {
 		return
 	}
-	g.shadows.with(t, func(c *shadow.Comparison) { wanted = c.Wants(advice.Hash(a.seen.Student)) })
+	g.shadows.withComparison(t, func(c *shadow.Comparison) { wanted = c.Wants(advice.Hash(a.seen.Student)) })
 	if !wanted {
 		return
 	}
@@ -124,13 +124,13 @@ func (g *Gateway) compareAnswers(ctx context.Context, q shadowRequest) error {
 		return err
 	}
 	candidate := q.served
-	if g.learnedBy(q.model, q.candidate) != "" {
+	if g.itemStatsHash(q.model, q.candidate) != "" {
 		candidate, err = g.replay(ctx, q, q.candidate)
 	}
 	if t, _ := g.trialOf(q.model); err != nil || t != q.trial {
 		return err
 	}
-	g.shadows.with(q.trial, func(c *shadow.Comparison) {
+	g.shadows.withComparison(q.trial, func(c *shadow.Comparison) {
 		for k, correct := range q.correct {
 			if baseline[k] >= 0 && candidate[k] >= 0 {
 				c.Add(advice.Hash(q.history.Student), shadow.Answer{Correct: correct, Candidate: candidate[k], Baseline: baseline[k]})
@@ -150,7 +150,7 @@ func (g *Gateway) replay(ctx context.Context, q shadowRequest, version int) ([]f
 	if !slices.Equal(seen.FreshSeqs(), q.fresh) {
 		return nil, errors.New("the versions read different courses")
 	}
-	a, places, err := g.askVersion(ctx, q.model, version, seen, q.seqs, questions{brief: true, masteries: []string{}})
+	a, places, err := g.askVersion(ctx, q.model, version, seen, q.seqs, stepQuery{brief: true, masteries: []string{}})
 	if err != nil {
 		return nil, err
 	}
@@ -168,7 +168,7 @@ func (g *Gateway) addComparison(model string, all map[int]wire.LiveStats) {
 	if !ok || !serves {
 		return
 	}
-	g.shadows.with(t, func(c *shadow.Comparison) { stats.Comparison = c.Result() })
+	g.shadows.withComparison(t, func(c *shadow.Comparison) { stats.Comparison = c.Result() })
 	if stats.Comparison != nil {
 		stats.Comparison.Version = t.baseline
 		all[t.candidate] = stats

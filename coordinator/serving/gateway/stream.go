@@ -40,7 +40,7 @@ func (g *Gateway) deliverStep(ctx context.Context, r *replica, q *wire.StepReque
 	// A step is idempotent. The nil Idempotency-Key header is not sent, but it tells http.Transport that it may retry
 	// the POST if an idle connection turns out to be closed.
 	header := http.Header{"Content-Type": {"application/json"}, "Idempotency-Key": nil, "User-Agent": nil}
-	a, err := g.send(ctx, r, replicaRequest{method: http.MethodPost, uri: "/v1/step", header: header, body: body, timeout: attemptTimeout})
+	a, err := g.send(ctx, r, replicaRequest{method: http.MethodPost, uri: "/v1/step", header: header, body: body, timeout: replicaTimeout})
 	if err == nil {
 		r.offersStreams.Store(a.header.Get(wire.HeaderStepStream) == wire.StepProtocol)
 	}
@@ -53,7 +53,7 @@ func (g *Gateway) streamStep(ctx context.Context, r *replica, q *wire.StepReques
 	if len(frame) > wire.MaxStreamedStep {
 		return nil, errNoStream
 	}
-	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	ctx, cancel := context.WithTimeout(ctx, replicaTimeout)
 	defer cancel()
 	r.outstanding.Add(1)
 	defer r.outstanding.Add(-1)
@@ -65,7 +65,7 @@ func (g *Gateway) streamStep(ctx context.Context, r *replica, q *wire.StepReques
 		}
 	}
 	stop := context.AfterFunc(ctx, s.close)
-	a, err := s.exchange(frame, g.maxAnswer)
+	a, err := s.exchange(frame, g.maxResponse)
 	if isOpen := stop(); isOpen && err == nil {
 		g.streams.put(r, s)
 		return a, nil
@@ -128,12 +128,12 @@ type idleStreams struct {
 func (p *idleStreams) take(r *replica) *stream {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	all := p.byReplica[r]
-	if len(all) == 0 {
+	streams := p.byReplica[r]
+	if len(streams) == 0 {
 		return nil
 	}
-	p.byReplica[r] = all[:len(all)-1]
-	return all[len(all)-1]
+	p.byReplica[r] = streams[:len(streams)-1]
+	return streams[len(streams)-1]
 }
 
 func (p *idleStreams) put(r *replica, s *stream) {
@@ -154,13 +154,13 @@ func (p *idleStreams) put(r *replica, s *stream) {
 func (p *idleStreams) closeIdle(d time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for r, all := range p.byReplica {
-		for len(all) > 0 && time.Since(all[0].idleSince) >= d {
-			all[0].close()
-			all = all[1:]
+	for r, streams := range p.byReplica {
+		for len(streams) > 0 && time.Since(streams[0].idleSince) >= d {
+			streams[0].close()
+			streams = streams[1:]
 		}
-		p.byReplica[r] = all
-		if len(all) == 0 {
+		p.byReplica[r] = streams
+		if len(streams) == 0 {
 			delete(p.byReplica, r)
 		}
 	}

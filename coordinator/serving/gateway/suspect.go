@@ -23,12 +23,12 @@ const (
 // probes a replica before it declares it unreachable, because the reporting gateway may be the one that is partitioned.
 // Worker leases detect failures too, but take seconds to expire.
 type suspects struct {
-	named chan string   // addresses that wait to be probed or reported
+	queue chan string   // addresses that wait to be probed or reported
 	found chan struct{} // signalled when a replica becomes unreachable
 
 	mu          sync.Mutex           // guards the fields below
-	last        map[string]time.Time // when each address was last added
-	tried       map[string]bool      // replicas that the leader is probing
+	lastAdded   map[string]time.Time // when each address was last added
+	probing     map[string]bool      // replicas that the leader is probing
 	unreachable map[string]bool      // probed replicas that do not respond
 }
 
@@ -38,8 +38,8 @@ const maxSuspects = 64
 
 func newSuspects() *suspects {
 	return &suspects{
-		named: make(chan string, maxSuspects), found: make(chan struct{}, 1),
-		last: map[string]time.Time{}, tried: map[string]bool{}, unreachable: map[string]bool{},
+		queue: make(chan string, maxSuspects), found: make(chan struct{}, 1),
+		lastAdded: map[string]time.Time{}, probing: map[string]bool{}, unreachable: map[string]bool{},
 	}
 }
 
@@ -48,31 +48,31 @@ func (s *suspects) add(addr string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()
-	if now.Sub(s.last[addr]) < suspectMargin {
+	if now.Sub(s.lastAdded[addr]) < suspectMargin {
 		return
 	}
-	maps.DeleteFunc(s.last, func(_ string, at time.Time) bool { return now.Sub(at) > time.Minute })
-	s.last[addr] = now
+	maps.DeleteFunc(s.lastAdded, func(_ string, at time.Time) bool { return now.Sub(at) > time.Minute })
+	s.lastAdded[addr] = now
 	select {
-	case s.named <- addr:
+	case s.queue <- addr:
 	default:
 	}
 }
 
-// begin marks a replica as being probed. It returns false if the replica is already being probed. Otherwise the caller
-// must call s.end.
-func (s *suspects) begin(addr string) bool {
+// beginProbe marks a replica as being probed. It returns false if the replica is already being probed. Otherwise the caller
+// must call s.endProbe.
+func (s *suspects) beginProbe(addr string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	first := !s.tried[addr]
-	s.tried[addr] = true
+	first := !s.probing[addr]
+	s.probing[addr] = true
 	return first
 }
 
-func (s *suspects) end(addr string) {
+func (s *suspects) endProbe(addr string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.tried, addr)
+	delete(s.probing, addr)
 	delete(s.unreachable, addr)
 }
 
@@ -109,19 +109,19 @@ func (g *Gateway) followSuspects(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case addr := <-g.suspects.named:
+		case addr := <-g.suspects.queue:
 			if _, leads := g.Serving(); !leads { //nolint:contextcheck // the leadership context is not needed
 				tries.Go(func() { g.sendReport(ctx, addr) })
-			} else if g.suspects.begin(addr) {
-				tries.Go(func() { g.tryUntilAnswer(ctx, addr) })
+			} else if g.suspects.beginProbe(addr) {
+				tries.Go(func() { g.probeUntilResponse(ctx, addr) })
 			}
 		}
 	}
 }
 
-// tryUntilAnswer probes a replica until it responds or is no longer deployed, or until this node loses the leadership.
-func (g *Gateway) tryUntilAnswer(ctx context.Context, addr string) {
-	defer g.suspects.end(addr)
+// probeUntilResponse probes a replica until it responds or is no longer deployed, or until this node loses the leadership.
+func (g *Gateway) probeUntilResponse(ctx context.Context, addr string) {
+	defer g.suspects.endProbe(addr)
 	for silent := 0; g.table.Load().hasAddr(addr); {
 		if _, leads := g.Serving(); !leads { //nolint:contextcheck // the leadership context is not needed
 			return

@@ -51,7 +51,7 @@ func TestHedging_SendsRequestToSecondReplicaIfFirstHangs(t *testing.T) {
 		o := newSlowReplicas(t, 400*time.Millisecond)
 		defer o.close()
 		for k := range 3 {
-			if w, took := o.invoke(t.Context(), 1); w.Code != http.StatusOK || took > hangTime || k > 0 && took > 0 {
+			if w, took := o.invoke(t.Context(), 1); w.Code != http.StatusOK || took > hedgeDelay || k > 0 && took > 0 {
 				t.Errorf("request %d: %d after %v", k, w.Code, took)
 			}
 		}

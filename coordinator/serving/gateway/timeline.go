@@ -43,7 +43,7 @@ func (g *Gateway) timelineOf(ctx context.Context, model string, version int, rec
 func (g *Gateway) expectedTimeline(ctx context.Context, name string, recorded *attempts.Recorded) *timeline {
 	m, err := g.find(name)
 	if err == nil {
-		if versions := m.orderVersions(shareOf(recorded.Student)); len(versions) > 0 {
+		if versions := m.orderVersions(trafficBucket(recorded.Student)); len(versions) > 0 {
 			t, err := g.timelineOf(ctx, m.name, versions[0], recorded)
 			if err == nil {
 				return t

@@ -11,9 +11,9 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// learnedBy returns the hash of the item statistics that a version has learned since its deployment, or "" if there are
+// itemStatsHash returns the hash of the item statistics that a version has learned since its deployment, or "" if there are
 // none.
-func (g *Gateway) learnedBy(model string, version int) string {
+func (g *Gateway) itemStatsHash(model string, version int) string {
 	if q, ok := g.State.Read().Questions(model, version); ok {
 		return q.Blob
 	}
@@ -33,11 +33,11 @@ func (g *Gateway) PredictedBefore(ctx context.Context, name string, version int,
 		return nil, fmt.Errorf("the student's history was loaded for a different course or model than %s@%d; the model's manifest may be unreadable", name, version)
 	}
 	all := slices.Repeat([]attempts.Prediction{{P: -1}}, len(seqs))
-	counting, indexes, err := seen.countingSeqs(seqs)
-	if err != nil || len(counting) == 0 {
+	included, indexes, err := seen.includedSeqs(seqs)
+	if err != nil || len(included) == 0 {
 		return all, err
 	}
-	before, err := g.predictedBefore(ctx, name, version, seen, counting)
+	before, err := g.predictedBefore(ctx, name, version, seen, included)
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func (g *Gateway) PredictedBefore(ctx context.Context, name string, version int,
 
 // predictedBefore implements PredictedBefore for attempts that are not excluded.
 func (g *Gateway) predictedBefore(ctx context.Context, name string, version int, seen *timeline, seqs []uint64) ([]attempts.Prediction, error) {
-	places, err := seen.placesOf(seqs)
+	positions, err := seen.positionsOf(seqs)
 	if err != nil {
 		return nil, err
 	}
@@ -59,11 +59,11 @@ func (g *Gateway) predictedBefore(ctx context.Context, name string, version int,
 			return nil, err
 		}
 	}
-	answers, err := seen.answers(0, slices.Max(places)+1)
+	answers, err := seen.answers(0, slices.Max(positions)+1)
 	if err != nil {
 		return nil, err
 	}
-	attempts.Describe(before, places, answers)
+	attempts.Describe(before, positions, answers)
 	return before, nil
 }
 
@@ -75,7 +75,7 @@ const newcomer = "\x00newcomer"
 func (g *Gateway) PredictedForNewcomer(ctx context.Context, name string, version int, list []wire.Question) (p []float64, err error) {
 	nobody := &timeline{Recorded: attempts.NoAnswers(newcomer)}
 	for part := range slices.Chunk(list, maxQuestions) {
-		a, _, err := g.askVersion(ctx, name, version, nobody, nil, questions{list: part, uncorrected: true, brief: true, masteries: []string{}})
+		a, _, err := g.askVersion(ctx, name, version, nobody, nil, stepQuery{questions: part, uncorrected: true, brief: true, masteries: []string{}})
 		if err != nil {
 			return nil, err
 		}
@@ -90,15 +90,15 @@ func (g *Gateway) askUncorrected(ctx context.Context, name string, version int, 
 	if err != nil {
 		return nil, err
 	}
-	a, places, err := g.askVersion(ctx, name, version, seen, seqs, questions{uncorrected: true, brief: true, masteries: []string{}})
+	a, positions, err := g.askVersion(ctx, name, version, seen, seqs, stepQuery{uncorrected: true, brief: true, masteries: []string{}})
 	if err != nil {
 		return nil, err
 	}
 	if !a.Uncorrected {
 		return nil, errors.New("a replica runs an older release that cannot return uncorrected predictions: finish the upgrade")
 	}
-	before := make([]attempts.Prediction, len(places))
-	for k, place := range places {
+	before := make([]attempts.Prediction, len(positions))
+	for k, place := range positions {
 		at := place - a.from
 		if at >= uint64(len(a.Before)) {
 			return nil, fmt.Errorf("a replica returned no prediction for answer %d", place)
@@ -129,19 +129,19 @@ func (g *Gateway) extendTimeline(ctx context.Context, name string, version int, 
 // askVersion asks a replica of a specific version about the attempts with the given Seqs. It also returns their
 // positions in the timeline. The request does not count in the live statistics.
 func (g *Gateway) askVersion(
-	ctx context.Context, name string, version int, seen *timeline, seqs []uint64, ask questions,
-) (_ *modelAnswer, places []uint64, err error) {
-	if places, err = seen.placesOf(seqs); err != nil {
+	ctx context.Context, name string, version int, seen *timeline, seqs []uint64, query stepQuery,
+) (_ *modelResponse, positions []uint64, err error) {
+	if positions, err = seen.positionsOf(seqs); err != nil {
 		return nil, nil, err
 	}
-	from := slices.Min(append(places, seen.end()))
+	from := slices.Min(append(positions, seen.end()))
 	s := replicaSearch{
-		g: g, name: name, batch: true, patience: retryTime, hang: studentHangTime,
+		g: g, name: name, batch: true, retryLimit: retryTime, hang: studentHedgeDelay,
 		candidates: func() []*replica {
 			return g.candidates(name, func(m *model) []*replica { return m.ofVersion(version).byStudent(seen.Student) })
 		},
 		prepare: func(_ context.Context, r *replica) (sendRequest, error) {
-			return func(ctx context.Context) (*replicaResponse, error) { return g.requestStep(ctx, r, seen, from, ask) }, nil
+			return func(ctx context.Context) (*replicaResponse, error) { return g.requestStep(ctx, r, seen, from, query) }, nil
 		},
 	}
 	a, _, err := s.run(ctx)
@@ -151,19 +151,19 @@ func (g *Gateway) askVersion(
 	case a.status != http.StatusOK:
 		return nil, nil, fmt.Errorf("the model could not make a prediction: %s", errorMessage(a))
 	}
-	return a.answer, places, nil
+	return a.decoded, positions, nil
 }
 
-// placesOf returns the timeline positions of the attempts with the given Seqs.
-func (t *timeline) placesOf(seqs []uint64) (places []uint64, err error) {
+// positionsOf returns the timeline positions of the attempts with the given Seqs.
+func (t *timeline) positionsOf(seqs []uint64) (positions []uint64, err error) {
 	for _, seq := range seqs {
 		attempt, err := t.PlaceOf(seq)
 		if err != nil {
 			return nil, err
 		}
-		places = append(places, t.joined.PositionOf(attempt))
+		positions = append(positions, t.joined.PositionOf(attempt))
 	}
-	return places, nil
+	return positions, nil
 }
 
 // AnswersOf returns a student's answers as a version sees them, and the index in that list of each attempt with one of the
@@ -175,17 +175,17 @@ func (g *Gateway) AnswersOf(
 	if err != nil {
 		return nil, nil, err
 	}
-	counting, _, err := seen.countingSeqs(seqs)
+	included, _, err := seen.includedSeqs(seqs)
 	if err != nil {
 		return nil, nil, err
 	}
-	places, err := seen.placesOf(counting)
+	positions, err := seen.positionsOf(included)
 	if err != nil {
 		return nil, nil, err
 	}
-	indexes = make(map[uint64]uint64, len(counting))
-	for k, seq := range counting {
-		indexes[seq] = places[k]
+	indexes = make(map[uint64]uint64, len(included))
+	for k, seq := range included {
+		indexes[seq] = positions[k]
 	}
 	answers, err = seen.answers(0, seen.end())
 	return answers, indexes, err

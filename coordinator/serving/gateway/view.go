@@ -17,7 +17,7 @@ const (
 	studentsPage = 100    // default number of students
 	answersPage  = 50     // default number of answers
 	maxPage      = 1000   // maximum number of students
-	maxHistory   = 20_000 // maximum number of answers; a replica can replay this many within studentHangTime
+	maxHistory   = 20_000 // maximum number of answers; a replica can replay this many within studentHedgeDelay
 )
 
 // listStudents handles GET /v1/students on the leader.
@@ -49,11 +49,11 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	only, err := parseSelection(r, append(stateFields(), wire.FieldHistory)...)
+	selected, err := parseSelection(r, append(stateFields(), wire.FieldHistory)...)
 	if err != nil {
 		return err
 	}
-	withProgress, err := wantsProgress(r, only)
+	withProgress, err := wantsProgress(r, selected)
 	if err != nil {
 		return err
 	}
@@ -67,7 +67,7 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 			return invalidRequest("parameter \"before\" must be the position of an answer: a non-negative integer")
 		}
 	}
-	if !only.has(wire.FieldHistory) {
+	if !selected.has(wire.FieldHistory) {
 		limit = 0
 		before = math.MaxUint64
 	}
@@ -80,11 +80,11 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 			return begin // the replica returns a prediction and a mastery for each answer from this position on
 		}
 		return t.end()
-	}, at, only)
+	}, at, selected)
 	reply := wire.StudentView{Student: student, Masked: g.Attempts.MaskedID(student), At: at.Format(time.RFC3339)}
 	if why != nil {
 		reply.Why = why.Error()
-		a = &modelAnswer{seen: g.expectedTimeline(r.Context(), g.resolveModel(r), history)}
+		a = &modelResponse{seen: g.expectedTimeline(r.Context(), g.resolveModel(r), history)}
 	} else {
 		reply.Model = &a.model
 		reply.Next = a.advice()
@@ -108,7 +108,7 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 	reply.FromData = a.seen.joined.FromData()
 	reply.Older = begin
 	g.markDegraded(w)
-	text, err := a.addTo(struct {
+	text, err := a.marshalWith(struct {
 		*wire.StudentView
 		History []wire.StudentAnswer `json:"history"` // shadows StudentView.History, so that the history follows the short fields
 	}{&reply, a.history(begin, answers)})
@@ -121,7 +121,7 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 
 // history converts a page of answers to the API's type, newest first. begin is the position of page[0]. It adds the
 // prediction before each answer and the mastery after it.
-func (a *modelAnswer) history(begin uint64, page []attempts.Answer) []wire.StudentAnswer {
+func (a *modelResponse) history(begin uint64, page []attempts.Answer) []wire.StudentAnswer {
 	all := make([]wire.StudentAnswer, len(page))
 	said := make([]float64, 2*len(page))
 	for k := range page {

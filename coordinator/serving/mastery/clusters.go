@@ -16,21 +16,21 @@ type clusters struct {
 	moments        int64 // number of moments; each contributes nextAnswers answers
 	right          int64 // number of those answers that were correct
 	momentsSquared int64 // sum over the students of moments²
-	rightSquared   int64
-	product        int64 // sum over the students of moments × right
+	correctSquared int64
+	product        int64 // sum over the students of moments × correct
 }
 
 // add adds a student, unless the student has no moments.
-func (c *clusters) add(moments, right int64) {
+func (c *clusters) add(moments, correct int64) {
 	if moments == 0 {
 		return
 	}
 	c.students++
 	c.moments += moments
-	c.right += right
+	c.right += correct
 	c.momentsSquared += moments * moments
-	c.rightSquared += right * right
-	c.product += moments * right
+	c.correctSquared += correct * correct
+	c.product += moments * correct
 }
 
 // merge adds the students of o.
@@ -39,14 +39,14 @@ func (c *clusters) merge(o clusters) {
 	c.moments += o.moments
 	c.right += o.right
 	c.momentsSquared += o.momentsSquared
-	c.rightSquared += o.rightSquared
+	c.correctSquared += o.correctSquared
 	c.product += o.product
 }
 
-// share returns the fraction of the next answers that are correct.
-func (c *clusters) share() *big.Rat { return big.NewRat(c.right, nextAnswers*c.moments) }
+// fractionCorrect returns the fraction of the next answers that are correct.
+func (c *clusters) fractionCorrect() *big.Rat { return big.NewRat(c.right, nextAnswers*c.moments) }
 
-// variance returns the variance of share, using the ratio estimator for cluster samples (Cochran, Sampling Techniques,
+// variance returns the variance of fractionCorrect, using the ratio estimator for cluster samples (Cochran, Sampling Techniques,
 // 1977). The result is never below the variance for independent answers. If all answers are correct or all are wrong,
 // it assumes a fraction of about 15/16 instead, so that the variance is not zero.
 func (c *clusters) variance() *big.Rat {
@@ -55,12 +55,12 @@ func (c *clusters) variance() *big.Rat {
 	}
 	ratio := big.NewRat(c.right, c.moments)
 	term := new(big.Rat)
-	sum := big.NewRat(c.rightSquared, 1)
+	sum := big.NewRat(c.correctSquared, 1)
 	sum.Sub(sum, term.Mul(ratio, big.NewRat(2*c.product, 1)))
 	sum.Add(sum, term.Mul(term.Mul(ratio, ratio), big.NewRat(c.momentsSquared, 1)))
 	sum.Mul(sum, big.NewRat(c.students, max(1, c.students-1)))
 	sum.Quo(sum, term.Mul(big.NewRat(nextAnswers*c.moments, 1), big.NewRat(nextAnswers*c.moments, 1)))
-	share := c.share()
+	share := c.fractionCorrect()
 	independent := new(big.Rat).Mul(share, term.Sub(big.NewRat(1, 1), share))
 	independent.Quo(independent, big.NewRat(nextAnswers*c.moments, 1))
 	if sum.Cmp(independent) < 0 {
@@ -69,14 +69,14 @@ func (c *clusters) variance() *big.Rat {
 	return sum
 }
 
-// confirm reports whether at least MinStudents students show, with 95 % confidence, that the fraction of correct
+// confirms reports whether at least MinStudents students show, with 95 % confidence, that the fraction of correct
 // answers reaches the given value. It uses exact rational arithmetic.
-func (c *clusters) confirm(right *big.Rat) bool {
+func (c *clusters) confirms(correct *big.Rat) bool {
 	if c.students < MinStudents {
 		return false
 	}
-	above := c.share()
-	if above.Sub(above, right).Sign() < 0 {
+	above := c.fractionCorrect()
+	if above.Sub(above, correct).Sign() < 0 {
 		return false
 	}
 	quantile := big.NewRat(1645, 1000) // one-sided 95 % quantile of the normal distribution

@@ -55,10 +55,10 @@ func (s *sums) merge(other *sums) {
 	s.all.merge(other.all)
 	s.early.merge(other.early)
 	s.late.merge(other.late)
-	s.cover(other.Coverage)
+	s.addCoverage(other.Coverage)
 }
 
-func (s *sums) cover(c Coverage) {
+func (s *sums) addCoverage(c Coverage) {
 	s.Practised += c.Practised
 	s.Earned += c.Earned
 	s.Unchecked += c.Unchecked
@@ -66,29 +66,29 @@ func (s *sums) cover(c Coverage) {
 
 // sumTracks is the single-threaded part of sumMastered.
 func sumTracks(tracks []Track, rule *Rule) sums {
-	type count struct{ moments, right int64 }
+	type count struct{ moments, correct int64 }
 	s := sums{rows: make([]clusters, len(rule.thresholds.From))}
 	student := make([]count, len(s.rows))
 	for k := range tracks {
 		t := &tracks[k]
 		clear(student)
 		var early, late count
-		s.cover(t.MasteredMoments(rule, func(row, answers int) {
+		s.addCoverage(t.MasteredMoments(rule, func(row, answers int) {
 			period := &early
 			if answers >= lateAnswers {
 				period = &late
 			}
 			for _, c := range [...]*count{&student[wire.MasteryRow(answers)], period} {
 				c.moments++
-				c.right += int64(t.next[row])
+				c.correct += int64(t.nextCorrect[row])
 			}
 		}))
 		for row, c := range student {
-			s.rows[row].add(c.moments, c.right)
+			s.rows[row].add(c.moments, c.correct)
 		}
-		s.early.add(early.moments, early.right)
-		s.late.add(late.moments, late.right)
-		s.all.add(early.moments+late.moments, early.right+late.right)
+		s.early.add(early.moments, early.correct)
+		s.late.add(late.moments, late.correct)
+		s.all.add(early.moments+late.moments, early.correct+late.correct)
 	}
 	return s
 }
@@ -168,9 +168,9 @@ func (f *fitter) fitRow(row int) (lowest float64, sparse bool) {
 		sparse = sparse && !enough
 		switch {
 		case added.moments <= 0:
-		case current.confirm(f.target) && added.share().Cmp(f.minAdded) >= 0 && keepPromise(rows[row+1:], from[row+1:], f.target):
+		case current.confirms(f.target) && added.fractionCorrect().Cmp(f.minAdded) >= 0 && rowsKeepPromise(rows[row+1:], from[row+1:], f.target):
 			lowest = candidate
-		case enough && (lowest > 0 || f.rule.thresholdsOnly || current.share().Cmp(f.target) < 0):
+		case enough && (lowest > 0 || f.rule.thresholdsOnly || current.fractionCorrect().Cmp(f.target) < 0):
 			return lowest, false
 		}
 	}
@@ -179,18 +179,18 @@ func (f *fitter) fitRow(row int) (lowest float64, sparse bool) {
 
 func (f *fitter) noteSupport(c *clusters) {
 	if c.students >= MinStudents {
-		share, _ := c.share().Float64()
+		share, _ := c.fractionCorrect().Float64()
 		f.support.Best = max(f.support.Best, share)
 	}
 }
 
-// keepPromise reports whether each of the given rows still reaches the target, counting the verdicts carried over from
+// rowsKeepPromise reports whether each of the given rows still reaches the target, counting the verdicts carried over from
 // earlier rows. A row without a threshold often has verdicts from only a few students, so it need not reach the target
 // with statistical confidence.
-func keepPromise(rows []clusters, thresholds []float64, target *big.Rat) bool {
+func rowsKeepPromise(rows []clusters, thresholds []float64, target *big.Rat) bool {
 	for k := range rows {
 		c := &rows[k]
-		if (thresholds[k] > 0 && !c.confirm(target)) || (c.students >= MinStudents && c.share().Cmp(target) < 0) {
+		if (thresholds[k] > 0 && !c.confirms(target)) || (c.students >= MinStudents && c.fractionCorrect().Cmp(target) < 0) {
 			return false
 		}
 	}

@@ -34,7 +34,7 @@ func TestClusters_ConfirmTargetOnlyWithStatisticalConfidence(t *testing.T) {
 			}
 		}
 		all.add(0, 0)
-		if got := all.confirm(big.NewRat(85, 100)); got != c.want {
+		if got := all.confirms(big.NewRat(85, 100)); got != c.want {
 			t.Errorf("%s: %t: %+v", name, got, all)
 		}
 	}
@@ -46,7 +46,7 @@ func repeatedTracks(answers string, p ...float32) []Track {
 	for _, a := range []byte(answers) {
 		h.Correct = append(h.Correct, a-'0')
 	}
-	return slices.Repeat([]Track{{History: h, pauses: 1, p: p, next: countNextCorrect(h)}}, 100)
+	return slices.Repeat([]Track{{History: h, pauses: 1, p: p, nextCorrect: countNextCorrect(h)}}, 100)
 }
 
 func TestFit_FindsLowestThresholdThatReachesTarget(t *testing.T) {

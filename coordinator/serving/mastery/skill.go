@@ -5,8 +5,8 @@ import (
 	"unsafe"
 )
 
-// moves is how many recent changes a Skill keeps of its mastery level.
-const moves = 3
+// maxMoves is how many recent changes a Skill keeps of its mastery level.
+const maxMoves = 3
 
 // Skill is a student's mastery level on one skill. The level starts as P(correct) just before the student's first
 // answer on the skill. After each answer it becomes the new P(correct), except that a correct answer never lowers it
@@ -15,7 +15,7 @@ type Skill struct {
 	Skill int64
 	Name  string // set only if the model does not know the skill
 	P     float32
-	moved [moves]move // the latest changes of P, oldest first; unused elements are zero and come first
+	moved [maxMoves]move // the latest changes of P, oldest first; unused elements are zero and come first
 	// Text caches the JSON of the fields "p" and "moved" of a wire.Mastery (see Encode). Every response includes the
 	// text of all skills, but an answer changes only one skill.
 	Text string
@@ -34,11 +34,11 @@ type move struct {
 func (m *Skill) Bytes() int { return int(unsafe.Sizeof(*m)) + len(m.Name) + len(m.Text) }
 
 // Add adds the answer at the given position in the student's log. p is the skill's P(correct) after that answer.
-func (m *Skill) Add(at uint64, right bool, p float32) {
+func (m *Skill) Add(at uint64, correct bool, p float32) {
 	m.Last = at
-	if right == (p > m.P) && p != m.P {
+	if correct == (p > m.P) && p != m.P {
 		copy(m.moved[:], m.moved[1:])
-		m.moved[moves-1] = move{at, p - m.P}
+		m.moved[maxMoves-1] = move{at, p - m.P}
 		m.P = p
 		m.Text = ""
 	}

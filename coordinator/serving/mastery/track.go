@@ -12,14 +12,14 @@ type Track struct {
 	dataplane.History
 	pauses int       // predictions per row: Pauses, or 1 if the model ignores time
 	p      []float32 // P(correct) after each row and pause length, at index row*pauses + pause
-	// next[row] counts the correct answers among the nextAnswers answers on the row's skill, starting at that row. It
+	// nextCorrect[row] counts the correct answers among the nextAnswers answers on the row's skill, starting at that row. It
 	// is −1 if fewer answers remain.
-	next  []int8
-	items []int32 // maps the history's items to values of Answer.Item; may be nil
-	from  int     // first row whose verdict counts
+	nextCorrect []int8
+	items       []int32 // maps the history's items to values of Answer.Item; may be nil
+	from        int     // first row whose verdict counts
 }
 
-// countNextCorrect returns Track.next for a history.
+// countNextCorrect returns Track.nextCorrect for a history.
 func countNextCorrect(h dataplane.History) []int8 {
 	next := make([]int8, len(h.Skill))
 	rows := map[int32][]int{}
@@ -43,7 +43,7 @@ func countNextCorrect(h dataplane.History) []int8 {
 // Verdict.Add. timed is true if the model's predictions depend on pauses. items maps the history's items to values of
 // Answer.Item, and may be nil.
 func NewTrack(h dataplane.History, items []int32, from int, timed bool, read func(row int) func(pause int64) float32) Track {
-	t := Track{History: h, pauses: 1, next: countNextCorrect(h), items: items, from: from}
+	t := Track{History: h, pauses: 1, nextCorrect: countNextCorrect(h), items: items, from: from}
 	if timed {
 		t.pauses = Pauses
 	}
@@ -89,7 +89,7 @@ func (t *Track) MasteredMoments(rule *Rule, yield func(row, answers int)) (c Cov
 		}
 		switch {
 		case k < t.from || s.moment == moments[k] || !s.Mastered(before, asked[k]):
-		case t.next[k] < 0:
+		case t.nextCorrect[k] < 0:
 			c.Unchecked++
 		default:
 			yield(k, s.Answers)
