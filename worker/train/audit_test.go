@@ -137,7 +137,7 @@ func TestAudit_BlamesTheFaultyMember(t *testing.T) {
 	}
 }
 
-func TestAudit_PrefersKnownAnswersToAMajority(t *testing.T) {
+func TestAudit_KnownAnswerCheckOverridesMajorityVote(t *testing.T) {
 	t.Parallel()
 	errs := newAuditedRound(t, 3).runChanged(traintest.Settings(), func(rank int, m *member) {
 		if rank > 0 {
@@ -148,7 +148,7 @@ func TestAudit_PrefersKnownAnswersToAMajority(t *testing.T) {
 	checkVerdict(t, errs, wire.CausePeer, 1, 2)
 }
 
-func TestAudit_FailsTheJobWithoutAThirdComputation(t *testing.T) {
+func TestAudit_FailsJobIfMismatchHasNoTieBreaker(t *testing.T) {
 	t.Parallel()
 	for name, isConsistent := range map[string]bool{"no reference engine": false, "the reference engine is faulty too": true} {
 		t.Run(name, func(t *testing.T) {
@@ -174,7 +174,7 @@ type unclosed struct{ dkt.Network }
 
 func (unclosed) Close() error { return nil }
 
-func TestAudit_DiscardsTheStateIfTheDecisionIsInterrupted(t *testing.T) {
+func TestAudit_DiscardsStateIfTieBreakIsInterrupted(t *testing.T) {
 	t.Parallel()
 	errs := newAuditedRound(t, 2).runChanged(traintest.Settings(), func(rank int, m *member) {
 		if rank == 1 {
@@ -185,7 +185,7 @@ func TestAudit_DiscardsTheStateIfTheDecisionIsInterrupted(t *testing.T) {
 	checkVerdict(t, errs, wire.CausePeer)
 }
 
-func TestAudit_BlamesNobodyForInheritedWeights(t *testing.T) {
+func TestAudit_BlamesNoWorkerIfInitialWeightsDiffer(t *testing.T) {
 	t.Parallel()
 	errs := newAuditedRound(t, 3).runChanged(traintest.Settings(), func(rank int, m *member) {
 		m.st = dkt.NewState(m.j.config)
@@ -196,7 +196,7 @@ func TestAudit_BlamesNobodyForInheritedWeights(t *testing.T) {
 	checkVerdict(t, errs, wire.CausePeer)
 }
 
-func TestAudit_ComparesOnlyMembersOfOneKind(t *testing.T) {
+func TestAudit_ComparesOnlyMembersWithSameArithmetic(t *testing.T) {
 	t.Parallel()
 	errs := newAuditedRound(t, 3).runChanged(traintest.Settings(), func(rank int, m *member) {
 		if rank == 1 {
@@ -209,7 +209,7 @@ func TestAudit_ComparesOnlyMembersOfOneKind(t *testing.T) {
 	}
 }
 
-func TestArithmeticOf_SeparatesGPUsOnlyInBF16(t *testing.T) {
+func TestArithmeticOf_DistinguishesGPUModelsOnlyInBF16(t *testing.T) {
 	t.Parallel()
 	env := task.Env{GPUs: []wire.GPU{{Name: "L4"}, {Name: "L4"}, {Name: "H100"}}}
 	kind := func(precision string, ordinal int) int64 {
@@ -225,7 +225,7 @@ func TestArithmeticOf_SeparatesGPUsOnlyInBF16(t *testing.T) {
 	}
 }
 
-func TestAudit_RecomputesOneShareInAHundred(t *testing.T) {
+func TestAudit_RunsEveryHundredSteps(t *testing.T) {
 	t.Parallel()
 	for version, isAudited := range map[int]bool{0: true, -1: false} {
 		r := newAuditedRound(t, 2)
@@ -276,7 +276,7 @@ func TestAudit_AcceptsMixedHardware(t *testing.T) {
 	}
 }
 
-func TestAudit_BlamesNobodyWhileMembersJoinAndLeave(t *testing.T) {
+func TestAudit_BlamesNoWorkerWhileMembersJoinAndLeave(t *testing.T) {
 	t.Parallel()
 	s := longSettings()
 	_, alone := trainAlone(t, s)

@@ -12,7 +12,7 @@ import (
 	"cohort/kernels"
 )
 
-func TestSharesFollowTheTimesButNotTheirNoise(t *testing.T) {
+func TestRebalanceShares_FollowsTimingsButIgnoresNoise(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		shares []int
@@ -33,7 +33,7 @@ func TestSharesFollowTheTimesButNotTheirNoise(t *testing.T) {
 }
 
 // A member that takes three times as long for an answer soon gets a quarter of the sequences.
-func TestASlowMemberIsDealtLess(t *testing.T) {
+func TestBalancer_GivesSlowMemberFewerSequences(t *testing.T) {
 	t.Parallel()
 	seqs := make([]kernels.Sequence, 40)
 	for k := range seqs {

@@ -12,7 +12,7 @@ import (
 	"cohort/worker/train/traintest"
 )
 
-func TestBatchAndRate_FollowsTheSizeOfTheData(t *testing.T) {
+func TestBatchAndRate_ScalesWithDatasetSize(t *testing.T) {
 	t.Parallel()
 	const auto, larger = jobfile.BatchScalingAuto, jobfile.BatchScalingLarge
 	large := Size{6_000_000, 102_000}
@@ -95,7 +95,7 @@ func TestWithChosenBatch_ReproducesTheWeights(t *testing.T) {
 }
 
 // The members share the validation metrics and the item corrections. Neither may depend on the number of members.
-func TestLargeBatch_HasOneHashAndOneValidation(t *testing.T) {
+func TestLargeBatch_ResultsDoNotDependOnMemberCount(t *testing.T) {
 	t.Parallel()
 	const wantWeights, wantFile = "48bed4d2911c8864e11924eb39f04f0895f3bd317e4e9a7c1c5f2b36fb2d5119",
 		"5d6d3dba10641207616949b7977c3cd8763b961b104383e8a8fb572a2eb5e894"

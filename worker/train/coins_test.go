@@ -152,7 +152,7 @@ func (noObserver) EpochDone(dkt.EpochReport, *dkt.State) error         { return 
 
 // Coin flips are unpredictable. If the merging, ordering or dropping of rows depended on correctness, labels would leak
 // and a model would beat chance here.
-func TestCoinFlipsCannotBePredicted(t *testing.T) {
+func TestLabelLeakage_RandomAnswersAreUnpredictable(t *testing.T) {
 	if testing.Short() {
 		t.Skip("trains for long: make test-all runs it")
 	}
@@ -178,7 +178,7 @@ func TestCoinFlipsCannotBePredicted(t *testing.T) {
 
 // One coin flip decides all answers on a page, and the page is submitted as a whole. A model must not see any of those
 // answers before it predicts the others.
-func TestACoinForEachPageCannotBePredicted(t *testing.T) {
+func TestLabelLeakage_SimultaneousAnswersDoNotRevealEachOther(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("trains four models: make test-all runs it")

@@ -19,7 +19,7 @@ import (
 
 // Any member's result may end the stage, so each member reports all epochs before its result. The reported metrics
 // match the training result.
-func TestEachMemberReportsAllEpochs(t *testing.T) {
+func TestTrain_EachMemberReportsAllEpochs(t *testing.T) {
 	t.Parallel()
 	r := newRound(t, 2, traintest.NewStudents(80))
 	results, errs := r.run(t.Context(), traintest.Settings())
@@ -46,7 +46,7 @@ func TestEachMemberReportsAllEpochs(t *testing.T) {
 }
 
 // Short epochs are batched, and all epochs are resent after a rejection.
-func TestEpochsAreReportedTogetherAndAgain(t *testing.T) {
+func TestEpochReporter_BatchesEpochsAndResendsAfterRejection(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var calls []string
@@ -77,7 +77,7 @@ func TestEpochsAreReportedTogetherAndAgain(t *testing.T) {
 }
 
 // An unreachable coordinator delays the end of training by at most epochsWait.
-func TestATrainingEndsWithoutACoordinator(t *testing.T) {
+func TestEpochReporter_TimesOutIfCoordinatorIsUnreachable(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		env := task.Env{Logger: slog.New(slog.DiscardHandler), Epochs: func(ctx context.Context, _ []wire.EpochMetrics) error {

@@ -40,7 +40,7 @@ func trainOnGPUs(
 	return results, errs
 }
 
-func TestGPUsAndProcessorsTrainTogether(t *testing.T) {
+func TestTrain_MixedGPUAndCPUMembersProduceSameWeights(t *testing.T) {
 	_, result := trainAlone(t, traintest.Settings())
 	want := decode(t, result).Weights
 	for _, members := range []int{1, 3} {
@@ -78,7 +78,7 @@ func (d *launchCounter) Launch(kernel string, blocks, threads, shared int, args 
 
 // A GPU starts training a rekt model alone. A CPU and a GPU then resume together from its first checkpoint, and must
 // produce the same model as CPUs do.
-func TestAGPUTrainsReKTAloneAndBesideAProcessor(t *testing.T) {
+func TestTrain_ReKTOnGPUProducesSameWeightsAsOnCPU(t *testing.T) {
 	t.Parallel()
 	device := &launchCounter{Device: kerneltest.GPU(t, true)}
 	withDevice := func(env *task.Env, _ *wire.Assignment) {
@@ -114,7 +114,7 @@ func TestAGPUTrainsReKTAloneAndBesideAProcessor(t *testing.T) {
 	}
 }
 
-func TestAGPUThatFailsIsDoneWithoutWhereTheJobSaysSo(t *testing.T) {
+func TestTrain_FallsBackToCPUAfterGPUFailureOnlyIfAllowed(t *testing.T) {
 	broken := errors.New("it fell off the bus")
 	for _, orCPU := range []bool{true, false} {
 		var log bytes.Buffer
@@ -129,7 +129,7 @@ func TestAGPUThatFailsIsDoneWithoutWhereTheJobSaysSo(t *testing.T) {
 	}
 }
 
-func TestBF16TrainsOnAGPUAlone(t *testing.T) {
+func TestTrain_BF16OnGPUIsDeterministicAndDiffersFromFP32(t *testing.T) {
 	s := traintest.Settings()
 	s.Train.Precision = "bf16"
 	device := kerneltest.GPU(t, false)
@@ -151,7 +151,7 @@ func TestBF16TrainsOnAGPUAlone(t *testing.T) {
 	}
 }
 
-func TestBF16OnProcessorsHasOneHashOfItsOwn(t *testing.T) {
+func TestTrain_BF16OnCPUIsDeterministicAndDiffersFromFP32(t *testing.T) {
 	t.Parallel()
 	s := traintest.Settings()
 	_, exact := trainAlone(t, s)

@@ -66,7 +66,7 @@ func checkpointInEpoch(t *testing.T, r *round, s wire.TrainSettings, epochs int)
 	return hash
 }
 
-func TestAutoLength_ExtendsWithOneHashAcrossMembersAndCheckpoints(t *testing.T) {
+func TestAutoLength_IsDeterministicAcrossMemberCountsAndRestarts(t *testing.T) {
 	t.Parallel()
 	alone, s := autoLengthRound(t, 1, true)
 	result := mustRun(t, alone, s)[0]
@@ -93,7 +93,7 @@ func TestAutoLength_ExtendsWithOneHashAcrossMembersAndCheckpoints(t *testing.T) 
 	}
 }
 
-func TestAutoLength_FoldsRunOnlyTheUsefulCycles(t *testing.T) {
+func TestAutoLength_FoldsTrainForChosenNumberOfEpochs(t *testing.T) {
 	t.Parallel()
 	r, s := autoLengthRound(t, 1, false)
 	result := mustRun(t, r, s)[0]
@@ -113,7 +113,7 @@ func TestAutoLength_FoldsRunOnlyTheUsefulCycles(t *testing.T) {
 	}
 }
 
-func TestEpochMetrics_KeepTheBestEpochOfTheTraining(t *testing.T) {
+func TestEpochMetrics_PreserveBestEpochChosenByTraining(t *testing.T) {
 	t.Parallel()
 	history := []dkt.EpochReport{
 		{Epoch: 1, Valid: metric.Binary{AUC: 0.70}, Best: true},

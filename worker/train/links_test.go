@@ -69,7 +69,7 @@ func TestLinkChecker_ReportsLinksWhileTheMemberWaits(t *testing.T) {
 	})
 }
 
-func TestLinkChecker_ChecksBeforeJoiningOnlyAfterATimeout(t *testing.T) {
+func TestLinkChecker_RunsFullCheckBeforeJoiningOnlyIfProbesTimeOut(t *testing.T) {
 	for failsAfter, want := range map[time.Duration]wire.Links{0: nil, collective.ProbeTime: {"b": false, "c": false}} {
 		synctest.Test(t, func(t *testing.T) {
 			var got wire.Links
@@ -93,7 +93,7 @@ func TestLinkChecker_ChecksBeforeJoiningOnlyAfterATimeout(t *testing.T) {
 	}
 }
 
-func TestLinkChecker_JoinsDespiteOneSickMember(t *testing.T) {
+func TestLinkChecker_JoinsDespiteOneUnreachableMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newLinkChecker(nil, func(p wire.Progress) { t.Errorf("got a check with the result %v, want none", p.Links) })
 		c.probe = func(_ context.Context, addr string) error {

@@ -51,7 +51,7 @@ func simulateLearners(t *testing.T, c simulate.Config) (s *traintest.Students, c
 
 // When the model says that a held-out student has mastered a skill, the true probability of a correct answer must reach
 // the promised rate.
-func TestAPromiseOfMasteryIsKept(t *testing.T) {
+func TestMasteryFit_ReachesTargetOnHeldOutStudents(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("trains on 1,500 students: make test-all runs it")
@@ -169,7 +169,7 @@ func trainForTarget(t *testing.T, students *traintest.Students, level int, targe
 	return reported
 }
 
-func TestTrain_SuggestsAMasteryTargetThatFits(t *testing.T) {
+func TestTrain_SuggestsAchievableMasteryTarget(t *testing.T) {
 	t.Parallel()
 	students, _ := simulateLearners(t, simulate.Config{Students: 500, Skills: 3, Answers: 30, Seed: 3})
 	first := trainForTarget(t, students, stagekind.UnmetTargets, 0.99)

@@ -104,7 +104,7 @@ func trainSavingEpochs(t *testing.T) (*epochSaver, string) {
 
 // If a checkpoint is unreadable, a member logs a warning and uses the previous checkpoint. If none is readable, it
 // starts from scratch. The final weights are the same in every case.
-func TestATornCheckpointGivesWayToTheOneBefore(t *testing.T) {
+func TestMember_FallsBackToPreviousCheckpointIfNewestIsCorrupt(t *testing.T) {
 	t.Parallel()
 	first, want := trainSavingEpochs(t)
 	older, newer := first.saved[0], first.saved[1]
@@ -145,7 +145,7 @@ func TestATornCheckpointGivesWayToTheOneBefore(t *testing.T) {
 
 // A recalled member leaves after a completed step. The last member to leave saves the state, and a new member resumes
 // from that state.
-func TestTheLastMemberKeepsTheState(t *testing.T) {
+func TestMember_LastRecalledMemberSavesState(t *testing.T) {
 	t.Parallel()
 	_, result := trainAlone(t, traintest.Settings())
 	want := decode(t, result).Weights
@@ -192,7 +192,7 @@ func TestTheLastMemberKeepsTheState(t *testing.T) {
 
 // A member that is still receiving the state stays for the step that the others have started, even though a newer round
 // is waiting.
-func TestANewRoundWaitsForTheStepThatHasBegun(t *testing.T) {
+func TestMember_FinishesStartedStepBeforeSwitchingRounds(t *testing.T) {
 	t.Parallel()
 	l := newLeader(t, 2)
 	l.onLog = func(line string) {

@@ -9,7 +9,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestPaceMeter_ReportsMediansOfEnoughSteps(t *testing.T) {
+func TestPaceMeter_ReportsMediansAfterEnoughSteps(t *testing.T) {
 	t.Parallel()
 	for step, needed := range map[time.Duration]int{time.Second: paceSteps, 4 * time.Millisecond: 225} {
 		m, now := paceMeter{round: 7}, time.Unix(1, 0)

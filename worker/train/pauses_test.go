@@ -23,7 +23,7 @@ func pausing(students, pauses int, pause int64) (all []dataplane.History) {
 	return all
 }
 
-func TestSupportedPauses_RequireAnswersAndStudents(t *testing.T) {
+func TestSupportedPauses_RequireEnoughAnswersAndStudents(t *testing.T) {
 	t.Parallel()
 	const short, long = 10, 1000
 	for name, c := range map[string]struct {

@@ -82,7 +82,7 @@ func sumOneByOne(t *testing.T, j *Job, p *kernels.Params) (_ []checkpoint.Questi
 	return []checkpoint.Question{sums[1], sums[2], sums[5]}, z
 }
 
-func TestSumQuestions_ReusesOnlyTheValidationOfTheBestWeights(t *testing.T) {
+func TestSumItemErrors_ReusesValidationLogitsOnlyForBestWeights(t *testing.T) {
 	t.Parallel()
 	j, st := questionsJob(t, 60, 45)
 	want, z := sumOneByOne(t, j, st.Best)
@@ -105,7 +105,7 @@ func TestSumQuestions_ReusesOnlyTheValidationOfTheBestWeights(t *testing.T) {
 }
 
 // Some members have the validation logits of the best epoch, and others have joined later.
-func TestSumQuestions_DividesTheWorkAmongTheMembers(t *testing.T) {
+func TestSumItemErrors_DividesWorkAmongMembers(t *testing.T) {
 	t.Parallel()
 	j, st := questionsJob(t, 60, 45)
 	want, z := sumOneByOne(t, j, st.Best)
@@ -131,7 +131,7 @@ func TestSumQuestions_DividesTheWorkAmongTheMembers(t *testing.T) {
 	}
 }
 
-func TestSumQuestions_SumsAllChunks(t *testing.T) {
+func TestSumItemErrors_SumsAllChunks(t *testing.T) {
 	t.Parallel()
 	j, st := questionsJob(t, 4500, 120)
 	if chunks := slices.Collect(j.data.Parts[sequence.Train].Chunks()); len(chunks) < 2 {

@@ -18,7 +18,7 @@ const (
 
 // A rekt job produces the same hash with any kernels and any number of members, even if it restarts midway. The
 // portable kernels compute the part before the restart.
-func TestReKTHasOneHash(t *testing.T) {
+func TestTrain_ReKTIsDeterministicAcrossKernelsMembersAndRestarts(t *testing.T) {
 	t.Parallel()
 	numbers := []int{1, 2, 3}
 	if testing.Short() {
@@ -56,7 +56,7 @@ func TestReKTHasOneHash(t *testing.T) {
 	}
 }
 
-func TestReKTNeedsItems(t *testing.T) {
+func TestTrain_ReKTRejectsShardsWithoutItems(t *testing.T) {
 	t.Parallel()
 	r := newRound(t, 1, traintest.NewStudents(80))
 	if _, errs := r.run(t.Context(), traintest.ReKT()); errs[0] == nil || !strings.Contains(errs[0].Error(), "items") {

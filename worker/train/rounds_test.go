@@ -7,7 +7,7 @@ import (
 
 // In one step, all members wait six seconds for a paused member. That outlier must not increase how long the next round
 // waits for a missing member.
-func TestAStepThatAllWaitedForIsNotHowLongStepsTake(t *testing.T) {
+func TestRoundStats_MedianStepIgnoresOutlier(t *testing.T) {
 	f, now := &roundStats{}, time.Unix(1, 0)
 	f.begin(1, 0)
 	for _, ms := range []time.Duration{0, 100, 100, 6000, 100, 120} {

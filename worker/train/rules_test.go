@@ -31,7 +31,7 @@ func trainWithRules(t *testing.T, members int, forgetting, firstAnswers string) 
 	return decode(t, results[0]).Weights
 }
 
-func TestRules_StoredSettingsWithoutThemMeanTheEarlierRules(t *testing.T) {
+func TestTrain_OldStoredSettingsKeepLegacyBehaviour(t *testing.T) {
 	t.Parallel()
 	stored := trainWithRules(t, 1, "", "")
 	if got := trainWithRules(t, 1, jobfile.ForgettingUnbounded, jobfile.FirstAnswersExcluded); got != stored {
@@ -45,7 +45,7 @@ func TestRules_StoredSettingsWithoutThemMeanTheEarlierRules(t *testing.T) {
 	}
 }
 
-func TestRules_CurrentOnesHaveOneHash(t *testing.T) {
+func TestTrain_CurrentDefaultsGiveSameWeightsForAnyMemberCount(t *testing.T) {
 	t.Parallel()
 	want := trainWithRules(t, 1, jobfile.ForgettingBounded, jobfile.FirstAnswersIncluded)
 	if got := trainWithRules(t, 3, jobfile.ForgettingBounded, jobfile.FirstAnswersIncluded); got != want {

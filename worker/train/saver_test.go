@@ -31,7 +31,7 @@ func (s *slowStore) Put(ctx context.Context, r io.Reader) (string, int64, error)
 	return s.Blobs.Put(ctx, r)
 }
 
-func TestSavesTakeATwentiethOfTheTime(t *testing.T) {
+func TestSaver_SpendsAtMostFivePercentOfTimeSaving(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		takes time.Duration
@@ -85,7 +85,7 @@ func (a *absentStore) Put(ctx context.Context, r io.Reader) (string, int64, erro
 	return a.Blobs.Put(ctx, r)
 }
 
-func TestAnOutageDoesNotPutOffTheNextSave(t *testing.T) {
+func TestSaver_CoordinatorOutageDoesNotDelayNextSave(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const outage = 10 * time.Minute

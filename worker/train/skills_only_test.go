@@ -10,7 +10,7 @@ import (
 	"cohort/worker/train/traintest"
 )
 
-func TestTrain_MarksModelOfLogWithoutItems(t *testing.T) {
+func TestTrain_MarksModelSkillsOnlyIfDataHasNoItems(t *testing.T) {
 	t.Parallel()
 	r := newRound(t, 1, traintest.NewStudents(80))
 	r.students.WithItems(t, r.blobs)

@@ -40,7 +40,7 @@ func trainAlone(t *testing.T, s wire.TrainSettings) (*round, wire.TaskResult) {
 	return r, results[0]
 }
 
-func TestOneJobOneHash(t *testing.T) {
+func TestTrain_WeightsDoNotDependOnMemberCount(t *testing.T) {
 	t.Parallel()
 	_, result := trainAlone(t, traintest.Settings())
 	want := decode(t, result)
@@ -62,7 +62,7 @@ func TestOneJobOneHash(t *testing.T) {
 }
 
 // A small job, with or without extra inputs, produces fixed hashes with any kernels and any number of members.
-func TestSmallJobsHaveTheirHashes(t *testing.T) {
+func TestTrain_SmallJobsMatchGoldenHashes(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		students      func() *traintest.Students
@@ -96,7 +96,7 @@ func TestSmallJobsHaveTheirHashes(t *testing.T) {
 	}
 }
 
-func TestARoundStartsAtItsCheckpoint(t *testing.T) {
+func TestTrain_ResumesFromCheckpoint(t *testing.T) {
 	t.Parallel()
 	_, result := trainAlone(t, traintest.Settings())
 	want := decode(t, result)
@@ -126,7 +126,7 @@ func TestARoundStartsAtItsCheckpoint(t *testing.T) {
 	}
 }
 
-func TestABrokenRoundFlushesItsCheckpointAndNamesThePeer(t *testing.T) {
+func TestTrain_SavesCheckpointAndReportsPeerWhenMemberIsLost(t *testing.T) {
 	t.Parallel()
 	r := newRound(t, 2, traintest.NewStudents(80))
 	s := traintest.Settings()
@@ -148,7 +148,7 @@ func TestABrokenRoundFlushesItsCheckpointAndNamesThePeer(t *testing.T) {
 	}
 }
 
-func TestCheckpointsNeverHoldUpTraining(t *testing.T) {
+func TestTrain_DoesNotWaitForCheckpoints(t *testing.T) {
 	t.Parallel()
 	r := newRound(t, 1, traintest.NewStudents(80))
 	s := traintest.Settings()
@@ -169,7 +169,7 @@ func TestCheckpointsNeverHoldUpTraining(t *testing.T) {
 	}
 }
 
-func TestRefusedCheckpointsDoNoHarm(t *testing.T) {
+func TestTrain_ContinuesIfCheckpointsAreRejected(t *testing.T) {
 	t.Parallel()
 	r := newRound(t, 1, traintest.NewStudents(80))
 	r.refuse = errors.New("old token")
@@ -178,7 +178,7 @@ func TestRefusedCheckpointsDoNoHarm(t *testing.T) {
 	}
 }
 
-func TestProgressTellsWhereTrainingStands(t *testing.T) {
+func TestTrain_ReportsProgress(t *testing.T) {
 	t.Parallel()
 	r, _ := trainAlone(t, traintest.Settings())
 	seen := map[string]bool{}
@@ -202,7 +202,7 @@ func TestProgressTellsWhereTrainingStands(t *testing.T) {
 	}
 }
 
-func TestTheRateLeavesValidationOut(t *testing.T) {
+func TestMonitor_ThroughputExcludesValidationTime(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1000, 0)
 	r := newRound(t, 1, nil)
@@ -224,7 +224,7 @@ func TestTheRateLeavesValidationOut(t *testing.T) {
 	}
 }
 
-func TestWrongJobsFailForGoodWithOneLine(t *testing.T) {
+func TestTrain_RejectsInvalidJobWithFatalOneLineError(t *testing.T) {
 	t.Parallel()
 	allRight := func() *traintest.Students {
 		s := traintest.NewStudents(80)
@@ -265,7 +265,7 @@ func TestWrongJobsFailForGoodWithOneLine(t *testing.T) {
 	}
 }
 
-func TestTroubleWithTheEnvironmentIsWorthARetry(t *testing.T) {
+func TestTrain_EnvironmentErrorsAreRetryable(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(r *round, a *wire.Assignment){
 		"no_round":      func(_ *round, a *wire.Assignment) { a.Round = nil },
@@ -289,7 +289,7 @@ func TestTroubleWithTheEnvironmentIsWorthARetry(t *testing.T) {
 	}
 }
 
-func TestACheckpointOfAnotherModelIsRefused(t *testing.T) {
+func TestTrain_RejectsCheckpointOfAnotherModel(t *testing.T) {
 	t.Parallel()
 	s := traintest.Settings()
 	r := newRound(t, 1, traintest.NewStudents(80))
@@ -306,7 +306,7 @@ func TestACheckpointOfAnotherModelIsRefused(t *testing.T) {
 	}
 }
 
-func TestSettingsBecomeAConfiguration(t *testing.T) {
+func TestConfigFrom_ConvertsJobSettings(t *testing.T) {
 	t.Parallel()
 	s := traintest.Settings()
 	s.Train.Optimizer, s.Train.WeightDecay, s.Train.Accumulate = "adamw", 0.1, 0
@@ -321,7 +321,7 @@ func TestSettingsBecomeAConfiguration(t *testing.T) {
 	}
 }
 
-func TestEachErrorHasItsCause(t *testing.T) {
+func TestCauseOf_ClassifiesErrors(t *testing.T) {
 	t.Parallel()
 	for want, errs := range map[wire.Cause][]error{
 		wire.CauseNone:  {nil},
@@ -342,7 +342,7 @@ func TestEachErrorHasItsCause(t *testing.T) {
 }
 
 // At the end of training, the members compare their weights.
-func TestMembersWithOtherWeightsAreFound(t *testing.T) {
+func TestAgreeOnHash_DetectsDivergedWeights(t *testing.T) {
 	t.Parallel()
 	if err := agreeOnHash(t.Context(), dkt.Alone{}, dkt.Member{Size: 1}, "00ff"); err != nil {
 		t.Error(err)
@@ -360,7 +360,7 @@ type reducer func(v []int64)
 
 func (r reducer) Reduce(_ context.Context, _, _ uint32, v []int64) error { r(v); return nil }
 
-func TestAFoldTableDealsTheStudents(t *testing.T) {
+func TestLoadCorpus_SplitsStudentsByFoldTable(t *testing.T) {
 	t.Parallel()
 	r := newRound(t, 1, traintest.NewStudents(60))
 	folds := lake.NewFolds("mask")

@@ -52,7 +52,7 @@ func decodeTrial(t *testing.T, r wire.TaskResult) (trial wire.Trial) {
 
 // A trial that runs rung by rung must produce the same weights and blobs as an uninterrupted trial, even if it resumes
 // from a checkpoint. Its weights must also match a plain training run with the trial's settings.
-func TestATrialThatGoesOnIsOneThatRanThrough(t *testing.T) {
+func TestTrial_ResumedTrialMatchesUninterruptedTrial(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(*wire.TrainSettings){
 		"plain":      nil,
@@ -99,7 +99,7 @@ func TestATrialThatGoesOnIsOneThatRanThrough(t *testing.T) {
 	}
 }
 
-func TestATrialSaysWhatItCameToWithoutAClock(t *testing.T) {
+func TestTrial_StoresOutcomeWithoutTimings(t *testing.T) {
 	t.Parallel()
 	r := newRound(t, 1, traintest.NewStudents(80))
 	a, b := r.runRung(rung(0, 2, nil), "", ""), r.runRung(rung(0, 2, nil), "", "")
@@ -115,7 +115,7 @@ func TestATrialSaysWhatItCameToWithoutAClock(t *testing.T) {
 	}
 }
 
-func TestChosenSettingsAreLaidOverATrainingAndItsTest(t *testing.T) {
+func TestTrain_AppliesSettingsChosenBySearch(t *testing.T) {
 	t.Parallel()
 	r := newRound(t, 1, traintest.NewStudents(80))
 	hash, _, err := r.blobs.Put(t.Context(), strings.NewReader(`{"model.hidden":12,"train.lr":0.03}`))
@@ -155,7 +155,7 @@ func TestChosenSettingsAreLaidOverATrainingAndItsTest(t *testing.T) {
 
 // Each student outside the test part is tested in exactly one fold, which does not train on that student. Students in
 // the test part are in no fold.
-func TestFoldsTestEachStudentOnce(t *testing.T) {
+func TestCrossValidation_TestsEachStudentInExactlyOneFold(t *testing.T) {
 	t.Parallel()
 	const folds = 4
 	main, tests := traintest.Settings().Split, map[string]int{}

@@ -13,7 +13,7 @@ import (
 
 // A worker that gossip reports as dead may only be slow. If other workers train with it, its lease ends early so that
 // they can continue. Otherwise it keeps its full lease.
-func TestGossipEndsMembersThatOthersWaitFor(t *testing.T) {
+func TestLeases_GossipExpiresOnlyWorkersThatTrainWithOthers(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s, index := state.New(), uint64(0)
@@ -77,7 +77,7 @@ func TestGossipEndsMembersThatOthersWaitFor(t *testing.T) {
 }
 
 // A paused leader cannot receive renewals, so the pause must not expire its workers' leases.
-func TestAPausedLeaderKeepsItsWorkers(t *testing.T) {
+func TestLeases_DoNotExpireWhileLeaderIsPaused(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := state.New()

@@ -13,7 +13,7 @@ import (
 
 // Relative time bounds, such as "from: run-672h", are applied by the validate stage, also when a model is reproduced.
 // The extract stage reads all events, so its settings do not change between runs.
-func TestBoundsMoveWithTheRuns(t *testing.T) {
+func TestExpand_ResolvesRelativeTimeBoundsInValidateStage(t *testing.T) {
 	spec, err := jobfile.ParseSpec("job.yaml", []byte("name: weekly\nkind: pipeline\nsource: {kind: lake, from: run-672h, to: run, lake: {url: /lake}}\nregister: {model: dkt}\n"))
 	if err != nil {
 		t.Fatal(err)
@@ -44,7 +44,7 @@ func TestBoundsMoveWithTheRuns(t *testing.T) {
 }
 
 // Consecutive windows of calendar days have no gap or overlap across daylight saving changes, even in a backfill.
-func TestWindowsOfDaysGoByTheSchedulesClock(t *testing.T) {
+func TestExpand_DayWindowsStayContiguousAcrossDaylightSaving(t *testing.T) {
 	spec, err := jobfile.ParseSpec("job.yaml", []byte("name: weekly\nkind: pipeline\nschedule: {cron: '0 3 * * 1', zone: Europe/Berlin}\n"+
 		"source: {kind: lake, from: run-7d, to: run, lake: {url: /lake}}\n"))
 	if err != nil {

@@ -36,7 +36,7 @@ func (c *cluster) expect(what string, want, got any) {
 	}
 }
 
-func TestAnElasticStageTakesATaskANodeWithAllItsCores(t *testing.T) {
+func TestElasticStage_GetsOneTaskPerNodeWithAllCores(t *testing.T) {
 	c := newCluster(t)
 	c.submit("j", 0, elastic(2, 3))
 	c.node("a", 4)
@@ -52,7 +52,7 @@ func TestAnElasticStageTakesATaskANodeWithAllItsCores(t *testing.T) {
 	c.expect("two cores for three", map[string]int{}, c.granted("too-large"))
 }
 
-func TestJobsOfOnePriorityAllStartBeforeOneGrows(t *testing.T) {
+func TestDecide_StartsAllJobsOfEqualPriorityBeforeGrowingAny(t *testing.T) {
 	c := newCluster(t)
 	c.submit("old", 0, elastic(1, 9))
 	c.submit("new", 0, elastic(1, 9))
@@ -77,7 +77,7 @@ func (c *cluster) leave() (left int) {
 	return left
 }
 
-func TestAMoreImportantJobGetsItsPlaces(t *testing.T) {
+func TestDecide_PreemptsLowerPriorityElasticTasks(t *testing.T) {
 	c := newCluster(t)
 	for _, n := range []string{"a", "b", "c"} {
 		c.node(n, 2)
@@ -108,7 +108,7 @@ func TestAMoreImportantJobGetsItsPlaces(t *testing.T) {
 	}
 }
 
-func TestADrainRecallsElasticTasks(t *testing.T) {
+func TestDecide_RecallsElasticTasksFromDrainingNode(t *testing.T) {
 	c := newCluster(t)
 	c.node("a", 1)
 	c.node("b", 1)
@@ -186,7 +186,7 @@ func tasksOf(r *wire.Round) []string {
 	return names
 }
 
-func TestRoundsFollowWhoIsThere(t *testing.T) {
+func TestFormRounds_AddsJoiningMembersAndDropsLostMembers(t *testing.T) {
 	c := newRoundTest(t, 1, 3)
 	all := c.running()
 	c.request(all[0], 0, "")
@@ -225,7 +225,7 @@ func TestRoundsFollowWhoIsThere(t *testing.T) {
 	c.expect("then it goes on", []string{"2"}, tasksOf(c.form()))
 }
 
-func TestARoundNeedsItsLeastMembers(t *testing.T) {
+func TestFormRounds_WaitsForMinimumNumberOfMembers(t *testing.T) {
 	c := newRoundTest(t, 2, 2)
 	all := c.running()
 	c.request(all[0], 0, "")
@@ -241,7 +241,7 @@ func TestARoundNeedsItsLeastMembers(t *testing.T) {
 
 // Under any network partition between members, and as long as all members reach the leader, rounds make progress. After
 // two broken rounds in a row, either a step was completed or the next round is smaller.
-func TestEveryTwoRoundsAdvanceOrShrink(t *testing.T) {
+func TestFormRounds_MakesProgressUnderAnyPartition(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(2, 6).Draw(t, "members")
 		c := newRoundTest(t, 1, n)

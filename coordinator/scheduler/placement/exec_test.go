@@ -23,7 +23,7 @@ stages:
 - {name: rest, kind: noop, timeout: 2h, after: [say]}
 `
 
-func TestCommandsComeAfterWhatTheyRead(t *testing.T) {
+func TestExpand_ExecStagesDependOnProducersOfTheirInputs(t *testing.T) {
 	t.Parallel()
 	hash := strings.Repeat("ab", 32)
 	spec, err := jobfile.ParseSpec("job.yaml", []byte(strings.ReplaceAll(commands, "HASH", hash)))
@@ -57,7 +57,7 @@ func TestCommandsComeAfterWhatTheyRead(t *testing.T) {
 	}
 }
 
-func TestCommandsGoToWorkersThatAllowThem(t *testing.T) {
+func TestDecide_PlacesExecTasksOnlyOnWorkersThatAllowExec(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	c.node("a", 8)

@@ -8,7 +8,7 @@ import (
 	"cohort/dataplane/settings"
 )
 
-func TestFilter_StartsNewExtractionAndNeedsLevel(t *testing.T) {
+func TestDataFilter_StartsNewExtractionAndRequiresFeatureLevel(t *testing.T) {
 	spec := jobfile.DefaultSpec()
 	spec.Source.Kind = settings.Attempts
 	seen := map[string]bool{extractStage(&builder{}, spec, Run{}).Line: true}

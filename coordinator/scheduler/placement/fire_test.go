@@ -63,7 +63,7 @@ func hourly(t rapid.TB, catchup, overlap string) *cluster {
 	return c
 }
 
-func TestWhatBecomesOfFiringsThatWereMissed(t *testing.T) {
+func TestSchedule_AppliesCatchupPolicyToMissedRuns(t *testing.T) {
 	for _, c := range []struct {
 		name, catchup string
 		minutes       int64 // minutes after noon at which the cluster has a leader again
@@ -92,7 +92,7 @@ func TestWhatBecomesOfFiringsThatWereMissed(t *testing.T) {
 	}
 }
 
-func TestALongOutageIsPassedOverInFewCommands(t *testing.T) {
+func TestSchedule_RecoversFromLongOutageInFewCommands(t *testing.T) {
 	c := leveled(t, noon)
 	c.put("s", jobfile.ScheduleSpec{Cron: "* * * * *", Catchup: "last"})
 	c.now += 30*day + 90_000
@@ -121,7 +121,7 @@ func TestALongOutageIsPassedOverInFewCommands(t *testing.T) {
 	}
 }
 
-func TestOverlaps(t *testing.T) {
+func TestSchedule_AppliesOverlapPolicy(t *testing.T) {
 	for _, c := range []struct{ overlap, at14, at15, after string }{
 		{
 			"skip", "1300Z cron started, 1400Z cron skipped", "1300Z cron started, 1400Z cron skipped, 1500Z cron skipped",
@@ -158,7 +158,7 @@ func TestOverlaps(t *testing.T) {
 	}
 }
 
-func TestWhatIsCaughtUpWaitsItsTurn(t *testing.T) {
+func TestSchedule_CatchupRunsWaitUnderEveryOverlapPolicy(t *testing.T) {
 	for overlap, want := range map[string]string{
 		"skip":  "1300Z catchup started, 1600Z cron skipped, 1700Z cron skipped, 1400Z catchup waiting, 1500Z catchup waiting",
 		"queue": "1300Z catchup started, 1600Z cron skipped, 1400Z catchup waiting, 1500Z catchup waiting, 1700Z cron waiting",
@@ -175,7 +175,7 @@ func TestWhatIsCaughtUpWaitsItsTurn(t *testing.T) {
 	}
 }
 
-func TestTwoFiringsInOneMinuteOfGraceAreBothSettled(t *testing.T) {
+func TestSchedule_StartsOnlyNewestOfTwoOverdueRuns(t *testing.T) {
 	c := leveled(t, noon)
 	c.put("s", jobfile.ScheduleSpec{Cron: "* * * * *", Catchup: "none"})
 	c.now += 120_000
@@ -185,7 +185,7 @@ func TestTwoFiringsInOneMinuteOfGraceAreBothSettled(t *testing.T) {
 	}
 }
 
-func TestAPausedScheduleStartsNothing(t *testing.T) {
+func TestSchedule_StartsNoScheduledRunsWhilePaused(t *testing.T) {
 	c := hourly(t, "all", "queue")
 	c.now += 3 * hour
 	c.due() // the 13:00 run starts; the 14:00 and 15:00 runs wait
@@ -206,7 +206,7 @@ func TestAPausedScheduleStartsNothing(t *testing.T) {
 	}
 }
 
-func TestARunThatIsLateIsWarnedOfOnce(t *testing.T) {
+func TestSchedule_WarnsOnceAboutLateRun(t *testing.T) {
 	c := leveled(t, noon)
 	c.put("s", jobfile.ScheduleSpec{Cron: "0 13 * * *", FinishBy: "90m"})
 	c.now += hour
@@ -229,7 +229,7 @@ func TestARunThatIsLateIsWarnedOfOnce(t *testing.T) {
 	}
 }
 
-func TestAFileThatCannotRunIsSkippedWithItsFault(t *testing.T) {
+func TestSchedule_SkipsRunWithInvalidJobFileAndRecordsError(t *testing.T) {
 	c := leveled(t, noon)
 	when := jobfile.ScheduleSpec{Cron: "0 * * * *"}.Filled()
 	c.must(wire.CmdPutSchedule, wire.PutSchedule{Schedule: wire.Schedule{Name: "s", Kind: "graph", Spec: "name: s\nkind: nonsense\n", When: when, Next: noon + hour}})
@@ -241,7 +241,7 @@ func TestAFileThatCannotRunIsSkippedWithItsFault(t *testing.T) {
 	}
 }
 
-func TestOlderCoordinatorsAreNotSentCommandsOfSchedules(t *testing.T) {
+func TestSchedule_ProposesNoCommandsBelowFeatureLevel(t *testing.T) {
 	c := newCluster(t)
 	c.now = noon
 	c.put("s", jobfile.ScheduleSpec{Cron: "0 * * * *"})
@@ -276,7 +276,7 @@ func (c *cluster) work() {
 	c.finish()
 }
 
-func TestABackfillRunsSoManyAtATimeToItsEnd(t *testing.T) {
+func TestBackfill_CompletesAllRunsWithinParallelLimit(t *testing.T) {
 	c := backfilled(t, 3, false)
 	c.node("a", 8)
 	peak := 0
@@ -297,7 +297,7 @@ func TestABackfillRunsSoManyAtATimeToItsEnd(t *testing.T) {
 	}
 }
 
-func TestAFailedRunEndsABackfillOnlyWhenAsked(t *testing.T) {
+func TestBackfill_StopsOnFailedRunOnlyIfConfigured(t *testing.T) {
 	for _, halt := range []bool{false, true} {
 		c := backfilled(t, 2, halt)
 		c.node("a", 8)
@@ -317,7 +317,7 @@ func TestAFailedRunEndsABackfillOnlyWhenAsked(t *testing.T) {
 	}
 }
 
-func TestAStoppedBackfillStopsItsRuns(t *testing.T) {
+func TestBackfill_StoppingItStopsActiveRuns(t *testing.T) {
 	c := backfilled(t, 2, false)
 	c.due()
 	active := c.backfill().Active
@@ -339,7 +339,7 @@ func TestAStoppedBackfillStopsItsRuns(t *testing.T) {
 
 // Without HeldBack, a stream of small runs would starve a gang that needs both nodes at once, regardless of the gang's
 // priority.
-func TestABackfillNeverStarvesALiveGang(t *testing.T) {
+func TestBackfill_DoesNotStarveHigherPriorityGangJob(t *testing.T) {
 	c := backfilled(t, 2, false)
 	c.node("a", 1)
 	c.node("b", 1)
@@ -371,7 +371,7 @@ func TestABackfillNeverStarvesALiveGang(t *testing.T) {
 
 // For any sequence of requests and times, the state accepts every command, the schedules converge, at most one
 // scheduled run is active, and each scheduled run is recorded exactly once.
-func TestSchedulesHoldTheirPromises(t *testing.T) {
+func TestSchedule_KeepsInvariantsUnderRandomOperations(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := leveled(t, noon)
 		c.node("a", 3)

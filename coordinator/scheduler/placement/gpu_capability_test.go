@@ -62,7 +62,7 @@ func TestDecide_GrantsOnlyGPUsThatCanRunTheTask(t *testing.T) {
 	}
 }
 
-func TestJobView_NamesTheMissingCapabilityUntilAWorkerHasIt(t *testing.T) {
+func TestJobView_ReportsMissingGPUCapability(t *testing.T) {
 	c := newCluster(t)
 	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	c.nodeWithCapabilities("ampere", 8, 8.6)
@@ -82,7 +82,7 @@ func TestJobView_NamesTheMissingCapabilityUntilAWorkerHasIt(t *testing.T) {
 	c.expect("the new worker's GPU", [2]int{100, 0}, c.gpus("j"))
 }
 
-func TestRegisterNode_StoresNoCapabilityBeforeTheUpgrade(t *testing.T) {
+func TestRegisterNode_OmitsGPUCapabilityBeforeUpgrade(t *testing.T) {
 	c := newCluster(t)
 	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.LevelSafeguards - 1})
 	c.nodeWithCapabilities("w", 8)

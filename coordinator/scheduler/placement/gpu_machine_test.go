@@ -54,7 +54,7 @@ func TestGPUs_TasksTakeOnlyTheCoresThatTheyNeed(t *testing.T) {
 	}
 }
 
-func TestGPUs_ACPUJobLeavesACoreForEachGPU(t *testing.T) {
+func TestGPUs_CPUJobLeavesOneCorePerGPU(t *testing.T) {
 	c := newGPUMachine(t)
 	c.submit("cpu", 0, elastic(1, 1))
 	c.decide()
@@ -64,7 +64,7 @@ func TestGPUs_ACPUJobLeavesACoreForEachGPU(t *testing.T) {
 	c.expect("gpu", wire.Resources{Cores: 4, GPUs: wire.GPUs{100, 100, 100, 100}}, c.use("gpu"))
 }
 
-func TestGPUs_SharesAreSpread(t *testing.T) {
+func TestGPUs_FractionalTasksSpreadAcrossGPUs(t *testing.T) {
 	c := newGPUMachine(t)
 	for k := range 4 {
 		c.submit(fmt.Sprint(k), 0, onGPUs(1, 25))
@@ -73,7 +73,7 @@ func TestGPUs_SharesAreSpread(t *testing.T) {
 	c.expect("shares", wire.GPUs{25, 25, 25, 25}, c.use("").GPUs)
 }
 
-func TestGPUs_LaterSharesDoNotStarveAWholeGPU(t *testing.T) {
+func TestGPUs_LaterFractionalTasksDoNotStarveWholeGPUJob(t *testing.T) {
 	c := newGPUMachine(t)
 	for k := range 4 {
 		c.submit(fmt.Sprint("early", k), 0, onGPUs(1, 25))
@@ -90,7 +90,7 @@ func TestGPUs_LaterSharesDoNotStarveAWholeGPU(t *testing.T) {
 	c.expect("whole", wire.GPUs{100}, c.use("whole").GPUs)
 }
 
-func TestGPUs_AnEarlierSearchMakesRoomForAWholeGPU(t *testing.T) {
+func TestGPUs_EarlierSearchFreesGPUForWholeGPUJob(t *testing.T) {
 	c := newGPUMachine(t)
 	var trials []wire.Stage
 	for k := range 8 {
@@ -109,7 +109,7 @@ func TestGPUs_AnEarlierSearchMakesRoomForAWholeGPU(t *testing.T) {
 	c.expect("whole", wire.GPUs{100}, c.use("whole").GPUs)
 }
 
-func TestGPUs_AStageThatCanNeverRunReservesNothing(t *testing.T) {
+func TestGPUs_UnsatisfiableStageReservesNothing(t *testing.T) {
 	c := newGPUMachine(t)
 	huge := onGPUs(1, 100)
 	huge.Resources.MemoryMB = 1 << 30
@@ -123,7 +123,7 @@ func TestGPUs_AStageThatCanNeverRunReservesNothing(t *testing.T) {
 	c.expect("shares", wire.GPUs{100, 100, 100, 100}, c.use("").GPUs)
 }
 
-func TestGPUs_AJobGrowsOverThemWithOneTaskEach(t *testing.T) {
+func TestGPUs_ElasticJobGrowsToOneTaskPerGPU(t *testing.T) {
 	for _, orCPU := range []bool{false, true} {
 		c := newGPUMachine(t)
 		c.submit("first", 0, onGPUs(1, 100))
@@ -142,7 +142,7 @@ func TestGPUs_AJobGrowsOverThemWithOneTaskEach(t *testing.T) {
 	}
 }
 
-func TestGPUs_AHigherPriorityTakesThemOneByOne(t *testing.T) {
+func TestGPUs_HigherPriorityJobPreemptsIndividualGPUs(t *testing.T) {
 	c := newGPUMachine(t)
 	c.submit("low", 0, onGPUs(4, 100))
 	c.decide()
@@ -153,7 +153,7 @@ func TestGPUs_AHigherPriorityTakesThemOneByOne(t *testing.T) {
 	c.expect("tasks", []int{6, 2}, []int{c.use("high").Cores, c.use("low").Cores})
 }
 
-func TestGPUs_AHigherPriorityEmptiesASharedGPU(t *testing.T) {
+func TestGPUs_HigherPriorityJobPreemptsAllTasksOnSharedGPU(t *testing.T) {
 	c := newGPUMachine(t)
 	c.submit("low1", 0, onGPUs(4, 25))
 	c.submit("low2", 0, onGPUs(4, 25))
@@ -165,7 +165,7 @@ func TestGPUs_AHigherPriorityEmptiesASharedGPU(t *testing.T) {
 	c.expect("high", 2, c.use("high").Cores)
 }
 
-func TestGPUs_AReservationDoesNotStallLowerPriorities(t *testing.T) {
+func TestGPUs_ReservationDoesNotStallLowerPriorityJobs(t *testing.T) {
 	c := newCluster(t)
 	c.gpuNode("a", 16, 1)
 	c.submit("runs", 1, onGPUs(1, 25))
@@ -177,7 +177,7 @@ func TestGPUs_AReservationDoesNotStallLowerPriorities(t *testing.T) {
 	c.expect("nodes of behind and cpu", []int{0, 1}, []int{len(c.granted("behind")), len(c.granted("cpu"))})
 }
 
-func TestGPUs_AStageThatNeedsSeveralReservesThemAll(t *testing.T) {
+func TestGPUs_WaitingStageReservesAllGPUsItNeeds(t *testing.T) {
 	c := newCluster(t)
 	c.gpuNode("a", 16, 2)
 	c.submit("early", 0, onGPUs(1, 25))
@@ -192,7 +192,7 @@ func TestGPUs_AStageThatNeedsSeveralReservesThemAll(t *testing.T) {
 	c.expect("both", wire.GPUs{100, 100}, c.use("both").GPUs)
 }
 
-func TestGPUs_SharesAreSpreadBesideARunningTrial(t *testing.T) {
+func TestGPUs_FractionalTasksStillSpreadWhileWholeGPUTaskRuns(t *testing.T) {
 	c := newGPUMachine(t)
 	c.submit("trial", 0, asks(100, false))
 	c.decide()

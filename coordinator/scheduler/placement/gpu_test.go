@@ -29,7 +29,7 @@ func (c *cluster) gpus(job string) [2]int {
 	return [2]int{-1}
 }
 
-func TestGPUsAreSharedByTheirMemory(t *testing.T) {
+func TestGPUs_TasksShareGPUByMemoryFraction(t *testing.T) {
 	c := newCluster(t)
 	c.node("many-cores", 8)
 	c.gpuNode("gpus", 4, 2)
@@ -48,7 +48,7 @@ func TestGPUsAreSharedByTheirMemory(t *testing.T) {
 	}
 }
 
-func TestWhoDoesWithoutAGPUStartsAnyway(t *testing.T) {
+func TestGPUs_TaskWithOptionalGPUFallsBackToCPU(t *testing.T) {
 	c := newCluster(t)
 	c.gpuNode("gpu", 2, 1)
 	c.node("many-cores", 8)
@@ -59,7 +59,7 @@ func TestWhoDoesWithoutAGPUStartsAnyway(t *testing.T) {
 	c.expect("else the processor", [2]int{0, 0}, c.gpus("second"))
 }
 
-func TestAModelOfKindReKTGetsAGPUOnlyOnRequest(t *testing.T) {
+func TestExpand_GivesReKTModelGPUOnlyOnRequest(t *testing.T) {
 	const file = "kind: train\nname: n\ndata: {events: e.csv, columns: {student: a, skill: b, correct: c, item: d, time: e}}\n"
 	train := func(level int, set ...string) (wire.Stage, error) {
 		spec, err := jobfile.ParseSpec("job.yaml", []byte(file), set...)
@@ -92,7 +92,7 @@ func TestAModelOfKindReKTGetsAGPUOnlyOnRequest(t *testing.T) {
 }
 
 // CPUs and GPUs give different results in bf16, so they must not share cached results.
-func TestBF16OnProcessorsIsAnotherTraining(t *testing.T) {
+func TestExpand_BF16OnCPUDoesNotShareCacheWithGPU(t *testing.T) {
 	train := func(level int, gpu string) (wire.Stage, error) {
 		const file = "kind: train\nname: n\ndata: {events: e.csv}\nmodel: {kind: dkt}\ntrain: {precision: bf16}\n"
 		spec, err := jobfile.ParseSpec("job.yaml", []byte(file), "train.gpu="+gpu)

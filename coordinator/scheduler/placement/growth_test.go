@@ -89,7 +89,7 @@ func TestLimitGrowth_KeepsTheFastestWorkers(t *testing.T) {
 	c.expect("workers", map[string]int{"c": 1}, c.granted("j"))
 }
 
-func TestLimitGrowth_MeasuresAgainLater(t *testing.T) {
+func TestLimitGrowth_RemeasuresAfterMeasurementsExpire(t *testing.T) {
 	c := newGrowthTest(t, 1, 12, stepOf(3, 50, 1))
 	c.settle()
 	c.step = stepOf(30, 1, 0)
@@ -114,7 +114,7 @@ func TestLimitGrowth_LiftsTheLimitDuringAPartition(t *testing.T) {
 	c.expect("tasks before and during the partition", []int{2, 8}, []int{len(members), len(c.running())})
 }
 
-func TestSubmit_MarksAStageThatGrowsAlways(t *testing.T) {
+func TestSubmit_PassesGrowAlwaysToTrainStage(t *testing.T) {
 	for grow, want := range map[string]bool{jobfile.GrowAlways: true, jobfile.GrowAuto: false} {
 		for _, s := range submitAsCLI(t, rektFile+"train: {workers: {max: 4, grow: "+grow+"}}", wire.LevelGrowthLimit).Stages {
 			if s.Run == jobfile.Elastic && (s.GrowsAlways != want || s.Min != 1 || s.Tasks != 4) {
@@ -124,7 +124,7 @@ func TestSubmit_MarksAStageThatGrowsAlways(t *testing.T) {
 	}
 }
 
-func TestLimitGrowth_TriesFewerGPUsAlthoughTheyMostlyCompute(t *testing.T) {
+func TestLimitGrowth_TriesFewerGPUsEvenIfComputeBound(t *testing.T) {
 	step := func(members float64) (total, compute float64) { return 10 + members/2, 10 } // launches take the same time for any share
 	for name, c := range map[string]struct {
 		gpu, minTasks int

@@ -30,7 +30,7 @@ func submitAsCLI(t *testing.T, file string, level int) placement.Submission {
 	return s
 }
 
-func TestSubmit_ChoosesLengthOnlyIfTheFileSetsNoEpochs(t *testing.T) {
+func TestSubmit_UsesAutoLengthOnlyIfEpochsAreUnset(t *testing.T) {
 	const level = stagekind.ReliablePredictions
 	for _, c := range []struct {
 		train            string
@@ -58,7 +58,7 @@ func TestSubmit_ChoosesLengthOnlyIfTheFileSetsNoEpochs(t *testing.T) {
 	}
 }
 
-func TestSubmit_KeepsSixEpochsForAnEarlierJobWithoutEpochs(t *testing.T) {
+func TestSubmit_KeepsDefaultOfSixEpochsForOlderJobs(t *testing.T) {
 	stored, _, err := placement.ParseStored(&wire.Job{Spec: rektFile})
 	if err != nil {
 		t.Fatal(err)
@@ -73,7 +73,7 @@ func TestSubmit_KeepsSixEpochsForAnEarlierJobWithoutEpochs(t *testing.T) {
 	}
 }
 
-func TestSubmit_RejectsContradictionsOfLength(t *testing.T) {
+func TestSubmit_RejectsConflictingTrainLengthSettings(t *testing.T) {
 	for _, file := range []string{
 		rektFile + "train: {length: auto, epochs: 6}",
 		rektFile + "train: {length: auto, schedule: cosine}",
@@ -87,7 +87,7 @@ func TestSubmit_RejectsContradictionsOfLength(t *testing.T) {
 	}
 }
 
-func TestSubmit_ChoosesLengthOnceForTrialsAndFolds(t *testing.T) {
+func TestSubmit_OnlyFinalTrainingChoosesNumberOfEpochs(t *testing.T) {
 	file := rektFile + "cross_validate: {folds: 2}\ntune: {trials: 2, space: {train.lr: {values: [0.01, 0.02]}}}\n"
 	stages := map[string]wire.Stage{}
 	for _, s := range submitAsCLI(t, file, stagekind.ReliablePredictions).Stages {

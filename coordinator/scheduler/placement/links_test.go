@@ -37,7 +37,7 @@ func (c *roundTest) judge(byNode map[string]wire.Links) string {
 	return strings.Join(suspended, " ")
 }
 
-func TestJudgeLinks_BlamesFromWhoReachesWhom(t *testing.T) {
+func TestJudgeLinks_IdentifiesFaultyWorkerFromLinkChecks(t *testing.T) {
 	type checks = map[string]wire.Links
 	for name, tc := range map[string]struct {
 		min, members int
@@ -67,14 +67,14 @@ func TestJudgeLinks_BlamesFromWhoReachesWhom(t *testing.T) {
 	}
 }
 
-func TestFormRounds_NamesWitnessesForTwoWorkers(t *testing.T) {
+func TestFormRounds_AddsWitnessesToTwoWorkerRound(t *testing.T) {
 	c := startRound(t, 2, 2, 2)
 	c.expect("two workers", []wire.Witness{{Node: "spare"}}, c.round().Witnesses)
 	c = startRound(t, 2, 3, 3)
 	c.expect("three workers", 0, len(c.round().Witnesses))
 }
 
-func TestFormRounds_ExcludesTheCutOffMemberThatReportsFirst(t *testing.T) {
+func TestFormRounds_ExcludesPartitionedMemberEvenIfItReportsFirst(t *testing.T) {
 	for _, minTasks := range []int{1, 2} {
 		for cut := range 3 {
 			c := startRound(t, minTasks, 3, 3)
@@ -96,7 +96,7 @@ func TestFormRounds_ExcludesTheCutOffMemberThatReportsFirst(t *testing.T) {
 	}
 }
 
-func TestFormRounds_KeepsTryingAtTheMinimum(t *testing.T) {
+func TestFormRounds_KeepsRetryingAtMinimumSize(t *testing.T) {
 	c := startRound(t, 2, 2, 2)
 	all := c.running()
 	for try := range 5 {

@@ -12,7 +12,7 @@ import (
 
 // Only the train and register stages get the "mastered" settings. Trials and folds do not, so the settings do not
 // affect them.
-func TestOnlyTheModelItselfPromisesMastery(t *testing.T) {
+func TestExpand_OmitsMasterySettingsFromTrialsAndFolds(t *testing.T) {
 	t.Parallel()
 	file := `name: a
 kind: pipeline

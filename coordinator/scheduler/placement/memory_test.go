@@ -67,7 +67,7 @@ func (c *cluster) reason(job string) string {
 	return state.JobView(v, nil, j, state.AllStages).Reason
 }
 
-func TestTwoBigTasksDoNotLandOnOneMachine(t *testing.T) {
+func TestDecide_DoesNotOvercommitMemory(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
@@ -87,7 +87,7 @@ func TestTwoBigTasksDoNotLandOnOneMachine(t *testing.T) {
 	c.runs("trainings", "one/train/0 on a", "tiny/train/0 on a", "two/train/0 on b")
 }
 
-func TestAJobThatFitsNowhereSaysSoAndStartsWhenItDoes(t *testing.T) {
+func TestDecide_OversizedJobReportsReasonAndWaitsForLargerWorker(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
@@ -111,7 +111,7 @@ func TestAJobThatFitsNowhereSaysSoAndStartsWhenItDoes(t *testing.T) {
 }
 
 // Until the upgrade is finished, memory estimates are ignored, so that tasks are placed as in the previous release.
-func TestEstimatesCountOnceTheUpgradeIsFinished(t *testing.T) {
+func TestDecide_IgnoresMemoryEstimatesBeforeUpgrade(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: featurelevel.MemoryEstimates - 1})

@@ -79,7 +79,7 @@ func (m *moving) wants(when, want string) {
 	}
 }
 
-func TestReplicasSpreadAgain(t *testing.T) {
+func TestMoveReplicas_RebalancesOntoNewNode(t *testing.T) {
 	m, h := deployTo(t, "n1")
 	m.pass(h, time.Minute)
 	m.wants("with one node", "n1 2")
@@ -102,7 +102,7 @@ func TestReplicasSpreadAgain(t *testing.T) {
 }
 
 // A flapping worker must wait longer after each return before it gets a replica again.
-func TestAFlappingNodeIsGivenFewReplicas(t *testing.T) {
+func TestMoveReplicas_BacksOffFromFlappingNode(t *testing.T) {
 	m, h := deployTo(t, "n1", "n2")
 	given := 0
 	const flaps = 60
@@ -125,7 +125,7 @@ func TestAFlappingNodeIsGivenFewReplicas(t *testing.T) {
 	m.wants("once it stays", "n1 1, n2 1")
 }
 
-func TestADrainedNodeIsLeftByItsReplicas(t *testing.T) {
+func TestMoveReplicas_MovesReplicasOffDrainingNode(t *testing.T) {
 	m, h := deployTo(t, "n1")
 	drain := func(node string) {
 		m.must(wire.CmdNodeStatus, wire.SetNodeStatus{Node: node, Status: wire.NodeDraining, Reason: "drained by ann"})
@@ -154,7 +154,7 @@ func TestADrainedNodeIsLeftByItsReplicas(t *testing.T) {
 
 // If the only node with replicas is unreachable, a replacement starts immediately, without waiting for the node's lease
 // to expire.
-func TestUnreachableReplicasAreReplacedAtOnce(t *testing.T) {
+func TestMoveReplicas_ReplacesUnreachableReplicasImmediately(t *testing.T) {
 	m, h := deployTo(t, "n1")
 	m.node("n2", 4)
 	for _, addr := range m.s.Read().Replicas(rasch)[1] {

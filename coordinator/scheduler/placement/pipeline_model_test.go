@@ -44,7 +44,7 @@ func listed(stages []wire.Stage) string {
 }
 
 // The golden file lists the stages after training for several pipelines, with and without a registered model.
-func TestAModelWithANameIsEvaluatedRegisteredAndPromoted(t *testing.T) {
+func TestPipeline_EvaluatesRegistersAndPromotesNamedModel(t *testing.T) {
 	var all strings.Builder
 	for _, c := range []struct{ title, text string }{
 		{"no name", ""},
@@ -62,7 +62,7 @@ func TestAModelWithANameIsEvaluatedRegisteredAndPromoted(t *testing.T) {
 	golden(t, "pipeline-model.txt", all.String())
 }
 
-func TestStagesBeforeTheEvaluationKnowNothingOfTheName(t *testing.T) {
+func TestPipeline_ModelNameDoesNotAffectStagesBeforeEvaluation(t *testing.T) {
 	plain := expandFile(t, placement.Run{}, "")
 	named := expandFile(t, placement.Run{}, "register: {model: dkt, promote: true}\ndeploy: {}\n")
 	for _, s := range plain {
@@ -77,7 +77,7 @@ func TestStagesBeforeTheEvaluationKnowNothingOfTheName(t *testing.T) {
 }
 
 // The model of a backfill is not promoted.
-func TestABackfillPromotesNothing(t *testing.T) {
+func TestPipeline_BackfillDoesNotPromoteModel(t *testing.T) {
 	const text = "register: {model: dkt, promote: true}\n"
 	stages := expandFile(t, placement.Run{Backfill: true}, text)
 	if last := stages[len(stages)-1]; last.Kind != stagekind.Register {
@@ -90,7 +90,7 @@ func TestABackfillPromotesNothing(t *testing.T) {
 }
 
 // Runs of the same job file register the same job file hash, and a different file has a different hash.
-func TestTheJobSpecificationIsPartOfTheVersion(t *testing.T) {
+func TestPipeline_RegistersJobFileHashWithVersion(t *testing.T) {
 	spec := func(run placement.Run, text string) string {
 		for _, s := range expandFile(t, run, text) {
 			var set wire.RegisterSettings
@@ -116,7 +116,7 @@ func TestTheJobSpecificationIsPartOfTheVersion(t *testing.T) {
 
 // Validation must not require an item or a response time in attempts. Both are optional, and a job file cannot unset
 // these columns.
-func TestAttemptsAreNotHeldToWhatIsOptional(t *testing.T) {
+func TestPipeline_DoesNotRequireOptionalColumnsOfAttempts(t *testing.T) {
 	spec, err := jobfile.ParseSpec("job.yaml", []byte("name: weekly\nkind: pipeline\nsource: {kind: attempts}\n"))
 	if err != nil {
 		t.Fatal(err)

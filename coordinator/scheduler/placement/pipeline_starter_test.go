@@ -16,14 +16,14 @@ model: {kind: rekt}
 register: {model: algebra, promote: true, starter: true}
 `
 
-func TestSubmit_RejectsTheStarterBeforeTheUpgrade(t *testing.T) {
+func TestSubmit_RejectsStarterModelBeforeUpgrade(t *testing.T) {
 	t.Parallel()
 	if _, err := placement.Submit(starterFile, placement.Run{Level: stagekind.Starters - 1}); err == nil {
 		t.Error("got no error, want the file to be rejected")
 	}
 }
 
-func TestSubmit_LeavesTheStarterOutOfABackfill(t *testing.T) {
+func TestSubmit_OmitsStarterModelFromBackfill(t *testing.T) {
 	t.Parallel()
 	for _, backfill := range []bool{false, true} {
 		s, err := placement.Submit(starterFile, placement.Run{At: 1, Backfill: backfill, Level: stagekind.Starters})

@@ -95,7 +95,7 @@ func stage(name string, run jobfile.RunKind, tasks int, after ...string) wire.St
 	return wire.Stage{Name: name, Kind: stagekind.Noop, Run: run, Tasks: tasks, After: after, Resources: wire.Resources{Cores: 1}}
 }
 
-func TestADiamondOfFiftyStagesAndAService(t *testing.T) {
+func TestDecide_RunsDiamondGraphAlongsideService(t *testing.T) {
 	spec := jobfile.Spec{Name: "diamond", Kind: "graph"}
 	spec.Stages = append(spec.Stages, jobfile.GraphNode{Name: "top", Kind: stagekind.Noop}, jobfile.GraphNode{Name: "svc", Kind: stagekind.Idle})
 	bottom := jobfile.GraphNode{Name: "bottom", Kind: stagekind.Noop}
@@ -138,7 +138,7 @@ func TestADiamondOfFiftyStagesAndAService(t *testing.T) {
 	}
 }
 
-func TestAGangIsPlacedWholeOrNotAtAll(t *testing.T) {
+func TestDecide_PlacesAllGangTasksOrNone(t *testing.T) {
 	c := newCluster(t)
 	c.node("a", 2)
 	c.submit("j", 0, stage("train", jobfile.Gang, 3))
@@ -157,7 +157,7 @@ func TestAGangIsPlacedWholeOrNotAtAll(t *testing.T) {
 	}
 }
 
-func TestPriorityThenAge(t *testing.T) {
+func TestDecide_OrdersJobsByPriorityThenAge(t *testing.T) {
 	c := newCluster(t)
 	c.submit("old", 0, stage("s", jobfile.Batch, 1))
 	c.submit("older-but-low", -1, stage("s", jobfile.Batch, 1))
@@ -174,7 +174,7 @@ func TestPriorityThenAge(t *testing.T) {
 	}
 }
 
-func TestAPauseIsWaitedFor(t *testing.T) {
+func TestDecide_WaitsForRetryBackoff(t *testing.T) {
 	c := newCluster(t)
 	c.node("a", 1)
 	s := stage("s", jobfile.Batch, 1)
@@ -197,7 +197,7 @@ func TestAPauseIsWaitedFor(t *testing.T) {
 	}
 }
 
-func TestAPauseEndsThoughTheClockWasSetBack(t *testing.T) {
+func TestDecide_IgnoresRetryBackoffAfterClockIsSetBack(t *testing.T) {
 	c := newCluster(t)
 	c.node("a", 1)
 	s := stage("s", jobfile.Batch, 1)
@@ -213,7 +213,7 @@ func TestAPauseEndsThoughTheClockWasSetBack(t *testing.T) {
 }
 
 // No node is overcommitted, a node that is down has no tasks, and the same state always gives the same decisions.
-func TestCapacityIsNeverExceeded(t *testing.T) {
+func TestDecide_NeverExceedsNodeCapacity(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := newCluster(t)
 		for k := range rapid.IntRange(1, 4).Draw(t, "nodes") {
@@ -282,7 +282,7 @@ func trainSpec() jobfile.Spec {
 	}
 }
 
-func TestATrainJobBecomesFourStages(t *testing.T) {
+func TestExpand_TrainJobHasFourStages(t *testing.T) {
 	stages, err := placement.Expand(trainSpec(), placement.Run{})
 	if err != nil {
 		t.Fatal(err)
@@ -316,7 +316,7 @@ func TestATrainJobBecomesFourStages(t *testing.T) {
 }
 
 // If model.inputs is set, the shards depend on the split, because such inputs are computed from the training students.
-func TestFurtherInputsMakeShardsOfASplit(t *testing.T) {
+func TestExpand_ShardsDependOnSplitIfModelHasExtraInputs(t *testing.T) {
 	for _, kind := range []string{"train", "pipeline"} {
 		for _, inputs := range [][]string{nil, {"difficulty"}} {
 			spec := trainSpec()
@@ -338,7 +338,7 @@ func TestFurtherInputsMakeShardsOfASplit(t *testing.T) {
 	}
 }
 
-func TestAStoredDatasetSkipsTheImport(t *testing.T) {
+func TestExpand_SkipsImportForStoredDataset(t *testing.T) {
 	spec := trainSpec()
 	spec.Data.Events, spec.Split = "dataset:d", jobfile.SplitSpec{Test: 0.2, Valid: 0.2}
 	stages, err := placement.Expand(spec, placement.Run{})
@@ -358,7 +358,7 @@ func TestAStoredDatasetSkipsTheImport(t *testing.T) {
 	}
 }
 
-func TestBadGraphsAreNamed(t *testing.T) {
+func TestExpand_RejectsInvalidGraphs(t *testing.T) {
 	node := func(name string, after ...string) jobfile.GraphNode {
 		return jobfile.GraphNode{Name: name, Kind: stagekind.Noop, After: after}
 	}

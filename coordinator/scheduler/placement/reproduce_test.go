@@ -13,7 +13,7 @@ import (
 
 // Reproducing a model reruns its original stages without cached results. Training uses the settings in the manifest,
 // which may come from a hyperparameter search.
-func TestAModelIsMadeAgainFromItsRecord(t *testing.T) {
+func TestReproduce_RerunsStagesWithManifestSettingsAndNoCache(t *testing.T) {
 	spec, err := jobfile.ParseSpec("job.yaml", []byte("name: weekly\nkind: pipeline\nsource: {kind: lake, to: run, lake: {url: /lake}}\nregister: {model: dkt}\ntrain: {workers: 3}\n"))
 	if err != nil {
 		t.Fatal(err)

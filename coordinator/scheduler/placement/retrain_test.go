@@ -53,7 +53,7 @@ func (h *traffic) retrain() string {
 
 const weekly = "name: weekly\nkind: pipeline\ndata: {events: sha256:forgotten}\nregister: {model: rasch, promote: true}\ntune: {trials: 3, space: {train.lr: {low: 0.001, high: 0.01}}}\ncross_validate: {folds: 2}\ndeploy: {replicas: 2}\n"
 
-func TestAModelIsTrainedAgainOnceForTheSameData(t *testing.T) {
+func TestDueRetrainings_DoesNotRepeatRetrainingOnSameData(t *testing.T) {
 	h := learned(t)
 	job := h.retrain()
 	due := func(want int, when string) {
@@ -78,7 +78,7 @@ func TestAModelIsTrainedAgainOnceForTheSameData(t *testing.T) {
 	due(0, "with a successor")
 }
 
-func TestADeploymentUnderWayIsAwaited(t *testing.T) {
+func TestDueRetrainings_WaitsForRolloutInProgress(t *testing.T) {
 	h := learned(t)
 	h.version(2)
 	h.start(2, specOf("canary"))
@@ -88,7 +88,7 @@ func TestADeploymentUnderWayIsAwaited(t *testing.T) {
 }
 
 // A retraining has the stages of the original job file, with the settings that the version was trained with.
-func TestARetrainingBeginsWithTheRemainingData(t *testing.T) {
+func TestRetrain_UsesOriginalSettingsOnRemainingData(t *testing.T) {
 	h := learned(t)
 	spec, err := jobfile.ParseSpec("job.yaml", []byte(strings.Replace(weekly, "sha256:forgotten", "events.csv", 1)))
 	if err != nil {
@@ -125,7 +125,7 @@ func TestARetrainingBeginsWithTheRemainingData(t *testing.T) {
 	}
 }
 
-func TestTheMarginOfARetraining(t *testing.T) {
+func TestRetrain_GatesAllowSmallDropInAUC(t *testing.T) {
 	set := wire.EvaluateSettings{Margin: wire.ForgettingMargin, Gates: jobfile.GatesSpec{Accuracy: 0.7}}
 	for auc, want := range map[float64]string{0.80: "", 0.7951: "", 0.7949: "margin"} {
 		names, text := wire.FailedGates(set.CheckGates(wire.Evaluation{Baseline: 1, Of: wire.Measures{AUC: auc, Accuracy: 0.7}, Against: wire.Measures{AUC: 0.8}}))
@@ -138,7 +138,7 @@ func TestTheMarginOfARetraining(t *testing.T) {
 	}
 }
 
-func TestWhatACertificateWaitsFor(t *testing.T) {
+func TestLearnedModels_ListsStepsMissingForErasureCertificate(t *testing.T) {
 	h := learned(t)
 	h.must(wire.CmdForgetStudents, wire.ForgetStudents{Students: []wire.ForgottenStudent{{Salt: []byte("s"), ID: "ada"}, {Salt: []byte("s"), ID: "bob"}}})
 	expect := func(student, want string) {

@@ -193,7 +193,7 @@ func healthy(version int) wire.LiveStats {
 	return wire.LiveStats{Version: version, Requests: 100, P99MS: 20, Answers: 100, Right: 60, Predicted: 61}
 }
 
-func TestABlueGreenRollout(t *testing.T) {
+func TestRollout_BlueGreenShiftsAllTrafficAtOnce(t *testing.T) {
 	h := newTraffic(t, 1)
 	h.start(1, specOf("blue-green"))
 	h.pass(time.Minute)
@@ -240,7 +240,7 @@ func TestRollout_LaterRolloutsDoNotPostponeStoppingOldReplicas(t *testing.T) {
 	h.cluster.expect("versions with replicas", []int{8, 9, 10}, got)
 }
 
-func TestACanaryGoesStepByStep(t *testing.T) {
+func TestRollout_CanaryShiftsTrafficInSteps(t *testing.T) {
 	h := newTraffic(t, 1)
 	h.start(1, specOf("canary"))
 	h.pass(time.Minute)
@@ -261,7 +261,7 @@ func TestACanaryGoesStepByStep(t *testing.T) {
 11m1s | live | 100% v2 | 2 jobs | canary: version 2 has all of the traffic`)
 }
 
-func TestABrokenBoundRollsBack(t *testing.T) {
+func TestRollout_RollsBackWhenThresholdIsExceeded(t *testing.T) {
 	for name, c := range map[string]struct {
 		stats wire.LiveStats
 		say   string
@@ -298,7 +298,7 @@ func TestABrokenBoundRollsBack(t *testing.T) {
 	}
 }
 
-func TestLittleEvidenceRollsNothingBack(t *testing.T) {
+func TestRollout_DoesNotRollBackOnTooFewSamples(t *testing.T) {
 	for name, stats := range map[string]wire.LiveStats{
 		"few requests": {Requests: 9, Errors: 9, P99MS: 9999},
 		"few answers":  {Answers: 99, Right: 0, Predicted: 99},
@@ -317,7 +317,7 @@ func TestLittleEvidenceRollsNothingBack(t *testing.T) {
 	}
 }
 
-func TestAPersonsCommandInBetweenWins(t *testing.T) {
+func TestRollout_ManualChangeInvalidatesPendingDecision(t *testing.T) {
 	h := newTraffic(t, 1)
 	h.start(1, specOf("blue-green"))
 	h.pass(time.Minute)
@@ -336,7 +336,7 @@ func TestAPersonsCommandInBetweenWins(t *testing.T) {
 	}
 }
 
-func TestReplicasThatNeverGetReadyAreGivenUp(t *testing.T) {
+func TestRollout_StopsVersionThatNeverBecomesReady(t *testing.T) {
 	h := newTraffic(t, 1)
 	h.start(1, specOf("blue-green"))
 	h.pass(time.Minute)
@@ -381,7 +381,7 @@ func TestReplicasThatNeverGetReadyAreGivenUp(t *testing.T) {
 
 // An operator may promote another version in the registry while a canary runs. The canary must then be rolled back,
 // because it was not evaluated against the new production version.
-func TestACanaryWhoseBaselineHasMovedEnds(t *testing.T) {
+func TestRollout_RollsBackCanaryIfProductionVersionChanges(t *testing.T) {
 	h := newTraffic(t, 1)
 	h.start(1, specOf("canary"))
 	h.pass(time.Minute)
@@ -398,7 +398,7 @@ func TestACanaryWhoseBaselineHasMovedEnds(t *testing.T) {
 12m1s | rolled back | 100% v1 | 1 jobs | version 2 cannot receive traffic: version 2 of model rasch was compared with version 1, but in production is version 3: evaluate it again`)
 }
 
-func TestReplicasKeepApartAndNeedNoCore(t *testing.T) {
+func TestDecide_SpreadsReplicasAcrossNodesWithoutFreeCores(t *testing.T) {
 	h := newTraffic(t, 1)
 	h.node("n3", 1)
 	h.submit("busy", 0, stage("s", jobfile.Batch, 9)) // occupies every core
@@ -416,7 +416,7 @@ func TestReplicasKeepApartAndNeedNoCore(t *testing.T) {
 
 // For any sequence of requests, failures and times, the routes sum to 100 %, the state accepts the leader's decisions,
 // and eventually one version is live.
-func TestAnySequenceEndsWithOneVersionLive(t *testing.T) {
+func TestRollout_ConvergesToOneLiveVersionUnderRandomOperations(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		h := newTraffic(rt, 3)
 		spec := specOf(rapid.SampledFrom([]string{"blue-green", "canary"}).Draw(rt, "strategy"))

@@ -13,7 +13,7 @@ const (
 	scorePipeline = "name: s\nkind: pipeline\ndata: {events: e.csv}\nregister: {model: m, promote: true}\n"
 )
 
-func TestSubmit_ScoreStages(t *testing.T) {
+func TestSubmit_AddsScoringStages(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		file     string

@@ -14,7 +14,7 @@ import (
 
 const rektFile = "name: j\nkind: pipeline\nsource: {kind: lake, lake: {url: /lake}}\nmodel: {kind: rekt}\n"
 
-func TestSubmit_WritesCurrentRulesFromTheirFeatureLevelOn(t *testing.T) {
+func TestSubmit_WritesDefaultsThatFeatureLevelSupports(t *testing.T) {
 	for level, want := range map[int]string{stagekind.ReliablePredictions - 1: "", stagekind.ReliablePredictions: jobfile.ForgettingBounded} {
 		s, err := placement.Submit(rektFile, placement.Run{Level: level})
 		if err != nil {
@@ -33,7 +33,7 @@ func TestSubmit_WritesCurrentRulesFromTheirFeatureLevelOn(t *testing.T) {
 	}
 }
 
-func TestSubmit_KeepsEarlierRulesThatTheFileNames(t *testing.T) {
+func TestSubmit_KeepsLegacySettingsThatJobFileSets(t *testing.T) {
 	stored, _, err := placement.ParseStored(&wire.Job{Spec: rektFile})
 	if err != nil {
 		t.Fatal(err)
@@ -55,7 +55,7 @@ func TestSubmit_KeepsEarlierRulesThatTheFileNames(t *testing.T) {
 	}
 }
 
-func TestSubmit_ScalesTheBatchOnlyIfTheFileSetsNone(t *testing.T) {
+func TestSubmit_ScalesBatchOnlyIfBatchIsUnset(t *testing.T) {
 	const level = stagekind.LargeBatches
 	for _, c := range []struct {
 		train string
@@ -85,7 +85,7 @@ func TestSubmit_ScalesTheBatchOnlyIfTheFileSetsNone(t *testing.T) {
 	}
 }
 
-func TestSubmit_RejectsRulesBeforeTheirFeatureLevel(t *testing.T) {
+func TestSubmit_RejectsSettingsBelowTheirFeatureLevel(t *testing.T) {
 	for train, level := range map[string]int{
 		"{first_answers: include}": stagekind.ReliablePredictions, "{batch_scaling: auto}": stagekind.LargeBatches,
 		"{batch_scaling: large}": stagekind.LargerBatches, "{batch: 330}": stagekind.LargerBatches, "{workers: {max: 2, grow: always}}": wire.LevelGrowthLimit,
@@ -100,7 +100,7 @@ func TestSubmit_RejectsRulesBeforeTheirFeatureLevel(t *testing.T) {
 	}
 }
 
-func TestRunOf_GivesAScheduledRunTheCurrentRules(t *testing.T) {
+func TestRunOf_AppliesCurrentDefaultsToScheduledRun(t *testing.T) {
 	j, _, err := placement.RunOf(&wire.Schedule{Name: "j", Spec: rektFile}, wire.Firing{At: 1}, placement.Run{Level: stagekind.ReliablePredictions})
 	if err != nil {
 		t.Fatal(err)
@@ -131,7 +131,7 @@ func TestSubmit_ReKTWithoutItemsRequiresUpgrade(t *testing.T) {
 	}
 }
 
-func TestSubmit_AcceptsEpochAfterTheUpgrade(t *testing.T) {
+func TestSubmit_AcceptsTimeUnitWithEpochAfterUpgrade(t *testing.T) {
 	file := "name: j\nkind: import\ndata: {events: 'sha256:" + strings.Repeat("a", 64) + "', columns: {time_unit: s since 2001-01-01}}\n"
 	if _, err := placement.Submit(file, placement.Run{Level: stagekind.PlatformExports - 1}); err == nil {
 		t.Error("an epoch was accepted before the upgrade was finished")

@@ -117,7 +117,7 @@ func TestDecide_RetriesOnAnotherWorker(t *testing.T) {
 	}
 }
 
-func TestStrikes_SuspendOnlyAWorkerThatIsToBlame(t *testing.T) {
+func TestStrikes_SuspendOnlyWorkerThatCausedFailures(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		incident  func(w *ward)
@@ -181,7 +181,7 @@ func (w *ward) trainStage(s wire.Stage) (job string) {
 	return job
 }
 
-func TestElasticStage_OutlastsAFailingWorker(t *testing.T) {
+func TestElasticStage_SurvivesFailingWorker(t *testing.T) {
 	t.Parallel()
 	w := newWard(t, wire.LevelWorkerHealth, "a", "b", "c")
 	job := w.train()
@@ -211,7 +211,7 @@ func TestElasticStage_CountsOneCrashOnce(t *testing.T) {
 	w.wantUsable("a", true)
 }
 
-func TestElasticStage_ThatFailsEverywhereSuspendsNobody(t *testing.T) {
+func TestElasticStage_SuspendsNoWorkerIfItFailsOnAll(t *testing.T) {
 	t.Parallel()
 	all := []string{"a", "b", "c"}
 	w := newWard(t, wire.LevelWorkerHealth, all...)
@@ -227,7 +227,7 @@ func TestElasticStage_ThatFailsEverywhereSuspendsNobody(t *testing.T) {
 	}
 }
 
-func TestSuspend_SparesTheLastWorkerOnSuspicion(t *testing.T) {
+func TestSuspend_KeepsLastUsableWorkerIfFaultIsUnproven(t *testing.T) {
 	t.Parallel()
 	w := newWard(t, wire.LevelWorkerHealth, "a", "b")
 	got := [3]bool{w.suspend("a", wire.EvidenceSuspicion), w.suspend("b", wire.EvidenceSuspicion), w.suspend("b", wire.EvidenceProof)}
@@ -238,7 +238,7 @@ func TestSuspend_SparesTheLastWorkerOnSuspicion(t *testing.T) {
 	w.wantUsable("a", true) // because no other worker is left
 }
 
-func TestResumeWorkers_NeedsAGrowingPauseAndAPassedCheck(t *testing.T) {
+func TestResumeWorkers_WaitsForBackoffAndPassedHealthCheck(t *testing.T) {
 	t.Parallel()
 	w := newWard(t, wire.LevelWorkerHealth, "a")
 	w.run(single())
@@ -261,7 +261,7 @@ func TestResumeWorkers_NeedsAGrowingPauseAndAPassedCheck(t *testing.T) {
 	w.wantUsable("a", false)
 }
 
-func TestSuspend_OnProofLastsUntilARestart(t *testing.T) {
+func TestSuspend_LastsUntilRestartIfFaultIsProven(t *testing.T) {
 	t.Parallel()
 	w := newWard(t, wire.LevelWorkerHealth, "a")
 	w.suspend("a", wire.EvidenceProof)
@@ -272,7 +272,7 @@ func TestSuspend_OnProofLastsUntilARestart(t *testing.T) {
 	w.wantUsable("a", true)
 }
 
-func TestRegisterNode_StoresNoHealthBelowTheLevel(t *testing.T) {
+func TestRegisterNode_OmitsHealthBelowFeatureLevel(t *testing.T) {
 	t.Parallel()
 	w := newWard(t, wire.LevelWorkerHealth-1)
 	w.start("a", func(n *wire.Node) {
@@ -318,7 +318,7 @@ func TestDecide_RetriesOnAnotherGPU(t *testing.T) {
 	}
 }
 
-func TestDecide_GrantsAnExclusiveGPUWhole(t *testing.T) {
+func TestDecide_GrantsWholeGPUInExclusiveMode(t *testing.T) {
 	t.Parallel()
 	w := newWard(t, wire.LevelWorkerHealth)
 	w.start("a", withGPUs(wire.GPU{Exclusive: true}))
@@ -341,7 +341,7 @@ func TestDecide_UsesAWorkerWhoseSuspendedGPUStillHasATask(t *testing.T) {
 	}
 }
 
-func TestWaiting_NamesAMinimumThatIsTooLarge(t *testing.T) {
+func TestWaitingReason_ReportsUnsatisfiableMinimumTaskCount(t *testing.T) {
 	t.Parallel()
 	for minimum, want := range map[int]bool{2: false, 3: true} {
 		w := newWard(t, wire.LevelWorkerHealth, "a", "b")
@@ -356,7 +356,7 @@ func TestWaiting_NamesAMinimumThatIsTooLarge(t *testing.T) {
 	}
 }
 
-func TestMoveReplicas_LeavesASuspendedWorker(t *testing.T) {
+func TestMoveReplicas_MovesReplicasOffSuspendedWorker(t *testing.T) {
 	m, h := deployTo(t, "n1", "n2")
 	m.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.LevelWorkerHealth})
 	(&ward{cluster: m.cluster}).suspend("n1", wire.EvidenceCheck)

@@ -11,7 +11,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestTimeSplit_ReachesEveryStageThatReadsAnswers(t *testing.T) {
+func TestTimeSplit_AppliesToEveryStageThatReadsAnswers(t *testing.T) {
 	const common = "name: p\nsplit: {by: time, test: 2d}\n"
 	events := "data: {events: sha256:" + strings.Repeat("a", 64) + "}\n"
 	want := wire.TimeSplit{Span: 2 * 24 * 3600_000}

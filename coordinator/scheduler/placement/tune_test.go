@@ -133,7 +133,7 @@ func (c *cluster) through(maxTrials int, pick func(running []*wire.Task) (k *wir
 
 // A study runs the same trials on one core as on many machines, regardless of the order in which trials finish, of lost
 // workers, and of leader changes.
-func TestAStudyIsTheSameWhateverHappens(t *testing.T) {
+func TestStudy_RunsSameTrialsDespiteOrderingAndFailures(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		trials, lag := rapid.IntRange(1, 9).Draw(rt, "trials"), rapid.IntRange(1, 4).Draw(rt, "lag")
 		rungs := rapid.SampledFrom([][]int{nil, {3}, {1, 3}}).Draw(rt, "rungs")
@@ -166,7 +166,7 @@ func TestAStudyIsTheSameWhateverHappens(t *testing.T) {
 	})
 }
 
-func TestALongerStudyBeginsAsTheShorterOne(t *testing.T) {
+func TestStudy_RaisingTrialCountKeepsEarlierTrials(t *testing.T) {
 	var searches []string
 	for _, trials := range []int{5, 11} {
 		c := submitted(t, searchSpec(trials, 2, 3), 2)
@@ -186,7 +186,7 @@ func TestALongerStudyBeginsAsTheShorterOne(t *testing.T) {
 	}
 }
 
-func TestTrialsShareAMachine(t *testing.T) {
+func TestStudy_RunsSeveralTrialsOnOneMachine(t *testing.T) {
 	c := submitted(t, searchSpec(8, 3), 4)
 	for step := 0; len(c.s.Read().Parts(nil, "j", jobfile.StudyStage)) == 0; step++ {
 		c.decide()
@@ -210,7 +210,7 @@ func TestTrialsShareAMachine(t *testing.T) {
 	}
 }
 
-func TestTrialsRunAfreshOnlyWithTheWholeJob(t *testing.T) {
+func TestStudy_TrialsIgnoreCacheOnlyIfWholeJobIsFresh(t *testing.T) {
 	for _, fresh := range []bool{false, true} {
 		spec := searchSpec(3, 2)
 		spec.Fresh = fresh
@@ -226,7 +226,7 @@ func TestTrialsRunAfreshOnlyWithTheWholeJob(t *testing.T) {
 	}
 }
 
-func TestOlderCoordinatorsAreNotSentCommandsOfStudies(t *testing.T) {
+func TestStudy_ProposesNoCommandsBelowFeatureLevel(t *testing.T) {
 	c := submitted(t, searchSpec(3, 2), 2)
 	old := newCluster(t)
 	old.submit("j", 0, wire.Stage{Name: "tune", Kind: stagekind.Tune, Fan: true, Tasks: 1, Settings: c.settings("tune")})
@@ -240,7 +240,7 @@ func (c *cluster) settings(stage string) json.RawMessage {
 	return s.Settings
 }
 
-func TestAStudyThatMakesNoSenseEndsByItsOwnStage(t *testing.T) {
+func TestStudy_ClosesWithoutTrialsIfSettingsAreInvalid(t *testing.T) {
 	spec := searchSpec(3, 2)
 	spec.Tune.Space = nil
 	c := submitted(t, spec, 2)
@@ -283,7 +283,7 @@ func graph(t *testing.T, spec jobfile.Spec) string {
 	return strings.Join(lines, "\n")
 }
 
-func TestAStudyAndFoldsStandBetweenShardsAndTraining(t *testing.T) {
+func TestExpand_AddsStudyAndFoldStagesAfterShardStage(t *testing.T) {
 	spec := searchSpec(3, 2)
 	spec.CrossValidate.Folds = 2
 	want := `extract extract after [] {"events":"` + strings.TrimPrefix(spec.Data.Events, "sha256:") + `","folds":"` + strings.TrimPrefix(spec.Split.File, "sha256:") + `"}

@@ -11,7 +11,7 @@ import (
 )
 
 // A task waits for a worker that supports its stage version, and does not delay other tasks.
-func TestATaskGoesOnlyToAWorkerOfItsVersion(t *testing.T) {
+func TestDecide_PlacesTaskOnlyOnWorkerThatSupportsStageVersion(t *testing.T) {
 	c := newCluster(t)
 	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	worker := func(id string, stages map[stagekind.Kind][]int) {
@@ -39,7 +39,7 @@ func TestATaskGoesOnlyToAWorkerOfItsVersion(t *testing.T) {
 }
 
 // Until an upgrade is finished, a job's stages have the versions of the previous release.
-func TestStagesHaveTheVersionsOfTheLevel(t *testing.T) {
+func TestExpand_ChoosesStageVersionsByFeatureLevel(t *testing.T) {
 	spec, err := jobfile.ParseSpec("job", []byte("name: p\nkind: pipeline\ndata: {events: sha256:"+strings.Repeat("a", 64)+"}\n"))
 	if err != nil {
 		t.Fatal(err)

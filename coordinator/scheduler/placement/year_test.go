@@ -357,7 +357,7 @@ func seeds(t *testing.T) []uint64 {
 // The test simulates a year of weekly runs under each policy, with missed runs, overlaps, a pause, a manual trigger and
 // a backfill. The runs are at 02:30, which daylight saving time skips in spring and repeats in autumn. Leader failures
 // must not change the history.
-func TestAYearOfWeeklyRuns(t *testing.T) {
+func TestSchedule_YearOfWeeklyRunsMatchesGoldenHistory(t *testing.T) {
 	for _, seed := range seeds(t) {
 		t.Run(fmt.Sprintf("seed-%d", seed), func(t *testing.T) { yearOf(t, seed) })
 	}

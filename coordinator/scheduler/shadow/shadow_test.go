@@ -42,7 +42,7 @@ func (c class) isRolledBack(random *rand.Rand) (rolledBack bool, last *wire.Live
 	return rolledBack, all.Result()
 }
 
-func TestWorse_SeparatesBadModelsFromUnusualStudents(t *testing.T) {
+func TestWorse_DistinguishesBadModelsFromUnusualStudents(t *testing.T) {
 	t.Parallel()
 	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("COHORT_SEED"), "1"), 10, 64)
 	if err != nil {
