@@ -55,9 +55,9 @@ func (s *auditedStep) shareOf(rank int) []kernels.Sequence {
 	return share
 }
 
-// open exchanges the members' kinds, and checks that members of one kind start the round with the same weights. Otherwise a
+// beginRound exchanges the members' kinds, and checks that members of one kind start the round with the same weights. Otherwise a
 // faulty member and the members that received its weights could outvote a healthy member.
-func (a *auditor) open(kind int64, p *kernels.Params) error {
+func (a *auditor) beginRound(kind int64, p *kernels.Params) error {
 	all, err := a.gather(kind, digestWeights(p.Data))
 	if err != nil {
 		return err
@@ -137,9 +137,9 @@ func (a *auditor) Gradients(seqs []kernels.Sequence, d kernels.Dropout, r kernel
 	return own.overflow
 }
 
-// close audits a few sequences with the state st, whose result is not used. It finds a fault that began after the last audited
+// runClosingAudit audits a few sequences with the state st, whose result is not used. It finds a fault that began after the last audited
 // step, before the faulty member leaves or delivers the result.
-func (a *auditor) close(st *dkt.State, c dkt.Config, train *sequence.Set) error {
+func (a *auditor) runClosingAudit(st *dkt.State, c dkt.Config, train *sequence.Set) error {
 	sample := train.Slice(0, min(train.Len(), closingSample*a.member.Size, c.Batch*c.Accumulate)).Sequences()
 	a.step = auditedStep{
 		params: st.Params, moment1: st.Moment1, moment2: st.Moment2, all: sample,

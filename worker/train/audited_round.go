@@ -64,7 +64,7 @@ func (m *member) startAudits(ctx context.Context, g dkt.Reducer, member dkt.Memb
 	for _, peer := range r.Members {
 		a.nodes = append(a.nodes, peer.Node)
 	}
-	return a, a.open(m.j.arithmetic.kind, m.st.Params)
+	return a, a.beginRound(m.j.arithmetic.kind, m.st.Params)
 }
 
 // endAudits runs the closing audit if all members have left the training loop together. err is the result of that loop. endAudits
@@ -73,7 +73,7 @@ func (m *member) endAudits(a *auditor, err error) error {
 	if a == nil || (err != nil && !errors.Is(err, dkt.ErrTurn)) {
 		return err
 	}
-	if failure := a.close(m.st, m.j.config, m.j.data.Parts[sequence.Train]); failure != nil {
+	if failure := a.runClosingAudit(m.st, m.j.config, m.j.data.Parts[sequence.Train]); failure != nil {
 		return failure
 	}
 	return err

@@ -17,11 +17,11 @@ const balanceEvery = 20
 // balancer gives slow members fewer of a step's sequences, so that the other members do not wait for them. All members
 // exchange their timings and compute the same partition. The partition does not affect the summed gradients.
 type balancer struct {
-	sums   dkt.Reducer
-	rank   int
-	now    func() time.Time
-	dealer kernels.Partitioner
-	shares []int // each member's fraction of a step's answers, in per mille, by rank
+	sums        dkt.Reducer
+	rank        int
+	now         func() time.Time
+	partitioner kernels.Partitioner
+	shares      []int // each member's fraction of a step's answers, in per mille, by rank
 
 	steps       int     // steps since the last comparison
 	answerTimes []int64 // nanoseconds per answer, one value for each step since the last comparison
@@ -43,7 +43,7 @@ func (b *balancer) partition(ctx context.Context, seqs []kernels.Sequence) ([][]
 		}
 	}
 	b.steps++
-	return b.dealer.DealBy(seqs, b.shares), nil
+	return b.partitioner.DealBy(seqs, b.shares), nil
 }
 
 // recordTime records how long this member took to compute its sequences of a step.

@@ -101,7 +101,7 @@ func TestLargeBatch_ResultsDoNotDependOnMemberCount(t *testing.T) {
 		"5d6d3dba10641207616949b7977c3cd8763b961b104383e8a8fb572a2eb5e894"
 	s := fastReKT()
 	s.Train.Schedule, s.Train.Batch, s.Train.BatchScaling = jobfile.Falling, 40, jobfile.BatchScalingLarge
-	var first trained
+	var first trainResult
 	for _, members := range []int{1, 2, 5} {
 		r := newRound(t, members, traintest.NewStudents(200))
 		r.students.WithItems(t, r.blobs)

@@ -26,21 +26,21 @@ type Corpus struct {
 	Parts  [3]*sequence.Set  // indexed by sequence.Part
 	Tested *packed.Histories // source histories of the test part, sorted by masked student ID
 
-	all       *packed.Histories // histories of all students in the shards
-	validated *packed.Histories // source histories of the validation part
-	sampled   *packed.Histories // training students that supplement the validation students when fitting mastery thresholds; see fillSample
-	varied    []int32           // see checkpoint.Model.VariedSkills
-	untrained []int32           // see checkpoint.Model.UntrainedSkills
-	testCut   sequence.Options  // the options with which the test histories were cut into windows
+	all         *packed.Histories // histories of all students in the shards
+	validated   *packed.Histories // source histories of the validation part
+	sampled     *packed.Histories // training students that supplement the validation students when fitting mastery thresholds; see fillSample
+	varied      []int32           // see checkpoint.Model.VariedSkills
+	untrained   []int32           // see checkpoint.Model.UntrainedSkills
+	testOptions sequence.Options  // the options with which the test histories were cut into windows
 
-	// timed and until are set only for a split by time; see Corpus.After.
-	timed *timeSplit
-	until map[string]int // per student, the number of rows before the test answers; nil if all rows are tested
+	// timed and rowsBeforeTest are set only for a split by time; see Corpus.After.
+	timed          *timeSplit
+	rowsBeforeTest map[string]int // per student, the number of rows before the test answers; nil if all rows are tested
 
-	// ItemNames lists all items in the data, and numbers maps each of them to its number in the sequences. Both are nil
+	// ItemNames lists all items in the data, and itemNumbers maps each of them to its number in the sequences. Both are nil
 	// unless the model reads items.
-	ItemNames []string
-	numbers   []int32
+	ItemNames   []string
+	itemNumbers []int32
 	// Clocks says which timestamps the answers have: kernels.NoClock, OneClock (answer times) or TwoClocks (question
 	// times too).
 	Clocks int
@@ -90,13 +90,13 @@ func LoadCorpus(
 	for part := range c.Parts {
 		cut := sequence.Options{
 			Clocks: c.Clocks != kernels.NoClock && kind.Describe().Times, Simultaneous: kind.Describe().Simultaneous, Window: window,
-			Vocabulary: input.Vocabulary(len(set.Skills), set.Inputs), Items: c.numbers, Threads: env.Cores,
+			Vocabulary: input.Vocabulary(len(set.Skills), set.Inputs), Items: c.itemNumbers, Threads: env.Cores,
 		}
 		if part != int(sequence.Train) {
 			cut.Windows = windowsOf(kind, window)
 		}
 		if part == int(sequence.Test) {
-			c.testCut = cut
+			c.testOptions = cut
 		}
 		if c.Parts[part], err = sequence.CutPacked(parts[part], cut); err != nil {
 			return nil, fmt.Errorf("cut windows: %w", err)
@@ -123,7 +123,7 @@ func emptyPartError(part sequence.Part, histories *packed.Histories, students in
 // Asked returns the label of each row of h, or kernels.Unasked for a row that is not predicted. h must be a history
 // from Tested. See sequence.Options.Asked.
 func (c *Corpus) Asked(h dataplane.History, window int, simultaneous bool) []uint8 {
-	return sequence.Options{Window: window, Simultaneous: simultaneous, Only: c.testCut.Only}.Asked(h)
+	return sequence.Options{Window: window, Simultaneous: simultaneous, Only: c.testOptions.Only}.Asked(h)
 }
 
 // WithTested returns a copy of the corpus whose test part has only the given students.
@@ -140,7 +140,7 @@ func (c *Corpus) withTested(histories *packed.Histories) (*Corpus, error) {
 	part := *c
 	part.Tested = histories
 	var err error
-	if part.Parts[sequence.Test], err = sequence.CutPacked(part.Tested, c.testCut); err != nil {
+	if part.Parts[sequence.Test], err = sequence.CutPacked(part.Tested, c.testOptions); err != nil {
 		return nil, fmt.Errorf("cut windows: %w", err)
 	}
 	return &part, nil

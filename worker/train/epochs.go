@@ -12,12 +12,12 @@ import (
 
 // Pauses of an epochReporter: between two reports, and after the coordinator has rejected a report.
 const (
-	epochsEvery   = time.Second
-	epochsRefused = 10 * time.Second
+	epochReportPause    = time.Second
+	rejectedReportPause = 10 * time.Second
 )
 
-// epochsWait limits how long a finished training run waits for its last report to be sent.
-const epochsWait = 10 * time.Second
+// lastReportTimeout limits how long a finished training run waits for its last report to be sent.
+const lastReportTimeout = 10 * time.Second
 
 // epochReporter sends per-epoch metrics to the coordinator in the background, so that training never waits for the
 // coordinator. Short epochs are batched into one report.
@@ -56,10 +56,10 @@ func (r *epochReporter) latest() []wire.EpochMetrics {
 // coordinators do not store any epochs while a cluster upgrade is unfinished.
 func (r *epochReporter) run(ctx context.Context) {
 	sent := 0
-	pause := epochsEvery
+	pause := epochReportPause
 	for ended := false; !ended; {
 		ended = r.sleep(ctx, pause)
-		pause = epochsEvery
+		pause = epochReportPause
 		epochs := r.latest()
 		if len(epochs) == sent {
 			continue
@@ -67,7 +67,7 @@ func (r *epochReporter) run(ctx context.Context) {
 		if err := r.env.Epochs(ctx, epochs[sent:]); err != nil {
 			r.env.Logger.Debug("metrics of epochs not stored yet", "error", err)
 			sent = 0
-			pause = epochsRefused
+			pause = rejectedReportPause
 			continue
 		}
 		sent = len(epochs)
@@ -87,10 +87,10 @@ func (r *epochReporter) sleep(ctx context.Context, d time.Duration) (ended bool)
 	return true
 }
 
-// finish sends the remaining epochs and stops the reporter. It gives up after epochsWait.
+// finish sends the remaining epochs and stops the reporter. It gives up after lastReportTimeout.
 func (r *epochReporter) finish() {
 	close(r.flush)
-	t := time.AfterFunc(epochsWait, r.cancel)
+	t := time.AfterFunc(lastReportTimeout, r.cancel)
 	defer t.Stop()
 	r.wg.Wait()
 	r.cancel()
@@ -99,10 +99,10 @@ func (r *epochReporter) finish() {
 // epochMetrics converts a training history to per-epoch metrics. seconds maps epoch numbers to durations. It lacks the
 // epochs that this task did not train from start to end.
 func epochMetrics(history []dkt.EpochReport, seconds map[int]float64) []wire.EpochMetrics {
-	all := make([]wire.EpochMetrics, len(history))
+	metrics := make([]wire.EpochMetrics, len(history))
 	bestAUC := 0.0
 	for k, e := range history {
-		all[k] = wire.EpochMetrics{
+		metrics[k] = wire.EpochMetrics{
 			Epoch: e.Epoch, Loss: e.Loss, Rate: e.Rate, Seconds: seconds[e.Epoch],
 			ValidLoss: e.Valid.LogLoss, ValidAUC: e.Valid.AUC, ValidAccuracy: e.Valid.Accuracy,
 			Rejected: !e.Best && e.Valid.AUC > bestAUC,
@@ -111,5 +111,5 @@ func epochMetrics(history []dkt.EpochReport, seconds map[int]float64) []wire.Epo
 			bestAUC = e.Valid.AUC
 		}
 	}
-	return all
+	return metrics
 }

@@ -76,7 +76,7 @@ func TestEpochReporter_BatchesEpochsAndResendsAfterRejection(t *testing.T) {
 	})
 }
 
-// An unreachable coordinator delays the end of training by at most epochsWait.
+// An unreachable coordinator delays the end of training by at most lastReportTimeout.
 func TestEpochReporter_TimesOutIfCoordinatorIsUnreachable(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -88,8 +88,8 @@ func TestEpochReporter_TimesOutIfCoordinatorIsUnreachable(t *testing.T) {
 		r.report(epochMetrics([]dkt.EpochReport{{Epoch: 1}}, nil))
 		begin := time.Now()
 		r.finish()
-		if took := time.Since(begin); took != epochsWait {
-			t.Errorf("waited %v, want %v", took, epochsWait)
+		if took := time.Since(begin); took != lastReportTimeout {
+			t.Errorf("waited %v, want %v", took, lastReportTimeout)
 		}
 	})
 }

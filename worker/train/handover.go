@@ -34,7 +34,7 @@ func positionOf(st *dkt.State) int64 {
 // because some members may have had to fall back to an older checkpoint.
 //
 // Up-to-date members start a training step right after the last exchange. A member that takes part in an exchange must
-// therefore stay for that step, even if a newer round is waiting; see member.stays.
+// therefore stay for that step, even if a newer round is waiting; see member.mustStay.
 func (m *member) agreeOnState(ctx context.Context, g *collective.Group, member dkt.Member, r wire.Round) error {
 	stored := int64(1) // the position of the initial state
 	if len(r.Checkpoints) > 0 {
@@ -43,14 +43,14 @@ func (m *member) agreeOnState(ctx context.Context, g *collective.Group, member d
 	for restored := false; ; restored = true {
 		positions := make([]int64, member.Size)
 		positions[member.Rank] = positionOf(m.st)
-		m.stays.Store(true)
+		m.mustStay.Store(true)
 		if err := g.Reduce(ctx, math.MaxUint32, 0, positions); err != nil {
 			return err
 		}
 		if furthest := slices.Max(positions); restored || furthest >= stored {
 			return m.shareNewestState(ctx, g, member, r, positions, furthest)
 		}
-		m.stays.Store(false)
+		m.mustStay.Store(false)
 		if err := m.restoreCheckpoint(ctx, r); err != nil {
 			return err
 		}
@@ -99,7 +99,7 @@ func (m *member) shareNewestState(
 	st, err := receiveState(ctx, g, from, behind, slices.Contains(behind, member.Rank))
 	if st != nil {
 		m.st = st
-		m.monitor.noteTakeover()
+		m.monitor.recordReceivedState()
 		m.env.Logger.Info("received the training state from the other members", "epoch", st.Epoch, "step", st.Step,
 			"from", r.Members[from].Task)
 	}

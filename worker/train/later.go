@@ -29,13 +29,13 @@ func (c *Corpus) ByTime() bool { return c.timed != nil }
 // IsAfterCut reports whether a row of a student's history is after the cutoff time (Set.Cut). It is always false unless
 // c was returned by Corpus.After.
 func (c *Corpus) IsAfterCut(student string, row int) bool {
-	return c.until != nil && row >= c.timed.untilCut[student]
+	return c.rowsBeforeTest != nil && row >= c.timed.untilCut[student]
 }
 
 // ReadAnswers returns the dataset's answers from which the corpus's histories were built. The caller must not modify
 // them.
 func (c *Corpus) ReadAnswers(ctx context.Context, b lake.Blobs) (*lake.PackedAnswers, error) {
-	if c.until != nil {
+	if c.rowsBeforeTest != nil {
 		return c.timed.answers, nil
 	}
 	return lake.ReadPackedAnswers(ctx, b, c.Set.Dataset, c.Set.MultiSkill, c.Set.Cut)
@@ -43,7 +43,7 @@ func (c *Corpus) ReadAnswers(ctx context.Context, b lake.Blobs) (*lake.PackedAns
 
 // ReadItems is like ReadAnswers for a caller that needs no response times. It reads nothing if the shards have the items.
 func (c *Corpus) ReadItems(ctx context.Context, b lake.Blobs) (*lake.PackedAnswers, error) {
-	if c.until == nil && c.ItemNames != nil && c.all != nil {
+	if c.rowsBeforeTest == nil && c.ItemNames != nil && c.all != nil {
 		return &lake.PackedAnswers{Skills: c.Skills, Items: c.ItemNames, Students: c.all}, nil
 	}
 	return c.ReadAnswers(ctx, b)
@@ -60,7 +60,7 @@ func (c *Corpus) After(ctx context.Context, b lake.Blobs, at int64) (_ *Corpus, 
 	t := c.timed
 	set := c.Set
 	later := *t.past
-	if later.until, err = t.readRowsUntil(ctx, b, at); err != nil {
+	if later.rowsBeforeTest, err = t.readRowsUntil(ctx, b, at); err != nil {
 		return nil, fmt.Errorf("read the answers after the cut: %w", err)
 	}
 	var numbers []int32
@@ -68,20 +68,20 @@ func (c *Corpus) After(ctx context.Context, b lake.Blobs, at int64) (_ *Corpus, 
 	later.Inputs = nil
 	later.validated = nil
 	later.Parts[sequence.Valid] = &sequence.Set{}
-	later.testCut.Vocabulary = kernels.Vocabulary{Skills: len(later.Skills)}
-	if later.Parts[sequence.Train], err = t.plainTrainingPart(later.testCut); err != nil {
+	later.testOptions.Vocabulary = kernels.Vocabulary{Skills: len(later.Skills)}
+	if later.Parts[sequence.Train], err = t.plainTrainingPart(later.testOptions); err != nil {
 		return nil, fmt.Errorf("cut windows: %w", err)
 	}
 	if later.ItemNames != nil {
 		later.ItemNames = t.answers.Items
-		later.numbers = sequence.NumberItems(t.answers.Items, later.Items)
+		later.itemNumbers = sequence.NumberItems(t.answers.Items, later.Items)
 	}
-	later.testCut.Items = later.numbers
-	later.testCut.Only = func(h *dataplane.History, row int) bool {
-		return row >= later.until[h.Student] && (t.newSkills || int(h.Skill[row]) < len(set.Skills))
+	later.testOptions.Items = later.itemNumbers
+	later.testOptions.Only = func(h *dataplane.History, row int) bool {
+		return row >= later.rowsBeforeTest[h.Student] && (t.newSkills || int(h.Skill[row]) < len(set.Skills))
 	}
 	later.Tested = later.laterHistories(numbers)
-	if later.Parts[sequence.Test], err = sequence.CutPacked(later.Tested, later.testCut); err != nil {
+	if later.Parts[sequence.Test], err = sequence.CutPacked(later.Tested, later.testOptions); err != nil {
 		return nil, fmt.Errorf("cut windows: %w", err)
 	}
 	return &later, nil
@@ -132,5 +132,5 @@ func (t *timeSplit) plainTrainingPart(o sequence.Options) (*sequence.Set, error)
 // indexes to indexes in c.Skills.
 func (c *Corpus) laterHistories(numbers []int32) *packed.Histories {
 	all := c.timed.answers.Students
-	return all.Select(func(k int) bool { return c.until[all.Student(k)] < all.Rows(k) }).Renumbered(numbers, nil)
+	return all.Select(func(k int) bool { return c.rowsBeforeTest[all.Student(k)] < all.Rows(k) }).Renumbered(numbers, nil)
 }

@@ -15,9 +15,9 @@ import (
 
 // Timing of the link checks.
 const (
-	linkInterval = 3 * time.Second  // the period over which a member measures how long it computes
-	linkTries    = 3                // a link fails its check after this many failed probes in a row
-	linkLife     = 10 * time.Second // how long the result of a check is reported
+	linkInterval       = 3 * time.Second  // the period over which a member measures how long it computes
+	linkTries          = 3                // a link fails its check after this many failed probes in a row
+	linkResultLifetime = 10 * time.Second // how long the result of a check is reported
 )
 
 // linkChecker checks a member's links to other workers while the member mostly waits, and adds the results to the
@@ -176,7 +176,7 @@ func (c *linkChecker) linkWorks(ctx context.Context, addr string) bool {
 func (c *linkChecker) withdrawOldResult() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.links != nil && time.Since(c.checked) > linkLife {
+	if c.links != nil && time.Since(c.checked) > linkResultLifetime {
 		c.links = nil
 		c.reportLocked()
 	}

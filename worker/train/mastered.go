@@ -21,7 +21,7 @@ func predictTracks(
 	corrections := correctionsByIndex(m, c.ItemNames)
 	err := replayAll(p, m, path, threads, c.Window, len(tracks), func(r replayer, k int) {
 		h := histories.At(k)
-		tracks[k] = mastery.NewTrack(h, c.numbers, c.until[h.Student], p.Shape.Clocks != kernels.NoClock, c.readSkills(r, &h, corrections))
+		tracks[k] = mastery.NewTrack(h, c.itemNumbers, c.rowsBeforeTest[h.Student], p.Shape.Clocks != kernels.NoClock, c.readSkills(r, &h, corrections))
 	})
 	return tracks, err
 }
@@ -47,7 +47,7 @@ func (c *Corpus) readSkills(r replayer, h *dataplane.History, corrections []floa
 // skillNumber converts a skill index in the data to its number in a model.Row. Skills that the model does not know are
 // negative.
 func (c *Corpus) skillNumber(skill int32) int64 {
-	if c.until != nil && int(skill) >= len(c.Set.Skills) {
+	if c.rowsBeforeTest != nil && int(skill) >= len(c.Set.Skills) {
 		return -int64(skill)
 	}
 	return int64(skill)
@@ -56,7 +56,7 @@ func (c *Corpus) skillNumber(skill int32) int64 {
 // itemNumber converts an item index in the data to its number in a model.Row. Items that the model does not know are
 // negative.
 func (c *Corpus) itemNumber(item int32) int64 {
-	n := int64(c.numbers[item])
+	n := int64(c.itemNumbers[item])
 	if n > int64(len(c.Items)) {
 		return -n
 	}
@@ -88,10 +88,10 @@ func fillSample(validated, trained *packed.Histories) *packed.Histories {
 	return trained
 }
 
-// promiseMastery fits mastery thresholds, so that the fraction of correct answers on mastered skills reaches target. It
+// fitMastery fits mastery thresholds, so that the fraction of correct answers on mastered skills reaches target. It
 // fits them on students of the first corpus, and measures them on the test part of the second. level is the code
 // level of the train stage.
-func promiseMastery(
+func fitMastery(
 	p *kernels.Params, m checkpoint.Model, path vector.Path, threads int, c, tested *Corpus, target float64, level int,
 ) (*wire.MasteryResult, error) {
 	rule := mastery.ThresholdsOnly()
@@ -113,7 +113,7 @@ func promiseMastery(
 		}
 	}
 	measured := mastery.NewMeasurement(rule, promise)
-	for students := range tested.Tested.Chunks(replayedAtOnce) {
+	for students := range tested.Tested.Chunks(replayChunkSize) {
 		if !promise.HasThreshold() {
 			break // no skill counts as mastered
 		}

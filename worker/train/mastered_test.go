@@ -87,7 +87,7 @@ func TestMasteryFit_ReachesTargetOnHeldOutStudents(t *testing.T) {
 	if c.validated, err = packed.Pack(reversed); err != nil {
 		t.Fatal(err)
 	}
-	again, err := promiseMastery(p, m, "", 3, c, c, 0.85, a.Stage.Version)
+	again, err := fitMastery(p, m, "", 3, c, c, 0.85, a.Stage.Version)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +95,7 @@ func TestMasteryFit_ReachesTargetOnHeldOutStudents(t *testing.T) {
 		t.Errorf("the promise depends on threads or the order of students: %s", d)
 	}
 
-	var reported trained
+	var reported trainResult
 	if err := json.Unmarshal(result.Result, &reported); err != nil || !cmp.Equal(reported.Mastered, again) || again.Students < 200 {
 		t.Errorf("got the result %s, %v; want %+v", result.Result, err, again)
 	}
@@ -142,7 +142,7 @@ func TestMasteryFit_ReachesTargetOnHeldOutStudents(t *testing.T) {
 }
 
 // trainForTarget runs a train stage of the given feature level with a mastery target, and returns its result.
-func trainForTarget(t *testing.T, students *traintest.Students, level int, target float64) trained {
+func trainForTarget(t *testing.T, students *traintest.Students, level int, target float64) trainResult {
 	t.Helper()
 	r := newRound(t, 1, students)
 	names, err := json.Marshal(students.Items)
@@ -162,7 +162,7 @@ func trainForTarget(t *testing.T, students *traintest.Students, level int, targe
 	if err != nil {
 		t.Fatal(err)
 	}
-	var reported trained
+	var reported trainResult
 	if err := json.Unmarshal(result.Result, &reported); err != nil {
 		t.Fatal(err)
 	}

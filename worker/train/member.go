@@ -34,7 +34,7 @@ type member struct {
 	links       *linkChecker
 	lastRound   uint64            // the latest round that this member took part in
 	joinFailed  bool              // the members of lastRound could not all connect
-	stays       atomic.Bool       // true once peers may have started a step that needs this member; it must then finish that step before it leaves
+	mustStay    atomic.Bool       // true once peers may have started a step that needs this member; it must then finish that step before it leaves
 	nextRequest wire.RoundRequest // sent to the leader while this member waits for a round
 	closing     sync.WaitGroup    // tracks the goroutines that close the groups of past rounds
 }
@@ -145,9 +145,9 @@ func (m *member) leave(ctx context.Context, r wire.Round, reason string) error {
 // the round or the training ends.
 func (m *member) takePartInRound(parent context.Context, r wire.Round) (err error) {
 	ctx, cancel := context.WithCancelCause(parent)
-	m.stays.Store(false)
+	m.mustStay.Store(false)
 	var watching sync.WaitGroup
-	watching.Go(func() { cancelWhenReplaced(ctx, m.env.Updates, r.Number, m.stays.Load, cancel) })
+	watching.Go(func() { cancelWhenReplaced(ctx, m.env.Updates, r.Number, m.mustStay.Load, cancel) })
 	defer func() {
 		if context.Cause(ctx) == errReplaced && err != nil && !DiscardsState(err) { //nolint:errorlint // the cause is exactly this value
 			err = errReplaced
@@ -216,8 +216,8 @@ func (m *member) trainInRound(ctx context.Context, g *collective.Group, member d
 	}
 	err = dkt.TrainNetwork(ctx, m.j.config, data, timedNetwork{network, b, &m.monitor.pace}, member, &steppedGroup{g, m.monitor, b}, m.st,
 		m.monitor)
-	if err == nil && m.j.sharesFinish() {
-		m.j.questions, err = m.j.sumQuestions(ctx, m.st, member, g)
+	if err == nil && m.j.sumsItemErrorsTogether() {
+		m.j.itemErrors, err = m.j.sumItemErrors(ctx, m.st, member, g)
 	}
 	err = m.endAudits(audits, err)
 	if err == nil {

@@ -35,11 +35,13 @@ func (m *paceMeter) record(begin time.Time, compute time.Duration, shares []int)
 	if len(m.steps) < paceSteps || begin.Sub(m.since) < paceTime {
 		return
 	}
-	m.latest = &wire.Pace{Round: m.round, StepNS: median(m.steps).Nanoseconds(), ComputeNS: median(m.computes).Nanoseconds(), Shares: shares}
+	m.latest = &wire.Pace{Round: m.round, StepNS: medianDuration(m.steps).Nanoseconds(), ComputeNS: medianDuration(m.computes).Nanoseconds(), Shares: shares}
 	m.since = begin
 	m.steps = m.steps[:0]
 	m.computes = m.computes[:0]
 }
 
-// median returns the median of at least one duration.
-func median(all []time.Duration) time.Duration { return slices.Sorted(slices.Values(all))[len(all)/2] }
+// medianDuration returns the median of at least one duration.
+func medianDuration(all []time.Duration) time.Duration {
+	return slices.Sorted(slices.Values(all))[len(all)/2]
+}

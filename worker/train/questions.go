@@ -13,14 +13,14 @@ import (
 	"cohort/kernels/vector"
 )
 
-// sumQuestions returns each item's summed prediction errors, from which its correction is computed. It uses the best
+// sumItemErrors returns each item's summed prediction errors, from which its correction is computed. It uses the best
 // weights' predictions on the training and validation data. Each member predicts a part of the sequences.
-func (j *Job) sumQuestions(ctx context.Context, st *dkt.State, member dkt.Member, r dkt.Reducer) ([]checkpoint.Question, error) {
+func (j *Job) sumItemErrors(ctx context.Context, st *dkt.State, member dkt.Member, r dkt.Reducer) ([]checkpoint.Question, error) {
 	c := j.data
 	if c.ItemNames == nil {
 		return nil, nil
 	}
-	sums, err := newQuestionSums(j.path, c.numbers)
+	sums, err := newItemErrorSums(j.path, c.itemNumbers)
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +43,7 @@ func (j *Job) sumQuestions(ctx context.Context, st *dkt.State, member dkt.Member
 	}
 	var all []checkpoint.Question
 	for k, name := range c.ItemNames {
-		if q := sums.byNumber[c.numbers[k]]; c.numbers[k] != 0 && q.Variance > 0 {
+		if q := sums.byNumber[c.itemNumbers[k]]; c.itemNumbers[k] != 0 && q.Variance > 0 {
 			q.Item = name
 			all = append(all, q)
 		}
@@ -59,17 +59,17 @@ func consecutivePart(set *sequence.Set, member dkt.Member) (earlier, own *sequen
 	return set.Slice(0, from), set.Slice(from, end)
 }
 
-// questionSums sums the prediction errors per item. The sums are in fixed point, so that they do not depend on the
+// itemErrorSums sums the prediction errors per item. The sums are in fixed point, so that they do not depend on the
 // order of the answers.
-type questionSums struct {
+type itemErrorSums struct {
 	byNumber []checkpoint.Question // indexed by the item's number in sequences
 	ops      vector.Ops
 	sigmoids vector.Sigmoids
 	p        []float32 // P(correct) for each answer of the current sequence
 }
 
-// newQuestionSums returns empty sums for the items with the given numbers.
-func newQuestionSums(path vector.Path, numbers []int32) (*questionSums, error) {
+// newItemErrorSums returns empty sums for the items with the given numbers.
+func newItemErrorSums(path vector.Path, numbers []int32) (*itemErrorSums, error) {
 	ops, err := vector.OpsOf(path)
 	if err != nil {
 		return nil, fmt.Errorf("kernels: %w", err)
@@ -78,32 +78,32 @@ func newQuestionSums(path vector.Path, numbers []int32) (*questionSums, error) {
 	for _, n := range numbers {
 		largest = max(largest, n)
 	}
-	return &questionSums{byNumber: make([]checkpoint.Question, largest+1), ops: ops}, nil
+	return &itemErrorSums{byNumber: make([]checkpoint.Question, largest+1), ops: ops}, nil
 }
 
 // predict predicts a set with the weights p, and adds the predictions to the sums. It works in chunks, so that the logits
 // are still in the CPU cache when they are summed.
-func (s *questionSums) predict(ctx context.Context, e dkt.Predictor, p *kernels.Params, set *sequence.Set) error {
+func (s *itemErrorSums) predict(ctx context.Context, e dkt.Predictor, p *kernels.Params, set *sequence.Set) error {
 	for chunk := range set.Chunks() {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
 		expanded := &sequence.Set{Seqs: chunk.Sequences()}
-		z, err := dkt.Predict(e, p, expanded)
+		logits, err := dkt.Predict(e, p, expanded)
 		if err != nil {
 			return err
 		}
-		s.add(expanded, z)
+		s.add(expanded, logits)
 	}
 	return nil
 }
 
-// add adds the logits z of the predicted answers of a set.
-func (s *questionSums) add(set *sequence.Set, z []float32) {
+// add adds the logits of the predicted answers of a set.
+func (s *itemErrorSums) add(set *sequence.Set, logits []float32) {
 	for _, q := range set.All() {
 		answers := q.Answers()
-		s.p = append(s.p[:0], z[:answers]...)
-		z = z[answers:]
+		s.p = append(s.p[:0], logits[:answers]...)
+		logits = logits[answers:]
 		s.p = append(s.p, make([]float32, vector.ScoreUnits-answers%vector.ScoreUnits)...) // pad to whole vectors, which avoids the slower scalar path
 		s.sigmoids.Apply(s.ops, s.p)
 		k := 0
@@ -117,7 +117,7 @@ func (s *questionSums) add(set *sequence.Set, z []float32) {
 }
 
 // addOtherMembers adds the sums of the other members.
-func (s *questionSums) addOtherMembers(ctx context.Context, r dkt.Reducer) error {
+func (s *itemErrorSums) addOtherMembers(ctx context.Context, r dkt.Reducer) error {
 	v := make([]int64, 0, 2*len(s.byNumber))
 	for _, q := range s.byNumber {
 		v = append(v, q.Excess, q.Variance)
@@ -170,11 +170,11 @@ func CorrectionsOf(m checkpoint.Model, names []string, numbers []int32) Correcti
 
 // Corrections returns the corrections of a model for the sequences of the corpus.
 func (c *Corpus) Corrections(m checkpoint.Model) Corrections {
-	return CorrectionsOf(m, c.ItemNames, c.numbers)
+	return CorrectionsOf(m, c.ItemNames, c.itemNumbers)
 }
 
-// Apply adds the corrections to z, which holds the logits of the set's predicted answers in sequence order.
-func (c Corrections) Apply(set *sequence.Set, z []float32) {
+// Apply adds the corrections to the logits of the set's predicted answers in sequence order.
+func (c Corrections) Apply(set *sequence.Set, logits []float32) {
 	if len(c) == 0 {
 		return
 	}
@@ -182,7 +182,7 @@ func (c Corrections) Apply(set *sequence.Set, z []float32) {
 	for _, q := range set.All() {
 		for t, right := range q.Right {
 			if right != kernels.Unasked {
-				z[k] += c[q.Items[t+1]]
+				logits[k] += c[q.Items[t+1]]
 				k++
 			}
 		}

@@ -34,7 +34,7 @@ func (e *countingEngine) Logits(seqs []kernels.Sequence, z [][]float32) error {
 // each.
 func questionsJob(t testing.TB, students, longest int) (*Job, *dkt.State) {
 	t.Helper()
-	c := &Corpus{ItemNames: []string{"", "a", "b", "c"}, numbers: []int32{0, 1, 2, 5}}
+	c := &Corpus{ItemNames: []string{"", "a", "b", "c"}, itemNumbers: []int32{0, 1, 2, 5}}
 	for part, n := range []int{students, students / 3} {
 		histories := make([]dataplane.History, n)
 		for k := range histories {
@@ -45,7 +45,7 @@ func questionsJob(t testing.TB, students, longest int) (*Job, *dkt.State) {
 			}
 		}
 		var err error
-		cut := sequence.Options{Window: 20, Windows: 10, Vocabulary: kernels.Vocabulary{Skills: 2}, Items: c.numbers}
+		cut := sequence.Options{Window: 20, Windows: 10, Vocabulary: kernels.Vocabulary{Skills: 2}, Items: c.itemNumbers}
 		if c.Parts[part], err = sequence.Cut(histories, cut); err != nil {
 			t.Fatal(err)
 		}
@@ -60,7 +60,7 @@ func questionsJob(t testing.TB, students, longest int) (*Job, *dkt.State) {
 	return j, &dkt.State{Best: kernels.InitParams(shape, 1), BestHash: "best"}
 }
 
-// sumOneByOne returns the expected result of sumQuestions, and the validation logits.
+// sumOneByOne returns the expected result of sumItemErrors, and the validation logits.
 func sumOneByOne(t *testing.T, j *Job, p *kernels.Params) (_ []checkpoint.Question, z []float32) {
 	t.Helper()
 	sums := []checkpoint.Question{1: {Item: "a"}, 2: {Item: "b"}, 5: {Item: "c"}}
@@ -97,7 +97,7 @@ func TestSumItemErrors_ReusesValidationLogitsOnlyForBestWeights(t *testing.T) {
 	} {
 		counted := &countingEngine{Engine: engine}
 		j.engine, j.validation = counted, c.validation
-		got, err := j.sumQuestions(t.Context(), st, dkt.Member{Size: 1}, dkt.Alone{})
+		got, err := j.sumItemErrors(t.Context(), st, dkt.Member{Size: 1}, dkt.Alone{})
 		if d := cmp.Diff(want, got); err != nil || d != "" || counted.predicted != c.predicted {
 			t.Errorf("%s: predicted %d sequences, want %d; error %v; %s", name, counted.predicted, c.predicted, err, d)
 		}
@@ -116,7 +116,7 @@ func TestSumItemErrors_DividesWorkAmongMembers(t *testing.T) {
 	for rank, validation := range []dkt.Validation{{Weights: st.BestHash, Logits: z}, {}, {Weights: st.BestHash, Logits: z}, {}} {
 		j.validation = validation
 		var err error
-		got, err = j.sumQuestions(t.Context(), st, dkt.Member{Rank: rank, Size: 4}, reducer(func(v []int64) {
+		got, err = j.sumItemErrors(t.Context(), st, dkt.Member{Rank: rank, Size: 4}, reducer(func(v []int64) {
 			for k := range total {
 				v[k] += total[k]
 			}
@@ -138,13 +138,13 @@ func TestSumItemErrors_SumsAllChunks(t *testing.T) {
 		t.Fatalf("got %d chunks, want several", len(chunks))
 	}
 	want, _ := sumOneByOne(t, j, st.Best)
-	got, err := j.sumQuestions(t.Context(), st, dkt.Member{Size: 1}, dkt.Alone{})
+	got, err := j.sumItemErrors(t.Context(), st, dkt.Member{Size: 1}, dkt.Alone{})
 	if d := cmp.Diff(want, got); err != nil || d != "" {
 		t.Errorf("error %v; %s", err, d)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := j.sumQuestions(ctx, st, dkt.Member{Size: 1}, dkt.Alone{}); !errors.Is(err, context.Canceled) {
+	if _, err := j.sumItemErrors(ctx, st, dkt.Member{Size: 1}, dkt.Alone{}); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v after the task ended, want %v", err, context.Canceled)
 	}
 }
@@ -152,7 +152,7 @@ func TestSumItemErrors_SumsAllChunks(t *testing.T) {
 func BenchmarkSumQuestions(b *testing.B) {
 	j, st := questionsJob(b, 3000, 120)
 	for b.Loop() {
-		if _, err := j.sumQuestions(b.Context(), st, dkt.Member{Size: 1}, dkt.Alone{}); err != nil {
+		if _, err := j.sumItemErrors(b.Context(), st, dkt.Member{Size: 1}, dkt.Alone{}); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -70,7 +70,7 @@ type ReplicaLogits struct {
 // predicts answers on skills that the model does not know. The last argument is passed to Corpus.Asked.
 func (c *Corpus) PredictAsReplica(p *kernels.Params, m checkpoint.Model, path vector.Path, threads int, simultaneous bool) (all ReplicaLogits, err error) {
 	items := c.ItemNames
-	if c.until != nil {
+	if c.rowsBeforeTest != nil {
 		items = c.timed.answers.Items
 	}
 	rows := newRowReader(p.Shape, m, c.Skills, items)
@@ -79,7 +79,7 @@ func (c *Corpus) PredictAsReplica(p *kernels.Params, m checkpoint.Model, path ve
 		all.ByItem = make([]float32, 0, test.Answers())
 		all.BySkill = make([]float32, 0, test.Answers())
 	}
-	for students := range c.Tested.Chunks(replayedAtOnce) {
+	for students := range c.Tested.Chunks(replayChunkSize) {
 		found := make([]ReplicaLogits, students.Len())
 		err := replayAll(p, m, path, threads, c.Window, len(found), func(r replayer, k int) {
 			h := students.At(k)
@@ -96,13 +96,13 @@ func (c *Corpus) PredictAsReplica(p *kernels.Params, m checkpoint.Model, path ve
 	return all, nil
 }
 
-// replayedAtOnce is the number of answers whose histories and predictions are unpacked at a time.
-const replayedAtOnce = 1 << 20
+// replayChunkSize is the number of answers whose histories and predictions are unpacked at a time.
+const replayChunkSize = 1 << 20
 
 // WithItems returns a corpus whose test histories have items. It reads them from the dataset if c was loaded for a model
 // that ignores items.
 func (c *Corpus) WithItems(ctx context.Context, b lake.Blobs) (*Corpus, error) {
-	if c.ItemNames != nil || c.until != nil {
+	if c.ItemNames != nil || c.rowsBeforeTest != nil {
 		return c, nil
 	}
 	answers, err := c.ReadAnswers(ctx, b)
@@ -121,20 +121,20 @@ func (c *Corpus) WithItems(ctx context.Context, b lake.Blobs) (*Corpus, error) {
 			return nil, err
 		}
 	}
-	with := *c
-	with.ItemNames = answers.Items
-	with.Tested = builder.Finish()
-	return &with, nil
+	player := *c
+	player.ItemNames = answers.Items
+	player.Tested = builder.Finish()
+	return &player, nil
 }
 
 // predict returns the logits of the rows of h whose label is not kernels.Unasked. It skips the rows before the last reset
 // that precedes the first prediction. corrections is the result of correctionsByIndex.
-func (r *rowReader) predict(with replayer, h *dataplane.History, labels []uint8, corrections []float32) (out ReplicaLogits) {
+func (r *rowReader) predict(player replayer, h *dataplane.History, labels []uint8, corrections []float32) (out ReplicaLogits) {
 	first := slices.IndexFunc(labels, func(right uint8) bool { return right != kernels.Unasked })
 	if first < 0 {
 		return out
 	}
-	student := with.begin(h)
+	student := player.begin(h)
 	student.labels = labels
 	student.answer = func(row int) model.Row { return r.answer(h, row) }
 	student.itemCorrection = func(row int) float32 { return corrections[h.Item[row]] }
@@ -142,9 +142,9 @@ func (r *rowReader) predict(with replayer, h *dataplane.History, labels []uint8,
 		q := r.answer(h, row)
 		q.Item = 0
 		out.ByItem = append(out.ByItem, logit)
-		out.BySkill = append(out.BySkill, with.reader.Ask(q))
+		out.BySkill = append(out.BySkill, player.reader.Ask(q))
 	}
-	for row := first / with.capacity * with.capacity; row < len(labels); row++ {
+	for row := first / player.capacity * player.capacity; row < len(labels); row++ {
 		student.add(row)
 	}
 	return out

@@ -8,39 +8,39 @@ import (
 
 // roundStats tracks a member's steps, losses and recoveries across rounds.
 type roundStats struct {
-	membership wire.Membership
-	lastStep   time.Time       // when the last step was done
-	recent     []time.Duration // durations of up to five recent steps in this round
-	steps      int             // steps completed in this round
-	reducing   int64           // statePosition of the step whose gradients are being summed; 0 between steps
-	lost       bool            // the previous round broke during a step
-	resuming   bool            // true after a change of round, until the new round's first step completes
-	tookOver   bool            // the member received its state from a peer, so its wait does not count as recovery time
+	membership    wire.Membership
+	lastStep      time.Time       // when the last step was done
+	recent        []time.Duration // durations of up to five recent steps in this round
+	steps         int             // steps completed in this round
+	reducing      int64           // statePosition of the step whose gradients are being summed; 0 between steps
+	lost          bool            // the previous round broke during a step
+	resuming      bool            // true after a change of round, until the new round's first step completes
+	receivedState bool            // the member received its state from a peer, so its wait does not count as recovery time
 }
 
 // begin records the start of a round. The second argument is the statePosition of the round's initial state.
-func (r *roundStats) begin(number uint64, at int64) {
-	r.lost = r.reducing != 0 && !r.tookOver
-	if r.reducing == at {
+func (r *roundStats) begin(number uint64, position int64) {
+	r.lost = r.reducing != 0 && !r.receivedState
+	if r.reducing == position {
 		r.membership.Twice++
 	}
 	r.reducing = 0
 	r.steps = 0
 	r.recent = r.recent[:0]
-	r.resuming = r.membership.Round != 0 && !r.tookOver
-	r.tookOver = false
+	r.resuming = r.membership.Round != 0 && !r.receivedState
+	r.receivedState = false
 	r.membership.Round = number
 }
 
 // stepDone records a completed step. It returns the time since the previous step, and whether this is the first step
 // after a change of round.
-func (r *roundStats) stepDone(now time.Time) (stall time.Duration, followed bool) {
-	followed = r.resuming
+func (r *roundStats) stepDone(now time.Time) (stall time.Duration, isFirstAfterChange bool) {
+	isFirstAfterChange = r.resuming
 	stall = now.Sub(r.lastStep)
-	if !followed && r.steps > 0 {
+	if !isFirstAfterChange && r.steps > 0 {
 		r.recent = append(r.recent[max(0, len(r.recent)-4):], stall)
 	}
-	if followed && r.lost {
+	if isFirstAfterChange && r.lost {
 		r.membership.Recoveries++
 		r.membership.LastMS = stall.Milliseconds()
 		r.membership.WorstMS = max(r.membership.WorstMS, r.membership.LastMS)
@@ -49,16 +49,16 @@ func (r *roundStats) stepDone(now time.Time) (stall time.Duration, followed bool
 	r.resuming = false
 	r.reducing = 0
 	r.steps++
-	return stall, followed
+	return stall, isFirstAfterChange
 }
 
 // countStep records a completed step.
 func (m *monitor) countStep(now time.Time) {
 	m.mu.Lock()
-	stall, followed := m.rounds.stepDone(now)
+	stall, isFirstAfterChange := m.rounds.stepDone(now)
 	membership := m.rounds.membership
 	m.mu.Unlock()
-	if followed {
+	if isFirstAfterChange {
 		m.env.Logger.Info("round goes on", "round", membership.Round, "recovery_ms", stall.Milliseconds(),
 			"steps_twice", membership.Twice)
 	}
@@ -72,11 +72,11 @@ func (m *monitor) beginReduce(epoch, step uint32, share int) {
 	m.rounds.reducing = statePosition(int(epoch), int(step))
 }
 
-// noteTakeover records that the member received the training state from another member.
-func (m *monitor) noteTakeover() {
+// recordReceivedState records that the member received the training state from another member.
+func (m *monitor) recordReceivedState() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.rounds.tookOver = true
+	m.rounds.receivedState = true
 }
 
 // countReload records that a member that already had a state had to read a checkpoint.
@@ -102,7 +102,7 @@ func (r *roundStats) medianStep() time.Duration {
 	if len(r.recent) == 0 {
 		return 0
 	}
-	return median(r.recent)
+	return medianDuration(r.recent)
 }
 
 func (m *monitor) medianStep() time.Duration {

@@ -39,7 +39,7 @@ type Job struct {
 	threads    int
 	path       vector.Path           // CPU kernels for computations outside the engine
 	validation dkt.Validation        // validation logits of the latest best epoch that this task validated
-	questions  []checkpoint.Question // the result of sumQuestions, if the members computed it together
+	itemErrors []checkpoint.Question // the result of sumItemErrors, if the members computed it together
 	hasLength  bool                  // true if the stage must output lengthFile
 	hasBatch   bool                  // true if the stage must output batchFile
 }
@@ -158,8 +158,8 @@ func agreeOnHash(ctx context.Context, g dkt.Reducer, member dkt.Member, hash str
 	return nil
 }
 
-// trained is the JSON result of a training task.
-type trained struct {
+// trainResult is the JSON result of a training task.
+type trainResult struct {
 	Kind         string        `json:"kind,omitempty"` // model kind; empty means dkt
 	Valid        metric.Binary `json:"valid"`
 	Weights      string        `json:"weights_sha256"`
@@ -173,19 +173,19 @@ type trained struct {
 	Mastered *wire.MasteryResult `json:"mastered,omitempty"`
 }
 
-// promiseMastery fits the model's mastery thresholds, and measures them on the test answers.
-func (j *Job) promiseMastery(ctx context.Context, p *kernels.Params, m checkpoint.Model) (_ *wire.MasteryResult, err error) {
+// fitMastery fits the model's mastery thresholds, and measures them on the test answers.
+func (j *Job) fitMastery(ctx context.Context, p *kernels.Params, m checkpoint.Model) (_ *wire.MasteryResult, err error) {
 	tested := j.data
 	if j.data.ByTime() {
 		if tested, err = j.data.After(ctx, j.env.Blobs, j.data.Set.Cut.At); err != nil {
 			return nil, err
 		}
 	}
-	return promiseMastery(p, m, j.path, j.threads, j.data, tested, j.mastered.Right, j.level)
+	return fitMastery(p, m, j.path, j.threads, j.data, tested, j.mastered.Right, j.level)
 }
 
-// putChoices stores the settings that training chose and that later stages need, and adds them to outputs.
-func (j *Job) putChoices(ctx context.Context, st *dkt.State, outputs map[string]string) (err error) {
+// putChosenSettings stores the settings that training chose and that later stages need, and adds them to outputs.
+func (j *Job) putChosenSettings(ctx context.Context, st *dkt.State, outputs map[string]string) (err error) {
 	if j.hasLength {
 		outputs[lengthFile], err = j.putLength(ctx, st)
 	}
@@ -195,9 +195,9 @@ func (j *Job) putChoices(ctx context.Context, st *dkt.State, outputs map[string]
 	return err
 }
 
-// sharesFinish reports whether the members compute the item corrections together, before their last round ends. Workers
+// sumsItemErrorsTogether reports whether the members compute the item corrections together, before their last round ends. Workers
 // that compute them alone can run only earlier versions of the stage.
-func (j *Job) sharesFinish() bool {
+func (j *Job) sumsItemErrorsTogether() bool {
 	return j.level >= featurelevel.LargerBatches
 }
 
@@ -217,9 +217,9 @@ func (j *Job) Finish(ctx context.Context, st *dkt.State) (r wire.TaskResult, err
 	m.CorrectsStudents = rules.CorrectsStudents
 	m.UntrainedSkills = rules.UntrainedSkills
 	if j.level >= featurelevel.ItemCorrections {
-		m.Questions = j.questions
-		if !j.sharesFinish() {
-			if m.Questions, err = j.sumQuestions(ctx, st, dkt.Member{Size: 1}, dkt.Alone{}); err != nil {
+		m.Questions = j.itemErrors
+		if !j.sumsItemErrorsTogether() {
+			if m.Questions, err = j.sumItemErrors(ctx, st, dkt.Member{Size: 1}, dkt.Alone{}); err != nil {
 				return r, err
 			}
 		}
@@ -233,7 +233,7 @@ func (j *Job) Finish(ctx context.Context, st *dkt.State) (r wire.TaskResult, err
 	}
 	var mastered *wire.MasteryResult
 	if j.mastered.Right > 0 {
-		if mastered, err = j.promiseMastery(ctx, st.Best, m); err != nil {
+		if mastered, err = j.fitMastery(ctx, st.Best, m); err != nil {
 			return r, err
 		}
 		m.Mastered = &mastered.MasteryPromise
@@ -247,10 +247,10 @@ func (j *Job) Finish(ctx context.Context, st *dkt.State) (r wire.TaskResult, err
 		return r, fmt.Errorf("store weights: %w", err)
 	}
 	r.Outputs = map[string]string{"weights": hash}
-	if err := j.putChoices(ctx, st, r.Outputs); err != nil {
+	if err := j.putChosenSettings(ctx, st, r.Outputs); err != nil {
 		return r, err
 	}
-	r.Result, err = json.Marshal(trained{
+	r.Result, err = json.Marshal(trainResult{
 		Kind:  j.config.Shape.Architecture,
 		Valid: st.BestValid, Weights: st.BestHash, Rate: j.rate, Epochs: st.Epoch, BestEpoch: st.BestEpoch,
 		TrainAnswers: j.data.Parts[sequence.Train].Answers(), ValidAnswers: j.data.Parts[sequence.Valid].Answers(),

@@ -21,7 +21,7 @@ import (
 	"cohort/worker/train/traintest"
 )
 
-func decode(t *testing.T, r wire.TaskResult) (out trained) {
+func decode(t *testing.T, r wire.TaskResult) (out trainResult) {
 	t.Helper()
 	if err := json.Unmarshal(r.Result, &out); err != nil {
 		t.Fatalf("result %s: %v", r.Result, err)

@@ -11,14 +11,14 @@ import (
 var errReplaced = errors.New("another round follows")
 
 // cancelWhenReplaced waits for a round that is newer than the given number, and then calls cancel with errReplaced. If
-// the newer round allows a graceful switch (Orderly), it does not cancel as long as stays reports that peers depend on
+// the newer round allows a graceful switch (Orderly), it does not cancel as long as mustStay reports that peers depend on
 // this member. It returns after cancelling, or when ctx ends.
 func cancelWhenReplaced(
-	ctx context.Context, u *task.Updates, number uint64, stays func() bool, cancel context.CancelCauseFunc,
+	ctx context.Context, u *task.Updates, number uint64, mustStay func() bool, cancel context.CancelCauseFunc,
 ) {
 	for {
 		r, _, changed := u.Latest()
-		if r.Number > number && (!r.Orderly || !stays()) {
+		if r.Number > number && (!r.Orderly || !mustStay()) {
 			cancel(errReplaced)
 			return
 		}

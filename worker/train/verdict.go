@@ -101,7 +101,7 @@ func (a *auditor) findFaulty(owner, checker vote) (ranks []int, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return outvoted(append(further, owner, checker)), nil
+	return findOutvoted(append(further, owner, checker)), nil
 }
 
 // collectVotes returns further results for the owner's share. They come from all other members of the owner's kind. If there is no
@@ -149,8 +149,8 @@ func (a *auditor) computeReference(rank int) (shareResult, error) {
 	return result, errors.Join(err, engine.Close())
 }
 
-// outvoted returns the sorted ranks that have a vote against the majority. It returns nil unless more than half of the votes agree.
-func outvoted(votes []vote) (ranks []int) {
+// findOutvoted returns the sorted ranks that have a vote against the majority. It returns nil unless more than half of the votes agree.
+func findOutvoted(votes []vote) (ranks []int) {
 	counts := map[int64]int{}
 	hasMajority := false
 	isMajority := func(digest int64) bool { return 2*counts[digest] > len(votes) }

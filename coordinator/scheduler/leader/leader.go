@@ -58,7 +58,7 @@ type loop struct {
 	growth placement.Growth   // kept between calls of placement.LimitGrowth
 	paused map[int]pausedStep // steps of decide that have panicked, by index
 
-	confirmed time.Time // when hasPassed last asked for the other coordinators' clocks
+	lastClockQuery time.Time // when hasPassed last asked for the other coordinators' clocks
 }
 
 // tick is how often the leader looks for expired leases.

@@ -30,18 +30,18 @@ func (l *loop) raiseFeatureLevel(ctx context.Context) {
 	}
 }
 
-// confirmInterval is the minimum time between two queries of the other coordinators' clocks. Each query delays the
+// clockQueryInterval is the minimum time between two queries of the other coordinators' clocks. Each query delays the
 // leader's decisions.
-const confirmInterval = time.Minute
+const clockQueryInterval = time.Minute
 
 // hasPassed reports whether a time in Unix milliseconds has certainly passed. It queries the other coordinators'
-// clocks, because this leader's clock may be wrong. It queries them at most once per confirmInterval, and returns false
+// clocks, because this leader's clock may be wrong. It queries them at most once per clockQueryInterval, and returns false
 // in between.
 func (l *loop) hasPassed(ctx context.Context, at int64) bool {
-	if l.Now().UnixMilli() < at || time.Since(l.confirmed) < confirmInterval {
+	if l.Now().UnixMilli() < at || time.Since(l.lastClockQuery) < clockQueryInterval {
 		return false
 	}
-	l.confirmed = time.Now()
+	l.lastClockQuery = time.Now()
 	now, err := l.TrueTime(ctx)
 	return err == nil && now.Earliest.UnixMilli() >= at
 }

@@ -9,12 +9,12 @@ import (
 // MostBackfill is the maximum number of runs in a backfill.
 const MostBackfill = 10_000
 
-// belowLive is subtracted from a schedule's priority to get the default priority of its backfills.
-const belowLive = 50
+// backfillPriorityGap is subtracted from a schedule's priority to get the default priority of its backfills.
+const backfillPriorityGap = 50
 
 // BackfillPriority returns the default priority of a backfill of a schedule with the given
 // priority.
-func BackfillPriority(schedule int) int { return max(schedule-belowLive, -100) }
+func BackfillPriority(schedule int) int { return max(schedule-backfillPriorityGap, -100) }
 
 // stepBackfills returns the next step of each open backfill that can make progress.
 func stepBackfills(v *state.View) []Decision {
@@ -53,7 +53,7 @@ func stepBackfill(v *state.View, b *wire.Backfill) (wire.StepBackfill, bool) {
 	if after := times.Next(c.At); after < b.To {
 		c.Next = after
 	}
-	if c.Job, c.Stages, err = expandAt(wire.Job{
+	if c.Job, c.Stages, err = expandJob(wire.Job{
 		ID: b.ID + "-" + cron.Stamp(c.At), Name: b.Schedule, Kind: b.Kind, Priority: b.Priority,
 		Spec: b.Spec, SpecHash: b.SpecHash, At: c.At, Schedule: b.Schedule,
 	}, Run{At: c.At, Backfill: true, Level: v.Level(), State: v}); err != nil {

@@ -12,20 +12,20 @@ import (
 // A member that is cut off also reports a failed connection, and may do so first: a newcomer has the shortest timeout,
 // because it does not know how long a step takes. The silent members are therefore blamed at once only if they are
 // outnumbered by reporters that nobody accuses.
-func (a *roundState) silenceLimit() int64 {
+func (rs *roundState) silenceLimit() int64 {
 	accused := map[string]bool{}
-	for _, w := range a.broken {
-		if w.Accused != "" {
-			accused[w.Accused] = true
+	for _, request := range rs.memberRequests {
+		if request.Accused != "" {
+			accused[request.Accused] = true
 		}
 	}
 	trusted := 0
-	for task := range a.broken {
+	for task := range rs.memberRequests {
 		if !accused[task] {
 			trusted++
 		}
 	}
-	if len(accused) == 0 || trusted > a.countSilent() {
+	if len(accused) == 0 || trusted > rs.countSilent() {
 		return requestWait
 	}
 	return verdictWait
@@ -33,40 +33,40 @@ func (a *roundState) silenceLimit() int64 {
 
 // excludeAccused returns the given members, without any member that must skip the next round. If rounds keep breaking
 // before a step is completed, it excludes the member with the most failed connections.
-func (a *roundState) excludeAccused(stay []*wire.Task) []*wire.Task {
-	for _, w := range a.broken {
-		if w.Steps > 0 {
-			a.memory.failedRounds = 0
-			for _, k := range a.members {
-				delete(a.memory.exclusions, k.ID)
+func (rs *roundState) excludeAccused(stay []*wire.Task) []*wire.Task {
+	for _, request := range rs.memberRequests {
+		if request.Steps > 0 {
+			rs.memory.failedRounds = 0
+			for _, k := range rs.members {
+				delete(rs.memory.exclusions, k.ID)
 			}
 			return stay
 		}
 	}
-	if a.lost > 0 {
-		a.memory.failedRounds = 0
+	if rs.lost > 0 {
+		rs.memory.failedRounds = 0
 		return stay
 	}
-	spare := len(stay) + len(a.ready) - max(a.s.Min, 1)
+	spare := len(stay) + len(rs.ready) - max(rs.s.Min, 1)
 	if spare < 0 {
 		return stay // no round follows yet, so this round is judged again later
 	}
-	if a.countSilent() > 0 {
-		a.excludeSilent()
+	if rs.countSilent() > 0 {
+		rs.excludeSilent()
 		return stay
 	}
-	a.memory.failedRounds++
+	rs.memory.failedRounds++
 	if len(stay) < 2 || spare == 0 {
 		return stay
 	}
-	failed := a.countFailedConnections()
+	failed := rs.countFailedConnections()
 	worst := slices.MaxFunc(stay, func(x, y *wire.Task) int {
 		return cmp.Or(cmp.Compare(failed[x.ID], failed[y.ID]), compareAge(x, y))
 	})
-	if a.memory.failedRounds < 2 && a.memory.exclusions[worst.ID].times == 0 {
+	if rs.memory.failedRounds < 2 && rs.memory.exclusions[worst.ID].times == 0 {
 		return stay
 	}
-	a.exclude(worst)
+	rs.exclude(worst)
 	return slices.DeleteFunc(stay, func(k *wire.Task) bool { return k == worst })
 }
 
@@ -77,33 +77,33 @@ func compareAge(x, y *wire.Task) int {
 
 // countFailedConnections returns, by task ID, the number of members that a member could not connect with. A failed
 // connection counts once against each of its ends, whichever end has reported it.
-func (a *roundState) countFailedConnections() map[string]int {
+func (rs *roundState) countFailedConnections() map[string]int {
 	failed := map[string]int{}
-	for task, w := range a.broken {
-		if w.Accused == "" {
+	for task, request := range rs.memberRequests {
+		if request.Accused == "" {
 			continue
 		}
 		failed[task]++
-		if a.broken[w.Accused].Accused != task {
-			failed[w.Accused]++
+		if rs.memberRequests[request.Accused].Accused != task {
+			failed[request.Accused]++
 		}
 	}
 	return failed
 }
 
 // excludeSilent excludes the members that have sent no request. They would otherwise rejoin in the next round.
-func (a *roundState) excludeSilent() {
-	for _, k := range a.members {
-		if _, asked := a.broken[k.ID]; !asked {
-			a.exclude(k)
+func (rs *roundState) excludeSilent() {
+	for _, k := range rs.members {
+		if _, asked := rs.memberRequests[k.ID]; !asked {
+			rs.exclude(k)
 		}
 	}
 }
 
 // exclude temporarily keeps a task out of rounds. The duration doubles with each exclusion.
-func (a *roundState) exclude(k *wire.Task) {
-	b := a.memory.exclusions[k.ID]
-	b.until = a.now + min(int64(exclusionTime)<<min(b.times, 10), maxExclusion)
+func (rs *roundState) exclude(k *wire.Task) {
+	b := rs.memory.exclusions[k.ID]
+	b.until = rs.now + min(int64(exclusionTime)<<min(b.times, 10), maxExclusion)
 	b.times++
-	a.memory.exclusions[k.ID] = b
+	rs.memory.exclusions[k.ID] = b
 }

@@ -41,7 +41,7 @@ func Decide(v *state.View, now int64) (decisions []Decision, next int64) {
 	jobs := v.OpenJobs()
 	slices.SortStableFunc(jobs, func(a, b *wire.Job) int { return cmp.Compare(b.Priority, a.Priority) })
 	p.largestWaiting = p.findLargestWaiting(jobs)
-	for len(jobs) > 0 && !p.reserved {
+	for len(jobs) > 0 && !p.isPreempting {
 		samePriority := slices.IndexFunc(jobs, func(j *wire.Job) bool { return j.Priority != jobs[0].Priority })
 		if samePriority < 0 {
 			samePriority = len(jobs)
@@ -76,18 +76,18 @@ func (p *planner) placeJobs(jobs []*wire.Job) {
 
 // planner holds the decisions of one call to Decide, and the resources that remain free.
 type planner struct {
-	v         *state.View
-	now, next int64
-	nodes     []*wire.Node
-	free      map[string]wire.Resources // by node, after the assignments so far
-	replicas  map[string]map[string]int // running replicas per node, keyed by JOB/STAGE and then by node
-	occupied  map[string]places         // nodes and GPUs that each elastic stage uses, by JOB/STAGE
-	growing   []growingStage
-	unplaced  []unplacedTasks
-	reserved  bool // true while preemption frees capacity for a job; jobs of lower priority then get no assignments
-	batch     []wire.Placement
-	decisions []Decision
-	placed    int
+	v            *state.View
+	now, next    int64
+	nodes        []*wire.Node
+	free         map[string]wire.Resources // by node, after the assignments so far
+	replicas     map[string]map[string]int // running replicas per node, keyed by JOB/STAGE and then by node
+	occupied     map[string]places         // nodes and GPUs that each elastic stage uses, by JOB/STAGE
+	growing      []growingStage
+	unplaced     []unplacedTasks
+	isPreempting bool // true while preemption frees capacity for a job; jobs of lower priority then get no assignments
+	batch        []wire.Placement
+	decisions    []Decision
+	placed       int
 
 	reservedGPUs   places // GPUs that are held back for waiting stages
 	largestWaiting int    // largest GPU share that a stage is waiting for, in percent; see rankGPU

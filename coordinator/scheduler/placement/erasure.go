@@ -29,7 +29,7 @@ func LearnedModels(v *state.View, f *wire.ForgottenStudent) (models []LearnedMod
 				continue
 			}
 			learned.Forgotten = append(learned.Forgotten, version)
-			if why := whyLearned(v, version); why != "" {
+			if why := whyWeightsRemain(v, version); why != "" {
 				missing = append(missing, why)
 			}
 		}
@@ -45,9 +45,9 @@ func LearnedModels(v *state.View, f *wire.ForgottenStudent) (models []LearnedMod
 	return models, missing
 }
 
-// whyLearned explains why a version that was trained on an erased student's data still has its weights. It returns ""
+// whyWeightsRemain explains why a version that was trained on an erased student's data still has its weights. It returns ""
 // if the weights have been deleted.
-func whyLearned(v *state.View, version *wire.ModelVersion) string {
+func whyWeightsRemain(v *state.View, version *wire.ModelVersion) string {
 	ref := fmt.Sprintf("%s@%d", version.Model, version.Version)
 	use := v.VersionInUse(version)
 	switch j, tried := v.Job(nil, version.Remaining.Job); {
@@ -86,8 +86,8 @@ func DueErasures(v *state.View, limit int) (due []*wire.ForgottenStudent) {
 // RemainingEvents is the name of the events file in the job file that an erasure certificate includes.
 const RemainingEvents = "events.csv"
 
-// besideEvents returns the base name of an uploaded file, or the second argument if name is empty.
-func besideEvents(name, otherwise string) string {
+// baseNameOr returns the base name of an uploaded file, or the second argument if name is empty.
+func baseNameOr(name, otherwise string) string {
 	if name == "" {
 		return otherwise
 	}
@@ -111,11 +111,11 @@ func CheckingJob(made *wire.Job, m wire.ModelManifest) (string, error) {
 	check.Data.EventsName = ""
 	check.Data.Filter = nil // the filter may list student IDs, and the events file is already filtered
 	if spec.Split.File != "" {
-		check.Split.File = besideEvents(spec.Split.FileName, "folds.csv")
+		check.Split.File = baseNameOr(spec.Split.FileName, "folds.csv")
 		check.Split.FileName = ""
 	}
 	if check.Data.Lookup.File != "" {
-		check.Data.Lookup.File = besideEvents(spec.Data.Lookup.FileName, "lookup.csv")
+		check.Data.Lookup.File = baseNameOr(spec.Data.Lookup.FileName, "lookup.csv")
 		check.Data.Lookup.FileName = ""
 	}
 	check.Validate = jobfile.ValidateSpec{Skew: spec.Validate.Skew} // keep only validate.skew, because the data has already passed the other checks

@@ -146,17 +146,17 @@ func testStage(b *builder, name string, spec jobfile.Spec, split wire.Split, inp
 }
 
 func trainSettings(spec jobfile.Spec, split wire.Split) wire.TrainSettings {
-	return wire.TrainSettings{Window: spec.Data.Window, Split: split, Model: spec.Model, Train: withoutLayout(spec.Train), Mastered: spec.Mastered}
+	return wire.TrainSettings{Window: spec.Data.Window, Split: split, Model: spec.Model, Train: withoutHardware(spec.Train), Mastered: spec.Mastered}
 }
 
 func testSettings(spec jobfile.Spec, split wire.Split) wire.TestSettings {
-	return wire.TestSettings{Window: spec.Data.Window, Split: split, Model: spec.Model, Train: withoutLayout(spec.Train), Baselines: true}
+	return wire.TestSettings{Window: spec.Data.Window, Split: split, Model: spec.Model, Train: withoutHardware(spec.Train), Baselines: true}
 }
 
-// withoutLayout clears the number of workers and the GPU setting. They do not affect the result, so training runs that
+// withoutHardware clears the number of workers and the GPU setting. They do not affect the result, so training runs that
 // differ only in these settings share a cache key. The exception is bf16 on CPUs, whose results differ from bf16 on
 // GPUs.
-func withoutLayout(t jobfile.TrainSpec) jobfile.TrainSpec {
+func withoutHardware(t jobfile.TrainSpec) jobfile.TrainSpec {
 	t.Workers = (jobfile.Workers{})
 	if !t.BF16OnCPU() {
 		t.GPU = ""

@@ -13,9 +13,9 @@ func failuresOf(tasks []*wire.Task) (all failures) {
 	return all
 }
 
-// at returns the number of failures that count against a GPU of a node, or against the node if gpu is wire.NoGPU. A
+// countAgainst returns the number of failures that count against a GPU of a node, or against the node if gpu is wire.NoGPU. A
 // failure on another GPU counts only if the worker may have caused it.
-func (all failures) at(node string, gpu int) (n int) {
+func (all failures) countAgainst(node string, gpu int) (n int) {
 	for _, f := range all {
 		if f.Node == node && (f.GPU == gpu || f.GPU == wire.NoGPU || f.Suspect) {
 			n++
@@ -24,8 +24,8 @@ func (all failures) at(node string, gpu int) (n int) {
 	return n
 }
 
-// onGPU returns the number of failures on one GPU of a node.
-func (all failures) onGPU(node string, gpu int) (n int) {
+// countOnGPU returns the number of failures on one GPU of a node.
+func (all failures) countOnGPU(node string, gpu int) (n int) {
 	for _, f := range all {
 		if f.Node == node && f.GPU == gpu {
 			n++

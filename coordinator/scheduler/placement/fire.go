@@ -10,9 +10,9 @@ import (
 	"cohort/dataplane/featurelevel"
 )
 
-// grace is how late a scheduled run may start and still count as on time, in milliseconds. It is much longer than a
+// gracePeriod is how late a scheduled run may start and still count as on time, in milliseconds. It is much longer than a
 // leader election.
-const grace = 60_000
+const gracePeriod = 60_000
 
 // maxScheduledRuns limits the scheduled runs in one command.
 const maxScheduledRuns = 1000
@@ -57,8 +57,8 @@ func Rewinds(v *state.View, now int64) (decisions []Decision) {
 		if err != nil || s.Paused {
 			continue
 		}
-		// Look ahead by grace, so that a run that another leader has just recorded is not repeated.
-		if next := line.Next(now + grace); next != 0 && next < s.Next {
+		// Look ahead by gracePeriod, so that a run that another leader has just recorded is not repeated.
+		if next := line.Next(now + gracePeriod); next != 0 && next < s.Next {
 			decisions = append(decisions, Decision{wire.CmdFireSchedule, wire.FireSchedule{Schedule: s.Name, At: s.Next, Next: next}})
 		}
 	}
@@ -112,7 +112,7 @@ func fireDue(s *wire.Schedule, run *wire.Job, now int64) (Decision, bool) {
 		return Decision{}, false
 	}
 	c := wire.FireSchedule{Schedule: s.Name, At: s.Next, Next: after}
-	inTime := complete && len(due) == 1 && now-s.Next <= grace
+	inTime := complete && len(due) == 1 && now-s.Next <= gracePeriod
 	switch {
 	case inTime:
 		c.Firings = applyOverlap(s, run, due[0])
@@ -132,7 +132,7 @@ func fireDue(s *wire.Schedule, run *wire.Job, now int64) (Decision, bool) {
 func catchUp(s *wire.Schedule, run *wire.Job, due []int64, complete bool, now int64) []wire.Firing {
 	last := due[len(due)-1]
 	missed := due
-	runLast := complete && (s.When.Catchup == jobfile.CatchupLast || now-last <= grace)
+	runLast := complete && (s.When.Catchup == jobfile.CatchupLast || now-last <= gracePeriod)
 	if runLast {
 		missed = due[:len(due)-1]
 	}
@@ -145,7 +145,7 @@ func catchUp(s *wire.Schedule, run *wire.Job, due []int64, complete bool, now in
 		all = append(all, f)
 	}
 	switch {
-	case runLast && now-last <= grace:
+	case runLast && now-last <= gracePeriod:
 		all = append(all, applyOverlap(s, run, last)...)
 	case runLast:
 		made := applyOverlap(s, run, last)
@@ -233,14 +233,14 @@ func RunOf(s *wire.Schedule, f wire.Firing, run Run) (wire.Job, []wire.Stage, er
 		prefix = "t"
 	}
 	run.At = f.At
-	return expandAt(wire.Job{
+	return expandJob(wire.Job{
 		ID: s.Name + "-" + prefix + cron.Stamp(f.At), Name: s.Name, Kind: s.Kind, Priority: s.Priority,
 		Spec: s.Spec, SpecHash: s.SpecHash, At: f.At, Schedule: s.Name,
 	}, run)
 }
 
-// expandAt parses the job's file and returns the job with its stages.
-func expandAt(j wire.Job, run Run) (wire.Job, []wire.Stage, error) {
+// expandJob parses the job's file and returns the job with its stages.
+func expandJob(j wire.Job, run Run) (wire.Job, []wire.Stage, error) {
 	s, err := Submit(j.Spec, run)
 	if err != nil {
 		return j, nil, err

@@ -10,9 +10,9 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// paceLife is how long the measurements of a stage remain valid, in milliseconds. The stage is then measured
+// paceLifetime is how long the measurements of a stage remain valid, in milliseconds. The stage is then measured
 // again, so that a temporary slowdown of the network does not limit it for good.
-const paceLife = 10 * 60_000
+const paceLifetime = 10 * 60_000
 
 // Growth records the measured speeds of elastic stages, by job and stage. LimitGrowth modifies it. It is not replicated,
 // so a new leader measures again.
@@ -85,7 +85,7 @@ func usesGPUs(v *state.View, s *wire.Stage) bool {
 func (p *paces) limitAfter(current wire.Pace, s *wire.Stage, onGPUs bool, now int64) int {
 	fewerMayHelp := func(size int) bool { return onGPUs || mostlyWaits(p.bySize[size]) }
 	size := len(current.Shares)
-	if now-p.since > paceLife {
+	if now-p.since > paceLifetime {
 		p.since = now
 		p.round = 0
 		clear(p.bySize)

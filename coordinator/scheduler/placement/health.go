@@ -26,10 +26,10 @@ type Breach struct {
 // both thresholds count as met.
 const minRequests = 10
 
-// checkBounds compares the live statistics of the version under evaluation with the deployment's thresholds, and sets
-// r.broken and r.overdue. It adds each breach to current, keeping the start time from the previous check (last)
+// checkThresholds compares the live statistics of the version under evaluation with the deployment's thresholds, and sets
+// r.breachText and r.overdue. It adds each breach to current, keeping the start time from the previous check (last)
 // if there is one.
-func (r *rollout) checkBounds(live Live, last, current Health) {
+func (r *rollout) checkThresholds(live Live, last, current Health) {
 	version, _ := r.d.Trial()
 	if version == 0 {
 		return
@@ -40,31 +40,31 @@ func (r *rollout) checkBounds(live Live, last, current Health) {
 	}
 	wait := r.d.Spec.ForMS()
 	for _, b := range findBreaches(r.d.Spec, stats) {
-		key := Breach{Model: r.d.Model, Version: version, Bound: b.bound}
+		key := Breach{Model: r.d.Model, Version: version, Bound: b.threshold}
 		since, known := last.breaches[key]
 		if !known {
 			since = r.now
 		}
 		current.breaches[key] = since
-		if over := r.isDue(since + wait); r.broken == "" || (over && !r.overdue) {
-			r.broken = b.text
+		if over := r.isDue(since + wait); r.breachText == "" || (over && !r.overdue) {
+			r.breachText = b.text
 			r.overdue = over
-			if b.bound != "calibration" { // the calibration check covers the whole rollout, so its message omits the period
-				r.broken += r.boundPeriod()
+			if b.threshold != "calibration" { // the calibration check covers the whole rollout, so its message omits the period
+				r.breachText += r.breachPeriod()
 			}
 		}
 	}
 }
 
-// boundPeriod returns a suffix such as " for 5m" for a rollback message. It states how long a breach must last.
-func (r *rollout) boundPeriod() string {
+// breachPeriod returns a suffix such as " for 5m" for a rollback message. It states how long a breach must last.
+func (r *rollout) breachPeriod() string {
 	if r.d.Spec.For == "" {
 		return ""
 	}
 	return " for " + r.d.Spec.For
 }
 
-type breach struct{ bound, text string }
+type breach struct{ threshold, text string }
 
 // findBreaches returns the thresholds that a version currently exceeds.
 func findBreaches(spec jobfile.DeploySpec, s wire.LiveStats) []breach {

@@ -50,7 +50,7 @@ func JudgeLinks(v *state.View, checks map[wire.TokenOf]wire.Links, memory Rounds
 			if d, ok := m.suspendIsolated(v); ok {
 				decisions = append(decisions, d)
 			} else if k := m.endOfFailedLink(); k != nil && len(m.members) > max(s.Min, 1) {
-				memory.of(s).evict(k, r.Number, now)
+				memory.forStage(s).evict(k, r.Number, now)
 			}
 		}
 	}

@@ -12,9 +12,9 @@ import (
 
 // Delays for moving replicas, in milliseconds.
 const (
-	steadyTime    = 5_000       // how long a worker must be ready before replicas are rebalanced onto it
-	maxSteadyTime = 10 * 60_000 // upper limit of that wait, which doubles each time a flapping worker returns
-	bothServe     = 1_000       // how long the old and the new replica overlap, so that every gateway learns the new address
+	stableTime    = 5_000       // how long a worker must be ready before replicas are rebalanced onto it
+	maxStableTime = 10 * 60_000 // upper limit of that wait, which doubles each time a flapping worker returns
+	overlapTime   = 1_000       // how long the old and the new replica overlap, so that every gateway learns the new address
 )
 
 // Moves is what the leader remembers between two calls of MoveReplicas. A new leader starts with the
@@ -50,12 +50,12 @@ type ReplicaFaults struct {
 func MoveReplicas(v *state.View, now int64, faults ReplicaFaults, last Moves) (decisions []Decision, next int64, current Moves) {
 	m := &mover{v: v, now: now, next: math.MaxInt64, unreachable: faults.Unreachable, slow: faults.Slow, last: last}
 	m.current = Moves{arrivals: map[string]arrival{}, ready: map[wire.TokenOf]int64{}}
-	m.noteArrivals()
+	m.recordArrivals()
 	if v.Level() >= featurelevel.ReplicaMoves {
 		for _, d := range v.Deployments(nil) {
 			for _, version := range slices.Sorted(maps.Keys(d.Jobs)) {
 				if s, ok := v.Stage(nil, d.Jobs[version], state.ServeStage); ok && !s.Status.Final() {
-					m.moveOf(s, version == d.Next)
+					m.moveVersion(s, version == d.Next)
 				}
 			}
 		}
@@ -85,19 +85,19 @@ func (m *mover) isDue(when int64) bool {
 	return when <= m.now
 }
 
-// noteArrivals records when each node became ready. For a node that returns, it doubles the delay until the node counts
+// recordArrivals records when each node became ready. For a node that returns, it doubles the delay until the node counts
 // as stable.
-func (m *mover) noteArrivals() {
+func (m *mover) recordArrivals() {
 	for _, n := range m.v.Nodes(nil) {
 		a, known := m.last.arrivals[n.ID]
 		ready := n.Usable()
 		switch {
 		case !known:
-			a = arrival{since: m.now, wait: steadyTime}
+			a = arrival{since: m.now, wait: stableTime}
 		case ready && (!a.ready || a.session != n.Session):
-			a.wait = min(2*a.wait, maxSteadyTime)
-			if m.now-a.since > maxSteadyTime {
-				a.wait = steadyTime
+			a.wait = min(2*a.wait, maxStableTime)
+			if m.now-a.since > maxStableTime {
+				a.wait = stableTime
 			}
 			a.since = m.now
 		}
@@ -110,15 +110,15 @@ func (m *mover) noteArrivals() {
 	}
 }
 
-// moveOf decides the moves for the replicas of one version. rollingOut is true while the version is being rolled out.
+// moveVersion decides the moves for the replicas of one version. rollingOut is true while the version is being rolled out.
 // Its replicas are then not rebalanced, because the rollout waits until all of them are ready.
-func (m *mover) moveOf(s *wire.Stage, rollingOut bool) {
+func (m *mover) moveVersion(s *wire.Stage, rollingOut bool) {
 	tasks := m.v.Tasks(nil, s.Job, s.Name)
 	moving := false
 	failing := false
 	for _, k := range tasks {
 		if k.Replaces != "" {
-			m.endReplaced(k)
+			m.stopReplaced(k)
 			moving = moving || k.Failures == 0
 			failing = failing || k.Failures > 0
 		}
@@ -133,14 +133,14 @@ func (m *mover) moveOf(s *wire.Stage, rollingOut bool) {
 		return
 	}
 	if !m.replaceSlow(s, stay) && !rollingOut {
-		m.evenOut(s, stay)
+		m.rebalance(s, stay)
 	}
 }
 
-// endReplaced stops the old replica that task k replaces, once k has been serving for bothServe milliseconds. If the
+// stopReplaced stops the old replica that task k replaces, once k has been serving for overlapTime milliseconds. If the
 // old replica no longer responds, it is stopped as soon as k serves. If k itself is on an unusable node, k is released
 // instead, so that it is placed again.
-func (m *mover) endReplaced(k *wire.Task) {
+func (m *mover) stopReplaced(k *wire.Task) {
 	if k.Status == wire.Running && m.isUnusable(k.Node) {
 		m.release(k)
 		return
@@ -154,7 +154,7 @@ func (m *mover) endReplaced(k *wire.Task) {
 		since = m.now
 	}
 	m.current.ready[tokenOf(k)] = since
-	if !old.Serves() || m.unreachable[old.Addr] || m.isDue(since+bothServe) {
+	if !old.Serves() || m.unreachable[old.Addr] || m.isDue(since+overlapTime) {
 		m.release(old)
 	}
 }
@@ -194,9 +194,9 @@ func (m *mover) replaceUnreachable(s *wire.Stage, replicas []*wire.Task) bool {
 	return len(replicas) > 0 && m.move(s, replicas[0], nodes)
 }
 
-// evenOut moves a replica from the node with the most replicas to a node with at least two fewer. The margin of two
+// rebalance moves a replica from the node with the most replicas to a node with at least two fewer. The margin of two
 // prevents replicas from moving back and forth.
-func (m *mover) evenOut(s *wire.Stage, replicas []*wire.Task) {
+func (m *mover) rebalance(s *wire.Stage, replicas []*wire.Task) {
 	on := map[string]int{}
 	var from *wire.Task
 	for _, k := range replicas {

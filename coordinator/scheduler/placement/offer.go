@@ -61,7 +61,7 @@ func (p *planner) retryOfferOf(s *wire.Stage, n *wire.Node, free wire.Resources,
 		if s.GPU == 0 || left < n.GPUShare(k, s) || takenGPUs[k] || !n.GPURuns(k, s) {
 			continue
 		}
-		count := failed.onGPU(n.ID, k)
+		count := failed.countOnGPU(n.ID, k)
 		if count < fewest || (count == fewest && p.rankGPU(s, left) > o.gpuRank) {
 			fewest = count
 			o.gpuRank = p.rankGPU(s, left)
@@ -69,7 +69,7 @@ func (p *planner) retryOfferOf(s *wire.Stage, n *wire.Node, free wire.Resources,
 			o.granted.GPUs[k] = n.GPUShare(k, s)
 		}
 	}
-	o.failures = failed.at(n.ID, o.granted.GPUs.First())
+	o.failures = failed.countAgainst(n.ID, o.granted.GPUs.First())
 	return o, o.gpuRank > 0 || (!isTaken && (s.GPU == 0 || s.OrCPU))
 }
 

@@ -83,7 +83,7 @@ func extractStage(b *builder, spec jobfile.Spec, run Run) wire.Stage {
 	if set.Source.To == jobfile.Run {
 		set.Source.To = ""
 	}
-	if _, moves := jobfile.ParseWindow(set.Source.From); moves {
+	if _, isRelative := jobfile.ParseWindow(set.Source.From); isRelative {
 		set.Source.From = ""
 	}
 	if spec.Source.Kind == settings.Attempts {
@@ -125,7 +125,7 @@ func validateStage(b *builder, spec jobfile.Spec, run Run) wire.Stage {
 	if spec.HasHistory() {
 		set.Columns.ID = "" // events from the history file need no IDs, so the column is not validated
 	}
-	setMovingBounds(&set, spec, run)
+	setRelativeBounds(&set, spec, run)
 	set.Exclude = jobfile.ExclusionSet(spec.Data.Exclude)
 	s := wire.Stage{
 		Name: "validate", Kind: stagekind.Validate, Line: "validate/" + spec.Name,
@@ -137,9 +137,9 @@ func validateStage(b *builder, spec jobfile.Spec, run Run) wire.Stage {
 	return s
 }
 
-// setMovingBounds resolves relative time bounds, such as "to: run", to Unix microseconds.
-func setMovingBounds(set *wire.ValidateSettings, spec jobfile.Spec, run Run) {
-	if from, moves := spec.WindowStart(run.At); moves {
+// setRelativeBounds resolves relative time bounds, such as "to: run", to Unix microseconds.
+func setRelativeBounds(set *wire.ValidateSettings, spec jobfile.Spec, run Run) {
+	if from, isRelative := spec.WindowStart(run.At); isRelative {
 		set.From = from * 1000
 	}
 	if run.Backfill || spec.Source.To == jobfile.Run {

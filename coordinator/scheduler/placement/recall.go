@@ -39,33 +39,33 @@ func (p *planner) recallLower(priority int) {
 	if len(p.unplaced) == 0 {
 		return
 	}
-	soon := maps.Clone(p.free)
-	var lower []*wire.Task
+	available := maps.Clone(p.free)
+	var preemptible []*wire.Task
 	for _, n := range p.nodes {
 		for _, k := range p.v.TasksOf(nil, n.ID) {
 			switch {
 			case k.Recalled != "":
-				soon[n.ID] = soon[n.ID].Plus(k.Granted)
+				available[n.ID] = available[n.ID].Plus(k.Granted)
 			case p.canRecall(k, priority):
-				lower = append(lower, k)
+				preemptible = append(preemptible, k)
 			}
 		}
 	}
 	rank := func(k *wire.Task) int { j, _ := p.v.Job(nil, k.Job); return j.Priority }
-	slices.SortStableFunc(lower, func(a, b *wire.Task) int {
+	slices.SortStableFunc(preemptible, func(a, b *wire.Task) int {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(b.Token, a.Token))
 	})
-	for _, w := range p.unplaced {
-		found, victims, left := p.findPlaces(w, soon, lower)
-		if found < w.minTasks {
+	for _, unplaced := range p.unplaced {
+		found, victims, left := p.findPlaces(unplaced, available, preemptible)
+		if found < unplaced.minTasks {
 			continue
 		}
-		soon = left
-		p.reserved = true
+		available = left
+		p.isPreempting = true
 		if len(victims) > 0 {
-			lower = slices.DeleteFunc(lower, func(k *wire.Task) bool { return slices.Contains(victims, tokenOf(k)) })
+			preemptible = slices.DeleteFunc(preemptible, func(k *wire.Task) bool { return slices.Contains(victims, tokenOf(k)) })
 			p.decisions = append(p.decisions, Decision{wire.CmdRecallTasks, wire.RecallTasks{
-				Tasks: victims, Reason: "preempted by job " + w.s.Job + ", which has a higher priority",
+				Tasks: victims, Reason: "preempted by job " + unplaced.s.Job + ", which has a higher priority",
 			}})
 		}
 	}
@@ -78,18 +78,18 @@ func (p *planner) canRecall(k *wire.Task, priority int) bool {
 	return ok && known && j.Priority < priority && s.Run == jobfile.Elastic
 }
 
-// findPlaces finds nodes for unplaced tasks. For each node, the argument soon has the resources that are free or are
-// being freed. lower lists the tasks that may be preempted. The results are the number of tasks that fit, the tasks to
+// findPlaces finds nodes for unplaced tasks. For each node, the argument available has the resources that are free or are
+// being freed. preemptible lists the tasks that may be preempted. The results are the number of tasks that fit, the tasks to
 // preempt, and the resources that remain.
-func (p *planner) findPlaces(w unplacedTasks, soon map[string]wire.Resources, lower []*wire.Task) (found int, victims []wire.TokenOf, left map[string]wire.Resources) {
-	left = maps.Clone(soon)
-	occupied := maps.Clone(p.occupied[w.s.Job+"/"+w.s.Name])
-	for ; found < w.tasks; found++ {
+func (p *planner) findPlaces(unplaced unplacedTasks, available map[string]wire.Resources, preemptible []*wire.Task) (found int, victims []wire.TokenOf, left map[string]wire.Resources) {
+	left = maps.Clone(available)
+	occupied := maps.Clone(p.occupied[unplaced.s.Job+"/"+unplaced.s.Name])
+	for ; found < unplaced.tasks; found++ {
 		taken := occupied
-		if found < w.minTasks && !w.isGrowth {
+		if found < unplaced.minTasks && !unplaced.isGrowth {
 			taken = nil
 		}
-		o, leaving, ok := p.findPlace(w, left, taken, lower)
+		o, leaving, ok := p.findPlace(unplaced, left, taken, preemptible)
 		if !ok {
 			break
 		}
@@ -97,7 +97,7 @@ func (p *planner) findPlaces(w unplacedTasks, soon map[string]wire.Resources, lo
 			left[k.Node] = left[k.Node].Plus(k.Granted)
 			victims = append(victims, tokenOf(k))
 		}
-		lower = slices.DeleteFunc(slices.Clone(lower), func(k *wire.Task) bool { return slices.Contains(leaving, k) })
+		preemptible = slices.DeleteFunc(slices.Clone(preemptible), func(k *wire.Task) bool { return slices.Contains(leaving, k) })
 		left[o.node.ID] = left[o.node.ID].Less(o.granted)
 		if occupied != nil {
 			occupied.add(o.node.ID, o.granted)
@@ -108,28 +108,28 @@ func (p *planner) findPlaces(w unplacedTasks, soon map[string]wire.Resources, lo
 
 // findPlace returns an offer for one unplaced task, and the lower-priority tasks that must be preempted for it. It
 // first tries free resources, then preempting a single task, and then preempting all tasks on one GPU.
-func (p *planner) findPlace(w unplacedTasks, left map[string]wire.Resources, taken places, lower []*wire.Task) (offer, []*wire.Task, bool) {
+func (p *planner) findPlace(unplaced unplacedTasks, left map[string]wire.Resources, taken places, preemptible []*wire.Task) (offer, []*wire.Task, bool) {
 	without := func(n *wire.Node, leaving ...*wire.Task) (offer, bool) {
 		room := left[n.ID]
 		for _, k := range leaving {
 			room = room.Plus(k.Granted)
 		}
-		return p.offerOf(w.s, n, w.reserved.subtractFrom(n.ID, room), taken)
+		return p.offerOf(unplaced.s, n, unplaced.reserved.subtractFrom(n.ID, room), taken)
 	}
 	for _, n := range p.nodes {
 		if o, ok := without(n); ok {
 			return o, nil, true
 		}
 	}
-	for _, k := range lower {
+	for _, k := range preemptible {
 		n, _ := p.v.Node(nil, k.Node)
 		if o, ok := without(n, k); ok {
 			return o, []*wire.Task{k}, true
 		}
 	}
-	for at := 0; at < len(lower) && w.s.GPU > 0; at++ {
-		leaving := slices.DeleteFunc(slices.Clone(lower), func(k *wire.Task) bool { return !sharesGPU(k, lower[at]) })
-		n, _ := p.v.Node(nil, lower[at].Node)
+	for at := 0; at < len(preemptible) && unplaced.s.GPU > 0; at++ {
+		leaving := slices.DeleteFunc(slices.Clone(preemptible), func(k *wire.Task) bool { return !sharesGPU(k, preemptible[at]) })
+		n, _ := p.v.Node(nil, preemptible[at].Node)
 		if o, ok := without(n, leaving...); ok {
 			return o, leaving, true
 		}

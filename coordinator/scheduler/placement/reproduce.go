@@ -25,7 +25,7 @@ func Reproduce(spec jobfile.Spec, run Run, m wire.ModelManifest, hash string) ([
 	s.Inputs = map[string]string{extraction: "extract/" + extraction}
 	s.Line = ""
 	set := wire.ValidateSettings{Name: spec.Name, Spec: jobfile.ValidateSpec{Skew: spec.Validate.Skew}, Columns: spec.Data.Columns}
-	setMovingBounds(&set, spec, run)
+	setRelativeBounds(&set, spec, run)
 	set.Exclude = jobfile.ExclusionSet(spec.Data.Exclude)
 	s.Settings = b.settings(set) // omits the checks, which the data has already passed
 	b.addAfter(s, "extract")

@@ -22,7 +22,7 @@ func DueRetrainings(v *state.View) (due []*wire.ModelVersion) {
 		return nil
 	}
 	for _, m := range v.Models(nil) {
-		old := findLearned(v, m)
+		old := findVersionToRetrain(v, m)
 		if old == nil || old.Remaining.Dataset == wire.ErasedFile || old.Remaining.Job == retrainingID(old) || isRetraining(v, m.Name) {
 			continue
 		}
@@ -34,9 +34,9 @@ func DueRetrainings(v *state.View) (due []*wire.ModelVersion) {
 	return due
 }
 
-// findLearned returns a version of the model that is in use and was trained on the data of erased students. It checks
+// findVersionToRetrain returns a version of the model that is in use and was trained on the data of erased students. It checks
 // the production version first, and then the versions with traffic. It returns nil if there is none.
-func findLearned(v *state.View, m *wire.Model) *wire.ModelVersion {
+func findVersionToRetrain(v *state.View, m *wire.Model) *wire.ModelVersion {
 	answers := []int{m.Production}
 	if d, ok := v.Deployment(nil, m.Name); ok && d.Status != wire.Ended {
 		for _, r := range d.Routes {
@@ -76,15 +76,15 @@ func retrainingID(old *wire.ModelVersion) string {
 // The new weights equal those that the version's job file would produce on data without the erased students, using the
 // hyperparameters that the original search chose.
 func Retrain(v *state.View, old *wire.ModelVersion, m wire.ModelManifest) (c wire.RetrainModel, err error) {
-	made, ok := v.Job(nil, old.Job)
+	original, ok := v.Job(nil, old.Job)
 	if !ok {
 		return c, fmt.Errorf("job %s, which created %s@%d, no longer exists", old.Job, old.Model, old.Version)
 	}
-	spec, _, err := ParseStored(made)
+	spec, _, err := ParseStored(original)
 	if err != nil {
 		return c, err
 	}
-	run := OriginalRun(v, made)
+	run := OriginalRun(v, original)
 	r := retraining{old: old, m: m, spec: retrainingSpec(v, spec, run, m), run: run, level: v.Level()}
 	if err := r.build(evaluationQuality(v, old)); err != nil {
 		return c, err
@@ -96,7 +96,7 @@ func Retrain(v *state.View, old *wire.ModelVersion, m wire.ModelManifest) (c wir
 	sum := sha256.Sum256([]byte(text))
 	return wire.RetrainModel{
 		Model: old.Model, Version: old.Version, CheckIndex: old.ModifyIndex, Stages: r.b.stages, Job: wire.Job{
-			ID: retrainingID(old), Name: "forget-" + old.Model, Kind: made.Kind, Priority: made.Priority, At: made.At,
+			ID: retrainingID(old), Name: "forget-" + old.Model, Kind: original.Kind, Priority: original.Priority, At: original.At,
 			Spec: text, SpecHash: hex.EncodeToString(sum[:]),
 		},
 	}, nil

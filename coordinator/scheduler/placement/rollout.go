@@ -13,7 +13,7 @@ import (
 
 // Timeouts and delays of a rollout, in milliseconds.
 const (
-	startWithin  = 10 * 60_000 // time limit for all replicas of a new version to become ready
+	startTimeout = 10 * 60_000 // time limit for all replicas of a new version to become ready
 	keepPrevious = 60 * 60_000 // how long the previous version's replicas are kept for a rollback
 	keepOthers   = 60_000      // how long other replicas without traffic are kept, so that they can finish their requests
 )
@@ -35,9 +35,9 @@ func Rollout(v *state.View, now int64, live Live, last Health) (decisions []Deci
 		if d.Status == wire.Ended {
 			continue
 		}
-		r.checkBounds(live, last, current)
-		r.noteUnused(last)
-		for _, step := range []func(){r.rollBack, r.advanceTraffic, r.endUnused} {
+		r.checkThresholds(live, last, current)
+		r.recordUnused(last)
+		for _, step := range []func(){r.rollBack, r.advanceTraffic, r.stopUnused} {
 			if r.decision == nil {
 				step()
 			}
@@ -55,13 +55,13 @@ func Rollout(v *state.View, now int64, live Live, last Health) (decisions []Deci
 
 // rollout decides the next step of one deployment.
 type rollout struct {
-	v        *state.View
-	now      int64
-	next     int64
-	d        *wire.Deployment
-	broken   string // describes the threshold that the new version currently exceeds; empty if there is none
-	overdue  bool   // the breach has lasted long enough for a rollback
-	decision *Decision
+	v          *state.View
+	now        int64
+	next       int64
+	d          *wire.Deployment
+	breachText string // describes the threshold that the new version currently exceeds; empty if there is none
+	overdue    bool   // the breach has lasted long enough for a rollback
+	decision   *Decision
 
 	unused map[string]int64 // see Health.unused
 }
@@ -79,7 +79,7 @@ func (r *rollout) rollBack() {
 	if r.overdue {
 		candidate, _ := r.d.Trial()
 		// If the rollback is rejected, the next call retries it.
-		_ = r.moveTraffic(wire.MoveTraffic{Rollback: true, Reason: fmt.Sprintf("version %d: %s", candidate, r.broken)})
+		_ = r.moveTraffic(wire.MoveTraffic{Rollback: true, Reason: fmt.Sprintf("version %d: %s", candidate, r.breachText)})
 	}
 }
 
@@ -95,8 +95,8 @@ func (r *rollout) moveTraffic(c wire.MoveTraffic) *wire.Error {
 	return nil
 }
 
-// endReplicas sets r.decision to a command that stops the replicas of a version.
-func (r *rollout) endReplicas(version int, reason string) {
+// stopReplicas sets r.decision to a command that stops the replicas of a version.
+func (r *rollout) stopReplicas(version int, reason string) {
 	r.decision = &Decision{wire.CmdStopDeployment, wire.StopDeployment{
 		Model: r.d.Model, Version: version, Reason: reason, CheckIndex: r.d.ModifyIndex,
 	}}
@@ -115,11 +115,11 @@ func (r *rollout) advanceTraffic() {
 	share := r.d.Share(d.Next)
 	if !r.allReady() {
 		if share == 0 {
-			r.endUnready()
+			r.stopUnready()
 		}
 		return
 	}
-	if !d.Auto || d.Returning != "" || (share > 0 && (r.broken != "" || !r.isDue(d.Moved+d.Spec.HoldMS()))) {
+	if !d.Auto || d.Returning != "" || (share > 0 && (r.breachText != "" || !r.isDue(d.Moved+d.Spec.HoldMS()))) {
 		return
 	}
 	c := r.nextTraffic(share)
@@ -129,7 +129,7 @@ func (r *rollout) advanceTraffic() {
 	}
 	reason := fmt.Sprintf("version %d cannot receive traffic: %s", d.Next, refused.Message)
 	if share == 0 {
-		r.endReplicas(d.Next, reason)
+		r.stopReplicas(d.Next, reason)
 		return
 	}
 	_ = r.moveTraffic(wire.MoveTraffic{Rollback: true, Reason: reason}) // if the rollback is rejected, the next call retries it
@@ -158,20 +158,20 @@ func (r *rollout) lacksReplica(routes []wire.Route) bool {
 	return slices.ContainsFunc(routes, func(route wire.Route) bool { return len(ready[route.Version]) == 0 })
 }
 
-// nextTasks returns the replicas of the new version, excluding the replacements for replicas that are being moved.
-func (r *rollout) nextTasks() []*wire.Task {
+// newReplicas returns the replicas of the new version, excluding the replacements for replicas that are being moved.
+func (r *rollout) newReplicas() []*wire.Task {
 	return state.WantedReplicas(r.v.Tasks(nil, r.d.Jobs[r.d.Next], state.ServeStage))
 }
 
 // allReady reports whether all replicas of the new version are ready.
 func (r *rollout) allReady() bool {
-	tasks := r.nextTasks()
+	tasks := r.newReplicas()
 	return len(tasks) > 0 && !slices.ContainsFunc(tasks, func(k *wire.Task) bool { return !k.Serves() })
 }
 
-// endUnready stops a new version whose replicas fail too often or take too long to become ready.
-func (r *rollout) endUnready() {
-	tasks := r.nextTasks()
+// stopUnready stops a new version whose replicas fail too often or take too long to become ready.
+func (r *rollout) stopUnready() {
+	tasks := r.newReplicas()
 	retries := 0
 	fresh := false
 	if s, ok := r.v.Stage(nil, r.d.Jobs[r.d.Next], state.ServeStage); ok {
@@ -187,20 +187,20 @@ func (r *rollout) endUnready() {
 		case k.Serves():
 			ready++
 		case fresh && (k.Cause == wire.CauseFatal || k.Failures > retries):
-			r.endReplicas(r.d.Next, fmt.Sprintf("replica %s failed %d times: %s", k.ID, k.Failures, k.Error))
+			r.stopReplicas(r.d.Next, fmt.Sprintf("replica %s failed %d times: %s", k.ID, k.Failures, k.Error))
 			return
 		case reason == "" && k.Reason != "":
 			reason = ": " + k.Reason
 		}
 	}
-	if r.isDue(r.d.Started + startWithin) {
-		r.endReplicas(r.d.Next, fmt.Sprintf("%d of %d replicas ready after %d minutes%s", ready, len(tasks), startWithin/60_000, reason))
+	if r.isDue(r.d.Started + startTimeout) {
+		r.stopReplicas(r.d.Next, fmt.Sprintf("%d of %d replicas ready after %d minutes%s", ready, len(tasks), startTimeout/60_000, reason))
 	}
 }
 
-// noteUnused records when each unused version lost its traffic. The deployment has only the time of the latest shift,
+// recordUnused records when each unused version lost its traffic. The deployment has only the time of the latest shift,
 // which every rollout overwrites. A new leader falls back to that time, so it never stops replicas early.
-func (r *rollout) noteUnused(last Health) {
+func (r *rollout) recordUnused(last Health) {
 	for version, job := range r.d.Jobs {
 		if version != r.d.Next && r.d.Share(version) == 0 {
 			r.unused[job] = cmp.Or(last.unused[job], r.d.Moved)
@@ -208,8 +208,8 @@ func (r *rollout) noteUnused(last Health) {
 	}
 }
 
-// endUnused stops replicas that have had no traffic for long enough.
-func (r *rollout) endUnused() {
+// stopUnused stops replicas that have had no traffic for long enough.
+func (r *rollout) stopUnused() {
 	for _, version := range slices.Sorted(maps.Keys(r.d.Jobs)) {
 		since, isUnused := r.unused[r.d.Jobs[version]]
 		if !isUnused {
@@ -225,7 +225,7 @@ func (r *rollout) endUnused() {
 			reason = "the next version has been serving for an hour"
 		}
 		if r.isDue(since + keep) {
-			r.endReplicas(version, reason)
+			r.stopReplicas(version, reason)
 			return
 		}
 	}

@@ -31,8 +31,8 @@ const (
 // with an empty Rounds.
 type Rounds map[[2]string]*roundFailures
 
-// of returns the record of a stage, which it creates if necessary.
-func (r Rounds) of(s *wire.Stage) *roundFailures {
+// forStage returns the record of a stage, which it creates if necessary.
+func (r Rounds) forStage(s *wire.Stage) *roundFailures {
 	key := [2]string{s.Job, s.Name}
 	if r[key] == nil {
 		r[key] = &roundFailures{exclusions: map[string]exclusion{}}
@@ -70,8 +70,8 @@ func FormRounds(v *state.View, requests map[string]PendingRequest, memory Rounds
 			}
 			key := [2]string{s.Job, s.Name}
 			known[key] = true
-			a := inspectRound(v, s, requests, memory.of(s), now)
-			if d, wait := a.decideRound(); d != nil {
+			rs := inspectRound(v, s, requests, memory.forStage(s), now)
+			if d, wait := rs.decideRound(); d != nil {
 				decisions = append(decisions, Decision{wire.CmdFormRound, *d})
 			} else if wait > 0 {
 				next = min(next, wait)
@@ -96,19 +96,19 @@ type roundState struct {
 	now    int64
 	memory *roundFailures
 
-	members []*wire.Task              // members of the newest round that still run, in rank order
-	lost    int                       // number of members of the newest round that no longer run
-	ready   []*wire.Task              // non-members that have asked to join
-	loading int                       // number of non-members that have not asked to join yet
-	leaving int                       // number of preempted non-members that are still saving their state
-	broken  map[string]PendingRequest // requests from members; any such request means that the round is broken
-	since   int64                     // when the first request in broken arrived
-	waiting int64                     // when the first request of a ready task arrived
+	members        []*wire.Task              // members of the newest round that still run, in rank order
+	lost           int                       // number of members of the newest round that no longer run
+	ready          []*wire.Task              // non-members that have asked to join
+	loading        int                       // number of non-members that have not asked to join yet
+	leaving        int                       // number of preempted non-members that are still saving their state
+	memberRequests map[string]PendingRequest // requests from members; any such request means that the round is broken
+	brokenSince    int64                     // when the first request in memberRequests arrived
+	readySince     int64                     // when the first request of a ready task arrived
 }
 
 // inspectRound classifies a stage's running tasks by their role in the newest round.
 func inspectRound(v *state.View, s *wire.Stage, requests map[string]PendingRequest, memory *roundFailures, now int64) *roundState {
-	a := &roundState{v: v, s: s, now: now, memory: memory, broken: map[string]PendingRequest{}, since: math.MaxInt64, waiting: math.MaxInt64}
+	rs := &roundState{v: v, s: s, now: now, memory: memory, memberRequests: map[string]PendingRequest{}, brokenSince: math.MaxInt64, readySince: math.MaxInt64}
 	held := map[string]*wire.Task{}
 	for k := range v.Held(s.Job, s.Name) {
 		held[k.ID] = k
@@ -121,116 +121,116 @@ func inspectRound(v *state.View, s *wire.Stage, requests map[string]PendingReque
 		for _, m := range r.Members {
 			k := held[m.Task]
 			if k == nil || k.Token != m.Token || memory.exclusions[k.ID].round == r.Number {
-				a.lost++
+				rs.lost++
 				continue
 			}
 			delete(held, m.Task)
-			a.members = append(a.members, k)
+			rs.members = append(rs.members, k)
 			if w, ok := request(k); ok {
-				a.broken[k.ID] = w
-				a.since = min(a.since, w.At)
+				rs.memberRequests[k.ID] = w
+				rs.brokenSince = min(rs.brokenSince, w.At)
 			}
 		}
 	}
 	for _, k := range held {
 		switch w, ok := request(k); {
 		case k.Recalled != "":
-			a.leaving++
+			rs.leaving++
 		case now < memory.exclusions[k.ID].until:
 		case ok:
-			a.ready = append(a.ready, k)
-			a.waiting = min(a.waiting, w.At)
+			rs.ready = append(rs.ready, k)
+			rs.readySince = min(rs.readySince, w.At)
 		default:
-			a.loading++
+			rs.loading++
 		}
 	}
-	slices.SortFunc(a.ready, func(a, b *wire.Task) int { return cmp.Compare(a.Index, b.Index) })
-	return a
+	slices.SortFunc(rs.ready, func(a, b *wire.Task) int { return cmp.Compare(a.Index, b.Index) })
+	return rs
 }
 
 // decideRound returns the next round. If there is none yet, it returns the time at which to decide again, or 0 to wait
 // for the next request.
-func (a *roundState) decideRound() (d *wire.FormRound, wait int64) {
-	if wait := a.waitUntil(); wait > 0 {
+func (rs *roundState) decideRound() (d *wire.FormRound, wait int64) {
+	if wait := rs.waitUntil(); wait > 0 {
 		return nil, wait
 	}
-	broken := a.isBroken()
-	next := append(a.stayingMembers(), a.ready...)
+	broken := rs.isBroken()
+	next := append(rs.stayingMembers(), rs.ready...)
 	switch {
-	case !broken && len(a.ready) == 0 && len(next) == len(a.members):
-		return nil, a.nextExclusionEnd() // the current round continues unchanged
-	case len(next) < max(a.s.Min, 1):
+	case !broken && len(rs.ready) == 0 && len(next) == len(rs.members):
+		return nil, rs.nextExclusionEnd() // the current round continues unchanged
+	case len(next) < max(rs.s.Min, 1):
 		next = nil
-		if len(a.members) == 0 || (broken && !a.hasRecalled()) {
-			return nil, a.nextExclusionEnd() // too few tasks; wait for more
+		if len(rs.members) == 0 || (broken && !rs.hasRecalled()) {
+			return nil, rs.nextExclusionEnd() // too few tasks; wait for more
 		}
-	case len(a.members) == 0 && a.leaving > 0:
+	case len(rs.members) == 0 && rs.leaving > 0:
 		return nil, 0 // the next round must start from the state that the recalled tasks are saving
 	}
-	d = &wire.FormRound{Job: a.s.Job, Stage: a.s.Name, After: a.s.Round, Orderly: !broken, Lost: a.lost + a.countSilent()}
+	d = &wire.FormRound{Job: rs.s.Job, Stage: rs.s.Name, After: rs.s.Round, Orderly: !broken, Lost: rs.lost + rs.countSilent()}
 	for _, k := range next {
 		d.Members = append(d.Members, tokenOf(k))
 	}
-	d.Witnesses = chooseWitnesses(a.v, next)
+	d.Witnesses = chooseWitnesses(rs.v, next)
 	return d, 0
 }
 
 // isBroken reports whether the newest round cannot continue.
-func (a *roundState) isBroken() bool { return a.lost > 0 || len(a.broken) > 0 }
+func (rs *roundState) isBroken() bool { return rs.lost > 0 || len(rs.memberRequests) > 0 }
 
 // waitUntil returns the deadline for waiting for further requests, or 0 if there is no need to wait.
-func (a *roundState) waitUntil() int64 {
+func (rs *roundState) waitUntil() int64 {
 	until := int64(0)
 	switch {
-	case a.countSilent() > 0:
-		until = a.since + a.silenceLimit()
-	case len(a.ready) > 0 && a.loading > 0 && (len(a.members) == 0 || !a.isBroken()):
-		until = a.waiting + a.gatherTime()
+	case rs.countSilent() > 0:
+		until = rs.brokenSince + rs.silenceLimit()
+	case len(rs.ready) > 0 && rs.loading > 0 && (len(rs.members) == 0 || !rs.isBroken()):
+		until = rs.readySince + rs.gatherTime()
 	}
-	if until <= a.now {
+	if until <= rs.now {
 		return 0
 	}
 	return until
 }
 
 // stayingMembers returns the members of the newest round that should be in the next one.
-func (a *roundState) stayingMembers() []*wire.Task {
-	stay := slices.DeleteFunc(slices.Clone(a.members), func(k *wire.Task) bool {
-		_, asked := a.broken[k.ID]
-		return k.Recalled != "" || (a.countSilent() > 0 && !asked)
+func (rs *roundState) stayingMembers() []*wire.Task {
+	stay := slices.DeleteFunc(slices.Clone(rs.members), func(k *wire.Task) bool {
+		_, asked := rs.memberRequests[k.ID]
+		return k.Recalled != "" || (rs.countSilent() > 0 && !asked)
 	})
-	if a.isBroken() {
-		return a.excludeAccused(stay)
+	if rs.isBroken() {
+		return rs.excludeAccused(stay)
 	}
 	return stay
 }
 
 // gatherTime returns how long ready tasks wait for tasks that are still loading, in milliseconds.
-func (a *roundState) gatherTime() int64 {
-	if len(a.members) > 0 {
+func (rs *roundState) gatherTime() int64 {
+	if len(rs.members) > 0 {
 		return joinWait
 	}
 	return firstJoinWait
 }
 
 // hasRecalled reports whether any member has been preempted.
-func (a *roundState) hasRecalled() bool {
-	return slices.ContainsFunc(a.members, func(k *wire.Task) bool { return k.Recalled != "" })
+func (rs *roundState) hasRecalled() bool {
+	return slices.ContainsFunc(rs.members, func(k *wire.Task) bool { return k.Recalled != "" })
 }
 
 // countSilent counts the members that have sent no request although the round is broken.
-func (a *roundState) countSilent() int {
-	if a.lost > 0 || len(a.broken) == 0 {
+func (rs *roundState) countSilent() int {
+	if rs.lost > 0 || len(rs.memberRequests) == 0 {
 		return 0
 	}
-	return len(a.members) - len(a.broken)
+	return len(rs.members) - len(rs.memberRequests)
 }
 
 // nextExclusionEnd returns when the next exclusion ends, or 0.
-func (a *roundState) nextExclusionEnd() int64 {
+func (rs *roundState) nextExclusionEnd() int64 {
 	at := int64(0)
-	for _, b := range a.memory.exclusions {
-		if b.until > a.now && (at == 0 || b.until < at) {
+	for _, b := range rs.memory.exclusions {
+		if b.until > rs.now && (at == 0 || b.until < at) {
 			at = b.until
 		}
 	}

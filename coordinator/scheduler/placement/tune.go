@@ -27,22 +27,22 @@ func Trials(v *state.View, last map[string]Looked) []Decision {
 	var decisions []Decision
 	open := map[string]bool{}
 	for _, j := range v.OpenJobs() {
-		for _, fan := range v.Fans(j.ID) {
-			id := j.ID + "/" + fan.Name
+		for _, study := range v.Fans(j.ID) {
+			id := j.ID + "/" + study.Name
 			open[id] = true
-			parts := v.Parts(nil, j.ID, fan.Name)
+			trials := v.Parts(nil, j.ID, study.Name)
 			seen := last[id]
-			if seen.made != fan.ModifyIndex {
-				seen = Looked{made: fan.ModifyIndex, parts: -1}
+			if seen.modifyIndex != study.ModifyIndex {
+				seen = Looked{modifyIndex: study.ModifyIndex, parts: -1}
 			}
-			n := countEnded(parts)
-			if fan.Kind != stagekind.Tune || (seen.parts == len(parts) && seen.ended == n) || !fanIsReady(v, fan) {
+			n := countEnded(trials)
+			if study.Kind != stagekind.Tune || (seen.parts == len(trials) && seen.ended == n) || !isStudyReady(v, study) {
 				continue
 			}
-			if d, ok := stepStudy(v, fan, parts, &seen); ok {
+			if d, ok := stepStudy(v, study, trials, &seen); ok {
 				decisions = append(decisions, d)
 			} else {
-				seen.parts = len(parts)
+				seen.parts = len(trials)
 				seen.ended = n
 			}
 			last[id] = seen
@@ -54,14 +54,14 @@ func Trials(v *state.View, last map[string]Looked) []Decision {
 
 // Looked records the progress that Trials has seen in a study.
 type Looked struct {
-	made         uint64 // the study's ModifyIndex; it changes when the job is retried, which resets this record
+	modifyIndex  uint64 // the study's ModifyIndex; it changes when the job is retried, which resets this record
 	parts, ended int    // total and finished trial stages, as of the last call that found no step to take
 	walk         *tune.Walk
 }
 
 // countEnded counts the stages that have ended.
-func countEnded(parts []*wire.Stage) (n int) {
-	for _, p := range parts {
+func countEnded(trials []*wire.Stage) (n int) {
+	for _, p := range trials {
 		if p.Status.Final() {
 			n++
 		}
@@ -69,28 +69,28 @@ func countEnded(parts []*wire.Stage) (n int) {
 	return n
 }
 
-// fanIsReady reports whether all stages that a study depends on are done. The study's own trials do not count.
-func fanIsReady(v *state.View, fan *wire.Stage) bool {
-	return !slices.ContainsFunc(fan.After, func(name string) bool {
-		s, ok := v.Stage(nil, fan.Job, name)
+// isStudyReady reports whether all stages that a study depends on are done. The study's own trials do not count.
+func isStudyReady(v *state.View, study *wire.Stage) bool {
+	return !slices.ContainsFunc(study.After, func(name string) bool {
+		s, ok := v.Stage(nil, study.Job, name)
 		return !ok || s.Status != wire.Done
 	})
 }
 
 // stepStudy returns the next step of one study, if there is one now.
-func stepStudy(v *state.View, fan *wire.Stage, parts []*wire.Stage, seen *Looked) (Decision, bool) {
+func stepStudy(v *state.View, study *wire.Stage, trials []*wire.Stage, seen *Looked) (Decision, bool) {
 	var set wire.TuneSettings
-	if json.Unmarshal(fan.Settings, &set) != nil {
+	if json.Unmarshal(study.Settings, &set) != nil {
 		return Decision{}, false // the settings were written by a newer release
 	}
 	s := Study(set)
 	if s.Check() != nil {
-		return closeFan(fan, nil), true // after the study is closed, its own stage runs and reports the invalid settings
+		return closeStudy(study, nil), true // after the study is closed, its own stage runs and reports the invalid settings
 	}
 	known := map[string]bool{}
 	running := 0
 	var results []tune.Result
-	for _, p := range parts {
+	for _, p := range trials {
 		known[p.Name] = true
 		if r, ok := rungResult(p); ok {
 			results = append(results, r)
@@ -107,15 +107,15 @@ func stepStudy(v *state.View, fan *wire.Stage, parts []*wire.Stage, seen *Looked
 	start, done := seen.walk.Next(results)
 	var added []wire.Stage
 	for _, a := range start {
-		if running+len(added) < s.Lag && !known[jobfile.TrialStage(fan.Name, a.Number, a.Rung)] {
-			added = append(added, trialStage(v, fan, set, a))
+		if running+len(added) < s.Lag && !known[jobfile.TrialStage(study.Name, a.Number, a.Rung)] {
+			added = append(added, trialStage(v, study, set, a))
 		}
 	}
 	switch {
 	case len(added) > 0:
-		return Decision{wire.CmdAddStages, wire.AddStages{Job: fan.Job, Stages: added}}, true
+		return Decision{wire.CmdAddStages, wire.AddStages{Job: study.Job, Stages: added}}, true
 	case done && running == 0:
-		return closeFan(fan, parts), true
+		return closeStudy(study, trials), true
 	}
 	return Decision{}, false
 }
@@ -134,7 +134,7 @@ func rungResult(p *wire.Stage) (r tune.Result, ok bool) {
 
 // trialStage returns the stage for one rung of a trial. It is a gang of one task with one core, so that several trials
 // fit on a machine. It resumes from the state of the previous rung.
-func trialStage(v *state.View, fan *wire.Stage, set wire.TuneSettings, a tune.Action) wire.Stage {
+func trialStage(v *state.View, study *wire.Stage, set wire.TuneSettings, a tune.Action) wire.Stage {
 	trial := wire.TrialSettings{TrainSettings: set.Train, Number: a.Number, Rung: a.Rung, Epochs: a.Epochs, Params: a.Params}
 	trial.Train.Epochs = trialEpochs(set)
 	text, err := json.Marshal(trial)
@@ -142,13 +142,13 @@ func trialStage(v *state.View, fan *wire.Stage, set wire.TuneSettings, a tune.Ac
 		panic(fmt.Sprintf("schedule: settings of trial %d: %v", a.Number, err)) // cannot happen: the settings were decoded from JSON
 	}
 	s := wire.Stage{
-		Name: jobfile.TrialStage(fan.Name, a.Number, a.Rung), Kind: stagekind.Trial, Run: jobfile.Gang, Of: fan.Name,
-		After: fan.After, Inputs: maps.Clone(set.Inputs), Settings: text, Tasks: 1, Retries: taskRetries,
-		Resources: wire.Resources{Cores: 1}, Version: stagekind.VersionAt(stagekind.Trial, v.Level()), Fresh: runsFromScratch(v, fan),
-		GPU: fan.GPU, OrCPU: fan.OrCPU,
+		Name: jobfile.TrialStage(study.Name, a.Number, a.Rung), Kind: stagekind.Trial, Run: jobfile.Gang, Of: study.Name,
+		After: study.After, Inputs: maps.Clone(set.Inputs), Settings: text, Tasks: 1, Retries: taskRetries,
+		Resources: wire.Resources{Cores: 1}, Version: stagekind.VersionAt(stagekind.Trial, v.Level()), Fresh: runsFromScratch(v, study),
+		GPU: study.GPU, OrCPU: study.OrCPU,
 	}
 	if a.Rung > 0 {
-		before := jobfile.TrialStage(fan.Name, a.Number, a.Rung-1)
+		before := jobfile.TrialStage(study.Name, a.Number, a.Rung-1)
 		s.After = []string{before}
 		s.Inputs["state"] = before + "/state"
 	}
@@ -157,20 +157,20 @@ func trialStage(v *state.View, fan *wire.Stage, set wire.TuneSettings, a tune.Ac
 
 // runsFromScratch reports whether trials must ignore cached results. That is the case if Fresh is set for the whole job, but
 // not if it is set only for the study stage.
-func runsFromScratch(v *state.View, fan *wire.Stage) bool {
-	return fan.Fresh && !slices.ContainsFunc(fan.After, func(name string) bool {
-		s, ok := v.Stage(nil, fan.Job, name)
+func runsFromScratch(v *state.View, study *wire.Stage) bool {
+	return study.Fresh && !slices.ContainsFunc(study.After, func(name string) bool {
+		s, ok := v.Stage(nil, study.Job, name)
 		return !ok || !s.Fresh
 	})
 }
 
-// closeFan returns the command that closes a study. The results of the successful trials become the study's inputs.
-func closeFan(fan *wire.Stage, parts []*wire.Stage) Decision {
+// closeStudy returns the command that closes a study. The results of the successful trials become the study's inputs.
+func closeStudy(study *wire.Stage, trials []*wire.Stage) Decision {
 	inputs := map[string]string{}
-	for _, p := range parts {
+	for _, p := range trials {
 		if p.Status == wire.Done {
 			inputs[p.Name] = p.Name + "/trial"
 		}
 	}
-	return Decision{wire.CmdCloseFan, wire.CloseFanOut{Job: fan.Job, Stage: fan.Name, Inputs: inputs}}
+	return Decision{wire.CmdCloseFan, wire.CloseFanOut{Job: study.Job, Stage: study.Name, Inputs: inputs}}
 }
