@@ -46,7 +46,7 @@ func (hangingReceiver) Send(ctx context.Context, _ alert.Notice) error {
 
 // An incident causes exactly one notification, even if another receiver hangs and the leader changes. Jobs that a user
 // stopped cause none.
-func TestSimulatedIncidentIsToldOnceWhoeverLeads(t *testing.T) {
+func TestSimulatedAlerts_NotifyOnceAcrossLeaderChange(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		box := &recordingReceiver{}

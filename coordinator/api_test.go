@@ -117,7 +117,7 @@ func (h *fakeWorker) awaitAssignments(session string, n int) []wire.Assignment {
 	return nil
 }
 
-func TestTheAPIFromSubmitToDone(t *testing.T) {
+func TestAPI_RunsJobFromSubmissionToCompletion(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	n := startSingle(t, dir, longLease)
@@ -230,7 +230,7 @@ func waitJob(t *testing.T, api *client.Client, id string, ok func(wire.JobView) 
 	return wire.JobView{}
 }
 
-func TestASilentWorkerIsWrittenOff(t *testing.T) {
+func TestWorker_LosesTasksWhenLeaseExpires(t *testing.T) {
 	t.Parallel()
 	n := startSingle(t, t.TempDir(), 10*time.Second) // the lease must outlast w1's first requests below
 	defer func() {
@@ -269,7 +269,7 @@ func TestASilentWorkerIsWrittenOff(t *testing.T) {
 	w.awaitAssignments("s2", 0)
 }
 
-func TestBlobsGoOverHTTP(t *testing.T) {
+func TestBlobAPI_UploadsAndDownloadsBlobs(t *testing.T) {
 	t.Parallel()
 	n := startSingle(t, t.TempDir(), longLease)
 	defer func() {
@@ -302,7 +302,7 @@ func TestBlobsGoOverHTTP(t *testing.T) {
 	}
 }
 
-func TestBadRequestsGetAClassAndALine(t *testing.T) {
+func TestAPI_RejectsBadRequestsWithCodeAndMessage(t *testing.T) {
 	t.Parallel()
 	n := startSingle(t, t.TempDir(), longLease)
 	defer func() {
@@ -381,7 +381,7 @@ func TestBadRequestsGetAClassAndALine(t *testing.T) {
 	}
 }
 
-func TestNobodyThereIsUnavailable(t *testing.T) {
+func TestClient_ReportsNoLeaderIfAllAddressesAreUnreachable(t *testing.T) {
 	t.Parallel()
 	api := client.New([]string{"127.0.0.1:1", "127.0.0.1:2"}, client.Options{Patience: time.Millisecond})
 	_, err := api.Jobs(t.Context())
@@ -398,7 +398,7 @@ func TestNobodyThereIsUnavailable(t *testing.T) {
 	}
 }
 
-func TestAnIncompleteConfigurationIsRefused(t *testing.T) {
+func TestStart_RejectsIncompleteConfig(t *testing.T) {
 	t.Parallel()
 	if _, err := coordinator.Start(t.Context(), coordinator.Config{}); err == nil || !strings.Contains(err.Error(), "blob store") {
 		t.Error(err)

@@ -20,7 +20,7 @@ import (
 
 // Each of three coordinators records every write in its audit trail exactly once, even across a restart. The cluster
 // stores the head of each trail, so it detects a truncated trail, even after more lines are appended.
-func TestSimulatedAuditTrails(t *testing.T) {
+func TestSimulatedAuditTrail_RecordsEachWriteOnceAndDetectsTruncation(t *testing.T) {
 	t.Parallel()
 	withGrowingCluster(t, func(t *testing.T, w *simCluster) {
 		w.addCoordinator("c2")
@@ -111,7 +111,7 @@ func TestSimulatedAuditTrails(t *testing.T) {
 
 // Lines that are older than the retention period are removed from the trail once they have been copied. The trail still
 // verifies, and the copy has the removed lines.
-func TestOldLinesOfTheAuditTrailAreCopiedAndRemoved(t *testing.T) {
+func TestAuditRetention_CopiesThenRemovesOldLines(t *testing.T) {
 	t.Parallel()
 	place := filepath.Join(t.TempDir(), "trail")
 	withGrowingCluster(t, func(t *testing.T, w *simCluster) {

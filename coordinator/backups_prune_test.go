@@ -15,7 +15,7 @@ import (
 )
 
 // Expired backups are removed soon after a reload sets a retention period.
-func TestTheLeaderRemovesOldBackups(t *testing.T) {
+func TestBackupRetention_RemovesExpiredBackups(t *testing.T) {
 	t.Parallel()
 	blobs, err := lake.OpenDirStore(t.TempDir())
 	if err != nil {

@@ -66,7 +66,7 @@ func (b *fakeBucket) list(w io.Writer, prefix string) {
 	_ = xml.NewEncoder(w).Encode(reply) // the client notices a failed write
 }
 
-func TestBackupsGoWhereAURLWithParametersSays(t *testing.T) {
+func TestScheduledBackup_SupportsURLWithQueryParameters(t *testing.T) {
 	bucket := &fakeBucket{objects: map[string][]byte{}}
 	server := httptest.NewServer(bucket)
 	defer server.Close()

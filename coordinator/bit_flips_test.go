@@ -196,7 +196,7 @@ func misspell(w *simCluster, id string) (path, content string) {
 	return path, content
 }
 
-func TestCorruptLog_IsKeptWithoutAQuorum(t *testing.T) {
+func TestCorruptLog_IsNotRepairedWithoutQuorum(t *testing.T) {
 	t.Parallel()
 	withMachines(t, 3, func(t *testing.T, w *simCluster, _ machines) {
 		acknowledged := fillClassroom(w)
@@ -230,7 +230,7 @@ func TestCorruptLog_IsKeptWithoutAQuorum(t *testing.T) {
 	})
 }
 
-func TestCorruptLog_StopsALoneCoordinator(t *testing.T) {
+func TestCorruptLog_StopsASingleCoordinator(t *testing.T) {
 	t.Parallel()
 	withMachines(t, 1, func(t *testing.T, w *simCluster, _ machines) {
 		fillClassroom(w)

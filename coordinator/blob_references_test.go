@@ -14,7 +14,7 @@ import (
 
 // blobrefs.List follows the declared blob references, while retention.Needed scans for hashes. Both must find the same
 // blobs, because backup checks and scrubbing would miss a blob that only the scan finds.
-func TestBlobReferences_AgreeWithTheScanAfterRealPipelines(t *testing.T) {
+func TestBlobReferences_MatchRetentionScan(t *testing.T) {
 	t.Parallel()
 	h := newTrainer(t)
 	for seed := range uint32(2) {

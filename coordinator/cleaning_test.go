@@ -67,7 +67,7 @@ func eraseStudent(t *testing.T, leader *coordinator.Node, api *client.Client, st
 // After a student is erased, no file on any of three coordinators contains the student's ID. This covers the attempt
 // log and its index, unreferenced uploads, the stream, Raft's log and snapshots, and the free pages of databases. The
 // ID does not come back, and other students' attempts are kept.
-func TestNoDiskHasAnErasedStudent(t *testing.T) {
+func TestErasure_RemovesStudentIDFromEveryDisk(t *testing.T) {
 	if testing.Short() {
 		t.Skip("three stream servers make their streams anew, which takes minutes with the race detector on a busy machine")
 	}

@@ -43,7 +43,7 @@ func sealedTimes(w *simCluster) map[string]time.Time {
 	return times
 }
 
-func TestClockJump_AffectsOnlyTheStudentsWhoAnswered(t *testing.T) {
+func TestClockJump_AffectsOnlyStudentsWhoAnsweredDuringJump(t *testing.T) {
 	t.Parallel()
 	withWrongClock(t, 3, func(t *testing.T, w *simCluster, setClock func(time.Duration)) {
 		api := w.client("person")

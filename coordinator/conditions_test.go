@@ -217,7 +217,7 @@ var conditions = map[string]func(s *troubled) (end func()){
 
 // Each alert condition is triggered in a running cluster. It causes one notification when it fires and one when it is
 // resolved.
-func TestSimulatedEachConditionIsToldOnceAndEnds(t *testing.T) {
+func TestSimulatedAlerts_EachConditionFiresAndResolvesOnce(t *testing.T) {
 	t.Parallel()
 	skipInLightRace(t)
 	for _, when := range jobfile.AlertConditions() {

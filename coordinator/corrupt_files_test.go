@@ -95,7 +95,7 @@ func TestCorruptFile_AuditRetentionContinuesAndAlerts(t *testing.T) {
 	}, watchCorruptFiles, func(c *coordinator.Config) { c.Audit = audit.Rules{To: archive, Keep: 7 * 24 * time.Hour} })
 }
 
-func TestCorruptFile_WithTheCommittedAuditHeadAlerts(t *testing.T) {
+func TestCorruptFile_AlertsIfAuditHeadIsUnreadable(t *testing.T) {
 	t.Parallel()
 	withGrowingCluster(t, func(t *testing.T, w *simCluster) {
 		w.await("a head is committed", 5*time.Minute, func() bool {

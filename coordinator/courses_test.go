@@ -79,7 +79,7 @@ func (w *simCluster) viewAnn(api *client.Client, model string) wire.StudentView 
 	return view
 }
 
-func TestCourses_DoNotMix(t *testing.T) {
+func TestCourses_KeepAttemptsSeparate(t *testing.T) {
 	t.Parallel()
 	skipInLightRace(t)
 	synctest.Test(t, func(t *testing.T) {
@@ -146,7 +146,7 @@ func TestCourses_DoNotMix(t *testing.T) {
 	})
 }
 
-func TestCourses_KeepAttemptsThatNameNoModelWhileNoneIsDeployed(t *testing.T) {
+func TestCourses_KeepAttemptsWhileNoModelIsDeployed(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		w := newStoringCluster(t)

@@ -109,7 +109,7 @@ func (w *simCluster) openAlerts(rule string) (texts []string) {
 	return texts
 }
 
-func TestAttempts_ResolveAliasesAndMoveOn(t *testing.T) {
+func TestAttempts_ResolveModelAliasesAndRecommendNextSkill(t *testing.T) {
 	t.Parallel()
 	inTutorCluster(t, func(t *testing.T, w *simCluster, api *client.Client) {
 		for model, stored := range map[string]bool{"tutor@production": true, "tutor@1": true, "tutr": false, "tutor@nightly": false} {
@@ -132,7 +132,7 @@ func TestAttempts_ResolveAliasesAndMoveOn(t *testing.T) {
 	})
 }
 
-func TestRollback_NeedsABetterVersionAndGoesFurtherBack(t *testing.T) {
+func TestRollback_RequiresBetterVersionAndCanBeRepeated(t *testing.T) {
 	t.Parallel()
 	inTutorCluster(t, func(t *testing.T, w *simCluster, api *client.Client) {
 		w.runTutor(api, tutorLog(false), "mastered: {right: 0.7}\ngates: {auc: 0, accuracy: 0}") // trains the same weights as version 1
@@ -179,7 +179,7 @@ func TestRollback_NeedsABetterVersionAndGoesFurtherBack(t *testing.T) {
 	})
 }
 
-func TestHistory_IsContinuedByAttemptsWithoutDuplicates(t *testing.T) {
+func TestHistory_MergesLiveAttemptsWithoutDuplicates(t *testing.T) {
 	t.Parallel()
 	inTutorCluster(t, func(t *testing.T, w *simCluster, api *client.Client) {
 		w.sendAnswers(api, "u1", 4, true)
@@ -197,7 +197,7 @@ func TestHistory_IsContinuedByAttemptsWithoutDuplicates(t *testing.T) {
 	})
 }
 
-func TestItems_ReportAWrongKeyOnceAndCountLiveAnswers(t *testing.T) {
+func TestItems_ReportWrongAnswerKeyOnceAndCountLiveAnswers(t *testing.T) {
 	t.Parallel()
 	inTutorCluster(t, func(t *testing.T, w *simCluster, api *client.Client) {
 		w.await("an alert", time.Minute, func() bool { return len(w.openAlerts(jobfile.WhenWrongKey)) > 0 })

@@ -281,7 +281,7 @@ func elasticCases() map[int][]string {
 
 // A job ends with the same weights for any number of workers and under any disturbance. bench/chaos tests the case of a
 // single worker: without network delays, the job would finish in zero simulated time, before any fault.
-func TestSimulatedElasticTraining(t *testing.T) {
+func TestSimulatedTraining_GivesSameWeightsForAnyWorkerCount(t *testing.T) {
 	t.Parallel()
 	chance := seed(t)
 	lossless := []string{"nothing", "join", "drain", "leader", "silent-within-lease"}
@@ -324,7 +324,7 @@ func (s *trainingSimulation) storedEpochs() int {
 
 // Training continues without a leader, and no step waits for one. The next leader has the metrics of all earlier and
 // later epochs.
-func TestSimulatedTrainingGoesOnWithoutALeader(t *testing.T) {
+func TestSimulatedTraining_ContinuesWithoutLeader(t *testing.T) {
 	t.Parallel()
 	skipInLightRace(t)
 	chance := seed(t)
@@ -351,7 +351,7 @@ func TestSimulatedTrainingGoesOnWithoutALeader(t *testing.T) {
 
 // A higher-priority job gets a worker within a second, and all the workers that it needs once it trains. The preempted
 // job loses no step, and gets its workers back afterwards.
-func TestSimulatedJobGivesWayToAMoreImportantOne(t *testing.T) {
+func TestSimulatedTraining_IsPreemptedByHigherPriorityJob(t *testing.T) {
 	t.Parallel()
 	skipInLightRace(t)
 	chance := seed(t)
@@ -390,7 +390,7 @@ func TestSimulatedJobGivesWayToAMoreImportantOne(t *testing.T) {
 }
 
 // In the simulation, computing takes no time and the network does, so a single worker is the fastest.
-func TestSimulatedJobGivesUpWorkersThatSlowItDown(t *testing.T) {
+func TestSimulatedTraining_ReleasesWorkersThatSlowItDown(t *testing.T) {
 	t.Parallel()
 	skipInLightRace(t)
 	chance := seed(t)

@@ -82,7 +82,7 @@ func (h *fakeWorker) finishTask(r wire.TaskResult) string {
 	return job.ID
 }
 
-func TestFeaturesAreReadOverTheAPI(t *testing.T) {
+func TestFeaturesAPI_ReturnsStoredFeatures(t *testing.T) {
 	t.Parallel()
 	n := startSingle(t, t.TempDir(), longLease)
 	defer func() {

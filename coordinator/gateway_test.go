@@ -24,7 +24,7 @@ func tries(n int) []wire.Attempt {
 	return all
 }
 
-func TestAttemptsAreKeptAcrossARestart(t *testing.T) {
+func TestAttempts_SurviveRestart(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	n := startSingle(t, dir, longLease)
@@ -85,7 +85,7 @@ func TestAttemptsAreKeptAcrossARestart(t *testing.T) {
 
 // An acknowledged attempt is in the log exactly once, no matter which coordinator received it and which coordinator
 // fails.
-func TestAttemptsOutliveTheirLeader(t *testing.T) {
+func TestAttempts_SurviveLeaderFailure(t *testing.T) {
 	t.Parallel()
 	s := seed(t)
 	synctest.Test(t, func(t *testing.T) {

@@ -174,12 +174,12 @@ func TestFourGPUs_RunFourJobsAtOnce(t *testing.T) {
 	trainOnFourGPUs(t, 0, jobs...)
 }
 
-func TestFourGPUs_RunATrialEach(t *testing.T) {
+func TestFourGPUs_RunOneTrialPerGPU(t *testing.T) {
 	t.Parallel()
 	trainOnFourGPUs(t, 0, "train: {gpu: 1, batch: 8, epochs: 2}\ntune: {trials: 4, lag: 4, rungs: [1], space: {train.lr: {low: 0.001, high: 0.1}}}\n")
 }
 
-func TestFourGPUs_TrainOneJobThatLosesAGPU(t *testing.T) {
+func TestFourGPUs_ContinueTrainingAfterLosingOneGPU(t *testing.T) {
 	t.Parallel()
 	const lostAfter, steps = 5, 3 * 20
 	updates := trainOnFourGPUs(t, lostAfter, "train: {workers: 4, gpu: 1, batch: 12, epochs: 20, patience: 0}\n")

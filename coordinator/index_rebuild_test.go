@@ -31,7 +31,7 @@ func (g gatedBlobs) Get(ctx context.Context, hash string) (io.ReadCloser, error)
 	return g.Blobs.Get(ctx, hash)
 }
 
-func TestIndexRebuild_ReadinessAndHandOver(t *testing.T) {
+func TestIndexRebuild_DelaysReadinessAndTransfersLeadership(t *testing.T) {
 	t.Parallel()
 	var closed sync.Map
 	shared := lake.NewMemory()

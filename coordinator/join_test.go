@@ -119,7 +119,7 @@ func (w *simCluster) awaitRefusal(id string) string {
 	}
 }
 
-func TestSimulatedGrowthFromOneToThreeLosesNothing(t *testing.T) {
+func TestSimulatedJoin_GrowsToThreeCoordinatorsWithoutDataLoss(t *testing.T) {
 	t.Parallel()
 	withGrowingCluster(t, func(t *testing.T, w *simCluster) {
 		w.startWorker("w1")
@@ -163,7 +163,7 @@ func TestSimulatedGrowthFromOneToThreeLosesNothing(t *testing.T) {
 	})
 }
 
-func TestSimulatedLostCoordinatorIsReplaced(t *testing.T) {
+func TestSimulatedJoin_ReplacesLostCoordinator(t *testing.T) {
 	t.Parallel()
 	withGrowingCluster(t, func(t *testing.T, w *simCluster) {
 		w.addCoordinator("c2")
@@ -211,7 +211,7 @@ func TestSimulatedLostCoordinatorIsReplaced(t *testing.T) {
 	})
 }
 
-func TestSimulatedStrangersAreRefused(t *testing.T) {
+func TestSimulatedJoin_RejectsInvalidAndForeignCoordinators(t *testing.T) {
 	t.Parallel()
 	skipInLightRace(t)
 	withGrowingCluster(t, func(t *testing.T, w *simCluster) {
@@ -264,7 +264,7 @@ func TestSimulatedStrangersAreRefused(t *testing.T) {
 }
 
 // A minority of the coordinators cannot acknowledge a blob, and the error explains why.
-func TestSimulatedMinorityAcknowledgesNoBlob(t *testing.T) {
+func TestSimulatedBlobUpload_FailsWithoutQuorum(t *testing.T) {
 	t.Parallel()
 	withGrowingCluster(t, func(t *testing.T, w *simCluster) {
 		w.addCoordinator("c2")
@@ -289,7 +289,7 @@ func TestSimulatedMinorityAcknowledgesNoBlob(t *testing.T) {
 }
 
 // A forwarded request does not hang if the leader is silently partitioned. The next leader serves it.
-func TestSimulatedRequestLeavesALostLeader(t *testing.T) {
+func TestSimulatedForwarding_FailsOverFromPartitionedLeader(t *testing.T) {
 	t.Parallel()
 	withGrowingCluster(t, func(t *testing.T, w *simCluster) {
 		w.addCoordinator("c2")

@@ -13,7 +13,7 @@ import (
 )
 
 // A coordinator creates its signing key once, keeps the private key secret and publishes the public key.
-func TestACoordinatorKeepsItsKey(t *testing.T) {
+func TestSigningKey_IsCreatedOnceAndKeptPrivate(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	n := startSingle(t, dir, longLease)
@@ -67,7 +67,7 @@ func TestACoordinatorKeepsItsKey(t *testing.T) {
 	}
 }
 
-func TestABadKeyIsNamedAndNeverShown(t *testing.T) {
+func TestSigningKey_InvalidFileIsReportedWithoutLeakingKey(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		text string

@@ -22,7 +22,7 @@ func (w *simCluster) awaitLiveAnswers(api *client.Client, version int, want int6
 	}
 }
 
-func TestItemStatistics_LearnFromAnOpeningQuiz(t *testing.T) {
+func TestItemStatistics_IncludeFirstAnswersOfNewStudents(t *testing.T) {
 	t.Parallel()
 	inTutorCluster(t, func(t *testing.T, w *simCluster, api *client.Client) {
 		w.questions(0)

@@ -118,7 +118,7 @@ func meanGap(t *testing.T, split string) (gap float64) {
 	return gap
 }
 
-func TestReturningStudents_TimeSplitReportsTheLiveAUC(t *testing.T) {
+func TestReturningStudents_TimeSplitAUCMatchesLiveAUC(t *testing.T) {
 	t.Parallel()
 	t.Logf("COHORT_SEED=%d", firstQuarter(t))
 	t.Run("time", func(t *testing.T) {

@@ -350,7 +350,7 @@ func promotions(lines []string) (n int) {
 // The log of a simulated quarter must equal the golden file. Only "make soak" and COHORT_UPDATE=1 simulate all weeks.
 // In the first three weeks, a first version is promoted, a better version replaces it, and a version without a clear
 // gain is rejected.
-func TestSimulatedQuarterOfRetraining(t *testing.T) {
+func TestSimulatedQuarter_RetrainingMatchesGoldenLog(t *testing.T) {
 	t.Parallel()
 	skipInLightRace(t)
 	weeks := 3

@@ -15,7 +15,7 @@ import (
 
 // Over many quarters with different students, retraining beats keeping the first model on average, and is never much
 // worse in any week. COHORT_QUARTERS sets the number of quarters.
-func TestQuartersOfRetraining(t *testing.T) {
+func TestQuarters_RetrainingBeatsKeepingFirstModel(t *testing.T) {
 	t.Parallel()
 	skipWithoutQuarters(t)
 	count, err := strconv.Atoi(os.Getenv("COHORT_QUARTERS"))

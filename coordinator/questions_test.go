@@ -76,7 +76,7 @@ const (
 
 // The item statistics that a model learns from live answers are bit-identical with and without leader changes or a
 // restore from a backup.
-func TestAModelLearnsTheSameUnderAnyLeader(t *testing.T) {
+func TestItemStatistics_AreIdenticalAfterFailoverOrRestore(t *testing.T) {
 	t.Parallel()
 	skipInLightRace(t)
 	learn := func(t *testing.T, fault string) (learned wire.QuestionSums) {

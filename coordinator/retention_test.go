@@ -67,7 +67,7 @@ func isThere(path string) bool {
 
 // If a coordinator stops after a deletion is committed but before the files are removed, it removes them after the
 // restart. It removes nothing while a backup is in progress.
-func TestFilesThatNothingNeedsAreRemoved(t *testing.T) {
+func TestRetention_RemovesUnreferencedFilesAfterRestart(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	n, api := keeper(t, dir)
@@ -120,7 +120,7 @@ func TestFilesThatNothingNeedsAreRemoved(t *testing.T) {
 }
 
 // Nothing is deleted until an upgrade is finished, so that the previous release can still use the data directory.
-func TestNothingIsForgottenBeforeAnUpgradeIsFinished(t *testing.T) {
+func TestRetention_DeletesNothingUntilUpgradeFinishes(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	n, api := keeper(t, dir, func(c *coordinator.Config) { c.Level = wire.CmdDeleteJobs.Level() - 1 })

@@ -107,7 +107,7 @@ func without(events, student string) string {
 
 // When a student is erased, a model that was trained on her data is replaced. The new model has the same weights as a
 // model that a fresh cluster trains without her, and an erasure certificate confirms this.
-func TestAModelForgetsAStudent(t *testing.T) {
+func TestErasure_RetrainsModelWithoutStudent(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it trains three models, which takes minutes with the race detector")
 	}

@@ -125,7 +125,7 @@ func (h *fakeWorker) deployVersion(version int, spec jobfile.DeploySpec) {
 }
 
 // The leader shifts traffic to a new version automatically, and rolls back when the version breaches a threshold.
-func TestTheLeaderRollsOutAndBack(t *testing.T) {
+func TestRollout_ShiftsTrafficAndRollsBackAutomatically(t *testing.T) {
 	t.Parallel()
 	seen := &fakeGateways{}
 	n := startSingle(t, t.TempDir(), longLease, func(c *coordinator.Config) { c.Live = seen })

@@ -175,7 +175,7 @@ func (a *yearSimulation) text() string {
 // twice, leaders fail while schedules fire, and the whole cluster is down for some scheduled runs. Runs wait for more
 // than a week because there is no worker, and users pause, trigger and backfill schedules. The history must equal the
 // golden file regardless of the random faults.
-func TestSimulatedYearOfWeeklyRuns(t *testing.T) {
+func TestSimulatedSchedules_RunWeeklyForAYearDespiteFailures(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("takes minutes with the race detector: make test-all runs it")

@@ -153,7 +153,7 @@ func countVerdicts(s wire.StudentStanding) map[string]int {
 	return counts
 }
 
-func TestSchoolYear_PredictionsAreBelievable(t *testing.T) {
+func TestSchoolYear_PredictionsArePlausible(t *testing.T) {
 	skipInLightRace(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -131,7 +131,7 @@ func writes(ctx context.Context, api *client.Client) bool {
 	return err == nil
 }
 
-func TestSickDisk_AnotherCoordinatorLeads(t *testing.T) {
+func TestSickDisk_MovesLeadershipToAnotherCoordinator(t *testing.T) {
 	t.Parallel()
 	for reason, sicken := range map[string]func(*machine){
 		"stalled":            func(m *machine) { m.disk.Freeze() },
@@ -167,7 +167,7 @@ func TestSickDisk_AnotherCoordinatorLeads(t *testing.T) {
 	}
 }
 
-func TestSickDisk_LeaderStaysIfNobodyIsBetter(t *testing.T) {
+func TestSickDisk_KeepsLeaderIfNoCoordinatorIsHealthier(t *testing.T) {
 	t.Parallel()
 	for _, size := range []int{1, 3} {
 		t.Run(fmt.Sprint(size, " coordinators"), func(t *testing.T) {

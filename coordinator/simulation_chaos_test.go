@@ -147,7 +147,7 @@ func simulateChaos(t *testing.T, seed uint64) {
 // The test injects faults into the coordinators' clocks, disks, network links and processes. No acknowledged write may
 // be lost or applied twice, the clients' history must be linearizable, and a training job must end with the same
 // weights. COHORT_SEEDS sets the number of seeds to run, starting at COHORT_SEED.
-func TestSimulatedChaosOfCoordinators(t *testing.T) {
+func TestSimulatedChaos_CoordinatorFaultsLoseNoAcknowledgedWrite(t *testing.T) {
 	t.Parallel()
 	forEachSeed(t, 4, func(t *testing.T, seed uint64) {
 		synctest.Test(t, func(t *testing.T) { simulateChaos(t, seed) })

@@ -277,7 +277,7 @@ func (w *simCluster) awaitEqualStates() {
 	})
 }
 
-func TestSimulatedLeaderLostInTheMiddleOfAJob(t *testing.T) {
+func TestSimulatedJob_FinishesAfterLeaderFailure(t *testing.T) {
 	t.Parallel()
 	s := seed(t)
 	synctest.Test(t, func(t *testing.T) {
@@ -310,7 +310,7 @@ func TestSimulatedLeaderLostInTheMiddleOfAJob(t *testing.T) {
 
 // Only "make soak" simulates the whole hour. Other runs end after eight minutes, or later if some kind of fault has not
 // occurred yet.
-func TestSimulatedHourOfClusterLife(t *testing.T) {
+func TestSimulatedCluster_SurvivesAnHourOfRandomFaults(t *testing.T) {
 	t.Parallel()
 	skipInLightRace(t)
 	s, length, enough := seed(t), 8*time.Minute, 20

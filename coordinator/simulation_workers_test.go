@@ -225,7 +225,7 @@ func simulateSickWorker(t *testing.T, seed uint64, a ailment, within time.Durati
 
 // One of three workers is sick. The job must end with the usual weights, at most 30 simulated seconds later than on the
 // two healthy workers. The ailment is present from the start for even seeds.
-func TestSimulatedChaos_OutlastsASickWorker(t *testing.T) {
+func TestSimulatedChaos_JobFinishesDespiteUnhealthyWorker(t *testing.T) {
 	t.Parallel()
 	forEachSeed(t, 2, func(t *testing.T, seed uint64) {
 		var usual time.Duration

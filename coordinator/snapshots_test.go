@@ -65,7 +65,7 @@ func newestSnapshot(t *testing.T, place string) (backup.Place, *backup.Manifest)
 
 // The leader of three coordinators saves backups automatically. A new cluster of two coordinators restores a backup and
 // completes the unfinished jobs.
-func TestSimulatedClusterIsRestoredByAnother(t *testing.T) {
+func TestSimulatedRestore_ResumesJobsInNewCluster(t *testing.T) {
 	t.Parallel()
 	place := filepath.Join(t.TempDir(), "backups")
 	const every = 2 * time.Minute
@@ -131,7 +131,7 @@ func TestSimulatedClusterIsRestoredByAnother(t *testing.T) {
 
 // A recovery turns one coordinator's data directory into a new cluster that has all the data. Planning the recovery
 // does not change the directory; only Recovery.Run does.
-func TestACoordinatorGoesOnAloneWithItsFolder(t *testing.T) {
+func TestRecovery_CreatesNewClusterFromOneDataDirectory(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	own := func(c *coordinator.Config) {

@@ -32,7 +32,7 @@ func (c *newCourse) failItem(student, item string) {
 	}
 }
 
-func TestStarter_LearnsDifficultiesThatAnErasureSubtracts(t *testing.T) {
+func TestStarter_LearnsItemDifficultyAndRevertsItOnErasure(t *testing.T) {
 	withNewCourse(t, func(t *testing.T, c *newCourse) {
 		c.store(fmt.Sprintf(physicsJob, ""))
 		c.run()

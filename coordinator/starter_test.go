@@ -178,7 +178,7 @@ func (c *newCourse) erase(student string) {
 	})
 }
 
-func TestStarter_ServesACourseFromNoAnswersToTheHandover(t *testing.T) {
+func TestStarter_ServesNewCourseUntilTrainedModelTakesOver(t *testing.T) {
 	withNewCourse(t, func(t *testing.T, c *newCourse) {
 		c.serveSubject(c.api, "algebra", 1, "a", "course: algebra\n")
 		c.answerSubject(c.api, "algebra", "a", "")
@@ -244,7 +244,7 @@ func TestStarter_StaysWhileTheTrainedModelIsWorse(t *testing.T) {
 	})
 }
 
-func TestStarter_KeepsTheGatesThatTheFileSets(t *testing.T) {
+func TestStarter_KeepsGatesSetInJobFile(t *testing.T) {
 	withNewCourse(t, func(t *testing.T, c *newCourse) {
 		c.store(fmt.Sprintf(physicsJob, "gates: {auc: 0.99}"))
 		c.run()
@@ -254,7 +254,7 @@ func TestStarter_KeepsTheGatesThatTheFileSets(t *testing.T) {
 	})
 }
 
-func TestStarter_ReturnsOnlyByARollback(t *testing.T) {
+func TestStarter_IsRedeployedOnlyByRollback(t *testing.T) {
 	withNewCourse(t, func(t *testing.T, c *newCourse) {
 		c.handOver()
 		if run := c.run(); run.Starter != nil {
@@ -279,7 +279,7 @@ func TestStarter_ReturnsOnlyByARollback(t *testing.T) {
 	})
 }
 
-func TestStarter_GatesTheRetrainingAfterAnErasure(t *testing.T) {
+func TestStarter_AppliesGatesToRetrainingAfterErasure(t *testing.T) {
 	withNewCourse(t, func(t *testing.T, c *newCourse) {
 		c.handOver()
 		c.requestErasure(physicsStudent(3))

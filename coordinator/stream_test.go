@@ -71,7 +71,7 @@ func startThree(t *testing.T, change ...func(*coordinator.Config)) map[string]*c
 	return nodes
 }
 
-func TestLogsOutliveTheLeader(t *testing.T) {
+func TestJobLogs_SurviveLeaderFailure(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("it waits for elections: make test-all runs it")

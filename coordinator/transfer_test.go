@@ -8,7 +8,7 @@ import (
 
 // The leadership moves to the requested coordinator, or to any eligible coordinator if none is named. It does not move
 // if no successor is available.
-func TestSimulatedLeadershipIsTransferred(t *testing.T) {
+func TestSimulatedTransfer_MovesLeadershipToEligibleCoordinator(t *testing.T) {
 	t.Parallel()
 	withGrowingCluster(t, func(t *testing.T, w *simCluster) {
 		w.addCoordinator("c2")
@@ -39,7 +39,7 @@ func TestSimulatedLeadershipIsTransferred(t *testing.T) {
 }
 
 // A single coordinator cannot transfer its leadership.
-func TestSimulatedLoneLeaderLeadsOn(t *testing.T) {
+func TestSimulatedTransfer_FailsWithSingleCoordinator(t *testing.T) {
 	t.Parallel()
 	withGrowingCluster(t, func(t *testing.T, w *simCluster) {
 		if _, err := w.client("person").TransferLeadership(t.Context(), ""); code(err) != wire.CodeConflict {

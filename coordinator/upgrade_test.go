@@ -41,7 +41,7 @@ func (w *simCluster) restart(id string) {
 	})
 }
 
-func TestSimulatedUpgradeFinishesByItselfAfterADay(t *testing.T) {
+func TestSimulatedUpgrade_FinishesAutomaticallyAfterOneDay(t *testing.T) {
 	t.Parallel()
 	skipInLightRace(t)
 	run, change := releases()
@@ -83,7 +83,7 @@ func TestSimulatedUpgradeFinishesByItselfAfterADay(t *testing.T) {
 	}, change)
 }
 
-func TestSimulatedUpgradeIsFinishedByAPerson(t *testing.T) {
+func TestSimulatedUpgrade_CanBeFinishedManually(t *testing.T) {
 	t.Parallel()
 	run, change := releases()
 	withGrowingCluster(t, func(t *testing.T, w *simCluster) {
@@ -102,7 +102,7 @@ func TestSimulatedUpgradeIsFinishedByAPerson(t *testing.T) {
 
 // If a new cluster accepted a job before raising its feature level, the job would run the oldest version of each stage.
 // It would get a different hash than the same job submitted a moment later.
-func TestSimulatedNewClusterAcceptsNoJobBeforeItHasItsLevel(t *testing.T) {
+func TestSimulatedBootstrap_AcceptsNoJobBeforeFeatureLevelIsSet(t *testing.T) {
 	t.Parallel()
 	run, change := releases()
 	run["c1"] = release{level: wire.InitialLevel} // keeps the cluster at its initial feature level

@@ -31,7 +31,7 @@ func (s *sheddingServer) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.Result(), err
 }
 
-func TestClient_BacksOffWhenShed(t *testing.T) {
+func TestClient_BacksOffWhenServerIsOverloaded(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		submit := func(rejections int, retryAfter string) (*sheddingServer, time.Duration, error) {

@@ -11,7 +11,7 @@ import (
 )
 
 // The error for a denied upload includes the reason, even though Has sends a HEAD request, whose response has no body.
-func TestADeniedUploadSaysWhy(t *testing.T) {
+func TestUpload_ReportsReasonForDenial(t *testing.T) {
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set(wire.HeaderError, "vic may not do this")
 		w.WriteHeader(http.StatusForbidden)

@@ -51,7 +51,7 @@ func certify(t *testing.T, a wire.Authority, role wire.Role) *pki.Credentials {
 	return c
 }
 
-func TestStaticToken_IsSentOnlyAfterProof(t *testing.T) {
+func TestStaticToken_IsSentOnlyIfServerProvesItKnowsToken(t *testing.T) {
 	own, other := newAuthority(t), newAuthority(t)
 	for name, c := range map[string]struct {
 		credentials     *pki.Credentials // nil: the server has no TLS

@@ -47,7 +47,7 @@ func serve(t *testing.T, h *simnet.Host, slow time.Duration) (addr string, puts 
 	return l.Addr().String(), puts
 }
 
-func TestAFrozenCoordinatorIsPassedOver(t *testing.T) {
+func TestClient_FailsOverFromUnresponsiveCoordinator(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := simnet.New(1)
 		first, tries := serve(t, net.Host("c1"), time.Minute)
@@ -80,7 +80,7 @@ func TestAFrozenCoordinatorIsPassedOver(t *testing.T) {
 }
 
 // The error names the addresses that did not respond, and includes the reason that the other addresses gave.
-func TestAnErrorSaysWhoDidNotAnswer(t *testing.T) {
+func TestClient_ErrorListsUnresponsiveAddresses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := simnet.New(1)
 		frozen, _ := serve(t, net.Host("c1"), 0)
@@ -128,7 +128,7 @@ func TestAnErrorSaysWhoDidNotAnswer(t *testing.T) {
 }
 
 // A request is retried if its response is truncated, as happens when a follower loses its leader.
-func TestAnAnswerThatBreaksOffIsAskedForAgain(t *testing.T) {
+func TestClient_RetriesTruncatedResponse(t *testing.T) {
 	t.Parallel()
 	var asked atomic.Int64
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

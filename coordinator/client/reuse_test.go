@@ -13,7 +13,7 @@ import (
 
 // Sequential requests reuse one connection, even if the response body is ignored. A TLS handshake costs more than most
 // requests.
-func TestRequestsShareAConnection(t *testing.T) {
+func TestClient_ReusesConnection(t *testing.T) {
 	t.Parallel()
 	var conns atomic.Int32
 	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

@@ -18,7 +18,7 @@ import (
 
 // The first TLS handshake can be slow on a busy machine. The client must still report the untrusted certificate, rather
 // than an unresponsive server.
-func TestASlowStrangerIsAStranger(t *testing.T) {
+func TestClient_ReportsUntrustedCertificateAfterSlowHandshake(t *testing.T) {
 	certified := httptest.NewTLSServer(nil) // provides an untrusted certificate
 	defer certified.Close()
 	synctest.Test(t, func(t *testing.T) {

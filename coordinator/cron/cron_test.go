@@ -48,7 +48,7 @@ func firings(t rapid.TB, text, zoneName, from, to string) []string {
 	return all
 }
 
-func TestFixedHoursGoByTheWallClock(t *testing.T) {
+func TestNext_FixedHoursFollowWallClock(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ name, line, zone, from, to, want string }{
 		{"winter", "30 2 * * *", "Europe/Berlin", "2026-01-01", "2026-01-03", "01-01 01:30, 01-02 01:30"},
@@ -80,7 +80,7 @@ func TestFixedHoursGoByTheWallClock(t *testing.T) {
 	}
 }
 
-func TestWildcardHoursGoByTimeAsItPasses(t *testing.T) {
+func TestNext_WildcardHoursFollowElapsedTime(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ name, line, zone, from, to, want string }{
 		{"hourly-through-the-gap", "30 * * * *", "Europe/Berlin", "2026-03-29", "2026-03-29T03:00:00Z", "03-29 00:30, 03-29 01:30, 03-29 02:30"},
@@ -179,7 +179,7 @@ func watcher(t rapid.TB, text string, z *time.Location, from, to time.Time) []in
 	return all
 }
 
-func TestItFiresWhenOneWhoWatchesTheClockWould(t *testing.T) {
+func TestNext_MatchesBruteForceReference(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		z := zone(t, rapid.SampledFrom(zones()).Draw(t, "zone"))
@@ -206,7 +206,7 @@ func TestItFiresWhenOneWhoWatchesTheClockWould(t *testing.T) {
 	})
 }
 
-func TestAFixedTimeFiresOnceADayAndTimesOnlyRise(t *testing.T) {
+func TestNext_FiresDailyScheduleOncePerDay(t *testing.T) {
 	t.Parallel()
 	for _, name := range zones() {
 		for _, text := range []string{"0 0 * * *", "30 0 * * *", "30 1 * * *", "30 2 * * *", "0 3 * * *", "30 23 * * *"} {
@@ -232,7 +232,7 @@ func TestAFixedTimeFiresOnceADayAndTimesOnlyRise(t *testing.T) {
 	}
 }
 
-func TestAWrongLineNamesItsField(t *testing.T) {
+func TestParse_ErrorNamesInvalidField(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"":                          `"" has 0 fields; expected five`,
@@ -276,7 +276,7 @@ func TestAWrongLineNamesItsField(t *testing.T) {
 	}
 }
 
-func TestTimesAsText(t *testing.T) {
+func TestTimes_AreFormattedAndParsed(t *testing.T) {
 	t.Parallel()
 	berlin := zone(t, "Europe/Berlin")
 	at := time.Date(2026, 11, 25, 3, 0, 0, 0, time.UTC).UnixMilli()

@@ -9,7 +9,7 @@ import (
 	"cohort/coordinator/cron"
 )
 
-func TestADayBeforeIsOfTheWallClock(t *testing.T) {
+func TestDaysBefore_FollowsWallClock(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name, line, zone, at string
@@ -41,7 +41,7 @@ func TestADayBeforeIsOfTheWallClock(t *testing.T) {
 }
 
 // The data windows of daily and weekly runs have no gaps and no overlaps.
-func TestWindowsOfDaysFitTogether(t *testing.T) {
+func TestDaysBefore_LeavesNoGapsOrOverlapsBetweenWindows(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		days := rapid.SampledFrom([]int{1, 7}).Draw(t, "days")
@@ -63,7 +63,7 @@ func TestWindowsOfDaysFitTogether(t *testing.T) {
 	})
 }
 
-func TestWhereAWindowOfHoursLosesTime(t *testing.T) {
+func TestLosesTime_DetectsDaylightSavingGaps(t *testing.T) {
 	t.Parallel()
 	after := time.Date(2026, 6, 1, 0, 0, 0, 0, time.UTC).UnixMilli()
 	for _, c := range []struct {

@@ -20,7 +20,7 @@ func TestAlertsSpec_DefaultRulesNeedNoReceiver(t *testing.T) {
 	}
 }
 
-func TestParseAlerts_OwnRulesNeedNoReceiver(t *testing.T) {
+func TestParseAlerts_CustomRulesNeedNoReceiver(t *testing.T) {
 	got, err := jobfile.ParseAlerts("alerts.yaml", []byte("alerts: {rules: [{name: r, when: drift}]}"))
 	if err != nil {
 		t.Fatal(err)

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestTheAttemptLogHasColumnsOfItsOwn(t *testing.T) {
+func TestParseSpec_AttemptsSourceHasFixedColumns(t *testing.T) {
 	const text = "name: school\nkind: pipeline\nsource:\n  kind: attempts\n"
 	s, err := ParseSpec("job.yaml", []byte(text))
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"cohort/coordinator/jobfile"
 )
 
-func TestParseSpec_KeepsDefaultsOfUnnamedColumns(t *testing.T) {
+func TestParseSpec_KeepsDefaultsOfOmittedColumns(t *testing.T) {
 	t.Parallel()
 	const required = "student: u, skill: k, correct: c, time: t"
 	for name, c := range map[string]struct {

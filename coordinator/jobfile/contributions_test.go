@@ -10,7 +10,7 @@ import (
 
 // A sum of int64 values wraps around. The kernels reject a sum that reaches kernels.SumLimit, so a wrong sum is accepted
 // only if the true sum comes within SumLimit of 2^64.
-func TestMaxStepContributions_CannotWrapIntoTheValidRange(t *testing.T) {
+func TestMaxStepContributions_PreventsUndetectedOverflow(t *testing.T) {
 	largest := big.NewInt(int64(kernels.FixedLimit*kernels.FixedOne) - 1)
 	reach := largest.Mul(largest, big.NewInt(jobfile.MaxStepContributions))
 	if reach.Add(reach, big.NewInt(kernels.SumLimit)); reach.BitLen() > 64 {

@@ -7,7 +7,7 @@ import (
 	"cohort/coordinator/jobfile"
 )
 
-func TestAnEncodingIsAKnownOne(t *testing.T) {
+func TestParseSpec_RejectsUnknownEncoding(t *testing.T) {
 	t.Parallel()
 	for name, known := range map[string]bool{"windows-1251": true, "gbk": true, "windows-125l": false} {
 		_, err := jobfile.ParseSpec("job.yaml", []byte("name: a\ndata: {events: e.csv, encoding: "+name+"}\n"))

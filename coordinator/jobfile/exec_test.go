@@ -7,7 +7,7 @@ import (
 	"cohort/coordinator/jobfile"
 )
 
-func TestWrongCommandsAreNamed(t *testing.T) {
+func TestParseSpec_RejectsInvalidExecStages(t *testing.T) {
 	t.Parallel()
 	const head = "name: g\nkind: graph\nstages:\n"
 	for name, c := range map[string]struct{ stages, want string }{
@@ -43,7 +43,7 @@ func TestWrongCommandsAreNamed(t *testing.T) {
 	}
 }
 
-func TestAnInputIsAStagesOutputOnlyOfAStageOfTheFile(t *testing.T) {
+func TestExecInput_RefersOnlyToStagesInJobFile(t *testing.T) {
 	t.Parallel()
 	s := jobfile.Spec{Kind: "graph", Stages: []jobfile.GraphNode{{Name: "a"}, {Name: "extract"}}}
 	for from, want := range map[string]string{

@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestAFoldMayHaveAnyValue(t *testing.T) {
+func TestParseSpec_AcceptsNumericAndTextFolds(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]int{"-1": -1, "2": 2, "3.0": 3, "test": value.Fold(" test ")} {
 		s := parse(t, "name: a\ndata: {events: e.csv}\nsplit: {file: f.csv, column: part, test: "+text+", valid: dev}\n")

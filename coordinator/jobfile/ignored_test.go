@@ -28,7 +28,7 @@ func warnedKeys(warnings []string) (keys []string) {
 	return keys
 }
 
-func TestWarnings_NameIgnoredKeysAndWhatIsMissing(t *testing.T) {
+func TestWarnings_ExplainWhyKeysAreIgnored(t *testing.T) {
 	t.Parallel()
 	dataset := "name: a\ndata: {events: 'dataset:" + strings.Repeat("ab", 32) + "'"
 	for _, c := range []struct{ file, keys, missing string }{

@@ -8,7 +8,7 @@ import (
 )
 
 // A lake's URL is stored with the job, so it must not contain a secret.
-func TestAURLOfALakeHoldsNoSecret(t *testing.T) {
+func TestParseSpec_RejectsSecretInLakeURL(t *testing.T) {
 	t.Parallel()
 	const head = "name: n\nkind: pipeline\n"
 	lake := func(url string) string { return "source: {kind: lake, lake: {url: '" + url + "'}}\n" }
@@ -39,7 +39,7 @@ func TestAURLOfALakeHoldsNoSecret(t *testing.T) {
 	}
 }
 
-func TestALakeSaysWhetherEarlierReleasesKnowItsURL(t *testing.T) {
+func TestLakeSource_DetectsURLsUnknownToEarlierReleases(t *testing.T) {
 	t.Parallel()
 	for url, want := range map[string]bool{
 		"azblob://c": true, "s3://b/p?region=r&requester_pays=true": true,

@@ -11,7 +11,7 @@ import (
 
 const pipeline = "name: a\nkind: pipeline\ndata: {events: e.csv}\n"
 
-func TestAModelsLifeGetsDefaults(t *testing.T) {
+func TestParseSpec_AppliesGateRegisterAndDeployDefaults(t *testing.T) {
 	t.Parallel()
 	plain := parse(t, pipeline)
 	if plain.Gates != (jobfile.GatesSpec{}) || plain.Register != (jobfile.RegisterSpec{}) || plain.Deploys() {
@@ -51,7 +51,7 @@ func TestAModelsLifeGetsDefaults(t *testing.T) {
 }
 
 // The names of the stages that follow training are reserved only if the job has these stages.
-func TestStagesOfAModelsLifeAreNamed(t *testing.T) {
+func TestParseSpec_ReservesLifecycleStageNamesOnlyIfUsed(t *testing.T) {
 	t.Parallel()
 	const own = "stages: [{name: deploy, kind: exec, exec: {command: [a]}}, {name: promote, kind: exec, exec: {command: [a]}}]\n"
 	parse(t, pipeline+own)
@@ -71,7 +71,7 @@ func TestStagesOfAModelsLifeAreNamed(t *testing.T) {
 }
 
 // A deployment of a model that replicas cannot serve is rejected before training starts.
-func TestWhatIsDeployedCanBeServed(t *testing.T) {
+func TestParseSpec_RejectsDeploymentOfUnservableModel(t *testing.T) {
 	t.Parallel()
 	const life = pipeline + "register: {model: m, promote: true}\n"
 	for more, say := range map[string]string{

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestAPromiseOfMasteryIsChecked(t *testing.T) {
+func TestParseSpec_ChecksMasteryTarget(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ file, set, want string }{
 		{repetitive, "mastered.right=0.5", ""},
@@ -42,7 +42,7 @@ func TestAPromiseOfMasteryIsChecked(t *testing.T) {
 }
 
 // Without a mastered section, Text must write the same file as older releases, so that the file's hash stays the same.
-func TestWithoutAPromiseAFileIsAsBefore(t *testing.T) {
+func TestText_OmitsUnsetMasteredSection(t *testing.T) {
 	t.Parallel()
 	s := parse(t, repetitive)
 	text, err := s.Text()

@@ -15,7 +15,7 @@ data: {events: e.csv, columns: {student: u, item: i, skill: s, correct: c, time:
 model: {kind: rekt}
 `
 
-func TestAKindOfModelHasItsDefaults(t *testing.T) {
+func TestParseSpec_AppliesDefaultsOfModelKind(t *testing.T) {
 	t.Parallel()
 	s := parse(t, repetitive)
 	if diff := cmp.Diff(jobfile.ModelSpec{Kind: "rekt", Hidden: 32, Dropout: 0.3}, s.Model); diff != "" || s.Train.Schedule != "falling" || s.Train.Epochs != 6 {
@@ -44,7 +44,7 @@ func TestAKindOfModelHasItsDefaults(t *testing.T) {
 	}
 }
 
-func TestFaultsOfAKindOfModelAreNamed(t *testing.T) {
+func TestParseSpec_RejectsInvalidSettingsForModelKind(t *testing.T) {
 	t.Parallel()
 	for set, want := range map[string]string{
 		"model.kind=reckt":        "did you mean rekt?",
@@ -68,7 +68,7 @@ func TestFaultsOfAKindOfModelAreNamed(t *testing.T) {
 }
 
 // A model's manifest may come from a newer release, and so name an unknown kind.
-func TestAnUnknownKindOfModelIsTakenForNoOther(t *testing.T) {
+func TestModelKind_DoesNotFallBackForUnknownKind(t *testing.T) {
 	t.Parallel()
 	later := jobfile.ModelSpec{Kind: "later"}
 	if why := later.Unserved(); !strings.Contains(why, `"later"`) {

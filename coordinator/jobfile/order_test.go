@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestStagesComeAfterThoseThatTheyWaitFor(t *testing.T) {
+func TestStageOrder_PutsDependenciesFirstAndDetectsCycles(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		waits    [][]int

@@ -29,7 +29,7 @@ func parse(t *testing.T, text string, set ...string) jobfile.Spec {
 	return s
 }
 
-func TestAJobFileGetsDefaults(t *testing.T) {
+func TestParseSpec_AppliesDefaults(t *testing.T) {
 	t.Parallel()
 	want := jobfile.DefaultSpec()
 	want.Name, want.Data.Events = "a", "e.csv"
@@ -38,7 +38,7 @@ func TestAJobFileGetsDefaults(t *testing.T) {
 	}
 }
 
-func TestEveryFieldIsRead(t *testing.T) {
+func TestParseSpec_ReadsEveryField(t *testing.T) {
 	t.Parallel()
 	got := parse(t, `name: mofacts
 kind: train
@@ -85,7 +85,7 @@ train: {workers: 3, batch: 8, accumulate: 2, epochs: 5, optimizer: adamw, lr: 1e
 	}
 }
 
-func TestEmbedMayBeDirect(t *testing.T) {
+func TestParseSpec_AcceptsDirectEmbedding(t *testing.T) {
 	t.Parallel()
 	s := parse(t, small+"model: {embed: direct}\n")
 	if s.Model.Embed != jobfile.Direct {
@@ -115,7 +115,7 @@ func TestEmbedMayBeDirect(t *testing.T) {
 	}
 }
 
-func TestCorrectMayBeAName(t *testing.T) {
+func TestParseSpec_AcceptsColumnNameForCorrect(t *testing.T) {
 	t.Parallel()
 	s := parse(t, "name: a\ndata: {events: e, columns: {student: s, item: i, skill: k, correct: ok, time: t}}\n")
 	if diff := cmp.Diff(jobfile.Correct{Column: "ok"}, s.Data.Columns.Correct); diff != "" {
@@ -123,7 +123,7 @@ func TestCorrectMayBeAName(t *testing.T) {
 	}
 }
 
-func TestTheFoldFilesStudentDefaultsToTheEvents(t *testing.T) {
+func TestParseSpec_DefaultsFoldFileStudentColumn(t *testing.T) {
 	t.Parallel()
 	s := parse(t, small+"split: {file: f, column: c, test: 0, valid: 3}\n")
 	if s.Split.Student != "user_id" {
@@ -131,7 +131,7 @@ func TestTheFoldFilesStudentDefaultsToTheEvents(t *testing.T) {
 	}
 }
 
-func TestTextReadsBackTheSame(t *testing.T) {
+func TestText_RoundTripsThroughParseSpec(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		spec := jobfile.DefaultSpec()
@@ -156,7 +156,7 @@ func TestTextReadsBackTheSame(t *testing.T) {
 	})
 }
 
-func TestSetLaysValuesOverTheFile(t *testing.T) {
+func TestParseSpec_OverridesReplaceFileValues(t *testing.T) {
 	t.Parallel()
 	s := parse(t, small+"train: {epochs: 9, seed: 3}\nmodel:\n", "train.epochs=2", "model.hidden=8", "split.test=0.3", "name=b-c", "data.columns.correct=ok")
 	if s.Train.Epochs != 2 || s.Train.Seed != 3 || s.Model.Hidden != 8 || s.Split.Test != 0.3 || s.Name != "b-c" {
@@ -164,7 +164,7 @@ func TestSetLaysValuesOverTheFile(t *testing.T) {
 	}
 }
 
-func TestAWrongSetNamesItself(t *testing.T) {
+func TestParseSpec_ErrorQuotesInvalidOverride(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ name, set, want string }{
 		{"no-value", "train.epochs", "--set train.epochs: expected key=value, such as train.epochs=2"},
@@ -189,7 +189,7 @@ func TestAWrongSetNamesItself(t *testing.T) {
 	}
 }
 
-func TestGraphsGetDefaults(t *testing.T) {
+func TestParseSpec_AppliesGraphStageDefaults(t *testing.T) {
 	t.Parallel()
 	s := parse(t, "name: g\nkind: graph\nstages: [{name: a, kind: noop}, {name: b, kind: idle, after: [a], tasks: 3}]\n")
 	want := []jobfile.GraphNode{
@@ -201,7 +201,7 @@ func TestGraphsGetDefaults(t *testing.T) {
 	}
 }
 
-func TestParseStrictKeepsWhatIsAbsent(t *testing.T) {
+func TestParseStrict_KeepsValuesOfAbsentKeys(t *testing.T) {
 	t.Parallel()
 	v := struct {
 		A string   `yaml:"a"`
@@ -221,7 +221,7 @@ func TestParseStrictKeepsWhatIsAbsent(t *testing.T) {
 	}
 }
 
-func TestNearest(t *testing.T) {
+func TestNearest_SuggestsClosestKnownWord(t *testing.T) {
 	t.Parallel()
 	known := []string{"epochs", "batch", "lr", "patience", "optimizer"}
 	for word, want := range map[string]string{
@@ -234,7 +234,7 @@ func TestNearest(t *testing.T) {
 }
 
 // testdata/faults.txt has invalid job files and their errors. Set COHORT_UPDATE=1 to update it.
-func TestFaultsOfAJobFileAreNamed(t *testing.T) {
+func TestParseSpec_ErrorsMatchGoldenFile(t *testing.T) {
 	t.Parallel()
 	const golden = "testdata/faults.txt"
 	text, err := os.ReadFile(golden)
@@ -266,7 +266,7 @@ func TestFaultsOfAJobFileAreNamed(t *testing.T) {
 	}
 }
 
-func TestLongAndBinaryFilesAreRefused(t *testing.T) {
+func TestParseSpec_RejectsOversizedAndBinaryFiles(t *testing.T) {
 	t.Parallel()
 	for name, text := range map[string]string{
 		"long": "name: " + strings.Repeat("a", jobfile.MaxSpecBytes),

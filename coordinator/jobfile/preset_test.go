@@ -12,7 +12,7 @@ import (
 )
 
 // Every preset must be valid in a job file, and must survive a round trip through Text.
-func TestAPresetIsASectionOfAJobFile(t *testing.T) {
+func TestPresets_AreValidInJobFile(t *testing.T) {
 	t.Parallel()
 	for _, name := range jobfile.Presets() {
 		s := parse(t, "name: x\nkind: import\ndata: {events: x.csv, preset: "+name+"}\n")
@@ -28,7 +28,7 @@ func TestAPresetIsASectionOfAJobFile(t *testing.T) {
 	}
 }
 
-func TestAPresetHasASampleAndALineInTheManual(t *testing.T) {
+func TestPresets_HaveSampleDataAndDocumentation(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../cli/docs/datasets.md")
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 
 const graphFile = "name: g\nkind: graph\nstages: [{name: a, kind: noop}]\n"
 
-func TestAScheduleIsALineOrASection(t *testing.T) {
+func TestParseSpec_AcceptsScheduleAsStringOrSection(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]jobfile.ScheduleSpec{
 		"schedule: '0 3 * * 1'": {Cron: "0 3 * * 1"},
@@ -40,7 +40,7 @@ func TestAScheduleIsALineOrASection(t *testing.T) {
 	}
 }
 
-func TestAWrongScheduleNamesItsFieldAndLine(t *testing.T) {
+func TestParseSpec_ScheduleErrorNamesFieldAndLine(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"schedule: '0 25 * * 1'":                           `job.yaml:4: schedule.cron hour "25" is not valid; use 0-23, lists, ranges, steps or *`,
@@ -64,7 +64,7 @@ func TestAWrongScheduleNamesItsFieldAndLine(t *testing.T) {
 	}
 }
 
-func TestADeadlineIsAfterTheTimeOfTheFiring(t *testing.T) {
+func TestDeadline_IsRelativeToScheduledTime(t *testing.T) {
 	t.Parallel()
 	if got := (jobfile.ScheduleSpec{FinishBy: "90m"}).Deadline(1000); got != 1000+90*time.Minute.Milliseconds() {
 		t.Errorf("got %d", got)
@@ -74,7 +74,7 @@ func TestADeadlineIsAfterTheTimeOfTheFiring(t *testing.T) {
 	}
 }
 
-func TestEachCommandHasItsLevel(t *testing.T) {
+func TestCommands_HaveExpectedFeatureLevels(t *testing.T) {
 	t.Parallel()
 	for n, want := range map[wire.Number]int{wire.CmdRegisterNode: 1, wire.CmdFeatureLevel: 1, wire.CmdPutSchedule: 2, wire.CmdWarnJob: 2} {
 		if got := n.Level(); got != want || got > wire.FeatureLevel {

@@ -8,7 +8,7 @@ import (
 	"cohort/coordinator/jobfile"
 )
 
-func TestParseSpec_BoundsAliasesAndFaults(t *testing.T) {
+func TestParseSpec_LimitsAliasExpansionAndErrorCount(t *testing.T) {
 	t.Parallel()
 	const head = "name: g\nkind: graph\nstages:\n"
 	for name, k := range map[string]struct {

@@ -7,7 +7,7 @@ import (
 	"cohort/coordinator/jobfile"
 )
 
-func TestKafkaSectionsAreChecked(t *testing.T) {
+func TestParseSpec_ChecksKafkaSource(t *testing.T) {
 	t.Parallel()
 	const head = "name: n\nkind: pipeline\nsource:\n  kind: kafka\n  kafka:\n    brokers: ['h:9092']\n    topics: [user.attempts, b]\n"
 	for name, c := range map[string]struct{ text, want string }{

@@ -7,7 +7,7 @@ import (
 	"cohort/coordinator/jobfile"
 )
 
-func TestTheModeOfAPostgreSQLSource(t *testing.T) {
+func TestParseSpec_ChecksPostgresMode(t *testing.T) {
 	t.Parallel()
 	const file = "name: n\nkind: pipeline\nsource: {kind: postgres, postgres: {url: 'env:URL', table: t, mode: MODE}}\n"
 	for mode, want := range map[string]struct {

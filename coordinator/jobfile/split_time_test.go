@@ -10,7 +10,7 @@ import (
 
 const timeSplitJob = "name: j\ndata: {events: events.csv}\nsplit: "
 
-func TestTimeSplit_ParsesAndSurvivesText(t *testing.T) {
+func TestTimeSplit_RoundTripsThroughText(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]jobfile.SplitSpec{
 		"{by: time, test: 7d}":                          {By: "time", TestDuration: "7d", Valid: 0.05, Seed: 1},
@@ -66,7 +66,7 @@ func TestSplitSpec_DurationAddsNoWarningsToAGeneratedFile(t *testing.T) {
 	}
 }
 
-func TestTimeSplit_ScheduleWarnsOfAFixedCut(t *testing.T) {
+func TestTimeSplit_WarnsOfFixedCutoffInScheduledJob(t *testing.T) {
 	t.Parallel()
 	const weekly = "\nkind: pipeline\nschedule: 0 6 * * 1"
 	for text, want := range map[string]bool{

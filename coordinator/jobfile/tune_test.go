@@ -28,7 +28,7 @@ tune:
 cross_validate: {folds: 5}
 `
 
-func TestAStudyGetsDefaultsAndReadsBackTheSame(t *testing.T) {
+func TestTuneSpec_GetsDefaultsAndRoundTrips(t *testing.T) {
 	t.Parallel()
 	spec, err := jobfile.ParseSpec("job.yaml", []byte(study))
 	if err != nil {
@@ -60,7 +60,7 @@ func TestAStudyGetsDefaultsAndReadsBackTheSame(t *testing.T) {
 	}
 }
 
-func TestAListOfTooManyPairsIsRefusedAtOnce(t *testing.T) {
+func TestTuneSpec_RejectsTooManyCombinations(t *testing.T) {
 	t.Parallel()
 	var list strings.Builder
 	for k := 1; k <= 200; k++ {
@@ -76,7 +76,7 @@ func TestAListOfTooManyPairsIsRefusedAtOnce(t *testing.T) {
 	}
 }
 
-func TestChosenSettingsAreLaidOverThoseOfATraining(t *testing.T) {
+func TestOverlay_OverridesTrainSettings(t *testing.T) {
 	t.Parallel()
 	s := wire.TrainSettings{Window: 9, Model: jobfile.ModelSpec{Hidden: 4, Embed: 7, Cell: "lstm"}, Train: jobfile.TrainSpec{LR: 0.1, Batch: 3}}
 	got, err := s.Overlay(map[string]json.RawMessage{

@@ -8,7 +8,7 @@ import (
 	"cohort/coordinator/jobfile"
 )
 
-func TestAWindowIsHoursOrCalendarDays(t *testing.T) {
+func TestWindow_ParsesDurationsAndCalendarDays(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]jobfile.Window{
 		"run-7d": {Days: 7}, "7d": {Days: 7}, "run-168h": {Span: 168 * time.Hour}, "run-90m": {Span: 90 * time.Minute},
@@ -33,7 +33,7 @@ func TestAWindowIsHoursOrCalendarDays(t *testing.T) {
 	}
 }
 
-func TestWarningsOfASchedule(t *testing.T) {
+func TestWarnings_ReportScheduleProblems(t *testing.T) {
 	t.Parallel()
 	const lake = "source: {kind: lake, from: %, lake: {url: /x}}\n"
 	for name, c := range map[string]struct {
@@ -65,7 +65,7 @@ func TestWarningsOfASchedule(t *testing.T) {
 }
 
 // A job that is derived from a scheduled run has no schedule of its own, but must read the same events.
-func TestAWindowOfDaysIsFixedForARun(t *testing.T) {
+func TestWindow_IsPinnedForJobDerivedFromScheduledRun(t *testing.T) {
 	t.Parallel()
 	spec, err := jobfile.ParseSpec("a.yaml", []byte("name: a\nkind: pipeline\nschedule: {cron: '0 3 * * 1', zone: Europe/Berlin}\nsource: {kind: lake, from: run-7d, lake: {url: /x}}\n"))
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestAnchors_BelieveAJumpOnlyAfterItsProbation(t *testing.T) {
+func TestAnchors_AcceptClockJumpOnlyAfterProbation(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const jump = 1000 * time.Hour

@@ -18,7 +18,7 @@ import (
 
 // A voter that lags behind the leader must not take over, because it could not serve requests. Another voter takes
 // over, or the transfer waits until the lagging voter has caught up.
-func TestWhoTakesOverHasAppliedWhatTheLeaderHas(t *testing.T) {
+func TestLeadershipTransfer_SkipsLaggingVoter(t *testing.T) {
 	t.Parallel()
 	n := &Node{Config: Config{Core: service.Core{ID: "c1", State: state.New()}, Transport: &http.Transport{}}, peers: openPeers("", nil, slog.New(slog.DiscardHandler))}
 	defer n.Transport.CloseIdleConnections()

@@ -11,7 +11,7 @@ import (
 
 // Binning loses no information if each probability is the midpoint of a bin. The AUC must then equal the exact fraction
 // of correctly ranked pairs, no matter which gateway counted which answer.
-func TestTheAUCOfCountsIsTheShareOfPairs(t *testing.T) {
+func TestAnswerCounts_AUCEqualsFractionOfCorrectlyRankedPairs(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		bins := rapid.SliceOfN(rapid.IntRange(0, 99), 1, 30).Draw(t, "bins")
@@ -41,7 +41,7 @@ func TestTheAUCOfCountsIsTheShareOfPairs(t *testing.T) {
 	})
 }
 
-func TestCertainPredictionsAreCounted(t *testing.T) {
+func TestAnswerCounts_AcceptsProbabilitiesZeroAndOne(t *testing.T) {
 	t.Parallel()
 	var c wire.AnswerCounts
 	c.Count(1, true)

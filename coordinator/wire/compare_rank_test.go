@@ -8,7 +8,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestRunsAreRankedByValidationAndNeverTheUnfinishedFirst(t *testing.T) {
+func TestRank_OrdersByValidationAUCWithUnfinishedRunsLast(t *testing.T) {
 	t.Parallel()
 	run := func(id string, status wire.Status, valid, test float64) wire.ComparedRun {
 		r := wire.ComparedRun{ID: id, Status: status}

@@ -8,7 +8,7 @@ import (
 )
 
 // A certificate must not claim that a version's weights were deleted if the production version has the same weights.
-func TestACertificateDoesNotContradictItself(t *testing.T) {
+func TestErasureCertificate_DoesNotListSharedWeightsAsDeleted(t *testing.T) {
 	t.Parallel()
 	c := wire.ErasureCertificate{Models: []wire.CleanedModel{{
 		Model: "tutor", Forgotten: []wire.ForgottenVersion{{Version: 1, WeightsHash: "a"}, {Version: 2, WeightsHash: "b"}},

@@ -29,7 +29,7 @@ func againstMean(low, high float64) []wire.Segment {
 	return all
 }
 
-func TestGates(t *testing.T) {
+func TestCheckGates_AppliesThresholds(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*jobfile.GatesSpec, *wire.Evaluation)
 		failed string
@@ -78,7 +78,7 @@ func TestGates(t *testing.T) {
 	}
 }
 
-func TestReplayTellsWhereVersionsStood(t *testing.T) {
+func TestReplay_ReconstructsVersionStages(t *testing.T) {
 	changes := []wire.ModelChange{
 		{Version: 1, What: wire.ChangeRegistered, To: wire.Development},
 		{Version: 2, What: wire.ChangeRegistered, To: wire.Development},

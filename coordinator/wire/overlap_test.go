@@ -7,7 +7,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestCheckGates_UsesOverlap(t *testing.T) {
+func TestCheckGates_ComparesModelsOnOverlappingStudents(t *testing.T) {
 	gain := wire.EvaluateSettings{Gates: jobfile.GatesSpec{Improvement: 0.001}}
 	margin := wire.EvaluateSettings{Margin: 0.005}
 	floor := wire.EvaluateSettings{Gates: jobfile.GatesSpec{AUC: 0.75}}

@@ -12,7 +12,7 @@ import (
 const usualQuestions = ` [ {"item": "é 1", "skill": 12},
 	{"skill":"a","skill":"b"} ]`
 
-func TestUsualQuestionsAreScanned(t *testing.T) {
+func TestScanQuestions_ParsesTypicalRequest(t *testing.T) {
 	got, ok := wire.ScanQuestions([]byte(usualQuestions))
 	if !ok || !slices.Equal(got, []wire.Question{{Item: "é 1", Skill: "12"}, {Skill: "b"}}) {
 		t.Errorf("%q, %t", got, ok)

@@ -8,7 +8,7 @@ import (
 )
 
 // Unknown metrics must be omitted, because a client would mistake 0 for a measured loss, AUC or latency.
-func TestWhatIsNotKnownIsAbsentFromJSON(t *testing.T) {
+func TestMetrics_OmitUnknownValuesFromJSON(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		unknown, known any

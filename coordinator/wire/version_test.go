@@ -8,7 +8,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestAWorkerRunsWhatItReports(t *testing.T) {
+func TestNodeRuns_AcceptsOnlySupportedStageVersions(t *testing.T) {
 	t.Parallel()
 	old, current := &wire.Node{}, &wire.Node{Stages: stagekind.Versions()}
 	for _, c := range []struct {

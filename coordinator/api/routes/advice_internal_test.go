@@ -12,7 +12,7 @@ import (
 	"cohort/kernels/rekt"
 )
 
-func TestAdviseOn_RetrainsOnlyUnboundedModelsThatReadPauses(t *testing.T) {
+func TestAdviseOn_RecommendsRetrainingOnlyForUnboundedForgetting(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		forgetting string

@@ -17,7 +17,7 @@ schedule: {cron: "0 3 * * *", zone: Europe/Berlin}
 stages: [{name: a, kind: noop}]
 `
 
-func TestABackfillIsPlannedBeforeItStarts(t *testing.T) {
+func TestPlanBackfill_ReportsRunsWithoutStartingThem(t *testing.T) {
 	b := newBench(t)
 	b.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	ctx := t.Context()
@@ -53,7 +53,7 @@ func TestABackfillIsPlannedBeforeItStarts(t *testing.T) {
 	}
 }
 
-func TestAScheduleSaysWhenItFiresNext(t *testing.T) {
+func TestSchedule_ReportsNextRunTimes(t *testing.T) {
 	b := newBench(t)
 	b.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	ctx := t.Context()

@@ -13,7 +13,7 @@ import (
 	"cohort/dataplane/settings"
 )
 
-func TestColumnsAreRecognizedByTheirNames(t *testing.T) {
+func TestColumns_AreRecognizedByName(t *testing.T) {
 	b := newBench(t)
 	for header, want := range map[string]wire.ColumnsReply{
 		`["Zeit", "Schüler", "note", "Thema", "richtig"]`: {Columns: settings.Columns{

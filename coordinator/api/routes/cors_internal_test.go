@@ -9,7 +9,7 @@ import (
 )
 
 // Browsers send a preflight first, because a request with a token or a JSON body is not a simple request.
-func TestPagesOfNamedOriginsMayAskForPredictions(t *testing.T) {
+func TestCORS_AllowsPredictionsFromConfiguredOrigins(t *testing.T) {
 	t.Parallel()
 	const named, other = "https://app.example.org", "https://other.example.org"
 	a := newGuardedAPI(t)
@@ -63,7 +63,7 @@ func TestPagesOfNamedOriginsMayAskForPredictions(t *testing.T) {
 }
 
 // CORS headers from a replica or the leader are replaced, because browsers reject duplicate values.
-func TestHeadersOfOtherAnswersDoNotCount(t *testing.T) {
+func TestCORS_ReplacesUpstreamHeaders(t *testing.T) {
 	t.Parallel()
 	const named = "https://app.example.org"
 	a := newGuardedAPI(t)
@@ -82,7 +82,7 @@ func TestHeadersOfOtherAnswersDoNotCount(t *testing.T) {
 	}
 }
 
-func TestWithoutNamedOriginsNothingIsShared(t *testing.T) {
+func TestCORS_IsDisabledWithoutConfiguredOrigins(t *testing.T) {
 	t.Parallel()
 	a := newGuardedAPI(t)
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "https://c1.example.org:7070/invocations", nil)
@@ -95,7 +95,7 @@ func TestWithoutNamedOriginsNothingIsShared(t *testing.T) {
 	}
 }
 
-func TestOriginsAreWrittenAsBrowsersSendThem(t *testing.T) {
+func TestCORS_RejectsMalformedOrigins(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"https://app.example.org": "", "http://127.0.0.1:8080": "", "http://[::1]:8080": "",

@@ -54,7 +54,7 @@ func (b *bench) deployed() wire.DeploymentView {
 	return d
 }
 
-func TestADeploymentThroughTheAPI(t *testing.T) {
+func TestDeploymentAPI_StartsPromotesAndRollsBack(t *testing.T) {
 	b := newBench(t)
 	b.ready()
 	ctx := t.Context()
@@ -139,7 +139,7 @@ func TestADeploymentThroughTheAPI(t *testing.T) {
 
 // A default model can be set only after the upgrade is finished. Until then, a coordinator of the previous release,
 // which does not know about default models, may become the leader.
-func TestTheDefaultModelIsNamedOnceTheUpgradeIsFinished(t *testing.T) {
+func TestDefaultModel_RequiresFinishedUpgrade(t *testing.T) {
 	b := newBench(t)
 	b.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.LevelDefaultModel - 1})
 	b.must(wire.CmdPutKey, wire.PutKey{Key: b.key})
@@ -157,7 +157,7 @@ func TestTheDefaultModelIsNamedOnceTheUpgradeIsFinished(t *testing.T) {
 	}
 }
 
-func TestADeploymentThatMayNotBe(t *testing.T) {
+func TestStartDeployment_RejectsInvalidRequests(t *testing.T) {
 	b := newBench(t)
 	b.ready()
 	b.make("j1", "w1", 0.1)

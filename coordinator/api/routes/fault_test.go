@@ -23,7 +23,7 @@ import (
 
 // Each error is mapped to the right API error code. Only internal errors are logged, and the log contains no student
 // ID.
-func TestAnErrorIsAnsweredByWhatItIs(t *testing.T) {
+func TestErrors_MapToAPIErrorCodes(t *testing.T) {
 	for _, c := range []struct {
 		err  error
 		code wire.Code
@@ -54,7 +54,7 @@ func TestAnErrorIsAnsweredByWhatItIs(t *testing.T) {
 
 // A coordinator that was paused still believes that it is the leader, but its state is stale. It must return neither a
 // result nor "not found".
-func TestAReadIsAnsweredByWhoLeadsNow(t *testing.T) {
+func TestRead_IsNotServedByStaleLeader(t *testing.T) {
 	s := &solo{state: state.New(), lost: consensus.ErrNotLeader}
 	h := routes.New(routes.Deps{ID: "c1", State: s.state, Consensus: s, Logger: slog.New(slog.DiscardHandler)})
 	for _, path := range []string{"/v1/jobs", "/v1/jobs/missing", "/v1/models"} {

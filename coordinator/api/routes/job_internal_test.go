@@ -9,7 +9,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestAJobIDThatIsTakenIsDrawnAgain(t *testing.T) {
+func TestJobID_IsRegeneratedOnCollision(t *testing.T) {
 	t.Parallel()
 	s := state.New()
 	env, err := state.Envelope(wire.CmdSubmitJob, wire.SubmitJob{

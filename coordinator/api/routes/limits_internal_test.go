@@ -12,7 +12,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestABodyThatIsTooLongIsRefusedAtOnce(t *testing.T) {
+func TestBodyLimit_RejectsOversizedRequestEarly(t *testing.T) {
 	a := newGuardedAPI(t)
 	a.register(route.Anywhere("POST /test", route.Anyone, route.Raw(nil, nil, func(_ http.ResponseWriter, r *http.Request) error {
 		_, err := route.ReadJSON[map[string]string](r)
@@ -31,7 +31,7 @@ func TestABodyThatIsTooLongIsRefusedAtOnce(t *testing.T) {
 }
 
 // An address that sends many invalid tokens is rate-limited. Valid tokens and other addresses are unaffected.
-func TestManyWrongTokensAreRefusedQuickly(t *testing.T) {
+func TestAuth_RateLimitsInvalidTokens(t *testing.T) {
 	a := newGuardedAPI(t)
 	ask := func(addr, token string) int {
 		status, _ := call(t, a, "GET /v1/jobs", func(r *http.Request) {

@@ -30,7 +30,7 @@ func (b *bench) get(path string, into any) {
 	}
 }
 
-func TestAListHasWhatIsAskedFor(t *testing.T) {
+func TestListJobs_AppliesQueryParameters(t *testing.T) {
 	b := newTrainingBench(t)
 	b.trainedJob("demo-a1", "demo", "lr: 0.01", 2)
 	b.trainedJob("demo-a2", "demo", "lr: 0.02", 3)
@@ -83,7 +83,7 @@ func TestAListHasWhatIsAskedFor(t *testing.T) {
 }
 
 // Large responses are compressed, except for local clients and clients that do not accept gzip.
-func TestLongAnswersToOtherMachinesArePacked(t *testing.T) {
+func TestCompression_AppliesToLargeResponsesForRemoteClients(t *testing.T) {
 	b := newTrainingBench(t)
 	b.trainedJob("demo-a1", "demo", "lr: 0.01", 1000)
 	api := routes.New(routes.Deps{State: b.state, Consensus: b.solo, Progress: routes.NewProgress()})
@@ -128,7 +128,7 @@ func TestLongAnswersToOtherMachinesArePacked(t *testing.T) {
 	}
 }
 
-func TestAlertsAndSilencesAreNamedByThePrefixOfTheirIDs(t *testing.T) {
+func TestAlertsAndSilences_AreFoundByIDPrefix(t *testing.T) {
 	b := newTrainingBench(t)
 	ctx := t.Context()
 	for _, id := range []string{"ab1", "ab2", "c1"} {

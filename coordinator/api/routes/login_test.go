@@ -16,7 +16,7 @@ import (
 )
 
 // The OIDC client secret never leaves the coordinator.
-func TestALoginOnAnotherDeviceGoesThroughTheCoordinator(t *testing.T) {
+func TestDeviceLogin_GoesThroughCoordinator(t *testing.T) {
 	p := oidctest.Start(t)
 	p.OfferDevice()
 	p.SetSecret("hidden")

@@ -12,7 +12,7 @@ import (
 )
 
 // A wrong method on an existing path gets a 405 that lists the allowed methods, never a 404.
-func TestWrongMethodsAreToldTheRightOnes(t *testing.T) {
+func TestRouter_ListsAllowedMethodsIn405Response(t *testing.T) {
 	t.Parallel()
 	a := newAPI(Deps{State: state.New(), Logger: slog.New(slog.DiscardHandler), Copies: noCopies{}, Metrics: http.NotFoundHandler()})
 	send := func(method, path string) *httptest.ResponseRecorder {

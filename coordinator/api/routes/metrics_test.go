@@ -47,7 +47,7 @@ func newTrainingBench(t *testing.T) *bench {
 	return b
 }
 
-func TestMetricsThroughTheAPI(t *testing.T) {
+func TestMetricsAPI_ReturnsJobMetrics(t *testing.T) {
 	b := newTrainingBench(t)
 	ctx := t.Context()
 	b.trainedJob("demo-a1", "demo", "lr: 0.01", 12)
@@ -88,7 +88,7 @@ func TestMetricsThroughTheAPI(t *testing.T) {
 	}
 }
 
-func TestCompareShowsOnlyWhatDiffers(t *testing.T) {
+func TestCompare_ShowsOnlyDifferingSettings(t *testing.T) {
 	b := newTrainingBench(t)
 	ctx := t.Context()
 	b.trainedJob("demo-a1", "demo", "lr: 0.01", 12)
@@ -120,7 +120,7 @@ func TestCompareShowsOnlyWhatDiffers(t *testing.T) {
 }
 
 // A comparison of many runs fits in one request, so that the web UI loads it quickly. See wire.Comparison.
-func TestManyRunsAreCompared(t *testing.T) {
+func TestCompare_HandlesManyRunsInOneRequest(t *testing.T) {
 	b := newTrainingBench(t)
 	const runs = 200
 	refs := make([]string, runs)

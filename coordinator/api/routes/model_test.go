@@ -187,7 +187,7 @@ func code(err error) wire.Code {
 	return wire.OK
 }
 
-func TestAModelThroughTheAPI(t *testing.T) {
+func TestModelAPI_ReadsPromotesAndDeletesVersions(t *testing.T) {
 	b := newBench(t)
 	b.ready()
 	b.make("j1", "w1", 0.1)
@@ -243,7 +243,7 @@ func TestAModelThroughTheAPI(t *testing.T) {
 }
 
 // An old evaluation report without ROC curves can still be read. Its gate results come from the replicated state.
-func TestTheEvaluationOfAVersionHasItsCurves(t *testing.T) {
+func TestVersionEvaluation_IncludesROCCurves(t *testing.T) {
 	b := newBench(t)
 	b.ready()
 	b.make("j1", "w1", 0.1)
@@ -263,7 +263,7 @@ func TestTheEvaluationOfAVersionHasItsCurves(t *testing.T) {
 }
 
 // A blocking query for a model returns when the production version changes.
-func TestReadsOfAModelBlock(t *testing.T) {
+func TestGetModel_BlocksUntilProductionVersionChanges(t *testing.T) {
 	b := newBench(t)
 	b.ready()
 	b.make("j1", "w1", 0.1)
@@ -288,7 +288,7 @@ func TestReadsOfAModelBlock(t *testing.T) {
 }
 
 // Only the admin token allows overriding gates, regardless of the request body.
-func TestOnlyAnAdminPassesOverGates(t *testing.T) {
+func TestGateOverride_RequiresAdminToken(t *testing.T) {
 	b := newBench(t)
 	b.ready()
 	b.make("j1", "w1", 0)
@@ -321,7 +321,7 @@ func TestOnlyAnAdminPassesOverGates(t *testing.T) {
 	}
 }
 
-func TestWithoutAnAdminTokenNobodyIsAdmin(t *testing.T) {
+func TestGateOverride_IsDeniedIfNoAdminTokenIsConfigured(t *testing.T) {
 	s := &solo{state: state.New()}
 	h := routes.New(routes.Deps{ID: "c1", State: s.state, Consensus: s, Logger: slog.New(slog.DiscardHandler)})
 	for _, header := range []string{"Bearer ", "Bearer x", "Basic x", "x"} {
@@ -335,7 +335,7 @@ func TestWithoutAnAdminTokenNobodyIsAdmin(t *testing.T) {
 	}
 }
 
-func TestWhatIsSignedIsChecked(t *testing.T) {
+func TestRegisterVersion_ValidatesBeforeSigning(t *testing.T) {
 	b := newBench(t)
 	b.start("j", "w1")
 	evaluated := wire.TaskResult{Task: "j/evaluate/0", Token: b.place("j/evaluate/0"), Evaluation: &wire.Evaluation{Candidate: "w1"}}
@@ -383,7 +383,7 @@ func TestWhatIsSignedIsChecked(t *testing.T) {
 	}
 }
 
-func TestWrongQuestionsOfTheRegistry(t *testing.T) {
+func TestModelAPI_RejectsInvalidRequests(t *testing.T) {
 	b := newBench(t)
 	b.ready()
 	b.make("j1", "w1", 0.1)

@@ -16,7 +16,7 @@ import (
 )
 
 // The OpenAPI description matches the router's routes exactly. COHORT_UPDATE=1 regenerates it.
-func TestTheDescriptionIsThatOfTheRoutes(t *testing.T) {
+func TestOpenAPIDescription_MatchesRoutes(t *testing.T) {
 	t.Parallel()
 	want, err := json.MarshalIndent(describeAPI(t), "", " ")
 	if err != nil {
@@ -33,7 +33,7 @@ func TestTheDescriptionIsThatOfTheRoutes(t *testing.T) {
 }
 
 // The description is valid OpenAPI 3.1.
-func TestTheDescriptionIsOpenAPI(t *testing.T) {
+func TestOpenAPIDescription_IsValid(t *testing.T) {
 	t.Parallel()
 	document, err := openapi3.NewLoader().LoadFromData(openAPI)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestTheOverviewHasWhatRunsBeforeWhatWaits(t *testing.T) {
+func TestOverview_ListsRunningJobsBeforeWaitingJobs(t *testing.T) {
 	b := newTrainingBench(t)
 	b.trainedJob("ended", "ended", "lr: 0.01", 1)
 	for k := range 25 {
@@ -30,7 +30,7 @@ func TestTheOverviewHasWhatRunsBeforeWhatWaits(t *testing.T) {
 	}
 }
 
-func TestMarksAreCheckedAndShown(t *testing.T) {
+func TestMarkJob_ValidatesAndStoresNicknameAndStar(t *testing.T) {
 	b := newTrainingBench(t)
 	b.trainedJob("demo-a1", "demo", "lr: 0.01", 2)
 	b.trainedJob("demo-a2", "demo", "lr: 0.02", 2)
@@ -66,7 +66,7 @@ func TestMarksAreCheckedAndShown(t *testing.T) {
 
 // A comparison shows an automatically chosen learning rate as null. Showing it as 0 would wrongly suggest that the rate
 // explains why a run is better or worse.
-func TestARateThatTheTrainingChoosesIsComparedAsNone(t *testing.T) {
+func TestCompare_ShowsAutomaticLearningRateAsNull(t *testing.T) {
 	b := newTrainingBench(t)
 	b.trainedJob("demo-a1", "demo", "lr: 0.02}\nmodel: {kind: rekt", 2)
 	b.trainedJob("demo-a2", "demo", "}\nmodel: {kind: rekt", 2)

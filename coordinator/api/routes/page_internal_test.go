@@ -11,7 +11,7 @@ import (
 )
 
 // The web UI needs no token, and unknown paths get JSON errors.
-func TestThePageIsServedBesideTheAPI(t *testing.T) {
+func TestWebUI_IsServedWithoutToken(t *testing.T) {
 	a := newAPI(Deps{State: state.New(), Consensus: leading{}, Logger: slog.New(slog.DiscardHandler)})
 	for path, want := range map[string]struct {
 		status int
@@ -33,7 +33,7 @@ func TestThePageIsServedBesideTheAPI(t *testing.T) {
 
 // Another site cannot use a user's browser to change a cluster that requires no token. An application's backend may
 // still proxy requests from its own web pages.
-func TestWritesOfOtherSitesAreRefused(t *testing.T) {
+func TestCSRF_RejectsCrossSiteWrites(t *testing.T) {
 	a := newGuardedAPI(t)
 	for _, c := range []struct {
 		path, origin string

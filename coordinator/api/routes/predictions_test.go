@@ -34,7 +34,7 @@ func (b *bench) end(stage, predictions string) {
 	b.must(wire.CmdTaskResult, wire.TaskResult{Task: stage + "/0", Token: b.place(stage + "/0"), Outputs: outputs})
 }
 
-func TestPredictionsComeFromAllTestsOfAJob(t *testing.T) {
+func TestPredictions_CombineAllTestStagesOfJob(t *testing.T) {
 	b := newTrainingBench(t)
 	read := func(job string) (string, error) {
 		r, err := b.api.Predictions(t.Context(), job)
@@ -80,7 +80,7 @@ func TestPredictionsComeFromAllTestsOfAJob(t *testing.T) {
 	}
 }
 
-func TestPredictionsComeInFormatsThatOtherProgramsRead(t *testing.T) {
+func TestPredictions_AreExportedInRequestedFormat(t *testing.T) {
 	b := newTrainingBench(t)
 	var stored bytes.Buffer
 	if err := predictions.Write(&stored, slices.Values([]predictions.Answer{{Student: "s", Item: "i", Skill: "k", Right: true}})); err != nil {

@@ -19,7 +19,7 @@ type leaderless struct{ following }
 
 func (leaderless) LeaderTerm() context.Context { return context.Background() }
 
-func TestWhetherTheClusterTakesWrites(t *testing.T) {
+func TestReady_ReportsWhetherClusterAcceptsWrites(t *testing.T) {
 	for _, s := range []struct {
 		name   string
 		node   Consensus
@@ -49,7 +49,7 @@ func TestWhetherTheClusterTakesWrites(t *testing.T) {
 
 // A follower is ready only once it has caught up with the leader. Until then, it could not take over when other
 // coordinators restart.
-func TestACoordinatorThatIsBehindIsNotReady(t *testing.T) {
+func TestReady_FailsUntilFollowerCatchesUp(t *testing.T) {
 	t.Parallel()
 	leader := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		_ = json.NewEncoder(w).Encode(wire.ReadyReply{Ready: true, Leader: "c2", Index: 7})
@@ -88,7 +88,7 @@ func TestACoordinatorThatIsBehindIsNotReady(t *testing.T) {
 }
 
 // A coordinator that is still reading its log responds to every request by saying that it is starting.
-func TestAStartingCoordinatorSaysSo(t *testing.T) {
+func TestStartup_RespondsThatCoordinatorIsStarting(t *testing.T) {
 	for _, path := range []string{"/health", "/ready", "/invocations", "/v1/jobs", "/"} {
 		w := httptest.NewRecorder()
 		Unavailable("c1", "is starting").ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, nil))

@@ -53,7 +53,7 @@ func (b *bench) makeFrom(job, weights, spec string, at, to int64) {
 
 // A reproduction job uses the job file and the time range of the original job. It has its own name and no schedule, so
 // it does not affect other jobs.
-func TestTheJobThatMakesAModelAgain(t *testing.T) {
+func TestReproduce_ReusesOriginalJobFileAndTimeRange(t *testing.T) {
 	b := newBench(t)
 	b.ready()
 	b.makeFrom("j1", "w1", weekly, 5000, 5_000_000)
@@ -79,7 +79,7 @@ func TestTheJobThatMakesAModelAgain(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeMadeAgainIsToldWhy(t *testing.T) {
+func TestReproduce_ExplainsWhyVersionIsNotReproducible(t *testing.T) {
 	b := newBench(t)
 	b.ready()
 	b.make("j1", "w1", 0.1) // this job has no job file
@@ -128,7 +128,7 @@ func (failing) Get(context.Context, string) (io.ReadCloser, error) {
 }
 
 // A blob store error is not reported as an altered manifest.
-func TestAStoreThatFailsIsNoForgery(t *testing.T) {
+func TestReproduce_DoesNotReportStoreErrorAsTampering(t *testing.T) {
 	b := newBench(t)
 	b.ready()
 	b.makeFrom("j1", "w1", weekly, 5000, 0)

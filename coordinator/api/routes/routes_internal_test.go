@@ -116,7 +116,7 @@ func call(t *testing.T, a *api, pattern string, from func(*http.Request)) (statu
 }
 
 // Every kind of caller is tested on every route.
-func TestRouteTimesRole(t *testing.T) {
+func TestAuthorization_ChecksEveryRoleOnEveryRoute(t *testing.T) {
 	a := newGuardedAPI(t)
 	for pattern, r := range a.routes {
 		for kind, from := range testCallers {
@@ -135,8 +135,8 @@ func TestRouteTimesRole(t *testing.T) {
 	}
 }
 
-// The expected permissions are listed here independently of the route declarations that TestRouteTimesRole relies on.
-func TestRolesDoWhatTheyAreFor(t *testing.T) {
+// The expected permissions are listed here independently of the route declarations that TestAuthorization_ChecksEveryRoleOnEveryRoute relies on.
+func TestRoles_HaveExpectedPermissions(t *testing.T) {
 	a := newGuardedAPI(t)
 	for line, want := range map[string]bool{
 		"viewer GET /v1/jobs":                               true,
@@ -171,7 +171,7 @@ func TestRolesDoWhatTheyAreFor(t *testing.T) {
 	}
 }
 
-func TestBadTokensAreRefused(t *testing.T) {
+func TestAuth_RejectsExpiredRevokedAndUnknownTokens(t *testing.T) {
 	a := newGuardedAPI(t)
 	for secret, want := range map[string]string{
 		"expired": "expired on", "revoked": "was revoked", "foreign": "does not belong to this cluster", "": "does not belong to this cluster",
@@ -187,7 +187,7 @@ func TestBadTokensAreRefused(t *testing.T) {
 }
 
 // A worker cannot act for another worker.
-func TestAWorkerIsNoOtherWorker(t *testing.T) {
+func TestAuth_PreventsWorkerFromImpersonatingAnother(t *testing.T) {
 	a := newGuardedAPI(t)
 	for pattern, r := range a.routes {
 		if !r.Has(route.Own) {
@@ -200,7 +200,7 @@ func TestAWorkerIsNoOtherWorker(t *testing.T) {
 }
 
 // Only a coordinator may forward another caller's identity.
-func TestOnlyCoordinatorsSpeakForOthers(t *testing.T) {
+func TestAuth_AcceptsForwardedIdentityOnlyFromCoordinators(t *testing.T) {
 	a := newGuardedAPI(t)
 	text, err := json.Marshal(access.Identity{Name: "ann", Role: wire.AccessAdmin, Proven: true})
 	if err != nil {
@@ -228,7 +228,7 @@ func TestOnlyCoordinatorsSpeakForOthers(t *testing.T) {
 }
 
 // Without TLS, every caller may use every route, but overriding gates still requires a token.
-func TestWithoutTLSNobodyIsAsked(t *testing.T) {
+func TestAuth_IsNotRequiredWithoutTLS(t *testing.T) {
 	a := newGuardedAPI(t)
 	for pattern := range a.routes {
 		status, reply := call(t, a, pattern, func(r *http.Request) { r.TLS = nil })
@@ -248,7 +248,7 @@ func TestWithoutTLSNobodyIsAsked(t *testing.T) {
 }
 
 // A caller with too many requests in progress is rejected until one of them finishes. Other callers are still served.
-func TestOneCallersRequestsAreBounded(t *testing.T) {
+func TestConcurrencyLimit_AppliesPerCaller(t *testing.T) {
 	a := newGuardedAPI(t)
 	viewer := testCallers[callersOf[wire.AccessViewer]]
 	status, _ := call(t, a, "GET /v1/jobs", viewer)
@@ -295,7 +295,7 @@ type starting struct{ following }
 func (starting) CaughtUp() bool { return false }
 
 // A coordinator that has just started may not know a token yet, so it returns 503 and clients try another coordinator.
-func TestACoordinatorThatStartsRefusesNoToken(t *testing.T) {
+func TestAuth_Returns503ForUnknownTokenDuringStartup(t *testing.T) {
 	a := newGuardedAPI(t)
 	a.Consensus = starting{}
 	status, reply := call(t, a, "GET /v1/jobs", withToken("new"))
@@ -305,7 +305,7 @@ func TestACoordinatorThatStartsRefusesNoToken(t *testing.T) {
 }
 
 // A follower learns of a token slightly later than the leader.
-func TestAFollowerWaitsForANewToken(t *testing.T) {
+func TestAuth_FollowerWaitsForNewTokenToReplicate(t *testing.T) {
 	a := newGuardedAPI(t)
 	a.Consensus = following{}
 	go func() {

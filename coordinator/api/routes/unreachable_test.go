@@ -14,7 +14,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestGetJob_WarnsOfUnreachablePortsThatItUses(t *testing.T) {
+func TestGetJob_WarnsOfUnreachableWorkerPorts(t *testing.T) {
 	b := newBench(t)
 	b.ready()
 	const listen, serve = "w.test:7075", "w.test:7076"

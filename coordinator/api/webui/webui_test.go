@@ -33,7 +33,7 @@ func newPage(t *testing.T) *webui.Page {
 }
 
 // Every file that index.html references exists and is served by the coordinator, and the files are small.
-func TestThePageIsWhole(t *testing.T) {
+func TestWebUI_ServesEveryReferencedAsset(t *testing.T) {
 	page := newPage(t)
 	reply := get(t, page, "/")
 	text, err := io.ReadAll(reply.Body)
@@ -65,7 +65,7 @@ func TestThePageIsWhole(t *testing.T) {
 	}
 }
 
-func TestThePageAsksNobodyElse(t *testing.T) {
+func TestContentSecurityPolicy_ForbidsOtherOrigins(t *testing.T) {
 	policy := get(t, newPage(t), "/").Header.Get("Content-Security-Policy")
 	for part := range strings.SplitSeq(policy, "; ") {
 		name, sources, _ := strings.Cut(part, " ")
@@ -79,7 +79,7 @@ func TestThePageAsksNobodyElse(t *testing.T) {
 }
 
 // A request with the current ETag gets status 304, and the gzip response decompresses to the original file.
-func TestFilesAreSentOnce(t *testing.T) {
+func TestAssets_SupportETagAndGzip(t *testing.T) {
 	page := newPage(t)
 	first := get(t, page, "/assets/page.js")
 	if reply := get(t, page, "/assets/page.js", "If-None-Match", first.Header.Get("Etag")); reply.StatusCode != http.StatusNotModified {

@@ -7,7 +7,7 @@ import (
 	"cohort/coordinator/auth/access"
 )
 
-func TestTheSchemeOfATokenMayBeWrittenInAnyCase(t *testing.T) {
+func TestBearerToken_IgnoresCaseOfScheme(t *testing.T) {
 	t.Parallel()
 	for header, want := range map[string]string{
 		"Bearer abc": "abc", "bearer abc": "abc", "BEARER abc": "abc", "Bearer   abc": "abc", "Bearer ": "",

@@ -20,7 +20,7 @@ func parse(text string) (oidc.Config, error) {
 	return f.Login, err
 }
 
-func TestTheSectionOfAFileIsRead(t *testing.T) {
+func TestConfig_ParsesLoginSection(t *testing.T) {
 	t.Parallel()
 	got, err := parse(`
 login:
@@ -46,7 +46,7 @@ login:
 	}
 }
 
-func TestEveryFaultIsReportedWithItsLine(t *testing.T) {
+func TestConfig_ReportsEveryErrorWithLineNumber(t *testing.T) {
 	t.Parallel()
 	_, err := parse(`login:
   issuer: http://login.example.org
@@ -69,7 +69,7 @@ c.yaml:8: login.lifetime "5s" is not a duration of at least one minute, such as 
 	}
 }
 
-func TestIssuersThatCannotBe(t *testing.T) {
+func TestConfig_RejectsInvalidIssuers(t *testing.T) {
 	t.Parallel()
 	for issuer, want := range map[string]string{
 		"":                                     "login.issuer is missing",

@@ -9,7 +9,7 @@ import (
 
 // A client with a secret authenticates to both the device authorization endpoint and the token endpoint (RFC 8628,
 // sections 3.1 and 3.4).
-func TestTheCoordinatorLogsInOnAnotherDeviceWithItsSecret(t *testing.T) {
+func TestDeviceLogin_SendsClientSecret(t *testing.T) {
 	for name, setSecret := range map[string]func(*oidctest.Provider, string){
 		"in the header": (*oidctest.Provider).SetSecret, "in the form": (*oidctest.Provider).SetSecretInForm,
 	} {

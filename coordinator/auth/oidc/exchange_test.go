@@ -30,7 +30,7 @@ func authorize(t *testing.T, p *oidctest.Provider, verifier string) oidc.Code {
 	return oidc.Code{Code: back.Query().Get("code"), Verifier: verifier, RedirectURI: redirect}
 }
 
-func TestTheCoordinatorExchangesACodeWithItsSecret(t *testing.T) {
+func TestExchange_SendsClientSecret(t *testing.T) {
 	p := oidctest.Start(t)
 	p.SetSecret("hidden")
 	c := configOf(p)

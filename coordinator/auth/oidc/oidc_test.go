@@ -44,7 +44,7 @@ func refused(t *testing.T, err error, want ...string) {
 
 const mine = "the secret of a login"
 
-func TestARightTokenSaysWhoAndWhichRole(t *testing.T) {
+func TestVerify_ReturnsUserAndRoleOfValidToken(t *testing.T) {
 	t.Parallel()
 	p := oidctest.Start(t)
 	c := configOf(p)
@@ -63,7 +63,7 @@ func TestARightTokenSaysWhoAndWhichRole(t *testing.T) {
 	}
 }
 
-func TestTokensThatAreNotOfThisLoginAreRefused(t *testing.T) {
+func TestVerify_RejectsInvalidTokens(t *testing.T) {
 	t.Parallel()
 	p, other := oidctest.Start(t), oidctest.Start(t)
 	v := verifier(t, configOf(p))
@@ -96,7 +96,7 @@ func TestTokensThatAreNotOfThisLoginAreRefused(t *testing.T) {
 	}
 }
 
-func TestKeysThatTheProviderReplacesAreFollowed(t *testing.T) {
+func TestVerify_FollowsProviderKeyRotation(t *testing.T) {
 	t.Parallel()
 	p := oidctest.Start(t)
 	v := verifier(t, configOf(p))
@@ -112,7 +112,7 @@ func TestKeysThatTheProviderReplacesAreFollowed(t *testing.T) {
 	refused(t, err, "failed to verify id token signature")
 }
 
-func TestAProviderThatIsDownIsAskedAgain(t *testing.T) {
+func TestVerify_RetriesAfterProviderOutage(t *testing.T) {
 	t.Parallel()
 	p := oidctest.Start(t)
 	p.Refuse("/.well-known/openid-configuration", "temporarily_unavailable")
@@ -152,7 +152,7 @@ func TestAProviderThatIsDownIsAskedAgain(t *testing.T) {
 	}
 }
 
-func TestAnIssuerOfAnotherNameIsRefused(t *testing.T) {
+func TestVerify_RejectsIssuerMismatch(t *testing.T) {
 	t.Parallel()
 	p := oidctest.Start(t)
 	p.Announce("issuer", p.URL+"/\x1b[31m")
@@ -160,7 +160,7 @@ func TestAnIssuerOfAnotherNameIsRefused(t *testing.T) {
 	refused(t, err, `reports its issuer as "`+p.URL+`/[31m"`)
 }
 
-func TestSectionsWithoutAVerifier(t *testing.T) {
+func TestNewVerifier_RejectsInvalidConfig(t *testing.T) {
 	t.Parallel()
 	_, err := oidc.NewVerifier(oidc.Config{})
 	refused(t, err, "login is missing")
@@ -174,7 +174,7 @@ func TestSectionsWithoutAVerifier(t *testing.T) {
 	refused(t, err, "login.ca: oidc_test.go contains no PEM certificate")
 }
 
-func TestOnlyTheProviderOfTheCAIsTrusted(t *testing.T) {
+func TestVerify_TrustsProviderOnlyWithConfiguredCA(t *testing.T) {
 	t.Parallel()
 	p := oidctest.StartTLS(t)
 	c := configOf(p)
@@ -190,7 +190,7 @@ func TestOnlyTheProviderOfTheCAIsTrusted(t *testing.T) {
 	}
 }
 
-func TestVerify_GivesTheRolesOfAllGroups(t *testing.T) {
+func TestVerify_GrantsRolesOfAllGroups(t *testing.T) {
 	t.Parallel()
 	p := oidctest.Start(t)
 	c := configOf(p)

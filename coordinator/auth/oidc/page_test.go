@@ -13,7 +13,7 @@ import (
 )
 
 // The web UI sends the user to the URL from PageURL, and gets back a code that the coordinator exchanges.
-func TestThePageLogsIn(t *testing.T) {
+func TestWebUILogin_CompletesAuthorizationCodeFlow(t *testing.T) {
 	p := oidctest.Start(t)
 	c := configOf(p)
 	if at := verifier(t, c).PageURL(t.Context()); at != "" {
@@ -54,7 +54,7 @@ func TestThePageLogsIn(t *testing.T) {
 	}
 }
 
-func TestAPageIsAWholeAddress(t *testing.T) {
+func TestConfig_RequiresFullWebUIURL(t *testing.T) {
 	for page, good := range map[string]bool{
 		"https://cohort.example.org/": true, "https://cohort.example.org:7070/": true, "http://localhost:7070/": true,
 		"https://cohort.example.org": false, "http://cohort.example.org/": false, "cohort.example.org": false, "https://cohort.example.org/#/jobs": false,

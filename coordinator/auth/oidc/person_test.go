@@ -12,7 +12,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestTheNameIsOneThatThePersonCannotChoose(t *testing.T) {
+func TestVerify_TakesUserNameFromTrustworthyClaims(t *testing.T) {
 	t.Parallel()
 	p := oidctest.Start(t)
 	v := verifier(t, configOf(p))
@@ -32,7 +32,7 @@ func TestTheNameIsOneThatThePersonCannotChoose(t *testing.T) {
 	refused(t, err, "does not identify a user")
 }
 
-func TestTheStrongestGroupGivesTheRole(t *testing.T) {
+func TestVerify_PicksMostPrivilegedRole(t *testing.T) {
 	t.Parallel()
 	p := oidctest.Start(t)
 	c := configOf(p)
@@ -54,7 +54,7 @@ func TestTheStrongestGroupGivesTheRole(t *testing.T) {
 	}
 }
 
-func TestWithoutAGroupTheErrorNamesBothSides(t *testing.T) {
+func TestVerify_NoRoleErrorListsUserAndConfiguredGroups(t *testing.T) {
 	t.Parallel()
 	p := oidctest.Start(t)
 	v := verifier(t, configOf(p))
@@ -81,7 +81,7 @@ func TestWithoutAGroupTheErrorNamesBothSides(t *testing.T) {
 }
 
 // Entra ID omits the groups of users who are in too many groups. The test tokens follow Microsoft's documentation.
-func TestWhoseGroupsAreLeftOutHasAnAppRole(t *testing.T) {
+func TestVerify_UsesAppRolesIfTokenOmitsGroups(t *testing.T) {
 	t.Parallel()
 	p := oidctest.Start(t)
 	v := verifier(t, configOf(p))

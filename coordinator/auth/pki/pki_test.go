@@ -112,7 +112,7 @@ func dialer(c *pki.Credentials, plain bool, peers ...wire.Role) pki.DialFunc {
 	return c.Dialer(new(net.Dialer).DialContext, plain, peers...)
 }
 
-func TestNodesKnowEachOtherByRole(t *testing.T) {
+func TestMutualTLS_ChecksPeerRole(t *testing.T) {
 	ca := newAuthority(t, nil)
 	c1, w1, w2 := node(t, wire.RoleCoordinator, "c1", ca), node(t, wire.RoleWorker, "w1", ca), node(t, wire.RoleWorker, "w2", ca)
 	forWorkers := echo(t, w2.Server(wire.RoleWorker), false)
@@ -134,7 +134,7 @@ func TestNodesKnowEachOtherByRole(t *testing.T) {
 	}
 }
 
-func TestAnExpiredCertificateIsRefused(t *testing.T) {
+func TestMutualTLS_RejectsExpiredCertificate(t *testing.T) {
 	ca := newAuthority(t, nil)
 	server, late := node(t, wire.RoleWorker, "w1", ca), open(t, wire.RoleWorker, "w2")
 	certify(t, late, time.Now().Add(-pki.CertificateLife-time.Hour), ca)
@@ -150,7 +150,7 @@ func TestAnExpiredCertificateIsRefused(t *testing.T) {
 }
 
 // While a cluster migrates to TLS, nodes with and without TLS can talk to each other.
-func TestBothWaysWhileAClusterGoesOver(t *testing.T) {
+func TestTLSMigration_AllowsTLSAndPlaintext(t *testing.T) {
 	ca := newAuthority(t, nil)
 	a, b := node(t, wire.RoleWorker, "w1", ca), node(t, wire.RoleWorker, "w2", ca)
 	old, both, strict := echo(t, nil, false), echo(t, b.Server(wire.RoleWorker), true), echo(t, b.Server(wire.RoleWorker), false)
@@ -173,7 +173,7 @@ func TestBothWaysWhileAClusterGoesOver(t *testing.T) {
 
 // A handshake that is aborted by a shutdown must not cause a fallback to plaintext, because the node may accept only
 // TLS after its restart.
-func TestANodeThatEndsIsNotTakenForOneWithoutTLS(t *testing.T) {
+func TestTLSMigration_AbortedHandshakeDoesNotFallBackToPlaintext(t *testing.T) {
 	ca := newAuthority(t, nil)
 	a, b := node(t, wire.RoleWorker, "w1", ca), node(t, wire.RoleWorker, "w2", ca)
 	strict := echo(t, b.Server(wire.RoleWorker), false)
@@ -209,7 +209,7 @@ func TestANodeThatEndsIsNotTakenForOneWithoutTLS(t *testing.T) {
 
 // During a CA rotation, nodes can connect to each other whether or not they know the new CA, until the previous CA is
 // no longer trusted.
-func TestAnAuthorityTakesThePlaceOfAnother(t *testing.T) {
+func TestCARotation_KeepsNodesConnected(t *testing.T) {
 	first := newAuthority(t, nil)
 	knows, doesNot := node(t, wire.RoleWorker, "w1", first), node(t, wire.RoleWorker, "w2", first)
 	second := newAuthority(t, &first)
@@ -250,7 +250,7 @@ func TestAnAuthorityTakesThePlaceOfAnother(t *testing.T) {
 }
 
 // The primary gossip key changes only once every node has the new key. The old key is dropped together with its CA.
-func TestGossipKeysFollowAuthorities(t *testing.T) {
+func TestGossipKeys_FollowCARotation(t *testing.T) {
 	first := newAuthority(t, nil)
 	c := node(t, wire.RoleWorker, "w1", first)
 	primary := func() string { return string(c.GossipKeys().All()[0]) }
@@ -274,7 +274,7 @@ func TestGossipKeysFollowAuthorities(t *testing.T) {
 	}
 }
 
-func TestPeopleCheckTheHost(t *testing.T) {
+func TestClientTLS_VerifiesHostName(t *testing.T) {
 	ca := newAuthority(t, nil)
 	c := open(t, wire.RoleCoordinator, "c1")
 	q, key, err := c.Request()
@@ -298,7 +298,7 @@ func TestPeopleCheckTheHost(t *testing.T) {
 	}
 }
 
-func TestCredentialsOutliveTheProcess(t *testing.T) {
+func TestCredentials_SurviveRestart(t *testing.T) {
 	dir, ca := t.TempDir(), newAuthority(t, nil)
 	c, err := pki.Open(dir, nil, wire.RoleWorker, "w1", nil, slog.New(slog.DiscardHandler))
 	if err != nil || pki.Exists(dir) {
@@ -332,7 +332,7 @@ func TestCredentialsOutliveTheProcess(t *testing.T) {
 }
 
 // A browser offers a client certificate only if the server names that certificate's CA.
-func TestPeopleAreAskedForCertificatesOfTheClusterAlone(t *testing.T) {
+func TestServerTLS_RequestsClientCertificatesOnlyFromClusterCA(t *testing.T) {
 	first := newAuthority(t, nil)
 	second := newAuthority(t, &first)
 	server := node(t, wire.RoleCoordinator, "c1", second, first)

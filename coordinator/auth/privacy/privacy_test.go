@@ -35,7 +35,7 @@ func TestHideError_CoversReasonsAndAlerts(t *testing.T) {
 	}
 }
 
-func TestSplitLog_FindsWrappedExamples(t *testing.T) {
+func TestSplitLog_SeparatesWrappedLinesThatMayNameStudents(t *testing.T) {
 	t.Parallel()
 	var lines []wire.LogLine
 	for k, text := range []string{

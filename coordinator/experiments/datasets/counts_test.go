@@ -29,7 +29,7 @@ func writeDataset(t testing.TB, blobs lake.Blobs, all []dataplane.Event) string 
 	return id
 }
 
-func TestAnswersAreCountedOnceByMonthSkillAndStudent(t *testing.T) {
+func TestCount_GroupsAnswersByMonthSkillAndStudent(t *testing.T) {
 	t.Parallel()
 	february := time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC).UnixMicro()
 	april := time.Date(2026, 4, 1, 0, 0, 0, 0, time.UTC).UnixMicro()
@@ -73,7 +73,7 @@ func manyEvents(n int) []dataplane.Event {
 	return events
 }
 
-func TestALogWithoutDatesHasNoMonthsAndIsReadOnce(t *testing.T) {
+func TestCount_OmitsMonthsWithoutDatesAndCachesResult(t *testing.T) {
 	t.Parallel()
 	blobs := lake.NewMemory()
 	id := writeDataset(t, blobs, manyEvents(100_000))

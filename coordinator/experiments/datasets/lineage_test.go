@@ -8,7 +8,7 @@ import (
 	"cohort/dataplane/settings"
 )
 
-func TestASourceIsNamedWithoutItsSecrets(t *testing.T) {
+func TestLineage_OmitsSecretsFromSourceName(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		source settings.Source
@@ -26,7 +26,7 @@ func TestASourceIsNamedWithoutItsSecrets(t *testing.T) {
 	}
 }
 
-func TestAViewerGetsNoPlaceThatMayNameAStudent(t *testing.T) {
+func TestLineage_HidesStudentFileNamesFromViewers(t *testing.T) {
 	t.Parallel()
 	file := &wire.ExtractSettings{ImportSettings: wire.ImportSettings{File: "log.zip"}}
 	for place, forViewers := range map[string]bool{

@@ -161,7 +161,7 @@ func (l *leader) expectScrubbed(records notes) {
 	}
 }
 
-func TestNoSealMergeFaultOrElectionChangesWhatIsRead(t *testing.T) {
+func TestJournal_KeepsRecordsAcrossSealsMergesAndFailures(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	rapid.Check(t, func(t *rapid.T) {
@@ -239,7 +239,7 @@ func poll(t *testing.T, what string, holds func() bool) {
 	}
 }
 
-func TestWritersGetTheirOwnResultsWhileTheTailIsSealedAndMerged(t *testing.T) {
+func TestAppend_ReturnsEachWritersResultDuringSealAndMerge(t *testing.T) {
 	t.Parallel()
 	l := newLeader(t.Context(), t)
 	defer func() { l.resign() }()
@@ -277,7 +277,7 @@ func TestWritersGetTheirOwnResultsWhileTheTailIsSealedAndMerged(t *testing.T) {
 	}
 }
 
-func TestATailThatCannotBeSealedStopsGrowing(t *testing.T) {
+func TestAppend_FailsIfFullTailCannotBeSealed(t *testing.T) {
 	t.Parallel()
 	l := newLeader(t.Context(), t)
 	defer func() { l.resign() }()
@@ -296,7 +296,7 @@ func TestATailThatCannotBeSealedStopsGrowing(t *testing.T) {
 	}
 }
 
-func TestARestoreIsSeenAndALostSegmentIsNoEmptyJournal(t *testing.T) {
+func TestJournal_ReloadsAfterRestoreAndFailsOnLostSegment(t *testing.T) {
 	t.Parallel()
 	l := newLeader(t.Context(), t)
 	defer func() { l.resign() }()
@@ -318,7 +318,7 @@ func TestARestoreIsSeenAndALostSegmentIsNoEmptyJournal(t *testing.T) {
 }
 
 // The encoding of rows is a stored format, so it must not change.
-func TestRowsHaveTheirStoredForm(t *testing.T) {
+func TestRowEncoding_IsStable(t *testing.T) {
 	t.Parallel()
 	rows := []row{{key: "a", kind: hasRecord, record: []byte("{}"), blobs: []string{"x", "y"}, length: 300}, {key: "b", kind: isDeletion}}
 	if got := string(encodeRows(rows)); got != "cohort journal 1\nr\xac\x02\x01a\x02{}\x03x yd\x00\x01b\x00\x00" {

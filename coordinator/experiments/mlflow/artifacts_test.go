@@ -11,7 +11,7 @@ import (
 
 const files = " /api/2.0/mlflow-artifacts/artifacts"
 
-func TestArtifactsAreFilesInFolders(t *testing.T) {
+func TestArtifacts_BehaveLikeFilesInDirectories(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	run := c.create("runs/create", "{}")
@@ -43,7 +43,7 @@ func TestArtifactsAreFilesInFolders(t *testing.T) {
 	}
 }
 
-func TestAnUploadInPartsOutlivesItsLeader(t *testing.T) {
+func TestMultipartUpload_SurvivesLeaderChange(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	const mpu = "POST /api/2.0/mlflow-artifacts/mpu/"
@@ -70,7 +70,7 @@ func TestAnUploadInPartsOutlivesItsLeader(t *testing.T) {
 	}
 }
 
-func TestAnUploadIsASignOfItsRunsLife(t *testing.T) {
+func TestUploadArtifact_UpdatesLastLoggedTimeOfRun(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	run := c.create("runs/create", "{}")

@@ -274,7 +274,7 @@ func TestImport_KeepsRestoredRunOfDeletedExperiment(t *testing.T) {
 	m.on(m.to, [][3]string{{"GET runs/get?run_id=RUN", "", `200 "lifecycle_stage":"active"`}})
 }
 
-func TestImport_LetsErasureFindRunInConflict(t *testing.T) {
+func TestImport_ConflictingRunCanStillBeErased(t *testing.T) {
 	t.Parallel()
 	m := newMigration(t)
 	m.expect()
@@ -408,7 +408,7 @@ func TestImport_KeepsLocationsThatTheSourceCannotServe(t *testing.T) {
 	m.to.expect("GET"+artifactsCall+"/3/"+run+"/artifacts/a", "", "200 hi")
 }
 
-func TestImport_RetriesAndPages(t *testing.T) {
+func TestImport_RetriesAndPaginates(t *testing.T) {
 	t.Parallel()
 	m := newMigration(t)
 	var failures atomic.Int64
@@ -436,7 +436,7 @@ func TestImport_RetriesAndPages(t *testing.T) {
 	m.expectEqual()
 }
 
-func TestImport_KeepsCredentialsAtTheSource(t *testing.T) {
+func TestImport_SendsCredentialsOnlyToSourceServer(t *testing.T) {
 	t.Parallel()
 	m := newMigration(t)
 	other := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("a redirect to another server was followed") }))

@@ -11,7 +11,7 @@ import (
 	"cohort/coordinator/experiments/mlflow/importer"
 )
 
-func TestImport_NamesOtherWorkspaces(t *testing.T) {
+func TestImport_ReportsWorkspacesThatWereNotImported(t *testing.T) {
 	t.Parallel()
 	m := newMigration(t)
 	m.onSource = func(w http.ResponseWriter, r *http.Request) bool {

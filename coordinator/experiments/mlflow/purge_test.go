@@ -63,7 +63,7 @@ func (c *cluster) work(experiment, mark, dataset string) []string {
 
 const anyData = `{"name": "n", "digest": "d"}`
 
-func TestWhatIsDeletedCanBeRestoredForThirtyDaysAndThenLeavesNothing(t *testing.T) {
+func TestPurge_RemovesDeletedItemsAfterThirtyDays(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	c.expect("POST experiments/create", `{"name": "expired-name"}`, "200")
@@ -100,7 +100,7 @@ func TestWhatIsDeletedCanBeRestoredForThirtyDaysAndThenLeavesNothing(t *testing.
 	check("without the version", map[string]bool{"registered-": false, "kept-weights": true})
 }
 
-func TestRunsGoWithTheDataSetsThatTheyHaveLogged(t *testing.T) {
+func TestEraseRuns_RemovesRunsThatLoggedErasedDataset(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	id := lake.Hash([]byte("hers"))
@@ -140,7 +140,7 @@ func TestRunsGoWithTheDataSetsThatTheyHaveLogged(t *testing.T) {
 	}
 }
 
-func TestAnErasureTakesWhatClientsHaveDeleted(t *testing.T) {
+func TestEraseRuns_PurgesDeletedArtifacts(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	c.expectAll([][3]string{{"DELETE" + files + "/0/RUN", "", "200"}}, c.work("0", "hers", anyData)...)
@@ -149,7 +149,7 @@ func TestAnErasureTakesWhatClientsHaveDeleted(t *testing.T) {
 	}
 }
 
-func TestAVersionKeepsItsFilesHoweverItNamesThem(t *testing.T) {
+func TestPurge_KeepsModelVersionFilesForAnySourceURI(t *testing.T) {
 	t.Parallel()
 	for source, kept := range map[string]string{
 		"runs:/RUN/x-name": "x-file", "mlflow-artifacts:/0/RUN": "x-file", "runs:/RUN/tree": "x-tree",
@@ -182,7 +182,7 @@ type unreadable struct{ lake.Blobs }
 
 func (unreadable) Get(context.Context, string) (io.ReadCloser, error) { return nil, syscall.EMFILE }
 
-func TestASweepKeepsArtifactsWhoseSegmentIsNewerThanItsListOrUnreadable(t *testing.T) {
+func TestRetention_KeepsArtifactsOfNewOrUnreadableSegments(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	c.work("0", "x", anyData)

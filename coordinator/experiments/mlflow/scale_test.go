@@ -89,7 +89,7 @@ func (c *cluster) measureIndex() int64 {
 	return int64(with.HeapAlloc) - int64(without.HeapAlloc)
 }
 
-func TestManyPointsLeaveTheStateSmall(t *testing.T) {
+func TestLogMetrics_KeepsReplicatedStateSmall(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	first := c.logRuns(200, 1000)

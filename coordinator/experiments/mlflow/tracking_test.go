@@ -9,7 +9,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestExperimentsHaveNamesOfTheirOwn(t *testing.T) {
+func TestExperiments_RequireUniqueNames(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	c.expectAll([][3]string{
@@ -50,7 +50,7 @@ func TestExperimentsHaveNamesOfTheirOwn(t *testing.T) {
 	c.expect("POST experiments/create", `{"name": "d"}`, `200 {"experiment_id":"3"}`)
 }
 
-func TestARunHasWhatWasAcknowledgedAndNothingOfWhatWasRefused(t *testing.T) {
+func TestRun_StoresOnlyAcknowledgedWrites(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	names := []string{"RUN", c.create("runs/create", `{"run_name": "first", "user_id": "ann", "start_time": "7", "tags": [{"key": "a", "value": "1"}]}`)}
@@ -111,7 +111,7 @@ func TestARunHasWhatWasAcknowledgedAndNothingOfWhatWasRefused(t *testing.T) {
 	}, names...)
 }
 
-func TestLoggedModelsAreFoundByTheirMetricsOnADataSet(t *testing.T) {
+func TestSearchLoggedModels_FiltersByDatasetMetrics(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	run := c.create("runs/create", "{}")
@@ -159,7 +159,7 @@ func TestLoggedModelsAreFoundByTheirMetricsOnADataSet(t *testing.T) {
 	}, names...)
 }
 
-func TestLoggingWaitsForTheEndOfAnUpgradeAndSaysSo(t *testing.T) {
+func TestLogging_IsRejectedUntilUpgradeFinishes(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	c.resign()

@@ -42,7 +42,7 @@ func (c *cluster) search(fields string) (found []string) {
 	return found
 }
 
-func TestASearchSeesEachEpochOfARunThatGoesOn(t *testing.T) {
+func TestSearchRuns_SeesLatestEpochOfRunningJob(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	c.start("no-training", "import", 1)
@@ -65,7 +65,7 @@ func TestASearchSeesEachEpochOfARunThatGoesOn(t *testing.T) {
 	finds("end_time > 0", "")
 }
 
-func TestALeaderThatIsDeposedDoesNotAnswerFromItsState(t *testing.T) {
+func TestSearch_IsNotServedByDeposedLeader(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	c.deposed = &wire.Error{Code: wire.CodeNoLeader, Message: "another leads"}

@@ -123,7 +123,7 @@ func aucOf(answers []predictions.Answer) float64 {
 	return auc
 }
 
-func TestDifferencesTellWorseRunsFromChance(t *testing.T) {
+func TestDifferences_DistinguishWorseRunsFromNoise(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	best, worse, backwards, others := predict(0.3, 1), predict(1, 2), predict(0.3, 1), predict(0.3, 1)
@@ -163,7 +163,7 @@ func TestDifferencesTellWorseRunsFromChance(t *testing.T) {
 	}
 }
 
-func TestAReportHasSkillsAndChecks(t *testing.T) {
+func TestJobReport_IncludesSkillsAndChecks(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	answers := predict(0.3, 1)

@@ -89,7 +89,7 @@ func ids(t *testing.T, p *Plan, blobs lake.Blobs) map[string][]string {
 	return found
 }
 
-func TestAFolderIsSetAsideWithAllThatWasAcknowledged(t *testing.T) {
+func TestPlan_SetsDirectoryAsideWithAllAcknowledgedWrites(t *testing.T) {
 	t.Parallel()
 	blobs := lake.NewMemory()
 	dir := dir(t, "raft", "gateway", "stream", "blobs")
@@ -129,7 +129,7 @@ func TestAFolderIsSetAsideWithAllThatWasAcknowledged(t *testing.T) {
 }
 
 // A plan is completed no matter at which point a process was killed while moving the directories.
-func TestACrashWhileAFolderIsSetAside(t *testing.T) {
+func TestResume_CompletesPlanAfterCrash(t *testing.T) {
 	t.Parallel()
 	for done := range len(clusterDirs()) + 1 {
 		blobs, dir := lake.NewMemory(), dir(t, clusterDirs()...)
@@ -165,7 +165,7 @@ func TestACrashWhileAFolderIsSetAside(t *testing.T) {
 	}
 }
 
-func TestSendingEndsWithTheFirstError(t *testing.T) {
+func TestSendAttempts_StopsAtFirstError(t *testing.T) {
 	t.Parallel()
 	blobs, dir := lake.NewMemory(), t.TempDir()
 	p := Plan{Cluster: "old", From: "new", dir: dir}
@@ -179,7 +179,7 @@ func TestSendingEndsWithTheFirstError(t *testing.T) {
 }
 
 // After an erasure, the directory that was set aside has no student data but still lists the other writes.
-func TestAnErasureLeavesTheListOfWrites(t *testing.T) {
+func TestErase_RemovesStudentDataButKeepsListOfWrites(t *testing.T) {
 	dir := t.TempDir()
 	aside := filepath.Join(dir, Dir, "old")
 	for _, name := range []string{stateFile, WritesFile, planFile, "raft/log.db", "gateway/attempts-3.db", "audit/1.jsonl"} {

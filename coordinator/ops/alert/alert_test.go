@@ -126,7 +126,7 @@ func (w *world) run(j wire.Job, kind stagekind.Kind, cause wire.Cause, reason st
 	w.must(wire.CmdTaskResult, wire.TaskResult{Task: task, Token: w.index, Cause: cause, Error: reason})
 }
 
-func TestThirtyFailuresAreOneIncident(t *testing.T) {
+func TestJobFailed_GroupsManyFailuresIntoOneIncident(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.node("w1")
@@ -158,7 +158,7 @@ func TestThirtyFailuresAreOneIncident(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoFailure(t *testing.T) {
+func TestJobFailed_IgnoresStoppedRetriedAndUnimprovedJobs(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.node("w1")
@@ -177,7 +177,7 @@ func TestWhatIsNoFailure(t *testing.T) {
 	w.expect()
 }
 
-func TestAFailureWithoutScheduleIsForgottenOneWithIsNot(t *testing.T) {
+func TestJobFailed_ExpiresOnlyForUnscheduledJobs(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.node("w1")
@@ -189,7 +189,7 @@ func TestAFailureWithoutScheduleIsForgottenOneWithIsNot(t *testing.T) {
 	w.expect("job-failed map[job:weekly run:weekly-1 schedule:weekly] 2")
 }
 
-func TestDataGatesAndDriftAreApart(t *testing.T) {
+func TestIncidents_DistinguishDataGatesFromDrift(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.node("w1")
@@ -200,7 +200,7 @@ func TestDataGatesAndDriftAreApart(t *testing.T) {
 	w.expect("data-gate map[job:a run:a] 1", "data-gate map[job:b run:b] 1", "drift map[job:b run:b] 1", "drift map[job:c run:c] 1")
 }
 
-func TestAConditionMustLast(t *testing.T) {
+func TestRule_FiresOnlyAfterConditionPersists(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.node("w1")
@@ -230,7 +230,7 @@ func TestAConditionMustLast(t *testing.T) {
 	w.expect("no-workers map[] 1")
 }
 
-func TestWaitingAndLateAndFlapping(t *testing.T) {
+func TestIncidents_OpenForWaitingStagesLateRunsAndLeaderChanges(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.node("w1")
@@ -252,7 +252,7 @@ func TestWaitingAndLateAndFlapping(t *testing.T) {
 	w.expect("schedule-late map[job:big run:j schedule:big] 1")
 }
 
-func TestDeployments(t *testing.T) {
+func TestIncidents_OpenForDegradedAndRolledBackDeployments(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.node("w1")
@@ -278,7 +278,7 @@ func TestDeployments(t *testing.T) {
 	w.expect("model-rolled-back map[model:m] 1")
 }
 
-func TestARuleThatIsGoneEndsItsIncidents(t *testing.T) {
+func TestIncidents_ResolveWhenRuleIsRemoved(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.look()
@@ -290,7 +290,7 @@ func TestARuleThatIsGoneEndsItsIncidents(t *testing.T) {
 }
 
 // When a rule stops grouping by a label, incidents that differ only in that label merge.
-func TestARuleThatTellsLessApartLeavesNoIncidentBehind(t *testing.T) {
+func TestIncidents_MergeWhenRuleDropsGroupLabel(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, jobfile.AlertRule{Name: "lost", When: jobfile.WhenWorkerLost, Group: []string{"worker"}})
 	for _, id := range []string{"w1", "w2"} {
@@ -313,7 +313,7 @@ func TestARuleThatTellsLessApartLeavesNoIncidentBehind(t *testing.T) {
 }
 
 // Each kind of machine problem opens one incident, which is resolved when the problem ends.
-func TestMachines(t *testing.T) {
+func TestIncidents_OpenAndResolveForMachineProblems(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.node("w1")

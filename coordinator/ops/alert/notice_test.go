@@ -49,7 +49,7 @@ func (w *world) fail(name string) {
 	w.run(wire.Job{ID: name, Name: name}, stagekind.Noop, wire.CauseFatal, "broken")
 }
 
-func TestAnIncidentIsToldOnceThenWhenItGrowsThenWhenItIsOver(t *testing.T) {
+func TestNotices_AreSentWhenIncidentOpensGrowsAndResolves(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, jobfile.AlertRule{Name: "r", When: jobfile.WhenJobFailed, Again: "1h"})
 	w.node("w1")
@@ -78,7 +78,7 @@ func TestAnIncidentIsToldOnceThenWhenItGrowsThenWhenItIsOver(t *testing.T) {
 	w.told()
 }
 
-func TestAcknowledgedIsNotReminded(t *testing.T) {
+func TestNotices_SkipRemindersForAcknowledgedIncident(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, jobfile.AlertRule{Name: "r", When: jobfile.WhenJobFailed, Again: "1h"})
 	w.node("w1")
@@ -99,7 +99,7 @@ func TestAcknowledgedIsNotReminded(t *testing.T) {
 	w.told("chat resolved", "mail resolved")
 }
 
-func TestASilenceHoldsBackNoticesNotIncidents(t *testing.T) {
+func TestSilence_SuppressesNoticesButNotIncidents(t *testing.T) {
 	t.Parallel()
 	rule := jobfile.AlertRule{Name: "r", When: jobfile.WhenJobFailed, Group: []string{"job"}}
 	w := newWorld(t, rule)
@@ -123,7 +123,7 @@ func TestASilenceHoldsBackNoticesNotIncidents(t *testing.T) {
 	w.told("chat firing", "mail firing")
 }
 
-func TestAnIncidentThatCameAndWent(t *testing.T) {
+func TestNotices_SkipBriefAndStaleIncidents(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, jobfile.AlertRule{Name: "r", When: jobfile.WhenJobFailed})
 	w.node("w1")
@@ -149,7 +149,7 @@ func TestAnIncidentThatCameAndWent(t *testing.T) {
 }
 
 // A leader must send the resolved notice even if its clock is behind the previous leader's clock.
-func TestClocksOfLeadersDiffer(t *testing.T) {
+func TestNotices_ReportResolutionDespiteClockSkew(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, jobfile.AlertRule{Name: "r", When: jobfile.WhenJobFailed})
 	w.node("w1")

@@ -88,7 +88,7 @@ func fault(t testing.TB, l *audit.Log, known *wire.AuditTrail) string {
 	return c.Faults[0].Text
 }
 
-func TestTheTrailGoesOnOverFilesAndRestarts(t *testing.T) {
+func TestTrail_ContinuesAcrossFilesAndRestarts(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	l := open(t, dir, 1000)
@@ -114,7 +114,7 @@ func TestTheTrailGoesOnOverFilesAndRestarts(t *testing.T) {
 }
 
 // The file is long enough that Read finds the line by binary search.
-func TestALineIsFoundInALongFile(t *testing.T) {
+func TestRead_FindsLineInLongFile(t *testing.T) {
 	t.Parallel()
 	l := open(t, t.TempDir(), 0)
 	for range 60 {
@@ -131,7 +131,7 @@ func TestALineIsFoundInALongFile(t *testing.T) {
 	}
 }
 
-func TestVerifyNamesTheFirstBrokenLine(t *testing.T) {
+func TestVerify_ReportsFirstCorruptLine(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		change func(text string) string // applied to the second file
@@ -168,7 +168,7 @@ func TestVerifyNamesTheFirstBrokenLine(t *testing.T) {
 }
 
 // A rewritten trail has a valid hash chain, but it does not match the head that the cluster recorded.
-func TestATrailThatWasCutIsNoticedByItsHead(t *testing.T) {
+func TestVerify_DetectsRewrittenTrailByRecordedHead(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	l := open(t, dir, 0)
@@ -210,7 +210,7 @@ func TestATrailThatWasCutIsNoticedByItsHead(t *testing.T) {
 	}
 }
 
-func TestATornLineIsSetRightAndSaid(t *testing.T) {
+func TestOpen_RepairsAndReportsTornLine(t *testing.T) {
 	t.Parallel()
 	for _, rest := range []string{`{"seq":6,"bef`, "\x00\x00\x00", "{}\n", "garbage\nmore\n"} {
 		dir := t.TempDir()
@@ -244,7 +244,7 @@ func appendTo(path, text string) error {
 	return errors.Join(err, f.Close())
 }
 
-func TestAStudentsLinesAreFoundByTheId(t *testing.T) {
+func TestRead_FiltersLinesByStudentID(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	l := open(t, dir, 500)

@@ -98,7 +98,7 @@ func awaitLines(t testing.TB, l *audit.Log, n int) []wire.AuditLine {
 
 func submit(job string) wire.SubmitJob { return wire.SubmitJob{Job: wire.Job{ID: job}} }
 
-func TestEachWriteIsRecordedOnce(t *testing.T) {
+func TestFollow_RecordsEachWriteOnce(t *testing.T) {
 	t.Parallel()
 	dir, log := t.TempDir(), newRaftLog(1)
 	for k := range 3 {
@@ -135,7 +135,7 @@ func must(b []byte, err error) []byte {
 }
 
 // A coordinator that received a snapshot records the skipped entries as a gap.
-func TestMissingEntriesAreNamed(t *testing.T) {
+func TestFollow_RecordsSkippedEntriesAsGap(t *testing.T) {
 	t.Parallel()
 	log := newRaftLog(100)
 	log.add(t, wire.CmdStopJob, wire.StopJob{Job: "j"})
@@ -149,7 +149,7 @@ func TestMissingEntriesAreNamed(t *testing.T) {
 
 // Raft deletes old entries, so the trail must store its Raft index even during a long run of commands that are not
 // audited.
-func TestThePositionIsKeptWithoutWrites(t *testing.T) {
+func TestFollow_SavesRaftIndexWithoutAuditedWrites(t *testing.T) {
 	t.Parallel()
 	dir, log := t.TempDir(), newRaftLog(1)
 	for range 5000 {
@@ -176,7 +176,7 @@ func TestThePositionIsKeptWithoutWrites(t *testing.T) {
 	}
 }
 
-func TestAttemptsAreRecordedWithoutTheirStudents(t *testing.T) {
+func TestFollow_RecordsAttemptsWithoutStudentIDs(t *testing.T) {
 	t.Parallel()
 	dir, log := t.TempDir(), newRaftLog(1)
 	log.add(t, wire.CmdAppendAttempts, wire.AppendAttempts{Attempts: []wire.Attempt{
@@ -201,7 +201,7 @@ func TestAttemptsAreRecordedWithoutTheirStudents(t *testing.T) {
 
 // While the trail is not writable, reads of student data are rejected. Writes to the cluster still succeed, and are
 // recorded later.
-func TestAFullDiskRefusesReadsAndDelaysWrites(t *testing.T) {
+func TestFullDisk_RejectsStudentReadsAndRecordsWritesLater(t *testing.T) {
 	t.Parallel()
 	dir, log := t.TempDir(), newRaftLog(1)
 	l := open(t, dir, 1) // one file per line

@@ -73,7 +73,7 @@ func FuzzLastLine(f *testing.F) {
 }
 
 // After any corruption of the newest file, a line can still be appended to the trail and read back.
-func TestADamagedTrailGoesOn(t *testing.T) {
+func TestTrail_AcceptsAppendsAfterCorruption(t *testing.T) {
 	t.Parallel()
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)

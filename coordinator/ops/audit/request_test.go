@@ -27,7 +27,7 @@ func serve(t *testing.T, l *audit.Log, pattern string, write bool, h http.Handle
 	return w
 }
 
-func TestARequestIsRecordedBeforeItsAnswer(t *testing.T) {
+func TestRequest_IsRecordedBeforeResponseIsSent(t *testing.T) {
 	t.Parallel()
 	l := open(t, t.TempDir(), 0)
 	w := serve(t, l, "GET /v1/students/{student}", false, func(w http.ResponseWriter, r *http.Request) {
@@ -56,7 +56,7 @@ func TestARequestIsRecordedBeforeItsAnswer(t *testing.T) {
 }
 
 // A response is withheld if the request cannot be recorded, unless the request is a write.
-func TestAnAnswerThatCantBeRecordedIsWithheld(t *testing.T) {
+func TestResponse_IsWithheldIfRequestCannotBeRecorded(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	l := open(t, dir, 1)

@@ -26,7 +26,7 @@ func attemptsFrom(app string, students ...string) wire.AppendAttempts {
 	return c
 }
 
-func TestAttemptsOfAnHourAreWrittenTogether(t *testing.T) {
+func TestFollow_AggregatesAttemptsPerHour(t *testing.T) {
 	t.Parallel()
 	log := newRaftLog(1)
 	for minute := range int64(3) {
@@ -92,7 +92,7 @@ func written(t *testing.T, l *audit.Log) (all []wire.AuditLine) {
 }
 
 // After any number of crashes and power failures, the trail contains the same writes as an uninterrupted trail.
-func TestRestartsChangeNoSums(t *testing.T) {
+func TestFollow_RecordsSameWritesDespiteCrashes(t *testing.T) {
 	t.Parallel()
 	seed, err := strconv.ParseUint(os.Getenv("COHORT_SEED"), 10, 64)
 	if err != nil {

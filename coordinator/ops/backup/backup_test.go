@@ -205,7 +205,7 @@ func filledWith(t testing.TB, jobs, attempts int) *cluster {
 	return c
 }
 
-func TestWhatWasSavedIsRestored(t *testing.T) {
+func TestRestore_ReturnsSavedData(t *testing.T) {
 	t.Parallel()
 	for kind, where := range map[string]string{"folder": t.TempDir() + "/all/", "file": filepath.Join(t.TempDir(), "all.zip")} {
 		c := large(t)
@@ -221,7 +221,7 @@ func TestWhatWasSavedIsRestored(t *testing.T) {
 }
 
 // A second snapshot adds only new files, and the first snapshot can still be restored.
-func TestOnlyWhatIsNewIsAdded(t *testing.T) {
+func TestSave_AddsOnlyNewFiles(t *testing.T) {
 	t.Parallel()
 	c, where := large(t), t.TempDir()
 	first, err := backup.SaveTo(t.Context(), c, where, nil, nil)
@@ -257,7 +257,7 @@ func TestOnlyWhatIsNewIsAdded(t *testing.T) {
 }
 
 // If any file is missing, truncated or altered, the error names it and the cluster is not changed.
-func TestADamagedSnapshotIsRefused(t *testing.T) {
+func TestRestore_RejectsCorruptSnapshot(t *testing.T) {
 	t.Parallel()
 	c, where := large(t), t.TempDir()
 	if _, err := backup.SaveTo(t.Context(), c, where, nil, nil); err != nil {
@@ -315,7 +315,7 @@ func TestADamagedSnapshotIsRefused(t *testing.T) {
 	same(t, c, restored(t, where, nil))
 }
 
-func TestAnAlteredManifestIsRefused(t *testing.T) {
+func TestRestore_RejectsAlteredManifest(t *testing.T) {
 	t.Parallel()
 	c, where := large(t), t.TempDir()
 	s, err := backup.SaveTo(t.Context(), c, where, nil, nil)
@@ -340,7 +340,7 @@ func TestAnAlteredManifestIsRefused(t *testing.T) {
 }
 
 // A failed save does not corrupt the previous snapshot.
-func TestASaveThatFailsLeavesTheLastGoodSnapshot(t *testing.T) {
+func TestSave_KeepsPreviousSnapshotOnFailure(t *testing.T) {
 	t.Parallel()
 	for kind, where := range map[string]string{"folder": t.TempDir(), "file": filepath.Join(t.TempDir(), "all.zip")} {
 		c := filled(t)
@@ -383,7 +383,7 @@ func (f *full) Put(ctx context.Context, name string, r io.Reader) error {
 
 // If the disk fills up at any point of a save, the previous snapshot remains the newest and is complete. A later save
 // succeeds once there is enough room.
-func TestAFullDiskLeavesTheLastGoodSnapshot(t *testing.T) {
+func TestSave_KeepsPreviousSnapshotOnFullDisk(t *testing.T) {
 	t.Parallel()
 	c, where := large(t), t.TempDir()
 	if _, err := backup.SaveTo(t.Context(), c, where, nil, nil); err != nil {
@@ -421,7 +421,7 @@ func TestAFullDiskLeavesTheLastGoodSnapshot(t *testing.T) {
 }
 
 // If training removes a checkpoint that the snapshot needs, a new snapshot is started.
-func TestACheckpointThatIsGoneBeginsTheSnapshotAnew(t *testing.T) {
+func TestSave_RestartsIfCheckpointIsRemoved(t *testing.T) {
 	t.Parallel()
 	c := filled(t)
 	old, next := lake.Hash([]byte("old")), c.put("next")
@@ -443,7 +443,7 @@ func TestACheckpointThatIsGoneBeginsTheSnapshotAnew(t *testing.T) {
 }
 
 // Blobs that are corrupt in the cluster are left out and listed in the manifest. All other data is saved.
-func TestABlobThatNoCoordinatorHasWholeIsNamed(t *testing.T) {
+func TestSave_SkipsAndListsCorruptBlobs(t *testing.T) {
 	t.Parallel()
 	c := filled(t)
 	hash := c.put("as it was")

@@ -44,7 +44,7 @@ func openNewest(t *testing.T, where string, keys atrest.Keys) (backup.Place, *ba
 	return from, m
 }
 
-func TestSave_MarksASnapshotWithoutANeededBlobIncomplete(t *testing.T) {
+func TestSave_MarksSnapshotIncompleteIfBlobIsMissing(t *testing.T) {
 	t.Parallel()
 	for _, harm := range []string{"missing part", "corrupt part", "missing manifest", "corrupt manifest"} {
 		c, manifest, lost := withDataset(t)
@@ -90,7 +90,7 @@ func TestSave_DoesNotNeedErasedOrWrittenOffBlobs(t *testing.T) {
 	}
 }
 
-func TestSave_KeepsACompleteZipFile(t *testing.T) {
+func TestSave_DoesNotOverwriteCompleteZipWithIncompleteSnapshot(t *testing.T) {
 	t.Parallel()
 	c, _, part := withDataset(t)
 	path := filepath.Join(t.TempDir(), "all.zip")
@@ -110,7 +110,7 @@ func TestSave_KeepsACompleteZipFile(t *testing.T) {
 	}
 }
 
-func TestPrune_KeepsCompleteSnapshotsBeforeAnIncompleteOne(t *testing.T) {
+func TestPrune_KeepsOlderSnapshotsIfNewestIsIncomplete(t *testing.T) {
 	t.Parallel()
 	c, _, part := withDataset(t)
 	p := openAging(t, "folder")

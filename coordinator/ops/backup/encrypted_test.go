@@ -25,7 +25,7 @@ func newKeys(t *testing.T) atrest.Keys {
 	return keys
 }
 
-func TestAnEncryptedSnapshotIsReadWithItsKeyOnly(t *testing.T) {
+func TestEncryptedSnapshot_RequiresItsKey(t *testing.T) {
 	t.Parallel()
 	keys, others := newKeys(t), newKeys(t)
 	for _, where := range []string{t.TempDir(), filepath.Join(t.TempDir(), "all.zip")} {
@@ -69,7 +69,7 @@ func TestAnEncryptedSnapshotIsReadWithItsKeyOnly(t *testing.T) {
 
 // A save adds only new files, unless the key has changed, in which case it stores all files again. With both keys, all
 // snapshots can be restored, including the unencrypted snapshot.
-func TestANewKeyBeginsAnew(t *testing.T) {
+func TestSave_StoresAllFilesAgainAfterKeyChange(t *testing.T) {
 	t.Parallel()
 	c, where := filled(t), t.TempDir()
 	first := newKeys(t)
@@ -106,7 +106,7 @@ func TestANewKeyBeginsAnew(t *testing.T) {
 	}
 }
 
-func TestADamagedEncryptedSnapshotIsRefused(t *testing.T) {
+func TestEncryptedSnapshot_IsRejectedIfCorrupt(t *testing.T) {
 	t.Parallel()
 	c, where, keys := filled(t), t.TempDir(), newKeys(t)
 	if _, err := backup.SaveTo(t.Context(), c, where, keys, nil); err != nil {

@@ -109,7 +109,7 @@ func (p agingPlace) checkAll(t *testing.T, keys atrest.Keys) error {
 
 const keep = 72 * time.Hour
 
-func TestOldSnapshotsAreRemovedWithWhatOnlyTheyNeed(t *testing.T) {
+func TestPrune_RemovesOldSnapshotsAndUnreferencedFiles(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []string{"folder", "bucket"} {
 		p, c, keys := openAging(t, kind), filled(t), newKeys(t)
@@ -143,7 +143,7 @@ func TestOldSnapshotsAreRemovedWithWhatOnlyTheyNeed(t *testing.T) {
 	}
 }
 
-func TestTheNewestCompleteSnapshotOfEachClusterStays(t *testing.T) {
+func TestPrune_KeepsNewestCompleteSnapshotOfEachCluster(t *testing.T) {
 	t.Parallel()
 	p, c := openAging(t, "folder"), filled(t)
 	complete := p.save(t, c, nil)
@@ -178,7 +178,7 @@ func TestTheNewestCompleteSnapshotOfEachClusterStays(t *testing.T) {
 }
 
 // Files left by a failed save are kept for a day, so that the next save can reuse them.
-func TestFilesWithoutASnapshotStayForADay(t *testing.T) {
+func TestPrune_KeepsOrphanedFilesForOneDay(t *testing.T) {
 	t.Parallel()
 	p := openAging(t, "folder")
 	p.save(t, filled(t), nil)
@@ -195,7 +195,7 @@ func TestFilesWithoutASnapshotStayForADay(t *testing.T) {
 }
 
 // A prune removes nothing if it cannot determine which files a snapshot needs.
-func TestNothingIsRemovedBesideADamagedSnapshot(t *testing.T) {
+func TestPrune_RemovesNothingIfSnapshotIsCorrupt(t *testing.T) {
 	t.Parallel()
 	p, c := openAging(t, "folder"), filled(t)
 	p.save(t, c, nil)
@@ -235,7 +235,7 @@ type appendOnly struct{ archive.Store }
 
 func (appendOnly) Remove(context.Context, ...string) error { return fs.ErrPermission }
 
-func TestASaveExcludesAPrune(t *testing.T) {
+func TestPrune_IsLockedOutDuringSave(t *testing.T) {
 	t.Parallel()
 	p, c := openAging(t, "folder"), filled(t)
 	p.save(t, c, nil)
@@ -358,7 +358,7 @@ func (p *process) Remove(ctx context.Context, names ...string) error {
 
 // A save reuses a file that only an old snapshot references, while a prune runs concurrently. All snapshots must be
 // complete afterwards, regardless of where the prune interrupts the save and where the save interrupts the prune.
-func TestAPruneAtAnyPointOfASaveDoesNoHarm(t *testing.T) {
+func TestPrune_IsSafeAtAnyPointOfConcurrentSave(t *testing.T) {
 	t.Parallel()
 	stride := 1
 	if testing.Short() {
@@ -501,7 +501,7 @@ func (w *world) check(r *rapid.T) {
 
 // Saves and prunes run concurrently and are killed at random points. Every snapshot must stay complete, and the newest
 // snapshot must never be removed. After a final prune, no unreferenced blobs remain.
-func TestSnapshotsStayCompleteWhateverIsRemoved(t *testing.T) {
+func TestSnapshots_StayCompleteWhenSavesAndPrunesCrash(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []string{"folder", "bucket"} {
 		t.Run(kind, func(t *testing.T) {

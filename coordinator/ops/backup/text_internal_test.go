@@ -38,7 +38,7 @@ func partsOf(t *testing.T, lines []string) []string {
 }
 
 // Adding, changing or removing a line changes only the part that it is in.
-func TestAChangedLineChangesItsPartAlone(t *testing.T) {
+func TestTextParts_ChangeOnlyWhereLineIsEdited(t *testing.T) {
 	t.Parallel()
 	lines := make([]string, 100_000)
 	for k := range lines {

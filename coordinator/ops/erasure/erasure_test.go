@@ -100,7 +100,7 @@ func (c *cluster) forget(student string) {
 }
 
 // An unfinished job keeps its inputs. They are erased after the job ends, and only then is the erasure complete.
-func TestAJobKeepsWhatItReadsUntilItHasEnded(t *testing.T) {
+func TestErasure_KeepsInputsOfUnfinishedJob(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	upload := c.write("rows of ada and ben")
@@ -154,7 +154,7 @@ func TestAJobKeepsWhatItReadsUntilItHasEnded(t *testing.T) {
 }
 
 // The outputs of a job that started before the erasure request are searched too.
-func TestAStudentIsErasedOnceEarlierJobsHaveEnded(t *testing.T) {
+func TestErasure_WaitsForEarlierJobs(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	token := c.begin("import", stagekind.Import, map[string]string{"events": c.write("rows")})
@@ -176,7 +176,7 @@ func TestAStudentIsErasedOnceEarlierJobsHaveEnded(t *testing.T) {
 
 // Every output derived from the student's data is erased, unless it is declared to contain no per-student data. A new
 // stage kind or output is therefore erased by default.
-func TestWhatAnyStageHasMadeOfHerDataGoes(t *testing.T) {
+func TestErasure_RemovesEveryDerivedOutputByDefault(t *testing.T) {
 	t.Parallel()
 	stays := []string{
 		"cross-validate/cross", "evaluate/report", "item-report/items", "register/manifest", "starter/manifest", "test/test", "train/batch",
@@ -193,7 +193,7 @@ func TestWhatAnyStageHasMadeOfHerDataGoes(t *testing.T) {
 		d := stagekind.Of(kind)
 		for _, input := range append(slices.Collect(maps.Keys(d.Inputs)), "new input") {
 			if d.Inputs[input] == stagekind.ContentProfile {
-				continue // covered by TestAProfileGoesWithItsStudents
+				continue // covered by TestErasure_RemovesProfileOfAffectedDataset
 			}
 			job, outputs := fmt.Sprintf("%s of %s", kind, input), map[string]string{}
 			for _, output := range append(slices.Collect(maps.Keys(d.Outputs)), "new output") {
@@ -220,7 +220,7 @@ func TestWhatAnyStageHasMadeOfHerDataGoes(t *testing.T) {
 
 // A dataset's profile contains a sample of its students, so it is erased with them. The profile of another dataset is
 // kept, even if validation compared the two.
-func TestAProfileGoesWithItsStudents(t *testing.T) {
+func TestErasure_RemovesProfileOfAffectedDataset(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	_, withAda := c.dataset("ada", "ben")
@@ -244,7 +244,7 @@ func TestAProfileGoesWithItsStudents(t *testing.T) {
 }
 
 // An exec stage can give its outputs any name, including the names that other stages use for manifests.
-func TestAFileOfACommandIsTakenForNoManifest(t *testing.T) {
+func TestErasure_DoesNotParseExecOutputAsManifest(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	_, withAda := c.dataset("ada")

@@ -10,7 +10,7 @@ import (
 
 // Current datasets treat IDs that differ only in invisible characters as one student, but older datasets treat them as
 // different students. The erasure record must match the masked ID in both.
-func TestAStudentIsFoundHoweverDatasetsHaveTheID(t *testing.T) {
+func TestRecord_MatchesIDWithAndWithoutInvisibleCharacters(t *testing.T) {
 	t.Parallel()
 	key, id := []byte("k"), "ann\u00a0lee\u200b"
 	record := erasure.NewRecord([]byte("salt"), id, [][]byte{key}, nil, 1)

@@ -14,7 +14,7 @@ import (
 
 // The test simulates an erasure by the previous release, which marked the student as erased but left the ID in a file
 // name. The student appears only in that name, not in the dataset.
-func TestFind_RedactsWhatAnEarlierErasureLeft(t *testing.T) {
+func TestFind_RedactsIDLeftByEarlierErasure(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	_, record := c.dataset("ben")

@@ -189,7 +189,7 @@ func TestErase_ReadsOnlyTheStudentsSegments(t *testing.T) {
 	}
 }
 
-func TestErase_ReadsSegmentsOfEarlierLevelsOnce(t *testing.T) {
+func TestErase_ReadsLegacySegmentsOnlyOnce(t *testing.T) {
 	t.Parallel()
 	l := newLeader(t, wire.LevelScale-1)
 	l.seal("1", "2", "3.0", "4", "5")
@@ -269,7 +269,7 @@ func TestErase_BatchesRequestsThatArriveTogether(t *testing.T) {
 	})
 }
 
-func TestChangesOthers_OnlyIfNamesChange(t *testing.T) {
+func TestChangesOthers_IsTrueOnlyIfErasureRenamesSkills(t *testing.T) {
 	t.Parallel()
 	for skill, want := range map[string]bool{"1.0": false, "fractions": true} {
 		l, masker, events := newLeader(t, wire.FeatureLevel), mask.New([]byte(mask.DefaultKey)), lake.NewEvents()

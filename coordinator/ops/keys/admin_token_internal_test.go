@@ -42,7 +42,7 @@ func (f founder) publish(t *testing.T) error {
 	return f.updateAdminTokenFile(t.Context(), f.State.Read())
 }
 
-func TestAPowerCutLeavesTheFirstAdminAWayIn(t *testing.T) {
+func TestAdminToken_StaysUsableAfterPowerFailure(t *testing.T) {
 	t.Parallel()
 	for _, keepNames := range []bool{false, true} {
 		for operations, cut := 0, true; cut; operations++ {

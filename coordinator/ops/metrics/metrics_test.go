@@ -89,7 +89,7 @@ func (c *cluster) source(leads bool) metrics.Source {
 	}
 }
 
-func TestALeaderTellsAllOfIt(t *testing.T) {
+func TestCollector_ExportsClusterMetricsOnLeader(t *testing.T) {
 	t.Parallel()
 	want := `
 # HELP cohort_training_valid_auc Validation AUC after the last completed epoch.
@@ -147,7 +147,7 @@ cohort_state_commands_total{command="task_result"} 3
 }
 
 // A new leader has no progress reports from workers, so it exports the stored epochs.
-func TestANewLeaderTellsTheEpochsThatWereStored(t *testing.T) {
+func TestCollector_ExportsStoredEpochsOnNewLeader(t *testing.T) {
 	t.Parallel()
 	c := busy(t)
 	k, _ := c.s.Read().Task(nil, "weekly-2/train/0")
@@ -174,7 +174,7 @@ cohort_training_valid_auc{job_id="weekly-2",job_name="weekly",stage="train"} 0.8
 	}
 }
 
-func TestAFollowerTellsOfItselfAlone(t *testing.T) {
+func TestCollector_ExportsOnlyLocalMetricsOnFollower(t *testing.T) {
 	t.Parallel()
 	c := metrics.New(busy(t).source(false))
 	if n := testutil.CollectAndCount(c, "cohort_jobs", "cohort_training_epoch", "cohort_alerts", "cohort_workers"); n != 0 {
@@ -185,7 +185,7 @@ func TestAFollowerTellsOfItselfAlone(t *testing.T) {
 	}
 }
 
-func TestNamesAreAsPrometheusWantsThem(t *testing.T) {
+func TestMetricNames_PassPrometheusLint(t *testing.T) {
 	t.Parallel()
 	r := machine.Registry(t.TempDir(), metrics.New(busy(t).source(true)))
 	problems, err := testutil.GatherAndLint(r)
@@ -207,7 +207,7 @@ func TestNamesAreAsPrometheusWantsThem(t *testing.T) {
 	}
 }
 
-func TestLabelsAreBounded(t *testing.T) {
+func TestCollector_LimitsLabelCardinality(t *testing.T) {
 	t.Parallel()
 	c := busy(t)
 	for k := range 150 {
@@ -227,7 +227,7 @@ func TestLabelsAreBounded(t *testing.T) {
 }
 
 // A scrape reads the training progress of only the newest 1,000 jobs.
-func TestAScrapeLooksIntoTheNewestJobs(t *testing.T) {
+func TestCollector_ReadsOnlyNewestJobs(t *testing.T) {
 	t.Parallel()
 	c := busy(t)
 	for k := range 1000 {

@@ -11,7 +11,7 @@ import (
 )
 
 // Metrics of real deployments are tested in package cli.
-func TestTheAttemptLogIsTold(t *testing.T) {
+func TestCollector_ExportsAttemptLogMetrics(t *testing.T) {
 	t.Parallel()
 	c := busy(t)
 	c.must(wire.CmdAppendAttempts, wire.AppendAttempts{Attempts: []wire.Attempt{

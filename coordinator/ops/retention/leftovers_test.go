@@ -9,7 +9,7 @@ import (
 	"cohort/dataplane/lake"
 )
 
-func TestLeftovers_WaitUntilAnotherSearchCanSucceed(t *testing.T) {
+func TestLeftovers_DelayNextSearchUntilExpiryOrStateChange(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		change func(c *cluster, newest string)

@@ -39,7 +39,7 @@ func (c *cluster) checkList() []blobrefs.Blob {
 	return list
 }
 
-func TestNeededList_MatchesWhatRetentionKeeps(t *testing.T) {
+func TestNeededList_MatchesBlobsKeptByRetention(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	notABlob := lake.Hash([]byte("the hash of one message of a shard"))
@@ -87,7 +87,7 @@ func TestFind_KeepsEverythingWhileAManifestIsLost(t *testing.T) {
 	}
 }
 
-func TestFind_KeepsABlobThatOnlyADeclarationFinds(t *testing.T) {
+func TestFind_KeepsDeclaredBlobThatTextScanMisses(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	part := c.write("rows")

@@ -146,7 +146,7 @@ func (c *cluster) missing(hash string) int {
 	return n
 }
 
-func TestTheRulesSayWhichJobsGo(t *testing.T) {
+func TestRules_SelectJobsToDelete(t *testing.T) {
 	c := newCluster(t)
 	for k := range 5 {
 		c.run(fmt.Sprint("a", k), "a", map[string]string{})
@@ -181,7 +181,7 @@ func TestTheRulesSayWhichJobsGo(t *testing.T) {
 }
 
 // A job's blobs are not referenced until its stage ends, which may take longer than the grace period.
-func TestFilesOfARunningJobStay(t *testing.T) {
+func TestSweep_KeepsBlobsOfRunningJob(t *testing.T) {
 	c := newCluster(t)
 	c.run("ended", "a", map[string]string{})
 	later := time.UnixMilli(c.now.UnixMilli()).Add(72 * time.Hour)
@@ -196,7 +196,7 @@ func TestFilesOfARunningJobStay(t *testing.T) {
 }
 
 // With incremental extractions, a sweep keeps the plans of the earlier extractions and removes their datasets.
-func TestAnExtractionKeepsThePlansBeforeIt(t *testing.T) {
+func TestSweep_KeepsPlansOfEarlierExtractions(t *testing.T) {
 	c := newCluster(t)
 	var extractions, datasets, plans []string
 	for k := range 3 {
@@ -223,7 +223,7 @@ func TestAnExtractionKeepsThePlansBeforeIt(t *testing.T) {
 
 // After any sequence of jobs, deletions and sweeps, every remaining job has all its blobs and no other blobs remain. A
 // running job keeps its inputs.
-func TestRandomSweepsRemoveExactlyWhatNothingNeeds(t *testing.T) {
+func TestSweep_RemovesExactlyTheUnreferencedBlobs(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		c := newCluster(t)
 		for k := range rapid.IntRange(1, 12).Draw(rt, "steps") {
@@ -248,7 +248,7 @@ func TestRandomSweepsRemoveExactlyWhatNothingNeeds(t *testing.T) {
 }
 
 // A blob that held an erased student's data is removed, even though an unchanged manifest still references it.
-func TestAnErasedFileIsNotNeededThoughAManifestNamesIt(t *testing.T) {
+func TestSweep_RemovesErasedBlobDespiteManifestReference(t *testing.T) {
 	c := newCluster(t)
 	rows, others := c.write("rows of a student"), c.write("rows of others")
 	data := c.write(lake.Manifest{Version: 1, Parts: []lake.Part{{Hash: rows}, {Hash: others}}})

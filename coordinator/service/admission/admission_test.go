@@ -102,7 +102,7 @@ func TestAdmit_ShedsFloodBeforeBacklogGrowsLarge(t *testing.T) {
 	})
 }
 
-func TestAdmit_DoesNotShedWhenMerelyBusy(t *testing.T) {
+func TestAdmit_DoesNotShedLoadBelowOverload(t *testing.T) {
 	t.Parallel()
 	for name, run := range map[string]func(s *simulation){
 		"burst": func(s *simulation) {

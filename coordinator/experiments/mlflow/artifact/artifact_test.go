@@ -14,7 +14,7 @@ import (
 	"cohort/dataplane/lake"
 )
 
-func TestAnyRangeOfAFileIsReadAsItWasWritten(t *testing.T) {
+func TestRead_ReturnsAnyRangeOfWrittenFile(t *testing.T) {
 	t.Parallel()
 	content := make([]byte, 2*artifact.PartSize+3)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(content)
@@ -39,7 +39,7 @@ func (fullDisk) Put(context.Context, io.Reader) (string, int64, error) {
 	return "", 0, io.ErrShortWrite
 }
 
-func TestAFileThatIsCutOffOrNotStoredHasNoParts(t *testing.T) {
+func TestWrite_FailsOnTruncatedInputOrFullDisk(t *testing.T) {
 	t.Parallel()
 	for _, size := range []int{0, 10, artifact.PartSize} {
 		broken := io.MultiReader(bytes.NewReader(make([]byte, size)), iotest.ErrReader(io.ErrUnexpectedEOF))
@@ -52,7 +52,7 @@ func TestAFileThatIsCutOffOrNotStoredHasNoParts(t *testing.T) {
 	}
 }
 
-func TestOtherBlobsAreNoParts(t *testing.T) {
+func TestRead_RejectsBlobsThatAreNotArtifactParts(t *testing.T) {
 	t.Parallel()
 	blobs := lake.NewMemory()
 	other, size, _ := blobs.Put(t.Context(), strings.NewReader("{}"))

@@ -47,7 +47,7 @@ func find(filter string, order ...string) (names string, err error) {
 	return names, err
 }
 
-func TestFiltersFindWhatMLflowsDo(t *testing.T) {
+func TestFilter_MatchesLikeMLflow(t *testing.T) {
 	for filter, want := range map[string]string{
 		" ":                                       "abcd",
 		"metrics.auc>0.7":                         "bd",
@@ -78,7 +78,7 @@ func TestFiltersFindWhatMLflowsDo(t *testing.T) {
 	}
 }
 
-func TestRecordsWithoutAValueComeLastInBothDirections(t *testing.T) {
+func TestOrder_SortsMissingValuesLast(t *testing.T) {
 	for order, want := range map[string]string{
 		"metrics.auc": "adbc", "metrics.auc desc": "bdac", "params.model.kind DESC": "acbd", "params.`model.kind` ASC,created DESC": "bcad",
 	} {
@@ -88,7 +88,7 @@ func TestRecordsWithoutAValueComeLastInBothDirections(t *testing.T) {
 	}
 }
 
-func TestFaultsAreNamed(t *testing.T) {
+func TestFilter_ReportsSyntaxErrors(t *testing.T) {
 	for filter, want := range map[string]string{
 		"metrics.auc > 1 OR metrics.auc < 0": "expected AND, got OR",
 		"metrics.auc > 1 AND":                `"" is not an attribute`,
@@ -131,7 +131,7 @@ func FuzzParseFilter(f *testing.F) {
 	})
 }
 
-func TestTheFirstOfASearchAreThoseOfTheWholeOrder(t *testing.T) {
+func TestSearch_WithLimitReturnsPrefixOfFullResult(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var all []record
 		for k, auc := range rapid.SliceOfN(rapid.SampledFrom([]string{"", "NaN", "-1", "2", "3", "Inf"}), 0, 60).Draw(t, "aucs") {
@@ -152,7 +152,7 @@ func TestTheFirstOfASearchAreThoseOfTheWholeOrder(t *testing.T) {
 	})
 }
 
-func TestEachOfManyRecordsIsFoundOnce(t *testing.T) {
+func TestSearch_FindsEachOfManyRecordsOnce(t *testing.T) {
 	all := make([]record, 20_001)
 	for k := range all {
 		all[k] = record{"metrics.auc": strconv.Itoa(k * 7919 % len(all))}

@@ -20,7 +20,7 @@ func encodePoints(t testing.TB, points []tracking.Point) []byte {
 
 var somePoints = []tracking.Point{{Key: "a", Value: 2, Time: 64, Step: -1}, {Key: "b", Value: tracking.Float(math.Inf(1)), Of: &tracking.Of{Model: "m", Run: "r", Digest: "d"}}}
 
-func TestPointsHaveTheirStoredForm(t *testing.T) {
+func TestPointEncoding_IsStable(t *testing.T) {
 	const want = "\x02a\x00\x00\x00\x00\x00\x00\x00\x40\x80\x01\x01\x00" + "\x02b\x00\x00\x00\x00\x00\x00\xf0\x7f\x00\x00\x02\x02m\x02r\x00\x02d"
 	if got := string(encodePoints(t, somePoints)); got != want {
 		t.Errorf("%q", got)

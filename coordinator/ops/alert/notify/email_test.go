@@ -87,7 +87,7 @@ func (m *mailbox) talk(c net.Conn, auth string) {
 	}
 }
 
-func TestMailIsSent(t *testing.T) {
+func TestEmail_DeliversNotice(t *testing.T) {
 	m := newMailbox(t, listen(t), "PLAIN", "")
 	err := send(t, jobfile.AlertReceiver{
 		Name: "mail", Kind: "email", Server: m.addr, From: "cohort@example.org", To: []string{"a@example.org", "b@example.org"}, NoTLS: true,
@@ -106,7 +106,7 @@ func TestMailIsSent(t *testing.T) {
 	}
 }
 
-func TestMailNeedsEncryptionAndTellsNoPassword(t *testing.T) {
+func TestEmail_RequiresTLSAndHidesPassword(t *testing.T) {
 	m := newMailbox(t, listen(t), "PLAIN", "535 hunter2 is wrong")
 	r := jobfile.AlertReceiver{Name: "mail", Kind: "email", Server: m.addr, From: "c@example.org", To: []string{"a@example.org"}}
 	if err := send(t, r, notice(alert.Fired)); err == nil || !strings.Contains(err.Error(), "STARTTLS") {
@@ -122,7 +122,7 @@ func TestMailNeedsEncryptionAndTellsNoPassword(t *testing.T) {
 	}
 }
 
-func TestAMuteMailServerIsNotWaitedForLong(t *testing.T) {
+func TestEmail_TimesOutOnUnresponsiveServer(t *testing.T) {
 	const limit = time.Second // shorter than the mail library's own timeout
 	r := jobfile.AlertReceiver{Name: "mail", Kind: "email", Server: "127.0.0.1:25", From: "c@example.org", To: []string{"a@example.org"}, NoTLS: true}
 	for name, responses := range map[string][]string{
@@ -157,7 +157,7 @@ func respondThenIgnore(conn net.Conn, responses []string) {
 	_, _ = io.Copy(io.Discard, commands)
 }
 
-func TestALoginOverAnEncryptedConnectionTakesWhatTheServerOffers(t *testing.T) {
+func TestEmail_UsesAuthMechanismThatServerOffers(t *testing.T) {
 	certified := httptest.NewTLSServer(nil)
 	defer certified.Close()
 	roots := x509.NewCertPool()

@@ -69,7 +69,7 @@ func send(t *testing.T, r jobfile.AlertReceiver, n alert.Notice) error {
 	return all[0].Send(ctx, n)
 }
 
-func TestAWebhookGetsTheIncident(t *testing.T) {
+func TestWebhook_PostsIncident(t *testing.T) {
 	url, bodies := posts(t, http.StatusNoContent)
 	n := notice(alert.Fired)
 	if err := send(t, jobfile.AlertReceiver{Name: "ops", Kind: "webhook", URL: url}, n); err != nil {
@@ -84,7 +84,7 @@ func TestAWebhookGetsTheIncident(t *testing.T) {
 	}
 }
 
-func TestSlackGetsAText(t *testing.T) {
+func TestSlack_PostsTextMessage(t *testing.T) {
 	url, bodies := posts(t, http.StatusOK)
 	t.Setenv("SLACK_URL", url)
 	n := notice(alert.Over)
@@ -114,7 +114,7 @@ func moved(t *testing.T, status int, to string) string {
 	return s.URL
 }
 
-func TestAWebhookThatHasMovedGetsTheSamePost(t *testing.T) {
+func TestWebhook_RepeatsPOSTAfterRedirect(t *testing.T) {
 	for _, status := range []int{http.StatusMovedPermanently, http.StatusTemporaryRedirect, http.StatusPermanentRedirect} {
 		url, bodies := posts(t, http.StatusOK)
 		user := strings.Replace(moved(t, status, url+"/hook"), "http://", "http://joe:hunter2@", 1)
@@ -128,7 +128,7 @@ func TestAWebhookThatHasMovedGetsTheSamePost(t *testing.T) {
 	}
 }
 
-func TestAWebhookThatLeadsToAPageIsNotDelivered(t *testing.T) {
+func TestWebhook_FailsOn302And303Redirects(t *testing.T) {
 	url, bodies := posts(t, http.StatusOK)
 	for _, status := range []int{http.StatusFound, http.StatusSeeOther} {
 		err := send(t, jobfile.AlertReceiver{Name: "ops", Kind: "webhook", URL: moved(t, status, url+"/login/hunter2")}, notice(alert.Fired))
@@ -138,14 +138,14 @@ func TestAWebhookThatLeadsToAPageIsNotDelivered(t *testing.T) {
 	}
 }
 
-func TestRedirectsEnd(t *testing.T) {
+func TestWebhook_LimitsRedirects(t *testing.T) {
 	err := send(t, jobfile.AlertReceiver{Name: "ops", Kind: "webhook", URL: moved(t, http.StatusMovedPermanently, "/again")}, notice(alert.Fired))
 	if err == nil || !strings.Contains(err.Error(), "redirected more than 5 times") {
 		t.Errorf("got %v", err)
 	}
 }
 
-func TestErrorsTellNoSecret(t *testing.T) {
+func TestSend_OmitsSecretsFromErrors(t *testing.T) {
 	refusing, _ := posts(t, http.StatusForbidden)
 	file := filepath.Join(t.TempDir(), "url")
 	closed := httptest.NewServer(nil)
@@ -164,7 +164,7 @@ func TestErrorsTellNoSecret(t *testing.T) {
 	}
 }
 
-func TestSecretsThatAreNotThereAreNamedAtTheStart(t *testing.T) {
+func TestOpen_ReportsMissingSecrets(t *testing.T) {
 	t.Setenv("EMPTY", "")
 	_, err := notify.Open([]jobfile.AlertReceiver{
 		{Name: "a", Kind: "slack", URL: "env:EMPTY"},
@@ -176,7 +176,7 @@ func TestSecretsThatAreNotThereAreNamedAtTheStart(t *testing.T) {
 	}
 }
 
-func TestACoordinatorStartsWhileTheServerOfSecretsIsDown(t *testing.T) {
+func TestOpen_SucceedsWhileVaultIsDown(t *testing.T) {
 	closed := httptest.NewServer(nil)
 	closed.Close()
 	token := filepath.Join(t.TempDir(), "token")
@@ -223,7 +223,7 @@ func (f *fickle) taken() []string {
 	return append([]string{}, f.got...)
 }
 
-func TestANotifierTriesAgainAndAReceiverThatHangsHoldsUpNobody(t *testing.T) {
+func TestNotifier_RetriesAndIsolatesHangingReceiver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		good, bad := &fickle{fails: 3}, &fickle{hang: true}

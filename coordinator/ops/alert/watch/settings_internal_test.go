@@ -6,7 +6,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestCheckSettings_GatesANewCondition(t *testing.T) {
+func TestCheckSettings_RequiresFeatureLevelForNewCondition(t *testing.T) {
 	t.Parallel()
 	const (
 		newRule      = "alerts: {rules: [{name: a, when: file-corrupt}]}"

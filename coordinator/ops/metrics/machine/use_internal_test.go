@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-func TestUseIsTheMeanBetweenTwoReadings(t *testing.T) {
+func TestMeter_AveragesUsageBetweenReadings(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		m, total, free, readings := NewMeter(time.Second), uint64(1000), uint64(600), 0
