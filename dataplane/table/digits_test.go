@@ -30,7 +30,7 @@ func TestScanFile_DigitsAreReadLikeOtherValues(t *testing.T) {
 		for _, cells := range rapid.SliceOf(rapid.SliceOfN(cell, 6, 6)).Draw(rt, "rows") {
 			fmt.Fprintln(&rows, strings.Join(cells, ","))
 		}
-		c := columns()
+		c := tabletest.Columns()
 		c.Missing = rapid.SampledFrom([][]string{nil, nil, {"2"}}).Draw(rt, "missing")
 		scan := func(first string) (r result) {
 			to := &table.Reader{
@@ -38,7 +38,7 @@ func TestScanFile_DigitsAreReadLikeOtherValues(t *testing.T) {
 				Emit:   func(e dataplane.Event) error { r.Events = append(r.Events, e); return nil },
 				Reject: func(j lake.Reject) error { r.Rejects = append(r.Rejects, j); return nil },
 			}
-			r.Err = fmt.Sprint(table.ScanFile(t.Context(), tabletest.TextFile("log.csv", header+first+rows.String()), to))
+			r.Err = fmt.Sprint(table.ScanFile(t.Context(), tabletest.TextFile("log.csv", tabletest.Header+first+rows.String()), to))
 			r.Stats = to.Stats
 			return r
 		}

@@ -29,7 +29,7 @@ Zoë,10,7,1,2025-01-02 09:00:00,1234.5
 `
 
 func formColumns() settings.Columns {
-	c := columns()
+	c := tabletest.Columns()
 	c.ID, c.Elapsed, c.ElapsedUnit = "", "seconds", "s"
 	return c
 }
@@ -141,13 +141,13 @@ func jsonLog(rows []string, end string) string {
 
 func TestALogIsReadInEveryFormPeopleSave(t *testing.T) {
 	t.Parallel()
-	want, _, err := read(t, plainLog, formColumns())
+	want, _, err := tabletest.ReadText(t, plainLog, formColumns())
 	if err != nil || len(want) != 3 || want[2].Elapsed != 1_234_500 {
 		t.Fatalf("%+v, %v", want, err)
 	}
 	for name, text := range savedForms(t) {
 		t.Run(name, func(t *testing.T) {
-			got, _, err := read(t, text, formColumns())
+			got, _, err := tabletest.ReadText(t, text, formColumns())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -175,7 +175,7 @@ func TestWhatIsAmbiguousIsAnError(t *testing.T) {
 		"number in dates": {with("2025-01-02 09:00:00", "35"), "the other values in the column are dates", nil},
 		"thousand":        {with("12.5", `"1,234"`, ".5", ""), "comma", nil},
 	} {
-		_, _, err := read(t, c.text, formColumns())
+		_, _, err := tabletest.ReadText(t, c.text, formColumns())
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -184,7 +184,7 @@ func TestWhatIsAmbiguousIsAnError(t *testing.T) {
 		}
 		columns := formColumns()
 		c.set(&columns)
-		if got, _, err := read(t, c.text, columns); err != nil || got[0].Time != 1709557500_000_000 {
+		if got, _, err := tabletest.ReadText(t, c.text, columns); err != nil || got[0].Time != 1709557500_000_000 {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}
 	}
@@ -193,7 +193,7 @@ func TestWhatIsAmbiguousIsAnError(t *testing.T) {
 func TestFurtherWaysToSayAnAnswer(t *testing.T) {
 	t.Parallel()
 	events := func(text string, change func(*table.Reader, *settings.Columns)) (all []dataplane.Event, stats table.Stats) {
-		c, to := columns(), &table.Reader{Emit: func(e dataplane.Event) error { all = append(all, e); return nil }}
+		c, to := tabletest.Columns(), &table.Reader{Emit: func(e dataplane.Event) error { all = append(all, e); return nil }}
 		probe := &table.Reader{Mapper: table.NewMapper(c, mask.New(nil), table.Bounds{})}
 		change(probe, &c)
 		to.Mapper = table.NewMapper(c, mask.New(nil), table.Bounds{})
@@ -223,24 +223,24 @@ func TestFurtherWaysToSayAnAnswer(t *testing.T) {
 		text, want string
 		change     func(*table.Reader, *settings.Columns)
 	}{
-		"skills":         {header + "1,u,i,12;45,1,1\n", "i:12+ i:45+", func(_ *table.Reader, c *settings.Columns) { c.SkillSeparator = ";" }},
-		"a Python list":  {header + "1,u,i,\"['a', 'b']\",1,1\n", "i:a+ i:b+", func(_ *table.Reader, c *settings.Columns) { c.SkillSeparator = "," }},
-		"threshold":      {header + "1,u,i,k,0.5,1\n2,u,i,k,0.4,2\n", "i:k+ i:k-", func(_ *table.Reader, c *settings.Columns) { c.Correct.Threshold = 0.5 }},
-		"points":         {header + "1,u,i,k,100,1\n2,u,i,k,49,2\n", "i:k+ i:k-", func(_ *table.Reader, c *settings.Columns) { c.Correct.Threshold = 50 }},
-		"per cent":       {header + "1,u,i,k,50 %,1\n2,u,i,k,0 %,2\n", "i:k+ i:k-", func(_ *table.Reader, c *settings.Columns) { c.Correct.Threshold = 0.5 }},
-		"partial credit": {header + "1,u,i,k,0.5,1\n2,u,i,k,1,2\n", "i:k+", func(*table.Reader, *settings.Columns) {}},
+		"skills":         {tabletest.Header + "1,u,i,12;45,1,1\n", "i:12+ i:45+", func(_ *table.Reader, c *settings.Columns) { c.SkillSeparator = ";" }},
+		"a Python list":  {tabletest.Header + "1,u,i,\"['a', 'b']\",1,1\n", "i:a+ i:b+", func(_ *table.Reader, c *settings.Columns) { c.SkillSeparator = "," }},
+		"threshold":      {tabletest.Header + "1,u,i,k,0.5,1\n2,u,i,k,0.4,2\n", "i:k+ i:k-", func(_ *table.Reader, c *settings.Columns) { c.Correct.Threshold = 0.5 }},
+		"points":         {tabletest.Header + "1,u,i,k,100,1\n2,u,i,k,49,2\n", "i:k+ i:k-", func(_ *table.Reader, c *settings.Columns) { c.Correct.Threshold = 50 }},
+		"per cent":       {tabletest.Header + "1,u,i,k,50 %,1\n2,u,i,k,0 %,2\n", "i:k+ i:k-", func(_ *table.Reader, c *settings.Columns) { c.Correct.Threshold = 0.5 }},
+		"partial credit": {tabletest.Header + "1,u,i,k,0.5,1\n2,u,i,k,1,2\n", "i:k+", func(*table.Reader, *settings.Columns) {}},
 		"positions": {"0,u,i,k,0,9\n1,u,i,k,1,1\n2,u,i,k,0,2\n", "i:k- i:k+ i:k-", func(_ *table.Reader, c *settings.Columns) {
 			*c = settings.Columns{ID: "1", Student: "2", Item: "3", Skill: "4", Correct: settings.Correct{Column: "5"}, Time: "6"}
 		}},
 		"date and time": {"user,item,skill,right,day,clock,id\nu,i,k,1,31.12.2024,13:05,1\n", "i:k+", func(_ *table.Reader, c *settings.Columns) { c.Time = "day + clock" }},
-		"joined":        {header + "1,u,i,k,1,1\n", "i / k:k+", func(_ *table.Reader, c *settings.Columns) { c.Item = "item + skill" }},
-		"look-up": {header + "1,u,i,,B,1\n2,u,i,,c,2\n3,u,j,,c,2\n", "i:5+ i:6+ i:5- i:6-", func(r *table.Reader, c *settings.Columns) {
+		"joined":        {tabletest.Header + "1,u,i,k,1,1\n", "i / k:k+", func(_ *table.Reader, c *settings.Columns) { c.Item = "item + skill" }},
+		"look-up": {tabletest.Header + "1,u,i,,B,1\n2,u,i,,c,2\n3,u,j,,c,2\n", "i:5+ i:6+ i:5- i:6-", func(r *table.Reader, c *settings.Columns) {
 			r.Lookup, c.SkillSeparator = lookup(c), ";"
 		}},
-		"sequences": {header + "7,u,\"i,j,-1\",\"1_2,3,-1\",\"1,0,-1\",\"5,6,-1\"\n", "i:1+ i:2+ j:3-", func(r *table.Reader, c *settings.Columns) {
+		"sequences": {tabletest.Header + "7,u,\"i,j,-1\",\"1_2,3,-1\",\"1,0,-1\",\"5,6,-1\"\n", "i:1+ i:2+ j:3-", func(r *table.Reader, c *settings.Columns) {
 			r.Sequences, c.SkillSeparator, c.ID = true, "_", ""
 		}},
-		"file and row": {header + "1,u,i,k,1,\n2,u,i,k,0,\n", "i:k+ i:k-", func(_ *table.Reader, c *settings.Columns) { c.Student, c.Time = "$file", "$row" }},
+		"file and row": {tabletest.Header + "1,u,i,k,1,\n2,u,i,k,0,\n", "i:k+ i:k-", func(_ *table.Reader, c *settings.Columns) { c.Student, c.Time = "$file", "$row" }},
 	} {
 		got, stats := events(c.text, c.change)
 		if shown(got) != c.want {

@@ -37,13 +37,13 @@ func TestIDsThatHaveLostDigitsAreRefused(t *testing.T) {
 		"9007199254740994.0.1": "",
 	} {
 		for _, text := range []string{"7," + id + ",i,k,1,1\n", "7,u," + id + ",k,1,1\n", "7,u,i," + id + ",1,1\n", id + ",u,i,k,1,1\n"} {
-			_, _, err := read(t, header+text, columns())
+			_, _, err := tabletest.ReadText(t, tabletest.Header+text, tabletest.Columns())
 			if want == "" && err != nil || want != "" && id != "1.23E+15" && (err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "row 2")) {
 				t.Errorf("%s: %v", strings.TrimSpace(text), err)
 			}
 		}
 	}
-	got, _, err := read(t, header+"1,1e+05,i,k,1,1\n2,100000,1.2345678E7,k,1,2\n3,1.0E5,12345678,1.5E0,1,3\n", columns())
+	got, _, err := tabletest.ReadText(t, tabletest.Header+"1,1e+05,i,k,1,1\n2,100000,1.2345678E7,k,1,2\n3,1.0E5,12345678,1.5E0,1,3\n", tabletest.Columns())
 	if err != nil || got[0].Student != got[1].Student || got[1].Student != got[2].Student || got[1].Item != "12345678" || got[2].Skill != "1.5E0" {
 		t.Errorf("numbers that have all their digits: %+v, %v", got, err)
 	}
@@ -51,7 +51,7 @@ func TestIDsThatHaveLostDigitsAreRefused(t *testing.T) {
 	b.AppendValues([]float64{7, 1_099_511_627_776_000_001}, nil)
 	record := array.NewRecord(arrow.NewSchema([]arrow.Field{{Name: "user", Type: arrow.PrimitiveTypes.Float64}}, nil), []arrow.Array{b.NewArray()}, 2)
 	c := settings.Columns{Student: "user", Skill: "user", Correct: settings.Correct{Column: "user", Threshold: 1}, Time: "user"}
-	logtest.MustFail(t, columnError(t, logtest.RecordBytes(t, record), c), "log", "row 2", `"user"`, "pandas")
+	logtest.MustFail(t, tabletest.ScanError(t, logtest.RecordBytes(t, record), c), "log", "row 2", `"user"`, "pandas")
 }
 
 // Kafka Connect writes decimals in base64. The number cannot be decoded without its schema.
@@ -73,34 +73,14 @@ func TestNumbersInBase64AreNoIDs(t *testing.T) {
 		"random bytes":   {rows(number(1, 2, 3, 4, 200), number(199, 2, 3, 4, 5), number(7)), false},
 		"names of nodes": {rows(number([]byte("User:12")...), number([]byte("User:5")...)), false},
 	} {
-		_, _, err := read(t, c.text, columns())
+		_, _, err := tabletest.ReadText(t, c.text, tabletest.Columns())
 		if refused := err != nil && strings.Contains(err.Error(), "decimal.handling.mode") && strings.Contains(err.Error(), "numeric.mapping"); refused != c.refused {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	m := table.NewMapper(columns(), mask.New(nil), table.Bounds{}) // a bare Mapper cannot reread columns, like a Kafka or PostgreSQL source
+	m := table.NewMapper(tabletest.Columns(), mask.New(nil), table.Bounds{}) // a bare Mapper cannot reread columns, like a Kafka or PostgreSQL source
 	if _, _, fault := m.Event(&schema.Values{"AJw=", "i", "k", "1", "1"}); fault == nil || fault.Column != "user" {
 		t.Errorf("%+v", fault)
-	}
-}
-
-func TestResponseTimesMayBeDurations(t *testing.T) {
-	t.Parallel()
-	c := columns()
-	c.ID, c.Elapsed = "", "id"
-	for text, want := range map[string]int64{
-		"PT1M3.5S": 63_500, "PT16,25S": 16_250, "P0DT0H0M3S": 3000, "PT2H": 7_200_000, "-PT3S": 0, "P99D": 0,
-		"0 days 00:01:03.500000": 63_500, "00:01:03.5": 63_500, "1:00:00": 3_600_000, "1500": 1500,
-	} {
-		got, _, err := read(t, header+fmt.Sprintf("%q,u,i,k,1,1\n", text), c)
-		if err != nil || got[0].Elapsed != want {
-			t.Errorf("%s: %+v, %v; want %d", text, got, err, want)
-		}
-	}
-	for _, text := range []string{"P", "PT", "P1M", "P1Y", "PT3", "12:30", "T3S"} {
-		if _, _, err := read(t, header+text+",u,i,k,1,1\n", c); err == nil || !strings.Contains(err.Error(), "response time") {
-			t.Errorf("%s: %v", text, err)
-		}
 	}
 }
 
@@ -122,7 +102,7 @@ func TestTheFirstAttemptAtAStepCounts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dataset, m := datasetOf(t, text, detect.GuessColumns(found))
+	dataset, m := tabletest.DatasetOf(t, text, detect.GuessColumns(found))
 	want := "a slope false, b area true, b slope true, c area false, d area false, e area false"
 	if got := strings.Join(dataset[:len(dataset)-1], ", "); got != want || m.Events != 6 {
 		t.Errorf("%s; want %s", got, want)
@@ -131,9 +111,9 @@ func TestTheFirstAttemptAtAStepCounts(t *testing.T) {
 
 func TestATagOfMinusOneIsNoSkill(t *testing.T) {
 	t.Parallel()
-	c := columns()
+	c := tabletest.Columns()
 	c.SkillSeparator = ";"
-	got, stats, err := read(t, header+"1,u,i,-1,1,1\n2,u,i,12;-1,1,2\n3,u,i,-1.0,1,3\n", c)
+	got, stats, err := tabletest.ReadText(t, tabletest.Header+"1,u,i,-1,1,1\n2,u,i,12;-1,1,2\n3,u,i,-1.0,1,3\n", c)
 	if err != nil || len(got) != 1 || got[0].Skill != "12" || stats.Dropped[0].Rows != 2 {
 		t.Errorf("%+v, %+v, %v", got, stats, err)
 	}

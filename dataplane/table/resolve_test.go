@@ -6,65 +6,25 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
-	"cohort/dataplane"
-	"cohort/dataplane/mask"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table"
 	"cohort/dataplane/table/schema"
 	"cohort/dataplane/table/tabletest"
 )
 
-// selection holds the settings with which a test reads a log.
-type selection struct {
-	columns settings.Columns
-	filters []settings.Filter
-	lookup  string // the text of a file with the columns item and skill
-	rules   schema.Rules
-}
-
 func plainColumns() settings.Columns {
 	return settings.Columns{Student: "user", Item: "item", Skill: "skill", Correct: settings.Correct{Column: "ok"}, Time: "at"}
-}
-
-// expect reads the log in text and checks that its events equal want, each in the form "item skill correct". It returns
-// the reader.
-func (s selection) expect(t *testing.T, text string, want ...string) *table.Reader {
-	t.Helper()
-	var got []string
-	r := &table.Reader{Mapper: table.NewMapper(s.columns, mask.New(nil), table.Bounds{}), Emit: func(e dataplane.Event) error {
-		got = append(got, fmt.Sprint(e.Item, " ", e.Skill, " ", e.Correct))
-		return nil
-	}}
-	r.Rules = s.rules
-	r.SetFilters(s.filters)
-	if s.lookup != "" {
-		var err error
-		f := tabletest.TextFile("items.csv", s.lookup)
-		f.Rules = s.rules
-		if r.Lookup, err = table.ReadLookup(t.Context(), f, settings.Lookup{Take: []string{"skill"}}, s.columns); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if err := r.Resolve(func(to *table.Reader) error { return table.ScanFile(t.Context(), tabletest.TextFile("log", text), to) }); err != nil {
-		t.Fatal(err)
-	}
-	if d := cmp.Diff(want, got); d != "" {
-		t.Error(d)
-	}
-	return r
 }
 
 func TestLookup_UsesAllRowsOfAnItem(t *testing.T) {
 	t.Parallel()
 	const log = "user,item,ok,at\nann,a,1,1\nann,b,0,2\n"
-	s := selection{columns: plainColumns(), lookup: "item,skill\na,add\nb,\na,add\nb,sub\na,\"['mul','add']\"\n"}
-	s.expect(t, log, "a add true", "a mul true", "b sub false")
-	s.filters = []settings.Filter{{Column: "skill", Drop: []string{"mul"}}}
-	s.expect(t, log, "b sub false")
-	s.filters, s.rules = nil, schema.ExportRules
-	s.expect(t, log, "a add true")
+	s := tabletest.Selection{Columns: plainColumns(), Lookup: "item,skill\na,add\nb,\na,add\nb,sub\na,\"['mul','add']\"\n"}
+	s.Expect(t, log, "a add true", "a mul true", "b sub false")
+	s.Filters = []settings.Filter{{Column: "skill", Drop: []string{"mul"}}}
+	s.Expect(t, log, "b sub false")
+	s.Filters, s.Rules = nil, schema.ExportRules
+	s.Expect(t, log, "a add true")
 }
 
 func TestLookup_RejectsConflictingAnswerKeys(t *testing.T) {
@@ -79,8 +39,8 @@ func TestLookup_RejectsConflictingAnswerKeys(t *testing.T) {
 
 func TestResolve_DropsAttemptsAfterDroppedFirstAttempt(t *testing.T) {
 	t.Parallel()
-	s := selection{columns: plainColumns(), filters: []settings.Filter{{Column: "mode", Drop: []string{"preview"}}}}
-	s.columns.ID, s.columns.Updated, s.columns.Correct.Drop = "item", settings.FirstRecord, []string{"HINT", "STUDY"}
+	s := tabletest.Selection{Columns: plainColumns(), Filters: []settings.Filter{{Column: "mode", Drop: []string{"preview"}}}}
+	s.Columns.ID, s.Columns.Updated, s.Columns.Correct.Drop = "item", settings.FirstRecord, []string{"HINT", "STUDY"}
 	const log = `user,item,skill,ok,at,mode
 ann,hinted,s,1,2,
 ann,hinted,,HINT,1,
@@ -97,22 +57,22 @@ ann,late,s,0,11,
 ann,late,s,HINT,12,
 ann,late,s,1,13,
 `
-	s.expect(t, log, "hinted s false", "studied s true", "late s false", "late s true")
-	s.rules, s.filters = schema.ExportRules, nil
-	s.expect(t, log[:strings.Index(log, "bob")], "hinted s true")
+	s.Expect(t, log, "hinted s false", "studied s true", "late s false", "late s true")
+	s.Rules, s.Filters = schema.ExportRules, nil
+	s.Expect(t, log[:strings.Index(log, "bob")], "hinted s true")
 }
 
 func TestResolve_KeepsAnswersWithoutAnIDAfterAHint(t *testing.T) {
 	t.Parallel()
-	s := selection{columns: plainColumns()}
-	s.columns.ID, s.columns.Updated, s.columns.Correct.Drop = "id", settings.FirstRecord, []string{"HINT"}
-	s.expect(t, "user,item,skill,ok,at,id\nann,a,s,HINT,1,\nann,a,s,1,2,\n", "a s true")
+	s := tabletest.Selection{Columns: plainColumns()}
+	s.Columns.ID, s.Columns.Updated, s.Columns.Correct.Drop = "id", settings.FirstRecord, []string{"HINT"}
+	s.Expect(t, "user,item,skill,ok,at,id\nann,a,s,HINT,1,\nann,a,s,1,2,\n", "a s true")
 }
 
 func TestResolve_DropsAnAnswerWhoseNewestRecordIsFiltered(t *testing.T) {
 	t.Parallel()
-	s := selection{columns: plainColumns(), filters: []settings.Filter{{Column: "status", Drop: []string{"invalid"}}}}
-	s.columns.ID, s.columns.Updated = "id", "revision"
+	s := tabletest.Selection{Columns: plainColumns(), Filters: []settings.Filter{{Column: "status", Drop: []string{"invalid"}}}}
+	s.Columns.ID, s.Columns.Updated = "id", "revision"
 	const log = `user,item,skill,ok,at,id,revision,status
 ann,withdrawn,s,1,1,7,1,ok
 ann,withdrawn,s,1,1,7,2,invalid
@@ -125,7 +85,7 @@ bob,unnamed,s,0,5,,1,ok
 bob,unnamed,s,0,5,,2,invalid
 bob,unnamed,s,1,6,,1,ok
 `
-	s.expect(t, log, "restored s false", "withdrawn s false", "unnamed s true")
+	s.Expect(t, log, "restored s false", "withdrawn s false", "unnamed s true")
 }
 
 func TestResolve_DropsVoidedStatements(t *testing.T) {
@@ -138,21 +98,21 @@ func TestResolve_DropsVoidedStatements(t *testing.T) {
 		return fmt.Sprintf(`{"id":%q,"actor":{"openid":"t"},"verb":{"id":%q},"object":{"objectType":"StatementRef","id":%q},"at":2}`, id, voided, target)
 	}
 	rows := []string{void("v1", "B"), answer("a", "q1"), answer("b", "q2"), answer("c", "q3"), void("v2", "c"), void("v3", "elsewhere")}
-	s := selection{columns: settings.Columns{Student: "actor.mbox", Skill: "object.id", Correct: settings.Correct{Column: "result.success"}, Time: "at"}}
+	s := tabletest.Selection{Columns: settings.Columns{Student: "actor.mbox", Skill: "object.id", Correct: settings.Correct{Column: "result.success"}, Time: "at"}}
 	for _, text := range []string{
 		strings.Join(rows, "\n"), `{"statements":[` + strings.Join(rows, ",") + "]}",
 		"id,actor.mbox,verb.id,object.id,result.success,at\na,m,v,q1,true,1\nb,m,v,q2,true,1\nv1,," + voided + ",b,,2\nv3,," + voided + ",x,,2\n",
 	} {
-		if n := s.expect(t, text, " q1 true").UnreadVoided(); n != 1 {
+		if n := s.Expect(t, text, " q1 true").UnreadVoided(); n != 1 {
 			t.Errorf("got %d unread voided statements, want 1", n)
 		}
 	}
-	s.expect(t, "actor.mbox,object.id,result.success,at\nm,q1,true,1\n", " q1 true")
+	s.Expect(t, "actor.mbox,object.id,result.success,at\nm,q1,true,1\n", " q1 true")
 }
 
 func TestFilter_KeepsAndDropsValues(t *testing.T) {
 	t.Parallel()
-	s := selection{columns: plainColumns(), filters: []settings.Filter{
+	s := tabletest.Selection{Columns: plainColumns(), Filters: []settings.Filter{
 		{Column: "staff", Drop: []string{"true"}}, {Column: "mode", Keep: []string{"1", ""}}, {Column: "item", Drop: []string{"absent"}},
 	}}
 	for _, text := range []string{
@@ -162,7 +122,7 @@ func TestFilter_KeepsAndDropsValues(t *testing.T) {
 {"user":"ann","item":"c","skill":"s","ok":1,"at":3,"mode":2}
 {"user":"ann","item":"d","skill":"s","ok":0,"at":4}`,
 	} {
-		r := s.expect(t, text, "b s true", "d s false")
+		r := s.Expect(t, text, "b s true", "d s false")
 		if d := r.Stats.Dropped; len(d) != 2 || d[0].Rows != 1 || d[1].Rows != 1 {
 			t.Errorf("got %+v, want one row for each of two filters", d)
 		}

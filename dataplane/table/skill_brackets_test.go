@@ -7,11 +7,12 @@ import (
 	"cohort/dataplane/mask"
 	"cohort/dataplane/table"
 	"cohort/dataplane/table/schema"
+	"cohort/dataplane/table/tabletest"
 )
 
 // separatedSkills returns the skills of a cell, joined by bars.
 func separatedSkills(cell, separator string, rules schema.Rules) string {
-	c := columnsOf("user", "", "skill", "correct", "time")
+	c := tabletest.ColumnsOf("user", "", "skill", "correct", "time")
 	c.SkillSeparator = separator
 	m := table.NewMapper(c, mask.New(nil), table.Bounds{})
 	m.Rules = rules

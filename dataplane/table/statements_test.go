@@ -6,8 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
 	"cohort/dataplane"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/settings"
@@ -17,7 +15,7 @@ import (
 )
 
 func statementMapping(student string) settings.Columns {
-	return columnsOf(student, "object.id", "object.id", "result.success", "timestamp")
+	return tabletest.ColumnsOf(student, "object.id", "object.id", "result.success", "timestamp")
 }
 
 func statementText(site, name, objectType, item string) string {
@@ -28,13 +26,13 @@ func statementText(site, name, objectType, item string) string {
 func TestResolve_DropsParentStatements(t *testing.T) {
 	t.Parallel()
 	log := statementText("east", "1", "GroupActivity", "p") + statementText("east", "1", "Activity", "p_2_1")
-	s := selection{columns: statementMapping("actor.account.name")}
-	s.expect(t, log, "p_2_1 p_2_1 true")
-	s.rules = schema.CheckedRules
-	s.expect(t, log, "p p true", "p_2_1 p_2_1 true")
-	s.rules = schema.IdentityRules
-	s.filters = []settings.Filter{{Column: "object.objectType", Keep: []string{"GroupActivity"}}}
-	s.expect(t, log, "p p true")
+	s := tabletest.Selection{Columns: statementMapping("actor.account.name")}
+	s.Expect(t, log, "p_2_1 p_2_1 true")
+	s.Rules = schema.CheckedRules
+	s.Expect(t, log, "p p true", "p_2_1 p_2_1 true")
+	s.Rules = schema.IdentityRules
+	s.Filters = []settings.Filter{{Column: "object.objectType", Keep: []string{"GroupActivity"}}}
+	s.Expect(t, log, "p p true")
 }
 
 func TestResolve_ReadsTablesWithOtherStatementColumns(t *testing.T) {
@@ -45,7 +43,7 @@ func TestResolve_ReadsTablesWithOtherStatementColumns(t *testing.T) {
 	}
 	var got []string
 	r := &table.Reader{
-		Mapper: table.NewMapper(columnsOf("actor_account_name", "object_id", "object_id", "result_success", "at"), mask.New(nil), table.Bounds{}),
+		Mapper: table.NewMapper(tabletest.ColumnsOf("actor_account_name", "object_id", "object_id", "result_success", "at"), mask.New(nil), table.Bounds{}),
 		Emit:   func(e dataplane.Event) error { got = append(got, e.Item); return nil },
 	}
 	err := r.Resolve(func(to *table.Reader) error {
@@ -101,18 +99,6 @@ func TestResolve_MatchesErasuresInBothFormsOfAnAccount(t *testing.T) {
 	}
 }
 
-func TestAlternatives_TakeTheFirstValue(t *testing.T) {
-	t.Parallel()
-	s := selection{columns: columnsOf("user", "absent || code || set + number", "skill", "ok", "at")}
-	s.expect(t, "user,code,set,number,skill,ok,at\nu,c,s,1,k,1,1\nu,NA,s,2,k,1,2\nu,,s,,k,1,3\n", "c k true", "s / 2 k true", " k true")
-	s.columns.Item = "a || b"
-	s.expect(t, "user,a,a || b,skill,ok,at\nu,x,y,k,1,1\n", "y k true")
-	_, err := scanAnswers(t, tabletest.TextFile("log", "user,skill,ok,at\nu,k,1,1\n"), s.columns)
-	if err == nil || !strings.Contains(err.Error(), "no such column") {
-		t.Errorf("got %v, want an error for a file without any alternative", err)
-	}
-}
-
 func TestMapper_CountsPenaltiesAsWrong(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -136,9 +122,9 @@ func TestMapper_CountsPenaltiesAsWrong(t *testing.T) {
 		for score := range strings.SplitSeq(c.scores, ";") {
 			log += "ann\tk\t" + score + "\t1\n"
 		}
-		columns := columnsOf("user", "", "skill", "ok", "at")
+		columns := tabletest.ColumnsOf("user", "", "skill", "ok", "at")
 		columns.Correct.Threshold = c.threshold
-		answers, err := scanAnswers(t, tabletest.TextFile("log", log), columns, func(m *table.Mapper) { m.Rules = c.rules })
+		answers, err := tabletest.ScanAnswers(t, tabletest.TextFile("log", log), columns, func(m *table.Mapper) { m.Rules = c.rules })
 		got := strings.NewReplacer("ann||k|true|-", "1", "ann||k|false|-", "0").Replace(strings.Join(answers, ""))
 		if (err != nil) != (c.want == "") || (err == nil && got != c.want) {
 			t.Errorf("%+v: got %q, %v", c, got, err)
@@ -148,22 +134,8 @@ func TestMapper_CountsPenaltiesAsWrong(t *testing.T) {
 
 func TestWide_CountsPenaltiesAsWrong(t *testing.T) {
 	t.Parallel()
-	s := selection{columns: settings.WideColumns()}
-	s.columns.Student = "user"
-	s.columns.Time = schema.ColumnRow
-	s.expect(t, "user,Q. 1 /4.00,Q. 2 /4.00,Q. 3 /1.00\nu,4.00,-1.00,-0.25\n", "Q. 1 Q. 1 true", "Q. 2 Q. 2 false", "Q. 3 Q. 3 false")
-}
-
-func TestMapper_ReadsKolibriTimesAsUTC(t *testing.T) {
-	t.Parallel()
-	f := tabletest.TextFile("log", "user,skill,ok,at\nann,k,1,2026-02-03 09:00:00.250000(Africa/Nairobi)\nann,k,1,2026-02-03 09:00:00 (Africa/Nairobi)\n"+
-		"ann,k,1,2026-02-03T09:00:00+01:00[Europe/Paris]\nann,k,1,2026-02-03T09:00:00[Europe/Paris]\nann,k,1,2026-02-03T09:00:00Z[Europe/Paris]\n")
-	columns := columnsOf("user", "", "skill", "ok", "at")
-	columns.TimeZone = "Asia/Tokyo"
-	for rules, want := range map[schema.Rules]string{schema.IdentityRules: "09:00 06:00 08:00 08:00 09:00", schema.CheckedRules: "06:00 06:00 08:00 08:00 09:00"} {
-		answers, err := scanAnswers(t, f, columns, func(m *table.Mapper) { m.Rules = rules })
-		if d := cmp.Diff(want, strings.ReplaceAll(strings.Join(answers, " "), "ann||k|true|2026-02-03 ", "")); d != "" || err != nil {
-			t.Errorf("rules %d: %v %s", rules, err, d)
-		}
-	}
+	s := tabletest.Selection{Columns: settings.WideColumns()}
+	s.Columns.Student = "user"
+	s.Columns.Time = schema.ColumnRow
+	s.Expect(t, "user,Q. 1 /4.00,Q. 2 /4.00,Q. 3 /1.00\nu,4.00,-1.00,-0.25\n", "Q. 1 Q. 1 true", "Q. 2 Q. 2 false", "Q. 3 Q. 3 false")
 }

@@ -21,24 +21,9 @@ import (
 	"cohort/dataplane/table/tabletest"
 )
 
-func columns() settings.Columns {
-	return settings.Columns{Student: "user", Item: "item", Skill: "skill", Correct: settings.Correct{Column: "right"}, Time: "at", ID: "id"}
-}
-
-func read(t testing.TB, text string, c settings.Columns) ([]dataplane.Event, table.Stats, error) {
-	t.Helper()
-	var events []dataplane.Event
-	stats, err := tabletest.ReadEvents(t.Context(), strings.NewReader(text), tabletest.Options{
-		File: "log.csv", Columns: c, Mask: mask.New([]byte("key")),
-	}, func(e dataplane.Event) error { events = append(events, e); return nil })
-	return events, stats, err
-}
-
-const header = "id,user,item,skill,right,at\n"
-
 func TestRowsBecomeMaskedEvents(t *testing.T) {
 	t.Parallel()
-	text := "\uFEFF" + header + "7, u1 ,\"a, b\",k1,1,1445535380\r\n8,u1,c,k2,0,2015-10-22 17:36:23.5\n9,u2,c,,1,5\n"
+	text := "\uFEFF" + tabletest.Header + "7, u1 ,\"a, b\",k1,1,1445535380\r\n8,u1,c,k2,0,2015-10-22 17:36:23.5\n9,u2,c,,1,5\n"
 	m := mask.New([]byte("key"))
 	want := []dataplane.Event{
 		{Student: m.Mask("u1"), Time: 1445535380_000_000, ID: "7", Item: "a, b", Skill: "k1", Correct: true},
@@ -53,7 +38,7 @@ func TestRowsBecomeMaskedEvents(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, text := range map[string]string{"plain": text, "gzip": packed.String()} {
-		got, stats, err := read(t, text, columns())
+		got, stats, err := tabletest.ReadText(t, text, tabletest.Columns())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -71,9 +56,9 @@ func TestRowsBecomeMaskedEvents(t *testing.T) {
 
 func TestAnswersMayBeWords(t *testing.T) {
 	t.Parallel()
-	c := columns()
+	c := tabletest.Columns()
 	c.Correct = settings.Correct{Column: "right", Right: "CORRECT", Wrong: "INCORRECT", Drop: []string{"STUDY"}}
-	got, stats, err := read(t, header+"1,u,i,k,CORRECT,1\n2,u,i,k,INCORRECT,2\n3,u,i,k,STUDY,3\n", c)
+	got, stats, err := tabletest.ReadText(t, tabletest.Header+"1,u,i,k,CORRECT,1\n2,u,i,k,INCORRECT,2\n3,u,i,k,STUDY,3\n", c)
 	if err != nil || len(got) != 2 || !got[0].Correct || got[1].Correct || stats.Dropped[0].Rows != 1 {
 		t.Errorf("%+v, %+v, %v", got, stats, err)
 	}
@@ -86,7 +71,7 @@ func TestFaultsNameFileRowAndColumn(t *testing.T) {
 	var cut bytes.Buffer
 	z := gzip.NewWriter(&cut)
 	for k := range 5000 {
-		line := header
+		line := tabletest.Header
 		if k > 0 {
 			line = fmt.Sprintf("%d,u%d,i,k,1,%d\n", k, k*7919%4001, k*104729%65521)
 		}
@@ -103,20 +88,20 @@ func TestFaultsNameFileRowAndColumn(t *testing.T) {
 	}{
 		"empty":        {"", []string{"log.csv: the file is empty"}},
 		"missing":      {"id,user,item,skil,right,at\n" + row, []string{`column "skill"`, `did you mean "skil"`, "user"}},
-		"answer":       {header + row + "2,u,i,k,maybe,2\n", []string{"row 3", `column "right"`, "not 1, 0", "right: …, wrong: …"}},
-		"student":      {header + "1, ,i,k,1,1\n", []string{"row 2", `column "user"`, "empty"}},
-		"time":         {header + "1,u,i,k,1,noon\n", []string{"row 2", `column "at"`, "not a time"}},
-		"fields":       {header + "1,u,i,k,1\n", []string{"row 2", "fields"}},
-		"quote":        {header + "1,\"u,i,k,1,1\n", []string{"row 2"}},
-		"long-line":    {header + long, []string{"row 2", "line"}},
-		"nul":          {header + "1,u\x00,i,k,1,1\n", []string{"row 2", "NUL"}},
-		"utf8":         {header + "1,é\xff,i,k,1,1\n", []string{"row 2", "UTF-8"}},
+		"answer":       {tabletest.Header + row + "2,u,i,k,maybe,2\n", []string{"row 3", `column "right"`, "not 1, 0", "right: …, wrong: …"}},
+		"student":      {tabletest.Header + "1, ,i,k,1,1\n", []string{"row 2", `column "user"`, "empty"}},
+		"time":         {tabletest.Header + "1,u,i,k,1,noon\n", []string{"row 2", `column "at"`, "not a time"}},
+		"fields":       {tabletest.Header + "1,u,i,k,1\n", []string{"row 2", "fields"}},
+		"quote":        {tabletest.Header + "1,\"u,i,k,1,1\n", []string{"row 2"}},
+		"long-line":    {tabletest.Header + long, []string{"row 2", "line"}},
+		"nul":          {tabletest.Header + "1,u\x00,i,k,1,1\n", []string{"row 2", "NUL"}},
+		"utf8":         {tabletest.Header + "1,é\xff,i,k,1,1\n", []string{"row 2", "UTF-8"}},
 		"truncated":    {cut.String()[:cut.Len()-30], []string{"truncated"}},
 		"corrupt":      {"\x1f\x8bnot gzip at all", []string{"gzip"}},
-		"time-too-big": {header + "1,u,i,k,1,99999999999999999\n", []string{"row 2"}},
+		"time-too-big": {tabletest.Header + "1,u,i,k,1,99999999999999999\n", []string{"row 2"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, _, err := read(t, c.text, columns())
+			_, _, err := tabletest.ReadText(t, c.text, tabletest.Columns())
 			var fault *dataplane.InputError
 			if !errors.As(err, &fault) || strings.Contains(err.Error(), "\n") {
 				t.Fatalf("%v", err)
@@ -127,19 +112,6 @@ func TestFaultsNameFileRowAndColumn(t *testing.T) {
 				}
 			}
 		})
-	}
-}
-
-func TestTimesAreExact(t *testing.T) {
-	t.Parallel()
-	for text, want := range map[string]int64{
-		"0": 0, "-2": -2_000_000, "1.5": 1_500_000, "-1.000001": -1_000_001, "1.1234567": 1_123_456, "1445553393833": 1445553393_833_000,
-		"1970-01-01 00:00:01": 1_000_000, "1970-01-01T00:00:01Z": 1_000_000, "1970-01-02": 86_400_000_000, "1970-01-01T01:00:00+01:00": 0,
-	} {
-		got, _, err := read(t, header+"1,u,i,k,1,"+text+"\n", columns())
-		if err != nil || got[0].Time != want {
-			t.Errorf("%s is %v, %v; want %d", text, got, err, want)
-		}
 	}
 }
 
@@ -176,12 +148,12 @@ func TestReadingStopsWhenToldTo(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	_, err := tabletest.ReadEvents(ctx, strings.NewReader(header), tabletest.Options{Columns: columns(), Mask: mask.New(nil)}, nil)
+	_, err := tabletest.ReadEvents(ctx, strings.NewReader(tabletest.Header), tabletest.Options{Columns: tabletest.Columns(), Mask: mask.New(nil)}, nil)
 	if !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
 	stop := errors.New("stop")
-	_, err = tabletest.ReadEvents(t.Context(), strings.NewReader(header+"1,u,i,k,1,1\n"), tabletest.Options{Columns: columns(), Mask: mask.New(nil)},
+	_, err = tabletest.ReadEvents(t.Context(), strings.NewReader(tabletest.Header+"1,u,i,k,1,1\n"), tabletest.Options{Columns: tabletest.Columns(), Mask: mask.New(nil)},
 		func(dataplane.Event) error { return stop })
 	if !errors.Is(err, stop) {
 		t.Error(err)
@@ -242,22 +214,6 @@ func TestMoFaCTSAsExported(t *testing.T) {
 	}
 }
 
-func FuzzReadCSV(f *testing.F) {
-	f.Add([]byte(header + "1,u,i,k,1,1\n"))
-	f.Add([]byte("\uFEFF" + header + "1,\"u\nv\",i,k,0,2015-10-22\n"))
-	f.Add([]byte("\x1f\x8b\x08\x00"))
-	f.Add([]byte("\x00"))
-	f.Fuzz(func(t *testing.T, data []byte) {
-		events, stats, err := read(t, string(data), columns())
-		if int64(len(events)) != stats.Kept {
-			t.Fatalf("%d events, %d kept", len(events), stats.Kept)
-		}
-		if err != nil && strings.Count(err.Error(), "\n") > 0 {
-			t.Errorf("an error of several lines: %q", err)
-		}
-	})
-}
-
 func FuzzReadFolds(f *testing.F) {
 	f.Add([]byte("user,fold\nu,1\n"))
 	f.Fuzz(func(t *testing.T, data []byte) {
@@ -268,10 +224,10 @@ func FuzzReadFolds(f *testing.F) {
 }
 
 func BenchmarkReadCSV(b *testing.B) {
-	text := header + strings.Repeat("12345,84044,84733,54,1,12345\n", 100_000)
+	text := tabletest.Header + strings.Repeat("12345,84044,84733,54,1,12345\n", 100_000)
 	rows := 0
 	for b.Loop() {
-		_, stats, err := read(b, text, columns())
+		_, stats, err := tabletest.ReadText(b, text, tabletest.Columns())
 		if err != nil {
 			b.Fatal(err)
 		}

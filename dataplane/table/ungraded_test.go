@@ -24,7 +24,7 @@ func wideColumns() settings.Columns {
 func TestUngraded_SkippedAndCounted(t *testing.T) {
 	t.Parallel()
 	const noPoints, ungraded = "the question is worth 0 points", "the answer is not graded yet"
-	words := columns()
+	words := tabletest.Columns()
 	words.Correct.Right, words.Correct.Wrong = "good", "bad"
 	for name, c := range map[string]struct {
 		text    string
@@ -44,19 +44,19 @@ func TestUngraded_SkippedAndCounted(t *testing.T) {
 			map[string]int64{noPoints: 2, ungraded: 1},
 		},
 		"long": {
-			header + "1,u,i,k,0 / 0,1\n2,u,i,k,Not yet graded,2\n3,u,i,k,--/2,3\n4,u,i,k,2 / 2,4\n5,u,i,k,0/2,5\n", columns(),
+			tabletest.Header + "1,u,i,k,0 / 0,1\n2,u,i,k,Not yet graded,2\n3,u,i,k,--/2,3\n4,u,i,k,2 / 2,4\n5,u,i,k,0/2,5\n", tabletest.Columns(),
 			"a:i/k+ a:i/k-",
 			map[string]int64{noPoints: 1, ungraded: 2},
 		},
-		"own words": {header + "1,u,i,k,good,1\n2,u,i,k,needs_grading,2\n", words, "a:i/k+", map[string]int64{ungraded: 1}},
+		"own words": {tabletest.Header + "1,u,i,k,good,1\n2,u,i,k,needs_grading,2\n", words, "a:i/k+", map[string]int64{ungraded: 1}},
 	} {
-		events, stats, err := read(t, c.text, c.columns)
+		events, stats, err := tabletest.ReadText(t, c.text, c.columns)
 		skipped := map[string]int64{}
 		for _, d := range stats.Dropped {
 			skipped[d.Reason] = d.Rows
 		}
-		if err != nil || describeAnswers(events) != c.answers || !cmp.Equal(skipped, c.skipped) {
-			t.Errorf("%s: got %s, %v, %v; want %s, %v", name, describeAnswers(events), skipped, err, c.answers, c.skipped)
+		if err != nil || tabletest.DescribeAnswers(events) != c.answers || !cmp.Equal(skipped, c.skipped) {
+			t.Errorf("%s: got %s, %v, %v; want %s, %v", name, tabletest.DescribeAnswers(events), skipped, err, c.answers, c.skipped)
 		}
 	}
 }

@@ -141,13 +141,13 @@ func TestErrorsRepeatNoStudent(t *testing.T) {
 	}
 }
 
-func TestAColumnStandsInAFileOnce(t *testing.T) {
+func TestMapper_ReadsFullAndZeroCreditInAnyNotation(t *testing.T) {
 	t.Parallel()
-	var events []dataplane.Event
-	text := "user,item,skill,correct,at,id,ms, skill\nu,i,k,1,1,1,1,l\n"
-	logtest.MustFail(t, table.ScanFile(t.Context(), tabletest.TextFile("log.csv", text), tabletest.Collect(&events)), "log.csv", `column "skill"`, "more than one column")
-	text = strings.Replace(text, ", skill", ",other,other", 1)
-	if err := table.ScanFile(t.Context(), tabletest.TextFile("log.csv", strings.Replace(text, ",l\n", ",l,l\n", 1)), tabletest.Collect(&events)); err != nil {
-		t.Errorf("columns that nobody asks for: %v", err)
+	f := tabletest.TextFile("log.csv", "user,skill,right,at\nann,a,1E+00,1\nann,b,0E-10,2\nann,c,100%,3\nann,d,5E-01,4\n")
+	for rules, want := range map[schema.Rules]string{schema.CheckedRules: "ann||a|true|- ann||b|false|- ann||c|true|-", schema.ExportRules: ""} {
+		got, err := tabletest.ScanAnswers(t, f, tabletest.ColumnsOf("user", "", "skill", "right", "at"), func(m *table.Mapper) { m.Rules = rules })
+		if strings.Join(got, " ") != want || err != nil {
+			t.Errorf("rules %d: got %q, %v; want %q", rules, got, err, want)
+		}
 	}
 }

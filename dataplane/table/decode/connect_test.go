@@ -1,4 +1,4 @@
-package table_test
+package decode_test
 
 import (
 	"errors"
@@ -95,8 +95,8 @@ func TestAnEnvelopeInAFileIsItsPayload(t *testing.T) {
 		text += connectValue("org.apache.kafka.connect.data.Timestamp", fmt.Sprint(200+k), "12.5", 1_777_629_600_000+int64(k)) + "\n"
 		plain += fmt.Sprintf("%d,12.5,area,true,%d\n", 200+k, 1_777_629_600_000+k)
 	}
-	got, _ := datasetOf(t, text, c)
-	want, _ := datasetOf(t, plain, c)
+	got, _ := tabletest.DatasetOf(t, text, c)
+	want, _ := tabletest.DatasetOf(t, plain, c)
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)
 	}
@@ -113,9 +113,9 @@ func TestAKeyThatOneLineLacksIsMissingThere(t *testing.T) {
 {"user":"u","item":"i","Skill":"k","right":1,"at":2}
 {"item":"i","user":"v","Skill":"k","right":0,"at":3}
 `
-	c := columns()
+	c := tabletest.Columns()
 	c.ID = ""
-	got, stats, err := read(t, text, c)
+	got, stats, err := tabletest.ReadText(t, text, c)
 	if err != nil || len(got) != 2 || len(stats.Dropped) != 1 || stats.Dropped[0].Reason != "skill is empty" {
 		t.Errorf("%+v, %+v, %v", got, stats, err)
 	}
@@ -126,13 +126,13 @@ func TestAKeyThatOneLineLacksIsMissingThere(t *testing.T) {
 	// A key that is missing from every line is reported as misspelt.
 	c.Skill = "skil"
 	var fault *dataplane.InputError
-	if _, _, err := read(t, text, c); !errors.As(err, &fault) || !strings.Contains(err.Error(), `no field "skil"`) {
+	if _, _, err := tabletest.ReadText(t, text, c); !errors.As(err, &fault) || !strings.Contains(err.Error(), `no field "skil"`) {
 		t.Errorf("%v", err)
 	}
 	// A key is found even if it first occurs late in the file.
 	late := strings.Repeat(`{"user":"u","right":1,"at":1}`+"\n", 50_000) + `{"user":"u","skill":"k","right":1,"at":1}` + "\n"
 	c.Skill = "skill"
-	if got, _, err := read(t, late, c); err != nil || len(got) != 1 {
+	if got, _, err := tabletest.ReadText(t, late, c); err != nil || len(got) != 1 {
 		t.Errorf("%d events, %v", len(got), err)
 	}
 }

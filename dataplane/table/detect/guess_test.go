@@ -1,4 +1,4 @@
-package table_test
+package detect_test
 
 import (
 	"strings"
@@ -7,10 +7,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/dataplane/settings"
-	"cohort/dataplane/table"
 	"cohort/dataplane/table/decode"
 	"cohort/dataplane/table/detect"
-	"cohort/dataplane/table/schema"
 	"cohort/dataplane/table/tabletest"
 )
 
@@ -43,7 +41,7 @@ func TestGuessColumns_ReadsKnownExports(t *testing.T) {
 		if err != nil {
 			t.Fatal(name, err)
 		}
-		answers, err := scanAnswers(t, f, detect.GuessColumns(header))
+		answers, err := tabletest.ScanAnswers(t, f, detect.GuessColumns(header))
 		if got := strings.ReplaceAll(strings.Join(answers, " "), "|2026-05-04 10:00", ""); got != c.want || err != nil {
 			t.Errorf("%s: got %q, %v; want %q", name, got, err, c.want)
 		}
@@ -52,7 +50,7 @@ func TestGuessColumns_ReadsKnownExports(t *testing.T) {
 
 func TestGuessOtherColumns_KeepsACompleteMapping(t *testing.T) {
 	t.Parallel()
-	want := columnsOf("actor.mbox", "", "object.id", "result.success", "timestamp")
+	want := tabletest.ColumnsOf("actor.mbox", "", "object.id", "result.success", "timestamp")
 	header := []string{"id", "actor", "actor.mbox", "verb.id", "object.id", "result", "result.success", "timestamp"}
 	got := detect.GuessOtherColumns(header, func(c *settings.Columns) {
 		c.Student, c.Skill, c.Correct.Column = want.Student, want.Skill, want.Correct.Column
@@ -75,52 +73,15 @@ func TestAreNames_AllowsDigitsInNames(t *testing.T) {
 	}
 }
 
-func TestScanFile_IgnoresStrayBytesInOtherColumns(t *testing.T) {
+func TestWithMaximum_SkipsQuestionsWithoutPoints(t *testing.T) {
 	t.Parallel()
-	const head, stray = "user,skill,right,at,comment\n", "\xe0\xe1\xe2\xe3\xe4\xe5\xe6"
-	const object = `{"user":"ann","right":1,"at":1,"title":"é",`
-	late := strings.Repeat("ann,add,1,1,fine\n", 100_000) + "ann,add,1,1," + stray + "\n"
-	for name, c := range map[string]struct{ text, fault string }{
-		"in a comment":         {head + "ann,add,1,1," + stray + "\n", ""},
-		"in another name":      {"user,skill,right,at," + stray + "\nann,add,1,1,\n", ""},
-		"in a comment of JSON": {object + `"skill":"add","comment":"` + stray + `"}`, ""},
-		"in a skill of JSON":   {object + `"skill":"` + stray + `"}`, "UTF-8"},
-		"in a skill":           {head + "ann," + stray + ",1,1,\n", "data.encoding"},
-		"in a mapped name":     {"user," + stray + ",right,at\nann,add,1,1\n", "data.encoding"},
-		"long after a skill":   {head + "ann,\xe0\xe1,1,1,\n" + late, "data.encoding"},
-	} {
-		_, err := scanAnswers(t, tabletest.TextFile("log", c.text), columnsOf("user", "", "skill", "right", "at"))
-		if (err == nil) != (c.fault == "") || err != nil && !strings.Contains(err.Error(), c.fault) {
-			t.Errorf("%s: got the error %v, want %q", name, err, c.fault)
-		}
+	header := []string{"u", "k", "t", "ok", "Auto Score", "Possible Points"}
+	if got := detect.WithMaximum("ok", header); got != "ok" {
+		t.Errorf("got %q for a column without points, want ok", got)
 	}
-}
-
-func TestWide_RowNumberIsTheStudent(t *testing.T) {
-	t.Parallel()
-	c := settings.WideColumns()
-	c.Student = schema.ColumnRow
-	for rules, want := range map[schema.Rules]string{schema.CheckedRules: "1@1 1@2 2@4 3@5 3@6", schema.ExportRules: "1@1 2@2 4@4 5@5 6@6"} {
-		f := tabletest.TextFile("matrix.csv", "Q1,Q2\n1,0\n,1\n0,0\n")
-		f.Rules = rules
-		var got []string
-		err := f.Scan(t.Context(), table.NewMapper(c, nil, table.Bounds{}).Columns(), func(_ int64, v *schema.Values) error {
-			got = append(got, v[schema.FieldStudent]+"@"+v[schema.FieldTime])
-			return nil
-		})
-		if strings.Join(got, " ") != want || err != nil {
-			t.Errorf("rules %d: got %q, %v; want %s", rules, got, err, want)
-		}
-	}
-}
-
-func TestMapper_ReadsFullAndZeroCreditInAnyNotation(t *testing.T) {
-	t.Parallel()
-	f := tabletest.TextFile("log.csv", "user,skill,right,at\nann,a,1E+00,1\nann,b,0E-10,2\nann,c,100%,3\nann,d,5E-01,4\n")
-	for rules, want := range map[schema.Rules]string{schema.CheckedRules: "ann||a|true|- ann||b|false|- ann||c|true|-", schema.ExportRules: ""} {
-		got, err := scanAnswers(t, f, columnsOf("user", "", "skill", "right", "at"), func(m *table.Mapper) { m.Rules = rules })
-		if strings.Join(got, " ") != want || err != nil {
-			t.Errorf("rules %d: got %q, %v; want %q", rules, got, err, want)
-		}
+	log := strings.Join(header, ",") + "\nann,a,2026-03-16 09:00,0,0,0\nann,b,2026-03-16 09:01,1,5,5\n"
+	got, err := tabletest.ScanAnswers(t, tabletest.TextFile("log", log), tabletest.ColumnsOf("u", "", "k", detect.WithMaximum("Auto Score", header), "t"))
+	if d := cmp.Diff([]string{"ann||b|true|2026-03-16 09:01"}, got); err != nil || d != "" {
+		t.Errorf("error %v, difference (-want +got):\n%s", err, d)
 	}
 }

@@ -1,4 +1,4 @@
-package table_test
+package decode_test
 
 import (
 	"errors"
@@ -27,7 +27,7 @@ func TestScanFile_SurvivesMutations(t *testing.T) {
 			to := min(from+rapid.IntRange(0, 8).Draw(r, "length"), len(text))
 			text = slices.Replace(text, from, to, rapid.SliceOfN(rapid.SampledFrom([]byte("{}[]()\",:/\\ \n-+09Z\xff")), 0, 3).Draw(r, "with")...)
 		}
-		_, err := scanAnswers(t, tabletest.TextFile("log", string(text)), columnsOf("user", "", "skill", "correct", "time"))
+		_, err := tabletest.ScanAnswers(t, tabletest.TextFile("log", string(text)), tabletest.ColumnsOf("user", "", "skill", "correct", "time"))
 		if _, isInput := errors.AsType[*dataplane.InputError](err); err != nil && !isInput {
 			r.Fatalf("%q: got error %v, want an input error", text, err)
 		}

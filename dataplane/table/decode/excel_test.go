@@ -1,4 +1,4 @@
-package table_test
+package decode_test
 
 import (
 	"strings"
@@ -7,6 +7,7 @@ import (
 	"github.com/xuri/excelize/v2"
 
 	"cohort/dataplane/settings"
+	"cohort/dataplane/table/tabletest"
 )
 
 // mergedWorkbook returns a workbook with comma-separated rows and merged ranges such as A2:A3.
@@ -51,11 +52,11 @@ func TestExcel_MergedCellsCountForEveryRow(t *testing.T) {
 		"no header":             {"u,1,1,x\n,0,2,y\nv,1,3,y", "A1:A2", want, positions},
 		"long range":            {head + "u,1,1,x" + strings.Repeat("\n,1,1,x", 30), "A2:A32", strings.Repeat(" a:/x+", 31)[1:], named},
 	} {
-		if events, _, err := read(t, mergedWorkbook(t, c.rows, c.ranges), c.columns); err != nil || describeAnswers(events) != c.want {
-			t.Errorf("%s: got %s, %v; want %s", name, describeAnswers(events), err, c.want)
+		if events, _, err := tabletest.ReadText(t, mergedWorkbook(t, c.rows, c.ranges), c.columns); err != nil || tabletest.DescribeAnswers(events) != c.want {
+			t.Errorf("%s: got %s, %v; want %s", name, tabletest.DescribeAnswers(events), err, c.want)
 		}
 	}
-	if _, _, err := read(t, mergedWorkbook(t, head+"u,1,1,x\n,0,2,y\n,1,3,y", "A2:A3"), named); err == nil || !strings.Contains(err.Error(), "row 4") {
+	if _, _, err := tabletest.ReadText(t, mergedWorkbook(t, head+"u,1,1,x\n,0,2,y\n,1,3,y", "A2:A3"), named); err == nil || !strings.Contains(err.Error(), "row 4") {
 		t.Errorf("got %v, want an error about the empty student below the range", err)
 	}
 }

@@ -1,4 +1,4 @@
-package table_test
+package decode_test
 
 import (
 	"errors"
@@ -22,21 +22,8 @@ func readDetected(t *testing.T, text string) ([]dataplane.Event, error) {
 	if err != nil {
 		return nil, err
 	}
-	events, _, err := read(t, text, detect.GuessColumns(header))
+	events, _, err := tabletest.ReadText(t, text, detect.GuessColumns(header))
 	return events, err
-}
-
-// describeAnswers formats each answer as STUDENT:ITEM/SKILL, followed by + if it is correct and - if not. Students are
-// named a, b, c in order of appearance.
-func describeAnswers(events []dataplane.Event) string {
-	students, all := map[string]int{}, []string{}
-	for _, e := range events {
-		if _, ok := students[e.Student]; !ok {
-			students[e.Student] = len(students)
-		}
-		all = append(all, fmt.Sprintf("%c:%s/%s%s", 'a'+students[e.Student], e.Item, e.Skill, map[bool]string{true: "+", false: "-"}[e.Correct]))
-	}
-	return strings.Join(all, " ")
 }
 
 func TestStudentBlocks_ReadsVariants(t *testing.T) {
@@ -59,8 +46,8 @@ func TestStudentBlocks_ReadsVariants(t *testing.T) {
 		"pyKT without times": {"u1,3\nNA\n5,6,5\n1,0,1\nNA\nNA\nu2,1\nNA\n6\n0\nNA\nNA\n", skills},
 		"table with a title": {"2024\nuser,skill,correct,time\n1,1,1,1\n", "a:/1+"},
 	} {
-		if events, err := readDetected(t, c.text); err != nil || describeAnswers(events) != c.want {
-			t.Errorf("%s: got %s, %v; want %s", name, describeAnswers(events), err, c.want)
+		if events, err := readDetected(t, c.text); err != nil || tabletest.DescribeAnswers(events) != c.want {
+			t.Errorf("%s: got %s, %v; want %s", name, tabletest.DescribeAnswers(events), err, c.want)
 		}
 	}
 }
@@ -68,7 +55,7 @@ func TestStudentBlocks_ReadsVariants(t *testing.T) {
 func TestStudentBlocks_IdentifiesStudents(t *testing.T) {
 	t.Parallel()
 	firstStudent := func(text string) string {
-		events, _, err := read(t, text, settings.DefaultColumns())
+		events, _, err := tabletest.ReadText(t, text, settings.DefaultColumns())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -111,7 +98,7 @@ func TestStudentBlocks_SeededFuzz(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 150 {
 		text, want := randomBlocks(random)
-		if events, _, err := read(t, text, settings.DefaultColumns()); err != nil || len(events) != want {
+		if events, _, err := tabletest.ReadText(t, text, settings.DefaultColumns()); err != nil || len(events) != want {
 			t.Fatalf("%q: got %d events, %v; want %d", text, len(events), err, want)
 		}
 		corrupt := []byte(text)
@@ -120,7 +107,7 @@ func TestStudentBlocks_SeededFuzz(t *testing.T) {
 			corrupt[random.IntN(len(corrupt))] = noise[random.IntN(len(noise))]
 		}
 		corrupt = corrupt[:len(corrupt)-random.IntN(4)]
-		_, _, err := read(t, string(corrupt), settings.DefaultColumns())
+		_, _, err := tabletest.ReadText(t, string(corrupt), settings.DefaultColumns())
 		if _, ok := errors.AsType[*dataplane.InputError](err); err != nil && !ok {
 			t.Fatalf("%q: got %v, want an input error", corrupt, err)
 		}

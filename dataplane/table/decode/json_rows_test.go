@@ -1,4 +1,4 @@
-package table_test
+package decode_test
 
 import (
 	"strings"
@@ -45,7 +45,7 @@ func TestJSON_FindsTheRows(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		got, err := scanAnswers(t, f, detect.GuessColumns(header))
+		got, err := tabletest.ScanAnswers(t, f, detect.GuessColumns(header))
 		if d := cmp.Diff(want, got); err != nil || d != "" {
 			t.Errorf("%s with the header %q: error %v, difference (-want +got):\n%s", name, header, err, d)
 		}
@@ -54,16 +54,16 @@ func TestJSON_FindsTheRows(t *testing.T) {
 
 func TestJSON_NamesAmbiguousLists(t *testing.T) {
 	t.Parallel()
-	c := columnsOf("user", "", "skill", "correct", "time")
+	c := tabletest.ColumnsOf("user", "", "skill", "correct", "time")
 	f := tabletest.TextFile("log.json", `{"train":`+rowList+`,"test":[`+boRow+`]}`)
-	_, err := scanAnswers(t, f, c)
+	_, err := tabletest.ScanAnswers(t, f, c)
 	logtest.MustFail(t, err, "train, test", "train.user")
 	c.Student = "test.user"
-	if got, err := scanAnswers(t, f, c); err != nil || len(got) != 1 {
+	if got, err := tabletest.ScanAnswers(t, f, c); err != nil || len(got) != 1 {
 		t.Errorf("got %q and error %v, want the answer in the list test", got, err)
 	}
 	c.Student = "student"
-	_, err = scanAnswers(t, tabletest.TextFile("log.json", `{"ann":`+rowList+`,"bo":`+rowList+`}`), c)
+	_, err = tabletest.ScanAnswers(t, tabletest.TextFile("log.json", `{"ann":`+rowList+`,"bo":`+rowList+`}`), c)
 	if err == nil || strings.Contains(err.Error(), "ann") {
 		t.Errorf("got error %v, want one without a student id", err)
 	}
@@ -71,7 +71,7 @@ func TestJSON_NamesAmbiguousLists(t *testing.T) {
 
 func TestJSON_ReportsDamage(t *testing.T) {
 	t.Parallel()
-	c := columnsOf("user", "", "skill", "correct", "time")
+	c := tabletest.ColumnsOf("user", "", "skill", "correct", "time")
 	c.TimeFormat = "dmy"
 	for text, want := range map[string]string{
 		`{"data":[` + annRow + "," + boRow + `,{"user`: "truncated",
@@ -79,10 +79,10 @@ func TestJSON_ReportsDamage(t *testing.T) {
 		`{"data":[` + annRow + "," + boRow + boRow:     "not well formed",
 		`{"data":` + rowList + "}\n" + `{"error":500}`: "lacks the list",
 	} {
-		_, err := scanAnswers(t, tabletest.TextFile("log.json", text), c)
+		_, err := tabletest.ScanAnswers(t, tabletest.TextFile("log.json", text), c)
 		logtest.MustFail(t, err, want)
 	}
-	if got, err := scanAnswers(t, tabletest.TextFile("log.json", `{"statements":[],"more":""}`), c); err != nil || len(got) != 0 {
+	if got, err := tabletest.ScanAnswers(t, tabletest.TextFile("log.json", `{"statements":[],"more":""}`), c); err != nil || len(got) != 0 {
 		t.Errorf("got %q and error %v for an empty list, want neither", got, err)
 	}
 	// A JSON Lines file with a truncated first line must not be read as a single object.
@@ -93,5 +93,22 @@ func TestJSON_ReportsDamage(t *testing.T) {
 		if err != nil || r.Stats.Kept != 2 || r.Stats.Rejected != 1 {
 			t.Errorf("after %s: got %+v and error %v, want 2 answers and 1 rejected row", first, r.Stats, err)
 		}
+	}
+}
+
+func TestObjectsOfMongoDBNameTheirValue(t *testing.T) {
+	t.Parallel()
+	row := `{"user":{"$oid":"65"},"item":"i","skill":"k","right":true,"at":1,"id":1}`
+	_, _, err := tabletest.ReadText(t, row, tabletest.Columns())
+	if err == nil || !strings.Contains(err.Error(), "user.$oid") {
+		t.Errorf("%v", err)
+	}
+	c := tabletest.Columns()
+	c.Student = "user.$oid"
+	if events, _, err := tabletest.ReadText(t, row, c); err != nil || len(events) != 1 {
+		t.Errorf("%v, %v", events, err)
+	}
+	if c := detect.GuessColumns([]string{"student", "student.$oid", "skill", "correct", "at", "time"}); c.Student != "student.$oid" || c.Skill != "skill" {
+		t.Errorf("%+v", c)
 	}
 }

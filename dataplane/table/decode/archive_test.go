@@ -1,4 +1,4 @@
-package table_test
+package decode_test
 
 import (
 	"archive/zip"
@@ -30,15 +30,15 @@ func TestOtherFilesInAnArchiveAreLeftOut(t *testing.T) {
 		}
 		return out.String()
 	}
-	log, questions := header+"1,u,i,k,1,1\n", "item,text\ni,Why?\n"
+	log, questions := tabletest.Header+"1,u,i,k,1,1\n", "item,text\ni,Why?\n"
 	text := archive("about.txt", "All answers of May.\n", "Items.csv", questions, "log.csv", log, "more.csv", log)
-	if got, _, err := read(t, text, columns()); err != nil || len(got) != 2 {
+	if got, _, err := tabletest.ReadText(t, text, tabletest.Columns()); err != nil || len(got) != 2 {
 		t.Errorf("%+v, %v", got, err)
 	}
-	if got, _, err := read(t, archive("class.xlsx", workbook(t), "log.csv", log), columns()); err != nil || len(got) != len(formatRows())+1 {
+	if got, _, err := tabletest.ReadText(t, archive("class.xlsx", workbook(t), "log.csv", log), tabletest.Columns()); err != nil || len(got) != len(formatRows())+1 {
 		t.Errorf("%d events with a workbook, %v", len(got), err)
 	}
-	if _, _, err := read(t, archive("outer.zip", archive("inner.zip", text)), columns()); err == nil || !strings.Contains(err.Error(), "unpack the outer archive first") {
+	if _, _, err := tabletest.ReadText(t, archive("outer.zip", archive("inner.zip", text)), tabletest.Columns()); err == nil || !strings.Contains(err.Error(), "unpack the outer archive first") {
 		t.Errorf("%v", err)
 	}
 	students := strings.Replace(log, "user", "student", 1)
@@ -51,10 +51,10 @@ func TestOtherFilesInAnArchiveAreLeftOut(t *testing.T) {
 		t.Errorf("got columns %q, %v; want those of log.csv", names, err)
 	}
 	// A log that lacks one mapped column causes an error instead of being skipped.
-	if _, _, err := read(t, archive("a.csv", log, "b.csv", strings.Replace(log, "skill", "topic", 1)), columns()); err == nil || !strings.Contains(err.Error(), `b.csv, column "skill"`) {
+	if _, _, err := tabletest.ReadText(t, archive("a.csv", log, "b.csv", strings.Replace(log, "skill", "topic", 1)), tabletest.Columns()); err == nil || !strings.Contains(err.Error(), `b.csv, column "skill"`) {
 		t.Errorf("%v", err)
 	}
-	if _, _, err := read(t, archive("a.csv", questions), columns()); err == nil || !strings.Contains(err.Error(), "no such column") {
+	if _, _, err := tabletest.ReadText(t, archive("a.csv", questions), tabletest.Columns()); err == nil || !strings.Contains(err.Error(), "no such column") {
 		t.Errorf("%v", err)
 	}
 }

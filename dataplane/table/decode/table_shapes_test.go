@@ -1,4 +1,4 @@
-package table_test
+package decode_test
 
 import (
 	"strings"
@@ -6,7 +6,6 @@ import (
 
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table"
-	"cohort/dataplane/table/detect"
 	"cohort/dataplane/table/schema"
 	"cohort/dataplane/table/tabletest"
 )
@@ -16,7 +15,7 @@ func answersUnder(t *testing.T, rules schema.Rules, text string, c settings.Colu
 	t.Helper()
 	f := tabletest.TextFile("log.csv", text)
 	f.Rules = rules
-	answers, err := scanAnswers(t, f, c, func(m *table.Mapper) { m.Rules = rules })
+	answers, err := tabletest.ScanAnswers(t, f, c, func(m *table.Mapper) { m.Rules = rules })
 	if err != nil {
 		return err.Error()
 	}
@@ -25,7 +24,7 @@ func answersUnder(t *testing.T, rules schema.Rules, text string, c settings.Colu
 
 func TestScanFile_ReadsRowsOfDifferentLengthsByPosition(t *testing.T) {
 	t.Parallel()
-	positions := columnsOf("1", "", "2", "4", "3")
+	positions := tabletest.ColumnsOf("1", "", "2", "4", "3")
 	const ragged = "ann,sets,11,1,x\nann,maps,12,0,x,y,z\nbo,sets,13,0\n"
 	for name, c := range map[string]struct {
 		rules      schema.Rules
@@ -35,8 +34,8 @@ func TestScanFile_ReadsRowsOfDifferentLengthsByPosition(t *testing.T) {
 		"longer and shorter": {0, ragged, "ann||sets|true|- ann||maps|false|- bo||sets|false|-", positions},
 		"earlier rules":      {schema.CheckedRules, ragged, "number of fields", positions},
 		"too short":          {0, ragged + "bo,sets,14\n", "too few fields", positions},
-		"unquoted comma":     {0, "ann,11,1,sets\nann,12,0,sets, maps\n", "number of fields", columnsOf("1", "", "4", "3", "2")},
-		"header":             {0, "u,s,t,c,more\n" + ragged, "set data.columns to positions", columnsOf("u", "", "s", "c", "t")},
+		"unquoted comma":     {0, "ann,11,1,sets\nann,12,0,sets, maps\n", "number of fields", tabletest.ColumnsOf("1", "", "4", "3", "2")},
+		"header":             {0, "u,s,t,c,more\n" + ragged, "set data.columns to positions", tabletest.ColumnsOf("u", "", "s", "c", "t")},
 	} {
 		if got := answersUnder(t, c.rules, c.text, c.columns); !strings.Contains(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
@@ -59,22 +58,10 @@ func TestScanFile_UsesThePointsInColumnNames(t *testing.T) {
 		"listed, earlier":     {schema.CheckedRules, listed, 1, "ann||Sets (0.25 pts)|false|- ann||Maps [4 marks]|true|-"},
 		"threshold in points": {0, "Total (4.25 pts) + Maps [4 marks]", 1.25, "ann||Total (4.25 pts)|true|- ann||Maps [4 marks]|false|-"},
 	} {
-		columns := columnsOf("user", "", "$question", c.correct, "$row")
+		columns := tabletest.ColumnsOf("user", "", "$question", c.correct, "$row")
 		columns.Correct.Threshold = c.threshold
 		if got := answersUnder(t, c.rules, text, columns); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
-}
-
-func FuzzListedQuestion_KeepsZeroPoints(f *testing.F) {
-	for _, seed := range []string{"a (2 pts)", "b [0,5 Punkte]", "c (out of 3)", "Q. 1 /2.00", "Part 1/2", "(0 pts)", ""} {
-		f.Add(seed)
-	}
-	f.Fuzz(func(t *testing.T, name string) {
-		q := detect.ListedQuestion([]string{name}, 0)
-		if share, _ := q.Share("0"); share != "0" && !q.NoPoints {
-			t.Errorf("%q: got the share %q for 0 points, want 0", name, share)
-		}
-	})
 }

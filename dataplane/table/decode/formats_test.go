@@ -1,4 +1,4 @@
-package table_test
+package decode_test
 
 import (
 	"bytes"
@@ -35,7 +35,7 @@ func formatRows() (rows []formatRow) {
 }
 
 func textLog(separator string) (text string) {
-	text = strings.ReplaceAll(header, ",", separator)
+	text = strings.ReplaceAll(tabletest.Header, ",", separator)
 	for _, r := range formatRows() {
 		text += strings.Join([]string{fmt.Sprint(r.id), fmt.Sprint(r.user), r.item, "7", fmt.Sprint(r.right), r.at.Format("2006-01-02 15:04:05.999")}, separator) + "\n"
 	}
@@ -56,7 +56,7 @@ func workbook(t *testing.T) string {
 	format := "dd.mm.yyyy hh:mm"
 	style, err := f.NewStyle(&excelize.Style{CustomNumFmt: &format})
 	if err == nil {
-		names := strings.Split(strings.TrimSpace(header), ",")
+		names := strings.Split(strings.TrimSpace(tabletest.Header), ",")
 		err = f.SetSheetRow("Sheet1", "A1", &names)
 	}
 	for k, r := range formatRows() {
@@ -120,7 +120,7 @@ func TestEveryFormatGivesTheSameDataset(t *testing.T) {
 		{"CSV", textLog(",")}, {"TSV", textLog("\t")}, {"JSON lines", jsonLines()}, {"Excel", workbook(t)}, {"Parquet", parquetLog(t)},
 	} {
 		events := lake.NewEvents()
-		o := tabletest.Options{File: "log", Columns: columns(), Mask: mask.New(nil), BeginFile: events.BeginFile}
+		o := tabletest.Options{File: "log", Columns: tabletest.Columns(), Mask: mask.New(nil), BeginFile: events.BeginFile}
 		if _, err := tabletest.ReadEvents(t.Context(), strings.NewReader(f.data), o, events.Add); err != nil {
 			t.Fatalf("%s: %v", f.name, err)
 		}
@@ -148,11 +148,11 @@ func TestEverySheetWithTheColumnsIsRead(t *testing.T) {
 		func() error { _, err := f.NewSheet("7a"); return err },
 		func() error { _, err := f.NewSheet("7b"); return err },
 		func() error {
-			names := strings.Split(strings.TrimSpace(header), ",")
+			names := strings.Split(strings.TrimSpace(tabletest.Header), ",")
 			return f.SetSheetRow("7a", "A1", &names)
 		},
 		func() error {
-			names := strings.Split(strings.TrimSpace(header), ",")
+			names := strings.Split(strings.TrimSpace(tabletest.Header), ",")
 			return f.SetSheetRow("7b", "A1", &names)
 		},
 		func() error { return f.SetSheetRow("7a", "A2", &row) },
@@ -166,7 +166,7 @@ func TestEverySheetWithTheColumnsIsRead(t *testing.T) {
 	if err := f.Write(&out); err != nil {
 		t.Fatal(err)
 	}
-	events, _, err := read(t, out.String(), columns())
+	events, _, err := tabletest.ReadText(t, out.String(), tabletest.Columns())
 	if err != nil || len(events) != 2 || events[0].Student == events[1].Student {
 		t.Errorf("%+v, %v", events, err)
 	}

@@ -1,18 +1,12 @@
-package table_test
+package timeparse_test
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"strings"
 	"testing"
 	"time"
 
-	"cohort/dataplane"
-	"cohort/dataplane/lake"
-	"cohort/dataplane/mask"
-	"cohort/dataplane/table"
-	"cohort/dataplane/table/schema"
 	"cohort/dataplane/table/tabletest"
 )
 
@@ -35,11 +29,11 @@ func writtenDates(t *testing.T) map[string][][2]string {
 func TestDatesAreReadAsBrowsersWriteThem(t *testing.T) {
 	t.Parallel()
 	for language, dates := range writtenDates(t) {
-		text := header
+		text := tabletest.Header
 		for k, date := range dates {
 			text += fmt.Sprintf("%d,u,i,k,1,%q\n", k, date[1])
 		}
-		got, _, err := read(t, text, columns())
+		got, _, err := tabletest.ReadText(t, text, tabletest.Columns())
 		if err != nil {
 			t.Errorf("%s: %v", language, err)
 			continue
@@ -73,7 +67,7 @@ func TestDatesAreReadAsPeopleWriteThem(t *testing.T) {
 		"4. listopadu 2026":             "2026-11-04T00:00:00Z",
 		"14:05 Uhr, 4. Mai 2026":        "2026-05-04T14:05:00Z",
 	} {
-		got, _, err := read(t, header+fmt.Sprintf("1,u,i,k,1,%q\n", text), columns())
+		got, _, err := tabletest.ReadText(t, tabletest.Header+fmt.Sprintf("1,u,i,k,1,%q\n", text), tabletest.Columns())
 		if err != nil {
 			t.Errorf("%q: %v", text, err)
 		} else if at := time.UnixMicro(got[0].Time).UTC().Format(time.RFC3339); at != want {
@@ -81,42 +75,8 @@ func TestDatesAreReadAsPeopleWriteThem(t *testing.T) {
 		}
 	}
 	for _, text := range []string{"noon", "4 of 5", "32 May 2026", "2026", "4 May", "4 May 2026 banana", "lesson 4 May 2026", "May 2026", "14:05", "4. listopada 2026.", "4. lip 2026."} {
-		if got, _, err := read(t, header+fmt.Sprintf("1,u,i,k,1,%q\n", text), columns()); err == nil && text != "2026" {
+		if got, _, err := tabletest.ReadText(t, tabletest.Header+fmt.Sprintf("1,u,i,k,1,%q\n", text), tabletest.Columns()); err == nil && text != "2026" {
 			t.Errorf("%q is %+v", text, got)
 		}
-	}
-}
-
-// An unknown month name stops the read instead of only rejecting the row. In an unsupported language, some month names
-// happen to be recognised, so rejecting the other rows would silently lose whole months.
-func TestAnUnknownMonthStopsTheFile(t *testing.T) {
-	t.Parallel()
-	scan := func(text string, earlier bool) (kept int, rejected []lake.Reject, err error) {
-		m := table.NewMapper(columns(), mask.New(nil), table.Bounds{})
-		if earlier {
-			m.Rules = schema.FormRules
-		}
-		f := tabletest.TextFile("log.csv", header+text)
-		if earlier {
-			f.Rules = schema.FormRules
-		}
-		return kept, rejected, table.ScanFile(t.Context(), f, &table.Reader{
-			Mapper: m, Emit: func(dataplane.Event) error { kept++; return nil }, Reject: func(r lake.Reject) error { rejected = append(rejected, r); return nil },
-		})
-	}
-	croatian := "1,u,i,k,1,4. Mart 2026\n2,u,i,k,1,4. svibnja 2026\n"
-	_, _, err := scan(croatian, false)
-	var fault *dataplane.InputError
-	if !errors.As(err, &fault) || !strings.Contains(err.Error(), "row 3") || !strings.Contains(err.Error(), "month") || !strings.Contains(err.Error(), "svibnja") {
-		t.Errorf("%v", err)
-	}
-	if _, rejected, err := scan(croatian, true); err != nil || len(rejected) != 2 {
-		t.Errorf("below feature level 10: %+v, %v", rejected, err)
-	}
-	if _, rejected, err := scan("1,u,i,k,1,4 May 2026\n2,u,i,k,1,soon\n", false); err != nil || len(rejected) != 1 {
-		t.Errorf("a value that is no date: %+v, %v", rejected, err)
-	}
-	if _, _, err := scan("1,u,i,k,1,01/02/2026\n2,u,i,k,1,13/02/2026\n3,u,i,k,1,02/13/2026\n", false); err == nil || !strings.Contains(err.Error(), "row 2") {
-		t.Errorf("days and months in both orders: %v", err)
 	}
 }

@@ -1,8 +1,13 @@
-package table_test
+package decode_test
 
 import (
 	"strings"
 	"testing"
+
+	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/apache/arrow/go/v17/arrow/array"
+	"github.com/apache/arrow/go/v17/arrow/memory"
+	"github.com/google/go-cmp/cmp"
 
 	"cohort/dataplane"
 	"cohort/dataplane/table"
@@ -11,11 +16,6 @@ import (
 	"cohort/dataplane/table/logtest"
 	"cohort/dataplane/table/schema"
 	"cohort/dataplane/table/tabletest"
-
-	"github.com/apache/arrow/go/v17/arrow"
-	"github.com/apache/arrow/go/v17/arrow/array"
-	"github.com/apache/arrow/go/v17/arrow/memory"
-	"github.com/google/go-cmp/cmp"
 )
 
 // parquetFromJSON returns a Parquet file with rows that are given as JSON.

@@ -1,4 +1,4 @@
-package table_test
+package decode_test
 
 import (
 	"fmt"
@@ -6,8 +6,10 @@ import (
 	"testing"
 
 	"cohort/dataplane/settings"
+	"cohort/dataplane/table"
 	"cohort/dataplane/table/decode"
 	"cohort/dataplane/table/detect"
+	"cohort/dataplane/table/schema"
 	"cohort/dataplane/table/tabletest"
 )
 
@@ -55,7 +57,7 @@ func TestARowForEachStudentIsRead(t *testing.T) {
 			if !ok || guess.Student != c.student {
 				t.Fatalf("%v, %+v", ok, guess)
 			}
-			events, stats, err := read(t, c.text, guess)
+			events, stats, err := tabletest.ReadText(t, c.text, guess)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -65,7 +67,7 @@ func TestARowForEachStudentIsRead(t *testing.T) {
 				students[e.Student] = true
 			}
 			if got != " "+c.answers || len(students) > 2 {
-				t.Errorf("%s of %d students, want %s; %s", got, len(students), c.answers, dropsOf(stats))
+				t.Errorf("%s of %d students, want %s; %s", got, len(students), c.answers, tabletest.DescribeDrops(stats))
 			}
 		})
 	}
@@ -76,9 +78,9 @@ func TestJoinedExportsHaveTheirHeadersLeftOut(t *testing.T) {
 	header, rows := `id,"1: Why?",1.0,"2: How?",1.0`+"\n", "a1,x,1.0,y,0.0\n"
 	wide := settings.WideColumns()
 	wide.Student = "id"
-	events, stats, err := read(t, header+rows+header+strings.Replace(rows, "a1", "a2", 1), wide)
-	if err != nil || len(events) != 4 || dropsOf(stats) != "1 repeats the header at log.csv, row 3;" {
-		t.Errorf("%+v, %s, %v", events, dropsOf(stats), err)
+	events, stats, err := tabletest.ReadText(t, header+rows+header+strings.Replace(rows, "a1", "a2", 1), wide)
+	if err != nil || len(events) != 4 || tabletest.DescribeDrops(stats) != "1 repeats the header at log.csv, row 3;" {
+		t.Errorf("%+v, %s, %v", events, tabletest.DescribeDrops(stats), err)
 	}
 }
 
@@ -90,7 +92,7 @@ func TestARowForEachStudentIsNoAnswer(t *testing.T) {
 		{Student: "student", Skill: "item 1", Correct: settings.Correct{Column: "item 2"}, Time: "item 3"},
 		settings.DefaultColumns(),
 	} {
-		if _, _, err := read(t, text, c); err == nil || !strings.Contains(err.Error(), "data.layout: wide") {
+		if _, _, err := tabletest.ReadText(t, text, c); err == nil || !strings.Contains(err.Error(), "data.layout: wide") {
 			t.Errorf("%v", err)
 		}
 	}
@@ -100,11 +102,29 @@ func TestARowForEachStudentIsNoAnswer(t *testing.T) {
 	wide := settings.WideColumns()
 	wide.Student = "who"
 	free := "who,sets,maps,class\na,1,0,7b\nb,1,2,7b\n"
-	if _, _, err := read(t, free, wide); err == nil || !strings.Contains(err.Error(), "A + B") {
+	if _, _, err := tabletest.ReadText(t, free, wide); err == nil || !strings.Contains(err.Error(), "A + B") {
 		t.Errorf("%v", err)
 	}
 	wide.Correct.Column = "sets + maps"
-	if _, _, err := read(t, free, wide); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("row 3, question %q", "maps")) {
+	if _, _, err := tabletest.ReadText(t, free, wide); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("row 3, question %q", "maps")) {
 		t.Errorf("%v", err)
+	}
+}
+
+func TestWide_RowNumberIsTheStudent(t *testing.T) {
+	t.Parallel()
+	c := settings.WideColumns()
+	c.Student = schema.ColumnRow
+	for rules, want := range map[schema.Rules]string{schema.CheckedRules: "1@1 1@2 2@4 3@5 3@6", schema.ExportRules: "1@1 2@2 4@4 5@5 6@6"} {
+		f := tabletest.TextFile("matrix.csv", "Q1,Q2\n1,0\n,1\n0,0\n")
+		f.Rules = rules
+		var got []string
+		err := f.Scan(t.Context(), table.NewMapper(c, nil, table.Bounds{}).Columns(), func(_ int64, v *schema.Values) error {
+			got = append(got, v[schema.FieldStudent]+"@"+v[schema.FieldTime])
+			return nil
+		})
+		if strings.Join(got, " ") != want || err != nil {
+			t.Errorf("rules %d: got %q, %v; want %s", rules, got, err, want)
+		}
 	}
 }

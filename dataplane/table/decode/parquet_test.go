@@ -1,29 +1,18 @@
-package table_test
+package decode_test
 
 import (
 	"os"
 	"strings"
 	"testing"
 
-	"cohort/dataplane"
-	"cohort/dataplane/mask"
-	"cohort/dataplane/settings"
-	"cohort/dataplane/table"
-	"cohort/dataplane/table/logtest"
-	"cohort/dataplane/table/tabletest"
-
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/memory"
-)
 
-// columnError scans data with the columns c and returns the error.
-func columnError(t *testing.T, data []byte, c settings.Columns) error {
-	t.Helper()
-	r := tabletest.Collect(new([]dataplane.Event))
-	r.Mapper = table.NewMapper(c, mask.New(nil), table.Bounds{})
-	return table.ScanFile(t.Context(), tabletest.FileOf(data), r)
-}
+	"cohort/dataplane/settings"
+	"cohort/dataplane/table/logtest"
+	"cohort/dataplane/table/tabletest"
+)
 
 func TestStructsAndOtherListsAreNoValues(t *testing.T) {
 	t.Parallel()
@@ -32,9 +21,9 @@ func TestStructsAndOtherListsAreNoValues(t *testing.T) {
 		t.Fatal(err)
 	}
 	data := logtest.RecordBytes(t, array.NewRecord(arrow.NewSchema([]arrow.Field{{Name: "l", Type: list.DataType()}}, nil), []arrow.Array{list}, 1))
-	err = columnError(t, data, settings.Columns{Item: "l"})
+	err = tabletest.ScanError(t, data, settings.Columns{Item: "l"})
 	logtest.MustFail(t, err, "log", `"l"`, "is a nested value", "l.list.element")
-	err = columnError(t, data, settings.Columns{Item: "l.list.element"})
+	err = tabletest.ScanError(t, data, settings.Columns{Item: "l.list.element"})
 	logtest.MustFail(t, err, "log", "is a list")
 	pair := arrow.StructOf(arrow.Field{Name: "id", Type: arrow.PrimitiveTypes.Int64}, arrow.Field{Name: "weight", Type: arrow.PrimitiveTypes.Int64})
 	pairs, _, err := array.FromJSON(memory.DefaultAllocator, arrow.ListOf(pair), strings.NewReader(`[[{"id":1,"weight":2}]]`))
@@ -42,13 +31,13 @@ func TestStructsAndOtherListsAreNoValues(t *testing.T) {
 		t.Fatal(err)
 	}
 	data = logtest.RecordBytes(t, array.NewRecord(arrow.NewSchema([]arrow.Field{{Name: "p", Type: pairs.DataType()}}, nil), []arrow.Array{pairs}, 1))
-	err = columnError(t, data, settings.Columns{Skill: "p"})
+	err = tabletest.ScanError(t, data, settings.Columns{Skill: "p"})
 	logtest.MustFail(t, err, "is a nested value", "p.list.element.id")
-	err = columnError(t, logtest.RecordBytes(t, logtest.TypedRecord(t)), settings.Columns{Skill: "struct"})
+	err = tabletest.ScanError(t, logtest.RecordBytes(t, logtest.TypedRecord(t)), settings.Columns{Skill: "struct"})
 	logtest.MustFail(t, err, "is a nested value", "struct.x")
-	variant, err := os.ReadFile("../format/parquet/testdata/variant.parquet")
+	variant, err := os.ReadFile("../../format/parquet/testdata/variant.parquet")
 	if err != nil {
 		t.Fatal(err)
 	}
-	logtest.MustFail(t, columnError(t, variant, settings.Columns{Skill: "v"}), "log", `"v"`, "is a nested value")
+	logtest.MustFail(t, tabletest.ScanError(t, variant, settings.Columns{Skill: "v"}), "log", `"v"`, "is a nested value")
 }

@@ -1,9 +1,8 @@
-package table_test
+package decode_test
 
 import (
 	"bytes"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,37 +12,9 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/memory"
 	"github.com/xuri/excelize/v2"
 
-	"cohort/dataplane"
-	"cohort/dataplane/lake"
-	"cohort/dataplane/mask"
-	"cohort/dataplane/settings"
 	"cohort/dataplane/table/logtest"
 	"cohort/dataplane/table/tabletest"
 )
-
-// datasetOf stores a log as an import does. It returns the sorted answers, each as "item skill correct". The last
-// element of answers is the dataset's ID.
-func datasetOf(t *testing.T, data string, c settings.Columns) (answers []string, m *lake.Manifest) {
-	t.Helper()
-	events, blobs := lake.NewEvents(), lake.NewMemory()
-	events.Once, events.Uncorrected = true, c.Updated == settings.FirstRecord
-	o := tabletest.Options{File: "log", Columns: c, Mask: mask.New(nil), BeginFile: events.BeginFile}
-	if _, err := tabletest.ReadEvents(t.Context(), strings.NewReader(data), o, events.Add); err != nil {
-		t.Fatal(err)
-	}
-	m, id, err := lake.WriteDataset(t.Context(), blobs, events.JoinNumbers(), "mask")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := lake.ReadEvents(t.Context(), blobs, id, func(e dataplane.Event) error {
-		answers = append(answers, fmt.Sprintf("%s %s %t", e.Item[strings.LastIndexByte(e.Item, ' ')+1:], e.Skill, e.Correct))
-		return nil
-	}); err != nil {
-		t.Fatal(err)
-	}
-	slices.Sort(answers)
-	return append(answers, id), m
-}
 
 // zonedRow returns row k of a log from a school in New York. Each row has a unique id and time.
 func zonedRow(k int, zone *time.Location) (id, user int, item string, right bool, at time.Time) {
@@ -66,7 +37,7 @@ func zonedWorkbook(t *testing.T, zone *time.Location) string {
 	t.Helper()
 	f := excelize.NewFile()
 	defer f.Close() //nolint:errcheck // in memory
-	names := strings.Split(strings.TrimSpace(header), ",")
+	names := strings.Split(strings.TrimSpace(tabletest.Header), ",")
 	err := f.SetSheetRow("Sheet1", "A1", &names)
 	for k := range zonedRows {
 		id, user, item, right, at := zonedRow(k, zone)
@@ -124,7 +95,7 @@ func TestOneLogGivesOneDatasetInEveryForm(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := columns()
+	c := tabletest.Columns()
 	c.TimeZone = zone.String()
 	const row, object = "%d,%d,%s,7,%t,%s\n", `{"id":%d,"user":%d,"item":%q,"skill":7,"right":%t,"at":%q}` + "\n"
 	xapi := c
@@ -133,8 +104,8 @@ func TestOneLogGivesOneDatasetInEveryForm(t *testing.T) {
 	want := ""
 	for _, f := range []struct{ name, data string }{
 		{"xAPI", zonedText("", statement, time.RFC3339, zone)},
-		{"CSV", zonedText(header, row, time.DateTime, zone)},
-		{"CSV with offsets", zonedText(header, row, time.RFC3339, zone)},
+		{"CSV", zonedText(tabletest.Header, row, time.DateTime, zone)},
+		{"CSV with offsets", zonedText(tabletest.Header, row, time.RFC3339, zone)},
 		{"JSON lines", zonedText("", object, "2006-01-02T15:04:05.000", zone)},
 		{"Excel", zonedWorkbook(t, zone)},
 		{"Parquet without a zone", zonedParquet(t, "", zone)},
@@ -145,7 +116,7 @@ func TestOneLogGivesOneDatasetInEveryForm(t *testing.T) {
 		if f.name == "xAPI" {
 			names = xapi
 		}
-		answers, m := datasetOf(t, f.data, names)
+		answers, m := tabletest.DatasetOf(t, f.data, names)
 		id := answers[len(answers)-1]
 		if want == "" {
 			want = id

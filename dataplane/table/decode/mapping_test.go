@@ -1,4 +1,4 @@
-package table_test
+package decode_test
 
 import (
 	"archive/zip"
@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
@@ -16,8 +15,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/xuri/excelize/v2"
 
-	"cohort/dataplane"
-	"cohort/dataplane/mask"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table"
 	"cohort/dataplane/table/decode"
@@ -81,32 +78,6 @@ func indent(t *testing.T, text string) string {
 	return out.String()
 }
 
-// scanAnswers returns the answers of a file as "student|item|skill|correct|time".
-func scanAnswers(t *testing.T, f decode.File, c settings.Columns, options ...func(*table.Mapper)) (answers []string, err error) {
-	t.Helper()
-	masker, students := mask.New(nil), map[string]string{}
-	for _, id := range []string{"ann", "bo", "ann@x.org"} {
-		students[masker.Mask(id)] = id
-	}
-	r := &table.Reader{Mapper: table.NewMapper(c, masker, table.Bounds{}), Emit: func(e dataplane.Event) error {
-		at := time.UnixMicro(e.Time).UTC().Format("2006-01-02 15:04")
-		if strings.HasPrefix(at, "1970") {
-			at = "-"
-		}
-		answers = append(answers, fmt.Sprintf("%s|%s|%s|%t|%s", students[e.Student], e.Item, e.Skill, e.Correct, at))
-		return nil
-	}}
-	for _, set := range options {
-		set(r.Mapper)
-	}
-	err = table.ScanFile(t.Context(), f, r)
-	return answers, err
-}
-
-func columnsOf(student, item, skill, correct, at string) settings.Columns {
-	return settings.Columns{Student: student, Item: item, Skill: skill, Correct: settings.Correct{Column: correct}, Time: at}
-}
-
 func TestMapping_GivesTheSameAnswersInEveryFormat(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -116,41 +87,41 @@ func TestMapping_GivesTheSameAnswersInEveryFormat(t *testing.T) {
 	}{
 		"joins, and a day order that a later row decides": {
 			path: "quiz", csv: "u,p,step,ok,date,time\nann,p1,a,1,01/02/2026,09:00\nbo,p1,b,0,13/02/2026,09:05\n",
-			columns: columnsOf("u", "$file + p + step", "p + $row", "ok", "date + time"),
+			columns: tabletest.ColumnsOf("u", "$file + p + step", "p + $row", "ok", "date + time"),
 			want:    []string{"ann|quiz / p1 / a|p1 / 1|true|2026-02-01 09:00", "bo|quiz / p1 / b|p1 / 2|false|2026-02-13 09:05"},
 		},
 		"a column whose name looks like a join": {
-			path: "quiz", csv: "u,a + b,a,b,ok,at\nann,sum,x,y,1,20260316\n", columns: columnsOf("u", "a + b", "b + a", "ok", "at"),
+			path: "quiz", csv: "u,a + b,a,b,ok,at\nann,sum,x,y,1,20260316\n", columns: tabletest.ColumnsOf("u", "a + b", "b + a", "ok", "at"),
 			want: []string{"ann|sum|y / x|true|2026-03-16 00:00"},
 		},
 		"a date at midnight": {
-			path: "quiz", csv: "u,k,ok,d,t\nann,k,1,2026-03-16T00:00:00.000,9:30:00\n", columns: columnsOf("u", "", "k", "ok", "d + t"),
+			path: "quiz", csv: "u,k,ok,d,t\nann,k,1,2026-03-16T00:00:00.000,9:30:00\n", columns: tabletest.ColumnsOf("u", "", "k", "ok", "d + t"),
 			want: []string{"ann||k|true|2026-03-16 09:30"},
 		},
 		"wide": {
 			path: "topic=sets/quiz", csv: "name,u,Q2,Q10,Q11,at\nA,ann,1,,0,01/02/2026\nB,bo,0,1,1,13/02/2026\nOverall average,,0.5,1,0.5,\n",
-			columns: columnsOf("u", "$file + $question", "topic", "$score", "at"),
+			columns: tabletest.ColumnsOf("u", "$file + $question", "topic", "$score", "at"),
 			want: []string{
 				"ann|quiz / Q2|sets|true|2026-02-01 00:00", "ann|quiz / Q11|sets|false|2026-02-01 00:00",
 				"bo|quiz / Q2|sets|false|2026-02-13 00:00", "bo|quiz / Q10|sets|true|2026-02-13 00:00", "bo|quiz / Q11|sets|true|2026-02-13 00:00",
 			},
 		},
 		"wide with listed questions": {
-			path: "ann", csv: "sets,maps\n1,0\n", columns: columnsOf("$file", "$row + $question", "$question", "sets + maps", "$row"),
+			path: "ann", csv: "sets,maps\n1,0\n", columns: tabletest.ColumnsOf("$file", "$row + $question", "$question", "sets + maps", "$row"),
 			want: []string{"ann|1 / sets|sets|true|-", "ann|2 / maps|maps|false|-"},
 		},
 		"partitions": {
 			path: "export/k=outer/user%20id=ann%40x.org/k=a%2Fb+c/item=__HIVE_DEFAULT_PARTITION__/ok=0/date=2026-03-16/part-0", csv: "ok,time\n1,09:00:00\n",
-			columns: columnsOf("user id", "item", "k", "ok", "date + time"),
+			columns: tabletest.ColumnsOf("user id", "item", "k", "ok", "date + time"),
 			want:    []string{"ann@x.org||a/b+c|true|2026-03-16 09:00"},
 		},
 		"a date partition beside complete times": {
-			path: "date=2026-03-16/k=50%/part-0", csv: "u,ok,time\nann,1,2026-03-16T09:00:00Z\nbo,0,1773652200\n", columns: columnsOf("u", "", "k", "ok", "date + time"),
+			path: "date=2026-03-16/k=50%/part-0", csv: "u,ok,time\nann,1,2026-03-16T09:00:00Z\nbo,0,1773652200\n", columns: tabletest.ColumnsOf("u", "", "k", "ok", "date + time"),
 			want: []string{"ann||50%|true|2026-03-16 09:00", "bo||50%|false|2026-03-16 09:10"},
 		},
 	} {
 		for format, content := range encodeTable(t, c.csv) {
-			got, err := scanAnswers(t, tabletest.TextFile(c.path+"."+format, content), c.columns)
+			got, err := tabletest.ScanAnswers(t, tabletest.TextFile(c.path+"."+format, content), c.columns)
 			if d := cmp.Diff(c.want, got); err != nil || d != "" {
 				t.Errorf("%s in %s: error %v, difference (-want +got):\n%s", name, format, err, d)
 			}
@@ -170,7 +141,7 @@ func TestMapping_JoinsTypedValuesAndLists(t *testing.T) {
 	}, rows)
 	want := []string{"ann|1|quiz / a|true|2026-03-16 09:05", "ann|1|quiz / b|true|2026-03-16 09:05"}
 	for _, content := range []string{typed, rows} {
-		got, err := scanAnswers(t, tabletest.TextFile("quiz", content), columnsOf("u", "$row", "$file + k", "ok", "date + time"))
+		got, err := tabletest.ScanAnswers(t, tabletest.TextFile("quiz", content), tabletest.ColumnsOf("u", "$row", "$file + k", "ok", "date + time"))
 		if d := cmp.Diff(want, got); err != nil || d != "" {
 			t.Errorf("error %v, difference (-want +got):\n%s", err, d)
 		}
@@ -181,26 +152,13 @@ func TestMapping_JoinsPartsOfATime(t *testing.T) {
 	t.Parallel()
 	const log = "u,k,ok,y,m,d,compact,date,clock,unix,duration\nann,a,1,2026,3,16,20260316,2026-03-16,09:00,1773651600000,3600000000\n"
 	for _, expression := range []string{"y + m + d + clock", "compact + clock", "date + unix"} {
-		got, err := scanAnswers(t, tabletest.TextFile("log", log), columnsOf("u", "", "k", "ok", expression))
+		got, err := tabletest.ScanAnswers(t, tabletest.TextFile("log", log), tabletest.ColumnsOf("u", "", "k", "ok", expression))
 		if d := cmp.Diff([]string{"ann||a|true|2026-03-16 09:00"}, got); err != nil || d != "" {
 			t.Errorf("%s: error %v, difference (-want +got):\n%s", expression, err, d)
 		}
 	}
-	if got, err := scanAnswers(t, tabletest.TextFile("log", log), columnsOf("u", "", "k", "ok", "date + duration")); err == nil {
+	if got, err := tabletest.ScanAnswers(t, tabletest.TextFile("log", log), tabletest.ColumnsOf("u", "", "k", "ok", "date + duration")); err == nil {
 		t.Errorf("a duration of unknown unit: got %q, want an error", got)
-	}
-}
-
-func TestWithMaximum_SkipsQuestionsWithoutPoints(t *testing.T) {
-	t.Parallel()
-	header := []string{"u", "k", "t", "ok", "Auto Score", "Possible Points"}
-	if got := detect.WithMaximum("ok", header); got != "ok" {
-		t.Errorf("got %q for a column without points, want ok", got)
-	}
-	log := strings.Join(header, ",") + "\nann,a,2026-03-16 09:00,0,0,0\nann,b,2026-03-16 09:01,1,5,5\n"
-	got, err := scanAnswers(t, tabletest.TextFile("log", log), columnsOf("u", "", "k", detect.WithMaximum("Auto Score", header), "t"))
-	if d := cmp.Diff([]string{"ann||b|true|2026-03-16 09:01"}, got); err != nil || d != "" {
-		t.Errorf("error %v, difference (-want +got):\n%s", err, d)
 	}
 }
 
@@ -215,7 +173,7 @@ func TestPartitions_DoNotReplaceGuessedColumns(t *testing.T) {
 func TestMapping_AppliesToEachElementOfASequence(t *testing.T) {
 	t.Parallel()
 	f := tabletest.TextFile("k=sets/quiz.csv", "u,q,ok\nann,\"1,2\",\"1,0\"\n")
-	got, err := scanAnswers(t, f, columnsOf("u", "$file + q", "k", "ok", "$row"), func(m *table.Mapper) { m.Sequences = true })
+	got, err := tabletest.ScanAnswers(t, f, tabletest.ColumnsOf("u", "$file + q", "k", "ok", "$row"), func(m *table.Mapper) { m.Sequences = true })
 	if d := cmp.Diff([]string{"ann|quiz / 1|sets|true|-", "ann|quiz / 2|sets|false|-"}, got); err != nil || d != "" {
 		t.Errorf("error %v, difference (-want +got):\n%s", err, d)
 	}
@@ -229,7 +187,7 @@ func TestMapping_KeepsEarlierResultsBelowLevel18(t *testing.T) {
 	} {
 		f := tabletest.TextFile("q=7/log", files[c.format])
 		f.Rules = schema.TimeRules
-		got, err := scanAnswers(t, f, columnsOf("u", c.item, "k", "ok", "at"))
+		got, err := tabletest.ScanAnswers(t, f, tabletest.ColumnsOf("u", c.item, "k", "ok", "at"))
 		if err != nil || len(got) != 1 || got[0] != c.want {
 			t.Errorf("%s with item %q: got %q and error %v, want %q", c.format, c.item, got, err, c.want)
 		}
@@ -258,7 +216,7 @@ func TestPartitions_AreColumnsOfAnArchive(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", format, err)
 		}
-		got, err := scanAnswers(t, f, detect.GuessColumns(header))
+		got, err := tabletest.ScanAnswers(t, f, detect.GuessColumns(header))
 		if d := cmp.Diff([]string{"ann||k|true|2026-03-16 09:00", "bo||k|true|2026-03-16 09:00"}, got); err != nil || d != "" {
 			t.Errorf("%s with the header %q: error %v, difference (-want +got):\n%s", format, header, err, d)
 		}
@@ -267,7 +225,7 @@ func TestPartitions_AreColumnsOfAnArchive(t *testing.T) {
 
 func TestPartitions_CombineWithPositions(t *testing.T) {
 	t.Parallel()
-	got, err := scanAnswers(t, tabletest.TextFile("k=sets/000000_0", "ann,1,2026-03-16,09:00\n"), columnsOf("1", "", "k", "2", "3 + 4"))
+	got, err := tabletest.ScanAnswers(t, tabletest.TextFile("k=sets/000000_0", "ann,1,2026-03-16,09:00\n"), tabletest.ColumnsOf("1", "", "k", "2", "3 + 4"))
 	if d := cmp.Diff([]string{"ann||sets|true|2026-03-16 09:00"}, got); err != nil || d != "" {
 		t.Errorf("error %v, difference (-want +got):\n%s", err, d)
 	}
@@ -285,8 +243,20 @@ func TestPartitions_ApplyToEverySheet(t *testing.T) {
 	if err := errors.Join(err, book.Write(&out)); err != nil {
 		t.Fatal(err)
 	}
-	got, err := scanAnswers(t, tabletest.TextFile("k=sets/k=all.xlsx", out.String()), columnsOf("u", "", "k", "ok", "$row"))
+	got, err := tabletest.ScanAnswers(t, tabletest.TextFile("k=sets/k=all.xlsx", out.String()), tabletest.ColumnsOf("u", "", "k", "ok", "$row"))
 	if d := cmp.Diff([]string{"ann||sets|true|-", "bo||sets|true|-"}, got); err != nil || d != "" {
 		t.Errorf("error %v, difference (-want +got):\n%s", err, d)
+	}
+}
+
+func TestAlternatives_TakeTheFirstValue(t *testing.T) {
+	t.Parallel()
+	s := tabletest.Selection{Columns: tabletest.ColumnsOf("user", "absent || code || set + number", "skill", "ok", "at")}
+	s.Expect(t, "user,code,set,number,skill,ok,at\nu,c,s,1,k,1,1\nu,NA,s,2,k,1,2\nu,,s,,k,1,3\n", "c k true", "s / 2 k true", " k true")
+	s.Columns.Item = "a || b"
+	s.Expect(t, "user,a,a || b,skill,ok,at\nu,x,y,k,1,1\n", "y k true")
+	_, err := tabletest.ScanAnswers(t, tabletest.TextFile("log", "user,skill,ok,at\nu,k,1,1\n"), s.Columns)
+	if err == nil || !strings.Contains(err.Error(), "no such column") {
+		t.Errorf("got %v, want an error for a file without any alternative", err)
 	}
 }
