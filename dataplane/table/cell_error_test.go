@@ -48,7 +48,7 @@ func TestScanFile_ErrorShowsValueAndSetting(t *testing.T) {
 	}
 }
 
-func TestGuessStudent_SkipsColumnsThatIdentifyNobody(t *testing.T) {
+func TestGuessStudent_SkipsColumnsOfPlaceholders(t *testing.T) {
 	t.Parallel()
 	const form = "ID,Email,Name,Points - a,Points - b\n"
 	for text, want := range map[string]string{

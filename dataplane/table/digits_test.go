@@ -16,7 +16,7 @@ import (
 )
 
 // A space around a value does not affect the result, but it disables the digits-only fast path for the batch.
-func TestScanFile_DigitsAreReadLikeOtherValues(t *testing.T) {
+func TestScanFile_DigitsOnlyFastPathMatchesGeneralPath(t *testing.T) {
 	t.Parallel()
 	type result struct {
 		Events  []dataplane.Event

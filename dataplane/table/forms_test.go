@@ -139,7 +139,7 @@ func jsonLog(rows []string, end string) string {
 	return out
 }
 
-func TestALogIsReadInEveryFormPeopleSave(t *testing.T) {
+func TestScanFile_GivesSameEventsForAllEncodingsAndNotations(t *testing.T) {
 	t.Parallel()
 	want, _, err := tabletest.ReadText(t, plainLog, formColumns())
 	if err != nil || len(want) != 3 || want[2].Elapsed != 1_234_500 {
@@ -159,7 +159,7 @@ func TestALogIsReadInEveryFormPeopleSave(t *testing.T) {
 }
 
 // Ambiguous values are never guessed. They cause an error that says how to resolve the ambiguity.
-func TestWhatIsAmbiguousIsAnError(t *testing.T) {
+func TestScanFile_RejectsAmbiguousValues(t *testing.T) {
 	t.Parallel()
 	with := func(pairs ...string) string { return strings.NewReplacer(pairs...).Replace(plainLog) }
 	days := with("2024-12-31", "03/04/2024", "2025-01-02", "05/06/2024")
@@ -190,7 +190,7 @@ func TestWhatIsAmbiguousIsAnError(t *testing.T) {
 	}
 }
 
-func TestFurtherWaysToSayAnAnswer(t *testing.T) {
+func TestScanFile_AppliesOptionalColumnSettings(t *testing.T) {
 	t.Parallel()
 	events := func(text string, change func(*table.Reader, *settings.Columns)) (all []dataplane.Event, stats table.Stats) {
 		c, to := tabletest.Columns(), &table.Reader{Emit: func(e dataplane.Event) error { all = append(all, e); return nil }}

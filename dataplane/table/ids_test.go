@@ -20,7 +20,7 @@ import (
 	"cohort/dataplane/table/tabletest"
 )
 
-func TestIDsThatHaveLostDigitsAreRefused(t *testing.T) {
+func TestMapper_RejectsRoundedIDs(t *testing.T) {
 	t.Parallel()
 	for id, want := range map[string]string{
 		"1.099511628e+18":      "pandas",
@@ -55,7 +55,7 @@ func TestIDsThatHaveLostDigitsAreRefused(t *testing.T) {
 }
 
 // Kafka Connect writes decimals in base64. The number cannot be decoded without its schema.
-func TestNumbersInBase64AreNoIDs(t *testing.T) {
+func TestMapper_RejectsBase64DecimalsAsIDs(t *testing.T) {
 	t.Parallel()
 	number := func(raw ...byte) string { return base64.StdEncoding.EncodeToString(raw) }
 	rows := func(ids ...string) (text string) {
@@ -85,7 +85,7 @@ func TestNumbersInBase64AreNoIDs(t *testing.T) {
 }
 
 // Each transaction in a tutor log is an attempt at a step. Only the first attempt counts.
-func TestTheFirstAttemptAtAStepCounts(t *testing.T) {
+func TestDataShopImport_KeepsOnlyFirstAttemptAtEachStep(t *testing.T) {
 	t.Parallel()
 	names := []string{
 		"Row", "Anon Student Id", "Time", "Problem Name", "Problem View", "Step Name", "Attempt At Step", "Outcome", "KC (MATHia)", "KC Category (MATHia)", "KC (MATHia)",
@@ -109,7 +109,7 @@ func TestTheFirstAttemptAtAStepCounts(t *testing.T) {
 	}
 }
 
-func TestATagOfMinusOneIsNoSkill(t *testing.T) {
+func TestMapper_TreatsSkillMinusOneAsMissing(t *testing.T) {
 	t.Parallel()
 	c := tabletest.Columns()
 	c.SkillSeparator = ";"

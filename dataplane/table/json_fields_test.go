@@ -16,7 +16,7 @@ import (
 	"cohort/dataplane/table/schema"
 )
 
-func TestJSONKeysBecomeValues(t *testing.T) {
+func TestJSONFields_ExtractsMappedKeys(t *testing.T) {
 	t.Parallel()
 	names := [schema.NumFields]string{"user.id", "item", "skill", "a.b.c", "at", "", "ms"}
 	for name, c := range map[string]struct {
@@ -55,7 +55,7 @@ func TestJSONKeysBecomeValues(t *testing.T) {
 
 const noSkills = "holds an object, or a list of other values than texts and numbers"
 
-func TestJSONFaultsAreNamed(t *testing.T) {
+func TestJSONFields_ExplainsWhyARecordIsInvalid(t *testing.T) {
 	t.Parallel()
 	names := [schema.NumFields]string{schema.FieldStudent: "user.id", schema.FieldSkill: "skill"}
 	deep := strings.Repeat("[", 300)

@@ -8,7 +8,7 @@ import (
 	"cohort/dataplane/table/tabletest"
 )
 
-func TestListsThatAreTextsAreSeveralSkills(t *testing.T) {
+func TestMapper_SplitsListLiteralIntoSkills(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		`['sets', 'proofs']`:             `"sets""proofs"`,
@@ -47,7 +47,7 @@ func TestListsThatAreTextsAreSeveralSkills(t *testing.T) {
 	}
 }
 
-func TestTheJobFileSaysWhatIsMissing(t *testing.T) {
+func TestMapper_UsesConfiguredMissingValueMarkers(t *testing.T) {
 	t.Parallel()
 	text := tabletest.Header + "1,u,i,NA,1,1\n2,Null,i,k,1,2\n3,u,i,-,0,3\n"
 	_, _, err := tabletest.ReadText(t, text, tabletest.Columns())
@@ -63,7 +63,7 @@ func TestTheJobFileSaysWhatIsMissing(t *testing.T) {
 	}
 }
 
-func TestEmptyAnswersNameTheKeyThatLeavesThemOut(t *testing.T) {
+func TestMapper_EmptyAnswerErrorSuggestsDropSetting(t *testing.T) {
 	t.Parallel()
 	text := tabletest.Header + "1,u,i,k,,1\n2,u,i,k,1,2\n"
 	if _, _, err := tabletest.ReadText(t, text, tabletest.Columns()); err == nil || !strings.Contains(err.Error(), `{column: right, drop: [""]}`) {

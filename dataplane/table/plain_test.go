@@ -81,7 +81,7 @@ func TestReader_EmitsPlainRowsAsColumns(t *testing.T) {
 	}
 }
 
-func TestReader_ColumnsFollowTheSettings(t *testing.T) {
+func TestReader_ColumnFastPathMatchesRowPathForEachSetting(t *testing.T) {
 	t.Parallel()
 	rows := "a,p,B c,1,1,5,2,3,n\nb,q,x-y,2,0,6,,,m\nb,q,7,3,2,7,,,\n"
 	for name, change := range map[string]func(*settings.Columns){

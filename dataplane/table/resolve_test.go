@@ -88,7 +88,7 @@ bob,unnamed,s,1,6,,1,ok
 	s.Expect(t, log, "restored s false", "withdrawn s false", "unnamed s true")
 }
 
-func TestResolve_DropsVoidedStatements(t *testing.T) {
+func TestResolve_DropsVoidedXAPIStatements(t *testing.T) {
 	t.Parallel()
 	const voided = "http://adlnet.gov/expapi/verbs/voided"
 	answer := func(id, item string) string {

@@ -23,7 +23,7 @@ func statementText(site, name, objectType, item string) string {
 		`"result":{"success":true},"timestamp":1}`+"\n", site, name, objectType, item)
 }
 
-func TestResolve_DropsParentStatements(t *testing.T) {
+func TestResolve_DropsParentXAPIStatements(t *testing.T) {
 	t.Parallel()
 	log := statementText("east", "1", "GroupActivity", "p") + statementText("east", "1", "Activity", "p_2_1")
 	s := tabletest.Selection{Columns: statementMapping("actor.account.name")}
@@ -35,7 +35,7 @@ func TestResolve_DropsParentStatements(t *testing.T) {
 	s.Expect(t, log, "p p true")
 }
 
-func TestResolve_ReadsTablesWithOtherStatementColumns(t *testing.T) {
+func TestResolve_FindsLowerCaseXAPIColumnsInDatabaseTable(t *testing.T) {
 	t.Parallel()
 	rows := []map[string]string{
 		{"id": "1", "verb_id": "evaluated", "object_id": "p", "object_objecttype": "GroupActivity"},
@@ -73,7 +73,7 @@ type erasedID string
 func (e erasedID) Has(student string) bool       { return student == string(e) }
 func (e erasedID) FindMasked(_, _ string) string { return "" }
 
-func TestResolve_MatchesErasuresInBothFormsOfAnAccount(t *testing.T) {
+func TestResolve_DropsErasedAccountWithOrWithoutSiteInID(t *testing.T) {
 	t.Parallel()
 	const name, withSite = "actor.account.name", "actor.account.homePage + actor.account.name"
 	log := statementText("https://east", "17", "", "a") + statementText("https://west", "17", "", "b") + statementText("https://east", "170", "", "c")
@@ -99,7 +99,7 @@ func TestResolve_MatchesErasuresInBothFormsOfAnAccount(t *testing.T) {
 	}
 }
 
-func TestMapper_CountsPenaltiesAsWrong(t *testing.T) {
+func TestMapper_CountsNegativeScoresAsWrong(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		scores    string
@@ -132,7 +132,7 @@ func TestMapper_CountsPenaltiesAsWrong(t *testing.T) {
 	}
 }
 
-func TestWide_CountsPenaltiesAsWrong(t *testing.T) {
+func TestWide_CountsNegativeScoresAsWrong(t *testing.T) {
 	t.Parallel()
 	s := tabletest.Selection{Columns: settings.WideColumns()}
 	s.Columns.Student = "user"

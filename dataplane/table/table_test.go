@@ -21,7 +21,7 @@ import (
 	"cohort/dataplane/table/tabletest"
 )
 
-func TestRowsBecomeMaskedEvents(t *testing.T) {
+func TestScanFile_ConvertsRowsToMaskedEvents(t *testing.T) {
 	t.Parallel()
 	text := "\uFEFF" + tabletest.Header + "7, u1 ,\"a, b\",k1,1,1445535380\r\n8,u1,c,k2,0,2015-10-22 17:36:23.5\n9,u2,c,,1,5\n"
 	m := mask.New([]byte("key"))
@@ -54,7 +54,7 @@ func TestRowsBecomeMaskedEvents(t *testing.T) {
 	}
 }
 
-func TestAnswersMayBeWords(t *testing.T) {
+func TestMapper_AcceptsConfiguredWordsForRightAndWrong(t *testing.T) {
 	t.Parallel()
 	c := tabletest.Columns()
 	c.Correct = settings.Correct{Column: "right", Right: "CORRECT", Wrong: "INCORRECT", Drop: []string{"STUDY"}}
@@ -64,7 +64,7 @@ func TestAnswersMayBeWords(t *testing.T) {
 	}
 }
 
-func TestFaultsNameFileRowAndColumn(t *testing.T) {
+func TestScanFile_ErrorNamesFileRowAndColumn(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("x", 10<<20)
 	row := "1,u,i,k,1,1\n"
@@ -115,7 +115,7 @@ func TestFaultsNameFileRowAndColumn(t *testing.T) {
 	}
 }
 
-func TestFoldsAreMaskedAlike(t *testing.T) {
+func TestReadFolds_MasksStudentsAndRejectsInvalidFiles(t *testing.T) {
 	t.Parallel()
 	fold := func(text string) (*lake.Folds, error) {
 		return table.ReadFolds(t.Context(), tabletest.File("folds.csv", strings.NewReader(text)), table.FoldOptions{
@@ -144,7 +144,7 @@ func TestFoldsAreMaskedAlike(t *testing.T) {
 	}
 }
 
-func TestReadingStopsWhenToldTo(t *testing.T) {
+func TestScanFile_StopsOnCancellationOrEmitError(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -170,7 +170,7 @@ func open(t *testing.T, name string) *os.File {
 	return f
 }
 
-func TestAssist2009ByProtocolM(t *testing.T) {
+func TestScanFile_GivesExpectedCountsForAssist2009(t *testing.T) {
 	t.Parallel()
 	f := open(t, "assist2009_events.csv.gz")
 	events := lake.NewEvents()
@@ -196,7 +196,7 @@ func TestAssist2009ByProtocolM(t *testing.T) {
 	}
 }
 
-func TestMoFaCTSAsExported(t *testing.T) {
+func TestScanFile_GivesExpectedCountsForMoFaCTS(t *testing.T) {
 	t.Parallel()
 	f := open(t, "mofacts_stats_events.csv.gz")
 	stats, err := tabletest.ReadEvents(t.Context(), f, tabletest.Options{

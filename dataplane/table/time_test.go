@@ -15,7 +15,7 @@ import (
 	"cohort/dataplane/table/tabletest"
 )
 
-func TestTime_ZoneNameDoesNotHideDateOrder(t *testing.T) {
+func TestTime_DetectsDateOrderInTimesWithZoneNames(t *testing.T) {
 	t.Parallel()
 	events, _, err := tabletest.ReadText(t, tabletest.Header+"1,u,i,k,1,01/02/2026 10:00 EST\n2,u,i,k,1,01/13/2026 10:00 EST\n", tabletest.Columns())
 	if want := time.Date(2026, 1, 2, 15, 0, 0, 0, time.UTC).UnixMicro(); err != nil || events[0].Time != want {
@@ -23,7 +23,7 @@ func TestTime_ZoneNameDoesNotHideDateOrder(t *testing.T) {
 	}
 }
 
-func TestTime_Epochs(t *testing.T) {
+func TestTime_ConvertsOtherEpochsAndWarnsOfImplausibleDates(t *testing.T) {
 	t.Parallel()
 	const want, ticks, apple = "2026-03-16T09:00:00Z", "639092484000000000", "795344400.25"
 	now := time.Date(2026, 6, 1, 0, 0, 0, 0, time.UTC)
@@ -47,7 +47,7 @@ func TestTime_Epochs(t *testing.T) {
 	}
 }
 
-func TestTime_BelowLevel18KeepsEarlierResults(t *testing.T) {
+func TestTime_KeepsOldBehaviourBelowFeatureLevel18(t *testing.T) {
 	t.Parallel()
 	m := tabletest.TimeMapper("", "")
 	m.Rules = schema.TimeRules
@@ -59,7 +59,7 @@ func TestTime_BelowLevel18KeepsEarlierResults(t *testing.T) {
 
 // An unknown month name stops the read instead of only rejecting the row. In an unsupported language, some month names
 // happen to be recognised, so rejecting the other rows would silently lose whole months.
-func TestAnUnknownMonthStopsTheFile(t *testing.T) {
+func TestScanFile_StopsAtUnknownMonthName(t *testing.T) {
 	t.Parallel()
 	scan := func(text string, earlier bool) (kept int, rejected []lake.Reject, err error) {
 		m := table.NewMapper(tabletest.Columns(), mask.New(nil), table.Bounds{})

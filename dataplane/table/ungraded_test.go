@@ -21,7 +21,7 @@ func wideColumns() settings.Columns {
 	return c
 }
 
-func TestUngraded_SkippedAndCounted(t *testing.T) {
+func TestUngradedAnswers_AreSkippedAndCounted(t *testing.T) {
 	t.Parallel()
 	const noPoints, ungraded = "the question is worth 0 points", "the answer is not graded yet"
 	words := tabletest.Columns()
@@ -61,7 +61,7 @@ func TestUngraded_SkippedAndCounted(t *testing.T) {
 	}
 }
 
-func TestUngraded_BelowLevel18KeepsQuestionWithoutPoints(t *testing.T) {
+func TestZeroPointQuestions_AreKeptBelowFeatureLevel18(t *testing.T) {
 	t.Parallel()
 	f, m := tabletest.TextFile("quiz.csv", canvasWithSurveyQuestion), table.NewMapper(wideColumns(), mask.New(nil), table.Bounds{})
 	f.Rules, m.Rules = schema.TimeRules, schema.TimeRules

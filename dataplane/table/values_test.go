@@ -16,7 +16,7 @@ import (
 	"cohort/dataplane/table/tabletest"
 )
 
-func TestTextsMeanTheSameInEveryFile(t *testing.T) {
+func TestScanFile_InterpretsTextValuesIdenticallyInAllFormats(t *testing.T) {
 	t.Parallel()
 	for name, file := range map[string]func(rows [][]string) decode.File{
 		"csv": func(rows [][]string) decode.File {
@@ -51,7 +51,7 @@ func TestTextsMeanTheSameInEveryFile(t *testing.T) {
 }
 
 // A word that the job file lists as an answer is read as an answer, even if it is also a missing-value marker.
-func TestAnswersMayReadLikeMarkers(t *testing.T) {
+func TestMapper_ConfiguredAnswerWordOverridesMissingValueMarker(t *testing.T) {
 	t.Parallel()
 	c := logtest.Columns()
 	c.Correct = settings.Correct{Column: "correct", Right: "full", Wrong: "none", Drop: []string{"NA"}}
@@ -68,7 +68,7 @@ func TestAnswersMayReadLikeMarkers(t *testing.T) {
 	}
 }
 
-func TestBoundsHoldInEveryUnit(t *testing.T) {
+func TestMapper_AppliesTimeBoundsInEveryUnit(t *testing.T) {
 	t.Parallel()
 	day := func(d int) int64 { return time.Date(2025, 5, d, 0, 0, 0, 0, time.UTC).UnixMicro() }
 	bounds := table.Bounds{From: day(10), To: day(20)}
@@ -91,7 +91,7 @@ func TestBoundsHoldInEveryUnit(t *testing.T) {
 	}
 }
 
-func TestTimesThatAreNoneAreNotHeldAgainstBounds(t *testing.T) {
+func TestMapper_RejectsImplausibleTimesIfBoundsAreSet(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ unit, text, want string }{
 		{"s", "1747130400000", "set data.columns.time_unit to ms"},
@@ -116,7 +116,7 @@ func TestTimesThatAreNoneAreNotHeldAgainstBounds(t *testing.T) {
 }
 
 // No error repeats the id of a row's student, whichever column contains it.
-func TestErrorsRepeatNoStudent(t *testing.T) {
+func TestScanFile_ErrorsDoNotRevealStudentIDs(t *testing.T) {
 	t.Parallel()
 	const secret = "s3cret"
 	names := strings.Join(logtest.TextFields(), ",") + "\n"

@@ -11,7 +11,7 @@ import (
 )
 
 // An archive may contain notes and question tables in addition to logs.
-func TestOtherFilesInAnArchiveAreLeftOut(t *testing.T) {
+func TestArchive_SkipsFilesThatAreNotLogs(t *testing.T) {
 	t.Parallel()
 	archive := func(files ...string) string {
 		var out bytes.Buffer

@@ -27,7 +27,7 @@ func connectValue(kind, user, no string, at int64) string {
 	return strings.ReplaceAll(fmt.Sprintf(`{"schema":`+connectSchema+`,"payload":{"user":%s,"item":{"no":%s},"skill":"area","right":true,"at":%d}}`, kind, user, no, at), "\n", " ")
 }
 
-func TestEnvelopesOfKafkaConnectAreOpened(t *testing.T) {
+func TestKafkaConnect_DecodesPayloadOfEnvelope(t *testing.T) {
 	t.Parallel()
 	const instant, local, days = "org.apache.kafka.connect.data.Timestamp", "io.debezium.time.MicroTimestamp", "io.debezium.time.Date"
 	for name, c := range map[string]struct {
@@ -60,7 +60,7 @@ func TestEnvelopesOfKafkaConnectAreOpened(t *testing.T) {
 }
 
 // The schema of a table may change between records.
-func TestEachEnvelopeIsReadByItsSchema(t *testing.T) {
+func TestKafkaConnect_FollowsSchemaChangesBetweenRecords(t *testing.T) {
 	t.Parallel()
 	x := jsonrow.NewConnectFields([schema.NumFields]string{schema.FieldStudent: "user"})
 	value := connectValue("", `"AJw="`, `1`, 5)
@@ -72,7 +72,7 @@ func TestEachEnvelopeIsReadByItsSchema(t *testing.T) {
 	}
 }
 
-func TestDecimalsWithoutAScaleNameTheSetting(t *testing.T) {
+func TestKafkaConnect_UnreadableDecimalErrorNamesConnectorSettings(t *testing.T) {
 	t.Parallel()
 	names := [schema.NumFields]string{schema.FieldStudent: "user"}
 	unscaled := strings.Replace(connectValue("", `"AJw="`, `1`, 5), `"scale":"0",`, "", 1)
@@ -86,7 +86,7 @@ func TestDecimalsWithoutAScaleNameTheSetting(t *testing.T) {
 	}
 }
 
-func TestAnEnvelopeInAFileIsItsPayload(t *testing.T) {
+func TestKafkaConnect_FileOfEnvelopesGivesSameDatasetAsCSV(t *testing.T) {
 	t.Parallel()
 	c := settings.Columns{Student: "user", Item: "item.no", Skill: "skill", Correct: settings.Correct{Column: "right"}, Time: "at"}
 	text := ""
@@ -107,7 +107,7 @@ func TestAnEnvelopeInAFileIsItsPayload(t *testing.T) {
 }
 
 // JSON writers may omit keys with empty values.
-func TestAKeyThatOneLineLacksIsMissingThere(t *testing.T) {
+func TestJSON_ReadsOmittedKeyAsEmptyValue(t *testing.T) {
 	t.Parallel()
 	text := `{"user":"u","right":1,"at":1}
 {"user":"u","item":"i","Skill":"k","right":1,"at":2}

@@ -7,7 +7,7 @@ import (
 	"cohort/dataplane/table/tabletest"
 )
 
-func TestScanFile_IgnoresStrayBytesInOtherColumns(t *testing.T) {
+func TestScanFile_IgnoresInvalidUTF8InUnmappedColumns(t *testing.T) {
 	t.Parallel()
 	const head, stray = "user,skill,right,at,comment\n", "\xe0\xe1\xe2\xe3\xe4\xe5\xe6"
 	const object = `{"user":"ann","right":1,"at":1,"title":"é",`

@@ -35,7 +35,7 @@ func mergedWorkbook(t *testing.T, rows, ranges string) string {
 	return out.String()
 }
 
-func TestExcel_MergedCellsCountForEveryRow(t *testing.T) {
+func TestExcel_RepeatsMergedCellInEachOfItsRows(t *testing.T) {
 	t.Parallel()
 	const head, want = "user,correct,time,skill\n", "a:/x+ a:/y- b:/y+"
 	named := settings.Columns{Student: "user", Correct: settings.Correct{Column: "correct"}, Time: "time", Skill: "skill"}

@@ -113,7 +113,7 @@ func parquetLog(t *testing.T) string {
 	return out.String()
 }
 
-func TestEveryFormatGivesTheSameDataset(t *testing.T) {
+func TestFormats_GiveTheSameDatasetID(t *testing.T) {
 	t.Parallel()
 	want := ""
 	for _, f := range []struct{ name, data string }{
@@ -138,7 +138,7 @@ func TestEveryFormatGivesTheSameDataset(t *testing.T) {
 }
 
 // A workbook may have notes on its first sheet, and a sheet for each class.
-func TestEverySheetWithTheColumnsIsRead(t *testing.T) {
+func TestExcel_ReadsEverySheetWithMappedColumns(t *testing.T) {
 	t.Parallel()
 	f := excelize.NewFile()
 	defer f.Close() //nolint:errcheck // in memory

@@ -12,7 +12,7 @@ import (
 )
 
 // Concatenated files have headers between their rows.
-func TestALaterHeaderIsFollowed(t *testing.T) {
+func TestHeader_RepeatedHeaderRemapsFollowingRows(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ text, want, left string }{
 		"the same":      {"u,a,k1,1,1\nuser,item,skill,right,at\nv,b,k2,0,2\n", "a:k1 b:k2 ", "1 repeats the header at log.csv, row 3;"},
@@ -37,7 +37,7 @@ func TestALaterHeaderIsFollowed(t *testing.T) {
 	}
 }
 
-func TestAColumnStandsInAFileOnce(t *testing.T) {
+func TestHeader_RejectsDuplicateOfMappedColumn(t *testing.T) {
 	t.Parallel()
 	var events []dataplane.Event
 	text := "user,item,skill,correct,at,id,ms, skill\nu,i,k,1,1,1,1,l\n"

@@ -22,7 +22,7 @@ const (
 	rowList = "[" + annRow + "," + boRow + "]"
 )
 
-func TestJSON_FindsTheRows(t *testing.T) {
+func TestJSON_FindsRowsInEachSupportedStructure(t *testing.T) {
 	t.Parallel()
 	large := `"` + strings.Repeat("x", dataplane.MaxLine) + `"`
 	nested := `{"user":"admin","result":"ok","links":[{"rel":"next"}],"ids":[1,2],"data":{"errors":[],"items":` + rowList + `},"more":""}`
@@ -52,7 +52,7 @@ func TestJSON_FindsTheRows(t *testing.T) {
 	}
 }
 
-func TestJSON_NamesAmbiguousLists(t *testing.T) {
+func TestJSON_ReportsSeveralCandidateListsAsAmbiguous(t *testing.T) {
 	t.Parallel()
 	c := tabletest.ColumnsOf("user", "", "skill", "correct", "time")
 	f := tabletest.TextFile("log.json", `{"train":`+rowList+`,"test":[`+boRow+`]}`)
@@ -69,7 +69,7 @@ func TestJSON_NamesAmbiguousLists(t *testing.T) {
 	}
 }
 
-func TestJSON_ReportsDamage(t *testing.T) {
+func TestJSON_ReportsTruncatedAndMalformedFiles(t *testing.T) {
 	t.Parallel()
 	c := tabletest.ColumnsOf("user", "", "skill", "correct", "time")
 	c.TimeFormat = "dmy"
@@ -96,7 +96,7 @@ func TestJSON_ReportsDamage(t *testing.T) {
 	}
 }
 
-func TestObjectsOfMongoDBNameTheirValue(t *testing.T) {
+func TestJSON_SuggestsInnerKeyOfMongoDBObjectID(t *testing.T) {
 	t.Parallel()
 	row := `{"user":{"$oid":"65"},"item":"i","skill":"k","right":true,"at":1,"id":1}`
 	_, _, err := tabletest.ReadText(t, row, tabletest.Columns())

@@ -148,7 +148,7 @@ func TestMapping_JoinsTypedValuesAndLists(t *testing.T) {
 	}
 }
 
-func TestMapping_JoinsPartsOfATime(t *testing.T) {
+func TestMapping_JoinsDateAndTimeColumns(t *testing.T) {
 	t.Parallel()
 	const log = "u,k,ok,y,m,d,compact,date,clock,unix,duration\nann,a,1,2026,3,16,20260316,2026-03-16,09:00,1773651600000,3600000000\n"
 	for _, expression := range []string{"y + m + d + clock", "compact + clock", "date + unix"} {
@@ -179,7 +179,7 @@ func TestMapping_AppliesToEachElementOfASequence(t *testing.T) {
 	}
 }
 
-func TestMapping_KeepsEarlierResultsBelowLevel18(t *testing.T) {
+func TestMapping_KeepsOldBehaviourBelowFeatureLevel18(t *testing.T) {
 	t.Parallel()
 	files := encodeTable(t, "u,k,ok,at\nann,k,1,20260316\n")
 	for _, c := range []struct{ format, item, want string }{
@@ -194,7 +194,7 @@ func TestMapping_KeepsEarlierResultsBelowLevel18(t *testing.T) {
 	}
 }
 
-func TestPartitions_AreColumnsOfAnArchive(t *testing.T) {
+func TestPartitions_BecomeColumnsInsideAnArchive(t *testing.T) {
 	t.Parallel()
 	for format, content := range encodeTable(t, "skill,correct,ts\nk,1,2026-03-16 09:00\n") {
 		var out bytes.Buffer
@@ -223,7 +223,7 @@ func TestPartitions_AreColumnsOfAnArchive(t *testing.T) {
 	}
 }
 
-func TestPartitions_CombineWithPositions(t *testing.T) {
+func TestPartitions_WorkWithColumnsMappedByPosition(t *testing.T) {
 	t.Parallel()
 	got, err := tabletest.ScanAnswers(t, tabletest.TextFile("k=sets/000000_0", "ann,1,2026-03-16,09:00\n"), tabletest.ColumnsOf("1", "", "k", "2", "3 + 4"))
 	if d := cmp.Diff([]string{"ann||sets|true|2026-03-16 09:00"}, got); err != nil || d != "" {
@@ -249,7 +249,7 @@ func TestPartitions_ApplyToEverySheet(t *testing.T) {
 	}
 }
 
-func TestAlternatives_TakeTheFirstValue(t *testing.T) {
+func TestAlternatives_UseFirstColumnThatHasAValue(t *testing.T) {
 	t.Parallel()
 	s := tabletest.Selection{Columns: tabletest.ColumnsOf("user", "absent || code || set + number", "skill", "ok", "at")}
 	s.Expect(t, "user,code,set,number,skill,ok,at\nu,c,s,1,k,1,1\nu,NA,s,2,k,1,2\nu,,s,,k,1,3\n", "c k true", "s / 2 k true", " k true")

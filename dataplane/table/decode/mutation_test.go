@@ -13,7 +13,7 @@ import (
 
 // A corrupt JSON document, time or score must produce either answers or an input error. rapid prints the seed of a
 // failure.
-func TestScanFile_SurvivesMutations(t *testing.T) {
+func TestScanFile_MutatedInputGivesAnswersOrInputError(t *testing.T) {
 	t.Parallel()
 	samples := []string{
 		`{"meta":{"n":[1,2]},"data":{"items":` + rowList + `},"more":null}`,

@@ -71,7 +71,7 @@ func TestParquet_DetectsListOfSkills(t *testing.T) {
 	}
 }
 
-func TestTableWarning_NamesFormatOfDataFiles(t *testing.T) {
+func TestTableWarning_RecognisesIcebergPaimonAndDuckLakeFiles(t *testing.T) {
 	t.Parallel()
 	const uuid = "0b1c2d3e-aaaa-4bbb-8ccc-0123456789ab"
 	for _, c := range []struct{ name, fieldKey, fileKey, want string }{

@@ -14,7 +14,7 @@ import (
 	"cohort/dataplane/table/tabletest"
 )
 
-func TestStructsAndOtherListsAreNoValues(t *testing.T) {
+func TestParquet_RejectsNestedColumnAsSingleValue(t *testing.T) {
 	t.Parallel()
 	list, _, err := array.FromJSON(memory.DefaultAllocator, arrow.ListOf(arrow.PrimitiveTypes.Int64), strings.NewReader(`[[1,2]]`))
 	if err != nil {

@@ -46,7 +46,7 @@ func gzipBytes(t *testing.T, data []byte) []byte {
 	return out.Bytes()
 }
 
-func TestParquetIsRecognisedWhateverItsSizeAndPacking(t *testing.T) {
+func TestParquet_IsDetectedAtAnySizeAndCompression(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{2, 900, 2500, 30_000} {
 		rows := logtest.Answers(n)

@@ -26,7 +26,7 @@ func readDetected(t *testing.T, text string) ([]dataplane.Event, error) {
 	return events, err
 }
 
-func TestStudentBlocks_ReadsVariants(t *testing.T) {
+func TestStudentBlocks_ReadsAllLayoutVariants(t *testing.T) {
 	t.Parallel()
 	const skills, items = "a:/5+ a:/6- a:/5+ b:/6-", "a:21/5+ a:22/6- a:23/5+ b:22/6-"
 	for name, c := range map[string]struct{ text, want string }{
@@ -93,7 +93,7 @@ func TestStudentBlocks_ErrorNamesLine(t *testing.T) {
 }
 
 // Valid files yield all their answers. Corrupt files yield answers or an input error, and never a panic.
-func TestStudentBlocks_SeededFuzz(t *testing.T) {
+func TestStudentBlocks_RandomFilesGiveAnswersOrInputError(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 150 {

@@ -7,7 +7,7 @@ import (
 	"cohort/dataplane/table/tabletest"
 )
 
-func TestAveragesAreNoStudents(t *testing.T) {
+func TestSummaryRows_AreSkipped(t *testing.T) {
 	t.Parallel()
 	c := tabletest.Columns()
 	c.ID = ""

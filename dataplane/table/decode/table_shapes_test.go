@@ -43,7 +43,7 @@ func TestScanFile_ReadsRowsOfDifferentLengthsByPosition(t *testing.T) {
 	}
 }
 
-func TestScanFile_UsesThePointsInColumnNames(t *testing.T) {
+func TestScanFile_ReadsMaximumPointsFromColumnNames(t *testing.T) {
 	t.Parallel()
 	const text = "user,Total (4.25 pts),Sets (0.25 pts),Maps [4 marks]\nann,1.25,0.25,1\n"
 	const listed = "Sets (0.25 pts) + Maps [4 marks]"

@@ -9,7 +9,7 @@ import (
 	"cohort/dataplane/table/tabletest"
 )
 
-func TestOneCellChangesNoOtherRow(t *testing.T) {
+func TestText_StrayQuoteOrLongCellAffectsOnlyItsRow(t *testing.T) {
 	t.Parallel()
 	quoted := func(cells ...string) string { return `"` + strings.Join(cells, "\"\t\"") + "\"\n" }
 	text := quoted("id", "user", "item", "skill", "right", "at", "text")

@@ -44,7 +44,7 @@ func wideExports() map[string]struct{ text, student, answers string } {
 	}
 }
 
-func TestARowForEachStudentIsRead(t *testing.T) {
+func TestWide_ReadsQuizExports(t *testing.T) {
 	t.Parallel()
 	for name, c := range wideExports() {
 		t.Run(name, func(t *testing.T) {
@@ -73,7 +73,7 @@ func TestARowForEachStudentIsRead(t *testing.T) {
 	}
 }
 
-func TestJoinedExportsHaveTheirHeadersLeftOut(t *testing.T) {
+func TestWide_SkipsRepeatedHeader(t *testing.T) {
 	t.Parallel()
 	header, rows := `id,"1: Why?",1.0,"2: How?",1.0`+"\n", "a1,x,1.0,y,0.0\n"
 	wide := settings.WideColumns()
@@ -85,7 +85,7 @@ func TestJoinedExportsHaveTheirHeadersLeftOut(t *testing.T) {
 }
 
 // A table with one row per student is never read as a table with one row per answer.
-func TestARowForEachStudentIsNoAnswer(t *testing.T) {
+func TestWide_WrongMappingGivesErrorWithAdvice(t *testing.T) {
 	t.Parallel()
 	text := wideExports()["a matrix"].text
 	for _, c := range []settings.Columns{
@@ -111,7 +111,7 @@ func TestARowForEachStudentIsNoAnswer(t *testing.T) {
 	}
 }
 
-func TestWide_RowNumberIsTheStudent(t *testing.T) {
+func TestWide_CanUseRowNumberAsStudentID(t *testing.T) {
 	t.Parallel()
 	c := settings.WideColumns()
 	c.Student = schema.ColumnRow

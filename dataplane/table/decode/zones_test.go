@@ -89,7 +89,7 @@ func zonedParquet(t *testing.T, name string, zone *time.Location) string {
 	return data
 }
 
-func TestOneLogGivesOneDatasetInEveryForm(t *testing.T) {
+func TestFormats_GiveTheSameDatasetIDForLocalTimes(t *testing.T) {
 	t.Parallel()
 	zone, err := time.LoadLocation("America/New_York")
 	if err != nil {

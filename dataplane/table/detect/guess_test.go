@@ -12,7 +12,7 @@ import (
 	"cohort/dataplane/table/tabletest"
 )
 
-func TestGuessColumns_ReadsKnownExports(t *testing.T) {
+func TestGuessColumns_RecognisesKnownExportFormats(t *testing.T) {
 	t.Parallel()
 	const (
 		at        = "2026-05-04T10:00:00Z"

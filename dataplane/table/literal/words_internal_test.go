@@ -2,7 +2,7 @@ package literal
 
 import "testing"
 
-func TestHasOnlyDigits_EveryByteInEveryPosition(t *testing.T) {
+func TestHasOnlyDigits_ChecksEveryByteInEveryPosition(t *testing.T) {
 	t.Parallel()
 	for at := range 19 {
 		for c := range 256 {

@@ -8,7 +8,7 @@ import (
 	"cohort/dataplane/table/tabletest"
 )
 
-func TestResponseTimesMayBeDurations(t *testing.T) {
+func TestDuration_ParsesISOAndClockNotation(t *testing.T) {
 	t.Parallel()
 	c := tabletest.Columns()
 	c.ID, c.Elapsed = "", "id"

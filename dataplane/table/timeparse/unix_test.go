@@ -6,7 +6,7 @@ import (
 	"cohort/dataplane/table/tabletest"
 )
 
-func TestTimesAreExact(t *testing.T) {
+func TestTime_ParsesToExactMicroseconds(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]int64{
 		"0": 0, "-2": -2_000_000, "1.5": 1_500_000, "-1.000001": -1_000_001, "1.1234567": 1_123_456, "1445553393833": 1445553393_833_000,

@@ -26,7 +26,7 @@ func writtenDates(t *testing.T) map[string][][2]string {
 	return all
 }
 
-func TestDatesAreReadAsBrowsersWriteThem(t *testing.T) {
+func TestRead_ParsesLocalisedBrowserDates(t *testing.T) {
 	t.Parallel()
 	for language, dates := range writtenDates(t) {
 		text := tabletest.Header
@@ -46,7 +46,7 @@ func TestDatesAreReadAsBrowsersWriteThem(t *testing.T) {
 	}
 }
 
-func TestDatesAreReadAsPeopleWriteThem(t *testing.T) {
+func TestRead_ParsesInformalDates(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"4 Sept 2026":                   "2026-09-04T00:00:00Z",

@@ -11,7 +11,7 @@ import (
 	"cohort/dataplane/table/tabletest"
 )
 
-func TestTime_ZoneNames(t *testing.T) {
+func TestTime_ResolvesZoneNames(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ text, zone, want string }{
 		{"2026/01/19 1:05:10 PM EST", "", "2026-01-19T18:05:10Z"},

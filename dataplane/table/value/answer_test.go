@@ -6,7 +6,7 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-func TestAnswersAreReadAsProgramsAndSpreadsheetsWriteThem(t *testing.T) {
+func TestAnswer_RecognisesCommonSpellingsOfRightAndWrong(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		texts        []string

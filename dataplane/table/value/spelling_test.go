@@ -6,7 +6,7 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-func TestSpelling_MergesOnlyWhatMeansTheSame(t *testing.T) {
+func TestSpelling_MergesOnlyEquivalentNames(t *testing.T) {
 	t.Parallel()
 	for want, names := range map[string][]string{
 		"area":             {"Area", "AREA", "area.", "Ａｒｅａ", "area ?", "area:"},

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestFloatsAreWholeWhereTheyCanBe(t *testing.T) {
+func TestAppendFloat_OmitsExponentAndZeroDecimals(t *testing.T) {
 	t.Parallel()
 	for v, want := range map[float64]string{
 		math.Copysign(0, -1): "0", 1e15: "1000000000000000", 0.1: "0.1", -7: "-7", 1e-7: "0.0000001", math.Inf(1): "+Inf", 1 << 53: "9007199254740992",

@@ -7,7 +7,7 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-func TestMarkersStandForNoValue(t *testing.T) {
+func TestMissing_RecognisesMissingValueMarkers(t *testing.T) {
 	t.Parallel()
 	for _, s := range []string{"", "NA", "N/A", "n/a", "nan", "NaN", "NULL", "null", "Null", `\N`, "None", "none", "<NA>", "#N/A"} {
 		if !value.Missing(s) {
@@ -21,7 +21,7 @@ func TestMarkersStandForNoValue(t *testing.T) {
 	}
 }
 
-func TestANameHasOneForm(t *testing.T) {
+func TestNameAndID_ReturnNormalForm(t *testing.T) {
 	t.Parallel()
 	for s, want := range map[string]string{
 		" E\u0301nergie ": "\u00c9nergie", "\u00c9nergie": "\u00c9nergie", "\u1112\u1161\u11ab": "\ud55c", "1.0": "1.0", "x²": "x²",
@@ -40,7 +40,7 @@ func TestANameHasOneForm(t *testing.T) {
 }
 
 // Invisible characters do not distinguish names, unless they affect rendering.
-func TestNamesThatLookTheSameAreOne(t *testing.T) {
+func TestName_IgnoresInvisibleCharacters(t *testing.T) {
 	t.Parallel()
 	for want, all := range map[string][]string{
 		"linear equations": {
@@ -67,7 +67,7 @@ func TestNamesThatLookTheSameAreOne(t *testing.T) {
 	}
 }
 
-func TestOneTextAmongNumbersKeepsTheirDecimals(t *testing.T) {
+func TestWholeNumbers_IsFalseIfAnyNameIsNotAnInteger(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		names []string
@@ -86,7 +86,7 @@ func TestOneTextAmongNumbersKeepsTheirDecimals(t *testing.T) {
 	}
 }
 
-func TestAVocabularyKnowsItsNamesInEveryForm(t *testing.T) {
+func TestVocabulary_FindsNameInAnyEquivalentForm(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		names []string
@@ -116,7 +116,7 @@ func TestAVocabularyKnowsItsNamesInEveryForm(t *testing.T) {
 	}
 }
 
-func TestTimesOfOtherUnitsAreNoClocks(t *testing.T) {
+func TestClock_RejectsTimesInWrongUnit(t *testing.T) {
 	t.Parallel()
 	const of2024 = 1_710_000_000_000_000
 	for at, want := range map[int64]bool{of2024: true, of2024 * 1000: false, of2024 / 1000: false, 0: false, 5_000_000: false} {
