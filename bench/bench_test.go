@@ -38,7 +38,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func TestScenariosAreInterleavedAndSummedUp(t *testing.T) {
+func TestRun_InterleavesScenariosAndSummarizesResults(t *testing.T) {
 	var order []string
 	turn := func(name string, value float64) Scenario {
 		return Scenario{Name: name, Run: func(context.Context) ([]Metric, error) {
@@ -67,7 +67,7 @@ func TestScenariosAreInterleavedAndSummedUp(t *testing.T) {
 	}
 }
 
-func TestAFaultNamesItsScenario(t *testing.T) {
+func TestRun_ErrorNamesFailedScenario(t *testing.T) {
 	bad := errors.New("broken")
 	s := []Scenario{{Name: "X", Run: func(context.Context) ([]Metric, error) { return nil, bad }}}
 	if _, err := Run(t.Context(), s, 1, &bytes.Buffer{}); !errors.Is(err, bad) || !strings.HasPrefix(err.Error(), "X: ") {
@@ -105,7 +105,7 @@ func metricsOf(t *testing.T, scenarios []Scenario) map[string]map[string]Spread 
 	return all
 }
 
-func TestKernelsStandBesideThePeak(t *testing.T) {
+func TestKernels_ReportsThroughputRelativeToPeak(t *testing.T) {
 	scenarios, done, err := Kernels([]Load{small(false)}, On{Threads: 2})
 	if err != nil {
 		t.Fatal(err)
@@ -129,7 +129,7 @@ func TestKernelsStandBesideThePeak(t *testing.T) {
 	}
 }
 
-func TestTrainingIsTakenApart(t *testing.T) {
+func TestTrain_MeasuresEachPartOfAStep(t *testing.T) {
 	e, err := NewEpoch(small(true), 40)
 	if err != nil {
 		t.Fatal(err)
@@ -159,7 +159,7 @@ func learners() simulate.Config {
 	return simulate.Config{Students: 60, Skills: 4, Answers: 12, Seed: 1}
 }
 
-func TestTheDataPlaneIsMeasured(t *testing.T) {
+func TestData_MeasuresEachPartOfAnImport(t *testing.T) {
 	scenarios, err := Data(t.Context(), learners(), 7_001, t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -188,7 +188,7 @@ func log(t *testing.T) Log {
 	return l
 }
 
-func TestOnlyEqualsRace(t *testing.T) {
+func TestRace_RequiresPeersToMatchLoss(t *testing.T) {
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
@@ -239,7 +239,7 @@ func TestOnlyEqualsRace(t *testing.T) {
 
 // The benchmark reports the throughput of each part of a ReKT step, and of a whole epoch, as a percentage of the
 // machine's peak FLOP/s.
-func TestReKTIsTakenApart(t *testing.T) {
+func TestReKT_MeasuresEachPartOfAStep(t *testing.T) {
 	l := small(true)
 	l.Shape.Hidden = 32
 	l = l.ReKT(20)
@@ -277,7 +277,7 @@ func TestReKTIsTakenApart(t *testing.T) {
 }
 
 // An epoch on a GPU reports its throughput but no percentage of the peak, because its matrix products are not counted.
-func TestAnEpochOfReKTIsMeasuredOnAGPU(t *testing.T) {
+func TestReKT_MeasuresEpochThroughputOnGPU(t *testing.T) {
 	l := small(true)
 	l.Shape.Hidden = 32
 	epoch, err := NewEpoch(l.ReKT(20), 10)

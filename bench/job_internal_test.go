@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestFinishedJob_DividesTheTotalTime(t *testing.T) {
+func TestFinishedJob_BreaksDownTotalTime(t *testing.T) {
 	var job finishedJob
 	err := json.Unmarshal([]byte(`{"result": {"train_answers": 600, "answers_per_second": 200}, "stages": [
 		{"name": "import", "started_ms": 1000, "ended_ms": 2000}, {"name": "shard", "started_ms": 2100, "ended_ms": 3000},

@@ -11,7 +11,7 @@ import (
 
 // Requests are sent when they are due, even if earlier requests are still in flight. Latency is measured from the due
 // time.
-func TestTrafficComesWhetherAnsweredOrNot(t *testing.T) {
+func TestTraffic_SendsOnScheduleWithoutWaitingForResponses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var open, most atomic.Int64
 		traffic := StartTraffic(t.Context(), 10, 20, func(_ context.Context, k int) error {
@@ -36,7 +36,7 @@ func TestTrafficComesWhetherAnsweredOrNot(t *testing.T) {
 	})
 }
 
-func TestTrafficIsStopped(t *testing.T) {
+func TestTraffic_StopReturnsRequestCounts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		traffic := StartTraffic(t.Context(), 100, 0, func(context.Context, int) error { return nil })
 		<-time.After(95 * time.Millisecond)

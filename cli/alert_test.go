@@ -24,7 +24,7 @@ func alertsOf(t *testing.T, url string) (all []wire.AlertView) {
 
 // The alert rule for a cluster without workers fires, a webhook is notified, and a user acknowledges and silences the
 // incident.
-func TestAnIncidentFromRuleToReceiverToAcknowledged(t *testing.T) {
+func TestAlert_FiresNotifiesWebhookAndIsAcknowledged(t *testing.T) {
 	t.Parallel()
 	told := make(chan string, 10)
 	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -114,7 +114,7 @@ func scrape(t *testing.T, url string, parts ...string) {
 	}
 }
 
-func TestWrongAlertsAreNamed(t *testing.T) {
+func TestAlertConfig_ReportsInvalidSettings(t *testing.T) {
 	t.Parallel()
 	hook := "receivers: [{name: h, kind: webhook, url: 'http://x'}]"
 	for name, c := range map[string]struct{ text, want string }{

@@ -34,7 +34,7 @@ func answerGroups() *wire.AnswerGroups {
 	}
 }
 
-func TestAVersionIsShownWithGroupsOfAnswers(t *testing.T) {
+func TestModelShow_PrintsMetricsByAnswerGroup(t *testing.T) {
 	t.Parallel()
 	s := newShelf(t)
 	s.answers["GET /v1/models/rasch/versions/2/evaluation"] = []any{wire.EvaluationReport{EvaluationCurves: wire.EvaluationCurves{Groups: answerGroups()}}}
@@ -44,7 +44,7 @@ func TestAVersionIsShownWithGroupsOfAnswers(t *testing.T) {
 	}
 }
 
-func TestAReportHasTheGroupsOfTheEvaluation(t *testing.T) {
+func TestJobReport_PrintsMetricsByAnswerGroup(t *testing.T) {
 	t.Parallel()
 	checks := marshal(t, quality.Report{Version: 1, Name: "weekly", OK: true})
 	found := marshal(t, wire.EvaluationReport{EvaluationCurves: wire.EvaluationCurves{Groups: answerGroups()}})

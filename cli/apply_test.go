@@ -34,7 +34,7 @@ func writeDir(t *testing.T, files map[string]string) string {
 const webhook = "alerts: {receivers: [{name: chat, kind: webhook, url: 'http://127.0.0.1:9'}]}"
 
 // Applying a directory a second time changes nothing. A typo in one file prevents all changes.
-func TestAFolderIsApplied(t *testing.T) {
+func TestApply_IsIdempotentAndChangesNothingOnInvalidFile(t *testing.T) {
 	t.Parallel()
 	url := startCluster(t, 1).URL()
 	files := map[string]string{
@@ -96,7 +96,7 @@ func TestAFolderIsApplied(t *testing.T) {
 	}
 }
 
-func TestWrongFoldersAreRefused(t *testing.T) {
+func TestApply_RejectsInvalidDirectories(t *testing.T) {
 	t.Parallel()
 	for want, files := range map[string]map[string]string{
 		"contains no .yaml files":                  {"a.txt": ""},
@@ -119,7 +119,7 @@ func TestWrongFoldersAreRefused(t *testing.T) {
 
 // Applied alert rules take effect on a coordinator whose configuration file has none. A receiver whose secret cannot be
 // resolved is rejected.
-func TestAppliedAlertsAreSent(t *testing.T) {
+func TestApply_ActivatesAlertRules(t *testing.T) {
 	t.Parallel()
 	told := make(chan struct{}, 10)
 	hook := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { told <- struct{}{} }))

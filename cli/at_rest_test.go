@@ -117,7 +117,7 @@ func (r *recorded) use(token string, students []string) {
 // The test searches the cluster's files for sensitive values. The cluster first runs without encryption and TLS, and
 // the search must find plaintext. It then runs with both. Afterwards, no node file, log, network message, backup or
 // command output may contain a token, a password, a private key, or a student ID from either phase.
-func TestNoFileHasAStudentsIDOrASecretOnceThereIsAKey(t *testing.T) {
+func TestEncryption_LeavesNoStudentIDOrSecretInPlaintext(t *testing.T) {
 	long(t)
 	t.Parallel()
 	dir, given, find := t.TempDir(), newOutside(t), atresttest.NewSearch(t)

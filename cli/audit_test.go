@@ -14,7 +14,7 @@ import (
 	"cohort/dataplane/support/porttest"
 )
 
-func TestWhoDidWhatIsFoundInTheAuditTrail(t *testing.T) {
+func TestAudit_ListsActionsWithTheirCallers(t *testing.T) {
 	t.Parallel()
 	url := startCluster(t, 1).URL()
 	run := func(args ...string) outcome {
@@ -70,7 +70,7 @@ func checkChain(t *testing.T, path string) {
 
 // Records are printed in time order, and a write that two coordinators recorded is printed once. The command warns that
 // the records of an unreachable coordinator are missing.
-func TestTheTrailsOfAllCoordinatorsAreRead(t *testing.T) {
+func TestAudit_MergesRecordsOfAllCoordinators(t *testing.T) {
 	t.Parallel()
 	page := func(lines ...wire.AuditLine) wire.AuditPage {
 		p := wire.AuditPage{Next: 100, End: true}

@@ -8,7 +8,7 @@ import (
 	"cohort/bench"
 )
 
-func TestBenchRows_DropsAMetricRatherThanCutANameInANarrowTerminal(t *testing.T) {
+func TestBenchRows_DropsMetricsToFitNarrowTerminal(t *testing.T) {
 	const name = "gradients/rekt/dense/H=32/B=64/avx512-2"
 	results := []bench.Result{
 		{Name: "Kernels/memory", Metrics: map[string]bench.Spread{"GB/s": {Median: 20.34}}},

@@ -9,7 +9,7 @@ import (
 	"cohort/bench"
 )
 
-func TestBenchPrintsLinesOrOneObject(t *testing.T) {
+func TestBench_PrintsTextOrJSON(t *testing.T) {
 	long(t)
 	events := filepath.Join(t.TempDir(), "e.csv")
 	if r := cohort(t, "", nil, "data", "simulate", events, "--students", "60", "--answers", "12"); r.code != 0 {
@@ -42,7 +42,7 @@ func TestBenchPrintsLinesOrOneObject(t *testing.T) {
 	}
 }
 
-func TestBenchNamesWhatIsWrong(t *testing.T) {
+func TestBench_RejectsInvalidFlags(t *testing.T) {
 	for want, args := range map[string][]string{
 		"--hidden \"8,x\"":                        {"bench", "train", "--hidden", "8,x"},
 		"--sequences must be at least 5":          {"bench", "train", "--sequences", "2"},

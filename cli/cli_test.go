@@ -18,7 +18,7 @@ import (
 
 const smallJob = "name: a\ndata: {events: e.csv}\n"
 
-func TestVersion(t *testing.T) {
+func TestVersion_PrintsTextOrJSON(t *testing.T) {
 	t.Parallel()
 	if o := cohort(t, "", nil, "version"); o.code != 0 || !strings.HasPrefix(o.out, "cohort ") || o.err != "" {
 		t.Errorf("got %+v", o)
@@ -30,7 +30,7 @@ func TestVersion(t *testing.T) {
 	}
 }
 
-func TestHelpNamesCommandsFlagsAndCodes(t *testing.T) {
+func TestHelp_ListsCommandsFlagsAndExitCodes(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ line, part string }{
 		{"", "cohort dev"},
@@ -49,7 +49,7 @@ func TestHelpNamesCommandsFlagsAndCodes(t *testing.T) {
 }
 
 // The templates that "job init" prints are valid.
-func TestInitPrintsFilesThatWork(t *testing.T) {
+func TestJobInit_PrintsValidTemplates(t *testing.T) {
 	t.Parallel()
 	o := cohort(t, "", nil, "job", "init")
 	if _, err := jobfile.ParseSpec("job.yaml", []byte(o.out)); err != nil {
@@ -74,7 +74,7 @@ func TestInitPrintsFilesThatWork(t *testing.T) {
 	cohort(t, "", nil, "job", "init", "zebra").expect(t, 2, "known: job, pipeline, course, coordinator, worker")
 }
 
-func TestValidateReadsTheJobAndLooksForItsFiles(t *testing.T) {
+func TestJobValidate_ChecksJobFileAndDataFiles(t *testing.T) {
 	t.Parallel()
 	job := write(t, "job.yaml", smallJob)
 	cohort(t, "", nil, "job", "validate", job).expect(t, 4, "data.events")
@@ -98,7 +98,7 @@ func TestValidateReadsTheJobAndLooksForItsFiles(t *testing.T) {
 	}
 }
 
-func TestEveryFaultOfAJobFileIsALine(t *testing.T) {
+func TestJobValidate_PrintsOneLinePerError(t *testing.T) {
 	t.Parallel()
 	o := cohort(t, "nam: a\ntrain: {lr: 0}\n", nil, "job", "validate", "-")
 	want := `standard input: name is missing
@@ -111,7 +111,7 @@ standard input:2: train.lr is 0; the learning rate must be greater than 0
 	}
 }
 
-func TestSettingsComeFromFlagsThenVariablesThenFiles(t *testing.T) {
+func TestSettings_PreferFlagsThenEnvironmentThenFiles(t *testing.T) {
 	home, project := t.TempDir(), t.TempDir()
 	t.Chdir(project)
 	put := func(path, text string) {
@@ -151,7 +151,7 @@ func TestSettingsComeFromFlagsThenVariablesThenFiles(t *testing.T) {
 	cohort(t, "", append(env, "COHORT_OUTPUT=xml"), "job", "list").expect(t, 2, `--output "xml" is unknown`)
 }
 
-func TestListsAsTableIdsAndJSON(t *testing.T) {
+func TestListCommands_PrintTableIDsOrJSON(t *testing.T) {
 	t.Parallel()
 	use := &wire.MachineUse{Cores: 1.66, MemoryBytes: 3 << 30, AllCores: 8, AllMemory: 16 << 30}
 	_, url := newFake(t, map[string][]any{
@@ -194,7 +194,7 @@ func TestListsAsTableIdsAndJSON(t *testing.T) {
 	}
 }
 
-func TestErrorsOfTheClusterHaveTheirCodes(t *testing.T) {
+func TestExitCode_FollowsAPIErrorCode(t *testing.T) {
 	t.Parallel()
 	for code, want := range map[wire.Code]int{
 		wire.CodeInvalid: 1, wire.CodeGate: 3, wire.CodeNotFound: 4, wire.CodeConflict: 5,
@@ -207,7 +207,7 @@ func TestErrorsOfTheClusterHaveTheirCodes(t *testing.T) {
 	}
 }
 
-func TestNobodyAnswering(t *testing.T) {
+func TestExitCode_Is7WhenNoCoordinatorResponds(t *testing.T) {
 	t.Parallel()
 	addr := porttest.Address(t)
 	o := cohort(t, "", nil, "job", "list", "--addr", addr)
@@ -224,7 +224,7 @@ func job(id string, status wire.Status, mend ...func(*wire.JobView)) wire.JobVie
 	return j
 }
 
-func TestJobRunUploadsSubmitsAndFollows(t *testing.T) {
+func TestJobRun_UploadsSubmitsAndFollowsProgress(t *testing.T) {
 	t.Parallel()
 	training := func(done int64, auc float64) func(*wire.JobView) {
 		return func(j *wire.JobView) {
@@ -289,7 +289,7 @@ weights  sha256:abc
 	}
 }
 
-func TestAJobThatFailsIsCode8WithItsReason(t *testing.T) {
+func TestJobWait_Exits8WithReasonWhenJobFails(t *testing.T) {
 	t.Parallel()
 	for _, status := range []wire.Status{wire.Failed, wire.Stopped} {
 		_, url := newFake(t, map[string][]any{
@@ -304,13 +304,13 @@ func TestAJobThatFailsIsCode8WithItsReason(t *testing.T) {
 	}
 }
 
-func TestWaitTimesOutWith124(t *testing.T) {
+func TestJobWait_Exits124OnTimeout(t *testing.T) {
 	t.Parallel()
 	_, url := newFake(t, map[string][]any{"GET /v1/jobs/j": {job("j", wire.Running)}})
 	cohort(t, "", nil, "job", "wait", "j", "--timeout", "300ms", "--addr", url).expect(t, 124, "job j has not ended after 300ms")
 }
 
-func TestAnAbsentCoordinatorIsWaitedFor(t *testing.T) {
+func TestJobWait_RetriesWhileCoordinatorIsUnavailable(t *testing.T) {
 	t.Parallel()
 	_, url := newFake(t, map[string][]any{"GET /v1/jobs/j": append(
 		repeat[any](&wire.Error{Code: wire.CodeNoLeader, Message: "no leader"}, 30), job("j", wire.Done))})
@@ -327,7 +327,7 @@ func repeat[T any](v T, n int) []T {
 }
 
 // The progress output mentions a stage's retry once, and does not describe the stage as waiting.
-func TestAStageTriedAgainIsToldOnce(t *testing.T) {
+func TestProgress_ReportsStageRetryOnce(t *testing.T) {
 	t.Parallel()
 	const outage = "failed 1 of 8 times, tried again after a pause: no broker answers"
 	stage := func(status wire.Status, reason string) func(*wire.JobView) {
@@ -345,7 +345,7 @@ func TestAStageTriedAgainIsToldOnce(t *testing.T) {
 	}
 }
 
-func TestCtrlCLeavesTheJobRunning(t *testing.T) {
+func TestJobRun_LeavesJobRunningOnCtrlC(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -363,7 +363,7 @@ func TestCtrlCLeavesTheJobRunning(t *testing.T) {
 	o.expect(t, 130, "job j continues in the background; to follow it again, run\n  cohort job wait --addr "+url+" j\n")
 }
 
-func TestDetachPrintsTheID(t *testing.T) {
+func TestJobRun_DetachPrintsJobID(t *testing.T) {
 	t.Parallel()
 	_, url := newFake(t, map[string][]any{"POST /v1/jobs": {wire.SubmitReply{ID: "j"}}})
 	spec := "name: n\nkind: graph\nstages: [{name: a, kind: noop}]\n"
@@ -375,7 +375,7 @@ func TestDetachPrintsTheID(t *testing.T) {
 	}
 }
 
-func TestPlanSaysByItsCodeWhetherThereIsSomethingToDo(t *testing.T) {
+func TestJobPlan_ExitCodeShowsWhetherAStageWouldRun(t *testing.T) {
 	t.Parallel()
 	text := "name: n\nkind: graph\nstages: [{name: a, kind: noop}]\n"
 	planned := func(a wire.Action) wire.PlanReply {
@@ -401,7 +401,7 @@ func TestPlanSaysByItsCodeWhetherThereIsSomethingToDo(t *testing.T) {
 	cohort(t, text, nil, "job", "plan", "-", "--addr", "127.0.0.1:1").expect(t, 255, "no coordinator responds")
 }
 
-func TestLogsFollowToTheEnd(t *testing.T) {
+func TestJobLogs_FollowsUntilJobEnds(t *testing.T) {
 	t.Parallel()
 	page := func(next uint64, lines ...string) wire.LogsReply {
 		r := wire.LogsReply{Next: next}
@@ -430,7 +430,7 @@ func TestLogsFollowToTheEnd(t *testing.T) {
 	}
 }
 
-func TestStopAndDrain(t *testing.T) {
+func TestJobStopAndNodeDrain_SendTheirRequests(t *testing.T) {
 	t.Parallel()
 	f, url := newFake(t, map[string][]any{
 		"POST /v1/jobs/j/stop": {wire.SubmitReply{ID: "j"}}, "POST /v1/nodes/w/drain": {wire.SubmitReply{}}, "POST /v1/nodes/w/undrain": {wire.SubmitReply{}},
@@ -446,7 +446,7 @@ func TestStopAndDrain(t *testing.T) {
 	}
 }
 
-func TestSimulateWritesTheSameFileTwice(t *testing.T) {
+func TestDataSimulate_IsDeterministic(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	first := cohort(t, "", nil, "data", "simulate", "--students", "5", "--skills", "3", "--answers", "4", "--seed", "9")
@@ -464,7 +464,7 @@ func TestSimulateWritesTheSameFileTwice(t *testing.T) {
 	cohort(t, "", nil, "data", "simulate", "--students", "0").expect(t, 2, "students is 0")
 }
 
-func TestDoctorWithoutACluster(t *testing.T) {
+func TestDoctor_ChecksLeaderAndDataDirectory(t *testing.T) {
 	t.Parallel()
 	_, url := newFake(t, map[string][]any{"GET /v1/status": {wire.StatusReply{Leader: "c1"}}, "GET /v1/nodes": {[]wire.NodeView{}}})
 	o := cohort(t, "", nil, "doctor", "--addr", url, "--data-dir", filepath.Join(t.TempDir(), "new"))

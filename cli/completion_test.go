@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 )
 
-func TestBashIsToldWhatMayFollow(t *testing.T) {
+func TestCompletion_SuggestsNextWordsToBash(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ line, want string }{
 		{"cohort jo", "job"},

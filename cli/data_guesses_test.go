@@ -60,7 +60,7 @@ func TestJobInit_MapsAColumnOfAnswerIDs(t *testing.T) {
 	}
 }
 
-func TestDataImport_JoinsTheMetadataOfTheLogsTask(t *testing.T) {
+func TestDataImport_JoinsMetadataFileOfTheSameTask(t *testing.T) {
 	t.Parallel()
 	const log = "QuestionId,UserId,AnswerId,IsCorrect\n0,1,8,1\n"
 	dir := t.TempDir()

@@ -45,7 +45,7 @@ func expectLines(t *testing.T, out string, patterns ...string) {
 	}
 }
 
-func TestADatasetIsShownAsItWasImportedAndWithoutWhoIsForgotten(t *testing.T) {
+func TestDataShow_PrintsImportReportWithoutErasedStudents(t *testing.T) {
 	t.Parallel()
 	f := &forgetting{t: t}
 	f.start()
@@ -70,7 +70,7 @@ func TestADatasetIsShownAsItWasImportedAndWithoutWhoIsForgotten(t *testing.T) {
 	expectLines(t, show(), `source +unknown: the job that created the dataset was deleted`, `answers +174, 67 % right`)
 }
 
-func TestACheckedDatasetSaysWhatWasQuarantinedAndWhoReadIt(t *testing.T) {
+func TestDataShow_ListsQuarantinedRowsAndConsumers(t *testing.T) {
 	t.Parallel()
 	f := &forgetting{t: t}
 	f.start()
@@ -87,7 +87,7 @@ func TestACheckedDatasetSaysWhatWasQuarantinedAndWhoReadIt(t *testing.T) {
 		`source +log.csv`, `left out: 30 rows, skill is empty \(log.csv, row 2\)`, `left out: 1 event, time more than ten years after the run`, `again-\w+ +train +done .*\nweekly-\w+ +pipeline +done .*`)
 }
 
-func TestAViewerIsShownADatasetWithoutPlacesThatNameAStudent(t *testing.T) {
+func TestDataShow_HidesFileLocationsFromViewers(t *testing.T) {
 	t.Parallel()
 	c := newSecureCluster(t)
 	c.worker("w1", c.joinToken())

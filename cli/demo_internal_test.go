@@ -12,7 +12,7 @@ import (
 )
 
 // The printed commands can be pasted into a shell, even if skill names contain special characters.
-func TestRequestsArePrintedAsAShellTakesThem(t *testing.T) {
+func TestDemo_QuotesPrintedCommandsForTheShell(t *testing.T) {
 	t.Parallel()
 	e := exampleRequests([]string{`it's <a> "b"`}, "")[0]
 	want := `curl http://h:1/invocations -H 'Content-Type: application/json' -d '{"instances":[{"skills":["it'\''s <a> \"b\"","it'\''s <a> \"b\"","it'\''s <a> \"b\""],"correct":[0,1,1]}],"params":{"skills":["it'\''s <a> \"b\""],"output":"named"}}'`
@@ -25,7 +25,7 @@ func TestRequestsArePrintedAsAShellTakesThem(t *testing.T) {
 	}
 }
 
-func TestALongAnswerKeepsItsEnds(t *testing.T) {
+func TestShortenMiddle_KeepsBothEnds(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"short": "short", "0123456789": "0123456789", "0123456789a": "012 … 89a", "éééééééééééé": "ééé … ééé",
@@ -36,7 +36,7 @@ func TestALongAnswerKeepsItsEnds(t *testing.T) {
 	}
 }
 
-func TestTheRowsOfALogAreEstimatedFromItsBeginning(t *testing.T) {
+func TestDemo_EstimatesRowCountFromStartOfFile(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates three logs: make test-all runs it")
 	}
@@ -62,7 +62,7 @@ func TestTheRowsOfALogAreEstimatedFromItsBeginning(t *testing.T) {
 	}
 }
 
-func TestTheEstimateGoesByRowsSpeedAndWhatIsTrained(t *testing.T) {
+func TestDemo_EstimatesDurationFromRowsSpeedAndSettings(t *testing.T) {
 	t.Parallel()
 	plain := jobfile.DefaultSpecOf(jobfile.ReKT)
 	studied := specForSimulation(plain)

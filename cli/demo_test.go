@@ -35,14 +35,14 @@ func learners(t *testing.T) string {
 const loose = " --epochs 2 --set gates.auc=0.3 --set gates.improvement=0 --set gates.fold_spread=0.5"
 
 // No GPU worker can join an in-process cluster, so the demo fails instead of waiting.
-func TestADemoThatWantsAGPUSaysThatThereIsNone(t *testing.T) {
+func TestDemo_FailsIfJobRequiresGPU(t *testing.T) {
 	t.Parallel()
 	cohort(t, "", nil, "demo", "--set", "train.gpu=0.5").expect(t, 1, `a job with train.gpu set to "0.5" and train.precision set to "fp32" requires a GPU on this machine: this binary was built without GPU support`)
 }
 
 // The demo runs the whole pipeline and serves the model. A second demo in the same directory reuses the training run
 // and returns the same predictions.
-func TestTheDemoEndsWithAModelThatAnswers(t *testing.T) {
+func TestDemo_TrainsAndServesAModel(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "data")
 	line := "demo --events " + learners(t) + loose + " --set tune.trials=2 --set cross_validate.folds=2 --data-dir " + dir
@@ -91,7 +91,7 @@ func expectHeadline(t *testing.T, out string) {
 }
 
 // With --stay, the printed request keeps working, and Ctrl-C exits with code 0.
-func TestTheDemoServesUntilItIsEnded(t *testing.T) {
+func TestDemo_StayServesUntilCtrlC(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	d := background(t, strings.Fields("demo --stay --events "+learners(t)+loose+" --data-dir "+dir)...)
@@ -122,7 +122,7 @@ func TestTheDemoServesUntilItIsEnded(t *testing.T) {
 
 // A model that fails a gate is not served. The exit code is 3 if the model misses the AUC threshold, and 0 if it only
 // fails to improve on the baseline.
-func TestTheDemoServesNothingThatAGateRefuses(t *testing.T) {
+func TestDemo_DoesNotServeModelThatFailsAGate(t *testing.T) {
 	long(t)
 	t.Parallel()
 	dir := t.TempDir()

@@ -39,7 +39,7 @@ func versionTwo() wire.VersionView {
 	return wire.VersionView{ModelVersion: wire.ModelVersion{Model: "rasch", Version: 2}}
 }
 
-func TestADeploymentIsShown(t *testing.T) {
+func TestDeploy_PrintsStatusAndList(t *testing.T) {
 	t.Parallel()
 	_, url := newFake(t, map[string][]any{
 		deployment:            {canaryOf(10)},
@@ -70,7 +70,7 @@ rasch  shifting  90 % @1, 10 % @2  2           -      -        canary: a step
 	run("deploy", "status", "none").expect(t, 4, "none")
 }
 
-func TestAStartIsFollowedUntilItIsLive(t *testing.T) {
+func TestDeployStart_FollowsRolloutUntilItEnds(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		last wire.DeploymentView
@@ -104,7 +104,7 @@ func TestAStartIsFollowedUntilItIsLive(t *testing.T) {
 	}
 }
 
-func TestAModelBecomesTheDefault(t *testing.T) {
+func TestDeploy_SetsDefaultModel(t *testing.T) {
 	t.Parallel()
 	first := endedOn(2, wire.Live, "all of it")
 	first.Default = true
@@ -135,7 +135,7 @@ func TestAModelBecomesTheDefault(t *testing.T) {
 	run("deploy", "stop", "rasch").expect(t, 0, "requests that do not name a model now go to other")
 }
 
-func TestAStartByHandEndsWithItsReplicas(t *testing.T) {
+func TestDeployStart_ManualRolloutReturnsWhenReplicasAreReady(t *testing.T) {
 	t.Parallel()
 	starting := canaryOf(0)
 	starting.Status, starting.Auto, starting.Routes = wire.Starting, false, nil
@@ -159,7 +159,7 @@ func TestAStartByHandEndsWithItsReplicas(t *testing.T) {
 	}
 }
 
-func TestTrafficIsMovedByHand(t *testing.T) {
+func TestDeploy_ShiftsTrafficManually(t *testing.T) {
 	t.Parallel()
 	f, url := newFake(t, map[string][]any{
 		deployment:                            {canaryOf(10)},
@@ -190,7 +190,7 @@ func TestTrafficIsMovedByHand(t *testing.T) {
 	run("deploy", "promote", "calm", "--percent", "30").expect(t, 5, "no rollout in progress")
 }
 
-func TestWrongDeployFlags(t *testing.T) {
+func TestDeploy_RejectsInvalidFlags(t *testing.T) {
 	t.Parallel()
 	_, url := newFake(t, map[string][]any{
 		deployment:                        {canaryOf(10)},

@@ -53,7 +53,7 @@ func commandsOf(text string) (all []string) {
 }
 
 // Every command in the manual parses, including its flags.
-func TestTheManualsCommandsAreTaken(t *testing.T) {
+func TestManual_CommandsParse(t *testing.T) {
 	t.Parallel()
 	tree, quoted, seen := (&program{}).commands(), regexp.MustCompile(`'[^']*'|"[^"]*"`), 0
 	for _, p := range docs.Pages() {
@@ -72,7 +72,7 @@ func TestTheManualsCommandsAreTaken(t *testing.T) {
 }
 
 // Every YAML block in the manual parses as a job file, or as part of a job file or coordinator configuration file.
-func TestTheManualsFilesAreRead(t *testing.T) {
+func TestManual_YAMLBlocksParse(t *testing.T) {
 	t.Parallel()
 	for _, p := range docs.Pages() {
 		for _, text := range blocks(p.Text, "yaml") {
@@ -106,7 +106,7 @@ func TestManual_ListsAllExitCodes(t *testing.T) {
 	}
 }
 
-func TestAPageFitsATerminal(t *testing.T) {
+func TestFormatPage_RendersMarkdownForTerminal(t *testing.T) {
 	t.Parallel()
 	text := "# Title\n\nSee `x` and [y](y.md).\n\n| a | b |\n|---|---|\n| long | c |\n\n```\nls # all\n```\n"
 	want := "\x1b[1mTitle\x1b[0m\n\nSee x and y.\n\na     b\nlong  c\n\n    ls # all\n"

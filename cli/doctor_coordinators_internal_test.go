@@ -9,7 +9,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestCheckCoordinators_PassesNoCheckWithoutData(t *testing.T) {
+func TestCheckCoordinators_DoesNotPassWithoutData(t *testing.T) {
 	t.Parallel()
 	got := checkCoordinators([]checkup{{id: "c1", err: errors.New("down")}, {id: "c2", err: errors.New("down")}})
 	if len(got) != 1 || got[0].Check != "coordinators" || got[0].Status != "warn" {
@@ -17,7 +17,7 @@ func TestCheckCoordinators_PassesNoCheckWithoutData(t *testing.T) {
 	}
 }
 
-func TestCheckDisks_FailsWithoutAQuorumThatCanWrite(t *testing.T) {
+func TestCheckDisks_FailsWithoutWritableQuorum(t *testing.T) {
 	t.Parallel()
 	const size, plenty, little = 100 << 30, 50 << 30, 1 << 20
 	for want, free := range map[string][]int64{"ok": {plenty, plenty, plenty}, "warn": {plenty, little, plenty}, "bad": {plenty, little, 0}} {

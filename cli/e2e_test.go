@@ -135,7 +135,7 @@ func hashOf(t *testing.T, j wire.JobView) (hash string) {
 	return hash
 }
 
-func TestAJobRunsFromFileToResult(t *testing.T) {
+func TestJobRun_TrainsFromJobFileAndPrintsResult(t *testing.T) {
 	t.Parallel()
 	url := startCluster(t, 2).URL()
 	events := simulated(t, simulate.Config{Students: 60, Skills: 5, Answers: 12, Seed: 3})
@@ -196,7 +196,7 @@ func fromDataset(t *testing.T, url string, first wire.JobView) {
 	}
 }
 
-func TestImportMakesADataset(t *testing.T) {
+func TestDataImport_CreatesDataset(t *testing.T) {
 	t.Parallel()
 	url := startCluster(t, 1).URL()
 	events := simulated(t, simulate.Config{Students: 5, Skills: 2, Answers: 4, Seed: 3})
@@ -208,7 +208,7 @@ func TestImportMakesADataset(t *testing.T) {
 }
 
 // The second run uses different numbers of workers and shards, and produces the same weights.
-func TestDemoOnEventsTwiceInOneFolder(t *testing.T) {
+func TestDemo_GivesSameWeightsWithOtherWorkerAndShardCounts(t *testing.T) {
 	long(t)
 	t.Parallel()
 	events := simulated(t, simulate.Config{Students: 50, Skills: 3, Answers: 8, Seed: 3})
@@ -238,7 +238,7 @@ func TestDemoOnEventsTwiceInOneFolder(t *testing.T) {
 	}
 }
 
-func TestCtrlCEndsTheDemoInTime(t *testing.T) {
+func TestDemo_ExitsOnCtrlC(t *testing.T) {
 	t.Parallel()
 	events := simulated(t, simulate.Config{Students: 400, Skills: 5, Answers: 30, Seed: 3})
 	dir := t.TempDir()
@@ -319,7 +319,7 @@ func until(t *testing.T, what string, f func() bool) {
 }
 
 // If a model's replicas cannot start, the job fails and reports why.
-func TestAJobSaysWhyItsModelDoesNotServe(t *testing.T) {
+func TestJobRun_ReportsWhyReplicasCannotStart(t *testing.T) {
 	long(t)
 	t.Parallel()
 	dir, http := t.TempDir(), porttest.Address(t)
@@ -341,7 +341,7 @@ func TestAJobSaysWhyItsModelDoesNotServe(t *testing.T) {
 }
 
 // A coordinator and two workers that are started from separate configuration files run jobs like an in-process cluster.
-func TestThreeNodesFromThreeFiles(t *testing.T) {
+func TestNodes_RunJobsFromSeparateConfigFiles(t *testing.T) {
 	t.Parallel()
 	dir, http := t.TempDir(), porttest.Address(t)
 	coordinator := fmt.Sprintf("id: c1\ndata_dir: %s/c1\nhttp: %s\nraft: %s\ngossip: %s\nstream: %s\n", dir, http, porttest.Address(t), porttest.Address(t), porttest.Address(t))
@@ -372,7 +372,7 @@ func TestThreeNodesFromThreeFiles(t *testing.T) {
 	}
 }
 
-func TestDevServesUntilItIsStopped(t *testing.T) {
+func TestDev_ServesUntilStopped(t *testing.T) {
 	t.Parallel()
 	http := porttest.Address(t)
 	dev := background(t, "dev", "--workers", "1", "--data-dir", t.TempDir(), "--http", http, "-o", "json")
@@ -387,7 +387,7 @@ func TestDevServesUntilItIsStopped(t *testing.T) {
 }
 
 // A temporary cluster exits and removes its data when stdin closes, so it does not outlive its parent process.
-func TestATemporaryClusterEndsWithStandardInput(t *testing.T) {
+func TestDev_TemporaryClusterExitsWhenStdinCloses(t *testing.T) {
 	t.Parallel()
 	o := cohort(t, "", nil, "dev", "--workers", "1", "--http", "127.0.0.1:0", "--temporary", "--until-eof", "-o", "json")
 	var dev struct {
@@ -413,7 +413,7 @@ func zipped(t *testing.T, text string, cut int) string {
 const header = "order_id,user_id,problem_id,skill_id,correct\n"
 
 // An invalid event file fails the job with a reason that gives the file and row. The cluster keeps working.
-func TestWrongEventsAreNamed(t *testing.T) {
+func TestJobRun_ReportsFileAndRowOfInvalidEvents(t *testing.T) {
 	long(t)
 	t.Parallel()
 	url := startCluster(t, 1).URL()
@@ -471,7 +471,7 @@ func TestWrongEventsAreNamed(t *testing.T) {
 }
 
 // Each invalid command prints a one-line error and exits with the matching code.
-func TestWrongCallsAreNamed(t *testing.T) {
+func TestInvalidCommands_PrintOneLineErrorAndSetExitCode(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	cluster := startCluster(t, 1)
@@ -551,7 +551,7 @@ func TestWrongCallsAreNamed(t *testing.T) {
 }
 
 // A job that needs more workers than the cluster has waits, and reports what it is waiting for.
-func TestAJobWithoutWorkersWaits(t *testing.T) {
+func TestJobRun_WaitsForMissingWorkers(t *testing.T) {
 	t.Parallel()
 	url := startCluster(t, 1).URL()
 	events := simulated(t, simulate.Config{Students: 40, Skills: 3, Answers: 8, Seed: 5})
@@ -564,7 +564,7 @@ func TestAJobWithoutWorkersWaits(t *testing.T) {
 }
 
 // "data simulate" fails with a one-line error if its output device is full.
-func TestAFullDiskLeavesNoFile(t *testing.T) {
+func TestDataSimulate_FailsOnFullDisk(t *testing.T) {
 	t.Parallel()
 	if _, err := os.Stat("/dev/full"); err != nil {
 		t.Skip("no /dev/full here: Linux has it, and CI is Linux")

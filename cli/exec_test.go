@@ -51,7 +51,7 @@ stages:
 - {name: low, kind: exec, exec: {command: [sh, -c, 'mkdir out; tr A-Z a-z < words > out/lower.txt'], inputs: [{name: words, from: data/words.txt}], outputs: [out/lower.txt]}}
 `
 
-func TestAGraphOfCommandsRuns(t *testing.T) {
+func TestExec_RunsGraphOfCommands(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for name, text := range map[string]string{"data/words.txt": "Two Words\n", "token": "very-secret\n", "job.yaml": fmt.Sprintf(graphOfCommands, dir)} {
@@ -99,7 +99,7 @@ func TestAGraphOfCommandsRuns(t *testing.T) {
 	o.expect(t, 8, `program "python3" is not allowed on this worker; allowed: sh`)
 }
 
-func TestACommandWaitsForAWorkerThatAllowsIt(t *testing.T) {
+func TestExec_WaitsForWorkerThatAllowsCommands(t *testing.T) {
 	t.Parallel()
 	addr := devWith(t, "--workers", "1")
 	id := strings.TrimSpace(cohort(t, "name: n\nkind: graph\nstages: [{name: s, kind: exec, exec: {command: [sh], memory_mb: 3}}]\n", nil,
@@ -114,7 +114,7 @@ func TestACommandWaitsForAWorkerThatAllowsIt(t *testing.T) {
 	}
 }
 
-func TestInputsOfCommandsAreLookedFor(t *testing.T) {
+func TestExec_ChecksThatInputsExist(t *testing.T) {
 	t.Parallel()
 	url := startCluster(t, 1).URL()
 	graph := func(from, more string) string {

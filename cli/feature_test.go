@@ -39,7 +39,7 @@ func featureFake(t *testing.T, key string) (f *fake, url, student string) {
 	return f, url, student
 }
 
-func TestFeatureReads(t *testing.T) {
+func TestFeatureCommands_PrintStoredFeatures(t *testing.T) {
 	t.Parallel()
 	_, url, student := featureFake(t, mask.DefaultKey)
 	users := `student ` + student + `, before 2023-11-20T00:00:00Z, as stored in the set
@@ -85,7 +85,7 @@ TIME                  ITEM  SKILL  ANSWER  RESPONSE TIME
 	}
 }
 
-func TestAStudentIsMaskedHere(t *testing.T) {
+func TestFeatureGet_MasksStudentIDLocally(t *testing.T) {
 	t.Parallel()
 	f, url, student := featureFake(t, "a school's key")
 	file := write(t, "key", "a school's key\n")
@@ -126,7 +126,7 @@ func TestAStudentIsMaskedHere(t *testing.T) {
 	}
 }
 
-func TestTheSetIsChosenWhenThereIsOne(t *testing.T) {
+func TestFeatureGet_DefaultsToTheOnlyFeatureSet(t *testing.T) {
 	t.Parallel()
 	_, none := newFake(t, map[string][]any{"GET /v1/features": {[]wire.FeatureSet{}}})
 	cohort(t, "", nil, "feature", "get", "ann", "--addr", none).expect(t, 4, "no pipeline has computed features")

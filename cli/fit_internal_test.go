@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestTablesFitNarrowTerminals(t *testing.T) {
+func TestFitRows_ShrinksTableToTerminalWidth(t *testing.T) {
 	t.Parallel()
 	rows := [][]string{
 		strings.Split("ID | NAME | STATUS | EPOCH | VALID AUC | SUBMITTED | REASON", " | "),
@@ -31,7 +31,7 @@ func TestTablesFitNarrowTerminals(t *testing.T) {
 	}
 }
 
-func TestNarrowTablesShowTheBeginningOfHashes(t *testing.T) {
+func TestFitRows_KeepsPrefixOfLongHashes(t *testing.T) {
 	t.Parallel()
 	rows := [][]string{{"ID", "NAME"}, {strings.Repeat("0123456789abcdef", 4), "log.csv"}}
 	if got := fitRows(rows, 60)[1]; got[0] != "0123456789abcde…" || got[1] != "log.csv" {
@@ -42,7 +42,7 @@ func TestNarrowTablesShowTheBeginningOfHashes(t *testing.T) {
 	}
 }
 
-func TestHelpWrapsBetweenWords(t *testing.T) {
+func TestWrapLastColumn_BreaksBetweenWords(t *testing.T) {
 	t.Parallel()
 	rows := [][]string{{"--a", "say why the job is to end, for the record"}, {"--bcd", "short"}}
 	want := [][]string{{"--a", "say why the job is to"}, {"", "end, for the record"}, {"--bcd", "short"}}
@@ -52,7 +52,7 @@ func TestHelpWrapsBetweenWords(t *testing.T) {
 }
 
 // fitRows can shrink any table to any width that has room for the first column and one more column of minimum width.
-func TestAnyTableFits(t *testing.T) {
+func TestFitRows_FitsRandomTables(t *testing.T) {
 	t.Parallel()
 	const seed = 21
 	random := rand.New(rand.NewPCG(seed, 0))
@@ -77,7 +77,7 @@ func TestAnyTableFits(t *testing.T) {
 	}
 }
 
-func TestProseIsWrappedBetweenWords(t *testing.T) {
+func TestHelp_WrapsProseBetweenWords(t *testing.T) {
 	t.Parallel()
 	const text = "\nWhat a person\nreads in a terminal.\n\nFor zsh:  a column that is wide\n\n  cohort job run train.yaml\n\nshort\nlines\n"
 	for width, want := range map[int]string{

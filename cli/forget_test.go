@@ -84,7 +84,7 @@ func (f *forgetting) checkRuns(gone, kept string) {
 
 // After an erasure, no file contains the student, even after an earlier backup is restored. The retrained production
 // model has the same weights as a model from a fresh cluster without the student.
-func TestNothingIsLeftOfAForgottenStudent(t *testing.T) {
+func TestErasure_RemovesStudentFromFilesAndModels(t *testing.T) {
 	long(t)
 	t.Parallel()
 	text, err := os.ReadFile(simulated(t, simulate.Config{Students: 60, Skills: 4, Answers: 10, Seed: 5}))

@@ -8,7 +8,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestHistoryTellsWhatEachRunDid(t *testing.T) {
+func TestJobHistory_SummarizesEachRun(t *testing.T) {
 	t.Parallel()
 	runs := []wire.JobView{
 		{
@@ -35,7 +35,7 @@ func TestHistoryTellsWhatEachRunDid(t *testing.T) {
 	}
 }
 
-func TestHistoryIsOfANameOrOfAJob(t *testing.T) {
+func TestJobHistory_AcceptsJobNameOrID(t *testing.T) {
 	t.Parallel()
 	url := startCluster(t, 1).URL()
 	graph := func(name string) string {

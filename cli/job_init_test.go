@@ -30,7 +30,7 @@ func TestJobInit_WritesAJobForAFile(t *testing.T) {
 	cohort(t, "", unreachable, "job", "init", "--from", log, "--set", "train.seed=1").expect(t, 2, "train.seed")
 }
 
-func TestJobInit_PipelineShowsCourseGroupsAndMastered(t *testing.T) {
+func TestJobInit_PipelineTemplateHasCourseGroupsAndMasterySettings(t *testing.T) {
 	t.Parallel()
 	text := cohort(t, "", nil, "job", "init", "pipeline").out
 	groups := regexp.MustCompile(`groups: \[.*\]`).FindString(text)

@@ -9,7 +9,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestMetricsAsTableCSVAndJSON(t *testing.T) {
+func TestJobMetrics_PrintsTableCSVOrJSON(t *testing.T) {
 	t.Parallel()
 	trial := 0
 	epochs := []wire.EpochMetrics{
@@ -90,7 +90,7 @@ demo-a2,failed,,0.01,,,,,,,,,,-0.02,-0.03,-0.01,,false,
 	cohort(t, "", nil, "job", "compare", "--addr", url).expect(t, 2, "needs JOB...")
 }
 
-func TestTheTailOfALog(t *testing.T) {
+func TestJobLogs_TailPrintsLastLines(t *testing.T) {
 	t.Parallel()
 	page := func(next uint64, texts ...string) wire.LogsReply {
 		r := wire.LogsReply{Next: next}

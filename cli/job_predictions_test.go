@@ -46,7 +46,7 @@ func aucByFold(t *testing.T, text string) (auc map[string]float64, answers map[s
 
 // The exported predictions reproduce the AUC that the job reports, for the test set and for each cross-validation fold.
 // Downloads appear in the audit trail. The predictions become unavailable once a student in the data is erased.
-func TestPredictionsHaveTheAUCOfTheJob(t *testing.T) {
+func TestJobPredictions_ReproduceReportedAUC(t *testing.T) {
 	long(t)
 	t.Parallel()
 	url := startClusterOf(t, node.Config{Workers: 2, Retention: wire.Retention{Grace: time.Second}}).URL()

@@ -13,7 +13,7 @@ import (
 
 // pandas, pyarrow and DuckDB write the same log in every format and directory layout. All copies must get the same
 // dataset ID, whether "data import" or a lake source reads them.
-func TestInteropLayouts_GiveOneDatasetID(t *testing.T) {
+func TestInteropLayouts_GiveTheSameDatasetID(t *testing.T) {
 	root, url := t.TempDir(), startCluster(t, 1).URL()
 	var layouts map[string]map[string]string
 	peer(t, "layouts_peer.py", map[string]string{"dir": root}, &layouts)

@@ -23,7 +23,7 @@ func promotion(t *testing.T, j wire.JobView) (promoted bool, version int, why st
 
 // A registered model is promoted once, and stays in production until there is a better model. A model that misses the
 // AUC threshold fails the job.
-func TestAPipelinesModelGoesIntoProduction(t *testing.T) {
+func TestPipeline_PromotesOnlyBetterModels(t *testing.T) {
 	t.Parallel()
 	url := startCluster(t, 1).URL()
 	events := simulated(t, simulate.Config{Students: 60, Skills: 5, Answers: 12, Seed: 3})

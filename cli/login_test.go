@@ -13,7 +13,7 @@ import (
 
 // A login with the bootstrap token saves a personal token before it revokes the bootstrap token. If the login fails
 // between these steps, a second login reuses the saved token.
-func TestALoginWithTheFirstTokenIsRepeated(t *testing.T) {
+func TestLogin_BootstrapTokenLoginCanBeRetried(t *testing.T) {
 	t.Parallel()
 	first := access.NewSecret()
 	id := access.TokenID(access.HashSecret(first))

@@ -10,7 +10,7 @@ import (
 
 // A login revokes the old token only after the new token is saved. So the logins file must hold a valid token after a
 // power cut at any point.
-func TestAPowerCutLeavesAValidLogin(t *testing.T) {
+func TestLogin_KeepsValidTokenAfterPowerLoss(t *testing.T) {
 	t.Parallel()
 	const addr = "127.0.0.1:7070"
 	for _, keepNames := range []bool{false, true} {

@@ -50,7 +50,7 @@ func elsewhere(line string) string {
 }
 
 // The manual's examples run in order, on a cluster that has the scheduled and deployed model that they refer to.
-func TestTheManualsExamplesRun(t *testing.T) {
+func TestManual_ExamplesRun(t *testing.T) {
 	long(t)
 	t.Parallel()
 	url := startCluster(t, 2).URL()

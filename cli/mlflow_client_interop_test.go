@@ -15,7 +15,7 @@ import (
 
 // The latest MLflow client and the last 2.x client can read training runs and the registry, and can change version
 // stages. Models that they load return the same predictions as the replicas.
-func TestInteropMLflowsClient(t *testing.T) {
+func TestInteropMLflowClient_ReadsRunsAndRegistry(t *testing.T) {
 	url, _ := exportedReKT(t, "time: time")
 	var algebra wire.JobView
 	if err := json.Unmarshal([]byte(cohort(t, "", nil, "job", "status", "algebra", "-o", "json", "--addr", url).out), &algebra); err != nil {

@@ -128,7 +128,7 @@ func protocol(skill string) [][2]string {
 
 // MLflow's scoring client works, as does every request in MLflow's documentation. Requests that MLflow's own server
 // rejects are rejected with the same status.
-func TestInteropMLflowsScoringClient(t *testing.T) {
+func TestInteropMLflowScoring_AcceptsDocumentedRequests(t *testing.T) {
 	gateway, replica, _, m := served(t)
 	// Skills 1, 0 and 2 of the vocabulary, answered right, wrong and right.
 	codes, skill := []int{3, 0, 5}, []string{m.Skills[1], m.Skills[0], m.Skills[2]}
@@ -206,7 +206,7 @@ func ragged(skills, longest int) [][]int {
 
 // The ONNX export of a registered model gives the same predictions in onnxruntime as the model's replica. Python's
 // safetensors library can read the safetensors export.
-func TestInteropExportsOfARegisteredModel(t *testing.T) {
+func TestInteropExport_LoadsInONNXRuntimeAndSafetensors(t *testing.T) {
 	gateway, replica, v, m := served(t)
 	dir := t.TempDir()
 	files := map[string]string{}

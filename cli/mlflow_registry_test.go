@@ -37,7 +37,7 @@ func checkCommands(t *testing.T, url string, commands [][2]string) {
 	}
 }
 
-func TestClientsKeepModelsOfTheirOwnInTheRegistry(t *testing.T) {
+func TestMLflowRegistry_StoresExternalModels(t *testing.T) {
 	t.Parallel()
 	c, _, trained := shelfCluster(t, 1)
 	const (
@@ -168,7 +168,7 @@ func TestClientsKeepModelsOfTheirOwnInTheRegistry(t *testing.T) {
 	})
 }
 
-func TestOnlyOperatorsWriteToTheRegistry(t *testing.T) {
+func TestMLflowRegistry_RequiresOperatorRoleForWrites(t *testing.T) {
 	t.Parallel()
 	c := newSecureCluster(t)
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}

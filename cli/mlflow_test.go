@@ -36,7 +36,7 @@ func callMLflow(t *testing.T, c *http.Client, url, line, body string, header ...
 	return fmt.Sprint(r.StatusCode, " ", string(text))
 }
 
-func TestMLflowsCallsAreAnsweredFromJobsAndModels(t *testing.T) {
+func TestMLflowAPI_ExposesJobsAndModels(t *testing.T) {
 	t.Parallel()
 	c, _, v := shelfCluster(t, 1)
 	client := &http.Client{Transport: &http.Transport{}}
@@ -113,7 +113,7 @@ func TestMLflowsCallsAreAnsweredFromJobsAndModels(t *testing.T) {
 	check("GET runs/get?run_id="+v.Job, "", `200 {"key":"mlflow.note.content","value":"the first"}`)
 }
 
-func TestMLflowsClientHasTheRoleOfItsToken(t *testing.T) {
+func TestMLflowAPI_EnforcesTokenRole(t *testing.T) {
 	t.Parallel()
 	c := newSecureCluster(t)
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}

@@ -6,7 +6,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestExternalVersionsPushOutNoWeights(t *testing.T) {
+func TestDeletableVersions_DoesNotCountExternalVersionsAsKept(t *testing.T) {
 	t.Parallel()
 	var m wire.ModelView
 	for k, external := range []*wire.External{nil, nil, {}, {}} {

@@ -11,7 +11,7 @@ import (
 
 // The ONNX export of a trained rekt model includes its items, and the memory length that is derived from the job's
 // window.
-func TestATrainedReKTIsExported(t *testing.T) {
+func TestModelExport_IncludesItemsAndMemoryLengthOfReKT(t *testing.T) {
 	t.Parallel()
 	url := startCluster(t, 1).URL()
 	events := simulated(t, simulate.Config{Students: 60, Skills: 5, Answers: 12, Seed: 3})

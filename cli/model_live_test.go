@@ -7,7 +7,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestAModelIsComparedWithLiveAnswers(t *testing.T) {
+func TestModelLive_PrintsMetricsOnLiveAnswers(t *testing.T) {
 	t.Parallel()
 	measures := wire.LiveMeasures{Answers: 4828, Right: 3592, PartMeasures: wire.PartMeasures{AUC: new(0.819), Calibration: new(0.0234)}}
 	few := wire.LiveMeasures{Answers: 9, Right: 8}

@@ -6,7 +6,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestAPromiseOfMasteryIsShownInWords(t *testing.T) {
+func TestMasteryTarget_IsDescribedInWords(t *testing.T) {
 	t.Parallel()
 	for want, from := range map[string][]float64{
 		"85 of 100 next answers are right":                        {0.9, 0.85, 0, 0},

@@ -8,7 +8,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestPrintResult_WarnsAboutThePromise(t *testing.T) {
+func TestPrintResult_WarnsAboutMasteryTarget(t *testing.T) {
 	t.Parallel()
 	for mastered, warns := range map[string]bool{
 		`{"right":0.85,"from":[0,0,0,0]}`: true,

@@ -185,7 +185,7 @@ func (c *brokenCourse) adjustments() map[string]float64 {
 	return all
 }
 
-func TestModelResolve_StatesEqualThoseWithoutTheAnswers(t *testing.T) {
+func TestModelResolve_RemovesExcludedAnswersFromStates(t *testing.T) {
 	long(t)
 	t.Parallel()
 	c := newBrokenCourse(t, true)
@@ -326,7 +326,7 @@ func TestModelResolve_RunsRecordTheirExclusions(t *testing.T) {
 	})
 }
 
-func TestModelResolve_ExportWithoutDatesLosesAllItsAnswers(t *testing.T) {
+func TestModelResolve_ExcludesAllAnswersOfItemIfLogHasNoDates(t *testing.T) {
 	long(t)
 	t.Parallel()
 	c := newBrokenCourse(t, false)

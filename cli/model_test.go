@@ -104,7 +104,7 @@ func newShelf(t *testing.T) *shelf {
 
 func (s *shelf) start(t *testing.T) (*fake, string) { return newFake(t, s.answers) }
 
-func TestModelReads(t *testing.T) {
+func TestModelCommands_PrintRegistryContents(t *testing.T) {
 	t.Parallel()
 	_, url := newShelf(t).start(t)
 	for _, c := range []struct{ line, want string }{
@@ -155,7 +155,7 @@ func spaced(text string) string {
 	return strings.Join(lines, "\n")
 }
 
-func TestModelShowTellsLineageAndGates(t *testing.T) {
+func TestModelShow_PrintsLineageAndGates(t *testing.T) {
 	t.Parallel()
 	_, url := newShelf(t).start(t)
 	o := cohort(t, "", nil, "model", "show", "rasch", "--addr", url)
@@ -177,7 +177,7 @@ func TestModelShowTellsLineageAndGates(t *testing.T) {
 	}
 }
 
-func TestAVersionIsShownWithItsWorstSkills(t *testing.T) {
+func TestModelShow_PrintsWorstSkills(t *testing.T) {
 	t.Parallel()
 	s := newShelf(t)
 	report := wire.EvaluationReport{}
@@ -207,7 +207,7 @@ sub    1,999    0.7900        0.7000
 	}
 }
 
-func TestHistoryAtADate(t *testing.T) {
+func TestModelHistory_ShowsStateAtGivenDate(t *testing.T) {
 	t.Parallel()
 	s := newShelf(t)
 	s.answers["GET /v1/models/rasch/history"] = []any{wire.HistoryReply{Model: "rasch", At: 1}}
@@ -219,7 +219,7 @@ func TestHistoryAtADate(t *testing.T) {
 	cohort(t, "", nil, "model", "history", "rasch", "--at", "monday", "--addr", url).expect(t, 2, `--at "monday"`)
 }
 
-func TestModelWrites(t *testing.T) {
+func TestModelCommands_SendRegistryChanges(t *testing.T) {
 	t.Parallel()
 	s := newShelf(t)
 	for _, verb := range []string{"promote", "rollback", "alias", "notes", "delete"} {
@@ -260,7 +260,7 @@ func TestModelWrites(t *testing.T) {
 	}
 }
 
-func TestRetentionKeepsWhatIsNeeded(t *testing.T) {
+func TestModelDelete_KeepsRecentAndInUseVersions(t *testing.T) {
 	t.Parallel()
 	var list []wire.ModelVersion
 	for n, stage := range []wire.ModelStage{wire.Archived, wire.Archived, wire.Development, wire.Archived, wire.Staging, wire.Production, wire.Development, wire.Development} {
@@ -281,7 +281,7 @@ func TestRetentionKeepsWhatIsNeeded(t *testing.T) {
 	o.expect(t, 6, "no")
 }
 
-func TestVerifyAndExport(t *testing.T) {
+func TestModelVerifyAndExport_AcceptIntactVersion(t *testing.T) {
 	t.Parallel()
 	s := newShelf(t)
 	_, url := s.start(t)
@@ -306,7 +306,7 @@ func TestVerifyAndExport(t *testing.T) {
 
 // If any part of a version differs from what was registered, "model verify" reports that part and exits with code 1,
 // and "model export" writes nothing.
-func TestWhatWasAlteredIsNamed(t *testing.T) {
+func TestModelVerify_ReportsAlteredPart(t *testing.T) {
 	t.Parallel()
 	other, _ := weightsFile(t, 3)
 	for name, c := range map[string]struct {
@@ -358,7 +358,7 @@ func TestWhatWasAlteredIsNamed(t *testing.T) {
 	}
 }
 
-func TestWrongModelLines(t *testing.T) {
+func TestModelCommands_ReportErrorsWithExitCodes(t *testing.T) {
 	t.Parallel()
 	s := newShelf(t)
 	for text, code := range map[string]wire.Code{"gate": wire.CodeGate, "conflict": wire.CodeConflict, "denied": wire.CodeDenied} {
@@ -399,7 +399,7 @@ func TestWrongModelLines(t *testing.T) {
 	}
 }
 
-func TestTheAdminTokenIsSentAndNeverSaid(t *testing.T) {
+func TestAdminToken_IsSentButNeverPrinted(t *testing.T) {
 	t.Parallel()
 	const token = "hunter2-token"
 	s := newShelf(t)

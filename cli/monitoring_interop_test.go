@@ -16,7 +16,7 @@ import (
 )
 
 // On a working cluster, every dashboard panel has data, and no alerting rule fires.
-func TestTheDashboardShowsACluster(t *testing.T) {
+func TestDashboard_HasDataInEveryPanel(t *testing.T) {
 	dir, api, metrics := t.TempDir(), porttest.Address(t), porttest.Address(t)
 	background(t, "coordinator", "--config", write(t, "c.yaml", fmt.Sprintf(
 		"id: c\ndata_dir: %s/c\nhttp: %s\nraft: 127.0.0.1:0\ngossip: %s\nstream: %s\nbackup: {to: %s/backup, every: 1h}\n", dir, api, porttest.Address(t), porttest.Address(t), dir)))

@@ -108,7 +108,7 @@ func replicaSays(t *testing.T, url string, answers []practised) (before []float6
 
 // An exported rekt model gives the same predictions in onnxruntime as its replica. The test covers a history that
 // exceeds the model's memory and has unknown skills and items, a future date, and a sequence without timestamps.
-func TestInteropAnExportedReKTSaysWhatItsReplicaDoes(t *testing.T) {
+func TestInteropONNX_ExportedReKTMatchesReplica(t *testing.T) {
 	for name, columns := range map[string]string{
 		"without times": "time: order", "with times": "time: time", "with response times": "time: time, elapsed: elapsed",
 	} {
@@ -142,7 +142,7 @@ func TestInteropAnExportedReKTSaysWhatItsReplicaDoes(t *testing.T) {
 }
 
 // The manual's example is short, runs unmodified, and matches the replica's predictions.
-func TestInteropTheManualsExampleOfONNX(t *testing.T) {
+func TestInteropONNX_ManualExampleMatchesReplica(t *testing.T) {
 	example := string(regexp.MustCompile("(?s)```python\n(.*?)```").FindSubmatch(must(os.ReadFile("docs/onnx.md")))[1])
 	if n := strings.Count(example, "\n"); n > 30 {
 		t.Errorf("the example has %d lines, want at most 30", n)

@@ -9,7 +9,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestAnUpgradeIsFinishedOnceAllVotersKnowTheLevel(t *testing.T) {
+func TestUpgradeFinish_RequiresAllVotersToSupportFeatureLevel(t *testing.T) {
 	t.Parallel()
 	since := time.Date(2026, 12, 17, 4, 30, 0, 0, time.UTC).UnixMilli()
 	c1 := wire.Coordinator{ID: "c1", Voter: true, Alive: true, Leader: true, Level: 5, Since: since}

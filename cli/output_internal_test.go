@@ -14,7 +14,7 @@ func TestFormatBytes_UsesBinaryUnits(t *testing.T) {
 	}
 }
 
-func TestChosenSettingsAreOneLine(t *testing.T) {
+func TestFormatSettings_PrintsOneSortedLine(t *testing.T) {
 	t.Parallel()
 	got := formatSettings(map[string]json.RawMessage{
 		"train.lr": json.RawMessage("0.0123456789"), "model.hidden": json.RawMessage("64"), "model.embed": json.RawMessage(`"direct"`), "train.lazy": json.RawMessage("true"),

@@ -94,7 +94,7 @@ func datasetOf(j wire.JobView, stage string) string {
 	return ""
 }
 
-func TestParquetGivesTheDatasetOfTheTextOnEveryWayIn(t *testing.T) {
+func TestParquet_GivesSameDatasetAsCSVOnEveryImportPath(t *testing.T) {
 	long(t)
 	t.Parallel()
 	url := startCluster(t, 1).URL()

@@ -17,7 +17,7 @@ func line(t *testing.T, words string) string {
 	return strings.Join(c.line(), " ")
 }
 
-func TestFlagsWorkBeforeAndAfterArgumentsAtAnyLevel(t *testing.T) {
+func TestParse_AcceptsFlagsInAnyPosition(t *testing.T) {
 	t.Parallel()
 	want := "cohort job run --output=json --detach --set=train.epochs=2 -- f.yaml"
 	for _, words := range []string{
@@ -34,7 +34,7 @@ func TestFlagsWorkBeforeAndAfterArgumentsAtAnyLevel(t *testing.T) {
 	}
 }
 
-func TestReorderingKeepsWordsWhole(t *testing.T) {
+func TestParse_ReordersArgumentsWithoutAlteringThem(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ words, want string }{
 		{"job run -", "cohort job run -- -"},
@@ -56,7 +56,7 @@ func TestReorderingKeepsWordsWhole(t *testing.T) {
 
 // A flag may come before its command, so it must have the same arity in every command. Otherwise the parser could not
 // tell whether the next word is its value.
-func TestAFlagNameTakesAValueEverywhereOrNowhere(t *testing.T) {
+func TestFlags_HaveSameArityInEveryCommand(t *testing.T) {
 	t.Parallel()
 	takes := map[string]bool{}
 	visitCommands((&program{}).commands(), func(c *cli.Command) {
@@ -75,7 +75,7 @@ func TestAFlagNameTakesAValueEverywhereOrNowhere(t *testing.T) {
 	}
 }
 
-func TestWrongLinesAreUsageErrors(t *testing.T) {
+func TestParse_ReportsUsageErrors(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ words, want string }{
 		{"jbo run", `unknown command "cohort jbo"; did you mean "cohort job"?`},
@@ -105,7 +105,7 @@ func TestWrongLinesAreUsageErrors(t *testing.T) {
 	}
 }
 
-func TestHelpIsFoundAnywhere(t *testing.T) {
+func TestParse_RecognizesHelpInAnyPosition(t *testing.T) {
 	t.Parallel()
 	for words, want := range map[string]string{
 		"": "cohort", "help": "cohort", "--help": "cohort", "job --help": "cohort job", "help job run": "cohort job run",

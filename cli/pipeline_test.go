@@ -34,7 +34,7 @@ func reused(j wire.JobView) string {
 	return strings.Join(names, " ")
 }
 
-func TestAPipelineRunsOnlyWhatHasChanged(t *testing.T) {
+func TestPipeline_RerunsOnlyChangedStages(t *testing.T) {
 	long(t)
 	t.Parallel()
 	url := startCluster(t, 2).URL()
@@ -81,7 +81,7 @@ func TestAPipelineRunsOnlyWhatHasChanged(t *testing.T) {
 	cohort(t, "", nil, "job", "retry", fresh.ID, "--addr", url).expect(t, 5, "specify the stage")
 }
 
-func TestAGateStopsThePipelineAndSaysWhichNumber(t *testing.T) {
+func TestPipeline_StopsAtFailedGateAndReportsValue(t *testing.T) {
 	t.Parallel()
 	url := startCluster(t, 1).URL()
 	text, err := os.ReadFile(simulated(t, simulate.Config{Students: 60, Skills: 5, Answers: 12, Seed: 3}))
@@ -149,7 +149,7 @@ func outputOf(j wire.JobView, stage, output string) string {
 	return ""
 }
 
-func TestASecondRunReadsOnlyWhatIsNew(t *testing.T) {
+func TestPipeline_SecondRunReadsOnlyNewData(t *testing.T) {
 	long(t)
 	t.Parallel()
 	url := startCluster(t, 1).URL()

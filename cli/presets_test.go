@@ -15,7 +15,7 @@ import (
 // counts.
 const presetSamples = "testdata/presets"
 
-func TestPublicDatasetsAreReadByTheirPresetAlone(t *testing.T) {
+func TestPresets_ImportPublicDatasetsWithoutExtraSettings(t *testing.T) {
 	long(t)
 	t.Parallel()
 	c := startCluster(t, 1)

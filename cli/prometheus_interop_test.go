@@ -79,7 +79,7 @@ func query(t *testing.T, base, promQL string) map[string]float64 {
 	return found
 }
 
-func TestARealPrometheusScrapesCoordinatorAndWorker(t *testing.T) {
+func TestPrometheus_ScrapesCoordinatorAndWorker(t *testing.T) {
 	dir, api, metrics := t.TempDir(), porttest.Address(t), porttest.Address(t)
 	background(t, "coordinator", "--config", write(t, "c.yaml", fmt.Sprintf(
 		"id: c\ndata_dir: %s/c\nhttp: %s\nraft: 127.0.0.1:0\ngossip: %s\nstream: %s\n", dir, api, porttest.Address(t), porttest.Address(t))))

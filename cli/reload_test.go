@@ -13,7 +13,7 @@ import (
 
 // A running coordinator applies the reloadable settings, logs which changes need a restart, and changes nothing if the
 // file is invalid. All of its output is JSON.
-func TestSIGHUPReadsTheFileAgain(t *testing.T) {
+func TestCoordinator_ReloadsConfigOnSIGHUP(t *testing.T) {
 	head := "id: c\ndata_dir: " + filepath.Join(t.TempDir(), "c") + "\nhttp: 127.0.0.1:0\nraft: 127.0.0.1:0\ngossip: 127.0.0.1:0\nstream: 127.0.0.1:0\nlog_format: json\n"
 	path := write(t, "c.yaml", head)
 	node := background(t, "coordinator", "--config", path)
@@ -48,7 +48,7 @@ func TestSIGHUPReadsTheFileAgain(t *testing.T) {
 	}
 }
 
-func TestLogSettingsAreChecked(t *testing.T) {
+func TestCoordinator_RejectsInvalidLogSettings(t *testing.T) {
 	t.Parallel()
 	path := write(t, "c.yaml", "id: c\ndata_dir: "+t.TempDir()+"\nlog: loud\nlog_format: xml\nraft_multiplier: 11\n")
 	o := cohort(t, "", nil, "coordinator", "--config", path)

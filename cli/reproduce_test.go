@@ -67,7 +67,7 @@ func productionOf(t *testing.T, url, ref string) (v wire.VersionView) {
 // version after several incremental runs.
 //
 // Before the retraining, garbage collection deletes everything that the strictest retention rules allow it to delete.
-func TestAModelIsReproducedFromItsRecord(t *testing.T) {
+func TestModelReproduce_GivesSameWeightsFromManifest(t *testing.T) {
 	long(t)
 	t.Parallel()
 	url := startClusterOf(t, node.Config{Workers: 2, Retention: wire.Retention{Jobs: 1, Grace: 1}}).URL()
@@ -132,7 +132,7 @@ func TestAModelIsReproducedFromItsRecord(t *testing.T) {
 
 // Reproducing a model recomputes its model.inputs, such as difficulty, from the students in the recorded fold file.
 // Models that were trained with engine: graph can also be reproduced.
-func TestAModelOfOtherInputsIsReproduced(t *testing.T) {
+func TestModelReproduce_SupportsExtraInputsAndGraphEngine(t *testing.T) {
 	long(t)
 	t.Parallel()
 	url := startCluster(t, 2).URL()
@@ -158,7 +158,7 @@ func TestAModelOfOtherInputsIsReproduced(t *testing.T) {
 
 // A model that was trained on the cluster's attempt log is reproduced from the same segments. A corrupt segment is
 // reported.
-func TestAModelOfTheAttemptLogIsReproduced(t *testing.T) {
+func TestModelReproduce_SupportsAttemptLogSource(t *testing.T) {
 	long(t)
 	t.Parallel()
 	dir := t.TempDir()
@@ -237,7 +237,7 @@ func edit(t *testing.T, path string, change func(rows []string) []string) (undo 
 	return func() { put(string(was)) }
 }
 
-func TestOneAlteredEventIsFoundAndNamed(t *testing.T) {
+func TestModelReproduce_ReportsAlteredEvent(t *testing.T) {
 	long(t)
 	t.Parallel()
 	url := startCluster(t, 2).URL()

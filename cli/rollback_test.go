@@ -9,7 +9,7 @@ import (
 	"cohort/dkt/simulate"
 )
 
-func TestJobRun_ServesOnReturnAndRespectsRollback(t *testing.T) {
+func TestJobRun_WaitsUntilModelServesAndRespectsRollback(t *testing.T) {
 	t.Parallel()
 	url := startCluster(t, 1).URL()
 	events := simulated(t, simulate.Config{Students: 60, Skills: 5, Answers: 12, Seed: 3})

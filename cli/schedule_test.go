@@ -24,7 +24,7 @@ func show(t *testing.T, url, name string) (s wire.ScheduleView) {
 	return s
 }
 
-func TestAScheduleFromFileToBackfill(t *testing.T) {
+func TestSchedule_CanBeCreatedPausedTriggeredAndBackfilled(t *testing.T) {
 	t.Parallel()
 	url := startCluster(t, 1).URL()
 	run := func(stdin string, args ...string) outcome {
@@ -97,7 +97,7 @@ func TestAScheduleFromFileToBackfill(t *testing.T) {
 }
 
 // Overrides from --set apply to a single run. The saved schedule keeps the file's settings.
-func TestSettingsOfOneRunAreNotStored(t *testing.T) {
+func TestSchedule_DoesNotStoreSetOverrides(t *testing.T) {
 	t.Parallel()
 	url := startCluster(t, 1).URL()
 	run := func(file string, set ...string) outcome {
@@ -135,7 +135,7 @@ func TestSettingsOfOneRunAreNotStored(t *testing.T) {
 	run(strings.Replace(whole, "name: other\n", "name: other\npriority: 1000\n", 1), "priority=9").expect(t, 1, "invalid without --set")
 }
 
-func TestATriggerThatOverlapsIsRefusedOrWaits(t *testing.T) {
+func TestScheduleTrigger_RejectsOrQueuesOverlappingRun(t *testing.T) {
 	t.Parallel()
 	url := startCluster(t, 1).URL()
 	run := func(stdin string, args ...string) outcome {
@@ -167,7 +167,7 @@ func TestATriggerThatOverlapsIsRefusedOrWaits(t *testing.T) {
 	}
 }
 
-func TestWrongScheduleLines(t *testing.T) {
+func TestScheduleCommands_RejectInvalidArguments(t *testing.T) {
 	t.Parallel()
 	url := startCluster(t, 1).URL()
 	cohort(t, scheduled("s", "'0 0 1 1 *'"), nil, "job", "run", "-", "-q", "--addr", url).expect(t, 0, "")
@@ -204,7 +204,7 @@ func TestWrongScheduleLines(t *testing.T) {
 	cohort(t, plain, nil, "job", "run", "-", "--check-index", "3", "--addr", url).expect(t, 2, "only to job files with a schedule")
 }
 
-func TestABackfillIsStopped(t *testing.T) {
+func TestBackfill_CanBeStopped(t *testing.T) {
 	t.Parallel()
 	url := startCluster(t, 1).URL()
 	idle := "name: s\nkind: graph\nschedule: '@daily'\nstages: [{name: a, kind: idle}]\n"

@@ -85,7 +85,7 @@ func (c *secureCluster) joinToken(args ...string) string {
 
 // A TLS cluster whose nodes joined with tokens trains the same weights as a cluster without TLS. It keeps working while
 // its CA is rotated.
-func TestAClusterWithTLS(t *testing.T) {
+func TestTLSCluster_TrainsSameWeightsAndSurvivesCARotation(t *testing.T) {
 	t.Parallel()
 	c := newSecureCluster(t)
 	join := fmt.Sprintf("join: [%s]\njoin_token: %s\n", c.http[0], c.joinToken("--role", "coordinator"))
@@ -130,7 +130,7 @@ func TestAClusterWithTLS(t *testing.T) {
 	c.run("job", "run", job, "-o", "json", "--set", "train.workers=3", "--set", "train.seed=7").expect(t, 0, "")
 }
 
-func TestWhoMayDoWhat(t *testing.T) {
+func TestRoles_RestrictCommands(t *testing.T) {
 	t.Parallel()
 	c := newSecureCluster(t)
 	until(t, "no file has the first admin's token", func() bool {
@@ -162,7 +162,7 @@ func TestWhoMayDoWhat(t *testing.T) {
 	cohort(t, "", append(stranger, "COHORT_TOKEN="+foreign), "job", "list", "--addr", c.http[0]).expect(t, 7, "a different cluster")
 }
 
-func TestANodeJoinsOnlyByItsToken(t *testing.T) {
+func TestJoin_RequiresTokenIssuedForTheNode(t *testing.T) {
 	t.Parallel()
 	c := newSecureCluster(t)
 	for name, token := range map[string]string{
@@ -181,7 +181,7 @@ func TestANodeJoinsOnlyByItsToken(t *testing.T) {
 }
 
 // A worker's metrics require the same role as the cluster's metrics.
-func TestAWorkersMetricsAskWhoReadsThem(t *testing.T) {
+func TestWorkerMetrics_RequireAuthorization(t *testing.T) {
 	t.Parallel()
 	c, at := newSecureCluster(t), porttest.Address(t)
 	c.worker("w1", c.joinToken(), "metrics: "+at)

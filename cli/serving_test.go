@@ -91,7 +91,7 @@ const openGates = "gates: {auc: 0.2, accuracy: 0.2, improvement: 0, fold_spread:
 
 // A version is rolled out and rolled back under load. No request fails, and a version returns the same predictions for
 // a repeated attempt, regardless of what its replicas have cached.
-func TestAModelServesWhileVersionsComeAndGo(t *testing.T) {
+func TestServing_FailsNoRequestDuringRolloutAndRollback(t *testing.T) {
 	t.Parallel()
 	url := startCluster(t, 2).URL()
 	events := simulated(t, simulate.Config{Students: 60, Skills: 5, Answers: 12, Seed: 3})
@@ -128,7 +128,7 @@ func TestAModelServesWhileVersionsComeAndGo(t *testing.T) {
 }
 
 // Requests without a model name stay with the default model when another model is deployed.
-func TestASecondModelLeavesTheFirstItsRequests(t *testing.T) {
+func TestServing_KeepsDefaultModelWhenAnotherIsDeployed(t *testing.T) {
 	t.Parallel()
 	url := startCluster(t, 1).URL()
 	events := simulated(t, simulate.Config{Students: 60, Skills: 5, Answers: 12, Seed: 3})
@@ -202,7 +202,7 @@ func (u *user) again(t *testing.T) {
 }
 
 // A model that replicas cannot serve is rejected before a deployment starts.
-func TestAModelThatCannotServeIsRefusedEarly(t *testing.T) {
+func TestDeployStart_RejectsUnservableModel(t *testing.T) {
 	long(t)
 	t.Parallel()
 	url := startCluster(t, 1).URL()

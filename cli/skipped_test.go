@@ -11,7 +11,7 @@ import (
 )
 
 // "job run", "job status" and "job report" all mention files that were skipped.
-func TestFilesThatAreNotReadAreSaid(t *testing.T) {
+func TestJobCommands_ReportSkippedFiles(t *testing.T) {
 	t.Parallel()
 	url := startCluster(t, 1).URL()
 	text, err := os.ReadFile(simulated(t, simulate.Config{Students: 60, Skills: 5, Answers: 12, Seed: 3}))

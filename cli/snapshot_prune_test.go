@@ -12,7 +12,7 @@ import (
 	"cohort/coordinator/ops/backup"
 )
 
-func TestOldSnapshotsArePruned(t *testing.T) {
+func TestSnapshotPrune_RemovesOldSnapshots(t *testing.T) {
 	t.Parallel()
 	url, place := startCluster(t, 1).URL(), t.TempDir()+"/"
 	prune := func(args ...string) outcome {

@@ -39,7 +39,7 @@ func certificateOf(t *testing.T, models ...wire.CleanedModel) (file, keys string
 	return write(t, "certificate.json", text(s)), write(t, "keys.json", text([]wire.SigningKey{{ID: wire.KeyID(public), Public: public}}))
 }
 
-func TestACertificateIsVerifiedWithoutACluster(t *testing.T) {
+func TestErasureCertificate_IsVerifiedOffline(t *testing.T) {
 	t.Parallel()
 	file, keys := certificateOf(t)
 	_, otherKeys := certificateOf(t)
@@ -72,7 +72,7 @@ func TestACertificateIsVerifiedWithoutACluster(t *testing.T) {
 }
 
 // Retraining on the remaining data gives the certified weights. Retraining on other data fails verification.
-func TestACertificateIsVerifiedByTraining(t *testing.T) {
+func TestErasureCertificate_IsVerifiedByRetraining(t *testing.T) {
 	long(t)
 	t.Parallel()
 	events := simulated(t, simulate.Config{Students: 60, Skills: 5, Answers: 12, Seed: 3})
@@ -103,7 +103,7 @@ func TestACertificateIsVerifiedByTraining(t *testing.T) {
 }
 
 // Commands report a version whose weights were deleted as forgotten, rather than as corrupt.
-func TestAForgottenVersionIsNoFault(t *testing.T) {
+func TestErasedVersion_IsNotReportedAsCorrupt(t *testing.T) {
 	t.Parallel()
 	v := wire.ModelVersion{Model: "dkt", Version: 1, Stage: wire.Archived, Manifest: strings.Repeat("a", 64), Remaining: &wire.RemainingData{Since: 1_766_232_000_000}}
 	replies := map[string]any{

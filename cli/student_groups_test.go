@@ -37,7 +37,7 @@ func twoSchoolsLog() string {
 	return log.String() + "u1,q9,s0,true," + time.Now().UTC().AddDate(70, 0, 0).Format(time.RFC3339) + ",north\n"
 }
 
-func TestStudentGroups_AreReportedAndGatedButNotLearned(t *testing.T) {
+func TestStudentGroups_AffectReportsAndGatesButNotTraining(t *testing.T) {
 	t.Parallel()
 	url, events := startCluster(t, 1).URL(), write(t, "events.csv", twoSchoolsLog())
 	run := func(code int, args ...string) outcome {

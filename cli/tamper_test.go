@@ -110,7 +110,7 @@ func refused(t *testing.T, url, want string) {
 
 // An altered weights file or manifest is reported by "model verify" and is not served. Once the file is restored, the
 // model is served.
-func TestWhatWasAlteredIsNotServed(t *testing.T) {
+func TestServing_RejectsAlteredWeightsOrManifest(t *testing.T) {
 	long(t)
 	t.Parallel()
 	c, dir, v := shelfCluster(t, 1)
@@ -174,7 +174,7 @@ func forged(t *testing.T, url string, alter func(v *wire.VersionView)) string {
 
 // "model verify", "model export" and replicas all reject a signature unless the coordinator made it for this exact
 // manifest.
-func TestAWrongSignatureIsRefused(t *testing.T) {
+func TestModelSignature_IsRejectedIfInvalid(t *testing.T) {
 	t.Parallel()
 	c, _, v := shelfCluster(t, 1)
 	api := client.New([]string{c.URL()}, client.Options{Actor: "test"})

@@ -38,7 +38,7 @@ func openTerminal(t *testing.T, columns uint16) *os.File {
 	return terminal
 }
 
-func TestTheDemoStaysWhereAPersonSits(t *testing.T) {
+func TestDemo_KeepsServingByDefaultOnlyOnATerminal(t *testing.T) {
 	t.Parallel()
 	terminal := openTerminal(t, 80)
 	for _, c := range []struct {

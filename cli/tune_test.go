@@ -67,7 +67,7 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-func TestAStudyRunsOnceAndIsExtended(t *testing.T) {
+func TestStudy_ReusesFinishedTrialsWhenExtended(t *testing.T) {
 	long(t)
 	t.Parallel()
 	url := startCluster(t, 2).URL()
@@ -160,7 +160,7 @@ func tuneTables(t *testing.T, url, job string, s wire.StudyView) {
 
 // A study has the same trials and the same best trial on any number of workers, even if a worker is killed or stopped
 // gracefully during a trial.
-func TestAStudyIsTheSameOnAnyMachines(t *testing.T) {
+func TestStudy_DoesNotDependOnWorkerCountOrFailures(t *testing.T) {
 	t.Parallel()
 	events := simulated(t, simulate.Config{Students: 100, Skills: 5, Answers: 30, Seed: 3})
 	job := write(t, "search.yaml", studyOf(events, 8, 8))

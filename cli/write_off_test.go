@@ -152,7 +152,7 @@ func eventsFile(t *testing.T, student string) string {
 	return fmt.Sprintf("data: {events: %q}", write(t, "events.csv", rows.String()))
 }
 
-func TestWriteOff_SealedSegment(t *testing.T) {
+func TestWriteOff_HandlesLostSealedSegment(t *testing.T) {
 	long(t)
 	t.Parallel()
 	l := newLossy(t)
@@ -191,7 +191,7 @@ func TestWriteOff_SealedSegment(t *testing.T) {
 	}
 }
 
-func TestWriteOff_DatasetFile(t *testing.T) {
+func TestWriteOff_HandlesLostDatasetFile(t *testing.T) {
 	long(t)
 	for _, lose := range []string{"the student's part", "another part", "the manifest", "the model's manifest"} {
 		t.Run(lose, func(t *testing.T) {
@@ -259,7 +259,7 @@ func TestWriteOff_EndsWhenTheBlobIsProducedAgain(t *testing.T) {
 	until(t, "the write-off ends", func() bool { return l.try("operator", "write-off", lost, "--dry-run").code == 5 })
 }
 
-func TestWriteOff_WeightsInProduction(t *testing.T) {
+func TestWriteOff_HandlesLostProductionWeights(t *testing.T) {
 	long(t)
 	t.Parallel()
 	l := newLossy(t)
@@ -273,7 +273,7 @@ func TestWriteOff_WeightsInProduction(t *testing.T) {
 	l.certificate("ada")
 }
 
-func TestWriteOff_JournalSegment(t *testing.T) {
+func TestWriteOff_HandlesLostJournalSegment(t *testing.T) {
 	long(t)
 	t.Parallel()
 	l, student := newLossy(t), "ada-"+rand.Text()

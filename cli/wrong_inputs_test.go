@@ -30,7 +30,7 @@ type wrongInput struct {
 
 // Any error in a job or in its data produces a one-line message that states the problem and reveals no secret. Valid
 // jobs and their results are unaffected.
-func TestWrongInputsAreNamedAndNothingIsLost(t *testing.T) {
+func TestInvalidJobs_GetOneLineErrorsAndDoNotAffectValidJobs(t *testing.T) {
 	long(t)
 	t.Parallel()
 	url := startCluster(t, 2, "sh").URL()

@@ -47,7 +47,7 @@ type ask struct {
 
 // Every invalid request to a cluster that serves a model gets a one-line error that identifies the field and reveals no
 // student ID. Serving is unaffected.
-func TestWrongRequestsOfAServedModelAreNamed(t *testing.T) {
+func TestInvalidRequests_GetOneLineErrorsAndDoNotAffectServing(t *testing.T) {
 	t.Parallel()
 	c, _, v := shelfCluster(t, 1)
 	url := c.URL()

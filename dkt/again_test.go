@@ -52,7 +52,7 @@ func tested(t *testing.T, train, test []dataplane.History) (model, logistic metr
 
 // Random answers cannot be predicted. A model would appear to predict them if it were evaluated on an answer's second
 // skill, because the row of the first skill has already revealed the label.
-func TestAnAnswerOfSeveralSkillsDoesNotTellItself(t *testing.T) {
+func TestTrain_MultiSkillAnswerDoesNotLeakItsLabel(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(9, 1))
 	train, test := flips(r, 150), flips(r, 110)

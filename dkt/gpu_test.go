@@ -21,7 +21,7 @@ func gpu(t *testing.T, c dkt.Config) dkt.Backend {
 
 // Training on a GPU gives the same weights hash as on a CPU. This holds for a GPU that trains alone, which keeps its
 // sums on the device, and for a GPU in a group with CPU members.
-func TestAGPUGivesTheHashOfProcessors(t *testing.T) {
+func TestTrain_GivesSameHashOnGPUAndCPU(t *testing.T) {
 	d := data(t)
 	for name, change := range map[string]func(*dkt.Config){
 		"plain": func(*dkt.Config) {},

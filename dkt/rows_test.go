@@ -36,7 +36,7 @@ func manySkills(t testing.TB, skills int) dkt.Data {
 }
 
 // Splitting the work of DeriveShare among the members does not affect the result.
-func TestMembersShareTheDerivation(t *testing.T) {
+func TestDeriveShare_DoesNotDependOnMemberCount(t *testing.T) {
 	const skills = 1500
 	d := manySkills(t, skills)
 	for name, change := range map[string]func(c *dkt.Config){
@@ -69,7 +69,7 @@ func TestMembersShareTheDerivation(t *testing.T) {
 }
 
 // Lazy Adam does not change the weight rows of skills that are absent from the data, whereas dense Adam does.
-func TestLazyAdamUpdatesWhatOccurs(t *testing.T) {
+func TestLazyAdam_SkipsRowsOfAbsentSkills(t *testing.T) {
 	const skills = 1500
 	d := manySkills(t, skills)
 	c := config()
@@ -101,7 +101,7 @@ func TestLazyAdamUpdatesWhatOccurs(t *testing.T) {
 
 // If Shape.Kinds and Shape.Levels are set, each input id and question id selects two weight rows. Lazy Adam updates
 // exactly the rows that the ids in the data select.
-func TestLazyAdamUpdatesThePartsOfWhatOccurs(t *testing.T) {
+func TestLazyAdam_UpdatesOnlyRowsSelectedByInputIDs(t *testing.T) {
 	d := manySkills(t, 1500)
 	c := config()
 	c.Shape.Skills, c.Shape.Kinds, c.Shape.Levels, c.Epochs, c.Decay, c.Lazy = 250, 12, 6, 1, 0.1, true

@@ -159,7 +159,7 @@ func trainOn(t *testing.T, c dkt.Config, d dkt.Data, all ...dkt.Backend) []*dkt.
 // with any number of members and threads. Changing the arithmetic specified in kernels/DESIGN.md changes it.
 const golden = "2b2b93e3b857bd00ce7306e9f91b7a2e68011fdec8e1fea2ee2357d3e41bdea9"
 
-func TestOneJobOneHash(t *testing.T) {
+func TestTrain_GivesSameHashForAnyPathThreadsAndMembers(t *testing.T) {
 	c, d := config(), data(t)
 	for _, o := range []cpu.Options{{Path: cpu.Portable}, {Path: cpu.Best(), Threads: 1}, {Path: cpu.Best(), Threads: 3}} {
 		for _, members := range []int{1, 2, 3, 16} {
@@ -174,7 +174,7 @@ func TestOneJobOneHash(t *testing.T) {
 	}
 }
 
-func TestAStoppedTrainingGoesOnWithTheSameBits(t *testing.T) {
+func TestTrain_ResumesToIdenticalWeights(t *testing.T) {
 	c, d := config(), data(t)
 	whole := train(t, c, d, 1, cpu.Options{})[0]
 	steps := len(whole.History) * ((len(d.Train.Seqs) + c.Batch - 1) / c.Batch)
@@ -201,7 +201,7 @@ func TestAStoppedTrainingGoesOnWithTheSameBits(t *testing.T) {
 	}
 }
 
-func TestAccumulationIsOneStep(t *testing.T) {
+func TestTrain_GradientAccumulationEqualsLargerBatch(t *testing.T) {
 	c, d := config(), data(t)
 	c.Batch, c.Accumulate = 4, 2
 	if got := train(t, c, d, 2, cpu.Options{})[0].BestHash; got != golden {
@@ -209,7 +209,7 @@ func TestAccumulationIsOneStep(t *testing.T) {
 	}
 }
 
-func TestEachSettingMovesTheHash(t *testing.T) {
+func TestTrain_EachSettingChangesWeightsHash(t *testing.T) {
 	d := data(t)
 	hash := func(c dkt.Config) string { return kernels.HashWeights(train(t, c, d, 1, cpu.Options{})[0].Params) }
 	seen := map[string]string{hash(config()): "as it was"}
@@ -232,7 +232,7 @@ func TestEachSettingMovesTheHash(t *testing.T) {
 	}
 }
 
-func TestPatienceEndsTheTraining(t *testing.T) {
+func TestTrain_StopsEarlyWhenPatienceRunsOut(t *testing.T) {
 	c, d := config(), data(t)
 	c.Epochs, c.Patience, c.MinDelta = 50, 2, 0.5 // no epoch gains that much
 	st := train(t, c, d, 1, cpu.Options{})[0]
@@ -250,7 +250,7 @@ func TestPatienceEndsTheTraining(t *testing.T) {
 	}
 }
 
-func TestTrainingLearns(t *testing.T) {
+func TestTrain_ReducesLoss(t *testing.T) {
 	c, d := config(), data(t)
 	c.Epochs = 8
 	st := train(t, c, d, 1, cpu.Options{})[0]
@@ -271,7 +271,7 @@ func (f *failing) Reduce(context.Context, uint32, uint32, []int64) error {
 	return nil
 }
 
-func TestALostPeerLeavesTheLastWholeStep(t *testing.T) {
+func TestTrain_KeepsLastCompleteStepWhenPeerIsLost(t *testing.T) {
 	c, d := config(), data(t)
 	st := dkt.NewState(c)
 	b := engine(t, c, cpu.Options{})
@@ -284,7 +284,7 @@ func TestALostPeerLeavesTheLastWholeStep(t *testing.T) {
 	}
 }
 
-func TestEmptyPartsAndBadSettingsAreNamed(t *testing.T) {
+func TestTrain_RejectsEmptySetsAndInvalidSettings(t *testing.T) {
 	c, d := config(), data(t)
 	none := &sequence.Set{}
 	for name, x := range map[string]struct {
@@ -305,7 +305,7 @@ func TestEmptyPartsAndBadSettingsAreNamed(t *testing.T) {
 	}
 }
 
-func TestCosineRestartsAsSGDR(t *testing.T) {
+func TestRate_CosineScheduleMatchesSGDR(t *testing.T) {
 	r := dkt.Rate{Base: 1, Min: 0.1, Cosine: true, Cycle: 2, Mult: 2}
 	want := []float64{1, 0.55, 1, 0.8681980515339464, 0.55, 0.2318019484660537, 1}
 	for epoch, w := range want {
@@ -320,7 +320,7 @@ func TestCosineRestartsAsSGDR(t *testing.T) {
 
 // StepReport.Norm is the gradient's norm. After the first step, it must be ten times the norm of Adam's first moment.
 // It is reported at the end of an epoch, or at every step if gradients are clipped.
-func TestTheGradientsNormIsTold(t *testing.T) {
+func TestTrain_ReportsGradientNorm(t *testing.T) {
 	c, d := config(), data(t)
 	c.Epochs, c.Batch = 1, len(d.Train.Seqs)
 	for _, clip := range []float64{0, 1e9} {

@@ -11,7 +11,7 @@ import (
 
 // When one member asks for the round to end, all members stop after the same step. Further rounds with different
 // numbers of members reach the same weights.
-func TestMembersEndARoundTogether(t *testing.T) {
+func TestTrain_AllMembersEndRoundAtSameStep(t *testing.T) {
 	c, d := config(), data(t)
 	states := []*dkt.State{dkt.NewState(c), dkt.NewState(c), dkt.NewState(c)}
 	for round := 0; !states[0].Done; round++ {

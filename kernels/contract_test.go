@@ -60,7 +60,7 @@ var portableMath = []string{
 // barred lists the packages that must not be imported, because their results are not reproducible bit for bit.
 var barred = []string{"math/cmplx", "math/rand", "math/rand/v2", "crypto/rand"}
 
-func TestOnlyPortableMathIsCalled(t *testing.T) {
+func TestKernels_CallOnlyPortableMathFunctions(t *testing.T) {
 	used := 0
 	for _, files := range exact(t) {
 		for _, path := range files {
@@ -76,7 +76,7 @@ func TestOnlyPortableMathIsCalled(t *testing.T) {
 	}
 }
 
-func TestTheMathTestSeesEveryWayToCall(t *testing.T) {
+func TestMathLint_DetectsEveryFormOfCall(t *testing.T) {
 	for source, want := range map[string]int{
 		`import "math"; var x = math.Sqrt(2)`:                       0,
 		`import "math"; var x = math.Exp(2)`:                        1,
@@ -152,7 +152,7 @@ func fusingTargets() map[string][]string {
 
 // The compiler may fuse a multiplication and an addition only in functions named fma*. The assembly micro-kernels do
 // not appear in its listing.
-func TestNothingIsFusedBehindOurBack(t *testing.T) {
+func TestCompiler_EmitsFMAOnlyInFMAFunctions(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compiles the exact packages for two targets: make test-all runs it")
 	}
@@ -183,7 +183,7 @@ func TestNothingIsFusedBehindOurBack(t *testing.T) {
 }
 
 // This tests the test above: fusedIn must find fused instructions and name the function that contains them.
-func TestFusedInstructionsAreFound(t *testing.T) {
+func TestFusedIn_FindsFMAInstructions(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compiles for two targets: make test-all runs it")
 	}

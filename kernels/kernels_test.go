@@ -84,7 +84,7 @@ func drawn() int {
 	return 1_000_000
 }
 
-func TestFMARoundsOnce(t *testing.T) {
+func TestFMA_RoundsOnce(t *testing.T) {
 	for name, draw := range map[string]func(*rand.Rand) (x, y, z float32){
 		"normal": normalTie, "subnormal": subnormalTie,
 	} {
@@ -111,7 +111,7 @@ func TestFMARoundsOnce(t *testing.T) {
 	}
 }
 
-func TestFMAOfSubnormalsAndOfAnything(t *testing.T) {
+func TestFMA_IsExactOnSubnormalAndRandomInputs(t *testing.T) {
 	r := source(t)
 	for k := range drawn() {
 		// The products are around 2^-149, and the sums are subnormal.
@@ -141,7 +141,7 @@ func subnormalFMA(x, y, z float32) float32 {
 	hi, lo := bits.Mul64(mx, my)
 	down := -149 - shift - (ex + ey) // negative, so the product is shifted left
 	if down > 0 || hi != 0 {
-		panic("not a draw of TestFMAOfSubnormalsAndOfAnything")
+		panic("not a draw of TestFMA_IsExactOnSubnormalAndRandomInputs")
 	}
 	product := new(big.Int).Lsh(new(big.Int).SetUint64(lo), uint(-down))
 	if (x < 0) != (y < 0) {
@@ -184,7 +184,7 @@ func any32(r *rand.Rand) float32 {
 	}
 }
 
-func TestFMAOfWhatIsNotFinite(t *testing.T) {
+func TestFMA_HandlesInfinityAndNaN(t *testing.T) {
 	inf := float32(math.Inf(1))
 	nan := float32(math.NaN())
 	for _, c := range [][4]float32{
@@ -209,7 +209,7 @@ func ulps(got float32, want float64) float64 {
 	return math.Abs(float64(got)-want) / float64(math.Nextafter32(w, math.MaxFloat32)-w)
 }
 
-func TestSigmoidAndTanhAreAccurate(t *testing.T) {
+func TestSigmoidAndTanh_AreAccurate(t *testing.T) {
 	var worstS, worstT float64
 	for bits := uint32(0); bits < math.Float32bits(9.25); bits += 1009 {
 		for _, sign := range []uint32{0, 1 << 31} {
@@ -234,7 +234,7 @@ func TestSigmoidAndTanhAreAccurate(t *testing.T) {
 	}
 }
 
-func TestDoubleFunctionsAreAccurate(t *testing.T) {
+func TestFloat64Functions_AreAccurate(t *testing.T) {
 	r := source(t)
 	relative := func(got, want float64) float64 { return math.Abs(got-want) / math.Abs(want) * 0x1p52 }
 	var worst [4]float64
@@ -278,7 +278,7 @@ func TestDoubleFunctionsAreAccurate(t *testing.T) {
 }
 
 // The expected values are the known-answer vectors of Random123.
-func TestPhiloxGivesTheKnownAnswers(t *testing.T) {
+func TestPhilox_MatchesKnownAnswerVectors(t *testing.T) {
 	const f = 0xffffffff
 	for _, c := range []struct {
 		key  [2]uint32
@@ -299,7 +299,7 @@ func TestPhiloxGivesTheKnownAnswers(t *testing.T) {
 	}
 }
 
-func TestFixedPointRoundsToEvenAndRefusesWhatIsTooLarge(t *testing.T) {
+func TestToFixed_RoundsToEvenAndRejectsOverflow(t *testing.T) {
 	for _, c := range []struct {
 		x float32
 		q int64
@@ -318,7 +318,7 @@ func TestFixedPointRoundsToEvenAndRefusesWhatIsTooLarge(t *testing.T) {
 	}
 }
 
-func TestInitHasTheRightSpread(t *testing.T) {
+func TestInitParams_HasExpectedDistribution(t *testing.T) {
 	p := InitParams(Shape{Skills: 200, Embed: 100, Hidden: 64, Layers: 1}, 3)
 	var sum, squares float64
 	for _, v := range p.E() {
@@ -345,7 +345,7 @@ func TestInitHasTheRightSpread(t *testing.T) {
 	}
 }
 
-func TestDropoutKeepsItsShare(t *testing.T) {
+func TestDropout_KeepsExpectedFraction(t *testing.T) {
 	d := Dropout{Seed: 1, Epoch: 2, Rate: 0.3}
 	kept := 0
 	for u := range 100_000 {
@@ -380,7 +380,7 @@ func TestDropoutKeepsItsShare(t *testing.T) {
 	}
 }
 
-func TestErrorsNameTensorAndStep(t *testing.T) {
+func TestNonFiniteError_NamesTensorAndStep(t *testing.T) {
 	for _, c := range []struct {
 		err  NonFiniteError
 		want string
@@ -395,7 +395,7 @@ func TestErrorsNameTensorAndStep(t *testing.T) {
 }
 
 // A model with kinds and levels starts with the same weights as the plain model. Its additional rows are small or zero.
-func TestFurtherInputsBeginBesideThePlainWeights(t *testing.T) {
+func TestInitParams_ExtraInputsLeaveBaseWeightsUnchanged(t *testing.T) {
 	for _, embed := range []int{5, 0} {
 		plain := InitParams(Shape{Skills: 4, Embed: embed, Hidden: 6, Layers: 2}, 7)
 		s := Vocabulary{Skills: 4, Levels: 3, Paces: 2}.Shape(plain.Shape)
@@ -424,7 +424,7 @@ func TestFurtherInputsBeginBesideThePlainWeights(t *testing.T) {
 }
 
 // Interaction ids are distinct, and each interaction or question id maps to the right parameter rows.
-func TestPartsOfAVocabulary(t *testing.T) {
+func TestShape_MapsIDsToParameterRows(t *testing.T) {
 	for _, v := range []Vocabulary{{Skills: 3}, {Skills: 3, Levels: 4}, {Skills: 3, Paces: 5}, {Skills: 3, Levels: 4, Paces: 5}} {
 		s := v.Shape(Shape{Embed: 1, Hidden: 1, Layers: 1})
 		seen := map[int32]bool{}

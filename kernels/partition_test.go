@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestADealIsFairAndWhole(t *testing.T) {
+func TestPartitioner_AssignsEverySequenceAndBalancesLoad(t *testing.T) {
 	var d Partitioner
 	rapid.Check(t, func(t *rapid.T) {
 		lengths := rapid.SliceOfN(rapid.IntRange(1, 200), 0, 64).Draw(t, "lengths")

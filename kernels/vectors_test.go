@@ -119,7 +119,7 @@ func (b *listing) chance() {
 }
 
 // The golden table in DESIGN.md matches what the code computes.
-func TestGoldenVectors(t *testing.T) {
+func TestGoldenVectors_MatchDesignDocument(t *testing.T) {
 	const open, shut = "```vectors\n", "```\n"
 	text, err := os.ReadFile("DESIGN.md")
 	if err != nil {

@@ -152,7 +152,7 @@ func TestRun_ChecksCoverageOnlyIfItIsComplete(t *testing.T) {
 	}
 }
 
-func TestSelectSuites_Tiers(t *testing.T) {
+func TestSelectSuites_SelectsByTier(t *testing.T) {
 	all := []suite{{name: "both", soakEnv: "N=9", lane: busy}, {name: "sweep", soakOnly: true}}
 	if got, _ := selectSuites(all, false, nil); len(got) != 1 || got[0].env != nil {
 		t.Errorf("test-all: got %+v, want one suite without long counts", got)

@@ -158,7 +158,7 @@ func measureAlerts(t *testing.T, name string, size sizeRange, maxSuspects float6
 // meanOfKinds pools the kinds, which have equally many planted keys.
 func meanOfKinds(f [3]float64) float64 { return (f[0] + f[1] + f[2]) / 3 }
 
-func TestItemReport_FindsPlantedKeys(t *testing.T) {
+func TestItemReport_FindsPlantedWrongAnswerKeys(t *testing.T) {
 	for name, minListed := range map[string][3]float64{"assist2009": {0.9, 0.65, 0.9}, "assist2017": {0.9, 0.9, 0.9}, "algebra2005": {0.9, 0.65, 0.9}} {
 		alerted, listed := measureAlerts(t, name, sizeRange{50, math.MaxInt64}, 0.02)
 		if got := meanOfKinds(alerted); got < 0.5 {
@@ -173,7 +173,7 @@ func TestItemReport_FindsPlantedKeys(t *testing.T) {
 }
 
 // Few students give little evidence, so this test limits the false alerts and only reports the rest.
-func TestItemReport_RarelyBlamesItemsWithFewStudents(t *testing.T) {
+func TestItemReport_RarelyFlagsItemsWithFewStudents(t *testing.T) {
 	for _, name := range []string{"assist2009", "assist2017", "algebra2005"} {
 		measureAlerts(t, name, sizeRange{itemreport.MinStudents, 49}, 0.05)
 	}

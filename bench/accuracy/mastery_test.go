@@ -59,7 +59,7 @@ func (p *pooledChecks) String() string {
 }
 
 // With -short, the test runs only the cases that split the log by time, and only their first fold.
-func TestMastery_KeepsItsPromiseAndCanBeEarnedLate(t *testing.T) {
+func TestMastery_MeetsTargetAccuracyAndIsReachableLate(t *testing.T) {
 	cluster, mofacts, algebra := startCluster(t), clusterLog(t), logtest.RealLog(t, "algebra2005_events.csv.gz")
 	for _, c := range []struct {
 		name, path, columns string

@@ -43,7 +43,7 @@ var pauses = []time.Duration{10 * time.Minute, 2 * time.Hour, day, 2 * day, 7 * 
 
 // The test sends random student histories to models that were trained on the real logs. Set COHORT_SEED to repeat a
 // run.
-func TestStudents_PredictionsKeepTheirProperties(t *testing.T) {
+func TestPredictions_SatisfyInvariantsOnRandomHistories(t *testing.T) {
 	seed := uint64(time.Now().Unix())
 	if text := os.Getenv("COHORT_SEED"); text != "" {
 		var err error

@@ -81,7 +81,7 @@ func pause(ctx context.Context, d time.Duration) {
 // While attempts arrive, model versions are deployed and rolled back. One version is rolled back automatically, because
 // it is badly calibrated. Then the coordinator is killed. No attempt may fail, be lost or count twice. Each response
 // must match the prediction that the same version makes locally from the attempt log.
-func TestAttemptsAreAnsweredAsAReplaySays(t *testing.T) {
+func TestAttempts_ResponsesMatchLocalReplayAcrossRollouts(t *testing.T) {
 	joinGroup(t, "live")
 	s := newSite(t)
 	s.train(1, gatesOpen, "correct")

@@ -117,7 +117,7 @@ func (s *refounding) foundAgain(round string) {
 // others do not trust. Once c1 gets a join list and a join token, it rejoins the others and resends the writes that it
 // accepted in the meantime. If c1 has both settings from the start, it does not bootstrap. No acknowledged write may be
 // lost, no directory may need manual deletion, and no process may exit.
-func TestALostFirstCoordinatorWithTLSFindsItsClusterAgain(t *testing.T) {
+func TestBootstrap_FirstCoordinatorRejoinsTLSClusterAfterDataLoss(t *testing.T) {
 	t.Parallel() // the test mostly waits for elections and asserts no durations
 	joinGroup(t, "bootstrap")
 	rounds := foundings(t)

@@ -220,7 +220,7 @@ func foundings(t *testing.T) int {
 
 // The first coordinator loses its data directory. It bootstraps a new cluster and accepts attempts until it rejoins the
 // original cluster. No acknowledged write may be lost, and no process may exit.
-func TestALostFirstCoordinatorFindsItsClusterAgain(t *testing.T) {
+func TestBootstrap_FirstCoordinatorRejoinsAfterDataLoss(t *testing.T) {
 	t.Parallel() // the test mostly waits for elections and asserts no durations
 	joinGroup(t, "bootstrap")
 	rounds := foundings(t)

@@ -72,7 +72,7 @@ func (p *pupil) sync(ctx context.Context) {
 // Students practise while a second model version is deployed and a coordinator restarts. Some answers arrive late. No
 // request may fail, and no student may get the same question twice in a row. Each student's knowledge state must match
 // the state that is recomputed locally from their answers in time order.
-func TestAClassLearnsWhileTheClusterChanges(t *testing.T) {
+func TestPractice_KeepsKnowledgeStatesAcrossDeployAndRestart(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
 	s := newSiteOf(t, binary(t), Layout{Coordinators: 3, Workers: 2})

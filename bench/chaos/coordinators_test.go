@@ -205,7 +205,7 @@ func (s *trio) everything(done wire.JobView) {
 
 // A single coordinator with data and a running job grows to a cluster of three. Then leaders are killed, and c1 loses
 // its disk.
-func TestThreeCoordinatorsGrowFromOneAndLoseNothing(t *testing.T) {
+func TestCoordinators_GrowFromOneToThreeWithoutDataLoss(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
 	s := newTrio(t)
@@ -333,8 +333,9 @@ func (s *trio) minority() {
 	s.attempt(s.addrs[1])
 }
 
-// TestWritesAfterALostLeader kills the leader COHORT_KILLS times and measures the time to the next write.
-func TestWritesAfterALostLeader(t *testing.T) {
+// TestFailover_ResumesWritesAfterLeaderIsKilled kills the leader COHORT_KILLS times and measures the time to the next
+// write.
+func TestFailover_ResumesWritesAfterLeaderIsKilled(t *testing.T) {
 	t.Parallel()
 	joinSoakGroup(t, "failover")
 	n := int(number(t, "COHORT_KILLS", 50))

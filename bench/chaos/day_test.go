@@ -40,7 +40,7 @@ type day struct {
 // disk, all disks fill up at once, a backup is restored into a new cluster, and a student is erased. All commands come
 // from the manual. Students send attempts throughout. At the end, the log must contain every acknowledged attempt
 // exactly once.
-func TestAnOperatorsDayLosesNoAttempt(t *testing.T) {
+func TestMaintenance_LosesNoAttemptAcrossUpgradeDiskLossAndRestore(t *testing.T) {
 	needProcesses(t)
 	before, current := binaryBefore(t), binary(t)
 	d := startDay(t, before, 1)

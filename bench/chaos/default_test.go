@@ -13,7 +13,7 @@ import (
 // The previous release deploys two models. After the upgrade, every coordinator must route requests without a model
 // name to the model that was deployed first, regardless of leadership and restarts. Then an operator makes the other
 // model the default.
-func TestEveryCoordinatorHasTheSameDefaultModel(t *testing.T) {
+func TestDefaultModel_IsTheSameOnAllCoordinatorsAfterUpgrade(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
 	before, current := binaryBefore(t), binary(t)

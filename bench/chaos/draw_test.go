@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestASeedDrawsOneScheduleThatEndsInTime(t *testing.T) {
+func TestDraw_IsDeterministicAndEndsFaultsInTime(t *testing.T) {
 	t.Parallel()
 	kinds := map[Kind]int{}
 	for seed := range uint64(2000) {
@@ -38,7 +38,7 @@ func TestASeedDrawsOneScheduleThatEndsInTime(t *testing.T) {
 	}
 }
 
-func TestAScheduleSaysWhatHappens(t *testing.T) {
+func TestSchedule_StringListsEvents(t *testing.T) {
 	t.Parallel()
 	s := Schedule{
 		{At: 1500 * time.Millisecond, Kind: Cut, Nodes: []string{"w1"}, From: []string{"w2"}, For: 3 * time.Second},

@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// TestFlip_KeepsTheHashAndSuspendsTheWorker makes a worker compute wrongly in every step, after its self-test has passed.
-// COHORT_SCHEDULES sets the number of schedules, and COHORT_SEED the first seed.
-func TestFlip_KeepsTheHashAndSuspendsTheWorker(t *testing.T) {
+// TestBitFlip_KeepsWeightsHashAndSuspendsWorker makes a worker compute wrongly in every step, after its self-test has
+// passed. COHORT_SCHEDULES sets the number of schedules, and COHORT_SEED the first seed.
+func TestBitFlip_KeepsWeightsHashAndSuspendsWorker(t *testing.T) {
 	t.Parallel()
 	joinGroup(t, "chaos")
 	first := number(t, "COHORT_SEED", uint64(time.Now().Unix()))

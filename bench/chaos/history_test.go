@@ -38,7 +38,7 @@ time=2026-01-01T00:00:00.700Z level=DEBUG msg="step done" worker=w2 task=j-1/tra
 `
 )
 
-func TestASurvivorThatGoesBackIsFoundInTheLogs(t *testing.T) {
+func TestHistory_DetectsSurvivingWorkerThatRepeatsSteps(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name, w2 string
@@ -62,7 +62,7 @@ func TestASurvivorThatGoesBackIsFoundInTheLogs(t *testing.T) {
 	}
 }
 
-func TestAStallIsLaidToTheEventThatBeganIt(t *testing.T) {
+func TestStalls_AreAttributedToTheTriggeringEvent(t *testing.T) {
 	t.Parallel()
 	begin := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	at := func(ms int) time.Time { return begin.Add(time.Duration(ms) * time.Millisecond) }
@@ -86,7 +86,7 @@ func TestAStallIsLaidToTheEventThatBeganIt(t *testing.T) {
 	}
 }
 
-func TestTheTableGivesQuantiles(t *testing.T) {
+func TestTable_PrintsStallQuantiles(t *testing.T) {
 	t.Parallel()
 	var all []Stall
 	for k := range 200 {

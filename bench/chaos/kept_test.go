@@ -17,7 +17,7 @@ import (
 const keptSnapshots = "testdata/snapshots"
 
 // Each stored snapshot can be restored completely, and the restored model serves requests.
-func TestSnapshotsOfEveryReleaseOpen(t *testing.T) {
+func TestRestore_AcceptsSnapshotsOfEveryRelease(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
 	newest := filepath.Join(keptSnapshots, fmt.Sprintf("level-%d.zip", wire.FeatureLevel))

@@ -88,7 +88,7 @@ func backOn(version int) func(wire.DeploymentView) bool {
 
 // No request may fail while a replica is killed, a new version is deployed and rolled back manually, and another
 // version exceeds its latency threshold.
-func TestServingFailsNoRequest(t *testing.T) {
+func TestServing_FailsNoRequestDuringReplicaLossAndRollback(t *testing.T) {
 	joinGroup(t, "live")
 	s := newSite(t)
 	s.train(1, gatesOpen, "correct")

@@ -99,10 +99,10 @@ func (l *lab) prove(t *testing.T, m Model, workers int, s Schedule) {
 	}
 }
 
-// TestOneHashForTheMatrix checks that neither the worker count nor the fault schedule changes the weights. By default
-// it runs a few combinations, alternating between the models. COHORT_MATRIX=some runs more of them, COHORT_MATRIX=each
-// runs all of them, and COHORT_MATRIX=all runs all of them with both models.
-func TestOneHashForTheMatrix(t *testing.T) {
+// TestMatrix_WeightsDoNotDependOnWorkersOrFaults checks that neither the worker count nor the fault schedule changes
+// the weights. By default it runs a few combinations, alternating between the models. COHORT_MATRIX=some runs more of
+// them, COHORT_MATRIX=each runs all of them, and COHORT_MATRIX=all runs all of them with both models.
+func TestMatrix_WeightsDoNotDependOnWorkersOrFaults(t *testing.T) {
 	t.Parallel()
 	joinGroup(t, "chaos-matrix")
 	some := map[int][]string{1: {"all-killed"}, 2: {"leader-killed"}, 3: {"network-cut"}, 4: {"drain"}}
@@ -131,9 +131,9 @@ func TestOneHashForTheMatrix(t *testing.T) {
 	}
 }
 
-// TestFloatSumsFailTheMatrix is the negative control. A binary that sums gradients as floats in arrival order must
-// produce different hashes for different numbers of workers.
-func TestFloatSumsFailTheMatrix(t *testing.T) {
+// TestMatrix_DetectsNondeterministicFloatSums is the negative control. A binary that sums gradients as floats in
+// arrival order must produce different hashes for different numbers of workers.
+func TestMatrix_DetectsNondeterministicFloatSums(t *testing.T) {
 	t.Parallel()
 	joinSoakGroup(t, "chaos-matrix")
 	l := newLab(t, "floatsums")
@@ -148,9 +148,9 @@ func TestFloatSumsFailTheMatrix(t *testing.T) {
 	}
 }
 
-// TestOneHashWhateverIsDrawn checks that random fault schedules do not change the weights. COHORT_SCHEDULES sets the
-// number of schedules, and COHORT_SEED the first seed. The schedules alternate between the models.
-func TestOneHashWhateverIsDrawn(t *testing.T) {
+// TestRandomFaults_DoNotChangeWeights checks that random fault schedules do not change the weights. COHORT_SCHEDULES
+// sets the number of schedules, and COHORT_SEED the first seed. The schedules alternate between the models.
+func TestRandomFaults_DoNotChangeWeights(t *testing.T) {
 	t.Parallel()
 	joinGroup(t, "chaos")
 	first, n := number(t, "COHORT_SEED", uint64(time.Now().Unix())), number(t, "COHORT_SCHEDULES", 1)

@@ -21,7 +21,7 @@ type memoryCase struct {
 
 // The test runs pipelines of several sizes, with a fresh worker for each stage. The worker's peak memory must be 50 %
 // to 100 % of the expected value, which is the stage's estimate plus an idle worker's memory.
-func TestEstimatesOfMemory(t *testing.T) {
+func TestMemoryEstimates_MatchPeakUsage(t *testing.T) {
 	t.Parallel()
 	joinSoakGroup(t, "memory")
 	for _, c := range []memoryCase{

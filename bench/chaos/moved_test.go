@@ -72,7 +72,7 @@ func (s *moved) acquainted() {
 
 // Three coordinators restart with new ports. Only one gossip address or one join entry is still valid. They must elect
 // a leader and keep all acknowledged writes.
-func TestCoordinatorsThatAllMoveElectALeader(t *testing.T) {
+func TestCoordinators_ElectLeaderAfterAllAddressesChange(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
 	moveAll(t)

@@ -119,7 +119,7 @@ func shell(t *testing.T, dir string) (enter func(lines string)) {
 
 // A reader follows the manual on five machines that can reach each other only by IP address. The cluster must train on
 // two workers, serve, and switch to a new model version.
-func TestTheManualsClusterOnSeveralMachinesWorks(t *testing.T) {
+func TestManual_MultiMachineClusterTrainsAndServes(t *testing.T) {
 	needProcesses(t)
 	commands := recipe(t, "Start a cluster on several machines", "127.0.0.", subnet, ", tls: {mode: on}", "")
 	m, dir := newMachines(t), t.TempDir()

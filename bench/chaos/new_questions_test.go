@@ -145,7 +145,7 @@ func (q *newQuestions) history(ctx context.Context, student string) (v wire.Stud
 }
 
 // A model learns unseen questions from live answers, and approaches the log loss of a model that was trained on them.
-func TestNewQuestionsAreLearnt(t *testing.T) {
+func TestOnlineUpdates_LearnUnseenQuestions(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
 	q := &newQuestions{answers: readAssist2009(t), folds: map[string]string{}}

@@ -85,9 +85,9 @@ func (q *quorum) train(m Model) string {
 	return id
 }
 
-// TestWhateverHappensToCoordinators injects random coordinator faults while clients and a training job run. It runs
+// TestCoordinators_SurviveRandomFaults injects random coordinator faults while clients and a training job run. It runs
 // COHORT_SCHEDULES schedules with consecutive seeds from COHORT_SEED, or two short schedules by default.
-func TestWhateverHappensToCoordinators(t *testing.T) {
+func TestCoordinators_SurviveRandomFaults(t *testing.T) {
 	t.Parallel()
 	joinGroup(t, "chaos-coordinators")
 	first, n, length := number(t, "COHORT_SEED", uint64(time.Now().Unix())), number(t, "COHORT_SCHEDULES", 0), time.Minute

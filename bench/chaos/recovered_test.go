@@ -17,7 +17,7 @@ import (
 
 // Two of three data directories are deleted, and the cluster is recovered from the third with all acknowledged writes.
 // Two new coordinators then join. The test repeats this with each coordinator as the survivor.
-func TestAClusterIsRecoveredFromAnyOneFolder(t *testing.T) {
+func TestRecover_RebuildsClusterFromAnyOneDataDirectory(t *testing.T) {
 	t.Parallel() // the test mostly waits for elections and asserts no durations
 	needProcesses(t)
 	s := newTrio(t)

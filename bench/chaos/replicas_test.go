@@ -43,7 +43,7 @@ func (s *site) awaitNode(id string, done func(wire.NodeView) bool) {
 
 // The worker that runs all replicas is killed as soon as a second, empty worker is ready. Later, the second worker is
 // drained. No request may fail.
-func TestServingOutlivesTheWorkerOfAllReplicas(t *testing.T) {
+func TestServing_SurvivesLossOfWorkerWithAllReplicas(t *testing.T) {
 	joinGroup(t, "live")
 	s := newSiteOf(t, binary(t), Layout{Coordinators: 3, Workers: 2})
 	s.train(1, gatesOpen, "correct")

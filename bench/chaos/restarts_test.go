@@ -21,10 +21,10 @@ import (
 // attemptsASecond is the rate at which students answer while coordinators are restarted.
 const attemptsASecond = 20
 
-// TestRollingRestartsLoseNothing does a rolling restart of three coordinators, followers first, while students send
+// TestRollingRestart_LosesNoAttempt does a rolling restart of three coordinators, followers first, while students send
 // attempts. COHORT_RESTARTS sets the number of rounds, and COHORT_ENTRIES the initial length of the Raft log.
 // COHORT_RELEASE selects the commit to build, so that two releases can be compared.
-func TestRollingRestartsLoseNothing(t *testing.T) {
+func TestRollingRestart_LosesNoAttempt(t *testing.T) {
 	t.Parallel()
 	joinGroup(t, "restarts")
 	s := newTrio(t)

@@ -22,7 +22,7 @@ const attemptRate = 200
 // and the snapshot is restored on one new coordinator. Writes that were acknowledged before the snapshot must be
 // present, the deployed model must make the same predictions, and the training run must produce the same weights as an
 // uninterrupted run.
-func TestAClusterComesBackFromASnapshot(t *testing.T) {
+func TestRestore_RecoversClusterFromSnapshotTakenUnderLoad(t *testing.T) {
 	needProcesses(t)
 	s := newSiteOf(t, binary(t), Layout{Coordinators: 3, Workers: 3})
 	s.fill()

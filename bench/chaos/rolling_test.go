@@ -12,7 +12,7 @@ import (
 
 // The nodes are upgraded one at a time, then downgraded, then upgraded permanently. Training runs and user requests
 // continue throughout. No acknowledged write may be lost, and the weights must equal those of a fault-free run.
-func TestARollingUpgradeUnderLoadLosesNothing(t *testing.T) {
+func TestRollingUpgrade_LosesNoWriteUnderLoad(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
 	before, current := binaryBefore(t), binary(t)

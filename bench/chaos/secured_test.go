@@ -37,7 +37,7 @@ const (
 // A cluster on the previous release is upgraded and switched to TLS and encryption at rest, one node at a time. Then
 // its CA, gossip key and secret are rotated. No request may fail, no attempt may be lost, and training runs must
 // produce the weights of a fault-free run.
-func TestAClusterOfTheReleaseBeforeIsSecuredWhileItWorks(t *testing.T) {
+func TestUpgrade_EnablesTLSAndEncryptionWithoutDowntime(t *testing.T) {
 	needProcesses(t)
 	before := binaryBefore(t)
 	current := binary(t)

@@ -42,7 +42,7 @@ func (s *site) everSuspended() (ids []string) {
 
 // The links of one of three workers stay cut or slow until the job ends. The seed selects the worker, whether the fault
 // begins before or during training, and whether the third worker is a member or a spare.
-func TestSickLinks_DoNotStopAJob(t *testing.T) {
+func TestCutOrSlowLinks_DoNotStopAJob(t *testing.T) {
 	t.Parallel()
 	joinGroup(t, "chaos")
 	for name, fault := range map[string]proxy.Condition{"cut": {Cut: proxy.Silent}, "slow": {Rate: 100_000}} {

@@ -34,7 +34,7 @@ func binaryBefore(t *testing.T) string {
 
 // The new release opens a data directory of the previous release without loss, and the previous release can reopen it
 // until the upgrade is finished. After that, the previous release refuses to start and leaves the directory intact.
-func TestTheReleaseBeforeCanReturnUntilTheUpgradeIsFinished(t *testing.T) {
+func TestUpgrade_AllowsDowngradeUntilFinished(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
 	before := binaryBefore(t)

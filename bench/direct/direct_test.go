@@ -68,7 +68,7 @@ func echo(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(body)
 }
 
-func TestManyRequestsShareFewConnections(t *testing.T) {
+func TestClient_ReusesConnections(t *testing.T) {
 	p := newPair(t, 3, time.Minute, echo)
 	var all sync.WaitGroup
 	for k := range 40 {
@@ -87,7 +87,7 @@ func TestManyRequestsShareFewConnections(t *testing.T) {
 	}
 }
 
-func TestAConnectionIsReplacedWhenItHasEnded(t *testing.T) {
+func TestClient_ReplacesClosedConnection(t *testing.T) {
 	p := newPair(t, 1, time.Minute, echo)
 	for _, c := range []struct {
 		name   string
@@ -119,7 +119,7 @@ func TestAConnectionIsReplacedWhenItHasEnded(t *testing.T) {
 }
 
 // A late response to an abandoned request must not be mistaken for the response to the next request.
-func TestARequestEndsWithItsContextOrItsTime(t *testing.T) {
+func TestClient_AbortsRequestOnCancelOrTimeout(t *testing.T) {
 	arrived := make(chan struct{})
 	p := newPair(t, 1, time.Minute, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/hang" {

@@ -16,7 +16,7 @@ func at(from, to int64, input, output any) porcupine.Operation {
 	return porcupine.Operation{Call: from, Return: to, Input: input, Output: output}
 }
 
-func TestHistoriesOfRegisters(t *testing.T) {
+func TestRegister_AcceptsOnlyLinearizableHistories(t *testing.T) {
 	for name, c := range map[string]struct {
 		ops  []porcupine.Operation
 		good bool
@@ -37,7 +37,7 @@ func TestHistoriesOfRegisters(t *testing.T) {
 	}
 }
 
-func TestHistoriesOfLogs(t *testing.T) {
+func TestLog_AcceptsOnlyLinearizableHistories(t *testing.T) {
 	ops := []porcupine.Operation{at(1, 4, change("a"), nil), at(2, 3, change("b"), nil), at(5, 6, change("c"), nil), at(5, 0, change("d"), nil)}
 	for found, fault := range map[string]string{
 		"a b c": "", "b a c": "", "a b d c": "", "a b c d": "",

@@ -12,7 +12,7 @@ import (
 	"cohort/dataplane/support/sleep"
 )
 
-func TestTheUseOfAProcessIsReadFromItsFiles(t *testing.T) {
+func TestProcessUsage_IsParsedFromProcFiles(t *testing.T) {
 	const (
 		stat   = "42 (a) b) S 1 42 42 0 -1 4194560 9000 0 12 0 150 25 0 0 20 0 9 0 1234"
 		memory = "00400000-7fff00000000 ---p 00000000 00:00 0    [rollup]\nRss:     2560 kB\nPss:       99 kB\nPss_Dirty:  1 kB\n"

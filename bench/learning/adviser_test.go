@@ -15,7 +15,7 @@ import (
 // student's pauses shrink to hours. The second student's are long enough for reviews.
 //
 // The test sends too few attempts for the log to be sealed, so item difficulties get no online updates.
-func TestAdviser_ChoosesWhatTheAPIChooses(t *testing.T) {
+func TestAdviser_ChoosesSameQuestionsAsAPI(t *testing.T) {
 	t.Parallel()
 	tested := []*world{forgettingWorld(), bktWorld(), chainWorld()}
 	answers := 150

@@ -14,7 +14,7 @@ const (
 
 // The short form of the benchmark. With 200 students, two standard errors of a difference are about 0.4 skills for bkt
 // and 0.3 for forgetting. Each minimum is at least that far below the difference that 1,000 students show.
-func TestExperiment_PolicyTeachesMoreThanThreeInARow(t *testing.T) {
+func TestExperiment_PolicyBeatsThreeInARowBaseline(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("trains two models on 500 students each")

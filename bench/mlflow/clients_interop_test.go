@@ -19,7 +19,7 @@ import (
 
 // The subtests share one MLflow server, which is slow to start. The import runs first, because it copies all of the
 // server's data.
-func TestInteropMLflowServer(t *testing.T) {
+func TestInteropMLflow_IsCompatibleWithRealServer(t *testing.T) {
 	server, binary := startReference(t, installPython(t), 1), buildBinary(t)
 	server.awaitWorkers(t)
 	t.Run("ImportMatchesTheSourceAlsoAfterAKill", func(t *testing.T) { importMatchesTheSource(t, server, binary) })

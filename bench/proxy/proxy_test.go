@@ -111,7 +111,7 @@ func hear(t *testing.T, c net.Conn, word string, wait time.Duration) error {
 	return err
 }
 
-func TestASilentLinkHoldsWhatIsSentUntilItIsWhole(t *testing.T) {
+func TestSilentLink_HoldsDataUntilHealed(t *testing.T) {
 	n, addr := network(t)
 	cut, other := call(t, 1, addr), call(t, 3, addr)
 	if err := say(t, cut, "one", patience); err != nil {
@@ -130,7 +130,7 @@ func TestASilentLinkHoldsWhatIsSentUntilItIsWhole(t *testing.T) {
 	}
 }
 
-func TestALinkIsSilentOneWay(t *testing.T) {
+func TestSilentLink_BlocksOnlyOneDirection(t *testing.T) {
 	n, addr := network(t)
 	c := call(t, 1, addr)
 	n.SetOneWay("b", "a", proxy.Condition{Cut: proxy.Silent})
@@ -147,7 +147,7 @@ func TestALinkIsSilentOneWay(t *testing.T) {
 	}
 }
 
-func TestAResetLinkEndsConnectionsAndTakesNone(t *testing.T) {
+func TestResetLink_ClosesOpenAndNewConnections(t *testing.T) {
 	n, addr := network(t)
 	open := call(t, 1, addr)
 	if err := say(t, open, "one", patience); err != nil {
@@ -171,7 +171,7 @@ func TestAResetLinkEndsConnectionsAndTakesNone(t *testing.T) {
 	}
 }
 
-func TestADelayIsOfEachWayAndOverlaps(t *testing.T) {
+func TestDelay_AppliesPerDirectionAndDoesNotAccumulate(t *testing.T) {
 	const delay, words = 20 * time.Millisecond, 50
 	n, addr := network(t)
 	c := call(t, 1, addr)
@@ -192,7 +192,7 @@ func TestADelayIsOfEachWayAndOverlaps(t *testing.T) {
 	}
 }
 
-func TestConnectionsShareWhatTheirSenderMaySend(t *testing.T) {
+func TestSetRate_LimitsAllConnectionsOfASenderTogether(t *testing.T) {
 	const size, rate = 50_000, 1_000_000
 	n, addr := network(t)
 	conns := []net.Conn{call(t, 1, addr), call(t, 1, addr)}
@@ -213,7 +213,7 @@ func TestConnectionsShareWhatTheirSenderMaySend(t *testing.T) {
 	}
 }
 
-func TestAHangUpIsPassedOnAfterAllThatWasSaid(t *testing.T) {
+func TestProxy_ForwardsCloseAfterPendingData(t *testing.T) {
 	n, addr := network(t)
 	c := call(t, 1, addr)
 	n.Set("a", "b", proxy.Condition{Delay: 5 * time.Millisecond})

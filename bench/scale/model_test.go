@@ -20,7 +20,7 @@ func settings() (all []Setting) {
 	return all
 }
 
-func TestTheFitFindsTheModelThatMadeThePoints(t *testing.T) {
+func TestFit_RecoversModelFromNoisyMeasurements(t *testing.T) {
 	m := Model{Work: 0.08, Own: 0.002, Peer: 0.0004, Hops: 2, Bytes: 700_000}
 	var exact, noisy []Point
 	r := rand.New(rand.NewPCG(1, 2))
@@ -50,7 +50,7 @@ func TestTheFitFindsTheModelThatMadeThePoints(t *testing.T) {
 	}
 }
 
-func TestMoreWorkersShareTheWorkAndTalkMore(t *testing.T) {
+func TestModel_MoreWorkersComputeLessAndCommunicateMore(t *testing.T) {
 	m := Model{Work: 1, Own: 0.1, Peer: 0.01, Hops: 2, Bytes: 1e6}
 	for _, c := range []struct {
 		s    Setting

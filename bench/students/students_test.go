@@ -15,7 +15,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestWorkload_KeepsEachStudentInOneStretch(t *testing.T) {
+func TestWorkload_ActivatesStudentsInConsecutiveGroups(t *testing.T) {
 	const students, active = 700, 300
 	w := newWorkload(students, active, time.Now())
 	counts, ids, previous := map[string]int{}, map[string]bool{}, wire.Attempt{}
@@ -42,7 +42,7 @@ func TestWorkload_KeepsEachStudentInOneStretch(t *testing.T) {
 	}
 }
 
-func TestStateText_Restores(t *testing.T) {
+func TestStateText_CanBeRestored(t *testing.T) {
 	segments := []wire.AttemptSegment{{First: 1, Last: 4, Hash: "a"}, {First: 5, Last: 6, Hash: "b"}}
 	text, err := stateText(wire.FeatureLevel, segments)
 	if err != nil {

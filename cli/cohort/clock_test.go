@@ -11,7 +11,7 @@ import (
 // An assertion that limits wall-clock time fails on a busy machine, so this test forbids it. It looks for test
 // functions that do not use simulated time, and that call t.Error if time.Since exceeds a value. Lower limits are
 // allowed, and so are deadlines that call t.Fatal to end a hang. Helper functions are not checked.
-func TestTests_SetNoLimitOnWallClockTime(t *testing.T) {
+func TestLint_TestsDoNotAssertOnWallClockTime(t *testing.T) {
 	t.Parallel()
 	goFiles(t, true, func(_ string, set *token.FileSet, f *ast.File) {
 		ast.Inspect(f, func(n ast.Node) bool {

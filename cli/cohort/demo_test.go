@@ -63,7 +63,7 @@ func awaitLine(t *testing.T, r io.Reader, text string) {
 	t.Errorf("no line has %q:\n%s", text, strings.Join(seen, "\n"))
 }
 
-func TestTheDemoLeavesNothingWhenNobodyReadsIt(t *testing.T) {
+func TestDemo_RemovesItsFilesOnHangupOrBrokenPipe(t *testing.T) {
 	t.Parallel()
 	hangup := make(chan os.Signal, 1)
 	signal.Notify(hangup, syscall.SIGHUP) // under nohup, the demo would otherwise inherit an ignored SIGHUP

@@ -15,7 +15,7 @@ var knowKinds = []string{
 	"bench/", "cli/bench", "cli/demo", "worker/device/check.go", "worker/device/check_cpu.go", // code that measures, demonstrates or tests a specific kind
 }
 
-func TestModelKinds_AreAskedAndNeverComparedByName(t *testing.T) {
+func TestModelKinds_AreNeverComparedByName(t *testing.T) {
 	t.Parallel()
 	const name = `(jobfile\.)?(ReKT|DKT)\b|"(rekt|dkt)"`
 	forbidden := regexp.MustCompile(`([!=]=|\bcase) (` + name + `)|(` + name + `|\.Architecture) [!=]=|\brekt(cuda)?\.[A-Z]`)

@@ -141,7 +141,7 @@ var heavyPackages = map[string]string{
 }
 
 // Every module slows the build and enlarges the binary, so adding a module must be a deliberate decision.
-func TestOnlyListedModulesAreLinked(t *testing.T) {
+func TestBinary_LinksOnlyListedModules(t *testing.T) {
 	t.Parallel()
 	const format = "{{with .Module}}{{.Path}} {{$.ImportPath}}{{end}}"
 	cmd := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", format, "cohort/cli/cohort")

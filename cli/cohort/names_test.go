@@ -16,7 +16,7 @@ import (
 
 // At most 5 % of the functions may have a name of one lowercase word, because one word rarely says what a function
 // does. Methods are exempt.
-func TestFunctionNamesSayWhatIsDone(t *testing.T) {
+func TestLint_FewFunctionsHaveOneWordNames(t *testing.T) {
 	t.Parallel()
 	const maxFraction = 0.05
 	var all int
@@ -43,7 +43,7 @@ var notOurs = []string{"muster", "mustering", "hearsay", "reign", "courier", "cr
 // route matches API paths. They may contain banned words, because renaming them would break clients.
 var route = regexp.MustCompile(`/v1/\S+`)
 
-func TestWordsAreTheFieldsOwn(t *testing.T) {
+func TestLint_SourceUsesNoBannedWords(t *testing.T) {
 	t.Parallel()
 	except := []string{"deprecated.go", "names_test.go"} // deprecated names, and the list itself
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {

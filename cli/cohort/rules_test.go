@@ -52,7 +52,7 @@ func goFiles(t *testing.T, tests bool, visit func(path string, set *token.FileSe
 
 // Only the packages listed below may create listeners; all others must take a listener from their caller. That way,
 // each address is validated once, and simulations can inject their own listeners.
-func TestOnlyNodeWiringListens(t *testing.T) {
+func TestLint_OnlyListedPackagesCreateListeners(t *testing.T) {
 	t.Parallel()
 	wiring := []string{"coordinator", "worker", "cli", "cli/node", "cli/signin", "bench/chaos", "worker/train/traintest", "dataplane/source/servers", "dataplane/support/porttest"}
 	seen := 0
@@ -77,7 +77,7 @@ func TestOnlyNodeWiringListens(t *testing.T) {
 }
 
 // Library code returns errors. It does not call os.Exit or log.Fatal.
-func TestOnlyMainExits(t *testing.T) {
+func TestLint_OnlyPackageMainCallsExit(t *testing.T) {
 	t.Parallel()
 	sources(t, func(path string, set *token.FileSet, f *ast.File) {
 		if f.Name.Name == "main" {
@@ -95,7 +95,7 @@ func TestOnlyMainExits(t *testing.T) {
 }
 
 // The package bench/chaos starts real processes, which would inherit the address and the login of the user's cluster.
-func TestTests_IsolateTheEnvironmentBeforeStartingProcesses(t *testing.T) {
+func TestLint_TestsIsolateEnvironmentBeforeStartingProcesses(t *testing.T) {
 	t.Parallel()
 	startsProcesses := map[string]bool{"bench/chaos": true}
 	isolates := map[string]bool{}
@@ -116,7 +116,7 @@ func TestTests_IsolateTheEnvironmentBeforeStartingProcesses(t *testing.T) {
 	}
 }
 
-func TestTheTopLevelIsFixed(t *testing.T) {
+func TestRepository_HasOnlyListedTopLevelEntries(t *testing.T) {
 	t.Parallel()
 	want := []string{"Makefile", "README.md", "bench", "cli", "coordinator", "dataplane", "dkt", "go.mod", "go.sum", "kernels", "worker"}
 	entries, err := filepath.Glob(filepath.Join(root, "*"))

@@ -8,7 +8,7 @@ import (
 	"cohort/cli/docs"
 )
 
-func TestPages_HasEveryFile(t *testing.T) {
+func TestPages_IncludesEveryFile(t *testing.T) {
 	want, err := filepath.Glob("*.md")
 	if err != nil {
 		t.Fatal(err)

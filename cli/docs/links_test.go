@@ -47,7 +47,7 @@ func TestLinks_HaveTargets(t *testing.T) {
 }
 
 // Every manual topic that the source mentions, as a command, a file path or a man page, must exist.
-func TestMentions_NameTopics(t *testing.T) {
+func TestTopicReferences_PointToExistingPages(t *testing.T) {
 	text := []string{".go", ".md", ".ts", ".tsx", ".py", ".yaml", ".yml", ".json", ".txt", ".tpl", ".toml", ".service"}
 	err := filepath.WalkDir("../..", func(path string, entry fs.DirEntry, err error) error {
 		switch {

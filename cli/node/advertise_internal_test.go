@@ -196,7 +196,7 @@ func TestStartCoordinator_RollingRestartNeedsNoDNSForOtherNodes(t *testing.T) {
 	awaitConnection(t, w)
 }
 
-func TestStartCoordinator_AllMoveAtOnce(t *testing.T) {
+func TestStartCoordinator_RecoversWhenAllAddressesChange(t *testing.T) {
 	t.Parallel()
 	dns := fakeDNS(func(name string) bool { return strings.HasSuffix(name, ".cohort.test") })
 	var nodes []*CoordinatorNode
@@ -226,7 +226,7 @@ func TestStartCoordinator_AllMoveAtOnce(t *testing.T) {
 	})
 }
 
-func TestStartCoordinator_WaitsForItsName(t *testing.T) {
+func TestStartCoordinator_WaitsForItsHostNameToResolve(t *testing.T) {
 	t.Parallel()
 	c := podConfig(t, "c1")
 	c.resolver = lateDNS(c.Advertise)
@@ -236,7 +236,7 @@ func TestStartCoordinator_WaitsForItsName(t *testing.T) {
 	}
 }
 
-func TestFindHost_IsNeverUnspecified(t *testing.T) {
+func TestFindHost_NeverReturnsWildcardAddress(t *testing.T) {
 	t.Parallel()
 	c := podConfig(t, "c1")
 	c.Advertise = ""
@@ -292,7 +292,7 @@ func (r fixedRecords) LookupAddr(context.Context, string) ([]string, error) {
 	return strings.Fields(r.name), nil
 }
 
-func TestOwnName_Refresh(t *testing.T) {
+func TestOwnName_RefreshTracksDNSChanges(t *testing.T) {
 	t.Parallel()
 	const own, stale, public = "10.0.0.5", "10.0.0.4", "203.0.113.7"
 	for name, c := range map[string]struct {

@@ -11,7 +11,7 @@ import (
 )
 
 // A coordinator can check its own readiness and liveness, with and without TLS.
-func TestACoordinatorAsksItself(t *testing.T) {
+func TestCoordinatorProbes_WorkWithAndWithoutTLS(t *testing.T) {
 	t.Parallel()
 	const free = "127.0.0.1:0"
 	for name, mode := range map[string]string{"plain": node.TLSOff, "TLS": node.TLSOn} {
@@ -43,7 +43,7 @@ func TestACoordinatorAsksItself(t *testing.T) {
 	}
 }
 
-func TestWorkerProbes_ReadyNeedsRegistrationButNoCoordinator(t *testing.T) {
+func TestWorkerProbes_StayReadyWithoutCoordinatorOnceRegistered(t *testing.T) {
 	t.Parallel()
 	const free = "127.0.0.1:0"
 	c, err := node.StartCoordinator(t.Context(), node.Coordinator{ID: "c", DataDir: t.TempDir(), HTTP: free, Raft: free, Logger: quiet()})

@@ -13,7 +13,7 @@ import (
 
 // A data directory records when binaries of this feature level began using it. A restart keeps that time, but a start
 // of the previous release resets it.
-func TestAFolderRemembersSinceWhenTheReleaseUsesIt(t *testing.T) {
+func TestDataDir_RecordsFirstUseByCurrentFeatureLevel(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {

@@ -148,7 +148,7 @@ func truncateFile(path string) error {
 	return os.Truncate(path, info.Size()/4)
 }
 
-func TestStartCoordinator_LosesNothingSilentlyWithADamagedFile(t *testing.T) {
+func TestStartCoordinator_NeverLosesDataSilentlyOnCorruptFile(t *testing.T) {
 	t.Parallel()
 	damages := map[string]func(path string) error{
 		"deleted":   os.Remove,

@@ -55,7 +55,7 @@ func statuses(t *testing.T, url string) map[string]wire.NodeStatus {
 	return m
 }
 
-func TestAFolderServesOneClusterAfterTheOther(t *testing.T) {
+func TestStart_ReusesDataDirectoryOnlyAfterClose(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "new", "data")
 	first := start(t, node.Config{Workers: 3, DataDir: dir})
@@ -95,7 +95,7 @@ func TestAFolderServesOneClusterAfterTheOther(t *testing.T) {
 	}
 }
 
-func TestWrongConfigurationsLeaveNothing(t *testing.T) {
+func TestStart_RejectsInvalidConfig(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for _, c := range []struct {
@@ -118,7 +118,7 @@ func TestWrongConfigurationsLeaveNothing(t *testing.T) {
 	}
 }
 
-func TestAWorkersReplicasHideAsItsListenerDoes(t *testing.T) {
+func TestStartWorker_RejectsPublicOrInvalidServeAddress(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "w")
 	for want, serve := range map[string]string{
@@ -135,7 +135,7 @@ func TestAWorkersReplicasHideAsItsListenerDoes(t *testing.T) {
 	}
 }
 
-func TestAnEndedContextStopsTheStart(t *testing.T) {
+func TestStart_FailsOnCanceledContext(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -144,7 +144,7 @@ func TestAnEndedContextStopsTheStart(t *testing.T) {
 	}
 }
 
-func TestAPortInUseIsNamed(t *testing.T) {
+func TestStartCoordinator_ReportsPortInUse(t *testing.T) {
 	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -167,7 +167,7 @@ func TestAPortInUseIsNamed(t *testing.T) {
 	}
 }
 
-func TestAFolderThatCannotBeUsed(t *testing.T) {
+func TestStart_RejectsUnusableDataDirectory(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
@@ -185,7 +185,7 @@ func TestAFolderThatCannotBeUsed(t *testing.T) {
 }
 
 // A separately started worker registers over the network, and is no longer ready after Stop.
-func TestNodesOfTheirOwn(t *testing.T) {
+func TestStartWorker_RegistersOverNetworkAndIsNotReadyAfterStop(t *testing.T) {
 	t.Parallel()
 	free := "127.0.0.1:0"
 	c, err := node.StartCoordinator(t.Context(), node.Coordinator{

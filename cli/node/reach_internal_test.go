@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestAWorkerListensWhereItsCoordinatorsReachIt(t *testing.T) {
+func TestWorker_ListensOnAddressReachableByCoordinators(t *testing.T) {
 	t.Parallel()
 	away, here := route{"10.0.0.5", true}, route{"10.0.0.5", false}
 	for name, c := range map[string]struct {
@@ -46,7 +46,7 @@ type everywhere struct{ net.Listener }
 func (everywhere) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv6zero, Port: 7075} }
 
 // Other nodes cannot dial a wildcard address, so the worker must advertise a specific address.
-func TestAWorkerAtAllAddressesNamesOne(t *testing.T) {
+func TestWorker_AdvertisesSpecificAddressForWildcardListener(t *testing.T) {
 	t.Parallel()
 	for want, w := range map[string]Worker{
 		"10.0.0.5": {route: route{"10.0.0.5", true}},
@@ -58,7 +58,7 @@ func TestAWorkerAtAllAddressesNamesOne(t *testing.T) {
 	}
 }
 
-func TestTheWayToCoordinatorsIsFound(t *testing.T) {
+func TestFindRoute_UsesFirstValidCoordinatorAddress(t *testing.T) {
 	t.Parallel()
 	for _, addr := range []string{"127.0.0.1:7070", "http://127.0.0.1:7070/", "https://127.0.0.1", "[::1"} {
 		r, err := findRoute(t.Context(), nil, []string{"nowhere:no", addr})

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestTheAdminTokenIsDrawnOnce(t *testing.T) {
+func TestAdminToken_IsGeneratedOncePerCluster(t *testing.T) {
 	dir := t.TempDir()
 	first, err := adminToken(dir)
 	if err != nil || len(first) < 20 {

@@ -36,7 +36,7 @@ func stageOf(name string, status wire.Status) wire.StageView {
 	return wire.StageView{Stage: wire.Stage{Name: name, Status: status}}
 }
 
-func TestBarsShowStagesFiguresAndReasons(t *testing.T) {
+func TestBars_ShowStagesMetricsAndReasons(t *testing.T) {
 	t.Parallel()
 	var s screen
 	b := NewBars(&s, true)
@@ -60,7 +60,7 @@ func TestBarsShowStagesFiguresAndReasons(t *testing.T) {
 	b.End()
 }
 
-func TestWordsFitNarrowTerminals(t *testing.T) {
+func TestStageBar_DropsDetailsToFitNarrowTerminal(t *testing.T) {
 	t.Parallel()
 	s := &stageBar{parts: []string{"epoch 2/4", "loss 0.5000", "valid AUC 0.7500"}}
 	for width, want := range map[int]string{
@@ -72,7 +72,7 @@ func TestWordsFitNarrowTerminals(t *testing.T) {
 	}
 }
 
-func TestTimeLeftFollowsThePace(t *testing.T) {
+func TestStageBar_EstimatesTimeLeftFromProgressRate(t *testing.T) {
 	t.Parallel()
 	s := &stageBar{start: time.Now().Add(-10 * time.Second), first: 0.1}
 	for done, want := range map[float64]string{0.1: "", 0.2: "at most 1m20s left", 0.6: "at most 8s left"} {
@@ -82,7 +82,7 @@ func TestTimeLeftFollowsThePace(t *testing.T) {
 	}
 }
 
-func TestFinishedEpochsLagWhileTheyAreValidated(t *testing.T) {
+func TestFinishedEpochs_ExcludeEpochBeingValidated(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name string
@@ -102,7 +102,7 @@ func TestFinishedEpochsLagWhileTheyAreValidated(t *testing.T) {
 	}
 }
 
-func TestReasonsAreSaidWhenTheyLast(t *testing.T) {
+func TestWaitReason_IsShownOnlyAfterADelay(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
 	var p patience
@@ -122,7 +122,7 @@ func TestReasonsAreSaidWhenTheyLast(t *testing.T) {
 	}
 }
 
-func TestFollow_ShowsThatATrainingWasExtended(t *testing.T) {
+func TestFollow_ShowsThatTrainingWasExtended(t *testing.T) {
 	t.Parallel()
 	var s screen
 	var lines bytes.Buffer

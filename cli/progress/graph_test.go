@@ -13,7 +13,7 @@ func after(name string, names ...string) wire.StageView {
 	return wire.StageView{Stage: wire.Stage{Name: name, After: names, Status: wire.Pending}}
 }
 
-func TestGraphsAreDrawnFromLeftToRight(t *testing.T) {
+func TestGraph_DrawsStagesLeftToRight(t *testing.T) {
 	t.Parallel()
 	for want, stages := range map[string][]wire.StageView{
 		"a":         {after("a")},
@@ -39,7 +39,7 @@ f`
 	}
 }
 
-func TestLargeGraphsAreCounted(t *testing.T) {
+func TestPlain_SummarizesLargeGraphAsStageCounts(t *testing.T) {
 	t.Parallel()
 	var b strings.Builder
 	p := NewPlain(&b)

@@ -24,7 +24,7 @@ func searching(status wire.Status, done, failed, running int) wire.JobView {
 	return view(s)
 }
 
-func TestAStudyIsOneLineThatMoves(t *testing.T) {
+func TestPlain_PrintsThrottledSummaryOfStudy(t *testing.T) {
 	t.Parallel()
 	var b strings.Builder
 	p := NewPlain(&b)
@@ -47,7 +47,7 @@ tune done in 1m03s, 100/100 trials, 2 failed, best 0.7512
 	}
 }
 
-func TestAStudyIsOneBar(t *testing.T) {
+func TestBars_ShowStudyAsSingleBar(t *testing.T) {
 	t.Parallel()
 	var s screen
 	b := NewBars(&s, false)
@@ -65,7 +65,7 @@ func TestAStudyIsOneBar(t *testing.T) {
 	}
 }
 
-func TestFoldsAreCounted(t *testing.T) {
+func TestPartsLine_CountsFolds(t *testing.T) {
 	t.Parallel()
 	s := stageOf("cross-validate", wire.Running)
 	s.Kind, s.Settings, s.Parts = stagekind.Cross, json.RawMessage(`{"folds":5}`), map[wire.Status]int{wire.Done: 3, wire.Running: 1, wire.Pending: 1}

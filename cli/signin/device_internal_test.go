@@ -32,7 +32,7 @@ func (g *slowGrant) DeviceToken(_ context.Context, deviceCode string) (idToken, 
 	return "the token of " + deviceCode, "", nil
 }
 
-func TestTheTokenIsAskedForAsRarelyAsTheProviderWants(t *testing.T) {
+func TestDeviceLogin_PollsAtProviderInterval(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		g := &slowGrant{waits: []string{oidc.WaitPending, oidc.WaitSlowDown, oidc.WaitPending}, start: time.Now()}

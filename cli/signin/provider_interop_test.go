@@ -128,7 +128,7 @@ func (p *person) fill(page string) url.Values {
 	return filled
 }
 
-func TestInteropPeopleLogInThroughACertifiedProvider(t *testing.T) {
+func TestInteropLogin_WorksWithCertifiedOIDCProvider(t *testing.T) {
 	issuer := startProvider(t)
 	v, err := oidc.NewVerifier(oidc.Config{Issuer: issuer, ClientID: "cohort", Groups: map[string]wire.Access{"research": "operator"}})
 	if err != nil {

@@ -87,7 +87,7 @@ func refused(t *testing.T, err error, want ...string) {
 	}
 }
 
-func TestALoginThroughTheBrowser(t *testing.T) {
+func TestRun_LogsInThroughBrowser(t *testing.T) {
 	t.Parallel()
 	p := oidctest.Start(t)
 	var b browser
@@ -117,7 +117,7 @@ func TestALoginThroughTheBrowser(t *testing.T) {
 	}
 }
 
-func TestScopesThatAreNamedAreAskedFor(t *testing.T) {
+func TestRun_RequestsConfiguredScopes(t *testing.T) {
 	t.Parallel()
 	p := oidctest.Start(t)
 	var b browser
@@ -132,7 +132,7 @@ func TestScopesThatAreNamedAreAskedFor(t *testing.T) {
 	}
 }
 
-func TestACodeMayBeExchangedElsewhere(t *testing.T) {
+func TestRun_UsesCustomCodeExchange(t *testing.T) {
 	t.Parallel()
 	p := oidctest.Start(t)
 	p.SetSecret("hidden")
@@ -153,7 +153,7 @@ func TestACodeMayBeExchangedElsewhere(t *testing.T) {
 	b.pending.Wait()
 }
 
-func TestAReloadedPageDoesNotUseTheCodeAgain(t *testing.T) {
+func TestRun_DoesNotReuseCodeOnPageReload(t *testing.T) {
 	t.Parallel()
 	p := oidctest.Start(t)
 	var back string
@@ -180,7 +180,7 @@ func TestAReloadedPageDoesNotUseTheCodeAgain(t *testing.T) {
 	}
 }
 
-func TestErrorsOfTheProviderAreShownHereAndInTheBrowser(t *testing.T) {
+func TestRun_ShowsProviderErrorsInTerminalAndBrowser(t *testing.T) {
 	t.Parallel()
 	for path, c := range map[string]struct{ code, want string }{
 		"/auth":  {"access_denied", "the login was denied or cancelled"},
@@ -205,7 +205,7 @@ func TestErrorsOfTheProviderAreShownHereAndInTheBrowser(t *testing.T) {
 	refused(t, err, "the login provider is not available", "400 Bad Request")
 }
 
-func TestOnlyTheAnswerToThisLoginCounts(t *testing.T) {
+func TestRun_IgnoresCallbacksWithWrongState(t *testing.T) {
 	t.Parallel()
 	p := oidctest.Start(t)
 	var b browser
@@ -239,7 +239,7 @@ func TestOnlyTheAnswerToThisLoginCounts(t *testing.T) {
 	refused(t, err, "a different login provider: https://other.example.org")
 }
 
-func TestALoginEndsByCtrlCAndByItsLimit(t *testing.T) {
+func TestRun_StopsOnCtrlCOrTimeout(t *testing.T) {
 	t.Parallel()
 	p := oidctest.Start(t)
 	p.OfferDevice()
@@ -259,7 +259,7 @@ func TestALoginEndsByCtrlCAndByItsLimit(t *testing.T) {
 
 // Simulated time stands still while a goroutine reads from a real socket. The HTTP client's timeout
 // therefore never expires, and only Ctrl-C can end the request.
-func TestCtrlCDoesNotWaitForAProviderThatHangs(t *testing.T) {
+func TestRun_CtrlCAbortsRequestToHungProvider(t *testing.T) {
 	t.Parallel()
 	arrived := make(chan struct{})
 	arrive := sync.OnceFunc(func() { close(arrived) })
@@ -295,7 +295,7 @@ type writer func(text string)
 
 func (w writer) Write(b []byte) (int, error) { w(string(b)); return len(b), nil }
 
-func TestALoginOnAnotherDevice(t *testing.T) {
+func TestRun_LogsInWithDeviceGrant(t *testing.T) {
 	t.Parallel()
 	p := oidctest.Start(t)
 	r := requestTo(p, new(browser).open)
@@ -323,7 +323,7 @@ func TestALoginOnAnotherDevice(t *testing.T) {
 }
 
 // A client with a secret polls through the coordinator, which holds the secret.
-func TestALoginOnAnotherDeviceOfAClientWithASecret(t *testing.T) {
+func TestRun_DeviceGrantPollsThroughCoordinatorIfClientHasSecret(t *testing.T) {
 	p := oidctest.Start(t)
 	p.OfferDevice()
 	p.SetSecret("hidden")
@@ -347,7 +347,7 @@ func TestALoginOnAnotherDeviceOfAClientWithASecret(t *testing.T) {
 }
 
 // If the provider does not allow the device grant for this client, the login prints a URL to open instead.
-func TestWithoutABrowserTheAddressIsShown(t *testing.T) {
+func TestRun_PrintsURLWithoutBrowserOrDeviceGrant(t *testing.T) {
 	t.Parallel()
 	p := oidctest.Start(t)
 	p.OfferDevice()
@@ -372,7 +372,7 @@ func TestWithoutABrowserTheAddressIsShown(t *testing.T) {
 	refused(t, err, "unauthorized_client")
 }
 
-func TestTheDesktopsBrowser(t *testing.T) {
+func TestFindBrowser_RequiresDesktopAndXDGOpen(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("PATH", dir)
 	desktop := func(name string) string { return map[string]string{"DISPLAY": ":0"}[name] }

@@ -51,7 +51,7 @@ func sets(t *testing.T) (train, test *sequence.Set) {
 	return split(t, learners(t), skills)
 }
 
-func TestLogisticBeatsTheSkillMeanBeatsChance(t *testing.T) {
+func TestBaselines_RankLogisticAboveSkillMeanAboveChance(t *testing.T) {
 	train, test := sets(t)
 	mean, err := baseline.SkillMean(train, test, skills)
 	if err != nil {
@@ -73,7 +73,7 @@ func TestLogisticBeatsTheSkillMeanBeatsChance(t *testing.T) {
 	}
 }
 
-func TestEmptySetsAreErrors(t *testing.T) {
+func TestBaselines_RejectEmptySets(t *testing.T) {
 	train, _ := sets(t)
 	none := &sequence.Set{}
 	if _, err := baseline.SkillMean(none, train, skills); !errors.Is(err, baseline.ErrEmpty) {
@@ -89,7 +89,7 @@ func TestEmptySetsAreErrors(t *testing.T) {
 
 // Each answer gets a second row for an additional skill. This must not change the skill means, and the regression must
 // neither train on nor predict those rows.
-func TestFurtherSkillsAreNotPredicted(t *testing.T) {
+func TestBaselines_DoNotPredictExtraSkillRows(t *testing.T) {
 	train, test := sets(t)
 	want, err := baseline.SkillMean(train, test, skills)
 	if err != nil {

@@ -35,7 +35,7 @@ func state() *dkt.State {
 	return st
 }
 
-func TestAStateComesBackToTheLastBit(t *testing.T) {
+func TestState_RoundTripsExactly(t *testing.T) {
 	direct := kernels.Shape{Skills: 3, Hidden: 4, Layers: 2}
 	for _, best := range []bool{true, false} {
 		want := state()
@@ -62,7 +62,7 @@ func TestAStateComesBackToTheLastBit(t *testing.T) {
 	}
 }
 
-func TestWeightsComeBackWithTheirVocabulary(t *testing.T) {
+func TestWeights_RoundTripWithVocabulary(t *testing.T) {
 	p := kernels.InitParams(kernels.Shape{Skills: 2, Embed: 3, Hidden: 5, Layers: 1}, 1)
 	f := file(t)(Weights(p, []string{"add", "carry"}, nil))
 	got, m, err := ReadWeights(f)
@@ -101,7 +101,7 @@ func (m mixed) Get(context.Context, string) (io.ReadCloser, error) {
 }
 
 // A valid weights file is rejected if its hash differs from the requested one.
-func TestWeightsAreThoseOfTheHash(t *testing.T) {
+func TestWeights_AreRejectedOnHashMismatch(t *testing.T) {
 	text := bytesOf(t, file(t)(Weights(state().Best, []string{"a", "b", "c"}, nil)))
 	b := mixed{text: text}
 	if _, m, err := LoadWeights(t.Context(), b, lake.Hash(text)); err != nil || m.Hash == "" {
@@ -112,7 +112,7 @@ func TestWeightsAreThoseOfTheHash(t *testing.T) {
 	}
 }
 
-func TestEveryTornOrAlteredFileIsRefused(t *testing.T) {
+func TestReadState_RejectsTruncatedOrAlteredFile(t *testing.T) {
 	whole := bytesOf(t, file(t)(State(state(), "")))
 	for cut := 0; cut < len(whole); cut += 97 {
 		if _, err := ReadState(bytes.NewReader(whole[:cut])); !errors.Is(err, ErrCorrupt) {
@@ -131,7 +131,7 @@ func TestEveryTornOrAlteredFileIsRefused(t *testing.T) {
 
 // The file is several times larger than its read buffer, so these reads and seeks cross buffer boundaries at many
 // offsets.
-func TestAFileReadsTheSameFromAnywhere(t *testing.T) {
+func TestFile_ReadsSameBytesAtAnyOffset(t *testing.T) {
 	p := kernels.InitParams(kernels.Shape{Skills: 300, Embed: 50, Hidden: 20, Layers: 2}, 3)
 	f := file(t)(Weights(p, nil, nil))
 	whole := bytesOf(t, f)
@@ -163,7 +163,7 @@ func TestAFileReadsTheSameFromAnywhere(t *testing.T) {
 }
 
 // A broken connection is not reported as a corrupt file.
-func TestALostConnectionIsNotCorruption(t *testing.T) {
+func TestReadState_DoesNotReportIOErrorAsCorruption(t *testing.T) {
 	whole := bytesOf(t, file(t)(State(state(), "")))
 	lost := errors.New("connection lost")
 	_, err := ReadState(io.MultiReader(bytes.NewReader(whole[:len(whole)-5]), iotest.ErrReader(lost)))
@@ -206,7 +206,7 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-func TestWhichModelsReadItems(t *testing.T) {
+func TestReadsItems_IsTrueOnlyForReKT(t *testing.T) {
 	t.Parallel()
 	for architecture, want := range map[string]bool{"": false, "rekt": true, "later": false} {
 		m := Model{Shape: kernels.Shape{Architecture: architecture}}

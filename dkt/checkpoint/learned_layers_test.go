@@ -45,7 +45,7 @@ func answerItems(draw *rand.Rand, answers, catalogue int, to ...checkpoint.Learn
 	}
 }
 
-func TestLearnedStack_EqualsWholeSumsWheneverItIsWritten(t *testing.T) {
+func TestLearnedStack_LayersAddUpToTotalAfterEveryWrite(t *testing.T) {
 	t.Parallel()
 	const catalogue = 500
 	b, draw, whole := lake.NewMemory(), rand.New(rand.NewPCG(1, 2)), checkpoint.LearnedSums{}

@@ -56,7 +56,7 @@ func fit(t testing.TB, c *feature.Collector) ([]feature.ItemRow, feature.Fit) {
 	return rows, f
 }
 
-func TestDifficultiesAreRecovered(t *testing.T) {
+func TestFit_RecoversSimulatedDifficulties(t *testing.T) {
 	for name, c := range map[string]struct {
 		class
 		rmse, correlation float64
@@ -141,7 +141,7 @@ func marginal(b []float64, answers [][]int, f feature.Fit) float64 {
 }
 
 // The fit agrees with an independent coordinate-wise maximisation of the same posterior.
-func TestATinyFitIsAtTheTop(t *testing.T) {
+func TestFit_ReachesPosteriorMaximum(t *testing.T) {
 	answers := [][]int{ // −1: not asked
 		{1, 1, 0, 0}, {1, 0, 0, -1}, {1, 1, 1, 0}, {0, 1, 0, 0}, {1, 1, 1, 1}, {1, 0, 1, 0}, {0, 0, 0, 0}, {1, -1, 0, -1},
 	}
@@ -191,7 +191,7 @@ func TestATinyFitIsAtTheTop(t *testing.T) {
 	}
 }
 
-func TestTheOrderOfStudentsLeavesNoTrace(t *testing.T) {
+func TestFit_DoesNotDependOnStudentOrder(t *testing.T) {
 	c := class{students: 200, items: 50, answers: 30, sd: 1, spread: 1, seed: 5}
 	forward, back := feature.NewCollector(), feature.NewCollector()
 	for s := range c.students {
@@ -205,7 +205,7 @@ func TestTheOrderOfStudentsLeavesNoTrace(t *testing.T) {
 	}
 }
 
-func TestOneSidedItemsAreFlaggedAndFinite(t *testing.T) {
+func TestFit_FlagsAllCorrectOrAllWrongItemsAndStaysFinite(t *testing.T) {
 	all := feature.NewCollector()
 	for s := range 50 {
 		all.Add(fmt.Sprintf("%02d", s), []dataplane.Event{
@@ -245,7 +245,7 @@ func TestOneSidedItemsAreFlaggedAndFinite(t *testing.T) {
 }
 
 // A student who answers very many items correctly has a narrow posterior far from zero.
-func TestLongHistoriesStayFinite(t *testing.T) {
+func TestFit_StaysFiniteOnLongHistories(t *testing.T) {
 	all := feature.NewCollector()
 	for s := range 4 {
 		var events []dataplane.Event
@@ -265,7 +265,7 @@ func TestLongHistoriesStayFinite(t *testing.T) {
 	}
 }
 
-func TestDiscriminationAndTimesByHand(t *testing.T) {
+func TestFit_ComputesKnownDiscriminationAndResponseTimes(t *testing.T) {
 	all := feature.NewCollector()
 	rights := [][]int{{1, 1, 1}, {1, 1, 0}, {0, 1, 0}, {0, 0, 1}, {1, 0, 0}}
 	for s, own := range rights {
@@ -291,7 +291,7 @@ func TestDiscriminationAndTimesByHand(t *testing.T) {
 	}
 }
 
-func TestTheFitEndsWithItsContext(t *testing.T) {
+func TestFit_StopsOnCanceledContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	all := feature.NewCollector()
@@ -303,7 +303,7 @@ func TestTheFitEndsWithItsContext(t *testing.T) {
 
 // Simulated learners violate the Rasch model, because they learn, guess and differ by group. Harder skills should still
 // get higher difficulties.
-func TestSimulatedLearnersOrderTheirSkills(t *testing.T) {
+func TestFit_RanksSimulatedSkillsByDifficulty(t *testing.T) {
 	all := feature.NewCollector()
 	var events []dataplane.Event
 	wrong, asked := map[string]float64{}, map[string]float64{}

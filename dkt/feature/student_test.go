@@ -48,7 +48,7 @@ func lesson() []dataplane.Event {
 	}
 }
 
-func TestAStudentByHand(t *testing.T) {
+func TestStudent_ComputesKnownFeatureValues(t *testing.T) {
 	s := feed("ann", settings(), lesson())
 	got := s.Row(monday + 25*hour)
 	want := feature.UserRow{
@@ -78,7 +78,7 @@ func TestAStudentByHand(t *testing.T) {
 	}
 }
 
-func TestASetOfVersionOneIsGoneOnWithByItsRule(t *testing.T) {
+func TestStudent_CountsAnswersByOldRuleInVersion1Set(t *testing.T) {
 	how := settings()
 	how.Of = 1
 	events := lesson()
@@ -88,7 +88,7 @@ func TestASetOfVersionOneIsGoneOnWithByItsRule(t *testing.T) {
 	}
 }
 
-func TestWithoutAClockWhatNeedsOneIsAbsent(t *testing.T) {
+func TestStudent_OmitsTimeFeaturesWithoutTimestamps(t *testing.T) {
 	how := settings()
 	how.Clock = false
 	s := feed("ann", how, lesson())
@@ -193,7 +193,7 @@ func oracle(events []dataplane.Event, s feature.Settings) (r feature.UserRow) {
 	return r
 }
 
-func TestStepByStepIsAsTheDefinitionsRead(t *testing.T) {
+func TestStudent_IncrementalFeaturesMatchReference(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		events, how := history(t, "s"), settings()
 		how.Recent = rapid.IntRange(1, 12).Draw(t, "recent")
@@ -206,7 +206,7 @@ func TestStepByStepIsAsTheDefinitionsRead(t *testing.T) {
 	})
 }
 
-func TestTheDigestNamesTheEvents(t *testing.T) {
+func TestDigest_DiffersForDifferentEvents(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		events := history(t, "s")
 		one := feed("s", settings(), events).Digest()
@@ -235,7 +235,7 @@ func TestTheDigestNamesTheEvents(t *testing.T) {
 	})
 }
 
-func TestARowMovesToAnotherCut(t *testing.T) {
+func TestUserRow_CanBeMovedToAnotherCutoffTime(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		events, how := history(t, "s"), settings()
 		how.Clock = rapid.Bool().Draw(t, "clock")
@@ -251,7 +251,7 @@ func TestARowMovesToAnotherCut(t *testing.T) {
 	})
 }
 
-func TestClocksAreToldFromOrders(t *testing.T) {
+func TestClock_DistinguishesTimestampsFromSequenceNumbers(t *testing.T) {
 	for name, c := range map[string]struct {
 		times []int64
 		clock bool
@@ -273,7 +273,7 @@ func TestClocksAreToldFromOrders(t *testing.T) {
 	}
 }
 
-func TestWrongSettingsAreNamed(t *testing.T) {
+func TestSettings_ValidateRejectsInvalidValues(t *testing.T) {
 	for name, s := range map[string]feature.Settings{"recent": {Gap: 1}, "gap": {Recent: 1}, "long": {Recent: 1 << 20, Gap: 1}} {
 		if s.Validate() == nil {
 			t.Errorf("%s: taken", name)

@@ -67,7 +67,7 @@ func (nothing) StepDone(dkt.StepReport, func() (*dkt.State, error)) {}
 func (nothing) EpochDone(dkt.EpochReport, *dkt.State) error         { return nil }
 
 // Each cell learns, gives the same hash on any number of threads, and gives different weights from the other cells.
-func TestEachCellLearnsTheSameOnAnyNumberOfThreads(t *testing.T) {
+func TestEngine_TrainsEachCellIdenticallyOnAnyThreadCount(t *testing.T) {
 	t.Parallel()
 	seen := map[string]graph.Cell{}
 	for _, cell := range []graph.Cell{graph.LSTM, graph.GRU, graph.RNN} {
@@ -89,7 +89,7 @@ func TestEachCellLearnsTheSameOnAnyNumberOfThreads(t *testing.T) {
 }
 
 // For an LSTM, the graph's sums and logits match the fused kernels' up to rounding.
-func TestTheEngineAgreesWithTheKernels(t *testing.T) {
+func TestEngine_MatchesFusedKernels(t *testing.T) {
 	t.Parallel()
 	c, d := config(), learners(t)
 	p := kernels.InitParams(c.Shape, 5)
@@ -135,7 +135,7 @@ func TestTheEngineAgreesWithTheKernels(t *testing.T) {
 }
 
 // The plain forward pass and the graph implement the same model, so they give the same loss.
-func TestForwardAndGraphAreOneModel(t *testing.T) {
+func TestForward_GivesSameLossAsGraph(t *testing.T) {
 	t.Parallel()
 	c, d := config(), learners(t)
 	p := kernels.InitParams(c.Shape, 5)
@@ -167,7 +167,7 @@ func TestForwardAndGraphAreOneModel(t *testing.T) {
 	}
 }
 
-func TestWhatTheEngineDoesNotKnowIsRefused(t *testing.T) {
+func TestEngine_RejectsUnsupportedModelsAndMisuse(t *testing.T) {
 	t.Parallel()
 	if _, err := graph.ParseCell("transformer"); err == nil {
 		t.Error("an unknown cell was taken")

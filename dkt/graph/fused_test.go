@@ -14,7 +14,7 @@ import (
 // The gradients of the fused kernels match automatic differentiation on small random models. The tolerance is 1e-5 of
 // the tensor's largest entry, plus 2^-24. The second term is the rounding error of one probability, which matters when
 // the terms of a gradient cancel.
-func TestFusedGradientsAreTheDerivative(t *testing.T) {
+func TestFusedGradients_MatchAutodiff(t *testing.T) {
 	if testing.Short() {
 		t.Skip("arithmetic of one goroutine, which the race detector makes slow: a run that is not short does it")
 	}
@@ -33,14 +33,14 @@ func TestFusedGradientsAreTheDerivative(t *testing.T) {
 
 // For this seed, unrolling the first sequence's four steps into a single Gorgonia graph would give two nodes the same
 // hash.
-func TestGradientsAreRightWhereHashesOfAWholeSequenceCollide(t *testing.T) {
+func TestGradients_AreCorrectDespiteNodeHashCollision(t *testing.T) {
 	t.Parallel()
 	const seed = 0x2e08b
 	s := kernels.Shape{Skills: 1, Embed: 4, Hidden: 5, Layers: 2, Levels: 3}
 	checkFused(t, drawnParams(s, seed), randomSequences(rand.New(rand.NewPCG(1, seed)), s), kernels.Dropout{})
 }
 
-func TestFusedGradientsOfAFullWindowAreTheDerivative(t *testing.T) {
+func TestFusedGradients_MatchAutodiffOnFullWindow(t *testing.T) {
 	if testing.Short() {
 		t.Skip("arithmetic of one goroutine, which the race detector makes slow: a run that is not short does it")
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // The graph's gradient matches finite differences of its own loss.
-func TestTheGradientIsTheSlopeOfTheLoss(t *testing.T) {
+func TestGradients_MatchFiniteDifferences(t *testing.T) {
 	if testing.Short() {
 		t.Skip("arithmetic of one goroutine, which the race detector makes slow: a run that is not short does it")
 	}
@@ -50,7 +50,7 @@ func TestTheGradientIsTheSlopeOfTheLoss(t *testing.T) {
 	}
 }
 
-func TestABadShapeOrSequenceIsAnError(t *testing.T) {
+func TestGradients_RejectsInvalidShapeOrSequence(t *testing.T) {
 	if _, _, err := Gradients(&kernels.Params{}, LSTM, []kernels.Sequence{{}}, Keep); err == nil {
 		t.Error("an empty shape was taken")
 	}

@@ -9,7 +9,7 @@ import (
 
 // buildDistinct detects both kinds of hash collision and retries, whether the collision occurs with the first salt or
 // the second.
-func TestAGraphWithConfusedNodesIsBuiltAgain(t *testing.T) {
+func TestBuildDistinct_RetriesOnHashCollision(t *testing.T) {
 	t.Parallel()
 	for kind, names := range map[string][2]string{
 		"two nodes have one hash": {"d838e3f6", "20a1b520"}, // these names collide with salt 0
@@ -44,7 +44,7 @@ func TestAGraphWithConfusedNodesIsBuiltAgain(t *testing.T) {
 	}
 }
 
-func TestAGraphThatAlwaysHasConfusedNodesIsAnError(t *testing.T) {
+func TestBuildDistinct_FailsIfHashesAlwaysCollide(t *testing.T) {
 	t.Parallel()
 	if _, err := buildDistinct(func(int) (*model, error) {
 		m := &model{g: gorgonia.NewGraph()}

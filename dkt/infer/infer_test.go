@@ -82,7 +82,7 @@ func codesOf(least int32, size int) *rapid.Generator[[]int32] {
 
 // Predictions match those of training, no matter how the answers are split into requests. This holds without a saved
 // state, and with a state that any earlier request has saved.
-func TestStepsSayWhatTrainingSays(t *testing.T) {
+func TestPredictions_MatchTrainingForAnySplitIntoRequests(t *testing.T) {
 	m := newModel(t)
 	rapid.Check(t, func(t *rapid.T) {
 		log := codesOf(0, 4*window).Draw(t, "log")
@@ -122,7 +122,7 @@ func TestStepsSayWhatTrainingSays(t *testing.T) {
 }
 
 // An answer on a skill that the model does not know advances the position, but has no other effect.
-func TestUnknownSkillsHaveAPositionOnly(t *testing.T) {
+func TestUnknownSkill_OnlyAdvancesPosition(t *testing.T) {
 	m := newModel(t)
 	rapid.Check(t, func(t *rapid.T) {
 		log := codesOf(infer.Unknown, 3*window).Draw(t, "log")
@@ -151,7 +151,7 @@ func TestUnknownSkillsHaveAPositionOnly(t *testing.T) {
 }
 
 // A state is not reused for a log whose answers differ from those it was computed from.
-func TestAStateOfAnotherLogIsNotTaken(t *testing.T) {
+func TestState_IsNotReusedForDifferentAnswers(t *testing.T) {
 	m := newModel(t)
 	s, _, _ := m.Advance(nil, 0, []int32{1, 2, 3})
 	run(t, m, s.Runs...)
@@ -171,7 +171,7 @@ func TestAStateOfAnotherLogIsNotTaken(t *testing.T) {
 	}
 }
 
-func TestModelsThatTakeMoreAreRefused(t *testing.T) {
+func TestNew_RejectsModelsWithExtraInputs(t *testing.T) {
 	for _, s := range []kernels.Shape{
 		{Skills: 2, Embed: 2, Hidden: 2, Layers: 1, Kinds: 4},
 		{Skills: 2, Embed: 2, Hidden: 2, Layers: 1, Kinds: 4, Levels: 2},

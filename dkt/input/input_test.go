@@ -62,7 +62,7 @@ func add(t testing.TB, a Answers, o Options) Fitted {
 	return f
 }
 
-func TestHarderItemsHaveHigherLevels(t *testing.T) {
+func TestMapping_GivesHarderItemsHigherLevels(t *testing.T) {
 	a := school(1, 300)
 	f := add(t, a, both())
 	if len(f.Inputs.Levels) != 4 || len(f.Items) != skills*perSkill || f.Inputs.Names[0] != Difficulty {
@@ -86,7 +86,7 @@ func TestHarderItemsHaveHigherLevels(t *testing.T) {
 }
 
 // The stored Inputs are enough to reproduce the encoding of non-training students' answers.
-func TestTheMappingReadsOthersAlike(t *testing.T) {
+func TestMapping_ReproducesEncodingOfHeldOutStudents(t *testing.T) {
 	a := school(2, 200)
 	f := add(t, a, both())
 	text, err := json.Marshal(f.Inputs)
@@ -126,7 +126,7 @@ func TestTheMappingReadsOthersAlike(t *testing.T) {
 
 // The outcomes and response times of non-training students affect neither the fitted inputs nor the difficulty level of
 // any answer.
-func TestNothingIsLearntFromWhoDoesNotTrain(t *testing.T) {
+func TestInputs_DoNotDependOnHeldOutStudents(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		seed := rapid.Uint64().Draw(t, "seed")
 		a, b := school(seed, 40), school(seed, 40)
@@ -160,7 +160,7 @@ func TestNothingIsLearntFromWhoDoesNotTrain(t *testing.T) {
 
 // A training student's own answers do not affect the difficulty levels assigned to them. An item that no other student
 // has answered is treated as having no answers.
-func TestAnOwnAnswerDoesNotMakeAnItemHard(t *testing.T) {
+func TestDifficulty_ExcludesStudentsOwnAnswers(t *testing.T) {
 	for right := range uint8(2) {
 		a := school(3, 100)
 		own := int32(len(a.Items))
@@ -188,7 +188,7 @@ func TestAnOwnAnswerDoesNotMakeAnItemHard(t *testing.T) {
 }
 
 // If each skill has one item, all items have the same level, however the means are rounded.
-func TestOneItemASkillHasOneLevel(t *testing.T) {
+func TestDifficulty_HasOneLevelIfEachSkillHasOneItem(t *testing.T) {
 	a := school(4, 90)
 	for n := range a.Students {
 		copy(a.Students[n].Item, a.Students[n].Skill)
@@ -198,7 +198,7 @@ func TestOneItemASkillHasOneLevel(t *testing.T) {
 	}
 }
 
-func TestMissingColumnsAreNamed(t *testing.T) {
+func TestInputs_ReportMissingColumns(t *testing.T) {
 	for name, change := range map[string]func(a *Answers){
 		Difficulty: func(a *Answers) { clear(a.Items) },
 		Elapsed: func(a *Answers) {
@@ -218,7 +218,7 @@ func TestMissingColumnsAreNamed(t *testing.T) {
 	}
 }
 
-func TestBoundsCutIntoEqualParts(t *testing.T) {
+func TestBounds_SplitValuesIntoEqualParts(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		values := rapid.SliceOf(rapid.Int32Range(0, 30)).Draw(t, "values")
 		parts := rapid.IntRange(1, 9).Draw(t, "parts")

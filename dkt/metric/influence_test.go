@@ -19,7 +19,7 @@ func influences(t *testing.T, p Paired) (candidate, baseline Influence) {
 	return candidate, baseline
 }
 
-func TestInfluenceHasTheAUCAlsoWithTies(t *testing.T) {
+func TestInfluence_ComputesAUCWithTies(t *testing.T) {
 	t.Logf("seed %d", *seed)
 	p := class(rand.New(rand.NewPCG(*seed, 8)), 50, 20, 0.5, 0.5)
 	for k, z := range p.Baseline {
@@ -43,7 +43,7 @@ func TestInfluenceHasTheAUCAlsoWithTies(t *testing.T) {
 
 // For two equally good models, about 95% of the intervals contain 0. Treating a student's answers as independent would
 // lower the coverage, and treating the two models' errors as independent would raise it.
-func TestIntervalsOfADifferenceCoverTheTruth(t *testing.T) {
+func TestInfluence_DifferenceIntervalHas95PercentCoverage(t *testing.T) {
 	t.Logf("seed %d", *seed)
 	const classes = 1000
 	r, covered := rand.New(rand.NewPCG(*seed, 9)), 0
@@ -62,7 +62,7 @@ func TestIntervalsOfADifferenceCoverTheTruth(t *testing.T) {
 	}
 }
 
-func TestThereIsNoIntervalWithoutEnoughOfTheSameStudents(t *testing.T) {
+func TestInfluence_GivesNoIntervalWithTooFewSharedStudents(t *testing.T) {
 	r := rand.New(rand.NewPCG(*seed, 10))
 	few, _ := influences(t, class(r, 9, 30, 1, 1))
 	more, _ := influences(t, class(r, 20, 30, 1, 1))

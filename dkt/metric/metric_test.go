@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestAUCCountsPairs(t *testing.T) {
+func TestAUC_MatchesPairwiseCount(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(2, 40).Draw(t, "n")
 		z, right := make([]float32, n), make([]uint8, n)
@@ -43,7 +43,7 @@ func TestAUCCountsPairs(t *testing.T) {
 	})
 }
 
-func TestMeasuresOfAKnownTable(t *testing.T) {
+func TestCompute_MatchesKnownValues(t *testing.T) {
 	logit := func(p float64) float32 { return float32(math.Log(p / (1 - p))) }
 	z := []float32{logit(0.9), logit(0.8), logit(0.3), logit(0.6), 0}
 	right := []uint8{1, 0, 0, 1, 1}
@@ -70,14 +70,14 @@ func TestMeasuresOfAKnownTable(t *testing.T) {
 	}
 }
 
-func TestExtremeLogitsStayFinite(t *testing.T) {
+func TestCompute_StaysFiniteOnExtremeLogits(t *testing.T) {
 	b, err := Compute([]float32{3e38, -3e38, 3e38, -3e38}, []uint8{1, 0, 0, 1})
 	if err != nil || math.IsNaN(b.LogLoss) || b.AUC != 0.5 || b.Accuracy != 0.5 {
 		t.Errorf("%+v, %v", b, err)
 	}
 }
 
-func TestBadInputIsAnError(t *testing.T) {
+func TestCompute_RejectsInvalidInput(t *testing.T) {
 	nan := float32(math.NaN())
 	for name, c := range map[string]struct {
 		z     []float32
@@ -95,7 +95,7 @@ func TestBadInputIsAnError(t *testing.T) {
 }
 
 // The bounds for a random model and for a good one match the published formula.
-func TestTheBoundsOfAnAUC(t *testing.T) {
+func TestAUCBounds_MatchPublishedFormula(t *testing.T) {
 	for _, c := range []struct {
 		auc          float64
 		right, wrong int

@@ -34,7 +34,7 @@ func class(r *rand.Rand, students, answers int, candidate, baseline float64) Pai
 
 // Of 200 simulated classes, about 95% have an interval that contains the true gain, which is measured on a very large
 // population.
-func TestTheIntervalCoversTheTrueGain(t *testing.T) {
+func TestPaired_IntervalCoversTrueGain(t *testing.T) {
 	t.Logf("seed %d", *seed)
 	r := rand.New(rand.NewPCG(*seed, 7))
 	truth, err := class(r, 40_000, 8, 0.4, 0.6).Bootstrap(1, 0)
@@ -68,7 +68,7 @@ func TestTheIntervalCoversTheTrueGain(t *testing.T) {
 
 // Repeating every answer three times adds no information. An interval computed by resampling
 // answers would become narrower; one computed by resampling students does not.
-func TestRepeatedAnswersNarrowNothing(t *testing.T) {
+func TestPaired_RepeatedAnswersDoNotNarrowInterval(t *testing.T) {
 	p := class(rand.New(rand.NewPCG(*seed, 8)), 60, 10, 0.3, 0.9)
 	once, err := p.Bootstrap(5, 100)
 	if err != nil {
@@ -95,7 +95,7 @@ func TestRepeatedAnswersNarrowNothing(t *testing.T) {
 }
 
 // The weighted AUC equals the AUC of a list in which each answer is repeated by its weight.
-func TestCountedAnswersAreAnswersWrittenOut(t *testing.T) {
+func TestWeightedAUC_EqualsAUCOfRepeatedAnswers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		students := rapid.IntRange(1, 6).Draw(t, "students")
 		n := rapid.IntRange(1, 30).Draw(t, "n")
@@ -121,7 +121,7 @@ func TestCountedAnswersAreAnswersWrittenOut(t *testing.T) {
 	})
 }
 
-func TestADrawIsOfAsManyStudentsWithReplacement(t *testing.T) {
+func TestDrawStudents_SamplesWithReplacement(t *testing.T) {
 	counts := make([]int32, 1000)
 	mean := make([]float64, len(counts))
 	const draws = 400
@@ -143,7 +143,7 @@ func TestADrawIsOfAsManyStudentsWithReplacement(t *testing.T) {
 	}
 }
 
-func TestQuantilesLieBetweenNeighbours(t *testing.T) {
+func TestQuantile_InterpolatesLinearly(t *testing.T) {
 	v := []float64{0, 10, 20, 40}
 	for q, want := range map[float64]float64{0: 0, 1: 40, 0.5: 15, 0.9: 34} {
 		if got := quantile(v, q); math.Abs(got-want) > 1e-12 {
@@ -152,7 +152,7 @@ func TestQuantilesLieBetweenNeighbours(t *testing.T) {
 	}
 }
 
-func TestPairsThatCannotBeCompared(t *testing.T) {
+func TestPaired_RejectsInvalidInput(t *testing.T) {
 	nan := float32(math.NaN())
 	for name, c := range map[string]struct {
 		p    Paired
@@ -172,7 +172,7 @@ func TestPairsThatCannotBeCompared(t *testing.T) {
 	}
 }
 
-func TestTheCalibrationTableSumsUpToTheError(t *testing.T) {
+func TestCalibration_BinsSumToCalibrationError(t *testing.T) {
 	p := class(rand.New(rand.NewPCG(*seed, 9)), 200, 20, 0.5, 0.5)
 	b, err := Compute(p.Candidate, p.Right)
 	if err != nil {
@@ -193,7 +193,7 @@ func TestTheCalibrationTableSumsUpToTheError(t *testing.T) {
 	}
 }
 
-func TestAPartIsMeasuredAlone(t *testing.T) {
+func TestPart_MeasuresOnlySelectedAnswers(t *testing.T) {
 	z, right := []float32{3, -1, 2, -2}, []uint8{1, 0, 0, 1}
 	got, err := Part(z, right, []bool{true, true, false, false})
 	if err != nil || got.AUC != 1 || got.Answers != 2 {

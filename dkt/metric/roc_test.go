@@ -40,7 +40,7 @@ func checkCurve(t rapid.TB, z []float32, right []uint8, tolerance float64) {
 	}
 }
 
-func TestTheAreaUnderTheCurveIsTheAUC(t *testing.T) {
+func TestROC_AreaEqualsAUC(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(0, 400).Draw(t, "answers")
 		levels := rapid.IntRange(1, 300).Draw(t, "levels")
@@ -56,7 +56,7 @@ func TestTheAreaUnderTheCurveIsTheAUC(t *testing.T) {
 }
 
 // Thinning the smooth curve of a large test set barely changes its area.
-func TestALongCurveIsThinned(t *testing.T) {
+func TestROC_ThinningPreservesArea(t *testing.T) {
 	p := class(rand.New(rand.NewPCG(*seed, 3)), 2000, 10, 0.5, 0.5)
 	checkCurve(t, p.Candidate, p.Right, 0.001)
 	if n := len(ROC(p.Candidate, p.Right)); n < 40 {

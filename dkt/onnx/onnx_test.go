@@ -14,7 +14,7 @@ import (
 	"cohort/kernels"
 )
 
-func TestTheGraphIsTheModel(t *testing.T) {
+func TestExport_MatchesNativeDKT(t *testing.T) {
 	t.Parallel()
 	for name, p := range models() {
 		t.Run(name, func(t *testing.T) {
@@ -25,7 +25,7 @@ func TestTheGraphIsTheModel(t *testing.T) {
 	}
 }
 
-func TestTheFileSaysWhatItIs(t *testing.T) {
+func TestExport_IsDeterministicAndIncludesMetadata(t *testing.T) {
 	t.Parallel()
 	p := models()["plain"]
 	file := export(t, p)
@@ -49,7 +49,7 @@ func TestTheFileSaysWhatItIs(t *testing.T) {
 	}
 }
 
-func TestModelsThatCannotBeExportedAreRefused(t *testing.T) {
+func TestWrite_RejectsUnsupportedModels(t *testing.T) {
 	t.Parallel()
 	plain := kernels.Shape{Skills: 2, Embed: 3, Hidden: 4, Layers: 1}
 	kinds, levels := plain, plain

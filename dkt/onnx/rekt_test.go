@@ -52,7 +52,7 @@ func (r runtime) runCalls(calls []call) [][]float64 {
 	return [][]float64{before, out[1].data}
 }
 
-func TestTheGraphOfReKTIsTheModel(t *testing.T) {
+func TestExport_MatchesNativeReKT(t *testing.T) {
 	t.Parallel()
 	for name, m := range rektModels() {
 		t.Run(name, func(t *testing.T) {
@@ -65,7 +65,7 @@ func TestTheGraphOfReKTIsTheModel(t *testing.T) {
 	}
 }
 
-func TestStepsWithAStateSayWhatTheWholeHistoryDoes(t *testing.T) {
+func TestReKTExport_StatefulStepsMatchWholeHistory(t *testing.T) {
 	t.Parallel()
 	for _, model := range []string{"two clocks", "corrected with floor"} {
 		m := rektModels()[model]
@@ -76,7 +76,7 @@ func TestStepsWithAStateSayWhatTheWholeHistoryDoes(t *testing.T) {
 	}
 }
 
-func TestTheStateHasARowForEachSkillAndItemInMemory(t *testing.T) {
+func TestReKTExport_StateHasRowPerRecentSkillAndItem(t *testing.T) {
 	t.Parallel()
 	r := load(t, rektModels()["one clock"].export(t))
 	c := student(memory + 3)
@@ -91,7 +91,7 @@ func TestTheStateHasARowForEachSkillAndItemInMemory(t *testing.T) {
 	}
 }
 
-func TestAFileOfReKTHasItsNames(t *testing.T) {
+func TestReKTExport_IncludesSkillAndItemNames(t *testing.T) {
 	t.Parallel()
 	m := rektModels()["no clock"]
 	m.Items, m.Skills = append([]string{"p1"}, m.Items[1:]...), []string{"a", "b", "c", "d", "e", "f"}
@@ -111,7 +111,7 @@ func TestAFileOfReKTHasItsNames(t *testing.T) {
 	}
 }
 
-func TestModelsWithoutAGraphAreRefused(t *testing.T) {
+func TestWriteModel_RejectsUnsupportedModels(t *testing.T) {
 	t.Parallel()
 	m, plain := rektModels()["no clock"], models()["plain"]
 	if err := onnx.Write(io.Discard, m.Params, m.Skills, nil); !errors.Is(err, onnx.ErrKind) {

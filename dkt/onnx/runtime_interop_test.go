@@ -16,7 +16,7 @@ import (
 )
 
 // Onnxruntime matches the native model on a batch of histories of 1 to 1000 answers, whatever the padding value.
-func TestInteropOnnxruntime(t *testing.T) {
+func TestInteropONNXRuntime_MatchesNativeDKT(t *testing.T) {
 	script := startPeer(t, "runtime_peer.py")
 	for name, p := range models() {
 		t.Run(name, func(t *testing.T) {
@@ -30,7 +30,7 @@ func TestInteropOnnxruntime(t *testing.T) {
 }
 
 // Onnxruntime matches the rekt kernels, both on a whole history and step by step.
-func TestInteropOnnxruntimeWithReKT(t *testing.T) {
+func TestInteropONNXRuntime_MatchesNativeReKT(t *testing.T) {
 	script := startPeer(t, "rekt_peer.py")
 	for name, m := range rektModels() {
 		t.Run(name, func(t *testing.T) {
@@ -47,7 +47,7 @@ func TestInteropOnnxruntimeWithReKT(t *testing.T) {
 }
 
 // A missing list, or one of the wrong length, causes an error that names the input.
-func TestInteropInputsOfTheWrongLengthAreRefused(t *testing.T) {
+func TestInteropONNXRuntime_RejectsInputsOfWrongLength(t *testing.T) {
 	two := []string{"a", "b"}
 	wrong := []any{
 		call{Skill: two},

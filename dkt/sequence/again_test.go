@@ -13,7 +13,7 @@ import (
 	"cohort/kernels"
 )
 
-func TestFurtherSkillsOfAnAnswerAreInputsOnly(t *testing.T) {
+func TestBuild_UsesExtraSkillRowsOnlyAsInputs(t *testing.T) {
 	h := history("a", 0, 1, 2, 0, 1)
 	h.Again = []uint8{0, 1, 0, 0, 1}
 	s, err := sequence.Build([]dataplane.History{h}, 9, 3)
@@ -34,7 +34,7 @@ func TestFurtherSkillsOfAnAnswerAreInputsOnly(t *testing.T) {
 }
 
 // For any window length, a row is predicted if it is the first row of an answer and not the first row of its window.
-func TestOnlyFirstRowsArePredicted(t *testing.T) {
+func TestBuild_PredictsOnlyFirstRowOfEachAnswer(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		window := rapid.IntRange(2, 5).Draw(t, "window")
 		var hs []dataplane.History

@@ -12,7 +12,7 @@ import (
 )
 
 // Multi-window sequences predict the same answers, at the same places, as single-window sequences.
-func TestLongerSequencesPredictTheSameAnswers(t *testing.T) {
+func TestCut_MultiWindowSequencesPredictSameAnswers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var histories []dataplane.History
 		for k := range rapid.IntRange(1, 6).Draw(t, "students") {

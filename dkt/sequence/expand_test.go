@@ -59,7 +59,7 @@ func plainCut(histories []dataplane.History, o sequence.Options) (all []kernels.
 	return all
 }
 
-func TestCutPacked_ExpandsTheSameSequencesInEveryWay(t *testing.T) {
+func TestCutPacked_AllExpansionMethodsGiveSameSequences(t *testing.T) {
 	t.Parallel()
 	seed, err := strconv.ParseUint(os.Getenv("COHORT_SEED"), 10, 64)
 	if err != nil {

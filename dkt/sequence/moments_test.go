@@ -13,7 +13,7 @@ import (
 	"cohort/kernels"
 )
 
-func TestAnswersGivenTogetherDoNotPredictEachOther(t *testing.T) {
+func TestSimultaneousAnswers_DoNotPredictEachOther(t *testing.T) {
 	h := history("a", 0, 1, 2, 0, 1, 2, 0)
 	h.Together = []uint8{0, 0, 1, 1, 0, 1, 0}
 	of := func(o sequence.Options) kernels.Sequence {
@@ -36,7 +36,7 @@ func TestAnswersGivenTogetherDoNotPredictEachOther(t *testing.T) {
 
 // For any window length, an answer is predicted unless it was submitted together with the first answer of its window.
 // It is predicted from exactly the answers that precede its group.
-func TestAMomentIsPredictedFromWhatCameBefore(t *testing.T) {
+func TestSimultaneousAnswers_ArePredictedFromEarlierAnswersOnly(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		o := sequence.Options{Window: rapid.IntRange(2, 5).Draw(t, "window"), Windows: rapid.IntRange(1, 3).Draw(t, "windows"), Simultaneous: true}
 		o.Vocabulary.Skills = 1

@@ -9,7 +9,7 @@ import (
 	"cohort/dkt/sequence"
 )
 
-func TestPredictedAnswersKnowTheirPlace(t *testing.T) {
+func TestSet_RecordsPositionOfEachPredictedAnswer(t *testing.T) {
 	hs := []dataplane.History{history("b", 0, 1, 2, 0, 1, 2), history("a", 2, 1), history("c", 1), history("d", 0, 0, 0, 0)}
 	s, err := sequence.Build(hs, 3, 3)
 	if err != nil {

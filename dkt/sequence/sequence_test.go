@@ -22,7 +22,7 @@ func history(student string, skills ...int32) dataplane.History {
 	return h
 }
 
-func TestWindowsAreCutInCanonicalOrder(t *testing.T) {
+func TestBuild_CutsWindowsInCanonicalOrder(t *testing.T) {
 	s, err := sequence.Build([]dataplane.History{history("b", 0, 1, 2, 0, 1), history("a", 2, 1), history("c", 1)}, 2, 3)
 	if err != nil {
 		t.Fatal(err)
@@ -60,7 +60,7 @@ func TestSet_WithFirstAnswersMarksOnlyTheFirstWindowOfEachStudent(t *testing.T) 
 	}
 }
 
-func TestBadHistoriesAreNamed(t *testing.T) {
+func TestBuild_RejectsInvalidHistories(t *testing.T) {
 	short := history("s", 1, 2)
 	short.Correct = nil
 	for name, c := range map[string]struct {
@@ -75,7 +75,7 @@ func TestBadHistoriesAreNamed(t *testing.T) {
 
 // With 3 skills and 3 levels, an input id is skill + 3·(correct + 2·(level + 3·pace)), and a question id is skill +
 // 3·level.
-func TestLevelsAndPacesEnterTheSequences(t *testing.T) {
+func TestInputIDs_EncodeLevelAndPace(t *testing.T) {
 	h := history("a", 0, 1, 2)
 	h.Level, h.Pace = []uint8{2, 0, 1}, []uint8{3, 1, 0}
 	v := kernels.Vocabulary{Skills: 3, Levels: 3, Paces: 4}
@@ -129,7 +129,7 @@ func set(t testing.TB, n int) *sequence.Set {
 	return s
 }
 
-func TestTheOrderFollowsSeedAndEpochOnly(t *testing.T) {
+func TestOrder_DependsOnlyOnSeedAndEpoch(t *testing.T) {
 	s := set(t, 50)
 	order := s.Order(1, 0)
 	sorted := slices.Sorted(slices.Values(order))
@@ -159,7 +159,7 @@ func TestTheOrderFollowsSeedAndEpochOnly(t *testing.T) {
 	}
 }
 
-func TestSplits(t *testing.T) {
+func TestSplit_IsStableAndMatchesFractions(t *testing.T) {
 	var count [3]int
 	for k := range 10_000 {
 		id := fmt.Sprint("student", k)
@@ -184,7 +184,7 @@ func TestSplits(t *testing.T) {
 	}
 }
 
-func TestDivideAsksForEachStudent(t *testing.T) {
+func TestDivide_AssignsEachStudentByCallback(t *testing.T) {
 	hs := []dataplane.History{history("a", 0, 1), history("b", 0, 1)}
 	parts, err := sequence.Divide(hs, func(s string) (sequence.Part, error) {
 		if s == "a" {

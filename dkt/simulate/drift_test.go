@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestAWeekHasGoldenBytes(t *testing.T) {
+func TestWriteWeek_MatchesGoldenOutput(t *testing.T) {
 	c := Config{Students: 20, Skills: 7, Answers: 30, Seed: 9}
 	var b bytes.Buffer
 	stats, err := WriteWeek(&b, c, Drift{Skill: 0.2, Item: 0.1, Gain: 0.1}, 3, 1_000_000)
@@ -28,7 +28,7 @@ func TestAWeekHasGoldenBytes(t *testing.T) {
 }
 
 // Without drift, consecutive weeks contain the same students as one larger simulation.
-func TestWeeksWithoutDriftAreOneWorld(t *testing.T) {
+func TestWeek_WithoutDriftMatchesOneLargerSimulation(t *testing.T) {
 	c := Config{Students: 5, Skills: 4, Answers: 12, Seed: 3}
 	whole := c
 	whole.Students = 10
@@ -62,7 +62,7 @@ func TestWeeksWithoutDriftAreOneWorld(t *testing.T) {
 }
 
 // Difficulties change by the configured amount per week, and have the same spread after a hundred weeks.
-func TestTheWorldMovesAndKeepsItsSpread(t *testing.T) {
+func TestDrift_ChangesDifficultiesButKeepsTheirSpread(t *testing.T) {
 	d := Drift{Skill: 0.25, Item: 0.05, Gain: 0.1}
 	at := func(week int) *world {
 		w := newWorld(Config{Students: 1, Skills: 500, Answers: 10, Seed: 5})
@@ -99,7 +99,7 @@ func apart(a, b []float64) float64 {
 	return math.Sqrt(sum / float64(len(a)))
 }
 
-func TestFaultsOfADriftAreNamed(t *testing.T) {
+func TestWeek_RejectsInvalidDrift(t *testing.T) {
 	for want, try := range map[string]func() (Stats, error){
 		"skill drift": func() (Stats, error) { return Week(DefaultConfig(), Drift{Skill: 2}, 0, nil) },
 		"item drift":  func() (Stats, error) { return Week(DefaultConfig(), Drift{Item: -1}, 0, nil) },

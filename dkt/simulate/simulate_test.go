@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-func TestTheSameConfigGivesTheSameBytes(t *testing.T) {
+func TestWriteCSV_IsDeterministic(t *testing.T) {
 	c := Config{Students: 20, Skills: 7, Answers: 30, Seed: 9}
 	var a, b bytes.Buffer
 	stats, err := WriteCSV(&a, c)
@@ -42,7 +42,7 @@ func TestTheSameConfigGivesTheSameBytes(t *testing.T) {
 }
 
 // A learner's answers do not depend on which other learners are simulated.
-func TestALearnerDoesNotDependOnTheOthers(t *testing.T) {
+func TestLearners_AreIndependentOfEachOther(t *testing.T) {
 	draw := func(students int) []Answer {
 		var all []Answer
 		_, err := Learners(Config{Students: students, Skills: 5, Answers: 10, Seed: 3}, func(a Answer) error {
@@ -68,7 +68,7 @@ func TestALearnerDoesNotDependOnTheOthers(t *testing.T) {
 	}
 }
 
-func TestLearnersLearnAndForget(t *testing.T) {
+func TestLearners_ImproveWithPracticeAndForgetOverTime(t *testing.T) {
 	w := newWorld(Config{Students: 1, Skills: 6, Answers: 10, Seed: 1})
 	l := newLearner(w, 0)
 	if l.retainedGain(2) != 0 {
@@ -90,7 +90,7 @@ func TestLearnersLearnAndForget(t *testing.T) {
 	}
 }
 
-func TestFaultsAreNamed(t *testing.T) {
+func TestLearners_ReportsEveryInvalidSetting(t *testing.T) {
 	_, err := Learners(Config{Students: 0, Skills: -1, Answers: 1}, nil)
 	for _, name := range []string{"students", "skills", "answers"} {
 		if err == nil || !strings.Contains(err.Error(), name) {
@@ -108,7 +108,7 @@ func (f *full) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-func TestAFullDiskIsAnError(t *testing.T) {
+func TestWriteCSV_ReturnsWriteError(t *testing.T) {
 	for _, room := range []int{0, 1 << 17} {
 		if _, err := WriteCSV(&full{room}, DefaultConfig()); !errors.Is(err, io.ErrShortWrite) {
 			t.Errorf("room for %d bytes: %v", room, err)

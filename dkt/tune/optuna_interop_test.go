@@ -18,7 +18,7 @@ import (
 
 // With the same budget, the median regret of our TPE over many seeds is no worse than the upper quartile of Optuna's.
 // This holds both when trials are proposed one at a time, as in Optuna, and when four run at once.
-func TestInteropOptuna(t *testing.T) {
+func TestInteropOptuna_TPEHasComparableRegret(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compares hundreds of studies: make soak SUITES=interop does")
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestErfIsWithinItsError(t *testing.T) {
+func TestErf_MatchesStandardLibrary(t *testing.T) {
 	t.Parallel()
 	for x := -7.0; x <= 7; x += 0.00173 {
 		if d := math.Abs(erf(x) - math.Erf(x)); !(d < 1e-14) {
@@ -16,7 +16,7 @@ func TestErfIsWithinItsError(t *testing.T) {
 }
 
 // The probabilities of a mixture sum to one, and the draws follow them.
-func TestMixturesOfFewValuesAreDistributions(t *testing.T) {
+func TestParzen_DiscreteProbabilitiesSumToOneAndMatchSamples(t *testing.T) {
 	t.Parallel()
 	for name, p := range map[string]Param{
 		"steps":  {Low: 2, High: 21, Step: 2, Int: true},
@@ -50,7 +50,7 @@ func TestMixturesOfFewValuesAreDistributions(t *testing.T) {
 	}
 }
 
-func TestDensitiesComeToOne(t *testing.T) {
+func TestParzen_DensityIntegratesToOne(t *testing.T) {
 	t.Parallel()
 	for name, p := range map[string]Param{"even": {Low: -1, High: 3}, "log": {Low: 1e-3, High: 10, Log: true}} {
 		d := newDomain(p)
@@ -68,7 +68,7 @@ func TestDensitiesComeToOne(t *testing.T) {
 }
 
 // The expected values come from Optuna 4.5's _ParzenEstimator.
-func TestDensitiesAreOptunas(t *testing.T) {
+func TestParzen_DensitiesMatchOptuna(t *testing.T) {
 	t.Parallel()
 	root := math.Sqrt(2 * math.Pi)
 	for name, c := range map[string]struct {
@@ -93,7 +93,7 @@ func TestDensitiesAreOptunas(t *testing.T) {
 }
 
 // The weights match Optuna's default_weights, with a weight of 1 for the prior.
-func TestOldObservationsCountLess(t *testing.T) {
+func TestParzen_GivesOldObservationsLessWeight(t *testing.T) {
 	t.Parallel()
 	for n, want := range map[int]map[int]float64{
 		3: {0: 1, 2: 1}, 25: {0: 1}, 26: {0: 1. / 26, 1: 1}, 30: {0: 1. / 30, 1: 1./30 + 29./120, 4: 1, 29: 1},

@@ -15,7 +15,7 @@ import (
 )
 
 // TPE has a lower median regret than random search.
-func TestTPEIsBetterThanChance(t *testing.T) {
+func TestTPE_BeatsRandomSearch(t *testing.T) {
 	t.Parallel()
 	const seeds = 21
 	for _, p := range problems() {
@@ -43,7 +43,7 @@ func TestTPEIsBetterThanChance(t *testing.T) {
 }
 
 // Play, which the other sampler tests use, gives the same trials as Next, which production uses.
-func TestPlayIsWhatNextWouldStart(t *testing.T) {
+func TestPlay_GivesSameTrialsAsNext(t *testing.T) {
 	t.Parallel()
 	s := tune.Study{Sampler: tune.TPE, Startup: 4, Lag: 3, Seed: 8, Trials: 25, Epochs: 1, Space: mixedSpace()}
 	value := func(a tune.Action) float64 { return mixed(numbers(t, a)) }
@@ -53,7 +53,7 @@ func TestPlayIsWhatNextWouldStart(t *testing.T) {
 	}
 }
 
-func TestAGridIsEveryPointOnce(t *testing.T) {
+func TestGrid_VisitsEveryPointOnce(t *testing.T) {
 	t.Parallel()
 	s := tune.Study{Sampler: tune.Grid, Lag: 3, Seed: 5, Trials: 1000, Epochs: 1, Space: []tune.Param{
 		mixedSpace()[0], {Name: "drop", Low: 0, High: 0.3, Step: 0.1}, {Name: "hidden", Low: 3, High: 7, Int: true, Log: true},
@@ -78,7 +78,7 @@ func TestAGridIsEveryPointOnce(t *testing.T) {
 }
 
 // Every value lies in its domain, and both end points occur.
-func TestValuesAreOfTheirDomains(t *testing.T) {
+func TestSamplers_StayWithinParameterDomains(t *testing.T) {
 	t.Parallel()
 	space := []tune.Param{
 		{Name: "even", Low: 2, High: 9, Step: 2, Int: true},
@@ -108,7 +108,7 @@ func TestValuesAreOfTheirDomains(t *testing.T) {
 }
 
 // A hyperparameter's random values do not depend on the other hyperparameters.
-func TestASettingBesideItDoesNotMoveADraw(t *testing.T) {
+func TestSamplers_DrawEachParameterIndependently(t *testing.T) {
 	t.Parallel()
 	s := tune.Study{Sampler: tune.Random, Lag: 8, Seed: 9, Trials: 8, Epochs: 1, Space: mixedSpace()}
 	both, _ := s.Next(nil)
@@ -123,7 +123,7 @@ func TestASettingBesideItDoesNotMoveADraw(t *testing.T) {
 	}
 }
 
-func TestImportanceFindsWhatMatters(t *testing.T) {
+func TestImportance_MatchesKnownVarianceFractions(t *testing.T) {
 	t.Parallel()
 	s := tune.Study{Sampler: tune.Random, Lag: 200, Trials: 200, Epochs: 1, Space: mixedSpace()}
 	_, results := finish(t, s, func(a tune.Action) tune.Result {
@@ -153,7 +153,7 @@ func TestImportanceFindsWhatMatters(t *testing.T) {
 
 // Studies are identical on every machine and in every release, so that a newer binary can continue a study. The
 // objective values are integers hashed from the parameters' text, because package math differs between machines.
-func TestStudiesAreAsTheyWere(t *testing.T) {
+func TestStudy_MatchesGoldenTrials(t *testing.T) {
 	t.Parallel()
 	for sampler, want := range map[string]string{
 		tune.TPE: "db1cb3fb817c2827", tune.Random: "6c8dc5f384957ca4", tune.Grid: "0d88e34286298a77",

@@ -89,7 +89,7 @@ func arrive(r *rapid.T, s tune.Study, slots int) ([]tune.Action, []tune.Result) 
 }
 
 // The trials and the best trial do not depend on the concurrency or on the order in which trials finish.
-func TestAStudyIsTheSameWhateverRunsWhen(t *testing.T) {
+func TestStudy_DoesNotDependOnConcurrencyOrFinishOrder(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(r *rapid.T) {
 		s := anyStudy(r)
@@ -120,7 +120,7 @@ func TestAStudyIsTheSameWhateverRunsWhen(t *testing.T) {
 
 // A reused Walk returns the same as a new one, even if a result is withdrawn or changed, as happens when a trial is
 // rerun.
-func TestAWalkSaysWhatTheStudySays(t *testing.T) {
+func TestWalk_GivesSameResultWhenReused(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(r *rapid.T) {
 		s := anyStudy(r)
@@ -154,7 +154,7 @@ func isPart(r *rapid.T, whole, part []tune.Action) {
 }
 
 // An extended study keeps its trials, and equals a study that had the larger size from the start.
-func TestALongerStudyGoesOn(t *testing.T) {
+func TestStudy_KeepsItsTrialsWhenExtended(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(r *rapid.T) {
 		s := anyStudy(r)
@@ -187,7 +187,7 @@ func TestALongerStudyGoesOn(t *testing.T) {
 
 // In this study, nine trials form a bracket, and a third of them continue at each of the two rungs. Trials advance as
 // soon as their own bracket has all its results, without waiting for other brackets.
-func TestRungsCloseByBracket(t *testing.T) {
+func TestStudy_PromotesTrialsWithoutWaitingForOtherBrackets(t *testing.T) {
 	t.Parallel()
 	s := tune.Study{
 		Sampler: tune.Random, Lag: 4, Trials: 10, Rungs: []int{1, 3}, Reduction: 3, Epochs: 9,
@@ -244,7 +244,7 @@ func TestRungsCloseByBracket(t *testing.T) {
 	}
 }
 
-func TestAStudyOfFailuresEnds(t *testing.T) {
+func TestStudy_EndsIfAllTrialsFail(t *testing.T) {
 	t.Parallel()
 	s := tune.Study{Sampler: tune.TPE, Lag: 2, Trials: 11, Rungs: []int{1}, Reduction: 3, Epochs: 2, Space: mixedSpace()}
 	_, results := finish(t, s, func(tune.Action) tune.Result { return tune.Result{Failed: true} })
@@ -253,7 +253,7 @@ func TestAStudyOfFailuresEnds(t *testing.T) {
 	}
 }
 
-func TestFaultyStudiesAreRefused(t *testing.T) {
+func TestStudy_CheckRejectsInvalidSettings(t *testing.T) {
 	t.Parallel()
 	good := tune.Study{Sampler: tune.TPE, Lag: 1, Trials: 3, Rungs: []int{1, 2}, Reduction: 2, Epochs: 4, Space: mixedSpace()}
 	if err := good.Check(); err != nil {

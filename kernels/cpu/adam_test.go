@@ -10,7 +10,7 @@ import (
 )
 
 // Deferred updates give the same bits as immediate updates, no matter when a step needs the row.
-func TestLaterUpdatesHaveTheSameBits(t *testing.T) {
+func TestAdam_DeferredUpdatesMatchImmediateUpdates(t *testing.T) {
 	for _, s := range []kernels.Shape{
 		{Skills: 40, Embed: 5, Hidden: 7, Layers: 2},
 		{Skills: 40, Hidden: 16, Layers: 1}, // no embedding layer

@@ -10,7 +10,7 @@ import (
 )
 
 // Gradients in bf16 are close to, but not equal to, those in fp32. Evaluation always uses fp32, as serving does.
-func TestBF16IsNearFP32AndTestsInFP32(t *testing.T) {
+func TestBF16_ApproximatesFP32GradientsAndEvaluatesInFP32(t *testing.T) {
 	s := kernels.Shape{Skills: 9, Embed: 8, Hidden: 101, Layers: 2}
 	seqs := drawn(s, 30, 40)
 	var sums [2]*kernels.Sums

@@ -21,7 +21,7 @@ func loaded(t *testing.T, spoil func(p *kernels.Params)) *cpu.Engine {
 	return e
 }
 
-func TestWhatDoesNotFitIsRefused(t *testing.T) {
+func TestEngine_RejectsMismatchedArguments(t *testing.T) {
 	s := small()
 	e := loaded(t, func(*kernels.Params) {})
 	one := []kernels.Sequence{{ID: 7, In: []int32{0}, Ask: []int32{0}, Right: []uint8{1}}}
@@ -63,7 +63,7 @@ func placed(s kernels.Shape, rows, asked []int32) *kernels.Sums {
 	return g
 }
 
-func TestALogitThatIsNotFiniteIsNamed(t *testing.T) {
+func TestEngine_ReportsNonFiniteLogit(t *testing.T) {
 	// Skill 1 is asked at step 1. The answer is wrong, so a logit of -Inf has a loss of 0.
 	seqs := []kernels.Sequence{{ID: 7, In: []int32{0, 1}, Ask: []int32{0, 1}, Right: []uint8{1, 0}}}
 	for _, bad := range []float64{math.Inf(-1), math.Inf(1), math.NaN()} {
@@ -85,7 +85,7 @@ func TestALogitThatIsNotFiniteIsNamed(t *testing.T) {
 }
 
 // A gradient that is out of range causes an error that names its tensor.
-func TestAGradientOutOfRangeIsNamed(t *testing.T) {
+func TestEngine_ReportsTensorOfOutOfRangeGradient(t *testing.T) {
 	seqs := []kernels.Sequence{{ID: 9, In: []int32{0, 1, 2}, Ask: []int32{0, 1, 2}, Right: []uint8{1, 0, 1}}}
 	nan := float32(math.NaN())
 	for name, c := range map[string]struct {
@@ -122,7 +122,7 @@ func TestAGradientOutOfRangeIsNamed(t *testing.T) {
 	}
 }
 
-func TestAReducedSumOutOfRangeIsNamed(t *testing.T) {
+func TestDerive_ReportsOutOfRangeSum(t *testing.T) {
 	s := kernels.Shape{Skills: 3, Embed: 4, Hidden: 5, Layers: 2}
 	e := open(t, s, cpu.Options{Threads: 2})
 	p := kernels.InitParams(s, 1)

@@ -9,7 +9,7 @@ import (
 )
 
 // With float sums, the weights depend on both the number of threads and the number of members.
-func TestFloatSumsMoveTheWeights(t *testing.T) {
+func TestFloatSums_MakeWeightsDependOnThreadsAndMembers(t *testing.T) {
 	c := goldenCases()[3]
 	weights := func(members, threads int) string {
 		lines := train(t, c, members, cpu.Options{Threads: threads})

@@ -152,7 +152,7 @@ func ok(t *testing.T, err error) {
 
 // OnTable is called once the table's sums are complete, and setting it does not change the final sums. The largest
 // batch spans several waves, because the engine postpones the gradient of U only for the last wave.
-func TestTheTableIsSummedFirst(t *testing.T) {
+func TestOnTable_IsCalledOnceTableSumsAreComplete(t *testing.T) {
 	for _, c := range goldenCases() {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
@@ -211,7 +211,7 @@ func every() []cpu.Options {
 }
 
 // Training gives the hashes in DESIGN.md on every path and with any number of threads and members.
-func TestOneHash(t *testing.T) {
+func TestTraining_MatchesGoldenHashes(t *testing.T) {
 	want := goldenSteps(t)
 	for _, c := range goldenCases() {
 		for _, o := range every() {
@@ -233,13 +233,13 @@ func TestOneHash(t *testing.T) {
 	}
 }
 
-// This is the negative control for TestOneHash. With the build tag floatsums, gradients are summed as floats in order
-// of arrival, and TestOneHash must fail.
-func TestFloatSumsDoNotGiveOneHash(t *testing.T) {
+// This is the negative control for TestTraining_MatchesGoldenHashes. With the build tag floatsums, gradients are summed
+// as floats in order of arrival, and TestTraining_MatchesGoldenHashes must fail.
+func TestFloatSums_FailGoldenHashTest(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compiles and runs this package with another tag: make test-all runs it")
 	}
-	name := filepath.Ext(runtime.FuncForPC(reflect.ValueOf(TestOneHash).Pointer()).Name())[1:]
+	name := filepath.Ext(runtime.FuncForPC(reflect.ValueOf(TestTraining_MatchesGoldenHashes).Pointer()).Name())[1:]
 	only := fmt.Sprintf("^%s$/^blocks$/^%s$", name, cpu.Best())
 	cmd := exec.CommandContext(t.Context(), "go", "test", "-count=1", "-tags", "floatsums", "-run", only, ".")
 	out, err := cmd.CombinedOutput()

@@ -44,7 +44,7 @@ func asRun(s kernels.Sequence, shape kernels.Shape) *cpu.Run {
 	return r
 }
 
-func TestAPredictionHasTheBitsOfTheEngine(t *testing.T) {
+func TestPredictor_MatchesEngineExactly(t *testing.T) {
 	for _, s := range predictable() {
 		p := begun(s, 3)
 		for _, path := range cpu.Paths() {
@@ -95,7 +95,7 @@ func cuts(r *rand.Rand, l *cpu.Lane, whole *cpu.Run, state int) (*cpu.Run, error
 }
 
 // Predictions do not depend on when a sequence joins the lane, or on whether it resumes from a state.
-func TestNoGroupingMovesABit(t *testing.T) {
+func TestPredictor_DoesNotDependOnBatchingOrResuming(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
 	r := rand.New(rand.NewPCG(seed, 1))
@@ -140,7 +140,7 @@ func TestNoGroupingMovesABit(t *testing.T) {
 	}
 }
 
-func TestARunThatDoesNotFitIsRefused(t *testing.T) {
+func TestPredictor_RejectsInvalidRuns(t *testing.T) {
 	p, err := cpu.NewPredictor(kernels.InitParams(small(), 1), "")
 	ok(t, err)
 	room := make([]float32, p.StateLen())

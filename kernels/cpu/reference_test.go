@@ -134,7 +134,7 @@ func (r *reference) derivative(seqs []kernels.Sequence, k int) float64 {
 	return (8*(at(h)-at(-h)) - (at(2*h) - at(-2*h))) / (12 * h)
 }
 
-func TestGradientsAreTheSlopesOfTheLoss(t *testing.T) {
+func TestGradients_MatchFiniteDifferences(t *testing.T) {
 	drop := kernels.Dropout{Seed: 8, Epoch: 4}
 	// With this rate, the drop threshold equals the first unit's random word, which is the boundary case: the unit must
 	// be kept.
@@ -207,7 +207,7 @@ func checkSlopes(t *testing.T, s kernels.Shape, drop kernels.Dropout) {
 	}
 }
 
-func TestLogitsAreTheModels(t *testing.T) {
+func TestLogits_MatchReferenceModel(t *testing.T) {
 	for _, embed := range []int{6, 0} {
 		checkLogits(t, kernels.Shape{Skills: 4, Embed: embed, Hidden: 19, Layers: 2})
 		checkLogits(t, kernels.Shape{Skills: 4, Embed: embed, Hidden: 19, Layers: 2, Kinds: 4})
@@ -242,7 +242,7 @@ func checkLogits(t *testing.T, s kernels.Shape) {
 }
 
 // Adam matches a textbook implementation in float64, given the same gradients.
-func TestAdamIsTheTextbooks(t *testing.T) {
+func TestAdam_MatchesFloat64Reference(t *testing.T) {
 	const n, rate, beta1, beta2, epsilon, decay = 28, 0.01, 0.9, 0.999, 1e-8, 0.1
 	for _, path := range cpu.Paths() {
 		s := kernels.Shape{Skills: 4, Embed: 1, Hidden: 1, Layers: 1}
@@ -277,7 +277,7 @@ func TestAdamIsTheTextbooks(t *testing.T) {
 }
 
 // Decaying moments are flushed to zero before they become subnormal.
-func TestAdamForgetsTinyMoments(t *testing.T) {
+func TestAdam_FlushesTinyMomentsToZero(t *testing.T) {
 	for _, path := range cpu.Paths() {
 		s := kernels.Shape{Skills: 2, Embed: 1, Hidden: 1, Layers: 1}
 		e := open(t, s, cpu.Options{Path: path})

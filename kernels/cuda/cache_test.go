@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestTheCacheGivesOnlyWhatWasCompiledOfTheSame(t *testing.T) {
+func TestCache_HitsOnlyForSameSourceAndDriver(t *testing.T) {
 	t.Parallel()
 	c := cubinCache{filepath.Join(t.TempDir(), "kernels"), 90, 12020}
 	m, cubin := module{file: "ptx/a.sm_90.ptx", text: []byte("add")}, []byte("\x7fELF\x00code")

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestWhichFaultsTakeTheGPUFromTheProcess(t *testing.T) {
+func TestDriverErrors_MarkGPULostOnlyForFatalCodes(t *testing.T) {
 	t.Parallel()
 	for code, lost := range map[int]bool{
 		2: false, 46: false, 201: false, 226: true, 700: true, 701: false, 716: true, 717: true, 718: true, 719: true, 720: false,

@@ -7,7 +7,7 @@ func h100Limits() Limits {
 	return Limits{Processors: 132, Clusters: [4]int{132, 66, 30, 15}, Shared: 227 << 10, Memory: 64 << 30}
 }
 
-func TestAnH100RunsABatchAtOnce(t *testing.T) {
+func TestChooseForm_RunsWholeBatchConcurrentlyOnH100(t *testing.T) {
 	h100 := h100Limits()
 	for _, p := range []Precision{FP32, BF16} {
 		for _, hidden := range []int{50, 100, 128, 200, 256} {

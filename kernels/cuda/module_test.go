@@ -10,7 +10,7 @@ import (
 	"testing/fstest"
 )
 
-func TestAKernelComesFromTheNewestModuleThatGPUAndDriverRun(t *testing.T) {
+func TestModules_NewestCompatibleModuleProvidesKernel(t *testing.T) {
 	t.Parallel()
 	ptx := func(version, target, kernel string) *fstest.MapFile {
 		return &fstest.MapFile{Data: []byte("//\n.version " + version + "\n.target sm_" + target + "\n.visible .entry " + kernel + "(\n")}
@@ -42,7 +42,7 @@ func TestAKernelComesFromTheNewestModuleThatGPUAndDriverRun(t *testing.T) {
 }
 
 // Every kernel is also available to a CUDA 11.8 driver.
-func TestNoKernelNeedsANewDriver(t *testing.T) {
+func TestModules_ProvideEveryKernelForOldDrivers(t *testing.T) {
 	t.Parallel()
 	all, err := readModules(os.DirFS("."), 90, math.MaxInt)
 	if err != nil {

@@ -109,7 +109,7 @@ func runs(pid int) bool {
 	return err == nil && !bytes.Contains(stat, []byte(") Z "))
 }
 
-func TestAChildDoesWhatItsDeviceWould(t *testing.T) {
+func TestChildProcess_BehavesLikeItsDevice(t *testing.T) {
 	t.Parallel()
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
@@ -159,7 +159,7 @@ func TestAChildDoesWhatItsDeviceWould(t *testing.T) {
 	}
 }
 
-func TestErrorsOfAChildReachTheCaller(t *testing.T) {
+func TestChildProcess_ReturnsErrorsToCaller(t *testing.T) {
 	t.Parallel()
 	if _, err := startProcess(t.Context(), Options{Ordinal: 8, Cache: "a folder"}, exitGrace); err == nil || err.Error() != "there is no GPU 8 in a folder" {
 		t.Errorf("of opening: %v", err)
@@ -197,7 +197,7 @@ func TestErrorsOfAChildReachTheCaller(t *testing.T) {
 }
 
 // A task that is told to stop can still read back its parameters, even if its child received the signal too.
-func TestAChildOutlastsTheSignalThatStopsItsParent(t *testing.T) {
+func TestChildProcess_SurvivesStopSignal(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	p := started(t, ctx, Options{}, exitGrace)
@@ -212,7 +212,7 @@ func TestAChildOutlastsTheSignalThatStopsItsParent(t *testing.T) {
 	}
 }
 
-func TestAKernelThatHangsEndsWithItsTask(t *testing.T) {
+func TestChildProcess_AbortsHungKernelOnCancel(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	p := started(t, ctx, Options{}, time.Millisecond)
@@ -227,7 +227,7 @@ func TestAKernelThatHangsEndsWithItsTask(t *testing.T) {
 	}
 }
 
-func TestAChildDoesNotOutliveItsParent(t *testing.T) {
+func TestChildProcess_ExitsWithItsParent(t *testing.T) {
 	t.Parallel()
 	parent := exec.CommandContext(t.Context(), "/proc/self/exe", asParent)
 	out, err := parent.StdoutPipe()

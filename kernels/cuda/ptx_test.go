@@ -31,7 +31,7 @@ var bf16 = regexp.MustCompile(`(?s)\.entry \w+_bf16_\w+\(.*?\n}`)
 // between GPUs.
 var loose = regexp.MustCompile(`\b(add|sub|mul|mad)\.(ftz\.)?f(32|64)\b|\.ftz\b|\.approx\b|\.full\b|\.sat\b|\b(ex2|lg2|sin|cos|tanh|rcp|rsqrt)\.|\b(atom|red)\.[a-z.]*add\.(noftz\.)?f`)
 
-func TestThePTXIsThatOfTheSources(t *testing.T) {
+func TestPTX_IsCurrentAndUsesOnlyExactInstructions(t *testing.T) {
 	if testing.Short() {
 		t.Skip("searches megabytes of PTX: make test-all runs it")
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // Once its buffers have grown to the size of the data, a step allocates nothing.
-func TestAStepAllocatesNothing(t *testing.T) {
+func TestStep_DoesNotAllocate(t *testing.T) {
 	for _, embed := range []int{7, 0} {
 		s := kernels.Shape{Skills: 90, Embed: embed, Hidden: 20, Layers: 2}
 		e, err := cpu.New(s, cpu.Options{Threads: 2})

@@ -30,7 +30,7 @@ func (l launches) Launch(kernel string, blocks, threads, shared int, args []byte
 
 // The test covers each cluster size, with blocks that are full, partly full and empty. It runs enough steps for every
 // barrier phase to occur twice. The kernels for old drivers must give the same results.
-func TestClustersHandOverEveryStep(t *testing.T) {
+func TestGPU_MatchesCPUForEveryBlockClusterSize(t *testing.T) {
 	t.Parallel()
 	skipOnARealGPU(t)
 	for _, c := range []struct{ down, async bool }{{false, true}, {true, true}, {false, false}, {true, false}} {

@@ -70,7 +70,7 @@ func sameOn(t rapid.TB, device cuda.Device, l cuda.Limits, s kernels.Shape, seqs
 	compare(t, fmt.Sprintf("GPU of %+v", l), want, got)
 }
 
-func TestTheGPUGivesTheSameBits(t *testing.T) {
+func TestGPU_MatchesCPUExactly(t *testing.T) {
 	onEveryGPU(t, func(t *testing.T, device cuda.Device) {
 		t.Helper()
 		rapid.Check(t, func(t *rapid.T) {
@@ -93,7 +93,7 @@ func TestTheGPUGivesTheSameBits(t *testing.T) {
 	})
 }
 
-func TestTheGPURefusesWhatHasNoPlace(t *testing.T) {
+func TestGPU_RejectsInvalidArguments(t *testing.T) {
 	s := kernels.Shape{Skills: 9, Embed: 4, Hidden: 8, Layers: 1}
 	e, err := cuda.New(s, GPU(t, false), cuda.FP32)
 	if err != nil {
@@ -119,9 +119,9 @@ func TestTheGPURefusesWhatHasNoPlace(t *testing.T) {
 	}
 }
 
-var wide = flag.Int("wide", 8, "random steps of the widths that models have, each way, of TestTheGPUAtFullWidth")
+var wide = flag.Int("wide", 8, "random steps of the widths that models have, each way, of TestGPU_MatchesCPUAtLargeHiddenSizes")
 
-func TestTheGPUAtFullWidth(t *testing.T) {
+func TestGPU_MatchesCPUAtLargeHiddenSizes(t *testing.T) {
 	onEveryGPU(t, func(t *testing.T, device cuda.Device) {
 		t.Helper()
 		steps := *wide
@@ -155,7 +155,7 @@ func TestRecurrence_HandlesPartialTiles(t *testing.T) {
 
 // In bf16, the gradients are close to the fp32 gradients but not equal. They do not depend on the launch configuration
 // or the wave size.
-func TestTheGPUIsNearInBF16(t *testing.T) {
+func TestGPU_BF16GradientsApproximateFP32(t *testing.T) {
 	upAndDown(t, func(t *testing.T, device cuda.Device) {
 		t.Helper()
 		if device.Limits().Clusters[3] == 0 {

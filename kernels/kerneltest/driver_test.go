@@ -71,7 +71,7 @@ func compilations(t *testing.T) func() string {
 	}
 }
 
-func TestTheGPUWorksAgainAfterAFault(t *testing.T) {
+func TestGPU_RecoversAfterFault(t *testing.T) {
 	needDriver(t, true)
 	fault := filepath.Join(t.TempDir(), "fault")
 	t.Setenv("EMULATED_FAULT", fault)
@@ -94,7 +94,7 @@ func TestTheGPUWorksAgainAfterAFault(t *testing.T) {
 	sameStep(t, startGPU(t, cuda.Options{}))
 }
 
-func TestTheGPUWorksWithWhatADriverHas(t *testing.T) {
+func TestGPU_AdaptsToDriverCapabilities(t *testing.T) {
 	needDriver(t, true)
 	all := [4]int{132, 66, 31, 15}
 	for _, c := range []struct {
@@ -139,7 +139,7 @@ func TestTheGPUWorksWithWhatADriverHas(t *testing.T) {
 	}
 }
 
-func TestTheGPUsKernelsAreCompiledOnce(t *testing.T) {
+func TestGPU_CompilesKernelsOnce(t *testing.T) {
 	needDriver(t, true)
 	t.Setenv("COHORT_GPU_ASYNC", "")
 	compiled, cache := compilations(t), filepath.Join(t.TempDir(), "kernels")
@@ -196,7 +196,7 @@ func TestDriver_FinishesAsynchronousWritesBeforeAReply(t *testing.T) {
 
 // Several trials share one GPU, each with a fraction of the memory, and the results do not change. The smallest
 // fraction fits only a few sequences at a time.
-func TestTheGPUIsSharedWithoutMovingABit(t *testing.T) {
+func TestGPU_SharingDoesNotChangeResults(t *testing.T) {
 	needDriver(t, false)
 	cache := t.TempDir()
 	for k, share := range []float64{0.5, 0.25, 0.01, 0.00001} {

@@ -160,7 +160,7 @@ func begun(s kernels.Shape, seed uint32) *kernels.Params {
 	return p
 }
 
-func TestEveryPathGivesTheSameBits(t *testing.T) {
+func TestCPUPaths_GiveIdenticalResults(t *testing.T) {
 	if cpu.Best() == cpu.Portable {
 		t.Skip("this processor has only the portable path")
 	}
@@ -192,7 +192,7 @@ func TestEveryPathGivesTheSameBits(t *testing.T) {
 
 // The test covers the hidden sizes of real models, up to the largest. It uses few steps, because the portable path is
 // slow.
-func TestEveryWidthGivesTheSameBits(t *testing.T) {
+func TestCPUPaths_AgreeAtLargeHiddenSizes(t *testing.T) {
 	for _, hidden := range []int{8, 64, 100, 200, 256, 333, 512, 1024} {
 		s := kernels.Shape{Skills: 3, Embed: 5, Hidden: hidden, Layers: 1}
 		samePaths(t, s, uint32(hidden), 3, 3, 0.1, 2)
@@ -224,7 +224,7 @@ func samePaths(t *testing.T, s kernels.Shape, seed uint32, n, longest int, drop 
 }
 
 // The sums of a step's parts add up to the sums of the whole step, which lets members share the work.
-func TestPartsAddUp(t *testing.T) {
+func TestGradients_PartialSumsAddUpToWholeStep(t *testing.T) {
 	s := kernels.Shape{Skills: 9, Embed: 7, Hidden: 20, Layers: 2}
 	r := rand.New(rand.NewPCG(5, 5))
 	seqs := sequences(r, s, 23, 15)
@@ -253,7 +253,7 @@ func TestPartsAddUp(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotFiniteIsNamed(t *testing.T) {
+func TestCPUPaths_ReportNonFiniteValues(t *testing.T) {
 	s := kernels.Shape{Skills: 3, Embed: 4, Hidden: 5, Layers: 1}
 	seqs := sequences(rand.New(rand.NewPCG(1, 1)), s, 3, 4)
 	for _, path := range cpu.Paths() {
@@ -284,7 +284,7 @@ func TestWhatIsNotFiniteIsNamed(t *testing.T) {
 	}
 }
 
-func TestMisuseIsAnError(t *testing.T) {
+func TestEngine_RejectsMisuse(t *testing.T) {
 	s := kernels.Shape{Skills: 3, Embed: 4, Hidden: 5, Layers: 1}
 	for _, bad := range []kernels.Shape{
 		{},

@@ -176,7 +176,7 @@ func sameReKT(t rapid.TB, device cuda.Device, c rektCase) {
 	}
 }
 
-func TestTheGPUGivesTheSameBitsOfReKT(t *testing.T) {
+func TestReKTOnGPU_MatchesCPUExactly(t *testing.T) {
 	onEveryGPU(t, func(t *testing.T, device cuda.Device) {
 		t.Helper()
 		rapid.Check(t, func(t *rapid.T) {
@@ -193,7 +193,7 @@ func TestTheGPUGivesTheSameBitsOfReKT(t *testing.T) {
 
 // The test alternates between two cases: full-length windows, which cover all gap sizes, and models with more hidden
 // units.
-func TestTheGPUAtFullSizeOfReKT(t *testing.T) {
+func TestReKTOnGPU_MatchesCPUAtFullSize(t *testing.T) {
 	onEveryGPU(t, func(t *testing.T, device cuda.Device) {
 		t.Helper()
 		for n := range max(2, *wide/4) {
@@ -222,7 +222,7 @@ func tensorOf(p *kernels.Params, name string) []float32 {
 	return nil
 }
 
-func TestTheGPUNamesWhatIsOutOfRangeInReKT(t *testing.T) {
+func TestReKTOnGPU_ReportsSameOutOfRangeErrorsAsCPU(t *testing.T) {
 	device, s := GPU(t, false), rekt.NewShape(1, 2, 32)
 	for _, test := range []struct {
 		tensor  string
@@ -257,7 +257,7 @@ func TestTheGPUNamesWhatIsOutOfRangeInReKT(t *testing.T) {
 	}
 }
 
-func TestTheGPURefusesWhatTheProcessorDoesInReKT(t *testing.T) {
+func TestReKTOnGPU_RejectsSameInputsAsCPU(t *testing.T) {
 	s := rekt.NewShape(50, 50, 32)
 	c, alone := randomReKT(s, 1, 2, 9), &twins{members: 1}
 	negative, unanswered := c.seqs[0], c.seqs[0]

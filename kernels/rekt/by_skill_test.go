@@ -7,7 +7,7 @@ import (
 	"cohort/kernels"
 )
 
-func TestLogitsAndBySkill_MatchesTwoCalls(t *testing.T) {
+func TestLogitsAndBySkill_MatchesSeparateCalls(t *testing.T) {
 	base := NewShape(9, 12, 32)
 	for _, s := range []kernels.Shape{base, clocked(base, OneClock), clocked(base, TwoClocks), floored(base)} {
 		seqs, e := withClocks(drawn(s, 60, 60)), open(t, s, Options{Threads: 2})

@@ -59,7 +59,7 @@ func spread(s *step) []int64 {
 }
 
 // The engine's results are bit-identical to those of the plain implementation in contract_test.go.
-func TestTheEngineKeepsTheContract(t *testing.T) {
+func TestEngine_MatchesReferenceExactly(t *testing.T) {
 	for _, s := range []kernels.Shape{NewShape(4, 3, 32), NewShape(9, 40, 64)} {
 		for clocks, rate := range []float64{0, 0.3, 0.2, 0.25} {
 			if testing.Short() && (s.Hidden > 32 || clocks <= TwoClocks) {

@@ -10,7 +10,7 @@ import (
 
 // For any weights, history and student correction, a later date never raises the logit. The logit also never falls below the smaller of its
 // value after ten minutes and a new student's logit. The comparisons are exact.
-func TestLane_ForgetsNoFurtherThanANewStudent(t *testing.T) {
+func TestLane_ForgettingStopsAtLevelOfNewStudent(t *testing.T) {
 	const minute, day = int64(60_000), int64(86_400_000)
 	s, faded := floored(NewShape(5, 6, 32)), 0
 	histories := withClocks(drawn(s, 200, 12))

@@ -127,8 +127,8 @@ func goldenSteps(t *testing.T) map[string]string {
 	return steps
 }
 
-// isRedundant reports whether TestOneHash omits a combination. The portable path is slow, and the division among
-// members does not depend on the path, so the portable path computes most cases only once.
+// isRedundant reports whether TestTraining_MatchesGoldenHashes omits a combination. The portable path is slow, and the
+// division among members does not depend on the path, so the portable path computes most cases only once.
 func isRedundant(c goldenCase, o Options, members int) bool {
 	if o.Path == vector.Portable {
 		return members < 3 || c.name != "plain" && members > 3
@@ -137,7 +137,7 @@ func isRedundant(c goldenCase, o Options, members int) bool {
 }
 
 // Training gives the hashes in DESIGN.md on every path and with any number of threads and members.
-func TestOneHash(t *testing.T) {
+func TestTraining_MatchesGoldenHashes(t *testing.T) {
 	want, numbers := goldenSteps(t), []int{1, 2, 3, 16}
 	if testing.Short() {
 		numbers = []int{1, 16}
@@ -162,13 +162,13 @@ func TestOneHash(t *testing.T) {
 	}
 }
 
-// This is the negative control for TestOneHash. With the build tag floatsums, gradients are summed as floats in order
-// of arrival, and TestOneHash must fail.
-func TestFloatSumsDoNotGiveOneHash(t *testing.T) {
+// This is the negative control for TestTraining_MatchesGoldenHashes. With the build tag floatsums, gradients are summed
+// as floats in order of arrival, and TestTraining_MatchesGoldenHashes must fail.
+func TestFloatSums_FailGoldenHashTest(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compiles and runs this package with another tag: make test-all runs it")
 	}
-	name := filepath.Ext(runtime.FuncForPC(reflect.ValueOf(TestOneHash).Pointer()).Name())[1:]
+	name := filepath.Ext(runtime.FuncForPC(reflect.ValueOf(TestTraining_MatchesGoldenHashes).Pointer()).Name())[1:]
 	only := fmt.Sprintf("^%s$/^plain$/^%s$", name, vector.Best())
 	cmd := exec.CommandContext(t.Context(), "go", "test", "-count=1", "-tags", "floatsums", "-run", only, ".")
 	out, err := cmd.CombinedOutput()

@@ -33,7 +33,7 @@ func answerAt(s kernels.Shape, q *kernels.Sequence, t int) Answer {
 }
 
 // A later date never has a higher probability than an earlier one, for any weights and history.
-func TestNobodyLearnsByWaiting(t *testing.T) {
+func TestPrediction_NeverRisesWithIdleTime(t *testing.T) {
 	s := clocked(NewShape(5, 6, 32), TwoClocks)
 	histories, lower := 10_000, 0
 	if testing.Short() {
@@ -74,7 +74,7 @@ func TestNobodyLearnsByWaiting(t *testing.T) {
 }
 
 // Adding answers one at a time gives predictions that are bit-identical to the training engine's.
-func TestStepByStepIsWhatTrainingComputes(t *testing.T) {
+func TestPrediction_StepByStepMatchesTrainingEngine(t *testing.T) {
 	for clocks := range TwoClocks + 1 {
 		t.Run(fmt.Sprint(clocks, "-clocks"), func(t *testing.T) { compareWithTraining(t, clocked(NewShape(9, 12, 32), clocks)) })
 	}
@@ -139,7 +139,7 @@ func compareWithTraining(t *testing.T, s kernels.Shape) {
 
 // A question by skill alone matches the contract's result for a question without an item. Ask and AskAll also agree for
 // a student without answers.
-func TestASkillAloneIsAQuestionWithoutAnItem(t *testing.T) {
+func TestPrediction_BySkillEqualsQuestionWithoutItem(t *testing.T) {
 	s := NewShape(5, 6, 32)
 	p := begun(s, 6)
 	predictor, err := NewPredictor(p, "")
@@ -167,7 +167,7 @@ func TestASkillAloneIsAQuestionWithoutAnItem(t *testing.T) {
 	}
 }
 
-func TestSigmoidsAreThoseOfKernels(t *testing.T) {
+func TestLane_SigmoidsMatchScalarSigmoid(t *testing.T) {
 	for _, path := range vector.Paths() {
 		predictor, err := NewPredictor(kernels.InitParams(NewShape(5, 6, 32), 1), path)
 		if err != nil {
@@ -193,7 +193,7 @@ func TestSigmoidsAreThoseOfKernels(t *testing.T) {
 }
 
 // For a skill that the model does not know, the predictions still respond to the student's answers.
-func TestUnknownSkillsAndItemsGetPredictions(t *testing.T) {
+func TestPrediction_HandlesUnknownSkillsAndItems(t *testing.T) {
 	s := NewShape(5, 6, 32)
 	predictor, err := NewPredictor(begun(s, 7), "")
 	ok(t, err)
@@ -213,7 +213,7 @@ func TestUnknownSkillsAndItemsGetPredictions(t *testing.T) {
 
 // A clone does not keep its parent Memory alive, even if they still share a skill's state. Otherwise a state would
 // retain all of its predecessors.
-func TestAMemoryKeepsNoEarlierOne(t *testing.T) {
+func TestMemory_CloneDoesNotRetainParent(t *testing.T) {
 	s := NewShape(5, 6, 32)
 	predictor, err := NewPredictor(begun(s, 7), "")
 	ok(t, err)

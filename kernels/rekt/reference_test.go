@@ -367,7 +367,7 @@ func sumsToSlopes(p *kernels.Params, sums []int64) []float64 {
 	return all
 }
 
-func TestTheContractsGradientsAreTheSlopesOfTheLoss(t *testing.T) {
+func TestReferenceGradients_MatchFiniteDifferences(t *testing.T) {
 	each, least := 8, 80
 	if testing.Short() {
 		each, least = 5, 50

@@ -50,7 +50,7 @@ func holdActivations(t *testing.T, first, last, stride uint64) {
 	}
 }
 
-func TestVectorActivationsAreThePortableOnes(t *testing.T) {
+func TestActivations_MatchPortablePath(t *testing.T) {
 	if len(vectors()) == 0 {
 		t.Skip("this processor has no AVX2 and FMA")
 	}
@@ -62,7 +62,7 @@ func TestVectorActivationsAreThePortableOnes(t *testing.T) {
 }
 
 // The committed assembly matches the generator's output.
-func TestTheAssemblyIsGenerated(t *testing.T) {
+func TestAssembly_MatchesGeneratorOutput(t *testing.T) {
 	dir := t.TempDir()
 	bin := filepath.Join(dir, "gen")
 	command := func(in, name string, args ...string) {
@@ -91,7 +91,7 @@ func TestTheAssemblyIsGenerated(t *testing.T) {
 
 // The AVX-512 pairUp matches the portable one. Unlike the other bf16 kernels it needs only plain AVX-512, so most
 // hardware can run it.
-func TestPairsAreMadeAsThePortablePathMakesThem(t *testing.T) {
+func TestPairUp_MatchesPortablePath(t *testing.T) {
 	if !hasAVX512() {
 		t.Skip("this processor has no AVX-512; a simulator runs the kernel in the tests of bf16")
 	}

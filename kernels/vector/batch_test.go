@@ -81,7 +81,7 @@ func (b *batch) run(o Ops, factor *float32) (good bool, dots []float32) {
 	return o.FixRows(&FixRowsArgs{Rows: rows, Groups: groups, Src: to(2), To: [3]RowSet{sums, {}, second}}), dots
 }
 
-func TestBatchesHaveThePortableBits(t *testing.T) {
+func TestBatchKernels_MatchPortablePath(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 3))
 	for path, o := range pathsUnderTest(t) {
 		for n := range 40 {
@@ -105,7 +105,7 @@ func TestBatchesHaveThePortableBits(t *testing.T) {
 }
 
 // FixRows skips a row whose index is negative.
-func TestRowsWithoutAPlaceAreNotAdded(t *testing.T) {
+func TestFixRows_SkipsNegativeIndex(t *testing.T) {
 	for path, o := range pathsUnderTest(t) {
 		src, sums, index := make([]float32, 2*GroupUnits), make([]int64, GroupUnits), []int32{0, -1}
 		for k := range src {
@@ -119,7 +119,7 @@ func TestRowsWithoutAPlaceAreNotAdded(t *testing.T) {
 	}
 }
 
-func TestScoresAreTheLossAndItsDerivative(t *testing.T) {
+func TestScores_MatchLossAndItsDerivative(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates vector instructions for long: make test-all runs it")
 	}

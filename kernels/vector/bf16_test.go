@@ -9,7 +9,7 @@ import (
 	"cohort/kernels"
 )
 
-func TestBF16IsTheNearestTiesToEven(t *testing.T) {
+func TestBF16_RoundsToNearestEven(t *testing.T) {
 	cases := [][2]uint32{
 		{0x3f800000, 0x3f800000},
 		{0x40490fdb, 0x40490000},
@@ -58,7 +58,7 @@ func openBF16(t *testing.T, path Path, o Ops) *BF16 {
 }
 
 // A bf16 product equals the FMA chain of the rounded factors, with either implementation, even for tiny factors.
-func TestProductsInBF16AreChainsOfRoundedFactors(t *testing.T) {
+func TestBF16Product_EqualsFMALoopOverRoundedFactors(t *testing.T) {
 	r := rand.New(rand.NewPCG(2, 2))
 	for path, o := range pathsUnderTest(t) {
 		_, panel := o.Tile()
@@ -94,7 +94,7 @@ func TestProductsInBF16AreChainsOfRoundedFactors(t *testing.T) {
 	}
 }
 
-func TestOuterProductsInBF16AreThoseOfRoundedFactors(t *testing.T) {
+func TestBF16OuterProduct_EqualsProductOfRoundedFactors(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates vector instructions for long: make test-all runs it")
 	}

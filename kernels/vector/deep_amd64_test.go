@@ -4,7 +4,7 @@ package vector
 
 import "testing"
 
-func TestActivations_MatchThePortableOnesOnAllInputs(t *testing.T) {
+func TestActivations_MatchPortablePathOnAllInputs(t *testing.T) {
 	for part := range uint64(2) {
 		t.Run([]string{"positive", "negative"}[part], func(t *testing.T) {
 			t.Parallel()

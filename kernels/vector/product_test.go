@@ -19,7 +19,7 @@ func drawFloats(r *rand.Rand, n int) []float32 {
 }
 
 // For any sizes, each entry of a product equals a plain loop of FMAs, and no memory outside the result is written.
-func TestProductsAreChains(t *testing.T) {
+func TestProduct_EqualsPlainFMALoop(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for path, o := range pathsUnderTest(t) {
 		_, panel := o.Tile()
@@ -77,7 +77,7 @@ func drawFactor(r *rand.Rand, rows, width int) (Factor, [][]float32) {
 }
 
 // Each run is summed separately, from its last row to its first, even if the runs are packed in several groups.
-func TestOuterProductsAreAChainForEachRun(t *testing.T) {
+func TestOuterSum_SumsEachRunSeparately(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 3))
 	for path, o := range pathsUnderTest(t) {
 		_, panel := o.Tile()
@@ -144,7 +144,7 @@ func TestOuterSum_AddStridedEqualsAdd(t *testing.T) {
 	}
 }
 
-func TestSparseProduct_EqualsTheChainOverAllUnits(t *testing.T) {
+func TestSparseProduct_EqualsDenseFMALoop(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 7))
 	keep, order := []uint32{0, 1, 1 << 31, 1<<32 - 1, r.Uint32(), r.Uint32()}, []int32{0, 1, 2, 3, 4, 5}
 	set := func(base unsafe.Pointer, words int) RowSet { return RowSet{base, 4 * words, &order[0]} }
@@ -171,7 +171,7 @@ func TestSparseProduct_EqualsTheChainOverAllUnits(t *testing.T) {
 	}
 }
 
-func TestTheRunThatIsOutOfRangeIsNamed(t *testing.T) {
+func TestOuterSum_ReportsOutOfRangeRun(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 4))
 	for path, o := range pathsUnderTest(t) {
 		_, panel := o.Tile()
@@ -189,7 +189,7 @@ func TestTheRunThatIsOutOfRangeIsNamed(t *testing.T) {
 	}
 }
 
-func TestTransposeAndAddSumsAreThePortableOnes(t *testing.T) {
+func TestTransposeAndAddSums_MatchPortablePath(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 5))
 	for path, o := range pathsUnderTest(t) {
 		for n := range 200 {

@@ -10,7 +10,7 @@ import (
 func same(a, b float32) bool { return a == b || a != a && b != b }
 
 // Add and Positive match the portable path, including for NaN and both zeros.
-func TestRowsHaveThePortableBits(t *testing.T) {
+func TestAddAndPositive_MatchPortablePath(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
 	r := rand.New(rand.NewPCG(seed, 1))
@@ -48,7 +48,7 @@ func TestRowsHaveThePortableBits(t *testing.T) {
 }
 
 // Forward and Backward match the portable path when More adds further rows.
-func TestFurtherRowsHaveThePortableBits(t *testing.T) {
+func TestForwardAndBackward_MatchPortablePathWithExtraRows(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 5))
 	for path, o := range pathsUnderTest(t) {
 		for n := range 12 {
@@ -86,7 +86,7 @@ func TestFurtherRowsHaveThePortableBits(t *testing.T) {
 	}
 }
 
-func TestDropoutHasThePortableBits(t *testing.T) {
+func TestDropout_MatchesPortablePath(t *testing.T) {
 	for path, o := range pathsUnderTest(t) {
 		for least := uint32(1); least < 1<<31; least *= 3 {
 			var got, want [5 * KeepUnits / 8]byte
@@ -104,7 +104,7 @@ func TestDropoutHasThePortableBits(t *testing.T) {
 	}
 }
 
-func TestKeepRows_DrawsThePortableBits(t *testing.T) {
+func TestKeepRows_MatchesPortablePath(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 6))
 	for path, o := range pathsUnderTest(t) {
 		for n, least := range []uint32{0, 1, 1 << 30, 1<<31 - 1, 1 << 31, 3 << 30, 1<<32 - 1, 429496729, 1288490188} {

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-func TestInstall_DefaultValues(t *testing.T) {
+func TestInstall_WorksWithDefaultValues(t *testing.T) {
 	if testing.Short() {
 		runInParallel(t) // with -short, no other test uses manualNamespace
 	}
@@ -20,7 +20,7 @@ func TestInstall_DefaultValues(t *testing.T) {
 	r.waitForPods(defaultPods)
 }
 
-func TestInstall_ProductionValues(t *testing.T) {
+func TestInstall_WorksWithProductionValues(t *testing.T) {
 	skipIfShort(t)
 	r := newRelease(t, manualNamespace)
 	startS3(t, "backups")

@@ -25,7 +25,7 @@ func installedIn(mode string, updated int) installation {
 		  "spec": {"replicas": 3}, "status": {"observedGeneration": 2, "updatedReplicas": %d}}`, annotations, updated)}
 }
 
-func TestChart_Guards(t *testing.T) {
+func TestChart_RejectsUnsafeAuthSettings(t *testing.T) {
 	const unset, skips, ingress = "auth.mode is not set", "skips a step", "auth.allowUnauthenticatedIngress=true."
 	orphaned := installation{"/api/v1/namespaces/school/configmaps/learn-files": `{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "learn-files"}}`}
 	for name, c := range map[string]struct {
@@ -65,7 +65,7 @@ func TestChart_Guards(t *testing.T) {
 	}
 }
 
-func TestChart_AuthModes(t *testing.T) {
+func TestChart_RendersEachAuthMode(t *testing.T) {
 	type settings struct {
 		TLS, Scheme       string
 		PlainAPI, Warning bool

@@ -157,7 +157,7 @@ func TestCompose_BuildsTheImageOnce(t *testing.T) {
 
 // The Compose services form a cluster and train a model, each with its configured command, user, volumes and read-only
 // root.
-func TestTheServicesOfTheComposeFileAreACluster(t *testing.T) {
+func TestCompose_ServicesFormAClusterAndTrain(t *testing.T) {
 	services := composeServices(t)
 	names := slices.Sorted(maps.Keys(services))
 	addresses, hosts := map[string]string{}, "127.0.0.1 localhost\n"

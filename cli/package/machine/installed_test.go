@@ -23,7 +23,7 @@ func prepared(t *testing.T, name string) string {
 	return filepath.Join(dir, name)
 }
 
-func TestTwoBuildsOfACommitHaveTheSameBytes(t *testing.T) {
+func TestPackages_BuildReproducibly(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"cohort.deb", "cohort.rpm", "cohort-image.tar"} {
 		one, err := os.ReadFile(filepath.Join(prepared(t, "one"), "bin", name))
@@ -69,7 +69,7 @@ func (h host) configure(unit, text string) {
 
 // A three-machine cluster keeps working during a rolling package upgrade, and while the package is temporarily removed
 // from one machine.
-func TestAClusterOfPackagesWorksOnWhileTheNextIsInstalled(t *testing.T) {
+func TestPackages_ClusterKeepsWorkingDuringRollingUpgrade(t *testing.T) {
 	debian := prepared(t, "debian")
 	hosts := make([]host, 3)
 	for k := range hosts {
@@ -162,7 +162,7 @@ func trainAllTheTime(t *testing.T, h host) (stop func() int) {
 }
 
 // After the package is installed, an unprivileged user can run the demo in any directory.
-func TestAnInstalledProgramRunsTheMainJob(t *testing.T) {
+func TestPackages_UnprivilegedUserCanRunDemo(t *testing.T) {
 	h := host{machine.Boot(t, prepared(t, "debian")), 4}
 	h.install(t, "one")
 	out := h.Run("setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", "env", "-C", "/tmp", "HOME=/tmp", "cohort", "demo")
@@ -215,7 +215,7 @@ func TestWorkerUnit_GPUDropInExposesDevices(t *testing.T) {
 
 // The units get an exposure level of at most 2.0 from "systemd-analyze security". They support reloading, and the
 // watchdog restarts a node that hangs.
-func TestAStuckNodeIsStartedAgain(t *testing.T) {
+func TestSystemdUnits_AreHardenedAndRestartHungNode(t *testing.T) {
 	h := host{machine.Boot(t, prepared(t, "debian")), 1}
 	h.Shell("mkdir -p /run/systemd/system/cohort-.service.d && printf '[Service]\nWatchdogSec=3s\nRestartSec=0\n' > /run/systemd/system/cohort-.service.d/test.conf && systemctl daemon-reload")
 	h.copyPackage(t, "one")

@@ -79,7 +79,7 @@ func (m manager) expect(t *testing.T, begin string) {
 	}
 }
 
-func TestTheServiceManagerIsToldHowTheNodeIs(t *testing.T) {
+func TestReport_NotifiesSystemdOfNodeState(t *testing.T) {
 	t.Parallel()
 	m, path := newManager(t)
 	n := &node{ready: make(chan struct{})}
@@ -110,7 +110,7 @@ func TestTheServiceManagerIsToldHowTheNodeIs(t *testing.T) {
 	m.expect(t, "STOPPING=1")
 }
 
-func TestWithoutAServiceManagerNothingIsSaid(t *testing.T) {
+func TestReport_SendsNothingWithoutSystemd(t *testing.T) {
 	t.Parallel()
 	n := &node{}
 	n.broken.Store(true)
@@ -124,7 +124,7 @@ func TestWithoutAServiceManagerNothingIsSaid(t *testing.T) {
 }
 
 // Watchdog settings that are inherited from a parent process do not apply to this process.
-func TestAnotherProcessIsNotWatched(t *testing.T) {
+func TestReport_IgnoresInheritedWatchdog(t *testing.T) {
 	t.Parallel()
 	m, path := newManager(t)
 	n := &node{ready: make(chan struct{})}

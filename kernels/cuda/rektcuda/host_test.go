@@ -91,7 +91,7 @@ func defaultSteps(t testing.TB, d *idle, isPrepared bool) (*Engine, func()) {
 	}
 }
 
-func TestAStepHasTwelveLaunchesAndWaitsTwice(t *testing.T) {
+func TestStep_LaunchesTwelveKernelsAndSynchronizesTwice(t *testing.T) {
 	d := &idle{}
 	_, step := defaultSteps(t, d, true)
 	step() // the first step on each batch allocates
@@ -102,7 +102,7 @@ func TestAStepHasTwelveLaunchesAndWaitsTwice(t *testing.T) {
 	}
 }
 
-func TestPrepare_ChangesNothingThatTheDeviceGets(t *testing.T) {
+func TestPrepare_DoesNotChangeDataSentToDevice(t *testing.T) {
 	written := map[bool]string{}
 	for _, isPrepared := range []bool{false, true} {
 		d := &idle{written: sha256.New()}

@@ -3,7 +3,7 @@ package main
 import "testing"
 
 // The expected bytes come from GNU as 2.40.
-func TestVDPBF16PSIsEncodedAsAnAssemblerDoes(t *testing.T) {
+func TestVDPBF16PS_EncodingMatchesGNUAssembler(t *testing.T) {
 	for registers, want := range map[[3]byte][6]byte{
 		{0, 0, 0}:   {0x62, 0xf2, 0x7e, 0x48, 0x52, 0xc0},
 		{1, 2, 3}:   {0x62, 0xf2, 0x6e, 0x48, 0x52, 0xd9},
