@@ -14,7 +14,7 @@ import (
 )
 
 // A worker empties its cache exactly once per erasure, even if it was down when the erasure happened.
-func TestTheCacheIsEmptiedAfterAnErasure(t *testing.T) {
+func TestErasure_EmptiesCacheExactlyOnce(t *testing.T) {
 	inSimulatedTime(t, func(t *testing.T, c *cluster) {
 		config := testConfig(t, c)
 		shard := filepath.Join(config.DataDir, "cache", "ab", strings.Repeat("ab", 32))
@@ -66,7 +66,7 @@ func TestTheCacheIsEmptiedAfterAnErasure(t *testing.T) {
 	})
 }
 
-func TestTheCacheWaitsForLostTasks(t *testing.T) {
+func TestErasure_WaitsForLostTasksBeforeEmptyingCache(t *testing.T) {
 	inSimulatedTime(t, func(t *testing.T, c *cluster) {
 		n := startNode(t, c)
 		defer closeNode(t, c, n)

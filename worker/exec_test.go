@@ -19,7 +19,7 @@ import (
 )
 
 // An idle stage never ends by itself, so only the timeout can end these tasks.
-func TestAnAttemptThatTakesTooLongFails(t *testing.T) {
+func TestTask_FailsAfterTimeout(t *testing.T) {
 	inSimulatedTime(t, func(t *testing.T, c *cluster) {
 		n := startNode(t, c)
 		defer closeNode(t, c, n)
@@ -74,7 +74,7 @@ func (c *cluster) hasLogLine(line string) bool {
 	return strings.Contains("\n"+strings.Join(c.lines, "\n")+"\n", "\nout | "+line+"\n")
 }
 
-func TestACommandRunsOnAWorkerThatAllowsIt(t *testing.T) {
+func TestExec_RunsCommandWhenAllowed(t *testing.T) {
 	t.Parallel()
 	c := newCluster()
 	cfg := testConfig(t, c)
@@ -116,7 +116,7 @@ func TestACommandRunsOnAWorkerThatAllowsIt(t *testing.T) {
 	}
 }
 
-func TestClosingAWorkerEndsItsCommands(t *testing.T) {
+func TestClose_StopsRunningCommands(t *testing.T) {
 	t.Parallel()
 	c := newCluster()
 	cfg := testConfig(t, c)
@@ -136,7 +136,7 @@ func TestClosingAWorkerEndsItsCommands(t *testing.T) {
 	}
 }
 
-func TestAWorkerAllowsNoCommandsByItself(t *testing.T) {
+func TestExec_IsDisabledByDefault(t *testing.T) {
 	t.Parallel()
 	c := newCluster()
 	n := startNode(t, c)

@@ -25,7 +25,7 @@ func (faultyGPU) Alloc(int) (cuda.Pointer, error) {
 }
 func (faultyGPU) Close() error { return nil }
 
-func TestOnlyFaultsInARowWithdrawAGPU(t *testing.T) {
+func TestGPU_IsWithdrawnOnlyAfterConsecutiveFaults(t *testing.T) {
 	t.Parallel()
 	var h gpuHealth
 	open := func() gpuUse { return gpuUse{1, h.faults[1]} }
@@ -47,7 +47,7 @@ func TestOnlyFaultsInARowWithdrawAGPU(t *testing.T) {
 
 // The worker reports a withdrawn GPU before it reports the failed task, so that the retry is placed elsewhere. A GPU
 // that computes wrong results is never offered.
-func TestAGPUThatKeepsFaultingIsNoLongerOffered(t *testing.T) {
+func TestGPU_IsNotOfferedAfterRepeatedFaults(t *testing.T) {
 	blobs := lake.NewMemory()
 	events, _, err := blobs.Put(t.Context(), strings.NewReader(studentLog()))
 	if err != nil {

@@ -127,7 +127,7 @@ func runJob(t *testing.T, workers int, url string) (weights string, tested wire.
 	return out.Hash, tested
 }
 
-func TestAJobGivesTheSameWeightsOnOneAndOnThreeWorkers(t *testing.T) {
+func TestJob_GivesSameWeightsOnOneAndThreeWorkers(t *testing.T) {
 	t.Parallel()
 	server, err := stream.StartServer(t.Context(), stream.ServerConfig{Dir: t.TempDir(), Host: "127.0.0.1", Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"cohort/dataplane/support/sleep"
 )
 
-func TestAWorkerLivesWhileItLooksForCoordinators(t *testing.T) {
+func TestLive_SucceedsWhileSearchingForCoordinators(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		n := &Node{cfg: Config{ID: "w1"}}

@@ -19,7 +19,7 @@ func inSimulatedTime(t *testing.T, f func(t *testing.T, c *cluster)) {
 	synctest.Test(t, func(t *testing.T) { f(t, newCluster()) })
 }
 
-func TestATaskRunsAndItsResultArrives(t *testing.T) {
+func TestNode_RunsTaskAndReportsResult(t *testing.T) {
 	inSimulatedTime(t, func(t *testing.T, c *cluster) {
 		n := startNode(t, c)
 		defer closeNode(t, c, n)
@@ -45,7 +45,7 @@ func TestATaskRunsAndItsResultArrives(t *testing.T) {
 	})
 }
 
-func TestFailuresAreToldWithTheirCause(t *testing.T) {
+func TestNode_ReportsFailureCause(t *testing.T) {
 	inSimulatedTime(t, func(t *testing.T, c *cluster) {
 		n := startNode(t, c)
 		defer closeNode(t, c, n)
@@ -71,7 +71,7 @@ func TestFailuresAreToldWithTheirCause(t *testing.T) {
 	})
 }
 
-func TestAWorkerOutlivesItsCoordinator(t *testing.T) {
+func TestNode_SurvivesCoordinatorOutage(t *testing.T) {
 	inSimulatedTime(t, func(t *testing.T, c *cluster) {
 		c.down = true
 		n := startNode(t, c)
@@ -95,7 +95,7 @@ func TestAWorkerOutlivesItsCoordinator(t *testing.T) {
 }
 
 // The coordinator is unreachable when the task ends.
-func TestAResultWaitsForTheCoordinatorAndALease(t *testing.T) {
+func TestNode_HoldsResultUntilLeaseIsRenewed(t *testing.T) {
 	inSimulatedTime(t, func(t *testing.T, c *cluster) {
 		n := startNode(t, c)
 		defer closeNode(t, c, n)
@@ -113,7 +113,7 @@ func TestAResultWaitsForTheCoordinatorAndALease(t *testing.T) {
 	})
 }
 
-func TestARefusedResultIsNotSentAgain(t *testing.T) {
+func TestNode_DoesNotResendRejectedResult(t *testing.T) {
 	inSimulatedTime(t, func(t *testing.T, c *cluster) {
 		c.refuse = &wire.Error{Code: wire.CodeConflict, Message: "old token"}
 		n := startNode(t, c)
@@ -126,7 +126,7 @@ func TestARefusedResultIsNotSentAgain(t *testing.T) {
 	})
 }
 
-func TestAResultIsSentAgainWhileTheCoordinatorIsBroken(t *testing.T) {
+func TestNode_ResendsResultAfterCoordinatorError(t *testing.T) {
 	inSimulatedTime(t, func(t *testing.T, c *cluster) {
 		c.refuse = &wire.Error{Code: wire.CodeNoLeader, Message: "no leader"}
 		n := startNode(t, c)
@@ -138,7 +138,7 @@ func TestAResultIsSentAgainWhileTheCoordinatorIsBroken(t *testing.T) {
 	})
 }
 
-func TestARevokedTaskPublishesNothing(t *testing.T) {
+func TestNode_RevokedTaskPublishesNothing(t *testing.T) {
 	for how, revoke := range map[string]func(c *cluster){
 		"view":  func(c *cluster) { delete(c.assignments, "job/idle/0") },
 		"lease": func(c *cluster) { c.lost = []wire.TokenOf{{Task: "job/idle/0", Token: 12}} },
@@ -173,7 +173,7 @@ func TestARevokedTaskPublishesNothing(t *testing.T) {
 	}
 }
 
-func TestViewsOfThePastAreIgnored(t *testing.T) {
+func TestNode_IgnoresStaleViews(t *testing.T) {
 	inSimulatedTime(t, func(t *testing.T, c *cluster) {
 		n := startNode(t, c)
 		defer closeNode(t, c, n)
@@ -188,7 +188,7 @@ func TestViewsOfThePastAreIgnored(t *testing.T) {
 	})
 }
 
-func TestANewTokenStartsTheTaskAfresh(t *testing.T) {
+func TestNode_RestartsTaskOnNewToken(t *testing.T) {
 	inSimulatedTime(t, func(t *testing.T, c *cluster) {
 		n := startNode(t, c)
 		defer closeNode(t, c, n)
@@ -203,7 +203,7 @@ func TestANewTokenStartsTheTaskAfresh(t *testing.T) {
 	})
 }
 
-func TestAWorkerWrittenOffComesBackAsNew(t *testing.T) {
+func TestNode_StartsNewSessionAfterBeingDeclaredLost(t *testing.T) {
 	inSimulatedTime(t, func(t *testing.T, c *cluster) {
 		n := startNode(t, c)
 		defer closeNode(t, c, n)
@@ -220,7 +220,7 @@ func TestAWorkerWrittenOffComesBackAsNew(t *testing.T) {
 	})
 }
 
-func TestAWorkerThatIsUnknownRegistersAgain(t *testing.T) {
+func TestNode_RegistersAgainIfUnknownToCoordinator(t *testing.T) {
 	inSimulatedTime(t, func(t *testing.T, c *cluster) {
 		n := startNode(t, c)
 		defer closeNode(t, c, n)
@@ -234,7 +234,7 @@ func TestAWorkerThatIsUnknownRegistersAgain(t *testing.T) {
 	})
 }
 
-func TestDrainHandsWorkBack(t *testing.T) {
+func TestDrain_ReturnsTasksToCoordinator(t *testing.T) {
 	inSimulatedTime(t, func(t *testing.T, c *cluster) {
 		n := startNode(t, c)
 		defer closeNode(t, c, n)
@@ -262,7 +262,7 @@ func TestDrainHandsWorkBack(t *testing.T) {
 	})
 }
 
-func TestDrainGivesUpWithItsContext(t *testing.T) {
+func TestDrain_StopsWhenContextEnds(t *testing.T) {
 	inSimulatedTime(t, func(t *testing.T, c *cluster) {
 		n := startNode(t, c)
 		defer closeNode(t, c, n)
@@ -281,7 +281,7 @@ func TestDrainGivesUpWithItsContext(t *testing.T) {
 	})
 }
 
-func TestCloseEndsTasksWithoutAWord(t *testing.T) {
+func TestClose_StopsTasksWithoutReportingResults(t *testing.T) {
 	inSimulatedTime(t, func(t *testing.T, c *cluster) {
 		n := startNode(t, c)
 		c.assign("job/idle/0", stagekind.Idle, jobfile.Service, "")
@@ -298,7 +298,7 @@ func TestCloseEndsTasksWithoutAWord(t *testing.T) {
 	})
 }
 
-func TestStartNamesEveryFault(t *testing.T) {
+func TestStart_ReportsEveryConfigError(t *testing.T) {
 	t.Parallel()
 	_, err := Start(t.Context(), Config{Kernels: "abacus"})
 	if err == nil {
@@ -316,7 +316,7 @@ func TestStartNamesEveryFault(t *testing.T) {
 	}
 }
 
-func TestATaskWaitsForItsEarlierRunHere(t *testing.T) {
+func TestNode_WaitsForEarlierRunOfSameTask(t *testing.T) {
 	inSimulatedTime(t, func(t *testing.T, c *cluster) {
 		n := startNode(t, c)
 		defer closeNode(t, c, n)
@@ -347,7 +347,7 @@ func (s slowRenewal) Renew(ctx context.Context, node string, r wire.RenewRequest
 	return reply, err
 }
 
-func TestALeaseCountsFromTheSendingOfItsRenewal(t *testing.T) {
+func TestLease_StartsWhenRenewalIsSent(t *testing.T) {
 	inSimulatedTime(t, func(t *testing.T, c *cluster) {
 		cfg := testConfig(t, c)
 		cfg.API = slowRenewal{c}

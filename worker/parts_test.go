@@ -25,7 +25,7 @@ func newRetryingBlobs(m *memoryBlobs) *retryingBlobs {
 	return &retryingBlobs{blobs: m, log: slog.New(slog.DiscardHandler)}
 }
 
-func TestBlobsAreTriedAgainUntilTheyAreThere(t *testing.T) {
+func TestRetryingBlobs_RetriesTransientErrors(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		m := &memoryBlobs{fail: []error{errDown, &wire.Error{Code: wire.CodeNoLeader}}}
@@ -64,7 +64,7 @@ func TestBlobsAreTriedAgainUntilTheyAreThere(t *testing.T) {
 	})
 }
 
-func TestLastingErrorsOfBlobsComeAtOnce(t *testing.T) {
+func TestRetryingBlobs_ReturnsPermanentErrorsImmediately(t *testing.T) {
 	t.Parallel()
 	for _, want := range []error{
 		&fs.PathError{Op: "write", Path: "/full", Err: errors.New("no space left")},
@@ -83,7 +83,7 @@ func TestLastingErrorsOfBlobsComeAtOnce(t *testing.T) {
 	}
 }
 
-func TestACorruptBlobIsFound(t *testing.T) {
+func TestRetryingBlobs_DetectsCorruptBlob(t *testing.T) {
 	t.Parallel()
 	m := &memoryBlobs{blobs: map[string][]byte{"feed": []byte("not what hashes to feed")}}
 	rc, err := newRetryingBlobs(m).Get(t.Context(), "feed")
@@ -95,7 +95,7 @@ func TestACorruptBlobIsFound(t *testing.T) {
 	}
 }
 
-func TestBytesFromALostConnectionAreCheckedToo(t *testing.T) {
+func TestRetryingBlobs_VerifiesHashAcrossReconnects(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		hash := lake.Hash([]byte("the blob"))
@@ -114,7 +114,7 @@ func TestBytesFromALostConnectionAreCheckedToo(t *testing.T) {
 	})
 }
 
-func TestAStoreThatStaysBrokenIsBelieved(t *testing.T) {
+func TestRetryingBlobs_GivesUpAfterRepeatedInternalErrors(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		full := &wire.Error{Code: wire.CodeInternal, Message: "no space left on device"}
@@ -129,7 +129,7 @@ func TestAStoreThatStaysBrokenIsBelieved(t *testing.T) {
 	})
 }
 
-func TestReportsAreBoundedAndLoseNoNewLine(t *testing.T) {
+func TestReports_LimitBufferAndKeepNewestLines(t *testing.T) {
 	t.Parallel()
 	c := newCluster()
 	r := newReports(c)
@@ -159,7 +159,7 @@ func TestReportsAreBoundedAndLoseNoNewLine(t *testing.T) {
 	}
 }
 
-func TestTaskLogsReachTheNodeAndTheJob(t *testing.T) {
+func TestReports_WriteTaskLogsToNodeAndJob(t *testing.T) {
 	t.Parallel()
 	var node bytes.Buffer
 	c := newCluster()

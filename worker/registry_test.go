@@ -11,7 +11,7 @@ import (
 )
 
 // A promotion is retried until the coordinator gives a final response.
-func TestAPromotionOutlivesItsCoordinator(t *testing.T) {
+func TestPromotion_IsRetriedDuringCoordinatorOutage(t *testing.T) {
 	inSimulatedTime(t, func(t *testing.T, c *cluster) {
 		cfg := testConfig(t, c)
 		report, _, err := cfg.Blobs.Put(t.Context(), bytes.NewReader([]byte(`{"evaluation":{"of":{"auc":0.8}}}`)))

@@ -100,7 +100,7 @@ func queryReplica(addr string) error {
 
 func unchanged(*Config, *wire.ServeSettings) {}
 
-func TestAReplicaServesUntilItsTaskIsLost(t *testing.T) {
+func TestReplica_ServesUntilItsTaskIsLost(t *testing.T) {
 	c, n := startServing(t, unchanged)
 	defer closeNode(t, c, n)
 	c.await(t, "readiness", func() bool { return len(c.readies) == 1 })
@@ -127,7 +127,7 @@ func TestAReplicaServesUntilItsTaskIsLost(t *testing.T) {
 }
 
 // During a rollout two versions serve side by side, even if the configuration file sets a fixed port.
-func TestReplicasServeAtOnePort(t *testing.T) {
+func TestReplicas_ShareFixedPortDuringRollout(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -163,7 +163,7 @@ func TestReplicasServeAtOnePort(t *testing.T) {
 	})
 }
 
-func TestADrainedReplicaSaysSoFirst(t *testing.T) {
+func TestDrain_ReportsReplicaNotReadyBeforeStoppingIt(t *testing.T) {
 	c, n := startServing(t, unchanged)
 	defer closeNode(t, c, n)
 	c.await(t, "readiness", func() bool { return len(c.readies) == 1 })
@@ -220,7 +220,7 @@ func TestDrain_KeepsReplicaUntilItIsReplaced(t *testing.T) {
 	}
 }
 
-func TestAReplicaThatCannotServeSaysWhy(t *testing.T) {
+func TestReplica_ReportsWhyItCannotServe(t *testing.T) {
 	for want, spoil := range map[string]func(c *Config, s *wire.ServeSettings){
 		"this worker cannot serve models":          func(c *Config, _ *wire.ServeSettings) { c.Serve = nil },
 		"model m, version 1: it is not signed":     func(_ *Config, s *wire.ServeSettings) { s.Signature[0] ^= 1 },

@@ -59,7 +59,7 @@ func decrypt(keys Keys, data []byte) ([]byte, error) {
 
 func isRefused(err error) bool { return errors.Is(err, ErrCorrupt) || errors.Is(err, ErrUnknownKey) }
 
-func TestAFileIsReadAsItWasWritten(t *testing.T) {
+func TestEncrypt_RoundTripsAndDetectsTampering(t *testing.T) {
 	t.Parallel()
 	keys := newKeys(t)
 	seed := uint64(time.Now().UnixNano())
@@ -103,7 +103,7 @@ func TestAFileIsReadAsItWasWritten(t *testing.T) {
 	}
 }
 
-func TestAValueIsOpenedInItsPlaceOnly(t *testing.T) {
+func TestSeal_OpensOnlyWithSameAssociatedData(t *testing.T) {
 	t.Parallel()
 	keys := newKeys(t)
 	rapid.Check(t, func(r *rapid.T) {
@@ -127,7 +127,7 @@ func TestAValueIsOpenedInItsPlaceOnly(t *testing.T) {
 	})
 }
 
-func TestWithoutAKeyAllStaysAsItIs(t *testing.T) {
+func TestKeys_PassDataThroughWithoutAKey(t *testing.T) {
 	t.Parallel()
 	var ring *Keyring
 	plain := []byte("plain")
@@ -175,7 +175,7 @@ func (f directory) mustOpen() *Keyring {
 	return r
 }
 
-func TestANewSecretTakesThePlaceOfTheOldOneWithoutARestart(t *testing.T) {
+func TestKeyring_RotatesSecretWithoutRestart(t *testing.T) {
 	t.Parallel()
 	f := newDir(t)
 	first, second := newLine(), newLine()
@@ -208,7 +208,7 @@ func TestANewSecretTakesThePlaceOfTheOldOneWithoutARestart(t *testing.T) {
 	}
 }
 
-func TestAFolderIsNotOpenedWithoutItsSecret(t *testing.T) {
+func TestKeyring_DoesNotOpenWithoutItsSecret(t *testing.T) {
 	t.Parallel()
 	f := newDir(t)
 	f.setSecret(newLine())
@@ -248,7 +248,7 @@ func TestAFolderIsNotOpenedWithoutItsSecret(t *testing.T) {
 	}
 }
 
-func TestLostKeysAreNotReplaced(t *testing.T) {
+func TestKeyring_DoesNotReplaceLostKeys(t *testing.T) {
 	t.Parallel()
 	f := newDir(t)
 	f.setSecret(newLine())
@@ -267,7 +267,7 @@ func TestLostKeysAreNotReplaced(t *testing.T) {
 	}
 }
 
-func TestAPlainFileIsEncryptedOnce(t *testing.T) {
+func TestEncryptFile_EncryptsOnlyOnce(t *testing.T) {
 	t.Parallel()
 	keys, path := newKeys(t), filepath.Join(t.TempDir(), "file")
 	if err := keys.EncryptFile(path); err != nil {
@@ -292,7 +292,7 @@ func TestAPlainFileIsEncryptedOnce(t *testing.T) {
 	}
 }
 
-func TestATemporaryFileIsReadAtAnyPlace(t *testing.T) {
+func TestCopyToTemp_SupportsRandomAccess(t *testing.T) {
 	t.Parallel()
 	for _, size := range []int{0, 1, chunkSize, 2*chunkSize + 77} {
 		plain := make([]byte, size)

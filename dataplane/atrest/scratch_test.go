@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestAScratchFileHasNoNameAndShowsNothing(t *testing.T) {
+func TestScratch_IsUnlinkedAndEncrypted(t *testing.T) {
 	dir := t.TempDir()
 	s, err := NewScratch(dir)
 	if err != nil {

@@ -104,7 +104,7 @@ func TestJoin_MatchesByTime(t *testing.T) {
 	})
 }
 
-func TestIsFollowedBy_OnlyIfNothingCanMatch(t *testing.T) {
+func TestIsFollowedBy_RequiresAttemptThatMatchesNoRow(t *testing.T) {
 	t.Parallel()
 	x := join.Export{Zone: time.UTC, Rows: []dataplane.Event{{ID: "1", Skill: "s", Time: at("0h")}, {ID: "2", Skill: "s", Time: at("1h")}}}
 	for a, want := range map[join.Attempt]bool{

@@ -26,7 +26,7 @@ func attemptsFrom(first uint64, n int) []dataplane.Attempt {
 	return all
 }
 
-func TestASegmentHoldsWhatWasPutIntoIt(t *testing.T) {
+func TestWriteAttempts_RoundTrips(t *testing.T) {
 	blobs := NewMemory()
 	want := attemptsFrom(7, 1000)
 	s, err := WriteAttempts(t.Context(), blobs, want)
@@ -69,7 +69,7 @@ func TestASegmentHoldsWhatWasPutIntoIt(t *testing.T) {
 }
 
 // A change to any byte of a segment must be reported as ErrCorrupt, so that callers do not retry the read.
-func TestASegmentAlteredAnywhereIsCorrupt(t *testing.T) {
+func TestReadAttempts_ReportsAnyChangedByteAsCorrupt(t *testing.T) {
 	dir := t.TempDir()
 	blobs, err := OpenCache(dir)
 	if err != nil {

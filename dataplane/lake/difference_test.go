@@ -10,7 +10,7 @@ import (
 	"cohort/dataplane/lake"
 )
 
-func TestTheFirstEventThatDiffersIsNamed(t *testing.T) {
+func TestFirstDifference_NamesFirstDifferingEvent(t *testing.T) {
 	t.Parallel()
 	b := lake.NewMemory()
 	var events []dataplane.Event

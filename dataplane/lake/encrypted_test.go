@@ -30,7 +30,7 @@ func blobFiles(t *testing.T, dir string) map[string][]byte {
 	return files
 }
 
-func TestBlobsAreEncryptedUnderTheSameHash(t *testing.T) {
+func TestDirStore_EncryptionKeepsBlobHashes(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	plain, err := lake.OpenDirStore(dir)
@@ -84,7 +84,7 @@ func TestBlobsAreEncryptedUnderTheSameHash(t *testing.T) {
 	}
 }
 
-func TestAnAlteredEncryptedBlobIsCorrupt(t *testing.T) {
+func TestDirStore_ReportsAlteredEncryptedBlobAsCorrupt(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	b, err := lake.OpenDirStore(dir)

@@ -53,7 +53,7 @@ func withoutRepeats(events []dataplane.Event) []dataplane.Event {
 	})
 }
 
-func TestADatasetWithoutAStudentIsThatOfTheOthers(t *testing.T) {
+func TestEraser_EqualsDatasetBuiltWithoutTheStudent(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
 	rapid.Check(t, func(t *rapid.T) {

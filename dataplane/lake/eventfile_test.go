@@ -110,7 +110,7 @@ func checkDecoded(data []byte, want []dataplane.Event) error {
 	return err
 }
 
-func TestEventsAreWrittenAsTheLibraryWritesThem(t *testing.T) {
+func TestEventFile_MatchesArrowLibraryOutput(t *testing.T) {
 	t.Parallel()
 	f := newEventFile() // reused for all cases
 	rapid.Check(t, func(t *rapid.T) {
@@ -126,7 +126,7 @@ func TestEventsAreWrittenAsTheLibraryWritesThem(t *testing.T) {
 	})
 }
 
-func TestPagesEndWhereTheLibraryEndsThem(t *testing.T) {
+func TestEventFile_MatchesArrowLibraryPageBoundaries(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("encodes 620,000 events: make test-all runs it")
@@ -139,7 +139,7 @@ func TestPagesEndWhereTheLibraryEndsThem(t *testing.T) {
 }
 
 // In stored datasets, a column may switch from dictionary encoding to plain encoding.
-func TestPlainPagesAreRead(t *testing.T) {
+func TestEventFile_DecodesPlainEncodedPages(t *testing.T) {
 	t.Parallel()
 	k := 0
 	rows := eventsOf(5_000, func() func(int) int64 { k++; return runsOf(k*1e7, 1e9, 1) })
@@ -153,7 +153,7 @@ func TestPlainPagesAreRead(t *testing.T) {
 }
 
 // The last values of a page are run-length encoded only if the preceding bit-packed run is full.
-func TestEveryEndOfAPageIsWrittenAsTheLibraryWritesIt(t *testing.T) {
+func TestEventFile_MatchesArrowLibraryAtPageEnds(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("encodes 45 files: make test-all runs it")

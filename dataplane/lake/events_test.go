@@ -13,7 +13,7 @@ import (
 )
 
 // Added events are read back unchanged, for strings of any length.
-func TestEventsComeBack(t *testing.T) {
+func TestEvents_ReturnsAddedEventsUnchanged(t *testing.T) {
 	text := rapid.OneOf(rapid.Just(""), rapid.StringN(0, 5, 20), rapid.Map(rapid.IntRange(1, 3), func(n int) string {
 		return strings.Repeat("x", n*bucketBlock/2)
 	}))

@@ -89,7 +89,7 @@ func drawGrades(t *rapid.T) []grade {
 	return rows
 }
 
-func TestTablesKeepEveryBit(t *testing.T) {
+func TestFeatureSet_RoundTripsExactly(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		b, rows := lake.NewMemory(), drawGrades(t)
 		s, id := gradeSet(t, b, rows)
@@ -135,7 +135,7 @@ func exactly() cmp.Option {
 	return cmp.Comparer(func(a, b float64) bool { return math.Float64bits(a) == math.Float64bits(b) || a != a && b != b })
 }
 
-func TestDiffCountsRowsAndColumns(t *testing.T) {
+func TestDiff_CountsChangedRowsAndColumns(t *testing.T) {
 	b := lake.NewMemory()
 	x, _ := gradeSet(t, b, []grade{{"a", "s", 1, 1}, {"b", "s", 2, 2}, {"b", "t", 3, 3}, {"c", "s", 4, math.NaN()}, {"e", "s", 9, 1}})
 	y, _ := gradeSet(t, b, []grade{{"a", "s", 1, 1}, {"b", "s", 5, 2.5}, {"c", "s", 5, 7}, {"d", "s", 6, 6}, {"e", "s", 9, 2}})
@@ -178,7 +178,7 @@ func TestDiffCountsRowsAndColumns(t *testing.T) {
 	}
 }
 
-func TestWrongFeatureSetsAreRefused(t *testing.T) {
+func TestFeatureSet_RejectsInvalidSets(t *testing.T) {
 	b := lake.NewMemory()
 	s, _ := gradeSet(t, b, []grade{{"a", "s", 1, 1}})
 	for name, change := range map[string]func(*lake.FeatureTable){
@@ -265,7 +265,7 @@ func FuzzDamagedTable(f *testing.F) {
 	})
 }
 
-func TestAStudentsEventsComeFromOnePart(t *testing.T) {
+func TestDataset_ReadsOnePartPerStudent(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		b, all := lake.NewMemory(), map[string][]dataplane.Event{}
 		events := lake.NewEvents()

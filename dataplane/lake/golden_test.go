@@ -19,7 +19,7 @@ func scatter(k int) uint64 {
 // A dataset's ID depends on the hashes of its files, so the same rows must produce the same file in every version of
 // this program and its libraries. If this test fails, the IDs of stored datasets would change. Undo the change; do not
 // update the hashes.
-func TestTheSameEventsGiveTheSameFile(t *testing.T) {
+func TestEncodeEvents_MatchesGoldenHashes(t *testing.T) {
 	t.Parallel()
 	plain := func(k int) dataplane.Event {
 		x := scatter(k)
@@ -79,7 +79,7 @@ func TestTheSameEventsGiveTheSameFile(t *testing.T) {
 }
 
 // The tables of a feature set must also produce the same file in every version.
-func TestTheSameTableGivesTheSameFile(t *testing.T) {
+func TestEncodeTable_MatchesGoldenHashes(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name string

@@ -35,7 +35,7 @@ func stores(t *testing.T) map[string]lake.Blobs {
 	return map[string]lake.Blobs{"folder": dir, "cache": cache, "memory": lake.NewMemory()}
 }
 
-func TestABlobComesBackUnderItsHash(t *testing.T) {
+func TestBlobs_ReturnBlobByHash(t *testing.T) {
 	for name, b := range stores(t) {
 		t.Run(name, func(t *testing.T) {
 			ctx := t.Context()
@@ -67,7 +67,7 @@ type broken struct{}
 
 func (broken) Read(p []byte) (int, error) { p[0] = 1; return 1, io.ErrClosedPipe }
 
-func TestAFailedPutLeavesNothing(t *testing.T) {
+func TestDirStore_FailedPutLeavesNoFiles(t *testing.T) {
 	dir := t.TempDir()
 	b, err := lake.OpenDirStore(dir)
 	if err != nil {
@@ -95,7 +95,7 @@ func TestAFailedPutLeavesNothing(t *testing.T) {
 	}
 }
 
-func TestAnAlteredBlobIsNotReturned(t *testing.T) {
+func TestDirStore_RejectsAlteredBlob(t *testing.T) {
 	dir := t.TempDir()
 	b, err := lake.OpenDirStore(dir)
 	if err != nil {
@@ -155,7 +155,7 @@ func agreeing(events []dataplane.Event) []dataplane.Event {
 }
 
 // A dataset reads back the events that were written. It does not depend on their order, unless one corrects another.
-func TestADatasetIsAFunctionOfItsEvents(t *testing.T) {
+func TestWriteDataset_DoesNotDependOnEventOrder(t *testing.T) {
 	first := int(rand.Uint32N(1 << 20))
 	if s := os.Getenv("COHORT_SEED"); s != "" {
 		_, _ = fmt.Sscan(s, &first) // an invalid value keeps the random seed
@@ -240,7 +240,7 @@ func read(t *testing.T, b lake.Blobs, s *lake.ShardSet) []dataplane.History {
 	return all
 }
 
-func TestMultiSkillRowsBecomeAnswers(t *testing.T) {
+func TestReadAnswers_GroupsMultiSkillRows(t *testing.T) {
 	b := lake.NewMemory()
 	e := lake.NewEvents()
 	add(t, e,
@@ -306,7 +306,7 @@ func TestMultiSkillRowsBecomeAnswers(t *testing.T) {
 	}
 }
 
-func TestShardsOnlyDivideTheStudents(t *testing.T) {
+func TestWriteShards_ShardCountDoesNotChangeHistories(t *testing.T) {
 	b := lake.NewMemory()
 	e := lake.NewEvents()
 	for k := range 200 {
@@ -333,7 +333,7 @@ func TestShardsOnlyDivideTheStudents(t *testing.T) {
 	}
 }
 
-func TestFoldsComeBack(t *testing.T) {
+func TestWriteFolds_RoundTrips(t *testing.T) {
 	b := lake.NewMemory()
 	f := lake.NewFolds("mask")
 	if err := errors.Join(f.Set("a", 1), f.Set("b", 2), f.Set("a", 1)); err != nil {
@@ -358,7 +358,7 @@ func TestFoldsComeBack(t *testing.T) {
 	}
 }
 
-func TestDamagedManifestsAreRefused(t *testing.T) {
+func TestReadManifest_RejectsCorruptManifests(t *testing.T) {
 	b := lake.NewMemory()
 	for name, text := range map[string]string{"text": "no JSON", "version": `{"version":7}`} {
 		hash, err := lake.Write(t.Context(), b, []byte(text))
@@ -450,7 +450,7 @@ func (b *impatient) Put(ctx context.Context, r io.Reader) (string, int64, error)
 }
 
 // After cancellation, only the parts that are already being encoded may still be written.
-func TestACancelledDatasetEncodesNoFurtherPart(t *testing.T) {
+func TestWriteDataset_StartsNoPartAfterCancellation(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	b := &impatient{Blobs: lake.NewMemory(), cancel: cancel}

@@ -13,7 +13,7 @@ import (
 
 // Each column must use a single encoding, however many values it has. With several encodings, the Arrow library would
 // write their page counts in random map order.
-func TestALargePartHasOneForm(t *testing.T) {
+func TestEncodeEvents_UsesOneEncodingPerColumn(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("encodes 140,000 events: make test-all runs it")

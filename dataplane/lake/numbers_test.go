@@ -33,7 +33,7 @@ func namesAfter(t *testing.T, items, skills []string) (manifest, itemsAfter, ski
 	return m.Skills, itemsAfter, skillsAfter
 }
 
-func TestNumbersAreJoinedInColumnsOfNumbersAlone(t *testing.T) {
+func TestJoinNumbers_MergesNamesOnlyInNumericColumns(t *testing.T) {
 	t.Parallel()
 	numbers, texts := []string{"31.0", "31", "8.0", ""}, []string{"31.0", "31", "31.5", "8.0"}
 	joined := []string{"31", "31", "8", ""}
@@ -47,7 +47,7 @@ func TestNumbersAreJoinedInColumnsOfNumbersAlone(t *testing.T) {
 	}
 }
 
-func TestEventsWithoutDecimalsStayAsTheyAre(t *testing.T) {
+func TestJoinNumbers_DoesNotCopyEventsWithoutDecimals(t *testing.T) {
 	t.Parallel()
 	e := NewEvents()
 	for k, skill := range []string{"31", "8", "sets"} {

@@ -54,7 +54,7 @@ func readBack(t *testing.T, b lake.Blobs, id string) (back []dataplane.Event) {
 	return back
 }
 
-func TestAnswersOfOneTimeStayInTheOrderOfTheirFile(t *testing.T) {
+func TestWriteDataset_KeepsFileOrderForEqualTimes(t *testing.T) {
 	rows := []dataplane.Event{
 		{Student: "s", Time: 1, Item: "z", Skill: "2", Correct: true},
 		{Student: "s", Time: 1, Item: "z", Skill: "1", Correct: true}, // a second skill of the same answer
@@ -80,7 +80,7 @@ func TestAnswersOfOneTimeStayInTheOrderOfTheirFile(t *testing.T) {
 }
 
 // An incremental extraction produces the same dataset as a full extraction, however the input is split into increments.
-func TestIncrementsComeToTheWholeDataset(t *testing.T) {
+func TestWriteDataset_IncrementsEqualFullExtraction(t *testing.T) {
 	for k := range 30 {
 		n := seed(t) + k
 		files := rapid.SliceOfN(rapid.SliceOfN(rapid.Custom(crowded), 1, 12), 2, 4).Example(n)
@@ -122,7 +122,7 @@ func crowded(t *rapid.T) dataplane.Event {
 }
 
 // Tied answers are ordered pseudo-randomly. Inverting the correctness of every answer must not change their order.
-func TestTheOrderDoesNotDependOnTheAnswers(t *testing.T) {
+func TestWriteDataset_TieOrderDoesNotDependOnCorrectness(t *testing.T) {
 	rng := rand.New(rand.NewPCG(uint64(seed(t)), 0))
 	for range 50 {
 		rows := make([]dataplane.Event, 12)
@@ -159,7 +159,7 @@ func TestTheOrderDoesNotDependOnTheAnswers(t *testing.T) {
 	}
 }
 
-func TestRecordsOfOneAnswerCountOnce(t *testing.T) {
+func TestWriteDataset_DeduplicatesRecordsOfOneAnswer(t *testing.T) {
 	all := lake.NewEvents()
 	all.Once = true
 	add(t, all,
@@ -187,7 +187,7 @@ func TestRecordsOfOneAnswerCountOnce(t *testing.T) {
 
 // A source can correct a wrongly graded answer by sending its record again. The new record may have the original time
 // or a later time.
-func TestTheNewestRecordOfAnAnswerCounts(t *testing.T) {
+func TestWriteDataset_KeepsNewestRecordOfAnAnswer(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
 	draw := rand.New(rand.NewPCG(seed, 1))

@@ -8,7 +8,7 @@ import (
 	"testing/iotest"
 )
 
-func TestABlobThatIsReadAheadIsCheckedAndCanBeLeft(t *testing.T) {
+func TestGetAhead_VerifiesHashAndAllowsEarlyClose(t *testing.T) {
 	t.Parallel()
 	b := NewMemory()
 	for _, size := range []int{0, 1, aheadBytes, 3*aheadPieces*aheadBytes + 1} {

@@ -24,7 +24,7 @@ func readRejects(b lake.Blobs, hash string) (all []lake.Reject, err error) {
 	return all, err
 }
 
-func TestRejectsComeBackInOrder(t *testing.T) {
+func TestWriteRejects_RoundTripsInSortedOrder(t *testing.T) {
 	want := []lake.Reject{
 		{At: "a/1, offset 9", Column: "right", Reason: `"<x>" is no answer`},
 		{At: "a/1, offset 10", Column: "", Reason: "a"},
@@ -71,7 +71,7 @@ func TestRejectsComeBackInOrder(t *testing.T) {
 	}
 }
 
-func TestRejectsStopWhenTheyCannotGoOn(t *testing.T) {
+func TestRejects_StopOnCancellationOrOutage(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	all := make([]lake.Reject, 100_000)
@@ -149,7 +149,7 @@ func pack(t testing.TB, text string) string {
 	return b.String()
 }
 
-func TestDamagedRejectsAreRefused(t *testing.T) {
+func TestReadRejects_FailsOnCorruptBlob(t *testing.T) {
 	b := lake.NewMemory()
 	good := pack(t, "{\"version\":1,\"rejects\":1}\n{\"at\":\"a\",\"column\":\"\",\"reason\":\"r\"}\n")
 	for name, text := range map[string]string{

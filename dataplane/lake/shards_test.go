@@ -25,7 +25,7 @@ func pairs() *lake.Answers {
 	return a
 }
 
-func TestShardsKeepFurtherSkills(t *testing.T) {
+func TestWriteAnswers_KeepsAdditionalSkills(t *testing.T) {
 	b, a := lake.NewMemory(), pairs()
 	var want []dataplane.History
 	for _, h := range a.Students {
@@ -48,7 +48,7 @@ func TestShardsKeepFurtherSkills(t *testing.T) {
 }
 
 // An Again column of only zeros must not change the shard set's ID.
-func TestShardsWithoutFurtherSkillsAreTheSame(t *testing.T) {
+func TestWriteAnswers_AllZeroAgainColumnKeepsShardSetID(t *testing.T) {
 	b, a := lake.NewMemory(), pairs()
 	var ids []string
 	for _, again := range [][]uint8{nil, {0, 0, 0}} {

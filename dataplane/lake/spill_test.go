@@ -33,7 +33,7 @@ func addMixed(to *Events, n int) error {
 // mixedEvents is enough events to fill blocks in several buckets.
 const mixedEvents = 60_000
 
-func TestWhatIsSpilledGivesTheSameDatasetAndShards(t *testing.T) {
+func TestSpill_DoesNotChangeDatasetOrShards(t *testing.T) {
 	t.Parallel()
 	ctx, b, dir := t.Context(), NewMemory(), t.TempDir()
 	held, spilled := NewEvents(), NewEvents()
@@ -76,7 +76,7 @@ func TestWhatIsSpilledGivesTheSameDatasetAndShards(t *testing.T) {
 	}
 }
 
-func TestASpillThatCannotBeWrittenNamesItsFolder(t *testing.T) {
+func TestSpill_WriteErrorNamesDirectory(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "gone")
 	e := NewEvents()

@@ -8,7 +8,7 @@ import (
 )
 
 // RemoveUnused must keep a blob that was stored or found by Has after the cutoff time.
-func TestAUsedBlobIsNotRemoved(t *testing.T) {
+func TestRemoveUnused_KeepsRecentlyUsedBlob(t *testing.T) {
 	f, err := OpenDirStore(t.TempDir())
 	if err != nil {
 		t.Fatal(err)

@@ -9,7 +9,7 @@ import (
 )
 
 // The shared encoder must produce the same bytes as the library's encoder at the same level.
-func TestTheSharedEncoderWritesTheLibrarysBytes(t *testing.T) {
+func TestSharedEncoder_MatchesLibraryOutput(t *testing.T) {
 	codec, err := compress.GetCodec(compress.Codecs.Zstd)
 	if err != nil {
 		t.Fatal(err)

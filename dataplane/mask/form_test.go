@@ -12,7 +12,7 @@ type forgotten map[string]bool
 func (f forgotten) Has(student string) bool     { return f[student] }
 func (forgotten) FindMasked(_, _ string) string { return "" }
 
-func TestIDsThatLookTheSameAreOneStudent(t *testing.T) {
+func TestMask_TreatsEquivalentIDsAsOneStudent(t *testing.T) {
 	t.Parallel()
 	today, before := mask.New([]byte("k")), mask.New([]byte("k"))
 	before.Unseen = true

@@ -8,7 +8,7 @@ import (
 	"cohort/dataplane/mask"
 )
 
-func TestKeysAreNamedNeverGiven(t *testing.T) {
+func TestResolveKey_AcceptsOnlySecretReferences(t *testing.T) {
 	t.Setenv("COHORT_TEST_KEY", "secret")
 	path := t.TempDir() + "/key"
 	if err := os.WriteFile(path, []byte(" from file\n"), 0o600); err != nil {

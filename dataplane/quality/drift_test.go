@@ -120,7 +120,7 @@ func maxAlarms(draws int) int {
 }
 
 // If nothing has changed, at most 1 comparison in 100 raises an alarm.
-func TestAReplayOfTheSamePopulationAlarmsInOneOfAHundredAtMost(t *testing.T) {
+func TestDrift_FalseAlarmRateIsAtMostOnePercent(t *testing.T) {
 	for name, c := range map[string]struct {
 		accepted, candidate, skills, answers, replays int
 		few                                           bool // if true, a twelfth of the students take a different course
@@ -207,7 +207,7 @@ func easiest(all []history) (skill string) {
 }
 
 // Each kind of change must be detected in at least 8 of 10 random samples of the given size.
-func TestChangesAreNoticed(t *testing.T) {
+func TestDrift_DetectsEachKindOfChange(t *testing.T) {
 	pool := population(t, simulate.Config{Students: 5000, Skills: 30, Answers: 40, Seed: 5})
 	easy := easiest(pool)
 	for name, c := range map[string]struct {
@@ -264,7 +264,7 @@ func TestChangesAreNoticed(t *testing.T) {
 }
 
 // A different population, with fewer skills and shorter histories, must raise an alarm.
-func TestAPopulationOfNewStudentsIsNoticed(t *testing.T) {
+func TestDrift_DetectsDifferentPopulation(t *testing.T) {
 	old := population(t, simulate.Config{Students: 300, Skills: 30, Answers: 40, Seed: 5})
 	fresh := population(t, simulate.Config{Students: 300, Skills: 12, Answers: 25, Seed: 6})
 	_, accepted := check(t, quality.Input{Spec: driftOnly}, old)
@@ -278,7 +278,7 @@ func TestAPopulationOfNewStudentsIsNoticed(t *testing.T) {
 	}
 }
 
-func TestTooFewStudentsAreNotCompared(t *testing.T) {
+func TestDrift_SkipsComparisonWithTooFewStudents(t *testing.T) {
 	all := population(t, simulate.Config{Students: 100, Skills: 10, Answers: 10, Seed: 5})
 	_, accepted := check(t, quality.Input{Spec: driftOnly}, all)
 	r, _ := check(t, quality.Input{Spec: driftOnly, Reference: accepted}, all[:49])

@@ -9,7 +9,7 @@ import (
 
 // The same events must produce the same bytes on every machine. If these hashes change, so does the stage's output:
 // increase its version when you update them.
-func TestReportAndProfileKeepTheirBytes(t *testing.T) {
+func TestEncode_ReportAndProfileMatchGoldenHashes(t *testing.T) {
 	all := school(t, simulate.Config{Students: 1500, Skills: 30, Answers: 40, Seed: 8}, 12)
 	_, accepted := weekly(t, all, start.AddDate(0, 0, 70), nil)
 	r, p := weekly(t, all, start.AddDate(0, 0, 77), accepted)

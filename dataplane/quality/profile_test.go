@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestAProfileComesBack(t *testing.T) {
+func TestProfile_RoundTrips(t *testing.T) {
 	all := school(t, simulate.Config{Students: 300, Skills: 30, Answers: 40, Seed: 3}, 10)
 	_, p := weekly(t, all, start.AddDate(0, 0, 77), nil)
 	data, err := p.Encode()
@@ -35,7 +35,7 @@ func TestAProfileComesBack(t *testing.T) {
 }
 
 // A profile depends only on the events, and not on the order of the students.
-func TestAProfileIsAFunctionOfItsEvents(t *testing.T) {
+func TestProfile_DoesNotDependOnStudentOrder(t *testing.T) {
 	all := population(t, simulate.Config{Students: 9000, Skills: 20, Answers: 2, Seed: 3})
 	encode := func(all []history) []byte {
 		_, p := check(t, quality.Input{}, all)
@@ -54,7 +54,7 @@ func TestAProfileIsAFunctionOfItsEvents(t *testing.T) {
 	}
 }
 
-func TestDamagedProfilesAreRefused(t *testing.T) {
+func TestDecodeProfile_RejectsCorruptProfiles(t *testing.T) {
 	_, p := check(t, quality.Input{}, []history{log(100)})
 	good, err := p.Encode()
 	if err != nil {

@@ -77,7 +77,7 @@ func run(t *testing.T, in quality.Input, events []dataplane.Event, rejects ...la
 	return r, c
 }
 
-func TestASoundDatasetPasses(t *testing.T) {
+func TestCheck_PassesValidDataset(t *testing.T) {
 	in := input(1000)
 	in.Spec.Freshness, in.Spec.MinEvents = "48h", 500
 	r, _ := run(t, in, log(1000))
@@ -101,7 +101,7 @@ func TestASoundDatasetPasses(t *testing.T) {
 }
 
 // Each gate fails beyond its threshold, and its message has the offending value.
-func TestAGateSaysWhichNumberIsOutOfBounds(t *testing.T) {
+func TestGate_ReportsValueBeyondThreshold(t *testing.T) {
 	edit := func(n int, change func(k int, e *dataplane.Event)) []dataplane.Event {
 		all := log(n)
 		for k := range all {
@@ -228,7 +228,7 @@ func TestAGateSaysWhichNumberIsOutOfBounds(t *testing.T) {
 	}
 }
 
-func TestAGateWithoutItsDataSaysSo(t *testing.T) {
+func TestGate_ReportsMissingData(t *testing.T) {
 	events := log(1000)
 	for k := range events {
 		events[k].Time, events[k].ID = int64(k)*1e6, ""
@@ -257,7 +257,7 @@ func TestAGateWithoutItsDataSaysSo(t *testing.T) {
 	}
 }
 
-func TestAnswersWithoutAKnownOrderAreTold(t *testing.T) {
+func TestCheck_ReportsAnswersWithUnknownOrder(t *testing.T) {
 	for share, want := range map[int]quality.Status{0: quality.Passed, 2: quality.Noted, 20: quality.Warned} {
 		events := log(1000)
 		for k := range events {
@@ -273,7 +273,7 @@ func TestAnswersWithoutAKnownOrderAreTold(t *testing.T) {
 	}
 }
 
-func TestTimesAreAClockWhenMostCouldBe(t *testing.T) {
+func TestCheck_TreatsTimesAsTimestampsIfMostArePlausible(t *testing.T) {
 	at := func(scale func(k int, micro int64) int64) *quality.Report {
 		events := log(1000)
 		for k := range events {
@@ -307,7 +307,7 @@ func TestTimesAreAClockWhenMostCouldBe(t *testing.T) {
 }
 
 // The filter removes exactly the events that the report counts as quarantined, and its rejects never name a student.
-func TestTheFilterPartsWhatTheReportCounts(t *testing.T) {
+func TestFilter_RemovesExactlyTheQuarantinedEvents(t *testing.T) {
 	events := log(1000)
 	for k := range events {
 		switch e := &events[k]; {
@@ -364,7 +364,7 @@ func TestTheFilterPartsWhatTheReportCounts(t *testing.T) {
 	}
 }
 
-func TestEventsOutOfOrderAreRefused(t *testing.T) {
+func TestCheck_RejectsUnsortedEvents(t *testing.T) {
 	c, err := quality.New(input(2))
 	if err != nil {
 		t.Fatal(err)
@@ -384,7 +384,7 @@ func TestEventsOutOfOrderAreRefused(t *testing.T) {
 	}
 }
 
-func TestAReportComesBackAndFitsATerminal(t *testing.T) {
+func TestReport_RoundTripsAndFitsTerminalWidth(t *testing.T) {
 	in := input(1000)
 	in.Counts.Rejected, in.Counts.Rows = 100, 1100
 	in.Counts.Dropped = []quality.Drop{{Reason: "right is STUDY", Rows: 7}}

@@ -70,7 +70,7 @@ func text(t *testing.T, r *quality.Report) string {
 	return b.String()
 }
 
-func TestRealDataPasses(t *testing.T) {
+func TestCheck_PassesRealData(t *testing.T) {
 	now := time.Date(2016, 1, 1, 0, 0, 0, 0, time.UTC)
 	for name, load := range map[string]func(*testing.T) ([]history, quality.Input){"assist2009": assist, "mofacts": mofacts} {
 		t.Run(name, func(t *testing.T) {
@@ -94,7 +94,7 @@ func TestRealDataPasses(t *testing.T) {
 }
 
 // At most 1 in 100 comparisons of two random groups of real students raises an alarm.
-func TestHalvesOfRealStudentsAlarmInOneOfAHundredAtMost(t *testing.T) {
+func TestDrift_FalseAlarmRateOnRealDataIsAtMostOnePercent(t *testing.T) {
 	if testing.Short() {
 		t.Skip("a few draws say nothing of one in a hundred: make test-all has more")
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestStatisticsOfKnownHistograms(t *testing.T) {
+func TestStatistics_MatchKnownKSAndPSIValues(t *testing.T) {
 	a, b := []int64{1, 2, 1, 0}, []int64{0, 2, 2, 4}
 	if up, down := ks(a, b, 4, 8), ks(b, a, 8, 4); up != 0.5 || down != 0.5 {
 		t.Errorf("KS is %v one way and %v the other, not 0.5", up, down)
@@ -32,7 +32,7 @@ func TestStatisticsOfKnownHistograms(t *testing.T) {
 	}
 }
 
-func TestNobodyCountsForMoreThanThirtyTwoAnswers(t *testing.T) {
+func TestAnswerWeight_CapsEachStudentAt32Answers(t *testing.T) {
 	for _, c := range [][3]int64{{5, 32, 5 << 16}, {0, 9, 0}, {64, 64, 32 << 16}, {16, 64, 8 << 16}, {maxCount, maxCount, 32 << 16}} {
 		if got := answerWeight(c[0], c[1]); got != c[2] {
 			t.Errorf("%d of %d answers weigh %d, not %d", c[0], c[1], got, c[2])
@@ -40,7 +40,7 @@ func TestNobodyCountsForMoreThanThirtyTwoAnswers(t *testing.T) {
 	}
 }
 
-func TestCellsRiseWithWhatTheyHold(t *testing.T) {
+func TestHistogramCells_AreMonotonic(t *testing.T) {
 	last := uint8(0)
 	for n := int64(1); n <= maxCount; n += 1 + n/64 {
 		c := activityCell(n)
@@ -55,7 +55,7 @@ func TestCellsRiseWithWhatTheyHold(t *testing.T) {
 }
 
 // If all accepted students are alike, the bootstrap finds no variation, and the minimum thresholds must apply.
-func TestNoBoundIsLessThanAFewStudentsMake(t *testing.T) {
+func TestDrift_AppliesMinimumThresholds(t *testing.T) {
 	ref := make([]binnedStudent, 60)
 	for k := range ref {
 		ref[k] = binnedStudent{rate: 64, activity: 9, skills: []binAnswers{{bin: 1, n: 9 << 16, right: 4 << 16}}}

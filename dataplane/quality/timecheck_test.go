@@ -10,7 +10,7 @@ import (
 )
 
 // Imports use a TimeCheck and pipelines use a Check. Both must reject the same times.
-func TestATimeCheckAgreesWithACheck(t *testing.T) {
+func TestTimeCheck_RejectsSameTimesAsCheck(t *testing.T) {
 	for name, wrong := range map[string]int{"some": 90, "most": 900} {
 		events := log(1000)
 		for k := range wrong {

@@ -56,7 +56,7 @@ func weekly(t testing.TB, all []history, at time.Time, accepted *quality.Profile
 
 // A log that grows every week, with no change in the students' behaviour, raises an alarm in at most 1 of 100 weeks.
 // Note that each week's dataset contains the previous one.
-func TestAGrowingLogAlarmsInOneOfAHundredWeeksAtMost(t *testing.T) {
+func TestDrift_FalseAlarmRateOnGrowingLogIsAtMostOnePercent(t *testing.T) {
 	n, weeks := 0, 0
 	for world := range uint32(drawn(10)) {
 		all := school(t, simulate.Config{Students: 3000, Skills: 30, Answers: 40, Seed: 100 + world}, 20)
@@ -83,7 +83,7 @@ func TestAGrowingLogAlarmsInOneOfAHundredWeeksAtMost(t *testing.T) {
 }
 
 // A change in the last week must not be hidden by the earlier weeks.
-func TestANewWeekIsComparedNotTheWholeLog(t *testing.T) {
+func TestDrift_ComparesOnlyTheNewWeek(t *testing.T) {
 	all := school(t, simulate.Config{Students: 8000, Skills: 30, Answers: 40, Seed: 3}, 40)
 	last := start.AddDate(0, 0, 7*38)
 	_, accepted := weekly(t, all, last, nil)
@@ -121,7 +121,7 @@ func TestANewWeekIsComparedNotTheWholeLog(t *testing.T) {
 }
 
 // If days cannot be compared, whole histories are compared, and the report says why.
-func TestTheReportSaysWhyWholeHistoriesAreCompared(t *testing.T) {
+func TestDrift_ExplainsFallbackToWholeHistories(t *testing.T) {
 	all := school(t, simulate.Config{Students: 1000, Skills: 30, Answers: 40, Seed: 3}, 10)
 	compared := func(from, to time.Time) *quality.Drift {
 		_, accepted := weekly(t, all, from, nil)

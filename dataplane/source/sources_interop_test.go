@@ -28,8 +28,8 @@ type site struct {
 	log      servers.AttemptLog
 }
 
-// TestInteropSources runs the real binary on real servers. Its tests share the broker, which is slow to start.
-func TestInteropSources(t *testing.T) {
+// TestInteropSources_ExtractFromRealServers runs the real binary on real servers. Its tests share the broker, which is slow to start.
+func TestInteropSources_ExtractFromRealServers(t *testing.T) {
 	broker := servers.StartKafka(t)
 	t.Run("GiveTheSameShards", func(t *testing.T) { sourcesGiveTheSameShards(t, broker) })
 	t.Run("ASecondRunReadsOnlyWhatIsNew", func(t *testing.T) { secondRunReadsOnlyWhatIsNew(t, broker) })

@@ -8,7 +8,7 @@ import (
 	"cohort/dataplane/stream"
 )
 
-func TestLinesWaitForTheStreamAndTheOldestAreLeftOut(t *testing.T) {
+func TestAppender_BuffersDuringOutageAndDropsOldestLines(t *testing.T) {
 	t.Parallel()
 	s, err := stream.NewServer(stream.ServerConfig{Name: "c1", Dir: t.TempDir(), Logger: discard()})
 	if err != nil {

@@ -138,7 +138,7 @@ func settledTrio(t *testing.T) *trio {
 	return c
 }
 
-func TestAClusterOutlivesAnyOneServer(t *testing.T) {
+func TestCluster_SurvivesLossOfAnyOneServer(t *testing.T) {
 	t.Parallel()
 	c := settledTrio(t)
 	away, err := stream.Dial(t.Context(), c.servers["c1"].URL(), nil, discard()) // the client discovers the other servers
@@ -174,7 +174,7 @@ func TestAClusterOutlivesAnyOneServer(t *testing.T) {
 	holds(t, here, "j", []string{"before", "after", "again"})
 }
 
-func TestLogsOfTheTimeAloneComeAlongIntoTheCluster(t *testing.T) {
+func TestCluster_KeepsLogsOfStandaloneServer(t *testing.T) {
 	t.Parallel()
 	c := newTrio(t)
 	first := c.open("c1")
@@ -210,7 +210,7 @@ func TestLogsOfTheTimeAloneComeAlongIntoTheCluster(t *testing.T) {
 	holds(t, other, "j", want)
 }
 
-func TestWhoIsGoneForGoodDoesNotCount(t *testing.T) {
+func TestCluster_ExcludesReplacedServerFromQuorum(t *testing.T) {
 	t.Parallel()
 	c := settledTrio(t)
 	conn := connect(t, c.servers["c1"])
@@ -228,7 +228,7 @@ func TestWhoIsGoneForGoodDoesNotCount(t *testing.T) {
 	holds(t, conn, "j", []string{"of three", "of three again"})
 }
 
-func TestTheLastMemberIsAloneAgain(t *testing.T) {
+func TestCluster_LastMemberBecomesStandalone(t *testing.T) {
 	t.Parallel()
 	c := newTrio(t)
 	c.open("c1")

@@ -51,7 +51,7 @@ func fill(t *testing.T, dir string) (path string) {
 // alone returns the member list for a standalone server.
 func alone() map[string]string { return map[string]string{"cohort": ""} }
 
-func TestTheStreamWorksAgainAfterAFullDisk(t *testing.T) {
+func TestStream_RecoversFromFullDisk(t *testing.T) {
 	t.Parallel()
 	dir := smallDisk(t, 128)
 	s := server(t, dir, "", 0)
@@ -97,7 +97,7 @@ func mustPublish(t *testing.T, c *stream.Conn, shard int, messages [][]byte) {
 	}
 }
 
-func TestTheStreamLeavesRoomOnItsDisk(t *testing.T) {
+func TestStream_LeavesFreeDiskSpace(t *testing.T) {
 	t.Parallel()
 	const size = 128
 	dir := smallDisk(t, size)

@@ -34,7 +34,7 @@ func filesWith(t *testing.T, dir, text string) (found []string) {
 }
 
 // Logs that were written without a key remain readable after a key is set, and become encrypted.
-func TestAPlainStreamIsEncryptedAtTheNextStart(t *testing.T) {
+func TestServer_EncryptsExistingLogsAtNextStart(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	var want []string
@@ -66,7 +66,7 @@ func TestAPlainStreamIsEncryptedAtTheNextStart(t *testing.T) {
 }
 
 // The servers of a running cluster enable encryption one at a time, each with its own key.
-func TestAClusterGoesOverToEncryption(t *testing.T) {
+func TestCluster_EnablesEncryptionOneServerAtATime(t *testing.T) {
 	t.Parallel()
 	c := settledTrio(t)
 	conn, err := stream.Dial(t.Context(), c.servers["c1"].URL(), nil, discard())

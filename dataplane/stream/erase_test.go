@@ -40,7 +40,7 @@ func (c *trio) serversWith(text string) (names []string) {
 
 // Erased shards are gone from every server's files, including a server that was down during the erasure. Later shards
 // are kept.
-func TestErasedShardsAreGoneFromAllDisks(t *testing.T) {
+func TestEraseShards_RemovesShardsFromEveryServer(t *testing.T) {
 	t.Parallel()
 	c, set := newTrio(t), strings.Repeat("ab", 32)
 	erase := func(name string, erasure uint64) {
@@ -103,7 +103,7 @@ func TestErasedShardsAreGoneFromAllDisks(t *testing.T) {
 }
 
 // A restarted server reconfigures its streams, but must keep the number of the last erasure.
-func TestAnErasureIsNotRepeatedAfterARestart(t *testing.T) {
+func TestEraseShards_IsNotRepeatedAfterRestart(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	s := server(t, dir, "", 0)

@@ -39,7 +39,7 @@ func connect(t *testing.T, s *stream.Server) *stream.Conn {
 	return c
 }
 
-func TestShardsGoThroughTheStream(t *testing.T) {
+func TestStream_PublishesAndFetchesShards(t *testing.T) {
 	t.Parallel()
 	s := server(t, t.TempDir(), "127.0.0.1", 0)
 	defer s.Close()
@@ -88,7 +88,7 @@ func TestShardsGoThroughTheStream(t *testing.T) {
 	}
 }
 
-func TestLogsArePagedAndAwaited(t *testing.T) {
+func TestLogs_SupportPaginationAndWaiting(t *testing.T) {
 	t.Parallel()
 	s := server(t, t.TempDir(), "", 0)
 	defer s.Close()
@@ -132,7 +132,7 @@ func TestLogsArePagedAndAwaited(t *testing.T) {
 	}
 }
 
-func TestAStreamSurvivesItsServer(t *testing.T) {
+func TestStream_SurvivesServerRestart(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	s := server(t, dir, "", 0)
@@ -151,7 +151,7 @@ func TestAStreamSurvivesItsServer(t *testing.T) {
 	}
 }
 
-func TestAServerThatCannotStartSaysWhy(t *testing.T) {
+func TestStartServer_ReportsStartupErrors(t *testing.T) {
 	t.Parallel()
 	if _, err := stream.StartServer(t.Context(), stream.ServerConfig{Dir: "/proc/no-such", Logger: discard()}); err == nil {
 		t.Error("a server without a folder")
@@ -161,7 +161,7 @@ func TestAServerThatCannotStartSaysWhy(t *testing.T) {
 	}
 }
 
-func TestAServerAtAllAddressesNamesTheOneForOthers(t *testing.T) {
+func TestServer_AdvertisesSpecificAddressWhenListeningOnAll(t *testing.T) {
 	t.Parallel()
 	routes, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "0.0.0.0:0")
 	if err != nil {
@@ -183,7 +183,7 @@ func TestAServerAtAllAddressesNamesTheOneForOthers(t *testing.T) {
 }
 
 // The server and its client must work inside a testing/synctest bubble, on simulated time.
-func TestTheStreamWorksInABubble(t *testing.T) {
+func TestStream_WorksUnderSynctest(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {

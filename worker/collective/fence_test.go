@@ -11,7 +11,7 @@ import (
 
 // A member is paused, and the others continue without it. It wakes up during a reduction in their next round. It must
 // not affect that reduction, and must learn that its own round is over.
-func TestWhoWakesUpInTheNextRoundsReductionChangesNothing(t *testing.T) {
+func TestReduce_StaleMemberDoesNotAffectNextRound(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3, false)

@@ -31,7 +31,7 @@ func randomVectors(seed uint64, w, n int) (parts [][]int64, sum []int64) {
 	return parts, sum
 }
 
-func TestReduceIsThePlainSum(t *testing.T) {
+func TestReduce_EqualsElementwiseSum(t *testing.T) {
 	t.Parallel()
 	tt := t
 	rapid.Check(t, func(t *rapid.T) {
@@ -56,7 +56,7 @@ func TestReduceIsThePlainSum(t *testing.T) {
 	})
 }
 
-func TestManyChunksOverTCP(t *testing.T) {
+func TestReduce_SumsManyChunksOverTCP(t *testing.T) {
 	t.Parallel()
 	const w = 3
 	c := newCluster(t, w, true)
@@ -79,7 +79,7 @@ func TestManyChunksOverTCP(t *testing.T) {
 }
 
 // A member that leaves right after its last reduction must not disturb members that are still finishing that reduction.
-func TestTheFirstToFinishMayLeave(t *testing.T) {
+func TestClose_DoesNotDisturbMembersStillReducing(t *testing.T) {
 	t.Parallel()
 	const w = 4
 	c := newCluster(t, w, true)
@@ -119,7 +119,7 @@ func (g *Group) kill() {
 	close(g.failed)
 }
 
-func TestAKilledMemberEndsTheRoundAtOnceForAll(t *testing.T) {
+func TestGroup_KilledMemberEndsRoundImmediately(t *testing.T) {
 	t.Parallel()
 	const w = 4
 	c := newCluster(t, w, true)
@@ -150,7 +150,7 @@ func TestAKilledMemberEndsTheRoundAtOnceForAll(t *testing.T) {
 }
 
 // Member 2 has lost member 0, and reports that to member 1, which must name member 0 too.
-func TestTheCulpritIsNamedNotTheMessenger(t *testing.T) {
+func TestGroup_BlamesLostMemberNotReporter(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3, true)
 	defer c.close(t)
@@ -163,7 +163,7 @@ func TestTheCulpritIsNamedNotTheMessenger(t *testing.T) {
 	checkBlamed(t, 1, groups[1].Reduce(t.Context(), 1, 1, make([]int64, 9)), 0)
 }
 
-func TestALossIsSeenWhileComputing(t *testing.T) {
+func TestGroup_DetectsLostMemberWhileComputing(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3, true)
 	defer c.close(t)
@@ -182,7 +182,7 @@ func TestALossIsSeenWhileComputing(t *testing.T) {
 }
 
 // A member's loss is detected even if its data for the next reduction has already arrived and is still buffered.
-func TestALossIsSeenBehindWhatCameBefore(t *testing.T) {
+func TestGroup_DetectsLostMemberDespiteBufferedData(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3, true)
 	defer c.close(t)
@@ -227,7 +227,7 @@ func awaitEarlyData(t *testing.T, g *Group, p *peer) {
 }
 
 // A frame with the wrong round, stage or sender must not be added to the sum, even if it is otherwise valid.
-func TestFramesOfOtherRoundsAreNotSummed(t *testing.T) {
+func TestReduce_DoesNotSumFramesFromOtherRounds(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(h *header){
 		"round": func(h *header) { h.round-- }, "stage": func(h *header) { h.stage++ }, "rank": func(h *header) { h.rank = 0 },
@@ -254,7 +254,7 @@ func TestFramesOfOtherRoundsAreNotSummed(t *testing.T) {
 	}
 }
 
-func TestCancelAndCloseEndTheRoundForAll(t *testing.T) {
+func TestGroup_CancelOrCloseEndsRoundForAllMembers(t *testing.T) {
 	t.Parallel()
 	for _, how := range []string{"cancel", "close"} {
 		t.Run(how, func(t *testing.T) {
@@ -297,7 +297,7 @@ func TestCancelAndCloseEndTheRoundForAll(t *testing.T) {
 }
 
 // A member that computes for an hour (in simulated time) keeps sending heartbeats, so the others wait for it.
-func TestSlowIsNotSilent(t *testing.T) {
+func TestGroup_WaitsForSlowMemberThatSendsHeartbeats(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3, false)
@@ -345,7 +345,7 @@ func startSilentMember(t *testing.T, c *cluster, beats int) (done chan error) {
 
 // Member 0 never reads. It is declared lost after Timings.Stall, even if it still sends heartbeats. A member whose
 // context is cancelled does not wait that long.
-func TestAMemberThatTakesNothingIsLostAfterTheStall(t *testing.T) {
+func TestGroup_DropsNonReadingMemberAfterStallTimeout(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		beats            int
@@ -388,7 +388,7 @@ func TestAMemberThatTakesNothingIsLostAfterTheStall(t *testing.T) {
 
 // Data that arrives after a reduction has failed must not change the vector, which belongs to the
 // caller again.
-func TestAFailedReductionLetsGoOfTheVector(t *testing.T) {
+func TestReduce_DoesNotModifyVectorAfterFailure(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 2, true)
 	defer c.close(t)
@@ -408,7 +408,7 @@ func TestAFailedReductionLetsGoOfTheVector(t *testing.T) {
 	}
 }
 
-func TestMembersThatDisagreeAreTold(t *testing.T) {
+func TestReduce_ReportsStepOrLengthMismatch(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		step uint32
@@ -433,7 +433,7 @@ func TestMembersThatDisagreeAreTold(t *testing.T) {
 	}
 }
 
-func TestReduceAllocatesNothing(t *testing.T) {
+func TestReduce_DoesNotAllocate(t *testing.T) {
 	const w, n = 2, 100_000
 	c := newCluster(t, w, true)
 	defer c.close(t)

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-func TestACallerWaitsForTheRoundToBeJoined(t *testing.T) {
+func TestHub_HoldsEarlyConnectionUntilJoin(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 2, false)
@@ -33,7 +33,7 @@ func TestACallerWaitsForTheRoundToBeJoined(t *testing.T) {
 	})
 }
 
-func TestJoinNamesWhoIsMissing(t *testing.T) {
+func TestJoin_ReportsMissingMember(t *testing.T) {
 	t.Parallel()
 	for name, missing := range map[string]int{"callee": 0, "caller": 2} {
 		t.Run(name, func(t *testing.T) {
@@ -62,7 +62,7 @@ func TestJoinNamesWhoIsMissing(t *testing.T) {
 	}
 }
 
-func TestJoinEndsWithItsContext(t *testing.T) {
+func TestJoin_StopsWhenContextEnds(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 2, false)
@@ -81,7 +81,7 @@ func TestJoinEndsWithItsContext(t *testing.T) {
 	})
 }
 
-func TestOldRoundsAreFenced(t *testing.T) {
+func TestHub_RejectsOldRounds(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 2, false)
@@ -111,7 +111,7 @@ func TestOldRoundsAreFenced(t *testing.T) {
 	})
 }
 
-func TestTheHubTurnsAwayWhatIsNoMember(t *testing.T) {
+func TestHub_ClosesInvalidConnections(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, true)
 	defer c.close(t)
@@ -137,7 +137,7 @@ func frameOf(h header) string {
 	return string(sealFrame(make([]byte, frameLen), &h))
 }
 
-func TestAVisitorDoesNotWaitForEver(t *testing.T) {
+func TestHub_ExpiresUnclaimedConnections(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 1, false)
@@ -162,7 +162,7 @@ func TestAVisitorDoesNotWaitForEver(t *testing.T) {
 	})
 }
 
-func TestAClosedHubTakesNobody(t *testing.T) {
+func TestHub_DropsConnectionsWhenClosed(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 2, true)
 	conn, err := dialTCP(t.Context(), c.addrs[0])
@@ -183,7 +183,7 @@ func TestAClosedHubTakesNobody(t *testing.T) {
 	}
 }
 
-func TestJoinRefusesASeatOutsideTheRound(t *testing.T) {
+func TestJoin_RejectsRankOutOfRange(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, false)
 	defer c.close(t)
@@ -195,7 +195,7 @@ func TestJoinRefusesASeatOutsideTheRound(t *testing.T) {
 }
 
 // The hub keeps accepting after a listener error, unless the listener is closed.
-func TestTheHubOutlivesErrorsOfItsListener(t *testing.T) {
+func TestHub_KeepsAcceptingAfterListenerError(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		p := &pipeNetwork{}
@@ -247,7 +247,7 @@ func FuzzReadFrame(f *testing.F) {
 	})
 }
 
-func TestADamagedFrameIsRefused(t *testing.T) {
+func TestReadFrame_RejectsCorruptFrame(t *testing.T) {
 	t.Parallel()
 	h := header{kind: kindData, phase: phaseScatter, total: 4, values: 4}
 	whole := []byte(frameOf(h))

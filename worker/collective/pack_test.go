@@ -14,7 +14,7 @@ import (
 )
 
 // The test vectors mix small values with values at the int32 limits, and their last block may be partial.
-func TestAPayloadIsUnpackedAsItWasPacked(t *testing.T) {
+func TestPackValues_RoundTrips(t *testing.T) {
 	t.Parallel()
 	edges := []int64{0, -1, math.MaxInt32, math.MinInt32, math.MaxInt32 + 1, math.MinInt32 - 1, 1 << 32, math.MaxInt64, math.MinInt64}
 	rapid.Check(t, func(t *rapid.T) {
@@ -71,7 +71,7 @@ func (c countingConn) Write(b []byte) (int, error) {
 
 // An all-reduce of R 8-byte elements over W members needs at least 2·8·R·(W−1)/W bytes sent and received per member.
 // Typical gradients fit into int32, so they should take just over half of that.
-func TestMembersSendNoMoreThanTheyMust(t *testing.T) {
+func TestReduce_SendsNearMinimumBytes(t *testing.T) {
 	t.Parallel()
 	const w, n = 4, 100_000
 	c := newCluster(t, w, true)

@@ -22,7 +22,7 @@ func (s slowReader) Read(p []byte) (int, error) {
 
 // A member that briefly stops reading stays in the round, even over TLS, where a timed-out write would break the
 // connection.
-func TestAPauseDoesNotEndTLS(t *testing.T) {
+func TestGroup_SurvivesBriefPauseOverTLS(t *testing.T) {
 	t.Parallel()
 	s := httptest.NewTLSServer(nil)
 	config := &tls.Config{Certificates: s.TLS.Certificates, InsecureSkipVerify: true} //nolint:gosec // the test controls both ends

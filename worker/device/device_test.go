@@ -6,7 +6,7 @@ import (
 	"testing/fstest"
 )
 
-func TestMemoryIsTheSmallestLimit(t *testing.T) {
+func TestMemoryBytes_ReturnsSmallestLimit(t *testing.T) {
 	t.Parallel()
 	info := "MemFree: 1 kB\nMemTotal:  2048 kB\n"
 	for name, c := range map[string]struct {
@@ -36,7 +36,7 @@ func TestMemoryIsTheSmallestLimit(t *testing.T) {
 	}
 }
 
-func TestInventoryCountsWhatTheProcessMayUse(t *testing.T) {
+func TestInventory_RespectsProcessLimits(t *testing.T) {
 	old := runtime.GOMAXPROCS(1)
 	defer runtime.GOMAXPROCS(old)
 	if r := Inventory(); r.Cores != 1 || runtime.GOOS == "linux" && r.MemoryMB <= 0 {

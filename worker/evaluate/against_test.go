@@ -36,7 +36,7 @@ func reverseSkills(s *traintest.Students) *traintest.Students {
 	return &o
 }
 
-func TestSkillsAreFoundByName(t *testing.T) {
+func TestEvaluate_MatchesSkillsByName(t *testing.T) {
 	t.Parallel()
 	r := newRound(t, 1, traintest.NewStudents(120).WithInputs())
 	old := r.trial(2)
@@ -50,7 +50,7 @@ func TestSkillsAreFoundByName(t *testing.T) {
 
 // translateTest drops the answers on skills that the model does not know, without moving the window boundaries. It
 // records the original position of each remaining answer.
-func TestAnswersOfUnknownSkillsAreLeftOut(t *testing.T) {
+func TestTranslateTest_DropsAnswersOnUnknownSkills(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		const cut = 6
@@ -112,7 +112,7 @@ func TestAnswersOfUnknownSkillsAreLeftOut(t *testing.T) {
 	})
 }
 
-func TestWhatTheModelInProductionDoesNotKnowStaysWithTheMean(t *testing.T) {
+func TestEvaluate_UsesSkillMeanForSkillsUnknownToProduction(t *testing.T) {
 	t.Parallel()
 	small := traintest.NewStudents(120)
 	for k := range small.List {
@@ -138,7 +138,7 @@ func TestWhatTheModelInProductionDoesNotKnowStaysWithTheMean(t *testing.T) {
 
 // For a model that takes difficulty and response times, the test answers are encoded with the bin boundaries of its own
 // training data, and not of the current data.
-func TestLevelsAndPacesAreReadAsTheModelDoes(t *testing.T) {
+func TestEvaluate_UsesModelsOwnBinBoundaries(t *testing.T) {
 	t.Parallel()
 	r := newRound(t, 1, nil)
 	events := lake.NewEvents()

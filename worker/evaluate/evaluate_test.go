@@ -87,7 +87,7 @@ func (r *round) evaluate(inputs map[string]string) (*wire.Evaluation, evaluated,
 	return result.Evaluation, out, result
 }
 
-func TestTheFirstModelIsComparedWithThePerSkillMean(t *testing.T) {
+func TestEvaluate_ComparesFirstModelWithSkillMean(t *testing.T) {
 	t.Parallel()
 	r := newRound(t, 1, traintest.NewStudents(120))
 	weights := r.trial(8)
@@ -132,7 +132,7 @@ func TestTheFirstModelIsComparedWithThePerSkillMean(t *testing.T) {
 	}
 }
 
-func TestACandidateIsComparedWithTheModelInProduction(t *testing.T) {
+func TestEvaluate_ComparesCandidateWithProductionModel(t *testing.T) {
 	t.Parallel()
 	r := newRound(t, 1, traintest.NewStudents(120))
 	old, weights := r.trial(1), r.trial(8)
@@ -172,7 +172,7 @@ func TestACandidateIsComparedWithTheModelInProduction(t *testing.T) {
 	}
 }
 
-func TestFoldsAndDataChecksArePartOfAnEvaluation(t *testing.T) {
+func TestEvaluate_IncludesFoldsAndDataChecks(t *testing.T) {
 	t.Parallel()
 	r := newRound(t, 1, traintest.NewStudents(80))
 	weights := r.trial(1)
@@ -197,7 +197,7 @@ func TestFoldsAndDataChecksArePartOfAnEvaluation(t *testing.T) {
 	}
 }
 
-func TestSegmentsArePartsOfTheAnswers(t *testing.T) {
+func TestEvaluate_MeasuresSegmentsOfTheAnswers(t *testing.T) {
 	t.Parallel()
 	s := traintest.NewStudents(120)
 	for k := range s.List { // remove all answers on skill 4; it gets two wrong answers below, so that its AUC is undefined
@@ -249,7 +249,7 @@ func indexOf(t *testing.T, s *traintest.Students, student string) int {
 }
 
 // If an answer has several skills, only the prediction for the first one is measured.
-func TestFurtherSkillsAreNotMeasured(t *testing.T) {
+func TestEvaluate_MeasuresOnlyFirstSkillOfAnAnswer(t *testing.T) {
 	t.Parallel()
 	s := traintest.NewStudents(120)
 	for k := range s.List {

@@ -10,7 +10,7 @@ import (
 	"cohort/worker/task"
 )
 
-func TestAnAnswerIsTheFirstOnItsItem(t *testing.T) {
+func TestFirstOnItems_MarksFirstAnswerPerItem(t *testing.T) {
 	a := &dataplane.Answered{History: dataplane.History{Item: []int32{1, 2, 2, 1, 0, 0, 3}, Again: []uint8{0, 0, 1, 0, 0, 0, 0}}}
 	// The third step is an additional skill of the second answer, and item 0 has no name.
 	want := []bool{true, true, false, true, true, true}
@@ -24,7 +24,7 @@ func TestAnAnswerIsTheFirstOnItsItem(t *testing.T) {
 
 // On first answers, the candidate is compared with the per-skill mean, whatever the evaluation's main baseline is. A
 // candidate that only reproduces the per-skill mean has a gain of 0.
-func TestFirstAnswersAreComparedWithTheMeanOfEachSkill(t *testing.T) {
+func TestCompareWithMean_UsesSkillMeanForFirstAnswers(t *testing.T) {
 	t.Parallel()
 	c := &comparison{env: task.Env{Logger: slog.New(slog.DiscardHandler)}}
 	var first, again []bool

@@ -38,7 +38,7 @@ func names(all []string, groups []int8) (list []string) {
 	return list
 }
 
-func TestAnswersAreGroupedByThoseBefore(t *testing.T) {
+func TestGroupByHistory_GroupsByEarlierAnswersAndPause(t *testing.T) {
 	t.Parallel()
 	const hour = day / 24
 	type answer struct {
@@ -84,7 +84,7 @@ func TestAnswersAreGroupedByThoseBefore(t *testing.T) {
 }
 
 // Answers that were given together do not count as earlier than each other.
-func TestAnswersGivenTogetherHaveTheSameBefore(t *testing.T) {
+func TestGroupByHistory_SimultaneousAnswersShareTheirHistory(t *testing.T) {
 	t.Parallel()
 	h := dataplane.History{
 		Student: "a", Skill: []int32{1, 1, 1, 1}, Correct: []uint8{0, 1, 0, 1}, Together: []uint8{0, 0, 1, 1},
@@ -101,7 +101,7 @@ func TestAnswersGivenTogetherHaveTheSameBefore(t *testing.T) {
 	}
 }
 
-func TestQuestionsAreGroupedByTheirTrainingAnswers(t *testing.T) {
+func TestQuestionGroups_DependOnTrainingAnswerCount(t *testing.T) {
 	t.Parallel()
 	answered := func(student string, items ...int32) dataplane.Answered {
 		h := dataplane.History{Student: student, Item: items, Skill: make([]int32, len(items)), Correct: make([]uint8, len(items))}
@@ -143,7 +143,7 @@ func TestQuestionsAreGroupedByTheirTrainingAnswers(t *testing.T) {
 }
 
 // A group needs 20 answers for a calibration error, and 10 correct and 10 wrong answers for an AUC.
-func TestGroupsOfFewAnswersHaveNoMeasures(t *testing.T) {
+func TestMeasureEach_OmitsMetricsOfSmallGroups(t *testing.T) {
 	t.Parallel()
 	c := &comparison{}
 	var groups []int8

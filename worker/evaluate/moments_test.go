@@ -22,7 +22,7 @@ func together(s *traintest.Students) *traintest.Students {
 
 // A model that is compared with itself gets equal metrics, even if answers were given together. Models are compared
 // only on answers that both predict, and DKT predicts only the first answer of a simultaneous group.
-func TestModelsAreComparedOnWhatBothPredict(t *testing.T) {
+func TestEvaluate_ComparesOnlyAnswersBothModelsPredict(t *testing.T) {
 	t.Parallel()
 	r := newRound(t, 1, nil)
 	r.students = together(traintest.NewStudents(120).WithItems(t, r.blobs))

@@ -96,7 +96,7 @@ func wantedPredictions(events []dataplane.Event, students map[string]bool, clock
 
 // The predictions file of a test or an evaluation has the test students' answers as they appear in the data. Metrics
 // computed from the file equal the job's result, and a rerun produces the same bytes.
-func TestThePredictionsAreThoseThatWereMeasured(t *testing.T) {
+func TestPredictions_ReproduceReportedMetrics(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		kind         stagekind.Kind

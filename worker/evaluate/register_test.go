@@ -13,7 +13,7 @@ import (
 	"cohort/worker/train/traintest"
 )
 
-func TestAVersionSaysWhatItIsMadeOf(t *testing.T) {
+func TestRegister_RecordsProvenance(t *testing.T) {
 	t.Parallel()
 	r := newRound(t, 1, traintest.NewStudents(80))
 	s := traintest.Settings()

@@ -62,7 +62,7 @@ func checkCurves(t *testing.T, report wire.EvaluationReport, e *wire.Evaluation)
 }
 
 // Until an upgrade is finished, reports must keep the format of the previous release.
-func TestAReportOfTheVersionBeforeHasCalibrationAlone(t *testing.T) {
+func TestReport_KeepsPreviousFormatDuringUpgrade(t *testing.T) {
 	t.Parallel()
 	r := newRound(t, 1, traintest.NewStudents(80))
 	a := r.evaluation(map[string]string{"weights": r.trial(1)})
@@ -82,7 +82,7 @@ func TestAReportOfTheVersionBeforeHasCalibrationAlone(t *testing.T) {
 }
 
 // A skill needs 10 correct and 10 wrong answers for an AUC. A report lists only the skills with the most answers.
-func TestSkillsOfFewAnswers(t *testing.T) {
+func TestMeasureSkills_LimitsReportToSkillsWithEnoughAnswers(t *testing.T) {
 	t.Parallel()
 	skills := make([]string, maxSkills+3)
 	c := comparison{data: &train.Corpus{Skills: skills}, test: &sequence.Set{}}

@@ -16,7 +16,7 @@ import (
 
 // The baselines do not depend on the model's additional inputs. Weights that need such inputs are rejected for data
 // without them.
-func TestFurtherInputsAreTestedBesideThePlainBaselines(t *testing.T) {
+func TestTestStage_BaselinesIgnoreAdditionalInputs(t *testing.T) {
 	t.Parallel()
 	s := traintest.Settings()
 	plain, _ := trainAlone(t, s)
@@ -54,7 +54,7 @@ func TestFurtherInputsAreTestedBesideThePlainBaselines(t *testing.T) {
 	}
 }
 
-func TestTheWeightsAreTestedBesideTheBaselines(t *testing.T) {
+func TestTestStage_MeasuresModelAndBaselines(t *testing.T) {
 	t.Parallel()
 	s := traintest.Settings()
 	s.Train.Epochs, s.Train.Kernels = 8, "auto"
@@ -89,7 +89,7 @@ func TestTheWeightsAreTestedBesideTheBaselines(t *testing.T) {
 	}
 }
 
-func TestAFoldsTestIsGathered(t *testing.T) {
+func TestTestStage_PublishesFoldResultAsOutput(t *testing.T) {
 	t.Parallel()
 	r := newRound(t, 1, traintest.NewStudents(80))
 	split := traintest.Settings().Split

@@ -10,7 +10,7 @@ import (
 
 // The prediction for a question equals the Before value that is reported when the question is later answered. Asking
 // does not change the state, whether the replica has cached the student or replays the log.
-func TestAQuestionGetsThePOfItsAnswer(t *testing.T) {
+func TestStep_QuestionPredictionMatchesLaterAnswer(t *testing.T) {
 	for name, of := range kindsOfModels() {
 		k := storeModel(t, of)
 		r := startReplica(t, k.config(t))
@@ -43,7 +43,7 @@ func TestAQuestionGetsThePOfItsAnswer(t *testing.T) {
 }
 
 // Resending the latest answers returns the same predictions before and after each answer.
-func TestARequestCanReadBack(t *testing.T) {
+func TestStep_ResentAnswersGetSamePredictions(t *testing.T) {
 	r := startReplica(t, storeModel(t, ofReKT).config(t))
 	log := randomLog(300, 6)
 	want, err := sendSteps(r, "s", log, 0)

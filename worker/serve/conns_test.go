@@ -13,7 +13,7 @@ import (
 )
 
 // An unused connection must not delay the server's shutdown. By default, net/http would wait five seconds for it.
-func TestAConnectionInStockHoldsUpNoEnd(t *testing.T) {
+func TestClose_IsNotDelayedByUnusedConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := simnet.New(1)
 		l := network.Host("worker").Listen(80)

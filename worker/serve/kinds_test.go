@@ -147,7 +147,7 @@ func randomLog(n int, seed uint64) []wire.StepAttempt {
 }
 
 // A replica's prediction before each answer is bit-identical to the training engine's.
-func TestAReplicaSaysWhatTrainingComputes(t *testing.T) {
+func TestReplica_MatchesTrainingPredictionsExactly(t *testing.T) {
 	all := kindsOfModels()
 	all["rekt with clocks"] = ofClocks
 	for name, of := range all {
@@ -172,7 +172,7 @@ func TestAReplicaSaysWhatTrainingComputes(t *testing.T) {
 }
 
 // /invocations and /v1/step return the same predictions for the same answers.
-func TestBothWaysToAskAgree(t *testing.T) {
+func TestInvocations_AgreeWithStep(t *testing.T) {
 	for name, of := range kindsOfModels() {
 		k := storeModel(t, of)
 		r := startReplica(t, k.config(t))
@@ -209,7 +209,7 @@ func TestBothWaysToAskAgree(t *testing.T) {
 
 // A correct answer never lowers a skill's mastery, and a wrong answer never raises it. Answers on other skills do not
 // change it.
-func TestMasteryFollowsAnswers(t *testing.T) {
+func TestMastery_MovesInDirectionOfAnswer(t *testing.T) {
 	r := startReplica(t, storeModel(t, ofReKT).config(t))
 	log := randomLog(1100, 4)
 	log[20].Skill = "new"
@@ -241,7 +241,7 @@ func TestMasteryFollowsAnswers(t *testing.T) {
 }
 
 // A skill that the model was not trained on gets a prediction, which changes with its answers.
-func TestNewSkillsAreAnsweredAtOnce(t *testing.T) {
+func TestStep_PredictsUntrainedSkills(t *testing.T) {
 	r := startReplica(t, storeModel(t, ofReKT).config(t))
 	_, v, err := sendStep(r, wire.StepRequest{Student: "s", Attempts: []wire.StepAttempt{{Skill: " né\"w ", Correct: true, Item: "x"}}})
 	noError(t, err)
@@ -253,7 +253,7 @@ func TestNewSkillsAreAnsweredAtOnce(t *testing.T) {
 }
 
 // The state cache stays within its size limit.
-func TestStatesKeepToTheirMemory(t *testing.T) {
+func TestStateCache_StaysWithinMemoryLimit(t *testing.T) {
 	c := storeModel(t, ofReKT).config(t)
 	c.States = 200_000
 	r := startReplica(t, c)
@@ -275,7 +275,7 @@ func TestStatesKeepToTheirMemory(t *testing.T) {
 
 // P(correct) never rises with a later date, and the response says when the pause is longer than the training data
 // supports.
-func TestALaterDateHasTheLowerP(t *testing.T) {
+func TestPrediction_NeverRisesWithLaterDate(t *testing.T) {
 	r := startReplica(t, storeModel(t, ofClocks).config(t))
 	log := randomLog(50, 5)
 	last := log[len(log)-1].Answered / 1000

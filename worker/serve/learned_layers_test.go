@@ -27,7 +27,7 @@ func (c *readCounter) Get(ctx context.Context, hash string) (io.ReadCloser, erro
 	return c.Blobs.Get(ctx, hash)
 }
 
-func TestLearnedLayers_CorrectLikeWholeSumsAndAreReadOnce(t *testing.T) {
+func TestLearnedLayers_MatchMergedSumsAndAreReadOnce(t *testing.T) {
 	k := storeModel(t, ofClocks)
 	blobs, config := &readCounter{Blobs: k.blobs}, k.config(t)
 	config.Blobs = blobs

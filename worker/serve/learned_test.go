@@ -13,7 +13,7 @@ import (
 )
 
 // Live answers correct an item exactly as if they had been part of the training data.
-func TestLiveAnswersCorrectQuestionsAsTrainingDoes(t *testing.T) {
+func TestLiveAnswers_CorrectItemsLikeTrainingAnswers(t *testing.T) {
 	live := checkpoint.LearnedSums{}
 	for k := range 30 {
 		for _, item := range []string{"1", "2", "x", " never  seen "} {

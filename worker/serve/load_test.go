@@ -17,7 +17,7 @@ func heavyRequest(rows int) string {
 	return `{"inputs": [` + strings.TrimSuffix(strings.Repeat(row, rows), ",") + `]}`
 }
 
-func TestAFullQueueRefusesAndATimeIsKept(t *testing.T) {
+func TestReplica_EnforcesQueueLimitAndTimeout(t *testing.T) {
 	k := storeModel(t, unchanged)
 	c := k.config(t)
 	c.Queue = 10
@@ -39,7 +39,7 @@ func TestAFullQueueRefusesAndATimeIsKept(t *testing.T) {
 }
 
 // Accepted requests get a response, even if the replica closes meanwhile.
-func TestClosingFinishesWhatWasTakenIn(t *testing.T) {
+func TestClose_FinishesAcceptedRequests(t *testing.T) {
 	c := storeModel(t, unchanged).config(t)
 	c.Threads = 1
 	r := startReplica(t, c)
@@ -97,7 +97,7 @@ func TestClosingFinishesWhatWasTakenIn(t *testing.T) {
 	}
 }
 
-func TestMetricsTellWhatWasAsked(t *testing.T) {
+func TestMetrics_CountRequests(t *testing.T) {
 	r := startReplica(t, storeModel(t, unchanged).config(t))
 	post(t, r, "/invocations", "application/json", `{"inputs": [[1], [2]]}`)
 	post(t, r, "/invocations", "application/json", `[]`)
@@ -123,7 +123,7 @@ func TestMetricsTellWhatWasAsked(t *testing.T) {
 	}
 }
 
-func TestAProcessorIsLeftToRequests(t *testing.T) {
+func TestLanes_ReservesOneCPUForRequests(t *testing.T) {
 	have := runtime.GOMAXPROCS(0)
 	if got := [3]int{serve.Lanes(1), serve.Lanes(have), serve.Lanes(1000)}; got != [3]int{1, max(1, have-1), max(1, have-1)} {
 		t.Errorf("%d of %d", got, have)

@@ -93,7 +93,7 @@ func checkVerdicts(t *testing.T, correctsStudents bool, thresholds []float64) {
 
 // MasteredBefore reports each skill's status after the previous answer on it, even if all answers are sent in one
 // request.
-func TestAReplicaRecallsWhatItCalledMastered(t *testing.T) {
+func TestStep_ReportsMasteredBeforeEachAnswer(t *testing.T) {
 	k := storeModel(t, func(k *storedModel) {
 		ofClocks(k)
 		k.mastered = &wire.MasteryPromise{Right: 0.85, From: []float64{0, 0.2, 0.25, 0.3}}
@@ -130,7 +130,7 @@ func TestAReplicaRecallsWhatItCalledMastered(t *testing.T) {
 	}
 }
 
-func TestAModelWithoutAPromiseSaysNothingOfIt(t *testing.T) {
+func TestStep_OmitsMasteredWithoutThreshold(t *testing.T) {
 	r := startReplica(t, storeModel(t, ofReKT).config(t))
 	v, err := sendSteps(r, "s", randomLog(20, 4), 0)
 	noError(t, err)

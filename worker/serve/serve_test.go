@@ -175,7 +175,7 @@ func predictions[T any](t *testing.T, a response) (p []T) {
 	return v.Predictions
 }
 
-func TestTheScoringProtocolIsAnswered(t *testing.T) {
+func TestInvocations_ImplementScoringProtocol(t *testing.T) {
 	r := startReplica(t, storeModel(t, unchanged).config(t))
 	long := make([]int32, 2*window+3)
 	for k := range long {
@@ -220,7 +220,7 @@ func TestTheScoringProtocolIsAnswered(t *testing.T) {
 }
 
 // Data frames from pandas, MLflow's client and spreadsheets give the same predictions for the same answers.
-func TestEveryFormOfADataFrameIsRead(t *testing.T) {
+func TestInvocations_AcceptEveryDataFrameFormat(t *testing.T) {
 	r := startReplica(t, storeModel(t, unchanged).config(t))
 	want := [][]float32{wantProbabilities(t, 3, 0), wantProbabilities(t, 4)}
 	for text, kind := range map[string]string{
@@ -241,7 +241,7 @@ func TestEveryFormOfADataFrameIsRead(t *testing.T) {
 }
 
 // An unknown skill is reported, and does not affect the predictions for the other skills.
-func TestAnUnknownSkillIsNamedAndLeftOut(t *testing.T) {
+func TestInvocations_ReportAndSkipUnknownSkill(t *testing.T) {
 	r := startReplica(t, storeModel(t, unchanged).config(t))
 	ask := func(text string) string { return post(t, r, "/invocations", "application/json", text).body }
 	want := strings.TrimSuffix(strings.TrimSpace(ask(`{"inputs": [{"skills": ["7"], "correct": [1]}]}`)), "}")
@@ -263,7 +263,7 @@ func TestAnUnknownSkillIsNamedAndLeftOut(t *testing.T) {
 	}
 }
 
-func TestWrongRequestsAreNamed(t *testing.T) {
+func TestReplica_ExplainsInvalidRequests(t *testing.T) {
 	r := startReplica(t, storeModel(t, unchanged).config(t))
 	for text, want := range map[string]string{
 		`[[1, 2]]`:                              "the request is not a JSON object",
@@ -349,7 +349,7 @@ func checkRefused(t *testing.T, a response, text, want string) {
 	}
 }
 
-func TestAModelThatIsNotAsItWasSignedIsNotServed(t *testing.T) {
+func TestStart_RejectsModelThatDoesNotMatchItsSignature(t *testing.T) {
 	other := func(f func(k *storedModel)) func(t *testing.T) *storedModel {
 		return func(t *testing.T) *storedModel { return storeModel(t, f) }
 	}
@@ -434,7 +434,7 @@ func (l lostBlobs) Get(ctx context.Context, hash string) (io.ReadCloser, error) 
 
 // A failure to read a blob may be temporary, so it must not be an input error, which would fail the stage without a
 // retry.
-func TestALostConnectionIsNotAWrongModel(t *testing.T) {
+func TestStart_LostConnectionIsNotAnInputError(t *testing.T) {
 	k := storeModel(t, withInputs)
 	for _, hash := range []string{k.stage.Inputs["manifest"], k.stage.Inputs["weights"], k.inputs.Items} {
 		c := k.config(t)
@@ -446,7 +446,7 @@ func TestALostConnectionIsNotAWrongModel(t *testing.T) {
 	}
 }
 
-func TestAlteredBytesAreNotServed(t *testing.T) {
+func TestStart_RejectsCorruptBlobs(t *testing.T) {
 	for _, input := range []string{"weights", "manifest"} {
 		k := storeModel(t, unchanged)
 		c := k.config(t)

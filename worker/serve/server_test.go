@@ -10,7 +10,7 @@ import (
 )
 
 // During a rollout, two versions of a model share one port, and each has its own address.
-func TestReplicasShareAPort(t *testing.T) {
+func TestServer_ReplicasShareOnePort(t *testing.T) {
 	first, second := storeModel(t, unchanged), storeModel(t, func(k *storedModel) { k.settings.Version = 4 })
 	config := first.config(t)
 	old := startReplica(t, config)

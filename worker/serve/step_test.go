@@ -66,7 +66,7 @@ func drawLogs() *rapid.Generator[[][]wire.StepAttempt] {
 }
 
 // Replicas that evict states and restart must give the same responses as a full replay, for any order of students.
-func TestStepsAreAReplay(t *testing.T) {
+func TestStep_MatchesFullReplayAfterEvictionAndRestart(t *testing.T) {
 	for name, of := range kindsOfModels() {
 		if testing.Short() && name == "dkt" {
 			continue // "dkt with inputs" covers the same code
@@ -111,7 +111,7 @@ func testReplay(t *testing.T, k *storedModel) {
 
 // Answers that were given together are predicted from the state before the first of them, even if they arrive in
 // separate requests.
-func TestAPageIsPredictedBeforeItIsKnown(t *testing.T) {
+func TestStep_PredictsSimultaneousAnswersFromSameState(t *testing.T) {
 	r := startReplica(t, storeModel(t, kindsOfModels()["rekt"]).config(t))
 	page := []wire.StepAttempt{{Skill: "7", Item: "1", Correct: true}, {Skill: "7", Item: "2", Correct: true}, {Skill: "a b", Correct: true}, {Skill: "7"}}
 	before := []float64{}
@@ -135,7 +135,7 @@ func TestAPageIsPredictedBeforeItIsKnown(t *testing.T) {
 	}
 }
 
-func TestAStepSaysWhatIsAdvised(t *testing.T) {
+func TestStep_ReturnsPredictionsAndRecommendedSkill(t *testing.T) {
 	r := startReplica(t, storeModel(t, unchanged).config(t))
 	q := wire.StepRequest{Student: "s", Attempts: []wire.StepAttempt{{Skill: "a b", Correct: true}, {Skill: "new"}, {Skill: "7"}}}
 	a, v, err := sendStep(r, q)
@@ -184,7 +184,7 @@ func TestAStepSaysWhatIsAdvised(t *testing.T) {
 func distance(p float32) float64 { return max(float64(p)-0.75, 0.75-float64(p)) }
 
 // Each of many concurrent requests must get the same response as it does alone.
-func TestACrowdIsAnsweredAsOneIs(t *testing.T) {
+func TestReplica_ConcurrencyDoesNotChangeResponses(t *testing.T) {
 	r := startReplica(t, storeModel(t, unchanged).config(t))
 	var wg sync.WaitGroup
 	faults := make(chan string, 64)
@@ -210,7 +210,7 @@ func TestACrowdIsAnsweredAsOneIs(t *testing.T) {
 
 // A response has only the requested masteries. If a skill name has decimals, such as 7.0, it has all masteries, because
 // a gateway may treat that name as an alias of 7.
-func TestAStepHasTheMasteriesThatAreWanted(t *testing.T) {
+func TestStep_ReturnsOnlyRequestedMasteries(t *testing.T) {
 	r := startReplica(t, storeModel(t, ofReKT).config(t))
 	for _, c := range []struct{ met, wanted, got []string }{
 		{met: []string{"7", "a b", "new"}, wanted: nil, got: []string{"7", "a b", "new"}},
@@ -232,7 +232,7 @@ func TestAStepHasTheMasteriesThatAreWanted(t *testing.T) {
 
 // A gateway can forward the long fields without parsing them only if they have the layout that wire.StepReply
 // documents.
-func TestTheLongFieldsOfAStepHaveLinesOfTheirOwn(t *testing.T) {
+func TestStep_WritesLongFieldsOnSeparateLines(t *testing.T) {
 	r := startReplica(t, storeModel(t, ofReKT).config(t))
 	a, _, err := sendStep(r, wire.StepRequest{Student: "s", Attempts: []wire.StepAttempt{{Skill: "7"}, {Skill: "two\nlines"}}})
 	noError(t, err)

@@ -16,7 +16,7 @@ import (
 
 // A validate stage keeps only the events between the From and To of its settings, and judges freshness as of To. It
 // must not use the time of the extraction, which may be reused from an earlier run.
-func TestARunIsJudgedByItsOwnTime(t *testing.T) {
+func TestValidate_UsesTimeRangeOfItsRun(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	text := "user,skill,correct,time\n"

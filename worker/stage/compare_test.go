@@ -19,7 +19,7 @@ import (
 
 // An extraction records how far the source was read. A reproduction therefore skips newer rows, and produces in one
 // pass the same dataset that the incremental extractions built.
-func TestRecordedPositionsAreReadAgain(t *testing.T) {
+func TestExtract_ReproducesDatasetFromRecordedPositions(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	dir := t.TempDir()
@@ -69,7 +69,7 @@ func TestRecordedPositionsAreReadAgain(t *testing.T) {
 	}
 }
 
-func TestWhatWasMadeAgainIsHeldToTheManifest(t *testing.T) {
+func TestCompare_ChecksReproductionAgainstManifest(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	dataset := func(text string) string {

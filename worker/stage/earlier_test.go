@@ -13,7 +13,7 @@ import (
 
 // Events that an earlier release has read are kept even if the source no longer has them. Their
 // names follow the current rules, and students keep their masked IDs.
-func TestAnExtractionGoesOnFromThatOfAnEarlierRelease(t *testing.T) {
+func TestExtract_ContinuesExtractionOfEarlierRelease(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	dir := t.TempDir()

@@ -50,7 +50,7 @@ func (b *stageRunner) get(hash string) string {
 	return string(data)
 }
 
-func TestACommandMakesItsOutputsOfItsInputs(t *testing.T) {
+func TestExec_ReadsInputsAndStoresOutputs(t *testing.T) {
 	t.Parallel()
 	b := newCommandRunner(t)
 	in := map[string]string{"words": b.put("hello"), "deep/down.txt": b.put(" world\n")}
@@ -82,7 +82,7 @@ echo said; printf 'no end' >&2; ls -a "$TMPDIR" > "$TMPDIR/x"`, "out.txt", "a/b/
 	}
 }
 
-func TestWhatIsWrongWithACommandIsSaid(t *testing.T) {
+func TestExec_ExplainsCommandFailures(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		settings wire.ExecSettings
@@ -136,7 +136,7 @@ func TestWhatIsWrongWithACommandIsSaid(t *testing.T) {
 	}
 }
 
-func TestInputsThatAreNotThereAreNamed(t *testing.T) {
+func TestExec_ReportsMissingInputs(t *testing.T) {
 	t.Parallel()
 	b := newCommandRunner(t)
 	_, err := b.run(stagekind.Exec, script("true"), map[string]string{"words": strings.Repeat("0", 64)})
@@ -154,7 +154,7 @@ func TestInputsThatAreNotThereAreNamed(t *testing.T) {
 	}
 }
 
-func TestTheListSaysWhichProgramsRun(t *testing.T) {
+func TestFindAllowed_EnforcesAllowList(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for _, name := range []string{"etl", "plain"} {
@@ -199,7 +199,7 @@ func TestTheListSaysWhichProgramsRun(t *testing.T) {
 }
 
 // A file in the worker's current directory is never run, whatever its name.
-func TestTheWorkersFolderIsNotLookedIn(t *testing.T) {
+func TestFindAllowed_IgnoresCurrentDirectory(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("sh", []byte("#!/bin/sh\n"), 0o755); err != nil {
 		t.Fatal(err)
@@ -211,7 +211,7 @@ func TestTheWorkersFolderIsNotLookedIn(t *testing.T) {
 	}
 }
 
-func TestSecretsAreInNoLineAndNoError(t *testing.T) {
+func TestExec_RedactsSecretsInLogsAndErrors(t *testing.T) {
 	long := "-----BEGIN-----\nline of a key\nEND1\n"
 	secrets := []string{"s3cr3t", "s3cr3t-and-more", strings.Repeat("k", 3000), long}
 	file := filepath.Join(t.TempDir(), "key")
@@ -240,7 +240,7 @@ func TestSecretsAreInNoLineAndNoError(t *testing.T) {
 	}
 }
 
-func TestOutputIsBounded(t *testing.T) {
+func TestExec_LimitsLogOutput(t *testing.T) {
 	t.Parallel()
 	outputBytes := 1_000_000_000
 	if testing.Short() {
@@ -280,7 +280,7 @@ func TestOutputIsBounded(t *testing.T) {
 	}
 }
 
-func TestLinesThatAreLeftOutAreCounted(t *testing.T) {
+func TestConsole_CountsDroppedLines(t *testing.T) {
 	t.Parallel()
 	var out []string
 	c := newConsole(nil, func(lines []string) { out = append(out, lines...) })
@@ -310,7 +310,7 @@ func TestLinesThatAreLeftOutAreCounted(t *testing.T) {
 	}
 }
 
-func TestACommandEndsWithItsContext(t *testing.T) {
+func TestExec_StopsWhenContextEnds(t *testing.T) {
 	t.Parallel()
 	b := newCommandRunner(t)
 	enough := errors.New("enough")

@@ -62,7 +62,7 @@ func (b *stageRunner) ids(dataset string) map[string]int {
 	return all
 }
 
-func TestAnExtractionOfTheAttemptLogReadsEachAttemptOnce(t *testing.T) {
+func TestExtract_ReadsEachLoggedAttemptOnce(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	l := &attemptLog{t: t, blobs: b.env.Blobs}

@@ -8,7 +8,7 @@ import (
 	"cohort/dataplane/source/postgres"
 )
 
-func TestADatasetReadInFullContinuesNone(t *testing.T) {
+func TestContinuedBase_IsEmptyInFullMode(t *testing.T) {
 	t.Setenv("COHORT_TEST_URL", "postgres://u@127.0.0.1/d")
 	for mode, want := range map[string]string{"": "base", settings.PostgresFull: ""} {
 		src, err := postgres.Open(t.Context(), jobfile.PostgresSpec{URL: "env:COHORT_TEST_URL", Table: "t", Mode: mode})

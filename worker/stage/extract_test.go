@@ -41,7 +41,7 @@ func (b *stageRunner) extractDirAs(code int, s wire.ExtractSettings, base, last,
 	return r, plan, err
 }
 
-func TestAnExtractionReadsItsPlanAndNothingElse(t *testing.T) {
+func TestExtract_ReadsOnlyPlannedData(t *testing.T) {
 	t.Setenv("SCHOOL_KEY", "one")
 	b := newStageRunner(t)
 	dir := t.TempDir()

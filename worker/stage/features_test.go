@@ -111,7 +111,7 @@ const goldenSet = "fb471cca6c07f15c71be2b9357a7a1eda0cfe6918e975c50dd039ffd8550f
 
 var show = flag.Bool("show", false, "print the golden hash")
 
-func TestTheSameEventsGiveTheSameSet(t *testing.T) {
+func TestFeatures_AreDeterministic(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	events := eventLog(1, 40, 30)
@@ -164,7 +164,7 @@ func computeRows(t interface{ Fatal(...any) }, b lake.Blobs, set *lake.FeatureSe
 	return []lake.StudentRows{{Name: feature.Users, Rows: feature.UserTable(users)}, {Name: feature.Skills, Rows: feature.SkillTable(s.Skills())}}
 }
 
-func TestOfflineIsOnline(t *testing.T) {
+func TestFeatures_OfflineValuesMatchOnlineValues(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	id := b.dataset(eventLog(2, 30, 25))
@@ -190,7 +190,7 @@ func equalBits() cmp.Option {
 	return cmp.Comparer(func(a, b float64) bool { return a == b && 1/a == 1/b || a != a && b != b })
 }
 
-func TestTheFutureMovesNothing(t *testing.T) {
+func TestFeatures_IgnoreEventsAfterCutoff(t *testing.T) {
 	t.Parallel()
 	events := eventLog(3, 20, 25)
 	rapid.Check(t, func(r *rapid.T) {
@@ -223,7 +223,7 @@ func TestTheFutureMovesNothing(t *testing.T) {
 	})
 }
 
-func TestAnEarlierSetSavesWorkAndMovesNoBit(t *testing.T) {
+func TestFeatures_ReusingEarlierSetGivesSameResult(t *testing.T) {
 	t.Parallel()
 	events := eventLog(4, 40, 20)
 	rapid.Check(t, func(r *rapid.T) {
@@ -263,7 +263,7 @@ func TestAnEarlierSetSavesWorkAndMovesNoBit(t *testing.T) {
 	})
 }
 
-func TestOnlyChangedStudentsAreComputed(t *testing.T) {
+func TestFeatures_RecomputeOnlyChangedStudents(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	events := eventLog(5, 40, 20)
@@ -318,7 +318,7 @@ func (h missingBlobs) Put(ctx context.Context, r io.Reader) (string, int64, erro
 	return hash, n, err
 }
 
-func TestAPartThatIsGoneIsMadeAgain(t *testing.T) {
+func TestFeatures_RebuildMissingPart(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	in := map[string]string{"dataset": b.dataset(eventLog(6, 40, 10))}
@@ -333,7 +333,7 @@ func TestAPartThatIsGoneIsMadeAgain(t *testing.T) {
 	}
 }
 
-func TestItemsAreFittedOnTrainingStudentsOnly(t *testing.T) {
+func TestFeatures_FitItemsOnlyOnTrainingStudents(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	events := eventLog(7, 30, 20)
@@ -366,7 +366,7 @@ func TestItemsAreFittedOnTrainingStudentsOnly(t *testing.T) {
 	}
 }
 
-func TestWrongFeatureStagesAreNamed(t *testing.T) {
+func TestFeatures_RejectInvalidSettingsAndInputs(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	folds, err := lake.WriteFolds(t.Context(), b.env.Blobs, lake.NewFolds("mask"))
@@ -405,7 +405,7 @@ func TestWrongFeatureStagesAreNamed(t *testing.T) {
 }
 
 // This test needs real data, which is kept outside the repository because of its licence.
-func TestAssist2009(t *testing.T) {
+func TestFeatures_RunOnAssist2009(t *testing.T) {
 	t.Parallel()
 	f, err := os.Open(logtest.RealLog(t, "assist2009_events.csv.gz"))
 	if err != nil {

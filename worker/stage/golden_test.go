@@ -21,7 +21,7 @@ import (
 // The golden file has the output hashes of each stage kind and version for a fixed input. If an output changed without
 // a new version, cached results of earlier runs would be reused wrongly. To change an output, append a feature level to
 // the kind's Levels in coordinator/stagekind, and then update the file with COHORT_UPDATE=1.
-func TestAStageMakesTheSameBytesUnderItsVersion(t *testing.T) {
+func TestStages_MatchGoldenHashesOfTheirVersion(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	made := map[string]string{}
@@ -104,7 +104,7 @@ func golden(t *testing.T, path, got string) {
 }
 
 // Until an upgrade is finished, stages write formats that the previous release can read.
-func TestEarlierVersionsWriteEarlierFormats(t *testing.T) {
+func TestStages_EarlierVersionsWriteEarlierFormats(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	text := "user,problem,skill,correct,time\n"

@@ -34,7 +34,7 @@ func twoItemEvents() (events, folds string) {
 	return e.String(), f.String()
 }
 
-func TestShardsCarryTheInputsOfTheModel(t *testing.T) {
+func TestShard_IncludesAdditionalModelInputs(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	events, folds := twoItemEvents()
@@ -89,7 +89,7 @@ func TestShardsCarryTheInputsOfTheModel(t *testing.T) {
 }
 
 // The hash of shards without additional inputs must not change.
-func TestPlainShardsKeepTheirHash(t *testing.T) {
+func TestShard_KeepsHashWithoutAdditionalInputs(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	data, err := b.run(stagekind.Import, importSettings(), map[string]string{"events": b.put(events), "folds": b.put("user,fold\nann,1\nbob,2\ncy,3\n")})
@@ -105,7 +105,7 @@ func TestPlainShardsKeepTheirHash(t *testing.T) {
 	}
 }
 
-func TestInputsThatTheEventsLackAreNamed(t *testing.T) {
+func TestShard_ReportsInputsMissingFromEvents(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	s := importSettings()

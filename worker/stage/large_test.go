@@ -43,9 +43,9 @@ func largeLog(rows int) string {
 	return b.String()
 }
 
-func TestALargeLogGivesTheSameOnAnyNumberOfCores(t *testing.T) { //nolint:paralleltest // it changes GOMAXPROCS
+func TestImport_LargeLogDoesNotDependOnCoreCount(t *testing.T) { //nolint:paralleltest // it changes GOMAXPROCS
 	const rows = 60_000
-	want, err := os.ReadFile("testdata/large.txt") // must not change; see TestAStageMakesTheSameBytesUnderItsVersion
+	want, err := os.ReadFile("testdata/large.txt") // must not change; see TestStages_MatchGoldenHashesOfTheirVersion
 	if err != nil {
 		t.Fatal(err)
 	}

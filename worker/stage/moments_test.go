@@ -12,7 +12,7 @@ import (
 )
 
 // Shards mark answers as given together if they name the same submission or, without a submission, have the same time.
-func TestShardsMarkAnswersGivenTogether(t *testing.T) {
+func TestShard_MarksSimultaneousAnswers(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	answer := func(at int64, together string) dataplane.Event {

@@ -16,7 +16,7 @@ import (
 
 const namesHeader = "user,problem,skill,correct,time\n"
 
-func TestAListInTwoOrdersIsNoTwoSkills(t *testing.T) {
+func TestImport_DetectsSkillListsWithoutSeparatorSetting(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	for separator, rows := range map[string]string{
@@ -44,7 +44,7 @@ func TestAListInTwoOrdersIsNoTwoSkills(t *testing.T) {
 	}
 }
 
-func TestWhatIsTakenForMissingIsSaid(t *testing.T) {
+func TestImport_ReportsValuesTreatedAsMissing(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	r, err := b.run(stagekind.Import, importSettings(), map[string]string{"events": b.put(namesHeader + "ann,p1,NA,1,1\nann,p2,sets,0,2\n")})
@@ -67,7 +67,7 @@ func TestWhatIsTakenForMissingIsSaid(t *testing.T) {
 }
 
 // An incremental extraction keeps the rules for student IDs and skills with which its dataset was started.
-func TestADatasetBegunEarlierKeepsItsStudents(t *testing.T) {
+func TestExtract_KeepsOriginalIDRulesOfDataset(t *testing.T) {
 	t.Parallel()
 	b, dir := newStageRunner(t), t.TempDir()
 	s := wire.ExtractSettings{ImportSettings: importSettings(), Source: jobfile.SourceSpec{Kind: "lake", Lake: jobfile.LakeSpec{URL: dir}}}

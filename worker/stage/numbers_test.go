@@ -15,7 +15,7 @@ import (
 
 // The names 31.0 and 31 are merged only as long as the log has no name such as 31.5. If a later increment adds one, the
 // merged names must be separated again.
-func TestNumbersAreJoinedAlikeByIncrementsAndInFull(t *testing.T) {
+func TestExtract_MergesNumericNamesLikeFullExtraction(t *testing.T) {
 	t.Parallel()
 	b, dir := newStageRunner(t), t.TempDir()
 	s := wire.ExtractSettings{ImportSettings: importSettings(), Source: jobfile.SourceSpec{Kind: "lake", Lake: jobfile.LakeSpec{URL: dir}}}
@@ -53,7 +53,7 @@ func TestNumbersAreJoinedAlikeByIncrementsAndInFull(t *testing.T) {
 }
 
 // A reproduction locates a changed row even if the dataset stores the row's skill 8.0 under the name 8.
-func TestAnAlteredRowIsFoundAmongJoinedNumbers(t *testing.T) {
+func TestCompare_LocatesChangedRowWithMergedNumericName(t *testing.T) {
 	t.Parallel()
 	b, path := newStageRunner(t), filepath.Join(t.TempDir(), "a.csv")
 	s := wire.ExtractSettings{ImportSettings: importSettings(), Source: jobfile.SourceSpec{Kind: "lake", Lake: jobfile.LakeSpec{URL: filepath.Dir(path)}}}
@@ -89,7 +89,7 @@ func TestAnAlteredRowIsFoundAmongJoinedNumbers(t *testing.T) {
 }
 
 // A run's bounds are dates, so they cannot be compared with times that only order the answers.
-func TestARunsBoundsNeedTimes(t *testing.T) {
+func TestValidate_TimeRangeRequiresTimestamps(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	columns := jobfile.Columns{Student: "user", Skill: "skill", Correct: jobfile.Correct{Column: "correct"}, Time: "time"}

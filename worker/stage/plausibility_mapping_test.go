@@ -18,7 +18,7 @@ func joinedWarnings(t *testing.T, r wire.TaskResult, err error) string {
 	return strings.Join(out.Dataset.Warnings, "\n")
 }
 
-func TestCheckMapping_WarnsOfResultsThatMakeNoSense(t *testing.T) {
+func TestCheckMapping_WarnsOfImplausibleResults(t *testing.T) {
 	t.Parallel()
 	const head = "user,problem,skill,correct,time"
 	const object = `{"user":"ann","problem":"a","skill":"s","correct":1,"tags":[{"x":1}],"meta":{"y":2},`

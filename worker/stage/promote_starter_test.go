@@ -40,7 +40,7 @@ func TestPromote_SucceedsIfTheStarterIsBetter(t *testing.T) {
 	}
 }
 
-func TestPromoteStarter_LeavesItsDeploymentAlone(t *testing.T) {
+func TestPromoteStarter_DoesNotChangeDeployment(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	manifest := b.put("{}")

@@ -50,7 +50,7 @@ func evaluation(t *testing.T, b *stageRunner, e wire.Evaluation) string {
 	return b.put(string(text))
 }
 
-func TestAPromotionEndsWellWhereOnlyImprovementLacks(t *testing.T) {
+func TestPromote_SucceedsIfOnlyImprovementGateFails(t *testing.T) {
 	t.Parallel()
 	good := wire.Evaluation{Of: wire.Measures{AUC: 0.8, Accuracy: 0.75}, Gain: 0.02, GainLow: 0.01, Quality: wire.QualityPassed}
 	level, weak, both := good, good, good
@@ -103,7 +103,7 @@ func TestAPromotionEndsWellWhereOnlyImprovementLacks(t *testing.T) {
 	}
 }
 
-func TestAPromotionNeedsItsVersionAndItsEvaluation(t *testing.T) {
+func TestPromote_RequiresVersionAndEvaluation(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	o := &fakeRegistry{versions: []wire.ModelVersion{{Version: 1, Manifest: "other"}}}
@@ -127,7 +127,7 @@ func TestAPromotionNeedsItsVersionAndItsEvaluation(t *testing.T) {
 }
 
 // A model that replicas cannot serve is not promoted, but the stage succeeds.
-func TestWhatCannotAnswerIsNotPromoted(t *testing.T) {
+func TestPromote_SkipsModelThatCannotBeServed(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	manifest := b.put(`{"spec": {"engine": "graph", "cell": "gru"}}`)

@@ -98,7 +98,7 @@ func importSettings() wire.ImportSettings {
 	}
 }
 
-func TestImportThenShard(t *testing.T) {
+func TestImport_ProducesDatasetThatCanBeSharded(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	in := map[string]string{"events": b.put(events), "folds": b.put("user,fold\nann,1\nbob,2\ncy,3\n")}
@@ -143,7 +143,7 @@ func TestImportThenShard(t *testing.T) {
 	}
 }
 
-func TestANamedKeyMasksWithoutAWarning(t *testing.T) {
+func TestImport_DoesNotWarnWithConfiguredMaskKey(t *testing.T) {
 	t.Setenv("SCHOOL_KEY", "a key of some length")
 	b := newStageRunner(t)
 	s := importSettings()
@@ -160,7 +160,7 @@ func TestANamedKeyMasksWithoutAWarning(t *testing.T) {
 	}
 }
 
-func TestWrongFilesAreNamed(t *testing.T) {
+func TestImport_ReportsInvalidFiles(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		events, folds string
@@ -203,7 +203,7 @@ func TestWrongFilesAreNamed(t *testing.T) {
 	}
 }
 
-func TestMissingBlobsAreErrors(t *testing.T) {
+func TestStages_FailOnMissingBlobs(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	none := strings.Repeat("0", 64)
@@ -220,7 +220,7 @@ func TestMissingBlobsAreErrors(t *testing.T) {
 	}
 }
 
-func TestShardsAreOnTheStream(t *testing.T) {
+func TestShard_PublishesShardsToStream(t *testing.T) {
 	t.Parallel()
 	server, err := stream.StartServer(t.Context(), stream.ServerConfig{Dir: t.TempDir(), Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
@@ -266,7 +266,7 @@ func TestShardsAreOnTheStream(t *testing.T) {
 	}
 }
 
-func TestTrivialStages(t *testing.T) {
+func TestTasks_RunNoopAndIdleAndRejectInvalidStages(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	if _, err := b.run(stagekind.Noop, stagekind.NoopSettings{}, nil); err != nil {

@@ -43,7 +43,7 @@ func (b *stageRunner) importAs(code int, log string) (d imported, err error) {
 	return out.Dataset, nil
 }
 
-func TestAnImportLeavesOutWhatAClockHasWrong(t *testing.T) {
+func TestImport_DropsImplausibleTimestamps(t *testing.T) {
 	t.Parallel()
 	const names = "user,problem,skill,correct,time\n"
 	log := names + "ann,p1,s1,1,2026-01-05 10:00:00\nann,p2,s1,1,2026-01-05 10:01:00\nann,p3,s1,0,2026-01-06 10:00:00\nann,p4,s1,1,2026-01-06 10:01:00\n" +
@@ -74,7 +74,7 @@ func TestAnImportLeavesOutWhatAClockHasWrong(t *testing.T) {
 
 // If a dataset was started under rules that read times without a zone as UTC, its later increments read them as UTC
 // too.
-func TestTimesWithoutAZoneStayAsTheyWereBegun(t *testing.T) {
+func TestExtract_KeepsOriginalTimeZoneRuleOfDataset(t *testing.T) {
 	t.Parallel()
 	b, dir := newStageRunner(t), t.TempDir()
 	s := wire.ExtractSettings{ImportSettings: importSettings(), Source: jobfile.SourceSpec{Kind: "lake", Lake: jobfile.LakeSpec{URL: dir}}}

@@ -54,7 +54,7 @@ func (b *stageRunner) trials(s wire.TuneSettings, value func(number, rung int) f
 	return in
 }
 
-func TestAStudyGathersItsTrials(t *testing.T) {
+func TestStudy_CollectsTrialResults(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	in := b.trials(studySettings(), func(number, rung int) float64 {
@@ -87,7 +87,7 @@ func TestAStudyGathersItsTrials(t *testing.T) {
 	}
 }
 
-func TestAStudyWithoutATrialFailsForGood(t *testing.T) {
+func TestStudy_FailsPermanentlyWithoutTrials(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	none := studySettings()
@@ -108,7 +108,7 @@ func TestAStudyWithoutATrialFailsForGood(t *testing.T) {
 }
 
 // The result of a trial or fold is read completely, however long it is.
-func TestALongPartIsReadWhole(t *testing.T) {
+func TestStudy_ReadsLongResultsCompletely(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	long := strings.Repeat("x", 2<<20)
@@ -118,7 +118,7 @@ func TestALongPartIsReadWhole(t *testing.T) {
 	}
 }
 
-func TestACrossValidationGathersItsFolds(t *testing.T) {
+func TestCrossValidation_CollectsFoldResults(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	in := map[string]string{}

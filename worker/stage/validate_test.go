@@ -8,7 +8,7 @@ import (
 )
 
 // An erasure deletes the last accepted dataset's profile. Validation must then run without it.
-func TestDataAreCheckedWithoutAnErasedProfile(t *testing.T) {
+func TestValidate_RunsWithoutErasedProfile(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	s := importSettings()

@@ -58,7 +58,7 @@ func mustRun(t *testing.T, c Command) (o Outcome, stdout, stderr string) {
 	return o, out.String(), err.String()
 }
 
-func TestACommandRunsInItsFolderWithItsEnvironmentAndEnds(t *testing.T) {
+func TestRun_UsesGivenDirectoryAndEnvironment(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	c := shell(dir, `pwd; echo "$WORD" >&2; env | cut -d= -f1 | sort | tr '\n' ' '; read x; echo "[$x]"; exit 3`)
@@ -81,7 +81,7 @@ func TestACommandRunsInItsFolderWithItsEnvironmentAndEnds(t *testing.T) {
 	}
 }
 
-func TestACommandHasNoPrivilegesCoresOrFilesOfOthers(t *testing.T) {
+func TestRun_DropsPrivilegesCoreDumpsAndInheritedFiles(t *testing.T) {
 	t.Parallel()
 	o, out, _ := mustRun(t, shell(t.TempDir(), `grep NoNewPrivs /proc/self/status; ulimit -c; ls /proc/self/fd | tr '\n' ' '; cat /proc/$$/oom_score_adj; cat /proc/self/stat`))
 	want := []string{"NoNewPrivs:\t1\n0\n0 1 2 3 1000\n"} // descriptor 3 is the directory that ls is reading
@@ -140,7 +140,7 @@ func isRunning(pid int) bool {
 	return !over
 }
 
-func TestNothingIsLeftOfACommandThatEnds(t *testing.T) {
+func TestRun_LeavesNoProcessAfterCommandExits(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	o, out, _ := mustRun(t, shell(dir, hangingScript(":", "exit 0")))
@@ -150,7 +150,7 @@ func TestNothingIsLeftOfACommandThatEnds(t *testing.T) {
 	}
 }
 
-func TestAStoppedCommandHasAMomentToEndAndThenNothingIsLeft(t *testing.T) {
+func TestRun_KillsStoppedCommandAfterGracePeriod(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		trap, rest string
@@ -200,7 +200,7 @@ func (w *triggerWriter) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func TestNothingIsLeftWhenTheWorkerIsKilled(t *testing.T) {
+func TestRun_LeavesNoProcessWhenWorkerIsKilled(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	ctx, cancel := testContext(t)
@@ -214,7 +214,7 @@ func TestNothingIsLeftWhenTheWorkerIsKilled(t *testing.T) {
 	awaitGone(t, dir, 30*time.Second, 4)
 }
 
-func TestNothingMarkedIsLeftWhenTheSupervisorIsKilled(t *testing.T) {
+func TestRun_LeavesNoMarkedProcessWhenSupervisorIsKilled(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	ctx, cancel := testContext(t)
@@ -252,7 +252,7 @@ func awaitKilled(t *testing.T, c *exec.Cmd) {
 	}
 }
 
-func TestSweepEndsWhatCarriesTheMark(t *testing.T) {
+func TestSweep_KillsOnlyMarkedProcesses(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	ours, below, other := startSleeping(t, dir), startSleeping(t, dir+"/x"), startSleeping(t, dir+"y")
@@ -267,7 +267,7 @@ func TestSweepEndsWhatCarriesTheMark(t *testing.T) {
 }
 
 // A process's environment is briefly unreadable after it starts. A long argument list widens that window.
-func TestAProcessThatJustStartsIsNotTakenForAnothers(t *testing.T) {
+func TestIsMarked_RecognisesJustStartedProcess(t *testing.T) {
 	t.Parallel()
 	dir, nothings := t.TempDir(), slices.Repeat([]string{"0"}, 150_000)
 	for range 10 {
@@ -282,7 +282,7 @@ func TestAProcessThatJustStartsIsNotTakenForAnothers(t *testing.T) {
 	}
 }
 
-func TestMemoryIsBounded(t *testing.T) {
+func TestRun_EnforcesMemoryLimit(t *testing.T) {
 	t.Parallel()
 	ballast := bytes.Repeat([]byte{1}, 300<<20) // the worker's own memory must not count toward the command's limit
 	t.Cleanup(func() { runtime.KeepAlive(ballast) })
@@ -312,7 +312,7 @@ func TestMemoryIsBounded(t *testing.T) {
 	}
 }
 
-func TestAForkBombIsEnded(t *testing.T) {
+func TestRun_StopsForkBomb(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := testContext(t)
 	defer cancel()

@@ -28,7 +28,7 @@ import (
 )
 
 // The search finds a secret in every encoding and container format, with no false positives.
-func TestTheSearchFindsWhatIsPacked(t *testing.T) {
+func TestSearch_FindsEncodedAndCompressedSecrets(t *testing.T) {
 	t.Parallel()
 	s, hidden := atresttest.NewSearch(t), rand.Text()
 	s.Add("hidden", hidden)

@@ -103,7 +103,7 @@ func more(h []dataplane.History, e optionalColumns) []dataplane.History {
 }
 
 // Adding optional columns to the format must not change the encoding of histories that do not use them.
-func TestPlainBytesAreWhatTheyWere(t *testing.T) {
+func TestEncodeHistories_KeepsBytesWithoutOptionalColumns(t *testing.T) {
 	messages, err := EncodeHistories(noise(7, 300, 900))
 	if err != nil {
 		t.Fatal(err)
@@ -114,7 +114,7 @@ func TestPlainBytesAreWhatTheyWere(t *testing.T) {
 	}
 }
 
-func TestHistoriesAreAlike(t *testing.T) {
+func TestEncodeHistories_RejectsInconsistentColumns(t *testing.T) {
 	for name, spoil := range map[string]func(h []dataplane.History){
 		"one_without": func(h []dataplane.History) { h[1].Pace = nil },
 		"short":       func(h []dataplane.History) { h[1].Level = h[1].Level[1:] },
@@ -132,7 +132,7 @@ func TestHistoriesAreAlike(t *testing.T) {
 	}
 }
 
-func TestHistoriesSurviveTheRoundTrip(t *testing.T) {
+func TestEncodeHistories_RoundTrips(t *testing.T) {
 	t.Parallel()
 	for name, h := range map[string][]dataplane.History{
 		"none":                 nil,
@@ -164,7 +164,7 @@ func TestHistoriesSurviveTheRoundTrip(t *testing.T) {
 	}
 }
 
-func TestRandomHistoriesSurviveTheRoundTrip(t *testing.T) {
+func TestEncodeHistories_RoundTripsRandomHistories(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(0, 20).Draw(t, "students")
@@ -193,7 +193,7 @@ func TestRandomHistoriesSurviveTheRoundTrip(t *testing.T) {
 }
 
 // The encoded bytes, and so their hash, must not depend on the number of cores.
-func TestBytesDoNotDependOnCores(t *testing.T) {
+func TestEncodeHistories_DoesNotDependOnCoreCount(t *testing.T) {
 	h := noise(6, 100, 3000)
 	for i := range h {
 		for j := range h[i].Skill {
@@ -220,7 +220,7 @@ func TestBytesDoNotDependOnCores(t *testing.T) {
 	}
 }
 
-func TestEncodeRefuses(t *testing.T) {
+func TestEncodeHistories_RejectsInvalidHistories(t *testing.T) {
 	t.Parallel()
 	for name, h := range map[string]dataplane.History{
 		"uneven":          {Student: "a", Skill: []int32{1, 2}, Correct: []uint8{1}},
@@ -234,7 +234,7 @@ func TestEncodeRefuses(t *testing.T) {
 	}
 }
 
-func TestDecodeRefuses(t *testing.T) {
+func TestDecodeHistories_RejectsCorruptMessages(t *testing.T) {
 	t.Parallel()
 	good, err := EncodeHistories(noise(7, 4, 300))
 	if err != nil {

@@ -42,7 +42,7 @@ func readAll(t testing.TB, in io.Reader, d csv.Dialect) (all [][]string) {
 	}
 }
 
-func TestRowsInEveryDialect(t *testing.T) {
+func TestReader_ParsesEveryDialect(t *testing.T) {
 	t.Parallel()
 	quote := []string{csv.ErrQuote.Error()}
 	for name, c := range map[string]struct {
@@ -76,7 +76,7 @@ func TestRowsInEveryDialect(t *testing.T) {
 	}
 }
 
-func TestTheDialectIsRecognised(t *testing.T) {
+func TestRecognise_DetectsDialect(t *testing.T) {
 	t.Parallel()
 	score := func(row []string) int { return 100*btoi(slices.Contains(row, "user")) + len(row) }
 	for name, c := range map[string]struct {
@@ -114,7 +114,7 @@ func btoi(b bool) int {
 	return 0
 }
 
-func TestTextBecomesUTF8(t *testing.T) {
+func TestEncoding_ConvertsTextToUTF8(t *testing.T) {
 	t.Parallel()
 	const text = "Übung,„Größe“ – œuvre\n"
 	encode := func(e interface{ String(string) (string, error) }) string {

@@ -9,7 +9,7 @@ import (
 	"cohort/dataplane/format/csv"
 )
 
-func TestReader_SeparatorsAndLineEndsInEveryPosition(t *testing.T) {
+func TestReader_FindsSeparatorsAndLineEndsAtAnyOffset(t *testing.T) {
 	t.Parallel()
 	var text strings.Builder
 	var want [][]string

@@ -50,7 +50,7 @@ func written(t *testing.T, fill func(f *excelize.File) error, options ...exceliz
 	return b.Bytes()
 }
 
-func TestACellHasTheSameTextHoweverItIsFormatted(t *testing.T) {
+func TestCell_TextDoesNotDependOnFormatting(t *testing.T) {
 	for _, c := range []struct {
 		value  any
 		format string
@@ -85,7 +85,7 @@ func TestACellHasTheSameTextHoweverItIsFormatted(t *testing.T) {
 	}
 }
 
-func TestEveryMillisecondIsKeptInBothDateSystems(t *testing.T) {
+func TestDateText_KeepsMillisecondsInBothDateSystems(t *testing.T) {
 	start := time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC)
 	for since1904, first := range map[bool]time.Time{false: time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC), true: time.Date(1904, 1, 1, 0, 0, 0, 0, time.UTC)} {
 		b := &workbook{date1904: since1904}
@@ -99,7 +99,7 @@ func TestEveryMillisecondIsKeptInBothDateSystems(t *testing.T) {
 	}
 }
 
-func TestTheFirstVisibleSheetWithAValueIsRead(t *testing.T) {
+func TestOpen_ReadsFirstVisibleNonEmptySheet(t *testing.T) {
 	data := written(t, func(f *excelize.File) error {
 		style, err := f.NewStyle(&excelize.Style{Font: &excelize.Font{Bold: true}})
 		for _, name := range []string{"Secret", "Answers", "Notes"} {
@@ -154,7 +154,7 @@ func byHand(t *testing.T, sheetData string) []byte {
 	return b.Bytes()
 }
 
-func TestAWorkbookMayLeaveOutPositions(t *testing.T) {
+func TestRead_AcceptsMissingCellReferences(t *testing.T) {
 	got, err := rows(byHand(t, `<x:row><x:c t="s"><x:v>0</x:v></x:c><x:c t="s"><x:v>1</x:v></x:c><x:c t="s"><x:v>2</x:v></x:c></x:row>
 		<x:row r="3"><x:c t="e"><x:f>NA()</x:f><x:v>#N/A</x:v></x:c><x:c r="C3" t="inlineStr"><x:is><x:t>in line</x:t></x:is></x:c><x:c t="str"><x:f>A1&amp;"!"</x:f><x:v>a!</x:v></x:c></x:row>
 		<x:row><x:c t="d"><x:v>2026-11-01T02:03:04.500</x:v></x:c><x:c><x:f>1/2</x:f><x:v>5E-1</x:v></x:c><x:c><x:v>0.30000000000000004</x:v></x:c></x:row><x:row/>`))
@@ -175,7 +175,7 @@ func inDirectory(data []byte, offset int, field string) []byte {
 	return data
 }
 
-func TestAFileThatCannotBeReadIsExplained(t *testing.T) {
+func TestOpen_ExplainsUnreadableFiles(t *testing.T) {
 	fill := func(f *excelize.File) error { return f.SetCellValue("Sheet1", "A1", strings.Repeat("text ", 5000)) }
 	whole := written(t, fill)
 	flipped := bytes.Clone(whole)
@@ -203,7 +203,7 @@ func TestAFileThatCannotBeReadIsExplained(t *testing.T) {
 	}
 }
 
-func TestAPartIsNotReadBeyondItsLimit(t *testing.T) {
+func TestSheet_EnforcesPartSizeLimit(t *testing.T) {
 	data := byHand(t, `<row><c><v>`+strings.Repeat("1", 10_000)+`</v></c></row>`)
 	b, err := openWorkbook(bytes.NewReader(data), int64(len(data)))
 	if err != nil {
@@ -224,7 +224,7 @@ type broken struct{ err error }
 
 func (b broken) ReadAt([]byte, int64) (int, error) { return 0, b.err }
 
-func TestAFailureToReadIsWrapped(t *testing.T) {
+func TestOpen_WrapsReadErrors(t *testing.T) {
 	lost := errors.New("connection lost")
 	if _, err := Open(broken{lost}, 1000); !errors.Is(err, lost) {
 		t.Error(err)

@@ -19,7 +19,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestAListOfSkillsIsOneText(t *testing.T) {
+func TestRead_JoinsSkillListIntoOneString(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		b := array.NewListBuilder(memory.DefaultAllocator, arrow.PrimitiveTypes.Int64)
@@ -49,9 +49,9 @@ func TestAListOfSkillsIsOneText(t *testing.T) {
 	})
 }
 
-// TestEveryLayoutOfAListIsRead covers the layouts of old writers, which omit one or both of the groups around an
+// TestRead_SupportsLegacyListLayouts covers the layouts of old writers, which omit one or both of the groups around an
 // element.
-func TestEveryLayoutOfAListIsRead(t *testing.T) {
+func TestRead_SupportsLegacyListLayouts(t *testing.T) {
 	t.Parallel()
 	element := func(name string) schema.Node {
 		return schema.Must(schema.NewPrimitiveNodeLogical(name, parquet.Repetitions.Repeated, schema.StringLogicalType{}, parquet.Types.ByteArray, 0, -1))

@@ -65,7 +65,7 @@ func (f *File) each(columns []int, visit func([][]string)) error {
 	return nil
 }
 
-func TestEveryTypeHasItsText(t *testing.T) {
+func TestRead_ConvertsEveryTypeToText(t *testing.T) {
 	t.Parallel()
 	rec := logtest.TypedRecord(t)
 	for version, v := range map[string]parquet.Version{"1.0": parquet.V1_0, "2.6": parquet.V2_LATEST} {
@@ -86,9 +86,9 @@ func TestEveryTypeHasItsText(t *testing.T) {
 	}
 }
 
-// TestFilesOfAnotherWriter reads files that Apache Arrow's C++ library wrote with each of its encodings and codecs.
+// TestRead_DecodesFilesWrittenByArrowCpp reads files that Apache Arrow's C++ library wrote with each of its encodings and codecs.
 // testdata/encodings/make.py generates them.
-func TestFilesOfAnotherWriter(t *testing.T) {
+func TestRead_DecodesFilesWrittenByArrowCpp(t *testing.T) {
 	t.Parallel()
 	entries, err := os.ReadDir("testdata/encodings")
 	if err != nil {
@@ -122,7 +122,7 @@ func TestFilesOfAnotherWriter(t *testing.T) {
 	}
 }
 
-func TestAColumnOfAnUnknownTypeDoesNotHideTheOthers(t *testing.T) {
+func TestRead_UnsupportedColumnDoesNotAffectOthers(t *testing.T) {
 	t.Parallel()
 	data, err := os.ReadFile("testdata/variant.parquet")
 	if err != nil {
@@ -153,7 +153,7 @@ func foreign() map[string]func(k int) string {
 	}
 }
 
-func TestNullsFallWhereTheyAre(t *testing.T) {
+func TestRead_PreservesNullPositions(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		present := rapid.SliceOfN(rapid.Bool(), 0, 300).Draw(rt, "there")
@@ -176,7 +176,7 @@ func TestNullsFallWhereTheyAre(t *testing.T) {
 	})
 }
 
-func TestDifferencesOfAnySize(t *testing.T) {
+func TestDeltaEncoding_DecodesDeltasOfAnySize(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		b64, b32 := array.NewInt64Builder(memory.DefaultAllocator), array.NewInt32Builder(memory.DefaultAllocator)
@@ -198,7 +198,7 @@ func TestDifferencesOfAnySize(t *testing.T) {
 	})
 }
 
-func TestDifferencesOfNarrowNumbersWrapRound(t *testing.T) {
+func TestDeltaEncoding_WrapsAroundForInt32(t *testing.T) {
 	t.Parallel()
 	data := binary.AppendVarint([]byte{128, 1, 4, 2}, math.MaxInt32) // blocks of 128 values in 4 miniblocks; 2 values in total
 	data = append(binary.AppendVarint(data, 1), 0, 0, 0, 0)
@@ -216,7 +216,7 @@ func TestDifferencesOfNarrowNumbersWrapRound(t *testing.T) {
 	}
 }
 
-func TestARunThatIsCutOffIsToldSo(t *testing.T) {
+func TestRuns_ReportsTruncatedRun(t *testing.T) {
 	t.Parallel()
 	for width, data := range map[int][]byte{8: {2<<1 | 1, 1, 2}, 1: {2<<1 | 1, 3}, 9: {5 << 1, 1}, 32: {1<<1 | 1, 1, 0, 0}} {
 		if err := NewRuns(data, width).Read(make([]uint32, 9)); !errors.Is(err, errCorrupt) {
@@ -232,7 +232,7 @@ func TestARunThatIsCutOffIsToldSo(t *testing.T) {
 	}
 }
 
-func TestACutParquetFileIsToldAndGivesNoRowTwice(t *testing.T) {
+func TestRead_ReportsTruncatedFileWithoutRepeatingRows(t *testing.T) {
 	t.Parallel()
 	rows := logtest.Answers(3000)
 	data := logtest.ParquetBytes(t, rows, parquet.WithMaxRowGroupLength(1000))
@@ -249,7 +249,7 @@ func TestACutParquetFileIsToldAndGivesNoRowTwice(t *testing.T) {
 	logtest.MustFail(t, err, "f.parquet", "corrupt")
 }
 
-func TestRowsBeyondBeliefAreRefused(t *testing.T) {
+func TestRead_RejectsImplausibleRowCount(t *testing.T) {
 	t.Parallel()
 	const n = 10_000_000
 	b := array.NewInt8Builder(memory.DefaultAllocator)
@@ -263,7 +263,7 @@ func TestRowsBeyondBeliefAreRefused(t *testing.T) {
 	logtest.MustFail(t, err, "f.parquet", "row counts are inconsistent")
 }
 
-func TestDamageInAPageIsToldNotRead(t *testing.T) {
+func TestRead_ReportsCorruptPages(t *testing.T) {
 	t.Parallel()
 	rows := logtest.Answers(2000)
 	told := 0
@@ -301,7 +301,7 @@ func (b *brittle) ReadAt(p []byte, off int64) (int, error) {
 	return b.ReaderAt.ReadAt(p, off)
 }
 
-func TestABrokenConnectionIsNoDamage(t *testing.T) {
+func TestRead_DoesNotReportBrokenConnectionAsCorruption(t *testing.T) {
 	t.Parallel()
 	broken := &dataplane.Outage{Text: "read f.parquet: connection reset by peer"}
 	breaks := 20

@@ -59,7 +59,7 @@ func read(t testing.TB, r io.Reader) (all []predictions.Answer) {
 	return all
 }
 
-func TestWhatIsWrittenIsRead(t *testing.T) {
+func TestWrite_RoundTrips(t *testing.T) {
 	t.Parallel()
 	many := slices.Collect(simulated(2*batchRows + 10)) // with this many answers, the second batch also adds names to the dictionaries
 	few := []predictions.Answer{{Student: "a", Skill: "s", Logit: -1, Fold: 2}, {Student: "a", Item: "i", Skill: "s", Time: 5, Right: true, Fold: 2}}
@@ -78,7 +78,7 @@ func TestWhatIsWrittenIsRead(t *testing.T) {
 }
 
 // A file that is truncated at any point is rejected, even between two batches.
-func TestAFileThatIsCutOffIsRefused(t *testing.T) {
+func TestRead_RejectsTruncatedFile(t *testing.T) {
 	t.Parallel()
 	whole := write(t, simulated(100))
 	ignore := func([]predictions.Answer) error { return nil }
@@ -92,7 +92,7 @@ func TestAFileThatIsCutOffIsRefused(t *testing.T) {
 	}
 }
 
-func TestUnknownValuesAreEmptyInEveryFormat(t *testing.T) {
+func TestConvert_LeavesUnknownValuesEmpty(t *testing.T) {
 	t.Parallel()
 	stored := writeWithIDs(t, slices.Values([]predictions.Answer{
 		{Student: "ada", Item: `7, "b"`, Skill: "x+y", Time: 1_767_348_000_000, Right: true, Fold: 3, ID: "007"},
@@ -180,7 +180,7 @@ func (m *meter) Write(p []byte) (int, error) {
 }
 
 // Convert holds only one batch in memory, because it writes each batch before it reads the next.
-func TestAnswersAreWrittenBeforeTheNextAreRead(t *testing.T) {
+func TestConvert_StreamsOneBatchAtATime(t *testing.T) {
 	t.Parallel()
 	const batches = 10
 	stored := write(t, simulated(batches*batchRows))

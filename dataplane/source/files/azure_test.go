@@ -117,7 +117,7 @@ func (a *fakeAzure) put(name string, b azureBlob) {
 	a.blobs[name] = b
 }
 
-func TestAzureIsReadByETag(t *testing.T) {
+func TestAzure_PinsObjectsByETag(t *testing.T) {
 	a, location := newFakeAzure(t)
 	rows := logtest.Answers(300)
 	a.put("logs/day=1.parquet", azureBlob{dir: true}) // a directory marker; Spark's directory names can end in .parquet
@@ -138,7 +138,7 @@ func TestAzureIsReadByETag(t *testing.T) {
 	logtest.MustFail(t, l.Read(t.Context(), second, tabletest.Collect(&got)), "day=2/b.csv.gz", "was deleted after this extraction was planned")
 }
 
-func TestALargeObjectInAzureIsReadInRangesOfOneVersion(t *testing.T) {
+func TestAzure_ReadsAllRangesFromOneVersion(t *testing.T) {
 	a, location := newFakeAzure(t)
 	data := bytes.Repeat([]byte("0123456789"), maxWholeBytes/10+1)
 	a.put("logs/a.csv", azureBlob{data: data, encoding: "gzip"})
@@ -161,7 +161,7 @@ func TestALargeObjectInAzureIsReadInRangesOfOneVersion(t *testing.T) {
 	logtest.MustFail(t, err, "a.csv", "has changed since this extraction was planned")
 }
 
-func TestWhatAzureRefusesIsToldInOneLine(t *testing.T) {
+func TestAzure_ReportsErrorsInOneLine(t *testing.T) {
 	a, location := newFakeAzure(t)
 	l := openLake(t, location, "")
 	for code, c := range map[string]struct {
@@ -183,7 +183,7 @@ func TestWhatAzureRefusesIsToldInOneLine(t *testing.T) {
 	}
 }
 
-func TestALoginForAzureIsSentWhereTheWorkerSays(t *testing.T) {
+func TestAzure_SendsCredentialsOnlyToWorkersEndpoint(t *testing.T) {
 	key := map[string]string{"AZURE_STORAGE_ACCOUNT": "account", "AZURE_STORAGE_KEY": "U0VDUkVU"}
 	token := map[string]string{"AZURE_STORAGE_ACCOUNT": "account", "AZURE_STORAGE_SAS_TOKEN": "?sv=1&sig=SECRET\n"}
 	for url, c := range map[string]struct {

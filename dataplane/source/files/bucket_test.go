@@ -20,7 +20,7 @@ import (
 // tailBytes is how much of a Parquet file is read with the first request.
 const tailBytes = 64 << 10
 
-func TestABucketIsReadAsAFolderIs(t *testing.T) {
+func TestS3_GivesSameEventsAsDirectory(t *testing.T) {
 	t.Parallel()
 	rows := logtest.Answers(60_000)
 	plain := logtest.ParquetBytes(t, rows[:40_000], logtest.UncompressedLarge()...)
@@ -74,7 +74,7 @@ func s3Error(code, message string) string {
 	return `<?xml version="1.0" encoding="UTF-8"?><Error><Code>` + code + `</Code><Message>` + message + `</Message><RequestId>4442587FB7D0A2F9</RequestId></Error>`
 }
 
-func TestWhatS3RefusesIsToldInOneLine(t *testing.T) {
+func TestS3_ReportsErrorsInOneLine(t *testing.T) {
 	for code, c := range map[string]struct {
 		status int
 		says   string
@@ -99,7 +99,7 @@ func TestWhatS3RefusesIsToldInOneLine(t *testing.T) {
 	toldAs(t, err, true, "Bad Gateway")
 }
 
-func TestTheReaderPaysWhenTheURLSaysSo(t *testing.T) {
+func TestS3_SupportsRequesterPays(t *testing.T) {
 	data := logtest.CSVBytes(t, logtest.Answers(3))
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("X-Amz-Request-Payer") != "requester" {
@@ -145,14 +145,14 @@ func toldAs(t *testing.T, err error, isOutage bool, says string) {
 	}
 }
 
-func TestAServerThatIsNotThereIsAnOutage(t *testing.T) {
+func TestS3_ReportsUnreachableServerAsOutage(t *testing.T) {
 	server := httptest.NewServer(nil)
 	server.Close()
 	_, _, err := s3At(t, server.URL).Plan(t.Context(), nil)
 	toldAs(t, err, true, "connection refused")
 }
 
-func TestMissingCredentialsAndRegionAreToldInOneLine(t *testing.T) {
+func TestS3_ReportsMissingCredentialsAndRegion(t *testing.T) {
 	server := httptest.NewServer(nil)
 	server.Close()
 	s3At(t, server.URL) // called only to set the AWS environment variables
@@ -165,8 +165,8 @@ func TestMissingCredentialsAndRegionAreToldInOneLine(t *testing.T) {
 	logtest.MustFail(t, err, "s3://lake/logs", "region is not known")
 }
 
-// TestAnObjectThatIsReplacedUnderAReaderIsToldSo uses a server that ignores If-Match.
-func TestAnObjectThatIsReplacedUnderAReaderIsToldSo(t *testing.T) {
+// TestS3_DetectsObjectReplacedDuringRead uses a server that ignores If-Match.
+func TestS3_DetectsObjectReplacedDuringRead(t *testing.T) {
 	data := logtest.ParquetBytes(t, logtest.Answers(10))
 	etag := "1"
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -192,7 +192,7 @@ func TestAnObjectThatIsReplacedUnderAReaderIsToldSo(t *testing.T) {
 }
 
 // S3 serves an object as it is stored, regardless of its Content-Encoding.
-func TestWhatS3StoresCompressedIsReadWhole(t *testing.T) {
+func TestS3_ReadsGzipEncodedObjectCompletely(t *testing.T) {
 	data := gzipped(t, logtest.CSVBytes(t, logtest.Answers(2000)))
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Has("list-type") {
@@ -210,8 +210,8 @@ func TestWhatS3StoresCompressedIsReadWhole(t *testing.T) {
 	}
 }
 
-// TestAConnectionThatBreaksIsAnOutage uses a server that disconnects halfway through each large response.
-func TestAConnectionThatBreaksIsAnOutage(t *testing.T) {
+// TestS3_ReportsBrokenConnectionAsOutage uses a server that disconnects halfway through each large response.
+func TestS3_ReportsBrokenConnectionAsOutage(t *testing.T) {
 	for name, data := range map[string][]byte{
 		"a.parquet": logtest.ParquetBytes(t, logtest.Answers(1000)), "a.csv": logtest.CSVBytes(t, logtest.Answers(1000)),
 		"large.parquet": logtest.ParquetBytes(t, logtest.Answers(150_000), logtest.UncompressedLarge()...), "large.csv": logtest.CSVBytes(t, logtest.Answers(200_000)),

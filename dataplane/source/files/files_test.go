@@ -39,7 +39,7 @@ func extract(t testing.TB, l *Source, last json.RawMessage, to *[]dataplane.Even
 	return plan, more
 }
 
-func TestParquetAndCSVOfTheSameRowsAreTheSameEvents(t *testing.T) {
+func TestRead_ParquetAndCSVGiveSameEvents(t *testing.T) {
 	t.Parallel()
 	rows := logtest.Answers(3000)
 	for name, data := range map[string][]byte{"a.parquet": logtest.ParquetBytes(t, rows), "a.csv": logtest.CSVBytes(t, rows)} {
@@ -70,7 +70,7 @@ func deal(t *rapid.T, tb testing.TB, rows []logtest.Answer) (names []string, fil
 	return names, files
 }
 
-func TestAnySplitIntoIncrementsGivesTheEventsOfAFullRead(t *testing.T) {
+func TestRead_IncrementsEqualFullRead(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		rows := logtest.Answers(rapid.IntRange(1, 60).Draw(rt, "n"))
@@ -98,7 +98,7 @@ func TestAnySplitIntoIncrementsGivesTheEventsOfAFullRead(t *testing.T) {
 	})
 }
 
-func TestAPlanHoldsWhatIsNewAndADigestOfTheRest(t *testing.T) {
+func TestPlan_ListsNewFilesAndDigestsEarlierFiles(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	stamp := time.Date(2026, 11, 2, 3, 4, 5, 6000, time.UTC)
@@ -134,7 +134,7 @@ func TestAPlanHoldsWhatIsNewAndADigestOfTheRest(t *testing.T) {
 	}
 }
 
-func TestPatternsChooseBySegments(t *testing.T) {
+func TestPattern_MatchesByPathSegment(t *testing.T) {
 	t.Parallel()
 	names := []string{"a.csv", "day=1/a.csv", "day=1/a.parquet", "day=1/x/b.parquet", "other/a.parquet", "x.txt"}
 	for pattern, want := range map[string]string{
@@ -170,7 +170,7 @@ func TestPatternsChooseBySegments(t *testing.T) {
 	}
 }
 
-func TestOnlyTheFoldersThatCanMatchAreOpened(t *testing.T) {
+func TestPlan_OpensOnlyDirectoriesThatCanMatch(t *testing.T) {
 	t.Parallel()
 	dir, got := t.TempDir(), []dataplane.Event{}
 	logtest.Put(t, dir, "day=1/a.csv", logtest.CSVBytes(t, logtest.Answers(2)))
@@ -188,7 +188,7 @@ func TestOnlyTheFoldersThatCanMatchAreOpened(t *testing.T) {
 	logtest.MustFail(t, err, "other", "no such file")
 }
 
-func TestLinksLeadToFilesAndFolders(t *testing.T) {
+func TestPlan_FollowsSymlinks(t *testing.T) {
 	t.Parallel()
 	dir, got := t.TempDir(), []dataplane.Event{}
 	logtest.Put(t, dir, "real/day=1/a.csv", logtest.CSVBytes(t, logtest.Answers(3)))
@@ -216,7 +216,7 @@ func later(t testing.TB, path string) {
 	}
 }
 
-func TestAFileThatIsGoneAndComesBackIsReadOnce(t *testing.T) {
+func TestPlan_DoesNotRereadRestoredFile(t *testing.T) {
 	t.Parallel()
 	dir, got := t.TempDir(), []dataplane.Event{}
 	logtest.Put(t, dir, "a.csv", logtest.CSVBytes(t, logtest.Answers(2)))
@@ -242,7 +242,7 @@ func TestAFileThatIsGoneAndComesBackIsReadOnce(t *testing.T) {
 	logtest.MustFail(t, err, "b.csv", "has changed since; extract it in full again")
 }
 
-func TestAPlanIsReadAsItWasMadeOrNotAtAll(t *testing.T) {
+func TestRead_FailsIfPlannedFileChanged(t *testing.T) {
 	t.Parallel()
 	for _, format := range []string{"csv", "parquet"} {
 		encode := map[string]func(testing.TB, []logtest.Answer) []byte{
@@ -275,7 +275,7 @@ func TestAPlanIsReadAsItWasMadeOrNotAtAll(t *testing.T) {
 
 // With Reader.Again, a plan's files are read in their current state, and each event comes with its location. A file
 // that was added later is not read, and a deleted file is an error.
-func TestAPlanIsReadAgainOverWhatHasChanged(t *testing.T) {
+func TestRead_RereadAcceptsChangedFiles(t *testing.T) {
 	t.Parallel()
 	for ending, bytesOf := range map[string]func(testing.TB, []logtest.Answer) []byte{
 		"csv": logtest.CSVBytes, "parquet": func(t testing.TB, rows []logtest.Answer) []byte { return logtest.ParquetBytes(t, rows) },
@@ -319,7 +319,7 @@ func TestAPlanIsReadAgainOverWhatHasChanged(t *testing.T) {
 	}
 }
 
-func TestAFileThatIsWrittenToWhileItIsReadIsRefused(t *testing.T) {
+func TestRead_RejectsFileModifiedDuringRead(t *testing.T) {
 	t.Parallel()
 	rows := logtest.Answers(30_000)
 	for name, data := range map[string][]byte{"a.csv": logtest.CSVBytes(t, rows), "a.parquet": logtest.ParquetBytes(t, rows)} {
@@ -342,7 +342,7 @@ func TestAFileThatIsWrittenToWhileItIsReadIsRefused(t *testing.T) {
 	}
 }
 
-func TestRejectsNameFileAndRow(t *testing.T) {
+func TestRead_RejectedRowsNameFileAndRow(t *testing.T) {
 	t.Parallel()
 	rows := logtest.Answers(20_000)
 	rows[3].Skill, rows[16_999].User = "", -1
@@ -371,7 +371,7 @@ func TestRejectsNameFileAndRow(t *testing.T) {
 	logtest.MustFail(t, l.Read(t.Context(), plan, r), "day=2026-11-01/a.parquet, row 1,", `column "correct"`)
 }
 
-func TestFilesOfOtherSchemasWillDoWhileTheColumnsAreThere(t *testing.T) {
+func TestRead_AcceptsAnySchemaWithRequiredColumns(t *testing.T) {
 	t.Parallel()
 	dir, got := t.TempDir(), []dataplane.Event{}
 	logtest.Put(t, dir, "a.parquet", logtest.ParquetBytes(t, logtest.Answers(5)))
@@ -397,7 +397,7 @@ func TestFilesOfOtherSchemasWillDoWhileTheColumnsAreThere(t *testing.T) {
 	logtest.MustFail(t, l.Read(t.Context(), plan, r), "e.parquet", `"int31"`, "columns.skill", "did you mean \"int")
 }
 
-func TestWrongLakesAreToldInOneLine(t *testing.T) {
+func TestLake_ReportsInvalidInputInOneLine(t *testing.T) {
 	dir := t.TempDir()
 	logtest.Put(t, dir, "x.txt", nil)
 	for url, parts := range map[string][]string{
@@ -437,7 +437,7 @@ func TestWrongLakesAreToldInOneLine(t *testing.T) {
 	logtest.MustFail(t, err, `a\xff.csv`, "not UTF-8")
 }
 
-func TestReadingALakeStopsWhenToldTo(t *testing.T) {
+func TestRead_StopsWhenEmitFails(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for k := range 5 {
@@ -462,7 +462,7 @@ func TestReadingALakeStopsWhenToldTo(t *testing.T) {
 }
 
 // A plan needs only a few bytes for each earlier object, even after years of daily files.
-func TestAPlanOfYearsStaysSmall(t *testing.T) {
+func TestPlan_StaysSmallAfterYearsOfFiles(t *testing.T) {
 	t.Parallel()
 	p := lakePlan{Version: lakePlanVersion}
 	for k := range 3 * 365 {

@@ -141,7 +141,7 @@ func (g *fakeGCS) cutShort() {
 	g.short = true
 }
 
-func TestGCSIsReadByGeneration(t *testing.T) {
+func TestGCS_PinsObjectsByGeneration(t *testing.T) {
 	g := newFakeGCS(t)
 	rows := logtest.Answers(100)
 	g.put("logs/day=1/a.parquet", logtest.ParquetBytes(t, rows[:60]))
@@ -184,7 +184,7 @@ func gzipped(t testing.TB, data []byte) []byte {
 
 // GCS decompresses objects with "Content-Encoding: gzip" during download, unless the client asks it not to. Listings
 // report the stored size.
-func TestWhatGCSStoresCompressedIsReadWhole(t *testing.T) {
+func TestGCS_ReadsGzipEncodedObjectCompletely(t *testing.T) {
 	small, large := logtest.Answers(2000), logtest.Answers(150_000)
 	for name, c := range map[string]struct {
 		rows  []logtest.Answer

@@ -13,7 +13,7 @@ import (
 	"cohort/dataplane/table"
 )
 
-func TestInteropALakeInAzureHasTheEventsOfTheSameLakeInS3(t *testing.T) {
+func TestInteropAzure_GivesSameEventsAsS3(t *testing.T) {
 	s := servers.StartS3(t)
 	location, b := servers.StartAzure(t)
 	s.Load(t, "logs", 80_000, lakeAnswer)

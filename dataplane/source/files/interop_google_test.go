@@ -10,7 +10,7 @@ import (
 	"cohort/dataplane/storage/objectstore"
 )
 
-func TestInteropALakeInGoogleCloudHasTheEventsOfTheSameLakeInS3(t *testing.T) {
+func TestInteropGCS_GivesSameEventsAsS3(t *testing.T) {
 	s := servers.StartS3(t)
 	servers.StartGoogle(t)
 	s.Load(t, "logs", 80_000, lakeAnswer)

@@ -91,7 +91,7 @@ func refusal(t testing.TB, err error, parts ...string) {
 	}
 }
 
-func TestInteropS3IncrementsAreAFullRead(t *testing.T) {
+func TestInteropS3_IncrementsEqualFullRead(t *testing.T) {
 	s := servers.StartS3(t)
 	const n = 20_000 // enough rows to span three days
 	days := s.Load(t, "all", n, sparseAnswer)
@@ -118,7 +118,7 @@ func TestInteropS3IncrementsAreAFullRead(t *testing.T) {
 	}
 }
 
-func TestInteropS3ChangedAndGoneObjectsAreNamed(t *testing.T) {
+func TestInteropS3_ReportsChangedAndDeletedObjects(t *testing.T) {
 	s := servers.StartS3(t)
 	s.Load(t, "log", 1000, lakeAnswer)
 	l := openDays(t, s.URL("lake", "log"))
@@ -138,8 +138,8 @@ func TestInteropS3ChangedAndGoneObjectsAreNamed(t *testing.T) {
 	}
 }
 
-// TestInteropS3ALargeObjectIsPinnedToItsVersion replaces an object between two range requests.
-func TestInteropS3ALargeObjectIsPinnedToItsVersion(t *testing.T) {
+// TestInteropS3_PinsLargeObjectToItsVersion replaces an object between two range requests.
+func TestInteropS3_PinsLargeObjectToItsVersion(t *testing.T) {
 	s := servers.StartS3(t)
 	rows := make([]servers.LakeRow, 120_000)
 	for k := range rows {
@@ -174,7 +174,7 @@ func TestInteropS3ALargeObjectIsPinnedToItsVersion(t *testing.T) {
 	}
 }
 
-func TestInteropS3RefusalsAreToldInOneLine(t *testing.T) {
+func TestInteropS3_ReportsErrorsInOneLine(t *testing.T) {
 	s := servers.StartS3(t)
 	_, _, err := openDays(t, s.URL("none", "log")).Plan(t.Context(), nil)
 	refusal(t, err, "s3://none/log", "no such bucket")
@@ -190,7 +190,7 @@ func TestInteropS3RefusalsAreToldInOneLine(t *testing.T) {
 	refusal(t, err, "s3://lake/log", "No user exists with the provided access key ID")
 }
 
-func TestInteropS3AServerThatDiesIsAnOutage(t *testing.T) {
+func TestInteropS3_ReportsKilledServerAsOutage(t *testing.T) {
 	s := servers.StartS3(t)
 	days := s.Load(t, "log", 70_000, sparseAnswer)
 	l := openDays(t, s.URL("lake", "log"))
@@ -213,9 +213,9 @@ func TestInteropS3AServerThatDiesIsAnOutage(t *testing.T) {
 	}
 }
 
-// TestInteropS3Rate logs how fast a lake on S3 is read, in wall-clock time and in the reader's CPU time. CPU time is
+// TestInteropS3_MeasuresReadRate logs how fast a lake on S3 is read, in wall-clock time and in the reader's CPU time. CPU time is
 // not inflated on a busy machine.
-func TestInteropS3Rate(t *testing.T) {
+func TestInteropS3_MeasuresReadRate(t *testing.T) {
 	servers.SkipMeasurement(t)
 	s := servers.StartS3(t)
 	const n = 1_000_000

@@ -12,7 +12,7 @@ import (
 	"github.com/apache/arrow/go/v17/parquet/compress"
 )
 
-func TestManyPagesGroupsAndBatches(t *testing.T) {
+func TestParquet_ReadsAcrossPagesRowGroupsAndBatches(t *testing.T) {
 	t.Parallel()
 	rows := logtest.Answers(30_000)
 	for k := range rows {
@@ -37,7 +37,7 @@ func TestManyPagesGroupsAndBatches(t *testing.T) {
 	}
 }
 
-func TestAParquetFileInABucketMayHaveAnySize(t *testing.T) {
+func TestParquet_ReadsFilesOfAnySizeFromBucket(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{2, 900, 2500, 30_000} {
 		rows, got := logtest.Answers(n), []dataplane.Event{}

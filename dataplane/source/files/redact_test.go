@@ -14,7 +14,7 @@ import (
 	gocmp "github.com/google/go-cmp/cmp"
 )
 
-func TestRedactPlan_KeepsRecognisingTheFile(t *testing.T) {
+func TestRedactPlan_RedactedFileIsStillRecognised(t *testing.T) {
 	t.Parallel()
 	dir, rows := t.TempDir(), logtest.Answers(6)
 	logtest.Put(t, dir, "a.csv", logtest.CSVBytes(t, rows[:3]))

@@ -97,7 +97,7 @@ func zipOf(t *testing.T, root string, files map[string]string) []byte {
 	return out.Bytes()
 }
 
-func TestSelect_SameInDirectoryBucketAndArchive(t *testing.T) {
+func TestSelect_ChoosesSameFilesInDirectoryBucketAndArchive(t *testing.T) {
 	t.Parallel()
 	type counts = map[listing.Cause]int64
 	bad := logOf("bad")
@@ -213,7 +213,7 @@ func TestSelect_RejectsTablesInImports(t *testing.T) {
 	}
 }
 
-func TestRead_RecognisesParquetWithoutAnEnding(t *testing.T) {
+func TestRead_RecognisesParquetWithoutExtension(t *testing.T) {
 	t.Parallel()
 	dir, rows, got := t.TempDir(), logtest.Answers(6), []dataplane.Event{}
 	logtest.Put(t, dir, "000000_0", logtest.ParquetBytes(t, rows[:3]))

@@ -18,7 +18,7 @@ import (
 	"cohort/dataplane/table/tabletest"
 )
 
-func TestPlan_CountsOtherEndingsBelowLevel18(t *testing.T) {
+func TestPlan_CountsOtherExtensionsBelowFeatureLevel18(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for name, text := range map[string]string{
@@ -65,7 +65,7 @@ func TestPlan_CountsOtherEndingsBelowLevel18(t *testing.T) {
 	}
 }
 
-func TestRareEndingsAreCountedTogether(t *testing.T) {
+func TestCountSkipped_GroupsRareExtensions(t *testing.T) {
 	t.Parallel()
 	var s []listing.Skip
 	for k := range 20 {
@@ -77,7 +77,7 @@ func TestRareEndingsAreCountedTogether(t *testing.T) {
 	}
 }
 
-func TestATableIsRefusedByName(t *testing.T) {
+func TestPlan_RejectsTableFormatsAndNamesThem(t *testing.T) {
 	t.Parallel()
 	for mark, format := range map[string]string{
 		"_delta_log/00000000000000000000.json": "Delta Lake", ".hoodie/hoodie.properties": "Hudi",

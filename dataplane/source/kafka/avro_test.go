@@ -13,7 +13,7 @@ import (
 )
 
 // Each Avro type gives the same text as the equivalent Parquet type.
-func TestAvroTypesBecomeValues(t *testing.T) {
+func TestAvro_ConvertsTypesLikeParquet(t *testing.T) {
 	t.Parallel()
 	at := time.Date(2024, 3, 1, 12, 0, 0, 250_000_000, time.UTC)
 	for name, c := range map[string]struct {
@@ -62,7 +62,7 @@ func TestAvroTypesBecomeValues(t *testing.T) {
 	}
 }
 
-func TestAvroColumnsAreThoseOfJSON(t *testing.T) {
+func TestAvro_SelectsColumnsLikeJSON(t *testing.T) {
 	t.Parallel()
 	text := `{"type":"record","name":"R","fields":[
 {"name":"user","type":{"type":"map","values":{"type":"map","values":"int"}}},{"name":"skills","type":{"type":"array","items":["null","int","string"]}}]}`

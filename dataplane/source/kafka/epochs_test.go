@@ -76,7 +76,7 @@ func withoutEpochs(t *testing.T, p json.RawMessage) json.RawMessage {
 	return all.ReplaceAll(p, nil)
 }
 
-func TestKafkaNamesALogThatWasCut(t *testing.T) {
+func TestKafka_ReportsTruncatedLog(t *testing.T) {
 	t.Parallel()
 	e, b := newElections(t)
 	s := b.Open(t, "a")
@@ -99,7 +99,7 @@ func TestKafkaNamesALogThatWasCut(t *testing.T) {
 	}
 }
 
-func TestKafkaNamesALogThatIsCutDuringRead(t *testing.T) {
+func TestKafka_ReportsTruncationDuringRead(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(*testing.T, json.RawMessage) json.RawMessage{
 		"with epochs": func(_ *testing.T, p json.RawMessage) json.RawMessage { return p }, "without epochs": withoutEpochs,
@@ -123,7 +123,7 @@ func TestKafkaNamesALogThatIsCutDuringRead(t *testing.T) {
 	}
 }
 
-func TestKafkaElectionsAreNoNews(t *testing.T) {
+func TestKafka_LeaderElectionIsNotNewData(t *testing.T) {
 	t.Parallel()
 	e, b := newElections(t)
 	s := b.Open(t, "a")
@@ -143,7 +143,7 @@ func TestKafkaElectionsAreNoNews(t *testing.T) {
 	}
 }
 
-func TestKafkaBrokersWithoutEpochsAreRead(t *testing.T) {
+func TestKafka_ReadsBrokersWithoutLeaderEpochs(t *testing.T) {
 	t.Parallel()
 	versions := kversion.Stable()
 	versions.SetMaxKeyVersion(int16(kmsg.OffsetForLeaderEpoch), -1)

@@ -34,7 +34,7 @@ func faulty(t *testing.T) (*kfake.Cluster, *kafkatest.Broker, *kafka.Source) {
 	return c, b, b.Open(t, "a")
 }
 
-func TestKafkaFollowsLeaders(t *testing.T) {
+func TestKafka_FollowsLeaderChanges(t *testing.T) {
 	t.Parallel()
 	c, b, s := faulty(t)
 	b.SendMuch(t, "a", 1)
@@ -62,7 +62,7 @@ func TestKafkaFollowsLeaders(t *testing.T) {
 	}
 }
 
-func TestKafkaTriesFetchesAgain(t *testing.T) {
+func TestKafka_RetriesFailedFetches(t *testing.T) {
 	t.Parallel()
 	c, _, s := faulty(t)
 	p := kafkatest.Plan(t, s, nil)
@@ -74,7 +74,7 @@ func TestKafkaTriesFetchesAgain(t *testing.T) {
 	}
 }
 
-func TestKafkaGivesUpOnBrokersThatGiveNothing(t *testing.T) {
+func TestKafka_GivesUpWhenFetchesMakeNoProgress(t *testing.T) {
 	t.Parallel()
 	c, _, s := faulty(t)
 	p := kafkatest.Plan(t, s, nil)
@@ -98,7 +98,7 @@ func TestKafkaGivesUpOnBrokersThatGiveNothing(t *testing.T) {
 }
 
 // A response without records must not be taken as the end of a partition, whatever offsets it reports.
-func TestKafkaTakesNoSilenceForTheEnd(t *testing.T) {
+func TestKafka_EmptyResponseDoesNotEndPartition(t *testing.T) {
 	t.Parallel()
 	c, b, s := faulty(t)
 	p := kafkatest.Plan(t, s, nil)
@@ -123,7 +123,7 @@ func TestKafkaTakesNoSilenceForTheEnd(t *testing.T) {
 	}
 }
 
-func TestKafkaPassesGapsOfCompactedTopics(t *testing.T) {
+func TestKafka_SkipsGapsInCompactedTopics(t *testing.T) {
 	t.Parallel()
 	c, err := kfake.NewCluster(kfake.NumBrokers(1))
 	if err != nil {
@@ -164,7 +164,7 @@ func TestKafkaPassesGapsOfCompactedTopics(t *testing.T) {
 }
 
 // A broker that throttles a client may send any number of responses without records.
-func TestKafkaWaitsWhileItIsThrottled(t *testing.T) {
+func TestKafka_WaitsWhileThrottled(t *testing.T) {
 	t.Parallel()
 	c, _, s := faulty(t)
 	p := kafkatest.Plan(t, s, nil)
@@ -183,7 +183,7 @@ func TestKafkaWaitsWhileItIsThrottled(t *testing.T) {
 	}
 }
 
-func TestKafkaWaitsForMetadata(t *testing.T) {
+func TestKafka_RetriesMetadataRequests(t *testing.T) {
 	t.Parallel()
 	c, _, s := faulty(t)
 	for _, f := range []kfake.Fault{
@@ -202,7 +202,7 @@ func TestKafkaWaitsForMetadata(t *testing.T) {
 }
 
 // Kafka before 2.8 has no topic ids. Some later clusters have them but omit them from the metadata.
-func TestKafkaReadsTopicsWithoutIDs(t *testing.T) {
+func TestKafka_ReadsTopicsWithoutIDs(t *testing.T) {
 	t.Parallel()
 	mixed := kversion.Stable()
 	mixed.SetMaxKeyVersion(int16(kmsg.Metadata), 9)

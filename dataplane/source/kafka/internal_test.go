@@ -15,7 +15,7 @@ import (
 
 // The timeout cuts the last connection attempt short. Its error must not replace the more informative error of an
 // earlier attempt.
-func TestWhyBrokersRefuseOutlivesTheAttemptThatTimeCutsOff(t *testing.T) {
+func TestOnBrokerConnect_TimeoutDoesNotReplaceEarlierError(t *testing.T) {
 	t.Parallel()
 	late := fmt.Errorf("dial: %w", context.DeadlineExceeded)
 	for name, c := range map[string]struct {

@@ -26,7 +26,7 @@ import (
 	"cohort/dataplane/table/logtest"
 )
 
-func TestInteropKafka(t *testing.T) {
+func TestInteropKafka_ReadsFromRealBroker(t *testing.T) {
 	server := servers.StartKafka(t)
 	for name, test := range map[string]func(*testing.T, *servers.Kafka){
 		"transactions": kafkaTransactions, "retention": kafkaRetention, "anew": kafkaAnew, "compaction": kafkaCompaction, "login": kafkaLogins, "tls": loadTLS,
@@ -293,8 +293,8 @@ func loadTLS(t *testing.T, server *servers.Kafka) {
 	fails(func(s *settings.Kafka) { s.Brokers = []string{server.Plain} }, "TLS")
 }
 
-// TestInteropKafkaRate measures how fast events are read, mapped and masked, and how much CPU time the reader uses.
-func TestInteropKafkaRate(t *testing.T) {
+// TestInteropKafka_MeasuresReadRate measures how fast events are read, mapped and masked, and how much CPU time the reader uses.
+func TestInteropKafka_MeasuresReadRate(t *testing.T) {
 	servers.SkipMeasurement(t)
 	n := servers.Events(t)
 	server := servers.StartKafka(t)

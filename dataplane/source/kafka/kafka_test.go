@@ -22,7 +22,7 @@ import (
 	"cohort/dataplane/table/logtest"
 )
 
-func TestKafkaPlansFollowEachOther(t *testing.T) {
+func TestKafka_PlanContinuesFromPreviousPlan(t *testing.T) {
 	t.Parallel()
 	b := kafkatest.NewBroker(t)
 	b.Create(t, "a", 2)
@@ -80,7 +80,7 @@ func TestKafkaPlansFollowEachOther(t *testing.T) {
 	}
 }
 
-func TestKafkaPlansHoldPositionsAlone(t *testing.T) {
+func TestKafka_PlanContainsOnlyPositions(t *testing.T) {
 	t.Parallel()
 	b := kafkatest.NewBroker(t)
 	b.Create(t, "a", 2)
@@ -101,7 +101,7 @@ func TestKafkaPlansHoldPositionsAlone(t *testing.T) {
 	}
 }
 
-func TestKafkaTransactionsCountOnceCommitted(t *testing.T) {
+func TestKafka_ReadsOnlyCommittedTransactions(t *testing.T) {
 	t.Parallel()
 	b := kafkatest.NewBroker(t)
 	b.Create(t, "a", 1)
@@ -142,7 +142,7 @@ func TestKafkaTransactionsCountOnceCommitted(t *testing.T) {
 	}
 }
 
-func TestKafkaNamesWhatRetentionTook(t *testing.T) {
+func TestKafka_ReportsRecordsDeletedByRetention(t *testing.T) {
 	t.Parallel()
 	b := kafkatest.NewBroker(t)
 	b.Create(t, "a", 2)
@@ -172,7 +172,7 @@ func TestKafkaNamesWhatRetentionTook(t *testing.T) {
 	}
 }
 
-func TestKafkaNamesWhatRetentionTakesDuringRead(t *testing.T) {
+func TestKafka_ReportsRetentionDuringRead(t *testing.T) {
 	t.Parallel()
 	b := kafkatest.NewBroker(t)
 	b.Create(t, "a", 1)
@@ -189,7 +189,7 @@ func TestKafkaNamesWhatRetentionTakesDuringRead(t *testing.T) {
 	kafkatest.Refused(t, s.Read(t.Context(), kafkatest.Plan(t, s, nil), r), "kafka a/0", "is needed", fmt.Sprint("below ", kafkatest.Much-1))
 }
 
-func TestKafkaNamesATopicMadeAnew(t *testing.T) {
+func TestKafka_ReportsRecreatedTopic(t *testing.T) {
 	t.Parallel()
 	b := kafkatest.NewBroker(t)
 	b.Create(t, "a", 2)
@@ -225,7 +225,7 @@ func TestKafkaNamesATopicMadeAnew(t *testing.T) {
 	}
 }
 
-func TestKafkaRefusesADamagedPlan(t *testing.T) {
+func TestKafka_RejectsCorruptPlan(t *testing.T) {
 	t.Parallel()
 	s := kafkatest.Open(t, settings.Kafka{Brokers: []string{"localhost:1"}, Topics: []string{"a"}})
 	for _, p := range []string{
@@ -239,7 +239,7 @@ func TestKafkaRefusesADamagedPlan(t *testing.T) {
 	}
 }
 
-func TestKafkaRejectsWhatIsNoEvent(t *testing.T) {
+func TestKafka_RejectsInvalidRecords(t *testing.T) {
 	t.Parallel()
 	b := kafkatest.NewBroker(t, kfake.BrokerConfigs(map[string]string{"message.max.bytes": "4194304"}))
 	b = kafkatest.Connect(t, b.Brokers, kgo.ProducerBatchMaxBytes(4<<20))
@@ -274,7 +274,7 @@ func TestKafkaRejectsWhatIsNoEvent(t *testing.T) {
 	kafkatest.Refused(t, s.Read(t.Context(), p, r), `a/0, offset 1, column "skill"`, "did you mean")
 }
 
-func TestKafkaIncrementsEqualOneFullRead(t *testing.T) {
+func TestKafka_IncrementsEqualFullRead(t *testing.T) {
 	t.Parallel()
 	b := kafkatest.NewBroker(t)
 	x := kafkatest.Connect(t, b.Brokers, kgo.TransactionalID("increments"))
@@ -334,7 +334,7 @@ func TestKafkaIncrementsEqualOneFullRead(t *testing.T) {
 	})
 }
 
-func TestKafkaReadsInOrderAndStops(t *testing.T) {
+func TestKafka_ReadsInOrderAndStopsOnErrorOrCancel(t *testing.T) {
 	t.Parallel()
 	b := kafkatest.NewBroker(t)
 	b.Create(t, "a", 9)

@@ -41,7 +41,7 @@ func Outage(t *testing.T, spec settings.Kafka, want string) (err error) {
 	return err
 }
 
-func TestKafkaLogsInWithSecretsByReference(t *testing.T) {
+func TestKafka_AuthenticatesWithSecretReferences(t *testing.T) {
 	const secret = "open sesame"
 	t.Setenv("COHORT_TEST_USER", "reader")
 	t.Setenv("COHORT_TEST_REFUSED_USER", "refused-reader")
@@ -97,7 +97,7 @@ func TestKafkaLogsInWithSecretsByReference(t *testing.T) {
 	}
 }
 
-func TestKafkaNamesSecretsAndFilesThatAreMissing(t *testing.T) {
+func TestKafka_ReportsMissingSecretsAndFiles(t *testing.T) {
 	t.Setenv("COHORT_TEST_USER", "reader")
 	id := kafkatest.NewIdentity(t)
 	for name, c := range map[string]struct {
@@ -122,7 +122,7 @@ func TestKafkaNamesSecretsAndFilesThatAreMissing(t *testing.T) {
 	}
 }
 
-func TestKafkaOverTLS(t *testing.T) {
+func TestKafka_ConnectsOverTLS(t *testing.T) {
 	t.Parallel()
 	id, other := kafkatest.NewIdentity(t), kafkatest.NewIdentity(t)
 	c, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.TLS(id.Config(t)))
@@ -177,7 +177,7 @@ func TestKafkaOverTLS(t *testing.T) {
 	}
 }
 
-func TestKafkaOutagesAreWaitedForAndToldInOneLine(t *testing.T) {
+func TestKafka_RetriesOutageThenReportsItInOneLine(t *testing.T) {
 	t.Parallel()
 	mute, err := net.Listen("tcp", "127.0.0.1:0") // accepts connections but never responds
 	if err != nil {

@@ -43,7 +43,7 @@ func loginBroker(t *testing.T, reply string, accept func(login string) bool) *ka
 	return b
 }
 
-func TestKafkaReadsATokenForEachConnection(t *testing.T) {
+func TestKafka_RereadsTokenForEachConnection(t *testing.T) {
 	t.Parallel()
 	valid := "first"
 	b := loginBroker(t, "", func(login string) bool { return strings.Contains(login, "auth=Bearer "+valid+"\x01") })
@@ -68,7 +68,7 @@ func TestKafkaReadsATokenForEachConnection(t *testing.T) {
 }
 
 // The test sets all AWS settings, so that the SDK does not look any up.
-func TestKafkaLogsInWithCredentialsOfAWS(t *testing.T) {
+func TestKafka_AuthenticatesWithAWSCredentials(t *testing.T) {
 	for name, value := range map[string]string{
 		"AWS_EC2_METADATA_DISABLED": "true", "AWS_ACCESS_KEY_ID": "AKIDTEST", "AWS_SECRET_ACCESS_KEY": "open sesame", "AWS_SESSION_TOKEN": "session",
 		"AWS_REGION": "eu-central-1", "AWS_DEFAULT_REGION": "", "AWS_PROFILE": "", "AWS_CONFIG_FILE": os.DevNull, "AWS_SHARED_CREDENTIALS_FILE": os.DevNull,

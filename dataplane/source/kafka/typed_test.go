@@ -14,7 +14,7 @@ import (
 	"cohort/dataplane/table/schema"
 )
 
-func TestKafkaOpensTheEnvelopesOfConnect(t *testing.T) {
+func TestKafka_UnwrapsConnectEnvelopes(t *testing.T) {
 	t.Parallel()
 	b := kafkatest.NewBroker(t)
 	b.Create(t, "a", 1)
@@ -35,7 +35,7 @@ func TestKafkaOpensTheEnvelopesOfConnect(t *testing.T) {
 
 // A time whose type has no zone is interpreted in data.columns.time_zone. Datasets that were first extracted below
 // feature level 10 use UTC.
-func TestKafkaReadsLocalTimesInTheirZone(t *testing.T) {
+func TestKafka_ReadsLocalTimesInConfiguredZone(t *testing.T) {
 	t.Parallel()
 	registry, spec := newRegistry(t)
 	const localID = 7

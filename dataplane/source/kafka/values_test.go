@@ -89,7 +89,7 @@ func avroAttempt(t testing.TB, n int) string {
 	return withSchema(avroID, string(raw))
 }
 
-func TestKafkaReadsValuesWithASchemaRegistry(t *testing.T) {
+func TestKafka_DecodesValuesWithSchemaRegistry(t *testing.T) {
 	t.Parallel()
 	registry, spec := newRegistry(t)
 	b := kafkatest.NewBroker(t)
@@ -148,7 +148,7 @@ func TestKafkaReadsValuesWithASchemaRegistry(t *testing.T) {
 	kafkatest.Refused(t, s.Read(t.Context(), kafkatest.Plan(t, s, p), k.Reader(kafkatest.Columns())), "kafka a", "Protobuf, which is not supported", "Avro")
 }
 
-func TestASchemaRegistryMayHaveTheAuthorityOfTheBrokers(t *testing.T) {
+func TestSchemaRegistry_TrustsBrokersCA(t *testing.T) {
 	t.Parallel()
 	registry, spec := newRegistry(t)
 	id := kafkatest.NewIdentity(t)
@@ -172,7 +172,7 @@ func TestASchemaRegistryMayHaveTheAuthorityOfTheBrokers(t *testing.T) {
 	kafkatest.Refused(t, kafkatest.Open(t, k).Read(t.Context(), p, got.Reader(kafkatest.Columns())), "source.kafka.registry.url", "TLS failed", "source.kafka.tls.ca")
 }
 
-func TestKafkaColumnsMayBePartsOfTheRecord(t *testing.T) {
+func TestKafka_MapsRecordMetadataToColumns(t *testing.T) {
 	t.Parallel()
 	b := kafkatest.NewBroker(t)
 	b.Create(t, "a", 1)
@@ -201,7 +201,7 @@ func TestKafkaColumnsMayBePartsOfTheRecord(t *testing.T) {
 	}
 }
 
-func TestKafkaTopicsMayHaveTheirOwnColumns(t *testing.T) {
+func TestKafka_SupportsColumnsPerTopic(t *testing.T) {
 	t.Parallel()
 	b := kafkatest.NewBroker(t)
 	b.Create(t, "a", 1)

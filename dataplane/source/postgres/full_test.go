@@ -32,7 +32,7 @@ func openInFull(t *testing.T, script func() pgScript) *postgres.Source {
 	return src
 }
 
-func TestPostgresInFullIsReadAsPlanned(t *testing.T) {
+func TestFullMode_ReadsThePlannedContent(t *testing.T) {
 	src := openInFull(t, changingRows)
 	plan, more, err := src.Plan(t.Context(), nil)
 	const want = `{"version":1001,"source":"public.attempts","rows":2,"sum":"18446744073709551611"}`
@@ -64,7 +64,7 @@ func TestPostgresInFullIsReadAsPlanned(t *testing.T) {
 	}
 }
 
-func TestOnlyDatasetsReadInFullAreReplaced(t *testing.T) {
+func TestReplaces_IsTrueOnlyInFullMode(t *testing.T) {
 	if !source.Replaces(openInFull(t, changingRows)) || source.Replaces(openPretended(t, "15.1", threeRows)) {
 		t.Error("only mode full replaces the dataset before")
 	}

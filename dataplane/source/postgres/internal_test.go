@@ -26,7 +26,7 @@ import (
 	"cohort/dataplane/table/schema"
 )
 
-func TestASnapshotGivesTheNewestTransaction(t *testing.T) {
+func TestParseSnapshot_ReturnsNewestTransaction(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(r *rapid.T) {
 		xmin := rapid.Int64Range(3, 1<<40).Draw(r, "xmin")
@@ -53,7 +53,7 @@ func TestASnapshotGivesTheNewestTransaction(t *testing.T) {
 	}
 }
 
-func TestATakenSetIsWhatItWasMadeOf(t *testing.T) {
+func TestXIDSet_ContainsExactlyItsInputs(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(r *rapid.T) {
 		below := rapid.Int64Range(3, 50).Draw(r, "below")
@@ -103,7 +103,7 @@ func TestATakenSetIsWhatItWasMadeOf(t *testing.T) {
 	}
 }
 
-func TestListsOfTransactions(t *testing.T) {
+func TestParseIDs_ParsesTransactionLists(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string][]int64{"": nil, "{}": nil, "{5}": {5}, "{7,5,6}": {5, 6, 7}} {
 		if got, err := parsePgIDs(text); err != nil || !cmp.Equal(got, want) {
@@ -124,7 +124,7 @@ func aPlan() *pgPlan {
 	}
 }
 
-func TestAPlanIsCanonicalJSON(t *testing.T) {
+func TestPlan_EncodesAsCanonicalJSON(t *testing.T) {
 	t.Parallel()
 	const want = `{"version":1,"source":"public.attempts","oid":16384,"file":16390,"key":"id","key_type":"bigint",` +
 		`"taken":{"below":740,"also":[[745,747]]},"before":{"below":735},"xmax":750,"rows":100,"sum":"-17","new":8,` +
@@ -144,7 +144,7 @@ func TestAPlanIsCanonicalJSON(t *testing.T) {
 	}
 }
 
-func TestADamagedPlanIsRefused(t *testing.T) {
+func TestDecodePlan_RejectsCorruptPlan(t *testing.T) {
 	t.Parallel()
 	for name, harm := range map[string]func(p *pgPlan){
 		"version": func(p *pgPlan) { p.Version = 2 }, "source": func(p *pgPlan) { p.Source = "" }, "key": func(p *pgPlan) { p.Key = "" },
@@ -202,7 +202,7 @@ func FuzzPostgresPlan(f *testing.F) {
 	})
 }
 
-func TestOnlyThePlannedRowsPassTheCheck(t *testing.T) {
+func TestRowCheck_AcceptsOnlyPlannedRows(t *testing.T) {
 	t.Parallel()
 	passes := func(keys []string) bool {
 		c := &pgRowCheck{plan: aPlan()}
@@ -242,7 +242,7 @@ func be[T any](v T) []byte {
 	return b
 }
 
-func TestValuesOfTheBinaryProtocol(t *testing.T) {
+func TestReader_DecodesBinaryProtocolValues(t *testing.T) {
 	t.Parallel()
 	at := func(s string) []byte {
 		v, err := time.Parse(time.RFC3339Nano, s)
@@ -294,7 +294,7 @@ func TestValuesOfTheBinaryProtocol(t *testing.T) {
 }
 
 // A timestamp without a zone is passed on without one, because only the mapper knows data.columns.time_zone.
-func TestPostgresTimestampsHaveNoZone(t *testing.T) {
+func TestFieldReader_KeepsTimestampsWithoutZone(t *testing.T) {
 	at := be(int64(750_000))
 	for _, test := range []struct {
 		oid   uint32
@@ -330,7 +330,7 @@ func secretServer() *Source {
 	return &Source{spec: settings.Postgres{URL: "env:LOG_URL", Table: "attempts"}}
 }
 
-func TestErrorsSayWhatIsWrongAndNothingSecret(t *testing.T) {
+func TestErrors_NameTheCauseWithoutLeakingSecrets(t *testing.T) {
 	t.Parallel()
 	const secret = "s3cret"
 	server := func(code string) error {
@@ -403,7 +403,7 @@ func TestErrorsSayWhatIsWrongAndNothingSecret(t *testing.T) {
 	}
 }
 
-func TestVersionsOfServers(t *testing.T) {
+func TestMajorVersion_ParsesServerVersions(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]int{"15.18 (Debian 15.18-0+deb12u1)": 15, "16beta1": 16, "9.6.24": 9, "": 0, "devel": 0, "18": 18} {
 		if got := pgMajor(text); got != want {
@@ -412,7 +412,7 @@ func TestVersionsOfServers(t *testing.T) {
 	}
 }
 
-func TestNamesAndItemsAreQuoted(t *testing.T) {
+func TestQuote_EscapesIdentifiersAndArrayItems(t *testing.T) {
 	t.Parallel()
 	if got := pgQuote(`a"b c`); got != `"a""b c"` {
 		t.Error(got)

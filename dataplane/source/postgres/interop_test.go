@@ -136,7 +136,7 @@ func saysOnly(t *testing.T, err error, want ...string) {
 	}
 }
 
-func TestPostgres(t *testing.T) {
+func TestInteropPostgres_ReadsFromRealServer(t *testing.T) {
 	s := servers.StartPostgres(t)
 	for name, test := range map[string]func(*testing.T, string){
 		"LateCommitsAreNotSkipped":     lateCommits,

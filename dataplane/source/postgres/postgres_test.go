@@ -198,7 +198,7 @@ func readPretended(ctx context.Context, src *postgres.Source, plan json.RawMessa
 	return events, r.Stats, err
 }
 
-func TestPostgresPlansAndReads(t *testing.T) {
+func TestPostgres_PlansAndReadsRows(t *testing.T) {
 	src := openPretended(t, "15.1", threeRows)
 	plan, more, err := src.Plan(t.Context(), nil)
 	const want = `{"version":1,"source":"public.attempts","oid":16384,"file":16390,"key":"id","key_type":"bigint",` +
@@ -223,7 +223,7 @@ func TestPostgresPlansAndReads(t *testing.T) {
 	}
 }
 
-func TestPostgresWithNothingNew(t *testing.T) {
+func TestPostgres_PlansNothingWithoutNewRows(t *testing.T) {
 	last, _, err := openPretended(t, "15.1", threeRows).Plan(t.Context(), nil)
 	if err != nil {
 		t.Fatal(err)
@@ -234,8 +234,8 @@ func TestPostgresWithNothingNew(t *testing.T) {
 	}
 }
 
-// TestPostgresFaults checks the error that results from each bad server response.
-func TestPostgresFaults(t *testing.T) {
+// TestPostgres_ReportsBadServerResponses checks the error that results from each bad server response.
+func TestPostgres_ReportsBadServerResponses(t *testing.T) {
 	last, _, err := openPretended(t, "15.1", threeRows).Plan(t.Context(), nil)
 	if err != nil {
 		t.Fatal(err)
@@ -295,7 +295,7 @@ func pretendedFault(t *testing.T, err error, input bool, want string) {
 	}
 }
 
-func TestPostgresRowsThatChanged(t *testing.T) {
+func TestPostgres_DetectsRowsChangedSincePlan(t *testing.T) {
 	plan, _, err := openPretended(t, "15.1", threeRows).Plan(t.Context(), nil)
 	if err != nil {
 		t.Fatal(err)
@@ -329,7 +329,7 @@ func TestPostgresRowsThatChanged(t *testing.T) {
 	pretendedFault(t, err, true, "the plan is corrupt")
 }
 
-func TestOpeningPostgres(t *testing.T) {
+func TestOpen_RejectsInvalidSettings(t *testing.T) {
 	t.Setenv("COHORT_TEST_NO_URL", "nonsense me:hidden@127.0.0.1")
 	for want, s := range map[string]settings.Postgres{
 		"exactly one of table and query": {URL: "env:COHORT_TEST_NO_URL"},
@@ -345,7 +345,7 @@ func TestOpeningPostgres(t *testing.T) {
 }
 
 // A job is retried while its secrets server is down, but not if its own configuration is wrong.
-func TestSecretsOfAServerThatIsDown(t *testing.T) {
+func TestOpen_SecretsServerOutageIsRetryable(t *testing.T) {
 	closed := httptest.NewServer(nil)
 	closed.Close()
 	token := filepath.Join(t.TempDir(), "token")
@@ -363,7 +363,7 @@ func TestSecretsOfAServerThatIsDown(t *testing.T) {
 	}
 }
 
-func TestPostgresThatNeverAnswers(t *testing.T) {
+func TestPostgres_TimesOutOnUnresponsiveServer(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -19,8 +19,8 @@ import (
 	"cohort/dataplane/table"
 )
 
-// TestPostgresStopsInTheMiddle checks that both a graceful shutdown and a crash during a read give a retryable error.
-func TestPostgresStopsInTheMiddle(t *testing.T) {
+// TestInteropPostgres_ShutdownDuringReadIsRetryable checks that both a graceful shutdown and a crash during a read give a retryable error.
+func TestInteropPostgres_ShutdownDuringReadIsRetryable(t *testing.T) {
 	s := servers.StartPostgres(t)
 	url := s.Database(t, "stops")
 	c := servers.ConnectPostgres(t, url)
@@ -59,9 +59,9 @@ func TestPostgresStopsInTheMiddle(t *testing.T) {
 	}
 }
 
-// TestPostgresRate logs the rates of loading, planning and reading. For comparison, it also logs the rate of the query
+// TestInteropPostgres_MeasuresReadRate logs the rates of loading, planning and reading. For comparison, it also logs the rate of the query
 // on the server alone.
-func TestPostgresRate(t *testing.T) {
+func TestInteropPostgres_MeasuresReadRate(t *testing.T) {
 	servers.SkipMeasurement(t)
 	n := servers.Events(t)
 	s := servers.StartPostgres(t)
@@ -107,8 +107,8 @@ func TestPostgresRate(t *testing.T) {
 	}
 }
 
-// TestPostgresStandby reads from a standby that may lag behind.
-func TestPostgresStandby(t *testing.T) {
+// TestInteropPostgres_ReadsFromLaggingStandby reads from a standby that may lag behind.
+func TestInteropPostgres_ReadsFromLaggingStandby(t *testing.T) {
 	primary := servers.StartPostgres(t)
 	c := servers.ConnectPostgres(t, primary.URL("postgres"))
 	servers.Execute(t, c, servers.AttemptsTable)
@@ -164,8 +164,8 @@ func TestPostgresStandby(t *testing.T) {
 	})
 }
 
-// TestPostgresTransactionsComeRound advances the transaction ids past 2³², where the 32-bit xmin wraps around.
-func TestPostgresTransactionsComeRound(t *testing.T) {
+// TestInteropPostgres_HandlesTransactionIDWraparound advances the transaction ids past 2³², where the 32-bit xmin wraps around.
+func TestInteropPostgres_HandlesTransactionIDWraparound(t *testing.T) {
 	s := servers.StartPostgres(t, "autovacuum=off")
 	url := s.URL("postgres")
 	c := servers.ConnectPostgres(t, url)

@@ -11,7 +11,7 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-func TestOptionsOfAURLAreSettings(t *testing.T) {
+func TestParseOptions_ConvertsURLOptionsToSettings(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string][]pgSetting{
 		"":                            nil,
@@ -31,7 +31,7 @@ func TestOptionsOfAURLAreSettings(t *testing.T) {
 	}
 }
 
-func TestOnlyArraysOfSkillsAreLists(t *testing.T) {
+func TestFieldReader_ReadsArraysAsListsOnlyForSkills(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
 		field       schema.Field

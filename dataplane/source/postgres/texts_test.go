@@ -11,7 +11,7 @@ import (
 	"cohort/dataplane/table/tabletest"
 )
 
-func TestTextsMeanTheSameInPostgres(t *testing.T) {
+func TestPostgres_InterpretsTextLikeOtherSources(t *testing.T) {
 	t.Parallel()
 	tabletest.CheckTexts(t, func(rows [][]string, r *table.Reader) error {
 		c := &pgColumns{}

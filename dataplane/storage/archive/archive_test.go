@@ -61,7 +61,7 @@ func list(t *testing.T, from interface {
 	return found
 }
 
-func TestAStoreKeepsWholeFiles(t *testing.T) {
+func TestStore_WritesFilesAtomically(t *testing.T) {
 	t.Parallel()
 	for kind, s := range stores(t) {
 		if found := list(t, s, ""); len(found) > 0 {
@@ -95,7 +95,7 @@ func TestAStoreKeepsWholeFiles(t *testing.T) {
 	}
 }
 
-func TestAStoreRemovesFiles(t *testing.T) {
+func TestStore_RemovesFiles(t *testing.T) {
 	t.Parallel()
 	for kind, s := range stores(t) {
 		began := time.Now().Add(-time.Second) // file timestamps are coarse
@@ -120,7 +120,7 @@ func TestAStoreRemovesFiles(t *testing.T) {
 }
 
 // If another process removes a file during a listing, the remaining files must still be listed.
-func TestAFileThatVanishesHidesNoOthers(t *testing.T) {
+func TestList_ContinuesAfterConcurrentRemoval(t *testing.T) {
 	t.Parallel()
 	s := &directory{t.TempDir()}
 	for _, name := range []string{"a/1", "a/2", "b/3"} {
@@ -140,7 +140,7 @@ func TestAFileThatVanishesHidesNoOthers(t *testing.T) {
 	}
 }
 
-func TestAZipFileIsWholeOrAsItWas(t *testing.T) {
+func TestZip_IsWrittenAtomically(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "all.zip")
 	fill := func(text string, fault error) error {
@@ -190,7 +190,7 @@ func TestAZipFileIsWholeOrAsItWas(t *testing.T) {
 	}
 }
 
-func TestALocationSaysWhatItIs(t *testing.T) {
+func TestOpenStore_RecognisesLocationType(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for location, want := range map[string]bool{
@@ -207,7 +207,7 @@ func TestALocationSaysWhatItIs(t *testing.T) {
 	}
 }
 
-func TestParametersAreNoPartOfAFoldersName(t *testing.T) {
+func TestOpenStore_ExcludesQueryFromDirectoryName(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	put := func(location string) {

@@ -18,7 +18,7 @@ import (
 
 // Against real servers, a bucket gives the guarantees that snapshots need. Writes are atomic, and errors contain no
 // secrets.
-func TestARealBucketKeepsWholeFiles(t *testing.T) {
+func TestInteropBucket_WritesFilesAtomically(t *testing.T) {
 	s := servers.StartS3(t)
 	inAzure, _ := servers.StartAzure(t)
 	servers.StartGoogle(t)

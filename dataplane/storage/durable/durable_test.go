@@ -16,7 +16,7 @@ import (
 
 // After a power failure at any point, the file has its complete old or new content. Once Replace has returned,
 // the new content survives.
-func TestAPowerCutLeavesAWholeFile(t *testing.T) {
+func TestReplace_IsAtomicAcrossPowerFailure(t *testing.T) {
 	t.Parallel()
 	const before, after = "before", "after"
 	for _, keepNames := range []bool{false, true} {
@@ -50,7 +50,7 @@ func checkOneOf(t *testing.T, path, when string, exists bool, texts ...string) {
 }
 
 // A failed write leaves the file unchanged, and leaves no temporary file behind.
-func TestAFailureLeavesTheFile(t *testing.T) {
+func TestReplace_FailedWriteLeavesFileUnchanged(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	path := filepath.Join(dir, "file")

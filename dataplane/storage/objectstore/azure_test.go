@@ -21,7 +21,7 @@ func azureEnvironment(t *testing.T, settings map[string]string) {
 	}
 }
 
-func TestALargeObjectReachesAzureInBlocks(t *testing.T) {
+func TestAzure_UploadsLargeObjectInBlocks(t *testing.T) {
 	blocks, object := map[string][]byte{}, []byte(nil)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
@@ -60,7 +60,7 @@ func TestALargeObjectReachesAzureInBlocks(t *testing.T) {
 	}
 }
 
-func TestTheEnvironmentSaysWhereAzureIs(t *testing.T) {
+func TestAzure_TakesEndpointFromEnvironment(t *testing.T) {
 	key := map[string]string{"AZURE_STORAGE_ACCOUNT": "account", "AZURE_STORAGE_KEY": "a2V5"}
 	connection := func(text string) map[string]string { return map[string]string{"AZURE_STORAGE_CONNECTION_STRING": text} }
 	for _, c := range []struct {

@@ -109,7 +109,7 @@ func open(t *testing.T, location string) *Bucket {
 	return b
 }
 
-func TestALargeObjectReachesGoogleInParts(t *testing.T) {
+func TestGoogle_UploadsLargeObjectInParts(t *testing.T) {
 	g := startGoogle(t)
 	b := open(t, "gs://lake/below")
 	for size, name := range map[int]string{0: "empty", 3: "a b+c%#?", partBytes: "one part", partBytes + 1: "two parts", 2*partBytes + 5: "three"} {
@@ -161,7 +161,7 @@ func tokenServer(t *testing.T, refusals ...int) {
 	t.Setenv("GOOGLE_APPLICATION_CREDENTIALS", file)
 }
 
-func TestGoogleGetsTheTokenOfTheServiceAccount(t *testing.T) {
+func TestGoogle_SendsServiceAccountToken(t *testing.T) {
 	var got []string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		got = append(got, r.Header.Get("Authorization"))

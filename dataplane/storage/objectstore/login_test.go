@@ -22,7 +22,7 @@ func answered(status int, err error) error {
 	}}
 }
 
-func TestALoginIsMissingOrRefusedOrNotToBeHadAtTheMoment(t *testing.T) {
+func TestLoginError_DistinguishesMissingRejectedAndTemporary(t *testing.T) {
 	refused := &url.Error{Op: "Get", URL: "http://token.example/SECRET", Err: &net.OpError{Op: "dial", Net: "tcp", Err: errors.New("connection refused")}}
 	response := func(status string, code int) *http.Response { return &http.Response{Status: status, StatusCode: code} }
 	for name, c := range map[string]struct {

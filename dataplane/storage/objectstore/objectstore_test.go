@@ -8,7 +8,7 @@ import (
 )
 
 // S3's limits: https://docs.aws.amazon.com/AmazonS3/latest/userguide/qfacts.html.
-func TestTheGreatestObjectOfS3FitsIntoItsParts(t *testing.T) {
+func TestPartSizes_CoverMaximumS3ObjectSize(t *testing.T) {
 	t.Parallel()
 	const maxParts, maxObjectBytes, maxPartBytes = 10_000, 5 << 40, 5 << 30
 	total := 0
@@ -38,7 +38,7 @@ func (c *partCounter) put(_ context.Context, part []byte, _ bool) error {
 	return nil
 }
 
-func TestThePartsOfALargeObjectGrow(t *testing.T) {
+func TestPartSizes_GrowDuringLargeUpload(t *testing.T) {
 	t.Parallel()
 	c := &partCounter{}
 	b := &Bucket{service: c, sizes: partSizes{bytes: 10, equal: 3, each: 2}}

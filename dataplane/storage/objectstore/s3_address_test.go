@@ -6,7 +6,7 @@ import (
 )
 
 // The expected addresses come from Amazon's documentation ("Amazon S3 endpoints and quotas").
-func TestAnS3BucketHasTheAddressThatAmazonDocuments(t *testing.T) {
+func TestS3_UsesDocumentedEndpoints(t *testing.T) {
 	for _, name := range []string{"AWS_CONFIG_FILE", "AWS_SHARED_CREDENTIALS_FILE"} {
 		t.Setenv(name, t.TempDir()+"/none")
 	}

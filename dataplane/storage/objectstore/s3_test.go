@@ -15,7 +15,7 @@ import (
 	"cohort/dataplane/storage/objectstore/objectstoretest"
 )
 
-func TestABucketReturnsWhatWasPut(t *testing.T) {
+func TestS3_RoundTripsObjects(t *testing.T) {
 	s := objectstoretest.StartS3(t)
 	b := open(t, s.URL("below"))
 	large := bytes.Repeat([]byte("0123456789abcdef"), 2<<20+1) // three parts
@@ -82,7 +82,7 @@ func recorder(t *testing.T) (requests *[]*http.Request, endpoint string) {
 	return requests, url.QueryEscape(server.URL)
 }
 
-func TestTheParametersOfAnS3URLAreInItsRequests(t *testing.T) {
+func TestS3_AppliesURLParametersToRequests(t *testing.T) {
 	s3Environment(t)
 	got, endpoint := recorder(t)
 	for _, c := range []struct{ parameters, want string }{
@@ -105,7 +105,7 @@ func TestTheParametersOfAnS3URLAreInItsRequests(t *testing.T) {
 	}
 }
 
-func TestWrongS3URLsAreRefused(t *testing.T) {
+func TestS3_RejectsInvalidURLs(t *testing.T) {
 	s3Environment(t)
 	for query, says := range map[string]string{
 		"region=a/b":                                   "the region is not a valid name",
@@ -124,7 +124,7 @@ func TestWrongS3URLsAreRefused(t *testing.T) {
 	}
 }
 
-func TestAWrongChecksumIsAnError(t *testing.T) {
+func TestS3_RejectsChecksumMismatch(t *testing.T) {
 	s3Environment(t)
 	sums := map[string]string{ // checksums of "123456789"; the CRCs are the check values from the CRC catalogue
 		"Crc32": "y/Q5Jg==", "Crc32c": "4waSgw==", "Crc64nvme": "rosUhgp5mIg=", "Sha1": "98O8HYCOBHMq32eZZczDTKeuNEE=",

@@ -8,7 +8,7 @@ import (
 	"cohort/dataplane/storage/secret"
 )
 
-func TestSecretsAreNamedNeverGiven(t *testing.T) {
+func TestResolve_AcceptsOnlyReferences(t *testing.T) {
 	t.Setenv("COHORT_TEST_SECRET", "hidden")
 	path := t.TempDir() + "/secret"
 	empty := t.TempDir() + "/empty"

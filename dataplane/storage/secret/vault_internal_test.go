@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestWhichAnswersMayBeOthersLater(t *testing.T) {
+func TestCheckStatus_ClassifiesRetryableStatuses(t *testing.T) {
 	t.Parallel()
 	for status, later := range map[int]bool{
 		http.StatusPreconditionFailed: true, http.StatusTooManyRequests: true, http.StatusBadGateway: true, http.StatusServiceUnavailable: true,

@@ -89,7 +89,7 @@ func startVault(t *testing.T) (*server, map[string]string) {
 	}
 }
 
-func TestFieldsOfVaultAreRead(t *testing.T) {
+func TestVault_ResolvesFields(t *testing.T) {
 	s, env := startVault(t)
 	for name, value := range env {
 		t.Setenv(name, value)
@@ -107,7 +107,7 @@ func TestFieldsOfVaultAreRead(t *testing.T) {
 	}
 }
 
-func TestFaultsOfVaultNameTheirCause(t *testing.T) {
+func TestVault_ErrorsNameTheirCause(t *testing.T) {
 	s, env := startVault(t)
 	const ref, other = "vault:secret/app/db#key", "vault:secret/app/db#"
 	closed := httptest.NewServer(nil)
@@ -165,7 +165,7 @@ func TestFaultsOfVaultNameTheirCause(t *testing.T) {
 }
 
 // A request carries the token, so it must not follow a standby server's redirect from HTTPS to HTTP.
-func TestATokenIsNotRedirectedFromTLSToNone(t *testing.T) {
+func TestVault_RejectsRedirectFromHTTPSToHTTP(t *testing.T) {
 	_, env := startVault(t)
 	asked := false
 	plain := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked = true }))
@@ -179,7 +179,7 @@ func TestATokenIsNotRedirectedFromTLSToNone(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoFieldOfVaultIsNoReference(t *testing.T) {
+func TestVault_RejectsMalformedReferences(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{
 		"vault:", "vault:8200", "vault:word#key", "vault:a/word", "vault:a/word#", "vault:a//word#key", "vault:/a/word#key",

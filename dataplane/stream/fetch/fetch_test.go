@@ -39,7 +39,7 @@ func shardSet(t *testing.T, b lake.Blobs) (*lake.ShardSet, string) {
 	return s, set
 }
 
-func TestShardsComeFromTheCacheTheStreamOrTheLake(t *testing.T) {
+func TestHistories_ReadsFromCacheStreamOrLake(t *testing.T) {
 	b := lake.NewMemory()
 	set, id := shardSet(t, b)
 	srv, err := stream.StartServer(t.Context(), stream.ServerConfig{Dir: t.TempDir(), Logger: slog.New(slog.DiscardHandler)})
@@ -83,7 +83,7 @@ func TestShardsComeFromTheCacheTheStreamOrTheLake(t *testing.T) {
 	}
 }
 
-func TestAStreamThatDoesNotAnswerIsLeftAloneForAWhile(t *testing.T) {
+func TestHistories_BacksOffFromUnresponsiveStream(t *testing.T) {
 	b := lake.NewMemory()
 	_, id := shardSet(t, b)
 	dir := t.TempDir()
@@ -121,7 +121,7 @@ func TestAStreamThatDoesNotAnswerIsLeftAloneForAWhile(t *testing.T) {
 	})
 }
 
-func TestACorruptCacheIsFetchedAgain(t *testing.T) {
+func TestHistories_RefetchesCorruptCacheEntry(t *testing.T) {
 	b := lake.NewMemory()
 	_, id := shardSet(t, b)
 	dir := t.TempDir()
@@ -151,7 +151,7 @@ func TestACorruptCacheIsFetchedAgain(t *testing.T) {
 	}
 }
 
-func TestWhatIsNowhereIsAnError(t *testing.T) {
+func TestHistories_FailsForMissingShardSet(t *testing.T) {
 	if _, _, err := fetch.New("", lake.NewMemory(), nil, slog.New(slog.DiscardHandler)).Histories(t.Context(), lake.Hash(nil)); err == nil {
 		t.Error("a shard set out of nothing")
 	}

@@ -12,7 +12,7 @@ import (
 	"cohort/dataplane/support/intern"
 )
 
-func TestTextsAreNumberedAsTheyFirstOccur(t *testing.T) {
+func TestTexts_AreNumberedByFirstOccurrence(t *testing.T) {
 	var table intern.Texts // reused after Reset
 	rapid.Check(t, func(t *rapid.T) {
 		table.Reset()
@@ -33,7 +33,7 @@ func TestTextsAreNumberedAsTheyFirstOccur(t *testing.T) {
 	})
 }
 
-func TestLargeTablesKeepTheirNumbers(t *testing.T) {
+func TestTables_KeepNumbersWhenGrowing(t *testing.T) {
 	const n = 200_000
 	var texts intern.Texts
 	var ints intern.Ints

@@ -6,7 +6,7 @@ import (
 	"cohort/dataplane/support/lru"
 )
 
-func TestTheCacheKeepsToItsBytes(t *testing.T) {
+func TestCache_StaysWithinByteLimit(t *testing.T) {
 	t.Parallel()
 	c := lru.New(10, func(key, value string) int64 { return int64(len(key) + len(value)) })
 	for _, key := range []string{"a", "b", "c"} {

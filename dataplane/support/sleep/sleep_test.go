@@ -9,7 +9,7 @@ import (
 	"cohort/dataplane/support/sleep"
 )
 
-func TestASleepEndsWithItsContext(t *testing.T) {
+func TestSleep_EndsWhenContextIsCancelled(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		begin := time.Now()

@@ -9,7 +9,7 @@ import (
 )
 
 // If a request times out before a lane has computed its sequences, it must get an error and not an empty result.
-func TestWhatNoLaneRanIsNoAnswer(t *testing.T) {
+func TestBatcher_FailsRequestThatTimesOutInQueue(t *testing.T) {
 	b := New([]Lane[int]{gatedLane{}}, 64, func(int) {})
 	defer b.Close()
 	late := errors.New("time is up")
@@ -43,7 +43,7 @@ func (l gatedLane) Serve(next func() *int, ended func(*int, error)) error {
 }
 
 // Even if large requests fill their queue, a small request is accepted and computed first.
-func TestNobodyWaitsForALargeRequest(t *testing.T) {
+func TestBatcher_RunsSmallRequestsFirst(t *testing.T) {
 	l := gatedLane{make(chan int, 10), make(chan struct{})}
 	b := New([]Lane[int]{l}, 3, func(int) {})
 	put := func(queue *runQueue[int], numbers ...int) error {

@@ -31,7 +31,7 @@ gates: {auc: 0.7, improvement: 0}
 deploy: {replicas: 1}
 `
 
-func TestRegister_AThirdKindIsTrainedEvaluatedRegisteredAndServed(t *testing.T) {
+func TestRegister_NewModelKindWorksEndToEnd(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
