@@ -69,7 +69,7 @@ func ParseKeys(text string) (keys Keys, err error) {
 		keys = append(keys, key{keyID(id), raw})
 	}
 	if len(keys) == 0 {
-		return nil, errors.New("there is no key")
+		return nil, errors.New("the key file contains no key")
 	}
 	return keys, nil
 }

@@ -79,7 +79,7 @@ func unwrapKeys(text []byte, secrets Keys) (data Keys, wrapID keyID, err error) 
 		data = append(data, key{id, raw})
 	}
 	if len(data) == 0 {
-		return nil, wrapID, fmt.Errorf("%w: it has no key", ErrCorrupt)
+		return nil, wrapID, fmt.Errorf("%w: the file contains no data key", ErrCorrupt)
 	}
 	return data, wrapID, nil
 }

@@ -24,9 +24,9 @@ func (c *Cut) Excludes(at int64) bool { return c != nil && at > c.At }
 
 // Errors of FindCut and CutBefore.
 var (
-	ErrNoClock       = errors.New("the times of the answers only give an order")
-	ErrNothingBefore = errors.New("no answer is before the cut")
-	ErrNothingAfter  = errors.New("no answer is after the cut")
+	ErrNoClock       = errors.New("the answers' times are sequence numbers, not dates")
+	ErrNothingBefore = errors.New("no answer is before the cutoff time")
+	ErrNothingAfter  = errors.New("no answer is after the cutoff time")
 )
 
 // FindCut returns a cut that holds out the dataset's newest answers. If span is not 0, these are the answers given less

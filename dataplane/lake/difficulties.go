@@ -20,7 +20,7 @@ func ReadDifficulties(ctx context.Context, b Blobs, in *dataplane.Inputs) (map[s
 		return nil, err
 	}
 	if err := json.Unmarshal(text, &items); err != nil {
-		return nil, fmt.Errorf("%w: difficulties %s: %w", ErrCorrupt, in.Items, err)
+		return nil, fmt.Errorf("%w: decode item difficulties %s: %w", ErrCorrupt, in.Items, err)
 	}
 	return items, nil
 }

@@ -86,7 +86,7 @@ func (s *FeatureSet) Table(name string) *FeatureTable {
 // Write stores rows as the next part of the table.
 func (t *FeatureTable) Write(ctx context.Context, b Blobs, rows *dataplane.Table) error {
 	if !rows.SameColumns(emptyTable(t.Columns)) {
-		return fmt.Errorf("table %s: part %d has different columns", t.Name, len(t.Parts))
+		return fmt.Errorf("table %s: the columns of part %d differ from the table's columns", t.Name, len(t.Parts))
 	}
 	p, err := writeTable(ctx, b, rows)
 	if err != nil {
@@ -151,11 +151,11 @@ func (s *FeatureSet) check() error {
 			return fmt.Errorf("table %s has %d parts; expected %d", t.Name, len(t.Parts), parts)
 		}
 		if len(t.Keys) == 0 || len(t.Keys) > len(t.Columns) {
-			return fmt.Errorf("table %s has %d keys for %d columns", t.Name, len(t.Keys), len(t.Columns))
+			return fmt.Errorf("table %s has an invalid number of key columns: %d of %d columns", t.Name, len(t.Keys), len(t.Columns))
 		}
 		for k, name := range t.Keys {
 			if c := t.Columns[k]; c.Name != name || c.Type != dataplane.KindText {
-				return fmt.Errorf("table %s: column %d is not the key %s", t.Name, k, name)
+				return fmt.Errorf("table %s: column %d must be the text key column %s", t.Name, k, name)
 			}
 		}
 	}

@@ -170,7 +170,7 @@ func decodeJSON[T any](text []byte, version func(*T) int) (*T, error) {
 		return nil, fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
 	if got := version(v); got != manifestVersion {
-		return nil, fmt.Errorf("%w: version %d, but this binary reads version %d", ErrCorrupt, got, manifestVersion)
+		return nil, fmt.Errorf("%w: the manifest has version %d, but this binary reads version %d", ErrCorrupt, got, manifestVersion)
 	}
 	return v, nil
 }

@@ -80,7 +80,7 @@ func (r *columnReader) nextPage() error {
 		}
 		return nil
 	}
-	return errors.Join(errors.New("it has too few values"), r.pages.Err())
+	return errors.Join(errors.New("the column has too few values"), r.pages.Err())
 }
 
 // available returns how many rows decode can read at once. It must be called only if the column has more rows.

@@ -39,7 +39,7 @@ func parquetSchema(columns []TableColumn) (*schema.GroupNode, error) {
 		case kindBool:
 			physical = parquet.Types.Boolean
 		default:
-			return nil, fmt.Errorf("%w: column %s is of type %q", ErrCorrupt, c.Name, c.Type)
+			return nil, fmt.Errorf("%w: column %s has the unknown type %q", ErrCorrupt, c.Name, c.Type)
 		}
 		f, err := schema.NewPrimitiveNodeLogical(c.Name, parquet.Repetitions.Required, logical, physical, -1, -1)
 		if err != nil {
@@ -183,7 +183,7 @@ func eachRowGroup(data []byte, rows int64, columns func(has func(name string) bo
 	if s, err := parquetSchema(want); err != nil {
 		return err
 	} else if !s.Equals(root) {
-		return fmt.Errorf("%w: columns %v", ErrCorrupt, f.MetaData().Schema)
+		return fmt.Errorf("%w: the Parquet file has an unexpected schema: %v", ErrCorrupt, f.MetaData().Schema)
 	}
 	for k := range f.NumRowGroups() {
 		readers := make([]columnReader, len(want))

@@ -111,7 +111,7 @@ func encodeRejects(w io.Writer, all []Reject) error {
 func ReadRejects(ctx context.Context, b Blobs, hash string, visit func(Reject) error) (err error) {
 	rc, err := b.Get(ctx, hash)
 	if err != nil {
-		return fmt.Errorf("rejects %s: %w", hash, err)
+		return fmt.Errorf("read rejected rows %s: %w", hash, err)
 	}
 	defer func() { err = errors.Join(err, rc.Close()) }()
 	from := &stickyReader{r: ContextReader(ctx, rc)}
@@ -120,7 +120,7 @@ func ReadRejects(ctx context.Context, b Blobs, hash string, visit func(Reject) e
 		err = from.err
 	}
 	if err != nil {
-		return fmt.Errorf("rejects %s: %w", hash, err)
+		return fmt.Errorf("read rejected rows %s: %w", hash, err)
 	}
 	return nil
 }
@@ -154,7 +154,7 @@ func decodeRejects(r io.Reader, visit func(Reject) error) error {
 		return err
 	}
 	if header.Version != manifestVersion {
-		return fmt.Errorf("%w: version %d, but this binary reads version %d", ErrCorrupt, header.Version, manifestVersion)
+		return fmt.Errorf("%w: the file has version %d, but this binary reads version %d", ErrCorrupt, header.Version, manifestVersion)
 	}
 	for range header.Rejects {
 		var reject Reject
@@ -166,14 +166,14 @@ func decodeRejects(r io.Reader, visit func(Reject) error) error {
 		}
 	}
 	if lines.Scan() {
-		return fmt.Errorf("%w: more than %d rejects", ErrCorrupt, header.Rejects)
+		return fmt.Errorf("%w: the file has more than the %d rejected rows that its header declares", ErrCorrupt, header.Rejects)
 	}
 	if err := lines.Err(); err != nil {
 		return fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
 	// Read to the end, where the blob's hash is checked.
 	if n, err := io.Copy(io.Discard, raw); err != nil || n > 0 {
-		return fmt.Errorf("%w: %d bytes follow the rejects: %w", ErrCorrupt, n, cmp.Or(err, io.ErrUnexpectedEOF))
+		return fmt.Errorf("%w: %d unexpected bytes follow the rejected rows: %w", ErrCorrupt, n, cmp.Or(err, io.ErrUnexpectedEOF))
 	}
 	return nil
 }
@@ -181,7 +181,7 @@ func decodeRejects(r io.Reader, visit func(Reject) error) error {
 // decodeLine reads one line of JSON into to.
 func decodeLine(lines *bufio.Scanner, to any) error {
 	if !lines.Scan() {
-		return fmt.Errorf("%w: it ends too early: %w", ErrCorrupt, cmp.Or(lines.Err(), io.ErrUnexpectedEOF))
+		return fmt.Errorf("%w: the list of rejected rows is truncated: %w", ErrCorrupt, cmp.Or(lines.Err(), io.ErrUnexpectedEOF))
 	}
 	if err := json.Unmarshal(lines.Bytes(), to); err != nil {
 		return fmt.Errorf("%w: %w", ErrCorrupt, err)

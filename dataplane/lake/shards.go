@@ -232,10 +232,10 @@ func (s *ShardSet) ReadItems(ctx context.Context, b Blobs) (names []string, err 
 	}
 	text, err := Read(ctx, b, s.Items)
 	if err != nil {
-		return nil, fmt.Errorf("items: %w", err)
+		return nil, fmt.Errorf("read item names: %w", err)
 	}
 	if err := json.Unmarshal(text, &names); err != nil {
-		return nil, fmt.Errorf("%w: items %s: %w", ErrCorrupt, s.Items, err)
+		return nil, fmt.Errorf("%w: decode item names %s: %w", ErrCorrupt, s.Items, err)
 	}
 	return names, nil
 }

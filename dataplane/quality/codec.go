@@ -60,7 +60,7 @@ func (s *Sample) UnmarshalJSON(text []byte) error {
 			u.err = errors.New("students are out of order")
 		}
 		if u.err != nil {
-			return fmt.Errorf("student %d of a sample: %w", k, u.err)
+			return fmt.Errorf("decode student %d of a sample: %w", k, u.err)
 		}
 		s.Students = append(s.Students, v)
 	}
@@ -76,7 +76,7 @@ type unpacker struct {
 	err error
 }
 
-var errShort = errors.New("it is cut off")
+var errShort = errors.New("the encoded sample is truncated")
 
 // student reads a student, and checks that the cells are valid and in order.
 func (u *unpacker) student() (v student) {
@@ -101,7 +101,7 @@ func (u *unpacker) student() (v student) {
 		c := u.cell(last, k == 0)
 		total += int64(c.n)
 		if u.err == nil && total > maxCount {
-			u.err = errors.New("too many answers")
+			u.err = errors.New("the student has too many answers")
 		}
 		if u.err != nil {
 			return v
@@ -114,7 +114,7 @@ func (u *unpacker) student() (v student) {
 
 func requireNonzero(n uint32, what string) error {
 	if n == 0 {
-		return fmt.Errorf("no %s", what)
+		return fmt.Errorf("the student has no %s", what)
 	}
 	return nil
 }
@@ -137,7 +137,7 @@ func (u *unpacker) cell(last cell, first bool) cell {
 	}
 	if step == 0 {
 		if !first && skill == 0 {
-			u.err = errors.New("a cell stands twice")
+			u.err = errors.New("two cells have the same day and skill")
 		}
 		skill += last.skill
 	}

@@ -35,7 +35,7 @@ type Skill struct {
 const profileVersion = 1
 
 // ErrProfile means that the data is not a valid profile of the current version.
-var ErrProfile = errors.New("no profile")
+var ErrProfile = errors.New("invalid dataset profile")
 
 // Encode returns a profile as JSON. Equal profiles give equal bytes.
 func (p *Profile) Encode() ([]byte, error) {
@@ -67,17 +67,17 @@ func (p *Profile) check() error {
 	}
 	for k, s := range p.Skills {
 		if k > 0 && dataplane.Shortlex(p.Skills[k-1].Name, s.Name) >= 0 {
-			return fmt.Errorf("skill %d is out of order", k)
+			return fmt.Errorf("the skills are not sorted at index %d", k)
 		}
 		if s.Events < 1 || s.Right < 0 || s.Right > s.Events {
 			return fmt.Errorf("skill %d has invalid counts: %d correct answers out of %d", k, s.Right, s.Events)
 		}
 	}
 	if err := p.Whole.check(wholeDay, wholeDay, len(p.Skills)); err != nil {
-		return fmt.Errorf("whole: %w", err)
+		return fmt.Errorf("sample of whole histories: %w", err)
 	}
 	if err := p.Recent.check(0, recentDays-1, len(p.Skills)); err != nil {
-		return fmt.Errorf("recent: %w", err)
+		return fmt.Errorf("sample of recent days: %w", err)
 	}
 	return nil
 }

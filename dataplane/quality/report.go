@@ -99,7 +99,7 @@ func (r *Report) Encode() ([]byte, error) {
 }
 
 // ErrReport means that the data is not a valid report of the current version.
-var ErrReport = errors.New("no report")
+var ErrReport = errors.New("invalid data quality report")
 
 // DecodeReport decodes the output of Encode. It returns ErrReport for any other input.
 func DecodeReport(data []byte) (*Report, error) {
@@ -108,7 +108,7 @@ func DecodeReport(data []byte) (*Report, error) {
 		return nil, fmt.Errorf("%w: %w", ErrReport, err)
 	}
 	if r.Version != reportVersion {
-		return nil, fmt.Errorf("%w: version %d, but this binary reads version %d", ErrReport, r.Version, reportVersion)
+		return nil, fmt.Errorf("%w: it has version %d, but this binary reads version %d", ErrReport, r.Version, reportVersion)
 	}
 	return r, nil
 }

@@ -60,7 +60,7 @@ func parseAttemptPlan(plan json.RawMessage) (p attemptPlan, err error) {
 	}
 	for k, s := range p.Segments {
 		if s.First == 0 || s.Last < s.First || !lake.ValidHash(s.Hash) || (k > 0 && s.First != p.Segments[k-1].Last+1) {
-			return p, attemptFault("the plan is corrupt: segment %d", k)
+			return p, attemptFault("the plan is corrupt: segment %d has an invalid range or hash", k)
 		}
 	}
 	return p, nil

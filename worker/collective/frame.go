@@ -107,7 +107,7 @@ func checksum(frame []byte) uint32 {
 func parseHeader(b []byte) (header, error) {
 	order := binary.NativeEndian
 	if m := order.Uint32(b[4:]); m != magic {
-		return header{}, fmt.Errorf("%w: magic %08x", ErrFrame, m)
+		return header{}, fmt.Errorf("%w: wrong magic number %08x", ErrFrame, m)
 	}
 	h := header{
 		kind: kind(b[8]), phase: phase(b[9]), rank: order.Uint16(b[10:]), values: order.Uint32(b[12:]),
@@ -121,7 +121,7 @@ func parseHeader(b []byte) (header, error) {
 // check returns an error that wraps ErrFrame if the fields contradict each other.
 func (h *header) check() error {
 	if h.kind < kindHello || h.kind > kindProbe {
-		return fmt.Errorf("%w: kind %d", ErrFrame, h.kind)
+		return fmt.Errorf("%w: unknown frame kind %d", ErrFrame, h.kind)
 	}
 	if !h.hasValues() {
 		if h.values != 0 || h.wide != 0 || h.phase != phaseNone {
@@ -130,10 +130,10 @@ func (h *header) check() error {
 		return nil
 	}
 	if h.phase != phaseScatter && h.phase != phaseGather {
-		return fmt.Errorf("%w: phase %d", ErrFrame, h.phase)
+		return fmt.Errorf("%w: unknown phase %d", ErrFrame, h.phase)
 	}
 	if !h.hasValidSize() {
-		return fmt.Errorf("%w: the header has an invalid size (%d values, wide-block bitmask or length %d)", ErrFrame, h.values, h.wide)
+		return fmt.Errorf("%w: the header's value count %d is invalid or does not match its size field %d", ErrFrame, h.values, h.wide)
 	}
 	if uint64(h.offset)+uint64(h.values) > uint64(h.total) || h.total > maxTotal {
 		return fmt.Errorf("%w: %d values at offset %d are out of range for a total of %d", ErrFrame, h.values, h.offset, h.total)
@@ -168,7 +168,7 @@ func readFrame(r io.Reader, b []byte) (header, error) {
 	}
 	b = b[:headerLen+h.length()]
 	if _, err := io.ReadFull(r, b[headerLen:]); err != nil {
-		return header{}, fmt.Errorf("payload: %w", err)
+		return header{}, fmt.Errorf("read frame payload: %w", err)
 	}
 	want := binary.NativeEndian.Uint32(b)
 	got := checksum(b)

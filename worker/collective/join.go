@@ -173,7 +173,7 @@ func (g *Group) dialMember(ctx context.Context, dial Dial, rank int) (net.Conn, 
 		case !errors.Is(err, syscall.ECONNREFUSED):
 			lastAlive = time.Now()
 		case time.Since(lastAlive) > refusedWait:
-			return nil, fmt.Errorf("call %s: %w", g.members[rank].Addr, err)
+			return nil, fmt.Errorf("connect to %s: %w", g.members[rank].Addr, err)
 		}
 		if err == nil {
 			if err = g.exchangeHello(ctx, conn, rank); err == nil {
@@ -182,7 +182,7 @@ func (g *Group) dialMember(ctx context.Context, dial Dial, rank int) (net.Conn, 
 			closeConn(conn)
 		}
 		if !sleep.For(ctx, pause) {
-			return nil, fmt.Errorf("call %s: %w", g.members[rank].Addr, err)
+			return nil, fmt.Errorf("connect to %s: %w", g.members[rank].Addr, err)
 		}
 	}
 }

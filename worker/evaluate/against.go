@@ -35,7 +35,7 @@ func (c *comparison) loadProduction(ctx context.Context) error {
 	}
 	p, m, err := checkpoint.LoadWeights(ctx, c.env.Blobs, hash)
 	if err != nil {
-		return fmt.Errorf("weights in production: %w", err)
+		return fmt.Errorf("load the weights in production: %w", err)
 	}
 	c.production = &production{m, p}
 	return nil
@@ -95,7 +95,7 @@ func (c *comparison) skillMeanLogits() ([]float32, error) {
 	skills := len(c.data.Skills)
 	z, err := baseline.SkillMeanLogits(c.data.Parts[sequence.Train].Plain(skills), c.test.Plain(skills), skills)
 	if err != nil {
-		return nil, fmt.Errorf("skill mean: %w", err)
+		return nil, fmt.Errorf("compute the per-skill mean: %w", err)
 	}
 	return z, nil
 }
@@ -331,7 +331,7 @@ func (c *comparison) addFromEvents(
 		w := &windows[k]
 		n := len(w.skill)
 		if (h.Student != w.student && !answers.Students.ReadStudent(w.student, &h)) || len(h.Skill) < w.first+n {
-			return nil, fmt.Errorf("the dataset's answers do not match its shards: student %s", w.student)
+			return nil, fmt.Errorf("the dataset's answers do not match its shards for student %s", w.student)
 		}
 		copy(w.item, h.Item[w.first:])
 		for i := 0; i < n && in != nil; i++ {

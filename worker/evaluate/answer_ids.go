@@ -53,7 +53,7 @@ func (p *prediction) readIDs(ctx context.Context, b lake.Blobs) (map[string]answ
 	for k := range p.data.Tested.Len() {
 		student := p.data.Tested.Student(k)
 		if found, ok := ids[student]; ok && len(found.ends) < p.data.Tested.Rows(k) {
-			return nil, fmt.Errorf("the dataset's answers do not match its shards: student %s", student)
+			return nil, fmt.Errorf("the dataset's answers do not match its shards for student %s", student)
 		}
 	}
 	return ids, nil

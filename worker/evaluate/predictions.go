@@ -89,7 +89,7 @@ func (p *prediction) knownAnswers() (known *packed.Histories, items []string, er
 	known = p.answers.Students
 	for k := range tested.Len() {
 		if at, ok := known.Find(tested.Student(k)); !ok || known.Rows(at) != tested.Rows(k) {
-			return nil, nil, fmt.Errorf("the dataset's answers do not match its shards: student %s", tested.Student(k))
+			return nil, nil, fmt.Errorf("the dataset's answers do not match its shards for student %s", tested.Student(k))
 		}
 	}
 	return known, p.answers.Items, nil

@@ -13,7 +13,7 @@ import (
 )
 
 // errReplaced ends a member's work in a round that a newer round has replaced.
-var errReplaced = errors.New("another round follows")
+var errReplaced = errors.New("a newer round has replaced this round")
 
 // teamWork is the work of a task after it has loaded its data. It may be called again from the start.
 type teamWork func(ctx context.Context, t *team) (wire.TaskResult, error)

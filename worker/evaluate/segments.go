@@ -46,7 +46,7 @@ func (c *comparison) addGain(p *plan, e *wire.Evaluation) {
 		case errors.Is(err, metric.ErrFewResamples):
 			c.env.Logger.Warn("cannot compute a confidence interval for the gain, so the gain may be due to chance", "reason", err)
 		case err != nil:
-			return fmt.Errorf("compare: %w", err)
+			return fmt.Errorf("compare the models: %w", err)
 		}
 		e.Gain = gain.Gain
 		e.GainLow = gain.Low

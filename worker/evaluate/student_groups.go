@@ -77,7 +77,7 @@ func (m groupMeter) measureColumns(groups *lake.StudentGroups) (all []wire.Stude
 		}
 		measured, err := m.measureColumn(column, members)
 		if err != nil {
-			return nil, fmt.Errorf("metrics by %s: %w", column, err)
+			return nil, fmt.Errorf("compute metrics grouped by %s: %w", column, err)
 		}
 		all = append(all, measured...)
 	}

@@ -104,7 +104,7 @@ func readCut(ctx context.Context, b lake.Blobs, shards string, split wire.Split)
 	}
 	set, err := lake.ReadShardSet(ctx, b, shards)
 	if err != nil {
-		return nil, fmt.Errorf("read the cut of the split: %w", err)
+		return nil, fmt.Errorf("read the cutoff time of the split: %w", err)
 	}
 	return (*wire.TimeCut)(set.Cut), nil
 }

@@ -103,7 +103,7 @@ func contentType(req *http.Request) (string, error) {
 	kind, params, err := mime.ParseMediaType(given)
 	for key, value := range params {
 		if key != "charset" || !strings.EqualFold(value, "utf-8") {
-			err = errors.New("a parameter")
+			err = errors.New("unsupported content type parameter")
 		}
 	}
 	if err != nil || (kind != "application/json" && kind != "text/csv") {

@@ -78,7 +78,7 @@ func loadModel(ctx context.Context, c Config, s wire.ServeSettings, observe func
 func readManifest(ctx context.Context, b lake.Blobs, hash string) (m wire.ModelManifest, err error) {
 	text, err := lake.Read(ctx, b, hash)
 	if err != nil {
-		return m, fmt.Errorf("manifest: %w", err)
+		return m, fmt.Errorf("read model manifest: %w", err)
 	}
 	if err := json.Unmarshal(text, &m); err != nil {
 		return m, &dataplane.InputError{File: "manifest " + hash, Text: err.Error()}
@@ -102,7 +102,7 @@ func readModel(
 	}
 	items, err := lake.ReadDifficulties(ctx, c.Blobs, info.Inputs)
 	if err != nil {
-		return nil, fmt.Errorf("difficulties of items: %w", err) // not an input error: the connection may be lost, so a retry may help
+		return nil, fmt.Errorf("read item difficulties: %w", err) // not an input error: the connection may be lost, so a retry may help
 	}
 	made, err := openNetwork(model.Stored{
 		Params: p, Info: info, Items: items, Window: m.Window, Path: vector.Path(c.Kernels), Threads: max(c.Threads, 1), Queue: c.Queue, Observe: observe,

@@ -224,7 +224,7 @@ func (m *served) findSkill(name string) (id int, known bool) {
 
 // refuseUnknown returns the error for a request that names no skill that the model knows.
 func (m *served) refuseUnknown(at, name string) error {
-	return badRequest("%s: skill %q is not one of the %d that the model knows", at, shortenValue([]byte(name)), len(m.skills))
+	return badRequest("%s: skill %q is not one of the %d skills that the model knows", at, shortenValue([]byte(name)), len(m.skills))
 }
 
 // readCorrect reads whether an answer is correct.

@@ -152,9 +152,9 @@ func (m *served) readAttempts(q wire.StepRequest) ([]model.Answer, error) {
 	case q.Student == "" || len(q.Student) > maxStudent:
 		return nil, badRequest("student: expected an id of 1 to %d bytes", maxStudent)
 	case q.From > 1<<60:
-		return nil, badRequest("from: %d is not a position in a log", q.From)
+		return nil, badRequest("from: position %d is too large", q.From)
 	case q.Recall > q.From:
-		return nil, badRequest("recall: %d, but only %d answers precede the position given in the field from", q.Recall, q.From)
+		return nil, badRequest("recall is %d, but it must not exceed the field from, which is %d", q.Recall, q.From)
 	}
 	answers := make([]model.Answer, len(q.Attempts))
 	for k, a := range q.Attempts {

@@ -163,11 +163,11 @@ func TestStep_ReturnsPredictionsAndRecommendedSkill(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		`{"attempts": []}`:                              "student: expected",
-		`{"student": "s", "from": 1, "recall": 2}`:      "recall: 2, but only 1",
+		`{"student": "s", "from": 1, "recall": 2}`:      "recall is 2, but it must not exceed the field from, which is 1",
 		`{"student": "s", "ask": [{"skill": true}]}`:    "the step is not valid",
 		`{"student": 3}`:                                "the step is not valid",
 		`{"student": "s", "from": 9e18}`:                "the step is not",
-		`{"student": "s", "from": 2305843009213693952}`: "from: 2305843009213693952 is not a position",
+		`{"student": "s", "from": 2305843009213693952}`: "from: position 2305843009213693952 is too large",
 
 		`{"student": "s", "attempts": [` + strings.Repeat("{},", 1_000_000) + `{}]}`: "attempts has 1000001 entries, but the maximum",
 	} {

@@ -63,7 +63,7 @@ func (x *extractor) firstChange(ctx context.Context, removed, added []dataplane.
 	case d.Was == nil && len(removed) > 0:
 		fault.Text += "; " + (&lake.Difference{Was: &removed[0]}).String()
 	case len(removed) > 1 || len(added) > 1:
-		fault.Text += fmt.Sprintf("; in all %d events are no longer there and %d are new", len(removed), len(added))
+		fault.Text += fmt.Sprintf("; in total, %d events were removed and %d are new", len(removed), len(added))
 	}
 	return fault, nil
 }
@@ -93,7 +93,7 @@ func (x *extractor) describeNewReject(ctx context.Context, fault *dataplane.Inpu
 }
 
 // errLocated stops reading once the row is found.
-var errLocated = errors.New("found")
+var errLocated = errors.New("the changed row was found")
 
 // locateFirst rereads the source until a row yields one of the candidates. It returns the row's location and that
 // event.

@@ -25,7 +25,7 @@ type reproduced struct {
 func runCompare(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskResult, err error) {
 	text, err := lake.Read(ctx, env.Blobs, a.Stage.Inputs["manifest"])
 	if err != nil {
-		return r, fmt.Errorf("model manifest: %w", err)
+		return r, fmt.Errorf("read model manifest: %w", err)
 	}
 	var m wire.ModelManifest
 	if err := json.Unmarshal(text, &m); err != nil {
@@ -46,7 +46,7 @@ func runCompare(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Ta
 		if differenceHash := a.Stage.Inputs["difference"]; d != nil && differenceHash != "" {
 			text, err := lake.Read(ctx, env.Blobs, differenceHash)
 			if err != nil {
-				return r, fmt.Errorf("difference: %w", err)
+				return r, fmt.Errorf("read the description of the difference: %w", err)
 			}
 			return r, differs("the events differ from the model's training data: %s", text)
 		}

@@ -24,7 +24,7 @@ func findCut(ctx context.Context, env task.Env, dataset string, split *wire.Spli
 	cut, err := lake.FindCut(ctx, env.Blobs, dataset, span, split.Time.Fraction)
 	switch {
 	case errors.Is(err, lake.ErrNoClock):
-		return nil, inputf("split.test is a duration, but the times of the answers only give an order: " +
+		return nil, inputf("split.test is a duration, but the answers' times are sequence numbers, not dates: " +
 			"set split.test to a fraction such as 0.2, or map data.columns.time to a column of dates")
 	case errors.Is(err, lake.ErrNothingBefore) && span > 0:
 		return nil, emptySplitf("split.test leaves no answers for training, because all answers are within %g days of the newest answer: "+
@@ -32,7 +32,7 @@ func findCut(ctx context.Context, env task.Env, dataset string, split *wire.Spli
 	case errors.Is(err, lake.ErrNothingBefore):
 		return nil, emptySplitf("split.by is time, but all answers have the same time: check data.columns.time, or split by student")
 	case err != nil:
-		return nil, fmt.Errorf("find the cut of the split: %w", err)
+		return nil, fmt.Errorf("find the cutoff time of the split: %w", err)
 	}
 	env.Logger.Info("split by time", "cut", wire.TimeCut(*cut).String(), "answers_before", cut.Before, "answers_after", cut.After)
 	return cut, nil
@@ -44,14 +44,14 @@ func cutAtDate(ctx context.Context, env task.Env, dataset string, from int64) (*
 	cut, err := lake.CutBefore(ctx, env.Blobs, dataset, from)
 	switch {
 	case errors.Is(err, lake.ErrNoClock):
-		return nil, inputf("split.test is a date, but the times of the answers only give an order: " +
+		return nil, inputf("split.test is a date, but the answers' times are sequence numbers, not dates: " +
 			"set split.test to a fraction such as 0.2, or map data.columns.time to a column of dates")
 	case errors.Is(err, lake.ErrNothingBefore):
 		return nil, emptySplitf("split.test leaves no answers for training, because no answer is before %s: set a later date", date)
 	case errors.Is(err, lake.ErrNothingAfter):
 		return nil, emptySplitf("split.test leaves no answers for testing, because all answers are before %s: set an earlier date", date)
 	case err != nil:
-		return nil, fmt.Errorf("find the cut of the split: %w", err)
+		return nil, fmt.Errorf("find the cutoff time of the split: %w", err)
 	}
 	return cut, nil
 }

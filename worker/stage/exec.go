@@ -94,7 +94,7 @@ func commandError(o supervise.Outcome, s wire.ExecSettings, c *console) error {
 	var text string
 	switch {
 	case o.Error != "":
-		return fmt.Errorf("cannot be started: %s", o.Error)
+		return fmt.Errorf("the command cannot be started: %s", o.Error)
 	case o.Memory:
 		text = fmt.Sprintf("out of memory: the command exceeded the %d MB that exec.memory_mb allows", s.MemoryMB)
 	case o.Stuck > 0:

@@ -141,7 +141,7 @@ func (p *partBuilder) open(ctx context.Context, k int) error {
 // returns nil, so that the part is built from scratch.
 func (p *partBuilder) skipBase(err error) error {
 	if !errors.Is(err, lake.ErrNotFound) && !errors.Is(err, lake.ErrCorrupt) {
-		return fmt.Errorf("earlier feature set: %w", err)
+		return fmt.Errorf("read the earlier feature set: %w", err)
 	}
 	p.features.env.Logger.Warn("a part of the earlier feature set is not used: its students are computed", "error", err)
 	return nil

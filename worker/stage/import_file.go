@@ -93,7 +93,7 @@ func (i *importer) collectEvents(ctx context.Context, keep func(e *dataplane.Eve
 		return nil, nil, err
 	case events.Len() == 0 && len(i.wrong) > 0:
 		left := i.wrong[0]
-		return nil, nil, &dataplane.InputError{File: left.At, Column: i.s.Columns.Time, Text: "no event is left: " + left.Reason}
+		return nil, nil, &dataplane.InputError{File: left.At, Column: i.s.Columns.Time, Text: "all events were dropped: " + left.Reason}
 	case events.Len() == 0:
 		return nil, nil, &dataplane.InputError{File: i.s.File, Text: explainNoEvents(read)}
 	case len(missing) > 0:
@@ -169,7 +169,7 @@ func (i *importer) setForms(ctx context.Context, to *table.Reader) (err error) {
 }
 
 // errFound stops a scan once the wanted row is found.
-var errFound = errors.New("found")
+var errFound = errors.New("the row was found")
 
 // locate rereads the file, and returns the location of the first event that satisfies the predicate, or "" if there is
 // none.

@@ -139,7 +139,7 @@ func promoteVersion(ctx context.Context, env task.Env, s wire.PromoteSettings, v
 func isOnlyNoBetter(ctx context.Context, env task.Env, g jobfile.GatesSpec, report string) (bool, error) {
 	text, err := lake.Read(ctx, env.Blobs, report)
 	if err != nil {
-		return false, fmt.Errorf("evaluation: %w", err)
+		return false, fmt.Errorf("read evaluation: %w", err)
 	}
 	var found struct {
 		Evaluation wire.Evaluation `json:"evaluation"`

@@ -13,7 +13,7 @@ import (
 func runNoop(_ context.Context, _ task.Env, a wire.Assignment) (r wire.TaskResult, err error) {
 	s, err := settingsOf[stagekind.NoopSettings](a.Stage)
 	if err == nil && a.Task.Attempt <= s.FailAttempts {
-		err = fmt.Errorf("attempt %d fails, as asked", a.Task.Attempt)
+		err = fmt.Errorf("attempt %d fails on purpose, as the stage's settings request", a.Task.Attempt)
 	}
 	return r, err
 }

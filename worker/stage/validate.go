@@ -132,7 +132,7 @@ func (v *validator) runTime() int64 {
 func (v *validator) visitRejects(ctx context.Context, visit func(lake.Reject) error) error {
 	for _, hash := range v.extraction.Rejects {
 		if err := lake.ReadRejects(ctx, v.env.Blobs, hash, visit); err != nil {
-			return fmt.Errorf("rejects: %w", err)
+			return fmt.Errorf("read rejected rows: %w", err)
 		}
 	}
 	return nil

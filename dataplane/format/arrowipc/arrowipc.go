@@ -17,7 +17,7 @@ import (
 )
 
 // ErrFormat means that a message was not written by an Encoder.
-var ErrFormat = errors.New("not a batch of histories")
+var ErrFormat = errors.New("the message is not a batch of histories")
 
 // optionalColumns records which optional columns a history has.
 type optionalColumns struct{ level, pace, again, together, item, answered, asked bool }

@@ -24,7 +24,7 @@ func DecodeHistories(message []byte) (h []dataplane.History, err error) {
 		}
 	}()
 	if len(message) > dataplane.MaxPayload {
-		return nil, fmt.Errorf("%w: %d bytes", ErrFormat, len(message))
+		return nil, fmt.Errorf("%w: its size of %d bytes exceeds the limit", ErrFormat, len(message))
 	}
 	mem := &boundedAllocator{Allocator: memory.DefaultAllocator, left: decodeLimit}
 	in, err := newFrames(message)
@@ -59,7 +59,7 @@ func firstLine(v any) string {
 func readRows(rec arrow.Record) ([]dataplane.History, error) {
 	student, ok := rec.Column(0).(*array.String)
 	if !ok || student.NullN() > 0 {
-		return nil, fmt.Errorf("%w: columns", ErrFormat)
+		return nil, fmt.Errorf("%w: the student column has the wrong type or contains nulls", ErrFormat)
 	}
 	h := make([]dataplane.History, rec.NumRows())
 	for i := range h {
@@ -68,7 +68,7 @@ func readRows(rec arrow.Record) ([]dataplane.History, error) {
 	for c, field := range rec.Schema().Fields()[1:] {
 		list, ok := rec.Column(1 + c).(*array.List)
 		if !ok || list.NullN()+list.ListValues().NullN() > 0 {
-			return nil, fmt.Errorf("%w: column %s", ErrFormat, field.Name)
+			return nil, fmt.Errorf("%w: column %s is not a list or contains nulls", ErrFormat, field.Name)
 		}
 		for i := range h {
 			from, to := list.ValueOffsets(i)
@@ -128,13 +128,13 @@ func checkHistory(h dataplane.History) error {
 	}
 	for i, s := range h.Skill {
 		if s < 0 || h.Correct[i] > 1 {
-			return fmt.Errorf("%w: skill %d or answer %d is out of range", ErrFormat, s, h.Correct[i])
+			return fmt.Errorf("%w: skill number %d is negative, or correctness value %d is not 0 or 1", ErrFormat, s, h.Correct[i])
 		}
 		if h.Again != nil && h.Again[i] > 1 {
-			return fmt.Errorf("%w: again is %d", ErrFormat, h.Again[i])
+			return fmt.Errorf("%w: column \"again\" has the value %d; expected 0 or 1", ErrFormat, h.Again[i])
 		}
 		if h.Together != nil && h.Together[i] > 1 {
-			return fmt.Errorf("%w: together is %d", ErrFormat, h.Together[i])
+			return fmt.Errorf("%w: column \"together\" has the value %d; expected 0 or 1", ErrFormat, h.Together[i])
 		}
 	}
 	return nil

@@ -44,7 +44,7 @@ func newFrames(message []byte) (*frames, error) {
 // Message returns the next frame, or io.EOF at the end-of-stream marker.
 func (f *frames) Message() (*ipc.Message, error) {
 	if len(f.rest) < framePrefix || binary.LittleEndian.Uint32(f.rest) != frameToken {
-		return nil, fmt.Errorf("%w: frame", ErrFormat)
+		return nil, fmt.Errorf("%w: a frame header is missing or invalid", ErrFormat)
 	}
 	n := uint64(binary.LittleEndian.Uint32(f.rest[4:]))
 	f.rest = f.rest[framePrefix:]

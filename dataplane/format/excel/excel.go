@@ -24,8 +24,8 @@ const (
 var (
 	errCorrupt   = errors.New("the Excel workbook is corrupt")
 	errEncrypted = errors.New("the Excel workbook is encrypted: save it without a password")
-	errOld       = errors.New("is an old .xls workbook: save it as .xlsx or CSV")
-	errForeign   = errors.New("is not an .xlsx workbook: save it as .xlsx or CSV")
+	errOld       = errors.New("the file is an old .xls workbook: save it as .xlsx or CSV")
+	errForeign   = errors.New("the file is not an .xlsx workbook: save it as .xlsx or CSV")
 	errTooLarge  = errors.New("the Excel workbook is too large: save it as CSV")
 )
 

@@ -130,7 +130,7 @@ func (c *columnReader) startV1(p page) (err error) {
 // cutLevels splits data into the levels at its start and the remaining bytes. maxLevel is the highest possible level.
 func cutLevels(data []byte, e parquet.Encoding, maxLevel uint32) (levels *Runs, rest []byte, err error) {
 	if e != parquet.Encodings.RLE {
-		return nil, nil, fmt.Errorf("%w: the levels use the unsupported encoding %v", errCorrupt, e)
+		return nil, nil, fmt.Errorf("%w: the repetition or definition levels use the unsupported encoding %v", errCorrupt, e)
 	}
 	part, rest, err := cutSized(data)
 	return NewRuns(part, levelWidth(maxLevel)), rest, err

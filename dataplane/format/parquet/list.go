@@ -78,7 +78,7 @@ func (l *listReader) next() (string, error) {
 			break
 		}
 		if n == 0 && !begins {
-			return "", fmt.Errorf("%w: a list has no beginning", errCorrupt)
+			return "", fmt.Errorf("%w: a list column has an element that belongs to no row", errCorrupt)
 		}
 		if text := l.texts[0]; text != "" {
 			if len(l.buf)+len(text) > maxPageBytes {

@@ -32,7 +32,7 @@ func (r *pageReader) next() (p page, err error) {
 		return p, err
 	}
 	if size := max(p.size, p.storedSize); size > maxPageBytes {
-		return p, fmt.Errorf("%w: a page of %d bytes", errCorrupt, size)
+		return p, fmt.Errorf("%w: a page of %d bytes exceeds the size limit", errCorrupt, size)
 	}
 	stored, err := r.bytes.take(p.storedSize)
 	if err != nil {

@@ -93,7 +93,7 @@ func (f *File) checkMagic() error {
 	const magic = "PAR1"
 	var first, last [len(magic)]byte
 	if f.src.size < int64(len(first)+len(last)) {
-		return errors.New("is too short to be a Parquet file; it may be only partly written")
+		return errors.New("the file is too short to be a Parquet file; it may be only partly written")
 	}
 	if _, err := f.src.ReadAt(last[:], f.src.size-int64(len(last))); err != nil {
 		return err
@@ -108,9 +108,9 @@ func (f *File) checkMagic() error {
 		return err
 	}
 	if string(first[:]) != magic {
-		return errors.New("is not a Parquet file")
+		return errors.New("the file is not a Parquet file")
 	}
-	return errors.New("has no Parquet footer; it may be only partly written")
+	return errors.New("the file has no Parquet footer; it may be only partly written")
 }
 
 // maxRowsPerByte limits the row count relative to the file size, because a corrupt footer may claim any count. The

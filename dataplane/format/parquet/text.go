@@ -35,7 +35,7 @@ func newValueText(c *schema.Column, o Options) (valueText, error) {
 		appendFloat = value.AppendRounded
 	}
 	if d, ok := c.LogicalType().(*schema.DecimalLogicalType); ok && (d.Scale() < 0 || d.Scale() > maxScale) {
-		return valueText{}, fmt.Errorf("its type, %v, cannot be read", c)
+		return valueText{}, fmt.Errorf("the column's type is not supported: %v", c)
 	}
 	switch c.PhysicalType() {
 	case parquet.Types.Boolean:
@@ -61,7 +61,7 @@ func newValueText(c *schema.Column, o Options) (valueText, error) {
 			return bytesText(c, c.TypeLength(), o.Binary), nil
 		}
 	}
-	return valueText{}, fmt.Errorf("its type, %v, cannot be read", c)
+	return valueText{}, fmt.Errorf("the column's type is not supported: %v", c)
 }
 
 const (

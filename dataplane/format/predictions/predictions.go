@@ -28,7 +28,7 @@ type Answer struct {
 func (a *Answer) P() float64 { return 1 / (1 + math.Exp(-float64(a.Logit))) }
 
 // ErrFormat means that a file was not written by Write.
-var ErrFormat = errors.New("not a file of predictions")
+var ErrFormat = errors.New("the file is not a predictions file")
 
 // batchRows is the number of answers in a record batch. Changing it changes the stored bytes.
 const batchRows = 1 << 14

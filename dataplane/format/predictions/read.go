@@ -26,7 +26,7 @@ func Read(r io.Reader, visit func([]Answer) error) error {
 			return fmt.Errorf("%w: %w", ErrFormat, err)
 		}
 		if !stream.Schema().Equal(storedSchema(false)) && !stream.Schema().Equal(storedSchema(true)) {
-			return fmt.Errorf("%w: it has the columns %v", ErrFormat, stream.Schema())
+			return fmt.Errorf("%w: it has unexpected columns: %v", ErrFormat, stream.Schema())
 		}
 		for stream.Next() {
 			if answers, err = appendAnswers(answers[:0], stream.Record()); err != nil {

@@ -9,7 +9,7 @@ import (
 )
 
 // errStopped stops Read when Write no longer accepts answers.
-var errStopped = errors.New("stopped")
+var errStopped = errors.New("reading was stopped early")
 
 // CopyWithoutIDs copies one stored file in the format of Write, for clients that reject the ID column. A file without
 // that column is copied unchanged.

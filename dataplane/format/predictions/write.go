@@ -36,7 +36,7 @@ func write(w io.Writer, answers iter.Seq[Answer], hasIDs bool) error {
 		}
 	}
 	if err := out.Close(); err != nil {
-		return fmt.Errorf("end predictions: %w", err)
+		return fmt.Errorf("finish writing predictions: %w", err)
 	}
 	return nil
 }

@@ -408,7 +408,7 @@ func TestLake_ReportsInvalidInputInOneLine(t *testing.T) {
 		"ftp://host/x":              {"ftp://host/x", "s3://"},
 		"s3://user:secret@bucket/x": {"s3://bucket/x", "must not contain credentials"},
 		"s3://bucket/x?regoin=e":    {"s3://bucket/x", "regoin"},
-		"s3://b\x01ucket":           {"cannot be read"},
+		"s3://b\x01ucket":           {"cannot be parsed"},
 		"gs://bucket/x":             {"gs://bucket/x", "no Google credentials"},
 		"s3://b/x?accelerate=often": {"s3://b/x", "accelerate must be true or false"},
 	} {

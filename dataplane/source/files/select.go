@@ -153,7 +153,7 @@ func (l *Source) rejectTablesAbove(ctx context.Context) error {
 	return nil
 }
 
-var errTable = errors.New("this is a table")
+var errTable = errors.New("the directory belongs to a table format")
 
 // rejectTable returns an error if a directory is the root of a table.
 func (l *Source) rejectTable(ctx context.Context, in store, dir string) error {

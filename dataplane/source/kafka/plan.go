@@ -60,14 +60,14 @@ func parseKafkaPlan(raw json.RawMessage) (p kafkaPlan, err error) {
 	}
 	for _, t := range p.Topics {
 		if id, err := hex.DecodeString(t.ID); err != nil || (len(id) != 0 && len(id) != len(topicMeta{}.id)) {
-			return p, &dataplane.InputError{File: "kafka", Text: fmt.Sprintf("the plan is corrupt: topic id %q", t.ID)}
+			return p, &dataplane.InputError{File: "kafka", Text: fmt.Sprintf("the plan is corrupt: topic id %q is invalid", t.ID)}
 		}
 		for k := range t.Partitions {
 			s := &t.Partitions[k]
 			s.topic = t.Topic
 			s.id = t.ID
 			if s.Start < 0 || s.End < s.Start {
-				return p, s.fault("the plan is corrupt: offsets %d to %d", s.Start, s.End)
+				return p, s.fault("the plan is corrupt: offsets %d to %d are not a valid range", s.Start, s.End)
 			}
 		}
 	}

@@ -78,7 +78,7 @@ func pgReason(err error) string {
 	case errors.As(err, &cert), errors.As(err, &host), errors.As(err, &record):
 		return "its TLS certificate does not satisfy sslmode"
 	}
-	return "no connection could be made that sslmode allows"
+	return "no connection could be made with the configured sslmode"
 }
 
 // queryError returns the error for a failed statement.
@@ -105,7 +105,7 @@ func (p *Source) statementFault(e *pgconn.PgError) error {
 	case e.Code == "42501":
 		return deniedError{&dataplane.InputError{File: p.name(), Text: "the user may not read it (SQLSTATE 42501)"}}
 	case e.Code == "25006":
-		text = "the query would write: only reading is allowed"
+		text = "the query tries to write, but only reading is allowed"
 	case e.Code == "42883":
 		text = "a type does not support a required function or ordering: " + e.Message
 	case slices.Contains([]string{"42", "3F", "0A"}, class):
@@ -125,7 +125,7 @@ func pgOutages() map[string]string {
 		"57P04": "the database was dropped", "57P05": "the session was idle for too long",
 		"57014": "a statement was cancelled by a timeout or by a user",
 		"55P03": "another session holds a lock on the table",
-		"40001": "the standby had to cancel the statement", "40P01": "a deadlock",
+		"40001": "the standby had to cancel the statement", "40P01": "a deadlock occurred",
 		"53300": "the server has too many connections", "53100": "the server's disk is full", "53200": "the server is out of memory",
 		"25P03": "the transaction was idle for too long", "25P04": "the transaction took too long",
 	}

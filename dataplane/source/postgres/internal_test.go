@@ -367,7 +367,7 @@ func TestErrors_NameTheCauseWithoutLeakingSecrets(t *testing.T) {
 		{outer(tls.RecordHeaderError{Msg: secret}), true, false, "TLS certificate"},
 		{outer(errors.New(secret)), true, false, "no connection"},
 		{hidden("42501"), false, true, "attempts: the user may not read it"},
-		{hidden("25006"), false, true, "would write"},
+		{hidden("25006"), false, true, "tries to write"},
 		{hidden("22P02"), false, true, "fails on its data"},
 		{hidden("21000"), false, true, "fails on its data"},
 		{server("42601"), false, true, "the words of the statement (SQLSTATE 42601)"},

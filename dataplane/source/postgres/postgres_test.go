@@ -255,7 +255,7 @@ func TestPostgres_ReportsBadServerResponses(t *testing.T) {
 		"noTable":       {part: "to_regclass", reply: counts("0", "0", "", ""), input: true, want: "there is no such table; did you mean attempts"},
 		"foreignTable":  {part: "to_regclass", reply: counts("5", "0", "public.attempts", "f"), input: true, want: "it is a foreign table"},
 		"keyNull":       {part: "SELECT count(*), ", reply: counts("3", "0", "2", "0", "0", "0", "{745}", "5", "9"), input: true, want: `column "id": the key is NULL in 2 rows`},
-		"xminNull":      {part: "SELECT count(*), ", reply: counts("3", "0", "0", "1", "0", "0", "{745}", "5", "9"), input: true, want: `column "xmin": it is NULL in 1 rows`},
+		"xminNull":      {part: "SELECT count(*), ", reply: counts("3", "0", "0", "1", "0", "0", "{745}", "5", "9"), input: true, want: `column "xmin": the column is NULL in 1 rows`},
 		"oddCounts":     {part: "SELECT count(*), ", reply: counts("x", "0", "0", "1", "0", "0", "{745}", "5", "9"), want: "cannot parse the server's counts"},
 		"oddIDs":        {part: "SELECT count(*), ", reply: counts("3", "0", "0", "0", "0", "0", "{x}", "5", "9"), want: "cannot parse the server's list of transactions"},
 		"keyTwice":      {part: "row_number()", reply: pgReply{rows: [][]any{{"1", "5", nil}, {"2", "5", "t"}}}, input: true, want: "not unique"},
@@ -268,7 +268,7 @@ func TestPostgres_ReportsBadServerResponses(t *testing.T) {
 		"otherTable":    {part: "to_regclass", reply: counts("16384", "16390", "public.others", "r"), last: last, input: true, want: "the last plan was for public.attempts"},
 		"otherKeyType":  {part: "format_type", reply: counts("text"), last: last, input: true, want: "the key was id (bigint) in the last plan, and is id (text)"},
 		"restored":      {part: "pg_current_snapshot", reply: counts("100:110:", "107", "f"), last: last, input: true, want: "was replaced or restored"},
-		"standbyBehind": {part: "pg_current_snapshot", reply: counts("100:110:", "107", "t"), last: last, want: "unless this standby lags behind"},
+		"standbyBehind": {part: "pg_current_snapshot", reply: counts("100:110:", "107", "t"), last: last, want: "it may only be lagging behind"},
 		"damagedPlan":   {last: json.RawMessage("{}"), input: true, want: "attempts: the plan has version 0"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -167,7 +167,7 @@ func (c *pgColumns) values(row [][]byte, buf []byte, v *schema.Values) ([]byte, 
 }
 
 // errNotPlanned means that the rows from the server do not match the plan.
-var errNotPlanned = errors.New("not the planned rows")
+var errNotPlanned = errors.New("the server's rows do not match the plan")
 
 // pgRowCheck compares rows with the ranges of a plan as they arrive. The first key of each range must appear at its
 // planned position.

@@ -39,7 +39,7 @@ func (s *pgSession) checkContinues(t *pgTarget, before *pgPlan) error {
 // is retryable, because the standby may only be lagging.
 func (s *pgSession) changedError(file, text string) error {
 	if s.snap.standby {
-		return fmt.Errorf("%s: %s, unless this standby lags behind", file, text)
+		return fmt.Errorf("%s: %s (the server is a standby, so it may only be lagging behind)", file, text)
 	}
 	return &dataplane.InputError{File: file, Text: text}
 }
@@ -65,7 +65,7 @@ func (s *pgSession) summary(ctx context.Context, t *pgTarget, before *pgPlan) (*
 		return nil, &dataplane.InputError{File: t.name, Column: s.p.spec.Key, Text: fmt.Sprintf("the key is NULL in %d rows", n[2])}
 	}
 	if n[3] > 0 {
-		return nil, &dataplane.InputError{File: t.name, Column: pgXmin, Text: fmt.Sprintf("it is NULL in %d rows", n[3])}
+		return nil, &dataplane.InputError{File: t.name, Column: pgXmin, Text: fmt.Sprintf("the column is NULL in %d rows", n[3])}
 	}
 	if sum.ids, err = parsePgIDs(row[6]); err != nil {
 		return nil, fmt.Errorf("%s: %w", t.name, err)

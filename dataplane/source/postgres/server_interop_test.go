@@ -150,12 +150,12 @@ func TestInteropPostgres_ReadsFromLaggingStandby(t *testing.T) {
 		if _, is := errors.AsType[*dataplane.InputError](err); err == nil || is {
 			t.Fatalf("read: %v", err)
 		}
-		saysOnly(t, err, "5 planned rows", "unless this standby lags behind")
+		saysOnly(t, err, "5 planned rows", "it may only be lagging behind")
 		_, _, err = q.src.Plan(t.Context(), p.last)
 		if _, is := errors.AsType[*dataplane.InputError](err); err == nil || is {
 			t.Fatalf("plan: %v", err)
 		}
-		saysOnly(t, err, "unless this standby lags behind")
+		saysOnly(t, err, "it may only be lagging behind")
 		servers.Execute(t, copied, "SELECT pg_wal_replay_resume()")
 		servers.Eventually(t, "the standby has caught up", rows(108))
 		if events, _, err := q.read(p.last); err != nil || len(events) != 5 {

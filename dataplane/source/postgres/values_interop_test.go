@@ -192,7 +192,7 @@ INSERT INTO attempts VALUES (1, 'u', 'i', 's', true, '2024-01-01', 5)`)
 		"queryNoTable":    {settings.Postgres{Query: "SELECT xmin, * FROM atempts"}, []string{`relation "atempts" does not exist`}},
 		"queryNoColumn":   {settings.Postgres{Query: "SELECT xmin, ident FROM attempts"}, []string{`column "ident" does not exist`}},
 		"queryTwo":        {settings.Postgres{Query: "SELECT xmin, id FROM attempts); DROP TABLE attempts; --"}, []string{"source.postgres.query"}},
-		"queryWrites":     {settings.Postgres{Query: "SELECT xmin, nextval('counter') AS id FROM attempts"}, []string{"would write", "25006"}},
+		"queryWrites":     {settings.Postgres{Query: "SELECT xmin, nextval('counter') AS id FROM attempts"}, []string{"tries to write", "25006"}},
 		"queryOfData":     {settings.Postgres{Query: "SELECT xmin, id, student::int AS n FROM attempts WHERE student::int > 0"}, []string{"fails on its data", "22P02"}},
 	} {
 		t.Run(name, func(t *testing.T) {

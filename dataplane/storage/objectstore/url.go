@@ -15,7 +15,7 @@ func OpenURL(ctx context.Context, location string) (*Bucket, error) {
 	u, err := url.Parse(location)
 	if err != nil {
 		scheme, _, _ := strings.Cut(location, "://")
-		return nil, &dataplane.InputError{File: scheme + "://…", Text: "the URL cannot be read"}
+		return nil, &dataplane.InputError{File: scheme + "://…", Text: "the URL cannot be parsed"}
 	}
 	fault := func(format string, args ...any) error {
 		return &dataplane.InputError{File: u.Scheme + "://" + u.Host + u.Path, Text: fmt.Sprintf(format, args...)}

@@ -28,7 +28,7 @@ func Reserve(n int) ([]string, error) {
 	var found []string
 	for tries := 0; len(found) < n; tries++ {
 		if tries == maxTries {
-			return nil, errors.New("find a free port: all that were tried are in use")
+			return nil, errors.New("find a free port: every port that was tried is in use")
 		}
 		if port := firstPort + 2*rand.IntN((lastPort-firstPort)/2); reserve(port) {
 			found = append(found, address(port))

@@ -38,7 +38,7 @@ type network struct {
 // OpenNetwork implements model.Kind.
 func (Kind) OpenNetwork(m model.Stored) (model.Network, error) {
 	if m.Window < 2 {
-		return nil, fmt.Errorf("window is %d answers; it must be at least 2", m.Window)
+		return nil, fmt.Errorf("the model's window is %d answers; it must be at least 2", m.Window)
 	}
 	if m.Shape.Items != len(m.Info.Items) {
 		return nil, fmt.Errorf("the model has weights for %d items, but lists %d item names", m.Shape.Items, len(m.Info.Items))

@@ -20,7 +20,7 @@ type architecture struct{}
 
 func (architecture) Check(s kernels.Shape) error {
 	if s != (kernels.Shape{Architecture: jobfile.Starter}) {
-		return errors.New("a starter model has no skills, items or hidden units")
+		return errors.New("a starter model's shape must not have skills, items or hidden units")
 	}
 	return nil
 }
