@@ -69,7 +69,7 @@ func (n *Node) watchHealth(ctx context.Context, last <-chan struct{}) {
 		default:
 			continue // the disk is still stalled
 		}
-		isBusy := n.countWork() > 0
+		isBusy := n.countNonServiceTasks() > 0
 		if isBusy || wasBusy || n.fault() != nil || time.Since(checked) >= idleCheckEvery {
 			checked = time.Now()
 			last = n.checkMachine(ctx, 0)
@@ -78,8 +78,8 @@ func (n *Node) watchHealth(ctx context.Context, last <-chan struct{}) {
 	}
 }
 
-// countWork returns the number of tasks that have not ended, without services.
-func (n *Node) countWork() (count int) {
+// countNonServiceTasks returns the number of tasks that have not ended, without services.
+func (n *Node) countNonServiceTasks() (count int) {
 	for _, t := range n.activeTasks() {
 		if t.a.Stage.Run != jobfile.Service {
 			count++
@@ -95,9 +95,9 @@ func (n *Node) countWork() (count int) {
 // A lack of space or memory is a fault only while no task runs. Otherwise a job that is too large would suspend every
 // worker in turn.
 func (n *Node) checkMachine(ctx context.Context, ending int) <-chan struct{} {
-	wasIdle := n.countWork() <= ending
+	wasIdle := n.countNonServiceTasks() <= ending
 	written, err := n.checkDisk(ctx)
-	isIdle := wasIdle && n.countWork() <= ending
+	isIdle := wasIdle && n.countNonServiceTasks() <= ending
 	switch {
 	case ctx.Err() != nil:
 	case isOutOfSpace(err):

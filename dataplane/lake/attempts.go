@@ -39,8 +39,8 @@ func WriteAttempts(ctx context.Context, blobs Blobs, attempts []dataplane.Attemp
 	return s, err
 }
 
-// maxAttempt is the maximum length of a line in a segment, in bytes.
-const maxAttempt = 1 << 20
+// maxAttemptBytes is the maximum length of a line in a segment, in bytes.
+const maxAttemptBytes = 1 << 20
 
 // ReadAttempts calls visit for each attempt of a segment, from s.First to s.Last. It returns ErrCorrupt unless the blob
 // contains exactly these attempts.
@@ -62,7 +62,7 @@ func ReadAttempts(ctx context.Context, blobs Blobs, s dataplane.Segment, visit f
 	}
 	defer z.Close()
 	lines := bufio.NewScanner(z)
-	lines.Buffer(nil, maxAttempt)
+	lines.Buffer(nil, maxAttemptBytes)
 	next := s.First
 	for ; lines.Scan(); next++ {
 		var a dataplane.Attempt

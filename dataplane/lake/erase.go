@@ -63,9 +63,10 @@ func (e *Eraser) Holding() (hashes []string) {
 	return hashes
 }
 
-// look reports whether the file with the given hash contains erased students, and caches the result. On a cache miss it
-// calls students, a callback that must read the file and pass every student in it to visit. Repeats are allowed.
-func (e *Eraser) look(hash, mask string, students func(visit func(student string)) error) (bool, error) {
+// containsErased reports whether the file with the given hash contains erased students, and caches the result. On a
+// cache miss it calls students, a callback that must read the file and pass every student in it to visit. Repeats are
+// allowed.
+func (e *Eraser) containsErased(hash, mask string, students func(visit func(student string)) error) (bool, error) {
 	if hash == "" || e.Clean[hash] {
 		return false, nil
 	}
@@ -129,7 +130,7 @@ func (e *Eraser) dataset(ctx context.Context, id string, join bool) (successor s
 	holding := make([]bool, len(m.Parts))
 	affected := false
 	for k, p := range m.Parts {
-		holding[k], err = e.look(p.Hash, m.Mask, func(visit func(string)) error {
+		holding[k], err = e.containsErased(p.Hash, m.Mask, func(visit func(string)) error {
 			return m.ReadPart(ctx, e.blobs, k, func(v dataplane.Event) error { visit(v.Student); return nil })
 		})
 		if err != nil {
@@ -312,7 +313,7 @@ func (e *Eraser) HasShards(ctx context.Context, id string) (holds bool, err erro
 		return false, err
 	}
 	for k, shard := range s.Shards {
-		found, err := e.look(shard.Hash, s.Mask, func(visit func(string)) error { return e.visitShard(ctx, shard, visit) })
+		found, err := e.containsErased(shard.Hash, s.Mask, func(visit func(string)) error { return e.visitShard(ctx, shard, visit) })
 		if err != nil {
 			return false, fmt.Errorf("shard set %s, shard %d: %w", id, k, err)
 		}
@@ -368,7 +369,7 @@ func (e *Eraser) HasFeatures(ctx context.Context, id string) (holds bool, err er
 			continue
 		}
 		for k, p := range t.Parts {
-			found, err := e.look(p.Hash, s.Mask, func(visit func(string)) error {
+			found, err := e.containsErased(p.Hash, s.Mask, func(visit func(string)) error {
 				return t.visit(ctx, e.blobs, k, func(piece *dataplane.Table) error {
 					for _, student := range piece.Columns[0].Texts {
 						visit(student)

@@ -19,7 +19,7 @@ func (e *Eraser) searchSources(ctx context.Context, s *FeatureSet) error {
 		return nil // the normal case: Eraser.Dataset searches the parts, or reports the error
 	}
 	for _, hash := range s.Sources {
-		_, err := e.look(hash, s.Mask, func(visit func(string)) error { return visitStudents(ctx, e.blobs, hash, visit) })
+		_, err := e.containsErased(hash, s.Mask, func(visit func(string)) error { return visitStudents(ctx, e.blobs, hash, visit) })
 		if err != nil && !errors.Is(err, ErrNotFound) {
 			return fmt.Errorf("part %s of dataset %s: %w", hash, s.Dataset, err)
 		}

@@ -48,12 +48,12 @@ type studentPlace struct {
 }
 
 // NewEvents returns an empty collection in memory.
-func NewEvents() *Events { return &Events{spill: &spill{room: math.MaxInt}} }
+func NewEvents() *Events { return &Events{spill: &spill{memoryLeft: math.MaxInt}} }
 
 // SpillTo keeps only the first 8 MiB of events in memory, and writes the rest to an encrypted temporary file in dir. An
 // empty dir selects the system's temporary directory. SpillTo must be called before the first event is added, and the
 // caller must call Close.
-func (e *Events) SpillTo(dir string) { e.spill = &spill{dir: dir, room: heldBytes} }
+func (e *Events) SpillTo(dir string) { e.spill = &spill{dir: dir, memoryLeft: heldBytes} }
 
 // Close removes the temporary file. Afterwards, neither e nor the result of e.JoinNumbers may be passed to
 // WriteDataset.

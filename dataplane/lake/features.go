@@ -162,8 +162,8 @@ func (s *FeatureSet) check() error {
 	return nil
 }
 
-// errPassed stops a scan of sorted rows once it is past the requested rows.
-var errPassed = errors.New("the scan is already beyond the requested rows")
+// errPastRequestedRows stops a scan of sorted rows once it is past the requested rows.
+var errPastRequestedRows = errors.New("the scan is already beyond the requested rows")
 
 // StudentRows has a student's rows of one table.
 type StudentRows struct {
@@ -190,11 +190,11 @@ func FeaturesOf(ctx context.Context, b Blobs, s *FeatureSet, id string) ([]Stude
 			}
 			rows.Append(piece, from, to)
 			if to < len(ids) {
-				return errPassed
+				return errPastRequestedRows
 			}
 			return nil
 		})
-		if err != nil && !errors.Is(err, errPassed) {
+		if err != nil && !errors.Is(err, errPastRequestedRows) {
 			return nil, err
 		}
 		found = append(found, StudentRows{t.Name, rows})
@@ -214,7 +214,7 @@ func (m *Manifest) ReadStudents(ctx context.Context, b Blobs, ids []string, visi
 		for e.Student > ids[0] {
 			ids = ids[1:]
 			if len(ids) == 0 {
-				return errPassed
+				return errPastRequestedRows
 			}
 		}
 		if e.Student < ids[0] {
@@ -222,7 +222,7 @@ func (m *Manifest) ReadStudents(ctx context.Context, b Blobs, ids []string, visi
 		}
 		return visit(e)
 	})
-	if errors.Is(err, errPassed) {
+	if errors.Is(err, errPastRequestedRows) {
 		return nil
 	}
 	return err

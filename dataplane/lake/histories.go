@@ -68,7 +68,7 @@ func (r *historyReader) advance() (err error) {
 func (r *historyReader) history(columns shardColumns) dataplane.History {
 	n := int(r.uvarint())
 	h := dataplane.History{Student: r.student, Skill: make([]int32, n), Correct: make([]uint8, n)}
-	columns.impose(&h)
+	columns.applyTo(&h)
 	answered := int64(0)
 	for k := range n {
 		flags := r.byte()

@@ -34,11 +34,11 @@ func (r Reject) Place() string {
 // CompareRejects defines the canonical order of rejects: by location, then by column and reason. Numbers in locations
 // are compared by value.
 func CompareRejects(a, b Reject) int {
-	return cmp.Or(comparePlaces(a.At, b.At), strings.Compare(a.At, b.At), strings.Compare(a.Column, b.Column), strings.Compare(a.Reason, b.Reason))
+	return cmp.Or(compareNatural(a.At, b.At), strings.Compare(a.At, b.At), strings.Compare(a.Column, b.Column), strings.Compare(a.Reason, b.Reason))
 }
 
-// comparePlaces compares two strings in natural order, in which runs of digits are compared by value.
-func comparePlaces(a, b string) int {
+// compareNatural compares two strings in natural order, in which runs of digits are compared by value.
+func compareNatural(a, b string) int {
 	for a != "" && b != "" {
 		na := countDigits(a)
 		nb := countDigits(b)

@@ -49,7 +49,7 @@ func newSharder(ctx context.Context, b Blobs, dataset string, o ShardOptions, he
 	}
 	s := &Sharder{
 		set:    ShardSet{Dataset: dataset, Mask: m.Mask, MultiSkill: o.MultiSkill, Cut: o.Cut, Shards: make([]ShardInfo, o.Shards)},
-		events: m.Events, spill: &spill{dir: o.TempDir, room: held}, logs: make([][]recordLog, len(m.Parts)),
+		events: m.Events, spill: &spill{dir: o.TempDir, memoryLeft: held}, logs: make([][]recordLog, len(m.Parts)),
 	}
 	parts := make([]partNames, len(m.Parts))
 	columns := make([]shardColumns, len(m.Parts))
@@ -60,7 +60,7 @@ func newSharder(ctx context.Context, b Blobs, dataset string, o ShardOptions, he
 				if o.Trim != nil {
 					o.Trim(&h.History)
 				}
-				columns[k].note(h)
+				columns[k].enableFor(h)
 				log := &s.logs[k][dataplane.StudentShard(h.Student, o.Shards)]
 				log.tail = appendHistory(log.tail, &h.History)
 				return log.flush(s.spill, shardBlocks/max(o.Shards, dataplane.Parts))

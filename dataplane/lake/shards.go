@@ -81,7 +81,7 @@ func WriteAnswers(
 	steps := int64(0)
 	for k := range a.Students {
 		h := &a.Students[k]
-		columns.note(h)
+		columns.enableFor(h)
 		shard := dataplane.StudentShard(h.Student, shards)
 		members[shard] = append(members[shard], h)
 		steps = steps + int64(len(h.Skill))
@@ -89,7 +89,7 @@ func WriteAnswers(
 	id, err = s.write(ctx, b, a.Items, items, steps, func(k int, add func(dataplane.History) error) error {
 		for _, member := range members[k] {
 			h := member.History
-			columns.impose(&h)
+			columns.applyTo(&h)
 			if err := add(h); err != nil {
 				return err
 			}
@@ -105,8 +105,8 @@ func WriteAnswers(
 // shardColumns lists the optional columns of a shard set. If any history needs a column, all shards have it.
 type shardColumns struct{ again, together, answered, asked, item bool }
 
-// note enables the columns that h needs.
-func (c *shardColumns) note(h *dataplane.Answered) {
+// enableFor enables the columns that h needs.
+func (c *shardColumns) enableFor(h *dataplane.Answered) {
 	c.add(shardColumns{
 		again: slices.Contains(h.Again, 1), together: slices.Contains(h.Together, 1), answered: h.Answered != nil,
 		asked: h.Answered != nil && slices.ContainsFunc(h.Elapsed, func(ms int32) bool { return ms > 0 }),
@@ -121,9 +121,9 @@ func (c *shardColumns) add(o shardColumns) {
 	c.asked = c.asked || o.asked
 }
 
-// impose makes a history's optional columns match c. It removes the disabled columns, and fills missing ones with
+// applyTo makes a history's optional columns match c. It removes the disabled columns, and fills missing ones with
 // zeros.
-func (c *shardColumns) impose(h *dataplane.History) {
+func (c *shardColumns) applyTo(h *dataplane.History) {
 	setColumn(&h.Again, c.again, len(h.Skill))
 	setColumn(&h.Together, c.together, len(h.Skill))
 	setColumn(&h.Answered, c.answered, len(h.Skill))

@@ -19,9 +19,9 @@ const heldBytes = 8 << 20
 type spill struct {
 	dir string // directory of the file; empty selects the system's temporary directory
 
-	mu   sync.Mutex
-	room int             // bytes that may still be kept in memory
-	file *atrest.Scratch // nil until it is needed
+	mu         sync.Mutex
+	memoryLeft int             // bytes that may still be kept in memory
+	file       *atrest.Scratch // nil until it is needed
 }
 
 // block is a sequence of whole records in a spill.
@@ -50,8 +50,8 @@ func (s *spill) put(records []byte) (b block, err error) {
 func (s *spill) reserve(size int) (file *atrest.Scratch, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if size <= s.room {
-		s.room -= size
+	if size <= s.memoryLeft {
+		s.memoryLeft -= size
 		return file, nil
 	}
 	if s.file == nil {

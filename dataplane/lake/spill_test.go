@@ -39,7 +39,7 @@ func TestSpill_DoesNotChangeDatasetOrShards(t *testing.T) {
 	held, spilled := NewEvents(), NewEvents()
 	spilled.SpillTo(dir)
 	defer spilled.Close()
-	spilled.spill.room = 3 * bucketBlock
+	spilled.spill.memoryLeft = 3 * bucketBlock
 	if err := errors.Join(addMixed(held, mixedEvents), addMixed(spilled, mixedEvents)); err != nil || spilled.spill.file == nil {
 		t.Fatalf("nothing is spilled: %v", err)
 	}
@@ -90,7 +90,7 @@ func TestSpill_WriteErrorNamesDirectory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e.spill.room = 0
+	e.spill.memoryLeft = 0
 	_, sharding := newSharder(t.Context(), b, id, ShardOptions{MultiSkill: Combine, Shards: 2, TempDir: dir}, 0)
 	for _, err := range []error{addMixed(e, mixedEvents), sharding} {
 		if !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), "write a temporary file in "+dir) {

@@ -25,7 +25,7 @@ type DirStore struct {
 	keys    *atrest.Keyring // nil: files are not encrypted
 
 	replacing sync.Mutex // held while a file is being removed or replaced by its encrypted form
-	using     sync.Mutex // held while a blob's last-use time is read or set; acquired after replacing
+	lastUseMu sync.Mutex // held while a blob's last-use time is read or set; acquired after replacing
 
 	digests digestCache
 }

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// useStep is the resolution of a blob's last-use time. A coarse resolution saves writes.
-const useStep = time.Minute
+// lastUseResolution is the resolution of a blob's last-use time. A coarse resolution saves writes.
+const lastUseResolution = time.Minute
 
 // Usage has the size of a blob's file and the time of the blob's last use. Put and Has count as uses. Get does not,
 // because its caller got the hash from a record that already protects the blob from deletion.
@@ -35,8 +35,8 @@ func (f *DirStore) Usage(hash string) (u Usage, err error) {
 func (f *DirStore) RemoveUnused(hash string, before time.Time) (removed bool, err error) {
 	f.replacing.Lock()
 	defer f.replacing.Unlock()
-	f.using.Lock()
-	defer f.using.Unlock()
+	f.lastUseMu.Lock()
+	defer f.lastUseMu.Unlock()
 	u, err := f.Usage(hash)
 	if errors.Is(err, fs.ErrNotExist) || (err == nil && u.Last.After(before)) {
 		return false, nil
@@ -50,10 +50,10 @@ func (f *DirStore) RemoveUnused(hash string, before time.Time) (removed bool, er
 
 // noteUse updates a blob's last-use time.
 func (f *DirStore) noteUse(hash string) error {
-	f.using.Lock()
-	defer f.using.Unlock()
+	f.lastUseMu.Lock()
+	defer f.lastUseMu.Unlock()
 	u, err := f.Usage(hash)
-	if now := time.Now(); err == nil && now.Sub(u.Last) > useStep {
+	if now := time.Now(); err == nil && now.Sub(u.Last) > lastUseResolution {
 		err = os.Chtimes(f.path(hash), time.Time{}, now)
 	}
 	return err
@@ -61,7 +61,7 @@ func (f *DirStore) noteUse(hash string) error {
 
 // rename gives a finished file its final name. The blob then counts as just used, even if it replaces an older file.
 func (f *DirStore) rename(from, to string) error {
-	f.using.Lock()
-	defer f.using.Unlock()
+	f.lastUseMu.Lock()
+	defer f.lastUseMu.Unlock()
 	return os.Rename(from, to)
 }

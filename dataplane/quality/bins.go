@@ -85,9 +85,9 @@ func (b binning) translate(from, to []Skill) binning {
 	return other
 }
 
-// rateTenths groups the rate cells into up to ten deciles with about equal numbers of accepted students. It returns the
-// decile of each cell, and the number of deciles.
-func rateTenths(ref []binnedStudent) (of [rateCells]uint8, n int) {
+// rateDeciles groups the rate cells into up to ten deciles with about equal numbers of accepted students. It returns
+// the decile of each cell, and the number of deciles.
+func rateDeciles(ref []binnedStudent) (of [rateCells]uint8, n int) {
 	var count [rateCells]int
 	for _, u := range ref {
 		count[u.rate]++

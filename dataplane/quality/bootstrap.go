@@ -23,14 +23,14 @@ const (
 	exceedances = 4
 )
 
-// bounds returns the alarm threshold of each tested statistic. It estimates how much two samples of these sizes differ
-// by chance: each replicate draws two samples of whole students from the accepted side, and computes the statistics of
-// the pair.
+// thresholds returns the alarm threshold of each tested statistic. It estimates how much two samples of these sizes
+// differ by chance: each replicate draws two samples of whole students from the accepted side, and computes the
+// statistics of the pair.
 //
 // Each statistic is standardized with its mean and standard deviation over the replicates. One threshold is then chosen
 // for the largest standardized statistic of a replicate (the max-T method of Westfall and Young 1993; see exceedances).
 // The false-alarm rate therefore holds for all statistics together.
-func (f *comparisonBins) bounds(ref []binnedStudent, candidates int, tested [numStatistics]bool) (bound statisticValues) {
+func (f *comparisonBins) thresholds(ref []binnedStudent, candidates int, tested [numStatistics]bool) (bound statisticValues) {
 	all := make([]statisticValues, replicates)
 	d := resampler{from: ref, rareSkills: make([]rareSkillUse, 1+f.rares)}
 	for r := range all {
@@ -51,18 +51,18 @@ func (f *comparisonBins) bounds(ref []binnedStudent, candidates int, tested [num
 	}
 	slices.Sort(farthest)
 	c := farthest[replicates-1-exceedances]
-	floor := minBounds(min(len(ref), candidates))
+	floor := minThresholds(min(len(ref), candidates))
 	for k := range bound {
 		bound[k] = undoNormalize(k, max(mean[k]+float64(c*deviation[k]), floor[k]))
 	}
 	return bound
 }
 
-// minBounds returns the minimum thresholds for samples of n students, on the scale of statisticValues.normalize. They
-// are needed because the accepted dataset may lack an unusual type of student by chance. The bootstrap sees only that
-// dataset, so it would report a few such students as a change. Each minimum is the statistic's value when one sample
-// has 12 such students (6 for the skill statistics). The rateMean statistic has no minimum.
-func minBounds(n int) statisticValues {
+// minThresholds returns the minimum thresholds for samples of n students, on the scale of statisticValues.normalize.
+// They are needed because the accepted dataset may lack an unusual type of student by chance. The bootstrap sees only
+// that dataset, so it would report a few such students as a change. Each minimum is the statistic's value when one
+// sample has 12 such students (6 for the skill statistics). The rateMean statistic has no minimum.
+func minThresholds(n int) statisticValues {
 	students := 12 / float64(n)
 	psi := func(students float64) float64 { // square root of the PSI if this many students are in an otherwise empty bin
 		return math.Sqrt(float64(students / float64(n) * kernels.Log(2*students+1)))

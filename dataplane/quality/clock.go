@@ -60,6 +60,6 @@ func (c *clockCount) decide(l limits) Clock {
 
 func formatDate(micro int64) string { return time.UnixMicro(micro).UTC().Format(time.DateOnly) }
 
-func formatMoment(micro int64) string {
+func formatTimestamp(micro int64) string {
 	return time.UnixMicro(micro).UTC().Format("2006-01-02 15:04:05Z")
 }

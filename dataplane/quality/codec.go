@@ -76,19 +76,19 @@ type unpacker struct {
 	err error
 }
 
-var errShort = errors.New("the encoded sample is truncated")
+var errTruncated = errors.New("the encoded sample is truncated")
 
 // student reads a student, and checks that the cells are valid and in order.
 func (u *unpacker) student() (v student) {
 	if len(u.b) < 8 {
-		u.err = errShort
+		u.err = errTruncated
 		return v
 	}
 	v.hash = binary.LittleEndian.Uint64(u.b)
 	u.b = u.b[8:]
 	n := u.uint32()
 	if u.err == nil && int(n) > len(u.b)/4 { // a cell takes four bytes or more
-		u.err = errShort
+		u.err = errTruncated
 	}
 	if u.err != nil || n == 0 {
 		u.err = errors.Join(u.err, requireNonzero(n, "cells"))
@@ -154,7 +154,7 @@ func (u *unpacker) uint32() uint32 {
 	v, n := binary.Uvarint(u.b)
 	switch {
 	case n <= 0:
-		u.err = errShort
+		u.err = errTruncated
 	case v >= 1<<32, n > 1 && v>>(7*(n-1)) == 0:
 		u.err = errors.New("a number is out of range")
 	default:

@@ -83,7 +83,7 @@ func Compare(accepted, candidate *Profile) *Drift {
 		tested[k] = k != activityKS || !p.mostlySame
 	}
 	value := f.measure(c, a)
-	bound := f.bounds(ref, len(cand), tested)
+	bound := f.thresholds(ref, len(cand), tested)
 	for k, name := range statisticNames() {
 		s := Statistic{Gate: name[0], Name: name[1], Value: value[k], Bound: bound[k], Alarm: tested[k] && value[k] > bound[k]}
 		if !tested[k] {
@@ -102,7 +102,7 @@ func (p *pairing) binSides(accepted, candidate []Skill) (f *comparisonBins, ref,
 	ref = binStudents(p.ref, bins)
 	cand = binStudents(p.cand, bins.translate(accepted, candidate))
 	f = &comparisonBins{bins: bins.bins, rares: bins.rares}
-	f.tenth, f.tenths = rateTenths(ref)
+	f.tenth, f.deciles = rateDeciles(ref)
 	return f, ref, cand
 }
 
@@ -120,8 +120,8 @@ const maxMoved = 5
 
 // movedSkills returns the skills whose fraction of the answers changed most.
 func movedSkills(p pairing, ref, cand []Skill) []Moved {
-	was := skillShares(p.ref, ref)
-	is := skillShares(p.cand, cand)
+	was := skillFractions(p.ref, ref)
+	is := skillFractions(p.cand, cand)
 	var all []Moved
 	seen := map[string]bool{}
 	for _, names := range [][]Skill{ref, cand} {
@@ -137,8 +137,9 @@ func movedSkills(p pairing, ref, cand []Skill) []Moved {
 	return all[:min(len(all), maxMoved)]
 }
 
-// skillShares returns each skill's fraction of the weighted answers, and the fraction of its answers that are correct.
-func skillShares(all []answers, names []Skill) map[string][2]float64 {
+// skillFractions returns each skill's fraction of the weighted answers, and the fraction of its answers that are
+// correct.
+func skillFractions(all []answers, names []Skill) map[string][2]float64 {
 	n := make([]int64, len(names))
 	right := make([]int64, len(names))
 	var sum int64

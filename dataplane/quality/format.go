@@ -50,8 +50,8 @@ func formatApart(v, bound float64) string {
 // formatPlain formats a threshold with the fewest digits that represent it exactly.
 func formatPlain(v float64) string { return strconv.FormatFloat(v, 'g', -1, 64) }
 
-// formatSpan formats a duration given in microseconds, using at most two units, as in "3 h 20 min".
-func formatSpan(micro int64) string {
+// formatDuration formats a duration given in microseconds, using at most two units, as in "3 h 20 min".
+func formatDuration(micro int64) string {
 	s := micro / (1000 * millisecond)
 	switch {
 	case s < 60:

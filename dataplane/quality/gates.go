@@ -82,7 +82,7 @@ func (g *gates) completeness() Gate {
 	value := float64(ratioOf(c.Kept, rows) * (1 - ratioOf(bad, g.seen)))
 	why := "all " + plural(rows, "row") + " are events"
 	if value < 1 {
-		why = fmt.Sprintf("%s of %s are no events%s", formatPercent(1-value), plural(rows, "row"), g.mainFault())
+		why = fmt.Sprintf("%s of %s are no events%s", formatPercent(1-value), plural(rows, "row"), g.mostFrequentError())
 	}
 	gate := gateAtLeast(name, value, g.in.Spec.Completeness, "%s", why)
 	if c.Rejected > 0 {
@@ -99,8 +99,8 @@ func (g *gates) completeness() Gate {
 	return gate
 }
 
-// mainFault names the most frequent error, with its number of rows.
-func (g *gates) mainFault() string {
+// mostFrequentError names the most frequent error, with its number of rows.
+func (g *gates) mostFrequentError() string {
 	text, rows := g.rejects.mostFrequent()
 	for c := causeElapsed; c <= causeSkew; c++ {
 		if n := g.counts.causes[c]; n > rows {

@@ -14,8 +14,8 @@ type nullCount struct {
 	optional bool
 }
 
-// share returns the fraction of empty values.
-func (n nullCount) share() float64 { return ratioOf(n.empty, n.of) }
+// fraction returns the fraction of empty values.
+func (n nullCount) fraction() float64 { return ratioOf(n.empty, n.of) }
 
 // columns counts the empty values in the student, skill, correct and time columns, and in the item, ID and elapsed
 // columns if they are mapped. The first four are counted over the kept and rejected rows, and the skill column also
@@ -63,12 +63,12 @@ func (g *gates) nulls() Gate {
 		if n.of == 0 {
 			continue
 		}
-		if !hasValues || n.share() > worst.share() {
+		if !hasValues || n.fraction() > worst.fraction() {
 			worst = n
 		}
 		hasValues = true
 		if n.empty > 0 {
-			lines = append(lines, fmt.Sprintf("column %s: %s of %s empty, %s", n.column, groupDigits(n.empty), groupDigits(n.of), formatPercent(n.share())))
+			lines = append(lines, fmt.Sprintf("column %s: %s of %s empty, %s", n.column, groupDigits(n.empty), groupDigits(n.of), formatPercent(n.fraction())))
 		}
 	}
 	if len(absent) > 0 {
@@ -81,7 +81,7 @@ func (g *gates) nulls() Gate {
 	if worst.empty > 0 {
 		why = fmt.Sprintf("column %s is empty in %s of %s", worst.column, groupDigits(worst.empty), plural(worst.of, "row"))
 	}
-	gate := gateAtMost(name, worst.share(), g.in.Spec.Nulls, "%s", why)
+	gate := gateAtMost(name, worst.fraction(), g.in.Spec.Nulls, "%s", why)
 	gate.Lines = lines
 	return gate
 }

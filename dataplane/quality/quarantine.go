@@ -130,16 +130,16 @@ func (f *Filter) Event(e dataplane.Event) (keep bool, why lake.Reject) {
 func (f *Filter) reject(e *dataplane.Event, c cause) lake.Reject {
 	r := lake.Reject{At: "event " + e.ID, Column: "time", Reason: c.String()}
 	if e.ID == "" {
-		r.At = "an event without id, at " + f.moment(e.Time)
+		r.At = "an event without id, at " + f.formatTime(e.Time)
 	}
 	switch c {
 	case causeElapsed:
 		r.Column = "elapsed"
 		r.Reason = fmt.Sprintf("a response time of %d ms", e.Elapsed)
 	case causeEarly, causeLate:
-		r.Reason = fmt.Sprintf("%s is no time of a log that is extracted on %s", f.moment(e.Time), formatDate(f.quarantine.limits.at))
+		r.Reason = fmt.Sprintf("%s is no time of a log that is extracted on %s", f.formatTime(e.Time), formatDate(f.quarantine.limits.at))
 	case causeSkew:
-		r.Reason = fmt.Sprintf("%s is %s later than the run, at %s", f.moment(e.Time), formatSpan(e.Time-f.quarantine.limits.at), f.moment(f.quarantine.limits.at))
+		r.Reason = fmt.Sprintf("%s is %s later than the run, at %s", f.formatTime(e.Time), formatDuration(e.Time-f.quarantine.limits.at), f.formatTime(f.quarantine.limits.at))
 	case causeID:
 		r.Column = "id"
 	case causeSameTime:
@@ -149,10 +149,10 @@ func (f *Filter) reject(e *dataplane.Event, c cause) lake.Reject {
 	return r
 }
 
-// moment formats an event's time: as a date, or as a number if it only gives an order.
-func (f *Filter) moment(t int64) string {
+// formatTime formats an event's time: as a date, or as a number if it only gives an order.
+func (f *Filter) formatTime(t int64) string {
 	if f.way == asClock {
-		return formatMoment(t)
+		return formatTimestamp(t)
 	}
 	return fmt.Sprintf("order %d", t)
 }

@@ -23,10 +23,10 @@ type statisticValues [numStatistics]float64
 
 // comparisonBins holds the histogram bins that the accepted and the candidate dataset share.
 type comparisonBins struct {
-	bins   int              // number of skill bins
-	rares  int              // number of rare skills
-	tenth  [rateCells]uint8 // decile of each rate cell; see rateTenths
-	tenths int              // number of deciles in use
+	bins    int              // number of skill bins
+	rares   int              // number of rare skills
+	tenth   [rateCells]uint8 // decile of each rate cell; see rateDeciles
+	deciles int              // number of deciles in use
 }
 
 // measure returns the drift statistics between two samples.
@@ -42,7 +42,7 @@ func (f *comparisonBins) measure(a, b *sideTotals) (m statisticValues) {
 			tenths[side][f.tenth[c]] += n
 		}
 	}
-	m[ratePSI] = psi(tenths[0][:f.tenths], tenths[1][:f.tenths], 0.5, 0.5)
+	m[ratePSI] = psi(tenths[0][:f.deciles], tenths[1][:f.deciles], 0.5, 0.5)
 	return m
 }
 

@@ -61,7 +61,7 @@ func TestDrift_AppliesMinimumThresholds(t *testing.T) {
 		ref[k] = binnedStudent{rate: 64, activity: 9, skills: []binAnswers{{bin: 1, n: 9 << 16, right: 4 << 16}}}
 	}
 	f := &comparisonBins{bins: 2}
-	f.tenth, f.tenths = rateTenths(ref)
+	f.tenth, f.deciles = rateDeciles(ref)
 	with := func(odd int) statisticValues {
 		cand := append([]binnedStudent{}, ref...)
 		for k := range odd {
@@ -69,7 +69,7 @@ func TestDrift_AppliesMinimumThresholds(t *testing.T) {
 		}
 		return f.measure(sumOf(cand), sumOf(ref))
 	}
-	bound := f.bounds(ref, len(ref), [numStatistics]bool{true, true, true, true, true, true})
+	bound := f.thresholds(ref, len(ref), [numStatistics]bool{true, true, true, true, true, true})
 	for k, few := range map[int]int{rateKS: 12, activityKS: 12, ratePSI: 11, skillPSI: 5} {
 		if v := with(few)[k]; v > bound[k] {
 			t.Errorf("%s: %d of 60 students make %v, above %v", statisticNames()[k][1], few, v, bound[k])

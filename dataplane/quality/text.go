@@ -11,8 +11,8 @@ import (
 	"cohort/dataplane/support/reword"
 )
 
-// width is the maximum line length, in characters.
-const width = 80
+// maxLineWidth is the maximum line length, in characters.
+const maxLineWidth = 80
 
 // WriteText writes a report as text, wrapped at 80 characters. Words that are too long for a line are not broken.
 func (r *Report) WriteText(w io.Writer) error {
@@ -21,7 +21,7 @@ func (r *Report) WriteText(w io.Writer) error {
 	if !r.OK {
 		verdict = "failed"
 	}
-	p.paragraph("", "", fmt.Sprintf("%s, validated for %s: %s", r.Name, formatMoment(r.At*millisecond), verdict))
+	p.paragraph("", "", fmt.Sprintf("%s, validated for %s: %s", r.Name, formatTimestamp(r.At*millisecond), verdict))
 	p.paragraph("  ", "  ", fmt.Sprintf("%s read, %s kept, %s quarantined", plural(r.Rows.Rows, "row"), plural(r.Events, "event"), groupDigits(r.QuarantinedEvents())))
 	for _, s := range r.Rows.Skipped {
 		p.paragraph("  ", "    ", s.String())
@@ -69,7 +69,7 @@ func (p *textWriter) paragraph(first, next, text string) {
 	out := first
 	empty := true
 	for word := range strings.FieldsSeq(strings.Map(printableRune, reword.Stored(text))) {
-		if !empty && utf8.RuneCountInString(out)+1+utf8.RuneCountInString(word) > width {
+		if !empty && utf8.RuneCountInString(out)+1+utf8.RuneCountInString(word) > maxLineWidth {
 			p.writeLine(out)
 			out = next
 			empty = true

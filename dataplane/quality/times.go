@@ -16,7 +16,7 @@ func (g *gates) freshness() Gate {
 	age := max(g.limits.at-g.counts.last, 0)
 	value := hoursOf(age)
 	bound := hoursOf(g.limits.maxAge)
-	summary := fmt.Sprintf("the newest event, of %s, is %s old", formatMoment(g.counts.last), formatSpan(age))
+	summary := fmt.Sprintf("the newest event, of %s, is %s old", formatTimestamp(g.counts.last), formatDuration(age))
 	gate := Gate{Name: name, Status: Passed, Value: &value, Bound: &bound}
 	switch {
 	case g.limits.maxAge == 0:
@@ -25,9 +25,9 @@ func (g *gates) freshness() Gate {
 		gate.Text = fmt.Sprintf("%s: %s (no bound is set)", name, summary)
 	case age > g.limits.maxAge:
 		gate.Status = Failed
-		gate.Text = fmt.Sprintf("%s %s is above %s: %s at %s", name, formatSpan(age), formatSpan(g.limits.maxAge), summary, formatMoment(g.limits.at))
+		gate.Text = fmt.Sprintf("%s %s is above %s: %s at %s", name, formatDuration(age), formatDuration(g.limits.maxAge), summary, formatTimestamp(g.limits.at))
 	default:
-		gate.Text = fmt.Sprintf("%s %s, at most %s: %s", name, formatSpan(age), formatSpan(g.limits.maxAge), summary)
+		gate.Text = fmt.Sprintf("%s %s, at most %s: %s", name, formatDuration(age), formatDuration(g.limits.maxAge), summary)
 	}
 	return gate
 }
@@ -46,11 +46,11 @@ func (g *gates) skew() Gate {
 	case !g.clock.Is:
 		return gateNotApplicable(name, "%s", g.clock.Why)
 	case n == 0:
-		return Gate{Name: name, Status: Passed, Text: fmt.Sprintf("%s: no event is more than %s later than the run", name, formatSpan(g.limits.maxSkew))}
+		return Gate{Name: name, Status: Passed, Text: fmt.Sprintf("%s: no event is more than %s later than the run", name, formatDuration(g.limits.maxSkew))}
 	}
 	value := hoursOf(g.counts.latestSkewed - g.limits.at)
 	gate := notedGate(name, "%s later than the run, by up to %s: quarantined, and counted against completeness",
-		plural(n, "event"), formatSpan(g.counts.latestSkewed-g.limits.at))
+		plural(n, "event"), formatDuration(g.counts.latestSkewed-g.limits.at))
 	gate.Value = &value
 	return gate
 }

@@ -44,7 +44,7 @@ func pairProfiles(ref, cand *Profile) pairing {
 	}
 	p := pairing{ref: answersWithin(&ref.Whole, days{wholeDay, 0}), cand: answersWithin(&cand.Whole, days{wholeDay, 0})}
 	p.description = "whole histories with whole histories, since " + why
-	p.mostlySame = 2*shareOfKnown(&ref.Whole, &cand.Whole) > 1
+	p.mostlySame = 2*fractionKnown(&ref.Whole, &cand.Whole) > 1
 	if p.mostlySame {
 		p.description += "; most students are in both"
 	}
@@ -72,7 +72,7 @@ func pairRecentDays(ref, cand *Profile) (*pairing, string) {
 		return nil, fmt.Sprintf("the last %s have %s, and those before %d: too few", plural(n, "day"), plural(len(p.cand), "student"), len(p.ref))
 	}
 	end := ref.At*millisecond - back*day
-	p.description = fmt.Sprintf("the %s to %s with the %d to %s", plural(n, "day"), formatMoment(cand.At*millisecond), n, formatMoment(end))
+	p.description = fmt.Sprintf("the %s to %s with the %d to %s", plural(n, "day"), formatTimestamp(cand.At*millisecond), n, formatTimestamp(end))
 	return p, ""
 }
 
@@ -105,10 +105,10 @@ func answersWithin(s *Sample, d days) []answers {
 	return all
 }
 
-// shareOfKnown estimates the fraction of cand's students who are also in ref's dataset. It considers only students
+// fractionKnown estimates the fraction of cand's students who are also in ref's dataset. It considers only students
 // whose hash is at most the largest hash in ref, because ref is guaranteed to contain such a student if its dataset
 // does.
-func shareOfKnown(ref, cand *Sample) float64 {
+func fractionKnown(ref, cand *Sample) float64 {
 	upTo := uint64(math.MaxUint64)
 	if n := len(ref.Students); n > 0 && ref.Of > int64(n) {
 		upTo = ref.Students[n-1].hash

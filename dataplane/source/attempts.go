@@ -44,7 +44,7 @@ type attemptSegment struct {
 
 const attemptsName = "attempt log"
 
-func attemptFault(format string, args ...any) error {
+func attemptLogErrorf(format string, args ...any) error {
 	return &dataplane.InputError{File: attemptsName, Text: fmt.Sprintf(format, args...)}
 }
 
@@ -53,14 +53,14 @@ func parseAttemptPlan(plan json.RawMessage) (p attemptPlan, err error) {
 	d := json.NewDecoder(bytes.NewReader(plan))
 	d.DisallowUnknownFields()
 	if err := d.Decode(&p); err != nil {
-		return p, attemptFault("the plan is not for the attempt log")
+		return p, attemptLogErrorf("the plan is not for the attempt log")
 	}
 	if p.Version != attemptPlanVersion {
-		return p, attemptFault("the plan has version %d, but this binary reads version %d", p.Version, attemptPlanVersion)
+		return p, attemptLogErrorf("the plan has version %d, but this binary reads version %d", p.Version, attemptPlanVersion)
 	}
 	for k, s := range p.Segments {
 		if s.First == 0 || s.Last < s.First || !lake.ValidHash(s.Hash) || (k > 0 && s.First != p.Segments[k-1].Last+1) {
-			return p, attemptFault("the plan is corrupt: segment %d has an invalid range or hash", k)
+			return p, attemptLogErrorf("the plan is corrupt: segment %d has an invalid range or hash", k)
 		}
 	}
 	return p, nil
@@ -88,7 +88,7 @@ func (a *attemptLog) Plan(ctx context.Context, last json.RawMessage) (json.RawMe
 	next := attemptPlan{Version: attemptPlanVersion, Segments: []attemptSegment{}}
 	for _, s := range segments {
 		if s.First != after+1 {
-			return nil, false, attemptFault("attempts up to %d were read earlier, but the next attempt in the log is %d: the log was replaced, or part of it is lost", after, s.First)
+			return nil, false, attemptLogErrorf("attempts up to %d were read earlier, but the next attempt in the log is %d: the log was replaced, or part of it is lost", after, s.First)
 		}
 		after = s.Last
 		next.Segments = append(next.Segments, attemptSegment{s.First, s.Last, s.Hash})
@@ -122,10 +122,10 @@ func (a *attemptLog) Read(ctx context.Context, plan json.RawMessage, r *table.Re
 			return r.Row(func() string { return fmt.Sprintf("%s, attempt %d", attemptsName, t.Seq) }, attemptValues(t, &names))
 		})
 		if errors.Is(err, lake.ErrNotFound) {
-			return attemptFault("attempts %d to %d are lost: blob %s is missing", s.First, s.Last, s.Hash)
+			return attemptLogErrorf("attempts %d to %d are lost: blob %s is missing", s.First, s.Last, s.Hash)
 		}
 		if errors.Is(err, lake.ErrCorrupt) {
-			return attemptFault("attempts %d to %d are corrupt: %v", s.First, s.Last, err)
+			return attemptLogErrorf("attempts %d to %d are corrupt: %v", s.First, s.Last, err)
 		}
 		if err != nil {
 			return err

@@ -88,7 +88,7 @@ func Open(ctx context.Context, s settings.Source, c Cluster) (Source, error) {
 		return opened(l, err)
 	case settings.Attempts:
 		if c.Attempts == nil {
-			return nil, attemptFault("this worker has no access to the attempt log")
+			return nil, attemptLogErrorf("this worker has no access to the attempt log")
 		}
 		return &attemptLog{blobs: c.Blobs, seal: c.Attempts, course: c.Course, before: c.BeforeAttempt}, nil
 	}

@@ -28,7 +28,7 @@ type Appender struct {
 	mu      sync.Mutex    // guards the fields below
 	waiting []*nats.Msg   // lines not written yet, oldest first
 	bytes   int           // sum of messageSize over the waiting lines
-	lost    int           // lines that were dropped and not yet reported in a log
+	dropped int           // lines that were dropped and not yet reported in a log
 	changed chan struct{} // closed and replaced whenever waiting changes
 }
 
@@ -71,7 +71,7 @@ func (a *Appender) Append(job, task string, lines []string) {
 	for a.bytes > maxWaiting {
 		a.bytes -= messageSize(a.waiting[0])
 		a.waiting = a.waiting[1:]
-		a.lost++
+		a.dropped++
 	}
 	a.wakeWaiters()
 }
@@ -152,15 +152,15 @@ func (a *Appender) oldest() (m *nats.Msg, lost int) {
 	if len(a.waiting) == 0 {
 		return nil, 0
 	}
-	return a.waiting[0], a.lost
+	return a.waiting[0], a.dropped
 }
 
 // removeWritten removes m from the queue, unless m is nil or Append has already dropped it. It also subtracts from
-// a.lost the dropped lines that the caller has just reported in the log.
+// a.dropped the lines that the caller has just reported in the log.
 func (a *Appender) removeWritten(m *nats.Msg, reported int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.lost -= reported
+	a.dropped -= reported
 	if len(a.waiting) > 0 && a.waiting[0] == m {
 		a.bytes -= messageSize(m)
 		a.waiting = a.waiting[1:]

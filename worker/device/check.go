@@ -101,10 +101,10 @@ func trainBriefly(s kernels.Shape, n dkt.Network) ([]float32, error) {
 		if err := n.Begin(p, m, v, seqs); err != nil {
 			return nil, err
 		}
-		if err := n.Gradients(seqs, kernels.Dropout{Seed: 1, Epoch: epoch, Rate: 0.1}, alone{}); err != nil {
+		if err := n.Gradients(seqs, kernels.Dropout{Seed: 1, Epoch: epoch, Rate: 0.1}, singleMember{}); err != nil {
 			return nil, err
 		}
-		if err := n.Reduce(alone{}); err != nil {
+		if err := n.Reduce(singleMember{}); err != nil {
 			return nil, err
 		}
 		if err := n.Update(p, m, v, kernels.AdamStep{Beta1: 0.9, Beta2: 0.999, Rate: 0.01, Root: 1, Epsilon: 1e-8}, false); err != nil {
@@ -142,9 +142,9 @@ func checkSequences(s kernels.Shape) []kernels.Sequence {
 	return seqs
 }
 
-// alone is the kernels.Reduction for training with a single member.
-type alone struct{}
+// singleMember is the kernels.Reduction for training with a single member.
+type singleMember struct{}
 
-func (alone) Seat() (rank, size int) { return 0, 1 }
-func (alone) Start([]int64)          {}
-func (alone) Wait() error            { return nil }
+func (singleMember) Seat() (rank, size int) { return 0, 1 }
+func (singleMember) Start([]int64)          {}
+func (singleMember) Wait() error            { return nil }

@@ -114,7 +114,7 @@ func (c *comparison) overwriteLogits(ctx context.Context, z []float32, p *kernel
 	defer func() { c.dataset = nil }()
 	rest := z
 	left := len(z)
-	for students := range c.data.Tested.Chunks(translatedAtOnce) {
+	for students := range c.data.Tested.Chunks(translationBatchSize) {
 		t, err := c.translateTest(ctx, m, students)
 		if err != nil {
 			return err
@@ -136,8 +136,8 @@ func (c *comparison) overwriteLogits(ctx context.Context, z []float32, p *kernel
 	return nil
 }
 
-// translatedAtOnce is the number of test answers that are converted to another vocabulary at a time.
-const translatedAtOnce = 1 << 21
+// translationBatchSize is the number of test answers that are converted to another vocabulary at a time.
+const translationBatchSize = 1 << 21
 
 // engineSpec returns a ModelSpec that selects an engine for the model's weights. Only the graph engine supports cells
 // other than the LSTM.

@@ -83,7 +83,7 @@ func newLogits(set *sequence.Set) (all []float32, rows [][]float32) {
 
 // addBySkill adds a part that sets out.BySkill to the metrics of the candidate's predictions from skills alone, if there are such
 // predictions.
-func (out *tested) addBySkill(p *plan, c *comparison) {
+func (out *testResult) addBySkill(p *plan, c *comparison) {
 	if c.bySkill == nil {
 		return
 	}

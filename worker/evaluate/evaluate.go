@@ -36,9 +36,9 @@ func inputf(format string, args ...any) error {
 	return &model.InputError{Text: fmt.Sprintf(format, args...)}
 }
 
-// evaluated is the result of an evaluation, as JSON.
-type evaluated struct {
-	tested
+// evaluateResult is the result of an evaluation, as JSON.
+type evaluateResult struct {
+	testResult
 	Evaluation *wire.Evaluation `json:"evaluation"`
 }
 
@@ -95,7 +95,7 @@ func (c *comparison) evaluate(ctx context.Context, written wire.TestSettings) (r
 		return r, err
 	}
 	e.NewMasteryRule = c.newMasteryRule && a.Stage.CodeLevel() >= featurelevel.MasteryEvidence
-	out := evaluated{tested: newTested(data), Evaluation: e}
+	out := evaluateResult{testResult: newTestResult(data), Evaluation: e}
 	var answers *lake.PackedAnswers
 	if a.Stage.CodeLevel() >= featurelevel.FirstAnswers || (s.Baselines && data.ItemNames == nil) {
 		if answers, err = readAnswers(ctx, env, data); err != nil {
@@ -139,7 +139,7 @@ func (c *comparison) run(ctx context.Context, p *plan) error {
 
 // measureAll computes the metrics on all test students and stores the predictions. It skips the steps that the stage's
 // code version does not have. answers is the result of readAnswers.
-func (out *evaluated) measureAll(ctx context.Context, c *comparison, answers *lake.PackedAnswers, outputs map[string]string) error {
+func (out *evaluateResult) measureAll(ctx context.Context, c *comparison, answers *lake.PackedAnswers, outputs map[string]string) error {
 	e := out.Evaluation
 	z := c.paired.Candidate
 	level := c.a.Stage.CodeLevel()

@@ -67,20 +67,20 @@ func (r *round) test(weights string) metric.Binary {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	var got tested
+	var got testResult
 	if err := json.Unmarshal(out.Result, &got); err != nil {
 		r.t.Fatal(err)
 	}
 	return got.Test
 }
 
-func (r *round) evaluate(inputs map[string]string) (*wire.Evaluation, evaluated, wire.TaskResult) {
+func (r *round) evaluate(inputs map[string]string) (*wire.Evaluation, evaluateResult, wire.TaskResult) {
 	r.t.Helper()
 	result, err := Evaluate(r.t.Context(), r.env(0), r.evaluation(inputs))
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	var out evaluated
+	var out evaluateResult
 	if err := json.Unmarshal(result.Result, &out); err != nil {
 		r.t.Fatal(err)
 	}

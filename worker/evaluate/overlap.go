@@ -26,9 +26,9 @@ type trainingData struct {
 	partOf  func(student string) (sequence.Part, bool)
 }
 
-// learned reports whether the model was trained on a student, assuming that the student is in the model's dataset.
+// wasTrainedOn reports whether the model was trained on a student, assuming that the student is in the model's dataset.
 // Validation students count as trained on, because their answers were used to choose the epoch and the hyperparameters.
-func (d *trainingData) learned(student string) bool {
+func (d *trainingData) wasTrainedOn(student string) bool {
 	part, ok := d.partOf(student)
 	return ok && part != sequence.Test
 }
@@ -112,7 +112,7 @@ func (c *comparison) unseenByID(ctx context.Context, d *trainingData) (map[strin
 	var suspects []string
 	for student := range c.data.Tested.Students() {
 		unseen[student] = true
-		if d.learned(student) {
+		if d.wasTrainedOn(student) {
 			suspects = append(suspects, student)
 		}
 	}

@@ -192,7 +192,7 @@ func checkPredictions(t *testing.T, b lake.Blobs, r wire.TaskResult, want []pred
 	if err != nil {
 		t.Fatal(err)
 	}
-	var out tested
+	var out testResult
 	if err := json.Unmarshal(r.Result, &out); err != nil {
 		t.Fatal(err)
 	}

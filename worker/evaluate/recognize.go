@@ -26,7 +26,7 @@ func (c *comparison) unseenByAnswers(ctx context.Context, d *trainingData) (map[
 	latest := int64(0)
 	err := eachStudent(ctx, c.env.Blobs, d.dataset, func(student string, events []uint64, _, last int64) {
 		signature := hashEvents(events[max(len(events)-signatureEvents, 0):])
-		learned[signature] = learned[signature] || d.learned(student)
+		learned[signature] = learned[signature] || d.wasTrainedOn(student)
 		latest = max(latest, last)
 	})
 	if err != nil {

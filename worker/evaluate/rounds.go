@@ -12,8 +12,8 @@ import (
 	"cohort/worker/train"
 )
 
-// errReplaced ends a member's work in a round that a newer round has replaced.
-var errReplaced = errors.New("a newer round has replaced this round")
+// errRoundReplaced ends a member's work in a round that a newer round has replaced.
+var errRoundReplaced = errors.New("a newer round has replaced this round")
 
 // teamWork is the work of a task after it has loaded its data. It may be called again from the start.
 type teamWork func(ctx context.Context, t *team) (wire.TaskResult, error)
@@ -37,7 +37,7 @@ func runInTeam(ctx context.Context, env task.Env, a wire.Assignment, work teamWo
 		if isLost && !hasJoined {
 			request.Accused = lost.Task
 		}
-		canContinue := isLost || errors.Is(err, errReplaced) || errors.Is(err, collective.ErrStale)
+		canContinue := isLost || errors.Is(err, errRoundReplaced) || errors.Is(err, collective.ErrStale)
 		if !canContinue || ctx.Err() != nil {
 			return result, err
 		}
@@ -82,7 +82,7 @@ func workInRound(
 	defer cancel(nil)
 	watching.Go(func() {
 		if env.Updates.AwaitRoundAfter(ctx, round.Number) {
-			cancel(errReplaced)
+			cancel(errRoundReplaced)
 		}
 	})
 	t.plans = 0
@@ -93,8 +93,8 @@ func workInRound(
 		t.beginRound(group, rank, len(round.Members))
 		result, err = work(ctx, t)
 	}
-	if err != nil && errors.Is(context.Cause(ctx), errReplaced) {
-		err = errReplaced
+	if err != nil && errors.Is(context.Cause(ctx), errRoundReplaced) {
+		err = errRoundReplaced
 	}
 	return result, hasJoined, err
 }

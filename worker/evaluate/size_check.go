@@ -27,14 +27,14 @@ func CheckSize(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Tas
 	if err != nil {
 		return r, err
 	}
-	if lack := describeLack(data); lack != "" {
+	if lack := describeTooLittleData(data); lack != "" {
 		r.Skip = "too little data: " + lack
 	}
 	return r, nil
 }
 
-// describeLack says which part of the split is too small. It returns "" if there is enough data.
-func describeLack(data *train.Corpus) string {
+// describeTooLittleData says which part of the split is too small. It returns "" if there is enough data.
+func describeTooLittleData(data *train.Corpus) string {
 	answers := data.Parts[sequence.Test].Answers()
 	if answers < wire.MinTestAnswers || data.Tested.Len() < minTestStudents {
 		return fmt.Sprintf("the test set is too small (answers: %d, students: %d); a comparison needs %d answers from %d students",

@@ -162,7 +162,7 @@ func (m groupMeter) measure(g *wire.StudentGroup, students []string) error {
 
 // addStudentGroups adds a part that measures the candidate's logits z on each group of test students. It does nothing in a
 // cross-validation fold.
-func (out *tested) addStudentGroups(ctx context.Context, p *plan, c *comparison, z []float32) {
+func (out *testResult) addStudentGroups(ctx context.Context, p *plan, c *comparison, z []float32) {
 	if c.s.Split.Folds > 0 {
 		return
 	}

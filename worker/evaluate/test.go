@@ -19,8 +19,8 @@ import (
 	"cohort/worker/train"
 )
 
-// tested is the result of a test, as JSON.
-type tested struct {
+// testResult is the result of a test, as JSON.
+type testResult struct {
 	Test metric.Binary `json:"test"`
 	// BySkill measures the same answers when the model sees only their skills and not their items, as in a replica's
 	// per-skill predictions. It is nil for a model that does not read items.
@@ -39,9 +39,9 @@ type tested struct {
 	ChangedSettings []string `json:"changed_settings,omitempty"`
 }
 
-// newTested returns a result that describes the test answers and has no metrics yet.
-func newTested(data *train.Corpus) tested {
-	return tested{Cut: cutOf(data), NewSkillAnswers: countNewSkillAnswers(data)}
+// newTestResult returns a result that describes the test answers and has no metrics yet.
+func newTestResult(data *train.Corpus) testResult {
+	return testResult{Cut: cutOf(data), NewSkillAnswers: countNewSkillAnswers(data)}
 }
 
 // Test measures a model on the test answers. If the job enables baselines, it measures them on the same answers.
@@ -86,7 +86,7 @@ func (c *comparison) runTest(ctx context.Context, weights *kernels.Params, m che
 			return r, err
 		}
 	}
-	out := newTested(c.data)
+	out := newTestResult(c.data)
 	r.Outputs = map[string]string{}
 	var p plan
 	out.addTest(&p, c, z)
@@ -110,7 +110,7 @@ func (c *comparison) runTest(ctx context.Context, weights *kernels.Params, m che
 }
 
 // addTest adds the measurement of the candidate's logits for the test answers.
-func (out *tested) addTest(p *plan, c *comparison, z []float32) {
+func (out *testResult) addTest(p *plan, c *comparison, z []float32) {
 	addPart(p, costOfMetrics, &out.Test, func() (metric.Binary, error) { return measureLogits("test", z, c.test.Right()) })
 	p.then(func() error {
 		c.env.Logger.Info("tested", "auc", out.Test.AUC, "accuracy", out.Test.Accuracy, "f1", out.Test.F1,

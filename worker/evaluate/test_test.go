@@ -20,7 +20,7 @@ func TestTestStage_BaselinesIgnoreAdditionalInputs(t *testing.T) {
 	t.Parallel()
 	s := traintest.Settings()
 	plain, _ := trainAlone(t, s)
-	var out [2]tested
+	var out [2]testResult
 	for k, students := range []*traintest.Students{traintest.NewStudents(80), traintest.NewStudents(80).WithInputs()} {
 		r := newRound(t, 1, students)
 		results, errs := r.run(t.Context(), s)
@@ -66,7 +66,7 @@ func TestTestStage_MeasuresModelAndBaselines(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var got tested
+	var got testResult
 	if err := json.Unmarshal(out.Result, &got); err != nil {
 		t.Fatal(err)
 	}

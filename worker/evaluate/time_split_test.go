@@ -229,7 +229,7 @@ func TestTimeSplit_OnlyReKTPredictsNewSkills(t *testing.T) {
 		events[k].Skill = "a new skill"
 	}
 	for model, want := range map[string]int64{rektModel: 40 * 14, dktModel: 40 * 13} {
-		var got tested
+		var got testResult
 		if err := json.Unmarshal(runTimed(newRound(t, 1, nil), events, model, nil)["evaluate"].Result, &got); err != nil {
 			t.Fatal(err)
 		}

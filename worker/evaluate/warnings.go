@@ -20,7 +20,7 @@ const minTestStudents = 5
 
 // addDiagnosis adds warnings and hints that help a user to interpret the metrics. The metrics must already be set.
 // written holds the settings as written in the job file, without the values from a hyperparameter search.
-func (out *tested) addDiagnosis(ctx context.Context, c *comparison, written wire.TestSettings) error {
+func (out *testResult) addDiagnosis(ctx context.Context, c *comparison, written wire.TestSettings) error {
 	if stage := c.a.Stage; c.s.Split.Folds > 0 || stage.CodeLevel() < featurelevel.CheckedSplits {
 		return nil
 	}
@@ -38,7 +38,7 @@ func changedSettings(s wire.TestSettings) []string {
 }
 
 // sizeWarning returns a warning if the test set is too small to judge a model, and otherwise "".
-func (out *tested) sizeWarning(data *train.Corpus) string {
+func (out *testResult) sizeWarning(data *train.Corpus) string {
 	if out.Test.Answers >= wire.MinTestAnswers && data.Tested.Len() >= minTestStudents {
 		return ""
 	}
@@ -52,7 +52,7 @@ func (out *tested) sizeWarning(data *train.Corpus) string {
 }
 
 // orderWarning returns a warning if a split by time does not hold out later answers of known students, and otherwise "".
-func (out *tested) orderWarning(ctx context.Context, c *comparison) (string, error) {
+func (out *testResult) orderWarning(ctx context.Context, c *comparison) (string, error) {
 	if out.Cut == nil {
 		return "", nil
 	}

@@ -11,7 +11,7 @@ import (
 	"cohort/dataplane"
 )
 
-func evaluateLog(t *testing.T, events []dataplane.Event, lines string) (got tested) {
+func evaluateLog(t *testing.T, events []dataplane.Event, lines string) (got testResult) {
 	t.Helper()
 	if err := json.Unmarshal(runTimed(newRound(t, 1, nil), events, lines, nil)["evaluate"].Result, &got); err != nil {
 		t.Fatal(err)

@@ -15,8 +15,8 @@ import (
 	"cohort/worker/task"
 )
 
-// exported is the result of an export stage, as JSON.
-type exported struct {
+// exportResult is the result of an export stage, as JSON.
+type exportResult struct {
 	Scores   wire.ScoreSummary `json:"scores"`
 	Warnings []string          `json:"warnings,omitempty"`
 }
@@ -50,7 +50,7 @@ func runExport(ctx context.Context, env task.Env, a wire.Assignment, erased data
 	if err != nil {
 		return r, err
 	}
-	r.Result, err = json.Marshal(exported{
+	r.Result, err = json.Marshal(exportResult{
 		Scores:   wire.ScoreSummary{Model: t.Model, Version: t.Version, At: t.At, Students: t.Students, Rows: t.Rows, Location: set.Location(a.Stage.Job)},
 		Warnings: warningsOf(t, set.FixedAt),
 	})

@@ -9,7 +9,7 @@ import (
 
 // nextSkill returns the index of the skill to practise next, among all skills of the model. It serves gateways of
 // the previous release, and gateways that cannot read the model's manifest. Other gateways choose the skill themselves.
-func (m *served) nextSkill(o *reply) int {
+func (m *servedModel) nextSkill(o *reply) int {
 	overused, known := m.findSkill(o.overused)
 	slices.Sort(o.Learned)
 	return advice.Candidates{

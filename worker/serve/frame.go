@@ -33,12 +33,12 @@ type jsonRow [answerColumns + 7][]byte
 // frame collects the rows of a data frame by student. The students are in the order in which they
 // first appear.
 type frame struct {
-	m     *served
+	m     *servedModel
 	index map[string]int // student ID → index in rows
 	rows  []history      // one history per student
 }
 
-func (m *served) newFrame() *frame { return &frame{m: m, index: map[string]int{}} }
+func (m *servedModel) newFrame() *frame { return &frame{m: m, index: map[string]int{}} }
 
 // add adds a row. item is nil if it is unknown. The first argument returns the row's location, which error messages use
 // instead of the student's ID.
@@ -79,7 +79,7 @@ func (f *frame) sequences(field string) ([]history, error) {
 }
 
 // parseSplit reads {"columns": [names], "data": [[values], …]}. It ignores "index".
-func (m *served) parseSplit(text []byte) ([]history, error) {
+func (m *servedModel) parseSplit(text []byte) ([]history, error) {
 	columns, data := scoring.SplitFrame(text)
 	if !jsonscan.IsObject(text) || !isList(columns) || !isList(data) {
 		return nil, badRequest(`dataframe_split: expected {"columns": [names], "data": [[values], …]}`)
@@ -148,7 +148,7 @@ func isRecord(object []byte) bool {
 }
 
 // parseRecords reads [{"student": …, "skill": …, "correct": …}, …].
-func (m *served) parseRecords(field string, text []byte) ([]history, error) {
+func (m *servedModel) parseRecords(field string, text []byte) ([]history, error) {
 	notRecords := func() error {
 		return badRequest("%s: expected a list of objects with %s", field, strings.Join(requiredColumns(), ", "))
 	}
@@ -173,7 +173,7 @@ func (m *served) parseRecords(field string, text []byte) ([]history, error) {
 }
 
 // parseColumns reads {"student": [values], "skill": [values], "correct": [values]}.
-func (m *served) parseColumns(field string, text []byte) ([]history, error) {
+func (m *servedModel) parseColumns(field string, text []byte) ([]history, error) {
 	for _, column := range jsonscan.Fields(text) {
 		if !isList(column) {
 			return nil, badRequest("%s: expected a list of sequences, or an object with lists of %s", field, strings.Join(requiredColumns(), ", "))
@@ -219,7 +219,7 @@ func zipColumns(columns jsonRow, count int) iter.Seq2[int, jsonRow] {
 }
 
 // parseCSV reads a data frame as CSV with a header.
-func (m *served) parseCSV(text []byte) ([]history, error) {
+func (m *servedModel) parseCSV(text []byte) ([]history, error) {
 	r := csv.NewReader(bytes.NewReader(text))
 	r.ReuseRecord = true
 	header, err := r.Read()

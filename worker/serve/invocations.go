@@ -86,7 +86,7 @@ const unknownSkill = -1
 
 // unknownSkills returns the names of up to 100 skills that the model does not know. It returns an error if the model
 // knows none of the request's skills.
-func (m *served) unknownSkills(rows []history) (names []string, err error) {
+func (m *servedModel) unknownSkills(rows []history) (names []string, err error) {
 	const maxNames = 100
 	known := false
 	seen := map[string]bool{}
@@ -100,14 +100,14 @@ func (m *served) unknownSkills(rows []history) (names []string, err error) {
 		}
 	}
 	if !known && len(names) > 0 {
-		return nil, m.refuseUnknown(*m.unknownAt, names[0])
+		return nil, m.unknownSkillError(*m.unknownAt, names[0])
 	}
 	return names, nil
 }
 
 // predictions encodes the response. rows has P(correct) of each skill after each sequence. For each sequence, the
 // response has an object keyed by skill name, or a list in the order of q.skills or the vocabulary.
-func (m *served) predictions(rows [][]float32, q query) []byte {
+func (m *servedModel) predictions(rows [][]float32, q query) []byte {
 	if q.skills == nil {
 		q.skills = make([]int, len(m.skills))
 		for k := range q.skills {

@@ -20,8 +20,8 @@ import (
 // manifestV1 is the only format version of manifests that this program reads.
 const manifestV1 = 1
 
-// served is the model that a replica serves.
-type served struct {
+// servedModel is the model that a replica serves.
+type servedModel struct {
 	model.Network
 	name    string
 	version int
@@ -36,7 +36,7 @@ type served struct {
 }
 
 // acceptsAnySkill reports whether the model has no vocabulary, and treats all skills alike.
-func (m *served) acceptsAnySkill() bool { return len(m.skills) == 0 }
+func (m *servedModel) acceptsAnySkill() bool { return len(m.skills) == 0 }
 
 // readSettings returns the settings of a stage of kind serve.
 func readSettings(stage wire.Stage) (s wire.ServeSettings, err error) {
@@ -49,7 +49,7 @@ func readSettings(stage wire.Stage) (s wire.ServeSettings, err error) {
 // loadModel loads and verifies the model that a stage names. The manifest must have the coordinator's signature, and
 // the weights must match the manifest. observe is called when a lane takes a sequence, with the lane's number of
 // concurrent sequences.
-func loadModel(ctx context.Context, c Config, s wire.ServeSettings, observe func(together int)) (*served, error) {
+func loadModel(ctx context.Context, c Config, s wire.ServeSettings, observe func(together int)) (*servedModel, error) {
 	refuse := func(format string, args ...any) error {
 		return &dataplane.InputError{File: fmt.Sprintf("model %s, version %d", s.Model, s.Version), Text: fmt.Sprintf(format, args...)}
 	}
@@ -89,7 +89,7 @@ func readManifest(ctx context.Context, b lake.Blobs, hash string) (m wire.ModelM
 // readModel reads the weights, and checks them against their manifest.
 func readModel(
 	ctx context.Context, c Config, s wire.ServeSettings, m wire.ModelManifest, observe func(int), refuse func(string, ...any) error,
-) (*served, error) {
+) (*servedModel, error) {
 	p, info, err := checkpoint.LoadWeights(ctx, c.Blobs, m.Weights)
 	if err != nil {
 		return nil, err //nolint:wrapcheck // the error names the weights
@@ -111,7 +111,7 @@ func readModel(
 	if err != nil {
 		return nil, refuse("%v", err)
 	}
-	out := &served{
+	out := &servedModel{
 		Network: made, name: s.Model, version: s.Version, window: m.Window,
 		skills: m.Skills, ids: value.NewVocabulary(m.Skills), readsPauses: p.Shape.Clocks > 0,
 	}

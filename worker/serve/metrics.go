@@ -47,7 +47,7 @@ func newMetrics(model string, version int) *metrics {
 }
 
 // addGauges adds the gauges that read the model's queue and the state cache.
-func (s *metrics) addGauges(m *served, st *lru.Cache[string, cachedState]) {
+func (s *metrics) addGauges(m *servedModel, st *lru.Cache[string, cachedState]) {
 	gauge := func(name, help string, value func() float64) {
 		s.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value))
 	}

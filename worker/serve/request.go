@@ -18,7 +18,7 @@ import (
 //
 // The request must have passed scoring.Inspect, which limits its numbers of answers and sequences. Values are decoded
 // one at a time, and ignored values are never decoded, so only the answers take memory.
-func (m *served) parseJSON(text []byte) (q query, err error) {
+func (m *servedModel) parseJSON(text []byte) (q query, err error) {
 	if text, err = checkObject(text); err != nil {
 		return q, err
 	}
@@ -52,7 +52,7 @@ func (m *served) parseJSON(text []byte) (q query, err error) {
 }
 
 // parseRows parses a request's "inputs" or "instances" field, which holds a list of sequences or a data frame.
-func (m *served) parseRows(field string, text []byte) (all []history, err error) {
+func (m *servedModel) parseRows(field string, text []byte) (all []history, err error) {
 	if jsonscan.IsObject(text) {
 		return m.parseColumns(field, text)
 	}
@@ -90,7 +90,7 @@ func checkNotEmpty(field string, rows []history) error {
 
 // parseCodes parses a list of interaction codes (2·skill, plus 1 if correct). It accepts whole numbers with decimals,
 // such as 3.0.
-func (m *served) parseCodes(at string, text []byte) (history, error) {
+func (m *servedModel) parseCodes(at string, text []byte) (history, error) {
 	if !jsonscan.IsArray(text) {
 		return history{}, badRequest("%s is %s; expected a list of interaction codes", at, shortenValue(text))
 	}
@@ -111,7 +111,7 @@ func (m *served) parseCodes(at string, text []byte) (history, error) {
 }
 
 // parseNamed reads {"skills": [names], "correct": [0 or 1]}. It may have further lists: items, times, elapsed, order and together.
-func (m *served) parseNamed(at string, text []byte) (h history, err error) {
+func (m *servedModel) parseNamed(at string, text []byte) (h history, err error) {
 	lists, err := namedLists(at, text)
 	if err != nil {
 		return h, err
@@ -174,7 +174,7 @@ func namedLists(at string, text []byte) (lists jsonRow, err error) {
 
 // answer parses one answer. item is nil if it is unknown. The first argument returns a field's location in the request,
 // for error messages.
-func (m *served) answer(place func(field string) string, skill, correct, item any) (a model.Answer, err error) {
+func (m *servedModel) answer(place func(field string) string, skill, correct, item any) (a model.Answer, err error) {
 	names, ok := asSkill(skill)
 	if !ok || names == "" {
 		return a, badRequest("%s is %s; expected the name of a skill, or a list of names", place("skill"), showValue(skill))
@@ -214,7 +214,7 @@ func asSkill(v any) (name string, ok bool) {
 
 // findSkill returns the model's number for a skill name. In a combination of skills, such as 12+45, the order of the
 // names does not matter.
-func (m *served) findSkill(name string) (id int, known bool) {
+func (m *servedModel) findSkill(name string) (id int, known bool) {
 	id, known = model.FindName(m.ids, name)
 	if !known && strings.Contains(name, dataplane.SkillsBetween) {
 		id, known = m.ids.Find(dataplane.CombineSkills(strings.Split(name, dataplane.SkillsBetween)))
@@ -222,8 +222,8 @@ func (m *served) findSkill(name string) (id int, known bool) {
 	return id, known
 }
 
-// refuseUnknown returns the error for a request that names no skill that the model knows.
-func (m *served) refuseUnknown(at, name string) error {
+// unknownSkillError returns the error for a request that names no skill that the model knows.
+func (m *servedModel) unknownSkillError(at, name string) error {
 	return badRequest("%s: skill %q is not one of the %d skills that the model knows", at, shortenValue([]byte(name)), len(m.skills))
 }
 
@@ -241,7 +241,7 @@ func readCorrect(at func() string, v any) (bool, error) {
 }
 
 // parseParams reads {"skills": [names], "output": "list" or "named", "at": date, "zone": name}.
-func (m *served) parseParams(text []byte, q *query) error {
+func (m *servedModel) parseParams(text []byte, q *query) error {
 	if !jsonscan.IsObject(text) {
 		return badRequest("params is not an object")
 	}
@@ -267,11 +267,11 @@ func (m *served) parseParams(text []byte, q *query) error {
 	if skills == nil {
 		return nil
 	}
-	return m.parsePicked(skills, q)
+	return m.parseSelectedSkills(skills, q)
 }
 
-// parsePicked parses params.skills, which selects the skills in the response.
-func (m *served) parsePicked(names []byte, q *query) error {
+// parseSelectedSkills parses params.skills, which selects the skills in the response.
+func (m *servedModel) parseSelectedSkills(names []byte, q *query) error {
 	count := jsonscan.Len(names)
 	if count == 0 || count > len(m.skills) {
 		return badRequest("params.skills: expected a list of 1 to %d skill names", len(m.skills))
@@ -299,7 +299,7 @@ func (m *served) parsePicked(names []byte, q *query) error {
 		q.skills = append(q.skills, id)
 	}
 	if len(q.unknown) == count {
-		return m.refuseUnknown("params.skills[0]", q.unknown[0])
+		return m.unknownSkillError("params.skills[0]", q.unknown[0])
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ import (
 // Scorer computes knowledge states for batch scoring. It shares its code with replicas, so its results equal those of
 // the students' API. Score may be called from many goroutines.
 type Scorer struct {
-	model *served
+	model *servedModel
 	// Manifest describes the model version that the Scorer uses.
 	Manifest wire.ModelManifest
 }

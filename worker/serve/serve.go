@@ -45,7 +45,7 @@ const (
 
 // Replica is a running replica. Its methods may be called from any goroutine.
 type Replica struct {
-	model    *served
+	model    *servedModel
 	version  string
 	timeout  time.Duration
 	states   *lru.Cache[string, cachedState] // knowledge states by student; a miss costs a replay, but does not change the response

@@ -147,7 +147,7 @@ func decodeStep(text []byte) (wire.StepRequest, error) {
 }
 
 // readAttempts validates a request and converts its attempts to network inputs.
-func (m *served) readAttempts(q wire.StepRequest) ([]model.Answer, error) {
+func (m *servedModel) readAttempts(q wire.StepRequest) ([]model.Answer, error) {
 	switch {
 	case q.Student == "" || len(q.Student) > maxStudent:
 		return nil, badRequest("student: expected an id of 1 to %d bytes", maxStudent)
@@ -164,7 +164,7 @@ func (m *served) readAttempts(q wire.StepRequest) ([]model.Answer, error) {
 }
 
 // readAttempt converts an attempt to a network input.
-func (m *served) readAttempt(a wire.StepAttempt) model.Answer {
+func (m *servedModel) readAttempt(a wire.StepAttempt) model.Answer {
 	read := m.answerOn(a.Skill, a.Item)
 	read.Elapsed = int32(min(a.Elapsed, math.MaxInt32))
 	read.Right = a.Correct
@@ -177,7 +177,7 @@ func (m *served) readAttempt(a wire.StepAttempt) model.Answer {
 }
 
 // readQuestions converts each question to a model.Answer with no outcome.
-func (m *served) readQuestions(all []wire.Question) []model.Answer {
+func (m *servedModel) readQuestions(all []wire.Question) []model.Answer {
 	questions := make([]model.Answer, len(all))
 	for k, q := range all {
 		questions[k] = m.answerOn(q.Skill, q.Item)
@@ -186,7 +186,7 @@ func (m *served) readQuestions(all []wire.Question) []model.Answer {
 }
 
 // answerOn returns an answer with only its skill and item set.
-func (m *served) answerOn(skill, item string) model.Answer {
+func (m *servedModel) answerOn(skill, item string) model.Answer {
 	if id, known := m.findSkill(skill); known {
 		return model.Answer{Skill: int64(id), Item: item}
 	}
@@ -196,7 +196,7 @@ func (m *served) answerOn(skill, item string) model.Answer {
 // selectMasteries returns a filter, for model.Questions.Masteries, that selects the named skills. If a requested or
 // practised skill has a name such as 12.0, all masteries are selected. The gateway then needs the student's full list
 // of skills to decide whether 12.0 is an alias of 12. See value.Vocabulary.
-func (m *served) selectMasteries(names []string) func([]mastery.Skill) []mastery.Skill {
+func (m *servedModel) selectMasteries(names []string) func([]mastery.Skill) []mastery.Skill {
 	hasDecimals := func(name string) bool { return strings.Contains(name, ".0") }
 	if names == nil || slices.ContainsFunc(names, hasDecimals) {
 		return nil

@@ -23,7 +23,7 @@ type reply struct {
 
 // appendStepReply encodes a wire.StepReply. Each long field gets its own line, so that a gateway can forward it without
 // parsing it. The skills are in the order of the vocabulary.
-func (m *served) appendStepReply(b []byte, position uint64, o reply, questions []model.Answer) []byte {
+func (m *servedModel) appendStepReply(b []byte, position uint64, o reply, questions []model.Answer) []byte {
 	b = strconv.AppendUint(append(b, `{"position":`...), position, 10)
 	b = m.appendShortFields(b, o, questions)
 	b = appendList(b, "\n,\"before\":[", o.Before)
@@ -53,7 +53,7 @@ func (m *served) appendStepReply(b []byte, position uint64, o reply, questions [
 }
 
 // appendShortFields encodes the fields on the reply's first line, which a gateway decodes.
-func (m *served) appendShortFields(b []byte, o reply, questions []model.Answer) []byte {
+func (m *servedModel) appendShortFields(b []byte, o reply, questions []model.Answer) []byte {
 	if len(o.P) > 0 {
 		next := m.nextSkill(&o)
 		b = append(append(b, `,"next":`...), m.quoted[next]...)
@@ -132,7 +132,7 @@ func appendUnknown(b []byte, questions []model.Answer) []byte {
 
 // appendMastery encodes the masteries as a JSON object of wire.Mastery values, keyed by skill. If o.omitMoves is set,
 // it omits the answers that changed each mastery.
-func (m *served) appendMastery(b []byte, o reply) []byte {
+func (m *servedModel) appendMastery(b []byte, o reply) []byte {
 	open := byte('{')
 	for k := range o.Mastery {
 		s := &o.Mastery[k]
@@ -164,7 +164,7 @@ func (m *served) appendMastery(b []byte, o reply) []byte {
 }
 
 // appendBeyondSkills encodes wire.StepReply.BeyondSkills, unless it is empty.
-func (m *served) appendBeyondSkills(b []byte, skills []*mastery.Skill) []byte {
+func (m *servedModel) appendBeyondSkills(b []byte, skills []*mastery.Skill) []byte {
 	open := `,"beyond_skills":[`
 	for _, s := range skills {
 		b = append(b, open...)

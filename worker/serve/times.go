@@ -89,7 +89,7 @@ func (q *query) readDate(values url.Values, now time.Time) (*time.Location, erro
 
 // orderedSequences returns the answers of each history with their times, in the order in which training reads them. It
 // adds a warning to q for each kind of input that it cannot use.
-func (m *served) orderedSequences(q *query, zone *time.Location) [][]model.Answer {
+func (m *servedModel) orderedSequences(q *query, zone *time.Location) [][]model.Answer {
 	sequences := make([][]model.Answer, len(q.rows))
 	r := timeReader{histories: q.rows, zone: zone, warnings: &q.warnings}
 	for k, h := range q.rows {

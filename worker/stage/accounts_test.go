@@ -65,7 +65,7 @@ func TestExtract_WarnsOfChangesInXAPIStatements(t *testing.T) {
 					t.Fatal(err)
 				}
 				last = done.Outputs["extraction"]
-				var result map[string]extracted
+				var result map[string]extractResult
 				if err := json.Unmarshal(done.Result, &result); err != nil {
 					t.Fatal(err)
 				}

@@ -14,8 +14,8 @@ import (
 	"cohort/worker/task"
 )
 
-// reproduced is the result of a comparison, as JSON.
-type reproduced struct {
+// compareResult is the result of a comparison, as JSON.
+type compareResult struct {
 	Dataset string `json:"dataset,omitempty"`
 	Weights string `json:"weights_sha256,omitempty"`
 }
@@ -35,7 +35,7 @@ func runCompare(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Ta
 	if err != nil {
 		return r, err
 	}
-	var same reproduced
+	var same compareResult
 	same.Dataset = a.Stage.Inputs["dataset"]
 	if same.Dataset != "" {
 		d, err := lake.FirstDifference(ctx, env.Blobs, m.Dataset, same.Dataset)

@@ -24,7 +24,7 @@ func runCross(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 			AUC float64 `json:"auc"`
 		} `json:"test"`
 	}
-	folds, err := readAll[tested](ctx, env, a.Stage.Inputs)
+	folds, err := readJSONInputs[tested](ctx, env, a.Stage.Inputs)
 	if err != nil {
 		return r, err
 	}

@@ -52,8 +52,8 @@ func secretLines(secret []byte) [][]byte {
 	return all
 }
 
-// stars is the placeholder for a secret in output.
-const stars = "***"
+// secretPlaceholder is the placeholder for a secret in output.
+const secretPlaceholder = "***"
 
 // redactSecrets truncates text to the given limit and replaces each secret with "***". secrets must be sorted longest
 // first. A secret that straddles the limit is still redacted, provided that text includes all of it.
@@ -69,7 +69,7 @@ func redactSecrets(text []byte, secrets [][]byte, limit int) []byte {
 			k++
 			continue
 		}
-		clean = append(clean, stars...)
+		clean = append(clean, secretPlaceholder...)
 		k += n
 	}
 	return clean

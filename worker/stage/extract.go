@@ -22,9 +22,9 @@ import (
 	"cohort/worker/task"
 )
 
-// extracted is the result of an extraction, as JSON.
-type extracted struct {
-	imported
+// extractResult is the result of an extraction, as JSON.
+type extractResult struct {
+	importResult
 	Read     int64 `json:"read"` // rows read by this extraction, without those of earlier extractions
 	Rejected int64 `json:"rejected"`
 }
@@ -61,14 +61,14 @@ func runExtract(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Ta
 	}
 	x := &extractor{
 		importer: importer{
-			env: env, s: s.ImportSettings, in: a.Stage.Inputs, unplaced: a.Stage.CodeLevel() < featurelevel.FileOrder,
+			env: env, s: s.ImportSettings, in: a.Stage.Inputs, ignoresFileOrder: a.Stage.CodeLevel() < featurelevel.FileOrder,
 			fixedColumns: s.Source.Kind == settings.Attempts && a.Stage.Inputs["events"] == "",
 		},
 		a: a, source: s.Source, course: s.Attempts, events: lake.NewEvents(),
 	}
 	x.events.SpillTo(env.TempDir)
 	defer x.events.Close()
-	x.events.Unplaced = x.unplaced
+	x.events.Unplaced = x.ignoresFileOrder
 	x.events.Groups = s.Columns.Groups
 	if err := x.prepareMask(ctx, a.Level); err != nil {
 		return r, err
@@ -100,7 +100,7 @@ func runExtract(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Ta
 			env.Progress(wire.Progress{Message: "reading " + x.name(), Done: rows})
 		},
 	}
-	if err := x.setForms(ctx, x.read); err != nil {
+	if err := x.configureReader(ctx, x.read); err != nil {
 		return r, err
 	}
 	if x.hasHistory() {
@@ -151,7 +151,7 @@ func (x *extractor) name() string {
 	return x.source.String()
 }
 
-// readAll reads the uploaded file or, for other sources, the rows that the plan selects. If the plan continues a
+// readJSONInputs reads the uploaded file or, for other sources, the rows that the plan selects. If the plan continues a
 // dataset, that dataset's events are added first.
 func (x *extractor) readAll(ctx context.Context) error {
 	recorded, err := x.recordedPlans(ctx)
@@ -162,7 +162,7 @@ func (x *extractor) readAll(ctx context.Context) error {
 		return x.readFile(ctx)
 	}
 	src, err := source.Open(ctx, x.source, source.Cluster{
-		Blobs: x.env.Blobs, Attempts: x.env.Attempts, Course: x.course, Earlier: x.unplaced, Redactor: x.redactor, Mapper: x.read.Mapper,
+		Blobs: x.env.Blobs, Attempts: x.env.Attempts, Course: x.course, Earlier: x.ignoresFileOrder, Redactor: x.redactor, Mapper: x.read.Mapper,
 		WatchValues: x.a.Stage.CodeLevel() >= featurelevel.CheckedExports, BeforeAttempt: x.joiner.noteAttempt,
 	})
 	if err != nil {
@@ -351,8 +351,8 @@ func (x *extractor) finish(ctx context.Context, r *wire.TaskResult) error {
 		return fmt.Errorf("write extraction: %w", err)
 	}
 	r.Dataset = &wire.Dataset{ID: id, Name: x.s.Name, Events: m.Events, Students: m.Students, Skills: int64(len(m.Skills)), Mask: m.Mask}
-	r.Result, err = encodeResult("dataset", extracted{
-		imported: imported{
+	r.Result, err = encodeResult("dataset", extractResult{
+		importResult: importResult{
 			ID: id, Events: m.Events, Students: m.Students, Skills: len(m.Skills), Rows: e.Rows, Dropped: read.Dropped, ReadAs: surveyed.Forms(),
 			LeftOut:  append(omittedFiles(e.Skipped), omittedRows(e.Dropped, e.Rejected, x.firstReject())...),
 			Warnings: slices.Concat(x.checkPlausibility(surveyed, x.events, m), x.warnOfRowSelection(), warnOfTombstones(e.Dropped), x.warnOfOverlap(), x.warnings),

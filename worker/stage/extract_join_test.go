@@ -21,13 +21,13 @@ func TestExtract_ReproducesAHistoryByTheRuleThatJoinedIt(t *testing.T) {
 	b.env.Commit = func(_ context.Context, plan string) (string, bool, error) { return plan, false, nil }
 	s := wire.ExtractSettings{ImportSettings: importSettings(), Source: jobfile.SourceSpec{Kind: settings.Attempts}}
 	export := b.put("user,problem,skill,correct,time\nann,p1,s1,1,2026-01-01T09:00:00Z\nann,p2,s1,0,2026-01-03T09:00:00Z\n")
-	extract := func(code int, recorded string) (wire.TaskResult, extracted) {
+	extract := func(code int, recorded string) (wire.TaskResult, extractResult) {
 		t.Helper()
 		r, err := b.runAs(code, stagekind.Extract, s, map[string]string{"events": export, "recorded": recorded})
 		if err != nil {
 			t.Fatal(err)
 		}
-		var result map[string]extracted
+		var result map[string]extractResult
 		if err := json.Unmarshal(r.Result, &result); err != nil {
 			t.Fatal(err)
 		}

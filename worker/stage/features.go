@@ -16,8 +16,8 @@ import (
 	"cohort/worker/task"
 )
 
-// featured is the result of a features stage, as JSON.
-type featured struct {
+// featuresResult is the result of a features stage, as JSON.
+type featuresResult struct {
 	ID       string       `json:"id"`
 	Events   int64        `json:"events"` // number of events before the cutoff time
 	Students int64        `json:"students"`
@@ -135,8 +135,8 @@ func settingsFrom(spec jobfile.FeaturesSpec) (feature.Settings, error) {
 	return settings, nil
 }
 
-// isSeen reports whether an event is before the cutoff time, and so counts towards the features.
-func (f *featureBuilder) isSeen(e *dataplane.Event) bool {
+// isBeforeCutoff reports whether an event is before the cutoff time, and so counts towards the features.
+func (f *featureBuilder) isBeforeCutoff(e *dataplane.Event) bool {
 	return f.s.Cut == feature.All || e.Time < f.s.Cut
 }
 
@@ -146,7 +146,7 @@ func (f *featureBuilder) detectClock(ctx context.Context) (bool, error) {
 	var c feature.Clock
 	for k := 0; k < len(f.manifest.Parts) && c.Seen() == 0; k++ {
 		err := f.manifest.ReadPart(ctx, f.env.Blobs, k, func(e dataplane.Event) error {
-			if f.isSeen(&e) {
+			if f.isBeforeCutoff(&e) {
 				c.Add(e.Time)
 			}
 			return nil
@@ -221,8 +221,8 @@ func (f *featureBuilder) fitItems(ctx context.Context) error {
 	return f.set.NewTable(feature.Items, []string{"item"}, table).Write(ctx, f.env.Blobs, table)
 }
 
-func (f *featureBuilder) result(id string) featured {
-	out := featured{
+func (f *featureBuilder) result(id string) featuresResult {
+	out := featuresResult{
 		ID: id, Events: f.set.Events, Students: f.set.Students, Items: f.set.Table(feature.Items).Rows, Skills: len(f.skills),
 		Cut: f.s.Cut, Clock: f.settings.Clock, Kept: f.kept, Fit: f.set.Fit,
 	}

@@ -93,7 +93,7 @@ func (f *featureBuilder) visitStudents(
 			f.env.Progress(wire.Progress{Message: "computing features", Done: f.read, Total: f.manifest.Events})
 		}
 		f.read++
-		if !f.isSeen(&e) {
+		if !f.isBeforeCutoff(&e) {
 			return nil
 		}
 		if len(events) > 0 && events[0].Student != e.Student {

@@ -19,8 +19,8 @@ import (
 // reportRows is the number of rows between two progress reports.
 const reportRows = 20_000
 
-// imported is the result of an import, as JSON.
-type imported struct {
+// importResult is the result of an import, as JSON.
+type importResult struct {
 	ID       string       `json:"id"`
 	Events   int64        `json:"events"`
 	Students int64        `json:"students"`
@@ -41,22 +41,22 @@ type imported struct {
 
 // importer reads a client's files into the lake, with student IDs masked.
 type importer struct {
-	env      task.Env
-	s        wire.ImportSettings
-	in       map[string]string
-	mask     *mask.Masker
-	redactor *mask.Redactor // removes the IDs of erased students; nil below featurelevel.Safeguards
-	folds    *lake.Folds    // nil without a fold file
-	rules    schema.Rules
-	from, to int64 // earliest and latest event times, in microseconds
-	unplaced bool  // true if answers with the same time do not keep their file order; see featurelevel.FileOrder
+	env              task.Env
+	s                wire.ImportSettings
+	in               map[string]string
+	mask             *mask.Masker
+	redactor         *mask.Redactor // removes the IDs of erased students; nil below featurelevel.Safeguards
+	folds            *lake.Folds    // nil without a fold file
+	rules            schema.Rules
+	from, to         int64 // earliest and latest event times, in microseconds
+	ignoresFileOrder bool  // true if answers with the same time do not keep their file order; see featurelevel.FileOrder
 
 	fixedColumns bool // true if the source is the attempt log, whose column mapping is fixed and needs no warnings
 
 	firstSkillNames bool // see table.Mapper.FirstSkillNames
 
-	times *quality.TimeCheck // detects implausible event times; see readEvents
-	wrong []wire.LeftOut     // counts of the events that were dropped for implausible times
+	times            *quality.TimeCheck // detects implausible event times; see readEvents
+	implausibleTimes []wire.LeftOut     // counts of the events that were dropped for implausible times
 }
 
 // runImport reads a client's file and stores it as a dataset.
@@ -73,7 +73,7 @@ func newImporter(env task.Env, a wire.Assignment) (*importer, error) {
 	if err != nil {
 		return nil, err
 	}
-	i := &importer{env: env, s: s, in: a.Stage.Inputs, unplaced: a.Stage.CodeLevel() < featurelevel.FileOrder, rules: schema.Rules(a.Stage.CodeLevel())}
+	i := &importer{env: env, s: s, in: a.Stage.Inputs, ignoresFileOrder: a.Stage.CodeLevel() < featurelevel.FileOrder, rules: schema.Rules(a.Stage.CodeLevel())}
 	return i, nil
 }
 
@@ -126,10 +126,10 @@ func (i *importer) run(ctx context.Context, a wire.Assignment) (r wire.TaskResul
 	r.Dataset = &wire.Dataset{
 		ID: id, Name: s.Name, Events: m.Events, Students: m.Students, Skills: int64(len(m.Skills)), Mask: m.Mask,
 	}
-	r.Result, err = encodeResult("dataset", imported{
+	r.Result, err = encodeResult("dataset", importResult{
 		ID: id, Events: m.Events, Students: m.Students, Skills: len(m.Skills), Rows: stats.Rows, Dropped: stats.Dropped,
-		ReadAs: read.Forms(), From: clockText(i.from), To: clockText(i.to), Answers: found.Answers, Right: float64(found.Right) / float64(found.Answers),
-		LeftOut: slices.Concat(omittedFiles(stats.Skipped), omittedRows(addCounts(nil, stats.Dropped), 0, nil), i.wrong, repeats), Warnings: warnings,
+		ReadAs: read.Forms(), From: formatTimestamp(i.from), To: formatTimestamp(i.to), Answers: found.Answers, Right: float64(found.Right) / float64(found.Answers),
+		LeftOut: slices.Concat(omittedFiles(stats.Skipped), omittedRows(addCounts(nil, stats.Dropped), 0, nil), i.implausibleTimes, repeats), Warnings: warnings,
 	})
 	env.Logger.Info("imported", "file", s.File, "rows", stats.Rows, "events", m.Events, "students", m.Students,
 		"skills", len(m.Skills), "dataset", id)

@@ -30,22 +30,22 @@ func (i *importer) readEvents(ctx context.Context) (*lake.Events, *table.Reader,
 	return i.collectEvents(ctx, func(e *dataplane.Event, at func() string) bool {
 		reason := i.times.Wrong(e.Time)
 		if reason != "" {
-			i.leaveOut(reason, at)
+			i.countImplausibleTime(reason, at)
 		}
 		return reason == ""
 	})
 }
 
-// leaveOut counts an event that is dropped for an implausible time. The callback returns the event's location in the
-// file.
-func (i *importer) leaveOut(reason string, at func() string) {
-	for k := range i.wrong {
-		if i.wrong[k].Reason == reason {
-			i.wrong[k].Count++
+// countImplausibleTime counts an event that is dropped for an implausible time. The callback returns the event's
+// location in the file.
+func (i *importer) countImplausibleTime(reason string, at func() string) {
+	for k := range i.implausibleTimes {
+		if i.implausibleTimes[k].Reason == reason {
+			i.implausibleTimes[k].Count++
 			return
 		}
 	}
-	i.wrong = append(i.wrong, wire.LeftOut{Count: 1, What: leftEvent, Reason: reason, At: at()})
+	i.implausibleTimes = append(i.implausibleTimes, wire.LeftOut{Count: 1, What: leftEvent, Reason: reason, At: at()})
 }
 
 // collectEvents reads the events of the client's file for which keep returns true. If keep is nil, it reads all events,
@@ -59,7 +59,7 @@ func (i *importer) collectEvents(ctx context.Context, keep func(e *dataplane.Eve
 		}
 	}()
 	events.Once = true
-	events.Unplaced = i.unplaced
+	events.Unplaced = i.ignoresFileOrder
 	events.Uncorrected = i.isUncorrected()
 	events.Groups = i.s.Columns.Groups
 	i.from, i.to = math.MaxInt64, math.MinInt64
@@ -91,8 +91,8 @@ func (i *importer) collectEvents(ctx context.Context, keep func(e *dataplane.Eve
 	switch err := i.scanFile(ctx, read); {
 	case err != nil:
 		return nil, nil, err
-	case events.Len() == 0 && len(i.wrong) > 0:
-		left := i.wrong[0]
+	case events.Len() == 0 && len(i.implausibleTimes) > 0:
+		left := i.implausibleTimes[0]
 		return nil, nil, &dataplane.InputError{File: left.At, Column: i.s.Columns.Time, Text: "all events were dropped: " + left.Reason}
 	case events.Len() == 0:
 		return nil, nil, &dataplane.InputError{File: i.s.File, Text: explainNoEvents(read)}
@@ -112,8 +112,8 @@ func (i *importer) noteTimes(times []int64, check bool) {
 	}
 }
 
-// clockText formats a time in Unix microseconds as RFC 3339. It returns "" if the time is not a real date.
-func clockText(at int64) string {
+// formatTimestamp formats a time in Unix microseconds as RFC 3339. It returns "" if the time is not a real date.
+func formatTimestamp(at int64) string {
 	if !value.Clock(at) {
 		return ""
 	}
@@ -123,7 +123,7 @@ func clockText(at int64) string {
 // scanFile configures a reader with the job's mapping and formats, and passes it the rows of the client's file.
 func (i *importer) scanFile(ctx context.Context, to *table.Reader) error {
 	to.Mapper = table.NewMapper(i.s.Columns, i.mask, table.Bounds{})
-	if err := i.setForms(ctx, to); err != nil {
+	if err := i.configureReader(ctx, to); err != nil {
 		return err
 	}
 	return i.readEventsFile(ctx, to)
@@ -153,8 +153,8 @@ func (i *importer) isUncorrected() bool {
 	return i.rules.Before(schema.TimeRules) || i.s.Columns.Updated == settings.FirstRecord
 }
 
-// setForms configures a reader's rules, encoding, layout, filters and lookup table.
-func (i *importer) setForms(ctx context.Context, to *table.Reader) (err error) {
+// configureReader configures a reader's rules, encoding, layout, filters and lookup table.
+func (i *importer) configureReader(ctx context.Context, to *table.Reader) (err error) {
 	to.Rules = i.rules
 	to.Encoding = i.s.Encoding
 	to.Sequences = i.s.Layout == jobfile.Sequences

@@ -15,7 +15,7 @@ import (
 func TestImport_ColumnsGiveTheSameResultAsRows(t *testing.T) {
 	t.Parallel()
 	for _, last := range []string{"2026-01-07 10:00:00", "1970-01-01 00:03:10"} {
-		var results [2]imported
+		var results [2]importResult
 		for n, space := range []string{" ", ""} {
 			var log strings.Builder
 			log.WriteString("user,problem,skill,correct,time\n")

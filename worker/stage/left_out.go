@@ -83,7 +83,7 @@ func (i *importer) findRepeats(ctx context.Context, events *lake.Events) ([]wire
 
 // An import warns about a problem, such as answers in an uncertain order, if it affects more than this fraction of the
 // answers.
-const doubtful = 0.05
+const warnAboveFraction = 0.05
 
 // datasetWarnings returns warnings about answers that were corrected, or whose order or number is uncertain.
 func datasetWarnings(f lake.Found) (all []string) {
@@ -91,7 +91,7 @@ func datasetWarnings(f lake.Found) (all []string) {
 		all = append(all, fmt.Sprintf("%d records contradict another record about whether an answer was correct: the newest record is "+
 			"used; to use the first, set data.columns.updated: $first", f.Corrected))
 	}
-	threshold := int64(doubtful * float64(f.Answers))
+	threshold := int64(warnAboveFraction * float64(f.Answers))
 	if f.Unordered > threshold {
 		all = append(all, fmt.Sprintf("%d of %d answers have the same time as another answer of the student, so they were ordered "+
 			"pseudo-randomly: set data.columns.order, or use more precise times", f.Unordered, f.Answers))

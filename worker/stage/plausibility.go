@@ -66,7 +66,7 @@ func (i *importer) warnOfStudentColumn(f table.Findings, students, answers int64
 			"or to '$file + %[1]s' to keep the files apart", column, f.CountingFiles, fix)
 	case students == 1 && answers >= minSoleStudent:
 		return fmt.Sprintf("all %d answers belong to one student, because column %q has only one value. If several people answered, %s", answers, column, fix)
-	case answers >= minSingleAnswers && float64(students) >= (1-doubtful)*float64(answers):
+	case answers >= minSingleAnswers && float64(students) >= (1-warnAboveFraction)*float64(answers):
 		return fmt.Sprintf("%d answers belong to %d students, so there are no histories to learn from. If column %q numbers the responses, %s",
 			answers, students, column, fix)
 	}

@@ -11,7 +11,7 @@ import (
 // joinedWarnings returns the warnings of an extraction, one per line.
 func joinedWarnings(t *testing.T, r wire.TaskResult, err error) string {
 	t.Helper()
-	var out struct{ Dataset imported }
+	var out struct{ Dataset importResult }
 	if err != nil || json.Unmarshal(r.Result, &out) != nil {
 		t.Fatalf("got %s, %v, want a dataset", r.Result, err)
 	}

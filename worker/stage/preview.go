@@ -47,7 +47,7 @@ func PreviewImport(ctx context.Context, env task.Env, a wire.Assignment, limit i
 		}
 		answer := PreviewAnswer{
 			Student: v[schema.FieldStudent], Item: e.Item, Skills: slices.Clone(read.Skills()), Correct: e.Correct,
-			Time: clockText(e.Time), ElapsedMS: e.Elapsed,
+			Time: formatTimestamp(e.Time), ElapsedMS: e.Elapsed,
 		}
 		if answer.Time == "" {
 			answer.Order = v[schema.FieldTime]

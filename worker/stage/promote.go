@@ -14,8 +14,8 @@ import (
 	"cohort/worker/task"
 )
 
-// promoted is the result of a promotion, as JSON.
-type promoted struct {
+// promoteResult is the result of a promotion, as JSON.
+type promoteResult struct {
 	Promoted bool   `json:"promoted"`
 	Version  int    `json:"version"`
 	Why      string `json:"why"`
@@ -36,21 +36,21 @@ func runPromote(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Ta
 		return r, err
 	}
 	version := registered.Version
-	unserved, err := whyUnserved(ctx, env, a.Stage.Inputs["manifest"])
+	unserved, err := unservableReason(ctx, env, a.Stage.Inputs["manifest"])
 	if err != nil {
 		return r, err
 	}
 	if unserved != "" {
-		return promotionResult(env, s.Name, promoted{Version: version, Why: "it could not be served in production: " + unserved})
+		return reportPromotion(env, s.Name, promoteResult{Version: version, Why: "it could not be served in production: " + unserved})
 	}
 	env.Progress(wire.Progress{Message: fmt.Sprintf("promoting version %d of %s", version, s.Name)})
 	why := "the gates of job " + a.Stage.Job + " are passed"
-	out := promoted{Promoted: true, Version: version, Why: why}
+	out := promoteResult{Promoted: true, Version: version, Why: why}
 	index, err := promoteVersion(ctx, env, s, version, why)
 	if err != nil {
 		refused, ok := errors.AsType[*wire.Error](err)
 		if ok && refused.Code == wire.CodeRolledBack {
-			return promotionResult(env, s.Name, promoted{Version: version, Why: refused.Message})
+			return reportPromotion(env, s.Name, promoteResult{Version: version, Why: refused.Message})
 		}
 		if ok && refused.Code == wire.CodeInvalid {
 			// A retry would be rejected too.
@@ -77,11 +77,11 @@ func runPromote(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Ta
 			return r, err
 		}
 	}
-	return promotionResult(env, s.Name, out)
+	return reportPromotion(env, s.Name, out)
 }
 
-// whyUnserved returns why replicas cannot serve the model of a manifest, or "" if they can.
-func whyUnserved(ctx context.Context, env task.Env, manifest string) (string, error) {
+// unservableReason returns why replicas cannot serve the model of a manifest, or "" if they can.
+func unservableReason(ctx context.Context, env task.Env, manifest string) (string, error) {
 	text, err := lake.Read(ctx, env.Blobs, manifest)
 	if err != nil {
 		return "", fmt.Errorf("manifest: %w", err)
@@ -93,8 +93,8 @@ func whyUnserved(ctx context.Context, env task.Env, manifest string) (string, er
 	return m.Spec.Unserved(), nil
 }
 
-// promotionResult logs and encodes the outcome of a promotion.
-func promotionResult(env task.Env, model string, out promoted) (r wire.TaskResult, err error) {
+// reportPromotion logs and encodes the outcome of a promotion.
+func reportPromotion(env task.Env, model string, out promoteResult) (r wire.TaskResult, err error) {
 	env.Logger.Info("promotion", "model", model, "version", out.Version, "promoted", out.Promoted, "why", out.Why)
 	r.Outputs = map[string]string{}
 	if r.Result, err = json.Marshal(out); err != nil {

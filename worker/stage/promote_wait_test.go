@@ -92,8 +92,8 @@ func TestPromote_ReportsRolledBackVersion(t *testing.T) {
 		o := &fakeRegistry{versions: []wire.ModelVersion{{Version: 2, Manifest: manifest}}, out: wire.Outcome{Code: wire.CodeRolledBack, Error: "why"}}
 		b.env.Registry = o
 		r, err := b.run(stagekind.Promote, wire.PromoteSettings{Name: "m", Deploy: deploy}, map[string]string{"manifest": manifest})
-		var got promoted
-		if err = errors.Join(err, json.Unmarshal(r.Result, &got)); err != nil || got != (promoted{Version: 2, Why: "why"}) {
+		var got promoteResult
+		if err = errors.Join(err, json.Unmarshal(r.Result, &got)); err != nil || got != (promoteResult{Version: 2, Why: "why"}) {
 			t.Fatalf("result %+v, error %v", got, err)
 		}
 		if deploy == nil && !o.promoted[0].Unattended || deploy != nil && !o.started[0].Unattended {

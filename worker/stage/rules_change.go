@@ -31,12 +31,12 @@ const (
 // rulesCheck determines whether the current reading rules produce different events than the rules of a pipeline's
 // earlier runs. It reads the same rows under both versions and compares the results, so it need not know what changed.
 type rulesCheck struct {
-	env    task.Env
-	a      wire.Assignment
-	s      wire.ExtractSettings
-	newest int // the rules by which a new extraction reads rows
-	result *wire.TaskResult
-	made   *lake.Extraction // the manifest of the extraction that result refers to
+	env        task.Env
+	a          wire.Assignment
+	s          wire.ExtractSettings
+	newest     int // the rules by which a new extraction reads rows
+	result     *wire.TaskResult
+	extraction *lake.Extraction // the manifest of the extraction that result refers to
 }
 
 // runExtractAndCompareRules is runExtract, with a warning if a correction of the reading rules affects the pipeline's data.
@@ -49,10 +49,10 @@ func runExtractAndCompareRules(ctx context.Context, env task.Env, a wire.Assignm
 	if c.s, err = settingsOf[wire.ExtractSettings](a.Stage); err != nil {
 		return r, err
 	}
-	if c.made, err = lake.ReadExtraction(ctx, env.Blobs, r.Outputs["extraction"]); err != nil {
+	if c.extraction, err = lake.ReadExtraction(ctx, env.Blobs, r.Outputs["extraction"]); err != nil {
 		return r, err
 	}
-	if c.made.Rules < c.newest {
+	if c.extraction.Rules < c.newest {
 		err = c.checkContinued(ctx)
 	} else {
 		err = c.checkPrevious(ctx)
@@ -80,9 +80,9 @@ func (c *rulesCheck) checkPrevious(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	plan := c.made.Plan
+	plan := c.extraction.Plan
 	old, err := c.dryRun(ctx, previous.Rules, &plan)
-	if err != nil || old == "" || old == c.made.Dataset {
+	if err != nil || old == "" || old == c.extraction.Dataset {
 		return err
 	}
 	return c.warn(changedRulesWarning)
@@ -96,7 +96,7 @@ func (c *rulesCheck) checkContinued(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	e := c.made
+	e := c.extraction
 	e.ComparedRules = c.newest
 	e.Outdated = base.Outdated
 	if !e.Outdated && c.mayDiffer() {
@@ -124,7 +124,7 @@ func (c *rulesCheck) checkContinued(ctx context.Context) error {
 func (c *rulesCheck) compareRules(ctx context.Context, whole bool) (differ bool, err error) {
 	plan := ""
 	if !whole {
-		p, err := lake.ReadPlan(ctx, c.env.Blobs, c.made.Plan)
+		p, err := lake.ReadPlan(ctx, c.env.Blobs, c.extraction.Plan)
 		if err != nil {
 			return false, err
 		}
@@ -137,7 +137,7 @@ func (c *rulesCheck) compareRules(ctx context.Context, whole bool) (differ bool,
 	if err != nil {
 		return false, err
 	}
-	old, err := c.dryRun(ctx, c.made.Rules, &plan)
+	old, err := c.dryRun(ctx, c.extraction.Rules, &plan)
 	if c.s.Source.Kind == "postgres" && (old == "" || current == "") {
 		return false, err // dryRun returns "" if the rows changed after the plan was made, so the comparison is inconclusive
 	}
@@ -169,7 +169,7 @@ func (c *rulesCheck) dryRun(ctx context.Context, rules int, plan *string) (datas
 
 // warn adds a warning to the task's result.
 func (c *rulesCheck) warn(text string) (err error) {
-	var result map[string]extracted
+	var result map[string]extractResult
 	if err := json.Unmarshal(c.result.Result, &result); err != nil {
 		return fmt.Errorf("decode result: %w", err)
 	}

@@ -73,7 +73,7 @@ func (p *topicSeries) extract(schemaID byte, code int, fresh bool) []string {
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	var result map[string]extracted
+	var result map[string]extractResult
 	if err := json.Unmarshal(r.Result, &result); err != nil || result["dataset"].Events != int64(p.sent) {
 		p.t.Fatalf("got %s, %v, want %d events", r.Result, err, p.sent)
 	}

@@ -15,15 +15,16 @@ import (
 	"cohort/worker/task"
 )
 
-// publishWait is the timeout for publishing the shards on the NATS stream. Workers can also read shards from the lake,
-// so the stream is only an optimization.
-const publishWait = 20 * time.Second
+// publishTimeout is the timeout for publishing the shards on the NATS stream. Workers can also read shards from the
+// lake, so the stream is only an optimization.
+const publishTimeout = 20 * time.Second
 
-// publishAtOnce is how many shards are published concurrently. Publishing a shard mostly waits for the stream's acknowledgements.
-const publishAtOnce = 4
+// publishConcurrency is how many shards are published concurrently. Publishing a shard mostly waits for the stream's
+// acknowledgements.
+const publishConcurrency = 4
 
-// sharded is the result of a shard stage, as JSON.
-type sharded struct {
+// shardResult is the result of a shard stage, as JSON.
+type shardResult struct {
 	Students int64 `json:"students"`
 	Answers  int64 `json:"answers"`
 	Skills   int   `json:"skills"`
@@ -58,7 +59,7 @@ func runShard(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 		env.Logger.Warn("shards not published: workers read the lake", "error", err)
 	}
 	r.Outputs = map[string]string{"shards": id}
-	r.Result, err = encodeResult("data", sharded{set.Students, set.Answers, len(set.Skills), len(set.Shards)})
+	r.Result, err = encodeResult("data", shardResult{set.Students, set.Answers, len(set.Skills), len(set.Shards)})
 	env.Logger.Info("sharded", "answers", set.Answers, "students", set.Students, "skills", len(set.Skills),
 		"shards", len(set.Shards))
 	return r, err
@@ -125,10 +126,10 @@ func publishShards(ctx context.Context, env task.Env, set *lake.ShardSet, id str
 	if conn == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, publishWait)
+	ctx, cancel := context.WithTimeout(ctx, publishTimeout)
 	defer cancel()
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(publishAtOnce)
+	group.SetLimit(publishConcurrency)
 	for k, shard := range set.Shards {
 		if ctx.Err() == nil {
 			env.Progress(wire.Progress{Message: "publishing shards", Done: int64(k), Total: int64(len(set.Shards))})

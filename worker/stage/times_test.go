@@ -22,7 +22,7 @@ import (
 )
 
 // importAs imports a log with the given version of the stage. The run's time is in February 2026.
-func (b *stageRunner) importAs(code int, log string) (d imported, err error) {
+func (b *stageRunner) importAs(code int, log string) (d importResult, err error) {
 	b.t.Helper()
 	s := importSettings()
 	s.FoldFile, s.FoldStudent, s.FoldColumn = "", "", ""
@@ -36,7 +36,7 @@ func (b *stageRunner) importAs(code int, log string) (d imported, err error) {
 	if err != nil {
 		return d, err
 	}
-	var out struct{ Dataset imported }
+	var out struct{ Dataset importResult }
 	if err := json.Unmarshal(r.Result, &out); err != nil {
 		b.t.Fatal(err)
 	}

@@ -26,7 +26,7 @@ func runTune(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskR
 		return r, inputf("tune: %v", err)
 	}
 	env.Progress(wire.Progress{Message: "gathering trials"})
-	trials, err := readAll[wire.Trial](ctx, env, a.Stage.Inputs)
+	trials, err := readJSONInputs[wire.Trial](ctx, env, a.Stage.Inputs)
 	if err != nil {
 		return r, err
 	}
@@ -87,8 +87,9 @@ func tunedResult(study tune.Study, trials map[string]wire.Trial) (result wire.Tu
 	return result, nil
 }
 
-// readAll decodes the JSON inputs of a stage that collects other stages' results, and returns them by input name.
-func readAll[T any](ctx context.Context, env task.Env, in map[string]string) (map[string]T, error) {
+// readJSONInputs decodes the JSON inputs of a stage that collects other stages' results, and returns them by input
+// name.
+func readJSONInputs[T any](ctx context.Context, env task.Env, in map[string]string) (map[string]T, error) {
 	all := make(map[string]T, len(in))
 	for _, name := range slices.Sorted(maps.Keys(in)) {
 		text, err := lake.Read(ctx, env.Blobs, in[name])

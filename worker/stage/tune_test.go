@@ -77,7 +77,7 @@ func TestStudy_CollectsTrialResults(t *testing.T) {
 			t.Errorf("%+v comes after %+v", trial, before)
 		}
 	}
-	best, err := readAll[map[string]json.RawMessage](t.Context(), b.env, map[string]string{"best": r.Outputs["best"]})
+	best, err := readJSONInputs[map[string]json.RawMessage](t.Context(), b.env, map[string]string{"best": r.Outputs["best"]})
 	if d := cmp.Diff(got.Best, best["best"]); d != "" || err != nil {
 		t.Error(d, err)
 	}
@@ -112,7 +112,7 @@ func TestStudy_ReadsLongResultsCompletely(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)
 	long := strings.Repeat("x", 2<<20)
-	all, err := readAll[string](t.Context(), b.env, map[string]string{"part": b.put(`"` + long + `"`)})
+	all, err := readJSONInputs[string](t.Context(), b.env, map[string]string{"part": b.put(`"` + long + `"`)})
 	if err != nil || all["part"] != long {
 		t.Errorf("%d bytes of %d: %v", len(all["part"]), len(long), err)
 	}

@@ -21,8 +21,8 @@ type GateError struct{ Text string }
 
 func (e *GateError) Error() string { return e.Text }
 
-// validated is the result of a validation, as JSON.
-type validated struct {
+// validateResult is the result of a validation, as JSON.
+type validateResult struct {
 	OK          bool   `json:"ok"`
 	Failure     string `json:"failure,omitempty"`
 	Events      int64  `json:"events"`
@@ -36,15 +36,15 @@ type validated struct {
 type validator struct {
 	env task.Env
 	s   wire.ValidateSettings
-	// unplaced is true if answers with the same time do not keep their file order, as in stage versions before
+	// ignoresFileOrder is true if answers with the same time do not keep their file order, as in stage versions before
 	// featurelevel.FileOrder.
-	unplaced   bool
-	in         map[string]string
-	extraction *lake.Extraction // the extraction to check
-	check      *quality.Check
-	bounds     quality.Bounds    // the time range of the events that this run may use
-	excluded   int64             // number of events within the bounds that data.exclude covers
-	out        map[string]string // the task's outputs
+	ignoresFileOrder bool
+	in               map[string]string
+	extraction       *lake.Extraction // the extraction to check
+	check            *quality.Check
+	bounds           quality.Bounds    // the time range of the events that this run may use
+	excluded         int64             // number of events within the bounds that data.exclude covers
+	out              map[string]string // the task's outputs
 }
 
 // runValidate checks the events of an extraction, and stores a report and a profile. If all gates pass, it also stores
@@ -55,7 +55,7 @@ func runValidate(ctx context.Context, env task.Env, a wire.Assignment) (r wire.T
 		return r, err
 	}
 	v := &validator{
-		env: env, s: s, unplaced: a.Stage.CodeLevel() < featurelevel.FileOrder, in: a.Stage.Inputs,
+		env: env, s: s, ignoresFileOrder: a.Stage.CodeLevel() < featurelevel.FileOrder, in: a.Stage.Inputs,
 		bounds: quality.Bounds{From: s.From, To: s.To}, out: map[string]string{},
 	}
 	r.Outputs = v.out
@@ -76,7 +76,7 @@ func runValidate(ctx context.Context, env task.Env, a wire.Assignment) (r wire.T
 	if err := v.storeReport(ctx, report, profile); err != nil {
 		return r, err
 	}
-	found := validated{
+	found := validateResult{
 		OK: report.OK, Failure: report.Failure, Events: report.Events, Quarantined: report.QuarantinedEvents(),
 		Rejected: v.extraction.Rejected, Excluded: v.excluded,
 	}
@@ -221,7 +221,7 @@ func (v *validator) writeAccepted(ctx context.Context, report *quality.Report) (
 	filter := v.check.Filter()
 	clean.SpillTo(v.env.TempDir)
 	defer clean.Close()
-	clean.Unplaced = v.unplaced
+	clean.Unplaced = v.ignoresFileOrder
 	clean.Uncorrected = true // the extraction has already resolved contradictory records of an answer
 	err := v.visitEvents(ctx, "separating quarantined events", func(e dataplane.Event) error {
 		if keep, _ := filter.Event(e); keep {

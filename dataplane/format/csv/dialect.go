@@ -41,12 +41,12 @@ func Recognise(sample []byte, last bool, score func(row []string) int) Found {
 			}
 		}
 	}
-	best.learn(sample)
+	best.detectEscaping(sample)
 	return best
 }
 
-// learn sets d.Backslash if the sample escapes quotes with a backslash more often than by doubling them.
-func (d *Dialect) learn(sample []byte) {
+// detectEscaping sets d.Backslash if the sample escapes quotes with a backslash more often than by doubling them.
+func (d *Dialect) detectEscaping(sample []byte) {
 	r := NewReader(bytes.NewReader(sample), *d, len(sample))
 	for {
 		if _, err := r.Next(); err != nil && !errors.Is(err, ErrQuote) {

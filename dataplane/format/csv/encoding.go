@@ -33,9 +33,9 @@ func ToUTF8(in *bufio.Reader, name string) (text io.Reader, encoding func() stri
 	switch {
 	case bytes.HasPrefix(head, []byte("\xef\xbb\xbf")):
 		_, _ = in.Discard(3) // cannot fail after Peek
-	case bytes.HasPrefix(head, []byte("\xff\xfe")), bytes.HasPrefix(head, []byte("\xfe\xff")), isWide(head, 1), isWide(head, 0):
+	case bytes.HasPrefix(head, []byte("\xff\xfe")), bytes.HasPrefix(head, []byte("\xfe\xff")), looksLikeUTF16(head, 1), looksLikeUTF16(head, 0):
 		order := unicode.LittleEndian
-		if isWide(head, 0) {
+		if looksLikeUTF16(head, 0) {
 			order = unicode.BigEndian
 		}
 		return unicode.UTF16(order, unicode.UseBOM).NewDecoder().Reader(in), is("UTF-16")
@@ -64,9 +64,9 @@ func ToUTF8Lenient(in *bufio.Reader, name string) (text io.Reader, encoding func
 // IsASCII reports whether a text has only ASCII characters.
 func IsASCII(text []byte) bool { return asciiPrefix(text) == len(text) }
 
-// isWide reports whether head looks like ASCII text in UTF-16 without a byte-order mark. Every second byte, starting at
-// index from, must be 0.
-func isWide(head []byte, from int) bool {
+// looksLikeUTF16 reports whether head looks like ASCII text in UTF-16 without a byte-order mark. Every second byte,
+// starting at index from, must be 0.
+func looksLikeUTF16(head []byte, from int) bool {
 	if len(head) < 4 || len(head)%2 != 0 {
 		return false
 	}
@@ -80,10 +80,10 @@ func isWide(head []byte, from int) bool {
 
 // recoder passes UTF-8 through unchanged, and converts Windows-1252 to UTF-8.
 type recoder struct {
-	in     io.Reader
-	wide   bool // a valid multi-byte character was seen, so the text is UTF-8
-	legacy bool // the text is Windows-1252
-	run    int  // number of consecutive non-ASCII bytes at the end of the input so far
+	in            io.Reader
+	isUTF8        bool // a valid multi-byte character was seen, so the text is UTF-8
+	isWindows1252 bool // the text is Windows-1252
+	run           int  // number of consecutive non-ASCII bytes at the end of the input so far
 
 	lenient bool // see ToUTF8Lenient
 	unknown bool // the text is neither UTF-8 nor Windows-1252
@@ -98,15 +98,15 @@ func (r *recoder) encoding() string {
 	if r.unknown {
 		return UnknownEncoding
 	}
-	if r.legacy {
+	if r.isWindows1252 {
 		return "Windows-1252"
 	}
 	return "UTF-8"
 }
 
-// foreignRun is the number of consecutive non-ASCII bytes that shows that a text is not Windows-1252. No language that
-// uses Windows-1252 has that many in a row.
-const foreignRun = 6
+// otherCodePageRun is the number of consecutive non-ASCII bytes that shows that a text is not Windows-1252. No language
+// that uses Windows-1252 has that many in a row.
+const otherCodePageRun = 6
 
 // Read implements io.Reader.
 func (r *recoder) Read(p []byte) (int, error) {
@@ -114,11 +114,11 @@ func (r *recoder) Read(p []byte) (int, error) {
 		if r.err != nil {
 			return 0, r.err
 		}
-		if r.wide && len(r.raw) == 0 {
+		if r.isUTF8 && len(r.raw) == 0 {
 			return r.in.Read(p)
 		}
 		n, err := r.in.Read(r.page[:])
-		if r.err = err; n > 0 && !r.legacy && len(r.raw) == 0 && asciiPrefix(r.page[:n]) == n {
+		if r.err = err; n > 0 && !r.isWindows1252 && len(r.raw) == 0 && asciiPrefix(r.page[:n]) == n {
 			r.out = r.page[:n]
 			break
 		}
@@ -133,11 +133,11 @@ func (r *recoder) Read(p []byte) (int, error) {
 // convert converts the complete characters in r.raw and moves them to r.out.
 func (r *recoder) convert() {
 	r.out = nil // out may alias page, so do not append to it
-	if !r.legacy {
+	if !r.isWindows1252 {
 		valid := r.validPrefix()
 		r.out = append(r.out, r.raw[:valid]...)
 		r.raw = r.raw[valid:]
-		if !r.legacy {
+		if !r.isWindows1252 {
 			return
 		}
 	}
@@ -146,7 +146,7 @@ func (r *recoder) convert() {
 		if c < utf8.RuneSelf {
 			r.run = 0
 		}
-		if r.run >= foreignRun || isMixed(r.raw[k:]) || isForeign(r.raw, k) {
+		if r.run >= otherCodePageRun || isMixed(r.raw[k:]) || isOtherCodePage(r.raw, k) {
 			r.unknown = true
 			if !r.lenient {
 				r.err = ErrEncoding
@@ -164,9 +164,9 @@ func isMixed(text []byte) bool {
 	return len(text) > 1 && (text[0] == 0xc2 || text[0] == 0xc3) && text[1]&0xc0 == 0x80
 }
 
-// isForeign reports whether text[at] is probably a letter in another code page, because in Windows-1252 it would be a
-// symbol such as ³ or ¿ between two letters.
-func isForeign(text []byte, at int) bool {
+// isOtherCodePage reports whether text[at] is probably a letter in another code page, because in Windows-1252 it would
+// be a symbol such as ³ or ¿ between two letters.
+func isOtherCodePage(text []byte, at int) bool {
 	isLetter := func(k int) bool {
 		return k >= 0 && k < len(text) && ((text[k]|0x20 >= 'a' && text[k]|0x20 <= 'z') || text[k] >= 0xc0)
 	}
@@ -178,18 +178,18 @@ func isForeign(text []byte, at int) bool {
 }
 
 // validPrefix returns the number of bytes of r.raw that can be passed through as UTF-8. At the first non-ASCII
-// character, it sets r.wide or r.legacy.
+// character, it sets r.isUTF8 or r.isWindows1252.
 func (r *recoder) validPrefix() int {
 	if at := asciiPrefix(r.raw); at < len(r.raw) {
 		_, size := utf8.DecodeRune(r.raw[at:])
 		switch {
 		case size > 1:
-			r.wide = true
+			r.isUTF8 = true
 			return len(r.raw)
 		case !utf8.FullRune(r.raw[at:]) && r.err == nil:
 			return at // the rest of the character arrives with the next read
 		}
-		r.legacy = true
+		r.isWindows1252 = true
 		return at
 	}
 	return len(r.raw)

@@ -140,7 +140,7 @@ func (r *Reader) scan(data []byte, last bool) (size int, whole bool, fault error
 			found := closed
 			s, found = r.closingQuote(data, at+1, last)
 			if r.Separator == '\t' {
-				quoted, found = r.checkTabbed(data, s, found, last)
+				quoted, found = r.checkQuotedTabField(data, s, found, last)
 			}
 			if quoted && found != closed {
 				return r.badQuote(data, found, last)

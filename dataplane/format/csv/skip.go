@@ -5,7 +5,7 @@ import "bytes"
 // skipRow discards the overlong row at the start of the buffer. A quoted field in it may span many lines. Such a field
 // ends at its closing quote or, if that is missing, before a line that has as many fields as the previous row.
 func (r *Reader) skipRow() error {
-	in := skipped{Dialect: r.Dialect, begins: !r.Literal}
+	in := skippedRow{Dialect: r.Dialect, atFieldStart: !r.Literal}
 	for first := true; first || in.quoted; first = false {
 		if !first && r.nextIsRow() {
 			return ErrQuote
@@ -33,7 +33,7 @@ func (r *Reader) nextIsRow() bool {
 }
 
 // skipLine discards a line. more is false after the last line.
-func (r *Reader) skipLine(in *skipped) (more bool) {
+func (r *Reader) skipLine(in *skippedRow) (more bool) {
 	for {
 		if end := bytes.IndexByte(r.buf, r.LineEnd); end >= 0 {
 			in.add(r.buf[:end+1])
@@ -49,27 +49,27 @@ func (r *Reader) skipLine(in *skipped) (more bool) {
 	}
 }
 
-// skipped tracks the quoting state of a row that is discarded in pieces.
-type skipped struct {
+// skippedRow tracks the quoting state of a row that is discarded in pieces.
+type skippedRow struct {
 	Dialect
-	begins  bool // the next character starts a field
-	quoted  bool // inside a quoted field
-	quotes  int  // number of consecutive quotes just before the next character
-	slashed bool // the next character follows a backslash
+	atFieldStart bool // the next character starts a field
+	quoted       bool // inside a quoted field
+	quotes       int  // number of consecutive quotes just before the next character
+	slashed      bool // the next character follows a backslash
 }
 
-func (s *skipped) add(text []byte) {
+func (s *skippedRow) add(text []byte) {
 	for _, c := range text {
 		switch {
 		case !s.quoted:
-			s.quoted = s.begins && c == '"'
-			s.begins = c == s.Separator && !s.Literal
+			s.quoted = s.atFieldStart && c == '"'
+			s.atFieldStart = c == s.Separator && !s.Literal
 		case c == '"' && !s.slashed:
 			s.quotes++
 		case s.quotes%2 == 1 && (c == s.Separator || c == s.LineEnd):
 			s.quoted = false
 			s.quotes = 0
-			s.begins = c == s.Separator
+			s.atFieldStart = c == s.Separator
 		case s.quotes%2 == 0 || (c != ' ' && c != '\r'): // spaces and '\r' may appear between the closing quote and the end of the field
 			s.quotes = 0
 		}

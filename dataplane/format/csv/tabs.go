@@ -6,10 +6,10 @@ import "bytes"
 // ordinary characters. The reader decides for each field separately, so that one unusual field does not affect the
 // others.
 
-// checkTabbed handles a tab-separated field that starts with a quote. It reports whether the field is really quoted,
-// and returns the corrected value of found. s and found are the results of closingQuote, and data begins at the start
-// of the row.
-func (r *Reader) checkTabbed(data []byte, s span, found quote, last bool) (quoted bool, result quote) {
+// checkQuotedTabField handles a tab-separated field that starts with a quote. It reports whether the field is really
+// quoted, and returns the corrected value of found. s and found are the results of closingQuote, and data begins at the
+// start of the row.
+func (r *Reader) checkQuotedTabField(data []byte, s span, found quote, last bool) (quoted bool, result quote) {
 	if found == wrong {
 		return false, closed
 	}

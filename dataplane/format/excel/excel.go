@@ -24,13 +24,13 @@ const (
 var (
 	errCorrupt   = errors.New("the Excel workbook is corrupt")
 	errEncrypted = errors.New("the Excel workbook is encrypted: save it without a password")
-	errOld       = errors.New("the file is an old .xls workbook: save it as .xlsx or CSV")
-	errForeign   = errors.New("the file is not an .xlsx workbook: save it as .xlsx or CSV")
+	errLegacyXLS = errors.New("the file is an old .xls workbook: save it as .xlsx or CSV")
+	errNotXLSX   = errors.New("the file is not an .xlsx workbook: save it as .xlsx or CSV")
 	errTooLarge  = errors.New("the Excel workbook is too large: save it as CSV")
 )
 
-// corrupt returns an error that wraps errCorrupt with the given details.
-func corrupt(format string, args ...any) error {
+// corruptf returns an error that wraps errCorrupt with the given details.
+func corruptf(format string, args ...any) error {
 	return fmt.Errorf("%w: %w", errCorrupt, fmt.Errorf(format, args...))
 }
 

@@ -9,10 +9,10 @@ import (
 	"strings"
 )
 
-// explainNoZip returns a helpful error for a file that could not be opened as a ZIP file.
-func explainNoZip(r io.ReaderAt, err error) error {
+// explainNonZipFile returns a helpful error for a file that could not be opened as a ZIP file.
+func explainNonZipFile(r io.ReaderAt, err error) error {
 	if !errors.Is(err, zip.ErrFormat) {
-		return corrupt("%w", err)
+		return corruptf("%w", err)
 	}
 	var head [512]byte
 	if _, err := r.ReadAt(head[:], 0); err != nil && !errors.Is(err, io.EOF) {
@@ -20,9 +20,9 @@ func explainNoZip(r io.ReaderAt, err error) error {
 	}
 	switch {
 	case bytes.HasPrefix(head[:], []byte("PK\x03\x04")):
-		return corrupt("the file is truncated")
+		return corruptf("the file is truncated")
 	case !bytes.HasPrefix(head[:], []byte("\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1")):
-		return errForeign
+		return errNotXLSX
 	}
 	// Both .xls and encrypted workbooks are compound files ([MS-CFB] 2.2). An encrypted workbook has an
 	// EncryptedPackage stream in its directory.
@@ -36,5 +36,5 @@ func explainNoZip(r io.ReaderAt, err error) error {
 	if bytes.Contains(directory[:n], []byte(strings.Join(strings.Split("EncryptedPackage", ""), "\x00"))) {
 		return errEncrypted
 	}
-	return errOld
+	return errLegacyXLS
 }

@@ -65,7 +65,7 @@ func (m *merges) advance(row int, cells []string) ([]Merged, error) {
 	}
 	switch {
 	case len(m.open) > maxColumns:
-		return nil, corrupt("merged cells overlap in row %d", row)
+		return nil, corruptf("merged cells overlap in row %d", row)
 	case size > maxRowBytes:
 		return nil, errTooLarge
 	}

@@ -39,7 +39,7 @@ func (b *boundedReader) Read(p []byte) (int, error) {
 func openPart(f *zip.File, limit int) (*part, error) {
 	r, err := f.Open()
 	if err != nil {
-		return nil, corrupt("%s: %w", f.Name, err)
+		return nil, corruptf("%s: %w", f.Name, err)
 	}
 	input := &boundedReader{r, limit}
 	return &part{Decoder: xml.NewDecoder(input), Closer: r, name: f.Name, input: input}, nil
@@ -53,7 +53,7 @@ func (p *part) explain(err error) error {
 	case errors.Is(err, io.EOF):
 		err = io.ErrUnexpectedEOF // a complete part ends with a closing tag, so reaching EOF means that it is truncated
 	}
-	return corrupt("%s: %w", p.name, err)
+	return corruptf("%s: %w", p.name, err)
 }
 
 // finish reads the rest of the part, so that its checksum is verified.

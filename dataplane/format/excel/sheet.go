@@ -66,7 +66,7 @@ func (s *sheet) readRow(row xml.StartElement) error {
 		number, _ = strconv.Atoi(at) //nolint:errcheck // an invalid number gives 0, which is rejected below
 	}
 	if number <= s.row || number > maxRows {
-		return corrupt("%s: row %d follows row %d", s.name, number, s.row)
+		return corruptf("%s: row %d follows row %d", s.name, number, s.row)
 	}
 	s.row = number
 	s.cells = s.cells[:0]
@@ -107,7 +107,7 @@ func (s *sheet) readCell(cell xml.StartElement, column int) error {
 		return err
 	}
 	if column <= len(s.cells) || column > maxColumns {
-		return corrupt("%s: row %d has its cells out of order", s.name, s.row)
+		return corruptf("%s: row %d has its cells out of order", s.name, s.row)
 	}
 	for len(s.cells) < column-1 {
 		s.cells = append(s.cells, "")

@@ -13,10 +13,10 @@ func (b *workbook) cellText(kind, style, v string) (string, error) {
 	switch kind {
 	case "s":
 		k, err := strconv.Atoi(strings.TrimSpace(v))
-		if err != nil || k < 0 || k >= len(b.texts) {
-			return "", corrupt("shared string %s is missing", v)
+		if err != nil || k < 0 || k >= len(b.sharedStrings) {
+			return "", corruptf("shared string %s is missing", v)
 		}
-		return b.texts[k], nil
+		return b.sharedStrings[k], nil
 	case "str", "inlineStr":
 		return unescape(v), nil
 	case "b":

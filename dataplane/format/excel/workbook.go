@@ -10,11 +10,11 @@ import (
 
 // workbook holds the data that all sheets share.
 type workbook struct {
-	parts    map[string]*zip.File // keyed by lower-case name
-	sheets   []sheetPart          // the visible sheets
-	texts    []string             // the shared string table
-	dates    []bool               // whether each style formats dates or times
-	date1904 bool                 // serial dates count from 1904
+	parts         map[string]*zip.File // keyed by lower-case name
+	sheets        []sheetPart          // the visible sheets
+	sharedStrings []string             // the shared string table
+	dates         []bool               // whether each style formats dates or times
+	date1904      bool                 // serial dates count from 1904
 }
 
 // sheetPart holds the part name and the display name of a sheet.
@@ -30,7 +30,7 @@ type relation struct {
 func openWorkbook(r io.ReaderAt, size int64) (*workbook, error) {
 	z, err := zip.NewReader(r, size)
 	if err != nil {
-		return nil, explainNoZip(io.NewSectionReader(r, 0, size), err)
+		return nil, explainNonZipFile(io.NewSectionReader(r, 0, size), err)
 	}
 	b := &workbook{parts: map[string]*zip.File{}}
 	left := uint64(maxBytes)
@@ -47,7 +47,7 @@ func openWorkbook(r io.ReaderAt, size int64) (*workbook, error) {
 // read reads everything except the sheets.
 func (b *workbook) read() error {
 	if b.parts["_rels/.rels"] == nil {
-		return errForeign
+		return errNotXLSX
 	}
 	top, err := b.relations("")
 	if err != nil {
@@ -58,7 +58,7 @@ func (b *workbook) read() error {
 			return b.readMain(r.Target)
 		}
 	}
-	return errForeign
+	return errNotXLSX
 }
 
 // readMain reads the part that lists the sheets, and then the styles and the shared strings.
@@ -78,7 +78,7 @@ func (b *workbook) readMain(name string) error {
 		return err
 	}
 	if main.XMLName.Local != "workbook" {
-		return errForeign
+		return errNotXLSX
 	}
 	b.date1904 = main.Properties.Date1904
 	relations, err := b.relations(name)
@@ -93,7 +93,7 @@ func (b *workbook) readMain(name string) error {
 		case "styles":
 			err = b.readStyles(r.Target)
 		case "sharedStrings":
-			err = b.readTexts(r.Target)
+			err = b.readSharedStrings(r.Target)
 		}
 		if err != nil {
 			return err
@@ -130,7 +130,7 @@ func (b *workbook) relations(name string) ([]relation, error) {
 func (b *workbook) open(name string, limit int) (*part, error) {
 	f := b.parts[strings.ToLower(name)]
 	if f == nil {
-		return nil, corrupt("%s is missing", name)
+		return nil, corruptf("%s is missing", name)
 	}
 	return openPart(f, limit)
 }
@@ -148,8 +148,8 @@ func (b *workbook) decode(name string, v any) error {
 	return p.finish()
 }
 
-// readTexts reads the shared strings.
-func (b *workbook) readTexts(name string) error {
+// readSharedStrings reads the shared strings.
+func (b *workbook) readSharedStrings(name string) error {
 	p, err := b.open(name, maxTextBytes)
 	if err != nil {
 		return err
@@ -169,7 +169,7 @@ func (b *workbook) readTexts(name string) error {
 			if err != nil {
 				return err
 			}
-			b.texts = append(b.texts, unescape(text))
+			b.sharedStrings = append(b.sharedStrings, unescape(text))
 			p.input.left -= 16 // charge the string header's 16 bytes against the size limit
 		case xml.EndElement:
 			return p.finish()

@@ -132,7 +132,7 @@ func cutLevels(data []byte, e parquet.Encoding, maxLevel uint32) (levels *Runs, 
 	if e != parquet.Encodings.RLE {
 		return nil, nil, fmt.Errorf("%w: the repetition or definition levels use the unsupported encoding %v", errCorrupt, e)
 	}
-	part, rest, err := cutSized(data)
+	part, rest, err := cutLengthPrefixed(data)
 	return NewRuns(part, levelWidth(maxLevel)), rest, err
 }
 
@@ -167,7 +167,7 @@ func (c *columnReader) start(n int, e parquet.Encoding, data []byte) (err error)
 		c.values = &indexed{[]string{"false", "true"}, packedRuns(data, 1), nil}
 	case c.bools && e == parquet.Encodings.RLE:
 		var bits []byte
-		if bits, _, err = cutSized(data); err == nil {
+		if bits, _, err = cutLengthPrefixed(data); err == nil {
 			c.values, err = newIndexed([]string{"false", "true"}, bits, 1)
 		}
 	default:

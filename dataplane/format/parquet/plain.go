@@ -81,7 +81,7 @@ func (f *fixedWidth) append(buf []byte, t *valueText) ([]byte, error) {
 type lengthPrefixed struct{ data []byte }
 
 func (p *lengthPrefixed) append(buf []byte, t *valueText) ([]byte, error) {
-	raw, rest, err := cutSized(p.data)
+	raw, rest, err := cutLengthPrefixed(p.data)
 	if err != nil {
 		return buf, err
 	}

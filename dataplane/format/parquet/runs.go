@@ -27,8 +27,8 @@ func packedRuns(data []byte, width int) *Runs {
 // levelWidth returns the number of bits needed for levels up to maxLevel.
 func levelWidth(maxLevel uint32) int { return bits.Len32(maxLevel) }
 
-// cutSized splits data into a leading length-prefixed part and the rest.
-func cutSized(data []byte) (part, rest []byte, err error) {
+// cutLengthPrefixed splits data into a leading length-prefixed part and the rest.
+func cutLengthPrefixed(data []byte) (part, rest []byte, err error) {
 	if len(data) < 4 || uint64(binary.LittleEndian.Uint32(data)) > uint64(len(data)-4) {
 		return nil, nil, fmt.Errorf("%w: an encoded section extends beyond the end of its page", errCorrupt)
 	}

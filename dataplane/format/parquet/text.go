@@ -41,9 +41,9 @@ func newValueText(c *schema.Column, o Options) (valueText, error) {
 	case parquet.Types.Boolean:
 		return valueText{}, nil // booleans are read as a dictionary with two entries
 	case parquet.Types.Int32:
-		return wholeText(c, 4, o.Typed), nil
+		return integerText(c, 4, o.Typed), nil
 	case parquet.Types.Int64:
-		return wholeText(c, 8, o.Typed), nil
+		return integerText(c, 8, o.Typed), nil
 	case parquet.Types.Int96:
 		return valueText{width: 12, appendRaw: appendInt96}, nil
 	case parquet.Types.Float:
@@ -69,8 +69,8 @@ const (
 	maxDecimalBytes = 1 << 10
 )
 
-// wholeText returns the conversion for little-endian integers of 4 or 8 bytes.
-func wholeText(c *schema.Column, width int, typed bool) valueText {
+// integerText returns the conversion for little-endian integers of 4 or 8 bytes.
+func integerText(c *schema.Column, width int, typed bool) valueText {
 	whole := func(buf []byte, v int64) []byte { return strconv.AppendInt(buf, v, 10) }
 	switch kind := c.LogicalType().(type) {
 	case schema.DateLogicalType:

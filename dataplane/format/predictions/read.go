@@ -21,7 +21,7 @@ func Read(r io.Reader, visit func([]Answer) error) error {
 		} else if err != nil {
 			return fmt.Errorf("read predictions: %w", err)
 		}
-		stream, err := ipc.NewReader(unended{in})
+		stream, err := ipc.NewReader(noEOFReader{in})
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrFormat, err)
 		}
@@ -42,11 +42,11 @@ func Read(r io.Reader, visit func([]Answer) error) error {
 	}
 }
 
-// unended is a reader that turns io.EOF into an error. Otherwise Arrow's reader would accept a file that is truncated
-// between two batches.
-type unended struct{ io.Reader }
+// noEOFReader is a reader that turns io.EOF into an error. Otherwise Arrow's reader would accept a file that is
+// truncated between two batches.
+type noEOFReader struct{ io.Reader }
 
-func (u unended) Read(p []byte) (int, error) {
+func (u noEOFReader) Read(p []byte) (int, error) {
 	n, err := u.Reader.Read(p)
 	if errors.Is(err, io.EOF) {
 		err = io.ErrUnexpectedEOF

@@ -45,7 +45,7 @@ func write(w io.Writer, answers iter.Seq[Answer], hasIDs bool) error {
 type batch struct {
 	schema *arrow.Schema
 
-	students, items, skills *names
+	students, items, skills *dictionaryBuilder
 
 	times  *array.TimestampBuilder
 	logits *array.Float32Builder
@@ -59,7 +59,7 @@ func newBatch(hasIDs bool) *batch {
 	mem := memory.DefaultAllocator
 	timeType := schema.Field(columnTime).Type.(*arrow.TimestampType)
 	b := &batch{
-		schema: schema, students: newNames(), items: newNames(), skills: newNames(),
+		schema: schema, students: newDictionaryBuilder(), items: newDictionaryBuilder(), skills: newDictionaryBuilder(),
 		times: array.NewTimestampBuilder(mem, timeType), logits: array.NewFloat32Builder(mem),
 		rights: array.NewBooleanBuilder(mem), folds: array.NewInt32Builder(mem),
 	}
@@ -101,25 +101,25 @@ func (b *batch) writeTo(out *ipc.Writer) error {
 		columns = append(columns, b.ids.NewArray())
 	}
 	record := array.NewRecord(b.schema, columns, rows)
-	b.students = newNames()
+	b.students = newDictionaryBuilder()
 	if err := out.Write(record); err != nil {
 		return fmt.Errorf("write predictions: %w", err)
 	}
 	return nil
 }
 
-// names builds a dictionary-encoded column.
-type names struct {
+// dictionaryBuilder builds a dictionary-encoded column.
+type dictionaryBuilder struct {
 	numbers map[string]int32
 	texts   []string // the dictionary: texts[k] is the name with number k
 	rows    *array.Int32Builder
 }
 
-func newNames() *names {
-	return &names{numbers: map[string]int32{}, rows: array.NewInt32Builder(memory.DefaultAllocator)}
+func newDictionaryBuilder() *dictionaryBuilder {
+	return &dictionaryBuilder{numbers: map[string]int32{}, rows: array.NewInt32Builder(memory.DefaultAllocator)}
 }
 
-func (n *names) add(text string) {
+func (n *dictionaryBuilder) add(text string) {
 	k, known := n.numbers[text]
 	if !known {
 		k = int32(len(n.texts))
@@ -130,7 +130,7 @@ func (n *names) add(text string) {
 }
 
 // column returns the rows that were added since the last call.
-func (n *names) column() arrow.Array {
+func (n *dictionaryBuilder) column() arrow.Array {
 	texts := array.NewStringBuilder(memory.DefaultAllocator)
 	texts.AppendValues(n.texts, nil)
 	return array.NewDictionaryArray(nameType(), n.rows.NewArray(), texts.NewArray())

@@ -36,14 +36,14 @@ func (l *Source) Read(ctx context.Context, plan json.RawMessage, r *table.Reader
 	}
 	last, err := table.ScanFiles(ctx, all, r)
 	if _, isFault := errors.AsType[*dataplane.InputError](err); isFault {
-		return l.explainFault(ctx, p.New, last, err)
+		return l.explainError(ctx, p.New, last, err)
 	}
 	return err
 }
 
-// explainFault looks for the cause of fault, an input error from reading the named object. If the object has changed
+// explainError looks for the cause of fault, an input error from reading the named object. If the object has changed
 // since it was planned, it returns an error that says so. Otherwise it returns fault.
-func (l *Source) explainFault(ctx context.Context, all []object, name string, fault error) error {
+func (l *Source) explainError(ctx context.Context, all []object, name string, fault error) error {
 	k := slices.IndexFunc(all, func(o object) bool { return o.Name == name })
 	if k < 0 {
 		return fault

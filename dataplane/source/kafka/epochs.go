@@ -47,18 +47,18 @@ func (k *Source) checkLogs(ctx context.Context, spans []span) error {
 	if err != nil || !compares {
 		return err
 	}
-	return k.retryMomentary(ctx, func(ctx context.Context) error {
-		if err := checkNotCut(ctx, k.client, -1, spans...); err != nil {
+	return k.retryTransient(ctx, func(ctx context.Context) error {
+		if err := checkNotTruncated(ctx, k.client, -1, spans...); err != nil {
 			return k.explainError(err)
 		}
 		return nil
 	})
 }
 
-// checkNotCut asks a broker whether an unclean leader election has truncated records that the spans cover, and returns
-// an error if so. It skips spans without an epoch. current is the leader epoch that the broker must have, or −1 to
-// accept any epoch.
-func checkNotCut(ctx context.Context, from kmsg.Requestor, current int32, spans ...span) error {
+// checkNotTruncated asks a broker whether an unclean leader election has truncated records that the spans cover, and
+// returns an error if so. It skips spans without an epoch. current is the leader epoch that the broker must have, or −1
+// to accept any epoch.
+func checkNotTruncated(ctx context.Context, from kmsg.Requestor, current int32, spans ...span) error {
 	request := kmsg.NewPtrOffsetForLeaderEpochRequest()
 	unanswered := map[string]span{}
 	for _, s := range spans {
@@ -96,7 +96,7 @@ func checkNotCut(ctx context.Context, from kmsg.Requestor, current int32, spans 
 			}
 			delete(unanswered, s.place())
 			if p.EndOffset >= 0 && p.EndOffset < s.End { // a negative offset means that the leader does not know the epoch
-				return s.fault("an unclean leader election truncated the log at offset %d and replaced the offsets from there up to %d: extract it in full again", p.EndOffset, s.End)
+				return s.errorf("an unclean leader election truncated the log at offset %d and replaced the offsets from there up to %d: extract it in full again", p.EndOffset, s.End)
 			}
 		}
 	}

@@ -54,7 +54,7 @@ func (k *Source) explainError(err error) error {
 			return errors.New("kafka: the broker closed the connection during login: check source.kafka.sasl" + k.missingTLS())
 		}
 	}
-	return fmt.Errorf("kafka: no broker in source.kafka.brokers responds (%s)", noAnswerReason(err))
+	return fmt.Errorf("kafka: no broker in source.kafka.brokers responds (%s)", noResponseReason(err))
 }
 
 // brokerRefusal returns the error for an error code of a broker.
@@ -127,8 +127,8 @@ func badConnection(err error) error {
 	return nil
 }
 
-// noAnswerReason describes why a server did not respond, without revealing addresses.
-func noAnswerReason(err error) string {
+// noResponseReason describes why a server did not respond, without revealing addresses.
+func noResponseReason(err error) string {
 	var (
 		system *os.SyscallError
 		name   *net.DNSError

@@ -151,7 +151,7 @@ func (f *fetcher) checkLog(ctx context.Context, broker *kgo.Broker, epoch int32)
 		want.Epoch = f.lastEpoch
 		want.End = f.next
 	}
-	if err := checkNotCut(ctx, broker, epoch, want); err != nil {
+	if err := checkNotTruncated(ctx, broker, epoch, want); err != nil {
 		return err
 	}
 	f.comparedEpoch = epoch

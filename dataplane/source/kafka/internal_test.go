@@ -53,7 +53,7 @@ func TestRetryMomentary_EndsAtTheTimeoutOrAFinalError(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				start := time.Now()
-				err := (&Source{timeout: timeout}).retryMomentary(t.Context(), c.op)
+				err := (&Source{timeout: timeout}).retryTransient(t.Context(), c.op)
 				if took := time.Since(start); !errors.Is(err, c.want) || took != c.took {
 					t.Errorf("got %v after %v, want %v after %v", err, took, c.want, c.took)
 				}

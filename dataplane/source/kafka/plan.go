@@ -48,8 +48,8 @@ func (s span) hasRecords() bool { return s.Start < s.End }
 // place returns the topic and partition in the form "user.attempts/3".
 func (s span) place() string { return fmt.Sprintf("%s/%d", s.topic, s.Partition) }
 
-// fault returns an *InputError about the partition.
-func (s span) fault(format string, args ...any) error {
+// errorf returns an *InputError about the partition.
+func (s span) errorf(format string, args ...any) error {
 	return &dataplane.InputError{File: "kafka " + s.place(), Text: fmt.Sprintf(format, args...)}
 }
 
@@ -67,7 +67,7 @@ func parseKafkaPlan(raw json.RawMessage) (p kafkaPlan, err error) {
 			s.topic = t.Topic
 			s.id = t.ID
 			if s.Start < 0 || s.End < s.Start {
-				return p, s.fault("the plan is corrupt: offsets %d to %d are not a valid range", s.Start, s.End)
+				return p, s.errorf("the plan is corrupt: offsets %d to %d are not a valid range", s.Start, s.End)
 			}
 		}
 	}
@@ -151,7 +151,7 @@ func continueSpans(current, done []span) error {
 	for _, d := range done {
 		at, ok := slices.BinarySearchFunc(current, d, func(a, b span) int { return cmp.Compare(a.Partition, b.Partition) })
 		if !ok {
-			return d.fault("the partition no longer exists: its topic was recreated after a job planned to read up to offset %d", d.End)
+			return d.errorf("the partition no longer exists: its topic was recreated after a job planned to read up to offset %d", d.End)
 		}
 		d.Start = d.End
 		if err := checkOffsets(current[at], d); err != nil {
@@ -170,7 +170,7 @@ func checkAdded(current, done []span) error {
 	}
 	for _, s := range current {
 		if s.Partition > done[len(done)-1].Partition && s.Start > 0 {
-			return s.fault("the partition was added after the last run, and retention has already deleted its offsets below %d: "+
+			return s.errorf("the partition was added after the last run, and retention has already deleted its offsets below %d: "+
 				"to read only the records that the topic still has, set fresh: true", s.Start)
 		}
 	}
@@ -182,18 +182,18 @@ func checkAdded(current, done []span) error {
 func checkOffsets(has, want span) error {
 	switch {
 	case has.id != "" && want.id != "" && has.id != want.id:
-		return want.fault("the topic was deleted and recreated after a job planned to read up to offset %d, so its offsets now refer to different rows", want.End)
+		return want.errorf("the topic was deleted and recreated after a job planned to read up to offset %d, so its offsets now refer to different rows", want.End)
 	case want.Start < has.Start:
-		return want.fault("offset %d is needed, but retention has deleted the offsets below %d", want.Start, has.Start)
+		return want.errorf("offset %d is needed, but retention has deleted the offsets below %d", want.Start, has.Start)
 	case want.End > has.End:
-		return want.fault("offsets up to %d are needed, but the partition now ends at %d: its topic was recreated, or rows were lost", want.End, has.End)
+		return want.errorf("offsets up to %d are needed, but the partition now ends at %d: its topic was recreated, or rows were lost", want.End, has.End)
 	}
 	return nil
 }
 
 // listOffsets returns the current span of each partition, from the start of the log to the last stable offset.
 func (k *Source) listOffsets(ctx context.Context, topics []string) (all []kafkaTopic, err error) {
-	err = k.retryMomentary(ctx, func(ctx context.Context) (err error) {
+	err = k.retryTransient(ctx, func(ctx context.Context) (err error) {
 		all, err = k.requestOffsets(ctx, topics)
 		return err
 	})

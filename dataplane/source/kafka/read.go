@@ -131,7 +131,7 @@ func (k *Source) checkSpans(ctx context.Context, spans []span) error {
 	for _, s := range spans {
 		has, ok := at[s.place()]
 		if !ok {
-			return s.fault("the partition no longer exists: its topic was recreated after a job planned to read up to offset %d", s.End)
+			return s.errorf("the partition no longer exists: its topic was recreated after a job planned to read up to offset %d", s.End)
 		}
 		if err := checkOffsets(has, s); err != nil {
 			return err

@@ -109,7 +109,7 @@ func (r *schemaRegistry) schema(ctx context.Context, id schemaID) (s valueSchema
 func (r *schemaRegistry) request(ctx context.Context, id schemaID) (valueSchema, error) {
 	schema, err := id.request(ctx, r.client)
 	if isNoSchema(err) {
-		return faultySchema("the value names schema %s, which the registry does not have", id), nil
+		return invalidSchema("the value names schema %s, which the registry does not have", id), nil
 	}
 	if err != nil {
 		return valueSchema{}, err
@@ -122,26 +122,26 @@ func (r *schemaRegistry) request(ctx context.Context, id schemaID) (valueSchema,
 	case sr.TypeProtobuf:
 		return valueSchema{refusal: "its values are Protobuf, which is not supported: write them as Avro, JSON Schema or JSON, for example to a second topic"}, nil
 	}
-	return faultySchema("schema %s of the registry is neither Avro nor JSON Schema", id), nil
+	return invalidSchema("schema %s of the registry is neither Avro nor JSON Schema", id), nil
 }
 
 func (r *schemaRegistry) parseAvro(ctx context.Context, id schemaID, schema sr.Schema) (valueSchema, error) {
 	cache := new(avro.SchemaCache)
 	switch err := r.parseReferences(ctx, cache, schema, map[sr.SchemaReference]bool{}); {
 	case isNoSchema(err):
-		return faultySchema("schema %s of the registry refers to one that the registry does not have", id), nil
+		return invalidSchema("schema %s of the registry refers to one that the registry does not have", id), nil
 	case err != nil:
 		return valueSchema{}, err
 	}
 	parsed, err := cache.Parse(schema.Schema, r.options...)
 	if err != nil {
-		return faultySchema("schema %s of the registry is no Avro schema that can be read: %v", id, err), nil
+		return invalidSchema("schema %s of the registry is no Avro schema that can be read: %v", id, err), nil
 	}
 	return valueSchema{avro: parsed}, nil
 }
 
-// faultySchema returns a schema that rejects every value with the given message.
-func faultySchema(format string, args ...any) valueSchema {
+// invalidSchema returns a schema that rejects every value with the given message.
+func invalidSchema(format string, args ...any) valueSchema {
 	return valueSchema{fault: &schema.Fault{Text: fmt.Sprintf(format, args...)}}
 }
 
@@ -200,5 +200,5 @@ func explainRegistryError(err error) error {
 	if strings.Contains(err.Error(), "HTTP response to HTTPS client") {
 		return final(".url", "the schema registry does not use TLS: use an http:// URL")
 	}
-	return fmt.Errorf("kafka: the schema registry of source.kafka.registry does not respond (%s)", noAnswerReason(err))
+	return fmt.Errorf("kafka: the schema registry of source.kafka.registry does not respond (%s)", noResponseReason(err))
 }

@@ -14,9 +14,9 @@ import (
 // reach every broker.
 const newTopicTimeout = 2 * time.Second
 
-// retryMomentary retries op while it fails with transient errors, such as during a leader election. It gives up after
+// retryTransient retries op while it fails with transient errors, such as during a leader election. It gives up after
 // the source's timeout, and returns the last error.
-func (k *Source) retryMomentary(ctx context.Context, op func(context.Context) error) error {
+func (k *Source) retryTransient(ctx context.Context, op func(context.Context) error) error {
 	start := time.Now()
 	return retry(ctx, k.timeout, op, func(err error) bool {
 		if errors.Is(err, kerr.UnknownTopicOrPartition) {

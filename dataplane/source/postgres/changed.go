@@ -9,8 +9,8 @@ import (
 	"cohort/dataplane/table/schema"
 )
 
-// pgIncomplete is a range in which planned rows are missing.
-type pgIncomplete struct {
+// pgIncompleteRange is a range in which planned rows are missing.
+type pgIncompleteRange struct {
 	at         int   // index in pgPlan.Ranges
 	rows, left int64 // rows were planned for this range, and left of them are unchanged
 	others     int64 // number of rows in the range that are not in the plan
@@ -63,7 +63,7 @@ func (p *Source) describeChanges(ctx context.Context, plan *pgPlan) error {
 }
 
 // findIncomplete finds the ranges in which planned rows are missing.
-func (s *pgSession) findIncomplete(ctx context.Context, t *pgTarget, plan *pgPlan) ([]pgIncomplete, error) {
+func (s *pgSession) findIncomplete(ctx context.Context, t *pgTarget, plan *pgPlan) ([]pgIncompleteRange, error) {
 	where, params := t.keyRangeSQL(plan)
 	firsts := make([]string, len(plan.Ranges))
 	for k, r := range plan.Ranges {
@@ -71,9 +71,9 @@ func (s *pgSession) findIncomplete(ctx context.Context, t *pgTarget, plan *pgPla
 	}
 	sql := fmt.Sprintf(`SELECT width_bucket(%s, $3::%s[]), count(*) FILTER (WHERE %s), count(*) FILTER (WHERE NOT %s)
 FROM %s WHERE %s GROUP BY 1`, t.key, t.id.KeyType, plan.rowsSQL(s.snap.xidSQL()), plan.Taken.containsSQL(s.snap.xidSQL()), t.from, where)
-	found := make([]pgIncomplete, len(plan.Ranges))
+	found := make([]pgIncompleteRange, len(plan.Ranges))
 	for k, r := range plan.Ranges {
-		found[k] = pgIncomplete{at: k, rows: r.Rows}
+		found[k] = pgIncompleteRange{at: k, rows: r.Rows}
 	}
 	all := []string{string(params[0]), string(params[1]), pgArray(firsts)}
 	err := s.forEachRow(ctx, sql, all, func(row [][]byte) error {
@@ -87,7 +87,7 @@ FROM %s WHERE %s GROUP BY 1`, t.key, t.id.KeyType, plan.rowsSQL(s.snap.xidSQL())
 		}
 		return nil
 	})
-	var short []pgIncomplete
+	var short []pgIncompleteRange
 	for _, r := range found {
 		if r.left != r.rows {
 			short = append(short, r)
@@ -98,7 +98,7 @@ FROM %s WHERE %s GROUP BY 1`, t.key, t.id.KeyType, plan.rowsSQL(s.snap.xidSQL())
 
 // describe returns a message about an incomplete range. It lists the first few keys of rows that were updated or added
 // there since the plan was made.
-func (s *pgSession) describe(ctx context.Context, t *pgTarget, plan *pgPlan, r pgIncomplete) (string, error) {
+func (s *pgSession) describe(ctx context.Context, t *pgTarget, plan *pgPlan, r pgIncompleteRange) (string, error) {
 	key := plan.Key
 	less := "<="
 	last := plan.Last

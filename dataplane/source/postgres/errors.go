@@ -32,7 +32,7 @@ func (p *Source) connectError(ctx context.Context, err error) error {
 
 // loginError returns the error for a login that the server has refused.
 func (p *Source) loginError(e *pgconn.PgError) error {
-	text := pgOutages()[e.Code]
+	text := pgTransientErrors()[e.Code]
 	class := pgClass(e)
 	if text != "" {
 		return fmt.Errorf("%s: %s (SQLSTATE %s)", p.urlName(), text, e.Code)
@@ -90,15 +90,15 @@ func (p *Source) queryError(ctx context.Context, err error) error {
 	if !errors.As(err, &server) {
 		return fmt.Errorf("%s: the connection was lost", p.urlName())
 	}
-	if text := pgOutages()[server.Code]; text != "" {
+	if text := pgTransientErrors()[server.Code]; text != "" {
 		return fmt.Errorf("%s: %s (SQLSTATE %s)", p.urlName(), text, server.Code)
 	}
-	return p.statementFault(server)
+	return p.statementError(server)
 }
 
-// statementFault converts a server error. The result is an *InputError if the statement itself is wrong, so that a
+// statementError converts a server error. The result is an *InputError if the statement itself is wrong, so that a
 // retry would fail too.
-func (p *Source) statementFault(e *pgconn.PgError) error {
+func (p *Source) statementError(e *pgconn.PgError) error {
 	text := ""
 	class := pgClass(e)
 	switch {
@@ -118,8 +118,8 @@ func (p *Source) statementFault(e *pgconn.PgError) error {
 	return &dataplane.InputError{File: p.name(), Text: fmt.Sprintf("%s (SQLSTATE %s)", text, e.Code)}
 }
 
-// pgOutages returns messages for the SQLSTATEs of transient errors, which are worth retrying.
-func pgOutages() map[string]string {
+// pgTransientErrors returns messages for the SQLSTATEs of transient errors, which are worth retrying.
+func pgTransientErrors() map[string]string {
 	return map[string]string{
 		"57P01": "the server is shutting down", "57P02": "the server has crashed", "57P03": "the server is starting up or shutting down",
 		"57P04": "the database was dropped", "57P05": "the session was idle for too long",

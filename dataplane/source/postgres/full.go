@@ -47,8 +47,8 @@ const pgSameOrder = "SET LOCAL synchronize_seqscans = off; SET LOCAL max_paralle
 // pgFullHint is the advice in errors about sources whose new rows cannot be distinguished from old rows.
 const pgFullHint = "set source.postgres.mode to full, which reads everything in each run"
 
-// pgHeld is the open transaction in which a plan was made.
-type pgHeld struct {
+// pgHeldTransaction is the open transaction in which a plan was made.
+type pgHeldTransaction struct {
 	session *pgSession
 	plan    pgFullPlan
 }
@@ -83,7 +83,7 @@ func (p *Source) planAll(ctx context.Context, last json.RawMessage) (json.RawMes
 		s.close(ctx)
 		return last, false, nil
 	}
-	p.held = &pgHeld{s, plan}
+	p.held = &pgHeldTransaction{s, plan}
 	raw, err := json.Marshal(plan)
 	return raw, err == nil, err
 }

@@ -26,7 +26,7 @@ type Source struct {
 
 	spec   settings.Postgres
 	config *pgconn.Config
-	held   *pgHeld // transaction that Plan left open for Read; only used in full mode
+	held   *pgHeldTransaction // transaction that Plan left open for Read; only used in full mode
 }
 
 const (

@@ -74,7 +74,7 @@ UNION ALL SELECT 0, 0, '', '' ORDER BY 1 DESC LIMIT 1`
 		return "", err
 	}
 	if row[2] == "" {
-		return "", s.noTable(ctx)
+		return "", s.noTableError(ctx)
 	}
 	oid, _ := strconv.ParseUint(row[0], 10, 32)  // the server returns a number
 	file, _ := strconv.ParseUint(row[1], 10, 32) // the value is empty for a partitioned table, which gives 0
@@ -93,8 +93,8 @@ UNION ALL SELECT 0, 0, '', '' ORDER BY 1 DESC LIMIT 1`
 	return "", &dataplane.InputError{File: t.name, Text: "it is not a table on this server"}
 }
 
-// noTable returns the error for a table that does not exist, and suggests a similar name.
-func (s *pgSession) noTable(ctx context.Context) error {
+// noTableError returns the error for a table that does not exist, and suggests a similar name.
+func (s *pgSession) noTableError(ctx context.Context) error {
 	const list = `SELECT quote_ident(c.relname), format('%I.%I', n.nspname, c.relname)
 FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 WHERE c.relkind IN ('r', 'p', 'm', 'v', 'f') AND n.nspname NOT LIKE 'pg\_%' AND n.nspname <> 'information_schema'

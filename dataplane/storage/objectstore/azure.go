@@ -122,11 +122,11 @@ func (b *azureBucket) create(ctx context.Context, name string, data []byte) erro
 	q.body = data
 	q.header.Set("X-Ms-Blob-Type", "BlockBlob")
 	q.header.Set("Content-Type", "application/octet-stream")
-	return b.sendOnly(ctx, q)
+	return b.sendAndDiscard(ctx, q)
 }
 
 func (b *azureBucket) remove(ctx context.Context, name string) error {
-	return b.sendOnly(ctx, b.request(http.MethodDelete, name, nil))
+	return b.sendAndDiscard(ctx, b.request(http.MethodDelete, name, nil))
 }
 
 // azureUpload uploads an object in blocks. The block IDs have a random prefix, so that they do not collide with another
@@ -146,7 +146,7 @@ func (u *azureUpload) put(ctx context.Context, part []byte, last bool) error {
 	id := base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "%-*s%06d", azureBlockID-6, u.id, len(u.blocks)))
 	q := u.bucket.request(http.MethodPut, u.name, url.Values{"comp": {"block"}, "blockid": {id}})
 	q.body = part
-	if err := u.bucket.sendOnly(ctx, q); err != nil {
+	if err := u.bucket.sendAndDiscard(ctx, q); err != nil {
 		return err
 	}
 	u.blocks = append(u.blocks, id)
@@ -163,7 +163,7 @@ func (u *azureUpload) put(ctx context.Context, part []byte, last bool) error {
 	q = u.bucket.request(http.MethodPut, u.name, url.Values{"comp": {"blocklist"}})
 	q.header.Set("X-Ms-Blob-Content-Type", "application/octet-stream")
 	q.body = text
-	return u.bucket.sendOnly(ctx, q)
+	return u.bucket.sendAndDiscard(ctx, q)
 }
 
 // abort implements upload. It does nothing, because Azure deletes uncommitted blocks after a week.

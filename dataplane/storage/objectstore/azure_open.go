@@ -205,8 +205,8 @@ type azureIdentity struct {
 	token  azcore.AccessToken
 }
 
-// tokenReserve is how long before its expiry a cached token is renewed.
-const tokenReserve = 5 * time.Minute
+// tokenRenewalMargin is how long before its expiry a cached token is renewed.
+const tokenRenewalMargin = 5 * time.Minute
 
 func (i *azureIdentity) sign(r *http.Request, _ []byte) error {
 	if r.URL.Scheme != "https" {
@@ -214,7 +214,7 @@ func (i *azureIdentity) sign(r *http.Request, _ []byte) error {
 	}
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if time.Until(i.token.ExpiresOn) < tokenReserve {
+	if time.Until(i.token.ExpiresOn) < tokenRenewalMargin {
 		token, err := i.source.GetToken(r.Context(), policy.TokenRequestOptions{Scopes: []string{"https://storage.azure.com/.default"}})
 		if err != nil {
 			return azureLoginError(err)
@@ -233,7 +233,7 @@ func azureLoginError(err error) *Error {
 	case ok && failed.RawResponse != nil:
 		return tokenRefusal(failed.RawResponse)
 	case ok, strings.Contains(err.Error(), "managed identity timed out"):
-		return noLoginNow("Azure's token service is not reachable")
+		return temporaryLoginError("Azure's token service is not reachable")
 	}
 	return &Error{Kind: NoLogin, Text: "there is no Azure identity"}
 }

@@ -99,7 +99,7 @@ func (c *client) sendOnce(ctx context.Context, q request) (*http.Response, error
 	dog.timer.Stop()
 	answer.Body = watchedDownload{answer.Body, dog}
 	if answer.StatusCode >= http.StatusMultipleChoices && answer.StatusCode != q.accept {
-		return nil, errorOfAnswer(answer)
+		return nil, responseError(answer)
 	}
 	return answer, nil
 }
@@ -157,8 +157,8 @@ func unreadableResponse(err error) error {
 	return &Error{Kind: Busy, Text: "the service's response cannot be read: " + value.OneLine(err.Error())}
 }
 
-// sendOnly sends a request and discards the response body.
-func (c *client) sendOnly(ctx context.Context, q request) error {
+// sendAndDiscard sends a request and discards the response body.
+func (c *client) sendAndDiscard(ctx context.Context, q request) error {
 	answer, err := c.send(ctx, q)
 	if err != nil {
 		return err

@@ -92,25 +92,25 @@ func kindOf(status int, code string) Kind {
 	return Refused
 }
 
-// maxAnswerBytes is the maximum number of bytes that are read from an error response.
-const maxAnswerBytes = 64 << 10
+// maxErrorBodyBytes is the maximum number of bytes that are read from an error response.
+const maxErrorBodyBytes = 64 << 10
 
-// errorOfAnswer converts an unsuccessful response into an Error, and closes its body.
-func errorOfAnswer(answer *http.Response) *Error {
-	text, _ := io.ReadAll(io.LimitReader(answer.Body, maxAnswerBytes)) // without a body, the status is enough
-	_ = answer.Body.Close()                                            // read only
+// responseError converts an unsuccessful response into an Error, and closes its body.
+func responseError(response *http.Response) *Error {
+	text, _ := io.ReadAll(io.LimitReader(response.Body, maxErrorBodyBytes)) // without a body, the status is enough
+	_ = response.Body.Close()                                               // read only
 	var inXML struct{ Code, Message string }
 	var inJSON struct{ Error struct{ Message string } }
 	if json.Unmarshal(text, &inJSON) != nil {
 		_ = xml.Unmarshal(text, &inXML) // a body that is neither JSON nor XML yields no code
 	}
-	inAzure := answer.Header.Get("X-Ms-Error-Code") // use only Azure's code, because its message adds just request IDs and times
+	inAzure := response.Header.Get("X-Ms-Error-Code") // use only Azure's code, because its message adds just request IDs and times
 	said := strings.Trim(inXML.Code+": "+inXML.Message, ": ")
-	said = cmp.Or(inAzure, said, inJSON.Error.Message, http.StatusText(answer.StatusCode))
+	said = cmp.Or(inAzure, said, inJSON.Error.Message, http.StatusText(response.StatusCode))
 	code := cmp.Or(inAzure, inXML.Code)
 	return &Error{
-		Kind: kindOf(answer.StatusCode, code), Text: value.OneLine(fmt.Sprintf("%d: %s", answer.StatusCode, said)),
-		code: code, after: retryAfter(answer.Header),
+		Kind: kindOf(response.StatusCode, code), Text: value.OneLine(fmt.Sprintf("%d: %s", response.StatusCode, said)),
+		code: code, after: retryAfter(response.Header),
 	}
 }
 

@@ -63,7 +63,7 @@ func openGoogle(ctx context.Context, u *url.URL) (service, error) {
 func googleLoginError(err error) *Error {
 	refused, ok := errors.AsType[*oauth2.RetrieveError](err)
 	if !ok || refused.Response == nil {
-		return noLoginNow(connectionError(err).Text)
+		return temporaryLoginError(connectionError(err).Text)
 	}
 	return tokenRefusal(refused.Response)
 }
@@ -113,12 +113,12 @@ func (b *googleBucket) uploadURL(name, kind string) string {
 
 func (b *googleBucket) create(ctx context.Context, name string, data []byte) error {
 	header := http.Header{"Content-Type": {"application/octet-stream"}}
-	return b.sendOnly(ctx, request{method: http.MethodPost, url: b.uploadURL(name, "media"), header: header, body: data})
+	return b.sendAndDiscard(ctx, request{method: http.MethodPost, url: b.uploadURL(name, "media"), header: header, body: data})
 }
 
 func (b *googleBucket) remove(ctx context.Context, name string) error {
 	address := b.server + "/storage/v1/b/" + escapePath(b.name) + "/o/" + url.PathEscape(name)
-	return b.sendOnly(ctx, request{method: http.MethodDelete, url: address})
+	return b.sendAndDiscard(ctx, request{method: http.MethodDelete, url: address})
 }
 
 // googleUpload is a resumable upload.
@@ -174,5 +174,5 @@ func (u *googleUpload) put(ctx context.Context, part []byte, last bool) error {
 
 // abort implements upload. If it fails, the service removes the parts after a week.
 func (u *googleUpload) abort(ctx context.Context) {
-	_ = u.client.sendOnly(ctx, request{method: http.MethodDelete, url: u.url, accept: 499}) // 499 is the status of a canceled upload
+	_ = u.client.sendAndDiscard(ctx, request{method: http.MethodDelete, url: u.url, accept: 499}) // 499 is the status of a canceled upload
 }

@@ -18,8 +18,8 @@ import (
 // leaveUnsigned is the signer that adds no credentials.
 func leaveUnsigned(*http.Request, []byte) error { return nil }
 
-// noLoginNow returns the error for credentials that are temporarily unavailable.
-func noLoginNow(why string) *Error {
+// temporaryLoginError returns the error for credentials that are temporarily unavailable.
+func temporaryLoginError(why string) *Error {
 	return &Error{Kind: Busy, Text: "this worker cannot get credentials at the moment: " + why}
 }
 
@@ -39,7 +39,7 @@ func awsLoginError(err error) *Error {
 	_, isNet := errors.AsType[net.Error](err)
 	switch {
 	case kindOf(status, code) == Busy, status == 0 && isNet:
-		return noLoginNow(cmp.Or(value.OneLine(text), connectionError(err).Text))
+		return temporaryLoginError(cmp.Or(value.OneLine(text), connectionError(err).Text))
 	case code == "":
 		return &Error{Kind: NoLogin, Text: "there are no AWS credentials"}
 	}
@@ -47,10 +47,10 @@ func awsLoginError(err error) *Error {
 }
 
 // tokenRefusal returns the error for an unsuccessful response from a token service.
-func tokenRefusal(answer *http.Response) *Error {
-	text := "the token service responded with " + answer.Status
-	if kindOf(answer.StatusCode, "") == Busy {
-		return noLoginNow(text)
+func tokenRefusal(response *http.Response) *Error {
+	text := "the token service responded with " + response.Status
+	if kindOf(response.StatusCode, "") == Busy {
+		return temporaryLoginError(text)
 	}
 	return &Error{Kind: Denied, Text: text}
 }

@@ -129,11 +129,11 @@ func (b *s3Bucket) create(ctx context.Context, name string, data []byte) error {
 	q := b.newObject(http.MethodPut, name, nil)
 	q.body = data
 	b.addChecksum(&q)
-	return b.sendOnly(ctx, q)
+	return b.sendAndDiscard(ctx, q)
 }
 
 func (b *s3Bucket) remove(ctx context.Context, name string) error {
-	return b.sendOnly(ctx, b.request(http.MethodDelete, name, nil))
+	return b.sendAndDiscard(ctx, b.request(http.MethodDelete, name, nil))
 }
 
 // s3Upload is a multipart upload.
@@ -208,5 +208,5 @@ func (u *s3Upload) complete(ctx context.Context) error {
 
 // abort implements upload. If it fails, a lifecycle rule of the bucket may remove the parts.
 func (u *s3Upload) abort(ctx context.Context) {
-	_ = u.bucket.sendOnly(ctx, u.bucket.request(http.MethodDelete, u.name, url.Values{"uploadId": {u.id}}))
+	_ = u.bucket.sendAndDiscard(ctx, u.bucket.request(http.MethodDelete, u.name, url.Values{"uploadId": {u.id}}))
 }

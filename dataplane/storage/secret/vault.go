@@ -18,8 +18,8 @@ import (
 // ErrUnavailable means that the Vault server is unreachable, sealed or failing. A retry may succeed.
 var ErrUnavailable = errors.New("the Vault server is not available")
 
-// vaultTime is the total timeout for the requests that read one secret.
-const vaultTime = 5 * time.Second
+// vaultTimeout is the total timeout for the requests that read one secret.
+const vaultTimeout = 5 * time.Second
 
 // vaultField matches PATH#FIELD. It excludes "@" and ":", so that a URL with a password never matches.
 var vaultField = regexp.MustCompile(`^([^\s#:@]+/[^\s#:@]+)#([^\s#:@]+)$`)
@@ -36,7 +36,7 @@ type vault struct {
 	token, namespace string
 }
 
-// readVault reads the field that PATH#FIELD names, within vaultTime. PATH is the path that "vault kv get" takes.
+// readVault reads the field that PATH#FIELD names, within vaultTimeout. PATH is the path that "vault kv get" takes.
 //
 //nolint:contextcheck // the call has its own short timeout, and callers at startup have no context
 func readVault(name, whose string, getenv func(string) string) (string, error) {
@@ -45,7 +45,7 @@ func readVault(name, whose string, getenv func(string) string) (string, error) {
 		return "", err
 	}
 	defer v.http.CloseIdleConnections()
-	ctx, cancel := context.WithTimeout(context.Background(), vaultTime)
+	ctx, cancel := context.WithTimeout(context.Background(), vaultTimeout)
 	defer cancel()
 	secretPath, field, _ := strings.Cut(name, "#")
 	fields, err := v.readFields(ctx, secretPath)

@@ -42,18 +42,18 @@ func (v *vault) readFields(ctx context.Context, name string) (map[string]json.Ra
 	return version.Data, err
 }
 
-// errBehind means that a standby server has not yet replicated the token from the active server. Vault then responds
-// with status 412, and clients should retry (see "eventual consistency" in its documentation).
-var errBehind = fmt.Errorf("%w: this standby server lags behind the active server and has not received the token yet", ErrUnavailable)
+// errStandbyLagging means that a standby server has not yet replicated the token from the active server. Vault then
+// responds with status 412, and clients should retry (see "eventual consistency" in its documentation).
+var errStandbyLagging = fmt.Errorf("%w: this standby server lags behind the active server and has not received the token yet", ErrUnavailable)
 
-// firstPause is the delay before the first retry after errBehind. It doubles with each retry.
-const firstPause = 20 * time.Millisecond
+// firstRetryDelay is the delay before the first retry after errStandbyLagging. It doubles with each retry.
+const firstRetryDelay = 20 * time.Millisecond
 
-// get is like getOnce, but retries after errBehind until ctx is done.
+// get is like getOnce, but retries after errStandbyLagging until ctx is done.
 func (v *vault) get(ctx context.Context, name string, data any) error {
-	for pause := firstPause; ; pause *= 2 {
+	for pause := firstRetryDelay; ; pause *= 2 {
 		err := v.getOnce(ctx, name, data)
-		if !errors.Is(err, errBehind) || !sleep.For(ctx, pause) {
+		if !errors.Is(err, errStandbyLagging) || !sleep.For(ctx, pause) {
 			return err
 		}
 	}
@@ -100,7 +100,7 @@ func checkStatus(status int, name string) error {
 	case status == http.StatusNotFound:
 		return errNoPath
 	case status == http.StatusPreconditionFailed:
-		return errBehind
+		return errStandbyLagging
 	case status == http.StatusServiceUnavailable:
 		return fmt.Errorf("%w: it is sealed, or in maintenance", ErrUnavailable)
 	case status >= http.StatusInternalServerError || status == http.StatusTooManyRequests:

@@ -26,11 +26,11 @@ type Lane[T any] interface {
 // between any two steps, so a sequence waits only while all slots of all lanes are taken. Sequences of large requests
 // have the lowest priority, so that a large request does not delay other requests.
 type Batcher[T any] struct {
-	queue   *runQueue[T]
-	later   *runQueue[T]       // low-priority queue for the runs of large requests
-	lanes   sync.WaitGroup     // the lanes' goroutines
-	observe func(together int) // called when a lane takes a run, with the lane's number of concurrent runs
-	shared  []*sharedLane[T]
+	queue       *runQueue[T]
+	lowPriority *runQueue[T]       // low-priority queue for the runs of large requests
+	lanes       sync.WaitGroup     // the lanes' goroutines
+	observe     func(together int) // called when a lane takes a run, with the lane's number of concurrent runs
+	shared      []*sharedLane[T]
 
 	mu     sync.RWMutex // write-locked to close the queues, read-locked to put runs into them
 	closed bool
@@ -61,7 +61,7 @@ type pendingRequest struct {
 // New starts a goroutine for each lane and returns the batcher. A lane computes continuously while there is work. Each
 // queue holds at most limit runs.
 func New[T any](lanes []Lane[T], limit int, observe func(together int)) *Batcher[T] {
-	b := &Batcher[T]{queue: newRunQueue[T](limit), later: newRunQueue[T](limit), observe: observe}
+	b := &Batcher[T]{queue: newRunQueue[T](limit), lowPriority: newRunQueue[T](limit), observe: observe}
 	for _, l := range lanes {
 		shared := &sharedLane[T]{Lane: l}
 		b.shared = append(b.shared, shared)
@@ -75,7 +75,7 @@ func New[T any](lanes []Lane[T], limit int, observe func(together int)) *Batcher
 func (b *Batcher[T]) Run(ctx context.Context, large bool, runs ...*T) error {
 	queue := b.queue
 	if large {
-		queue = b.later
+		queue = b.lowPriority
 	}
 	p, err := b.enqueue(ctx, queue, runs)
 	if err != nil {
@@ -144,14 +144,14 @@ func (b *Batcher[T]) enqueue(ctx context.Context, queue *runQueue[T], runs []*T)
 }
 
 // Queued returns the number of queued runs.
-func (b *Batcher[T]) Queued() int { return int(b.queue.waiting.Load() + b.later.waiting.Load()) }
+func (b *Batcher[T]) Queued() int { return int(b.queue.waiting.Load() + b.lowPriority.waiting.Load()) }
 
 // Close rejects new runs, and waits until the lanes have computed the queued runs.
 func (b *Batcher[T]) Close() {
 	b.mu.Lock()
 	b.closed = true
 	close(b.queue.runs)
-	close(b.later.runs)
+	close(b.lowPriority.runs)
 	b.mu.Unlock()
 	b.lanes.Wait()
 }
@@ -213,9 +213,9 @@ func (b *Batcher[T]) await() *queuedRun[T] {
 		if w != nil {
 			return b.queue.taken(w)
 		}
-	case w := <-b.later.runs:
+	case w := <-b.lowPriority.runs:
 		if w != nil {
-			return b.later.taken(w)
+			return b.lowPriority.taken(w)
 		}
 	}
 	return b.poll() // the queues are closed, so drain them
@@ -226,5 +226,5 @@ func (b *Batcher[T]) poll() *queuedRun[T] {
 	if w := b.queue.poll(); w != nil {
 		return w
 	}
-	return b.later.poll()
+	return b.lowPriority.poll()
 }

@@ -54,16 +54,16 @@ func TestBatcher_RunsSmallRequestsFirst(t *testing.T) {
 		_, err := b.enqueue(t.Context(), queue, runs)
 		return err
 	}
-	if err := put(b.later, 1); err != nil {
+	if err := put(b.lowPriority, 1); err != nil {
 		t.Fatal(err)
 	}
 	order := []int{<-l.begun}
-	for _, err := range []error{put(b.later, 2, 3, 4), put(b.queue, 5), put(b.queue, 6, 7)} {
+	for _, err := range []error{put(b.lowPriority, 2, 3, 4), put(b.queue, 5), put(b.queue, 6, 7)} {
 		if err != nil {
 			t.Error(err)
 		}
 	}
-	if err := put(b.later, 8); !errors.Is(err, ErrBusy) {
+	if err := put(b.lowPriority, 8); !errors.Is(err, ErrBusy) {
 		t.Errorf("a full queue: %v", err)
 	}
 	close(l.gate)

@@ -7,11 +7,11 @@ import (
 	"cohort/kernels"
 )
 
-// findBeyond checks for pauses that are longer than the training data supports. Its second argument is the time of the
-// question in Unix milliseconds; 0 means the time of the last answer. The first result is true if the pause since the
-// student's last answer is too long. The second lists the skills that were last practised too long ago, which is
-// possible even right after an answer.
-func (n *network) findBeyond(s *state, at int64) (student bool, skills []*mastery.Skill) {
+// findUnsupportedPauses checks for pauses that are longer than the training data supports. Its second argument is the
+// time of the question in Unix milliseconds; 0 means the time of the last answer. The first result is true if the pause
+// since the student's last answer is too long. The second lists the skills that were last practised too long ago, which
+// is possible even right after an answer.
+func (n *network) findUnsupportedPauses(s *state, at int64) (student bool, skills []*mastery.Skill) {
 	given := s.memory.Answers
 	if n.clocks == kernels.NoClock || len(given) == 0 {
 		return false, nil

@@ -103,8 +103,8 @@ func (n *network) readAll(answers []model.Answer) []rekt.Answer {
 type state struct {
 	position uint64
 	memory   *rekt.Memory
-	trace    []around        // predictions for each answer in memory, preceded by those for up to infer.Remembered older answers
-	mastery  []mastery.Skill // the practised skills, in order of first practice
+	trace    []predictionsAround // predictions for each answer in memory, preceded by those for up to infer.Remembered older answers
+	mastery  []mastery.Skill     // the practised skills, in order of first practice
 	// asked is a snapshot of the memory before the latest group of answers that were given together. A later request
 	// may add answers to that group, and they are predicted from this snapshot.
 	asked *rekt.Memory
@@ -113,8 +113,8 @@ type state struct {
 	observes bool
 }
 
-// around holds the model's predictions just before and just after an answer.
-type around struct {
+// predictionsAround holds the model's predictions just before and just after an answer.
+type predictionsAround struct {
 	item    int64   // the model's item number
 	logit   float32 // logit before the answer, without the item's correction; equals unpredicted if there was none
 	mastery float32 // mastery of the answer's skill after the answer
@@ -127,7 +127,7 @@ type around struct {
 const unpredicted = -math.MaxFloat32
 
 // before returns the corrected P(correct) before the answer, or -1 if there is no prediction.
-func (a around) before(c model.Corrections) float64 {
+func (a predictionsAround) before(c model.Corrections) float64 {
 	if a.logit == unpredicted {
 		return -1
 	}
@@ -138,7 +138,7 @@ func (s *state) End() uint64 { return s.position }
 
 func (s *state) Bytes() int {
 	const frozen = 1024 // approximate size of s.asked in bytes, not counting what it shares with s.memory
-	n := 128 + int(unsafe.Sizeof(around{}))*cap(s.trace) + s.memory.Bytes() + frozen
+	n := 128 + int(unsafe.Sizeof(predictionsAround{}))*cap(s.trace) + s.memory.Bytes() + frozen
 	for _, m := range s.mastery {
 		n += m.Bytes()
 	}
@@ -161,17 +161,17 @@ func (s *state) continues(from uint64, answers []rekt.Answer) bool {
 type run struct {
 	capacity int
 	answers  []rekt.Answer
-	names    func(k int) string // returns the skill name of answer k
-	steps    bool               // set by Step: also record the trace and update the masteries
-	joins    func(k int) bool   // whether answer k was given together with the previous answer
-	state    state              // the initial state, updated in place
-	trace    []around           // predictions for the recalled answers (see model.Questions.Recall) and the request's answers
-	at       rekt.Answer        // holds the time at which the questions are asked; the zero value means right after the last answer
-	ask      []rekt.Answer      // the request's questions
-	correct  model.Corrections  // corrections for the questions
-	asked    []float32          // as in model.Outcome
-	p        []float32          // as in model.Outcome; nil if not wanted
-	more     []model.OfSkill    // as in model.Outcome
+	names    func(k int) string  // returns the skill name of answer k
+	steps    bool                // set by Step: also record the trace and update the masteries
+	joins    func(k int) bool    // whether answer k was given together with the previous answer
+	state    state               // the initial state, updated in place
+	trace    []predictionsAround // predictions for the recalled answers (see model.Questions.Recall) and the request's answers
+	at       rekt.Answer         // holds the time at which the questions are asked; the zero value means right after the last answer
+	ask      []rekt.Answer       // the request's questions
+	correct  model.Corrections   // corrections for the questions
+	asked    []float32           // as in model.Outcome
+	p        []float32           // as in model.Outcome; nil if not wanted
+	more     []model.OfSkill     // as in model.Outcome
 
 	wanted  func([]mastery.Skill) []mastery.Skill // see model.Questions.Masteries
 	mastery []mastery.Skill                       // as in model.Outcome
@@ -319,7 +319,7 @@ func (l lane) add(r *run, k int, before prediction) {
 	l.remember(s, a, before)
 	m.Add(s.position, a.Right, l.ask(r, rekt.Answer{Skill: a.Skill, Asked: a.Answered}))
 	s.position++
-	one := around{a.Item, before.logit, m.P, l.updateVerdict(r, k, m)}
+	one := predictionsAround{a.Item, before.logit, m.P, l.updateVerdict(r, k, m)}
 	r.trace = append(r.trace, one)
 	s.trace = append(s.trace, one)
 }
@@ -421,7 +421,7 @@ func (n *network) Step(ctx context.Context, had model.State, from uint64, answer
 			o.WasMastered = append(o.WasMastered, t.mastered)
 		}
 	}
-	o.Beyond, o.BeyondSkills = n.findBeyond(&r.state, q.At)
+	o.Beyond, o.BeyondSkills = n.findUnsupportedPauses(&r.state, q.At)
 	after := r.state // copy, so that the cache does not retain the run and the whole request
 	o.State = &after
 	o.P = r.p

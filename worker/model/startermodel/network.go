@@ -89,7 +89,7 @@ func (n *network) Step(_ context.Context, had model.State, from uint64, answers 
 }
 
 // describeAnswers sets the predictions before each answer, and the masteries after it.
-func describeAnswers(o *model.Outcome, trace []traced, q model.Questions) {
+func describeAnswers(o *model.Outcome, trace []tracedAnswer, q model.Questions) {
 	for _, t := range trace {
 		o.Before = append(o.Before, float64(t.predict(t.logit, q.Corrections)))
 		o.After = append(o.After, t.mastery)

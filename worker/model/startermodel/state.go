@@ -10,8 +10,9 @@ import (
 	"cohort/worker/model"
 )
 
-// remembered is the number of a student's last answers whose predictions a state keeps. It covers a page of history.
-const remembered = 100
+// maxTracedAnswers is the number of a student's last answers whose predictions a state keeps. It covers a page of
+// history.
+const maxTracedAnswers = 100
 
 // state is a student's knowledge state.
 type state struct {
@@ -20,11 +21,11 @@ type state struct {
 	mastery  []mastery.Skill // the practised skills, in order of first practice
 	ratings  []rating.Rating // one for each element of mastery
 	clock    mastery.Clock
-	trace    []traced // the last answers
+	trace    []tracedAnswer // the last answers
 }
 
-// traced is an answer with the model's predictions around it.
-type traced struct {
+// tracedAnswer is an answer with the model's predictions around it.
+type tracedAnswer struct {
 	question
 	correct bool
 	logit   float32 // before the answer, without the question's easiness
@@ -34,7 +35,7 @@ type traced struct {
 func (s *state) End() uint64 { return s.position }
 
 func (s *state) Bytes() int {
-	n := int(unsafe.Sizeof(*s)) + cap(s.trace)*int(unsafe.Sizeof(traced{})) + cap(s.ratings)*int(unsafe.Sizeof(rating.Rating{}))
+	n := int(unsafe.Sizeof(*s)) + cap(s.trace)*int(unsafe.Sizeof(tracedAnswer{})) + cap(s.ratings)*int(unsafe.Sizeof(rating.Rating{}))
 	for k := range s.mastery {
 		n += s.mastery[k].Bytes()
 	}
@@ -48,7 +49,7 @@ func (s *state) continues(from uint64, answers []model.Answer, recall uint64) bo
 		return false
 	}
 	overlap := s.trace[uint64(len(s.trace))-(s.position-from):]
-	return slices.EqualFunc(overlap, answers[:len(overlap)], func(t traced, a model.Answer) bool {
+	return slices.EqualFunc(overlap, answers[:len(overlap)], func(t tracedAnswer, a model.Answer) bool {
 		return t.question == questionOf(a.Name, a.Item) && t.correct == a.Right
 	})
 }
@@ -62,9 +63,9 @@ func (s *state) clone() *state {
 }
 
 // remember appends answers to the trace, without changing the trace of any other state.
-func (s *state) remember(added []traced) {
-	added = added[max(0, len(added)-remembered):]
-	s.trace = slices.Concat(s.trace[max(0, len(s.trace)+len(added)-remembered):], added)
+func (s *state) remember(added []tracedAnswer) {
+	added = added[max(0, len(added)-maxTracedAnswers):]
+	s.trace = slices.Concat(s.trace[max(0, len(s.trace)+len(added)-maxTracedAnswers):], added)
 }
 
 // find returns the index of a skill in s.mastery, or -1 if the student has not practised it.
@@ -78,7 +79,7 @@ func (s *state) find(skill int64) int {
 }
 
 // add adds an answer to a state, except to its trace.
-func (n *network) add(s *state, a model.Answer) traced {
+func (n *network) add(s *state, a model.Answer) tracedAnswer {
 	k := s.find(a.Skill)
 	if k < 0 {
 		k = len(s.mastery)
@@ -86,7 +87,7 @@ func (n *network) add(s *state, a model.Answer) traced {
 		s.mastery = append(s.mastery, mastery.Skill{Skill: a.Skill, Name: a.Name, P: kernels.Sigmoid(n.settings.Logit(&s.student, &s.ratings[k]))})
 	}
 	skill := &s.mastery[k]
-	t := traced{question: questionOf(a.Name, a.Item), correct: a.Right}
+	t := tracedAnswer{question: questionOf(a.Name, a.Item), correct: a.Right}
 	t.logit = n.settings.Add(&s.student, &s.ratings[k], a.Right, a.Simultaneous)
 	p := kernels.Sigmoid(n.settings.Logit(&s.student, &s.ratings[k]))
 	skill.Add(s.position, a.Right, p)
