@@ -79,7 +79,7 @@ func (d erasureDisk) CleanupSteps() []erasure.CleanupStep {
 
 func (d erasureDisk) checkRejoinFinished(context.Context, *state.View, uint64) error {
 	if !d.node.members.Plan.IsFinished() {
-		return errors.New("this coordinator ran a temporary cluster before it rejoined, and has not yet resent the writes from that period")
+		return errors.New("this coordinator has rejoined its cluster, but has not yet resent the writes from its temporary (provisional) cluster")
 	}
 	return nil
 }

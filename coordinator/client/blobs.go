@@ -44,7 +44,7 @@ func (b *Blobs) Put(ctx context.Context, r io.Reader) (hash string, size int64, 
 	if !ok {
 		f, err := atrest.CopyToTemp("", r)
 		if err != nil {
-			return "", 0, fmt.Errorf("keep upload: %w", err)
+			return "", 0, fmt.Errorf("copy the upload to a temporary file: %w", err)
 		}
 		defer func() { err = errors.Join(err, f.Close()) }()
 		seeker = f.Reader()

@@ -239,7 +239,7 @@ func checkEntryName(at, name string, seen map[string]bool, note Noter) {
 	case name == "":
 		note(at, "has no name")
 	case strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r == 0x7f }):
-		note(at+".name", "%q has blanks", name)
+		note(at+".name", "%q must not contain spaces or control characters", name)
 	case seen[name]:
 		note(at+".name", "%q is already in use", name)
 	}

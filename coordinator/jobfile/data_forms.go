@@ -116,13 +116,13 @@ func (d *decoder) checkLookup(s *DataSpec) {
 func (s DataSpec) Section() (string, error) {
 	all := yaml.Node{}
 	if err := all.Encode(s); err != nil {
-		return "", fmt.Errorf("write section data: %w", err)
+		return "", fmt.Errorf("encode the data section: %w", err)
 	}
 	defaults := yaml.Node{}
 	d := DefaultSpec().Data
 	d.Columns = Columns{}
 	if err := defaults.Encode(d); err != nil {
-		return "", fmt.Errorf("write section data: %w", err)
+		return "", fmt.Errorf("encode the data section: %w", err)
 	}
 	dropEqual(&all, &defaults)
 	text, err := yaml.Marshal(map[string]*yaml.Node{"data": &all})

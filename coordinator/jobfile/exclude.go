@@ -29,7 +29,7 @@ func (d *decoder) checkExclusions(s *Spec) {
 			continue
 		}
 		if strings.TrimSpace(e.Item) == "" {
-			d.at(path+".item", "is missing: name the question")
+			d.at(path+".item", "is missing: specify the question to exclude")
 		}
 		if _, err := ParseBound(e.Until); err != nil {
 			d.at(path+".until", "%v", err)

@@ -51,7 +51,7 @@ func (g *GraphNode) KindSettings() (json.RawMessage, error) {
 		err = json.Unmarshal(text, s)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("settings of stage %s: %w", g.Name, err)
+		return nil, fmt.Errorf("invalid settings of stage %s: %w", g.Name, err)
 	}
 	return json.Marshal(s)
 }

@@ -35,7 +35,7 @@ func Overlay(m ModelSpec, t TrainSpec, chosen map[string]json.RawMessage) (Model
 			err = json.Unmarshal(text, into)
 		}
 		if err != nil || string(chosen[path]) == "null" {
-			return m, t, fmt.Errorf("%s cannot be %s", path, chosen[path])
+			return m, t, fmt.Errorf("%s cannot be set to %s", path, chosen[path])
 		}
 	}
 	if t.Schedule != Falling {

@@ -57,7 +57,7 @@ func (d *decoder) checkScoreJob(s *Spec) {
 		d.checkEvents(s)
 	}
 	if _, moves := ParseWindow(s.Source.From); moves {
-		d.at("source.from", "is relative to the run, which only a pipeline supports: use a date, or remove the key")
+		d.at("source.from", "is a time relative to the run, which only pipelines support: use a date, or remove the key")
 	}
 	if len(s.Stages) > 0 {
 		d.at("stages", "apply only to kinds graph and pipeline, but this job is of kind score")

@@ -60,7 +60,7 @@ func (d *decoder) checkEvents(s *Spec) {
 	case s.HasHistory():
 		d.checkSource("data.events", s.Data.Events, "dataset:")
 	case s.Data.Events != "":
-		d.at("data.events", "and source are both set; remove one of them, since only source.kind attempts can continue a file")
+		d.at("data.events", "and source are both set; remove one of them, since only source.kind attempts can be combined with a file")
 	}
 	d.setAttemptColumns(s)
 	d.checkColumns(&s.Data)

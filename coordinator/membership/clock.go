@@ -31,7 +31,7 @@ func (n *Node) ConfirmTime(ctx context.Context) (service.Interval, error) {
 	times := n.readClocks(ctx, voters)
 	quorum := len(voters)/2 + 1
 	if len(times) < quorum {
-		return service.Interval{}, fmt.Errorf("the time cannot be confirmed: %d of %d coordinators have responded", len(times), len(voters))
+		return service.Interval{}, fmt.Errorf("the current time cannot be confirmed by a quorum: only %d of %d coordinators have responded", len(times), len(voters))
 	}
 	slices.SortFunc(times, time.Time.Compare)
 	// Always include the local clock, because the timestamps of this coordinator's files come from it.

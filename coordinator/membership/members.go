@@ -134,7 +134,7 @@ func (n *Node) Join(ctx context.Context, q wire.JoinRequest) (r wire.JoinReply, 
 func (n *Node) checkJoinRequest(q wire.JoinRequest) error {
 	v := n.State.Read()
 	if q.ID == "" || q.Raft == "" || q.HTTP == "" {
-		return &wire.Error{Code: wire.CodeInvalid, Message: "a coordinator needs an id and addresses"}
+		return &wire.Error{Code: wire.CodeInvalid, Message: "a coordinator needs an id and addresses to join the cluster"}
 	}
 	if q.Level < v.Level() {
 		return n.refusal("coordinator %s supports feature level %d, but the cluster is at level %d: use a newer binary",

@@ -156,7 +156,7 @@ func ownerOf(members []consensus.Member, others map[string]address, id string) (
 	case id == "" && len(unknown) != 1:
 		return "", &wire.Error{
 			Code: wire.CodeInvalid,
-			Message: fmt.Sprintf("cannot tell which of %s the directory belongs to: specify the coordinator with --id",
+			Message: fmt.Sprintf("cannot tell which coordinator (%s) owns the directory: specify the coordinator with --id",
 				strings.Join(ids, ", ")),
 		}
 	}
@@ -207,15 +207,15 @@ func (r *Recovery) Run() error {
 		return err
 	}
 	if err := os.MkdirAll(aside, 0o700); err != nil {
-		return fmt.Errorf("set stream aside: %w", err)
+		return fmt.Errorf("archive the stream directory: %w", err)
 	}
 	err = os.Rename(filepath.Join(r.dir, "stream"), filepath.Join(aside, "stream"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("set stream aside: %w", err)
+		return fmt.Errorf("archive the stream directory: %w", err)
 	}
 	err = os.Remove(filepath.Join(r.dir, PeersFile)) // the addresses belong to the old cluster
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("forget lost coordinators: %w", err)
+		return fmt.Errorf("remove the addresses of the lost coordinators: %w", err)
 	}
 	return nil
 }

@@ -42,7 +42,7 @@ func (n *Node) TransferLeadership(ctx context.Context, to string) (leader string
 	}
 	voters = slices.DeleteFunc(voters, func(id string) bool { return id == n.ID })
 	if len(voters) == 0 {
-		return "", service.Conflict("coordinator %s is the only voter", n.ID)
+		return "", service.Conflict("leadership cannot be transferred: coordinator %s is the only voter", n.ID)
 	}
 	next := n.awaitSuccessor(ctx, voters)
 	if next == "" {

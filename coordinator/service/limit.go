@@ -15,7 +15,7 @@ func PageLimit(r *http.Request, defaultLimit, maxLimit int) (int, error) {
 	}
 	n, err := strconv.Atoi(text) // on a range error, n is the nearest int
 	if n < 1 || (err != nil && !errors.Is(err, strconv.ErrRange)) {
-		return 0, Invalid("limit %.40q is invalid: want a whole number from 1 to %d", text, maxLimit)
+		return 0, Invalid("limit %.40q is invalid: it must be a whole number from 1 to %d", text, maxLimit)
 	}
 	return min(n, maxLimit), nil
 }

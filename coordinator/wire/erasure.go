@@ -115,7 +115,7 @@ func SignErasure(c ErasureCertificate, key ed25519.PrivateKey) (s SignedErasure,
 func (s *SignedErasure) signedText() ([]byte, error) {
 	var compact bytes.Buffer
 	if err := json.Compact(&compact, s.Certificate); err != nil {
-		return nil, fmt.Errorf("certificate: %w", err)
+		return nil, fmt.Errorf("invalid erasure certificate: %w", err)
 	}
 	sum := sha256.Sum256(compact.Bytes())
 	return []byte("cohort erasure v1\n" + hex.EncodeToString(sum[:]) + "\n"), nil
@@ -132,7 +132,7 @@ func (s *SignedErasure) Open(public []byte) (c ErasureCertificate, err error) {
 		return c, errors.New("the signature does not match key " + KeyID(public) + ": the certificate was altered, or another key signed it")
 	}
 	if err := json.Unmarshal(s.Certificate, &c); err != nil {
-		return c, fmt.Errorf("certificate: %w", err)
+		return c, fmt.Errorf("invalid erasure certificate: %w", err)
 	}
 	if c.FormatVersion != ErasureFormat {
 		return c, fmt.Errorf("the certificate has format version %d, but this binary supports version %d: use a newer release", c.FormatVersion, ErasureFormat)

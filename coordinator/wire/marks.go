@@ -34,11 +34,11 @@ func (m MarkJob) Validate() error {
 	fault := ""
 	switch {
 	case m == MarkJob{Job: m.Job}:
-		fault = "nothing to change: give nickname, note, starred or dismissed"
+		fault = "nothing to change: set nickname, note, starred or dismissed"
 	case m.Nickname != nil && *m.Nickname != "" && !nicknamePattern.MatchString(*m.Nickname):
-		fault = fmt.Sprintf("nickname %.60q is not up to 40 letters, digits, dots and dashes, such as long-windows", *m.Nickname)
+		fault = fmt.Sprintf("nickname %.60q is invalid: use up to 40 letters, digits, dots and dashes, such as long-windows", *m.Nickname)
 	case m.Note != nil && utf8.RuneCountInString(*m.Note) > maxJobNoteLength:
-		fault = fmt.Sprintf("note has %d characters, at most %d are kept", utf8.RuneCountInString(*m.Note), maxJobNoteLength)
+		fault = fmt.Sprintf("note has %d characters, but the maximum is %d", utf8.RuneCountInString(*m.Note), maxJobNoteLength)
 	default:
 		return nil
 	}

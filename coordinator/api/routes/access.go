@@ -56,7 +56,7 @@ func (a *api) createToken(r *http.Request, t wire.Token) (wire.SubmitReply, erro
 		return wire.SubmitReply{}, service.Invalid("field \"node\" (coordinator or worker) is required for a node token and is not allowed for other tokens")
 	}
 	if t.Also != "" {
-		return wire.SubmitReply{}, service.Invalid("field \"also\" is set only by a login: give the token one role")
+		return wire.SubmitReply{}, service.Invalid("field \"also\" (additional roles) is reserved for single sign-on logins: give the token one role")
 	}
 	if err := a.checkRoleLevel(t.Role); err != nil {
 		return wire.SubmitReply{}, err
@@ -93,7 +93,7 @@ func (a *api) proveAuthority(r *http.Request) (wire.CAProof, error) {
 	}
 	proof, ok := access.Prove(r.URL.Query().Get("nonce"), r.URL.Query().Get("challenge"), authority, tokens...)
 	if !ok {
-		return wire.CAProof{}, &wire.Error{Code: wire.CodeUnauthenticated, Message: "the challenge was not made with a static token of this coordinator"}
+		return wire.CAProof{}, &wire.Error{Code: wire.CodeUnauthenticated, Message: "the challenge does not match any static token of this coordinator"}
 	}
 	return wire.CAProof{Authority: authority, Proof: proof}, nil
 }

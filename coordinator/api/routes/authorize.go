@@ -180,7 +180,7 @@ func checkAccess(rt *route.Route, id access.Identity, node string) error {
 	case may&kind == 0:
 		return &wire.Error{Code: wire.CodeDenied, Message: id.Name + " is not allowed to do this: it requires the role " + rolesOf(may)}
 	case kind == route.Worker && rt.Has(route.Own) && node != id.NodeID:
-		return &wire.Error{Code: wire.CodeDenied, Message: id.Name + " is not worker " + node}
+		return &wire.Error{Code: wire.CodeDenied, Message: id.Name + " is not allowed to act for worker " + node}
 	}
 	return nil
 }

@@ -207,7 +207,7 @@ func (a *api) rollBack(r *http.Request, q wire.TrafficRequest) (wire.Outcome, er
 		target = versionBefore(view.History(nil, model), d.Base())
 		if target == 0 {
 			return wire.Outcome{}, &wire.Error{Code: wire.CodeConflict, Message: fmt.Sprintf(
-				"model %s has nothing to roll back to: version %d is the oldest that has been in production", model, d.Base())}
+				"model %s has nothing to roll back to: version %d is the oldest version that has been in production", model, d.Base())}
 		}
 	}
 	if target == 0 || target == kept {

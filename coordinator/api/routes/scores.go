@@ -52,7 +52,7 @@ func (a *api) getScores(w http.ResponseWriter, r *http.Request) error {
 	}
 	var set wire.ExportSettings
 	if err := json.Unmarshal(stage.Settings, &set); err != nil {
-		return fmt.Errorf("settings of stage %s: %w", stage.Name, err)
+		return fmt.Errorf("decode the settings of stage %s: %w", stage.Name, err)
 	}
 	// Record the download before reading the list of erased students. With this order, a student who is erased
 	// concurrently is either omitted from the download, or gets an erasure certificate that lists it.

@@ -52,7 +52,7 @@ func New() (*Page, error) {
 		return err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("page: %w", err)
+		return nil, fmt.Errorf("load the web UI: %w", err)
 	}
 	return p, nil
 }

@@ -27,7 +27,7 @@ var (
 	// ErrUnavailable means that the provider is unreachable or sent an invalid response. The caller may retry later.
 	ErrUnavailable = errors.New("the login provider is not available")
 	// ErrNoRole means that the user is authenticated, but none of their groups has a role.
-	ErrNoRole = errors.New("no role")
+	ErrNoRole = errors.New("the user has no role")
 )
 
 // Person is a user who has logged in.

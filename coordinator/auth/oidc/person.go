@@ -70,7 +70,7 @@ func (v *Verifier) findRoles(name string, claims map[string]json.RawMessage) ([]
 	}
 	groups, err := parseGroups(claim)
 	if err != nil {
-		return nil, fmt.Errorf("%w: the claim %q of %s %w", ErrNoRole, key, name, err)
+		return nil, fmt.Errorf("%w: the claim %q in the ID token of %s %w", ErrNoRole, key, name, err)
 	}
 	roles := v.config.rolesOf(groups)
 	if len(roles) == 0 {

@@ -37,7 +37,7 @@ const (
 func NewAuthority(now time.Time, before *wire.Authority) (wire.Authority, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return wire.Authority{}, fmt.Errorf("make authority: %w", err)
+		return wire.Authority{}, fmt.Errorf("create certificate authority: %w", err)
 	}
 	name := rand.Text() // gives each CA a unique name
 	template := &x509.Certificate{
@@ -48,10 +48,10 @@ func NewAuthority(now time.Time, before *wire.Authority) (wire.Authority, error)
 	a := wire.Authority{Since: now.UnixMilli(), Gossip: make([]byte, 32)}
 	_, _ = rand.Read(a.Gossip) // never fails
 	if a.Cert, err = x509.CreateCertificate(rand.Reader, template, template, key.Public(), key); err != nil {
-		return a, fmt.Errorf("make authority: %w", err)
+		return a, fmt.Errorf("create certificate authority: %w", err)
 	}
 	if a.Key, err = x509.MarshalPKCS8PrivateKey(key); err != nil {
-		return a, fmt.Errorf("make authority: %w", err)
+		return a, fmt.Errorf("create certificate authority: %w", err)
 	}
 	a.ID = access.AuthorityID(a.Cert)
 	if before == nil {
@@ -63,7 +63,7 @@ func NewAuthority(now time.Time, before *wire.Authority) (wire.Authority, error)
 	}
 	template.SerialNumber = serialNumber()
 	if a.Cross, err = x509.CreateCertificate(rand.Reader, template, parent, key.Public(), signer); err != nil {
-		return a, fmt.Errorf("certify authority: %w", err)
+		return a, fmt.Errorf("cross-sign the new CA with the previous CA: %w", err)
 	}
 	return a, nil
 }
@@ -88,7 +88,7 @@ func Issue(a wire.Authority, q wire.CertificateRequest, now time.Time) ([]byte, 
 	}
 	public, err := x509.ParsePKIXPublicKey(q.Key)
 	if err != nil {
-		return nil, fmt.Errorf("public key: %w", err)
+		return nil, fmt.Errorf("parse the public key of the certificate request: %w", err)
 	}
 	parent, signer, err := parseAuthority(a)
 	if err != nil {

@@ -171,14 +171,14 @@ func (c *Credentials) Renew(ctx context.Context, issue func(context.Context, wir
 func (c *Credentials) Request() (q wire.CertificateRequest, key []byte, err error) {
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return q, nil, fmt.Errorf("make key: %w", err)
+		return q, nil, fmt.Errorf("generate node key: %w", err)
 	}
 	q = wire.CertificateRequest{Role: c.role, ID: c.id, Hosts: c.hosts}
 	if q.Key, err = x509.MarshalPKIXPublicKey(private.Public()); err != nil {
-		return q, nil, fmt.Errorf("make key: %w", err)
+		return q, nil, fmt.Errorf("generate node key: %w", err)
 	}
 	if key, err = x509.MarshalPKCS8PrivateKey(private); err != nil {
-		return q, nil, fmt.Errorf("make key: %w", err)
+		return q, nil, fmt.Errorf("generate node key: %w", err)
 	}
 	return q, key, nil
 }
@@ -189,10 +189,10 @@ func (c *Credentials) Accept(key []byte, r wire.CertificateReply) error {
 	if c.path != "" {
 		text, err := json.Marshal(s)
 		if err != nil {
-			return fmt.Errorf("keep certificate: %w", err)
+			return fmt.Errorf("save certificate: %w", err)
 		}
 		if err := c.disk.WriteFile(c.path, text); err != nil {
-			return fmt.Errorf("keep certificate: %w", err)
+			return fmt.Errorf("save certificate: %w", err)
 		}
 	}
 	return c.use(s)
@@ -209,13 +209,13 @@ func (c *Credentials) use(s stored) error {
 		return errors.New("the node's private key cannot be read") // the parser's error might contain a part of the key
 	}
 	if next.leaf, err = x509.ParseCertificate(s.Cert); err != nil {
-		return fmt.Errorf("certificate: %w", err)
+		return fmt.Errorf("parse node certificate: %w", err)
 	}
 	next.chain = tls.Certificate{PrivateKey: key, Leaf: next.leaf, Certificate: [][]byte{s.Cert}}
 	for _, a := range s.Authorities {
 		root, err := x509.ParseCertificate(a.Cert)
 		if err != nil {
-			return fmt.Errorf("authority %s: %w", a.ID, err)
+			return fmt.Errorf("parse the certificate of CA %s: %w", a.ID, err)
 		}
 		next.roots = append(next.roots, root)
 		if a.Until != 0 {

@@ -122,7 +122,7 @@ func TestMutualTLS_ChecksPeerRole(t *testing.T) {
 	if err := ask(t, dialer(c1, false, wire.RoleWorker), forWorkers); err == nil {
 		t.Error("a coordinator may join a round of workers")
 	}
-	if err := ask(t, dialer(w1, false, wire.RoleCoordinator), forWorkers); err == nil || !strings.Contains(err.Error(), "worker w2, want a coordinator") {
+	if err := ask(t, dialer(w1, false, wire.RoleCoordinator), forWorkers); err == nil || !strings.Contains(err.Error(), "worker w2, but a coordinator is required") {
 		t.Errorf("a worker passes for a coordinator: %v", err)
 	}
 	if err := ask(t, new(net.Dialer).DialContext, forWorkers); err == nil {

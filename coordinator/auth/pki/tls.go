@@ -104,7 +104,7 @@ func (c *Credentials) verify(s tls.ConnectionState, peers []wire.Role) error {
 	}
 	role, id := Peer(s)
 	if !slices.Contains(peers, role) {
-		return fmt.Errorf("%w: %s %s, want a %s", errOtherNode, role, id, joinRoles(peers))
+		return fmt.Errorf("%w: it is %s %s, but a %s is required", errOtherNode, role, id, joinRoles(peers))
 	}
 	return nil
 }

@@ -15,7 +15,7 @@ import (
 // students from the segments.
 func CheckNotWaiting(v *state.View) error {
 	if hash := v.AwaitedSegment(); hash != "" {
-		return service.Conflict("the journal is stopped because its blob %s was written off as permanently lost: "+
+		return service.Conflict("the MLflow journal is unavailable because its blob %s was written off as permanently lost: "+
 			"an admin must restore that blob with \"cohort operator verify --from BACKUP\"", hash)
 	}
 	return nil

@@ -17,7 +17,7 @@ import (
 // recordsHeader is the first line of a segment's records blob. DESIGN.md describes the format.
 const recordsHeader = "cohort journal 1\n"
 
-var errTruncated = errors.New("it is truncated")
+var errTruncated = errors.New("the journal blob is truncated")
 
 // rowKind says what a row contains.
 type rowKind byte

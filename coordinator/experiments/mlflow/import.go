@@ -59,7 +59,7 @@ var importedOwner = regexp.MustCompile(`^(?:run/|model/m-|folder/)[0-9a-f]{32}$`
 
 func checkOwner(key, stamp string) error {
 	if !importedOwner.MatchString(key) {
-		return service.Invalid("%.100q does not have an ID as MLflow generates them", key)
+		return service.Invalid("%.100q does not contain a valid MLflow ID (32 hexadecimal digits)", key)
 	}
 	return checkCharacters("stamp", stamp, maxKeyLen)
 }
@@ -98,7 +98,7 @@ func checkImportedRun(r *tracking.Run) error {
 
 func checkImportedModel(m *tracking.Model) error {
 	if !slices.Contains(slices.Collect(maps.Values(loggedModelStatuses)), m.Status) {
-		return service.Invalid("the status %.40q of a logged model is unknown", m.Status)
+		return service.Invalid("the logged model has the unknown status %.40q", m.Status)
 	}
 	return cmp.Or(checkOwner(tracking.ModelKey(m.ID), ""), checkID("experiment_id", m.Experiment), checkCharacters("name", m.Name, maxNameLen),
 		checkCharacters("model_type", m.Type, maxNameLen), checkCharacters("source_run_id", m.Run, maxKeyLen), checkLocation(m.Location),

@@ -158,7 +158,7 @@ func (s *server) importVersion(ctx context.Context, q *versionImport) (any, erro
 	c.CheckIndex = 0
 	if old, ok := v.Version(nil, c.Model, c.Version); ok {
 		if old.External == nil || old.Created != c.Times.Created {
-			return nil, alreadyExists("a different version was registered with this number in cohort: register the source's version again")
+			return nil, alreadyExists("cohort already has a different version with this number: register the source's version again under a new number")
 		}
 		before = *old.External
 		c.CheckIndex = old.ModifyIndex
@@ -194,7 +194,7 @@ func (s *server) resolveImportedSource(ctx context.Context, v *state.View, e, be
 		e.Location = location
 	}
 	if e.Original, err = findOriginal(v, location); err != nil || e.Original.Version > 0 { // an imported version must not point to a pipeline's version, or its stage would bypass that version's gates
-		return e, cmp.Or(err, invalidSource(location, "In cohort, this is the location of a version that a pipeline registered"))
+		return e, cmp.Or(err, invalidSource(location, "This location already belongs to a version that a cohort pipeline registered"))
 	}
 	return e, nil
 }

@@ -53,7 +53,7 @@ func (s *server) createRun(ctx context.Context, q *runChange) (any, error) {
 	id, defaultName := newID()
 	tagged := tracking.Pairs{}.With(q.Tags...).Get(tracking.NameTag)
 	if q.Name != "" && tagged != "" && q.Name != tagged {
-		return nil, service.Invalid("run_name is %.100q, but the tag %s is %.100q", q.Name, tracking.NameTag, tagged)
+		return nil, service.Invalid("run_name is %.100q, but the tag %s is %.100q: they must be equal", q.Name, tracking.NameTag, tagged)
 	}
 	made := &tracking.Run{ID: id, Experiment: q.Experiment, Name: cmp.Or(q.Name, tagged, defaultName), User: q.User, Start: int64(q.Start), Tags: q.Tags}
 	r, err := commitChange[*tracking.Run](ctx, s, tracking.Change{CreateRun: made}, "create run "+id)

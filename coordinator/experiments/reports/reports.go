@@ -115,7 +115,7 @@ func (s *reports) readChecks(ctx context.Context, hash string) (checks []wire.Da
 	}
 	found, err := quality.DecodeReport(text)
 	if err != nil {
-		return nil, fmt.Errorf("data checks %s: %w", hash, err)
+		return nil, fmt.Errorf("decode the data checks in blob %s: %w", hash, err)
 	}
 	for _, g := range found.Gates {
 		checks = append(checks, wire.DataCheck{Name: g.Name, Status: string(g.Status), Text: g.Text, Lines: g.Lines})

@@ -126,7 +126,7 @@ func (p *Plan) moveDirs() error {
 	for _, part := range clusterDirs() {
 		err := os.Rename(filepath.Join(p.dir, part), filepath.Join(p.asideDir(), part))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("set %s aside: %w", part, err)
+			return fmt.Errorf("archive the directory %s: %w", part, err)
 		}
 	}
 	if err := p.moveNextFiles(); err != nil {

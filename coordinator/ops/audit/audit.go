@@ -64,7 +64,7 @@ func Open(c Config) (*Log, error) {
 		Name: "cohort_audit_failures_total", Help: "Number of failed writes to the audit log.",
 	})}
 	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
-		return nil, fmt.Errorf("make audit folder: %w", err)
+		return nil, fmt.Errorf("create audit directory: %w", err)
 	}
 	if err := l.repair(); err != nil {
 		return nil, errors.Join(fmt.Errorf("open audit trail: %w", err), l.Close())

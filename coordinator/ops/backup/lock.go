@@ -67,7 +67,7 @@ func (l *placeLock) take(ctx context.Context, kind string) error {
 	}
 	for _, o := range others {
 		if !l.expired(o) && (kind == pruneLock || strings.HasPrefix(o.Name, pruneLock)) {
-			return fmt.Errorf("%w: the lock %s dates from %s", ErrLocked, o.Name, o.Modified.UTC().Format("2006-01-02 15:04Z"))
+			return fmt.Errorf("%w: the lock %s was taken at %s", ErrLocked, o.Name, o.Modified.UTC().Format("2006-01-02 15:04Z"))
 		}
 	}
 	return nil

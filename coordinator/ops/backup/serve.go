@@ -146,7 +146,7 @@ func (s *Service) restore(
 	next := state.New()
 	f, err := atrest.CopyToTemp(s.DataDir, io.TeeReader(from, sum))
 	if err != nil {
-		return reply, fmt.Errorf("keep snapshot: %w", err)
+		return reply, fmt.Errorf("write the snapshot to a temporary file: %w", err)
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	if got := hex.EncodeToString(sum.Sum(nil)); got != hash {
@@ -234,7 +234,7 @@ func (s *Service) mergeRestored(v *state.View) (*atrest.Temp, error) {
 	merged, err := atrest.CopyToTemp(s.DataDir, r)
 	r.Close() //nolint:errcheck // always nil; unblocks the writer after an error
 	if err != nil {
-		return nil, fmt.Errorf("keep snapshot: %w", err)
+		return nil, fmt.Errorf("write the snapshot to a temporary file: %w", err)
 	}
 	return merged, nil
 }

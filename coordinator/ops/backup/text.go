@@ -43,7 +43,7 @@ type textWriter struct {
 func newTextWriter(ctx context.Context, to *saver) (*textWriter, error) {
 	z, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1))
 	if err != nil {
-		return nil, fmt.Errorf("pack text: %w", err)
+		return nil, fmt.Errorf("compress snapshot data: %w", err)
 	}
 	return &textWriter{ctx: ctx, to: to, zstd: z, sum: sha256.New()}, nil
 }
@@ -98,7 +98,7 @@ type textReader struct {
 func newTextReader(ctx context.Context, from Reader, text Text) (*textReader, error) {
 	z, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxUnpackedBytes))
 	if err != nil {
-		return nil, fmt.Errorf("unpack text: %w", err)
+		return nil, fmt.Errorf("decompress snapshot data: %w", err)
 	}
 	return &textReader{ctx: ctx, from: from, text: text, zstd: z, sum: sha256.New()}, nil
 }

@@ -80,7 +80,7 @@ func (f *finder) findRemaining(ctx context.Context, v *wire.ModelVersion, l *wir
 	}
 	var m wire.ModelManifest
 	if err := json.Unmarshal(text, &m); err != nil {
-		return fmt.Errorf("manifest %s: %w", v.Manifest, err)
+		return fmt.Errorf("decode manifest %s: %w", v.Manifest, err)
 	}
 	l.Remaining, l.Students, err = f.remainingData(ctx, v, &m)
 	// The extraction records how the dataset's student IDs were masked. Without it, retraining may give the remaining

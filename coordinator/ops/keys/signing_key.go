@@ -77,7 +77,7 @@ func checkKeyMode(path string) error {
 func generateKey() (ed25519.PrivateKey, error) {
 	_, private, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("make signing key: %w", err)
+		return nil, fmt.Errorf("generate signing key: %w", err)
 	}
 	return private, nil
 }
@@ -90,13 +90,13 @@ func createKeyFile(path string, keys atrest.Keys) (ed25519.PrivateKey, error) {
 	}
 	der, err := x509.MarshalPKCS8PrivateKey(private)
 	if err != nil {
-		return nil, fmt.Errorf("make signing key: %w", err)
+		return nil, fmt.Errorf("generate signing key: %w", err)
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		return nil, fmt.Errorf("make signing key: %w", err)
+		return nil, fmt.Errorf("generate signing key: %w", err)
 	}
 	if err := keys.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})); err != nil {
-		return nil, fmt.Errorf("make signing key: %w", err)
+		return nil, fmt.Errorf("generate signing key: %w", err)
 	}
 	return private, nil
 }

@@ -7,7 +7,7 @@ import (
 	"cohort/coordinator/cluster/state"
 )
 
-var errLeftovers = errors.New("unreferenced files may belong to a job that is about to start")
+var errLeftovers = errors.New("unreferenced files cannot be removed yet: they may belong to a job that is about to start")
 
 // leftovers summarizes the leftovers of an erasure: unreferenced blobs that predate the erasure but were used too
 // recently to be removed. Finding them requires listing every blob, which is slow. RemoveLeftovers therefore remembers

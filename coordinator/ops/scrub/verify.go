@@ -83,7 +83,7 @@ func (s *scrubber) stepAt(ctx context.Context, c wire.Coordinator, q wire.Verify
 		return s.step(ctx, q)
 	}
 	if !c.Alive || c.HTTP == "" {
-		return wire.VerifiedCopies{}, errors.New("it is down")
+		return wire.VerifiedCopies{}, errors.New("the coordinator is down")
 	}
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()

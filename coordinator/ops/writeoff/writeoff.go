@@ -77,7 +77,7 @@ func (s *Service) writeOff(ctx context.Context, hash string, q wire.WriteOffRequ
 	k := slices.IndexFunc(all, func(b blobrefs.Blob) bool { return b.Hash == hash })
 	if k < 0 {
 		return reply, &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf(
-			"the cluster does not need a blob %s: \"cohort operator verify\" lists the lost blobs", hash)}
+			"blob %s cannot be written off because the cluster does not need it: \"cohort operator verify\" lists the lost blobs", hash)}
 	}
 	if err := s.checkLost(ctx, hash); err != nil {
 		return reply, err

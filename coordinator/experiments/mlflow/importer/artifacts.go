@@ -92,7 +92,7 @@ func (im *Importer) listFiles(ctx context.Context, f artifactRoot, dir string) (
 		e.Path = path.Join(dir, name)
 		switch {
 		case name == "." || name == ".." || name == "/":
-			err = cmp.Or(err, fmt.Errorf("the directory %q has an entry named %q", dir, name))
+			err = cmp.Or(err, fmt.Errorf("the directory %q has an entry with the invalid name %q", dir, name))
 		case e.IsDir:
 			below, failed := im.listFiles(ctx, f, e.Path)
 			files = append(files, below...)

@@ -127,7 +127,7 @@ func readAll[T any](ctx context.Context, im *Importer, method, path, list string
 			return all, nil
 		}
 		if seen[token] {
-			return nil, errors.New("the MLflow server repeats a page token")
+			return nil, errors.New("the MLflow server returned the same page token twice")
 		}
 		seen[token] = true
 		f["page_token"] = token

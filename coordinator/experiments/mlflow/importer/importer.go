@@ -104,7 +104,7 @@ func (im *Importer) nameInCohort(name string) string {
 func (im *Importer) checkCluster(ctx context.Context) error {
 	_, err := im.readStamps(ctx, "")
 	if e, ok := errors.AsType[*wire.Error](err); ok && e.Code == wire.CodeNotFound {
-		return errors.New(`the server at --addr cannot import: check that it is a cohort cluster, or upgrade it and run "cohort operator upgrade finish"`)
+		return errors.New(`the server at --addr does not support imports: check that it is a cohort cluster, or upgrade it and run "cohort operator upgrade finish"`)
 	}
 	return err
 }
@@ -181,7 +181,7 @@ type Remark struct {
 }
 
 var (
-	errConflict = errors.New("it was changed both in cohort and on the MLflow server, and cohort's changes were kept: use --overwrite to replace them")
+	errConflict = errors.New("the item was changed both in cohort and on the MLflow server, and cohort's changes were kept: use --overwrite to replace them")
 	errErased   = errors.New("skipped, because it comes from a dataset that contained an erased student")
 )
 

@@ -156,7 +156,7 @@ func (im *Importer) checkFilesRemain(ctx context.Context, location string) error
 		return im.Cluster.CallMLflow(ctx, http.MethodGet, artifactsAPI+fields{"path": dir}.query(), nil, &listing)
 	})
 	if err == nil && len(listing.Files) == 0 {
-		return errors.New("they belong to a run or logged model that was deleted in cohort: log them again as a new version, and delete this one")
+		return errors.New("the files belong to a run or logged model that was deleted in cohort: log them again as a new version, and delete this version")
 	}
 	return err
 }
@@ -172,7 +172,7 @@ func (im *Importer) locateVersion(ctx context.Context, item, from string) (strin
 		return moved.location, moved.err
 	}
 	if im.unlisted {
-		return "", errors.New("its files may belong to a run or logged model that was not copied")
+		return "", errors.New("the version's files may belong to a run or logged model that was not copied")
 	}
 	if !isProxiedLocation(from) {
 		im.notef(item, "its files stay at their external location, because they belong to no run or logged model")

@@ -167,7 +167,7 @@ func (im *Importer) copyOwner(ctx context.Context, o owner, c tracking.Import, l
 	if result.Location == *location {
 		im.locked(func() { im.summary.External++ })
 		if unlisted != nil {
-			unlisted = fmt.Errorf("they stay at their external location: %w", unlisted)
+			unlisted = fmt.Errorf("the files stay at their external location: %w", unlisted)
 		}
 	} else if len(files) > 0 && !isProxiedLocation(result.Location) { // a conflict left cohort's record with an external location, so the files have no destination
 		files = nil

@@ -33,7 +33,7 @@ func (im *Importer) checkWorkspaces(ctx context.Context) error {
 	current := cmp.Or(chosen, defaultWorkspace)
 	switch {
 	case err != nil && chosen == "":
-		im.fail(ctx, "other workspaces", fmt.Errorf("cannot list them: %w; set MLFLOW_WORKSPACE to import one workspace at a time", err))
+		im.fail(ctx, "other workspaces", fmt.Errorf("cannot list the workspaces: %w; set MLFLOW_WORKSPACE to import one workspace at a time", err))
 	case err != nil:
 		im.notef("other workspaces", "they are not part of this import, and cannot be listed: %v", err)
 	case len(names) > 0 && !slices.Contains(names, current):

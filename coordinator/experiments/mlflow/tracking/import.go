@@ -44,7 +44,7 @@ func (s *Store) Plan(c *Import, now int64) (*Imported, error) {
 	case c.Model != nil:
 		return s.planModel(*c.Model, c.Overwrite)
 	}
-	return nil, refuseInvalid("the import has no record")
+	return nil, refuseInvalid("the import request contains no experiment, run or logged model")
 }
 
 func (t *tx) importRecord(c *Import) (*Imported, error) {
@@ -102,7 +102,7 @@ func (s *Store) planExperiment(e Experiment, overwrite bool, now int64) (*Import
 		return plan, nil
 	}
 	if namesake != nil && namesake != old {
-		return nil, refuseWith(CodeExists, "its new name belongs to experiment %s in cohort: choose another name with --rename", namesake.ID)
+		return nil, refuseWith(CodeExists, "the experiment's new name is already used by experiment %s in cohort: choose another name with --rename", namesake.ID)
 	}
 	e.ID = old.ID
 	e.Location = old.Location
@@ -186,7 +186,7 @@ func (s *Store) planRun(r Run, overwrite bool, now int64) (*Imported, error) {
 	case old != nil && o == nil:
 		return nil, refuseTakenID(r.ID)
 	case old != nil && erased:
-		return nil, refuseWith(wire.CodeConflict, "the run has since logged a dataset that contained an erased student: delete the run")
+		return nil, refuseWith(wire.CodeConflict, "since the last import, the run has logged a dataset that contained an erased student: delete the run")
 	case erased:
 		return &Imported{Verdict: Erased, writes: []record{&erasedOwner{r.ID}}}, nil // the tombstone also rejects the run's models and files
 	}
