@@ -86,7 +86,7 @@ func (d *dataRun) writeLog(ctx context.Context, c simulate.Config, rows int64) (
 }
 
 // errAllLines is returned by a lineCounter that has reached its limit.
-var errAllLines = errors.New("all lines are written")
+var errAllLines = errors.New("the line limit is reached")
 
 // lineCounter counts the lines that are written through it, and stops at its limit. A limit of -1 means none.
 type lineCounter struct {

@@ -96,7 +96,7 @@ func (l Log) divider(ctx context.Context, mask *mask.Masker) (func(string) (sequ
 	return func(student string) (sequence.Part, error) {
 		fold, ok := folds.Fold(student)
 		if !ok {
-			return 0, fmt.Errorf("%s: a student has no fold", l.Folds)
+			return 0, fmt.Errorf("the fold file %s does not list every student of the log", l.Folds)
 		}
 		return sequence.PartByFold(fold, l.Fold, l.Fold%5+1), nil
 	}, nil

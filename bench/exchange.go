@@ -40,7 +40,7 @@ func newExchange(ctx context.Context, n, size int) (*exchange, error) {
 			}
 			if err != nil {
 				x.close()
-				return nil, fmt.Errorf("connect %d and %d: %w", a, b, err)
+				return nil, fmt.Errorf("connect members %d and %d: %w", a, b, err)
 			}
 		}
 	}

@@ -111,7 +111,7 @@ func askVersion(ctx context.Context, s sandbox, program string, args ...string) 
 	}
 	var r JobResult
 	if json.Unmarshal(out, &r) != nil || r.Version == "" {
-		return nil, errors.New("it did not print its version")
+		return nil, errors.New("the program did not print its version")
 	}
 	return &r, nil
 }

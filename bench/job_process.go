@@ -95,7 +95,7 @@ func startDevCluster(ctx context.Context, s sandbox, binary string, workers int)
 	var ready struct{ Addr string }
 	if err := json.NewDecoder(stdout).Decode(&ready); err != nil || ready.Addr == "" {
 		_, err = c.stop()
-		return nil, cmp.Or(ctx.Err(), err, errors.New("it did not print its address"))
+		return nil, cmp.Or(ctx.Err(), err, errors.New("the cluster did not print its address"))
 	}
 	c.addr = ready.Addr
 	c.pid = c.cmd.Process.Pid

@@ -134,7 +134,7 @@ func (s *Scheduler) wait(ctx context.Context, id string, looks *looks) error {
 			return nil
 		}
 		if j.Status.Final() {
-			return fmt.Errorf("job %s %s: %s", id, j.Status, j.Reason)
+			return fmt.Errorf("job %s ended with status %s: %s", id, j.Status, j.Reason)
 		}
 		index = next
 		if !sleep.For(ctx, 20*time.Millisecond) {

@@ -105,7 +105,7 @@ func (s *served) run(ctx context.Context, spec jobfile.Spec) error {
 		case j.Status == wire.Done:
 			return nil
 		case j.Status.Final():
-			return fmt.Errorf("job %s %s: %s", r.ID, j.Status, j.Reason)
+			return fmt.Errorf("job %s ended with status %s: %s", r.ID, j.Status, j.Reason)
 		}
 		index = next
 	}

@@ -58,7 +58,7 @@ func (p *program) apply(c *cli.Context) error {
 			continue
 		}
 		if err := changes[k].Do(c.Context); err != nil {
-			return fmt.Errorf("%w; any changes before the failed change were applied; run the command again to apply the rest", err)
+			return fmt.Errorf("%w; all earlier changes were applied; run the command again to apply the rest", err)
 		}
 	}
 	if err := p.printChanges(changes); err != nil {

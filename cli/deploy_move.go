@@ -68,7 +68,7 @@ func partOf(d wire.DeploymentView, percent int) ([]wire.Route, error) {
 			return []wire.Route{{Version: r.Version, Percent: 100 - percent}, {Version: d.Next, Percent: percent}}, nil
 		}
 	}
-	return nil, &exitError{code: exitConflict, text: fmt.Sprintf("model %s has no rollout in progress beside a serving version, so traffic cannot be split; start one with \"cohort deploy start\"", d.Model)}
+	return nil, &exitError{code: exitConflict, text: fmt.Sprintf("cannot split traffic: model %s has no rollout in progress, or no other version is serving; start a rollout with \"cohort deploy start\"", d.Model)}
 }
 
 func (p *program) deployRollbackCommand() *cli.Command {

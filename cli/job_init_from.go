@@ -19,9 +19,9 @@ func (p *program) printJobForFile(c *cli.Context, template string) error {
 	case c.String("from") == "":
 		return usagef("--preset, --set and the column flags describe an event log: pass --from FILE")
 	case template == sampleCourse:
-		return usagef("--from names an event log, but the template course starts without a log: use the template pipeline")
+		return usagef("--from cannot be used with the course template, which starts without a log: use the pipeline template")
 	case template != sampleJob && template != samplePipeline:
-		return usagef("--from writes a job file, but %q is a configuration file: use the template job or pipeline", c.Args().First())
+		return usagef("--from writes a job file, but %q is a configuration file: use the job or pipeline template", c.Args().First())
 	}
 	for _, set := range c.StringSlice("set") {
 		if key, _, _ := strings.Cut(set, "="); !strings.HasPrefix(key, "data.") {

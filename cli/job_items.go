@@ -38,7 +38,7 @@ func lacksItemColumn(ctx context.Context, data jobfile.DataSpec, dir string) boo
 // checkLocalLog returns an error if the first rows of a file or directory cannot be read with the given data section.
 func checkLocalLog(ctx context.Context, path string, data jobfile.DataSpec) error {
 	if info, err := os.Stat(path); err != nil || (!info.IsDir() && !info.Mode().IsRegular()) { // a pipe can be read only once
-		return errors.Join(err, errors.New("not a file or directory"))
+		return errors.Join(err, errors.New("the event log is not a file or directory"))
 	}
 	log, err := localLog(ctx, path)
 	if err != nil {

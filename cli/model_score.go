@@ -137,7 +137,7 @@ func readAsTrained(c *cli.Context, api *client.Client, v *wire.ModelVersion, spe
 	}
 	trained, err := trainingSpecOf(c.Context, api, v)
 	if err != nil && !c.IsSet("mask-key") {
-		return fmt.Errorf("pass --mask-key, because the job file of %s cannot be read: %w", refOf(v), err)
+		return fmt.Errorf("cannot read the job file of %s to find its mask key, so pass --mask-key: %w", refOf(v), err)
 	}
 	spec.Mask.Key = cmp.Or(spec.Mask.Key, trained.Mask.Key)
 	if spec.Source.Kind != "" {

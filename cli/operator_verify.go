@@ -200,7 +200,7 @@ func (v *verification) verdict(triedBackup bool) error {
 		return fmt.Errorf("%s lost, but %w; verify again when the coordinator is back, or repair the blobs from a backup with --from WHERE",
 			plural(len(v.Lost), "blob"), errors.Join(unchecked...))
 	case triedBackup:
-		return errors.New(lost + ", and neither does the backup: try another backup or, as a last resort, run \"cohort operator write-off HASH --reason TEXT\"")
+		return errors.New(lost + ", and the backup has no good copy either: try another backup or, as a last resort, run \"cohort operator write-off HASH --reason TEXT\"")
 	}
 	return errors.New(lost + ": repair from a backup with \"cohort operator verify --from WHERE\"")
 }

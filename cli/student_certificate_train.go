@@ -92,7 +92,7 @@ func (p *program) trainAgain(ctx context.Context, api *client.Client, m wire.Cle
 		return t, err
 	}
 	if err := json.Unmarshal(j.Result["weights_sha256"], &t.Weights); err != nil {
-		return t, fmt.Errorf("job %s has no weights: %w", j.ID, err)
+		return t, fmt.Errorf("read the weights hash in the result of job %s: %w", j.ID, err)
 	}
 	why, err := howDataDiffer(ctx, api, j, m.Current)
 	t.Same = t.Weights == t.Certified && why == ""

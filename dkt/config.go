@@ -60,7 +60,7 @@ func (c Config) Validate() error {
 	need(min(c.Beta1, c.Beta2) >= 0 && max(c.Beta1, c.Beta2) < 1, "the betas are %g and %g; they must be at least 0 and less than 1", c.Beta1, c.Beta2)
 	need(c.Clip >= 0, "clip is %g, want at least 0", c.Clip)
 	need(c.Patience >= 0, "patience is %d, want at least 0", c.Patience)
-	need(c.MinGain == 0 || (c.MinGain > 0 && c.Rate.Restarts), "minimum gain is %g, want 0, or above 0 with restarts", c.MinGain)
+	need(c.MinGain == 0 || (c.MinGain > 0 && c.Rate.Restarts), "minimum gain is %g; it must not be negative, and a positive value requires learning rate restarts", c.MinGain)
 	faults = append(faults, c.Rate.Validate())
 	return errors.Join(faults...)
 }
@@ -87,7 +87,7 @@ func (r Rate) Validate() error {
 		faults = append(faults, fmt.Errorf("learning rate is %g; it must be above 0", r.Base))
 	}
 	if r.Falls < 0 || (r.Falls > 0 && r.Cosine) {
-		faults = append(faults, fmt.Errorf("invalid linear learning rate decay over %d epochs (cosine: %t): the number of epochs must be 0 or more, and exactly 0 with a cosine schedule", r.Falls, r.Cosine))
+		faults = append(faults, fmt.Errorf("linear learning rate decay is %d epochs (cosine: %t); it must not be negative or combined with a cosine schedule", r.Falls, r.Cosine))
 	}
 	if r.Restarts && r.Falls == 0 {
 		faults = append(faults, errors.New("learning rate restarts require a linear decay schedule"))

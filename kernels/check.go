@@ -43,7 +43,7 @@ func (c *Check) Sequences(seqs []Sequence) error {
 func (c *Check) Answers(seqs []Sequence, g *Sums) error {
 	for _, s := range seqs {
 		if len(s.Right) != len(s.In) {
-			return fmt.Errorf("sequence %d has %d interactions and %d answers", s.ID, len(s.In), len(s.Right))
+			return fmt.Errorf("sequence %d has %d interactions but %d answers; the counts must match", s.ID, len(s.In), len(s.Right))
 		}
 		for t, right := range s.Right {
 			if right > Unasked {

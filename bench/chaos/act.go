@@ -47,7 +47,7 @@ func (t *Trial) leader(ctx context.Context) (id string) {
 		s, err := t.API.Status(ctx)
 		id = s.Leader
 		if err == nil && id == "" {
-			err = errors.New("nobody leads")
+			err = errors.New("the cluster has no leader")
 		}
 		return err
 	})

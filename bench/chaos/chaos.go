@@ -106,7 +106,7 @@ func (l Layout) worker(id string, k int, coordinators []string) (string, error) 
 func (l Layout) proxy(node, target string, caller proxy.Caller) (string, error) {
 	at, err := (&net.ListenConfig{}).Listen(context.Background(), "tcp", "127.0.0.1:0")
 	if err != nil {
-		return "", fmt.Errorf("proxy of %s: %w", node, err)
+		return "", fmt.Errorf("start the proxy for %s: %w", node, err)
 	}
 	l.Net.Serve(at, node, target, caller)
 	return at.Addr().String(), nil

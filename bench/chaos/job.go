@@ -48,7 +48,7 @@ func (c *Cluster) Submit(ctx context.Context, file string) (string, error) {
 	}
 	var reply wire.SubmitReply
 	if err := json.Unmarshal([]byte(out), &reply); err != nil {
-		return "", fmt.Errorf("answer %q to a submit: %w", out, err)
+		return "", fmt.Errorf("decode the output %q of the job submission: %w", out, err)
 	}
 	return reply.ID, nil
 }
@@ -65,7 +65,7 @@ func (c *Cluster) Status(ctx context.Context, id string) (Job, error) {
 	}
 	if raw := view.Result["weights_sha256"]; raw != nil {
 		if err := json.Unmarshal(raw, &job.Hash); err != nil {
-			return job, fmt.Errorf("result of %s: %w", id, err)
+			return job, fmt.Errorf("decode the result of job %s: %w", id, err)
 		}
 	}
 	return job, nil
@@ -83,7 +83,7 @@ func (c *Cluster) Await(ctx context.Context, id string, done func(Job) bool) (Jo
 		}
 		select {
 		case <-ctx.Done():
-			return job, fmt.Errorf("job %s stayed %s (%s): %w", id, job.Status, job.Reason, errors.Join(ctx.Err(), err))
+			return job, fmt.Errorf("stopped waiting for job %s, whose status is still %s (%s): %w", id, job.Status, job.Reason, errors.Join(ctx.Err(), err))
 		case <-tick.C:
 		}
 	}

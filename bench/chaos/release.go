@@ -16,7 +16,7 @@ import (
 const ReleaseBefore = "8fe5ac4ea52c3030810e6baaa71389ab83b07224"
 
 // ErrNoHistory indicates that a commit is missing from this clone of the repository.
-var ErrNoHistory = errors.New("the repository's history is not here (a shallow clone?)")
+var ErrNoHistory = errors.New("the commit is missing from this clone, which may be shallow")
 
 // BuildRelease builds the binary of a commit and returns its path. The binary is cached in the user's cache directory.
 func BuildRelease(ctx context.Context, commit string) (path string, err error) {

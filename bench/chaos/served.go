@@ -19,7 +19,7 @@ func (c *Cluster) Deployment(ctx context.Context, model string) (d wire.Deployme
 		return d, err
 	}
 	if err := json.Unmarshal([]byte(out), &d); err != nil {
-		return d, fmt.Errorf("deployment of %s: %w", model, err)
+		return d, fmt.Errorf("read the deployment of %s: %w", model, err)
 	}
 	return d, nil
 }
@@ -34,7 +34,7 @@ func (c *Cluster) AwaitDeployment(ctx context.Context, model string, done func(w
 		}
 		select {
 		case <-ctx.Done():
-			return d, fmt.Errorf("deployment of %s stayed %s (%s): %w", model, d.Status, d.Reason, ctx.Err())
+			return d, fmt.Errorf("stopped waiting for the deployment of %s, whose status is still %s (%s): %w", model, d.Status, d.Reason, ctx.Err())
 		case <-tick.C:
 		}
 	}
@@ -48,7 +48,7 @@ func (c *Cluster) Workers(ctx context.Context, d wire.DeploymentView, version in
 	}
 	var j wire.JobView
 	if err := json.Unmarshal([]byte(out), &j); err != nil {
-		return nil, fmt.Errorf("job of version %d: %w", version, err)
+		return nil, fmt.Errorf("decode the serving job of version %d: %w", version, err)
 	}
 	for _, s := range j.Stages {
 		for _, k := range s.TaskList {
@@ -76,24 +76,24 @@ func (c *Cluster) NewClient() *Client {
 func (c *Client) Post(ctx context.Context, path, body string, out any) (version string, err error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, c.Base+path, strings.NewReader(body))
 	if err != nil {
-		return "", fmt.Errorf("ask %s: %w", path, err)
+		return "", fmt.Errorf("POST %s: %w", path, err)
 	}
 	req.Header.Set("Content-Type", "application/json")
 	reply, err := c.HTTP.Do(req)
 	if err != nil {
-		return "", fmt.Errorf("ask %s: %w", path, err)
+		return "", fmt.Errorf("POST %s: %w", path, err)
 	}
 	defer reply.Body.Close() //nolint:errcheck // read only
 	text, err := io.ReadAll(reply.Body)
 	if err != nil {
-		return "", fmt.Errorf("read answer to %s: %w", path, err)
+		return "", fmt.Errorf("read the response to %s: %w", path, err)
 	}
 	if reply.StatusCode != http.StatusOK {
 		return "", fmt.Errorf("status %d: %s", reply.StatusCode, strings.TrimSpace(string(text)))
 	}
 	if out != nil {
 		if err := json.Unmarshal(text, out); err != nil {
-			return "", fmt.Errorf("decode answer to %s: %w", path, err)
+			return "", fmt.Errorf("decode the response to %s: %w", path, err)
 		}
 	}
 	return reply.Header.Get("Cohort-Version"), nil

@@ -96,13 +96,13 @@ func (o *Outcome) broken(lost []string) (faults []string) {
 		}
 	}
 	if t := o.Training; t.Twice > t.Losses+cuts {
-		faults = append(faults, fmt.Sprintf("%d steps were computed twice for %d members lost and %d cuts", t.Twice, t.Losses, cuts))
+		faults = append(faults, fmt.Sprintf("%d steps were computed twice, more than %d lost members and %d network cuts can explain", t.Twice, t.Losses, cuts))
 	}
 	if n := o.Training.Reloads; n > 0 {
-		faults = append(faults, fmt.Sprintf("%d members that had trained took up a checkpoint", n))
+		faults = append(faults, fmt.Sprintf("%d members reloaded a checkpoint although they already had the training state", n))
 	}
 	if len(lost) > 0 {
-		faults = append(faults, fmt.Sprintf("writes that were acknowledged are gone: %v", lost))
+		faults = append(faults, fmt.Sprintf("acknowledged writes were lost: %v", lost))
 	}
 	return faults
 }
@@ -179,13 +179,13 @@ func (t *Trial) setWorkers(ctx context.Context, workers int) error {
 		for _, n := range nodes {
 			if n.Status == wire.NodeReady {
 				if !want[n.ID] {
-					return fmt.Errorf("worker %s is still there", n.ID)
+					return fmt.Errorf("worker %s should have stopped but is still ready", n.ID)
 				}
 				there++
 			}
 		}
 		if there < workers {
-			return fmt.Errorf("%d of %d workers are there", there, workers)
+			return fmt.Errorf("only %d of %d workers are ready", there, workers)
 		}
 		return nil
 	})

@@ -54,7 +54,7 @@ func (a *adviser) choose(ctx context.Context, now int64) (question, error) {
 	}
 	decision := a.student.Choose(r)
 	if decision.Question == nil {
-		return question{}, errors.New("every candidate is blocked")
+		return question{}, errors.New("cannot choose a question because every candidate is blocked")
 	}
 	if a.request.hasItems() {
 		// The choice of the skill does not depend on predictions, so only the chosen skill's items need them.

@@ -33,7 +33,7 @@ func comparedRows() []string {
 // throughout, and take turns to receive requests.
 func compare(ctx context.Context, o options, out io.Writer, log *slog.Logger) error {
 	if need := firstOther + o.pairs*roundStudents; o.pairs < 1 || o.small < need {
-		return fmt.Errorf("invalid flags: need -pairs >= 1 and -small >= %d, because every read is a student's first", need)
+		return fmt.Errorf("invalid flags: -pairs must be at least 1 and -small at least %d, so that no student is read twice", need)
 	}
 	var sides [2]*cluster
 	for k, name := range []string{"before", "after"} {

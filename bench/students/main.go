@@ -56,7 +56,7 @@ const minStudents = 500
 
 func run(ctx context.Context, o options, out io.Writer, log *slog.Logger) (err error) {
 	if o.small < minStudents || o.large < o.small || o.active < 0 || o.coordinators < 1 {
-		return fmt.Errorf("invalid flags: need %d <= -small <= -large, -active >= 0 and -coordinators >= 1", minStudents)
+		return fmt.Errorf("invalid flags: -small must be between %d and -large, -active at least 0, and -coordinators at least 1", minStudents)
 	}
 	if o.binary, err = filepath.Abs(o.binary); err != nil {
 		return err

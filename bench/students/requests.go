@@ -91,7 +91,7 @@ func (c *cluster) measureStudents(ctx context.Context, into *costs, t traffic, n
 	into.coldRead, read, err = c.costPerRead(ctx, t, n, func(ctx context.Context, k int) error {
 		view, err := c.API.Student(ctx, modelName, studentID(student(k)))
 		if err == nil && (view.Model == nil || view.Answers != attemptsPerStudent) {
-			err = fmt.Errorf("%s has %d answers, want %d and a prediction: %s", view.Student, view.Answers, attemptsPerStudent, view.Why)
+			err = fmt.Errorf("student %s has the wrong answer count (got %d, want %d) or no prediction: %s", view.Student, view.Answers, attemptsPerStudent, view.Why)
 		}
 		return err
 	})

@@ -95,7 +95,7 @@ func (c *cluster) measureDisk() (u diskUsage, err error) {
 		}),
 	)
 	if err == nil && (u.index == 0 || len(missing) > 0) {
-		err = fmt.Errorf("the index or %d segments are not in %s", len(missing), dir)
+		err = fmt.Errorf("the data directory is incomplete: the index is empty, or %d segments are missing from %s", len(missing), dir)
 	}
 	return u, err
 }

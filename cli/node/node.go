@@ -198,12 +198,12 @@ func (c *Cluster) Ready(ctx context.Context) error {
 	}
 	nodes, err := c.api.Nodes(ctx)
 	if err != nil {
-		return fmt.Errorf("look for workers: %w", err)
+		return fmt.Errorf("list the workers: %w", err)
 	}
 	for _, n := range nodes {
 		if !here[n.ID] && n.Status == wire.NodeReady {
 			if err := c.api.Drain(ctx, n.ID); err != nil {
-				return fmt.Errorf("cannot drain worker %s, because it no longer exists: %w", n.ID, err)
+				return fmt.Errorf("drain worker %s, which is left over from an earlier run: %w", n.ID, err)
 			}
 		}
 	}

@@ -64,7 +64,7 @@ func (f *flow) onDevice(ctx context.Context) (Result, error) {
 	}
 	_, err = fmt.Fprintf(f.Out, "To log in, open this address on any device:\n\n  %s\n\nand enter the code %s\n", oidc.Plain(d.VerificationURI), oidc.Plain(d.UserCode))
 	if err != nil {
-		return Result{}, fmt.Errorf("show the address: %w", err)
+		return Result{}, fmt.Errorf("print the login URL: %w", err)
 	}
 	idToken, err := awaitToken(ctx, grant, d)
 	return Result{IDToken: idToken}, err

@@ -81,7 +81,7 @@ func (f *flow) show(ctx context.Context, address, listener string) error {
 		}
 	}
 	if _, err := fmt.Fprintf(f.Out, text, address); err != nil {
-		return fmt.Errorf("show the address: %w", err)
+		return fmt.Errorf("print the login URL: %w", err)
 	}
 	return nil
 }

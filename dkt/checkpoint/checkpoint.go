@@ -69,7 +69,7 @@ func joinTensors(prefix string, s kernels.Shape, c *contents) ([]float32, error)
 // checkShape rejects an invalid or implausibly large shape, before memory is allocated for it.
 func checkShape(s kernels.Shape) error {
 	if s.Check() != nil || max(s.Skills, s.Embed, s.Hidden, s.Layers) > 1<<20 || s.Items > 1<<27 || max(s.Kinds, s.Levels) > 1<<10 {
-		return fmt.Errorf("%w: shape %+v", ErrCorrupt, s)
+		return fmt.Errorf("%w: the model shape %+v is invalid or too large", ErrCorrupt, s)
 	}
 	return nil
 }
@@ -120,7 +120,7 @@ func ReadState(r io.Reader) (*dkt.State, error) {
 		return nil, fmt.Errorf("%w: format %q, version %q is not supported", ErrCorrupt, meta["format"], meta["version"])
 	}
 	if err := json.Unmarshal([]byte(meta["state"]), &rest); err != nil {
-		return nil, fmt.Errorf("%w: state: %w", ErrCorrupt, err)
+		return nil, fmt.Errorf("%w: cannot decode the training state: %w", ErrCorrupt, err)
 	}
 	if err := checkShape(rest.Shape); err != nil {
 		return nil, err
@@ -226,7 +226,7 @@ func ReadWeights(r io.Reader) (*kernels.Params, Model, error) {
 		return nil, m, fmt.Errorf("%w: format %q, version %q is not supported", ErrCorrupt, meta["format"], meta["version"])
 	}
 	if err := json.Unmarshal([]byte(meta["model"]), &m); err != nil {
-		return nil, m, fmt.Errorf("%w: model: %w", ErrCorrupt, err)
+		return nil, m, fmt.Errorf("%w: cannot decode the model description: %w", ErrCorrupt, err)
 	}
 	if err := checkShape(m.Shape); err != nil {
 		return nil, m, err

@@ -84,7 +84,7 @@ func (f *File) Seek(offset int64, whence int) (int64, error) {
 		offset += f.size
 	case io.SeekStart:
 	default:
-		return 0, fmt.Errorf("seek checkpoint: whence %d", whence)
+		return 0, fmt.Errorf("seek checkpoint: invalid whence %d", whence)
 	}
 	if offset < 0 {
 		return 0, errors.New("seek checkpoint: the offset is negative")

@@ -90,7 +90,7 @@ func readContents(from io.Reader) (*contents, error) {
 	}
 	c := &contents{entries: map[string]entry{}}
 	if err := json.Unmarshal(header[metaKey], &c.meta); err != nil {
-		return nil, fmt.Errorf("%w: metadata: %w", ErrCorrupt, err)
+		return nil, fmt.Errorf("%w: cannot decode the metadata: %w", ErrCorrupt, err)
 	}
 	delete(header, metaKey)
 	for name, text := range header {
@@ -111,7 +111,7 @@ func readContents(from io.Reader) (*contents, error) {
 func readHeader(r io.Reader) (map[string]json.RawMessage, error) {
 	var size [8]byte
 	if _, err := io.ReadFull(r, size[:]); err != nil {
-		return nil, fmt.Errorf("%w: no header: %w", ErrCorrupt, err)
+		return nil, fmt.Errorf("%w: cannot read the header length: %w", ErrCorrupt, err)
 	}
 	n := binary.LittleEndian.Uint64(size[:])
 	if n > maxHeader {
@@ -122,11 +122,11 @@ func readHeader(r io.Reader) (map[string]json.RawMessage, error) {
 		err = io.ErrUnexpectedEOF
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: header: %w", ErrCorrupt, err)
+		return nil, fmt.Errorf("%w: invalid header: %w", ErrCorrupt, err)
 	}
 	var header map[string]json.RawMessage
 	if err := json.Unmarshal(text, &header); err != nil {
-		return nil, fmt.Errorf("%w: header: %w", ErrCorrupt, err)
+		return nil, fmt.Errorf("%w: invalid header: %w", ErrCorrupt, err)
 	}
 	return header, nil
 }

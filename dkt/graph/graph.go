@@ -65,7 +65,7 @@ func (k *compiled) close() {
 // the state before each step, and then differentiates the steps from the last to the first.
 func (k *compiled) run(p *kernels.Params, s kernels.Sequence, mask Mask, grad []float64) (loss float64, err error) {
 	if len(s.In) == 0 {
-		return 0, errors.New("no steps")
+		return 0, errors.New("the sequence has no steps")
 	}
 	k.forward.load(p)
 	k.backward.load(p)

@@ -153,7 +153,7 @@ func gradientOf(n *gorgonia.Node) (data []float64, err error) {
 func numbersOf(value gorgonia.Value, size int) ([]float64, error) {
 	data, ok := value.Data().([]float64)
 	if !ok || len(data) != size {
-		return nil, fmt.Errorf("the value is an unexpected %T of shape %v", value.Data(), value.Shape())
+		return nil, fmt.Errorf("a graph node has the unexpected type %T or shape %v", value.Data(), value.Shape())
 	}
 	return data, nil
 }

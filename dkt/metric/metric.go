@@ -44,7 +44,7 @@ func Compute(z []float32, right []uint8) (Binary, error) {
 // checkLogits returns an error unless the logits have metrics.
 func checkLogits(z []float32, right []uint8) error {
 	if len(z) != len(right) {
-		return fmt.Errorf("%d logits for %d answers", len(z), len(right))
+		return fmt.Errorf("the lengths differ: %d logits for %d answers", len(z), len(right))
 	}
 	if len(z) == 0 {
 		return ErrEmpty

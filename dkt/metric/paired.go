@@ -115,7 +115,7 @@ func (p Paired) students() (int, error) {
 		}
 	}
 	if low := slices.Min(p.Student); low < 0 {
-		return 0, fmt.Errorf("student %d", low)
+		return 0, fmt.Errorf("student index %d is negative", low)
 	}
 	return int(slices.Max(p.Student)) + 1, nil
 }

@@ -165,7 +165,7 @@ func (o Options) check(h *dataplane.History) error {
 		return err
 	}
 	if o.Items != nil && len(h.Item) != len(h.Skill) {
-		return fmt.Errorf("student %s has %d answers and %d items", h.Student, len(h.Skill), len(h.Item))
+		return fmt.Errorf("student %s has %d answers but %d items; the counts must match", h.Student, len(h.Skill), len(h.Item))
 	}
 	return nil
 }
@@ -173,7 +173,7 @@ func (o Options) check(h *dataplane.History) error {
 // checkHistory returns an error if a history does not fit the vocabulary.
 func checkHistory(h dataplane.History, v kernels.Vocabulary) error {
 	if len(h.Skill) != len(h.Correct) {
-		return fmt.Errorf("student %s has %d skills and %d answers", h.Student, len(h.Skill), len(h.Correct))
+		return fmt.Errorf("student %s has %d skills but %d answers; the counts must match", h.Student, len(h.Skill), len(h.Correct))
 	}
 	for _, skill := range h.Skill {
 		if skill < 0 || int(skill) >= v.Skills {

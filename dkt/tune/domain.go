@@ -24,8 +24,8 @@ func (p Param) Check() error {
 	}
 	finite := math.Abs(p.Low) <= 0x1p53 && math.Abs(p.High) <= 0x1p53 // false for NaN
 	need(finite && p.Low <= p.High, "the range from %g to %g is not valid", p.Low, p.High)
-	need(p.Step >= 0 && p.Step <= 0x1p53, "a step of %g", p.Step)
-	need(p.Step == 0 || (p.High-p.Low)/p.Step <= 1<<31, "more than 2^31 steps of %g", p.Step)
+	need(p.Step >= 0 && p.Step <= 0x1p53, "the step is %g; it must be from 0 to 2^53", p.Step)
+	need(p.Step == 0 || (p.High-p.Low)/p.Step <= 1<<31, "the range has more than 2^31 steps of %g; use a larger step", p.Step)
 	need(!p.Log || p.Low > 0, "a logarithmic range cannot start at %g", p.Low)
 	need(!p.Log || p.Step == 0 || (p.Int && p.Step == 1), "a logarithmic range cannot have a step")
 	if p.Int {

@@ -276,7 +276,7 @@ func TestStudy_CheckRejectsInvalidSettings(t *testing.T) {
 		"a logarithmic range cannot start":       param(tune.Param{Name: "x", High: 1, Log: true}),
 		"a logarithmic range cannot have a step": param(tune.Param{Name: "x", Low: 1, High: 4, Step: 2, Log: true, Int: true}),
 		"the integer range from 0.5":             param(tune.Param{Name: "x", Low: 0.5, High: 4, Int: true}),
-		"a step of -1":                           param(tune.Param{Name: "x", Low: 1, High: 4, Step: -1}),
+		"the step is -1":                         param(tune.Param{Name: "x", Low: 1, High: 4, Step: -1}),
 		"more than 2^31 steps":                   param(tune.Param{Name: "x", Low: 0.001, High: 0.1, Step: 1e-20}),
 		"both values and a range":                param(tune.Param{Name: "x", Values: mixedSpace()[0].Values, High: 4}),
 		"the grid has more than 1048576":         func(s *tune.Study) { s.Sampler, s.Space = tune.Grid, wholes(7) },

@@ -79,7 +79,7 @@ func (s Study) Check() error {
 	need(len(s.Space) > 0, "the space is empty: there is nothing to search")
 	before := 0
 	for _, to := range append(slices.Clone(s.Rungs), s.Epochs) {
-		need(to > before, "rungs: %d epochs after %d; rungs must increase and be from 1 to less than epochs", to, before)
+		need(to > before, "rungs: %d epochs after %d; rungs must be positive, increasing and less than epochs", to, before)
 		before = to
 	}
 	return errors.Join(append(faults, s.checkSpace())...)

@@ -69,7 +69,7 @@ func runChild(args []string, open func(Options) (Device, error)) int {
 	go func() { ended <- serveParent(args, open) }()
 	go func() { // detects the parent's exit even while a call hangs in the driver
 		_, _ = io.Copy(io.Discard, os.Stdin)
-		ended <- errors.New("the parent has ended")
+		ended <- errors.New("the parent process has exited")
 	}()
 	if err := <-ended; err != nil {
 		_, _ = fmt.Fprintln(os.Stderr, err)

@@ -49,7 +49,7 @@ var devices = sync.OnceValues(cu.NumDevices)
 func countGPUs() (int, error) {
 	n, err := devices()
 	if err != nil {
-		return 0, fmt.Errorf("the CUDA driver: %w", explainResult(err))
+		return 0, fmt.Errorf("initialize the CUDA driver: %w", explainResult(err))
 	}
 	if n == 0 {
 		return 0, nil

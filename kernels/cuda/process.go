@@ -147,7 +147,7 @@ func (p *process) Close() error {
 	}
 	p.ended = os.ErrClosed
 	if err := p.wait(); err != nil {
-		return fmt.Errorf("the GPU's process: %w", err)
+		return fmt.Errorf("stop the GPU subprocess: %w", err)
 	}
 	return nil
 }

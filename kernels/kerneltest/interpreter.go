@@ -94,11 +94,11 @@ func (d *interpreter) call(payload []byte, words ...any) ([]byte, error) {
 	var status string
 	var size int
 	if _, err := fmt.Fscanln(d.responses, &status, &size); err != nil {
-		return nil, fmt.Errorf("the interpreter has ended: %w", err)
+		return nil, fmt.Errorf("the PTX interpreter has exited: %w", err)
 	}
 	body := make([]byte, size)
 	if _, err := io.ReadFull(d.responses, body); err != nil {
-		return nil, fmt.Errorf("the interpreter has ended: %w", err)
+		return nil, fmt.Errorf("the PTX interpreter has exited: %w", err)
 	}
 	if status != "ok" {
 		return nil, errors.New(string(body))

@@ -75,7 +75,7 @@ func (s *StepRows) Covers(seqs []kernels.Sequence) error {
 	for k := range seqs {
 		q := &seqs[k]
 		if len(q.Right) != len(q.In) {
-			return fmt.Errorf("sequence %d has %d interactions and %d answers", q.ID, len(q.In), len(q.Right))
+			return fmt.Errorf("sequence %d has %d interactions but %d answers; the counts must match", q.ID, len(q.In), len(q.Right))
 		}
 		missing := s.skills.Find(q.In[0]%int32(s.shape.Skills)) < 0
 		for _, id := range q.Ask {
@@ -98,7 +98,7 @@ func (s *StepRows) Check(seqs []kernels.Sequence) error {
 	}
 	for _, q := range seqs {
 		if len(q.Items) != len(q.In)+1 {
-			return fmt.Errorf("sequence %d has %d interactions and %d items", q.ID, len(q.In), len(q.Items))
+			return fmt.Errorf("sequence %d has %d interactions but %d items; the counts must match", q.ID, len(q.In), len(q.Items))
 		}
 		if err := checkKnown(&q); err != nil {
 			return err
