@@ -82,12 +82,12 @@ func (s *server) drain(ctx context.Context, l net.Listener) {
 	}
 }
 
-// grace is how long server.end waits for open requests.
-const grace = 300 * time.Millisecond
+// shutdownGrace is how long server.end waits for open requests.
+const shutdownGrace = 300 * time.Millisecond
 
 // end closes the server.
 func (s *server) end() error {
-	ctx, cancel := context.WithTimeout(context.Background(), grace)
+	ctx, cancel := context.WithTimeout(context.Background(), shutdownGrace)
 	defer cancel()
 	if s.Shutdown(ctx) != nil {
 		return s.Close()

@@ -25,7 +25,7 @@ type Blobs struct {
 // Blobs returns the cluster's blob store. The optional arguments are sentinel errors for the store to wrap: the first
 // if Get finds no blob, and the second if a blob's content does not match its hash.
 func (c *Client) Blobs(known ...error) *Blobs {
-	b := &Blobs{c: c, path: "/v1/blobs/", altered: errAltered}
+	b := &Blobs{c: c, path: "/v1/blobs/", altered: errCorruptBlob}
 	if len(known) > 0 {
 		b.missing = known[0]
 	}
@@ -35,7 +35,7 @@ func (c *Client) Blobs(known ...error) *Blobs {
 	return b
 }
 
-var errAltered = errors.New("blob is corrupt")
+var errCorruptBlob = errors.New("blob is corrupt")
 
 // Put uploads the content of r under its hash. The blob is durable when Put returns. If r cannot seek, it is first
 // copied to a temporary file, because the hash must be sent before the content.
@@ -109,11 +109,11 @@ func (b *Blobs) Get(ctx context.Context, hash string) (io.ReadCloser, error) {
 		}
 		return nil, err
 	}
-	return &checked{r.Body, sha256.New(), hash, b.altered}, nil
+	return &verifyingReader{r.Body, sha256.New(), hash, b.altered}, nil
 }
 
-// checked is a reader that returns an error at EOF if the content does not match the expected hash.
-type checked struct {
+// verifyingReader is a reader that returns an error at EOF if the content does not match the expected hash.
+type verifyingReader struct {
 	io.ReadCloser
 	sum      hash.Hash
 	want     string
@@ -122,9 +122,9 @@ type checked struct {
 
 // Verifies reports whether the reader verifies its content against hash, in which case the caller need not hash it
 // again.
-func (c *checked) Verifies(hash string) bool { return hash == c.want }
+func (c *verifyingReader) Verifies(hash string) bool { return hash == c.want }
 
-func (c *checked) Read(p []byte) (int, error) {
+func (c *verifyingReader) Read(p []byte) (int, error) {
 	n, err := c.ReadCloser.Read(p)
 	c.sum.Write(p[:n])
 	if errors.Is(err, io.EOF) {

@@ -137,7 +137,7 @@ func (c *Client) send(ctx context.Context, k call) (*http.Response, error) {
 	for tries := 1; ; tries++ {
 		at := c.at.Load()
 		addr := c.addrs[int(at)%len(c.addrs)]
-		r, err := c.once(ctx, addr, k)
+		r, err := c.sendOnce(ctx, addr, k)
 		if err == nil {
 			return r, nil
 		}
@@ -156,7 +156,7 @@ func (c *Client) send(ctx context.Context, k call) (*http.Response, error) {
 		if ctx.Err() != nil {
 			return nil, err
 		}
-		if failed[addr] == nil && c.onSilent != nil && errors.Is(err, errSilent) {
+		if failed[addr] == nil && c.onSilent != nil && errors.Is(err, errUnresponsive) {
 			c.onSilent(addr)
 		}
 		failed[addr] = err
@@ -175,8 +175,8 @@ func (c *Client) send(ctx context.Context, k call) (*http.Response, error) {
 	}
 }
 
-// once sends a request to one address. An error response is returned as a *wire.Error.
-func (c *Client) once(ctx context.Context, addr string, k call) (*http.Response, error) {
+// sendOnce sends a request to one address. An error response is returned as a *wire.Error.
+func (c *Client) sendOnce(ctx context.Context, addr string, k call) (*http.Response, error) {
 	var body io.Reader
 	if k.body != nil {
 		var err error

@@ -19,7 +19,7 @@ const (
 	probeTimeout    = time.Second            // probe timeout, after which the next coordinator is tried
 )
 
-var errSilent = errors.New("accepts connections but does not respond")
+var errUnresponsive = errors.New("accepts connections but does not respond")
 
 // guarded sends a request and cancels it if the coordinator fails a liveness probe. With a single address there is no
 // alternative coordinator, so guarded probes only if OnSilent is set.
@@ -39,8 +39,8 @@ func (c *Client) guarded(req *http.Request, addr string) (*http.Response, error)
 	}
 	r, err := c.http.Do(req.WithContext(ctx))
 	if err != nil {
-		if errors.Is(context.Cause(ctx), errSilent) {
-			err = errSilent
+		if errors.Is(context.Cause(ctx), errUnresponsive) {
+			err = errUnresponsive
 		}
 		stop()
 		return nil, err
@@ -56,7 +56,7 @@ func (c *Client) guard(ctx context.Context, addr string, cancel context.CancelCa
 			return
 		}
 		if !c.isAlive(ctx, addr) {
-			cancel(errSilent)
+			cancel(errUnresponsive)
 			return
 		}
 	}

@@ -194,10 +194,10 @@ func ParseChecked(file string, text []byte, into any, check func(Noter)) error {
 	d := newDecoder(file, nil)
 	if root := d.parseDocument(text); root != nil {
 		d.decode(root, into)
-		check(d.at)
+		check(d.errorAt)
 	}
 	if len(d.faults) > 0 {
-		return &SpecError{Faults: d.sortedFaults()}
+		return &SpecError{Faults: d.sortedErrors()}
 	}
 	return nil
 }

@@ -61,25 +61,25 @@ func (s *DataSpec) HasForms() bool {
 		c.SkillSeparator != "" || c.Correct.Equals != "" || c.Correct.Threshold != 0
 }
 
-// checkForms checks the settings that describe the format of the data.
-func (d *decoder) checkForms(s *DataSpec) {
+// checkDataFormat checks the settings that describe the format of the data.
+func (d *decoder) checkDataFormat(s *DataSpec) {
 	c := s.Columns
 	if c.TimeFormat != "" {
 		d.oneOf("data.columns.time_format", c.TimeFormat, "dmy", "mdy", "ymd")
 	}
 	if c.TimeZone != "" {
 		if _, err := time.LoadLocation(c.TimeZone); err != nil || c.TimeZone == "Local" {
-			d.at("data.columns.time_zone", "%q is not a time zone such as Europe/Berlin", c.TimeZone)
+			d.errorAt("data.columns.time_zone", "%q is not a time zone such as Europe/Berlin", c.TimeZone)
 		}
 	}
 	if c.SkillSeparator != "" && c.SkillSeparator != settings.OneSkill && c.Item == "" && c.ID == "" {
-		d.at("data.columns.skill_separator", "needs data.columns.item or data.columns.id to tell which skills belong to the same answer")
+		d.errorAt("data.columns.skill_separator", "needs data.columns.item or data.columns.id to tell which skills belong to the same answer")
 	}
 	for _, field := range c.MergeSpellings {
 		d.oneOf("data.columns.merge_spellings", field, settings.MergeSkill, settings.MergeItem)
 	}
 	if s.Encoding != "" && !csv.KnownEncoding(s.Encoding) {
-		d.at("data.encoding", "%q is not a known encoding such as windows-1251", s.Encoding)
+		d.errorAt("data.encoding", "%q is not a known encoding such as windows-1251", s.Encoding)
 	}
 	if s.Layout != "" {
 		d.oneOf("data.layout", s.Layout, Sequences, Wide)
@@ -93,21 +93,21 @@ func (d *decoder) checkLookup(s *DataSpec) {
 	l := s.Lookup
 	if l.File == "" {
 		if l.On != "" || len(l.Take) > 0 {
-			d.at("data.lookup.file", "is missing: name the file")
+			d.errorAt("data.lookup.file", "is missing: name the file")
 		}
 		return
 	}
 	d.checkSource("data.lookup.file", l.File, "")
 	c := s.Columns
 	if c.Item == "" && !l.IsBySkill(c) {
-		d.at("data.lookup", "needs data.columns.item: rows are looked up by item")
+		d.errorAt("data.lookup", "needs data.columns.item: rows are looked up by item")
 	}
 	if len(l.Take) == 0 {
-		d.at("data.lookup.take", "is missing: list the columns to take from %s", l.File)
+		d.errorAt("data.lookup.take", "is missing: list the columns to take from %s", l.File)
 	}
 	for _, name := range l.Take {
 		if !slices.Contains([]string{c.Skill, c.SkillName, c.Correct.Equals}, name) {
-			d.at("data.lookup.take", "%q must be the column named by data.columns.skill, data.columns.skill_name or data.columns.correct.equals", name)
+			d.errorAt("data.lookup.take", "%q must be the column named by data.columns.skill, data.columns.skill_name or data.columns.correct.equals", name)
 		}
 	}
 }

@@ -47,10 +47,10 @@ func (s DeploySpec) check(at func(key, format string, args ...any)) {
 	if s.CacheMB < 0 || s.CacheMB > maxCacheMB {
 		at("cache_mb", "is %d; it must be from 1 to %d, or 0 for the default of %d", s.CacheMB, maxCacheMB, DefaultCacheMB)
 	}
-	s.checkBounds(at)
+	s.checkThresholds(at)
 }
 
-func (s DeploySpec) checkBounds(at func(key, format string, args ...any)) {
+func (s DeploySpec) checkThresholds(at func(key, format string, args ...any)) {
 	for _, d := range []struct{ key, value string }{{"hold", s.Hold}, {"for", s.For}} {
 		if t, err := time.ParseDuration(d.value); d.value != "" && (err != nil || t <= 0) {
 			at(d.key, "%q is not a duration such as 30s or 5m", d.value)

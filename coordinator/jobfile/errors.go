@@ -33,8 +33,8 @@ func (e *SpecError) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// sortedFaults returns all errors, sorted by line.
-func (d *decoder) sortedFaults() []Fault {
+// sortedErrors returns all errors, sorted by line.
+func (d *decoder) sortedErrors() []Fault {
 	slices.SortStableFunc(d.faults, func(a, b Fault) int { return a.Line - b.Line })
 	return d.faults
 }

@@ -21,7 +21,7 @@ const excludeKey = "data.exclude"
 // checkExclusions checks the key data.exclude.
 func (d *decoder) checkExclusions(s *Spec) {
 	if len(s.Data.Exclude) > 0 && !s.AppliesExclusions() {
-		d.at(excludeKey, "requires kind pipeline or score: use data.filter to leave out a question")
+		d.errorAt(excludeKey, "requires kind pipeline or score: use data.filter to leave out a question")
 	}
 	for k, e := range s.Data.Exclude {
 		path := fmt.Sprintf("%s[%d]", excludeKey, k)
@@ -29,10 +29,10 @@ func (d *decoder) checkExclusions(s *Spec) {
 			continue
 		}
 		if strings.TrimSpace(e.Item) == "" {
-			d.at(path+".item", "is missing: specify the question to exclude")
+			d.errorAt(path+".item", "is missing: specify the question to exclude")
 		}
 		if _, err := ParseBound(e.Until); err != nil {
-			d.at(path+".until", "%v", err)
+			d.errorAt(path+".until", "%v", err)
 		}
 	}
 }

@@ -15,17 +15,17 @@ const groupsKey = "data.columns.groups"
 // checkGroups checks the key data.columns.groups.
 func (d *decoder) checkGroups(c Columns) {
 	if len(c.Groups) > settings.MaxGroups {
-		d.at(groupsKey, "lists %d columns; the maximum is %d", len(c.Groups), settings.MaxGroups)
+		d.errorAt(groupsKey, "lists %d columns; the maximum is %d", len(c.Groups), settings.MaxGroups)
 	}
 	for k, name := range c.Groups {
 		if strings.TrimSpace(name) == "" {
-			d.at(groupsKey, "has an empty column name")
+			d.errorAt(groupsKey, "has an empty column name")
 		} else if slices.Contains(c.Groups[:k], name) {
-			d.at(groupsKey, "lists %q twice", name)
+			d.errorAt(groupsKey, "lists %q twice", name)
 		}
 	}
 	if revealsStudent(c) {
-		d.at(groupsKey, "must not include the student column %q, because group values are stored unmasked", c.Student)
+		d.errorAt(groupsKey, "must not include the student column %q, because group values are stored unmasked", c.Student)
 	}
 }
 
@@ -56,7 +56,7 @@ func comparableNames(expression string) []string {
 // checkGroupGate checks that data.columns.groups is set if the job uses the gate group_calibration.
 func (d *decoder) checkGroupGate(s *Spec) {
 	if s.Gates.GroupCalibration > 0 && len(s.Data.Columns.Groups) == 0 && !s.readsDataset() {
-		d.at("gates.group_calibration", "needs %s: name the columns that assign students to groups", groupsKey)
+		d.errorAt("gates.group_calibration", "needs %s: name the columns that assign students to groups", groupsKey)
 	}
 }
 

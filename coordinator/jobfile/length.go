@@ -53,9 +53,9 @@ func (d *decoder) checkLength(s *Spec) {
 	switch {
 	case !s.Model.Describe().Rules || s.Train.Length != LengthAuto:
 	case s.Train.Schedule != Falling:
-		d.at("train.length", "%s requires train.schedule: %s; remove one of the two keys", LengthAuto, Falling)
+		d.errorAt("train.length", "%s requires train.schedule: %s; remove one of the two keys", LengthAuto, Falling)
 	case !s.DefaultEpochs:
-		d.at("train.length", "%s chooses the number of epochs, but train.epochs is set; remove train.epochs, or set train.length: %s",
+		d.errorAt("train.length", "%s chooses the number of epochs, but train.epochs is set; remove train.epochs, or set train.length: %s",
 			LengthAuto, LengthFixed)
 	}
 }

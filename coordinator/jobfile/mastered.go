@@ -15,10 +15,10 @@ func (d *decoder) checkMastered(s *Spec) {
 	switch right := s.Mastered.Right; {
 	case !d.has("mastered") || d.bad["model.kind"] || d.bad["mastered.right"]:
 	case !s.Model.Describe().Mastery:
-		d.at("mastered", "is not supported by model kind %s, which does not estimate skill mastery; use kind rekt", cmp.Or(s.Model.Kind, DKT))
+		d.errorAt("mastered", "is not supported by model kind %s, which does not estimate skill mastery; use kind rekt", cmp.Or(s.Model.Kind, DKT))
 	case !d.has("mastered.right"):
-		d.at("mastered.right", "is missing: set the fraction of correct answers that counts as mastery, such as 0.85")
+		d.errorAt("mastered.right", "is missing: set the fraction of correct answers that counts as mastery, such as 0.85")
 	case right < 0.5 || right >= 1:
-		d.at("mastered.right", "is %v; it must be a fraction that is at least 0.5 and less than 1", right)
+		d.errorAt("mastered.right", "is %v; it must be a fraction that is at least 0.5 and less than 1", right)
 	}
 }

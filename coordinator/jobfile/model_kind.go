@@ -176,9 +176,9 @@ func (d *decoder) checkModel(m *ModelSpec) {
 		d.bad["model.kind"] = !slices.Contains(ModelKinds(), m.Kind) // suppresses errors in keys that depend on the kind
 	}
 	if m.Dropout < 0 || m.Dropout >= 1 {
-		d.at("model.dropout", "is %v; it must be at least 0 and less than 1", m.Dropout)
+		d.errorAt("model.dropout", "is %v; it must be at least 0 and less than 1", m.Dropout)
 	}
 	if check := m.Describe().Check; check != nil {
-		check(d.at, m)
+		check(d.errorAt, m)
 	}
 }

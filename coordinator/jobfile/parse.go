@@ -40,7 +40,7 @@ func ParseSpec(file string, text []byte, set ...string) (Spec, error) {
 		d.checkSpec(&spec)
 	}
 	if len(d.faults) > 0 {
-		return Spec{}, &SpecError{Faults: d.sortedFaults()}
+		return Spec{}, &SpecError{Faults: d.sortedErrors()}
 	}
 	return spec, nil
 }
@@ -77,7 +77,7 @@ func ParseStrict(file string, text []byte, into any) error {
 		d.decode(root, into)
 	}
 	if len(d.faults) > 0 {
-		return &SpecError{Faults: d.sortedFaults()}
+		return &SpecError{Faults: d.sortedErrors()}
 	}
 	return nil
 }

@@ -32,7 +32,7 @@ func (d *decoder) checkSpec(s *Spec) {
 		d.refusePipelineSections(s)
 	}
 	if s.Kind == "import" && d.has("schedule") {
-		d.at("schedule", "applies only to kinds pipeline, train, score and graph, but this job is of kind import")
+		d.errorAt("schedule", "applies only to kinds pipeline, train, score and graph, but this job is of kind import")
 	}
 	d.checkSchedule(s.Schedule)
 	d.checkExclusions(s)
@@ -51,13 +51,13 @@ func (d *decoder) checkSpec(s *Spec) {
 		d.checkMastered(s)
 		d.checkRules(s)
 		if len(s.Stages) > 0 {
-			d.at("stages", "apply only to kind graph, but this job is of kind train")
+			d.errorAt("stages", "apply only to kind graph, but this job is of kind train")
 		}
 	case "import":
 		d.checkData(&s.Data)
 		d.checkMask(s.Mask)
 		if strings.HasPrefix(s.Data.Events, "dataset:") {
-			d.at("data.events", "is a dataset that is already imported: an import job needs a file")
+			d.errorAt("data.events", "is a dataset that is already imported: an import job needs a file")
 		}
 	case "score":
 		d.checkScoreJob(s)
@@ -70,18 +70,18 @@ func (d *decoder) checkSpec(s *Spec) {
 func (d *decoder) checkName(path, name string) {
 	switch {
 	case name == "":
-		d.at(path, "is missing")
+		d.errorAt(path, "is missing")
 	case len(name) > 64:
-		d.at(path, "has %d bytes; at most 64 are allowed", len(name))
+		d.errorAt(path, "has %d bytes; at most 64 are allowed", len(name))
 	case !plainName.MatchString(name):
-		d.at(path, "%q must start with a letter or digit and contain only letters, digits, dots, dashes and underscores", name)
+		d.errorAt(path, "%q must start with a letter or digit and contain only letters, digits, dots, dashes and underscores", name)
 	}
 }
 
 func (d *decoder) checkData(s *DataSpec) {
 	d.checkSource("data.events", s.Events, "dataset:")
 	if s.Events == "" {
-		d.at("data.events", "is missing: name a CSV file, dataset:ID or sha256:HASH")
+		d.errorAt("data.events", "is missing: name a CSV file, dataset:ID or sha256:HASH")
 	}
 	d.checkColumns(s)
 }
@@ -95,7 +95,7 @@ func (d *decoder) checkColumns(s *DataSpec) {
 		{"data.columns.time", s.Columns.Time},
 	} {
 		if c.value == "" {
-			d.at(c.path, "is missing: name the column")
+			d.errorAt(c.path, "is missing: name the column")
 		}
 	}
 	d.checkCorrect(s.Columns.Correct)
@@ -105,7 +105,7 @@ func (d *decoder) checkColumns(s *DataSpec) {
 	if u := s.Columns.ElapsedUnit; u != "" {
 		d.oneOf("data.columns.elapsed_unit", u, "ms", "s")
 	}
-	d.checkForms(s)
+	d.checkDataFormat(s)
 	d.oneOf("data.multi_skill", s.MultiSkill, "combine", "repeat", "first")
 	d.between("data.window", float64(s.Window), 2, 65536)
 	d.between("data.shards", float64(s.Shards), 1, 4096)
@@ -119,16 +119,16 @@ func (d *decoder) checkSource(path, value, prefix string) {
 	for _, p := range []string{"sha256:", prefix} {
 		hash, ok := strings.CutPrefix(value, p)
 		if ok && hash == Erased {
-			d.at(path, "referred to a file that was deleted because the file contained an erased student: submit the job with a "+
+			d.errorAt(path, "referred to a file that was deleted because the file contained an erased student: submit the job with a "+
 				"file that does not contain the student")
 			continue
 		}
 		if ok && p != "" && !contentHash.MatchString(hash) {
-			d.at(path, "has %s followed by %q; the hash must have 64 hex digits", p, hash)
+			d.errorAt(path, "has %s followed by %q; the hash must have 64 hex digits", p, hash)
 		}
 	}
 	if m := scheme.FindStringSubmatch(value); m != nil {
-		d.at(path, "is a %s URL, which is not supported here: download the file and use its path", m[1])
+		d.errorAt(path, "is a %s URL, which is not supported here: download the file and use its path", m[1])
 	}
 }
 
@@ -136,17 +136,17 @@ func (d *decoder) checkCorrect(c Correct) {
 	const path = "data.columns.correct"
 	switch {
 	case (c.Right == "") != (c.Wrong == ""):
-		d.at(path, "needs both \"right\" and \"wrong\"; omit both if the column contains 0 and 1")
+		d.errorAt(path, "needs both \"right\" and \"wrong\"; omit both if the column contains 0 and 1")
 	case c.Right != "" && c.Equals != "":
-		d.at(path, "sets both \"right\" and \"equals\"; set only one of them")
+		d.errorAt(path, "sets both \"right\" and \"equals\"; set only one of them")
 	case c.Threshold < 0:
-		d.at(path, "has threshold %v; the threshold is the minimum score that counts as correct and must be greater than 0", c.Threshold)
+		d.errorAt(path, "has threshold %v; the threshold is the minimum score that counts as correct and must be greater than 0", c.Threshold)
 	case c.Right != "" && c.Right == c.Wrong:
-		d.at(path, "uses %q for both \"right\" and \"wrong\"", c.Right)
+		d.errorAt(path, "uses %q for both \"right\" and \"wrong\"", c.Right)
 	}
 	for _, v := range c.Drop {
 		if v != "" && (v == c.Right || v == c.Wrong) {
-			d.at(path, "lists %q under \"drop\", but it is also the value of \"right\" or \"wrong\"", v)
+			d.errorAt(path, "lists %q under \"drop\", but it is also the value of \"right\" or \"wrong\"", v)
 		}
 	}
 }
@@ -159,9 +159,9 @@ func (d *decoder) checkMask(m MaskSpec) {
 	kind, name, ok := strings.Cut(m.Key, ":")
 	switch {
 	case !ok || (kind != "env" && kind != "file" && !secret.IsReference(m.Key)):
-		d.at("mask.key", "must be a reference ("+secret.Forms+"), not the key itself")
+		d.errorAt("mask.key", "must be a reference ("+secret.Forms+"), not the key itself")
 	case name == "":
-		d.at("mask.key", "has no name or path after %q", kind+":")
+		d.errorAt("mask.key", "has no name or path after %q", kind+":")
 	}
 }
 
@@ -172,15 +172,15 @@ func (d *decoder) checkSplit(s *SplitSpec, data DataSpec) {
 		return
 	}
 	if s.File == "" {
-		d.checkShares(s)
+		d.checkFractions(s)
 		return
 	}
 	d.checkSource("split.file", s.File, "")
 	if strings.HasPrefix(data.Events, "dataset:") {
-		d.at("split.file", "needs data.events to be a file, not a dataset: the student IDs in both files are masked together during the import")
+		d.errorAt("split.file", "needs data.events to be a file, not a dataset: the student IDs in both files are masked together during the import")
 	}
 	if s.Column == "" {
-		d.at("split.column", "is missing: name the column that contains the fold number")
+		d.errorAt("split.column", "is missing: name the column that contains the fold number")
 	}
 	if s.Student == "" {
 		s.Student = data.Columns.Student
@@ -191,36 +191,36 @@ func (d *decoder) checkSplit(s *SplitSpec, data DataSpec) {
 	}{{"split.test", s.Test}, {"split.valid", s.Valid}} {
 		switch {
 		case !d.has(f.path):
-			d.at(f.path, "is missing: set it to one of the fold numbers in split.file")
+			d.errorAt(f.path, "is missing: set it to one of the fold numbers in split.file")
 		case f.fold != math.Trunc(f.fold) || math.Abs(f.fold) > maxFold:
-			d.at(f.path, "is %v; with split.file it must be a fold number", f.fold)
+			d.errorAt(f.path, "is %v; with split.file it must be a fold number", f.fold)
 		}
 	}
 	if s.Test == s.Valid && d.has("split.test") {
-		d.at("split.valid", "is fold %v, the same as split.test; they must differ", s.Valid)
+		d.errorAt("split.valid", "is fold %v, the same as split.test; they must differ", s.Valid)
 	}
 }
 
-// checkShares checks a split that is given as fractions of the students.
-func (d *decoder) checkShares(s *SplitSpec) {
+// checkFractions checks a split that is given as fractions of the students.
+func (d *decoder) checkFractions(s *SplitSpec) {
 	valid := true
 	for _, f := range []struct {
 		path  string
 		share float64
 	}{{"split.test", s.Test}, {"split.valid", s.Valid}} {
 		if f.share <= 0 || f.share >= 1 {
-			d.at(f.path, "is %v; it must be a fraction of the students between 0 and 1 (fold numbers need split.file)", f.share)
+			d.errorAt(f.path, "is %v; it must be a fraction of the students between 0 and 1 (fold numbers need split.file)", f.share)
 			valid = false
 		}
 	}
 	if valid && s.Test+s.Valid >= 1 {
-		d.at("split", "leaves no students for training: test %v + valid %v must be less than 1", s.Test, s.Valid)
+		d.errorAt("split", "leaves no students for training: test %v + valid %v must be less than 1", s.Test, s.Valid)
 	}
 	if s.Column != "" {
-		d.at("split.column", "needs split.file")
+		d.errorAt("split.column", "needs split.file")
 	}
 	if s.Student != "" {
-		d.at("split.student", "needs split.file")
+		d.errorAt("split.student", "needs split.file")
 	}
 }
 
@@ -234,7 +234,7 @@ func (d *decoder) checkInputs(s *Spec) {
 		{"difficulty", "item", c.Item}, {"elapsed", "elapsed", c.Elapsed},
 	} {
 		if need.value == "" && slices.Contains(s.Model.Inputs, need.input) {
-			d.at("model.inputs", "%s needs data.columns.%s", need.input, need.column)
+			d.errorAt("model.inputs", "%s needs data.columns.%s", need.input, need.column)
 		}
 	}
 }
@@ -252,11 +252,11 @@ func (d *decoder) checkTrain(s *TrainSpec) {
 	d.oneOf("train.schedule", s.Schedule, "constant", "cosine", Falling)
 	d.oneOf("train.kernels", s.Kernels, "auto", "avx512", "avx2", "portable")
 	if _, _, ok := s.GPUShare(); !ok {
-		d.at("train.gpu", "is %q; it must be auto, none, or a fraction of GPU memory greater than 0 and at most 1", s.GPU)
+		d.errorAt("train.gpu", "is %q; it must be auto, none, or a fraction of GPU memory greater than 0 and at most 1", s.GPU)
 	}
 	d.oneOf("train.precision", s.Precision, "fp32", "bf16")
 	if s.LR < 0 || (s.LR == 0 && s.Schedule != Falling) {
-		d.at("train.lr", "is %v; the learning rate must be greater than 0", s.LR)
+		d.errorAt("train.lr", "is %v; the learning rate must be greater than 0", s.LR)
 	}
 	d.between("train.cycle", float64(s.Cycle), 0, 1<<20)
 	d.between("train.cycle_mult", float64(s.CycleMult), 1, 1<<10)
@@ -271,7 +271,7 @@ func (d *decoder) checkTrain(s *TrainSpec) {
 		{"train.min_delta", s.MinDelta},
 	} {
 		if f.value < 0 {
-			d.at(f.path, "is %v; it must be 0 or more", f.value)
+			d.errorAt(f.path, "is %v; it must be 0 or more", f.value)
 		}
 	}
 	d.checkRates(s)
@@ -283,7 +283,7 @@ func (d *decoder) checkWorkers(w Workers) {
 	if w.Grow != "" {
 		d.oneOf("train.workers.grow", w.Grow, GrowAuto, GrowAlways)
 		if !d.has("train.workers.max") {
-			d.at("train.workers.grow", "needs train.workers.max, as in {max: 8, grow: always}")
+			d.errorAt("train.workers.grow", "needs train.workers.max, as in {max: 8, grow: always}")
 		}
 	}
 	if !d.has("train.workers.min") && !d.has("train.workers.max") {
@@ -293,23 +293,23 @@ func (d *decoder) checkWorkers(w Workers) {
 	d.between("train.workers.min", float64(w.Min), 1, maxWorkers)
 	d.between("train.workers.max", float64(w.Max), 1, maxWorkers)
 	if w.Min > w.Max {
-		d.at("train.workers", "has min %d, which is greater than max %d", w.Min, w.Max)
+		d.errorAt("train.workers", "has min %d, which is greater than max %d", w.Min, w.Max)
 	}
 }
 
 // checkRates checks the optimizer and learning rate settings that depend on each other.
 func (d *decoder) checkRates(s *TrainSpec) {
 	if s.WeightDecay > 0 && s.Optimizer == "adam" {
-		d.at("train.weight_decay", "needs optimizer: adamw")
+		d.errorAt("train.weight_decay", "needs optimizer: adamw")
 	}
 	if s.Schedule == "cosine" && s.LR > 0 && s.MinLR > s.LR {
-		d.at("train.min_lr", "is %v, which is greater than lr %v", s.MinLR, s.LR)
+		d.errorAt("train.min_lr", "is %v, which is greater than lr %v", s.MinLR, s.LR)
 	}
 	if s.Schedule == "constant" || s.Schedule == Falling {
 		for _, path := range []string{"train.min_lr", "train.cycle", "train.cycle_mult"} {
 			set := map[string]bool{"train.min_lr": s.MinLR > 0, "train.cycle": s.Cycle > 0, "train.cycle_mult": s.CycleMult > 1}
 			if set[path] {
-				d.at(path, "needs schedule: cosine")
+				d.errorAt(path, "needs schedule: cosine")
 			}
 		}
 	}
@@ -318,7 +318,7 @@ func (d *decoder) checkRates(s *TrainSpec) {
 // checkKindOfTraining checks the training settings that only some kinds of models support.
 func (d *decoder) checkKindOfTraining(s *Spec) {
 	if check := s.Model.Describe().CheckTraining; check != nil && !d.bad["model.kind"] {
-		check(d.at, &s.Train)
+		check(d.errorAt, &s.Train)
 	}
 }
 
@@ -330,14 +330,14 @@ func (d *decoder) checkContributions(s *Spec) {
 	answers := float64(s.Train.Batch) * float64(s.Train.Accumulate) * float64(s.Model.AnswersPerWindow(s.Data.Window))
 	limit := s.Model.MaxAnswers()
 	if answers > float64(limit) {
-		d.at("train.batch", "%d × accumulate %d × %d answers per window is %.0f answers per step, but the maximum for exact gradient sums is %d: use a smaller batch",
+		d.errorAt("train.batch", "%d × accumulate %d × %d answers per window is %.0f answers per step, but the maximum for exact gradient sums is %d: use a smaller batch",
 			s.Train.Batch, s.Train.Accumulate, s.Model.AnswersPerWindow(s.Data.Window), answers, limit)
 	}
 }
 
 // oneOf checks that value is in known.
 func (d *decoder) oneOf(path, value string, known ...string) {
-	Report(d.at).oneOf(path, value, known...)
+	Report(d.errorAt).oneOf(path, value, known...)
 }
 
 func (report Report) oneOf(path, value string, known ...string) {
@@ -356,7 +356,7 @@ func hintFor(value string, known []string) string {
 
 // between checks that value is in [low, high].
 func (d *decoder) between(path string, value, low, high float64) {
-	Report(d.at).between(path, value, low, high)
+	Report(d.errorAt).between(path, value, low, high)
 }
 
 func (report Report) between(path string, value, low, high float64) {
@@ -369,8 +369,8 @@ func (report Report) between(path string, value, low, high float64) {
 func (d *decoder) checkReference(path, ref string) {
 	switch {
 	case ref == "":
-		d.at(path, "is missing: use "+secret.Forms)
+		d.errorAt(path, "is missing: use "+secret.Forms)
 	case !secret.IsReference(ref):
-		d.at(path, "must be a reference ("+secret.Forms+"), not the secret itself")
+		d.errorAt(path, "must be a reference ("+secret.Forms+"), not the secret itself")
 	}
 }

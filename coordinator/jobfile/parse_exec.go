@@ -60,9 +60,9 @@ func (d *decoder) checkExecInputs(stages []GraphNode, names StageNames) {
 			}
 			path := fmt.Sprintf("stages[%d].exec.inputs[%d].from", k, j)
 			if outputs := stages[names[stage]].Exec.Outputs; len(outputs) == 0 {
-				d.at(path, "%q: stage %s has no outputs (for a local file, write ./%s)", in.From, stage, in.From)
+				d.errorAt(path, "%q: stage %s has no outputs (for a local file, write ./%s)", in.From, stage, in.From)
 			} else if !slices.Contains(outputs, output) {
-				d.at(path, "%q: stage %s has no such output; it has %s", in.From, stage, strings.Join(outputs, ", "))
+				d.errorAt(path, "%q: stage %s has no such output; it has %s", in.From, stage, strings.Join(outputs, ", "))
 			}
 		}
 	}

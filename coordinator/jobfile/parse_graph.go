@@ -11,7 +11,7 @@ import (
 // checkGraph checks the stages of a job of kind graph and fills in their defaults.
 func (d *decoder) checkGraph(stages []GraphNode) {
 	if len(stages) == 0 {
-		d.at("stages", "is missing: a job of kind graph must list its stages")
+		d.errorAt("stages", "is missing: a job of kind graph must list its stages")
 	}
 	d.checkNodes("graph", stages, nil)
 }
@@ -26,7 +26,7 @@ func (d *decoder) checkNodes(job string, stages []GraphNode, builtin []string) {
 		taken[name] = true
 	}
 	for k := range stages {
-		if d.hasMaxFaults() {
+		if d.hasMaxErrors() {
 			return
 		}
 		g := &stages[k]
@@ -34,7 +34,7 @@ func (d *decoder) checkNodes(job string, stages []GraphNode, builtin []string) {
 		g.fillDefaults(d.has(path + ".tasks"))
 		d.checkName(path+".name", g.Name)
 		if taken[g.Name] {
-			d.at(path+".name", "%q is already the name of an earlier stage", g.Name)
+			d.errorAt(path+".name", "%q is already the name of an earlier stage", g.Name)
 		}
 		taken[g.Name] = true
 		names = append(names, g.Name)
@@ -47,8 +47,8 @@ func (d *decoder) checkNodes(job string, stages []GraphNode, builtin []string) {
 	}
 	for k, g := range stages {
 		for j, a := range g.After {
-			if !taken[a] && !d.hasMaxFaults() {
-				d.at(fmt.Sprintf("stages[%d].after[%d]", k, j), "%q is unknown; %s", a, hintForStage(a, names))
+			if !taken[a] && !d.hasMaxErrors() {
+				d.errorAt(fmt.Sprintf("stages[%d].after[%d]", k, j), "%q is unknown; %s", a, hintForStage(a, names))
 			}
 		}
 	}
@@ -87,12 +87,12 @@ func (d *decoder) checkKind(path string, g *GraphNode) {
 	d.checkSettings(path+".settings", g.Kind)
 	if g.Kind != stagekind.Exec {
 		if d.has(path + ".exec") {
-			d.at(path+".exec", "applies only to kind exec, but this stage is of kind %s", g.Kind)
+			d.errorAt(path+".exec", "applies only to kind exec, but this stage is of kind %s", g.Kind)
 		}
 		return
 	}
 	if g.Run != Batch || g.Tasks != 1 {
-		d.at(path+".run", "must be \"batch\" for a stage of kind exec, and the stage must have exactly one task")
+		d.errorAt(path+".run", "must be \"batch\" for a stage of kind exec, and the stage must have exactly one task")
 	}
 	d.checkExec(path+".exec", &g.Exec)
 }
@@ -103,7 +103,7 @@ func (d *decoder) checkSettings(path string, kind stagekind.Kind) {
 	settings := stagekind.Of(kind).Settings
 	if settings == nil {
 		if written != nil {
-			d.at(path, "do not apply to kind %s", kind)
+			d.errorAt(path, "do not apply to kind %s", kind)
 		}
 		return
 	}
@@ -111,7 +111,7 @@ func (d *decoder) checkSettings(path string, kind stagekind.Kind) {
 	if written != nil {
 		d.decodeValue(written, reflect.ValueOf(s).Elem(), path)
 	}
-	s.Check(func(key, format string, args ...any) { d.at(path+"."+key, format, args...) })
+	s.Check(func(key, format string, args ...any) { d.errorAt(path+"."+key, format, args...) })
 }
 
 // checkCycle reports an error if the stages' dependencies form a cycle.
@@ -125,6 +125,6 @@ func (d *decoder) checkCycle(stages []GraphNode, names StageNames) {
 		}
 	}
 	if _, k := Order(waits); k >= 0 {
-		d.at(fmt.Sprintf("stages[%d].after", k), "creates a cycle: stage %q would wait for itself", stages[k].Name)
+		d.errorAt(fmt.Sprintf("stages[%d].after", k), "creates a cycle: stage %q would wait for itself", stages[k].Name)
 	}
 }

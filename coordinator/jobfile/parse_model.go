@@ -23,11 +23,11 @@ func (d *decoder) checkModelStages(s *Spec) {
 		d.checkName("register.model", s.Register.Model)
 	}
 	if d.has("register") && !registers {
-		d.at("register.model", "is missing: set the name to register the model under")
+		d.errorAt("register.model", "is missing: set the name to register the model under")
 	}
 	for _, section := range []string{"gates", "deploy"} {
 		if d.has(section) && !registers {
-			d.at(section, "needs register.model: only a registered model can be promoted")
+			d.errorAt(section, "needs register.model: only a registered model can be promoted")
 		}
 	}
 	if !registers {
@@ -38,10 +38,10 @@ func (d *decoder) checkModelStages(s *Spec) {
 	d.checkStarter(s)
 	if d.has("deploy") {
 		if !s.Register.Promote && !d.bad["register.promote"] {
-			d.at("deploy", "needs register.promote: true (or remove the deploy section and run \"cohort deploy start\" later)")
+			d.errorAt("deploy", "needs register.promote: true (or remove the deploy section and run \"cohort deploy start\" later)")
 		}
 		d.checkServable(s)
-		s.Deploy.check(func(key, format string, args ...any) { d.at("deploy."+key, format, args...) })
+		s.Deploy.check(func(key, format string, args ...any) { d.errorAt("deploy."+key, format, args...) })
 	}
 }
 
@@ -58,13 +58,13 @@ func (d *decoder) checkServable(s *Spec) {
 		}
 	}
 	if why != "" {
-		d.at("deploy", "is not possible: %s; remove deploy to register the model without deploying it", why)
+		d.errorAt("deploy", "is not possible: %s; remove deploy to register the model without deploying it", why)
 	}
 }
 
 func (d *decoder) checkGates(g GatesSpec) {
 	if g == (GatesSpec{}) {
-		d.at("gates", "are all disabled, so any model would be promoted to production: enable at least one gate")
+		d.errorAt("gates", "are all disabled, so any model would be promoted to production: enable at least one gate")
 	}
 	for _, f := range []struct {
 		path  string
@@ -77,7 +77,7 @@ func (d *decoder) checkGates(g GatesSpec) {
 		{"gates.group_calibration", g.GroupCalibration},
 	} {
 		if !(f.value >= 0 && f.value < 1) { // also rejects NaN
-			d.at(f.path, "is %v; it must be at least 0 and less than 1 (0 disables the gate)", f.value)
+			d.errorAt(f.path, "is %v; it must be at least 0 and less than 1 (0 disables the gate)", f.value)
 		}
 	}
 }
@@ -112,8 +112,8 @@ func (d *decoder) checkCourse(s *Spec) {
 	switch {
 	case !s.KeepHistory || d.bad["course"]:
 	case s.Course == "":
-		d.at("keep_history", "requires the key \"course\": without a course, the model's history is always kept")
+		d.errorAt("keep_history", "requires the key \"course\": without a course, the model's history is always kept")
 	case s.Register.Model == "" && s.Kind != "score":
-		d.at("keep_history", "requires register.model: name the model whose history is kept")
+		d.errorAt("keep_history", "requires register.model: name the model whose history is kept")
 	}
 }

@@ -38,12 +38,12 @@ func (d *decoder) refusePipelineSections(s *Spec) {
 	if s.Kind != "score" {
 		sections = append(sections, "source", "course", "keep_history")
 		if d.has("score") {
-			d.at("score", "applies only to kinds score and pipeline, but this job is of kind %s", s.Kind)
+			d.errorAt("score", "applies only to kinds score and pipeline, but this job is of kind %s", s.Kind)
 		}
 	}
 	for _, path := range sections {
 		if d.has(path) {
-			d.at(path, "applies only to kind pipeline, but this job is of kind %s", s.Kind)
+			d.errorAt(path, "applies only to kind pipeline, but this job is of kind %s", s.Kind)
 		}
 	}
 }
@@ -59,7 +59,7 @@ func (d *decoder) checkValidate(v ValidateSpec) {
 		{"validate.min_class", v.MinClass},
 	} {
 		if f.value < 0 || f.value > 1 {
-			d.at(f.path, "is %v; it must be a fraction between 0 and 1", f.value)
+			d.errorAt(f.path, "is %v; it must be a fraction between 0 and 1", f.value)
 		}
 	}
 	d.checkDuration("validate.freshness", v.Freshness)
@@ -72,14 +72,14 @@ func (d *decoder) checkDuration(path, value string) {
 		return
 	}
 	if t, err := time.ParseDuration(value); err != nil || t <= 0 {
-		d.at(path, "%q is not a duration such as 90m or 48h", value)
+		d.errorAt(path, "%q is not a duration such as 90m or 48h", value)
 	}
 }
 
 func (d *decoder) checkFeatures(f FeaturesSpec) {
 	if f.Cut != "" && f.Cut != Run {
 		if _, err := ParseBound(f.Cut); err != nil {
-			d.at("features.cut", "%v", err)
+			d.errorAt("features.cut", "%v", err)
 		}
 	}
 	d.between("features.recent", float64(f.Recent), 0, 1<<16)
@@ -100,14 +100,14 @@ func (d *decoder) checkStages(s *Spec) {
 // checkExec checks the command of an exec stage.
 func (d *decoder) checkExec(path string, e *ExecSpec) {
 	if len(e.Command) == 0 || e.Command[0] == "" {
-		d.at(path+".command", "is missing: list the program and its arguments")
+		d.errorAt(path+".command", "is missing: list the program and its arguments")
 	}
 	var names []string
 	take := func(at, name string) {
 		if !LocalFile(name) {
-			d.at(at, "%q is not a relative path inside the stage's directory", name)
+			d.errorAt(at, "%q is not a relative path inside the stage's directory", name)
 		} else if slices.Contains(names, name) {
-			d.at(at, "%q is already the name of another input or output", name)
+			d.errorAt(at, "%q is already the name of another input or output", name)
 		}
 		names = append(names, name)
 	}
@@ -115,7 +115,7 @@ func (d *decoder) checkExec(path string, e *ExecSpec) {
 		at := fmt.Sprintf("%s.inputs[%d]", path, k)
 		take(at+".name", in.Name)
 		if in.From == "" {
-			d.at(at+".from", "is missing: name STAGE/OUTPUT or a file")
+			d.errorAt(at+".from", "is missing: name STAGE/OUTPUT or a file")
 		}
 	}
 	for k, out := range e.Outputs {
@@ -123,7 +123,7 @@ func (d *decoder) checkExec(path string, e *ExecSpec) {
 	}
 	for k, v := range e.Env {
 		if name, _, ok := strings.Cut(v, "="); !ok || name == "" {
-			d.at(fmt.Sprintf("%s.env[%d]", path, k), "must be NAME=VALUE, or NAME=env:NAME for a secret")
+			d.errorAt(fmt.Sprintf("%s.env[%d]", path, k), "must be NAME=VALUE, or NAME=env:NAME for a secret")
 		}
 	}
 	d.between(path+".memory_mb", float64(e.MemoryMB), 0, 1<<24)

@@ -13,12 +13,12 @@ func (d *decoder) applyOverrides(root *yaml.Node) {
 		line := -k - 1
 		path, value, ok := strings.Cut(s, "=")
 		if !ok || path == "" {
-			d.addFault(line, "expected key=value, such as train.epochs=2")
+			d.addError(line, "expected key=value, such as train.epochs=2")
 			continue
 		}
 		leaf, err := parseOverride(path, value)
 		if err != nil {
-			d.addFault(line, "value is not YAML: %s", strings.ReplaceAll(err.Error(), "\n", " "))
+			d.addError(line, "value is not YAML: %s", strings.ReplaceAll(err.Error(), "\n", " "))
 			continue
 		}
 		setLines(leaf, line, 0)

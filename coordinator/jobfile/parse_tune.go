@@ -26,7 +26,7 @@ const (
 // decodeMap decodes a mapping with arbitrary keys into a map.
 func (d *decoder) decodeMap(n *yaml.Node, v reflect.Value, path string) {
 	if n.Kind != yaml.MappingNode {
-		d.addFault(n.Line, "%s: expected keys and values, got %s", path, describeNode(n))
+		d.addError(n.Line, "%s: expected keys and values, got %s", path, describeNode(n))
 		d.bad[path] = true
 		return
 	}
@@ -35,7 +35,7 @@ func (d *decoder) decodeMap(n *yaml.Node, v reflect.Value, path string) {
 		key := n.Content[k].Value
 		full := path + "." + n.Content[k].Value
 		if v.MapIndex(reflect.ValueOf(key)).IsValid() {
-			d.addFault(n.Content[k].Line, "%s is given twice, first on line %d", full, d.lines[full])
+			d.addError(n.Content[k].Line, "%s is given twice, first on line %d", full, d.lines[full])
 			continue
 		}
 		d.lines[full] = n.Content[k].Line
@@ -50,14 +50,14 @@ func (d *decoder) decodeMap(n *yaml.Node, v reflect.Value, path string) {
 func (d *decoder) decodeAny(n *yaml.Node, v reflect.Value, path string) {
 	var x any
 	if n.Kind != yaml.ScalarNode || n.Decode(&x) != nil {
-		d.addFault(n.Line, "%s: expected a number, true, false or text, got %s", path, describeNode(n))
+		d.addError(n.Line, "%s: expected a number, true, false or text, got %s", path, describeNode(n))
 		d.bad[path] = true
 		return
 	}
 	switch f := x.(type) {
 	case float64:
 		if math.IsNaN(f) || math.IsInf(f, 0) {
-			d.addFault(n.Line, "%s: expected a number, got %s", path, describeNode(n))
+			d.addError(n.Line, "%s: expected a number, got %s", path, describeNode(n))
 			d.bad[path] = true
 			return
 		}
@@ -84,7 +84,7 @@ func (d *decoder) checkTune(s *Spec) {
 	d.between("tune.epochs", float64(t.Epochs), 0, 1<<20)
 	d.checkRungs(t, cmp.Or(t.Epochs, s.Train.Epochs))
 	if len(t.Space) == 0 {
-		d.at("tune.space", "is missing: list the hyperparameters and their ranges, such as train.lr: {low: 0.0001, high: 0.01, log: true}")
+		d.errorAt("tune.space", "is missing: list the hyperparameters and their ranges, such as train.lr: {low: 0.0001, high: 0.01, log: true}")
 		return
 	}
 	before := len(d.faults)
@@ -104,15 +104,15 @@ func (d *decoder) checkRungs(t *TuneSpec, epochs int) {
 	}
 	d.between("tune.reduction", float64(t.Reduction), 2, maxReduction)
 	if len(t.Rungs) > maxRungs {
-		d.at("tune.rungs", "has %d rungs; at most %d are allowed", len(t.Rungs), maxRungs)
+		d.errorAt("tune.rungs", "has %d rungs; at most %d are allowed", len(t.Rungs), maxRungs)
 	}
 	for k, r := range t.Rungs {
 		path := fmt.Sprintf("tune.rungs[%d]", k)
 		switch {
 		case r < 1 || r >= epochs:
-			d.at(path, "is %d; a rung is an epoch number, which must be at least 1 and less than the %d epochs of a trial", r, epochs)
+			d.errorAt(path, "is %d; a rung is an epoch number, which must be at least 1 and less than the %d epochs of a trial", r, epochs)
 		case k > 0 && r <= t.Rungs[k-1]:
-			d.at(path, "is %d; it must be greater than the previous rung, %d", r, t.Rungs[k-1])
+			d.errorAt(path, "is %d; it must be greater than the previous rung, %d", r, t.Rungs[k-1])
 		}
 	}
 }
@@ -122,7 +122,7 @@ func (d *decoder) checkRungs(t *TuneSpec, epochs int) {
 func (d *decoder) checkDomain(name string, t *TuneDomain, sampler string) {
 	path := "tune.space." + name
 	if !slices.Contains(Tunable(), name) {
-		d.at(path, "is not a tunable hyperparameter; %s", hintFor(name, Tunable()))
+		d.errorAt(path, "is not a tunable hyperparameter; %s", hintFor(name, Tunable()))
 		return
 	}
 	if len(t.Values) > 0 {
@@ -130,7 +130,7 @@ func (d *decoder) checkDomain(name string, t *TuneDomain, sampler string) {
 		return
 	}
 	if kind := settingKind(name); kind == reflect.Bool || kind == reflect.String {
-		d.at(path, "is missing its values: list them, such as [a, b]")
+		d.errorAt(path, "is missing its values: list them, such as [a, b]")
 		return
 	} else if kind == reflect.Int {
 		t.Int = true
@@ -140,47 +140,47 @@ func (d *decoder) checkDomain(name string, t *TuneDomain, sampler string) {
 
 func (d *decoder) checkValues(path string, t *TuneDomain) {
 	if t.Low != nil || t.High != nil || t.Step != 0 || t.Log || t.Int {
-		d.at(path, "has both a list of values and a range (low, high, step, log, int): choose one")
+		d.errorAt(path, "has both a list of values and a range (low, high, step, log, int): choose one")
 	}
 	if len(t.Values) > maxDomainValues {
-		d.at(path, "has %d values; at most %d are allowed", len(t.Values), maxDomainValues)
+		d.errorAt(path, "has %d values; at most %d are allowed", len(t.Values), maxDomainValues)
 		return
 	}
 	for k, v := range t.Values {
 		at := fmt.Sprintf("%s.values[%d]", path, k)
 		if v == nil {
-			d.at(at, "is empty")
+			d.errorAt(at, "is empty")
 		} else if slices.Contains(t.Values[:k], v) {
-			d.at(at, "%v is given twice", v)
+			d.errorAt(at, "%v is given twice", v)
 		}
 	}
 }
 
 func (d *decoder) checkRange(path string, t *TuneDomain, sampler string) {
 	if t.Low == nil || t.High == nil {
-		d.at(path, "needs a list of values, or a range with both \"low\" and \"high\"")
+		d.errorAt(path, "needs a list of values, or a range with both \"low\" and \"high\"")
 		return
 	}
 	low, high := *t.Low, *t.High
 	switch {
 	case low >= high:
-		d.at(path, "has low %v, which must be less than high %v", low, high)
+		d.errorAt(path, "has low %v, which must be less than high %v", low, high)
 	case t.Log && low <= 0:
-		d.at(path, "has low %v, which must be greater than 0 with log: true", low)
+		d.errorAt(path, "has low %v, which must be greater than 0 with log: true", low)
 	case t.Log && t.Step != 0:
-		d.at(path, "sets both \"log\" and \"step\": remove one of them")
+		d.errorAt(path, "sets both \"log\" and \"step\": remove one of them")
 	case t.Step < 0 || t.Step > high-low:
-		d.at(path, "has step %v, which does not fit in the range %v to %v", t.Step, low, high)
+		d.errorAt(path, "has step %v, which does not fit in the range %v to %v", t.Step, low, high)
 	case t.Step > 0 && (high-low)/t.Step > 1<<31:
-		d.at(path, "has step %v, which gives too many values from %v to %v: increase the step or remove it", t.Step, low, high)
+		d.errorAt(path, "has step %v, which gives too many values from %v to %v: increase the step or remove it", t.Step, low, high)
 	case t.Int && (low != math.Trunc(low) || high != math.Trunc(high) || t.Step != math.Trunc(t.Step)):
-		d.at(path, "is an integer range, so low %v, high %v and step %v must all be whole numbers", low, high, t.Step)
+		d.errorAt(path, "is an integer range, so low %v, high %v and step %v must all be whole numbers", low, high, t.Step)
 	case t.Int && math.Max(math.Abs(low), math.Abs(high)) > 1<<31:
-		d.at(path, "has the range %v to %v, which is too wide", low, high)
+		d.errorAt(path, "has the range %v to %v, which is too wide", low, high)
 	case sampler == "grid" && t.Step == 0 && !t.Int:
-		d.at(path, "is a continuous range, but the grid sampler needs values or a step")
+		d.errorAt(path, "is a continuous range, but the grid sampler needs values or a step")
 	case sampler == "grid" && (high-low)/max(t.Step, minStep(t)) > maxDomainValues:
-		d.at(path, "has more than %d values from %v to %v: increase the step", maxDomainValues, low, high)
+		d.errorAt(path, "has more than %d values from %v to %v: increase the step", maxDomainValues, low, high)
 	}
 }
 
@@ -239,12 +239,12 @@ func (d *decoder) checkCombinations(s *Spec) {
 	case total <= maxCombinations:
 		tryCombinations(ends, at, try)
 	case countPairs(ends) > maxPairs:
-		d.at("tune.space", "lists too many values to validate their combinations: use ranges (low, high) instead")
+		d.errorAt("tune.space", "lists too many values to validate their combinations: use ranges (low, high) instead")
 	default:
 		tryPairs(ends, at, try)
 	}
 	for _, path := range slices.Sorted(maps.Keys(found)) {
-		d.at(path, "%s", found[path])
+		d.errorAt(path, "%s", found[path])
 	}
 }
 
@@ -304,7 +304,7 @@ func (d *decoder) tryCombination(s *Spec, names []string, ends [][]json.RawMessa
 	model, train, err := Overlay(s.Model, s.Train, chosen)
 	if err != nil {
 		path, text, _ := strings.Cut(err.Error(), " ")
-		noteFault(found, "tune.space."+path, text)
+		recordError(found, "tune.space."+path, text)
 		return
 	}
 	trial := *s
@@ -318,15 +318,15 @@ func (d *decoder) tryCombination(s *Spec, names []string, ends [][]json.RawMessa
 	for _, f := range trialDecoder.faults {
 		path, text, _ := strings.Cut(f.Text, " ")
 		if _, ok := s.Tune.Space[path]; ok {
-			noteFault(found, "tune.space."+path, text)
+			recordError(found, "tune.space."+path, text)
 		} else if !slices.ContainsFunc(d.faults, func(g Fault) bool { return g.Text == f.Text }) {
-			noteFault(found, "tune.space", fmt.Sprintf("allows the invalid combination %s: %s", strings.Join(words, ", "), f.Text))
+			recordError(found, "tune.space", fmt.Sprintf("allows the invalid combination %s: %s", strings.Join(words, ", "), f.Text))
 		}
 	}
 }
 
-// noteFault records an error text for path in found, unless the path already has one.
-func noteFault(found map[string]string, path, text string) {
+// recordError records an error text for path in found, unless the path already has one.
+func recordError(found map[string]string, path, text string) {
 	if _, ok := found[path]; !ok {
 		found[path] = text
 	}
@@ -334,7 +334,7 @@ func noteFault(found map[string]string, path, text string) {
 
 func (d *decoder) checkCrossValidate(s *Spec) {
 	if k := s.CrossValidate.Folds; k != 0 && (k < 2 || k > maxCrossFolds) {
-		d.at("cross_validate.folds", "is %d; it must be from 2 to %d, or 0 to disable cross-validation", k, maxCrossFolds)
+		d.errorAt("cross_validate.folds", "is %d; it must be from 2 to %d, or 0 to disable cross-validation", k, maxCrossFolds)
 	}
 }
 
@@ -376,7 +376,7 @@ func (d *decoder) checkReserved(s *Spec) {
 	for k, g := range s.Stages {
 		for prefix, on := range map[string]bool{StudyStage + ".": s.Tune.Trials > 0, "fold-": s.CrossValidate.Folds > 0} {
 			if on && strings.HasPrefix(g.Name, prefix) {
-				d.at(fmt.Sprintf("stages[%d].name", k), "%q: names that begin with %q are reserved for this job's built-in stages", g.Name, prefix)
+				d.errorAt(fmt.Sprintf("stages[%d].name", k), "%q: names that begin with %q are reserved for this job's built-in stages", g.Name, prefix)
 			}
 		}
 	}

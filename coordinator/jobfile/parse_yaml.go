@@ -33,9 +33,9 @@ func newDecoder(file string, set []string) *decoder {
 	return &decoder{file: file, set: set, lines: map[string]int{}, bad: map[string]bool{}, settings: map[string]*yaml.Node{}}
 }
 
-// addFault records an error on a line. Line 0 means no particular line.
-func (d *decoder) addFault(line int, format string, args ...any) {
-	if d.hasMaxFaults() {
+// addError records an error on a line. Line 0 means no particular line.
+func (d *decoder) addError(line int, format string, args ...any) {
+	if d.hasMaxErrors() {
 		return
 	}
 	f := Fault{Where: d.file, Line: line, Text: fmt.Sprintf(format, args...)}
@@ -47,15 +47,15 @@ func (d *decoder) addFault(line int, format string, args ...any) {
 	d.faults = append(d.faults, f)
 }
 
-// maxFaults is the maximum number of errors that are reported for a file.
-const maxFaults = 100
+// maxErrors is the maximum number of errors that are reported for a file.
+const maxErrors = 100
 
-// hasMaxFaults reports whether further errors would be dropped, so that a long check can stop early.
-func (d *decoder) hasMaxFaults() bool { return len(d.faults) >= maxFaults }
+// hasMaxErrors reports whether further errors would be dropped, so that a long check can stop early.
+func (d *decoder) hasMaxErrors() bool { return len(d.faults) >= maxErrors }
 
-// at records an error in the key at path, such as "train.lr" or "stages[0].name". The message starts with the path. The
+// errorAt records an error in the key at path, such as "train.lr" or "stages[0].name". The message starts with the path. The
 // error gets the key's line or, if the file lacks the key, the line of the nearest enclosing section.
-func (d *decoder) at(path, format string, args ...any) {
+func (d *decoder) errorAt(path, format string, args ...any) {
 	if d.bad[path] {
 		return
 	}
@@ -64,7 +64,7 @@ func (d *decoder) at(path, format string, args ...any) {
 		line = d.lines[p]
 		p = p[:max(0, strings.LastIndexByte(p, '.'))]
 	}
-	d.addFault(line, "%s "+format, append([]any{path}, args...)...)
+	d.addError(line, "%s "+format, append([]any{path}, args...)...)
 }
 
 // has reports whether the file has the key at path.
@@ -73,14 +73,14 @@ func (d *decoder) has(path string) bool { _, ok := d.lines[path]; return ok }
 // parseDocument returns the top-level mapping of a YAML text. On failure it records an error and returns nil.
 func (d *decoder) parseDocument(text []byte) *yaml.Node {
 	if len(text) > MaxSpecBytes {
-		d.addFault(0, "is %d bytes; the maximum is %d", len(text), MaxSpecBytes)
+		d.addError(0, "is %d bytes; the maximum is %d", len(text), MaxSpecBytes)
 		return nil
 	}
 	var doc yaml.Node
 	r := yaml.NewDecoder(bytes.NewReader(text))
 	switch err := r.Decode(&doc); {
 	case errors.Is(err, io.EOF):
-		d.addFault(0, "is empty")
+		d.addError(0, "is empty")
 		return nil
 	case err != nil:
 		d.addSyntaxError(err)
@@ -88,18 +88,18 @@ func (d *decoder) parseDocument(text []byte) *yaml.Node {
 	}
 	var more yaml.Node
 	if err := r.Decode(&more); err == nil {
-		d.addFault(more.Line, "a second YAML document begins here; the file must contain only one")
+		d.addError(more.Line, "a second YAML document begins here; the file must contain only one")
 		return nil
 	} else if !errors.Is(err, io.EOF) {
 		d.addSyntaxError(err)
 		return nil
 	}
 	if len(doc.Content) != 1 || doc.Content[0].Kind != yaml.MappingNode {
-		d.addFault(doc.Line, `expected keys and values, such as "name: my-job"`)
+		d.addError(doc.Line, `expected keys and values, such as "name: my-job"`)
 		return nil
 	}
 	if isTooLarge(doc.Content[0]) {
-		d.addFault(0, "has more than %d values or %d bytes once its aliases are expanded: split it into several files", maxValues, maxValueBytes)
+		d.addError(0, "has more than %d values or %d bytes once its aliases are expanded: split it into several files", maxValues, maxValueBytes)
 		return nil
 	}
 	return doc.Content[0]
@@ -116,7 +116,7 @@ func (d *decoder) addSyntaxError(err error) {
 		line, _ = strconv.Atoi(m[1])
 		text = text[len(m[0]):]
 	}
-	d.addFault(line, "not YAML: %s", text)
+	d.addError(line, "not YAML: %s", text)
 }
 
 // decode decodes a document into the struct that into points to.
@@ -180,12 +180,12 @@ func (d *decoder) decodeValue(n *yaml.Node, v reflect.Value, path string) {
 // keepSettings saves the YAML node of a stage's settings for checkSettings.
 func (d *decoder) keepSettings(n *yaml.Node, v reflect.Value, path string) {
 	if n.Kind != yaml.MappingNode {
-		d.addFault(n.Line, "%s: expected keys and values, got %s", path, describeNode(n))
+		d.addError(n.Line, "%s: expected keys and values, got %s", path, describeNode(n))
 		d.bad[path] = true
 		return
 	}
 	if err := n.Decode(v.Addr().Interface()); err != nil {
-		d.addFault(n.Line, "%s: %s", path, strings.ReplaceAll(strings.TrimPrefix(err.Error(), "yaml: "), "\n", " "))
+		d.addError(n.Line, "%s: %s", path, strings.ReplaceAll(strings.TrimPrefix(err.Error(), "yaml: "), "\n", " "))
 		d.bad[path] = true
 		return
 	}
@@ -195,17 +195,17 @@ func (d *decoder) keepSettings(n *yaml.Node, v reflect.Value, path string) {
 // decodeStruct decodes a mapping into a struct.
 func (d *decoder) decodeStruct(n *yaml.Node, v reflect.Value, path string) {
 	if n.Kind != yaml.MappingNode {
-		d.addFault(n.Line, "%s: expected keys and values, got %s", path, describeNode(n))
+		d.addError(n.Line, "%s: expected keys and values, got %s", path, describeNode(n))
 		d.bad[path] = true
 		return
 	}
 	seen := map[string]int{}
-	for k := 0; k+1 < len(n.Content) && !d.hasMaxFaults(); k += 2 {
+	for k := 0; k+1 < len(n.Content) && !d.hasMaxErrors(); k += 2 {
 		key := n.Content[k]
 		child := n.Content[k+1]
 		full := strings.TrimPrefix(path+"."+key.Value, ".")
 		if first := seen[key.Value]; first != 0 {
-			d.addFault(key.Line, "%s is given twice, first on line %d", full, first)
+			d.addError(key.Line, "%s is given twice, first on line %d", full, first)
 			continue
 		}
 		seen[key.Value] = key.Line
@@ -232,13 +232,13 @@ func (d *decoder) addUnknownKey(key *yaml.Node, t reflect.Type, path string) {
 	} else if home := sectionOf(reflect.TypeFor[Spec](), key.Value); path == "" && home != "" && t == reflect.TypeFor[Spec]() {
 		hint = fmt.Sprintf("it belongs in %s", home)
 	}
-	d.addFault(key.Line, "unknown key %q %s; %s", key.Value, section, hint)
+	d.addError(key.Line, "unknown key %q %s; %s", key.Value, section, hint)
 }
 
 // decodeList decodes a list into a slice.
 func (d *decoder) decodeList(n *yaml.Node, v reflect.Value, path string) {
 	if n.Kind != yaml.SequenceNode {
-		d.addFault(n.Line, "%s: expected a list such as [a, b], got %s", path, describeNode(n))
+		d.addError(n.Line, "%s: expected a list such as [a, b], got %s", path, describeNode(n))
 		d.bad[path] = true
 		return
 	}
@@ -247,7 +247,7 @@ func (d *decoder) decodeList(n *yaml.Node, v reflect.Value, path string) {
 		v.Set(reflect.MakeSlice(v.Type(), len(n.Content), len(n.Content)))
 	}
 	for k, child := range n.Content {
-		if d.hasMaxFaults() {
+		if d.hasMaxErrors() {
 			return
 		}
 		full := fmt.Sprintf("%s[%d]", path, k)
@@ -281,17 +281,17 @@ func (d *decoder) decodeScalar(n *yaml.Node, v reflect.Value, path string) {
 			return
 		}
 	default:
-		want = parseWhole(n, v)
+		want = parseInteger(n, v)
 		if want == "" {
 			return
 		}
 	}
-	d.addFault(n.Line, "%s: expected %s, got %s", path, want, describeNode(n))
+	d.addError(n.Line, "%s: expected %s, got %s", path, want, describeNode(n))
 	d.bad[path] = true
 }
 
-// parseWhole decodes an integer into v. It returns "" on success, and otherwise a description of the allowed values.
-func parseWhole(n *yaml.Node, v reflect.Value) string {
+// parseInteger decodes an integer into v. It returns "" on success, and otherwise a description of the allowed values.
+func parseInteger(n *yaml.Node, v reflect.Value) string {
 	var x int64
 	bad := n.Tag != "!!int" || n.Decode(&x) != nil
 	if v.CanUint() {

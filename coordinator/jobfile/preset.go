@@ -8,11 +8,11 @@ import (
 )
 
 // Presets returns the names of the public datasets whose layout is known, sorted.
-func Presets() []string { return slices.Sorted(maps.Keys(presets())) }
+func Presets() []string { return slices.Sorted(maps.Keys(presetsByName())) }
 
 // Preset returns the data section for a public dataset.
 func Preset(name string) (DataSpec, bool) {
-	made, ok := presets()[name]
+	made, ok := presetsByName()[name]
 	if !ok {
 		return DataSpec{}, false
 	}

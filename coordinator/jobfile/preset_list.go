@@ -2,9 +2,9 @@ package jobfile
 
 import "cohort/dataplane/settings"
 
-// presets returns, for each public dataset, a function that fills in the data section. The presets read the files
+// presetsByName returns, for each public dataset, a function that fills in the data section. The presets read the files
 // exactly as published. "cohort docs datasets" lists these files.
-func presets() map[string]func(*DataSpec) {
+func presetsByName() map[string]func(*DataSpec) {
 	return map[string]func(*DataSpec){
 		"assistments2009": setASSISTments2009,
 		"assistments2012": setASSISTments2012,

@@ -50,7 +50,7 @@ const (
 	BatchScalingFixed = "fixed" // the default batch has at most 32 sequences
 )
 
-func rules() []rule {
+func allRules() []rule {
 	hasRules := func(s *Spec) bool { return s.Model.Describe().Rules }
 	// A job that sets train.batch does not need train.batch_scaling.
 	hasBatchRule := func(s *Spec) bool { return hasRules(s) && (s.Train.Batch == 0 || s.Train.BatchScaling != "") }
@@ -94,7 +94,7 @@ func (s Spec) WithCurrentRules() Spec { return s.WithRulesOf(math.MaxInt) }
 func (s Spec) WithEarlierRules() Spec { return s.withRules(func(r rule) string { return r.earlier }) }
 
 func (s Spec) withRules(choose func(rule) string) Spec {
-	for _, r := range rules() {
+	for _, r := range allRules() {
 		if field := r.field(&s); r.applies(&s) {
 			*field = cmp.Or(*field, choose(r))
 		}
@@ -104,7 +104,7 @@ func (s Spec) withRules(choose func(rule) string) Spec {
 
 // NamedRules returns the paths of the rules (see WithCurrentRules) that s sets, such as model.forgetting.
 func (s Spec) NamedRules() (paths []string) {
-	for _, r := range rules() {
+	for _, r := range allRules() {
 		if *r.field(&s) != "" {
 			paths = append(paths, r.path)
 		}
@@ -114,11 +114,11 @@ func (s Spec) NamedRules() (paths []string) {
 
 // checkRules checks the values of the rules that the file sets.
 func (d *decoder) checkRules(s *Spec) {
-	for _, r := range rules() {
+	for _, r := range allRules() {
 		switch value := *r.field(s); {
 		case value == "" || d.bad["model.kind"]:
 		case !r.applies(s):
-			d.at(r.path, "does not apply to this model; remove it, or set model.kind: %s", ReKT)
+			d.errorAt(r.path, "does not apply to this model; remove it, or set model.kind: %s", ReKT)
 		default:
 			var known []string
 			for _, d := range r.defaults {

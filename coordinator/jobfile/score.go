@@ -57,10 +57,10 @@ func (d *decoder) checkScoreJob(s *Spec) {
 		d.checkEvents(s)
 	}
 	if _, moves := ParseWindow(s.Source.From); moves {
-		d.at("source.from", "is a time relative to the run, which only pipelines support: use a date, or remove the key")
+		d.errorAt("source.from", "is a time relative to the run, which only pipelines support: use a date, or remove the key")
 	}
 	if len(s.Stages) > 0 {
-		d.at("stages", "apply only to kinds graph and pipeline, but this job is of kind score")
+		d.errorAt("stages", "apply only to kinds graph and pipeline, but this job is of kind score")
 	}
 	d.checkMask(s.Mask)
 	d.checkCourse(s)
@@ -75,20 +75,20 @@ func (d *decoder) checkScore(s *Spec) {
 	name, version, hasVersion := strings.Cut(c.Model, "@")
 	d.checkName("score.model", name)
 	if hasVersion && (version == "" || strings.Contains(version, "@")) {
-		d.at("score.model", "%q is not a model reference: use NAME or NAME@VERSION", c.Model)
+		d.errorAt("score.model", "%q is not a model reference: use NAME or NAME@VERSION", c.Model)
 	}
 	if why := s.Model.Unserved(); s.Kind == "pipeline" && name == s.Register.Model && !d.bad["model.kind"] && why != "" {
-		d.at("score", "is not possible: %s", why)
+		d.errorAt("score", "is not possible: %s", why)
 	}
 	if c.At != Run {
 		if at, err := ParseBound(c.At); err != nil {
-			d.at("score.at", "%v", err)
+			d.errorAt("score.at", "%v", err)
 		} else if at.UnixMilli() <= 0 {
-			d.at("score.at", "is %s; it must be after 1970-01-01", c.At)
+			d.errorAt("score.at", "is %s; it must be after 1970-01-01", c.At)
 		}
 	}
 	if c.To != "" && !IsBucketURL(c.To) { // the message omits the value, which may contain a secret
-		d.at("score.to", "must be an s3://, gs:// or azblob:// URL without credentials; for a local file, remove the key and download the scores")
+		d.errorAt("score.to", "must be an s3://, gs:// or azblob:// URL without credentials; for a local file, remove the key and download the scores")
 	} else if scheme, _, ok := strings.Cut(c.To, "://"); ok {
 		d.checkURLParameters("score.to", scheme, c.To)
 	}
@@ -96,7 +96,7 @@ func (d *decoder) checkScore(s *Spec) {
 	byName := ScoreFormatOf(object)
 	c.Format = cmp.Or(c.Format, byName, "parquet")
 	if byName != "" && c.Format != byName {
-		d.at("score.format", "is %s, but score.to ends in .%s", c.Format, byName)
+		d.errorAt("score.format", "is %s, but score.to ends in .%s", c.Format, byName)
 	} else {
 		d.oneOf("score.format", c.Format, "parquet", "csv")
 	}

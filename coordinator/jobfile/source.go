@@ -37,35 +37,35 @@ func sourceNames() (all []string) {
 func (d *decoder) checkEvents(s *Spec) {
 	src := &s.Source
 	if src.Kind == "" && d.has("source") {
-		d.at("source.kind", "is missing; known: %s (a CSV file goes into data.events)", strings.Join(sourceNames(), ", "))
+		d.errorAt("source.kind", "is missing; known: %s (a CSV file goes into data.events)", strings.Join(sourceNames(), ", "))
 		return
 	}
 	d.checkBounds(src)
 	if src.Kind == "" && s.Data.Events == "" {
 		kinds := sourceNames()
 		last := len(kinds) - 1
-		d.at("data.events", "is missing: name a CSV file, or configure a source: %s or %s", strings.Join(kinds[:last], ", "), kinds[last])
+		d.errorAt("data.events", "is missing: name a CSV file, or configure a source: %s or %s", strings.Join(kinds[:last], ", "), kinds[last])
 		return
 	}
 	if src.Kind == "" {
 		d.checkData(&s.Data)
 		if strings.HasPrefix(s.Data.Events, "dataset:") {
-			d.at("data.events", "is already a dataset, but a pipeline builds a new dataset from raw events: name a file or configure a source")
+			d.errorAt("data.events", "is already a dataset, but a pipeline builds a new dataset from raw events: name a file or configure a source")
 		}
 		return
 	}
 	switch {
 	case s.readsDataset():
-		d.at("data.events", "is a dataset, which cannot be combined with a source: name the exported file instead")
+		d.errorAt("data.events", "is a dataset, which cannot be combined with a source: name the exported file instead")
 	case s.HasHistory():
 		d.checkSource("data.events", s.Data.Events, "dataset:")
 	case s.Data.Events != "":
-		d.at("data.events", "and source are both set; remove one of them, since only source.kind attempts can be combined with a file")
+		d.errorAt("data.events", "and source are both set; remove one of them, since only source.kind attempts can be combined with a file")
 	}
 	d.setAttemptColumns(s)
 	d.checkColumns(&s.Data)
 	if s.Split.File != "" {
-		d.at("split.file", "needs data.events to be a file: when events come from a source, students are split by a hash of their ID")
+		d.errorAt("split.file", "needs data.events to be a file: when events come from a source, students are split by a hash of their ID")
 	}
 	all := sourceKinds()
 	if k := slices.IndexFunc(all, func(k sourceKind) bool { return k.name == src.Kind }); k >= 0 {
@@ -98,16 +98,16 @@ func (d *decoder) checkBounds(s *SourceSpec) {
 		}
 		if w, ok := ParseWindow(b.value); ok && k == 0 {
 			if w == (Window{}) {
-				d.at(b.path, "%q is not a time relative to the run, such as run-672h or run-28d (calendar days)", b.value)
+				d.errorAt(b.path, "%q is not a time relative to the run, such as run-672h or run-28d (calendar days)", b.value)
 			}
 			continue
 		}
 		var err error
 		if bounds[k], err = ParseBound(b.value); err != nil {
-			d.at(b.path, "%v", err)
+			d.errorAt(b.path, "%v", err)
 		}
 	}
 	if !bounds[0].IsZero() && !bounds[1].IsZero() && !bounds[0].Before(bounds[1]) {
-		d.at("source.to", "is %s; it must be later than source.from, %s", s.To, s.From)
+		d.errorAt("source.to", "is %s; it must be later than source.from, %s", s.To, s.From)
 	}
 }

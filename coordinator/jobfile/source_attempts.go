@@ -8,7 +8,7 @@ func (d *decoder) setAttemptColumns(s *Spec) {
 		return
 	}
 	if len(s.Data.Columns.Groups) > 0 {
-		d.at(groupsKey, "is not possible with source.kind attempts, because the attempt log has no group columns: remove the key, or read the answers from a source that has these columns")
+		d.errorAt(groupsKey, "is not possible with source.kind attempts, because the attempt log has no group columns: remove the key, or read the answers from a source that has these columns")
 	}
 	if s.HasHistory() {
 		return // data.columns describes the exported file
@@ -27,7 +27,7 @@ func (d *decoder) setAttemptColumns(s *Spec) {
 		{"data.columns.elapsed_unit", s.Data.Columns.ElapsedUnit, fixed.ElapsedUnit},
 	} {
 		if d.has(c.path) && c.value != c.want {
-			d.at(c.path, "is %q, but the attempt log always uses %s: remove data.columns", c.value, c.want)
+			d.errorAt(c.path, "is %q, but the attempt log always uses %s: remove data.columns", c.value, c.want)
 		}
 	}
 	fixed.MergeSpellings = s.Data.Columns.MergeSpellings

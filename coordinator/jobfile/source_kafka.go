@@ -10,18 +10,18 @@ var hostPort = regexp.MustCompile(`^[A-Za-z0-9._:\[\]-]+:[0-9]{1,5}$`)
 func checkKafka(d *decoder, s *Spec) {
 	k := &s.Source.Kafka
 	if len(k.Brokers) == 0 {
-		d.at("source.kafka.brokers", "is missing: list the brokers as HOST:PORT")
+		d.errorAt("source.kafka.brokers", "is missing: list the brokers as HOST:PORT")
 	}
 	for j, b := range k.Brokers {
 		if !hostPort.MatchString(b) {
-			d.at(fmt.Sprintf("source.kafka.brokers[%d]", j), "is not HOST:PORT")
+			d.errorAt(fmt.Sprintf("source.kafka.brokers[%d]", j), "is not HOST:PORT")
 		}
 	}
 	if len(k.Topics) == 0 {
-		d.at("source.kafka.topics", "is missing: list the topics to read")
+		d.errorAt("source.kafka.topics", "is missing: list the topics to read")
 	}
 	if (k.TLS.Cert == "") != (k.TLS.Key == "") {
-		d.at("source.kafka.tls", "needs both cert and key, or neither")
+		d.errorAt("source.kafka.tls", "needs both cert and key, or neither")
 	}
 	checkSASL(d, &k.SASL)
 	checkRegistry(d, &k.Registry)

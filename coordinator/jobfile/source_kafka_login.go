@@ -15,7 +15,7 @@ func checkSASL(d *decoder, s *settings.SASL) {
 	known := saslMechanisms()
 	if s.Mechanism == "" {
 		if *s != (settings.SASL{}) {
-			d.at(path+".mechanism", "is missing; known: %s", strings.Join(known, ", "))
+			d.errorAt(path+".mechanism", "is missing; known: %s", strings.Join(known, ", "))
 		}
 		return
 	}
@@ -31,7 +31,7 @@ func checkSASL(d *decoder, s *settings.SASL) {
 		if full := path + "." + key.name; needs[key.name] {
 			d.checkReference(full, key.value)
 		} else if key.value != "" {
-			d.at(full, "does not apply to the mechanism %s: remove it", s.Mechanism)
+			d.errorAt(full, "does not apply to the mechanism %s: remove it", s.Mechanism)
 		}
 	}
 }

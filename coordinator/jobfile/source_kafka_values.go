@@ -15,13 +15,13 @@ func checkRegistry(d *decoder, r *RegistrySpec) {
 	u, err := url.Parse(r.URL)
 	switch {
 	case r.URL == "":
-		d.at(path+".url", "is missing: use http://HOST:PORT or https://HOST:PORT")
+		d.errorAt(path+".url", "is missing: use http://HOST:PORT or https://HOST:PORT")
 	case err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "":
-		d.at(path+".url", "is not a URL such as https://registry.example.org:8081")
+		d.errorAt(path+".url", "is not a URL such as https://registry.example.org:8081")
 	case u.User != nil:
-		d.at(path+".url", "contains credentials: move them to source.kafka.registry.user and password")
+		d.errorAt(path+".url", "contains credentials: move them to source.kafka.registry.user and password")
 	case u.RawQuery != "" || u.Fragment != "":
-		d.at(path+".url", "must not have query parameters")
+		d.errorAt(path+".url", "must not have query parameters")
 	}
 	if r.User != "" || r.Password != "" {
 		d.checkReference(path+".user", r.User)
@@ -36,13 +36,13 @@ func checkTopicColumns(d *decoder, k *KafkaSpec, all Columns) {
 		c := k.Columns[topic]
 		path := "source.kafka.columns." + topic
 		if !slices.Contains(k.Topics, topic) {
-			d.at(path, "is not listed in source.kafka.topics")
+			d.errorAt(path, "is not listed in source.kafka.topics")
 		}
 		for _, f := range []struct{ name, here, all string }{
 			{"item", c.Item, all.Item}, {"id", c.ID, all.ID}, {"elapsed", c.Elapsed, all.Elapsed}, {"order", c.Order, all.Order},
 		} {
 			if f.here != "" && f.all == "" {
-				d.at(path+"."+f.name, "overrides data.columns.%s, which is not set: set that key to the column that the other topics use", f.name)
+				d.errorAt(path+"."+f.name, "overrides data.columns.%s, which is not set: set that key to the column that the other topics use", f.name)
 			}
 		}
 	}

@@ -35,10 +35,10 @@ func checkLake(d *decoder, s *Spec) {
 	m := scheme.FindStringSubmatch(l.URL)
 	switch {
 	case l.URL == "":
-		d.at(path, "is missing: name a directory, s3://BUCKET/PREFIX, gs://BUCKET/PREFIX or azblob://CONTAINER/PREFIX")
+		d.errorAt(path, "is missing: name a directory, s3://BUCKET/PREFIX, gs://BUCKET/PREFIX or azblob://CONTAINER/PREFIX")
 		return
 	case strings.Contains(l.URL, "@"):
-		d.at(path, "contains an @: put credentials in the worker's environment, not in the URL")
+		d.errorAt(path, "contains an @: put credentials in the worker's environment, not in the URL")
 	}
 	if m == nil {
 		return
@@ -52,13 +52,13 @@ func (d *decoder) checkURLParameters(path, scheme, text string) {
 	_, query, _ := strings.Cut(text, "?")
 	values, err := url.ParseQuery(query)
 	if err != nil {
-		d.at(path, "is not a valid URL: its query parameters are malformed")
+		d.errorAt(path, "is not a valid URL: its query parameters are malformed")
 		return
 	}
 	known := lakeParameters(scheme)
 	for name := range values {
 		if !slices.Contains(known, name) {
-			d.at(path, "has an unknown parameter; known: %s (credentials come from the worker's environment)", cmp.Or(strings.Join(known, ", "), "none"))
+			d.errorAt(path, "has an unknown parameter; known: %s (credentials come from the worker's environment)", cmp.Or(strings.Join(known, ", "), "none"))
 			return
 		}
 	}

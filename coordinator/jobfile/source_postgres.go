@@ -15,18 +15,18 @@ func checkPostgres(d *decoder, s *Spec) {
 	d.checkReference("source.postgres.url", p.URL)
 	switch {
 	case (p.Table == "") == (p.Query == ""):
-		d.at("source.postgres", "needs exactly one of table and query")
+		d.errorAt("source.postgres", "needs exactly one of table and query")
 	case p.Table != "" && !identifier.MatchString(p.Table):
-		d.at("source.postgres.table", "%q is not a table name such as public.attempts", p.Table)
+		d.errorAt("source.postgres.table", "%q is not a table name such as public.attempts", p.Table)
 	}
 	if p.Key != "" && !identifier.MatchString(p.Key) {
-		d.at("source.postgres.key", "%q is not a column name", p.Key)
+		d.errorAt("source.postgres.key", "%q is not a column name", p.Key)
 	}
 	if p.Mode != "" {
 		d.oneOf("source.postgres.mode", p.Mode, settings.PostgresFull)
 	}
 	d.between("source.postgres.batch", float64(p.Batch), 0, 1<<20)
 	if key := cmp.Or(p.Key, "id"); key == s.Data.Columns.Student {
-		d.at("source.postgres.key", "is %s, the student column; choose another column, because values of the key column are stored unmasked to record which rows to read", key)
+		d.errorAt("source.postgres.key", "is %s, the student column; choose another column, because values of the key column are stored unmasked to record which rows to read", key)
 	}
 }

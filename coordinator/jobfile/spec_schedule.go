@@ -49,13 +49,13 @@ func (d *decoder) checkSchedule(s ScheduleSpec) {
 		return
 	}
 	if _, err := cron.Zone(s.Zone); err != nil {
-		d.at("schedule.zone", "%v", err)
+		d.errorAt("schedule.zone", "%v", err)
 		s.Zone = ""
 	}
 	if s.Cron == "" {
-		d.at("schedule.cron", `is missing: set five fields such as "0 3 * * 1"`)
+		d.errorAt("schedule.cron", `is missing: set five fields such as "0 3 * * 1"`)
 	} else if _, err := s.Line(); err != nil {
-		d.at("schedule.cron", "%v", err)
+		d.errorAt("schedule.cron", "%v", err)
 	}
 	if s.Catchup != "" {
 		d.oneOf("schedule.catchup", s.Catchup, CatchupNone, CatchupLast, CatchupAll)

@@ -84,25 +84,25 @@ func (d *decoder) checkSplitBy(s *SplitSpec) {
 // checkTimeSplit checks a split that is by time or has a test period, and sets the default of split.valid.
 func (d *decoder) checkTimeSplit(s *SplitSpec) {
 	if s.By != SplitByTime {
-		d.at("split.test", "is %s, which needs split.by: time", s.testPeriod())
+		d.errorAt("split.test", "is %s, which needs split.by: time", s.testPeriod())
 		return
 	}
 	const forms = "it must be a duration such as 7d or 36h, a date such as 2026-05-01, or a fraction of the answers between 0 and 1"
 	switch {
 	case s.TestDuration != "" && s.TestSpan() == 0:
-		d.at("split.test", "is %q; "+forms, s.TestDuration)
+		d.errorAt("split.test", "is %q; "+forms, s.TestDuration)
 	case s.testPeriod() == "" && !(s.Test > 0 && s.Test < 1):
-		d.at("split.test", "is %v; "+forms, s.Test)
+		d.errorAt("split.test", "is %v; "+forms, s.Test)
 	}
 	if !d.has("split.valid") {
 		s.Valid = timeSplitValid
 	}
 	if !(s.Valid > 0 && s.Valid < 1) {
-		d.at("split.valid", "is %v; it must be a fraction of the students between 0 and 1", s.Valid)
+		d.errorAt("split.valid", "is %v; it must be a fraction of the students between 0 and 1", s.Valid)
 	}
 	for _, f := range []struct{ path, value string }{{"split.file", s.File}, {"split.column", s.Column}, {"split.student", s.Student}} {
 		if f.value != "" {
-			d.at(f.path, "cannot be combined with split.by: time, because a fold file holds out students")
+			d.errorAt(f.path, "cannot be combined with split.by: time, because a fold file holds out students")
 		}
 	}
 }

@@ -36,6 +36,6 @@ func setStarterDefaults(root *yaml.Node, s *Spec) {
 // checkStarter checks the key register.starter.
 func (d *decoder) checkStarter(s *Spec) {
 	if s.Register.Starter && !s.Register.Promote && !d.bad["register.promote"] {
-		d.at("register.starter", "needs register.promote: true, because the pipeline puts the starter into production and later replaces it")
+		d.errorAt("register.starter", "needs register.promote: true, because the pipeline puts the starter into production and later replaces it")
 	}
 }

@@ -29,7 +29,7 @@ type Health struct {
 func (n *Node) HandOver(h Health) service.Service {
 	return service.Service{Run: []func(context.Context){
 		func(ctx context.Context) { n.transferWhileUnfit(ctx, h) },
-		func(ctx context.Context) { n.abdicateWhileStuck(ctx, h) },
+		func(ctx context.Context) { n.stepDownWhileStuck(ctx, h) },
 	}}
 }
 
@@ -70,9 +70,9 @@ func (n *Node) transferToFitVoter(ctx context.Context) error {
 	return nil
 }
 
-// abdicateWhileStuck gives up the leadership if the disk is faulty or the leader makes no progress. It cannot use a
+// stepDownWhileStuck gives up the leadership if the disk is faulty or the leader makes no progress. It cannot use a
 // transfer, which needs both a working disk and a working leader.
-func (n *Node) abdicateWhileStuck(ctx context.Context, h Health) {
+func (n *Node) stepDownWhileStuck(ctx context.Context, h Health) {
 	var last progress
 	for sleep.For(ctx, handOverInterval) {
 		term := n.Consensus.Term()

@@ -50,8 +50,8 @@ type Recovery struct {
 	self     consensus.Peer      // the only member after a salvage
 }
 
-// answerTimeout bounds the check whether another coordinator is alive.
-const answerTimeout = 2 * time.Second
+// livenessTimeout bounds the check whether another coordinator is alive.
+const livenessTimeout = 2 * time.Second
 
 // PlanRecovery examines a data directory, which must not be in use. It returns an error if this coordinator and the
 // live coordinators form a quorum, because the old cluster can then continue.
@@ -71,7 +71,7 @@ func PlanRecovery(ctx context.Context, dir, id string, keys *atrest.Keyring, log
 	case err != nil:
 		return nil, err
 	default:
-		r, err = planSurvival(ctx, dir, id, survivor, openPeers(dir, keys, log).all())
+		r, err = planIntactRecovery(ctx, dir, id, survivor, openPeers(dir, keys, log).all())
 		if err != nil {
 			return nil, errors.Join(err, survivor.Close())
 		}
@@ -92,8 +92,8 @@ func newRecovery(dir, id string, replayed *consensus.Replayed) *Recovery {
 	}
 }
 
-// planSurvival plans the recovery of a directory with intact Raft data. known has the other coordinators' addresses.
-func planSurvival(ctx context.Context, dir, id string, survivor *consensus.Survivor, known map[string]address) (*Recovery, error) {
+// planIntactRecovery plans the recovery of a directory with intact Raft data. known has the other coordinators' addresses.
+func planIntactRecovery(ctx context.Context, dir, id string, survivor *consensus.Survivor, known map[string]address) (*Recovery, error) {
 	id, err := ownerOf(survivor.Members, known, id)
 	if err != nil {
 		return nil, err
@@ -110,7 +110,7 @@ func planSurvival(ctx context.Context, dir, id string, survivor *consensus.Survi
 			continue
 		}
 		r.Lost = append(r.Lost, m.ID)
-		if coordinatorAnswers(ctx, m.ID, known[m.ID].HTTP) && m.Voter {
+		if coordinatorResponds(ctx, m.ID, known[m.ID].HTTP) && m.Voter {
 			alive = append(alive, m.ID)
 		}
 	}
@@ -163,12 +163,12 @@ func ownerOf(members []consensus.Member, others map[string]address, id string) (
 	return cmp.Or(id, strings.Join(unknown, "")), nil
 }
 
-// coordinatorAnswers reports whether the coordinator with the given ID responds at the API address addr.
-func coordinatorAnswers(ctx context.Context, id, addr string) bool {
+// coordinatorResponds reports whether the coordinator with the given ID responds at the API address addr.
+func coordinatorResponds(ctx context.Context, id, addr string) bool {
 	if addr == "" {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	ctx, cancel := context.WithTimeout(ctx, livenessTimeout)
 	defer cancel()
 	api := client.New([]string{addr}, client.Options{Actor: "recovery", Patience: time.Nanosecond})
 	defer api.Close()

@@ -43,7 +43,7 @@ func WasUsed(dir string) bool {
 func planSalvage(ctx context.Context, dir, id string, keys *atrest.Keyring, log *slog.Logger) (*Recovery, error) {
 	known := openPeers(dir, keys, log).all()
 	for _, other := range slices.Sorted(maps.Keys(known)) {
-		if other != id && coordinatorAnswers(ctx, other, known[other].HTTP) {
+		if other != id && coordinatorResponds(ctx, other, known[other].HTTP) {
 			return nil, service.Conflict("the Raft data in %s is corrupt, but coordinator %s is running. Start this coordinator normally: "+
 				"it repairs itself once the others have a quorum. If they never will, recover from the directory of %s", dir, other, other)
 		}

@@ -9,7 +9,7 @@ const Items Kind = "item-report"
 // it.
 const ItemCounts = "items"
 
-var _ = define(Items, Definition{
+var _ = defineKind(Items, Definition{
 	Levels:  []int{featurelevel.ItemReports},
 	Inputs:  contents{"dataset": ContentDataset},
 	Outputs: contents{ItemCounts: ContentGeneral},

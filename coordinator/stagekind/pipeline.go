@@ -24,7 +24,7 @@ const (
 )
 
 var (
-	_ = define(Import, Definition{
+	_ = defineKind(Import, Definition{
 		Levels: []int{
 			featurelevel.Initial, featurelevel.FileOrder, featurelevel.DataForms, featurelevel.LocalTimes,
 			featurelevel.PlatformExports, featurelevel.StudentGroups, featurelevel.CheckedExports, featurelevel.CheckedGuesses,
@@ -32,7 +32,7 @@ var (
 		Inputs:  contents{"events": ContentUpload, "folds": ContentUpload, "lookup": ContentGeneral},
 		Outputs: contents{"dataset": ContentDataset, "folds": ContentFolds},
 	})
-	_ = define(Extract, Definition{
+	_ = defineKind(Extract, Definition{
 		Levels: []int{
 			featurelevel.Initial, featurelevel.FileOrder, featurelevel.DataForms, featurelevel.LocalTimes,
 			featurelevel.Courses, featurelevel.PlatformExports, featurelevel.StudentGroups, featurelevel.CheckedExports,
@@ -47,7 +47,7 @@ var (
 			"difference": ContentDerived, // says how a reproduced dataset differs from the original, and may name a masked student
 		},
 	})
-	_ = define(Validate, Definition{
+	_ = defineKind(Validate, Definition{
 		Levels: []int{
 			featurelevel.Initial, featurelevel.FileOrder, featurelevel.StudentGroups,
 		},
@@ -59,7 +59,7 @@ var (
 		},
 		Memory: Memory{First: 70, Event: 10, Skill: 1000},
 	})
-	_ = define(Features, Definition{
+	_ = defineKind(Features, Definition{
 		Levels: []int{
 			featurelevel.Initial, featurelevel.FileOrder, featurelevel.StudentGroups, featurelevel.CheckedSplits,
 		},
@@ -68,7 +68,7 @@ var (
 		Outputs:  contents{"features": ContentFeatures},
 		Memory:   Memory{First: 250, Event: 10, Skill: 2500},
 	})
-	_ = define(Shard, Definition{
+	_ = defineKind(Shard, Definition{
 		Levels: []int{
 			featurelevel.Initial, featurelevel.FileOrder, featurelevel.ModelKinds, featurelevel.SimultaneousAnswers,
 			featurelevel.Clocks, featurelevel.StudentGroups, featurelevel.CheckedSplits,
@@ -78,7 +78,7 @@ var (
 		Outputs:  contents{"shards": ContentShards},
 		Memory:   Memory{First: 160, Event: 40, Packed: 20, Skill: 1200},
 	})
-	_ = define(Train, Definition{
+	_ = defineKind(Train, Definition{
 		Levels: []int{
 			featurelevel.Initial, featurelevel.ModelKinds, featurelevel.Clocks, featurelevel.GraphSteps,
 			featurelevel.ReliablePredictions, featurelevel.TimeSplits, featurelevel.LargeBatches, featurelevel.MasteryEvidence,
@@ -89,7 +89,7 @@ var (
 		Outputs:  contents{"weights": ContentLearned, "length": ContentGeneral, "batch": ContentGeneral},
 		Memory:   Memory{First: 100, Event: 40, Packed: 12, Model: 42, Table: 34, Unit: 1500},
 	})
-	_ = define(Test, Definition{
+	_ = defineKind(Test, Definition{
 		Levels: []int{
 			featurelevel.Initial, featurelevel.ModelKinds, featurelevel.Clocks, featurelevel.ReliablePredictions,
 			featurelevel.StudentGroups, featurelevel.CheckedSplits,
@@ -100,8 +100,8 @@ var (
 		Memory:  Memory{First: 150, Event: 120, Packed: 18, Model: 16, Unit: 1500},
 	})
 
-	_ = define(Tune, Definition{Levels: []int{featurelevel.Initial}, Reusable: true, Outputs: contents{"best": ContentGeneral}})
-	_ = define(Trial, Definition{
+	_ = defineKind(Tune, Definition{Levels: []int{featurelevel.Initial}, Reusable: true, Outputs: contents{"best": ContentGeneral}})
+	_ = defineKind(Trial, Definition{
 		Levels: []int{
 			featurelevel.Initial, featurelevel.ModelKinds, featurelevel.Clocks, featurelevel.GraphSteps,
 			featurelevel.ReliablePredictions, featurelevel.TimeSplits, featurelevel.LargeBatches, featurelevel.CheckedSplits,
@@ -111,9 +111,9 @@ var (
 		Outputs:  contents{"state": ContentLearned, "trial": ContentGeneral},
 		Memory:   Memory{First: 100, Event: 40, Packed: 12, Model: 42, Table: 34, Unit: 1500},
 	})
-	_ = define(Cross, Definition{Levels: []int{featurelevel.Initial}, Reusable: true, Outputs: contents{"cross": ContentGeneral}})
+	_ = defineKind(Cross, Definition{Levels: []int{featurelevel.Initial}, Reusable: true, Outputs: contents{"cross": ContentGeneral}})
 
-	_ = define(Evaluate, Definition{
+	_ = defineKind(Evaluate, Definition{
 		Levels: []int{
 			featurelevel.Initial, featurelevel.ModelKinds, featurelevel.EvaluationCurves, featurelevel.FirstAnswers,
 			featurelevel.Clocks, featurelevel.GuardedPromotions, featurelevel.ReliablePredictions, featurelevel.StudentGroups,
@@ -127,7 +127,7 @@ var (
 		Outputs: contents{"report": ContentGeneral, "predictions": ContentDerived},
 		Memory:  Memory{First: 150, Event: 120, Packed: 24, Model: 16, Unit: 1500},
 	})
-	_ = define(Register, Definition{
+	_ = defineKind(Register, Definition{
 		Levels: []int{
 			featurelevel.Initial, featurelevel.ModelKinds, featurelevel.ReliablePredictions, featurelevel.TimeSplits,
 			featurelevel.LargeBatches, featurelevel.CheckedSplits, featurelevel.Curricula,
@@ -139,20 +139,20 @@ var (
 		Outputs: contents{"manifest": ContentModel},
 		Memory:  Memory{Model: 10},
 	})
-	_ = define(Promote, Definition{
+	_ = defineKind(Promote, Definition{
 		Levels: []int{
 			featurelevel.Initial, featurelevel.GuardedPromotions, featurelevel.StudentGroups, featurelevel.Starters,
 		},
 		FailsExternally: true,
 		Inputs:          contents{"manifest": ContentGeneral, "evaluation": ContentGeneral},
 	})
-	_ = define(Compare, Definition{
+	_ = defineKind(Compare, Definition{
 		Levels: []int{
 			featurelevel.Initial, featurelevel.ModelKinds, featurelevel.ReliablePredictions, featurelevel.StudentGroups,
 		},
 		Inputs: contents{"manifest": ContentGeneral, "dataset": ContentDataset, "difference": ContentDerived, "weights": ContentLearned},
 	})
-	_ = define(Serve, Definition{
+	_ = defineKind(Serve, Definition{
 		Levels: []int{
 			featurelevel.Initial, featurelevel.ModelKinds, featurelevel.Clocks, featurelevel.ReliablePredictions,
 		},

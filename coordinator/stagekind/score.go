@@ -16,12 +16,12 @@ const (
 )
 
 var (
-	_ = define(Score, Definition{
+	_ = defineKind(Score, Definition{
 		Levels:  []int{featurelevel.BatchScores, featurelevel.MasteryEvidence, featurelevel.UnmetTargets},
 		Inputs:  contents{"dataset": ContentDataset, "manifest": ContentGeneral, "weights": ContentLearned},
 		Outputs: scoreParts(),
 	})
-	_ = define(Export, Definition{Levels: []int{featurelevel.BatchScores, featurelevel.MasteryEvidence}, FailsExternally: true, Inputs: contents{"dataset": ContentDataset}})
+	_ = defineKind(Export, Definition{Levels: []int{featurelevel.BatchScores, featurelevel.MasteryEvidence}, FailsExternally: true, Inputs: contents{"dataset": ContentDataset}})
 )
 
 // ScorePart returns the name of the score stage's output for part k of the dataset. A part without scores has no output.

@@ -69,8 +69,8 @@ type Settings interface {
 
 var definitions = map[Kind]Definition{} //nolint:gochecknoglobals // filled while the package is initialised, then only read
 
-// define registers a kind, and panics if it is already registered. Call it from the initializer of a package variable.
-func define(k Kind, d Definition) Kind { //nolint:unparam // a package variable needs a value
+// defineKind registers a kind, and panics if it is already registered. Call it from the initializer of a package variable.
+func defineKind(k Kind, d Definition) Kind { //nolint:unparam // a package variable needs a value
 	if _, twice := definitions[k]; twice {
 		panic("stagekind: " + string(k) + " is defined twice")
 	}

@@ -11,11 +11,11 @@ const (
 )
 
 var (
-	_ = define(Starter, Definition{
+	_ = defineKind(Starter, Definition{
 		Levels:  []int{featurelevel.Starters},
 		Outputs: contents{"manifest": ContentModel},
 	})
-	_ = define(SizeCheck, Definition{
+	_ = defineKind(SizeCheck, Definition{
 		Levels: []int{featurelevel.Starters}, Reusable: true,
 		Inputs: contents{"shards": ContentShards, "folds": ContentFolds},
 		Memory: Memory{First: 150, Event: 120, Packed: 12},

@@ -9,8 +9,8 @@ const (
 )
 
 var (
-	_ = define(Noop, Definition{Levels: []int{featurelevel.Initial}, FailsExternally: true, Listed: []string{"graph"}, Settings: func() Settings { return &NoopSettings{} }})
-	_ = define(Idle, Definition{Levels: []int{featurelevel.Initial}, Listed: []string{"graph"}, Service: true})
+	_ = defineKind(Noop, Definition{Levels: []int{featurelevel.Initial}, FailsExternally: true, Listed: []string{"graph"}, Settings: func() Settings { return &NoopSettings{} }})
+	_ = defineKind(Idle, Definition{Levels: []int{featurelevel.Initial}, Listed: []string{"graph"}, Service: true})
 )
 
 // NoopSettings can make a noop stage fail, to test retries and alerts.

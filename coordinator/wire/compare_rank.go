@@ -14,7 +14,7 @@ func (c *Comparison) Rank() {
 	}
 	slices.SortStableFunc(order, func(a, b int) int {
 		x, y := &c.Runs[a], &c.Runs[b]
-		return cmp.Or(cmp.Compare(y.finished(), x.finished()), cmp.Compare(y.validAUC(), x.validAUC()))
+		return cmp.Or(cmp.Compare(y.finishedRank(), x.finishedRank()), cmp.Compare(y.validAUC(), x.validAUC()))
 	})
 	c.Runs = inOrder(c.Runs, order)
 	for k := range c.Settings {
@@ -22,8 +22,8 @@ func (c *Comparison) Rank() {
 	}
 }
 
-// finished returns 1 if the run is done or has a tested model, even one that failed a gate. Otherwise it returns 0.
-func (r *ComparedRun) finished() int {
+// finishedRank returns 1 if the run is done or has a tested model, even one that failed a gate. Otherwise it returns 0.
+func (r *ComparedRun) finishedRank() int {
 	if r.Status == Done || r.Test != nil {
 		return 1
 	}

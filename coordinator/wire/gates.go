@@ -17,11 +17,11 @@ const QualityPassed = "passed"
 func CheckGates(g jobfile.GatesSpec, e Evaluation) []GateResult {
 	results := []GateResult{}
 	if g.AUC != 0 {
-		results = append(results, atLeast("auc", "AUC", e.Of.AUC, g.AUC))
+		results = append(results, minimumGate("auc", "AUC", e.Of.AUC, g.AUC))
 		results = append(results, firstAnswersGate(e)...)
 	}
 	if g.Accuracy != 0 {
-		results = append(results, atLeast("accuracy", "accuracy", e.Of.Accuracy, g.Accuracy))
+		results = append(results, minimumGate("accuracy", "accuracy", e.Of.Accuracy, g.Accuracy))
 	}
 	if g.Starter {
 		results = append(results, starterGate(e))
@@ -35,7 +35,7 @@ func CheckGates(g jobfile.GatesSpec, e Evaluation) []GateResult {
 		results = append(results, logisticGate(e))
 	}
 	if g.FoldSpread != 0 {
-		results = append(results, foldSpread(g.FoldSpread, e))
+		results = append(results, foldSpreadGate(g.FoldSpread, e))
 	}
 	if g.GroupCalibration != 0 {
 		results = append(results, groupCalibrationGate(g.GroupCalibration, e.WorstGroup))
@@ -46,7 +46,7 @@ func CheckGates(g jobfile.GatesSpec, e Evaluation) []GateResult {
 	return results
 }
 
-func atLeast(name, what string, value, bound float64) GateResult {
+func minimumGate(name, what string, value, bound float64) GateResult {
 	r := GateResult{Name: name, Value: value, Bound: bound, Pass: value >= bound}
 	r.Text = fmt.Sprintf("%s %.4f is below %.4g", what, value, bound)
 	if r.Pass {
@@ -137,7 +137,7 @@ func logisticGate(e Evaluation) GateResult {
 	return r
 }
 
-func foldSpread(bound float64, e Evaluation) GateResult {
+func foldSpreadGate(bound float64, e Evaluation) GateResult {
 	r := GateResult{Name: "fold_spread", Value: e.Spread, Bound: bound, Pass: e.Spread <= bound}
 	switch {
 	case len(e.Folds) == 0:

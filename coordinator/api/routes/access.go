@@ -24,7 +24,7 @@ func (a *api) accessRoutes() []route.Route {
 		route.OnLeader("POST /v1/ca/rotate", route.Admin, route.JSON(a.rotateAuthority), "Rotate the certificate authority (CA)"),
 		route.OnLeader("POST /v1/certificates", route.Worker|route.Coordinator|route.Joining, route.JSON(a.issueCertificate),
 			"Issue a certificate to a node"),
-		route.OnLeader("GET /v1/tokens", route.Admin|route.Coordinator, watch(a, a.listTokens), "List tokens, without their hashes"),
+		route.OnLeader("GET /v1/tokens", route.Admin|route.Coordinator, watchHandler(a, a.listTokens), "List tokens, without their hashes"),
 		route.OnLeader("POST /v1/tokens", route.Admin, route.JSON(a.createToken), "Create a token; the caller generates the secret and sends its hash"),
 		route.OnLeader("POST /v1/tokens/{id}/revoke", route.Admin, route.NoBody(a.revokeToken), "Revoke a token"),
 	}

@@ -20,16 +20,16 @@ func (a *api) getVersionAdvice(r *http.Request, view *state.View) (wire.VersionA
 	if err != nil {
 		return wire.VersionAdvice{}, err
 	}
-	advice, err := adviseOn(r.Context(), a.Blobs, &v.ModelVersion)
+	advice, err := retrainingAdvice(r.Context(), a.Blobs, &v.ModelVersion)
 	if err != nil && !errors.Is(err, lake.ErrNotFound) { // a version whose files are lost cannot serve, so it needs no advice
 		return wire.VersionAdvice{}, fmt.Errorf("advice for %s: %w", versionRef(&v.ModelVersion), err)
 	}
 	return advice, nil
 }
 
-// adviseOn recommends retraining if a version models forgetting over time without a lower limit on the remaining
+// retrainingAdvice recommends retraining if a version models forgetting over time without a lower limit on the remaining
 // knowledge. Forgetting applies only if the training data had timestamps, which only the weights file records.
-func adviseOn(ctx context.Context, b lake.Blobs, v *wire.ModelVersion) (advice wire.VersionAdvice, err error) {
+func retrainingAdvice(ctx context.Context, b lake.Blobs, v *wire.ModelVersion) (advice wire.VersionAdvice, err error) {
 	if v.External != nil || !v.HasWeights() {
 		return advice, nil
 	}

@@ -12,7 +12,7 @@ import (
 	"cohort/kernels/rekt"
 )
 
-func TestAdviseOn_RecommendsRetrainingOnlyForUnboundedForgetting(t *testing.T) {
+func TestRetrainingAdvice_AppliesOnlyToUnboundedForgetting(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		forgetting string
@@ -40,7 +40,7 @@ func TestAdviseOn_RecommendsRetrainingOnlyForUnboundedForgetting(t *testing.T) {
 		if v.Manifest, err = lake.Write(t.Context(), blobs, manifest); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := adviseOn(t.Context(), blobs, v); err != nil || (got.Retrain != "") != c.want {
+		if got, err := retrainingAdvice(t.Context(), blobs, v); err != nil || (got.Retrain != "") != c.want {
 			t.Errorf("%s: got %q and error %v, want advice %t", name, got.Retrain, err, c.want)
 		}
 	}

@@ -18,19 +18,19 @@ import (
 
 func (a *api) alertRoutes() []route.Route {
 	return []route.Route{
-		route.OnLeader("GET /v1/alerts", route.Readers, watch(a, a.listAlerts),
+		route.OnLeader("GET /v1/alerts", route.Readers, watchHandler(a, a.listAlerts),
 			"List open alerts, followed by the most recently resolved alerts", route.Param("ended", 0, "Number of resolved alerts to include.")),
-		route.OnLeader("GET /v1/alerts/{id}", route.Readers, watch(a, a.getAlert), "Get an alert"),
+		route.OnLeader("GET /v1/alerts/{id}", route.Readers, watchHandler(a, a.getAlert), "Get an alert"),
 		route.OnLeader("POST /v1/alerts/{id}/ack", route.Operators, route.JSON(a.ackAlert), "Acknowledge an alert"),
-		route.OnLeader("GET /v1/silences", route.Readers, watch(a, a.listSilences), "List silences"),
+		route.OnLeader("GET /v1/silences", route.Readers, watchHandler(a, a.listSilences), "List silences"),
 		route.OnLeader("POST /v1/silences", route.Operators, route.JSON(a.createSilence),
 			"Create a silence, which suppresses notifications for matching alerts"),
 		route.OnLeader("POST /v1/silences/{id}/end", route.Operators, route.NoBody(a.endSilence), "End a silence"),
 	}
 }
 
-// longestSilence is the maximum duration of a silence, so that a forgotten silence does not last forever.
-const longestSilence = 30 * 24 * time.Hour
+// maxSilence is the maximum duration of a silence, so that a forgotten silence does not last forever.
+const maxSilence = 30 * 24 * time.Hour
 
 func (a *api) listAlerts(r *http.Request, v *state.View, on *state.Watch) ([]wire.AlertView, error) {
 	ended, err := countParameter(r, "ended", 0)
@@ -105,8 +105,8 @@ func checkSilence(q wire.SilenceRequest) error {
 	switch {
 	case strings.TrimSpace(q.Reason) == "":
 		return service.Invalid("a silence needs a reason, so that others know why notifications are suppressed")
-	case q.ForMS < 1 || q.ForMS > longestSilence.Milliseconds():
-		return service.Invalid("the maximum duration of a silence is %d hours, got %d ms", int(longestSilence.Hours()), q.ForMS)
+	case q.ForMS < 1 || q.ForMS > maxSilence.Milliseconds():
+		return service.Invalid("the maximum duration of a silence is %d hours, got %d ms", int(maxSilence.Hours()), q.ForMS)
 	case q.All != (q.Rule == "" && len(q.Labels) == 0):
 		return service.Invalid("specify which alerts to silence: set either \"all\", or at least one of \"rule\" and \"labels\"")
 	}

@@ -10,12 +10,12 @@ import (
 	"cohort/coordinator/service/route"
 )
 
-// packedFrom is the minimum response size, in bytes, that is worth compressing.
-const packedFrom = 64 << 10
+// minCompressedBytes is the minimum response size, in bytes, that is worth compressing.
+const minCompressedBytes = 64 << 10
 
-// writePacked is like route.WriteJSON, but it compresses large responses for remote clients that accept gzip. On
+// writeCompressed is like route.WriteJSON, but it compresses large responses for remote clients that accept gzip. On
 // loopback, compression costs more time than it saves.
-func writePacked(w http.ResponseWriter, r *http.Request, index uint64, out any) error {
+func writeCompressed(w http.ResponseWriter, r *http.Request, index uint64, out any) error {
 	host, _, _ := net.SplitHostPort(r.RemoteAddr)
 	ip := net.ParseIP(host)
 	if ip == nil || ip.IsLoopback() || !strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
@@ -25,7 +25,7 @@ func writePacked(w http.ResponseWriter, r *http.Request, index uint64, out any) 
 	if err != nil {
 		return err
 	}
-	if len(text) < packedFrom {
+	if len(text) < minCompressedBytes {
 		return route.WriteJSON(w, index, json.RawMessage(text))
 	}
 	route.SetJSONHeaders(w, index)

@@ -17,12 +17,12 @@ import (
 
 type api struct {
 	Deps
-	mux      *http.ServeMux
-	routes   map[string]route.Route // by pattern
-	refusals refusals
-	underWay underWay
-	warnings jobWarnings
-	counter  *datasets.Counter
+	mux        *http.ServeMux
+	routes     map[string]route.Route // by pattern
+	rejections rejectionLimiter
+	inFlight   inFlightCounter
+	warnings   jobWarnings
+	counter    *datasets.Counter
 
 	hasServed atomic.Bool // whether /serving has succeeded since the start
 }
@@ -45,7 +45,7 @@ type API struct {
 func New(d Deps) API {
 	a := newAPI(d)
 	all := slices.SortedFunc(maps.Values(a.routes), func(x, y route.Route) int { return strings.Compare(x.Pattern, y.Pattern) })
-	return API{Handler: a.shareWithOrigins(a.mux), Routes: all}
+	return API{Handler: a.withCORS(a.mux), Routes: all}
 }
 
 func newAPI(d Deps) *api {
@@ -53,7 +53,7 @@ func newAPI(d Deps) *api {
 	for _, rt := range slices.Concat(
 		d.Routes, a.accessRoutes(), a.alertRoutes(), a.blobRoutes(), a.coordinatorRoutes(), a.datasetRoutes(), a.debugRoutes(),
 		a.deploymentRoutes(), a.erasureRoutes(), a.featureRoutes(), a.jobRoutes(), a.loginRoutes(), a.modelRoutes(),
-		a.nodeRoutes(), a.pageRoutes(), a.probeRoutes(), a.scheduleRoutes(), a.studyRoutes(), a.taskRoutes(),
+		a.nodeRoutes(), a.webUIRoutes(), a.probeRoutes(), a.scheduleRoutes(), a.studyRoutes(), a.taskRoutes(),
 	) {
 		a.register(rt)
 		if rt.Has(route.Relayed) {

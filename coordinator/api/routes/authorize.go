@@ -18,10 +18,10 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// headerFor carries the original caller's identity, as JSON, on a forwarded request. The header is trusted only if the
+// headerCallerIdentity carries the original caller's identity, as JSON, on a forwarded request. The header is trusted only if the
 // sender has a coordinator's certificate. On connections that need no token, only the identity's source address is
 // used.
-const headerFor = "Cohort-For"
+const headerCallerIdentity = "Cohort-For"
 
 // admit authenticates a request and checks that the caller may use the route. It returns the request with the caller's
 // identity in its context.
@@ -34,7 +34,7 @@ func (a *api) admit(rt *route.Route, r *http.Request) (*http.Request, error) {
 		err = checkAccess(rt, id, r.PathValue("node"))
 	}
 	if !a.isOpen(r) && !id.Proven && (err != nil || strings.HasPrefix(rt.Pattern, "POST /v1/login")) {
-		if from, _, _ := net.SplitHostPort(r.RemoteAddr); a.refusals.tooMany(from) {
+		if from, _, _ := net.SplitHostPort(r.RemoteAddr); a.rejections.tooMany(from) {
 			return r, &wire.Error{Code: wire.CodeTooMany, Message: "too many requests from this address were rejected: try again in a minute"}
 		}
 	}
@@ -53,14 +53,14 @@ func (a *api) identify(r *http.Request) (access.Identity, error) {
 	id := access.Identity{Name: r.Header.Get(wire.HeaderActor)}
 	id.From, _, _ = net.SplitHostPort(r.RemoteAddr) // empty in a simulation
 	var forwarded access.Identity
-	if text := r.Header.Get(headerFor); text != "" && json.Unmarshal([]byte(text), &forwarded) != nil {
-		return id, service.Invalid("the header %s is invalid", headerFor)
+	if text := r.Header.Get(headerCallerIdentity); text != "" && json.Unmarshal([]byte(text), &forwarded) != nil {
+		return id, service.Invalid("the header %s is invalid", headerCallerIdentity)
 	}
 	switch role, node := peerOf(r); {
 	case a.isOpen(r):
 		id.Role = wire.AccessAdmin
 		id.From = cmp.Or(forwarded.From, id.From)
-	case role == wire.RoleCoordinator && r.Header.Get(headerFor) != "":
+	case role == wire.RoleCoordinator && r.Header.Get(headerCallerIdentity) != "":
 		return forwarded, nil
 	case role != "":
 		return access.Identity{
@@ -212,7 +212,7 @@ func (a *api) isAdmin(r *http.Request) (bool, error) {
 // forwardIdentity adds the caller's identity to the header of a forwarded request.
 func forwardIdentity(r *http.Request, header http.Header) error {
 	text, err := json.Marshal(access.Of(r.Context()))
-	header.Set(headerFor, string(text))
+	header.Set(headerCallerIdentity, string(text))
 	return err
 }
 

@@ -61,9 +61,9 @@ func blobHash(r *http.Request) (string, error) {
 	return hash, nil
 }
 
-// blobPiece is the buffer size for sending a blob, in bytes. Each write costs several system calls and wakes the
+// blobBufferBytes is the buffer size for sending a blob, in bytes. Each write costs several system calls and wakes the
 // receiver.
-const blobPiece = 128 << 10
+const blobBufferBytes = 128 << 10
 
 func (a *api) getBlob(store lake.Blobs, w http.ResponseWriter, r *http.Request) error {
 	hash, err := blobHash(r)
@@ -83,7 +83,7 @@ func (a *api) getBlob(store lake.Blobs, w http.ResponseWriter, r *http.Request) 
 	}
 	defer b.Close() //nolint:errcheck // read only
 	w.Header().Set("Content-Type", "application/octet-stream")
-	_, err = io.CopyBuffer(struct{ io.Writer }{w}, b, make([]byte, blobPiece)) // the struct hides ReadFrom, which would ignore the buffer
+	_, err = io.CopyBuffer(struct{ io.Writer }{w}, b, make([]byte, blobBufferBytes)) // the struct hides ReadFrom, which would ignore the buffer
 	if errors.Is(err, lake.ErrCorrupt) {
 		// All bytes were already sent. Aborting the response would look like a lost connection, which clients retry
 		// forever. Instead, clients detect the corruption by checking the hash.
@@ -116,11 +116,11 @@ func putBlob(store lake.Blobs, w http.ResponseWriter, r *http.Request) error {
 	return route.WriteJSON(w, 0, map[string]any{"hash": got, "size": size})
 }
 
-// pageBlobs is the maximum number of hashes that listCopies returns per page.
-const pageBlobs = 1000
+// maxBlobsPerPage is the maximum number of hashes that listCopies returns per page.
+const maxBlobsPerPage = 1000
 
 func (a *api) listCopies(r *http.Request) ([]string, error) {
-	return a.Copies.List(r.URL.Query().Get("after"), pageBlobs)
+	return a.Copies.List(r.URL.Query().Get("after"), maxBlobsPerPage)
 }
 
 func (a *api) digestCopies(*http.Request) (map[string]string, error) { return a.Copies.Digests() }

@@ -31,24 +31,24 @@ func CheckOrigin(text string) error {
 	return nil
 }
 
-// permissionAge is how long a browser may cache a preflight response, in seconds.
-const permissionAge = "600"
+// preflightMaxAge is how long a browser may cache a preflight response, in seconds.
+const preflightMaxAge = "600"
 
-// shareWithOrigins lets web pages from a.Origins use the application routes, following the CORS protocol
+// withCORS lets web pages from a.Origins use the application routes, following the CORS protocol
 // (https://fetch.spec.whatwg.org/#http-cors-protocol). A page must send its token explicitly, because
 // Access-Control-Allow-Credentials is never set.
-func (a *api) shareWithOrigins(next http.Handler) http.Handler {
+func (a *api) withCORS(next http.Handler) http.Handler {
 	if len(a.Origins) == 0 {
 		return next
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		asked := r.Header.Get("Access-Control-Request-Method")
 		preflight := r.Method == http.MethodOptions && asked != ""
-		if !a.isShared(r, preflight, asked) {
+		if !a.allowsCORS(r, preflight, asked) {
 			next.ServeHTTP(w, r)
 			return
 		}
-		s := &sharedWriter{ResponseWriter: w}
+		s := &corsWriter{ResponseWriter: w}
 		if origin := r.Header.Get("Origin"); slices.Contains(a.Origins, origin) {
 			s.origin = origin
 		}
@@ -58,14 +58,14 @@ func (a *api) shareWithOrigins(next http.Handler) http.Handler {
 		}
 		w.Header().Set("Access-Control-Allow-Methods", asked)
 		w.Header().Set("Access-Control-Allow-Headers", strings.Join([]string{"Authorization", "Content-Type", wire.HeaderModel, wire.HeaderRequest}, ", "))
-		w.Header().Set("Access-Control-Max-Age", permissionAge)
+		w.Header().Set("Access-Control-Max-Age", preflightMaxAge)
 		s.WriteHeader(http.StatusNoContent)
 	})
 }
 
-// isShared reports whether a request is for a route that allows cross-origin requests. For a preflight, asked is the
+// allowsCORS reports whether a request is for a route that allows cross-origin requests. For a preflight, asked is the
 // value of Access-Control-Request-Method, and replaces OPTIONS in the route lookup.
-func (a *api) isShared(r *http.Request, preflight bool, asked string) bool {
+func (a *api) allowsCORS(r *http.Request, preflight bool, asked string) bool {
 	if preflight {
 		r = r.Clone(r.Context())
 		r.Method = asked
@@ -74,19 +74,19 @@ func (a *api) isShared(r *http.Request, preflight bool, asked string) bool {
 	return a.routes[pattern].Has(route.Shared)
 }
 
-// sharedWriter adds the CORS headers to a response. It sets them just before the header is written, because responses
+// corsWriter adds the CORS headers to a response. It sets them just before the header is written, because responses
 // from the leader and from replicas bring their own headers.
-type sharedWriter struct {
+type corsWriter struct {
 	http.ResponseWriter
 	origin string // origin that may read the response; empty if there is none
 	begun  bool
 }
 
 // Unwrap is for http.ResponseController.
-func (s *sharedWriter) Unwrap() http.ResponseWriter { return s.ResponseWriter }
+func (s *corsWriter) Unwrap() http.ResponseWriter { return s.ResponseWriter }
 
 // WriteHeader implements http.ResponseWriter.
-func (s *sharedWriter) WriteHeader(status int) {
+func (s *corsWriter) WriteHeader(status int) {
 	if !s.begun {
 		s.begun = true
 		h := s.Header()
@@ -104,7 +104,7 @@ func (s *sharedWriter) WriteHeader(status int) {
 }
 
 // Write implements http.ResponseWriter.
-func (s *sharedWriter) Write(data []byte) (int, error) {
+func (s *corsWriter) Write(data []byte) (int, error) {
 	if !s.begun {
 		s.WriteHeader(http.StatusOK)
 	}

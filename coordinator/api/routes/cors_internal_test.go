@@ -42,7 +42,7 @@ func TestCORS_AllowsPredictionsFromConfiguredOrigins(t *testing.T) {
 				}
 			}
 			w := httptest.NewRecorder()
-			a.shareWithOrigins(a.mux).ServeHTTP(w, r)
+			a.withCORS(a.mux).ServeHTTP(w, r)
 			want := ""
 			if c.allowed {
 				want = named
@@ -68,7 +68,7 @@ func TestCORS_ReplacesUpstreamHeaders(t *testing.T) {
 	const named = "https://app.example.org"
 	a := newGuardedAPI(t)
 	a.Origins = []string{named}
-	h := a.shareWithOrigins(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	h := a.withCORS(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header()["Access-Control-Allow-Origin"] = []string{named, named}
 		w.Header().Set("Vary", "Accept-Encoding")
 		_, _ = w.Write([]byte("{}")) // writing to a recorder cannot fail
@@ -89,7 +89,7 @@ func TestCORS_IsDisabledWithoutConfiguredOrigins(t *testing.T) {
 	withToken("app")(r)
 	r.Header.Set("Origin", "https://app.example.org")
 	w := httptest.NewRecorder()
-	a.shareWithOrigins(a.mux).ServeHTTP(w, r)
+	a.withCORS(a.mux).ServeHTTP(w, r)
 	if h := w.Header(); h.Get("Access-Control-Allow-Origin") != "" || h.Get("Vary") != "" {
 		t.Errorf("headers %v", h)
 	}

@@ -12,11 +12,11 @@ import (
 
 func (a *api) datasetRoutes() []route.Route {
 	return []route.Route{
-		route.OnLeader("GET /v1/datasets", route.Readers, watch(a, a.listDatasets), "List datasets"),
-		route.OnLeader("GET /v1/datasets/{id}", route.Readers, watch(a, a.getDataset), "Get a dataset"),
-		route.OnLeader("GET /v1/datasets/{id}/counts", route.Readers, read(a, a.getDatasetCounts),
+		route.OnLeader("GET /v1/datasets", route.Readers, watchHandler(a, a.listDatasets), "List datasets"),
+		route.OnLeader("GET /v1/datasets/{id}", route.Readers, watchHandler(a, a.getDataset), "Get a dataset"),
+		route.OnLeader("GET /v1/datasets/{id}/counts", route.Readers, readHandler(a, a.getDatasetCounts),
 			"Count a dataset's answers by month, skill and student; the first request reads the whole dataset"),
-		route.OnLeader("GET /v1/datasets/{id}/lineage", route.Readers, watch(a, a.getDatasetLineage),
+		route.OnLeader("GET /v1/datasets/{id}/lineage", route.Readers, watchHandler(a, a.getDatasetLineage),
 			"Get a dataset's lineage: its source, columns, excluded rows and the jobs that used it"),
 		route.OnLeader("POST /v1/datasets/{id}/delete", route.Operators, route.JSON(a.deleteDataset), "Delete a dataset"),
 	}

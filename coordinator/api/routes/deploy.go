@@ -22,8 +22,8 @@ type LiveStats interface {
 
 func (a *api) deploymentRoutes() []route.Route {
 	return []route.Route{
-		route.OnLeader("GET /v1/deployments", route.Readers, watch(a, a.listDeployments), "List deployments"),
-		route.OnLeader("GET /v1/deployments/{model}", route.Readers, watch(a, a.getDeployment),
+		route.OnLeader("GET /v1/deployments", route.Readers, watchHandler(a, a.listDeployments), "List deployments"),
+		route.OnLeader("GET /v1/deployments/{model}", route.Readers, watchHandler(a, a.getDeployment),
 			"Get a deployment with its traffic split and live statistics"),
 		// Workers may use this route, because a deploy stage starts a deployment.
 		route.OnLeader("POST /v1/deployments/{model}/start", route.Operators|route.Worker, route.JSON(a.startDeployment), "Deploy a model version"),

@@ -12,7 +12,7 @@ import (
 
 func (a *api) erasureRoutes() []route.Route {
 	return []route.Route{
-		route.OnLeader("GET /v1/students/{student}/certificate", route.Admin, read(a, a.getErasure),
+		route.OnLeader("GET /v1/students/{student}/certificate", route.Admin, readHandler(a, a.getErasure),
 			"Get a student's signed erasure certificate; a 409 response lists the steps that remain").With(route.ReadsStudents),
 	}
 }

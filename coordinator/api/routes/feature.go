@@ -17,15 +17,15 @@ import (
 
 func (a *api) featureRoutes() []route.Route {
 	return []route.Route{
-		route.OnLeader("GET /v1/features", route.Readers, watch(a, a.listFeatureSets),
+		route.OnLeader("GET /v1/features", route.Readers, watchHandler(a, a.listFeatureSets),
 			"List the newest feature set of each pipeline", route.Param("all", "", "Set to 1 to list all feature sets.")),
-		route.OnLeader("GET /v1/features/diff", route.Readers, read(a, a.diffFeatureSets),
+		route.OnLeader("GET /v1/features/diff", route.Readers, readHandler(a, a.diffFeatureSets),
 			"Compare two feature sets",
 			route.Param("a", "", "The first feature set: its id or the name of a pipeline."),
 			route.Param("b", "", "The second feature set: its id or the name of a pipeline.")),
-		route.OnLeader("GET /v1/features/{id}", route.Readers, read(a, a.getFeatureSet),
+		route.OnLeader("GET /v1/features/{id}", route.Readers, readHandler(a, a.getFeatureSet),
 			"Get a feature set. If the id is a pipeline name, the response is that pipeline's newest feature set"),
-		route.OnLeader("GET /v1/features/{id}/students/{student}", route.Operators, read(a, a.getStudentFeatures),
+		route.OnLeader("GET /v1/features/{id}/students/{student}", route.Operators, readHandler(a, a.getStudentFeatures),
 			"Get a student's features; the student id must be masked as in the feature set",
 			route.Param("cut", 0, "Use only events before this time, in Unix microseconds."),
 			route.Param("events", 0, "Number of the student's most recent events to include.")).With(route.ReadsStudents),

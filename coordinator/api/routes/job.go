@@ -28,9 +28,9 @@ import (
 
 func (a *api) jobRoutes() []route.Route {
 	return []route.Route{
-		route.OnLeader("GET /v1/overview", route.Readers, watch(a, a.getOverview),
+		route.OnLeader("GET /v1/overview", route.Readers, watchHandler(a, a.getOverview),
 			"Get an overview: production models, active jobs and items that need attention"),
-		route.OnLeader("GET /v1/jobs", route.Readers, watch(a, a.listJobs),
+		route.OnLeader("GET /v1/jobs", route.Readers, watchHandler(a, a.listJobs),
 			"List jobs, newest first",
 			route.Limit,
 			route.Param("name", "", "Return only jobs with this name, and include their stages."),
@@ -43,10 +43,10 @@ func (a *api) jobRoutes() []route.Route {
 			route.Param("result", "", "Include only this field of each job's result, such as `test`. Repeat the parameter for several fields.")),
 		route.OnLeader("POST /v1/jobs", route.Operators, route.JSON(a.submitJob), "Submit a job"),
 		route.OnLeader("POST /v1/jobs/plan", route.Operators, route.JSON(a.planJob), "Plan a job without running it (dry run)").With(route.ReadOnly),
-		route.OnLeader("GET /v1/jobs/{job}", route.Readers, watch(a, a.getJob),
+		route.OnLeader("GET /v1/jobs/{job}", route.Readers, watchHandler(a, a.getJob),
 			"Get a job with its stages and results",
 			route.Param("stages", "", "Number of stages to include, or `all`. The most relevant stages are chosen first.")),
-		route.OnLeader("GET /v1/jobs/{job}/logs", route.Readers, read(a, a.readLogs),
+		route.OnLeader("GET /v1/jobs/{job}/logs", route.Readers, readHandler(a, a.readLogs),
 			"Read a job's logs",
 			route.Param("from", 0, "Pagination: pass the `next` field of the previous response."),
 			route.Param("wait", "", "Maximum time to wait for a new line, such as 30s.")),
@@ -59,8 +59,8 @@ func (a *api) jobRoutes() []route.Route {
 			route.Param("format", "", "File format: parquet or csv. The default is the job's `score.format`.")).With(route.ReadsStudents),
 		route.Anywhere("POST /v1/columns", route.Readers, route.JSON(a.recognizeColumns),
 			"Detect the student, skill and other columns of an event log from the column names"),
-		route.OnLeader("GET /v1/jobs/{job}/metrics", route.Readers, watch(a, a.getJobMetrics), "Get a job's training metrics by epoch"),
-		route.OnLeader("GET /v1/compare", route.Readers, watch(a, a.compareJobs),
+		route.OnLeader("GET /v1/jobs/{job}/metrics", route.Readers, watchHandler(a, a.getJobMetrics), "Get a job's training metrics by epoch"),
+		route.OnLeader("GET /v1/compare", route.Readers, watchHandler(a, a.compareJobs),
 			"Compare runs and list the settings that differ",
 			route.Param("job", "", "Job id, id prefix or name. Repeat the parameter for each run."),
 			route.Param("name", "", "Compare the newest 200 runs with this name instead of individual jobs."),
@@ -73,10 +73,10 @@ func (a *api) jobRoutes() []route.Route {
 	}
 }
 
-// runNow returns the current time and feature level, for a job that is being submitted. In a new cluster, it fails
+// immediateRun returns the current time and feature level, for a job that is being submitted. In a new cluster, it fails
 // until the feature level is set, because the level selects the version of each stage and therefore affects the job's
 // results.
-func (a *api) runNow() (placement.Run, error) {
+func (a *api) immediateRun() (placement.Run, error) {
 	v := a.State.Read()
 	return placement.Run{At: a.Now().UnixMilli(), Level: v.Level(), State: v}, service.CheckStarted(v)
 }
@@ -145,7 +145,7 @@ func (a *api) checkContent(ctx context.Context, spec jobfile.Spec) error {
 }
 
 func (a *api) submitJob(r *http.Request, q wire.SubmitRequest) (wire.SubmitReply, error) {
-	run, err := a.runNow()
+	run, err := a.immediateRun()
 	if err != nil {
 		return wire.SubmitReply{}, err
 	}
@@ -181,7 +181,7 @@ func unusedJobID(v *state.View, name string, random io.Reader) string {
 
 // planJob returns what submitting the job file would do.
 func (a *api) planJob(_ *http.Request, q wire.SubmitRequest) (wire.PlanReply, error) {
-	run, err := a.runNow()
+	run, err := a.immediateRun()
 	if err != nil {
 		return wire.PlanReply{}, err
 	}

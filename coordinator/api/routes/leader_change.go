@@ -23,9 +23,9 @@ import (
 const headerLeaderChanged = "Cohort-Leader-Changed"
 
 const (
-	leaderChangeWait  = 3 * time.Second        // maximum time from a request's first failure to its last retry
-	firstRetryPause   = 10 * time.Millisecond  // the pause doubles with each retry
-	longestRetryPause = 200 * time.Millisecond // maximum pause
+	leaderChangeWait = 3 * time.Second        // maximum time from a request's first failure to its last retry
+	firstRetryPause  = 10 * time.Millisecond  // the pause doubles with each retry
+	maxRetryPause    = 200 * time.Millisecond // maximum pause
 )
 
 // acrossLeaders is like onLeader, but for an idempotent route. It retries a request that a leader change interrupts, so
@@ -49,7 +49,7 @@ func (a *api) retryAcrossLeaders(try route.Func, w http.ResponseWriter, r *http.
 		return try(w, r)
 	}
 	var deadline time.Time
-	for pause := firstRetryPause; ; pause = min(2*pause, longestRetryPause) {
+	for pause := firstRetryPause; ; pause = min(2*pause, maxRetryPause) {
 		request := r.WithContext(r.Context())
 		request.Body = http.NoBody
 		request.ContentLength = int64(len(body))

@@ -18,15 +18,15 @@ import (
 
 // Request limits. They are far above what legitimate clients need, and only stop broken or malicious clients.
 const (
-	maxBody      = 4 << 20         // maximum body size in bytes, except on route.Large routes
-	bodyTime     = time.Minute     // time limit for receiving a body, except on route.Large routes
-	bodySilence  = time.Minute     // maximum pause within a body on a route.Large route
-	maxRefusals  = 50              // burst of logins and rejected requests allowed per address
-	refusalEvery = time.Second / 5 // refill interval of the per-address rate limiter, whose burst is maxRefusals
+	maxBody                 = 4 << 20         // maximum body size in bytes, except on route.Large routes
+	bodyTimeout             = time.Minute     // time limit for receiving a body, except on route.Large routes
+	bodyIdleTimeout         = time.Minute     // maximum pause within a body on a route.Large route
+	rejectionBurst          = 50              // burst of logins and rejected requests allowed per address
+	rejectionRefillInterval = time.Second / 5 // refill interval of the per-address rate limiter, whose burst is rejectionBurst
 
-	// maxAtOnce is the maximum number of concurrent requests per caller on one coordinator. It also limits the rate: at
+	// maxConcurrentRequests is the maximum number of concurrent requests per caller on one coordinator. It also limits the rate: at
 	// 50 ms per request, a caller gets 40,000 responses per second.
-	maxAtOnce = 2000
+	maxConcurrentRequests = 2000
 )
 
 // limitBody limits the size of a request's body and the time allowed for receiving it.
@@ -36,13 +36,13 @@ func limitBody(rt *route.Route, w http.ResponseWriter, r *http.Request) error {
 	}
 	b := &timedBody{ReadCloser: r.Body, control: http.NewResponseController(w)}
 	if rt.Has(route.Large) {
-		b.silence = bodySilence
+		b.idleTimeout = bodyIdleTimeout
 	} else {
 		if r.ContentLength > maxBody {
 			return tooLarge()
 		}
 		b.ReadCloser = http.MaxBytesReader(w, r.Body, maxBody)
-		_ = b.control.SetReadDeadline(time.Now().Add(bodyTime)) // the error is ignored, because the response writers of tests do not support deadlines
+		_ = b.control.SetReadDeadline(time.Now().Add(bodyTimeout)) // the error is ignored, because the response writers of tests do not support deadlines
 	}
 	r.Body = b
 	return nil
@@ -55,14 +55,14 @@ func tooLarge() error {
 // timedBody is a request body with a read deadline.
 type timedBody struct {
 	io.ReadCloser
-	control *http.ResponseController
-	silence time.Duration // maximum wait for each read; 0 if the whole body has a single deadline
+	control     *http.ResponseController
+	idleTimeout time.Duration // maximum wait for each read; 0 if the whole body has a single deadline
 }
 
 // Read implements io.Reader. It clears the deadline at the end of the body, so that the handler has no time limit.
 func (b *timedBody) Read(p []byte) (int, error) {
-	if b.silence > 0 {
-		_ = b.control.SetReadDeadline(time.Now().Add(b.silence)) // the error is ignored, because the response writers of tests do not support deadlines
+	if b.idleTimeout > 0 {
+		_ = b.control.SetReadDeadline(time.Now().Add(b.idleTimeout)) // the error is ignored, because the response writers of tests do not support deadlines
 	}
 	n, err := b.ReadCloser.Read(p)
 	if _, long := errors.AsType[*http.MaxBytesError](err); long {
@@ -74,47 +74,47 @@ func (b *timedBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// refusals limits how many login requests and rejected unauthenticated requests each client address may send. This
+// rejectionLimiter limits how many login requests and rejected unauthenticated requests each client address may send. This
 // prevents token guessing and protects the login provider from floods.
-type refusals struct {
+type rejectionLimiter struct {
 	mu      sync.Mutex // guards the fields below
 	callers map[string]*rate.Limiter
 }
 
-// maxCallers is the maximum number of tracked addresses. When it is reached, all limiters are discarded.
-const maxCallers = 10_000
+// maxTrackedAddresses is the maximum number of tracked addresses. When it is reached, all limiters are discarded.
+const maxTrackedAddresses = 10_000
 
 // tooMany counts a request from an address, and reports whether the address has exceeded its rate limit.
-func (f *refusals) tooMany(from string) bool {
+func (f *rejectionLimiter) tooMany(from string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if len(f.callers) >= maxCallers || f.callers == nil {
+	if len(f.callers) >= maxTrackedAddresses || f.callers == nil {
 		f.callers = map[string]*rate.Limiter{}
 	}
 	if f.callers[from] == nil {
-		f.callers[from] = rate.NewLimiter(rate.Every(refusalEvery), maxRefusals)
+		f.callers[from] = rate.NewLimiter(rate.Every(rejectionRefillInterval), rejectionBurst)
 	}
 	return !f.callers[from].Allow()
 }
 
-// underWay counts the requests in progress for each caller.
-type underWay struct {
+// inFlightCounter counts the requests in progress for each caller.
+type inFlightCounter struct {
 	mu    sync.Mutex // guards the fields below
 	count map[string]int
 }
 
 // begin counts an authenticated caller's request until done is called. It fails if the caller is at the limit. Nodes
 // have no limit.
-func (u *underWay) begin(id access.Identity) (done func(), err error) {
+func (u *inFlightCounter) begin(id access.Identity) (done func(), err error) {
 	if !id.Proven || id.Node != "" {
 		return func() {}, nil
 	}
 	who := string(id.Role) + " " + id.Name
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if u.count[who] >= maxAtOnce {
+	if u.count[who] >= maxConcurrentRequests {
 		return nil, &wire.Error{
-			Code: wire.CodeTooMany, Message: fmt.Sprintf("%d requests from %s are already in progress: wait for their responses before sending more", maxAtOnce, cmp.Or(id.Name, "this token")),
+			Code: wire.CodeTooMany, Message: fmt.Sprintf("%d requests from %s are already in progress: wait for their responses before sending more", maxConcurrentRequests, cmp.Or(id.Name, "this token")),
 		}
 	}
 	if u.count == nil {

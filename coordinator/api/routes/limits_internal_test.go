@@ -40,7 +40,7 @@ func TestAuth_RateLimitsInvalidTokens(t *testing.T) {
 		})
 		return status
 	}
-	for k := range maxRefusals {
+	for k := range rejectionBurst {
 		if status := ask("192.0.2.1", "guess"); status != http.StatusUnauthorized {
 			t.Fatalf("wrong token %d: %d", k, status)
 		}

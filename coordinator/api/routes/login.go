@@ -18,8 +18,8 @@ func (a *api) loginRoutes() []route.Route {
 		route.OnLeader("POST /v1/login", route.Anyone, route.JSON(a.logIn), "Exchange an ID token from the login provider for a cohort token"),
 		route.Anywhere("POST /v1/login/code", route.Anyone, route.JSON(a.exchangeCode),
 			"Exchange an authorization code for an ID token (for OpenID Connect clients with a secret)"),
-		route.Anywhere("POST /v1/login/device", route.Anyone, route.NoBody(a.startDevice), "Start a device login (for OpenID Connect clients with a secret)"),
-		route.Anywhere("POST /v1/login/device/token", route.Anyone, route.JSON(a.askDevice), "Poll a device login for its ID token"),
+		route.Anywhere("POST /v1/login/device", route.Anyone, route.NoBody(a.startDeviceLogin), "Start a device login (for OpenID Connect clients with a secret)"),
+		route.Anywhere("POST /v1/login/device/token", route.Anyone, route.JSON(a.pollDeviceLogin), "Poll a device login for its ID token"),
 	}
 }
 
@@ -38,7 +38,7 @@ func (a *api) exchangeCode(r *http.Request, q wire.LoginCode) (wire.LoginCodeRep
 	return wire.LoginCodeReply{IDToken: token}, nil
 }
 
-func (a *api) startDevice(r *http.Request) (wire.LoginDevice, error) {
+func (a *api) startDeviceLogin(r *http.Request) (wire.LoginDevice, error) {
 	if a.Login == nil {
 		return wire.LoginDevice{}, noLogin()
 	}
@@ -53,7 +53,7 @@ func (a *api) startDevice(r *http.Request) (wire.LoginDevice, error) {
 	return reply, nil
 }
 
-func (a *api) askDevice(r *http.Request, q wire.LoginDeviceCode) (wire.LoginDeviceReply, error) {
+func (a *api) pollDeviceLogin(r *http.Request, q wire.LoginDeviceCode) (wire.LoginDeviceReply, error) {
 	if a.Login == nil {
 		return wire.LoginDeviceReply{}, noLogin()
 	}

@@ -8,9 +8,9 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// refusePage handles requests that match no route. It returns 405 if the path supports other methods, and 404
+// rejectUnknownRoute handles requests that match no route. It returns 405 if the path supports other methods, and 404
 // otherwise.
-func (a *api) refusePage(w http.ResponseWriter, r *http.Request) error {
+func (a *api) rejectUnknownRoute(w http.ResponseWriter, r *http.Request) error {
 	var allowed []string
 	for _, method := range []string{http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodDelete} {
 		other := r.Clone(r.Context())

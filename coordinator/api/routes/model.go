@@ -15,11 +15,11 @@ import (
 
 func (a *api) modelRoutes() []route.Route {
 	return []route.Route{
-		route.OnLeader("GET /v1/models", route.Readers, watch(a, a.listModels), "List models"),
-		route.OnLeader("GET /v1/models/{model}", route.Readers, watch(a, a.getModel), "Get a model with its versions"),
-		route.OnLeader("GET /v1/models/{model}/versions/{version}", route.Readers, watch(a, a.getVersion),
+		route.OnLeader("GET /v1/models", route.Readers, watchHandler(a, a.listModels), "List models"),
+		route.OnLeader("GET /v1/models/{model}", route.Readers, watchHandler(a, a.getModel), "Get a model with its versions"),
+		route.OnLeader("GET /v1/models/{model}/versions/{version}", route.Readers, watchHandler(a, a.getVersion),
 			"Get a model version with its evaluation. The `version` parameter is a number, a stage or an alias"),
-		route.OnLeader("GET /v1/models/{model}/history", route.Readers, watch(a, a.getHistory),
+		route.OnLeader("GET /v1/models/{model}/history", route.Readers, watchHandler(a, a.getHistory),
 			"Get a model's history of stage and alias changes", route.Param("at", "", "Return the history up to this time, such as 2006-01-02T15:04:05Z.")),
 		// Workers may use this route, because a register stage promotes its version.
 		route.OnLeader("POST /v1/models/{model}/promote", route.Operators|route.Worker, a.promoteVersion(false), "Promote a model version to a stage"),
@@ -28,11 +28,11 @@ func (a *api) modelRoutes() []route.Route {
 		route.OnLeader("POST /v1/models/{model}/notes", route.Operators, route.JSON(a.setNotes), "Set a model's notes"),
 		route.OnLeader("POST /v1/models/{model}/delete", route.Operators, route.JSON(a.deleteVersion), "Delete a model version"),
 		route.OnLeader("POST /v1/models/{model}/reproduce", route.Operators, route.JSON(a.reproduceVersion), "Reproduce a model version from its manifest"),
-		route.OnLeader("GET /v1/evaluations/{job}/{stage}", route.Readers, watch(a, a.getEvaluation), "Get the results of an evaluation"),
-		route.OnLeader("GET /v1/keys", route.Readers, watch(a, a.listKeys), "List the public keys that sign models"),
-		route.OnLeader("GET /v1/models/{model}/versions/{version}/evaluation", route.Readers, read(a, a.getVersionEvaluation),
+		route.OnLeader("GET /v1/evaluations/{job}/{stage}", route.Readers, watchHandler(a, a.getEvaluation), "Get the results of an evaluation"),
+		route.OnLeader("GET /v1/keys", route.Readers, watchHandler(a, a.listKeys), "List the public keys that sign models"),
+		route.OnLeader("GET /v1/models/{model}/versions/{version}/evaluation", route.Readers, readHandler(a, a.getVersionEvaluation),
 			"Get a version's evaluation report, with calibration and ROC curves and metrics by skill"),
-		route.OnLeader("GET /v1/models/{model}/versions/{version}/advice", route.Readers, read(a, a.getVersionAdvice),
+		route.OnLeader("GET /v1/models/{model}/versions/{version}/advice", route.Readers, readHandler(a, a.getVersionAdvice),
 			"Check whether a version should be retrained, and why"),
 	}
 }

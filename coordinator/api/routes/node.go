@@ -11,11 +11,11 @@ import (
 
 func (a *api) nodeRoutes() []route.Route {
 	return []route.Route{
-		route.OnLeader("GET /v1/nodes", route.Readers, watch(a, a.listNodes), "List workers"),
-		route.OnLeader("GET /v1/nodes/{node}", route.Readers, watch(a, a.getNode), "Get a worker with its tasks"),
+		route.OnLeader("GET /v1/nodes", route.Readers, watchHandler(a, a.listNodes), "List workers"),
+		route.OnLeader("GET /v1/nodes/{node}", route.Readers, watchHandler(a, a.getNode), "Get a worker with its tasks"),
 		route.OnLeader("POST /v1/nodes/{node}/register", route.Worker, route.JSON(a.registerNode), "Register a worker").With(route.Own),
 		route.OnLeader("POST /v1/nodes/{node}/renew", route.Worker, route.JSON(a.renewLease), "Renew a worker's lease").With(route.Own),
-		route.OnLeader("GET /v1/nodes/{node}/tasks", route.Worker, watch(a, a.listAssignments),
+		route.OnLeader("GET /v1/nodes/{node}/tasks", route.Worker, watchHandler(a, a.listAssignments),
 			"List the tasks assigned to a worker", route.Param("session", "", "Session id of the worker's registration.")).With(route.Own),
 		route.OnLeader("POST /v1/nodes/{node}/drain", route.Operators|route.Worker, a.setNodeStatus(wire.NodeDraining),
 			"Drain a worker, so that it gets no new tasks").With(route.Own),

@@ -33,8 +33,8 @@ func routeClass(rt route.Route) admission.Class {
 	return admission.Management
 }
 
-// classifier returns a function that gives the admission class of an authorized request to a route.
-func classifier(rt route.Route) func(*http.Request) admission.Class {
+// admissionClassifier returns a function that gives the admission class of an authorized request to a route.
+func admissionClassifier(rt route.Route) func(*http.Request) admission.Class {
 	class := routeClass(rt)
 	canBlock := slices.ContainsFunc(rt.Query, func(p route.Parameter) bool { return p.Name == route.Wait.Name })
 	return func(r *http.Request) admission.Class {
@@ -43,7 +43,7 @@ func classifier(rt route.Route) func(*http.Request) admission.Class {
 		}
 		if canBlock {
 			if q, err := parseQuery(r); err == nil && q.wait > 0 {
-				return admission.Exempt // a blocking query is mostly idle, and maxAtOnce already limits their number
+				return admission.Exempt // a blocking query is mostly idle, and maxConcurrentRequests already limits their number
 			}
 		}
 		return class

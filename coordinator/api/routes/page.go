@@ -9,9 +9,9 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// pageRoutes returns the routes of the web UI and of the OpenAPI description. They contain no data of the cluster, so
+// webUIRoutes returns the routes of the web UI and of the OpenAPI description. They contain no data of the cluster, so
 // they need no token.
-func (a *api) pageRoutes() []route.Route {
+func (a *api) webUIRoutes() []route.Route {
 	load := sync.OnceValues(webui.New) // loaded on first use, because compressing the files would delay startup
 	serve := func(w http.ResponseWriter, r *http.Request) error {
 		page, err := load()
@@ -28,7 +28,7 @@ func (a *api) pageRoutes() []route.Route {
 		route.Anywhere("GET /{$}", route.Anyone, route.Raw(nil, nil, serve), ""),
 		route.Anywhere("GET /assets/{file}", route.Anyone, route.Raw(nil, nil, serve), ""),
 		route.Anywhere("GET /v1/openapi.json", route.Anyone, route.Raw(nil, route.AnyJSON, serveOpenAPI), "Get this OpenAPI description"),
-		route.Anywhere("/", route.Anyone, route.Raw(nil, nil, a.refusePage), ""),
+		route.Anywhere("/", route.Anyone, route.Raw(nil, nil, a.rejectUnknownRoute), ""),
 	}
 }
 

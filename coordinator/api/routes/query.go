@@ -13,23 +13,23 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// read returns a handler for a GET request. The handler calls f with the current view of the state, and responds with
+// readHandler returns a handler for a GET request. The handler calls f with the current view of the state, and responds with
 // the result.
-func read[R any](a *api, f func(r *http.Request, v *state.View) (R, error)) route.Handler {
+func readHandler[R any](a *api, f func(r *http.Request, v *state.View) (R, error)) route.Handler {
 	return route.Raw(nil, *new(R), func(w http.ResponseWriter, r *http.Request) error {
 		v := a.State.Read()
 		reply, err := f(r, v)
 		if err != nil {
 			return err
 		}
-		return writePacked(w, r, v.Index(), reply)
+		return writeCompressed(w, r, v.Index(), reply)
 	})
 }
 
-// watch returns a handler for a blocking query. The handler responds immediately if the state's index is higher than
+// watchHandler returns a handler for a blocking query. The handler responds immediately if the state's index is higher than
 // the query's index. Otherwise, it waits until the timeout, or until a record changes that f has read using the given
 // Watch. It fails if this node has lost leadership by then, because its state may be stale.
-func watch[R any](a *api, f func(r *http.Request, v *state.View, on *state.Watch) (R, error)) route.Handler {
+func watchHandler[R any](a *api, f func(r *http.Request, v *state.View, on *state.Watch) (R, error)) route.Handler {
 	h := route.Raw(nil, *new(R), func(w http.ResponseWriter, r *http.Request) error {
 		q, err := parseQuery(r)
 		if err != nil {
@@ -62,7 +62,7 @@ func writeWatched(w http.ResponseWriter, r *http.Request, v *state.View, reply a
 			return err
 		}
 	}
-	return writePacked(w, r, v.Index(), reply)
+	return writeCompressed(w, r, v.Index(), reply)
 }
 
 // maxWait is the maximum wait of a blocking query.

@@ -22,7 +22,7 @@ func (a *api) probeRoutes() []route.Route {
 			"Readiness probe: check that the cluster accepts writes, and that this coordinator has caught up, can write to its disk, and is not rebuilding its attempt index. If not, the response has status 503 and gives the reason"),
 		route.Anywhere("GET /serving", route.Anyone, route.NoBody(a.getServing),
 			"Load balancer probe: check that this coordinator has caught up since its start and is not shutting down. It needs no quorum"),
-		route.Anywhere("GET /v1/status", route.Known, read(a, a.getStatus), "Get the status of the responding coordinator and the current leader"),
+		route.Anywhere("GET /v1/status", route.Known, readHandler(a, a.getStatus), "Get the status of the responding coordinator and the current leader"),
 	}
 }
 

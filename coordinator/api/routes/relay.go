@@ -45,7 +45,7 @@ func (a *api) relay(w http.ResponseWriter, r *http.Request, id, path string) err
 	go func() {
 		defer close(watched)
 		defer cancel()
-		a.awaitSilence(ctx, base)
+		a.awaitUnresponsive(ctx, base)
 	}()
 	err := a.copyFrom(ctx, w, r, base+path+"?"+r.URL.RawQuery)
 	cancel()
@@ -74,8 +74,8 @@ func (a *api) copyFrom(ctx context.Context, w http.ResponseWriter, r *http.Reque
 	return copyResponse(w, reply)
 }
 
-// awaitSilence returns when the coordinator at a base URL fails a liveness check, or ctx ends.
-func (a *api) awaitSilence(ctx context.Context, base string) {
+// awaitUnresponsive returns when the coordinator at a base URL fails a liveness check, or ctx ends.
+func (a *api) awaitUnresponsive(ctx context.Context, base string) {
 	client := http.Client{Transport: a.Transport, Timeout: relayProbe}
 	for sleep.For(ctx, relayProbe) {
 		probe, err := http.NewRequestWithContext(ctx, http.MethodGet, base+"/live", nil)

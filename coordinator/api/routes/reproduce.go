@@ -24,7 +24,7 @@ func (a *api) reproduceVersion(r *http.Request, q wire.ReproduceRequest) (wire.S
 		return wire.SubmitReply{}, err
 	}
 	if v.Remaining != nil {
-		return wire.SubmitReply{}, forgottenVersion(v)
+		return wire.SubmitReply{}, erasedVersionError(v)
 	}
 	m, err := a.signedManifest(r, view, v)
 	if err != nil {
@@ -53,8 +53,8 @@ func (a *api) reproduceVersion(r *http.Request, q wire.ReproduceRequest) (wire.S
 	})
 }
 
-// forgottenVersion returns the error for reproducing a version that was trained on erased students.
-func forgottenVersion(v *wire.ModelVersion) error {
+// erasedVersionError returns the error for reproducing a version that was trained on erased students.
+func erasedVersionError(v *wire.ModelVersion) error {
 	return &wire.Error{Code: wire.CodeConflict, Message: fmt.Sprintf("%s cannot be reproduced: it was trained on erased students, whose data has been gone since %s",
 		versionRef(v), time.UnixMilli(v.Remaining.Since).UTC().Format(time.DateOnly))}
 }

@@ -17,8 +17,8 @@ import (
 // register adds a route to the mux, wrapped in the access checks and the request limits.
 func (a *api) register(rt route.Route) {
 	a.routes[rt.Pattern] = rt
-	h := a.place(rt)
-	classOf := classifier(rt)
+	h := a.withForwarding(rt)
+	classOf := admissionClassifier(rt)
 	a.mux.HandleFunc(rt.Pattern, func(w http.ResponseWriter, r *http.Request) {
 		r, err := a.admit(&rt, r)
 		if err == nil {
@@ -36,9 +36,9 @@ func (a *api) register(rt route.Route) {
 	})
 }
 
-// place wraps a route's handler so that requests are forwarded to another coordinator when necessary. Only the
+// withForwarding wraps a route's handler so that requests are forwarded to another coordinator when necessary. Only the
 // coordinator that finally serves a request records it in the audit trail.
-func (a *api) place(rt route.Route) route.Func {
+func (a *api) withForwarding(rt route.Route) route.Func {
 	if rt.Leader && rt.Has(route.Idempotent) {
 		return a.acrossLeaders(a.recordRequests(rt, markLeaderChange(rt.Serve)))
 	}
@@ -74,7 +74,7 @@ func (a *api) recordRequests(rt route.Route, h route.Func) route.Func {
 
 // serve calls a handler unless the caller has too many requests in progress or the coordinator is overloaded.
 func (a *api) serve(class admission.Class, h route.Func, w http.ResponseWriter, r *http.Request) error {
-	done, err := a.underWay.begin(access.Of(r.Context()))
+	done, err := a.inFlight.begin(access.Of(r.Context()))
 	if err != nil {
 		w.Header().Set("Retry-After", retryAfter)
 		return err

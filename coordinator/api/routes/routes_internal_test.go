@@ -209,7 +209,7 @@ func TestAuth_AcceptsForwardedIdentityOnlyFromCoordinators(t *testing.T) {
 	speak := func(as func(*http.Request)) func(*http.Request) {
 		return func(r *http.Request) {
 			as(r)
-			r.Header.Set(headerFor, string(text))
+			r.Header.Set(headerCallerIdentity, string(text))
 		}
 	}
 	for name, c := range map[string]struct {
@@ -237,7 +237,7 @@ func TestAuth_IsNotRequiredWithoutTLS(t *testing.T) {
 		}
 	}
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/v1/jobs", nil)
-	r.Header.Set(headerFor, `{"role":"admin","proven":true}`)
+	r.Header.Set(headerCallerIdentity, `{"role":"admin","proven":true}`)
 	r, err := a.admit(new(a.routes["POST /v1/jobs"]), r)
 	if err != nil {
 		t.Fatal(err)
@@ -252,13 +252,13 @@ func TestConcurrencyLimit_AppliesPerCaller(t *testing.T) {
 	a := newGuardedAPI(t)
 	viewer := testCallers[callersOf[wire.AccessViewer]]
 	status, _ := call(t, a, "GET /v1/jobs", viewer)
-	if len(a.underWay.count) > 0 || status != http.StatusTeapot {
-		t.Fatalf("%d, under way after the answer: %v", status, a.underWay.count)
+	if len(a.inFlight.count) > 0 || status != http.StatusTeapot {
+		t.Fatalf("%d, under way after the answer: %v", status, a.inFlight.count)
 	}
 	id := access.Identity{Name: "viewer", Role: wire.AccessViewer, Proven: true}
 	var last func()
-	for range maxAtOnce {
-		done, err := a.underWay.begin(id)
+	for range maxConcurrentRequests {
+		done, err := a.inFlight.begin(id)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -299,8 +299,8 @@ func TestAuth_Returns503ForUnknownTokenDuringStartup(t *testing.T) {
 	a := newGuardedAPI(t)
 	a.Consensus = starting{}
 	status, reply := call(t, a, "GET /v1/jobs", withToken("new"))
-	if status != http.StatusServiceUnavailable || reply.Code != wire.CodeNoLeader || len(a.refusals.callers) > 0 {
-		t.Errorf("%d %s, refused: %v", status, reply.Message, a.refusals.callers)
+	if status != http.StatusServiceUnavailable || reply.Code != wire.CodeNoLeader || len(a.rejections.callers) > 0 {
+		t.Errorf("%d %s, refused: %v", status, reply.Message, a.rejections.callers)
 	}
 }
 

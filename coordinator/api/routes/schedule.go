@@ -16,9 +16,9 @@ import (
 
 func (a *api) scheduleRoutes() []route.Route {
 	return []route.Route{
-		route.OnLeader("GET /v1/schedules", route.Readers, watch(a, a.listSchedules), "List schedules"),
+		route.OnLeader("GET /v1/schedules", route.Readers, watchHandler(a, a.listSchedules), "List schedules"),
 		route.OnLeader("POST /v1/schedules", route.Operators, route.JSON(a.putSchedule), "Create or update a schedule"),
-		route.OnLeader("GET /v1/schedules/{name}", route.Readers, watch(a, a.getSchedule), "Get a schedule with its upcoming runs"),
+		route.OnLeader("GET /v1/schedules/{name}", route.Readers, watchHandler(a, a.getSchedule), "Get a schedule with its upcoming runs"),
 		route.OnLeader("POST /v1/schedules/{name}/pause", route.Operators, a.pauseSchedule(true), "Pause a schedule"),
 		route.OnLeader("POST /v1/schedules/{name}/resume", route.Operators, a.pauseSchedule(false), "Resume a schedule"),
 		route.OnLeader("POST /v1/schedules/{name}/delete", route.Operators, route.JSON(a.deleteSchedule), "Delete a schedule"),
@@ -79,7 +79,7 @@ func upcomingScheduledRuns(s *wire.Schedule) []int64 {
 
 // putSchedule validates a job file as submitJob does, and saves it as a schedule.
 func (a *api) putSchedule(r *http.Request, q wire.ScheduleRequest) (wire.SubmitReply, error) {
-	run, err := a.runNow()
+	run, err := a.immediateRun()
 	if err != nil {
 		return wire.SubmitReply{}, err
 	}

@@ -12,9 +12,9 @@ import (
 
 func (a *api) studyRoutes() []route.Route {
 	return []route.Route{
-		route.OnLeader("GET /v1/studies", route.Readers, watch(a, a.listStudies),
+		route.OnLeader("GET /v1/studies", route.Readers, watchHandler(a, a.listStudies),
 			"List hyperparameter searches (studies), newest first, without their trials", route.Limit),
-		route.OnLeader("GET /v1/studies/{job}", route.Readers, watch(a, a.getStudy), "Get a hyperparameter search (study) with its trials"),
+		route.OnLeader("GET /v1/studies/{job}", route.Readers, watchHandler(a, a.getStudy), "Get a hyperparameter search (study) with its trials"),
 	}
 }
 

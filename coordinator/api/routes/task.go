@@ -80,8 +80,8 @@ type Progress struct {
 // NewProgress returns an empty table.
 func NewProgress() *Progress { return &Progress{jobs: map[string]map[string]wire.Progress{}} }
 
-// keepJobs is the maximum number of jobs that Progress tracks.
-const keepJobs = 1000
+// maxTrackedJobs is the maximum number of jobs that Progress tracks.
+const maxTrackedJobs = 1000
 
 // put stores a task's report. The counters in its Membership field never decrease, even if another worker takes over
 // the task.
@@ -93,7 +93,7 @@ func (p *Progress) put(q wire.Progress) {
 	if p.jobs[job] == nil {
 		p.jobs[job] = map[string]wire.Progress{}
 		p.age = append(p.age, job)
-		if len(p.age) > keepJobs {
+		if len(p.age) > maxTrackedJobs {
 			delete(p.jobs, p.age[0])
 			p.age = p.age[1:]
 		}

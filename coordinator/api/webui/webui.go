@@ -28,8 +28,8 @@ const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src
 
 // file is a built file of the web UI, ready to be served.
 type file struct {
-	kind         string // media type
-	tag          string // ETag, derived from the content
+	mediaType    string // media type
+	etag         string // ETag, derived from the content
 	text, packed []byte // the content, uncompressed and gzip-compressed
 }
 
@@ -59,7 +59,7 @@ func New() (*Page, error) {
 
 func newFile(name string, text []byte, packer *gzip.Writer) (file, error) {
 	sum := sha256.Sum256(text)
-	f := file{kind: mediaType(name), tag: `"` + base64.RawURLEncoding.EncodeToString(sum[:12]) + `"`, text: text}
+	f := file{mediaType: mediaType(name), etag: `"` + base64.RawURLEncoding.EncodeToString(sum[:12]) + `"`, text: text}
 	var packed bytes.Buffer
 	packer.Reset(&packed)
 	if _, err := packer.Write(text); err != nil {
@@ -112,16 +112,16 @@ func (p *Page) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	h := w.Header()
 	h.Set("Cache-Control", "no-cache")
-	h.Set("Etag", f.tag)
+	h.Set("Etag", f.etag)
 	h.Set("Vary", "Accept-Encoding")
 	h.Set("Content-Security-Policy", policy)
 	h.Set("Referrer-Policy", "no-referrer")
 	h.Set("X-Content-Type-Options", "nosniff")
-	if r.Header.Get("If-None-Match") == f.tag {
+	if r.Header.Get("If-None-Match") == f.etag {
 		w.WriteHeader(http.StatusNotModified)
 		return
 	}
-	h.Set("Content-Type", f.kind)
+	h.Set("Content-Type", f.mediaType)
 	text := f.text
 	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
 		h.Set("Content-Encoding", "gzip")

@@ -99,15 +99,17 @@ func Prove(nonce, challenge, authority string, tokens ...string) (proof string, 
 	return proof, ok
 }
 
-func challengeOf(token, nonce string) string { return sign(token, "cohort discovery challenge", nonce) }
+func challengeOf(token, nonce string) string {
+	return computeHMAC(token, "cohort discovery challenge", nonce)
+}
 
 // proofOf binds the authority to the nonce. An authority's ID contains no line break, so the message is unambiguous.
 func proofOf(token, nonce, authority string) string {
-	return sign(token, "cohort discovery proof", authority+"\n"+nonce)
+	return computeHMAC(token, "cohort discovery proof", authority+"\n"+nonce)
 }
 
-// sign returns the HMAC-SHA256 of a message, in hex. The key is derived from the token and the purpose.
-func sign(token, purpose, message string) string {
+// computeHMAC returns the HMAC-SHA256 of a message, in hex. The key is derived from the token and the purpose.
+func computeHMAC(token, purpose, message string) string {
 	derive := hmac.New(sha256.New, []byte(token))
 	derive.Write([]byte(purpose))
 	mac := hmac.New(sha256.New, derive.Sum(nil))

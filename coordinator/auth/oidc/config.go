@@ -47,8 +47,8 @@ const (
 	minLifetime        = time.Minute
 )
 
-// personRoles returns the roles that users can have, most privileged first. The node role is not among them.
-func personRoles() []wire.Access {
+// userRoles returns the roles that users can have, most privileged first. The node role is not among them.
+func userRoles() []wire.Access {
 	return []wire.Access{wire.AccessAdmin, wire.AccessOperator, wire.AccessViewer, wire.AccessTeacher, wire.AccessApp}
 }
 
@@ -76,7 +76,7 @@ func (c Config) Check(path string, note func(path, format string, args ...any)) 
 		note(path+".groups", "is missing: it maps the provider's groups to roles, such as {research: operator}")
 	}
 	for _, group := range sortedGroups(c.Groups) {
-		if role := c.Groups[group]; !slices.Contains(personRoles(), role) {
+		if role := c.Groups[group]; !slices.Contains(userRoles(), role) {
 			note(path+".groups."+group, "%q is not a user role; known: %s", role, joinRoles())
 		}
 	}
@@ -129,7 +129,7 @@ func (c Config) lifetime() time.Duration {
 
 func joinRoles() string {
 	var names []string
-	for _, r := range personRoles() {
+	for _, r := range userRoles() {
 		names = append(names, string(r))
 	}
 	return strings.Join(names, ", ")

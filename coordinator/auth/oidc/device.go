@@ -27,7 +27,7 @@ func (v *Verifier) StartDevice(ctx context.Context) (d *oauth2.DeviceAuthRespons
 		if config.Endpoint.DeviceAuthURL == "" {
 			return errors.New("the provider does not support device login")
 		}
-		ctx, cancel := context.WithTimeout(ctx, patience)
+		ctx, cancel := context.WithTimeout(ctx, providerTimeout)
 		defer cancel()
 		var form []oauth2.AuthCodeOption
 		if config.ClientSecret != "" && config.Endpoint.AuthStyle == oauth2.AuthStyleInParams {
@@ -103,15 +103,15 @@ func (v *Verifier) callAsClient(ctx context.Context, call func(oauth2.Config) er
 		if err = call(config); err == nil {
 			return nil
 		}
-		if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); !ok || !mayBeOfClient(refusal.ErrorCode) {
+		if refusal, ok := errors.AsType[*oauth2.RetrieveError](err); !ok || !mayBeClientAuthError(refusal.ErrorCode) {
 			break
 		}
 	}
 	return ProviderError(err)
 }
 
-// mayBeOfClient reports whether an error code may indicate failed client authentication. Not all providers return
+// mayBeClientAuthError reports whether an error code may indicate failed client authentication. Not all providers return
 // invalid_client when the secret is in the wrong place.
-func mayBeOfClient(code string) bool {
+func mayBeClientAuthError(code string) bool {
 	return slices.Contains([]string{"", "invalid_client", "invalid_request", "unauthorized_client"}, code)
 }

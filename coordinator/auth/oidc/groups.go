@@ -44,7 +44,7 @@ func sortedGroups(groups map[string]wire.Access) []string { return slices.Sorted
 // rolesOf returns the roles that a user's groups grant, most privileged first. The admin and operator roles include all
 // lesser roles, so they are returned alone.
 func (c Config) rolesOf(groups []string) (roles []wire.Access) {
-	for _, role := range personRoles() {
+	for _, role := range userRoles() {
 		if !slices.ContainsFunc(groups, func(g string) bool { return c.Groups[g] == role }) {
 			continue
 		}

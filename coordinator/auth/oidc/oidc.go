@@ -78,7 +78,7 @@ func NewVerifier(c Config) (*Verifier, error) {
 	if err != nil {
 		return nil, fmt.Errorf("login.ca: %s %w", c.CA, err)
 	}
-	client.Timeout = patience
+	client.Timeout = providerTimeout
 	return &Verifier{config: c, ca: ca, client: client}, nil
 }
 

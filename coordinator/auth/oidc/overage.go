@@ -11,10 +11,10 @@ import (
 // claimAppRoles is the claim in which Entra ID lists a user's app roles, which are specific to this application.
 const claimAppRoles = "roles"
 
-// isLeftOut reports whether the provider omitted a claim from a token and refers to another source for it (OpenID
+// isClaimOmitted reports whether the provider omitted a claim from a token and refers to another source for it (OpenID
 // Connect Core, section 5.6.2). Entra ID does this for users in more than 200 groups, and calls it the groups overage
 // claim. Some of its tokens have hasgroups instead of _claim_names.
-func isLeftOut(claims map[string]json.RawMessage, key string) bool {
+func isClaimOmitted(claims map[string]json.RawMessage, key string) bool {
 	var elsewhere map[string]json.RawMessage
 	if json.Unmarshal(claims["_claim_names"], &elsewhere) == nil && elsewhere[key] != nil {
 		return true
@@ -27,7 +27,7 @@ func isLeftOut(claims map[string]json.RawMessage, key string) bool {
 // roles instead. An app role counts if it is listed in login.groups or has the name of a cohort role.
 func (v *Verifier) findAppRoles(name string, claims map[string]json.RawMessage) ([]wire.Access, error) {
 	known := Config{Groups: map[string]wire.Access{}}
-	for _, role := range personRoles() {
+	for _, role := range userRoles() {
 		known.Groups[string(role)] = role
 	}
 	maps.Copy(known.Groups, v.config.Groups)

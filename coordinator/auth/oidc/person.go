@@ -62,7 +62,7 @@ func (v *Verifier) findRoles(name string, claims map[string]json.RawMessage) ([]
 		key = defaultGroupsClaim
 	}
 	claim, ok := claims[key]
-	if !ok && isLeftOut(claims, key) {
+	if !ok && isClaimOmitted(claims, key) {
 		return v.findAppRoles(name, claims)
 	}
 	if !ok {

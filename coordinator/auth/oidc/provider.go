@@ -16,15 +16,15 @@ import (
 	"golang.org/x/oauth2"
 )
 
-// patience is the timeout for each phase of a request to the provider.
-const patience = 10 * time.Second
+// providerTimeout is the timeout for each phase of a request to the provider.
+const providerTimeout = 10 * time.Second
 
 // NewClient returns an HTTP client for the provider. It trusts the PEM-encoded CAs in ca, or the system's roots if ca
 // is empty. It keeps no idle connections, because logins are rare.
 func NewClient(ca []byte) (*http.Client, error) {
 	t := &http.Transport{
-		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: patience}).DialContext, TLSHandshakeTimeout: patience,
-		ResponseHeaderTimeout: patience, DisableKeepAlives: true, ForceAttemptHTTP2: true,
+		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: providerTimeout}).DialContext, TLSHandshakeTimeout: providerTimeout,
+		ResponseHeaderTimeout: providerTimeout, DisableKeepAlives: true, ForceAttemptHTTP2: true,
 	}
 	if len(ca) > 0 {
 		pool := x509.NewCertPool()

@@ -13,8 +13,8 @@ import (
 	gooidc "github.com/coreos/go-oidc/v3/oidc"
 )
 
-// deviceAge is the maximum age of a token without a nonce.
-const deviceAge = 5 * time.Minute
+// maxAgeWithoutNonce is the maximum age of a token without a nonce.
+const maxAgeWithoutNonce = 5 * time.Minute
 
 // Nonce derives the nonce of an authorization request from the login's secret.
 func Nonce(secret string) string {
@@ -55,7 +55,7 @@ func (v *Verifier) explain(d *discovery, err error) error {
 func checkNonce(token *gooidc.IDToken, secret string) error {
 	switch {
 	case secret == "" && token.Nonce == "":
-		if age := time.Since(token.IssuedAt); age > deviceAge || age < -deviceAge {
+		if age := time.Since(token.IssuedAt); age > maxAgeWithoutNonce || age < -maxAgeWithoutNonce {
 			return fmt.Errorf("the ID token has no nonce and is too old (%s): check that the clocks are synchronized, and log in again", age.Round(time.Second))
 		}
 	case token.Nonce == "":

@@ -36,7 +36,7 @@ func (c *Credentials) Dialer(dial DialFunc, plain bool, peers ...wire.Role) Dial
 			return secure, nil
 		}
 		conn.Close() //nolint:errcheck // the handshake error is the relevant one
-		if _, known := withTLS.Load(addr); !plain || known || errors.Is(err, errOtherNode) || ctx.Err() != nil {
+		if _, known := withTLS.Load(addr); !plain || known || errors.Is(err, errForeignNode) || ctx.Err() != nil {
 			return nil, err
 		}
 		if !isAlert(err) {

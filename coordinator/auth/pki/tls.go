@@ -15,8 +15,8 @@ import (
 // Errors of connections between nodes.
 var (
 	errNotReady = errors.New("this node has no certificate yet")
-	// errOtherNode is wrapped in the error for a peer that uses TLS but has an untrusted certificate or the wrong role.
-	errOtherNode = errors.New("the peer is not a node of this cluster")
+	// errForeignNode is wrapped in the error for a peer that uses TLS but has an untrusted certificate or the wrong role.
+	errForeignNode = errors.New("the peer is not a node of this cluster")
 )
 
 // Server returns a TLS server configuration that accepts only nodes with the given roles.
@@ -48,14 +48,14 @@ func (c *Credentials) PublicServer(own func() *tls.Certificate) *tls.Config {
 			return internal(hello)
 		}
 	}
-	config.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) { return c.nameAuthorities(config), nil }
+	config.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) { return c.withClientCAs(config), nil }
 	return config
 }
 
-// nameAuthorities returns a copy of config that lists the currently trusted CAs in the request for a client certificate
+// withClientCAs returns a copy of config that lists the currently trusted CAs in the request for a client certificate
 // (RFC 8446, section 4.2.4). This keeps browsers from prompting for a certificate: they offer only certificates from
 // the listed CAs, and users have none.
-func (c *Credentials) nameAuthorities(config *tls.Config) *tls.Config {
+func (c *Credentials) withClientCAs(config *tls.Config) *tls.Config {
 	named := config.Clone()
 	if i := c.currentIdentity(); i != nil {
 		named.ClientCAs = i.trusted(time.Now())
@@ -100,11 +100,11 @@ func (c *Credentials) verify(s tls.ConnectionState, peers []wire.Role) error {
 	}
 	now := time.Now()
 	if err := access.VerifyChain(s.PeerCertificates, i.trusted(now), "", now); err != nil {
-		return fmt.Errorf("%w: %w", errOtherNode, err)
+		return fmt.Errorf("%w: %w", errForeignNode, err)
 	}
 	role, id := Peer(s)
 	if !slices.Contains(peers, role) {
-		return fmt.Errorf("%w: it is %s %s, but a %s is required", errOtherNode, role, id, joinRoles(peers))
+		return fmt.Errorf("%w: it is %s %s, but a %s is required", errForeignNode, role, id, joinRoles(peers))
 	}
 	return nil
 }

@@ -98,8 +98,8 @@ func editResult(result json.RawMessage, editPlace func(wire.LeftOut) wire.LeftOu
 	if !changed {
 		return result
 	}
-	all["dataset"] = encode(dataset)
-	return encode(all)
+	all["dataset"] = encodeJSON(dataset)
+	return encodeJSON(all)
 }
 
 // editList applies edit to each element of list. If any element changes, it stores the list in object[key] and returns
@@ -110,12 +110,12 @@ func editList[T comparable](object map[string]json.RawMessage, key string, list 
 		changed = changed || list[k] != old
 	}
 	if changed {
-		object[key] = encode(list)
+		object[key] = encodeJSON(list)
 	}
 	return changed
 }
 
-func encode(v any) json.RawMessage {
+func encodeJSON(v any) json.RawMessage {
 	text, _ := json.Marshal(v) // cannot fail, because v was decoded from JSON
 	return text
 }

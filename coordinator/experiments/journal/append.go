@@ -26,15 +26,15 @@ type submission struct {
 	done   chan result
 }
 
-// errInvalid means that the index is no longer valid. Its code makes clients retry.
-var errInvalid = &wire.Error{Code: wire.CodeNoLeader, Message: "this coordinator is no longer the leader, or is reloading its journal"}
+// errIndexInvalid means that the index is no longer valid. Its code makes clients retry.
+var errIndexInvalid = &wire.Error{Code: wire.CodeNoLeader, Message: "this coordinator is no longer the leader, or is reloading its journal"}
 
 func (x *index) submit(ctx context.Context, e wire.JournalEntry, what string) (any, error) {
 	s := &submission{entry: e, what: what, caller: access.Of(ctx), done: make(chan result, 1)}
 	select {
 	case x.queue <- s:
 	case <-x.ended:
-		return nil, errInvalid
+		return nil, errIndexInvalid
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
@@ -86,7 +86,7 @@ func (x *index) commit(ctx context.Context, all []*submission) {
 	results, behind := x.catchUp(x.State.Read()) // even after an error, the command may have been committed
 	if behind != nil || !x.isValid() {
 		x.end()
-		err = errInvalid
+		err = errIndexInvalid
 	}
 	select {
 	case x.appended <- struct{}{}:

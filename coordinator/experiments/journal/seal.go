@@ -116,7 +116,7 @@ func (x *index) commitSegment(ctx context.Context, first, last uint64, rows []ro
 		return nil, err
 	}
 	if !x.isValid() {
-		return nil, errInvalid
+		return nil, errIndexInvalid
 	}
 	if _, err := x.Commit(ctx, wire.CmdSealJournal, wire.SealJournal{Journal: x.name, Revision: x.revision, Segment: s.JournalSegment}); err != nil {
 		x.end()

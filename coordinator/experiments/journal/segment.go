@@ -41,16 +41,16 @@ type row struct {
 // segment is the in-memory index of a stored segment.
 type segment struct {
 	wire.JournalSegment
-	places map[string]place
+	places map[string]rowEntry
 }
 
-type place struct {
+type rowEntry struct {
 	offset, length int // position of the series in the series blob
 	kind           rowKind
 	namesBlobs     bool
 }
 
-func (p place) cut(blob []byte) ([]byte, error) {
+func (p rowEntry) cut(blob []byte) ([]byte, error) {
 	if p.length > len(blob)-p.offset {
 		return nil, errTruncated
 	}
@@ -58,10 +58,10 @@ func (p place) cut(blob []byte) ([]byte, error) {
 }
 
 func newSegment(stored wire.JournalSegment, rows []row) *segment {
-	s := &segment{stored, make(map[string]place, len(rows))}
+	s := &segment{stored, make(map[string]rowEntry, len(rows))}
 	offset := 0
 	for _, r := range rows {
-		s.places[r.key] = place{offset, r.length, r.kind, len(r.blobs) > 0}
+		s.places[r.key] = rowEntry{offset, r.length, r.kind, len(r.blobs) > 0}
 		offset += r.length
 	}
 	return s

@@ -74,7 +74,7 @@ func (s *server) trackingCalls() map[string]handler {
 		"GET /api/2.0/endpoints/{$}":      s.call(listEndpoints),
 		"GET /api/2.0/endpoints/{model}":  s.call(getEndpoint),
 
-		"/": refuseCall,
+		"/": rejectUnsupportedCall,
 	}
 }
 
@@ -204,7 +204,7 @@ func getServerInfo(*request) (any, error) {
 	return map[string]bool{"workspaces_enabled": false, "artifact_serving_enabled": true, "multipart_uploads_enabled": false}, nil
 }
 
-func refuseCall(http.ResponseWriter, *http.Request) error {
+func rejectUnsupportedCall(http.ResponseWriter, *http.Request) error {
 	return &wire.Error{
 		Code:    wire.CodeMethod,
 		Message: `cohort supports MLflow's experiments, runs, artifacts and models, but not traces, prompts, scorers, gateways or similar features: see "cohort docs mlflow"`,

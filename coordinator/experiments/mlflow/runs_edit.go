@@ -23,17 +23,17 @@ func newID() (id, name string) {
 	return id, (&wire.Job{ID: id}).NicknameOrDefault()
 }
 
-// ofRun identifies the run that a call changes.
-type ofRun struct {
+// runRef identifies the run that a call changes.
+type runRef struct {
 	RunID   string `json:"run_id"`
 	RunUUID string `json:"run_uuid"` // name of run_id in old clients
 }
 
-func (o ofRun) id() string { return cmp.Or(o.RunID, o.RunUUID) }
+func (o runRef) id() string { return cmp.Or(o.RunID, o.RunUUID) }
 
 // runChange has the fields of the calls that change a run, except for the calls that log metrics and models.
 type runChange struct {
-	ofRun
+	runRef
 	Experiment string         `json:"experiment_id"`
 	User       string         `json:"user_id"`
 	Name       string         `json:"run_name"`
@@ -159,7 +159,7 @@ func (m *metric) parse(run string) (p tracking.Point, err error) {
 }
 
 type logMetric struct {
-	ofRun
+	runRef
 	metric
 }
 
@@ -170,7 +170,7 @@ func (s *server) logMetric(ctx context.Context, q *logMetric) (any, error) {
 }
 
 type logBatch struct {
-	ofRun
+	runRef
 	Metrics []metric       `json:"metrics"`
 	Params  tracking.Pairs `json:"params"`
 	Tags    tracking.Pairs `json:"tags"`
@@ -197,7 +197,7 @@ func (s *server) logBatch(ctx context.Context, q *logBatch) (any, error) {
 
 // logUses has the fields of the calls that log a run's inputs and outputs.
 type logUses struct {
-	ofRun
+	runRef
 	Datasets []tracking.DatasetInput `json:"datasets"`
 	Models   []struct {
 		ID   string  `json:"model_id"`

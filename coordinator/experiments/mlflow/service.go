@@ -57,7 +57,7 @@ func (s *Service) Declare() service.Service {
 	for pattern, serve := range calls {
 		answer := func(w http.ResponseWriter, r *http.Request) {
 			if err := serve(w, r); err != nil {
-				writeError(w, s.faultOf(r, err))
+				writeError(w, s.errorResponse(r, err))
 			}
 		}
 		mux.HandleFunc(pattern, answer)
@@ -109,8 +109,8 @@ func (s *server) invokeEndpoint(w http.ResponseWriter, r *http.Request) error {
 	return s.Score(w, scored)
 }
 
-// faultOf converts an error to an error response, and logs internal errors.
-func (s *server) faultOf(r *http.Request, err error) *wire.Error {
+// errorResponse converts an error to an error response, and logs internal errors.
+func (s *server) errorResponse(r *http.Request, err error) *wire.Error {
 	fault := service.Fault(err)
 	if fault.Code == wire.CodeInternal {
 		s.Log.Warn("request failed", "page", r.Pattern, "error", err)

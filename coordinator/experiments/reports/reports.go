@@ -124,8 +124,8 @@ func (s *reports) readChecks(ctx context.Context, hash string) (checks []wire.Da
 }
 
 var (
-	errNoPredictions  = errors.New("no test predictions are stored")
-	errBeyondTheFirst = errors.New("not among the first 50 runs")
+	errNoPredictions = errors.New("no test predictions are stored")
+	errTooManyRuns   = errors.New("not among the first 50 runs")
 )
 
 // summaryOf returns the summary of a job's test predictions.
@@ -154,7 +154,7 @@ func (s *reports) summaryOf(ctx context.Context, v *state.View, j *wire.Job) (*s
 		return nil, fmt.Errorf("read the predictions of job %s: %w", j.ID, err)
 	}
 	defer file.Close() //nolint:errcheck // read only
-	found, err := summarize(file)
+	found, err := summarizePredictions(file)
 	if err != nil {
 		return nil, fmt.Errorf("read the predictions of job %s: %w", j.ID, err)
 	}
@@ -176,7 +176,7 @@ func (s *reports) serveDifferences(r *http.Request) (_ []wire.TestDifference, er
 		if err != nil {
 			return nil, err
 		}
-		found := &summary{fault: errBeyondTheFirst}
+		found := &summary{fault: errTooManyRuns}
 		if k < maxIntervals {
 			if found, err = s.summaryOf(r.Context(), v, j); err != nil {
 				found = &summary{fault: err} // the other runs can still be compared

@@ -18,11 +18,11 @@ import (
 const (
 	maxSkills        = 1000 // maximum number of skills in a report
 	minAnswersForAUC = 10   // a skill's AUC is reported only with at least this many correct and this many incorrect answers
-	// maxAnswers limits the memory used by summarize, which is about 40 bytes per answer.
+	// maxAnswers limits the memory used by summarizePredictions, which is about 40 bytes per answer.
 	maxAnswers = 10_000_000
 )
 
-var errTooMany = errors.New("the test set has more than 10 million answers")
+var errTooManyAnswers = errors.New("the test set has more than 10 million answers")
 
 // summary is the cached summary of a test's predictions. It contains no student IDs.
 type summary struct {
@@ -36,8 +36,8 @@ type summary struct {
 // size estimates the memory used by a summary, in bytes.
 func (s *summary) size() int64 { return int64(200 + 8*len(s.influence.Students) + 100*len(s.skills)) }
 
-// tested holds a test's predictions in columnar form.
-type tested struct {
+// predictionColumns holds a test's predictions in columnar form.
+type predictionColumns struct {
 	logit    []float32
 	right    []uint8
 	student  []int32
@@ -51,12 +51,12 @@ type skillAnswers struct {
 	predicted float64 // sum of P(correct)
 }
 
-// summarize reads a file of predictions.
-func summarize(r io.Reader) (*summary, error) {
-	t := tested{students: map[string]int32{}, bySkill: map[string]*skillAnswers{}}
+// summarizePredictions reads a file of predictions.
+func summarizePredictions(r io.Reader) (*summary, error) {
+	t := predictionColumns{students: map[string]int32{}, bySkill: map[string]*skillAnswers{}}
 	err := predictions.Read(r, t.add)
-	if errors.Is(err, errTooMany) {
-		return &summary{fault: errTooMany}, nil
+	if errors.Is(err, errTooManyAnswers) {
+		return &summary{fault: errTooManyAnswers}, nil
 	}
 	if err != nil {
 		return nil, err
@@ -68,9 +68,9 @@ func summarize(r io.Reader) (*summary, error) {
 	return s, nil
 }
 
-func (t *tested) add(answers []predictions.Answer) error {
+func (t *predictionColumns) add(answers []predictions.Answer) error {
 	if len(t.logit)+len(answers) > maxAnswers {
-		return errTooMany
+		return errTooManyAnswers
 	}
 	for _, a := range answers {
 		student, known := t.students[a.Student]
@@ -99,7 +99,7 @@ func (t *tested) add(answers []predictions.Answer) error {
 
 // numberStudents renumbers the students in the order of their IDs. It returns a hash of the IDs and of each student's
 // counts of wrong and right answers. Both the numbering and the hash are independent of the order of the predictions.
-func (t *tested) numberStudents() (sum [sha256.Size]byte) {
+func (t *predictionColumns) numberStudents() (sum [sha256.Size]byte) {
 	ids := slices.Sorted(maps.Keys(t.students))
 	numbers := make([]int32, len(ids))
 	counts := make([][2]uint32, len(ids))
@@ -123,7 +123,7 @@ func (t *tested) numberStudents() (sum [sha256.Size]byte) {
 }
 
 // measureSkills returns the metrics of each skill, sorted by descending number of answers.
-func (t *tested) measureSkills() (all []wire.TestedSkill) {
+func (t *predictionColumns) measureSkills() (all []wire.TestedSkill) {
 	for name, s := range t.bySkill {
 		n := len(s.right)
 		rights := bytes.Count(s.right, []byte{1})

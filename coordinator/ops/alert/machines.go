@@ -58,8 +58,8 @@ func findFullDisks(in Input, add func(string, problem)) {
 	}
 }
 
-// findEndingCertificates adds the coordinators whose certificate expires soon.
-func findEndingCertificates(in Input, add func(string, problem)) {
+// findExpiringCertificates adds the coordinators whose certificate expires soon.
+func findExpiringCertificates(in Input, add func(string, problem)) {
 	for id, c := range in.Facts.Checkups {
 		if c.CertificateEnds == 0 || c.CertificateEnds-in.Now > wire.CertificateNotice.Milliseconds() {
 			continue

@@ -11,9 +11,9 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// findDeploymentFaults adds the problems of deployments: automatic rollbacks, drift of live answers, wrong answer keys,
+// findDeploymentProblems adds the problems of deployments: automatic rollbacks, drift of live answers, wrong answer keys,
 // and too few ready replicas.
-func findDeploymentFaults(in Input, add func(string, problem)) {
+func findDeploymentProblems(in Input, add func(string, problem)) {
 	v := in.View
 	for _, d := range v.Deployments(nil) {
 		labels := map[string]string{"model": d.Model}

@@ -61,7 +61,7 @@ func (l *Log) append(lines []wire.AuditLine) error {
 	}
 	if _, err := l.file.Write(text); err != nil {
 		l.torn = true
-		return errors.Join(err, l.cutTorn())
+		return errors.Join(err, l.removePartialLine())
 	}
 	l.size += int64(len(text))
 	l.head = head
@@ -80,8 +80,8 @@ func hashLine(line []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// cutTorn removes the partial line left by a failed write. The caller holds mu.
-func (l *Log) cutTorn() error {
+// removePartialLine removes the partial line left by a failed write. The caller holds mu.
+func (l *Log) removePartialLine() error {
 	if !l.torn {
 		return nil
 	}
@@ -95,14 +95,14 @@ func (l *Log) cutTorn() error {
 // fileName returns the name of a trail file. first is the sequence number of the file's first line.
 func fileName(first uint64) string { return fmt.Sprintf("%020d.jsonl", first) }
 
-// fileTime is the age at which a file is rotated, so that old lines can be archived and removed.
-const fileTime = 24 * time.Hour
+// rotationAge is the age at which a file is rotated, so that old lines can be archived and removed.
+const rotationAge = 24 * time.Hour
 
 // prepareFile makes l.file ready for appending. It removes a partial line, and rotates the file if it is too large or
 // too old. The caller holds mu.
 func (l *Log) prepareFile() error {
 	if l.file != nil {
-		if err := l.cutTorn(); err != nil || (l.size < l.FileSize && (l.size == 0 || time.Since(l.begun) < fileTime)) {
+		if err := l.removePartialLine(); err != nil || (l.size < l.FileSize && (l.size == 0 || time.Since(l.begun) < rotationAge)) {
 			return err
 		}
 	}

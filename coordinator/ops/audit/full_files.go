@@ -10,25 +10,25 @@ import (
 // errNoValidLine is the error of a rotated file that is empty or entirely corrupt.
 var errNoValidLine = errors.New("the file has no valid line")
 
-// fullFile is a file that has been rotated and no longer changes.
-type fullFile struct {
+// rotatedFile is a file that has been rotated and no longer changes.
+type rotatedFile struct {
 	file
 	last *lastLine // nil if the file has no valid line, or if its end cannot be read
 	err  error     // why the file is unreadable; such a file is neither archived nor removed, so that Verify reports it
 }
 
-// fullFiles lists the rotated files, oldest first. known is the result of the previous call. An unchanged file in it is
+// rotatedFiles lists the rotated files, oldest first. known is the result of the previous call. An unchanged file in it is
 // read again only after an I/O error.
-func (l *Log) fullFiles(known []fullFile) ([]fullFile, error) {
+func (l *Log) rotatedFiles(known []rotatedFile) ([]rotatedFile, error) {
 	files, err := l.files()
 	if err != nil {
 		return nil, err
 	}
-	var all []fullFile
+	var all []rotatedFile
 	for _, f := range files[:max(0, len(files)-1)] {
-		k := slices.IndexFunc(known, func(o fullFile) bool { return o.file == f })
+		k := slices.IndexFunc(known, func(o rotatedFile) bool { return o.file == f })
 		if k < 0 || isIOError(known[k].err) {
-			all = append(all, readFullFile(f))
+			all = append(all, readRotatedFile(f))
 			continue
 		}
 		all = append(all, known[k])
@@ -37,12 +37,12 @@ func (l *Log) fullFiles(known []fullFile) ([]fullFile, error) {
 	return all, nil
 }
 
-func readFullFile(f file) fullFile {
+func readRotatedFile(f file) rotatedFile {
 	last, _, err := findLastLine(f.path)
 	if err == nil && last == nil {
 		err = errNoValidLine
 	}
-	return fullFile{f, last, err}
+	return rotatedFile{f, last, err}
 }
 
 func isIOError(err error) bool {
@@ -59,7 +59,7 @@ func (l *Log) UnreadableFiles() []string {
 }
 
 // reportUnreadable updates the result of UnreadableFiles, and logs the files that are new in it.
-func (l *Log) reportUnreadable(files []fullFile) {
+func (l *Log) reportUnreadable(files []rotatedFile) {
 	reported := l.UnreadableFiles()
 	var names []string
 	for _, f := range files {

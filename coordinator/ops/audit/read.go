@@ -142,7 +142,7 @@ func (l *Log) Read(ctx context.Context, q Query) (wire.AuditPage, error) {
 	defer cancel()
 	for {
 		l.summing.Lock()
-		sums := l.openSums(q, mark)
+		sums := l.pendingSums(q, mark)
 		l.mu.Lock()
 		changed := l.changed
 		last := l.head.Seq
@@ -165,9 +165,9 @@ func (l *Log) Read(ctx context.Context, q Query) (wire.AuditPage, error) {
 	}
 }
 
-// openSums returns the pending attempt counts (see sums.go) as audit lines, filtered by the query. The caller holds
+// pendingSums returns the pending attempt counts (see sums.go) as audit lines, filtered by the query. The caller holds
 // l.summing.
-func (l *Log) openSums(q Query, mark string) []wire.AuditLine {
+func (l *Log) pendingSums(q Query, mark string) []wire.AuditLine {
 	return slices.DeleteFunc(l.sums.lines(), func(line wire.AuditLine) bool {
 		return line.Time < q.Since || (mark != "" && !slices.Contains(line.Students, mark))
 	})

@@ -44,7 +44,7 @@ func (l *Log) repair() error {
 			return err
 		}
 		removed += f.size - end
-		if err := moveTorn(f, end); err != nil {
+		if err := movePartialLine(f, end); err != nil {
 			return err
 		}
 		if last == nil && k > 0 { // the process died while starting this file
@@ -79,8 +79,8 @@ func (l *Log) repair() error {
 	return nil
 }
 
-// moveTorn moves the bytes after offset end to a separate file.
-func moveTorn(f file, end int64) error {
+// movePartialLine moves the bytes after offset end to a separate file.
+func movePartialLine(f file, end int64) error {
 	if f.size == end {
 		return nil
 	}

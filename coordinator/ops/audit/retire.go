@@ -23,13 +23,13 @@ type Rules struct {
 
 // copyName returns the name of a file's archived copy. The name includes a hash because a coordinator that loses its
 // disk starts a new trail with the same line numbers.
-func (f *fullFile) copyName(node string) string {
+func (f *rotatedFile) copyName(node string) string {
 	return fmt.Sprintf("%s/%020d-%s.jsonl.gz", node, f.first, f.last.hash[:16])
 }
 
 // copyTo stores a compressed copy of a file. If the file cannot be read, it sets f.err and stores nothing. It returns
 // only the errors of the store.
-func (f *fullFile) copyTo(ctx context.Context, store archive.Store, name string) error {
+func (f *rotatedFile) copyTo(ctx context.Context, store archive.Store, name string) error {
 	packed, w := io.Pipe()
 	compressed := make(chan error, 1)
 	go func() {
@@ -47,7 +47,7 @@ func (f *fullFile) copyTo(ctx context.Context, store archive.Store, name string)
 }
 
 // compress writes the file to w in gzip format.
-func (f *fullFile) compress(w io.Writer) error {
+func (f *rotatedFile) compress(w io.Writer) error {
 	from, err := os.Open(f.path)
 	if err != nil {
 		return err
@@ -62,22 +62,22 @@ func (f *fullFile) compress(w io.Writer) error {
 
 // retire archives rotated files and removes expired files according to the rules. It reports and skips unreadable files.
 func (s *Service) retire(ctx context.Context) error {
-	files, err := s.c.Trail.fullFiles(s.full)
+	files, err := s.c.Trail.rotatedFiles(s.rotated)
 	if err != nil {
 		return err
 	}
-	s.full = files
+	s.rotated = files
 	err = s.copyFiles(ctx, files)
 	s.c.Trail.reportUnreadable(files)
 	if err != nil {
 		return err
 	}
-	readable := slices.DeleteFunc(slices.Clone(files), func(f fullFile) bool { return f.err != nil })
+	readable := slices.DeleteFunc(slices.Clone(files), func(f rotatedFile) bool { return f.err != nil })
 	return s.removeExpired(ctx, readable)
 }
 
 // removeExpired removes the oldest files if they have expired.
-func (s *Service) removeExpired(ctx context.Context, files []fullFile) error {
+func (s *Service) removeExpired(ctx context.Context, files []rotatedFile) error {
 	if len(files) == 0 || s.c.Rules.Keep == 0 || s.c.State.Read().Level() < featurelevel.Senders {
 		return nil
 	}
@@ -120,8 +120,8 @@ func (s *Service) commitRemoval(ctx context.Context, last *lastLine) error {
 
 // copyFiles archives the readable files that have not been archived yet. It sets the err field of each file that turns
 // out to be unreadable.
-func (s *Service) copyFiles(ctx context.Context, files []fullFile) error {
-	needsCopy := func(f fullFile) bool { return f.err == nil && !s.copied[f.copyName(s.c.ID)] }
+func (s *Service) copyFiles(ctx context.Context, files []rotatedFile) error {
+	needsCopy := func(f rotatedFile) bool { return f.err == nil && !s.copied[f.copyName(s.c.ID)] }
 	if s.c.Rules.To == "" || !slices.ContainsFunc(files, needsCopy) {
 		return nil
 	}

@@ -28,7 +28,7 @@ func TestCopyFiles_SkipsAFileUntilItCanBeRead(t *testing.T) {
 			t.Fatalf("got the copies %v and the unreadable files %q, %v; want %d copies and %q", copies, got, err, wantCopies, wantUnreadable)
 		}
 	}
-	files, err := trail.fullFiles(nil)
+	files, err := trail.rotatedFiles(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func TestCopyFiles_SkipsAFileUntilItCanBeRead(t *testing.T) {
 	trail.reportUnreadable(files)
 	expect(1, fileName(1))
 
-	s.full = files
+	s.rotated = files
 	if err := s.retire(t.Context()); err != nil {
 		t.Fatal(err)
 	}

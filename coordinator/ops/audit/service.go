@@ -55,9 +55,9 @@ type ServiceConfig struct {
 
 // Service records writes in the trail and serves the audit API.
 type Service struct {
-	c      ServiceConfig
-	copied map[string]bool // names of the archived copies; used only by copyFiles
-	full   []fullFile      // the trail's rotated files; used only by retire
+	c       ServiceConfig
+	copied  map[string]bool // names of the archived copies; used only by copyFiles
+	rotated []rotatedFile   // the trail's rotated files; used only by retire
 }
 
 // NewService returns the audit service. Each coordinator serves its own trail.

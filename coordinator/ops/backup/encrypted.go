@@ -58,13 +58,13 @@ func listEncrypted(ctx context.Context, from Reader, dir, prefix string, visit f
 	})
 }
 
-// decryptingPlace reads unencrypted files and files encrypted with any of its keys.
-type decryptingPlace struct {
+// decryptingReader reads unencrypted files and files encrypted with any of its keys.
+type decryptingReader struct {
 	Place
 	keys atrest.Keys
 }
 
-func (p *decryptingPlace) Open(ctx context.Context, name string) (io.ReadCloser, error) {
+func (p *decryptingReader) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 	for _, id := range p.keys.IDs() {
 		file, err := openEncrypted(ctx, p.Place, p.keys, dirOf(id)+name)
 		if !errors.Is(err, fs.ErrNotExist) {
@@ -106,7 +106,7 @@ func alteredError(name string, err error) error {
 	return err
 }
 
-func (p *decryptingPlace) List(ctx context.Context, prefix string, visit func(name string, size int64)) error {
+func (p *decryptingReader) List(ctx context.Context, prefix string, visit func(name string, size int64)) error {
 	for _, id := range p.keys.IDs() {
 		if err := listEncrypted(ctx, p.Place, dirOf(id), prefix, visit); err != nil {
 			return err

@@ -23,12 +23,12 @@ const (
 	saveLock  = lockDir + "save-"
 	pruneLock = lockDir + "prune-"
 
-	// maxSave is the age at which a save's lock expires, since its process may have died. A save that outlives its lock
+	// saveLockExpiry is the age at which a save's lock expires, since its process may have died. A save that outlives its lock
 	// fails if the location was pruned in the meantime.
-	maxSave = 24 * time.Hour
-	// maxPrune is the age at which a prune's lock expires. It exceeds pruneTime, so a prune stops before its lock
+	saveLockExpiry = 24 * time.Hour
+	// pruneLockExpiry is the age at which a prune's lock expires. It exceeds pruneTime, so a prune stops before its lock
 	// expires.
-	maxPrune = time.Hour
+	pruneLockExpiry = time.Hour
 	// releaseTimeout limits the time spent releasing a lock.
 	releaseTimeout = 10 * time.Second
 )
@@ -36,17 +36,17 @@ const (
 // ErrLocked means that a save or a prune has to wait for another process.
 var ErrLocked = errors.New("another process is saving or removing snapshots in this location")
 
-// placeLock is a lock on a backup location.
-type placeLock struct {
+// locationLock is a lock on a backup location.
+type locationLock struct {
 	store archive.Store
 	names []string  // names of the lock's files
 	taken time.Time // when the lock was taken, by the location's clock
 }
 
-// lockPlace takes a lock of the given kind, saveLock or pruneLock. The error wraps ErrLocked if a conflicting lock is
+// lockLocation takes a lock of the given kind, saveLock or pruneLock. The error wraps ErrLocked if a conflicting lock is
 // held.
-func lockPlace(ctx context.Context, store archive.Store, kind string) (*placeLock, error) {
-	l := &placeLock{store: store}
+func lockLocation(ctx context.Context, store archive.Store, kind string) (*locationLock, error) {
+	l := &locationLock{store: store}
 	if err := l.take(ctx, kind); err != nil {
 		l.release(ctx)
 		return nil, err
@@ -54,7 +54,7 @@ func lockPlace(ctx context.Context, store archive.Store, kind string) (*placeLoc
 	return l, nil
 }
 
-func (l *placeLock) take(ctx context.Context, kind string) error {
+func (l *locationLock) take(ctx context.Context, kind string) error {
 	if err := l.add(ctx, kind); err != nil {
 		return err
 	}
@@ -74,7 +74,7 @@ func (l *placeLock) take(ctx context.Context, kind string) error {
 }
 
 // add creates a lock file. Its name includes the host and process ID, so that an operator can find the owner.
-func (l *placeLock) add(ctx context.Context, kind string) error {
+func (l *locationLock) add(ctx context.Context, kind string) error {
 	host, _ := os.Hostname() // on error, the name identifies the owner by process ID only
 	name := fmt.Sprintf("%s%s-%d-%s", kind, host, os.Getpid(), rand.Text())
 	l.names = append(l.names, name)
@@ -82,7 +82,7 @@ func (l *placeLock) add(ctx context.Context, kind string) error {
 }
 
 // listOthers returns the files of other locks, and sets l.taken.
-func (l *placeLock) listOthers(ctx context.Context) (others []archive.File, err error) {
+func (l *locationLock) listOthers(ctx context.Context) (others []archive.File, err error) {
 	l.taken = time.Time{}
 	err = l.store.ListFiles(ctx, lockDir, func(f archive.File) {
 		if f.Name == l.names[0] {
@@ -100,7 +100,7 @@ func (l *placeLock) listOthers(ctx context.Context) (others []archive.File, err 
 // removeExpired removes the expired locks in others, and returns the other processes' locks that remain. Removal is
 // safe even if the lock's owner is still saving: either the owner's later call of confirm fails, or confirm has already
 // created a second lock file, which removeExpired then returns.
-func (l *placeLock) removeExpired(ctx context.Context, others []archive.File) ([]archive.File, error) {
+func (l *locationLock) removeExpired(ctx context.Context, others []archive.File) ([]archive.File, error) {
 	var expired []string
 	for _, o := range others {
 		if l.expired(o) {
@@ -114,17 +114,17 @@ func (l *placeLock) removeExpired(ctx context.Context, others []archive.File) ([
 }
 
 // expired reports whether another lock has expired or was released. A non-empty lock file marks a released lock.
-func (l *placeLock) expired(other archive.File) bool {
-	limit := maxSave
+func (l *locationLock) expired(other archive.File) bool {
+	limit := saveLockExpiry
 	if strings.HasPrefix(other.Name, pruneLock) {
-		limit = maxPrune
+		limit = pruneLockExpiry
 	}
 	return other.Size > 0 || l.taken.Sub(other.Modified) > limit
 }
 
 // confirm returns an error if a prune may have removed files that existed when the lock was taken. Otherwise it renews
-// the lock, which protects those files for another maxSave.
-func (l *placeLock) confirm(ctx context.Context) error {
+// the lock, which protects those files for another saveLockExpiry.
+func (l *locationLock) confirm(ctx context.Context) error {
 	err := l.add(ctx, saveLock)
 	if err == nil {
 		_, err = l.listOthers(ctx)
@@ -134,7 +134,7 @@ func (l *placeLock) confirm(ctx context.Context) error {
 
 // release removes the lock files. If the credentials do not permit removal, it marks the files as released by writing
 // to them.
-func (l *placeLock) release(ctx context.Context) {
+func (l *locationLock) release(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
 	defer cancel()
 	if l.store.Remove(ctx, l.names...) == nil {
@@ -148,7 +148,7 @@ func (l *placeLock) release(ctx context.Context) {
 // lockedWriter confirms its lock before it writes a manifest, so that a snapshot never references pruned files.
 type lockedWriter struct {
 	Writer
-	lock *placeLock
+	lock *locationLock
 }
 
 func (w lockedWriter) Put(ctx context.Context, name string, r io.Reader) error {

@@ -31,7 +31,7 @@ func Open(ctx context.Context, location string, keys atrest.Keys) (Place, error)
 	if err != nil {
 		return nil, err
 	}
-	return &decryptingPlace{place, keys}, nil
+	return &decryptingReader{place, keys}, nil
 }
 
 // SaveTo saves a snapshot to a backup location. In a directory or bucket, it stores only the missing and corrupt files.
@@ -79,7 +79,7 @@ type newZip struct{ *archive.Writer }
 func (newZip) Open(context.Context, string) (io.ReadCloser, error) { return nil, os.ErrNotExist }
 
 func saveToStore(ctx context.Context, from Cluster, to archive.Store, keys atrest.Keys, report Report) (Saved, error) {
-	lock, err := lockPlace(ctx, to, saveLock)
+	lock, err := lockLocation(ctx, to, saveLock)
 	if err != nil {
 		return Saved{}, err
 	}

@@ -50,7 +50,7 @@ func Prune(ctx context.Context, location string, keys atrest.Keys, keep time.Dur
 	}
 	defer store.Close() //nolint:errcheck // Close does not affect completed removals
 	// Check the location first, because taking the lock would create the directory if its name is misspelt.
-	if _, err := Read(ctx, &decryptingPlace{store, keys}, ""); err != nil {
+	if _, err := Read(ctx, &decryptingReader{store, keys}, ""); err != nil {
 		return Pruned{}, fmt.Errorf("%s: %w", PlaceName(location), err)
 	}
 	return pruneStore(ctx, store, keys, keep, dryRun)
@@ -61,7 +61,7 @@ func pruneStore(ctx context.Context, store archive.Store, keys atrest.Keys, keep
 	now := time.Now().Round(0) // strip the monotonic clock, which stops while the machine sleeps
 	end := now.Add(pruneTime)
 	if !dryRun {
-		lock, err := lockPlace(ctx, store, pruneLock)
+		lock, err := lockLocation(ctx, store, pruneLock)
 		if err != nil {
 			return p, err
 		}
@@ -129,7 +129,7 @@ type storedManifest struct {
 
 // findOld returns the snapshots to remove, oldest first. It adds the files of all other snapshots to s.needed.
 func (s *survey) findOld(ctx context.Context, all []storedManifest, keep time.Duration) (old []storedManifest, err error) {
-	parts, err := newTextReader(ctx, &decryptingPlace{s.store, s.keys}, Text{})
+	parts, err := newTextReader(ctx, &decryptingReader{s.store, s.keys}, Text{})
 	if err != nil {
 		return nil, err
 	}
@@ -167,7 +167,7 @@ func (s *survey) readManifests(ctx context.Context) (all []storedManifest, err e
 	if err := s.store.ListFiles(ctx, "", func(f archive.File) { s.files[f.Name] = f }); err != nil {
 		return nil, err
 	}
-	from := &decryptingPlace{s.store, s.keys}
+	from := &decryptingReader{s.store, s.keys}
 	for _, dir := range s.dirs() {
 		for _, f := range s.files {
 			name, inDir := strings.CutPrefix(f.Name, dir+manifestDir)
@@ -233,7 +233,7 @@ func (s *survey) unneeded() (names []string) {
 	for _, dir := range s.dirs() {
 		for name, f := range s.files {
 			inDir := strings.HasPrefix(name, dir+"blobs/") || strings.HasPrefix(name, dir+"parts/")
-			if inDir && !s.needed[name] && s.now.Sub(f.Modified) > maxSave {
+			if inDir && !s.needed[name] && s.now.Sub(f.Modified) > saveLockExpiry {
 				names = append(names, name)
 			}
 		}

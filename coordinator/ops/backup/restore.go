@@ -164,15 +164,15 @@ type Target interface {
 // Students who were erased after the snapshot was taken are erased again. Restore reads them from the backup location;
 // the parameter more lists additional students to erase.
 func Restore(ctx context.Context, from Reader, m *Manifest, more []wire.ForgottenStudent, to Target, report Report) (wire.RestoreReply, error) {
-	return restore(ctx, from, m, more, to, report, false)
+	return restoreSnapshot(ctx, from, m, more, to, report, false)
 }
 
 // RestoreIncomplete is like Restore, but also accepts an incomplete snapshot.
 func RestoreIncomplete(ctx context.Context, from Reader, m *Manifest, more []wire.ForgottenStudent, to Target, report Report) (wire.RestoreReply, error) {
-	return restore(ctx, from, m, more, to, report, true)
+	return restoreSnapshot(ctx, from, m, more, to, report, true)
 }
 
-func restore(
+func restoreSnapshot(
 	ctx context.Context, from Reader, m *Manifest, more []wire.ForgottenStudent, to Target, report Report, acceptIncomplete bool,
 ) (r wire.RestoreReply, err error) {
 	if err := to.CheckRestore(ctx); err != nil {

@@ -245,7 +245,7 @@ func (s *saver) saveState(ctx context.Context, r io.Reader) (Text, int64, error)
 	case !complete:
 		return text, 0, fmt.Errorf("%w: the state is truncated", errChanged)
 	}
-	return text, w.packed, nil
+	return text, w.compressedBytes, nil
 }
 
 // copyBlobs stores the blobs that have no intact copy in the backup. It skips blobs that the cluster has lost.
@@ -324,6 +324,6 @@ func (s *saver) saveBlobList(ctx context.Context, m *Manifest, held map[string]b
 		}
 	}
 	m.BlobList, err = w.finish()
-	m.Bytes += w.packed
+	m.Bytes += w.compressedBytes
 	return err
 }

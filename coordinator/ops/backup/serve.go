@@ -157,7 +157,7 @@ func (s *Service) restore(
 	if err := next.Restore(f.Reader()); err != nil {
 		return reply, &wire.Error{Code: wire.CodeInvalid, Message: err.Error()}
 	}
-	if err := s.forgetAgain(next); err != nil {
+	if err := s.reapplyErasures(next); err != nil {
 		return reply, err
 	}
 	v := next.Read()
@@ -185,9 +185,9 @@ func (s *Service) restore(
 	return wire.RestoreReply{Index: index, StateHash: v.Hash(), Contents: v.Contents()}, nil
 }
 
-// forgetAgain applies this cluster's erasure requests to a restored state, which may still contain students who were
+// reapplyErasures applies this cluster's erasure requests to a restored state, which may still contain students who were
 // erased after the backup was taken.
-func (s *Service) forgetAgain(restored *state.Store) error {
+func (s *Service) reapplyErasures(restored *state.Store) error {
 	var c wire.ForgetStudents
 	for _, s := range s.State.Read().ForgottenStudents(nil) {
 		c.Students = append(c.Students, *s)

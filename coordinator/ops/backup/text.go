@@ -23,9 +23,9 @@ import (
 const (
 	meanPartLines = 1024     // average number of lines per part
 	maxPartBytes  = 16 << 20 // a part also ends once it reaches this size
-	// maxUnpackedBytes bounds the memory for reading a part. It is larger than maxPartBytes because
+	// maxDecompressedBytes bounds the memory for reading a part. It is larger than maxPartBytes because
 	// the last line of a part may be long.
-	maxUnpackedBytes = 256 << 20
+	maxDecompressedBytes = 256 << 20
 )
 
 // textWriter stores a text as compressed parts. It skips parts of which the backup location has an intact copy.
@@ -34,10 +34,10 @@ type textWriter struct {
 	to   *saver
 	zstd *zstd.Encoder
 
-	sum    hash.Hash // running SHA-256 of the whole text
-	part   []byte    // the lines of the current part
-	text   Text
-	packed int64 // compressed size of all parts in bytes, including those that were already stored
+	sum             hash.Hash // running SHA-256 of the whole text
+	part            []byte    // the lines of the current part
+	text            Text
+	compressedBytes int64 // compressed size of all parts in bytes, including those that were already stored
 }
 
 func newTextWriter(ctx context.Context, to *saver) (*textWriter, error) {
@@ -68,7 +68,7 @@ func (w *textWriter) endPart() error {
 	w.text.Bytes += int64(len(w.part))
 	w.text.Parts = append(w.text.Parts, name)
 	w.part = w.part[:0]
-	w.packed += int64(len(packed))
+	w.compressedBytes += int64(len(packed))
 	if ok, err := w.to.reuse(w.ctx, partFile(name), name); ok || err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ type textReader struct {
 }
 
 func newTextReader(ctx context.Context, from Reader, text Text) (*textReader, error) {
-	z, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxUnpackedBytes))
+	z, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxDecompressedBytes))
 	if err != nil {
 		return nil, fmt.Errorf("decompress snapshot data: %w", err)
 	}

@@ -94,11 +94,11 @@ func parseLinks(text []byte, f format) (links []link) {
 	switch f {
 	case opaque:
 	case partList:
-		for _, p := range decode[lake.Manifest](text).Parts {
+		for _, p := range decodeLeniently[lake.Manifest](text).Parts {
 			add(opaque, p.Hash)
 		}
 	case shardSet:
-		s := decode[lake.ShardSet](text)
+		s := decodeLeniently[lake.ShardSet](text)
 		add(partList, s.Dataset)
 		add(opaque, s.Items)
 		if s.Inputs != nil {
@@ -108,7 +108,7 @@ func parseLinks(text []byte, f format) (links []link) {
 			add(opaque, shard.Hash)
 		}
 	case featureSet:
-		s := decode[lake.FeatureSet](text)
+		s := decodeLeniently[lake.FeatureSet](text)
 		add(partList, s.Dataset)
 		add(opaque, s.Settings.Folds)
 		for _, t := range s.Tables {
@@ -117,14 +117,14 @@ func parseLinks(text []byte, f format) (links []link) {
 			}
 		}
 	case modelManifest:
-		m := decode[wire.ModelManifest](text)
+		m := decodeLeniently[wire.ModelManifest](text)
 		add(opaque, m.Weights, m.Folds)
 		add(partList, m.Dataset)
 		add(shardSet, m.Shards)
 		add(featureSet, m.Features)
 		add(extraction, m.Extraction)
 	case extraction, baseExtraction:
-		e := decode[lake.Extraction](text)
+		e := decodeLeniently[lake.Extraction](text)
 		if f == extraction {
 			add(partList, e.Dataset, e.Written)
 			add(opaque, e.Rejects...)
@@ -132,14 +132,14 @@ func parseLinks(text []byte, f format) (links []link) {
 		add(plan, e.Plan)
 		add(baseExtraction, e.Base)
 	case plan:
-		add(baseExtraction, decode[lake.Plan](text).Base)
+		add(baseExtraction, decodeLeniently[lake.Plan](text).Base)
 	}
 	return links
 }
 
-// decode parses text as a T. It ignores errors, because the blob need not be a manifest: an exec stage can produce any
+// decodeLeniently parses text as a T. It ignores errors, because the blob need not be a manifest: an exec stage can produce any
 // file under an output name such as "dataset".
-func decode[T any](text []byte) (v T) {
+func decodeLeniently[T any](text []byte) (v T) {
 	_ = json.Unmarshal(text, &v)
 	return v
 }

@@ -20,7 +20,7 @@ type RecentLogs struct {
 
 // Tee returns a logger that writes to log, and also stores the records of level info and above in l.
 func (l *RecentLogs) Tee(log *slog.Logger) *slog.Logger {
-	return slog.New(slog.NewMultiHandler(log.Handler(), slog.NewJSONHandler(lineWriter{l}, &slog.HandlerOptions{ReplaceAttr: redact})))
+	return slog.New(slog.NewMultiHandler(log.Handler(), slog.NewJSONHandler(lineWriter{l}, &slog.HandlerOptions{ReplaceAttr: redactAttr})))
 }
 
 // WriteTo writes the records as JSON lines, oldest first.

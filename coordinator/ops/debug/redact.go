@@ -17,9 +17,9 @@ import (
 // redacted replaces a value that might contain a secret or a student ID.
 const redacted = "[redacted]"
 
-// redact keeps only the log attributes that are known to be safe. It uses an allowlist, because any text can be a
+// redactAttr keeps only the log attributes that are known to be safe. It uses an allowlist, because any text can be a
 // student ID. Log messages are safe, because the linter requires them to be constants.
-func redact(_ []string, a slog.Attr) slog.Attr {
+func redactAttr(_ []string, a slog.Attr) slog.Attr {
 	if kind := a.Value.Kind(); kind != slog.KindString && kind != slog.KindAny {
 		return a // a number, a time or a Boolean
 	}

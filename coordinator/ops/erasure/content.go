@@ -6,12 +6,12 @@ import (
 	"cohort/dataplane/lake"
 )
 
-// findMakers fills f.makers, which maps each job output to the kind of stage that produced it.
-func (f *finder) findMakers(jobs []*wire.Job) {
+// findProducers fills f.producers, which maps each job output to the kind of stage that produced it.
+func (f *finder) findProducers(jobs []*wire.Job) {
 	for _, j := range jobs {
 		for _, s := range f.view.Stages(nil, j.ID) {
 			for _, hash := range s.Outputs {
-				f.makers[hash] = s.Kind
+				f.producers[hash] = s.Kind
 			}
 		}
 	}

@@ -45,7 +45,7 @@ type finder struct {
 	successors  map[string]string         // maps each searched blob to its replacement: the same hash if unchanged, "" if deleted
 	replaceable map[string]bool           // blobs that may be replaced now, because a finished job, a model version or a standalone record references them
 	uploads     map[string]bool           // uploads to erase; true if known to contain an erased student
-	makers      map[string]stagekind.Kind // the kind of stage that produced each blob
+	producers   map[string]stagekind.Kind // the kind of stage that produced each blob
 	incomplete  map[string]bool           // blobs that are written off or reference a written-off blob
 	found       Found
 }
@@ -63,7 +63,7 @@ func (s *search) find(ctx context.Context, v *state.View, now time.Time) (Found,
 	blobs := &searchedBlobs{Blobs: s.blobs, view: v}
 	f := &finder{
 		search: s, view: v, blobs: blobs, eraser: lake.NewEraser(blobs, forgotten), forgotten: forgotten, now: now,
-		successors: map[string]string{}, replaceable: map[string]bool{}, uploads: map[string]bool{}, makers: map[string]stagekind.Kind{},
+		successors: map[string]string{}, replaceable: map[string]bool{}, uploads: map[string]bool{}, producers: map[string]stagekind.Kind{},
 		incomplete: map[string]bool{},
 	}
 	f.eraser.DropLost = len(pendingStudents(v)) > 0
@@ -81,11 +81,11 @@ func (s *search) find(ctx context.Context, v *state.View, now time.Time) (Found,
 	defer s.metrics.begin(phaseDatasets)()
 	jobs := v.Jobs(nil, 0)
 	slices.Reverse(jobs) // oldest first, so that a blob's producer is searched before its readers
-	f.findMakers(jobs)
+	f.findProducers(jobs)
 	for _, look := range []func(context.Context) error{
 		f.findInStandalone,
 		func(ctx context.Context) error { return f.findInJobs(ctx, jobs) },
-		f.findLearned,
+		f.findAffectedVersions,
 	} {
 		if err := look(ctx); err != nil {
 			return Found{}, err
@@ -104,17 +104,17 @@ func (f *finder) findInStandalone(ctx context.Context) error {
 			continue
 		}
 		f.replaceable[ref.Hash] = true
-		if _, err := f.look(ctx, ref.Content, ref.Hash); err != nil {
+		if _, err := f.searchBlob(ctx, ref.Content, ref.Hash); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// look searches a blob for data of erased students, and returns the hash of the blob's replacement. It returns hash
+// searchBlob searches a blob for data of erased students, and returns the hash of the blob's replacement. It returns hash
 // unchanged if the blob neither contains nor references such data, and "" if the blob must be deleted without
 // replacement.
-func (f *finder) look(ctx context.Context, c stagekind.Content, hash string) (successor string, err error) {
+func (f *finder) searchBlob(ctx context.Context, c stagekind.Content, hash string) (successor string, err error) {
 	if successor, ok := f.successors[hash]; ok {
 		return successor, nil
 	}
@@ -179,11 +179,11 @@ func (f *finder) findInStage(ctx context.Context, s *wire.Stage, ended bool) err
 	for name, hash := range inputsOf(s) {
 		c := kind.Inputs[name]
 		f.replaceable[hash] = f.replaceable[hash] || ended
-		if _, err := f.look(ctx, c, hash); err != nil {
+		if _, err := f.searchBlob(ctx, c, hash); err != nil {
 			return err
 		}
 		if c == stagekind.ContentProfile {
-			if f.makers[hash] == "" && lake.ValidHash(hash) {
+			if f.producers[hash] == "" && lake.ValidHash(hash) {
 				f.successors[hash] = "" // the job that made this profile was deleted, so its students are unknown
 			}
 			continue
@@ -193,7 +193,7 @@ func (f *finder) findInStage(ctx context.Context, s *wire.Stage, ended bool) err
 	for name, hash := range s.Outputs {
 		c := kind.Outputs[name]
 		f.replaceable[hash] = f.replaceable[hash] || ended
-		if _, err := f.look(ctx, c, hash); err != nil {
+		if _, err := f.searchBlob(ctx, c, hash); err != nil {
 			return err
 		}
 		unsearched := f.incomplete[hash] && (c == stagekind.ContentShards || c == stagekind.ContentFeatures)
@@ -280,14 +280,14 @@ func (f *finder) collect(ctx context.Context, jobs []*wire.Job) error {
 		return err
 	}
 	if f.found.Nothing() && len(f.found.Waiting) == 0 {
-		f.endStudents(jobs)
+		f.addCompletedStudents(jobs)
 	}
 	return nil
 }
 
-// endStudents adds to f.found the students whose erasure is complete. An erasure must wait for the jobs that were
+// addCompletedStudents adds to f.found the students whose erasure is complete. An erasure must wait for the jobs that were
 // submitted before it was requested, because they may still produce data of the student.
-func (f *finder) endStudents(jobs []*wire.Job) {
+func (f *finder) addCompletedStudents(jobs []*wire.Job) {
 	for _, s := range f.view.ForgottenStudents(nil) {
 		began := func(j *wire.Job) bool { return isReading(j) && j.Submitted <= s.Requested }
 		if isPending(f.view, s) && !slices.ContainsFunc(jobs, began) {

@@ -96,7 +96,7 @@ func (f *finder) remainingWithoutManifest(ctx context.Context, v *wire.ModelVers
 	}
 	students = pendingStudents(f.view)
 	if lake.ValidHash(dataset) {
-		if successor, err := f.look(ctx, stagekind.ContentDataset, dataset); err != nil || successor == dataset {
+		if successor, err := f.searchBlob(ctx, stagekind.ContentDataset, dataset); err != nil || successor == dataset {
 			return nil, nil, err
 		}
 		students, err = f.studentsIn(ctx, dataset)

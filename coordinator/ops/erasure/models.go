@@ -13,9 +13,9 @@ import (
 	"cohort/dataplane/lake"
 )
 
-// findLearned finds the model versions that were trained on erased students. For each version it determines the
+// findAffectedVersions finds the model versions that were trained on erased students. For each version it determines the
 // remaining data, which is the training data without those students, and whether the weights can be dropped.
-func (f *finder) findLearned(ctx context.Context) error {
+func (f *finder) findAffectedVersions(ctx context.Context) error {
 	for _, v := range f.view.AllVersions() {
 		if j, ok := f.view.Job(nil, v.Job); !v.HasWeights() || (ok && isReading(j)) {
 			continue // an unfinished job may still promote the version
@@ -23,7 +23,7 @@ func (f *finder) findLearned(ctx context.Context) error {
 		l := wire.LearnedVersion{Model: v.Model, Version: v.Version, DropWeights: f.view.VersionInUse(v) == ""}
 		var err error
 		if v.Remaining != nil {
-			l.Students, err = f.lookAgain(ctx, v.Remaining)
+			l.Students, err = f.searchRemainingData(ctx, v.Remaining)
 			l.OthersChanged = f.changesOthers(v.Remaining.Dataset)
 		} else {
 			err = f.findRemaining(ctx, v, &l)
@@ -43,9 +43,9 @@ func (f *finder) findLearned(ctx context.Context) error {
 	return nil
 }
 
-// lookAgain searches the remaining training data r for students who were erased after r was computed. It returns their
+// searchRemainingData searches the remaining training data r for students who were erased after r was computed. It returns their
 // record IDs.
-func (f *finder) lookAgain(ctx context.Context, r *wire.RemainingData) (students []string, err error) {
+func (f *finder) searchRemainingData(ctx context.Context, r *wire.RemainingData) (students []string, err error) {
 	if !lake.ValidHash(r.Dataset) { // no students remain
 		return nil, nil
 	}
@@ -53,7 +53,7 @@ func (f *finder) lookAgain(ctx context.Context, r *wire.RemainingData) (students
 		stagekind.ContentDataset: r.Dataset, stagekind.ContentExtraction: r.Extraction, stagekind.ContentFolds: r.Folds,
 	} {
 		f.replaceable[hash] = true
-		if _, err := f.look(ctx, c, hash); err != nil {
+		if _, err := f.searchBlob(ctx, c, hash); err != nil {
 			return nil, err
 		}
 	}
@@ -94,19 +94,19 @@ func (f *finder) findRemaining(ctx context.Context, v *wire.ModelVersion, l *wir
 // returns nil if the version was not trained on any of them.
 func (f *finder) remainingData(ctx context.Context, v *wire.ModelVersion, m *wire.ModelManifest) (r *wire.RemainingData, students []string, err error) {
 	r = &wire.RemainingData{Since: f.now.UnixMilli()}
-	if r.Dataset, err = f.look(ctx, stagekind.ContentDataset, m.Dataset); err != nil || r.Dataset == m.Dataset {
+	if r.Dataset, err = f.searchBlob(ctx, stagekind.ContentDataset, m.Dataset); err != nil || r.Dataset == m.Dataset {
 		return nil, nil, err
 	}
 	r.Dataset = cmp.Or(r.Dataset, wire.ErasedFile) // an empty hash means that no students remain
 	if students, err = f.studentsIn(ctx, m.Dataset); err != nil {
 		return nil, nil, err
 	}
-	if r.Extraction, err = f.look(ctx, stagekind.ContentExtraction, f.view.ExtractionOf(v, m.Extraction)); err != nil {
+	if r.Extraction, err = f.searchBlob(ctx, stagekind.ContentExtraction, f.view.ExtractionOf(v, m.Extraction)); err != nil {
 		return nil, nil, err
 	}
 	if f.view.IsWrittenOff(r.Extraction) {
 		r.Extraction = "" // retraining works without the extraction
 	}
-	r.Folds, err = f.look(ctx, stagekind.ContentFolds, m.Folds)
+	r.Folds, err = f.searchBlob(ctx, stagekind.ContentFolds, m.Folds)
 	return r, students, err
 }

@@ -77,7 +77,7 @@ func (f *finder) redactJob(ctx context.Context, j *wire.Job, read map[string]boo
 		}
 		if !ended {
 			for _, hash := range slices.Concat([]string{s.Plan}, slices.Collect(maps.Values(inputsOf(s))), slices.Collect(maps.Values(s.Outputs))) {
-				f.redactor.reach(hash, read)
+				f.redactor.addReachable(hash, read)
 			}
 		}
 	}
@@ -88,7 +88,7 @@ func (f *finder) redactJob(ctx context.Context, j *wire.Job, read map[string]boo
 }
 
 // namingBlobs returns a stage's blobs that contain file names, each with its rewrite function. It omits extractions,
-// because finder.look redacts them.
+// because finder.searchBlob redacts them.
 func (f *finder) namingBlobs(s *wire.Stage) map[string]rewrite {
 	switch s.Kind {
 	case stagekind.Extract:

@@ -160,12 +160,12 @@ func (b *blobRedactor) noteExtraction(ctx context.Context, hash string) error {
 	return err
 }
 
-// reach adds a blob to set, along with all blobs that it references directly or indirectly.
-func (b *blobRedactor) reach(hash string, set map[string]bool) {
+// addReachable adds a blob to set, along with all blobs that it references directly or indirectly.
+func (b *blobRedactor) addReachable(hash string, set map[string]bool) {
 	if !set[hash] {
 		set[hash] = true
 		for _, linked := range b.links[hash] {
-			b.reach(linked, set)
+			b.addReachable(linked, set)
 		}
 	}
 }

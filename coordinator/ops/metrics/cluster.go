@@ -179,8 +179,8 @@ func (s *scrape) collectPipelines() {
 		}
 		if !succeeded[j.Name] && j.Status == wire.Done {
 			succeeded[j.Name] = true
-			s.put("pipeline_last_success_timestamp_seconds", seconds(j.Ended), j.Name)
-			s.put("pipeline_last_duration_seconds", seconds(j.Ended-j.Submitted), j.Name)
+			s.put("pipeline_last_success_timestamp_seconds", millisToSeconds(j.Ended), j.Name)
+			s.put("pipeline_last_duration_seconds", millisToSeconds(j.Ended-j.Submitted), j.Name)
 		}
 		if !checked[j.Name] {
 			checked[j.Name] = s.collectValidation(j)
@@ -188,12 +188,12 @@ func (s *scrape) collectPipelines() {
 	}
 	for k, c := range s.v.Schedules(nil) {
 		if k < maxNames && c.Next != 0 && !c.Paused {
-			s.put("schedule_next_timestamp_seconds", seconds(c.Next), c.Name)
+			s.put("schedule_next_timestamp_seconds", millisToSeconds(c.Next), c.Name)
 		}
 	}
 }
 
-func seconds(ms int64) float64 { return float64(ms) / 1000 }
+func millisToSeconds(ms int64) float64 { return float64(ms) / 1000 }
 
 // collectValidation exports the result of a job's data validation. It returns false if there is none.
 func (s *scrape) collectValidation(j *wire.Job) bool {

@@ -26,8 +26,8 @@ const (
 	// sweepPauseFactor limits the load of sweeps. After a sweep, a coordinator pauses for at least sweepPauseFactor
 	// times its duration.
 	sweepPauseFactor = 10
-	// leaderSilence is the time without contact with the leader after which a follower's state counts as stale.
-	leaderSilence = 10 * time.Second
+	// maxLeaderSilence is the time without contact with the leader after which a follower's state counts as stale.
+	maxLeaderSilence = 10 * time.Second
 )
 
 // errStaleState means that this coordinator's state may be stale, so it cannot tell which blobs are needed.
@@ -187,14 +187,14 @@ func (s *Service) deleteLogs(ctx context.Context) {
 
 // findUnneeded classifies this coordinator's blobs against the state that view returns; see Find.
 func (s *Service) findUnneeded(ctx context.Context, since time.Time, view func() *state.View) (Found, error) {
-	if !s.IsCurrent(leaderSilence) {
+	if !s.IsCurrent(maxLeaderSilence) {
 		return Found{}, errStaleState
 	}
 	// After Sync, this node has every manifest that the state references, so it can follow all references.
 	if err := s.Files.Sync(ctx); err != nil {
 		return Found{}, err
 	}
-	if !s.IsCurrent(leaderSilence) {
+	if !s.IsCurrent(maxLeaderSilence) {
 		return Found{}, errStaleState
 	}
 	return Find(ctx, s.Files.Own, s.Blobs, since, view)

@@ -41,8 +41,8 @@ type Found struct {
 	LastUse map[string]time.Time // last use of each blob counted in Fresh
 }
 
-// page is how many files are listed at once.
-const page = 10_000
+// listPageSize is how many files are listed at once.
+const listPageSize = 10_000
 
 // Find divides a coordinator's blobs into three classes: needed, unreferenced but recently used, and unneeded. A use is
 // recent if it is later than the time since. Find lists the blobs before it calls view, which should return the latest
@@ -51,7 +51,7 @@ func Find(ctx context.Context, files Files, blobs lake.Blobs, since time.Time, v
 	held := map[string]lake.Usage{}
 	f.LastUse = map[string]time.Time{}
 	for after := ""; ; {
-		hashes, err := files.List(after, page)
+		hashes, err := files.List(after, listPageSize)
 		if err != nil {
 			return f, err
 		}

@@ -46,16 +46,16 @@ type Provider struct {
 // Start runs a provider until the test ends. Its ID tokens identify ann@example.org, a member of the group "research".
 func Start(t testing.TB) *Provider {
 	t.Helper()
-	return start(t, (*httptest.Server).Start)
+	return startProvider(t, (*httptest.Server).Start)
 }
 
 // StartTLS is like Start, but the provider uses TLS. Clients must trust Provider.CA.
 func StartTLS(t testing.TB) *Provider {
 	t.Helper()
-	return start(t, (*httptest.Server).StartTLS)
+	return startProvider(t, (*httptest.Server).StartTLS)
 }
 
-func start(t testing.TB, serve func(*httptest.Server)) *Provider {
+func startProvider(t testing.TB, serve func(*httptest.Server)) *Provider {
 	t.Helper()
 	p := &Provider{logins: map[string]url.Values{}, refusals: map[string]string{}, requests: map[string]int{}}
 	server := httptest.NewUnstartedServer(p)
@@ -91,7 +91,7 @@ func (p *Provider) RotateKey() {
 func (p *Provider) Announce(key string, value any) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	set(p.discovery, key, value)
+	setOrDelete(p.discovery, key, value)
 }
 
 // OfferDevice enables device logins. A device login stays pending until the test calls Confirm.
@@ -145,7 +145,7 @@ func (p *Provider) sign(changes map[string]any) string {
 	claims["iat"] = time.Now().Unix()
 	claims["exp"] = time.Now().Add(time.Hour).Unix()
 	for key, value := range changes {
-		set(claims, key, value)
+		setOrDelete(claims, key, value)
 	}
 	text, err := json.Marshal(claims)
 	if err != nil {
@@ -154,7 +154,7 @@ func (p *Provider) sign(changes map[string]any) string {
 	return oidctest.SignIDToken(p.key, p.keyID, oidc.ES256, string(text))
 }
 
-func set(m map[string]any, key string, value any) {
+func setOrDelete(m map[string]any, key string, value any) {
 	if value == nil {
 		delete(m, key)
 		return
@@ -168,22 +168,22 @@ func (p *Provider) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer p.mu.Unlock()
 	p.requests[r.URL.Path]++
 	if code := p.refusals[r.URL.Path]; code != "" && r.URL.Path != "/auth" {
-		reply(w, http.StatusBadRequest, map[string]any{"error": code, "error_description": "as the test wants"})
+		writeJSON(w, http.StatusBadRequest, map[string]any{"error": code, "error_description": "as the test wants"})
 		return
 	}
 	switch r.URL.Path {
 	case "/.well-known/openid-configuration":
-		reply(w, http.StatusOK, p.discovery)
+		writeJSON(w, http.StatusOK, p.discovery)
 	case "/keys":
 		(&oidctest.Server{PublicKeys: []oidctest.PublicKey{{PublicKey: p.key.Public(), KeyID: p.keyID, Algorithm: oidc.ES256}}}).ServeHTTP(w, r)
 	case "/auth":
 		p.authorize(w, r)
 	case "/device":
 		if !p.isClient(r) {
-			reply(w, http.StatusUnauthorized, map[string]any{"error": "invalid_client"})
+			writeJSON(w, http.StatusUnauthorized, map[string]any{"error": "invalid_client"})
 			return
 		}
-		reply(w, http.StatusOK, map[string]any{"device_code": "device", "user_code": "WDJB-MJHT", "verification_uri": p.URL + "/confirm", "expires_in": 60, "interval": 1})
+		writeJSON(w, http.StatusOK, map[string]any{"device_code": "device", "user_code": "WDJB-MJHT", "verification_uri": p.URL + "/confirm", "expires_in": 60, "interval": 1})
 	case "/token":
 		p.issue(w, r)
 	default:
@@ -224,7 +224,7 @@ func (p *Provider) isClient(r *http.Request) bool {
 // or for a confirmed device login.
 func (p *Provider) issue(w http.ResponseWriter, r *http.Request) {
 	if !p.isClient(r) {
-		reply(w, http.StatusUnauthorized, map[string]any{"error": "invalid_client"})
+		writeJSON(w, http.StatusUnauthorized, map[string]any{"error": "invalid_client"})
 		return
 	}
 	changes := map[string]any{}
@@ -232,18 +232,18 @@ func (p *Provider) issue(w http.ResponseWriter, r *http.Request) {
 		q, known := p.logins[r.FormValue("code")]
 		delete(p.logins, r.FormValue("code"))
 		if !known || q.Get("redirect_uri") != r.FormValue("redirect_uri") || q.Get("code_challenge") != oauth2.S256ChallengeFromVerifier(r.FormValue("code_verifier")) {
-			reply(w, http.StatusBadRequest, map[string]any{"error": "invalid_grant"})
+			writeJSON(w, http.StatusBadRequest, map[string]any{"error": "invalid_grant"})
 			return
 		}
 		changes["nonce"] = q.Get("nonce")
 	} else if !p.confirmed {
-		reply(w, http.StatusBadRequest, map[string]any{"error": "authorization_pending"})
+		writeJSON(w, http.StatusBadRequest, map[string]any{"error": "authorization_pending"})
 		return
 	}
-	reply(w, http.StatusOK, map[string]any{"access_token": "access", "token_type": "Bearer", "expires_in": 60, "id_token": p.sign(changes)})
+	writeJSON(w, http.StatusOK, map[string]any{"access_token": "access", "token_type": "Bearer", "expires_in": 60, "id_token": p.sign(changes)})
 }
 
-func reply(w http.ResponseWriter, status int, body map[string]any) {
+func writeJSON(w http.ResponseWriter, status int, body map[string]any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
 	_ = json.NewEncoder(w).Encode(body) // fails only if the client has disconnected

@@ -167,26 +167,26 @@ func (d *download) Close() error {
 	return d.body.Close()
 }
 
-// place says where the files of a source location are in cohort, or why they were not copied.
-type place struct {
+// relocation says where the files of a source location are in cohort, or why they were not copied.
+type relocation struct {
 	location string
 	err      error
 	purged   bool // the run or logged model was purged from cohort; only files that registered versions need remain
 }
 
-func (im *Importer) setPlace(from string, p place) {
-	im.locked(func() { im.places[strings.TrimRight(from, "/")] = p })
+func (im *Importer) setRelocation(from string, p relocation) {
+	im.locked(func() { im.relocations[strings.TrimRight(from, "/")] = p })
 }
 
 // relocate translates an artifact location on the source server to its location in cohort. known is false if the
 // location is not inside the artifact directory of a run or logged model that this import has seen.
-func (im *Importer) relocate(address string) (moved place, known bool) {
+func (im *Importer) relocate(address string) (moved relocation, known bool) {
 	im.mu.Lock()
 	defer im.mu.Unlock()
 	for end := len(address); end > 0; end = strings.LastIndex(address[:end], "/") {
-		if p, ok := im.places[address[:end]]; ok {
-			return place{p.location + address[end:], p.err, p.purged}, true
+		if p, ok := im.relocations[address[:end]]; ok {
+			return relocation{p.location + address[end:], p.err, p.purged}, true
 		}
 	}
-	return place{location: address}, false
+	return relocation{location: address}, false
 }

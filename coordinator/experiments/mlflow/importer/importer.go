@@ -46,12 +46,12 @@ type Importer struct {
 
 	noLoggedModels sync.Once // ensures that the note about unsupported logged models is added only once
 
-	mu       sync.Mutex
-	summary  Summary
-	progress Progress
-	places   map[string]place // locations in cohort, keyed by the source's artifact location
-	withheld map[string]error // by run ID: why the run was not imported
-	unlisted bool             // some runs or logged models could not be listed, so places is incomplete
+	mu          sync.Mutex
+	summary     Summary
+	progress    Progress
+	relocations map[string]relocation // locations in cohort, keyed by the source's artifact location
+	withheld    map[string]error      // by run ID: why the run was not imported
+	unlisted    bool                  // some runs or logged models could not be listed, so places is incomplete
 
 	unusedNames map[string]string // the entries of Rename that have not matched yet
 }
@@ -61,7 +61,7 @@ func New(c Config) *Importer {
 	c.Parallel = max(c.Parallel, 1)
 	c.Backoff = cmp.Or(c.Backoff, 250*time.Millisecond)
 	return &Importer{
-		Config: c, places: map[string]place{}, withheld: map[string]error{}, unusedNames: maps.Clone(c.Rename),
+		Config: c, relocations: map[string]relocation{}, withheld: map[string]error{}, unusedNames: maps.Clone(c.Rename),
 		summary: Summary{Failures: []Remark{}, Notes: []Remark{}},
 	}
 }

@@ -54,14 +54,14 @@ func (im *Importer) readHistories(ctx context.Context, run string, latest []sour
 	return points, nil
 }
 
-// prefix is a running hash of the first count points of a list.
-type prefix struct {
+// prefixHash is a running hash of the first count points of a list.
+type prefixHash struct {
 	count int
 	sum   hash.Hash
 }
 
 // extend adds points to the hash, and returns the new stamp, "COUNT:HASH".
-func (p *prefix) extend(points []tracking.Point) string {
+func (p *prefixHash) extend(points []tracking.Point) string {
 	for _, each := range points {
 		_, _ = fmt.Fprintf(p.sum, "%q %v %d %d %v\n", each.Key, each.Value, each.Time, each.Step, each.Of) // never fails
 	}
@@ -80,10 +80,10 @@ func (im *Importer) copyPoints(ctx context.Context, o owner, stamp string) error
 	slices.SortStableFunc(points, func(a, b tracking.Point) int {
 		return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.Step, b.Step), cmp.Compare(a.Key, b.Key), cmp.Compare(a.Value, b.Value))
 	})
-	sent := prefix{sum: sha256.New()}
+	sent := prefixHash{sum: sha256.New()}
 	digits, _, _ := strings.Cut(stamp, ":")
 	if count, err := strconv.Atoi(digits); err == nil && count >= 0 && count <= len(points) && sent.extend(points[:count]) != stamp {
-		sent = prefix{sum: sha256.New()}
+		sent = prefixHash{sum: sha256.New()}
 	}
 	for batch := range slices.Chunk(points[sent.count:], pointsBatch) {
 		if err := im.write(ctx, "points", fields{"owner": o.key, "stamp": sent.extend(batch), "points": batch}, &struct{}{}); err != nil {

@@ -129,7 +129,7 @@ func (im *Importer) copyLoggedModel(ctx context.Context, m member) {
 	info := reply.Model.Info
 	data := reply.Model.Data
 	if err != nil {
-		im.locked(func() { im.unlisted = true }) // the model's artifact location is unknown, so im.places is incomplete
+		im.locked(func() { im.unlisted = true }) // the model's artifact location is unknown, so im.relocations is incomplete
 	}
 	if err = cmp.Or(err, im.checkRun(info.Run)); err == nil {
 		o := owner{
@@ -146,7 +146,7 @@ func (im *Importer) copyLoggedModel(ctx context.Context, m member) {
 		}
 		result, err = im.copyOwner(ctx, o, tracking.Import{Model: model}, &model.Location)
 	} else if info.Location != "" {
-		im.setPlace(info.Location, place{err: err})
+		im.setRelocation(info.Location, relocation{err: err})
 	}
 	im.record(ctx, &im.summary.LoggedModels, item, result.Verdict, err)
 }
@@ -160,7 +160,7 @@ func (im *Importer) copyOwner(ctx context.Context, o owner, c tracking.Import, l
 	}
 	c.Overwrite = im.Overwrite
 	err = im.write(ctx, "record", c, &result)
-	im.setPlace(o.root.location, place{result.Location, reasonToWithhold(o.item, result.Verdict, err), result.Verdict == tracking.Deleted})
+	im.setRelocation(o.root.location, relocation{result.Location, reasonToWithhold(o.item, result.Verdict, err), result.Verdict == tracking.Deleted})
 	if err != nil || result.Verdict == tracking.Erased || result.Verdict == tracking.Deleted {
 		return result, err
 	}

@@ -58,9 +58,9 @@ func (o *erasedOwner) addTo(s *Store) { s.gone[o.ID] = true }
 // Encode implements journal.Record.
 func (o *erasedOwner) Encode() ([]byte, []string, error) { return encodeRecord(o) }
 
-// checkNotGone returns an error if any of the strings is the ID of an erased run or model. To check a file path, pass
+// checkNotErased returns an error if any of the strings is the ID of an erased run or model. To check a file path, pass
 // its elements.
-func (s *Store) checkNotGone(ids ...string) error {
+func (s *Store) checkNotErased(ids ...string) error {
 	if k := slices.IndexFunc(ids, func(id string) bool { return s.gone[id] }); k >= 0 {
 		return refuseWith(wire.CodeNotFound, "%s was deleted because it contained data of an erased student", ids[k])
 	}

@@ -94,7 +94,7 @@ func (s *Store) FilesIn(at string) (all []*File) {
 
 // checkFile returns an error if a file cannot be stored at its path.
 func (t *tx) checkFile(f *File) error {
-	if err := t.checkNotGone(strings.Split(f.Path, "/")...); err != nil {
+	if err := t.checkNotErased(strings.Split(f.Path, "/")...); err != nil {
 		return err
 	}
 	if f.Path == "" || len(t.dirs[f.Path]) > 0 {

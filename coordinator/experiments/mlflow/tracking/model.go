@@ -100,7 +100,7 @@ func (s *Store) Models() []*Model { return slices.Collect(maps.Values(s.models))
 
 func (t *tx) createModel(m *Model) (*Model, error) {
 	e, err := t.activeExperiment(m.Experiment)
-	if err := cmp.Or(err, t.checkNotGone(m.Run)); err != nil {
+	if err := cmp.Or(err, t.checkNotErased(m.Run)); err != nil {
 		return nil, err
 	}
 	if m.Params, err = (Pairs{}).withParams(m.Params, "the model"); err != nil {

@@ -74,8 +74,8 @@ func (p Pairs) withParams(more Pairs, owner string) (Pairs, error) {
 	return all, nil
 }
 
-// shortValue is the maximum length of an interned string. Longer strings rarely repeat.
-const shortValue = 64
+// maxInternedLength is the maximum length of an interned string. Longer strings rarely repeat.
+const maxInternedLength = 64
 
 // internStrings interns the short keys and values of points and pairs. It modifies them in place, so no other goroutine
 // may use them yet. Most runs use the same strings, and interning lets a search find them in the CPU cache.
@@ -91,7 +91,7 @@ func internStrings(points []Point, lists ...Pairs) {
 }
 
 func internString(text string) string {
-	if len(text) > shortValue {
+	if len(text) > maxInternedLength {
 		return text
 	}
 	return unique.Make(text).Value()

@@ -42,8 +42,8 @@ func (s *Store) LearnedDirs() (paths []string) {
 	return paths
 }
 
-// doomed lists the records that a purge removes.
-type doomed struct {
+// purgeSet lists the records that a purge removes.
+type purgeSet struct {
 	runs        []*Run
 	models      []*Model
 	experiments map[string]*Experiment
@@ -51,7 +51,7 @@ type doomed struct {
 
 // Finds reports whether a purge would change anything.
 func (s *Store) Finds(c *Purge) bool {
-	d := s.findDoomed(c)
+	d := s.findPurgeSet(c)
 	for _, h := range s.held {
 		if slices.ContainsFunc(s.FilesIn(h.Path), func(f *File) bool { return !isInAny(f.Path, c.Needed) }) {
 			return true
@@ -68,8 +68,8 @@ func (s *Store) readBy(m *Model) []string {
 	return m.Read
 }
 
-func (s *Store) findDoomed(c *Purge) doomed {
-	d := doomed{experiments: map[string]*Experiment{}}
+func (s *Store) findPurgeSet(c *Purge) purgeSet {
+	d := purgeSet{experiments: map[string]*Experiment{}}
 	isDue := func(deleted int64) bool { return deleted != 0 && deleted < c.DeletedBefore }
 	erasing := len(c.Datasets) > 0
 	for _, e := range s.experiments {
@@ -96,7 +96,7 @@ func (t *tx) purge(c *Purge) {
 	for _, id := range c.Datasets {
 		t.put(&erasedDataset{id})
 	}
-	d := t.findDoomed(c)
+	d := t.findPurgeSet(c)
 	for _, m := range d.models {
 		t.release(m, m.ID, m.Location, t.readBy(m))
 		delete(t.models, m.ID)

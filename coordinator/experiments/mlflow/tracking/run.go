@@ -66,22 +66,22 @@ func (r *Run) key() string { return RunKey(r.ID) }
 
 func (r *Run) addTo(s *Store) {
 	if s.runs[r.ID] == nil {
-		s.places[r.ID], s.runsOf[r.Experiment] = len(s.runsOf[r.Experiment]), append(s.runsOf[r.Experiment], nil)
+		s.runIndexes[r.ID], s.runsOf[r.Experiment] = len(s.runsOf[r.Experiment]), append(s.runsOf[r.Experiment], nil)
 	}
-	s.runsOf[r.Experiment][s.places[r.ID]] = r
+	s.runsOf[r.Experiment][s.runIndexes[r.ID]] = r
 	s.runs[r.ID] = r
 }
 
 // removeFrom removes the run from s. In s.runsOf, the experiment's last run moves into the gap.
 func (r *Run) removeFrom(s *Store) {
 	all := s.runsOf[r.Experiment]
-	place := s.places[r.ID]
+	place := s.runIndexes[r.ID]
 	last := all[len(all)-1]
 	all[place] = last
-	s.places[last.ID] = place
+	s.runIndexes[last.ID] = place
 	s.runsOf[r.Experiment] = slices.Delete(all, len(all)-1, len(all))
 	delete(s.runs, r.ID)
-	delete(s.places, r.ID)
+	delete(s.runIndexes, r.ID)
 }
 
 // Encode implements journal.Record.

@@ -20,13 +20,13 @@ type Store struct {
 	runs        map[string]*Run
 	// runsOf lists each experiment's runs in insertion order, which roughly matches their order in memory. Iterating
 	// over a map instead would make a search spend most of its time on cache misses.
-	runsOf map[string][]*Run
-	places map[string]int // index of each run in runsOf
-	models map[string]*Model
-	dirs   map[string]map[string]*File // directory path → entry name → file, or nil for a subdirectory
-	held   map[string]*Held
-	erased erasedSet
-	gone   map[string]bool // ids of erased runs and models
+	runsOf     map[string][]*Run
+	runIndexes map[string]int // index of each run in runsOf
+	models     map[string]*Model
+	dirs       map[string]map[string]*File // directory path → entry name → file, or nil for a subdirectory
+	held       map[string]*Held
+	erased     erasedSet
+	gone       map[string]bool // ids of erased runs and models
 
 	origins     map[string]map[string]*Origin // by owner and part
 	importedIDs map[string]bool               // IDs of imported experiments, including purged experiments
@@ -35,7 +35,7 @@ type Store struct {
 // New returns a store that contains only the default experiment.
 func New() *Store {
 	s := &Store{
-		experiments: map[string]*Experiment{}, runs: map[string]*Run{}, runsOf: map[string][]*Run{}, places: map[string]int{},
+		experiments: map[string]*Experiment{}, runs: map[string]*Run{}, runsOf: map[string][]*Run{}, runIndexes: map[string]int{},
 		models: map[string]*Model{}, dirs: map[string]map[string]*File{}, held: map[string]*Held{}, erased: erasedSet{}, gone: map[string]bool{},
 		origins: map[string]map[string]*Origin{}, importedIDs: map[string]bool{},
 	}

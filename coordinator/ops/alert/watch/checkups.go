@@ -13,9 +13,9 @@ const (
 	checkupTimeout  = 2 * time.Second
 )
 
-// askCoordinators fetches a health report from every coordinator, at most once per checkupInterval. If a coordinator
+// fetchHealthReports fetches a health report from every coordinator, at most once per checkupInterval. If a coordinator
 // does not respond, its previous report is kept, because it may only be down or busy.
-func (w *watcher) askCoordinators(ctx context.Context, now time.Time) {
+func (w *watcher) fetchHealthReports(ctx context.Context, now time.Time) {
 	if now.Sub(w.asked) < checkupInterval {
 		return
 	}

@@ -122,7 +122,7 @@ func (w *watcher) checkRules(ctx context.Context, now time.Time) {
 	if w.began.IsZero() {
 		w.began = now
 	}
-	w.askCoordinators(ctx, now)
+	w.fetchHealthReports(ctx, now)
 	if now.Sub(w.began) < settleTime {
 		return
 	}
@@ -191,16 +191,16 @@ func (w *watcher) addModelFacts(ctx context.Context, v *state.View, f *alert.Fac
 	}
 }
 
-// maxEnded is the number of most recently resolved incidents that are checked for due notices. Older incidents are
+// maxResolved is the number of most recently resolved incidents that are checked for due notices. Older incidents are
 // assumed to need none.
-const maxEnded = 200
+const maxResolved = 200
 
 // notify gives the notifier the notices that are due, and commits which ones were delivered. If
 // this coordinator fails between the delivery and the commit, the next leader sends the notice again.
 func (w *watcher) notify(ctx context.Context, v *state.View, now int64) {
 	delivered := w.notifier.Delivered()
 	w.notifier.Sync(alert.Due(alert.Mail{
-		Open: v.OpenAlerts(nil), Ended: v.EndedAlerts(nil, maxEnded), Silences: v.Silences(nil),
+		Open: v.OpenAlerts(nil), Ended: v.EndedAlerts(nil, maxResolved), Silences: v.Silences(nil),
 		Rules: w.settings.Rules, Receivers: w.notifier.Receivers(), Told: delivered, Now: now,
 	}))
 	var uncommitted []wire.DeliveredNotice
