@@ -271,7 +271,7 @@ func TestReKTOnGPU_RejectsSameInputsAsCPU(t *testing.T) {
 			"Load must be called first":           early,
 			"does not belong to the current step": e.Gradients(c.seqs, c.drop, alone),
 			"item -1":                             e.Gradients([]kernels.Sequence{negative}, c.drop, alone),
-			"and 0 answers":                       e.Gradients([]kernels.Sequence{unanswered}, c.drop, alone),
+			"but 0 answers":                       e.Gradients([]kernels.Sequence{unanswered}, c.drop, alone),
 			"holds the logits of 0 sequences":     e.Logits(c.seqs, nil),
 			"cannot average the gradient":         errors.Join(e.Gradients(nil, c.drop, alone), e.Reduce(alone)),
 		} {
