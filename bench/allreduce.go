@@ -43,7 +43,7 @@ func Allreduce(ctx context.Context, sizes []int) ([]Scenario, func(), error) {
 			return nil, nil, err
 		}
 		open = append(open, m.close)
-		r := &reducing{members: m, exchange: x, vectors: randomGradients(n), sums: randomGradients(n)}
+		r := &allreduceRun{members: m, exchange: x, vectors: randomGradients(n), sums: randomGradients(n)}
 		all = append(all, Scenario{Name: fmt.Sprintf("Allreduce/1MB/members=%d", n), Run: r.run})
 	}
 	return all, done, nil
@@ -66,8 +66,8 @@ func randomGradients(n int) [][]int64 {
 	return all
 }
 
-// reducing alternates between an allreduce and the raw exchange that is its baseline.
-type reducing struct {
+// allreduceRun alternates between an allreduce and the raw exchange that is its baseline.
+type allreduceRun struct {
 	members  *members
 	exchange *exchange
 	vectors  [][]int64
@@ -75,7 +75,7 @@ type reducing struct {
 	step     uint32
 }
 
-func (r *reducing) run(ctx context.Context) ([]Metric, error) {
+func (r *allreduceRun) run(ctx context.Context) ([]Metric, error) {
 	var bare, reduced []float64
 	for range allreduces {
 		took, err := r.measure(r.exchange.run)
@@ -100,7 +100,7 @@ func (r *reducing) run(ctx context.Context) ([]Metric, error) {
 
 // measure runs f on every rank concurrently, and returns the elapsed nanoseconds. The clock starts once every rank has
 // copied its input vector.
-func (r *reducing) measure(f func(rank int) error) (took float64, err error) {
+func (r *allreduceRun) measure(f func(rank int) error) (took float64, err error) {
 	var ready sync.WaitGroup
 	ready.Add(len(r.sums))
 	begun := make([]time.Time, len(r.sums))
@@ -136,11 +136,11 @@ func Shared(e Epoch, threads int) (Scenario, func(), error) {
 		Name: fmt.Sprintf("Allreduce/%s/members=2-%d", e.Name, half),
 		Run: func(ctx context.Context) ([]Metric, error) {
 			defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2*half + 1))
-			alone, err := e.shared(ctx, engines[:1])
+			alone, err := e.trainWithMembers(ctx, engines[:1])
 			if err != nil {
 				return nil, err
 			}
-			both, err := e.shared(ctx, engines[1:])
+			both, err := e.trainWithMembers(ctx, engines[1:])
 			return []Metric{
 				{"ns/op", float64(both.Nanoseconds())},
 				{"alone_ns/op", float64(alone.Nanoseconds())},
@@ -150,8 +150,8 @@ func Shared(e Epoch, threads int) (Scenario, func(), error) {
 	}, done, nil
 }
 
-// shared trains the epoch with one member per engine, and returns the elapsed time.
-func (e Epoch) shared(ctx context.Context, engines []*cpu.Engine) (time.Duration, error) {
+// trainWithMembers trains the epoch with one member per engine, and returns the elapsed time.
+func (e Epoch) trainWithMembers(ctx context.Context, engines []*cpu.Engine) (time.Duration, error) {
 	m, err := newMembers(ctx, len(engines), plainLink(0))
 	if err != nil {
 		return 0, err

@@ -215,12 +215,12 @@ func TestRace_RequiresPeersToMatchLoss(t *testing.T) {
 	if len(o.sorted) != len(o.train) || countAnswers(o.sorted) != countAnswers(o.train) {
 		t.Error("batches by length lose sequences")
 	}
-	want, err := o.want(t.Context(), "dense", true)
+	want, err := o.expectedLoss(t.Context(), "dense", true)
 	if err != nil || math.Abs(want-math.Ln2) > 0.1 {
 		t.Errorf("a dense step's loss is %g: %v", want, err)
 	}
 	for _, sorted := range []bool{false, true} {
-		epoch, err := o.want(t.Context(), "epoch", sorted)
+		epoch, err := o.expectedLoss(t.Context(), "epoch", sorted)
 		if err != nil {
 			t.Fatal(err)
 		}

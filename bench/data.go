@@ -73,7 +73,7 @@ func (d *dataRun) writeLog(ctx context.Context, c simulate.Config, rows int64) (
 	go func() {
 		defer close(done)
 		_, err := simulate.WriteCSV(lines, c)
-		if errors.Is(err, errAllLines) {
+		if errors.Is(err, errLineLimit) {
 			err = nil
 		}
 		w.CloseWithError(err)
@@ -85,8 +85,8 @@ func (d *dataRun) writeLog(ctx context.Context, c simulate.Config, rows int64) (
 	return err
 }
 
-// errAllLines is returned by a lineCounter that has reached its limit.
-var errAllLines = errors.New("the line limit is reached")
+// errLineLimit is returned by a lineCounter that has reached its limit.
+var errLineLimit = errors.New("the line limit is reached")
 
 // lineCounter counts the lines that are written through it, and stops at its limit. A limit of -1 means none.
 type lineCounter struct {
@@ -103,7 +103,7 @@ func (c *lineCounter) Write(p []byte) (int, error) {
 		}
 		if c.count == c.limit {
 			n, err := c.to.Write(p[:size])
-			return n, cmp.Or(err, errAllLines)
+			return n, cmp.Or(err, errLineLimit)
 		}
 	}
 	return c.to.Write(p)

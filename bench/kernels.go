@@ -52,14 +52,14 @@ func Kernels(loads []Load, on On) ([]Scenario, func(), error) {
 	return all, done, nil
 }
 
-// limited is an engine that can measure the peak throughput of its hardware.
-type limited interface {
+// peakMeasurer is an engine that can measure the peak throughput of its hardware.
+type peakMeasurer interface {
 	io.Closer
 	Peak(d time.Duration) float64
 }
 
 // open returns a scenario for each phase of a step with the given CPU instruction set, and the engine that they use.
-func (l Load) open(path cpu.Path, on On) ([]Scenario, limited, error) {
+func (l Load) open(path cpu.Path, on On) ([]Scenario, peakMeasurer, error) {
 	if l.Shape.Architecture == rekt.Name {
 		return rektScenarios(l, path, on)
 	}

@@ -30,13 +30,13 @@ func plainLink(rate float64) link {
 			if err != nil {
 				return nil, err
 			}
-			return &paced{Conn: c, rate: rate}, nil
+			return &pacedConn{Conn: c, rate: rate}, nil
 		},
 	}
 }
 
-// protect returns the link wrapped in the TLS that workers use between each other.
-func (k link) protect() (link, error) {
+// withTLS returns the link wrapped in the TLS that workers use between each other.
+func (k link) withTLS() (link, error) {
 	authority, err := pki.NewAuthority(time.Now(), nil)
 	if err != nil {
 		return k, err
@@ -59,9 +59,9 @@ func (k link) protect() (link, error) {
 	}, c.Accept(key, wire.CertificateReply{Cert: cert, Authorities: pki.Public([]wire.Authority{authority}, time.Now())})
 }
 
-// paced is a connection with a simulated bandwidth limit. As on a real network, a write blocks only when the send
+// pacedConn is a connection with a simulated bandwidth limit. As on a real network, a write blocks only when the send
 // buffer is full.
-type paced struct {
+type pacedConn struct {
 	net.Conn
 	rate float64 // bytes per second
 
@@ -72,7 +72,7 @@ type paced struct {
 // pacedBuffer is the size of the simulated send buffer in bytes.
 const pacedBuffer = 256 << 10
 
-func (p *paced) Write(b []byte) (int, error) {
+func (p *pacedConn) Write(b []byte) (int, error) {
 	n, err := p.Conn.Write(b)
 	p.mu.Lock()
 	if now := time.Now(); p.sent.Before(now) {
@@ -86,7 +86,7 @@ func (p *paced) Write(b []byte) (int, error) {
 }
 
 // duration returns the transmission time of n bytes.
-func (p *paced) duration(n int) time.Duration {
+func (p *pacedConn) duration(n int) time.Duration {
 	return time.Duration(float64(n) / p.rate * float64(time.Second))
 }
 
@@ -101,5 +101,5 @@ func (l pacedListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &paced{Conn: c, rate: l.rate}, nil
+	return &pacedConn{Conn: c, rate: l.rate}, nil
 }

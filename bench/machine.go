@@ -39,8 +39,8 @@ func (m Machine) header() string {
 		m.OS, m.Arch, m.CPU, m.Cores, m.Memory, m.Go, m.Kernels)
 }
 
-// processorTime returns the CPU time that this process has used.
-func processorTime() time.Duration {
+// processCPUTime returns the CPU time that this process has used.
+func processCPUTime() time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
 		return 0

@@ -62,9 +62,9 @@ func Peers(dir, python string, on On) []Peer {
 	}
 }
 
-// agreement is the maximum relative difference between two losses that counts as the same computation. A different
+// lossTolerance is the maximum relative difference between two losses that counts as the same computation. A different
 // order of float additions changes an epoch's mean loss in the fourth digit.
-const agreement = 2e-3
+const lossTolerance = 2e-3
 
 // outcome is the result of running one workload once.
 type outcome struct {
@@ -182,11 +182,11 @@ func (o *runner) qualify(ctx context.Context, event string, p *peer) (v Versus, 
 	if err != nil {
 		return v, err
 	}
-	want, err := o.want(ctx, event, p.Sorted)
+	want, err := o.expectedLoss(ctx, event, p.Sorted)
 	if err != nil {
 		return v, err
 	}
-	allowed := agreement * want
+	allowed := lossTolerance * want
 	if p.Coarse || o.of.On.BF16 {
 		allowed *= 10
 	}

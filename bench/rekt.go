@@ -56,7 +56,7 @@ func newReKTEpoch(l Load, sequences int) (Epoch, error) {
 // rektBackend computes the steps of a ReKT model on the CPU or on a GPU.
 type rektBackend interface {
 	dkt.Network
-	limited
+	peakMeasurer
 	Parts() []rekt.Part
 }
 
@@ -143,12 +143,12 @@ func (e *rektEngine) Logits(seqs []kernels.Sequence, z [][]float32) error {
 	return e.note("evaluate", func() error { return e.rektBackend.Logits(seqs, z) })
 }
 
-// alone is the gradient reducer for a group with one member. It does nothing.
-type alone struct{}
+// soloReducer is the gradient reducer for a group with one member. It does nothing.
+type soloReducer struct{}
 
-func (alone) Seat() (rank, size int) { return 0, 1 }
-func (alone) Start([]int64)          {}
-func (alone) Wait() error            { return nil }
+func (soloReducer) Seat() (rank, size int) { return 0, 1 }
+func (soloReducer) Start([]int64)          {}
+func (soloReducer) Wait() error            { return nil }
 
 // rektStepper repeatedly runs the phases of one ReKT training step.
 type rektStepper struct {
@@ -175,7 +175,7 @@ func rektScenarios(l Load, path cpu.Path, on On) ([]Scenario, *rektEngine, error
 	for _, q := range s.seqs {
 		s.logits = append(s.logits, make([]float32, len(q.In)))
 	}
-	gradients := func() error { return e.rektBackend.Gradients(s.seqs, kernels.Dropout{Rate: 0.3}, alone{}) }
+	gradients := func() error { return e.rektBackend.Gradients(s.seqs, kernels.Dropout{Rate: 0.3}, soloReducer{}) }
 	all := []Scenario{}
 	add := func(phase string, f func() error) {
 		name := fmt.Sprintf("Kernels/%s/%s/path=%s-%s", phase, l.Name, path, on)
@@ -188,7 +188,7 @@ func rektScenarios(l Load, path cpu.Path, on On) ([]Scenario, *rektEngine, error
 		name := fmt.Sprintf("Kernels/gradients/part=%s/%s/path=%s-%s", part.Name, l.Name, path, on)
 		all = append(all, Scenario{Name: name, Run: func(context.Context) ([]Metric, error) { return s.measure(gradients, part.Name) }})
 	}
-	add("reduce", func() error { return e.rektBackend.Reduce(alone{}) })
+	add("reduce", func() error { return e.rektBackend.Reduce(soloReducer{}) })
 	if on.GPU { // a GPU's update is asynchronous, so only a whole epoch shows its cost
 		return all, e, nil
 	}

@@ -136,8 +136,8 @@ func (o *runner) do(ctx context.Context, event string) (r outcome, err error) {
 	return r, err
 }
 
-// want returns cohort's mean loss over the batches that a competitor gets.
-func (o *runner) want(ctx context.Context, event string, sorted bool) (float64, error) {
+// expectedLoss returns cohort's mean loss over the batches that a competitor gets.
+func (o *runner) expectedLoss(ctx context.Context, event string, sorted bool) (float64, error) {
 	c := o.of.Epoch.Config
 	switch {
 	case event == "dense":
@@ -151,11 +151,11 @@ func (o *runner) want(ctx context.Context, event string, sorted bool) (float64, 
 		r, err := o.do(ctx, event)
 		return r.Loss, err
 	}
-	return o.overBatches(ctx, dkt.NewState(c))
+	return o.trainOnBatches(ctx, dkt.NewState(c))
 }
 
-// overBatches trains on the length-sorted batches and returns the mean loss.
-func (o *runner) overBatches(ctx context.Context, st *dkt.State) (float64, error) {
+// trainOnBatches trains on the length-sorted batches and returns the mean loss.
+func (o *runner) trainOnBatches(ctx context.Context, st *dkt.State) (float64, error) {
 	var loss, n int64
 	c := o.of.Epoch.Config
 	p := stepper{engine: o.engine, params: st.Params, sums: &kernels.Sums{Shape: c.Shape, Stays: true}}

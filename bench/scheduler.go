@@ -114,7 +114,7 @@ func (s *Scheduler) submit(ctx context.Context) (time.Duration, error) {
 
 // wait polls a job until it ends. If the last argument is not nil, each poll also lists all jobs, and the latencies of
 // both requests are recorded there.
-func (s *Scheduler) wait(ctx context.Context, id string, looks *looks) error {
+func (s *Scheduler) wait(ctx context.Context, id string, looks *readLatencies) error {
 	var index uint64
 	for {
 		start := time.Now()
@@ -143,8 +143,8 @@ func (s *Scheduler) wait(ctx context.Context, id string, looks *looks) error {
 	}
 }
 
-// looks holds the latencies of status and list requests in milliseconds.
-type looks struct{ status, list []float64 }
+// readLatencies holds the latencies of status and list requests in milliseconds.
+type readLatencies struct{ status, list []float64 }
 
 func millisecondsSince(t time.Time) float64 { return float64(time.Since(t).Microseconds()) / 1000 }
 
@@ -200,7 +200,7 @@ func deepGraph(n int) []string {
 
 func (s *Scheduler) graph(ctx context.Context, stages []string) ([]Metric, error) {
 	text := "name: graph\nkind: graph\nstages:\n- " + strings.Join(stages, "\n- ") + "\n"
-	seen := &looks{}
+	seen := &readLatencies{}
 	m, d, err := measureTime(func() error {
 		r, err := s.api.Submit(ctx, text)
 		if err != nil {

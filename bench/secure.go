@@ -29,7 +29,7 @@ func NewSecure(ctx context.Context, students int) (b *Secure, err error) {
 	path := filepath.Join(b.dir, "secret")
 	err = os.WriteFile(path, []byte(base64.StdEncoding.EncodeToString(secret)), 0o600)
 	for k, setting := range []atrest.Setting{{}, {Key: "file:" + path}} {
-		b.sides[k] = &secureSide{served: served{atRest: setting, tls: k == 1, workers: 2}}
+		b.sides[k] = &secureSide{servingCluster: servingCluster{atRest: setting, tls: k == 1, workers: 2}}
 		if err == nil {
 			err = b.sides[k].start(ctx, filepath.Join(b.dir, strconv.Itoa(k)), students)
 		}

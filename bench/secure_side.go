@@ -26,24 +26,24 @@ import (
 // secureSide is one of the compared clusters, together with allreduce groups and a blob store with the same security
 // settings.
 type secureSide struct {
-	served
-	members  [2]*members // two allreduce groups: one over unrestricted loopback, one over a link of 1 Gbit/s
-	vectors  [][]int64   // each member's input
-	sums     [][]int64   // each member's result
-	http     *http.Client
-	question []byte // body of a prediction request
-	blobs    *lake.DirStore
-	content  []byte       // blob contents; writeBlob changes the first 8 bytes
-	hash     string       // hash of the last blob written
-	spec     jobfile.Spec // the training job
-	count    int          // counter that makes blobs, attempts and steps unique
+	servingCluster
+	members     [2]*members // two allreduce groups: one over unrestricted loopback, one over a link of 1 Gbit/s
+	vectors     [][]int64   // each member's input
+	sums        [][]int64   // each member's result
+	http        *http.Client
+	predictBody []byte // body of a prediction request
+	blobs       *lake.DirStore
+	content     []byte       // blob contents; writeBlob changes the first 8 bytes
+	hash        string       // hash of the last blob written
+	spec        jobfile.Spec // the training job
+	count       int          // counter that makes blobs, attempts and steps unique
 }
 
 // start starts the cluster, deploys a model, and uploads the data for later training runs.
 func (s *secureSide) start(ctx context.Context, dir string, students int) error {
 	// The model and the requests have the size that "cohort bench serve" gives them by default.
 	asked := Asked{Shape: kernels.Shape{Skills: 136, Embed: 200, Hidden: 200, Layers: 1}, Length: 100}
-	if err := s.served.start(ctx, asked); err != nil {
+	if err := s.servingCluster.start(ctx, asked); err != nil {
 		return err
 	}
 	history := make([]int, asked.Length)
@@ -51,7 +51,7 @@ func (s *secureSide) start(ctx context.Context, dir string, students int) error 
 		history[k] = k
 	}
 	var err error
-	if s.question, err = json.Marshal(map[string]any{"inputs": [][]int{history}}); err != nil {
+	if s.predictBody, err = json.Marshal(map[string]any{"inputs": [][]int{history}}); err != nil {
 		return err
 	}
 	c := simulate.DefaultConfig()
@@ -107,7 +107,7 @@ func (s *secureSide) join(ctx context.Context) (err error) {
 	for k, rate := range []float64{0, gigabit} {
 		by := plainLink(rate)
 		if s.tls {
-			if by, err = by.protect(); err != nil {
+			if by, err = by.withTLS(); err != nil {
 				return err
 			}
 		}
@@ -148,7 +148,7 @@ func sumOver(network int) func(s *secureSide, ctx context.Context) error {
 
 // predict requests one prediction from the cluster's model.
 func (s *secureSide) predict(ctx context.Context) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, s.cluster.URL()+"/invocations", bytes.NewReader(s.question))
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, s.cluster.URL()+"/invocations", bytes.NewReader(s.predictBody))
 	if err != nil {
 		return err
 	}

@@ -45,26 +45,26 @@ type Asked struct {
 // Serving holds the targets of the serving benchmarks: a bare model, a standalone replica on loopback, and a second
 // replica behind a cluster's gateway.
 type Serving struct {
-	asked   Asked
-	server  *serve.Server
-	replica *serve.Replica
-	gateway served
-	model   *infer.Model // nil unless the model is a DKT model
-	steps   atomic.Int64 // number of steps sent to the replica
-	given   atomic.Int64 // number of attempts sent to the gateway
-	taught  bool         // whether the students' histories have been sent to the gateway
-	client  *direct.Client
-	bodies  [][]byte
-	codes   [][]int32
-	choices [][]byte // bodies of next-question requests
+	asked         Asked
+	server        *serve.Server
+	replica       *serve.Replica
+	gateway       servingCluster
+	model         *infer.Model // nil unless the model is a DKT model
+	steps         atomic.Int64 // number of steps sent to the replica
+	attemptsSent  atomic.Int64 // number of attempts sent to the gateway
+	historiesSent bool         // whether the students' histories have been sent to the gateway
+	client        *direct.Client
+	bodies        [][]byte
+	codes         [][]int32
+	choices       [][]byte // bodies of next-question requests
 }
 
 // maxConns limits the connections to a server. Further requests wait for a connection, and their latency includes the
 // wait.
 const maxConns = 128
 
-// bodiesMade is the number of distinct request bodies. They can be reused, because responses are not cached.
-const bodiesMade = 4096
+// distinctBodies is the number of distinct request bodies. They can be reused, because responses are not cached.
+const distinctBodies = 4096
 
 // NewServing starts the replicas. The standalone replica serves an untrained model, because the cost does not depend on
 // the weights.
@@ -82,7 +82,7 @@ func NewServing(ctx context.Context, a Asked) (s *Serving, err error) {
 		}
 	}
 	blobs := lake.NewMemory()
-	stage, err := keepModel(ctx, blobs, p, a.Length+1)
+	stage, err := storeModel(ctx, blobs, p, a.Length+1)
 	if err != nil {
 		return s, err
 	}
@@ -96,7 +96,7 @@ func NewServing(ctx context.Context, a Asked) (s *Serving, err error) {
 		return s, err
 	}
 	r := rand.New(rand.NewPCG(1, 9)) //nolint:gosec // benchmark data needs no secure randomness
-	for range bodiesMade {
+	for range distinctBodies {
 		codes := make([]int32, a.Length)
 		for k := range codes {
 			codes[k] = r.Int32N(int32(2 * a.Shape.Skills))
@@ -114,9 +114,9 @@ func NewServing(ctx context.Context, a Asked) (s *Serving, err error) {
 	return s, s.gateway.start(ctx, a)
 }
 
-// keepModel stores a model's weights and manifest, and returns a serve stage that refers to them with a valid
+// storeModel stores a model's weights and manifest, and returns a serve stage that refers to them with a valid
 // signature.
-func keepModel(ctx context.Context, blobs lake.Blobs, p *kernels.Params, window int) (stage wire.Stage, err error) {
+func storeModel(ctx context.Context, blobs lake.Blobs, p *kernels.Params, window int) (stage wire.Stage, err error) {
 	m := wire.ModelManifest{FormatVersion: 1, Model: "bench", Engine: "kernels", Window: window, WeightsHash: kernels.HashWeights(p)}
 	for k := range p.Shape.Skills {
 		m.Skills = append(m.Skills, strconv.Itoa(k))
@@ -170,10 +170,10 @@ func (s *Serving) Scenarios() []Scenario {
 	}
 	rated := func(what string) string { return name(fmt.Sprintf("%s/rate=%g-%d", what, s.asked.Rate, s.asked.Lanes)) }
 	atRate := func(what string, ask func(ctx context.Context, k int) error) Scenario {
-		return Scenario{Name: rated(what), Run: s.open(ask)}
+		return Scenario{Name: rated(what), Run: s.openLoop(ask)}
 	}
 	inTurn := func(what string, ask func(ctx context.Context, k int) error) Scenario {
-		return Scenario{Name: name(fmt.Sprintf("%s/clients=%d-%d", what, s.asked.Clients, s.asked.Lanes)), Run: s.closed(ask)}
+		return Scenario{Name: name(fmt.Sprintf("%s/clients=%d-%d", what, s.asked.Clients, s.asked.Lanes)), Run: s.closedLoop(ask)}
 	}
 	var all []Scenario
 	if s.model != nil {
@@ -184,7 +184,7 @@ func (s *Serving) Scenarios() []Scenario {
 	return append(all,
 		atRate("ping", s.ping), atRate("steps", s.step), s.withHistories(atRate("attempts", s.attempt)),
 		s.withHistories(atRate("student", s.view)), s.withHistories(atRate("next", s.next)),
-		s.withHistories(s.besideAttempts(rated("student+attempts"), s.view)), s.withHistories(s.besideAttempts(rated("next+attempts"), s.next)),
+		s.withHistories(s.duringAttempts(rated("student+attempts"), s.view)), s.withHistories(s.duringAttempts(rated("next+attempts"), s.next)),
 		inTurn("ping", s.ping), inTurn("steps", s.step), s.withHistories(inTurn("attempts", s.attempt)),
 		s.withHistories(inTurn("student", s.view)), s.withHistories(inTurn("next", s.next)),
 		inTurn("invocations", func(ctx context.Context, k int) error { return s.once(ctx, s.replica.Addr(), k) }),
@@ -241,11 +241,11 @@ func (s *Serving) do(ctx context.Context, method, url string, body []byte) error
 	})
 }
 
-// closed returns a closed-loop benchmark, in which each client sends its next request as soon as it gets a response.
-func (s *Serving) closed(ask func(ctx context.Context, k int) error) func(ctx context.Context) ([]Metric, error) {
+// closedLoop returns a closed-loop benchmark, in which each client sends its next request as soon as it gets a response.
+func (s *Serving) closedLoop(ask func(ctx context.Context, k int) error) func(ctx context.Context) ([]Metric, error) {
 	return func(ctx context.Context) ([]Metric, error) {
 		t := Traffic{start: time.Now()}
-		used := processorTime()
+		used := processCPUTime()
 		var asked atomic.Int64
 		var wg sync.WaitGroup
 		for range s.asked.Clients {
@@ -262,11 +262,11 @@ func (s *Serving) closed(ask func(ctx context.Context, k int) error) func(ctx co
 	}
 }
 
-// open returns an open-loop benchmark, which sends requests at a fixed rate.
-func (s *Serving) open(ask func(ctx context.Context, k int) error) func(ctx context.Context) ([]Metric, error) {
+// openLoop returns an open-loop benchmark, which sends requests at a fixed rate.
+func (s *Serving) openLoop(ask func(ctx context.Context, k int) error) func(ctx context.Context) ([]Metric, error) {
 	return func(ctx context.Context) ([]Metric, error) {
 		defer s.client.CloseIdle(0) // close this scenario's connections, or they could add up to more than the open-file limit
-		used := processorTime()
+		used := processCPUTime()
 		return metricsSince(used, StartTraffic(ctx, s.asked.Rate, max(1, int(s.asked.Rate*s.asked.Time.Seconds())), ask).Wait())
 	}
 }
@@ -275,5 +275,5 @@ func (s *Serving) open(ask func(ctx context.Context, k int) error) func(ctx cont
 // requests. The CPU time includes the clients, and is barely affected by other load on the machine.
 func metricsSince(used time.Duration, f Flow) ([]Metric, error) {
 	found, err := f.metrics()
-	return append(found, Metric{"cpu_us", float64((processorTime() - used).Microseconds()) / float64(f.Requests)}), err
+	return append(found, Metric{"cpu_us", float64((processCPUTime() - used).Microseconds()) / float64(f.Requests)}), err
 }

@@ -19,8 +19,8 @@ import (
 	"cohort/dkt/simulate"
 )
 
-// served is an in-process cluster that serves a model with one replica.
-type served struct {
+// servingCluster is an in-process cluster that serves a model with one replica.
+type servingCluster struct {
 	atRest  atrest.Setting
 	tls     bool
 	workers int // 0 means 1
@@ -32,7 +32,7 @@ type served struct {
 
 // start starts the cluster, briefly trains a model of the requested shape, and deploys it. The cost of serving does not
 // depend on the weights. The caller must call close even if start fails.
-func (s *served) start(ctx context.Context, a Asked) (err error) {
+func (s *servingCluster) start(ctx context.Context, a Asked) (err error) {
 	if s.dir, err = os.MkdirTemp("", "cohort-bench-"); err != nil {
 		return fmt.Errorf("create a temporary directory: %w", err)
 	}
@@ -60,7 +60,7 @@ func (s *served) start(ctx context.Context, a Asked) (err error) {
 const benchModel = "bench"
 
 // train submits a pipeline that ends with a deployment, and waits for it.
-func (s *served) train(ctx context.Context, a Asked) error {
+func (s *servingCluster) train(ctx context.Context, a Asked) error {
 	var log bytes.Buffer
 	few := simulate.Config{Students: 4 * a.Shape.Skills, Skills: a.Shape.Skills, Answers: 12, Seed: 1}
 	if _, err := simulate.WriteCSV(&log, few); err != nil {
@@ -88,7 +88,7 @@ func (s *served) train(ctx context.Context, a Asked) error {
 }
 
 // run submits a job and waits until it is done.
-func (s *served) run(ctx context.Context, spec jobfile.Spec) error {
+func (s *servingCluster) run(ctx context.Context, spec jobfile.Spec) error {
 	text, err := spec.Text()
 	if err != nil {
 		return err
@@ -112,7 +112,7 @@ func (s *served) run(ctx context.Context, spec jobfile.Spec) error {
 }
 
 // await waits until the model is serving.
-func (s *served) await(ctx context.Context) error {
+func (s *servingCluster) await(ctx context.Context) error {
 	for index := uint64(0); ; {
 		d, next, err := s.api.Deployment(ctx, benchModel, index, time.Second)
 		switch {
@@ -128,7 +128,7 @@ func (s *served) await(ctx context.Context) error {
 }
 
 // close stops the cluster and removes its directory.
-func (s *served) close() error {
+func (s *servingCluster) close() error {
 	var faults []error
 	if s.api != nil {
 		s.api.Close()

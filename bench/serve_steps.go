@@ -36,7 +36,7 @@ func (s *Serving) step(ctx context.Context, _ int) error {
 
 // attempt sends a student's next answer to the gateway, which stores it durably before it responds.
 func (s *Serving) attempt(ctx context.Context, _ int) error {
-	student, at, a := s.answerOf(s.given.Add(1) - 1)
+	student, at, a := s.answerOf(s.attemptsSent.Add(1) - 1)
 	body, err := json.Marshal(map[string]any{"id": strconv.FormatInt(at, 10), "skill": a.Skill, "correct": a.Correct, "item": a.Item})
 	if err != nil {
 		return fmt.Errorf("encode attempt: %w", err)

@@ -26,7 +26,7 @@ func (s *Serving) next(ctx context.Context, k int) error {
 
 // encodeChoices returns the bodies of distinct next-question requests.
 func encodeChoices(skills int) (bodies [][]byte, err error) {
-	bodies = make([][]byte, bodiesMade)
+	bodies = make([][]byte, distinctBodies)
 	for k := range bodies {
 		q := wire.NextRequest{After: map[string][]string{"1": {"0"}}}
 		for n := range candidates {
@@ -39,11 +39,11 @@ func encodeChoices(skills int) (bodies [][]byte, err error) {
 	return bodies, nil
 }
 
-// besideAttempts returns an open-loop scenario that measures the given request while attempts arrive at the same rate.
-func (s *Serving) besideAttempts(name string, ask func(ctx context.Context, k int) error) Scenario {
+// duringAttempts returns an open-loop scenario that measures the given request while attempts arrive at the same rate.
+func (s *Serving) duringAttempts(name string, ask func(ctx context.Context, k int) error) Scenario {
 	return Scenario{Name: name, Run: func(ctx context.Context) ([]Metric, error) {
 		attempts := StartTraffic(ctx, s.asked.Rate, 0, s.attempt)
-		found, err := s.open(ask)(ctx)
+		found, err := s.openLoop(ask)(ctx)
 		if f := attempts.Stop(); err == nil && f.Failed > 0 {
 			return nil, fmt.Errorf("%d attempts failed: %w", f.Failed, f.Faults)
 		}
@@ -55,25 +55,25 @@ func (s *Serving) besideAttempts(name string, ask func(ctx context.Context, k in
 // are selected.
 func (s *Serving) withHistories(measured Scenario) Scenario {
 	return Scenario{Name: measured.Name, Run: func(ctx context.Context) ([]Metric, error) {
-		if !s.taught {
+		if !s.historiesSent {
 			if err := s.sendHistories(ctx); err != nil {
 				return nil, fmt.Errorf("send histories: %w", err)
 			}
-			s.taught = true
+			s.historiesSent = true
 		}
 		return measured.Run(ctx)
 	}}
 }
 
-// longestHistory is the maximum number of attempts that the gateway accepts in one request.
-const longestHistory = 1000
+// maxAttemptsPerRequest is the maximum number of attempts that the gateway accepts in one request.
+const maxAttemptsPerRequest = 1000
 
 // sendHistories gives each student a history of 1 to about 3*Length answers, one minute apart. It then seals the
 // attempt log, because most history in a long-running cluster is sealed.
 func (s *Serving) sendHistories(ctx context.Context) error {
 	now := time.Now()
 	for student := range students {
-		all := make([]map[string]any, 1+student*min(3*s.asked.Length, longestHistory)/students)
+		all := make([]map[string]any, 1+student*min(3*s.asked.Length, maxAttemptsPerRequest)/students)
 		for k := range all {
 			_, _, a := s.answerOf(int64(k*students + student))
 			all[k] = map[string]any{

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// maxFaults is the maximum number of errors that a Traffic keeps.
-const maxFaults = 5
+// maxErrors is the maximum number of errors that a Traffic keeps.
+const maxErrors = 5
 
 // Traffic is an open-loop load generator. It sends requests at a fixed rate, whether or not earlier requests have
 // completed. Latency is measured from when a request was due, so it includes any delay in sending.
@@ -70,7 +70,7 @@ func (t *Traffic) note(d time.Duration, err error) {
 		return
 	}
 	t.failed++
-	if len(t.faults) < maxFaults {
+	if len(t.faults) < maxErrors {
 		t.faults = append(t.faults, err)
 	}
 }

@@ -96,7 +96,7 @@ func (e Epoch) open(on On) (run func(context.Context) ([]Metric, error), engine 
 }
 
 func (e Epoch) run(ctx context.Context, engine Engine) ([]Metric, error) {
-	b := &clocked{Backend: engine, spent: map[string]time.Duration{}}
+	b := &timedBackend{Backend: engine, spent: map[string]time.Duration{}}
 	phases := []string{"load", "gradients", "derive", "adam", "evaluate"}
 	flop := func() float64 { return countFLOP(e.Config.Shape, int(e.Data.Train.Answers())) }
 	return e.measure(ctx, dkt.NetworkOf(b, e.Config.Shape), engine.Peak, b.spent, phases, flop)
@@ -133,49 +133,49 @@ func (e Epoch) measure(
 	return append(metrics, Metric{"rest_percent", 100 * rest.Seconds() / whole.Seconds()}), nil
 }
 
-// clocked wraps a backend and accumulates the time spent in each phase. Time outside the backend is reported as "rest".
-// It includes batch selection, metrics and hashing the weights.
-type clocked struct {
+// timedBackend wraps a backend and accumulates the time spent in each phase. Time outside the backend is reported as
+// "rest". It includes batch selection, metrics and hashing the weights.
+type timedBackend struct {
 	dkt.Backend
 	spent map[string]time.Duration
 }
 
-func (c *clocked) note(phase string, f func() error) error {
+func (c *timedBackend) note(phase string, f func() error) error {
 	start := time.Now()
 	err := f()
 	c.spent[phase] += time.Since(start)
 	return err
 }
 
-func (c *clocked) Load(p *kernels.Params) error {
+func (c *timedBackend) Load(p *kernels.Params) error {
 	return c.note("load", func() error { return c.Backend.Load(p) })
 }
 
-func (c *clocked) Gradients(seqs []kernels.Sequence, d kernels.Dropout, g *kernels.Sums) error {
+func (c *timedBackend) Gradients(seqs []kernels.Sequence, d kernels.Dropout, g *kernels.Sums) error {
 	return c.note("gradients", func() error { return c.Backend.Gradients(seqs, d, g) })
 }
 
-func (c *clocked) Logits(seqs []kernels.Sequence, z [][]float32) error {
+func (c *timedBackend) Logits(seqs []kernels.Sequence, z [][]float32) error {
 	return c.note("evaluate", func() error { return c.Backend.Logits(seqs, z) })
 }
 
-func (c *clocked) DeriveShare(p *kernels.Params, g *kernels.Sums, rank, size int, d *kernels.Derived) error {
+func (c *timedBackend) DeriveShare(p *kernels.Params, g *kernels.Sums, rank, size int, d *kernels.Derived) error {
 	return c.note("derive", func() error { return c.Backend.DeriveShare(p, g, rank, size, d) })
 }
 
-func (c *clocked) Mean(g *kernels.Sums, d *kernels.Derived, out *kernels.Gradient) error {
+func (c *timedBackend) Mean(g *kernels.Sums, d *kernels.Derived, out *kernels.Gradient) error {
 	return c.note("derive", func() error { return c.Backend.Mean(g, d, out) })
 }
 
-func (c *clocked) Adam(theta, m, v []float32, grad *kernels.Gradient, a kernels.AdamStep, absent kernels.Absent) error {
+func (c *timedBackend) Adam(theta, m, v []float32, grad *kernels.Gradient, a kernels.AdamStep, absent kernels.Absent) error {
 	return c.note("adam", func() error { return c.Backend.Adam(theta, m, v, grad, a, absent) })
 }
 
-func (c *clocked) CatchUp(theta, m, v []float32, g *kernels.Sums) error {
+func (c *timedBackend) CatchUp(theta, m, v []float32, g *kernels.Sums) error {
 	return c.note("adam", func() error { return c.Backend.CatchUp(theta, m, v, g) })
 }
 
-func (c *clocked) Settle(theta, m, v []float32) error {
+func (c *timedBackend) Settle(theta, m, v []float32) error {
 	return c.note("adam", func() error { return c.Backend.Settle(theta, m, v) })
 }
 

@@ -48,7 +48,7 @@ func (p *program) silenced(c *cli.Context, api *client.Client, q wire.SilenceReq
 		return p.printJSON(r)
 	}
 	p.printf("%s\n", r.ID)
-	p.talk("silenced for %s; to end the silence early, run \"cohort alert silence --end %s\"", formatDuration(time.Duration(q.ForMS)*time.Millisecond), r.ID)
+	p.inform("silenced for %s; to end the silence early, run \"cohort alert silence --end %s\"", formatDuration(time.Duration(q.ForMS)*time.Millisecond), r.ID)
 	return nil
 }
 

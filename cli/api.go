@@ -41,8 +41,8 @@ func (p *program) connect(addrs ...string) *client.Client { return p.connectAs("
 // connectAs returns a client that authenticates with the token. Main closes the client.
 func (p *program) connectAs(token string, addrs ...string) *client.Client {
 	c := client.New(addrs, client.Options{Actor: p.actor(), Token: token, OnSilent: func(addr string) {
-		if _, said := p.silent.LoadOrStore(addr, true); !said {
-			p.talk("%s accepts connections but does not respond", addr)
+		if _, said := p.unresponsive.LoadOrStore(addr, true); !said {
+			p.inform("%s accepts connections but does not respond", addr)
 		}
 	}})
 	p.clients = append(p.clients, c)
@@ -91,7 +91,7 @@ func (p *program) upload(ctx context.Context, to store, path string, pack bool) 
 	if has, err := to.Has(ctx, hash); err != nil || has {
 		return hash, err
 	}
-	p.talk("uploading %s (%s)", filepath.Base(path), formatBytes(size))
+	p.inform("uploading %s (%s)", filepath.Base(path), formatBytes(size))
 	if err := to.PutHashed(ctx, hash, size, f); err != nil {
 		if latest, _, readErr := hashContent(ctx, f); readErr == nil && latest != hash {
 			err = errFileChanged
@@ -106,7 +106,7 @@ var errFileChanged = errors.New("the file changed while it was read")
 // hashContent returns the hash and the size of a file's whole content.
 func hashContent(ctx context.Context, f *os.File) (hash string, size int64, err error) {
 	sum := sha256.New()
-	size, err = io.Copy(sum, stoppable{ctx, io.NewSectionReader(f, 0, math.MaxInt64)})
+	size, err = io.Copy(sum, stoppableReader{ctx, io.NewSectionReader(f, 0, math.MaxInt64)})
 	return hex.EncodeToString(sum.Sum(nil)), size, err
 }
 
@@ -122,13 +122,13 @@ func openClientFile(ctx context.Context, path string, pack bool) (*os.File, erro
 	return os.Open(path)
 }
 
-// stoppable is a reader that fails once its context is done.
-type stoppable struct {
+// stoppableReader is a reader that fails once its context is done.
+type stoppableReader struct {
 	ctx context.Context //nolint:containedctx // Read takes no context
 	r   io.Reader
 }
 
-func (s stoppable) Read(b []byte) (int, error) {
+func (s stoppableReader) Read(b []byte) (int, error) {
 	if err := s.ctx.Err(); err != nil {
 		return 0, err
 	}
@@ -147,7 +147,7 @@ func resolveFiles(ctx context.Context, spec *jobfile.Spec, dir string, hashOf fu
 		return err
 	}
 	for _, f := range clientFiles(spec) {
-		path, err := locateFile(dir, *f.path, f.key, f.beside)
+		path, err := locateFile(dir, *f.path, f.key, f.searchDir)
 		if err != nil {
 			return err
 		}
@@ -170,7 +170,7 @@ func resolveFiles(ctx context.Context, spec *jobfile.Spec, dir string, hashOf fu
 type clientFile struct {
 	key        string
 	path, name *string
-	beside     string // additional directory to search; see locateFile
+	searchDir  string // additional directory to search; see locateFile
 }
 
 func clientFiles(spec *jobfile.Spec) []clientFile {
@@ -183,7 +183,7 @@ func clientFiles(spec *jobfile.Spec) []clientFile {
 	}
 	if spec.Data.Lookup.File != "" && !jobfile.Stored(spec.Data.Lookup.File) {
 		files = append(files, clientFile{
-			key: "data.lookup.file", path: &spec.Data.Lookup.File, name: &spec.Data.Lookup.FileName, beside: filepath.Dir(spec.Data.Events),
+			key: "data.lookup.file", path: &spec.Data.Lookup.File, name: &spec.Data.Lookup.FileName, searchDir: filepath.Dir(spec.Data.Events),
 		})
 	}
 	if spec.Split.File != "" && !jobfile.Stored(spec.Split.File) {
@@ -193,8 +193,8 @@ func clientFiles(spec *jobfile.Spec) []clientFile {
 }
 
 // locateFile returns the path of a file that a job file refers to. It tries these directories in order: the job file's
-// directory (dir), the extra directory (beside) relative to dir, the extra directory relative to the working directory,
-// and the working directory. key is the job file key to name in the error.
+// directory (dir), the extra directory (searchDir) relative to dir, the extra directory relative to the working
+// directory, and the working directory. key is the job file key to name in the error.
 func locateFile(dir, path, key, beside string) (string, error) {
 	tries := []string{path}
 	if !filepath.IsAbs(path) {

@@ -30,10 +30,10 @@ Exit codes with --dry-run: 0 no changes, 1 changes are pending, 255 error.`
 func (p *program) apply(c *cli.Context) error {
 	dir, err := apply.Read(c.Args().First())
 	if err != nil {
-		p.talk("nothing was changed because of these errors:")
+		p.inform("nothing was changed because of these errors:")
 		return err
 	}
-	p.talkWarnings(dir.Warnings)
+	p.printWarnings(dir.Warnings)
 	api, err := p.client(c)
 	if err != nil {
 		return err

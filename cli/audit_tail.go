@@ -137,7 +137,7 @@ func (t *tail) printAll(ctx context.Context, readers []*auditReader) error {
 				}
 				last = err
 				silent[r] = true
-				t.p.talk("coordinator %s is not responding; records that exist only on that coordinator are missing", r.id)
+				t.p.inform("coordinator %s is not responding; records that exist only on that coordinator are missing", r.id)
 				continue
 			}
 			if len(r.lines) > 0 && (next == nil || r.lines[0].Time < next.lines[0].Time) {

@@ -36,8 +36,8 @@ func gpuFlags() []cli.Flag {
 	}
 }
 
-// onOf returns the threads, device and precision that the flags select for a benchmark.
-func onOf(c *cli.Context) bench.On {
+// deviceOf returns the threads, device and precision that the flags select for a benchmark.
+func deviceOf(c *cli.Context) bench.On {
 	return bench.On{Threads: c.Int("threads"), GPU: c.Bool("gpu"), BF16: c.Bool("bf16")}
 }
 
@@ -104,7 +104,7 @@ func (p *program) benchKernels(c *cli.Context) error {
 			loads = append(loads, l)
 		}
 	}
-	scenarios, done, err := bench.Kernels(loads, onOf(c))
+	scenarios, done, err := bench.Kernels(loads, deviceOf(c))
 	if err != nil {
 		return err
 	}
@@ -173,7 +173,7 @@ func (p *program) benchTrain(c *cli.Context) error {
 			epochs[k].Name += fmt.Sprintf("/B=%d", batch)
 		}
 	}
-	scenarios, done, err := bench.Train(epochs, onOf(c))
+	scenarios, done, err := bench.Train(epochs, deviceOf(c))
 	if err != nil {
 		return err
 	}
@@ -241,7 +241,7 @@ func (p *program) benchRun(c *cli.Context, scenarios []bench.Scenario) error {
 		return usagef("--count and --threads must be at least 1")
 	}
 	if p.format == "table" {
-		p.talk("running %s, %s each after a warm-up", plural(len(scenarios), "benchmark"), plural(c.Int("count"), "time"))
+		p.inform("running %s, %s each after a warm-up", plural(len(scenarios), "benchmark"), plural(c.Int("count"), "time"))
 	}
 	var report *bench.Report
 	err := runPromptly(c.Context, func(ctx context.Context) (err error) {

@@ -128,7 +128,7 @@ func (p *program) runJobBenchmark(ctx context.Context, b bench.JobBenchmark, stu
 		return nil, err
 	}
 	if b.Events == "" {
-		p.talk("simulating %s", plural(students, "student"))
+		p.inform("simulating %s", plural(students, "student"))
 		config := simulate.DefaultConfig()
 		config.Students = students
 		b.Events = filepath.Join(b.Dir, "events.csv")
@@ -140,7 +140,7 @@ func (p *program) runJobBenchmark(ctx context.Context, b bench.JobBenchmark, stu
 			return nil, err
 		}
 	}
-	return report, b.Run(ctx, report, count, p.benchLines(), func(round int, name string) { p.talk("run %d of %d: %s", round, count, name) })
+	return report, b.Run(ctx, report, count, p.benchLines(), func(round int, name string) { p.inform("run %d of %d: %s", round, count, name) })
 }
 
 // printJobBenchmark prints the measurements for each part of the job, and any comparisons in the report.

@@ -53,13 +53,13 @@ func (p *program) benchPeers(c *cli.Context) error {
 			return err
 		}
 	}
-	race, err := bench.NewRace(c.Context, l, c.Int("hidden"), onOf(c), bench.Peers(c.String("programs"), c.String("python"), onOf(c)))
+	race, err := bench.NewRace(c.Context, l, c.Int("hidden"), deviceOf(c), bench.Peers(c.String("programs"), c.String("python"), deviceOf(c)))
 	if err != nil {
 		return err
 	}
 	race.Epoch.Config.Batch = c.Int("batch")
 	if p.format == "table" {
-		p.talk("running %s", plural(c.Int("count"), "round"))
+		p.inform("running %s", plural(c.Int("count"), "round"))
 	}
 	machine, all, err := race.Run(c.Context, c.Int("count"), p.benchLines())
 	if err != nil {

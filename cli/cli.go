@@ -72,8 +72,8 @@ type program struct {
 	lines  *slog.Logger // receives all stderr messages if the process logs JSON; nil for plain text
 	disk   durable.Disk // stores the saved logins
 
-	clients []*client.Client // closed when Main returns
-	silent  sync.Map         // addresses that were already reported as unresponsive
+	clients      []*client.Client // closed when Main returns
+	unresponsive sync.Map         // addresses that were already reported as unresponsive
 }
 
 func environmentMap(env []string) map[string]string {
@@ -101,7 +101,7 @@ func (p *program) run(ctx context.Context, call *call) error {
 	if call.help {
 		return p.help(call)
 	}
-	if err := p.layer(call); err != nil {
+	if err := p.fillUnsetFlags(call); err != nil {
 		return err
 	}
 	app := &cli.App{
@@ -128,8 +128,8 @@ func (p *program) terminal() bool {
 	return onTerminal(p.err.w) && p.env["TERM"] != "dumb"
 }
 
-// talk writes a message for the user to stderr, unless --quiet is set.
-func (p *program) talk(format string, args ...any) {
+// inform writes a message for the user to stderr, unless --quiet is set.
+func (p *program) inform(format string, args ...any) {
 	switch {
 	case p.quiet:
 	case p.lines != nil:

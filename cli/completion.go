@@ -48,24 +48,25 @@ func (p *program) complete() {
 		begun = words[len(words)-1]
 		words = words[:len(words)-1]
 	}
-	for _, word := range p.mayFollow(words[min(1, len(words)):], begun) {
+	for _, word := range p.completionCandidates(words[min(1, len(words)):], begun) {
 		if strings.HasPrefix(word, begun) {
 			p.printf("%s\n", word)
 		}
 	}
 }
 
-// mayFollow returns completion candidates. words are the complete words so far, and begun is the partial word at the
-// cursor. After a flag that takes a value, the candidates are that flag's values. Otherwise they are flag names if
-// begun starts with a dash, and subcommands if it does not. If there are none, the shell completes a file name.
-func (p *program) mayFollow(words []string, begun string) (may []string) {
+// completionCandidates returns completion candidates. words are the complete words so far, and begun is the partial
+// word at the cursor. After a flag that takes a value, the candidates are that flag's values. Otherwise they are flag
+// names if begun starts with a dash, and subcommands if it does not. If there are none, the shell completes a file
+// name.
+func (p *program) completionCandidates(words []string, begun string) (may []string) {
 	if last := len(words) - 1; last >= 0 && strings.HasPrefix(words[last], "-") {
-		call, err := parseBegun(p.commands(), words[:last])
+		call, err := parsePartial(p.commands(), words[:last])
 		if err == nil && call.leaf() != nil && call.wantsValue(strings.TrimLeft(words[last], "-")) {
 			return choicesOf(flagOf(call.leaf(), strings.TrimLeft(words[last], "-")))
 		}
 	}
-	call, err := parseBegun(p.commands(), words)
+	call, err := parsePartial(p.commands(), words)
 	switch {
 	case err != nil:
 	case strings.HasPrefix(begun, "-") && call.leaf() != nil:
@@ -73,7 +74,7 @@ func (p *program) mayFollow(words []string, begun string) (may []string) {
 			may = append(may, "--"+f.Names()[0])
 		}
 	default:
-		for _, c := range call.below() {
+		for _, c := range call.subcommands() {
 			may = append(may, c.Name)
 		}
 	}

@@ -34,16 +34,16 @@ func (s configFile) values() map[string]string {
 	}
 }
 
-// layer fills in the flags that the command line omits. In order of precedence, it uses the COHORT_* environment
+// fillUnsetFlags fills in the flags that the command line omits. In order of precedence, it uses the COHORT_* environment
 // variables, the project's file, the user's file and the most recent login.
-func (p *program) layer(c *call) error {
-	sources := []settingsLayer{{values: p.variables(c), named: func(flag string) string { return variableOf(flag) }}}
+func (p *program) fillUnsetFlags(c *call) error {
+	sources := []settingsLayer{{values: p.variables(c), sourceOf: func(flag string) string { return variableOf(flag) }}}
 	for _, path := range p.files() {
 		s, err := readSettings(path)
 		if err != nil {
 			return err
 		}
-		sources = append(sources, settingsLayer{values: s.values(), named: func(string) string { return path }})
+		sources = append(sources, settingsLayer{values: s.values(), sourceOf: func(string) string { return path }})
 	}
 	l, err := p.readLogins()
 	if err != nil {
@@ -51,7 +51,7 @@ func (p *program) layer(c *call) error {
 	}
 	if len(l.Clusters) > 0 {
 		sources = append(sources, settingsLayer{
-			values: map[string]string{"addr": l.Clusters[0].Addr}, named: func(string) string { return p.loginsPath() },
+			values: map[string]string{"addr": l.Clusters[0].Addr}, sourceOf: func(string) string { return p.loginsPath() },
 		})
 	}
 	for _, f := range c.leaf().Flags {
@@ -61,7 +61,7 @@ func (p *program) layer(c *call) error {
 				break
 			}
 			if v := s.values[name]; v != "" {
-				g := given{name: name, value: v, set: true, origin: s.named(name)}
+				g := givenFlag{name: name, value: v, set: true, origin: s.sourceOf(name)}
 				if err := c.checkFlag(&g); err != nil {
 					return err
 				}
@@ -74,8 +74,8 @@ func (p *program) layer(c *call) error {
 
 // settingsLayer is one source of flag values.
 type settingsLayer struct {
-	values map[string]string   // flag → value
-	named  func(string) string // returns the variable or file that a flag's value came from
+	values   map[string]string   // flag → value
+	sourceOf func(string) string // returns the variable or file that a flag's value came from
 }
 
 func variableOf(flag string) string {
@@ -92,7 +92,7 @@ func (p *program) variables(c *call) map[string]string {
 }
 
 func (c *call) hasAny(names []string) bool {
-	return slices.ContainsFunc(c.flags, func(g given) bool { return slices.Contains(names, g.name) })
+	return slices.ContainsFunc(c.flags, func(g givenFlag) bool { return slices.Contains(names, g.name) })
 }
 
 // files returns the paths of the settings files in order of precedence.

@@ -79,7 +79,7 @@ func (p *program) coordinator(c *cli.Context) error {
 	}
 	config.Version = versionText()
 	config.Logger = log.Logger
-	config.Bootstraps = func() bool { return namesNoOthers(c) }
+	config.Bootstraps = func() bool { return hasNoJoinAddresses(c) }
 	config.JoinToken = func() (string, error) { return p.nodeSecret(c.String("config"), "join_token", f.JoinToken) }
 	bootstraps := len(f.Join) == 0 && !pki.Exists(f.DataDir) && f.StaticTokens.Admin == ""
 	node.RelaxCollector(c.Context)
@@ -87,10 +87,10 @@ func (p *program) coordinator(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	p.talk("coordinator %s at %s, data in %s", f.ID, n.URL(), f.DataDir)
+	p.inform("coordinator %s at %s, data in %s", f.ID, n.URL(), f.DataDir)
 	path = filepath.Join(f.DataDir, keys.AdminTokenFile)
 	if _, err := os.Stat(path); strings.HasPrefix(n.URL(), "https://") && (bootstraps || err == nil) {
-		p.talk("to log in as the first admin, run: cohort login --token-file %s %s", path, strings.TrimPrefix(n.URL(), "https://"))
+		p.inform("to log in as the first admin, run: cohort login --token-file %s %s", path, strings.TrimPrefix(n.URL(), "https://"))
 	}
 	service := systemd.Report(c.Context, p.env, n, log.Logger)
 	for {
@@ -108,9 +108,9 @@ func (p *program) coordinator(c *cli.Context) error {
 	}
 }
 
-// namesNoOthers rereads the configuration file and reports whether it has no join addresses. It rereads the file
+// hasNoJoinAddresses rereads the configuration file and reports whether it has no join addresses. It rereads the file
 // because the coordinator will use the current contents at its next start.
-func namesNoOthers(c *cli.Context) bool {
+func hasNoJoinAddresses(c *cli.Context) bool {
 	f, _, err := readCoordinatorFile(c)
 	return err == nil && len(f.Join) == 0
 }

@@ -69,14 +69,14 @@ func (p *program) reviewGuesses(c *cli.Context, log decode.File, header []string
 
 func (p *program) note(text string) {
 	if text != "" {
-		p.talk("note: %s", text)
+		p.inform("note: %s", text)
 	}
 }
 
 // reviewPresetLookup warns if a preset has several lookup files, and the log's name does not say which belongs to it.
 func (p *program) reviewPresetLookup(c *cli.Context, s jobfile.DataSpec) {
 	if !setsKey(c, "data.lookup.file") && !s.FitPresetLookup() {
-		p.talk("warning: the name of the log does not say to which task it belongs, so the skills are read from %s. For another task, set data.lookup.file",
+		p.inform("warning: the name of the log does not say to which task it belongs, so the skills are read from %s. For another task, set data.lookup.file",
 			s.Lookup.File)
 	}
 }

@@ -61,7 +61,7 @@ func (p *program) dataImport(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	p.talkWarnings(spec.Warnings(time.Now()))
+	p.printWarnings(spec.Warnings(time.Now()))
 	if c.Bool("preview") {
 		return p.previewImport(c.Context, spec)
 	}

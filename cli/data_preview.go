@@ -80,7 +80,7 @@ func (p *program) previewImport(ctx context.Context, spec jobfile.Spec) error {
 	if err := p.printDataSection(spec.Data); err != nil {
 		return err
 	}
-	p.talk("Nothing was stored. To import the data, repeat the command without --preview.")
+	p.inform("Nothing was stored. To import the data, repeat the command without --preview.")
 	return nil
 }
 

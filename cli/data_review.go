@@ -41,13 +41,13 @@ func (p *program) reviewColumns(c *cli.Context, s *jobfile.DataSpec) {
 	case len(models) > 0 && len(detect.SkillModels([]string{s.Columns.Skill})) > 0:
 		p.chooseSkillModel(c.Context, log, models, &s.Columns)
 	case activity != "" && s.Columns.Skill == s.Columns.Item:
-		p.talk("note: no skill column was detected, so each item is its own skill; to use another column, pass --skill COLUMN")
+		p.inform("note: no skill column was detected, so each item is its own skill; to use another column, pass --skill COLUMN")
 	}
 	if activity == "" {
 		return
 	}
 	if kinds := activityKinds(c, log, activity, s.Columns.Correct.Column); len(kinds) > 1 {
-		p.talk("warning: rows with a result have several values of %s, such as %s; if some of these rows are not answers, such as the result of a whole quiz, drop them with data.filter in a job file",
+		p.inform("warning: rows with a result have several values of %s, such as %s; if some of these rows are not answers, such as the result of a whole quiz, drop them with data.filter in a job file",
 			activity, quoteAll(kinds))
 	}
 }
@@ -63,7 +63,7 @@ func (p *program) chooseSkillModel(ctx context.Context, log decode.File, models 
 		columns.Skill = models[k]
 	}
 	if others := slices.Delete(models, k, k+1); len(others) > 0 {
-		p.talk("note: the skills are read from %q; to use another skill model, pass --skill with one of %s", columns.Skill, quoteAll(others))
+		p.inform("note: the skills are read from %q; to use another skill model, pass --skill with one of %s", columns.Skill, quoteAll(others))
 	}
 }
 

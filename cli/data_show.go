@@ -60,7 +60,7 @@ func (p *program) readDataset(ctx context.Context, api *client.Client, ref strin
 	if counts, err := api.DatasetCounts(ctx, d.ID); err == nil {
 		d.Counts = &counts
 	} else {
-		p.talk("warning: cannot count the dataset's answers: %v", err)
+		p.inform("warning: cannot count the dataset's answers: %v", err)
 	}
 	return d, ctx.Err()
 }
@@ -84,7 +84,7 @@ func datasetRows(d shownDataset) [][]string {
 	}
 	students := groupDigits(d.Students)
 	if c := d.Counts; c != nil {
-		add("answers", groupDigits(c.Answers)+", "+shareRight(c.Right, c.Answers)+" right")
+		add("answers", groupDigits(c.Answers)+", "+fractionCorrect(c.Right, c.Answers)+" right")
 		if c.From != 0 {
 			add("time", utcText(c.From)+" to "+utcText(c.To))
 		}
@@ -102,7 +102,7 @@ func datasetRows(d shownDataset) [][]string {
 
 func utcText(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
 
-func shareRight(right, answers int64) string {
+func fractionCorrect(right, answers int64) string {
 	if answers == 0 {
 		return "-"
 	}
@@ -127,7 +127,7 @@ func (p *program) printAnswersOf(what string, all []wire.AnswersOf) error {
 	}
 	var rows [][]string
 	for _, a := range all {
-		rows = append(rows, []string{oneLine(a.Name), groupDigits(a.Answers), shareRight(a.Right, a.Answers)})
+		rows = append(rows, []string{oneLine(a.Name), groupDigits(a.Answers), fractionCorrect(a.Right, a.Answers)})
 	}
 	p.printf("\n")
 	return p.printTable(what+" | ANSWERS | RIGHT", rows)

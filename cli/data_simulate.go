@@ -43,7 +43,7 @@ func (p *program) dataSimulate(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	p.talk("%s: %s answers of %s learners on %s skills", path, groupDigits(stats.Answers), groupDigits(stats.Students), groupDigits(stats.Skills))
+	p.inform("%s: %s answers of %s learners on %s skills", path, groupDigits(stats.Answers), groupDigits(stats.Students), groupDigits(stats.Skills))
 	if p.format == "json" {
 		return p.printJSON(stats)
 	}

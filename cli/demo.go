@@ -88,7 +88,7 @@ func (p *program) demo(c *cli.Context) error {
 	}
 	spec, err := demoSpec(c)
 	if err == nil {
-		err = canTrain(spec.Train)
+		err = checkGPUAvailable(spec.Train)
 	}
 	if err != nil {
 		return err
@@ -162,13 +162,13 @@ func demoDir(dir string) (path string, remove func(), err error) {
 // running only to serve the model.
 func (p *program) demoIn(ctx context.Context, c *cli.Context, dir string, spec jobfile.Spec, log *slog.Logger, staying *atomic.Bool) error {
 	for _, f := range clientFiles(&spec) {
-		if _, e := locateFile("", *f.path, f.key, f.beside); e != nil && c.IsSet("events") {
+		if _, e := locateFile("", *f.path, f.key, f.searchDir); e != nil && c.IsSet("events") {
 			return e
 		}
 	}
 	workers := c.Int("workers")
-	p.talk("starting a coordinator and %d workers on loopback, data in %s", workers, dir)
-	p.sayEstimate(ctx, spec, !c.IsSet("events"))
+	p.inform("starting a coordinator and %d workers on loopback, data in %s", workers, dir)
+	p.printEstimate(ctx, spec, !c.IsSet("events"))
 	cluster, err := node.Start(ctx, node.Config{
 		Workers: workers, DataDir: dir, HTTP: c.String("http"), Kernels: c.String("kernels"), Version: versionText(), Logger: log,
 	})
@@ -192,8 +192,8 @@ func (p *program) demoIn(ctx context.Context, c *cli.Context, dir string, spec j
 	if err := errors.Join(checkGPUOffered(ctx, api, spec.Train), stopLeftOvers(ctx, api)); err != nil {
 		return err
 	}
-	p.talk("page     %s is the web UI, which shows the progress", cluster.URL())
-	p.talk("gates    %s", gatesLine(spec.Gates))
+	p.inform("page     %s is the web UI, which shows the progress", cluster.URL())
+	p.inform("gates    %s", gatesLine(spec.Gates))
 	// The demo shows all workers at work, even if they share a core. The directory of an earlier release has a lower level.
 	if status, err := api.Status(ctx); err == nil && status.Level >= featurelevel.GrowthLimit {
 		spec.Train.Workers.Grow = jobfile.GrowAlways
@@ -203,7 +203,7 @@ func (p *program) demoIn(ctx context.Context, c *cli.Context, dir string, spec j
 		return err
 	}
 	d := demonstration{program: p, api: api, url: cluster.URL(), model: spec.Register.Model, deploys: spec.Deploys()}
-	if err := d.run(ctx, id); err != nil || !p.stays(c) {
+	if err := d.run(ctx, id); err != nil || !p.keepsRunning(c) {
 		return err
 	}
 	staying.Store(true)
@@ -217,7 +217,7 @@ func (p *program) simulateInto(ctx context.Context, dir string, spec *jobfile.Sp
 		return err
 	}
 	spec.Data.Events = path
-	p.talk("simulated %s answers of %s learners on %s skills", groupDigits(stats.Answers), groupDigits(stats.Students), groupDigits(stats.Skills))
+	p.inform("simulated %s answers of %s learners on %s skills", groupDigits(stats.Answers), groupDigits(stats.Students), groupDigits(stats.Skills))
 	return nil
 }
 

@@ -22,8 +22,9 @@ const (
 // example is a request to the gateway.
 type example struct{ path, body string }
 
-// scoring is a prediction request: a student's answers, and the names of the skills for which to predict P(correct).
-type scoring struct {
+// predictionRequest is a prediction request: a student's answers, and the names of the skills for which to predict
+// P(correct).
+type predictionRequest struct {
 	Instances []answered `json:"instances"`
 	Params    struct {
 		Skills []string `json:"skills"`
@@ -52,7 +53,7 @@ func exampleRequests(skills []string, model string) []example {
 	}
 	some := skills[:min(2, len(skills))]
 	last := some[len(some)-1]
-	q := scoring{Instances: []answered{{[]string{some[0], some[0], last}, []int{0, 1, 1}}}}
+	q := predictionRequest{Instances: []answered{{[]string{some[0], some[0], last}, []int{0, 1, 1}}}}
 	q.Params.Skills = some
 	q.Params.Output = "named"
 	return []example{
@@ -72,19 +73,19 @@ func compactJSON(v any) string {
 
 // curl returns the equivalent curl command.
 func (e example) curl(base string) string {
-	return fmt.Sprintf("curl %s -H 'Content-Type: application/json' -d %s", quoteURL(base+e.path), shellWord(e.body))
+	return fmt.Sprintf("curl %s -H 'Content-Type: application/json' -d %s", quoteURL(base+e.path), shellQuote(e.body))
 }
 
 // quoteURL quotes a URL for the shell if the URL has a query string.
 func quoteURL(u string) string {
 	if strings.Contains(u, "?") {
-		return shellWord(u)
+		return shellQuote(u)
 	}
 	return u
 }
 
-// shellWord puts a word in single quotes.
-func shellWord(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
+// shellQuote puts a word in single quotes.
+func shellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
 
 // ask sends an example request to the gateway and prints it with the response. It retries on errors, because the
 // gateway's routing table may be slightly out of date.
@@ -94,7 +95,7 @@ func (d *demonstration) ask(ctx context.Context, e example) error {
 	for {
 		answer, err := postJSON(ctx, d.url+e.path, e.body)
 		if err == nil {
-			d.asked = append(d.asked, asked{e.curl(d.url), answer})
+			d.asked = append(d.asked, exampleExchange{e.curl(d.url), answer})
 			if d.format != "json" {
 				d.printf("\n%s\n%s\n", e.curl(d.url), shortenMiddle(string(answer), maxShown))
 			}

@@ -30,9 +30,9 @@ const (
 	usualEpochs   = 9    // expected epochs if the job chooses its own training length; usually two learning rate cycles
 )
 
-// sayEstimate prints about how long the demo will take. It prints nothing if the log cannot be read or the kernels
+// printEstimate prints about how long the demo will take. It prints nothing if the log cannot be read or the kernels
 // cannot run, because the job reports those errors.
-func (p *program) sayEstimate(ctx context.Context, s jobfile.Spec, simulated bool) {
+func (p *program) printEstimate(ctx context.Context, s jobfile.Spec, simulated bool) {
 	if p.quiet {
 		return
 	}
@@ -48,7 +48,7 @@ func (p *program) sayEstimate(ctx context.Context, s jobfile.Spec, simulated boo
 	if err != nil {
 		return
 	}
-	p.talk("reading the log, training and deploying the model will take about %s on this machine", roughDuration(estimateSeconds(s, rows, speed)))
+	p.inform("reading the log, training and deploying the model will take about %s on this machine", roughDuration(estimateSeconds(s, rows, speed)))
 }
 
 // measureSpeed returns this machine's training speed for the job's model, in answers per second.

@@ -24,9 +24,9 @@ const (
 	maxStay        = time.Hour   // how long the demo keeps serving without --stay; limited, because the terminal may be unattended
 )
 
-// stays reports whether the cluster and its web UI keep running after the demo. They keep running with --stay, and by
-// default in an interactive terminal.
-func (p *program) stays(c *cli.Context) bool {
+// keepsRunning reports whether the cluster and its web UI keep running after the demo. They keep running with --stay,
+// and by default in an interactive terminal.
+func (p *program) keepsRunning(c *cli.Context) bool {
 	switch {
 	case c.Bool("stay"):
 		return true
@@ -49,11 +49,11 @@ type demonstration struct {
 	deploys    bool // whether the pipeline deploys the model if it passes its gates
 	job        string
 	version    int // version that is serving, or 0 if there is none
-	asked      []asked
+	asked      []exampleExchange
 }
 
-// asked is an example request with its response.
-type asked struct {
+// exampleExchange is an example request with its response.
+type exampleExchange struct {
 	Curl   string          `json:"curl"`
 	Answer json.RawMessage `json:"answer"`
 }
@@ -79,17 +79,17 @@ func (d *demonstration) run(ctx context.Context, id string) error {
 		why = d.serve(ctx, d.deploys && r.Promoted != nil && *r.Promoted)
 	}
 	if d.format == "json" {
-		why = errors.Join(d.printJSON(demonstrated{JobView: j, URL: d.url, Version: d.version, Asked: d.asked}), why)
+		why = errors.Join(d.printJSON(demoOutput{JobView: j, URL: d.url, Version: d.version, Asked: d.asked}), why)
 	}
 	return why
 }
 
-// demonstrated is the demo's JSON output: the job, and the example requests with their responses.
-type demonstrated struct {
+// demoOutput is the demo's JSON output: the job, and the example requests with their responses.
+type demoOutput struct {
 	wire.JobView
-	URL     string  `json:"url"`
-	Version int     `json:"serving"`
-	Asked   []asked `json:"asked"`
+	URL     string            `json:"url"`
+	Version int               `json:"serving"`
+	Asked   []exampleExchange `json:"asked"`
 }
 
 // serve waits until a version of the model is serving, and sends it the example requests. The boolean argument reports
@@ -100,7 +100,7 @@ func (d *demonstration) serve(ctx context.Context, comes bool) error {
 		return err
 	}
 	if !comes && !slices.ContainsFunc(all, func(v wire.DeploymentView) bool { return v.Model == d.model && v.Status != wire.Ended }) {
-		d.talk("no version of %s is deployed, so no model is serving", d.model)
+		d.inform("no version of %s is deployed, so no model is serving", d.model)
 		return nil
 	}
 	version, err := d.await(ctx)
@@ -168,14 +168,14 @@ func (d *demonstration) serveUntilDone(ctx context.Context, forever bool) error 
 	}
 	more := []string{"cohort job status --addr " + d.url + " " + d.job}
 	if d.version > 0 {
-		d.talk("\n%s@%d is serving at %s.", d.model, d.version, d.url)
+		d.inform("\n%s@%d is serving at %s.", d.model, d.version, d.url)
 		more = append(more, "cohort model show --addr "+d.url+" "+d.model, "cohort deploy status --addr "+d.url+" "+d.model)
 	}
-	d.talk("\nOpen the web UI at %s, or run these commands in another terminal:\n  %s\n\n%s.", d.url, strings.Join(more, "\n  "), end)
+	d.inform("\nOpen the web UI at %s, or run these commands in another terminal:\n  %s\n\n%s.", d.url, strings.Join(more, "\n  "), end)
 	select {
 	case <-ctx.Done():
 	case <-after:
-		d.talk("stopping the demo after one hour")
+		d.inform("stopping the demo after one hour")
 	}
 	return nil
 }

@@ -62,7 +62,7 @@ func demoSpec(c *cli.Context) (jobfile.Spec, error) {
 	}
 	checkedSpec, err := checkSpec(s, c.StringSlice("set")...)
 	if err != nil {
-		return s, asUsage(err)
+		return s, toUsageError(err)
 	}
 	return checkedSpec, nil
 }
@@ -166,9 +166,9 @@ func foldSplit(s *jobfile.SplitSpec, text string, fold, folds int) error {
 	return nil
 }
 
-// asUsage converts the validation errors of a job that was built from flags into a usage error, because there is no
+// toUsageError converts the validation errors of a job that was built from flags into a usage error, because there is no
 // file position to report.
-func asUsage(err error) error {
+func toUsageError(err error) error {
 	var spec *jobfile.SpecError
 	if !errors.As(err, &spec) {
 		return err
@@ -202,9 +202,9 @@ func gatesLine(g jobfile.GatesSpec) string {
 	return strings.Join(parts, ", ")
 }
 
-// canTrain returns an error if the job needs a GPU and this machine has no suitable GPU. No other worker will join the
-// local cluster.
-func canTrain(t jobfile.TrainSpec) error {
+// checkGPUAvailable returns an error if the job needs a GPU and this machine has no suitable GPU. No other worker will
+// join the local cluster.
+func checkGPUAvailable(t jobfile.TrainSpec) error {
 	if _, orCPU, _ := t.GPUShare(); orCPU {
 		return nil
 	}

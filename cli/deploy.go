@@ -103,7 +103,7 @@ func (p *program) printDeployment(d wire.DeploymentView) error {
 	for k, v := range d.Versions {
 		rows[k] = append([]string{
 			fmt.Sprintf("%s@%d", d.Model, v.Version), fmt.Sprintf("%d %%", v.Percent), fmt.Sprintf("%d/%d", v.Ready, v.Wanted),
-		}, liveOf(v.Live)...)
+		}, liveMetricCells(v.Live)...)
 		rows[k] = append(rows[k], valueOrDash(oneLine(noteOf(d, v))))
 	}
 	return p.printTable("VERSION | TRAFFIC | READY | REQUESTS | ERRORS | P99 | CALIBRATION | AUC | NOTE", rows)
@@ -136,9 +136,9 @@ func replicaStatus(r wire.DeployedReplica) string {
 	return "ready"
 }
 
-// liveOf returns the table cells for a version's recent metrics: requests, error rate, p99 latency, calibration error
-// and AUC. A metric without data is a dash.
-func liveOf(s *wire.LiveStats) []string {
+// liveMetricCells returns the table cells for a version's recent metrics: requests, error rate, p99 latency,
+// calibration error and AUC. A metric without data is a dash.
+func liveMetricCells(s *wire.LiveStats) []string {
 	cells := []string{"-", "-", "-", "-", "-"}
 	if s != nil && s.Requests > 0 {
 		cells = []string{fmt.Sprint(s.Requests), fmt.Sprintf("%.2f %%", 100*s.ErrorRate()), fmt.Sprintf("%.1f ms", s.P99MS), "-", "-"}

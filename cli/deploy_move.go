@@ -30,18 +30,18 @@ func (p *program) deployPromote(c *cli.Context) error {
 	if percent < 1 || percent > 100 {
 		return usagef("--percent %d: want 1 to 100", percent)
 	}
-	if err := needReason(c); err != nil {
+	if err := checkForceHasReason(c); err != nil {
 		return err
 	}
 	api, d, err := p.deployment(c)
 	if err != nil {
 		return err
 	}
-	q := wire.TrafficRequest{Force: c.Bool("force"), Reason: c.String("reason"), CheckIndex: indexSeen(c, d)}
+	q := wire.TrafficRequest{Force: c.Bool("force"), Reason: c.String("reason"), CheckIndex: expectedIndex(c, d)}
 	move := api.PromoteDeployment
 	if percent < 100 {
 		move = api.MoveTraffic
-		if q.Routes, err = partOf(d, percent); err != nil {
+		if q.Routes, err = splitRoutes(d, percent); err != nil {
 			return err
 		}
 	}
@@ -52,17 +52,17 @@ func (p *program) deployPromote(c *cli.Context) error {
 	return p.modelChanged(out, "%s@%d has %d %% of the traffic", model, d.Next, percent)
 }
 
-// indexSeen returns the ModifyIndex that the deployment must still have when the command's write is applied. That is
+// expectedIndex returns the ModifyIndex that the deployment must still have when the command's write is applied. That is
 // --check-index if it is set, and otherwise the index of d. If two commands race, the second gets a conflict.
-func indexSeen(c *cli.Context, d wire.DeploymentView) uint64 {
+func expectedIndex(c *cli.Context, d wire.DeploymentView) uint64 {
 	if c.IsSet("check-index") {
 		return uint64(c.Uint("check-index"))
 	}
 	return d.ModifyIndex
 }
 
-// partOf returns routes that give a percentage of the traffic to the version that is being rolled out.
-func partOf(d wire.DeploymentView, percent int) ([]wire.Route, error) {
+// splitRoutes returns routes that give a percentage of the traffic to the version that is being rolled out.
+func splitRoutes(d wire.DeploymentView, percent int) ([]wire.Route, error) {
 	for _, r := range d.Routes {
 		if r.Version != d.Next && d.Next != 0 {
 			return []wire.Route{{Version: r.Version, Percent: 100 - percent}, {Version: d.Next, Percent: percent}}, nil
@@ -77,7 +77,7 @@ func (p *program) deployRollbackCommand() *cli.Command {
 		if err != nil {
 			return err
 		}
-		return p.rollBackTraffic(c, api, d.Model, wire.TrafficRequest{Reason: c.String("reason"), CheckIndex: indexSeen(c, d)})
+		return p.rollBackTraffic(c, api, d.Model, wire.TrafficRequest{Reason: c.String("reason"), CheckIndex: expectedIndex(c, d)})
 	})
 	c.Description = `The previous version also returns to production, and its gates are not checked again. A rollout
 that is in progress is canceled. Replicas that no longer receive traffic stop after a minute.
@@ -96,7 +96,7 @@ func (p *program) rollBackTraffic(c *cli.Context, api *client.Client, model stri
 	d, _, err := api.Deployment(c.Context, model, 0, 0)
 	if target := d.Next; err == nil && d.Returning != "" {
 		if d, err = p.followDeployment(c.Context, api, model, target); err == nil {
-			err = deployEnd(d, target)
+			err = rolloutError(d, target)
 		}
 	}
 	if err != nil {
@@ -151,7 +151,7 @@ func (p *program) reportDefault(ctx context.Context, api *client.Client) error {
 	}
 	for _, d := range all {
 		if d.Default {
-			p.talk("requests that do not name a model now go to %s", d.Model)
+			p.inform("requests that do not name a model now go to %s", d.Model)
 		}
 	}
 	return nil

@@ -56,7 +56,7 @@ production version has changed, 8 it was rolled back, 130 interrupted.`
 }
 
 func (p *program) deployStart(c *cli.Context) error {
-	if err := needReason(c); err != nil {
+	if err := checkForceHasReason(c); err != nil {
 		return err
 	}
 	api, v, err := p.version(c, string(wire.Staging), string(wire.Production), wire.Latest)
@@ -69,7 +69,7 @@ func (p *program) deployStart(c *cli.Context) error {
 	}
 	asFlags := strings.NewReplacer("deploy.error_rate", "--error-rate", "deploy.p99_ms", "--p99", "deploy.", "--")
 	for _, w := range spec.Warnings(c.IsSet) {
-		p.talk("warning: %s", asFlags.Replace(w))
+		p.inform("warning: %s", asFlags.Replace(w))
 	}
 	if c.Bool("default") {
 		if err := checkDefaultModel(c.Context, api); err != nil {
@@ -89,11 +89,11 @@ func (p *program) deployStart(c *cli.Context) error {
 	d, err := p.followDeployment(c.Context, api, v.Model, v.Version)
 	if err != nil {
 		if c.Err() != nil {
-			p.talk("\nthe rollout continues in the background; to check on it, run\n  cohort deploy status%s %s", p.addrFlag(c), v.Model)
+			p.inform("\nthe rollout continues in the background; to check on it, run\n  cohort deploy status%s %s", p.addrFlag(c), v.Model)
 		}
 		return err
 	}
-	return errors.Join(p.printDeployment(d), deployEnd(d, v.Version))
+	return errors.Join(p.printDeployment(d), rolloutError(d, v.Version))
 }
 
 // checkDefaultModel rejects --default until the cluster's upgrade is finished, because a leader of the previous release
@@ -176,7 +176,7 @@ func (p *program) followDeployment(ctx context.Context, api *client.Client, mode
 			gone = time.Time{}
 			index = next
 			if line := progressOf(d, version); line != told {
-				p.talk("%s", line)
+				p.inform("%s", line)
 				told = line
 			}
 			if d.Next != version || (!d.Auto && readyAll(d, version)) {
@@ -186,7 +186,7 @@ func (p *program) followDeployment(ctx context.Context, api *client.Client, mode
 			return d, err
 		case gone.IsZero():
 			gone = time.Now()
-			p.talk("%s; waiting", oneLine(err.Error()))
+			p.inform("%s; waiting", oneLine(err.Error()))
 		}
 		if !sleep.For(ctx, followEvery/2) {
 			return d, ctx.Err()
@@ -216,8 +216,8 @@ func readyAll(d wire.DeploymentView, version int) bool {
 	return false
 }
 
-// deployEnd returns an error if the rollout stopped before the version went live.
-func deployEnd(d wire.DeploymentView, version int) error {
+// rolloutError returns an error if the rollout stopped before the version went live.
+func rolloutError(d wire.DeploymentView, version int) error {
 	if d.Next == version || (len(d.Routes) == 1 && d.Routes[0].Version == version) {
 		return nil
 	}

@@ -82,12 +82,12 @@ func (p *program) dev(c *cli.Context) (err error) {
 			return err
 		}
 	}
-	p.talk("cluster with %d workers at %s, data in %s\n", c.Int("workers"), cluster.URL(), dir)
+	p.inform("cluster with %d workers at %s, data in %s\n", c.Int("workers"), cluster.URL(), dir)
 	flag := ""
 	if cluster.URL() != defaultAddr {
 		flag = " --addr " + cluster.URL()
 	}
-	p.talk("  cohort job init > train.yaml\n  cohort job run%s train.yaml\n  cohort node list%s\n\nPress Ctrl-C to stop the cluster. Unfinished jobs resume when you start it again.", flag, flag)
+	p.inform("  cohort job init > train.yaml\n  cohort job run%s train.yaml\n  cohort node list%s\n\nPress Ctrl-C to stop the cluster. Unfinished jobs resume when you start it again.", flag, flag)
 	ctx := c.Context
 	if c.Bool("until-eof") {
 		ctx = p.untilEOF(ctx)

@@ -128,6 +128,6 @@ func addFile(ctx context.Context, w *zip.Writer, name, path string) error {
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(out, stoppable{ctx, in})
+	_, err = io.Copy(out, stoppableReader{ctx, in})
 	return err
 }

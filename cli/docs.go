@@ -104,7 +104,7 @@ func (p *program) searchManual(query string) error {
 		excerpt := wrapText(m.Excerpt, terminalWidth(p.out.w)-len(indent))
 		p.printf("%s  (%s)\n%s%s\n\n", m.Topic, heading, indent, strings.ReplaceAll(excerpt, "\n", "\n"+indent))
 	}
-	p.talk("To read a result, run: cohort docs '%s'", matches[0].Topic)
+	p.inform("To read a result, run: cohort docs '%s'", matches[0].Topic)
 	return nil
 }
 

@@ -65,7 +65,7 @@ func classOf(err error) int {
 	var operation *net.OpError
 	var spec *jobfile.SpecError
 	switch {
-	case errors.As(err, &spec) && onlySets(spec):
+	case errors.As(err, &spec) && onlySetFlagErrors(spec):
 		return exitUsage
 	case errors.As(err, &exit):
 		return exit.code
@@ -84,8 +84,8 @@ func classOf(err error) int {
 	}
 }
 
-// onlySets reports whether all of a job's validation errors come from --set flags.
-func onlySets(e *jobfile.SpecError) bool {
+// onlySetFlagErrors reports whether all of a job's validation errors come from --set flags.
+func onlySetFlagErrors(e *jobfile.SpecError) bool {
 	return !slices.ContainsFunc(e.Faults, func(f jobfile.Fault) bool { return !f.Set })
 }
 

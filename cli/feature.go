@@ -15,17 +15,17 @@ func (p *program) featureCommand() *cli.Command {
 	}
 }
 
-// cutOf describes a feature set's cutoff time, given in Unix microseconds. 0 means no cutoff.
-func cutOf(us int64) string {
+// formatCutoff describes a feature set's cutoff time, given in Unix microseconds. 0 means no cutoff.
+func formatCutoff(us int64) string {
 	if us == 0 {
 		return "all events"
 	}
-	return "before " + momentOf(us)
+	return "before " + formatMicroseconds(us)
 }
 
-// momentOf formats Unix microseconds as a timestamp. It formats a value before 1990 as a plain number, because such a
-// value is unlikely to be a real time.
-func momentOf(us int64) string {
+// formatMicroseconds formats Unix microseconds as a timestamp. It formats a value before 1990 as a plain number,
+// because such a value is unlikely to be a real time.
+func formatMicroseconds(us int64) string {
 	t := time.UnixMicro(us).UTC()
 	if t.Year() < 1990 {
 		return strconv.FormatInt(us, 10)

@@ -33,7 +33,7 @@ func (p *program) featureGet(c *cli.Context) error {
 		return usagef("--events is %d, want 0 or more", q.Events)
 	}
 	var err error
-	if q.Cut, err = parseCut(c.String("at")); err != nil {
+	if q.Cut, err = parseCutoff(c.String("at")); err != nil {
 		return err
 	}
 	api, err := p.client(c)
@@ -41,7 +41,7 @@ func (p *program) featureGet(c *cli.Context) error {
 		return err
 	}
 	if q.Set == "" {
-		if q.Set, err = onlySet(c.Context, api); err != nil {
+		if q.Set, err = defaultFeatureSet(c.Context, api); err != nil {
 			return err
 		}
 	}
@@ -63,8 +63,8 @@ func (p *program) featureGet(c *cli.Context) error {
 	return p.printStudent(f)
 }
 
-// parseCut parses the --at flag into Unix microseconds. It returns 0 for an empty string.
-func parseCut(s string) (int64, error) {
+// parseCutoff parses the --at flag into Unix microseconds. It returns 0 for an empty string.
+func parseCutoff(s string) (int64, error) {
 	if s == "" {
 		return 0, nil
 	}
@@ -79,8 +79,8 @@ func parseCut(s string) (int64, error) {
 	return 0, usagef("--at %q: want YYYY-MM-DD, an RFC 3339 time such as 2006-01-02T15:04:05Z, or a positive number of Unix microseconds", s)
 }
 
-// onlySet returns the ID of the latest feature set. It fails unless exactly one pipeline has feature sets.
-func onlySet(ctx context.Context, api *client.Client) (string, error) {
+// defaultFeatureSet returns the ID of the latest feature set. It fails unless exactly one pipeline has feature sets.
+func defaultFeatureSet(ctx context.Context, api *client.Client) (string, error) {
 	sets, err := api.Features(ctx, false)
 	if err != nil {
 		return "", err
@@ -137,7 +137,7 @@ func (p *program) printStudent(f wire.StudentFeatures) error {
 	if !f.Stored {
 		how = "computed now"
 	}
-	p.printf("student %s, %s, %s\n", f.Student, cutOf(f.Cut), how)
+	p.printf("student %s, %s, %s\n", f.Student, formatCutoff(f.Cut), how)
 	for _, t := range f.Tables {
 		p.printf("\n")
 		if err := p.printFeatureRows(t); err != nil {
@@ -158,7 +158,7 @@ func (p *program) printStudent(f wire.StudentFeatures) error {
 		if e.ElapsedMS > 0 {
 			elapsed = (time.Duration(e.ElapsedMS) * time.Millisecond).String()
 		}
-		rows[k] = []string{momentOf(e.Time), valueOrDash(oneLine(e.Item)), oneLine(e.Skill), right, elapsed}
+		rows[k] = []string{formatMicroseconds(e.Time), valueOrDash(oneLine(e.Item)), oneLine(e.Skill), right, elapsed}
 	}
 	return p.printTable("TIME | ITEM | SKILL | ANSWER | RESPONSE TIME", rows)
 }

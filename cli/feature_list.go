@@ -22,7 +22,7 @@ func (p *program) featureListCommand() *cli.Command {
 		now := time.Now()
 		return printList(p, sets, func(f wire.FeatureSet) string { return f.ID },
 			"ID | PIPELINE | STUDENTS | ITEMS | CUT | JOB | MADE", func(f wire.FeatureSet) []string {
-				return []string{f.ID, f.Name, groupDigits(f.Students), groupDigits(f.Items), cutOf(f.Cut), valueOrDash(f.Job), timeAgo(f.Created, now)}
+				return []string{f.ID, f.Name, groupDigits(f.Students), groupDigits(f.Items), formatCutoff(f.Cut), valueOrDash(f.Job), timeAgo(f.Created, now)}
 			})
 	})
 }

@@ -45,7 +45,7 @@ func (p *program) printFeatureSet(f wire.FeatureSetView) error {
 		{"pipeline", f.Name},
 		{"job", valueOrDash(f.Job)},
 		{"dataset", f.Dataset},
-		{"cut", cutOf(f.Cut)},
+		{"cut", formatCutoff(f.Cut)},
 		{"answers seen", groupDigits(f.Events)},
 		{"students", groupDigits(f.Students)},
 		{"recent", fmt.Sprintf("the last %d answers", f.Recent)},

@@ -50,7 +50,7 @@ func (p *program) help(c *call) error {
 			rows = append(rows, []string{"  " + flagHead(f), flagUsage(f)})
 		}
 	}
-	for _, b := range c.below() {
+	for _, b := range c.subcommands() {
 		rows = append(rows, []string{"  " + strings.TrimSpace(b.Name+" "+b.ArgsUsage), b.Usage})
 	}
 	if err := p.printTable(title, wrapLastColumn(rows, width)); err != nil {

@@ -72,10 +72,10 @@ func (p *program) readSpec(c *cli.Context) (spec jobfile.Spec, dir string, err e
 func (p *program) parseJob(ctx context.Context, f jobText) (jobfile.Spec, error) {
 	spec, dropped, err := f.parse(ctx, f.set)
 	if dropped {
-		p.talk("data.columns.item is not set and the log has no default item column: the model reads skills only")
+		p.inform("data.columns.item is not set and the log has no default item column: the model reads skills only")
 	}
 	if err == nil {
-		p.talkWarnings(jobfile.Warnings(f.text, time.Now(), f.set...))
+		p.printWarnings(jobfile.Warnings(f.text, time.Now(), f.set...))
 	}
 	return spec, err
 }

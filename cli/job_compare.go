@@ -94,7 +94,7 @@ func (p *program) printComparison(c comparison) error {
 			p.printf("%s: %s\n", r.ID, oneLine(r.Marks.Note))
 		}
 		if d := c.differenceOf(k); d.Reason != "" && r.Test != nil {
-			p.talk("%s has no confidence interval: %s", r.ID, d.Reason)
+			p.inform("%s has no confidence interval: %s", r.ID, d.Reason)
 		}
 	}
 	return nil

@@ -35,9 +35,9 @@ func (p *program) jobHistory(c *cli.Context) error {
 	now := time.Now()
 	return printList(p, runs, func(j wire.JobView) string { return j.ID },
 		"JOB | AT | STATUS | TOOK | RAN | REUSED | AUC | REASON", func(j wire.JobView) []string {
-			ran, reused := whatRan(j)
+			ran, reused := startedAndReusedStages(j)
 			return []string{
-				j.ID, firedAt(j), string(j.Status), runDuration(j, now), valueOrDash(strings.Join(ran, ",")), valueOrDash(strings.Join(reused, ",")),
+				j.ID, scheduledAt(j), string(j.Status), runDuration(j, now), valueOrDash(strings.Join(ran, ",")), valueOrDash(strings.Join(reused, ",")),
 				bestAUC(j), valueOrDash(oneLine(j.Reason)),
 			}
 		})
@@ -60,8 +60,8 @@ func runsOf(ctx context.Context, api *client.Client, name string, limit int) ([]
 	return api.History(ctx, j.Name, limit)
 }
 
-// whatRan returns the names of the stages that started, and of the stages that reused an earlier result.
-func whatRan(j wire.JobView) (ran, reused []string) {
+// startedAndReusedStages returns the names of the stages that started, and of the stages that reused an earlier result.
+func startedAndReusedStages(j wire.JobView) (ran, reused []string) {
 	for _, s := range j.Stages {
 		switch {
 		case s.Reused != "":
@@ -73,16 +73,16 @@ func whatRan(j wire.JobView) (ran, reused []string) {
 	return ran, reused
 }
 
-func firedAt(j wire.JobView) string {
+func scheduledAt(j wire.JobView) string {
 	at := j.At
 	if at == 0 {
 		at = j.Submitted
 	}
-	return toTheMinute(at)
+	return formatMinute(at)
 }
 
-// toTheMinute formats Unix milliseconds as a UTC time without seconds.
-func toTheMinute(at int64) string { return time.UnixMilli(at).UTC().Format("2006-01-02 15:04Z") }
+// formatMinute formats Unix milliseconds as a UTC time without seconds.
+func formatMinute(at int64) string { return time.UnixMilli(at).UTC().Format("2006-01-02 15:04Z") }
 
 // runDuration formats the time from a run's submission to its end, or to now if it has not ended.
 func runDuration(j wire.JobView, now time.Time) string {

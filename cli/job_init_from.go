@@ -58,7 +58,7 @@ func (p *program) printJobForFile(c *cli.Context, template string) error {
 // warnOfImport imports a local log without storing it, and prints the import's messages on stderr. A failed import is only a
 // warning, because the printed job file is where the user corrects the mapping.
 func (p *program) warnOfImport(ctx context.Context, spec jobfile.Spec) error {
-	p.talkWarnings(spec.Warnings(time.Now()))
+	p.printWarnings(spec.Warnings(time.Now()))
 	if info, err := os.Stat(spec.Data.Events); err != nil || (!info.IsDir() && !info.Mode().IsRegular()) {
 		return nil //nolint:nilerr // the log is stored in the cluster, or is a pipe that can be read only once
 	}
@@ -67,13 +67,13 @@ func (p *program) warnOfImport(ctx context.Context, spec jobfile.Spec) error {
 		return context.Cause(ctx)
 	}
 	if err != nil {
-		p.talk("warning: the import would fail: %v", err)
+		p.inform("warning: the import would fail: %v", err)
 		return nil
 	}
 	for _, l := range preview.Dataset.LeftOut {
-		p.talk("%s", describeLeftOut(l))
+		p.inform("%s", describeLeftOut(l))
 	}
-	p.talkWarnings(preview.Dataset.Warnings)
+	p.printWarnings(preview.Dataset.Warnings)
 	return nil
 }
 

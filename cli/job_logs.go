@@ -12,8 +12,8 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// logPage is how long one request for a job's log waits for new lines.
-const logPage = 2 * time.Second
+// logPollWait is how long one request for a job's log waits for new lines.
+const logPollWait = 2 * time.Second
 
 func (p *program) jobLogsCommand() *cli.Command {
 	follow := &cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "keep printing new lines as they arrive"}
@@ -64,7 +64,7 @@ func (p *program) logs(ctx context.Context, api *client.Client, id string, follo
 			return err
 		}
 		id = cmp.Or(j.ID, id)
-		wait = logPage
+		wait = logPollWait
 		last = j.Status.Final()
 		if last {
 			wait = 0

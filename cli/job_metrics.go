@@ -46,7 +46,7 @@ func (p *program) jobMetrics(c *cli.Context) error {
 		}
 	}
 	if len(rows) == 0 {
-		p.talk("job %s has no metrics yet because it has not completed an epoch", m.Job)
+		p.inform("job %s has no metrics yet because it has not completed an epoch", m.Job)
 	}
 	return p.printTable("STAGE | EPOCH | LOSS | VALID LOSS | VALID AUC | ACCURACY | RATE | TOOK | BEST", rows)
 }

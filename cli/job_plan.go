@@ -49,7 +49,7 @@ func (p *program) jobPlan(c *cli.Context) error {
 		return err
 	}
 	if !slices.ContainsFunc(plan.Stages, func(s wire.PlannedStage) bool { return s.Action != wire.ActionReuse }) {
-		p.talk("nothing to do: nothing has changed")
+		p.inform("nothing to do: nothing has changed")
 		return nil
 	}
 	return errWouldChange

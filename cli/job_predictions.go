@@ -56,6 +56,6 @@ func (p *program) jobPredictions(c *cli.Context) error {
 	}); err != nil {
 		return fmt.Errorf("predictions: %w", err)
 	}
-	p.talk("%s in %s", plural(int(count), "prediction"), path)
+	p.inform("%s in %s", plural(int(count), "prediction"), path)
 	return nil
 }

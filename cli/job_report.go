@@ -15,8 +15,8 @@ import (
 	"cohort/dataplane/quality"
 )
 
-// longestReport is the maximum size of a report, in bytes.
-const longestReport = 16 << 20
+// maxReportBytes is the maximum size of a report, in bytes.
+const maxReportBytes = 16 << 20
 
 func (p *program) jobReportCommand() *cli.Command {
 	c := p.command("report", "JOB", "show a job's data quality report and detailed test results", clientFlags(), p.jobReport)
@@ -92,8 +92,8 @@ func (p *program) printUnvalidated(j wire.JobView, details testDetails) error {
 	return p.printJSON(shown)
 }
 
-// reportShown is the JSON output of "job report".
-type reportShown struct {
+// reportOutput is the JSON output of "job report".
+type reportOutput struct {
 	*quality.Report
 	Groups *wire.AnswerGroups `json:"groups,omitempty"` // nil if the job did not evaluate a model
 	testDetails
@@ -107,11 +107,11 @@ func (p *program) printReport(c *cli.Context, api *client.Client, hash string, s
 		return err
 	}
 	defer rc.Close() //nolint:errcheck // read only
-	data, err := io.ReadAll(io.LimitReader(rc, longestReport))
+	data, err := io.ReadAll(io.LimitReader(rc, maxReportBytes))
 	if err != nil {
 		return fmt.Errorf("read report: %w", err)
 	}
-	r := reportShown{testDetails: details}
+	r := reportOutput{testDetails: details}
 	if r.Report, err = quality.DecodeReport(data); err != nil {
 		return err
 	}

@@ -40,7 +40,7 @@ func (p *program) jobRun(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	p.talkCommands(c, id)
+	p.suggestCommands(c, id)
 	if c.Bool("detach") {
 		return p.printID(wire.SubmitReply{ID: id})
 	}
@@ -48,7 +48,7 @@ func (p *program) jobRun(c *cli.Context) error {
 		err = p.followToEnd(c.Context, api, id)
 	}
 	if err != nil && c.Err() != nil {
-		p.talk("\njob %s continues in the background; to follow it again, run\n  cohort job wait%s %s", id, p.addrFlag(c), id)
+		p.inform("\njob %s continues in the background; to follow it again, run\n  cohort job wait%s %s", id, p.addrFlag(c), id)
 	}
 	return err
 }
@@ -74,13 +74,13 @@ func (p *program) addrFlag(c *cli.Context) string {
 	return ""
 }
 
-func (p *program) talkCommands(c *cli.Context, id string) {
+func (p *program) suggestCommands(c *cli.Context, id string) {
 	var b strings.Builder
 	fmt.Fprintf(&b, "job %s submitted; useful commands:\n", id)
 	for _, verb := range []string{"status", "logs -f", "wait", "stop"} {
 		fmt.Fprintf(&b, "  cohort job %s%s %s\n", verb, p.addrFlag(c), id)
 	}
-	p.talk("%s", strings.TrimRight(b.String(), "\n"))
+	p.inform("%s", strings.TrimRight(b.String(), "\n"))
 }
 
 // followToEnd follows a job and prints its final state. If the job did not succeed, it returns an error with exit code

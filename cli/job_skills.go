@@ -16,7 +16,7 @@ import (
 func (p *program) readTestedSkills(ctx context.Context, api *client.Client, job string) []wire.TestedSkill {
 	report, err := api.JobReport(ctx, job)
 	if err != nil && !isNotFound(err) { // coordinators of the previous release lack the route
-		p.talk("warning: cannot read the AUC by skill: %v", err)
+		p.inform("warning: cannot read the AUC by skill: %v", err)
 	}
 	return report.Skills
 }

@@ -32,13 +32,13 @@ func (p *program) jobValidate(c *cli.Context) error {
 	if p.format == "json" {
 		return p.printJSON(spec)
 	}
-	p.talk("%s is valid", c.Args().First())
+	p.inform("%s is valid", c.Args().First())
 	return nil
 }
 
-func (p *program) talkWarnings(all []string) {
+func (p *program) printWarnings(all []string) {
 	for _, w := range all {
-		p.talk("warning: %s", w)
+		p.inform("warning: %s", w)
 	}
 }
 
@@ -50,7 +50,7 @@ const checkRows = 1000
 func checkFiles(ctx context.Context, spec *jobfile.Spec, dir string) error {
 	paths := map[string]string{}
 	for _, f := range clientFiles(spec) {
-		path, err := locateFile(dir, *f.path, f.key, f.beside)
+		path, err := locateFile(dir, *f.path, f.key, f.searchDir)
 		if err != nil {
 			return err
 		}

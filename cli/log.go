@@ -66,8 +66,8 @@ func (l logging) setLevel(c *cli.Context, inFile string) error {
 	return nil
 }
 
-// logFaults logs the errors that prevented a configuration file from being reloaded.
-func (l logging) logFaults(err error) {
+// logReloadErrors logs the errors that prevented a configuration file from being reloaded.
+func (l logging) logReloadErrors(err error) {
 	faults := []string{err.Error()}
 	if spec, ok := errors.AsType[*jobfile.SpecError](err); ok {
 		faults = nil

@@ -58,9 +58,9 @@ func (p *program) login(c *cli.Context) error {
 		return err
 	}
 	if (me.Name == wire.FirstAdmin || me.Name == access.StaticAdmin) && c.String("token-file") != "" {
-		me, err = p.replaceFirstToken(c, addrs, token, me.Name)
+		me, err = p.replaceBootstrapToken(c, addrs, token, me.Name)
 	} else {
-		err = p.keepLogin(savedLogin{Addr: strings.Join(addrs, ","), Token: token})
+		err = p.saveLogin(savedLogin{Addr: strings.Join(addrs, ","), Token: token})
 	}
 	if err != nil {
 		return err
@@ -68,13 +68,13 @@ func (p *program) login(c *cli.Context) error {
 	if p.format == "json" {
 		return p.printJSON(me)
 	}
-	p.talk("logged in to %s as %s, role %s", addrs[0], me.Name, me.Role)
+	p.inform("logged in to %s as %s, role %s", addrs[0], me.Name, me.Role)
 	return nil
 }
 
 // signIn logs the user in through the cluster's SSO provider, and returns a new token.
 func (p *program) signIn(c *cli.Context, addrs []string) (string, error) {
-	authority, err := p.trustedAuthority(c, addrs)
+	authority, err := p.trustedCA(c, addrs)
 	if err != nil {
 		return "", err
 	}
@@ -124,10 +124,10 @@ func (g deviceGrant) DeviceToken(ctx context.Context, deviceCode string) (idToke
 	return r.IDToken, r.Wait, err
 }
 
-// trustedAuthority returns the ID of the cluster's certificate authority. On the first login, it asks the user to
+// trustedCA returns the ID of the cluster's certificate authority. On the first login, it asks the user to
 // confirm the ID, as ssh does. The ID is empty if the cluster does not use TLS, or if this machine already trusts the
 // cluster's certificate.
-func (p *program) trustedAuthority(c *cli.Context, addrs []string) (string, error) {
+func (p *program) trustedCA(c *cli.Context, addrs []string) (string, error) {
 	if id := c.String("ca"); id != "" {
 		return id, nil
 	}

@@ -13,10 +13,11 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// replaceFirstToken exchanges the bootstrap admin token, from the first coordinator's admin.token file, for a personal
-// admin token. Its last two arguments are the bootstrap token and the name of its holder. The new token is saved before
-// the bootstrap token is revoked, so that an interrupted login can be repeated. A static admin token is not revoked.
-func (p *program) replaceFirstToken(c *cli.Context, addrs []string, first, name string) (me wire.WhoAmI, err error) {
+// replaceBootstrapToken exchanges the bootstrap admin token, from the first coordinator's admin.token file, for a
+// personal admin token. Its last two arguments are the bootstrap token and the name of its holder. The new token is
+// saved before the bootstrap token is revoked, so that an interrupted login can be repeated. A static admin token is
+// not revoked.
+func (p *program) replaceBootstrapToken(c *cli.Context, addrs []string, first, name string) (me wire.WhoAmI, err error) {
 	own, err := p.ownAdminToken(c, p.connectAs(first, addrs...), addrs, name)
 	if err != nil {
 		return me, err
@@ -25,7 +26,7 @@ func (p *program) replaceFirstToken(c *cli.Context, addrs []string, first, name 
 	if me, err = api.WhoAmI(c.Context); err != nil { // verify the new token
 		return me, err
 	}
-	if err := p.keepLogin(savedLogin{Addr: strings.Join(addrs, ","), Token: own}); err != nil {
+	if err := p.saveLogin(savedLogin{Addr: strings.Join(addrs, ","), Token: own}); err != nil {
 		return me, err
 	}
 	if name == access.StaticAdmin {

@@ -51,8 +51,8 @@ func (p *program) readLogins() (l logins, err error) {
 	return l, jobfile.ParseStrict(path, text, &l)
 }
 
-// keepLogin saves a login at the top of the file, replacing any earlier login to the same cluster.
-func (p *program) keepLogin(next savedLogin) error {
+// saveLogin saves a login at the top of the file, replacing any earlier login to the same cluster.
+func (p *program) saveLogin(next savedLogin) error {
 	path := p.loginsPath()
 	if path == "" {
 		return errors.New("cannot save the login because neither XDG_CONFIG_HOME nor HOME is set; set COHORT_TOKEN instead")

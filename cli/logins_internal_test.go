@@ -20,7 +20,7 @@ func TestLogin_KeepsValidTokenAfterPowerLoss(t *testing.T) {
 				p := &program{env: map[string]string{"XDG_CONFIG_HOME": t.TempDir()}, disk: disk}
 				valid := []string{"", "first"}
 				for _, next := range []string{"first", "second"} {
-					if cut = p.keepLogin(savedLogin{addr, next}) != nil; cut {
+					if cut = p.saveLogin(savedLogin{addr, next}) != nil; cut {
 						break
 					}
 					valid = []string{next, "second"}

@@ -97,7 +97,7 @@ func (p *program) withoutClusterTokens(token string) map[string]string {
 	for _, name := range []string{"MLFLOW_TRACKING_TOKEN", "MLFLOW_TRACKING_PASSWORD"} {
 		value := strings.TrimSpace(env[name])
 		if value != "" && (value == token || access.IsIssued(value)) {
-			p.talk("%s holds a cohort token, which is not sent to the MLflow server", name)
+			p.inform("%s holds a cohort token, which is not sent to the MLflow server", name)
 			delete(env, name)
 		}
 	}
@@ -113,10 +113,10 @@ func (p *program) runImport(ctx context.Context, im *importer.Importer) (importe
 	printer.Go(func() {
 		for shown := (importer.Progress{}); sleep.For(running, importProgressEvery); {
 			if progress := im.Progress(); progress != shown {
-				p.talk("%s: %s of %s; %s of artifacts transferred", progress.Phase, groupDigits(progress.Done), groupDigits(progress.Total), formatBytes(progress.Bytes))
+				p.inform("%s: %s of %s; %s of artifacts transferred", progress.Phase, groupDigits(progress.Done), groupDigits(progress.Total), formatBytes(progress.Bytes))
 				shown = progress
 				if progress.Retry != "" {
-					p.talk("retrying: %s", oneLine(progress.Retry))
+					p.inform("retrying: %s", oneLine(progress.Retry))
 				}
 			}
 		}
@@ -126,7 +126,7 @@ func (p *program) runImport(ctx context.Context, im *importer.Importer) (importe
 
 func (p *program) printImportSummary(s importer.Summary) error {
 	for _, note := range s.Notes {
-		p.talk("%s", oneLine(note.Item+": "+note.Message))
+		p.inform("%s", oneLine(note.Item+": "+note.Message))
 	}
 	for _, failure := range s.Failures {
 		p.err.printf("not copied: %s\n", oneLine(failure.Item+": "+failure.Message))

@@ -32,7 +32,7 @@ func (p *program) deleteModel(c *cli.Context) error {
 	}
 	ref := c.Args().First()
 	if keep := c.Int("keep"); keep >= 0 {
-		return p.retain(c.Context, api, ref, keep, c.String("reason"))
+		return p.pruneVersions(c.Context, api, ref, keep, c.String("reason"))
 	} else if c.IsSet("keep") {
 		return usagef("--keep is %d; want 0 or more", keep)
 	}
@@ -47,9 +47,9 @@ func (p *program) deleteModel(c *cli.Context) error {
 	return p.modelChanged(out, "%s deleted", refOf(&v.ModelVersion))
 }
 
-// retain deletes a model's unused versions, but spares the given number of the newest ones. It skips a version that
-// comes into use before it is deleted.
-func (p *program) retain(ctx context.Context, api *client.Client, name string, keep int, reason string) error {
+// pruneVersions deletes a model's unused versions, but spares the given number of the newest ones. It skips a version
+// that comes into use before it is deleted.
+func (p *program) pruneVersions(ctx context.Context, api *client.Client, name string, keep int, reason string) error {
 	m, _, err := api.Model(ctx, name, 0, 0)
 	if err != nil && (name == "" || strings.Contains(name, "@")) {
 		return usagef("--keep requires a model NAME without a version, not %q", name)

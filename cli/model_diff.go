@@ -58,7 +58,7 @@ func (p *program) printModelDiff(d modelDiff) error {
 
 // versionFields flattens a version's manifest and metrics into fields. Each skill is a separate field, so that a diff
 // shows only the skills that were added or removed.
-func versionFields(s modelShown) map[string]string {
+func versionFields(s modelShowOutput) map[string]string {
 	if s.External != nil {
 		all := fields.Of(s.External)
 		all["stage"] = string(s.Stage)

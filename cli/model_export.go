@@ -50,10 +50,10 @@ func (p *program) exportModel(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if fault := r.fault(); fault != nil {
+	if fault := r.firstError(); fault != nil {
 		return fault
 	}
-	m := exported{weights: r.weights, window: r.window, version: &v.ModelVersion}
+	m := exportedVersion{weights: r.weights, window: r.window, version: &v.ModelVersion}
 	path := c.String("file")
 	if path == "-" {
 		return write(m, p.out)
@@ -73,30 +73,30 @@ func (p *program) exportModel(c *cli.Context) error {
 	return nil
 }
 
-// exported is a version with its weights file.
-type exported struct {
+// exportedVersion is a version with its weights file.
+type exportedVersion struct {
 	weights []byte
 	window  int // sequence length used in training, in answers
 	version *wire.ModelVersion
 }
 
 // exporterFor returns the function that writes a model in the given format, and the format's file extension.
-func exporterFor(format string) (write func(exported, io.Writer) error, ending string, err error) {
+func exporterFor(format string) (write func(exportedVersion, io.Writer) error, ending string, err error) {
 	switch format {
 	case "safetensors":
-		return exported.safetensors, format, nil
+		return exportedVersion.safetensors, format, nil
 	case "onnx":
-		return exported.onnx, format, nil
+		return exportedVersion.onnx, format, nil
 	}
 	return nil, "", usagef("--format %q is unknown; known: safetensors, onnx", format)
 }
 
-func (e exported) safetensors(w io.Writer) error {
+func (e exportedVersion) safetensors(w io.Writer) error {
 	_, err := w.Write(e.weights)
 	return err
 }
 
-func (e exported) onnx(w io.Writer) error {
+func (e exportedVersion) onnx(w io.Writer) error {
 	p, m, err := checkpoint.ReadWeights(bytes.NewReader(e.weights))
 	if err != nil {
 		return err

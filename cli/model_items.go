@@ -39,7 +39,7 @@ func (p *program) showItems(c *cli.Context) error {
 		return err
 	}
 	if r.Note != "" {
-		p.talk("%s@%d: %s", r.Model.Name, r.Model.Version, r.Note)
+		p.inform("%s@%d: %s", r.Model.Name, r.Model.Version, r.Note)
 	}
 	switch {
 	case p.format == "json":
@@ -87,7 +87,7 @@ func (p *program) printItems(r wire.ItemsReply) error {
 	}
 	p.printReasons(r.Items)
 	if r.Total > len(rows) {
-		p.talk("%d of %s; use --limit or -o csv for more", len(rows), plural(r.Total, "question"))
+		p.inform("%d of %s; use --limit or -o csv for more", len(rows), plural(r.Total, "question"))
 	}
 	return nil
 }

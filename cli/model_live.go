@@ -61,18 +61,18 @@ func (p *program) printLive(r wire.LiveReport) error {
 	}
 	p.printf("\n")
 	if m := r.Mastered; m != nil {
-		p.printf("Students who had mastered a skill got %s of %s answers on it right; %.4g %% are promised\n", shareOf(m.Right, m.Answers), groupDigits(m.Answers), 100*m.Promised)
+		p.printf("Students who had mastered a skill got %s of %s answers on it right; %.4g %% are promised\n", formatPercentOf(m.Right, m.Answers), groupDigits(m.Answers), 100*m.Promised)
 	}
 	return p.printGroups(r.Groups)
 }
 
 // liveCells formats live metrics as table cells.
 func liveCells(m wire.LiveMeasures) []string {
-	return []string{groupDigits(m.Answers), shareOf(m.Right, m.Answers), decimalOrDash(m.AUC), decimalOrDash(m.Calibration)}
+	return []string{groupDigits(m.Answers), formatPercentOf(m.Right, m.Answers), decimalOrDash(m.AUC), decimalOrDash(m.Calibration)}
 }
 
-// shareOf formats part/whole as a percentage, or returns a dash if whole is 0.
-func shareOf(part, whole int64) string {
+// formatPercentOf formats part/whole as a percentage, or returns a dash if whole is 0.
+func formatPercentOf(part, whole int64) string {
 	if whole == 0 {
 		return "-"
 	}

@@ -28,7 +28,7 @@ func (p *program) printMastered(m *wire.MasteryResult) {
 	}
 	if m.Answers > 0 {
 		p.printf("mastered %s of the next answers were correct for %s; %.4g %% are promised\n",
-			shareOf(m.Correct, m.Answers), plural(int(m.Students), "held-out student"), 100*m.Right)
+			formatPercentOf(m.Correct, m.Answers), plural(int(m.Students), "held-out student"), 100*m.Right)
 	}
 	if warning := mastery.Warning(m); warning != "" {
 		p.printf("warning: %s\n", warning)

@@ -32,8 +32,8 @@ func reasonFlag() cli.Flag {
 	return &cli.StringFlag{Name: "reason", Usage: "`TEXT` to record as the reason"}
 }
 
-// needReason returns an error if --force is set without --reason.
-func needReason(c *cli.Context) error {
+// checkForceHasReason returns an error if --force is set without --reason.
+func checkForceHasReason(c *cli.Context) error {
 	if c.Bool("force") && c.String("reason") == "" {
 		return usagef("--force requires --reason, which is recorded in the model's history")
 	}
@@ -45,7 +45,7 @@ func (p *program) promoteModel(c *cli.Context) error {
 	if !slices.Contains([]wire.ModelStage{wire.Production, wire.Staging, wire.Development, wire.Archived}, stage) {
 		return usagef("--stage %q is unknown; known: production, staging, development, archived", stage)
 	}
-	if err := needReason(c); err != nil {
+	if err := checkForceHasReason(c); err != nil {
 		return err
 	}
 	api, v, err := p.version(c, wire.Latest)
@@ -62,19 +62,19 @@ func (p *program) promoteModel(c *cli.Context) error {
 		return err
 	}
 	if stage == wire.Production && v.External == nil {
-		p.noteTraffic(c, api, &v.ModelVersion)
+		p.warnIfNoTraffic(c, api, &v.ModelVersion)
 	}
 	return nil
 }
 
-// noteTraffic tells the user if a version that was promoted to production has no traffic. Only a deployment moves
+// warnIfNoTraffic tells the user if a version that was promoted to production has no traffic. Only a deployment moves
 // traffic; the registry does not.
-func (p *program) noteTraffic(c *cli.Context, api *client.Client, v *wire.ModelVersion) {
+func (p *program) warnIfNoTraffic(c *cli.Context, api *client.Client, v *wire.ModelVersion) {
 	d, _, err := api.Deployment(c.Context, v.Model, 0, 0)
 	if err != nil || len(d.Routes) == 0 || d.Share(v.Version) > 0 {
 		return
 	}
-	p.talk("version %d still receives the traffic; to shift it, run: cohort deploy start%s %s", d.Base(), p.addrFlag(c), refOf(v))
+	p.inform("version %d still receives the traffic; to shift it, run: cohort deploy start%s %s", d.Base(), p.addrFlag(c), refOf(v))
 }
 
 func (p *program) modelRollbackCommand() *cli.Command {

@@ -41,7 +41,7 @@ func (p *program) reproduceModel(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	p.talkCommands(c, made.ID)
+	p.suggestCommands(c, made.ID)
 	if c.Bool("detach") {
 		return p.printID(made)
 	}
@@ -59,12 +59,12 @@ func (p *program) reproduceModel(c *cli.Context) error {
 	} else if r.Reproduced && !p.quiet {
 		p.printf("%s is reproduced: job %s produced the same weights, sha256:%s\n", refOf(&v.ModelVersion), j.ID, r.Weights)
 	}
-	return notReproduced(refOf(&v.ModelVersion), j)
+	return reproductionError(refOf(&v.ModelVersion), j)
 }
 
-// notReproduced returns an error unless the reproduction job succeeded. The exit code is 1 if the comparison found a
+// reproductionError returns an error unless the reproduction job succeeded. The exit code is 1 if the comparison found a
 // difference, and 8 if the job failed for another reason.
-func notReproduced(ref string, j wire.JobView) error {
+func reproductionError(ref string, j wire.JobView) error {
 	if j.Status == wire.Done {
 		return nil
 	}

@@ -58,7 +58,7 @@ func (p *program) resolveItem(c *cli.Context) error {
 	}
 	p.printf("%s of %s: %s\n", oneLine(made.Item), made.Model, describeResolution(&made))
 	if made.Verdict == wire.VerdictWrongKey {
-		p.talk("predictions and mastery no longer use the earlier answers; training and the item report follow with the next run")
+		p.inform("predictions and mastery no longer use the earlier answers; training and the item report follow with the next run")
 	}
 	return nil
 }

@@ -77,14 +77,14 @@ func (p *program) modelScore(c *cli.Context) error {
 	if spec, err = checkSpec(spec, c.StringSlice("set")...); err != nil {
 		return err
 	}
-	p.talkWarnings(spec.Warnings(time.Now()))
+	p.printWarnings(spec.Warnings(time.Now()))
 	id, err := p.submit(c.Context, api, spec, "")
 	if err != nil {
 		return err
 	}
 	err = p.followToEnd(c.Context, api, id)
 	if c.Err() != nil {
-		p.talk("job %s continues to run; to stop it, run: cohort job stop%s %[1]s", id, p.addrFlag(c))
+		p.inform("job %s continues to run; to stop it, run: cohort job stop%s %[1]s", id, p.addrFlag(c))
 	}
 	if err != nil || spec.Score.To != "" {
 		return err
@@ -213,7 +213,7 @@ func (p *program) downloadScores(ctx context.Context, api *client.Client, job, f
 	}); err != nil {
 		return fmt.Errorf("download the scores of job %s: %w", job, err)
 	}
-	p.talk("wrote the scores to %s", path)
+	p.inform("wrote the scores to %s", path)
 	return nil
 }
 

@@ -16,8 +16,8 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// modelShown is the JSON output of "model show".
-type modelShown struct {
+// modelShowOutput is the JSON output of "model show".
+type modelShowOutput struct {
 	wire.VersionView
 	Lineage wire.ModelManifest     `json:"lineage"`          // empty for an external version
 	Curves  *wire.EvaluationCurves `json:"curves,omitempty"` // nil if the version was not evaluated or its report was deleted
@@ -50,7 +50,7 @@ func (p *program) modelShowCommand() *cli.Command {
 }
 
 // readShownModel reads a version with its manifest.
-func readShownModel(ctx context.Context, api *client.Client, ref string) (s modelShown, err error) {
+func readShownModel(ctx context.Context, api *client.Client, ref string) (s modelShowOutput, err error) {
 	if s.VersionView, err = lookUp(ctx, api, ref, currentVersions()...); err != nil || s.External != nil {
 		return s, err
 	}
@@ -74,7 +74,7 @@ func readCurves(ctx context.Context, api *client.Client, v wire.VersionView) (*w
 }
 
 // readAdvice asks the cluster whether a version should be retrained. Coordinators of an earlier release give no advice.
-func readAdvice(ctx context.Context, api *client.Client, s modelShown) (wire.VersionAdvice, error) {
+func readAdvice(ctx context.Context, api *client.Client, s modelShowOutput) (wire.VersionAdvice, error) {
 	if !s.Lineage.Spec.ForgetsWithoutBound() {
 		return wire.VersionAdvice{}, nil
 	}
@@ -96,7 +96,7 @@ func manifestOf(ctx context.Context, api *client.Client, v *wire.ModelVersion) (
 	return m, nil
 }
 
-func (p *program) printModel(s modelShown) error {
+func (p *program) printModel(s modelShowOutput) error {
 	err := p.printTable("KEY | VALUE", append(versionRows(s.ModelVersion, s.Lineage), tagRows(s.Tags)...))
 	if err == nil && s.Advice.Retrain != "" {
 		p.printf("\n%s\n", s.Advice.Retrain)

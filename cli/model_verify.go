@@ -21,8 +21,8 @@ type modelCheck struct {
 	Text string `json:"text"`
 }
 
-// modelVerified is the JSON output of "model verify".
-type modelVerified struct {
+// modelVerifyOutput is the JSON output of "model verify".
+type modelVerifyOutput struct {
 	Model   string       `json:"model"`
 	Version int          `json:"version"`
 	Checks  []modelCheck `json:"checks"`
@@ -46,7 +46,7 @@ func (p *program) modelVerifyCommand() *cli.Command {
 	return c
 }
 
-func (p *program) printVerified(r modelVerified) error {
+func (p *program) printVerified(r modelVerifyOutput) error {
 	if p.format == "json" {
 		if err := p.printJSON(r); err != nil {
 			return err
@@ -60,11 +60,11 @@ func (p *program) printVerified(r modelVerified) error {
 			return err
 		}
 	}
-	return r.fault()
+	return r.firstError()
 }
 
-// fault returns an error for the first failed check, or nil if all checks passed.
-func (r modelVerified) fault() error {
+// firstError returns an error for the first failed check, or nil if all checks passed.
+func (r modelVerifyOutput) firstError() error {
 	for _, c := range r.Checks {
 		if !c.Pass {
 			return fmt.Errorf("%s@%d does not match what was registered: %s", r.Model, r.Version, c.Text)
@@ -74,8 +74,8 @@ func (r modelVerified) fault() error {
 }
 
 // verifyVersion checks a version's signature, and then the hashes of its manifest and weights.
-func verifyVersion(ctx context.Context, api *client.Client, v *wire.ModelVersion) (r modelVerified, err error) {
-	r = modelVerified{Model: v.Model, Version: v.Version}
+func verifyVersion(ctx context.Context, api *client.Client, v *wire.ModelVersion) (r modelVerifyOutput, err error) {
+	r = modelVerifyOutput{Model: v.Model, Version: v.Version}
 	if err := checkWeights(v); err != nil {
 		return r, err
 	}
@@ -97,19 +97,19 @@ func verifyVersion(ctx context.Context, api *client.Client, v *wire.ModelVersion
 	}
 	add("manifest", fault, "matches its hash and the registered version")
 	r.weights, err = readBlob(ctx, api, "weights", v.Weights)
-	if clusterIsSilent(err) {
+	if isClusterFailure(err) {
 		return r, err
 	}
 	add("weights", err, fmt.Sprintf("the file (%s) matches its hash", formatBytes(int64(len(r.weights)))))
 	if err == nil {
-		add("weights_sha256", checkNumbers(r.weights, v), "the weight values match their hash")
+		add("weights_sha256", checkTensorHash(r.weights, v), "the weight values match their hash")
 	}
 	return r, nil
 }
 
-// clusterIsSilent reports whether err means that the cluster failed to serve the request, so that the file could not be
+// isClusterFailure reports whether err means that the cluster failed to serve the request, so that the file could not be
 // verified. It returns false for a missing file, because that is a verification failure.
-func clusterIsSilent(err error) bool {
+func isClusterFailure(err error) bool {
 	reply, ok := errors.AsType[*wire.Error](err)
 	return (ok && reply.Code != wire.CodeNotFound) || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
 }
@@ -135,7 +135,7 @@ func checkSignature(ctx context.Context, api *client.Client, v *wire.ModelVersio
 // fault is set if the check fails, and err is set if the check could not run.
 func checkManifest(ctx context.Context, api *client.Client, v *wire.ModelVersion) (window int, fault, err error) {
 	text, fault := readBlob(ctx, api, "manifest", v.Manifest)
-	if clusterIsSilent(fault) {
+	if isClusterFailure(fault) {
 		return 0, nil, fault
 	}
 	if fault != nil {
@@ -151,8 +151,8 @@ func checkManifest(ctx context.Context, api *client.Client, v *wire.ModelVersion
 	return m.Window, nil, nil
 }
 
-// checkNumbers hashes the tensor values, as training did, and compares the result with the registered hash.
-func checkNumbers(weights []byte, v *wire.ModelVersion) error {
+// checkTensorHash hashes the tensor values, as training did, and compares the result with the registered hash.
+func checkTensorHash(weights []byte, v *wire.ModelVersion) error {
 	_, m, err := checkpoint.ReadWeights(bytes.NewReader(weights))
 	if err != nil {
 		return fmt.Errorf("weights %s: %w", v.Weights, err)

@@ -23,12 +23,12 @@ func (p *program) nodeCoordinatorsCommand() *cli.Command {
 			return err
 		}
 		if u := wire.UpgradeOf(s.Level, all); s.Index > 0 && u.Pending() {
-			p.talk("upgrade %s (cohort operator upgrade finish)", upgradeText(u))
+			p.inform("upgrade %s (cohort operator upgrade finish)", upgradeText(u))
 		}
 		p.explainCoordinators(all)
 		if s.Leader == "" {
 			if err := api.CheckWrites(c.Context); err != nil {
-				p.talk("the cluster is not accepting writes: %v", err)
+				p.inform("the cluster is not accepting writes: %v", err)
 			}
 		}
 		return printList(p, all, func(n wire.Coordinator) string { return n.ID },
@@ -45,10 +45,10 @@ func (p *program) nodeCoordinatorsCommand() *cli.Command {
 func (p *program) explainCoordinators(all []wire.Coordinator) {
 	for _, c := range all {
 		if c.Provisional {
-			p.talk("%s bootstrapped this cluster, which is provisional until another coordinator joins or you run \"cohort operator init\"", c.ID)
+			p.inform("%s bootstrapped this cluster, which is provisional until another coordinator joins or you run \"cohort operator init\"", c.ID)
 		}
 		if c.SetAside > 0 {
-			p.talk("%s temporarily ran a separate cluster, and %d of its writes are missing from this cluster. They are listed in set-aside/*/writes.json in its data directory; move that file away after you have dealt with them", c.ID, c.SetAside)
+			p.inform("%s temporarily ran a separate cluster, and %d of its writes are missing from this cluster. They are listed in set-aside/*/writes.json in its data directory; move that file away after you have dealt with them", c.ID, c.SetAside)
 		}
 	}
 }

@@ -60,7 +60,7 @@ func (p *program) caRotateCommand() *cli.Command {
 		Name: "grace", Value: "90d", Usage: "keep trusting the previous CA for this `DURATION` (minimum 10m)",
 	})
 	c := p.command("rotate", "", "replace the CA and the gossip encryption key", flags, func(c *cli.Context) error {
-		grace, err := parseLife(c.String("grace"))
+		grace, err := parseLifetime(c.String("grace"))
 		if err != nil || grace == 0 {
 			return usagef("--grace %q is not a duration such as 10m or 90d", c.String("grace"))
 		}
@@ -75,8 +75,8 @@ func (p *program) caRotateCommand() *cli.Command {
 		if p.format == "json" {
 			return p.printJSON(r)
 		}
-		p.talk("nodes will have new certificates within a minute; replace tokens that were issued under the previous CA by %s",
-			toTheMinute(time.Now().Add(grace).UnixMilli()))
+		p.inform("nodes will have new certificates within a minute; replace tokens that were issued under the previous CA by %s",
+			formatMinute(time.Now().Add(grace).UnixMilli()))
 		return nil
 	})
 	c.Description = `The cluster stays available during the rotation. A node that is offline for longer than --grace

@@ -35,14 +35,14 @@ func (p *program) saveDebugBundle(c *cli.Context) error {
 	}
 	path := cmp.Or(c.Args().First(), time.Now().UTC().Format("cohort-debug-20060102T150405Z")+".tar.gz")
 	if cpu > 0 {
-		p.talk("recording CPU profiles for %v", cpu)
+		p.inform("recording CPU profiles for %v", cpu)
 	}
 	m, err := bundle.Save(c.Context, api, path, int(cpu/time.Second))
 	if err != nil {
 		return err
 	}
 	for _, missing := range m.Missing {
-		p.talk("warning: could not collect %s: %s", missing.Path, oneLine(missing.Err.Error()))
+		p.inform("warning: could not collect %s: %s", missing.Path, oneLine(missing.Err.Error()))
 	}
 	if p.format == "json" {
 		return p.printJSON(map[string]any{"file": path, "missing": m.Missing})

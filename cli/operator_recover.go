@@ -39,8 +39,8 @@ Do not use this command if the other coordinators are only temporarily down.`
 	return c
 }
 
-// recovered describes a planned or completed recovery.
-type recovered struct {
+// recoveryOutput describes a planned or completed recovery.
+type recoveryOutput struct {
 	ID        string                `json:"id"`
 	Lost      []string              `json:"lost_coordinators"`
 	Index     uint64                `json:"index"`
@@ -63,8 +63,8 @@ type entryRange struct {
 	Last  uint64 `json:"last"`
 }
 
-func describeRecovery(r *node.Recovery) recovered {
-	found := recovered{
+func describeRecovery(r *node.Recovery) recoveryOutput {
+	found := recoveryOutput{
 		ID: r.ID, Lost: append([]string{}, r.Lost...), Index: r.Index, Contents: r.Holds, Missing: append([]string{}, r.Missing...),
 		Unverified: r.Unverified, LosesCA: r.LosesCA,
 	}
@@ -110,7 +110,7 @@ func (p *program) recover(c *cli.Context) (err error) {
 		if !onTerminal(p.in) {
 			return usagef("nothing was changed: pass --yes to recover without confirmation")
 		}
-		if !p.agrees(c.Context, fmt.Sprintf("Recover the cluster with %s as its only coordinator?", r.ID)) {
+		if !p.confirm(c.Context, fmt.Sprintf("Recover the cluster with %s as its only coordinator?", r.ID)) {
 			return &exitError{code: exitFailed, text: "nothing was changed"}
 		}
 	}
@@ -120,7 +120,7 @@ func (p *program) recover(c *cli.Context) (err error) {
 	found.Recovered = true
 	found.Copy = r.Copy
 	if r.Copy != "" {
-		p.talk("a copy of the corrupt files is in %s until the next erasure of a student", r.Copy)
+		p.inform("a copy of the corrupt files is in %s until the next erasure of a student", r.Copy)
 	}
 	if p.format == "json" {
 		return p.printJSON(found)
@@ -135,8 +135,8 @@ func (p *program) recover(c *cli.Context) (err error) {
 	return nil
 }
 
-// agrees asks a yes/no question on the terminal. Any reply other than "y" or "yes" counts as no.
-func (p *program) agrees(ctx context.Context, question string) bool {
+// confirm asks a yes/no question on the terminal. Any reply other than "y" or "yes" counts as no.
+func (p *program) confirm(ctx context.Context, question string) bool {
 	p.err.printf("%s [y/N] ", question)
 	answer := make(chan string, 1)
 	go func() { // runs until the process exits if the user never replies
@@ -152,9 +152,9 @@ func (p *program) agrees(ctx context.Context, question string) bool {
 }
 
 // explainRecovery prints what the surviving coordinator holds, and what may be lost.
-func (p *program) explainRecovery(r recovered) {
+func (p *program) explainRecovery(r recoveryOutput) {
 	n := r.Contents
-	p.talk("%s holds %s, %s, %s, %s", r.ID,
+	p.inform("%s holds %s, %s, %s, %s", r.ID,
 		plural(n.Jobs, "job"), plural(n.Schedules, "schedule"), plural(n.Versions, "model version"), plural(int(n.Attempts), "attempt"))
 	last := "its last write"
 	if r.Written != 0 {
@@ -164,30 +164,30 @@ func (p *program) explainRecovery(r recovered) {
 		p.explainCorruption(r, last)
 	}
 	if len(r.Lost) > 0 {
-		p.talk("writes acknowledged after %s are lost if they were stored only on %s; the same applies to job logs", last, strings.Join(r.Lost, " and "))
+		p.inform("writes acknowledged after %s are lost if they were stored only on %s; the same applies to job logs", last, strings.Join(r.Lost, " and "))
 	}
 	for _, what := range r.Missing {
-		p.talk("missing or corrupt: %s", what)
+		p.inform("missing or corrupt: %s", what)
 	}
 }
 
 // explainCorruption prints what the corruption may have destroyed. last describes the last write that was recovered.
-func (p *program) explainCorruption(r recovered, last string) {
-	p.talk("%s", r.Corruption)
+func (p *program) explainCorruption(r recoveryOutput, last string) {
+	p.inform("%s", r.Corruption)
 	if r.Unverified != "" {
-		p.talk("the Raft snapshot %s is complete, but its checksum is lost", r.Unverified)
+		p.inform("the Raft snapshot %s is complete, but its checksum is lost", r.Unverified)
 	}
 	for _, gap := range r.LostEntries {
-		p.talk("lost: %s at Raft log index %d, and any later writes that depend on the lost data", plural(int(gap.Last-gap.First+1), "record"), gap.First)
+		p.inform("lost: %s at Raft log index %d, and any later writes that depend on the lost data", plural(int(gap.Last-gap.First+1), "record"), gap.First)
 	}
 	if r.Index == 0 {
-		p.talk("lost: all writes, because neither a Raft snapshot nor a log entry is intact")
+		p.inform("lost: all writes, because neither a Raft snapshot nor a log entry is intact")
 	} else {
-		p.talk("may be lost: writes acknowledged after %s; job logs are not recovered", last)
+		p.inform("may be lost: writes acknowledged after %s; job logs are not recovered", last)
 	}
 	if r.LosesCA {
-		p.talk("lost: the certificate authority and all tokens; log in with the new admin.token, and join the workers again")
+		p.inform("lost: the certificate authority and all tokens; log in with the new admin.token, and join the workers again")
 	}
-	p.talk("lost writes may include erasures and token revocations: repeat them, or pass the erasures with --forgotten")
-	p.talk("if a backup has more data, restore it into a new data directory instead: see \"cohort docs backup\"")
+	p.inform("lost writes may include erasures and token revocations: repeat them, or pass the erasures with --forgotten")
+	p.inform("if a backup has more data, restore it into a new data directory instead: see \"cohort docs backup\"")
 }

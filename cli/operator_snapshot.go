@@ -20,7 +20,7 @@ import (
 	"cohort/dataplane/support/sleep"
 )
 
-const placeHelp = `WHERE is a file, a directory, or an s3://, gs:// or azblob:// bucket URL. Add a trailing slash
+const locationHelp = `WHERE is a file, a directory, or an s3://, gs:// or azblob:// bucket URL. Add a trailing slash
 to a directory that does not exist yet. Bucket credentials are read from the environment.`
 
 func (p *program) snapshotCommand() *cli.Command {
@@ -32,7 +32,7 @@ func (p *program) snapshotCommand() *cli.Command {
 
 func (p *program) snapshotSaveCommand() *cli.Command {
 	c := p.command("save", "WHERE", "save a snapshot of all acknowledged data", clientFlags(snapshotKeyFlag()), p.saveSnapshot)
-	c.Description = placeHelp + `
+	c.Description = locationHelp + `
 
 The cluster stays available during the backup. Saving to a directory or bucket is incremental
 and keeps earlier snapshots. Saving to a file overwrites the file. Without --key-file, anyone
@@ -56,7 +56,7 @@ func (p *program) saveSnapshot(c *cli.Context) error {
 		return err
 	}
 	began := time.Now()
-	s, err := p.saveUnlocked(c.Context, api, where, keys)
+	s, err := p.saveWhenUnlocked(c.Context, api, where, keys)
 	note := api.NoteBackup
 	if errors.Is(err, backup.ErrIncomplete) {
 		note = api.NoteIncompleteBackup
@@ -64,11 +64,11 @@ func (p *program) saveSnapshot(c *cli.Context) error {
 		return err
 	}
 	if s.Beside != "" {
-		p.talk("%s was kept; the snapshot is in %s", where, s.Beside)
+		p.inform("%s was kept; the snapshot is in %s", where, s.Beside)
 		where = s.Beside
 	}
 	if err := note(c.Context, s.Backup(where)); err != nil {
-		p.talk("the snapshot was saved, but the cluster could not record the backup: %v", err)
+		p.inform("the snapshot was saved, but the cluster could not record the backup: %v", err)
 	}
 	forgotten, err := api.Forgotten(c.Context)
 	if err == nil {
@@ -95,18 +95,18 @@ func (p *program) saveSnapshot(c *cli.Context) error {
 	return nil
 }
 
-// lockedWait is the retry interval for saving to a locked backup location.
-const lockedWait = 10 * time.Second
+// lockRetryInterval is the retry interval for saving to a locked backup location.
+const lockRetryInterval = 10 * time.Second
 
-// saveUnlocked saves a snapshot. It waits while another process is pruning the backup location.
-func (p *program) saveUnlocked(ctx context.Context, api *client.Client, where string, keys atrest.Keys) (backup.Saved, error) {
+// saveWhenUnlocked saves a snapshot. It waits while another process is pruning the backup location.
+func (p *program) saveWhenUnlocked(ctx context.Context, api *client.Client, where string, keys atrest.Keys) (backup.Saved, error) {
 	for {
 		s, err := backup.SaveTo(ctx, backup.API{Client: api}, where, keys, p.progress("saved"))
 		if !errors.Is(err, backup.ErrLocked) {
 			return s, err
 		}
-		p.talk("waiting: %v", err)
-		if !sleep.For(ctx, lockedWait) {
+		p.inform("waiting: %v", err)
+		if !sleep.For(ctx, lockRetryInterval) {
 			return s, err
 		}
 	}
@@ -124,7 +124,7 @@ func (p *program) progress(verb string) backup.Report {
 		defer mu.Unlock()
 		if time.Since(last) > progressEvery {
 			last = time.Now()
-			p.talk("%s %s files, %s", verb, groupDigits(files), formatBytes(bytes))
+			p.inform("%s %s files, %s", verb, groupDigits(files), formatBytes(bytes))
 		}
 	}
 }
@@ -134,7 +134,7 @@ func (p *program) warnOfCorruption(m *backup.Manifest) {
 		if slices.ContainsFunc(m.Missing, func(b wire.LostBlob) bool { return b.Hash == hash }) {
 			continue
 		}
-		p.talk("blob %s is not in the snapshot because no coordinator has an intact copy", hash)
+		p.inform("blob %s is not in the snapshot because no coordinator has an intact copy", hash)
 	}
 }
 
@@ -147,21 +147,21 @@ type snapshot struct {
 	Missing []wire.LostBlob `json:"missing,omitempty"` // needed blobs that the snapshot lacks
 	Whole   *bool           `json:"whole,omitempty"`   // nil if the snapshot was not verified
 
-	Tokens []heldToken `json:"tokens,omitempty"` // the cluster's tokens; set only by "snapshot inspect"
+	Tokens []snapshotToken `json:"tokens,omitempty"` // the cluster's tokens; set only by "snapshot inspect"
 }
 
-// heldToken describes a token that existed when a snapshot was taken. Tokens are not restored.
-type heldToken struct {
+// snapshotToken describes a token that existed when a snapshot was taken. Tokens are not restored.
+type snapshotToken struct {
 	Name string      `json:"name"`
 	Role wire.Access `json:"role"`
 }
 
 // tokensOf lists the tokens that were valid when a snapshot was taken.
-func tokensOf(ctx context.Context, from backup.Reader, m *backup.Manifest) (held []heldToken, err error) {
+func tokensOf(ctx context.Context, from backup.Reader, m *backup.Manifest) (held []snapshotToken, err error) {
 	all, err := backup.Tokens(ctx, from, m)
 	for _, t := range all {
 		if t.Expires == 0 || t.Expires > m.Taken {
-			held = append(held, heldToken{t.Name, t.Role})
+			held = append(held, snapshotToken{t.Name, t.Role})
 		}
 	}
 	return held, err
@@ -197,11 +197,11 @@ func (p *program) snapshotListCommand() *cli.Command {
 			all = append(all, snapshotOf(m))
 		}
 		err = printList(p, all, func(s snapshot) string { return s.Name }, "NAME | TAKEN | JOBS | VERSIONS | ATTEMPTS | SIZE | MISSING", func(s snapshot) []string {
-			return []string{s.Name, toTheMinute(s.Taken), groupDigits(s.Contents.Jobs), groupDigits(s.Contents.Versions), groupDigits(int64(s.Contents.Attempts)), formatBytes(s.Bytes), groupDigits(len(s.Missing))}
+			return []string{s.Name, formatMinute(s.Taken), groupDigits(s.Contents.Jobs), groupDigits(s.Contents.Versions), groupDigits(int64(s.Contents.Attempts)), formatBytes(s.Bytes), groupDigits(len(s.Missing))}
 		})
 		return errors.Join(append(corrupt, err)...)
 	})
-	c.Description = placeHelp
+	c.Description = locationHelp
 	return c
 }
 
@@ -217,7 +217,7 @@ func (p *program) snapshotInspectCommand() *cli.Command {
 		}
 		defer from.Close() //nolint:errcheck // read only
 		corruption := backup.Check(c.Context, from, m, p.progress("read"))
-		var tokens []heldToken
+		var tokens []snapshotToken
 		if corruption == nil || errors.Is(corruption, backup.ErrIncomplete) {
 			if tokens, err = tokensOf(c.Context, from, m); err != nil {
 				corruption = err
@@ -228,7 +228,7 @@ func (p *program) snapshotInspectCommand() *cli.Command {
 		}
 		return corruption
 	})
-	c.Description = placeHelp + `
+	c.Description = locationHelp + `
 
 The command reads the entire snapshot.
 Exit codes: 0 the snapshot is intact, 1 it is corrupt or incomplete, 4 it was not found.`
@@ -255,7 +255,7 @@ func openSnapshot(c *cli.Context) (backup.Place, *backup.Manifest, error) {
 }
 
 // showSnapshot prints a snapshot with the result of backup.Check.
-func (p *program) showSnapshot(m *backup.Manifest, tokens []heldToken, corruption error) error {
+func (p *program) showSnapshot(m *backup.Manifest, tokens []snapshotToken, corruption error) error {
 	whole := corruption == nil
 	if p.format == "json" {
 		s := snapshotOf(m)
@@ -279,7 +279,7 @@ func (p *program) showSnapshot(m *backup.Manifest, tokens []heldToken, corruptio
 	n := m.Contents
 	err := p.printTable("KEY | VALUE", [][]string{
 		{"name", m.Name},
-		{"taken", toTheMinute(m.Taken)},
+		{"taken", formatMinute(m.Taken)},
 		{"state", state},
 		{"cluster", m.Cluster},
 		{"release", fmt.Sprintf("%s, feature level %d", valueOrDash(m.Version), m.Level)},
@@ -302,7 +302,7 @@ func (p *program) snapshotRestoreCommand() *cli.Command {
 	list := &cli.StringFlag{Name: "forgotten", Usage: "also erase the students listed in `FILE` (the output of \"cohort student forgotten -o json\"). Students recorded as erased at the backup location are always erased"}
 	incomplete := &cli.BoolFlag{Name: "allow-incomplete", Usage: "accept an incomplete snapshot, which lacks blobs that were already lost when it was saved"}
 	c := p.command("restore", "WHERE", "restore a snapshot into an empty cluster", clientFlags(snapshotFlag(), snapshotKeyFlag(), list, incomplete, dry), p.restoreSnapshot)
-	c.Description = placeHelp + `
+	c.Description = locationHelp + `
 
 The target cluster can have any number of coordinators, but their data directories must be new.
 After the restore, unfinished jobs resume from their checkpoints once workers are available, and
@@ -330,7 +330,7 @@ func (p *program) restoreSnapshot(c *cli.Context) error {
 		if corruption != nil && (!c.Bool("allow-incomplete") || !errors.Is(corruption, backup.ErrIncomplete)) {
 			return adviseOnIncomplete(corruption)
 		}
-		p.talk("nothing was changed: the cluster is empty, and the snapshot can be restored")
+		p.inform("nothing was changed: the cluster is empty, and the snapshot can be restored")
 		return p.showSnapshot(m, nil, corruption)
 	}
 	forgotten, err := readForgottenFile(c.String("forgotten"))
@@ -346,11 +346,11 @@ func (p *program) restoreSnapshot(c *cli.Context) error {
 		return adviseOnIncomplete(err)
 	}
 	if err := m.Incomplete(); err != nil {
-		p.talk("%v. Repair from an earlier backup with \"cohort operator verify --from WHERE\"", err)
+		p.inform("%v. Repair from an earlier backup with \"cohort operator verify --from WHERE\"", err)
 	}
 	p.warnOfCorruption(m)
 	if tokens, err := tokensOf(c.Context, from, m); err == nil && len(tokens) > 0 {
-		p.talk("%s not restored: create replacements with \"cohort token create\"; \"cohort operator snapshot inspect -o json\" lists the old tokens",
+		p.inform("%s not restored: create replacements with \"cohort token create\"; \"cohort operator snapshot inspect -o json\" lists the old tokens",
 			plural(len(tokens), "token"))
 	}
 	if p.format == "json" {
@@ -358,7 +358,7 @@ func (p *program) restoreSnapshot(c *cli.Context) error {
 	}
 	if !p.quiet {
 		n := r.Contents
-		p.printf("restored as of %s: %s, %s, %s, %s\n", toTheMinute(m.Taken),
+		p.printf("restored as of %s: %s, %s, %s, %s\n", formatMinute(m.Taken),
 			plural(n.Jobs, "job"), plural(n.Schedules, "schedule"), plural(n.Versions, "model version"), plural(int(n.Attempts), "attempt"))
 	}
 	return nil

@@ -43,14 +43,14 @@ func (p *program) pruneSnapshots(c *cli.Context) error {
 		p.printf("%s\n", name)
 	}
 	if removed.Incomplete != "" {
-		p.talk("nothing is removed while the newest snapshot, %s, is incomplete: run \"cohort operator verify --from WHERE\", then save again", removed.Incomplete)
+		p.inform("nothing is removed while the newest snapshot, %s, is incomplete: run \"cohort operator verify --from WHERE\", then save again", removed.Incomplete)
 		return nil
 	}
 	verb := "removed"
 	if c.Bool("dry-run") {
 		verb = "would remove"
 	}
-	p.talk("%s %s, and %s (%s) that no remaining snapshot needs",
+	p.inform("%s %s, and %s (%s) that no remaining snapshot needs",
 		verb, plural(len(removed.Snapshots), "snapshot"), plural(removed.Files, "file"), formatBytes(removed.Bytes))
 	return nil
 }

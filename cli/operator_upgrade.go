@@ -98,6 +98,6 @@ func upgradeText(u wire.Upgrade) string {
 	case u.Due == 0:
 		return fmt.Sprintf("to feature level %d, not finished: a downgrade to the previous release is still possible", u.Next)
 	default:
-		return fmt.Sprintf("to feature level %d, not finished: a downgrade to the previous release is possible until %s", u.Next, toTheMinute(u.Due))
+		return fmt.Sprintf("to feature level %d, not finished: a downgrade to the previous release is possible until %s", u.Next, formatMinute(u.Due))
 	}
 }

@@ -137,7 +137,7 @@ func (p *program) restoreLost(ctx context.Context, api *client.Client, from back
 			case err == nil:
 				v.Restored = append(v.Restored, b)
 			case errors.Is(err, backup.ErrCorrupt):
-				p.talk("cannot restore %s: %v", b.What, err)
+				p.inform("cannot restore %s: %v", b.What, err)
 			case !errors.Is(err, fs.ErrNotExist):
 				return fmt.Errorf("restore %s: %w", b.What, err)
 			}

@@ -72,7 +72,7 @@ func (p *program) confirmWriteOff(c *cli.Context) error {
 		return nil
 	case !onTerminal(p.in):
 		return usagef("nothing was changed: pass --yes to mark the blob as permanently lost without confirmation")
-	case !p.agrees(c.Context, "Write off this blob?"):
+	case !p.confirm(c.Context, "Write off this blob?"):
 		return &exitError{code: exitFailed, text: "nothing was changed"}
 	}
 	return nil

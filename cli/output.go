@@ -19,13 +19,13 @@ type sink struct {
 	w   io.Writer
 	err error
 
-	failed func(error) // called with the error of each failed write; may be nil
+	onError func(error) // called with the error of each failed write; may be nil
 }
 
 func (s *sink) onFailure(failed func(error)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.failed = failed
+	s.onError = failed
 }
 
 func (s *sink) Write(b []byte) (int, error) {
@@ -35,8 +35,8 @@ func (s *sink) Write(b []byte) (int, error) {
 	if s.err == nil {
 		s.err = err
 	}
-	if err != nil && s.failed != nil {
-		s.failed(err)
+	if err != nil && s.onError != nil {
+		s.onError(err)
 	}
 	return n, err
 }

@@ -18,14 +18,14 @@ import (
 type call struct {
 	tree  []*cli.Command
 	path  []*cli.Command // from the top-level command down to the selected command
-	flags []given
+	flags []givenFlag
 	args  []string
 	help  bool
 }
 
-// given is a flag that the user supplied. origin is the environment variable or file that it came from, or empty for
+// givenFlag is a flag that the user supplied. origin is the environment variable or file that it came from, or empty for
 // the command line.
-type given struct {
+type givenFlag struct {
 	name, value, origin string
 	set                 bool // whether the flag has an explicit value
 }
@@ -46,8 +46,8 @@ func (c *call) leaf() *cli.Command {
 	return c.path[len(c.path)-1]
 }
 
-// below returns the commands that may come next.
-func (c *call) below() []*cli.Command {
+// subcommands returns the commands that may come next.
+func (c *call) subcommands() []*cli.Command {
 	if l := c.leaf(); l != nil {
 		return l.Subcommands
 	}
@@ -73,15 +73,15 @@ func (c *call) line() []string {
 // parseArguments parses and validates the arguments after the program name. On error, it also returns the call as far
 // as it was parsed.
 func parseArguments(tree []*cli.Command, words []string) (*call, error) {
-	c, err := parseBegun(tree, words)
+	c, err := parsePartial(tree, words)
 	if err != nil {
 		return c, err
 	}
 	return c, c.check()
 }
 
-// parseBegun parses a possibly incomplete command line, without validating it.
-func parseBegun(tree []*cli.Command, words []string) (*call, error) {
+// parsePartial parses a possibly incomplete command line, without validating it.
+func parsePartial(tree []*cli.Command, words []string) (*call, error) {
 	c := &call{tree: tree}
 	for k := 0; k < len(words); k++ {
 		w := words[k]
@@ -95,7 +95,7 @@ func parseBegun(tree []*cli.Command, words []string) (*call, error) {
 				return c, err
 			}
 			k += used
-		case len(c.below()) == 0:
+		case len(c.subcommands()) == 0:
 			c.args = append(c.args, w)
 		case w == "help":
 			c.help = true
@@ -112,7 +112,7 @@ func isNumber(w string) bool { _, err := strconv.ParseFloat(w, 64); return err =
 
 func (c *call) step(word string) error {
 	var names []string
-	for _, b := range c.below() {
+	for _, b := range c.subcommands() {
 		if b.HasName(word) {
 			c.path = append(c.path, b)
 			return nil
@@ -145,7 +145,7 @@ func (c *call) flag(w string, rest []string) (used int, err error) {
 		set = true
 		used = 1
 	}
-	c.flags = append(c.flags, given{name: name, value: value, set: set})
+	c.flags = append(c.flags, givenFlag{name: name, value: value, set: set})
 	return used, nil
 }
 
@@ -187,13 +187,13 @@ func flagOf(c *cli.Command, name string) cli.Flag {
 
 // check validates the flags and arguments against the selected command.
 func (c *call) check() error {
-	if len(c.below()) > 0 && !c.help {
+	if len(c.subcommands()) > 0 && !c.help {
 		if len(c.path) == 0 && len(c.flags) == 0 {
 			c.help = true
 			return nil
 		}
 		var names []string
-		for _, b := range c.below() {
+		for _, b := range c.subcommands() {
 			names = append(names, b.Name)
 		}
 		return usagef("%s needs a command: %s", c.name(), strings.Join(names, ", "))
@@ -209,7 +209,7 @@ func (c *call) check() error {
 	return c.checkArgs()
 }
 
-func (c *call) checkFlag(g *given) error {
+func (c *call) checkFlag(g *givenFlag) error {
 	f := flagOf(c.leaf(), g.name)
 	if f == nil {
 		var names []string
@@ -233,7 +233,7 @@ func (c *call) checkFlag(g *given) error {
 }
 
 // wantedValue describes the kind of value that the flag expects, or returns "" if the given value is valid.
-func wantedValue(f cli.Flag, g *given) string {
+func wantedValue(f cli.Flag, g *givenFlag) string {
 	var err error
 	switch f.(type) {
 	case *cli.BoolFlag:

@@ -31,7 +31,7 @@ func (p *program) reloadCoordinator(c *cli.Context, n *node.CoordinatorNode, log
 		err = log.setLevel(c, next.Log)
 	}
 	if err != nil {
-		log.logFaults(err)
+		log.logReloadErrors(err)
 		return
 	}
 	changed := changedKeys(*f, next)
@@ -48,7 +48,7 @@ func (p *program) reloadWorker(c *cli.Context, log logging, f *node.WorkerFile) 
 		err = log.setLevel(c, next.Log)
 	}
 	if err != nil {
-		log.logFaults(err)
+		log.logReloadErrors(err)
 		return
 	}
 	changed := changedKeys(*f, next)

@@ -33,8 +33,8 @@ type result struct {
 	modelOutcome
 }
 
-// betterHint suggests what to try when a tested model is no better than a baseline.
-func betterHint(r result) string {
+// improvementHint suggests what to try when a tested model is no better than a baseline.
+func improvementHint(r result) string {
 	hint := "there may be too few answers to learn from"
 	if r.Test.Answers < wire.MinTestAnswers {
 		hint = "the test set is too small to compare them"
@@ -104,7 +104,7 @@ func (p *program) printResult(j wire.JobView) error {
 			return err
 		}
 		if b, ok := r.Baselines["logistic"]; ok && r.Test.AUC <= b.AUC {
-			p.talk("the model is no better than a logistic regression: %s", betterHint(r))
+			p.inform("the model is no better than a logistic regression: %s", improvementHint(r))
 		}
 		if err := p.printOverlap(r); err != nil {
 			return err
@@ -122,7 +122,7 @@ func (p *program) printResult(j wire.JobView) error {
 	if err := p.printSearch(j); err != nil {
 		return err
 	}
-	p.printLife(r.modelOutcome)
+	p.printRegisteredVersion(r.modelOutcome)
 	p.printStarter(r)
 	return nil
 }
@@ -156,8 +156,8 @@ func (p *program) printOverlap(r result) error {
 	})
 }
 
-// printLife prints the registered version, with its AUC gains or the reason why it was not promoted.
-func (p *program) printLife(l modelOutcome) {
+// printRegisteredVersion prints the registered version, with its AUC gains or the reason why it was not promoted.
+func (p *program) printRegisteredVersion(l modelOutcome) {
 	if l.Version == 0 {
 		return
 	}

@@ -25,7 +25,7 @@ func TestBetterHint_NamesTheKnownCauseFirst(t *testing.T) {
 		"the test set is too small":            {Kind: "rekt", Test: &wire.Measures{Answers: 9}},
 		"there may be too few answers":         {Kind: "rekt", Test: &wire.Measures{Answers: 900}},
 	} {
-		if got := betterHint(r); !strings.HasPrefix(got, want) {
+		if got := improvementHint(r); !strings.HasPrefix(got, want) {
 			t.Errorf("got %q, want the prefix %q", got, want)
 		}
 	}

@@ -41,13 +41,13 @@ func (p *program) scheduleListCommand() *cli.Command {
 		return printList(p, all, func(s wire.ScheduleView) string { return s.Name },
 			"NAME | CRON | ZONE | NEXT | LAST RUN | STATUS | WARNING", func(s wire.ScheduleView) []string {
 				run := lastRun(s)
-				return []string{s.Name, s.When.Cron, s.When.Zone, nextOf(s), timeAgo(run.Settled, now), valueOrDash(string(run.Status)), valueOrDash(oneLine(run.Warning))}
+				return []string{s.Name, s.When.Cron, s.When.Zone, formatNextRun(s), timeAgo(run.Settled, now), valueOrDash(string(run.Status)), valueOrDash(oneLine(run.Warning))}
 			})
 	})
 }
 
-// nextOf formats the time of a schedule's next run in the schedule's time zone.
-func nextOf(s wire.ScheduleView) string {
+// formatNextRun formats the time of a schedule's next run in the schedule's time zone.
+func formatNextRun(s wire.ScheduleView) string {
 	if s.Paused {
 		return "paused"
 	}

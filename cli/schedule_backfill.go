@@ -53,7 +53,7 @@ func (p *program) scheduleBackfill(c *cli.Context) error {
 		return p.printJSON(r)
 	}
 	p.printf("%s\n", r.ID)
-	p.talk("to see the progress, run: cohort schedule show%s %s", p.addrFlag(c), name)
+	p.inform("to see the progress, run: cohort schedule show%s %s", p.addrFlag(c), name)
 	return nil
 }
 

@@ -28,7 +28,7 @@ func (p *program) scheduleShowCommand() *cli.Command {
 
 func (p *program) printSchedule(s wire.ScheduleView) error {
 	p.printf("%s  %s  %s\n", s.Name, s.When.Cron, s.When.Zone)
-	p.printf("next: %s\n", nextOf(s))
+	p.printf("next: %s\n", formatNextRun(s))
 	p.printf("catchup %s, overlap %s", s.When.Catchup, s.When.Overlap)
 	if s.When.FinishBy != "" {
 		p.printf(", finish by %s", s.When.FinishBy)

@@ -48,8 +48,8 @@ func (p *program) scheduleTrigger(c *cli.Context) error {
 	return p.followToEnd(c.Context, api, r.ID)
 }
 
-// submitOrSchedule submits a job. If the job has a schedule, it also saves the schedule, unless keepSettings decides to
-// leave it unchanged. spec is the parsed file with the --set overrides applied.
+// submitOrSchedule submits a job. If the job has a schedule, it also saves the schedule, unless saveWithoutRunOverrides
+// decides to leave it unchanged. spec is the parsed file with the --set overrides applied.
 func (p *program) submitOrSchedule(c *cli.Context, api *client.Client, f jobText, spec jobfile.Spec) (id string, err error) {
 	if spec.Schedule.Cron == "" {
 		if c.IsSet("check-index") {
@@ -57,8 +57,8 @@ func (p *program) submitOrSchedule(c *cli.Context, api *client.Client, f jobText
 		}
 		return p.submit(c.Context, api, spec, f.dir)
 	}
-	if kept := f.setOfSchedule(); len(kept) < len(f.set) {
-		if err := p.keepSettings(c, api, f, spec.Name, kept); err != nil {
+	if kept := f.scheduleOverrides(); len(kept) < len(f.set) {
+		if err := p.saveWithoutRunOverrides(c, api, f, spec.Name, kept); err != nil {
 			return "", err
 		}
 		return p.submit(c.Context, api, spec, f.dir)
@@ -89,13 +89,13 @@ func (p *program) storeSchedule(c *cli.Context, api *client.Client, spec jobfile
 	if err != nil {
 		return err
 	}
-	p.talk("schedule %s is stored; next: %s; starting a run now", s.Name, nextOf(s))
+	p.inform("schedule %s is stored; next: %s; starting a run now", s.Name, formatNextRun(s))
 	return nil
 }
 
-// setOfSchedule returns the --set overrides that change the schedule itself: its name and its schedule section. All
+// scheduleOverrides returns the --set overrides that change the schedule itself: its name and its schedule section. All
 // other overrides apply to a single run.
-func (f jobText) setOfSchedule() (kept []string) {
+func (f jobText) scheduleOverrides() (kept []string) {
 	for _, s := range f.set {
 		key, _, _ := strings.Cut(s, "=")
 		if key == "name" || key == "schedule" || strings.HasPrefix(key, "schedule.") {
@@ -105,10 +105,10 @@ func (f jobText) setOfSchedule() (kept []string) {
 	return kept
 }
 
-// keepSettings saves the schedule without the --set overrides that apply only to this run. The last argument holds the
-// remaining overrides, from setOfSchedule. If there are none and the schedule already exists, the schedule is left
-// unchanged.
-func (p *program) keepSettings(c *cli.Context, api *client.Client, f jobText, name string, kept []string) error {
+// saveWithoutRunOverrides saves the schedule without the --set overrides that apply only to this run. The last argument
+// holds the remaining overrides, from scheduleOverrides. If there are none and the schedule already exists, the
+// schedule is left unchanged.
+func (p *program) saveWithoutRunOverrides(c *cli.Context, api *client.Client, f jobText, name string, kept []string) error {
 	s, err := api.Schedule(c.Context, name)
 	reply, refused := errors.AsType[*wire.Error](err)
 	if err != nil && (!refused || reply.Code != wire.CodeNotFound) {
@@ -118,7 +118,7 @@ func (p *program) keepSettings(c *cli.Context, api *client.Client, f jobText, na
 		if want := checkRequest(c).CheckIndex; want != 0 && want != s.ModifyIndex {
 			return &exitError{code: exitConflict, text: fmt.Sprintf("schedule %s has changed: its index is %d, not %d", name, s.ModifyIndex, want)}
 		}
-		p.talk("schedule %s keeps its settings: --set applies only to this run", name)
+		p.inform("schedule %s keeps its settings: --set applies only to this run", name)
 		return nil
 	}
 	spec, _, err := f.parse(c.Context, kept)
@@ -150,7 +150,7 @@ func (p *program) awaitRun(ctx context.Context, api *client.Client, name, id str
 			return err
 		}
 		if !told {
-			p.talk("waiting: %s is still running", s.Run)
+			p.inform("waiting: %s is still running", s.Run)
 			told = true
 		}
 		if len(s.Waiting) == 0 && !slices.ContainsFunc(s.Runs, func(f wire.Firing) bool { return f.Job == id }) {

@@ -79,15 +79,15 @@ func (p *program) printCertificate(s wire.SignedErasure, to string) error {
 	if err := durable.ReplaceShared(filepath.Dir(to), to, 0o644, func(w io.Writer) error { _, err := w.Write(text); return err }); err != nil {
 		return fmt.Errorf("--to: %w", err)
 	}
-	p.talk("the certificate is in %s", to)
+	p.inform("the certificate is in %s", to)
 	return nil
 }
 
-// certificateChecked is the JSON output of "student certificate verify".
-type certificateChecked struct {
+// certificateVerifyOutput is the JSON output of "student certificate verify".
+type certificateVerifyOutput struct {
 	wire.ErasureCertificate
-	Key     string         `json:"key"` // ID of the signing key
-	Trained []modelTrained `json:"trained,omitempty"`
+	Key     string          `json:"key"` // ID of the signing key
+	Trained []retrainResult `json:"trained,omitempty"`
 }
 
 func (p *program) verifyCertificate(c *cli.Context, path string) error {
@@ -99,7 +99,7 @@ func (p *program) verifyCertificate(c *cli.Context, path string) error {
 	if err != nil {
 		return err
 	}
-	checked := certificateChecked{Key: s.Key}
+	checked := certificateVerifyOutput{Key: s.Key}
 	if checked.ErasureCertificate, err = s.Open(public); err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
@@ -124,11 +124,11 @@ func (p *program) verifyCertificate(c *cli.Context, path string) error {
 	return differs
 }
 
-// longestCertificate is the maximum size of a certificate file, in bytes.
-const longestCertificate = 64 << 20
+// maxCertificateBytes is the maximum size of a certificate file, in bytes.
+const maxCertificateBytes = 64 << 20
 
 func readCertificate(path string) (s wire.SignedErasure, err error) {
-	text, err := readBounded(path, longestCertificate)
+	text, err := readBounded(path, maxCertificateBytes)
 	if err != nil {
 		return s, err
 	}
@@ -163,7 +163,7 @@ func (p *program) publicKey(c *cli.Context, id string) ([]byte, error) {
 	keys := []wire.SigningKey(nil)
 	from := "the cluster"
 	if path := c.String("key"); path != "" {
-		text, err := readBounded(path, longestCertificate)
+		text, err := readBounded(path, maxCertificateBytes)
 		if err != nil {
 			return nil, fmt.Errorf("--key: %w", err)
 		}
@@ -171,7 +171,7 @@ func (p *program) publicKey(c *cli.Context, id string) ([]byte, error) {
 			return nil, fmt.Errorf("--key: %s is not a list of keys in the format of GET /v1/keys: %w", path, err)
 		}
 		from = path
-	} else if err := p.askKeys(c, &keys); err != nil {
+	} else if err := p.fetchKeys(c, &keys); err != nil {
 		return nil, err
 	}
 	for _, k := range keys {
@@ -182,7 +182,7 @@ func (p *program) publicKey(c *cli.Context, id string) ([]byte, error) {
 	return nil, fmt.Errorf("the certificate is signed by key %q, which %s does not know", id, from)
 }
 
-func (p *program) askKeys(c *cli.Context, keys *[]wire.SigningKey) error {
+func (p *program) fetchKeys(c *cli.Context, keys *[]wire.SigningKey) error {
 	api, err := p.client(c)
 	if err != nil {
 		return err

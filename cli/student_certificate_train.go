@@ -14,8 +14,8 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// modelTrained is the result of retraining a certified model on this machine.
-type modelTrained struct {
+// retrainResult is the result of retraining a certified model on this machine.
+type retrainResult struct {
 	Model     string `json:"model"`
 	Version   int    `json:"version"`
 	Same      bool   `json:"same"`
@@ -26,7 +26,7 @@ type modelTrained struct {
 
 // trainCertified retrains a certificate's models from a file of answers, on a temporary local cluster. The first error
 // result describes the first model that does not match the certificate. The second is set if retraining could not run.
-func (p *program) trainCertified(ctx context.Context, c wire.ErasureCertificate, data string) (all []modelTrained, differs, err error) {
+func (p *program) trainCertified(ctx context.Context, c wire.ErasureCertificate, data string) (all []retrainResult, differs, err error) {
 	data, err = filepath.Abs(data)
 	if err != nil {
 		return nil, nil, fmt.Errorf("--data: %w", err)
@@ -62,24 +62,24 @@ func (p *program) trainCertified(ctx context.Context, c wire.ErasureCertificate,
 		all = append(all, t)
 	}
 	if len(all) == 0 {
-		p.talk("no production model was trained on the student, so there is nothing to retrain")
+		p.inform("no production model was trained on the student, so there is nothing to retrain")
 	}
 	return all, differs, nil
 }
 
 // trainAgain trains one model, and compares its weights with the certified ones.
-func (p *program) trainAgain(ctx context.Context, api *client.Client, m wire.CleanedModel, data string) (t modelTrained, err error) {
-	t = modelTrained{Model: m.Model, Version: m.Current.Version, Certified: m.Current.WeightsHash}
+func (p *program) trainAgain(ctx context.Context, api *client.Client, m wire.CleanedModel, data string) (t retrainResult, err error) {
+	t = retrainResult{Model: m.Model, Version: m.Current.Version, Certified: m.Current.WeightsHash}
 	spec, err := jobfile.ParseSpec("job file of the certificate", []byte(m.Current.JobFile))
 	if err != nil {
 		return t, err
 	}
 	spec = spec.WithEarlierRules() // a setting that the job file omits did not exist at training time, so use the old behaviour instead of the current default
 	spec.Data.Events = data
-	if err := canTrain(spec.Train); err != nil {
+	if err := checkGPUAvailable(spec.Train); err != nil {
 		return t, err
 	}
-	p.talk("retraining %s@%d from %s", m.Model, m.Current.Version, data)
+	p.inform("retraining %s@%d from %s", m.Model, m.Current.Version, data)
 	id, err := p.submit(ctx, api, spec, filepath.Dir(data))
 	if err != nil {
 		return t, err
@@ -94,7 +94,7 @@ func (p *program) trainAgain(ctx context.Context, api *client.Client, m wire.Cle
 	if err := json.Unmarshal(j.Result["weights_sha256"], &t.Weights); err != nil {
 		return t, fmt.Errorf("read the weights hash in the result of job %s: %w", j.ID, err)
 	}
-	why, err := howDataDiffer(ctx, api, j, m.Current)
+	why, err := describeDataDifference(ctx, api, j, m.Current)
 	t.Same = t.Weights == t.Certified && why == ""
 	switch {
 	case t.Same:
@@ -107,9 +107,9 @@ func (p *program) trainAgain(ctx context.Context, api *client.Client, m wire.Cle
 	return t, err
 }
 
-// howDataDiffer describes how the job's dataset differs from the certified dataset in its mask key or its counts. It
-// returns "" if these match.
-func howDataDiffer(ctx context.Context, api *client.Client, j wire.JobView, certified *wire.CurrentVersion) (string, error) {
+// describeDataDifference describes how the job's dataset differs from the certified dataset in its mask key or its
+// counts. It returns "" if these match.
+func describeDataDifference(ctx context.Context, api *client.Client, j wire.JobView, certified *wire.CurrentVersion) (string, error) {
 	for _, s := range j.Stages {
 		if s.Outputs["dataset"] == "" || s.Name != "validate" {
 			continue

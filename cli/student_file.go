@@ -17,9 +17,9 @@ import (
 // file, the job ID and the dataset name. Viewers can see these, and an erasure cannot change them.
 const neutralName = "events"
 
-// distinctiveID is the minimum length at which a student ID in a file name is recognized, if the file has several
-// students. A shorter ID could appear in the name by chance.
-const distinctiveID = 8
+// minDistinctiveIDLength is the minimum length at which a student ID in a file name is recognized, if the file has
+// several students. A shorter ID could appear in the name by chance.
+const minDistinctiveIDLength = 8
 
 // studentIDs collects the student IDs in a log. It is installed as a mask.Masker's list of erased students, because the
 // masker looks up every ID in that list.
@@ -49,5 +49,5 @@ func isNamedAfterStudent(ctx context.Context, path string, data jobfile.DataSpec
 	m.Encoding = data.Encoding
 	m.Sequences = data.Layout == jobfile.Sequences
 	_ = table.Check(ctx, decode.LocalFile(path), m, checkRows) // the job reports what is wrong with the file
-	return mask.NewRedactor(func(id string) bool { return ids[id] && (len(ids) == 1 || len(id) >= distinctiveID) }).Name(name) != name
+	return mask.NewRedactor(func(id string) bool { return ids[id] && (len(ids) == 1 || len(id) >= minDistinctiveIDLength) }).Name(name) != name
 }

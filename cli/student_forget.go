@@ -48,7 +48,7 @@ func (p *program) forgetStudents(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := p.confirmForgetting(c, api, q); err != nil {
+	if err := p.confirmErasure(c, api, q); err != nil {
 		return err
 	}
 	r, err := api.ForgetStudents(c.Context, q)
@@ -76,9 +76,9 @@ func (p *program) forgetStudents(c *cli.Context) error {
 	return nil
 }
 
-// confirmForgetting returns an error if a student has no data and --unseen is not set, or if the user declines the
+// confirmErasure returns an error if a student has no data and --unseen is not set, or if the user declines the
 // confirmation prompt.
-func (p *program) confirmForgetting(c *cli.Context, api *client.Client, q wire.ForgetStudentsRequest) error {
+func (p *program) confirmErasure(c *cli.Context, api *client.Client, q wire.ForgetStudentsRequest) error {
 	found, err := api.FindStudents(c.Context, q)
 	if reply, ok := errors.AsType[*wire.Error](err); ok && reply.Code == wire.CodeNotFound {
 		return nil // a leader of the previous release lacks the route
@@ -102,7 +102,7 @@ func (p *program) confirmForgetting(c *cli.Context, api *client.Client, q wire.F
 		}
 		p.err.printf("%s\n", text)
 	}
-	if !p.agrees(c.Context, "Erase this data permanently?") {
+	if !p.confirm(c.Context, "Erase this data permanently?") {
 		return &exitError{code: exitFailed, text: "nothing was erased"}
 	}
 	return nil

@@ -72,7 +72,7 @@ func (p *program) studentMask(c *cli.Context) error {
 		return err
 	}
 	if !c.IsSet("key") {
-		p.talk("The IDs are masked with the default key. If the job sets mask.key, pass the same key with --key.")
+		p.inform("The IDs are masked with the default key. If the job sets mask.key, pass the same key with --key.")
 	}
 	return p.printMasked(all)
 }

@@ -68,7 +68,7 @@ func TestDemo_KeepsServingByDefaultOnlyOnATerminal(t *testing.T) {
 			set := flag.NewFlagSet("demo", flag.ContinueOnError)
 			set.Bool("stay", c.flag == "stay", "")
 			set.Bool("once", c.flag == "once", "")
-			if got := p.stays(cli.NewContext(nil, set, nil)); got != c.want {
+			if got := p.keepsRunning(cli.NewContext(nil, set, nil)); got != c.want {
 				t.Errorf("stays: %t", got)
 			}
 		})

@@ -76,7 +76,7 @@ login", or send the HTTP header "Authorization: Bearer TOKEN".`
 
 // createToken generates a token, registers its hash with the cluster, and prints the token.
 func (p *program) createToken(c *cli.Context, t wire.Token) error {
-	life, err := parseLife(c.String("ttl"))
+	life, err := parseLifetime(c.String("ttl"))
 	if err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ func (p *program) createToken(c *cli.Context, t wire.Token) error {
 		return p.printJSON(map[string]any{"id": id, "token": text, "expires_ms": t.Expires})
 	}
 	p.printf("%s\n", text)
-	p.talk("token %s will not be shown again; to revoke it, run \"cohort token revoke %s\"", id, id)
+	p.inform("token %s will not be shown again; to revoke it, run \"cohort token revoke %s\"", id, id)
 	return nil
 }
 
@@ -114,8 +114,8 @@ func newToken(c *cli.Context, api *client.Client, t wire.Token) (text, id string
 	return access.FormatToken(secret, authority), r.ID, err
 }
 
-// parseLife parses a duration, and also accepts a number of days, such as 90d. 0 means no expiry.
-func parseLife(s string) (time.Duration, error) {
+// parseLifetime parses a duration, and also accepts a number of days, such as 90d. 0 means no expiry.
+func parseLifetime(s string) (time.Duration, error) {
 	if days, ok := strings.CutSuffix(s, "d"); ok {
 		if n, err := strconv.Atoi(days); err == nil && n > 0 && n < 100*365 {
 			return time.Duration(n) * 24 * time.Hour, nil
@@ -153,7 +153,7 @@ func expiryText(ms int64) string {
 	case ms <= time.Now().UnixMilli():
 		return "expired"
 	default:
-		return toTheMinute(ms)
+		return formatMinute(ms)
 	}
 }
 
@@ -166,7 +166,7 @@ func (p *program) tokenRevokeCommand() *cli.Command {
 		if _, err := api.RevokeToken(c.Context, c.Args().First()); err != nil {
 			return err
 		}
-		p.talk("token %s is revoked", c.Args().First())
+		p.inform("token %s is revoked", c.Args().First())
 		return nil
 	})
 }

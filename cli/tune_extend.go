@@ -51,7 +51,7 @@ func (p *program) tuneExtend(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	p.talkCommands(c, r.ID)
+	p.suggestCommands(c, r.ID)
 	if c.Bool("detach") {
 		return p.printID(r)
 	}
@@ -74,7 +74,7 @@ func (p *program) reportReused(c *cli.Context, api *client.Client, id string, er
 			taken++
 		}
 	}
-	p.talk("%d of %d trials were reused", taken, len(s.Table))
+	p.inform("%d of %d trials were reused", taken, len(s.Table))
 	return err
 }
 

@@ -51,7 +51,7 @@ func (p *program) worker(c *cli.Context) error {
 	// The compute kernels keep one thread per core busy. Without a spare thread, the Go runtime would poll the network
 	// only every 10 ms.
 	runtime.GOMAXPROCS(runtime.GOMAXPROCS(0) + 1)
-	p.talk("worker %s, reachable by other workers at %s, data in %s", f.ID, n.Addr(), f.DataDir)
+	p.inform("worker %s, reachable by other workers at %s, data in %s", f.ID, n.Addr(), f.DataDir)
 	service := systemd.Report(c.Context, p.env, n, log.Logger)
 	for {
 		select {

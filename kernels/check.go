@@ -6,7 +6,7 @@ import (
 	"math"
 )
 
-var errPlaces = errors.New("the gradient sums lack an entry for an input in the batch, or their entries are out of order")
+var errMissingEntry = errors.New("the gradient sums lack an entry for an input in the batch, or their entries are out of order")
 
 // Check validates the arguments of an engine's methods against its shape. It reuses its memory
 // from call to call and is not safe for concurrent use.
@@ -58,7 +58,7 @@ func (c *Check) Answers(seqs []Sequence, g *Sums) error {
 	for _, s := range seqs {
 		for t := range s.In {
 			if c.Rows.Find(s.In[t]) < 0 || c.Asks.Find(s.Ask[t]) < 0 {
-				return errPlaces
+				return errMissingEntry
 			}
 		}
 	}
@@ -69,7 +69,7 @@ func (c *Check) Answers(seqs []Sequence, g *Sums) error {
 // not in ascending order.
 func (c *Check) Places(g *Sums) error {
 	if !c.Rows.assign(g.Rows) || !c.Asks.assign(g.Asked) {
-		return errPlaces
+		return errMissingEntry
 	}
 	return nil
 }

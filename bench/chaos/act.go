@@ -9,15 +9,15 @@ import (
 	"cohort/bench/proxy"
 )
 
-// act injects the fault of an event, or reverts it if undo is set.
-func (t *Trial) act(ctx context.Context, e Event, undo bool) error {
+// applyEvent injects the fault of an event, or reverts it if undo is set.
+func (t *Trial) applyEvent(ctx context.Context, e Event, undo bool) error {
 	var faults []error
 	for _, id := range e.Nodes {
 		if id == Leader {
 			if !undo {
-				t.led = t.leader(ctx)
+				t.lastLeader = t.leader(ctx)
 			}
-			id = t.led
+			id = t.lastLeader
 		}
 		var err error
 		switch e.Kind {
@@ -32,7 +32,7 @@ func (t *Trial) act(ctx context.Context, e Event, undo bool) error {
 		case Flip:
 			err = t.flipOrRestart(id, undo)
 		case Cut, Reset, Slow:
-			t.link(e, id, undo)
+			t.setLinks(e, id, undo)
 		default:
 			err = fmt.Errorf("event %q is unknown", e.Kind)
 		}
@@ -84,8 +84,8 @@ func (t *Trial) pause(id string, undo bool) error {
 	return t.Signal(id, syscall.SIGSTOP)
 }
 
-// link applies the event's network condition to the links between a node and its peers, or restores those links.
-func (t *Trial) link(e Event, id string, undo bool) {
+// setLinks applies the event's network condition to the links between a node and its peers, or restores those links.
+func (t *Trial) setLinks(e Event, id string, undo bool) {
 	is := e.Kind.condition()
 	if undo {
 		is = proxy.Condition{}

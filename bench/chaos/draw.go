@@ -47,8 +47,8 @@ func DrawFlip(seed uint64, workers int) Event {
 
 type drawer struct {
 	*rand.Rand
-	workers int
-	free    map[string]time.Duration // when each node's last fault ends
+	workers   int
+	faultEnds map[string]time.Duration // when each node's last fault ends
 }
 
 // event returns a random event that starts before the given time. It returns false if the chosen node is not free of
@@ -78,16 +78,16 @@ func (d *drawer) event(latest time.Duration) (Event, bool) {
 			e.From = []string{other}
 		}
 	}
-	return e, d.take(e)
+	return e, d.reserveNode(e)
 }
 
-// take reserves the event's node for the duration of the event. It returns false if the node is not free.
-func (d *drawer) take(e Event) bool {
+// reserveNode reserves the event's node for the duration of the event. It returns false if the node is not free.
+func (d *drawer) reserveNode(e Event) bool {
 	id := e.Nodes[0]
-	if e.At < d.free[id] {
+	if e.At < d.faultEnds[id] {
 		return false
 	}
-	d.free[id] = e.At + e.For
+	d.faultEnds[id] = e.At + e.For
 	return true
 }
 

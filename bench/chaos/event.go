@@ -27,8 +27,8 @@ const (
 // Leader is a placeholder in Event.Nodes for the coordinator that is the leader when the event starts.
 const Leader = "leader"
 
-// slowness is the one-way delay of a slow link.
-const slowness = 20 * time.Millisecond
+// slowLinkDelay is the one-way delay of a slow link.
+const slowLinkDelay = 20 * time.Millisecond
 
 // Event is a fault or membership change that affects nodes while a job trains.
 type Event struct {
@@ -73,7 +73,7 @@ func (k Kind) condition() proxy.Condition {
 	case Reset:
 		return proxy.Condition{Cut: proxy.Reset}
 	case Slow:
-		return proxy.Condition{Delay: slowness}
+		return proxy.Condition{Delay: slowLinkDelay}
 	default:
 		return proxy.Condition{}
 	}

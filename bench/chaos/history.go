@@ -54,9 +54,9 @@ func (s Step) compare(t Step) int {
 	return cmp.Or(cmp.Compare(s.Epoch, t.Epoch), cmp.Compare(s.Step, t.Step))
 }
 
-// wentBack returns a message for each step that is not later than the same worker's previous step in the same task
-// assignment. Such a step means that the worker restarted from a checkpoint although it had not failed.
-func wentBack(all []Step) (faults []string) {
+// findRepeatedSteps returns a message for each step that is not later than the same worker's previous step in the same
+// task assignment. Such a step means that the worker restarted from a checkpoint although it had not failed.
+func findRepeatedSteps(all []Step) (faults []string) {
 	last := map[[2]string]Step{}
 	for _, s := range all {
 		key := [2]string{s.Worker, s.token}

@@ -55,7 +55,7 @@ func TestHistory_DetectsSurvivingWorkerThatRepeatsSteps(t *testing.T) {
 			if len(all) != 5+strings.Count(c.w2, "\n")-2 {
 				t.Errorf("found %d steps: %+v", len(all), all)
 			}
-			if diff := cmp.Diff(c.want, wentBack(all)); diff != "" {
+			if diff := cmp.Diff(c.want, findRepeatedSteps(all)); diff != "" {
 				t.Error(diff)
 			}
 		})

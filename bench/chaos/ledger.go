@@ -13,9 +13,9 @@ const writePause = 100 * time.Millisecond
 
 // ledger writes small records sequentially and remembers the acknowledged ones, which the cluster must never lose.
 type ledger struct {
-	api  *client.Client
-	done chan struct{}
-	kept []string // IDs of the acknowledged records; read only after done is closed
+	api          *client.Client
+	done         chan struct{}
+	acknowledged []string // IDs of the acknowledged records; read only after done is closed
 }
 
 func startLedger(ctx context.Context, api *client.Client) *ledger {
@@ -31,7 +31,7 @@ func (l *ledger) write(ctx context.Context) {
 	for ctx.Err() == nil {
 		q := wire.SilenceRequest{Rule: "none", ForMS: time.Hour.Milliseconds(), Reason: "chaos"}
 		if r, err := l.api.Silence(ctx, q); err == nil {
-			l.kept = append(l.kept, r.ID)
+			l.acknowledged = append(l.acknowledged, r.ID)
 		}
 		select {
 		case <-tick.C:
@@ -51,7 +51,7 @@ func (l *ledger) missing(ctx context.Context) (lost []string, err error) {
 		}
 		return err
 	})
-	for _, id := range l.kept {
+	for _, id := range l.acknowledged {
 		if !there[id] {
 			lost = append(lost, id)
 		}

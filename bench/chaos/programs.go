@@ -11,9 +11,9 @@ import (
 // Programs caches the cohort binary for the tests of one process. It builds the binary once per set of build tags,
 // because linking takes as long as some of the tests.
 type Programs struct {
-	mu  sync.Mutex
-	dir string          // empty until the first build
-	has map[string]bool // the sets of build tags that have been built
+	mu    sync.Mutex
+	dir   string          // empty until the first build
+	built map[string]bool // the sets of build tags that have been built
 }
 
 // Build is like the package-level Build, but reuses an earlier binary with the same tags.
@@ -24,15 +24,15 @@ func (p *Programs) Build(ctx context.Context, tags ...string) (path string, err 
 		if p.dir, err = os.MkdirTemp("", "cohort-programs-"); err != nil {
 			return "", err
 		}
-		p.has = map[string]bool{}
+		p.built = map[string]bool{}
 	}
 	key := strings.Join(tags, "-")
 	dir := filepath.Join(p.dir, "with-"+key)
-	if p.has[key] {
+	if p.built[key] {
 		return filepath.Join(dir, binaryName), nil
 	}
 	if path, err = Build(ctx, dir, tags...); err == nil {
-		p.has[key] = true
+		p.built[key] = true
 	}
 	return path, err
 }

@@ -27,17 +27,17 @@ func drawFaults(seed uint64, length time.Duration, small bool) (all Schedule) {
 		case Full:
 			e.Nodes[0] = "c3"
 		case Lost:
-			for _, end := range d.free {
+			for _, end := range d.faultEnds {
 				e.At = max(e.At, end)
 			}
 			for k := range coordinators {
-				d.free[coordinatorID(k)] = e.At + e.For
+				d.faultEnds[coordinatorID(k)] = e.At + e.For
 			}
 			all, at = append(all, e), e.At+e.For
 			continue
 		default:
 		}
-		if d.take(e) {
+		if d.reserveNode(e) {
 			all = append(all, e)
 		}
 	}

@@ -11,20 +11,20 @@ type Stall struct {
 	For   time.Duration
 }
 
-// settling is how long after an event a stall is still attributed to that event.
-const settling = 2 * time.Second
+// stallWindow is how long after an event a stall is still attributed to that event.
+const stallWindow = 2 * time.Second
 
 // findStalls returns, for each event, the longest pause in training that the event caused. A pause is attributed to the
 // last event that occurred before the next step was due, going by the median step time.
 func findStalls(all []Step, hits []Hit, workers int) (found []Stall) {
-	news := firstTimeSteps(all)
+	news := advancingSteps(all)
 	usual := medianStep(news)
 	longest := make([]time.Duration, len(hits))
 	for n := 1; n < len(news); n++ {
 		a, b := news[n-1].At, news[n].At
 		for k, h := range slices.Backward(hits) {
 			if since := a.Sub(h.At); since > -usual {
-				if since < settling {
+				if since < stallWindow {
 					longest[k] = max(longest[k], b.Sub(a))
 				}
 				break
@@ -39,8 +39,8 @@ func findStalls(all []Step, hits []Hit, workers int) (found []Stall) {
 	return found
 }
 
-// firstTimeSteps returns the steps that advance training. It omits steps that some worker had already completed.
-func firstTimeSteps(all []Step) (news []Step) {
+// advancingSteps returns the steps that advance training. It omits steps that some worker had already completed.
+func advancingSteps(all []Step) (news []Step) {
 	for _, s := range all {
 		if len(news) == 0 || s.compare(news[len(news)-1]) > 0 {
 			news = append(news, s)

@@ -15,9 +15,9 @@ import (
 // Trial is a cluster that runs the same training job repeatedly, each time under a different fault schedule.
 type Trial struct {
 	*Cluster
-	Net    *proxy.Network
-	Events string // path of the job's event file
-	led    string // ID of the coordinator that was the leader when the last event for Leader started
+	Net        *proxy.Network
+	Events     string // path of the job's event file
+	lastLeader string // ID of the coordinator that was the leader when the last event for Leader started
 }
 
 // coordinators is the number of coordinators in a trial. Three tolerate the loss of one.
@@ -81,14 +81,14 @@ func (t *Trial) Run(ctx context.Context, m Model, workers int, s Schedule) (o Ou
 	o.Job = job
 	o.Took = took
 	o.Stalls = findStalls(steps, o.Hits, workers)
-	o.Faults = append(wentBack(steps), o.broken(lost)...)
+	o.Faults = append(findRepeatedSteps(steps), o.violations(lost)...)
 	return o, errors.Join(err, ledgerErr, stepsErr)
 }
 
-// broken returns a message for each violated invariant. lost lists the acknowledged writes that are missing. Training
+// violations returns a message for each violated invariant. lost lists the acknowledged writes that are missing. Training
 // may repeat one step for each worker that it loses. It may also repeat one step for each network cut, because a cut
 // interrupts the allreduce even if no worker is lost.
-func (o *Outcome) broken(lost []string) (faults []string) {
+func (o *Outcome) violations(lost []string) (faults []string) {
 	cuts := 0
 	for _, h := range o.Hits {
 		if k := h.Event.Kind; (k == Cut || k == Reset) && !h.Undo {
@@ -144,7 +144,7 @@ func (t *Trial) execute(ctx context.Context, s Schedule, hits *[]Hit) error {
 		if ctx.Err() == nil {
 			*hits = append(*hits, Hit{time.Now(), next.Event, next.undo})
 		}
-		if err := t.act(ctx, next.Event, next.undo); err != nil {
+		if err := t.applyEvent(ctx, next.Event, next.undo); err != nil {
 			faults = append(faults, fmt.Errorf("%s: %w", name, err))
 		}
 	}

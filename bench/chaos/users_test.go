@@ -99,9 +99,9 @@ func (u *users) stop() {
 	}
 	u.endRecords()
 	lost, err := u.records.missing(u.s.ctx)
-	if err != nil || len(lost) > 0 || len(u.records.kept) == 0 {
-		u.s.t.Errorf("of %d acknowledged records are gone: %v, %v", len(u.records.kept), lost, err)
+	if err != nil || len(lost) > 0 || len(u.records.acknowledged) == 0 {
+		u.s.t.Errorf("of %d acknowledged records are gone: %v, %v", len(u.records.acknowledged), lost, err)
 	}
-	u.s.t.Logf("%d records are there; %d predictions had to be asked for again", len(u.records.kept), u.repeated.Load())
+	u.s.t.Logf("%d records are there; %d predictions had to be asked for again", len(u.records.acknowledged), u.repeated.Load())
 	u.s.replay(u.acks, 1)
 }

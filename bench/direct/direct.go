@@ -52,9 +52,9 @@ type server struct {
 // conn is a connection to a server.
 type conn struct {
 	net.Conn
-	in   *bufio.Reader
-	out  *bufio.Writer
-	used time.Time // when its last request began
+	in       *bufio.Reader
+	out      *bufio.Writer
+	lastUsed time.Time // when its last request began
 }
 
 // New returns a Client without connections. The caller must call CloseIdle periodically, and again after its last
@@ -87,7 +87,7 @@ func (c *Client) Do(ctx context.Context, q Request, read func(*http.Response) er
 				return err
 			}
 		}
-		on.used = start
+		on.lastUsed = start
 		stop := context.AfterFunc(ctx, func() { _ = on.Close() }) // unblocks the pending read or write
 		reply, err := on.send(q, deadline)                        //nolint:bodyclose // read consumes the body, or the connection is closed
 		if err == nil {
@@ -193,7 +193,7 @@ func (c *Client) CloseIdle(unused time.Duration) {
 	c.mu.Lock()
 	for host, s := range c.servers {
 		s.idle = slices.DeleteFunc(s.idle, func(idle *conn) bool {
-			isOld := time.Since(idle.used) >= unused
+			isOld := time.Since(idle.lastUsed) >= unused
 			if isOld {
 				old = append(old, idle)
 			}

@@ -44,7 +44,7 @@ func TestAdviser_ChoosesSameQuestionsAsAPI(t *testing.T) {
 func chainWorld() *world {
 	w := bktWorld()
 	w.name = "chain"
-	w.after = factorsWorld().after[:w.skills()]
+	w.prerequisites = factorsWorld().prerequisites[:w.skills()]
 	return w
 }
 

@@ -23,7 +23,7 @@ func (r *request) hasItems() bool { return r.candidates[0].Item != "" }
 // newRequest returns a request with the world's prerequisites, and no candidates.
 func newRequest(w *world) *request {
 	r := &request{after: map[string][]string{}, numbers: map[wire.Question]question{}}
-	for skill, needs := range w.after {
+	for skill, needs := range w.prerequisites {
 		for _, before := range needs {
 			r.after[skillName(skill)] = append(r.after[skillName(skill)], skillName(before))
 		}

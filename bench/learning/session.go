@@ -77,7 +77,7 @@ func (s *session) follow(ctx context.Context, p policy, total int) error {
 			return fmt.Errorf("choose question %d of student %s: %w", len(s.history)+1, s.id, err)
 		}
 		if q.item == anyItem {
-			q.item = s.deal(q.skill)
+			q.item = s.nextItem(q.skill)
 		}
 		known := s.student.knows(q.skill, now)
 		s.truths = append(s.truths, truth{known: known, early: !known && !s.student.ready(q.skill, now)})
@@ -86,8 +86,8 @@ func (s *session) follow(ctx context.Context, p policy, total int) error {
 	return ctx.Err()
 }
 
-// deal returns the next item from a shuffled deck of the skill's items.
-func (s *session) deal(skill int) int {
+// nextItem returns the next item from a shuffled deck of the skill's items.
+func (s *session) nextItem(skill int) int {
 	if len(s.decks[skill]) == 0 {
 		s.decks[skill] = s.random.Perm(s.world.items)
 	}

@@ -22,9 +22,9 @@ type student interface {
 
 // A world is a course together with a model of its students. Skills are numbered in curriculum order.
 type world struct {
-	name  string
-	after [][]int // the prerequisites of each skill
-	items int     // per skill
+	name          string
+	prerequisites [][]int // the prerequisites of each skill
+	items         int     // per skill
 	// newStudent draws a student. The generator is the student's own, and also decides the answers.
 	newStudent func(w *world, random *rand.Rand) student
 }
@@ -34,7 +34,7 @@ func worlds() []*world {
 	return []*world{bktWorld(), forgettingWorld(), factorsWorld(), memoryWorld()}
 }
 
-func (w *world) skills() int { return len(w.after) }
+func (w *world) skills() int { return len(w.prerequisites) }
 
 // prerequisites builds the prerequisites of a course with n skills.
 func prerequisites(n int, of func(skill int) []int) [][]int {

@@ -13,7 +13,7 @@ func bktWorld() *world {
 	return &world{
 		name:  "bkt",
 		items: 20,
-		after: prerequisites(len(skills), func(skill int) []int {
+		prerequisites: prerequisites(len(skills), func(skill int) []int {
 			switch {
 			case skill < 3:
 				return nil
@@ -73,7 +73,7 @@ func newBKTStudent(w *world, skills []bktSkill, random *rand.Rand) student {
 func (s *bktStudent) knows(skill int, _ int64) bool { return s.known[skill] }
 
 func (s *bktStudent) ready(skill int, _ int64) bool {
-	return !slices.ContainsFunc(s.world.after[skill], func(before int) bool { return !s.known[before] })
+	return !slices.ContainsFunc(s.world.prerequisites[skill], func(before int) bool { return !s.known[before] })
 }
 
 func (s *bktStudent) answer(skill, _ int, now int64) bool {

@@ -13,7 +13,7 @@ func factorsWorld() *world {
 	return &world{
 		name:  "factors",
 		items: factorsItems,
-		after: prerequisites(factorsSkills, func(skill int) []int {
+		prerequisites: prerequisites(factorsSkills, func(skill int) []int {
 			if skill == 0 {
 				return nil
 			}

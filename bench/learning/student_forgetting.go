@@ -13,7 +13,7 @@ func forgettingWorld() *world {
 	return &world{
 		name:  "forgetting",
 		items: len(difficulty[0]),
-		after: prerequisites(len(difficulty), func(skill int) []int {
+		prerequisites: prerequisites(len(difficulty), func(skill int) []int {
 			if skill < 3 {
 				return nil
 			}
@@ -61,7 +61,7 @@ func (s *forgettingStudent) knows(skill int, now int64) bool {
 }
 
 func (s *forgettingStudent) ready(skill int, now int64) bool {
-	return !slices.ContainsFunc(s.world.after[skill], func(before int) bool { return s.skills[before].level(now) < 0.5 })
+	return !slices.ContainsFunc(s.world.prerequisites[skill], func(before int) bool { return s.skills[before].level(now) < 0.5 })
 }
 
 func (s *forgettingStudent) answer(skill, item int, now int64) bool {

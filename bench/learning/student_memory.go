@@ -11,10 +11,10 @@ import (
 func memoryWorld() *world {
 	content := drawContent("memory", memorySkills, memoryItems, 0.2, 0.1)
 	return &world{
-		name:       "memory",
-		items:      memoryItems,
-		after:      make([][]int, memorySkills),
-		newStudent: func(_ *world, random *rand.Rand) student { return newMemoryStudent(content, random) },
+		name:          "memory",
+		items:         memoryItems,
+		prerequisites: make([][]int, memorySkills),
+		newStudent:    func(_ *world, random *rand.Rand) student { return newMemoryStudent(content, random) },
 	}
 }
 

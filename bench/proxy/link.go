@@ -54,9 +54,9 @@ func (l *link) set(c Condition) {
 	}
 }
 
-// enter registers a connection with the link. If the link is later reset, it calls the connection's cancel function.
+// register registers a connection with the link. If the link is later reset, it calls the connection's cancel function.
 // The boolean result is false if the link currently refuses connections.
-func (l *link) enter(end context.CancelFunc) (leave func(), open bool) {
+func (l *link) register(end context.CancelFunc) (leave func(), open bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.entered++
@@ -75,8 +75,8 @@ func (l *link) now() (Condition, <-chan struct{}) {
 	return l.is, l.changed
 }
 
-// pass blocks until bytes that were sent at the given time arrive at the other end.
-func (l *link) pass(ctx context.Context, sent time.Time) error {
+// awaitDelivery blocks until bytes that were sent at the given time arrive at the other end.
+func (l *link) awaitDelivery(ctx context.Context, sent time.Time) error {
 	for {
 		is, changed := l.now()
 		wait := time.Until(sent.Add(is.Delay))

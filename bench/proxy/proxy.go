@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// dialWait is the timeout for a proxy's connection to its target node.
-const dialWait = 2 * time.Second
+// dialTimeout is the timeout for a proxy's connection to its target node.
+const dialTimeout = 2 * time.Second
 
 // Caller returns the name of the node that connects from the given remote address.
 type Caller func(from net.Addr) string
@@ -48,7 +48,7 @@ func (n *Network) Serve(l net.Listener, node, target string, caller Caller) {
 			if err != nil {
 				return // the listener is closed
 			}
-			n.wg.Go(func() { n.carry(conn, caller(conn.RemoteAddr()), node, target) })
+			n.wg.Go(func() { n.forward(conn, caller(conn.RemoteAddr()), node, target) })
 		}
 	})
 }
@@ -102,23 +102,23 @@ func (n *Network) sender(node string) *sender {
 	return n.senders[node]
 }
 
-// carry forwards a caller's connection to the target node. It returns when both sides have closed, one side fails, or
+// forward forwards a caller's connection to the target node. It returns when both sides have closed, one side fails, or
 // the link is reset.
-func (n *Network) carry(from net.Conn, caller, node, target string) {
+func (n *Network) forward(from net.Conn, caller, node, target string) {
 	there := n.link(caller, node)
 	back := n.link(node, caller)
 	defer from.Close() //nolint:errcheck // the connection is finished
 	ctx, cancel := context.WithCancel(n.ctx)
 	defer cancel()
-	leaveThere, open := there.enter(cancel)
+	leaveThere, open := there.register(cancel)
 	defer leaveThere()
-	leaveBack, openBack := back.enter(cancel)
+	leaveBack, openBack := back.register(cancel)
 	defer leaveBack()
 	if !open || !openBack {
 		resetConnection(from)
 		return
 	}
-	to, err := (&net.Dialer{Timeout: dialWait}).DialContext(ctx, "tcp", target)
+	to, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "tcp", target)
 	if err != nil {
 		resetConnection(from)
 		return
@@ -127,7 +127,7 @@ func (n *Network) carry(from net.Conn, caller, node, target string) {
 	stop := context.AfterFunc(ctx, func() { resetConnection(from); resetConnection(to) })
 	defer stop()
 	var ends sync.WaitGroup
-	for _, w := range []*way{newWay(from, to, there, n.sender(caller)), newWay(to, from, back, n.sender(node))} {
+	for _, w := range []*forwarder{newForwarder(from, to, there, n.sender(caller)), newForwarder(to, from, back, n.sender(node))} {
 		for _, part := range []func(context.Context) error{w.read, w.write} {
 			ends.Go(func() {
 				if part(ctx) != nil {

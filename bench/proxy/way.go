@@ -16,8 +16,8 @@ const (
 	held       = 96
 )
 
-// way forwards one direction of a connection.
-type way struct {
+// forwarder forwards one direction of a connection.
+type forwarder struct {
 	from, to net.Conn
 	link     *link
 	sender   *sender // the sending node's bandwidth
@@ -30,12 +30,12 @@ type chunk struct {
 	data []byte
 }
 
-func newWay(from, to net.Conn, l *link, s *sender) *way {
-	return &way{from, to, l, s, make(chan chunk, held)}
+func newForwarder(from, to net.Conn, l *link, s *sender) *forwarder {
+	return &forwarder{from, to, l, s, make(chan chunk, held)}
 }
 
 // read queues incoming data until the sender closes its side.
-func (w *way) read(ctx context.Context) error {
+func (w *forwarder) read(ctx context.Context) error {
 	defer close(w.queue)
 	for b := make([]byte, chunkBytes); ; {
 		n, err := w.from.Read(b)
@@ -58,9 +58,9 @@ func (w *way) read(ctx context.Context) error {
 
 // write forwards the queued data, subject to the link's condition. At the end, it closes the receiver's side of the
 // stream.
-func (w *way) write(ctx context.Context) error {
+func (w *forwarder) write(ctx context.Context) error {
 	for c := range w.queue {
-		if err := w.link.pass(ctx, c.sent); err != nil {
+		if err := w.link.awaitDelivery(ctx, c.sent); err != nil {
 			return err
 		}
 		w.link.carried.Add(int64(len(c.data)))
@@ -68,7 +68,7 @@ func (w *way) write(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := w.link.pass(ctx, time.Now()); err != nil { // like data, the EOF must wait while the link is cut
+	if err := w.link.awaitDelivery(ctx, time.Now()); err != nil { // like data, the EOF must wait while the link is cut
 		return err
 	}
 	if t, ok := w.to.(*net.TCPConn); ok {

@@ -59,7 +59,7 @@ func Read(path string) (*Directory, error) {
 			faults = append(faults, jobfile.Fault{Where: one, Text: err.Error()})
 		}
 	}
-	faults = append(faults, f.findTwins()...)
+	faults = append(faults, f.findDuplicates()...)
 	if len(faults) > 0 {
 		return nil, &jobfile.SpecError{Faults: faults}
 	}
@@ -140,8 +140,8 @@ func (f *Directory) addDeployment(path string, text []byte, section yaml.Node) e
 	return err
 }
 
-// findTwins returns a fault for each schedule or deployment that an earlier file already defines.
-func (f *Directory) findTwins() (faults []jobfile.Fault) {
+// findDuplicates returns a fault for each schedule or deployment that an earlier file already defines.
+func (f *Directory) findDuplicates() (faults []jobfile.Fault) {
 	first := map[string]string{}
 	check := func(what, path string) {
 		if other, ok := first[what]; ok {

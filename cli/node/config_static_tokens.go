@@ -40,7 +40,7 @@ func (s StaticTokensSection) Resolve(resolve func(key, reference string) (string
 // checkAuthentication returns an error for each authentication setting that is unsafe or has no effect.
 func (c Coordinator) checkAuthentication() error {
 	err := c.StaticTokens.Validate(c.AdminToken)
-	if c.TLS.PlainAPI && !c.speaksTLS() {
+	if c.TLS.PlainAPI && !c.usesTLS() {
 		err = errors.Join(err, errors.New("tls.plain_api requires TLS, because a coordinator without TLS asks for no token: set tls.mode to on"))
 	}
 	return err

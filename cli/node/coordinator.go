@@ -89,7 +89,7 @@ func StartCoordinator(ctx context.Context, c Coordinator) (n *CoordinatorNode, e
 const certificateWait = 15 * time.Second
 
 // awaitCertificate waits until a node that requires TLS has a certificate, so that clients can connect.
-func (o *opened) awaitCertificate(ctx context.Context) error {
+func (o *runningCoordinator) awaitCertificate(ctx context.Context) error {
 	if o.protection.credentials == nil || o.protection.plain {
 		return nil
 	}
@@ -103,8 +103,8 @@ func (o *opened) awaitCertificate(ctx context.Context) error {
 	}
 }
 
-// opened is a running node with its credentials, stream server and addresses.
-type opened struct {
+// runningCoordinator is a running node with its credentials, stream server and addresses.
+type runningCoordinator struct {
 	*coordinator.Node
 	protection protection
 	stream     *stream.Server
@@ -112,7 +112,7 @@ type opened struct {
 }
 
 // open starts the node on its data directory. The time argument is the value of Directory.Since for that directory.
-func (c Coordinator) open(ctx context.Context, since time.Time) (*opened, error) {
+func (c Coordinator) open(ctx context.Context, since time.Time) (*runningCoordinator, error) {
 	if _, err := rejoin.Resume(c.DataDir); err != nil { // finish an interrupted rejoin before anything is created in the directory
 		return nil, err
 	}
@@ -127,12 +127,12 @@ func (c Coordinator) open(ctx context.Context, since time.Time) (*opened, error)
 	if err != nil {
 		return nil, err
 	}
-	return &opened{node, w.protection, config.Stream, config.HTTP.Addr().String(), w.raft}, nil
+	return &runningCoordinator{node, w.protection, config.Stream, config.HTTP.Addr().String(), w.raft}, nil
 }
 
 // checkAddresses returns an error for every invalid or unsafe address. It runs before anything is created on disk.
 func (c Coordinator) checkAddresses() error {
-	open := c.Insecure || c.speaksTLS()
+	open := c.Insecure || c.usesTLS()
 	faults := []error{checkAddress("http", c.HTTP, open), checkAddress("raft", c.Raft, open), checkAdvertise(c.Advertise)}
 	for _, a := range [][2]string{{"gossip", c.Gossip}, {"stream", c.Stream}, {"routes", c.Routes}} {
 		if a[1] != "" {
@@ -147,10 +147,10 @@ func (c Coordinator) checkAddresses() error {
 	return errors.Join(faults...)
 }
 
-// speaksTLS reports whether the node uses TLS. Besides the cases in TLS.enabled, TLS is on by default if the node has
+// usesTLS reports whether the node uses TLS. Besides the cases in TLS.enabled, TLS is on by default if the node has
 // static tokens, or if it bootstraps a cluster and other machines can reach it. A bootstrapping node needs that rule
 // because it has no join token.
-func (c Coordinator) speaksTLS() bool {
+func (c Coordinator) usesTLS() bool {
 	reachable := slices.ContainsFunc([]string{c.HTTP, c.Raft, c.Gossip, c.Stream, c.Routes}, func(a string) bool {
 		return a != "" && checkAddress("", a, false) != nil
 	})
@@ -206,7 +206,7 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 		}
 	}
 	w.host = w.findHost(ctx)
-	if w.speaksTLS() {
+	if w.usesTLS() {
 		if w.protection, err = w.joinByTLS(ctx); err != nil {
 			return config, err
 		}
@@ -218,7 +218,7 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 	if config.HTTP, err = w.listen(ctx, "http", w.HTTP); err != nil {
 		return config, err
 	}
-	config.HTTPAddr = w.reached(config.HTTP)
+	config.HTTPAddr = w.reachableAddress(config.HTTP)
 	if w.protection.credentials != nil {
 		w.serveAPIOverTLS(&config) //nolint:contextcheck // each handshake has its own context
 	}
@@ -228,7 +228,7 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 	}
 	w.raft = raft.Addr().String()
 	dial := w.protection.dialer(tcp, wire.RoleCoordinator)
-	if config.Raft, err = consensus.NewTransportOver(w.protection.listener(raft, wire.RoleCoordinator), w.reached(raft), dial, w.Logger); err != nil {
+	if config.Raft, err = consensus.NewTransportOver(w.protection.listener(raft, wire.RoleCoordinator), w.reachableAddress(raft), dial, w.Logger); err != nil {
 		return config, err
 	}
 	if t, ok := config.Raft.(io.Closer); ok {
@@ -284,9 +284,9 @@ func (w *wiring) joinByTLS(ctx context.Context) (protection, error) {
 	return p, p.obtainCertificate(ctx, w.TLS, w.Join, w.Logger)
 }
 
-// reached returns the address at which other nodes reach a listener. If both the listener and Advertise are loopback
-// addresses, Advertise takes precedence, so that the nodes can connect through a local proxy.
-func (w *wiring) reached(l net.Listener) string {
+// reachableAddress returns the address at which other nodes reach a listener. If both the listener and Advertise are
+// loopback addresses, Advertise takes precedence, so that the nodes can connect through a local proxy.
+func (w *wiring) reachableAddress(l net.Listener) string {
 	addr := l.Addr().String()
 	at, ok := l.Addr().(*net.TCPAddr)
 	if ok && w.host != "" && (at.IP.IsUnspecified() || (at.IP.IsLoopback() && net.ParseIP(w.Advertise).IsLoopback())) {

@@ -50,7 +50,7 @@ func Lock(dir string) (*Directory, error) {
 		}
 		return nil, unusableDir(err)
 	}
-	since, err := signLock(f)
+	since, err := writeLockFile(f)
 	if err != nil {
 		f.Close() //nolint:errcheck // the first error is returned
 		return nil, unusableDir(err)
@@ -83,8 +83,8 @@ const (
 	lockLevel  = "level %d since %d\n"
 )
 
-// signLock writes this process's ID and feature level to the lock file, and returns the value for Directory.Since.
-func signLock(f *os.File) (time.Time, error) {
+// writeLockFile writes this process's ID and feature level to the lock file, and returns the value for Directory.Since.
+func writeLockFile(f *os.File) (time.Time, error) {
 	text, err := io.ReadAll(f)
 	if err != nil {
 		return time.Time{}, err

@@ -19,8 +19,8 @@ const OwnAddress = "own"
 
 // route describes a worker's network path to its coordinators.
 type route struct {
-	host      string // this machine's source address on the route
-	elsewhere bool   // whether a coordinator is on another machine
+	host   string // this machine's source address on the route
+	remote bool   // whether a coordinator is on another machine
 }
 
 // findRoute looks up the route to the coordinators, preferring a coordinator on another machine. It sends no packets to
@@ -41,7 +41,7 @@ func findRoute(ctx context.Context, resolver *net.Resolver, coordinators []strin
 		to, _ := conn.RemoteAddr().(*net.UDPAddr)
 		_ = conn.Close() // nothing was sent
 		r := route{(&net.IPAddr{IP: from.IP, Zone: from.Zone}).String(), !from.IP.Equal(to.IP) && !to.IP.IsLoopback()}
-		if found.host == "" || (r.elsewhere && !found.elsewhere) || (!isLoopback(r.host) && isLoopback(found.host)) {
+		if found.host == "" || (r.remote && !found.remote) || (!isLoopback(r.host) && isLoopback(found.host)) {
 			found = r
 		}
 	}
@@ -118,7 +118,7 @@ func (c *Worker) useRoute(open bool) {
 			hidden = append(hidden, k.name)
 		}
 	}
-	if !c.route.elsewhere || len(hidden) == 0 {
+	if !c.route.remote || len(hidden) == 0 {
 		return
 	}
 	help := "remove these keys from the worker's configuration file, or set them to an address of this machine"
@@ -133,12 +133,12 @@ func (c *Worker) memberAddress(l net.Listener) string {
 	if _, hasPort := c.advertisedHost(); hasPort {
 		return c.Advertise
 	}
-	return c.reachedAt(l)
+	return c.reachableAddress(l)
 }
 
-// reachedAt returns the address at which other nodes reach a listener. A non-loopback listener uses the advertised
+// reachableAddress returns the address at which other nodes reach a listener. A non-loopback listener uses the advertised
 // host, if there is one. Otherwise, a wildcard listener uses the local address of the route to the coordinators.
-func (c *Worker) reachedAt(l net.Listener) string {
+func (c *Worker) reachableAddress(l net.Listener) string {
 	at, ok := l.Addr().(*net.TCPAddr)
 	if !ok || at.IP.IsLoopback() {
 		return l.Addr().String()

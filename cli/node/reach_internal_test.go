@@ -52,7 +52,7 @@ func TestWorker_AdvertisesSpecificAddressForWildcardListener(t *testing.T) {
 		"10.0.0.5": {route: route{"10.0.0.5", true}},
 		"10.0.0.9": {route: route{"10.0.0.5", true}, Advertise: "10.0.0.9:1"},
 	} {
-		if got := w.reachedAt(everywhere{}); got != want+":7075" {
+		if got := w.reachableAddress(everywhere{}); got != want+":7075" {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

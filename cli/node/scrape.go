@@ -22,8 +22,8 @@ type scrapeGuard struct {
 	known map[string]time.Time // token hash → expiry of the cached authorization
 }
 
-// tokenMemory is how long a token stays cached after the coordinators have accepted it.
-const tokenMemory = time.Minute
+// tokenCacheTTL is how long a token stays cached after the coordinators have accepted it.
+const tokenCacheTTL = time.Minute
 
 func (g *scrapeGuard) wrap(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -54,7 +54,7 @@ func (g *scrapeGuard) allows(ctx context.Context, token string) bool {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.known = map[string]time.Time{hash: time.Now().Add(tokenMemory)} // replace the whole cache, because there is usually only one scraper
+	g.known = map[string]time.Time{hash: time.Now().Add(tokenCacheTTL)} // replace the whole cache, because there is usually only one scraper
 	return true
 }
 

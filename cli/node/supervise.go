@@ -27,11 +27,11 @@ type CoordinatorNode struct {
 	ended   chan struct{} // closed when the supervisor goroutine has exited
 
 	mu   sync.Mutex // guards the fields below
-	node *opened
+	node *runningCoordinator
 }
 
 // superviseNode starts a goroutine that restarts an already running node when necessary.
-func superviseNode(c Coordinator, first *opened, lock *Directory) *CoordinatorNode {
+func superviseNode(c Coordinator, first *runningCoordinator, lock *Directory) *CoordinatorNode {
 	// Keep system-chosen ports across restarts.
 	c.HTTP = first.http
 	c.Raft = first.raft
@@ -99,7 +99,7 @@ func (n *CoordinatorNode) reopen(ctx context.Context) bool {
 	}
 }
 
-func (n *CoordinatorNode) current() *opened {
+func (n *CoordinatorNode) current() *runningCoordinator {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.node

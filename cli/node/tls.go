@@ -32,7 +32,7 @@ const (
 
 // TLS configures a node's connection security.
 type TLS struct {
-	Mode  string   // TLSOn, TLSOff or TLSBoth; if empty, see enabled and Coordinator.speaksTLS
+	Mode  string   // TLSOn, TLSOff or TLSBoth; if empty, see enabled and Coordinator.usesTLS
 	Names []string // additional host names and IP addresses at which clients reach the API
 	Cert  string   // path of an optional certificate, presented to clients that request one of its names
 	Key   string   // path of the private key for Cert
@@ -108,7 +108,7 @@ func (p protection) gossip(c *gossip.Config) *gossip.Config {
 // With tls.mode set to "both", a node with a static token tries only once, and starts without a certificate if that
 // fails. Waiting could block a migration to TLS, because the cluster may create its certificate authority (CA) only
 // after this node has restarted. Once there is a CA, a coordinator signs its own certificate, and a worker gets one in
-// keepCertificate.
+// keepCertificateRenewed.
 func (p protection) obtainCertificate(ctx context.Context, t TLS, coordinators []string, log *slog.Logger) error {
 	if p.credentials.AuthorityID() != "" {
 		return nil
@@ -153,9 +153,9 @@ func (p protection) join(ctx context.Context, token string, coordinators []strin
 	return p.credentials.Renew(ctx, api.Certificate)
 }
 
-// keepCertificate renews a worker's certificate until ctx ends. With a static token, it also gets the first
+// keepCertificateRenewed renews a worker's certificate until ctx ends. With a static token, it also gets the first
 // certificate of a worker that started without one.
-func (p protection) keepCertificate(ctx context.Context, api *client.Client, t TLS, coordinators []string, log *slog.Logger) {
+func (p protection) keepCertificateRenewed(ctx context.Context, api *client.Client, t TLS, coordinators []string, log *slog.Logger) {
 	isStatic := access.IsStatic(t.JoinToken)
 	for isStatic && p.credentials.AuthorityID() == "" && sleep.For(ctx, time.Second) {
 		if p.join(ctx, t.JoinToken, coordinators) == nil { // errors are not logged, because obtainCertificate has already logged the cause
@@ -168,7 +168,7 @@ func (p protection) keepCertificate(ctx context.Context, api *client.Client, t T
 		if err == nil && len(ca.Authorities) > 0 && p.credentials.Due(ca.Authorities, time.Now()) {
 			err = p.credentials.Renew(ctx, api.Certificate)
 		}
-		if err != nil && isStatic && p.isStranded(ctx, t.JoinToken, coordinators) {
+		if err != nil && isStatic && p.hasOutdatedCA(ctx, t.JoinToken, coordinators) {
 			log.Warn("the coordinators have another certificate authority; joining again with the static token")
 			err = p.join(ctx, t.JoinToken, coordinators)
 		}
@@ -181,10 +181,10 @@ func (p protection) keepCertificate(ctx context.Context, api *client.Client, t T
 	}
 }
 
-// isStranded reports whether a majority of the coordinators use a CA that this worker does not trust. That happens if
+// hasOutdatedCA reports whether a majority of the coordinators use a CA that this worker does not trust. That happens if
 // the worker got its certificate from a coordinator that had briefly bootstrapped a separate cluster. A majority is
 // required, so that a single coordinator that has lost its disk cannot make the worker leave its cluster.
-func (p protection) isStranded(ctx context.Context, token string, coordinators []string) bool {
+func (p protection) hasOutdatedCA(ctx context.Context, token string, coordinators []string) bool {
 	others := 0
 	for _, addr := range nodeAddresses(coordinators) {
 		if authority, err := access.Discover(ctx, addr, token); err == nil && authority != "" && !p.credentials.Trusts(authority) {

@@ -123,7 +123,7 @@ func StartWorker(ctx context.Context, c Worker) (*WorkerNode, error) {
 	if c.protection.credentials != nil {
 		renewing, stop := context.WithCancel(context.WithoutCancel(ctx))
 		n.stopRenewing = stop
-		n.renewing.Go(func() { c.protection.keepCertificate(renewing, api, c.TLS, c.Coordinators, c.Logger) })
+		n.renewing.Go(func() { c.protection.keepCertificateRenewed(renewing, api, c.TLS, c.Coordinators, c.Logger) })
 	}
 	if c.Metrics == "" {
 		return n, nil
@@ -218,7 +218,7 @@ func (c *Worker) replicas(ctx context.Context) (net.Listener, string, error) {
 	if err != nil {
 		return nil, "", err
 	}
-	return c.protection.listener(l, wire.RoleCoordinator), c.reachedAt(l), nil
+	return c.protection.listener(l, wire.RoleCoordinator), c.reachableAddress(l), nil
 }
 
 // Addr returns the address at which other workers reach this worker in distributed training.

@@ -23,7 +23,7 @@ type Bars struct {
 	progress *mpb.Progress
 	color    bool
 	stages   map[string]*stageBar
-	wait     patience
+	wait     waitNotice
 	drawn    bool  // whether the graph has been printed
 	lines    Plain // prints the counts of a large graph and the notes on the training length
 }
@@ -85,7 +85,7 @@ func (b *Bars) add(name string) *stageBar {
 	s.bar = b.progress.New(barUnits, style,
 		mpb.BarWidth(24),
 		mpb.PrependDecorators(decor.Name(name, decor.WCSyncSpaceR)),
-		mpb.AppendDecorators(decor.Any(func(st decor.Statistics) string { return s.words(st.AvailableWidth) })))
+		mpb.AppendDecorators(decor.Any(func(st decor.Statistics) string { return s.statusText(st.AvailableWidth) })))
 	b.stages[name] = s
 	return s
 }
@@ -104,8 +104,8 @@ type stageBar struct {
 	parts []string   // text after the bar, most important part first
 }
 
-// words returns the text to show after the bar. It includes as many of s.parts as fit into width.
-func (s *stageBar) words(width int) string {
+// statusText returns the text to show after the bar. It includes as many of s.parts as fit into width.
+func (s *stageBar) statusText(width int) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	line := ""
@@ -121,9 +121,9 @@ func (s *stageBar) words(width int) string {
 	return line
 }
 
-// almostDone is the maximum fill of a running stage's bar. The bar must not be full yet, because mpb stops redrawing a
-// full bar, and a training run may still add epochs.
-const almostDone = 0.999
+// maxRunningFill is the maximum fill of a running stage's bar. The bar must not be full yet, because mpb stops
+// redrawing a full bar, and a training run may still add epochs.
+const maxRunningFill = 0.999
 
 func (s *stageBar) show(j wire.JobView, v wire.StageView) {
 	done := 0.0
@@ -139,7 +139,7 @@ func (s *stageBar) show(j wire.JobView, v wire.StageView) {
 	case len(reports) > 0:
 		done = fractionDone(reports)
 		parts = s.running(reports, done)
-		done = min(done, almostDone)
+		done = min(done, maxRunningFill)
 	case len(v.Parts) > 0:
 		done = partsDone(v)
 		parts = []string{PartsLine(v)}
@@ -167,11 +167,11 @@ func (s *stageBar) running(reports []wire.Progress, done float64) []string {
 	var parts []string
 	switch {
 	case r.Epochs > 0:
-		parts = append([]string{fmt.Sprintf("epoch %d/%d", r.Epoch, r.Epochs)}, trainingFigures(r)...)
+		parts = append([]string{fmt.Sprintf("epoch %d/%d", r.Epoch, r.Epochs)}, trainingMetrics(r)...)
 	case r.Message != "":
 		parts = append([]string{OneLine(r.Message)}, s.pace(r)...)
 	}
-	if left := s.left(done, r.LengthNote != ""); left != "" {
+	if left := s.timeLeft(done, r.LengthNote != ""); left != "" {
 		parts = append(parts, left)
 	}
 	return parts
@@ -192,9 +192,9 @@ func (s *stageBar) pace(r wire.Progress) []string {
 	return parts
 }
 
-// left estimates the remaining time from the rate so far. It normally says "at most", because training may stop early.
-// It says "at least" if the training run may add epochs.
-func (s *stageBar) left(done float64, extensible bool) string {
+// timeLeft estimates the remaining time from the rate so far. It normally says "at most", because training may stop
+// early. It says "at least" if the training run may add epochs.
+func (s *stageBar) timeLeft(done float64, extensible bool) string {
 	passed := time.Since(s.start)
 	if done-s.first < 0.005 || passed < 2*time.Second {
 		return ""

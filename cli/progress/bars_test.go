@@ -66,7 +66,7 @@ func TestStageBar_DropsDetailsToFitNarrowTerminal(t *testing.T) {
 	for width, want := range map[int]string{
 		0: " epoch 2/4 loss 0.5000 valid AUC 0.7500", 8: "", 12: " epoch 2/4", 40: " epoch 2/4 loss 0.5000", 80: " epoch 2/4 loss 0.5000 valid AUC 0.7500",
 	} {
-		if got := s.words(width); got != want {
+		if got := s.statusText(width); got != want {
 			t.Errorf("%d columns: got %q, want %q", width, got, want)
 		}
 	}
@@ -76,7 +76,7 @@ func TestStageBar_EstimatesTimeLeftFromProgressRate(t *testing.T) {
 	t.Parallel()
 	s := &stageBar{start: time.Now().Add(-10 * time.Second), first: 0.1}
 	for done, want := range map[float64]string{0.1: "", 0.2: "at most 1m20s left", 0.6: "at most 8s left"} {
-		if got := s.left(done, false); got != want {
+		if got := s.timeLeft(done, false); got != want {
 			t.Errorf("at %v: got %q, want %q", done, got, want)
 		}
 	}
@@ -105,16 +105,16 @@ func TestFinishedEpochs_ExcludeEpochBeingValidated(t *testing.T) {
 func TestWaitReason_IsShownOnlyAfterADelay(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
-	var p patience
+	var p waitNotice
 	waiting := view(stageOf("import", wire.Done), stageOf("train", wire.Pending))
 	waiting.Stages[1].Reason = "waits for\na worker"
 	if _, ok := p.due(waiting, now); ok {
 		t.Error("said at once")
 	}
-	if got, ok := p.due(waiting, now.Add(idleFor)); !ok || got != "waiting: train waits for a worker" {
+	if got, ok := p.due(waiting, now.Add(waitNoticeDelay)); !ok || got != "waiting: train waits for a worker" {
 		t.Errorf("got %q, %v", got, ok)
 	}
-	if _, ok := p.due(waiting, now.Add(2*idleFor)); ok {
+	if _, ok := p.due(waiting, now.Add(2*waitNoticeDelay)); ok {
 		t.Error("said twice")
 	}
 	if got := reasonOf(view(stageOf("import", wire.Running), stageOf("train", wire.Pending))); got != "" {

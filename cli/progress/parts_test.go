@@ -30,11 +30,11 @@ func TestPlain_PrintsThrottledSummaryOfStudy(t *testing.T) {
 	p := NewPlain(&b)
 	p.Show(searching(wire.Pending, 0, 0, 0))
 	p.Show(searching(wire.Running, 0, 0, 2))
-	p.told["tune"] = time.Now().Add(time.Hour) // keeps the throttle active even on a slow machine
+	p.lastPrinted["tune"] = time.Now().Add(time.Hour) // keeps the throttle active even on a slow machine
 	for n := range 90 {
 		p.Show(searching(wire.Running, n, 1, 2)) // too soon for another line
 	}
-	p.told["tune"] = time.Now().Add(-countEvery)
+	p.lastPrinted["tune"] = time.Now().Add(-countEvery)
 	p.Show(searching(wire.Running, 95, 2, 2))
 	p.Show(searching(wire.Done, 98, 2, 0))
 	p.Show(searching(wire.Done, 98, 2, 0))

@@ -12,21 +12,21 @@ import (
 
 // Plain prints a line for each change of a stage and each epoch.
 type Plain struct {
-	w         io.Writer
-	stages    map[string]string    // the last text printed for each stage, by name
-	told      map[string]time.Time // when each stage's trial or fold progress was last printed
-	wait      patience
-	epoch     int    // the last epoch printed
-	length    string // the last wire.JobView.LengthNote printed
-	drawn     bool   // whether the graph has been printed
-	deploying string // the last progress message of the deploy stage
-	counts    string // the last stage counts printed for a large graph
-	said      time.Time
+	w           io.Writer
+	stages      map[string]string    // the last text printed for each stage, by name
+	lastPrinted map[string]time.Time // when each stage's trial or fold progress was last printed
+	wait        waitNotice
+	epoch       int    // the last epoch printed
+	length      string // the last wire.JobView.LengthNote printed
+	drawn       bool   // whether the graph has been printed
+	deploying   string // the last progress message of the deploy stage
+	counts      string // the last stage counts printed for a large graph
+	said        time.Time
 }
 
 // NewPlain returns a display that writes lines to w.
 func NewPlain(w io.Writer) *Plain {
-	return &Plain{w: w, stages: map[string]string{}, told: map[string]time.Time{}}
+	return &Plain{w: w, stages: map[string]string{}, lastPrinted: map[string]time.Time{}}
 }
 
 // Report prints a line.
@@ -100,7 +100,7 @@ func (p *Plain) epochs(j wire.JobView) {
 		return
 	}
 	p.epoch = n
-	p.Report(strings.Join(append([]string{fmt.Sprintf("epoch %d/%d", n, r.Epochs)}, trainingFigures(r)...), "  "))
+	p.Report(strings.Join(append([]string{fmt.Sprintf("epoch %d/%d", n, r.Epochs)}, trainingMetrics(r)...), "  "))
 }
 
 func (p *Plain) stage(s wire.StageView) {
@@ -134,7 +134,7 @@ func (p *Plain) parts(s wire.StageView, text, parts string) {
 	if s.Status == wire.Running || s.Status == wire.Pending {
 		text = parts
 		idle := s.Status == wire.Pending && partsEnded(s) == 0
-		if idle || now.Sub(p.told[s.Name]) < countEvery {
+		if idle || now.Sub(p.lastPrinted[s.Name]) < countEvery {
 			return
 		}
 	} else {
@@ -144,6 +144,6 @@ func (p *Plain) parts(s wire.StageView, text, parts string) {
 		return
 	}
 	p.stages[s.Name] = text
-	p.told[s.Name] = now
+	p.lastPrinted[s.Name] = now
 	p.Report(s.Name + " " + text)
 }

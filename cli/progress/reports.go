@@ -54,8 +54,8 @@ func taskOfStage(task, stage string) bool {
 	return len(task) > len(stage) && task[:len(stage)] == stage && task[len(stage)] == '/'
 }
 
-// trainingFigures formats a task's loss, AUC and throughput, omitting those that are unknown.
-func trainingFigures(r wire.Progress) []string {
+// trainingMetrics formats a task's loss, AUC and throughput, omitting those that are unknown.
+func trainingMetrics(r wire.Progress) []string {
 	var f []string
 	if r.Loss != 0 {
 		f = append(f, fmt.Sprintf("loss %.4f", r.Loss))

@@ -7,23 +7,23 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// idleFor is how long a job must wait before the reason is printed.
-const idleFor = time.Second
+// waitNoticeDelay is how long a job must wait before the reason is printed.
+const waitNoticeDelay = time.Second
 
-// patience delays the message about why a job is waiting, so that short waits print nothing.
-type patience struct {
+// waitNotice delays the message about why a job is waiting, so that short waits print nothing.
+type waitNotice struct {
 	reason string
 	since  time.Time
 	said   bool
 }
 
-// due returns the message that explains why a job is waiting, once the reason has been unchanged for idleFor. Later
-// calls return false until the reason changes.
-func (p *patience) due(j wire.JobView, now time.Time) (reason string, ok bool) {
+// due returns the message that explains why a job is waiting, once the reason has been unchanged for waitNoticeDelay.
+// Later calls return false until the reason changes.
+func (p *waitNotice) due(j wire.JobView, now time.Time) (reason string, ok bool) {
 	if r := reasonOf(j); r != p.reason {
-		*p = patience{reason: r, since: now}
+		*p = waitNotice{reason: r, since: now}
 	}
-	if p.reason == "" || p.said || j.Status.Final() || now.Sub(p.since) < idleFor {
+	if p.reason == "" || p.said || j.Status.Final() || now.Sub(p.since) < waitNoticeDelay {
 		return "", false
 	}
 	p.said = true

@@ -80,7 +80,7 @@ const (
 // awaitToken polls for the ID token until the user has confirmed the login or the code has expired.
 func awaitToken(ctx context.Context, grant DeviceGrant, d *oauth2.DeviceAuthResponse) (string, error) {
 	if !d.Expiry.IsZero() {
-		limited, cancel := context.WithDeadlineCause(ctx, d.Expiry, errTime)
+		limited, cancel := context.WithDeadlineCause(ctx, d.Expiry, errTimedOut)
 		defer cancel()
 		ctx = limited
 	}

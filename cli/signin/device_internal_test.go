@@ -43,7 +43,7 @@ func TestDeviceLogin_PollsAtProviderInterval(t *testing.T) {
 		}
 		g = &slowGrant{waits: slices.Repeat([]string{oidc.WaitPending}, 100), start: time.Now()}
 		_, err = awaitToken(t.Context(), g, &oauth2.DeviceAuthResponse{Interval: 2, Expiry: time.Now().Add(7 * time.Second)})
-		if !errors.Is(err, errTime) || len(g.asked) != 3 {
+		if !errors.Is(err, errTimedOut) || len(g.asked) != 3 {
 			t.Errorf("a code that has expired: %v after requests at %v", err, g.asked)
 		}
 	})

@@ -48,8 +48,8 @@ type Result struct {
 
 const defaultLimit = 5 * time.Minute
 
-// errTime is the context cause for a login that timed out.
-var errTime = errors.New("the login timed out: run \"cohort login\" again")
+// errTimedOut is the context cause for a login that timed out.
+var errTimedOut = errors.New("the login timed out: run \"cohort login\" again")
 
 // Run logs a user in. It returns immediately when ctx is done.
 func Run(ctx context.Context, r Request) (Result, error) {
@@ -57,7 +57,7 @@ func Run(ctx context.Context, r Request) (Result, error) {
 	if limit <= 0 {
 		limit = defaultLimit
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, errTime)
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, errTimedOut)
 	defer cancel()
 	result, err := r.run(ctx)
 	if ctx.Err() != nil && err != nil {
@@ -71,7 +71,7 @@ func (r Request) run(ctx context.Context) (Result, error) {
 	if err != nil {
 		return Result{}, fmt.Errorf("load the login provider's CA: %w", err)
 	}
-	client.Transport = endWith(ctx, client.Transport)
+	client.Transport = bindToContext(ctx, client.Transport)
 	provider, err := oidc.Discover(ctx, client, r.Issuer)
 	if err != nil {
 		return Result{}, err
@@ -101,7 +101,7 @@ type roundTrip func(*http.Request) (*http.Response, error)
 
 func (f roundTrip) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
 
-// endWith binds every request to ctx, including requests that the OAuth library makes without a context.
-func endWith(ctx context.Context, transport http.RoundTripper) http.RoundTripper {
+// bindToContext binds every request to ctx, including requests that the OAuth library makes without a context.
+func bindToContext(ctx context.Context, transport http.RoundTripper) http.RoundTripper {
 	return roundTrip(func(r *http.Request) (*http.Response, error) { return transport.RoundTrip(r.WithContext(ctx)) })
 }

@@ -18,8 +18,8 @@ func (c *answerCounts) add(outcome int32) {
 	c.last = outcome + 1
 }
 
-// share returns the fraction of correct answers, with add-one smoothing.
-func (c *answerCounts) share() float64 {
+// fractionCorrect returns the fraction of correct answers, with add-one smoothing.
+func (c *answerCounts) fractionCorrect() float64 {
 	return float64(c.outcomes[1]+1) / float64(c.outcomes[0]+c.outcomes[1]+2)
 }
 
@@ -53,9 +53,9 @@ func (w *walk) grow(s *kernels.Sequence) {
 	}
 }
 
-// through calls visit for each step of s with the features of the step's question. The features are valid only until
+// eachStep calls visit for each step of s with the features of the step's question. The features are valid only until
 // visit returns.
-func (w *walk) through(s *kernels.Sequence, visit func(t int, x []feature)) {
+func (w *walk) eachStep(s *kernels.Sequence, visit func(t int, x []feature)) {
 	w.grow(s)
 	next := 0 // next answer to count
 	for t := range s.In {
@@ -124,7 +124,7 @@ func (w *walk) features(skill int, item int32) []feature {
 	x := append(w.x[:0],
 		feature{bias, 1}, feature{skillRight, right}, feature{skillWrong, wrong},
 		feature{allRight, anyRight}, feature{allWrong, anyWrong},
-		feature{allShare, w.all.share()}, feature{skillShare, k.share()},
+		feature{allShare, w.all.fractionCorrect()}, feature{skillShare, k.fractionCorrect()},
 		feature{own, 1}, feature{own + 1, right}, feature{own + 2, wrong})
 	if k.last > 0 {
 		x = append(x, feature{skillLast + int(k.last) - 1, 1})

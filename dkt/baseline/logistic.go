@@ -76,7 +76,7 @@ func Regression(train, test *sequence.Set, o Options) (metric.Binary, error) {
 // score returns the regression's metrics on test.
 func (m regression) score(test *sequence.Set, w *walk) (metric.Binary, error) {
 	return scorePredictor(test, func(s *kernels.Sequence, z []float32) {
-		w.through(s, func(t int, x []feature) { z[t] = float32(m.logit(x)) })
+		w.eachStep(s, func(t int, x []feature) { z[t] = float32(m.logit(x)) })
 	})
 }
 
@@ -114,7 +114,7 @@ func (m regression) fit(train *sequence.Set, w *walk, budget int64) (updates int
 
 // learn updates the weights for each predicted answer of a sequence, and returns the number of updates.
 func (m regression) learn(s *kernels.Sequence, w *walk) int64 {
-	w.through(s, func(t int, x []feature) {
+	w.eachStep(s, func(t int, x []feature) {
 		if s.Right[t] != kernels.Unasked {
 			m.update(x, float64(s.Right[t]))
 		}

@@ -136,14 +136,14 @@ func TestFile_ReadsSameBytesAtAnyOffset(t *testing.T) {
 	f := file(t)(Weights(p, nil, nil))
 	whole := bytesOf(t, f)
 	size := int64(len(whole))
-	if end, err := f.Seek(0, io.SeekEnd); err != nil || end != size || size < 2*window {
+	if end, err := f.Seek(0, io.SeekEnd); err != nil || end != size || size < 2*bufferSize {
 		t.Fatalf("%d bytes, the end is at %d, %v", size, end, err)
 	}
 	for at := int64(0); at < size; at += 4099 {
 		if _, err := f.Seek(at-size, io.SeekEnd); err != nil {
 			t.Fatal(err)
 		}
-		got := make([]byte, min(window+13, size-at))
+		got := make([]byte, min(bufferSize+13, size-at))
 		if _, err := io.ReadFull(f, got); err != nil || !bytes.Equal(got, whole[at:][:len(got)]) {
 			t.Fatalf("at %d: %v, or other bytes", at, err)
 		}

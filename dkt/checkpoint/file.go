@@ -8,8 +8,8 @@ import (
 	"cohort/kernels"
 )
 
-// window is the number of bytes of a file that are buffered at a time. It is a multiple of 8.
-const window = 64 << 10
+// bufferSize is the number of bytes of a file that are buffered at a time. It is a multiple of 8.
+const bufferSize = 64 << 10
 
 // File is an encoded checkpoint. Its bytes are produced on demand, so a large model is not copied in memory. The model
 // must not change until the file has been read.
@@ -70,7 +70,7 @@ func (f *File) fill() {
 		}
 		skip := (f.at - begin) / 4
 		f.begin = begin + 4*skip
-		f.piece = kernels.AppendFloats(f.piece[:0], t.data[skip:min(int64(len(t.data)), skip+window/4)])
+		f.piece = kernels.AppendFloats(f.piece[:0], t.data[skip:min(int64(len(t.data)), skip+bufferSize/4)])
 		return
 	}
 }

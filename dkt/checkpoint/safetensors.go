@@ -83,7 +83,7 @@ type contents struct {
 
 // readContents parses the bytes of a File. It returns an error that wraps ErrCorrupt if they are invalid.
 func readContents(from io.Reader) (*contents, error) {
-	r := bufio.NewReaderSize(from, window)
+	r := bufio.NewReaderSize(from, bufferSize)
 	header, err := readHeader(r)
 	if err != nil {
 		return nil, err
@@ -169,9 +169,9 @@ func (e entry) isConsistent() bool {
 // allocates memory only as data arrives, because size may be wrong.
 func (c *contents) readData(r io.Reader, size int64) error {
 	sum := sha256.New()
-	piece := make([]byte, window)
+	piece := make([]byte, bufferSize)
 	for left := size; left > 0; {
-		p := piece[:min(left, window)]
+		p := piece[:min(left, bufferSize)]
 		switch _, err := io.ReadFull(r, p); {
 		case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 			return fmt.Errorf("%w: the tensor data is shorter than the expected %d bytes", ErrCorrupt, size)
@@ -180,12 +180,12 @@ func (c *contents) readData(r io.Reader, size int64) error {
 		}
 		sum.Write(p)
 		if len(c.data)+len(p)/4 > cap(c.data) {
-			c.data = slices.Grow(c.data, int(min(size/4-int64(len(c.data)), max(int64(len(c.data)), window))))
+			c.data = slices.Grow(c.data, int(min(size/4-int64(len(c.data)), max(int64(len(c.data)), bufferSize))))
 		}
 		for ; len(p) > 0; p = p[4:] {
 			c.data = append(c.data, math.Float32frombits(binary.LittleEndian.Uint32(p)))
 		}
-		left -= min(left, window)
+		left -= min(left, bufferSize)
 	}
 	switch _, err := io.ReadFull(r, piece[:1]); {
 	case err == nil:

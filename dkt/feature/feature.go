@@ -54,9 +54,9 @@ const (
 	day       = 24 * 60 * 60 * second
 )
 
-// clockFrom is 1990-01-01 in Unix microseconds, the earliest value that is treated as a wall-clock time. Logs that use
-// sequence numbers as times usually stay below it, even if the numbers are read as seconds.
-const clockFrom = 7305 * day
+// minWallClockTime is 1990-01-01 in Unix microseconds, the earliest value that is treated as a wall-clock time. Logs
+// that use sequence numbers as times usually stay below it, even if the numbers are read as seconds.
+const minWallClockTime = 7305 * day
 
 // Clock detects whether a log's times are wall-clock times or only sequence numbers.
 type Clock struct{ clock, all int64 }
@@ -64,7 +64,7 @@ type Clock struct{ clock, all int64 }
 // Add records the time of one event, in microseconds.
 func (c *Clock) Add(time int64) {
 	c.all++
-	if time >= clockFrom {
+	if time >= minWallClockTime {
 		c.clock++
 	}
 }

@@ -67,17 +67,17 @@ func (s *Student) Row(cut int64) UserRow {
 	r.ElapsedMedian = median(sorted)
 	r.SpacingAnswers = notANumber()
 	r.SpacingTime = notANumber()
-	if s.spaced > 0 {
-		r.SpacingAnswers = s.logAnswers / float64(s.spaced)
+	if s.repeats > 0 {
+		r.SpacingAnswers = s.logAnswers / float64(s.repeats)
 	}
 	r.SessionAnswers = notANumber()
 	r.SessionMinutes = notANumber()
 	if s.settings.Clock && r.Answers > 0 {
-		if s.spaced > 0 {
-			r.SpacingTime = s.logSeconds / float64(s.spaced)
+		if s.repeats > 0 {
+			r.SpacingTime = s.logSeconds / float64(s.repeats)
 		}
 		r.SessionAnswers = ratioOf(r.Answers, r.Sessions)
-		r.SessionMinutes = float64(s.ended+r.Last-s.began) / float64(r.Sessions) / (60 * second)
+		r.SessionMinutes = float64(s.endedSessionsTime+r.Last-s.sessionStart) / float64(r.Sessions) / (60 * second)
 	}
 	r.SinceFirst, r.SinceLast = timesSince(s.settings.Clock && r.Answers > 0, r.First, r.Last, cut)
 	return r

@@ -26,14 +26,14 @@ type Student struct {
 	skills  map[string]*skill
 	items   map[string]struct{}
 
-	began       int64   // time of the current session's first answer
-	ended       int64   // total length of the earlier sessions, in microseconds
-	spaced      int64   // number of repeats: answers on a skill that was practised before
-	logAnswers  float64 // sum, over all repeats, of log(answers since the skill was last practised)
-	logSeconds  float64 // sum, over all repeats, of log(1 + seconds since the skill was last practised)
-	activeDay   int64   // last UTC day with an answer
-	history     hash.Hash
-	historyText []byte
+	sessionStart      int64   // time of the current session's first answer
+	endedSessionsTime int64   // total length of the earlier sessions, in microseconds
+	repeats           int64   // number of repeats: answers on a skill that was practised before
+	logAnswers        float64 // sum, over all repeats, of log(answers since the skill was last practised)
+	logSeconds        float64 // sum, over all repeats, of log(1 + seconds since the skill was last practised)
+	activeDay         int64   // last UTC day with an answer
+	history           hash.Hash
+	historyText       []byte
 }
 
 // skill holds the student's counts for one skill.
@@ -103,8 +103,8 @@ func (s *Student) countSession(now int64) {
 		return
 	}
 	if r.Answers == 1 || now-before > s.settings.Gap {
-		s.ended += before - s.began
-		s.began = now
+		s.endedSessionsTime += before - s.sessionStart
+		s.sessionStart = now
 		r.Sessions++
 	}
 	if today := floorDiv(now, day); r.Answers == 1 || today != s.activeDay {
@@ -147,7 +147,7 @@ func (s *Student) countPractice(e *dataplane.Event) {
 		k = &skill{first: e.Time}
 		s.skills[strings.Clone(e.Skill)] = k
 	} else {
-		s.spaced++
+		s.repeats++
 		s.logAnswers += kernels.Log(float64(s.row.Answers - k.at))
 		if s.settings.Clock {
 			s.logSeconds += kernels.Log1p(float64(e.Time-k.last) / second)

@@ -29,7 +29,7 @@ type Engine struct {
 // windows of 500 answers.
 const maxGraphs = 32
 
-var errPlaces = errors.New("graph: the gradient sums have the wrong shape, or lack an entry for an input in the batch")
+var errMissingEntry = errors.New("graph: the gradient sums have the wrong shape, or lack an entry for an input in the batch")
 
 // New returns an engine with the given number of threads. It rejects a shape with inputs besides skill and correctness,
 // that is, with Kinds or Levels set.
@@ -72,7 +72,7 @@ func (e *Engine) Load(p *kernels.Params) error {
 // leaves g undefined.
 func (e *Engine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, g *kernels.Sums) error {
 	if e.forward.p == nil || g.Shape != e.forward.p.Shape || len(g.Data) != g.Len() {
-		return errPlaces
+		return errMissingEntry
 	}
 	clear(g.Data)
 	parts := make([][]int64, e.threads)
@@ -188,8 +188,8 @@ func (d *fixedPoint) add(tensor string, to []int64, from []float64) {
 	}
 }
 
-// placeOf returns the index of id in the sorted slice ids, or -1 if it is absent.
-func placeOf(ids []int32, id int32) int {
+// sortedIndexOf returns the index of id in the sorted slice ids, or -1 if it is absent.
+func sortedIndexOf(ids []int32, id int32) int {
 	k, ok := slices.BinarySearch(ids, id)
 	if !ok {
 		return -1

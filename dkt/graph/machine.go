@@ -92,13 +92,13 @@ func (m *machine) advance(in stepInput, after []float64) (float64, error) {
 		return 0, err
 	}
 	for k, value := range m.after {
-		data, err := numbersOf(value, m.shape.Hidden)
+		data, err := backingArrayOf(value, m.shape.Hidden)
 		if err != nil {
 			return 0, fmt.Errorf("state %d: %w", k, err)
 		}
 		copy(after[k*len(data):], data)
 	}
-	loss, err := numbersOf(m.lossValue, 1)
+	loss, err := backingArrayOf(m.lossValue, 1)
 	if err != nil {
 		return 0, fmt.Errorf("loss: %w", err)
 	}
@@ -141,7 +141,7 @@ func (m *machine) collect(grad []float64) error {
 func gradientOf(n *gorgonia.Node) (data []float64, err error) {
 	value, err := n.Grad()
 	if err == nil {
-		data, err = numbersOf(value, n.Shape().TotalSize())
+		data, err = backingArrayOf(value, n.Shape().TotalSize())
 	}
 	if err != nil {
 		return nil, fmt.Errorf("gradient of %s: %w", n.Name(), err)
@@ -149,8 +149,8 @@ func gradientOf(n *gorgonia.Node) (data []float64, err error) {
 	return data, nil
 }
 
-// numbersOf returns the backing array of a matrix, which must have size entries.
-func numbersOf(value gorgonia.Value, size int) ([]float64, error) {
+// backingArrayOf returns the backing array of a matrix, which must have size entries.
+func backingArrayOf(value gorgonia.Value, size int) ([]float64, error) {
 	data, ok := value.Data().([]float64)
 	if !ok || len(data) != size {
 		return nil, fmt.Errorf("a graph node has the unexpected type %T or shape %v", value.Data(), value.Shape())

@@ -54,7 +54,7 @@ func distinctIDs(ids []int32) []int32 { return slices.Compact(slices.Sorted(slic
 func renumberIDs(ids, of []int32) []int32 {
 	out := make([]int32, len(ids))
 	for k, id := range ids {
-		out[k] = int32(placeOf(of, id))
+		out[k] = int32(sortedIndexOf(of, id))
 	}
 	return out
 }
@@ -72,7 +72,7 @@ func (n *narrowModel) scatter(g *kernels.Sums, grad []float64, d *fixedPoint) {
 	}
 	table := next(shape.EmbedRows() * width)
 	for k, x := range n.rows {
-		n.addRow(d, "table", g.T(), placeOf(g.Rows, x), width, table[k*width:][:width])
+		n.addRow(d, "table", g.T(), sortedIndexOf(g.Rows, x), width, table[k*width:][:width])
 	}
 	for l := range shape.Layers {
 		if l > 0 {
@@ -86,15 +86,15 @@ func (n *narrowModel) scatter(g *kernels.Sums, grad []float64, d *fixedPoint) {
 	wout := next(shape.HeadRows() * hidden)
 	bout := next(shape.HeadRows())
 	for k, q := range n.asked {
-		n.addRow(d, "Wout", g.Wout(), placeOf(g.Asked, q), hidden, wout[k*hidden:][:hidden])
-		n.addRow(d, "Bout", g.Bout(), placeOf(g.Asked, q), 1, bout[k:k+1])
+		n.addRow(d, "Wout", g.Wout(), sortedIndexOf(g.Asked, q), hidden, wout[k*hidden:][:hidden])
+		n.addRow(d, "Bout", g.Bout(), sortedIndexOf(g.Asked, q), 1, bout[k:k+1])
 	}
 }
 
 // addRow adds one row of a gradient to row k of a tensor's sums.
 func (n *narrowModel) addRow(d *fixedPoint, tensor string, to []int64, k, width int, from []float64) {
 	if k < 0 {
-		d.err = fmt.Errorf("%w: %s", errPlaces, tensor)
+		d.err = fmt.Errorf("%w: %s", errMissingEntry, tensor)
 		return
 	}
 	d.add(tensor, to[k*width:][:width], from)

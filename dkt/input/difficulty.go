@@ -94,7 +94,7 @@ func (f *Fitted) addLevels(a Answers, skills int, o Options) error {
 			v = parts[dataplane.StudentShard(h.Student, len(parts))]
 		}
 		for k, skill := range h.Skill {
-			values[s] = append(values[s], pulledDifficulty(v.items[a.Items[h.Item[k]]], v.means[skill], o.Pull))
+			values[s] = append(values[s], shrunkDifficulty(v.items[a.Items[h.Item[k]]], v.means[skill], o.Pull))
 		}
 		if trains {
 			trainValues = append(trainValues, values[s]...)

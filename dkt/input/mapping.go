@@ -23,12 +23,12 @@ func NewMapping(in *dataplane.Inputs, items map[string]dataplane.Difficulty) *Ma
 // Level returns the difficulty level of an item within a skill. An item without training answers is assumed to have the
 // skill's mean difficulty.
 func (m *Mapping) Level(skill int32, item string) uint8 {
-	return levelOf(m.in.Levels, pulledDifficulty(m.items[item], m.in.Means[skill], m.in.Pull))
+	return levelOf(m.in.Levels, shrunkDifficulty(m.items[item], m.in.Means[skill], m.in.Pull))
 }
 
-// pulledDifficulty returns an item's difficulty relative to mean, shrunk towards 0 by pull pseudo-answers. It rounds to
+// shrunkDifficulty returns an item's difficulty relative to mean, shrunk towards 0 by pull pseudo-answers. It rounds to
 // multiples of 1/1024, so that rounding errors in the mean do not separate equal items.
-func pulledDifficulty(d dataplane.Difficulty, mean, pull float64) float64 {
+func shrunkDifficulty(d dataplane.Difficulty, mean, pull float64) float64 {
 	const grain = 1.0 / 1024
 	n := float64(d.Answers)
 	if n == 0 {

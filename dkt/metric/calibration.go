@@ -46,7 +46,7 @@ func CalibrationError(z []float32, right []uint8) float64 {
 		p, _ := logistic(float64(v))
 		t.add(p, float64(right[k]))
 	}
-	return t.gap() / float64(len(z))
+	return t.totalError() / float64(len(z))
 }
 
 // logistic returns P(correct) for a logit x, and exp(−|x|).
@@ -71,8 +71,8 @@ func (t *calibrationBins) add(p, y float64) {
 	t.count[bin]++
 }
 
-// gap returns the calibration error times the number of answers.
-func (t *calibrationBins) gap() float64 {
+// totalError returns the calibration error times the number of answers.
+func (t *calibrationBins) totalError() float64 {
 	var gap float64
 	for k := range t.count {
 		gap += math.Abs(t.predicted[k] - t.observed[k])

@@ -132,7 +132,7 @@ func (t *answerSums) metrics(auc float64) Binary {
 		answers = answers + t.bins.count[k]
 		rights = rights + t.bins.observed[k]
 	}
-	b := Binary{AUC: auc, Answers: int64(answers), Accuracy: t.hits / answers, LogLoss: t.loss / answers, Calibration: t.bins.gap() / answers}
+	b := Binary{AUC: auc, Answers: int64(answers), Accuracy: t.hits / answers, LogLoss: t.loss / answers, Calibration: t.bins.totalError() / answers}
 	if t.called+rights > 0 {
 		b.F1 = 2 * t.found / (t.called + rights)
 	}

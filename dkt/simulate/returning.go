@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// returns is the probability that a learner comes back in the following week. See ReturningWeek.
-const returns = 0.75
+// returnProbability is the probability that a learner comes back in the following week. See ReturningWeek.
+const returnProbability = 0.75
 
 // ReturningWeek is like Week, but learners come back. Each week has c.Students new learners. After each week, a learner
 // returns with probability 0.75 and keeps the knowledge gained so far. The argument stay limits a learner's total
@@ -42,7 +42,7 @@ func lastWeekOf(student int, worlds []*world) (answers []Answer) {
 	l := newLearner(worlds[0], student)
 	r := newStream(c.Seed, streamReturn, uint32(student))
 	for n, w := range worlds {
-		if n > 0 && r.uniform() >= returns {
+		if n > 0 && r.uniform() >= returnProbability {
 			return nil
 		}
 		l.w = w

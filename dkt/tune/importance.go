@@ -29,13 +29,13 @@ func (s Study) Importance(results []Result) map[string]float64 {
 		for i, p := range points {
 			at[i] = p[k]
 		}
-		out[d.Name] = explainedVariance(value, partsOf(at, d.isChoice()))
+		out[d.Name] = explainedVariance(value, binsOf(at, d.isChoice()))
 	}
 	return out
 }
 
-// partsOf returns the bin of each value. For a choice, each distinct value has its own bin.
-func partsOf(at []float64, choice bool) []int {
+// binsOf returns the bin of each value. For a choice, each distinct value has its own bin.
+func binsOf(at []float64, choice bool) []int {
 	order := make([]int, len(at))
 	for k := range order {
 		order[k] = k

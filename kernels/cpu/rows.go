@@ -25,8 +25,8 @@ func (r *rows[T]) row(id int32) (row []T, fresh bool) {
 		copy(grown, r.data)
 		r.data = grown
 	}
-	return r.place(at), fresh
+	return r.rowAt(at), fresh
 }
 
-// place returns the vector with the given index (see kernels.Places).
-func (r *rows[T]) place(at int) []T { return r.data[at*r.width:][:r.width] }
+// rowAt returns the vector with the given index (see kernels.Places).
+func (r *rows[T]) rowAt(at int) []T { return r.data[at*r.width:][:r.width] }

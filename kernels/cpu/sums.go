@@ -103,7 +103,7 @@ func totalTable(e *Engine, k int, _ *thread) error {
 		fresh := true
 		for _, t := range e.threads {
 			if from := t.sums.table.Find(g.Rows[at]); from >= 0 {
-				e.addRow(to, t.sums.table.place(from), fresh)
+				e.addRow(to, t.sums.table.rowAt(from), fresh)
 				fresh = false
 			}
 		}
@@ -125,7 +125,7 @@ func totalHead(e *Engine, k int) {
 		fresh := true
 		for _, t := range e.threads {
 			if from := t.sums.head.Find(g.Asked[at]); from >= 0 {
-				row := t.sums.head.place(from)
+				row := t.sums.head.rowAt(from)
 				vector.AddThreadSums(e.ops, to, row, fresh)
 				vector.AddThreadSums(e.ops, bias, row[d.hp:], fresh)
 				fresh = false

@@ -167,7 +167,7 @@ func (w *weights) headRow(d *dims, ask int32) ([]float32, float32) {
 	if d.Levels == 0 {
 		return w.wout[int(ask)*d.hp:][:d.hp], w.params.Bout()[ask]
 	}
-	row := w.heads.place(w.heads.Find(ask))
+	row := w.heads.rowAt(w.heads.Find(ask))
 	return row[:d.hp], row[d.hp]
 }
 
@@ -203,7 +203,7 @@ func (t *thread) copyRows(from, to int) {
 	d := t.e.d
 	w := &t.e.w
 	for ; from < to; from++ {
-		d.padGates(w.table.place(from), t.embeddingRow(w.params, w.table.IDs[from]))
+		d.padGates(w.table.rowAt(from), t.embeddingRow(w.params, w.table.IDs[from]))
 	}
 }
 

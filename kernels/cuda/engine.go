@@ -8,7 +8,7 @@ import (
 	"cohort/kernels"
 )
 
-var errRefused = errors.New("cuda: some sequences could not be scheduled on the GPU")
+var errNotScheduled = errors.New("cuda: some sequences could not be scheduled on the GPU")
 
 // Engine computes training steps and evaluations for one shape on a device. Its methods must not
 // be called concurrently. Parameters and moments stay on the device between steps: the caller's

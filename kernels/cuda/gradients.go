@@ -41,7 +41,7 @@ func (e *Engine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, g *kernel
 	}
 	for _, s := range seqs { // check only the lengths; the device checks the ids and labels
 		if n := len(s.In); n == 0 || len(s.Ask) != n || len(s.Right) != n {
-			return e.explainRefusal(seqs, g)
+			return e.explainInvalidSequences(seqs, g)
 		}
 	}
 	e.writeMaps(g.Rows, g.Asked)
@@ -65,8 +65,8 @@ func (e *Engine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, g *kernel
 	if err == nil {
 		err = e.rangeError()
 	}
-	if errors.Is(err, errRefused) {
-		return e.explainRefusal(seqs, g)
+	if errors.Is(err, errNotScheduled) {
+		return e.explainInvalidSequences(seqs, g)
 	}
 	if err != nil {
 		return err
@@ -85,15 +85,16 @@ func (e *Engine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, g *kernel
 	return nil
 }
 
-// explainRefusal returns a precise error for sequences that were found invalid, by checking them again on the host.
-func (e *Engine) explainRefusal(seqs []kernels.Sequence, g *kernels.Sums) error {
+// explainInvalidSequences returns a precise error for sequences that were found invalid, by checking them again on the
+// host.
+func (e *Engine) explainInvalidSequences(seqs []kernels.Sequence, g *kernels.Sums) error {
 	if err := e.checker.Sequences(seqs); err != nil {
 		return err
 	}
 	if err := e.checker.Answers(seqs, g); err != nil {
 		return err
 	}
-	return errRefused // the sequences were modified concurrently, or the device is faulty
+	return errNotScheduled // the sequences were modified concurrently, or the device is faulty
 }
 
 // rangeError returns the error that the kernels recorded at errorMark, or nil if there is none.
@@ -104,7 +105,7 @@ func (e *Engine) rangeError() error {
 		return err
 	}
 	if mark[0]>>56 == refused {
-		return errRefused
+		return errNotScheduled
 	}
 	return RangeError(mark[0], "", "logit", "Wout", "table", "bias", "U", "Wx", "a summed gradient")
 }

@@ -8,9 +8,9 @@ import (
 )
 
 var (
-	errShape     = errors.New("cuda: the parameters or gradient sums do not match the model's shape")
-	errNotLoaded = errors.New("cuda: Load must be called first")
-	errUnsettled = errors.New("cuda: Settle must be called before other parameters are loaded")
+	errShape      = errors.New("cuda: the parameters or gradient sums do not match the model's shape")
+	errNotLoaded  = errors.New("cuda: Load must be called first")
+	errNotSettled = errors.New("cuda: Settle must be called before other parameters are loaded")
 )
 
 // Model holds a model's parameters, Adam moments and mean gradient on a device, each in the order of Params.Data. They
@@ -40,7 +40,7 @@ func (d *Model) Load(p *kernels.Params) error {
 	}
 	if d.deviceNewer {
 		if &p.Data[0] != &d.host.Data[0] {
-			return errUnsettled
+			return errNotSettled
 		}
 		return nil
 	}

@@ -130,8 +130,8 @@ func (p *process) wait() error {
 	return err
 }
 
-// lose reaps a child whose pipe has broken. It returns the error that this and all later calls report.
-func (p *process) lose() error {
+// reapChild reaps a child whose pipe has broken. It returns the error that this and all later calls report.
+func (p *process) reapChild() error {
 	_ = p.wait() // ProcessState, used below, says more than this error
 	p.ended = fmt.Errorf("%w: its process has ended (%s)", ErrLost, p.cmd.ProcessState)
 	if last := bytes.TrimSpace(p.stderr.head); len(last) > 0 {
@@ -158,14 +158,14 @@ func (p *process) send(r request) error {
 		return p.ended
 	}
 	if _, err := p.requests.Write(append(p.requests.AvailableBuffer(), bytesOfOne(&r)...)); err != nil {
-		return p.lose()
+		return p.reapChild()
 	}
 	return nil
 }
 
 func (p *process) flush() error {
 	if p.ended == nil && p.requests.Flush() != nil {
-		return p.lose()
+		return p.reapChild()
 	}
 	return p.ended
 }
@@ -180,7 +180,7 @@ func (p *process) call(r request) (int64, error) {
 	}
 	var answer reply
 	if _, err := io.ReadFull(p.replies, bytesOfOne(&answer)); err != nil {
-		return 0, p.lose()
+		return 0, p.reapChild()
 	}
 	p.staged = 0
 	if answer.failed {

@@ -12,13 +12,13 @@ type product struct {
 	bf16         bool    // use bf16 if that is the engine's precision
 }
 
-// stage is the number of terms of each dot product that a block holds in shared memory at a time, including padding. A
-// block has two such buffers, for double buffering.
-const stage = 8 + 4
+// sharedTerms is the number of terms of each dot product that a block holds in shared memory at a time, including
+// padding. A block has two such buffers, for double buffering.
+const sharedTerms = 8 + 4
 
 // product launches the kernel for p.
 func (e *Engine) product(p product) {
-	const high, wide, threads, shared = 64, 128, 256, 4 * 2 * stage * (64 + 128)
+	const high, wide, threads, shared = 64, 128, 256, 4 * 2 * sharedTerms * (64 + 128)
 	args := productArgs{a: p.a, b: p.b, start: p.start, c: p.c, n: int32(p.rows), depth: int32(p.depth), width: int32(p.width)}
 	kernel := "product_plain"
 	if p.gated {

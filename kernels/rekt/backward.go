@@ -120,10 +120,10 @@ func (t *thread) addWeights(k int) error {
 	}
 	inputs := t.inputs
 	if k == item { // the item stream's U is handled below, so here x is followed directly by the bias's 1 (see panelsOf)
-		inputs = inputs.right(h)
+		inputs = inputs.fromColumn(h)
 		sums = sums[:(h+1)*4*h]
 	} else {
-		t.copyRows(c.steps(), inputs.right(h).by(t.order), s.h.by(c.earlier))
+		t.copyRows(c.steps(), inputs.fromColumn(h).by(t.order), s.h.by(c.earlier))
 	}
 	t.dropOut(c.steps(), inputs.by(t.order), t.x.by(c.on), t.keepBitsBy(placeInput+k, c.rows))
 	if err := t.addSteps(sums, inputs, s, c.readers, c.rows); err != nil || k != item {
@@ -184,7 +184,7 @@ func (t *thread) embedBack() error {
 	t.findSums(w.skill, w.row)
 	bad := t.fixRows(len(w.skill), t.x.by(t.order), sumsOf(s.es, h, t.skillSum), sumsOf(s.ei, h, t.itemSum), sumsOf(s.a, h, w.right))
 	if bad >= 0 {
-		return w.fault("the embeddings", int32(bad), 0)
+		return w.rangeError("the embeddings", int32(bad), 0)
 	}
 	return nil
 }

@@ -21,8 +21,8 @@ func (r rows) first(k int) *float32 { return &r.data[k*r.width] }
 // from returns a view that starts at row k.
 func (r rows) from(k int) rows { return rows{r.width, r.data[k*r.width:]} }
 
-// right returns a view that starts at column k.
-func (r rows) right(k int) rows { return rows{r.width, r.data[k:]} }
+// fromColumn returns a view that starts at column k.
+func (r rows) fromColumn(k int) rows { return rows{r.width, r.data[k:]} }
 
 // by returns a RowSet that selects the rows with the given indices.
 func (r rows) by(index []int32) vector.RowSet {
@@ -62,8 +62,8 @@ func sumsOf(sums []int64, width int, index []int32) vector.RowSet {
 	return vector.RowSet{Base: unsafe.Pointer(&sums[0]), Stride: 8 * width, Index: &index[0]}
 }
 
-// none returns a RowSet in which every row is zero.
-func (t *thread) none() vector.RowSet {
+// zeroRows returns a RowSet in which every row is zero.
+func (t *thread) zeroRows() vector.RowSet {
 	return vector.RowSet{Base: unsafe.Pointer(&t.zeros[0]), Index: &t.order[0]}
 }
 
@@ -74,7 +74,9 @@ func (t *thread) sumRows(n int, to, a, b, c vector.RowSet) {
 }
 
 // copyRows copies n rows. It does so by adding zeros, so −0 may become +0.
-func (t *thread) copyRows(n int, to, src vector.RowSet) { t.sumRows(n, to, src, t.none(), t.none()) }
+func (t *thread) copyRows(n int, to, src vector.RowSet) {
+	t.sumRows(n, to, src, t.zeroRows(), t.zeroRows())
+}
 
 // dropOut sets n rows to src with dropout applied, using the mask keep.
 func (t *thread) dropOut(n int, to, src, keep vector.RowSet) {

@@ -60,11 +60,11 @@ func PauseBounds(clocks int) []int64 {
 	return bounds
 }
 
-// waits holds, for each stream, the bucket of the pause before a question.
-type waits [streams]int
+// pauseBuckets holds, for each stream, the bucket of the pause before a question.
+type pauseBuckets [streams]int
 
 // rhythm returns the index of the row of weights.rhythm for this combination of pauses.
-func (w waits) rhythm() (row int) {
+func (w pauseBuckets) rhythm() (row int) {
 	for _, length := range w {
 		row = row*pauseRows + min(length, longPause)
 	}
@@ -72,7 +72,7 @@ func (w waits) rhythm() (row int) {
 }
 
 // forgotten returns the index of the row of weights.ends for this combination of pauses.
-func (w waits) forgotten() (row int) {
+func (w pauseBuckets) forgotten() (row int) {
 	for _, length := range w {
 		row = row*(forgetRows+1) + max(0, length-longPause)
 	}

@@ -29,8 +29,8 @@ type Engine struct {
 	dealer  kernels.Partitioner
 	checker kernels.Check
 	step    step
-	ask     asking      // whether Logits shows the items to the head; set by HideItems
-	bySkill [][]float32 // output of LogitsAndBySkill; nil outside of that call
+	ask     questionMode // whether Logits shows the items to the head; set by HideItems
+	bySkill [][]float32  // output of LogitsAndBySkill; nil outside of that call
 }
 
 var (

@@ -61,7 +61,7 @@ func (t *thread) findFloors() {
 	for k := range n {
 		t.starts[k] = w.freshStart(d.itemGap[k] == unknownItem)
 	}
-	t.sumRows(n, f.question.by(t.order), rows{h, p.es}.by(d.skill), rows{h, p.ei}.by(d.item), t.none())
+	t.sumRows(n, f.question.by(t.order), rows{h, p.es}.by(d.skill), rows{h, p.ei}.by(d.item), t.zeroRows())
 	t.multiply(n, f.question, w.joinOf(t.e.tiles, streams), t.starts, f.fresh)
 	t.relu(f.fresh.data[:n*h], f.active)
 	t.dotRows(n, f.fresh.by(t.order), rows{0, p.w}.by(t.order), f.floor)
@@ -79,9 +79,9 @@ func (t *thread) applyFloors() {
 	}
 }
 
-// splitSlopes applies the chain rule through fade. It replaces heads.slope with the derivatives of the loss with
+// fadeBackward applies the chain rule through fade. It replaces heads.slope with the derivatives of the loss with
 // respect to z, and floors.lost with the negated derivatives with respect to Y. No gradient flows into the floor.
-func (t *thread) splitSlopes() {
+func (t *thread) fadeBackward() {
 	d := &t.heads
 	f := &t.floors
 	for k, slope := range d.slope[:t.heads.count()] {
@@ -102,8 +102,8 @@ func (t *thread) scaleByLost() vector.RowSet {
 	return to
 }
 
-// addSlopesOfForgetting adds the gradient that flows through the forgetting term Y to the gradient of heads.a.
-func (t *thread) addSlopesOfForgetting() {
+// addForgettingGradient adds the gradient that flows through the forgetting term Y to the gradient of heads.a.
+func (t *thread) addForgettingGradient() {
 	d := &t.heads
 	t.rowDrops = vector.DropRowsArgs{
 		Rows: t.heads.count(), Groups: t.x.width / vector.GroupUnits, Dst: d.a.by(t.order), Src: t.e.w.ends.by(d.end),

@@ -11,7 +11,7 @@ import (
 // heads holds the state of the prediction heads in a wave. There is one head, and one row, for each predicted answer.
 type heads struct {
 	questions
-	joined rows             // [3H + apart]: student h, skill h and question embedding, after dropout; later their gradients
+	joined rows             // [3H + rowPadding]: student h, skill h and question embedding, after dropout; later their gradients
 	a      rows             // [H]: the relu's input; the backward pass overwrites it with its gradient
 	output rows             // [H]: the relu's output r, after dropout
 	eachA  []unsafe.Pointer // address of each row of a
@@ -29,7 +29,7 @@ type heads struct {
 const questionPart = 2
 
 func newHeads(h int) heads {
-	return heads{joined: rows{width: 3*h + apart}, a: rows{width: h}, output: rows{width: h}, itemState: rows{width: h}, itemA: rows{width: h}}
+	return heads{joined: rows{width: 3*h + rowPadding}, a: rows{width: h}, output: rows{width: h}, itemState: rows{width: h}, itemA: rows{width: h}}
 }
 
 // take allocates the heads' buffers from the arena.
@@ -52,7 +52,7 @@ func (d *heads) take(memory *vector.Arena) {
 func resize[T any](v []T, n int) []T { return slices.Grow(v[:0], n)[:n] }
 
 // planHeads lists the questions of the wave and draws their dropout.
-func (t *thread) planHeads(ask asking) {
+func (t *thread) planHeads(ask questionMode) {
 	w := &t.wave
 	d := &t.heads
 	d.list(t.e.shape, w, ask)
@@ -77,7 +77,9 @@ func (t *thread) planHeads(ask asking) {
 }
 
 // part returns the kth block of H columns of joined.
-func (t *thread) part(k int) vector.RowSet { return t.heads.joined.right(k * t.x.width).by(t.order) }
+func (t *thread) part(k int) vector.RowSet {
+	return t.heads.joined.fromColumn(k * t.x.width).by(t.order)
+}
 
 // beginChains returns, for each head, the address of the values to which the product with Wo is added: the bias plus
 // the gap and pause terms.
@@ -85,7 +87,7 @@ func (t *thread) beginChains() []unsafe.Pointer {
 	w := &t.e.w
 	d := &t.heads
 	if t.e.shape.Clocks != NoClock {
-		t.sumRows(d.count(), d.a.by(t.order), w.starts.by(d.start), w.rhythm.by(d.rhythm), t.none())
+		t.sumRows(d.count(), d.a.by(t.order), w.starts.by(d.start), w.rhythm.by(d.rhythm), t.zeroRows())
 		return d.eachA
 	}
 	starts := resize(t.starts, d.count())
@@ -124,13 +126,13 @@ func (t *thread) join() {
 	h := t.x.width
 	a := d.a.by(t.order)
 	q := t.part(questionPart)
-	t.sumRows(n, q, rows{h, p.es}.by(d.skill), rows{h, p.ei}.by(d.item), t.none())
+	t.sumRows(n, q, rows{h, p.es}.by(d.skill), rows{h, p.ei}.by(d.item), t.zeroRows())
 	t.dropOut(n, q, q, t.keepBits(placeQuestion))
 	for k := range questionPart {
 		t.dropOut(n, t.part(k), t.streams[k].h.by(d.read[k]), t.keepBits(placeState+k))
 	}
 	t.multiply(n, d.joined, w.join.rows(t.e.tiles, 0, questionPart*h), t.beginChains(), d.a)
-	t.multiply(n, d.joined.right(questionPart*h), w.joinOf(t.e.tiles, streams), t.joinItems(), d.a)
+	t.multiply(n, d.joined.fromColumn(questionPart*h), w.joinOf(t.e.tiles, streams), t.joinItems(), d.a)
 
 	ops := t.e.tiles.ops
 	t.rowPositives = vector.PositiveRowsArgs{Rows: n, Groups: h / vector.GroupUnits, Keep: t.keepBits(placeOutput), Src: a}
@@ -158,14 +160,14 @@ func (t *thread) score() error {
 	d := &t.heads
 	n := t.heads.count()
 	if bad := slices.IndexFunc(d.logits, func(z float32) bool { return !kernels.Finite(z) }); bad >= 0 {
-		return t.faultAt("logit", bad)
+		return t.rangeErrorAt("logit", bad)
 	}
 	copy(d.right, d.label)
 	t.scores = vector.ScoreArgs{Z: &d.logits[0], Right: &d.right[0], Loss: &d.loss[0], Slope: &d.slope[0], N: len(d.logits)}
 	t.e.tiles.ops.Score(&t.scores)
 	loss, ok := t.fixedSum(d.loss[:n])
 	if !ok {
-		return t.faultAt("logit", slices.IndexFunc(d.loss, func(loss float32) bool { return !(loss < kernels.FixedLimit) }))
+		return t.rangeErrorAt("logit", slices.IndexFunc(d.loss, func(loss float32) bool { return !(loss < kernels.FixedLimit) }))
 	}
 	t.sums.counters[kernels.CountLoss] += loss
 	t.sums.counters[kernels.CountAnswers] += int64(n)
@@ -183,7 +185,7 @@ func (t *thread) outputBack() error {
 	s := &t.sums
 	forgetting := output // the rows to add to the gradient of the forgetting tables
 	if t.e.shape.Floor {
-		t.splitSlopes()
+		t.fadeBackward()
 		forgetting = t.scaleByLost()
 	}
 	t.addUp(s.b, d.slope[:n])
@@ -196,7 +198,7 @@ func (t *thread) outputBack() error {
 	t.rowDrops.Gain = t.gain
 	t.e.tiles.ops.DropRows(&t.rowDrops)
 	if t.e.shape.Floor {
-		t.addSlopesOfForgetting()
+		t.addForgettingGradient()
 	}
 	bad := t.fixRows(n, output, sumsOf(s.w, 0, t.order))
 	if bad < 0 {
@@ -207,7 +209,7 @@ func (t *thread) outputBack() error {
 		t.fixRows(n, a, sumsOf(s.rhythm[student], h, d.pause[student]), sumsOf(s.rhythm[skill], h, d.pause[skill]), sumsOf(s.rhythm[item], h, d.pause[item]))
 	}
 	if bad >= 0 {
-		return t.faultAt("the head", bad)
+		return t.rangeErrorAt("the head", bad)
 	}
 	return nil
 }
@@ -241,7 +243,7 @@ func (t *thread) joinBack() error {
 	t.dropOut(n, dq, dq, t.keepBits(placeQuestion))
 	t.findSums(d.skill, d.item)
 	if bad := t.fixRows(n, dq, sumsOf(t.sums.es, h, t.skillSum), sumsOf(t.sums.ei, h, t.itemSum)); bad >= 0 {
-		return t.faultAt("the question", bad)
+		return t.rangeErrorAt("the question", bad)
 	}
 	return nil
 }
@@ -266,7 +268,7 @@ func (t *thread) joinItemsBack() error {
 	return nil
 }
 
-// faultAt returns the error for an out-of-range value in a head.
-func (t *thread) faultAt(tensor string, head int) error {
-	return t.wave.fault(tensor, t.heads.answer[head], 1)
+// rangeErrorAt returns the error for an out-of-range value in a head.
+func (t *thread) rangeErrorAt(tensor string, head int) error {
+	return t.wave.rangeError(tensor, t.heads.answer[head], 1)
 }

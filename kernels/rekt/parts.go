@@ -32,8 +32,8 @@ func partNames() [parts]string {
 	return [parts]string{"plan", "dropout", "streams", "heads", "scores", "heads-back", "streams-back", "weights", "embeddings"}
 }
 
-// watch is a stopwatch that measures the time and the floating-point operations of each part of a thread's work.
-type watch struct {
+// stopwatch is a stopwatch that measures the time and the floating-point operations of each part of a thread's work.
+type stopwatch struct {
 	on      bool
 	last    time.Time // when the last part ended
 	flop    int       // operations since the last part ended
@@ -42,7 +42,7 @@ type watch struct {
 }
 
 // start begins the first part.
-func (w *watch) start() {
+func (w *stopwatch) start() {
 	if w.on {
 		w.last = time.Now()
 		w.flop = 0
@@ -50,7 +50,7 @@ func (w *watch) start() {
 }
 
 // end ends a part and begins the next.
-func (w *watch) end(part int) {
+func (w *stopwatch) end(part int) {
 	if !w.on {
 		return
 	}
@@ -73,7 +73,7 @@ func (e *Engine) Parts() []Part {
 			all[k].Time += t.watch.elapsed[k]
 			all[k].FLOP += float64(t.watch.flops[k])
 		}
-		t.watch = watch{on: true}
+		t.watch = stopwatch{on: true}
 	}
 	return all
 }

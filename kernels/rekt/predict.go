@@ -158,8 +158,8 @@ func (m *Memory) Bytes() int {
 	return n + (1+len(m.skills))*(4*len(m.student.units)+int(unsafe.Sizeof(skillMemory{})))
 }
 
-// on returns the state of a skill, or nil if m has no answer on it.
-func (m *Memory) on(skill int64) *skillMemory {
+// skillState returns the state of a skill, or nil if m has no answer on it.
+func (m *Memory) skillState(skill int64) *skillMemory {
 	for k := range m.skills {
 		if m.skills[k].skill == skill {
 			return &m.skills[k]
@@ -183,20 +183,20 @@ type Lane struct {
 
 	// Buffers for AskAllAt.
 	heads, met, begins rows
-	metStates          rows      // h of the LSTM of each skill that the student has practised
-	keep               []byte    // a bit for each unit of heads
-	none               []float32 // all zeros: the h of a student without answers
-	asked              []waits   // per skill, the pauses before its question
+	metStates          rows           // h of the LSTM of each skill that the student has practised
+	keep               []byte         // a bit for each unit of heads
+	none               []float32      // all zeros: the h of a student without answers
+	asked              []pauseBuckets // per skill, the pauses before its question
 	starts             []unsafe.Pointer
-	begun              []beginning // the distinct values of beginning; several skills may share one
-	metBegun           []int       // for each entry of Memory.skills, its index in begun
+	initKeys           []headInitKey // the distinct keys; several skills may share one
+	metBegun           []int         // for each entry of Memory.skills, its index in initKeys
 }
 
-// beginning holds what determines the initial value of a head's hidden units: the gap since the last answer on the
+// headInitKey holds what determines the initial value of a head's hidden units: the gap since the last answer on the
 // skill, and the pauses.
-type beginning struct {
+type headInitKey struct {
 	gap int
-	waits
+	pauseBuckets
 }
 
 // NewLane returns a lane that predicts with p.
@@ -244,7 +244,7 @@ func (l *Lane) Add(m *Memory, a Answer) {
 	n := len(m.Answers)
 	m.Answers = append(m.Answers, a)
 	m.student = l.step(m, student, a, m.student)
-	if of := m.on(a.Skill); of != nil {
+	if of := m.skillState(a.Skill); of != nil {
 		of.last = n
 		of.cell = l.step(m, skill, a, of.cell)
 	} else {
@@ -303,7 +303,7 @@ func (l *Lane) pause(m *Memory, answer int, q Answer) int {
 
 // begin returns the address of the initial value of the head's hidden units. bySkill and byItem are rows of the gap
 // tables, and w holds the pauses. The first argument is scratch space of H entries, which may hold the result.
-func (l *Lane) begin(room []float32, bySkill, byItem int, w waits) unsafe.Pointer {
+func (l *Lane) begin(room []float32, bySkill, byItem int, w pauseBuckets) unsafe.Pointer {
 	start := l.p.e.w.starts.at(bySkill*itemGaps + byItem)
 	if l.p.e.shape.Clocks == NoClock {
 		return unsafe.Pointer(&start[0])
@@ -327,11 +327,11 @@ func (l *Lane) Predict(m *Memory, q Answer) (logit, uncorrected float32) {
 	copy(in, m.student.h())
 	bySkill := 0
 	byItem := unknownItem
-	w := waits{}
+	w := pauseBuckets{}
 	if n := len(m.Answers); n > 0 {
 		w[student] = l.pause(m, n-1, q)
 	}
-	if of := m.on(q.Skill); of != nil {
+	if of := m.skillState(q.Skill); of != nil {
 		copy(in[h:], of.cell.h())
 		bySkill = gapRow(len(m.Answers) - of.last)
 		w[skill] = l.pause(m, of.last, q)
@@ -367,7 +367,7 @@ func (l *Lane) floor(q Answer) float32 {
 
 // logit returns the logit for the ReLU output r after the pauses w. With Shape.Floor, the logit does not include
 // forgetting yet, and the caller passes both results to fade. Otherwise the second result is 0.
-func (l *Lane) logit(r []float32, w waits) (z, forgotten float32) {
+func (l *Lane) logit(r []float32, w pauseBuckets) (z, forgotten float32) {
 	e := l.p.e
 	row := w.forgotten()
 	if !e.shape.Floor {
@@ -390,31 +390,31 @@ func (l *Lane) AskAllAt(m *Memory, q Answer, logits []float32) {
 	t := l.t
 	p := l.p
 	h := l.p.e.shape.Hidden
-	before := waits{} // the pauses for any skill that has no answer in m
+	before := pauseBuckets{} // the pauses for any skill that has no answer in m
 	if n := len(m.Answers); n > 0 {
 		before[student] = l.pause(m, n-1, q)
 	}
-	l.begun = append(l.begun[:0], beginning{0, before})
+	l.initKeys = append(l.initKeys[:0], headInitKey{0, before})
 	l.metBegun = slices.Grow(l.metBegun[:0], len(m.skills))[:len(m.skills)]
 	for k := range m.skills {
-		of := beginning{gapRow(len(m.Answers) - m.skills[k].last), before}
-		of.waits[skill] = l.pause(m, m.skills[k].last, q)
-		l.metBegun[k] = slices.Index(l.begun, of)
+		of := headInitKey{gapRow(len(m.Answers) - m.skills[k].last), before}
+		of.pauseBuckets[skill] = l.pause(m, m.skills[k].last, q)
+		l.metBegun[k] = slices.Index(l.initKeys, of)
 		if l.metBegun[k] < 0 {
-			l.metBegun[k] = len(l.begun)
-			l.begun = append(l.begun, of)
+			l.metBegun[k] = len(l.initKeys)
+			l.initKeys = append(l.initKeys, of)
 		}
 	}
 	own := l.none
 	if m.student.units != nil {
 		own = m.student.h()
 	}
-	l.begins.grow(2 * len(l.begun)) // the first half receives the product below, and the second half is scratch space for l.begin
+	l.begins.grow(2 * len(l.initKeys)) // the first half receives the product below, and the second half is scratch space for l.begin
 	t.starts = t.starts[:0]
-	for k, of := range l.begun {
-		t.starts = append(t.starts, l.begin(l.begins.at(len(l.begun)+k), of.gap, unknownItem, of.waits))
+	for k, of := range l.initKeys {
+		t.starts = append(t.starts, l.begin(l.begins.at(len(l.initKeys)+k), of.gap, unknownItem, of.pauseBuckets))
 	}
-	t.multiply(len(l.begun), rows{0, own}, p.join[student], t.starts, l.begins)
+	t.multiply(len(l.initKeys), rows{0, own}, p.join[student], t.starts, l.begins)
 
 	l.asked = slices.Grow(l.asked[:0], p.Skills())[:p.Skills()]
 	l.starts = slices.Grow(l.starts[:0], p.Skills())[:p.Skills()]
@@ -433,7 +433,7 @@ func (l *Lane) AskAllAt(m *Memory, q Answer, logits []float32) {
 		}
 		copy(l.metStates.at(row), of.cell.h())
 		t.starts = append(t.starts, unsafe.Pointer(&l.begins.at(l.metBegun[k])[0]))
-		l.asked[of.skill] = l.begun[l.metBegun[k]].waits
+		l.asked[of.skill] = l.initKeys[l.metBegun[k]].pauseBuckets
 		l.starts[of.skill] = unsafe.Pointer(&l.met.at(row)[0])
 	}
 	t.multiply(len(t.starts), l.metStates, p.join[skill], t.starts, l.met)

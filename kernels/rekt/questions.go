@@ -2,13 +2,13 @@ package rekt
 
 import "cohort/kernels"
 
-// asking says which answers of a sequence get a logit, and whether the head sees their items.
-type asking int
+// questionMode says which answers of a sequence get a logit, and whether the head sees their items.
+type questionMode int
 
 const (
-	toLearn asking = iota // training: every answer with a label; items are hidden at random (see hiddenBelow)
-	byItem                // every answer but the first, with its item visible
-	bySkill               // like byItem, with all items hidden
+	toLearn questionMode = iota // training: every answer with a label; items are hidden at random (see hiddenBelow)
+	byItem                      // every answer but the first, with its item visible
+	bySkill                     // like byItem, with all items hidden
 )
 
 // hiddenBelow is floor(0.1·2^32). Training hides an item from the head if its random word is below this threshold.
@@ -40,7 +40,7 @@ type questions struct {
 func (d *questions) count() int { return len(d.answer) }
 
 // list finds the wave's questions and sizes the per-head slices.
-func (d *questions) list(s kernels.Shape, w *wave, ask asking) {
+func (d *questions) list(s kernels.Shape, w *wave, ask questionMode) {
 	d.first = append(d.first[:0], 0)
 	answer := resize(d.answer, len(w.skill))
 	label := resize(d.label, len(w.skill))
@@ -98,7 +98,7 @@ func (d *questions) findVias(w *wave) {
 }
 
 // hideItems fills d.hidden, d.skill and d.item. In training, the item of head n is hidden if bit 0 of kept[n] is clear.
-func (d *questions) hideItems(w *wave, ask asking, kept []uint32) {
+func (d *questions) hideItems(w *wave, ask questionMode, kept []uint32) {
 	hidden := d.hidden
 	skills := d.skill
 	items := d.item
@@ -163,7 +163,7 @@ func (d *questions) findPauses(clocks int, w *wave) {
 		q := &w.seqs[k]
 		begin := int32(w.first[k])
 		for n := d.first[k]; n < d.first[k+1]; n++ {
-			var lengths waits
+			var lengths pauseBuckets
 			for stream := range lengths {
 				if d.read[stream][n] >= 0 {
 					before := w.streams[stream].before[d.via[stream][n]]

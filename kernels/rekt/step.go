@@ -134,9 +134,9 @@ func (e *Engine) Norm() (float64, error) {
 	}), nil
 }
 
-// pull is the L2 regularisation coefficient of the item embeddings. It pulls the embeddings of rarely answered items
+// itemL2 is the L2 regularisation coefficient of the item embeddings. It pulls the embeddings of rarely answered items
 // towards 0.
-const pull = float32(1e-5)
+const itemL2 = float32(1e-5)
 
 // Update applies Adam to the parameters p and their moments m and v. Rows of items that do not occur in the step are
 // unchanged.
@@ -157,7 +157,7 @@ func (e *Engine) Update(p *kernels.Params, m, v []float32, a kernels.AdamStep, _
 	return e.pool.Run(func(k int) error {
 		n := e.pool.Threads()
 		e.updateRows(p.Data, m, v, s.mean, s.order[:e.shape.Skills], s.gradients, scalars, 0, k, n)
-		e.updateRows(p.Data[items:], m[items:], v[items:], s.gradient.ei, s.items.IDs, s.order, scalars, pull, k, n)
+		e.updateRows(p.Data[items:], m[items:], v[items:], s.gradient.ei, s.items.IDs, s.order, scalars, itemL2, k, n)
 		from, end := shareOf(len(grad), k, n)
 		e.tiles.ops.Adam(p.Data[rest+from:rest+end], m[rest+from:], v[rest+from:], grad[from:end], &scalars)
 		return nil

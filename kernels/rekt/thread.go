@@ -15,13 +15,13 @@ type thread struct {
 	memory vector.Arena       // holds the sums, followed by the current wave's rows
 	wave   wave
 	drop   kernels.Dropout
-	ask    asking
+	ask    questionMode
 	logits [][]float32 // where to write the logits of each of the call's sequences; nil when training
 	sums   sums
-	watch  watch
+	watch  stopwatch
 
 	x       rows // [answers][H]: each answer's LSTM input; the backward pass overwrites it with its gradient
-	inputs  rows // [steps][2H + apart]: x after dropout, the previous h, and a 1 for the bias; reused for each stream
+	inputs  rows // [steps][2H + rowPadding]: x after dropout, the previous h, and a 1 for the bias; reused for each stream
 	streams [streams]stream
 	heads   heads
 	floors  floors
@@ -63,13 +63,13 @@ type thread struct {
 	_ [128]byte // prevents false sharing with another thread
 }
 
-// apart is the number of padding floats between rows whose stride would otherwise be a power of two. Without padding,
-// the same column of many rows would map to only a few cache sets.
-const apart = 16
+// rowPadding is the number of padding floats between rows whose stride would otherwise be a power of two. Without
+// padding, the same column of many rows would map to only a few cache sets.
+const rowPadding = 16
 
 // stream holds the state of one stream's LSTM, with one row per step, ordered as described at chains.
 type stream struct {
-	gates rows             // [4H + apart]: holds the pre-activations, then the gates, and finally their gradient dG
+	gates rows             // [4H + rowPadding]: holds the pre-activations, then the gates, and finally their gradient dG
 	begin []unsafe.Pointer // address of each row of gates, to which the recurrent product is added
 	h     rows
 	c     rows
@@ -82,12 +82,12 @@ type stream struct {
 func newThread(e *Engine) *thread {
 	h := e.shape.Hidden
 	t := &thread{
-		e: e, x: rows{width: h}, inputs: rows{width: 2*h + apart}, heads: newHeads(h), zeros: vector.Allocate[float32](3 * h),
+		e: e, x: rows{width: h}, inputs: rows{width: 2*h + rowPadding}, heads: newHeads(h), zeros: vector.Allocate[float32](3 * h),
 		outer: vector.NewOuterSum(e.tiles.ops),
 	}
 	for k := range t.streams {
 		t.streams[k] = stream{
-			gates: rows{width: 4*h + apart}, c: rows{width: h}, h: rows{width: h}, tc: rows{width: h}, dh: rows{width: h},
+			gates: rows{width: 4*h + rowPadding}, c: rows{width: h}, h: rows{width: h}, tc: rows{width: h}, dh: rows{width: h},
 			after: rows{width: h}, carry: rows{width: h},
 		}
 	}

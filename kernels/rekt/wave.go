@@ -83,9 +83,9 @@ func (w *wave) setAnswers(s kernels.Shape, q *kernels.Sequence, from, end int) {
 	w.items.link(w.streams[item].before[from:end], q.Items, int32(from), 0)
 }
 
-// fault returns the error for an out-of-range value at an answer. The error's Step is the answer's index in its
+// rangeError returns the error for an out-of-range value at an answer. The error's Step is the answer's index in its
 // sequence minus the last argument, but at least 0.
-func (w *wave) fault(tensor string, answer int32, first int) error {
+func (w *wave) rangeError(tensor string, answer int32, first int) error {
 	source := w.source[answer]
 	return &kernels.NonFiniteError{Tensor: tensor, Sequence: uint32(source >> 32), Step: max(int(uint32(source))-first, 0)}
 }

@@ -17,8 +17,8 @@ type weights struct {
 	sparseBack []float32 // the same transpose, row-major; used instead of back if H is vector.GroupUnits
 	itemBack   matrix    // transpose of Wo's rows for the item
 	starts     rows      // initial values of the head's hidden units: row g·itemGaps + g' is (Bo + Ts[g]) + Ti[g']
-	rhythm     rows      // pause terms to add to starts, indexed by waits.rhythm; empty without clocks
-	ends       rows      // per waits.forgotten, the output weights minus forgetting; with Shape.Floor, only the negated forgetting
+	rhythm     rows      // pause terms to add to starts, indexed by pauseBuckets.rhythm; empty without clocks
+	ends       rows      // per pauseBuckets.forgotten, the output weights minus forgetting; with Shape.Floor, only the negated forgetting
 
 	fresh rows // only with Shape.Floor: initial values of a new student's head; row 0 for a visible item, 1 for a hidden one
 

@@ -86,7 +86,7 @@ func (s *Service) run(ctx context.Context, node Node) {
 	ticker := time.NewTicker(s.watchdog / 3)
 	defer ticker.Stop()
 	for {
-		s.reportLife(ctx, node)
+		s.sendKeepAlive(ctx, node)
 		select {
 		case <-ctx.Done():
 			return
@@ -95,8 +95,8 @@ func (s *Service) run(ctx context.Context, node Node) {
 	}
 }
 
-// reportLife sends a watchdog keep-alive if the node is live.
-func (s *Service) reportLife(ctx context.Context, node Node) {
+// sendKeepAlive sends a watchdog keep-alive if the node is live.
+func (s *Service) sendKeepAlive(ctx context.Context, node Node) {
 	ctx, cancel := context.WithTimeout(ctx, s.watchdog/3)
 	defer cancel()
 	if err := node.Live(ctx); err == nil {

@@ -80,7 +80,7 @@ func (e *Engine) Logits(seqs []kernels.Sequence, z [][]float32) error {
 	}
 	var all []float32
 	for done := 0; done < len(seqs); done += len(e.wave.sequences) {
-		e.wave.fill(e.shape, seqs[done:], nil, e.answerRoom())
+		e.wave.fill(e.shape, seqs[done:], nil, e.answerCapacity())
 		e.writeWave(&args)
 		e.forward(args)
 		all = slices.Grow(all[:0], int(args.n))[:args.n]
@@ -130,7 +130,7 @@ func (e *Engine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, r kernels
 	cuda.LaunchEach(e.Queue, "rekt_transpose", e.matrixEntries(), args)
 	for done := 0; done < len(seqs); done += len(e.wave.sequences) {
 		if !isPrepared {
-			e.wave.fill(e.shape, seqs[done:], &e.rows, e.answerRoom())
+			e.wave.fill(e.shape, seqs[done:], &e.rows, e.answerCapacity())
 		}
 		e.writeWave(&args)
 		e.forward(args)

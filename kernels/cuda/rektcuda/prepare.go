@@ -63,7 +63,7 @@ func (e *Engine) assignRows(seqs []kernels.Sequence) error {
 // whether it did.
 func (e *Engine) takePreparedLists(seqs []kernels.Sequence) bool {
 	n := &e.next
-	isPrepared := n.all == nil && isSameSlice(n.own, seqs) && len(n.lists.answers) <= e.answerRoom()
+	isPrepared := n.all == nil && isSameSlice(n.own, seqs) && len(n.lists.answers) <= e.answerCapacity()
 	n.own = nil
 	if isPrepared {
 		e.wave.lists, n.lists = n.lists, e.wave.lists

@@ -144,8 +144,8 @@ func (e *Engine) stateBytes() (bytes int) {
 	return bytes
 }
 
-// answerRoom returns how many answers fit in the device memory left after parameters, moments, gradient and sums.
-func (e *Engine) answerRoom() int {
+// answerCapacity returns how many answers fit in the device memory left after parameters, moments, gradient and sums.
+func (e *Engine) answerCapacity() int {
 	fixed := 16*e.model.Len() + 8*cap(e.data) + 4*(e.matrixEntries()+e.shape.Skills+e.shape.Items+1)
 	return min(maxAnswers, (e.limits.Memory-fixed)/(listBytes+e.stateBytes()))
 }

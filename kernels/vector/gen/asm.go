@@ -90,8 +90,8 @@ func (a *assembler) v(n int) string { return fmt.Sprintf("%s%d", a.reg, n) }
 // bytes returns the size of a vector register.
 func (a *assembler) bytes() int { return 4 * a.floats }
 
-// spread broadcasts a constant into register y.
-func (a *assembler) spread(v float32, y string) {
+// broadcast broadcasts a constant into register y.
+func (a *assembler) broadcast(v float32, y string) {
 	a.op("VBROADCASTSS %s, %s", a.constant(v), y)
 }
 
@@ -101,7 +101,7 @@ func (a *assembler) get(v float32, y string) string {
 	if !a.wide() {
 		return a.vector(v)
 	}
-	a.spread(v, y)
+	a.broadcast(v, y)
 	return y
 }
 
@@ -141,8 +141,8 @@ func (a *assembler) long(name string, words ...uint64) string {
 	return name + "<>(SB)"
 }
 
-// with generates c = c·y + constant, which is one step of Horner's rule.
-func (a *assembler) with(constant float32, y, c string) {
+// hornerStep generates c = c·y + constant, which is one step of Horner's rule.
+func (a *assembler) hornerStep(constant float32, y, c string) {
 	if a.wide() {
 		a.op("VFMADD213PS.BCST %s, %s, %s", a.constant(constant), y, c)
 		return

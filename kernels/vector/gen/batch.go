@@ -105,7 +105,7 @@ func (a *assembler) dropRows(name string, add bool) {
 	fields := batchSets + 3*setSize
 	a.batch(name, "DropRowsArgs", []string{"DI", "SI", "DX"}, func() {
 		a.op("VBROADCASTSS %d(AX), %s", fields+8, a.v(gain))
-		a.spread(1, a.v(factor))
+		a.broadcast(1, a.v(factor))
 		a.op("MOVQ %d(AX), R9", fields)
 		a.loadBits(bits)
 	}, func() {

@@ -40,7 +40,7 @@ func (a *assembler) keep() {
 			a.op("VPBROADCASTD %d(AX), %s", 24+4*w, a.v(c[w]))
 		}
 		a.op("%s %s, %s", move, a.v(number), a.v(c[3]))
-		a.op("VPADDQ %s, %s, %s", a.long("count", a.equal(uint64(a.floats/2))...), a.v(number), a.v(number))
+		a.op("VPADDQ %s, %s, %s", a.long("count", a.repeatWord(uint64(a.floats/2))...), a.v(number), a.v(number))
 	}
 	free := [2]int{spare, spare + 1}
 	for n := range philoxRounds {
@@ -49,7 +49,7 @@ func (a *assembler) keep() {
 		}
 		for w, step := range []uint32{kernels.PhiloxW0, kernels.PhiloxW1} {
 			if n+1 < philoxRounds {
-				a.op("VPADDD %s, %s, %s", a.long(fmt.Sprintf("key%d", w), a.equal(uint64(step))...), a.v(key+w), a.v(key+w))
+				a.op("VPADDD %s, %s, %s", a.long(fmt.Sprintf("key%d", w), a.repeatWord(uint64(step))...), a.v(key+w), a.v(key+w))
 			}
 		}
 	}
@@ -63,8 +63,8 @@ func (a *assembler) keep() {
 	a.end()
 }
 
-// equal returns the words of a vector constant that repeats word in every 8-byte lane.
-func (a *assembler) equal(word uint64) []uint64 {
+// repeatWord returns the words of a vector constant that repeats word in every 8-byte lane.
+func (a *assembler) repeatWord(word uint64) []uint64 {
 	all := make([]uint64, a.floats/2)
 	for k := range all {
 		all[k] = word

@@ -91,7 +91,7 @@ func (a *assembler) keepRows() {
 
 // multiplier returns the address of a vector with Philox's multiplier n (0 or 1) in all lanes.
 func (a *assembler) multiplier(n int) string {
-	return a.long(fmt.Sprintf("philox%d", n), a.equal([]uint64{kernels.PhiloxM0, kernels.PhiloxM1}[n])...)
+	return a.long(fmt.Sprintf("philox%d", n), a.repeatWord([]uint64{kernels.PhiloxM0, kernels.PhiloxM1}[n])...)
 }
 
 // multiplyWords multiplies words 0 and 2 by the Philox multipliers, in place.
@@ -178,7 +178,7 @@ func (a *assembler) endRows(v int) {
 	a.op("VPSRLQ $32, %s, %s", odd, even)
 	a.op("VPADDD %s, %[1]s, %[1]s", odd)
 	a.op("VXORPS %s, %s, %[2]s", even, odd)
-	a.op("VXORPS %s, %s, %[2]s", a.long("ones", a.equal(1<<32-1)...), odd)
+	a.op("VXORPS %s, %s, %[2]s", a.long("ones", a.repeatWord(1<<32-1)...), odd)
 	a.op("VMOVUPS %s, %s", odd, keepSlot(v, rowDropped))
 	for lane := range a.floats / 2 {
 		a.op("MOVL %d(BX), R9", 64*(v*rowSlots+rowDropped)+8*lane)

@@ -84,25 +84,25 @@ func (a *assembler) sharedRegisters() (temp, constant string) {
 func (a *assembler) activations(all ...activation) {
 	sigmoids := slices.DeleteFunc(slices.Clone(all), func(f activation) bool { return f.tanh })
 	tanhs := slices.DeleteFunc(slices.Clone(all), func(f activation) bool { return !f.tanh })
-	a.inStep(tanhs, magnitude, func(f activation, c string) { a.op("VANDPS %s, %s, %s", c, f.x, f.magnitude) })
-	a.inStep(tanhs, kernels.TanhLimit, func(f activation, c string) { a.op("VMINPS %s, %s, %[1]s", f.magnitude, c) })
-	a.inStep(tanhs, -2, func(f activation, c string) { a.op("VMULPS %s, %s, %s", c, f.magnitude, f.argument) })
-	a.inStep(sigmoids, -kernels.SigmoidLimit, func(f activation, c string) { a.op("VMAXPS %s, %s, %[1]s", f.x, c) })
-	a.inStep(sigmoids, kernels.SigmoidLimit, func(f activation, c string) { a.op("VMINPS %s, %s, %[1]s", f.x, c) })
+	a.withConstant(tanhs, magnitude, func(f activation, c string) { a.op("VANDPS %s, %s, %s", c, f.x, f.magnitude) })
+	a.withConstant(tanhs, kernels.TanhLimit, func(f activation, c string) { a.op("VMINPS %s, %s, %[1]s", f.magnitude, c) })
+	a.withConstant(tanhs, -2, func(f activation, c string) { a.op("VMULPS %s, %s, %s", c, f.magnitude, f.argument) })
+	a.withConstant(sigmoids, -kernels.SigmoidLimit, func(f activation, c string) { a.op("VMAXPS %s, %s, %[1]s", f.x, c) })
+	a.withConstant(sigmoids, kernels.SigmoidLimit, func(f activation, c string) { a.op("VMINPS %s, %s, %[1]s", f.x, c) })
 	a.expPlusOne(all)
 	for _, f := range tanhs {
 		a.endTanh(f)
 	}
-	a.inStep(sigmoids, 1, func(f activation, c string) { a.op("VDIVPS %s, %s, %s", f.exp, c, f.x) })
+	a.withConstant(sigmoids, 1, func(f activation, c string) { a.op("VDIVPS %s, %s, %s", f.exp, c, f.x) })
 }
 
-// inStep broadcasts a constant into a register and calls generate with it for each activation.
-func (a *assembler) inStep(all []activation, constant float32, generate func(f activation, c string)) {
+// withConstant broadcasts a constant into a register and calls generate with it for each activation.
+func (a *assembler) withConstant(all []activation, constant float32, generate func(f activation, c string)) {
 	if len(all) == 0 {
 		return
 	}
 	_, c := a.sharedRegisters()
-	a.spread(constant, c)
+	a.broadcast(constant, c)
 	for _, f := range all {
 		generate(f, c)
 	}
@@ -113,8 +113,8 @@ func (a *assembler) inStep(all []activation, constant float32, generate func(f a
 // result is a normal number. It can also be fused with the addition, and it lets NaN through.
 func (a *assembler) expPlusOne(all []activation) {
 	magic, _ := a.sharedRegisters()
-	a.spread(scaleMagic, magic)
-	a.inStep(all, -kernels.ExpLog2E, func(f activation, c string) {
+	a.broadcast(scaleMagic, magic)
+	a.withConstant(all, -kernels.ExpLog2E, func(f activation, c string) {
 		a.op("VMOVAPS %s, %s", magic, f.scale)
 		a.op("VFMADD231PS %s, %s, %s", c, f.argument, f.scale)
 	})
@@ -122,21 +122,21 @@ func (a *assembler) expPlusOne(all []activation) {
 		a.op("VSUBPS %s, %s, %s", magic, f.scale, f.exp) // n, the rounded exponent
 		a.op("VPSLLD $23, %s, %[1]s", f.scale)
 	}
-	a.inStep(all, -kernels.ExpLn2Hi, func(f activation, c string) { a.op("VFMSUB231PS %s, %s, %s", c, f.exp, f.argument) })
-	a.inStep(all, -kernels.ExpLn2Lo, func(f activation, c string) { a.op("VFMADD231PS %s, %s, %s", c, f.exp, f.argument) }) // r
+	a.withConstant(all, -kernels.ExpLn2Hi, func(f activation, c string) { a.op("VFMSUB231PS %s, %s, %s", c, f.exp, f.argument) })
+	a.withConstant(all, -kernels.ExpLn2Lo, func(f activation, c string) { a.op("VFMADD231PS %s, %s, %s", c, f.exp, f.argument) }) // r
 	poly := halfExpPoly()
-	a.inStep(all, poly[0], func(f activation, c string) { a.op("VMOVAPS %s, %s", c, f.exp) })
+	a.withConstant(all, poly[0], func(f activation, c string) { a.op("VMOVAPS %s, %s", c, f.exp) })
 	for _, k := range poly[1:] {
-		a.inStep(all, k, func(f activation, c string) { a.op("VFMADD213PS %s, %s, %s", c, f.argument, f.exp) })
+		a.withConstant(all, k, func(f activation, c string) { a.op("VFMADD213PS %s, %s, %s", c, f.argument, f.exp) })
 	}
-	a.inStep(all, 1, func(f activation, c string) { a.op("VFMADD213PS %s, %s, %s", c, f.scale, f.exp) })
+	a.withConstant(all, 1, func(f activation, c string) { a.op("VFMADD213PS %s, %s, %s", c, f.scale, f.exp) })
 }
 
-// chain evaluates a polynomial, highest power first, at register v and writes the result to out.
-func (a *assembler) chain(c []float32, v, out string) {
-	a.spread(c[0], out)
+// polynomial evaluates a polynomial, highest power first, at register v and writes the result to out.
+func (a *assembler) polynomial(c []float32, v, out string) {
+	a.broadcast(c[0], out)
 	for _, k := range c[1:] {
-		a.with(k, v, out)
+		a.hornerStep(k, v, out)
 	}
 }
 
@@ -149,10 +149,10 @@ func (a *assembler) endTanh(f activation) {
 	odd := kernels.TanhOdd()
 	even := kernels.TanhEven()
 	a.op("VMULPS %s, %[1]s, %s", f.magnitude, t)
-	a.chain(odd[:], t, above)
-	a.chain(even[:], t, below)
+	a.polynomial(odd[:], t, above)
+	a.polynomial(even[:], t, below)
 	a.op("VMULPS %s, %s, %[1]s", above, f.magnitude)
-	a.spread(-2, t)
+	a.broadcast(-2, t)
 	if a.wide() {
 		a.op("VCMPPS.BCST $5, %s, %s, K1", a.constant(kernels.TanhSplit), f.magnitude) // not less than
 		a.op("VMOVAPS %s, K1, %s", t, above)

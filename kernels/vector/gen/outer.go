@@ -59,7 +59,7 @@ func (a *assembler) outer(t tile) string {
 	for n := range t.rows * t.vectors {
 		a.addAccumulator(t, n)
 	}
-	a.keepWorst(t)
+	a.trackMaxMagnitude(t)
 	a.op("DECQ R9")
 	a.op("JNZ chain")
 	a.op("ADDQ $%d, DX", 4*t.rows*a.bytes())
@@ -113,8 +113,8 @@ func (a *assembler) addAccumulator(t tile, n int) {
 	}
 }
 
-// keepWorst updates worst with the lane-wise maximum of the accumulators' magnitudes.
-func (a *assembler) keepWorst(t tile) {
+// trackMaxMagnitude updates worst with the lane-wise maximum of the accumulators' magnitudes.
+func (a *assembler) trackMaxMagnitude(t tile) {
 	all := t.rows * t.vectors
 	for step := 1; step < all; step *= 2 {
 		for n := 0; n+step < all; n += 2 * step {

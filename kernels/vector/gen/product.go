@@ -19,9 +19,9 @@ const (
 	productRounds
 )
 
-// unrolled is the unroll factor of the loop over a dot product's terms. Each term is called a link, and the whole sum a
-// chain.
-const unrolled = 4
+// unrollFactor is the unroll factor of the loop over a dot product's terms. Each term is called a link, and the whole
+// sum a chain.
+const unrollFactor = 4
 
 // tile is the block of a product that is held in registers, measured in rows and vectors. A panel is two vectors wide.
 type tile struct{ rows, vectors int }
@@ -102,7 +102,7 @@ func (a *assembler) product(t tile) string {
 			a.op("ADDQ $%d, BX", step*links)
 		},
 		prefetch: func() {
-			for at := 0; at < unrolled*step && t.rows > 6; at += 64 { // the hardware prefetcher cannot keep up with tall tiles
+			for at := 0; at < unrollFactor*step && t.rows > 6; at += 64 { // the hardware prefetcher cannot keep up with tall tiles
 				a.op("PREFETCHT0 %d(BX)", 1024+at)
 			}
 			a.prefetchLines(func() {
@@ -186,19 +186,19 @@ type operands struct {
 // chains generates the loop that adds terms to a tile's accumulators. CX holds the number of terms, which must be at
 // least 1.
 func (a *assembler) chains(t tile, of operands) {
-	a.op("SUBQ $%d, CX", unrolled)
+	a.op("SUBQ $%d, CX", unrollFactor)
 	a.op("JLT rest")
 	a.label("links")
 	of.prefetch()
-	for k := range unrolled {
+	for k := range unrollFactor {
 		a.link(t, of, k)
 		of.next()
 	}
-	of.advance(unrolled)
-	a.op("SUBQ $%d, CX", unrolled)
+	of.advance(unrollFactor)
+	a.op("SUBQ $%d, CX", unrollFactor)
 	a.op("JGE links")
 	a.label("rest")
-	a.op("ADDQ $%d, CX", unrolled)
+	a.op("ADDQ $%d, CX", unrollFactor)
 	a.op("JZ linked")
 	a.label("link")
 	a.link(t, of, 0)

@@ -23,7 +23,7 @@ func (a *assembler) forward() {
 	a.op("MOVQ 16(AX), CX")
 	a.op("ADDQ R10, R14")
 	a.eachUnrolled("cells", 2, a.forwardCells)
-	a.more(8, []int{0, 3}, []int{4, 5, 6}, []int{7})
+	a.nextRow(8, []int{0, 3}, []int{4, 5, 6}, []int{7})
 	a.end()
 }
 
@@ -74,10 +74,10 @@ func (a *assembler) forwardCells(vectors int) {
 	}
 }
 
-// more generates the code that advances to the next row and jumps back, unless no rows remain. Fields of the argument
+// nextRow generates the code that advances to the next row and jumps back, unless no rows remain. Fields of the argument
 // struct are given by index. The first argument is the field More, which is followed by the row strides. Stride k is
 // added to each non-nil pointer field in lists[k].
-func (a *assembler) more(field int, lists ...[]int) {
+func (a *assembler) nextRow(field int, lists ...[]int) {
 	a.op("MOVQ p+0(FP), AX")
 	a.op("DECQ %d(AX)", 8*field)
 	a.op("JLT end")
@@ -103,7 +103,7 @@ func (a *assembler) backward() {
 	a.load("SI", "DX", "CX", "DI", "R11", "R12", "R13", "R15")
 	a.gates()
 	z := func(n int) string { return a.v(n) }
-	a.spread(1, z(15))
+	a.broadcast(1, z(15))
 	a.each(func() {
 		for k, p := range gateRows() {
 			a.op("VMOVUPS (%s)(BX*1), %s", p, z(k)) // the gates i, f, g, o
@@ -147,7 +147,7 @@ func (a *assembler) backward() {
 			a.op("VMOVUPS %s, (%s)(BX*1)", z([]int{11, 12, 13, 9}[k]), p)
 		}
 	})
-	a.more(8, []int{0}, []int{3, 4, 5, 6, 7})
+	a.nextRow(8, []int{0}, []int{3, 4, 5, 6, 7})
 	a.end()
 }
 
@@ -366,7 +366,7 @@ func (a *assembler) burn() {
 	a.function("burn", "burnArgs")
 	a.load("CX")
 	for n := range 14 {
-		a.spread(0, a.v(n))
+		a.broadcast(0, a.v(n))
 	}
 	a.label("loop")
 	for n := range 12 {

@@ -25,12 +25,12 @@ func (a *assembler) score() {
 // double returns the address of a float64 in all lanes of a register.
 func (a *assembler) double(v float64) string {
 	bits := math.Float64bits(v)
-	return a.long(fmt.Sprintf("double%016x", bits), a.equal(bits)...)
+	return a.long(fmt.Sprintf("double%016x", bits), a.repeatWord(bits)...)
 }
 
-// chain64 evaluates the polynomial c, highest power first, at register v and writes the result to out. It works in
+// polynomial64 evaluates the polynomial c, highest power first, at register v and writes the result to out. It works in
 // float64 and rounds each product before adding it.
-func (a *assembler) chain64(c []float64, v, out string) {
+func (a *assembler) polynomial64(c []float64, v, out string) {
 	a.op("VMOVUPD %s, %s", a.double(c[0]), out)
 	for _, k := range c[1:] {
 		a.op("VMULPD %s, %s, %s", v, out, out)
@@ -69,7 +69,7 @@ func (a *assembler) crossEntropy(from, half int) {
 	for k := 23; k > 1; k -= 2 {
 		odd = append(odd, 2/float64(k))
 	}
-	a.chain64(odd, v(z), v(x))
+	a.polynomial64(odd, v(z), v(x))
 	a.op("VMULPD %s, %s, %s", v(z), v(x), v(x))
 	a.op("VMULPD %s, %s, %s", a.double(0.5), v(f), v(z))
 	a.op("VMULPD %s, %s, %s", v(f), v(z), v(z)) // f²/2
@@ -106,7 +106,7 @@ func (a *assembler) exp64(x, n, p, t string) {
 		factorial *= k
 		inverse = append([]float64{1 / factorial}, inverse...)
 	}
-	a.chain64(inverse, x, p)
+	a.polynomial64(inverse, x, p)
 	a.op("VMULPD %s, %s, %s", x, p, p)
 	a.op("VMULPD %s, %s, %s", x, p, p)
 	a.op("VADDPD %s, %s, %s", x, p, p)
