@@ -195,10 +195,10 @@ func clientFiles(spec *jobfile.Spec) []clientFile {
 // locateFile returns the path of a file that a job file refers to. It tries these directories in order: the job file's
 // directory (dir), the extra directory (searchDir) relative to dir, the extra directory relative to the working
 // directory, and the working directory. key is the job file key to name in the error.
-func locateFile(dir, path, key, beside string) (string, error) {
+func locateFile(dir, path, key, searchDir string) (string, error) {
 	tries := []string{path}
 	if !filepath.IsAbs(path) {
-		tries = []string{filepath.Join(dir, path), filepath.Join(dir, beside, path), filepath.Join(beside, path), path}
+		tries = []string{filepath.Join(dir, path), filepath.Join(dir, searchDir, path), filepath.Join(searchDir, path), path}
 	}
 	var first error
 	for _, t := range tries {
