@@ -29,16 +29,23 @@ type commitResult struct {
 // append commits attempts and returns the Raft index of the command that holds them. Requests that
 // arrive while another command is being committed, or while the pacer waits, share the next command.
 func (l *Log) append(ctx context.Context, attempts []wire.Attempt, after int64) (uint64, error) {
-	id := access.Of(ctx)
-	p := &request{ctx, attempts, after, wire.Sender{Who: id.Name, Role: id.Role, From: id.From}, make(chan commitResult, 1)}
+	caller := access.Of(ctx)
+	req := &request{
+		ctx:      ctx,
+		attempts: attempts,
+		after:    after,
+		sender:   wire.Sender{Who: caller.Name, Role: caller.Role, From: caller.From},
+		done:     make(chan commitResult, 1),
+	}
 	select {
-	case l.requests <- p:
+	case l.requests <- req:
 	case <-ctx.Done():
 		return 0, context.Cause(ctx)
 	}
+
 	select {
-	case c := <-p.done:
-		return c.index, c.err
+	case result := <-req.done:
+		return result.index, result.err
 	case <-ctx.Done():
 		return 0, context.Cause(ctx) // the attempts may still be committed; a retry deduplicates them
 	}
@@ -51,12 +58,12 @@ func (l *Log) commitRequests(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case p := <-l.requests:
-			batch := []*request{p}
+		case first := <-l.requests:
+			batch := []*request{first}
 			pace.fill(ctx, func() (grew, full bool) {
-				had := len(batch)
+				sizeBefore := len(batch)
 				batch = l.gather(batch...)
-				return len(batch) > had, countAttempts(batch) >= maxBatch
+				return len(batch) > sizeBefore, countAttempts(batch) >= maxBatch
 			})
 			l.commitBatch(ctx, batch)
 		}
@@ -65,7 +72,8 @@ func (l *Log) commitRequests(ctx context.Context) {
 
 // gather adds the requests that are waiting to a batch, up to about maxBatch attempts.
 func (l *Log) gather(batch ...*request) []*request {
-	for n := countAttempts(batch); n < maxBatch; {
+	n := countAttempts(batch)
+	for n < maxBatch {
 		select {
 		case p := <-l.requests:
 			batch = append(batch, p)
@@ -103,11 +111,12 @@ func (l *Log) commitBatch(ctx context.Context, batch []*request) {
 			command.After = append(command.After, p.after)
 		}
 	}
-	c := commitResult{}
+
+	var result commitResult
 	if len(command.Attempts) > 0 {
-		c.index, c.err = l.commit(ctx, wire.CmdAppendAttempts, command)
+		result.index, result.err = l.commit(ctx, wire.CmdAppendAttempts, command)
 	}
 	for _, p := range batch {
-		p.done <- c
+		p.done <- result
 	}
 }

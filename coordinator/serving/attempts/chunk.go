@@ -52,18 +52,18 @@ const (
 )
 
 // errCorruptIndex means that the index has an invalid value, although its pages match their checksums.
-var errCorruptIndex = fmt.Errorf("%w: a value cannot be decoded", boltsum.ErrCorrupt)
+var errCorruptIndex = fmt.Errorf("%w: a value in the attempt index cannot be decoded", boltsum.ErrCorrupt)
 
 // chunkCursor decodes a chunk entry by entry. A cursor at the end of a chunk can also append to the chunk.
 type chunkCursor struct {
 	rest    []byte
 	corrupt bool
-	first   uint64            // position of the chunk's first entry
-	end     uint64            // position after the current entry
-	current entry             // the current entry, without its texts
-	texts   [textCount][]byte // packed texts of the current entry
-	space   [textCount][40]byte
-	packed  []byte // scratch buffer for appendAttempt
+	first   uint64              // position of the chunk's first entry
+	end     uint64              // position after the current entry
+	current entry               // the current entry, without its texts
+	texts   [textCount][]byte   // packed texts of the current entry
+	space   [textCount][40]byte // initial storage for texts, which avoids allocations
+	packed  []byte              // scratch buffer for appendAttempt
 }
 
 // appendChunkHeader appends a chunk header. position is the index of the chunk's first entry in the student's history,
@@ -81,13 +81,19 @@ func (c *chunkCursor) open(chunk []byte) {
 	c.corrupt = false
 	c.first = c.number()
 	c.end = c.first
-	c.current = entry{progress: progress{Disorder: c.number(), Newest: int64(c.number()), Corrections: c.number()}}
-	c.current.Time = c.current.Newest
-	for k := range c.texts {
-		c.texts[k] = c.space[k][:0]
+
+	var before progress
+	before.Disorder = c.number()
+	before.Newest = int64(c.number())
+	before.Corrections = c.number()
+	c.current = entry{progress: before}
+	c.current.Time = before.Newest // the first entry's time is a delta from this value
+	for field := range c.texts {
+		c.texts[field] = c.space[field][:0]
 	}
 }
 
+// number decodes an unsigned varint. If that fails, it marks the chunk as corrupt and returns 0.
 func (c *chunkCursor) number() uint64 {
 	n, size := binary.Uvarint(c.rest)
 	if size <= 0 {
@@ -105,16 +111,17 @@ func (c *chunkCursor) next() bool {
 		return false
 	}
 	flags := c.rest[0]
-	e := &c.current
 	c.rest = c.rest[1:]
-	delta := c.number()
-	if delta == marksFollow {
+
+	e := &c.current
+	seqDelta := c.number()
+	if seqDelta == marksFollow {
 		e.marks = marks(c.number())
-		delta = c.number()
+		seqDelta = c.number()
 	}
-	e.Seq += delta
-	zigzag := c.number()
-	e.Time += int64(zigzag>>1) ^ -int64(zigzag&1)
+	e.Seq += seqDelta
+	e.Time += decodeZigzag(c.number())
+
 	e.Correct = flags&flagCorrect != 0
 	e.Corrects = 0
 	e.Elapsed = 0
@@ -124,36 +131,53 @@ func (c *chunkCursor) next() bool {
 	if flags&flagElapsed != 0 {
 		e.Elapsed = int64(c.number())
 	}
-	for k := range c.texts {
-		if k == textID || flags&(1<<k) != 0 {
-			c.readText(k)
+	for field := range c.texts {
+		if field == textID || flags&(1<<field) != 0 {
+			c.readText(field)
 		}
 	}
+
 	e.progress = e.after(e)
 	c.end++
 	return !c.corrupt
 }
 
-func (c *chunkCursor) readText(k int) {
+// decodeZigzag reverses the zigzag encoding that binary.AppendVarint applies to a signed number.
+func decodeZigzag(n uint64) int64 { return int64(n>>1) ^ -int64(n&1) }
+
+// readText decodes a prefix-compressed text into c.texts[field], which holds the previous entry's text.
+func (c *chunkCursor) readText(field int) {
 	if len(c.rest) == 0 {
 		c.corrupt = true
 		return
 	}
 	lengths := uint64(c.rest[0])
 	c.rest = c.rest[1:]
-	shared := lengths / shortRest
-	size := lengths % shortRest
+	prefixLength := lengths / shortRest
+	suffixLength := lengths % shortRest
 	if lengths == longLengths {
-		shared = c.number()
-		size = c.number()
+		prefixLength = c.number()
+		suffixLength = c.number()
 	}
-	if shared > uint64(len(c.texts[k])) || size > uint64(len(c.rest)) {
+	if prefixLength > uint64(len(c.texts[field])) || suffixLength > uint64(len(c.rest)) {
 		c.rest = nil
 		c.corrupt = true
 		return
 	}
-	c.texts[k] = append(c.texts[k][:shared], c.rest[:size]...)
-	c.rest = c.rest[size:]
+
+	c.texts[field] = append(c.texts[field][:prefixLength], c.rest[:suffixLength]...)
+	c.rest = c.rest[suffixLength:]
+}
+
+// findLast moves the cursor to the end of the chunk. It returns the Seq of the last entry on the way that has the given
+// packed ID and course, or 0 if there is none.
+func (c *chunkCursor) findLast(id, course []byte) (seq uint64, err error) {
+	for c.next() {
+		if bytes.Equal(c.texts[textID], id) && bytes.Equal(c.texts[textCourse], course) {
+			seq = c.current.Seq
+		}
+	}
+	return seq, c.err()
 }
 
 // skipToEnd moves the cursor to the last entry of the chunk.
@@ -181,37 +205,41 @@ func (c *chunkCursor) entry() entry {
 
 // appendAttempt appends an attempt to a chunk. The cursor must be at the end of the chunk, and moves to the new entry.
 func (c *chunkCursor) appendAttempt(chunk []byte, a *wire.Attempt) []byte {
-	start := len(chunk)
 	e := entryOf(a, progress{})
-	flags := byte(0)
-	chunk = append(chunk, 0)
+	start := len(chunk)
+	chunk = append(chunk, 0) // placeholder for the flags
 	if e.marks != c.current.marks {
-		chunk = binary.AppendUvarint(append(chunk, marksFollow), uint64(e.marks))
+		chunk = append(chunk, marksFollow)
+		chunk = binary.AppendUvarint(chunk, uint64(e.marks))
 	}
 	chunk = binary.AppendUvarint(chunk, e.Seq-c.current.Seq)
 	chunk = binary.AppendVarint(chunk, e.Time-c.current.Time)
+
+	flags := byte(0)
 	if e.Correct {
 		flags |= flagCorrect
 	}
 	if e.Corrects != 0 {
-		flags = flags | flagCorrects
+		flags |= flagCorrects
 		chunk = binary.AppendUvarint(chunk, e.Corrects)
 	}
 	if e.Elapsed != 0 {
-		flags = flags | flagElapsed
+		flags |= flagElapsed
 		chunk = binary.AppendUvarint(chunk, uint64(e.Elapsed))
 	}
-	for k, text := range [textCount]string{e.Skill, e.Item, e.Together, e.model, e.course, a.ID} {
+	for field, text := range [textCount]string{e.Skill, e.Item, e.Together, e.model, e.course, a.ID} {
 		c.packed = packText(c.packed[:0], text)
-		if k != textID {
-			if bytes.Equal(c.packed, c.texts[k]) {
+		if field != textID {
+			if bytes.Equal(c.packed, c.texts[field]) {
 				continue
 			}
-			flags |= 1 << k
+			flags |= 1 << field
 		}
-		chunk = appendText(chunk, c.packed, c.texts[k])
+		chunk = appendText(chunk, c.packed, c.texts[field])
 	}
 	chunk[start] = flags
+
+	// Move the cursor to the new entry by decoding it.
 	c.rest = chunk[start:]
 	c.next()
 	return chunk
@@ -225,10 +253,13 @@ func appendText(chunk, text, previous []byte) []byte {
 	}
 	rest := text[shared:]
 	if shared < shortShared && len(rest) < shortRest {
-		return append(append(chunk, byte(shared*shortRest+len(rest))), rest...)
+		chunk = append(chunk, byte(shared*shortRest+len(rest)))
+	} else {
+		chunk = append(chunk, longLengths)
+		chunk = binary.AppendUvarint(chunk, uint64(shared))
+		chunk = binary.AppendUvarint(chunk, uint64(len(rest)))
 	}
-	chunk = binary.AppendUvarint(append(chunk, longLengths), uint64(shared))
-	return append(binary.AppendUvarint(chunk, uint64(len(rest))), rest...)
+	return append(chunk, rest...)
 }
 
 // The first byte of a packed text gives its form. The empty text is packed into no bytes. Every text has exactly one packed
@@ -242,6 +273,7 @@ const (
 
 const (
 	uuidLength   = 36
+	uuidDigits   = 32 // the length without the dashes
 	minHexLength = 16 // shorter texts gain more from prefix compression
 )
 
@@ -257,7 +289,8 @@ func packText(to []byte, text string) []byte {
 			return packed
 		}
 	}
-	return append(append(to, formPlain), text...)
+	to = append(to, formPlain)
+	return append(to, text...)
 }
 
 // packHex packs a text of even length. ok is false unless it is a UUID or hexadecimal, with all letters in one case.
@@ -269,7 +302,7 @@ func packHex(to []byte, text string) (packed []byte, ok bool) {
 	if len(text) == uuidLength && text[8] == '-' {
 		form |= formUUID
 	}
-	to = append(to, 0)
+	to = append(to, 0) // placeholder for the form
 	for at := range len(text) {
 		digit := text[at]
 		switch {
@@ -285,7 +318,7 @@ func packHex(to []byte, text string) (packed []byte, ok bool) {
 			hasLower = true
 		case 'A' <= digit && digit <= 'F':
 			digit = digit - 'A' + 10
-			form = form | formUpper
+			form |= formUpper
 		default:
 			return nil, false
 		}
@@ -297,7 +330,8 @@ func packHex(to []byte, text string) (packed []byte, ok bool) {
 		}
 	}
 	to[start] = form
-	return to, !hasLower || form&formUpper == 0
+	isMixedCase := hasLower && form&formUpper != 0
+	return to, !isMixedCase
 }
 
 // unpackText is the inverse of packText. It avoids an allocation if the result equals previous.
@@ -310,7 +344,7 @@ func unpackText(packed []byte, previous string) string {
 	if form != formPlain {
 		text = hex.AppendEncode(make([]byte, 0, 64), text)
 	}
-	if form&formUUID != 0 && len(text) == 32 {
+	if form&formUUID != 0 && len(text) == uuidDigits {
 		text = bytes.Join([][]byte{text[:8], text[8:12], text[12:16], text[16:20], text[20:]}, []byte{'-'})
 	}
 	if form&formUpper != 0 {

@@ -13,7 +13,7 @@ type Answer struct {
 }
 
 func answerOf(a *wire.Attempt) Answer {
-	return Answer{a.Step(), dataplane.Moment{Time: a.Time, Together: a.Together}}
+	return Answer{StepAttempt: a.Step(), Moment: dataplane.Moment{Time: a.Time, Together: a.Together}}
 }
 
 // entry is an attempt with its sequence number in the log.
@@ -59,20 +59,30 @@ type progress struct {
 
 // entryOf converts an attempt to an entry. before is the progress of the student's earlier entries.
 func entryOf(a *wire.Attempt, before progress) entry {
-	e := entry{Answer: answerOf(a), Seq: a.Seq, Corrects: a.Corrects, destination: destination{a.Model, a.Course}, id: a.ID, marks: marksOf(a)}
+	e := entry{
+		Answer:      answerOf(a),
+		Seq:         a.Seq,
+		Corrects:    a.Corrects,
+		destination: destination{model: a.Model, course: a.Course},
+		id:          a.ID,
+		marks:       marksOf(a),
+	}
 	e.progress = before.after(&e)
 	return e
 }
 
 // after returns the progress after entry e has been appended.
 func (p progress) after(e *entry) progress {
-	if e.Corrects != 0 {
+	isCorrection := e.Corrects != 0
+	hasPlausibleTime := value.Clock(e.Time)
+	isLate := hasPlausibleTime && e.Time < p.Newest
+	if isCorrection {
 		p.Corrections++
 	}
-	if e.Corrects != 0 || (value.Clock(e.Time) && e.Time < p.Newest) {
+	if isCorrection || isLate {
 		p.Disorder = e.Seq
 	}
-	if value.Clock(e.Time) {
+	if hasPlausibleTime {
 		p.Newest = max(p.Newest, e.Time)
 	}
 	return p

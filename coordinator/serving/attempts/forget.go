@@ -37,9 +37,12 @@ func (l *Log) SeqsOfMask(ctx context.Context, mask []byte) (seqs []uint64, err e
 	if err := l.index.maskWith(key); err != nil {
 		return nil, err
 	}
-	if seqs, err = l.index.seqsOf(mask); err != nil {
+	seqs, err = l.index.seqsOf(mask)
+	if err != nil {
 		return nil, err
 	}
+
+	// Add the student's attempts that are not indexed yet.
 	for _, a := range v.AttemptTail(0) {
 		isNew := len(seqs) == 0 || a.Seq > seqs[len(seqs)-1]
 		if isNew && a.Student != "" && bytes.Equal(access.MaskStudent(key, a.Student), mask) {
@@ -59,10 +62,16 @@ func (l *Log) ForgetInIndex(ctx context.Context, masks [][]byte) error {
 		return nil
 	}
 	err := l.removeStudents(masks)
-	if errors.Is(err, errOtherMaskKey) || isCorruption(err) || (err == nil && l.isStale()) {
+	if errors.Is(err, errOtherMaskKey) || isCorruption(err) {
 		return l.RebuildIndex(ctx)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	if l.isStale() {
+		return l.RebuildIndex(ctx)
+	}
+	return nil
 }
 
 // removeStudents removes students from the index. It first waits for every writer that may have read their attempts

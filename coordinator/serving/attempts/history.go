@@ -43,18 +43,29 @@ type history struct {
 func (l *Log) historyOf(ctx context.Context, v *state.View, scope *Scope, student string) (*history, error) {
 	lost := l.lost.Load()
 	end, through, err := l.index.last(student)
-	if err == nil && !indexFits(through, v) {
-		if err = l.updateForRequest(ctx, v); err == nil {
-			end, through, err = l.index.last(student)
-		}
-	}
 	if err != nil {
 		return nil, err
 	}
-	h := history{index: l.index, Student: student, Lost: lost, through: through, selections: l.selections}
-	h.count = end.count
-	h.indexed = end.progress
-	h.newest = end.newest
+	if !indexFits(through, v) {
+		if err := l.updateForRequest(ctx, v); err != nil {
+			return nil, err
+		}
+		end, through, err = l.index.last(student)
+		if err != nil {
+			return nil, err
+		}
+	}
+
+	h := history{
+		index:      l.index,
+		Student:    student,
+		Lost:       lost,
+		count:      end.count,
+		indexed:    end.progress,
+		newest:     end.newest,
+		through:    through,
+		selections: l.selections,
+	}
 	return h.withTail(v, scope)
 }
 
@@ -63,23 +74,28 @@ func (h *history) withTail(v *state.View, scope *Scope) (*history, error) {
 	h.sum = h.indexed
 	h.ids = map[string]int{}
 	h.JoinsByIdentity = v.Level() >= featurelevel.JoinedAnswers
+
 	tail := v.AttemptsOf(h.Student)
 	h.tail = make([]entry, 0, len(tail))
 	for k := range tail {
-		if a := &tail[k]; a.Seq > h.through {
-			if a.Corrects != 0 && v.AttemptLog().Lost > 0 { // the corrected attempt may be lost, so look it up again, as addToIndex does
-				corrected, _, err := h.newestOf(a.Key())
-				if err != nil {
-					return nil, err
-				}
-				a.Corrects = corrected.Seq
-			}
-			e := entryOf(a, h.sum)
-			h.sum = e.progress
-			h.ids[a.Key()] = len(h.tail)
-			h.tail = append(h.tail, e)
+		a := &tail[k]
+		if a.Seq <= h.through {
+			continue // already indexed
 		}
+		if a.Corrects != 0 && v.AttemptLog().Lost > 0 {
+			// The corrected attempt may be lost, so look it up again, as addToIndex does.
+			corrected, _, err := h.newestOf(a.Key())
+			if err != nil {
+				return nil, err
+			}
+			a.Corrects = corrected.Seq
+		}
+		e := entryOf(a, h.sum)
+		h.sum = e.progress
+		h.ids[a.Key()] = len(h.tail)
+		h.tail = append(h.tail, e)
 	}
+
 	h.unreadable = h.setScope(scope)
 	return h, nil
 }
@@ -92,14 +108,20 @@ func (h *history) firstNewest() uint64 { return h.count - uint64(len(h.newest)) 
 
 // position returns the position of the first entry with at least the given Seq.
 func (h *history) position(seq uint64) (uint64, error) {
-	if first := h.firstNewest(); seq <= h.through && len(h.newest) > 0 && (first == 0 || h.newest[0].Seq <= seq) {
-		return first + uint64(sort.Search(len(h.newest), func(k int) bool { return h.newest[k].Seq >= seq })), nil
+	if seq > h.through {
+		return h.count + countBeforeSeq(h.tail, seq), nil
 	}
-	if seq <= h.through {
-		return h.index.position(h.Student, seq)
+	first := h.firstNewest()
+	isAmongNewest := len(h.newest) > 0 && (first == 0 || h.newest[0].Seq <= seq)
+	if isAmongNewest {
+		return first + countBeforeSeq(h.newest, seq), nil
 	}
-	k := sort.Search(len(h.tail), func(k int) bool { return h.tail[k].Seq >= seq })
-	return h.count + uint64(k), nil
+	return h.index.position(h.Student, seq)
+}
+
+// countBeforeSeq returns the number of entries whose Seq is lower than seq. The entries must be in log order.
+func countBeforeSeq(entries []entry, seq uint64) uint64 {
+	return uint64(sort.Search(len(entries), func(k int) bool { return entries[k].Seq >= seq }))
 }
 
 // entries returns the entries at the positions [from, to).
@@ -114,6 +136,8 @@ func (h *history) visit(from, to uint64, add func(entry)) error {
 	if from > to || to > h.total() {
 		return missingAttempts(from, to)
 	}
+
+	// The range may span three sources, in this order: the index, h.newest and h.tail.
 	first := h.firstNewest()
 	if from < first {
 		if err := h.index.window(h.Student, from, min(to, first), add); err != nil {
@@ -144,16 +168,20 @@ func (h *history) entryAt(seq uint64) (e entry, err error) {
 
 // newestOf returns the newest entry with the given wire.AttemptKey. ok is false if there is none.
 func (h *history) newestOf(key string) (e entry, ok bool, err error) {
-	if k, ok := h.ids[key]; ok {
+	if k, inTail := h.ids[key]; inTail {
 		return h.tail[k], true, nil
 	}
 	seq, ok, err := h.index.seqOf(h.Student, key)
-	for ok && err == nil && seq > h.through { // the index has grown since the history was read
-		seq, err = h.correctedInIndex(seq)
-		ok = seq != 0
-	}
 	if err != nil || !ok {
-		return e, false, err
+		return entry{}, false, err
+	}
+
+	// The index may have grown since the history was read. Go back to a version of the attempt that the history has.
+	for seq > h.through {
+		seq, err = h.correctedInIndex(seq)
+		if err != nil || seq == 0 {
+			return entry{}, false, err
+		}
 	}
 	e, err = h.entryAt(seq)
 	return e, err == nil, err
@@ -173,32 +201,45 @@ func (h *history) correctedInIndex(seq uint64) (corrected uint64, err error) {
 // attempts that the scope includes from other courses. A retry or a correction therefore finds its attempt even after
 // the model's course has changed.
 func (h *history) lookUp(id string) (e entry, ok bool, err error) {
-	own := h.scope.course()
-	if e, ok, err = h.newestOf(wire.AttemptKey(id, own)); err != nil || (ok && h.scope.includesEntry(&e)) {
-		return e, ok, err
+	ownCourse := h.scope.course()
+	e, ok, err = h.newestOf(wire.AttemptKey(id, ownCourse))
+	if err != nil {
+		return entry{}, false, err
 	}
+	if ok && h.scope.includesEntry(&e) {
+		return e, true, nil
+	}
+
 	for _, course := range h.selected.courses {
-		if course == own {
+		if course == ownCourse {
 			continue
 		}
-		if other, found, err := h.newestOf(wire.AttemptKey(id, course)); err != nil || (found && h.scope.includesEntry(&other)) {
-			return other, found, err
+		other, found, err := h.newestOf(wire.AttemptKey(id, course))
+		if err != nil {
+			return entry{}, false, err
+		}
+		if found && h.scope.includesEntry(&other) {
+			return other, true, nil
 		}
 	}
-	return e, ok, nil
+	return e, ok, nil // an entry of the scope's own course holds the ID even if the scope does not include it
 }
 
 // versionsOf returns the original attempt with an ID and all its corrections, newest first.
-func (h *history) versionsOf(id string) (all []entry, err error) {
+func (h *history) versionsOf(id string) ([]entry, error) {
 	e, ok, err := h.lookUp(id)
-	for ok && err == nil {
-		all = append(all, e)
-		ok = e.Corrects != 0
-		if ok {
-			e, err = h.entryAt(e.Corrects)
-		}
+	if err != nil || !ok {
+		return nil, err
 	}
-	return all, err
+	versions := []entry{e}
+	for e.Corrects != 0 {
+		e, err = h.entryAt(e.Corrects)
+		if err != nil {
+			return versions, err
+		}
+		versions = append(versions, e)
+	}
+	return versions, nil
 }
 
 // Newest returns the Seq of the student's newest entry, or 0 if there is none.
@@ -217,16 +258,22 @@ func (h *history) Newest() (uint64, error) {
 // Begin returns the time, in Unix microseconds, and the Seq of the first logged attempt in the scope that has a
 // plausible time. seq is 0 if there is no such attempt.
 func (h *history) Begin() (at int64, seq uint64, err error) {
-	for from, page := uint64(0), uint64(1); from < h.selected.count; from, page = from+page, 100 { // the first entry usually suffices
-		found, err := h.selectedEntries(from, min(from+page, h.selected.count))
+	const laterPageSize = 100
+	pageSize := uint64(1) // the first entry usually suffices
+	from := uint64(0)
+	for from < h.selected.count {
+		to := min(from+pageSize, h.selected.count)
+		page, err := h.selectedEntries(from, to)
 		if err != nil {
 			return 0, 0, err
 		}
-		for _, e := range found {
+		for _, e := range page {
 			if value.Clock(e.Time) {
 				return e.Time, e.Seq, nil
 			}
 		}
+		from = to
+		pageSize = laterPageSize
 	}
 	return 0, 0, nil
 }

@@ -78,11 +78,11 @@ func openIndex(dir string, keys *atrest.Keyring) (index, error) {
 	if err != nil {
 		return nil, err
 	}
-	found, err := openFileIndex(path, keys, nil)
+	opened, err := openFileIndex(path, keys, nil)
 	if err == nil {
-		return found, nil
+		return opened, nil
 	}
-	if _, is := err.(*corruptionError); !is { //nolint:errorlint // openFileIndex does not wrap it
+	if _, isCorrupt := err.(*corruptionError); !isCorrupt { //nolint:errorlint // openFileIndex does not wrap it
 		return nil, err
 	}
 	// Nothing is lost: updateIndex fills the new file from the segments.
@@ -113,16 +113,25 @@ func chooseIndexFile(dir string, encrypted bool) (string, error) {
 		_, err := os.Stat(filepath.Join(dir, name))
 		return err == nil
 	}
-	chosen := indexName(encrypted, !exists(indexName(encrypted, false)) && exists(indexName(encrypted, true)))
+	rowFile := indexName(encrypted, false)
+	chunkFile := indexName(encrypted, true)
+	chosen := rowFile
+	if !exists(rowFile) && exists(chunkFile) {
+		chosen = chunkFile
+	}
+
 	files, err := os.ReadDir(dir)
 	if err != nil {
 		return "", fmt.Errorf("list the index directory: %w", err)
 	}
 	for _, file := range files {
-		if name := file.Name(); name != chosen && strings.HasPrefix(name, "attempts") && strings.Contains(name, ".db") {
-			if err := os.Remove(filepath.Join(dir, name)); err != nil {
-				return "", fmt.Errorf("remove an outdated attempt index: %w", err)
-			}
+		name := file.Name()
+		isIndexFile := strings.HasPrefix(name, "attempts") && strings.Contains(name, ".db")
+		if !isIndexFile || name == chosen {
+			continue
+		}
+		if err := os.Remove(filepath.Join(dir, name)); err != nil {
+			return "", fmt.Errorf("remove an outdated attempt index: %w", err)
 		}
 	}
 	return filepath.Join(dir, chosen), nil
@@ -130,10 +139,10 @@ func chooseIndexFile(dir string, encrypted bool) (string, error) {
 
 // missingAttempts returns the error for attempts that should be in the index and are not.
 func missingAttempts(from, to uint64) error {
-	return fmt.Errorf("the attempt index is missing some of a student's attempts from %d to %d", from, to)
+	return fmt.Errorf("the attempt index is missing some of a student's attempts between positions %d and %d", from, to)
 }
 
 // gapError returns the error for an attempt that does not directly follow the last indexed attempt.
 func gapError(through, seq uint64) error {
-	return fmt.Errorf("the attempt index ends at %d, so attempt %d cannot be appended", through, seq)
+	return fmt.Errorf("the attempt index ends at sequence number %d, so appending attempt %d would leave a gap", through, seq)
 }

@@ -37,6 +37,7 @@ const typicalEntryBytes = 32
 // errOtherMaskKey means that the index cannot look up masks that were computed with the given key.
 var errOtherMaskKey = errors.New("the attempt index does not use the cluster's current key for masked student ids")
 
+// chunkKey returns the key in bucketChunks of a student's full chunk with the given number.
 func chunkKey(mask []byte, number uint64) []byte {
 	return binary.BigEndian.AppendUint32(slices.Clip(mask), uint32(number))
 }
@@ -82,73 +83,82 @@ func (x *chunkLayout) openFull(tx *boltsum.Snapshot, c *chunkCursor, mask []byte
 
 func (x *chunkLayout) last(tx *boltsum.Snapshot, student string) (end studentEnd, seq uint64, err error) {
 	var c chunkCursor
-	if err := x.openHead(tx, &c, access.MaskStudent(x.key, student)); err != nil {
+	mask := access.MaskStudent(x.key, student)
+	if err := x.openHead(tx, &c, mask); err != nil {
 		return end, 0, err
 	}
-	newest := make([]entry, 0, min(chunkLength, len(c.rest)/typicalEntryBytes+1))
+
+	expectedEntries := min(chunkLength, len(c.rest)/typicalEntryBytes+1)
+	newest := make([]entry, 0, expectedEntries)
 	for c.next() {
 		newest = append(newest, c.entry())
 	}
-	return studentEnd{c.end, c.current.progress, newest}, c.current.Seq, c.err()
+	end = studentEnd{count: c.end, progress: c.current.progress, newest: newest}
+	return end, c.current.Seq, c.err()
 }
 
 // seqOf returns the Seq of the student's newest entry with the given wire.AttemptKey, or 0 if there is none. It uses
 // the fingerprints only to skip chunks; a match is decided by the entry's full ID and course.
-func (x *chunkLayout) seqOf(tx *boltsum.Snapshot, student, key string) (seq uint64, err error) {
-	var c chunkCursor
+func (x *chunkLayout) seqOf(tx *boltsum.Snapshot, student, key string) (uint64, error) {
 	mask := access.MaskStudent(x.key, student)
 	plainID, plainCourse, _ := strings.Cut(key, "\xff") // see wire.AttemptKey
 	id := packText(nil, plainID)
 	course := packText(nil, plainCourse)
-	search := func() error {
-		for c.next() {
-			if bytes.Equal(c.texts[textID], id) && bytes.Equal(c.texts[textCourse], course) {
-				seq = c.current.Seq
-			}
-		}
-		return c.err()
-	}
+
+	// Search the newest chunk first.
+	var c chunkCursor
 	if err := x.openHead(tx, &c, mask); err != nil {
 		return 0, err
 	}
-	if err := search(); err != nil || seq != 0 || c.first == 0 {
+	seq, err := c.findLast(id, course)
+	hasFullChunks := c.first > 0
+	if err != nil || seq != 0 || !hasFullChunks {
 		return seq, err
 	}
-	unseen := c.first / chunkLength
+
+	// Search the full chunks, oldest first, and keep the last match.
+	unseenChunks := c.first / chunkLength
 	fingerprint := x.fingerprint(mask, id)
-	for at, value := range tx.From(bucketChunks, mask) {
-		if !bytes.HasPrefix(at, mask) || len(value) < fingerprintsSize {
+	for storedKey, value := range tx.From(bucketChunks, mask) {
+		if !bytes.HasPrefix(storedKey, mask) || len(value) < fingerprintsSize {
 			break
 		}
-		unseen--
+		unseenChunks--
 		if !bytes.Contains(value[:fingerprintsSize], fingerprint) {
 			continue
 		}
-		if err := errors.Join(x.openChunk(&c, at, value[fingerprintsSize:]), search()); err != nil {
+		if err := x.openChunk(&c, storedKey, value[fingerprintsSize:]); err != nil {
 			return 0, err
 		}
+		match, err := c.findLast(id, course)
+		if err != nil {
+			return 0, err
+		}
+		if match != 0 {
+			seq = match
+		}
 	}
-	if unseen != 0 { // a missing chunk might contain the ID
+	if unseenChunks != 0 { // a missing chunk might contain the ID
 		return 0, errCorruptIndex
 	}
 	return seq, nil
 }
 
+// position returns the number of a student's entries whose Seq is lower than seq.
 func (x *chunkLayout) position(tx *boltsum.Snapshot, student string, seq uint64) (uint64, error) {
 	var c chunkCursor
 	mask := access.MaskStudent(x.key, student)
-	if err := x.openHead(tx, &c, mask); err != nil || !c.next() {
-		return 0, errors.Join(err, c.err())
+	if err := x.openHead(tx, &c, mask); err != nil {
+		return 0, err
 	}
-	if c.current.Seq > seq && c.first > 0 {
-		var fault error
-		beginsLater := func(number int) bool {
-			fault = errors.Join(fault, x.openFull(tx, &c, mask, uint64(number)))
-			return !c.next() || c.current.Seq > seq
-		}
-		beginsLater(max(0, sort.Search(int(c.first/chunkLength), beginsLater)-1))
-		if fault != nil {
-			return 0, fault
+	if !c.next() { // the student has no entries, or the chunk is corrupt
+		return 0, c.err()
+	}
+
+	isInFullChunk := c.current.Seq > seq && c.first > 0
+	if isInFullChunk {
+		if err := x.seekFullChunk(tx, &c, mask, seq); err != nil {
+			return 0, err
 		}
 	}
 	for c.current.Seq < seq {
@@ -159,8 +169,28 @@ func (x *chunkLayout) position(tx *boltsum.Snapshot, student string, seq uint64)
 	return c.end - 1, c.err()
 }
 
+// seekFullChunk moves c from a student's newest chunk to the first entry of the last full chunk that begins at or
+// before seq. If all chunks begin later, it moves c to the student's first entry.
+func (x *chunkLayout) seekFullChunk(tx *boltsum.Snapshot, c *chunkCursor, mask []byte, seq uint64) error {
+	var errs error // sort.Search cannot stop at an error
+	readFirstEntry := func(number int) (ok bool) {
+		err := x.openFull(tx, c, mask, uint64(number))
+		errs = errors.Join(errs, err)
+		return c.next()
+	}
+
+	fullChunks := int(c.first / chunkLength)
+	firstLater := sort.Search(fullChunks, func(number int) bool {
+		ok := readFirstEntry(number)
+		return !ok || c.current.Seq > seq
+	})
+	readFirstEntry(max(0, firstLater-1))
+	return errs
+}
+
 func (x *chunkLayout) window(tx *boltsum.Snapshot, student string, from, to uint64, visit func(entry)) error {
-	return x.scan(tx, access.MaskStudent(x.key, student), from, to, func(c *chunkCursor) { visit(c.entry()) })
+	mask := access.MaskStudent(x.key, student)
+	return x.scan(tx, mask, from, to, func(c *chunkCursor) { visit(c.entry()) })
 }
 
 // scan calls visit with a cursor at each of a student's entries at the positions [from, to).
@@ -169,22 +199,25 @@ func (x *chunkLayout) scan(tx *boltsum.Snapshot, mask []byte, from, to uint64, v
 	if err := x.openHead(tx, &head, mask); err != nil {
 		return err
 	}
-	for at := from; at < to; {
+
+	position := from
+	for position < to { // each iteration reads one chunk
 		c := &head
-		before := at
-		if at < head.first {
+		if position < head.first {
 			c = &full
-			if err := x.openFull(tx, c, mask, at/chunkLength); err != nil {
+			if err := x.openFull(tx, c, mask, position/chunkLength); err != nil {
 				return err
 			}
 		}
-		for at < to && c.next() {
-			if c.end > at {
+
+		start := position
+		for position < to && c.next() {
+			if c.end > position { // skips the chunk's entries before the range
 				visit(c)
-				at++
+				position++
 			}
 		}
-		if at == before {
+		if position == start { // the chunk lacks the entry
 			return errors.Join(c.err(), missingAttempts(from, to))
 		}
 	}
@@ -193,13 +226,17 @@ func (x *chunkLayout) scan(tx *boltsum.Snapshot, mask []byte, from, to uint64, v
 
 func (x *chunkLayout) seqsOf(tx *boltsum.Snapshot, mask []byte) (seqs []uint64, err error) {
 	var c chunkCursor
-	if err := errors.Join(x.openHead(tx, &c, mask), c.skipToEnd()); err != nil {
+	if err := x.openHead(tx, &c, mask); err != nil {
+		return nil, err
+	}
+	if err := c.skipToEnd(); err != nil {
 		return nil, err
 	}
 	err = x.scan(tx, mask, 0, c.end, func(c *chunkCursor) { seqs = append(seqs, c.current.Seq) })
 	return seqs, err
 }
 
+// maskWith only checks the key. The masks are this layout's database keys, so another key requires a rebuild.
 func (x *chunkLayout) maskWith(_ *boltsum.Guard, key []byte) error {
 	if !bytes.Equal(key, x.key) {
 		return errOtherMaskKey

@@ -18,19 +18,20 @@ type studentBatch struct {
 
 // groupByStudent returns the attempts of each student, sorted by mask.
 func (x *chunkLayout) groupByStudent(attempts []wire.Attempt) (batches []studentBatch) {
-	known := map[string]int{}
+	batchOf := map[string]int{} // index in batches, by student
 	for k := range attempts {
 		a := &attempts[k]
-		if a.Student == "" {
+		if a.Student == "" { // an erased attempt
 			continue
 		}
-		at, ok := known[a.Student]
+		i, ok := batchOf[a.Student]
 		if !ok {
-			at = len(batches)
-			known[a.Student] = len(batches)
-			batches = append(batches, studentBatch{mask: [access.MaskBytes]byte(access.MaskStudent(x.key, a.Student))})
+			i = len(batches)
+			batchOf[a.Student] = i
+			mask := access.MaskStudent(x.key, a.Student)
+			batches = append(batches, studentBatch{mask: [access.MaskBytes]byte(mask)})
 		}
-		batches[at].attempts = append(batches[at].attempts, a)
+		batches[i].attempts = append(batches[i].attempts, a)
 	}
 	slices.SortFunc(batches, func(a, b studentBatch) int { return bytes.Compare(a.mask[:], b.mask[:]) })
 	return batches
@@ -54,81 +55,114 @@ const pageFill = 0.75
 // add stores attempts, possibly in several transactions. A student's attempts are never split between transactions, and
 // only the last transaction advances keyThrough.
 func (x *chunkLayout) add(db *boltsum.Guard, attempts []wire.Attempt) error {
-	batches := x.groupByStudent(attempts)
+	pending := x.groupByStudent(attempts)
 	var c chunkCursor
-	for done := false; !done; {
+	for {
 		err := updateWithSummaries(db, func(tx *boltsum.Tx) error {
-			for _, name := range []string{bucketHeads, bucketChunks, bucketSummaries} {
-				tx.Bucket([]byte(name)).FillPercent = pageFill
+			added, err := x.addStudents(tx, &c, pending)
+			if err != nil {
+				return err
 			}
-			pageSize := int64(tx.DB().Info().PageSize)
-			pages := min(max(tx.Size()/pageSize/transactionFraction, minTransactionPages), maxTransactionPages)
-			for range maxTransactionStudents {
-				if stats := tx.Stats(); len(batches) == 0 || stats.GetNodeCount() >= pages {
-					break
-				}
-				if err := x.addStudent(tx, &c, &batches[0]); err != nil {
-					return err
-				}
-				batches = batches[1:]
+			pending = pending[added:]
+			if len(pending) > 0 {
+				return nil
 			}
-			done = len(batches) == 0
-			if done {
-				return writeThrough(tx, attempts[len(attempts)-1].Seq)
-			}
-			return nil
+			return writeThrough(tx, attempts[len(attempts)-1].Seq)
 		})
-		if err != nil {
+		if err != nil || len(pending) == 0 {
 			return err
 		}
 	}
-	return nil
+}
+
+// addStudents stores batches in order until the transaction reaches its size limit. It returns how many it has stored.
+func (x *chunkLayout) addStudents(tx *boltsum.Tx, c *chunkCursor, batches []studentBatch) (added int, err error) {
+	for _, name := range []string{bucketHeads, bucketChunks, bucketSummaries} {
+		tx.Bucket([]byte(name)).FillPercent = pageFill
+	}
+	filePages := tx.Size() / int64(tx.DB().Info().PageSize)
+	pageLimit := min(max(filePages/transactionFraction, minTransactionPages), maxTransactionPages)
+	studentLimit := min(len(batches), maxTransactionStudents)
+
+	for added < studentLimit {
+		stats := tx.Stats()
+		if stats.GetNodeCount() >= pageLimit { // bbolt has one node for each changed page
+			break
+		}
+		if err := x.addStudent(tx, c, &batches[added]); err != nil {
+			return added, err
+		}
+		added++
+	}
+	return added, nil
 }
 
 // addStudent appends attempts to a student's newest chunk. It skips the attempts that an interrupted add has already
 // stored.
-func (x *chunkLayout) addStudent(tx *boltsum.Tx, c *chunkCursor, b *studentBatch) (err error) {
+func (x *chunkLayout) addStudent(tx *boltsum.Tx, c *chunkCursor, b *studentBatch) error {
 	mask := b.mask[:]
-	name := b.attempts[0].Student + "\x00"
-	head := tx.Committed.Get(bucketHeads, mask)
-	if head == nil {
-		head = appendChunkHeader([]byte(name), 0, progress{})
-	} else if head, err = x.cipher.open(mask, head); err != nil {
+	prefix := b.attempts[0].Student + "\x00" // see bucketHeads
+	stored, err := x.readHead(tx, mask, prefix)
+	if err != nil {
 		return err
 	}
-	if !bytes.HasPrefix(head, []byte(name)) { // never merge the histories of two students
-		return errCorruptIndex
-	}
-	c.open(head[len(name):])
+	c.open(stored[len(prefix):])
 	if err := c.skipToEnd(); err != nil {
 		return err
 	}
-	head = append(make([]byte, 0, len(head)+64*min(len(b.attempts), chunkLength)), head...) // copy the value, because bbolt's memory map is read-only
+
+	// Copy the value, because bbolt's memory map is read-only.
+	const reservedEntryBytes = 64
+	head := make([]byte, 0, len(stored)+reservedEntryBytes*min(len(b.attempts), chunkLength))
+	head = append(head, stored...)
 	for _, a := range b.attempts {
 		if a.Seq <= c.current.Seq {
 			continue
 		}
-		if c.end-c.first == chunkLength {
-			if err := x.putFull(tx, mask, head[len(name):]); err != nil {
+		if c.end-c.first == chunkLength { // the chunk is full, so start the next chunk
+			if err := x.putFull(tx, mask, head[len(prefix):]); err != nil {
 				return err
 			}
-			head = appendChunkHeader(head[:len(name)], c.end, c.current.progress)
-			c.open(head[len(name):])
+			head = appendChunkHeader(head[:len(prefix)], c.end, c.current.progress)
+			c.open(head[len(prefix):])
 		}
 		head = c.appendAttempt(head, a)
 	}
-	return errors.Join(tx.Put(bucketHeads, mask, x.cipher.seal(mask, head)), x.putSummary(tx, mask, c))
+
+	if err := tx.Put(bucketHeads, mask, x.cipher.seal(mask, head)); err != nil {
+		return err
+	}
+	return x.putSummary(tx, mask, c)
+}
+
+// readHead returns a student's decrypted value in bucketHeads, which must begin with prefix. For a new student, it
+// returns prefix and an empty chunk.
+func (x *chunkLayout) readHead(tx *boltsum.Tx, mask []byte, prefix string) ([]byte, error) {
+	sealed := tx.Committed.Get(bucketHeads, mask)
+	if sealed == nil {
+		return appendChunkHeader([]byte(prefix), 0, progress{}), nil
+	}
+	head, err := x.cipher.open(mask, sealed)
+	if err != nil {
+		return nil, err
+	}
+	if !bytes.HasPrefix(head, []byte(prefix)) { // never merge the histories of two students
+		return nil, errCorruptIndex
+	}
+	return head, nil
 }
 
 // putFull stores a copy of a full chunk in bucketChunks.
 func (x *chunkLayout) putFull(tx *boltsum.Tx, mask, chunk []byte) error {
 	var c chunkCursor
 	value := make([]byte, 0, fingerprintsSize+len(chunk))
-	for c.open(chunk); c.next(); {
+	c.open(chunk)
+	for c.next() {
 		value = append(value, x.fingerprint(mask, c.texts[textID])...)
 	}
 	key := chunkKey(mask, c.first/chunkLength)
-	return tx.Put(bucketChunks, key, append(value, x.cipher.seal(key, chunk)...))
+	value = append(value, x.cipher.seal(key, chunk)...)
+	return tx.Put(bucketChunks, key, value)
 }
 
 // remove deletes students from the index. Their data remains in the file's free pages until wipeFreePages runs.
@@ -144,7 +178,10 @@ func (x *chunkLayout) remove(tx *boltsum.Tx, masks [][]byte) error {
 			}
 			keys = append(keys, bytes.Clone(key))
 		}
-		if err := errors.Join(tx.Delete(bucketHeads, mask), tx.Delete(bucketSummaries, mask)); err != nil {
+		if err := tx.Delete(bucketHeads, mask); err != nil {
+			return err
+		}
+		if err := tx.Delete(bucketSummaries, mask); err != nil {
 			return err
 		}
 	}

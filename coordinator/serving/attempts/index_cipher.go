@@ -26,26 +26,32 @@ const hashSize = 16
 // openIndexCipher returns the cipher whose secret is stored in bucketMeta. For a new file, it generates and stores a
 // secret.
 func openIndexCipher(tx *boltsum.Tx, keys atrest.Keys) (*indexCipher, error) {
-	wrapped := tx.Bucket([]byte(bucketMeta)).Get([]byte(keyCipher))
-	if wrapped == nil {
-		secret := make([]byte, 2*sha256.Size)
-		_, _ = rand.Read(secret) // never fails
-		sealed, err := keys.Seal(secret, []byte(keyCipher))
-		if err != nil {
-			return nil, err
-		}
-		if err := tx.Put(bucketMeta, []byte(keyCipher), sealed); err != nil {
-			return nil, err
-		}
-		return newIndexCipher(secret)
+	sealed := tx.Bucket([]byte(bucketMeta)).Get([]byte(keyCipher))
+	if sealed == nil {
+		return createIndexCipher(tx, keys)
 	}
-	secret, err := keys.Open(wrapped, []byte(keyCipher))
+	secret, err := keys.Open(sealed, []byte(keyCipher))
 	if err != nil {
 		return nil, fmt.Errorf("load the encryption key of the index: %w", err)
 	}
 	return newIndexCipher(secret)
 }
 
+// createIndexCipher generates a secret, stores it encrypted in bucketMeta, and returns its cipher.
+func createIndexCipher(tx *boltsum.Tx, keys atrest.Keys) (*indexCipher, error) {
+	secret := make([]byte, 2*sha256.Size)
+	_, _ = rand.Read(secret) // never fails
+	sealed, err := keys.Seal(secret, []byte(keyCipher))
+	if err != nil {
+		return nil, err
+	}
+	if err := tx.Put(bucketMeta, []byte(keyCipher), sealed); err != nil {
+		return nil, err
+	}
+	return newIndexCipher(secret)
+}
+
+// newIndexCipher returns the cipher for a secret, which is an AES-256 key followed by an HMAC key.
 func newIndexCipher(secret []byte) (*indexCipher, error) {
 	if len(secret) != 2*sha256.Size {
 		return nil, fmt.Errorf("load the encryption key of the index: %w", atrest.ErrCorrupt)
@@ -55,9 +61,10 @@ func newIndexCipher(secret []byte) (*indexCipher, error) {
 		return nil, err
 	}
 	values, err := cipher.NewGCMWithRandomNonce(block)
-	return &indexCipher{secret[sha256.Size:], values}, err
+	return &indexCipher{hashKey: secret[sha256.Size:], values: values}, err
 }
 
+// hash appends a keyed hash of the concatenated parts.
 func (c *indexCipher) hash(to []byte, parts ...[]byte) []byte {
 	h := hmac.New(sha256.New, c.hashKey)
 	for _, p := range parts {
@@ -76,12 +83,12 @@ func (c *indexCipher) student(student string) []byte {
 }
 
 // id returns the key for an attempt ID, given the student's key prefix.
-func (c *indexCipher) id(student []byte, id string) []byte {
-	student = slices.Clip(student)
+func (c *indexCipher) id(prefix []byte, id string) []byte {
+	prefix = slices.Clip(prefix) // appending must not overwrite the caller's array
 	if c == nil {
-		return append(student, id...)
+		return append(prefix, id...)
 	}
-	return c.hash(student, student, []byte(id))
+	return c.hash(prefix, prefix, []byte(id)) // the prefix, followed by a hash of the prefix and the ID
 }
 
 // seal encrypts a value, and binds it to its database key.

@@ -83,41 +83,64 @@ func (e *corruptionError) Error() string { return e.err.Error() }
 // openFileIndex opens an index file, or creates it in the given format (see index.format). It returns a *corruptionError if
 // the file is corrupt or its encryption keys are lost.
 func openFileIndex(path string, keys *atrest.Keyring, format []byte) (*fileIndex, error) {
-	if err := boltsum.Verify(path); errors.Is(err, boltsum.ErrCorrupt) {
-		return nil, &corruptionError{err}
-	} else if err != nil {
+	db, err := openVerified(path)
+	if err != nil {
 		return nil, err
+	}
+	db.AllocSize = growthStep
+
+	f := &fileIndex{path: path, keys: keys, db: db}
+	if err := f.initialize(format); err != nil {
+		err = errors.Join(fmt.Errorf("initialize %s: %w", path, err), db.Close())
+		return nil, markCorruption(err, atrest.ErrUnknownKey, atrest.ErrCorrupt, errCorruptIndex)
+	}
+	return f, nil
+}
+
+// openVerified checks the integrity of a bbolt file and opens it.
+func openVerified(path string) (*bolt.DB, error) {
+	if err := boltsum.Verify(path); err != nil {
+		return nil, markCorruption(err, boltsum.ErrCorrupt)
 	}
 	db, err := bolt.Open(path, 0o600, &bolt.Options{Timeout: lockTimeout})
 	if err != nil {
 		err = fmt.Errorf("open %s: %w", path, err)
-		for _, corruption := range []error{bolterrors.ErrInvalid, bolterrors.ErrVersionMismatch, bolterrors.ErrChecksum} {
-			if errors.Is(err, corruption) {
-				return nil, &corruptionError{err}
-			}
-		}
-		return nil, err
+		return nil, markCorruption(err, bolterrors.ErrInvalid, bolterrors.ErrVersionMismatch, bolterrors.ErrChecksum)
 	}
-	db.AllocSize = growthStep
-	f := &fileIndex{path: path, keys: keys, db: db}
-	err = boltsum.Update(db, func(tx *boltsum.Tx) (err error) {
-		f.layout, err = openLayout(tx, keys, format)
-		if chunks, ok := f.layout.(*chunkLayout); ok && err == nil {
-			return errors.Join(chunks.restoreSummaries(tx), markSummarized(tx))
+	return db, nil
+}
+
+// markCorruption wraps err in a *corruptionError if it matches one of the causes. Otherwise it returns err.
+func markCorruption(err error, causes ...error) error {
+	for _, cause := range causes {
+		if errors.Is(err, cause) {
+			return &corruptionError{err}
 		}
-		return err
+	}
+	return err
+}
+
+// initialize sets f.layout and f.guard. It gives a new file the given format.
+func (f *fileIndex) initialize(format []byte) error {
+	err := boltsum.Update(f.db, func(tx *boltsum.Tx) (err error) {
+		f.layout, err = openLayout(tx, f.keys, format)
+		if err != nil {
+			return err
+		}
+		chunks, ok := f.layout.(*chunkLayout)
+		if !ok {
+			return nil
+		}
+		if err := chunks.restoreSummaries(tx); err != nil {
+			return err
+		}
+		return markSummarized(tx)
 	})
-	if err == nil {
-		f.guard, err = boltsum.NewGuard(db)
-	}
 	if err != nil {
-		err = errors.Join(fmt.Errorf("initialize %s: %w", path, err), db.Close())
-		if errors.Is(err, atrest.ErrUnknownKey) || errors.Is(err, atrest.ErrCorrupt) || errors.Is(err, errCorruptIndex) {
-			return nil, &corruptionError{err}
-		}
-		return nil, err
+		return err
 	}
-	return f, nil
+	f.guard, err = boltsum.NewGuard(f.db)
+	return err
 }
 
 // openLayout returns the layout of a file. It initializes a new file in the given format.
@@ -128,19 +151,27 @@ func openLayout(tx *boltsum.Tx, keys *atrest.Keyring, format []byte) (layout, er
 	}
 	var cipher *indexCipher
 	if keys != nil {
-		if cipher, err = openIndexCipher(tx, keys.Keys()); err != nil {
+		cipher, err = openIndexCipher(tx, keys.Keys())
+		if err != nil {
 			return nil, err
 		}
 	}
-	at := []byte(keyMask)
+
+	metaKey := []byte(keyMask)
 	switch {
-	case tx.Bucket([]byte(bucketHeads)) != nil:
-		key, err := cipher.open(at, meta.Get(at))
-		return &chunkLayout{cipher, bytes.Clone(key)}, err
-	case format != nil:
-		return &chunkLayout{cipher, format}, errors.Join(tx.Put(bucketMeta, at, cipher.seal(at, format)), createBuckets(tx.Tx, bucketHeads, bucketChunks))
+	case tx.Bucket([]byte(bucketHeads)) != nil: // an existing file with chunks
+		maskKey, err := cipher.open(metaKey, meta.Get(metaKey))
+		return &chunkLayout{cipher: cipher, key: bytes.Clone(maskKey)}, err
+	case format != nil: // a new file with chunks, whose format is its mask key
+		if err := tx.Put(bucketMeta, metaKey, cipher.seal(metaKey, format)); err != nil {
+			return nil, err
+		}
+		err := createBuckets(tx.Tx, bucketHeads, bucketChunks)
+		return &chunkLayout{cipher: cipher, key: format}, err
+	default:
+		err := createBuckets(tx.Tx, bucketIDs, bucketAttempts, bucketStudents)
+		return &rowLayout{cipher: cipher}, err
 	}
-	return &rowLayout{cipher}, createBuckets(tx.Tx, bucketIDs, bucketAttempts, bucketStudents)
 }
 
 func (f *fileIndex) view(read func(*boltsum.Snapshot) error) error {
@@ -163,7 +194,8 @@ func explainCorruption(err error) error {
 	if !isCorruption(err) {
 		return err
 	}
-	return fmt.Errorf("%w (%w)", apiError(wire.CodeNoLeader, "the coordinator is rebuilding its corrupt attempt index; retry later"), err)
+	retryErr := apiError(wire.CodeNoLeader, "the coordinator is rebuilding its corrupt attempt index; retry later")
+	return fmt.Errorf("%w (%w)", retryErr, err)
 }
 
 // createBuckets creates the named buckets unless they exist.
@@ -218,8 +250,9 @@ func (f *fileIndex) add(attempts []wire.Attempt) error {
 		return nil
 	}
 	for k := range attempts {
-		if before := through + uint64(k); attempts[k].Seq != before+1 {
-			return gapError(before, attempts[k].Seq)
+		previous := through + uint64(k)
+		if attempts[k].Seq != previous+1 {
+			return gapError(previous, attempts[k].Seq)
 		}
 	}
 	return explainCorruption(f.layout.add(f.guard, attempts))

@@ -2,7 +2,6 @@ package attempts
 
 import (
 	"bytes"
-	"cmp"
 	"maps"
 	"slices"
 	"sync"
@@ -76,8 +75,7 @@ func (m *memoryIndex) last(student string) (studentEnd, uint64, error) {
 func (m *memoryIndex) position(student string, seq uint64) (uint64, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	k, _ := slices.BinarySearchFunc(m.entries[student], seq, func(e entry, seq uint64) int { return cmp.Compare(e.Seq, seq) })
-	return uint64(k), nil
+	return countBeforeSeq(m.entries[student], seq), nil
 }
 
 func (m *memoryIndex) window(student string, from, to uint64, visit func(entry)) error {
@@ -113,7 +111,10 @@ func (m *memoryIndex) forget(key []byte, masks [][]byte) error {
 		own := access.MaskStudent(key, student)
 		return slices.ContainsFunc(masks, func(mask []byte) bool { return bytes.Equal(mask, own) })
 	})
-	maps.DeleteFunc(m.ids, func(id [2]string, _ uint64) bool { return m.entries[id[0]] == nil })
+	maps.DeleteFunc(m.ids, func(id [2]string, _ uint64) bool {
+		student := id[0]
+		return m.entries[student] == nil
+	})
 	return nil
 }
 
@@ -130,7 +131,12 @@ func (m *memoryIndex) students(after []byte, limit int) (found []maskedStudent, 
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	for student, all := range m.entries {
-		s := maskedStudent{access.MaskStudent(m.maskKey, student), uint64(len(all)) - lastProgress(all).Corrections, lastProgress(all).Newest, 0}
+		summary := lastProgress(all)
+		s := maskedStudent{
+			mask:  access.MaskStudent(m.maskKey, student),
+			count: uint64(len(all)) - summary.Corrections,
+			last:  summary.Newest,
+		}
 		if bytes.Compare(s.mask, after) > 0 {
 			found = append(found, s)
 		}

@@ -32,7 +32,8 @@ func placeKey(prefix []byte, place uint64) []byte {
 }
 
 func (x *rowLayout) add(db *boltsum.Guard, attempts []wire.Attempt) error {
-	for part := range slices.Chunk(attempts, segmentLength) { // use several transactions, because unsorted puts within one transaction take quadratic time
+	// Use several transactions, because unsorted puts within one transaction take quadratic time.
+	for part := range slices.Chunk(attempts, segmentLength) {
 		if err := db.Update(func(tx *boltsum.Tx) error { return x.put(tx, part) }); err != nil {
 			return err
 		}
@@ -40,61 +41,100 @@ func (x *rowLayout) add(db *boltsum.Guard, attempts []wire.Attempt) error {
 	return nil
 }
 
+// put stores consecutive attempts, updates their students' rows in bucketStudents, and advances keyThrough.
 func (x *rowLayout) put(tx *boltsum.Tx, attempts []wire.Attempt) error {
-	students := map[string]studentEnd{}
-	c := x.cipher
+	ends := map[string]studentEnd{} // by student
 	for _, a := range attempts {
-		if a.Student == "" {
+		if a.Student == "" { // an erased attempt
 			continue
 		}
-		student := c.student(a.Student)
-		end, ok := students[a.Student]
+		prefix := x.cipher.student(a.Student)
+		end, ok := ends[a.Student]
 		if !ok {
 			var err error
-			if end, err = x.endInFile(tx.Committed, student); err != nil {
+			end, err = x.endInFile(tx.Committed, prefix)
+			if err != nil {
 				return err
 			}
 		}
 		e := entryOf(&a, end.progress)
-		at := placeKey(student, end.count)
-		students[a.Student] = studentEnd{count: end.count + 1, progress: e.progress}
-		if err := errors.Join(tx.Put(bucketIDs, c.id(student, a.Key()), encodeNumber(a.Seq)), tx.Put(bucketAttempts, at, c.seal(at, encodeEntry(&e)))); err != nil {
+		ends[a.Student] = studentEnd{count: end.count + 1, progress: e.progress}
+
+		idKey := x.cipher.id(prefix, a.Key())
+		if err := tx.Put(bucketIDs, idKey, encodeNumber(a.Seq)); err != nil {
+			return err
+		}
+		entryKey := placeKey(prefix, end.count)
+		sealed := x.cipher.seal(entryKey, encodeEntry(&e))
+		if err := tx.Put(bucketAttempts, entryKey, sealed); err != nil {
 			return err
 		}
 	}
-	for student, end := range students {
-		if err := x.putStudent(tx, indexedStudent{student, end.count - end.Corrections, end.Newest}); err != nil {
+
+	for student, end := range ends {
+		row := indexedStudent{student: student, count: end.count - end.Corrections, last: end.Newest}
+		if err := x.putStudent(tx, row); err != nil {
 			return err
 		}
 	}
 	return writeThrough(tx, attempts[len(attempts)-1].Seq)
 }
 
-// A value of bucketAttempts starts with several 8-byte numbers. entryNumbers is their count, and skillOffset is the
-// byte offset of the skill.
+// A value of bucketAttempts starts with these 8-byte numbers. entryNumbers is their count.
 const (
-	entryNumbers = 7
-	skillOffset  = 8*entryNumbers + 1
+	numberSeq = iota
+	numberCorrects
+	numberDisorder
+	numberNewest
+	numberCorrections
+	numberElapsed
+	numberTime
+	entryNumbers
+)
+
+// Byte offsets of the fields that follow the numbers.
+const (
+	correctOffset = 8 * entryNumbers
+	skillOffset   = correctOffset + 1
 )
 
 // encodeEntry returns an entry's value in bucketAttempts: the numeric fields, one byte for Correct, and then Skill,
 // Item and Together, separated by zero bytes. If the entry has a model, the model and the course follow in the same
 // way.
 func encodeEntry(e *entry) []byte {
+	numbers := [entryNumbers]uint64{
+		numberSeq:         e.Seq,
+		numberCorrects:    e.Corrects,
+		numberDisorder:    e.Disorder,
+		numberNewest:      uint64(e.Newest),
+		numberCorrections: e.Corrections,
+		numberElapsed:     uint64(e.Elapsed),
+		numberTime:        uint64(e.Time),
+	}
 	v := make([]byte, 0, skillOffset+len(e.Skill)+1+len(e.Item)+1+len(e.Together))
-	for _, n := range [entryNumbers]uint64{e.Seq, e.Corrects, e.Disorder, uint64(e.Newest), e.Corrections, uint64(e.Elapsed), uint64(e.Time)} {
+	for _, n := range numbers {
 		v = binary.BigEndian.AppendUint64(v, n)
 	}
 	correct := byte(0)
 	if e.Correct {
 		correct = 1
 	}
-	v = append(append(append(append(v, correct), e.Skill...), 0), e.Item...)
-	v = append(append(v, 0), e.Together...)
+	v = append(v, correct)
+
+	v = append(v, e.Skill...)
+	v = appendSeparated(v, e.Item)
+	v = appendSeparated(v, e.Together)
 	if e.model == "" { // below featurelevel.Courses, no entry has a model, so the previous release can still read the file
 		return v
 	}
-	return append(append(append(append(v, 0), e.model...), 0), e.course...)
+	v = appendSeparated(v, e.model)
+	return appendSeparated(v, e.course)
+}
+
+// appendSeparated appends a zero byte and a text.
+func appendSeparated(to []byte, text string) []byte {
+	to = append(to, 0)
+	return append(to, text...)
 }
 
 // decodeEntry is the inverse of encodeEntry. ok is false if the value is corrupt.
@@ -107,14 +147,19 @@ func decodeEntry(v []byte) (e entry, ok bool) {
 	item, rest, _ := strings.Cut(rest, "\x00")
 	together, rest, _ := strings.Cut(rest, "\x00")
 	model, course, _ := strings.Cut(rest, "\x00")
+
+	step := wire.StepAttempt{Skill: skill, Item: item, Correct: v[correctOffset] == 1, Elapsed: int64(number(numberElapsed))}
+	moment := dataplane.Moment{Time: int64(number(numberTime)), Together: together}
 	return entry{
-		Answer: Answer{
-			wire.StepAttempt{Skill: skill, Item: item, Correct: v[skillOffset-1] == 1, Elapsed: int64(number(5))},
-			dataplane.Moment{Time: int64(number(6)), Together: together},
+		Answer:      Answer{StepAttempt: step, Moment: moment},
+		Seq:         number(numberSeq),
+		Corrects:    number(numberCorrects),
+		destination: destination{model: model, course: course},
+		progress: progress{
+			Disorder:    number(numberDisorder),
+			Newest:      int64(number(numberNewest)),
+			Corrections: number(numberCorrections),
 		},
-		Seq: number(0), Corrects: number(1),
-		destination: destination{model, course},
-		progress:    progress{Disorder: number(2), Newest: int64(number(3)), Corrections: number(4)},
 	}, true
 }
 
@@ -133,16 +178,19 @@ func (x *rowLayout) readEntry(key, sealed []byte) (entry, error) {
 
 // endInFile returns the count and the progress of a student's entries. prefix is the result of indexCipher.student.
 func (x *rowLayout) endInFile(tx *boltsum.Snapshot, prefix []byte) (studentEnd, error) {
-	k, v := tx.Before(bucketAttempts, placeKey(prefix, math.MaxUint64))
-	if !bytes.HasPrefix(k, prefix) {
+	lastKey, sealed := tx.Before(bucketAttempts, placeKey(prefix, math.MaxUint64))
+	if !bytes.HasPrefix(lastKey, prefix) { // the student has no entries
 		return studentEnd{}, nil
 	}
-	e, err := x.readEntry(k, v)
-	return studentEnd{count: decodeNumber(k[len(prefix):]) + 1, progress: e.progress}, err
+	e, err := x.readEntry(lastKey, sealed)
+	lastPosition := decodeNumber(lastKey[len(prefix):])
+	return studentEnd{count: lastPosition + 1, progress: e.progress}, err
 }
 
 func (x *rowLayout) seqOf(tx *boltsum.Snapshot, student, key string) (uint64, error) {
-	return decodeNumber(tx.Get(bucketIDs, x.cipher.id(x.cipher.student(student), key))), nil
+	prefix := x.cipher.student(student)
+	idKey := x.cipher.id(prefix, key)
+	return decodeNumber(tx.Get(bucketIDs, idKey)), nil
 }
 
 func (x *rowLayout) last(tx *boltsum.Snapshot, student string) (end studentEnd, seq uint64, err error) {
@@ -152,33 +200,33 @@ func (x *rowLayout) last(tx *boltsum.Snapshot, student string) (end studentEnd, 
 
 func (x *rowLayout) position(tx *boltsum.Snapshot, student string, seq uint64) (uint64, error) {
 	prefix := x.cipher.student(student)
-	end, fault := x.endInFile(tx, prefix)
-	position := uint64(sort.Search(int(end.count), func(k int) bool {
-		at := placeKey(prefix, uint64(k))
-		e, err := x.readEntry(at, tx.Get(bucketAttempts, at))
-		fault = errors.Join(fault, err)
+	end, errs := x.endInFile(tx, prefix)
+	position := sort.Search(int(end.count), func(k int) bool {
+		key := placeKey(prefix, uint64(k))
+		e, err := x.readEntry(key, tx.Get(bucketAttempts, key))
+		errs = errors.Join(errs, err) // sort.Search cannot stop at an error
 		return e.Seq >= seq
-	}))
-	return position, fault
+	})
+	return uint64(position), errs
 }
 
 func (x *rowLayout) window(tx *boltsum.Snapshot, student string, from, to uint64, visit func(entry)) error {
 	prefix := x.cipher.student(student)
-	want := placeKey(prefix, from)
-	at := from
-	for k, v := range tx.From(bucketAttempts, placeKey(prefix, from)) {
-		binary.BigEndian.PutUint64(want[len(prefix):], at)
-		if at >= to || !bytes.Equal(k, want) {
+	wantKey := placeKey(prefix, from) // updated in place for each position
+	position := from
+	for key, sealed := range tx.From(bucketAttempts, placeKey(prefix, from)) {
+		binary.BigEndian.PutUint64(wantKey[len(prefix):], position)
+		if position >= to || !bytes.Equal(key, wantKey) {
 			break
 		}
-		e, err := x.readEntry(k, v)
+		e, err := x.readEntry(key, sealed)
 		if err != nil {
 			return err
 		}
 		visit(e)
-		at++
+		position++
 	}
-	if at < to {
+	if position < to {
 		return missingAttempts(from, to)
 	}
 	return nil

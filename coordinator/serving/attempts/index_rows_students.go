@@ -30,7 +30,8 @@ func (x *rowLayout) readMaskKey(tx *boltsum.Tx) ([]byte, error) {
 	}
 	key := make([]byte, 32)
 	_, _ = rand.Read(key) // never fails
-	return key, tx.Put(bucketMeta, at, x.cipher.seal(at, key))
+	err := tx.Put(bucketMeta, at, x.cipher.seal(at, key))
+	return key, err
 }
 
 // putStudent inserts or replaces a student in bucketStudents.
@@ -40,49 +41,70 @@ func (x *rowLayout) putStudent(tx *boltsum.Tx, s indexedStudent) error {
 		return err
 	}
 	mask := access.MaskStudent(key, s.student)
-	value := append(append(encodeNumber(s.count), encodeNumber(uint64(s.last))...), s.student...)
+	value := encodeNumber(s.count)
+	value = append(value, encodeNumber(uint64(s.last))...)
+	value = append(value, s.student...)
 	return tx.Put(bucketStudents, mask, x.cipher.seal(mask, value))
 }
 
+// decodeStudent decrypts and decodes a value of bucketStudents.
 func (x *rowLayout) decodeStudent(mask, sealed []byte) (s indexedStudent, err error) {
 	v, err := x.cipher.open(mask, sealed)
 	if err != nil || len(v) < studentOffset {
 		return s, errors.Join(err, missingAttempts(0, 1))
 	}
-	return indexedStudent{string(v[studentOffset:]), decodeNumber(v), int64(decodeNumber(v[8:]))}, nil
+	s.count = decodeNumber(v)
+	s.last = int64(decodeNumber(v[8:]))
+	s.student = string(v[studentOffset:])
+	return s, nil
 }
 
 // maskWith rewrites bucketStudents if the mask key has changed, for example when the cluster gets its first audit key.
 func (x *rowLayout) maskWith(db *boltsum.Guard, key []byte) error {
-	at := []byte(keyMask)
-	same := false
+	isUnchanged := false
 	err := db.View(func(tx *boltsum.Snapshot) error {
-		sealed := tx.Get(bucketMeta, at)
+		metaKey := []byte(keyMask)
+		sealed := tx.Get(bucketMeta, metaKey)
 		if sealed == nil {
 			return nil
 		}
-		had, err := x.cipher.open(at, sealed)
-		same = bytes.Equal(had, key)
+		storedKey, err := x.cipher.open(metaKey, sealed)
+		isUnchanged = bytes.Equal(storedKey, key)
 		return err
 	})
-	if err != nil || same {
+	if err != nil || isUnchanged {
 		return err
 	}
-	return db.Update(func(tx *boltsum.Tx) error {
-		all := map[string]indexedStudent{} // by the new mask
-		for mask, sealed := range tx.Committed.From(bucketStudents, nil) {
-			s, err := x.decodeStudent(mask, sealed)
-			if err != nil {
-				return err
-			}
-			all[string(access.MaskStudent(key, s.student))] = s
+	return db.Update(func(tx *boltsum.Tx) error { return x.remaskStudents(tx, key) })
+}
+
+// remaskStudents stores a new mask key, and rewrites bucketStudents with the masks under that key.
+func (x *rowLayout) remaskStudents(tx *boltsum.Tx, key []byte) error {
+	byNewMask := map[string]indexedStudent{}
+	for oldMask, sealed := range tx.Committed.From(bucketStudents, nil) {
+		s, err := x.decodeStudent(oldMask, sealed)
+		if err != nil {
+			return err
 		}
-		err := errors.Join(tx.DeleteBucket([]byte(bucketStudents)), createBuckets(tx.Tx, bucketStudents), tx.Put(bucketMeta, at, x.cipher.seal(at, key)))
-		for _, mask := range slices.Sorted(maps.Keys(all)) { // unsorted puts take quadratic time
-			err = errors.Join(err, x.putStudent(tx, all[mask]))
-		}
+		byNewMask[string(access.MaskStudent(key, s.student))] = s
+	}
+
+	if err := tx.DeleteBucket([]byte(bucketStudents)); err != nil {
 		return err
-	})
+	}
+	if err := createBuckets(tx.Tx, bucketStudents); err != nil {
+		return err
+	}
+	metaKey := []byte(keyMask)
+	if err := tx.Put(bucketMeta, metaKey, x.cipher.seal(metaKey, key)); err != nil {
+		return err
+	}
+	for _, mask := range slices.Sorted(maps.Keys(byNewMask)) { // unsorted puts take quadratic time
+		if err := x.putStudent(tx, byNewMask[mask]); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (x *rowLayout) students(tx *boltsum.Snapshot, after []byte, limit int) (found []maskedStudent, err error) {

@@ -3,7 +3,6 @@ package attempts
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
 
 	"cohort/coordinator/cluster/boltsum"
 )
@@ -38,7 +37,10 @@ func markSummarized(tx *boltsum.Tx) error {
 // by a release that does not maintain it.
 func (x *chunkLayout) restoreSummaries(tx *boltsum.Tx) error {
 	if tx.Bucket([]byte(bucketSummaries)) != nil {
-		if decodeNumber(tx.Bucket([]byte(bucketMeta)).Get([]byte(keySummarized))) == uint64(tx.ID())-1 {
+		meta := tx.Bucket([]byte(bucketMeta))
+		summarizedTx := decodeNumber(meta.Get([]byte(keySummarized)))
+		previousTx := uint64(tx.ID()) - 1
+		if summarizedTx == previousTx {
 			return nil
 		}
 		if err := tx.DeleteBucket([]byte(bucketSummaries)); err != nil {
@@ -52,7 +54,10 @@ func (x *chunkLayout) restoreSummaries(tx *boltsum.Tx) error {
 	summaries.FillPercent = pageFill
 	var c chunkCursor
 	return tx.Bucket([]byte(bucketHeads)).ForEach(func(mask, sealed []byte) error {
-		if err := errors.Join(x.openChunk(&c, mask, sealed), c.skipToEnd()); err != nil {
+		if err := x.openChunk(&c, mask, sealed); err != nil {
+			return err
+		}
+		if err := c.skipToEnd(); err != nil {
 			return err
 		}
 		return x.putSummary(tx, mask, &c)
@@ -67,25 +72,34 @@ func (x *chunkLayout) putSummary(tx *boltsum.Tx, mask []byte, c *chunkCursor) er
 	return tx.Put(bucketSummaries, mask, x.cipher.seal(mask, value))
 }
 
-func (x *chunkLayout) students(tx *boltsum.Snapshot, after []byte, limit int) (found []maskedStudent, err error) {
+func (x *chunkLayout) students(tx *boltsum.Snapshot, after []byte, limit int) (page []maskedStudent, err error) {
 	for mask, sealed := range tx.From(bucketSummaries, keyAfter(after)) {
-		if len(found) >= limit {
+		if len(page) >= limit {
 			break
 		}
-		value, err := x.cipher.open(mask, sealed)
+		s, err := x.decodeSummary(mask, sealed)
 		if err != nil {
 			return nil, err
 		}
-		var fields [3]uint64
-		for k := range fields {
-			var n int
-			fields[k], n = binary.Uvarint(value)
-			if n <= 0 {
-				return nil, errCorruptIndex
-			}
-			value = value[n:]
-		}
-		found = append(found, maskedStudent{mask: bytes.Clone(mask), count: fields[0], last: int64(fields[1]), seq: fields[2]})
+		page = append(page, s)
 	}
-	return found, nil
+	return page, nil
+}
+
+// decodeSummary decrypts and decodes a value that putSummary has stored.
+func (x *chunkLayout) decodeSummary(mask, sealed []byte) (maskedStudent, error) {
+	value, err := x.cipher.open(mask, sealed)
+	if err != nil {
+		return maskedStudent{}, err
+	}
+	var fields [3]uint64
+	for k := range fields {
+		number, size := binary.Uvarint(value)
+		if size <= 0 {
+			return maskedStudent{}, errCorruptIndex
+		}
+		fields[k] = number
+		value = value[size:]
+	}
+	return maskedStudent{mask: bytes.Clone(mask), count: fields[0], last: int64(fields[1]), seq: fields[2]}, nil
 }

@@ -46,8 +46,10 @@ func wipeFreePages(db *bolt.DB, path string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, tx.Rollback()) }()
+
 	pageSize := int64(db.Info().PageSize)
-	free, err := readFreeList(file, pageSize, int64(tx.ID())-1)
+	lastCommit := int64(tx.ID()) - 1
+	free, err := readFreeList(file, pageSize, lastCommit)
 	if err != nil {
 		return err
 	}
@@ -58,10 +60,15 @@ func wipeFreePages(db *bolt.DB, path string) (err error) {
 	if err != nil {
 		return err
 	}
-	for id := tx.Size() / pageSize; id < info.Size()/pageSize; id++ {
+	databasePages := tx.Size() / pageSize
+	filePages := info.Size() / pageSize
+	for id := databasePages; id < filePages; id++ {
 		free = append(free, id)
 	}
-	return errors.Join(zeroPages(file, pageSize, free), file.Sync())
+
+	zeroErr := zeroPages(file, pageSize, free)
+	syncErr := file.Sync()
+	return errors.Join(zeroErr, syncErr)
 }
 
 // Offsets in the pages of bbolt's file format, version 2.
@@ -73,35 +80,54 @@ const (
 )
 
 // readFreeList returns the ids of the free pages after the last commit, which has the given transaction id.
-func readFreeList(file *os.File, pageSize, txID int64) (ids []int64, err error) {
-	read := func(at int64, into any) {
-		err = errors.Join(err, binary.Read(io.NewSectionReader(file, at, 1<<40), binary.NativeEndian, into))
-	}
-	var page int64
-	var short uint16
-	read(txID%2*pageSize+boltFreeListOffset, &page)
-	read(page*pageSize+boltCountOffset, &short)
-	count := int64(short)
-	at := page*pageSize + boltHeaderSize
-	if short == boltLongCount {
-		read(at, &count)
-		at += 8
-	}
-	if err != nil || count < 0 || count > 1<<30 {
+func readFreeList(file *os.File, pageSize, txID int64) ([]int64, error) {
+	const maxPlausibleCount = 1 << 30
+	offset, count, err := locateFreeList(file, pageSize, txID)
+	if err != nil || count < 0 || count > maxPlausibleCount {
 		return nil, errors.Join(errCorruptIndex, err)
 	}
-	ids = make([]int64, count)
-	read(at, ids)
+	ids := make([]int64, count)
+	err = readNative(file, offset, ids)
 	return ids, err
+}
+
+// locateFreeList returns the file offset of the first page ID in the free list, and the number of IDs.
+func locateFreeList(file *os.File, pageSize, txID int64) (offset, count int64, err error) {
+	metaPage := txID % 2 // commits alternate between the two meta pages
+	var listPage int64
+	if err := readNative(file, metaPage*pageSize+boltFreeListOffset, &listPage); err != nil {
+		return 0, 0, err
+	}
+	var shortCount uint16
+	if err := readNative(file, listPage*pageSize+boltCountOffset, &shortCount); err != nil {
+		return 0, 0, err
+	}
+	offset = listPage*pageSize + boltHeaderSize
+	if shortCount != boltLongCount {
+		return offset, int64(shortCount), nil
+	}
+
+	const elementSize = 8
+	err = readNative(file, offset, &count)
+	return offset + elementSize, count, err
+}
+
+// readNative reads binary data at an offset of a file, in this machine's byte order, which bbolt uses.
+func readNative(file *os.File, offset int64, into any) error {
+	const unlimited = 1 << 40
+	return binary.Read(io.NewSectionReader(file, offset, unlimited), binary.NativeEndian, into)
 }
 
 // confirmFree fails unless ids are exactly the pages that bbolt considers free.
 func confirmFree(tx *bolt.Tx, ids []int64) error {
-	if stats := tx.DB().Stats(); stats.FreePageN+stats.PendingPageN != len(ids) {
-		return fmt.Errorf("the file lists %d free pages, and bbolt counts %d", len(ids), stats.FreePageN+stats.PendingPageN)
+	stats := tx.DB().Stats()
+	freeCount := stats.FreePageN + stats.PendingPageN
+	if freeCount != len(ids) {
+		return fmt.Errorf("the free list in the file has %d pages, but bbolt reports %d free pages", len(ids), freeCount)
 	}
 	for _, id := range ids {
-		if page, err := tx.Page(int(id)); err != nil || page == nil || page.Type != "free" {
+		page, err := tx.Page(int(id))
+		if err != nil || page == nil || page.Type != "free" {
 			return errors.Join(fmt.Errorf("page %d is listed as free, but is in use", id), err)
 		}
 	}

@@ -25,7 +25,11 @@ func (r *Recorded) Joinable(from uint64) ([]join.Attempt, error) {
 			return nil, ErrNoIDs
 		}
 		all[k] = join.Attempt{
-			ID: value.ID(e.id), Item: e.Item, Skill: e.Skill, Correct: e.Correct, Time: e.Time,
+			ID:         value.ID(e.id),
+			Item:       e.Item,
+			Skill:      e.Skill,
+			Correct:    e.Correct,
+			Time:       e.Time,
 			Untimed:    e.marks&markUntimed != 0,
 			Correction: e.Corrects != 0 || e.marks&markAmends != 0,
 		}

@@ -71,15 +71,22 @@ func Open(c Config) (*Log, error) {
 		c.CaughtUp = func() bool { return true }
 	}
 	c.MaxIndexLag = cmp.Or(c.MaxIndexLag, defaultMaxIndexLag)
-	i, err := openIndex(c.Dir, c.Keys)
+
+	opened, err := openIndex(c.Dir, c.Keys)
 	if err != nil {
 		return nil, fmt.Errorf("attempts: %w", err)
 	}
-	lost, err := i.lostCount()
+	lost, err := opened.lostCount()
 	if err != nil {
-		return nil, fmt.Errorf("attempts: %w", errors.Join(err, i.close()))
+		return nil, fmt.Errorf("attempts: %w", errors.Join(err, opened.close()))
 	}
-	l := &Log{Config: c, requests: make(chan *request), index: i, scopes: newScopeCache(), selections: newSelectionCache()}
+	l := &Log{
+		Config:     c,
+		requests:   make(chan *request),
+		index:      opened,
+		scopes:     newScopeCache(),
+		selections: newSelectionCache(),
+	}
 	l.lost.Store(lost)
 	return l, nil
 }
@@ -104,5 +111,8 @@ func (l *Log) commit(ctx context.Context, n wire.Number, command any) (uint64, e
 	}
 	env.Time = l.Now().UnixMilli()
 	out, err := l.Propose(ctx, env)
-	return out.Index, cmp.Or(err, out.Err())
+	if err != nil {
+		return out.Index, err
+	}
+	return out.Index, out.Err()
 }

@@ -22,24 +22,28 @@ func WritePlaceholder(ctx context.Context, blobs lake.Blobs, lost wire.AttemptSe
 // addToIndex adds attempts to an index. If a segment has been written off as lost, a correction may refer to an entry
 // that no longer exists. addToIndex therefore points each correction at the newest remaining entry with the same ID, or
 // makes it an ordinary answer if there is none. It modifies the attempts in place.
-func (l *Log) addToIndex(to index, all []wire.Attempt) (err error) {
+func (l *Log) addToIndex(to index, attempts []wire.Attempt) (err error) {
 	if l.State.Read().AttemptLog().Lost == 0 {
-		return to.add(all)
+		return to.add(attempts)
 	}
-	newest := map[[2]string]uint64{}
-	for k := range all {
-		a := &all[k]
+
+	newest := map[[2]string]uint64{} // Seq of the newest of these attempts so far, by student and wire.AttemptKey
+	for k := range attempts {
+		a := &attempts[k]
 		key := [2]string{a.Student, a.Key()}
-		if seq, ok := newest[key]; a.Corrects != 0 && ok {
-			a.Corrects = seq
-		} else if a.Corrects != 0 {
-			if a.Corrects, _, err = to.seqOf(a.Student, a.Key()); err != nil {
-				return err
+		if a.Corrects != 0 {
+			corrected, ok := newest[key]
+			if !ok {
+				corrected, _, err = to.seqOf(a.Student, a.Key()) // 0 if no entry remains
+				if err != nil {
+					return err
+				}
 			}
+			a.Corrects = corrected
 		}
 		newest[key] = a.Seq
 	}
-	return to.add(all)
+	return to.add(attempts)
 }
 
 // errStaleIndex means that the index predates the write-off of a lost segment. It is returned only to callers whose

@@ -29,18 +29,26 @@ func (p *pacer) fill(ctx context.Context, gather func() (grew, full bool)) {
 	defer func() { p.lastStart = time.Now() }()
 	now := time.Now()
 	due := p.lastStart.Add(commitInterval)
-	if _, full := gather(); full || !now.Before(due) || now.Before(p.pausedUntil) {
+	isDue := !now.Before(due)
+	isPaused := now.Before(p.pausedUntil)
+	_, full := gather()
+	if full || isDue || isPaused {
 		return
 	}
+
+	// Wait in two halves. The wait counts as useful only if a request arrives during the second half.
 	sleep.For(ctx, time.Until(due)-commitInterval/2)
-	if _, full := gather(); full {
+	_, full = gather()
+	if full {
 		return
 	}
 	sleep.For(ctx, time.Until(due))
-	if grew, _ := gather(); grew {
+	grew, _ := gather()
+	if grew {
 		p.idleWaits = 0
 		return
 	}
+
 	p.idleWaits++
 	if p.idleWaits == maxIdleWaits {
 		p.idleWaits = 0

@@ -18,29 +18,33 @@ type Prediction struct {
 // Describe sets the fields Earlier, Pause, Again and IsOpening of each prediction. answers is the student's history in time order,
 // and at[k] is the index of the answer that predictions[k] is for.
 func Describe(predictions []Prediction, at []uint64, answers []Answer) {
-	wanted := make(map[uint64][]*Prediction, len(at))
+	predictionsAt := make(map[uint64][]*Prediction, len(at))
 	for k := range predictions {
-		wanted[at[k]] = append(wanted[at[k]], &predictions[k])
+		predictionsAt[at[k]] = append(predictionsAt[at[k]], &predictions[k])
 	}
-	before := 0               // number of answers before the current simultaneous group
-	last := map[string]int{}  // index of the last of those answers, by skill
-	seen := map[string]bool{} // the items of those answers
+
+	earlier := 0                    // number of answers before the current simultaneous group
+	lastOnSkill := map[string]int{} // index of the last of those answers, by skill
+	seenItems := map[string]bool{}  // the items of those answers
 	for k := range answers {
-		if k == 0 || !answers[k].Is(answers[k-1].Moment) {
-			for ; before < k; before++ {
-				last[value.Name(answers[before].Skill)] = before
-				if item := answers[before].Item; item != "" {
-					seen[value.Name(item)] = true
+		a := &answers[k]
+		startsGroup := k == 0 || !a.Is(answers[k-1].Moment)
+		if startsGroup {
+			for j := earlier; j < k; j++ { // the previous group now counts as earlier
+				lastOnSkill[value.Name(answers[j].Skill)] = j
+				if item := answers[j].Item; item != "" {
+					seenItems[value.Name(item)] = true
 				}
 			}
+			earlier = k
 		}
-		for _, p := range wanted[uint64(k)] {
-			a := &answers[k]
-			p.Earlier = metric.EarlierGroup(before)
+
+		for _, p := range predictionsAt[uint64(k)] {
+			p.Earlier = metric.EarlierGroup(earlier)
+			p.Again = seenItems[value.Name(a.Item)]
+			p.IsOpening = earlier == 0
 			p.Pause = metric.FirstOnSkill
-			p.Again = seen[value.Name(a.Item)]
-			p.IsOpening = before == 0
-			if previous, ok := last[value.Name(a.Skill)]; ok {
+			if previous, ok := lastOnSkill[value.Name(a.Skill)]; ok {
 				p.Pause = metric.PauseGroup(answers[previous].milliseconds(), a.asked())
 			}
 		}

@@ -73,19 +73,27 @@ func (l *Log) RebuildIndex(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("rebuild the index of attempts: %w", err)
 	}
-	err = l.addSegments(ctx, next, v) // may take a long time, but blocks no requests
-	if err == nil {
-		err = next.setLostCount(v.AttemptLog().Lost)
-	}
-	if err == nil {
-		err = l.replaceIndex(ctx, next)
-	}
-	if err == nil {
-		l.lost.Store(v.AttemptLog().Lost)
-	}
-	if err = errors.Join(err, next.close()); err != nil {
+	buildErr := l.fillAndReplace(ctx, next, v)
+	closeErr := next.close()
+	if err := errors.Join(buildErr, closeErr); err != nil {
 		return fmt.Errorf("rebuild the index of attempts: %w", err)
 	}
+	return nil
+}
+
+// fillAndReplace adds the segments of v to the empty index next, and then replaces the current index with it.
+func (l *Log) fillAndReplace(ctx context.Context, next index, v *state.View) error {
+	if err := l.addSegments(ctx, next, v); err != nil { // may take a long time, but blocks no requests
+		return err
+	}
+	lost := v.AttemptLog().Lost
+	if err := next.setLostCount(lost); err != nil {
+		return err
+	}
+	if err := l.replaceIndex(ctx, next); err != nil {
+		return err
+	}
+	l.lost.Store(lost)
 	return nil
 }
 
@@ -106,6 +114,7 @@ func (l *Log) replaceIndex(ctx context.Context, next index) error {
 			return err
 		}
 	}
+
 	// The old index may have attempts from a segment whose seal was never committed. A running request may be about to
 	// read them, so the new index needs them too.
 	through, err := l.index.through()
@@ -134,7 +143,9 @@ const (
 
 func (f *fileIndex) begin(format []byte, suffix string) (index, error) {
 	f.replacing.RLock()
-	path := filepath.Join(filepath.Dir(f.path), indexName(f.keys != nil, format != nil)+suffix)
+	encrypted := f.keys != nil
+	chunked := format != nil
+	path := filepath.Join(filepath.Dir(f.path), indexName(encrypted, chunked)+suffix)
 	f.replacing.RUnlock()
 	if err := os.RemoveAll(path); err != nil {
 		return nil, err
@@ -144,7 +155,7 @@ func (f *fileIndex) begin(format []byte, suffix string) (index, error) {
 		return nil, err
 	}
 	next.db.NoSync = true // swap syncs the file once it is complete
-	return &draftIndex{next, path}, nil
+	return &draftIndex{fileIndex: next, temporary: path}, nil
 }
 
 // draftIndex is an index in a temporary file.
@@ -160,33 +171,34 @@ func (d *draftIndex) close() error {
 }
 
 func (f *fileIndex) swap(next index) error {
-	with, ok := next.(*draftIndex)
+	draft, ok := next.(*draftIndex)
 	if !ok {
 		return fmt.Errorf("an on-disk index cannot be swapped with %T", next)
 	}
-	if err := with.db.Sync(); err != nil {
+	if err := draft.db.Sync(); err != nil {
 		return err
 	}
-	with.db.NoSync = false
+	draft.db.NoSync = false
+
 	f.writing.Lock()
 	defer f.writing.Unlock()
 	f.replacing.Lock()
 	defer f.replacing.Unlock()
-	old := f.path
-	path := strings.TrimSuffix(with.path, filepath.Ext(with.path))
-	if err := os.Rename(with.path, path); err != nil {
+	newPath := strings.TrimSuffix(draft.path, filepath.Ext(draft.path)) // without the suffix of the temporary file
+	if err := os.Rename(draft.path, newPath); err != nil {
 		return err
 	}
-	if old != path {
-		if err := os.RemoveAll(old); err != nil {
-			return errors.Join(err, os.Remove(path))
+	if f.path != newPath { // the layout has changed, so the rename has not replaced the old file
+		if err := os.RemoveAll(f.path); err != nil {
+			return errors.Join(err, os.Remove(newPath))
 		}
 	}
-	f.path = path
-	f.db, with.db = with.db, f.db
-	f.guard, with.guard = with.guard, f.guard
-	f.layout, with.layout = with.layout, f.layout
-	return durable.SyncDir(filepath.Dir(path))
+
+	f.path = newPath
+	f.db, draft.db = draft.db, f.db
+	f.guard, draft.guard = draft.guard, f.guard
+	f.layout, draft.layout = draft.layout, f.layout
+	return durable.SyncDir(filepath.Dir(newPath))
 }
 
 func (*memoryIndex) begin([]byte, string) (index, error) { return newMemoryIndex(), nil }

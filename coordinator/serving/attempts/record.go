@@ -41,55 +41,68 @@ func (l *Log) Correct(ctx context.Context, scope *Scope, student string, a wire.
 		return nil, apiError(wire.CodeConflict, "attempts cannot be corrected until the cluster upgrade is finished: see \"cohort operator upgrade status\"")
 	}
 	a.Amends = l.State.Read().Level() >= featurelevel.JoinedAnswers
-	return l.record(ctx, scope, student, []wire.Attempt{a}, func(h *history, all []wire.Attempt) ([]wire.Attempt, error) {
+	choose := func(h *history, all []wire.Attempt) ([]wire.Attempt, error) {
 		return h.selectCorrections(all, l.Now())
-	})
+	}
+	return l.record(ctx, scope, student, []wire.Attempt{a}, choose)
 }
 
 // maxTries limits how often record starts again because concurrent requests have changed the same attempts.
 const maxTries = 5
 
+// attemptChooser returns those attempts of a request that must be committed, given the student's history.
+type attemptChooser func(*history, []wire.Attempt) ([]wire.Attempt, error)
+
 // record commits the attempts that choose selects.
-func (l *Log) record(
-	ctx context.Context, scope *Scope, student string, all []wire.Attempt,
-	choose func(*history, []wire.Attempt) ([]wire.Attempt, error),
-) (*Recorded, error) {
+func (l *Log) record(ctx context.Context, scope *Scope, student string, all []wire.Attempt, choose attemptChooser) (*Recorded, error) {
 	all = l.withoutWrongClocks(all)
 	annotate(all, scope, l.State.Read().Level())
 	for range maxTries {
-		h, err := l.readHistory(ctx, scope, student, nil)
-		if err != nil {
-			return nil, err
-		}
-		chosen, err := choose(h, all)
-		if err != nil {
-			return nil, err
-		}
-		index := uint64(0)
-		level := l.State.Read().Level()
-		if level >= featurelevel.Corrections {
-			nameSubmissions(chosen)
-		}
-		if len(chosen) > 0 {
-			after, err := h.after(chosen, l.Now())
-			if err != nil {
-				return nil, err
-			}
-			if index, err = l.append(ctx, chosen, after); err != nil {
-				return nil, err
-			}
-			if h, err = l.readHistory(ctx, scope, student, h); err != nil {
-				return nil, err
-			}
-		}
-		if r, err := h.locate(l.State.Read(), all, index); r != nil || err != nil {
-			if r != nil {
-				r.NamesSender = index != 0 && level >= featurelevel.Senders
-			}
-			return r, err
+		recorded, err := l.tryRecord(ctx, scope, student, all, choose)
+		if recorded != nil || err != nil {
+			return recorded, err
 		}
 	}
 	return nil, apiError(wire.CodeConflict, "other requests are changing the same attempts: send this request again")
+}
+
+// tryRecord is one try of record. It returns nil and no error if a concurrent request has changed the same attempts.
+func (l *Log) tryRecord(ctx context.Context, scope *Scope, student string, all []wire.Attempt, choose attemptChooser) (*Recorded, error) {
+	h, err := l.readHistory(ctx, scope, student, nil)
+	if err != nil {
+		return nil, err
+	}
+	chosen, err := choose(h, all)
+	if err != nil {
+		return nil, err
+	}
+	level := l.State.Read().Level()
+	if level >= featurelevel.Corrections {
+		nameSubmissions(chosen)
+	}
+
+	var raftIndex uint64 // stays 0 if there is nothing to commit
+	if len(chosen) > 0 {
+		after, err := h.after(chosen, l.Now())
+		if err != nil {
+			return nil, err
+		}
+		raftIndex, err = l.append(ctx, chosen, after)
+		if err != nil {
+			return nil, err
+		}
+		h, err = l.readHistory(ctx, scope, student, h)
+		if err != nil {
+			return nil, err
+		}
+	}
+
+	recorded, err := h.locate(l.State.Read(), all, raftIndex)
+	if err != nil || recorded == nil {
+		return nil, err
+	}
+	recorded.NamesSender = raftIndex != 0 && level >= featurelevel.Senders
+	return recorded, nil
 }
 
 // annotate sets the fields of the attempts that the coordinator determines, as far as the feature level allows.
@@ -111,7 +124,8 @@ func (l *Log) readHistory(ctx context.Context, scope *Scope, student string, ear
 	if v.IsForgotten(student) { // reject early, because proposing a command would write the erased student's ID to the Raft log
 		return nil, forgottenError()
 	}
-	if earlier == nil || !indexFits(earlier.through, v) || earlier.Lost != l.lost.Load() {
+	canReuse := earlier != nil && indexFits(earlier.through, v) && earlier.Lost == l.lost.Load()
+	if !canReuse {
 		return l.historyOf(ctx, v, scope, student)
 	}
 	h := *earlier // no segment has been sealed since, so only the tail has changed
@@ -125,50 +139,74 @@ func (h *history) selectNew(all []wire.Attempt) (chosen []wire.Attempt, err erro
 		if err != nil {
 			return nil, err
 		}
-		if twice := slices.IndexFunc(chosen, func(b wire.Attempt) bool { return b.ID == a.ID }); twice >= 0 {
-			e := entryOf(&chosen[twice], progress{})
-			versions = append(versions, e)
+		// The request itself may use the ID twice.
+		duplicate := slices.IndexFunc(chosen, func(b wire.Attempt) bool { return b.ID == a.ID })
+		if duplicate >= 0 {
+			versions = append(versions, entryOf(&chosen[duplicate], progress{}))
 		}
-		switch {
-		case len(versions) == 0:
+
+		if len(versions) == 0 {
 			chosen = append(chosen, a)
-		case slices.ContainsFunc(versions, func(e entry) bool { return e.isSame(&a) }): // a retry, possibly after a correction
-		case versions[0].isSameQuestion(&a):
-			return nil, apiError(wire.CodeConflict, "attempts[%d].id is already used by another attempt, for skill %q with correct=%t: to correct that attempt, send a PUT request to /v1/students/{student}/attempts/{id}", k, versions[0].Skill, versions[0].Correct)
-		default:
-			return nil, conflictError(k, &versions[0])
+			continue
 		}
+		if containsAttempt(versions, &a) {
+			continue // a retry, possibly after a correction
+		}
+		newest := &versions[0]
+		if !newest.isSameQuestion(&a) {
+			return nil, conflictError(k, newest)
+		}
+		return nil, apiError(wire.CodeConflict,
+			"attempts[%d].id is already used by another attempt, for skill %q with correct=%t: "+
+				"to correct that attempt, send a PUT request to /v1/students/{student}/attempts/{id}",
+			k, newest.Skill, newest.Correct)
 	}
 	return chosen, nil
+}
+
+// containsAttempt reports whether any of the entries has the same question and correctness as an attempt.
+func containsAttempt(entries []entry, a *wire.Attempt) bool {
+	return slices.ContainsFunc(entries, func(e entry) bool { return e.isSame(a) })
 }
 
 // selectCorrections returns the attempts that are new or that differ from their recorded version. For the latter, it
 // sets Corrects to the Seq of the recorded version.
 func (h *history) selectCorrections(all []wire.Attempt, now time.Time) (chosen []wire.Attempt, err error) {
 	for k, a := range all {
-		e, ok, err := h.lookUp(a.ID)
-		switch {
-		case err != nil:
+		recorded, ok, err := h.lookUp(a.ID)
+		if err != nil {
 			return nil, err
-		case ok && !e.isSameQuestion(&a):
-			return nil, conflictError(k, &e)
-		case ok && e.isSame(&a) && !repairsTime(&a, &e, now):
-			continue
-		case ok:
-			// Every scope that includes the answer must include its correction.
-			a.Corrects = e.Seq
-			a.Model = e.model
-			a.Course = e.course
-			a.Amends = false
-			if a.Time == 0 {
-				a.Time = e.Time
-				a.Untimed = e.marks&markUntimed != 0
-			}
-			a.Together = cmp.Or(a.Together, e.Together)
 		}
-		chosen = append(chosen, a)
+		if !ok {
+			chosen = append(chosen, a)
+			continue
+		}
+		if !recorded.isSameQuestion(&a) {
+			return nil, conflictError(k, &recorded)
+		}
+		isChanged := !recorded.isSame(&a) || repairsTime(&a, &recorded, now)
+		if isChanged {
+			chosen = append(chosen, asCorrectionOf(a, &recorded))
+		}
 	}
 	return chosen, nil
+}
+
+// asCorrectionOf returns attempt a as a correction of entry e. It takes the time and Together from e if a lacks them.
+func asCorrectionOf(a wire.Attempt, e *entry) wire.Attempt {
+	a.Corrects = e.Seq
+	a.Amends = false
+
+	// Every scope that includes the answer must include its correction.
+	a.Model = e.model
+	a.Course = e.course
+
+	if a.Time == 0 {
+		a.Time = e.Time
+		a.Untimed = e.marks&markUntimed != 0
+	}
+	a.Together = cmp.Or(a.Together, e.Together)
+	return a
 }
 
 // conflictError returns the error for attempt k of a request, whose ID already belongs to entry e for another question.
@@ -181,24 +219,25 @@ func conflictError(k int, e *entry) error {
 }
 
 // locate returns the history up to the last of the given attempts. It returns nil if any of them is missing from the
-// log or was recorded with different content. index is the Raft index of the command that added the new attempts.
-func (h *history) locate(v *state.View, all []wire.Attempt, index uint64) (*Recorded, error) {
+// log or was recorded with different content. raftIndex identifies the command that added the new attempts, if any.
+func (h *history) locate(v *state.View, all []wire.Attempt, raftIndex uint64) (*Recorded, error) {
 	sent := make([]sentAttempt, len(all))
-	last := uint64(0)
+	lastSeq := uint64(0)
 	for k := range all {
-		versions, err := h.versionsOf(all[k].ID)
-		if err != nil || !slices.ContainsFunc(versions, func(e entry) bool { return e.isSame(&all[k]) }) {
+		a := &all[k]
+		versions, err := h.versionsOf(a.ID)
+		if err != nil || !containsAttempt(versions, a) {
 			return nil, err
 		}
-		e := versions[0]
-		sent[k] = sentAttempt{entry: e, skill: all[k].Skill}
-		last = max(last, e.Seq)
-		if index != 0 && e.Corrects == 0 {
-			at, ok := v.FindAttempt(h.Student, wire.AttemptKey(all[k].ID, e.course))
-			sent[k].fresh = ok && at.Index == index
+		newest := versions[0]
+		sent[k] = sentAttempt{entry: newest, skill: a.Skill}
+		lastSeq = max(lastSeq, newest.Seq)
+		if raftIndex != 0 && newest.Corrects == 0 {
+			stored, ok := v.FindAttempt(h.Student, wire.AttemptKey(a.ID, newest.course))
+			sent[k].fresh = ok && stored.Index == raftIndex
 		}
 	}
-	return h.withRequest(last, sent)
+	return h.withRequest(lastSeq, sent)
 }
 
 // clockTolerance is how far a client's clock may be ahead of this machine's clock.
@@ -207,7 +246,10 @@ const clockTolerance = 15 * time.Minute
 // HasWrongClock reports whether an attempt's time is implausible. Such an attempt is recorded with its arrival time
 // instead of being rejected, because the client may have the only copy.
 func (l *Log) HasWrongClock(a *wire.Attempt) bool {
-	return a.Time != 0 && (!value.Clock(a.Time) || a.Time > l.Now().Add(clockTolerance).UnixMicro())
+	if a.Time == 0 {
+		return false
+	}
+	return !value.Clock(a.Time) || a.Time > l.Now().Add(clockTolerance).UnixMicro()
 }
 
 // withoutWrongClocks returns a copy of the attempts in which implausible times are set to 0. At feature level
@@ -215,16 +257,17 @@ func (l *Log) HasWrongClock(a *wire.Attempt) bool {
 // Together field.
 func (l *Log) withoutWrongClocks(all []wire.Attempt) []wire.Attempt {
 	checked := slices.Clone(all)
-	marks := l.State.Read().Level() >= featurelevel.Corrections
+	storesSentAndTogether := l.State.Read().Level() >= featurelevel.Corrections
 	for k := range checked {
-		if a := &checked[k]; l.HasWrongClock(a) {
-			if marks {
+		a := &checked[k]
+		if l.HasWrongClock(a) {
+			if storesSentAndTogether {
 				a.Sent = a.Time
 			}
 			a.Time = 0
 		}
-		if !marks {
-			checked[k].Together = ""
+		if !storesSentAndTogether {
+			a.Together = ""
 		}
 	}
 	return checked

@@ -45,8 +45,14 @@ func (h *history) upTo(seq uint64) (*Recorded, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Recorded{history: h, Seq: seq, Fresh: map[uint64]bool{}, End: h.selected.countBefore(end), Disorder: h.selected.disorderUpTo(seq)}
-	if r.Disorder == 0 {
+	r := &Recorded{
+		history:  h,
+		Seq:      seq,
+		End:      h.selected.countBefore(end),
+		Fresh:    map[uint64]bool{},
+		Disorder: h.selected.disorderUpTo(seq),
+	}
+	if r.Disorder == 0 { // the log order is already the time order
 		return r, nil
 	}
 	all, err := h.selectedEntries(0, r.End)
@@ -101,7 +107,8 @@ func (r *Recorded) In(scope *Scope) (*Recorded, error) {
 // scope.
 func (r *Recorded) FreshSeqs() (seqs []uint64) {
 	for k := range r.sent {
-		if a := &r.sent[k]; a.fresh && a.Corrects == 0 && r.scope.includesEntry(&a.entry) {
+		a := &r.sent[k]
+		if a.fresh && a.Corrects == 0 && r.scope.includesEntry(&a.entry) {
 			seqs = append(seqs, a.Seq)
 		}
 	}
@@ -112,7 +119,10 @@ func (r *Recorded) FreshSeqs() (seqs []uint64) {
 func (r *Recorded) Scope() *Scope { return r.scope }
 
 // all returns the whole history. The result is not tied to a request, so From and End both equal the number of answers.
-func (h *history) all() (*Recorded, error) { return h.withRequest(math.MaxUint64-1, nil) }
+func (h *history) all() (*Recorded, error) {
+	const maxSeq = math.MaxUint64 - 1 // upTo adds 1, which must not overflow
+	return h.withRequest(maxSeq, nil)
+}
 
 // placeOf returns the place of the answer that an entry records or corrects. The entry must be in the scope.
 func (r *Recorded) placeOf(seq uint64) (uint64, error) {
@@ -146,34 +156,55 @@ type Logged struct {
 // after.
 func (r *Recorded) Find(ids []string, after uint64) (map[string][]Logged, error) {
 	found := map[string][]Logged{}
+	needsIndex := after < r.through
 	for _, course := range r.selected.courses {
-		own := course == r.scope.course()
+		isOwnCourse := course == r.scope.course()
 		suffix := dataplane.ForeignIDSuffix(course)
 		for _, id := range ids {
-			logged := id
-			if !own {
-				logged = strings.TrimSuffix(id, suffix)
-			}
-			key := wire.AttemptKey(logged, course)
-			if _, inTail := r.ids[key]; id == "" || (!inTail && after >= r.through) { // every attempt has an ID, so an empty ID cannot match
+			if id == "" { // every attempt has an ID, so an empty ID cannot match
 				continue
 			}
-			e, ok, err := r.newestOf(key)
-			for ok && err == nil {
-				if r.scope.includesEntry(&e) {
-					found[id] = append(found[id], Logged{e.Answer, e.Seq, e.Corrects != 0})
-				}
-				ok = e.Corrects > after
-				if ok {
-					e, err = r.entryAt(e.Corrects)
-				}
+			loggedID := id
+			if !isOwnCourse {
+				loggedID = strings.TrimSuffix(id, suffix)
 			}
+			key := wire.AttemptKey(loggedID, course)
+			_, inTail := r.ids[key]
+			if !inTail && !needsIndex {
+				continue
+			}
+
+			versions, err := r.appendVersions(found[id], key, after)
 			if err != nil {
 				return nil, err
+			}
+			if len(versions) > 0 {
+				found[id] = versions
 			}
 		}
 	}
 	return found, nil
+}
+
+// appendVersions appends the entries in the scope that have the given wire.AttemptKey, newest first. It does not follow
+// a correction to an entry whose Seq is at most after.
+func (r *Recorded) appendVersions(to []Logged, key string, after uint64) ([]Logged, error) {
+	e, ok, err := r.newestOf(key)
+	if err != nil || !ok {
+		return to, err
+	}
+	for {
+		if r.scope.includesEntry(&e) {
+			to = append(to, Logged{Answer: e.Answer, Seq: e.Seq, Corrected: e.Corrects != 0})
+		}
+		if e.Corrects <= after {
+			return to, nil
+		}
+		e, err = r.entryAt(e.Corrects)
+		if err != nil {
+			return nil, err
+		}
+	}
 }
 
 // isSameQuestion reports whether an attempt has the same skill and item as the entry. It treats 12 and 12.0 as equal,

@@ -27,7 +27,8 @@ type Scope struct {
 // NewScope returns a scope without a list of the model's skills, in which every skill counts as known. model may be
 // empty.
 func NewScope(model string, c wire.CourseSettings) *Scope {
-	return &Scope{CourseSettings: c, model: model, key: fmt.Sprintf("%s\x00%s\x00%t", model, c.Course, c.KeepHistory)}
+	key := fmt.Sprintf("%s\x00%s\x00%t", model, c.Course, c.KeepHistory)
+	return &Scope{CourseSettings: c, model: model, key: key}
 }
 
 // withManifest returns a copy of the scope that has a version's skills and curriculum.
@@ -81,24 +82,35 @@ func (s *Scope) course() string {
 
 // Includes reports whether the version sees an attempt.
 func (s *Scope) Includes(a *wire.Attempt) bool {
-	return s.includes(destination{a.Model, a.Course}, a.Skill)
+	return s.includes(destination{model: a.Model, course: a.Course}, a.Skill)
 }
 
 func (s *Scope) includesEntry(e *entry) bool { return s.includes(e.destination, e.Skill) }
 
+// includes reports whether the version sees an attempt on a skill that was sent to the given destination.
 func (s *Scope) includes(to destination, skill string) bool {
-	switch {
-	case s == nil:
-		return true
-	case s.Course == "":
-		// Attempts that were sent to this model count regardless of their course. Otherwise a rollback to a version
-		// without a course would hide answers.
-		return to.model == "" || to.model == s.model || (to.course == "" && s.knows(skill))
-	case to.course == s.Course:
+	if s == nil {
 		return true
 	}
-	return s.KeepHistory && (to.model == s.model || (to.model == "" && (s.skills == nil || s.skills.Accepts(skill))))
+	isForThisModel := to.model == s.model
+	hasNoModel := to.model == ""
+	if s.Course == "" {
+		// Attempts that were sent to this model count regardless of their course. Otherwise a rollback to a version
+		// without a course would hide answers.
+		return hasNoModel || isForThisModel || (to.course == "" && s.knows(skill))
+	}
+	if to.course == s.Course {
+		return true
+	}
+
+	// Attempts from outside the course count only as history that the version keeps.
+	if !s.KeepHistory {
+		return false
+	}
+	return isForThisModel || (hasNoModel && s.accepts(skill))
 }
+
+func (s *Scope) accepts(skill string) bool { return s.skills == nil || s.skills.Accepts(skill) }
 
 func (s *Scope) knows(skill string) bool { return s.skills == nil || s.skills.Has(skill) }
 
@@ -117,12 +129,27 @@ func (s *Skills) Accepts(name string) bool { return s.isOpen || s.Has(name) }
 
 // Has reports whether the model knows a skill. It accepts the same spellings as a replica.
 func (s *Skills) Has(name string) bool {
-	has := func(name string) bool {
-		_, ok := s.names.Find(name)
-		return ok
+	if s.hasSpelling(name) {
+		return true
 	}
-	return has(name) || (value.WithoutDecimals(name+".0") == name && has(name+".0")) ||
-		(strings.Contains(name, dataplane.SkillsBetween) && has(dataplane.CombineSkills(strings.Split(name, dataplane.SkillsBetween))))
+
+	// The training data may spell the skill 12 as 12.0.
+	decimal := name + ".0"
+	if value.WithoutDecimals(decimal) == name && s.hasSpelling(decimal) {
+		return true
+	}
+
+	// The name may list several skills, which the model knows as one combined skill.
+	if !strings.Contains(name, dataplane.SkillsBetween) {
+		return false
+	}
+	parts := strings.Split(name, dataplane.SkillsBetween)
+	return s.hasSpelling(dataplane.CombineSkills(parts))
+}
+
+func (s *Skills) hasSpelling(name string) bool {
+	_, ok := s.names.Find(name)
+	return ok
 }
 
 const (
@@ -140,7 +167,8 @@ type loadedScope struct {
 }
 
 func newScopeCache() *lru.Cache[string, *loadedScope] {
-	return lru.New(cachedSkills, func(_ string, s *loadedScope) int64 { return int64(100 + s.size) })
+	const overhead = 100 // the fixed cost of a scope, counted as this many skills
+	return lru.New(cachedSkills, func(_ string, s *loadedScope) int64 { return int64(overhead + s.size) })
 }
 
 // ScopeOf returns the scope of a model version. If the version does not exist, the scope has no course. If the
@@ -155,27 +183,40 @@ func (l *Log) ScopeOf(ctx context.Context, model string, version int) (*Scope, e
 	if !v.HasWeights() || v.Manifest == "" || view.IsWrittenOff(v.Manifest) {
 		return NewScope(model, v.CourseSettings), nil
 	}
-	s := l.scopes.Get(v.Manifest)
-	if s == nil || (s.err != nil && time.Since(s.at) > manifestRetry) {
-		s = l.loadScope(ctx, v)
-		l.scopes.Put(v.Manifest, s)
+
+	loaded := l.scopes.Get(v.Manifest)
+	isRetryDue := loaded != nil && loaded.err != nil && time.Since(loaded.at) > manifestRetry
+	if loaded == nil || isRetryDue {
+		loaded = l.loadScope(ctx, v)
+		l.scopes.Put(v.Manifest, loaded)
 	}
-	return s.scope, s.err
+	return loaded.scope, loaded.err
 }
 
+// loadScope builds a version's scope from its manifest. If that fails, the result has a scope without the skills.
 func (l *Log) loadScope(ctx context.Context, v *wire.ModelVersion) *loadedScope {
 	// The result is shared, so a client that disconnects must not cancel the read.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), manifestTimeout)
 	defer cancel()
-	var m wire.ModelManifest
-	text, err := lake.Read(ctx, l.Blobs, v.Manifest)
-	if err == nil {
-		err = json.Unmarshal(text, &m)
-	}
+
 	scope := NewScope(v.Model, v.CourseSettings)
+	manifest, err := l.readManifest(ctx, v.Manifest)
 	if err != nil {
-		return &loadedScope{scope: scope, err: fmt.Errorf("read the manifest of %s@%d: %w", v.Model, v.Version, err), at: time.Now()}
+		err = fmt.Errorf("read the manifest of %s@%d: %w", v.Model, v.Version, err)
+		return &loadedScope{scope: scope, err: err, at: time.Now()}
 	}
-	scope = scope.withManifest(&m, v.Manifest)
+	scope = scope.withManifest(manifest, v.Manifest)
 	return &loadedScope{scope: scope, size: scope.policy.Size()}
+}
+
+func (l *Log) readManifest(ctx context.Context, hash string) (*wire.ModelManifest, error) {
+	text, err := lake.Read(ctx, l.Blobs, hash)
+	if err != nil {
+		return nil, err
+	}
+	var manifest wire.ModelManifest
+	if err := json.Unmarshal(text, &manifest); err != nil {
+		return nil, err
+	}
+	return &manifest, nil
 }

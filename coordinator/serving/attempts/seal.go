@@ -40,13 +40,17 @@ func (l *Log) sealDue(ctx context.Context) {
 		return
 	}
 	status := l.State.Read().AttemptLog()
-	old := status.Oldest != 0 && l.Now().Sub(time.UnixMilli(status.Oldest)).Abs() >= maxTailAge // Abs, because the time is in the future if a leader's clock was ahead
-	if status.Last-status.Sealed <= maxTailLength && !old {
+	isLong := status.Last-status.Sealed > maxTailLength
+	// The age is an absolute value, because the time is in the future if a leader's clock was ahead.
+	isOld := status.Oldest != 0 && l.Now().Sub(time.UnixMilli(status.Oldest)).Abs() >= maxTailAge
+	if !isLong && !isOld {
 		return
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(leading, cancel)() //nolint:contextcheck // leading only cancels ctx
+	stop := context.AfterFunc(leading, cancel) //nolint:contextcheck // leading only cancels ctx
+	defer stop()
 	if err := l.Seal(ctx); err != nil && ctx.Err() == nil {
 		l.Logger.Warn("the attempt log could not be sealed", "error", err)
 	}
@@ -60,7 +64,9 @@ func (l *Log) Seal(ctx context.Context) error {
 		return err
 	}
 	defer l.sealing.Unlock()
-	for last := l.State.Read().AttemptLog().Last; ; {
+
+	last := l.State.Read().AttemptLog().Last
+	for {
 		v := l.State.Read()
 		if v.AttemptLog().Sealed >= last {
 			return nil

@@ -34,8 +34,8 @@ func (s *selection) add(scope *Scope, e *entry) {
 	if !scope.includesEntry(e) {
 		return
 	}
-	if n := len(s.runs); n == 0 || s.runs[n-1].position+s.count-s.runs[n-1].rank != position {
-		s.runs = append(s.runs, run{position, s.count})
+	if !s.continuesLastRun(position) {
+		s.runs = append(s.runs, run{position: position, rank: s.count})
 	}
 	s.count++
 	s.sum = s.sum.after(e)
@@ -45,6 +45,16 @@ func (s *selection) add(scope *Scope, e *entry) {
 	if !slices.Contains(s.courses, e.course) {
 		s.courses = append(s.courses, strings.Clone(e.course))
 	}
+}
+
+// continuesLastRun reports whether the entry at a position directly follows the last included entry.
+func (s *selection) continuesLastRun(position uint64) bool {
+	if len(s.runs) == 0 {
+		return false
+	}
+	last := s.runs[len(s.runs)-1]
+	length := s.count - last.rank
+	return position == last.position+length
 }
 
 // endOfRun returns the rank after the last entry of run k.
@@ -57,19 +67,22 @@ func (s *selection) endOfRun(k int) uint64 {
 
 // countBefore returns the number of included entries before a position.
 func (s *selection) countBefore(position uint64) uint64 {
+	// Find the last run that starts at or before the position.
 	k := sort.Search(len(s.runs), func(k int) bool { return s.runs[k].position > position }) - 1
 	if k < 0 {
 		return 0
 	}
-	return min(s.runs[k].rank+position-s.runs[k].position, s.endOfRun(k))
+	offsetInRun := position - s.runs[k].position
+	return min(s.runs[k].rank+offsetInRun, s.endOfRun(k))
 }
 
 // disorderUpTo returns the value that s.sum.Disorder had after the entries up to seq.
 func (s *selection) disorderUpTo(seq uint64) uint64 {
-	if k := sort.Search(len(s.disorders), func(k int) bool { return s.disorders[k] > seq }); k > 0 {
-		return s.disorders[k-1]
+	firstLater := sort.Search(len(s.disorders), func(k int) bool { return s.disorders[k] > seq })
+	if firstLater == 0 {
+		return 0
 	}
-	return 0
+	return s.disorders[firstLater-1]
 }
 
 // selectedEntries returns the entries in the scope with from ≤ rank < to.
@@ -77,23 +90,27 @@ func (h *history) selectedEntries(from, to uint64) ([]entry, error) {
 	return collectSelected(h, from, to, func(e entry) entry { return e })
 }
 
-// collectSelected applies part to each entry in the scope with from ≤ rank < to, and returns the results.
-func collectSelected[T any](h *history, from, to uint64, part func(entry) T) ([]T, error) {
+// collectSelected applies convert to each entry in the scope with from ≤ rank < to, and returns the results.
+func collectSelected[T any](h *history, from, to uint64, convert func(entry) T) ([]T, error) {
 	s := &h.selected
 	if from > to || to > s.count {
 		return nil, missingAttempts(from, to)
 	}
-	found := make([]T, 0, to-from)
-	add := func(e entry) { found = append(found, part(e)) }
-	for k := sort.Search(len(s.runs), func(k int) bool { return s.runs[k].rank > from }) - 1; from < to; k++ {
+	results := make([]T, 0, to-from)
+	add := func(e entry) { results = append(results, convert(e)) }
+
+	// Visit one run after another, starting with the run that contains the rank from.
+	k := sort.Search(len(s.runs), func(k int) bool { return s.runs[k].rank > from }) - 1
+	for from < to {
 		end := min(to, s.endOfRun(k))
-		offset := s.runs[k].position - s.runs[k].rank
+		offset := s.runs[k].position - s.runs[k].rank // converts this run's ranks to positions
 		if err := h.visit(from+offset, end+offset, add); err != nil {
 			return nil, err
 		}
 		from = end
+		k++
 	}
-	return found, nil
+	return results, nil
 }
 
 // selectionBytes is the capacity of the selection cache. A typical selection takes 400 bytes.
@@ -124,11 +141,12 @@ func newSelectionCache() *selectionCache {
 // setScope selects the entries that a scope includes.
 func (h *history) setScope(scope *Scope) error {
 	h.scope = scope
-	h.selected = (selection{})
+	h.selected = selection{}
 	if h.total() == 0 {
 		return nil
 	}
-	key := selectionKey{scope.Key(), h.Student, h.Lost}
+
+	key := selectionKey{scope: scope.Key(), student: h.Student, lost: h.Lost}
 	cached := h.selections.Get(key)
 	if cached.sharedSelection == nil {
 		cached.sharedSelection = &sharedSelection{}
@@ -139,8 +157,12 @@ func (h *history) setScope(scope *Scope) error {
 		return err
 	}
 	h.selected = cached.selection
-	if bytes := int64(320 + len(key.student) + 16*cap(cached.runs) + 8*cap(cached.disorders)); bytes != cached.bytes {
-		h.selections.Put(key, cachedSelection{cached.sharedSelection, bytes})
+
+	// Insert a new selection into the cache, or update the size of a selection that has grown.
+	const fixedBytes, runBytes, seqBytes = 320, 16, 8
+	size := int64(fixedBytes + len(key.student) + runBytes*cap(cached.runs) + seqBytes*cap(cached.disorders))
+	if size != cached.bytes {
+		h.selections.Put(key, cachedSelection{sharedSelection: cached.sharedSelection, bytes: size})
 	}
 	return nil
 }
@@ -150,7 +172,8 @@ func (h *history) setScope(scope *Scope) error {
 func (h *history) extend(s *selection) error {
 	isPrefix := false
 	if s.scanned > 0 && s.scanned <= h.total() {
-		if err := h.visit(s.scanned-1, s.scanned, func(e entry) { isPrefix = e.Seq == s.lastSeq }); err != nil {
+		compareLastScanned := func(e entry) { isPrefix = e.Seq == s.lastSeq }
+		if err := h.visit(s.scanned-1, s.scanned, compareLastScanned); err != nil {
 			return err
 		}
 	}

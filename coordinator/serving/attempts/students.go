@@ -51,13 +51,15 @@ func (l *Log) Students(ctx context.Context, after string, limit int) (r wire.Stu
 	if err := l.index.maskWith(key); err != nil {
 		return r, err
 	}
-	page, through, err := l.index.students(from, limit+1)
+
+	page, through, err := l.index.students(from, limit+1) // the extra student shows whether there is a next page
 	if err != nil {
 		return r, err
 	}
 	page = addTail(v, key, page, from, through)
-	r.Students = make([]wire.StudentSummary, 0, min(limit, len(page)))
-	for _, s := range page[:min(limit, len(page))] {
+	count := min(limit, len(page))
+	r.Students = make([]wire.StudentSummary, 0, count)
+	for _, s := range page[:count] {
 		r.Students = append(r.Students, wire.StudentSummary{ID: hex.EncodeToString(s.mask), Answers: s.count, Last: s.last})
 	}
 	if len(page) > limit {
@@ -69,31 +71,39 @@ func (l *Log) Students(ctx context.Context, after string, limit int) (r wire.Stu
 // addTail merges the attempts that are not indexed yet into a page of students. The page starts after the mask "after",
 // and the index is complete up to the Seq "through". The result may be longer than the page.
 func addTail(v *state.View, key []byte, page []maskedStudent, after []byte, through uint64) []maskedStudent {
-	indexed := len(page)
-	places := map[string]int{} // each student's index in page, or -1 if the student is on an earlier page
+	const onEarlierPage = -1
+	indexed := len(page)      // page[:indexed] stays sorted while students are appended
+	rowOf := map[string]int{} // each student's index in page, or onEarlierPage
 	for _, a := range v.AttemptTail(0) {
 		if a.Seq <= through || a.Student == "" {
 			continue
 		}
-		at, known := places[a.Student]
-		if !known {
-			s := maskedStudent{mask: access.MaskStudent(key, a.Student)}
-			at, known = slices.BinarySearchFunc(page[:indexed], s, compareMasks)
+		row, seen := rowOf[a.Student]
+		if !seen {
+			student := maskedStudent{mask: access.MaskStudent(key, a.Student)}
+			indexedRow, isIndexed := slices.BinarySearchFunc(page[:indexed], student, compareMasks)
 			switch {
-			case bytes.Compare(s.mask, after) <= 0:
-				at = -1
-			case !known:
-				at = len(page)
-				page = append(page, s)
+			case bytes.Compare(student.mask, after) <= 0:
+				row = onEarlierPage
+			case isIndexed:
+				row = indexedRow
+			default:
+				row = len(page)
+				page = append(page, student)
 			}
-			places[a.Student] = at
+			rowOf[a.Student] = row
 		}
-		if at < 0 || a.Seq <= page[at].seq {
+		if row == onEarlierPage {
 			continue
 		}
-		page[at].last = max(page[at].last, a.Time)
+
+		summary := &page[row]
+		if a.Seq <= summary.seq { // the index has counted this attempt already
+			continue
+		}
+		summary.last = max(summary.last, a.Time)
 		if a.Corrects == 0 {
-			page[at].count++
+			summary.count++
 		}
 	}
 	slices.SortFunc(page, compareMasks)

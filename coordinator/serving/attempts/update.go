@@ -35,11 +35,14 @@ func (l *Log) CheckIndex() error {
 	}
 	sealed := max(lag, l.State.Read().AttemptLog().Sealed)
 	cause := ""
-	if err := l.updateError.Load(); err != nil && *err != nil {
-		cause = fmt.Sprintf(" (last error: %v)", *err)
+	if lastErr := l.updateError.Load(); lastErr != nil && *lastErr != nil {
+		cause = fmt.Sprintf(" (last error: %v)", *lastErr)
 	}
-	return apiError(wire.CodeNoLeader, "the coordinator is rebuilding its attempt index: %d of %d attempts (%d%%) are indexed%s; retry later",
-		sealed-lag, sealed, 100*(sealed-lag)/sealed, cause)
+	indexed := sealed - lag
+	percent := 100 * indexed / sealed
+	return apiError(wire.CodeNoLeader,
+		"the coordinator is rebuilding its attempt index: %d of %d attempts (%d%%) are indexed%s; retry later",
+		indexed, sealed, percent, cause)
 }
 
 // updateForRequest is like updateIndex, but fails instead of waiting for a rebuild.
@@ -54,15 +57,20 @@ func (l *Log) updateForRequest(ctx context.Context, v *state.View) error {
 // be missing, because Seal indexes a segment before it commits it.
 func (l *Log) updateIndex(ctx context.Context, v *state.View) error {
 	through, err := l.index.through()
-	if err != nil || (indexFits(through, v) && !l.mustClear(through, v)) {
+	if err != nil {
 		return err
+	}
+	if indexFits(through, v) && !l.mustClear(through, v) {
+		return nil
 	}
 	if !l.CaughtUp() { // a state that has not caught up can be behind the index; do not clear the index because of that
 		return apiError(wire.CodeNoLeader, "the coordinator is starting: it has not caught up with the Raft log yet")
 	}
+
 	l.indexing.Lock()
 	defer l.indexing.Unlock()
-	if through, err = l.index.through(); err != nil {
+	through, err = l.index.through() // another goroutine may have updated the index meanwhile
+	if err != nil {
 		return err
 	}
 	v = l.State.Read() // reread the state, because the segments of an older view may contain students who have since been erased
@@ -88,8 +96,15 @@ func indexFits(through uint64, v *state.View) bool {
 // another log if it is ahead of the log, or if it masks student IDs with another cluster's audit key.
 func (l *Log) mustClear(through uint64, v *state.View) bool {
 	format := l.index.format()
-	return through > v.AttemptLog().Last || (format != nil && !bytes.Equal(format, v.AuditKey())) ||
-		(through == 0 && !bytes.Equal(format, l.formatFor(v)))
+	if through > v.AttemptLog().Last {
+		return true
+	}
+	hasOtherAuditKey := format != nil && !bytes.Equal(format, v.AuditKey())
+	if hasOtherAuditKey {
+		return true
+	}
+	isEmpty := through == 0
+	return isEmpty && !bytes.Equal(format, l.formatFor(v))
 }
 
 // clearIndex replaces the index by an empty one.
@@ -99,13 +114,14 @@ func (l *Log) clearIndex(v *state.View) error {
 		return err
 	}
 	lost := v.AttemptLog().Lost
-	if err = empty.setLostCount(lost); err == nil {
-		err = l.index.swap(empty)
+	if err := empty.setLostCount(lost); err != nil {
+		return errors.Join(err, empty.close())
 	}
-	if err == nil {
-		l.lost.Store(lost)
+	if err := l.index.swap(empty); err != nil {
+		return errors.Join(err, empty.close())
 	}
-	return errors.Join(err, empty.close())
+	l.lost.Store(lost)
+	return empty.close()
 }
 
 // addSegments adds the sealed segments of v that an index lacks. If a segment is unreadable, it adds the preceding
@@ -120,10 +136,12 @@ func (l *Log) addSegments(ctx context.Context, to index, v *state.View) error {
 	if len(segments) == 0 {
 		return nil
 	}
-	isLong := sealed-through > l.MaxIndexLag
-	batch := make([]wire.Attempt, 0, min(sealed-through, batchLength)+segmentLength)
+
+	lag := sealed - through
+	logsProgress := lag > l.MaxIndexLag
+	batch := make([]wire.Attempt, 0, min(lag, batchLength)+segmentLength)
 	for k, s := range segments {
-		complete := len(batch)
+		segmentStart := len(batch)
 		err := ReadSegment(ctx, l.Blobs, s, func(a wire.Attempt) error {
 			batch = append(batch, a)
 			return nil
@@ -132,16 +150,19 @@ func (l *Log) addSegments(ctx context.Context, to index, v *state.View) error {
 			return ctx.Err()
 		}
 		if err != nil {
-			return errors.Join(err, l.addToIndex(to, batch[:complete]))
+			addErr := l.addToIndex(to, batch[:segmentStart])
+			return errors.Join(err, addErr)
 		}
-		if len(batch) < batchLength && k < len(segments)-1 {
+
+		isLast := k == len(segments)-1
+		if len(batch) < batchLength && !isLast {
 			continue
 		}
 		if err := l.addToIndex(to, batch); err != nil {
 			return err
 		}
 		batch = batch[:0]
-		if isLong {
+		if logsProgress {
 			l.Logger.Info("building the index of attempts", "indexed", s.Last, "sealed", sealed)
 		}
 	}

@@ -44,7 +44,8 @@ func (r *Recorded) Version(seq uint64) (first uint64, right bool, err error) {
 	}
 	right = e.Correct
 	for e.Corrects != 0 {
-		if e, err = r.entryAt(e.Corrects); err != nil {
+		e, err = r.entryAt(e.Corrects)
+		if err != nil {
 			return 0, false, err
 		}
 	}

@@ -11,10 +11,12 @@ import (
 // Both have a length prefix, so that a reader can skip students without decoding their events. The format may change
 // freely, because indexes do not outlive the process.
 
-var errBadBlock = errors.New("invalid block")
+var errBadBlock = errors.New("a block in the index of the training data cannot be decoded")
 
+// appendText appends a text with a length prefix.
 func appendText[T string | []byte](to []byte, text T) []byte {
-	return append(binary.AppendVarint(to, int64(len(text))), text...)
+	to = binary.AppendVarint(to, int64(len(text)))
+	return append(to, text...)
 }
 
 // appendEvent encodes an event without its student. previous is the time of the student's previous event, or 0.

@@ -39,22 +39,61 @@ func datasetKey(v *wire.ModelVersion) string {
 // datasetOf returns the training data of a version.
 func (s *Store) datasetOf(ctx context.Context, v *wire.ModelVersion) (*dataset, error) {
 	d := s.datasets.Get(datasetKey(v))
-	if d != nil && (d.lookAgain.IsZero() || time.Now().Before(d.lookAgain)) {
+	isCurrent := d != nil && (d.lookAgain.IsZero() || time.Now().Before(d.lookAgain))
+	if isCurrent {
 		return d, nil
 	}
 	d, err := s.openDataset(ctx, v)
 	if isGone(err) {
 		d = s.missing(v, err)
-		err = nil
-	}
-	if err != nil {
+	} else if err != nil {
 		return nil, fmt.Errorf("read the training data of %s@%d: %w", v.Model, v.Version, err)
 	}
 	s.datasets.Put(datasetKey(v), d)
 	return d, nil
 }
 
+// openDataset reads the manifests that describe a version's training data. The result has no parts if the version has
+// no dataset, or if the dataset is masked with another key.
 func (s *Store) openDataset(ctx context.Context, v *wire.ModelVersion) (*dataset, error) {
+	m, err := s.readManifest(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	d := &dataset{id: m.Dataset, multiSkill: m.MultiSkill, zone: time.UTC}
+	if d.id == "" {
+		return d, nil
+	}
+
+	parts, err := lake.ReadManifest(ctx, s.Blobs, d.id)
+	if err != nil {
+		return nil, err
+	}
+	if parts.Mask != s.fingerprint {
+		s.Logger.Warn("student histories start at the first live attempt: the model's training data is masked with a key other than mask.key",
+			"model", v.Model, "version", v.Version, "masked_with", parts.Mask, "fingerprint", s.fingerprint)
+		return d, nil
+	}
+
+	if m.Extraction != "" {
+		extraction, err := lake.ReadExtraction(ctx, s.Blobs, m.Extraction)
+		if err != nil {
+			return nil, err
+		}
+		d.asWritten = extraction.MasksAsWritten()
+		d.unseen = extraction.MasksUnseen()
+		d.zone, err = time.LoadLocation(extraction.TimeZone)
+		if err != nil {
+			return nil, fmt.Errorf("%w: load the time zone of the extraction: %w", lake.ErrCorrupt, err)
+		}
+	}
+	parts.Skills = nil // the list can be long and is not needed
+	d.parts = parts
+	return d, nil
+}
+
+// readManifest reads a version's manifest, and updates the hashes of the data that erasures have rewritten since.
+func (s *Store) readManifest(ctx context.Context, v *wire.ModelVersion) (*wire.ModelManifest, error) {
 	text, err := lake.Read(ctx, s.Blobs, v.Manifest)
 	if err != nil {
 		return nil, err
@@ -69,33 +108,7 @@ func (s *Store) openDataset(ctx context.Context, v *wire.ModelVersion) (*dataset
 	} else if s.Extraction != nil {
 		m.Extraction = s.Extraction(v, m.Extraction)
 	}
-	d := &dataset{id: m.Dataset, multiSkill: m.MultiSkill, zone: time.UTC}
-	if d.id == "" {
-		return d, nil
-	}
-	parts, err := lake.ReadManifest(ctx, s.Blobs, d.id)
-	if err != nil {
-		return nil, err
-	}
-	if parts.Mask != s.fingerprint {
-		s.Logger.Warn("student histories start at the first live attempt: the model's training data is masked with a key other than mask.key",
-			"model", v.Model, "version", v.Version, "masked_with", parts.Mask, "fingerprint", s.fingerprint)
-		return d, nil
-	}
-	if m.Extraction != "" {
-		e, err := lake.ReadExtraction(ctx, s.Blobs, m.Extraction)
-		if err != nil {
-			return nil, err
-		}
-		d.asWritten = e.MasksAsWritten()
-		d.unseen = e.MasksUnseen()
-		if d.zone, err = time.LoadLocation(e.TimeZone); err != nil {
-			return nil, fmt.Errorf("%w: extraction: %w", lake.ErrCorrupt, err)
-		}
-	}
-	parts.Skills = nil // the list can be long and is not needed
-	d.parts = parts
-	return d, nil
+	return &m, nil
 }
 
 // isGone reports whether an error means that the data was deleted.
@@ -103,7 +116,8 @@ func isGone(err error) bool { return errors.Is(err, lake.ErrNotFound) }
 
 // missing logs that a version's training data is missing, and returns an empty placeholder.
 func (s *Store) missing(v *wire.ModelVersion, err error) *dataset {
-	s.Logger.Warn("student histories start at the first live attempt: the model's training data no longer exists", "model", v.Model, "version", v.Version, "error", err)
+	s.Logger.Warn("student histories start at the first live attempt: the model's training data no longer exists",
+		"model", v.Model, "version", v.Version, "error", err)
 	return &dataset{lookAgain: time.Now().Add(retryMissing)}
 }
 

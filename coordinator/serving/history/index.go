@@ -40,7 +40,9 @@ type blockRef struct {
 
 // nonce returns the nonce of the block, which is unique under the key of its index.
 func (b blockRef) nonce() []byte {
-	return binary.BigEndian.AppendUint64(make([]byte, 4, 12), uint64(b.offset))
+	const nonceSize, offsetSize = 12, 8
+	padding := make([]byte, nonceSize-offsetSize, nonceSize)
+	return binary.BigEndian.AppendUint64(padding, uint64(b.offset))
 }
 
 // newPartIndex returns an empty index with a file in dir. Calls for the same directory must not overlap.
@@ -51,21 +53,24 @@ func newPartIndex(dir string) (*partIndex, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create cipher: %w", err)
 	}
-	x := &partIndex{}
-	if x.cipher, err = cipher.NewGCM(block); err != nil {
+	aead, err := cipher.NewGCM(block)
+	if err != nil {
 		return nil, fmt.Errorf("create cipher: %w", err)
 	}
+
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
 	// The name is fixed, so that an empty file left by a crash is reused instead of piling up.
-	if x.file, err = os.OpenFile(filepath.Join(dir, "history.tmp"), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600); err != nil {
+	path := filepath.Join(dir, "history.tmp")
+	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
 		return nil, err
 	}
-	if err := os.Remove(x.file.Name()); err != nil {
-		return nil, errors.Join(err, x.file.Close())
+	if err := os.Remove(path); err != nil { // the open file stays usable
+		return nil, errors.Join(err, file.Close())
 	}
-	return x, nil
+	return &partIndex{file: file, cipher: aead}, nil
 }
 
 // buildIndex indexes a part of a dataset. The caller closes the index.
@@ -74,10 +79,22 @@ func buildIndex(ctx context.Context, b lake.Blobs, dir string, p datasetPart) (*
 	if err != nil {
 		return nil, err
 	}
-	w := indexWriter{index: x, out: bufio.NewWriterSize(x.file, 256<<10)}
-	err = p.dataset.ReadPart(ctx, b, p.number, func(e dataplane.Event) error {
+	if err := x.writePart(ctx, b, p); err != nil {
+		return nil, errors.Join(err, x.file.Close())
+	}
+	return x, nil
+}
+
+// writePart writes the events of a dataset part to an empty index.
+func (x *partIndex) writePart(ctx context.Context, b lake.Blobs, p datasetPart) error {
+	const bufferBytes = 256 << 10
+	w := indexWriter{index: x, out: bufio.NewWriterSize(x.file, bufferBytes)}
+	err := p.dataset.ReadPart(ctx, b, p.number, func(e dataplane.Event) error {
 		if e.Student != w.student {
-			if err := errors.Join(ctx.Err(), w.endStudent(blockBytes)); err != nil {
+			if err := ctx.Err(); err != nil {
+				return err
+			}
+			if err := w.endStudent(blockBytes); err != nil {
 				return err
 			}
 			w.student = e.Student
@@ -86,13 +103,13 @@ func buildIndex(ctx context.Context, b lake.Blobs, dir string, p datasetPart) (*
 		w.time = e.Time
 		return nil
 	})
-	if err == nil {
-		err = errors.Join(w.endStudent(1), w.out.Flush())
-	}
 	if err != nil {
-		return nil, errors.Join(err, x.file.Close())
+		return err
 	}
-	return x, nil
+	if err := w.endStudent(1); err != nil { // writes the last block, however small it is
+		return err
+	}
+	return w.out.Flush()
 }
 
 // indexWriter writes students to an index, in ascending order.
@@ -116,12 +133,18 @@ func (w *indexWriter) endStudent(size int) error {
 	if len(w.block) == 0 {
 		w.ref.first = strings.Clone(w.student) // the original string would keep a whole batch of events in memory
 	}
-	w.block = appendText(appendText(w.block, w.student), w.events)
+	w.block = appendText(w.block, w.student)
+	w.block = appendText(w.block, w.events)
 	w.events = w.events[:0]
 	w.time = 0
 	if len(w.block) < size {
 		return nil
 	}
+	return w.writeBlock()
+}
+
+// writeBlock encrypts the current block in place, writes it, and starts the next block.
+func (w *indexWriter) writeBlock() error {
 	sealed := w.index.cipher.Seal(w.block[:0], w.ref.nonce(), w.block, nil)
 	w.ref.size = int64(len(sealed))
 	w.index.blocks = append(w.index.blocks, w.ref)
@@ -135,6 +158,7 @@ func (w *indexWriter) endStudent(size int) error {
 
 // find returns the events of a student in canonical order. It returns os.ErrClosed if the index was closed.
 func (x *partIndex) find(masked string) ([]dataplane.Event, error) {
+	// Find the last block that starts at or before the student.
 	k := sort.Search(len(x.blocks), func(k int) bool { return x.blocks[k].first > masked }) - 1
 	if k < 0 {
 		return nil, nil

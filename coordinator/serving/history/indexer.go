@@ -67,7 +67,10 @@ func (s *indexSet) drop(selects func(part string, x *partIndex) bool) {
 
 // keepOnly drops all indexes except those of the given parts.
 func (s *indexSet) keepOnly(parts map[string]datasetPart) {
-	s.drop(func(part string, _ *partIndex) bool { return parts[part].dataset == nil })
+	s.drop(func(part string, _ *partIndex) bool {
+		isNeeded := parts[part].dataset != nil
+		return !isNeeded
+	})
 }
 
 // inTurn calls f while holding the semaphore. It returns an error if ctx ends before the semaphore is acquired.
@@ -89,8 +92,10 @@ func (s *Store) MaintainIndexes(ctx context.Context) {
 		return
 	}
 	defer s.indexes.keepOnly(nil)
-	for failed := (failures{}); ctx.Err() == nil; {
-		if !s.indexNextPart(ctx, failed) {
+	failed := failures{}
+	for ctx.Err() == nil {
+		tried := s.indexNextPart(ctx, failed)
+		if !tried {
 			sleep.For(ctx, indexEvery)
 		}
 	}
@@ -102,27 +107,33 @@ type failures map[string]time.Time
 // indexNextPart drops the unused indexes and tries to build one missing index. It reports whether it tried to build
 // one.
 func (s *Store) indexNextPart(ctx context.Context, failed failures) (tried bool) {
-	maps.DeleteFunc(failed, func(_ string, at time.Time) bool { return time.Since(at) > retryIndex })
-	_ = s.indexes.inTurn(ctx, func() { // inTurn fails only if ctx has ended, which the caller checks
+	maps.DeleteFunc(failed, func(_ string, failedAt time.Time) bool { return time.Since(failedAt) > retryIndex })
+	_ = s.indexes.inTurn(ctx, func() { // this fails only if ctx has ended, which the caller checks
 		parts := s.deployedParts(ctx, failed)
 		s.indexes.keepOnly(parts)
-		for hash, p := range parts {
-			if s.indexes.get(hash) != nil || !failed[hash].IsZero() {
-				continue
+		for hash, part := range parts {
+			if s.indexes.get(hash) == nil && failed[hash].IsZero() {
+				s.indexPart(ctx, hash, part, failed)
+				tried = true
+				return
 			}
-			if x, err := buildIndex(ctx, s.Blobs, s.Dir, p); err == nil {
-				s.indexes.put(hash, x)
-			} else {
-				failed[hash] = time.Now()
-				if ctx.Err() == nil && !isGone(err) { // missing data is not logged here, because Find logs it
-					s.Logger.Warn("could not index a model's training data: the first request of a student is slower until a retry succeeds", "part", hash, "error", err)
-				}
-			}
-			tried = true
-			return
 		}
 	})
 	return tried
+}
+
+// indexPart builds the index of the part with the given hash, or records the failure in failed.
+func (s *Store) indexPart(ctx context.Context, hash string, part datasetPart, failed failures) {
+	x, err := buildIndex(ctx, s.Blobs, s.Dir, part)
+	if err != nil {
+		failed[hash] = time.Now()
+		if ctx.Err() == nil && !isGone(err) { // missing data is not logged here, because Find logs it
+			s.Logger.Warn("could not index a model's training data: the first request of a student is slower until a retry succeeds",
+				"part", hash, "error", err)
+		}
+		return
+	}
+	s.indexes.put(hash, x)
 }
 
 // DropUnusedIndexes drops the indexes of data that no deployed version uses, which includes all data that an erasure has replaced.
@@ -143,7 +154,8 @@ func (s *Store) deployedParts(ctx context.Context, failed failures) map[string]d
 		d := s.datasets.Get(key)
 		if d == nil && failed[key].IsZero() {
 			var err error
-			if d, err = s.openDataset(ctx, v); err != nil {
+			d, err = s.openDataset(ctx, v)
+			if err != nil {
 				failed[key] = time.Now()
 				continue
 			}
@@ -154,7 +166,7 @@ func (s *Store) deployedParts(ctx context.Context, failed failures) map[string]d
 		}
 		for k, p := range d.parts.Parts {
 			if p.Hash != "" && !s.IsWithdrawn(p.Hash) {
-				parts[p.Hash] = datasetPart{d.parts, k}
+				parts[p.Hash] = datasetPart{dataset: d.parts, number: k}
 			}
 		}
 	}

@@ -25,7 +25,8 @@ func (j *Joined) placeAttempt(place int, a attempts.Answer) {
 	if j.places == nil {
 		j.places = map[uint64]uint64{}
 	}
-	j.places[j.setPosition(place)] = uint64(place)
+	position := j.setPosition(place)
+	j.places[position] = uint64(place)
 	j.Head = append(j.Head, a)
 }
 
@@ -46,7 +47,8 @@ func (j *Joined) PositionOf(place uint64) uint64 {
 	if place < uint64(len(j.positions)) {
 		return j.positions[place]
 	}
-	return uint64(len(j.Head)) + place - uint64(len(j.positions))
+	offsetAfterHead := place - uint64(len(j.positions))
+	return uint64(len(j.Head)) + offsetAfterHead
 }
 
 // FirstPositionFrom returns the lowest position of the attempts from the given place on.
@@ -60,7 +62,8 @@ func (j *Joined) FirstPositionFrom(place uint64) uint64 {
 // AttemptAt returns the place of the attempt at a position. ok is false if the answer there comes from the dataset.
 func (j *Joined) AttemptAt(position uint64) (place uint64, ok bool) {
 	if position >= uint64(len(j.Head)) {
-		return position - uint64(len(j.Head)) + uint64(len(j.positions)), true
+		offsetAfterHead := position - uint64(len(j.Head))
+		return uint64(len(j.positions)) + offsetAfterHead, true
 	}
 	place, ok = j.places[position]
 	return place, ok

@@ -15,7 +15,8 @@ func (j *Joined) Without(answers []attempts.Answer, omitted []uint64) *Joined {
 	if len(omitted) == 0 {
 		return j
 	}
-	end := max(omitted[len(omitted)-1]+1, uint64(len(j.Head)))
+	lastOmitted := omitted[len(omitted)-1]
+	end := max(lastOmitted+1, uint64(len(j.Head)))
 	kept := &Joined{Key: j.Key + digestOfPositions(omitted)}
 	for position := range end {
 		place, isAttempt := j.AttemptAt(position)
@@ -23,7 +24,7 @@ func (j *Joined) Without(answers []attempts.Answer, omitted []uint64) *Joined {
 		switch {
 		case isOmitted && isAttempt:
 			kept.omitAttempt(place)
-		case isOmitted:
+		case isOmitted: // an answer from the dataset needs no record
 		case isAttempt:
 			kept.placeAttempt(int(place), answers[position])
 		default:

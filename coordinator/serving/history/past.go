@@ -33,7 +33,9 @@ type cacheKey struct {
 	lost  uint64 // the history's Lost count, because writing off a lost segment removes attempts
 }
 
-func cacheKeyOf(log *attempts.Recorded) cacheKey { return cacheKey{log.Scope().Key(), log.Lost} }
+func cacheKeyOf(log *attempts.Recorded) cacheKey {
+	return cacheKey{scope: log.Scope().Key(), lost: log.Lost}
+}
 
 // cachedJoin is the result of a join with the first end attempts of the histories that have the same Disorder.
 type cachedJoin struct {
@@ -44,14 +46,23 @@ type cachedJoin struct {
 // newPast returns a Past that holds one student's answers, as lake.Steps returns them. It takes ownership of steps.
 func newPast(steps []dataplane.Event, zone *time.Location) *Past {
 	p := &Past{
-		export: join.Export{Rows: steps, Zone: zone}, answers: make([]attempts.Answer, len(steps)), bytes: 512,
-		joins: map[cacheKey]cachedJoin{}, comparisons: map[cacheKey]*comparison{},
+		export:      join.Export{Rows: steps, Zone: zone},
+		answers:     make([]attempts.Answer, len(steps)),
+		bytes:       bytesPerPast,
+		joins:       map[cacheKey]cachedJoin{},
+		comparisons: map[cacheKey]*comparison{},
 	}
 	for k, e := range steps {
 		// Clone the strings, because they would otherwise keep a whole batch of events in memory.
 		steps[k] = dataplane.Event{
-			Time: e.Time, Order: e.Order, Correct: e.Correct, Elapsed: e.Elapsed,
-			ID: strings.Clone(e.ID), Item: strings.Clone(e.Item), Skill: strings.Clone(e.Skill), Together: strings.Clone(e.Together),
+			Time:     e.Time,
+			Order:    e.Order,
+			Correct:  e.Correct,
+			Elapsed:  e.Elapsed,
+			ID:       strings.Clone(e.ID),
+			Item:     strings.Clone(e.Item),
+			Skill:    strings.Clone(e.Skill),
+			Together: strings.Clone(e.Together),
 		}
 		p.answers[k] = answerOf(&steps[k])
 		p.bytes += bytesPerAnswer + int64(len(e.Skill)+len(e.Item)+len(e.ID))
@@ -59,8 +70,10 @@ func newPast(steps []dataplane.Event, zone *time.Location) *Past {
 	return p
 }
 
-// bytesPerAnswer is the size of a row and its answer, without their strings.
-const bytesPerAnswer = 240
+const (
+	bytesPerPast   = 512 // approximate size of a Past without answers
+	bytesPerAnswer = 240 // size of a row and its answer, without their strings
+)
 
 func answerOf(e *dataplane.Event) attempts.Answer {
 	return attempts.Answer{
@@ -101,18 +114,20 @@ func (p *Past) joinByIdentity(log *attempts.Recorded) (*Joined, error) {
 	}
 	joined := cached.Joined
 	if !isValid {
-		if joined, err = p.joinAll(log); err != nil {
+		joined, err = p.joinAll(log)
+		if err != nil {
 			return nil, err
 		}
 	}
 	isNewer := log.Disorder > cached.disorder || (log.Disorder == cached.disorder && log.End >= cached.end)
 	if isNewer {
-		p.joins[key] = cachedJoin{joined, log.Disorder, log.End}
+		p.joins[key] = cachedJoin{Joined: joined, disorder: log.Disorder, end: log.End}
 	}
 	return joined, nil
 }
 
-// stillHolds reports whether the attempts since a cached join merely follow it.
+// stillHolds reports whether a cached join is valid for log. It is valid if all attempts that were added since come
+// after the dataset's answers.
 func (p *Past) stillHolds(cached cachedJoin, log *attempts.Recorded) (bool, error) {
 	if cached.Joined == nil || cached.disorder != log.Disorder || cached.end > log.End {
 		return false, nil
@@ -131,7 +146,7 @@ func (p *Past) stillHolds(cached cachedJoin, log *attempts.Recorded) (bool, erro
 
 // joinAll joins the dataset's answers with all attempts.
 func (p *Past) joinAll(log *attempts.Recorded) (*Joined, error) {
-	all, err := log.Joinable(0)
+	joinable, err := log.Joinable(0)
 	if err != nil {
 		return nil, err
 	}
@@ -139,16 +154,9 @@ func (p *Past) joinAll(log *attempts.Recorded) (*Joined, error) {
 	if err != nil {
 		return nil, err
 	}
-	result := p.export.Join(all)
-	// The attempts at the end need no copy if they are in their own order and unchanged.
-	head := result.Steps
-	for last, answer := range slices.Backward(logged) {
-		step := head[len(head)-1]
-		if step.Attempt != last || p.answerAt(step, &result, logged) != answer {
-			break
-		}
-		head = head[:len(head)-1]
-	}
+	result := p.export.Join(joinable)
+	head := p.headSteps(&result, logged)
+
 	joined := &Joined{Key: digestOf(head, result.Replaced)}
 	if isPrefixOfExport(head) {
 		joined.Head = p.answers[:len(head):len(head)]
@@ -163,6 +171,21 @@ func (p *Past) joinAll(log *attempts.Recorded) (*Joined, error) {
 		}
 	}
 	return joined, nil
+}
+
+// headSteps returns the steps of a join that belong in Joined.Head. It omits the attempts at the end that are in their
+// own order and unchanged, because they need no copy.
+func (p *Past) headSteps(result *join.Result, logged []attempts.Answer) []join.Step {
+	head := result.Steps
+	for place, answer := range slices.Backward(logged) {
+		lastStep := head[len(head)-1]
+		isUnchanged := lastStep.Attempt == place && p.answerAt(lastStep, result, logged) == answer
+		if !isUnchanged {
+			break
+		}
+		head = head[:len(head)-1]
+	}
+	return head
 }
 
 // isPrefixOfExport reports whether the steps are the first rows of the export, as they are for most students.
@@ -180,11 +203,13 @@ func (p *Past) answerAt(step join.Step, result *join.Result, logged []attempts.A
 	if step.Attempt == join.None {
 		return p.answers[step.Row]
 	}
-	row := result.Replaced[step.Attempt]
-	if row == join.None {
+	replacedRow := result.Replaced[step.Attempt]
+	if replacedRow == join.None {
 		return logged[step.Attempt]
 	}
-	e := join.Replace(&p.export.Rows[row], eventOf(&logged[step.Attempt]), step.Row != join.None)
+	attempt := eventOf(&logged[step.Attempt])
+	inPlace := step.Row != join.None
+	e := join.Replace(&p.export.Rows[replacedRow], attempt, inPlace)
 	return answerOf(&e)
 }
 

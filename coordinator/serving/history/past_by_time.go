@@ -36,6 +36,8 @@ func (p *Past) joinByTime(log *attempts.Recorded) (*Joined, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// Late answers or corrections may belong among the dataset's answers, so merge the two lists by time.
 	for k, a := range logged {
 		for len(before) > 0 && before[0].Time <= a.Time {
 			joined.Head = append(joined.Head, before[0])
@@ -68,7 +70,9 @@ func (p *Past) before(log *attempts.Recorded) ([]attempts.Answer, error) {
 	}
 	before := make([]attempts.Answer, 0, c.older)
 	for k, a := range p.answers[:c.older] {
-		if seq, ok := c.logged[k]; !ok || seq > log.Seq {
+		seq, matches := c.logged[k]
+		isLogged := matches && seq <= log.Seq
+		if !isLogged {
 			before = append(before, a)
 		}
 	}
@@ -84,14 +88,14 @@ func (p *Past) comparisonFor(log *attempts.Recorded, newest uint64) (*comparison
 		p.comparisons[key] = c
 	}
 	if newest > c.compared {
-		begin, first, err := log.Begin()
+		firstTime, firstSeq, err := log.Begin()
 		if err != nil {
 			return nil, err
 		}
-		c.first = first
+		c.first = firstSeq
 		c.older = len(p.answers)
-		if first != 0 {
-			c.older = sort.Search(len(p.answers), func(k int) bool { return p.answers[k].Time >= begin })
+		if firstSeq != 0 {
+			c.older = sort.Search(len(p.answers), func(k int) bool { return p.answers[k].Time >= firstTime })
 		}
 		if err := p.compare(c, log); err != nil {
 			return nil, err
@@ -99,8 +103,9 @@ func (p *Past) comparisonFor(log *attempts.Recorded, newest uint64) (*comparison
 		c.compared = newest
 	}
 	if c.first > log.Seq { // no timed attempt exists as of log.Seq, so no answer is excluded by its time
-		c = &comparison{older: len(p.answers)}
-		return c, p.compare(c, log)
+		uncached := &comparison{older: len(p.answers)}
+		err := p.compare(uncached, log)
+		return uncached, err
 	}
 	return c, nil
 }
@@ -117,7 +122,9 @@ func (p *Past) compare(c *comparison, log *attempts.Recorded) error {
 	}
 	for k, id := range ids {
 		for _, a := range found[id] {
-			if seq, ok := c.logged[k]; (ok && seq <= a.Seq) || !isSame(&p.answers[k], &a) {
+			seq, ok := c.logged[k]
+			hasEarlierMatch := ok && seq <= a.Seq
+			if hasEarlierMatch || !isSame(&p.answers[k], &a) {
 				continue
 			}
 			if c.logged == nil {
@@ -131,7 +138,10 @@ func (p *Past) compare(c *comparison, log *attempts.Recorded) error {
 
 // isSame reports whether an answer and an attempt with the same ID are the same event. Equal IDs are not enough,
 // because an application may restart its numbering.
-func isSame(a *attempts.Answer, b *attempts.Logged) bool {
-	name := func(skill string) string { return value.WithoutDecimals(value.Name(skill)) }
-	return (a.Correct == b.Correct || b.Corrected) && name(a.Skill) == name(b.Skill)
+func isSame(answer *attempts.Answer, attempt *attempts.Logged) bool {
+	if answer.Correct != attempt.Correct && !attempt.Corrected {
+		return false
+	}
+	normalize := func(skill string) string { return value.WithoutDecimals(value.Name(skill)) }
+	return normalize(answer.Skill) == normalize(attempt.Skill)
 }

@@ -52,12 +52,15 @@ func (q *queue) take(part partKey) map[string]studentKey {
 // read reads a student's answers from the index. Without an index, it scans the part for all students who wait for it.
 func (s *Store) read(ctx context.Context, d *dataset, student studentKey) (*Past, error) {
 	masked := s.mask(d, student.student)
-	part := partKey{d.id, d.multiSkill, dataplane.StudentShard(masked, dataplane.Parts)}
-	if events, ok := s.findInIndex(d, part.part, masked); ok {
+	number := dataplane.StudentShard(masked, dataplane.Parts)
+	if events, ok := s.findInIndex(d, number, masked); ok {
 		p := newPast(lake.Steps(events, d.multiSkill), d.zone)
 		s.students.Put(student, p)
 		return p, nil
 	}
+
+	// Join the queue, and wait until no other scan is running.
+	part := partKey{dataset: d.id, multiSkill: d.multiSkill, part: number}
 	s.queue.add(part, masked, student)
 	select {
 	case s.queue.turn <- struct{}{}:
@@ -68,19 +71,20 @@ func (s *Store) read(ctx context.Context, d *dataset, student studentKey) (*Past
 	if p := s.students.Get(student); p != nil {
 		return p, nil // the previous scan included this student
 	}
-	all := s.queue.take(part)
-	if all == nil { // the previous scan took this student from the queue, but failed
-		all = map[string]studentKey{}
+
+	waiting := s.queue.take(part)
+	if waiting == nil { // the previous scan took this student from the queue, but failed
+		waiting = map[string]studentKey{}
 	}
-	all[masked] = student
-	found, err := readStudents(ctx, s.Blobs, d, slices.Sorted(maps.Keys(all)))
+	waiting[masked] = student
+	pasts, err := readStudents(ctx, s.Blobs, d, slices.Sorted(maps.Keys(waiting)))
 	if err != nil {
 		return nil, fmt.Errorf("training data %s: %w", d.id, err)
 	}
-	for masked, key := range all {
-		s.students.Put(key, found[masked])
+	for id, key := range waiting {
+		s.students.Put(key, pasts[id])
 	}
-	return found[masked], nil
+	return pasts[masked], nil
 }
 
 // readStudents returns the answers of several students, by masked ID. The IDs must be sorted and belong to the same

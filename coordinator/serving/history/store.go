@@ -61,11 +61,12 @@ type studentKey struct{ dataset, multiSkill, student string }
 // New returns an empty Store.
 func New(c Config) *Store {
 	return &Store{
-		Config: c, fingerprint: mask.New(c.MaskKey).Fingerprint(),
-		datasets: lru.New(maxDatasets, func(string, *dataset) int64 { return 1 }),
-		students: lru.New(cacheBytes, func(_ studentKey, p *Past) int64 { return p.bytes }),
-		queue:    newQueue(),
-		indexes:  indexSet{turn: make(chan struct{}, 1), byPart: map[string]*partIndex{}},
+		Config:      c,
+		fingerprint: mask.New(c.MaskKey).Fingerprint(),
+		datasets:    lru.New(maxDatasets, func(string, *dataset) int64 { return 1 }),
+		students:    lru.New(cacheBytes, func(_ studentKey, p *Past) int64 { return p.bytes }),
+		queue:       newQueue(),
+		indexes:     indexSet{turn: make(chan struct{}, 1), byPart: map[string]*partIndex{}},
 	}
 }
 
@@ -77,13 +78,18 @@ func (s *Store) Find(ctx context.Context, model string, version int, student str
 		return &Past{}, nil
 	}
 	d, err := s.datasetOf(ctx, v)
-	if err == nil && !d.lookAgain.IsZero() {
-		s.misses.Add(1)
-	}
-	if err != nil || d.parts == nil {
+	if err != nil {
 		return &Past{}, err
 	}
-	key := studentKey{d.id, d.multiSkill, student}
+	isMissing := !d.lookAgain.IsZero()
+	if isMissing {
+		s.misses.Add(1)
+	}
+	if d.parts == nil {
+		return &Past{}, nil
+	}
+
+	key := studentKey{dataset: d.id, multiSkill: d.multiSkill, student: student}
 	if p := s.students.Get(key); p != nil {
 		return p, nil
 	}

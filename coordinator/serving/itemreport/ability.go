@@ -37,33 +37,53 @@ func sigmoid(z float64) float64 { return 1 / (1 + math.Exp(-z)) }
 
 // EstimateAbilities sets the Ability of one student's responses.
 func EstimateAbilities(responses []Response) {
-	var skills []skillFit
-	for from, to := 0, 0; from < len(responses); from = to {
+	skills := groupBySkill(responses)
+
+	const maxSteps, tolerance = 20, 0.02
+	var general, variance float64
+	largestChange := math.Inf(1)
+	for step := 0; step < maxSteps && largestChange > tolerance; step++ {
+		general, variance, largestChange = newtonStep(general, skills)
+	}
+
+	for _, s := range skills {
+		s.setAbilities(general, variance)
+	}
+}
+
+// groupBySkill returns one skillFit for each run of responses on the same skill.
+func groupBySkill(responses []Response) (skills []skillFit) {
+	from := 0
+	for from < len(responses) {
+		to := from + 1
 		for to < len(responses) && responses[to].Skill == responses[from].Skill {
 			to++
 		}
 		skills = append(skills, skillFit{responses: responses[from:to]})
+		from = to
 	}
-	const maxSteps, tolerance = 20, 0.02
-	general := 0.0
-	variance := 0.0
-	for step, moved := 0, math.Inf(1); step < maxSteps && moved > tolerance; step++ {
-		general, variance, moved = newtonStep(general, skills)
-	}
-	for _, s := range skills {
-		c := s.shrinkage()
-		ability := general + s.offset
-		v := c*skillVariance + c*c*variance
-		for k := range s.responses { // leave-one-out: one Newton step removes the response's own influence from the estimate
-			r := &s.responses[k]
-			p := sigmoid(ability + float64(r.Easiness))
-			r.Ability = float32(ability - (indicatorOf(r.Correct)-p)*v/max(1-p*(1-p)*v, 0.5))
-		}
+	return skills
+}
+
+// setAbilities sets the Ability of the skill's responses, given the general ability and its posterior variance. Each
+// Ability is a leave-one-out estimate: one Newton step removes the response's own influence.
+func (s *skillFit) setAbilities(general, generalVariance float64) {
+	const minDivisor = 0.5 // limits the step for a response with high leverage
+	shrinkage := s.shrinkage()
+	ability := general + s.offset
+	variance := shrinkage*skillVariance + shrinkage*shrinkage*generalVariance
+	for k := range s.responses {
+		r := &s.responses[k]
+		p := sigmoid(ability + float64(r.Easiness))
+		residual := indicatorOf(r.Correct) - p
+		leverage := p * (1 - p) * variance
+		r.Ability = float32(ability - residual*variance/max(1-leverage, minDivisor))
 	}
 }
 
 // newtonStep updates the offsets, and returns the new general ability, its posterior variance and the largest change.
 func newtonStep(general float64, skills []skillFit) (next, variance, moved float64) {
+	// Sum the gradient and the precision of the general ability, with the offsets eliminated from Newton's equations.
 	gradient := -general / studentVariance
 	precision := 1 / studentVariance
 	for k := range skills {
@@ -79,6 +99,8 @@ func newtonStep(general float64, skills []skillFit) (next, variance, moved float
 		gradient += residual - (1-s.shrinkage())*s.gradient
 		precision += s.weight * s.shrinkage()
 	}
+
+	// Solve for the change in general ability, and then for the change in each offset.
 	change := limitStep(gradient / precision)
 	moved = math.Abs(change)
 	for k := range skills {

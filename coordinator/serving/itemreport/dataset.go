@@ -24,12 +24,18 @@ type firstAnswers struct {
 	hasTimes  bool
 }
 
-// firstAnswer is 4·item, plus 2 if it is the student's first answer on its skill, plus 1 if it is correct.
+// firstAnswer packs an item's number and two flags.
 type firstAnswer uint32
 
-func (a firstAnswer) item() int32       { return int32(a >> 2) }
-func (a firstAnswer) beginsSkill() bool { return a&2 != 0 }
-func (a firstAnswer) isCorrect() bool   { return a&1 != 0 }
+const (
+	flagCorrect     = 1
+	flagBeginsSkill = 2 // the answer is the student's first answer on its skill
+	flagBits        = 2 // the item's number is in the bits above the flags
+)
+
+func (a firstAnswer) item() int32       { return int32(a >> flagBits) }
+func (a firstAnswer) beginsSkill() bool { return a&flagBeginsSkill != 0 }
+func (a firstAnswer) isCorrect() bool   { return a&flagCorrect != 0 }
 
 // Count fits a Rasch model to the first answers of a dataset, and counts them by item and ability.
 func Count(data *lake.PackedAnswers) *Counts {
@@ -40,6 +46,7 @@ func Count(data *lake.PackedAnswers) *Counts {
 		counts.Easiness = f.fitItems(items)
 		f.estimateAbilities(items)
 	}
+
 	if f.hasTimes {
 		f.addInOrderOfTime(data, items, sortedAtOnce)
 	} else {
@@ -47,6 +54,7 @@ func Count(data *lake.PackedAnswers) *Counts {
 			items[a.item()].Add(0, f.abilities[k], a.isCorrect())
 		}
 	}
+
 	for item := range items {
 		id := value.ID(data.Items[item])
 		if counts.Items[id] != nil { // the dataset has both 12 and 12.0
@@ -66,7 +74,8 @@ func eachFirstAnswers(data *lake.PackedAnswers, visit func(h *dataplane.History,
 	for student, h := range data.Students.All() {
 		rows = rows[:0]
 		for row, item := range h.Item {
-			if lastStudent[item] != student+1 && data.Items[item] != "" {
+			isFirstAnswer := lastStudent[item] != student+1
+			if isFirstAnswer && data.Items[item] != "" {
 				lastStudent[item] = student + 1
 				rows = append(rows, row)
 			}
@@ -79,7 +88,10 @@ func eachFirstAnswers(data *lake.PackedAnswers, visit func(h *dataplane.History,
 // collectFirstAnswers returns the first answers of a dataset. It also sets the name, the skill and the answer count of
 // each item.
 func collectFirstAnswers(data *lake.PackedAnswers, items []Item) *firstAnswers {
-	f := &firstAnswers{answers: make([]firstAnswer, 0, data.Students.TotalRows()), students: make([]int, len(items))}
+	f := &firstAnswers{
+		answers:  make([]firstAnswer, 0, data.Students.TotalRows()),
+		students: make([]int, len(items)),
+	}
 	eachFirstAnswers(data, func(h *dataplane.History, rows []int) {
 		for _, item := range h.Item {
 			items[item].Answers++
@@ -89,9 +101,11 @@ func collectFirstAnswers(data *lake.PackedAnswers, items []Item) *firstAnswers {
 			items[item].Name = data.Items[item]
 			items[item].Skill = data.Skills[h.Skill[row]]
 			f.students[item]++
-			a := firstAnswer(item)<<2 | firstAnswer(h.Correct[row])
-			if n == 0 || h.Skill[row] != h.Skill[rows[n-1]] {
-				a |= 2
+
+			a := firstAnswer(item)<<flagBits | firstAnswer(h.Correct[row]) // h.Correct is 0 or 1
+			beginsSkill := n == 0 || h.Skill[row] != h.Skill[rows[n-1]]
+			if beginsSkill {
+				a |= flagBeginsSkill
 			}
 			f.answers = append(f.answers, a)
 		}
@@ -104,14 +118,18 @@ func collectFirstAnswers(data *lake.PackedAnswers, items []Item) *firstAnswers {
 
 // fitItems re-estimates each item's easiness from the current abilities. It returns the easiness of an average item.
 func (f *firstAnswers) fitItems(items []Item) (average float32) {
+	// The prior is centered on the log odds of a correct answer, smoothed with one correct and one wrong answer.
 	correct := 1.0
 	for _, a := range f.answers {
 		correct += indicatorOf(a.isCorrect())
 	}
-	center := math.Log(correct / (float64(len(f.answers)) + 2 - correct))
+	wrong := float64(len(f.answers)) + 2 - correct
+	center := math.Log(correct / wrong)
+
+	const newtonSteps = 2
 	gradient := make([]float64, len(items))
 	weight := make([]float64, len(items))
-	for range 2 {
+	for range newtonSteps {
 		clear(gradient)
 		clear(weight)
 		for k, a := range f.answers {
@@ -121,8 +139,9 @@ func (f *firstAnswers) fitItems(items []Item) (average float32) {
 			weight[item] += p * (1 - p)
 		}
 		for k := range items {
-			pull := (center - float64(items[k].Easiness)) / easinessVariance
-			items[k].Easiness += float32((gradient[k] + pull) / (weight[k] + 1/easinessVariance))
+			priorGradient := (center - float64(items[k].Easiness)) / easinessVariance
+			precision := weight[k] + 1/easinessVariance
+			items[k].Easiness += float32((gradient[k] + priorGradient) / precision)
 		}
 	}
 	return float32(center)
@@ -160,30 +179,53 @@ type timedAnswer struct {
 
 // addInOrderOfTime adds the first answers to their items. It takes the items in groups of about groupSize answers.
 func (f *firstAnswers) addInOrderOfTime(data *lake.PackedAnswers, items []Item, groupSize int) {
-	for first := 0; first < len(items); {
-		var byItem [][]timedAnswer
-		end := first
-		for size := 0; end < len(items) && size < groupSize; end++ {
-			byItem = append(byItem, make([]timedAnswer, 0, f.students[end]))
-			size += f.students[end]
-		}
-		index := 0
-		eachFirstAnswers(data, func(h *dataplane.History, rows []int) {
-			for _, row := range rows {
-				if item := int(h.Item[row]); item >= first && item < end {
-					byItem[item-first] = append(byItem[item-first], timedAnswer{timeOf(h, row), index})
-				}
-				index++
-			}
-		})
-		for k, answers := range byItem {
-			slices.SortFunc(answers, func(a, b timedAnswer) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.index, b.index)) })
+	first := 0
+	for first < len(items) {
+		end := f.endOfGroup(first, groupSize)
+		for k, answers := range f.collectTimes(data, first, end) {
+			slices.SortFunc(answers, func(a, b timedAnswer) int {
+				return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.index, b.index))
+			})
+			item := &items[first+k]
 			for _, a := range answers {
-				items[first+k].Add(a.at, f.abilities[a.index], f.answers[a.index].isCorrect())
+				item.Add(a.at, f.abilities[a.index], f.answers[a.index].isCorrect())
 			}
 		}
 		first = end
 	}
+}
+
+// endOfGroup returns the end of the shortest range of items from first on that has at least groupSize first answers, or
+// else the number of items.
+func (f *firstAnswers) endOfGroup(first, groupSize int) int {
+	end := first
+	answers := 0
+	for end < len(f.students) && answers < groupSize {
+		answers += f.students[end]
+		end++
+	}
+	return end
+}
+
+// collectTimes returns the first answers to each of the items [first, end), with their times.
+func (f *firstAnswers) collectTimes(data *lake.PackedAnswers, first, end int) [][]timedAnswer {
+	byItem := make([][]timedAnswer, end-first)
+	for k := range byItem {
+		byItem[k] = make([]timedAnswer, 0, f.students[first+k])
+	}
+
+	index := 0 // in f.answers, which has the order of this pass
+	eachFirstAnswers(data, func(h *dataplane.History, rows []int) {
+		for _, row := range rows {
+			item := int(h.Item[row])
+			if first <= item && item < end {
+				answer := timedAnswer{at: timeOf(h, row), index: index}
+				byItem[item-first] = append(byItem[item-first], answer)
+			}
+			index++
+		}
+	})
+	return byItem
 }
 
 func timeOf(h *dataplane.History, row int) int64 {

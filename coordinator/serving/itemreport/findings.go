@@ -24,6 +24,14 @@ const (
 	largeChange = 1.0
 )
 
+// The ranks of the kinds of finding, from the least to the most urgent.
+const (
+	rankFlat = iota + 1
+	rankChanged
+	rankSuspect
+	rankWrongKey
+)
+
 // Finding is the report on one item.
 type Finding struct {
 	Item string
@@ -43,7 +51,12 @@ func Analyze(trained, live *Counts) []*Finding {
 	findChanges(tested)
 	findWrongKeys(tested)
 	slices.SortFunc(all, func(a, b *Finding) int {
-		return cmp.Or(cmp.Compare(b.rank, a.rank), cmp.Compare(b.score, a.score), cmp.Compare(b.Students, a.Students), cmp.Compare(a.Item, b.Item))
+		return cmp.Or(
+			cmp.Compare(b.rank, a.rank),
+			cmp.Compare(b.score, a.score),
+			cmp.Compare(b.Students, a.Students),
+			cmp.Compare(a.Item, b.Item),
+		)
 	})
 	return all
 }
@@ -57,22 +70,26 @@ func describeItems(sources ...*Counts) (all []*Finding) {
 		}
 		for _, id := range slices.Sorted(maps.Keys(counts.Items)) {
 			item := counts.Items[id]
-			if byID[id] == nil {
-				byID[id] = &Finding{Item: item.Name, ItemReport: wire.ItemReport{Skill: item.Skill}}
-				all = append(all, byID[id])
+			f := byID[id]
+			if f == nil {
+				f = &Finding{Item: item.Name, ItemReport: wire.ItemReport{Skill: item.Skill}}
+				byID[id] = f
+				all = append(all, f)
 			}
-			byID[id].Answers += item.Answers
-			byID[id].periods = append(byID[id].periods, item.Periods...)
+			f.Answers += item.Answers
+			f.periods = append(f.periods, item.Periods...)
 		}
 	}
+
 	for _, f := range all {
 		t := tableOf(f.periods)
 		students, _ := t.total()
 		easiness := t.easiness()
+		difficulty := estimate{value: -easiness.value, err: easiness.err}
 		f.Students = int64(students)
 		f.Correct = t.share()
 		f.ByAbility = t.byAbility()
-		f.Difficulty = estimate{-easiness.value, easiness.err}.interval()
+		f.Difficulty = difficulty.interval()
 		f.Discrimination = t.slope().interval()
 	}
 	return all
@@ -85,11 +102,14 @@ func (f *Finding) report(kind string, rank int, score float64, from int) {
 	f.rank = rank
 	f.score = score
 	f.Reason = explainFinding(kind, f.periods, from)
-	f.Text = map[string]string{
-		wire.ItemWrongKey: "probably a wrong answer key", wire.ItemSuspect: "worth checking",
-		wire.ItemEasier: "has become much easier", wire.ItemHarder: "has become much harder",
-		wire.ItemFlat: "does not distinguish strong from weak students",
-	}[kind]
+	texts := map[string]string{
+		wire.ItemWrongKey: "probably a wrong answer key",
+		wire.ItemSuspect:  "worth checking",
+		wire.ItemEasier:   "has become much easier",
+		wire.ItemHarder:   "has become much harder",
+		wire.ItemFlat:     "does not distinguish strong from weak students",
+	}
+	f.Text = texts[kind]
 	f.Since = ""
 	if from > 0 {
 		f.Since = f.periods[from].date()
@@ -99,6 +119,7 @@ func (f *Finding) report(kind string, rank int, score float64, from int) {
 	}
 }
 
+// findWrongKeys sets each item's probability of a wrong answer key, and reports the items for which it is high.
 func findWrongKeys(items []*Finding) {
 	curves := newKeyTest()
 	prior := newEasinessPrior(items)
@@ -111,9 +132,9 @@ func findWrongKeys(items []*Finding) {
 		f.WrongKey = sigmoid(logOdds)
 		switch {
 		case f.WrongKey >= probable || nobodyPasses(f.periods[from:]):
-			f.report(wire.ItemWrongKey, 4, logOdds, from)
+			f.report(wire.ItemWrongKey, rankWrongKey, logOdds, from)
 		case f.WrongKey >= worthChecking:
-			f.report(wire.ItemSuspect, 3, logOdds, from)
+			f.report(wire.ItemSuspect, rankSuspect, logOdds, from)
 		}
 	}
 }
@@ -129,53 +150,60 @@ func nobodyPasses(periods []period) bool {
 
 // selectSignificant returns the indexes of the p-values that are significant under the procedure of Benjamini and Hochberg
 // (1995).
-func selectSignificant(p []float64) (found []int) {
-	limit := -1.0
-	for k, value := range slices.Sorted(slices.Values(p)) {
-		if value <= falseDiscoveries*float64(k+1)/float64(len(p)) {
-			limit = value
+func selectSignificant(pValues []float64) (indexes []int) {
+	largestSignificant := -1.0
+	for k, p := range slices.Sorted(slices.Values(pValues)) {
+		threshold := falseDiscoveries * float64(k+1) / float64(len(pValues))
+		if p <= threshold {
+			largestSignificant = p
 		}
 	}
-	for k, value := range p {
-		if value <= limit {
-			found = append(found, k)
+	for k, p := range pValues {
+		if p <= largestSignificant {
+			indexes = append(indexes, k)
 		}
 	}
-	return found
+	return indexes
 }
 
+// findFlatItems reports the items that do not distinguish strong from weak students.
 func findFlatItems(items []*Finding) {
-	p := make([]float64, len(items))
+	pValues := make([]float64, len(items))
 	for k, f := range items {
-		d := f.Discrimination
-		p[k] = 1
-		if d.Value < lowSlope/2 {
-			p[k] = upperTail((lowSlope - d.Value) / ((d.High - d.Value) / z95))
+		slope := f.Discrimination
+		pValues[k] = 1
+		if slope.Value < lowSlope/2 {
+			standardError := (slope.High - slope.Value) / z95
+			pValues[k] = upperTail((lowSlope - slope.Value) / standardError)
 		}
 	}
-	for _, k := range selectSignificant(p) {
-		items[k].report(wire.ItemFlat, 1, -p[k], 0)
+	for _, k := range selectSignificant(pValues) {
+		items[k].report(wire.ItemFlat, rankFlat, -pValues[k], 0)
 	}
 }
 
+// findChanges sets each item's possible change points, and reports the items that have become much easier or harder.
 func findChanges(items []*Finding) {
-	p := make([]float64, len(items))
-	changes := make([]change, len(items))
+	pValues := make([]float64, len(items))
+	strongest := make([]change, len(items))
 	for k, f := range items {
-		p[k] = 1
+		pValues[k] = 1
 		f.changes = findCandidates(f.periods)
 		if len(f.changes) == 0 {
 			continue
 		}
-		changes[k] = slices.MaxFunc(f.changes, func(a, b change) int { return cmp.Compare(a.z(), b.z()) })
-		p[k] = min(1, 2*float64(len(f.periods))*upperTail((math.Abs(changes[k].value)-largeChange)/changes[k].err))
+		strongest[k] = slices.MaxFunc(f.changes, func(a, b change) int { return cmp.Compare(a.z(), b.z()) })
+		z := (math.Abs(strongest[k].value) - largeChange) / strongest[k].err
+		comparisons := 2 * float64(len(f.periods)) // Bonferroni correction for two directions and all periods
+		pValues[k] = min(1, comparisons*upperTail(z))
 	}
-	for _, k := range selectSignificant(p) {
+
+	for _, k := range selectSignificant(pValues) {
 		kind := wire.ItemHarder
-		if changes[k].value > 0 {
+		if strongest[k].value > 0 {
 			kind = wire.ItemEasier
 		}
-		items[k].report(kind, 2, -p[k], changes[k].from)
+		items[k].report(kind, rankChanged, -pValues[k], strongest[k].from)
 	}
 }
 
@@ -191,12 +219,20 @@ func findCandidates(periods []period) (changes []change) {
 	for from := 1; from < len(periods); from++ {
 		before := tableOf(periods[:from])
 		after := tableOf(periods[from:])
-		earlier, _ := before.total()
-		if later, _ := after.total(); min(earlier, later) < MinStudents {
+		studentsBefore, _ := before.total()
+		studentsAfter, _ := after.total()
+		if min(studentsBefore, studentsAfter) < MinStudents {
 			continue
 		}
-		if d := after.easiness().minus(before.easiness()); d.z() > minZ || after.slope().minus(before.slope()).z() > minZ {
-			changes = append(changes, change{d, from})
+
+		easinessChange := after.easiness().minus(before.easiness())
+		isCandidate := easinessChange.z() > minZ
+		if !isCandidate {
+			slopeChange := after.slope().minus(before.slope())
+			isCandidate = slopeChange.z() > minZ
+		}
+		if isCandidate {
+			changes = append(changes, change{estimate: easinessChange, from: from})
 		}
 	}
 	return changes

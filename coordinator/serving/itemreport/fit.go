@@ -13,7 +13,7 @@ const z95 = 1.96
 type estimate struct{ value, err float64 }
 
 func (e estimate) minus(o estimate) estimate {
-	return estimate{e.value - o.value, math.Hypot(e.err, o.err)}
+	return estimate{value: e.value - o.value, err: math.Hypot(e.err, o.err)}
 }
 
 // z returns the distance from 0 in standard errors.
@@ -25,14 +25,16 @@ func (e estimate) interval() wire.Estimate {
 
 // easiness fits the Rasch model to a table. A weak prior keeps the result finite if all answers are correct or all are wrong.
 func (t *table) easiness() estimate {
-	intercept, _ := t.regress(1e-9)
+	const slopeVariance = 1e-9 // fixes the slope at 1, as in the Rasch model
+	intercept, _ := t.regress(slopeVariance)
 	return intercept
 }
 
 // slope returns the slope of a logistic regression on ability. It is 1 for a typical item, and the prior keeps it near
 // 1 if there are few answers.
 func (t *table) slope() estimate {
-	_, slope := t.regress(0.5)
+	const slopeVariance = 0.5
+	_, slope := t.regress(slopeVariance)
 	return slope
 }
 
@@ -41,6 +43,8 @@ func (t *table) regress(slopeVariance float64) (intercept, slope estimate) {
 	const interceptVariance, maxSteps, tolerance = 16, 30, 1e-4
 	slope.value = 1
 	for range maxSteps {
+		// Newton's method: g is the gradient of the log posterior, and h is its negative Hessian. Index 0 stands for the
+		// intercept, and index 1 for the slope. Both start with the terms of the priors.
 		g0 := -intercept.value / interceptVariance
 		g1 := (1 - slope.value) / slopeVariance
 		h00 := 1.0 / interceptVariance
@@ -60,12 +64,14 @@ func (t *table) regress(slopeVariance float64) (intercept, slope estimate) {
 			h01 += weight * x
 			h11 += weight * x * x
 		}
+
+		// Solve h·d = g for the step d, and limit its elements to 1. The standard errors come from the inverse of h.
 		det := h00*h11 - h01*h01
 		d0 := (h11*g0 - h01*g1) / det
 		d1 := (h00*g1 - h01*g0) / det
 		damping := max(1, math.Abs(d0), math.Abs(d1))
-		intercept = estimate{intercept.value + d0/damping, math.Sqrt(h11 / det)}
-		slope = estimate{slope.value + d1/damping, math.Sqrt(h00 / det)}
+		intercept = estimate{value: intercept.value + d0/damping, err: math.Sqrt(h11 / det)}
+		slope = estimate{value: slope.value + d1/damping, err: math.Sqrt(h00 / det)}
 		if math.Abs(d0)+math.Abs(d1) < tolerance {
 			break
 		}
@@ -88,19 +94,27 @@ func (t *table) share() wire.Estimate {
 // individual student.
 func (t *table) byAbility() (groups []wire.AbilityGroup) {
 	const maxGroups, minSize = 6, 5
-	left, _ := t.total()
-	size := max(left/maxGroups, minSize)
-	var students, correct, abilities float64
+	remaining, _ := t.total()
+	targetSize := max(remaining/maxGroups, minSize)
+
+	var students, correct, abilitySum float64 // of the current group
 	for bin, c := range t {
 		students += c.students
 		correct += c.correct
-		abilities += c.students * abilityOf(bin)
-		left -= c.students
-		if (students >= size && left >= minSize) || (students >= minSize && left == 0) {
-			groups = append(groups, wire.AbilityGroup{Ability: abilities / students, Students: int64(students), Correct: int64(correct)})
+		abilitySum += c.students * abilityOf(bin)
+		remaining -= c.students
+
+		isFull := students >= targetSize && remaining >= minSize // the remaining students must be able to form a group
+		isLast := students >= minSize && remaining == 0
+		if isFull || isLast {
+			groups = append(groups, wire.AbilityGroup{
+				Ability:  abilitySum / students,
+				Students: int64(students),
+				Correct:  int64(correct),
+			})
 			students = 0
 			correct = 0
-			abilities = 0
+			abilitySum = 0
 		}
 	}
 	return groups

@@ -34,16 +34,19 @@ func newCurve(p func(ability float64) float64) (c curve) {
 // logLikelihoods returns the log likelihood of a table under each curve, as if the table had at most maxStudents students.
 func logLikelihoods(curves []curve, t *table, maxStudents float64) []float64 {
 	students, _ := t.total()
-	all := make([]float64, len(curves))
-	temper := min(1, maxStudents/students)
+	scale := min(1, maxStudents/students)
+	sums := make([]float64, len(curves))
 	for bin, c := range t {
-		correct := temper * c.correct
-		wrong := temper * (c.students - c.correct)
-		for k := 0; k < len(all) && c.students > 0; k++ {
-			all[k] += correct*curves[k].logCorrect[bin] + wrong*curves[k].logWrong[bin]
+		if c.students <= 0 {
+			continue
+		}
+		correct := scale * c.correct
+		wrong := scale * (c.students - c.correct)
+		for k := range sums {
+			sums[k] += correct*curves[k].logCorrect[bin] + wrong*curves[k].logWrong[bin]
 		}
 	}
-	return all
+	return sums
 }
 
 // logMean returns the logarithm of a weighted sum of likelihoods, which is their mean if the weights sum to 1. Both
@@ -51,9 +54,10 @@ func logLikelihoods(curves []curve, t *table, maxStudents float64) []float64 {
 func logMean(weights, likelihoods []float64) float64 {
 	const negligible = 15 // skip terms that are smaller than the largest term by a factor of e^15
 	largest := math.Inf(-1)
-	sum := 0.0
+	sum := 0.0 // relative to the largest term so far, which prevents underflow
 	for k, w := range weights {
-		switch term := w + likelihoods[k]; {
+		term := w + likelihoods[k]
+		switch {
 		case term > largest:
 			sum = 1 + sum*math.Exp(largest-term)
 			largest = term
@@ -77,13 +81,18 @@ type keyTest struct {
 
 // newKeyTest returns a keyTest without a prior; see withPrior.
 func newKeyTest() *keyTest {
-	t := &keyTest{typed: []curve{newCurve(func(float64) float64 { return 0.001 }), newCurve(func(float64) float64 { return 0.015 })}}
-	for k := range easinessPoints {
+	t := &keyTest{}
+	for _, matchRate := range []float64{0.001, 0.015} { // how often a typed answer matches the wrong key
+		t.typed = append(t.typed, newCurve(func(float64) float64 { return matchRate }))
+	}
+	for point := range easinessPoints {
 		for _, s := range slopePrior {
-			knows := func(ability float64) float64 { return sigmoid(easinessAt(k) + s.slope*ability) }
+			knows := func(ability float64) float64 { return sigmoid(easinessAt(point) + s.slope*ability) }
+			isMistaken := func(ability float64) float64 { return 1 - knows(ability) }
+			picksKeyedOption := func(ability float64) float64 { return isMistaken(ability) / 3 }
 			t.sound = append(t.sound, newCurve(knows))
-			t.twoOptions = append(t.twoOptions, newCurve(func(ability float64) float64 { return 1 - knows(ability) }))
-			t.fourOptions = append(t.fourOptions, newCurve(func(ability float64) float64 { return (1 - knows(ability)) / 3 }))
+			t.twoOptions = append(t.twoOptions, newCurve(isMistaken))
+			t.fourOptions = append(t.fourOptions, newCurve(picksKeyedOption))
 		}
 	}
 	return t
@@ -101,6 +110,7 @@ func (k *keyTest) withPrior(center, spread float64) *keyTest {
 		density[point] = (1-outliers)*math.Exp(-z*z/2) + outliers/wider*math.Exp(-z*z/(2*wider*wider))
 		total += density[point]
 	}
+
 	test := *k
 	test.logPrior = make([]float64, 0, len(k.sound))
 	for _, d := range density {
@@ -116,17 +126,20 @@ func (k *keyTest) withPrior(center, spread float64) *keyTest {
 func (k *keyTest) ifWrong(weights []float64, t *table) float64 {
 	third := math.Log(1.0 / 3)
 	half := math.Log(0.5)
-	return logMean([]float64{third, third, third}, []float64{
-		logMean(weights, logLikelihoods(k.twoOptions, t, maxEvidence)),
-		logMean(weights, logLikelihoods(k.fourOptions, t, maxEvidence)),
-		logMean([]float64{half, half}, logLikelihoods(k.typed, t, maxEvidence)),
-	})
+	twoOptions := logMean(weights, logLikelihoods(k.twoOptions, t, maxEvidence))
+	fourOptions := logMean(weights, logLikelihoods(k.fourOptions, t, maxEvidence))
+	typed := logMean([]float64{half, half}, logLikelihoods(k.typed, t, maxEvidence))
+
+	// The three kinds of item are equally probable.
+	return logMean([]float64{third, third, third}, []float64{twoOptions, fourOptions, typed})
 }
 
 // logBayesFactor returns the log Bayes factor for a wrong key, with k.logPrior as the prior of the item's easiness and
 // slope.
 func (k *keyTest) logBayesFactor(t *table) float64 {
-	return k.ifWrong(k.logPrior, t) - logMean(k.logPrior, logLikelihoods(k.sound, t, maxEvidence))
+	wrong := k.ifWrong(k.logPrior, t)
+	sound := logMean(k.logPrior, logLikelihoods(k.sound, t, maxEvidence))
+	return wrong - sound
 }
 
 // Prior odds, relative to an item that has a sound key and does not change.
@@ -138,15 +151,21 @@ const (
 
 // logOddsOfBreak returns the log odds that the key was sound for the earlier answers and wrong for the later answers.
 func (k *keyTest) logOddsOfBreak(before, after *table) float64 {
-	const remembered = 60 // caps the effective number of earlier students, because items drift over time
-	weights := logLikelihoods(k.sound, before, remembered)
-	total := logMean(k.logPrior, weights)
-	for point := range weights {
-		weights[point] += k.logPrior[point] - total
+	// Compute the log posterior of the item's easiness and slope from the earlier answers, by Bayes' rule.
+	const maxEarlierStudents = 60 // caps the effective number of earlier students, because items drift over time
+	posterior := logLikelihoods(k.sound, before, maxEarlierStudents)
+	evidence := logMean(k.logPrior, posterior)
+	for point := range posterior {
+		posterior[point] += k.logPrior[point] - evidence
 	}
-	sound := logLikelihoods(k.sound, after, maxEvidence)
-	otherwise := logMean([]float64{0, math.Log(rewrittenOdds)}, []float64{logMean(weights, sound), logMean(k.logPrior, sound)})
-	return math.Log(brokeOdds) + k.ifWrong(weights, after) - otherwise
+
+	// If the key is still sound, the item is either unchanged, or was rewritten so that the prior applies again.
+	later := logLikelihoods(k.sound, after, maxEvidence)
+	unchanged := logMean(posterior, later)
+	rewritten := logMean(k.logPrior, later)
+	stillSound := logMean([]float64{0, math.Log(rewrittenOdds)}, []float64{unchanged, rewritten})
+
+	return math.Log(brokeOdds) + k.ifWrong(posterior, after) - stillSound
 }
 
 // wrongKey returns the log odds that an item's key is currently wrong, and the index of the first period with the wrong
@@ -158,11 +177,15 @@ func (k *keyTest) wrongKey(periods []period, changes []change) (logOdds float64,
 	for _, c := range changes {
 		before := tableOf(periods[:c.from])
 		after := tableOf(periods[c.from:])
-		if evidence := k.logBayesFactor(&after); evidence < repaired {
-			logOdds = math.Log(wrongOdds) + evidence
+		laterEvidence := k.logBayesFactor(&after)
+		if laterEvidence < repaired {
+			logOdds = math.Log(wrongOdds) + laterEvidence
 			from = 0
-		} else if odds := k.logOddsOfBreak(&before, &after); odds > logOdds {
-			logOdds = odds
+			continue
+		}
+		breakLogOdds := k.logOddsOfBreak(&before, &after)
+		if breakLogOdds > logOdds {
+			logOdds = breakLogOdds
 			from = c.from
 		}
 	}

@@ -20,32 +20,40 @@ type Answer struct {
 // Abilities returns the student's ability at each first answer to an item, by the answer's index. It uses the easiness of the
 // items in c; other items count as average.
 func (c *Counts) Abilities(history []Answer) map[int]float32 {
-	var rows []int
-	seen := map[string]bool{}
-	for row, a := range history {
-		if id := value.ID(a.Item); id != "" && !seen[id] {
-			seen[id] = true
-			rows = append(rows, row)
-		}
-	}
-	slices.SortStableFunc(rows, func(a, b int) int { return cmp.Compare(history[a].Skill, history[b].Skill) })
+	rows := firstAnswerRows(history)
 	responses := make([]Response, len(rows))
 	skill := int32(0)
 	for k, row := range rows {
-		if k > 0 && history[row].Skill != history[rows[k-1]].Skill {
+		a := &history[row]
+		if k > 0 && a.Skill != history[rows[k-1]].Skill {
 			skill++
 		}
-		responses[k] = Response{Skill: skill, Easiness: c.Easiness, Correct: history[row].Correct}
-		if item := c.Items[value.ID(history[row].Item)]; item != nil {
+		responses[k] = Response{Skill: skill, Easiness: c.Easiness, Correct: a.Correct}
+		if item := c.Items[value.ID(a.Item)]; item != nil {
 			responses[k].Easiness = item.Easiness
 		}
 	}
 	EstimateAbilities(responses)
+
 	abilities := make(map[int]float32, len(rows))
 	for k, row := range rows {
 		abilities[row] = responses[k].Ability
 	}
 	return abilities
+}
+
+// firstAnswerRows returns the index in history of the first answer to each item, sorted by skill.
+func firstAnswerRows(history []Answer) (rows []int) {
+	seen := map[string]bool{}
+	for row, a := range history {
+		id := value.ID(a.Item)
+		if id != "" && !seen[id] {
+			seen[id] = true
+			rows = append(rows, row)
+		}
+	}
+	slices.SortStableFunc(rows, func(a, b int) int { return cmp.Compare(history[a].Skill, history[b].Skill) })
+	return rows
 }
 
 // AddLive counts a live answer, given at a time in Unix milliseconds. trained has the counts of the training data. ability is
@@ -56,12 +64,13 @@ func (c *Counts) AddLive(trained *Counts, a Answer, at int64, first bool, abilit
 	if trained.Items[id] != nil {
 		limit *= 2
 	}
-	if c.Items[id] == nil && len(c.Items) < limit {
-		c.Items[id] = &Item{Name: a.Item, Skill: a.Skill}
-	}
 	item := c.Items[id]
 	if item == nil {
-		return
+		if len(c.Items) >= limit {
+			return
+		}
+		item = &Item{Name: a.Item, Skill: a.Skill}
+		c.Items[id] = item
 	}
 	item.Answers++
 	if first {

@@ -12,6 +12,7 @@ type easinessPrior struct {
 	spread  float64            // standard deviation around a skill's center
 }
 
+// newEasinessPrior estimates the prior from a catalogue's items. It uses defaults if there are too few items.
 func newEasinessPrior(items []*Finding) easinessPrior {
 	const minItems, defaultCenter, defaultSpread = 10, 0.5, 1.5
 	if len(items) < minItems {
@@ -37,9 +38,11 @@ func skillCenters(items []*Finding) map[string]float64 {
 	var all []float64
 	bySkill := map[string][]float64{}
 	for _, f := range items {
-		all = append(all, -f.Difficulty.Value)
-		bySkill[f.Skill] = append(bySkill[f.Skill], -f.Difficulty.Value)
+		easiness := -f.Difficulty.Value
+		all = append(all, easiness)
+		bySkill[f.Skill] = append(bySkill[f.Skill], easiness)
 	}
+
 	center := quantile(all, 0.5)
 	centers := map[string]float64{}
 	for skill, values := range bySkill {
@@ -55,13 +58,14 @@ func skillCenters(items []*Finding) map[string]float64 {
 func spreadAround(centers map[string]float64, items []*Finding) float64 {
 	const deciles = 2.56 // the distance from the 10th to the 90th percentile of a normal distribution, in standard deviations
 	const minSpread = 0.8
-	var residuals, errs []float64
+	var residuals, standardErrors []float64
 	for _, f := range items {
-		residuals = append(residuals, -f.Difficulty.Value-centers[f.Skill])
-		errs = append(errs, (f.Difficulty.High-f.Difficulty.Value)/z95)
+		easiness := -f.Difficulty.Value
+		residuals = append(residuals, easiness-centers[f.Skill])
+		standardErrors = append(standardErrors, (f.Difficulty.High-f.Difficulty.Value)/z95)
 	}
 	observed := (quantile(residuals, 0.9) - quantile(residuals, 0.1)) / deciles
-	noise := quantile(errs, 0.5)
+	noise := quantile(standardErrors, 0.5)
 	return math.Sqrt(max(observed*observed-noise*noise, minSpread*minSpread))
 }
 

@@ -18,13 +18,14 @@ func (g group) describe(format string) string {
 	if g.correct == 0 || g.correct == g.students {
 		return text
 	}
-	return fmt.Sprintf("%s (%.0f %%)", text, min(max(100*g.fraction(), 1), 99))
+	percent := min(max(100*g.fraction(), 1), 99) // rounding must not suggest none or all
+	return fmt.Sprintf("%s (%.0f %%)", text, percent)
 }
 
 // everyone returns the group of all students.
 func (t *table) everyone() group {
 	students, correct := t.total()
-	return group{students, correct}
+	return group{students: students, correct: correct}
 }
 
 // quarter returns at least a quarter of the students, taken bin by bin from the bin first in the direction step.
@@ -75,17 +76,24 @@ func explainAnswers(t *table) string {
 	case fewPass:
 		return text + ", including only " + strongest.describe("the %.0f strongest")
 	}
-	comparison := "did little better"
-	switch {
-	case strongest.fraction() < weakest.fraction():
-		comparison = "did worse"
-	case strongest.fraction() == weakest.fraction():
-		comparison = "did no better"
-	case strongest.fraction() > weakest.fraction()+0.25:
-		comparison = "did better"
-	}
+	comparison := describeComparison(strongest.fraction(), weakest.fraction())
 	return fmt.Sprintf("%s, and strong students %s than weak students: %s against %s",
 		text, comparison, strongest.describe("the %.0f strongest"), weakest.describe("the %.0f weakest"))
+}
+
+// describeComparison says how strong students did compared with weak students, given their fractions of correct answers.
+func describeComparison(strong, weak float64) string {
+	const clearLead = 0.25
+	switch {
+	case strong < weak:
+		return "did worse"
+	case strong == weak:
+		return "did no better"
+	case strong > weak+clearLead:
+		return "did better"
+	default:
+		return "did little better"
+	}
 }
 
 // date returns the date of the period's first answer, such as 2027-06-14, or "" if it is unknown.

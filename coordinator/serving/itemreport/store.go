@@ -11,9 +11,10 @@ import (
 // Write stores the counts as JSON, and returns the hash of the blob.
 func (c *Counts) Write(ctx context.Context, b lake.Blobs) (hash string, err error) {
 	text, err := json.Marshal(c)
-	if err == nil {
-		hash, err = lake.Write(ctx, b, text)
+	if err != nil {
+		return "", fmt.Errorf("store the item counts: %w", err)
 	}
+	hash, err = lake.Write(ctx, b, text)
 	if err != nil {
 		return "", fmt.Errorf("store the item counts: %w", err)
 	}
@@ -22,12 +23,12 @@ func (c *Counts) Write(ctx context.Context, b lake.Blobs) (hash string, err erro
 
 // Read reads counts that Write has stored.
 func Read(ctx context.Context, b lake.Blobs, hash string) (*Counts, error) {
-	c := &Counts{}
 	text, err := lake.Read(ctx, b, hash)
-	if err == nil {
-		err = json.Unmarshal(text, c)
-	}
 	if err != nil {
+		return nil, fmt.Errorf("read the item counts: %w", err)
+	}
+	c := &Counts{}
+	if err := json.Unmarshal(text, c); err != nil {
 		return nil, fmt.Errorf("read the item counts: %w", err)
 	}
 	return c, nil

@@ -43,6 +43,13 @@ type binCounts []binCount
 // binCount is a bin number, its count of correct answers and its count of wrong answers.
 type binCount [3]int64
 
+// The elements of a binCount.
+const (
+	binNumber = iota
+	binRight
+	binWrong
+)
+
 // splitGroup is a group of answers in one of the splits.
 type splitGroup struct{ split, group string }
 
@@ -56,13 +63,15 @@ func groupsOf(e *entry, known bool) []splitGroup {
 	case e.Again:
 		question = metric.SeenBefore
 	case !known:
-		question = metric.QuestionGroup(0)
+		question = metric.QuestionGroup(0) // the group of items without training answers
 	}
 	groups := []splitGroup{
-		{byEarlier, metric.EarlierGroups()[e.Earlier]}, {byPause, metric.PauseGroups()[e.Pause]}, {byQuestion, metric.QuestionGroups()[question]},
+		{split: byEarlier, group: metric.EarlierGroups()[e.Earlier]},
+		{split: byPause, group: metric.PauseGroups()[e.Pause]},
+		{split: byQuestion, group: metric.QuestionGroups()[question]},
 	}
 	if e.Mastered {
-		groups = append(groups, splitGroup{byMastery, wire.Mastered})
+		groups = append(groups, splitGroup{split: byMastery, group: wire.Mastered})
 	}
 	return groups
 }
@@ -74,30 +83,34 @@ func (c *liveCounts) add(day string, groups []splitGroup, bin int64, right bool,
 		splits = map[string]map[string]binCounts{byEarlier: {}, byPause: {}, byQuestion: {}, byMastery: {}}
 		c.Days[day] = splits
 	}
-	for _, at := range groups {
-		splits[at.split][at.group] = splits[at.split][at.group].add(bin, right, times)
+	for _, g := range groups {
+		byGroup := splits[g.split]
+		byGroup[g.group] = byGroup[g.group].add(bin, right, times)
 	}
 }
 
 // add adds times to a bin's count of correct or wrong answers, and returns the updated slice. times may be negative.
 func (b binCounts) add(bin int64, right bool, times int64) binCounts {
-	k, found := slices.BinarySearchFunc(b, bin, func(one binCount, bin int64) int { return cmp.Compare(one[0], bin) })
+	k, found := slices.BinarySearchFunc(b, bin, func(count binCount, bin int64) int {
+		return cmp.Compare(count[binNumber], bin)
+	})
 	if !found {
-		b = slices.Insert(b, k, binCount{bin})
+		b = slices.Insert(b, k, binCount{binNumber: bin})
 	}
 	if right {
-		b[k][1] += times
+		b[k][binRight] += times
 	} else {
-		b[k][2] += times
+		b[k][binWrong] += times
 	}
 	return b
 }
 
 // addTo adds the counts to sum.
 func (b binCounts) addTo(sum *wire.AnswerCounts) {
-	for _, one := range b {
-		sum.Right[one[0]] += one[1]
-		sum.Wrong[one[0]] += one[2]
+	for _, count := range b {
+		bin := count[binNumber]
+		sum.Right[bin] += count[binRight]
+		sum.Wrong[bin] += count[binWrong]
 	}
 }
 
@@ -113,19 +126,23 @@ func (c *liveCounts) addSegment(segment wire.AttemptSegment, groups map[group][]
 			}
 		}
 	}
+
 	for _, entries := range groups {
 		for k := range entries {
 			e := &entries[k]
-			if e.P < 0 || e.first < segment.First {
+			hasNoPrediction := e.P < 0
+			correctsEarlierSegment := e.first < segment.First
+			if hasNoPrediction || correctsEarlierSegment {
 				continue
 			}
 			p, known := correctedOf(e, trained, learned)
 			bin := int64(wire.BinOf(p))
-			groups := groupsOf(e, known)
+			day := days[e.first]
+			splitGroups := groupsOf(e, known)
 			if e.corrects {
-				c.add(days[e.first], groups, bin, e.wasRight, -1)
+				c.add(day, splitGroups, bin, e.wasRight, -1)
 			}
-			c.add(days[e.first], groups, bin, e.right, 1)
+			c.add(day, splitGroups, bin, e.right, 1)
 		}
 	}
 }
@@ -145,7 +162,10 @@ func correctedOf(e *entry, trained *trainedQuestions, learned checkpoint.Learned
 	if skill == nil {
 		return sums.Correct(e.P), known
 	}
-	odds := float64(float64(e.P) * kernels.Exp(float64(rating.Easiness(skill.Question, sums))))
+
+	// Multiply the odds of the prediction by e^easiness. The outer conversion prevents a fused multiply-add.
+	easiness := float64(rating.Easiness(skill.Question, sums))
+	odds := float64(float64(e.P) * kernels.Exp(easiness))
 	return odds / (odds + 1 - float64(e.P)), known
 }
 
@@ -159,7 +179,8 @@ func writeCounts(ctx context.Context, b lake.Blobs, c *liveCounts) (hash string,
 	if err := w.Close(); err != nil {
 		return "", fmt.Errorf("encode live counts: %w", err)
 	}
-	if hash, err = lake.Write(ctx, b, text.Bytes()); err != nil {
+	hash, err = lake.Write(ctx, b, text.Bytes())
+	if err != nil {
 		return "", fmt.Errorf("store live counts: %w", err)
 	}
 	return hash, nil

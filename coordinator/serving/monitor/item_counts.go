@@ -26,7 +26,9 @@ func itemCountsOf(v *state.View, model string, version int) (hash string, err er
 	if !ok || stage.Kind != stagekind.Items {
 		return "", nil
 	}
-	if j, ok := v.Job(nil, m.Job); ok && !j.Status.Final() && !stage.Status.Final() {
+	job, ok := v.Job(nil, m.Job)
+	isPending := ok && !job.Status.Final() && !stage.Status.Final()
+	if isPending {
 		return "", errReportPending
 	}
 	hash = stage.Outputs[stagekind.ItemCounts]
@@ -39,17 +41,18 @@ func itemCountsOf(v *state.View, model string, version int) (hash string, err er
 // trainedItems returns the item counts of a version's training data, or nil if it has none. The caller must not change them.
 func (s *Service) trainedItems(ctx context.Context, v *state.View, model string, version int) (*itemreport.Counts, error) {
 	hash, err := itemCountsOf(v, model, version)
-	if hash == "" {
+	if err != nil || hash == "" {
 		return nil, err
 	}
 	if c := s.reports.trained.Get(hash); c != nil {
 		return c, nil
 	}
 	c, err := itemreport.Read(ctx, s.Blobs, hash)
-	if err == nil {
-		s.reports.trained.Put(hash, c)
+	if err != nil {
+		return nil, err
 	}
-	return c, err
+	s.reports.trained.Put(hash, c)
+	return c, nil
 }
 
 // ratedAnswer is a live answer with the ability of its student.
@@ -89,7 +92,8 @@ func (s *Service) rateAnswers(ctx context.Context, of *wire.QuestionSums, items 
 	var seqs []uint64
 	var counted []*entry
 	for k := range entries {
-		if e := &entries[k]; !e.corrects && e.item != "" {
+		e := &entries[k]
+		if !e.corrects && e.item != "" {
 			seqs = append(seqs, e.first)
 			counted = append(counted, e)
 		}
@@ -97,6 +101,7 @@ func (s *Service) rateAnswers(ctx context.Context, of *wire.QuestionSums, items 
 	if len(seqs) == 0 {
 		return nil
 	}
+
 	answers, places, err := s.AnswersOf(ctx, of.Model, of.Version, recorded, seqs)
 	if err != nil {
 		return err
@@ -107,12 +112,18 @@ func (s *Service) rateAnswers(ctx context.Context, of *wire.QuestionSums, items 
 	}
 	abilities := items.Abilities(history)
 	for k, seq := range seqs {
-		place, counts := places[seq]
-		if !counts {
+		place, ok := places[seq]
+		if !ok { // the answer is excluded
 			continue
 		}
-		ability, first := abilities[int(place)]
-		counted[k].rated = &ratedAnswer{history[place], seq, answers[place].Time / 1000, first, ability}
+		ability, isFirst := abilities[int(place)]
+		counted[k].rated = &ratedAnswer{
+			Answer:  history[place],
+			seq:     seq,
+			at:      answers[place].Time / 1000, // from microseconds to milliseconds
+			first:   isFirst,
+			ability: ability,
+		}
 	}
 	return nil
 }

@@ -38,29 +38,32 @@ func newReportCache() reportCache {
 }
 
 // findingsOf returns the item report of a version, or nil if it has none. The caller must not change it.
-func (s *Service) findingsOf(ctx context.Context, v *state.View, m wire.ServedModel) (_ []*itemreport.Finding, err error) {
-	a := &analysis{}
-	key := fmt.Sprint(m.Name, "@", m.Version)
-	if a.trained, err = itemCountsOf(v, m.Name, m.Version); a.trained == "" {
+func (s *Service) findingsOf(ctx context.Context, v *state.View, m wire.ServedModel) ([]*itemreport.Finding, error) {
+	trainedHash, err := itemCountsOf(v, m.Name, m.Version)
+	if err != nil || trainedHash == "" {
 		return nil, err
 	}
-	if q, ok := v.Questions(m.Name, m.Version); ok {
-		a.live = q.Counts
+	liveHash := ""
+	if stored, ok := v.Questions(m.Name, m.Version); ok {
+		liveHash = stored.Counts
 	}
-	if cached := s.reports.analyzed.Get(key); cached != nil && cached.trained == a.trained && cached.live == a.live {
+	key := fmt.Sprint(m.Name, "@", m.Version)
+	cached := s.reports.analyzed.Get(key)
+	if cached != nil && cached.trained == trainedHash && cached.live == liveHash {
 		return cached.findings, nil
 	}
+
 	trained, err := s.trainedItems(ctx, v, m.Name, m.Version)
 	if err != nil {
 		return nil, err
 	}
-	live, err := readCounts(ctx, s.Blobs, a.live)
+	live, err := readCounts(ctx, s.Blobs, liveHash)
 	if err != nil {
 		return nil, err
 	}
-	a.findings = itemreport.Analyze(trained, live.Items)
-	s.reports.analyzed.Put(key, a)
-	return a.findings, nil
+	findings := itemreport.Analyze(trained, live.Items)
+	s.reports.analyzed.Put(key, &analysis{trained: trainedHash, live: liveHash, findings: findings})
+	return findings, nil
 }
 
 // WrongKeys returns the items that probably have a wrong answer key, for each model with traffic. While the report of a new

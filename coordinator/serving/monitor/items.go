@@ -34,9 +34,12 @@ func (s *Service) serveItems(r *http.Request) (reply wire.ItemsReply, err error)
 		return reply, err
 	}
 	v := s.State.Read()
-	if reply.Model, err = reportedVersion(v, cmp.Or(r.Header.Get(wire.HeaderModel), r.URL.Query().Get("model"))); err != nil {
+	ref := cmp.Or(r.Header.Get(wire.HeaderModel), r.URL.Query().Get("model"))
+	reply.Model, err = reportedVersion(v, ref)
+	if err != nil {
 		return reply, err
 	}
+
 	report, err := s.resolvedReportOf(r.Context(), v, reply.Model)
 	switch {
 	case errors.Is(err, errReportPending):
@@ -50,9 +53,10 @@ func (s *Service) serveItems(r *http.Request) (reply wire.ItemsReply, err error)
 	if err != nil {
 		return reply, err
 	}
-	reply.Items = report.annotate(joinItems(report.findings, live))
-	reply.Total = len(reply.Items)
-	reply.Items = reply.Items[:min(limit, len(reply.Items))]
+
+	items := report.annotate(joinItems(report.findings, live))
+	reply.Total = len(items)
+	reply.Items = items[:min(limit, len(items))]
 	return reply, nil
 }
 
@@ -74,45 +78,51 @@ func whyNoReport(v *state.View, m wire.ServedModel) string {
 func reportedVersion(v *state.View, ref string) (wire.ServedModel, error) {
 	name, alias, _ := strings.Cut(ref, "@")
 	served, err := servedVersion(v, name)
-	if (err == nil && alias == "") || name == "" {
+	isDefaultModel := name == ""
+	isServedByName := err == nil && alias == ""
+	if isDefaultModel || isServedByName {
 		return served, err
 	}
 	version, ok := v.VersionNamed(nil, name, cmp.Or(alias, wire.Latest))
 	if !ok {
-		return served, &wire.Error{Code: wire.CodeNotFound, Message: "no model version " + strconv.Quote(ref) + " is registered"}
+		message := "no model version " + strconv.Quote(ref) + " is registered"
+		return served, &wire.Error{Code: wire.CodeNotFound, Message: message}
 	}
 	return wire.ServedModel{Name: name, Version: version.Version}, nil
 }
 
 // joinItems merges the live statistics into the item reports. Items with a finding come first. The other items follow
 // by descending absolute deviation, which counts as 0 if the item has too few live answers.
-func joinItems(findings []*itemreport.Finding, live []wire.LiveItem) []wire.LiveItem {
-	all := make([]wire.LiveItem, len(findings))
-	places := make(map[string]int, len(findings))
-	found := 0
-	for k, f := range findings {
-		all[k] = wire.LiveItem{Item: f.Item, Report: &f.ItemReport}
-		places[value.ID(f.Item)] = k
+func joinItems(reports []*itemreport.Finding, live []wire.LiveItem) []wire.LiveItem {
+	items := make([]wire.LiveItem, len(reports))
+	indexOf := make(map[string]int, len(reports)) // by value.ID of the item
+	withFinding := 0                              // the reports with a finding are at the front already
+	for k, f := range reports {
+		items[k] = wire.LiveItem{Item: f.Item, Report: &f.ItemReport}
+		indexOf[value.ID(f.Item)] = k
 		if f.Finding != "" {
-			found++
+			withFinding++
 		}
 	}
 	for _, item := range live {
-		if k, ok := places[value.ID(item.Item)]; ok {
-			item.Report = all[k].Report
-			all[k] = item
+		if k, ok := indexOf[value.ID(item.Item)]; ok {
+			item.Report = items[k].Report
+			items[k] = item
 		} else {
-			all = append(all, item)
+			items = append(items, item)
 		}
 	}
+
 	deviation := func(i *wire.LiveItem) float64 {
 		if i.Answers < itemreport.MinStudents {
 			return 0
 		}
 		return math.Abs(i.Deviation)
 	}
-	slices.SortStableFunc(all[found:], func(a, b wire.LiveItem) int { return cmp.Compare(deviation(&b), deviation(&a)) })
-	return all
+	slices.SortStableFunc(items[withFinding:], func(a, b wire.LiveItem) int {
+		return cmp.Compare(deviation(&b), deviation(&a))
+	})
+	return items
 }
 
 // liveItems compares the live answers to each item with the model's predictions, and sets m.Learned. Only models that update
@@ -131,12 +141,12 @@ func (s *Service) liveItems(ctx context.Context, v *state.View, m *wire.ServedMo
 		return nil, err //nolint:wrapcheck // the error already names the operation
 	}
 	m.Learned = live.Position
-	for _, one := range live.Questions {
-		if rating.IsSkillKey(one.Item) {
+	for _, liveSums := range live.Questions {
+		if rating.IsSkillKey(liveSums.Item) {
 			continue
 		}
-		had, known := trained.find(one.Item)
-		item := compareWithTraining(had, one)
+		trainedSums, known := trained.find(liveSums.Item)
+		item := compareWithTraining(trainedSums, liveSums)
 		item.New = !known
 		items = append(items, item)
 	}
@@ -172,10 +182,14 @@ func servedVersion(v *state.View, model string) (m wire.ServedModel, err error) 
 func compareWithTraining(trained checkpoint.Question, live checkpoint.LearnedQuestion) wire.LiveItem {
 	excess := float64(live.Excess) / kernels.FixedOne
 	variance := float64(live.Variance) / kernels.FixedOne
-	surprise := excess - float64(trained.Correction())*variance
+	surprise := excess - float64(trained.Correction())*variance // the correct answers beyond the expected number
 	both := checkpoint.Question{Excess: trained.Excess + live.Excess, Variance: trained.Variance + live.Variance}
 	item := wire.LiveItem{
-		Item: live.Item, Answers: live.Answers, Right: live.Right, Expected: float64(live.Right) - surprise, Correction: float64(both.Correction()),
+		Item:       live.Item,
+		Answers:    live.Answers,
+		Right:      live.Right,
+		Expected:   float64(live.Right) - surprise,
+		Correction: float64(both.Correction()),
 	}
 	if variance > 0 {
 		item.Deviation = surprise / math.Sqrt(variance+variance*variance*trained.CorrectionVariance())

@@ -33,7 +33,8 @@ func (l *learner) read(ctx context.Context, b lake.Blobs) (err error) {
 	if l.had.Blob == "" {
 		l.sums = checkpoint.NewLearnedStack(l.had.Began)
 	} else if l.sums == nil {
-		if l.sums, err = checkpoint.ReadLearnedStack(ctx, b, l.had.Blob); err != nil {
+		l.sums, err = checkpoint.ReadLearnedStack(ctx, b, l.had.Blob)
+		if err != nil {
 			return err //nolint:wrapcheck // the error already names the operation
 		}
 	}
@@ -114,7 +115,7 @@ type cachedStack struct {
 func (c *stackCache) take(q *wire.QuestionSums) *checkpoint.LearnedStack {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	key := versionKey{q.Model, q.Version}
+	key := versionKey{model: q.Model, version: q.Version}
 	cached := c.byVersion[key]
 	delete(c.byVersion, key)
 	if cached.hash != q.Blob {
@@ -130,7 +131,8 @@ func (c *stackCache) put(command wire.PutQuestions, sums *checkpoint.LearnedStac
 	if c.byVersion == nil {
 		c.byVersion = map[versionKey]cachedStack{}
 	}
-	c.byVersion[versionKey{command.Model, command.Version}] = cachedStack{command.Blob, sums}
+	key := versionKey{model: command.Model, version: command.Version}
+	c.byVersion[key] = cachedStack{hash: command.Blob, sums: sums}
 }
 
 // keepDeployed drops the sums of versions that have no traffic in any of the deployments.
@@ -138,6 +140,9 @@ func (c *stackCache) keepDeployed(all []*wire.Deployment) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	maps.DeleteFunc(c.byVersion, func(key versionKey, _ cachedStack) bool {
-		return !slices.ContainsFunc(all, func(d *wire.Deployment) bool { return d.Model == key.model && d.Share(key.version) > 0 })
+		hasTraffic := slices.ContainsFunc(all, func(d *wire.Deployment) bool {
+			return d.Model == key.model && d.Share(key.version) > 0
+		})
+		return !hasTraffic
 	})
 }

@@ -31,14 +31,16 @@ func (s *Service) serveLive(r *http.Request) (wire.LiveReport, error) {
 	name := r.PathValue("model")
 	m := wire.ServedModel{Name: name}
 	if r.URL.Query().Get("version") != "" {
-		m.Version, err = wholeNumber(r, "version", 0, 1<<30)
+		const maxVersion = 1 << 30
+		m.Version, err = wholeNumber(r, "version", 0, maxVersion)
 	} else {
 		m, err = servedVersion(v, name)
 	}
 	if err != nil {
 		return wire.LiveReport{}, err
 	}
-	return s.reportLive(r.Context(), v, m, s.Now().UTC().AddDate(0, 0, 1-days).Format(time.DateOnly))
+	firstDay := s.Now().UTC().AddDate(0, 0, 1-days) // today counts as one of the days
+	return s.reportLive(r.Context(), v, m, firstDay.Format(time.DateOnly))
 }
 
 // wholeNumber parses a query parameter as an integer from 1 to limit. absent is the default value for a missing
@@ -60,12 +62,20 @@ func wholeNumber(r *http.Request, name string, absent, limit int) (int, error) {
 func (s *Service) reportLive(ctx context.Context, v *state.View, m wire.ServedModel, from string) (reply wire.LiveReport, err error) {
 	version, ok := v.Version(nil, m.Name, m.Version)
 	if !ok {
-		return reply, &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("no version %d of model %q", m.Version, m.Name)}
+		message := fmt.Sprintf("no version %d of model %q is registered", m.Version, m.Name)
+		return reply, &wire.Error{Code: wire.CodeNotFound, Message: message}
 	}
 	if version.External != nil {
 		return reply, version.RefuseExternal()
 	}
-	reply = wire.LiveReport{Model: m, ReportedAUC: version.AUC, Groups: &wire.AnswerGroups{}, Mastered: &wire.LivePromise{}, Days: []wire.LiveDay{}}
+
+	reply = wire.LiveReport{
+		Model:       m,
+		ReportedAUC: version.AUC,
+		Groups:      &wire.AnswerGroups{},
+		Mastered:    &wire.LivePromise{},
+		Days:        []wire.LiveDay{},
+	}
 	for _, q := range v.ModelQuestions(m.Name) {
 		counts, err := readCounts(ctx, s.Blobs, q.Counts)
 		if err != nil {
@@ -76,8 +86,8 @@ func (s *Service) reportLive(ctx context.Context, v *state.View, m wire.ServedMo
 			if day < from {
 				continue
 			}
-			one := sums.add(splits)
-			reply.Days = append(reply.Days, wire.LiveDay{Day: day, Version: q.Version, LiveMeasures: one.Measure()})
+			dayTotal := sums.add(splits)
+			reply.Days = append(reply.Days, wire.LiveDay{Day: day, Version: q.Version, LiveMeasures: dayTotal.Measure()})
 		}
 		if q.Version == m.Version {
 			sums.describe(&reply)
@@ -86,6 +96,7 @@ func (s *Service) reportLive(ctx context.Context, v *state.View, m wire.ServedMo
 	slices.SortFunc(reply.Days, func(a, b wire.LiveDay) int {
 		return cmp.Or(cmp.Compare(a.Day, b.Day), cmp.Compare(a.Version, b.Version))
 	})
+
 	promised, err := s.promiseOf(ctx, version)
 	reply.Mastered.Promised = promised
 	if promised == 0 {
@@ -112,12 +123,12 @@ func (l liveSums) add(splits map[string]map[string]binCounts) *wire.AnswerCounts
 	all := &wire.AnswerCounts{}
 	for split, groups := range splits {
 		for group, bins := range groups {
-			key := splitGroup{split, group}
+			key := splitGroup{split: split, group: group}
 			if l[key] == nil {
 				l[key] = &wire.AnswerCounts{}
 			}
 			bins.addTo(l[key])
-			if split == byEarlier {
+			if split == byEarlier { // every answer is in exactly one group of this split
 				bins.addTo(all)
 			}
 		}
@@ -127,26 +138,36 @@ func (l liveSums) add(splits map[string]map[string]binCounts) *wire.AnswerCounts
 
 // describe fills in the reply's overall, per-group and mastery measures.
 func (l liveSums) describe(reply *wire.LiveReport) {
-	all := &wire.AnswerCounts{}
-	measure := func(split string, names []string) (groups []wire.GroupMeasures) {
-		for _, name := range names {
-			if c := l[splitGroup{split, name}]; c != nil {
-				m := c.Measure()
-				groups = append(groups, wire.GroupMeasures{Name: name, Answers: m.Answers, Candidate: m.PartMeasures})
-				if split == byEarlier {
-					all.Add(c)
-				}
-			}
-		}
-		return groups
-	}
 	reply.Groups = &wire.AnswerGroups{
-		EarlierAnswers: measure(byEarlier, metric.EarlierGroups()), Pause: measure(byPause, metric.PauseGroups()), Question: measure(byQuestion, metric.QuestionGroups()),
+		EarlierAnswers: l.measureGroups(byEarlier, metric.EarlierGroups()),
+		Pause:          l.measureGroups(byPause, metric.PauseGroups()),
+		Question:       l.measureGroups(byQuestion, metric.QuestionGroups()),
 	}
-	reply.LiveMeasures = all.Measure()
-	if c := l[splitGroup{byMastery, wire.Mastered}]; c != nil {
-		m := c.Measure()
+
+	total := &wire.AnswerCounts{}
+	for _, name := range metric.EarlierGroups() { // every answer is in exactly one of these groups
+		if counts := l[splitGroup{split: byEarlier, group: name}]; counts != nil {
+			total.Add(counts)
+		}
+	}
+	reply.LiveMeasures = total.Measure()
+
+	if counts := l[splitGroup{split: byMastery, group: wire.Mastered}]; counts != nil {
+		m := counts.Measure()
 		reply.Mastered.Answers = m.Answers
 		reply.Mastered.Right = m.Right
 	}
+}
+
+// measureGroups returns the measures of the named groups of a split. It omits groups that have no counts.
+func (l liveSums) measureGroups(split string, names []string) (groups []wire.GroupMeasures) {
+	for _, name := range names {
+		counts := l[splitGroup{split: split, group: name}]
+		if counts == nil {
+			continue
+		}
+		m := counts.Measure()
+		groups = append(groups, wire.GroupMeasures{Name: name, Answers: m.Answers, Candidate: m.PartMeasures})
+	}
+	return groups
 }

@@ -91,7 +91,8 @@ const maxTrained = 1_000_000
 
 // New returns the service.
 func New(c Config) *Service {
-	return &Service{Config: c, reports: newReportCache(), trained: lru.New(maxTrained, func(_ string, q *trainedQuestions) int64 { return int64(1 + len(q.all)) })}
+	sizeOf := func(_ string, q *trainedQuestions) int64 { return int64(1 + len(q.all)) }
+	return &Service{Config: c, reports: newReportCache(), trained: lru.New(maxTrained, sizeOf)}
 }
 
 // Declare returns the service's routes and the tasks that run on the leader.
@@ -144,7 +145,8 @@ func (s *Service) beginWithTraffic(ctx context.Context) {
 
 // begin starts a version's statistics at the end of the attempt log, unless they have started already.
 func (s *Service) begin(ctx context.Context, v *state.View, model string, version int) {
-	if _, begun := v.Questions(model, version); !begun && s.isTracked(ctx, v, model, version) {
+	_, begun := v.Questions(model, version)
+	if !begun && s.isTracked(ctx, v, model, version) {
 		s.Try(ctx, wire.CmdPutQuestions, wire.PutQuestions{Model: model, Version: version})
 	}
 }
@@ -157,8 +159,9 @@ func (s *Service) isTracked(ctx context.Context, v *state.View, model string, ve
 	case v.Level() < wire.CmdPutQuestions.Level():
 		return false
 	}
-	known, err := s.trainedOf(ctx, v, model, version)
-	return err == nil && known.learns()
+	// The levels in between store only item sums, so they track only versions that learn.
+	trained, err := s.trainedOf(ctx, v, model, version)
+	return err == nil && trained.learns()
 }
 
 // learn adds newly sealed attempts to the statistics of each version that has traffic, or has served attempts that are
@@ -174,7 +177,8 @@ func (s *Service) learn(ctx context.Context) {
 				if err := s.learnVersion(ctx, v, d, version); err != nil && ctx.Err() == nil {
 					s.Log.Warn("live answers could not be added to a model's item statistics; retrying",
 						"model", d.Model, "version", version, "error", err)
-					sleep.For(ctx, min(max(pauseFactor*time.Since(began), learnEvery), time.Minute))
+					pause := max(pauseFactor*time.Since(began), learnEvery)
+					sleep.For(ctx, min(pause, time.Minute))
 				}
 			}
 		}
@@ -201,15 +205,26 @@ func (s *Service) learnVersion(ctx context.Context, v *state.View, d *wire.Deplo
 
 // catchUp updates a version's sums and counts with the sealed attempts of v that they do not include yet.
 func (s *Service) catchUp(ctx context.Context, v *state.View, model string, version int) error {
-	had, begun := v.Questions(model, version)
-	if !begun || len(v.AttemptSegments(had.Position)) == 0 {
+	stored, begun := v.Questions(model, version)
+	if !begun || len(v.AttemptSegments(stored.Position)) == 0 {
 		return nil
 	}
-	known, err := s.trainedOf(ctx, v, model, version)
-	if err != nil || (!known.learns() && v.Level() < featurelevel.LiveCounts) {
+	trained, err := s.trainedOf(ctx, v, model, version)
+	if err != nil {
 		return err
 	}
-	l := learner{had: had, trained: known, counts: v.Level() >= featurelevel.LiveCounts, layers: v.Level() >= featurelevel.Scale, sums: s.stacks.take(had)}
+	supportsCounts := v.Level() >= featurelevel.LiveCounts
+	if !trained.learns() && !supportsCounts {
+		return nil
+	}
+
+	l := learner{
+		had:     stored,
+		trained: trained,
+		counts:  supportsCounts,
+		layers:  v.Level() >= featurelevel.Scale,
+		sums:    s.stacks.take(stored),
+	}
 	if err := l.read(ctx, s.Blobs); err != nil {
 		return err
 	}
@@ -218,24 +233,33 @@ func (s *Service) catchUp(ctx context.Context, v *state.View, model string, vers
 		return err
 	}
 	// Do not wait for the item report, which may be delayed by a long rollout. It then lacks these answers.
-	if l.items, err = s.trainedItems(ctx, v, model, version); err != nil && !errors.Is(err, errReportPending) {
+	l.items, err = s.trainedItems(ctx, v, model, version)
+	if err != nil && !errors.Is(err, errReportPending) {
 		return err
 	}
-	misses := s.historyMisses()
-	failed := s.addSegments(ctx, v, &l)
-	if l.position == 0 {
-		return failed
+	return s.addAndCommit(ctx, v, &l, scope)
+}
+
+// addAndCommit adds sealed segments to the learner, and commits the result. If a segment fails, it still commits the
+// earlier segments, and then returns the error.
+func (s *Service) addAndCommit(ctx context.Context, v *state.View, l *learner, scope *attempts.Scope) error {
+	missesBefore := s.historyMisses()
+	addErr := s.addSegments(ctx, v, l)
+	if l.position == 0 { // no segment was added
+		return addErr
 	}
-	c, err := l.store(ctx, s.Blobs)
+
+	command, err := l.store(ctx, s.Blobs)
 	if err != nil {
 		return err
 	}
-	if c.Blob != "" && v.Level() >= featurelevel.Scale && s.historyMisses() == misses {
-		c.Inputs = s.inputsDigest(scope)
+	// An erasure can recompute a student's part of the sums only if no prediction lacked the training data.
+	if command.Blob != "" && v.Level() >= featurelevel.Scale && s.historyMisses() == missesBefore {
+		command.Inputs = s.inputsDigest(scope)
 	}
-	s.Try(ctx, wire.CmdPutQuestions, c)
-	s.stacks.put(c, l.sums)
-	return failed
+	s.Try(ctx, wire.CmdPutQuestions, command)
+	s.stacks.put(command, l.sums)
+	return addErr
 }
 
 // addSegments adds the sealed segments that the learner does not include yet. It stops early after commitEvery.
@@ -274,11 +298,11 @@ func (s *Service) trainedOf(ctx context.Context, v *state.View, model string, ve
 	}
 	_, info, err := checkpoint.LoadWeights(ctx, s.Blobs, m.Weights)
 	if err != nil {
-		return nil, fmt.Errorf("read the questions of %s@%d: %w", model, version, err)
+		return nil, fmt.Errorf("read the item statistics of %s@%d: %w", model, version, err)
 	}
 	names := make([]string, len(info.Questions))
-	for k, one := range info.Questions {
-		names[k] = one.Item
+	for k, question := range info.Questions {
+		names[k] = question.Item
 	}
 	kind := jobfile.ModelSpec{Kind: info.Shape.Architecture}.Describe()
 	q := &trainedQuestions{all: info.Questions, items: value.NewVocabulary(names), learnsSkills: kind.Untrained}

@@ -13,7 +13,6 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/service"
-	"cohort/coordinator/serving/itemreport"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/table/value"
 )
@@ -26,44 +25,62 @@ const (
 )
 
 // resolveItem handles POST /v1/items/resolutions.
-func (s *Service) resolveItem(r *http.Request, q wire.ResolveItemRequest) (made wire.ItemResolution, err error) {
+func (s *Service) resolveItem(r *http.Request, q wire.ResolveItemRequest) (resolution wire.ItemResolution, err error) {
 	v := s.State.Read()
-	if err := cmp.Or(service.CheckLevel(v, wire.CmdResolveItem), checkResolveRequest(q)); err != nil {
-		return made, err
+	if err := service.CheckLevel(v, wire.CmdResolveItem); err != nil {
+		return resolution, err
+	}
+	if err := checkResolveRequest(q); err != nil {
+		return resolution, err
 	}
 	m, err := reportedVersion(v, cmp.Or(q.Model, r.Header.Get(wire.HeaderModel)))
 	if err != nil {
-		return made, err
+		return resolution, err
 	}
 	report, err := s.findItem(r.Context(), v, m, q.Item)
 	if err != nil {
-		return made, err
+		return resolution, err
 	}
-	made = wire.ItemResolution{Model: m.Name, Course: courseOf(v, m), Item: value.Name(q.Item), Verdict: q.Verdict, Reason: q.Reason}
-	if q.Verdict == wire.VerdictSound {
+
+	resolution = wire.ItemResolution{
+		Model:   m.Name,
+		Course:  courseOf(v, m),
+		Item:    value.Name(q.Item),
+		Verdict: q.Verdict,
+		Reason:  q.Reason,
+	}
+	if q.Verdict == wire.VerdictSound { // dismiss the finding
 		if report == nil || report.Finding == "" {
-			return made, service.Conflict("question %q has no finding in %s@%d, so there is nothing to dismiss", q.Item, m.Name, m.Version)
+			return resolution, service.Conflict("question %q has no finding in %s@%d, so there is nothing to dismiss", q.Item, m.Name, m.Version)
 		}
-		made.Dismissed = &wire.DismissedFinding{Finding: report.Finding, Correct: report.Correct}
-	} else {
-		until, err := parseUntil(q.Until, s.Now())
-		if err != nil {
-			return made, err
-		}
-		made.Until = until.Format(time.RFC3339Nano)
-		if same, err := findExclusion(v, made, until); same != nil || err != nil {
-			return *same, err
-		}
+		resolution.Dismissed = &wire.DismissedFinding{Finding: report.Finding, Correct: report.Correct}
+		return s.commitResolution(r, resolution)
 	}
-	out, err := s.commitRequest(r, wire.CmdResolveItem, wire.ResolveItem{Resolution: made})
+
+	// The key was wrong, so exclude the answers that were given until it was corrected.
+	until, err := parseUntil(q.Until, s.Now())
 	if err != nil {
-		return made, err
+		return resolution, err
 	}
-	made, ok := s.State.Read().Resolution(out.ID)
+	resolution.Until = until.Format(time.RFC3339Nano)
+	existing, err := findExclusion(v, resolution, until)
+	if existing != nil {
+		return *existing, err // err is set if the existing exclusion ends later
+	}
+	return s.commitResolution(r, resolution)
+}
+
+// commitResolution commits a resolution, and returns it as the state has stored it.
+func (s *Service) commitResolution(r *http.Request, resolution wire.ItemResolution) (wire.ItemResolution, error) {
+	out, err := s.commitRequest(r, wire.CmdResolveItem, wire.ResolveItem{Resolution: resolution})
+	if err != nil {
+		return resolution, err
+	}
+	stored, ok := s.State.Read().Resolution(out.ID)
 	if !ok {
-		return made, service.Conflict("resolution %s was made, but has since been undone", out.ID)
+		return stored, service.Conflict("resolution %s was made, but has since been undone", out.ID)
 	}
-	return made, nil
+	return stored, nil
 }
 
 // undoResolution handles POST /v1/items/resolutions/{id}/delete.
@@ -73,14 +90,17 @@ func (s *Service) undoResolution(r *http.Request) (wire.SubmitReply, error) {
 		return wire.SubmitReply{}, err
 	}
 	id := r.PathValue("id")
-	had, _ := v.Resolution(id) // the state rejects an unknown ID, unless the request is a retry
-	out, err := s.commitRequest(r, wire.CmdUndoResolution, wire.UndoResolution{ID: id, Model: had.Model, Item: had.Item})
+	resolution, _ := v.Resolution(id) // the state rejects an unknown ID, unless the request is a retry
+	command := wire.UndoResolution{ID: id, Model: resolution.Model, Item: resolution.Item}
+	out, err := s.commitRequest(r, wire.CmdUndoResolution, command)
 	return wire.SubmitReply{ID: out.ID, Index: out.Index}, err
 }
 
 // commitRequest commits a command on behalf of the caller, at most once for the request's ID.
 func (s *Service) commitRequest(r *http.Request, n wire.Number, command any) (wire.Outcome, error) {
-	env, err := state.Envelope(n, command, access.Of(r.Context()).Name, r.Header.Get(wire.HeaderRequest))
+	caller := access.Of(r.Context()).Name
+	requestID := r.Header.Get(wire.HeaderRequest)
+	env, err := state.Envelope(n, command, caller, requestID)
 	if err != nil {
 		return wire.Outcome{}, err
 	}
@@ -127,16 +147,20 @@ func parseUntil(text string, now time.Time) (time.Time, error) {
 
 // findExclusion returns an existing exclusion of the item that ends at or after until, or nil. If it ends later, it also returns
 // an error, because the new resolution would have no effect.
-func findExclusion(v *state.View, made wire.ItemResolution, until time.Time) (*wire.ItemResolution, error) {
-	for _, r := range slices.Backward(v.Resolutions(made.Model, made.Course).List()) {
-		had, err := jobfile.ParseBound(r.Until)
-		switch {
-		case err != nil || value.ID(r.Item) != value.ID(made.Item):
-		case had.Equal(until):
+func findExclusion(v *state.View, proposed wire.ItemResolution, until time.Time) (*wire.ItemResolution, error) {
+	resolutions := v.Resolutions(proposed.Model, proposed.Course).List()
+	for _, r := range slices.Backward(resolutions) {
+		end, err := jobfile.ParseBound(r.Until)
+		excludesItem := err == nil && value.ID(r.Item) == value.ID(proposed.Item)
+		if !excludesItem {
+			continue
+		}
+		if end.Equal(until) {
 			return &r, nil
-		case had.After(until):
+		}
+		if end.After(until) {
 			return &r, service.Conflict("the answers to question %q are already excluded until %s: to set an earlier time, undo resolution %s first",
-				made.Item, r.Until, r.ID)
+				proposed.Item, r.Until, r.ID)
 		}
 	}
 	return nil, nil //nolint:nilnil // there is no such exclusion
@@ -151,9 +175,12 @@ func (s *Service) findItem(ctx context.Context, v *state.View, m wire.ServedMode
 	}
 	id := value.ID(item)
 	isItem := func(name string) bool { return value.ID(name) == id }
-	if k := slices.IndexFunc(findings, func(f *itemreport.Finding) bool { return isItem(f.Item) }); k >= 0 {
-		return &findings[k].ItemReport, nil
+	for _, f := range findings {
+		if isItem(f.Item) {
+			return &f.ItemReport, nil
+		}
 	}
+
 	isRecent := slices.ContainsFunc(v.AttemptTail(0), func(a wire.Attempt) bool { return isItem(a.Item) })
 	isResolved := slices.ContainsFunc(resolutionsOf(v, m), func(r wire.ItemResolution) bool { return isItem(r.Item) })
 	if len(findings) == 0 || isRecent || isResolved {

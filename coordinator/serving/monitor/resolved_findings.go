@@ -71,16 +71,21 @@ func applyResolutions(findings []*itemreport.Finding, resolutions []wire.ItemRes
 			report.newest[id] = r
 		}
 	}
+	report.findings = withOpenFirst(report.findings)
+	return report
+}
+
+// withOpenFirst returns the reports that have a finding, followed by the other reports. Both parts keep their order.
+func withOpenFirst(reports []*itemreport.Finding) []*itemreport.Finding {
 	var open, others []*itemreport.Finding
-	for _, f := range report.findings {
+	for _, f := range reports {
 		if f.Finding != "" {
 			open = append(open, f)
 		} else {
 			others = append(others, f)
 		}
 	}
-	report.findings = slices.Concat(open, others)
-	return report
+	return slices.Concat(open, others)
 }
 
 // settlesFinding reports whether a resolution accounts for an item's current finding.
@@ -90,7 +95,8 @@ func settlesFinding(r *wire.ItemResolution, now *wire.ItemReport, runTime int64)
 	}
 	// A later run has excluded the answers, so its findings are new. In an earlier run, only a key that broke again is new.
 	hasBrokenAgain := now.Finding == wire.ItemWrongKey && now.Since > r.Until
-	return runTime < r.Time && !hasBrokenAgain
+	isEarlierRun := runTime < r.Time
+	return isEarlierRun && !hasBrokenAgain
 }
 
 // hasEvidenceChanged reports whether the fraction of correct answers has left the confidence interval of the dismissed finding,
@@ -104,6 +110,7 @@ func hasEvidenceChanged(then *wire.DismissedFinding, now *wire.ItemReport) bool 
 	return hasMoved || (now.Finding != then.Finding && !isWeaker)
 }
 
+// urgencyOf ranks the findings about answer keys. All other findings have the lowest urgency, -1.
 func urgencyOf(finding string) int {
 	return slices.Index([]string{wire.ItemSuspect, wire.ItemWrongKey}, finding)
 }

@@ -1,7 +1,6 @@
 package monitor
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -44,7 +43,7 @@ type group struct {
 // groupOf returns the group of a student's sealed answer.
 func groupOf(v *state.View, student string, seq uint64) group {
 	segment, _ := v.SegmentOf(seq)
-	return group{student, segment.Last}
+	return group{student: student, through: segment.Last}
 }
 
 // predictSegment returns a segment's answers that are in the version's scope, with the model's prediction for each
@@ -76,62 +75,96 @@ func (s *Service) predictSegment(ctx context.Context, v *state.View, l *learner,
 func (s *Service) predictAttempts(
 	ctx context.Context, v *state.View, of *wire.QuestionSums, scope *attempts.Scope, all []wire.Attempt, items *itemreport.Counts,
 ) (map[group][]entry, error) {
-	groups := map[group][]entry{}
-	var corrections []wire.Attempt
-	for _, a := range all {
-		switch {
-		case a.Seq <= of.Began || a.Student == "": // an erased attempt has no student
-		case !scope.Includes(&a):
-		case a.Corrects != 0:
-			corrections = append(corrections, a)
-		default:
-			g := groupOf(v, a.Student, a.Seq)
-			groups[g] = append(groups[g], entry{first: a.Seq, item: a.Item, skill: a.Skill, right: a.Correct, time: a.Time})
-		}
+	groups, err := s.groupAttempts(ctx, v, scope, all, of.Began)
+	if err != nil {
+		return nil, err
 	}
-	for _, a := range corrections {
-		history, err := s.HistoryThrough(ctx, scope, a.Student, a.Seq)
-		if err != nil {
-			return nil, err
-		}
-		if a.Corrects, err = history.Corrected(a.Seq); err != nil {
-			return nil, err //nolint:wrapcheck // the error already names the missing attempts
-		}
-		if a.Corrects == 0 { // the original answer was in a lost segment, so the correction counts as the answer
-			g := groupOf(v, a.Student, a.Seq)
-			groups[g] = append(groups[g], entry{first: a.Seq, item: a.Item, skill: a.Skill, right: a.Correct, time: a.Time})
-			continue
-		}
-		first, wasRight, err := history.Version(a.Corrects)
-		if err != nil {
-			return nil, err //nolint:wrapcheck // the error already names the missing attempts
-		}
-		if first > of.Began {
-			g := groupOf(v, a.Student, first)
-			groups[g] = append(groups[g], entry{first: first, item: a.Item, skill: a.Skill, right: a.Correct, time: a.Time, corrects: true, wasRight: wasRight})
-		}
-	}
-	return groups, forEachGroup(ctx, groups, func(ctx context.Context, g group, entries []entry) error {
+	err = forEachGroup(ctx, groups, func(ctx context.Context, g group, entries []entry) error {
 		history, err := s.HistoryThrough(ctx, scope, g.student, g.through)
 		if err != nil {
 			return err
 		}
-		if err := s.predictGroup(ctx, of, history, entries); err != nil || items == nil {
+		if err := s.predictGroup(ctx, of, history, entries); err != nil {
 			return err
+		}
+		if items == nil {
+			return nil
 		}
 		return s.rateAnswers(ctx, of, items, history, entries)
 	})
+	return groups, err
+}
+
+// groupAttempts converts the attempts in a scope to entries without predictions, and groups them. It omits the answers
+// whose Seq is at most began, and their corrections. A correction belongs to the group of its original answer.
+func (s *Service) groupAttempts(
+	ctx context.Context, v *state.View, scope *attempts.Scope, all []wire.Attempt, began uint64,
+) (map[group][]entry, error) {
+	groups := map[group][]entry{}
+	var corrections []wire.Attempt
+	for _, a := range all {
+		isErased := a.Student == ""
+		if a.Seq <= began || isErased || !scope.Includes(&a) {
+			continue
+		}
+		if a.Corrects != 0 {
+			corrections = append(corrections, a)
+			continue
+		}
+		g := groupOf(v, a.Student, a.Seq)
+		groups[g] = append(groups[g], answerEntry(&a))
+	}
+
+	for _, a := range corrections {
+		e, err := s.correctionEntry(ctx, scope, &a)
+		if err != nil {
+			return nil, err
+		}
+		if e.first > began {
+			g := groupOf(v, a.Student, e.first)
+			groups[g] = append(groups[g], e)
+		}
+	}
+	return groups, nil
+}
+
+// answerEntry returns the entry for an attempt that counts as an original answer.
+func answerEntry(a *wire.Attempt) entry {
+	return entry{first: a.Seq, item: a.Item, skill: a.Skill, right: a.Correct, time: a.Time}
+}
+
+// correctionEntry returns the entry for a correction. It finds the original answer in the student's history.
+func (s *Service) correctionEntry(ctx context.Context, scope *attempts.Scope, a *wire.Attempt) (entry, error) {
+	history, err := s.HistoryThrough(ctx, scope, a.Student, a.Seq)
+	if err != nil {
+		return entry{}, err
+	}
+	correctedSeq, err := history.Corrected(a.Seq)
+	if err != nil {
+		return entry{}, err //nolint:wrapcheck // the error already names the missing attempts
+	}
+	e := answerEntry(a)
+	if correctedSeq == 0 { // the original answer was in a lost segment, so the correction counts as the answer
+		return e, nil
+	}
+
+	e.corrects = true
+	e.first, e.wasRight, err = history.Version(correctedSeq)
+	if err != nil {
+		return entry{}, err //nolint:wrapcheck // the error already names the missing attempts
+	}
+	return e, nil
 }
 
 // addTo adds the answers to a version's sums. For a correction, it first removes the corrected answer.
-func addTo(sums checkpoint.LearnedSums, groups map[group][]entry, of *trainedQuestions) {
+func addTo(sums checkpoint.LearnedSums, groups map[group][]entry, trained *trainedQuestions) {
 	for _, entries := range groups {
 		for k := range entries {
 			e := &entries[k]
 			if e.item != "" {
 				e.addTo(sums, e.item)
 			}
-			if of.learnsSkills {
+			if trained.learnsSkills {
 				e.addTo(sums, rating.SkillKey(e.skill))
 			}
 		}
@@ -140,7 +173,10 @@ func addTo(sums checkpoint.LearnedSums, groups map[group][]entry, of *trainedQue
 
 // addTo adds an answer to the sums with the given key, unless the answer has no prediction.
 func (e *entry) addTo(sums checkpoint.LearnedSums, key string) {
-	p := cmp.Or(e.opening, e.P)
+	p := e.P
+	if e.opening != 0 {
+		p = e.opening
+	}
 	if p < 0 {
 		return
 	}
@@ -153,16 +189,25 @@ func (e *entry) addTo(sums checkpoint.LearnedSums, key string) {
 // forEachGroup calls do for each group, from up to studentRequests goroutines. It stops at the first error.
 func forEachGroup(ctx context.Context, groups map[group][]entry, do func(context.Context, group, []entry) error) error {
 	workers, ctx := errgroup.WithContext(ctx)
-	for part := range slices.Chunk(slices.Collect(maps.Keys(groups)), 1+len(groups)/studentRequests) {
+	runPart := func(part []group) error {
+		for _, g := range part {
+			cancelErr := context.Cause(ctx) // takes precedence over the errors that the cancellation causes in do
+			err := do(ctx, g, groups[g])
+			if cancelErr != nil {
+				return cancelErr
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+
+	keys := slices.Collect(maps.Keys(groups))
+	partSize := 1 + len(groups)/studentRequests
+	for part := range slices.Chunk(keys, partSize) {
 		workers.Go(func() error {
-			return panics.Catch(ctx, func() error {
-				for _, g := range part {
-					if err := cmp.Or(context.Cause(ctx), do(ctx, g, groups[g])); err != nil {
-						return err
-					}
-				}
-				return nil
-			})
+			return panics.Catch(ctx, func() error { return runPart(part) })
 		})
 	}
 	return workers.Wait() //nolint:wrapcheck // the errors already have their context
@@ -193,7 +238,8 @@ func (s *Service) predictOpening(ctx context.Context, of *wire.QuestionSums, ent
 	var opening []*entry
 	var questions []wire.Question
 	for k := range entries {
-		if e := &entries[k]; e.IsOpening && e.P < 0 && e.item != "" {
+		e := &entries[k]
+		if e.IsOpening && e.P < 0 && e.item != "" {
 			opening = append(opening, e)
 			questions = append(questions, wire.Question{Skill: e.skill, Item: e.item})
 		}

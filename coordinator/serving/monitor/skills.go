@@ -22,23 +22,31 @@ func (s *Service) serveSkills(r *http.Request) (wire.SkillsReply, error) {
 			reply.Models = append(reply.Models, d.Model)
 		}
 	}
+
 	served, err := servedVersion(v, requestedModel(r))
-	newest, ok := v.VersionNamed(nil, served.Name, wire.Latest)
-	if err != nil || !ok {
+	if err != nil {
 		return reply, nil //nolint:nilerr // the caller still needs the list of models
 	}
-	reply.Model = served.Name
-	m, err := s.manifestOf(r.Context(), newest)
-	hash := v.ExtractionOf(newest, m.Extraction)
-	if err != nil || hash == "" || v.IsErased(hash) || v.IsWrittenOff(hash) {
-		return reply, err
+	newest, ok := v.VersionNamed(nil, served.Name, wire.Latest)
+	if !ok {
+		return reply, nil
 	}
-	e, err := lake.ReadExtraction(r.Context(), s.Blobs, hash)
+	reply.Model = served.Name
+
+	manifest, err := s.manifestOf(r.Context(), newest)
 	if err != nil {
 		return reply, err
 	}
-	for _, skill := range m.Skills {
-		if name := e.SkillName(skill); name != "" {
+	hash := v.ExtractionOf(newest, manifest.Extraction)
+	if hash == "" || v.IsErased(hash) || v.IsWrittenOff(hash) {
+		return reply, nil
+	}
+	extraction, err := lake.ReadExtraction(r.Context(), s.Blobs, hash)
+	if err != nil {
+		return reply, err
+	}
+	for _, skill := range manifest.Skills {
+		if name := extraction.SkillName(skill); name != "" {
 			reply.Names[skill] = name
 		}
 	}
@@ -47,7 +55,8 @@ func (s *Service) serveSkills(r *http.Request) (wire.SkillsReply, error) {
 
 // requestedModel returns the model that a request names, without an alias; empty means the default model.
 func requestedModel(r *http.Request) string {
-	name, _, _ := strings.Cut(cmp.Or(r.Header.Get(wire.HeaderModel), r.URL.Query().Get("model")), "@")
+	ref := cmp.Or(r.Header.Get(wire.HeaderModel), r.URL.Query().Get("model"))
+	name, _, _ := strings.Cut(ref, "@")
 	return name
 }
 
@@ -58,10 +67,10 @@ func (s *Service) manifestOf(ctx context.Context, v *wire.ModelVersion) (m wire.
 		return m, nil
 	}
 	text, err := lake.Read(ctx, s.Blobs, v.Manifest)
-	if err == nil {
-		err = json.Unmarshal(text, &m)
-	}
 	if err != nil {
+		return m, fmt.Errorf("read the manifest of %s@%d: %w", v.Model, v.Version, err)
+	}
+	if err := json.Unmarshal(text, &m); err != nil {
 		return m, fmt.Errorf("read the manifest of %s@%d: %w", v.Model, v.Version, err)
 	}
 	return m, nil

@@ -17,10 +17,10 @@ import (
 // Reasons why a student's contribution to the item sums cannot be recomputed.
 var (
 	errNoReplica      = errors.New("the version has no replica")
-	errInputsChanged  = errors.New("the sums predate the upgrade, or mask.key or the available training data has changed")
+	errInputsChanged  = errors.New("the item statistics were computed before the upgrade, or mask.key or the available training data has changed")
 	errHistoryErased  = errors.New("the student's earlier history is already erased from the version's training data")
 	errHistoryMissing = errors.New("the version's training data is missing")
-	errPartNotInTotal = errors.New("the recomputed part does not match the sums")
+	errPartNotInTotal = errors.New("the student's recomputed contribution does not match the stored item statistics")
 )
 
 // Subtract returns each model version's item sums without the contribution of the attempts in emptied. These must be
@@ -50,7 +50,8 @@ func (s *Service) Subtract(ctx context.Context, v *state.View, emptied []wire.At
 
 // subtractFrom returns the blob of a version's sums without the attempts.
 func (s *Service) subtractFrom(ctx context.Context, v *state.View, had *wire.QuestionSums, emptied []wire.Attempt) (string, error) {
-	counted := slices.DeleteFunc(slices.Clone(emptied), func(a wire.Attempt) bool { return a.Seq <= had.Began || a.Seq > had.Position })
+	isOutsideSums := func(a wire.Attempt) bool { return a.Seq <= had.Began || a.Seq > had.Position }
+	counted := slices.DeleteFunc(slices.Clone(emptied), isOutsideSums)
 	if len(counted) == 0 {
 		return had.Blob, nil
 	}
@@ -61,14 +62,17 @@ func (s *Service) subtractFrom(ctx context.Context, v *state.View, had *wire.Que
 	if err := s.checkRecomputable(v, had, scope, counted); err != nil {
 		return "", err
 	}
-	misses := s.historyMisses()
+
+	// Repeat the predictions that went into the sums.
+	missesBefore := s.historyMisses()
 	answers, err := s.predictAttempts(ctx, v, had, scope, counted, nil)
 	if err != nil {
 		return "", err
 	}
-	if s.historyMisses() != misses {
+	if s.historyMisses() != missesBefore {
 		return "", errHistoryMissing
 	}
+
 	learned, err := checkpoint.ReadLearned(ctx, s.Blobs, had.Blob)
 	if err != nil {
 		return "", err //nolint:wrapcheck // the error already names the operation
@@ -105,6 +109,9 @@ func (s *Service) checkRecomputable(v *state.View, had *wire.QuestionSums, scope
 // isErasedFrom reports whether any student with an attempt in counted may already have been erased from a version's
 // training data.
 func isErasedFrom(v *state.View, r *wire.RemainingData, counted []wire.Attempt) bool {
+	if len(r.Students) == 0 { // it is not known who was erased
+		return true
+	}
 	removed := map[string]bool{} // keyed by masked ID, because several erasure records may refer to the same student
 	for _, f := range v.ForgottenStudents(nil) {
 		if slices.Contains(r.Students, f.ID) {
@@ -113,28 +120,36 @@ func isErasedFrom(v *state.View, r *wire.RemainingData, counted []wire.Attempt) 
 			}
 		}
 	}
-	return len(r.Students) == 0 || slices.ContainsFunc(counted, func(a wire.Attempt) bool {
-		f, ok := v.ForgottenStudent(a.Student)
-		return !ok || slices.ContainsFunc(f.Masked, func(masked string) bool { return removed[masked] })
-	})
+
+	isRemoved := func(masked string) bool { return removed[masked] }
+	for _, a := range counted {
+		erasure, ok := v.ForgottenStudent(a.Student)
+		if !ok || slices.ContainsFunc(erasure.Masked, isRemoved) {
+			return true
+		}
+	}
+	return false
 }
 
 // subtractPart subtracts part from sums. It deletes items that have no answers left, because a replay would not list
 // them.
 func subtractPart(sums, part checkpoint.LearnedSums) error {
-	for item, p := range part {
-		q := sums[item]
-		if q == nil {
+	for item, removed := range part {
+		sum := sums[item]
+		if sum == nil {
 			return errPartNotInTotal
 		}
-		q.Excess -= p.Excess
-		q.Variance -= p.Variance
-		q.Answers -= p.Answers
-		q.Right -= p.Right
+		sum.Excess -= removed.Excess
+		sum.Variance -= removed.Variance
+		sum.Answers -= removed.Answers
+		sum.Right -= removed.Right
+
+		isEmpty := sum.Answers == 0 && sum.Right == 0 && sum.Excess == 0 && sum.Variance == 0
+		isImpossible := sum.Answers <= 0 || sum.Right < 0 || sum.Right > sum.Answers || sum.Variance < 0
 		switch {
-		case q.Answers == 0 && q.Right == 0 && q.Excess == 0 && q.Variance == 0:
+		case isEmpty:
 			delete(sums, item)
-		case q.Answers <= 0 || q.Right < 0 || q.Right > q.Answers || q.Variance < 0:
+		case isImpossible:
 			return errPartNotInTotal
 		}
 	}
