@@ -62,7 +62,7 @@ func (l *Log) commitRequests(ctx context.Context) {
 			batch := []*request{first}
 			pace.fill(ctx, func() (grew, full bool) {
 				sizeBefore := len(batch)
-				batch = l.gather(batch...)
+				batch = l.gatherRequests(batch...)
 				return len(batch) > sizeBefore, countAttempts(batch) >= maxBatch
 			})
 			l.commitBatch(ctx, batch)
@@ -70,14 +70,14 @@ func (l *Log) commitRequests(ctx context.Context) {
 	}
 }
 
-// gather adds the requests that are waiting to a batch, up to about maxBatch attempts.
-func (l *Log) gather(batch ...*request) []*request {
+// gatherRequests adds the requests that are waiting to a batch, up to about maxBatch attempts.
+func (l *Log) gatherRequests(batch ...*request) []*request {
 	n := countAttempts(batch)
 	for n < maxBatch {
 		select {
-		case p := <-l.requests:
-			batch = append(batch, p)
-			n += len(p.attempts)
+		case req := <-l.requests:
+			batch = append(batch, req)
+			n += len(req.attempts)
 		default:
 			return batch
 		}
@@ -86,8 +86,8 @@ func (l *Log) gather(batch ...*request) []*request {
 }
 
 func countAttempts(batch []*request) (n int) {
-	for _, p := range batch {
-		n += len(p.attempts)
+	for _, req := range batch {
+		n += len(req.attempts)
 	}
 	return n
 }
@@ -96,19 +96,19 @@ func countAttempts(batch []*request) (n int) {
 func (l *Log) commitBatch(ctx context.Context, batch []*request) {
 	var command wire.AppendAttempts
 	level := l.State.Read().Level()
-	for _, p := range batch {
-		if p.ctx.Err() != nil {
+	for _, req := range batch {
+		if req.ctx.Err() != nil {
 			continue
 		}
-		command.Attempts = append(command.Attempts, p.attempts...)
+		command.Attempts = append(command.Attempts, req.attempts...)
 		if level >= featurelevel.Corrections {
-			command.Requests = append(command.Requests, len(p.attempts))
+			command.Requests = append(command.Requests, len(req.attempts))
 		}
 		if level >= featurelevel.Senders {
-			command.Senders = append(command.Senders, p.sender)
+			command.Senders = append(command.Senders, req.sender)
 		}
 		if level >= featurelevel.ClockRecovery {
-			command.After = append(command.After, p.after)
+			command.After = append(command.After, req.after)
 		}
 	}
 
@@ -116,7 +116,7 @@ func (l *Log) commitBatch(ctx context.Context, batch []*request) {
 	if len(command.Attempts) > 0 {
 		result.index, result.err = l.commit(ctx, wire.CmdAppendAttempts, command)
 	}
-	for _, p := range batch {
-		p.done <- result
+	for _, req := range batch {
+		req.done <- result
 	}
 }

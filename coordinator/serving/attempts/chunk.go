@@ -46,9 +46,9 @@ const marksFollow = 0
 // The prefix length and the suffix length of a text share one byte if both are below these limits. Otherwise they are
 // stored as two varints after the marker byte longLengths.
 const (
-	shortShared = 14
-	shortRest   = 18
-	longLengths = 255
+	shortPrefixLimit = 14
+	shortSuffixLimit = 18
+	longLengths      = 255
 )
 
 // errCorruptIndex means that the index has an invalid value, although its pages match their checksums.
@@ -153,8 +153,8 @@ func (c *chunkCursor) readText(field int) {
 	}
 	lengths := uint64(c.rest[0])
 	c.rest = c.rest[1:]
-	prefixLength := lengths / shortRest
-	suffixLength := lengths % shortRest
+	prefixLength := lengths / shortSuffixLimit
+	suffixLength := lengths % shortSuffixLimit
 	if lengths == longLengths {
 		prefixLength = c.number()
 		suffixLength = c.number()
@@ -252,8 +252,8 @@ func appendText(chunk, text, previous []byte) []byte {
 		shared++
 	}
 	rest := text[shared:]
-	if shared < shortShared && len(rest) < shortRest {
-		chunk = append(chunk, byte(shared*shortRest+len(rest)))
+	if shared < shortPrefixLimit && len(rest) < shortSuffixLimit {
+		chunk = append(chunk, byte(shared*shortSuffixLimit+len(rest)))
 	} else {
 		chunk = append(chunk, longLengths)
 		chunk = binary.AppendUvarint(chunk, uint64(shared))

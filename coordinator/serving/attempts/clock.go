@@ -8,17 +8,17 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-// after returns the value of wire.AppendAttempts.After for a request. The value is the time of the student's newest
+// newestAnswerTime returns the value of wire.AppendAttempts.After for a request. The value is the time of the student's newest
 // answer, or 0 if every attempt in the request has its own time.
-func (h *history) after(request []wire.Attempt, now time.Time) (int64, error) {
+func (h *history) newestAnswerTime(request []wire.Attempt, now time.Time) (int64, error) {
 	hasUntimed := slices.ContainsFunc(request, func(a wire.Attempt) bool { return a.Time == 0 })
 	if !hasUntimed {
 		return 0, nil
 	}
-	if h.sum.Corrections == 0 || h.sum.Newest <= now.UnixMicro() {
-		return h.sum.Newest, nil
+	if h.summary.Corrections == 0 || h.summary.Newest <= now.UnixMicro() {
+		return h.summary.Newest, nil
 	}
-	// h.sum.Newest may come from an answer whose time was later corrected, so recompute it from the current times.
+	// h.summary.Newest may come from an answer whose time was later corrected, so recompute it from the current times.
 	times := map[uint64]int64{} // by Seq
 	err := h.visit(0, h.total(), func(e entry) {
 		delete(times, e.Corrects)

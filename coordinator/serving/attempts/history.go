@@ -18,14 +18,14 @@ type history struct {
 	Student string
 	// Lost is the number of attempts that were missing when the index was built, because their segments were written
 	// off as lost. Two histories with different values of Lost may differ at any position.
-	Lost    uint64
-	count   uint64         // number of the student's entries in the index
-	indexed progress       // summary of those entries
-	newest  []entry        // the last of those entries; see studentEnd
-	through uint64         // the index has all of the student's entries up to this Seq
-	tail    []entry        // the student's remaining entries, which are not in the index
-	ids     map[string]int // index in tail of the last entry with each wire.AttemptKey
-	sum     progress       // summary of all the entries
+	Lost         uint64
+	indexedCount uint64         // number of the student's entries in the index
+	indexed      progress       // summary of those entries
+	newest       []entry        // the last of those entries; see studentEnd
+	through      uint64         // the index has all of the student's entries up to this Seq
+	tail         []entry        // the student's remaining entries, which are not in the index
+	tailIndexOf  map[string]int // index in tail of the last entry with each wire.AttemptKey
+	summary      progress       // summary of all the entries
 
 	// JoinsByIdentity selects the rule that joins the history with exported answers. If it is false, the rule of the
 	// feature levels below featurelevel.JoinedAnswers applies.
@@ -34,9 +34,9 @@ type history struct {
 	scope      *Scope
 	selected   selection // the entries in the scope
 	selections *selectionCache
-	// unreadable is the error that occurred while the entries in the scope were selected, or nil. If it is set, new
+	// scopeErr is the error that occurred while the entries in the scope were selected, or nil. If it is set, new
 	// attempts are still stored, but nothing is predicted.
-	unreadable error
+	scopeErr error
 }
 
 // historyOf returns a student's history as of view v. It updates the index first if necessary.
@@ -57,22 +57,22 @@ func (l *Log) historyOf(ctx context.Context, v *state.View, scope *Scope, studen
 	}
 
 	h := history{
-		index:      l.index,
-		Student:    student,
-		Lost:       lost,
-		count:      end.count,
-		indexed:    end.progress,
-		newest:     end.newest,
-		through:    through,
-		selections: l.selections,
+		index:        l.index,
+		Student:      student,
+		Lost:         lost,
+		indexedCount: end.count,
+		indexed:      end.progress,
+		newest:       end.newest,
+		through:      through,
+		selections:   l.selections,
 	}
 	return h.withTail(v, scope)
 }
 
 // withTail sets the entries of h that are not in the index, selects the entries in a scope, and returns h.
 func (h *history) withTail(v *state.View, scope *Scope) (*history, error) {
-	h.sum = h.indexed
-	h.ids = map[string]int{}
+	h.summary = h.indexed
+	h.tailIndexOf = map[string]int{}
 	h.JoinsByIdentity = v.Level() >= featurelevel.JoinedAnswers
 
 	tail := v.AttemptsOf(h.Student)
@@ -90,26 +90,26 @@ func (h *history) withTail(v *state.View, scope *Scope) (*history, error) {
 			}
 			a.Corrects = corrected.Seq
 		}
-		e := entryOf(a, h.sum)
-		h.sum = e.progress
-		h.ids[a.Key()] = len(h.tail)
+		e := entryOf(a, h.summary)
+		h.summary = e.progress
+		h.tailIndexOf[a.Key()] = len(h.tail)
 		h.tail = append(h.tail, e)
 	}
 
-	h.unreadable = h.setScope(scope)
+	h.scopeErr = h.setScope(scope)
 	return h, nil
 }
 
 // total returns the number of the student's entries.
-func (h *history) total() uint64 { return h.count + uint64(len(h.tail)) }
+func (h *history) total() uint64 { return h.indexedCount + uint64(len(h.tail)) }
 
 // firstNewest returns the position of h.newest[0].
-func (h *history) firstNewest() uint64 { return h.count - uint64(len(h.newest)) }
+func (h *history) firstNewest() uint64 { return h.indexedCount - uint64(len(h.newest)) }
 
 // position returns the position of the first entry with at least the given Seq.
 func (h *history) position(seq uint64) (uint64, error) {
 	if seq > h.through {
-		return h.count + countBeforeSeq(h.tail, seq), nil
+		return h.indexedCount + countBeforeSeq(h.tail, seq), nil
 	}
 	first := h.firstNewest()
 	isAmongNewest := len(h.newest) > 0 && (first == 0 || h.newest[0].Seq <= seq)
@@ -134,7 +134,7 @@ func (h *history) entries(from, to uint64) ([]entry, error) {
 // visit calls add for each entry at the positions [from, to). add must not use the index.
 func (h *history) visit(from, to uint64, add func(entry)) error {
 	if from > to || to > h.total() {
-		return missingAttempts(from, to)
+		return missingAttemptsError(from, to)
 	}
 
 	// The range may span three sources, in this order: the index, h.newest and h.tail.
@@ -144,22 +144,22 @@ func (h *history) visit(from, to uint64, add func(entry)) error {
 			return err
 		}
 	}
-	for at := max(from, first); at < min(to, h.count); at++ {
-		add(h.newest[at-first])
+	for position := max(from, first); position < min(to, h.indexedCount); position++ {
+		add(h.newest[position-first])
 	}
-	for at := max(from, h.count); at < to; at++ {
-		add(h.tail[at-h.count])
+	for position := max(from, h.indexedCount); position < to; position++ {
+		add(h.tail[position-h.indexedCount])
 	}
 	return nil
 }
 
 // entryAt returns the student's entry with the given Seq.
 func (h *history) entryAt(seq uint64) (e entry, err error) {
-	at, err := h.position(seq)
+	position, err := h.position(seq)
 	if err != nil {
 		return e, err
 	}
-	found, err := h.entries(at, at+1)
+	found, err := h.entries(position, position+1)
 	if err != nil {
 		return e, err
 	}
@@ -168,7 +168,7 @@ func (h *history) entryAt(seq uint64) (e entry, err error) {
 
 // newestOf returns the newest entry with the given wire.AttemptKey. ok is false if there is none.
 func (h *history) newestOf(key string) (e entry, ok bool, err error) {
-	if k, inTail := h.ids[key]; inTail {
+	if k, inTail := h.tailIndexOf[key]; inTail {
 		return h.tail[k], true, nil
 	}
 	seq, ok, err := h.index.seqOf(h.Student, key)
@@ -189,11 +189,11 @@ func (h *history) newestOf(key string) (e entry, ok bool, err error) {
 
 // correctedInIndex returns the Seq of the entry that an indexed entry corrects, or 0 if it is not a correction.
 func (h *history) correctedInIndex(seq uint64) (corrected uint64, err error) {
-	at, err := h.index.position(h.Student, seq)
+	position, err := h.index.position(h.Student, seq)
 	if err != nil {
 		return 0, err
 	}
-	err = h.index.window(h.Student, at, at+1, func(e entry) { corrected = e.Corrects })
+	err = h.index.window(h.Student, position, position+1, func(e entry) { corrected = e.Corrects })
 	return corrected, err
 }
 
@@ -257,7 +257,7 @@ func (h *history) Newest() (uint64, error) {
 
 // Begin returns the time, in Unix microseconds, and the Seq of the first logged attempt in the scope that has a
 // plausible time. seq is 0 if there is no such attempt.
-func (h *history) Begin() (at int64, seq uint64, err error) {
+func (h *history) Begin() (micros int64, seq uint64, err error) {
 	const laterPageSize = 100
 	pageSize := uint64(1) // the first entry usually suffices
 	from := uint64(0)

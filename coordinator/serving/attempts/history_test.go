@@ -23,7 +23,7 @@ func newChunkedCluster(t *testing.T, sealed int) *cluster {
 	return c
 }
 
-func TestHistory_JoinsChunksHeadAndTail(t *testing.T) {
+func TestHistory_ReadsAcrossIndexChunksAndUnsealedTail(t *testing.T) {
 	const sealed = chunkLength + 5
 	c := newChunkedCluster(t, sealed)
 	c.record("bob", "tail", true)

@@ -137,8 +137,8 @@ func chooseIndexFile(dir string, encrypted bool) (string, error) {
 	return filepath.Join(dir, chosen), nil
 }
 
-// missingAttempts returns the error for attempts that should be in the index and are not.
-func missingAttempts(from, to uint64) error {
+// missingAttemptsError returns the error for attempts that should be in the index and are not.
+func missingAttemptsError(from, to uint64) error {
 	return fmt.Errorf("the attempt index is missing some of a student's attempts between positions %d and %d", from, to)
 }
 

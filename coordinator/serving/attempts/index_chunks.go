@@ -76,7 +76,7 @@ func (x *chunkLayout) openFull(tx *boltsum.Snapshot, c *chunkCursor, mask []byte
 	key := chunkKey(mask, number)
 	value := tx.Get(bucketChunks, key)
 	if len(value) < fingerprintsSize {
-		return missingAttempts(number*chunkLength, (number+1)*chunkLength)
+		return missingAttemptsError(number*chunkLength, (number+1)*chunkLength)
 	}
 	return x.openChunk(c, key, value[fingerprintsSize:])
 }
@@ -218,7 +218,7 @@ func (x *chunkLayout) scan(tx *boltsum.Snapshot, mask []byte, from, to uint64, v
 			}
 		}
 		if position == start { // the chunk lacks the entry
-			return errors.Join(c.err(), missingAttempts(from, to))
+			return errors.Join(c.err(), missingAttemptsError(from, to))
 		}
 	}
 	return nil

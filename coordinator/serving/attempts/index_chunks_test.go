@@ -101,7 +101,7 @@ func TestPackText_RoundTrips(t *testing.T) {
 }
 
 // The test's histories span several chunks, and its attempt IDs repeat within and across courses.
-func TestChunkLayout_AgreesWithMemory(t *testing.T) {
+func TestChunkLayout_MatchesInMemoryIndex(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(1, 2))
 	log := randomAttempts(r, 1, 400, 3)
@@ -143,7 +143,7 @@ func TestChunkLayout_AgreesWithMemory(t *testing.T) {
 	}
 }
 
-func TestChunkLayout_ConfirmsFingerprints(t *testing.T) {
+func TestChunkLayout_DistinguishesIDsWithSameFingerprint(t *testing.T) {
 	t.Parallel()
 	x := openFormat(t, t.TempDir(), nil, testKey)
 	layout, mask := &chunkLayout{key: testKey}, access.MaskStudent(testKey, "student-0")
@@ -189,7 +189,7 @@ func TestChunkLayout_ResumesInterruptedAdd(t *testing.T) {
 	}
 }
 
-func TestChunkLayout_RestoresSummariesAfterPreviousRelease(t *testing.T) {
+func TestChunkLayout_RebuildsSummariesAfterDowngrade(t *testing.T) {
 	t.Parallel()
 	erased := access.MaskStudent(testKey, "student-7")
 	for name, previousRelease := range map[string]func(*bolt.Tx) error{
@@ -217,7 +217,7 @@ func TestChunkLayout_RestoresSummariesAfterPreviousRelease(t *testing.T) {
 	}
 }
 
-func TestChunkLayout_ForgetLeavesNoBytes(t *testing.T) {
+func TestChunkLayout_ErasureLeavesNoStudentDataInFile(t *testing.T) {
 	t.Parallel()
 	const erased = "student-7"
 	mask := access.MaskStudent(testKey, erased)
@@ -265,7 +265,7 @@ func TestChunkLayout_ForgetLeavesNoBytes(t *testing.T) {
 }
 
 // An erased student's mask may also be a separator key in a bbolt branch page, and must be removed there too.
-func TestChunkLayout_ForgetLeavesNoSeparatorKeys(t *testing.T) {
+func TestChunkLayout_ErasureRemovesKeysFromBranchPages(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	x := openFormat(t, dir, nil, testKey)
@@ -293,7 +293,7 @@ func indexNames(t *testing.T, dir string) (names []string) {
 	return names
 }
 
-func TestUpgrade_ChangesFormatOnlyAtLevelScale(t *testing.T) {
+func TestUpgrade_ChangesIndexFormatOnlyAtRequiredFeatureLevel(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	c := newCluster(t, dir)
@@ -349,7 +349,7 @@ func TestForgetInIndex_RemovesStudentFromEveryFormat(t *testing.T) {
 
 // After a downgrade, the previous release creates its own index file and does not erase students from the newer
 // release's file. The newer file must therefore be deleted.
-func TestOpenIndex_DropsChunksAfterPreviousRelease(t *testing.T) {
+func TestOpenIndex_DeletesNewerIndexFileAfterDowngrade(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for name, format := range map[string][]byte{"attempts-4.db": nil, "attempts-5.db": testKey, "attempts-5.db.new": testKey} {
@@ -370,7 +370,7 @@ func TestUpdateIndex_KeepsIndexUntilCaughtUp(t *testing.T) {
 	c := newCluster(t, "")
 	check(t, c.index.add([]wire.Attempt{indexed(1, "ann")}))
 	c.CaughtUp = func() bool { return false }
-	c.sealDue(t.Context())
+	c.sealIfDue(t.Context())
 	if through, err := c.index.through(); through != 1 {
 		t.Errorf("the index ends at %d, %v; want 1", through, err)
 	}

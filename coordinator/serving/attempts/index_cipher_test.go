@@ -55,7 +55,7 @@ func fill(t *testing.T, dir string, keys *atrest.Keyring) uint64 {
 	return before
 }
 
-func TestAnEncryptedIndexSaysNothingOfStudents(t *testing.T) {
+func TestEncryptedIndex_StoresNoPlaintext(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	fill(t, dir, nil)

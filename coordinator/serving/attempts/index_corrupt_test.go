@@ -56,7 +56,7 @@ func readEverything(x index, log []wire.Attempt) (all []any, err error) {
 }
 
 // Half of the flips hit the beginning of a page, which has bbolt's header and offsets.
-func TestFileIndex_NeverReturnsFlippedBit(t *testing.T) {
+func TestFileIndex_NeverReturnsCorruptDataAfterBitFlip(t *testing.T) {
 	t.Parallel()
 	seed, err := strconv.ParseUint(os.Getenv("COHORT_SEED"), 10, 64)
 	if err != nil {

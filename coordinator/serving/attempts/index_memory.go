@@ -44,8 +44,8 @@ func (m *memoryIndex) add(attempts []wire.Attempt) error {
 			continue
 		}
 		m.ids[[2]string{a.Student, a.Key()}] = a.Seq
-		all := m.entries[a.Student]
-		m.entries[a.Student] = append(all, entryOf(&a, lastProgress(all)))
+		entries := m.entries[a.Student]
+		m.entries[a.Student] = append(entries, entryOf(&a, lastProgress(entries)))
 	}
 	return nil
 }
@@ -58,18 +58,18 @@ func (m *memoryIndex) seqOf(student, id string) (uint64, bool, error) {
 }
 
 // lastProgress returns the progress after a student's last entry.
-func lastProgress(all []entry) progress {
-	if len(all) == 0 {
+func lastProgress(entries []entry) progress {
+	if len(entries) == 0 {
 		return progress{}
 	}
-	return all[len(all)-1].progress
+	return entries[len(entries)-1].progress
 }
 
 func (m *memoryIndex) last(student string) (studentEnd, uint64, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	all := m.entries[student]
-	return studentEnd{count: uint64(len(all)), progress: lastProgress(all)}, m.newest, nil
+	entries := m.entries[student]
+	return studentEnd{count: uint64(len(entries)), progress: lastProgress(entries)}, m.newest, nil
 }
 
 func (m *memoryIndex) position(student string, seq uint64) (uint64, error) {
@@ -81,11 +81,11 @@ func (m *memoryIndex) position(student string, seq uint64) (uint64, error) {
 func (m *memoryIndex) window(student string, from, to uint64, visit func(entry)) error {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	all := m.entries[student]
-	if to > uint64(len(all)) || from > to {
-		return missingAttempts(from, to)
+	entries := m.entries[student]
+	if to > uint64(len(entries)) || from > to {
+		return missingAttemptsError(from, to)
 	}
-	for _, e := range all[from:to] {
+	for _, e := range entries[from:to] {
 		visit(e)
 	}
 	return nil
@@ -94,10 +94,10 @@ func (m *memoryIndex) window(student string, from, to uint64, visit func(entry))
 func (m *memoryIndex) seqsOf(mask []byte) (seqs []uint64, err error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	for student, all := range m.entries {
+	for student, entries := range m.entries {
 		if bytes.Equal(access.MaskStudent(m.maskKey, student), mask) {
-			for k := range all {
-				seqs = append(seqs, all[k].Seq)
+			for k := range entries {
+				seqs = append(seqs, entries[k].Seq)
 			}
 		}
 	}
@@ -108,8 +108,8 @@ func (m *memoryIndex) forget(key []byte, masks [][]byte) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	maps.DeleteFunc(m.entries, func(student string, _ []entry) bool {
-		own := access.MaskStudent(key, student)
-		return slices.ContainsFunc(masks, func(mask []byte) bool { return bytes.Equal(mask, own) })
+		studentMask := access.MaskStudent(key, student)
+		return slices.ContainsFunc(masks, func(mask []byte) bool { return bytes.Equal(mask, studentMask) })
 	})
 	maps.DeleteFunc(m.ids, func(id [2]string, _ uint64) bool {
 		student := id[0]
@@ -130,11 +130,11 @@ func (m *memoryIndex) maskWith(key []byte) error {
 func (m *memoryIndex) students(after []byte, limit int) (found []maskedStudent, through uint64, err error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	for student, all := range m.entries {
-		summary := lastProgress(all)
+	for student, entries := range m.entries {
+		summary := lastProgress(entries)
 		s := maskedStudent{
 			mask:  access.MaskStudent(m.maskKey, student),
-			count: uint64(len(all)) - summary.Corrections,
+			count: uint64(len(entries)) - summary.Corrections,
 			last:  summary.Newest,
 		}
 		if bytes.Compare(s.mask, after) > 0 {

@@ -26,9 +26,9 @@ const (
 	bucketStudents = "students" // key: mask; value: number of attempts, time of the newest attempt, student
 )
 
-// placeKey returns a key of bucketAttempts. prefix is the result of indexCipher.student.
-func placeKey(prefix []byte, place uint64) []byte {
-	return binary.BigEndian.AppendUint64(slices.Clip(prefix), place)
+// positionKey returns a key of bucketAttempts. prefix is the result of indexCipher.student.
+func positionKey(prefix []byte, position uint64) []byte {
+	return binary.BigEndian.AppendUint64(slices.Clip(prefix), position)
 }
 
 func (x *rowLayout) add(db *boltsum.Guard, attempts []wire.Attempt) error {
@@ -64,7 +64,7 @@ func (x *rowLayout) put(tx *boltsum.Tx, attempts []wire.Attempt) error {
 		if err := tx.Put(bucketIDs, idKey, encodeNumber(a.Seq)); err != nil {
 			return err
 		}
-		entryKey := placeKey(prefix, end.count)
+		entryKey := positionKey(prefix, end.count)
 		sealed := x.cipher.seal(entryKey, encodeEntry(&e))
 		if err := tx.Put(bucketAttempts, entryKey, sealed); err != nil {
 			return err
@@ -178,7 +178,7 @@ func (x *rowLayout) readEntry(key, sealed []byte) (entry, error) {
 
 // endInFile returns the count and the progress of a student's entries. prefix is the result of indexCipher.student.
 func (x *rowLayout) endInFile(tx *boltsum.Snapshot, prefix []byte) (studentEnd, error) {
-	lastKey, sealed := tx.Before(bucketAttempts, placeKey(prefix, math.MaxUint64))
+	lastKey, sealed := tx.Before(bucketAttempts, positionKey(prefix, math.MaxUint64))
 	if !bytes.HasPrefix(lastKey, prefix) { // the student has no entries
 		return studentEnd{}, nil
 	}
@@ -202,7 +202,7 @@ func (x *rowLayout) position(tx *boltsum.Snapshot, student string, seq uint64) (
 	prefix := x.cipher.student(student)
 	end, errs := x.endInFile(tx, prefix)
 	position := sort.Search(int(end.count), func(k int) bool {
-		key := placeKey(prefix, uint64(k))
+		key := positionKey(prefix, uint64(k))
 		e, err := x.readEntry(key, tx.Get(bucketAttempts, key))
 		errs = errors.Join(errs, err) // sort.Search cannot stop at an error
 		return e.Seq >= seq
@@ -212,9 +212,9 @@ func (x *rowLayout) position(tx *boltsum.Snapshot, student string, seq uint64) (
 
 func (x *rowLayout) window(tx *boltsum.Snapshot, student string, from, to uint64, visit func(entry)) error {
 	prefix := x.cipher.student(student)
-	wantKey := placeKey(prefix, from) // updated in place for each position
+	wantKey := positionKey(prefix, from) // updated in place for each position
 	position := from
-	for key, sealed := range tx.From(bucketAttempts, placeKey(prefix, from)) {
+	for key, sealed := range tx.From(bucketAttempts, positionKey(prefix, from)) {
 		binary.BigEndian.PutUint64(wantKey[len(prefix):], position)
 		if position >= to || !bytes.Equal(key, wantKey) {
 			break
@@ -227,7 +227,7 @@ func (x *rowLayout) window(tx *boltsum.Snapshot, student string, from, to uint64
 		position++
 	}
 	if position < to {
-		return missingAttempts(from, to)
+		return missingAttemptsError(from, to)
 	}
 	return nil
 }

@@ -24,13 +24,13 @@ const studentOffset = 16
 // readMaskKey returns the file's key for masking student IDs. A new file gets a random key, so that masked IDs do not
 // reveal students even before the cluster has an audit key.
 func (x *rowLayout) readMaskKey(tx *boltsum.Tx) ([]byte, error) {
-	at := []byte(keyMask)
-	if sealed := tx.Get(bucketMeta, at); sealed != nil {
-		return x.cipher.open(at, sealed)
+	metaKey := []byte(keyMask)
+	if sealed := tx.Get(bucketMeta, metaKey); sealed != nil {
+		return x.cipher.open(metaKey, sealed)
 	}
 	key := make([]byte, 32)
 	_, _ = rand.Read(key) // never fails
-	err := tx.Put(bucketMeta, at, x.cipher.seal(at, key))
+	err := tx.Put(bucketMeta, metaKey, x.cipher.seal(metaKey, key))
 	return key, err
 }
 
@@ -51,7 +51,7 @@ func (x *rowLayout) putStudent(tx *boltsum.Tx, s indexedStudent) error {
 func (x *rowLayout) decodeStudent(mask, sealed []byte) (s indexedStudent, err error) {
 	v, err := x.cipher.open(mask, sealed)
 	if err != nil || len(v) < studentOffset {
-		return s, errors.Join(err, missingAttempts(0, 1))
+		return s, errors.Join(err, missingAttemptsError(0, 1))
 	}
 	s.count = decodeNumber(v)
 	s.last = int64(decodeNumber(v[8:]))

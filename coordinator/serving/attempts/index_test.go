@@ -55,7 +55,7 @@ const may2026 = 1_777_600_000_000_000
 
 // All index implementations return the same results, even for student IDs that are prefixes of each other or contain
 // unusual bytes.
-func TestIndexesAgree(t *testing.T) {
+func TestIndex_AllImplementationsReturnSameResults(t *testing.T) {
 	disks := openAllFormats(t)
 	students := []string{"a", "ab", "a\x01", "ä", "a\xff", "b"}
 	rapid.Check(t, func(r *rapid.T) {
@@ -176,7 +176,7 @@ func (c *cluster) record(student, id string, right bool) (steps []wire.StepAttem
 }
 
 // An index that is lost or corrupt, or that belongs to another log, is rebuilt from the segments.
-func TestALostIndexIsMadeAnew(t *testing.T) {
+func TestLog_RebuildsMissingOrForeignIndex(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, indexName(false, false)), make([]byte, 1<<15), 0o600); err != nil {
 		t.Fatal(err)
@@ -217,7 +217,7 @@ func TestALostIndexIsMadeAnew(t *testing.T) {
 }
 
 // A retried attempt is still deduplicated after it has been sealed and removed from the state.
-func TestTheIndexKnowsEveryAttempt(t *testing.T) {
+func TestRecord_DeduplicatesSealedAttempt(t *testing.T) {
 	c := newCluster(t, "")
 	c.record("ann", "1", true)
 	if err := c.Seal(t.Context()); err != nil {
@@ -230,7 +230,7 @@ func TestTheIndexKnowsEveryAttempt(t *testing.T) {
 	}
 }
 
-func TestTheTailIsSealedWhenItIsLongOrOld(t *testing.T) {
+func TestSealIfDue_SealsLongOrOldTail(t *testing.T) {
 	c := newCluster(t, "")
 	all := make([]wire.Attempt, maxTailLength+1)
 	for k := range all {
@@ -239,14 +239,14 @@ func TestTheTailIsSealedWhenItIsLongOrOld(t *testing.T) {
 	if _, err := c.append(t.Context(), all[:maxTailLength], 0); err != nil {
 		t.Fatal(err)
 	}
-	c.sealDue(t.Context())
+	c.sealIfDue(t.Context())
 	if l := c.State.Read().AttemptLog(); l.Sealed != 0 {
 		t.Fatalf("sealed too early: %+v", l)
 	}
 	if _, err := c.append(t.Context(), all, 0); err != nil {
 		t.Fatal(err)
 	}
-	c.sealDue(t.Context())
+	c.sealIfDue(t.Context())
 	if l := c.State.Read().AttemptLog(); l.Sealed != maxTailLength+1 || len(c.State.Read().AttemptSegments(0)) != 3 {
 		t.Fatalf("not sealed: %+v", l)
 	}
@@ -254,18 +254,18 @@ func TestTheTailIsSealedWhenItIsLongOrOld(t *testing.T) {
 	c.now = -2 * time.Hour.Milliseconds()
 	c.mu.Unlock()
 	c.record("bob", "1", true)
-	c.sealDue(t.Context())
+	c.sealIfDue(t.Context())
 	if l := c.State.Read().AttemptLog(); l.Sealed != l.Last {
 		t.Errorf("old attempts are not sealed: %+v", l)
 	}
 }
 
-func TestAGatheredBatchIsBounded(t *testing.T) {
+func TestGatherRequests_LimitsBatchSize(t *testing.T) {
 	l := &Log{requests: make(chan *request, 10)}
 	for range 10 {
 		l.requests <- &request{attempts: make([]wire.Attempt, maxBatch/4)}
 	}
-	if got := l.gather(<-l.requests); len(got) != 4 {
+	if got := l.gatherRequests(<-l.requests); len(got) != 4 {
 		t.Errorf("%d requests in a batch, want 4", len(got))
 	}
 }

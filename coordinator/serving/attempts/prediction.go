@@ -45,7 +45,7 @@ func Describe(predictions []Prediction, at []uint64, answers []Answer) {
 			p.IsOpening = earlier == 0
 			p.Pause = metric.FirstOnSkill
 			if previous, ok := lastOnSkill[value.Name(a.Skill)]; ok {
-				p.Pause = metric.PauseGroup(answers[previous].milliseconds(), a.asked())
+				p.Pause = metric.PauseGroup(answers[previous].milliseconds(), a.askedAt())
 			}
 		}
 	}
@@ -59,8 +59,8 @@ func (a *Answer) milliseconds() int64 {
 	return a.Time / 1000
 }
 
-// asked returns the time at which the question was asked in Unix milliseconds, or 0 if it is unknown.
-func (a *Answer) asked() int64 {
+// askedAt returns the time at which the question was asked in Unix milliseconds, or 0 if it is unknown.
+func (a *Answer) askedAt() int64 {
 	if !value.Clock(a.Time) {
 		return 0
 	}

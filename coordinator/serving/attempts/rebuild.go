@@ -204,16 +204,16 @@ func (f *fileIndex) swap(next index) error {
 func (*memoryIndex) begin([]byte, string) (index, error) { return newMemoryIndex(), nil }
 
 func (m *memoryIndex) swap(next index) error {
-	with, ok := next.(*memoryIndex)
+	draft, ok := next.(*memoryIndex)
 	if !ok {
 		return fmt.Errorf("an in-memory index cannot be swapped with %T", next)
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	// A copy in one direction is enough, because next is not used afterwards.
-	m.newest = with.newest
-	m.ids = with.ids
-	m.entries = with.entries
-	m.maskKey = with.maskKey
+	m.newest = draft.newest
+	m.ids = draft.ids
+	m.entries = draft.entries
+	m.maskKey = draft.maskKey
 	return nil
 }

@@ -55,7 +55,7 @@ func (c *cluster) forget(student string) {
 
 // A rebuilt index has no trace of an erased student. The histories of all other students are unchanged, including their
 // unsealed attempts.
-func TestARebuiltIndexHasNothingOfAForgottenStudent(t *testing.T) {
+func TestRebuildIndex_RemovesErasedStudent(t *testing.T) {
 	const student = "ann-ann-ann-ann-ann"
 	for _, dir := range []string{"", t.TempDir()} {
 		c := newCluster(t, dir)

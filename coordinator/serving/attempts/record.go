@@ -18,8 +18,8 @@ func apiError(code wire.Code, format string, args ...any) error {
 	return &wire.Error{Code: code, Message: fmt.Sprintf(format, args...)}
 }
 
-// forgottenError returns the error for attempts of an erased student.
-func forgottenError() error {
+// erasedStudentError returns the error for attempts of an erased student.
+func erasedStudentError() error {
 	return apiError(wire.CodeConflict, "this student was erased: the cluster no longer records their attempts")
 }
 
@@ -29,8 +29,8 @@ func forgottenError() error {
 //
 // It returns an error with wire.CodeConflict if an ID already belongs to a different attempt, or if the student was
 // erased. At feature level featurelevel.Courses and above, the attempts are stored with the scope's model and course.
-func (l *Log) Record(ctx context.Context, scope *Scope, student string, all []wire.Attempt) (*Recorded, error) {
-	return l.record(ctx, scope, student, all, (*history).selectNew)
+func (l *Log) Record(ctx context.Context, scope *Scope, student string, attempts []wire.Attempt) (*Recorded, error) {
+	return l.record(ctx, scope, student, attempts, (*history).selectNew)
 }
 
 // Correct is like Record, but the attempt replaces the recorded attempt with the same ID. A correction without a time
@@ -41,8 +41,8 @@ func (l *Log) Correct(ctx context.Context, scope *Scope, student string, a wire.
 		return nil, apiError(wire.CodeConflict, "attempts cannot be corrected until the cluster upgrade is finished: see \"cohort operator upgrade status\"")
 	}
 	a.Amends = l.State.Read().Level() >= featurelevel.JoinedAnswers
-	choose := func(h *history, all []wire.Attempt) ([]wire.Attempt, error) {
-		return h.selectCorrections(all, l.Now())
+	choose := func(h *history, attempts []wire.Attempt) ([]wire.Attempt, error) {
+		return h.selectCorrections(attempts, l.Now())
 	}
 	return l.record(ctx, scope, student, []wire.Attempt{a}, choose)
 }
@@ -54,11 +54,11 @@ const maxTries = 5
 type attemptChooser func(*history, []wire.Attempt) ([]wire.Attempt, error)
 
 // record commits the attempts that choose selects.
-func (l *Log) record(ctx context.Context, scope *Scope, student string, all []wire.Attempt, choose attemptChooser) (*Recorded, error) {
-	all = l.withoutWrongClocks(all)
-	annotate(all, scope, l.State.Read().Level())
+func (l *Log) record(ctx context.Context, scope *Scope, student string, attempts []wire.Attempt, choose attemptChooser) (*Recorded, error) {
+	attempts = l.withoutWrongClocks(attempts)
+	setServerFields(attempts, scope, l.State.Read().Level())
 	for range maxTries {
-		recorded, err := l.tryRecord(ctx, scope, student, all, choose)
+		recorded, err := l.tryRecord(ctx, scope, student, attempts, choose)
 		if recorded != nil || err != nil {
 			return recorded, err
 		}
@@ -67,23 +67,23 @@ func (l *Log) record(ctx context.Context, scope *Scope, student string, all []wi
 }
 
 // tryRecord is one try of record. It returns nil and no error if a concurrent request has changed the same attempts.
-func (l *Log) tryRecord(ctx context.Context, scope *Scope, student string, all []wire.Attempt, choose attemptChooser) (*Recorded, error) {
+func (l *Log) tryRecord(ctx context.Context, scope *Scope, student string, attempts []wire.Attempt, choose attemptChooser) (*Recorded, error) {
 	h, err := l.readHistory(ctx, scope, student, nil)
 	if err != nil {
 		return nil, err
 	}
-	chosen, err := choose(h, all)
+	chosen, err := choose(h, attempts)
 	if err != nil {
 		return nil, err
 	}
 	level := l.State.Read().Level()
 	if level >= featurelevel.Corrections {
-		nameSubmissions(chosen)
+		markSimultaneous(chosen)
 	}
 
 	var raftIndex uint64 // stays 0 if there is nothing to commit
 	if len(chosen) > 0 {
-		after, err := h.after(chosen, l.Now())
+		after, err := h.newestAnswerTime(chosen, l.Now())
 		if err != nil {
 			return nil, err
 		}
@@ -97,7 +97,7 @@ func (l *Log) tryRecord(ctx context.Context, scope *Scope, student string, all [
 		}
 	}
 
-	recorded, err := h.locate(l.State.Read(), all, raftIndex)
+	recorded, err := h.locate(l.State.Read(), attempts, raftIndex)
 	if err != nil || recorded == nil {
 		return nil, err
 	}
@@ -105,15 +105,15 @@ func (l *Log) tryRecord(ctx context.Context, scope *Scope, student string, all [
 	return recorded, nil
 }
 
-// annotate sets the fields of the attempts that the coordinator determines, as far as the feature level allows.
-func annotate(all []wire.Attempt, scope *Scope, level int) {
-	for k := range all {
+// setServerFields sets the fields of the attempts that the coordinator determines, as far as the feature level allows.
+func setServerFields(attempts []wire.Attempt, scope *Scope, level int) {
+	for k := range attempts {
 		if level >= featurelevel.JoinedAnswers {
-			all[k].Untimed = all[k].Time == 0
+			attempts[k].Untimed = attempts[k].Time == 0
 		}
 		if scope != nil && level >= featurelevel.Courses {
-			all[k].Model = scope.model
-			all[k].Course = scope.Course
+			attempts[k].Model = scope.model
+			attempts[k].Course = scope.Course
 		}
 	}
 }
@@ -122,7 +122,7 @@ func annotate(all []wire.Attempt, scope *Scope, level int) {
 func (l *Log) readHistory(ctx context.Context, scope *Scope, student string, earlier *history) (*history, error) {
 	v := l.State.Read()
 	if v.IsForgotten(student) { // reject early, because proposing a command would write the erased student's ID to the Raft log
-		return nil, forgottenError()
+		return nil, erasedStudentError()
 	}
 	canReuse := earlier != nil && indexFits(earlier.through, v) && earlier.Lost == l.lost.Load()
 	if !canReuse {
@@ -133,8 +133,8 @@ func (l *Log) readHistory(ctx context.Context, scope *Scope, student string, ear
 }
 
 // selectNew returns the attempts that are not in the log yet.
-func (h *history) selectNew(all []wire.Attempt) (chosen []wire.Attempt, err error) {
-	for k, a := range all {
+func (h *history) selectNew(attempts []wire.Attempt) (chosen []wire.Attempt, err error) {
+	for k, a := range attempts {
 		versions, err := h.versionsOf(a.ID)
 		if err != nil {
 			return nil, err
@@ -171,8 +171,8 @@ func containsAttempt(entries []entry, a *wire.Attempt) bool {
 
 // selectCorrections returns the attempts that are new or that differ from their recorded version. For the latter, it
 // sets Corrects to the Seq of the recorded version.
-func (h *history) selectCorrections(all []wire.Attempt, now time.Time) (chosen []wire.Attempt, err error) {
-	for k, a := range all {
+func (h *history) selectCorrections(attempts []wire.Attempt, now time.Time) (chosen []wire.Attempt, err error) {
+	for k, a := range attempts {
 		recorded, ok, err := h.lookUp(a.ID)
 		if err != nil {
 			return nil, err
@@ -220,11 +220,11 @@ func conflictError(k int, e *entry) error {
 
 // locate returns the history up to the last of the given attempts. It returns nil if any of them is missing from the
 // log or was recorded with different content. raftIndex identifies the command that added the new attempts, if any.
-func (h *history) locate(v *state.View, all []wire.Attempt, raftIndex uint64) (*Recorded, error) {
-	sent := make([]sentAttempt, len(all))
+func (h *history) locate(v *state.View, attempts []wire.Attempt, raftIndex uint64) (*Recorded, error) {
+	sent := make([]sentAttempt, len(attempts))
 	lastSeq := uint64(0)
-	for k := range all {
-		a := &all[k]
+	for k := range attempts {
+		a := &attempts[k]
 		versions, err := h.versionsOf(a.ID)
 		if err != nil || !containsAttempt(versions, a) {
 			return nil, err
@@ -255,8 +255,8 @@ func (l *Log) HasWrongClock(a *wire.Attempt) bool {
 // withoutWrongClocks returns a copy of the attempts in which implausible times are set to 0. At feature level
 // featurelevel.Corrections and above, it keeps the original time in Sent. Below that level, it also clears every attempt's
 // Together field.
-func (l *Log) withoutWrongClocks(all []wire.Attempt) []wire.Attempt {
-	checked := slices.Clone(all)
+func (l *Log) withoutWrongClocks(attempts []wire.Attempt) []wire.Attempt {
+	checked := slices.Clone(attempts)
 	storesSentAndTogether := l.State.Read().Level() >= featurelevel.Corrections
 	for k := range checked {
 		a := &checked[k]
@@ -273,13 +273,13 @@ func (l *Log) withoutWrongClocks(all []wire.Attempt) []wire.Attempt {
 	return checked
 }
 
-// nameSubmissions gives a common Together value to the attempts of one request that have no time, or the same
+// markSimultaneous gives a common Together value to the attempts of one request that have no time, or the same
 // implausible time. This marks them as simultaneous. Their times cannot do so, because each attempt will get a distinct
 // arrival time.
-func nameSubmissions(all []wire.Attempt) {
+func markSimultaneous(attempts []wire.Attempt) {
 	first := map[int64]*wire.Attempt{} // the first such attempt, keyed by the time that the client sent
-	for k := range all {
-		a := &all[k]
+	for k := range attempts {
+		a := &attempts[k]
 		if a.Time != 0 || a.Together != "" {
 			continue
 		}

@@ -93,12 +93,12 @@ func (h *history) withRequest(seq uint64, sent []sentAttempt) (*Recorded, error)
 // In returns the student's history up to the same log entry as r, but in another scope.
 func (r *Recorded) In(scope *Scope) (*Recorded, error) {
 	if scope.Key() == r.scope.Key() {
-		return r, r.unreadable
+		return r, r.scopeErr
 	}
 	h := *r.history
-	h.unreadable = h.setScope(scope)
-	if h.unreadable != nil {
-		return nil, h.unreadable
+	h.scopeErr = h.setScope(scope)
+	if h.scopeErr != nil {
+		return nil, h.scopeErr
 	}
 	return h.withRequest(r.Seq, r.sent)
 }
@@ -118,8 +118,8 @@ func (r *Recorded) FreshSeqs() (seqs []uint64) {
 // Scope returns the scope of the history.
 func (r *Recorded) Scope() *Scope { return r.scope }
 
-// all returns the whole history. The result is not tied to a request, so From and End both equal the number of answers.
-func (h *history) all() (*Recorded, error) {
+// whole returns the whole history. The result is not tied to a request, so From and End both equal the number of answers.
+func (h *history) whole() (*Recorded, error) {
 	const maxSeq = math.MaxUint64 - 1 // upTo adds 1, which must not overflow
 	return h.withRequest(maxSeq, nil)
 }
@@ -136,7 +136,7 @@ func (r *Recorded) placeOf(seq uint64) (uint64, error) {
 // Answers returns the answers at the places [from, to).
 func (r *Recorded) Answers(from, to uint64) ([]Answer, error) {
 	if from > to || to > r.End {
-		return nil, missingAttempts(from, to)
+		return nil, missingAttemptsError(from, to)
 	}
 	if r.order != nil {
 		return r.order.answers[from:to:to], nil
@@ -169,7 +169,7 @@ func (r *Recorded) Find(ids []string, after uint64) (map[string][]Logged, error)
 				loggedID = strings.TrimSuffix(id, suffix)
 			}
 			key := wire.AttemptKey(loggedID, course)
-			_, inTail := r.ids[key]
+			_, inTail := r.tailIndexOf[key]
 			if !inTail && !needsIndex {
 				continue
 			}

@@ -29,7 +29,7 @@ func (c *cluster) send(corrects bool, all ...wire.Attempt) (*Recorded, error) {
 
 // A history has the final version of each answer in time order, regardless of the arrival order and of which attempts
 // are sealed.
-func TestAHistoryIsInOrderOfTime(t *testing.T) {
+func TestHistory_SortsAnswersByTime(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
 	draw := rand.New(rand.NewPCG(seed, 1))
@@ -76,7 +76,7 @@ func TestAHistoryIsInOrderOfTime(t *testing.T) {
 }
 
 // If two histories have the same Disorder, the earlier history is a prefix of the later history.
-func TestADisorderChangesWhatCameBefore(t *testing.T) {
+func TestDisorder_ChangesOnlyWhenLateAnswerReordersHistory(t *testing.T) {
 	c := newCluster(t, "")
 	last, before := uint64(0), []Answer(nil)
 	for k, at := range []int64{5, 6, 6, 2, 7, 3, 8, 9} {
@@ -109,7 +109,7 @@ func (c *cluster) wantConflict(text string, corrects bool, all ...wire.Attempt) 
 
 // A request that contradicts the log is rejected as a whole. A retried request changes nothing, even after a
 // correction.
-func TestAnAttemptStaysUntilItIsCorrected(t *testing.T) {
+func TestRecord_RejectsConflictsAndIgnoresRetries(t *testing.T) {
 	c := newCluster(t, "")
 	one := wire.Attempt{Student: "ann", ID: "1", Skill: "s1", Item: "q", Time: may2026}
 	right, other, next := one, one, wire.Attempt{Student: "ann", ID: "2", Skill: "s1"}
@@ -143,7 +143,7 @@ func TestAnAttemptStaysUntilItIsCorrected(t *testing.T) {
 }
 
 // If two clients concurrently send different attempts with the same ID, exactly one request is accepted.
-func TestOneOfTwoDifferentAttemptsIsRecorded(t *testing.T) {
+func TestRecord_AcceptsOnlyOneOfTwoConflictingRequests(t *testing.T) {
 	c := newCluster(t, "")
 	c.raise()
 	for k := range 50 {
@@ -168,7 +168,7 @@ func TestOneOfTwoDifferentAttemptsIsRecorded(t *testing.T) {
 }
 
 // An attempt with an implausible time is recorded with its arrival time.
-func TestAWrongClockIsMarked(t *testing.T) {
+func TestRecord_ReplacesImplausibleTimeWithArrivalTime(t *testing.T) {
 	c := newCluster(t, "")
 	c.raise()
 	now := time.Now().UnixMicro()
@@ -190,7 +190,7 @@ func TestAWrongClockIsMarked(t *testing.T) {
 
 // Attempts in one request count as simultaneous if they have no time or the same implausible time. Sealing preserves
 // this.
-func TestARequestIsASubmission(t *testing.T) {
+func TestRecord_MarksUntimedAttemptsOfOneRequestAsSimultaneous(t *testing.T) {
 	c := newCluster(t, t.TempDir())
 	c.raise()
 	attempt := func(id string, at int64, together string) wire.Attempt {

@@ -34,7 +34,7 @@ func NewScope(model string, c wire.CourseSettings) *Scope {
 // withManifest returns a copy of the scope that has a version's skills and curriculum.
 func (s Scope) withManifest(m *wire.ModelManifest, hash string) *Scope {
 	s.skills = NewSkills(m.Skills)
-	s.skills.isOpen = m.Spec.Describe().Untrained
+	s.skills.acceptsAll = m.Spec.Describe().Untrained
 	s.policy = advice.NewCourse(m.Skills, m.Curriculum)
 	s.key += "\x00" + hash
 	return &s
@@ -116,8 +116,8 @@ func (s *Scope) knows(skill string) bool { return s.skills == nil || s.skills.Ha
 
 // Skills is the set of skills that a model knows.
 type Skills struct {
-	names  *value.Vocabulary
-	isOpen bool
+	names      *value.Vocabulary
+	acceptsAll bool
 }
 
 // NewSkills returns the set of the given skills.
@@ -125,7 +125,7 @@ func NewSkills(names []string) *Skills { return &Skills{names: value.NewVocabula
 
 // Accepts reports whether the model can use answers on a skill. A model that is not trained knows no skill, so that it
 // claims no attempts of other models, but accepts every skill.
-func (s *Skills) Accepts(name string) bool { return s.isOpen || s.Has(name) }
+func (s *Skills) Accepts(name string) bool { return s.acceptsAll || s.Has(name) }
 
 // Has reports whether the model knows a skill. It accepts the same spellings as a replica.
 func (s *Skills) Has(name string) bool {
@@ -160,10 +160,10 @@ const (
 
 // loadedScope is the result of reading a version's manifest.
 type loadedScope struct {
-	scope *Scope
-	size  int // number of skills and items
-	err   error
-	at    time.Time
+	scope    *Scope
+	size     int // number of skills and items
+	err      error
+	failedAt time.Time
 }
 
 func newScopeCache() *lru.Cache[string, *loadedScope] {
@@ -185,7 +185,7 @@ func (l *Log) ScopeOf(ctx context.Context, model string, version int) (*Scope, e
 	}
 
 	loaded := l.scopes.Get(v.Manifest)
-	isRetryDue := loaded != nil && loaded.err != nil && time.Since(loaded.at) > manifestRetry
+	isRetryDue := loaded != nil && loaded.err != nil && time.Since(loaded.failedAt) > manifestRetry
 	if loaded == nil || isRetryDue {
 		loaded = l.loadScope(ctx, v)
 		l.scopes.Put(v.Manifest, loaded)
@@ -203,7 +203,7 @@ func (l *Log) loadScope(ctx context.Context, v *wire.ModelVersion) *loadedScope 
 	manifest, err := l.readManifest(ctx, v.Manifest)
 	if err != nil {
 		err = fmt.Errorf("read the manifest of %s@%d: %w", v.Model, v.Version, err)
-		return &loadedScope{scope: scope, err: err, at: time.Now()}
+		return &loadedScope{scope: scope, err: err, failedAt: time.Now()}
 	}
 	scope = scope.withManifest(manifest, v.Manifest)
 	return &loadedScope{scope: scope, size: scope.policy.Size()}

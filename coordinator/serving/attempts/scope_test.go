@@ -15,7 +15,7 @@ func scopeWith(model, course string, keepHistory bool, skills ...string) *Scope 
 	return NewScope(model, wire.CourseSettings{Course: course, KeepHistory: keepHistory}).withManifest(&wire.ModelManifest{Skills: skills}, fmt.Sprint(skills))
 }
 
-func TestScope_Includes(t *testing.T) {
+func TestScope_SelectsAttemptsByModelAndCourse(t *testing.T) {
 	all := map[string]wire.Attempt{
 		"old known":     {Skill: "a"},
 		"old unknown":   {Skill: "x"},
@@ -103,7 +103,7 @@ func TestLog_KeepsCoursesApart(t *testing.T) {
 
 // An attempt from before the upgrade can still be deduplicated and corrected after its model has been assigned a
 // course.
-func TestLog_FindsKeptHistoryByID(t *testing.T) {
+func TestLog_FindsAttemptRecordedBeforeCourseWasAssigned(t *testing.T) {
 	c := newCluster(t, t.TempDir())
 	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.LevelCourses - 1})
 	before, after := scopeWith("m", "", false, "a"), scopeWith("m", "algebra", true, "a")

@@ -24,19 +24,19 @@ func (l *Log) sealRegularly(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			l.sealDue(ctx)
+			l.sealIfDue(ctx)
 		}
 	}
 }
 
-// sealDue updates the index, so that a follower is ready to become the leader. On the leader, it then seals the tail if
+// sealIfDue updates the index, so that a follower is ready to become the leader. On the leader, it then seals the tail if
 // the tail is long or old enough.
-func (l *Log) sealDue(ctx context.Context) {
+func (l *Log) sealIfDue(ctx context.Context) {
 	if err := l.updateIndex(ctx, l.State.Read()); err != nil && ctx.Err() == nil {
 		l.Logger.Debug("the index of attempts is behind", "error", err)
 	}
-	leading, leads := l.Serving() //nolint:contextcheck // ctx is cancelled below when the leadership ends
-	if !leads {
+	leaderCtx, isLeader := l.Serving() //nolint:contextcheck // ctx is cancelled below when the leadership ends
+	if !isLeader {
 		return
 	}
 	status := l.State.Read().AttemptLog()
@@ -49,7 +49,7 @@ func (l *Log) sealDue(ctx context.Context) {
 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stop := context.AfterFunc(leading, cancel) //nolint:contextcheck // leading only cancels ctx
+	stop := context.AfterFunc(leaderCtx, cancel) //nolint:contextcheck // leading only cancels ctx
 	defer stop()
 	if err := l.Seal(ctx); err != nil && ctx.Err() == nil {
 		l.Logger.Warn("the attempt log could not be sealed", "error", err)

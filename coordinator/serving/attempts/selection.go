@@ -14,8 +14,8 @@ import (
 type selection struct {
 	runs      []run    // runs of consecutive included entries, in order
 	count     uint64   // number of included entries
-	sum       progress // progress of the included entries
-	disorders []uint64 // every value that sum.Disorder has had, in ascending order
+	summary   progress // progress of the included entries
+	disorders []uint64 // every value that summary.Disorder has had, in ascending order
 	courses   []string // distinct courses of the included entries
 
 	scanned uint64 // number of examined entries
@@ -38,8 +38,8 @@ func (s *selection) add(scope *Scope, e *entry) {
 		s.runs = append(s.runs, run{position: position, rank: s.count})
 	}
 	s.count++
-	s.sum = s.sum.after(e)
-	if s.sum.Disorder == e.Seq {
+	s.summary = s.summary.after(e)
+	if s.summary.Disorder == e.Seq {
 		s.disorders = append(s.disorders, e.Seq)
 	}
 	if !slices.Contains(s.courses, e.course) {
@@ -76,7 +76,7 @@ func (s *selection) countBefore(position uint64) uint64 {
 	return min(s.runs[k].rank+offsetInRun, s.endOfRun(k))
 }
 
-// disorderUpTo returns the value that s.sum.Disorder had after the entries up to seq.
+// disorderUpTo returns the value that s.summary.Disorder had after the entries up to seq.
 func (s *selection) disorderUpTo(seq uint64) uint64 {
 	firstLater := sort.Search(len(s.disorders), func(k int) bool { return s.disorders[k] > seq })
 	if firstLater == 0 {
@@ -94,7 +94,7 @@ func (h *history) selectedEntries(from, to uint64) ([]entry, error) {
 func collectSelected[T any](h *history, from, to uint64, convert func(entry) T) ([]T, error) {
 	s := &h.selected
 	if from > to || to > s.count {
-		return nil, missingAttempts(from, to)
+		return nil, missingAttemptsError(from, to)
 	}
 	results := make([]T, 0, to-from)
 	add := func(e entry) { results = append(results, convert(e)) }

@@ -18,10 +18,10 @@ func (l *Log) HistoryOf(ctx context.Context, scope *Scope, student string) (*Rec
 	if err != nil {
 		return nil, err
 	}
-	if h.unreadable != nil {
-		return nil, h.unreadable
+	if h.scopeErr != nil {
+		return nil, h.scopeErr
 	}
-	return h.all()
+	return h.whole()
 }
 
 // MaskedID returns a student's masked ID, or "" if the cluster has no audit key yet.

@@ -41,7 +41,7 @@ func (c *cluster) pages(limit int) (all []wire.StudentSummary) {
 
 // The pages list each student once and count all attempts, including unsealed attempts and attempts from before the
 // cluster had its audit key.
-func TestPagesListEachStudentOnce(t *testing.T) {
+func TestStudents_ListsEachStudentOnceAcrossPages(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
 	draw := rand.New(rand.NewPCG(seed, 1))
@@ -84,7 +84,7 @@ func TestPagesListEachStudentOnce(t *testing.T) {
 
 func cmpText(a, b string) int { return slices.Compare([]byte(a), []byte(b)) }
 
-func TestAPageFollowsAMaskedID(t *testing.T) {
+func TestStudents_RejectsInvalidPageCursor(t *testing.T) {
 	c := newCluster(t, "")
 	c.putKey()
 	for _, after := range []string{"ann", "00", "zz"} {
@@ -95,7 +95,7 @@ func TestAPageFollowsAMaskedID(t *testing.T) {
 }
 
 // A history has the times of both sealed and unsealed answers, and From and End point just past its last answer.
-func TestAHistoryHasTimes(t *testing.T) {
+func TestHistoryOf_ReturnsSealedAndUnsealedAnswersWithTimes(t *testing.T) {
 	c := newCluster(t, t.TempDir())
 	var want []Answer
 	for k := range 6 {

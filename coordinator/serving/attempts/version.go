@@ -14,8 +14,8 @@ func (l *Log) HistoryThrough(ctx context.Context, scope *Scope, student string, 
 	if err != nil {
 		return nil, err
 	}
-	if h.unreadable != nil {
-		return nil, h.unreadable
+	if h.scopeErr != nil {
+		return nil, h.scopeErr
 	}
 	joinedFrom := v.AttemptLog().JoinedFrom
 	h.JoinsByIdentity = joinedFrom != 0 && seq >= joinedFrom
@@ -23,7 +23,7 @@ func (l *Log) HistoryThrough(ctx context.Context, scope *Scope, student string, 
 }
 
 // Whole returns the whole history of which r is a part.
-func (r *Recorded) Whole() (*Recorded, error) { return r.all() }
+func (r *Recorded) Whole() (*Recorded, error) { return r.whole() }
 
 // PlaceOf returns the index in the history of the answer that the entry with the given Seq records or corrects.
 func (r *Recorded) PlaceOf(seq uint64) (uint64, error) { return r.placeOf(seq) }

@@ -21,7 +21,7 @@ type dataset struct {
 	zone       *time.Location // the zone in which dates without a time of day were read
 	parts      *lake.Manifest // nil if students cannot be looked up in the dataset
 
-	lookAgain time.Time // when to check again for missing data; zero if the data is not missing
+	recheckAt time.Time // when to check again for missing data; zero if the data is not missing
 }
 
 // retryMissing is the delay before missing data is checked again. A job may have recreated the data in the meantime.
@@ -39,13 +39,13 @@ func datasetKey(v *wire.ModelVersion) string {
 // datasetOf returns the training data of a version.
 func (s *Store) datasetOf(ctx context.Context, v *wire.ModelVersion) (*dataset, error) {
 	d := s.datasets.Get(datasetKey(v))
-	isCurrent := d != nil && (d.lookAgain.IsZero() || time.Now().Before(d.lookAgain))
+	isCurrent := d != nil && (d.recheckAt.IsZero() || time.Now().Before(d.recheckAt))
 	if isCurrent {
 		return d, nil
 	}
 	d, err := s.openDataset(ctx, v)
-	if isGone(err) {
-		d = s.missing(v, err)
+	if isDeleted(err) {
+		d = s.missingDataset(v, err)
 	} else if err != nil {
 		return nil, fmt.Errorf("read the training data of %s@%d: %w", v.Model, v.Version, err)
 	}
@@ -111,14 +111,14 @@ func (s *Store) readManifest(ctx context.Context, v *wire.ModelVersion) (*wire.M
 	return &m, nil
 }
 
-// isGone reports whether an error means that the data was deleted.
-func isGone(err error) bool { return errors.Is(err, lake.ErrNotFound) }
+// isDeleted reports whether an error means that the data was deleted.
+func isDeleted(err error) bool { return errors.Is(err, lake.ErrNotFound) }
 
-// missing logs that a version's training data is missing, and returns an empty placeholder.
-func (s *Store) missing(v *wire.ModelVersion, err error) *dataset {
+// missingDataset logs that a version's training data is missing, and returns an empty placeholder.
+func (s *Store) missingDataset(v *wire.ModelVersion, err error) *dataset {
 	s.Logger.Warn("student histories start at the first live attempt: the model's training data no longer exists",
 		"model", v.Model, "version", v.Version, "error", err)
-	return &dataset{lookAgain: time.Now().Add(retryMissing)}
+	return &dataset{recheckAt: time.Now().Add(retryMissing)}
 }
 
 // mask returns the masked ID that dataset d uses for a student.

@@ -105,7 +105,7 @@ func (f *fixture) wantAnswers(student string, want int) {
 	}
 }
 
-func TestIndex_EqualsScan(t *testing.T) {
+func TestIndex_ReturnsSameAnswersAsScan(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	data := f.deploy(1500,
@@ -132,7 +132,7 @@ func TestIndex_EqualsScan(t *testing.T) {
 	}
 }
 
-func TestFind_ReadsNoPartOnceIndexed(t *testing.T) {
+func TestFind_DoesNotScanIndexedDataset(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t)

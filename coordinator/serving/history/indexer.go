@@ -27,9 +27,9 @@ type datasetPart struct {
 // indexSet holds one index per dataset part, keyed by the part's hash. A dataset that an erasure has rewritten keeps
 // its unchanged parts, so only the index that contained the student is rebuilt.
 type indexSet struct {
-	// turn is a semaphore that is held while the needed parts are listed and their indexes are built or dropped. It
+	// semaphore is held while the needed parts are listed and their indexes are built or dropped. It
 	// ensures that no index of erased data appears after DropUnusedIndexes has returned.
-	turn chan struct{}
+	semaphore chan struct{}
 
 	mu     sync.Mutex // guards byPart
 	byPart map[string]*partIndex
@@ -73,11 +73,11 @@ func (s *indexSet) keepOnly(parts map[string]datasetPart) {
 	})
 }
 
-// inTurn calls f while holding the semaphore. It returns an error if ctx ends before the semaphore is acquired.
-func (s *indexSet) inTurn(ctx context.Context, f func()) error {
+// withSemaphore calls f while holding the semaphore. It returns an error if ctx ends before the semaphore is acquired.
+func (s *indexSet) withSemaphore(ctx context.Context, f func()) error {
 	select {
-	case s.turn <- struct{}{}:
-		defer func() { <-s.turn }()
+	case s.semaphore <- struct{}{}:
+		defer func() { <-s.semaphore }()
 		f()
 		return nil
 	case <-ctx.Done():
@@ -108,7 +108,7 @@ type failures map[string]time.Time
 // one.
 func (s *Store) indexNextPart(ctx context.Context, failed failures) (tried bool) {
 	maps.DeleteFunc(failed, func(_ string, failedAt time.Time) bool { return time.Since(failedAt) > retryIndex })
-	_ = s.indexes.inTurn(ctx, func() { // this fails only if ctx has ended, which the caller checks
+	_ = s.indexes.withSemaphore(ctx, func() { // this fails only if ctx has ended, which the caller checks
 		parts := s.deployedParts(ctx, failed)
 		s.indexes.keepOnly(parts)
 		for hash, part := range parts {
@@ -127,7 +127,7 @@ func (s *Store) indexPart(ctx context.Context, hash string, part datasetPart, fa
 	x, err := buildIndex(ctx, s.Blobs, s.Dir, part)
 	if err != nil {
 		failed[hash] = time.Now()
-		if ctx.Err() == nil && !isGone(err) { // missing data is not logged here, because Find logs it
+		if ctx.Err() == nil && !isDeleted(err) { // missing data is not logged here, because Find logs it
 			s.Logger.Warn("could not index a model's training data: the first request of a student is slower until a retry succeeds",
 				"part", hash, "error", err)
 		}
@@ -138,7 +138,7 @@ func (s *Store) indexPart(ctx context.Context, hash string, part datasetPart, fa
 
 // DropUnusedIndexes drops the indexes of data that no deployed version uses, which includes all data that an erasure has replaced.
 func (s *Store) DropUnusedIndexes(ctx context.Context) error {
-	return s.indexes.inTurn(ctx, func() {
+	return s.indexes.withSemaphore(ctx, func() {
 		if s.indexes.len() > 0 {
 			s.indexes.keepOnly(s.deployedParts(ctx, failures{}))
 		}

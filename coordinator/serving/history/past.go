@@ -108,7 +108,7 @@ func (p *Past) joinByIdentity(log *attempts.Recorded) (*Joined, error) {
 	defer p.mu.Unlock()
 	key := cacheKeyOf(log)
 	cached := p.joins[key]
-	isValid, err := p.stillHolds(cached, log)
+	isValid, err := p.isJoinValid(cached, log)
 	if err != nil {
 		return nil, err
 	}
@@ -126,9 +126,9 @@ func (p *Past) joinByIdentity(log *attempts.Recorded) (*Joined, error) {
 	return joined, nil
 }
 
-// stillHolds reports whether a cached join is valid for log. It is valid if all attempts that were added since come
+// isJoinValid reports whether a cached join is valid for log. It is valid if all attempts that were added since come
 // after the dataset's answers.
-func (p *Past) stillHolds(cached cachedJoin, log *attempts.Recorded) (bool, error) {
+func (p *Past) isJoinValid(cached cachedJoin, log *attempts.Recorded) (bool, error) {
 	if cached.Joined == nil || cached.disorder != log.Disorder || cached.end > log.End {
 		return false, nil
 	}

@@ -19,7 +19,7 @@ type comparison struct {
 // joinByTime joins the dataset's answers with the attempts by the rule of the feature levels below
 // featurelevel.JoinedAnswers: the student's first attempt ends the dataset's answers.
 func (p *Past) joinByTime(log *attempts.Recorded) (*Joined, error) {
-	before, err := p.before(log)
+	before, err := p.answersBefore(log)
 	if err != nil {
 		return nil, err
 	}
@@ -49,12 +49,12 @@ func (p *Past) joinByTime(log *attempts.Recorded) (*Joined, error) {
 	return joined, nil
 }
 
-// before returns the dataset's answers that precede the student's attempts in log. It omits an answer if it is not
+// answersBefore returns the dataset's answers that precede the student's attempts in log. It omits an answer if it is not
 // older than the first logged attempt, or if it matches an attempt up to log.Seq. Later attempts can only shrink the
 // result.
 //
 // The result does not depend on entries after log.Seq, because an erasure must reproduce earlier predictions exactly.
-func (p *Past) before(log *attempts.Recorded) ([]attempts.Answer, error) {
+func (p *Past) answersBefore(log *attempts.Recorded) ([]attempts.Answer, error) {
 	newest, err := log.Newest()
 	if newest == 0 || len(p.answers) == 0 || err != nil {
 		return p.answers, err
@@ -124,7 +124,7 @@ func (p *Past) compare(c *comparison, log *attempts.Recorded) error {
 		for _, a := range found[id] {
 			seq, ok := c.logged[k]
 			hasEarlierMatch := ok && seq <= a.Seq
-			if hasEarlierMatch || !isSame(&p.answers[k], &a) {
+			if hasEarlierMatch || !isSameEvent(&p.answers[k], &a) {
 				continue
 			}
 			if c.logged == nil {
@@ -136,9 +136,9 @@ func (p *Past) compare(c *comparison, log *attempts.Recorded) error {
 	return nil
 }
 
-// isSame reports whether an answer and an attempt with the same ID are the same event. Equal IDs are not enough,
+// isSameEvent reports whether an answer and an attempt with the same ID are the same event. Equal IDs are not enough,
 // because an application may restart its numbering.
-func isSame(answer *attempts.Answer, attempt *attempts.Logged) bool {
+func isSameEvent(answer *attempts.Answer, attempt *attempts.Logged) bool {
 	if answer.Correct != attempt.Correct && !attempt.Corrected {
 		return false
 	}

@@ -9,7 +9,7 @@ import (
 	"cohort/dataplane"
 )
 
-func TestBefore_IgnoresLaterEntries(t *testing.T) {
+func TestAnswersBefore_IgnoresLaterLogEntries(t *testing.T) {
 	t.Parallel()
 	const now = 1_780_000_000_000_000
 	log := openTestLog(t, wire.LevelJoinedAnswers-1)
@@ -38,7 +38,7 @@ func TestBefore_IgnoresLaterEntries(t *testing.T) {
 			r, err := log.HistoryThrough(t.Context(), nil, "ann", uint64(k+1))
 			log.check(err)
 			for name, p := range map[string]*Past{"cached": cached, "new": newPast(slices.Clone(data), time.UTC)} {
-				before, err := p.before(r)
+				before, err := p.answersBefore(r)
 				log.check(err)
 				var got []string
 				for _, a := range before {

@@ -51,7 +51,7 @@ func (l *testLog) add(a wire.Attempt) {
 }
 
 // An erasure recomputes the predictions that went into the item sums, so an upgrade must not change their histories.
-func TestJoin_KeepsTheRuleOfEarlierEntriesAfterAnUpgrade(t *testing.T) {
+func TestJoin_UsesOldRuleForEntriesRecordedBeforeUpgrade(t *testing.T) {
 	t.Parallel()
 	const start, hour = 1_780_000_000_000_000, 3_600_000_000
 	past := newPast([]dataplane.Event{{Skill: "s", Time: start}, {Skill: "s", Time: start + 2*hour}}, time.UTC)

@@ -14,7 +14,7 @@ import (
 // queue holds the students who are waiting for a scan of a dataset part. Only one scan runs at a time, and it serves
 // all students who are waiting for that part. A burst of new students therefore scans each part only once.
 type queue struct {
-	turn chan struct{} // semaphore that is held during a scan
+	semaphore chan struct{} // held during a scan
 
 	mu      sync.Mutex // guards waiting
 	waiting map[partKey]map[string]studentKey
@@ -27,7 +27,7 @@ type partKey struct {
 }
 
 func newQueue() queue {
-	return queue{turn: make(chan struct{}, 1), waiting: map[partKey]map[string]studentKey{}}
+	return queue{semaphore: make(chan struct{}, 1), waiting: map[partKey]map[string]studentKey{}}
 }
 
 // add queues a student for a part. masked is the student's ID in the dataset.
@@ -63,8 +63,8 @@ func (s *Store) read(ctx context.Context, d *dataset, student studentKey) (*Past
 	part := partKey{dataset: d.id, multiSkill: d.multiSkill, part: number}
 	s.queue.add(part, masked, student)
 	select {
-	case s.queue.turn <- struct{}{}:
-		defer func() { <-s.queue.turn }()
+	case s.queue.semaphore <- struct{}{}:
+		defer func() { <-s.queue.semaphore }()
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}

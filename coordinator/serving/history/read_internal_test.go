@@ -32,7 +32,7 @@ func (c *counted) Get(ctx context.Context, hash string) (io.ReadCloser, error) {
 }
 
 // Concurrent lookups in one part share a single scan, and each lookup returns the answers of its own student.
-func TestAPartIsReadOnceForAllWhoWait(t *testing.T) {
+func TestFind_SharesOneScanAmongConcurrentLookups(t *testing.T) {
 	t.Parallel()
 	const key, part, students = "key", 3, 40
 	blobs, m, events := &counted{Blobs: lake.NewMemory()}, mask.New([]byte(key)), lake.NewEvents()
@@ -69,7 +69,7 @@ func TestAPartIsReadOnceForAllWhoWait(t *testing.T) {
 			MaskKey: []byte(key), Blobs: blobs, Logger: slog.New(slog.DiscardHandler),
 			Version: func(string, int) (*wire.ModelVersion, bool) { return &wire.ModelVersion{Manifest: manifest}, true },
 		})
-		s.queue.turn <- struct{}{} // simulates a running scan of another part
+		s.queue.semaphore <- struct{}{} // simulates a running scan of another part
 		var finding sync.WaitGroup
 		for k, id := range ids {
 			finding.Go(func() {
@@ -87,7 +87,7 @@ func TestAPartIsReadOnceForAllWhoWait(t *testing.T) {
 		if n := len(s.queue.waiting[partKey{id, lake.Combine, part}]); n != students {
 			t.Errorf("%d of %d students wait", n, students)
 		}
-		<-s.queue.turn
+		<-s.queue.semaphore
 		finding.Wait()
 	})
 	if n := blobs.read.Load(); n != 1 {

@@ -66,7 +66,7 @@ func New(c Config) *Store {
 		datasets:    lru.New(maxDatasets, func(string, *dataset) int64 { return 1 }),
 		students:    lru.New(cacheBytes, func(_ studentKey, p *Past) int64 { return p.bytes }),
 		queue:       newQueue(),
-		indexes:     indexSet{turn: make(chan struct{}, 1), byPart: map[string]*partIndex{}},
+		indexes:     indexSet{semaphore: make(chan struct{}, 1), byPart: map[string]*partIndex{}},
 	}
 }
 
@@ -81,7 +81,7 @@ func (s *Store) Find(ctx context.Context, model string, version int, student str
 	if err != nil {
 		return &Past{}, err
 	}
-	isMissing := !d.lookAgain.IsZero()
+	isMissing := !d.recheckAt.IsZero()
 	if isMissing {
 		s.misses.Add(1)
 	}
@@ -94,8 +94,8 @@ func (s *Store) Find(ctx context.Context, model string, version int, student str
 		return p, nil
 	}
 	p, err := s.read(ctx, d, key)
-	if isGone(err) {
-		s.datasets.Put(datasetKey(v), s.missing(v, err))
+	if isDeleted(err) {
+		s.datasets.Put(datasetKey(v), s.missingDataset(v, err))
 		s.misses.Add(1)
 		return &Past{}, nil
 	}

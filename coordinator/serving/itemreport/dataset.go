@@ -67,8 +67,8 @@ func Count(data *lake.PackedAnswers) *Counts {
 	return counts
 }
 
-// eachFirstAnswers calls visit with each student's history and the rows of its first answers to items, sorted by skill.
-func eachFirstAnswers(data *lake.PackedAnswers, visit func(h *dataplane.History, rows []int)) {
+// forEachStudent calls visit with each student's history and the rows of its first answers to items, sorted by skill.
+func forEachStudent(data *lake.PackedAnswers, visit func(h *dataplane.History, rows []int)) {
 	lastStudent := make([]int, len(data.Items)) // the last student who answered each item, counted from 1
 	var rows []int
 	for student, h := range data.Students.All() {
@@ -92,7 +92,7 @@ func collectFirstAnswers(data *lake.PackedAnswers, items []Item) *firstAnswers {
 		answers:  make([]firstAnswer, 0, data.Students.TotalRows()),
 		students: make([]int, len(items)),
 	}
-	eachFirstAnswers(data, func(h *dataplane.History, rows []int) {
+	forEachStudent(data, func(h *dataplane.History, rows []int) {
 		for _, item := range h.Item {
 			items[item].Answers++
 		}
@@ -215,7 +215,7 @@ func (f *firstAnswers) collectTimes(data *lake.PackedAnswers, first, end int) []
 	}
 
 	index := 0 // in f.answers, which has the order of this pass
-	eachFirstAnswers(data, func(h *dataplane.History, rows []int) {
+	forEachStudent(data, func(h *dataplane.History, rows []int) {
 		for _, row := range rows {
 			item := int(h.Item[row])
 			if first <= item && item < end {

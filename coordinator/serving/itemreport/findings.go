@@ -38,7 +38,7 @@ type Finding struct {
 	wire.ItemReport
 
 	periods []period
-	changes []change // possible change points, from findCandidates
+	changes []change // possible change points, from findChangePoints
 	rank    int      // urgency of the kind of finding; 0 if there is no finding
 	score   float64  // strength among findings of the same kind; higher is stronger
 }
@@ -85,9 +85,9 @@ func describeItems(sources ...*Counts) (all []*Finding) {
 		t := tableOf(f.periods)
 		students, _ := t.total()
 		easiness := t.easiness()
-		difficulty := estimate{value: -easiness.value, err: easiness.err}
+		difficulty := estimate{value: -easiness.value, stdErr: easiness.stdErr}
 		f.Students = int64(students)
-		f.Correct = t.share()
+		f.Correct = t.fractionCorrect()
 		f.ByAbility = t.byAbility()
 		f.Difficulty = difficulty.interval()
 		f.Discrimination = t.slope().interval()
@@ -95,9 +95,9 @@ func describeItems(sources ...*Counts) (all []*Finding) {
 	return all
 }
 
-// report replaces the finding on an item. A higher rank is more urgent. from is the first period after a change, or 0 if
+// setFinding replaces the finding on an item. A higher rank is more urgent. from is the first period after a change, or 0 if
 // nothing changed.
-func (f *Finding) report(kind string, rank int, score float64, from int) {
+func (f *Finding) setFinding(kind string, rank int, score float64, from int) {
 	f.Finding = kind
 	f.rank = rank
 	f.score = score
@@ -128,20 +128,20 @@ func findWrongKeys(items []*Finding) {
 		tests[skill] = curves.withPrior(center, prior.spread)
 	}
 	for _, f := range items {
-		logOdds, from := tests[f.Skill].wrongKey(f.periods, f.changes)
+		logOdds, from := tests[f.Skill].logOddsOfWrongKey(f.periods, f.changes)
 		f.WrongKey = sigmoid(logOdds)
 		switch {
-		case f.WrongKey >= probable || nobodyPasses(f.periods[from:]):
-			f.report(wire.ItemWrongKey, rankWrongKey, logOdds, from)
+		case f.WrongKey >= probable || hasNoCorrectAnswers(f.periods[from:]):
+			f.setFinding(wire.ItemWrongKey, rankWrongKey, logOdds, from)
 		case f.WrongKey >= worthChecking:
-			f.report(wire.ItemSuspect, rankSuspect, logOdds, from)
+			f.setFinding(wire.ItemSuspect, rankSuspect, logOdds, from)
 		}
 	}
 }
 
-// nobodyPasses reports whether many students have answered, and none of them correctly. In a catalogue with very hard items,
+// hasNoCorrectAnswers reports whether many students have answered, and none of them correctly. In a catalogue with very hard items,
 // the key test cannot tell such an item from a sound one, but a teacher must look at it in either case.
-func nobodyPasses(periods []period) bool {
+func hasNoCorrectAnswers(periods []period) bool {
 	const minStudents = 50
 	t := tableOf(periods)
 	students, correct := t.total()
@@ -178,7 +178,7 @@ func findFlatItems(items []*Finding) {
 		}
 	}
 	for _, k := range selectSignificant(pValues) {
-		items[k].report(wire.ItemFlat, rankFlat, -pValues[k], 0)
+		items[k].setFinding(wire.ItemFlat, rankFlat, -pValues[k], 0)
 	}
 }
 
@@ -188,12 +188,12 @@ func findChanges(items []*Finding) {
 	strongest := make([]change, len(items))
 	for k, f := range items {
 		pValues[k] = 1
-		f.changes = findCandidates(f.periods)
+		f.changes = findChangePoints(f.periods)
 		if len(f.changes) == 0 {
 			continue
 		}
 		strongest[k] = slices.MaxFunc(f.changes, func(a, b change) int { return cmp.Compare(a.z(), b.z()) })
-		z := (math.Abs(strongest[k].value) - largeChange) / strongest[k].err
+		z := (math.Abs(strongest[k].value) - largeChange) / strongest[k].stdErr
 		comparisons := 2 * float64(len(f.periods)) // Bonferroni correction for two directions and all periods
 		pValues[k] = min(1, comparisons*upperTail(z))
 	}
@@ -203,7 +203,7 @@ func findChanges(items []*Finding) {
 		if strongest[k].value > 0 {
 			kind = wire.ItemEasier
 		}
-		items[k].report(kind, rankChanged, -pValues[k], strongest[k].from)
+		items[k].setFinding(kind, rankChanged, -pValues[k], strongest[k].from)
 	}
 }
 
@@ -213,8 +213,8 @@ type change struct {
 	from int
 }
 
-// findCandidates returns the boundaries between periods at which the easiness or the slope may have changed, in order of time.
-func findCandidates(periods []period) (changes []change) {
+// findChangePoints returns the boundaries between periods at which the easiness or the slope may have changed, in order of time.
+func findChangePoints(periods []period) (changes []change) {
 	const minZ = 2.0
 	for from := 1; from < len(periods); from++ {
 		before := tableOf(periods[:from])

@@ -101,7 +101,7 @@ func rankCorrelation(a, b []float64) float64 {
 	return 1 - 6*squares/(n*(n*n-1))
 }
 
-func TestAnalyze_MeasuresSoundItemsAndBlamesNone(t *testing.T) {
+func TestAnalyze_EstimatesItemParametersWithFewFalseFindings(t *testing.T) {
 	t.Parallel()
 	const runs = 20
 	blamed, findings, covered := 0, 0, 0
@@ -131,7 +131,7 @@ func TestAnalyze_MeasuresSoundItemsAndBlamesNone(t *testing.T) {
 	}
 }
 
-func TestAnalyze_ReportsAKeyThatBreaksLive(t *testing.T) {
+func TestAnalyze_ReportsAnswerKeyThatBreaksAfterDeployment(t *testing.T) {
 	t.Parallel()
 	const runs = 10
 	reported := map[string]int{}
@@ -158,7 +158,7 @@ func TestAnalyze_ReportsAKeyThatBreaksLive(t *testing.T) {
 	}
 }
 
-func TestAnalyze_NamesChangesAndFlatItems(t *testing.T) {
+func TestAnalyze_ReportsDifficultyChangesAndLowDiscrimination(t *testing.T) {
 	t.Parallel()
 	c := newCatalogue(t, 0)
 	c.difficulty[0], c.slope[0] = 1, -1.5
@@ -188,7 +188,7 @@ func TestAnalyze_GivesNoFindingForFewStudents(t *testing.T) {
 	}
 }
 
-func TestAddLive_KeepsRoomForTheCatalogue(t *testing.T) {
+func TestAddLive_CountsTrainedItemsBeyondItemLimit(t *testing.T) {
 	t.Parallel()
 	trained, live := &Counts{Items: map[string]*Item{"known": {}}}, &Counts{Items: map[string]*Item{}}
 	for k := range maxLiveItems + 10 {
@@ -200,7 +200,7 @@ func TestAddLive_KeepsRoomForTheCatalogue(t *testing.T) {
 	}
 }
 
-func TestEstimateAbilities_LeavesTheAnswerOut(t *testing.T) {
+func TestEstimateAbilities_ComputesLeaveOneOutEstimate(t *testing.T) {
 	t.Parallel()
 	for _, others := range []int{0, 3, 30} {
 		var abilities [2]float32

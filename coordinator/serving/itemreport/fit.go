@@ -10,17 +10,17 @@ import (
 const z95 = 1.96
 
 // estimate is a value with its standard error.
-type estimate struct{ value, err float64 }
+type estimate struct{ value, stdErr float64 }
 
 func (e estimate) minus(o estimate) estimate {
-	return estimate{value: e.value - o.value, err: math.Hypot(e.err, o.err)}
+	return estimate{value: e.value - o.value, stdErr: math.Hypot(e.stdErr, o.stdErr)}
 }
 
 // z returns the distance from 0 in standard errors.
-func (e estimate) z() float64 { return math.Abs(e.value) / e.err }
+func (e estimate) z() float64 { return math.Abs(e.value) / e.stdErr }
 
 func (e estimate) interval() wire.Estimate {
-	return wire.Estimate{Value: e.value, Low: e.value - z95*e.err, High: e.value + z95*e.err}
+	return wire.Estimate{Value: e.value, Low: e.value - z95*e.stdErr, High: e.value + z95*e.stdErr}
 }
 
 // easiness fits the Rasch model to a table. A weak prior keeps the result finite if all answers are correct or all are wrong.
@@ -70,8 +70,8 @@ func (t *table) regress(slopeVariance float64) (intercept, slope estimate) {
 		d0 := (h11*g0 - h01*g1) / det
 		d1 := (h00*g1 - h01*g0) / det
 		damping := max(1, math.Abs(d0), math.Abs(d1))
-		intercept = estimate{value: intercept.value + d0/damping, err: math.Sqrt(h11 / det)}
-		slope = estimate{value: slope.value + d1/damping, err: math.Sqrt(h00 / det)}
+		intercept = estimate{value: intercept.value + d0/damping, stdErr: math.Sqrt(h11 / det)}
+		slope = estimate{value: slope.value + d1/damping, stdErr: math.Sqrt(h00 / det)}
 		if math.Abs(d0)+math.Abs(d1) < tolerance {
 			break
 		}
@@ -79,8 +79,8 @@ func (t *table) regress(slopeVariance float64) (intercept, slope estimate) {
 	return intercept, slope
 }
 
-// share returns the fraction of correct answers, with its Wilson interval.
-func (t *table) share() wire.Estimate {
+// fractionCorrect returns the fraction of correct answers, with its Wilson interval.
+func (t *table) fractionCorrect() wire.Estimate {
 	n, correct := t.total()
 	if n == 0 {
 		return wire.Estimate{High: 1}

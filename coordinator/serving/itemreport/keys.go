@@ -49,9 +49,9 @@ func logLikelihoods(curves []curve, t *table, maxStudents float64) []float64 {
 	return sums
 }
 
-// logMean returns the logarithm of a weighted sum of likelihoods, which is their mean if the weights sum to 1. Both
+// logWeightedSum returns the logarithm of a weighted sum of likelihoods, which is their mean if the weights sum to 1. Both
 // arguments are logarithms.
-func logMean(weights, likelihoods []float64) float64 {
+func logWeightedSum(weights, likelihoods []float64) float64 {
 	const negligible = 15 // skip terms that are smaller than the largest term by a factor of e^15
 	largest := math.Inf(-1)
 	sum := 0.0 // relative to the largest term so far, which prevents underflow
@@ -121,24 +121,24 @@ func (k *keyTest) withPrior(center, spread float64) *keyTest {
 	return &test
 }
 
-// ifWrong returns the log probability of a table if the key is wrong. weights has the log probability of each
+// logProbabilityIfWrong returns the log probability of a table if the key is wrong. weights has the log probability of each
 // combination of easiness and slope.
-func (k *keyTest) ifWrong(weights []float64, t *table) float64 {
+func (k *keyTest) logProbabilityIfWrong(weights []float64, t *table) float64 {
 	third := math.Log(1.0 / 3)
 	half := math.Log(0.5)
-	twoOptions := logMean(weights, logLikelihoods(k.twoOptions, t, maxEvidence))
-	fourOptions := logMean(weights, logLikelihoods(k.fourOptions, t, maxEvidence))
-	typed := logMean([]float64{half, half}, logLikelihoods(k.typed, t, maxEvidence))
+	twoOptions := logWeightedSum(weights, logLikelihoods(k.twoOptions, t, maxEvidence))
+	fourOptions := logWeightedSum(weights, logLikelihoods(k.fourOptions, t, maxEvidence))
+	typed := logWeightedSum([]float64{half, half}, logLikelihoods(k.typed, t, maxEvidence))
 
 	// The three kinds of item are equally probable.
-	return logMean([]float64{third, third, third}, []float64{twoOptions, fourOptions, typed})
+	return logWeightedSum([]float64{third, third, third}, []float64{twoOptions, fourOptions, typed})
 }
 
 // logBayesFactor returns the log Bayes factor for a wrong key, with k.logPrior as the prior of the item's easiness and
 // slope.
 func (k *keyTest) logBayesFactor(t *table) float64 {
-	wrong := k.ifWrong(k.logPrior, t)
-	sound := logMean(k.logPrior, logLikelihoods(k.sound, t, maxEvidence))
+	wrong := k.logProbabilityIfWrong(k.logPrior, t)
+	sound := logWeightedSum(k.logPrior, logLikelihoods(k.sound, t, maxEvidence))
 	return wrong - sound
 }
 
@@ -154,23 +154,23 @@ func (k *keyTest) logOddsOfBreak(before, after *table) float64 {
 	// Compute the log posterior of the item's easiness and slope from the earlier answers, by Bayes' rule.
 	const maxEarlierStudents = 60 // caps the effective number of earlier students, because items drift over time
 	posterior := logLikelihoods(k.sound, before, maxEarlierStudents)
-	evidence := logMean(k.logPrior, posterior)
+	evidence := logWeightedSum(k.logPrior, posterior)
 	for point := range posterior {
 		posterior[point] += k.logPrior[point] - evidence
 	}
 
 	// If the key is still sound, the item is either unchanged, or was rewritten so that the prior applies again.
 	later := logLikelihoods(k.sound, after, maxEvidence)
-	unchanged := logMean(posterior, later)
-	rewritten := logMean(k.logPrior, later)
-	stillSound := logMean([]float64{0, math.Log(rewrittenOdds)}, []float64{unchanged, rewritten})
+	unchanged := logWeightedSum(posterior, later)
+	rewritten := logWeightedSum(k.logPrior, later)
+	stillSound := logWeightedSum([]float64{0, math.Log(rewrittenOdds)}, []float64{unchanged, rewritten})
 
-	return math.Log(brokeOdds) + k.ifWrong(posterior, after) - stillSound
+	return math.Log(brokeOdds) + k.logProbabilityIfWrong(posterior, after) - stillSound
 }
 
-// wrongKey returns the log odds that an item's key is currently wrong, and the index of the first period with the wrong
+// logOddsOfWrongKey returns the log odds that an item's key is currently wrong, and the index of the first period with the wrong
 // key.
-func (k *keyTest) wrongKey(periods []period, changes []change) (logOdds float64, from int) {
+func (k *keyTest) logOddsOfWrongKey(periods []period, changes []change) (logOdds float64, from int) {
 	const repaired = -4 // if the log Bayes factor of the later answers is below this, the key counts as repaired
 	all := tableOf(periods)
 	logOdds = math.Log(wrongOdds) + k.logBayesFactor(&all)

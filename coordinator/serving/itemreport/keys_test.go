@@ -25,7 +25,7 @@ func addSkill(c *Counts, skill string, from, to float64) {
 	}
 }
 
-func TestAnalyze_AlertsIfNobodyPassesInAHardCatalogue(t *testing.T) {
+func TestAnalyze_FlagsItemWithNoCorrectAnswersAmongHardItems(t *testing.T) {
 	t.Parallel()
 	c := &Counts{Items: map[string]*Item{}}
 	addSkill(c, "proofs", -3.5, 3)
@@ -38,7 +38,7 @@ func TestAnalyze_AlertsIfNobodyPassesInAHardCatalogue(t *testing.T) {
 	}
 }
 
-func TestAnalyze_ComparesAnItemWithItsSkill(t *testing.T) {
+func TestAnalyze_ComparesItemWithOtherItemsOfItsSkill(t *testing.T) {
 	t.Parallel()
 	c := &Counts{Items: map[string]*Item{}}
 	addSkill(c, "easy", 1.5, 3.5)

@@ -43,11 +43,11 @@ func skillCenters(items []*Finding) map[string]float64 {
 		bySkill[f.Skill] = append(bySkill[f.Skill], easiness)
 	}
 
-	center := quantile(all, 0.5)
+	center := quantileOf(all, 0.5)
 	centers := map[string]float64{}
 	for skill, values := range bySkill {
 		others := float64(len(values) - 1)
-		offset := (quantile(values, 0.5) - center) * others / (others + priorItems)
+		offset := (quantileOf(values, 0.5) - center) * others / (others + priorItems)
 		centers[skill] = center + max(offset, -maxDrop)
 	}
 	return centers
@@ -64,13 +64,13 @@ func spreadAround(centers map[string]float64, items []*Finding) float64 {
 		residuals = append(residuals, easiness-centers[f.Skill])
 		standardErrors = append(standardErrors, (f.Difficulty.High-f.Difficulty.Value)/z95)
 	}
-	observed := (quantile(residuals, 0.9) - quantile(residuals, 0.1)) / deciles
-	noise := quantile(standardErrors, 0.5)
+	observed := (quantileOf(residuals, 0.9) - quantileOf(residuals, 0.1)) / deciles
+	noise := quantileOf(standardErrors, 0.5)
 	return math.Sqrt(max(observed*observed-noise*noise, minSpread*minSpread))
 }
 
-// quantile sorts values, which must not be empty, and returns the quantile q. Of two middle values, the median is the larger.
-func quantile(values []float64, q float64) float64 {
+// quantileOf sorts values, which must not be empty, and returns the quantile q. Of two middle values, the median is the larger.
+func quantileOf(values []float64, q float64) float64 {
 	slices.Sort(values)
 	return values[int(q*float64(len(values)))]
 }

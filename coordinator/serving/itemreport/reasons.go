@@ -22,8 +22,8 @@ func (g group) describe(format string) string {
 	return fmt.Sprintf("%s (%.0f %%)", text, percent)
 }
 
-// everyone returns the group of all students.
-func (t *table) everyone() group {
+// allStudents returns the group of all students.
+func (t *table) allStudents() group {
 	students, correct := t.total()
 	return group{students: students, correct: correct}
 }
@@ -51,16 +51,16 @@ func explainFinding(kind string, periods []period, from int) string {
 		earlier = "Before " + date
 		later = "Since then"
 	}
-	text := fmt.Sprintf("%s, %s answered correctly. %s, ", earlier, before.everyone().describe("%.0f students"), later)
+	text := fmt.Sprintf("%s, %s answered correctly. %s, ", earlier, before.allStudents().describe("%.0f students"), later)
 	if kind == wire.ItemEasier || kind == wire.ItemHarder {
-		return text + after.everyone().describe("%.0f students") + " did. The students' ability does not explain this."
+		return text + after.allStudents().describe("%.0f students") + " did. The students' ability does not explain this."
 	}
 	return text + explainAnswers(&after) + "."
 }
 
 // explainAnswers returns a clause that says how many students answered correctly, and compares strong with weak students.
 func explainAnswers(t *table) string {
-	all := t.everyone()
+	all := t.allStudents()
 	weakest := t.quarter(0, 1)
 	strongest := t.quarter(bins-1, -1)
 	text := all.describe("%.0f students") + " answered correctly"

@@ -11,7 +11,7 @@ func periodOf(day, weak, average, strong int32) period {
 	return period{Day: day, Cells: [][3]int32{{binOf(-1), 40, weak}, {binOf(0), 70, average}, {binOf(1), 40, strong}}}
 }
 
-func TestExplainFinding_GivesTheFigures(t *testing.T) {
+func TestExplainFinding_QuotesStudentCounts(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		kind    string

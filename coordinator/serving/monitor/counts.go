@@ -135,7 +135,7 @@ func (c *liveCounts) addSegment(segment wire.AttemptSegment, groups map[group][]
 			if hasNoPrediction || correctsEarlierSegment {
 				continue
 			}
-			p, known := correctedOf(e, trained, learned)
+			p, known := correctedPrediction(e, trained, learned)
 			bin := int64(wire.BinOf(p))
 			day := days[e.first]
 			splitGroups := groupsOf(e, known)
@@ -147,9 +147,9 @@ func (c *liveCounts) addSegment(segment wire.AttemptSegment, groups map[group][]
 	}
 }
 
-// correctedOf returns the prediction that a replica makes for an entry with the given live statistics, and whether the
+// correctedPrediction returns the prediction that a replica makes for an entry with the given live statistics, and whether the
 // item occurs in the training data.
-func correctedOf(e *entry, trained *trainedQuestions, learned checkpoint.LearnedSums) (p float64, known bool) {
+func correctedPrediction(e *entry, trained *trainedQuestions, learned checkpoint.LearnedSums) (p float64, known bool) {
 	sums, known := trained.find(e.item)
 	if live := learned[value.Name(e.item)]; live != nil {
 		sums.Excess += live.Excess

@@ -67,7 +67,7 @@ type ratedAnswer struct {
 // countItems adds the answers of a segment to the version's item report. It ignores corrections, which reach the report
 // with the next training run.
 func (l *learner) countItems(segment wire.AttemptSegment, groups map[group][]entry) {
-	if l.items == nil || segment.Last <= l.had.Counted {
+	if l.items == nil || segment.Last <= l.stored.Counted {
 		return
 	}
 	var all []*ratedAnswer
@@ -88,7 +88,7 @@ func (l *learner) countItems(segment wire.AttemptSegment, groups map[group][]ent
 }
 
 // rateAnswers estimates a student's ability at each new answer that names an item, and sets the field rated of its entry.
-func (s *Service) rateAnswers(ctx context.Context, of *wire.QuestionSums, items *itemreport.Counts, recorded *attempts.Recorded, entries []entry) error {
+func (s *Service) rateAnswers(ctx context.Context, stored *wire.QuestionSums, items *itemreport.Counts, recorded *attempts.Recorded, entries []entry) error {
 	var seqs []uint64
 	var counted []*entry
 	for k := range entries {
@@ -102,7 +102,7 @@ func (s *Service) rateAnswers(ctx context.Context, of *wire.QuestionSums, items 
 		return nil
 	}
 
-	answers, places, err := s.AnswersOf(ctx, of.Model, of.Version, recorded, seqs)
+	answers, places, err := s.AnswersOf(ctx, stored.Model, stored.Version, recorded, seqs)
 	if err != nil {
 		return err
 	}

@@ -23,13 +23,13 @@ import (
 
 // Limits on the number of items in a response.
 const (
-	itemsPage = 100 // default if the request has no limit
-	maxItems  = 1_000_000
+	defaultItems = 100 // default if the request has no limit
+	maxItems     = 1_000_000
 )
 
 // serveItems returns the item report of a version.
 func (s *Service) serveItems(r *http.Request) (reply wire.ItemsReply, err error) {
-	limit, err := service.PageLimit(r, itemsPage, maxItems)
+	limit, err := service.PageLimit(r, defaultItems, maxItems)
 	if err != nil {
 		return reply, err
 	}

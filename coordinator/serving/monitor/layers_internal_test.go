@@ -79,7 +79,7 @@ func (l *readLog) Get(ctx context.Context, hash string) (io.ReadCloser, error) {
 	return l.Blobs.Get(ctx, hash)
 }
 
-func TestLayers_AreNotReadByTheLeaderThatWroteThem(t *testing.T) {
+func TestLayers_AreCachedByTheLeaderThatWroteThem(t *testing.T) {
 	t.Parallel()
 	c, q := newLayeredCluster(t)
 	reads := &readLog{Blobs: c.Blobs}
@@ -108,7 +108,7 @@ func TestLayers_IgnoreAnUncommittedUpdate(t *testing.T) {
 	}
 }
 
-func TestLayers_AreNeededAndRecomputedWhenWrittenOff(t *testing.T) {
+func TestLayers_AreRetainedAndRecomputedIfLost(t *testing.T) {
 	t.Parallel()
 	c, want := newLayeredCluster(t)
 	needed, err := retention.Needed(t.Context(), c.State.Read(), c.Blobs, func(string) bool { return true })
@@ -153,7 +153,7 @@ func (c *cluster) wantUnreferenced(hashes []string) {
 	}
 }
 
-func TestLayers_AreNotWrittenBelowTheirLevel(t *testing.T) {
+func TestLayers_AreNotWrittenBelowRequiredFeatureLevel(t *testing.T) {
 	t.Parallel()
 	layered := newClusterAt(t, wire.LevelScale)
 	layered.sealLayers(layered.learnNow)

@@ -16,54 +16,54 @@ import (
 // learner adds live answers to a version's item sums, from which its per-item corrections are computed, and to its live
 // counts.
 type learner struct {
-	had      *wire.QuestionSums
-	trained  *trainedQuestions
-	items    *itemreport.Counts // item counts of the training data; nil if the version has no item report
-	counts   bool               // the cluster's feature level supports live counts
-	layers   bool               // the cluster's feature level supports layered sums
-	position uint64             // Seq of the last attempt that was added; 0 if none
+	stored         *wire.QuestionSums
+	trained        *trainedQuestions
+	items          *itemreport.Counts // item counts of the training data; nil if the version has no item report
+	supportsCounts bool               // the cluster's feature level supports live counts
+	supportsLayers bool               // the cluster's feature level supports layered sums
+	position       uint64             // Seq of the last attempt that was added; 0 if none
 
-	sums    *checkpoint.LearnedStack
-	live    *liveCounts
-	counted bool // true once the learner has changed l.live
+	sums        *checkpoint.LearnedStack
+	live        *liveCounts
+	liveChanged bool // true once the learner has changed l.live
 }
 
 // read reads the stored sums and counts. It does not read the sums if the learner has them already.
 func (l *learner) read(ctx context.Context, b lake.Blobs) (err error) {
-	if l.had.Blob == "" {
-		l.sums = checkpoint.NewLearnedStack(l.had.Began)
+	if l.stored.Blob == "" {
+		l.sums = checkpoint.NewLearnedStack(l.stored.Began)
 	} else if l.sums == nil {
-		l.sums, err = checkpoint.ReadLearnedStack(ctx, b, l.had.Blob)
+		l.sums, err = checkpoint.ReadLearnedStack(ctx, b, l.stored.Blob)
 		if err != nil {
 			return err //nolint:wrapcheck // the error already names the operation
 		}
 	}
-	l.live, err = readCounts(ctx, b, l.had.Counts)
+	l.live, err = readCounts(ctx, b, l.stored.Counts)
 	return err
 }
 
 // add adds the answers of a segment.
 func (l *learner) add(segment wire.AttemptSegment, answers map[group][]entry) {
 	l.position = segment.Last
-	if l.counts && segment.Last > l.had.Counted {
-		l.live.addSegment(segment, l.servedOf(answers), l.trained, l.sums.Sums())
-		l.counted = true
+	if l.supportsCounts && segment.Last > l.stored.Counted {
+		l.live.addSegment(segment, l.servedAnswers(answers), l.trained, l.sums.Sums())
+		l.liveChanged = true
 	}
 	if l.trained.learns() {
 		// Each segment is added separately, so that the layers do not depend on how many segments a leader commits at once.
 		added := checkpoint.LearnedSums{}
-		addTo(added, answers, l.trained)
+		addAnswers(added, answers, l.trained)
 		l.sums.Add(segment.Last, added)
 	}
 }
 
 // hasServed reports whether the version still had traffic when the attempt with the given Seq arrived.
-func (l *learner) hasServed(seq uint64) bool { return l.had.Until == 0 || seq <= l.had.Until }
+func (l *learner) hasServed(seq uint64) bool { return l.stored.Until == 0 || seq <= l.stored.Until }
 
-// servedOf returns the answers that arrived while the version had traffic. The item sums must not be limited in this
+// servedAnswers returns the answers that arrived while the version had traffic. The item sums must not be limited in this
 // way, because an erasure subtracts whole segments from them.
-func (l *learner) servedOf(answers map[group][]entry) map[group][]entry {
-	if l.had.Until == 0 {
+func (l *learner) servedAnswers(answers map[group][]entry) map[group][]entry {
+	if l.stored.Until == 0 {
 		return answers
 	}
 	served := make(map[group][]entry, len(answers))
@@ -75,9 +75,9 @@ func (l *learner) servedOf(answers map[group][]entry) map[group][]entry {
 
 // store writes the updated sums and counts to blobs, and returns the command that records them in the state.
 func (l *learner) store(ctx context.Context, b lake.Blobs) (c wire.PutQuestions, err error) {
-	c = wire.PutQuestions{Model: l.had.Model, Version: l.had.Version, Position: l.position, CheckIndex: l.had.ModifyIndex}
+	c = wire.PutQuestions{Model: l.stored.Model, Version: l.stored.Version, Position: l.position, CheckIndex: l.stored.ModifyIndex}
 	if l.trained.learns() {
-		if !l.layers {
+		if !l.supportsLayers {
 			l.sums.Flatten()
 		}
 		hash, bases, err := l.sums.Write(ctx, b)
@@ -87,7 +87,7 @@ func (l *learner) store(ctx context.Context, b lake.Blobs) (c wire.PutQuestions,
 		c.Blob = hash
 		c.Bases = strings.Join(bases, " ")
 	}
-	if l.counted {
+	if l.liveChanged {
 		c.Counts, err = writeCounts(ctx, b, l.live)
 	}
 	return c, err
@@ -136,11 +136,11 @@ func (c *stackCache) put(command wire.PutQuestions, sums *checkpoint.LearnedStac
 }
 
 // keepDeployed drops the sums of versions that have no traffic in any of the deployments.
-func (c *stackCache) keepDeployed(all []*wire.Deployment) {
+func (c *stackCache) keepDeployed(deployments []*wire.Deployment) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	maps.DeleteFunc(c.byVersion, func(key versionKey, _ cachedStack) bool {
-		hasTraffic := slices.ContainsFunc(all, func(d *wire.Deployment) bool {
+		hasTraffic := slices.ContainsFunc(deployments, func(d *wire.Deployment) bool {
 			return d.Model == key.model && d.Share(key.version) > 0
 		})
 		return !hasTraffic

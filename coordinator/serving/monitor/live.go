@@ -17,13 +17,13 @@ import (
 
 // Limits on the number of days in a response.
 const (
-	daysPage = 28 // default if the request has no "days" parameter
-	maxDays  = 3660
+	defaultDays = 28 // default if the request has no "days" parameter
+	maxDays     = 3660
 )
 
 // serveLive reports how well a model has predicted live answers.
 func (s *Service) serveLive(r *http.Request) (wire.LiveReport, error) {
-	days, err := wholeNumber(r, "days", daysPage, maxDays)
+	days, err := intParameter(r, "days", defaultDays, maxDays)
 	if err != nil {
 		return wire.LiveReport{}, err
 	}
@@ -32,7 +32,7 @@ func (s *Service) serveLive(r *http.Request) (wire.LiveReport, error) {
 	m := wire.ServedModel{Name: name}
 	if r.URL.Query().Get("version") != "" {
 		const maxVersion = 1 << 30
-		m.Version, err = wholeNumber(r, "version", 0, maxVersion)
+		m.Version, err = intParameter(r, "version", 0, maxVersion)
 	} else {
 		m, err = servedVersion(v, name)
 	}
@@ -43,9 +43,9 @@ func (s *Service) serveLive(r *http.Request) (wire.LiveReport, error) {
 	return s.reportLive(r.Context(), v, m, firstDay.Format(time.DateOnly))
 }
 
-// wholeNumber parses a query parameter as an integer from 1 to limit. absent is the default value for a missing
+// intParameter parses a query parameter as an integer from 1 to limit. absent is the default value for a missing
 // parameter.
-func wholeNumber(r *http.Request, name string, absent, limit int) (int, error) {
+func intParameter(r *http.Request, name string, absent, limit int) (int, error) {
 	text := r.URL.Query().Get(name)
 	if text == "" {
 		return absent, nil
@@ -97,7 +97,7 @@ func (s *Service) reportLive(ctx context.Context, v *state.View, m wire.ServedMo
 		return cmp.Or(cmp.Compare(a.Day, b.Day), cmp.Compare(a.Version, b.Version))
 	})
 
-	promised, err := s.promiseOf(ctx, version)
+	promised, err := s.promisedAccuracy(ctx, version)
 	reply.Mastered.Promised = promised
 	if promised == 0 {
 		reply.Mastered = nil
@@ -105,9 +105,9 @@ func (s *Service) reportLive(ctx context.Context, v *state.View, m wire.ServedMo
 	return reply, err
 }
 
-// promiseOf returns the fraction of correct answers that a version promises on mastered skills, or 0 if it makes no
+// promisedAccuracy returns the fraction of correct answers that a version promises on mastered skills, or 0 if it makes no
 // promise.
-func (s *Service) promiseOf(ctx context.Context, v *wire.ModelVersion) (right float64, err error) {
+func (s *Service) promisedAccuracy(ctx context.Context, v *wire.ModelVersion) (right float64, err error) {
 	m, err := s.manifestOf(ctx, v)
 	if err != nil || m.Mastered == nil {
 		return 0, err

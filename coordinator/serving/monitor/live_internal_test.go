@@ -19,7 +19,7 @@ func (c *cluster) live(from string) wire.LiveReport {
 }
 
 // Each answer is counted once, on its day and in its groups, regardless of how many segments are processed at a time.
-func TestLiveAnswersCountOnceOnTheirDay(t *testing.T) {
+func TestLiveCounts_CountEachAnswerOnceOnItsDay(t *testing.T) {
 	t.Parallel()
 	begin := time.Date(2026, 5, 1, 22, 0, 0, 0, time.UTC)
 	var all []wire.Attempt
@@ -55,7 +55,7 @@ func TestLiveAnswersCountOnceOnTheirDay(t *testing.T) {
 }
 
 // If the item sums are reset and replayed, the live counts are preserved and no answer is counted twice.
-func TestLiveCountsOutliveTheSums(t *testing.T) {
+func TestLiveCounts_SurviveResetOfItemSums(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	c.answer(drawAnswers(100, 7)...)
@@ -75,7 +75,7 @@ func TestLiveCountsOutliveTheSums(t *testing.T) {
 
 // A correction in the same segment as its answer replaces that answer in the counts. A correction in a later segment is
 // ignored.
-func TestACorrectedAnswerCountsOnce(t *testing.T) {
+func TestLiveCounts_CountCorrectedAnswerOnce(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	c.answer(wire.Attempt{ID: "1", Student: "ada", Skill: "s", Item: "q1", Time: 1_777_600_000_000_000, Correct: true})
@@ -93,7 +93,7 @@ func TestACorrectedAnswerCountsOnce(t *testing.T) {
 }
 
 // The AUC and calibration error of the binned counts are close to the exact values.
-func TestCountsMeasureAsAnswersDo(t *testing.T) {
+func TestBinCounts_ApproximateExactAUCAndCalibration(t *testing.T) {
 	t.Parallel()
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
@@ -113,7 +113,7 @@ func TestCountsMeasureAsAnswersDo(t *testing.T) {
 }
 
 // Live answers are also counted for models that have no item statistics.
-func TestAModelWithoutQuestionsIsMeasured(t *testing.T) {
+func TestLiveCounts_CoverModelWithoutItemStatistics(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	c.trained.Put(c.weights(), &trainedQuestions{})

@@ -64,25 +64,25 @@ type Service struct {
 
 // trainedQuestions holds the item sums that training stored with a model's weights.
 type trainedQuestions struct {
-	all   []checkpoint.Question
-	items *value.Vocabulary // the item name of each element of all
+	sums  []checkpoint.Question
+	items *value.Vocabulary // the item name of each element of sums
 	// learnsSkills is true for a model that is not trained. It has no sums yet, and also learns sums for each skill.
 	learnsSkills bool
 }
 
 // learns reports whether the version updates its difficulties from live answers.
-func (q *trainedQuestions) learns() bool { return len(q.all) > 0 || q.learnsSkills }
+func (q *trainedQuestions) learns() bool { return len(q.sums) > 0 || q.learnsSkills }
 
 // find returns the sums of an item. known is false if the item does not occur in the training data.
 func (q *trainedQuestions) find(item string) (sums checkpoint.Question, known bool) {
-	if len(q.all) == 0 {
+	if len(q.sums) == 0 {
 		return sums, false
 	}
 	k, known := q.items.Find(item)
 	if !known {
 		return sums, false
 	}
-	return q.all[k], true
+	return q.sums[k], true
 }
 
 // maxTrained is the capacity of the cache of trainedQuestions, in items. The most recent model is kept even if it has
@@ -91,7 +91,7 @@ const maxTrained = 1_000_000
 
 // New returns the service.
 func New(c Config) *Service {
-	sizeOf := func(_ string, q *trainedQuestions) int64 { return int64(1 + len(q.all)) }
+	sizeOf := func(_ string, q *trainedQuestions) int64 { return int64(1 + len(q.sums)) }
 	return &Service{Config: c, reports: newReportCache(), trained: lru.New(maxTrained, sizeOf)}
 }
 
@@ -191,11 +191,11 @@ func (s *Service) learnVersion(ctx context.Context, v *state.View, d *wire.Deplo
 	if d.Share(version) > 0 {
 		return s.catchUp(ctx, v, d.Model, version)
 	}
-	had, begun := v.Questions(d.Model, version)
-	if !begun || !had.HasUncounted() {
+	stored, begun := v.Questions(d.Model, version)
+	if !begun || !stored.HasUncounted() {
 		return nil
 	}
-	if v.AttemptLog().Sealed < had.Until {
+	if v.AttemptLog().Sealed < stored.Until {
 		if err := s.Seal(ctx); err != nil {
 			return err
 		}
@@ -219,11 +219,11 @@ func (s *Service) catchUp(ctx context.Context, v *state.View, model string, vers
 	}
 
 	l := learner{
-		had:     stored,
-		trained: trained,
-		counts:  supportsCounts,
-		layers:  v.Level() >= featurelevel.Scale,
-		sums:    s.stacks.take(stored),
+		stored:         stored,
+		trained:        trained,
+		supportsCounts: supportsCounts,
+		supportsLayers: v.Level() >= featurelevel.Scale,
+		sums:           s.stacks.take(stored),
 	}
 	if err := l.read(ctx, s.Blobs); err != nil {
 		return err
@@ -265,7 +265,7 @@ func (s *Service) addAndCommit(ctx context.Context, v *state.View, l *learner, s
 // addSegments adds the sealed segments that the learner does not include yet. It stops early after commitEvery.
 func (s *Service) addSegments(ctx context.Context, v *state.View, l *learner) error {
 	began := time.Now()
-	for _, segment := range v.AttemptSegments(l.had.Position) {
+	for _, segment := range v.AttemptSegments(l.stored.Position) {
 		if !l.hasServed(segment.First) {
 			return nil
 		}
@@ -305,7 +305,7 @@ func (s *Service) trainedOf(ctx context.Context, v *state.View, model string, ve
 		names[k] = question.Item
 	}
 	kind := jobfile.ModelSpec{Kind: info.Shape.Architecture}.Describe()
-	q := &trainedQuestions{all: info.Questions, items: value.NewVocabulary(names), learnsSkills: kind.Untrained}
+	q := &trainedQuestions{sums: info.Questions, items: value.NewVocabulary(names), learnsSkills: kind.Untrained}
 	s.trained.Put(m.Weights, q)
 	return q, nil
 }

@@ -173,7 +173,7 @@ func drawAnswers(n int, seed uint64) (all []wire.Attempt) {
 	return all
 }
 
-func TestAnswersCountTheSameWheneverTheyAreLearnt(t *testing.T) {
+func TestItemSums_DoNotDependOnBatching(t *testing.T) {
 	t.Parallel()
 	step, once := newCluster(t), newCluster(t)
 	all := drawAnswers(200, 1)
@@ -201,7 +201,7 @@ func TestAnswersCountTheSameWheneverTheyAreLearnt(t *testing.T) {
 	}
 }
 
-func TestWhatWasAnsweredBeforeTheDeploymentDoesNotCount(t *testing.T) {
+func TestItemSums_ExcludeAnswersBeforeDeployment(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	all := drawAnswers(60, 2)
@@ -228,7 +228,7 @@ func (c *cluster) weights() string {
 	return v.Weights
 }
 
-func TestTheNewestSumsAreKept(t *testing.T) {
+func TestItemSums_RetainOnlyNewestBlob(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	var blobs []string
@@ -250,7 +250,7 @@ func TestTheNewestSumsAreKept(t *testing.T) {
 
 // After a correction, the sums are the same as if the corrected answer had been sent originally. The predictions for
 // later answers are not revised.
-func TestACorrectionChangesWhatTheAnswerHasAdded(t *testing.T) {
+func TestItemSums_ReplaceAnswerWithItsCorrection(t *testing.T) {
 	t.Parallel()
 	first := wire.Attempt{ID: "1", Student: "ada", Skill: "s", Item: "q1", Correct: true}
 	wrong := wire.Attempt{ID: "2", Student: "ada", Skill: "s", Item: "q2"}
@@ -279,7 +279,7 @@ func TestACorrectionChangesWhatTheAnswerHasAdded(t *testing.T) {
 	}
 }
 
-func TestNothingIsLeftOfAForgottenStudent(t *testing.T) {
+func TestItemSums_ExcludeErasedStudent(t *testing.T) {
 	t.Parallel()
 	c, without := newCluster(t), newCluster(t)
 	all := drawAnswers(100, 3)
@@ -324,7 +324,7 @@ func TestNothingIsLeftOfAForgottenStudent(t *testing.T) {
 }
 
 // An item with a wrong key is listed before an item whose answers are close to the predictions.
-func TestQuestionsThatDriftAwayComeFirst(t *testing.T) {
+func TestJoinItems_SortsByDeviationFromPredictions(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	draw := rand.New(rand.NewPCG(4, 4))

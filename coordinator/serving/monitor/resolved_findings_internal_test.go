@@ -6,7 +6,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestSettles_UntilTheEvidenceChanges(t *testing.T) {
+func TestSettlesFinding_KeepsFindingResolvedUntilEvidenceChanges(t *testing.T) {
 	t.Parallel()
 	dismissed := &wire.ItemResolution{
 		Verdict: wire.VerdictSound, Dismissed: &wire.DismissedFinding{Finding: wire.ItemSuspect, Correct: wire.Estimate{Value: 0.3, Low: 0.2, High: 0.4}},

@@ -50,12 +50,12 @@ func groupOf(v *state.View, student string, seq uint64) group {
 // answer. Predictions use the student's history up to the end of the answer's segment, so they include late answers
 // that arrived by then. A correction gets the prediction of the answer that it corrects.
 func (s *Service) predictSegment(ctx context.Context, v *state.View, l *learner, segment wire.AttemptSegment) (map[group][]entry, error) {
-	of := l.had
+	stored := l.stored
 	items := l.items
-	if segment.Last <= of.Counted {
+	if segment.Last <= stored.Counted {
 		items = nil // the item report has these answers already
 	}
-	scope, err := s.ScopeOf(ctx, of.Model, of.Version)
+	scope, err := s.ScopeOf(ctx, stored.Model, stored.Version)
 	if err != nil {
 		return nil, err
 	}
@@ -67,15 +67,15 @@ func (s *Service) predictSegment(ctx context.Context, v *state.View, l *learner,
 	if err != nil {
 		return nil, err //nolint:wrapcheck // the error already names the segment
 	}
-	return s.predictAttempts(ctx, v, of, scope, all, items)
+	return s.predictAttempts(ctx, v, stored, scope, all, items)
 }
 
 // predictAttempts is like predictSegment, but takes any list of sealed attempts. A student's entries do not depend on
 // the attempts of other students. If items is not nil, it also rates the answers for the item report.
 func (s *Service) predictAttempts(
-	ctx context.Context, v *state.View, of *wire.QuestionSums, scope *attempts.Scope, all []wire.Attempt, items *itemreport.Counts,
+	ctx context.Context, v *state.View, stored *wire.QuestionSums, scope *attempts.Scope, all []wire.Attempt, items *itemreport.Counts,
 ) (map[group][]entry, error) {
-	groups, err := s.groupAttempts(ctx, v, scope, all, of.Began)
+	groups, err := s.groupAttempts(ctx, v, scope, all, stored.Began)
 	if err != nil {
 		return nil, err
 	}
@@ -84,13 +84,13 @@ func (s *Service) predictAttempts(
 		if err != nil {
 			return err
 		}
-		if err := s.predictGroup(ctx, of, history, entries); err != nil {
+		if err := s.predictGroup(ctx, stored, history, entries); err != nil {
 			return err
 		}
 		if items == nil {
 			return nil
 		}
-		return s.rateAnswers(ctx, of, items, history, entries)
+		return s.rateAnswers(ctx, stored, items, history, entries)
 	})
 	return groups, err
 }
@@ -156,8 +156,8 @@ func (s *Service) correctionEntry(ctx context.Context, scope *attempts.Scope, a 
 	return e, nil
 }
 
-// addTo adds the answers to a version's sums. For a correction, it first removes the corrected answer.
-func addTo(sums checkpoint.LearnedSums, groups map[group][]entry, trained *trainedQuestions) {
+// addAnswers adds the answers to a version's sums. For a correction, it first removes the corrected answer.
+func addAnswers(sums checkpoint.LearnedSums, groups map[group][]entry, trained *trainedQuestions) {
 	for _, entries := range groups {
 		for k := range entries {
 			e := &entries[k]
@@ -214,12 +214,12 @@ func forEachGroup(ctx context.Context, groups map[group][]entry, do func(context
 }
 
 // predictGroup sets the predictions of the entries of a group.
-func (s *Service) predictGroup(ctx context.Context, of *wire.QuestionSums, history *attempts.Recorded, entries []entry) error {
+func (s *Service) predictGroup(ctx context.Context, stored *wire.QuestionSums, history *attempts.Recorded, entries []entry) error {
 	seqs := make([]uint64, len(entries))
 	for k, e := range entries {
 		seqs[k] = e.first
 	}
-	p, err := s.PredictedBefore(ctx, of.Model, of.Version, history, seqs)
+	p, err := s.PredictedBefore(ctx, stored.Model, stored.Version, history, seqs)
 	if err != nil {
 		return err
 	}
@@ -229,12 +229,12 @@ func (s *Service) predictGroup(ctx context.Context, of *wire.QuestionSums, histo
 	if !history.JoinsByIdentity { // the sums of earlier feature levels lack first submissions, and an erasure must agree
 		return nil
 	}
-	return s.predictOpening(ctx, of, entries)
+	return s.predictOpening(ctx, stored, entries)
 }
 
 // predictOpening sets the field opening of the entries that need it. A model does not predict a student's first submission
 // in tests or live metrics, but an opening quiz says as much about its items as any later answer.
-func (s *Service) predictOpening(ctx context.Context, of *wire.QuestionSums, entries []entry) error {
+func (s *Service) predictOpening(ctx context.Context, stored *wire.QuestionSums, entries []entry) error {
 	var opening []*entry
 	var questions []wire.Question
 	for k := range entries {
@@ -247,11 +247,11 @@ func (s *Service) predictOpening(ctx context.Context, of *wire.QuestionSums, ent
 	if len(opening) == 0 {
 		return nil
 	}
-	trained, err := s.trainedOf(ctx, s.State.Read(), of.Model, of.Version)
+	trained, err := s.trainedOf(ctx, s.State.Read(), stored.Model, stored.Version)
 	if err != nil || !trained.learns() {
 		return err
 	}
-	p, err := s.PredictedForNewcomer(ctx, of.Model, of.Version, questions)
+	p, err := s.PredictedForNewcomer(ctx, stored.Model, stored.Version, questions)
 	if err != nil {
 		return err
 	}

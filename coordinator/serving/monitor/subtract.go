@@ -30,42 +30,42 @@ var (
 // Subtract omits any version whose sums it cannot recompute. The command that erases the attempts then resets those
 // sums.
 func (s *Service) Subtract(ctx context.Context, v *state.View, emptied []wire.Attempt) (all []wire.SubtractedSums, err error) {
-	for _, had := range v.AllQuestions() {
-		if had.Blob == "" {
+	for _, stored := range v.AllQuestions() {
+		if stored.Blob == "" {
 			continue
 		}
-		blob, err := s.subtractFrom(ctx, v, had, emptied)
+		blob, err := s.subtractFrom(ctx, v, stored, emptied)
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
 		if err != nil {
 			s.Log.Info("an erasure resets a model's item statistics, which are then replayed from the attempt log",
-				"model", had.Model, "version", had.Version, "reason", err)
+				"model", stored.Model, "version", stored.Version, "reason", err)
 			continue
 		}
-		all = append(all, wire.SubtractedSums{Model: had.Model, Version: had.Version, Blob: blob, CheckIndex: had.ModifyIndex})
+		all = append(all, wire.SubtractedSums{Model: stored.Model, Version: stored.Version, Blob: blob, CheckIndex: stored.ModifyIndex})
 	}
 	return all, nil
 }
 
 // subtractFrom returns the blob of a version's sums without the attempts.
-func (s *Service) subtractFrom(ctx context.Context, v *state.View, had *wire.QuestionSums, emptied []wire.Attempt) (string, error) {
-	isOutsideSums := func(a wire.Attempt) bool { return a.Seq <= had.Began || a.Seq > had.Position }
+func (s *Service) subtractFrom(ctx context.Context, v *state.View, stored *wire.QuestionSums, emptied []wire.Attempt) (string, error) {
+	isOutsideSums := func(a wire.Attempt) bool { return a.Seq <= stored.Began || a.Seq > stored.Position }
 	counted := slices.DeleteFunc(slices.Clone(emptied), isOutsideSums)
 	if len(counted) == 0 {
-		return had.Blob, nil
+		return stored.Blob, nil
 	}
-	scope, err := s.ScopeOf(ctx, had.Model, had.Version)
+	scope, err := s.ScopeOf(ctx, stored.Model, stored.Version)
 	if err != nil {
 		return "", err
 	}
-	if err := s.checkRecomputable(v, had, scope, counted); err != nil {
+	if err := s.checkRecomputable(v, stored, scope, counted); err != nil {
 		return "", err
 	}
 
 	// Repeat the predictions that went into the sums.
 	missesBefore := s.historyMisses()
-	answers, err := s.predictAttempts(ctx, v, had, scope, counted, nil)
+	answers, err := s.predictAttempts(ctx, v, stored, scope, counted, nil)
 	if err != nil {
 		return "", err
 	}
@@ -73,32 +73,32 @@ func (s *Service) subtractFrom(ctx context.Context, v *state.View, had *wire.Que
 		return "", errHistoryMissing
 	}
 
-	learned, err := checkpoint.ReadLearned(ctx, s.Blobs, had.Blob)
+	learned, err := checkpoint.ReadLearned(ctx, s.Blobs, stored.Blob)
 	if err != nil {
 		return "", err //nolint:wrapcheck // the error already names the operation
 	}
-	trained, err := s.trainedOf(ctx, v, had.Model, had.Version)
+	trained, err := s.trainedOf(ctx, v, stored.Model, stored.Version)
 	if err != nil {
 		return "", err
 	}
 	sums := learned.Sums()
 	part := checkpoint.LearnedSums{}
-	addTo(part, answers, trained)
+	addAnswers(part, answers, trained)
 	if err := subtractPart(sums, part); err != nil {
 		return "", err
 	}
-	return checkpoint.WriteLearned(ctx, s.Blobs, had.Began, had.Position, sums) //nolint:wrapcheck // the error already names the operation
+	return checkpoint.WriteLearned(ctx, s.Blobs, stored.Began, stored.Position, sums) //nolint:wrapcheck // the error already names the operation
 }
 
 // checkRecomputable returns an error if the version may no longer reproduce the predictions that went into its sums for
 // these attempts.
-func (s *Service) checkRecomputable(v *state.View, had *wire.QuestionSums, scope *attempts.Scope, counted []wire.Attempt) error {
-	version, ok := v.Version(nil, had.Model, had.Version)
-	hasReplicas := func(d *wire.Deployment) bool { return d.Model == had.Model && d.Jobs[had.Version] != "" }
+func (s *Service) checkRecomputable(v *state.View, stored *wire.QuestionSums, scope *attempts.Scope, counted []wire.Attempt) error {
+	version, ok := v.Version(nil, stored.Model, stored.Version)
+	hasReplicas := func(d *wire.Deployment) bool { return d.Model == stored.Model && d.Jobs[stored.Version] != "" }
 	switch {
 	case !ok || !slices.ContainsFunc(v.Deployments(nil), hasReplicas):
 		return errNoReplica
-	case had.Inputs != s.inputsDigest(scope):
+	case stored.Inputs != s.inputsDigest(scope):
 		return errInputsChanged
 	case version.Remaining != nil && isErasedFrom(v, version.Remaining, counted):
 		return errHistoryErased

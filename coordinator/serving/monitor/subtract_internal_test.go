@@ -142,7 +142,7 @@ func (c *erasing) checkEqualsReplay() {
 	}
 }
 
-func TestSubtract_EqualsReplay(t *testing.T) {
+func TestSubtract_MatchesReplayWithoutErasedStudent(t *testing.T) {
 	t.Parallel()
 	for name, erase := range map[string]func(c *erasing){
 		"undisturbed": func(c *erasing) {
@@ -186,7 +186,7 @@ func TestSubtract_EqualsReplay(t *testing.T) {
 }
 
 // The sums from before the upgrade lack first submissions, so the erasure must not subtract them.
-func TestSubtract_UsesTheRulesFromBeforeAnUpgrade(t *testing.T) {
+func TestSubtract_UsesOldRulesForSumsComputedBeforeUpgrade(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newErasingAt(t, wire.LevelJoinedAnswers-1)

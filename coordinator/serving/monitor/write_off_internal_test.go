@@ -9,7 +9,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestSums_IgnoreWrittenOffSegment(t *testing.T) {
+func TestItemSums_IgnoreLostSegment(t *testing.T) {
 	t.Parallel()
 	c, without, all := newCluster(t), newCluster(t), drawAnswers(60, 1)
 	correction := all[25]
@@ -37,7 +37,7 @@ func TestSums_IgnoreWrittenOffSegment(t *testing.T) {
 	}
 }
 
-func TestSums_AreRecomputedWhenWrittenOff(t *testing.T) {
+func TestItemSums_AreRecomputedIfBlobIsLost(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	c.answer(drawAnswers(60, 1)...)
