@@ -22,7 +22,7 @@ type replicaSearch struct {
 	name       string        // model name
 	batch      bool          // disables hedging and live statistics; see batchSize
 	retryLimit time.Duration // how long to retry if no replica is reachable; if replicas are only busy, the limit is retryTime
-	hang       time.Duration // hedging delay: if a replica is silent for this long, the request is also sent to the next replica
+	hedgeDelay time.Duration // hedging delay: if a replica is silent for this long, the request is also sent to the next replica
 	// candidates returns the currently eligible replicas, best first.
 	candidates func() []*replica
 	// prepare returns the function that sends the request to a replica. The time spent in prepare does not count
@@ -93,7 +93,7 @@ func (s *replicaSearch) run(ctx context.Context) (reply *replicaResponse, from *
 	}
 	var hedging sync.WaitGroup
 	hedging.Add(1)
-	slow := time.AfterFunc(s.hang, func() {
+	slow := time.AfterFunc(s.hedgeDelay, func() {
 		defer hedging.Done()
 		defer func() { // only the caller's goroutine is protected from panics
 			if value := recover(); value != nil {
@@ -105,7 +105,7 @@ func (s *replicaSearch) run(ctx context.Context) (reply *replicaResponse, from *
 	defer slow.Stop()
 	send()
 	if slow.Stop() {
-		finish(s.hang)
+		finish(s.hedgeDelay)
 		return reply, from, err
 	}
 	hedging.Wait()
@@ -210,7 +210,7 @@ func (s *replicaSearch) tryReplica(ctx context.Context, r *replica) *sendResult 
 		return nil
 	}
 	go send()
-	return s.awaitReplica(ctx, r, start, s.hang)
+	return s.awaitReplica(ctx, r, start, s.hedgeDelay)
 }
 
 var errPanicked = errors.New("the request to a replica panicked")
@@ -241,7 +241,7 @@ func (s *replicaSearch) prepareSend(ctx context.Context, r *replica) (send func(
 // awaitReplica waits for the request that was sent to r at the given time. Its result is that of tryReplica. delay is
 // the remainder of the hedging delay.
 func (s *replicaSearch) awaitReplica(ctx context.Context, r *replica, start time.Time, delay time.Duration) *sendResult {
-	for ; ; delay = s.hang {
+	for ; ; delay = s.hedgeDelay {
 		result := s.await(ctx, r, delay)
 		if result != nil || s.final != nil || !s.inFlight[r] {
 			return result

@@ -84,9 +84,9 @@ type secondStats struct {
 
 // outcome is a student's answer with the prediction that was made before it.
 type outcome struct {
-	at    int64   // Unix nanoseconds; 0: the entry is empty
-	p     float64 // predicted probability of a correct answer
-	right bool    // the answer was correct
+	at      int64   // Unix nanoseconds; 0: the entry is empty
+	p       float64 // predicted probability of a correct answer
+	correct bool    // the answer was correct
 }
 
 // addRequest counts a request with the given latency.
@@ -136,9 +136,9 @@ func (m *meter) window(now time.Time) wire.LiveWindow {
 			w.ByProbability = &wire.AnswerCounts{}
 		}
 		w.Answers++
-		w.ByProbability.Count(a.p, a.right)
+		w.ByProbability.Count(a.p, a.correct)
 		w.Predicted += a.p
-		if a.right {
+		if a.correct {
 			w.Right++
 		}
 	}

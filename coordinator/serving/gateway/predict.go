@@ -165,7 +165,7 @@ func (g *Gateway) askModel(
 		return nil, err
 	}
 	s := replicaSearch{
-		g: g, name: m.name, retryLimit: retryTime, hang: studentHedgeDelay,
+		g: g, name: m.name, retryLimit: retryTime, hedgeDelay: studentHedgeDelay,
 		candidates: func() []*replica {
 			return g.candidates(m.name, func(m *model) []*replica { return m.byStudent(recorded.Student) })
 		},

@@ -72,7 +72,7 @@ func (g *Gateway) proxy(w http.ResponseWriter, r *http.Request) error {
 		prepare: func(_ context.Context, r *replica) (sendRequest, error) {
 			return func(ctx context.Context) (*replicaResponse, error) { return g.send(ctx, r, c) }, nil
 		},
-		name: m.name, batch: len(body) > batchSize, retryLimit: retryTime, hang: hedgeDelay,
+		name: m.name, batch: len(body) > batchSize, retryLimit: retryTime, hedgeDelay: hedgeDelay,
 	}
 	if r.Method == http.MethodPost {
 		s.retryLimit = holdTime

@@ -141,7 +141,7 @@ func TestIdleStreams_ClosesExpiredStreamsAndStreamsReturnedAfterClose(t *testing
 func TestReplicaSearch_PanicsOnTheCallersGoroutine(t *testing.T) {
 	o, replicas := newFakeCluster(t, ""), []*replica{{addr: "a"}, {addr: "b"}}
 	s := replicaSearch{
-		g: o.Gateway, hang: time.Nanosecond, candidates: func() []*replica { return replicas },
+		g: o.Gateway, hedgeDelay: time.Nanosecond, candidates: func() []*replica { return replicas },
 		prepare: func(_ context.Context, r *replica) (sendRequest, error) {
 			if r.addr == "b" {
 				panic("in the hedge")

@@ -136,7 +136,7 @@ func (g *Gateway) askVersion(
 	}
 	from := slices.Min(append(positions, seen.end()))
 	s := replicaSearch{
-		g: g, name: name, batch: true, retryLimit: retryTime, hang: studentHedgeDelay,
+		g: g, name: name, batch: true, retryLimit: retryTime, hedgeDelay: studentHedgeDelay,
 		candidates: func() []*replica {
 			return g.candidates(name, func(m *model) []*replica { return m.ofVersion(version).byStudent(seen.Student) })
 		},

@@ -14,7 +14,7 @@ import (
 type clusters struct {
 	students       int64
 	moments        int64 // number of moments; each contributes nextAnswers answers
-	right          int64 // number of those answers that were correct
+	correct        int64 // number of those answers that were correct
 	momentsSquared int64 // sum over the students of moments²
 	correctSquared int64
 	product        int64 // sum over the students of moments × correct
@@ -27,7 +27,7 @@ func (c *clusters) add(moments, correct int64) {
 	}
 	c.students++
 	c.moments += moments
-	c.right += correct
+	c.correct += correct
 	c.momentsSquared += moments * moments
 	c.correctSquared += correct * correct
 	c.product += moments * correct
@@ -37,23 +37,23 @@ func (c *clusters) add(moments, correct int64) {
 func (c *clusters) merge(o clusters) {
 	c.students += o.students
 	c.moments += o.moments
-	c.right += o.right
+	c.correct += o.correct
 	c.momentsSquared += o.momentsSquared
 	c.correctSquared += o.correctSquared
 	c.product += o.product
 }
 
 // fractionCorrect returns the fraction of the next answers that are correct.
-func (c *clusters) fractionCorrect() *big.Rat { return big.NewRat(c.right, nextAnswers*c.moments) }
+func (c *clusters) fractionCorrect() *big.Rat { return big.NewRat(c.correct, nextAnswers*c.moments) }
 
 // variance returns the variance of fractionCorrect, using the ratio estimator for cluster samples (Cochran, Sampling Techniques,
 // 1977). The result is never below the variance for independent answers. If all answers are correct or all are wrong,
 // it assumes a fraction of about 15/16 instead, so that the variance is not zero.
 func (c *clusters) variance() *big.Rat {
-	if c.right == 0 || c.right == nextAnswers*c.moments {
+	if c.correct == 0 || c.correct == nextAnswers*c.moments {
 		return big.NewRat(1, 16*(c.moments+4))
 	}
-	ratio := big.NewRat(c.right, c.moments)
+	ratio := big.NewRat(c.correct, c.moments)
 	term := new(big.Rat)
 	sum := big.NewRat(c.correctSquared, 1)
 	sum.Sub(sum, term.Mul(ratio, big.NewRat(2*c.product, 1)))
@@ -90,5 +90,5 @@ func (c *clusters) check() wire.MasteryCheck {
 		return wire.MasteryCheck{}
 	}
 	variance, _ := c.variance().Float64()
-	return wire.MasteryCheck{Answers: nextAnswers * c.moments, Correct: c.right, StandardError: math.Sqrt(variance)}
+	return wire.MasteryCheck{Answers: nextAnswers * c.moments, Correct: c.correct, StandardError: math.Sqrt(variance)}
 }

@@ -161,7 +161,7 @@ func (f *fitter) fitRow(row int) (lowest float64, sparse bool) {
 	for _, candidate := range slices.Backward(candidates[:]) {
 		from[row] = candidate
 		rows := sumMastered(f.tracks, f.rule, f.threads).rows
-		added := clusters{moments: rows[row].moments - current.moments, right: rows[row].right - current.right}
+		added := clusters{moments: rows[row].moments - current.moments, correct: rows[row].correct - current.correct}
 		current = rows[row]
 		f.noteSupport(&current)
 		enough := current.students >= MinStudents
@@ -238,7 +238,7 @@ func (m *Measurement) Result() *wire.MasteryResult {
 	}
 	r.Students = s.all.students
 	r.Answers = nextAnswers * s.all.moments
-	r.Correct = s.all.right
+	r.Correct = s.all.correct
 	r.Early = s.early.check()
 	r.Late = s.late.check()
 	r.Practised = s.Practised
