@@ -1,6 +1,7 @@
 package state
 
 import (
+	"crypto/sha256"
 	"encoding/hex"
 	"slices"
 
@@ -13,58 +14,64 @@ const expiredTokenLife = 7 * 24 * 3600 * 1000
 
 // putToken adds a token, and deletes the tokens that expired more than expiredTokenLife ago.
 func (t *tx) putToken(c wire.PutToken) (string, *wire.Error) {
-	k := c.Token
-	if sum, err := hex.DecodeString(k.Hash); err != nil || len(sum) != 32 || k.ID == "" {
+	token := c.Token
+	sum, err := hex.DecodeString(token.Hash)
+	if err != nil || len(sum) != sha256.Size || token.ID == "" {
 		return "", refuseWith(wire.CodeInvalid, "a token needs an id and the SHA-256 of its secret in hex")
 	}
-	if !slices.Contains(wire.Roles(), k.Role) {
-		return "", refuseWith(wire.CodeInvalid, "role %q is unknown", k.Role)
+	if !slices.Contains(wire.Roles(), token.Role) {
+		return "", refuseWith(wire.CodeInvalid, "role %q is unknown", token.Role)
 	}
-	if firstRecord[wire.Token](t.Txn, tableTokens, "id", k.ID) != nil {
-		return "", refuseWith(wire.CodeConflict, "token %s is known", k.ID)
+	if firstRecord[wire.Token](t.Txn, tableTokens, "id", token.ID) != nil {
+		return "", refuseWith(wire.CodeConflict, "token %s is known", token.ID)
 	}
+
 	for _, old := range listRecords[wire.Token](nil, t.Txn, tableTokens, "id") {
 		if old.Expires != 0 && old.Expires < t.now-expiredTokenLife {
-			must(0, t.Delete(tableTokens, old))
+			t.remove(tableTokens, old)
 		}
 	}
-	t.put(tableTokens, &k)
-	return k.ID, nil
+	t.put(tableTokens, &token)
+	return token.ID, nil
 }
 
 // deleteToken revokes a token.
 func (t *tx) deleteToken(c wire.DeleteToken) (string, *wire.Error) {
-	k := firstRecord[wire.Token](t.Txn, tableTokens, "id", c.ID)
-	if k == nil {
+	token := firstRecord[wire.Token](t.Txn, tableTokens, "id", c.ID)
+	if token == nil {
 		return "", refuseWith(wire.CodeNotFound, "no token %q", c.ID)
 	}
-	must(0, t.Delete(tableTokens, k))
-	return k.ID, nil
+	t.remove(tableTokens, token)
+	return token.ID, nil
 }
 
 // putAuthority adds a certificate authority (CA). Earlier CAs expire by c.Until, and CAs that have already expired are
 // deleted.
 func (t *tx) putAuthority(c wire.PutAuthority) (string, *wire.Error) {
-	all := listRecords[wire.Authority](nil, t.Txn, tableAuthorities, "id")
-	newest := ""
-	if len(all) > 0 {
-		newest = all[len(all)-1].ID
+	added := c.Authority
+	existing := listRecords[wire.Authority](nil, t.Txn, tableAuthorities, "id") // oldest first
+	followsNewest := c.After == ""
+	if len(existing) > 0 {
+		newest := existing[len(existing)-1]
+		followsNewest = c.After == newest.ID && added.Since > newest.Since
 	}
-	a := c.Authority
-	if newest != c.After || a.ID == "" || (len(all) > 0 && a.Since <= all[len(all)-1].Since) {
+	if !followsNewest || added.ID == "" {
 		return "", refuseWith(wire.CodeConflict, "the cluster has another authority by now")
 	}
-	for _, old := range all {
-		if old.Until != 0 && old.Until < a.Since {
-			must(0, t.Delete(tableAuthorities, old))
-		} else if old.Until == 0 || old.Until > c.Until {
-			ended := *old
-			ended.Until = c.Until
-			t.put(tableAuthorities, &ended)
+
+	for _, old := range existing {
+		hasExpired := old.Until != 0 && old.Until < added.Since
+		expiresTooLate := old.Until == 0 || old.Until > c.Until
+		if hasExpired {
+			t.remove(tableAuthorities, old)
+		} else if expiresTooLate {
+			shortened := *old
+			shortened.Until = c.Until
+			t.put(tableAuthorities, &shortened)
 		}
 	}
-	t.put(tableAuthorities, &a)
-	return a.ID, nil
+	t.put(tableAuthorities, &added)
+	return added.ID, nil
 }
 
 // Tokens lists the tokens.

@@ -5,11 +5,11 @@ import "cohort/coordinator/wire"
 // putAlertSettings stores the alert notification settings.
 func (t *tx) putAlertSettings(c wire.PutAlertSettings) (string, *wire.Error) {
 	next := wire.AlertSettings{Text: c.Text, Meta: wire.Meta{CreateIndex: t.index, ModifyIndex: t.index}}
-	had := firstRecord[wire.AlertSettings](t.Txn, tableAlerting, "id", "settings")
-	if had != nil {
-		next.CreateIndex = had.CreateIndex
+	old := firstRecord[wire.AlertSettings](t.Txn, tableAlerting, "id", "settings")
+	if old != nil {
+		next.CreateIndex = old.CreateIndex
 	}
-	if c.CheckIndex != 0 && (had == nil || had.ModifyIndex != c.CheckIndex) {
+	if c.CheckIndex != 0 && (old == nil || old.ModifyIndex != c.CheckIndex) {
 		return "", refuseWith(wire.CodeConflict, "the settings of alerts have changed")
 	}
 	t.put(tableAlerting, &next)

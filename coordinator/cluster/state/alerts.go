@@ -23,9 +23,9 @@ func (t *tx) putAlerts(c wire.PutAlerts) (string, *wire.Error) {
 		}
 		t.putAlert(a)
 	}
-	for _, told := range c.Told {
-		if old := t.alert(told.ID); old != nil {
-			t.setAlert(*old, func(a *wire.Alert) { markNotified(a, told.Receiver, told.At) })
+	for _, notification := range c.Told {
+		if old := t.alert(notification.ID); old != nil {
+			t.setAlert(*old, func(a *wire.Alert) { markNotified(a, notification.Receiver, notification.At) })
 		}
 	}
 	t.dropAlerts()
@@ -57,7 +57,7 @@ func (t *tx) putAlert(a wire.Alert) {
 		a.By = ""
 		a.Note = ""
 		a.CreateIndex = t.index
-		t.setAlert(a, func(*wire.Alert) {})
+		t.setAlert(a, noChange)
 		return
 	}
 	if old.Status == wire.AlertResolved {
@@ -69,7 +69,7 @@ func (t *tx) putAlert(a wire.Alert) {
 	a.Since = old.Since
 	a.CreateIndex = old.CreateIndex
 	if a.Status == wire.AlertFiring {
-		a.Status = old.Status
+		a.Status = old.Status // an acknowledged incident stays acknowledged
 	}
 	if a.Status == wire.AlertResolved {
 		// Set the end time after the last notification, so that every notified receiver also gets the resolution.
@@ -77,14 +77,15 @@ func (t *tx) putAlert(a wire.Alert) {
 			a.Ended = max(a.Ended, at+1)
 		}
 	}
-	t.setAlert(a, func(*wire.Alert) {})
+	t.setAlert(a, noChange)
 }
 
 // dropAlerts deletes the oldest resolved incidents beyond keepAlerts.
 func (t *tx) dropAlerts() {
-	ended := listRecords[wire.Alert](nil, t.Txn, tableAlerts, "over")
-	for _, a := range ended[:max(0, len(ended)-keepAlerts)] {
-		must(0, t.Delete(tableAlerts, a))
+	resolved := listRecords[wire.Alert](nil, t.Txn, tableAlerts, "over")
+	excess := max(0, len(resolved)-keepAlerts)
+	for _, a := range resolved[:excess] {
+		t.remove(tableAlerts, a)
 	}
 }
 
@@ -111,17 +112,19 @@ func (t *tx) ackAlert(c wire.AckAlert) (string, *wire.Error) {
 // the silence.
 func (t *tx) putSilence(c wire.PutSilence) (string, *wire.Error) {
 	s := c.Silence
-	switch old := firstRecord[wire.Silence](t.Txn, tableSilences, "id", s.ID); {
+	old := firstRecord[wire.Silence](t.Txn, tableSilences, "id", s.ID)
+	hasEnded := s.Until <= t.now
+	switch {
 	case s.ID == "":
 		return "", refuseWith(wire.CodeInvalid, "a silence needs an id")
-	case old != nil && s.Until > t.now:
+	case old != nil && !hasEnded:
 		return "", refuseWith(wire.CodeConflict, "silence %s exists", s.ID)
 	case old != nil:
 		ended := *old
 		ended.Until = min(old.Until, s.Until)
 		ended.ModifyIndex = t.index
 		t.put(tableSilences, &ended)
-	case s.Until <= t.now:
+	case hasEnded: // a request to expire a silence that does not exist
 		return "", refuseWith(wire.CodeNotFound, "no silence %s", s.ID)
 	case s.Reason == "":
 		return "", refuseWith(wire.CodeInvalid, "a silence needs a reason")
@@ -136,15 +139,18 @@ func (t *tx) putSilence(c wire.PutSilence) (string, *wire.Error) {
 
 // dropSilences deletes the oldest expired silences beyond keepAlerts.
 func (t *tx) dropSilences() {
-	var ended []*wire.Silence
+	var expired []*wire.Silence
 	for _, s := range listRecords[wire.Silence](nil, t.Txn, tableSilences, "id") {
 		if s.Until <= t.now {
-			ended = append(ended, s)
+			expired = append(expired, s)
 		}
 	}
-	slices.SortFunc(ended, func(a, b *wire.Silence) int { return cmp.Or(cmp.Compare(a.Until, b.Until), cmp.Compare(a.ID, b.ID)) })
-	for _, s := range ended[:max(0, len(ended)-keepAlerts)] {
-		must(0, t.Delete(tableSilences, s))
+	slices.SortFunc(expired, func(a, b *wire.Silence) int {
+		return cmp.Or(cmp.Compare(a.Until, b.Until), cmp.Compare(a.ID, b.ID))
+	})
+	excess := max(0, len(expired)-keepAlerts)
+	for _, s := range expired[:excess] {
+		t.remove(tableSilences, s)
 	}
 }
 
@@ -176,9 +182,8 @@ func (v *View) OpenAlerts(w *Watch) []*wire.Alert {
 
 // EndedAlerts lists up to limit resolved incidents, most recently resolved first. A limit of 0 means all.
 func (v *View) EndedAlerts(w *Watch, limit int) []*wire.Alert {
-	w.add(must(v.txn.Get(tableAlerts, "over")).WatchCh())
-	w.add(v.dropped)
-	return collectRecords[wire.Alert](must(v.txn.GetReverse(tableAlerts, "over")), limit)
+	newestFirst := v.scanBackward(w, tableAlerts, "over")
+	return collectRecords[wire.Alert](newestFirst, limit)
 }
 
 // Silences lists all silences by ID, including expired silences.

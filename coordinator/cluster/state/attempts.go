@@ -48,46 +48,53 @@ func (t *tx) appendAttempts(c wire.AppendAttempts) (string, *wire.Error) {
 			return "", refuseWith(wire.CodeInvalid, "attempts[%d]: an id, a student and a skill are needed", k)
 		}
 	}
-	l := attemptLog(t.Txn)
+
+	log := attemptLog(t.Txn)
 	salts := forgottenSalts(t.Txn)
 	rest := c.Attempts
-	for k, n := range c.Requests {
-		if n < 0 || n > len(rest) {
+	for k, size := range c.Requests {
+		if size < 0 || size > len(rest) {
 			return "", refuseWith(wire.CodeInvalid, "requests of more than %d attempts", len(c.Attempts))
 		}
-		if !t.contradictsLog(rest[:n]) {
-			after := int64(0)
-			if k < len(c.After) {
-				after = c.After[k]
-			}
-			t.appendRequest(&l, salts, rest[:n], after)
+		request := rest[:size]
+		rest = rest[size:]
+		if t.contradictsLog(request) {
+			continue
 		}
-		rest = rest[n:]
+		var newestAnswer int64
+		if k < len(c.After) {
+			newestAnswer = c.After[k]
+		}
+		t.appendRequest(&log, salts, request, newestAnswer)
 	}
-	t.appendRequest(&l, salts, rest, 0)
-	t.put(tableLog, &l)
+	t.appendRequest(&log, salts, rest, 0) // attempts outside the listed requests are not checked for conflicts
+	t.put(tableLog, &log)
 	return "", nil
 }
 
-// appendRequest appends the attempts of one request, skipping duplicates and erased students.
-func (t *tx) appendRequest(l *wire.AttemptLog, salts [][]byte, request []wire.Attempt, after int64) {
+// appendRequest appends the attempts of one request, skipping duplicates and erased students. For newestAnswer, see
+// assignTime.
+func (t *tx) appendRequest(log *wire.AttemptLog, salts [][]byte, request []wire.Attempt, newestAnswer int64) {
 	for _, a := range request {
-		if _, logged := findAttempt(t.Txn, a.Student, a.Key()); (logged && a.Corrects == 0) || isForgotten(t.Txn, salts, a.Student) {
+		_, isLogged := findAttempt(t.Txn, a.Student, a.Key())
+		isDuplicate := isLogged && a.Corrects == 0
+		if isDuplicate || isForgotten(t.Txn, salts, a.Student) {
 			continue
 		}
-		l.Last++
-		a.Seq = l.Last
+
+		log.Last++
+		a.Seq = log.Last
 		if a.Time == 0 {
-			a.Time = t.assignTime(l, after)
-			after = max(after, a.Time)
+			a.Time = t.assignTime(log, newestAnswer)
+			newestAnswer = max(newestAnswer, a.Time)
 		}
-		if l.Oldest == 0 {
-			l.Oldest = t.now
+		if log.Oldest == 0 {
+			log.Oldest = t.now
 		}
-		if l.JoinedFrom == 0 && t.level() >= featurelevel.JoinedAnswers {
-			l.JoinedFrom = a.Seq
+		if log.JoinedFrom == 0 && t.level() >= featurelevel.JoinedAnswers {
+			log.JoinedFrom = a.Seq
 		}
-		t.put(tableAttempts, &attempt{a, t.index, t.now})
+		t.put(tableAttempts, &attempt{Attempt: a, Index: t.index, Come: t.now})
 	}
 }
 
@@ -95,23 +102,27 @@ func (t *tx) appendRequest(l *wire.AttemptLog, salts [][]byte, request []wire.At
 // means that the clock was set back.
 const maxClockLag = 60_000_000
 
-// assignTime returns a timestamp for an attempt that was sent without one. The after argument is the time of the
-// student's newest answer.
+// assignTime returns a timestamp for an attempt that was sent without one. newestAnswer is the time of the student's
+// newest answer. Both are Unix microseconds.
 //
 // Each attempt gets a distinct time, because extraction sorts by time. If the clock is set back, timestamps follow it,
 // except for students who already have later answers.
-func (t *tx) assignTime(l *wire.AttemptLog, after int64) int64 {
-	now := t.now * 1000
-	if l.Time > now+maxClockLag && t.level() >= featurelevel.ClockRecovery {
-		l.Ahead = max(l.Ahead, l.Time)
-		l.Time = 0
+func (t *tx) assignTime(log *wire.AttemptLog, newestAnswer int64) int64 {
+	nowMicros := t.now * 1000
+	wasSetBack := log.Time > nowMicros+maxClockLag
+	if wasSetBack && t.level() >= featurelevel.ClockRecovery {
+		log.Ahead = max(log.Ahead, log.Time) // the newest timestamp from before the setback
+		log.Time = 0
 	}
-	l.Time = max(now, l.Time+1)
-	if l.Ahead < l.Time || after < l.Time {
-		return l.Time
+	log.Time = max(nowMicros, log.Time+1)
+
+	clockHasCaughtUp := log.Time > log.Ahead
+	if clockHasCaughtUp || log.Time > newestAnswer {
+		return log.Time
 	}
-	l.Ahead = max(l.Ahead, after+1)
-	return after + 1
+	assigned := newestAnswer + 1
+	log.Ahead = max(log.Ahead, assigned)
+	return assigned
 }
 
 // contradictsLog reports whether a request conflicts with attempts that were appended after the leader checked it. A
@@ -119,26 +130,36 @@ func (t *tx) assignTime(l *wire.AttemptLog, after int64) int64 {
 // matching rules may differ between releases.
 func (t *tx) contradictsLog(request []wire.Attempt) bool {
 	for _, a := range request {
-		versions := listRecords[attempt](nil, t.Txn, tableAttempts, "name", a.Student, a.Key())
-		isSame := func(b *attempt) bool { return a.Skill == b.Skill && a.Item == b.Item && a.Correct == b.Correct }
-		latest, logged := findAttempt(t.Txn, a.Student, a.Key())
-		switch {
-		case !logged: // the attempt is new, or was sealed so long ago that only the leader's index has it
-		case a.Corrects != 0 && latest.Seq != a.Corrects:
+		latest, isLogged := findAttempt(t.Txn, a.Student, a.Key())
+		if !isLogged {
+			continue // the attempt is new, or was sealed so long ago that only the leader's index has it
+		}
+		isCorrection := a.Corrects != 0
+		if isCorrection && latest.Seq != a.Corrects {
 			return true
-		case a.Corrects == 0 && !slices.ContainsFunc(versions, isSame): // also true if the attempt was sealed in the meantime
+		}
+		if !isCorrection && !t.tailHasSameAnswer(a) { // also true if the attempt was sealed in the meantime
 			return true
 		}
 	}
 	return false
 }
 
+// tailHasSameAnswer reports whether the tail has a version of an attempt with the same skill, item and correctness.
+func (t *tx) tailHasSameAnswer(a wire.Attempt) bool {
+	versions := listRecords[attempt](nil, t.Txn, tableAttempts, "name", a.Student, a.Key())
+	return slices.ContainsFunc(versions, func(logged *attempt) bool {
+		return a.Skill == logged.Skill && a.Item == logged.Item && a.Correct == logged.Correct
+	})
+}
+
 // findAttempt returns the position of the newest attempt with the given wire.AttemptKey. It searches the tail, and the
 // sealed attempts whose digests are still kept.
 func findAttempt(txn *memdb.Txn, student, key string) (wire.AttemptPosition, bool) {
-	if versions := listRecords[attempt](nil, txn, tableAttempts, "name", student, key); len(versions) > 0 {
-		a := versions[len(versions)-1]
-		return wire.AttemptPosition{Seq: a.Seq, Index: a.Index}, true
+	versions := listRecords[attempt](nil, txn, tableAttempts, "name", student, key)
+	if len(versions) > 0 {
+		newest := versions[len(versions)-1]
+		return wire.AttemptPosition{Seq: newest.Seq, Index: newest.Index}, true
 	}
 	seq, ok := findSealed(txn, student, key)
 	return wire.AttemptPosition{Seq: seq}, ok
@@ -147,32 +168,35 @@ func findAttempt(txn *memdb.Txn, student, key string) (wire.AttemptPosition, boo
 // sealAttempts replaces the oldest attempts in the tail with a segment, whose blob now holds them. Segments must be
 // contiguous.
 func (t *tx) sealAttempts(c wire.SealAttempts) (string, *wire.Error) {
-	s := c.Segment
-	l := attemptLog(t.Txn)
+	segment := c.Segment
+	log := attemptLog(t.Txn)
 	switch {
-	case s.First != l.Sealed+1:
-		return "", refuseWith(wire.CodeConflict, "the log is sealed up to %d: a segment from %d does not follow", l.Sealed, s.First)
-	case s.Last < s.First || s.Last > l.Last:
-		return "", refuseWith(wire.CodeInvalid, "a segment from %d to %d; the log ends at %d", s.First, s.Last, l.Last)
-	case s.Hash == "":
+	case segment.First != log.Sealed+1:
+		return "", refuseWith(wire.CodeConflict, "the log is sealed up to %d: a segment from %d does not follow", log.Sealed, segment.First)
+	case segment.Last < segment.First || segment.Last > log.Last:
+		return "", refuseWith(wire.CodeInvalid, "a segment from %d to %d; the log ends at %d", segment.First, segment.Last, log.Last)
+	case segment.Hash == "":
 		return "", refuseWith(wire.CodeInvalid, "a segment needs the hash of its blob")
 	}
-	sealed := make([]*attempt, 0, s.Last-s.First+1)
-	for seq := s.First; seq <= s.Last; seq++ {
+
+	sealed := make([]*attempt, 0, segment.Last-segment.First+1)
+	for seq := segment.First; seq <= segment.Last; seq++ {
 		a := firstRecord[attempt](t.Txn, tableAttempts, "id", seq)
-		must(0, t.Delete(tableAttempts, a))
+		t.remove(tableAttempts, a)
 		sealed = append(sealed, a)
 	}
-	t.noteSpellings(s.First, sealed)
-	l.Known = t.rememberSealed(sealed)
-	l.Sealed = s.Last
-	l.Oldest = 0
-	if l.Sealed < l.Last {
-		l.Oldest = firstRecord[attempt](t.Txn, tableAttempts, "id", s.Last+1).Come
+	t.noteSpellings(segment.First, sealed)
+
+	log.Known = t.rememberSealed(sealed)
+	log.Sealed = segment.Last
+	log.Oldest = 0
+	if log.Sealed < log.Last {
+		oldestInTail := firstRecord[attempt](t.Txn, tableAttempts, "id", segment.Last+1)
+		log.Oldest = oldestInTail.Come
 	}
-	s.CreateIndex = t.index
-	s.ModifyIndex = t.index
-	t.put(tableSegments, &s)
-	t.put(tableLog, &l)
+	segment.CreateIndex = t.index
+	segment.ModifyIndex = t.index
+	t.put(tableSegments, &segment)
+	t.put(tableLog, &log)
 	return "", nil
 }

@@ -40,13 +40,24 @@ func attemptDigest(student, key string) []byte {
 // entry returns entry k: a digest and an offset.
 func (b *block) entry(k int) []byte { return b.Entries[k*entrySize : (k+1)*entrySize] }
 
+// digestAt returns the digest in entry k.
+func (b *block) digestAt(k int) []byte { return b.entry(k)[:digestSize] }
+
+// positionAt returns the log position of the attempt in entry k.
+func (b *block) positionAt(k int) uint64 {
+	offset := binary.BigEndian.Uint32(b.entry(k)[digestSize:])
+	return b.First + uint64(offset)
+}
+
 // find returns the log position of the newest attempt with the given digest.
 func (b *block) find(digest []byte) (uint64, bool) {
-	k := sort.Search(b.Count, func(k int) bool { return bytes.Compare(b.entry(k)[:digestSize], digest) > 0 }) - 1
-	if k < 0 || !bytes.Equal(b.entry(k)[:digestSize], digest) {
+	// Entries with equal digests are sorted by offset, so the newest comes just before the first greater digest.
+	firstGreater := sort.Search(b.Count, func(k int) bool { return bytes.Compare(b.digestAt(k), digest) > 0 })
+	newest := firstGreater - 1
+	if newest < 0 || !bytes.Equal(b.digestAt(newest), digest) {
 		return 0, false
 	}
-	return b.First + uint64(binary.BigEndian.Uint32(b.entry(k)[digestSize:])), true
+	return b.positionAt(newest), true
 }
 
 // withAttempts returns a copy of the block with more attempts added.
@@ -56,10 +67,12 @@ func (b *block) withAttempts(more []*attempt) *block {
 		entries = append(entries, b.entry(k))
 	}
 	for _, a := range more {
-		entries = append(entries, binary.BigEndian.AppendUint32(attemptDigest(a.Student, a.Key()), uint32(a.Seq-b.First)))
+		digest := attemptDigest(a.Student, a.Key())
+		offset := uint32(a.Seq - b.First)
+		entries = append(entries, binary.BigEndian.AppendUint32(digest, offset))
 	}
 	slices.SortFunc(entries, bytes.Compare)
-	return &block{b.First, len(entries), bytes.Join(entries, nil)}
+	return &block{First: b.First, Count: len(entries), Entries: bytes.Join(entries, nil)}
 }
 
 // rememberSealed stores the digests of the attempts that are being sealed. It deletes the oldest blocks, but keeps at
@@ -70,6 +83,7 @@ func (t *tx) rememberSealed(sealed []*attempt) int {
 		last = &block{First: sealed[0].Seq}
 	}
 	t.put(tableKnown, last.withAttempts(sealed))
+
 	blocks := listRecords[block](nil, t.Txn, tableKnown, "id")
 	count := 0
 	for _, b := range blocks {
@@ -79,7 +93,7 @@ func (t *tx) rememberSealed(sealed []*attempt) int {
 		if count-b.Count < KeepKnown {
 			break
 		}
-		must(0, t.Delete(tableKnown, b))
+		t.remove(tableKnown, b)
 		count -= b.Count
 	}
 	return count
@@ -91,7 +105,7 @@ func (t *tx) dropKnown(first, last uint64) (dropped int) {
 	for _, b := range listRecords[block](nil, t.Txn, tableKnown, "id") {
 		kept := &block{First: b.First}
 		for k := range b.Count {
-			if seq := b.First + uint64(binary.BigEndian.Uint32(b.entry(k)[digestSize:])); seq < first || seq > last {
+			if seq := b.positionAt(k); seq < first || seq > last {
 				kept.Count++
 				kept.Entries = append(kept.Entries, b.entry(k)...)
 			}

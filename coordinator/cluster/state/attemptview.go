@@ -34,26 +34,35 @@ func (v *View) AttemptTail(limit int) []wire.Attempt {
 
 // SegmentOf returns the segment that contains log position seq. ok is false if that position is not sealed.
 func (v *View) SegmentOf(seq uint64) (s wire.AttemptSegment, ok bool) {
-	found, ok := must(v.txn.ReverseLowerBound(tableSegments, "id", seq)).Next().(*wire.AttemptSegment)
-	if !ok || found.Last < seq {
+	segment := v.lastSegmentUpTo(seq)
+	if segment == nil || segment.Last < seq {
 		return s, false
 	}
-	return *found, true
+	return *segment, true
+}
+
+// lastSegmentUpTo returns the last segment that begins at or before log position seq, or nil.
+func (v *View) lastSegmentUpTo(seq uint64) *wire.AttemptSegment {
+	it := must(v.txn.ReverseLowerBound(tableSegments, "id", seq))
+	segment, _ := it.Next().(*wire.AttemptSegment)
+	return segment
 }
 
 // AttemptSegments returns, in order, the segments that contain attempts after the given log position.
 func (v *View) AttemptSegments(after uint64) []wire.AttemptSegment {
-	found := []wire.AttemptSegment{}
+	segments := []wire.AttemptSegment{}
 	it := must(v.txn.LowerBound(tableSegments, "id", after+1))
 	for r := it.Next(); r != nil; r = it.Next() {
-		found = append(found, *r.(*wire.AttemptSegment))
+		segments = append(segments, *r.(*wire.AttemptSegment))
 	}
-	if len(found) > 0 && found[0].First == after+1 {
-		return found
+	if len(segments) > 0 && segments[0].First == after+1 {
+		return segments
 	}
+
 	// If the given position is inside a segment, that segment must be included too.
-	if last, ok := must(v.txn.ReverseLowerBound(tableSegments, "id", after)).Next().(*wire.AttemptSegment); ok && last.Last > after {
-		found = append([]wire.AttemptSegment{*last}, found...)
+	previous := v.lastSegmentUpTo(after)
+	if previous != nil && previous.Last > after {
+		segments = append([]wire.AttemptSegment{*previous}, segments...)
 	}
-	return found
+	return segments
 }

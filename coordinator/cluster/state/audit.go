@@ -25,17 +25,21 @@ func (t *tx) putAudit(c wire.PutAudit) (string, *wire.Error) {
 	if c.Coordinator == "" || c.Head.Seq == 0 || c.Head.Hash == "" {
 		return "", refuseWith(wire.CodeInvalid, "the head of an audit trail needs a coordinator, a line and its hash")
 	}
+
 	next := wire.AuditTrail{Coordinator: c.Coordinator, Cluster: c.Cluster}
 	old := firstRecord[wire.AuditTrail](t.Txn, tableAudit, "id", c.Coordinator)
 	if old != nil && old.Cluster == c.Cluster { // ignore the record of another cluster, which a restored snapshot may contain
 		next = *old
 	}
-	switch {
-	case c.After != next.Head.Seq || (!c.Lost && c.Head.Seq <= next.Head.Seq):
+	followsStoredHead := c.After == next.Head.Seq
+	isValidMove := c.Lost || c.Head.Seq > next.Head.Seq // the head may move back only if lines were lost
+	if !followsStoredHead || !isValidMove {
 		return "", refuseWith(wire.CodeConflict, "the audit trail of %s reaches line %d already", c.Coordinator, next.Head.Seq)
-	case c.Lost && next.Head.Seq > 0:
-		next.Lost = append(slices.Clone(next.Lost), next.Head)
-		next.Lost = next.Lost[max(0, len(next.Lost)-keepLostHeads):]
+	}
+
+	if c.Lost && next.Head.Seq > 0 {
+		lost := append(slices.Clone(next.Lost), next.Head)
+		next.Lost = lastElements(lost, keepLostHeads)
 	}
 	next.Head = *c.Head
 	next.ModifyIndex = t.index

@@ -77,11 +77,12 @@ func (t *tx) stopBackfill(c wire.StopBackfill) (string, *wire.Error) {
 // countEndedRuns removes the finished runs from Active, and counts them in Done or Failed. It allocates a new Active
 // slice, so that the stored record is not modified.
 func (t *tx) countEndedRuns(b *wire.Backfill) {
-	b.Active = slices.DeleteFunc(slices.Clone(b.Active), func(id string) bool {
+	active := slices.Clone(b.Active)[:0] // an empty copy, which is nil only if b.Active is nil
+	for _, id := range b.Active {
 		j := t.job(id)
 		switch {
 		case j != nil && !j.Status.Final():
-			return false
+			active = append(active, id)
 		case j != nil && j.Status == wire.Done:
 			b.Done++
 		default:
@@ -92,8 +93,8 @@ func (t *tx) countEndedRuns(b *wire.Backfill) {
 				b.Reason = "see cohort job status " + id
 			}
 		}
-		return true
-	})
+	}
+	b.Active = active
 }
 
 // stepBackfill counts the finished runs, and starts the run for c.At unless c.At is 0. It rejects the command if that
@@ -108,16 +109,18 @@ func (t *tx) stepBackfill(c wire.StepBackfill) (string, *wire.Error) {
 	}
 	b := *old
 	t.countEndedRuns(&b)
-	if c.At != 0 && !Halted(&b) {
+	startsRun := c.At != 0 && !Halted(&b)
+	hasEndedRuns := len(b.Active) != len(old.Active)
+	if startsRun {
 		if b.Next != c.At || len(b.Active) >= b.Parallel {
 			return "", refuseWith(wire.CodeConflict, "backfill %s: the run for %d can't start", b.ID, c.At)
 		}
 		t.advanceBackfill(&b, c)
-	} else if len(b.Active) == len(old.Active) {
+	} else if !hasEndedRuns {
 		return "", refuseWith(wire.CodeConflict, "backfill %s: no run has ended", b.ID)
 	}
 	t.concludeBackfill(&b)
-	t.setBackfill(b, func(*wire.Backfill) {})
+	t.setBackfill(b, noChange)
 	return b.ID, nil
 }
 
@@ -143,6 +146,11 @@ func Halted(b *wire.Backfill) bool { return b.StopOnFailure && b.Failed > 0 }
 // concludeBackfill ends a backfill that has nothing left to do. While the backfill is running, b.Reason holds the cause
 // of a run's failure, which becomes part of the final reason.
 func (t *tx) concludeBackfill(b *wire.Backfill) {
+	hasWorkLeft := b.Next != 0 || len(b.Active) > 0
+	if hasWorkLeft && !Halted(b) {
+		return
+	}
+
 	cause := ""
 	if b.Reason != "" && t.level() >= featurelevel.BackfillCauses {
 		cause = ": " + b.Reason
@@ -151,15 +159,12 @@ func (t *tx) concludeBackfill(b *wire.Backfill) {
 	case Halted(b):
 		b.Status = wire.Failed
 		b.Reason = "a run failed, and stop_on_failure is set" + cause
-		b.Ended = t.now
-	case b.Next != 0 || len(b.Active) > 0:
 	case b.Failed > 0:
 		b.Status = wire.Failed
 		b.Reason = fmt.Sprintf("%d of %d runs failed%s", b.Failed, b.Total, cause)
-		b.Ended = t.now
 	default:
 		b.Status = wire.Done
 		b.Reason = ""
-		b.Ended = t.now
 	}
+	b.Ended = t.now
 }

@@ -9,7 +9,8 @@ import (
 
 // putBackup records a successful backup, unless a newer backup is already recorded.
 func (t *tx) putBackup(c wire.PutBackup) (string, *wire.Error) {
-	if known := firstRecord[wire.Backup](t.Txn, tableBackups, "id", "newest"); known != nil && known.Taken >= c.Backup.Taken {
+	recorded := firstRecord[wire.Backup](t.Txn, tableBackups, "id", "newest")
+	if recorded != nil && recorded.Taken >= c.Backup.Taken {
 		return "", nil
 	}
 	t.put(tableBackups, &c.Backup)
@@ -23,15 +24,21 @@ func (v *View) Backup() *wire.Backup {
 
 // Empty reports whether the state has no jobs, schedules, models, attempts or journal entries.
 func (v *View) Empty() bool {
-	return firstRecord[wire.Job](v.txn, tableJobs, "id") == nil && firstRecord[wire.Schedule](v.txn, tableSchedules, "id") == nil &&
-		firstRecord[wire.Model](v.txn, tableModels, "id") == nil && v.AttemptLog().Last == 0 && len(v.Journals()) == 0
+	return firstRecord[wire.Job](v.txn, tableJobs, "id") == nil &&
+		firstRecord[wire.Schedule](v.txn, tableSchedules, "id") == nil &&
+		firstRecord[wire.Model](v.txn, tableModels, "id") == nil &&
+		v.AttemptLog().Last == 0 &&
+		len(v.Journals()) == 0
 }
 
 // Contents counts the main kinds of records, to summarize a snapshot for users.
 func (v *View) Contents() wire.SnapshotContents {
 	c := wire.SnapshotContents{
-		OpenJobs: len(v.OpenJobs()), Schedules: len(v.Schedules(nil)), Deployments: len(v.Deployments(nil)),
-		SigningKeys: len(v.Keys(nil)), Attempts: v.AttemptLog().Last,
+		OpenJobs:    len(v.OpenJobs()),
+		Schedules:   len(v.Schedules(nil)),
+		Deployments: len(v.Deployments(nil)),
+		SigningKeys: len(v.Keys(nil)),
+		Attempts:    v.AttemptLog().Last,
 	}
 	for range eachRecord[wire.Job](v, tableJobs, "id") {
 		c.Jobs++
@@ -48,7 +55,9 @@ func (v *View) Checkpoints() (all []Reference) {
 		for _, s := range v.Stages(nil, j.ID) {
 			if s.Checkpoint != nil && !s.Status.Final() {
 				all = append(all, Reference{
-					Hash: s.Checkpoint.Hash, Content: stagekind.ContentLearned, What: fmt.Sprintf("checkpoint of stage %s of job %s", s.Name, j.ID),
+					Hash:    s.Checkpoint.Hash,
+					Content: stagekind.ContentLearned,
+					What:    fmt.Sprintf("checkpoint of stage %s of job %s", s.Name, j.ID),
 				})
 			}
 		}

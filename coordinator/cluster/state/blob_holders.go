@@ -20,23 +20,31 @@ var namelessTables = []string{ //nolint:gochecknoglobals // only read
 // WriteNaming writes, as JSON, the records that may refer to blobs, so that the caller can scan them for hashes. It
 // skips model versions without weights, because their remaining files are useless.
 func (v *View) WriteNaming(w io.Writer) error {
-	e := json.NewEncoder(w)
-	for _, t := range tables() {
-		if slices.Contains(namelessTables, t.schema.Name) {
+	encoder := json.NewEncoder(w)
+	for _, table := range tables() {
+		name := table.schema.Name
+		if slices.Contains(namelessTables, name) {
 			continue
 		}
-		if t.schema.Name == tableVersions {
-			for m := range eachRecord[wire.ModelVersion](v, tableVersions, "id") {
-				if !m.HasWeights() {
-					continue
-				}
-				if err := e.Encode(m); err != nil {
-					return err
-				}
-			}
+		var err error
+		if name == tableVersions {
+			err = v.writeVersionsWithWeights(encoder)
+		} else {
+			_, err = v.writeTable(encoder, name)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (v *View) writeVersionsWithWeights(encoder *json.Encoder) error {
+	for version := range eachRecord[wire.ModelVersion](v, tableVersions, "id") {
+		if !version.HasWeights() {
 			continue
 		}
-		if _, err := v.writeTable(e, t.schema.Name); err != nil {
+		if err := encoder.Encode(version); err != nil {
 			return err
 		}
 	}
@@ -52,7 +60,8 @@ func (s *Store) After(env wire.Envelope) (*View, wire.Outcome) {
 	s.mu.Lock()
 	copied := &Store{db: s.db.Snapshot(), changed: make(chan struct{}), dropped: make(chan struct{})}
 	s.mu.Unlock()
-	out := copied.Apply(copied.Read().Index()+1, env)
+	nextIndex := copied.Read().Index() + 1
+	out := copied.Apply(nextIndex, env)
 	return copied.Read(), out
 }
 

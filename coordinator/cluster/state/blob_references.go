@@ -33,14 +33,7 @@ func (v *View) References() []Reference {
 	for _, d := range v.Datasets(nil) {
 		r.addStandalone(d.ID, stagekind.ContentDataset, "dataset %s (%s)", d.ID, d.Name)
 	}
-	makers := map[string]stagekind.Kind{}
-	byName := contentByName()
-	for s := range eachRecord[wire.Stage](v, tableStages, "id") {
-		for _, name := range slices.Sorted(maps.Keys(s.Outputs)) {
-			makers[s.Outputs[name]] = s.Kind
-			r.add(s.Outputs[name], byName[name], "%s of stage %s of job %s", name, s.Name, s.Job)
-		}
-	}
+	producers := r.addStageOutputs()
 	for _, f := range v.FeatureSets(nil) {
 		r.add(f.ID, stagekind.ContentFeatures, "feature set %s", f.Name)
 	}
@@ -50,15 +43,7 @@ func (v *View) References() []Reference {
 	for s := range eachRecord[wire.Stage](v, tableStages, "id") {
 		r.addInputs(s)
 	}
-	for _, outputs := range v.CachedOutputs() {
-		for _, name := range slices.Sorted(maps.Keys(outputs)) {
-			content := byName[name] // used if the stage that produced the output has been deleted
-			if kind, ok := makers[outputs[name]]; ok {
-				content = stagekind.Of(kind).Outputs[name]
-			}
-			r.addStandalone(outputs[name], content, "%s of a cached stage result", name)
-		}
-	}
+	r.addCachedOutputs(producers)
 	return r.all
 }
 
@@ -74,11 +59,41 @@ func (r *references) add(hash string, c stagekind.Content, format string, args .
 	}
 }
 
+// addStandalone is like add, but marks the reference as Standalone.
 func (r *references) addStandalone(hash string, c stagekind.Content, format string, args ...any) {
-	n := len(r.all)
+	next := len(r.all)
 	r.add(hash, c, format, args...)
-	if len(r.all) > n {
-		r.all[n].Standalone = true
+	if len(r.all) > next { // add skips empty and erased hashes
+		r.all[next].Standalone = true
+	}
+}
+
+// addStageOutputs adds the outputs of all stages. It returns the kind of stage that produced each output, by hash.
+func (r *references) addStageOutputs() (producers map[string]stagekind.Kind) {
+	producers = map[string]stagekind.Kind{}
+	contents := contentByName()
+	for s := range eachRecord[wire.Stage](r.View, tableStages, "id") {
+		for _, name := range slices.Sorted(maps.Keys(s.Outputs)) {
+			hash := s.Outputs[name]
+			producers[hash] = s.Kind
+			r.add(hash, contents[name], "%s of stage %s of job %s", name, s.Name, s.Job)
+		}
+	}
+	return producers
+}
+
+// addCachedOutputs adds the outputs of cached results. producers is the result of addStageOutputs.
+func (r *references) addCachedOutputs(producers map[string]stagekind.Kind) {
+	contents := contentByName()
+	for _, outputs := range r.CachedOutputs() {
+		for _, name := range slices.Sorted(maps.Keys(outputs)) {
+			hash := outputs[name]
+			content := contents[name] // used if the stage that produced the output has been deleted
+			if kind, ok := producers[hash]; ok {
+				content = stagekind.Of(kind).Outputs[name]
+			}
+			r.addStandalone(hash, content, "%s of a cached stage result", name)
+		}
 	}
 }
 
@@ -117,11 +132,11 @@ func (r *references) addModels() {
 			r.add(left.Folds, stagekind.ContentFolds, what, m.Model, m.Version)
 		}
 	}
-	for q := range eachRecord[wire.QuestionSums](r.View, tableQuestions, "id") {
-		for _, hash := range q.Blobs() {
-			r.add(hash, stagekind.ContentDerived, "online item statistics of model %s@%d", q.Model, q.Version)
+	for sums := range eachRecord[wire.QuestionSums](r.View, tableQuestions, "id") {
+		for _, hash := range sums.Blobs() {
+			r.add(hash, stagekind.ContentDerived, "online item statistics of model %s@%d", sums.Model, sums.Version)
 		}
-		r.add(q.Counts, stagekind.ContentDerived, "live answers of model %s@%d", q.Model, q.Version)
+		r.add(sums.Counts, stagekind.ContentDerived, "live answers of model %s@%d", sums.Model, sums.Version)
 	}
 }
 
@@ -151,7 +166,8 @@ func (r *references) addInputs(s *wire.Stage) {
 	if s.Checkpoint != nil {
 		r.add(s.Checkpoint.Hash, stagekind.ContentLearned, "checkpoint of stage %s of job %s", s.Name, s.Job)
 	}
-	if s.Kind != stagekind.Exec && (s.Status != wire.Done || s.Reused != "") {
+	hasReadInputs := s.Status == wire.Done && s.Reused == ""
+	if s.Kind != stagekind.Exec && !hasReadInputs {
 		return
 	}
 	for _, inputs := range []map[string]string{s.Resolved, s.Inputs} {
@@ -163,13 +179,15 @@ func (r *references) addInputs(s *wire.Stage) {
 	}
 }
 
-// contentByName maps the name of each stage output to its type of content.
+// contentByName maps the name of each stage output to its type of content. If several kinds of stage have an output of
+// the same name, the alphabetically first kind wins.
 func contentByName() map[string]stagekind.Content {
-	all := map[string]stagekind.Content{}
-	for _, kind := range slices.Backward(slices.Sorted(maps.Keys(stagekind.Versions()))) {
-		maps.Copy(all, stagekind.Of(kind).Outputs)
+	contents := map[string]stagekind.Content{}
+	kinds := slices.Sorted(maps.Keys(stagekind.Versions()))
+	for _, kind := range slices.Backward(kinds) {
+		maps.Copy(contents, stagekind.Of(kind).Outputs)
 	}
-	return all
+	return contents
 }
 
 func isHash(s string) bool {

@@ -46,7 +46,7 @@ func (c logClock) after(index uint64, now int64) logClock {
 		c.Time = max(c.Time, now)
 		return c
 	}
-	kept := c.Setbacks[max(0, len(c.Setbacks)+1-maxSetbacks):]
+	kept := lastElements(c.Setbacks, maxSetbacks-1) // leaves room for the new setback
 	return logClock{Time: now, Setbacks: append(slices.Clone(kept), step)}
 }
 
@@ -62,13 +62,15 @@ func (v *View) setbacks() []setback {
 func (v *View) LatestEnd(j *wire.Job, now int64) int64 {
 	end := max(j.Ended, j.Submitted) // the clock may have been set back while the job ran
 	for _, s := range v.setbacks() {
-		switch {
-		case j.ModifyIndex < s.Index || !s.isBehind(j.Ended):
-		case s.endsAt(now):
-			end = max(end, now)
-		default:
-			end = max(end, s.Recovered)
+		endedDuringSetback := j.ModifyIndex >= s.Index && s.isBehind(j.Ended)
+		if !endedDuringSetback {
+			continue
 		}
+		recovered := s.Recovered
+		if s.endsAt(now) {
+			recovered = now
+		}
+		end = max(end, recovered)
 	}
 	return end
 }

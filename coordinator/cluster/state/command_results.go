@@ -21,7 +21,7 @@ type results struct {
 }
 
 func (r *results) record(index uint64, result string) {
-	if r.other == nil {
+	if r.other == nil { // the first command of this process
 		r.first = index
 		r.other = map[uint64]string{}
 	}
@@ -32,8 +32,9 @@ func (r *results) record(index uint64, result string) {
 	r.other[index] = result
 	r.order = append(r.order, index)
 	if len(r.order) > keepResults {
-		r.first = r.order[0] + 1
-		delete(r.other, r.order[0])
+		oldest := r.order[0]
+		r.first = oldest + 1
+		delete(r.other, oldest)
 		r.order = r.order[1:]
 	}
 }
@@ -56,22 +57,29 @@ func (a *applied) record(index uint64, result string) {
 // rejected, or ResultUnknown. The result is unknown if this process does not remember it and the request table has no
 // entry for requestID.
 func (s *Store) Result(index uint64, requestID string) string {
-	s.applied.mu.Lock()
-	r := &s.applied.results
-	result, ok := r.other[index]
-	known := r.other != nil && index >= r.first && index <= r.last
-	s.applied.mu.Unlock()
-	switch {
-	case ok:
+	if result, ok := s.applied.resultAt(index); ok {
 		return result
-	case known:
-		return ResultOK
-	case requestID == "":
+	}
+	if requestID == "" {
 		return ResultUnknown
 	}
-	txn := s.Read().txn
-	if q := firstRecord[request](txn, tableRequests, "id", requestID); q != nil && q.Index == index {
-		return resultOf(q.Outcome)
+	stored := firstRecord[request](s.Read().txn, tableRequests, "id", requestID)
+	if stored == nil || stored.Index != index {
+		return ResultUnknown
 	}
-	return ResultUnknown
+	return resultOf(stored.Outcome)
+}
+
+// resultAt returns the result of the command at an index. ok is false if this process does not remember it.
+func (a *applied) resultAt(index uint64) (result string, ok bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	r := &a.results
+	if result, ok := r.other[index]; ok {
+		return result, true
+	}
+	if r.other != nil && index >= r.first && index <= r.last {
+		return ResultOK, true
+	}
+	return "", false
 }

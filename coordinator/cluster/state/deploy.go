@@ -86,15 +86,15 @@ func normalizeRoutes(routes []wire.Route) ([]wire.Route, *wire.Error) {
 
 // taskReady stores the address at which a service task serves.
 func (t *tx) taskReady(c wire.TaskReady) (string, *wire.Error) {
-	k, refused := t.checkToken(c.Task, c.Token)
+	task, refused := t.checkToken(c.Task, c.Token)
 	switch {
 	case refused != nil:
 		return "", refused
-	case t.stage(k.Job, k.Stage).Run != jobfile.Service:
+	case t.stage(task.Job, task.Stage).Run != jobfile.Service:
 		return "", refuseWith(wire.CodeInvalid, "task %s is of no service", c.Task)
 	}
-	if k.Addr != c.Addr {
-		t.setTask(*k, func(k *wire.Task) { k.Addr = c.Addr })
+	if task.Addr != c.Addr {
+		t.setTask(*task, func(task *wire.Task) { task.Addr = c.Addr })
 	}
-	return k.ID, nil
+	return task.ID, nil
 }

@@ -15,15 +15,23 @@ import (
 // Ties go first to the deployment that was most recently made the default explicitly, and then to the deployment that
 // has had traffic the longest. The order depends only on the log, so it is the same on all coordinators.
 func (v *View) DefaultOrder(w *Watch) []*wire.Deployment {
-	all := slices.DeleteFunc(v.Deployments(w), func(d *wire.Deployment) bool { return d.Status == wire.Ended })
-	slices.SortStableFunc(all, func(a, b *wire.Deployment) int {
-		return cmp.Or(
-			cmp.Compare(min(len(b.Routes), 1), min(len(a.Routes), 1)),
-			cmp.Compare(b.DefaultIndex, a.DefaultIndex),
-			cmp.Compare(trafficSince(a), trafficSince(b)),
-		)
-	})
-	return all
+	active := slices.DeleteFunc(v.Deployments(w), func(d *wire.Deployment) bool { return d.Status == wire.Ended })
+	slices.SortStableFunc(active, comparePrecedence)
+	return active
+}
+
+// comparePrecedence orders deployments as described at DefaultOrder.
+func comparePrecedence(a, b *wire.Deployment) int {
+	switch {
+	case len(a.Routes) > 0 && len(b.Routes) == 0:
+		return -1
+	case len(a.Routes) == 0 && len(b.Routes) > 0:
+		return 1
+	}
+	return cmp.Or(
+		cmp.Compare(b.DefaultIndex, a.DefaultIndex),
+		cmp.Compare(trafficSince(a), trafficSince(b)),
+	)
 }
 
 // trafficSince returns the log index at which a deployment first got traffic. If that was not recorded, it returns the

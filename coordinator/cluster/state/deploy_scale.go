@@ -29,19 +29,22 @@ func (t *tx) changeSpec(d *wire.Deployment, version int, spec jobfile.DeploySpec
 			s.Settings = withCacheMB(s.Settings, spec.CacheMB)
 		}
 	})
+	t.scaleReplicas(job, spec.Replicas)
+}
+
+// scaleReplicas adds or deletes tasks of a serve job until it has the given number of replicas.
+func (t *tx) scaleReplicas(job string, replicas int) {
 	tasks := t.tasks(job, ServeStage)
 	wanted := WantedReplicas(tasks)
-	for index := 0; len(wanted) < spec.Replicas; index++ {
-		if slices.ContainsFunc(tasks, func(k *wire.Task) bool { return k.Index == index }) {
-			continue
-		}
-		next := wire.Task{ID: TaskID(job, ServeStage, index), Job: job, Stage: ServeStage, Index: index, Status: wire.Pending}
-		next.CreateIndex = t.index
-		next.ModifyIndex = t.index
-		t.put(tableTasks, &next)
-		wanted = append(wanted, &next)
+	index := 0
+	for len(wanted) < replicas {
+		index = nextFreeIndex(tasks, index)
+		added := t.newTask(job, ServeStage, index)
+		t.put(tableTasks, added)
+		wanted = append(wanted, added)
+		index++
 	}
-	t.dropReplicas(tasks, wanted, len(wanted)-spec.Replicas)
+	t.dropReplicas(tasks, wanted, len(wanted)-replicas)
 }
 
 // withCacheMB returns the settings of a serve stage with the cache size set to mb. Replicas that are already running
@@ -67,10 +70,10 @@ func (t *tx) dropReplicas(tasks, wanted []*wire.Task, count int) {
 		}
 		return cmp.Or(cmp.Compare(b.CreateIndex, a.CreateIndex), cmp.Compare(b.Index, a.Index))
 	})
-	for _, k := range wanted[:max(count, 0)] {
-		if next := successorOf(tasks, k.ID); next != nil {
-			must(0, t.Delete(tableTasks, next))
+	for _, replica := range wanted[:max(count, 0)] {
+		if next := successorOf(tasks, replica.ID); next != nil {
+			t.remove(tableTasks, next)
 		}
-		must(0, t.Delete(tableTasks, k))
+		t.remove(tableTasks, replica)
 	}
 }

@@ -15,17 +15,19 @@ const kindServe = "serve"
 // only applies c.Spec and, if c.Default is set, makes the model the default.
 func (t *tx) startDeployment(c wire.StartDeployment) (string, *wire.Error) {
 	d, deployed, err := t.checkStart(c)
-	switch {
-	case err != nil:
+	if err != nil {
 		return "", err
-	case deployed:
+	}
+	if deployed {
 		t.changeSpec(d, c.Version, c.Spec)
 		d = t.deployment(c.Model)
 		if t.makesDefault(c) {
 			t.setDeployment(*d, func(d *wire.Deployment) { d.DefaultIndex = t.index })
 		}
 		return c.Model, nil
-	case len(c.Stages) != 1 || c.Stages[0].Name != ServeStage || c.Stages[0].Run != jobfile.Service:
+	}
+
+	if len(c.Stages) != 1 || c.Stages[0].Name != ServeStage || c.Stages[0].Run != jobfile.Service {
 		return "", refuseWith(wire.CodeInvalid, "a deployment's job has one stage, the service %s", ServeStage)
 	}
 	if d.Jobs[c.Version] == "" {
@@ -34,38 +36,43 @@ func (t *tx) startDeployment(c wire.StartDeployment) (string, *wire.Error) {
 			return "", err
 		}
 	}
-	t.setDeployment(*d, func(d *wire.Deployment) {
-		if d.Jobs[c.Version] == "" {
-			d.Jobs[c.Version] = c.Job.ID
-		}
-		d.Status = wire.Starting
-		d.Next = c.Version
-		d.Spec = c.Spec
-		d.Auto = c.Auto
-		d.Started = t.now
-		d.Reason = fmt.Sprintf("waits for replicas of version %d", c.Version)
-		d.Forced = ""
-		d.ForcedBy = ""
-		d.Undone = false
-		if d.Previous == c.Version {
-			d.Previous = 0 // the incoming version cannot also be the rollback target
-		}
-		if c.Force {
-			d.Forced = c.Reason
-		}
-		if c.Force && t.level() >= featurelevel.ForcedBy {
-			d.ForcedBy = t.actor
-		}
-		d.Returning = ""
-		if c.Rollback {
-			d.Returning = rollbackReason(wire.MoveTraffic{Reason: c.Reason})
-			d.ForcedBy = t.actor
-		}
-		if t.makesDefault(c) {
-			d.DefaultIndex = t.index
-		}
-	})
+	t.setDeployment(*d, func(d *wire.Deployment) { t.beginRollout(d, c) })
 	return c.Model, nil
+}
+
+// beginRollout makes c.Version the incoming version of d, and clears the traces of the previous rollout.
+func (t *tx) beginRollout(d *wire.Deployment, c wire.StartDeployment) {
+	if d.Jobs[c.Version] == "" {
+		d.Jobs[c.Version] = c.Job.ID
+	}
+	d.Status = wire.Starting
+	d.Next = c.Version
+	d.Spec = c.Spec
+	d.Auto = c.Auto
+	d.Started = t.now
+	d.Reason = fmt.Sprintf("waits for replicas of version %d", c.Version)
+
+	d.Forced = ""
+	d.ForcedBy = ""
+	d.Undone = false
+	d.Returning = ""
+	if d.Previous == c.Version {
+		d.Previous = 0 // the incoming version cannot also be the rollback target
+	}
+
+	if c.Force {
+		d.Forced = c.Reason
+	}
+	if c.Force && t.level() >= featurelevel.ForcedBy {
+		d.ForcedBy = t.actor
+	}
+	if c.Rollback {
+		d.Returning = rollbackReason(wire.MoveTraffic{Reason: c.Reason})
+		d.ForcedBy = t.actor
+	}
+	if t.makesDefault(c) {
+		d.DefaultIndex = t.index
+	}
 }
 
 // checkStart returns the model's deployment, or a new deployment, and reports whether the version is already deployed.
@@ -82,6 +89,7 @@ func (t *tx) checkStart(c wire.StartDeployment) (d *wire.Deployment, deployed bo
 	if err := t.checkUnattended(v, c.Unattended); err != nil {
 		return nil, false, err
 	}
+
 	d = t.deployment(c.Model)
 	switch {
 	case d == nil && c.CheckIndex != 0:
@@ -94,12 +102,16 @@ func (t *tx) checkStart(c wire.StartDeployment) (d *wire.Deployment, deployed bo
 			return nil, false, err
 		}
 	}
-	if d.Next == c.Version || (d.Next == 0 && versionWithAllTraffic(d.Routes) == c.Version) {
+
+	isIncoming := d.Next == c.Version
+	isLive := d.Next == 0 && versionWithAllTraffic(d.Routes) == c.Version
+	if isIncoming || isLive {
 		return d, true, nil
 	}
 	if d.Next != 0 {
 		return nil, false, refuseWith(wire.CodeConflict, "version %d of model %s is on its way: promote it or roll it back first", d.Next, c.Model)
 	}
+
 	if c.Rollback {
 		_, err = t.promotionOf(d, c.Version, wire.MoveTraffic{Rollback: true})
 		return d, false, err

@@ -9,22 +9,22 @@ import (
 // failReplica returns a failed or exited replica to pending, with exponential backoff. It does so even after a fatal
 // error, because another machine may succeed and the other replicas keep serving. The rollout reads the failure count
 // and cause from the task.
-func (t *tx) failReplica(k *wire.Task, s *wire.Stage, c wire.TaskResult) {
+func (t *tx) failReplica(task *wire.Task, s *wire.Stage, c wire.TaskResult) {
 	if c.Error == "" {
 		c.Error = "the replica ended by itself"
 		c.Cause = wire.CauseTask
 	}
-	t.returnToPending(k, s, c.Cause, c.Error)
-	left := t.task(k.ID)
-	if left == nil {
+	t.returnToPending(task, s, c.Cause, c.Error)
+	pending := t.task(task.ID)
+	if pending == nil {
 		return // its successor has replaced it
 	}
-	t.setTask(*left, func(k *wire.Task) {
-		k.Failures++
-		k.Error = c.Error
-		k.Cause = c.Cause
-		k.Pause = t.now + backoff(k.Failures)
-		k.Reason = fmt.Sprintf("failed %d times, tried again after a pause: %s", k.Failures, c.Error)
+	t.setTask(*pending, func(task *wire.Task) {
+		task.Failures++
+		task.Error = c.Error
+		task.Cause = c.Cause
+		task.Pause = t.now + backoff(task.Failures)
+		task.Reason = fmt.Sprintf("failed %d times, tried again after a pause: %s", task.Failures, c.Error)
 	})
 }
 

@@ -35,9 +35,12 @@ func (t *tx) moveTraffic(c wire.MoveTraffic) (string, *wire.Error) {
 // promoteWithTraffic executes the promotion that a traffic move implies. If the leader completes a rollout that an
 // admin forced, the model's history names the admin.
 func (t *tx) promoteWithTraffic(m trafficMove, c wire.MoveTraffic) *wire.Error {
-	if admin := m.from.ForcedBy; admin != "" && c.Auto && m.promotion.Version == m.from.Next {
-		defer func(actor string) { t.actor = actor }(t.actor)
+	admin := m.from.ForcedBy
+	completesForcedRollout := admin != "" && c.Auto && m.promotion.Version == m.from.Next
+	if completesForcedRollout {
+		sender := t.actor
 		t.actor = admin
+		defer func() { t.actor = sender }()
 	}
 	return t.moveModel(*m.promotion)
 }
@@ -82,38 +85,43 @@ func (t *tx) checkTraffic(c wire.MoveTraffic) (m trafficMove, err *wire.Error) {
 // rollbackRoutes returns the routes that a rollback restores. It returns nil if the new version has no traffic yet,
 // since the routes then need no change.
 func rollbackRoutes(d *wire.Deployment) ([]wire.Route, *wire.Error) {
-	back := d.Previous
-	if d.Returning != "" {
-		back = d.Next
-	} else if d.Next != 0 {
-		if d.Share(d.Next) == 0 {
-			return nil, nil
-		}
-		back = d.Base()
+	var target int
+	switch {
+	case d.Returning != "": // an older version is being started for this rollback
+		target = d.Next
+	case d.Next == 0: // no rollout is in progress
+		target = d.Previous
+	case d.Share(d.Next) == 0:
+		return nil, nil
+	default: // the traffic is split
+		target = d.Base()
 	}
-	if back == 0 {
+	if target == 0 {
 		return nil, refuseWith(wire.CodeConflict, "model %s has nothing to roll back to: no other version has replicas that answered before", d.Model)
 	}
-	return []wire.Route{{Version: back, Percent: 100}}, nil
+	return []wire.Route{{Version: target, Percent: 100}}, nil
 }
 
 // checkRoutes rejects routes to a version without a ready replica. Traffic may be split only between the currently
 // serving version and one new version.
 func (t *tx) checkRoutes(d *wire.Deployment, routes []wire.Route) *wire.Error {
 	for _, r := range routes {
-		switch {
-		case d.Jobs[r.Version] == "":
+		job := d.Jobs[r.Version]
+		if job == "" {
 			return refuseUndeployed(d.Model, r.Version)
-		case len(readyAddrs(t.tasks(d.Jobs[r.Version], ServeStage))) == 0:
+		}
+		replicas := t.tasks(job, ServeStage)
+		if len(readyAddrs(replicas)) == 0 {
 			return refuseWith(wire.CodeConflict, "version %d of model %s has no ready replica", r.Version, d.Model)
 		}
 	}
 	if versionWithAllTraffic(routes) != 0 {
 		return nil
 	}
-	stays := slices.ContainsFunc(routes, func(r wire.Route) bool { return r.Version == d.Base() })
-	comes := d.Next == 0 || slices.ContainsFunc(routes, func(r wire.Route) bool { return r.Version == d.Next })
-	if len(routes) != 2 || !stays || !comes {
+
+	includesServing := slices.ContainsFunc(routes, func(r wire.Route) bool { return r.Version == d.Base() })
+	includesIncoming := d.Next == 0 || slices.ContainsFunc(routes, func(r wire.Route) bool { return r.Version == d.Next })
+	if len(routes) != 2 || !includesServing || !includesIncoming {
 		return refuseWith(wire.CodeConflict, "model %s: traffic is split between the version that answers and one on its way", d.Model)
 	}
 	return nil
@@ -151,41 +159,50 @@ func (t *tx) promotionOf(d *wire.Deployment, version int, c wire.MoveTraffic) (*
 // storeRoutes stores the new routes and the status that follows from them.
 func (t *tx) storeRoutes(m trafficMove, c wire.MoveTraffic) {
 	t.setDeployment(*m.from, func(d *wire.Deployment) {
-		before := d.Base()
+		oldBase := d.Base()
 		if len(d.Routes) == 0 && t.level() >= featurelevel.DefaultModel {
 			d.TrafficIndex = t.index
 		}
 		d.Routes = m.routes
 		d.Moved = t.now
-		d.Undone = c.Auto && c.Rollback && d.Returning == ""
-		all := versionWithAllTraffic(m.routes)
-		if all == 0 {
-			d.Status = wire.Shifting
-			d.Reason = c.Reason
-			d.Returning = ""
-			d.Auto = d.Auto && c.Auto // once a user splits the traffic manually, the leader no longer moves it
-			for _, r := range m.routes {
-				if r.Version != before {
-					d.Next = r.Version
-				}
-			}
-			return
-		}
-		d.Status = wire.Live
-		d.Reason = c.Reason
-		if before != 0 && before != all {
-			d.Previous = before
-		}
-		if c.Rollback {
-			d.Status = wire.RolledBack
-			d.Reason = rollbackReason(c)
-			d.Previous = 0 // a second rollback must not undo the first
-		}
-		d.Next = 0
-		d.Forced = ""
-		d.ForcedBy = ""
+		d.Undone = c.Auto && c.Rollback && d.Returning == "" // the leader rolled back without a user's request
 		d.Returning = ""
+		if versionWithAllTraffic(d.Routes) == 0 {
+			markShifting(d, oldBase, c)
+		} else {
+			finishRollout(d, oldBase, c)
+		}
 	})
+}
+
+// markShifting updates a deployment whose traffic is now split. oldBase is the version that served before the move.
+func markShifting(d *wire.Deployment, oldBase int, c wire.MoveTraffic) {
+	d.Status = wire.Shifting
+	d.Reason = c.Reason
+	d.Auto = d.Auto && c.Auto // once a user splits the traffic manually, the leader no longer moves it
+	for _, r := range d.Routes {
+		if r.Version != oldBase {
+			d.Next = r.Version
+		}
+	}
+}
+
+// finishRollout updates a deployment in which one version now has all the traffic. oldBase is the version that served
+// before the move, or 0.
+func finishRollout(d *wire.Deployment, oldBase int, c wire.MoveTraffic) {
+	d.Status = wire.Live
+	d.Reason = c.Reason
+	if oldBase != 0 && oldBase != versionWithAllTraffic(d.Routes) {
+		d.Previous = oldBase
+	}
+	if c.Rollback {
+		d.Status = wire.RolledBack
+		d.Reason = rollbackReason(c)
+		d.Previous = 0 // a second rollback must not undo the first
+	}
+	d.Next = 0
+	d.Forced = ""
+	d.ForcedBy = ""
 }
 
 func rollbackReason(c wire.MoveTraffic) string {

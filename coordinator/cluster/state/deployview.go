@@ -1,7 +1,6 @@
 package state
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -40,9 +39,9 @@ func (v *View) Replicas(model string) map[int][]string {
 // readyAddrs returns the sorted addresses of the tasks that serve.
 func readyAddrs(tasks []*wire.Task) []string {
 	var addrs []string
-	for _, k := range tasks {
-		if k.Serves() {
-			addrs = append(addrs, k.Addr)
+	for _, task := range tasks {
+		if task.Serves() {
+			addrs = append(addrs, task.Addr)
 		}
 	}
 	slices.Sort(addrs)
@@ -51,7 +50,8 @@ func readyAddrs(tasks []*wire.Task) []string {
 
 // Refused returns the error with which a MoveTraffic command would be rejected now, or nil.
 func (v *View) Refused(c wire.MoveTraffic) *wire.Error {
-	_, err := (&tx{Txn: v.txn}).checkTraffic(c)
+	readOnly := &tx{Txn: v.txn}
+	_, err := readOnly.checkTraffic(c)
 	return err
 }
 
@@ -61,28 +61,41 @@ func DeploymentView(v *View, w *Watch, d *wire.Deployment) wire.DeploymentView {
 	if order := v.DefaultOrder(w); len(order) > 0 {
 		view.Default = order[0].Model == d.Model
 	}
-	for _, version := range slices.SortedFunc(maps.Keys(d.Jobs), func(a, b int) int { return cmp.Compare(b, a) }) {
-		all := v.Tasks(w, d.Jobs[version], ServeStage)
-		tasks := WantedReplicas(all)
-		row := wire.DeployedVersion{Version: version, Job: d.Jobs[version], Percent: d.Share(version), Wanted: len(tasks), Addrs: readyAddrs(all)}
-		row.Ready = len(readyAddrs(tasks))
-		if len(row.Addrs) == 0 {
-			row.Addrs = []string{}
-		}
-		row.Reason = unreadyReason(v, w, d.Jobs[version], tasks)
-		row.Replicas = listReplicas(all)
-		view.Versions = append(view.Versions, row)
+	versions := slices.Sorted(maps.Keys(d.Jobs))
+	for _, version := range slices.Backward(versions) {
+		view.Versions = append(view.Versions, deployedVersionView(v, w, d, version))
+	}
+	return view
+}
+
+// deployedVersionView returns the user-facing view of one version of a deployment.
+func deployedVersionView(v *View, w *Watch, d *wire.Deployment, version int) wire.DeployedVersion {
+	job := d.Jobs[version]
+	tasks := v.Tasks(w, job, ServeStage)
+	wanted := WantedReplicas(tasks)
+	view := wire.DeployedVersion{
+		Version:  version,
+		Job:      job,
+		Percent:  d.Share(version),
+		Wanted:   len(wanted),
+		Ready:    len(readyAddrs(wanted)),
+		Addrs:    readyAddrs(tasks),
+		Reason:   unreadyReason(v, w, job, wanted),
+		Replicas: listReplicas(tasks),
+	}
+	if len(view.Addrs) == 0 {
+		view.Addrs = []string{} // encoded as [], not as null
 	}
 	return view
 }
 
 // listReplicas returns the user-facing view of a version's tasks.
 func listReplicas(tasks []*wire.Task) (replicas []wire.DeployedReplica) {
-	for _, k := range tasks {
-		r := wire.DeployedReplica{Task: k.ID}
-		if k.Status == wire.Running {
-			r.Node = k.Node
-			r.Addr = k.Addr
+	for _, task := range tasks {
+		r := wire.DeployedReplica{Task: task.ID}
+		if task.Status == wire.Running {
+			r.Node = task.Node
+			r.Addr = task.Addr
 		}
 		replicas = append(replicas, r)
 	}
@@ -91,13 +104,14 @@ func listReplicas(tasks []*wire.Task) (replicas []wire.DeployedReplica) {
 
 // unreadyReason explains why some replicas are not serving, or returns "" if all are.
 func unreadyReason(v *View, w *Watch, job string, tasks []*wire.Task) string {
-	for _, k := range tasks {
+	for _, task := range tasks {
 		switch {
-		case k.Serves():
-		case k.Reason != "":
-			return k.Reason
-		case k.Status == wire.Running:
-			return "replica " + k.ID + " is loading the model on " + k.Node
+		case task.Serves():
+			continue
+		case task.Reason != "":
+			return task.Reason
+		case task.Status == wire.Running:
+			return "replica " + task.ID + " is loading the model on " + task.Node
 		default:
 			if s, ok := v.Stage(w, job, ServeStage); ok {
 				return s.Reason

@@ -9,25 +9,35 @@ import (
 
 // discardTrainingOn calls discardTraining for each stage in whose current round the node takes part.
 func (t *tx) discardTrainingOn(node, reason string) {
-	for _, k := range listRecords[wire.Task](nil, t.Txn, tableTasks, "node", node) {
-		r := firstRecord[wire.Round](t.Txn, tableRounds, "id", k.Job, k.Stage)
-		isMember := func(m wire.Member) bool { return m.Task == k.ID && m.Token == k.Token }
-		inGang := t.stage(k.Job, k.Stage).Run == jobfile.Gang
-		if r != nil && t.task(k.ID).Status == wire.Running && (inGang || slices.ContainsFunc(r.Members, isMember)) {
-			t.discardTraining(k, reason)
-			t.returnToPending(k, t.stage(k.Job, k.Stage), wire.CauseNode, reason)
-			t.advance(k.Job, k.Stage)
+	for _, task := range listRecords[wire.Task](nil, t.Txn, tableTasks, "node", node) {
+		if !t.isInCurrentRound(task) {
+			continue
 		}
+		t.discardTraining(task, reason)
+		t.returnToPending(task, t.stage(task.Job, task.Stage), wire.CauseNode, reason)
+		t.advance(task.Job, task.Stage)
 	}
+}
+
+// isInCurrentRound reports whether a task is still running, and takes part in its stage's current round.
+func (t *tx) isInCurrentRound(task *wire.Task) bool {
+	round := firstRecord[wire.Round](t.Txn, tableRounds, "id", task.Job, task.Stage)
+	if round == nil || t.task(task.ID).Status != wire.Running { // the command may have released the task since it was read
+		return false
+	}
+	if t.stage(task.Job, task.Stage).Run == jobfile.Gang {
+		return true
+	}
+	return slices.ContainsFunc(round.Members, func(m wire.Member) bool { return m.Task == task.ID && m.Token == task.Token })
 }
 
 // discardTraining drops everything that wrong arithmetic may have affected in the reporter's stage: the checkpoints, the epochs,
 // and the states in the memory of the other tasks. Those tasks lose their tokens, so they can store nothing more.
 func (t *tx) discardTraining(reporter *wire.Task, reason string) {
 	s := t.stage(reporter.Job, reporter.Stage)
-	for _, k := range t.tasks(s.Job, s.Name) {
-		if k.Status == wire.Running && k.ID != reporter.ID {
-			t.returnToPending(k, s, wire.CausePeer, reason)
+	for _, task := range t.tasks(s.Job, s.Name) {
+		if task.Status == wire.Running && task.ID != reporter.ID {
+			t.returnToPending(task, s, wire.CausePeer, reason)
 		}
 	}
 	t.deleteEpochs(s)

@@ -11,7 +11,7 @@ func (t *tx) divideIfLarge(s *wire.Stage) {
 	if s.MaxTasks <= s.Tasks {
 		return
 	}
-	d := (&View{txn: t.Txn}).datasetOf(s)
+	d := t.view().datasetOf(s)
 	if d == nil || d.Events < wire.MinDividedEvents {
 		return
 	}
@@ -23,10 +23,15 @@ func (t *tx) divideIfLarge(s *wire.Stage) {
 
 // putTasks stores a stage's pending tasks with the indexes [from, to).
 func (t *tx) putTasks(s *wire.Stage, from, to int) {
-	for k := from; k < to; k++ {
-		task := wire.Task{ID: TaskID(s.Job, s.Name, k), Job: s.Job, Stage: s.Name, Index: k, Status: wire.Pending}
-		task.CreateIndex = t.index
-		task.ModifyIndex = t.index
-		t.put(tableTasks, &task)
+	for index := from; index < to; index++ {
+		t.put(tableTasks, t.newTask(s.Job, s.Name, index))
 	}
+}
+
+// newTask returns a pending task, without storing it.
+func (t *tx) newTask(job, stage string, index int) *wire.Task {
+	task := &wire.Task{ID: TaskID(job, stage, index), Job: job, Stage: stage, Index: index, Status: wire.Pending}
+	task.CreateIndex = t.index
+	task.ModifyIndex = t.index
+	return task
 }

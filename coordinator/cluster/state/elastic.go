@@ -18,32 +18,42 @@ func (t *tx) formRound(c wire.FormRound) (string, *wire.Error) {
 	case s.Round != c.After:
 		return "", refuseWith(wire.CodeConflict, "stage %s/%s is in round %d, not %d", s.Job, s.Name, s.Round, c.After)
 	}
-	r := wire.Round{Job: s.Job, Stage: s.Name, Number: t.index, Orderly: c.Orderly, Count: 1, Losses: c.Lost}
-	if t.level() >= featurelevel.LinkChecks {
-		r.Witnesses = c.Witnesses
-	}
-	r.CreateIndex = t.index
-	r.ModifyIndex = t.index
-	if s.Checkpoint != nil {
-		r.Checkpoints = append([]wire.Checkpoint{*s.Checkpoint}, s.Earlier...)
-	}
-	if before := firstRecord[wire.Round](t.Txn, tableRounds, "id", s.Job, s.Name); before != nil && before.Number == c.After {
-		r.Count = before.Count + 1
-		r.Losses = before.Losses + c.Lost
-	}
+
+	round := t.nextRound(s, c)
 	for _, m := range c.Members {
-		k, refused := t.checkToken(m.Task, m.Token)
+		task, refused := t.checkToken(m.Task, m.Token)
 		if refused != nil {
 			return "", refused
 		}
-		if k.Job != s.Job || k.Stage != s.Name {
-			return "", refuseWith(wire.CodeInvalid, "task %s is none of stage %s/%s", k.ID, s.Job, s.Name)
+		if task.Job != s.Job || task.Stage != s.Name {
+			return "", refuseWith(wire.CodeInvalid, "task %s is none of stage %s/%s", task.ID, s.Job, s.Name)
 		}
-		r.Members = append(r.Members, wire.Member{Task: k.ID, Token: k.Token, Node: k.Node, Addr: t.node(k.Node).Addr})
+		member := wire.Member{Task: task.ID, Token: task.Token, Node: task.Node, Addr: t.node(task.Node).Addr}
+		round.Members = append(round.Members, member)
 	}
-	t.put(tableRounds, &r)
+	t.put(tableRounds, &round)
 	t.setStage(*s, func(s *wire.Stage) { s.Round = t.index })
 	return s.Name, nil
+}
+
+// nextRound returns the next round of an elastic stage, without its members.
+func (t *tx) nextRound(s *wire.Stage, c wire.FormRound) wire.Round {
+	round := wire.Round{Job: s.Job, Stage: s.Name, Number: t.index, Orderly: c.Orderly, Count: 1, Losses: c.Lost}
+	round.CreateIndex = t.index
+	round.ModifyIndex = t.index
+	if t.level() >= featurelevel.LinkChecks {
+		round.Witnesses = c.Witnesses
+	}
+	if s.Checkpoint != nil {
+		round.Checkpoints = append([]wire.Checkpoint{*s.Checkpoint}, s.Earlier...) // newest first
+	}
+
+	previous := firstRecord[wire.Round](t.Txn, tableRounds, "id", s.Job, s.Name)
+	if previous != nil && previous.Number == c.After { // the counts start over when the stage is retried
+		round.Count = previous.Count + 1
+		round.Losses = previous.Losses + c.Lost
+	}
+	return round
 }
 
 // recallTasks marks tasks of elastic stages as recalled. They keep running and leave by
@@ -52,7 +62,8 @@ func (t *tx) recallTasks(c wire.RecallTasks) (string, *wire.Error) {
 	if c.Reason == "" {
 		return "", refuseWith(wire.CodeInvalid, "a task is recalled for a reason")
 	}
-	if t.markRecalled(c.Tasks, c.Reason) == 0 {
+	recalled := t.markRecalled(c.Tasks, c.Reason)
+	if recalled == 0 {
 		return "", refuseWith(wire.CodeConflict, "none of the %d tasks can be recalled", len(c.Tasks))
 	}
 	return "", nil
@@ -61,11 +72,11 @@ func (t *tx) recallTasks(c wire.RecallTasks) (string, *wire.Error) {
 // markRecalled recalls those of the tasks that can be recalled, and returns their number.
 func (t *tx) markRecalled(tasks []wire.TokenOf, reason string) (recalled int) {
 	for _, held := range tasks {
-		k, refused := t.checkToken(held.Task, held.Token)
-		if refused != nil || k.Recalled != "" || t.stage(k.Job, k.Stage).Run != jobfile.Elastic {
+		task, refused := t.checkToken(held.Task, held.Token)
+		if refused != nil || task.Recalled != "" || t.stage(task.Job, task.Stage).Run != jobfile.Elastic {
 			continue
 		}
-		t.setTask(*k, func(k *wire.Task) { k.Recalled = reason })
+		t.setTask(*task, func(task *wire.Task) { task.Recalled = reason })
 		recalled++
 	}
 	return recalled
@@ -94,9 +105,10 @@ const keptCheckpoints = 3
 func (t *tx) setCheckpoint(s *wire.Stage, c wire.Checkpoint) {
 	if s.Checkpoint != nil && s.Run == jobfile.Elastic {
 		s.Earlier = append([]wire.Checkpoint{*s.Checkpoint}, s.Earlier...)
-		for last := len(s.Earlier) - 1; last >= keptCheckpoints-1; last-- {
-			t.garbage = append(t.garbage, s.Earlier[last].Hash)
-			s.Earlier = s.Earlier[:last]
+		for len(s.Earlier) >= keptCheckpoints { // c counts as one of the kept checkpoints
+			oldest := len(s.Earlier) - 1
+			t.garbage = append(t.garbage, s.Earlier[oldest].Hash)
+			s.Earlier = s.Earlier[:oldest]
 		}
 	}
 	s.Checkpoint = &c
@@ -120,12 +132,12 @@ func (t *tx) deleteCheckpoints(s *wire.Stage) {
 // completeElastic marks all tasks of an elastic stage as done. It is called when the first task finishes, because all
 // members have the same weights.
 func (t *tx) completeElastic(s *wire.Stage) {
-	for _, k := range t.tasks(s.Job, s.Name) {
-		if k.Status != wire.Done {
-			t.setTask(*k, func(k *wire.Task) {
-				k.Status = wire.Done
-				k.Reason = ""
-				k.Token = 0
+	for _, task := range t.tasks(s.Job, s.Name) {
+		if task.Status != wire.Done {
+			t.setTask(*task, func(task *wire.Task) {
+				task.Status = wire.Done
+				task.Reason = ""
+				task.Token = 0
 			})
 		}
 	}

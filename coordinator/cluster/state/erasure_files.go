@@ -19,32 +19,15 @@ func (t *tx) erase(c wire.Erase) (string, *wire.Error) {
 	if err := t.noteUnsearched(c); err != nil {
 		return "", err
 	}
-	if c.Tail {
-		t.emptyTail(listRecords[wire.ForgottenStudent](nil, t.Txn, tableForgotten, "id"))
-	}
-	subtracted, err := t.subtractedSums(c.Sums)
-	if err != nil {
+	if err := t.eraseAttempts(c); err != nil {
 		return "", err
 	}
-	for _, s := range c.Segments {
-		old := firstRecord[wire.AttemptSegment](t.Txn, tableSegments, "id", s.First)
-		if old == nil || old.Last != s.Last || s.Hash == "" {
-			return "", refuseWith(wire.CodeConflict, "the attempt log has no segment from %d to %d", s.First, s.Last)
-		}
-		s.CreateIndex = old.CreateIndex
-		s.ModifyIndex = t.index
-		t.put(tableSegments, &s)
-		t.restartQuestions(s.Last)
-	}
-	for _, q := range subtracted {
-		t.put(tableQuestions, q)
-	}
-	t.updateSpellings(c)
-	for _, l := range c.Learned {
-		if err := t.eraseVersion(l); err != nil {
+	for _, learned := range c.Learned {
+		if err := t.eraseVersion(learned); err != nil {
 			return "", err
 		}
 	}
+
 	for _, v := range listRecords[wire.ModelVersion](nil, t.Txn, tableVersions, "id") {
 		if versionInUse(t.Txn, v) != "" { // keep weights that an erased version shares with a version in use
 			delete(c.Replaced, v.Weights)
@@ -58,24 +41,67 @@ func (t *tx) erase(c wire.Erase) (string, *wire.Error) {
 		t.replaceDatasets(c)
 		t.replaceHashes(c.Replaced)
 	}
+
 	for _, hash := range c.Removed {
-		t.put(tableErased, &erasedFile{hash, t.index})
+		t.put(tableErased, &erasedFile{Hash: hash, Index: t.index})
 	}
 	for _, id := range c.Students {
-		if f := firstRecord[wire.ForgottenStudent](t.Txn, tableForgotten, "id", id); f != nil && (f.Erased == 0 || (c.Redactions != nil && !f.Redacted)) {
-			done := *f
-			done.Erased = cmp.Or(f.Erased, t.now)
-			done.Redacted = c.Redactions != nil
-			done.ModifyIndex = t.index
-			t.put(tableForgotten, &done)
-		}
+		t.markStudentErased(id, c.Redactions != nil)
 	}
 	return "", nil
 }
 
+// eraseAttempts applies the parts of an erasure that concern the attempt log and the item sums computed from it.
+func (t *tx) eraseAttempts(c wire.Erase) *wire.Error {
+	if c.Tail {
+		students := listRecords[wire.ForgottenStudent](nil, t.Txn, tableForgotten, "id")
+		t.emptyTail(students)
+	}
+
+	// Replacing a segment resets item sums, so the subtracted sums are computed before and stored after.
+	subtracted, err := t.subtractedSums(c.Sums)
+	if err != nil {
+		return err
+	}
+	for _, segment := range c.Segments {
+		old := firstRecord[wire.AttemptSegment](t.Txn, tableSegments, "id", segment.First)
+		if old == nil || old.Last != segment.Last || segment.Hash == "" {
+			return refuseWith(wire.CodeConflict, "the attempt log has no segment from %d to %d", segment.First, segment.Last)
+		}
+		segment.CreateIndex = old.CreateIndex
+		segment.ModifyIndex = t.index
+		t.put(tableSegments, &segment)
+		t.restartQuestions(segment.Last)
+	}
+	for _, sums := range subtracted {
+		t.put(tableQuestions, sums)
+	}
+
+	t.updateSpellings(c)
+	return nil
+}
+
+// markStudentErased records that a student's erasure is complete, and whether it redacted text fields. A completed
+// erasure changes only to record its first redaction.
+func (t *tx) markStudentErased(id string, redacted bool) {
+	student := firstRecord[wire.ForgottenStudent](t.Txn, tableForgotten, "id", id)
+	if student == nil {
+		return
+	}
+	isFirstRedaction := redacted && !student.Redacted
+	if student.Erased != 0 && !isFirstRedaction {
+		return
+	}
+	done := *student
+	done.Erased = cmp.Or(student.Erased, t.now)
+	done.Redacted = redacted
+	done.ModifyIndex = t.index
+	t.put(tableForgotten, &done)
+}
+
 // eraseVersion records that a version was trained on erased students, and drops its weights if l.DropWeights is set.
 func (t *tx) eraseVersion(l wire.LearnedVersion) *wire.Error {
-	v := firstRecord[wire.ModelVersion](t.Txn, tableVersions, "id", l.Model, uint64(l.Version))
+	v := t.version(l.Model, l.Version)
 	if v == nil {
 		return nil // it was deleted in the meantime
 	}
@@ -94,8 +120,10 @@ func (t *tx) eraseVersion(l wire.LearnedVersion) *wire.Error {
 		changed.Weights = ""
 	}
 	t.put(tableVersions, &changed)
-	if q := firstRecord[wire.QuestionSums](t.Txn, tableQuestions, "id", l.Model, uint64(l.Version)); q != nil && l.OthersChanged {
-		t.resetSums(q)
+
+	sums := t.itemSums(l.Model, l.Version)
+	if sums != nil && l.OthersChanged {
+		t.resetSums(sums)
 	}
 	return nil
 }
@@ -128,25 +156,26 @@ func refuseWithoutWeights(v *wire.ModelVersion) *wire.Error {
 
 // replaceDatasets replaces dataset records with their successors, which exclude the erased students.
 func (t *tx) replaceDatasets(c wire.Erase) {
-	for _, d := range c.Datasets {
-		for _, old := range slices.Sorted(maps.Keys(c.Replaced)) { // sorted for determinism, since several datasets may have the same successor
-			if c.Replaced[old] != d.ID {
+	oldIDs := slices.Sorted(maps.Keys(c.Replaced)) // sorted for determinism, since several datasets may have the same successor
+	for _, successor := range c.Datasets {
+		for _, oldID := range oldIDs {
+			if c.Replaced[oldID] != successor.ID {
 				continue
 			}
-			if r := firstRecord[wire.Dataset](t.Txn, tableDatasets, "id", old); r != nil {
-				d.Name = r.Name
-				d.Created = r.Created
-				d.Imported = r.Imported
-				d.Mask = r.Mask
-				d.CreateIndex = r.CreateIndex
-				d.ModifyIndex = t.index
-				t.put(tableDatasets, &d)
+			if old := t.dataset(oldID); old != nil {
+				successor.Name = old.Name
+				successor.Created = old.Created
+				successor.Imported = old.Imported
+				successor.Mask = old.Mask
+				successor.CreateIndex = old.CreateIndex
+				successor.ModifyIndex = t.index
+				t.put(tableDatasets, &successor)
 			}
 		}
 	}
-	for old := range c.Replaced {
-		if r := firstRecord[wire.Dataset](t.Txn, tableDatasets, "id", old); r != nil {
-			must(0, t.Delete(tableDatasets, r))
+	for _, oldID := range oldIDs {
+		if old := t.dataset(oldID); old != nil {
+			t.remove(tableDatasets, old)
 		}
 	}
 }
@@ -165,19 +194,7 @@ func (t *tx) replaceHashes(replaced map[string]string) {
 			if t.isReading(record) || !mayName(record, replaced) {
 				continue
 			}
-			text := must(json.Marshal(record))
-			found := false
-			text = hashInText.ReplaceAllFunc(text, func(hash []byte) []byte {
-				successor, ok := replaced[string(hash)]
-				if !ok {
-					return hash
-				}
-				found = true
-				if successor == "" {
-					successor = wire.ErasedFile
-				}
-				return []byte(successor)
-			})
+			text, found := substituteHashes(must(json.Marshal(record)), replaced)
 			if !found {
 				continue
 			}
@@ -185,12 +202,29 @@ func (t *tx) replaceHashes(replaced map[string]string) {
 			if err := json.Unmarshal(text, changed); err != nil {
 				panic(fmt.Sprintf("state: %s with other hashes: %v", name, err)) // impossible, since hashes occur only in strings
 			}
-			must(0, t.Delete(name, record))
+			t.remove(name, record)
 			if keepReplaced(changed) {
 				t.put(name, changed)
 			}
 		}
 	}
+}
+
+// substituteHashes replaces hashes in text with their successors, or with wire.ErasedFile if they have none. It reports
+// whether text contained any of the replaced hashes.
+func substituteHashes(text []byte, replaced map[string]string) (result []byte, found bool) {
+	result = hashInText.ReplaceAllFunc(text, func(hash []byte) []byte {
+		successor, ok := replaced[string(hash)]
+		if !ok {
+			return hash
+		}
+		found = true
+		if successor == "" {
+			successor = wire.ErasedFile
+		}
+		return []byte(successor)
+	})
+	return result, found
 }
 
 // listAny returns a table's records, except those that are compressed in a packedJob.
@@ -222,27 +256,25 @@ func (t *tx) isReading(record any) bool {
 // mayName reports whether a record may refer to one of the replaced hashes. This cheap check avoids the JSON encoding
 // of most stages and segments, which are numerous.
 func mayName(record any, replaced map[string]string) bool {
-	if s, ok := record.(*wire.AttemptSegment); ok {
-		_, ok = replaced[s.Hash]
+	isReplaced := func(hash string) bool {
+		_, ok := replaced[hash]
 		return ok
 	}
-	s, ok := record.(*wire.Stage)
-	if !ok {
-		return true
-	}
-	for _, all := range []map[string]string{s.Inputs, s.Resolved, s.Outputs} {
-		for _, hash := range all {
-			if _, ok := replaced[hash]; ok {
-				return true
+	switch r := record.(type) {
+	case *wire.AttemptSegment:
+		return isReplaced(r.Hash)
+	case *wire.Stage:
+		for _, files := range []map[string]string{r.Inputs, r.Resolved, r.Outputs} {
+			for _, hash := range files {
+				if isReplaced(hash) {
+					return true
+				}
 			}
 		}
+		return r.Checkpoint != nil && isReplaced(r.Checkpoint.Hash)
+	default:
+		return true
 	}
-	if s.Checkpoint != nil {
-		if _, ok := replaced[s.Checkpoint.Hash]; ok {
-			return true
-		}
-	}
-	return false
 }
 
 // keepReplaced reports whether a record is still useful after files that it referred to were erased. For a

@@ -19,7 +19,7 @@ type irregularSegment struct {
 // erasure unmarks the segments that turn out to be regular.
 func (t *tx) markSegmentsIrregular() {
 	for _, s := range listRecords[wire.AttemptSegment](nil, t.Txn, tableSegments, "id") {
-		t.put(tableIrregular, &irregularSegment{s.First})
+		t.put(tableIrregular, &irregularSegment{First: s.First})
 	}
 }
 
@@ -29,7 +29,7 @@ func (t *tx) markSegmentsIrregular() {
 func (t *tx) noteSpellings(first uint64, sealed []*attempt) {
 	escapesLookup := func(a *attempt) bool { return a.Student == "" || !wire.IsRegularID(a.Student) }
 	if t.level() >= featurelevel.Scale && slices.ContainsFunc(sealed, escapesLookup) {
-		t.put(tableIrregular, &irregularSegment{first})
+		t.put(tableIrregular, &irregularSegment{First: first})
 	}
 }
 
@@ -38,44 +38,50 @@ func (t *tx) noteSpellings(first uint64, sealed []*attempt) {
 func (t *tx) updateSpellings(c wire.Erase) {
 	for _, first := range c.Regular {
 		if s := firstRecord[irregularSegment](t.Txn, tableIrregular, "id", first); s != nil {
-			must(0, t.Delete(tableIrregular, s))
+			t.remove(tableIrregular, s)
 		}
 	}
 	for _, found := range c.Spellings {
-		had := firstRecord[wire.ErasureLookup](t.Txn, tableLookups, "id", found.ID)
-		if had == nil {
+		old := firstRecord[wire.ErasureLookup](t.Txn, tableLookups, "id", found.ID)
+		if old == nil {
 			continue
 		}
-		masks := slices.Concat(had.Masks, found.Masks)
-		slices.SortFunc(masks[1:], bytes.Compare)
-		t.put(tableLookups, &wire.ErasureLookup{ID: had.ID, Masks: slices.CompactFunc(masks, bytes.Equal)})
+		masks := slices.Concat(old.Masks, found.Masks)
+		slices.SortFunc(masks[1:], bytes.Compare) // the original mask stays first
+		masks = slices.CompactFunc(masks, bytes.Equal)
+		t.put(tableLookups, &wire.ErasureLookup{ID: old.ID, Masks: masks})
 	}
 }
 
 // addLookups stores a wire.ErasureLookup for each student that this command registered for erasure. The lookups let the
 // erasure find the students in the attempt index.
 func (t *tx) addLookups(c wire.ForgetStudents) {
-	// A restore may have replaced the audit key since the leader used it to compute the masks.
-	if t.level() < featurelevel.Scale || c.LookupKey != wire.LookupKeyID((&View{txn: t.Txn}).AuditKey()) {
+	if t.level() < featurelevel.Scale {
 		return
 	}
-	for _, l := range c.Lookups {
-		if f := firstRecord[wire.ForgottenStudent](t.Txn, tableForgotten, "id", l.ID); f != nil && f.CreateIndex == t.index && len(l.Masks) > 0 {
-			t.put(tableLookups, &l)
+	if c.LookupKey != wire.LookupKeyID(t.view().AuditKey()) {
+		return // a restore has replaced the audit key since the leader used it to compute the masks
+	}
+	for _, lookup := range c.Lookups {
+		student := firstRecord[wire.ForgottenStudent](t.Txn, tableForgotten, "id", lookup.ID)
+		isNew := student != nil && student.CreateIndex == t.index
+		if isNew && len(lookup.Masks) > 0 {
+			t.put(tableLookups, &lookup)
 		}
 	}
 }
 
 func (t *tx) dropLookup(id string) {
 	if l := firstRecord[wire.ErasureLookup](t.Txn, tableLookups, "id", id); l != nil {
-		must(0, t.Delete(tableLookups, l))
+		t.remove(tableLookups, l)
 	}
 }
 
 // dropErasureLookups deletes the lookups that no coordinator needs anymore.
 func (t *tx) dropErasureLookups(c wire.DropErasureLookups) (string, *wire.Error) {
 	for _, l := range listRecords[wire.ErasureLookup](nil, t.Txn, tableLookups, "id") {
-		if f := firstRecord[wire.ForgottenStudent](t.Txn, tableForgotten, "id", l.ID); f.Erased != 0 && f.ModifyIndex <= c.Through {
+		student := firstRecord[wire.ForgottenStudent](t.Txn, tableForgotten, "id", l.ID)
+		if student.Erased != 0 && student.ModifyIndex <= c.Through {
 			t.dropLookup(l.ID)
 		}
 	}
@@ -87,12 +93,12 @@ func (t *tx) dropErasureLookups(c wire.DropErasureLookups) (string, *wire.Error)
 // is never subtracted twice.
 func (t *tx) subtractedSums(all []wire.SubtractedSums) (records []*wire.QuestionSums, refusal *wire.Error) {
 	for _, s := range all {
-		had := firstRecord[wire.QuestionSums](t.Txn, tableQuestions, "id", s.Model, uint64(s.Version))
-		if had == nil || had.ModifyIndex != s.CheckIndex {
+		old := t.itemSums(s.Model, s.Version)
+		if old == nil || old.ModifyIndex != s.CheckIndex {
 			return nil, refuseWith(wire.CodeConflict, "the item sums of %s@%d have changed", s.Model, s.Version)
 		}
-		next := *had
-		if s.Blob != had.Blob {
+		next := *old
+		if s.Blob != old.Blob {
 			next.Blob = s.Blob
 			next.Bases = "" // the new blob is self-contained, and the old base blobs still include the student
 		}

@@ -5,48 +5,53 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// redact replaces text fields that contain the IDs of erased students.
+// redact replaces text fields that contain the IDs of erased students. It skips a record whose Meta shows that it has
+// changed since the leader read it.
 func (t *tx) redact(r *wire.Redactions) {
-	for _, j := range r.Jobs {
-		editRecord(t, tableJobs, func(old *wire.Job) bool {
-			old.Reason = j.Reason
-			return old.Meta == j.Meta
-		}, j.ID)
+	for _, job := range r.Jobs {
+		editRecord(t, tableJobs, func(stored *wire.Job) bool {
+			stored.Reason = job.Reason
+			return stored.Meta == job.Meta
+		}, job.ID)
 	}
-	for _, s := range r.Stages {
-		editRecord(t, tableStages, func(old *wire.Stage) bool {
-			old.Reason = s.Reason
-			old.Result = s.Result
-			return old.Meta == s.Meta
-		}, s.Job, s.Name)
+	for _, stage := range r.Stages {
+		editRecord(t, tableStages, func(stored *wire.Stage) bool {
+			stored.Reason = stage.Reason
+			stored.Result = stage.Result
+			return stored.Meta == stage.Meta
+		}, stage.Job, stage.Name)
 	}
-	for _, k := range r.Tasks {
-		editRecord(t, tableTasks, func(old *wire.Task) bool {
-			old.Reason = k.Reason
-			old.Error = k.Error
-			return old.Meta == k.Meta
-		}, k.ID)
+	for _, task := range r.Tasks {
+		editRecord(t, tableTasks, func(stored *wire.Task) bool {
+			stored.Reason = task.Reason
+			stored.Error = task.Error
+			return stored.Meta == task.Meta
+		}, task.ID)
 	}
-	for _, k := range r.Results {
-		editRecord(t, tableKept, func(old *wire.CachedResult) bool {
-			old.Result = k.Result
-			return old.Meta == k.Meta
-		}, k.Key)
+	for _, cached := range r.Results {
+		editRecord(t, tableKept, func(stored *wire.CachedResult) bool {
+			stored.Result = cached.Result
+			return stored.Meta == cached.Meta
+		}, cached.Key)
 	}
-	for _, a := range r.Alerts {
-		editRecord(t, tableAlerts, func(old *wire.Alert) bool {
-			old.Text = a.Text
-			return old.Meta == a.Meta
-		}, a.ID)
+	for _, alert := range r.Alerts {
+		editRecord(t, tableAlerts, func(stored *wire.Alert) bool {
+			stored.Text = alert.Text
+			return stored.Meta == alert.Meta
+		}, alert.ID)
 	}
 }
 
 // editRecord calls edit with a copy of a record, if it exists, and stores the copy if edit returns true.
 func editRecord[T any](t *tx, table string, edit func(*T) bool, id ...any) {
-	if old := firstRecord[T](t.Txn, table, "id", id...); old != nil {
-		if changed := *old; edit(&changed) {
-			t.put(table, &changed)
-		}
+	old := firstRecord[T](t.Txn, table, "id", id...)
+	if old == nil {
+		return
+	}
+	changed := *old
+	shouldStore := edit(&changed)
+	if shouldStore {
+		t.put(table, &changed)
 	}
 }
 
@@ -73,7 +78,7 @@ func (t *tx) replacePlans(replaced map[string]string) {
 		if cached := firstRecord[wire.CachedResult](t.Txn, tableKept, "id", old.Key); cached != nil {
 			moved := *cached
 			moved.Key = s.Key
-			must(0, t.Delete(tableKept, cached))
+			t.remove(tableKept, cached)
 			t.put(tableKept, &moved)
 		}
 	}
@@ -94,7 +99,10 @@ func (v *View) LatestResults() []*wire.LatestResult {
 // returns the replacement, which it finds in the job that registered the version.
 func (v *View) ExtractionOf(version *wire.ModelVersion, recorded string) string {
 	for _, s := range v.Stages(nil, version.Job) {
-		if current := s.Resolved["extraction"]; s.Kind == stagekind.Register && current != "" && current != wire.ErasedFile {
+		if s.Kind != stagekind.Register {
+			continue
+		}
+		if current := s.Resolved["extraction"]; current != "" && current != wire.ErasedFile {
 			return current
 		}
 	}

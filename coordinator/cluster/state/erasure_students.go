@@ -42,18 +42,20 @@ func (t *tx) forgetStudents(c wire.ForgetStudents) (string, *wire.Error) {
 // emptyTail empties the students' attempts in the tail of the log. The attempts keep their log positions.
 func (t *tx) emptyTail(students []*wire.ForgottenStudent) {
 	set := wire.NewForgottenSet(students)
-	seen := map[string]bool{}
+	isInSet := map[string]bool{} // by student; caches set.Has, which hashes the ID
 	for _, a := range listRecords[attempt](nil, t.Txn, tableAttempts, "id") {
-		forgotten, ok := seen[a.Student]
-		if !ok {
-			forgotten = a.Student != "" && set.Has(a.Student)
-			seen[a.Student] = forgotten
-			if forgotten && !wire.IsRegularID(a.Student) {
-				t.dropLookup(set.Find(a.Student)) // a segment that is being sealed may contain this unnormalized ID, which an index lookup would miss
+		isErased, isCached := isInSet[a.Student]
+		if !isCached {
+			isErased = a.Student != "" && set.Has(a.Student)
+			isInSet[a.Student] = isErased
+			if isErased && !wire.IsRegularID(a.Student) {
+				// A segment that is being sealed may contain this unnormalized ID, which an index lookup would miss.
+				t.dropLookup(set.Find(a.Student))
 			}
 		}
-		if forgotten {
-			t.put(tableAttempts, &attempt{wire.Attempt{Seq: a.Seq}, a.Index, a.Come})
+		if isErased {
+			placeholder := attempt{Attempt: wire.Attempt{Seq: a.Seq}, Index: a.Index, Come: a.Come}
+			t.put(tableAttempts, &placeholder)
 		}
 	}
 }
@@ -61,20 +63,24 @@ func (t *tx) emptyTail(students []*wire.ForgottenStudent) {
 // forgottenSalts returns the distinct salts of all erased students. Students who were submitted in the same list share
 // a salt.
 func forgottenSalts(txn *memdb.Txn) (salts [][]byte) {
-	for after := ""; ; {
-		f, ok := must(txn.LowerBound(tableForgotten, "salt", after)).Next().(*wire.ForgottenStudent)
+	// The index is ordered by salt. Read one student per salt, and skip the others.
+	lowerBound := ""
+	for {
+		it := must(txn.LowerBound(tableForgotten, "salt", lowerBound))
+		student, ok := it.Next().(*wire.ForgottenStudent)
 		if !ok {
 			return salts
 		}
-		salts = append(salts, f.Salt)
-		after = hex.EncodeToString(f.Salt) + "\x01" // sorts after all keys that begin with this salt
+		salts = append(salts, student.Salt)
+		lowerBound = hex.EncodeToString(student.Salt) + "\x01" // sorts after all keys that begin with this salt
 	}
 }
 
 // isForgotten reports whether a student is registered for erasure.
 func isForgotten(txn *memdb.Txn, salts [][]byte, student string) bool {
 	for _, salt := range salts {
-		if firstRecord[wire.ForgottenStudent](txn, tableForgotten, "id", wire.HashStudent(salt, student)) != nil {
+		hashedID := wire.HashStudent(salt, student)
+		if firstRecord[wire.ForgottenStudent](txn, tableForgotten, "id", hashedID) != nil {
 			return true
 		}
 	}
@@ -101,7 +107,8 @@ func (v *View) IsForgotten(student string) bool {
 // ForgottenStudent returns a student's erasure record. student is the application's plain ID, not a hash.
 func (v *View) ForgottenStudent(student string) (*wire.ForgottenStudent, bool) {
 	for _, salt := range forgottenSalts(v.txn) {
-		if f := firstRecord[wire.ForgottenStudent](v.txn, tableForgotten, "id", wire.HashStudent(salt, student)); f != nil {
+		hashedID := wire.HashStudent(salt, student)
+		if f := firstRecord[wire.ForgottenStudent](v.txn, tableForgotten, "id", hashedID); f != nil {
 			return f, true
 		}
 	}
@@ -144,11 +151,11 @@ func (v *View) CleanedDisks() []*wire.CleanedDisk {
 // CachedOutputs returns the outputs of each cached result and of each series' latest result, as maps from output name
 // to hash.
 func (v *View) CachedOutputs() (all []map[string]string) {
-	for k := range eachRecord[wire.CachedResult](v, tableKept, "id") {
-		all = append(all, k.Outputs)
+	for cached := range eachRecord[wire.CachedResult](v, tableKept, "id") {
+		all = append(all, cached.Outputs)
 	}
-	for h := range eachRecord[wire.LatestResult](v, tableHeads, "id") {
-		all = append(all, h.Outputs)
+	for latest := range eachRecord[wire.LatestResult](v, tableHeads, "id") {
+		all = append(all, latest.Outputs)
 	}
 	return all
 }

@@ -81,7 +81,8 @@ func (t *tx) level() int { return t.meta().Level }
 // coordinators that run the previous release would not store the version. The result is deterministic, since all
 // coordinators have the same version table for a given level.
 func (t *tx) codeVersion(s *wire.Stage) int {
-	switch level := t.level(); {
+	level := t.level()
+	switch {
 	case level < featurelevel.StageVersions:
 		return 0
 	case s.Version > 0:

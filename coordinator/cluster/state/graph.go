@@ -9,31 +9,23 @@ import "cohort/coordinator/wire"
 // putStages stores stages and their tasks. A stage may depend only on stages that are already stored or that precede it
 // in the list, which rules out cycles.
 func (t *tx) putStages(job string, stages []wire.Stage) *wire.Error {
-	order := t.lastOrder(job)
+	lastOrder := t.lastOrder(job)
 	var ready []string
 	for k, s := range stages {
-		if s.Name == "" || s.Tasks < 1 {
-			return refuseWith(wire.CodeInvalid, "stage %q: a name and at least one task are needed", s.Name)
+		if err := t.checkNewStage(job, &s); err != nil {
+			return err
 		}
-		if t.stage(job, s.Name) != nil {
-			return refuseWith(wire.CodeConflict, "stage %s exists twice", s.Name)
-		}
-		if s.Fan && len(s.Inputs) > 0 {
-			return refuseWith(wire.CodeInvalid, "stage %s is a fan, whose inputs come when it is closed", s.Name)
-		}
+
 		s.Waits = 0
 		reopenFan(&s)
-		for _, a := range s.After {
-			before := t.stage(job, a)
-			if before == nil {
-				return refuseWith(wire.CodeInvalid, "stage %s waits for %q, which is no earlier stage", s.Name, a)
-			}
-			if before.Status != wire.Done {
+		for _, dependency := range s.After {
+			if t.stage(job, dependency).Status != wire.Done {
 				s.Waits++
 			}
 		}
+
 		s.Job = job
-		s.Order = order + k + 1
+		s.Order = lastOrder + k + 1
 		s.Key = ""
 		s.Plan = ""
 		s.Reused = ""
@@ -48,6 +40,25 @@ func (t *tx) putStages(job string, stages []wire.Stage) *wire.Error {
 	}
 	for _, name := range ready {
 		t.makeReady(job, name)
+	}
+	return nil
+}
+
+// checkNewStage returns an error if a stage is malformed, already exists, or depends on a stage that is not stored yet.
+func (t *tx) checkNewStage(job string, s *wire.Stage) *wire.Error {
+	if s.Name == "" || s.Tasks < 1 {
+		return refuseWith(wire.CodeInvalid, "stage %q: a name and at least one task are needed", s.Name)
+	}
+	if t.stage(job, s.Name) != nil {
+		return refuseWith(wire.CodeConflict, "stage %s exists twice", s.Name)
+	}
+	if s.Fan && len(s.Inputs) > 0 {
+		return refuseWith(wire.CodeInvalid, "stage %s is a fan, whose inputs come when it is closed", s.Name)
+	}
+	for _, dependency := range s.After {
+		if t.stage(job, dependency) == nil {
+			return refuseWith(wire.CodeInvalid, "stage %s waits for %q, which is no earlier stage", s.Name, dependency)
+		}
 	}
 	return nil
 }
@@ -87,7 +98,19 @@ func (t *tx) resetStage(s *wire.Stage, from *wire.Checkpoint) {
 }
 
 // setWaits stores how many unfinished stages a stage waits for.
-func (t *tx) setWaits(job, stage string, n int) { t.put(tableWaits, &waits{job, stage, n}) }
+func (t *tx) setWaits(job, stage string, n int) {
+	t.put(tableWaits, &waits{Job: job, Stage: stage, N: n})
+}
+
+// decrementWaits lowers a stage's wait count by one, and makes the stage ready if the count reaches zero.
+func (t *tx) decrementWaits(job, stage string) {
+	count := firstRecord[waits](t.Txn, tableWaits, "id", job, stage)
+	left := count.N - 1
+	t.setWaits(job, stage, left)
+	if left == 0 {
+		t.makeReady(job, stage)
+	}
+}
 
 // makeReady is called when all of a stage's dependencies have finished. It resolves the stage's inputs, and completes
 // the stage immediately if a cached result matches them.
@@ -101,26 +124,26 @@ func (t *tx) makeReady(job, name string) {
 		s.Key = resultKey(&s, keyed)
 	}
 	t.setStage(s, func(s *wire.Stage) { s.Reason = "waits for " + workerFor(s) })
-	if kept := t.cachedResult(&s); kept != nil {
-		t.reuseResult(job, name, kept)
+	if cached := t.cachedResult(&s); cached != nil {
+		t.reuseResult(job, name, cached)
 	}
 }
 
 // reuseResult completes a stage with a cached result.
-func (t *tx) reuseResult(job, name string, kept *wire.CachedResult) {
-	for _, k := range t.tasks(job, name) {
-		t.setTask(*k, func(k *wire.Task) {
-			k.Status = wire.Done
-			k.Reason = ""
-			k.Token = 0
-			k.Node = ""
+func (t *tx) reuseResult(job, name string, cached *wire.CachedResult) {
+	for _, task := range t.tasks(job, name) {
+		t.setTask(*task, func(task *wire.Task) {
+			task.Status = wire.Done
+			task.Reason = ""
+			task.Token = 0
+			task.Node = ""
 		})
 	}
 	t.setStage(*t.stage(job, name), func(s *wire.Stage) {
 		s.Status = wire.Done
-		s.Outputs = kept.Outputs
-		s.Result = kept.Result
-		s.Reused = kept.Job + "/" + kept.Stage
+		s.Outputs = cached.Outputs
+		s.Result = cached.Result
+		s.Reused = cached.Job + "/" + cached.Stage
 		s.Ended = t.now
 		s.Reason = "unchanged since " + s.Reused
 		if s.Started == 0 {
@@ -133,14 +156,9 @@ func (t *tx) reuseResult(job, name string, kept *wire.CachedResult) {
 // unblockSuccessors decrements the wait counts of a finished stage's dependents, and makes each dependent ready when
 // its count reaches zero.
 func (t *tx) unblockSuccessors(job, name string) {
-	for _, next := range listRecords[wire.Stage](nil, t.Txn, tableStages, "after", job, name) {
-		if next.Status.Final() {
-			continue
-		}
-		left := firstRecord[waits](t.Txn, tableWaits, "id", job, next.Name).N - 1
-		t.setWaits(job, next.Name, left)
-		if left == 0 {
-			t.makeReady(job, next.Name)
+	for _, dependent := range listRecords[wire.Stage](nil, t.Txn, tableStages, "after", job, name) {
+		if !dependent.Status.Final() {
+			t.decrementWaits(job, dependent.Name)
 		}
 	}
 }
@@ -148,8 +166,7 @@ func (t *tx) unblockSuccessors(job, name string) {
 // completeStage marks a stage as done, caches its result, and unblocks the stages that wait for
 // it.
 func (t *tx) completeStage(s *wire.Stage) {
-	done := *s
-	t.setStage(done, func(s *wire.Stage) {
+	t.setStage(*s, func(s *wire.Stage) {
 		s.Status = wire.Done
 		s.Reason = ""
 		s.Ended = t.now
@@ -175,36 +192,28 @@ func (t *tx) advance(job, stage string) {
 // the stage is a part of a fan-out stage.
 func (t *tx) advanceStage(j *wire.Job, s *wire.Stage) {
 	if failed := firstRecord[wire.Task](t.Txn, tableTasks, "failed", s.Job, s.Name); failed != nil {
-		t.setStage(*s, func(s *wire.Stage) {
-			s.Status = wire.Failed
-			s.Reason = failed.Error
-			s.Cause = failed.Cause
-			s.Ended = t.now
-		})
-		if t.isFanPart(s) {
-			t.stopTasks(s, "another task of the stage failed")
-			return
-		}
-		t.endJob(j, wire.Failed, "stage "+s.Name+" failed: "+failed.Error)
+		t.failStage(j, s, failed)
 		return
 	}
-	undone := firstRecord[wire.Task](t.Txn, tableTasks, "undone", s.Job, s.Name)
-	if undone == nil {
+	unfinished := firstRecord[wire.Task](t.Txn, tableTasks, "undone", s.Job, s.Name)
+	if unfinished == nil {
 		t.completeStage(s)
 		return
 	}
+
 	next := *s
+	hasStarted := t.exists(tableTasks, "held", s.Job, s.Name) || t.exists(tableTasks, "done", s.Job, s.Name)
 	switch {
-	case t.exists(tableTasks, "held", s.Job, s.Name) || t.exists(tableTasks, "done", s.Job, s.Name):
+	case hasStarted:
 		next.Status = wire.Running
 		next.Reason = ""
 		if next.Started == 0 {
 			next.Started = t.now
 		}
-	case s.Waits == 0 && undone.Failures > 0:
+	case s.Waits == 0 && unfinished.Failures > 0:
 		// A source outage may last minutes, so show the reason for the retry on the stage.
 		next.Status = wire.Pending
-		next.Reason = undone.Reason
+		next.Reason = unfinished.Reason
 	case s.Waits == 0:
 		next.Status = wire.Pending
 		next.Reason = "waits for " + workerFor(s)
@@ -213,8 +222,23 @@ func (t *tx) advanceStage(j *wire.Job, s *wire.Stage) {
 		next.Reason = ""
 	}
 	if next.Status != s.Status || next.Reason != s.Reason {
-		t.setStage(next, func(*wire.Stage) {})
+		t.setStage(next, noChange)
 	}
+}
+
+// failStage fails a stage because of a failed task. It also fails the job, unless the stage is a part of a fan.
+func (t *tx) failStage(j *wire.Job, s *wire.Stage, failed *wire.Task) {
+	t.setStage(*s, func(s *wire.Stage) {
+		s.Status = wire.Failed
+		s.Reason = failed.Error
+		s.Cause = failed.Cause
+		s.Ended = t.now
+	})
+	if t.isFanPart(s) {
+		t.stopTasks(s, "another task of the stage failed")
+		return
+	}
+	t.endJob(j, wire.Failed, "stage "+s.Name+" failed: "+failed.Error)
 }
 
 // advanceJob derives the status of a job from its stages.
@@ -231,7 +255,7 @@ func (t *tx) advanceJob(id string) {
 		next.Ended = t.now
 	case t.exists(tableStages, "running", id):
 		next.Status = wire.Running
-	default:
+	default: // no stage is running, so report why the next stage is waiting
 		if t.exists(tableStages, "done", id) {
 			next.Status = wire.Running
 		}
@@ -240,7 +264,7 @@ func (t *tx) advanceJob(id string) {
 		}
 	}
 	if next.Status != j.Status || next.Reason != j.Reason {
-		t.setJob(next, func(*wire.Job) {})
+		t.setJob(next, noChange)
 	}
 }
 

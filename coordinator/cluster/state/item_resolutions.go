@@ -27,13 +27,16 @@ func (t *tx) resolveItem(c wire.ResolveItem) (string, *wire.Error) {
 	r.ID = strconv.FormatUint(t.index, 10)
 	r.By = t.actor
 	r.Time = t.now
+
 	next := resolutionsOwner(&r)
 	if had := firstRecord[wire.CourseResolutions](t.Txn, tableResolutions, "id", next.Course, next.Model); had != nil {
 		next.Resolutions = slices.Clone(had.Resolutions)
 	}
-	next.Resolutions = slices.DeleteFunc(next.Resolutions, func(old wire.ItemResolution) bool {
-		return r.Verdict == wire.VerdictSound && old.Verdict == wire.VerdictSound && value.ID(old.Item) == value.ID(r.Item)
-	})
+	if r.Verdict == wire.VerdictSound { // a dismissal
+		next.Resolutions = slices.DeleteFunc(next.Resolutions, func(old wire.ItemResolution) bool {
+			return old.Verdict == wire.VerdictSound && value.ID(old.Item) == value.ID(r.Item)
+		})
+	}
 	if len(next.Resolutions) >= wire.MaxResolutions {
 		return "", refuseWith(wire.CodeConflict, "the course of model %s has %d resolutions, which is the maximum: undo those that are no longer needed",
 			r.Model, wire.MaxResolutions)
@@ -46,18 +49,18 @@ func (t *tx) resolveItem(c wire.ResolveItem) (string, *wire.Error) {
 
 // undoResolution deletes a resolution of a finding in the item report.
 func (t *tx) undoResolution(c wire.UndoResolution) (string, *wire.Error) {
-	had, k := (&View{txn: t.Txn}).findResolution(c.ID)
-	if had == nil {
+	old, index := t.view().findResolution(c.ID)
+	if old == nil {
 		return "", refuseWith(wire.CodeNotFound, "no resolution has the id %q", c.ID)
 	}
-	next := *had
-	next.Resolutions = slices.Delete(slices.Clone(had.Resolutions), k, k+1)
+	next := *old
+	next.Resolutions = slices.Delete(slices.Clone(old.Resolutions), index, index+1)
 	if len(next.Resolutions) == 0 {
-		must(0, t.Delete(tableResolutions, had))
+		t.remove(tableResolutions, old)
 	} else {
 		t.put(tableResolutions, &next)
 	}
-	t.resetSumsFor(&had.Resolutions[k])
+	t.resetSumsFor(&old.Resolutions[index])
 	return c.ID, nil
 }
 
@@ -67,14 +70,14 @@ func (t *tx) resetSumsFor(r *wire.ItemResolution) {
 	if r.Verdict != wire.VerdictWrongKey {
 		return
 	}
-	for _, q := range listRecords[wire.QuestionSums](nil, t.Txn, tableQuestions, "id") {
-		applies := q.Model == r.Model
+	for _, sums := range listRecords[wire.QuestionSums](nil, t.Txn, tableQuestions, "id") {
+		applies := sums.Model == r.Model
 		if r.Course != "" {
-			v := t.version(q.Model, q.Version)
+			v := t.version(sums.Model, sums.Version)
 			applies = v != nil && v.Course == r.Course
 		}
 		if applies {
-			t.resetSums(q)
+			t.resetSums(sums)
 		}
 	}
 }
@@ -128,11 +131,11 @@ func (r Resolutions) List() (all []wire.ItemResolution) {
 }
 
 // Exclusions returns the wrong keys in the form of a job file.
-func (r Resolutions) Exclusions() (all []jobfile.ExcludeSpec) {
-	for _, one := range r.List() {
-		if one.Verdict == wire.VerdictWrongKey {
-			all = append(all, jobfile.ExcludeSpec{Item: one.Item, Until: one.Until})
+func (r Resolutions) Exclusions() (exclusions []jobfile.ExcludeSpec) {
+	for _, resolution := range r.List() {
+		if resolution.Verdict == wire.VerdictWrongKey {
+			exclusions = append(exclusions, jobfile.ExcludeSpec{Item: resolution.Item, Until: resolution.Until})
 		}
 	}
-	return all
+	return exclusions
 }

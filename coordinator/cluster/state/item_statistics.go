@@ -7,6 +7,11 @@ import (
 	"cohort/dataplane/featurelevel"
 )
 
+// itemSums returns the item sums of a version, or nil.
+func (t *tx) itemSums(model string, version int) *wire.QuestionSums {
+	return firstRecord[wire.QuestionSums](t.Txn, tableQuestions, "id", model, uint64(version))
+}
+
 // putQuestions creates or advances a version's online item sums. It rejects an update if the stored sums have changed
 // since the leader read them, because a log segment that they were computed from may have been replaced.
 func (t *tx) putQuestions(c wire.PutQuestions) (string, *wire.Error) {
@@ -14,29 +19,37 @@ func (t *tx) putQuestions(c wire.PutQuestions) (string, *wire.Error) {
 		return "", refuseUnknownVersion(c.Model, c.Version)
 	}
 	log := attemptLog(t.Txn)
-	had := firstRecord[wire.QuestionSums](t.Txn, tableQuestions, "id", c.Model, uint64(c.Version))
-	if had == nil && c.CheckIndex == 0 && c.Blob == "" {
+	old := t.itemSums(c.Model, c.Version)
+	isCreation := old == nil && c.CheckIndex == 0 && c.Blob == ""
+	if isCreation {
 		t.put(tableQuestions, &wire.QuestionSums{
-			Model: c.Model, Version: c.Version, Began: log.Last, Position: log.Last, Meta: wire.Meta{CreateIndex: t.index, ModifyIndex: t.index},
+			Model:    c.Model,
+			Version:  c.Version,
+			Began:    log.Last,
+			Position: log.Last,
+			Meta:     wire.Meta{CreateIndex: t.index, ModifyIndex: t.index},
 		})
 		return "", nil
 	}
+
+	hasData := c.Blob != "" || c.Counts != ""
 	switch {
-	case had == nil || had.ModifyIndex != c.CheckIndex:
+	case old == nil || old.ModifyIndex != c.CheckIndex:
 		return "", refuseWith(wire.CodeConflict, "the sums of the questions of %s@%d have changed", c.Model, c.Version)
-	case (c.Blob == "" && c.Counts == "") || c.Position <= had.Position || c.Position > log.Sealed:
-		return "", refuseWith(wire.CodeInvalid, "sums of questions up to %d; they reach %d, and the log is sealed up to %d", c.Position, had.Position, log.Sealed)
+	case !hasData || c.Position <= old.Position || c.Position > log.Sealed:
+		return "", refuseWith(wire.CodeInvalid, "sums of questions up to %d; they reach %d, and the log is sealed up to %d", c.Position, old.Position, log.Sealed)
 	case c.Bases != "" && t.level() < featurelevel.Scale:
 		return "", refuseWith(wire.CodeInvalid, "item statistics in several blobs need feature level %d", featurelevel.Scale)
 	}
-	next := *had
+
+	next := *old
 	next.Position = c.Position
 	next.Blob = c.Blob
 	next.Bases = c.Bases
 	next.ModifyIndex = t.index
 	next.Inputs = c.Inputs
-	if had.Blob != "" && had.Inputs != c.Inputs {
-		next.Inputs = ""
+	if old.Blob != "" && old.Inputs != c.Inputs {
+		next.Inputs = "" // the sums now mix answers that were processed under different settings
 	}
 	if c.Counts != "" {
 		next.Counts = c.Counts
@@ -53,11 +66,11 @@ func (t *tx) recordTrafficEnds(d *wire.Deployment, before []wire.Route) {
 		return
 	}
 	for _, r := range slices.Concat(before, d.Routes) {
-		q := firstRecord[wire.QuestionSums](t.Txn, tableQuestions, "id", d.Model, uint64(r.Version))
-		if q == nil {
+		sums := t.itemSums(d.Model, r.Version)
+		if sums == nil {
 			continue
 		}
-		next := *q
+		next := *sums
 		next.Until = 0
 		if d.Share(r.Version) == 0 {
 			next.Until = attemptLog(t.Txn).Last
@@ -69,19 +82,19 @@ func (t *tx) recordTrafficEnds(d *wire.Deployment, before []wire.Route) {
 // restartQuestions resets all item sums that may include attempts from a replaced segment, given the segment's last log
 // position. Answer counts are kept, because they do not identify any student.
 func (t *tx) restartQuestions(last uint64) {
-	for _, q := range listRecords[wire.QuestionSums](nil, t.Txn, tableQuestions, "id") {
-		if q.Began < last {
-			t.resetSums(q)
+	for _, sums := range listRecords[wire.QuestionSums](nil, t.Txn, tableQuestions, "id") {
+		if sums.Began < last {
+			t.resetSums(sums)
 		}
 	}
 }
 
 // resetSums clears a version's item sums, so that the leader recomputes them from the log.
-func (t *tx) resetSums(q *wire.QuestionSums) {
-	next := *q
+func (t *tx) resetSums(sums *wire.QuestionSums) {
+	next := *sums
 	next.ModifyIndex = t.index
-	if q.Blob != "" {
-		next.Position = q.Began
+	if sums.Blob != "" {
+		next.Position = sums.Began
 		next.Blob = ""
 		next.Bases = ""
 		next.Inputs = ""
@@ -91,22 +104,22 @@ func (t *tx) resetSums(q *wire.QuestionSums) {
 
 // deleteQuestions deletes the item sums of a deleted version.
 func (t *tx) deleteQuestions(v *wire.ModelVersion) {
-	if q := firstRecord[wire.QuestionSums](t.Txn, tableQuestions, "id", v.Model, uint64(v.Version)); q != nil {
-		must(0, t.Delete(tableQuestions, q))
+	if sums := t.itemSums(v.Model, v.Version); sums != nil {
+		t.remove(tableQuestions, sums)
 	}
 }
 
 // Questions returns the statistics that a model version has accumulated from live answers since it was deployed: answer
 // counts and, if the version uses online updates, item sums. ok is false until the leader starts collecting them.
-func (v *View) Questions(model string, version int) (q *wire.QuestionSums, ok bool) {
+func (v *View) Questions(model string, version int) (sums *wire.QuestionSums, ok bool) {
 	return getRecord[wire.QuestionSums](v, nil, tableQuestions, model, uint64(version))
 }
 
 // ModelQuestions returns the item sums of all versions of a model.
 func (v *View) ModelQuestions(model string) (all []*wire.QuestionSums) {
-	for q := range eachRecord[wire.QuestionSums](v, tableQuestions, "id") {
-		if q.Model == model {
-			all = append(all, q)
+	for sums := range eachRecord[wire.QuestionSums](v, tableQuestions, "id") {
+		if sums.Model == model {
+			all = append(all, sums)
 		}
 	}
 	return all

@@ -105,12 +105,12 @@ func (t *tx) endJob(j *wire.Job, status wire.Status, reason string) {
 
 // stopTasks stops a stage's unfinished tasks.
 func (t *tx) stopTasks(s *wire.Stage, reason string) {
-	for _, k := range listRecords[wire.Task](nil, t.Txn, tableTasks, "undone", s.Job, s.Name) {
-		if !k.Status.Final() {
-			t.setTask(*k, func(k *wire.Task) {
-				k.Status = wire.Stopped
-				k.Reason = reason
-				k.Token = 0
+	for _, task := range listRecords[wire.Task](nil, t.Txn, tableTasks, "undone", s.Job, s.Name) {
+		if !task.Status.Final() {
+			t.setTask(*task, func(task *wire.Task) {
+				task.Status = wire.Stopped
+				task.Reason = reason
+				task.Token = 0
 			})
 		}
 	}
@@ -156,19 +156,23 @@ func (t *tx) retryJob(c wire.RetryJob) (string, *wire.Error) {
 // the dropped list, because the leader will add new parts. A fan-out stage that was only interrupted keeps its parts,
 // even the failed ones, because their results determined which parts were added later.
 func (t *tx) stagesToRetry(job, from string) (rerun, dropped []*wire.Stage) {
-	retried := map[string]bool{}
-	newParts := map[string]bool{}
+	isRetried := map[string]bool{}
+	getsNewParts := map[string]bool{}
 	for _, s := range t.stages(job) { // in order, so that the dependencies of s are visited before s
-		if newParts[s.Of] {
+		if getsNewParts[s.Of] {
 			dropped = append(dropped, s)
 			continue
 		}
-		waits := slices.ContainsFunc(s.After, func(a string) bool { return retried[a] })
-		if (s.Status == wire.Done && s.Name != from && !waits) || (s.Status == wire.Failed && t.isFanPart(s)) {
+		dependsOnRetried := slices.ContainsFunc(s.After, func(name string) bool { return isRetried[name] })
+		fromScratch := dependsOnRetried || s.Name == from
+		if s.Status == wire.Done && !fromScratch {
 			continue
 		}
-		retried[s.Name] = true
-		newParts[s.Name] = s.Fan && (waits || s.Name == from)
+		if s.Status == wire.Failed && t.isFanPart(s) {
+			continue
+		}
+		isRetried[s.Name] = true
+		getsNewParts[s.Name] = s.Fan && fromScratch
 		rerun = append(rerun, s)
 	}
 	return rerun, dropped
@@ -177,10 +181,11 @@ func (t *tx) stagesToRetry(job, from string) (rerun, dropped []*wire.Stage) {
 // restartStages resets stages and their tasks to pending. The stage that the from argument names bypasses the result
 // cache, because the user asked for it to run.
 func (t *tx) restartStages(job, from string, stages []*wire.Stage) {
-	open := map[string]bool{}
+	isRestarted := map[string]bool{}
 	for _, s := range stages {
-		open[s.Name] = true
+		isRestarted[s.Name] = true
 	}
+
 	for _, old := range stages {
 		s := *old
 		s.Waits = 0
@@ -188,8 +193,8 @@ func (t *tx) restartStages(job, from string, stages []*wire.Stage) {
 		s.Plan = ""
 		s.Reused = ""
 		s.Resolved = nil
-		for _, a := range s.After {
-			if open[a] {
+		for _, dependency := range s.After {
+			if isRestarted[dependency] {
 				s.Waits++
 			}
 		}
@@ -200,24 +205,31 @@ func (t *tx) restartStages(job, from string, stages []*wire.Stage) {
 			checkpoint = nil // the inputs may change, or the user asked to start from scratch
 		}
 		t.resetStage(&s, checkpoint)
-		for _, k := range t.tasks(job, s.Name) {
-			t.setTask(*k, func(k *wire.Task) {
-				k.Status = wire.Pending
-				k.Reason = ""
-				k.Node = ""
-				k.Token = 0
-				k.Granted = wire.Resources{}
-				k.Failures = 0
-				k.Pause = 0
-				k.Error = ""
-				k.Cause = wire.CauseNone
-			})
-		}
+		t.resetTasks(job, s.Name)
 	}
+
 	for _, s := range stages {
-		if current := t.stage(job, s.Name); current.Waits == 0 && current.Status == wire.Pending {
+		current := t.stage(job, s.Name) // a cache hit of an earlier stage may have completed this stage
+		if current.Waits == 0 && current.Status == wire.Pending {
 			t.makeReady(job, s.Name)
 		}
+	}
+}
+
+// resetTasks returns all tasks of a stage to pending, and clears their failures.
+func (t *tx) resetTasks(job, stage string) {
+	for _, task := range t.tasks(job, stage) {
+		t.setTask(*task, func(task *wire.Task) {
+			task.Status = wire.Pending
+			task.Reason = ""
+			task.Node = ""
+			task.Token = 0
+			task.Granted = wire.Resources{}
+			task.Failures = 0
+			task.Pause = 0
+			task.Error = ""
+			task.Cause = wire.CauseNone
+		})
 	}
 }
 

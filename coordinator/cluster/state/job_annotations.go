@@ -9,12 +9,13 @@ func (t *tx) markJob(c wire.MarkJob) (string, *wire.Error) {
 		return "", refuseWith(wire.CodeNotFound, "no job %s", c.Job)
 	}
 	if c.Nickname != nil && *c.Nickname != "" {
-		other, ids := (&View{txn: t.Txn}).FindJob(nil, *c.Nickname)
-		if other != nil && other.ID != j.ID {
-			ids = []string{other.ID}
+		// The nickname must not refer to another job, not even ambiguously.
+		match, conflicts := t.view().FindJob(nil, *c.Nickname)
+		if match != nil && match.ID != j.ID {
+			conflicts = []string{match.ID}
 		}
-		if len(ids) > 0 {
-			return "", refuseWith(wire.CodeConflict, "%s names job %s already: choose another nickname", *c.Nickname, ids[0])
+		if len(conflicts) > 0 {
+			return "", refuseWith(wire.CodeConflict, "%s names job %s already: choose another nickname", *c.Nickname, conflicts[0])
 		}
 	}
 	t.setJob(*j, func(j *wire.Job) {

@@ -17,39 +17,50 @@ const kindImport = "import"
 // deleteJobs deletes jobs and datasets, along with the records that only they needed. It checks for references when the
 // command is applied, so a reference created after the leader's decision still prevents the deletion.
 func (t *tx) deleteJobs(c wire.DeleteJobs) (string, *wire.Error) {
-	jobs := map[string]*wire.Job{}
 	needed := neededJobs(t.Txn)
-	for _, id := range c.Jobs {
-		j := t.job(id)
-		why := ""
-		switch {
-		case j == nil && !c.ByRule:
-			return "", refuseWith(wire.CodeNotFound, "no job %s", id)
-		case j == nil:
-			continue
-		case !j.Status.Final():
-			why = fmt.Sprintf("is %s: stop it first", j.Status)
-		case c.ByRule && j.Marks.Starred:
-			why = "has a star"
-		default:
-			why = needed[id]
-		}
-		if why == "" {
-			jobs[id] = j
-		} else if !c.ByRule {
-			return "", refuseWith(wire.CodeConflict, "job %s %s", id, why)
-		}
+	jobs, err := t.deletableJobs(c, needed)
+	if err != nil {
+		return "", err
 	}
 	for _, id := range c.Datasets {
 		if err := t.claimDataset(id, jobs, needed); err != nil {
 			return "", err
 		}
 	}
+
 	t.dropJobs(jobs)
 	for _, id := range c.Datasets {
-		must(0, t.Delete(tableDatasets, firstRecord[wire.Dataset](t.Txn, tableDatasets, "id", id)))
+		t.remove(tableDatasets, t.dataset(id))
 	}
 	return "", nil
+}
+
+// deletableJobs returns the jobs in c.Jobs that may be deleted, by ID. A job that is missing or must be kept is an error
+// if a user named it. If a retention rule selected it (c.ByRule), it is skipped.
+func (t *tx) deletableJobs(c wire.DeleteJobs, needed map[string]string) (map[string]*wire.Job, *wire.Error) {
+	jobs := map[string]*wire.Job{}
+	for _, id := range c.Jobs {
+		j := t.job(id)
+		if j == nil {
+			if c.ByRule {
+				continue
+			}
+			return nil, refuseWith(wire.CodeNotFound, "no job %s", id)
+		}
+
+		whyKeep := needed[id]
+		if !j.Status.Final() {
+			whyKeep = fmt.Sprintf("is %s: stop it first", j.Status)
+		} else if c.ByRule && j.Marks.Starred {
+			whyKeep = "has a star"
+		}
+		if whyKeep == "" {
+			jobs[id] = j
+		} else if !c.ByRule {
+			return nil, refuseWith(wire.CodeConflict, "job %s %s", id, whyKeep)
+		}
+	}
+	return jobs, nil
 }
 
 // neededJobs returns the jobs that other records depend on, each with a human-readable reason.
@@ -57,8 +68,8 @@ func neededJobs(txn *memdb.Txn) map[string]string {
 	needed := map[string]string{}
 	for _, v := range listRecords[wire.ModelVersion](nil, txn, tableVersions, "id") {
 		ref := fmt.Sprintf("%s@%d", v.Model, v.Version)
-		evaluated, _, _ := strings.Cut(v.Evaluation, "/")
-		needed[evaluated] = "has evaluated model " + ref + ": delete that first"
+		evaluatingJob, _, _ := strings.Cut(v.Evaluation, "/")
+		needed[evaluatingJob] = "has evaluated model " + ref + ": delete that first"
 		needed[v.Job] = "has made model " + ref + ", which is reproduced from it: delete that first"
 	}
 	for _, d := range listRecords[wire.Deployment](nil, txn, tableDeployments, "id") {
@@ -95,7 +106,7 @@ const maxNamed = 3
 // claimDataset returns an error if a dataset is needed by anything other than the jobs that are being deleted. A
 // finished job that only imported the dataset does not block the deletion: claimDataset adds it to the jobs to delete.
 func (t *tx) claimDataset(id string, jobs map[string]*wire.Job, needed map[string]string) *wire.Error {
-	if firstRecord[wire.Dataset](t.Txn, tableDatasets, "id", id) == nil {
+	if t.dataset(id) == nil {
 		return refuseWith(wire.CodeNotFound, "no data set %s", id)
 	}
 	users := map[string]bool{}
@@ -103,24 +114,30 @@ func (t *tx) claimDataset(id string, jobs map[string]*wire.Job, needed map[strin
 		if jobs[s.Job] != nil || !namedIn(s, id) {
 			continue
 		}
-		if j := t.job(s.Job); j.Kind == kindImport && j.Status.Final() && needed[s.Job] == "" {
+		j := t.job(s.Job)
+		isDeletableImport := j.Kind == kindImport && j.Status.Final() && needed[s.Job] == ""
+		if isDeletableImport {
 			jobs[s.Job] = j
 		} else {
 			users[s.Job] = true
 		}
 	}
 	if len(users) > 0 {
-		names := slices.Sorted(maps.Keys(users))
-		text := strings.Join(names[:min(maxNamed, len(names))], ", ")
-		if more := len(names) - maxNamed; more > 0 {
-			text += fmt.Sprintf(" and %d more", more)
-		}
-		return refuseWith(wire.CodeConflict, "data set %s is that of job %s: delete them first, or with it (--with-jobs)", id, text)
+		list := formatJobList(slices.Sorted(maps.Keys(users)))
+		return refuseWith(wire.CodeConflict, "data set %s is that of job %s: delete them first, or with it (--with-jobs)", id, list)
 	}
 	if why := t.reasonToKeepDataset(id); why != "" {
 		return refuseWith(wire.CodeConflict, "data set %s %s", id, why)
 	}
 	return nil
+}
+
+// formatJobList lists up to maxNamed job IDs, followed by the number of the remaining IDs.
+func formatJobList(ids []string) string {
+	if len(ids) <= maxNamed {
+		return strings.Join(ids, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(ids[:maxNamed], ", "), len(ids)-maxNamed)
 }
 
 // reasonToKeepDataset describes a schedule or backfill that needs a dataset, or returns "" if there is none.
@@ -135,10 +152,11 @@ func (t *tx) reasonToKeepDataset(id string) string {
 			return "is read by backfill " + b.ID
 		}
 	}
-	for _, h := range listRecords[wire.LatestResult](nil, t.Txn, tableHeads, "id") {
-		s := wire.Stage{Outputs: h.Outputs, Resolved: h.Inputs}
-		if _, name, _ := strings.Cut(h.Line, "/"); namedIn(&s, id) && t.schedule(name) != nil {
-			return "is what the next run of schedule " + name + " builds on"
+	for _, latest := range listRecords[wire.LatestResult](nil, t.Txn, tableHeads, "id") {
+		lastRun := wire.Stage{Outputs: latest.Outputs, Resolved: latest.Inputs}
+		_, pipeline, _ := strings.Cut(latest.Line, "/")
+		if namedIn(&lastRun, id) && t.schedule(pipeline) != nil {
+			return "is what the next run of schedule " + pipeline + " builds on"
 		}
 	}
 	return ""

@@ -17,55 +17,72 @@ func (t *tx) dropJobs(jobs map[string]*wire.Job) {
 	for id := range jobs {
 		t.unpackJob(id)
 	}
-	inQuestion := map[string]bool{}
-	for _, f := range listRecords[wire.FeatureSet](nil, t.Txn, tableFeatures, "id") {
-		if jobs[f.Job] != nil || t.job(f.Job) == nil {
-			inQuestion[f.ID] = true
+
+	// The jobs' feature sets and datasets are deleted too, unless a surviving job refers to them.
+	candidates := map[string]bool{}
+	for _, features := range listRecords[wire.FeatureSet](nil, t.Txn, tableFeatures, "id") {
+		if jobs[features.Job] != nil || t.job(features.Job) == nil {
+			candidates[features.ID] = true
 		}
 	}
-	var made []string // datasets that the jobs created
+	datasets := t.releaseDatasets(jobs)
+	for _, id := range datasets {
+		candidates[id] = true
+	}
+	surviving := t.remaining(jobs, candidates)
+
+	for id, j := range jobs {
+		t.dropStagesOf(id, surviving)
+		t.remove(tableJobs, j)
+	}
+	t.dropResults(surviving)
+	for _, id := range datasets {
+		d := t.dataset(id)
+		if d == nil || d.Imported || surviving[mentionFile+id] {
+			continue
+		}
+		if t.reasonToKeepDataset(id) == "" {
+			t.remove(tableDatasets, d)
+		}
+	}
+}
+
+// releaseDatasets returns the IDs of the datasets that the jobs created, as candidates for deletion. The dataset of an
+// import job must outlive the job, so it is marked as imported instead. The jobs must already be unpacked.
+func (t *tx) releaseDatasets(jobs map[string]*wire.Job) (ids []string) {
 	for _, s := range unpackedRecords[wire.Stage](t.Txn, tableStages) {
 		j := jobs[s.Job]
 		if j == nil {
 			continue
 		}
 		for _, hash := range s.Outputs {
-			d := firstRecord[wire.Dataset](t.Txn, tableDatasets, "id", hash)
-			if d != nil && j.Kind == kindImport && !d.Imported {
+			d := t.dataset(hash)
+			if d == nil {
+				continue
+			}
+			if j.Kind == kindImport && !d.Imported {
 				imported := *d
 				imported.Imported = true
 				imported.ModifyIndex = t.index
 				t.put(tableDatasets, &imported)
-			} else if d != nil {
-				inQuestion[hash] = true
-				made = append(made, hash)
+			} else {
+				ids = append(ids, hash)
 			}
 		}
 	}
-	r := t.remaining(jobs, inQuestion)
-	for id, j := range jobs {
-		t.dropStagesOf(id, r)
-		must(0, t.Delete(tableJobs, j))
-	}
-	t.dropResults(r)
-	for _, id := range made {
-		d := firstRecord[wire.Dataset](t.Txn, tableDatasets, "id", id)
-		if d != nil && !d.Imported && !r[mentionFile+id] && t.reasonToKeepDataset(id) == "" {
-			must(0, t.Delete(tableDatasets, d))
-		}
-	}
+	return ids
 }
 
 // remaining collects the references (see mentionsOf) of all jobs except the dropped jobs, which must already be
 // unpacked. To save time, it decompresses a packed job only if the job may have a reference that could prevent a
 // deletion and that has not been found yet.
 func (t *tx) remaining(dropped map[string]*wire.Job, files map[string]bool) remaining {
-	r := remaining{}
-	open := t.mentionsInQuestion(files)
+	surviving := remaining{}
+	notFoundYet := t.mentionsInQuestion(files)
 	add := func(s *wire.Stage) {
-		for _, m := range mentionsOf(s) {
-			r[m] = true
-			open.remove(m)
+		for _, mention := range mentionsOf(s) {
+			surviving[mention] = true
+			notFoundYet.remove(mention)
 		}
 	}
 	for _, s := range unpackedRecords[wire.Stage](t.Txn, tableStages) {
@@ -74,13 +91,13 @@ func (t *tx) remaining(dropped map[string]*wire.Job, files map[string]bool) rema
 		}
 	}
 	for _, p := range unpackedRecords[packedJob](t.Txn, tablePacked) {
-		if p.mayMention(open) {
+		if p.mayMention(notFoundYet) {
 			for _, s := range t.stages(p.job) {
 				add(s)
 			}
 		}
 	}
-	return r
+	return surviving
 }
 
 // mentionsInQuestion returns the references (see mentionsOf) that would prevent a deletion if a surviving stage had
@@ -90,11 +107,11 @@ func (t *tx) mentionsInQuestion(files map[string]bool) mentionSet {
 	for id := range files {
 		set.add(mentionFile + id)
 	}
-	for _, k := range unpackedRecords[wire.CachedResult](t.Txn, tableKept) {
-		set.add(mentionKey + k.Key)
+	for _, cached := range unpackedRecords[wire.CachedResult](t.Txn, tableKept) {
+		set.add(mentionKey + cached.Key)
 	}
-	for _, h := range unpackedRecords[wire.LatestResult](t.Txn, tableHeads) {
-		set.add(mentionLine + h.Line)
+	for _, latest := range unpackedRecords[wire.LatestResult](t.Txn, tableHeads) {
+		set.add(mentionLine + latest.Line)
 	}
 	for _, e := range unpackedRecords[wire.StageEpochs](t.Txn, tableEpochs) {
 		set.add(mentionReused + e.Job + "/" + e.Stage)
@@ -104,30 +121,40 @@ func (t *tx) mentionsInQuestion(files map[string]bool) mentionSet {
 
 // dropStagesOf deletes a job's stages. If another job reused a stage's result, the stage's epochs are kept, because
 // that job displays them.
-func (t *tx) dropStagesOf(job string, r remaining) {
+func (t *tx) dropStagesOf(job string, surviving remaining) {
 	stages := t.stages(job)
-	var kept []*wire.StageEpochs
+	var keptEpochs []*wire.StageEpochs
 	for _, s := range stages {
-		if e := firstRecord[wire.StageEpochs](t.Txn, tableEpochs, "id", s.Job, s.Name); e != nil && r[mentionReused+s.Job+"/"+s.Name] {
-			kept = append(kept, e)
+		epochs := firstRecord[wire.StageEpochs](t.Txn, tableEpochs, "id", s.Job, s.Name)
+		isReused := surviving[mentionReused+s.Job+"/"+s.Name]
+		if epochs != nil && isReused {
+			keptEpochs = append(keptEpochs, epochs)
 		}
 	}
-	t.dropStages(stages)
-	for _, e := range kept {
-		t.put(tableEpochs, e)
+	t.dropStages(stages) // also deletes their epochs
+	for _, epochs := range keptEpochs {
+		t.put(tableEpochs, epochs)
 	}
 }
 
 // dropResults deletes the result records of deleted jobs, unless a remaining stage has the same result or builds on it.
-func (t *tx) dropResults(r remaining) {
-	gone := func(job string) bool { return t.job(job) == nil }
-	deleteRecords(t, tableKept, func(k *wire.CachedResult) bool { return gone(k.Job) && !r[mentionKey+k.Key] })
-	deleteRecords(t, tableHeads, func(h *wire.LatestResult) bool { return gone(h.Job) && !r[mentionLine+h.Line] })
-	deleteRecords(t, tableFeatures, func(f *wire.FeatureSet) bool { return gone(f.Job) && !r[mentionFile+f.ID] })
-	deleteRecords(t, tableEpochs, func(e *wire.StageEpochs) bool { return gone(e.Job) && !r[mentionReused+e.Job+"/"+e.Stage] })
+func (t *tx) dropResults(surviving remaining) {
+	isDeleted := func(job string) bool { return t.job(job) == nil }
+	deleteRecords(t, tableKept, func(cached *wire.CachedResult) bool {
+		return isDeleted(cached.Job) && !surviving[mentionKey+cached.Key]
+	})
+	deleteRecords(t, tableHeads, func(latest *wire.LatestResult) bool {
+		return isDeleted(latest.Job) && !surviving[mentionLine+latest.Line]
+	})
+	deleteRecords(t, tableFeatures, func(f *wire.FeatureSet) bool {
+		return isDeleted(f.Job) && !surviving[mentionFile+f.ID]
+	})
+	deleteRecords(t, tableEpochs, func(e *wire.StageEpochs) bool {
+		return isDeleted(e.Job) && !surviving[mentionReused+e.Job+"/"+e.Stage]
+	})
 	deleteRecords(t, tableEvaluations, func(e *wire.Evaluation) bool {
 		job, _, _ := strings.Cut(e.ID, "/")
-		return gone(job)
+		return isDeleted(job)
 	})
 }
 
@@ -136,7 +163,7 @@ func (t *tx) dropResults(r remaining) {
 func deleteRecords[T any](t *tx, table string, drop func(*T) bool) {
 	for _, r := range unpackedRecords[T](t.Txn, table) {
 		if drop(r) {
-			must(0, t.Delete(table, r))
+			t.remove(table, r)
 		}
 	}
 }

@@ -47,20 +47,18 @@ func (t *tx) closeFan(c wire.CloseFanOut) (string, *wire.Error) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Inputs)) {
-		stage, _, ok := strings.Cut(c.Inputs[name], "/")
-		if from := t.stage(j.ID, stage); !ok || from == nil || from.Status != wire.Done {
+		producerName, _, isStageOutput := strings.Cut(c.Inputs[name], "/")
+		producer := t.stage(j.ID, producerName)
+		if !isStageOutput || producer == nil || producer.Status != wire.Done {
 			return "", refuseWith(wire.CodeConflict, "input %s of stage %s is %q, of no stage that is done", name, s.Name, c.Inputs[name])
 		}
 	}
+
 	t.setStage(*s, func(s *wire.Stage) {
 		s.Closed = true
 		s.Inputs = c.Inputs
 	})
-	left := firstRecord[waits](t.Txn, tableWaits, "id", j.ID, s.Name).N - 1
-	t.setWaits(j.ID, s.Name, left)
-	if left == 0 {
-		t.makeReady(j.ID, s.Name)
-	}
+	t.decrementWaits(j.ID, s.Name) // removes the extra count of an open fan; see reopenFan
 	t.advanceJob(j.ID)
 	return s.Name, nil
 }
@@ -93,15 +91,16 @@ func reopenFan(s *wire.Stage) {
 // dropStages deletes stages with their tasks, rounds, epochs and wait counts.
 func (t *tx) dropStages(stages []*wire.Stage) {
 	for _, s := range stages {
-		for _, k := range t.tasks(s.Job, s.Name) {
-			must(0, t.Delete(tableTasks, k))
+		for _, task := range t.tasks(s.Job, s.Name) {
+			t.remove(tableTasks, task)
 		}
 		if r := firstRecord[wire.Round](t.Txn, tableRounds, "id", s.Job, s.Name); r != nil {
-			must(0, t.Delete(tableRounds, r))
+			t.remove(tableRounds, r)
 		}
 		t.deleteEpochs(s)
-		must(0, t.Delete(tableWaits, firstRecord[waits](t.Txn, tableWaits, "id", s.Job, s.Name)))
-		must(0, t.Delete(tableStages, s))
+		waitCount := firstRecord[waits](t.Txn, tableWaits, "id", s.Job, s.Name)
+		t.remove(tableWaits, waitCount)
+		t.remove(tableStages, s)
 	}
 }
 

@@ -23,31 +23,34 @@ type partCount struct {
 
 // countParts counts the parts among a job's stages and returns the other stages.
 func (m summary) countParts(stages []*wire.Stage) []*wire.Stage {
-	kept := make([]*wire.Stage, 0, len(stages))
-	part := map[string]bool{}
+	others := make([]*wire.Stage, 0, len(stages))
+	isPart := map[string]bool{}
 	for _, s := range stages {
 		if s.Of == "" {
-			kept = append(kept, s)
+			others = append(others, s)
 			continue
 		}
-		part[s.Name] = true
-		c := m[s.Of]
-		if c == nil {
-			c = &partCount{groups: map[string]wire.Status{}}
-			m[s.Of] = c
+		isPart[s.Name] = true
+		count := m[s.Of]
+		if count == nil {
+			count = &partCount{groups: map[string]wire.Status{}}
+			m[s.Of] = count
 		}
-		c.add(s, part)
+		count.add(s, isPart)
 	}
-	return kept
+	return others
 }
 
-// add counts the stage s, which is a part. The map holds the names of all parts seen so far, including s.
-func (c *partCount) add(s *wire.Stage, part map[string]bool) {
-	group, _, _ := strings.Cut(strings.TrimPrefix(s.Name, s.Of+"."), ".")
+// add counts the stage s, which is a part. isPart holds the names of all parts seen so far, including s.
+func (c *partCount) add(s *wire.Stage, isPart map[string]bool) {
+	// A part is named PARENT.GROUP, or PARENT.GROUP.STEP.
+	withoutParent := strings.TrimPrefix(s.Name, s.Of+".")
+	group, _, _ := strings.Cut(withoutParent, ".")
 	c.groups[group] = leadingStatus(c.groups[group], s.Status)
-	for _, a := range s.After {
-		if !part[a] && !slices.Contains(c.after, a) {
-			c.after = append(c.after, a)
+
+	for _, dependency := range s.After {
+		if !isPart[dependency] && !slices.Contains(c.after, dependency) {
+			c.after = append(c.after, dependency)
 		}
 	}
 	if s.Started > 0 && (c.started == 0 || s.Started < c.started) {
@@ -56,8 +59,12 @@ func (c *partCount) add(s *wire.Stage, part map[string]bool) {
 	if s.Status == wire.Pending && s.Waits == 0 && c.reason == "" {
 		c.reason = s.Reason
 	}
+
 	var result struct{ Value *float64 }
-	if json.Unmarshal(s.Result, &result) == nil && result.Value != nil && (c.best == nil || *result.Value > *c.best) {
+	if err := json.Unmarshal(s.Result, &result); err != nil || result.Value == nil {
+		return
+	}
+	if c.best == nil || *result.Value > *c.best {
 		c.best = result.Value
 	}
 }

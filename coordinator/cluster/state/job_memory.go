@@ -24,21 +24,7 @@ func (v *View) MemoryFor(s *wire.Stage) int64 {
 // dataOf returns the size of the data that a stage reads. For a serve stage, it uses the model's training data.
 func (v *View) dataOf(s *wire.Stage) memory.Data {
 	if s.Kind == stagekind.Serve {
-		var set wire.ServeSettings
-		if json.Unmarshal(s.Settings, &set) != nil {
-			return memory.Data{}
-		}
-		m, ok := v.Version(nil, set.Model, set.Version)
-		if !ok {
-			return memory.Data{}
-		}
-		trained, ok := v.Stage(nil, m.Job, "train")
-		if !ok {
-			return memory.Data{}
-		}
-		d := v.dataOf(trained)
-		d.Trained = trained.Settings
-		return d
+		return v.trainingDataOf(s)
 	}
 	if d := v.datasetOf(s); d != nil {
 		return memory.Data{Events: d.Events, Skills: d.Skills}
@@ -46,29 +32,45 @@ func (v *View) dataOf(s *wire.Stage) memory.Data {
 	return memory.Data{}
 }
 
+// trainingDataOf returns the data size and the training settings of the version that a serve stage serves. It returns
+// the zero value if they are unknown.
+func (v *View) trainingDataOf(serve *wire.Stage) memory.Data {
+	var settings wire.ServeSettings
+	if json.Unmarshal(serve.Settings, &settings) != nil {
+		return memory.Data{}
+	}
+	version, ok := v.Version(nil, settings.Model, settings.Version)
+	if !ok {
+		return memory.Data{}
+	}
+	train, ok := v.Stage(nil, version.Job, "train")
+	if !ok {
+		return memory.Data{}
+	}
+	data := v.dataOf(train)
+	data.Trained = train.Settings
+	return data
+}
+
 // datasetOf returns the dataset that a stage reads, directly or through earlier stages. It returns nil if the dataset
 // is not known yet.
 func (v *View) datasetOf(s *wire.Stage) *wire.Dataset {
 	for range maxStagesBefore {
-		from := s.Inputs["dataset"]
-		for _, name := range []string{"shards", "extraction"} {
-			if from == "" {
-				from = s.Inputs[name]
-			}
-		}
-		stage, _, found := strings.Cut(from, "/")
-		if !found {
-			d, _ := v.Dataset(nil, from)
+		// An input is either a hash or STAGE/OUTPUT.
+		input := cmp.Or(s.Inputs["dataset"], s.Inputs["shards"], s.Inputs["extraction"])
+		producerName, _, isStageOutput := strings.Cut(input, "/")
+		if !isStageOutput {
+			d, _ := v.Dataset(nil, input)
 			return d
 		}
-		before, ok := v.Stage(nil, s.Job, stage)
+		producer, ok := v.Stage(nil, s.Job, producerName)
 		if !ok {
 			return nil
 		}
-		if d, ok := v.Dataset(nil, before.Outputs["dataset"]); ok {
+		if d, ok := v.Dataset(nil, producer.Outputs["dataset"]); ok {
 			return d
 		}
-		s = before
+		s = producer
 	}
 	return nil
 }
@@ -78,7 +80,12 @@ const maxStagesBefore = 4
 
 // tooLarge returns an explanation if the workers cannot hold the stage even when they are idle, and otherwise "".
 func (v *View) tooLarge(w *Watch, s *wire.Stage) string {
-	return cmp.Or(v.tooLittleMemory(w, s), v.tooManyTasks(w, s))
+	memoryProblem := v.tooLittleMemory(w, s)
+	roomProblem := v.tooManyTasks(w, s)
+	if memoryProblem != "" {
+		return memoryProblem
+	}
+	return roomProblem
 }
 
 // tooLittleMemory returns an explanation if every eligible worker has too little memory for the stage, even when idle. It
@@ -90,7 +97,10 @@ func (v *View) tooLittleMemory(w *Watch, s *wire.Stage) string {
 	}
 	var largest *wire.Node
 	for _, n := range v.Nodes(w) {
-		if n.Status != wire.NodeReady || !n.Runs(s) || (stagekind.Of(s.Kind).NeedsPermission && !n.Exec) {
+		if n.Status != wire.NodeReady || !n.Runs(s) {
+			continue
+		}
+		if stagekind.Of(s.Kind).NeedsPermission && !n.Exec {
 			continue
 		}
 		if n.Resources.MemoryMB == 0 || n.Resources.MemoryMB >= need {

@@ -16,14 +16,13 @@ import (
 // cached results.
 func Planned(v *View, name string, stages []wire.Stage) []wire.PlannedStage {
 	p := &planner{v: v, name: name, outputs: map[string]map[string]string{}, action: map[string]wire.Action{}}
-	found := make([]wire.PlannedStage, len(stages))
-	for k := range stages {
-		s := stages[k]
-		found[k] = wire.PlannedStage{Stage: s}
-		found[k].Action, found[k].Why = p.planStage(&s)
-		p.action[s.Name] = found[k].Action
+	plan := make([]wire.PlannedStage, len(stages))
+	for k, s := range stages {
+		action, why := p.planStage(&s)
+		plan[k] = wire.PlannedStage{Stage: stages[k], Action: action, Why: why}
+		p.action[s.Name] = action
 	}
-	return found
+	return plan
 }
 
 // planner holds the plan for the stages visited so far.
@@ -36,23 +35,18 @@ type planner struct {
 
 // planStage returns what would be done with a stage, and why.
 func (p *planner) planStage(s *wire.Stage) (wire.Action, string) {
-	for _, a := range s.After {
-		if p.action[a] == wire.ActionRun {
-			return wire.ActionRun, "stage " + a + " runs before it"
+	for _, dependency := range s.After {
+		if p.action[dependency] == wire.ActionRun {
+			return wire.ActionRun, "stage " + dependency + " runs before it"
 		}
 	}
-	for _, a := range s.After {
-		if p.action[a] == wire.ActionAsk {
-			return wire.ActionAsk, "if stage " + a + " finds something new"
+	for _, dependency := range s.After {
+		if p.action[dependency] == wire.ActionAsk {
+			return wire.ActionAsk, "if stage " + dependency + " finds something new"
 		}
 	}
-	r := resolver{
-		output: func(stage, output string) string { return p.outputs[stage][output] },
-		latestResult: func(line string) *wire.LatestResult {
-			return firstRecord[wire.LatestResult](p.v.txn, tableHeads, "id", line)
-		},
-		weights: func(model string) string { return weightsInProduction(p.v.txn, model) },
-	}
+
+	r := p.resolver()
 	_, keyed := r.resolve(s)
 	switch {
 	case s.Fresh:
@@ -60,19 +54,32 @@ func (p *planner) planStage(s *wire.Stage) (wire.Action, string) {
 	case s.Version == 0:
 		return wire.ActionRun, whyNotKept(s.Kind)
 	case readsSource(s):
-		if h := r.latestResult(s.Line); h != nil && s.Line != "" {
-			return wire.ActionAsk, "reads what the source has added since " + h.Job + "/" + h.Stage
+		if latest := r.latestResult(s.Line); latest != nil && s.Line != "" {
+			return wire.ActionAsk, "reads what the source has added since " + latest.Job + "/" + latest.Stage
 		}
 		return wire.ActionRun, "reads the whole source"
 	}
 	if s.Fan {
 		return p.planFan(s)
 	}
-	if kept := firstRecord[wire.CachedResult](p.v.txn, tableKept, "id", resultKey(s, keyed)); kept != nil {
-		p.outputs[s.Name] = kept.Outputs
-		return wire.ActionReuse, "unchanged since " + kept.Job + "/" + kept.Stage
+
+	key := resultKey(s, keyed)
+	if cached := firstRecord[wire.CachedResult](p.v.txn, tableKept, "id", key); cached != nil {
+		p.outputs[s.Name] = cached.Outputs
+		return wire.ActionReuse, "unchanged since " + cached.Job + "/" + cached.Stage
 	}
 	return wire.ActionRun, p.whyRun(s, keyed)
+}
+
+// resolver returns a resolver that takes the outputs of earlier stages from the plan so far.
+func (p *planner) resolver() resolver {
+	return resolver{
+		output: func(stage, output string) string { return p.outputs[stage][output] },
+		latestResult: func(line string) *wire.LatestResult {
+			return firstRecord[wire.LatestResult](p.v.txn, tableHeads, "id", line)
+		},
+		weights: func(model string) string { return weightsInProduction(p.v.txn, model) },
+	}
 }
 
 // whyNotKept explains why a stage without a code version is never cached.
@@ -104,9 +111,9 @@ func (p *planner) whyRun(s *wire.Stage, inputs map[string]string) string {
 		}
 	}
 	changed = append(changed, differingPaths("", old.Settings, s.Settings)...)
-	const most = 4
-	if len(changed) > most {
-		changed = append(changed[:most], fmt.Sprintf("%d more", len(changed)-most))
+	const maxListed = 4
+	if len(changed) > maxListed {
+		changed = append(changed[:maxListed], fmt.Sprintf("%d more", len(changed)-maxListed))
 	}
 	if len(changed) == 0 {
 		return "differs from " + old.Job
@@ -120,13 +127,11 @@ func (p *planner) whyRun(s *wire.Stage, inputs map[string]string) string {
 func (p *planner) planFan(s *wire.Stage) (wire.Action, string) {
 	for _, j := range p.v.JobsNamed(nil, p.name, maxPlanned) {
 		old, ok := p.v.Stage(nil, j.ID, s.Name)
-		if !ok || old.Status != wire.Done || old.Version != s.Version || len(differingPaths("", old.Settings, s.Settings)) > 0 {
+		if !ok || old.Status != wire.Done || old.Version != s.Version {
 			continue
 		}
-		if slices.ContainsFunc(s.After, func(a string) bool {
-			before, ok := p.v.Stage(nil, j.ID, a)
-			return !ok || !maps.Equal(before.Outputs, p.outputs[a])
-		}) {
+		changedSettings := differingPaths("", old.Settings, s.Settings)
+		if len(changedSettings) > 0 || !p.hadPlannedOutputs(j.ID, s.After) {
 			continue
 		}
 		if part, found := p.findUnusablePart(j.ID, s.Name); found {
@@ -136,6 +141,17 @@ func (p *planner) planFan(s *wire.Stage) (wire.Action, string) {
 		return wire.ActionReuse, "unchanged since " + j.ID + "/" + s.Name
 	}
 	return wire.ActionRun, p.whyRun(s, nil)
+}
+
+// hadPlannedOutputs reports whether the named stages of an earlier job had the same outputs as they have in the plan.
+func (p *planner) hadPlannedOutputs(job string, stages []string) bool {
+	for _, name := range stages {
+		old, ok := p.v.Stage(nil, job, name)
+		if !ok || !maps.Equal(old.Outputs, p.outputs[name]) {
+			return false
+		}
+	}
+	return true
 }
 
 // findUnusablePart returns a part of an earlier fan whose result cannot be reused, if there is one.
@@ -163,21 +179,22 @@ func (p *planner) findLastStage(stage string) *wire.Stage {
 
 // differingPaths lists the paths, such as "model.hidden", at which two JSON objects differ.
 func differingPaths(path string, a, b json.RawMessage) []string {
-	var x, y map[string]json.RawMessage
-	if json.Unmarshal(a, &x) != nil || json.Unmarshal(b, &y) != nil {
+	var fieldsA, fieldsB map[string]json.RawMessage
+	if json.Unmarshal(a, &fieldsA) != nil || json.Unmarshal(b, &fieldsB) != nil {
+		// At least one value is not an object, so compare the texts.
 		if string(a) == string(b) {
 			return nil
 		}
 		return []string{path}
 	}
-	keys := maps.Clone(x)
-	if keys == nil {
-		keys = map[string]json.RawMessage{}
+
+	union := map[string]json.RawMessage{}
+	maps.Copy(union, fieldsA)
+	maps.Copy(union, fieldsB)
+	var paths []string
+	for _, name := range slices.Sorted(maps.Keys(union)) {
+		fieldPath := strings.TrimPrefix(path+"."+name, ".")
+		paths = append(paths, differingPaths(fieldPath, fieldsA[name], fieldsB[name])...)
 	}
-	maps.Copy(keys, y)
-	var all []string
-	for _, k := range slices.Sorted(maps.Keys(keys)) {
-		all = append(all, differingPaths(strings.TrimPrefix(path+"."+k, "."), x[k], y[k])...)
-	}
-	return all
+	return paths
 }

@@ -20,50 +20,69 @@ const AllStages = -1
 // Result merges the result objects of the stages that are not parts. Later stages take precedence, except that
 // "warnings" are concatenated.
 func JobView(v *View, w *Watch, j *wire.Job, limit int) wire.JobView {
-	view := wire.JobView{Job: *j, Nickname: j.NicknameOrDefault(), Result: map[string]json.RawMessage{}}
-	for _, s := range allRecords[wire.Stage](v, w, tableStages, "told", j.ID) {
-		var part map[string]json.RawMessage
-		if s.Of == "" && json.Unmarshal(s.Result, &part) == nil {
-			mergeResult(view.Result, part)
-		}
-	}
-	if s := firstRecord[wire.Stage](v.txn, tableStages, "ready", j.ID); s != nil && j.Reason != "" {
-		if explained := v.withWaitReason(w, s); explained != s {
-			view.Reason = "stage " + s.Name + " " + explained.Reason
+	view := wire.JobView{Job: *j, Nickname: j.NicknameOrDefault(), Result: v.mergedResult(w, j.ID)}
+	ready := firstRecord[wire.Stage](v.txn, tableStages, "ready", j.ID)
+	if ready != nil && j.Reason != "" {
+		if explained := v.withWaitReason(w, ready); explained != ready { // a copy, so it has a better reason
+			view.Reason = "stage " + ready.Name + " " + explained.Reason
 		}
 	}
 	if limit == 0 {
 		view.Spec = "" // job lists do not need the job file, which may be long
 		return view
 	}
+
 	stages := v.Stages(w, j.ID)
-	parts := summary{}
 	for k, s := range stages {
 		stages[k] = v.withWaitReason(w, s)
 	}
-	if never := v.stageTooLarge(w, stages); never != "" {
-		view.Reason = never
+	if reason := v.stageTooLarge(w, stages); reason != "" {
+		view.Reason = reason
 	}
+
+	parts := summary{}
 	if limit > 0 {
 		stages = parts.countParts(stages)
 	}
-	view.Counts = map[wire.Status]int{}
 	view.Training = v.trainingView(w, stages)
+	view.Counts = map[wire.Status]int{}
 	for _, s := range stages {
 		view.Counts[s.Status]++
 	}
+
 	shown := stagesToShow(stages, limit)
 	view.LeftOut = len(stages) - len(shown)
 	for _, s := range shown {
-		sv := wire.StageView{Stage: *s}
-		if s.Waits > 0 && !s.Status.Final() {
-			sv.Reason = v.waitReason(s)
+		view.Stages = append(view.Stages, v.stageView(w, s, parts))
+	}
+	return view
+}
+
+// mergedResult merges the result objects of a job's stages, except those of parts.
+func (v *View) mergedResult(w *Watch, job string) map[string]json.RawMessage {
+	merged := map[string]json.RawMessage{}
+	stagesWithResult := allRecords[wire.Stage](v, w, tableStages, "told", job)
+	for _, s := range stagesWithResult {
+		if s.Of != "" {
+			continue
 		}
-		parts.addTo(&sv)
-		for _, k := range v.Tasks(w, j.ID, s.Name) {
-			sv.TaskList = append(sv.TaskList, *k)
+		var result map[string]json.RawMessage
+		if json.Unmarshal(s.Result, &result) == nil {
+			mergeResult(merged, result)
 		}
-		view.Stages = append(view.Stages, sv)
+	}
+	return merged
+}
+
+// stageView returns the user-facing view of a stage, with its tasks and the counts of its parts.
+func (v *View) stageView(w *Watch, s *wire.Stage, parts summary) wire.StageView {
+	view := wire.StageView{Stage: *s}
+	if s.Waits > 0 && !s.Status.Final() {
+		view.Reason = v.waitReason(s)
+	}
+	parts.addTo(&view)
+	for _, task := range v.Tasks(w, s.Job, s.Name) {
+		view.TaskList = append(view.TaskList, *task)
 	}
 	return view
 }
@@ -98,9 +117,9 @@ func stagesToShow(stages []*wire.Stage, limit int) []*wire.Stage {
 
 // waitReason names the first unfinished stage that s waits for.
 func (v *View) waitReason(s *wire.Stage) string {
-	for _, a := range s.After {
-		if before, ok := v.Stage(nil, s.Job, a); !ok || before.Status != wire.Done {
-			return "waits for stage " + a
+	for _, dependency := range s.After {
+		if before, ok := v.Stage(nil, s.Job, dependency); !ok || before.Status != wire.Done {
+			return "waits for stage " + dependency
 		}
 	}
 	return "waits for its parts"
@@ -109,9 +128,10 @@ func (v *View) waitReason(s *wire.Stage) string {
 // mergeResult adds a stage's result to the result of its job.
 func mergeResult(job, stage map[string]json.RawMessage) {
 	var earlier, added []string
-	both := json.Unmarshal(stage["warnings"], &added) == nil && json.Unmarshal(job["warnings"], &earlier) == nil
+	stageHasWarnings := json.Unmarshal(stage["warnings"], &added) == nil
+	bothHaveWarnings := stageHasWarnings && json.Unmarshal(job["warnings"], &earlier) == nil
 	maps.Copy(job, stage)
-	if both {
+	if bothHaveWarnings { // concatenate them instead of overwriting the earlier warnings
 		job["warnings"] = must(json.Marshal(append(earlier, added...)))
 	}
 }

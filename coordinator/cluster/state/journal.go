@@ -34,7 +34,7 @@ func (t *tx) appendJournal(c wire.AppendJournal) (string, *wire.Error) {
 	for _, e := range c.Entries {
 		j.Last++
 		j.TailBytes += int64(len(e.Data))
-		t.put(tableTails, &tailEntry{j.Name, j.Last, e})
+		t.put(tableTails, &tailEntry{Journal: j.Name, Seq: j.Last, JournalEntry: e})
 	}
 	t.put(tableJournals, &j)
 	return strconv.FormatUint(j.Last, 10), nil
@@ -44,29 +44,44 @@ func (t *tx) appendJournal(c wire.AppendJournal) (string, *wire.Error) {
 func (t *tx) sealJournal(c wire.SealJournal) (string, *wire.Error) {
 	j := journalOf(t.Txn, c.Journal)
 	s := c.Segment
-	first := slices.IndexFunc(j.Segments, func(old wire.JournalSegment) bool { return old.First == s.First })
-	last := slices.IndexFunc(j.Segments, func(old wire.JournalSegment) bool { return old.Last == s.Last })
-	switch {
-	case c.Revision != j.Revision:
+	if c.Revision != j.Revision {
 		return "", refuseWith(wire.CodeConflict, "journal %s has revision %d, not %d", j.Name, j.Revision, c.Revision)
-	case s.Records == "" || s.Last < s.First || s.Last > j.Last:
+	}
+	if s.Records == "" || s.Last < s.First || s.Last > j.Last {
 		return "", refuseWith(wire.CodeInvalid, "a segment %q from %d to %d; journal %s ends at %d", s.Records, s.First, s.Last, j.Name, j.Last)
-	case s.First == j.Sealed+1:
-		for ; j.Sealed < s.Last; j.Sealed++ {
-			e := firstRecord[tailEntry](t.Txn, tableTails, "id", j.Name, j.Sealed+1)
-			j.TailBytes -= int64(len(e.Data))
-			must(0, t.Delete(tableTails, e))
-		}
-		j.Segments = append(slices.Clip(j.Segments), s)
-	case first >= 0 && last >= 0:
-		t.supersede(j.Segments[first : last+1])
-		j.Segments = slices.Replace(slices.Clone(j.Segments), first, last+1, s)
-	default:
-		return "", refuseWith(wire.CodeInvalid, "journal %s has no segments from %d to %d", j.Name, s.First, s.Last)
+	}
+
+	if s.First == j.Sealed+1 {
+		t.sealTail(&j, s)
+	} else if err := t.replaceSegments(&j, s); err != nil {
+		return "", err
 	}
 	j.Revision++
 	t.put(tableJournals, &j)
 	return j.Name, nil
+}
+
+// sealTail deletes the oldest entries of a journal's tail, and appends the segment that now holds them.
+func (t *tx) sealTail(j *wire.Journal, s wire.JournalSegment) {
+	for j.Sealed < s.Last {
+		j.Sealed++
+		entry := firstRecord[tailEntry](t.Txn, tableTails, "id", j.Name, j.Sealed)
+		j.TailBytes -= int64(len(entry.Data))
+		t.remove(tableTails, entry)
+	}
+	j.Segments = append(slices.Clip(j.Segments), s) // existing views share the old slice, so append must copy it
+}
+
+// replaceSegments replaces consecutive segments of a journal with s, which must cover exactly the same entries.
+func (t *tx) replaceSegments(j *wire.Journal, s wire.JournalSegment) *wire.Error {
+	first := slices.IndexFunc(j.Segments, func(old wire.JournalSegment) bool { return old.First == s.First })
+	last := slices.IndexFunc(j.Segments, func(old wire.JournalSegment) bool { return old.Last == s.Last })
+	if first < 0 || last < 0 {
+		return refuseWith(wire.CodeInvalid, "journal %s has no segments from %d to %d", j.Name, s.First, s.Last)
+	}
+	t.supersede(j.Segments[first : last+1])
+	j.Segments = slices.Replace(slices.Clone(j.Segments), first, last+1, s)
+	return nil
 }
 
 // Journal returns a journal, which is empty if nothing was appended to it.

@@ -20,7 +20,7 @@ func (v *View) FindJob(w *Watch, ref string) (j *wire.Job, candidates []string) 
 		return named[0], nil
 	}
 	if j := firstRecord[wire.Job](v.txn, tableJobs, "nickname", ref); j != nil {
-		return v.FindJob(w, j.ID)
+		return v.FindJob(w, j.ID) // reads the job again, to add it to w
 	}
 	id, candidates := findPrefix(v, tableJobs, "id", ref, func(j *wire.Job) string { return j.ID })
 	if id == "" && candidates == nil {
@@ -115,12 +115,23 @@ type JobFilter struct {
 
 // matches reports whether a job passes the filter, ignoring Name. Search must be in lower case.
 func (f JobFilter) matches(j *wire.Job) bool {
-	if j.Submitted < f.Since || (f.Status != "" && j.Status != f.Status) || (f.Before > 0 && j.CreateIndex >= f.Before) || (f.Starred && !j.Marks.Starred) {
+	switch {
+	case j.Submitted < f.Since:
+		return false
+	case f.Status != "" && j.Status != f.Status:
+		return false
+	case f.Before > 0 && j.CreateIndex >= f.Before:
+		return false
+	case f.Starred && !j.Marks.Starred:
 		return false
 	}
-	has := func(text string) bool { return strings.Contains(strings.ToLower(text), f.Search) }
+
+	containsSearch := func(text string) bool { return strings.Contains(strings.ToLower(text), f.Search) }
+	if containsSearch(j.ID) || containsSearch(j.Marks.Note) || containsSearch(j.Marks.Nickname) {
+		return true
+	}
 	// A default nickname must match in full, since a substring would match unrelated jobs.
-	return has(j.ID) || has(j.Marks.Note) || has(j.Marks.Nickname) || (strings.Contains(f.Search, "-") && j.NicknameOrDefault() == f.Search)
+	return strings.Contains(f.Search, "-") && j.NicknameOrDefault() == f.Search
 }
 
 // clockSkew is the assumed maximum difference between the clocks of two leaders, in milliseconds.
@@ -138,10 +149,9 @@ func (v *View) JobsWith(w *Watch, f JobFilter, limit int) (found []*wire.Job) {
 		index = "status"
 		args = []any{string(f.Status)}
 	}
-	w.add(must(v.txn.Get(tableJobs, index, args...)).WatchCh())
-	w.add(v.dropped)
+
 	f.Search = strings.ToLower(f.Search)
-	it := must(v.txn.GetReverse(tableJobs, index, args...))
+	it := v.scanBackward(w, tableJobs, index, args...)
 	for r := it.Next(); r != nil && (limit == 0 || len(found) < limit); r = it.Next() {
 		j := r.(*wire.Job)
 		if j.Submitted < f.Since-clockSkew {

@@ -17,7 +17,7 @@ func (v *View) blobHealth() blobHealth {
 
 // putLostBlobs records the needed blobs of which no coordinator has a good copy.
 func (t *tx) putLostBlobs(c wire.LostBlobs) (string, *wire.Error) {
-	h := (&View{txn: t.Txn}).blobHealth()
+	h := t.view().blobHealth()
 	h.Lost = c
 	t.put(tableBlobHealth, &h)
 	return "", nil
@@ -25,7 +25,7 @@ func (t *tx) putLostBlobs(c wire.LostBlobs) (string, *wire.Error) {
 
 // putIncompleteBackup records an incomplete backup, unless a newer incomplete backup is already recorded.
 func (t *tx) putIncompleteBackup(c wire.PutBackup) (string, *wire.Error) {
-	h := (&View{txn: t.Txn}).blobHealth()
+	h := t.view().blobHealth()
 	if h.IncompleteBackup == nil || h.IncompleteBackup.Taken < c.Backup.Taken {
 		h.IncompleteBackup = &c.Backup
 		t.put(tableBlobHealth, &h)

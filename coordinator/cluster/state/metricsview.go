@@ -17,20 +17,22 @@ func (v *View) JobMetrics(w *Watch, j *wire.Job) wire.JobMetrics {
 		if s.Kind != stagekind.Train && s.Kind != stagekind.Trial {
 			continue
 		}
-		of := v.stageMetrics(w, s)
-		before := -1
+		metrics := v.stageMetrics(w, s)
+		earlierRung := -1 // index in m.Stages
 		if s.Kind == stagekind.Trial {
-			before = slices.IndexFunc(m.Stages, func(o wire.StageMetrics) bool { return o.Trial != nil && *o.Trial == *of.Trial })
+			earlierRung = slices.IndexFunc(m.Stages, func(other wire.StageMetrics) bool {
+				return other.Trial != nil && *other.Trial == *metrics.Trial
+			})
 		}
-		if before < 0 {
-			m.Stages = append(m.Stages, of)
+		if earlierRung < 0 {
+			m.Stages = append(m.Stages, metrics)
 			continue
 		}
-		if len(of.Epochs) == 0 { // the rung has no epochs yet
-			of.Epochs = m.Stages[before].Epochs
-			of.Best = m.Stages[before].Best
+		if len(metrics.Epochs) == 0 { // the rung has no epochs yet
+			metrics.Epochs = m.Stages[earlierRung].Epochs
+			metrics.Best = m.Stages[earlierRung].Best
 		}
-		m.Stages[before] = of
+		m.Stages[earlierRung] = metrics
 	}
 	return m
 }
@@ -40,15 +42,15 @@ func (v *View) stageMetrics(w *Watch, s *wire.Stage) wire.StageMetrics {
 	m := wire.StageMetrics{
 		Stage: s.Name, Kind: string(s.Kind), Of: s.Of, Status: s.Status, Reused: s.Reused, Epochs: v.Epochs(w, s),
 	}
-	var set wire.TrialSettings // also decodes a train stage, because TrialSettings embeds the training settings
-	if json.Unmarshal(s.Settings, &set) == nil {
-		m.Fold = set.Split.Fold
-		m.Planned = set.Train.MaxEpochs()
-		m.Length = set.Train.Length
+	var settings wire.TrialSettings // also decodes a train stage, because TrialSettings embeds the training settings
+	if json.Unmarshal(s.Settings, &settings) == nil {
+		m.Fold = settings.Split.Fold
+		m.Planned = settings.Train.MaxEpochs()
+		m.Length = settings.Train.Length
 	}
 	if s.Kind == stagekind.Trial {
-		m.Trial = &set.Number
-		m.Planned = set.Epochs
+		m.Trial = &settings.Number
+		m.Planned = settings.Epochs
 	}
 	if best := wire.BestEpoch(m.Epochs); best != nil {
 		m.Best = best.Epoch

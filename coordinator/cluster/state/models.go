@@ -11,7 +11,8 @@ import (
 
 // changeKey returns the index key that orders a model's history, oldest first.
 func changeKey(c *wire.ModelChange) []byte {
-	return append(append(textKey(c.Model), numberKey(c.Index)...), numberKey(uint64(c.Version))...)
+	key := append(textKey(c.Model), numberKey(c.Index)...)
+	return append(key, numberKey(uint64(c.Version))...)
 }
 
 func (t *tx) model(name string) *wire.Model {
@@ -34,10 +35,11 @@ func weightsInProduction(txn *memdb.Txn, model string) string {
 	if m == nil || m.Production == 0 {
 		return ""
 	}
-	if weights := versionOf(txn, model, m.Production).Weights; !isWrittenOff(txn, weights) {
-		return weights
+	weights := versionOf(txn, model, m.Production).Weights
+	if isWrittenOff(txn, weights) {
+		return ""
 	}
-	return ""
+	return weights
 }
 
 // putModel stores a changed copy of a model.
@@ -70,7 +72,13 @@ func (t *tx) appendChange(c wire.ModelChange) {
 
 // replayHistory replays a model's history to determine the current and past versions in production and staging.
 func (t *tx) replayHistory(model string) wire.VersionStages {
-	return wire.Replay(dereferenceChanges(listRecords[wire.ModelChange](nil, t.Txn, tableHistory, "id", model)))
+	return wire.Replay(t.history(model))
+}
+
+// history returns a model's changes, oldest first.
+func (t *tx) history(model string) []wire.ModelChange {
+	changes := listRecords[wire.ModelChange](nil, t.Txn, tableHistory, "id", model)
+	return dereferenceChanges(changes)
 }
 
 func dereferenceChanges(changes []*wire.ModelChange) []wire.ModelChange {

@@ -12,17 +12,17 @@ import (
 // putKey stores a coordinator's public signing key. Keys are never replaced, so that existing signatures remain
 // verifiable.
 func (t *tx) putKey(c wire.PutKey) (string, *wire.Error) {
-	k := c.Key
-	if len(k.Public) != ed25519.PublicKeySize || k.ID != wire.KeyID(k.Public) {
-		return "", refuseWith(wire.CodeInvalid, "key %q is not the id of an ed25519 key", k.ID)
+	key := c.Key
+	if len(key.Public) != ed25519.PublicKeySize || key.ID != wire.KeyID(key.Public) {
+		return "", refuseWith(wire.CodeInvalid, "key %q is not the id of an ed25519 key", key.ID)
 	}
-	if firstRecord[wire.SigningKey](t.Txn, tableKeys, "id", k.ID) != nil {
-		return "", refuseWith(wire.CodeConflict, "key %s is known", k.ID)
+	if firstRecord[wire.SigningKey](t.Txn, tableKeys, "id", key.ID) != nil {
+		return "", refuseWith(wire.CodeConflict, "key %s is known", key.ID)
 	}
-	k.CreateIndex = t.index
-	k.ModifyIndex = t.index
-	t.put(tableKeys, &k)
-	return k.ID, nil
+	key.CreateIndex = t.index
+	key.ModifyIndex = t.index
+	t.put(tableKeys, &key)
+	return key.ID, nil
 }
 
 // editModel sets or deletes an alias, or sets the notes of a version.
@@ -35,7 +35,8 @@ func (t *tx) editModel(c wire.SetModel) (string, *wire.Error) {
 		return "", refuseWith(wire.CodeInvalid, "neither an alias nor a note is given")
 	}
 	v := t.version(m.Name, c.Version)
-	if v == nil && (!c.Drop || c.Notes != nil) {
+	onlyDropsAlias := c.Drop && c.Notes == nil
+	if v == nil && !onlyDropsAlias {
 		return "", refuseUnknownVersion(m.Name, c.Version)
 	}
 	if c.Notes != nil {
@@ -48,9 +49,13 @@ func (t *tx) editModel(c wire.SetModel) (string, *wire.Error) {
 
 // setAlias points an alias to a version, or deletes it.
 func (t *tx) setAlias(m *wire.Model, c wire.SetModel) *wire.Error {
-	if err := wire.CheckAlias(c.Alias); err != nil && !c.AnyAlias && m.Aliases[c.Alias] == 0 {
-		return refuseWith(wire.CodeInvalid, "%v", err)
+	isNew := m.Aliases[c.Alias] == 0
+	if isNew && !c.AnyAlias {
+		if err := wire.CheckAlias(c.Alias); err != nil {
+			return refuseWith(wire.CodeInvalid, "%v", err)
+		}
 	}
+
 	aliases := maps.Clone(m.Aliases)
 	if aliases == nil {
 		aliases = map[string]int{}
@@ -83,9 +88,16 @@ func (t *tx) deleteVersion(c wire.DeleteVersion) (string, *wire.Error) {
 	if why := t.reasonToKeep(m, v); why != "" {
 		return "", refuseWith(wire.CodeConflict, "version %d of model %s %s", v.Version, m.Name, why)
 	}
-	must(0, t.Delete(tableVersions, v))
+	t.remove(tableVersions, v)
 	t.deleteQuestions(v)
-	t.appendChange(wire.ModelChange{Model: m.Name, Version: v.Version, What: wire.ChangeDeleted, From: v.Stage, Reason: c.Reason, External: v.External != nil})
+	t.appendChange(wire.ModelChange{
+		Model:    m.Name,
+		Version:  v.Version,
+		What:     wire.ChangeDeleted,
+		From:     v.Stage,
+		Reason:   c.Reason,
+		External: v.External != nil,
+	})
 	t.putModel(*m, func(m *wire.Model) {
 		if v.External != nil {
 			forgetExternal(m, v.Version)
@@ -113,8 +125,9 @@ func (t *tx) reasonToKeep(m *wire.Model, v *wire.ModelVersion) string {
 			return "has the alias " + alias
 		}
 	}
-	if c := firstRecord[wire.ModelVersion](t.Txn, tableVersions, "original", m.Name, uint64(v.Version)); c != nil {
-		return fmt.Sprintf("has the files of its copy %s@%d: delete that first", c.Model, c.Version)
+	copied := firstRecord[wire.ModelVersion](t.Txn, tableVersions, "original", m.Name, uint64(v.Version))
+	if copied != nil {
+		return fmt.Sprintf("has the files of its copy %s@%d: delete that first", copied.Model, copied.Version)
 	}
 	return ""
 }

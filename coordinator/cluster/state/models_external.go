@@ -17,22 +17,30 @@ func (t *tx) addVersion(c wire.AddVersion) (string, *wire.Error) {
 	if c.External.Source == "" {
 		return "", refuseWith(wire.CodeInvalid, "an external version of model %s needs a source", m.Name)
 	}
-	if of := c.External.Original; of != (wire.VersionRef{}) {
-		if original := t.version(of.Model, of.Version); original == nil || original.External != nil {
-			return "", refuseWith(wire.CodeNotFound, "model %s has no version %d from a pipeline", of.Model, of.Version)
+	if ref := c.External.Original; ref != (wire.VersionRef{}) {
+		original := t.version(ref.Model, ref.Version)
+		if original == nil || original.External != nil {
+			return "", refuseWith(wire.CodeNotFound, "model %s has no version %d from a pipeline", ref.Model, ref.Version)
 		}
 	}
 	if err := checkTags(c.Tags); err != nil {
 		return "", err
 	}
+
 	v := wire.ModelVersion{
-		Model: m.Name, Version: m.Versions + 1, Stage: wire.Development, Created: t.now, Notes: c.Notes, Tags: c.Tags, External: &c.External,
+		Model:    m.Name,
+		Version:  m.Versions + 1,
+		Stage:    wire.Development,
+		Created:  t.now,
+		Notes:    c.Notes,
+		Tags:     c.Tags,
+		External: &c.External,
 	}
 	t.putModel(*m, func(m *wire.Model) {
-		editExternal(m, func(*wire.ExternalVersions) {})
+		editExternal(m, noChange) // creates m.External, which derives LastTrained from Versions before it changes
 		m.Versions = v.Version
 	})
-	t.putVersion(v, func(*wire.ModelVersion) {})
+	t.putVersion(v, noChange)
 	t.appendChange(wire.ModelChange{Model: m.Name, Version: v.Version, What: wire.ChangeRegistered, To: v.Stage, External: true})
 	return strconv.Itoa(v.Version), nil
 }
@@ -50,18 +58,20 @@ func editExternal(m *wire.Model, change func(*wire.ExternalVersions)) {
 // listExternalIn lists an external version under the given stage, and removes it from other stages. Pass "" for a
 // deleted version.
 func listExternalIn(m *wire.Model, version int, stage wire.ModelStage) {
-	with := func(list []int, listed bool) []int {
-		list = slices.DeleteFunc(slices.Clone(list), func(n int) bool { return n == version })
-		if listed {
-			list = append(list, version)
-			slices.Sort(list)
-		}
-		return list
-	}
 	editExternal(m, func(e *wire.ExternalVersions) {
-		e.Production = with(e.Production, stage == wire.Production)
-		e.Staging = with(e.Staging, stage == wire.Staging)
+		e.Production = withMembership(e.Production, version, stage == wire.Production)
+		e.Staging = withMembership(e.Staging, version, stage == wire.Staging)
 	})
+}
+
+// withMembership returns a copy of a sorted list of versions that contains version if and only if isMember is true.
+func withMembership(versions []int, version int, isMember bool) []int {
+	versions = slices.DeleteFunc(slices.Clone(versions), func(n int) bool { return n == version })
+	if isMember {
+		versions = append(versions, version)
+		slices.Sort(versions)
+	}
+	return versions
 }
 
 // externalIn returns a model's external versions in the given stage, in ascending order. Only production and staging
@@ -109,7 +119,11 @@ func (t *tx) checkCopy(v *wire.ModelVersion) (failed string, err *wire.Error) {
 		return "evaluation", err
 	}
 	failed, err = t.checkGates(t.model(original.Model), original)
-	if err == nil || (failed == failedBaseline && (original.Model != v.Model || original.Stage == wire.Production)) {
+	if err == nil {
+		return "", nil
+	}
+	baselineApplies := original.Model == v.Model && original.Stage != wire.Production
+	if failed == failedBaseline && !baselineApplies {
 		return "", nil
 	}
 	return failed, refuseWith(err.Code, "version %d of model %s is a copy, and %s", v.Version, v.Model, err.Message)

@@ -15,8 +15,10 @@ const importReason = "imported from an MLflow server"
 func (t *tx) importModel(c wire.ImportModel) (string, *wire.Error) {
 	m := &wire.Model{Name: c.Model}
 	what := wire.ChangeCreated
-	err := t.checkFreeName(c.Model)
-	if c.CheckIndex != 0 {
+	var err *wire.Error
+	if c.CheckIndex == 0 { // the model is new
+		err = t.checkFreeName(c.Model)
+	} else {
 		what = wire.ChangeImported
 		m, err = t.checkImportable(c.Model, c.CheckIndex)
 	}
@@ -55,16 +57,23 @@ func (t *tx) importVersion(c wire.ImportVersion) (string, *wire.Error) {
 	if err != nil {
 		return "", err
 	}
-	stages := []wire.ModelStage{wire.Development, wire.Staging, wire.Production, wire.Archived}
-	if c.Version < 1 || c.External.Source == "" || c.External.Original != (wire.VersionRef{}) || !slices.Contains(stages, c.Stage) {
+	isCopy := c.External.Original != (wire.VersionRef{})
+	if c.Version < 1 || c.External.Source == "" || isCopy || !isModelStage(c.Stage) {
 		return "", refuseWith(wire.CodeInvalid, "an imported version of model %s needs a number, a stage and a source, and cannot be a copy", m.Name)
 	}
 	if err := checkTags(c.Tags); err != nil {
 		return "", err
 	}
+
 	v := wire.ModelVersion{Model: m.Name, Version: c.Version}
 	change := wire.ModelChange{
-		Model: m.Name, Version: c.Version, What: wire.ChangeRegistered, To: c.Stage, Reason: importReason, External: true, Imported: &c.Times,
+		Model:    m.Name,
+		Version:  c.Version,
+		What:     wire.ChangeRegistered,
+		To:       c.Stage,
+		Reason:   importReason,
+		External: true,
+		Imported: &c.Times,
 	}
 	if old := t.version(m.Name, c.Version); old != nil {
 		v = *old
@@ -76,6 +85,7 @@ func (t *tx) importVersion(c wire.ImportVersion) (string, *wire.Error) {
 	if v.ModifyIndex != c.CheckIndex {
 		return "", refuseWith(wire.CodeConflict, "version %d of model %s has changed", c.Version, m.Name)
 	}
+
 	t.putModel(*m, func(m *wire.Model) {
 		listExternalIn(m, c.Version, c.Stage) // must run before Versions changes, since it derives LastTrained from Versions
 		m.Versions = max(m.Versions, c.Version)
@@ -94,6 +104,9 @@ func (t *tx) importVersion(c wire.ImportVersion) (string, *wire.Error) {
 // wasAssigned reports whether a model has ever had the given version number. Imports can leave unused numbers below
 // Model.Versions.
 func (t *tx) wasAssigned(m *wire.Model, version int) bool {
-	return version <= m.Versions && slices.ContainsFunc(listRecords[wire.ModelChange](nil, t.Txn, tableHistory, "id", m.Name),
-		func(c *wire.ModelChange) bool { return c.Version == version })
+	if version > m.Versions {
+		return false
+	}
+	history := listRecords[wire.ModelChange](nil, t.Txn, tableHistory, "id", m.Name)
+	return slices.ContainsFunc(history, func(c *wire.ModelChange) bool { return c.Version == version })
 }

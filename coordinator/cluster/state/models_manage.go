@@ -21,7 +21,7 @@ func (t *tx) createModel(c wire.CreateModel) (string, *wire.Error) {
 	if err := checkTags(c.Tags); err != nil {
 		return "", err
 	}
-	t.putModel(wire.Model{Name: c.Model, Description: c.Description, Tags: c.Tags}, func(*wire.Model) {})
+	t.putModel(wire.Model{Name: c.Model, Description: c.Description, Tags: c.Tags}, noChange)
 	t.appendChange(wire.ModelChange{Model: c.Model, What: wire.ChangeCreated})
 	return c.Model, nil
 }
@@ -85,10 +85,13 @@ func (t *tx) deleteModel(c wire.DeleteModel) (string, *wire.Error) {
 // describes the rejected operation in the error.
 func (t *tx) checkUntrained(name, wanted string) (*wire.Model, *wire.Error) {
 	m, err := t.checkModel(name, 0)
-	if err == nil && m.LastTrained() > 0 {
+	if err != nil {
+		return nil, err
+	}
+	if m.LastTrained() > 0 {
 		return nil, refuseWith(wire.CodeConflict, "pipelines have registered versions of model %s, so it is not %s", name, wanted)
 	}
-	return m, err
+	return m, nil
 }
 
 // dropModel deletes a model with its versions and history, and returns the deleted versions and history.
@@ -96,12 +99,12 @@ func (t *tx) dropModel(m *wire.Model) ([]*wire.ModelVersion, []*wire.ModelChange
 	versions := listRecords[wire.ModelVersion](nil, t.Txn, tableVersions, "id", m.Name)
 	history := listRecords[wire.ModelChange](nil, t.Txn, tableHistory, "id", m.Name)
 	for _, v := range versions {
-		must(0, t.Delete(tableVersions, v))
+		t.remove(tableVersions, v)
 	}
 	for _, c := range history {
-		must(0, t.Delete(tableHistory, c))
+		t.remove(tableHistory, c)
 	}
-	must(0, t.Delete(tableModels, m))
+	t.remove(tableModels, m)
 	return versions, history
 }
 
@@ -112,6 +115,7 @@ func (t *tx) tagModel(c wire.TagModel) (string, *wire.Error) {
 	if err != nil {
 		return "", err
 	}
+	// If withTag fails, the error discards the transaction, so the oversized tags are never committed.
 	if c.Version == 0 {
 		t.putModel(*m, func(m *wire.Model) { m.Tags, err = withTag(m.Tags, c.Key, c.Value) })
 		return m.Name, err

@@ -19,21 +19,28 @@ func (t *tx) moveModel(p wire.Promote) *wire.Error {
 	if p.Rollback {
 		return t.rollBackModel(p)
 	}
-	v, passed, err := t.checkPromotion(p)
+	v, overridden, err := t.checkPromotion(p)
 	if err != nil {
 		return err
 	}
 	if p.ArchiveExternal {
 		t.archiveExternal(p)
 	}
-	switch c := (wire.ModelChange{What: moveName(p.Stage), To: p.Stage, Reason: p.Reason, Passed: passed}); {
-	case v.Stage == p.Stage:
-	case v.External != nil:
-		t.moveExternal(v, c)
-	default:
-		t.moveVersion(v, c)
+	if v.Stage == p.Stage {
+		return nil
+	}
+
+	change := wire.ModelChange{What: moveName(p.Stage), To: p.Stage, Reason: p.Reason, Passed: overridden}
+	if v.External != nil {
+		t.moveExternal(v, change)
+	} else {
+		t.moveVersion(v, change)
 	}
 	return nil
+}
+
+func isModelStage(stage wire.ModelStage) bool {
+	return stage == wire.Development || stage == wire.Staging || stage == wire.Production || stage == wire.Archived
 }
 
 // moveName returns the name that the history records for a move to a stage.
@@ -43,14 +50,14 @@ func moveName(to wire.ModelStage) string {
 		return wire.ChangeArchived
 	case wire.Development:
 		return wire.ChangeReturned
-	case wire.Staging, wire.Production:
+	default:
+		return wire.ChangePromoted
 	}
-	return wire.ChangePromoted
 }
 
 // checkPromotion returns the version to move, or an error if the move is not allowed. If an admin forces the move, it
 // also returns the names of the failed gates that are overridden.
-func (t *tx) checkPromotion(p wire.Promote) (v *wire.ModelVersion, passed string, err *wire.Error) {
+func (t *tx) checkPromotion(p wire.Promote) (v *wire.ModelVersion, overridden string, err *wire.Error) {
 	m, err := t.checkModel(p.Model, p.CheckIndex)
 	if err != nil {
 		return nil, "", err
@@ -62,12 +69,13 @@ func (t *tx) checkPromotion(p wire.Promote) (v *wire.ModelVersion, passed string
 	if err := t.checkUnattended(v, p.Unattended); err != nil {
 		return nil, "", err
 	}
+
 	switch {
 	case p.Force && !p.Admin:
 		return nil, "", refuseWith(wire.CodeDenied, "only an admin may pass over gates: name the admin token with --token-file or COHORT_TOKEN")
 	case p.Force && strings.TrimSpace(p.Reason) == "":
 		return nil, "", refuseWith(wire.CodeInvalid, "passing over gates needs a reason, which is kept")
-	case !slices.Contains([]wire.ModelStage{wire.Development, wire.Staging, wire.Production, wire.Archived}, p.Stage):
+	case !isModelStage(p.Stage):
 		return nil, "", refuseWith(wire.CodeInvalid, "stage %q is unknown; known: development, staging, production, archived", p.Stage)
 	case v.Stage == p.Stage:
 		return v, "", nil
@@ -76,18 +84,21 @@ func (t *tx) checkPromotion(p wire.Promote) (v *wire.ModelVersion, passed string
 	case p.Stage != wire.Production:
 		return v, "", nil
 	}
+
+	// Only a move into production is subject to gates.
+	var failedGates string
 	if v.External != nil {
-		passed, err = t.checkCopy(v)
+		failedGates, err = t.checkCopy(v)
 	} else {
 		if err := refuseWithoutWeights(v); err != nil {
 			return nil, "", err
 		}
-		passed, err = t.checkGates(m, v)
+		failedGates, err = t.checkGates(m, v)
 	}
 	if err != nil && !p.Force {
 		return nil, "", err
 	}
-	return v, passed, nil
+	return v, failedGates, nil
 }
 
 // failedBaseline is reported in place of a gate's name if a version was not evaluated against the current production
@@ -168,6 +179,7 @@ func (t *tx) moveVersion(v *wire.ModelVersion, c wire.ModelChange) {
 	c.Model = v.Model
 	c.Version = v.Version
 	c.From = v.Stage
+
 	switch c.To {
 	case wire.Production:
 		c.Before = m.Production
@@ -175,10 +187,11 @@ func (t *tx) moveVersion(v *wire.ModelVersion, c wire.ModelChange) {
 		t.moveDisplaced(m.Name, m.Production, wire.Archived)
 	case wire.Staging:
 		t.moveDisplaced(m.Name, m.Staging, wire.Development)
-	case wire.Development, wire.Archived:
+	case wire.Development, wire.Archived: // these stages hold any number of versions
 	}
 	t.putVersion(*v, func(v *wire.ModelVersion) { v.Stage = c.To })
 	t.appendChange(c)
+
 	replayed := t.replayHistory(m.Name)
 	t.putModel(*t.model(m.Name), func(m *wire.Model) {
 		m.Production = replayed.Production()

@@ -23,11 +23,14 @@ func (t *tx) recordModel(s *wire.Stage, c *wire.TaskResult) *wire.Error {
 	if s.Kind != stagekind.Register && s.Kind != stagekind.Starter {
 		return refuseWith(wire.CodeInvalid, "stage %s/%s is of kind %s: only register makes a version of a model", s.Job, s.Name, s.Kind)
 	}
-	n, err := t.registerVersion(s, c)
-	if err == nil && s.Kind == stagekind.Register { // a job's result names the version that the job has trained
-		c.Result = withVersion(c.Result, c.Version.Model, n)
+	number, err := t.registerVersion(s, c)
+	if err != nil {
+		return err
 	}
-	return err
+	if s.Kind == stagekind.Register { // a job's result names the version that the job has trained
+		c.Result = withVersion(c.Result, c.Version.Model, number)
+	}
+	return nil
 }
 
 // putEvaluation stores an evaluation and checks the stage's gates. The compared weights must be the stage's inputs, so
@@ -86,24 +89,34 @@ func (t *tx) registerVersion(s *wire.Stage, c *wire.TaskResult) (version int, re
 	if refused := t.checkVersion(s, &v, settings.Name); refused != nil {
 		return 0, refused
 	}
+
 	v.Job = s.Job
 	v.Evaluation = ""
 	v.AUC = 0
-	if e := firstRecord[wire.Evaluation](t.Txn, tableEvaluations, "id", s.Job+"/"+settings.Evaluation); e != nil && e.Candidate == v.Weights && e.Model == v.Model {
-		v.Evaluation = e.ID
-		v.AUC = e.Of.AUC
+	evaluation := firstRecord[wire.Evaluation](t.Txn, tableEvaluations, "id", s.Job+"/"+settings.Evaluation)
+	if evaluation != nil && evaluation.Candidate == v.Weights && evaluation.Model == v.Model {
+		v.Evaluation = evaluation.ID
+		v.AUC = evaluation.Of.AUC
 	}
-	if old := firstRecord[wire.ModelVersion](t.Txn, tableVersions, "manifest", v.Model, v.Manifest); old != nil {
-		if old.Stage != wire.Production {
-			// Update the evaluation, except for the production version. That version would be compared with itself, so
-			// it keeps the evaluation that it was promoted with.
-			t.putVersion(*old, func(o *wire.ModelVersion) {
-				o.Evaluation = v.Evaluation
-				o.AUC = v.AUC
-			})
-		}
-		return old.Version, nil
+
+	existing := firstRecord[wire.ModelVersion](t.Txn, tableVersions, "manifest", v.Model, v.Manifest)
+	if existing == nil {
+		v.CourseSettings = settings.CourseSettings
+		return t.addTrainedVersion(v), nil
 	}
+	// Update the evaluation, except for the production version. That version would be compared with itself, so it keeps
+	// the evaluation that it was promoted with.
+	if existing.Stage != wire.Production {
+		t.putVersion(*existing, func(updated *wire.ModelVersion) {
+			updated.Evaluation = v.Evaluation
+			updated.AUC = v.AUC
+		})
+	}
+	return existing.Version, nil
+}
+
+// addTrainedVersion stores v as the next version of its model, and returns its number. It creates the model if necessary.
+func (t *tx) addTrainedVersion(v wire.ModelVersion) int {
 	m := wire.Model{Name: v.Model}
 	if old := t.model(v.Model); old != nil {
 		m = *old
@@ -115,16 +128,16 @@ func (t *tx) registerVersion(s *wire.Stage, c *wire.TaskResult) (version int, re
 	v.Meta = wire.Meta{}
 	v.Tags = nil
 	v.External = nil
-	v.CourseSettings = settings.CourseSettings
+
 	t.putModel(m, func(m *wire.Model) {
 		m.Versions = v.Version
 		if m.External != nil {
 			editExternal(m, func(e *wire.ExternalVersions) { e.LastTrained = v.Version })
 		}
 	})
-	t.putVersion(v, func(*wire.ModelVersion) {})
+	t.putVersion(v, noChange)
 	t.appendChange(wire.ModelChange{Model: v.Model, Version: v.Version, What: wire.ChangeRegistered, To: v.Stage})
-	return v.Version, nil
+	return v.Version
 }
 
 // checkVersion returns an error unless a version matches the stage's settings and inputs, and has a valid signature
@@ -148,11 +161,11 @@ func (t *tx) checkVersion(s *wire.Stage, v *wire.ModelVersion, name string) *wir
 
 // withVersion returns a stage's result with the model's name and the version number added.
 func withVersion(result json.RawMessage, model string, version int) json.RawMessage {
-	all := map[string]json.RawMessage{}
-	if json.Unmarshal(result, &all) != nil || all == nil {
-		all = map[string]json.RawMessage{}
+	var fields map[string]json.RawMessage
+	if err := json.Unmarshal(result, &fields); err != nil || fields == nil { // the result is not a JSON object
+		fields = map[string]json.RawMessage{}
 	}
-	all["model"] = must(json.Marshal(model))
-	all["version"] = must(json.Marshal(version))
-	return must(json.Marshal(all))
+	fields["model"] = must(json.Marshal(model))
+	fields["version"] = must(json.Marshal(version))
+	return must(json.Marshal(fields))
 }

@@ -26,7 +26,8 @@ func (t *tx) recordRollback(model string, version int, reason string) {
 	}
 	t.dropRollbacks(model, func(r wire.Rollback) bool { return r.Version == version })
 	t.putModel(*t.model(model), func(m *wire.Model) {
-		m.Rollbacks = append(slices.Clone(m.Rollbacks), wire.Rollback{Version: version, WeightsHash: v.WeightsHash, Reason: reason})
+		rollback := wire.Rollback{Version: version, WeightsHash: v.WeightsHash, Reason: reason}
+		m.Rollbacks = append(slices.Clone(m.Rollbacks), rollback)
 	})
 }
 
@@ -58,24 +59,38 @@ func (t *tx) dropRollbacks(model string, drop func(wire.Rollback) bool) {
 // versions that were in production before the change. Forcing an earlier version back into production also counts as a
 // rollback.
 func (t *tx) trackProduction(c wire.ModelChange, past []int) {
-	back := c.What == wire.ChangeRolledBack || (c.Passed != "" && c.Version < c.Before && slices.Contains(past, c.Version))
-	t.readmitVersion(c.Model, c.Version, back)
-	for k := len(past) - 1; back && k >= 0 && past[k] != c.Version; k-- {
-		t.recordRollback(c.Model, past[k], c.Reason)
+	wasForced := c.Passed != ""
+	isEarlierVersion := c.Version < c.Before && slices.Contains(past, c.Version)
+	isRollback := c.What == wire.ChangeRolledBack || (wasForced && isEarlierVersion)
+	t.readmitVersion(c.Model, c.Version, isRollback)
+	if !isRollback {
+		return
+	}
+
+	// Every version that went into production after the target is rolled back.
+	for _, version := range slices.Backward(past) {
+		if version == c.Version {
+			break
+		}
+		t.recordRollback(c.Model, version, c.Reason)
 	}
 }
 
 // trackTraffic updates the rollback records when traffic moves. A canary that loses all its traffic counts as rolled
 // back, even without an explicit rollback.
 func (t *tx) trackTraffic(m trafficMove, c wire.MoveTraffic) {
-	to := wire.Deployment{Routes: m.routes}
-	for _, r := range m.routes {
-		if r.Percent > m.from.Share(r.Version) && r.Version != m.from.Base() {
+	before := m.from
+	after := wire.Deployment{Routes: m.routes}
+	for _, r := range after.Routes {
+		gainsTraffic := r.Percent > before.Share(r.Version)
+		if gainsTraffic && r.Version != before.Base() {
 			t.readmitVersion(c.Model, r.Version, c.Rollback)
 		}
 	}
-	for _, r := range m.from.Routes {
-		if to.Share(r.Version) == 0 && (c.Rollback || r.Version == m.from.Next) {
+	for _, r := range before.Routes {
+		losesAllTraffic := after.Share(r.Version) == 0
+		isCanary := r.Version == before.Next
+		if losesAllTraffic && (c.Rollback || isCanary) {
 			t.recordRollback(c.Model, r.Version, rollbackReason(c))
 		}
 	}
@@ -85,7 +100,7 @@ func (t *tx) trackTraffic(m trafficMove, c wire.MoveTraffic) {
 // featurelevel.Safeguards. It misses canaries that never reached production, because they are not in the history.
 func (t *tx) recordEarlierRollbacks() {
 	for _, m := range listRecords[wire.Model](nil, t.Txn, tableModels, "id") {
-		history := dereferenceChanges(listRecords[wire.ModelChange](nil, t.Txn, tableHistory, "id", m.Name))
+		history := t.history(m.Name)
 		for k, c := range history {
 			if c.To == wire.Production && !c.External {
 				t.trackProduction(c, wire.Replay(history[:k]).Past)

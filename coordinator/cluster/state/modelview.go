@@ -36,30 +36,33 @@ func (v *View) VersionNamed(w *Watch, model, name string) (*wire.ModelVersion, b
 	if !ok {
 		return nil, false
 	}
-	n := m.Aliases[name]
-	trained := m.LastTrained() > 0
-	switch stage := wire.ModelStage(name); {
-	case stage == wire.Production && trained:
-		n = m.Production
-	case stage == wire.Staging && trained:
-		n = m.Staging
-	case n == 0 && len(externalIn(m, stage)) > 0:
-		n = slices.Max(externalIn(m, stage))
+
+	number := m.Aliases[name] // 0 unless name is an alias
+	hasPipelineVersions := m.LastTrained() > 0
+	stage := wire.ModelStage(name)
+	externalInStage := externalIn(m, stage)
+	switch {
+	case stage == wire.Production && hasPipelineVersions:
+		number = m.Production
+	case stage == wire.Staging && hasPipelineVersions:
+		number = m.Staging
+	case number == 0 && len(externalInStage) > 0:
+		number = slices.Max(externalInStage)
 	case name == wire.Latest:
-		for _, version := range v.Versions(w, model) {
-			if version.External == nil || !trained {
-				n = version.Version
+		for _, version := range v.Versions(w, model) { // oldest first, so the last match wins
+			if version.External == nil || !hasPipelineVersions {
+				number = version.Version
 			}
 		}
 	default:
-		if number, err := strconv.Atoi(name); err == nil {
-			n = number
+		if parsed, err := strconv.Atoi(name); err == nil {
+			number = parsed
 		}
 	}
-	if n <= 0 {
+	if number <= 0 {
 		return nil, false
 	}
-	return v.Version(w, model, n)
+	return v.Version(w, model, number)
 }
 
 // Evaluation finds an evaluation by "JOB/STAGE".
@@ -73,8 +76,9 @@ func (v *View) productionLineage(s *wire.Stage) *wire.Lineage {
 	if !ok {
 		return nil
 	}
-	t := &tx{Txn: v.txn}
-	version := t.version(model, t.baselineVersion(model, s.Resolved["production"]))
+	readOnly := &tx{Txn: v.txn}
+	baseline := readOnly.baselineVersion(model, s.Resolved["production"])
+	version := readOnly.version(model, baseline)
 	if version == nil {
 		return nil
 	}

@@ -19,41 +19,50 @@ const (
 
 // Attention returns the items that need a user's attention at the given time (Unix milliseconds), newest first.
 func (v *View) Attention(w *Watch, now int64) []wire.Attention {
-	all := v.failedJobs(w, now)
+	items := v.failedJobs(w, now)
 	for _, m := range v.Models(w) {
-		if a, ok := v.waitingVersion(w, m); ok {
-			all = append(slices.DeleteFunc(all, func(failed wire.Attention) bool { return failed.Model == "" && failed.Job == a.Job }), a)
+		versionItem, ok := v.waitingVersion(w, m)
+		if !ok {
+			continue
 		}
+		// The version's item replaces the item of the failed job that registered the version.
+		items = slices.DeleteFunc(items, func(item wire.Attention) bool { return item.Model == "" && item.Job == versionItem.Job })
+		items = append(items, versionItem)
 	}
-	slices.SortStableFunc(all, func(a, b wire.Attention) int { return cmp.Compare(b.Since, a.Since) })
-	return all
+	slices.SortStableFunc(items, func(a, b wire.Attention) int { return cmp.Compare(b.Since, a.Since) })
+	return items
 }
 
 // failedJobs returns the recent failed jobs that were neither dismissed nor followed by a successful or active run of
 // the same name.
 func (v *View) failedJobs(w *Watch, now int64) []wire.Attention {
-	found := []wire.Attention{}
-	seen := map[string]bool{}
+	items := []wire.Attention{}
+	seenNames := map[string]bool{}
 	for _, j := range v.JobsWith(w, JobFilter{Status: wire.Failed}, maxFailures) {
-		if seen[j.Name] {
+		if seenNames[j.Name] {
 			continue
 		}
-		seen[j.Name] = true
-		if j.Marks.Dismissed || now-j.Ended > failureAge {
+		seenNames[j.Name] = true
+		if j.Marks.Dismissed || now-j.Ended > failureAge || v.hasLaterRun(w, j) {
 			continue
 		}
-		overtaken := slices.ContainsFunc(v.JobsNamed(w, j.Name, maxLaterRuns), func(later *wire.Job) bool {
-			return later.CreateIndex > j.CreateIndex && later.Status != wire.Stopped
-		})
-		if !overtaken {
-			a := wire.Attention{Kind: wire.JobFailed, Job: j.ID, Reason: j.Reason, Since: j.Ended}
-			if slices.ContainsFunc(v.Stages(nil, j.ID), func(s *wire.Stage) bool { return s.Cause == wire.CauseGate }) {
-				a.Kind = wire.JobRefused
-			}
-			found = append(found, a)
+
+		item := wire.Attention{Kind: wire.JobFailed, Job: j.ID, Reason: j.Reason, Since: j.Ended}
+		failedAtGate := slices.ContainsFunc(v.Stages(nil, j.ID), func(s *wire.Stage) bool { return s.Cause == wire.CauseGate })
+		if failedAtGate {
+			item.Kind = wire.JobRefused
 		}
+		items = append(items, item)
 	}
-	return found
+	return items
+}
+
+// hasLaterRun reports whether a job with the same name was submitted after j and was not stopped.
+func (v *View) hasLaterRun(w *Watch, j *wire.Job) bool {
+	runs := v.JobsNamed(w, j.Name, maxLaterRuns)
+	return slices.ContainsFunc(runs, func(run *wire.Job) bool {
+		return run.CreateIndex > j.CreateIndex && run.Status != wire.Stopped
+	})
 }
 
 // waitingVersion reports whether a model's newest pipeline version needs attention, and why.
@@ -63,25 +72,38 @@ func (v *View) waitingVersion(w *Watch, m *wire.Model) (wire.Attention, bool) {
 		return wire.Attention{}, false
 	}
 	d, deployed := v.Deployment(w, m.Name)
-	if j, ok := v.Job(w, version.Job); !ok || j.Marks.Dismissed || !j.Status.Final() || (deployed && d.Next == version.Version) {
-		return wire.Attention{}, false // the job was dismissed, or the job or the rollout is still in progress
+	j, ok := v.Job(w, version.Job)
+	if !ok || j.Marks.Dismissed || !j.Status.Final() {
+		return wire.Attention{}, false
 	}
-	a := wire.Attention{Kind: wire.Promotable, Job: version.Job, Model: m.Name, Version: version.Version, Reason: "it passes its gates", Since: version.Created}
+	if deployed && d.Next == version.Version {
+		return wire.Attention{}, false // the rollout is still in progress
+	}
+
+	a := wire.Attention{
+		Kind:    wire.Promotable,
+		Job:     version.Job,
+		Model:   m.Name,
+		Version: version.Version,
+		Reason:  "it passes its gates",
+		Since:   version.Created,
+	}
 	e, evaluated := v.Evaluation(w, version.Evaluation)
 	// This version belongs to the latest rollout if its serve job was submitted at or after d.Started.
-	replicas := v.JobsNamed(w, wire.ServeName(m.Name, version.Version), 1)
-	takenBack := deployed && d.Status == wire.RolledBack && len(replicas) > 0 && replicas[0].Submitted >= d.Started
-	rolledBack := m.RefuseRolledBack(version)
+	serveJobs := v.JobsNamed(w, wire.ServeName(m.Name, version.Version), 1)
+	isInLatestRollout := deployed && len(serveJobs) > 0 && serveJobs[0].Submitted >= d.Started
+	wasJustRolledBack := isInLatestRollout && d.Status == wire.RolledBack
+	earlierRollback := m.RefuseRolledBack(version)
 	switch {
-	case takenBack && !d.Undone:
+	case wasJustRolledBack && !d.Undone:
 		return wire.Attention{}, false // a user rolled it back
-	case takenBack:
+	case wasJustRolledBack:
 		a.Kind = wire.TrafficTakenBack
 		a.Reason = d.Reason
 		a.Since = d.Moved
-	case rolledBack != nil:
+	case earlierRollback != nil:
 		a.Kind = wire.NotPromoted
-		a.Reason = rolledBack.Message
+		a.Reason = earlierRollback.Message
 	case version.Starter:
 		return wire.Attention{}, false // it has no gates, and a failed deployment fails its job
 	case !evaluated:
@@ -103,6 +125,8 @@ func (v *View) waitingVersion(w *Watch, m *wire.Model) (wire.Attention, bool) {
 
 // JobsUnderWay lists the running jobs and then the pending jobs, each newest first. It excludes serve jobs.
 func (v *View) JobsUnderWay(w *Watch) []*wire.Job {
-	open := append(v.JobsWith(w, JobFilter{Status: wire.Running}, 0), v.JobsWith(w, JobFilter{Status: wire.Pending}, 0)...)
-	return slices.DeleteFunc(open, func(j *wire.Job) bool { return j.Kind == string(stagekind.Serve) })
+	jobs := v.JobsWith(w, JobFilter{Status: wire.Running}, 0)
+	pending := v.JobsWith(w, JobFilter{Status: wire.Pending}, 0)
+	jobs = append(jobs, pending...)
+	return slices.DeleteFunc(jobs, func(j *wire.Job) bool { return j.Kind == string(stagekind.Serve) })
 }

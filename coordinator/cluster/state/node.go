@@ -19,6 +19,7 @@ func (t *tx) registerNode(c wire.RegisterNode) (string, *wire.Error) {
 		t.noteInterrupted(old)
 		t.releaseNode(n.ID, wire.CauseNode)
 	}
+
 	n.Status = wire.NodeReady
 	n.Reason = ""
 	n.CreateIndex = t.index
@@ -26,17 +27,21 @@ func (t *tx) registerNode(c wire.RegisterNode) (string, *wire.Error) {
 	if old != nil {
 		n.CreateIndex = old.CreateIndex
 	}
-	if t.level() < featurelevel.Safeguards { // coordinators that run the previous release would not store the GPUs' compute capabilities
+	wasDraining := old != nil && old.Session == n.Session && old.Status == wire.NodeDraining
+	if wasDraining && t.level() >= featurelevel.StageVersions {
+		n.Status = old.Status
+		n.Reason = old.Reason
+	}
+
+	// Clear the fields that coordinators of the previous release would not store.
+	if t.level() < featurelevel.Safeguards {
 		n.GPUs = slices.Clone(n.GPUs)
 		for k := range n.GPUs {
 			n.GPUs[k].Capability = 0
 		}
 	}
 	if t.level() < featurelevel.StageVersions {
-		n.Stages = nil // coordinators that run the previous release would not store the stage versions
-	} else if old != nil && old.Session == n.Session && old.Status == wire.NodeDraining {
-		n.Status = old.Status
-		n.Reason = old.Reason
+		n.Stages = nil
 	}
 	if t.level() < featurelevel.WorkerHealth {
 		t.put(tableNodes, withoutHealth(n))
@@ -60,7 +65,8 @@ func (t *tx) nodeStatus(c wire.SetNodeStatus) (string, *wire.Error) {
 	if c.Status == wire.NodeDown {
 		t.noteInterrupted(n)
 	}
-	t.setNode(*t.node(n.ID), func(n *wire.Node) {
+	current := t.node(n.ID) // noteInterrupted may have replaced the record
+	t.setNode(*current, func(n *wire.Node) {
 		n.Status = c.Status
 		n.Reason = c.Reason
 	})
@@ -78,14 +84,14 @@ func (t *tx) releaseNode(id string, cause wire.Cause) {
 // releaseTasksOf sends a node's tasks of the selected stages back to pending. text is added to their reasons.
 func (t *tx) releaseTasksOf(id string, cause wire.Cause, text string, selects func(*wire.Stage) bool) {
 	changed := stageSet{}
-	for _, k := range listRecords[wire.Task](nil, t.Txn, tableTasks, "node", id) {
-		current := t.task(k.ID)
+	for _, task := range listRecords[wire.Task](nil, t.Txn, tableTasks, "node", id) {
+		current := t.task(task.ID)
 		if current.Status != wire.Running || current.Node != id {
 			continue // the task was released together with another member of its gang
 		}
-		if s := t.stage(k.Job, k.Stage); selects(s) {
+		if s := t.stage(task.Job, task.Stage); selects(s) {
 			t.returnToPending(current, s, cause, text)
-			changed.add(k)
+			changed.add(task)
 		}
 	}
 	t.advanceStages(changed)

@@ -30,7 +30,8 @@ func (t *tx) putWithHealth(n wire.Node, old *wire.Node) {
 		n.Health.Interrupted = nil
 	}
 	isRestart := old != nil && old.Process != n.Process
-	if s := n.Health.Suspension; isRestart && s != nil && s.Evidence != wire.EvidenceSuspicion {
+	suspension := n.Health.Suspension
+	if isRestart && suspension != nil && suspension.Evidence != wire.EvidenceSuspicion {
 		t.endSuspension(&n.Health)
 	}
 	t.put(tableNodes, &n)
@@ -49,8 +50,8 @@ func (t *tx) noteInterrupted(n *wire.Node) {
 		return
 	}
 	var held []string
-	for _, k := range listRecords[wire.Task](nil, t.Txn, tableTasks, "node", n.ID) {
-		held = append(held, k.ID)
+	for _, task := range listRecords[wire.Task](nil, t.Txn, tableTasks, "node", n.ID) {
+		held = append(held, task.ID)
 	}
 	t.setNode(*n, func(n *wire.Node) { n.Health.Interrupted = held })
 }

@@ -52,30 +52,40 @@ func (t *tx) suspendNode(c wire.SuspendNode) (string, *wire.Error) {
 // suspend suspends a worker, and releases the tasks that must not continue there. If it returns an error, it has changed
 // nothing.
 func (t *tx) suspend(n *wire.Node, f wire.NodeFault) *wire.Error {
-	if refused := checkSuspension(n, f.Evidence, listRecords[wire.Node](nil, t.Txn, tableNodes, "id")); refused != nil {
+	nodes := listRecords[wire.Node](nil, t.Txn, tableNodes, "id")
+	if refused := checkSuspension(n, f.Evidence, nodes); refused != nil {
 		return refused
 	}
-	t.setNode(*n, func(n *wire.Node) {
-		h := &n.Health
-		if h.Suspension == nil {
-			if !t.isRecent(h.Returned) {
-				h.Suspensions = 0
-			}
-			h.Suspensions++
-		}
-		h.Strikes = 0
-		h.Suspension = &wire.Suspension{NodeFault: f, Since: t.now}
-		if f.Evidence != wire.EvidenceProof {
-			h.Suspension.Until = t.now + min(int64(firstSuspension)<<min(h.Suspensions-1, 10), MaxSuspension)
-		}
-	})
+	t.setNode(*n, func(n *wire.Node) { t.beginSuspension(&n.Health, f) })
+
+	reason := "worker " + n.ID + " is suspended: " + f.Reason
 	if f.Evidence == wire.EvidenceProof {
-		t.discardTrainingOn(n.ID, "training restarts from scratch, because worker "+n.ID+" is suspended: "+f.Reason)
+		t.discardTrainingOn(n.ID, "training restarts from scratch, because "+reason)
 	}
-	t.releaseTasksOf(n.ID, wire.CauseNode, "worker "+n.ID+" is suspended: "+f.Reason, func(s *wire.Stage) bool {
-		return mustLeave(s, f.Evidence)
-	})
+	t.releaseTasksOf(n.ID, wire.CauseNode, reason, func(s *wire.Stage) bool { return mustLeave(s, f.Evidence) })
 	return nil
+}
+
+// beginSuspension records a suspension in a worker's health. A suspension for a proven fault has no end time.
+func (t *tx) beginSuspension(h *wire.Health, f wire.NodeFault) {
+	if h.Suspension == nil { // stronger evidence for a current suspension does not count again
+		if !t.isRecent(h.Returned) {
+			h.Suspensions = 0
+		}
+		h.Suspensions++
+	}
+	h.Strikes = 0
+	h.Suspension = &wire.Suspension{NodeFault: f, Since: t.now}
+	if f.Evidence != wire.EvidenceProof {
+		h.Suspension.Until = t.now + suspensionLength(h.Suspensions)
+	}
+}
+
+// suspensionLength returns the duration of a worker's n-th recent suspension, in milliseconds. It starts at
+// firstSuspension and doubles up to MaxSuspension.
+func suspensionLength(n int) int64 {
+	doublings := min(n-1, 10) // the limit prevents an overflow
+	return min(int64(firstSuspension)<<doublings, MaxSuspension)
 }
 
 // mustLeave reports whether a suspension releases the worker's tasks of a stage. Replicas that stay are moved by the

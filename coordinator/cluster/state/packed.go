@@ -103,23 +103,35 @@ func appendRow(b []byte, table string, record any) ([]byte, error) {
 	if s, ok := record.(*wire.Stage); ok {
 		waits = s.Waits
 	}
-	for _, n := range []int{slices.Index(packedTables, table), waits, len(key), len(text)} {
-		b = binary.AppendUvarint(b, uint64(n))
-	}
-	return append(append(b, key...), text...), nil
+
+	b = binary.AppendUvarint(b, uint64(slices.Index(packedTables, table)))
+	b = binary.AppendUvarint(b, uint64(waits))
+	b = binary.AppendUvarint(b, uint64(len(key)))
+	b = binary.AppendUvarint(b, uint64(len(text)))
+	b = append(b, key...)
+	return append(b, text...), nil
 }
 
 // cutRow returns the first row in b, and the bytes after it.
 func cutRow(b []byte) (r *row, rest []byte) {
-	var head [4]int
-	for k := range head {
-		n, size := binary.Uvarint(b)
-		head[k] = int(n)
-		b = b[size:]
+	table, b := cutUvarint(b)
+	waits, b := cutUvarint(b)
+	keyLength, b := cutUvarint(b)
+	textLength, b := cutUvarint(b)
+	end := keyLength + textLength
+	r = &row{
+		table: packedTables[table],
+		waits: waits,
+		key:   slices.Clip(b[:keyLength]),
+		text:  slices.Clip(b[keyLength:end]),
 	}
-	key := head[2]
-	end := head[2] + head[3]
-	return &row{table: packedTables[head[0]], waits: head[1], key: b[:key:key], text: b[key:end:end]}, b[end:]
+	return r, b[end:]
+}
+
+// cutUvarint returns the uvarint at the start of b, and the bytes after it.
+func cutUvarint(b []byte) (n int, rest []byte) {
+	value, size := binary.Uvarint(b)
+	return int(value), b[size:]
 }
 
 // indexKeys returns the keys that memdb gives a record in an index.
@@ -133,7 +145,7 @@ func indexKeys(table, index string, record any) (keys [][]byte) {
 	case memdb.MultiIndexer:
 		_, keys, _ = indexer.FromObject(record)
 	}
-	if !schema.Unique {
+	if !schema.Unique { // memdb makes such keys unique by appending the record's ID
 		for k := range keys {
 			keys[k] = append(keys[k], indexKeys(table, "id", record)[0]...)
 		}
@@ -159,6 +171,7 @@ type openedJob struct {
 
 func (p *packedJob) decompress() []byte { return must(zstdframe.Decompress(nil, p.data)) }
 
+// open returns the decompressed job. It reuses the result of an earlier call if that is still in memory.
 func (p *packedJob) open() *openedJob {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -166,7 +179,8 @@ func (p *packedJob) open() *openedJob {
 		return o
 	}
 	o := &openedJob{indexes: map[[2]string][]indexEntry{}}
-	for rest := p.decompress(); len(rest) > 0; {
+	rest := p.decompress()
+	for len(rest) > 0 {
 		var r *row
 		r, rest = cutRow(rest)
 		o.rows = append(o.rows, r)
@@ -184,14 +198,15 @@ func (o *openedJob) index(table, index string) []indexEntry {
 		return entries
 	}
 	for _, r := range o.rows {
-		switch {
-		case r.table != table:
-		case index == "id":
-			entries = append(entries, indexEntry{r.key, r})
-		default:
-			for _, key := range indexKeys(table, index, r.decode()) {
-				entries = append(entries, indexEntry{key, r})
-			}
+		if r.table != table {
+			continue
+		}
+		if index == "id" { // the row stores this key, so it need not be decoded
+			entries = append(entries, indexEntry{key: r.key, row: r})
+			continue
+		}
+		for _, key := range indexKeys(table, index, r.decode()) {
+			entries = append(entries, indexEntry{key: key, row: r})
 		}
 	}
 	slices.SortFunc(entries, compareEntries)

@@ -23,12 +23,14 @@ func packedOwner(txn *memdb.Txn, table, index string, args []any) (*packedJob, <
 		return nil, nil
 	}
 	job, _ := args[0].(string)
-	switch {
-	case table == tableTasks && index == "id", table == tableEvaluations:
+	isPathID := (table == tableTasks && index == "id") || table == tableEvaluations // an ID that begins with "JOB/"
+	spansJobs := table == tableKept || index == "dataset" || index == "node"
+	if isPathID {
 		job, _, _ = strings.Cut(job, "/")
-	case table == tableKept, index == "dataset", index == "node", !slices.Contains(packedTables, table):
+	} else if spansJobs || !slices.Contains(packedTables, table) {
 		return nil, nil
 	}
+
 	changed, found, err := txn.FirstWatch(tablePacked, "id", job)
 	p, _ := must(found, err).(*packedJob)
 	return p, changed
@@ -49,6 +51,8 @@ func findRecord(w *Watch, txn *memdb.Txn, table, index string, args ...any) any 
 		w.add(changed)
 		return found
 	}
+
+	// No unpacked record matches, so search the packed jobs that may own one.
 	var owners []*packedJob
 	if p, repacked := packedOwner(txn, table, index, args); p != nil {
 		owners = []*packedJob{p}
@@ -70,20 +74,28 @@ func findRecord(w *Watch, txn *memdb.Txn, table, index string, args ...any) any 
 func scanRecords(w *Watch, txn *memdb.Txn, table, index string, args ...any) iter.Seq[any] {
 	if p, changed := packedOwner(txn, table, index, args); p != nil {
 		w.add(changed)
-		return mergeRecords(txn, table, index, args, slices.Values(p.find(table, index, args...)))
+		entries := p.find(table, index, args...)
+		return mergeRecords(txn, table, index, args, slices.Values(entries))
 	}
 	if w != nil {
 		w.add(must(txn.Get(table, index, args...)).WatchCh())
 	}
-	packed := func(func(indexEntry) bool) {}
+
+	// Only two kinds of lookups across jobs include packed records.
+	packed := noEntries
+	isWholeTable := index == "id" && len(args) == 0
 	switch {
 	case table == tableStages && index == "dataset":
-		packed = sortedEntries(linkedJobs(w, txn, linkDataset+args[0].(string)), table, index, args...)
-	case index == "id" && len(args) == 0 && slices.Contains(packedTables, table):
+		jobs := linkedJobs(w, txn, linkDataset+args[0].(string))
+		packed = sortedEntries(jobs, table, index, args...)
+	case isWholeTable && slices.Contains(packedTables, table):
 		packed = packedEntries(w, txn, table)
 	}
 	return mergeRecords(txn, table, index, args, packed)
 }
+
+// noEntries is the empty sequence of index entries.
+func noEntries(func(indexEntry) bool) {}
 
 // asRecord converts a value from scanRecords to a record, decoding it if it is packed.
 func asRecord[T any](value any) *T {
@@ -97,21 +109,31 @@ func asRecord[T any](value any) *T {
 func mergeRecords(txn *memdb.Txn, table, index string, args []any, packed iter.Seq[indexEntry]) iter.Seq[any] {
 	return func(yield func(any) bool) {
 		it := must(txn.Get(table, index, args...))
-		next := it.Next()
-		for e := range packed {
-			for ; next != nil && bytes.Compare(indexKeys(table, index, next)[0], e.key) < 0; next = it.Next() {
-				if !yield(next) {
+		unpacked := it.Next()
+		for entry := range packed {
+			for unpacked != nil && sortsBefore(table, index, unpacked, entry.key) {
+				if !yield(unpacked) {
 					return
 				}
+				unpacked = it.Next()
 			}
-			if !yield(e.row) {
+			if !yield(entry.row) {
 				return
 			}
 		}
-		for next != nil && yield(next) {
-			next = it.Next()
+		for unpacked != nil {
+			if !yield(unpacked) {
+				return
+			}
+			unpacked = it.Next()
 		}
 	}
+}
+
+// sortsBefore reports whether a record's key in an index is less than the given key.
+func sortsBefore(table, index string, record any, key []byte) bool {
+	recordKey := indexKeys(table, index, record)[0]
+	return bytes.Compare(recordKey, key) < 0
 }
 
 // sortedEntries returns the entries of several packed jobs that match args, in key order.
@@ -152,7 +174,8 @@ func packedResults(jobs []*packedJob) iter.Seq[indexEntry] {
 	var all []indexEntry
 	for _, p := range jobs {
 		for _, e := range p.find(tableKept, "id") {
-			all = append(all, indexEntry{bytes.Clone(e.key), &row{table: tableKept, text: bytes.Clone(e.row.text)}})
+			copied := &row{table: tableKept, text: bytes.Clone(e.row.text)}
+			all = append(all, indexEntry{key: bytes.Clone(e.key), row: copied})
 		}
 	}
 	slices.SortFunc(all, compareEntries)

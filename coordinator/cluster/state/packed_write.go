@@ -41,7 +41,7 @@ func (t *tx) prepareWrite(record any) {
 		job, _, _ := strings.Cut(r.ID, "/")
 		t.unpackJob(job)
 	case *wire.QuestionSums:
-		t.supersede(firstRecord[wire.QuestionSums](t.Txn, tableQuestions, "id", r.Model, uint64(r.Version)))
+		t.supersede(t.itemSums(r.Model, r.Version))
 	case *wire.CachedResult:
 		for _, p := range linkedJobs(nil, t.Txn, linkResult+r.Key) {
 			t.unpackJob(p.job)
@@ -89,18 +89,26 @@ type ownedRecord struct {
 
 // packJob replaces the records of a finished job with a packedJob, unless they cannot be packed.
 func (t *tx) packJob(id string) {
-	if strings.ContainsAny(id, "/\x00") || t.exists(tablePacked, "id", id) || t.exists(tableTasks, "held", id) {
-		return // a packed task cannot be found by its node, or by its ID if the job ID contains a separator
+	if strings.ContainsAny(id, "/\x00") {
+		return // a packed task could not be found by its ID, because the job ID contains a separator
+	}
+	if t.exists(tablePacked, "id", id) {
+		return
+	}
+	if t.exists(tableTasks, "held", id) {
+		return // a running task must be found by its node, which is impossible once it is packed
 	}
 	records := t.recordsOfJob(id)
 	if len(records) > maxPackedRows {
 		return
 	}
+
 	p := &packedJob{job: id}
 	var rows []byte
 	for _, r := range records {
 		var err error
-		if rows, err = appendRow(rows, r.table, r.record); err != nil {
+		rows, err = appendRow(rows, r.table, r.record)
+		if err != nil {
 			return // the next snapshot reports the error
 		}
 		p.addFingerprints(r.record)
@@ -108,6 +116,7 @@ func (t *tx) packJob(id string) {
 	p.data = bytes.Clone(zstdframe.Compress(rows))
 	p.links = sortedSet(p.links)
 	p.mentions = sortedSet(p.mentions)
+
 	for _, r := range records {
 		must(0, t.Txn.Delete(r.table, r.record))
 	}
@@ -121,21 +130,30 @@ func sortedSet(all []uint32) []uint32 {
 }
 
 // recordsOfJob returns the records to pack with a job. The job must not be packed yet.
-func (t *tx) recordsOfJob(id string) (all []ownedRecord) {
-	for _, from := range [][2]string{{tableStages, "id"}, {tableTasks, "stage"}, {tableRounds, "id"}, {tableEpochs, "id"}, {tableWaits, "id"}} {
-		for r := range scanRecords(nil, t.Txn, from[0], from[1], id) {
-			all = append(all, ownedRecord{from[0], r})
+func (t *tx) recordsOfJob(id string) (records []ownedRecord) {
+	addAll := func(table, index string) {
+		for r := range scanRecords(nil, t.Txn, table, index, id) {
+			records = append(records, ownedRecord{table: table, record: r})
 		}
 	}
+	addAll(tableStages, "id")
+	addAll(tableTasks, "stage")
+	addAll(tableRounds, "id")
+	addAll(tableEpochs, "id")
+	addAll(tableWaits, "id")
+
+	// Cached results and evaluations have no index by job, so they are found through the stages.
 	for _, s := range t.stages(id) {
-		if k, ok := must(t.First(tableKept, "id", s.Key)).(*wire.CachedResult); ok && k.Job == id && k.Stage == s.Name {
-			all = append(all, ownedRecord{tableKept, k})
+		cached, ok := must(t.First(tableKept, "id", s.Key)).(*wire.CachedResult)
+		if ok && cached.Job == id && cached.Stage == s.Name {
+			records = append(records, ownedRecord{table: tableKept, record: cached})
 		}
-		if e := must(t.First(tableEvaluations, "id", id+"/"+s.Name)); e != nil {
-			all = append(all, ownedRecord{tableEvaluations, e})
+		evaluation := must(t.First(tableEvaluations, "id", id+"/"+s.Name))
+		if evaluation != nil {
+			records = append(records, ownedRecord{table: tableEvaluations, record: evaluation})
 		}
 	}
-	return all
+	return records
 }
 
 // addFingerprints adds the links and mentions of a record.
@@ -221,15 +239,18 @@ func (t *tx) unpackNaming(hashes map[string]string) {
 // containsHash reports whether text contains any of the hashes that are the map's keys. It is equivalent to looking up
 // each match of hashInText, but faster.
 func containsHash(text []byte, hashes map[string]string) bool {
-	const length = 64
-	digits := 0
+	const hashLength = 64
+	digits := 0 // consecutive hex digits since the last hash or other character
 	for k, c := range text {
-		digits++
-		if (c < '0' || c > '9') && (c < 'a' || c > 'f') {
+		isHexDigit := (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f')
+		if !isHexDigit {
 			digits = 0
+			continue
 		}
-		if digits == length {
-			if _, ok := hashes[string(text[k+1-length:k+1])]; ok {
+		digits++
+		if digits == hashLength {
+			hash := text[k+1-hashLength : k+1]
+			if _, ok := hashes[string(hash)]; ok {
 				return true
 			}
 			digits = 0

@@ -48,8 +48,10 @@ func (t *tx) putSchedule(c wire.PutSchedule) (string, *wire.Error) {
 	s.Made = 0
 	s.CreateIndex = t.index
 	s.ModifyIndex = t.index
+
 	old, err := t.checkSchedule(s.Name, c.CheckIndex)
-	if err != nil && (err.Code != wire.CodeNotFound || c.CheckIndex != 0) {
+	isCreation := err != nil && err.Code == wire.CodeNotFound && c.CheckIndex == 0
+	if err != nil && !isCreation {
 		return "", err
 	}
 	if old != nil {
@@ -60,7 +62,8 @@ func (t *tx) putSchedule(c wire.PutSchedule) (string, *wire.Error) {
 		s.Waiting = old.Waiting
 		s.Runs = old.Runs
 		s.Made = old.Made
-		if old.Paused || (old.When.Cron == s.When.Cron && old.When.Zone == s.When.Zone) {
+		hasSameTiming := old.When.Cron == s.When.Cron && old.When.Zone == s.When.Zone
+		if old.Paused || hasSameTiming {
 			s.Next = old.Next // do not lose a run that is already due
 		}
 	}
@@ -74,8 +77,11 @@ func (t *tx) pauseSchedule(c wire.SetSchedule) (string, *wire.Error) {
 	if err != nil {
 		return "", err
 	}
-	if s.Paused == c.Paused {
-		return "", refuseWith(wire.CodeConflict, "schedule %s is %s", s.Name, map[bool]string{true: "paused already", false: "not paused"}[c.Paused])
+	if c.Paused && s.Paused {
+		return "", refuseWith(wire.CodeConflict, "schedule %s is paused already", s.Name)
+	}
+	if !c.Paused && !s.Paused {
+		return "", refuseWith(wire.CodeConflict, "schedule %s is not paused", s.Name)
 	}
 	t.setSchedule(*s, func(s *wire.Schedule) {
 		s.Paused = c.Paused
@@ -91,9 +97,9 @@ func (t *tx) deleteSchedule(c wire.DeleteSchedule) (string, *wire.Error) {
 		return "", err
 	}
 	for _, b := range listRecords[wire.Backfill](nil, t.Txn, tableBackfills, "schedule", s.Name) {
-		must(0, t.Delete(tableBackfills, b))
+		t.remove(tableBackfills, b)
 	}
-	must(0, t.Delete(tableSchedules, s))
+	t.remove(tableSchedules, s)
 	return s.Name, nil
 }
 
@@ -101,25 +107,32 @@ func (t *tx) deleteSchedule(c wire.DeleteSchedule) (string, *wire.Error) {
 // those runs begin at the schedule's Next time, so no run is lost or counted twice.
 func (t *tx) fireSchedule(c wire.FireSchedule) (string, *wire.Error) {
 	s, err := t.checkSchedule(c.Schedule, 0)
-	switch {
-	case err != nil:
+	if err != nil {
 		return "", err
-	case s.Paused || c.At == 0 || s.Next != c.At:
+	}
+	if s.Paused || c.At == 0 || s.Next != c.At {
 		return "", refuseWith(wire.CodeConflict, "schedule %s has no firing for %d to settle", s.Name, c.At)
-	case len(c.Firings) == 0 && 0 < c.Next && c.Next < c.At && t.level() >= featurelevel.ClockRecovery:
+	}
+
+	// After the clock was set back, the leader moves the next run to an earlier time without deciding on any run.
+	isRewind := len(c.Firings) == 0 && 0 < c.Next && c.Next < c.At
+	if isRewind && t.level() >= featurelevel.ClockRecovery {
 		t.setSchedule(*s, func(s *wire.Schedule) {
 			s.Next = c.Next
 			s.Last = min(s.Last, t.now)
 		})
 		return s.Name, nil
-	case len(c.Firings) == 0 || (c.Next != 0 && c.Next <= c.At):
+	}
+
+	advances := c.Next == 0 || c.Next > c.At // 0 means that there is no further run
+	if len(c.Firings) == 0 || !advances {
 		return "", refuseWith(wire.CodeInvalid, "schedule %s: %d firings from %d to %d", s.Name, len(c.Firings), c.At, c.Next)
 	}
 	t.setSchedule(*s, func(s *wire.Schedule) {
 		s.Next = c.Next
-		for _, f := range c.Firings {
-			s.Last = max(s.Last, f.At)
-			t.recordScheduledRun(s, f)
+		for _, run := range c.Firings {
+			s.Last = max(s.Last, run.At)
+			t.recordScheduledRun(s, run)
 		}
 	})
 	return s.Name, nil
@@ -127,15 +140,16 @@ func (t *tx) fireSchedule(c wire.FireSchedule) (string, *wire.Error) {
 
 // recordScheduledRun adds a scheduled run to the queue if it is waiting, and otherwise to the history. It first removes any
 // queued entry for the same run.
-func (t *tx) recordScheduledRun(s *wire.Schedule, f wire.Firing) {
-	f.Settled = t.now
-	s.Waiting = slices.DeleteFunc(slices.Clone(s.Waiting), func(w wire.Firing) bool { return w.At == f.At && w.By == f.By })
-	if f.State == wire.FiringWaiting {
-		s.Waiting = append(s.Waiting, f)
+func (t *tx) recordScheduledRun(s *wire.Schedule, run wire.Firing) {
+	run.Settled = t.now
+	isSameRun := func(queued wire.Firing) bool { return queued.At == run.At && queued.By == run.By }
+	s.Waiting = slices.DeleteFunc(slices.Clone(s.Waiting), isSameRun)
+	if run.State == wire.FiringWaiting {
+		s.Waiting = append(s.Waiting, run)
 		return
 	}
-	s.Runs = append(slices.Clone(s.Runs), f)
-	s.Runs = s.Runs[max(0, len(s.Runs)-wire.KeepFirings):]
+	s.Runs = append(slices.Clone(s.Runs), run)
+	s.Runs = lastElements(s.Runs, wire.KeepFirings)
 }
 
 // runningJob returns the schedule's latest job if it is unfinished, or nil.
@@ -157,40 +171,47 @@ func (t *tx) startRun(c wire.StartRun) (string, *wire.Error) {
 	if len(s.Waiting) == 0 || s.Waiting[0].At != c.At || s.Waiting[0].By != c.By {
 		return "", refuseWith(wire.CodeConflict, "schedule %s: the run for %d is not the next that waits", s.Name, c.At)
 	}
-	f := s.Waiting[0]
-	before := t.runningJob(s)
-	switch {
-	case s.Paused && f.By != wire.ByTrigger:
+	run := s.Waiting[0]
+	if s.Paused && run.By != wire.ByTrigger {
 		return "", refuseWith(wire.CodeConflict, "schedule %s is paused", s.Name)
-	case before != nil && before.ID != c.Stop:
-		return "", refuseWith(wire.CodeConflict, "schedule %s: %s goes on", s.Name, before.ID)
-	case before != nil:
-		t.endJob(before, wire.Stopped, "stopped by its schedule: "+c.Job.ID+" begins (overlap: stop)")
 	}
-	return t.beginRun(s, f, c.Error, wire.SubmitJob{Job: c.Job, Stages: c.Stages}), nil
+
+	if active := t.runningJob(s); active != nil {
+		if active.ID != c.Stop {
+			return "", refuseWith(wire.CodeConflict, "schedule %s: %s goes on", s.Name, active.ID)
+		}
+		t.stopOverlappingRun(active, c.Job.ID)
+	}
+	jobID := t.beginRun(s, run, c.Error, wire.SubmitJob{Job: c.Job, Stages: c.Stages})
+	return jobID, nil
+}
+
+// stopOverlappingRun stops a schedule's active job, so that the job with the ID nextJob can start.
+func (t *tx) stopOverlappingRun(active *wire.Job, nextJob string) {
+	t.endJob(active, wire.Stopped, "stopped by its schedule: "+nextJob+" begins (overlap: stop)")
 }
 
 // beginRun submits a scheduled run's job, and records the run as started, or as skipped if there is a problem. It
 // returns the job's ID, or "" if the job was not started.
-func (t *tx) beginRun(s *wire.Schedule, f wire.Firing, problem string, c wire.SubmitJob) string {
+func (t *tx) beginRun(s *wire.Schedule, run wire.Firing, problem string, c wire.SubmitJob) string {
 	if problem == "" {
 		problem = t.submitRun(c)
 	}
-	f.State = wire.FiringStarted
-	f.Reason = ""
-	f.Job = c.Job.ID
+	run.State = wire.FiringStarted
+	run.Reason = ""
+	run.Job = c.Job.ID
 	if problem != "" {
-		f.State = wire.FiringSkipped
-		f.Reason = problem
-		f.Job = ""
+		run.State = wire.FiringSkipped
+		run.Reason = problem
+		run.Job = ""
 	}
 	t.setSchedule(*s, func(s *wire.Schedule) {
-		t.recordScheduledRun(s, f)
-		if f.Job != "" {
-			s.Run = f.Job
+		t.recordScheduledRun(s, run)
+		if run.Job != "" {
+			s.Run = run.Job
 		}
 	})
-	return f.Job
+	return run.Job
 }
 
 // submitRun submits a job. It returns "" if the job was stored, and otherwise the reason. If a stage is rejected after
@@ -216,26 +237,31 @@ func (t *tx) triggerSchedule(c wire.TriggerSchedule) (string, *wire.Error) {
 	if err != nil {
 		return "", err
 	}
-	f := wire.Firing{At: c.At, By: wire.ByTrigger, State: wire.FiringWaiting}
-	before := t.runningJob(s)
-	idle := before == nil && (s.Paused || len(s.Waiting) == 0)
-	switch {
-	case t.job(c.Job.ID) != nil:
+	if t.job(c.Job.ID) != nil {
 		return "", refuseWith(wire.CodeConflict, "schedule %s: job %s exists already", s.Name, c.Job.ID)
-	case !idle && s.When.Overlap == jobfile.OverlapQueue && len(s.Waiting) == 0:
-		t.setSchedule(*s, func(s *wire.Schedule) { t.recordScheduledRun(s, f) })
-		return c.Job.ID, nil
-	case !idle && before != nil && s.When.Overlap != jobfile.OverlapStop:
-		return "", refuseWith(wire.CodeConflict, "schedule %s: %s goes on (overlap: %s)", s.Name, before.ID, s.When.Overlap)
-	case !idle && before == nil:
-		return "", refuseWith(wire.CodeConflict, "schedule %s: a run is about to start", s.Name)
-	case before != nil:
-		t.endJob(before, wire.Stopped, "stopped by its schedule: "+c.Job.ID+" begins (overlap: stop)")
 	}
-	if id := t.beginRun(s, f, "", wire.SubmitJob{Job: c.Job, Stages: c.Stages}); id != "" {
-		return id, nil
+
+	run := wire.Firing{At: c.At, By: wire.ByTrigger, State: wire.FiringWaiting}
+	active := t.runningJob(s)
+	queuedRunWillStart := !s.Paused && len(s.Waiting) > 0
+	if active != nil || queuedRunWillStart {
+		switch {
+		case s.When.Overlap == jobfile.OverlapQueue && len(s.Waiting) == 0:
+			t.setSchedule(*s, func(s *wire.Schedule) { t.recordScheduledRun(s, run) })
+			return c.Job.ID, nil
+		case active == nil:
+			return "", refuseWith(wire.CodeConflict, "schedule %s: a run is about to start", s.Name)
+		case s.When.Overlap != jobfile.OverlapStop:
+			return "", refuseWith(wire.CodeConflict, "schedule %s: %s goes on (overlap: %s)", s.Name, active.ID, s.When.Overlap)
+		}
+		t.stopOverlappingRun(active, c.Job.ID)
 	}
-	return "", refuseWith(wire.CodeConflict, "schedule %s: job %s could not be started", s.Name, c.Job.ID)
+
+	jobID := t.beginRun(s, run, "", wire.SubmitJob{Job: c.Job, Stages: c.Stages})
+	if jobID == "" {
+		return "", refuseWith(wire.CodeConflict, "schedule %s: job %s could not be started", s.Name, c.Job.ID)
+	}
+	return jobID, nil
 }
 
 // warnJob sets the warning of an unfinished job.

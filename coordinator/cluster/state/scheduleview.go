@@ -33,9 +33,9 @@ func (v *View) OpenBackfills() []*wire.Backfill {
 func ScheduleView(v *View, w *Watch, s *wire.Schedule) wire.ScheduleView {
 	view := wire.ScheduleView{Schedule: *s, History: []wire.FiringView{}, Backfills: []wire.BackfillView{}}
 	for _, list := range [][]wire.Firing{s.Runs, s.Waiting} {
-		for _, f := range list {
-			fv := wire.FiringView{Firing: f}
-			if j, ok := v.Job(w, f.Job); ok && f.Job != "" {
+		for _, run := range list {
+			fv := wire.FiringView{Firing: run}
+			if j, ok := v.Job(w, run.Job); ok && run.Job != "" {
 				fv.Status = j.Status
 				fv.Problem = j.Reason
 				fv.Warning = j.Warning

@@ -35,7 +35,8 @@ type request struct {
 func textKey(parts ...string) []byte {
 	var b []byte
 	for _, p := range parts {
-		b = append(append(b, p...), 0)
+		b = append(b, p...)
+		b = append(b, 0)
 	}
 	return b
 }
@@ -73,12 +74,12 @@ func newIndex[T any](name string, unique bool, key func(*T) []byte) *memdb.Index
 // newTable returns the table of records of type T. Its index "id" must have a key for every
 // record.
 func newTable[T any](name string, indexes ...*memdb.IndexSchema) table {
-	t := table{schema: &memdb.TableSchema{Name: name, Indexes: map[string]*memdb.IndexSchema{}}, newRecord: func() any { return new(T) }}
-	for _, i := range indexes {
-		t.schema.Indexes[i.Name] = i
+	schema := &memdb.TableSchema{Name: name, Indexes: map[string]*memdb.IndexSchema{}}
+	for _, index := range indexes {
+		schema.Indexes[index.Name] = index
 	}
-	t.schema.Indexes["id"].AllowMissing = false
-	return t
+	schema.Indexes["id"].AllowMissing = false
+	return table{schema: schema, newRecord: func() any { return new(T) }}
 }
 
 // openKey returns the index key that orders unfinished records oldest first, or nil for a finished record.
@@ -101,11 +102,11 @@ func indexStages(name string, keep func(*wire.Stage) bool) *memdb.IndexSchema {
 
 // indexTasks returns an index of the tasks whose status satisfies keep, ordered by job, stage and Task.Index.
 func indexTasks(name string, keep func(wire.Status) bool) *memdb.IndexSchema {
-	return newIndex(name, false, func(k *wire.Task) []byte {
-		if !keep(k.Status) {
+	return newIndex(name, false, func(task *wire.Task) []byte {
+		if !keep(task.Status) {
 			return nil
 		}
-		return append(textKey(k.Job, k.Stage), numberKey(uint64(k.Index))...)
+		return append(textKey(task.Job, task.Stage), numberKey(uint64(task.Index))...)
 	})
 }
 

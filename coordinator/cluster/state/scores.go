@@ -23,35 +23,44 @@ func (t *tx) prepareScoring(s *wire.Stage) {
 	if s.Kind == stagekind.Score {
 		t.selectScoredVersion(s)
 	}
-	var set wire.ExportSettings
-	if s.Kind == stagekind.Export && json.Unmarshal(s.Settings, &set) == nil && set.To != "" {
-		// Record the export before the upload, because a task may write the file and never report it.
-		t.putExport(wire.Export{Job: s.Job, Location: set.Location(s.Job)}, s.Resolved["dataset"])
+	if s.Kind == stagekind.Export {
+		t.recordExportStage(s)
 	}
+}
+
+// recordExportStage records the export of a stage that has a destination. It runs before the upload, because a task may
+// write the file and never report it.
+func (t *tx) recordExportStage(s *wire.Stage) {
+	var settings wire.ExportSettings
+	if err := json.Unmarshal(s.Settings, &settings); err != nil || settings.To == "" {
+		return
+	}
+	export := wire.Export{Job: s.Job, Location: settings.Location(s.Job)}
+	t.putExport(export, s.Resolved["dataset"])
 }
 
 // selectScoredVersion writes the selected version into the settings and resolved inputs of a score stage.
 func (t *tx) selectScoredVersion(s *wire.Stage) {
-	var set wire.ScoreSettings
-	if json.Unmarshal(s.Settings, &set) != nil {
+	var settings wire.ScoreSettings
+	if json.Unmarshal(s.Settings, &settings) != nil {
 		return // the tasks report the error
 	}
-	set.Selected = nil
-	if v, ok := (&View{txn: t.Txn}).ScoredVersion(set); ok && v.HasWeights() {
-		set.Selected = &wire.ServeSettings{Model: v.Model, Version: v.Version, Signature: v.Signature}
+	settings.Selected = nil
+	if v, ok := t.view().ScoredVersion(settings); ok && v.HasWeights() {
+		settings.Selected = &wire.ServeSettings{Model: v.Model, Version: v.Version, Signature: v.Signature}
 		if key := firstRecord[wire.SigningKey](t.Txn, tableKeys, "id", v.Key); key != nil {
-			set.Selected.Public = key.Public
+			settings.Selected.Public = key.Public
 		}
 		s.Resolved["manifest"] = v.Manifest
 		s.Resolved["weights"] = v.Weights
 	}
-	s.Settings = must(json.Marshal(set))
+	s.Settings = must(json.Marshal(settings))
 }
 
 // ScoredVersion returns the version that a score stage would use if it became ready now.
-func (v *View) ScoredVersion(set wire.ScoreSettings) (*wire.ModelVersion, bool) {
-	for _, name := range set.Versions {
-		if found, ok := v.VersionNamed(nil, set.Model, name); ok {
+func (v *View) ScoredVersion(settings wire.ScoreSettings) (*wire.ModelVersion, bool) {
+	for _, name := range settings.Versions {
+		if found, ok := v.VersionNamed(nil, settings.Model, name); ok {
 			return found, true
 		}
 	}
@@ -82,7 +91,9 @@ func (t *tx) putExport(e wire.Export, dataset string) {
 // dataset still exists never contained the student, because the erasure would have replaced that dataset.
 func (v *View) ExportsWith(f *wire.ForgottenStudent) (all []wire.Export) {
 	for e := range eachRecord[exportRecord](v, tableExports, "id") {
-		if _, clean := v.Dataset(nil, e.Dataset); !clean && (e.Index < f.CreateIndex || e.Time < f.Requested) {
+		_, datasetExists := v.Dataset(nil, e.Dataset)
+		beganBeforeRequest := e.Index < f.CreateIndex || e.Time < f.Requested
+		if beganBeforeRequest && !datasetExists {
 			all = append(all, e.Export)
 		}
 	}

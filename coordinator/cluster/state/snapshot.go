@@ -87,11 +87,9 @@ func (v *View) write(w io.Writer, from func(table string) []*View) (int64, error
 
 // writeTable writes the records of a table, and returns their number.
 func (v *View) writeTable(e *json.Encoder, name string) (count int, err error) {
-	for r := range scanRecords(nil, v.txn, name, "id") {
-		var text []byte
-		if packed, ok := r.(*row); ok {
-			text = packed.text
-		} else if text, err = json.Marshal(r); err != nil {
+	for record := range scanRecords(nil, v.txn, name, "id") {
+		text, err := encodeRecord(record)
+		if err != nil {
 			return count, fmt.Errorf("encode %s: %w", name, err)
 		}
 		if err := e.Encode(snapshotLine{Table: name, Record: text}); err != nil {
@@ -102,10 +100,22 @@ func (v *View) writeTable(e *json.Encoder, name string) (count int, err error) {
 	return count, nil
 }
 
+// encodeRecord returns the JSON of a value from scanRecords. A packed record already has its JSON.
+func encodeRecord(record any) ([]byte, error) {
+	if packed, ok := record.(*row); ok {
+		return packed.text, nil
+	}
+	return json.Marshal(record)
+}
+
 // IsLastLine reports whether text is the end line of a snapshot. A snapshot without an end line is truncated.
 func IsLastLine(text []byte) bool {
-	var l snapshotLine
-	return bytes.HasPrefix(text, []byte(`{"end":true`)) && json.Unmarshal(text, &l) == nil && l.End
+	if !bytes.HasPrefix(text, []byte(`{"end":true`)) {
+		return false
+	}
+	var line snapshotLine
+	err := json.Unmarshal(text, &line)
+	return err == nil && line.End
 }
 
 // countWriter counts the bytes written to w.
@@ -143,37 +153,48 @@ func (s *Store) Restore(r io.Reader) error {
 	return nil
 }
 
+// loadSnapshot reads a snapshot into an empty database.
 func loadSnapshot(db *memdb.MemDB, r io.Reader) error {
-	d := json.NewDecoder(bufio.NewReader(r))
-	var l snapshotLine
-	if err := d.Decode(&l); err != nil {
+	decoder := json.NewDecoder(bufio.NewReader(r))
+	var header snapshotLine
+	if err := decoder.Decode(&header); err != nil {
 		return fmt.Errorf("%w: first line: %w", ErrSnapshot, err)
 	}
-	if err := checkSnapshotVersion(l.Version); err != nil {
+	if err := checkSnapshotVersion(header.Version); err != nil {
 		return err
 	}
-	types := map[string]func() any{}
-	for _, t := range tables() {
-		types[t.schema.Name] = t.newRecord
-	}
+
 	txn := db.Txn(true)
 	defer txn.Abort()
 	t := &tx{Txn: txn}
+	if err := t.loadRecords(decoder); err != nil {
+		return err
+	}
+	deriveCounts(txn)
+	t.packTouchedJobs()
+	txn.Commit()
+	return nil
+}
+
+// loadRecords inserts the records of a snapshot, up to its end line.
+func (t *tx) loadRecords(decoder *json.Decoder) error {
+	types := map[string]func() any{}
+	for _, table := range tables() {
+		types[table.schema.Name] = table.newRecord
+	}
 	for count := 0; ; count++ {
-		var l snapshotLine
-		if err := d.Decode(&l); err != nil {
+		var line snapshotLine
+		if err := decoder.Decode(&line); err != nil {
 			return fmt.Errorf("%w: after %d records: %w", ErrSnapshot, count, err)
 		}
-		if l.End {
-			if l.Count != count {
-				return fmt.Errorf("%w: %d records, its end says %d", ErrSnapshot, count, l.Count)
+		if line.End {
+			if line.Count != count {
+				return fmt.Errorf("%w: %d records, its end says %d", ErrSnapshot, count, line.Count)
 			}
-			deriveCounts(txn)
-			t.packTouchedJobs()
-			txn.Commit()
 			return nil
 		}
-		record, err := decodeRecord(types, l)
+
+		record, err := decodeRecord(types, line)
 		if err != nil {
 			return err
 		}
@@ -181,7 +202,7 @@ func loadSnapshot(db *memdb.MemDB, r io.Reader) error {
 			t.shareSpec(j)
 			t.touchJob(j.ID)
 		}
-		if err := txn.Insert(l.Table, record); err != nil {
+		if err := t.Insert(line.Table, record); err != nil {
 			return fmt.Errorf("%w: %w", ErrSnapshot, err)
 		}
 	}
@@ -205,23 +226,30 @@ func decodeRecord(types map[string]func() any, l snapshotLine) (any, error) {
 func deriveCounts(txn *memdb.Txn) {
 	t := &tx{Txn: txn}
 	for _, s := range listRecords[wire.Stage](nil, txn, tableStages, "id") {
-		n := 0
-		if s.Fan && !s.Closed {
-			n++
+		derived := *s
+		derived.Waits = t.countWaits(s)
+		t.setWaits(s.Job, s.Name, derived.Waits)
+
+		lacksResolvedInputs := s.Resolved == nil && len(s.Inputs) > 0
+		if derived.Waits > 0 {
+			t.put(tableStages, &derived)
+		} else if lacksResolvedInputs {
+			t.resolveInputs(&derived)
+			t.put(tableStages, &derived)
 		}
-		for _, a := range s.After {
-			if before := t.stage(s.Job, a); before == nil || before.Status != wire.Done {
-				n++
-			}
-		}
-		t.setWaits(s.Job, s.Name, n)
-		counted := *s
-		counted.Waits = n
-		if n == 0 && s.Resolved == nil && len(s.Inputs) > 0 {
-			t.resolveInputs(&counted)
-		} else if n == 0 {
-			continue
-		}
-		t.put(tableStages, &counted)
 	}
+}
+
+// countWaits returns the number of a stage's dependencies that are not done, plus one if the stage is an open fan.
+func (t *tx) countWaits(s *wire.Stage) int {
+	count := 0
+	if s.Fan && !s.Closed {
+		count++
+	}
+	for _, name := range s.After {
+		if dependency := t.stage(s.Job, name); dependency == nil || dependency.Status != wire.Done {
+			count++
+		}
+	}
+	return count
 }

@@ -27,13 +27,14 @@ func readsSource(s *wire.Stage) bool { return s.Kind == stagekind.Extract && s.I
 // resultKey returns the key under which a stage's result is cached: the SHA-256, in hex, of its
 // kind, version, settings, plan and inputs.
 func resultKey(s *wire.Stage, inputs map[string]string) string {
-	text, err := json.Marshal(struct {
+	identity := struct {
 		Kind     stagekind.Kind    `json:"kind"`
 		Version  int               `json:"version"`
 		Settings json.RawMessage   `json:"settings"`
 		Plan     string            `json:"plan"`
 		Inputs   map[string]string `json:"inputs"`
-	}{s.Kind, s.Version, s.Settings, s.Plan, inputs})
+	}{Kind: s.Kind, Version: s.Version, Settings: s.Settings, Plan: s.Plan, Inputs: inputs}
+	text, err := json.Marshal(identity)
 	if err != nil {
 		panic(fmt.Sprintf("state: key of stage %s: %v", s.Name, err)) // impossible, since the settings were decoded from JSON
 	}
@@ -58,42 +59,53 @@ type resolver struct {
 // if the stage's settings and unmarked inputs have not changed since that run, the input keeps the value that it had in
 // that run. A run without new data therefore has the same key, and hits the cache.
 func (r resolver) resolve(s *wire.Stage) (all, keyed map[string]string) {
-	all = map[string]string{}
-	keyed = map[string]string{}
+	keyed = r.resolveUnmarked(s)
+	all = maps.Clone(keyed)
+	latest := r.latestResult(s.Line)
+	if latest == nil {
+		return all, keyed
+	}
+
+	isUnchanged := latest.Bare == resultKey(s, keyed)
+	for name, value := range s.Inputs {
+		if !isMarked(value) {
+			continue
+		}
+		mark, output := value[:1], value[1:]
+		hash := latest.Outputs[output]
+		if isUnchanged && mark == markKeyed {
+			hash = latest.Inputs[name]
+		}
+		if hash == "" {
+			continue
+		}
+		all[name] = hash
+		if mark == markKeyed {
+			keyed[name] = hash
+		}
+	}
+	return all, keyed
+}
+
+// resolveUnmarked resolves the inputs that do not come from the stage's series. It omits a model that has no weights in
+// production.
+func (r resolver) resolveUnmarked(s *wire.Stage) map[string]string {
+	resolved := map[string]string{}
 	for name, value := range s.Inputs {
 		if isMarked(value) {
 			continue
 		}
 		if model, ok := strings.CutPrefix(value, wire.ModelInput); ok {
-			value = r.weights(model)
-			if value == "" {
-				continue
+			if weights := r.weights(model); weights != "" {
+				resolved[name] = weights
 			}
 		} else if stage, output, ok := strings.Cut(value, "/"); ok {
-			value = r.output(stage, output)
-		}
-		all[name] = value
-		keyed[name] = value
-	}
-	latest := r.latestResult(s.Line)
-	same := latest != nil && latest.Bare == resultKey(s, keyed)
-	for name, value := range s.Inputs {
-		if !isMarked(value) || latest == nil {
-			continue
-		}
-		found := latest.Outputs[value[1:]]
-		if same && value[:1] == markKeyed {
-			found = latest.Inputs[name]
-		}
-		if found == "" {
-			continue
-		}
-		all[name] = found
-		if value[:1] == markKeyed {
-			keyed[name] = found
+			resolved[name] = r.output(stage, output)
+		} else {
+			resolved[name] = value
 		}
 	}
-	return all, keyed
+	return resolved
 }
 
 func isMarked(value string) bool {
@@ -154,40 +166,54 @@ func (t *tx) cachedResult(s *wire.Stage) *wire.CachedResult {
 // cacheResult stores a completed stage's result in the cache, and as the latest result of its series.
 func (t *tx) cacheResult(s *wire.Stage) {
 	if s.Key != "" {
-		k := &wire.CachedResult{Key: s.Key, Job: s.Job, Stage: s.Name, Outputs: s.Outputs, Result: s.Result}
-		k.CreateIndex = t.index
-		k.ModifyIndex = t.index
-		t.put(tableKept, k)
+		cached := &wire.CachedResult{Key: s.Key, Job: s.Job, Stage: s.Name, Outputs: s.Outputs, Result: s.Result}
+		cached.CreateIndex = t.index
+		cached.ModifyIndex = t.index
+		t.put(tableKept, cached)
 	}
 	if s.Line == "" {
 		return
 	}
-	bare := map[string]string{}
+
+	latest := &wire.LatestResult{
+		Line:    s.Line,
+		Bare:    resultKey(s, unmarkedInputs(s)),
+		Inputs:  maps.Clone(s.Resolved),
+		Plan:    s.Plan,
+		Outputs: s.Outputs,
+		Job:     s.Job,
+		Stage:   s.Name,
+	}
+	latest.CreateIndex = t.index
+	latest.ModifyIndex = t.index
+	t.put(tableHeads, latest)
+}
+
+// unmarkedInputs returns the stage's resolved inputs that do not come from its series. They are what resolveUnmarked
+// returned when the stage became ready.
+func unmarkedInputs(s *wire.Stage) map[string]string {
+	inputs := map[string]string{}
 	for name, value := range s.Inputs {
-		found, ok := s.Resolved[name]
-		if !isMarked(value) && (ok || !strings.HasPrefix(value, wire.ModelInput)) {
-			bare[name] = found
+		hash, isResolved := s.Resolved[name]
+		isAbsentModel := !isResolved && strings.HasPrefix(value, wire.ModelInput)
+		if !isMarked(value) && !isAbsentModel {
+			inputs[name] = hash
 		}
 	}
-	h := &wire.LatestResult{
-		Line: s.Line, Bare: resultKey(s, bare), Inputs: maps.Clone(s.Resolved), Plan: s.Plan, Outputs: s.Outputs, Job: s.Job, Stage: s.Name,
-	}
-	h.CreateIndex = t.index
-	h.ModifyIndex = t.index
-	t.put(tableHeads, h)
+	return inputs
 }
 
 // putPlan stores a stage's plan of what to read from its source. If the stage already has a plan, putPlan returns that
 // plan instead. The plan completes the stage's result key, and a cache hit completes the stage immediately.
 func (t *tx) putPlan(c wire.PutPlan) (string, *wire.Error) {
-	k, refused := t.checkToken(c.Task, c.Token)
+	task, refused := t.checkToken(c.Task, c.Token)
 	switch {
 	case refused != nil:
 		return "", refused
 	case c.Plan == "":
 		return "", refuseWith(wire.CodeInvalid, "task %s brings no plan", c.Task)
 	}
-	s := *t.stage(k.Job, k.Stage)
+	s := *t.stage(task.Job, task.Stage)
 	if s.Plan != "" {
 		return s.Plan, nil
 	}
@@ -196,10 +222,10 @@ func (t *tx) putPlan(c wire.PutPlan) (string, *wire.Error) {
 		_, keyed := t.resolver(s.Job).resolve(&s)
 		s.Key = resultKey(&s, keyed)
 	}
-	t.setStage(s, func(*wire.Stage) {})
-	if kept := t.cachedResult(&s); kept != nil {
+	t.setStage(s, noChange)
+	if cached := t.cachedResult(&s); cached != nil {
 		t.reused = true
-		t.reuseResult(s.Job, s.Name, kept)
+		t.reuseResult(s.Job, s.Name, cached)
 		t.advanceJob(s.Job)
 	}
 	return c.Plan, nil

@@ -12,13 +12,16 @@ import (
 func (t *tx) skipStage(s *wire.Stage, why string) {
 	result := must(json.Marshal(map[string]string{"skipped": why}))
 	t.setStage(*s, func(s *wire.Stage) { s.Result = result })
+
 	skipped := map[string]bool{}
 	for _, next := range t.stages(s.Job) { // in order, so that a stage comes after its dependencies
+		dependsOnSkipped := slices.ContainsFunc(next.After, func(name string) bool { return skipped[name] })
+		if next.Name != s.Name && !dependsOnSkipped {
+			continue
+		}
 		reason := "skipped"
 		if next.Name == s.Name {
 			reason += ": " + why
-		} else if !slices.ContainsFunc(next.After, func(name string) bool { return skipped[name] }) {
-			continue
 		}
 		skipped[next.Name] = true
 		t.stopTasks(next, reason)

@@ -67,26 +67,28 @@ func (s *Store) notifyChanged() {
 // repeated request ID gets the original outcome. Apply panics on a command that this binary does not know, because
 // skipping it would make this replica diverge from the others.
 func (s *Store) Apply(index uint64, env wire.Envelope) wire.Outcome {
-	switch env.Number {
-	case wire.CmdAppendAttempts, wire.CmdSealAttempts, wire.CmdPutEpochs, wire.CmdAppendJournal, wire.CmdEditJournal, wire.CmdSealJournal:
-	default:
+	if wakesLeader(env.Number) {
 		defer s.notifyChanged()
 	}
 	s.applied.count(env.Number)
-	t := &tx{Txn: s.db.Txn(true), index: index, now: env.Time, actor: env.Actor}
-	if r := t.request(env.Request); r != nil {
+
+	t := s.begin(index, env)
+	if original := t.request(env.Request); original != nil {
 		s.applied.record(index, ResultRepeated)
-		t.recordOutcome(env.Request, wire.Outcome{})
-		return r.Outcome
+		t.recordOutcome(env.Request, wire.Outcome{}) // keeps the stored outcome, and only advances the index
+		return original.Outcome
 	}
+
 	id, err := t.apply(env)
 	out := wire.Outcome{Index: index, ID: id, Reused: err == nil && t.reused}
 	if err != nil {
+		// Discard the command's writes, and record the refusal in a new transaction.
 		t.Abort()
-		t = &tx{Txn: s.db.Txn(true), index: index, now: env.Time, actor: env.Actor}
+		t = s.begin(index, env)
 		out.Code = err.Code
 		out.Error = err.Message
 	}
+
 	s.applied.record(index, resultOf(out))
 	s.addGarbage(t.garbage)
 	s.superseded.add(t.superseded)
@@ -97,7 +99,24 @@ func (s *Store) Apply(index uint64, env wire.Envelope) wire.Outcome {
 	return out
 }
 
-// refuseWith returns the error with which a command is rejected.
+// begin starts the write transaction of a command.
+func (s *Store) begin(index uint64, env wire.Envelope) *tx {
+	return &tx{Txn: s.db.Txn(true), index: index, now: env.Time, actor: env.Actor}
+}
+
+// wakesLeader reports whether a command closes the Changed channel.
+func wakesLeader(command wire.Number) bool {
+	switch command {
+	case wire.CmdAppendAttempts, wire.CmdSealAttempts, wire.CmdPutEpochs,
+		wire.CmdAppendJournal, wire.CmdEditJournal, wire.CmdSealJournal:
+		return false
+	default:
+		return true
+	}
+}
+
+// refuseWith returns the error with which a command is rejected. If the command has a request ID, the message becomes
+// part of the state and of its hash, so rewording it needs a new feature level; see DESIGN.md.
 func refuseWith(code wire.Code, format string, args ...any) *wire.Error {
 	return &wire.Error{Code: code, Message: fmt.Sprintf(format, args...)}
 }

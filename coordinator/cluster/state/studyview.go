@@ -15,14 +15,18 @@ import (
 // Studies lists up to limit studies, newest first. A limit of 0 means all.
 func (v *View) Studies(w *Watch, limit int) []*wire.Stage {
 	studies := allRecords[wire.Stage](v, w, tableStages, "study")
+
+	// Search the JSON of packed stages first, to avoid decoding the trial stages. False matches are removed below.
+	tuneKind := []byte(`"kind":"` + stagekind.Tune + `"`)
 	for _, p := range linkedJobs(w, v.txn, linkStudy) {
 		for _, e := range p.find(tableStages, "id") {
-			if bytes.Contains(e.row.text, []byte(`"kind":"`+stagekind.Tune+`"`)) { // avoids decoding the trial stages
+			if bytes.Contains(e.row.text, tuneKind) {
 				studies = append(studies, asRecord[wire.Stage](e.row))
 			}
 		}
 	}
 	studies = slices.DeleteFunc(studies, func(s *wire.Stage) bool { return s.Kind != stagekind.Tune })
+
 	slices.SortFunc(studies, func(a, b *wire.Stage) int {
 		return cmp.Or(cmp.Compare(b.CreateIndex, a.CreateIndex), cmp.Compare(b.Job, a.Job), cmp.Compare(b.Name, a.Name))
 	})
@@ -45,22 +49,22 @@ func StudyView(v *View, w *Watch, s *wire.Stage, table bool) wire.StudyView {
 		view.Name = j.Name
 		view.Submitted = j.Submitted
 	}
-	var set wire.TuneSettings
-	if json.Unmarshal(s.Settings, &set) == nil {
-		view.Sampler = set.Tune.Sampler
-		view.Trials = set.Tune.Trials
+	var settings wire.TuneSettings
+	if json.Unmarshal(s.Settings, &settings) == nil {
+		view.Sampler = settings.Tune.Sampler
+		view.Trials = settings.Tune.Trials
 	}
+
 	trials := trialsOf(v, w, s, table)
-	for _, t := range trials {
-		if t.Status.Final() {
+	for _, trial := range trials {
+		if trial.Status.Final() {
 			view.Ended++
 		}
-		switch t.Status {
-		case wire.Failed:
+		if trial.Status == wire.Failed {
 			view.Failed++
-		case wire.Running:
+		}
+		if trial.Status == wire.Running {
 			view.Running++
-		case wire.Pending, wire.Done, wire.Stopped:
 		}
 	}
 	if view.Running > 0 && s.Status == wire.Pending {
@@ -75,48 +79,54 @@ func StudyView(v *View, w *Watch, s *wire.Stage, table bool) wire.StudyView {
 }
 
 // trialsOf returns a study's trials, ordered by number. A trial has one stage per rung, and the last rung determines
-// its status. If nodes is true, each trial also lists the workers of its last rung.
-func trialsOf(v *View, w *Watch, s *wire.Stage, nodes bool) []wire.TrialView {
-	found := map[int]*wire.TrialView{}
-	for _, part := range v.Parts(w, s.Job, s.Name) { // the rungs of a trial come in order
-		var set wire.TrialSettings
-		var result struct{ wire.Trial }
-		if json.Unmarshal(part.Settings, &set) != nil {
+// its status. If withNodes is true, each trial also lists the workers of its last rung.
+func trialsOf(v *View, w *Watch, s *wire.Stage, withNodes bool) []wire.TrialView {
+	byNumber := map[int]*wire.TrialView{}
+	for _, rung := range v.Parts(w, s.Job, s.Name) { // the rungs of a trial come in order
+		var settings wire.TrialSettings
+		if json.Unmarshal(rung.Settings, &settings) != nil {
 			continue
 		}
-		t := found[set.Number]
-		if t == nil {
-			t = &wire.TrialView{Number: set.Number, Params: set.Params}
-			found[set.Number] = t
+		trial := byNumber[settings.Number]
+		if trial == nil {
+			trial = &wire.TrialView{Number: settings.Number, Params: settings.Params}
+			byNumber[settings.Number] = trial
 		}
-		t.Rung = set.Rung
-		t.Status = part.Status
-		t.Reason = part.Reason
-		t.Reused = part.Reused
-		t.Nodes = nil
-		if t.Started == 0 {
-			t.Started = part.Started
-		}
-		t.Ended = part.Ended
-		if part.Status == wire.Done && json.Unmarshal(part.Result, &result) == nil {
-			t.Value = &result.Value
-			t.Epochs = result.Epochs
-		}
-		if nodes {
-			t.Nodes = nodesOf(v.Tasks(w, part.Job, part.Name))
+		trial.Rung = settings.Rung
+		addRung(trial, rung)
+		if withNodes {
+			trial.Nodes = nodesOf(v.Tasks(w, rung.Job, rung.Name))
 		}
 	}
-	trials := make([]wire.TrialView, 0, len(found))
-	for _, n := range slices.Sorted(maps.Keys(found)) {
-		trials = append(trials, *found[n])
+
+	trials := make([]wire.TrialView, 0, len(byNumber))
+	for _, number := range slices.Sorted(maps.Keys(byNumber)) {
+		trials = append(trials, *byNumber[number])
 	}
 	return trials
 }
 
+// addRung updates a trial with the stage of its next rung. The trial keeps its previous value until that stage is done.
+func addRung(trial *wire.TrialView, rung *wire.Stage) {
+	trial.Status = rung.Status
+	trial.Reason = rung.Reason
+	trial.Reused = rung.Reused
+	if trial.Started == 0 {
+		trial.Started = rung.Started
+	}
+	trial.Ended = rung.Ended
+
+	var result struct{ wire.Trial }
+	if rung.Status == wire.Done && json.Unmarshal(rung.Result, &result) == nil {
+		trial.Value = &result.Value
+		trial.Epochs = result.Epochs
+	}
+}
+
 func nodesOf(tasks []*wire.Task) (nodes []string) {
-	for _, k := range tasks {
-		if k.Node != "" {
-			nodes = append(nodes, k.Node)
+	for _, task := range tasks {
+		if task.Node != "" {
+			nodes = append(nodes, task.Node)
 		}
 	}
 	return nodes
@@ -125,22 +135,19 @@ func nodesOf(tasks []*wire.Task) (nodes []string) {
 // markBestTrial marks the best trial. It uses the study's result if there is one, and otherwise the best trial so far
 // that has not failed.
 func markBestTrial(view *wire.StudyView, trials []wire.TrialView, result json.RawMessage) {
-	best := slices.MaxFunc(append([]wire.TrialView{{}}, trials...), func(a, b wire.TrialView) int {
-		if !canBeBest(a) || !canBeBest(b) {
-			return cmp.Compare(btoi(canBeBest(a)), btoi(canBeBest(b)))
-		}
-		return cmp.Or(cmp.Compare(*a.Value, *b.Value), cmp.Compare(b.Number, a.Number))
-	})
+	best := bestTrialSoFar(trials)
 	var study struct{ Tune *wire.Tuned }
 	if json.Unmarshal(result, &study) == nil && study.Tune != nil {
 		view.Importance = study.Tune.Importance
-		if k := slices.IndexFunc(trials, func(t wire.TrialView) bool { return t.Number == study.Tune.Number }); k >= 0 {
-			best = trials[k]
+		chosen := slices.IndexFunc(trials, func(t wire.TrialView) bool { return t.Number == study.Tune.Number })
+		if chosen >= 0 {
+			best = trials[chosen]
 		}
 	}
 	if !canBeBest(best) {
 		return
 	}
+
 	view.Best = &wire.Trial{Number: best.Number, Rung: best.Rung, Epochs: best.Epochs, Value: *best.Value, Params: best.Params}
 	for k := range trials {
 		trials[k].Best = trials[k].Number == best.Number
@@ -150,9 +157,16 @@ func markBestTrial(view *wire.StudyView, trials []wire.TrialView, result json.Ra
 // canBeBest reports whether a trial has a value and has not failed.
 func canBeBest(t wire.TrialView) bool { return t.Value != nil && t.Status != wire.Failed }
 
-func btoi(b bool) int {
-	if b {
-		return 1
+// bestTrialSoFar returns the first trial with the highest value among those that can be the best. It returns the zero
+// value if there is no such trial.
+func bestTrialSoFar(trials []wire.TrialView) (best wire.TrialView) {
+	for _, trial := range trials {
+		if !canBeBest(trial) {
+			continue
+		}
+		if best.Value == nil || *trial.Value > *best.Value {
+			best = trial
+		}
 	}
-	return 0
+	return best
 }

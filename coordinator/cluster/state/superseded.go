@@ -20,7 +20,7 @@ func (s *superseded) add(hashes []string) {
 	defer s.mu.Unlock()
 	for _, hash := range hashes {
 		if s.newer == nil || len(s.newer) == keepSuperseded {
-			s.older = s.newer
+			s.older = s.newer // drops the previous older generation
 			s.newer = map[string]bool{}
 		}
 		s.newer[hash] = true

@@ -130,7 +130,9 @@ func tables() []table {
 		newTable[wire.CleanedDisk](tableCleaned, newIndex("id", true, func(c *wire.CleanedDisk) []byte { return textKey(c.Coordinator) })),
 		newTable[wire.StudentErasure](tableErasures, newIndex("id", true, func(e *wire.StudentErasure) []byte { return textKey(e.Student) })),
 		newTable[wire.QuestionSums](tableQuestions,
-			newIndex("id", true, func(q *wire.QuestionSums) []byte { return append(textKey(q.Model), numberKey(uint64(q.Version))...) })),
+			newIndex("id", true, func(sums *wire.QuestionSums) []byte {
+				return append(textKey(sums.Model), numberKey(uint64(sums.Version))...)
+			})),
 		newTable[wire.AlertSettings](tableAlerting, newIndex("id", true, func(*wire.AlertSettings) []byte { return textKey("settings") })),
 		newTable[wire.Journal](tableJournals, newIndex("id", true, func(j *wire.Journal) []byte { return textKey(j.Name) })),
 		newTable[tailEntry](tableTails, newIndex("id", true, tailKey)),

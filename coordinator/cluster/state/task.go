@@ -12,8 +12,8 @@ import (
 	"cohort/dataplane/featurelevel"
 )
 
-// TaskID returns the id of a stage's task number k, counted from 0.
-func TaskID(job, stage string, k int) string { return fmt.Sprintf("%s/%s/%d", job, stage, k) }
+// TaskID returns the id of a stage's task with the given index, counted from 0.
+func TaskID(job, stage string, index int) string { return fmt.Sprintf("%s/%s/%d", job, stage, index) }
 
 // assign assigns tasks to nodes. A gang's placements are all-or-nothing. Otherwise assign applies the placements that
 // are still valid, and rejects the command only if none is.
@@ -22,21 +22,21 @@ func (t *tx) assign(c wire.Assign) (string, *wire.Error) {
 		return "", refuseWith(wire.CodeInvalid, "no placements")
 	}
 	placed := 0
-	var last *wire.Error
+	var lastErr *wire.Error
 	changed := stageSet{}
 	for _, p := range c.Placements {
 		if err := t.assignTask(p, c.Gang); err != nil {
 			if c.Gang {
 				return "", err
 			}
-			last = err
+			lastErr = err
 			continue
 		}
 		placed++
 		changed.add(t.task(p.Task))
 	}
 	if placed == 0 {
-		return "", last
+		return "", lastErr
 	}
 	if c.Gang {
 		if err := t.formGang(c.Placements); err != nil {
@@ -47,52 +47,60 @@ func (t *tx) assign(c wire.Assign) (string, *wire.Error) {
 	return "", nil
 }
 
-// stageSet is a set of stages, keyed by job ID and stage name.
-type stageSet map[[2]string]bool
+// stageID identifies a stage.
+type stageID struct{ job, name string }
 
-func (set stageSet) add(k *wire.Task) { set[[2]string{k.Job, k.Stage}] = true }
+// stageSet is a set of stages.
+type stageSet map[stageID]bool
+
+// add adds the stage of a task.
+func (set stageSet) add(task *wire.Task) { set[stageID{job: task.Job, name: task.Stage}] = true }
 
 // advanceStages advances the stages in sorted order, so that all replicas reach the same state.
 func (t *tx) advanceStages(set stageSet) {
-	order := func(a, b [2]string) int { return cmp.Or(cmp.Compare(a[0], b[0]), cmp.Compare(a[1], b[1])) }
-	for _, s := range slices.SortedFunc(maps.Keys(set), order) {
-		t.advance(s[0], s[1])
+	byJobAndName := func(a, b stageID) int { return cmp.Or(cmp.Compare(a.job, b.job), cmp.Compare(a.name, b.name)) }
+	for _, stage := range slices.SortedFunc(maps.Keys(set), byJobAndName) {
+		t.advance(stage.job, stage.name)
 	}
 }
 
 // assignTask assigns one task to one node. It returns an error if the task or the node has changed since the leader's
 // decision, or if the node lacks free resources.
 func (t *tx) assignTask(p wire.Placement, gang bool) *wire.Error {
-	k := t.task(p.Task)
+	task := t.task(p.Task)
 	n := t.node(p.Node)
 	switch {
-	case k == nil:
+	case task == nil:
 		return refuseWith(wire.CodeNotFound, "no task %s", p.Task)
-	case k.Status != wire.Pending:
-		return refuseWith(wire.CodeConflict, "task %s is %s", k.ID, k.Status)
+	case task.Status != wire.Pending:
+		return refuseWith(wire.CodeConflict, "task %s is %s", task.ID, task.Status)
 	case n == nil || !n.Usable() || n.Session != p.Session:
 		return refuseWith(wire.CodeConflict, "node %s is not ready under session %s", p.Node, p.Session)
 	case p.Granted.Cores < 0 || p.Granted.MemoryMB < 0:
-		return refuseWith(wire.CodeInvalid, "task %s is granted %+v", k.ID, p.Granted)
+		return refuseWith(wire.CodeInvalid, "task %s is granted %+v", task.ID, p.Granted)
 	}
-	s := t.stage(k.Job, k.Stage)
-	if s.Waits > 0 || (s.Run == jobfile.Gang) != gang {
+
+	s := t.stage(task.Job, task.Stage)
+	stageIsGang := s.Run == jobfile.Gang
+	if s.Waits > 0 || stageIsGang != gang {
 		return refuseWith(wire.CodeConflict, "stage %s/%s can't start (waits for %d stages, runs as %s)", s.Job, s.Name, s.Waits, s.Run)
 	}
 	if stagekind.Of(s.Kind).NeedsPermission && !n.Exec {
 		return refuseWith(wire.CodeConflict, "node %s allows no exec stages, so not %s/%s", n.ID, s.Job, s.Name)
 	}
-	free := Free(n, listRecords[wire.Task](nil, t.Txn, tableTasks, "node", n.ID))
+	running := listRecords[wire.Task](nil, t.Txn, tableTasks, "node", n.ID)
+	free := Free(n, running)
 	if !free.Covers(p.Granted) {
-		return refuseWith(wire.CodeConflict, "node %s has %+v free, task %s needs %+v", n.ID, free, k.ID, p.Granted)
+		return refuseWith(wire.CodeConflict, "node %s has %+v free, task %s needs %+v", n.ID, free, task.ID, p.Granted)
 	}
-	t.setTask(*k, func(k *wire.Task) {
-		k.Status = wire.Running
-		k.Reason = ""
-		k.Node = p.Node
-		k.Token = t.index
-		k.Granted = p.Granted
-		k.Attempt++
+
+	t.setTask(*task, func(task *wire.Task) {
+		task.Status = wire.Running
+		task.Reason = ""
+		task.Node = p.Node
+		task.Token = t.index
+		task.Granted = p.Granted
+		task.Attempt++
 	})
 	return nil
 }
@@ -100,8 +108,8 @@ func (t *tx) assignTask(p wire.Placement, gang bool) *wire.Error {
 // Free returns a node's resources minus those granted to its running tasks.
 func Free(n *wire.Node, running []*wire.Task) wire.Resources {
 	free := n.Resources
-	for _, k := range running {
-		free = free.Less(k.Granted)
+	for _, task := range running {
+		free = free.Less(task.Granted)
 	}
 	for k, g := range n.GPUs {
 		if g.Fault != "" && k < len(free.GPUs) {
@@ -114,84 +122,89 @@ func Free(n *wire.Node, running []*wire.Task) wire.Resources {
 // formGang stores the round record of a gang (a stage whose tasks must all start together), after this command has
 // assigned its tasks. It rejects an incomplete gang.
 func (t *tx) formGang(placements []wire.Placement) *wire.Error {
-	k := t.task(placements[0].Task)
-	s := t.stage(k.Job, k.Stage)
-	r := wire.Round{Job: s.Job, Stage: s.Name, Number: t.index}
-	r.CreateIndex = t.index
-	r.ModifyIndex = t.index
+	first := t.task(placements[0].Task)
+	s := t.stage(first.Job, first.Stage)
+	round := wire.Round{Job: s.Job, Stage: s.Name, Number: t.index}
+	round.CreateIndex = t.index
+	round.ModifyIndex = t.index
 	if s.Checkpoint != nil {
-		r.From = s.Checkpoint.Hash
+		round.From = s.Checkpoint.Hash
 	}
-	for _, k := range t.tasks(s.Job, s.Name) {
-		if k.Token != t.index {
-			return refuseWith(wire.CodeConflict, "a gang starts whole: task %s has no place", k.ID)
+
+	for _, task := range t.tasks(s.Job, s.Name) {
+		if task.Token != t.index { // this command did not assign the task
+			return refuseWith(wire.CodeConflict, "a gang starts whole: task %s has no place", task.ID)
 		}
-		r.Members = append(r.Members, wire.Member{Task: k.ID, Node: k.Node, Addr: t.node(k.Node).Addr})
+		member := wire.Member{Task: task.ID, Node: task.Node, Addr: t.node(task.Node).Addr}
+		round.Members = append(round.Members, member)
 	}
-	if len(r.Members) != len(placements) {
+	if len(round.Members) != len(placements) {
 		return refuseWith(wire.CodeInvalid, "a gang is of one stage")
 	}
-	t.put(tableRounds, &r)
+	t.put(tableRounds, &round)
 	t.setStage(*s, func(s *wire.Stage) { s.Round = t.index })
 	return nil
 }
 
 // checkToken returns the task if it is running under the given fencing token. It rejects any other token, which means
 // that the task has ended or been reassigned.
-func (t *tx) checkToken(task string, token uint64) (*wire.Task, *wire.Error) {
-	k := t.task(task)
-	if k == nil {
-		return nil, refuseWith(wire.CodeNotFound, "no task %s", task)
+func (t *tx) checkToken(id string, token uint64) (*wire.Task, *wire.Error) {
+	task := t.task(id)
+	if task == nil {
+		return nil, refuseWith(wire.CodeNotFound, "no task %s", id)
 	}
-	if k.Status != wire.Running || k.Token != token {
-		return nil, refuseWith(wire.CodeConflict, "token %d of task %s is not current", token, task)
+	if task.Status != wire.Running || task.Token != token {
+		return nil, refuseWith(wire.CodeConflict, "token %d of task %s is not current", token, id)
 	}
-	return k, nil
+	return task, nil
 }
 
 // taskResult applies a task's result, which the worker reports with the token of its assignment.
 func (t *tx) taskResult(c wire.TaskResult) (string, *wire.Error) {
-	k, refused := t.checkToken(c.Task, c.Token)
+	task, refused := t.checkToken(c.Task, c.Token)
 	if refused != nil {
 		return "", refused
 	}
 	if c.DiscardState && c.Error != "" && t.level() >= featurelevel.Audits {
-		t.discardTraining(k, c.Error)
+		t.discardTraining(task, c.Error)
 	}
-	s := t.stage(k.Job, k.Stage)
+
+	s := t.stage(task.Job, task.Stage)
+	succeeded := c.Error == ""
 	switch {
 	case s.Kind == stagekind.Serve && ownFailure(c):
-		t.failReplica(t.recordFailure(k, failureOf(k, c)), s, c)
-	case c.Error == "" && c.Skip != "" && s.Skippable:
+		failed := t.recordFailure(task, failureOf(task, c))
+		t.failReplica(failed, s, c)
+	case succeeded && c.Skip != "" && s.Skippable:
 		t.skipStage(s, c.Skip)
-	case c.Error == "" && s.Run != jobfile.Service:
+	case succeeded && s.Run != jobfile.Service:
 		if refused := t.recordModel(s, &c); refused != nil {
 			return "", refused
 		}
-		t.completeTask(k, s, c)
-		t.judgeSuccess(k, s)
-	case c.Error != "" && ownFailure(c):
-		t.failTask(k, s, c)
-	default:
-		t.returnToPending(k, s, c.Cause, c.Error)
+		t.completeTask(task, s, c)
+		t.judgeSuccess(task, s)
+	case !succeeded && ownFailure(c):
+		t.failTask(task, s, c)
+	default: // the task was interrupted, or it is a service that exited
+		t.returnToPending(task, s, c.Cause, c.Error)
 	}
-	t.advance(k.Job, k.Stage)
-	return k.ID, nil
+	t.advance(task.Job, task.Stage)
+	return task.ID, nil
 }
 
 // completeTask marks a task as done and stores its outputs in the stage. For a gang, only the outputs of rank 0 are
 // stored.
-func (t *tx) completeTask(k *wire.Task, s *wire.Stage, c wire.TaskResult) {
-	t.setTask(*k, func(k *wire.Task) {
-		k.Status = wire.Done
-		k.Reason = ""
-		k.Token = 0
+func (t *tx) completeTask(task *wire.Task, s *wire.Stage, c wire.TaskResult) {
+	t.setTask(*task, func(task *wire.Task) {
+		task.Status = wire.Done
+		task.Reason = ""
+		task.Token = 0
 	})
 	if s.Run == jobfile.Elastic {
 		t.completeElastic(s)
 		s = t.stage(s.Job, s.Name)
 	}
-	if s.Run != jobfile.Gang || k.Index == 0 {
+	if s.Run != jobfile.Gang || task.Index == 0 {
 		t.setStage(*s, func(s *wire.Stage) {
 			outputs := maps.Clone(s.Outputs)
 			if outputs == nil {
@@ -208,7 +221,7 @@ func (t *tx) completeTask(k *wire.Task, s *wire.Stage, c wire.TaskResult) {
 		t.putDataset(*c.Dataset)
 	}
 	if c.Features != nil {
-		t.putFeatures(*c.Features, k.Job)
+		t.putFeatures(*c.Features, task.Job)
 	}
 }
 
@@ -217,7 +230,7 @@ func (t *tx) putDataset(d wire.Dataset) {
 	d.CreateIndex = t.index
 	d.ModifyIndex = t.index
 	d.Created = t.now
-	if old := firstRecord[wire.Dataset](t.Txn, tableDatasets, "id", d.ID); old != nil {
+	if old := t.dataset(d.ID); old != nil {
 		d.CreateIndex = old.CreateIndex
 		d.Created = old.Created
 		d.Imported = old.Imported
@@ -227,21 +240,23 @@ func (t *tx) putDataset(d wire.Dataset) {
 
 // failTask counts a task's own failure against the stage's retries. The task is retried after a backoff, or fails
 // permanently.
-func (t *tx) failTask(k *wire.Task, s *wire.Stage, c wire.TaskResult) {
-	failure := failureOf(k, c)
-	k = t.recordFailure(k, failure)
-	failures := k.Failures + 1
+func (t *tx) failTask(task *wire.Task, s *wire.Stage, c wire.TaskResult) {
+	failure := failureOf(task, c)
+	task = t.recordFailure(task, failure)
+	failures := task.Failures + 1
 	if c.Cause == wire.CauseTask && t.isWorkersFailure(s, failure) {
-		failures = k.Failures
+		failures = task.Failures // the worker is to blame, so the failure does not use up a retry
 	}
-	if c.Cause != wire.CauseTask || failures > s.Retries {
-		t.setTask(*k, func(k *wire.Task) {
-			k.Status = wire.Failed
-			k.Reason = c.Error
-			k.Error = c.Error
-			k.Cause = c.Cause
-			k.Failures = failures
-			k.Token = 0
+
+	mayRetry := c.Cause == wire.CauseTask && failures <= s.Retries
+	if !mayRetry {
+		t.setTask(*task, func(task *wire.Task) {
+			task.Status = wire.Failed
+			task.Reason = c.Error
+			task.Error = c.Error
+			task.Cause = c.Cause
+			task.Failures = failures
+			task.Token = 0
 		})
 		// Keep the outputs and the result, which may explain the failure.
 		t.setStage(*s, func(s *wire.Stage) {
@@ -250,12 +265,14 @@ func (t *tx) failTask(k *wire.Task, s *wire.Stage, c wire.TaskResult) {
 		})
 		return
 	}
-	t.returnToPending(k, s, c.Cause, c.Error)
-	t.setTask(*t.task(k.ID), func(k *wire.Task) {
-		k.Failures = failures
-		k.Error = c.Error
-		k.Pause = t.now + backoff(max(failures, 1))
-		k.Reason = fmt.Sprintf("failed %d of %d times, tried again after a pause: %s", failures, s.Retries+1, c.Error)
+
+	t.returnToPending(task, s, c.Cause, c.Error)
+	pending := t.task(task.ID)
+	t.setTask(*pending, func(task *wire.Task) {
+		task.Failures = failures
+		task.Error = c.Error
+		task.Pause = t.now + backoff(max(failures, 1))
+		task.Reason = fmt.Sprintf("failed %d of %d times, tried again after a pause: %s", failures, s.Retries+1, c.Error)
 	})
 	t.judgeMember(s, failure.Node)
 }
@@ -264,7 +281,11 @@ func (t *tx) failTask(k *wire.Task, s *wire.Stage, c wire.TaskResult) {
 const MaxPause = 60_000
 
 // backoff returns the pause after a task's n-th failure, in milliseconds. It starts at 1 s and doubles up to MaxPause.
-func backoff(n int) int64 { return min(int64(1000)<<min(n-1, 6), MaxPause) }
+func backoff(n int) int64 {
+	const firstPause = 1000
+	doublings := min(n-1, 6) // six doublings exceed MaxPause, and the limit prevents an overflow
+	return min(int64(firstPause)<<doublings, MaxPause)
+}
 
 // peerPause is the delay before a gang restarts, in milliseconds. It prevents a tight restart loop while a dead member
 // is not yet known to be down.
@@ -272,17 +293,22 @@ const peerPause = 300
 
 // returnToPending unassigns a task, so that it is placed again. For a gang it unassigns all members, since they can
 // only run together. A replica that has a successor is deleted instead.
-func (t *tx) returnToPending(k *wire.Task, s *wire.Stage, cause wire.Cause, text string) {
-	if s.Kind == stagekind.Serve && t.handOver(k) {
-		return
+func (t *tx) returnToPending(task *wire.Task, s *wire.Stage, cause wire.Cause, text string) {
+	if s.Kind == stagekind.Serve {
+		wasReplaced := t.handOver(task)
+		if wasReplaced {
+			return
+		}
 	}
+
 	reason := "lost its worker (" + string(cause) + ")"
-	if k.Recalled != "" {
-		reason = k.Recalled
+	if task.Recalled != "" {
+		reason = task.Recalled
 	} else if text != "" {
 		reason += ": " + text
 	}
-	released := []*wire.Task{k}
+
+	released := []*wire.Task{task}
 	if s.Run == jobfile.Gang {
 		released = t.tasks(s.Job, s.Name)
 	}
@@ -305,12 +331,12 @@ func (t *tx) returnToPending(k *wire.Task, s *wire.Stage, cause wire.Cause, text
 func (t *tx) releaseTasks(c wire.ReleaseTasks) (string, *wire.Error) {
 	released := 0
 	for _, held := range c.Tasks {
-		k := t.task(held.Task)
-		if k == nil || k.Status != wire.Running || k.Token != held.Token {
+		task := t.task(held.Task)
+		if task == nil || task.Status != wire.Running || task.Token != held.Token {
 			continue
 		}
-		t.returnToPending(k, t.stage(k.Job, k.Stage), c.Cause, "")
-		t.advance(k.Job, k.Stage)
+		t.returnToPending(task, t.stage(task.Job, task.Stage), c.Cause, "")
+		t.advance(task.Job, task.Stage)
 		released++
 	}
 	if released == 0 {
@@ -322,18 +348,26 @@ func (t *tx) releaseTasks(c wire.ReleaseTasks) (string, *wire.Error) {
 // putCheckpoint stores a stage's newest checkpoint. It ignores a checkpoint that is not newer than the stored
 // checkpoint.
 func (t *tx) putCheckpoint(c wire.PutCheckpoint) (string, *wire.Error) {
-	k, refused := t.checkToken(c.Task, c.Token)
+	task, refused := t.checkToken(c.Task, c.Token)
 	if refused != nil {
 		return "", refused
 	}
-	s := t.stage(k.Job, k.Stage)
-	if old := s.Checkpoint; old != nil && (c.Checkpoint.Epoch < old.Epoch || (c.Checkpoint.Epoch == old.Epoch && c.Checkpoint.Step <= old.Step)) {
+	s := t.stage(task.Job, task.Stage)
+	if s.Checkpoint != nil && !isNewerCheckpoint(c.Checkpoint, *s.Checkpoint) {
 		return s.Name, nil
 	}
 	t.setStage(*s, func(s *wire.Stage) {
-		made := c.Checkpoint
-		made.Round = s.Round
-		t.setCheckpoint(s, made)
+		checkpoint := c.Checkpoint
+		checkpoint.Round = s.Round
+		t.setCheckpoint(s, checkpoint)
 	})
 	return s.Name, nil
+}
+
+// isNewerCheckpoint reports whether checkpoint a was taken later in the training run than b.
+func isNewerCheckpoint(a, b wire.Checkpoint) bool {
+	if a.Epoch != b.Epoch {
+		return a.Epoch > b.Epoch
+	}
+	return a.Step > b.Step
 }

@@ -20,64 +20,64 @@ const (
 func (t *tx) isRecent(when int64) bool { return max(t.now-when, when-t.now) <= healthMemory }
 
 // recordFailure adds a failure to a task's record, and returns the changed task.
-func (t *tx) recordFailure(k *wire.Task, f wire.TaskFailure) *wire.Task {
+func (t *tx) recordFailure(task *wire.Task, f wire.TaskFailure) *wire.Task {
 	if t.level() < featurelevel.WorkerHealth {
-		return k
+		return task
 	}
 	f.At = t.now
-	all := append(slices.Clone(k.PastFailures()), f)
-	kept := all[max(len(all)-keptFailures, 0):]
-	t.setTask(*k, func(k *wire.Task) { k.FailedOn = &kept })
-	return t.task(k.ID)
+	failures := append(slices.Clone(task.PastFailures()), f)
+	failures = lastElements(failures, keptFailures)
+	t.setTask(*task, func(task *wire.Task) { task.FailedOn = &failures })
+	return t.task(task.ID)
 }
 
 // failureOf describes the failure of a running task.
-func failureOf(k *wire.Task, c wire.TaskResult) wire.TaskFailure {
-	return wire.TaskFailure{Node: k.Node, GPU: k.Granted.GPUs.First(), Suspect: c.Suspect}
+func failureOf(task *wire.Task, c wire.TaskResult) wire.TaskFailure {
+	return wire.TaskFailure{Node: task.Node, GPU: task.Granted.GPUs.First(), Suspect: c.Suspect}
 }
 
 // recordCrash records that a worker's process ended while it held the given tasks.
 func (t *tx) recordCrash(node string, tasks []string) {
 	for _, id := range tasks {
-		k := t.task(id)
-		if k == nil {
+		task := t.task(id)
+		if task == nil {
 			continue
 		}
-		s := t.stage(k.Job, k.Stage)
-		if !k.Status.Final() {
-			t.recordFailure(k, wire.TaskFailure{Node: node, GPU: wire.NoGPU, Suspect: true, Crash: true})
+		s := t.stage(task.Job, task.Stage)
+		if !task.Status.Final() {
+			t.recordFailure(task, wire.TaskFailure{Node: node, GPU: wire.NoGPU, Suspect: true, Crash: true})
 			t.judgeMember(s, node)
-		} else if k.Status == wire.Done && s.Run != jobfile.Elastic {
-			t.strike(node, t.now, k) // the task succeeded elsewhere before the worker was back
+		} else if task.Status == wire.Done && s.Run != jobfile.Elastic {
+			t.strike(node, t.now, task) // the task succeeded elsewhere before the worker was back
 		}
 	}
 }
 
 // judgeSuccess draws the conclusions from a task's success. It clears the strikes of the task's worker. If the task had
 // failed on exactly one other worker, that worker gets a strike. Failures on several workers point to the job instead.
-func (t *tx) judgeSuccess(k *wire.Task, s *wire.Stage) {
-	if n := t.node(k.Node); n != nil && n.Health.Strikes > 0 {
+func (t *tx) judgeSuccess(task *wire.Task, s *wire.Stage) {
+	if n := t.node(task.Node); n != nil && n.Health.Strikes > 0 {
 		t.setNode(*n, func(n *wire.Node) { n.Health.Strikes = 0 })
 	}
-	failures := k.PastFailures()
+	failures := task.PastFailures()
 	if len(failures) == 0 || s.Run == jobfile.Elastic {
 		return
 	}
 	last := failures[len(failures)-1]
 	failedElsewhere := slices.ContainsFunc(failures, func(f wire.TaskFailure) bool { return f.Node != last.Node })
-	if last.Suspect && last.Node != k.Node && !failedElsewhere {
-		t.strike(last.Node, last.At, k)
+	if last.Suspect && last.Node != task.Node && !failedElsewhere {
+		t.strike(last.Node, last.At, task)
 	}
 }
 
-// strike counts against a worker that task k, which failed there at the given time, has succeeded elsewhere. A failure
-// from before the previous strike does not count, so one incident is one strike however many tasks it hits.
-func (t *tx) strike(node string, failed int64, k *wire.Task) {
+// strike gives a worker a strike, because a task that failed there at failedAt has succeeded elsewhere. A failure from
+// before the previous strike does not count, so one incident is one strike however many tasks it hits.
+func (t *tx) strike(node string, failedAt int64, task *wire.Task) {
 	n := t.node(node)
 	if n == nil || n.Health.Suspension != nil {
 		return
 	}
-	if t.isRecent(n.Health.Struck) && failed <= n.Health.Struck {
+	if t.isRecent(n.Health.Struck) && failedAt <= n.Health.Struck {
 		return
 	}
 	t.setNode(*n, func(n *wire.Node) {
@@ -89,7 +89,9 @@ func (t *tx) strike(node string, failed int64, k *wire.Task) {
 	})
 	n = t.node(node)
 	if n.Health.Strikes >= maxStrikes {
-		t.suspect(n, fmt.Sprintf("%d tasks in a row failed or crashed there and succeeded on other workers, most recently %s", n.Health.Strikes, k.ID))
+		reason := fmt.Sprintf("%d tasks in a row failed or crashed there and succeeded on other workers, most recently %s",
+			n.Health.Strikes, task.ID)
+		t.suspect(n, reason)
 	}
 }
 
@@ -109,8 +111,10 @@ func (t *tx) judgeMember(s *wire.Stage, node string) {
 	if failures < maxStrikes || round == nil {
 		return
 	}
-	if slices.ContainsFunc(unaffected, func(k *wire.Task) bool { return round.Rank(k.ID) >= 0 }) {
-		t.suspect(t.node(node), fmt.Sprintf("stage %s/%s failed or crashed there %d times while it ran on other workers", s.Job, s.Name, failures))
+	trainsElsewhere := slices.ContainsFunc(unaffected, func(task *wire.Task) bool { return round.Rank(task.ID) >= 0 })
+	if trainsElsewhere {
+		reason := fmt.Sprintf("stage %s/%s failed or crashed there %d times while it ran on other workers", s.Job, s.Name, failures)
+		t.suspect(t.node(node), reason)
 	}
 }
 
@@ -130,8 +134,8 @@ func (t *tx) compareMembers(s *wire.Stage, node string) (failures int, unaffecte
 	tasks := t.tasks(s.Job, s.Name)
 	incidents := map[int64]bool{} // by time, because one crash may hit several tasks
 	affected := map[string]bool{node: true}
-	for _, k := range tasks {
-		for _, f := range k.PastFailures() {
+	for _, task := range tasks {
+		for _, f := range task.PastFailures() {
 			if !t.isRecent(f.At) {
 				continue
 			}
@@ -141,5 +145,6 @@ func (t *tx) compareMembers(s *wire.Stage, node string) (failures int, unaffecte
 			}
 		}
 	}
-	return len(incidents), slices.DeleteFunc(tasks, func(k *wire.Task) bool { return k.Status != wire.Running || affected[k.Node] })
+	unaffected = slices.DeleteFunc(tasks, func(task *wire.Task) bool { return task.Status != wire.Running || affected[task.Node] })
+	return len(incidents), unaffected
 }

@@ -33,10 +33,20 @@ func must[T any](v T, err error) T {
 	return v
 }
 
+// lastElements returns the last n elements of a list, or the whole list if it is shorter. It does not copy them.
+func lastElements[T any](list []T, n int) []T { return list[max(0, len(list)-n):] }
+
+// put inserts a record, or replaces the record with the same ID.
 func (t *tx) put(table string, record any) {
 	t.prepareWrite(record)
 	must(0, t.Insert(table, record))
 }
+
+// remove deletes a record, which must exist.
+func (t *tx) remove(table string, record any) { must(0, t.Delete(table, record)) }
+
+// view returns a View that reads through the transaction, and therefore sees its uncommitted writes.
+func (t *tx) view() *View { return &View{txn: t.Txn} }
 
 // firstRecord returns the first record in an index that matches args, or nil.
 func firstRecord[T any](txn *memdb.Txn, table, index string, args ...any) *T {
@@ -71,6 +81,10 @@ func (t *tx) stage(job, name string) *wire.Stage {
 	return firstRecord[wire.Stage](t.Txn, tableStages, "id", job, name)
 }
 
+func (t *tx) dataset(id string) *wire.Dataset {
+	return firstRecord[wire.Dataset](t.Txn, tableDatasets, "id", id)
+}
+
 func (t *tx) stages(job string) []*wire.Stage {
 	return listRecords[wire.Stage](nil, t.Txn, tableStages, "order", job)
 }
@@ -89,13 +103,17 @@ func (t *tx) request(id string) *request {
 
 // shareSpec saves memory: if the newest job with the same name has an equal job file, j shares that job's string.
 func (t *tx) shareSpec(j *wire.Job) {
-	if last, ok := must(t.Last(tableJobs, "name", j.Name)).(*wire.Job); ok && last.Spec == j.Spec {
-		j.Spec = last.Spec
+	newest, ok := must(t.Last(tableJobs, "name", j.Name)).(*wire.Job)
+	if ok && newest.Spec == j.Spec {
+		j.Spec = newest.Spec
 	}
 }
 
 // The set functions below apply change to a copy of a record and store the copy, because existing views still read the
 // old record.
+
+// noChange is the change function for a copy that the caller has already changed.
+func noChange[T any](*T) {}
 
 func (t *tx) setJob(j wire.Job, change func(*wire.Job)) {
 	change(&j)
@@ -112,15 +130,15 @@ func (t *tx) setStage(s wire.Stage, change func(*wire.Stage)) {
 
 // setTask stores a changed copy of a task. If the task gets a new token or stops running, it also clears the fields
 // that belong to one assignment: the service address and the recall reason.
-func (t *tx) setTask(k wire.Task, change func(*wire.Task)) {
-	token := k.Token
-	change(&k)
-	if k.Token != token || k.Status != wire.Running {
-		k.Addr = ""
-		k.Recalled = ""
+func (t *tx) setTask(task wire.Task, change func(*wire.Task)) {
+	token := task.Token
+	change(&task)
+	if task.Token != token || task.Status != wire.Running {
+		task.Addr = ""
+		task.Recalled = ""
 	}
-	k.ModifyIndex = t.index
-	t.put(tableTasks, &k)
+	task.ModifyIndex = t.index
+	t.put(tableTasks, &task)
 }
 
 func (t *tx) setNode(n wire.Node, change func(*wire.Node)) {
@@ -137,18 +155,21 @@ const keepRequests = 10_000
 func (t *tx) recordOutcome(id string, out wire.Outcome) {
 	m := t.meta()
 	if id != "" && t.request(id) == nil {
-		t.put(tableRequests, &request{id, t.index, out})
+		t.put(tableRequests, &request{ID: id, Index: t.index, Outcome: out})
 		m.Requests++
 	}
-	for ; m.Requests > keepRequests; m.Requests-- {
+	for m.Requests > keepRequests {
 		oldest := must(t.First(tableRequests, "age"))
-		must(0, t.Delete(tableRequests, oldest))
+		t.remove(tableRequests, oldest)
+		m.Requests--
 	}
+
 	m.Index = t.index
 	if m.Level >= featurelevel.ClockSetbacks {
 		m.Clock = m.Clock.after(t.index, t.now)
 	}
 	t.put(tableMeta, &m)
+
 	t.packTouchedJobs()
 	t.Commit()
 }

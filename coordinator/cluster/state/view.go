@@ -49,6 +49,15 @@ func allRecords[T any](v *View, w *Watch, table, index string, args ...any) []*T
 	return listRecords[T](w, v.txn, table, index, args...)
 }
 
+// scanBackward iterates in descending key order over the records in an index that match args, and adds the read to w.
+// It does not find packed records.
+func (v *View) scanBackward(w *Watch, table, index string, args ...any) memdb.ResultIterator {
+	forward := must(v.txn.Get(table, index, args...))
+	w.add(forward.WatchCh())
+	w.add(v.dropped)
+	return must(v.txn.GetReverse(table, index, args...))
+}
+
 // Index returns the Raft index of the last command applied.
 func (v *View) Index() uint64 {
 	m := firstRecord[meta](v.txn, tableMeta, "id", "meta")
@@ -61,11 +70,12 @@ func (v *View) Index() uint64 {
 // AwaitIndex blocks until the state has applied the given Raft index. It returns ctx's error if ctx ends first.
 func (s *Store) AwaitIndex(ctx context.Context, index uint64) error {
 	for {
-		on := &Watch{}
-		if m, ok := getRecord[meta](s.Read(), on, tableMeta, "meta"); index == 0 || (ok && m.Index >= index) {
+		watch := &Watch{}
+		m, ok := getRecord[meta](s.Read(), watch, tableMeta, "meta")
+		if index == 0 || (ok && m.Index >= index) {
 			return nil
 		}
-		if err := on.Wait(ctx); err != nil {
+		if err := watch.Wait(ctx); err != nil {
 			return err
 		}
 	}
@@ -88,18 +98,14 @@ func (v *View) Job(w *Watch, id string) (*wire.Job, bool) {
 
 // Jobs lists up to limit jobs, newest first. A limit of 0 means all.
 func (v *View) Jobs(w *Watch, limit int) []*wire.Job {
-	it := must(v.txn.GetReverse(tableJobs, "age"))
-	w.add(must(v.txn.Get(tableJobs, "age")).WatchCh())
-	w.add(v.dropped)
-	return collectRecords[wire.Job](it, limit)
+	newestFirst := v.scanBackward(w, tableJobs, "age")
+	return collectRecords[wire.Job](newestFirst, limit)
 }
 
 // JobsNamed lists up to limit jobs with the given name, newest first. A limit of 0 means all.
 func (v *View) JobsNamed(w *Watch, name string, limit int) []*wire.Job {
-	it := must(v.txn.GetReverse(tableJobs, "name", name))
-	w.add(must(v.txn.Get(tableJobs, "name", name)).WatchCh())
-	w.add(v.dropped)
-	return collectRecords[wire.Job](it, limit)
+	newestFirst := v.scanBackward(w, tableJobs, "name", name)
+	return collectRecords[wire.Job](newestFirst, limit)
 }
 
 // OpenJobs lists the unfinished jobs, oldest first.
@@ -130,6 +136,7 @@ func (v *View) Pending(job, stage string) iter.Seq[*wire.Task] {
 	return eachRecord[wire.Task](v, tableTasks, "pending", job, stage)
 }
 
+// eachRecord iterates in key order over the records in an index that match args.
 func eachRecord[T any](v *View, table, index string, args ...any) iter.Seq[*T] {
 	return func(yield func(*T) bool) {
 		for r := range scanRecords(nil, v.txn, table, index, args...) {
@@ -194,31 +201,43 @@ func (v *View) DatasetStages(w *Watch, id string) []*wire.Stage {
 // session.
 func (v *View) Assignments(w *Watch, node, session string) []wire.Assignment {
 	n, ok := v.Node(w, node)
-	tasks := v.TasksOf(w, node)
+	tasks := v.TasksOf(w, node) // read before the check, so that w always covers the tasks
 	if !ok || n.Session != session {
 		return nil
 	}
-	found := make([]wire.Assignment, 0, len(tasks))
-	for _, k := range tasks {
-		s, _ := v.Stage(nil, k.Job, k.Stage)
-		a := wire.Assignment{Task: *k, Stage: *s}
-		a.Stage.Inputs = s.Resolved
-		a.Stage.Resolved = nil
-		a.Production = v.productionLineage(s)
-		a.Previous = v.previousExtraction(s)
-		if level := v.Level(); level >= featurelevel.Safeguards {
-			a.Level = level
-		}
-		if j, ok := v.Job(nil, k.Job); ok {
-			a.At = j.At
-		}
-		if h := firstRecord[wire.LatestResult](v.txn, tableHeads, "id", s.Line); h != nil && s.Line != "" && !s.Fresh {
-			a.Last = h.Plan
-		}
-		if r, ok := v.Round(w, k.Job, k.Stage); ok && (r.Number == k.Token || (s.Run == jobfile.Elastic && r.Number == s.Round)) {
-			a.Round = r
-		}
-		found = append(found, a)
+	assignments := make([]wire.Assignment, 0, len(tasks))
+	for _, task := range tasks {
+		assignments = append(assignments, v.assignmentOf(w, task))
 	}
-	return found
+	return assignments
+}
+
+// assignmentOf returns everything that a worker needs to run a task.
+func (v *View) assignmentOf(w *Watch, task *wire.Task) wire.Assignment {
+	s, _ := v.Stage(nil, task.Job, task.Stage)
+	a := wire.Assignment{Task: *task, Stage: *s}
+	a.Stage.Inputs = s.Resolved // workers need hashes, not references to other stages
+	a.Stage.Resolved = nil
+	a.Production = v.productionLineage(s)
+	a.Previous = v.previousExtraction(s)
+	if level := v.Level(); level >= featurelevel.Safeguards {
+		a.Level = level
+	}
+	if j, ok := v.Job(nil, task.Job); ok {
+		a.At = j.At
+	}
+
+	latest := firstRecord[wire.LatestResult](v.txn, tableHeads, "id", s.Line)
+	if latest != nil && s.Line != "" && !s.Fresh {
+		a.Last = latest.Plan
+	}
+
+	if round, ok := v.Round(w, task.Job, task.Stage); ok {
+		isOwnGang := round.Number == task.Token // one command assigns a gang and forms its round
+		isCurrentElastic := s.Run == jobfile.Elastic && round.Number == s.Round
+		if isOwnGang || isCurrentElastic {
+			a.Round = round
+		}
+	}
+	return a
 }

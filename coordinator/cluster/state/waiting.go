@@ -38,8 +38,11 @@ func (v *View) withWaitReason(w *Watch, s *wire.Stage) *wire.Stage {
 	if explained.Reason != "" {
 		return &explained
 	}
+
+	// Add the memory estimate to the default reason, but keep a more specific reason.
 	explained.Resources.MemoryMB = v.MemoryFor(s)
-	if explained.Resources == s.Resources || s.Reason != "waits for "+workerFor(s) {
+	hasEstimate := explained.Resources != s.Resources
+	if !hasEstimate || s.Reason != "waits for "+workerFor(s) {
 		return s
 	}
 	explained.Reason = "waits for " + workerFor(&explained)
@@ -48,7 +51,7 @@ func (v *View) withWaitReason(w *Watch, s *wire.Stage) *wire.Stage {
 
 // noWorkerRuns reports whether there are ready workers, but none supports the stage's code version.
 func (v *View) noWorkerRuns(s *wire.Stage) bool {
-	others := false
+	hasReadyWorker := false
 	for n := range eachRecord[wire.Node](v, tableNodes, "id") {
 		if n.Status != wire.NodeReady {
 			continue
@@ -56,7 +59,7 @@ func (v *View) noWorkerRuns(s *wire.Stage) bool {
 		if n.Runs(s) {
 			return false
 		}
-		others = true
+		hasReadyWorker = true
 	}
-	return others
+	return hasReadyWorker
 }

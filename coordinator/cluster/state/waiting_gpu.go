@@ -16,16 +16,19 @@ func (v *View) lacksCapableGPU(w *Watch, s *wire.Stage) string {
 	var owner string
 	for _, n := range v.Nodes(w) {
 		for k, offered := range n.Resources.GPUs {
-			switch {
-			case offered == 0 || n.Status != wire.NodeReady:
-			case n.GPURuns(k, s):
+			if offered == 0 || n.Status != wire.NodeReady {
+				continue
+			}
+			if n.GPURuns(k, s) {
 				return ""
-			case n.GPUs[k].Capability > best.Capability:
+			}
+			if n.GPUs[k].Capability > best.Capability {
 				best = n.GPUs[k]
 				owner = n.ID
 			}
 		}
 	}
+
 	found := "no worker offers a GPU"
 	if owner != "" {
 		found = fmt.Sprintf("the best is %s on worker %s, with %.1f", best.Name, owner, best.Capability)
@@ -36,7 +39,8 @@ func (v *View) lacksCapableGPU(w *Watch, s *wire.Stage) string {
 		return fmt.Sprintf("waits for a GPU with compute capability %.1f or later, which bf16 requires (%s): "+
 			"add a worker with such a GPU, or set train.precision to fp32 or train.gpu to none", need, found)
 	case owner != "":
-		return fmt.Sprintf("waits for a GPU with compute capability %.1f or later (%s): add a worker with such a GPU, or set train.gpu to none", need, found)
+		return fmt.Sprintf("waits for a GPU with compute capability %.1f or later (%s): "+
+			"add a worker with such a GPU, or set train.gpu to none", need, found)
 	}
 	return ""
 }

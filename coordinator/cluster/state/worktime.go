@@ -12,23 +12,34 @@ import (
 // duration.
 const maxSpans = 16
 
+// A span of Stage.Ran is a pair of Unix milliseconds with these indexes. The end of an open span is 0.
+const (
+	spanStart = 0
+	spanEnd   = 1
+)
+
 // noteRunning opens a span in Stage.Ran when a stage starts running, and closes the span when the stage stops.
 func (t *tx) noteRunning(s *wire.Stage) {
-	n := len(s.Ran)
-	open := n > 0 && s.Ran[n-1][1] == 0
-	if open == (s.Status == wire.Running) || t.level() < featurelevel.RunTimes {
+	count := len(s.Ran)
+	hasOpenSpan := count > 0 && s.Ran[count-1][spanEnd] == 0
+	isRunning := s.Status == wire.Running
+	if hasOpenSpan == isRunning || t.level() < featurelevel.RunTimes {
 		return
 	}
+
 	s.Ran = slices.Clone(s.Ran)
-	switch {
-	case open:
-		s.Ran[n-1][1] = max(t.now, 1)
+	if hasOpenSpan {
+		s.Ran[count-1][spanEnd] = max(t.now, 1) // 0 would leave the span open
 		return
-	case n == 0:
-		s.Ran = [][2]int64{{cmp.Or(s.Started, t.now), 0}} // the stage may have started before the cluster reached LevelRunTimes
+	}
+	if count == 0 {
+		start := cmp.Or(s.Started, t.now) // the stage may have started before the cluster reached featurelevel.RunTimes
+		s.Ran = [][2]int64{{start, 0}}
 		return
-	case n == maxSpans:
-		s.Ran[1][0] -= s.Ran[0][1] - s.Ran[0][0]
+	}
+	if count == maxSpans { // merge the oldest span into the next
+		oldestDuration := s.Ran[0][spanEnd] - s.Ran[0][spanStart]
+		s.Ran[1][spanStart] -= oldestDuration
 		s.Ran = s.Ran[1:]
 	}
 	s.Ran = append(s.Ran, [2]int64{t.now, 0})
@@ -38,21 +49,31 @@ func (t *tx) noteRunning(s *wire.Stage) {
 // milliseconds. A job is working while any stage runs. Otherwise it is waiting, for workers or for a retry.
 func (v *View) TimeSpent(j *wire.Job, now int64) (worked, waited int64) {
 	end := max(cmp.Or(j.Ended, now), j.Submitted)
-	var spans [][2]int64
-	for s := range eachRecord[wire.Stage](v, tableStages, "order", j.ID) {
+	countedUntil := j.Submitted // stages overlap, and their common time must be counted once
+	for _, span := range v.runningSpans(j.ID, end) {
+		start := max(span[spanStart], countedUntil)
+		worked += max(0, span[spanEnd]-start)
+		countedUntil = max(countedUntil, span[spanEnd])
+	}
+	elapsed := end - j.Submitted
+	return worked, elapsed - worked
+}
+
+// runningSpans returns the spans in which a job's stages ran, ordered by start. Spans that are open or that end after
+// the given time are cut off at that time.
+func (v *View) runningSpans(job string, end int64) (spans [][2]int64) {
+	for s := range eachRecord[wire.Stage](v, tableStages, "order", job) {
 		ran := s.Ran
-		if ran == nil && s.Started > 0 && s.Status != wire.Pending { // the stage ran before the cluster reached LevelRunTimes
+		if ran == nil && s.Started > 0 && s.Status != wire.Pending { // the stage ran before the cluster reached featurelevel.RunTimes
 			ran = [][2]int64{{s.Started, s.Ended}}
 		}
 		for _, span := range ran {
-			spans = append(spans, [2]int64{span[0], min(cmp.Or(span[1], end), end)})
+			if span[spanEnd] == 0 || span[spanEnd] > end {
+				span[spanEnd] = end
+			}
+			spans = append(spans, span)
 		}
 	}
-	slices.SortFunc(spans, func(a, b [2]int64) int { return cmp.Compare(a[0], b[0]) })
-	counted := j.Submitted // end of the time counted so far
-	for _, s := range spans {
-		worked += max(0, s[1]-max(s[0], counted))
-		counted = max(counted, s[1])
-	}
-	return worked, end - j.Submitted - worked
+	slices.SortFunc(spans, func(a, b [2]int64) int { return cmp.Compare(a[spanStart], b[spanStart]) })
+	return spans
 }

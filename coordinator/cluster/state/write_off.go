@@ -31,7 +31,12 @@ func (t *tx) writeOffBlob(c wire.WriteOffBlob) (string, *wire.Error) {
 	t.dropLostResults(c.Outputs)
 	t.dropLostSums(c.Hash)
 	t.put(tableWrittenOff, &wire.WrittenOffBlob{
-		Hash: c.Hash, What: c.What, Reason: c.Reason, By: t.actor, Time: t.now, Meta: wire.Meta{CreateIndex: t.index, ModifyIndex: t.index},
+		Hash:   c.Hash,
+		What:   c.What,
+		Reason: c.Reason,
+		By:     t.actor,
+		Time:   t.now,
+		Meta:   wire.Meta{CreateIndex: t.index, ModifyIndex: t.index},
 	})
 	return c.Hash, nil
 }
@@ -40,18 +45,23 @@ func (t *tx) writeOffBlob(c wire.WriteOffBlob) (string, *wire.Error) {
 // again, because old extraction plans still refer to it and later erasures would not search it.
 func (t *tx) replaceLostSegment(hash string, placeholder wire.AttemptSegment) *wire.Error {
 	old := firstRecord[wire.AttemptSegment](t.Txn, tableSegments, "id", placeholder.First)
-	if old == nil || old.Hash != hash || old.Last != placeholder.Last || placeholder.Hash == "" || placeholder.Hash == hash {
+	isLostSegment := old != nil && old.Hash == hash && old.Last == placeholder.Last
+	hasNewBlob := placeholder.Hash != "" && placeholder.Hash != hash
+	if !isLostSegment || !hasNewBlob {
 		return refuseWith(wire.CodeConflict, "blob %s is not the segment with attempts %d to %d", hash, placeholder.First, placeholder.Last)
 	}
+
 	placeholder.CreateIndex = old.CreateIndex
 	placeholder.ModifyIndex = t.index
 	t.put(tableSegments, &placeholder)
-	t.put(tableErased, &erasedFile{hash, t.index})
+	t.put(tableErased, &erasedFile{Hash: hash, Index: t.index})
 	t.restartQuestions(old.Last)
-	l := attemptLog(t.Txn)
-	l.Known -= t.dropKnown(old.First, old.Last)
-	l.Lost += old.Last - old.First + 1
-	t.put(tableLog, &l)
+
+	log := attemptLog(t.Txn)
+	droppedDigests := t.dropKnown(old.First, old.Last)
+	log.Known -= droppedDigests
+	log.Lost += old.Last - old.First + 1
+	t.put(tableLog, &log)
 	return nil
 }
 
@@ -68,12 +78,12 @@ func (t *tx) dropLostResults(outputs []string) {
 	}
 	for _, r := range listRecords[wire.CachedResult](nil, t.Txn, tableKept, "id") {
 		if isAffected(r.Outputs) {
-			must(0, t.Delete(tableKept, r))
+			t.remove(tableKept, r)
 		}
 	}
 	for _, r := range listRecords[wire.LatestResult](nil, t.Txn, tableHeads, "id") {
 		if isAffected(r.Outputs) || slices.Contains(outputs, r.Plan) {
-			must(0, t.Delete(tableHeads, r))
+			t.remove(tableHeads, r)
 		} else if isAffected(r.Inputs) { // otherwise a run without new data would be given the lost inputs again
 			kept := *r
 			kept.Inputs = maps.Clone(r.Inputs)
@@ -86,16 +96,16 @@ func (t *tx) dropLostResults(outputs []string) {
 // dropLostSums resets the item sums and live counts that were stored in a lost blob, so that they are recomputed from
 // the attempt log.
 func (t *tx) dropLostSums(hash string) {
-	for _, q := range listRecords[wire.QuestionSums](nil, t.Txn, tableQuestions, "id") {
-		if !slices.Contains(q.Blobs(), hash) && q.Counts != hash {
+	for _, sums := range listRecords[wire.QuestionSums](nil, t.Txn, tableQuestions, "id") {
+		if !slices.Contains(sums.Blobs(), hash) && sums.Counts != hash {
 			continue
 		}
-		next := *q
-		next.Position = q.Began
+		next := *sums
+		next.Position = sums.Began
 		next.Blob = ""
 		next.Bases = ""
 		next.ModifyIndex = t.index
-		if q.Counts == hash {
+		if sums.Counts == hash {
 			next.Counts = ""
 			next.Counted = 0
 		}
@@ -110,14 +120,14 @@ func (t *tx) reinstateBlob(c wire.ReinstateBlob) (string, *wire.Error) {
 	if w == nil {
 		return "", refuseWith(wire.CodeNotFound, "blob %s is not written off", c.Hash)
 	}
-	must(0, t.Delete(tableWrittenOff, w))
-	for _, f := range listRecords[wire.ForgottenStudent](nil, t.Txn, tableForgotten, "id") {
-		if f.Erased != 0 && f.ModifyIndex > w.CreateIndex {
-			reopened := *f
+	t.remove(tableWrittenOff, w)
+	for _, student := range listRecords[wire.ForgottenStudent](nil, t.Txn, tableForgotten, "id") {
+		if student.Erased != 0 && student.ModifyIndex > w.CreateIndex {
+			reopened := *student
 			reopened.Erased = 0
 			reopened.ModifyIndex = t.index
 			t.put(tableForgotten, &reopened)
-			t.dropLookup(f.ID)
+			t.dropLookup(student.ID)
 		}
 	}
 	return c.Hash, nil
@@ -132,11 +142,11 @@ func (t *tx) noteUnsearched(c wire.Erase) *wire.Error {
 		}
 	}
 	for _, dataset := range c.DeferredRuns {
-		t.put(tableDeferredRuns, &deferredRuns{dataset})
+		t.put(tableDeferredRuns, &deferredRuns{Dataset: dataset})
 	}
 	for _, dataset := range c.ErasedRuns {
 		if d := firstRecord[deferredRuns](t.Txn, tableDeferredRuns, "id", dataset); d != nil {
-			must(0, t.Delete(tableDeferredRuns, d))
+			t.remove(tableDeferredRuns, d)
 		}
 	}
 	return nil
