@@ -53,7 +53,9 @@ func (b *Belief) KnownAt(at int64) float64 {
 	if b.answered == 0 || at <= b.answered || b.known <= b.prior {
 		return b.known
 	}
-	return b.prior + (b.known-b.prior)*math.Exp2(-float64(at-b.answered)/b.halfLife)
+	pause := float64(at - b.answered)
+	retained := math.Exp2(-pause / b.halfLife)
+	return b.prior + (b.known-b.prior)*retained
 }
 
 // Add adds an answer, and returns the probability that the belief gave its outcome. The time is in Unix milliseconds, or
@@ -65,6 +67,8 @@ func (b *Belief) Add(t wire.Tracing, easiness float64, correct bool, at int64) (
 		ifKnown = 1 - ifKnown
 		ifNot = 1 - ifNot
 	}
+
+	// Apply Bayes' rule, and then add the chance of learning from the question.
 	before := b.KnownAt(at)
 	likelihood = before*ifKnown + (1-before)*ifNot
 	known := before * ifKnown / likelihood
@@ -74,6 +78,7 @@ func (b *Belief) Add(t wire.Tracing, easiness float64, correct bool, at int64) (
 		b.halfLife += spacingGain * float64(at-b.answered)
 	}
 	b.answered = at
+
 	b.wrong <<= 1
 	b.tries++
 	if correct {
@@ -94,13 +99,15 @@ func chancesOf(t wire.Tracing, easiness float64) (ifKnown, ifNot float64) {
 	if easiness == 0 {
 		return 1 - t.Slip, t.Guess
 	}
-	odds := math.Exp(easiness)
-	shift := func(p float64) float64 { return p * odds / (p*odds + 1 - p) }
-	return shift(1 - t.Slip), shift(t.Guess)
+	oddsRatio := math.Exp(easiness)
+	addEasiness := func(p float64) float64 { return p * oddsRatio / (p*oddsRatio + 1 - p) } // adds to the logit of p
+	return addEasiness(1 - t.Slip), addEasiness(t.Guess)
 }
 
 // isStuck reports whether the student has many answers on the skill, and shows no progress.
 func (b *Belief) isStuck() bool {
-	recentWrong := bits.OnesCount16(b.wrong & (1<<stuckAnswers - 1))
-	return b.tries >= stuckAnswers && b.known < maxStuck && 2*recentWrong >= stuckAnswers
+	const recentMask = 1<<stuckAnswers - 1
+	recentWrong := bits.OnesCount16(b.wrong & recentMask)
+	isOftenWrong := 2*recentWrong >= stuckAnswers
+	return b.tries >= stuckAnswers && b.known < maxStuck && isOftenWrong
 }

@@ -32,21 +32,28 @@ type Course struct {
 
 // NewCourse returns the course of a model with the given skills. If c is nil, all parameters are the defaults.
 func NewCourse(skills []string, c *wire.Curriculum) *Course {
-	c = cmp.Or(c, &wire.Curriculum{})
-	course := &Course{
-		skills: value.NewVocabulary(skills), names: skills, tracing: map[string]wire.Tracing{}, ranks: map[string]int{},
-		easiness: c.Easiness, halfLife: cmp.Or(c.HalfLife, DefaultHalfLife),
+	if c == nil {
+		c = &wire.Curriculum{}
 	}
-	for k, s := range c.Skills {
-		key := course.keyOf(s.Name)
-		if _, known := course.skills.Find(s.Name); known {
+	course := &Course{
+		skills:   value.NewVocabulary(skills),
+		names:    skills,
+		tracing:  map[string]wire.Tracing{},
+		ranks:    map[string]int{},
+		easiness: c.Easiness,
+		halfLife: cmp.Or(c.HalfLife, DefaultHalfLife),
+	}
+
+	for rank, skill := range c.Skills {
+		key := course.keyOf(skill.Name)
+		if _, known := course.skills.Find(skill.Name); known {
 			course.taught = append(course.taught, key)
 		}
-		if s.Tracing != nil {
-			course.tracing[key] = *s.Tracing
+		if skill.Tracing != nil {
+			course.tracing[key] = *skill.Tracing
 		}
 		if c.Ordered {
-			course.ranks[key] = k
+			course.ranks[key] = rank
 		}
 	}
 	if len(course.taught) == 0 {

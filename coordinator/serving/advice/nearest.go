@@ -47,36 +47,40 @@ func Seed(student string, answers uint64) string {
 // It first excludes the questions of the overused skill, and then those of learned skills. Either exclusion is dropped if
 // it would leave no question.
 func (c Candidates) Choose(target float64, seed string) Choice {
-	all := func(int) bool { return true }
-	first := c.nearest(target, seed, all)
-	if first.Index < 0 || (!c.IsOverused(first.Index) && !c.IsLearned(first.Index)) {
-		return first
+	anyQuestion := func(int) bool { return true }
+	overall := c.nearest(target, seed, anyQuestion)
+	if overall.Index < 0 {
+		return overall
 	}
-	afterRun, remaining := c.without(all, c.IsOverused)
-	preferred, _ := c.without(afterRun, c.IsLearned)
-	if preferred(first.Index) {
-		return first
+	if !c.IsOverused(overall.Index) && !c.IsLearned(overall.Index) {
+		return overall
 	}
-	second := c.nearest(target, seed, preferred)
-	second.SkippedRun = c.Len - remaining
-	second.SkippedLearned = remaining - second.Compared
-	return second
+
+	isNotOverused, notOverusedCount := c.without(anyQuestion, c.IsOverused)
+	isPreferred, _ := c.without(isNotOverused, c.IsLearned)
+	if isPreferred(overall.Index) {
+		return overall // its exclusion was dropped
+	}
+	preferred := c.nearest(target, seed, isPreferred)
+	preferred.SkippedRun = c.Len - notOverusedCount
+	preferred.SkippedLearned = notOverusedCount - preferred.Compared
+	return preferred
 }
 
 // without returns a filter that accepts the questions for which eligible is true and skip is false, and the number of
 // those questions. If there are none, it returns eligible unchanged, with the number of questions that it accepts.
 func (c Candidates) without(eligible, skip func(k int) bool) (narrowed func(k int) bool, remaining int) {
-	before := 0
+	eligibleCount := 0
 	for k := range c.Len {
 		if eligible(k) {
-			before++
+			eligibleCount++
 			if !skip(k) {
 				remaining++
 			}
 		}
 	}
 	if remaining == 0 {
-		return eligible, before
+		return eligible, eligibleCount
 	}
 	return func(k int) bool { return eligible(k) && !skip(k) }, remaining
 }
@@ -84,25 +88,30 @@ func (c Candidates) without(eligible, skip func(k int) bool) (narrowed func(k in
 // nearest returns one of the eligible questions that are tied for the smallest distance to the target.
 func (c Candidates) nearest(target float64, seed string, eligible func(k int) bool) Choice {
 	choice := Choice{Index: -1}
-	distance := math.Inf(1)
-	lowest := uint64(0)
+	minDistance := math.Inf(1)
 	for k := range c.Len {
 		if eligible(k) {
 			choice.Compared++
-			distance = min(distance, math.Abs(c.P(k)-target))
+			minDistance = min(minDistance, math.Abs(c.P(k)-target))
 		}
 	}
+
+	// Among the tied questions, the one with the lowest hash wins.
+	lowestHash := uint64(0)
 	for k := range c.Len {
-		if math.Abs(c.P(k)-target) > distance+tolerance || !eligible(k) {
+		distance := math.Abs(c.P(k) - target)
+		if distance > minDistance+tolerance || !eligible(k) {
 			continue
 		}
-		if choice.Index >= 0 {
+		isFirst := choice.Index < 0
+		if !isFirst {
 			choice.Tied++
 		}
 		q := c.Question(k)
-		if rank := Hash(seed, q.Skill, q.Item); choice.Index < 0 || rank < lowest {
+		hash := Hash(seed, q.Skill, q.Item)
+		if isFirst || hash < lowestHash {
 			choice.Index = k
-			lowest = rank
+			lowestHash = hash
 		}
 	}
 	return choice

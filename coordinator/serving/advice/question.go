@@ -45,10 +45,11 @@ func (r Recent) Without(questions []wire.AskedQuestion) []wire.AskedQuestion {
 	if len(ages) == 0 {
 		return questions
 	}
-	minAge := RecentAnswers
+
+	minAge := RecentAnswers // older than any recent question
 	if len(ages) == len(questions) {
 		slices.Sort(ages)
-		minAge = ages[len(ages)/2]
+		minAge = ages[len(ages)/2] // the median
 	}
 	return slices.DeleteFunc(slices.Clone(questions), func(q wire.AskedQuestion) bool {
 		age, isRecent := r[q.Item]
@@ -78,27 +79,34 @@ type Decision struct {
 func (s *Student) Choose(r Request) (d Decision) {
 	skills, bySkill := groupBySkill(r.Questions)
 	for _, skill := range skills {
-		all := bySkill[skill]
-		bySkill[skill] = r.Recent.Without(all)
-		d.Skipped += len(all) - len(bySkill[skill])
+		eligible := r.Recent.Without(bySkill[skill])
+		d.Skipped += len(bySkill[skill]) - len(eligible)
+		bySkill[skill] = eligible
 	}
+
 	s.course.Sort(skills)
 	d.SkillChoice = s.ChooseSkill(SkillRequest{
-		Skills: skills, After: r.After, MaxConsecutive: r.MaxConsecutive, Now: r.Now,
-		NeedsPause: func(skill string) bool { return len(withoutJustAsked(bySkill[skill], r.Recent)) == 0 },
+		Skills:         skills,
+		After:          r.After,
+		MaxConsecutive: r.MaxConsecutive,
+		Now:            r.Now,
+		NeedsPause:     func(skill string) bool { return len(withoutJustAsked(bySkill[skill], r.Recent)) == 0 },
 	})
 	if d.Skill == "" {
 		return d
 	}
+
 	items := bySkill[d.Skill]
-	if rested := withoutJustAsked(items, r.Recent); len(rested) > 0 {
-		items = rested
+	if notJustAsked := withoutJustAsked(items, r.Recent); len(notJustAsked) > 0 {
+		items = notJustAsked
 	}
-	d.Items = Candidates{
+	candidates := Candidates{
 		Len:      len(items),
 		P:        func(k int) float64 { return items[k].P },
 		Question: func(k int) wire.Question { return items[k].Question },
-	}.nearest(Target, r.Seed, func(int) bool { return true })
+	}
+	anyQuestion := func(int) bool { return true }
+	d.Items = candidates.nearest(Target, r.Seed, anyQuestion)
 	d.Question = &items[d.Items.Index]
 	return d
 }
@@ -113,16 +121,21 @@ func withoutJustAsked(questions []wire.AskedQuestion, recent Recent) []wire.Aske
 // groupBySkill returns the distinct skills in order of first occurrence, and the questions on each.
 func groupBySkill(questions []wire.AskedQuestion) (skills []string, bySkill map[string][]wire.AskedQuestion) {
 	bySkill = map[string][]wire.AskedQuestion{}
-	for from, to := 0, 0; from < len(questions); from = to {
-		skill := questions[from].Skill
-		for to < len(questions) && questions[to].Skill == skill {
-			to++
+	for len(questions) > 0 {
+		// Take the leading run of questions on one skill. Its capacity is limited, so that appending to it makes a copy.
+		skill := questions[0].Skill
+		n := 1
+		for n < len(questions) && questions[n].Skill == skill {
+			n++
 		}
+		run := questions[:n:n]
+		questions = questions[n:]
+
 		if earlier, seen := bySkill[skill]; seen {
-			bySkill[skill] = append(earlier, questions[from:to]...)
+			bySkill[skill] = append(earlier, run...)
 		} else {
 			skills = append(skills, skill)
-			bySkill[skill] = questions[from:to:to] // most requests list a skill's items together, and need no copy
+			bySkill[skill] = run // most requests list a skill's items together, and need no copy
 		}
 	}
 	return skills, bySkill

@@ -1,5 +1,7 @@
 package advice
 
+import "slices"
+
 // Purpose says why a skill was chosen.
 type Purpose int
 
@@ -53,39 +55,49 @@ type options struct {
 // ChooseSkill returns the skill that the student should practise next.
 func (s *Student) ChooseSkill(r SkillRequest) SkillChoice {
 	var choice SkillChoice
-	var available, resting []option
+	var available []option
+	var resting []option // skills that should not be asked now
 	for _, name := range r.Skills {
-		o := option{name, s.find(name)}
-		isLast := o.record != nil && o.record.key == s.last
+		skill := option{name: name, record: s.find(name)}
+		isLast := s.isLastSkill(skill)
 		switch {
-		case isLast && o.record.isStuck():
+		case isLast && skill.record.isStuck():
 			choice.StuckOn = name
+			resting = append(resting, skill)
 		case isLast && s.run >= r.MaxConsecutive:
 			choice.Overused = name
-		case r.NeedsPause == nil || !r.NeedsPause(name):
-			available = append(available, o)
-			continue
+			resting = append(resting, skill)
+		case r.NeedsPause != nil && r.NeedsPause(name):
+			resting = append(resting, skill)
+		default:
+			available = append(available, skill)
 		}
-		resting = append(resting, o)
 	}
 	if len(available) == 0 {
 		return s.chooseResting(resting, r.Now)
 	}
-	if needed := s.findDoubtful(r.After[choice.StuckOn], available, r.Now); needed != "" {
-		choice.Skill = needed
+
+	if prerequisite := s.findDoubtful(r.After[choice.StuckOn], available, r.Now); prerequisite != "" {
+		choice.Skill = prerequisite
 		choice.Purpose = Prerequisite
 		return choice
 	}
-	choice.Skill, choice.Purpose = s.chooseAmong(bestByPurpose(available, r.Now), choice.StuckOn != "")
+	wasStuck := choice.StuckOn != ""
+	choice.Skill, choice.Purpose = s.chooseAmong(bestByPurpose(available, r.Now), wasStuck)
 	return choice
 }
 
-// chooseResting chooses if every allowed skill should rest. It avoids the skill of the last answer if it can.
+// isLastSkill reports whether the student's last answer was on a skill.
+func (s *Student) isLastSkill(skill option) bool {
+	return skill.record != nil && skill.record.key == s.last
+}
+
+// chooseResting chooses a skill when every allowed skill should rest. It avoids the skill of the last answer if it can.
 func (s *Student) chooseResting(resting []option, now int64) (choice SkillChoice) {
 	var others []option
-	for _, o := range resting {
-		if o.record == nil || o.record.key != s.last {
-			others = append(others, o)
+	for _, skill := range resting {
+		if !s.isLastSkill(skill) {
+			others = append(others, skill)
 		}
 	}
 	if len(others) == 0 {
@@ -98,58 +110,63 @@ func (s *Student) chooseResting(resting []option, now int64) (choice SkillChoice
 // findDoubtful returns the available prerequisite that the student is least likely to know, or "" if there is no doubt.
 func (s *Student) findDoubtful(prerequisites []string, available []option, now int64) (weakest string) {
 	lowest := maxDoubtful
-	for _, needed := range prerequisites {
-		known := s.Known(needed, now)
-		for _, o := range available {
-			if o.name == needed && known < lowest {
-				weakest = needed
-				lowest = known
-			}
+	for _, prerequisite := range prerequisites {
+		known := s.Known(prerequisite, now)
+		isAvailable := slices.ContainsFunc(available, func(skill option) bool { return skill.name == prerequisite })
+		if isAvailable && known < lowest {
+			weakest = prerequisite
+			lowest = known
 		}
 	}
 	return weakest
 }
 
 // bestByPurpose returns the best of the skills for each purpose.
-func bestByPurpose(all []option, now int64) (best options) {
-	lowest := reopenBelow
-	for _, o := range all {
+func bestByPurpose(skills []option, now int64) (best options) {
+	lowestKnown := reopenBelow
+	for _, skill := range skills {
+		isPractised := skill.record != nil
 		switch {
-		case o.record != nil && o.record.isDone:
-			if known := o.record.KnownAt(now); known < lowest {
-				best.faded = o
-				lowest = known
+		case isPractised && skill.record.isDone:
+			if known := skill.record.KnownAt(now); known < lowestKnown {
+				best.faded = skill
+				lowestKnown = known
 			}
-			if best.oldest.name == "" || o.isOlderThan(best.oldest) {
-				best.oldest = o
+			if !best.oldest.exists() || skill.isOlderThan(best.oldest) {
+				best.oldest = skill
 			}
-		case o.record != nil && o.record.isStuck():
-			best.stuckFirst = best.stuckFirst || best.open.name == ""
-			if best.stuck.name == "" || o.isOlderThan(best.stuck) {
-				best.stuck = o
+		case isPractised && skill.record.isStuck():
+			if !best.open.exists() {
+				best.stuckFirst = true
 			}
-		case best.open.name == "":
-			best.open = o
+			if !best.stuck.exists() || skill.isOlderThan(best.stuck) {
+				best.stuck = skill
+			}
+		case !best.open.exists():
+			best.open = skill
 		}
 	}
 	return best
 }
 
+func (o option) exists() bool { return o.name != "" }
+
 func (o option) isOlderThan(other option) bool { return o.record.position < other.record.position }
 
-// chooseAmong ranks the purposes. wasStuck says whether the last answer was on a skill on which the student is stuck.
+// chooseAmong returns the skill with the most urgent purpose. wasStuck says whether the last answer was on a skill on which
+// the student is stuck.
 func (s *Student) chooseAmong(best options, wasStuck bool) (skill string, purpose Purpose) {
-	hasFaded := best.faded.name != ""
+	isStuckSkillsTurn := !best.open.exists() || (best.stuckFirst && !wasStuck)
 	switch {
-	case hasFaded && !s.hasReviewed: // at most every other question, so that a long holiday does not halt the course
+	case best.faded.exists() && !s.hasReviewed: // at most every other question, so that a long holiday does not halt the course
 		return best.faded.name, Refresh
-	case best.stuck.name != "" && (best.open.name == "" || (best.stuckFirst && !wasStuck)):
+	case best.stuck.exists() && isStuckSkillsTurn:
 		return best.stuck.name, Retry
-	case best.open.name != "" && best.open.record == nil:
+	case best.open.exists() && best.open.record == nil:
 		return best.open.name, Start
-	case best.open.name != "":
+	case best.open.exists():
 		return best.open.name, Practise
-	case hasFaded:
+	case best.faded.exists():
 		return best.faded.name, Refresh
 	}
 	return best.oldest.name, Review

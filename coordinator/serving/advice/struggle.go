@@ -41,4 +41,7 @@ func (s *Student) Struggle() *wire.Struggle {
 }
 
 // correctAmongLast counts the correct answers among the last n answers. n must be less than 32.
-func (s *Student) correctAmongLast(n int) int { return bits.OnesCount32(s.outcomes & (1<<n - 1)) }
+func (s *Student) correctAmongLast(n int) int {
+	mask := uint32(1)<<n - 1
+	return bits.OnesCount32(s.outcomes & mask)
+}

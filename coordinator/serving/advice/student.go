@@ -60,11 +60,13 @@ func (s *Student) Bytes() int {
 func (s *Student) Add(q wire.Question, correct bool, at int64) {
 	key := s.course.keyOf(q.Skill)
 	tracing := s.course.tracingOf(key)
-	k, found := s.search(key)
+	index, found := s.search(key)
 	if !found {
-		s.skills = slices.Insert(s.skills, k, practised{key: strings.Clone(key), first: s.answers, Belief: NewBelief(tracing, s.course.halfLife)})
+		record := practised{key: strings.Clone(key), first: s.answers, Belief: NewBelief(tracing, s.course.halfLife)}
+		s.skills = slices.Insert(s.skills, index, record)
 	}
-	skill := &s.skills[k]
+	skill := &s.skills[index]
+
 	if key != s.last {
 		s.last = skill.key
 		s.run = 0
@@ -73,9 +75,11 @@ func (s *Student) Add(q wire.Question, correct bool, at int64) {
 	s.hasReviewed = skill.isDone
 	s.lastTime = 0
 	if value.Clock(at) {
-		s.lastTime = at / 1000
+		s.lastTime = at / 1000 // microseconds to milliseconds
 	}
-	skill.Add(tracing, s.course.easiness[value.ID(q.Item)], correct, s.lastTime)
+
+	easiness := s.course.easiness[value.ID(q.Item)]
+	skill.Add(tracing, easiness, correct, s.lastTime)
 	skill.position = s.answers
 	s.answers++
 	s.outcomes <<= 1
@@ -84,6 +88,7 @@ func (s *Student) Add(q wire.Question, correct bool, at int64) {
 	}
 }
 
+// search returns the index of a skill in s.skills, or the index at which to insert it.
 func (s *Student) search(key string) (k int, found bool) {
 	return slices.BinarySearchFunc(s.skills, key, func(p practised, key string) int { return strings.Compare(p.key, key) })
 }
@@ -116,7 +121,9 @@ func (s *Student) Known(skill string, at int64) float64 {
 // Predict returns the probability of a correct answer to a question at a time in Unix milliseconds. It stands in for a
 // model's prediction while no model is serving.
 func (s *Student) Predict(q wire.Question, at int64) float64 {
-	ifKnown, ifNot := chancesOf(s.course.tracingOf(s.course.keyOf(q.Skill)), s.course.easiness[value.ID(q.Item)])
+	tracing := s.course.tracingOf(s.course.keyOf(q.Skill))
+	easiness := s.course.easiness[value.ID(q.Item)]
+	ifKnown, ifNot := chancesOf(tracing, easiness)
 	known := s.Known(q.Skill, at)
 	return known*ifKnown + (1-known)*ifNot
 }

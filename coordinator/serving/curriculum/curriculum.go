@@ -64,17 +64,18 @@ var errSampleFull = errors.New("the sample is full")
 // readSample reads the first students of a dataset. They are a pseudo-random sample, because their IDs are masked.
 func readSample(ctx context.Context, b lake.Blobs, dataset, multiSkill string) (*sample, error) {
 	s := &sample{skills: map[string]*skillSample{}}
-	var events []dataplane.Event
-	read := 0
+	var events []dataplane.Event // of the current student
+	eventCount := 0
 	err := lake.ReadEvents(ctx, b, dataset, func(e dataplane.Event) error {
-		if len(events) > 0 && e.Student != events[0].Student {
+		isNextStudent := len(events) > 0 && e.Student != events[0].Student
+		if isNextStudent {
 			s.addStudent(lake.Steps(events, multiSkill))
 			events = events[:0]
-			if read >= maxSample {
+			if eventCount >= maxSample {
 				return errSampleFull
 			}
 		}
-		read++
+		eventCount++
 		events = append(events, e)
 		return nil
 	})

@@ -27,33 +27,43 @@ type itemSums struct {
 // fitEasiness returns wire.Curriculum.Easiness. An answer is compared with the other students' answers after the same
 // number of questions on the skill, so that an item is not taken for hard because it is asked first.
 func (s *sample) fitEasiness() map[string]float64 {
+	sums := s.sumItems()
+	mostAnswersFirst := func(a, b string) int {
+		return cmp.Or(cmp.Compare(sums[b].answers, sums[a].answers), cmp.Compare(a, b))
+	}
+	easiness := map[string]float64{}
+	for _, item := range slices.SortedFunc(maps.Keys(sums), mostAnswersFirst) {
+		sum := sums[item]
+		if sum.answers < minItemAnswers || len(easiness) == maxItems {
+			break
+		}
+		logits := sum.excess / (sum.variance + easinessPrior)
+		if math.Abs(logits) >= minEasiness {
+			easiness[item] = roundToHundredths(logits)
+		}
+	}
+	return easiness
+}
+
+// sumItems compares each item's answers with the learning curve of the skill.
+func (s *sample) sumItems() map[string]itemSums {
 	sums := map[string]itemSums{}
 	for _, name := range slices.Sorted(maps.Keys(s.skills)) {
 		sequences := s.skills[name].sequences
 		curve := learningCurve(sequences)
 		for _, sequence := range sequences {
 			for k, a := range sequence {
-				itemSum := sums[a.item]
-				itemSum.answers++
-				itemSum.excess += indicatorOf(a.correct) - curve[k]
-				itemSum.variance += curve[k] * (1 - curve[k])
-				sums[a.item] = itemSum
+				expected := curve[k]
+				sum := sums[a.item]
+				sum.answers++
+				sum.excess += indicatorOf(a.correct) - expected
+				sum.variance += expected * (1 - expected)
+				sums[a.item] = sum
 			}
 		}
 	}
-	delete(sums, "")
-	byAnswers := func(a, b string) int { return cmp.Or(cmp.Compare(sums[b].answers, sums[a].answers), cmp.Compare(a, b)) }
-	easiness := map[string]float64{}
-	for _, item := range slices.SortedFunc(maps.Keys(sums), byAnswers) {
-		itemSum := sums[item]
-		if itemSum.answers < minItemAnswers || len(easiness) == maxItems {
-			break
-		}
-		if logits := itemSum.excess / (itemSum.variance + easinessPrior); math.Abs(logits) >= minEasiness {
-			easiness[item] = roundToHundredths(logits)
-		}
-	}
-	return easiness
+	delete(sums, "") // the answers that name no item
+	return sums
 }
 
 // learningCurve returns the fraction of correct answers after each number of earlier answers on a skill.

@@ -34,6 +34,7 @@ func commonOrder(skills []string, paths [][]string) (ordered []string, isCommon 
 			numberedPaths = append(numberedPaths, numberedPath)
 		}
 	}
+
 	positions := fitPositions(len(skills), numberedPaths)
 	if agreementOf(positions, numberedPaths) < minAgreement {
 		return skills, false
@@ -49,6 +50,7 @@ func fitPositions(skills int, paths [][]int) []float64 {
 	positions := make([]float64, skills)
 	starts := make([]float64, len(paths))
 	for range orderRounds {
+		// Place each skill at the mean of its positions on the students' paths.
 		sums := make([]float64, skills)
 		counts := make([]float64, skills)
 		for student, path := range paths {
@@ -63,6 +65,8 @@ func fitPositions(skills int, paths [][]int) []float64 {
 				positions[skill] = sums[skill] / counts[skill]
 			}
 		}
+
+		// Shift each student's path to fit those positions.
 		for student, path := range paths {
 			sum := 0.0
 			for rank, skill := range path {

@@ -42,13 +42,14 @@ func (s *sample) addStudent(steps []dataplane.Event) {
 			skill.sequences = append(skill.sequences, nil)
 		}
 		skill.answers++
-		sequence := &skill.sequences[len(skill.sequences)-1]
+
+		sequence := &skill.sequences[len(skill.sequences)-1] // this student's sequence
 		if len(*sequence) == maxSequence {
 			continue
 		}
 		a := answer{item: value.ID(e.Item), correct: e.Correct}
 		if value.Clock(e.Time) {
-			a.at = e.Time / 1000
+			a.at = e.Time / 1000 // microseconds to milliseconds
 		}
 		*sequence = append(*sequence, a)
 	}

@@ -2,6 +2,7 @@ package curriculum
 
 import (
 	"math"
+	"slices"
 
 	"cohort/coordinator/serving/advice"
 	"cohort/coordinator/wire"
@@ -24,25 +25,35 @@ func fitTracing(sequences [][]answer) *wire.Tracing {
 	if len(sequences) < minStudents {
 		return nil
 	}
+	sequences = sequences[:min(len(sequences), maxStudents)]
+
+	// Fit by expectation maximisation, starting from the defaults.
 	defaults := advice.DefaultTracing()
-	t := defaults
+	fitted := defaults
 	for range fitRounds {
 		var counts expectedCounts
-		for _, sequence := range sequences[:min(len(sequences), maxStudents)] {
-			counts.add(t, sequence)
+		for _, sequence := range sequences {
+			counts.add(fitted, sequence)
 		}
-		t = wire.Tracing{
-			Prior: counts.prior.clamped(0.01, 0.75), Learn: counts.learn.clamped(0.05, 0.4),
-			Guess: counts.guess.clamped(0.05, 0.45), Slip: counts.slip.clamped(0.02, 0.2),
+		fitted = wire.Tracing{
+			Prior: counts.prior.clamped(0.01, 0.75),
+			Learn: counts.learn.clamped(0.05, 0.4),
+			Guess: counts.guess.clamped(0.05, 0.45),
+			Slip:  counts.slip.clamped(0.02, 0.2),
 		}
 	}
-	mix := func(fitted, fixed float64) float64 {
-		return roundToHundredths(fittedWeight*fitted + (1-fittedWeight)*fixed)
-	}
+
 	return &wire.Tracing{
-		Prior: mix(t.Prior, defaults.Prior), Learn: mix(t.Learn, defaults.Learn),
-		Guess: mix(t.Guess, defaults.Guess), Slip: mix(t.Slip, defaults.Slip),
+		Prior: blendWithDefault(fitted.Prior, defaults.Prior),
+		Learn: blendWithDefault(fitted.Learn, defaults.Learn),
+		Guess: blendWithDefault(fitted.Guess, defaults.Guess),
+		Slip:  blendWithDefault(fitted.Slip, defaults.Slip),
 	}
+}
+
+// blendWithDefault returns the weighted mean of a fitted parameter and its default. See fittedWeight.
+func blendWithDefault(fitted, defaultValue float64) float64 {
+	return roundToHundredths(fittedWeight*fitted + (1-fittedWeight)*defaultValue)
 }
 
 // rate is an expected number of events, and of the chances for them.
@@ -55,7 +66,8 @@ func (r *rate) add(events, chances float64) {
 
 // clamped returns the rate, limited to a range in which knowing a skill still shows in the answers.
 func (r *rate) clamped(lo, hi float64) float64 {
-	return min(max((r.events+lo)/(r.chances+1), lo), hi)
+	smoothed := (r.events + lo) / (r.chances + 1) // equals lo if there were no chances
+	return min(max(smoothed, lo), hi)
 }
 
 // expectedCounts holds the result of the expectation step.
@@ -65,35 +77,46 @@ type expectedCounts struct{ prior, learn, guess, slip rate }
 // the skill, so its posterior can be enumerated.
 func (c *expectedCounts) add(t wire.Tracing, sequence []answer) {
 	var buffer [maxSequence + 1]float64
-	from := buffer[:len(sequence)+1] // from[k] is the weight of knowing from answer k on; the last element means never
-	ifKnown := 1.0
-	for k := len(sequence) - 1; k >= 0; k-- {
-		ifKnown *= chanceOf(sequence[k].correct, 1-t.Slip)
-		from[k] = ifKnown
-	}
-	from[0] *= t.Prior
-	total := from[0]
-	unknown := 1 - t.Prior
+	knowsFrom := buffer[:len(sequence)+1]
+	total := weighLearningTimes(knowsFrom, t, sequence)
+
+	c.prior.add(knowsFrom[0]/total, 1)
+	known := 0.0 // the posterior probability that the student knew the skill at answer k
 	for k, a := range sequence {
-		unknown *= chanceOf(a.correct, t.Guess)
-		if k+1 < len(sequence) {
-			from[k+1] *= unknown * t.Learn
-			unknown *= 1 - t.Learn
-		} else {
-			from[k+1] = unknown
-		}
-		total += from[k+1]
-	}
-	c.prior.add(from[0]/total, 1)
-	known := 0.0
-	for k, a := range sequence {
-		known += from[k] / total
+		known += knowsFrom[k] / total
 		c.guess.add((1-known)*indicatorOf(a.correct), 1-known)
 		c.slip.add(known*indicatorOf(!a.correct), known)
 		if k+1 < len(sequence) {
-			c.learn.add(from[k+1]/total, 1-known)
+			c.learn.add(knowsFrom[k+1]/total, 1-known)
 		}
 	}
+}
+
+// weighLearningTimes sets knowsFrom[k] to the joint probability of the answers and of knowing the skill from answer k on.
+// The last element, knowsFrom[len(sequence)], stands for never. It returns the sum of the elements.
+func weighLearningTimes(knowsFrom []float64, t wire.Tracing, sequence []answer) (total float64) {
+	// Backward pass: the likelihood of the answers from k on, if the student knows the skill.
+	ifKnown := 1.0
+	for k, a := range slices.Backward(sequence) {
+		ifKnown *= chanceOf(a.correct, 1-t.Slip)
+		knowsFrom[k] = ifKnown
+	}
+
+	// Forward pass: multiply by the probability of guessing up to answer k, and of learning the skill just after it.
+	knowsFrom[0] *= t.Prior
+	total = knowsFrom[0]
+	stillUnknown := 1 - t.Prior
+	for k, a := range sequence {
+		stillUnknown *= chanceOf(a.correct, t.Guess)
+		if k+1 < len(sequence) {
+			knowsFrom[k+1] *= stillUnknown * t.Learn
+			stillUnknown *= 1 - t.Learn
+		} else {
+			knowsFrom[k+1] = stillUnknown
+		}
+		total += knowsFrom[k+1]
+	}
+	return total
 }
 
 // chanceOf returns the probability of an outcome, given the probability of a correct answer.
@@ -116,10 +139,10 @@ const (
 func (s *sample) fitHalfLife(c *wire.Curriculum) (best float64) {
 	highest := math.Inf(-1)
 	for _, halfLife := range []float64{advice.DefaultHalfLife / 2, advice.DefaultHalfLife, 2 * advice.DefaultHalfLife} {
-		sum, pauses := s.scorePauses(c, halfLife)
-		if pauses >= minPauses && sum > highest {
+		logLikelihood, pauses := s.scorePauses(c, halfLife)
+		if pauses >= minPauses && logLikelihood > highest {
 			best = halfLife
-			highest = sum
+			highest = logLikelihood
 		}
 	}
 	return best
@@ -136,7 +159,8 @@ func (s *sample) scorePauses(c *wire.Curriculum, halfLife float64) (sum float64,
 			belief := advice.NewBelief(*skill.Tracing, halfLife)
 			for k, a := range sequence {
 				likelihood := belief.Add(*skill.Tracing, c.Easiness[a.item], a.correct, a.at)
-				if k > 0 && sequence[k-1].at != 0 && a.at-sequence[k-1].at >= minPause {
+				followsPause := k > 0 && sequence[k-1].at != 0 && a.at-sequence[k-1].at >= minPause
+				if followsPause {
 					sum += math.Log(likelihood)
 					pauses++
 				}

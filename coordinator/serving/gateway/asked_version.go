@@ -36,6 +36,6 @@ func (m *model) checkServes(version int) error {
 	for k, v := range serving {
 		names[k] = fmt.Sprintf("%s@%d", m.name, v)
 	}
-	return apiError(wire.CodeConflict, "%s@%d has no replica; serving: %s. To follow the deployment, ask for the model %s",
+	return apiError(wire.CodeConflict, "%s@%d has no replica; currently serving: %s. To let the deployment choose the version, request the model %s",
 		m.name, version, strings.Join(names, " and "), m.name)
 }

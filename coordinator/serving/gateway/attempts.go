@@ -66,15 +66,17 @@ func (g *Gateway) respondToAttempts(w http.ResponseWriter, r *http.Request, reco
 			reply.WrongClock = append(reply.WrongClock, submitted[k].ID)
 		}
 	}
+
 	status := http.StatusOK
-	step, why := g.predict(r.Context(), g.resolveModel(r), recorded, selected, &reply)
-	if why != nil {
+	step, predictErr := g.predict(r.Context(), g.resolveModel(r), recorded, selected, &reply)
+	if predictErr != nil {
 		if lost := context.Cause(r.Context()); lost != nil {
 			return lost // leadership was lost; the client retries on the next leader, which deduplicates the attempts
 		}
-		reply.Why = why.Error()
+		reply.Why = predictErr.Error()
 		status = http.StatusAccepted
 	}
+
 	g.markDegraded(w)
 	if reply.Model != nil {
 		setVersionHeaders(w, reply.Model.Name, reply.Model.Version)

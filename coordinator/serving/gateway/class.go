@@ -1,7 +1,7 @@
 package gateway
 
 import (
-	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -23,11 +23,11 @@ const (
 // showStandings handles POST /v1/students/standing on the leader. It returns the knowledge state of each student in a
 // class.
 func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
-	q, err := parseClass(w, r)
+	class, err := parseClass(w, r)
 	if err != nil {
 		return err
 	}
-	at, err := classDate(r, q)
+	at, err := classDate(r, class)
 	if err != nil {
 		return err
 	}
@@ -39,45 +39,20 @@ func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	students := q.Students
-	service.NoteStudents(r.Context(), students...)
+	service.NoteStudents(r.Context(), class.Students...)
+
 	var reply struct { // encodes as a wire.StandingsReply
 		Students []json.RawMessage `json:"students"`
 		At       string            `json:"at"`
 	}
-	reply.Students = make([]json.RawMessage, len(students))
+	reply.Students = make([]json.RawMessage, len(class.Students))
 	reply.At = at.Format(time.RFC3339)
+
 	group, ctx := errgroup.WithContext(r.Context())
 	group.SetLimit(classRequests)
-	for k, student := range students {
-		group.Go(func() error {
-			history, err := g.historyOf(ctx, g.resolveModel(r), student)
-			if err != nil {
-				return err
-			}
-			s := wire.StudentStanding{Student: student, Answers: history.End}
-			step := (*stepReply)(nil)
-			a, err := g.askState(ctx, g.resolveModel(r), history, (*timeline).end, at, selected)
-			if ctx.Err() != nil {
-				return ctx.Err()
-			}
-			if err != nil {
-				s.Why = err.Error()
-			} else {
-				step = &a.stepReply
-				s.Answers = a.seen.end()
-				s.Model = &a.model
-				s.Next = a.advice()
-				s.Beyond = a.Beyond
-				s.BeyondSkills = a.BeyondSkills
-				s.Stuck = a.stuck
-			}
-			if withProgress && step != nil {
-				if s.Progress, err = a.progress(); err != nil {
-					return err
-				}
-			}
-			reply.Students[k], err = step.marshalWith(s)
+	for k, student := range class.Students {
+		group.Go(func() (err error) {
+			reply.Students[k], err = g.encodeStanding(ctx, r, student, at, selected, withProgress)
 			return err
 		})
 	}
@@ -88,12 +63,48 @@ func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
 	return writeJSON(w, reply)
 }
 
+// encodeStanding returns one student's wire.StudentStanding as JSON. If no model responds, the standing gives the reason.
+func (g *Gateway) encodeStanding(
+	ctx context.Context, r *http.Request, student string, at time.Time, selected selection, withProgress bool,
+) ([]byte, error) {
+	history, err := g.historyOf(ctx, g.resolveModel(r), student)
+	if err != nil {
+		return nil, err
+	}
+	standing := wire.StudentStanding{Student: student, Answers: history.End}
+	response, err := g.askState(ctx, g.resolveModel(r), history, (*timeline).end, at, selected)
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	if err != nil {
+		standing.Why = err.Error()
+		return json.Marshal(standing)
+	}
+
+	standing.Answers = response.timeline.end()
+	standing.Model = &response.model
+	standing.Next = response.advice()
+	standing.Beyond = response.Beyond
+	standing.BeyondSkills = response.BeyondSkills
+	standing.Stuck = response.stuck
+	if withProgress {
+		standing.Progress, err = response.progress()
+		if err != nil {
+			return nil, err
+		}
+	}
+	return response.marshalWith(standing)
+}
+
 // classDate returns the time to predict for. The parameters "at" and "zone" may be in the query or in the body.
 func classDate(r *http.Request, q wire.StandingsRequest) (time.Time, error) {
 	query := r.URL.Query()
-	at, atErr := scoring.FromQueryOrBody("at", query.Get("at"), q.At)
-	zone, zoneErr := scoring.FromQueryOrBody("zone", query.Get("zone"), q.Zone)
-	if err := cmp.Or(atErr, zoneErr); err != nil {
+	at, err := scoring.FromQueryOrBody("at", query.Get("at"), q.At)
+	if err != nil {
+		return time.Time{}, invalidRequest("%v", err)
+	}
+	zone, err := scoring.FromQueryOrBody("zone", query.Get("zone"), q.Zone)
+	if err != nil {
 		return time.Time{}, invalidRequest("%v", err)
 	}
 	return parseDate(at, zone, time.Now())
@@ -111,8 +122,9 @@ func parseClass(w http.ResponseWriter, r *http.Request) (q wire.StandingsRequest
 	if len(q.Students) == 0 || len(q.Students) > maxClass {
 		return q, invalidRequest("field students has %d ids, but must have 1 to %d", len(q.Students), maxClass)
 	}
-	for k, s := range q.Students {
-		if q.Students[k], err = checkName(fmt.Sprintf("students[%d]", k), s, maxStudent); err != nil {
+	for k, student := range q.Students {
+		q.Students[k], err = checkName(fmt.Sprintf("students[%d]", k), student, maxStudent)
+		if err != nil {
 			return q, err
 		}
 		if slices.Contains(q.Students[:k], q.Students[k]) {

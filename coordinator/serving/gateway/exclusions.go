@@ -43,17 +43,16 @@ type filtered struct {
 }
 
 func newExcluder() excluder {
-	return excluder{
-		sets: lru.New(cachedExclusions, func(_ state.Resolutions, s exclusion.Set) int64 { return int64(wire.MaxResolutions + len(s)) }),
-		filtered: lru.New(filteredBytes, func(k filteredKey, f filtered) int64 {
-			const bytesPerAnswer = 160
-			size := 400 + len(k.state)
-			if f.joined != nil {
-				size += bytesPerAnswer * len(f.joined.Head)
-			}
-			return int64(size)
-		}),
+	setSize := func(_ state.Resolutions, set exclusion.Set) int64 { return int64(wire.MaxResolutions + len(set)) }
+	filteredSize := func(key filteredKey, f filtered) int64 {
+		const bytesPerAnswer = 160
+		size := cacheEntryBytes + len(key.state)
+		if f.joined != nil {
+			size += bytesPerAnswer * len(f.joined.Head)
+		}
+		return int64(size)
 	}
+	return excluder{sets: lru.New(cachedExclusions, setSize), filtered: lru.New(filteredBytes, filteredSize)}
 }
 
 // setOf returns the exclusions among the resolutions.
@@ -77,7 +76,7 @@ func (x excluder) apply(v *state.View, version int, t *timeline) error {
 	if len(set) == 0 || t.end() == 0 {
 		return nil
 	}
-	key := filteredKey{resolutions, version, t.Scope().Key(), t.stateKey()}
+	key := filteredKey{resolutions: resolutions, version: version, scope: t.Scope().Key(), state: t.stateKey()}
 	cached := x.filtered.Get(key)
 	result, err := filterTimeline(t, set, cached)
 	if err != nil {
@@ -99,6 +98,8 @@ func filterTimeline(t *timeline, set exclusion.Set, earlier filtered) (filtered,
 	if earlier.examined > end {
 		earlier = filtered{}
 	}
+
+	// Read the last examined answer again, to verify that the earlier result describes a prefix.
 	from := earlier.examined - min(earlier.examined, 1)
 	answers, err := t.answers(from, end)
 	if err != nil {
@@ -107,7 +108,13 @@ func filterTimeline(t *timeline, set exclusion.Set, earlier filtered) (filtered,
 	if earlier.examined > 0 && answers[0] != earlier.last {
 		return filterTimeline(t, set, filtered{})
 	}
-	result := filtered{examined: end, last: answers[len(answers)-1], omitted: slices.Clip(earlier.omitted), joined: earlier.joined}
+
+	result := filtered{
+		examined: end,
+		last:     answers[len(answers)-1],
+		omitted:  slices.Clip(earlier.omitted), // appending must not modify the cached result
+		joined:   earlier.joined,
+	}
 	for position := earlier.examined; position < end; position++ {
 		isExcluded, err := t.isExcluded(set, position, &answers[position-from])
 		if err != nil {
@@ -120,10 +127,13 @@ func filterTimeline(t *timeline, set exclusion.Set, earlier filtered) (filtered,
 	if len(result.omitted) == len(earlier.omitted) {
 		return result, nil
 	}
-	if answers, err = t.answers(0, end); err != nil {
+
+	// More answers are excluded than before, so the filtered timeline must be rebuilt.
+	allAnswers, err := t.answers(0, end)
+	if err != nil {
 		return filtered{}, err
 	}
-	result.joined = t.joined.Without(answers, result.omitted)
+	result.joined = t.joined.Without(allAnswers, result.omitted)
 	return result, nil
 }
 

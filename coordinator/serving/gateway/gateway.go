@@ -100,14 +100,27 @@ type Gateway struct {
 // New returns a Gateway with a routing table for the current deployments. The caller must start Run, and call Close
 // when it is done.
 func New(c Config) *Gateway {
+	transport := &http.Transport{
+		DialContext:         c.Dial,
+		MaxConnsPerHost:     replicaConns,
+		MaxIdleConnsPerHost: replicaConns,
+		IdleConnTimeout:     idleTime,
+		WriteBufferSize:     connBuffer,
+		ReadBufferSize:      connBuffer,
+		DisableCompression:  true,
+	}
 	g := &Gateway{
-		Config: c, meters: meters{byVersion: map[version]*meter{}}, reports: reports{byGateway: map[string]report{}}, metrics: newMetrics(), maxResponse: maxResponse,
-		suspects: newSuspects(), shadows: shadows{queue: make(chan shadowRequest, shadowQueue), byModel: map[string]*comparison{}},
-		served: newServedPredictions(), traced: newTracedCache(), excluder: newExcluder(),
-		transport: &http.Transport{
-			DialContext: c.Dial, MaxConnsPerHost: replicaConns, MaxIdleConnsPerHost: replicaConns, IdleConnTimeout: idleTime,
-			WriteBufferSize: connBuffer, ReadBufferSize: connBuffer, DisableCompression: true,
-		},
+		Config:      c,
+		transport:   transport,
+		maxResponse: maxResponse,
+		meters:      meters{byVersion: map[version]*meter{}},
+		reports:     reports{byGateway: map[string]report{}},
+		metrics:     newMetrics(),
+		suspects:    newSuspects(),
+		shadows:     shadows{queue: make(chan shadowRequest, shadowQueue), byModel: map[string]*comparison{}},
+		served:      newServedPredictions(),
+		traced:      newTracedCache(),
+		excluder:    newExcluder(),
 	}
 	g.lastContact.Store(time.Now().UnixNano())
 	g.updateTable()
@@ -123,18 +136,20 @@ func (g *Gateway) Close() {
 // Run runs the gateway's background tasks until ctx ends. They update the routing table, check for a leader, report
 // live statistics, close idle streams, probe suspect replicas and run shadow comparisons.
 func (g *Gateway) Run(ctx context.Context) {
-	var loops sync.WaitGroup
-	for _, loop := range []func(context.Context){
+	loops := []func(context.Context){
 		g.followState,
 		func(ctx context.Context) { g.repeat(ctx, contactInterval, g.checkContact) },
 		func(ctx context.Context) { g.repeat(ctx, reportInterval, func() { g.sendReport(ctx) }) },
 		func(ctx context.Context) { g.repeat(ctx, idleTime, func() { g.streams.closeIdle(idleTime) }) },
 		g.followSuspects,
 		g.runShadows,
-	} {
-		loops.Go(func() { panics.Restart(ctx, loop) })
 	}
-	loops.Wait()
+
+	var running sync.WaitGroup
+	for _, loop := range loops {
+		running.Go(func() { panics.Restart(ctx, loop) })
+	}
+	running.Wait()
 }
 
 // repeat calls do at an interval until ctx ends.
@@ -153,7 +168,11 @@ func (g *Gateway) repeat(ctx context.Context, d time.Duration, do func()) {
 
 // followState updates the table whenever the state has changed, until ctx ends.
 func (g *Gateway) followState(ctx context.Context) {
-	for waitForSignal(ctx, g.currentTable().stateChanged) {
+	for {
+		current := g.currentTable() // rebuilds the table if it is outdated
+		if !waitForSignal(ctx, current.stateChanged) {
+			return
+		}
 		if !sleep.For(ctx, tableDelay) {
 			return
 		}
@@ -182,7 +201,9 @@ func (g *Gateway) updateTable() {
 	next := newTable(old, g.Deployments())
 	next.stateChanged = changed
 	g.table.Store(next)
-	if old != nil && old.defaultModel != "" && next.defaultModel != "" && old.defaultModel != next.defaultModel {
+
+	hadDefault := old != nil && old.defaultModel != ""
+	if hadDefault && next.defaultModel != "" && old.defaultModel != next.defaultModel {
 		g.Logger.Info("the default model has changed", "model", next.defaultModel, "before", old.defaultModel)
 	}
 }

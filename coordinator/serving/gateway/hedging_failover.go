@@ -63,7 +63,7 @@ var errBusy = errors.New("the replicas are busy")
 //
 // The first request runs on the caller's goroutine, because it almost always succeeds, and a goroutine switch is
 // expensive. If that request is slow, a timer continues the search on another goroutine.
-func (s *replicaSearch) run(ctx context.Context) (reply *replicaResponse, from *replica, err error) {
+func (s *replicaSearch) run(ctx context.Context) (*replicaResponse, *replica, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	s.started = time.Now()
@@ -72,28 +72,32 @@ func (s *replicaSearch) run(ctx context.Context) (reply *replicaResponse, from *
 	s.inFlight = map[*replica]bool{}
 	s.results = make(chan sendResult, 1)
 	s.done = make(chan struct{})
-	r := s.nextReplica()
-	if r == nil {
+
+	first := s.nextReplica()
+	if first == nil {
 		defer close(s.done)
 		return s.search(ctx)
 	}
-	send, start := s.prepareSend(ctx, r)
+	send, start := s.prepareSend(ctx, first)
 	if send == nil {
 		return nil, nil, s.final
 	}
-	var panicked any
+
+	// finish runs exactly once: on the timer's goroutine if the first request is slow, and on this goroutine otherwise.
+	var (
+		reply *replicaResponse
+		from  *replica
+		err   error
+	)
 	finish := func(delay time.Duration) {
 		defer cancel() // ends the first request if another replica has responded
 		defer close(s.done)
-		if result := s.awaitReplica(ctx, r, start, delay); result != nil {
-			reply, from, err = s.finishWith(result)
-		} else if err = s.fatalError(ctx); err == nil {
-			reply, from, err = s.search(ctx)
-		}
+		reply, from, err = s.searchAfterFirst(ctx, first, start, delay)
 	}
+	var panicked any
 	var hedging sync.WaitGroup
 	hedging.Add(1)
-	slow := time.AfterFunc(s.hedgeDelay, func() {
+	hedgeTimer := time.AfterFunc(s.hedgeDelay, func() {
 		defer hedging.Done()
 		defer func() { // only the caller's goroutine is protected from panics
 			if value := recover(); value != nil {
@@ -102,9 +106,11 @@ func (s *replicaSearch) run(ctx context.Context) (reply *replicaResponse, from *
 		}()
 		finish(0)
 	})
-	defer slow.Stop()
+	defer hedgeTimer.Stop()
+
 	send()
-	if slow.Stop() {
+	endedInTime := hedgeTimer.Stop()
+	if endedInTime {
 		finish(s.hedgeDelay)
 		return reply, from, err
 	}
@@ -115,9 +121,23 @@ func (s *replicaSearch) run(ctx context.Context) (reply *replicaResponse, from *
 	return reply, from, err
 }
 
+// searchAfterFirst waits for the first request, and continues the search if that request fails or is slow. See
+// awaitReplica for the parameters.
+func (s *replicaSearch) searchAfterFirst(
+	ctx context.Context, first *replica, start time.Time, delay time.Duration,
+) (*replicaResponse, *replica, error) {
+	if result := s.awaitReplica(ctx, first, start, delay); result != nil {
+		return s.finishWith(result)
+	}
+	if err := s.fatalError(ctx); err != nil {
+		return nil, nil, err
+	}
+	return s.search(ctx)
+}
+
 // search continues the current round, and starts further rounds until the search ends.
 func (s *replicaSearch) search(ctx context.Context) (*replicaResponse, *replica, error) {
-	for ; ; clear(s.tried) {
+	for {
 		for r := s.nextReplica(); r != nil; r = s.nextReplica() {
 			if result := s.tryReplica(ctx, r); result != nil {
 				return s.finishWith(result)
@@ -126,7 +146,9 @@ func (s *replicaSearch) search(ctx context.Context) (*replicaResponse, *replica,
 				return nil, nil, err
 			}
 		}
-		if len(s.tried) == 0 && len(s.inFlight) == 0 && s.lastErr == nil && !s.g.justLostLastReplica(s.name, s.retryLimit) {
+
+		foundNoReplica := len(s.tried) == 0 && len(s.inFlight) == 0 && s.lastErr == nil
+		if foundNoReplica && !s.g.justLostLastReplica(s.name, s.retryLimit) {
 			return nil, nil, errNoReplica
 		}
 		if len(s.inFlight) == 0 && s.isTimeOver() {
@@ -135,6 +157,8 @@ func (s *replicaSearch) search(ctx context.Context) (*replicaResponse, *replica,
 			}
 			return nil, nil, cmp.Or(s.lastErr, errNoReplica)
 		}
+
+		// Pause before the next round. A request that is still in flight may succeed meanwhile.
 		if !errors.Is(s.lastErr, errBusy) {
 			admission.Park(ctx) // requests for other models must not queue behind this failover
 		}
@@ -144,6 +168,7 @@ func (s *replicaSearch) search(ctx context.Context) (*replicaResponse, *replica,
 		if err := s.fatalError(ctx); err != nil {
 			return nil, nil, err
 		}
+		clear(s.tried)
 	}
 }
 
@@ -185,12 +210,14 @@ func (g *Gateway) justLostLastReplica(name string, within time.Duration) bool {
 func (s *replicaSearch) nextReplica() *replica {
 	now := time.Now().UnixNano()
 	for _, r := range s.candidates() {
-		switch {
-		case s.tried[r] || s.inFlight[r]:
-		case r.isDown(now):
-			s.lastErr = cmp.Or(s.lastErr, errBroken)
-		default:
+		if s.tried[r] || s.inFlight[r] {
+			continue
+		}
+		if !r.isDown(now) {
 			return r
+		}
+		if s.lastErr == nil {
+			s.lastErr = errBroken
 		}
 	}
 	return nil
@@ -226,31 +253,37 @@ func (s *replicaSearch) prepareSend(ctx context.Context, r *replica) (send func(
 	}
 	s.inFlight[r] = true
 	start = time.Now()
-	return func() {
-		result := sendResult{from: r, start: start, err: &finalError{errPanicked}}
-		defer func() { // also after a panic, so that a search on another goroutine ends
+	send = func() {
+		result := sendResult{from: r, start: start, err: &finalError{errPanicked}} // err is overwritten unless request panics
+		defer func() {                                                             // also after a panic, so that a search on another goroutine ends
 			select {
 			case s.results <- result:
 			case <-s.done:
 			}
 		}()
 		result.reply, result.err = request(ctx)
-	}, start
+	}
+	return send, start
 }
 
 // awaitReplica waits for the request that was sent to r at the given time. Its result is that of tryReplica. delay is
 // the remainder of the hedging delay.
 func (s *replicaSearch) awaitReplica(ctx context.Context, r *replica, start time.Time, delay time.Duration) *sendResult {
-	for ; ; delay = s.hedgeDelay {
+	for {
 		result := s.await(ctx, r, delay)
 		if result != nil || s.final != nil || !s.inFlight[r] {
 			return result
 		}
-		if !s.batch && ctx.Err() == nil && r.lastResponse.Load() < start.UnixNano() {
+
+		// The delay has passed. A replica that has responded to other requests meanwhile is alive, so keep waiting for it.
+		mayHedge := !s.batch && ctx.Err() == nil
+		isSilent := r.lastResponse.Load() < start.UnixNano()
+		if mayHedge && isSilent {
 			s.g.recordLatency(s.name, r, start) // a lower bound, because another replica probably responds first
 			s.demote(r, fmt.Errorf("a replica does not respond: %w", context.DeadlineExceeded))
 			return nil
 		}
+		delay = s.hedgeDelay
 	}
 }
 
@@ -268,7 +301,8 @@ func (s *replicaSearch) await(ctx context.Context, awaited *replica, d time.Dura
 		select {
 		case result := <-s.results:
 			delete(s.inFlight, result.from)
-			if s.evaluate(ctx, result) {
+			isUsable := s.evaluate(ctx, result)
+			if isUsable {
 				return &result
 			}
 			if s.final != nil || result.from == awaited {
@@ -287,23 +321,21 @@ func (s *replicaSearch) await(ctx context.Context, awaited *replica, d time.Dura
 func (s *replicaSearch) evaluate(ctx context.Context, result sendResult) bool {
 	r := result.from
 	err := result.err
-	switch {
-	case errors.As(err, &s.final):
-		s.giveUp(ctx, s.final)
+	if final, ok := errors.AsType[*finalError](err); ok {
+		s.giveUp(ctx, final)
 		return false
-	case err == nil && result.reply.status != http.StatusServiceUnavailable:
-		r.noteResponse()
-		if !s.batch && result.reply.status == http.StatusOK {
-			s.g.recordLatency(s.name, r, result.start)
-		}
-		s.g.metrics.replicaRequests.WithLabelValues(s.name, strconv.Itoa(r.version), "answered").Inc()
-		s.countRequest(r.version, result.start, result.reply.status >= http.StatusInternalServerError)
+	}
+	if err == nil && result.reply.status != http.StatusServiceUnavailable {
+		s.recordResponse(result)
 		return true
-	case err == nil:
+	}
+
+	switch {
+	case err == nil: // status 503
 		r.lastResponse.Store(time.Now().UnixNano())
 		err = errBusy
 	case errors.Is(context.Cause(ctx), errBatchTimeout):
-		s.g.metrics.replicaRequests.WithLabelValues(s.name, strconv.Itoa(r.version), "failed").Inc()
+		s.countOutcome(r, "failed")
 		return false
 	case ctx.Err() != nil:
 		return false // the client has disconnected
@@ -311,7 +343,7 @@ func (s *replicaSearch) evaluate(ctx context.Context, result sendResult) bool {
 		err = fmt.Errorf("a replica does not respond: %w", context.DeadlineExceeded)
 	default:
 		s.g.Logger.Debug("a replica does not respond", "replica", r.addr, "error", err)
-		if dial, ok := errors.AsType[*net.OpError](err); ok && dial.Op == "dial" {
+		if isDialError(err) {
 			r.markDown()
 		}
 		err = errBroken
@@ -321,10 +353,33 @@ func (s *replicaSearch) evaluate(ctx context.Context, result sendResult) bool {
 	return false
 }
 
+// recordResponse updates the replica's state and the statistics for a response that is returned to the client.
+func (s *replicaSearch) recordResponse(result sendResult) {
+	r := result.from
+	r.noteResponse()
+	if !s.batch && result.reply.status == http.StatusOK {
+		s.g.recordLatency(s.name, r, result.start)
+	}
+	s.countOutcome(r, "answered")
+	failed := result.reply.status >= http.StatusInternalServerError
+	s.countRequest(r.version, result.start, failed)
+}
+
+// countOutcome counts a request to a replica in the Prometheus metrics.
+func (s *replicaSearch) countOutcome(r *replica, outcome string) {
+	s.g.metrics.replicaRequests.WithLabelValues(s.name, strconv.Itoa(r.version), outcome).Inc()
+}
+
+// isDialError reports whether err means that no connection could be established.
+func isDialError(err error) bool {
+	opErr, ok := errors.AsType[*net.OpError](err)
+	return ok && opErr.Op == "dial"
+}
+
 // demote records that a replica failed with err. For a while, other replicas are tried first.
 func (s *replicaSearch) demote(r *replica, err error) {
 	s.lastErr = err
-	s.g.metrics.replicaRequests.WithLabelValues(s.name, strconv.Itoa(r.version), "failed").Inc()
+	s.countOutcome(r, "failed")
 	r.penalize()
 	if !errors.Is(err, errBusy) {
 		s.g.suspects.add(r.addr)

@@ -66,8 +66,8 @@ func (l *latency) compare(others []time.Duration) {
 	slices.Sort(others)
 	isSlow := false
 	if len(others) > 0 {
-		usual := others[(len(others)-1)/2]
-		isSlow = l.p75 > slowFactor*usual && l.p75 > usual+slowMargin
+		median := others[(len(others)-1)/2]
+		isSlow = l.p75 > slowFactor*median && l.p75 > median+slowMargin
 	}
 	switch {
 	case !isSlow:
@@ -84,7 +84,8 @@ func (l *latency) compare(others []time.Duration) {
 // recordLatency records a request to a replica of the named model that began at start.
 func (g *Gateway) recordLatency(name string, r *replica, start time.Time) {
 	now := time.Now()
-	if !r.latency.add(now.Sub(start), now) {
+	isWindowComplete := r.latency.add(now.Sub(start), now)
+	if !isWindowComplete {
 		return
 	}
 	m := g.table.Load().models[name]
@@ -100,15 +101,20 @@ func (g *Gateway) recordLatency(name string, r *replica, start time.Time) {
 	r.latency.compare(others)
 }
 
-// avoidSlow takes replicas in the order in which a request would try them. If the first is slow, it usually moves the
-// next replica of that version that is in good order to the front.
+// avoidSlow takes replicas in the order in which a request would try them. If the first is slow, it usually swaps it with
+// the next replica of that version that is neither slow nor penalized.
 func avoidSlow(ordered []*replica, now int64) {
-	if len(ordered) == 0 || !ordered[0].latency.slow.Load() || ordered[0].latency.offered.Add(1)%slowSampleEvery == 0 {
+	if len(ordered) == 0 || !ordered[0].latency.slow.Load() {
 		return
 	}
+	slow := ordered[0]
+	offered := slow.latency.offered.Add(1)
+	if offered%slowSampleEvery == 0 {
+		return // this request shows whether the replica has recovered
+	}
 	for k, r := range ordered {
-		if r.version == ordered[0].version && !r.latency.slow.Load() && !r.isPenalized(now) {
-			ordered[k] = ordered[0]
+		if r.version == slow.version && !r.latency.slow.Load() && !r.isPenalized(now) {
+			ordered[k] = slow
 			ordered[0] = r
 			return
 		}
@@ -136,11 +142,12 @@ func (t *table) slowVerdicts(now time.Time) map[string]bool {
 func (g *Gateway) SlowReplicas() map[string]bool {
 	now := time.Now()
 	slow := map[string]bool{}
-	all := append(g.reports.slowVerdicts(now), g.table.Load().slowVerdicts(now))
-	for _, verdicts := range all {
+	byGateway := append(g.reports.slowVerdicts(now), g.table.Load().slowVerdicts(now))
+	for _, verdicts := range byGateway {
 		for addr, isSlow := range verdicts {
-			soFar, known := slow[addr]
-			slow[addr] = isSlow && (soFar || !known)
+			earlierVerdict, hasVerdict := slow[addr]
+			othersAgree := earlierVerdict || !hasVerdict
+			slow[addr] = isSlow && othersAgree
 		}
 	}
 	maps.DeleteFunc(slow, func(_ string, isSlow bool) bool { return !isSlow })

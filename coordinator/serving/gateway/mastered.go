@@ -20,29 +20,42 @@ func (c *chooser) threshold() float64 { return cmp.Or(c.Mastered, mastery.Defaul
 // gatherEvidence fills c.evidence from the student's answers on the skills of the request. It does nothing if
 // usesStatus is true for every skill, because the evidence is then not needed.
 func (c *chooser) gatherEvidence(seen *timeline, reported map[string]wire.Mastery) error {
-	decided := len(reported) > 0 || len(c.prerequisites) == 0
-	for _, m := range reported {
-		decided = decided && c.usesStatus(m)
-	}
-	if decided {
+	if !c.needsEvidence(reported) {
 		return nil
 	}
 	answers, err := seen.answers(0, seen.end())
 	if err != nil {
 		return err
 	}
+
 	skills := c.wantedMasteries()
 	wanted := value.NewVocabulary(skills)
 	c.evidence = map[string]*mastery.Evidence{}
-	for _, a := range answers {
-		if k, ok := wanted.Find(a.Skill); ok {
-			if c.evidence[skills[k]] == nil {
-				c.evidence[skills[k]] = &mastery.Evidence{}
-			}
-			c.evidence[skills[k]].Add(a.Correct)
+	for _, answer := range answers {
+		k, ok := wanted.Find(answer.Skill)
+		if !ok {
+			continue
 		}
+		skill := skills[k]
+		if c.evidence[skill] == nil {
+			c.evidence[skill] = &mastery.Evidence{}
+		}
+		c.evidence[skill].Add(answer.Correct)
 	}
 	return nil
+}
+
+// needsEvidence reports whether any skill is judged by a threshold instead of the status that the model has reported.
+func (c *chooser) needsEvidence(reported map[string]wire.Mastery) bool {
+	if len(reported) == 0 {
+		return len(c.prerequisites) > 0
+	}
+	for _, m := range reported {
+		if !c.usesStatus(m) {
+			return true
+		}
+	}
+	return false
 }
 
 // isProven reports whether the student's own answers are enough for a skill to count as learned.
@@ -65,37 +78,42 @@ func (c *chooser) wasLearned(skill string, m wire.Mastery) bool {
 	return m.P >= c.threshold() && c.isProven(skill)
 }
 
-// prerequisiteMasteries returns the mastery of each prerequisite skill. It falls back to P(correct) if the model reports no mastery
-// or the student has not practised the skill.
+// prerequisiteMasteries returns the mastery of each prerequisite skill. It falls back to p, the P(correct) for each of
+// c.prerequisites, if the model reports no mastery or the student has not practised the skill.
 func (c *chooser) prerequisiteMasteries(p []float64, reported map[string]wire.Mastery) map[string]wire.Mastery {
 	names := slices.Sorted(maps.Keys(reported))
-	met := value.NewVocabulary(names)
-	all := map[string]wire.Mastery{}
+	practised := value.NewVocabulary(names) // also finds other spellings of a name
+	masteries := map[string]wire.Mastery{}
 	for k, skill := range c.prerequisites {
-		all[skill] = wire.Mastery{P: p[k]}
-		if at, ok := met.Find(skill); ok {
-			all[skill] = reported[names[at]]
+		masteries[skill] = wire.Mastery{P: p[k]}
+		if index, ok := practised.Find(skill); ok {
+			masteries[skill] = reported[names[index]]
 		}
 	}
-	return all
+	return masteries
 }
 
 // unmetPrerequisites returns the prerequisites of a skill that the student has not learned.
-func (c *chooser) unmetPrerequisites(skill string, needed map[string]wire.Mastery) (needs []wire.NeededSkill) {
+func (c *chooser) unmetPrerequisites(skill string, masteries map[string]wire.Mastery) (unmet []wire.NeededSkill) {
 	if c.byPolicy {
-		return c.unmetByPolicy(skill, needed)
+		return c.unmetByPolicy(skill, masteries)
 	}
-	for _, before := range c.After[skill] {
-		switch m := needed[before]; {
-		case m.P < 0:
-			needs = append(needs, wire.NeededSkill{Skill: before})
-		case c.wasLearned(before, m):
+	for _, prerequisite := range c.After[skill] {
+		m := masteries[prerequisite]
+		need := wire.NeededSkill{Skill: prerequisite}
+		switch {
+		case m.P < 0: // the model does not know the skill, so there is no mastery to report
+		case c.wasLearned(prerequisite, m):
+			continue
 		case c.usesStatus(m):
-			needs = append(needs, wire.NeededSkill{Skill: before, Mastery: &m.P, Mastered: wire.NotMastered})
+			need.Mastery = &m.P
+			need.Mastered = wire.NotMastered
 		default:
-			needs = append(needs, wire.NeededSkill{Skill: before, Mastery: &m.P, Unproven: !c.isProven(before)})
+			need.Mastery = &m.P
+			need.Unproven = !c.isProven(prerequisite)
 		}
+		unmet = append(unmet, need)
 	}
-	slices.SortStableFunc(needs, func(a, b wire.NeededSkill) int { return cmp.Compare(a.Skill, b.Skill) })
-	return needs
+	slices.SortStableFunc(unmet, func(a, b wire.NeededSkill) int { return cmp.Compare(a.Skill, b.Skill) })
+	return unmet
 }

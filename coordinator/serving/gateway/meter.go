@@ -32,7 +32,7 @@ type meters struct {
 func (m *meters) get(model string, v int) *meter {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	key := version{model, v}
+	key := version{model: model, version: v}
 	if m.byVersion[key] == nil {
 		m.byVersion[key] = &meter{created: time.Now()}
 	}
@@ -108,7 +108,7 @@ func (m *meter) addRequest(now time.Time, took time.Duration, failed bool) {
 func (m *meter) addAnswer(p float64, correct bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.answers[m.next] = outcome{time.Now().UnixNano(), p, correct}
+	m.answers[m.next] = outcome{at: time.Now().UnixNano(), p: p, correct: correct}
 	m.next = (m.next + 1) % maxAnswers
 }
 
@@ -116,29 +116,35 @@ func (m *meter) addAnswer(p float64, correct bool) {
 func (m *meter) window(now time.Time) wire.LiveWindow {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	w := wire.LiveWindow{Since: max(m.created.UnixMilli(), now.Add(-windowSeconds*time.Second).UnixMilli()), Latency: make([]int64, latencyBuckets)}
+	windowStart := now.Add(-windowSeconds * time.Second)
+	w := wire.LiveWindow{
+		Since:   max(m.created.UnixMilli(), windowStart.UnixMilli()),
+		Latency: make([]int64, latencyBuckets),
+	}
+
 	for k := range m.seconds {
-		s := &m.seconds[k]
-		if s.at <= now.Unix()-windowSeconds {
+		second := &m.seconds[k]
+		if second.at <= now.Unix()-windowSeconds {
 			continue
 		}
-		w.Requests += s.requests
-		w.Errors += s.errors
-		for b, n := range s.latency {
-			w.Latency[b] += n
+		w.Requests += second.requests
+		w.Errors += second.errors
+		for bucket, count := range second.latency {
+			w.Latency[bucket] += count
 		}
 	}
-	for _, a := range m.answers {
-		if a.at == 0 || now.UnixNano()-a.at > int64(answerAge) {
+
+	for _, answer := range m.answers {
+		if answer.at == 0 || now.UnixNano()-answer.at > int64(answerAge) {
 			continue
 		}
 		if w.Answers == 0 {
 			w.ByProbability = &wire.AnswerCounts{}
 		}
 		w.Answers++
-		w.ByProbability.Count(a.p, a.correct)
-		w.Predicted += a.p
-		if a.correct {
+		w.ByProbability.Count(answer.p, answer.correct)
+		w.Predicted += answer.p
+		if answer.correct {
 			w.Right++
 		}
 	}
@@ -153,7 +159,8 @@ func latencyBucket(d time.Duration) int {
 		return int(us)
 	}
 	shift := bits.Len64(us) - 4
-	return min(shift*8+int(us>>shift), latencyBuckets-1)
+	topBits := int(us >> shift) // the four highest bits: 8 to 15
+	return min(shift*8+topBits, latencyBuckets-1)
 }
 
 // bucketEnd returns the end of a bucket in microseconds, which is the start of the next one.
@@ -161,14 +168,16 @@ func bucketEnd(bucket int) int64 {
 	if bucket < 16 {
 		return int64(bucket) + 1
 	}
+	// Invert latencyBucket.
 	shift := bucket/8 - 1
-	return int64(bucket-shift*8+1) << shift
+	topBits := bucket - shift*8
+	return int64(topBits+1) << shift
 }
 
 // liveStatistics merges the statistics that several gateways have reported for version v.
 func liveStatistics(v int, windows []wire.LiveWindow) wire.LiveStats {
 	s := wire.LiveStats{Version: v}
-	var sum [latencyBuckets]int64
+	var histogram [latencyBuckets]int64
 	var answers wire.AnswerCounts
 	for _, w := range windows {
 		if s.Since == 0 || w.Since < s.Since {
@@ -182,22 +191,30 @@ func liveStatistics(v int, windows []wire.LiveWindow) wire.LiveStats {
 		if w.ByProbability != nil {
 			answers.Add(w.ByProbability)
 		}
-		for b, n := range w.Latency[:min(len(w.Latency), latencyBuckets)] {
-			sum[b] += n
+		for bucket, count := range w.Latency[:min(len(w.Latency), latencyBuckets)] {
+			histogram[bucket] += count
 		}
 	}
 	if auc, ok := answers.AUC(); ok {
 		s.AUC = &auc
 	}
-	left := s.Requests - s.Requests/100 // rank of the request at the 99th percentile
-	for b, n := range sum {
-		left -= n
-		if left <= 0 && s.Requests > 0 {
-			s.P99MS = float64(bucketEnd(b)) / 1000
-			break
+	s.P99MS = p99Millis(histogram[:], s.Requests)
+	return s
+}
+
+// p99Millis returns the 99th percentile of a latency histogram in milliseconds, or 0 if there are no requests.
+func p99Millis(histogram []int64, requests int64) float64 {
+	if requests <= 0 {
+		return 0
+	}
+	remaining := requests - requests/100 // rank of the request at the 99th percentile
+	for bucket, count := range histogram {
+		remaining -= count
+		if remaining <= 0 {
+			return float64(bucketEnd(bucket)) / 1000
 		}
 	}
-	return s
+	return 0
 }
 
 // countRequest counts a request to a version that began at start and ends now.

@@ -21,14 +21,17 @@ type metrics struct {
 func newMetrics() *metrics {
 	return &metrics{
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "cohort_gateway_requests_total", Help: "Requests that this gateway handled, by path, model, model version and HTTP status code.",
+			Name: "cohort_gateway_requests_total",
+			Help: "Requests that this gateway handled, by path, model, model version and HTTP status code.",
 		}, []string{"path", "model", "version", "code"}),
 		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "cohort_gateway_request_seconds", Help: "Request latency, from receiving the header to the end of the response.",
+			Name:    "cohort_gateway_request_seconds",
+			Help:    "Request latency, from receiving the header to the end of the response.",
 			Buckets: []float64{.0005, .001, .002, .003, .005, .0075, .01, .025, .05, .1, .25, .5, 1, 2.5, 10},
 		}, []string{"path", "model"}),
 		replicaRequests: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "cohort_gateway_replica_requests_total", Help: "Requests to replicas, by outcome: answered or failed. A failed request is retried on another replica.",
+			Name: "cohort_gateway_replica_requests_total",
+			Help: "Requests to replicas, by outcome: answered or failed. A failed request is retried on another replica.",
 		}, []string{"model", "version", "outcome"}),
 	}
 }
@@ -40,7 +43,8 @@ func (g *Gateway) Metrics() []prometheus.Collector {
 
 func (g *Gateway) indexLag() prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "cohort_gateway_index_lag", Help: "Sealed attempts that this coordinator's index lacks. Above 50,000 the coordinator is not ready.",
+		Name: "cohort_gateway_index_lag",
+		Help: "Sealed attempts that this coordinator's index lacks. Above 50,000 the coordinator is not ready.",
 	}, func() float64 { return float64(g.Attempts.IndexLag()) })
 }
 
@@ -60,14 +64,15 @@ func (r *recorder) WriteHeader(status int) {
 // headers, because labels from the request could create an unbounded number of time series.
 func (g *Gateway) instrument(path string, serve func(http.ResponseWriter, *http.Request) error) func(http.ResponseWriter, *http.Request) error {
 	return func(w http.ResponseWriter, r *http.Request) error {
-		rec := &recorder{w, http.StatusOK}
+		rec := &recorder{ResponseWriter: w, status: http.StatusOK}
 		start := time.Now()
 		err := serve(rec, r)
 		if err != nil {
 			rec.status = service.Fault(err).Code.Status()
 		}
 		model := w.Header().Get(wire.HeaderModel)
-		g.metrics.requests.WithLabelValues(path, model, w.Header().Get(headerVersion), strconv.Itoa(rec.status)).Inc()
+		version := w.Header().Get(headerVersion)
+		g.metrics.requests.WithLabelValues(path, model, version, strconv.Itoa(rec.status)).Inc()
 		g.metrics.seconds.WithLabelValues(path, model).Observe(time.Since(start).Seconds())
 		return err
 	}

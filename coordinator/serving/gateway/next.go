@@ -18,7 +18,7 @@ func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	q, err := parseNext(r)
+	request, err := parseNext(r)
 	if err != nil {
 		return err
 	}
@@ -26,7 +26,7 @@ func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	at, err := parseDate(q.At, q.Zone, time.Now())
+	at, err := parseDate(request.At, request.Zone, time.Now())
 	if err != nil {
 		return err
 	}
@@ -34,38 +34,38 @@ func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	c := newChooser(q)
-	var a *modelResponse
+
+	c := newChooser(request)
+	var response *modelResponse
 	isUntrained := g.hasNoModel(r.Context(), g.resolveModel(r), student)
 	if isUntrained {
-		a, err = g.predictWithoutModel(history, c.asked, at)
+		response, err = g.predictWithoutModel(history, c.asked, at)
 	} else {
-		a, err = g.askAbout(r.Context(), g.resolveModel(r), history, (*timeline).end, stepQuery{
-			questions: c.asked, at: at, planned: q.At != "", brief: true, masteries: c.wantedMasteries(), needsStudent: true,
-		})
+		response, err = g.askAbout(r.Context(), g.resolveModel(r), history, (*timeline).end, c.stepQuery(at))
 	}
 	if err != nil {
 		return modelAPIError(err)
 	}
-	reported, err := decodeBySkill[wire.Mastery](a.Mastery)
+	reported, err := decodeBySkill[wire.Mastery](response.Mastery)
 	if err != nil {
 		return err
 	}
-	if err := c.readStudent(a, reported, at); err != nil {
+	if err := c.readStudent(response, reported, at); err != nil {
 		return err
 	}
-	reply := c.choose(a.Asked, reported)
+
+	reply := c.choose(response.Asked, reported)
 	reply.Student = student
-	reply.Model = a.model
-	reply.Beyond = a.isBeyond(reply.Next)
-	if q.At != "" {
+	reply.Model = response.model
+	reply.Beyond = response.isBeyond(reply.Next)
+	if request.At != "" {
 		reply.At = at.Format(time.RFC3339)
 	}
-	reply.Reason = reasonOf(&reply, c, a.seen.end() == 0)
+	reply.Reason = reasonOf(&reply, c, response.timeline.end() == 0)
 	if isUntrained {
 		reply.Reason = untrainedReason + reply.Reason
 	} else {
-		setVersionHeaders(w, a.model.Name, a.model.Version)
+		setVersionHeaders(w, response.model.Name, response.model.Version)
 	}
 	selected.narrowNext(&reply)
 	g.markDegraded(w)
@@ -75,10 +75,10 @@ func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 // modelAPIError converts an error from askModel to an API error. If no replica responded, the result has status 503,
 // because that is not an internal error of the coordinator.
 func modelAPIError(err error) error {
-	if _, refused := errors.AsType[*wire.Error](err); refused {
+	if _, isAPIError := errors.AsType[*wire.Error](err); isAPIError {
 		return err
 	}
-	if _, own := errors.AsType[*finalError](err); own {
+	if _, isFinal := errors.AsType[*finalError](err); isFinal {
 		return err
 	}
 	return apiError(wire.CodeNoLeader, "no model responded: %v", err)
@@ -107,6 +107,7 @@ type chooser struct {
 	chosen   advice.Choice
 }
 
+// newChooser applies the defaults to a request, and lists the questions that the model must predict.
 func newChooser(q wire.NextRequest) *chooser {
 	q.MaxConsecutive = cmp.Or(q.MaxConsecutive, advice.MaxConsecutive)
 	c := &chooser{NextRequest: q, candidates: q.Items, prerequisites: []string{}, byPolicy: followsPolicy(q)}
@@ -116,66 +117,85 @@ func newChooser(q wire.NextRequest) *chooser {
 	for _, skill := range q.Skills {
 		c.candidates = append(c.candidates, wire.Question{Skill: skill})
 	}
+
 	for _, needs := range q.After {
 		c.prerequisites = append(c.prerequisites, needs...)
 	}
 	slices.Sort(c.prerequisites)
 	c.prerequisites = slices.Compact(c.prerequisites)
-	c.asked = append(make([]wire.Question, 0, len(c.candidates)+len(c.prerequisites)+len(q.After)), c.candidates...)
+
+	c.asked = make([]wire.Question, 0, len(c.candidates)+len(c.prerequisites)+len(q.After))
+	c.asked = append(c.asked, c.candidates...)
 	for _, skill := range slices.Concat(c.prerequisites, c.unlistedDependents()) {
 		c.asked = append(c.asked, wire.Question{Skill: skill})
 	}
 	return c
 }
 
-// readStudent collects what the choice needs to know about the student at a time.
-func (c *chooser) readStudent(a *modelResponse, reported map[string]wire.Mastery, at time.Time) (err error) {
-	c.noteUnknown(a.AskedUnknown)
-	c.student = a.student
+// stepQuery returns the query for the predictions that the chooser needs, for questions at the given time.
+func (c *chooser) stepQuery(at time.Time) stepQuery {
+	return stepQuery{
+		questions:    c.asked,
+		at:           at,
+		planned:      c.At != "",
+		brief:        true,
+		masteries:    c.wantedMasteries(),
+		needsStudent: true,
+	}
+}
+
+// readStudent collects what the chooser needs to know about the student at the given time.
+func (c *chooser) readStudent(response *modelResponse, reported map[string]wire.Mastery, at time.Time) (err error) {
+	seen := response.timeline
+	c.noteUnknown(response.AskedUnknown)
+	c.student = response.student
 	c.now = at.UnixMilli()
-	c.seed = advice.Seed(a.seen.Student, a.seen.end())
+	c.seed = advice.Seed(seen.Student, seen.end())
 	if len(c.Items) > 0 {
-		if c.recent, err = a.seen.recentItems(); err != nil {
+		c.recent, err = seen.recentItems()
+		if err != nil {
 			return err
 		}
 	}
 	if c.byPolicy {
-		return nil
+		return nil // the policy needs only c.student
 	}
-	if err := c.findOverusedSkill(a.seen); err != nil {
+	if err := c.findOverusedSkill(seen); err != nil {
 		return err
 	}
-	return c.gatherEvidence(a.seen, reported)
+	return c.gatherEvidence(seen, reported)
 }
 
-// choose selects a question among those whose prerequisites are met. asked[k] is the model's P(correct) for c.asked[k],
-// or negative if the model does not know the skill. reported is the model's mastery estimate by skill.
-func (c *chooser) choose(asked []float64, reported map[string]wire.Mastery) wire.NextReply {
-	r := wire.NextReply{Target: c.Target, Unknown: c.unknownSkills(asked)}
-	needed := c.prerequisiteMasteries(asked[len(c.candidates):], reported)
-	blocked := map[string]bool{}
-	open := make([]wire.AskedQuestion, 0, len(c.candidates))
+// choose selects a question among those whose prerequisites are met. p[k] is the model's P(correct) for c.asked[k], or
+// negative if the model does not know the skill. reported is the model's mastery estimate by skill.
+func (c *chooser) choose(p []float64, reported map[string]wire.Mastery) wire.NextReply {
+	reply := wire.NextReply{Target: c.Target, Unknown: c.unknownSkills(p)}
+	masteries := c.prerequisiteMasteries(p[len(c.candidates):], reported)
+
+	blocked := map[string]bool{} // has an entry for each skill whose prerequisites were checked
+	allowed := make([]wire.AskedQuestion, 0, len(c.candidates))
 	for k, q := range c.candidates {
-		if _, known := blocked[q.Skill]; !known && len(c.After[q.Skill]) > 0 {
-			needs := c.unmetPrerequisites(q.Skill, needed)
-			blocked[q.Skill] = len(needs) > 0
+		_, isChecked := blocked[q.Skill]
+		if !isChecked && len(c.After[q.Skill]) > 0 {
+			unmet := c.unmetPrerequisites(q.Skill, masteries)
+			blocked[q.Skill] = len(unmet) > 0
 			if blocked[q.Skill] {
-				r.Blocked = append(r.Blocked, wire.BlockedSkill{Skill: q.Skill, Needs: needs})
+				reply.Blocked = append(reply.Blocked, wire.BlockedSkill{Skill: q.Skill, Needs: unmet})
 			}
 		}
-		switch p := asked[k]; {
-		case p < 0 || blocked[q.Skill]:
-		default:
-			open = append(open, wire.AskedQuestion{Question: q, P: p})
+		if p[k] < 0 || blocked[q.Skill] {
+			continue
 		}
+		allowed = append(allowed, wire.AskedQuestion{Question: q, P: p[k]})
 	}
-	if stuck := c.student.Stuck(); len(stuck) > 0 {
-		r.Stuck = stuckAmong(c.student, c.listedSkills())
+
+	if len(c.student.Stuck()) > 0 {
+		reply.Stuck = stuckAmong(c.student, c.listedSkills())
 	}
 	if c.byPolicy {
-		c.decide(&r, open)
+		c.decide(&reply, allowed)
 	} else {
-		c.pickNearest(&r, open, reported)
+		c.pickNearest(&reply, allowed, reported)
 	}
-	return r
+	return reply
 }

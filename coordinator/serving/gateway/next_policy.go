@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -14,14 +13,19 @@ import (
 // nearest to the request's target is chosen.
 func followsPolicy(q wire.NextRequest) bool { return q.Target == 0 && q.At == "" && q.Mastered == 0 }
 
-// decide sets the question of a response by the policy.
-func (c *chooser) decide(r *wire.NextReply, open []wire.AskedQuestion) {
+// decide lets the policy choose among the allowed questions, and stores the result in r.
+func (c *chooser) decide(r *wire.NextReply, allowed []wire.AskedQuestion) {
 	c.decision = c.student.Choose(advice.Request{
-		Questions: open, After: c.After, MaxConsecutive: c.MaxConsecutive, Now: c.now, Recent: c.recent, Seed: c.seed,
+		Questions:      allowed,
+		After:          c.After,
+		MaxConsecutive: c.MaxConsecutive,
+		Now:            c.now,
+		Recent:         c.recent,
+		Seed:           c.seed,
 	})
 	r.Next = c.decision.Question
 	r.Recent = c.decision.Skipped
-	r.Considered = len(open) - r.Recent
+	r.Considered = len(allowed) - r.Recent
 	if r.Next != nil {
 		r.Known = new(c.student.Known(r.Next.Skill, c.now))
 	}
@@ -29,15 +33,16 @@ func (c *chooser) decide(r *wire.NextReply, open []wire.AskedQuestion) {
 
 // unmetByPolicy returns the prerequisites of a skill from which the student cannot move on yet. A skill with the status
 // learned always satisfies a prerequisite.
-func (c *chooser) unmetByPolicy(skill string, needed map[string]wire.Mastery) (needs []wire.NeededSkill) {
-	for _, before := range c.After[skill] {
-		m := needed[before]
-		if c.student.IsDone(before) || (m.Status != "" && m.Status != wire.StatusLearning) {
+func (c *chooser) unmetByPolicy(skill string, masteries map[string]wire.Mastery) (unmet []wire.NeededSkill) {
+	for _, prerequisite := range c.After[skill] {
+		m := masteries[prerequisite]
+		hasLearnedStatus := m.Status != "" && m.Status != wire.StatusLearning
+		if c.student.IsDone(prerequisite) || hasLearnedStatus {
 			continue
 		}
-		need := wire.NeededSkill{Skill: before, Known: new(c.student.Known(before, c.now))}
+		need := wire.NeededSkill{Skill: prerequisite, Known: new(c.student.Known(prerequisite, c.now))}
 		switch {
-		case m.P < 0:
+		case m.P < 0: // the model does not know the skill, so there is no mastery to report
 		case m.Status != "":
 			need.Mastery = &m.P
 			need.Mastered = wire.NotMastered
@@ -45,9 +50,9 @@ func (c *chooser) unmetByPolicy(skill string, needed map[string]wire.Mastery) (n
 			need.Mastery = &m.P
 			need.Unproven = true
 		}
-		needs = append(needs, need)
+		unmet = append(unmet, need)
 	}
-	return needs
+	return unmet
 }
 
 // explainDecision returns the sentences that explain the policy's choice.
@@ -89,13 +94,19 @@ func explainPurpose(choice advice.SkillChoice, known float64) string {
 // recommendSkill returns the skill for the field next of a knowledge state, or "" if there are no skills. They must be in
 // the order of the curriculum. now is in Unix milliseconds; 0 means just after the last answer.
 func recommendSkill(student *advice.Student, skills []string, now int64) string {
-	return student.ChooseSkill(advice.SkillRequest{Skills: skills, MaxConsecutive: advice.MaxConsecutive, Now: cmp.Or(now, student.LastTime())}).Skill
+	if now == 0 {
+		now = student.LastTime()
+	}
+	choice := student.ChooseSkill(advice.SkillRequest{Skills: skills, MaxConsecutive: advice.MaxConsecutive, Now: now})
+	return choice.Skill
 }
 
 // skillsToRecommend returns the skills among which the field next is chosen, or nil if the version's skills are not
 // available. A model without a vocabulary offers the skills that the student has practised.
 func skillsToRecommend(student *advice.Student, scope *attempts.Scope) []string {
-	if taught := student.Course().Taught(); len(taught) > 0 || scope.Skills() == nil {
+	taught := student.Course().Taught()
+	isManifestMissing := scope.Skills() == nil
+	if len(taught) > 0 || isManifestMissing {
 		return taught
 	}
 	return student.Practised()

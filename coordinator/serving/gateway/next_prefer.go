@@ -59,25 +59,28 @@ func (t *timeline) repeatedSkill(n int) (string, error) {
 		return "", err
 	}
 	skill := value.WithoutDecimals(answers[0].Skill)
-	if slices.ContainsFunc(answers, func(a attempts.Answer) bool { return value.WithoutDecimals(a.Skill) != skill }) {
+	isOnOtherSkill := func(a attempts.Answer) bool { return value.WithoutDecimals(a.Skill) != skill }
+	if slices.ContainsFunc(answers, isOnOtherSkill) {
 		return "", nil
 	}
 	return answers[0].Skill, nil
 }
 
-// pickNearest sets the question of a response to the one nearest to the target.
-func (c *chooser) pickNearest(r *wire.NextReply, open []wire.AskedQuestion, reported map[string]wire.Mastery) {
+// pickNearest chooses the allowed question whose P(correct) is nearest to the target, and stores the result in r.
+func (c *chooser) pickNearest(r *wire.NextReply, allowed []wire.AskedQuestion, reported map[string]wire.Mastery) {
 	learned := c.learnedSkills(reported)
-	eligible := c.withoutRecent(open, learned)
+	eligible := c.withoutRecent(allowed, learned)
 	r.Considered = len(eligible)
-	r.Recent = len(open) - len(eligible)
-	c.chosen = advice.Candidates{
+	r.Recent = len(allowed) - len(eligible)
+
+	candidates := advice.Candidates{
 		Len:        len(eligible),
 		P:          func(k int) float64 { return eligible[k].P },
 		Question:   func(k int) wire.Question { return eligible[k].Question },
 		IsOverused: func(k int) bool { return eligible[k].Skill == c.overused },
 		IsLearned:  func(k int) bool { return learned[eligible[k].Skill] },
-	}.Choose(c.Target, c.seed)
+	}
+	c.chosen = candidates.Choose(c.Target, c.seed)
 	if c.chosen.Index >= 0 {
 		r.Next = &eligible[c.chosen.Index]
 	}
@@ -85,14 +88,18 @@ func (c *chooser) pickNearest(r *wire.NextReply, open []wire.AskedQuestion, repo
 
 // withoutRecent removes the questions that the student was asked recently. If that leaves none on a skill that needs
 // practice, the oldest questions on those skills are repeated.
-func (c *chooser) withoutRecent(open []wire.AskedQuestion, learned map[string]bool) []wire.AskedQuestion {
+func (c *chooser) withoutRecent(allowed []wire.AskedQuestion, learned map[string]bool) []wire.AskedQuestion {
 	needsPractice := func(q wire.AskedQuestion) bool { return !learned[q.Skill] && q.Skill != c.overused }
-	fresh := c.recent.Without(open)
+	fresh := c.recent.Without(allowed)
 	if slices.ContainsFunc(fresh, needsPractice) {
 		return fresh
 	}
-	repeatable := slices.DeleteFunc(slices.Clone(open), func(q wire.AskedQuestion) bool { return !needsPractice(q) || c.recent.WasJustAsked(q) })
-	return slices.Concat(fresh, c.recent.Without(repeatable))
+
+	repeatable := slices.DeleteFunc(slices.Clone(allowed), func(q wire.AskedQuestion) bool {
+		return !needsPractice(q) || c.recent.WasJustAsked(q)
+	})
+	oldest := c.recent.Without(repeatable)
+	return slices.Concat(fresh, oldest)
 }
 
 // learnedSkills returns the request's skills that are learned and not due for review.
@@ -101,12 +108,18 @@ func (c *chooser) learnedSkills(reported map[string]wire.Mastery) map[string]boo
 		return nil // with a date and no target, the weakest skill on that date is chosen, even if it is learned today
 	}
 	names := slices.Sorted(maps.Keys(reported))
-	met := value.NewVocabulary(names)
+	practised := value.NewVocabulary(names) // also finds other spellings of a name
 	learned := map[string]bool{}
 	for _, skill := range c.listedSkills() {
-		if at, ok := met.Find(skill); ok {
-			m := reported[names[at]]
-			learned[skill] = c.wasLearned(skill, m) && (!c.usesStatus(m) || m.Status == wire.StatusLearned)
+		index, ok := practised.Find(skill)
+		if !ok {
+			continue
+		}
+		m := reported[names[index]]
+		if c.usesStatus(m) {
+			learned[skill] = m.Status == wire.StatusLearned
+		} else {
+			learned[skill] = c.wasLearned(skill, m)
 		}
 	}
 	return learned

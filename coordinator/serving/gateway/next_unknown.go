@@ -15,7 +15,8 @@ func (c *chooser) unlistedDependents() (names []string) {
 		listed[q.Skill] = true
 	}
 	for skill, needs := range c.After {
-		if _, needed := slices.BinarySearch(c.prerequisites, skill); len(needs) > 0 && !listed[skill] && !needed {
+		_, isPrerequisite := slices.BinarySearch(c.prerequisites, skill)
+		if len(needs) > 0 && !listed[skill] && !isPrerequisite {
 			names = append(names, skill)
 		}
 	}
@@ -33,11 +34,13 @@ func (c *chooser) noteUnknown(indexes []int) {
 	}
 }
 
-// unknownSkills returns the skills of the request that the model does not know, in the order of c.asked.
-func (c *chooser) unknownSkills(asked []float64) (names []string) {
+// unknownSkills returns the skills of the request that the model does not know, in the order of c.asked. p is as
+// in choose.
+func (c *chooser) unknownSkills(p []float64) (names []string) {
 	seen := map[string]bool{}
 	for k, q := range c.asked {
-		if (asked[k] < 0 || c.unknown[q.Skill]) && !seen[q.Skill] {
+		isUnknown := p[k] < 0 || c.unknown[q.Skill]
+		if isUnknown && !seen[q.Skill] {
 			seen[q.Skill] = true
 			names = append(names, q.Skill)
 		}

@@ -12,14 +12,16 @@ import (
 // untrainedReason begins the reason of a question that was chosen without a model.
 const untrainedReason = "No model is serving, so the choice uses only the student's own answers. "
 
-// hasNoModel reports whether no version serves a model for which the cluster accepts attempts. An unknown name is not
-// such a model, because it is probably misspelt.
+// hasNoModel reports whether the named model accepts attempts, but has no version that is serving. It is false for an
+// unknown name, which is probably misspelt.
 func (g *Gateway) hasNoModel(ctx context.Context, name, student string) bool {
 	m, err := g.find(name)
 	if err == nil {
 		return len(m.routes) == 0
 	}
-	if refused, ok := errors.AsType[*wire.Error](err); !ok || refused.Code != wire.CodeNotFound {
+	apiErr, ok := errors.AsType[*wire.Error](err)
+	isNotDeployed := ok && apiErr.Code == wire.CodeNotFound
+	if !isNotDeployed {
 		return false
 	}
 	_, err = g.scopeForAttempts(ctx, name, student)
@@ -27,18 +29,20 @@ func (g *Gateway) hasNoModel(ctx context.Context, name, student string) bool {
 }
 
 // predictWithoutModel predicts questions by knowledge tracing alone, in the form of a model's response.
-func (g *Gateway) predictWithoutModel(history *attempts.Recorded, list []wire.Question, at time.Time) (*modelResponse, error) {
-	a := &modelResponse{seen: &timeline{Recorded: history}}
-	if err := g.excluder.apply(g.State.Read(), 0, a.seen); err != nil {
+func (g *Gateway) predictWithoutModel(history *attempts.Recorded, questions []wire.Question, at time.Time) (*modelResponse, error) {
+	const noVersion = 0
+	seen := &timeline{Recorded: history}
+	if err := g.excluder.apply(g.State.Read(), noVersion, seen); err != nil {
 		return nil, &finalError{err}
 	}
-	student, err := g.traceStudent(0, a.seen)
+	student, err := g.traceStudent(noVersion, seen)
 	if err != nil {
 		return nil, &finalError{err}
 	}
-	a.student = student
-	for _, q := range list {
-		a.Asked = append(a.Asked, student.Predict(q, at.UnixMilli()))
+
+	response := &modelResponse{timeline: seen, student: student}
+	for _, q := range questions {
+		response.Asked = append(response.Asked, student.Predict(q, at.UnixMilli()))
 	}
-	return a, nil
+	return response, nil
 }

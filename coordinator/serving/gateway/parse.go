@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"reflect"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -34,10 +35,10 @@ func invalidRequest(format string, args ...any) error {
 
 // joinSkills returns the combined skill of an answer that has several skills. Training combines skills in the same way
 // if data.multi_skill is "combine".
-func joinSkills(prefix string, all []wire.SkillName) (string, error) {
+func joinSkills(prefix string, skills []wire.SkillName) (string, error) {
 	var parts []string
-	for k, n := range all {
-		name, err := checkName(fmt.Sprintf("%sskills[%d]", prefix, k), value.Name(string(n)), maxName)
+	for k, skill := range skills {
+		name, err := checkName(fmt.Sprintf("%sskills[%d]", prefix, k), value.Name(string(skill)), maxName)
 		if err != nil {
 			return "", err
 		}
@@ -53,46 +54,56 @@ func studentOf(r *http.Request) (string, error) {
 
 // parseAttempts reads the student from the path and one attempt, or a list of them, from the body.
 // Errors name the field but not the student.
-func parseAttempts(w http.ResponseWriter, r *http.Request) (student string, all []wire.Attempt, err error) {
-	if student, err = studentOf(r); err != nil {
+func parseAttempts(w http.ResponseWriter, r *http.Request) (student string, parsed []wire.Attempt, err error) {
+	student, err = studentOf(r)
+	if err != nil {
 		return "", nil, err
 	}
-	text, err := readAttemptsBody(w, r)
+	body, err := readAttemptsBody(w, r)
 	if err != nil {
 		return "", nil, err
 	}
 	var fields map[string]json.RawMessage
-	if err := json.Unmarshal(text, &fields); err != nil || fields == nil {
+	if err := json.Unmarshal(body, &fields); err != nil || fields == nil {
 		return "", nil, invalidRequest(`the body is not a JSON object: send one attempt, or {"attempts": [...]}`)
 	}
-	one := func(prefix string, text []byte) error {
-		a, err := parseAttempt(prefix, text, student, "")
-		all = append(all, a)
-		return err
-	}
-	many, ok := fields["attempts"]
-	if !ok {
-		err := one("", text)
-		return student, all, err
+
+	list, isList := fields["attempts"]
+	if !isList {
+		attempt, err := parseAttempt("", body, student, "")
+		return student, []wire.Attempt{attempt}, err
 	}
 	for field := range fields {
 		if field != "attempts" {
 			return "", nil, invalidRequest("field %.40s is not allowed together with the field attempts", field)
 		}
 	}
-	var list []json.RawMessage
-	if json.Unmarshal(many, &list) != nil || len(list) == 0 {
-		return "", nil, invalidRequest("attempts must be a list of at least one attempt")
+	parsed, err = parseAttemptList(list, student)
+	if err != nil {
+		return "", nil, err
 	}
-	if len(list) > maxAttempts {
-		return "", nil, invalidRequest("field attempts has %d entries, but the maximum per request is %d", len(list), maxAttempts)
+	return student, parsed, nil
+}
+
+// parseAttemptList parses the value of the field "attempts".
+func parseAttemptList(list []byte, student string) ([]wire.Attempt, error) {
+	var entries []json.RawMessage
+	if err := json.Unmarshal(list, &entries); err != nil || len(entries) == 0 {
+		return nil, invalidRequest("attempts must be a list of at least one attempt")
 	}
-	for k, text := range list {
-		if err := one(fmt.Sprintf("attempts[%d].", k), text); err != nil {
-			return "", nil, err
+	if len(entries) > maxAttempts {
+		return nil, invalidRequest("field attempts has %d entries, but the maximum per request is %d", len(entries), maxAttempts)
+	}
+
+	var parsed []wire.Attempt
+	for k, entry := range entries {
+		attempt, err := parseAttempt(fmt.Sprintf("attempts[%d].", k), entry, student, "")
+		if err != nil {
+			return nil, err
 		}
+		parsed = append(parsed, attempt)
 	}
-	return student, all, nil
+	return parsed, nil
 }
 
 // readAttemptsBody reads a request body, and rejects it if it exceeds maxAttemptsBody or maxValues.
@@ -130,74 +141,97 @@ func parseCorrection(w http.ResponseWriter, r *http.Request) (a wire.Attempt, er
 	return parseAttempt("", text, student, id)
 }
 
-// parseAttempt parses one attempt. Errors prefix field names with the parameter "at", such as "attempts[3].". The
-// parameter "known" is the attempt's ID from the URL path, or "" if the path has none.
-func parseAttempt(prefix string, text []byte, student, known string) (a wire.Attempt, err error) {
-	var f wire.AttemptRequest
-	d := json.NewDecoder(strings.NewReader(string(text)))
-	d.DisallowUnknownFields()
-	if err := d.Decode(&f); err != nil {
+// parseAttempt parses one attempt. Errors put prefix, such as "attempts[3].", before field names. pathID is the attempt's
+// ID from the URL path, or "" if the path has none.
+func parseAttempt(prefix string, text []byte, student, pathID string) (a wire.Attempt, err error) {
+	var request wire.AttemptRequest
+	decoder := json.NewDecoder(strings.NewReader(string(text)))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(&request); err != nil {
 		return a, fieldError(prefix, "an attempt", "id, item, skill, correct, skills, time_us, elapsed_ms, together", err)
 	}
-	if s := strings.TrimSpace(f.Student); s != "" && s != student {
-		return a, invalidRequest("%sstudent differs from the student in the path", prefix)
+	if request.ID == nil && pathID != "" {
+		request.ID = &pathID
 	}
-	if f.ID == nil && known != "" {
-		f.ID = &known
-	}
-	switch {
-	case known != "" && strings.TrimSpace(*f.ID) != known:
-		return a, invalidRequest("id differs from the id in the path")
-	case f.ID == nil:
-		return a, invalidRequest("%sid is missing: each attempt needs an id, so that it counts only once if it is sent again", prefix)
-	case f.Skill == nil && len(f.Skills) == 0:
-		return a, invalidRequest("%sskill is missing", prefix)
-	case f.Skill != nil && f.Skills != nil:
-		return a, invalidRequest("%sskill and skills are both set: use only one of them", prefix)
-	case f.Correct == nil:
-		return a, invalidRequest("%scorrect is missing: set it to true or false", prefix)
-	case f.Elapsed < 0 || f.Elapsed > dataplane.MaxElapsed:
-		return a, invalidRequest("%selapsed_ms is %d, but must be between 0 and %d", prefix, f.Elapsed, int64(dataplane.MaxElapsed))
-	}
-	a = wire.Attempt{Student: student, Correct: *f.Correct, Time: f.Time, Elapsed: f.Elapsed}
-	if a.ID, err = checkName(prefix+"id", *f.ID, maxID); err != nil {
+	if err := checkAttemptFields(prefix, &request, student, pathID); err != nil {
 		return a, err
 	}
-	if f.Skill != nil {
-		a.Skill, err = checkName(prefix+"skill", value.Name(string(*f.Skill)), maxName)
+
+	a = wire.Attempt{Student: student, Correct: *request.Correct, Time: request.Time, Elapsed: request.Elapsed}
+	a.ID, err = checkName(prefix+"id", *request.ID, maxID)
+	if err != nil {
+		return a, err
+	}
+	if request.Skill != nil {
+		a.Skill, err = checkName(prefix+"skill", value.Name(string(*request.Skill)), maxName)
 	} else {
-		a.Skill, err = joinSkills(prefix, f.Skills)
+		a.Skill, err = joinSkills(prefix, request.Skills)
 	}
 	if err != nil {
 		return a, err
 	}
-	if f.Item != "" {
-		if a.Item, err = checkName(prefix+"item", value.Name(string(f.Item)), maxName); err != nil {
+	if request.Item != "" {
+		a.Item, err = checkName(prefix+"item", value.Name(string(request.Item)), maxName)
+		if err != nil {
 			return a, err
 		}
 	}
-	if f.Together != "" {
-		a.Together, err = checkName(prefix+"together", value.ID(string(f.Together)), maxID)
+	if request.Together != "" {
+		a.Together, err = checkName(prefix+"together", value.ID(string(request.Together)), maxID)
 	}
 	return a, err
 }
 
-// fieldError converts a JSON decoding error to an API error that names the field. The parameter "what" describes the
-// expected object, and "known" lists its valid fields.
-func fieldError(prefix, what, known string, err error) error {
-	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-		if wrong.Field == "" {
-			return invalidRequest("%s must be %s, as a JSON object", cmp.Or(strings.TrimSuffix(prefix, "."), "the body"), what)
+// checkAttemptFields returns an error if a field is missing, is out of range, or contradicts the URL path.
+func checkAttemptFields(prefix string, request *wire.AttemptRequest, student, pathID string) error {
+	bodyStudent := strings.TrimSpace(request.Student)
+	switch {
+	case bodyStudent != "" && bodyStudent != student:
+		return invalidRequest("%sstudent differs from the student in the path", prefix)
+	case request.ID == nil:
+		return invalidRequest("%sid is missing: each attempt needs an id, so that it counts only once if it is sent again", prefix)
+	case pathID != "" && strings.TrimSpace(*request.ID) != pathID:
+		return invalidRequest("id differs from the id in the path")
+	case request.Skill == nil && len(request.Skills) == 0:
+		return invalidRequest("%sskill is missing", prefix)
+	case request.Skill != nil && request.Skills != nil:
+		return invalidRequest("%sskill and skills are both set: use only one of them", prefix)
+	case request.Correct == nil:
+		return invalidRequest("%scorrect is missing: set it to true or false", prefix)
+	case request.Elapsed < 0 || request.Elapsed > dataplane.MaxElapsed:
+		return invalidRequest("%selapsed_ms is %d, but must be between 0 and %d", prefix, request.Elapsed, int64(dataplane.MaxElapsed))
+	}
+	return nil
+}
+
+// fieldError converts a JSON decoding error to an API error that names the field. expected describes the expected object,
+// such as "an attempt", and knownFields lists its valid fields.
+func fieldError(prefix, expected, knownFields string, err error) error {
+	object := cmp.Or(strings.TrimSuffix(prefix, "."), "the body")
+	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		if typeErr.Field == "" {
+			return invalidRequest("%s must be %s, as a JSON object", object, expected)
 		}
-		want := map[string]string{
-			"bool": "true or false", "int64": "a whole number", "float64": "a number", "string": "a string", "slice": "a list", "struct": "an object", "map": "an object",
-		}
-		return invalidRequest("%s%s is a %s, but must be %s", prefix, wrong.Field, wrong.Value, cmp.Or(want[wrong.Type.Name()], want[wrong.Type.Kind().String()]))
+		return invalidRequest("%s%s is a %s, but must be %s", prefix, typeErr.Field, typeErr.Value, describeType(typeErr.Type))
 	}
 	if field, ok := strings.CutPrefix(err.Error(), "json: unknown field "); ok {
-		return invalidRequest("%s%s is unknown; known: %s", prefix, strings.Trim(field, `"`), known)
+		return invalidRequest("%s%s is unknown; known: %s", prefix, strings.Trim(field, `"`), knownFields)
 	}
-	return invalidRequest("%s is not a JSON object", cmp.Or(strings.TrimSuffix(prefix, "."), "the body"))
+	return invalidRequest("%s is not a JSON object", object)
+}
+
+// describeType describes the JSON values that decode into a Go type.
+func describeType(t reflect.Type) string {
+	descriptions := map[string]string{
+		"bool":    "true or false",
+		"int64":   "a whole number",
+		"float64": "a number",
+		"string":  "a string",
+		"slice":   "a list",
+		"struct":  "an object",
+		"map":     "an object",
+	}
+	return cmp.Or(descriptions[t.Name()], descriptions[t.Kind().String()])
 }
 
 // checkName returns a name without surrounding whitespace, which is also trimmed from training data. It returns an
@@ -210,7 +244,7 @@ func checkName(field, s string, maxBytes int) (string, error) {
 	case len(s) > maxBytes:
 		return "", invalidRequest("%s is longer than %d bytes", field, maxBytes)
 	case !utf8.ValidString(s) || slices.Contains([]byte(s), 0):
-		return "", invalidRequest("%s is not valid text", field)
+		return "", invalidRequest("%s is not valid text: it must be UTF-8 without zero bytes", field)
 	}
 	return s, nil
 }

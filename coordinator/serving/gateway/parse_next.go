@@ -35,9 +35,16 @@ type nextFields struct {
 }
 
 func (f *nextFields) request() wire.NextRequest {
-	q := wire.NextRequest{Skills: namesToStrings(f.Skills), Target: f.Target, Mastered: f.Mastered, At: f.At, Zone: f.Zone, MaxConsecutive: f.MaxConsecutive}
-	for _, i := range f.Items {
-		q.Items = append(q.Items, wire.Question{Item: string(i.Item), Skill: string(i.Skill)})
+	q := wire.NextRequest{
+		Skills:         namesToStrings(f.Skills),
+		Target:         f.Target,
+		Mastered:       f.Mastered,
+		At:             f.At,
+		Zone:           f.Zone,
+		MaxConsecutive: f.MaxConsecutive,
+	}
+	for _, item := range f.Items {
+		q.Items = append(q.Items, wire.Question{Item: string(item.Item), Skill: string(item.Skill)})
 	}
 	if len(f.After) > 0 {
 		q.After = make(map[string][]string, len(f.After))
@@ -57,21 +64,32 @@ func namesToStrings(names []wire.SkillName) (texts []string) {
 
 // decodeNext decodes a request for the next question. It first tries the fast scanner for the items. If that fails, it
 // decodes the body again with encoding/json, whose errors name the invalid field.
-func decodeNext(body []byte) (q wire.NextRequest, err error) {
-	var usual struct {
+func decodeNext(body []byte) (wire.NextRequest, error) {
+	if q, ok := decodeNextFast(body); ok {
+		return q, nil
+	}
+	var fields nextFields
+	err := decodeNextInto(body, &fields)
+	return fields.request(), err
+}
+
+// decodeNextFast decodes a request with wire.ScanQuestions. ok is false if the request is invalid, or if the scanner does
+// not support the way in which its items are written.
+func decodeNextFast(body []byte) (q wire.NextRequest, ok bool) {
+	var fields struct {
 		nextFields
 		Items json.RawMessage `json:"items"` // shadows nextFields.Items
 	}
-	if decodeNextInto(body, &usual) == nil {
-		if items, ok := wire.ScanQuestions(usual.Items); ok || usual.Items == nil {
-			q = usual.request()
-			q.Items = items
-			return q, nil
-		}
+	if err := decodeNextInto(body, &fields); err != nil {
+		return q, false
 	}
-	var f nextFields
-	err = decodeNextInto(body, &f)
-	return f.request(), err
+	items, scanned := wire.ScanQuestions(fields.Items)
+	if !scanned && fields.Items != nil {
+		return q, false
+	}
+	q = fields.request()
+	q.Items = items
+	return q, true
 }
 
 // decodeNextInto decodes a body that must be a single JSON object without unknown fields.
@@ -96,37 +114,52 @@ func parseNext(r *http.Request) (q wire.NextRequest, err error) {
 	if err := checkValueCount(body); err != nil {
 		return q, err
 	}
-	if q, err = decodeNext(body); err != nil {
+	q, err = decodeNext(body)
+	if err != nil {
 		return q, err
 	}
-	n := len(q.Skills) + len(q.Items)
-	switch {
-	case len(q.Skills) > 0 == (len(q.Items) > 0):
-		return q, invalidRequest(`specify the candidate questions with either skills or items: {"skills": ["1", "2"]} or {"items": [{"item": "p17", "skill": "1"}]}`)
-	case n > maxQuestions:
-		return q, invalidRequest("the request has %d candidate questions, but the maximum is %d", n, maxQuestions)
-	case q.Target < 0 || q.Target >= 1:
-		return q, invalidRequest("target is %g, but must be a probability between 0 and 1", q.Target)
-	case q.Mastered < 0 || q.Mastered > 1:
-		return q, invalidRequest("field mastered is %g, but must be a probability from 0 to 1", q.Mastered)
-	case q.MaxConsecutive < 0:
-		return q, invalidRequest("max_consecutive is %d, but must be at least 1", q.MaxConsecutive)
+	if err := checkNextLimits(q); err != nil {
+		return q, err
 	}
-	for k := range q.Skills {
-		if q.Skills[k], err = checkListed("skills[%d]", k, q.Skills[k]); err != nil {
+
+	for k, skill := range q.Skills {
+		q.Skills[k], err = checkListed("skills[%d]", k, skill)
+		if err != nil {
 			return q, err
 		}
 	}
-	for k, i := range q.Items {
-		if q.Items[k].Item, err = checkListed("items[%d].item", k, i.Item); err != nil {
+	for k, item := range q.Items {
+		q.Items[k].Item, err = checkListed("items[%d].item", k, item.Item)
+		if err != nil {
 			return q, err
 		}
-		if q.Items[k].Skill, err = checkListed("items[%d].skill", k, i.Skill); err != nil {
+		q.Items[k].Skill, err = checkListed("items[%d].skill", k, item.Skill)
+		if err != nil {
 			return q, err
 		}
 	}
 	q.After, err = parseAfter(q)
 	return q, err
+}
+
+// checkNextLimits returns an error unless a request has exactly one list of candidates, and its numbers are in range.
+func checkNextLimits(q wire.NextRequest) error {
+	hasSkills := len(q.Skills) > 0
+	hasItems := len(q.Items) > 0
+	count := len(q.Skills) + len(q.Items)
+	switch {
+	case count == 0 || (hasSkills && hasItems):
+		return invalidRequest(`specify the candidate questions with either skills or items: {"skills": ["1", "2"]} or {"items": [{"item": "p17", "skill": "1"}]}`)
+	case count > maxQuestions:
+		return invalidRequest("the request has %d candidate questions, but the maximum is %d", count, maxQuestions)
+	case q.Target < 0 || q.Target >= 1:
+		return invalidRequest("target is %g, but must be a probability between 0 and 1", q.Target)
+	case q.Mastered < 0 || q.Mastered > 1:
+		return invalidRequest("field mastered is %g, but must be a probability from 0 to 1", q.Mastered)
+	case q.MaxConsecutive < 0:
+		return invalidRequest("max_consecutive is %d, but must be at least 1", q.MaxConsecutive)
+	}
+	return nil
 }
 
 // checkListed validates and normalizes the name at index k of a list. field is a format string such as "skills[%d]",
@@ -142,9 +175,9 @@ func checkListed(field string, k int, name string) (string, error) {
 // parseAfter returns the prerequisites of each skill, normalized, sorted and deduplicated.
 func parseAfter(q wire.NextRequest) (map[string][]string, error) {
 	after := map[string][]string{}
-	n := 0
-	for name, needs := range q.After {
-		skill, err := checkName("a skill in after", skillOfKey(q, value.Name(name)), maxName)
+	total := 0
+	for key, needs := range q.After {
+		skill, err := checkName("a skill in after", skillOfKey(q, value.Name(key)), maxName)
 		if err != nil {
 			return nil, err
 		}
@@ -157,8 +190,8 @@ func parseAfter(q wire.NextRequest) (map[string][]string, error) {
 		}
 		slices.Sort(after[skill])
 		after[skill] = slices.Compact(after[skill])
-		n += len(needs)
-		if n > maxNeeded {
+		total += len(needs)
+		if total > maxNeeded {
 			return nil, invalidRequest("field \"after\" has more than %d prerequisite skills", maxNeeded)
 		}
 	}
@@ -169,9 +202,11 @@ func parseAfter(q wire.NextRequest) (map[string][]string, error) {
 // JSON number 12.0, which is read as "12", but a key must be a string and stays "12.0". skillOfKey then returns "12".
 func skillOfKey(q wire.NextRequest, key string) string {
 	isListed := func(skill string) bool {
-		return slices.Contains(q.Skills, skill) || slices.ContainsFunc(q.Items, func(i wire.Question) bool { return i.Skill == skill })
+		isOnSkill := func(item wire.Question) bool { return item.Skill == skill }
+		return slices.Contains(q.Skills, skill) || slices.ContainsFunc(q.Items, isOnSkill)
 	}
-	if whole := value.WithoutDecimals(key); whole != key && isListed(whole) && !isListed(key) {
+	whole := value.WithoutDecimals(key)
+	if whole != key && isListed(whole) && !isListed(key) {
 		return whole
 	}
 	return key

@@ -24,45 +24,53 @@ const maxFirstAttempts = 1000
 //
 // The prediction depends only on the student's history up to that attempt, so a retried request gets the same
 // prediction.
-func (g *Gateway) predict(ctx context.Context, name string, recorded *attempts.Recorded, selected selection, reply *wire.AttemptsReply) (*stepReply, error) {
-	from := func(t *timeline) uint64 {
-		if t.End-t.From > maxFirstAttempts {
-			return t.end() - min(t.end(), 1)
-		}
-		return t.joined.FirstPositionFrom(t.From)
-	}
+func (g *Gateway) predict(
+	ctx context.Context, name string, recorded *attempts.Recorded, selected selection, reply *wire.AttemptsReply,
+) (*stepReply, error) {
 	query := selected.stepQuery()
 	query.checksSkills = true
 	query.alsoUncorrected = true
-	a, err := g.askModel(ctx, name, recorded, from, query)
+	response, err := g.askModel(ctx, name, recorded, firstPositionToSend, query)
 	if err != nil {
 		return nil, err
 	}
-	if reply.Unknown, err = a.unknownSkills(recorded.Skills); err != nil {
+
+	reply.Unknown, err = response.unknownSkills(recorded.Skills)
+	if err != nil {
 		return nil, err
 	}
-	if a.Unknown > 0 && len(reply.Unknown) > 0 {
+	if response.Unknown > 0 && len(reply.Unknown) > 0 {
 		reply.Why = fmt.Sprintf("the model does not know skill %q: the attempt is stored but does not affect predictions", reply.Unknown[0])
 	}
-	if err := selected.narrow(a); err != nil {
+	if err := selected.narrow(response); err != nil {
 		return nil, err
 	}
-	reply.Model = &a.model
-	reply.Next = a.advice()
-	reply.BeyondSkills = a.BeyondSkills
-	reply.Stuck = a.stuck
-	g.countOutcomes(a)
-	g.queueShadow(a)
-	g.served.keep(a)
-	return &a.stepReply, nil
+	reply.Model = &response.model
+	reply.Next = response.advice()
+	reply.BeyondSkills = response.BeyondSkills
+	reply.Stuck = response.stuck
+
+	g.countOutcomes(response)
+	g.queueShadow(response)
+	g.served.keep(response)
+	return &response.stepReply, nil
+}
+
+// firstPositionToSend returns the position of the first answer that predict sends to a replica. See maxFirstAttempts.
+func firstPositionToSend(t *timeline) uint64 {
+	newAttempts := t.End - t.From
+	if newAttempts > maxFirstAttempts {
+		return t.end() - min(t.end(), 1) // only the last answer
+	}
+	return t.joined.FirstPositionFrom(t.From)
 }
 
 // modelResponse is a model's response about one student.
 type modelResponse struct {
 	stepReply
-	model wire.ServedModel
-	seen  *timeline // the student's answers as the version sees them
-	from  uint64    // timeline position of the first answer that the response covers
+	model    wire.ServedModel
+	timeline *timeline // the student's answers as the version sees them
+	from     uint64    // timeline position of the first answer that the response covers
 
 	student *advice.Student // nil unless stepQuery.needsStudent was set
 	now     int64           // time of the questions in Unix milliseconds; 0 means just after the last answer
@@ -128,11 +136,13 @@ func (g *Gateway) askAbout(
 ) (*modelResponse, error) {
 	query.recall = true
 	query.failIfOvertaken = true
-	a, err := g.askModel(ctx, name, history, from, query)
+	response, err := g.askModel(ctx, name, history, from, query)
 	if !errors.Is(err, errOvertaken) {
-		return a, err
+		return response, err
 	}
-	if history, err = g.Attempts.HistoryOf(ctx, history.Scope(), history.Student); err != nil {
+
+	history, err = g.Attempts.HistoryOf(ctx, history.Scope(), history.Student)
+	if err != nil {
 		return nil, &finalError{err}
 	}
 	query.failIfOvertaken = false
@@ -147,11 +157,12 @@ func (g *Gateway) askState(
 	query := selected.stepQuery()
 	query.at = at
 	query.planned = true
-	a, err := g.askAbout(ctx, name, history, from, query)
+	response, err := g.askAbout(ctx, name, history, from, query)
 	if err != nil {
 		return nil, err
 	}
-	return a, selected.narrow(a)
+	err = selected.narrow(response)
+	return response, err
 }
 
 // askModel sends a student's answers and the questions to a replica of the named model, or of the default model if name
@@ -164,39 +175,60 @@ func (g *Gateway) askModel(
 	if err != nil {
 		return nil, err
 	}
-	s := replicaSearch{
-		g: g, name: m.name, retryLimit: retryTime, hedgeDelay: studentHedgeDelay,
-		candidates: func() []*replica {
-			return g.candidates(m.name, func(m *model) []*replica { return m.byStudent(recorded.Student) })
-		},
+
+	order := func(m *model) []*replica { return m.byStudent(recorded.Student) }
+	search := replicaSearch{
+		g:          g,
+		name:       m.name,
+		retryLimit: retryTime,
+		hedgeDelay: studentHedgeDelay,
+		candidates: func() []*replica { return g.candidates(m.name, order) },
 		prepare: func(ctx context.Context, r *replica) (sendRequest, error) {
-			seen, err := g.timelineOf(ctx, m.name, r.version, recorded)
-			ask := query // a copy, because requests to several versions may run concurrently
-			ask.learned = g.itemStatsHash(m.name, r.version)
-			if err == nil && ask.checksSkills && seen.Scope().Skills() == nil {
-				ask.omitP = false
-				ask.brief = false
-			}
-			var student *advice.Student
-			if err == nil && ask.needsStudent {
-				student, err = g.traceStudent(r.version, seen)
-			}
-			return func(ctx context.Context) (*replicaResponse, error) {
-				return g.requestAdvisedStep(ctx, r, seen, from(seen), ask, student)
-			}, err
+			return g.prepareStep(ctx, m.name, r, recorded, from, query)
 		},
 	}
-	a, by, err := s.run(ctx)
+	response, responder, err := search.run(ctx)
 	switch {
 	case err != nil:
 		return nil, err
-	case a.status == http.StatusConflict:
+	case response.status == http.StatusConflict:
 		return nil, errOvertaken
-	case a.status != http.StatusOK:
-		return nil, fmt.Errorf("the model could not make a prediction: %s", errorMessage(a))
+	case response.status != http.StatusOK:
+		return nil, fmt.Errorf("the model could not make a prediction: %s", errorMessage(response))
 	}
-	a.decoded.model = wire.ServedModel{Name: m.name, Version: by.version, Learned: a.decoded.Learned}
-	return a.decoded, nil
+
+	decoded := response.decoded
+	decoded.model = wire.ServedModel{Name: m.name, Version: responder.version, Learned: decoded.Learned}
+	return decoded, nil
+}
+
+// prepareStep builds the student's timeline for a replica's version, and returns the function that sends the step to that
+// replica. It changes only its own copy of query, because requests to several versions may run concurrently.
+func (g *Gateway) prepareStep(
+	ctx context.Context, name string, r *replica, recorded *attempts.Recorded, from func(*timeline) uint64, query stepQuery,
+) (sendRequest, error) {
+	seen, err := g.timelineOf(ctx, name, r.version, recorded)
+	if err != nil {
+		return nil, err
+	}
+
+	query.learned = g.itemStatsHash(name, r.version)
+	if query.checksSkills && seen.Scope().Skills() == nil { // without the manifest, the check needs P(correct) for every skill
+		query.omitP = false
+		query.brief = false
+	}
+	var student *advice.Student
+	if query.needsStudent {
+		student, err = g.traceStudent(r.version, seen)
+		if err != nil {
+			return nil, err
+		}
+	}
+
+	send := func(ctx context.Context) (*replicaResponse, error) {
+		return g.requestAdvisedStep(ctx, r, seen, from(seen), query, student)
+	}
+	return send, nil
 }
 
 // requestAdvisedStep is requestStep for a traced student, who may be nil. If the caller wants the next skill among all of
@@ -206,43 +238,48 @@ func (g *Gateway) requestAdvisedStep(
 	ctx context.Context, r *replica, seen *timeline, begin uint64, query stepQuery, student *advice.Student,
 ) (*replicaResponse, error) {
 	now := query.request().At
-	next := ""
-	if student != nil && !query.brief && !query.omitNext {
-		next = recommendSkill(student, skillsToRecommend(student, seen.Scope()), now)
+	nextSkill := ""
+	wantsNext := !query.brief && !query.omitNext
+	if student != nil && wantsNext {
+		skills := skillsToRecommend(student, seen.Scope())
+		nextSkill = recommendSkill(student, skills, now)
 	}
-	asked := len(query.questions)
-	if next != "" {
-		query.questions = append(slices.Clip(query.questions), wire.Question{Skill: next})
+
+	// Add the recommended skill as a further question, to get its P(correct).
+	nextIndex := len(query.questions)
+	if nextSkill != "" {
+		query.questions = append(slices.Clip(query.questions), wire.Question{Skill: nextSkill})
 		query.omitNext = true
 	}
 	response, err := g.requestStep(ctx, r, seen, begin, query)
 	if err != nil || response.decoded == nil {
 		return response, err
 	}
-	a := response.decoded
-	a.student = student
-	a.now = now
-	if next != "" {
-		a.Next = next
-		a.NextP = a.Asked[asked]
+
+	decoded := response.decoded
+	decoded.student = student
+	decoded.now = now
+	if nextSkill != "" {
+		decoded.Next = nextSkill
+		decoded.NextP = decoded.Asked[nextIndex]
 	}
 	return response, nil
 }
 
 // errorMessage returns the message of a replica's error response.
-func errorMessage(a *replicaResponse) string {
-	var said struct {
+func errorMessage(response *replicaResponse) string {
+	var body struct {
 		Message string `json:"message"`
 	}
-	if json.Unmarshal(a.body, &said) == nil && said.Message != "" {
-		return said.Message
+	if err := json.Unmarshal(response.body, &body); err != nil || body.Message == "" {
+		return http.StatusText(response.status)
 	}
-	return http.StatusText(a.status)
+	return body.Message
 }
 
 // unknownSkills filters skills down to the distinct names that the model does not know.
 func (a *modelResponse) unknownSkills(skills []string) (unknown []string, err error) {
-	known := a.seen.Scope().Skills()
+	known := a.timeline.Scope().Skills()
 	if known == nil { // the manifest is not available, so use the skills that the reply has predictions for
 		p, err := decodeBySkill[float64](a.P)
 		if err != nil || len(p) == 0 {
@@ -259,12 +296,14 @@ func (a *modelResponse) unknownSkills(skills []string) (unknown []string, err er
 }
 
 // countOutcomes adds the prediction and the outcome of each new attempt to the live statistics.
-func (g *Gateway) countOutcomes(a *modelResponse) {
-	for k := range uint64(len(a.Before)) {
-		attempt, ok := a.seen.joined.AttemptAt(a.from + k)
-		p := a.Before.value(k)
-		if right, fresh := a.seen.Fresh[attempt]; ok && fresh && p >= 0 {
-			g.meters.get(a.model.Name, a.model.Version).addAnswer(p, right)
+func (g *Gateway) countOutcomes(response *modelResponse) {
+	seen := response.timeline
+	for k := range uint64(len(response.Before)) {
+		place, isAttempt := seen.joined.AttemptAt(response.from + k)
+		correct, isNew := seen.Fresh[place]
+		p := response.Before.value(k)
+		if isAttempt && isNew && p >= 0 {
+			g.meters.get(response.model.Name, response.model.Version).addAnswer(p, correct)
 		}
 	}
 }

@@ -39,20 +39,24 @@ func (a *modelResponse) progress() (*wire.StudentProgress, error) {
 	if err != nil {
 		return nil, err
 	}
-	answers, err := a.seen.answers(0, a.seen.end())
+	answers, err := a.timeline.answers(0, a.timeline.end())
 	if err != nil {
 		return nil, err
 	}
+
 	names := slices.Sorted(maps.Keys(masteries))
-	if len(names) == 0 {
+	if len(names) == 0 { // the model reports no mastery
 		names = a.student.Practised()
 	}
 	result := &wire.StudentProgress{Skills: map[string]wire.SkillProgress{}, Struggle: a.student.Struggle(), Timeless: a.Timeless}
 	for k, counts := range countAnswers(names, answers) {
 		name := names[k]
 		result.Skills[name] = wire.SkillProgress{
-			Status:  counts.status(masteries[name], p[name], a.student.IsStuck(name)),
-			Answers: counts.Answers, Correct: counts.Correct, Streak: counts.streak, LastTime: counts.lastTime,
+			Status:   counts.status(masteries[name], p[name], a.student.IsStuck(name)),
+			Answers:  counts.Answers,
+			Correct:  counts.Correct,
+			Streak:   counts.streak,
+			LastTime: counts.lastTime,
 		}
 	}
 	return result, nil
@@ -70,8 +74,8 @@ func countAnswers(names []string, answers []attempts.Answer) []skillCounts {
 	skills := value.NewVocabulary(names)
 	counts := make([]skillCounts, len(names))
 	for k := range answers {
-		if at, ok := skills.Find(answers[k].Skill); ok {
-			counts[at].add(&answers[k])
+		if index, ok := skills.Find(answers[k].Skill); ok {
+			counts[index].add(&answers[k])
 		}
 	}
 	return counts

@@ -38,7 +38,8 @@ func (g *Gateway) score(w http.ResponseWriter, r *http.Request) error {
 func (g *Gateway) proxy(w http.ResponseWriter, r *http.Request) error {
 	body, err := scoring.ReadBody(w, r)
 	if err != nil {
-		writeError(w, http.StatusRequestEntityTooLarge, "BAD_REQUEST", "the body cannot be read, or is longer than "+strconv.Itoa(scoring.MaxBody)+" bytes")
+		message := "the body cannot be read, or is longer than " + strconv.Itoa(scoring.MaxBody) + " bytes"
+		writeError(w, http.StatusRequestEntityTooLarge, "BAD_REQUEST", message)
 		return nil //nolint:nilerr // the error was written to the client
 	}
 	students, err := scoring.Inspect(r.Header.Get("Content-Type"), body)
@@ -47,47 +48,71 @@ func (g *Gateway) proxy(w http.ResponseWriter, r *http.Request) error {
 		return nil
 	}
 	service.NoteStudents(r.Context(), students...)
+
 	ctx, cancel, timeout := withTimeouts(r.Context(), len(body))
 	defer cancel()
-	c := replicaRequest{method: r.Method, uri: r.URL.RequestURI(), header: forwardedHeader(r.Header), body: body, timeout: timeout}
-	version := g.askedVersion(r)
-	m, err := g.find(g.resolveModel(r))
-	if err == nil && version != 0 {
-		err = m.checkServes(version)
+	request := replicaRequest{
+		method:  r.Method,
+		uri:     r.URL.RequestURI(),
+		header:  forwardedHeader(r.Header),
+		body:    body,
+		timeout: timeout,
 	}
+	search, err := g.newProxySearch(r, request)
 	if err != nil {
 		g.writeScoringError(w, err)
 		return nil
 	}
-	number := g.requestCount.Add(1)
+	response, responder, err := search.run(ctx)
+	if err != nil {
+		g.writeScoringError(w, err)
+		return nil
+	}
+
+	maps.Copy(w.Header(), forwardedHeader(response.header))
+	setVersionHeaders(w, search.name, responder.version)
+	g.markDegraded(w)
+	w.WriteHeader(response.status)
+	_, _ = w.Write(response.body) // fails only if the client has disconnected
+	return nil
+}
+
+// newProxySearch returns the search that sends request to a replica of the model and version that r names.
+func (g *Gateway) newProxySearch(r *http.Request, request replicaRequest) (*replicaSearch, error) {
+	version := g.askedVersion(r)
+	m, err := g.find(g.resolveModel(r))
+	if err != nil {
+		return nil, err
+	}
+	if version != 0 {
+		if err := m.checkServes(version); err != nil {
+			return nil, err
+		}
+	}
+
+	requestNumber := g.requestCount.Add(1)
 	order := func(m *model) []*replica {
 		if version != 0 {
 			m = m.ofVersion(version)
 		}
-		return m.byLoad(number)
+		return m.byLoad(requestNumber)
 	}
-	s := replicaSearch{
+	search := &replicaSearch{
 		g:          g,
+		name:       m.name,
+		batch:      len(request.body) > batchSize,
+		retryLimit: retryTime,
+		hedgeDelay: hedgeDelay,
 		candidates: func() []*replica { return g.candidates(m.name, order) },
-		prepare: func(_ context.Context, r *replica) (sendRequest, error) {
-			return func(ctx context.Context) (*replicaResponse, error) { return g.send(ctx, r, c) }, nil
+		prepare: func(_ context.Context, target *replica) (sendRequest, error) {
+			send := func(ctx context.Context) (*replicaResponse, error) { return g.send(ctx, target, request) }
+			return send, nil
 		},
-		name: m.name, batch: len(body) > batchSize, retryLimit: retryTime, hedgeDelay: hedgeDelay,
 	}
 	if r.Method == http.MethodPost {
-		s.retryLimit = holdTime
+		search.retryLimit = holdTime
 	}
-	a, by, err := s.run(ctx)
-	if err != nil {
-		g.writeScoringError(w, err)
-		return nil
-	}
-	maps.Copy(w.Header(), forwardedHeader(a.header))
-	setVersionHeaders(w, s.name, by.version)
-	g.markDegraded(w)
-	w.WriteHeader(a.status)
-	_, _ = w.Write(a.body) // fails only if the client has disconnected
-	return nil
+	return search, nil
 }
 
 // modelOf returns the model name from a request's header or query, or "" if there is none.
@@ -129,13 +154,13 @@ func (g *Gateway) markDegraded(w http.ResponseWriter) {
 // writeScoringError writes an error with the status and error code of the MLflow scoring protocol.
 func (g *Gateway) writeScoringError(w http.ResponseWriter, err error) {
 	g.markDegraded(w)
-	refused, is := errors.AsType[*wire.Error](err)
+	apiErr, isAPIError := errors.AsType[*wire.Error](err)
 	switch {
-	case is && refused.Code == wire.CodeNotFound:
-		writeError(w, http.StatusNotFound, "RESOURCE_DOES_NOT_EXIST", refused.Message)
-	case is && refused.Code == wire.CodeConflict:
-		writeError(w, http.StatusConflict, "INVALID_STATE", refused.Message)
-	case is:
+	case isAPIError && apiErr.Code == wire.CodeNotFound:
+		writeError(w, http.StatusNotFound, "RESOURCE_DOES_NOT_EXIST", apiErr.Message)
+	case isAPIError && apiErr.Code == wire.CodeConflict:
+		writeError(w, http.StatusConflict, "INVALID_STATE", apiErr.Message)
+	case isAPIError:
 		writeError(w, http.StatusBadRequest, "BAD_REQUEST", err.Error())
 	case errors.Is(err, errBatchTimeout):
 		writeError(w, http.StatusGatewayTimeout, "DEADLINE_EXCEEDED", err.Error())

@@ -35,12 +35,14 @@ func reasonOf(r *wire.NextReply, c *chooser, isNew bool) string {
 
 // explainNearest returns the sentences that explain the choice of the question nearest to the target.
 func explainNearest(r *wire.NextReply, c *chooser, isNew bool) (sentences []string) {
+	compared := formatCount(c.chosen.Compared, "eligible question")
 	if r.At != "" && r.Target == 0 {
+		date := r.At[:len(time.DateOnly)]
 		sentences = append(sentences, fmt.Sprintf("The predicted probability of a correct answer is %.2f on %s, the lowest of %s.",
-			r.Next.P, r.At[:len(time.DateOnly)], formatCount(c.chosen.Compared, "eligible question")))
+			r.Next.P, date, compared))
 	} else {
 		sentences = append(sentences, fmt.Sprintf("The predicted probability of a correct answer is %.2f, the closest to the target of %.2f among %s.",
-			r.Next.P, r.Target, formatCount(c.chosen.Compared, "eligible question")))
+			r.Next.P, r.Target, compared))
 	}
 	if c.chosen.Tied > 0 {
 		sentences = append(sentences, fmt.Sprintf("It is nearly tied with %s; ties are broken differently for each student.", formatCount(c.chosen.Tied, "other question")))
@@ -68,8 +70,9 @@ func explainOveruse(skill string, maxConsecutive int) string {
 func explainBlock(b wire.BlockedSkill, c *chooser) string {
 	need := b.Needs[0]
 	if c.byPolicy && need.Mastery != nil {
+		known := min(*need.Known, advice.MoveOn-0.01) // keeps the rounded value below the threshold
 		return fmt.Sprintf("Skill %s is blocked until the student knows %s: the probability is %.2f, and %.2f is required.",
-			b.Skill, need.Skill, min(*need.Known, advice.MoveOn-0.01), advice.MoveOn) // min keeps the rounded value below the threshold
+			b.Skill, need.Skill, known, advice.MoveOn)
 	}
 	return fmt.Sprintf("Skill %s is blocked until %s is mastered%s.", b.Skill, need.Skill, masteryText(need, c.threshold()))
 }

@@ -35,7 +35,7 @@ type replicaResponse struct {
 	decoded *modelResponse // the decoded response to a step request; nil for other requests
 }
 
-// send sends c to one replica and returns the complete response.
+// send sends a request to one replica and returns the complete response.
 func (g *Gateway) send(ctx context.Context, r *replica, request replicaRequest) (*replicaResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, request.timeout)
 	defer cancel()
@@ -57,7 +57,8 @@ func (g *Gateway) send(ctx context.Context, r *replica, request replicaRequest) 
 // readResponse reads a replica's complete response. It returns a *finalError if the body is longer than maxBytes.
 func readResponse(reply *http.Response, maxBytes int64) (*replicaResponse, error) {
 	var text bytes.Buffer
-	text.Grow(int(min(max(reply.ContentLength, 0), maxPresized)) + bytes.MinRead)
+	announced := max(reply.ContentLength, 0) // ContentLength is -1 if it is unknown
+	text.Grow(int(min(announced, maxPresized)) + bytes.MinRead)
 	if _, err := text.ReadFrom(io.LimitReader(reply.Body, maxBytes+1)); err != nil {
 		return nil, err
 	}

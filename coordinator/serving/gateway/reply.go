@@ -32,7 +32,7 @@ func decodeStep(text []byte) (s stepReply, err error) {
 		long = stepReply{}
 	}
 	if err := json.Unmarshal(short, &s); err != nil {
-		return s, fmt.Errorf("decode a replica's step: %w", err)
+		return s, fmt.Errorf("decode a replica's step response: %w", err)
 	}
 	s.Before = preferSet(long.Before, s.Before)
 	s.After = preferSet(long.After, s.After)
@@ -59,7 +59,8 @@ func (s *stepReply) cutLongFields(text []byte) (short []byte, ok bool) {
 	}
 	short, rest, _ := bytes.Cut(text, []byte("\n"))
 	for line := range bytes.SplitSeq(rest, []byte("\n")) {
-		switch name, field, _ := bytes.Cut(line, []byte(":")); string(name) {
+		name, field, _ := bytes.Cut(line, []byte(":"))
+		switch string(name) {
 		case `,"before"`:
 			s.Before = splitNumbers(field)
 		case `,"after"`:
@@ -78,8 +79,11 @@ func (s *stepReply) cutLongFields(text []byte) (short []byte, ok bool) {
 // isBeyond reports whether the prediction for a question assumes a longer pause than the training data covers. q may be
 // nil.
 func (s *stepReply) isBeyond(q *wire.AskedQuestion) bool {
-	if s.Beyond || q == nil || len(s.BeyondSkills) == 0 {
-		return s.Beyond
+	if s.Beyond {
+		return true
+	}
+	if q == nil || len(s.BeyondSkills) == 0 {
+		return false
 	}
 	_, found := value.NewVocabulary(s.BeyondSkills).Find(q.Skill)
 	return found
@@ -95,13 +99,14 @@ type numbers []json.RawMessage
 
 // splitNumbers splits a JSON array of numbers that contains no whitespace.
 func splitNumbers(list []byte) numbers {
-	all := make(numbers, 0, 1+bytes.Count(list, []byte(",")))
-	for rest := bytes.Trim(list, "[]"); len(rest) > 0; {
-		var one []byte
-		one, rest, _ = bytes.Cut(rest, []byte(","))
-		all = append(all, one)
+	elements := make(numbers, 0, 1+bytes.Count(list, []byte(",")))
+	rest := bytes.Trim(list, "[]")
+	for len(rest) > 0 {
+		var element []byte
+		element, rest, _ = bytes.Cut(rest, []byte(","))
+		elements = append(elements, element)
 	}
-	return all
+	return elements
 }
 
 // value returns the number at index k, or -1 if there is none.
@@ -133,7 +138,8 @@ func (s *stepReply) marshalWith(reply any) ([]byte, error) {
 	if err != nil || s == nil {
 		return text, err
 	}
-	return s.closeObject(text[:len(text)-1]), nil
+	unclosed := text[:len(text)-1] // without the closing brace
+	return s.closeObject(unclosed), nil
 }
 
 // closeObject appends the step's fields "p" and "mastery" and the closing brace to an unterminated, non-empty JSON
@@ -141,21 +147,23 @@ func (s *stepReply) marshalWith(reply any) ([]byte, error) {
 func (s *stepReply) closeObject(text []byte) []byte {
 	text = slices.Grow(text, len(`,"p":,"mastery":}`)+len(s.P)+len(s.Mastery)+1)
 	if len(s.P) > 0 {
-		text = append(append(text, `,"p":`...), s.P...)
+		text = append(text, `,"p":`...)
+		text = append(text, s.P...)
 	}
 	if len(s.Mastery) > 0 {
-		text = append(append(text, `,"mastery":`...), s.Mastery...)
+		text = append(text, `,"mastery":`...)
+		text = append(text, s.Mastery...)
 	}
 	return append(text, '}')
 }
 
 // decodeBySkill decodes a per-skill field of a step response. It returns a nil map if the field is absent.
-func decodeBySkill[V any](written json.RawMessage) (all map[string]V, err error) {
-	if len(written) == 0 {
+func decodeBySkill[V any](field json.RawMessage) (bySkill map[string]V, err error) {
+	if len(field) == 0 {
 		return nil, nil
 	}
-	if err := json.Unmarshal(written, &all); err != nil {
+	if err := json.Unmarshal(field, &bySkill); err != nil {
 		return nil, fmt.Errorf("decode a replica's per-skill predictions: %w", err)
 	}
-	return all, nil
+	return bySkill, nil
 }

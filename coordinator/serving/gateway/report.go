@@ -38,68 +38,75 @@ func (r *reports) store(received wire.GatewayReport) {
 	defer r.mu.Unlock()
 	now := time.Now()
 	maps.DeleteFunc(r.byGateway, func(_ string, old report) bool { return now.Sub(old.at) > reportAge })
-	r.byGateway[received.Gateway] = report{now, received}
+	r.byGateway[received.Gateway] = report{at: now, GatewayReport: received}
 }
 
 // windows returns the other gateways' statistics for a model, as one map by version for each gateway.
-func (r *reports) windows(model string, now time.Time) (all []map[int]wire.LiveWindow) {
+func (r *reports) windows(model string, now time.Time) (windows []map[int]wire.LiveWindow) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, received := range r.byGateway {
 		if now.Sub(received.at) <= reportAge {
-			all = append(all, received.Models[model])
+			windows = append(windows, received.Models[model])
 		}
 	}
-	return all
+	return windows
 }
 
 // slowVerdicts returns each other gateway's wire.GatewayReport.Slow.
-func (r *reports) slowVerdicts(now time.Time) (all []map[string]bool) {
+func (r *reports) slowVerdicts(now time.Time) (verdicts []map[string]bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, received := range r.byGateway {
 		if now.Sub(received.at) <= reportAge {
-			all = append(all, received.Slow)
+			verdicts = append(verdicts, received.Slow)
 		}
 	}
-	return all
+	return verdicts
 }
 
 // Live returns recent statistics of a model's versions. On the leader they cover all gateways. On a follower they cover
 // only this gateway.
 func (g *Gateway) Live(model string) map[int]wire.LiveStats {
 	now := time.Now()
-	seen := map[int][]wire.LiveWindow{}
-	for _, by := range append(g.reports.windows(model, now), g.meters.windows(now, model)[model]) {
-		for v, w := range by {
-			seen[v] = append(seen[v], w)
+	remote := g.reports.windows(model, now)
+	local := g.meters.windows(now, model)[model]
+	windowsByVersion := map[int][]wire.LiveWindow{}
+	for _, gatewayWindows := range append(remote, local) {
+		for v, window := range gatewayWindows {
+			windowsByVersion[v] = append(windowsByVersion[v], window)
 		}
 	}
-	all := map[int]wire.LiveStats{}
-	for v, windows := range seen {
-		all[v] = liveStatistics(v, windows)
+
+	stats := map[int]wire.LiveStats{}
+	for v, windows := range windowsByVersion {
+		stats[v] = liveStatistics(v, windows)
 	}
-	g.addComparison(model, all)
-	return all
+	g.addComparison(model, stats)
+	return stats
 }
 
 // sendReport sends this gateway's live statistics and the addresses of unresponsive replicas to the leader. It sends
 // nothing if this node is the leader.
 func (g *Gateway) sendReport(ctx context.Context, silent ...string) {
-	seen := g.meters.windows(time.Now(), "") // must run on the leader too, because it removes old meters
-	base := g.LeaderURL()
-	if _, leads := g.Serving(); leads || base == "" || len(seen)+len(silent) == 0 { //nolint:contextcheck // the leadership context is not needed
+	windows := g.meters.windows(time.Now(), "") // must run on the leader too, because it removes old meters
+	leaderURL := g.LeaderURL()
+	_, isLeader := g.Serving() //nolint:contextcheck // the leadership context is not needed
+	isEmpty := len(windows) == 0 && len(silent) == 0
+	if isLeader || leaderURL == "" || isEmpty {
 		return
 	}
+
 	slow := g.table.Load().slowVerdicts(time.Now())
-	text, err := json.Marshal(wire.GatewayReport{Gateway: g.ID, Models: seen, Silent: silent, Slow: slow})
+	text, err := json.Marshal(wire.GatewayReport{Gateway: g.ID, Models: windows, Silent: silent, Slow: slow})
 	if err != nil {
 		g.Logger.Error("live statistics could not be encoded", "error", err)
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, reportInterval)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, base+"/v1/gateway/stats", bytes.NewReader(text))
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, leaderURL+"/v1/gateway/stats", bytes.NewReader(text))
 	if err != nil {
 		return
 	}
@@ -132,26 +139,42 @@ func (g *Gateway) receiveReport(w http.ResponseWriter, r *http.Request) error {
 
 // status handles GET /v1/gateway/status. It returns the gateway's models with their replicas and live statistics.
 func (g *Gateway) status(w http.ResponseWriter, _ *http.Request) error {
-	_, leads := g.Serving()
-	quiet := g.sinceContact()
-	s := wire.GatewayStatus{Gateway: g.ID, Degraded: quiet > degradedAfter, Leader: leads, Silence: quiet.Seconds(), Models: []wire.GatewayModel{}}
-	t := g.table.Load()
-	now := time.Now().UnixNano()
-	for _, name := range slices.Sorted(maps.Keys(t.models)) {
-		m := t.models[name]
-		row := wire.GatewayModel{Model: name, Routes: m.routes, Replicas: []wire.GatewayReplica{}, Live: []wire.LiveStats{}}
-		for _, v := range slices.Sorted(maps.Keys(m.pools)) {
-			for _, r := range m.pools[v] {
-				row.Replicas = append(row.Replicas, wire.GatewayReplica{Version: v, Addr: r.addr, Outstanding: r.outstanding.Load(), Shunned: r.isPenalized(now)})
-			}
-		}
-		seen := g.Live(name)
-		for _, v := range slices.Sorted(maps.Keys(seen)) {
-			row.Live = append(row.Live, seen[v])
-		}
-		s.Models = append(s.Models, row)
+	_, isLeader := g.Serving()
+	silence := g.sinceContact()
+	status := wire.GatewayStatus{
+		Gateway:  g.ID,
+		Degraded: silence > degradedAfter,
+		Leader:   isLeader,
+		Silence:  silence.Seconds(),
+		Models:   []wire.GatewayModel{},
 	}
+	models := g.table.Load().models
+	now := time.Now().UnixNano()
+	for _, name := range slices.Sorted(maps.Keys(models)) {
+		status.Models = append(status.Models, g.modelStatus(models[name], now))
+	}
+
 	g.markDegraded(w)
 	w.Header().Set("Content-Type", "application/json")
-	return json.NewEncoder(w).Encode(s)
+	return json.NewEncoder(w).Encode(status)
+}
+
+// modelStatus returns a model's replicas and live statistics, sorted by version. now is in Unix nanoseconds.
+func (g *Gateway) modelStatus(m *model, now int64) wire.GatewayModel {
+	status := wire.GatewayModel{Model: m.name, Routes: m.routes, Replicas: []wire.GatewayReplica{}, Live: []wire.LiveStats{}}
+	for _, v := range slices.Sorted(maps.Keys(m.pools)) {
+		for _, r := range m.pools[v] {
+			status.Replicas = append(status.Replicas, wire.GatewayReplica{
+				Version:     v,
+				Addr:        r.addr,
+				Outstanding: r.outstanding.Load(),
+				Shunned:     r.isPenalized(now),
+			})
+		}
+	}
+	live := g.Live(m.name)
+	for _, v := range slices.Sorted(maps.Keys(live)) {
+		status.Live = append(status.Live, live[v])
+	}
+	return status
 }

@@ -71,9 +71,9 @@ func (r *replica) isPenalized(now int64) bool { return r.penalizedUntil.Load() >
 
 // newTable builds a routing table from the deployments. The first deployment with replicas or routes is the default
 // model. old may be nil.
-func newTable(old *table, all []Deployed) *table {
+func newTable(old *table, deployments []Deployed) *table {
 	t := &table{models: map[string]*model{}}
-	for _, d := range all {
+	for _, d := range deployments {
 		if len(d.Routes) == 0 && len(d.Replicas) == 0 {
 			continue // the deployment has ended
 		}
@@ -86,22 +86,28 @@ func newTable(old *table, all []Deployed) *table {
 		}
 		m.lostAt = old.replicaLossTime(m)
 		t.models[d.Model] = m
-		t.defaultModel = cmp.Or(t.defaultModel, d.Model)
+		if t.defaultModel == "" {
+			t.defaultModel = d.Model
+		}
 	}
 	return t
 }
 
-// replicaLossTime returns when the model next lost its last replica, or the zero time if it has a replica. t is the previous
+// replicaLossTime returns when a model lost its last replica, or the zero time if it has a replica. t is the previous
 // table and may be nil. A new model without replicas counts as having just lost them, because a starting coordinator
 // may learn about a model before it learns about the replicas.
-func (t *table) replicaLossTime(next *model) time.Time {
-	switch {
-	case next.hasReplica():
+func (t *table) replicaLossTime(m *model) time.Time {
+	if m.hasReplica() {
 		return time.Time{}
-	case t == nil || t.models[next.name] == nil || t.models[next.name].hasReplica():
+	}
+	var previous *model
+	if t != nil {
+		previous = t.models[m.name]
+	}
+	if previous == nil || previous.hasReplica() {
 		return time.Now()
 	}
-	return t.models[next.name].lostAt
+	return previous.lostAt
 }
 
 // reuseReplica returns the replica that t has at an address, or a new one. t may be nil.
@@ -147,21 +153,24 @@ func (t *table) find(name string) (*model, error) {
 // percentage. The version that owns bucket comes first, and the others follow by descending percentage. Newer versions
 // own higher buckets, so raising the newest version's percentage never moves a student back to an older version.
 func (m *model) orderVersions(bucket int) []int {
-	order := slices.DeleteFunc(slices.Clone(m.routes), func(r wire.Route) bool { return r.Percent <= 0 })
-	chosen := 0
-	sum := 0
-	for _, r := range order {
-		sum += r.Percent
-		if bucket < sum {
-			chosen = r.Version
+	routes := slices.DeleteFunc(slices.Clone(m.routes), func(r wire.Route) bool { return r.Percent <= 0 })
+	owner := 0
+	rangeEnd := 0
+	for _, r := range routes {
+		rangeEnd += r.Percent
+		if bucket < rangeEnd {
+			owner = r.Version
 			break
 		}
 	}
-	slices.SortStableFunc(order, func(a, b wire.Route) int {
-		return cmp.Or(cmp.Compare(orderLast(a.Version != chosen), orderLast(b.Version != chosen)), cmp.Compare(b.Percent, a.Percent))
+
+	slices.SortStableFunc(routes, func(a, b wire.Route) int {
+		ownerFirst := cmp.Compare(orderLast(a.Version != owner), orderLast(b.Version != owner))
+		largestFirst := cmp.Compare(b.Percent, a.Percent)
+		return cmp.Or(ownerFirst, largestFirst)
 	})
-	versions := make([]int, len(order))
-	for k, r := range order {
+	versions := make([]int, len(routes))
+	for k, r := range routes {
 		versions[k] = r.Version
 	}
 	return versions
@@ -192,17 +201,23 @@ type candidate struct {
 // rank within a version. Replicas that failed a moment ago come last, and a slow replica rarely comes first.
 func (m *model) orderReplicas(bucket int, rank func(*replica) uint64) []*replica {
 	now := time.Now().UnixNano()
-	var all []candidate
-	for place, v := range m.orderVersions(bucket) {
+	var candidates []candidate
+	for versionRank, v := range m.orderVersions(bucket) {
 		for _, r := range m.pools[v] {
-			all = append(all, candidate{r, r.isPenalized(now), place, rank(r)})
+			c := candidate{replica: r, penalized: r.isPenalized(now), versionRank: versionRank, rank: rank(r)}
+			candidates = append(candidates, c)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b candidate) int {
-		return cmp.Or(cmp.Compare(orderLast(a.penalized), orderLast(b.penalized)), cmp.Compare(a.versionRank, b.versionRank), cmp.Compare(a.rank, b.rank))
+	slices.SortStableFunc(candidates, func(a, b candidate) int {
+		return cmp.Or(
+			cmp.Compare(orderLast(a.penalized), orderLast(b.penalized)),
+			cmp.Compare(a.versionRank, b.versionRank),
+			cmp.Compare(a.rank, b.rank),
+		)
 	})
-	ordered := make([]*replica, len(all))
-	for k, c := range all {
+
+	ordered := make([]*replica, len(candidates))
+	for k, c := range candidates {
 		ordered[k] = c.replica
 	}
 	avoidSlow(ordered, now)
@@ -216,11 +231,14 @@ func (m *model) ofVersion(version int) *model {
 
 // byLoad orders the replicas for a request that belongs to no student. Within a version, the replicas with the fewest
 // outstanding requests come first. Ties are broken pseudo-randomly.
-func (m *model) byLoad(number uint64) []*replica {
-	n := advice.Mix(number)
-	return m.orderReplicas(int(n%100), func(r *replica) uint64 {
-		n = advice.Mix(n)
-		return uint64(r.outstanding.Load())<<8 | n>>56
+func (m *model) byLoad(requestNumber uint64) []*replica {
+	random := advice.Mix(requestNumber)
+	bucket := int(random % 100)
+	return m.orderReplicas(bucket, func(r *replica) uint64 {
+		random = advice.Mix(random)
+		load := uint64(r.outstanding.Load())
+		tieBreaker := random >> 56 // 8 bits
+		return load<<8 | tieBreaker
 	})
 }
 

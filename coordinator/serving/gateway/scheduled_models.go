@@ -55,5 +55,6 @@ func parseScheduledModel(s *wire.Schedule) scheduledModel {
 	if err != nil {
 		return scheduledModel{} // the schedule's runs report the error
 	}
-	return scheduledModel{spec.Register.Model, wire.CourseSettings{Course: spec.Course, KeepHistory: spec.KeepHistory}}
+	settings := wire.CourseSettings{Course: spec.Course, KeepHistory: spec.KeepHistory}
+	return scheduledModel{name: spec.Register.Model, CourseSettings: settings}
 }

@@ -19,12 +19,16 @@ const invalidModel = "(invalid name)"
 // unchanged.
 func (g *Gateway) resolveModel(r *http.Request) string {
 	given := modelOf(r)
-	if name, alias, ok := strings.Cut(given, "@"); ok {
-		view := g.State.Read()
-		_, known := view.VersionNamed(nil, name, alias)
-		if known || (alias == string(wire.Production) && g.knowsModel(view, name)) {
-			return name
-		}
+	name, alias, hasAlias := strings.Cut(given, "@")
+	if !hasAlias {
+		return given
+	}
+	view := g.State.Read()
+	if _, isKnown := view.VersionNamed(nil, name, alias); isKnown {
+		return name
+	}
+	if alias == string(wire.Production) && g.knowsModel(view, name) {
+		return name // the model has no production version yet
 	}
 	return given
 }
@@ -46,17 +50,19 @@ func (g *Gateway) scopeForAttempts(ctx context.Context, name, student string) (*
 	if name == "" || g.knowsModel(view, name) {
 		return g.scopeFor(ctx, name, student)
 	}
-	var names []string
+
+	var trained []string
 	for _, m := range view.Models(nil) {
 		if m.LastTrained() > 0 {
-			names = append(names, m.Name)
+			trained = append(trained, m.Name)
 		}
 	}
-	if len(names) > 0 {
+	if len(trained) > 0 {
 		const maxListed = 10
+		listed := strings.Join(trained[:min(len(trained), maxListed)], ", ")
 		return nil, apiError(wire.CodeNotFound, "the attempts were not stored, because %.60q is not a registered model or alias; known: %s; "+
 			`to start a new course, see "cohort job init course"`,
-			name, strings.Join(names[:min(len(names), maxListed)], ", "))
+			name, listed)
 	}
 	name, _, _ = strings.Cut(name, "@")
 	return g.scopeFor(ctx, name, student)
@@ -80,6 +86,8 @@ func (g *Gateway) scopeFor(ctx context.Context, name, student string) (*attempts
 		}
 		name = m.name
 	}
+
+	// No version has traffic, so use the version that is expected to get it.
 	if name == "" {
 		return g.scopeWithoutDefault(ctx)
 	}
@@ -123,11 +131,13 @@ func (g *Gateway) scopeWithoutDefault(ctx context.Context) (*attempts.Scope, err
 // scopeOfScheduled returns the scope of a request that names no model while no model has a version. That is the shared
 // log, unless every scheduled pipeline reads a course.
 func scopeOfScheduled(models []scheduledModel) (*attempts.Scope, error) {
-	if len(models) == 0 || slices.ContainsFunc(models, func(m scheduledModel) bool { return m.Course == "" }) {
+	readsSharedLog := func(m scheduledModel) bool { return m.Course == "" }
+	if len(models) == 0 || slices.ContainsFunc(models, readsSharedLog) {
 		return attempts.NewScope("", wire.CourseSettings{}), nil
 	}
 	first := models[0]
-	if slices.ContainsFunc(models, func(m scheduledModel) bool { return m.Course != first.Course }) {
+	readsOtherCourse := func(m scheduledModel) bool { return m.Course != first.Course }
+	if slices.ContainsFunc(models, readsOtherCourse) {
 		return nil, apiError(wire.CodeNotFound, "no model is deployed, and the scheduled pipelines belong to different courses: name the model with ?model=NAME")
 	}
 	return attempts.NewScope(first.name, first.CourseSettings), nil
@@ -136,18 +146,20 @@ func scopeOfScheduled(models []scheduledModel) (*attempts.Scope, error) {
 // expectedVersion returns the version that will most likely serve a model's requests once the model has traffic. It
 // returns 0 if there is none.
 func (g *Gateway) expectedVersion(name string) int {
-	v := g.State.Read()
-	m, ok := v.Model(nil, name)
+	view := g.State.Read()
+	m, ok := view.Model(nil, name)
 	if !ok {
 		return 0
 	}
-	if d, ok := v.Deployment(nil, name); ok && d.Status != wire.Ended && d.Next != 0 {
-		return d.Next
+	deployment, ok := view.Deployment(nil, name)
+	isRollingOut := ok && deployment.Status != wire.Ended && deployment.Next != 0
+	if isRollingOut {
+		return deployment.Next
 	}
 	if m.Production != 0 {
 		return m.Production
 	}
-	for _, version := range slices.Backward(v.Versions(nil, name)) {
+	for _, version := range slices.Backward(view.Versions(nil, name)) {
 		if version.External == nil {
 			return version.Version
 		}

@@ -29,7 +29,8 @@ func parseSelection(r *http.Request, known ...string) (s selection, err error) {
 	}
 	seen := map[string]bool{}
 	for _, name := range query["skill"] {
-		if name, err = checkName(`parameter "skill"`, value.Name(name), maxName); err != nil {
+		name, err = checkName(`parameter "skill"`, value.Name(name), maxName)
+		if err != nil {
 			return s, err
 		}
 		if !seen[name] {
@@ -37,8 +38,11 @@ func parseSelection(r *http.Request, known ...string) (s selection, err error) {
 			s.Skills = append(s.Skills, name)
 		}
 	}
+
 	if query.Has("fields") {
-		s.Fields = append([]string{}, strings.FieldsFunc(strings.Join(query["fields"], ","), func(c rune) bool { return c == ',' || c == ' ' })...)
+		isSeparator := func(c rune) bool { return c == ',' || c == ' ' }
+		fields := strings.FieldsFunc(strings.Join(query["fields"], ","), isSeparator)
+		s.Fields = append([]string{}, fields...) // never nil, because nil selects all fields
 	}
 	for _, field := range s.Fields {
 		if !slices.Contains(known, field) {
@@ -55,13 +59,17 @@ func (s selection) has(field string) bool { return s.Fields == nil || slices.Con
 // of every release support questions. A replica of an older release also returns unselected fields; selection.narrow
 // removes them.
 func (s selection) stepQuery() stepQuery {
-	some := len(s.Skills) > 0
-	q := stepQuery{omitP: some || !s.has(wire.FieldP), omitNext: some || !s.has(wire.FieldNext), masteries: s.Skills}
-	q.needsStudent = s.has(wire.FieldNext) || s.has(wire.FieldMastery)
+	hasSkills := len(s.Skills) > 0
+	q := stepQuery{
+		omitP:        hasSkills || !s.has(wire.FieldP),
+		omitNext:     hasSkills || !s.has(wire.FieldNext),
+		masteries:    s.Skills,
+		needsStudent: s.has(wire.FieldNext) || s.has(wire.FieldMastery),
+	}
 	if !s.has(wire.FieldMastery) {
 		q.brief = q.omitP && q.omitNext
-		if !some {
-			q.masteries = []string{}
+		if !hasSkills {
+			q.masteries = []string{} // no skills; nil would mean all skills
 		}
 	}
 	for _, skill := range s.Skills {
@@ -108,16 +116,17 @@ func (s selection) narrowSkills(r *modelResponse) error {
 	names := slices.Sorted(maps.Keys(reported))
 	practised := value.NewVocabulary(names)
 	beyond := value.NewVocabulary(r.BeyondSkills)
+
 	p := map[string]float64{}
 	mastery := map[string]json.RawMessage{}
-	var open []string
+	var recommendable []string
 	r.Next = ""
 	r.BeyondSkills = nil
 	r.Mastery = nil
 	for k, skill := range s.Skills {
-		at, isPractised := practised.Find(skill)
+		index, isPractised := practised.Find(skill)
 		if isPractised {
-			mastery[skill] = reported[names[at]]
+			mastery[skill] = reported[names[index]]
 		}
 		if _, ok := beyond.Find(skill); ok {
 			r.BeyondSkills = append(r.BeyondSkills, skill)
@@ -127,16 +136,18 @@ func (s selection) narrowSkills(r *modelResponse) error {
 			p[skill] = r.Asked[k]
 		}
 		if known {
-			open = append(open, skill)
+			recommendable = append(recommendable, skill)
 		}
 	}
+
 	if s.has(wire.FieldNext) {
-		r.student.Course().Sort(open)
-		r.Next = recommendSkill(r.student, open, r.now)
+		r.student.Course().Sort(recommendable)
+		r.Next = recommendSkill(r.student, recommendable, r.now)
 		r.NextP = p[r.Next]
 	}
 	if len(mastery) > 0 {
-		if r.Mastery, err = json.Marshal(mastery); err != nil {
+		r.Mastery, err = json.Marshal(mastery)
+		if err != nil {
 			return err
 		}
 	}
@@ -147,10 +158,13 @@ func (s selection) narrowSkills(r *modelResponse) error {
 // parseNextSelection reads the selection of a request for the next question.
 func parseNextSelection(r *http.Request) (selection, error) {
 	s, err := parseSelection(r, wire.FieldBlocked, wire.FieldUnknown, wire.FieldReason)
-	if err == nil && len(s.Skills) > 0 {
-		err = invalidRequest(`parameter "skill" does not apply to this request: list the candidate skills in the body`)
+	if err != nil {
+		return s, err
 	}
-	return s, err
+	if len(s.Skills) > 0 {
+		return s, invalidRequest(`parameter "skill" does not apply to this request: list the candidate skills in the body`)
+	}
+	return s, nil
 }
 
 // narrowNext removes the fields that are not selected from a response.

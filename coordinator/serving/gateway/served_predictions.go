@@ -25,11 +25,11 @@ type servedPrediction struct {
 }
 
 // predictionInputs identifies everything that the prediction before an attempt depends on. Timelines with the same
-// stateKey agree on the answers before a place.
+// stateKey agree on the answers before a position.
 type predictionInputs struct {
 	model, scope, state string
 	version             int
-	seq, place          uint64
+	seq, position       uint64
 	time                int64 // distinguishes attempts that reuse a Seq after a restore
 }
 
@@ -38,29 +38,46 @@ func newServedPredictions() *servedPredictions {
 }
 
 // hashInputs returns the hash of the predictionInputs of an attempt, and the attempt's position in the timeline.
-func (s *servedPredictions) hashInputs(model string, version int, seen *timeline, seq uint64) (hash, place uint64, err error) {
-	attempt, err := seen.PlaceOf(seq)
+func (s *servedPredictions) hashInputs(model string, version int, seen *timeline, seq uint64) (hash, position uint64, err error) {
+	place, err := seen.PlaceOf(seq)
 	if err != nil {
 		return 0, 0, err
 	}
-	answer, err := seen.Answers(attempt, attempt+1)
+	answers, err := seen.Answers(place, place+1)
 	if err != nil {
 		return 0, 0, err
 	}
-	place = seen.joined.PositionOf(attempt)
-	return maphash.Comparable(s.seed, predictionInputs{model, seen.Scope().Key(), seen.stateKey(), version, seq, place, answer[0].Time}), place, nil
+	position = seen.joined.PositionOf(place)
+	inputs := predictionInputs{
+		model:    model,
+		scope:    seen.Scope().Key(),
+		state:    seen.stateKey(),
+		version:  version,
+		seq:      seq,
+		position: position,
+		time:     answers[0].Time,
+	}
+	return maphash.Comparable(s.seed, inputs), position, nil
 }
 
 // keep stores the predictions for the attempts that a request added. An older replica returns none.
-func (s *servedPredictions) keep(a *modelResponse) {
-	for _, seq := range a.seen.FreshSeqs() {
-		inputs, place, err := s.hashInputs(a.model.Name, a.model.Version, a.seen, seq)
-		at := place - a.from
-		if err != nil || place < a.from || at >= uint64(len(a.BeforeUncorrected)) {
+func (s *servedPredictions) keep(response *modelResponse) {
+	for _, seq := range response.timeline.FreshSeqs() {
+		inputs, position, err := s.hashInputs(response.model.Name, response.model.Version, response.timeline, seq)
+		if err != nil || position < response.from {
 			continue
 		}
+		index := position - response.from
+		if index >= uint64(len(response.BeforeUncorrected)) {
+			continue
+		}
+		prediction := servedPrediction{
+			inputs:   inputs,
+			p:        float32(response.BeforeUncorrected[index]),
+			mastered: response.wasMastered(index),
+		}
 		s.mu.Lock()
-		s.slots[seq%servedSlots] = servedPrediction{inputs, float32(a.BeforeUncorrected[at]), a.wasMastered(at)}
+		s.slots[seq%servedSlots] = prediction
 		s.mu.Unlock()
 	}
 }
@@ -70,10 +87,13 @@ func (s *servedPredictions) find(model string, version int, seen *timeline, seqs
 	predictions := make([]attempts.Prediction, len(seqs))
 	for k, seq := range seqs {
 		inputs, _, err := s.hashInputs(model, version, seen, seq)
+		if err != nil {
+			return nil
+		}
 		s.mu.Lock()
 		slot := s.slots[seq%servedSlots]
 		s.mu.Unlock()
-		if err != nil || slot.inputs != inputs {
+		if slot.inputs != inputs {
 			return nil
 		}
 		predictions[k].P = slot.p

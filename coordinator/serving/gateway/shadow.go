@@ -66,36 +66,55 @@ func (g *Gateway) trialOf(model string) (t trial, ok bool) {
 	}
 	t = trial{model: model, started: d.Started}
 	t.candidate, t.baseline = d.Trial()
-	return t, t.baseline != 0 && d.Spec.Calibration > 0
+	needsComparison := t.baseline != 0 && d.Spec.Calibration > 0
+	return t, needsComparison
 }
 
 // queueShadow queues a request's new attempts so that the baseline version predicts them too. It does so only if the
 // candidate version served the request.
-func (g *Gateway) queueShadow(a *modelResponse) {
-	t, wanted := g.trialOf(a.model.Name)
-	if !wanted || t.candidate != a.model.Version {
+func (g *Gateway) queueShadow(response *modelResponse) {
+	t, ok := g.trialOf(response.model.Name)
+	if !ok || t.candidate != response.model.Version {
 		return
 	}
-	g.shadows.withComparison(t, func(c *shadow.Comparison) { wanted = c.Wants(advice.Hash(a.seen.Student)) })
-	if !wanted {
+	var wantsStudent bool
+	g.shadows.withComparison(t, func(c *shadow.Comparison) {
+		wantsStudent = c.Wants(advice.Hash(response.timeline.Student))
+	})
+	if !wantsStudent {
 		return
 	}
-	q := shadowRequest{trial: t, history: a.seen.Recorded, fresh: a.seen.FreshSeqs()}
-	for _, seq := range q.fresh {
-		attempt, err := a.seen.PlaceOf(seq)
-		place := a.seen.joined.PositionOf(attempt)
-		if p := a.Before.value(place - a.from); err == nil && place >= a.from && p >= 0 {
-			q.seqs = append(q.seqs, seq)
-			q.correct = append(q.correct, a.seen.Fresh[attempt])
-			q.served = append(q.served, p)
+
+	request := newShadowRequest(t, response)
+	if len(request.seqs) == 0 {
+		return
+	}
+	select {
+	case g.shadows.queue <- request:
+	default: // drop the request if the queue is full, because students must not wait for the comparison
+	}
+}
+
+// newShadowRequest collects the new answers for which the candidate's response has a prediction.
+func newShadowRequest(t trial, response *modelResponse) shadowRequest {
+	seen := response.timeline
+	request := shadowRequest{trial: t, history: seen.Recorded, fresh: seen.FreshSeqs()}
+	for _, seq := range request.fresh {
+		place, err := seen.PlaceOf(seq)
+		if err != nil {
+			continue
+		}
+		position := seen.joined.PositionOf(place)
+		if position < response.from {
+			continue
+		}
+		if p := response.Before.value(position - response.from); p >= 0 {
+			request.seqs = append(request.seqs, seq)
+			request.correct = append(request.correct, seen.Fresh[place])
+			request.served = append(request.served, p)
 		}
 	}
-	if len(q.seqs) > 0 {
-		select {
-		case g.shadows.queue <- q:
-		default: // drop the request if the queue is full, because students must not wait for the comparison
-		}
-	}
+	return request
 }
 
 // runShadows processes the queued requests until ctx ends.
@@ -126,14 +145,19 @@ func (g *Gateway) compareAnswers(ctx context.Context, q shadowRequest) error {
 	candidate := q.served
 	if g.itemStatsHash(q.model, q.candidate) != "" {
 		candidate, err = g.replay(ctx, q, q.candidate)
+		if err != nil {
+			return err
+		}
 	}
-	if t, _ := g.trialOf(q.model); err != nil || t != q.trial {
-		return err
+	if t, _ := g.trialOf(q.model); t != q.trial {
+		return nil // the trial has ended during the replay
 	}
+
+	student := advice.Hash(q.history.Student)
 	g.shadows.withComparison(q.trial, func(c *shadow.Comparison) {
 		for k, correct := range q.correct {
 			if baseline[k] >= 0 && candidate[k] >= 0 {
-				c.Add(advice.Hash(q.history.Student), shadow.Answer{Correct: correct, Candidate: candidate[k], Baseline: baseline[k]})
+				c.Add(student, shadow.Answer{Correct: correct, Candidate: candidate[k], Baseline: baseline[k]})
 			}
 		}
 	})
@@ -148,29 +172,33 @@ func (g *Gateway) replay(ctx context.Context, q shadowRequest, version int) ([]f
 		return nil, err
 	}
 	if !slices.Equal(seen.FreshSeqs(), q.fresh) {
-		return nil, errors.New("the versions read different courses")
+		return nil, errors.New("the baseline and candidate versions cannot be compared, because they read different courses")
 	}
-	a, places, err := g.askVersion(ctx, q.model, version, seen, q.seqs, stepQuery{brief: true, masteries: []string{}})
+	query := stepQuery{brief: true, masteries: []string{}}
+	response, positions, err := g.askVersion(ctx, q.model, version, seen, q.seqs, query)
 	if err != nil {
 		return nil, err
 	}
-	predictions := make([]float64, len(places))
-	for k, place := range places {
-		predictions[k] = a.Before.value(place - a.from)
+	predictions := make([]float64, len(positions))
+	for k, position := range positions {
+		predictions[k] = response.Before.value(position - response.from)
 	}
 	return predictions, nil
 }
 
 // addComparison adds the current comparison to the candidate's live statistics.
-func (g *Gateway) addComparison(model string, all map[int]wire.LiveStats) {
+func (g *Gateway) addComparison(model string, byVersion map[int]wire.LiveStats) {
 	t, ok := g.trialOf(model)
-	stats, serves := all[t.candidate]
-	if !ok || !serves {
+	if !ok {
+		return
+	}
+	stats, ok := byVersion[t.candidate]
+	if !ok {
 		return
 	}
 	g.shadows.withComparison(t, func(c *shadow.Comparison) { stats.Comparison = c.Result() })
 	if stats.Comparison != nil {
 		stats.Comparison.Version = t.baseline
-		all[t.candidate] = stats
+		byVersion[t.candidate] = stats
 	}
 }

@@ -16,44 +16,75 @@ const maxStepTries = 4
 
 // requestStep asks a replica for its predictions on the student's answers from position begin onwards. If the replica
 // needs answers that it was not sent, requestStep sends another request that includes them. On success, the response's
-// field decoded holds the result. The status is 409 only if query.failIfOvertaken is set and the replica has newer answers.
+// decoded field is set. The status is 409 only if query.failIfOvertaken is set and the replica has newer answers.
 func (g *Gateway) requestStep(
 	ctx context.Context, r *replica, seen *timeline, begin uint64, query stepQuery,
 ) (*replicaResponse, error) {
-	from := begin
-	if query.recall && (begin > 0 || seen.end() > answersPage) { // sending a short history costs less than a cache miss
+	from := begin // position of the first answer to send
+	isShortHistory := begin == 0 && seen.end() <= answersPage
+	if query.recall && !isShortHistory { // sending a short history costs less than a cache miss
 		from = seen.end()
 	}
+
 	for range maxStepTries {
-		recall := from - min(from, begin)
-		a, err := g.sendStep(ctx, r, seen, from, recall, query)
-		if err != nil || (a.status != http.StatusOK && a.status != http.StatusConflict) {
-			return a, err
+		recall := from - min(from, begin) // the answers from begin onwards that are not sent
+		response, err := g.sendStep(ctx, r, seen, from, recall, query)
+		if err != nil {
+			return response, err
 		}
-		reply, err := decodeStep(a.body)
-		switch ok := a.status == http.StatusOK; {
-		case err != nil:
+		if response.status != http.StatusOK && response.status != http.StatusConflict {
+			return response, nil
+		}
+		reply, err := decodeStep(response.body)
+		if err != nil {
 			return nil, err
-		case ok && len(reply.Asked) != len(query.questions):
-			return nil, errors.New("a replica runs an older release that cannot predict specific questions: finish the upgrade")
-		case ok && reply.Position != seen.end():
-			return nil, fmt.Errorf("a replica responded for position %d in the student's history instead of position %d", reply.Position, seen.end())
-		case ok && reply.Recalled == recall:
-			a.decoded = &modelResponse{stepReply: reply, seen: seen, from: from - recall}
-			return a, nil
-		case ok: // the replica runs an older release that cannot return cached predictions, so send the answers
-			from = begin
-		case query.failIfOvertaken && reply.Has > seen.end():
-			return a, nil
-		case reply.Need < reply.Has && reply.Has < from:
-			from = reply.Has
-		case min(reply.Need, begin) < from:
-			from = min(reply.Need, begin)
-		default:
-			return nil, errNeedsMore
 		}
+
+		if response.status == http.StatusConflict { // the replica's cached state does not fit the answers that were sent
+			if query.failIfOvertaken && reply.Has > seen.end() {
+				return response, nil
+			}
+			from, err = resendPosition(&reply, begin, from)
+			if err != nil {
+				return nil, err
+			}
+			continue
+		}
+
+		if err := checkStepReply(&reply, len(query.questions), seen.end()); err != nil {
+			return nil, err
+		}
+		if reply.Recalled == recall {
+			response.decoded = &modelResponse{stepReply: reply, timeline: seen, from: from - recall}
+			return response, nil
+		}
+		from = begin // the replica runs an older release that cannot return cached predictions, so send the answers
 	}
 	return nil, errNeedsMore
+}
+
+// resendPosition returns the position from which to send the answers after a replica has responded with status 409.
+// sentFrom is the first position of the rejected step, and begin is as in requestStep.
+func resendPosition(reply *stepReply, begin, sentFrom uint64) (uint64, error) {
+	if reply.Need < reply.Has && reply.Has < sentFrom {
+		return reply.Has, nil // continue from the replica's cached state
+	}
+	needed := min(reply.Need, begin)
+	if needed >= sentFrom {
+		return 0, errNeedsMore
+	}
+	return needed, nil
+}
+
+// checkStepReply returns an error unless a reply predicts the given number of questions, at the given position.
+func checkStepReply(reply *stepReply, questions int, position uint64) error {
+	if len(reply.Asked) != questions {
+		return errors.New("a replica runs an older release that cannot predict specific questions: finish the upgrade")
+	}
+	if reply.Position != position {
+		return fmt.Errorf("a replica responded for position %d in the student's history instead of position %d", reply.Position, position)
+	}
+	return nil
 }
 
 // errNeedsMore means that a replica rejected a step even though it received the answers that it had asked for.
@@ -63,19 +94,24 @@ var errNeedsMore = errors.New("a replica requested more of the student's history
 // answers whose cached results the replica should also return.
 func (g *Gateway) sendStep(
 	ctx context.Context, r *replica, seen *timeline, from, recall uint64, query stepQuery,
-) (_ *replicaResponse, err error) {
-	q := query.request()
-	q.Student = seen.stateKey()
-	q.From = from
-	q.Recall = recall
-	if q.Attempts, err = seen.steps(from, seen.end()); err != nil {
+) (*replicaResponse, error) {
+	steps, err := seen.steps(from, seen.end())
+	if err != nil {
 		return nil, &finalError{err}
 	}
-	if !q.Brief && !q.OmitNext && !q.Uncorrected {
-		q.Seed = advice.Seed(seen.Student, seen.end())
-		if q.Overused, err = seen.repeatedSkill(advice.MaxConsecutive); err != nil {
+	request := query.request()
+	request.Student = seen.stateKey()
+	request.From = from
+	request.Recall = recall
+	request.Attempts = steps
+
+	replicaChoosesNext := !request.Brief && !request.OmitNext && !request.Uncorrected
+	if replicaChoosesNext {
+		request.Seed = advice.Seed(seen.Student, seen.end())
+		request.Overused, err = seen.repeatedSkill(advice.MaxConsecutive)
+		if err != nil {
 			return nil, &finalError{err}
 		}
 	}
-	return g.deliverStep(ctx, r, &q)
+	return g.deliverStep(ctx, r, &request)
 }

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"sync"
 	"time"
@@ -28,11 +27,13 @@ var errNoStream = errors.New("no step stream is available")
 // deliverStep sends a step to a replica. It uses a step stream (see wire.StepProtocol) once the replica has offered
 // streams, and HTTP otherwise.
 func (g *Gateway) deliverStep(ctx context.Context, r *replica, q *wire.StepRequest) (*replicaResponse, error) {
-	if r.offersStreams.Load() && time.Now().UnixNano() >= r.noStreamsUntil.Load() && r.outstanding.Load() < maxStreams {
-		if a, err := g.streamStep(ctx, r, q); !errors.Is(err, errNoStream) {
-			return a, err
+	if r.canStream() {
+		response, err := g.streamStep(ctx, r, q)
+		if !errors.Is(err, errNoStream) {
+			return response, err
 		}
 	}
+
 	body, err := json.Marshal(*q)
 	if err != nil {
 		return nil, &finalError{fmt.Errorf("encode step: %w", err)}
@@ -40,16 +41,28 @@ func (g *Gateway) deliverStep(ctx context.Context, r *replica, q *wire.StepReque
 	// A step is idempotent. The nil Idempotency-Key header is not sent, but it tells http.Transport that it may retry
 	// the POST if an idle connection turns out to be closed.
 	header := http.Header{"Content-Type": {"application/json"}, "Idempotency-Key": nil, "User-Agent": nil}
-	a, err := g.send(ctx, r, replicaRequest{method: http.MethodPost, uri: "/v1/step", header: header, body: body, timeout: replicaTimeout})
-	if err == nil {
-		r.offersStreams.Store(a.header.Get(wire.HeaderStepStream) == wire.StepProtocol)
+	request := replicaRequest{method: http.MethodPost, uri: "/v1/step", header: header, body: body, timeout: replicaTimeout}
+	response, err := g.send(ctx, r, request)
+	if err != nil {
+		return nil, err
 	}
-	return a, err
+	r.offersStreams.Store(response.header.Get(wire.HeaderStepStream) == wire.StepProtocol)
+	return response, nil
+}
+
+// canStream reports whether the next step to the replica may use a stream.
+func (r *replica) canStream() bool {
+	if !r.offersStreams.Load() {
+		return false
+	}
+	isPaused := time.Now().UnixNano() < r.noStreamsUntil.Load()
+	return !isPaused && r.outstanding.Load() < maxStreams
 }
 
 // streamStep sends a step on an idle or a new stream.
 func (g *Gateway) streamStep(ctx context.Context, r *replica, q *wire.StepRequest) (_ *replicaResponse, err error) {
-	frame := wire.AppendStep(make([]byte, wire.FrameHeaderSize, 256+32*(len(q.Attempts)+len(q.Ask))), q)
+	estimatedSize := 256 + 32*(len(q.Attempts)+len(q.Ask))
+	frame := wire.AppendStep(make([]byte, wire.FrameHeaderSize, estimatedSize), q)
 	if len(frame) > wire.MaxStreamedStep {
 		return nil, errNoStream
 	}
@@ -57,18 +70,22 @@ func (g *Gateway) streamStep(ctx context.Context, r *replica, q *wire.StepReques
 	defer cancel()
 	r.outstanding.Add(1)
 	defer r.outstanding.Add(-1)
+
 	s := g.streams.take(r)
 	if s == nil {
-		if s, err = g.openStream(ctx, r); err != nil {
+		s, err = g.openStream(ctx, r)
+		if err != nil {
 			r.noStreamsUntil.Store(time.Now().Add(upgradePause).UnixNano())
 			return nil, err
 		}
 	}
-	stop := context.AfterFunc(ctx, s.close)
-	a, err := s.exchange(frame, g.maxResponse)
-	if isOpen := stop(); isOpen && err == nil {
+
+	stopWatching := context.AfterFunc(ctx, s.close) // closing the stream interrupts the exchange
+	response, err := s.exchange(frame, g.maxResponse)
+	isOpen := stopWatching()
+	if isOpen && err == nil {
 		g.streams.put(r, s)
-		return a, nil
+		return response, nil
 	}
 	s.close()
 	if ctx.Err() != nil {
@@ -85,10 +102,10 @@ func (g *Gateway) openStream(ctx context.Context, r *replica) (*stream, error) {
 	}
 	req.Header = http.Header{"Connection": {"Upgrade"}, "Upgrade": {wire.StepProtocol}}
 	reply, err := g.transport.RoundTrip(req)
-	if op, ok := errors.AsType[*net.OpError](err); err != nil && (ctx.Err() != nil || (ok && op.Op == "dial")) {
-		return nil, err
-	}
 	if err != nil {
+		if ctx.Err() != nil || isDialError(err) {
+			return nil, err // HTTP would fail too
+		}
 		return nil, errNoStream
 	}
 	conn, ok := reply.Body.(io.ReadWriteCloser)

@@ -38,8 +38,11 @@ const maxSuspects = 64
 
 func newSuspects() *suspects {
 	return &suspects{
-		queue: make(chan string, maxSuspects), found: make(chan struct{}, 1),
-		lastAdded: map[string]time.Time{}, probing: map[string]bool{}, unreachable: map[string]bool{},
+		queue:       make(chan string, maxSuspects),
+		found:       make(chan struct{}, 1),
+		lastAdded:   map[string]time.Time{},
+		probing:     map[string]bool{},
+		unreachable: map[string]bool{},
 	}
 }
 
@@ -103,17 +106,21 @@ func (g *Gateway) FoundUnreachable() <-chan struct{} { return g.suspects.found }
 // followSuspects handles the queued replicas until ctx ends. The leader probes them, and a follower reports them to the
 // leader.
 func (g *Gateway) followSuspects(ctx context.Context) {
-	var tries sync.WaitGroup
-	defer tries.Wait()
+	var running sync.WaitGroup
+	defer running.Wait()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case addr := <-g.suspects.queue:
-			if _, leads := g.Serving(); !leads { //nolint:contextcheck // the leadership context is not needed
-				tries.Go(func() { g.sendReport(ctx, addr) })
-			} else if g.suspects.beginProbe(addr) {
-				tries.Go(func() { g.probeUntilResponse(ctx, addr) })
+			_, isLeader := g.Serving() //nolint:contextcheck // the leadership context is not needed
+			if !isLeader {
+				running.Go(func() { g.sendReport(ctx, addr) })
+				continue
+			}
+			isFirstProbe := g.suspects.beginProbe(addr)
+			if isFirstProbe {
+				running.Go(func() { g.probeUntilResponse(ctx, addr) })
 			}
 		}
 	}
@@ -122,16 +129,17 @@ func (g *Gateway) followSuspects(ctx context.Context) {
 // probeUntilResponse probes a replica until it responds or is no longer deployed, or until this node loses the leadership.
 func (g *Gateway) probeUntilResponse(ctx context.Context, addr string) {
 	defer g.suspects.endProbe(addr)
-	for silent := 0; g.table.Load().hasAddr(addr); {
-		if _, leads := g.Serving(); !leads { //nolint:contextcheck // the leadership context is not needed
+	failures := 0
+	for g.table.Load().hasAddr(addr) {
+		if _, isLeader := g.Serving(); !isLeader { //nolint:contextcheck // the leadership context is not needed
 			return
 		}
 		err := g.ping(ctx, addr)
 		if err == nil || ctx.Err() != nil {
 			return
 		}
-		silent++
-		if silent >= silentPings || !errors.Is(err, context.DeadlineExceeded) {
+		failures++
+		if failures >= silentPings || !errors.Is(err, context.DeadlineExceeded) {
 			g.suspects.markUnreachable(addr)
 		}
 		if !sleep.For(ctx, pingInterval) {

@@ -11,7 +11,8 @@ import (
 )
 
 // timeline is a student's history as one model version sees it: the attempts, joined with the answers from the version's
-// training data, without the excluded answers. The position (or place) of an answer is its zero-based index in the timeline.
+// training data, without the excluded answers. The position of an answer is its zero-based index in the timeline. The
+// place of an attempt is its index among the attempts alone.
 type timeline struct {
 	*attempts.Recorded
 	joined history.Joined
@@ -25,32 +26,37 @@ func (g *Gateway) timelineOf(ctx context.Context, model string, version int, rec
 	}
 	t := &timeline{Recorded: recorded}
 	if g.TrainingData != nil {
-		p, err := g.TrainingData.Find(ctx, model, version, recorded.Student)
+		past, err := g.TrainingData.Find(ctx, model, version, recorded.Student)
 		if err != nil {
 			return t, err
 		}
-		joined, err := p.Join(recorded)
+		joined, err := past.Join(recorded)
 		if err != nil {
 			return t, err
 		}
 		t.joined = *joined
 	}
-	return t, g.excluder.apply(g.State.Read(), version, t)
+	err = g.excluder.apply(g.State.Read(), version, t)
+	return t, err
 }
 
 // expectedTimeline returns the timeline of the version that a student is routed to. It is used when no replica
-// responds.
+// responds. If that timeline is not available, the result has only the attempts.
 func (g *Gateway) expectedTimeline(ctx context.Context, name string, recorded *attempts.Recorded) *timeline {
+	attemptsOnly := &timeline{Recorded: recorded}
 	m, err := g.find(name)
-	if err == nil {
-		if versions := m.orderVersions(trafficBucket(recorded.Student)); len(versions) > 0 {
-			t, err := g.timelineOf(ctx, m.name, versions[0], recorded)
-			if err == nil {
-				return t
-			}
-		}
+	if err != nil {
+		return attemptsOnly
 	}
-	return &timeline{Recorded: recorded}
+	versions := m.orderVersions(trafficBucket(recorded.Student))
+	if len(versions) == 0 {
+		return attemptsOnly
+	}
+	t, err := g.timelineOf(ctx, m.name, versions[0], recorded)
+	if err != nil {
+		return attemptsOnly
+	}
+	return t
 }
 
 // end returns the number of answers in the timeline.
@@ -58,18 +64,19 @@ func (t *timeline) end() uint64 { return t.joined.PositionOf(t.End) }
 
 // answers returns the answers at the positions [from, to).
 func (t *timeline) answers(from, to uint64) ([]attempts.Answer, error) {
+	// The timeline begins with the joined head, which is in memory. The answers after it come from the attempt log.
 	head := t.joined.Head
-	size := uint64(len(head))
-	if to <= size {
+	headEnd := uint64(len(head))
+	if to <= headEnd {
 		return head[from:to], nil
 	}
-	first, _ := t.joined.AttemptAt(max(from, size))
-	end, _ := t.joined.AttemptAt(to)
-	rest, err := t.Answers(first, end)
-	if err != nil || from >= size {
-		return rest, err
+	firstPlace, _ := t.joined.AttemptAt(max(from, headEnd))
+	endPlace, _ := t.joined.AttemptAt(to)
+	logged, err := t.Answers(firstPlace, endPlace)
+	if err != nil || from >= headEnd {
+		return logged, err
 	}
-	return slices.Concat(head[from:], rest), nil
+	return slices.Concat(head[from:], logged), nil
 }
 
 // steps returns the answers at the positions [from, to), in the format of a step request.
@@ -77,18 +84,19 @@ func (t *timeline) steps(from, to uint64) ([]wire.StepAttempt, error) {
 	if from == to {
 		return []wire.StepAttempt{}, nil
 	}
-	before := from - min(from, 1)
-	all, err := t.answers(before, to)
+	// Also read the preceding answer, because the first step may be simultaneous with it.
+	preceding := min(from, 1)
+	answers, err := t.answers(from-preceding, to)
 	if err != nil {
 		return nil, err
 	}
-	steps := make([]wire.StepAttempt, len(all))
-	for k, a := range all {
-		steps[k] = a.StepAttempt
-		steps[k].Answered = a.Time
-		steps[k].Simultaneous = k > 0 && a.Is(all[k-1].Moment)
+	steps := make([]wire.StepAttempt, len(answers))
+	for k, answer := range answers {
+		steps[k] = answer.StepAttempt
+		steps[k].Answered = answer.Time
+		steps[k].Simultaneous = k > 0 && answer.Is(answers[k-1].Moment)
 	}
-	return steps[from-before:], nil
+	return steps[preceding:], nil
 }
 
 // stateKey returns the key under which replicas cache the student's state. If two timelines have the same key, one is a

@@ -10,6 +10,9 @@ import (
 // tracedBytes is the capacity of the cache of traced students. A student takes about 70 bytes for each practised skill.
 const tracedBytes = 128 << 20
 
+// cacheEntryBytes is the approximate fixed size of a cache entry for one student.
+const cacheEntryBytes = 400
+
 // tracedCache keeps each student's advice.Student between requests, so that a request adds only the new answers.
 type tracedCache = lru.Cache[tracedKey, traced]
 
@@ -25,7 +28,10 @@ type traced struct {
 }
 
 func newTracedCache() *tracedCache {
-	return lru.New(tracedBytes, func(k tracedKey, t traced) int64 { return int64(400 + len(k.state) + t.student.Bytes()) })
+	size := func(key tracedKey, t traced) int64 {
+		return int64(cacheEntryBytes + len(key.state) + t.student.Bytes())
+	}
+	return lru.New(tracedBytes, size)
 }
 
 // traceStudent returns what the policy knows about the student of a version's timeline.
@@ -35,20 +41,22 @@ func (g *Gateway) traceStudent(version int, seen *timeline) (*advice.Student, er
 	if end == 0 {
 		return course.NewStudent(), nil
 	}
-	key := tracedKey{version, seen.Scope().Key(), seen.stateKey()}
+
+	key := tracedKey{version: version, scope: seen.Scope().Key(), state: seen.stateKey()}
 	cached := g.traced.Get(key)
-	isNewer := cached.student != nil && cached.student.Answers() > end
 	student, answers, err := resumeTrace(course, cached, seen)
 	if err != nil || len(answers) == 0 {
 		return student, err
 	}
-	student = student.Clone()
+
+	student = student.Clone() // the cached student is shared
 	for k := range answers {
 		a := &answers[k]
 		student.Add(wire.Question{Skill: a.Skill, Item: a.Item}, a.Correct, a.Time)
 	}
-	if !isNewer {
-		g.traced.Put(key, traced{student, answers[len(answers)-1]})
+	cacheIsNewer := cached.student != nil && cached.student.Answers() > end
+	if !cacheIsNewer {
+		g.traced.Put(key, traced{student: student, last: answers[len(answers)-1]})
 	}
 	return student, nil
 }
@@ -57,6 +65,7 @@ func (g *Gateway) traceStudent(version int, seen *timeline) (*advice.Student, er
 // Otherwise it returns a new student and all answers.
 func resumeTrace(course *advice.Course, cached traced, seen *timeline) (*advice.Student, []attempts.Answer, error) {
 	if cached.student != nil && cached.student.Answers() <= seen.end() {
+		// Read the last cached answer again, to verify that the cached answers are a prefix.
 		answers, err := seen.answers(cached.student.Answers()-1, seen.end())
 		if err != nil {
 			return nil, nil, err

@@ -32,19 +32,21 @@ func (g *Gateway) PredictedBefore(ctx context.Context, name string, version int,
 	if seen.Scope().Key() != history.Scope().Key() {
 		return nil, fmt.Errorf("the student's history was loaded for a different course or model than %s@%d; the model's manifest may be unreadable", name, version)
 	}
-	all := slices.Repeat([]attempts.Prediction{{P: -1}}, len(seqs))
+
+	noPrediction := attempts.Prediction{P: -1}
+	predictions := slices.Repeat([]attempts.Prediction{noPrediction}, len(seqs))
 	included, indexes, err := seen.includedSeqs(seqs)
 	if err != nil || len(included) == 0 {
-		return all, err
+		return predictions, err
 	}
 	before, err := g.predictedBefore(ctx, name, version, seen, included)
 	if err != nil {
 		return nil, err
 	}
 	for k, index := range indexes {
-		all[index] = before[k]
+		predictions[index] = before[k]
 	}
-	return all, nil
+	return predictions, nil
 }
 
 // predictedBefore implements PredictedBefore for attempts that are not excluded.
@@ -55,7 +57,8 @@ func (g *Gateway) predictedBefore(ctx context.Context, name string, version int,
 	}
 	before := g.served.find(name, version, seen, seqs)
 	if before == nil {
-		if before, err = g.askUncorrected(ctx, name, version, seen, seqs); err != nil {
+		before, err = g.askUncorrected(ctx, name, version, seen, seqs)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -72,14 +75,15 @@ const newcomer = "\x00newcomer"
 
 // PredictedForNewcomer returns the predictions that a version makes for a student without answers, without its per-item
 // corrections. The request does not count in the live statistics, and has a low priority.
-func (g *Gateway) PredictedForNewcomer(ctx context.Context, name string, version int, list []wire.Question) (p []float64, err error) {
-	nobody := &timeline{Recorded: attempts.NoAnswers(newcomer)}
-	for part := range slices.Chunk(list, maxQuestions) {
-		a, _, err := g.askVersion(ctx, name, version, nobody, nil, stepQuery{questions: part, uncorrected: true, brief: true, masteries: []string{}})
+func (g *Gateway) PredictedForNewcomer(ctx context.Context, name string, version int, questions []wire.Question) (p []float64, err error) {
+	empty := &timeline{Recorded: attempts.NoAnswers(newcomer)}
+	for chunk := range slices.Chunk(questions, maxQuestions) {
+		query := stepQuery{questions: chunk, uncorrected: true, brief: true, masteries: []string{}}
+		response, _, err := g.askVersion(ctx, name, version, empty, nil, query)
 		if err != nil {
 			return nil, err
 		}
-		p = append(p, a.Asked...)
+		p = append(p, response.Asked...)
 	}
 	return p, nil
 }
@@ -90,23 +94,25 @@ func (g *Gateway) askUncorrected(ctx context.Context, name string, version int, 
 	if err != nil {
 		return nil, err
 	}
-	a, positions, err := g.askVersion(ctx, name, version, seen, seqs, stepQuery{uncorrected: true, brief: true, masteries: []string{}})
+	query := stepQuery{uncorrected: true, brief: true, masteries: []string{}}
+	response, positions, err := g.askVersion(ctx, name, version, seen, seqs, query)
 	if err != nil {
 		return nil, err
 	}
-	if !a.Uncorrected {
+	if !response.Uncorrected {
 		return nil, errors.New("a replica runs an older release that cannot return uncorrected predictions: finish the upgrade")
 	}
-	before := make([]attempts.Prediction, len(positions))
-	for k, place := range positions {
-		at := place - a.from
-		if at >= uint64(len(a.Before)) {
-			return nil, fmt.Errorf("a replica returned no prediction for answer %d", place)
+
+	predictions := make([]attempts.Prediction, len(positions))
+	for k, position := range positions {
+		index := position - response.from
+		if index >= uint64(len(response.Before)) {
+			return nil, fmt.Errorf("a replica returned no prediction for answer %d", position)
 		}
-		before[k].P = float32(a.Before.value(at))
-		before[k].Mastered = a.wasMastered(at)
+		predictions[k].P = float32(response.Before.value(index))
+		predictions[k].Mastered = response.wasMastered(index)
 	}
-	return before, nil
+	return predictions, nil
 }
 
 // extendTimeline adds the student's later attempts to a timeline if they merely append to it. The replica can then use
@@ -130,38 +136,47 @@ func (g *Gateway) extendTimeline(ctx context.Context, name string, version int, 
 // positions in the timeline. The request does not count in the live statistics.
 func (g *Gateway) askVersion(
 	ctx context.Context, name string, version int, seen *timeline, seqs []uint64, query stepQuery,
-) (_ *modelResponse, positions []uint64, err error) {
-	if positions, err = seen.positionsOf(seqs); err != nil {
+) (*modelResponse, []uint64, error) {
+	positions, err := seen.positionsOf(seqs)
+	if err != nil {
 		return nil, nil, err
 	}
-	from := slices.Min(append(positions, seen.end()))
-	s := replicaSearch{
-		g: g, name: name, batch: true, retryLimit: retryTime, hedgeDelay: studentHedgeDelay,
-		candidates: func() []*replica {
-			return g.candidates(name, func(m *model) []*replica { return m.ofVersion(version).byStudent(seen.Student) })
-		},
+	from := seen.end()
+	for _, position := range positions {
+		from = min(from, position)
+	}
+
+	order := func(m *model) []*replica { return m.ofVersion(version).byStudent(seen.Student) }
+	search := replicaSearch{
+		g:          g,
+		name:       name,
+		batch:      true,
+		retryLimit: retryTime,
+		hedgeDelay: studentHedgeDelay,
+		candidates: func() []*replica { return g.candidates(name, order) },
 		prepare: func(_ context.Context, r *replica) (sendRequest, error) {
-			return func(ctx context.Context) (*replicaResponse, error) { return g.requestStep(ctx, r, seen, from, query) }, nil
+			send := func(ctx context.Context) (*replicaResponse, error) { return g.requestStep(ctx, r, seen, from, query) }
+			return send, nil
 		},
 	}
-	a, _, err := s.run(ctx)
-	switch {
-	case err != nil:
+	response, _, err := search.run(ctx)
+	if err != nil {
 		return nil, nil, err
-	case a.status != http.StatusOK:
-		return nil, nil, fmt.Errorf("the model could not make a prediction: %s", errorMessage(a))
 	}
-	return a.decoded, positions, nil
+	if response.status != http.StatusOK {
+		return nil, nil, fmt.Errorf("the model could not make a prediction: %s", errorMessage(response))
+	}
+	return response.decoded, positions, nil
 }
 
 // positionsOf returns the timeline positions of the attempts with the given Seqs.
 func (t *timeline) positionsOf(seqs []uint64) (positions []uint64, err error) {
 	for _, seq := range seqs {
-		attempt, err := t.PlaceOf(seq)
+		place, err := t.PlaceOf(seq)
 		if err != nil {
 			return nil, err
 		}
-		positions = append(positions, t.joined.PositionOf(attempt))
+		positions = append(positions, t.joined.PositionOf(place))
 	}
 	return positions, nil
 }

@@ -61,57 +61,53 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	before := uint64(math.MaxUint64)
-	if text := r.URL.Query().Get("before"); text != "" {
-		if before, err = strconv.ParseUint(text, 10, 64); err != nil {
-			return invalidRequest("parameter \"before\" must be the position of an answer: a non-negative integer")
-		}
-	}
-	if !selected.has(wire.FieldHistory) {
-		limit = 0
-		before = math.MaxUint64
-	}
-	page := func(t *timeline) (begin, end uint64) {
-		end = min(t.end(), before)
-		return end - min(end, uint64(limit)), end
-	}
-	a, why := g.askState(r.Context(), g.resolveModel(r), history, func(t *timeline) uint64 {
-		if begin, _ := page(t); t.end()-begin <= uint64(max(limit, maxFirstAttempts)) {
-			return begin // the replica returns a prediction and a mastery for each answer from this position on
-		}
-		return t.end()
-	}, at, selected)
-	reply := wire.StudentView{Student: student, Masked: g.Attempts.MaskedID(student), At: at.Format(time.RFC3339)}
-	if why != nil {
-		reply.Why = why.Error()
-		a = &modelResponse{seen: g.expectedTimeline(r.Context(), g.resolveModel(r), history)}
-	} else {
-		reply.Model = &a.model
-		reply.Next = a.advice()
-		reply.Beyond = a.Beyond
-		reply.MasteredRight = a.MasteredRight
-		reply.BeyondSkills = a.BeyondSkills
-		reply.Stuck = a.stuck
-		setVersionHeaders(w, a.model.Name, a.model.Version)
-	}
-	if withProgress && why == nil {
-		if reply.Progress, err = a.progress(); err != nil {
-			return err
-		}
-	}
-	begin, end := page(a.seen)
-	answers, err := a.seen.answers(begin, end)
+	page, err := parseHistoryPage(query.Get("before"), limit, selected)
 	if err != nil {
 		return err
 	}
-	reply.Answers = a.seen.end()
-	reply.FromData = a.seen.joined.FromData()
-	reply.Older = begin
+
+	response, modelErr := g.askState(r.Context(), g.resolveModel(r), history, page.predictFrom, at, selected)
+	view := wire.StudentView{Student: student, Masked: g.Attempts.MaskedID(student), At: at.Format(time.RFC3339)}
+	if modelErr != nil { // return the answers without predictions
+		view.Why = modelErr.Error()
+		response = &modelResponse{timeline: g.expectedTimeline(r.Context(), g.resolveModel(r), history)}
+		return g.writeView(w, &view, response, page)
+	}
+
+	view.Model = &response.model
+	view.Next = response.advice()
+	view.Beyond = response.Beyond
+	view.MasteredRight = response.MasteredRight
+	view.BeyondSkills = response.BeyondSkills
+	view.Stuck = response.stuck
+	setVersionHeaders(w, response.model.Name, response.model.Version)
+	if withProgress {
+		view.Progress, err = response.progress()
+		if err != nil {
+			return err
+		}
+	}
+	return g.writeView(w, &view, response, page)
+}
+
+// writeView adds a page of the student's history and the model's per-skill fields to view, and writes it.
+func (g *Gateway) writeView(w http.ResponseWriter, view *wire.StudentView, response *modelResponse, page historyPage) error {
+	seen := response.timeline
+	begin, end := page.bounds(seen)
+	answers, err := seen.answers(begin, end)
+	if err != nil {
+		return err
+	}
+	view.Answers = seen.end()
+	view.FromData = seen.joined.FromData()
+	view.Older = begin
+
 	g.markDegraded(w)
-	text, err := a.marshalWith(struct {
+	type viewWithHistory struct {
 		*wire.StudentView
 		History []wire.StudentAnswer `json:"history"` // shadows StudentView.History, so that the history follows the short fields
-	}{&reply, a.history(begin, answers)})
+	}
+	text, err := response.marshalWith(viewWithHistory{StudentView: view, History: response.history(begin, answers)})
 	if err != nil {
 		return err
 	}
@@ -119,25 +115,70 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
+// historyPage selects the last limit answers before a position.
+type historyPage struct {
+	before uint64
+	limit  uint64
+}
+
+// parseHistoryPage returns the page for the query parameter "before". The page is empty if the history is not selected.
+func parseHistoryPage(before string, limit int, selected selection) (page historyPage, err error) {
+	page = historyPage{before: math.MaxUint64, limit: uint64(limit)}
+	if before != "" {
+		page.before, err = strconv.ParseUint(before, 10, 64)
+		if err != nil {
+			return page, invalidRequest("parameter \"before\" must be the position of an answer: a non-negative integer")
+		}
+	}
+	if !selected.has(wire.FieldHistory) {
+		return historyPage{before: math.MaxUint64, limit: 0}, nil
+	}
+	return page, nil
+}
+
+// bounds returns the positions [begin, end) of the page in a timeline.
+func (p historyPage) bounds(t *timeline) (begin, end uint64) {
+	end = min(t.end(), p.before)
+	return end - min(end, p.limit), end
+}
+
+// predictFrom returns the position from which the replica returns a prediction and a mastery for each answer. An old page
+// gets none, because the replica would have to replay too many answers.
+func (p historyPage) predictFrom(t *timeline) uint64 {
+	begin, _ := p.bounds(t)
+	if t.end()-begin > max(p.limit, maxFirstAttempts) {
+		return t.end()
+	}
+	return begin
+}
+
 // history converts a page of answers to the API's type, newest first. begin is the position of page[0]. It adds the
 // prediction before each answer and the mastery after it.
 func (a *modelResponse) history(begin uint64, page []attempts.Answer) []wire.StudentAnswer {
-	all := make([]wire.StudentAnswer, len(page))
-	said := make([]float64, 2*len(page))
+	entries := make([]wire.StudentAnswer, len(page))
+	storage := make([]float64, 2*len(page)) // one allocation for the P and Mastery pointers of all entries
 	for k := range page {
-		at := begin + uint64(k)
-		from := &page[k]
-		to := &all[len(page)-1-k]
-		*to = wire.StudentAnswer{At: at, Skill: from.Skill, Item: from.Item, Correct: from.Correct, Time: from.Time, Elapsed: from.Elapsed}
-		if at >= a.from {
-			to.P = a.Before.load(at-a.from, &said[2*k])
-			to.Mastery = a.After.load(at-a.from, &said[2*k+1])
+		position := begin + uint64(k)
+		answer := &page[k]
+		entry := &entries[len(page)-1-k]
+		*entry = wire.StudentAnswer{
+			At:      position,
+			Skill:   answer.Skill,
+			Item:    answer.Item,
+			Correct: answer.Correct,
+			Time:    answer.Time,
+			Elapsed: answer.Elapsed,
 		}
-		if _, logged := a.seen.joined.AttemptAt(at); !logged {
-			to.Source = wire.SourceData
+		if position >= a.from {
+			index := position - a.from
+			entry.P = a.Before.load(index, &storage[2*k])
+			entry.Mastery = a.After.load(index, &storage[2*k+1])
+		}
+		if _, isAttempt := a.timeline.joined.AttemptAt(position); !isAttempt {
+			entry.Source = wire.SourceData
 		}
 	}
-	return all
+	return entries
 }
 
 func writeJSON(w http.ResponseWriter, v any) error {

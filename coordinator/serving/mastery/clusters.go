@@ -46,6 +46,9 @@ func (c *clusters) merge(o clusters) {
 // fractionCorrect returns the fraction of the next answers that are correct.
 func (c *clusters) fractionCorrect() *big.Rat { return big.NewRat(c.correct, nextAnswers*c.moments) }
 
+// isBelow reports whether the fraction of correct answers is below a target. There must be at least one moment.
+func (c *clusters) isBelow(target *big.Rat) bool { return c.fractionCorrect().Cmp(target) < 0 }
+
 // variance returns the variance of fractionCorrect, using the ratio estimator for cluster samples (Cochran, Sampling Techniques,
 // 1977). The result is never below the variance for independent answers. If all answers are correct or all are wrong,
 // it assumes a fraction of about 15/16 instead, so that the variance is not zero.
@@ -53,35 +56,49 @@ func (c *clusters) variance() *big.Rat {
 	if c.correct == 0 || c.correct == nextAnswers*c.moments {
 		return big.NewRat(1, 16*(c.moments+4))
 	}
+	answers := big.NewRat(nextAnswers*c.moments, 1)
+
+	// clustered = Σ (correct − ratio × moments)² × students / (students − 1) / answers², summed over the students
 	ratio := big.NewRat(c.correct, c.moments)
-	term := new(big.Rat)
-	sum := big.NewRat(c.correctSquared, 1)
-	sum.Sub(sum, term.Mul(ratio, big.NewRat(2*c.product, 1)))
-	sum.Add(sum, term.Mul(term.Mul(ratio, ratio), big.NewRat(c.momentsSquared, 1)))
-	sum.Mul(sum, big.NewRat(c.students, max(1, c.students-1)))
-	sum.Quo(sum, term.Mul(big.NewRat(nextAnswers*c.moments, 1), big.NewRat(nextAnswers*c.moments, 1)))
-	share := c.fractionCorrect()
-	independent := new(big.Rat).Mul(share, term.Sub(big.NewRat(1, 1), share))
-	independent.Quo(independent, big.NewRat(nextAnswers*c.moments, 1))
-	if sum.Cmp(independent) < 0 {
+	crossTerm := multiplyRats(ratio, big.NewRat(2*c.product, 1))
+	squareTerm := multiplyRats(multiplyRats(ratio, ratio), big.NewRat(c.momentsSquared, 1))
+	clustered := big.NewRat(c.correctSquared, 1)
+	clustered.Sub(clustered, crossTerm)
+	clustered.Add(clustered, squareTerm)
+	clustered.Mul(clustered, big.NewRat(c.students, max(1, c.students-1)))
+	clustered.Quo(clustered, multiplyRats(answers, answers))
+
+	// independent = p × (1 − p) / answers
+	p := c.fractionCorrect()
+	complement := new(big.Rat).Sub(big.NewRat(1, 1), p)
+	independent := multiplyRats(p, complement)
+	independent.Quo(independent, answers)
+
+	if clustered.Cmp(independent) < 0 {
 		return independent
 	}
-	return sum
+	return clustered
 }
+
+// multiplyRats returns a × b as a new number.
+func multiplyRats(a, b *big.Rat) *big.Rat { return new(big.Rat).Mul(a, b) }
 
 // confirms reports whether at least MinStudents students show, with 95 % confidence, that the fraction of correct
 // answers reaches the given value. It uses exact rational arithmetic.
-func (c *clusters) confirms(correct *big.Rat) bool {
+func (c *clusters) confirms(target *big.Rat) bool {
 	if c.students < MinStudents {
 		return false
 	}
-	above := c.fractionCorrect()
-	if above.Sub(above, correct).Sign() < 0 {
+	margin := new(big.Rat).Sub(c.fractionCorrect(), target)
+	if margin.Sign() < 0 {
 		return false
 	}
-	quantile := big.NewRat(1645, 1000) // one-sided 95 % quantile of the normal distribution
-	bound := quantile.Mul(quantile.Mul(quantile, quantile), c.variance())
-	return above.Mul(above, above).Cmp(bound) >= 0
+
+	// Test margin ≥ z × standard error. Both sides are squared, because a square root would not be exact.
+	z := big.NewRat(1645, 1000) // one-sided 95 % quantile of the normal distribution
+	marginSquared := multiplyRats(margin, margin)
+	requiredSquared := multiplyRats(multiplyRats(z, z), c.variance())
+	return marginSquared.Cmp(requiredSquared) >= 0
 }
 
 // check converts the sums to a wire.MasteryCheck.

@@ -37,8 +37,10 @@ func (e *Evidence) Add(correct bool) {
 // Sufficient reports whether the answers are unlikely to be guesses. A high prediction alone is not evidence, because
 // an easy skill has a high prediction before any answer.
 func (e *Evidence) Sufficient() bool {
-	wrong := bits.OnesCount16(e.wrong & (1<<recentAnswers - 1))
-	return e.run >= convincingRun || (wrong <= maxRecentWrong && 2*wrong < e.Answers)
+	const recentMask = 1<<recentAnswers - 1
+	recentWrong := bits.OnesCount16(e.wrong & recentMask)
+	hasFewErrors := recentWrong <= maxRecentWrong && 2*recentWrong < e.Answers
+	return e.run >= convincingRun || hasFewErrors
 }
 
 // variety tracks whether a student's recent correct answers on a skill were on different items.
@@ -57,6 +59,8 @@ func (v *variety) add(item int64, earlier int) {
 	v.unnamed = item == 0
 }
 
+// isVaried reports whether the recent correct answers were on different items. answers is the number of answers on the skill.
 func (v *variety) isVaried(answers int) bool {
-	return v.unnamed || (v.switched > 0 && answers-v.switched < recentAnswers)
+	switchedRecently := v.switched > 0 && answers-v.switched < recentAnswers
+	return v.unnamed || switchedRecently
 }

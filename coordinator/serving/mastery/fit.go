@@ -38,12 +38,15 @@ func sumMastered(tracks []Track, rule *Rule, threads int) sums {
 	parts := make([]sums, max(threads, 1))
 	var running sync.WaitGroup
 	for k := range parts {
-		running.Go(func() { parts[k] = sumTracks(tracks[k*len(tracks)/len(parts):(k+1)*len(tracks)/len(parts)], rule) })
+		from := k * len(tracks) / len(parts)
+		to := (k + 1) * len(tracks) / len(parts)
+		running.Go(func() { parts[k] = sumTracks(tracks[from:to], rule) })
 	}
 	running.Wait()
+
 	total := parts[0]
-	for k := range parts[1:] {
-		total.merge(&parts[1+k])
+	for k := 1; k < len(parts); k++ {
+		total.merge(&parts[k])
 	}
 	return total
 }
@@ -66,31 +69,39 @@ func (s *sums) addCoverage(c Coverage) {
 
 // sumTracks is the single-threaded part of sumMastered.
 func sumTracks(tracks []Track, rule *Rule) sums {
-	type count struct{ moments, correct int64 }
-	s := sums{rows: make([]clusters, len(rule.thresholds.From))}
-	student := make([]count, len(s.rows))
+	total := sums{rows: make([]clusters, len(rule.thresholds.From))}
+	byRow := make([]momentCount, len(total.rows)) // the current student's counts for each row of wire.MasteryRows
 	for k := range tracks {
-		t := &tracks[k]
-		clear(student)
-		var early, late count
-		s.addCoverage(t.MasteredMoments(rule, func(row, answers int) {
-			period := &early
+		track := &tracks[k]
+		clear(byRow)
+		var early, late momentCount
+		coverage := track.MasteredMoments(rule, func(row, answers int) {
+			correct := track.nextCorrect[row]
+			byRow[wire.MasteryRow(answers)].add(correct)
 			if answers >= lateAnswers {
-				period = &late
+				late.add(correct)
+			} else {
+				early.add(correct)
 			}
-			for _, c := range [...]*count{&student[wire.MasteryRow(answers)], period} {
-				c.moments++
-				c.correct += int64(t.nextCorrect[row])
-			}
-		}))
-		for row, c := range student {
-			s.rows[row].add(c.moments, c.correct)
+		})
+
+		total.addCoverage(coverage)
+		for row, count := range byRow {
+			total.rows[row].add(count.moments, count.correct)
 		}
-		s.early.add(early.moments, early.correct)
-		s.late.add(late.moments, late.correct)
-		s.all.add(early.moments+late.moments, early.correct+late.correct)
+		total.early.add(early.moments, early.correct)
+		total.late.add(late.moments, late.correct)
+		total.all.add(early.moments+late.moments, early.correct+late.correct)
 	}
-	return s
+	return total
+}
+
+// momentCount counts one student's moments (see clusters), and the correct answers that they contribute.
+type momentCount struct{ moments, correct int64 }
+
+func (c *momentCount) add(correct int8) {
+	c.moments++
+	c.correct += int64(correct)
 }
 
 // fitter holds the state of Fit.
@@ -110,23 +121,32 @@ type fitter struct {
 // answers. A positive verdict carries over into later rows but never into earlier rows, so the rows are fitted from
 // last to first.
 func Fit(tracks []Track, rule *Rule, target float64, threads int) (*wire.MasteryPromise, wire.MasterySupport) {
-	p := &wire.MasteryPromise{Right: target, From: make([]float64, len(wire.MasteryRows()))}
-	f := fitter{tracks: tracks, rule: rule.withThresholds(p), threads: threads, target: new(big.Rat).SetFloat64(target)}
-	f.support.Students = int64(len(tracks))
+	promise := &wire.MasteryPromise{Right: target, From: make([]float64, len(wire.MasteryRows()))}
+	f := fitter{
+		tracks:  tracks,
+		rule:    rule.withThresholds(promise),
+		threads: threads,
+		target:  new(big.Rat).SetFloat64(target),
+		support: wire.MasterySupport{Students: int64(len(tracks))},
+	}
 	f.minAdded = f.target
 	if !rule.thresholdsOnly {
 		f.minAdded = new(big.Rat).Sub(f.target, big.NewRat(1, 10))
 	}
-	sparse := make([]bool, len(p.From))
-	for row := range slices.Backward(p.From) {
-		p.From[row], sparse[row] = f.fitRow(row)
+
+	sparse := make([]bool, len(promise.From))
+	for row := range slices.Backward(promise.From) {
+		promise.From[row], sparse[row] = f.fitRow(row)
 	}
-	for row := 1; row < len(p.From) && !rule.thresholdsOnly; row++ {
+	if rule.thresholdsOnly {
+		return promise, f.support
+	}
+	for row := 1; row < len(promise.From); row++ {
 		if sparse[row] { // too few students for this row; reuse the previous row's threshold, which needed even fewer answers
-			p.From[row] = p.From[row-1]
+			promise.From[row] = promise.From[row-1]
 		}
 	}
-	return p, f.support
+	return promise, f.support
 }
 
 // LowerTarget searches for a target at which Fit finds a threshold, after Fit found none for the given target and
@@ -152,35 +172,48 @@ func LowerTarget(tracks []Track, rule *Rule, target float64, support wire.Master
 // from the highest candidate and stops at the first failure. sparse is true if no candidate gave verdicts to enough
 // students.
 func (f *fitter) fitRow(row int) (lowest float64, sparse bool) {
-	from := f.rule.thresholds.From
+	thresholds := f.rule.thresholds.From
 	var current clusters
 	if !f.rule.thresholdsOnly {
-		current = sumMastered(f.tracks, f.rule, f.threads).rows[row] // start from the verdicts that long runs of correct answers earn without any threshold
+		// Start from the verdicts that long runs of correct answers earn without any threshold.
+		current = sumMastered(f.tracks, f.rule, f.threads).rows[row]
 	}
+
 	sparse = true
 	for _, candidate := range slices.Backward(candidates[:]) {
-		from[row] = candidate
+		thresholds[row] = candidate // changes f.rule
 		rows := sumMastered(f.tracks, f.rule, f.threads).rows
 		added := clusters{moments: rows[row].moments - current.moments, correct: rows[row].correct - current.correct}
 		current = rows[row]
 		f.noteSupport(&current)
-		enough := current.students >= MinStudents
-		sparse = sparse && !enough
-		switch {
-		case added.moments <= 0:
-		case current.confirms(f.target) && added.fractionCorrect().Cmp(f.minAdded) >= 0 && rowsKeepPromise(rows[row+1:], from[row+1:], f.target):
+		hasEnoughStudents := current.students >= MinStudents
+		if hasEnoughStudents {
+			sparse = false
+		}
+		if added.moments <= 0 {
+			continue // the candidate adds no verdicts
+		}
+
+		rowHolds := current.confirms(f.target) && !added.isBelow(f.minAdded)
+		if rowHolds && rowsKeepPromise(rows[row+1:], thresholds[row+1:], f.target) {
 			lowest = candidate
-		case enough && (lowest > 0 || f.rule.thresholdsOnly || current.fractionCorrect().Cmp(f.target) < 0):
+			continue
+		}
+		if !hasEnoughStudents {
+			continue // a lower candidate may include enough students
+		}
+		if lowest > 0 || f.rule.thresholdsOnly || current.isBelow(f.target) {
 			return lowest, false
 		}
 	}
 	return lowest, sparse
 }
 
+// noteSupport records the highest fraction of correct answers that enough students have reached.
 func (f *fitter) noteSupport(c *clusters) {
 	if c.students >= MinStudents {
-		share, _ := c.fractionCorrect().Float64()
-		f.support.Best = max(f.support.Best, share)
+		fraction, _ := c.fractionCorrect().Float64()
+		f.support.Best = max(f.support.Best, fraction)
 	}
 }
 
@@ -189,8 +222,11 @@ func (f *fitter) noteSupport(c *clusters) {
 // with statistical confidence.
 func rowsKeepPromise(rows []clusters, thresholds []float64, target *big.Rat) bool {
 	for k := range rows {
-		c := &rows[k]
-		if (thresholds[k] > 0 && !c.confirms(target)) || (c.students >= MinStudents && c.fractionCorrect().Cmp(target) < 0) {
+		row := &rows[k]
+		if thresholds[k] > 0 && !row.confirms(target) {
+			return false
+		}
+		if row.students >= MinStudents && row.isBelow(target) {
 			return false
 		}
 	}

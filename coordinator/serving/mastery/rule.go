@@ -36,7 +36,10 @@ type Rule struct {
 func NewRule(promise *wire.MasteryPromise, varied []int32) *Rule {
 	thresholds := promise
 	if promise == nil {
-		thresholds = &wire.MasteryPromise{Right: DefaultThreshold, From: []float64{0, DefaultThreshold, DefaultThreshold, DefaultThreshold}}
+		thresholds = &wire.MasteryPromise{
+			Right: DefaultThreshold,
+			From:  []float64{0, DefaultThreshold, DefaultThreshold, DefaultThreshold}, // by row of wire.MasteryRows
+		}
 	}
 	return &Rule{promise: promise, thresholds: thresholds, varied: varied, longRun: LongRun(thresholds.Right)}
 }
@@ -62,25 +65,28 @@ func (r *Rule) Promises() bool { return r.promise != nil && r.promise.HasThresho
 
 // withThresholds returns a copy of the rule with other thresholds, even if they are all 0.
 func (r *Rule) withThresholds(p *wire.MasteryPromise) *Rule {
-	with := *r
-	with.promise = p
-	with.thresholds = p
+	clone := *r
+	clone.promise = p
+	clone.thresholds = p
 	if !r.thresholdsOnly {
-		with.longRun = LongRun(p.Right)
+		clone.longRun = LongRun(p.Right)
 	}
-	return &with
+	return &clone
 }
 
 // LongRun returns the number of consecutive correct answers that make a skill learned without a threshold. It is the
 // shortest run that a student with the target accuracy achieves in at most one of ten tries, limited to the range from
 // convincingRun to maxLongRun.
 func LongRun(target float64) (run int) {
-	for chance := 1.0; chance > 0.1 && run < maxLongRun; chance *= target {
+	chance := 1.0 // of giving run correct answers in a row
+	for chance > 0.1 && run < maxLongRun {
 		run++
+		chance *= target
 	}
 	return max(run, convincingRun)
 }
 
+// needsVariety reports whether a skill has several known items, so that mastery needs correct answers on two of them.
 func (r *Rule) needsVariety(skill int64) bool {
 	_, found := slices.BinarySearch(r.varied, int32(skill))
 	return skill >= 0 && found

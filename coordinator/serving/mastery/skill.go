@@ -36,34 +36,51 @@ func (m *Skill) Bytes() int { return int(unsafe.Sizeof(*m)) + len(m.Name) + len(
 // Add adds the answer at the given position in the student's log. p is the skill's P(correct) after that answer.
 func (m *Skill) Add(at uint64, correct bool, p float32) {
 	m.Last = at
-	if correct == (p > m.P) && p != m.P {
-		copy(m.moved[:], m.moved[1:])
-		m.moved[maxMoves-1] = move{at, p - m.P}
-		m.P = p
-		m.Text = ""
+	rises := p > m.P
+	if p == m.P || rises != correct {
+		return // the level moves only in the direction of the answer
 	}
+	copy(m.moved[:], m.moved[1:]) // drop the oldest move
+	m.moved[maxMoves-1] = move{at: at, by: p - m.P}
+	m.P = p
+	m.Text = ""
 }
 
 // Encode sets Text for each skill whose Text is empty. It does not write to the other skills.
-func Encode(all []Skill) {
-	var room [128]byte
-	for k := range all {
-		m := &all[k]
-		if m.Text != "" {
+func Encode(skills []Skill) {
+	var buffer [128]byte
+	for k := range skills {
+		skill := &skills[k]
+		if skill.Text == "" {
+			skill.Text = string(skill.appendJSON(buffer[:0]))
+		}
+	}
+}
+
+// appendJSON appends the JSON fields "p" and, if the level has moved, "moved".
+func (m *Skill) appendJSON(b []byte) []byte {
+	b = append(b, `"p":`...)
+	b = strconv.AppendFloat(b, float64(m.P), 'g', -1, 32)
+
+	hasMoves := false
+	for _, change := range m.moved {
+		if change.by == 0 {
 			continue
 		}
-		b := strconv.AppendFloat(append(room[:0], `"p":`...), float64(m.P), 'g', -1, 32)
-		open := `,"moved":[`
-		for _, v := range m.moved {
-			if v.by != 0 {
-				b = strconv.AppendUint(append(append(b, open...), `{"at":`...), v.at, 10)
-				b = append(strconv.AppendFloat(append(b, `,"by":`...), float64(v.by), 'g', -1, 32), '}')
-				open = ","
-			}
+		if hasMoves {
+			b = append(b, ',')
+		} else {
+			b = append(b, `,"moved":[`...)
 		}
-		if open == "," {
-			b = append(b, ']')
-		}
-		m.Text = string(b)
+		hasMoves = true
+		b = append(b, `{"at":`...)
+		b = strconv.AppendUint(b, change.at, 10)
+		b = append(b, `,"by":`...)
+		b = strconv.AppendFloat(b, float64(change.by), 'g', -1, 32)
+		b = append(b, '}')
 	}
+	if hasMoves {
+		b = append(b, ']')
+	}
+	return b
 }

@@ -21,20 +21,25 @@ type Track struct {
 
 // countNextCorrect returns Track.nextCorrect for a history.
 func countNextCorrect(h dataplane.History) []int8 {
-	next := make([]int8, len(h.Skill))
-	rows := map[int32][]int{}
-	for k, skill := range h.Skill {
-		rows[skill] = append(rows[skill], k)
-		next[k] = -1
-		if first := len(rows[skill]) - nextAnswers; first >= 0 {
-			correct := int8(0)
-			for _, row := range rows[skill][first:] {
-				correct += int8(h.Correct[row])
-			}
-			next[rows[skill][first]] = correct
+	nextCorrect := make([]int8, len(h.Skill))
+	rowsBySkill := map[int32][]int{}
+	for row, skill := range h.Skill {
+		nextCorrect[row] = -1
+		rows := append(rowsBySkill[skill], row)
+		rowsBySkill[skill] = rows
+		if len(rows) < nextAnswers {
+			continue
 		}
+
+		// This row completes the window that starts at an earlier row on the same skill.
+		window := rows[len(rows)-nextAnswers:]
+		correct := int8(0)
+		for _, windowRow := range window {
+			correct += int8(h.Correct[windowRow])
+		}
+		nextCorrect[window[0]] = correct
 	}
-	return next
+	return nextCorrect
 }
 
 // NewTrack returns the track of a history. Only the verdicts at rows ≥ from are counted.
@@ -75,40 +80,54 @@ func (t *Track) MasteredMoments(rule *Rule, yield func(row, answers int)) (c Cov
 	}
 	answered, asked := sequence.TimesOf(t.History, 0, len(t.Skill))
 	moments := sequence.MomentsOf(t.History)
-	skills := map[int32]*skillState{}
-	var clock, before Clock // before is the clock at the start of the current group of simultaneous answers
-	for k, skill := range t.Skill {
-		s := skills[skill]
-		if s == nil {
-			s = &skillState{}
-			skills[skill] = s
+	states := map[int32]*skillState{}
+	var clock Clock
+	var groupStart Clock // the clock at the start of the current group of simultaneous answers
+
+	for row, skill := range t.Skill {
+		state := states[skill]
+		if state == nil {
+			state = &skillState{}
+			states[skill] = state
 		}
-		together := int(moments[k]) != k
+		together := int(moments[row]) != row
 		if !together {
-			before = clock
+			groupStart = clock
 		}
-		switch {
-		case k < t.from || s.moment == moments[k] || !s.Mastered(before, asked[k]):
-		case t.nextCorrect[k] < 0:
-			c.Unchecked++
-		default:
-			yield(k, s.Answers)
+
+		// Check the verdict as it was when the question was asked.
+		isCounted := row >= t.from
+		isFirstInGroup := state.moment != moments[row]
+		if isCounted && isFirstInGroup && state.Mastered(groupStart, asked[row]) {
+			if t.nextCorrect[row] < 0 {
+				c.Unchecked++
+			} else {
+				yield(row, state.Answers)
+			}
 		}
-		s.moment = moments[k]
-		clock.Advance(answered[k], together)
-		s.Add(rule, clock, t.answer(k), func(pause int64) float32 {
-			return t.p[k*t.pauses+min(slices.Index(pauseStarts[:], pause), t.pauses-1)]
-		})
-		if k >= t.from && !s.practised {
-			s.practised = true
+
+		// Update the verdict with the answer.
+		state.moment = moments[row]
+		clock.Advance(answered[row], together)
+		predict := func(pause int64) float32 { return t.prediction(row, pause) }
+		state.Add(rule, clock, t.answer(row), predict)
+		if isCounted && !state.practised {
+			state.practised = true
 			c.Practised++
 		}
-		if k >= t.from && !s.earned && s.Mastered(clock, 0) {
-			s.earned = true
+		if isCounted && !state.earned && state.Mastered(clock, 0) {
+			state.earned = true
 			c.Earned++
 		}
 	}
 	return c
+}
+
+// prediction returns P(correct) after a row and a pause, which must be an element of pauseStarts.
+func (t *Track) prediction(row int, pause int64) float32 {
+	index := slices.Index(pauseStarts[:], pause)
+	index = min(index, t.pauses-1) // a model that ignores time has one prediction per row
+	return t.p[row*t.pauses+index]
 }
 
 func (t *Track) answer(row int) Answer {

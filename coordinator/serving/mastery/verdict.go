@@ -66,26 +66,48 @@ func (v *Verdict) Add(rule *Rule, c Clock, a Answer, predict func(pause int64) f
 	if !a.Correct && !rule.thresholdsOnly && !v.holdsAt(c.last) {
 		v.lasts = 0 // the skill was due for review, and the review has failed
 	}
+
 	if a.Correct {
 		v.variety.add(a.Item, v.Answers)
 	}
 	v.Evidence.Add(a.Correct)
 	v.answered = c.last
+
 	threshold := v.threshold(rule, predict)
-	reaches := func(pause int) bool { return float64(predict(pauseStarts[pause])) >= threshold }
-	switch {
-	case threshold == 0 && !a.Correct:
-		v.lasts = 0
-	case !a.Correct:
-		for v.lasts > 0 && !reaches(v.lasts-1) {
-			v.lasts--
-		}
-	case threshold > 0 && (v.Earned || v.variety.isVaried(v.Answers) || !rule.needsVariety(a.Skill)):
-		for v.lasts < Pauses && reaches(v.lasts) {
-			v.lasts++
-		}
+	if !a.Correct {
+		v.shorten(threshold, predict)
+	} else if threshold > 0 && v.hasEnoughVariety(rule, a.Skill) {
+		v.extend(threshold, predict)
 	}
 	v.Earned = v.lasts > 0 || (v.Earned && a.Correct)
+}
+
+// shorten ends mastery after the longest pause at which P(correct) still reaches the threshold. A threshold of 0 ends it
+// immediately.
+func (v *Verdict) shorten(threshold float64, predict func(pause int64) float32) {
+	if threshold == 0 {
+		v.lasts = 0
+		return
+	}
+	for v.lasts > 0 {
+		p := float64(predict(pauseStarts[v.lasts-1]))
+		if p >= threshold {
+			return
+		}
+		v.lasts--
+	}
+}
+
+// extend extends mastery to longer pauses, for as long as P(correct) reaches the threshold.
+func (v *Verdict) extend(threshold float64, predict func(pause int64) float32) {
+	for v.lasts < Pauses && float64(predict(pauseStarts[v.lasts])) >= threshold {
+		v.lasts++
+	}
+}
+
+// hasEnoughVariety reports whether the correct answers were on enough different items for the skill to be mastered.
+func (v *Verdict) hasEnoughVariety(rule *Rule, skill int64) bool {
+	return v.Earned || v.variety.isVaried(v.Answers) || !rule.needsVariety(skill)
 }
 
 // threshold returns the P(correct) that the skill must reach after the last answer. It returns 0 if the skill cannot be
@@ -98,6 +120,8 @@ func (v *Verdict) threshold(rule *Rule, predict func(pause int64) float32) float
 	if v.run < rule.longRun || v.lasts == Pauses {
 		return fitted
 	}
+
+	// A long run of correct answers lowers the threshold to just below the current P(correct), but never to 0.
 	lowered := max(float64(predict(0))-longRunMargin, math.SmallestNonzeroFloat64)
 	if fitted == 0 {
 		return lowered
@@ -127,13 +151,17 @@ func (v *Verdict) At(rule *Rule, c Clock, at int64) Judgement {
 	} else if v.Earned {
 		j.Status = wire.StatusDue
 	}
+	if rule.promise == nil {
+		return j // the job set no target, so there is only a status
+	}
+
+	neverWrong := v.Correct == v.Answers
 	switch {
-	case rule.promise == nil:
 	case !rule.Promises():
 		j.Mastered = wire.NoPromise
 	case j.Status == wire.StatusLearned:
 		j.Mastered = wire.Mastered
-	case !v.Earned && v.Correct == v.Answers && rule.thresholds.Threshold(v.Answers) == 0:
+	case !v.Earned && neverWrong && rule.thresholds.Threshold(v.Answers) == 0:
 		j.Mastered = wire.TooFew
 	default:
 		j.Mastered = wire.NotMastered
@@ -142,6 +170,11 @@ func (v *Verdict) At(rule *Rule, c Clock, at int64) Judgement {
 	return j
 }
 
+// holdsAt reports whether mastery has not expired at a time in Unix milliseconds.
 func (v *Verdict) holdsAt(at int64) bool {
-	return v.lasts > 0 && (v.lasts == Pauses || v.answered == 0 || at-v.answered < pauseStarts[v.lasts])
+	if v.lasts == 0 {
+		return false
+	}
+	neverExpires := v.lasts == Pauses || v.answered == 0
+	return neverExpires || at-v.answered < pauseStarts[v.lasts]
 }

@@ -14,7 +14,7 @@ func Warning(m *wire.MasteryResult) string {
 	case !m.HasThreshold():
 		return fmt.Sprintf("no skill will be reported as mastered, and %s: %s; %s",
 			DescribeLongRun(m.Right), explainNoThreshold(m), adviseOnNoThreshold(m))
-	case float64(m.Correct) >= m.Right*float64(m.Answers):
+	case float64(m.Correct) >= m.Right*float64(m.Answers): // the test set has reached the target
 		return ""
 	case isCapped(m.Support):
 		return "the test set did not reach mastered.right; check the accuracy on mastered skills in production before you rely on the promise"

@@ -12,6 +12,7 @@ import (
 // item. An item without answers is as easy as its skill, and moves towards its own estimate with each answer.
 func Easiness(skill, item checkpoint.Question) float32 {
 	ofSkill := skill.Correction()
+	// The item's errors are also in the skill's sums, so remove the part that the skill's correction explains.
 	item.Excess -= int64(float64(ofSkill) * float64(item.Variance))
 	return ofSkill + item.Correction()
 }

@@ -42,6 +42,7 @@ func (r *Rating) asOf(submission uint64) float32 {
 	return r.value
 }
 
+// move changes the rating for one answer of a submission.
 func (r *Rating) move(by float32, submission uint64) {
 	r.before = r.asOf(submission)
 	r.submission = submission
@@ -76,11 +77,15 @@ func (s *Settings) Add(student *Student, skill *Rating, correct, simultaneous bo
 		surprise++
 	}
 	practice := s.Practice / float32(skill.answers+1)
-	student.general.move(float32(surprise*s.stepOf(&student.general, s.StudentStep, s.StudentDecay)), submission)
-	skill.move(float32(surprise*s.stepOf(skill, s.SkillStep, s.SkillDecay))+practice, submission)
+	generalStep := s.stepOf(&student.general, s.StudentStep, s.StudentDecay)
+	student.general.move(float32(surprise*generalStep), submission)
+	skillStep := s.stepOf(skill, s.SkillStep, s.SkillDecay)
+	skill.move(float32(surprise*skillStep)+practice, submission)
 	return logit
 }
 
+// stepOf returns the step size of a rating. It starts at first, and shrinks with the number of answers.
 func (s *Settings) stepOf(r *Rating, first, decay float32) float32 {
-	return first * max(1/(1+float32(decay*float32(r.answers))), s.MinStep)
+	fraction := 1 / (1 + float32(decay*float32(r.answers)))
+	return first * max(fraction, s.MinStep)
 }

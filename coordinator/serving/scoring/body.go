@@ -21,13 +21,16 @@ func ReadBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 		_, err := io.Copy(io.Discard, body) // drain the body, because many clients read the response only after they have sent the whole request
 		return nil, err
 	}
+
 	start := make([]byte, trustedAfter)
 	if _, err := io.ReadFull(body, start); err != nil {
 		return nil, err
 	}
-	all := bytes.NewBuffer(append(make([]byte, 0, r.ContentLength+bytes.MinRead), start...))
-	_, err := all.ReadFrom(body)
-	return all.Bytes(), err
+	capacity := r.ContentLength + bytes.MinRead // with less spare room, ReadFrom would grow the buffer
+	buffer := bytes.NewBuffer(make([]byte, 0, capacity))
+	buffer.Write(start)
+	_, err := buffer.ReadFrom(body)
+	return buffer.Bytes(), err
 }
 
 // TrimBOM returns a body without the UTF-8 byte order mark that some programs write.

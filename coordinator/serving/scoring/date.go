@@ -18,7 +18,8 @@ func ParseDate(at, zone string, now time.Time) (time.Time, *time.Location, error
 	if at == "" || at == now.Format(time.DateOnly) {
 		return now, location, nil
 	}
-	for _, layout := range []string{time.RFC3339, time.DateOnly, "2006-01-02T15:04:05", time.DateTime, time.DateTime + "Z07:00"} {
+	layouts := []string{time.RFC3339, time.DateOnly, "2006-01-02T15:04:05", time.DateTime, time.DateTime + "Z07:00"}
+	for _, layout := range layouts {
 		if t, err := time.ParseInLocation(layout, at, location); err == nil {
 			return t, location, nil
 		}

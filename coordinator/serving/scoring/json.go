@@ -27,7 +27,7 @@ func SplitFrame(frame []byte) (columns, data []byte) {
 
 func (c *counter) countJSON(body []byte) (err error) {
 	if jsonscan.HasLongerThan(body, MaxAnswers) {
-		return fmt.Errorf("a list, object or string exceeds the maximum length of %d, which is the limit on answers per request: split the request", MaxAnswers)
+		return fmt.Errorf("a list, object or string in the request exceeds the maximum length of %d: split it into several requests", MaxAnswers)
 	}
 	formats := Formats()
 	values := make([][]byte, len(formats))
@@ -84,10 +84,12 @@ func (c *counter) countRows(field string, rows []byte) error {
 func (c *counter) countColumns(frame []byte) error {
 	columns := make([][]byte, 2)
 	jsonscan.Lookup(frame, []string{studentColumn, "skill"}, columns)
-	if err := c.addAnswers(max(jsonscan.Len(columns[0]), jsonscan.Len(columns[1]))); err != nil {
+	students, skills := columns[0], columns[1]
+	rows := max(jsonscan.Len(students), jsonscan.Len(skills))
+	if err := c.addAnswers(rows); err != nil {
 		return err
 	}
-	for _, student := range jsonscan.Elements(columns[0]) {
+	for _, student := range jsonscan.Elements(students) {
 		if err := c.addStudent(jsonscan.Text(student)); err != nil {
 			return err
 		}
@@ -98,27 +100,36 @@ func (c *counter) countColumns(frame []byte) error {
 // countSplit counts a dataframe_split.
 func (c *counter) countSplit(frame []byte) error {
 	columns, data := SplitFrame(frame)
-	at := -1
+	studentIndex := -1
 	for k, name := range jsonscan.Elements(columns) {
 		if string(jsonscan.Text(name)) == studentColumn {
-			at = k
+			studentIndex = k
 			break
 		}
 	}
+
 	for _, row := range jsonscan.Elements(data) {
 		if err := c.addAnswers(1); err != nil {
 			return err
 		}
-		for k, cell := range jsonscan.Elements(row) {
-			if k == at {
-				if err := c.addStudent(jsonscan.Text(cell)); err != nil {
-					return err
-				}
-			}
-			if k >= at {
-				break
+		if studentIndex < 0 {
+			continue
+		}
+		if student, ok := elementAt(row, studentIndex); ok {
+			if err := c.addStudent(jsonscan.Text(student)); err != nil {
+				return err
 			}
 		}
 	}
 	return nil
+}
+
+// elementAt returns the element of a JSON list at an index. ok is false if the list is too short.
+func elementAt(list []byte, index int) (element []byte, ok bool) {
+	for k, element := range jsonscan.Elements(list) {
+		if k == index {
+			return element, true
+		}
+	}
+	return nil, false
 }

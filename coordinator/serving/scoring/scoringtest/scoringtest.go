@@ -24,8 +24,9 @@ func (r Request) Body(size int) string {
 	if !numbered {
 		return r.head + strings.Repeat(r.unit, size/len(r.unit)) + r.tail
 	}
+	reserve := 2*len(r.unit) + 10 // room for the last unit and its number
 	var units strings.Builder
-	for k := 0; units.Len() < size-2*len(r.unit)-10; k++ {
+	for k := 0; units.Len() < size-reserve; k++ {
 		units.WriteString(before + strconv.Itoa(k) + after)
 	}
 	return r.head + units.String() + r.tail
