@@ -98,7 +98,7 @@ func (f *file) readPage(id uint64) ([]byte, error) {
 		return nil, err
 	}
 	if uint64At(page, 0) != id {
-		return nil, corruption("page %d has the id %d", id, uint64At(page, 0))
+		return nil, corruption("the header of page %d has the wrong page id %d", id, uint64At(page, 0))
 	}
 	overflow := uint32At(page, 12)
 	if overflow == 0 {

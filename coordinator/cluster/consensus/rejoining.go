@@ -19,7 +19,7 @@ var errVoteWithheld = errors.New("this member is still copying the log")
 // survives a restart. Early log entries may list the member as the only voter, so it could otherwise elect itself.
 func (n *Node) WithholdVote(index uint64) error {
 	if err := n.cluster.stable.SetUint64([]byte(keyRejoined), index); err != nil {
-		return fmt.Errorf("store the index to catch up with: %w", err)
+		return fmt.Errorf("store the log index that this member must reach before it votes: %w", err)
 	}
 	n.rejoined.Store(index)
 	return nil

@@ -68,7 +68,7 @@ func (n *Node) replaceSnapshot(corrupt raft.SnapshotMeta) error {
 		return fmt.Errorf("take a snapshot: %w", err)
 	}
 	if n.snapshots.newestMeta().ID == corrupt.ID {
-		return fmt.Errorf("no other snapshot includes Raft log entry %d", corrupt.Index)
+		return fmt.Errorf("cannot replace the corrupt snapshot: no other snapshot includes Raft log entry %d", corrupt.Index)
 	}
 	return os.RemoveAll(filepath.Join(n.dir, snapshotDir, corrupt.ID))
 }

@@ -62,7 +62,7 @@ func openStore(path string, keys *atrest.Keyring) (*store, error) {
 		return tx.Put(bucketConf, []byte(keyEncrypted), []byte{1})
 	})
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("make %s: %w", path, err), db.Close())
+		return nil, errors.Join(fmt.Errorf("initialize %s: %w", path, err), db.Close())
 	}
 	return &store{path: path, keys: keys, db: db, corrupt: make(chan error, 1)}, nil
 }

@@ -33,7 +33,7 @@ func openStores(c Config) (stores, error) {
 		return stores{mem, mem, raft.NewInmemSnapshotStore(), nil}, nil
 	}
 	if err := durable.MakeDir(filepath.Join(c.Dir, snapshotDir)); err != nil {
-		return stores{}, fmt.Errorf("make raft folder: %w", err)
+		return stores{}, fmt.Errorf("create Raft directory: %w", err)
 	}
 	log, err := openStore(filepath.Join(c.Dir, logFile), c.Keys)
 	if err != nil {

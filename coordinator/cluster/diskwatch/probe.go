@@ -34,7 +34,7 @@ func OpenProbe(dirs ...string) (Probe, error) {
 			}
 		}
 		if err != nil && !errors.Is(err, syscall.ENOSPC) { // a coordinator with a full disk must still start
-			return nil, errors.Join(fmt.Errorf("create a file that tests the disk: %w", err), p.Close())
+			return nil, errors.Join(fmt.Errorf("create disk probe file: %w", err), p.Close())
 		}
 	}
 	return p, nil

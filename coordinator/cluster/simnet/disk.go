@@ -10,7 +10,7 @@ import (
 )
 
 // errPowerCut is returned for the writes that a power cut drops.
-var errPowerCut = errors.New("the power is off")
+var errPowerCut = errors.New("simulated power failure")
 
 // Disk is a host's simulated disk, which holds the Raft log. Writes, which include the sync, can be made slow, stalled
 // or failing. Reads take no time, because the newest entries are in memory. Its methods are safe for concurrent use.

@@ -22,7 +22,7 @@ var (
 	// ErrReset means that a stream was broken by a cut or closed by the other end.
 	ErrReset = errors.New("simnet: connection reset")
 	// ErrLost means that a Raft message got no response in time.
-	ErrLost = errors.New("simnet: no answer")
+	ErrLost = errors.New("simnet: no response")
 )
 
 // link is the state of the connection between two hosts.

@@ -19,7 +19,7 @@ func (t *tx) alert(id string) *wire.Alert {
 func (t *tx) putAlerts(c wire.PutAlerts) (string, *wire.Error) {
 	for _, a := range c.Alerts {
 		if a.ID == "" || a.Rule == "" || a.Since == 0 {
-			return "", refuseWith(wire.CodeInvalid, "an incident needs an id, a rule and a beginning")
+			return "", refuseWith(wire.CodeInvalid, "an incident needs an id, a rule and a start time")
 		}
 		t.putAlert(a)
 	}

@@ -45,7 +45,7 @@ func attemptLog(txn *memdb.Txn) wire.AttemptLog {
 func (t *tx) appendAttempts(c wire.AppendAttempts) (string, *wire.Error) {
 	for k, a := range c.Attempts {
 		if a.ID == "" || a.Student == "" || a.Skill == "" {
-			return "", refuseWith(wire.CodeInvalid, "attempts[%d]: an id, a student and a skill are needed", k)
+			return "", refuseWith(wire.CodeInvalid, "attempts[%d] needs an id, a student and a skill", k)
 		}
 	}
 
@@ -54,7 +54,7 @@ func (t *tx) appendAttempts(c wire.AppendAttempts) (string, *wire.Error) {
 	rest := c.Attempts
 	for k, size := range c.Requests {
 		if size < 0 || size > len(rest) {
-			return "", refuseWith(wire.CodeInvalid, "requests of more than %d attempts", len(c.Attempts))
+			return "", refuseWith(wire.CodeInvalid, "the request sizes are negative or add up to more than the command's %d attempts", len(c.Attempts))
 		}
 		request := rest[:size]
 		rest = rest[size:]
@@ -172,9 +172,9 @@ func (t *tx) sealAttempts(c wire.SealAttempts) (string, *wire.Error) {
 	log := attemptLog(t.Txn)
 	switch {
 	case segment.First != log.Sealed+1:
-		return "", refuseWith(wire.CodeConflict, "the log is sealed up to %d: a segment from %d does not follow", log.Sealed, segment.First)
+		return "", refuseWith(wire.CodeConflict, "the attempt log is sealed up to position %d, so the next segment cannot start at %d", log.Sealed, segment.First)
 	case segment.Last < segment.First || segment.Last > log.Last:
-		return "", refuseWith(wire.CodeInvalid, "a segment from %d to %d; the log ends at %d", segment.First, segment.Last, log.Last)
+		return "", refuseWith(wire.CodeInvalid, "the segment from position %d to %d is empty or exceeds the attempt log, which ends at %d", segment.First, segment.Last, log.Last)
 	case segment.Hash == "":
 		return "", refuseWith(wire.CodeInvalid, "a segment needs the hash of its blob")
 	}

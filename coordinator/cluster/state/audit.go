@@ -23,7 +23,7 @@ func (t *tx) putAudit(c wire.PutAudit) (string, *wire.Error) {
 		return "", nil
 	}
 	if c.Coordinator == "" || c.Head.Seq == 0 || c.Head.Hash == "" {
-		return "", refuseWith(wire.CodeInvalid, "the head of an audit trail needs a coordinator, a line and its hash")
+		return "", refuseWith(wire.CodeInvalid, "the head of an audit trail needs a coordinator, a line number and that line's hash")
 	}
 
 	next := wire.AuditTrail{Coordinator: c.Coordinator, Cluster: c.Cluster}
@@ -34,7 +34,7 @@ func (t *tx) putAudit(c wire.PutAudit) (string, *wire.Error) {
 	followsStoredHead := c.After == next.Head.Seq
 	isValidMove := c.Lost || c.Head.Seq > next.Head.Seq // the head may move back only if lines were lost
 	if !followsStoredHead || !isValidMove {
-		return "", refuseWith(wire.CodeConflict, "the audit trail of %s reaches line %d already", c.Coordinator, next.Head.Seq)
+		return "", refuseWith(wire.CodeConflict, "the new head of the audit trail of %s does not follow the recorded head, which is line %d", c.Coordinator, next.Head.Seq)
 	}
 
 	if c.Lost && next.Head.Seq > 0 {
@@ -51,7 +51,7 @@ func (t *tx) putAudit(c wire.PutAudit) (string, *wire.Error) {
 func (t *tx) noteRemovedLines(c wire.PutAudit) (string, *wire.Error) {
 	old := firstRecord[wire.AuditTrail](t.Txn, tableAudit, "id", c.Coordinator)
 	if old == nil || old.Cluster != c.Cluster || c.Removed.Seq > old.Head.Seq {
-		return "", refuseWith(wire.CodeConflict, "the cluster does not know line %d of the audit trail of %s", c.Removed.Seq, c.Coordinator)
+		return "", refuseWith(wire.CodeConflict, "the cluster has no record of line %d of the audit trail of %s", c.Removed.Seq, c.Coordinator)
 	}
 	next := *old
 	next.Removed = c.Removed

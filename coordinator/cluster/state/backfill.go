@@ -113,11 +113,11 @@ func (t *tx) stepBackfill(c wire.StepBackfill) (string, *wire.Error) {
 	hasEndedRuns := len(b.Active) != len(old.Active)
 	if startsRun {
 		if b.Next != c.At || len(b.Active) >= b.Parallel {
-			return "", refuseWith(wire.CodeConflict, "backfill %s: the run for %d can't start", b.ID, c.At)
+			return "", refuseWith(wire.CodeConflict, "backfill %s cannot start the run for time %d: it is not the next run, or too many runs are active", b.ID, c.At)
 		}
 		t.advanceBackfill(&b, c)
 	} else if !hasEndedRuns {
-		return "", refuseWith(wire.CodeConflict, "backfill %s: no run has ended", b.ID)
+		return "", refuseWith(wire.CodeConflict, "backfill %s has nothing to update: no run has ended", b.ID)
 	}
 	t.concludeBackfill(&b)
 	t.setBackfill(b, noChange)

@@ -19,13 +19,13 @@ func (t *tx) moveReplica(c wire.MoveReplica) (string, *wire.Error) {
 	tasks := t.tasks(task.Job, task.Stage)
 	switch {
 	case t.stage(task.Job, task.Stage).Kind != stagekind.Serve:
-		return "", refuseWith(wire.CodeInvalid, "task %s is no replica of a model", task.ID)
+		return "", refuseWith(wire.CodeInvalid, "task %s is not a replica of a model", task.ID)
 	case task.Replaces != "":
-		return "", refuseWith(wire.CodeConflict, "replica %s is to take the place of %s first", task.ID, task.Replaces)
+		return "", refuseWith(wire.CodeConflict, "replica %s cannot be moved until it has replaced replica %s", task.ID, task.Replaces)
 	case successorOf(tasks, task.ID) != nil:
-		return "", refuseWith(wire.CodeConflict, "replica %s has a successor already", task.ID)
+		return "", refuseWith(wire.CodeConflict, "replica %s is already being moved to another node", task.ID)
 	case task.Node == c.Node:
-		return "", refuseWith(wire.CodeInvalid, "replica %s is on node %s already", task.ID, c.Node)
+		return "", refuseWith(wire.CodeInvalid, "replica %s is already on node %s", task.ID, c.Node)
 	}
 
 	successor := t.newTask(task.Job, task.Stage, nextFreeIndex(tasks, 0))

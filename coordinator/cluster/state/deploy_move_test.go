@@ -27,7 +27,7 @@ func TestAReplicaMovesWithoutAGap(t *testing.T) {
 	id, token := l.serve(1)
 	l.move(all(1)...)
 	old := l.task(id)
-	l.declined(wire.CmdMoveReplica, moveTo(old, "a"), wire.CodeInvalid, "is on node a already")
+	l.declined(wire.CmdMoveReplica, moveTo(old, "a"), wire.CodeInvalid, "is already on node a")
 	l.declined(wire.CmdMoveReplica, moveTo(old, "c"), wire.CodeConflict, "node c is not ready")
 	if n := len(l.replicas(1)); n != 2 {
 		t.Fatalf("a refused move left %d tasks, want 2", n)
@@ -37,8 +37,8 @@ func TestAReplicaMovesWithoutAGap(t *testing.T) {
 	if next.Node != "b" || next.Replaces != id || next.Status != wire.Running || l.task(id).Node != "a" {
 		t.Errorf("the new replica is %+v, the old one %+v", next, l.task(id))
 	}
-	l.declined(wire.CmdMoveReplica, moveTo(old, "b"), wire.CodeConflict, "has a successor already")
-	l.declined(wire.CmdMoveReplica, moveTo(next, "a"), wire.CodeConflict, "is to take the place of")
+	l.declined(wire.CmdMoveReplica, moveTo(old, "b"), wire.CodeConflict, "is already being moved")
+	l.declined(wire.CmdMoveReplica, moveTo(next, "a"), wire.CodeConflict, "cannot be moved until it has replaced")
 	l.must(wire.CmdTaskReady, wire.TaskReady{Task: next.ID, Token: next.Token, Addr: "b:1"})
 	d := l.deployment()
 	row := state.DeploymentView(l.s.Read(), nil, &d).Versions[0]

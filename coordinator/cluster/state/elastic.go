@@ -14,7 +14,7 @@ func (t *tx) formRound(c wire.FormRound) (string, *wire.Error) {
 	case s == nil:
 		return "", refuseWith(wire.CodeNotFound, "no stage %s in job %s", c.Stage, c.Job)
 	case s.Run != jobfile.Elastic || s.Status.Final():
-		return "", refuseWith(wire.CodeConflict, "stage %s/%s is %s, runs as %s: it has no next round", s.Job, s.Name, s.Status, s.Run)
+		return "", refuseWith(wire.CodeConflict, "stage %s/%s cannot start a round, because it is not an unfinished elastic stage (status %s, run mode %s)", s.Job, s.Name, s.Status, s.Run)
 	case s.Round != c.After:
 		return "", refuseWith(wire.CodeConflict, "stage %s/%s is in round %d, not %d", s.Job, s.Name, s.Round, c.After)
 	}
@@ -26,7 +26,7 @@ func (t *tx) formRound(c wire.FormRound) (string, *wire.Error) {
 			return "", refused
 		}
 		if task.Job != s.Job || task.Stage != s.Name {
-			return "", refuseWith(wire.CodeInvalid, "task %s is none of stage %s/%s", task.ID, s.Job, s.Name)
+			return "", refuseWith(wire.CodeInvalid, "task %s does not belong to stage %s/%s", task.ID, s.Job, s.Name)
 		}
 		member := wire.Member{Task: task.ID, Token: task.Token, Node: task.Node, Addr: t.node(task.Node).Addr}
 		round.Members = append(round.Members, member)
@@ -60,7 +60,7 @@ func (t *tx) nextRound(s *wire.Stage, c wire.FormRound) wire.Round {
 // themselves after a training step.
 func (t *tx) recallTasks(c wire.RecallTasks) (string, *wire.Error) {
 	if c.Reason == "" {
-		return "", refuseWith(wire.CodeInvalid, "a task is recalled for a reason")
+		return "", refuseWith(wire.CodeInvalid, "recalling tasks requires a reason")
 	}
 	recalled := t.markRecalled(c.Tasks, c.Reason)
 	if recalled == 0 {

@@ -115,7 +115,7 @@ func (t *tx) eraseVersion(l wire.LearnedVersion) *wire.Error {
 	}
 	if l.DropWeights {
 		if why := versionInUse(t.Txn, v); why != "" {
-			return refuseWith(wire.CodeConflict, "%s@%d %s", v.Model, v.Version, why)
+			return refuseWith(wire.CodeConflict, "cannot drop the weights of %s@%d, because it %s", v.Model, v.Version, why)
 		}
 		changed.Weights = ""
 	}
@@ -200,7 +200,7 @@ func (t *tx) replaceHashes(replaced map[string]string) {
 			}
 			changed := table.newRecord()
 			if err := json.Unmarshal(text, changed); err != nil {
-				panic(fmt.Sprintf("state: %s with other hashes: %v", name, err)) // impossible, since hashes occur only in strings
+				panic(fmt.Sprintf("state: decode a record of table %s after replacing its hashes: %v", name, err)) // impossible, since hashes occur only in strings
 			}
 			t.remove(name, record)
 			if keepReplaced(changed) {

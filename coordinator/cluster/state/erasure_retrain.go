@@ -13,10 +13,10 @@ func (t *tx) retrainModel(c wire.RetrainModel) (string, *wire.Error) {
 	case v == nil:
 		return "", refuseUnknownVersion(c.Model, c.Version)
 	case v.Remaining == nil || v.ModifyIndex != c.CheckIndex:
-		return "", refuseWith(wire.CodeConflict, "the remaining data of version %d of model %s have changed", c.Version, c.Model)
+		return "", refuseWith(wire.CodeConflict, "the remaining training data of version %d of model %s has changed", c.Version, c.Model)
 	}
 	if open := retrainingJob(t, c.Model); open != "" {
-		return "", refuseWith(wire.CodeConflict, "job %s trains model %s again already", open, c.Model)
+		return "", refuseWith(wire.CodeConflict, "job %s is already retraining model %s", open, c.Model)
 	}
 	id, err := t.newJob(c.Job, c.Stages)
 	if err != nil {

@@ -19,7 +19,7 @@ func (t *tx) forgetStudents(c wire.ForgetStudents) (string, *wire.Error) {
 	var added []*wire.ForgottenStudent
 	for k, s := range c.Students {
 		if s.ID == "" || len(s.Salt) == 0 {
-			return "", refuseWith(wire.CodeInvalid, "students[%d]: a salt and the hash of an id are needed", k)
+			return "", refuseWith(wire.CodeInvalid, "students[%d] needs a salt and a hashed student id", k)
 		}
 		if firstRecord[wire.ForgottenStudent](t.Txn, tableForgotten, "id", s.ID) != nil {
 			continue

@@ -35,9 +35,9 @@ func (t *tx) putQuestions(c wire.PutQuestions) (string, *wire.Error) {
 	hasData := c.Blob != "" || c.Counts != ""
 	switch {
 	case old == nil || old.ModifyIndex != c.CheckIndex:
-		return "", refuseWith(wire.CodeConflict, "the sums of the questions of %s@%d have changed", c.Model, c.Version)
+		return "", refuseWith(wire.CodeConflict, "the item sums of %s@%d have changed", c.Model, c.Version)
 	case !hasData || c.Position <= old.Position || c.Position > log.Sealed:
-		return "", refuseWith(wire.CodeInvalid, "sums of questions up to %d; they reach %d, and the log is sealed up to %d", c.Position, old.Position, log.Sealed)
+		return "", refuseWith(wire.CodeInvalid, "cannot advance the item sums to log position %d: the update needs a blob, and a position after %d (stored) and at most %d (sealed)", c.Position, old.Position, log.Sealed)
 	case c.Bases != "" && t.level() < featurelevel.Scale:
 		return "", refuseWith(wire.CodeInvalid, "item statistics in several blobs need feature level %d", featurelevel.Scale)
 	}

@@ -35,7 +35,7 @@ func (t *tx) closeFan(c wire.CloseFanOut) (string, *wire.Error) {
 	case j == nil || s == nil:
 		return "", refuseWith(wire.CodeNotFound, "no stage %s in job %q", c.Stage, c.Job)
 	case !s.Fan:
-		return "", refuseWith(wire.CodeInvalid, "stage %s of job %s is no fan", s.Name, j.ID)
+		return "", refuseWith(wire.CodeInvalid, "stage %s of job %s is not a fan-out stage", s.Name, j.ID)
 	case j.Status.Final():
 		return "", refuseWith(wire.CodeConflict, "job %s is %s", j.ID, j.Status)
 	case s.Closed:
@@ -43,14 +43,14 @@ func (t *tx) closeFan(c wire.CloseFanOut) (string, *wire.Error) {
 	}
 	for _, part := range t.parts(j.ID, s.Name) {
 		if !part.Status.Final() {
-			return "", refuseWith(wire.CodeConflict, "stage %s, a part of %s, is %s", part.Name, s.Name, part.Status)
+			return "", refuseWith(wire.CodeConflict, "cannot close the fan-out stage yet: part %s of %s is still %s", part.Name, s.Name, part.Status)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Inputs)) {
 		producerName, _, isStageOutput := strings.Cut(c.Inputs[name], "/")
 		producer := t.stage(j.ID, producerName)
 		if !isStageOutput || producer == nil || producer.Status != wire.Done {
-			return "", refuseWith(wire.CodeConflict, "input %s of stage %s is %q, of no stage that is done", name, s.Name, c.Inputs[name])
+			return "", refuseWith(wire.CodeConflict, "input %s of stage %s is %q, which is not the output of a completed stage", name, s.Name, c.Inputs[name])
 		}
 	}
 
@@ -72,7 +72,7 @@ func (t *tx) withoutExisting(job string, stages []wire.Stage) []wire.Stage {
 func (t *tx) checkFansOpen(job string, stages []wire.Stage) *wire.Error {
 	for _, s := range stages {
 		if parent := t.stage(job, s.Of); parent != nil && parent.Closed {
-			return refuseWith(wire.CodeConflict, "stage %s is closed: it takes no part %s", parent.Name, s.Name)
+			return refuseWith(wire.CodeConflict, "fan-out stage %s is closed, so the part %s cannot be added", parent.Name, s.Name)
 		}
 	}
 	return nil

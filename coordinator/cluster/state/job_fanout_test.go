@@ -91,18 +91,18 @@ func TestAFanWaitsForItsPartsAndTakesTheirResults(t *testing.T) {
 	l := study(t)
 	l.restored()
 	free := wire.Assign{Placements: []wire.Placement{on("j/fan/0", "a")}}
-	l.refusedFor(wire.CmdAssign, free, "can't start")
+	l.refusedFor(wire.CmdAssign, free, "cannot start")
 	l.add(partOf("fan", "fan.0", "first"), partOf("fan", "fan.1", "first"))
 	l.add(partOf("fan", "fan.1", "first"))
 	l.end("j/fan.0/0", "")
 	closing := wire.CloseFanOut{Job: "j", Stage: "fan", Inputs: map[string]string{"fan.0": "fan.0/out"}}
-	l.refusedFor(wire.CmdCloseFan, closing, "fan.1, a part of fan, is pending")
+	l.refusedFor(wire.CmdCloseFan, closing, "part fan.1 of fan is still pending")
 	l.end("j/fan.1/0", "diverged")
 	if s := l.stage("fan.1"); s.Status != wire.Failed || l.job("j").Status != wire.Running {
 		t.Errorf("the part is %s, the job %s: %s", s.Status, l.job("j").Status, l.job("j").Reason)
 	}
-	l.refusedFor(wire.CmdCloseFan, wire.CloseFanOut{Job: "j", Stage: "fan", Inputs: map[string]string{"x": "fan.1/out"}}, "no stage that is done")
-	l.refusedFor(wire.CmdCloseFan, wire.CloseFanOut{Job: "j", Stage: "last"}, "no fan")
+	l.refusedFor(wire.CmdCloseFan, wire.CloseFanOut{Job: "j", Stage: "fan", Inputs: map[string]string{"x": "fan.1/out"}}, "not the output of a completed stage")
+	l.refusedFor(wire.CmdCloseFan, wire.CloseFanOut{Job: "j", Stage: "last"}, "not a fan-out stage")
 	l.refusedFor(wire.CmdCloseFan, wire.CloseFanOut{Job: "j", Stage: "nowhere"}, "no stage nowhere")
 	l.restored()
 	if n := len(l.s.Read().Fans("j")); n != 1 {
@@ -165,7 +165,7 @@ func TestAStudyThatWasStoppedGoesOnWhereItWas(t *testing.T) {
 	if s := l.stage("fan"); s.Closed || len(s.Inputs) != 0 || len(l.s.Read().Fans("j")) != 1 {
 		t.Errorf("the fan is not open again: %+v", s)
 	}
-	l.refusedFor(wire.CmdAssign, wire.Assign{Placements: []wire.Placement{on("j/fan/0", "a")}}, "can't start")
+	l.refusedFor(wire.CmdAssign, wire.Assign{Placements: []wire.Placement{on("j/fan/0", "a")}}, "cannot start")
 }
 
 func TestAStudyThatIsAskedForAgainTakesWhatItsTrialsCameTo(t *testing.T) {

@@ -28,7 +28,7 @@ func journalOf(txn *memdb.Txn, name string) wire.Journal {
 // appendJournal appends entries to a journal's tail.
 func (t *tx) appendJournal(c wire.AppendJournal) (string, *wire.Error) {
 	if c.Journal == "" || len(c.Entries) == 0 {
-		return "", refuseWith(wire.CodeInvalid, "a journal and an entry are needed")
+		return "", refuseWith(wire.CodeInvalid, "appending to a journal requires the journal's name and an entry")
 	}
 	j := journalOf(t.Txn, c.Journal)
 	for _, e := range c.Entries {
@@ -48,7 +48,7 @@ func (t *tx) sealJournal(c wire.SealJournal) (string, *wire.Error) {
 		return "", refuseWith(wire.CodeConflict, "journal %s has revision %d, not %d", j.Name, j.Revision, c.Revision)
 	}
 	if s.Records == "" || s.Last < s.First || s.Last > j.Last {
-		return "", refuseWith(wire.CodeInvalid, "a segment %q from %d to %d; journal %s ends at %d", s.Records, s.First, s.Last, j.Name, j.Last)
+		return "", refuseWith(wire.CodeInvalid, "segment %q with entries %d to %d is invalid: it needs a blob and a range within journal %s, which ends at entry %d", s.Records, s.First, s.Last, j.Name, j.Last)
 	}
 
 	if s.First == j.Sealed+1 {
@@ -77,7 +77,7 @@ func (t *tx) replaceSegments(j *wire.Journal, s wire.JournalSegment) *wire.Error
 	first := slices.IndexFunc(j.Segments, func(old wire.JournalSegment) bool { return old.First == s.First })
 	last := slices.IndexFunc(j.Segments, func(old wire.JournalSegment) bool { return old.Last == s.Last })
 	if first < 0 || last < 0 {
-		return refuseWith(wire.CodeInvalid, "journal %s has no segments from %d to %d", j.Name, s.First, s.Last)
+		return refuseWith(wire.CodeInvalid, "journal %s has no segments that cover exactly the entries %d to %d", j.Name, s.First, s.Last)
 	}
 	t.supersede(j.Segments[first : last+1])
 	j.Segments = slices.Replace(slices.Clone(j.Segments), first, last+1, s)

@@ -30,14 +30,14 @@ func TestSegmentsOfAJournalHaveNoGapsAndOneWriter(t *testing.T) {
 	if l.s.Read().Empty() {
 		t.Error("a backup could be restored over the journal")
 	}
-	l.declined(wire.CmdSealJournal, seal(0, 2, 3), wire.CodeInvalid, "no segments from 2 to 3")
-	l.declined(wire.CmdSealJournal, seal(0, 1, 7), wire.CodeInvalid, "ends at 6")
+	l.declined(wire.CmdSealJournal, seal(0, 2, 3), wire.CodeInvalid, "no segments that cover exactly the entries 2 to 3")
+	l.declined(wire.CmdSealJournal, seal(0, 1, 7), wire.CodeInvalid, "ends at entry 6")
 	l.must(wire.CmdSealJournal, seal(0, 1, 2))
 	l.declined(wire.CmdSealJournal, seal(0, 1, 2), wire.CodeConflict, "revision 1, not 0")
 	l.must(wire.CmdSealJournal, seal(1, 3, 4))
 	l.must(wire.CmdSealJournal, seal(2, 5, 5))
 	before := l.s.Read()
-	l.declined(wire.CmdSealJournal, seal(3, 1, 3), wire.CodeInvalid, "no segments from 1 to 3")
+	l.declined(wire.CmdSealJournal, seal(3, 1, 3), wire.CodeInvalid, "no segments that cover exactly the entries 1 to 3")
 	l.must(wire.CmdSealJournal, seal(3, 1, 4))
 	var needed []string
 	for _, r := range l.s.Read().References() {

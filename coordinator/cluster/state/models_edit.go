@@ -14,10 +14,10 @@ import (
 func (t *tx) putKey(c wire.PutKey) (string, *wire.Error) {
 	key := c.Key
 	if len(key.Public) != ed25519.PublicKeySize || key.ID != wire.KeyID(key.Public) {
-		return "", refuseWith(wire.CodeInvalid, "key %q is not the id of an ed25519 key", key.ID)
+		return "", refuseWith(wire.CodeInvalid, "signing key %q is not an ed25519 public key, or does not match its id", key.ID)
 	}
 	if firstRecord[wire.SigningKey](t.Txn, tableKeys, "id", key.ID) != nil {
-		return "", refuseWith(wire.CodeConflict, "key %s is known", key.ID)
+		return "", refuseWith(wire.CodeConflict, "signing key %s is already registered", key.ID)
 	}
 	key.CreateIndex = t.index
 	key.ModifyIndex = t.index

@@ -72,7 +72,7 @@ func (t *tx) renameModel(c wire.RenameModel) (string, *wire.Error) {
 
 // deleteModel deletes a model into which no pipeline has registered, with its versions and history.
 func (t *tx) deleteModel(c wire.DeleteModel) (string, *wire.Error) {
-	m, err := t.checkUntrained(c.Model, "deleted as a whole: its history stays, and its versions are deleted one by one")
+	m, err := t.checkUntrained(c.Model, "deleted as a whole: delete its versions individually")
 	if err != nil {
 		return "", err
 	}
@@ -146,7 +146,7 @@ func checkTags(tags map[string]string) *wire.Error {
 		size += len(key) + len(value)
 	}
 	if size > maxTagBytes {
-		return refuseWith(wire.CodeInvalid, "the tags of a model or version have at most %d bytes together, these would have %d", maxTagBytes, size)
+		return refuseWith(wire.CodeInvalid, "the tags of a model or version may total at most %d bytes, but these would total %d", maxTagBytes, size)
 	}
 	return nil
 }

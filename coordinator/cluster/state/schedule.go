@@ -111,7 +111,7 @@ func (t *tx) fireSchedule(c wire.FireSchedule) (string, *wire.Error) {
 		return "", err
 	}
 	if s.Paused || c.At == 0 || s.Next != c.At {
-		return "", refuseWith(wire.CodeConflict, "schedule %s has no firing for %d to settle", s.Name, c.At)
+		return "", refuseWith(wire.CodeConflict, "schedule %s is paused, or its next run is not at time %d", s.Name, c.At)
 	}
 
 	// After the clock was set back, the leader moves the next run to an earlier time without deciding on any run.
@@ -126,7 +126,7 @@ func (t *tx) fireSchedule(c wire.FireSchedule) (string, *wire.Error) {
 
 	advances := c.Next == 0 || c.Next > c.At // 0 means that there is no further run
 	if len(c.Firings) == 0 || !advances {
-		return "", refuseWith(wire.CodeInvalid, "schedule %s: %d firings from %d to %d", s.Name, len(c.Firings), c.At, c.Next)
+		return "", refuseWith(wire.CodeInvalid, "schedule %s: an update needs at least one run and must advance the next run time (got %d runs, and times %d to %d)", s.Name, len(c.Firings), c.At, c.Next)
 	}
 	t.setSchedule(*s, func(s *wire.Schedule) {
 		s.Next = c.Next
@@ -169,7 +169,7 @@ func (t *tx) startRun(c wire.StartRun) (string, *wire.Error) {
 		return "", err
 	}
 	if len(s.Waiting) == 0 || s.Waiting[0].At != c.At || s.Waiting[0].By != c.By {
-		return "", refuseWith(wire.CodeConflict, "schedule %s: the run for %d is not the next that waits", s.Name, c.At)
+		return "", refuseWith(wire.CodeConflict, "schedule %s: the run for time %d is not first in the queue", s.Name, c.At)
 	}
 	run := s.Waiting[0]
 	if s.Paused && run.By != wire.ByTrigger {
@@ -271,7 +271,7 @@ func (t *tx) warnJob(c wire.WarnJob) (string, *wire.Error) {
 	case j == nil:
 		return "", refuseWith(wire.CodeNotFound, "no job %s", c.Job)
 	case j.Status.Final() || j.Warning == c.Warning:
-		return "", refuseWith(wire.CodeConflict, "job %s is %s, its warning %q", j.ID, j.Status, j.Warning)
+		return "", refuseWith(wire.CodeConflict, "job %s has finished or already has this warning (status %s, warning %q)", j.ID, j.Status, j.Warning)
 	}
 	t.setJob(*j, func(j *wire.Job) { j.Warning = c.Warning })
 	return j.ID, nil

@@ -189,7 +189,7 @@ func (t *tx) loadRecords(decoder *json.Decoder) error {
 		}
 		if line.End {
 			if line.Count != count {
-				return fmt.Errorf("%w: %d records, its end says %d", ErrSnapshot, count, line.Count)
+				return fmt.Errorf("%w: it has %d records, but its last line says %d", ErrSnapshot, count, line.Count)
 			}
 			return nil
 		}

@@ -36,7 +36,7 @@ func resultKey(s *wire.Stage, inputs map[string]string) string {
 	}{Kind: s.Kind, Version: s.Version, Settings: s.Settings, Plan: s.Plan, Inputs: inputs}
 	text, err := json.Marshal(identity)
 	if err != nil {
-		panic(fmt.Sprintf("state: key of stage %s: %v", s.Name, err)) // impossible, since the settings were decoded from JSON
+		panic(fmt.Sprintf("state: encode the cache key of stage %s: %v", s.Name, err)) // impossible, since the settings were decoded from JSON
 	}
 	sum := sha256.Sum256(text)
 	return hex.EncodeToString(sum[:])

@@ -116,7 +116,7 @@ func wakesLeader(command wire.Number) bool {
 }
 
 // refuseWith returns the error with which a command is rejected. If the command has a request ID, the message becomes
-// part of the state and of its hash, so rewording it needs a new feature level; see DESIGN.md.
+// part of the state and of its hash, so it must not change. service.Refusal rewords such messages for users.
 func refuseWith(code wire.Code, format string, args ...any) *wire.Error {
 	return &wire.Error{Code: code, Message: fmt.Sprintf(format, args...)}
 }

@@ -19,7 +19,7 @@ func TaskID(job, stage string, index int) string { return fmt.Sprintf("%s/%s/%d"
 // are still valid, and rejects the command only if none is.
 func (t *tx) assign(c wire.Assign) (string, *wire.Error) {
 	if len(c.Placements) == 0 {
-		return "", refuseWith(wire.CodeInvalid, "no placements")
+		return "", refuseWith(wire.CodeInvalid, "an assignment needs at least one placement")
 	}
 	placed := 0
 	var lastErr *wire.Error
@@ -77,21 +77,21 @@ func (t *tx) assignTask(p wire.Placement, gang bool) *wire.Error {
 	case n == nil || !n.Usable() || n.Session != p.Session:
 		return refuseWith(wire.CodeConflict, "node %s is not ready under session %s", p.Node, p.Session)
 	case p.Granted.Cores < 0 || p.Granted.MemoryMB < 0:
-		return refuseWith(wire.CodeInvalid, "task %s is granted %+v", task.ID, p.Granted)
+		return refuseWith(wire.CodeInvalid, "task %s cannot be granted negative resources: %+v", task.ID, p.Granted)
 	}
 
 	s := t.stage(task.Job, task.Stage)
 	stageIsGang := s.Run == jobfile.Gang
 	if s.Waits > 0 || stageIsGang != gang {
-		return refuseWith(wire.CodeConflict, "stage %s/%s can't start (waits for %d stages, runs as %s)", s.Job, s.Name, s.Waits, s.Run)
+		return refuseWith(wire.CodeConflict, "stage %s/%s cannot start: it still waits for %d stages, or the placement does not match its run mode %s", s.Job, s.Name, s.Waits, s.Run)
 	}
 	if stagekind.Of(s.Kind).NeedsPermission && !n.Exec {
-		return refuseWith(wire.CodeConflict, "node %s allows no exec stages, so not %s/%s", n.ID, s.Job, s.Name)
+		return refuseWith(wire.CodeConflict, "node %s allows no exec stages, so it cannot run stage %s/%s", n.ID, s.Job, s.Name)
 	}
 	running := listRecords[wire.Task](nil, t.Txn, tableTasks, "node", n.ID)
 	free := Free(n, running)
 	if !free.Covers(p.Granted) {
-		return refuseWith(wire.CodeConflict, "node %s has %+v free, task %s needs %+v", n.ID, free, task.ID, p.Granted)
+		return refuseWith(wire.CodeConflict, "node %s has only %+v free, but task %s needs %+v", n.ID, free, task.ID, p.Granted)
 	}
 
 	t.setTask(*task, func(task *wire.Task) {
@@ -133,13 +133,13 @@ func (t *tx) formGang(placements []wire.Placement) *wire.Error {
 
 	for _, task := range t.tasks(s.Job, s.Name) {
 		if task.Token != t.index { // this command did not assign the task
-			return refuseWith(wire.CodeConflict, "a gang starts whole: task %s has no place", task.ID)
+			return refuseWith(wire.CodeConflict, "all tasks of a gang must start together, but task %s has no placement", task.ID)
 		}
 		member := wire.Member{Task: task.ID, Node: task.Node, Addr: t.node(task.Node).Addr}
 		round.Members = append(round.Members, member)
 	}
 	if len(round.Members) != len(placements) {
-		return refuseWith(wire.CodeInvalid, "a gang is of one stage")
+		return refuseWith(wire.CodeInvalid, "all placements of a gang must belong to the same stage")
 	}
 	t.put(tableRounds, &round)
 	t.setStage(*s, func(s *wire.Stage) { s.Round = t.index })
@@ -340,7 +340,7 @@ func (t *tx) releaseTasks(c wire.ReleaseTasks) (string, *wire.Error) {
 		released++
 	}
 	if released == 0 {
-		return "", refuseWith(wire.CodeConflict, "none of the %d tasks is held under the token named", len(c.Tasks))
+		return "", refuseWith(wire.CodeConflict, "none of the %d tasks is still running under the given token", len(c.Tasks))
 	}
 	return "", nil
 }

@@ -138,7 +138,7 @@ func (t *tx) reinstateBlob(c wire.ReinstateBlob) (string, *wire.Error) {
 func (t *tx) noteUnsearched(c wire.Erase) *wire.Error {
 	for _, hash := range c.Unsearched {
 		if !isWrittenOff(t.Txn, hash) {
-			return refuseWith(wire.CodeConflict, "blob %s is stored again and must be searched", hash)
+			return refuseWith(wire.CodeConflict, "the erasure skipped blob %s as lost, but the blob is stored again and must be searched", hash)
 		}
 	}
 	for _, dataset := range c.DeferredRuns {
