@@ -120,7 +120,7 @@ func unavailable(err error) bool {
 	return ok && e.Code == wire.CodeNoLeader
 }
 
-func TestABlobIsAcknowledgedByAMajorityOnly(t *testing.T) {
+func TestPut_RequiresMajority(t *testing.T) {
 	t.Parallel()
 	all := cluster(t, 3)
 	all[2].down = true
@@ -142,7 +142,7 @@ func TestABlobIsAcknowledgedByAMajorityOnly(t *testing.T) {
 	}
 }
 
-func TestAMissingBlobIsFetched(t *testing.T) {
+func TestGet_FetchesMissingBlobFromPeer(t *testing.T) {
 	t.Parallel()
 	all := cluster(t, 3)
 	all[0].down = true
@@ -168,7 +168,7 @@ func TestAMissingBlobIsFetched(t *testing.T) {
 	}
 }
 
-func TestAnAlteredBlobIsReplaced(t *testing.T) {
+func TestGet_RepairsCorruptBlob(t *testing.T) {
 	t.Parallel()
 	all := cluster(t, 2)
 	if err := put(t, all[0], "text"); err != nil {
@@ -186,7 +186,7 @@ func TestAnAlteredBlobIsReplaced(t *testing.T) {
 	}
 }
 
-func TestACoordinatorThatWasAwayGetsWhatItMissed(t *testing.T) {
+func TestSync_CopiesBlobsMissedWhileOffline(t *testing.T) {
 	t.Parallel()
 	all := cluster(t, 3)
 	all[2].down = true
@@ -216,7 +216,7 @@ func TestACoordinatorThatWasAwayGetsWhatItMissed(t *testing.T) {
 	}
 }
 
-func TestARemovedBlobDoesNotComeBack(t *testing.T) {
+func TestSync_SkipsRemovedBlob(t *testing.T) {
 	t.Parallel()
 	all := cluster(t, 3)
 	if err := put(t, all[0], "checkpoint"); err != nil {
@@ -236,7 +236,7 @@ func TestARemovedBlobDoesNotComeBack(t *testing.T) {
 
 // A blob with an erased student's data is accepted from neither another coordinator nor a client. It is not served
 // either, even while its file still exists.
-func TestAnErasedBlobIsNotTakenAgain(t *testing.T) {
+func TestStore_NeitherAcceptsNorServesErasedBlob(t *testing.T) {
 	t.Parallel()
 	all := cluster(t, 3)
 	for _, text := range []string{"of a student", "of others"} {

@@ -72,7 +72,7 @@ func TestSync_ListsOnlyPrefixesThatDiffer(t *testing.T) {
 	}
 }
 
-func TestSync_ListsAllBlobsOfThePreviousRelease(t *testing.T) {
+func TestSync_ListsAllBlobsIfPeerRunsPreviousRelease(t *testing.T) {
 	t.Parallel()
 	all := cluster(t, 2)
 	fill(t, all, 50)

@@ -119,7 +119,7 @@ func TestVerify_AcceptsAWriteWithoutTheChecksum(t *testing.T) {
 	}
 }
 
-func TestVerify_AFlippedBitIsReportedOrHarmless(t *testing.T) {
+func TestVerify_DetectsEveryBitFlipThatChangesData(t *testing.T) {
 	t.Parallel()
 	path, random := filepath.Join(t.TempDir(), "file.db"), newRandom(t)
 	for range 3 {

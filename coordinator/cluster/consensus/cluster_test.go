@@ -70,7 +70,7 @@ func level(t testing.TB, n *Node, to int) {
 }
 
 // A member accepts a cluster's log entries and vote requests only after Enter was called with that cluster's name.
-func TestClustersDoNotMix(t *testing.T) {
+func TestTransport_RejectsMembersOfOtherClusters(t *testing.T) {
 	t.Parallel()
 	lead, _ := overTCP(t, "c1", "", true)
 	level(t, lead, 2)
@@ -99,7 +99,7 @@ func TestClustersDoNotMix(t *testing.T) {
 }
 
 // A caller that trusts a different CA aborts the handshake. The member records the attempt and stays in its cluster.
-func TestAStrangersHandshakeChangesNothing(t *testing.T) {
+func TestTransport_FailedTLSHandshakeDoesNotChangeCluster(t *testing.T) {
 	t.Parallel()
 	other := httptest.NewTLSServer(nil) // has a certificate that nobody trusts
 	defer other.Close()
@@ -121,7 +121,7 @@ func TestAStrangersHandshakeChangesNothing(t *testing.T) {
 	}
 }
 
-func TestAClusterKeepsItsName(t *testing.T) {
+func TestOpen_KeepsClusterNameAcrossRestarts(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	n := alone(t, dir, state.New())

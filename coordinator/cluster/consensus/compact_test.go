@@ -34,7 +34,7 @@ func findSecret(t *testing.T, dir string) []string {
 
 // After Compact, no file contains data of the deleted commands, not even in free pages or in the leftovers of a killed
 // process. Commands that are committed during and after Compact survive a restart.
-func TestCompactLeavesNothingOfEarlierCommands(t *testing.T) {
+func TestCompact_RemovesEarlierCommandsFromAllFiles(t *testing.T) {
 	t.Parallel()
 	for name, keys := range map[string]*atrest.Keyring{"plain": nil, "encrypted": atresttest.NewKeyring(t)} {
 		t.Run(name, func(t *testing.T) {
@@ -108,7 +108,7 @@ func TestCompactLeavesNothingOfEarlierCommands(t *testing.T) {
 
 // A follower that was offline receives a snapshot instead of the removed entries. A follower that has compacted its own
 // log keeps replicating from the leader.
-func TestFollowersCatchUpWithACompactedLog(t *testing.T) {
+func TestCompact_LetsFollowersCatchUp(t *testing.T) {
 	t.Parallel()
 	lead, _ := overTCP(t, "c1", t.TempDir(), true)
 	level(t, lead, wire.FeatureLevel)

@@ -15,7 +15,7 @@ import (
 	"cohort/coordinator/cluster/state"
 )
 
-func TestWithholdVote_KeepsTheOnlyListedVoterFromLeading(t *testing.T) {
+func TestWithholdVote_PreventsSoleVoterFromElectingItself(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()

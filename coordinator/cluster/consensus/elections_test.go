@@ -62,7 +62,7 @@ func pair(t *testing.T) (c1, c2 *Node, log *lines) {
 	return c1, c2, log
 }
 
-func TestALeaderThatStepsDownSaysWhoWasSilent(t *testing.T) {
+func TestElections_LeaderLogsUnresponsiveMembersOnStepDown(t *testing.T) {
 	t.Parallel()
 	c1, c2, log := pair(t)
 	if err := c2.Close(); err != nil {
@@ -74,7 +74,7 @@ func TestALeaderThatStepsDownSaysWhoWasSilent(t *testing.T) {
 	}
 }
 
-func TestAFollowerThatStartsAnElectionSaysWhy(t *testing.T) {
+func TestElections_FollowerLogsReasonForElection(t *testing.T) {
 	t.Parallel()
 	c1, _, log := pair(t)
 	if err := c1.Close(); err != nil {
@@ -85,7 +85,7 @@ func TestAFollowerThatStartsAnElectionSaysWhy(t *testing.T) {
 	})
 }
 
-func TestEachMultiplierGivesValidTimings(t *testing.T) {
+func TestMultipliedTimings_AreValidForEveryMultiplier(t *testing.T) {
 	for by := 1; by <= GreatestMultiplier; by++ {
 		_, transport := raft.NewInmemTransport("")
 		c := Config{ID: "c1", Transport: transport, State: state.New(), Logger: slog.New(slog.DiscardHandler), Timings: MultipliedTimings(by)}
@@ -98,7 +98,7 @@ func TestEachMultiplierGivesValidTimings(t *testing.T) {
 	}
 }
 
-func TestTheLongestRecentPauseIsRemembered(t *testing.T) {
+func TestPauses_ReportsLongestRecentPause(t *testing.T) {
 	p, start := &pauses{}, time.Now()
 	for _, s := range []struct{ at, pause, want time.Duration }{
 		{0, 300 * time.Millisecond, 300 * time.Millisecond},

@@ -69,7 +69,7 @@ func filesWith(t *testing.T, dir, text string) (found []string) {
 // for both strings, because log entries store their data as base64 in JSON.
 const secretText, secretBase64 = "ann-ann-ann-ann-ann-ann", "YW5uLWFu"
 
-func TestAPlainLogAndItsSnapshotsAreEncryptedAtTheNextStart(t *testing.T) {
+func TestOpen_EncryptsPlaintextLogAndSnapshots(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	n := member(t, dir, nil)
@@ -126,7 +126,7 @@ func TestAPlainLogAndItsSnapshotsAreEncryptedAtTheNextStart(t *testing.T) {
 }
 
 // If a member already has the maximum number of snapshots, storing the encrypted copy evicts one of them.
-func TestAMemberWithAllItsSnapshotsStartsWithKeys(t *testing.T) {
+func TestOpen_EncryptsSnapshotsWhenSnapshotStoreIsFull(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	n := member(t, dir, nil)
@@ -153,7 +153,7 @@ func TestAMemberWithAllItsSnapshotsStartsWithKeys(t *testing.T) {
 }
 
 // Each member has its own keys, so a snapshot is sent to another member as plaintext.
-func TestAMemberWithOtherKeysGetsTheSnapshot(t *testing.T) {
+func TestInstallSnapshot_WorksBetweenMembersWithDifferentKeys(t *testing.T) {
 	t.Parallel()
 	encrypted := func(c *Config) {
 		c.Keys = atresttest.NewKeyring(t)

@@ -154,7 +154,7 @@ func TestTransferLeadership_InterruptedTransfersLeaveTheLeaderUsable(t *testing.
 	})
 }
 
-func TestAbdicate_LetsTheOthersElect(t *testing.T) {
+func TestAbdicate_LetsOtherMembersElectNewLeader(t *testing.T) {
 	t.Parallel()
 	withGroup(t, func(t *testing.T, g *group) {
 		n := g.nodes["c1"]
@@ -194,7 +194,7 @@ func TestInstallSnapshot_IsNotRepeatedForALongerLog(t *testing.T) {
 	})
 }
 
-func TestLimitBatch(t *testing.T) {
+func TestLimitBatch_LimitsTotalSizeOfEntries(t *testing.T) {
 	t.Parallel()
 	small, large := &raft.Log{Data: make([]byte, maxBatchBytes/2)}, &raft.Log{Data: make([]byte, 2*maxBatchBytes)}
 	for _, c := range []struct {

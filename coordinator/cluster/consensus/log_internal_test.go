@@ -8,7 +8,7 @@ import (
 
 // A member that restarts causes no warning, but a member that stays down does. Other errors cause a warning
 // immediately.
-func TestWhichErrorsOfRaftAreWarnings(t *testing.T) {
+func TestRaftLogger_WarnsAboutUnresponsiveMemberOnlyIfItStaysDown(t *testing.T) {
 	t.Parallel()
 	const silent, broken = "failed to heartbeat to", "failed to commit logs"
 	synctest.Test(t, func(t *testing.T) {

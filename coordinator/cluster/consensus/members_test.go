@@ -7,7 +7,7 @@ import (
 )
 
 // Propose may return before Raft has advanced its AppliedIndex. Reach must count the command as applied anyway.
-func TestReachIncludesAnAcknowledgedCommand(t *testing.T) {
+func TestAppliedIndex_IncludesAcknowledgedCommand(t *testing.T) {
 	t.Parallel()
 	n, _ := overTCP(t, "c1", "", true)
 	level(t, n, wire.FeatureLevel)
@@ -20,7 +20,7 @@ func TestReachIncludesAnAcknowledgedCommand(t *testing.T) {
 }
 
 // Raft's internal entries count as applied, but not while an earlier command is waiting for the state machine.
-func TestReachEndsBeforeACommandThatTheStateLacks(t *testing.T) {
+func TestAppliedIndex_ExcludesCommandStillBeingApplied(t *testing.T) {
 	t.Parallel()
 	n, _ := overTCP(t, "c1", "", true)
 	level(t, n, wire.FeatureLevel)

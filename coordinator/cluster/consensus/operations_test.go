@@ -20,7 +20,7 @@ type answer chan struct{}
 func (a answer) Error() error { <-a; return nil }
 
 // Close waits up to closeWait for pending operations. Callers that are still waiting after that get ErrUnknown.
-func TestCloseWaitsForOpenOperations(t *testing.T) {
+func TestClose_WaitsForPendingOperations(t *testing.T) {
 	t.Parallel()
 	for name, after := range map[string]time.Duration{"answered": closeWait / 2, "never answered": 0} {
 		t.Run(name, func(t *testing.T) {
@@ -64,7 +64,7 @@ func (l *switchedLog) StoreLogs(all []*raft.Log) error {
 }
 
 // A leader with a full disk returns ErrUnknown, so that clients retry on the next leader.
-func TestTheOutcomeIsUnknownWhenTheLogCantBeWritten(t *testing.T) {
+func TestPropose_ReturnsErrUnknownWhenLogWriteFails(t *testing.T) {
 	t.Parallel()
 	disk := &switchedLog{}
 	n, _ := overTCP(t, "c1", t.TempDir(), true, func(c *Config) {

@@ -20,7 +20,7 @@ func quietLeader(stopped <-chan struct{}) (q *quiet, told raft.AppendEntriesRequ
 }
 
 // The leader delays only requests that the member has already acknowledged.
-func TestAnIdleLeaderSaysNothingTwice(t *testing.T) {
+func TestQuiet_DelaysOnlyRedundantAppendEntries(t *testing.T) {
 	success := raft.AppendEntriesResponse{Term: 2, Success: true}
 	beat := raft.AppendEntriesRequest{Term: 2}
 	for name, c := range map[string]struct {
@@ -57,7 +57,7 @@ func TestAnIdleLeaderSaysNothingTwice(t *testing.T) {
 }
 
 // The test checks which events release a delayed request, and when.
-func TestAHeldMessageGoesWithTheNews(t *testing.T) {
+func TestQuiet_ReleasesDelayedRequestOnChange(t *testing.T) {
 	for name, c := range map[string]struct {
 		event func(q *quiet, stop func())
 		wait  time.Duration

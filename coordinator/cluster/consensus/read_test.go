@@ -38,7 +38,7 @@ func readAll(t *testing.T, n *Node) (all []Entry) {
 	}
 }
 
-func TestAppliedEntriesAreReadInOrder(t *testing.T) {
+func TestReadApplied_ReturnsEntriesInOrder(t *testing.T) {
 	t.Parallel()
 	n, _ := overTCP(t, "c1", "", true)
 	propose(t, n)
@@ -64,7 +64,7 @@ func TestAppliedEntriesAreReadInOrder(t *testing.T) {
 }
 
 // A restarted member lacks the state until it hears from a leader, and CaughtUp is false until then.
-func TestAMemberKnowsWhenItHasCaughtUp(t *testing.T) {
+func TestCaughtUp_IsFalseAfterRestartUntilLeaderIsContacted(t *testing.T) {
 	t.Parallel()
 	lead, _ := overTCP(t, "c1", "", true)
 	dir := t.TempDir()
@@ -92,7 +92,7 @@ func TestAMemberKnowsWhenItHasCaughtUp(t *testing.T) {
 
 // A follower that received a snapshot reports the replaced entries as missing, and continues with the entries after
 // them.
-func TestEntriesInASnapshotAreMissing(t *testing.T) {
+func TestReadApplied_ReportsEntriesReplacedBySnapshotAsMissing(t *testing.T) {
 	t.Parallel()
 	lead, _ := overTCP(t, "c1", "", true)
 	level(t, lead, 2)

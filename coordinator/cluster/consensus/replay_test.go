@@ -62,7 +62,7 @@ func openAlone(t testing.TB, dir string, snapshots Snapshots) *Node {
 }
 
 // After a graceful shutdown, a member starts from a snapshot and has no commands to replay.
-func TestAnOrderlyStopSparesTheNextStartTheLog(t *testing.T) {
+func TestSaveIfDue_TakesSnapshotOnlyIfReplayWouldBeSlow(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	n := openAlone(t, dir, never)
@@ -92,7 +92,7 @@ func TestAnOrderlyStopSparesTheNextStartTheLog(t *testing.T) {
 }
 
 // A snapshot is saved once the entries would take long to replay, even if there are only a few.
-func TestTheReplayIsBoundedByTime(t *testing.T) {
+func TestSnapshot_IsTakenWhenReplayTimeExceedsLimit(t *testing.T) {
 	t.Parallel()
 	n := openAlone(t, t.TempDir(), Snapshots{Every: time.Hour, After: 1 << 40, Replay: time.Minute})
 	level(t, n, wire.FeatureLevel)

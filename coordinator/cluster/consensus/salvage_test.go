@@ -88,7 +88,7 @@ func mustSalvage(t *testing.T, dir string) *Salvage {
 	return s
 }
 
-func TestReadSalvage_LosesNothingToATornMetaPage(t *testing.T) {
+func TestReadSalvage_RecoversAllEntriesDespiteTornMetaPage(t *testing.T) {
 	t.Parallel()
 	for _, pages := range [][]int{{0}, {1}, {0, 1}} {
 		dir := writeAttemptLog(t)

@@ -15,7 +15,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestTheLogComesBackAsItWasWritten(t *testing.T) {
+func TestStore_KeepsEntriesAndValuesAcrossReopen(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log.db")
 	s, err := openStore(path, nil)
 	if err != nil {
@@ -72,7 +72,7 @@ func TestTheLogComesBackAsItWasWritten(t *testing.T) {
 	}
 }
 
-func TestAnIncompleteConfigurationIsRefused(t *testing.T) {
+func TestConfig_RejectsMissingFields(t *testing.T) {
 	_, err := Open(Config{Timings: Timings{Lease: 2, Heartbeat: 1}})
 	for _, what := range []string{"id", "transport", "state", "lease"} {
 		if err == nil || !strings.Contains(err.Error(), what) {
@@ -101,7 +101,7 @@ func alone(t *testing.T, dir string, s *state.Store) *Node {
 }
 
 // A single-member cluster commits commands, takes a snapshot and keeps its state across a restart.
-func TestOneMemberAlone(t *testing.T) {
+func TestSingleMember_CommitsAndKeepsStateAcrossRestart(t *testing.T) {
 	dir := t.TempDir()
 	open := func(s *state.Store) *Node { return alone(t, dir, s) }
 	s := state.New()

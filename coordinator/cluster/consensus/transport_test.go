@@ -17,7 +17,7 @@ import (
 )
 
 // Raft's pipeline can deadlock; see rpcsInFlight.
-func TestMembersGetEntriesWithoutAPipeline(t *testing.T) {
+func TestTransport_DisablesPipelining(t *testing.T) {
 	l, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -38,7 +38,7 @@ func TestMonitor_ReportsAStalledWrite(t *testing.T) {
 	})
 }
 
-func TestMonitor_ReportsAFailureUntilTheSameStoreIsWritten(t *testing.T) {
+func TestMonitor_ReportsFailureUntilNextSuccessfulWriteToSameStore(t *testing.T) {
 	t.Parallel()
 	m := diskwatch.New(time.Hour)
 	if err := m.Track("the log", func() error { return syscall.EIO }); !errors.Is(err, syscall.EIO) {

@@ -26,7 +26,7 @@ func onLoopback(t *testing.T, name string, keys *keyring.Keys, plain bool, addrs
 
 // During a migration to encrypted gossip, members in transition first talk to members without keys, and later to
 // members that accept only encrypted messages.
-func TestAClusterGoesOverToEncryptedGossip(t *testing.T) {
+func TestGossip_MigratesClusterToEncryption(t *testing.T) {
 	t.Parallel()
 	key := bytes.Repeat([]byte{7}, 32)
 	with := func() *keyring.Keys {

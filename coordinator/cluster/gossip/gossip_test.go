@@ -84,7 +84,7 @@ func changes(g *gossip.Gossip) (all []string) {
 	}
 }
 
-func TestAKilledWorkerIsMissedAndARestartedOneIsNot(t *testing.T) {
+func TestGossip_ReportsFailedWorkerButNotRestartedWorker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := simnet.New(1)
 		leader := node(t, net.Host("c1"), "coordinator")
@@ -122,7 +122,7 @@ func TestAKilledWorkerIsMissedAndARestartedOneIsNot(t *testing.T) {
 	})
 }
 
-func TestAMetaThatIsTooLongLeavesTheMachineOut(t *testing.T) {
+func TestMeta_OmitsMachineLoadWhenTooLarge(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name  string

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestHosts_Locate(t *testing.T) {
+func TestHosts_ResolvesHostNamesOfLiveMembers(t *testing.T) {
 	t.Parallel()
 	coordinator := func(name, gossip, raft string) Member {
 		return Member{Addr: gossip + ":7072", Meta: Meta{HTTP: name + ":7070", Raft: raft + ":7071"}}

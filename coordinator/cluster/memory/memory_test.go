@@ -20,7 +20,7 @@ func settings(t *testing.T, model jobfile.ModelSpec, window, batch int) json.Raw
 }
 
 // The peaks come from the "memory" test suite. Each is a worker process's memory use minus the 90 MB of an idle worker.
-func TestEstimatesAreAboveWhatWasMeasured(t *testing.T) {
+func TestEstimate_CoversMeasuredPeakMemory(t *testing.T) {
 	t.Parallel()
 	const idle = 90
 	dkt := func(hidden int) jobfile.ModelSpec { return jobfile.ModelSpec{Embed: 200, Hidden: hidden, Layers: 1} }
@@ -69,7 +69,7 @@ func TestEstimate_FallsOnceHistoriesArePacked(t *testing.T) {
 	}
 }
 
-func TestWhatIsSmallOrUnknownNeedsNothing(t *testing.T) {
+func TestEstimate_IsZeroForSmallOrUnknownInput(t *testing.T) {
 	t.Parallel()
 	small := settings(t, jobfile.ModelSpec{Embed: 16, Hidden: 16, Layers: 1}, 20, 16)
 	for name, c := range map[string]struct {
@@ -93,7 +93,7 @@ func TestWhatIsSmallOrUnknownNeedsNothing(t *testing.T) {
 	}
 }
 
-func TestADirectModelHasLargerRows(t *testing.T) {
+func TestEstimate_IsHigherForDirectInputThanForEmbedding(t *testing.T) {
 	t.Parallel()
 	estimate := func(embed jobfile.Embed) int64 {
 		s := wire.Stage{Kind: stagekind.Train, Settings: settings(t, jobfile.ModelSpec{Embed: embed, Hidden: 200, Layers: 1}, 200, 64)}
@@ -105,7 +105,7 @@ func TestADirectModelHasLargerRows(t *testing.T) {
 }
 
 // An unknown kind of model is not mistaken for a known kind. Its estimate depends only on the data.
-func TestEachKindOfModelHasItsOwnSize(t *testing.T) {
+func TestEstimate_DependsOnModelSizeOnlyForKnownKinds(t *testing.T) {
 	t.Parallel()
 	estimate := func(kind string, hidden int) int64 {
 		s := wire.Stage{Kind: stagekind.Train, Settings: settings(t, jobfile.ModelSpec{Kind: kind, Embed: 64, Hidden: hidden, Layers: 1}, 200, 64)}

@@ -25,7 +25,7 @@ func newTokenRecord(name string, expires int64) wire.PutToken {
 	return wire.PutToken{Token: wire.Token{ID: access.TokenID(hash), Name: name, Role: wire.AccessViewer, Hash: hash, Expires: expires}}
 }
 
-func TestTokensThatEndedLongAgoAreForgotten(t *testing.T) {
+func TestPutToken_DeletesLongExpiredTokens(t *testing.T) {
 	const day = 24 * 3600 * 1000
 	s := state.New()
 	for name, expires := range map[string]int64{"short": day, "long": 20 * day, "ever": 0} {
@@ -45,7 +45,7 @@ func TestTokensThatEndedLongAgoAreForgotten(t *testing.T) {
 }
 
 // If two leaders both try to create the next CA, only one succeeds. Each new CA gives the earlier CAs an expiry time.
-func TestAuthoritiesFollowEachOther(t *testing.T) {
+func TestPutAuthority_RejectsConcurrentRotationAndExpiresEarlierCAs(t *testing.T) {
 	s := state.New()
 	put := func(id, after string, since, until int64) wire.Code {
 		return applyAt(t, s, since, wire.CmdPutAuthority, wire.PutAuthority{Authority: wire.Authority{ID: id, Since: since}, After: after, Until: until}).Code
@@ -73,7 +73,7 @@ func TestAuthoritiesFollowEachOther(t *testing.T) {
 }
 
 // A restore keeps the cluster's own tokens, so a token that was revoked after the backup stays revoked.
-func TestTokensAreNotRestored(t *testing.T) {
+func TestWriteRestored_KeepsCurrentTokensInsteadOfBackedUpTokens(t *testing.T) {
 	t.Parallel()
 	saved, own, restored := state.New(), state.New(), state.New()
 	for s, name := range map[*state.Store]string{saved: "revoked since", own: "admin"} {

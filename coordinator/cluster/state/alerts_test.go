@@ -47,7 +47,7 @@ func (l *log) putAlert(a wire.Alert) {
 	l.must(wire.CmdPutAlerts, wire.PutAlerts{Alerts: []wire.Alert{a}})
 }
 
-func TestTheLeaderDoesNotOverwriteAPersonsWordNorANotice(t *testing.T) {
+func TestPutAlerts_KeepsAcknowledgementAndNotificationTimes(t *testing.T) {
 	l := newLog(t)
 	l.putAlert(incident("a"))
 	l.must(wire.CmdAckAlert, wire.AckAlert{ID: "a", By: "ann", Note: "mine"})
@@ -78,7 +78,7 @@ func TestTheLeaderDoesNotOverwriteAPersonsWordNorANotice(t *testing.T) {
 	l.refused(wire.CodeInvalid, wire.CmdPutAlerts, wire.PutAlerts{Alerts: []wire.Alert{{ID: "a"}}})
 }
 
-func TestTheHistoryOfIncidentsIsBounded(t *testing.T) {
+func TestPutAlerts_LimitsNumberOfResolvedIncidents(t *testing.T) {
 	l := newLog(t)
 	l.putAlert(incident("open"))
 	for k := range 1005 {
@@ -96,7 +96,7 @@ func TestTheHistoryOfIncidentsIsBounded(t *testing.T) {
 	}
 }
 
-func TestSilencesBeginAndEnd(t *testing.T) {
+func TestPutSilence_CreatesAndExpiresSilences(t *testing.T) {
 	l := newLog(t)
 	s := wire.Silence{ID: "s", Rule: "r", Labels: map[string]string{"job": "j"}, Until: l.now + 1000, By: "ann", Reason: "known"}
 	l.must(wire.CmdPutSilence, wire.PutSilence{Silence: s})

@@ -21,7 +21,7 @@ func (l *log) seal(first, last uint64) wire.Outcome {
 	return l.apply(wire.CmdSealAttempts, wire.SealAttempts{Segment: wire.AttemptSegment{First: first, Last: last, Hash: fmt.Sprint("h", first)}})
 }
 
-func TestAnAttemptCountsOnceByItsStudentAndID(t *testing.T) {
+func TestAppendAttempts_DeduplicatesByStudentAndID(t *testing.T) {
 	l := newLog(t)
 	l.must(wire.CmdAppendAttempts, wire.AppendAttempts{Attempts: []wire.Attempt{tried("ann", "1"), tried("bob", "1"), tried("ann", "1")}})
 	index, changed := l.index, l.s.Changed()
@@ -58,7 +58,7 @@ func TestAnAttemptCountsOnceByItsStudentAndID(t *testing.T) {
 	}
 }
 
-func TestSealingMovesTheStartOfTheTail(t *testing.T) {
+func TestSealAttempts_MovesOldestAttemptsFromTailToSegment(t *testing.T) {
 	l := newLog(t)
 	for k := range 5 {
 		l.must(wire.CmdAppendAttempts, wire.AppendAttempts{Attempts: []wire.Attempt{tried("ann", fmt.Sprint(k))}})
@@ -90,7 +90,7 @@ func TestSealingMovesTheStartOfTheTail(t *testing.T) {
 	}
 }
 
-func TestTheOldestSealedIDsAreForgotten(t *testing.T) {
+func TestSealAttempts_DropsOldestDeduplicationDigests(t *testing.T) {
 	if testing.Short() {
 		t.Skip("many commands of one goroutine, which the race detector makes slow: a run that is not short does it")
 	}
@@ -121,7 +121,7 @@ func TestTheOldestSealedIDsAreForgotten(t *testing.T) {
 
 // Property: for any mix of resends, seals, snapshots and restores, each attempt is in the log once, positions have no
 // gaps, and a restored replica has the same state as a replica that replayed the log.
-func TestAttemptsAreAppliedExactlyOnce(t *testing.T) {
+func TestAttemptLog_StoresEachAttemptExactlyOnce(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		l := newLog(t)
 		replayed := &log{t: t, s: state.New(), index: l.index, now: l.now}

@@ -11,7 +11,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestTheHeadOfAnAuditTrailNeverGoesBack(t *testing.T) {
+func TestPutAudit_RejectsStaleTrailHead(t *testing.T) {
 	l := newLog(t)
 	put := func(seq, after uint64, lost bool) wire.Code {
 		return l.apply(wire.CmdPutAudit, wire.PutAudit{
@@ -48,7 +48,7 @@ func TestTheHeadOfAnAuditTrailNeverGoesBack(t *testing.T) {
 	}
 }
 
-func TestTheFirstKeyOfTheAuditTrailsStands(t *testing.T) {
+func TestPutAudit_NeverReplacesAuditKey(t *testing.T) {
 	l := newLog(t)
 	if key := l.s.Read().AuditKey(); key != nil {
 		t.Errorf("a new state has the key %q", key)
@@ -60,7 +60,7 @@ func TestTheFirstKeyOfTheAuditTrailsStands(t *testing.T) {
 	}
 }
 
-func TestTheResultOfACommandIsKnown(t *testing.T) {
+func TestResult_ReportsOutcomeOfAppliedCommand(t *testing.T) {
 	l := newLog(t)
 	l.as("r1", wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: "j", Name: "j"}, Stages: []wire.Stage{batch("s")}})
 	ok := l.index
@@ -88,7 +88,7 @@ func TestTheResultOfACommandIsKnown(t *testing.T) {
 }
 
 // An evicted result is reported as unknown, not as a success.
-func TestManyRefusedCommandsAreForgotten(t *testing.T) {
+func TestResult_IsUnknownAfterEviction(t *testing.T) {
 	l := newLog(t)
 	l.apply(wire.CmdStopJob, wire.StopJob{Job: "none"})
 	first := l.index

@@ -50,7 +50,7 @@ func (l *log) wantLatestEnd(id string, want int64) {
 	}
 }
 
-func TestLatestEnd_IsRecoveryOfClockThatWasBehind(t *testing.T) {
+func TestLatestEnd_ReturnsRecoveryTimeIfClockWasBehind(t *testing.T) {
 	t.Parallel()
 	l := newLogAt(t, wire.LevelClockSetbacks)
 	before := l.runJob("before")
@@ -84,7 +84,7 @@ func TestLatestEnd_IgnoresClockThatWasAhead(t *testing.T) {
 }
 
 // A coordinator of the previous release would compute another state hash.
-func TestLogClock_IsNotStoredBelowItsLevel(t *testing.T) {
+func TestLogClock_IsNotStoredBelowItsFeatureLevel(t *testing.T) {
 	t.Parallel()
 	l := newLogAt(t, wire.LevelClockSetbacks-1)
 	l.now -= yearMillis

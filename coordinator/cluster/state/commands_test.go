@@ -10,7 +10,7 @@ import (
 
 // Every command that the state applies has a row in the table in wire/number.go, which gives the command's feature
 // level, name and audit trail fields.
-func TestEveryCommandHasARow(t *testing.T) {
+func TestCommands_MatchCommandTableInPackageWire(t *testing.T) {
 	t.Parallel()
 	names := map[string]wire.Number{}
 	for n := range wire.Number(1000) {

@@ -110,7 +110,7 @@ func (f *fleet) wants(when, order string) {
 	}
 }
 
-func TestTheModelThatWasDeployedFirstStaysTheDefault(t *testing.T) {
+func TestDefaultOrder_PrefersModelDeployedFirst(t *testing.T) {
 	for _, level := range []int{wire.LevelDefaultModel - 1, wire.LevelDefaultModel} {
 		f := newFleet(t, level, "a", "b", "c")
 		f.deploy("c")
@@ -132,7 +132,7 @@ func TestTheModelThatWasDeployedFirstStaysTheDefault(t *testing.T) {
 	}
 }
 
-func TestAModelThatIsDeployedAgainLeavesTheDefaultToTheOthers(t *testing.T) {
+func TestDefaultOrder_RedeployedModelDoesNotRegainDefault(t *testing.T) {
 	f := newFleet(t, wire.LevelDefaultModel, "a", "b")
 	f.deploy("a")
 	f.deploy("b")
@@ -141,7 +141,7 @@ func TestAModelThatIsDeployedAgainLeavesTheDefaultToTheOthers(t *testing.T) {
 	f.wants("deployed again", "b a")
 }
 
-func TestADefaultThatSomebodyNamedStaysUntilItEnds(t *testing.T) {
+func TestDefaultOrder_KeepsExplicitDefaultUntilDeploymentEnds(t *testing.T) {
 	f := newFleet(t, wire.LevelDefaultModel, "a", "b", "c")
 	f.deploy("a")
 	f.deploy("b")
@@ -169,7 +169,7 @@ func TestADefaultThatSomebodyNamedStaysUntilItEnds(t *testing.T) {
 
 // Below LevelDefaultModel, DefaultIndex and TrafficIndex are not stored, because a coordinator that runs the previous
 // release would not store them.
-func TestTheDefaultIsNotStoredBeforeItsLevel(t *testing.T) {
+func TestDefaultModel_IsNotStoredBelowItsFeatureLevel(t *testing.T) {
 	f := newFleet(t, wire.LevelDefaultModel-1, "a", "b")
 	f.deploy("a")
 	f.answer(f.start("b", 1, true), "b", 1, 100)

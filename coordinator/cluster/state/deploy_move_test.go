@@ -20,7 +20,7 @@ func moveTo(k wire.Task, node string) wire.MoveReplica {
 	return wire.MoveReplica{Replica: wire.TokenOf{Task: k.ID, Token: k.Token}, Node: node, Session: "s-" + node}
 }
 
-func TestAReplicaMovesWithoutAGap(t *testing.T) {
+func TestMoveReplica_KeepsServingDuringMove(t *testing.T) {
 	l := deployed(t)
 	l.node("b", "s-b", 4)
 	l.start(1)
@@ -57,7 +57,7 @@ func TestAReplicaMovesWithoutAGap(t *testing.T) {
 
 // Property: however replicas move, fail and lose their nodes, the number of wanted replicas stays the same, and every
 // extra task is the successor of a running replica.
-func TestMovesKeepTheNumberOfReplicas(t *testing.T) {
+func TestMoveReplica_PreservesReplicaCount(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		l := newLog(t)
 		l.node("a", "s-a", 4)

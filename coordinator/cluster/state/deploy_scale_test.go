@@ -9,7 +9,7 @@ import (
 )
 
 // A serving version can be scaled up and down. Replicas that are not serving are removed first.
-func TestADeployedVersionIsScaled(t *testing.T) {
+func TestStartDeployment_ScalesDeployedVersion(t *testing.T) {
 	l := deployed(t)
 	l.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	l.start(1)

@@ -89,7 +89,7 @@ func (l *log) declined(n wire.Number, body any, code wire.Code, say string) {
 	}
 }
 
-func TestTrafficMovesAndProductionWithIt(t *testing.T) {
+func TestMoveTraffic_PromotesVersionThatGetsAllTraffic(t *testing.T) {
 	l := deployed(t)
 	l.declined(wire.CmdStartDeployment, startOf(9), wire.CodeNotFound, "no version 9")
 	l.declined(wire.CmdStopDeployment, wire.StopDeployment{Model: rasch}, wire.CodeNotFound, "not deployed")
@@ -140,7 +140,7 @@ func TestTrafficMovesAndProductionWithIt(t *testing.T) {
 	l.declined(wire.CmdMoveTraffic, wire.MoveTraffic{Model: rasch, Rollback: true}, wire.CodeConflict, "nothing to roll back to")
 }
 
-func TestTrafficIsOnlyMovedWhereItIsServed(t *testing.T) {
+func TestMoveTraffic_RequiresReadyReplica(t *testing.T) {
 	l := deployed(t)
 	l.start(1)
 	task, token := l.serve(1)
@@ -173,7 +173,7 @@ func TestTrafficIsOnlyMovedWhereItIsServed(t *testing.T) {
 }
 
 // A replica's address is valid only while its task still has the token with which it reported the address.
-func TestAnAddressEndsWithItsToken(t *testing.T) {
+func TestReplicaAddress_IsClearedWhenTaskLosesToken(t *testing.T) {
 	for name, end := range map[string]func(*log, string, uint64){
 		"lease": func(l *log, task string, token uint64) {
 			l.must(wire.CmdReleaseTasks, wire.ReleaseTasks{Tasks: []wire.TokenOf{{Task: task, Token: token}}, Cause: wire.CauseLease})
@@ -214,7 +214,7 @@ func TestAnAddressEndsWithItsToken(t *testing.T) {
 	}
 }
 
-func TestAReplicaThatFailsIsPlacedAgain(t *testing.T) {
+func TestReplica_IsRescheduledAfterFailure(t *testing.T) {
 	l := deployed(t)
 	l.start(1)
 	for n := 1; n <= 9; n++ {
@@ -237,7 +237,7 @@ func TestAReplicaThatFailsIsPlacedAgain(t *testing.T) {
 	}
 }
 
-func TestGatesHoldForWhatMovesByItself(t *testing.T) {
+func TestDeployment_EnforcesGatesForAutomaticRollout(t *testing.T) {
 	l := registry(t)
 	l.version("good", "w1", asIs)
 	l.version("bad", "w2", func(e *wire.Evaluation) { e.Of.AUC = 0.6 })
@@ -261,7 +261,7 @@ func TestGatesHoldForWhatMovesByItself(t *testing.T) {
 	l.declined(wire.CmdDeleteVersion, wire.DeleteVersion{Model: rasch, Version: 2}, wire.CodeConflict, "production")
 }
 
-func TestAVersionOnItsWayIsAbandoned(t *testing.T) {
+func TestDeployment_CanAbandonRolloutInProgress(t *testing.T) {
 	for name, rollback := range map[string]bool{"rollback": true, "stop": false} {
 		l := deployed(t)
 		abandon := func(version int) {
@@ -318,7 +318,7 @@ func TestAVersionOnItsWayIsAbandoned(t *testing.T) {
 	}
 }
 
-func TestADeploymentSeenByAPerson(t *testing.T) {
+func TestDeploymentView_ListsVersionsAndReplicas(t *testing.T) {
 	l := deployed(t)
 	l.start(1)
 	l.serve(1)
@@ -357,7 +357,7 @@ func deployBodies(t *rapid.T) map[wire.Number]any {
 
 // Property: after any sequence of commands, the routes are empty or sum to 100%, and point to versions with replicas. A
 // version that has all the traffic is in production. A snapshot restores the same state.
-func TestAnySequenceOfDeploymentCommands(t *testing.T) {
+func TestDeployment_KeepsInvariantsUnderRandomCommands(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		l := deployed(t)
 		for range rapid.IntRange(1, 30).Draw(rt, "commands") {
@@ -416,7 +416,7 @@ func checkDeployment(t *rapid.T, l *log, d *wire.Deployment, moved bool) {
 	}
 }
 
-func TestASplitIsOfWhatAnswersAndWhatComes(t *testing.T) {
+func TestMoveTraffic_SplitsOnlyBetweenServingAndIncomingVersions(t *testing.T) {
 	l := deployed(t)
 	for version := 1; version <= 2; version++ {
 		l.start(version)

@@ -70,7 +70,7 @@ func TestTaskResult_DiscardsTheTrainingState(t *testing.T) {
 	}
 }
 
-func TestSuspendNode_DiscardsOnlyWhatWrongArithmeticMayHaveAffected(t *testing.T) {
+func TestSuspendNode_DiscardsOnlyTrainingAffectedByFaultyWorker(t *testing.T) {
 	for name, c := range map[string]struct {
 		node      string
 		evidence  wire.Evidence

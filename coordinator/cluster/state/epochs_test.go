@@ -34,7 +34,7 @@ func (l *log) metrics(job string) wire.StageMetrics {
 	return m.Stages[0]
 }
 
-func TestEpochsAreAddedOnceAndInOrder(t *testing.T) {
+func TestPutEpochs_AppendsEachEpochOnceAndInOrder(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 2)
 	l.submit("j", gang(2), batch("after", "train"))
@@ -78,7 +78,7 @@ func TestEpochsAreAddedOnceAndInOrder(t *testing.T) {
 
 // Epoch metrics survive a restart, and are visible to a job that reuses the result. They are deleted when training
 // restarts from scratch.
-func TestEpochsLiveAsLongAsTheTraining(t *testing.T) {
+func TestEpochs_AreKeptUntilTrainingRestartsFromScratch(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 2)
 	stage := wire.Stage{
@@ -109,7 +109,7 @@ func TestEpochsLiveAsLongAsTheTraining(t *testing.T) {
 }
 
 // A later rung of a trial resumes training from the previous rung, so the trial's learning curve covers both rungs.
-func TestATrialHasOneCurve(t *testing.T) {
+func TestJobMetrics_MergesRungsOfTrialIntoOneCurve(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 2)
 	rung := func(name, settings string, after ...string) wire.Stage {
@@ -137,7 +137,7 @@ func TestATrialHasOneCurve(t *testing.T) {
 	check(1, 2, 3)
 }
 
-func TestADatasetIsFoundByItsPrefix(t *testing.T) {
+func TestFindDataset_MatchesIDPrefix(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 1)
 	l.submit("j", batch("s"), batch("t"))
@@ -156,7 +156,7 @@ func TestADatasetIsFoundByItsPrefix(t *testing.T) {
 	}
 }
 
-func TestAJobIsFoundByIDPrefixAndName(t *testing.T) {
+func TestFindJob_MatchesIDPrefixAndName(t *testing.T) {
 	l := newLog(t)
 	for _, id := range []string{"demo-a1", "demo-a2", "demo-b1", "demo-b12", "other-c1"} {
 		name, _, _ := strings.Cut(id, "-")

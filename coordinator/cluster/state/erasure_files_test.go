@@ -8,7 +8,7 @@ import (
 )
 
 // Two datasets may become identical once a student is erased. All replicas must then keep the same record.
-func TestDatasetsThatBecomeOneDoSoOnAllReplicas(t *testing.T) {
+func TestErase_MergesIdenticalDatasetsDeterministically(t *testing.T) {
 	t.Parallel()
 	first, second, successor := strings.Repeat("a", 64), strings.Repeat("b", 64), strings.Repeat("c", 64)
 	for range 50 {
@@ -26,7 +26,7 @@ func TestDatasetsThatBecomeOneDoSoOnAllReplicas(t *testing.T) {
 }
 
 // The production version keeps its weights, even if an archived version with the same weights loses them.
-func TestProductionKeepsWeightsThatItShares(t *testing.T) {
+func TestErase_KeepsWeightsSharedWithProductionVersion(t *testing.T) {
 	t.Parallel()
 	l, weights := registry(t), strings.Repeat("a", 64)
 	l.version("once", weights, asIs)

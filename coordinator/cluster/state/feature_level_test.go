@@ -18,7 +18,7 @@ func reporting(id string, stages map[stagekind.Kind][]int) wire.RegisterNode {
 
 // Until the feature level is raised, the state and its snapshots contain nothing that the previous release cannot read.
 // A snapshot of an unknown version is rejected with an error that explains why.
-func TestNothingNewIsWrittenBeforeItsLevel(t *testing.T) {
+func TestSnapshot_OmitsNewFieldsUntilFeatureLevelIsRaised(t *testing.T) {
 	l := newLog(t)
 	fill := func(id string) {
 		l.must(wire.CmdRegisterNode, reporting("w"+id, stagekind.Versions()))
@@ -44,7 +44,7 @@ func TestNothingNewIsWrittenBeforeItsLevel(t *testing.T) {
 	}
 }
 
-func TestABinaryStopsAtALevelThatItDoesNotKnow(t *testing.T) {
+func TestFeatureLevel_PanicsOnUnknownLevel(t *testing.T) {
 	defer func() {
 		if text, _ := recover().(string); !strings.Contains(text, "upgrade it") {
 			t.Errorf("it went on: %q", text)
@@ -53,7 +53,7 @@ func TestABinaryStopsAtALevelThatItDoesNotKnow(t *testing.T) {
 	newLog(t).apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel + 1})
 }
 
-func TestAStageSaysThatNoWorkerRunsItsVersion(t *testing.T) {
+func TestWaitReason_ReportsThatNoWorkerSupportsStageVersion(t *testing.T) {
 	l := newLog(t)
 	l.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	next := batch("s")

@@ -20,7 +20,7 @@ func (l *log) made(job, name, id string) {
 	})
 }
 
-func TestFeatureSetsAreFoundByIDAndPipeline(t *testing.T) {
+func TestFeatureSet_IsFoundByIDOrPipelineName(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 2)
 	if sets := l.s.Read().FeatureSets(nil); len(sets) != 0 {
@@ -62,7 +62,7 @@ func TestFeatureSetsAreFoundByIDAndPipeline(t *testing.T) {
 	}
 }
 
-func TestAFailedAttemptPublishesNoFeatures(t *testing.T) {
+func TestTaskResult_StoresNoFeatureSetOnFailure(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 2)
 	l.submit("j", batch("features"))

@@ -18,7 +18,7 @@ func (l *log) ids(f state.JobFilter) string {
 	return strings.Join(ids, " ")
 }
 
-func TestAJobIsFoundByItsMarks(t *testing.T) {
+func TestJobSearch_MatchesNicknameNoteAndStar(t *testing.T) {
 	l := newLog(t)
 	for _, id := range []string{"rates-1", "rates-2", "rates-3"} {
 		l.submit(id, batch("s"))
@@ -62,7 +62,7 @@ func TestAJobIsFoundByItsMarks(t *testing.T) {
 	finds("winner", "")
 }
 
-func TestANicknameOfSeveralJobsFindsNone(t *testing.T) {
+func TestFindJob_ReturnsNoJobForAmbiguousNickname(t *testing.T) {
 	l, first := newLog(t), map[string]string{}
 	for k := 0; ; k++ {
 		j := wire.Job{ID: fmt.Sprint("job", k)}
@@ -78,7 +78,7 @@ func TestANicknameOfSeveralJobsFindsNone(t *testing.T) {
 	}
 }
 
-func TestTimeIsSpentWorkingOrWaiting(t *testing.T) {
+func TestTimeSpent_SplitsElapsedTimeIntoWorkingAndWaiting(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 8)
 	l.submit("j", batch("one"), batch("two"), batch("last", "one", "two"))
@@ -102,7 +102,7 @@ func TestTimeIsSpentWorkingOrWaiting(t *testing.T) {
 	spent(520, 3000)
 }
 
-func TestWorkCountsAcrossLostWorkersAndRetries(t *testing.T) {
+func TestTimeSpent_CountsWorkAcrossLostWorkersAndRetries(t *testing.T) {
 	l := newLog(t)
 	l.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.LevelRunTimes})
 	l.node("a", "s-a", 8)
@@ -130,7 +130,7 @@ func TestWorkCountsAcrossLostWorkersAndRetries(t *testing.T) {
 
 // A retention rule must not delete a starred job, because the leader may select a job for deletion just before a user
 // stars it.
-func TestARuleLeavesAJobWithAStar(t *testing.T) {
+func TestDeleteJobs_RetentionRuleKeepsStarredJob(t *testing.T) {
 	l := newLog(t)
 	l.submit("j", batch("s"))
 	l.must(wire.CmdStopJob, wire.StopJob{Job: "j"})

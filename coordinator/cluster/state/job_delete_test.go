@@ -26,7 +26,7 @@ func (l *log) keeps(c wire.DeleteJobs) string {
 	return out.Error
 }
 
-func TestAForgottenJobLeavesNothingBehind(t *testing.T) {
+func TestDeleteJobs_RemovesAllRecordsOfJob(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 1)
 	empty := l.s.Read()
@@ -61,7 +61,7 @@ func TestAForgottenJobLeavesNothingBehind(t *testing.T) {
 	}
 }
 
-func TestWhatIsNeededIsNotForgotten(t *testing.T) {
+func TestDeleteJobs_KeepsJobsThatOtherRecordsNeed(t *testing.T) {
 	l := registry(t)
 	l.version("made", "w1", asIs)
 	l.must(wire.CmdPutSchedule, wire.PutSchedule{Schedule: wire.Schedule{Name: "p", Next: 9_000_000, When: jobfile.ScheduleSpec{Cron: "0 3 * * 1", Zone: "UTC"}.Filled()}})
@@ -91,7 +91,7 @@ func (l *log) imports(job, kind, dataset string) {
 	})
 }
 
-func TestAnImportedDatasetStaysUntilItIsDeleted(t *testing.T) {
+func TestDeleteJobs_KeepsImportedDatasetUntilDeletedExplicitly(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 1)
 	l.imports("i", "import", "d1")
@@ -126,7 +126,7 @@ func TestAnImportedDatasetStaysUntilItIsDeleted(t *testing.T) {
 }
 
 // Store.After previews a command without changing the state.
-func TestACommandCanBeTried(t *testing.T) {
+func TestDryRun_PreviewsCommandWithoutChangingState(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 1)
 	l.imports("t", "train", "d")
@@ -143,7 +143,7 @@ func TestACommandCanBeTried(t *testing.T) {
 
 // Property: a registered version always keeps the job and evaluation needed to reproduce it, and a deleted job leaves
 // no records behind.
-func TestRandomForgettingKeepsWhatIsNeeded(t *testing.T) {
+func TestDeleteJobs_RandomDeletionsKeepVersionsReproducible(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		l := registry(t)
 		made := 0

@@ -87,7 +87,7 @@ func (l *log) refusedFor(n wire.Number, body any, part string) {
 	}
 }
 
-func TestAFanWaitsForItsPartsAndTakesTheirResults(t *testing.T) {
+func TestFanOut_WaitsForPartsAndReceivesTheirOutputs(t *testing.T) {
 	l := study(t)
 	l.restored()
 	free := wire.Assign{Placements: []wire.Placement{on("j/fan/0", "a")}}
@@ -141,7 +141,7 @@ func (l *log) names() []string {
 	return names
 }
 
-func TestAStudyThatWasStoppedGoesOnWhereItWas(t *testing.T) {
+func TestRetryJob_ResumesStoppedStudy(t *testing.T) {
 	l := study(t)
 	l.add(partOf("fan", "fan.0", "first"), partOf("fan", "fan.1", "first"), partOf("fan", "fan.2", "first"))
 	l.end("j/fan.0/0", "")
@@ -168,7 +168,7 @@ func TestAStudyThatWasStoppedGoesOnWhereItWas(t *testing.T) {
 	l.refusedFor(wire.CmdAssign, wire.Assign{Placements: []wire.Placement{on("j/fan/0", "a")}}, "cannot start")
 }
 
-func TestAStudyThatIsAskedForAgainTakesWhatItsTrialsCameTo(t *testing.T) {
+func TestRetryJob_RestartedStudyReusesCachedTrialResults(t *testing.T) {
 	l := study(t)
 	l.add(partOf("fan", "fan.0", "first"), partOf("fan", "fan.1", "first"))
 	l.end("j/fan.0/0", "")
@@ -205,7 +205,7 @@ func TestAStudyThatIsAskedForAgainTakesWhatItsTrialsCameTo(t *testing.T) {
 	}
 }
 
-func TestPartsAreCountedWithTheirWhole(t *testing.T) {
+func TestJobView_CountsPartsUnderParentStage(t *testing.T) {
 	l := study(t)
 	l.add(partOf("fan", "fan.0", "first"), partOf("fan", "fan.1", "first"), partOf("fan", "fan.2", "first"))
 	token := l.place(false, on("j/fan.0/0", "a"))
@@ -226,7 +226,7 @@ func TestPartsAreCountedWithTheirWhole(t *testing.T) {
 	}
 }
 
-func TestAFanIsPlannedAgainWhereAPartFailed(t *testing.T) {
+func TestPlan_RerunsFanOutStageWithFailedPart(t *testing.T) {
 	for fault, want := range map[string]wire.Action{"": wire.ActionReuse, "it diverges": wire.ActionRun} {
 		l := newLog(t)
 		l.node("a", "s-a", 9)

@@ -18,7 +18,7 @@ func journalBodies(t *rapid.T) map[wire.Number]any {
 	}
 }
 
-func TestSegmentsOfAJournalHaveNoGapsAndOneWriter(t *testing.T) {
+func TestSealJournal_RejectsGapsAndStaleRevisions(t *testing.T) {
 	l := newLog(t)
 	seal := func(revision, first, last uint64) wire.SealJournal {
 		return wire.SealJournal{Journal: "j", Revision: revision, Segment: wire.JournalSegment{First: first, Last: last, Records: fmt.Sprint(first, "-", last)}}

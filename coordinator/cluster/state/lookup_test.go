@@ -8,7 +8,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestFeatureSetsAlertsAndSilencesAreFoundByTheirPrefix(t *testing.T) {
+func TestLookup_FindsFeatureSetsAlertsAndSilencesByIDPrefix(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 2)
 	for _, id := range []string{"ab1", "ab2", "c"} {
@@ -53,7 +53,7 @@ func TestFeatureSetsAlertsAndSilencesAreFoundByTheirPrefix(t *testing.T) {
 	}
 }
 
-func TestJobsAreListedByWhatIsAsked(t *testing.T) {
+func TestJobsWith_AppliesFilterAndLimit(t *testing.T) {
 	l := newLog(t)
 	times := map[string]int64{}
 	for _, id := range []string{"Demo-1", "demo-2", "other-3"} {

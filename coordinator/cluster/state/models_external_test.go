@@ -75,7 +75,7 @@ func (l *log) namesAre(want map[string]int) {
 	}
 }
 
-func TestExternalVersionsNeverDisplaceWhatIsServed(t *testing.T) {
+func TestExternalVersion_NeverDisplacesPipelineVersion(t *testing.T) {
 	l := registry(t)
 	l.must(wire.CmdCreateModel, wire.CreateModel{Model: rasch, Description: "ours"})
 	for n := 1; n <= 2; n++ {
@@ -118,7 +118,7 @@ func TestExternalVersionsNeverDisplaceWhatIsServed(t *testing.T) {
 	}
 }
 
-func TestGatesHoldForCopies(t *testing.T) {
+func TestPromote_AppliesGatesOfOriginalVersionToCopy(t *testing.T) {
 	l := registry(t)
 	l.version("j1", "w1", asIs)
 	l.version("j2", "w2", asIs)
@@ -151,7 +151,7 @@ func TestGatesHoldForCopies(t *testing.T) {
 	l.must(wire.CmdDeleteVersion, wire.DeleteVersion{Model: rasch, Version: 3})
 }
 
-func TestAModelIsRenamedAndDeletedUnlessPipelinesHaveRegistered(t *testing.T) {
+func TestModel_CanBeRenamedOrDeletedOnlyWithoutPipelineVersions(t *testing.T) {
 	l := registry(t)
 	for _, name := range []string{"a", "ab"} {
 		l.must(wire.CmdCreateModel, wire.CreateModel{Model: name})
@@ -178,7 +178,7 @@ func TestAModelIsRenamedAndDeletedUnlessPipelinesHaveRegistered(t *testing.T) {
 	l.refuses(wire.CodeConflict, "not deleted as a whole", wire.CmdDeleteModel, wire.DeleteModel{Model: rasch})
 }
 
-func TestTagsAreBoundedAndLeaveOlderViewsAlone(t *testing.T) {
+func TestTagModel_LimitsSizeAndDoesNotModifyOlderViews(t *testing.T) {
 	l := registry(t)
 	l.version("j", "w", asIs)
 	half := strings.Repeat("x", 1<<19)
@@ -194,7 +194,7 @@ func TestTagsAreBoundedAndLeaveOlderViewsAlone(t *testing.T) {
 }
 
 // Until external versions are used, the log and the records contain nothing that the previous release cannot read.
-func TestExternalVersionsNeedTheirLevel(t *testing.T) {
+func TestExternalVersionFields_RequireTheirFeatureLevel(t *testing.T) {
 	for n, body := range map[wire.Number]any{wire.CmdPromote: wire.Promote{ArchiveExternal: true}, wire.CmdSetModel: wire.SetModel{AnyAlias: true}} {
 		if env, err := state.Envelope(n, body, "", ""); err != nil || env.Needs != wire.LevelExternal {
 			t.Errorf("%+v needs level %d, %v", body, env.Needs, err)

@@ -14,7 +14,7 @@ import (
 
 // Property: after any sequence of commands, at most one pipeline version is in production, and exactly one after the
 // first promotion. The history agrees with the records, and replay and restore produce equal states.
-func TestTheRegistryIsConsistent(t *testing.T) {
+func TestRegistry_KeepsInvariantsUnderRandomCommands(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		l := registry(t)
 		l.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.LevelExternal})

@@ -66,7 +66,7 @@ func (l *log) expectRollbacks(want ...int) {
 	}
 }
 
-func TestRollback_KeepsVersionAndWeightsOut(t *testing.T) {
+func TestRollback_BlocksAutomaticPromotionOfVersionAndItsWeights(t *testing.T) {
 	for name, rollBack := range map[string]func(*log){
 		"manual":           func(l *log) { l.route(all(2)); l.rollBack(false) },
 		"automatic":        func(l *log) { l.route(all(2)); l.rollBack(true) },
@@ -92,7 +92,7 @@ func TestRollback_KeepsVersionAndWeightsOut(t *testing.T) {
 	}
 }
 
-func TestRollback_OutlivesVersion(t *testing.T) {
+func TestRollback_StaysRecordedAfterVersionIsDeleted(t *testing.T) {
 	l := secondVersionReady(t, wire.LevelSafeguards)
 	l.rollBack(false)
 	l.must(wire.CmdDeleteVersion, wire.DeleteVersion{Model: rasch, Version: 2})
@@ -100,7 +100,7 @@ func TestRollback_OutlivesVersion(t *testing.T) {
 	l.expectKeptOut(3)
 }
 
-func TestRollback_EndsWhenPersonDeploys(t *testing.T) {
+func TestRollback_IsClearedWhenUserDeploysVersion(t *testing.T) {
 	for name, deploy := range map[string]func(*log){
 		"canary":       func(l *log) { l.start(2); l.expectRollbacks(2); l.route(split(1, 90, 2)) },
 		"promote":      func(l *log) { l.must(wire.CmdPromote, to(2, wire.Production)) },
@@ -140,7 +140,7 @@ func TestRollback_IsRecordedWhenUpgradeFinishes(t *testing.T) {
 	l.expectKeptOut(2)
 }
 
-func TestAssignments_NameLineageOfProduction(t *testing.T) {
+func TestAssignments_IncludeLineageOfProductionVersion(t *testing.T) {
 	l := secondVersionReady(t, wire.LevelSafeguards)
 	l.submit("next", l.lifeOf("w3")...)
 	l.route(all(2)) // the stage has already resolved its inputs

@@ -138,7 +138,7 @@ func (l *log) stages() string {
 	return strings.Join(all, ", ")
 }
 
-func TestAVersionGoesIntoProductionAndBack(t *testing.T) {
+func TestPromote_MovesVersionToProductionAndRollsBack(t *testing.T) {
 	l := registry(t)
 	if n := l.version("j1", "w1", asIs); n != 1 {
 		t.Fatalf("the first version is %d", n)
@@ -176,7 +176,7 @@ func TestAVersionGoesIntoProductionAndBack(t *testing.T) {
 	}
 }
 
-func TestARepeatedMoveIsNone(t *testing.T) {
+func TestPromote_IsIdempotent(t *testing.T) {
 	l := registry(t)
 	l.version("j1", "w1", asIs)
 	l.must(wire.CmdPromote, to(1, wire.Production))
@@ -188,7 +188,7 @@ func TestARepeatedMoveIsNone(t *testing.T) {
 	}
 }
 
-func TestAWorseVersionIsRefused(t *testing.T) {
+func TestPromote_RejectsVersionThatFailsGates(t *testing.T) {
 	l := registry(t)
 	l.version("j1", "w1", asIs)
 	l.must(wire.CmdPromote, to(1, wire.Production))
@@ -241,7 +241,7 @@ func TestAWorseVersionIsRefused(t *testing.T) {
 
 // An evaluation or version in a task's result is accepted only if the token is current, it matches the stage's kind and
 // inputs, and any signature is valid.
-func TestOnlyTheFencedStageWrites(t *testing.T) {
+func TestTaskResult_RejectsInvalidEvaluationOrVersion(t *testing.T) {
 	l := registry(t)
 	l.version("j1", "w1", asIs)
 	l.must(wire.CmdPromote, to(1, wire.Production))
@@ -303,7 +303,7 @@ func TestOnlyTheFencedStageWrites(t *testing.T) {
 	}
 }
 
-func TestTheSameManifestIsTheSameVersion(t *testing.T) {
+func TestRegisterVersion_ReusesVersionWithSameManifest(t *testing.T) {
 	l := registry(t)
 	l.version("j1", "w1", func(e *wire.Evaluation) { e.Of.AUC = 0.7 })
 	if n := l.version("j2", "w1", asIs); n != 1 || l.model().Versions != 1 {
@@ -317,7 +317,7 @@ func TestTheSameManifestIsTheSameVersion(t *testing.T) {
 
 // A pipeline that runs again without new data evaluates the production model against itself. The version keeps the
 // evaluation that it was promoted with.
-func TestTheVersionInProductionKeepsItsEvaluation(t *testing.T) {
+func TestRegisterVersion_KeepsEvaluationOfProductionVersion(t *testing.T) {
 	l := registry(t)
 	l.version("j1", "w1", asIs)
 	l.must(wire.CmdPromote, to(1, wire.Production))
@@ -327,7 +327,7 @@ func TestTheVersionInProductionKeepsItsEvaluation(t *testing.T) {
 	}
 }
 
-func TestAnEvaluationOfOtherWeightsCountsForNothing(t *testing.T) {
+func TestPromote_IgnoresEvaluationOfOtherWeights(t *testing.T) {
 	l := registry(t)
 	stages := l.lifeOf("w1")
 	stages[0].Inputs["weights"] = "w9"
@@ -361,7 +361,7 @@ func TestAnEvaluationOfOtherWeightsCountsForNothing(t *testing.T) {
 	}
 }
 
-func TestTheBaselineIsWhatWasInProduction(t *testing.T) {
+func TestEvaluation_UsesProductionVersionAtStageStartAsBaseline(t *testing.T) {
 	l := registry(t)
 	l.version("j1", "w1", asIs)
 	l.must(wire.CmdPromote, to(1, wire.Production))
@@ -382,7 +382,7 @@ func TestTheBaselineIsWhatWasInProduction(t *testing.T) {
 }
 
 // The production weights are part of a stage's cache key.
-func TestTheProductionInputIsPartOfTheKey(t *testing.T) {
+func TestCacheKey_IncludesProductionWeights(t *testing.T) {
 	l := registry(t)
 	keyed := func(job string) wire.Stage {
 		l.submit(job, wire.Stage{
@@ -415,7 +415,7 @@ func TestTheProductionInputIsPartOfTheKey(t *testing.T) {
 	}
 }
 
-func TestAliasesNotesAndDeletion(t *testing.T) {
+func TestRegistry_SetsAliasesAndNotesAndDeletesVersions(t *testing.T) {
 	l := registry(t)
 	for n := range 4 {
 		l.version(fmt.Sprint("j", n), fmt.Sprint("w", n), asIs)
@@ -459,7 +459,7 @@ func TestAliasesNotesAndDeletion(t *testing.T) {
 	}
 }
 
-func TestKeysAreCheckedAndKept(t *testing.T) {
+func TestPutKey_RejectsInvalidAndDuplicateKeys(t *testing.T) {
 	l := registry(t)
 	_, key := signer()
 	wrong := key

@@ -33,7 +33,7 @@ func (l *log) finishStage(id, fault string) {
 	l.must(wire.CmdTaskResult, wire.TaskResult{Task: id + "/s/0", Token: l.place(false, on(id+"/s/0", "a")), Error: fault, Cause: wire.CauseFatal})
 }
 
-func TestAFailureWantsAPersonUntilItIsMendedDismissedOrOld(t *testing.T) {
+func TestAttention_ListsFailedJobUntilRerunDismissedOrExpired(t *testing.T) {
 	l := registry(t)
 	l.ended("n1", "no rows")
 	l.ended("n2", "no file")
@@ -52,7 +52,7 @@ func TestAFailureWantsAPersonUntilItIsMendedDismissedOrOld(t *testing.T) {
 	l.wants("")
 }
 
-func TestTheNewestVersionWantsAPersonUntilItIsInProduction(t *testing.T) {
+func TestAttention_ListsNewestVersionUntilPromoted(t *testing.T) {
 	l := registry(t)
 	l.version("j1", "w1", asIs)
 	l.wants("promotable j1: it passes its gates")
@@ -68,7 +68,7 @@ func TestTheNewestVersionWantsAPersonUntilItIsInProduction(t *testing.T) {
 	l.wants("not_promoted j4: it was compared with version 1, but production now has version 3")
 }
 
-func TestTrafficThatTheLeaderTookBackWantsAPerson(t *testing.T) {
+func TestAttention_ListsAutomaticRollback(t *testing.T) {
 	for _, byLeader := range []bool{true, false} {
 		l := registry(t)
 		l.version("j1", "w1", asIs)
@@ -89,7 +89,7 @@ func TestTrafficThatTheLeaderTookBackWantsAPerson(t *testing.T) {
 	}
 }
 
-func TestARollbackOfAnOlderVersionIsNotBlamedOnTheNewest(t *testing.T) {
+func TestAttention_DoesNotAttributeOlderRollbackToNewestVersion(t *testing.T) {
 	l := registry(t)
 	l.version("j1", "w1", asIs)
 	l.start(1)
@@ -104,7 +104,7 @@ func TestARollbackOfAnOlderVersionIsNotBlamedOnTheNewest(t *testing.T) {
 	l.wants("not_promoted j3: AUC 0.6000 is below 0.75")
 }
 
-func TestAJobThatAGateRefusesIsThereOnce(t *testing.T) {
+func TestAttention_ListsJobRejectedByGateOnlyOnce(t *testing.T) {
 	l := registry(t)
 	refuse := func(job string) {
 		l.must(wire.CmdTaskResult, wire.TaskResult{Task: job + "/s/0", Token: l.place(false, on(job+"/s/0", "a")), Error: "bad", Cause: wire.CauseGate})

@@ -204,7 +204,7 @@ func checkLikeUnpacked(t interface{ Fatal(...any) }, entries []wire.Envelope, fr
 	return unpacked
 }
 
-func TestPacking_IsInvisibleForPipelines(t *testing.T) {
+func TestPacking_DoesNotChangeReadsOfPipelineJobs(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 2)
 	for k, id := range []string{"p", "p-1", "p0", "o", "q"} { // "-" sorts before "/", and "0" after it
@@ -232,7 +232,7 @@ func TestPacking_IsInvisibleForPipelines(t *testing.T) {
 	}
 }
 
-func TestPacking_IsInvisibleForRandomCommands(t *testing.T) {
+func TestPacking_DoesNotChangeReadsUnderRandomCommands(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		entries := make([]wire.Envelope, 40)
 		for k := range entries {

@@ -79,7 +79,7 @@ func fire(at, next int64) wire.FireSchedule {
 	return wire.FireSchedule{Schedule: "s", At: at, Next: next, Firings: []wire.Firing{{At: at, By: wire.ByCron, State: wire.FiringWaiting}}}
 }
 
-func TestAFiringIsSettledAndStartedOnce(t *testing.T) {
+func TestScheduledRun_IsRecordedAndStartedOnce(t *testing.T) {
 	l := newLog(t)
 	l.refused(wire.CodeNotFound, wire.CmdFireSchedule, fire(100, 200))
 	l.must(wire.CmdPutSchedule, weekly(100))
@@ -109,7 +109,7 @@ func TestAFiringIsSettledAndStartedOnce(t *testing.T) {
 	}
 }
 
-func TestAGraphThatIsRefusedIsAJobThatFailed(t *testing.T) {
+func TestStartRun_RecordsInvalidGraphAsFailedJob(t *testing.T) {
 	l := newLog(t)
 	l.must(wire.CmdPutSchedule, weekly(100))
 	l.must(wire.CmdFireSchedule, fire(100, 200))
@@ -128,7 +128,7 @@ func TestAGraphThatIsRefusedIsAJobThatFailed(t *testing.T) {
 	}
 }
 
-func TestASecondPutKeepsWhatHasRun(t *testing.T) {
+func TestPutSchedule_KeepsRunHistoryOnUpdate(t *testing.T) {
 	l := newLog(t)
 	stale := weekly(100)
 	stale.CheckIndex = 7
@@ -164,7 +164,7 @@ func trigger(at int64) wire.TriggerSchedule {
 	return wire.TriggerSchedule{Schedule: "s", At: at, Job: wire.Job{ID: fmt.Sprint("s-t", at), At: at, Schedule: "s"}, Stages: []wire.Stage{batch("one")}}
 }
 
-func TestATriggerKeepsToTheOverlapPolicy(t *testing.T) {
+func TestTriggerSchedule_FollowsOverlapPolicy(t *testing.T) {
 	for _, overlap := range []string{"skip", "queue", "stop"} {
 		l := newLog(t)
 		p := weekly(100)
@@ -190,7 +190,7 @@ func TestATriggerKeepsToTheOverlapPolicy(t *testing.T) {
 	}
 }
 
-func TestADeletedScheduleTakesItsBackfillsAlong(t *testing.T) {
+func TestDeleteSchedule_DeletesItsBackfills(t *testing.T) {
 	l := newLog(t)
 	l.must(wire.CmdPutSchedule, weekly(100))
 	other := weekly(100)
@@ -218,7 +218,7 @@ func step(at, next int64) wire.StepBackfill {
 	return c
 }
 
-func TestABackfillTakesEachTimeOnce(t *testing.T) {
+func TestBackfill_StartsEachRunOnce(t *testing.T) {
 	l := newLog(t)
 	l.must(wire.CmdPutSchedule, weekly(100))
 	l.refused(wire.CodeInvalid, wire.CmdPutBackfill, wire.PutBackfill{Backfill: wire.Backfill{Schedule: "s", Total: 1, Next: 5}})
@@ -244,7 +244,7 @@ func TestABackfillTakesEachTimeOnce(t *testing.T) {
 	l.refused(wire.CodeNotFound, wire.CmdStopBackfill, wire.StopBackfill{ID: "s-b2"})
 }
 
-func TestARecordIsNeverChangedInPlace(t *testing.T) {
+func TestScheduleCommands_DoNotModifyOlderViews(t *testing.T) {
 	l := newLog(t)
 	l.must(wire.CmdPutSchedule, weekly(100))
 	l.must(wire.CmdFireSchedule, fire(100, 200))

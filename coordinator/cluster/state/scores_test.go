@@ -9,7 +9,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestExportsWith_ListsExportsBeforeTheRequest(t *testing.T) {
+func TestExportsWith_ListsExportsMadeBeforeErasureRequest(t *testing.T) {
 	t.Parallel()
 	l := newLog(t)
 	l.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: stagekind.BatchScores})

@@ -62,7 +62,7 @@ func (l *log) run(job string) (ran []string, reference string) {
 	return ran, reference
 }
 
-func TestWhatHasNotChangedIsNotRunAgain(t *testing.T) {
+func TestStageCache_SkipsUnchangedStages(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 1)
 	for k, c := range []struct {
@@ -107,7 +107,7 @@ func fresh(stages []wire.Stage) []wire.Stage {
 	return stages
 }
 
-func TestAPlanSaysWhyAStageRuns(t *testing.T) {
+func TestPlan_ExplainsWhyStageRuns(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 1)
 	l.must(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: "j", Name: "p"}, Stages: chain("one", `{"a":{"b":1},"c":2}`)})
@@ -139,7 +139,7 @@ func sourced() wire.Stage {
 	}
 }
 
-func TestTheFirstPlanStands(t *testing.T) {
+func TestPutPlan_KeepsFirstReadPlan(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 1)
 	l.submit("one", sourced())
@@ -176,7 +176,7 @@ func TestTheFirstPlanStands(t *testing.T) {
 	}
 }
 
-func TestARetryRunsAStageAndWhatWaitsForIt(t *testing.T) {
+func TestRetryJob_RerunsStageAndItsDependents(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 1)
 	l.submit("j", batch("one"), batch("two", "one"), batch("side"), batch("three", "two"))
@@ -201,7 +201,7 @@ func TestARetryRunsAStageAndWhatWaitsForIt(t *testing.T) {
 	}
 }
 
-func TestAFailedJobGoesOnWhereItFailed(t *testing.T) {
+func TestRetryJob_ResumesAtFailedStage(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 1)
 	l.submit("j", batch("one"), batch("two", "one"), batch("three", "two"))
@@ -249,7 +249,7 @@ func BenchmarkTransitions(b *testing.B) {
 	}
 }
 
-func TestAssignments_NameThePreviousExtraction(t *testing.T) {
+func TestAssignments_IncludePreviousExtraction(t *testing.T) {
 	l := newLog(t)
 	l.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
 	l.node("a", "s-a", 1)

@@ -102,7 +102,7 @@ func gang(tasks int) wire.Stage {
 	return wire.Stage{Name: "train", Kind: stagekind.Train, Run: jobfile.Gang, Tasks: tasks, Retries: 0}
 }
 
-func TestAJobRunsThroughItsGraph(t *testing.T) {
+func TestJob_RunsStagesInDependencyOrder(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 2)
 	l.submit("j", batch("one"), wire.Stage{
@@ -143,7 +143,7 @@ func TestAJobRunsThroughItsGraph(t *testing.T) {
 	}
 }
 
-func TestAnOldTokenIsRefused(t *testing.T) {
+func TestTaskCommands_RejectStaleFencingToken(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 2)
 	l.submit("j", batch("one"))
@@ -172,7 +172,7 @@ func TestAnOldTokenIsRefused(t *testing.T) {
 	l.must(wire.CmdTaskResult, wire.TaskResult{Task: "j/one/0", Token: fresh})
 }
 
-func TestOnlyTheTasksOwnFailuresCount(t *testing.T) {
+func TestRetries_CountOnlyFailuresCausedByTask(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 2)
 	l.submit("j", batch("one"))
@@ -196,7 +196,7 @@ func TestOnlyTheTasksOwnFailuresCount(t *testing.T) {
 	}
 }
 
-func TestAFatalFailureIsNotTriedAgain(t *testing.T) {
+func TestTaskResult_DoesNotRetryFatalFailure(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 2)
 	l.submit("j", batch("one"), batch("two", "one"))
@@ -210,7 +210,7 @@ func TestAFatalFailureIsNotTriedAgain(t *testing.T) {
 	}
 }
 
-func TestAGangSharesItsFate(t *testing.T) {
+func TestGang_StartsAndRestartsAllTasksTogether(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 1)
 	l.node("b", "s-b", 1)
@@ -248,7 +248,7 @@ func TestAGangSharesItsFate(t *testing.T) {
 	}
 }
 
-func TestALostNodeGivesBackItsTasks(t *testing.T) {
+func TestNodeStatus_ReleasesTasksOfDownNode(t *testing.T) {
 	for name, lose := range map[string]func(l *log){
 		"down":        func(l *log) { l.must(wire.CmdNodeStatus, wire.SetNodeStatus{Node: "a", Status: wire.NodeDown}) },
 		"new-session": func(l *log) { l.node("a", "s2", 1) },
@@ -272,7 +272,7 @@ func TestALostNodeGivesBackItsTasks(t *testing.T) {
 	}
 }
 
-func TestPlacementsAreChecked(t *testing.T) {
+func TestAssign_RejectsInvalidPlacements(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 1)
 	l.submit("j", wire.Stage{Name: "s", Run: jobfile.Batch, Tasks: 2})
@@ -299,7 +299,7 @@ func TestPlacementsAreChecked(t *testing.T) {
 	}
 }
 
-func TestARepeatedRequestGetsTheFirstAnswer(t *testing.T) {
+func TestApply_ReturnsOriginalOutcomeForRepeatedRequest(t *testing.T) {
 	l := newLog(t)
 	submit := func(id string) wire.Outcome {
 		return l.as("r1", wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: id}, Stages: []wire.Stage{batch("s")}})
@@ -318,7 +318,7 @@ func TestARepeatedRequestGetsTheFirstAnswer(t *testing.T) {
 	}
 }
 
-func TestTheTableOfRequestsIsBounded(t *testing.T) {
+func TestApply_EvictsOldestRequestIDs(t *testing.T) {
 	l := newLog(t)
 	for k := range 10_050 {
 		l.as(fmt.Sprint("r", k), wire.CmdStopJob, wire.StopJob{Job: "none"})
@@ -332,7 +332,7 @@ func TestTheTableOfRequestsIsBounded(t *testing.T) {
 	}
 }
 
-func TestAServiceRunsUntilStopped(t *testing.T) {
+func TestServiceStage_RunsUntilStopped(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 2)
 	l.submit("j", wire.Stage{Name: "s", Kind: stagekind.Idle, Run: jobfile.Service, Tasks: 1})
@@ -357,7 +357,7 @@ func TestAServiceRunsUntilStopped(t *testing.T) {
 	}
 }
 
-func TestStagesAreAddedToARunningGraph(t *testing.T) {
+func TestAddStages_ExtendsRunningJob(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 1)
 	l.submit("j", batch("one"))
@@ -386,7 +386,7 @@ func TestStagesAreAddedToARunningGraph(t *testing.T) {
 	}
 }
 
-func TestReadsWakeWhenWhatTheyReadChanges(t *testing.T) {
+func TestWatch_WakesWhenWatchedRecordsChange(t *testing.T) {
 	l := newLog(t)
 	l.submit("j", batch("s"))
 	w := &state.Watch{}
@@ -411,7 +411,7 @@ func TestReadsWakeWhenWhatTheyReadChanges(t *testing.T) {
 	}
 }
 
-func TestAnUnknownCommandStopsTheNode(t *testing.T) {
+func TestApply_PanicsOnUnknownCommand(t *testing.T) {
 	for name, env := range map[string]wire.Envelope{
 		"number":  {Number: 999, Version: 1},
 		"version": {Number: wire.CmdStopJob, Version: 99, Body: json.RawMessage("{}")},
@@ -427,7 +427,7 @@ func TestAnUnknownCommandStopsTheNode(t *testing.T) {
 	}
 }
 
-func TestTheFeatureLevelOnlyRises(t *testing.T) {
+func TestFeatureLevel_NeverDecreases(t *testing.T) {
 	l := newLog(t)
 	if l.s.Read().Level() != 1 {
 		t.Fatal("a new state has another level than 1")
@@ -439,7 +439,7 @@ func TestTheFeatureLevelOnlyRises(t *testing.T) {
 }
 
 // Property: a replay of the log gives the same state as a snapshot and a restore at any point.
-func TestReplayAndRestoreHashAlike(t *testing.T) {
+func TestRestore_GivesSameHashAsLogReplay(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		var entries [][]byte
 		n := rapid.IntRange(1, 40).Draw(rt, "commands")
@@ -527,7 +527,7 @@ func randomCommand(t *rapid.T, k int) wire.Envelope {
 	return env
 }
 
-func TestABadSnapshotLeavesTheStateAsItWas(t *testing.T) {
+func TestRestore_KeepsStateOnInvalidSnapshot(t *testing.T) {
 	l := newLog(t)
 	l.submit("j", batch("s"))
 	before := l.s.Read().Hash()

@@ -13,7 +13,7 @@ import (
 
 // A trial that failed at a later rung cannot be the best, whatever its earlier value. If the study has a result, the
 // trial named there is the best.
-func TestTheBestTrialIsTheStudysOwn(t *testing.T) {
+func TestStudyView_TakesBestTrialFromStudyResult(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 9)
 	whole := fan(jobfile.StudyStage)
