@@ -86,7 +86,7 @@ func New(c Config) *Store {
 	if c.IsErased == nil {
 		c.IsErased = func(string) bool { return false }
 	}
-	c.Own = &refusing{c.Own, c.IsErased}
+	c.Own = &erasureFilter{c.Own, c.IsErased}
 	return &Store{Config: c, removedAt: map[string]time.Time{}, corrupt: map[string]bool{}}
 }
 

@@ -9,9 +9,9 @@ import (
 	"cohort/dataplane/lake"
 )
 
-// refusing wraps the local store so that it neither accepts nor serves erased blobs. List still returns erased blobs
+// erasureFilter wraps the local store so that it neither accepts nor serves erased blobs. List still returns erased blobs
 // until they are removed.
-type refusing struct {
+type erasureFilter struct {
 	Own
 	isErased func(hash string) bool
 }
@@ -24,7 +24,7 @@ var errErased error = &wire.Error{ //nolint:gochecknoglobals // never modified
 
 // Put implements lake.Blobs. It stores the blob first, and removes it again if it is erased. There is no race: if the
 // blob is erased after this check, the erasure finds the stored blob and removes it.
-func (r *refusing) Put(ctx context.Context, from io.Reader) (hash string, size int64, err error) {
+func (r *erasureFilter) Put(ctx context.Context, from io.Reader) (hash string, size int64, err error) {
 	if hash, size, err = r.Own.Put(ctx, from); err != nil || !r.isErased(hash) {
 		return hash, size, err
 	}
@@ -35,7 +35,7 @@ func (r *refusing) Put(ctx context.Context, from io.Reader) (hash string, size i
 }
 
 // Get implements lake.Blobs.
-func (r *refusing) Get(ctx context.Context, hash string) (io.ReadCloser, error) {
+func (r *erasureFilter) Get(ctx context.Context, hash string) (io.ReadCloser, error) {
 	if r.isErased(hash) {
 		return nil, fmt.Errorf("%w: %s contained data of an erased student", lake.ErrNotFound, hash)
 	}
@@ -43,7 +43,7 @@ func (r *refusing) Get(ctx context.Context, hash string) (io.ReadCloser, error) 
 }
 
 // Has implements lake.Blobs.
-func (r *refusing) Has(ctx context.Context, hash string) (bool, error) {
+func (r *erasureFilter) Has(ctx context.Context, hash string) (bool, error) {
 	if r.isErased(hash) {
 		return false, nil
 	}

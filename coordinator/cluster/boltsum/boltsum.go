@@ -34,8 +34,8 @@ func decodeChecksum(value []byte) (c checksum, ok bool) {
 	return c, err == nil
 }
 
-// crc returns the CRC-32C of a key-value pair and its bucket name, combined with their lengths.
-func crc(bucket, key, value []byte) uint64 {
+// pairCRC returns the CRC-32C of a key-value pair and its bucket name, combined with their lengths.
+func pairCRC(bucket, key, value []byte) uint64 {
 	table := crc32.MakeTable(crc32.Castagnoli) // the standard library caches it
 	sum := crc32.Update(uint32(len(bucket)<<16^len(key)), table, bucket)
 	return uint64(len(value))<<32 + uint64(crc32.Update(crc32.Update(sum, table, key), table, value))
@@ -86,12 +86,12 @@ func (tx *Tx) checksum() (c checksum, err error) {
 		if string(name) == checksumBucket {
 			return nil
 		}
-		c.Buckets += crc(name, nil, nil)
+		c.Buckets += pairCRC(name, nil, nil)
 		if !tx.outdated {
 			return nil
 		}
 		return b.ForEach(func(key, value []byte) error {
-			c.Pairs += crc(name, key, value)
+			c.Pairs += pairCRC(name, key, value)
 			return nil
 		})
 	})
@@ -112,7 +112,7 @@ func (tx *Tx) bucketFor(bucket string, key []byte) *bolt.Bucket {
 // Put sets the value of a key in an existing bucket.
 func (tx *Tx) Put(bucket string, key, value []byte) error {
 	b := tx.subtract(bucket, key)
-	tx.pairs += crc([]byte(bucket), key, value)
+	tx.pairs += pairCRC([]byte(bucket), key, value)
 	if value == nil {
 		value = []byte{} // within this transaction, Get would report a nil value as a missing key
 	}
@@ -140,7 +140,7 @@ func (tx *Tx) DeleteBucket(name []byte) error {
 func (tx *Tx) subtract(bucket string, key []byte) *bolt.Bucket {
 	b := tx.bucketFor(bucket, key)
 	if old := b.Get(key); old != nil {
-		tx.pairs -= crc([]byte(bucket), key, old)
+		tx.pairs -= pairCRC([]byte(bucket), key, old)
 	}
 	return b
 }

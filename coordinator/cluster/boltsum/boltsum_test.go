@@ -134,7 +134,7 @@ func TestVerify_DetectsEveryBitFlipThatChangesData(t *testing.T) {
 			at -= at%1024 - random.IntN(80) // in the header or the first elements of a page
 		}
 		text[at] ^= bit
-		if err := verify(bytes.NewReader(text), int64(len(text))); errors.Is(err, ErrCorrupt) {
+		if err := verifyContent(bytes.NewReader(text), int64(len(text))); errors.Is(err, ErrCorrupt) {
 			reported++
 		} else {
 			must(t, errors.Join(err, os.WriteFile(path, text, 0o600)))
@@ -158,7 +158,7 @@ func FuzzVerify(f *testing.F) {
 		f.Add(text[:size])
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		if err := verify(bytes.NewReader(text), int64(len(text))); err != nil && !errors.Is(err, ErrCorrupt) {
+		if err := verifyContent(bytes.NewReader(text), int64(len(text))); err != nil && !errors.Is(err, ErrCorrupt) {
 			t.Errorf("verify = %v, want nil or ErrCorrupt", err)
 		}
 	})

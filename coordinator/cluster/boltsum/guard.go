@@ -95,7 +95,7 @@ func (g *Guard) View(read func(*Snapshot) error) error {
 	return g.db.View(func(tx *bolt.Tx) error {
 		return g.catch(func() error {
 			if tx.ID() < committed { // bbolt silently falls back to the older meta page
-				return corruption("the newest meta page is invalid")
+				return newCorruption("the newest meta page is invalid")
 			}
 			s := newSnapshot(tx)
 			s.open(g.advance(s).sums)
@@ -126,7 +126,7 @@ func (g *Guard) commit(write func(*Tx) error) (err error) {
 		case aborted:
 			err = r.err
 		default:
-			err = corruption("a write transaction panicked: %v", r)
+			err = newCorruption("a write transaction panicked: %v", r)
 		}
 	}()
 	return Update(g.db, func(tx *Tx) error {
@@ -157,7 +157,7 @@ func (g *Guard) advance(s *Snapshot) *version {
 		return old
 	}
 	if old.txID != s.txID-1 {
-		abort("transaction %d was not written through the guard", old.txID+1)
+		abortTransaction("transaction %d was not written through the guard", old.txID+1)
 	}
 	next := s.readVersion()
 	next.sums = old.sums
@@ -173,7 +173,7 @@ func (g *Guard) advance(s *Snapshot) *version {
 	// It freed the pages that it copied. After repeated merges, they may include pages that no key has led to.
 	for _, id := range next.free {
 		if !old.isFree(id) && s.sum(id) != next.sums[id] {
-			abort("page %d does not match its checksum", id)
+			abortTransaction("page %d does not match its checksum", id)
 		}
 	}
 	g.current.Store(next)
@@ -188,7 +188,7 @@ func (v *version) isFree(id uint64) bool {
 // aborted is the value of the panic with which a Snapshot ends a transaction. Guard.catch recovers it.
 type aborted struct{ err error }
 
-func abort(format string, args ...any) { panic(aborted{corruption(format, args...)}) }
+func abortTransaction(format string, args ...any) { panic(aborted{newCorruption(format, args...)}) }
 
 // catch calls f, and records any corruption that f finds. A memory fault counts as corruption, because it means that
 // the mapped file was truncated or that the disk cannot read it.
@@ -200,7 +200,7 @@ func (g *Guard) catch(f func() error) (err error) {
 		case aborted:
 			err = r.err
 		case interface{ Addr() uintptr }:
-			err = corruption("a page cannot be read")
+			err = newCorruption("a page cannot be read")
 		default:
 			panic(r)
 		}

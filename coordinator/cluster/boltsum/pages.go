@@ -50,7 +50,7 @@ func openFile(r io.ReaderAt, size int64) (*file, error) {
 		page := make([]byte, headerSize+metaSize)
 		offset := id * int64(f.meta.PageSize)
 		if offset+int64(len(page)) > size {
-			return nil, corruption("the file is truncated")
+			return nil, newCorruption("the file is truncated")
 		}
 		if _, err := r.ReadAt(page, offset); err != nil {
 			return nil, err
@@ -60,14 +60,14 @@ func openFile(r io.ReaderAt, size int64) (*file, error) {
 		sum := fnv.New64a()
 		sum.Write(page[headerSize : len(page)-8])
 		if err != nil || m.Checksum != sum.Sum64() || m.PageSize < headerSize+metaSize || uint64At(page, 0) != uint64(id) || uint16At(page, 8) != metaPage {
-			return nil, corruption("meta page %d is invalid", id)
+			return nil, newCorruption("meta page %d is invalid", id)
 		}
 		if id == 0 || m.TxID > f.meta.TxID {
 			f.meta = m
 		}
 	}
 	if f.meta.Pages < 2 || f.meta.Pages > uint64(size)/uint64(f.meta.PageSize) {
-		return nil, corruption("the file is truncated")
+		return nil, newCorruption("the file is truncated")
 	}
 	f.seen = make([]bool, f.meta.Pages)
 	return f, f.claim(0, 2)
@@ -76,11 +76,11 @@ func openFile(r io.ReaderAt, size int64) (*file, error) {
 // claim marks consecutive pages as seen. It fails if a page is out of range or was already seen.
 func (f *file) claim(first, count uint64) error {
 	if first >= f.meta.Pages || count > f.meta.Pages-first {
-		return corruption("page %d is beyond the end of the file", first)
+		return newCorruption("page %d is beyond the end of the file", first)
 	}
 	for id := first; id < first+count; id++ {
 		if f.seen[id] {
-			return corruption("page %d is used twice", id)
+			return newCorruption("page %d is used twice", id)
 		}
 		f.seen[id] = true
 	}
@@ -98,7 +98,7 @@ func (f *file) readPage(id uint64) ([]byte, error) {
 		return nil, err
 	}
 	if uint64At(page, 0) != id {
-		return nil, corruption("the header of page %d has the wrong page id %d", id, uint64At(page, 0))
+		return nil, newCorruption("the header of page %d has the wrong page id %d", id, uint64At(page, 0))
 	}
 	overflow := uint32At(page, 12)
 	if overflow == 0 {
@@ -125,7 +125,7 @@ func parsePage(page, low, high []byte) (all []element, isLeaf bool, err error) {
 	kind := uint16At(page, 8)
 	count := int(uint16At(page, 10))
 	invalid := func() ([]element, bool, error) {
-		return nil, false, corruption("page %d is invalid", uint64At(page, 0))
+		return nil, false, newCorruption("page %d is invalid", uint64At(page, 0))
 	}
 	next := uint64(headerSize + count*elementSize) // the keys and values follow the elements without gaps
 	isLeaf = kind == leafPage
@@ -189,7 +189,7 @@ func (f *file) walkPage(page, low, high []byte, visit func(element) error) error
 
 // walkBucket visits the pairs of a bucket, given its element in the root tree.
 func (f *file) walkBucket(bucket element, visit func(element) error) error {
-	invalid := corruption("bucket %q is invalid", bucket.key)
+	invalid := newCorruption("bucket %q is invalid", bucket.key)
 	visitPair := func(e element) error {
 		if e.flags != 0 {
 			return invalid
@@ -227,7 +227,7 @@ func (f *file) checkFreePages() error {
 	}
 	count, ids := freeIDs(page)
 	if uint16At(page, 8) != freeListPage || count > uint64(len(ids)/8) {
-		return corruption("the list of free pages is invalid")
+		return newCorruption("the list of free pages is invalid")
 	}
 	for k := range int(count) {
 		if err := f.claim(uint64At(ids, 8*k), 1); err != nil {
@@ -235,7 +235,7 @@ func (f *file) checkFreePages() error {
 		}
 	}
 	if id := slices.Index(f.seen, false); id >= 0 {
-		return corruption("page %d is neither in use nor free", id)
+		return newCorruption("page %d is neither in use nor free", id)
 	}
 	return nil
 }

@@ -74,7 +74,7 @@ func (s *Snapshot) page(id uint64) node {
 
 func (s *Snapshot) verifyPage(id uint64) {
 	if s.sum(id) != s.sums[id] {
-		abort("page %d does not match its checksum", id)
+		abortTransaction("page %d does not match its checksum", id)
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 // ErrCorrupt is wrapped by the errors of Verify that are caused by the content of the file.
 var ErrCorrupt = errors.New("corrupt")
 
-func corruption(format string, args ...any) error {
+func newCorruption(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrCorrupt, fmt.Sprintf(format, args...))
 }
 
@@ -33,13 +33,13 @@ func Verify(path string) error {
 	if err != nil || size == 0 {
 		return err
 	}
-	if err := verify(f, size); err != nil {
+	if err := verifyContent(f, size); err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	return nil
 }
 
-func verify(r io.ReaderAt, size int64) error {
+func verifyContent(r io.ReaderAt, size int64) error {
 	f, err := openFile(r, size)
 	if err != nil {
 		return err
@@ -52,9 +52,9 @@ func verify(r io.ReaderAt, size int64) error {
 				return nil
 			})
 		}
-		found.Buckets += crc(bucket.key, nil, nil)
+		found.Buckets += pairCRC(bucket.key, nil, nil)
 		return f.walkBucket(bucket, func(e element) error {
-			found.Pairs += crc(bucket.key, e.key, e.value)
+			found.Pairs += pairCRC(bucket.key, e.key, e.value)
 			return nil
 		})
 	})
@@ -66,7 +66,7 @@ func verify(r io.ReaderAt, size int64) error {
 	}
 	found.TxID = f.meta.TxID
 	if stored.TxID == found.TxID && stored != found {
-		return corruption("the keys and values do not match their checksum")
+		return newCorruption("the keys and values do not match their checksum")
 	}
 	return nil
 }

@@ -25,9 +25,9 @@ type elections struct {
 
 // silentMember records how long a member had been unresponsive when the leader checked it.
 type silentMember struct {
-	member  string
-	of      time.Duration
-	checked time.Time
+	member    string
+	silentFor time.Duration
+	checked   time.Time
 }
 
 // The Raft log messages that elections reacts to. A test fails if a new release of hashicorp/raft rewords them.
@@ -42,7 +42,7 @@ func (e *elections) read(msg string, args []any) {
 	switch msg {
 	case raftMemberSilent:
 		of, _ := valueOf(args, "time").(time.Duration)
-		e.note(silentMember{member: fmt.Sprint(valueOf(args, "server-id")), of: of, checked: time.Now()})
+		e.note(silentMember{member: fmt.Sprint(valueOf(args, "server-id")), silentFor: of, checked: time.Now()})
 	case raftStepsDown:
 		e.log.Warn("stepping down as leader: too few coordinators respond", append([]any{"silent", e.silences()}, e.paused()...)...)
 	case raftElection:
@@ -56,14 +56,14 @@ func (e *elections) read(msg string, args []any) {
 	}
 }
 
-// sameCheck is the maximum time between log lines that belong to the same lease check by the leader.
-const sameCheck = 50 * time.Millisecond
+// leaseCheckWindow is the maximum time between log lines that belong to the same lease check by the leader.
+const leaseCheckWindow = 50 * time.Millisecond
 
 func (e *elections) note(s silentMember) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.silent = append(slices.DeleteFunc(e.silent, func(o silentMember) bool {
-		return o.member == s.member || s.checked.Sub(o.checked) > sameCheck
+		return o.member == s.member || s.checked.Sub(o.checked) > leaseCheckWindow
 	}), s)
 }
 
@@ -73,7 +73,7 @@ func (e *elections) silences() string {
 	defer e.mu.Unlock()
 	var all []string
 	for _, s := range e.silent {
-		all = append(all, fmt.Sprintf("%s for %v", s.member, roundPause(s.of)))
+		all = append(all, fmt.Sprintf("%s for %v", s.member, roundPause(s.silentFor)))
 	}
 	return strings.Join(all, ", ")
 }

@@ -28,8 +28,8 @@ const warnEvery = time.Minute
 // member may just be restarting. A gap of the same length without errors restarts the period.
 const restartTime = 10 * time.Second
 
-// isAboutSilence reports whether a Raft message is about an unresponsive member.
-func isAboutSilence(msg string) bool {
+// isAboutUnresponsiveMember reports whether a Raft message is about an unresponsive member.
+func isAboutUnresponsiveMember(msg string) bool {
 	return strings.HasPrefix(msg, "failed to heartbeat") || strings.HasPrefix(msg, "failed to appendEntries") || strings.HasPrefix(msg, "failed to make request")
 }
 
@@ -74,7 +74,7 @@ func (s *sink) shouldWarn(msg string) bool {
 		r.first = now
 	}
 	r.last = now
-	if now.Sub(r.warned) < warnEvery || (isAboutSilence(msg) && now.Sub(r.first) < restartTime) {
+	if now.Sub(r.warned) < warnEvery || (isAboutUnresponsiveMember(msg) && now.Sub(r.first) < restartTime) {
 		return false
 	}
 	r.warned = now

@@ -8,12 +8,12 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// repeatTime is the longest time for which a redundant AppendEntries request is delayed; see quiet. A restarted member
+// maxRedundantDelay is the longest time for which a redundant AppendEntries request is delayed; see quiet. A restarted member
 // needs such a request to learn the commit index, and the leader notices a restart only if a request fails.
-const repeatTime = 2 * time.Second
+const maxRedundantDelay = 2 * time.Second
 
-// errTermOver is returned instead of sending a message from a leader that has been replaced.
-var errTermOver = errors.New("another member is the leader")
+// errLeaderReplaced is returned instead of sending a message from a leader that has been replaced.
+var errLeaderReplaced = errors.New("another member is the leader")
 
 // quiet suppresses the redundant AppendEntries requests that an idle leader sends every few milliseconds. Raft sends
 // them only to propagate the commit index. Separate heartbeats show that the leader is alive.
@@ -28,7 +28,7 @@ type quiet struct {
 	index   uint64     // index of the newest log entry, which may not be on disk yet; 0 if none was written since startup
 	term    uint64     // term of that entry
 	members map[raft.ServerID]acknowledged
-	news    chan struct{} // closed and replaced on a new entry or a failed request
+	changed chan struct{} // closed and replaced on a new entry or a failed request
 }
 
 // acknowledged describes the last request without entries that a member acknowledged, not counting heartbeats.
@@ -39,7 +39,7 @@ type acknowledged struct {
 }
 
 func newQuiet() *quiet {
-	return &quiet{members: map[raft.ServerID]acknowledged{}, news: make(chan struct{})}
+	return &quiet{members: map[raft.ServerID]acknowledged{}, changed: make(chan struct{})}
 }
 
 // hold blocks while a request is redundant and the whole log is committed. In that state, only a new entry can give the
@@ -67,14 +67,14 @@ func (q *quiet) check(id raft.ServerID, r *raft.AppendEntriesRequest) (wait time
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.term > r.Term {
-		return 0, nil, errTermOver
+		return 0, nil, errLeaderReplaced
 	}
 	told, ok := q.members[id]
 	if q.stopped == nil || !ok || len(r.Entries) > 0 || r.PrevLogEntry != q.index || r.LeaderCommitIndex != q.index ||
 		told.term != r.Term || told.last != r.PrevLogEntry || told.commit != r.LeaderCommitIndex {
 		return 0, nil, nil
 	}
-	return repeatTime - time.Since(told.at), q.news, nil
+	return maxRedundantDelay - time.Since(told.at), q.changed, nil
 }
 
 // note records a member's response to a request. After an error or a rejection, the next request is not delayed.
@@ -84,7 +84,7 @@ func (q *quiet) note(id raft.ServerID, r *raft.AppendEntriesRequest, got *raft.A
 	switch {
 	case err != nil || !got.Success:
 		delete(q.members, id)
-		q.announce()
+		q.wakeAll()
 	case r.PrevLogEntry > 0 && len(r.Entries) == 0: // heartbeats have no PrevLogEntry
 		q.members[id] = acknowledged{at: time.Now(), term: r.Term, last: r.PrevLogEntry, commit: r.LeaderCommitIndex}
 	}
@@ -96,13 +96,13 @@ func (q *quiet) noteEntry(l *raft.Log) {
 	defer q.mu.Unlock()
 	q.index = l.Index
 	q.term = l.Term
-	q.announce()
+	q.wakeAll()
 }
 
-// announce wakes all delayed requests. The caller must hold mu.
-func (q *quiet) announce() {
-	close(q.news)
-	q.news = make(chan struct{})
+// wakeAll wakes all delayed requests. The caller must hold mu.
+func (q *quiet) wakeAll() {
+	close(q.changed)
+	q.changed = make(chan struct{})
 }
 
 // AppendEntries sends a request from the leader to a member. It delays a redundant request; see quiet.

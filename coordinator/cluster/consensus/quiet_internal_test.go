@@ -63,11 +63,11 @@ func TestQuiet_ReleasesDelayedRequestOnChange(t *testing.T) {
 		wait  time.Duration
 		want  error
 	}{
-		"nothing":             {wait: repeatTime},
+		"nothing":             {wait: maxRedundantDelay},
 		"an entry":            {event: func(q *quiet, _ func()) { q.noteEntry(&raft.Log{Index: 8, Term: 2}) }},
 		"a silent member":     {event: func(q *quiet, _ func()) { q.note("b", &raft.AppendEntriesRequest{}, nil, errors.New("broken pipe")) }},
-		"one of other member": {wait: repeatTime, event: func(q *quiet, _ func()) { q.note("c", &raft.AppendEntriesRequest{}, nil, errors.New("broken pipe")) }},
-		"another leader":      {want: errTermOver, event: func(q *quiet, _ func()) { q.noteEntry(&raft.Log{Index: 8, Term: 3}) }},
+		"one of other member": {wait: maxRedundantDelay, event: func(q *quiet, _ func()) { q.note("c", &raft.AppendEntriesRequest{}, nil, errors.New("broken pipe")) }},
+		"another leader":      {want: errLeaderReplaced, event: func(q *quiet, _ func()) { q.noteEntry(&raft.Log{Index: 8, Term: 3}) }},
 		"the end":             {event: func(_ *quiet, stop func()) { stop() }},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -46,13 +46,13 @@ func (n *Node) boundReplay(limit time.Duration) {
 	}
 }
 
-// stopLimit is the estimated replay time above which a graceful shutdown saves a snapshot.
-const stopLimit = 50 * time.Millisecond
+// shutdownReplayLimit is the estimated replay time above which a graceful shutdown saves a snapshot.
+const shutdownReplayLimit = 50 * time.Millisecond
 
 // SaveIfDue saves a snapshot if the next start would otherwise spend a long time replaying the log. If the disk has a
 // fault, it returns that error instead of waiting.
 func (n *Node) SaveIfDue() error {
-	if n.dir == "" || !n.fsm.replay.isDue(stopLimit) {
+	if n.dir == "" || !n.fsm.replay.isDue(shutdownReplayLimit) {
 		return nil
 	}
 	if n.disk != nil {

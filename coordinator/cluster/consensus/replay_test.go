@@ -70,8 +70,8 @@ func TestSaveIfDue_TakesSnapshotOnlyIfReplayWouldBeSlow(t *testing.T) {
 	if err := n.SaveIfDue(); err != nil || n.snapshotIndex() != 0 {
 		t.Errorf("a snapshot of %d entries was taken for a short log: %v", n.snapshotIndex(), err)
 	}
-	n.fsm.replay.applying.Store(int64(2 * stopLimit))
-	n.fsm.replay.saving.Store(int64(stopLimit))
+	n.fsm.replay.applying.Store(int64(2 * shutdownReplayLimit))
+	n.fsm.replay.saving.Store(int64(shutdownReplayLimit))
 	if err := n.SaveIfDue(); err != nil || n.snapshotIndex() != 0 {
 		t.Errorf("a snapshot of %d entries was taken that costs more than it saves: %v", n.snapshotIndex(), err)
 	}

@@ -154,25 +154,25 @@ func (s *streamLayer) Dial(addr raft.ServerAddress, timeout time.Duration) (net.
 	if err := s.cluster.Load().sendClusterName(conn); err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
-	return &patientConn{Conn: conn}, nil
+	return &deadlineExtendingConn{Conn: conn}, nil
 }
 
 // minLinkSpeed is the speed of the slowest link over which a follower can catch up, in bytes per second.
 const minLinkSpeed = 128 << 10
 
-// patientConn extends an RPC's deadline by the time needed to send its bytes at minLinkSpeed. It is not safe for
+// deadlineExtendingConn extends an RPC's deadline by the time needed to send its bytes at minLinkSpeed. It is not safe for
 // concurrent use.
-type patientConn struct {
+type deadlineExtendingConn struct {
 	net.Conn
 	deadline time.Time
 }
 
-func (c *patientConn) SetDeadline(t time.Time) error {
+func (c *deadlineExtendingConn) SetDeadline(t time.Time) error {
 	c.deadline = t
 	return c.Conn.SetDeadline(t)
 }
 
-func (c *patientConn) Write(p []byte) (int, error) {
+func (c *deadlineExtendingConn) Write(p []byte) (int, error) {
 	const negligible = 1 << 10 // bytes
 	if len(p) > negligible && !c.deadline.IsZero() {
 		if err := c.SetDeadline(c.deadline.Add(time.Duration(len(p)) * time.Second / minLinkSpeed)); err != nil {

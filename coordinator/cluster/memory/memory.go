@@ -44,7 +44,7 @@ func Estimate(s *wire.Stage, level int, data func() Data) int64 {
 	first := min(d.Events, million)
 	bytes := n.First*first + n.Event*(d.Events-first) + n.Skill*d.Skills
 	if n.Model > 0 && d.Skills > 0 {
-		bytes += ofModel(n, d, s.Kind != stagekind.Serve)
+		bytes += modelBytes(n, d, s.Kind != stagekind.Serve)
 	}
 	return toMegabytes(bytes + cacheBytes(s))
 }
@@ -68,10 +68,10 @@ func toMegabytes(bytes int64) int64 {
 	return bytes >> 20
 }
 
-// Importing a small plain-text file needs a fixed amount of memory, plus ofFile times the file's size. Once the
+// Importing a small plain-text file needs a fixed amount of memory, plus importBytesPerFileByte times the file's size. Once the
 // import's buffers and compressors reach importBuffers bytes, events spill to disk, and only names and dictionaries
 // keep growing with the file.
-const ofFile, importBuffers = 8, 80 << 20
+const importBytesPerFileByte, importBuffers = 8, 80 << 20
 
 // Beyond largeImport bytes, an import's memory grows by less than half of the file's size.
 const largeImport = 1 << 30
@@ -79,22 +79,22 @@ const largeImport = 1 << 30
 // OfFile returns how many MB importing a file of size bytes adds to a worker's memory use at the given feature level,
 // or 0 if the amount is negligible. A compressed file needs more, by an unknown amount.
 func OfFile(size int64, level int) int64 {
-	if size*ofFile < negligible {
+	if size*importBytesPerFileByte < negligible {
 		return 0
 	}
 	if level < featurelevel.SpilledImports {
-		return (size*ofFile + negligible) >> 20
+		return (size*importBytesPerFileByte + negligible) >> 20
 	}
-	bytes := min(size*ofFile, importBuffers+size*3/2)
+	bytes := min(size*importBytesPerFileByte, importBuffers+size*3/2)
 	if level >= featurelevel.PackedHistories {
 		bytes = min(bytes, largeImport+size/2)
 	}
 	return (bytes + negligible) >> 20
 }
 
-// ofModel returns the part of a task's memory use that depends on the model, in bytes. If trains is true, it counts
+// modelBytes returns the part of a task's memory use that depends on the model, in bytes. If trains is true, it counts
 // only those rows of the model's input table that one training step can use.
-func ofModel(n stagekind.Memory, d Data, trains bool) int64 {
+func modelBytes(n stagekind.Memory, d Data, trains bool) int64 {
 	var set struct {
 		Window int64             `json:"window"`
 		Model  jobfile.ModelSpec `json:"model"`

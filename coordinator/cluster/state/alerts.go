@@ -154,8 +154,8 @@ func (t *tx) dropSilences() {
 	}
 }
 
-// endedKey returns the index key that orders resolved incidents by end time, or nil for an open incident.
-func endedKey(a *wire.Alert) []byte {
+// resolvedAlertKey returns the index key that orders resolved incidents by end time, or nil for an open incident.
+func resolvedAlertKey(a *wire.Alert) []byte {
 	if a.Status != wire.AlertResolved {
 		return nil
 	}

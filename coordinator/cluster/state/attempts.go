@@ -19,8 +19,8 @@ import (
 // attempt is an attempt in the tail of the log.
 type attempt struct {
 	wire.Attempt
-	Index uint64 `json:"index"`   // Raft index of the command that appended it
-	Come  int64  `json:"come_ms"` // when it was appended, Unix milliseconds
+	Index    uint64 `json:"index"`   // Raft index of the command that appended it
+	Appended int64  `json:"come_ms"` // when it was appended, Unix milliseconds
 }
 
 // key returns the attempt's key in an index by student. It returns nil if the student was erased, in which case the
@@ -34,7 +34,7 @@ func (a *attempt) key(rest []byte) []byte {
 
 // attemptLog returns the attempt log's metadata, such as its last position and its last sealed position.
 func attemptLog(txn *memdb.Txn) wire.AttemptLog {
-	if l := firstRecord[wire.AttemptLog](txn, tableLog, "id", "log"); l != nil {
+	if l := firstRecord[wire.AttemptLog](txn, tableAttemptLog, "id", "log"); l != nil {
 		return *l
 	}
 	return wire.AttemptLog{}
@@ -68,7 +68,7 @@ func (t *tx) appendAttempts(c wire.AppendAttempts) (string, *wire.Error) {
 		t.appendRequest(&log, salts, request, newestAnswer)
 	}
 	t.appendRequest(&log, salts, rest, 0) // attempts outside the listed requests are not checked for conflicts
-	t.put(tableLog, &log)
+	t.put(tableAttemptLog, &log)
 	return "", nil
 }
 
@@ -94,7 +94,7 @@ func (t *tx) appendRequest(log *wire.AttemptLog, salts [][]byte, request []wire.
 		if log.JoinedFrom == 0 && t.level() >= featurelevel.JoinedAnswers {
 			log.JoinedFrom = a.Seq
 		}
-		t.put(tableAttempts, &attempt{Attempt: a, Index: t.index, Come: t.now})
+		t.put(tableAttempts, &attempt{Attempt: a, Index: t.index, Appended: t.now})
 	}
 }
 
@@ -185,18 +185,18 @@ func (t *tx) sealAttempts(c wire.SealAttempts) (string, *wire.Error) {
 		t.remove(tableAttempts, a)
 		sealed = append(sealed, a)
 	}
-	t.noteSpellings(segment.First, sealed)
+	t.markIfIrregular(segment.First, sealed)
 
 	log.Known = t.rememberSealed(sealed)
 	log.Sealed = segment.Last
 	log.Oldest = 0
 	if log.Sealed < log.Last {
 		oldestInTail := firstRecord[attempt](t.Txn, tableAttempts, "id", segment.Last+1)
-		log.Oldest = oldestInTail.Come
+		log.Oldest = oldestInTail.Appended
 	}
 	segment.CreateIndex = t.index
 	segment.ModifyIndex = t.index
 	t.put(tableSegments, &segment)
-	t.put(tableLog, &log)
+	t.put(tableAttemptLog, &log)
 	return "", nil
 }

@@ -17,10 +17,10 @@ const KeepKnown = 100_000
 // blockSize is the size, in attempts, beyond which sealing starts a new block instead of extending the last block.
 const blockSize = 8192
 
-// block holds the digests of Count sealed attempts, starting at log position First. Entries holds one entry per
+// digestBlock holds the digests of Count sealed attempts, starting at log position First. Entries holds one entry per
 // attempt, sorted by digest: the attempt's digest, followed by its offset from First. Storing thousands of attempts in
 // one record makes sealing cheap.
-type block struct {
+type digestBlock struct {
 	First   uint64 `json:"first"`
 	Count   int    `json:"count"`
 	Entries []byte `json:"entries"`
@@ -38,19 +38,19 @@ func attemptDigest(student, key string) []byte {
 }
 
 // entry returns entry k: a digest and an offset.
-func (b *block) entry(k int) []byte { return b.Entries[k*entrySize : (k+1)*entrySize] }
+func (b *digestBlock) entry(k int) []byte { return b.Entries[k*entrySize : (k+1)*entrySize] }
 
 // digestAt returns the digest in entry k.
-func (b *block) digestAt(k int) []byte { return b.entry(k)[:digestSize] }
+func (b *digestBlock) digestAt(k int) []byte { return b.entry(k)[:digestSize] }
 
 // positionAt returns the log position of the attempt in entry k.
-func (b *block) positionAt(k int) uint64 {
+func (b *digestBlock) positionAt(k int) uint64 {
 	offset := binary.BigEndian.Uint32(b.entry(k)[digestSize:])
 	return b.First + uint64(offset)
 }
 
 // find returns the log position of the newest attempt with the given digest.
-func (b *block) find(digest []byte) (uint64, bool) {
+func (b *digestBlock) find(digest []byte) (uint64, bool) {
 	// Entries with equal digests are sorted by offset, so the newest comes just before the first greater digest.
 	firstGreater := sort.Search(b.Count, func(k int) bool { return bytes.Compare(b.digestAt(k), digest) > 0 })
 	newest := firstGreater - 1
@@ -61,7 +61,7 @@ func (b *block) find(digest []byte) (uint64, bool) {
 }
 
 // withAttempts returns a copy of the block with more attempts added.
-func (b *block) withAttempts(more []*attempt) *block {
+func (b *digestBlock) withAttempts(more []*attempt) *digestBlock {
 	entries := make([][]byte, 0, b.Count+len(more))
 	for k := range b.Count {
 		entries = append(entries, b.entry(k))
@@ -72,19 +72,19 @@ func (b *block) withAttempts(more []*attempt) *block {
 		entries = append(entries, binary.BigEndian.AppendUint32(digest, offset))
 	}
 	slices.SortFunc(entries, bytes.Compare)
-	return &block{First: b.First, Count: len(entries), Entries: bytes.Join(entries, nil)}
+	return &digestBlock{First: b.First, Count: len(entries), Entries: bytes.Join(entries, nil)}
 }
 
 // rememberSealed stores the digests of the attempts that are being sealed. It deletes the oldest blocks, but keeps at
 // least KeepKnown digests. It returns the number of digests kept.
 func (t *tx) rememberSealed(sealed []*attempt) int {
-	last, _ := must(t.Last(tableKnown, "id")).(*block)
+	last, _ := must(t.Last(tableSealedDigests, "id")).(*digestBlock)
 	if last == nil || last.Count+len(sealed) > blockSize {
-		last = &block{First: sealed[0].Seq}
+		last = &digestBlock{First: sealed[0].Seq}
 	}
-	t.put(tableKnown, last.withAttempts(sealed))
+	t.put(tableSealedDigests, last.withAttempts(sealed))
 
-	blocks := listRecords[block](nil, t.Txn, tableKnown, "id")
+	blocks := listRecords[digestBlock](nil, t.Txn, tableSealedDigests, "id")
 	count := 0
 	for _, b := range blocks {
 		count += b.Count
@@ -93,17 +93,17 @@ func (t *tx) rememberSealed(sealed []*attempt) int {
 		if count-b.Count < KeepKnown {
 			break
 		}
-		t.remove(tableKnown, b)
+		t.remove(tableSealedDigests, b)
 		count -= b.Count
 	}
 	return count
 }
 
-// dropKnown deletes the digests of the attempts at log positions first to last, so that clients can resend these
+// dropDigests deletes the digests of the attempts at log positions first to last, so that clients can resend these
 // attempts after their segment was lost. It returns the number of digests deleted.
-func (t *tx) dropKnown(first, last uint64) (dropped int) {
-	for _, b := range listRecords[block](nil, t.Txn, tableKnown, "id") {
-		kept := &block{First: b.First}
+func (t *tx) dropDigests(first, last uint64) (dropped int) {
+	for _, b := range listRecords[digestBlock](nil, t.Txn, tableSealedDigests, "id") {
+		kept := &digestBlock{First: b.First}
 		for k := range b.Count {
 			if seq := b.positionAt(k); seq < first || seq > last {
 				kept.Count++
@@ -112,7 +112,7 @@ func (t *tx) dropKnown(first, last uint64) (dropped int) {
 		}
 		if kept.Count < b.Count {
 			dropped += b.Count - kept.Count
-			t.put(tableKnown, kept)
+			t.put(tableSealedDigests, kept)
 		}
 	}
 	return dropped
@@ -121,9 +121,9 @@ func (t *tx) dropKnown(first, last uint64) (dropped int) {
 // findSealed returns the log position of a sealed attempt, if its digest is still kept.
 func findSealed(txn *memdb.Txn, student, key string) (uint64, bool) {
 	d := attemptDigest(student, key)
-	it := must(txn.GetReverse(tableKnown, "id"))
+	it := must(txn.GetReverse(tableSealedDigests, "id"))
 	for b := it.Next(); b != nil; b = it.Next() {
-		if seq, ok := b.(*block).find(d); ok {
+		if seq, ok := b.(*digestBlock).find(d); ok {
 			return seq, true
 		}
 	}

@@ -8,12 +8,12 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// namelessTables lists the tables whose records never refer to blobs. All other tables are searched for hashes, so the
+// tablesWithoutBlobs lists the tables whose records never refer to blobs. All other tables are searched for hashes, so the
 // blobs of a new record type are protected by default.
-var namelessTables = []string{ //nolint:gochecknoglobals // only read
-	tableMeta, tableNodes, tableTasks, tableRequests, tableKeys, tableHistory, tableLog, tableKnown, tableAttempts, tableAlerts,
+var tablesWithoutBlobs = []string{ //nolint:gochecknoglobals // only read
+	tableMeta, tableNodes, tableTasks, tableRequests, tableKeys, tableHistory, tableAttemptLog, tableSealedDigests, tableAttempts, tableAlerts,
 	tableSilences, tableBackups, tableBlobHealth, tableTokens, tableAuthorities, tableAuditKey, tableAudit, tableEpochs,
-	tableForgotten, tableErased, tableCleaned, tableErasures, tableWrittenOff, tableDeferredRuns, tableLookups, tableIrregular,
+	tableForgotten, tableErasedFiles, tableCleanedDisks, tableErasures, tableWrittenOff, tableDeferredRuns, tableLookups, tableIrregular,
 	tableExports,
 }
 
@@ -21,9 +21,9 @@ var namelessTables = []string{ //nolint:gochecknoglobals // only read
 // skips model versions without weights, because their remaining files are useless.
 func (v *View) WriteNaming(w io.Writer) error {
 	encoder := json.NewEncoder(w)
-	for _, table := range tables() {
+	for _, table := range snapshotTables() {
 		name := table.schema.Name
-		if slices.Contains(namelessTables, name) {
+		if slices.Contains(tablesWithoutBlobs, name) {
 			continue
 		}
 		var err error

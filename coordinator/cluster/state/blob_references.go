@@ -110,7 +110,7 @@ func (r *references) addLogs() {
 			r.add(s.Named, stagekind.ContentFileList, what, s.First, s.Last, j.Name)
 		}
 	}
-	for e := range eachRecord[tailEntry](r.View, tableTails, "id") {
+	for e := range eachRecord[tailEntry](r.View, tableJournalTails, "id") {
 		for _, hash := range e.Blobs {
 			r.add(hash, stagekind.ContentDerived, "a file of entry %d of journal %s", e.Seq, e.Journal)
 		}
@@ -132,7 +132,7 @@ func (r *references) addModels() {
 			r.add(left.Folds, stagekind.ContentFolds, what, m.Model, m.Version)
 		}
 	}
-	for sums := range eachRecord[wire.QuestionSums](r.View, tableQuestions, "id") {
+	for sums := range eachRecord[wire.QuestionSums](r.View, tableItemSums, "id") {
 		for _, hash := range sums.Blobs() {
 			r.add(hash, stagekind.ContentDerived, "online item statistics of model %s@%d", sums.Model, sums.Version)
 		}

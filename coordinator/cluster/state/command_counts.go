@@ -7,15 +7,15 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// applied holds the counts and results of the commands applied since the process started. It is not part of the
+// appliedCommands holds the counts and results of the commands applied since the process started. It is not part of the
 // replicated state.
-type applied struct {
+type appliedCommands struct {
 	mu      sync.Mutex // guards the fields below
 	counts  map[wire.Number]int64
 	results results
 }
 
-func (a *applied) count(n wire.Number) {
+func (a *appliedCommands) count(n wire.Number) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.counts == nil {

@@ -47,7 +47,7 @@ func resultOf(out wire.Outcome) string {
 }
 
 // record remembers the result of the command at an index.
-func (a *applied) record(index uint64, result string) {
+func (a *appliedCommands) record(index uint64, result string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.results.record(index, result)
@@ -71,7 +71,7 @@ func (s *Store) Result(index uint64, requestID string) string {
 }
 
 // resultAt returns the result of the command at an index. ok is false if this process does not remember it.
-func (a *applied) resultAt(index uint64) (result string, ok bool) {
+func (a *appliedCommands) resultAt(index uint64) (result string, ok bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	r := &a.results

@@ -11,7 +11,7 @@ import (
 // in package wire, write a tx method for it, and register the method here.
 var commands = map[wire.Number]func(*tx, wire.Envelope) (string, *wire.Error){ //nolint:gochecknoglobals // only read
 	wire.CmdRegisterNode:    applyBody((*tx).registerNode),
-	wire.CmdNodeStatus:      applyBody((*tx).nodeStatus),
+	wire.CmdNodeStatus:      applyBody((*tx).setNodeStatus),
 	wire.CmdSubmitJob:       applyBody((*tx).submitJob),
 	wire.CmdStopJob:         applyBody((*tx).stopJob),
 	wire.CmdAssign:          applyBody((*tx).assign),
@@ -19,7 +19,7 @@ var commands = map[wire.Number]func(*tx, wire.Envelope) (string, *wire.Error){ /
 	wire.CmdReleaseTasks:    applyBody((*tx).releaseTasks),
 	wire.CmdPutCheckpoint:   applyBody((*tx).putCheckpoint),
 	wire.CmdAddStages:       applyBody((*tx).addStages),
-	wire.CmdFeatureLevel:    applyBody((*tx).featureLevel),
+	wire.CmdFeatureLevel:    applyBody((*tx).raiseFeatureLevel),
 	wire.CmdPutPlan:         applyBody((*tx).putPlan),
 	wire.CmdRetryJob:        applyBody((*tx).retryJob),
 	wire.CmdPutSchedule:     applyBody((*tx).putSchedule),
@@ -56,13 +56,13 @@ var commands = map[wire.Number]func(*tx, wire.Envelope) (string, *wire.Error){ /
 	wire.CmdPutAudit:        applyBody((*tx).putAudit),
 	wire.CmdPutEpochs:       applyBody((*tx).putEpochs),
 	wire.CmdDeleteJobs:      applyBody((*tx).deleteJobs),
-	wire.CmdForgetStudents:  applyBody((*tx).forgetStudents),
+	wire.CmdForgetStudents:  applyBody((*tx).registerErasures),
 	wire.CmdErase:           applyBody((*tx).erase),
 	wire.CmdCleanedDisk:     applyBody((*tx).noteCleanedDisk),
 	wire.CmdRetrainModel:    applyBody((*tx).retrainModel),
 	wire.CmdPutErasures:     applyBody((*tx).putErasures),
 	wire.CmdMoveReplica:     applyBody((*tx).moveReplica),
-	wire.CmdPutQuestions:    applyBody((*tx).putQuestions),
+	wire.CmdPutQuestions:    applyBody((*tx).putItemSums),
 
 	wire.CmdAppendJournal: applyBody((*tx).appendJournal),
 	wire.CmdEditJournal:   applyBody((*tx).appendJournal),
@@ -72,7 +72,7 @@ var commands = map[wire.Number]func(*tx, wire.Envelope) (string, *wire.Error){ /
 	wire.CmdPutLostBlobs:        applyBody((*tx).putLostBlobs),
 
 	wire.CmdPutAlertSettings: applyBody((*tx).putAlertSettings),
-	wire.CmdMarkJob:          applyBody((*tx).markJob),
+	wire.CmdMarkJob:          applyBody((*tx).annotateJob),
 
 	wire.CmdCreateModel:   applyBody((*tx).createModel),
 	wire.CmdDescribeModel: applyBody((*tx).describeModel),

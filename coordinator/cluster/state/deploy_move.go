@@ -54,9 +54,9 @@ func successorOf(tasks []*wire.Task, id string) *wire.Task {
 	return nil
 }
 
-// handOver replaces a replica with its successor, and deletes the replica. If there is no successor, it does nothing
+// replaceWithSuccessor replaces a replica with its successor, and deletes the replica. If there is no successor, it does nothing
 // and returns false.
-func (t *tx) handOver(task *wire.Task) bool {
+func (t *tx) replaceWithSuccessor(task *wire.Task) bool {
 	next := successorOf(t.tasks(task.Job, task.Stage), task.ID)
 	if next == nil {
 		return false

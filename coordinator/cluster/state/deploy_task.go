@@ -23,13 +23,13 @@ func (t *tx) failReplica(task *wire.Task, s *wire.Stage, c wire.TaskResult) {
 		task.Failures++
 		task.Error = c.Error
 		task.Cause = c.Cause
-		task.Pause = t.now + backoff(task.Failures)
+		task.Pause = t.now + retryBackoff(task.Failures)
 		task.Reason = fmt.Sprintf("failed %d times, tried again after a pause: %s", task.Failures, c.Error)
 	})
 }
 
-// ownFailure reports whether a task failed or exited on its own, rather than because of its node, its peers or a user.
-func ownFailure(c wire.TaskResult) bool {
+// isOwnFailure reports whether a task failed or exited on its own, rather than because of its node, its peers or a user.
+func isOwnFailure(c wire.TaskResult) bool {
 	switch c.Cause {
 	case wire.CauseTask, wire.CauseFatal, wire.CauseGate:
 		return true

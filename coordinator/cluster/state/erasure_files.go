@@ -43,7 +43,7 @@ func (t *tx) erase(c wire.Erase) (string, *wire.Error) {
 	}
 
 	for _, hash := range c.Removed {
-		t.put(tableErased, &erasedFile{Hash: hash, Index: t.index})
+		t.put(tableErasedFiles, &erasedFile{Hash: hash, Index: t.index})
 	}
 	for _, id := range c.Students {
 		t.markStudentErased(id, c.Redactions != nil)
@@ -71,10 +71,10 @@ func (t *tx) eraseAttempts(c wire.Erase) *wire.Error {
 		segment.CreateIndex = old.CreateIndex
 		segment.ModifyIndex = t.index
 		t.put(tableSegments, &segment)
-		t.restartQuestions(segment.Last)
+		t.resetSumsIncluding(segment.Last)
 	}
 	for _, sums := range subtracted {
-		t.put(tableQuestions, sums)
+		t.put(tableItemSums, sums)
 	}
 
 	t.updateSpellings(c)
@@ -184,14 +184,14 @@ var hashInText = regexp.MustCompile(`[0-9a-f]{64}`)
 
 // replaceHashes rewrites the hashes in all records that refer to files, except in the records of unfinished jobs.
 func (t *tx) replaceHashes(replaced map[string]string) {
-	t.unpackNaming(replaced)
-	for _, table := range tables() {
+	t.unpackJobsReferringTo(replaced)
+	for _, table := range snapshotTables() {
 		name := table.schema.Name
-		if slices.Contains(namelessTables, name) {
+		if slices.Contains(tablesWithoutBlobs, name) {
 			continue
 		}
-		for _, record := range listAny(t, name) {
-			if t.isReading(record) || !mayName(record, replaced) {
+		for _, record := range listUnpacked(t, name) {
+			if t.belongsToUnfinishedJob(record) || !mayReferTo(record, replaced) {
 				continue
 			}
 			text, found := substituteHashes(must(json.Marshal(record)), replaced)
@@ -203,7 +203,7 @@ func (t *tx) replaceHashes(replaced map[string]string) {
 				panic(fmt.Sprintf("state: decode a record of table %s after replacing its hashes: %v", name, err)) // impossible, since hashes occur only in strings
 			}
 			t.remove(name, record)
-			if keepReplaced(changed) {
+			if isUsefulAfterErasure(changed) {
 				t.put(name, changed)
 			}
 		}
@@ -227,8 +227,8 @@ func substituteHashes(text []byte, replaced map[string]string) (result []byte, f
 	return result, found
 }
 
-// listAny returns a table's records, except those that are compressed in a packedJob.
-func listAny(t *tx, table string) (all []any) {
+// listUnpacked returns a table's records, except those that are compressed in a packedJob.
+func listUnpacked(t *tx, table string) (all []any) {
 	it := must(t.Get(table, "id"))
 	for r := it.Next(); r != nil; r = it.Next() {
 		all = append(all, r)
@@ -236,8 +236,8 @@ func listAny(t *tx, table string) (all []any) {
 	return all
 }
 
-// isReading reports whether a record belongs to an unfinished job.
-func (t *tx) isReading(record any) bool {
+// belongsToUnfinishedJob reports whether a record belongs to an unfinished job.
+func (t *tx) belongsToUnfinishedJob(record any) bool {
 	id := ""
 	switch r := record.(type) {
 	case *wire.Job:
@@ -253,9 +253,9 @@ func (t *tx) isReading(record any) bool {
 	return j != nil && !j.Status.Final()
 }
 
-// mayName reports whether a record may refer to one of the replaced hashes. This cheap check avoids the JSON encoding
+// mayReferTo reports whether a record may refer to one of the replaced hashes. This cheap check avoids the JSON encoding
 // of most stages and segments, which are numerous.
-func mayName(record any, replaced map[string]string) bool {
+func mayReferTo(record any, replaced map[string]string) bool {
 	isReplaced := func(hash string) bool {
 		_, ok := replaced[hash]
 		return ok
@@ -277,9 +277,9 @@ func mayName(record any, replaced map[string]string) bool {
 	}
 }
 
-// keepReplaced reports whether a record is still useful after files that it referred to were erased. For a
+// isUsefulAfterErasure reports whether a record is still useful after files that it referred to were erased. For a
 // *wire.LatestResult, it also deletes the erased outputs.
-func keepReplaced(record any) bool {
+func isUsefulAfterErasure(record any) bool {
 	switch r := record.(type) {
 	case *wire.CachedResult:
 		return !hasErased(r.Outputs)

@@ -10,7 +10,7 @@ import (
 
 // irregularSegment marks a segment of the attempt log that every erasure must scan in full. Such a segment may contain
 // a student ID that is not in normalized form, which a lookup in the attempt index would miss (see wire.IsRegularID). A
-// segment is also marked if one of its attempts was erased before it was sealed; see noteSpellings.
+// segment is also marked if one of its attempts was erased before it was sealed; see markIfIrregular.
 type irregularSegment struct {
 	First uint64 `json:"first"`
 }
@@ -23,10 +23,10 @@ func (t *tx) markSegmentsIrregular() {
 	}
 }
 
-// noteSpellings marks a new segment as irregular, so that erasures scan it instead of trusting the index. It does so if
+// markIfIrregular marks a new segment as irregular, so that erasures scan it instead of trusting the index. It does so if
 // a student ID is not in normal form, or if an erasure emptied an attempt before it was sealed. The segment's blob may
 // be older than that erasure and still have the student's data, while the index has only the emptied attempt.
-func (t *tx) noteSpellings(first uint64, sealed []*attempt) {
+func (t *tx) markIfIrregular(first uint64, sealed []*attempt) {
 	escapesLookup := func(a *attempt) bool { return a.Student == "" || !wire.IsRegularID(a.Student) }
 	if t.level() >= featurelevel.Scale && slices.ContainsFunc(sealed, escapesLookup) {
 		t.put(tableIrregular, &irregularSegment{First: first})
@@ -125,5 +125,5 @@ func (v *View) IrregularSegments() (firsts []uint64) {
 
 // AllQuestions lists the item sums of all versions.
 func (v *View) AllQuestions() []*wire.QuestionSums {
-	return allRecords[wire.QuestionSums](v, nil, tableQuestions, "id")
+	return allRecords[wire.QuestionSums](v, nil, tableItemSums, "id")
 }

@@ -29,7 +29,7 @@ func (t *tx) redact(r *wire.Redactions) {
 		}, task.ID)
 	}
 	for _, cached := range r.Results {
-		editRecord(t, tableKept, func(stored *wire.CachedResult) bool {
+		editRecord(t, tableCachedResults, func(stored *wire.CachedResult) bool {
 			stored.Result = cached.Result
 			return stored.Meta == cached.Meta
 		}, cached.Key)
@@ -65,7 +65,7 @@ func (t *tx) replacePlans(replaced map[string]string) {
 	}
 	t.unpackMentioning(plans)
 	for _, old := range unpackedRecords[wire.Stage](t.Txn, tableStages) {
-		if replaced[old.Plan] == "" || t.isReading(old) {
+		if replaced[old.Plan] == "" || t.belongsToUnfinishedJob(old) {
 			continue
 		}
 		s := *old
@@ -75,23 +75,23 @@ func (t *tx) replacePlans(replaced map[string]string) {
 			s.Key = resultKey(&s, keyed)
 		}
 		t.put(tableStages, &s)
-		if cached := firstRecord[wire.CachedResult](t.Txn, tableKept, "id", old.Key); cached != nil {
+		if cached := firstRecord[wire.CachedResult](t.Txn, tableCachedResults, "id", old.Key); cached != nil {
 			moved := *cached
 			moved.Key = s.Key
-			t.remove(tableKept, cached)
-			t.put(tableKept, &moved)
+			t.remove(tableCachedResults, cached)
+			t.put(tableCachedResults, &moved)
 		}
 	}
 }
 
 // CachedResults lists the cached results of stages.
 func (v *View) CachedResults() []*wire.CachedResult {
-	return allRecords[wire.CachedResult](v, nil, tableKept, "id")
+	return allRecords[wire.CachedResult](v, nil, tableCachedResults, "id")
 }
 
 // LatestResults lists the latest result of each series, that is, of the successive runs of a stage (see Stage.Line).
 func (v *View) LatestResults() []*wire.LatestResult {
-	return allRecords[wire.LatestResult](v, nil, tableHeads, "id")
+	return allRecords[wire.LatestResult](v, nil, tableLatestResults, "id")
 }
 
 // ExtractionOf returns the hash of the extraction that a version's training data came from. The recorded argument is

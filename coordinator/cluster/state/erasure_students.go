@@ -14,8 +14,8 @@ type erasedFile struct {
 	Index uint64 `json:"index"` // Raft index of the command that erased it
 }
 
-// forgetStudents registers students for erasure, and empties their attempts in the tail of the log.
-func (t *tx) forgetStudents(c wire.ForgetStudents) (string, *wire.Error) {
+// registerErasures registers students for erasure, and empties their attempts in the tail of the log.
+func (t *tx) registerErasures(c wire.ForgetStudents) (string, *wire.Error) {
 	var added []*wire.ForgottenStudent
 	for k, s := range c.Students {
 		if s.ID == "" || len(s.Salt) == 0 {
@@ -54,7 +54,7 @@ func (t *tx) emptyTail(students []*wire.ForgottenStudent) {
 			}
 		}
 		if isErased {
-			placeholder := attempt{Attempt: wire.Attempt{Seq: a.Seq}, Index: a.Index, Come: a.Come}
+			placeholder := attempt{Attempt: wire.Attempt{Seq: a.Seq}, Index: a.Index, Appended: a.Appended}
 			t.put(tableAttempts, &placeholder)
 		}
 	}
@@ -89,13 +89,13 @@ func isForgotten(txn *memdb.Txn, salts [][]byte, student string) bool {
 
 // noteCleanedDisk records the log index up to which a coordinator has removed erased data from its disk.
 func (t *tx) noteCleanedDisk(c wire.CleanedDisk) (string, *wire.Error) {
-	old := firstRecord[wire.CleanedDisk](t.Txn, tableCleaned, "id", c.Coordinator)
+	old := firstRecord[wire.CleanedDisk](t.Txn, tableCleanedDisks, "id", c.Coordinator)
 	if old != nil && old.Through >= c.Through {
 		return "", nil
 	}
 	c.CreateIndex = t.index
 	c.ModifyIndex = t.index
-	t.put(tableCleaned, &c)
+	t.put(tableCleanedDisks, &c)
 	return "", nil
 }
 
@@ -122,12 +122,12 @@ func (v *View) ForgottenStudents(w *Watch) []*wire.ForgottenStudent {
 
 // IsErased reports whether a file contained data of erased students.
 func (v *View) IsErased(hash string) bool {
-	return firstRecord[erasedFile](v.txn, tableErased, "id", hash) != nil
+	return firstRecord[erasedFile](v.txn, tableErasedFiles, "id", hash) != nil
 }
 
 // ErasedFiles lists the hashes of the files that contained data of erased students.
 func (v *View) ErasedFiles() (hashes []string) {
-	for e := range eachRecord[erasedFile](v, tableErased, "id") {
+	for e := range eachRecord[erasedFile](v, tableErasedFiles, "id") {
 		hashes = append(hashes, e.Hash)
 	}
 	return hashes
@@ -145,16 +145,16 @@ func (v *View) ErasedThrough() (index uint64) {
 
 // CleanedDisks lists the coordinators whose disks were cleaned, by name.
 func (v *View) CleanedDisks() []*wire.CleanedDisk {
-	return allRecords[wire.CleanedDisk](v, nil, tableCleaned, "id")
+	return allRecords[wire.CleanedDisk](v, nil, tableCleanedDisks, "id")
 }
 
 // CachedOutputs returns the outputs of each cached result and of each series' latest result, as maps from output name
 // to hash.
 func (v *View) CachedOutputs() (all []map[string]string) {
-	for cached := range eachRecord[wire.CachedResult](v, tableKept, "id") {
+	for cached := range eachRecord[wire.CachedResult](v, tableCachedResults, "id") {
 		all = append(all, cached.Outputs)
 	}
-	for latest := range eachRecord[wire.LatestResult](v, tableHeads, "id") {
+	for latest := range eachRecord[wire.LatestResult](v, tableLatestResults, "id") {
 		all = append(all, latest.Outputs)
 	}
 	return all

@@ -47,8 +47,8 @@ func checkSnapshotVersion(version int) error {
 	return nil
 }
 
-// featureLevel raises the feature level. It panics if this binary does not know the new level.
-func (t *tx) featureLevel(c wire.SetFeatureLevel) (string, *wire.Error) {
+// raiseFeatureLevel raises the feature level. It panics if this binary does not know the new level.
+func (t *tx) raiseFeatureLevel(c wire.SetFeatureLevel) (string, *wire.Error) {
 	m := t.meta()
 	if c.Level > wire.FeatureLevel {
 		panic(fmt.Sprintf("state: the cluster is at feature level %d, this binary knows %d: upgrade it", c.Level, wire.FeatureLevel))

@@ -91,7 +91,7 @@ func (t *tx) resetStage(s *wire.Stage, from *wire.Checkpoint) {
 	s.Limit = 0
 	s.ModifyIndex = t.index
 	if s.Waits == 0 {
-		s.Reason = "waits for " + workerFor(s)
+		s.Reason = "waits for " + describeWorker(s)
 	}
 	t.setWaits(s.Job, s.Name, s.Waits)
 	t.put(tableStages, s)
@@ -123,7 +123,7 @@ func (t *tx) makeReady(job, name string) {
 	if s.Version > 0 && !readsSource(&s) {
 		s.Key = resultKey(&s, keyed)
 	}
-	t.setStage(s, func(s *wire.Stage) { s.Reason = "waits for " + workerFor(s) })
+	t.setStage(s, func(s *wire.Stage) { s.Reason = "waits for " + describeWorker(s) })
 	if cached := t.cachedResult(&s); cached != nil {
 		t.reuseResult(job, name, cached)
 	}
@@ -216,7 +216,7 @@ func (t *tx) advanceStage(j *wire.Job, s *wire.Stage) {
 		next.Reason = unfinished.Reason
 	case s.Waits == 0:
 		next.Status = wire.Pending
-		next.Reason = "waits for " + workerFor(s)
+		next.Reason = "waits for " + describeWorker(s)
 	default:
 		next.Status = wire.Pending
 		next.Reason = ""

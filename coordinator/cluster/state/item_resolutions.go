@@ -70,7 +70,7 @@ func (t *tx) resetSumsFor(r *wire.ItemResolution) {
 	if r.Verdict != wire.VerdictWrongKey {
 		return
 	}
-	for _, sums := range listRecords[wire.QuestionSums](nil, t.Txn, tableQuestions, "id") {
+	for _, sums := range listRecords[wire.QuestionSums](nil, t.Txn, tableItemSums, "id") {
 		applies := sums.Model == r.Model
 		if r.Course != "" {
 			v := t.version(sums.Model, sums.Version)

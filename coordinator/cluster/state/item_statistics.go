@@ -9,12 +9,12 @@ import (
 
 // itemSums returns the item sums of a version, or nil.
 func (t *tx) itemSums(model string, version int) *wire.QuestionSums {
-	return firstRecord[wire.QuestionSums](t.Txn, tableQuestions, "id", model, uint64(version))
+	return firstRecord[wire.QuestionSums](t.Txn, tableItemSums, "id", model, uint64(version))
 }
 
-// putQuestions creates or advances a version's online item sums. It rejects an update if the stored sums have changed
+// putItemSums creates or advances a version's online item sums. It rejects an update if the stored sums have changed
 // since the leader read them, because a log segment that they were computed from may have been replaced.
-func (t *tx) putQuestions(c wire.PutQuestions) (string, *wire.Error) {
+func (t *tx) putItemSums(c wire.PutQuestions) (string, *wire.Error) {
 	if t.version(c.Model, c.Version) == nil {
 		return "", refuseUnknownVersion(c.Model, c.Version)
 	}
@@ -22,7 +22,7 @@ func (t *tx) putQuestions(c wire.PutQuestions) (string, *wire.Error) {
 	old := t.itemSums(c.Model, c.Version)
 	isCreation := old == nil && c.CheckIndex == 0 && c.Blob == ""
 	if isCreation {
-		t.put(tableQuestions, &wire.QuestionSums{
+		t.put(tableItemSums, &wire.QuestionSums{
 			Model:    c.Model,
 			Version:  c.Version,
 			Began:    log.Last,
@@ -55,7 +55,7 @@ func (t *tx) putQuestions(c wire.PutQuestions) (string, *wire.Error) {
 		next.Counts = c.Counts
 		next.Counted = c.Position
 	}
-	t.put(tableQuestions, &next)
+	t.put(tableItemSums, &next)
 	return "", nil
 }
 
@@ -75,14 +75,14 @@ func (t *tx) recordTrafficEnds(d *wire.Deployment, before []wire.Route) {
 		if d.Share(r.Version) == 0 {
 			next.Until = attemptLog(t.Txn).Last
 		}
-		t.put(tableQuestions, &next)
+		t.put(tableItemSums, &next)
 	}
 }
 
-// restartQuestions resets all item sums that may include attempts from a replaced segment, given the segment's last log
+// resetSumsIncluding resets all item sums that may include attempts from a replaced segment, given the segment's last log
 // position. Answer counts are kept, because they do not identify any student.
-func (t *tx) restartQuestions(last uint64) {
-	for _, sums := range listRecords[wire.QuestionSums](nil, t.Txn, tableQuestions, "id") {
+func (t *tx) resetSumsIncluding(last uint64) {
+	for _, sums := range listRecords[wire.QuestionSums](nil, t.Txn, tableItemSums, "id") {
 		if sums.Began < last {
 			t.resetSums(sums)
 		}
@@ -99,25 +99,25 @@ func (t *tx) resetSums(sums *wire.QuestionSums) {
 		next.Bases = ""
 		next.Inputs = ""
 	}
-	t.put(tableQuestions, &next)
+	t.put(tableItemSums, &next)
 }
 
-// deleteQuestions deletes the item sums of a deleted version.
-func (t *tx) deleteQuestions(v *wire.ModelVersion) {
+// deleteItemSums deletes the item sums of a deleted version.
+func (t *tx) deleteItemSums(v *wire.ModelVersion) {
 	if sums := t.itemSums(v.Model, v.Version); sums != nil {
-		t.remove(tableQuestions, sums)
+		t.remove(tableItemSums, sums)
 	}
 }
 
 // Questions returns the statistics that a model version has accumulated from live answers since it was deployed: answer
 // counts and, if the version uses online updates, item sums. ok is false until the leader starts collecting them.
 func (v *View) Questions(model string, version int) (sums *wire.QuestionSums, ok bool) {
-	return getRecord[wire.QuestionSums](v, nil, tableQuestions, model, uint64(version))
+	return getRecord[wire.QuestionSums](v, nil, tableItemSums, model, uint64(version))
 }
 
 // ModelQuestions returns the item sums of all versions of a model.
 func (v *View) ModelQuestions(model string) (all []*wire.QuestionSums) {
-	for sums := range eachRecord[wire.QuestionSums](v, tableQuestions, "id") {
+	for sums := range eachRecord[wire.QuestionSums](v, tableItemSums, "id") {
 		if sums.Model == model {
 			all = append(all, sums)
 		}

@@ -233,8 +233,8 @@ func (t *tx) resetTasks(job, stage string) {
 	}
 }
 
-// workerFor returns a human-readable description of the worker that a stage needs.
-func workerFor(s *wire.Stage) string {
+// describeWorker returns a human-readable description of the worker that a stage needs.
+func describeWorker(s *wire.Stage) string {
 	text := "a worker with free cores"
 	if stagekind.Of(s.Kind).NeedsPermission {
 		text = "a worker that allows exec stages, with free cores"

@@ -2,8 +2,8 @@ package state
 
 import "cohort/coordinator/wire"
 
-// markJob updates a job's user annotations: its nickname, note, star and dismissal.
-func (t *tx) markJob(c wire.MarkJob) (string, *wire.Error) {
+// annotateJob updates a job's user annotations: its nickname, note, star and dismissal.
+func (t *tx) annotateJob(c wire.MarkJob) (string, *wire.Error) {
 	j := t.job(c.Job)
 	if j == nil {
 		return "", refuseWith(wire.CodeNotFound, "no job %s", c.Job)

@@ -88,8 +88,8 @@ func neededJobs(txn *memdb.Txn) map[string]string {
 	return needed
 }
 
-// namedIn reports whether a content hash is among a stage's inputs or outputs.
-func namedIn(s *wire.Stage, hash string) bool {
+// stageRefersTo reports whether a content hash is among a stage's inputs or outputs.
+func stageRefersTo(s *wire.Stage, hash string) bool {
 	for _, all := range []map[string]string{s.Outputs, s.Inputs, s.Resolved} {
 		for _, value := range all {
 			if value == hash {
@@ -100,8 +100,8 @@ func namedIn(s *wire.Stage, hash string) bool {
 	return false
 }
 
-// maxNamed is the maximum number of jobs that an error message lists.
-const maxNamed = 3
+// maxListedJobs is the maximum number of jobs that an error message lists.
+const maxListedJobs = 3
 
 // claimDataset returns an error if a dataset is needed by anything other than the jobs that are being deleted. A
 // finished job that only imported the dataset does not block the deletion: claimDataset adds it to the jobs to delete.
@@ -111,7 +111,7 @@ func (t *tx) claimDataset(id string, jobs map[string]*wire.Job, needed map[strin
 	}
 	users := map[string]bool{}
 	for _, s := range listRecords[wire.Stage](nil, t.Txn, tableStages, "id") {
-		if jobs[s.Job] != nil || !namedIn(s, id) {
+		if jobs[s.Job] != nil || !stageRefersTo(s, id) {
 			continue
 		}
 		j := t.job(s.Job)
@@ -132,12 +132,12 @@ func (t *tx) claimDataset(id string, jobs map[string]*wire.Job, needed map[strin
 	return nil
 }
 
-// formatJobList lists up to maxNamed job IDs, followed by the number of the remaining IDs.
+// formatJobList lists up to maxListedJobs job IDs, followed by the number of the remaining IDs.
 func formatJobList(ids []string) string {
-	if len(ids) <= maxNamed {
+	if len(ids) <= maxListedJobs {
 		return strings.Join(ids, ", ")
 	}
-	return fmt.Sprintf("%s and %d more", strings.Join(ids[:maxNamed], ", "), len(ids)-maxNamed)
+	return fmt.Sprintf("%s and %d more", strings.Join(ids[:maxListedJobs], ", "), len(ids)-maxListedJobs)
 }
 
 // reasonToKeepDataset describes a schedule or backfill that needs a dataset, or returns "" if there is none.
@@ -152,10 +152,10 @@ func (t *tx) reasonToKeepDataset(id string) string {
 			return "is read by backfill " + b.ID
 		}
 	}
-	for _, latest := range listRecords[wire.LatestResult](nil, t.Txn, tableHeads, "id") {
+	for _, latest := range listRecords[wire.LatestResult](nil, t.Txn, tableLatestResults, "id") {
 		lastRun := wire.Stage{Outputs: latest.Outputs, Resolved: latest.Inputs}
 		_, pipeline, _ := strings.Cut(latest.Line, "/")
-		if namedIn(&lastRun, id) && t.schedule(pipeline) != nil {
+		if stageRefersTo(&lastRun, id) && t.schedule(pipeline) != nil {
 			return "is what the next run of schedule " + pipeline + " builds on"
 		}
 	}
@@ -165,7 +165,7 @@ func (t *tx) reasonToKeepDataset(id string) string {
 // DatasetJobs returns the finished jobs that read or created a dataset.
 func (v *View) DatasetJobs(id string) (jobs []string) {
 	for s := range eachRecord[wire.Stage](v, tableStages, "id") {
-		if namedIn(s, id) && !slices.Contains(jobs, s.Job) {
+		if stageRefersTo(s, id) && !slices.Contains(jobs, s.Job) {
 			if j, ok := v.Job(nil, s.Job); ok && j.Status.Final() {
 				jobs = append(jobs, s.Job)
 			}

@@ -6,7 +6,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// remaining is the set of files and records that the surviving jobs refer to. Its keys come from mentionsOf.
+// survivingMentions is the set of files and records that the surviving jobs refer to. Its keys come from mentionsOf.
 type remaining map[string]bool
 
 // dropJobs deletes jobs and their stages, and then the records that only those jobs needed.
@@ -29,7 +29,7 @@ func (t *tx) dropJobs(jobs map[string]*wire.Job) {
 	for _, id := range datasets {
 		candidates[id] = true
 	}
-	surviving := t.remaining(jobs, candidates)
+	surviving := t.findSurvivingMentions(jobs, candidates)
 
 	for id, j := range jobs {
 		t.dropStagesOf(id, surviving)
@@ -73,12 +73,12 @@ func (t *tx) releaseDatasets(jobs map[string]*wire.Job) (ids []string) {
 	return ids
 }
 
-// remaining collects the references (see mentionsOf) of all jobs except the dropped jobs, which must already be
+// findSurvivingMentions collects the references (see mentionsOf) of all jobs except the dropped jobs, which must already be
 // unpacked. To save time, it decompresses a packed job only if the job may have a reference that could prevent a
 // deletion and that has not been found yet.
-func (t *tx) remaining(dropped map[string]*wire.Job, files map[string]bool) remaining {
+func (t *tx) findSurvivingMentions(dropped map[string]*wire.Job, files map[string]bool) remaining {
 	surviving := remaining{}
-	notFoundYet := t.mentionsInQuestion(files)
+	notFoundYet := t.blockingMentions(files)
 	add := func(s *wire.Stage) {
 		for _, mention := range mentionsOf(s) {
 			surviving[mention] = true
@@ -100,17 +100,17 @@ func (t *tx) remaining(dropped map[string]*wire.Job, files map[string]bool) rema
 	return surviving
 }
 
-// mentionsInQuestion returns the references (see mentionsOf) that would prevent a deletion if a surviving stage had
+// blockingMentions returns the references (see mentionsOf) that would prevent a deletion if a surviving stage had
 // them. They refer to the given files, and to the unpacked result records that dropResults could delete.
-func (t *tx) mentionsInQuestion(files map[string]bool) mentionSet {
+func (t *tx) blockingMentions(files map[string]bool) mentionSet {
 	set := mentionSet{}
 	for id := range files {
 		set.add(mentionFile + id)
 	}
-	for _, cached := range unpackedRecords[wire.CachedResult](t.Txn, tableKept) {
+	for _, cached := range unpackedRecords[wire.CachedResult](t.Txn, tableCachedResults) {
 		set.add(mentionKey + cached.Key)
 	}
-	for _, latest := range unpackedRecords[wire.LatestResult](t.Txn, tableHeads) {
+	for _, latest := range unpackedRecords[wire.LatestResult](t.Txn, tableLatestResults) {
 		set.add(mentionLine + latest.Line)
 	}
 	for _, e := range unpackedRecords[wire.StageEpochs](t.Txn, tableEpochs) {
@@ -140,10 +140,10 @@ func (t *tx) dropStagesOf(job string, surviving remaining) {
 // dropResults deletes the result records of deleted jobs, unless a remaining stage has the same result or builds on it.
 func (t *tx) dropResults(surviving remaining) {
 	isDeleted := func(job string) bool { return t.job(job) == nil }
-	deleteRecords(t, tableKept, func(cached *wire.CachedResult) bool {
+	deleteRecords(t, tableCachedResults, func(cached *wire.CachedResult) bool {
 		return isDeleted(cached.Job) && !surviving[mentionKey+cached.Key]
 	})
-	deleteRecords(t, tableHeads, func(latest *wire.LatestResult) bool {
+	deleteRecords(t, tableLatestResults, func(latest *wire.LatestResult) bool {
 		return isDeleted(latest.Job) && !surviving[mentionLine+latest.Line]
 	})
 	deleteRecords(t, tableFeatures, func(f *wire.FeatureSet) bool {

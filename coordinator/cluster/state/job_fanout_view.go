@@ -8,8 +8,8 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// summary maps the name of a parent stage to the summary of its parts.
-type summary map[string]*partCount
+// partSummaries maps the name of a parent stage to the summary of its parts.
+type partSummaries map[string]*partCount
 
 // partCount summarizes the parts of one stage by group. A group is a trial of a study or a fold of a cross-validation,
 // and consists of one or more stages.
@@ -22,7 +22,7 @@ type partCount struct {
 }
 
 // countParts counts the parts among a job's stages and returns the other stages.
-func (m summary) countParts(stages []*wire.Stage) []*wire.Stage {
+func (m partSummaries) countParts(stages []*wire.Stage) []*wire.Stage {
 	others := make([]*wire.Stage, 0, len(stages))
 	isPart := map[string]bool{}
 	for _, s := range stages {
@@ -46,7 +46,7 @@ func (c *partCount) add(s *wire.Stage, isPart map[string]bool) {
 	// A part is named PARENT.GROUP, or PARENT.GROUP.STEP.
 	withoutParent := strings.TrimPrefix(s.Name, s.Of+".")
 	group, _, _ := strings.Cut(withoutParent, ".")
-	c.groups[group] = leadingStatus(c.groups[group], s.Status)
+	c.groups[group] = combineStatuses(c.groups[group], s.Status)
 
 	for _, dependency := range s.After {
 		if !isPart[dependency] && !slices.Contains(c.after, dependency) {
@@ -69,8 +69,8 @@ func (c *partCount) add(s *wire.Stage, isPart map[string]bool) {
 	}
 }
 
-// leadingStatus combines the statuses of two stages into the status of their group.
-func leadingStatus(a, b wire.Status) wire.Status {
+// combineStatuses combines the statuses of two stages into the status of their group.
+func combineStatuses(a, b wire.Status) wire.Status {
 	for _, s := range []wire.Status{wire.Failed, wire.Running, wire.Pending, wire.Stopped} {
 		if a == s || b == s {
 			return s
@@ -81,7 +81,7 @@ func leadingStatus(a, b wire.Status) wire.Status {
 
 // addTo adds the counts of a stage's parts to its view. The stage is shown as running while any part runs. The view
 // does not list the parts, so unless the stage is a fan, its After field is replaced with the parts' own dependencies.
-func (m summary) addTo(sv *wire.StageView) {
+func (m partSummaries) addTo(sv *wire.StageView) {
 	c := m[sv.Name]
 	if c == nil {
 		return

@@ -78,19 +78,19 @@ func (v *View) datasetOf(s *wire.Stage) *wire.Dataset {
 // maxStagesBefore limits how many stages datasetOf walks back: train, shard, validate, extract.
 const maxStagesBefore = 4
 
-// tooLarge returns an explanation if the workers cannot hold the stage even when they are idle, and otherwise "".
-func (v *View) tooLarge(w *Watch, s *wire.Stage) string {
-	memoryProblem := v.tooLittleMemory(w, s)
-	roomProblem := v.tooManyTasks(w, s)
+// explainTooLarge returns an explanation if the workers cannot hold the stage even when they are idle, and otherwise "".
+func (v *View) explainTooLarge(w *Watch, s *wire.Stage) string {
+	memoryProblem := v.explainTooLittleMemory(w, s)
+	roomProblem := v.explainTooManyTasks(w, s)
 	if memoryProblem != "" {
 		return memoryProblem
 	}
 	return roomProblem
 }
 
-// tooLittleMemory returns an explanation if every eligible worker has too little memory for the stage, even when idle. It
+// explainTooLittleMemory returns an explanation if every eligible worker has too little memory for the stage, even when idle. It
 // returns "" if some worker has enough memory, or if there is no eligible worker.
-func (v *View) tooLittleMemory(w *Watch, s *wire.Stage) string {
+func (v *View) explainTooLittleMemory(w *Watch, s *wire.Stage) string {
 	need := v.MemoryFor(s)
 	if need == 0 {
 		return ""
@@ -117,14 +117,14 @@ func (v *View) tooLittleMemory(w *Watch, s *wire.Stage) string {
 		formatMemory(need), largest.ID, formatMemory(largest.Resources.MemoryMB))
 }
 
-// stageTooLarge returns an explanation for the first pending stage that is too large for the workers, or "" if there
+// explainFirstTooLarge returns an explanation for the first pending stage that is too large for the workers, or "" if there
 // is none. This warns users long before the stage is ready to run.
-func (v *View) stageTooLarge(w *Watch, stages []*wire.Stage) string {
+func (v *View) explainFirstTooLarge(w *Watch, stages []*wire.Stage) string {
 	for _, s := range stages {
 		if s.Status != wire.Pending || s.Of != "" {
 			continue
 		}
-		if why := v.tooLarge(w, s); why != "" {
+		if why := v.explainTooLarge(w, s); why != "" {
 			return "stage " + s.Name + " " + why
 		}
 	}

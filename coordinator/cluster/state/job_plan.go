@@ -52,7 +52,7 @@ func (p *planner) planStage(s *wire.Stage) (wire.Action, string) {
 	case s.Fresh:
 		return wire.ActionRun, "a fresh run was requested"
 	case s.Version == 0:
-		return wire.ActionRun, whyNotKept(s.Kind)
+		return wire.ActionRun, whyNotCached(s.Kind)
 	case readsSource(s):
 		if latest := r.latestResult(s.Line); latest != nil && s.Line != "" {
 			return wire.ActionAsk, "reads what the source has added since " + latest.Job + "/" + latest.Stage
@@ -64,11 +64,11 @@ func (p *planner) planStage(s *wire.Stage) (wire.Action, string) {
 	}
 
 	key := resultKey(s, keyed)
-	if cached := firstRecord[wire.CachedResult](p.v.txn, tableKept, "id", key); cached != nil {
+	if cached := firstRecord[wire.CachedResult](p.v.txn, tableCachedResults, "id", key); cached != nil {
 		p.outputs[s.Name] = cached.Outputs
 		return wire.ActionReuse, "unchanged since " + cached.Job + "/" + cached.Stage
 	}
-	return wire.ActionRun, p.whyRun(s, keyed)
+	return wire.ActionRun, p.describeChanges(s, keyed)
 }
 
 // resolver returns a resolver that takes the outputs of earlier stages from the plan so far.
@@ -76,14 +76,14 @@ func (p *planner) resolver() resolver {
 	return resolver{
 		output: func(stage, output string) string { return p.outputs[stage][output] },
 		latestResult: func(line string) *wire.LatestResult {
-			return firstRecord[wire.LatestResult](p.v.txn, tableHeads, "id", line)
+			return firstRecord[wire.LatestResult](p.v.txn, tableLatestResults, "id", line)
 		},
 		weights: func(model string) string { return weightsInProduction(p.v.txn, model) },
 	}
 }
 
-// whyNotKept explains why a stage without a code version is never cached.
-func whyNotKept(kind stagekind.Kind) string {
+// whyNotCached explains why a stage without a code version is never cached.
+func whyNotCached(kind stagekind.Kind) string {
 	switch {
 	case kind == stagekind.Exec:
 		return "a command without inputs or outputs always runs"
@@ -93,8 +93,8 @@ func whyNotKept(kind stagekind.Kind) string {
 	return "results of a stage of kind " + string(kind) + " are not cached"
 }
 
-// whyRun describes what has changed since the same stage last ran in a job of the same name.
-func (p *planner) whyRun(s *wire.Stage, inputs map[string]string) string {
+// describeChanges describes what has changed since the same stage last ran in a job of the same name.
+func (p *planner) describeChanges(s *wire.Stage, inputs map[string]string) string {
 	old := p.findLastStage(s.Name)
 	switch {
 	case old == nil:
@@ -125,7 +125,7 @@ func (p *planner) whyRun(s *wire.Stage, inputs map[string]string) string {
 // settings whose dependencies had the same outputs, because the parts would then have the same results. A failed part
 // has no cached result, so it runs again.
 func (p *planner) planFan(s *wire.Stage) (wire.Action, string) {
-	for _, j := range p.v.JobsNamed(nil, p.name, maxPlanned) {
+	for _, j := range p.v.JobsNamed(nil, p.name, maxSearchedJobs) {
 		old, ok := p.v.Stage(nil, j.ID, s.Name)
 		if !ok || old.Status != wire.Done || old.Version != s.Version {
 			continue
@@ -140,7 +140,7 @@ func (p *planner) planFan(s *wire.Stage) (wire.Action, string) {
 		p.outputs[s.Name] = old.Outputs
 		return wire.ActionReuse, "unchanged since " + j.ID + "/" + s.Name
 	}
-	return wire.ActionRun, p.whyRun(s, nil)
+	return wire.ActionRun, p.describeChanges(s, nil)
 }
 
 // hadPlannedOutputs reports whether the named stages of an earlier job had the same outputs as they have in the plan.
@@ -164,12 +164,12 @@ func (p *planner) findUnusablePart(job, fan string) (part string, found bool) {
 	return "", false
 }
 
-// maxPlanned is the maximum number of jobs of the same name that are searched for an earlier stage.
-const maxPlanned = 20
+// maxSearchedJobs is the maximum number of jobs of the same name that are searched for an earlier stage.
+const maxSearchedJobs = 20
 
 // findLastStage returns the newest stage with the given name in jobs named p.name, or nil.
 func (p *planner) findLastStage(stage string) *wire.Stage {
-	for _, j := range p.v.JobsNamed(nil, p.name, maxPlanned) {
+	for _, j := range p.v.JobsNamed(nil, p.name, maxSearchedJobs) {
 		if s, ok := p.v.Stage(nil, j.ID, stage); ok {
 			return s
 		}

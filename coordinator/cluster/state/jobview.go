@@ -36,11 +36,11 @@ func JobView(v *View, w *Watch, j *wire.Job, limit int) wire.JobView {
 	for k, s := range stages {
 		stages[k] = v.withWaitReason(w, s)
 	}
-	if reason := v.stageTooLarge(w, stages); reason != "" {
+	if reason := v.explainFirstTooLarge(w, stages); reason != "" {
 		view.Reason = reason
 	}
 
-	parts := summary{}
+	parts := partSummaries{}
 	if limit > 0 {
 		stages = parts.countParts(stages)
 	}
@@ -75,7 +75,7 @@ func (v *View) mergedResult(w *Watch, job string) map[string]json.RawMessage {
 }
 
 // stageView returns the user-facing view of a stage, with its tasks and the counts of its parts.
-func (v *View) stageView(w *Watch, s *wire.Stage, parts summary) wire.StageView {
+func (v *View) stageView(w *Watch, s *wire.Stage, parts partSummaries) wire.StageView {
 	view := wire.StageView{Stage: *s}
 	if s.Waits > 0 && !s.Status.Final() {
 		view.Reason = v.waitReason(s)

@@ -34,7 +34,7 @@ func (t *tx) appendJournal(c wire.AppendJournal) (string, *wire.Error) {
 	for _, e := range c.Entries {
 		j.Last++
 		j.TailBytes += int64(len(e.Data))
-		t.put(tableTails, &tailEntry{Journal: j.Name, Seq: j.Last, JournalEntry: e})
+		t.put(tableJournalTails, &tailEntry{Journal: j.Name, Seq: j.Last, JournalEntry: e})
 	}
 	t.put(tableJournals, &j)
 	return strconv.FormatUint(j.Last, 10), nil
@@ -65,9 +65,9 @@ func (t *tx) sealJournal(c wire.SealJournal) (string, *wire.Error) {
 func (t *tx) sealTail(j *wire.Journal, s wire.JournalSegment) {
 	for j.Sealed < s.Last {
 		j.Sealed++
-		entry := firstRecord[tailEntry](t.Txn, tableTails, "id", j.Name, j.Sealed)
+		entry := firstRecord[tailEntry](t.Txn, tableJournalTails, "id", j.Name, j.Sealed)
 		j.TailBytes -= int64(len(entry.Data))
-		t.remove(tableTails, entry)
+		t.remove(tableJournalTails, entry)
 	}
 	j.Segments = append(slices.Clip(j.Segments), s) // existing views share the old slice, so append must copy it
 }
@@ -94,7 +94,7 @@ func (v *View) Journals() []*wire.Journal {
 
 // JournalEntry returns an entry from a journal's tail. It returns false if the entry is sealed or does not exist yet.
 func (v *View) JournalEntry(name string, seq uint64) (wire.JournalEntry, bool) {
-	if e := firstRecord[tailEntry](v.txn, tableTails, "id", name, seq); e != nil {
+	if e := firstRecord[tailEntry](v.txn, tableJournalTails, "id", name, seq); e != nil {
 		return e.JournalEntry, true
 	}
 	return wire.JournalEntry{}, false

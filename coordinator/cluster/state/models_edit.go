@@ -89,7 +89,7 @@ func (t *tx) deleteVersion(c wire.DeleteVersion) (string, *wire.Error) {
 		return "", refuseWith(wire.CodeConflict, "version %d of model %s %s", v.Version, m.Name, why)
 	}
 	t.remove(tableVersions, v)
-	t.deleteQuestions(v)
+	t.deleteItemSums(v)
 	t.appendChange(wire.ModelChange{
 		Model:    m.Name,
 		Version:  v.Version,
@@ -100,7 +100,7 @@ func (t *tx) deleteVersion(c wire.DeleteVersion) (string, *wire.Error) {
 	})
 	t.putModel(*m, func(m *wire.Model) {
 		if v.External != nil {
-			forgetExternal(m, v.Version)
+			unlistExternal(m, v.Version)
 		}
 	})
 	return m.Name, nil

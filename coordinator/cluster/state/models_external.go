@@ -129,8 +129,8 @@ func (t *tx) checkCopy(v *wire.ModelVersion) (failed string, err *wire.Error) {
 	return failed, refuseWith(err.Code, "version %d of model %s is a copy, and %s", v.Version, v.Model, err.Message)
 }
 
-// forgetExternal removes a deleted external version from its model's stages and aliases.
-func forgetExternal(m *wire.Model, version int) {
+// unlistExternal removes a deleted external version from its model's stages and aliases.
+func unlistExternal(m *wire.Model, version int) {
 	listExternalIn(m, version, "")
 	m.Aliases = maps.Clone(m.Aliases)
 	maps.DeleteFunc(m.Aliases, func(_ string, n int) bool { return n == version })

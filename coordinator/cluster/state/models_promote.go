@@ -30,7 +30,7 @@ func (t *tx) moveModel(p wire.Promote) *wire.Error {
 		return nil
 	}
 
-	change := wire.ModelChange{What: moveName(p.Stage), To: p.Stage, Reason: p.Reason, Passed: overridden}
+	change := wire.ModelChange{What: changeName(p.Stage), To: p.Stage, Reason: p.Reason, Passed: overridden}
 	if v.External != nil {
 		t.moveExternal(v, change)
 	} else {
@@ -43,8 +43,8 @@ func isModelStage(stage wire.ModelStage) bool {
 	return stage == wire.Development || stage == wire.Staging || stage == wire.Production || stage == wire.Archived
 }
 
-// moveName returns the name that the history records for a move to a stage.
-func moveName(to wire.ModelStage) string {
+// changeName returns the name that the history records for a move to a stage.
+func changeName(to wire.ModelStage) string {
 	switch to {
 	case wire.Archived:
 		return wire.ChangeArchived
@@ -120,7 +120,7 @@ func (t *tx) checkGates(m *wire.Model, v *wire.ModelVersion) (failed string, err
 	}
 	if e.Baseline != m.Production {
 		return failedBaseline, refuseWith(wire.CodeConflict, "version %d of model %s was compared with %s, but in production is %s: evaluate it again",
-			v.Version, m.Name, orNone(e.Baseline), orNone(m.Production))
+			v.Version, m.Name, describeVersion(e.Baseline), describeVersion(m.Production))
 	}
 	return "", nil
 }
@@ -136,7 +136,7 @@ func (t *tx) checkStarter(m *wire.Model, v *wire.ModelVersion) (failed string, e
 		"to return to the starter, roll back, or have an admin use --force", v.Version, m.Name, current.Version)
 }
 
-func orNone(version int) string {
+func describeVersion(version int) string {
 	if version == 0 {
 		return "no version"
 	}

@@ -21,7 +21,7 @@ const (
 func (v *View) Attention(w *Watch, now int64) []wire.Attention {
 	items := v.failedJobs(w, now)
 	for _, m := range v.Models(w) {
-		versionItem, ok := v.waitingVersion(w, m)
+		versionItem, ok := v.versionAttention(w, m)
 		if !ok {
 			continue
 		}
@@ -65,8 +65,8 @@ func (v *View) hasLaterRun(w *Watch, j *wire.Job) bool {
 	})
 }
 
-// waitingVersion reports whether a model's newest pipeline version needs attention, and why.
-func (v *View) waitingVersion(w *Watch, m *wire.Model) (wire.Attention, bool) {
+// versionAttention reports whether a model's newest pipeline version needs attention, and why.
+func (v *View) versionAttention(w *Watch, m *wire.Model) (wire.Attention, bool) {
 	version, ok := v.Version(w, m.Name, m.LastTrained())
 	if !ok || version.Stage == wire.Production || version.Stage == wire.Archived {
 		return wire.Attention{}, false
@@ -118,7 +118,7 @@ func (v *View) waitingVersion(w *Watch, m *wire.Model) (wire.Attention, bool) {
 		_, a.Reason = wire.FailedGates(e.Gates)
 	case e.Baseline != m.Production:
 		a.Kind = wire.NotPromoted
-		a.Reason = "it was compared with " + orNone(e.Baseline) + ", but production now has " + orNone(m.Production)
+		a.Reason = "it was compared with " + describeVersion(e.Baseline) + ", but production now has " + describeVersion(m.Production)
 	}
 	return a, true
 }

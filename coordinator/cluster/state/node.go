@@ -51,8 +51,8 @@ func (t *tx) registerNode(c wire.RegisterNode) (string, *wire.Error) {
 	return n.ID, nil
 }
 
-// nodeStatus sets a node's status. The tasks of a node that is down go back to pending.
-func (t *tx) nodeStatus(c wire.SetNodeStatus) (string, *wire.Error) {
+// setNodeStatus sets a node's status. The tasks of a node that is down go back to pending.
+func (t *tx) setNodeStatus(c wire.SetNodeStatus) (string, *wire.Error) {
 	n := t.node(c.Node)
 	switch {
 	case n == nil:

@@ -29,22 +29,22 @@ type packedJob struct {
 
 // packedTables are the tables whose records are packed. A row stores its table as a position in this list.
 var packedTables = []string{ //nolint:gochecknoglobals // only read
-	tableStages, tableTasks, tableRounds, tableEpochs, tableWaits, tableKept, tableEvaluations,
+	tableStages, tableTasks, tableRounds, tableEpochs, tableWaits, tableCachedResults, tableEvaluations,
 }
 
 //nolint:gochecknoglobals // created once, and safe for concurrent use
 var (
 	tablesByName = sync.OnceValue(func() map[string]table {
 		all := map[string]table{}
-		for _, t := range append(tables(), derivedTable()) {
+		for _, t := range append(snapshotTables(), derivedTable()) {
 			all[t.schema.Name] = t
 		}
 		return all
 	})
 )
 
-// fingerprint returns a short hash of a string. Fingerprints only select candidates, so a collision only costs time.
-func fingerprint(text string) uint32 { return crc32.ChecksumIEEE([]byte(text)) }
+// fingerprintOf returns a short hash of a string. Fingerprints only select candidates, so a collision only costs time.
+func fingerprintOf(text string) uint32 { return crc32.ChecksumIEEE([]byte(text)) }
 
 // linkIndexer indexes a packed job under each of its links.
 type linkIndexer struct{}
@@ -60,7 +60,7 @@ func (linkIndexer) FromObject(o any) (bool, [][]byte, error) {
 
 // FromArgs returns the index key for a link, which is given as a string.
 func (linkIndexer) FromArgs(args ...any) ([]byte, error) {
-	return binary.BigEndian.AppendUint32(nil, fingerprint(args[0].(string))), nil
+	return binary.BigEndian.AppendUint32(nil, fingerprintOf(args[0].(string))), nil
 }
 
 func packedJobTable() table {
@@ -217,7 +217,7 @@ func (o *openedJob) index(table, index string) []indexEntry {
 // find returns the entries of an index whose keys match args. The caller must not change them.
 func (p *packedJob) find(table, index string, args ...any) []indexEntry {
 	entries := p.open().index(table, index)
-	prefix := must(keyed[any]{}.FromArgs(args...))
+	prefix := must(keyIndexer[any]{}.FromArgs(args...))
 	first, _ := slices.BinarySearchFunc(entries, indexEntry{key: prefix}, compareEntries)
 	end := first
 	for end < len(entries) && bytes.HasPrefix(entries[end].key, prefix) {

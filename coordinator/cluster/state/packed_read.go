@@ -24,7 +24,7 @@ func packedOwner(txn *memdb.Txn, table, index string, args []any) (*packedJob, <
 	}
 	job, _ := args[0].(string)
 	isPathID := (table == tableTasks && index == "id") || table == tableEvaluations // an ID that begins with "JOB/"
-	spansJobs := table == tableKept || index == "dataset" || index == "node"
+	spansJobs := table == tableCachedResults || index == "dataset" || index == "node"
 	if isPathID {
 		job, _, _ = strings.Cut(job, "/")
 	} else if spansJobs || !slices.Contains(packedTables, table) {
@@ -57,7 +57,7 @@ func findRecord(w *Watch, txn *memdb.Txn, table, index string, args ...any) any 
 	if p, repacked := packedOwner(txn, table, index, args); p != nil {
 		owners = []*packedJob{p}
 		changed = repacked
-	} else if table == tableKept && len(args) > 0 {
+	} else if table == tableCachedResults && len(args) > 0 {
 		owners = linkedJobs(w, txn, linkResult+args[0].(string))
 	}
 	w.add(changed)
@@ -152,7 +152,7 @@ func packedEntries(w *Watch, txn *memdb.Txn, table string) iter.Seq[indexEntry] 
 	w.add(it.WatchCh())
 	jobs := collectRecords[packedJob](it, 0)
 	switch table {
-	case tableKept:
+	case tableCachedResults:
 		return packedResults(jobs)
 	case tableTasks, tableEvaluations: // these IDs have "/" after the job ID, which sorts differently from the zero byte in other keys
 		slices.SortFunc(jobs, func(a, b *packedJob) int { return strings.Compare(a.job+"/", b.job+"/") })
@@ -173,8 +173,8 @@ func packedEntries(w *Watch, txn *memdb.Txn, table string) iter.Seq[indexEntry] 
 func packedResults(jobs []*packedJob) iter.Seq[indexEntry] {
 	var all []indexEntry
 	for _, p := range jobs {
-		for _, e := range p.find(tableKept, "id") {
-			copied := &row{table: tableKept, text: bytes.Clone(e.row.text)}
+		for _, e := range p.find(tableCachedResults, "id") {
+			copied := &row{table: tableCachedResults, text: bytes.Clone(e.row.text)}
 			all = append(all, indexEntry{key: bytes.Clone(e.key), row: copied})
 		}
 	}

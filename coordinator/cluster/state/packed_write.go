@@ -144,9 +144,9 @@ func (t *tx) recordsOfJob(id string) (records []ownedRecord) {
 
 	// Cached results and evaluations have no index by job, so they are found through the stages.
 	for _, s := range t.stages(id) {
-		cached, ok := must(t.First(tableKept, "id", s.Key)).(*wire.CachedResult)
+		cached, ok := must(t.First(tableCachedResults, "id", s.Key)).(*wire.CachedResult)
 		if ok && cached.Job == id && cached.Stage == s.Name {
-			records = append(records, ownedRecord{table: tableKept, record: cached})
+			records = append(records, ownedRecord{table: tableCachedResults, record: cached})
 		}
 		evaluation := must(t.First(tableEvaluations, "id", id+"/"+s.Name))
 		if evaluation != nil {
@@ -160,16 +160,16 @@ func (t *tx) recordsOfJob(id string) (records []ownedRecord) {
 func (p *packedJob) addFingerprints(record any) {
 	switch r := record.(type) {
 	case *wire.CachedResult:
-		p.links = append(p.links, fingerprint(linkResult+r.Key))
+		p.links = append(p.links, fingerprintOf(linkResult+r.Key))
 	case *wire.Stage:
 		if id := stageDataset(r); id != "" {
-			p.links = append(p.links, fingerprint(linkDataset+id))
+			p.links = append(p.links, fingerprintOf(linkDataset+id))
 		}
 		if r.Kind == stagekind.Tune {
-			p.links = append(p.links, fingerprint(linkStudy))
+			p.links = append(p.links, fingerprintOf(linkStudy))
 		}
 		for _, m := range mentionsOf(r) {
-			p.mentions = append(p.mentions, fingerprint(m))
+			p.mentions = append(p.mentions, fingerprintOf(m))
 		}
 	}
 }
@@ -201,12 +201,12 @@ func mentionsOf(s *wire.Stage) []string {
 type mentionSet map[uint32][]string
 
 func (set mentionSet) add(mention string) {
-	f := fingerprint(mention)
+	f := fingerprintOf(mention)
 	set[f] = append(set[f], mention)
 }
 
 func (set mentionSet) remove(mention string) {
-	f := fingerprint(mention)
+	f := fingerprintOf(mention)
 	set[f] = slices.DeleteFunc(set[f], func(m string) bool { return m == mention })
 	if len(set[f]) == 0 {
 		delete(set, f)
@@ -227,8 +227,8 @@ func (t *tx) unpackMentioning(set mentionSet) {
 	}
 }
 
-// unpackNaming unpacks the jobs whose records contain any of the hashes that are the map's keys.
-func (t *tx) unpackNaming(hashes map[string]string) {
+// unpackJobsReferringTo unpacks the jobs whose records contain any of the hashes that are the map's keys.
+func (t *tx) unpackJobsReferringTo(hashes map[string]string) {
 	for _, p := range unpackedRecords[packedJob](t.Txn, tablePacked) {
 		if containsHash(p.decompress(), hashes) {
 			t.unpackJob(p.job)

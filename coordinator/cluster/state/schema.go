@@ -43,18 +43,18 @@ func textKey(parts ...string) []byte {
 
 func numberKey(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 
-// keyed is a memdb indexer for records of type T. key returns a record's index key; a record
+// keyIndexer is a memdb indexer for records of type T. key returns a record's index key; a record
 // with a nil key is left out of the index.
-type keyed[T any] struct{ key func(*T) []byte }
+type keyIndexer[T any] struct{ key func(*T) []byte }
 
 // FromObject implements memdb.SingleIndexer.
-func (k keyed[T]) FromObject(o any) (bool, []byte, error) {
+func (k keyIndexer[T]) FromObject(o any) (bool, []byte, error) {
 	key := k.key(o.(*T))
 	return key != nil, key, nil
 }
 
 // FromArgs builds a key, or a prefix of one, from strings and uint64s in the order of the key.
-func (k keyed[T]) FromArgs(args ...any) ([]byte, error) {
+func (k keyIndexer[T]) FromArgs(args ...any) ([]byte, error) {
 	var b []byte
 	for _, a := range args {
 		switch v := a.(type) {
@@ -68,7 +68,7 @@ func (k keyed[T]) FromArgs(args ...any) ([]byte, error) {
 }
 
 func newIndex[T any](name string, unique bool, key func(*T) []byte) *memdb.IndexSchema {
-	return &memdb.IndexSchema{Name: name, Unique: unique, AllowMissing: true, Indexer: keyed[T]{key}}
+	return &memdb.IndexSchema{Name: name, Unique: unique, AllowMissing: true, Indexer: keyIndexer[T]{key}}
 }
 
 // newTable returns the table of records of type T. Its index "id" must have a key for every
@@ -125,5 +125,5 @@ func (successorIndexer) FromObject(o any) (bool, [][]byte, error) {
 
 // FromArgs builds an index key from a job ID and the name of a dependency.
 func (successorIndexer) FromArgs(args ...any) ([]byte, error) {
-	return keyed[wire.Stage]{}.FromArgs(args...)
+	return keyIndexer[wire.Stage]{}.FromArgs(args...)
 }

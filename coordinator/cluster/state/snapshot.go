@@ -54,7 +54,7 @@ func (v *View) WriteBackup(w io.Writer) (int64, error) {
 // It also keeps its tokens, because a token in the backup may have been revoked since.
 func (v *View) WriteRestored(w io.Writer, own *View) (int64, error) {
 	return v.write(w, func(table string) []*View {
-		if table == tableAuthorities || table == tableCleaned || table == tableTokens {
+		if table == tableAuthorities || table == tableCleanedDisks || table == tableTokens {
 			return []*View{own}
 		}
 		return []*View{v}
@@ -70,7 +70,7 @@ func (v *View) write(w io.Writer, from func(table string) []*View) (int64, error
 		return counter.n, err
 	}
 	count := 0
-	for _, t := range tables() {
+	for _, t := range snapshotTables() {
 		for _, view := range from(t.schema.Name) {
 			n, err := view.writeTable(e, t.schema.Name)
 			if err != nil {
@@ -170,7 +170,7 @@ func loadSnapshot(db *memdb.MemDB, r io.Reader) error {
 	if err := t.loadRecords(decoder); err != nil {
 		return err
 	}
-	deriveCounts(txn)
+	deriveWaitCounts(txn)
 	t.packTouchedJobs()
 	txn.Commit()
 	return nil
@@ -179,7 +179,7 @@ func loadSnapshot(db *memdb.MemDB, r io.Reader) error {
 // loadRecords inserts the records of a snapshot, up to its end line.
 func (t *tx) loadRecords(decoder *json.Decoder) error {
 	types := map[string]func() any{}
-	for _, table := range tables() {
+	for _, table := range snapshotTables() {
 		types[table.schema.Name] = table.newRecord
 	}
 	for count := 0; ; count++ {
@@ -221,9 +221,9 @@ func decodeRecord(types map[string]func() any, l snapshotLine) (any, error) {
 	return record, nil
 }
 
-// deriveCounts recomputes each stage's wait count, which snapshots do not contain. It also resolves the inputs of ready
+// deriveWaitCounts recomputes each stage's wait count, which snapshots do not contain. It also resolves the inputs of ready
 // stages, if an older release did not store them.
-func deriveCounts(txn *memdb.Txn) {
+func deriveWaitCounts(txn *memdb.Txn) {
 	t := &tx{Txn: txn}
 	for _, s := range listRecords[wire.Stage](nil, txn, tableStages, "id") {
 		derived := *s

@@ -43,7 +43,7 @@ func resultKey(s *wire.Stage, inputs map[string]string) string {
 }
 
 // resolver replaces the references in a stage's inputs with content hashes. A command resolves them against the state.
-// Planned also resolves them against the stages that it has planned so far.
+// The planner also resolves them against the stages that it has planned so far.
 type resolver struct {
 	// output returns the content hash of an output of an earlier stage.
 	output func(stage, output string) string
@@ -130,7 +130,7 @@ func (t *tx) latestResult(line string) *wire.LatestResult {
 	if line == "" {
 		return nil
 	}
-	return firstRecord[wire.LatestResult](t.Txn, tableHeads, "id", line)
+	return firstRecord[wire.LatestResult](t.Txn, tableLatestResults, "id", line)
 }
 
 // previousExtraction returns the hash of the extraction that was last validated in an extract stage's pipeline, or "".
@@ -160,7 +160,7 @@ func (t *tx) cachedResult(s *wire.Stage) *wire.CachedResult {
 	if s.Key == "" || s.Fresh {
 		return nil
 	}
-	return firstRecord[wire.CachedResult](t.Txn, tableKept, "id", s.Key)
+	return firstRecord[wire.CachedResult](t.Txn, tableCachedResults, "id", s.Key)
 }
 
 // cacheResult stores a completed stage's result in the cache, and as the latest result of its series.
@@ -169,7 +169,7 @@ func (t *tx) cacheResult(s *wire.Stage) {
 		cached := &wire.CachedResult{Key: s.Key, Job: s.Job, Stage: s.Name, Outputs: s.Outputs, Result: s.Result}
 		cached.CreateIndex = t.index
 		cached.ModifyIndex = t.index
-		t.put(tableKept, cached)
+		t.put(tableCachedResults, cached)
 	}
 	if s.Line == "" {
 		return
@@ -186,7 +186,7 @@ func (t *tx) cacheResult(s *wire.Stage) {
 	}
 	latest.CreateIndex = t.index
 	latest.ModifyIndex = t.index
-	t.put(tableHeads, latest)
+	t.put(tableLatestResults, latest)
 }
 
 // unmarkedInputs returns the stage's resolved inputs that do not come from its series. They are what resolveUnmarked

@@ -20,7 +20,7 @@ type Store struct {
 	db      *memdb.MemDB
 	changed chan struct{} // closed, and replaced, by the next change
 	dropped chan struct{} // closed when db is replaced
-	applied applied
+	applied appliedCommands
 	garbage []string // hashes of dropped checkpoints until Garbage is called; not part of the replicated state
 
 	superseded   superseded

@@ -11,46 +11,46 @@ import (
 
 // Names of tables. Snapshots contain them, so they never change.
 const (
-	tableMeta        = "meta"
-	tableNodes       = "nodes"
-	tableDatasets    = "datasets"
-	tableJobs        = "jobs"
-	tableStages      = "stages"
-	tableTasks       = "tasks"
-	tableRounds      = "rounds"
-	tableSchedules   = "schedules"
-	tableBackfills   = "backfills"
-	tableKept        = "kept"
-	tableHeads       = "heads"
-	tableRequests    = "requests"
-	tableFeatures    = "features"
-	tableModels      = "models"
-	tableVersions    = "versions"
-	tableEvaluations = "evaluations"
-	tableKeys        = "keys"
-	tableHistory     = "model_history"
-	tableDeployments = "deployments"
-	tableLog         = "attempt_log"
-	tableSegments    = "attempt_segments"
-	tableKnown       = "attempt_ids"
-	tableAttempts    = "attempts"
-	tableAlerts      = "alerts"
-	tableSilences    = "silences"
-	tableBackups     = "backups"     // one record: the newest successful backup
-	tableBlobHealth  = "blob_health" // one record
-	tableTokens      = "tokens"
-	tableAuthorities = "authorities" // left out of backups, see WriteBackup
-	tableAuditKey    = "audit_key"
-	tableAudit       = "audit"
-	tableEpochs      = "epochs"
-	tableForgotten   = "forgotten_students"
-	tableErased      = "erased_files"
-	tableCleaned     = "cleaned_disks"
-	tableErasures    = "student_erasures"
-	tableQuestions   = "question_sums"
-	tableAlerting    = "alert_settings" // one record
-	tableJournals    = "journals"
-	tableTails       = "journal_tails"
+	tableMeta          = "meta"
+	tableNodes         = "nodes"
+	tableDatasets      = "datasets"
+	tableJobs          = "jobs"
+	tableStages        = "stages"
+	tableTasks         = "tasks"
+	tableRounds        = "rounds"
+	tableSchedules     = "schedules"
+	tableBackfills     = "backfills"
+	tableCachedResults = "kept"
+	tableLatestResults = "heads"
+	tableRequests      = "requests"
+	tableFeatures      = "features"
+	tableModels        = "models"
+	tableVersions      = "versions"
+	tableEvaluations   = "evaluations"
+	tableKeys          = "keys"
+	tableHistory       = "model_history"
+	tableDeployments   = "deployments"
+	tableAttemptLog    = "attempt_log"
+	tableSegments      = "attempt_segments"
+	tableSealedDigests = "attempt_ids"
+	tableAttempts      = "attempts"
+	tableAlerts        = "alerts"
+	tableSilences      = "silences"
+	tableBackups       = "backups"     // one record: the newest successful backup
+	tableBlobHealth    = "blob_health" // one record
+	tableTokens        = "tokens"
+	tableAuthorities   = "authorities" // left out of backups, see WriteBackup
+	tableAuditKey      = "audit_key"
+	tableAudit         = "audit"
+	tableEpochs        = "epochs"
+	tableForgotten     = "forgotten_students"
+	tableErasedFiles   = "erased_files"
+	tableCleanedDisks  = "cleaned_disks"
+	tableErasures      = "student_erasures"
+	tableItemSums      = "question_sums"
+	tableAlertSettings = "alert_settings" // one record
+	tableJournals      = "journals"
+	tableJournalTails  = "journal_tails"
 
 	tableWrittenOff   = "written_off_blobs"
 	tableDeferredRuns = "deferred_runs"
@@ -72,8 +72,8 @@ type table struct {
 	newRecord func() any
 }
 
-// tables returns all tables in snapshot order. To add a table, add its name above and its indexes here.
-func tables() []table {
+// snapshotTables returns all tables in snapshot order. To add a table, add its name above and its indexes here.
+func snapshotTables() []table {
 	return []table{
 		newTable[meta](tableMeta, newIndex("id", true, func(*meta) []byte { return textKey("meta") })),
 		newTable[wire.Node](tableNodes, newIndex("id", true, func(n *wire.Node) []byte { return textKey(n.ID) })),
@@ -87,8 +87,8 @@ func tables() []table {
 			newIndex("id", true, func(b *wire.Backfill) []byte { return textKey(b.ID) }),
 			newIndex("schedule", true, func(b *wire.Backfill) []byte { return append(textKey(b.Schedule), numberKey(b.CreateIndex)...) }),
 			newIndex("open", true, func(b *wire.Backfill) []byte { return openKey(b.Status, b.CreateIndex, b.ID) })),
-		newTable[wire.CachedResult](tableKept, newIndex("id", true, func(k *wire.CachedResult) []byte { return textKey(k.Key) })),
-		newTable[wire.LatestResult](tableHeads, newIndex("id", true, func(h *wire.LatestResult) []byte { return textKey(h.Line) })),
+		newTable[wire.CachedResult](tableCachedResults, newIndex("id", true, func(k *wire.CachedResult) []byte { return textKey(k.Key) })),
+		newTable[wire.LatestResult](tableLatestResults, newIndex("id", true, func(h *wire.LatestResult) []byte { return textKey(h.Line) })),
 		newTable[request](tableRequests,
 			newIndex("id", true, func(r *request) []byte { return textKey(r.ID) }),
 			newIndex("age", true, func(r *request) []byte { return append(numberKey(r.Index), textKey(r.ID)...) })),
@@ -101,9 +101,9 @@ func tables() []table {
 		newTable[wire.SigningKey](tableKeys, newIndex("id", true, func(k *wire.SigningKey) []byte { return textKey(k.ID) })),
 		newTable[wire.ModelChange](tableHistory, newIndex("id", true, changeKey)),
 		newTable[wire.Deployment](tableDeployments, newIndex("id", true, func(d *wire.Deployment) []byte { return textKey(d.Model) })),
-		newTable[wire.AttemptLog](tableLog, newIndex("id", true, func(*wire.AttemptLog) []byte { return textKey("log") })),
+		newTable[wire.AttemptLog](tableAttemptLog, newIndex("id", true, func(*wire.AttemptLog) []byte { return textKey("log") })),
 		newTable[wire.AttemptSegment](tableSegments, newIndex("id", true, func(s *wire.AttemptSegment) []byte { return numberKey(s.First) })),
-		newTable[block](tableKnown, newIndex("id", true, func(b *block) []byte { return numberKey(b.First) })),
+		newTable[digestBlock](tableSealedDigests, newIndex("id", true, func(b *digestBlock) []byte { return numberKey(b.First) })),
 		newTable[attempt](tableAttempts,
 			newIndex("id", true, func(a *attempt) []byte { return numberKey(a.Seq) }),
 			newIndex("name", false, func(a *attempt) []byte { return a.key(textKey(a.Key())) }),
@@ -111,7 +111,7 @@ func tables() []table {
 		newTable[wire.Alert](tableAlerts,
 			newIndex("id", true, func(a *wire.Alert) []byte { return textKey(a.ID) }),
 			newIndex("open", true, openAlertKey),
-			newIndex("over", true, endedKey)),
+			newIndex("over", true, resolvedAlertKey)),
 		newTable[wire.Silence](tableSilences, newIndex("id", true, func(s *wire.Silence) []byte { return textKey(s.ID) })),
 		newTable[wire.Backup](tableBackups, newIndex("id", true, func(*wire.Backup) []byte { return textKey("newest") })),
 		newTable[blobHealth](tableBlobHealth, newIndex("id", true, func(*blobHealth) []byte { return textKey("health") })),
@@ -126,16 +126,16 @@ func tables() []table {
 		newTable[wire.ForgottenStudent](tableForgotten,
 			newIndex("id", true, func(f *wire.ForgottenStudent) []byte { return textKey(f.ID) }),
 			newIndex("salt", false, func(f *wire.ForgottenStudent) []byte { return textKey(hex.EncodeToString(f.Salt), f.ID) })),
-		newTable[erasedFile](tableErased, newIndex("id", true, func(e *erasedFile) []byte { return textKey(e.Hash) })),
-		newTable[wire.CleanedDisk](tableCleaned, newIndex("id", true, func(c *wire.CleanedDisk) []byte { return textKey(c.Coordinator) })),
+		newTable[erasedFile](tableErasedFiles, newIndex("id", true, func(e *erasedFile) []byte { return textKey(e.Hash) })),
+		newTable[wire.CleanedDisk](tableCleanedDisks, newIndex("id", true, func(c *wire.CleanedDisk) []byte { return textKey(c.Coordinator) })),
 		newTable[wire.StudentErasure](tableErasures, newIndex("id", true, func(e *wire.StudentErasure) []byte { return textKey(e.Student) })),
-		newTable[wire.QuestionSums](tableQuestions,
+		newTable[wire.QuestionSums](tableItemSums,
 			newIndex("id", true, func(sums *wire.QuestionSums) []byte {
 				return append(textKey(sums.Model), numberKey(uint64(sums.Version))...)
 			})),
-		newTable[wire.AlertSettings](tableAlerting, newIndex("id", true, func(*wire.AlertSettings) []byte { return textKey("settings") })),
+		newTable[wire.AlertSettings](tableAlertSettings, newIndex("id", true, func(*wire.AlertSettings) []byte { return textKey("settings") })),
 		newTable[wire.Journal](tableJournals, newIndex("id", true, func(j *wire.Journal) []byte { return textKey(j.Name) })),
-		newTable[tailEntry](tableTails, newIndex("id", true, tailKey)),
+		newTable[tailEntry](tableJournalTails, newIndex("id", true, tailKey)),
 		newTable[wire.WrittenOffBlob](tableWrittenOff, newIndex("id", true, func(w *wire.WrittenOffBlob) []byte { return textKey(w.Hash) })),
 		newTable[deferredRuns](tableDeferredRuns, newIndex("id", true, func(d *deferredRuns) []byte { return textKey(d.Dataset) })),
 		newTable[wire.ErasureLookup](tableLookups, newIndex("id", true, func(l *wire.ErasureLookup) []byte { return textKey(l.ID) })),
@@ -224,7 +224,7 @@ func derivedTable() table {
 
 func newSchema() *memdb.DBSchema {
 	s := &memdb.DBSchema{Tables: map[string]*memdb.TableSchema{}}
-	for _, t := range append(tables(), derivedTable(), packedJobTable()) {
+	for _, t := range append(snapshotTables(), derivedTable(), packedJobTable()) {
 		s.Tables[t.schema.Name] = t.schema
 	}
 	return s

@@ -172,7 +172,7 @@ func (t *tx) taskResult(c wire.TaskResult) (string, *wire.Error) {
 	s := t.stage(task.Job, task.Stage)
 	succeeded := c.Error == ""
 	switch {
-	case s.Kind == stagekind.Serve && ownFailure(c):
+	case s.Kind == stagekind.Serve && isOwnFailure(c):
 		failed := t.recordFailure(task, failureOf(task, c))
 		t.failReplica(failed, s, c)
 	case succeeded && c.Skip != "" && s.Skippable:
@@ -182,8 +182,8 @@ func (t *tx) taskResult(c wire.TaskResult) (string, *wire.Error) {
 			return "", refused
 		}
 		t.completeTask(task, s, c)
-		t.judgeSuccess(task, s)
-	case !succeeded && ownFailure(c):
+		t.updateStrikesOnSuccess(task, s)
+	case !succeeded && isOwnFailure(c):
 		t.failTask(task, s, c)
 	default: // the task was interrupted, or it is a service that exited
 		t.returnToPending(task, s, c.Cause, c.Error)
@@ -244,7 +244,7 @@ func (t *tx) failTask(task *wire.Task, s *wire.Stage, c wire.TaskResult) {
 	failure := failureOf(task, c)
 	task = t.recordFailure(task, failure)
 	failures := task.Failures + 1
-	if c.Cause == wire.CauseTask && t.isWorkersFailure(s, failure) {
+	if c.Cause == wire.CauseTask && t.isCausedByWorker(s, failure) {
 		failures = task.Failures // the worker is to blame, so the failure does not use up a retry
 	}
 
@@ -271,17 +271,17 @@ func (t *tx) failTask(task *wire.Task, s *wire.Stage, c wire.TaskResult) {
 	t.setTask(*pending, func(task *wire.Task) {
 		task.Failures = failures
 		task.Error = c.Error
-		task.Pause = t.now + backoff(max(failures, 1))
+		task.Pause = t.now + retryBackoff(max(failures, 1))
 		task.Reason = fmt.Sprintf("failed %d of %d times, tried again after a pause: %s", failures, s.Retries+1, c.Error)
 	})
-	t.judgeMember(s, failure.Node)
+	t.suspendIfFailingAlone(s, failure.Node)
 }
 
 // MaxPause is the maximum backoff before a task is retried, in milliseconds.
 const MaxPause = 60_000
 
-// backoff returns the pause after a task's n-th failure, in milliseconds. It starts at 1 s and doubles up to MaxPause.
-func backoff(n int) int64 {
+// retryBackoff returns the pause after a task's n-th failure, in milliseconds. It starts at 1 s and doubles up to MaxPause.
+func retryBackoff(n int) int64 {
 	const firstPause = 1000
 	doublings := min(n-1, 6) // six doublings exceed MaxPause, and the limit prevents an overflow
 	return min(int64(firstPause)<<doublings, MaxPause)
@@ -295,7 +295,7 @@ const peerPause = 300
 // only run together. A replica that has a successor is deleted instead.
 func (t *tx) returnToPending(task *wire.Task, s *wire.Stage, cause wire.Cause, text string) {
 	if s.Kind == stagekind.Serve {
-		wasReplaced := t.handOver(task)
+		wasReplaced := t.replaceWithSuccessor(task)
 		if wasReplaced {
 			return
 		}

@@ -46,16 +46,16 @@ func (t *tx) recordCrash(node string, tasks []string) {
 		s := t.stage(task.Job, task.Stage)
 		if !task.Status.Final() {
 			t.recordFailure(task, wire.TaskFailure{Node: node, GPU: wire.NoGPU, Suspect: true, Crash: true})
-			t.judgeMember(s, node)
+			t.suspendIfFailingAlone(s, node)
 		} else if task.Status == wire.Done && s.Run != jobfile.Elastic {
-			t.strike(node, t.now, task) // the task succeeded elsewhere before the worker was back
+			t.addStrike(node, t.now, task) // the task succeeded elsewhere before the worker was back
 		}
 	}
 }
 
-// judgeSuccess draws the conclusions from a task's success. It clears the strikes of the task's worker. If the task had
+// updateStrikesOnSuccess draws the conclusions from a task's success. It clears the strikes of the task's worker. If the task had
 // failed on exactly one other worker, that worker gets a strike. Failures on several workers point to the job instead.
-func (t *tx) judgeSuccess(task *wire.Task, s *wire.Stage) {
+func (t *tx) updateStrikesOnSuccess(task *wire.Task, s *wire.Stage) {
 	if n := t.node(task.Node); n != nil && n.Health.Strikes > 0 {
 		t.setNode(*n, func(n *wire.Node) { n.Health.Strikes = 0 })
 	}
@@ -66,13 +66,13 @@ func (t *tx) judgeSuccess(task *wire.Task, s *wire.Stage) {
 	last := failures[len(failures)-1]
 	failedElsewhere := slices.ContainsFunc(failures, func(f wire.TaskFailure) bool { return f.Node != last.Node })
 	if last.Suspect && last.Node != task.Node && !failedElsewhere {
-		t.strike(last.Node, last.At, task)
+		t.addStrike(last.Node, last.At, task)
 	}
 }
 
-// strike gives a worker a strike, because a task that failed there at failedAt has succeeded elsewhere. A failure from
+// addStrike gives a worker a strike, because a task that failed there at failedAt has succeeded elsewhere. A failure from
 // before the previous strike does not count, so one incident is one strike however many tasks it hits.
-func (t *tx) strike(node string, failedAt int64, task *wire.Task) {
+func (t *tx) addStrike(node string, failedAt int64, task *wire.Task) {
 	n := t.node(node)
 	if n == nil || n.Health.Suspension != nil {
 		return
@@ -91,18 +91,18 @@ func (t *tx) strike(node string, failedAt int64, task *wire.Task) {
 	if n.Health.Strikes >= maxStrikes {
 		reason := fmt.Sprintf("%d tasks in a row failed or crashed there and succeeded on other workers, most recently %s",
 			n.Health.Strikes, task.ID)
-		t.suspect(n, reason)
+		t.suspendOnSuspicion(n, reason)
 	}
 }
 
-// suspect suspends a worker on suspicion, unless it is already suspended or is the last usable worker.
-func (t *tx) suspect(n *wire.Node, reason string) {
+// suspendOnSuspicion suspends a worker on suspicion, unless it is already suspended or is the last usable worker.
+func (t *tx) suspendOnSuspicion(n *wire.Node, reason string) {
 	_ = t.suspend(n, wire.NodeFault{Evidence: wire.EvidenceSuspicion, Reason: reason})
 }
 
-// judgeMember suspends a worker on which an elastic stage keeps failing, while the stage trains on a worker where it has
+// suspendIfFailingAlone suspends a worker on which an elastic stage keeps failing, while the stage trains on a worker where it has
 // not failed. Such a stage succeeds only at its end, which may be hours away.
-func (t *tx) judgeMember(s *wire.Stage, node string) {
+func (t *tx) suspendIfFailingAlone(s *wire.Stage, node string) {
 	if s.Run != jobfile.Elastic {
 		return
 	}
@@ -114,13 +114,13 @@ func (t *tx) judgeMember(s *wire.Stage, node string) {
 	trainsElsewhere := slices.ContainsFunc(unaffected, func(task *wire.Task) bool { return round.Rank(task.ID) >= 0 })
 	if trainsElsewhere {
 		reason := fmt.Sprintf("stage %s/%s failed or crashed there %d times while it ran on other workers", s.Job, s.Name, failures)
-		t.suspect(t.node(node), reason)
+		t.suspendOnSuspicion(t.node(node), reason)
 	}
 }
 
-// isWorkersFailure reports whether a failure of an elastic stage repeats on one worker, while enough tasks run on other
+// isCausedByWorker reports whether a failure of an elastic stage repeats on one worker, while enough tasks run on other
 // workers. It then must not use up the task's retries, which would fail the whole stage.
-func (t *tx) isWorkersFailure(s *wire.Stage, f wire.TaskFailure) bool {
+func (t *tx) isCausedByWorker(s *wire.Stage, f wire.TaskFailure) bool {
 	if s.Run != jobfile.Elastic || !f.Suspect {
 		return false
 	}

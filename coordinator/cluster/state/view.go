@@ -227,7 +227,7 @@ func (v *View) assignmentOf(w *Watch, task *wire.Task) wire.Assignment {
 		a.At = j.At
 	}
 
-	latest := firstRecord[wire.LatestResult](v.txn, tableHeads, "id", s.Line)
+	latest := firstRecord[wire.LatestResult](v.txn, tableLatestResults, "id", s.Line)
 	if latest != nil && s.Line != "" && !s.Fresh {
 		a.Last = latest.Plan
 	}

@@ -30,11 +30,11 @@ func (v *View) withWaitReason(w *Watch, s *wire.Stage) *wire.Stage {
 		explained.Reason = fmt.Sprintf("waits for a worker that supports version %d of %s stages: upgrade the workers", s.CodeVersion(), s.Kind)
 		return &explained
 	}
-	explained.Reason = v.lacksCapableGPU(w, s)
+	explained.Reason = v.explainMissingGPU(w, s)
 	if explained.Reason != "" {
 		return &explained
 	}
-	explained.Reason = v.tooLarge(w, s)
+	explained.Reason = v.explainTooLarge(w, s)
 	if explained.Reason != "" {
 		return &explained
 	}
@@ -42,10 +42,10 @@ func (v *View) withWaitReason(w *Watch, s *wire.Stage) *wire.Stage {
 	// Add the memory estimate to the default reason, but keep a more specific reason.
 	explained.Resources.MemoryMB = v.MemoryFor(s)
 	hasEstimate := explained.Resources != s.Resources
-	if !hasEstimate || s.Reason != "waits for "+workerFor(s) {
+	if !hasEstimate || s.Reason != "waits for "+describeWorker(s) {
 		return s
 	}
-	explained.Reason = "waits for " + workerFor(&explained)
+	explained.Reason = "waits for " + describeWorker(&explained)
 	return &explained
 }
 

@@ -6,9 +6,9 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// lacksCapableGPU returns an explanation if a stage requires a GPU and no ready worker offers one with sufficient
+// explainMissingGPU returns an explanation if a stage requires a GPU and no ready worker offers one with sufficient
 // compute capability. It returns "" if compute capability is not the obstacle.
-func (v *View) lacksCapableGPU(w *Watch, s *wire.Stage) string {
+func (v *View) explainMissingGPU(w *Watch, s *wire.Stage) string {
 	if s.GPU == 0 || s.OrCPU {
 		return ""
 	}

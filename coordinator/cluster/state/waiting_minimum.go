@@ -7,9 +7,9 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// tooManyTasks returns an explanation if a stage must start more tasks together than the usable workers can hold, even
+// explainTooManyTasks returns an explanation if a stage must start more tasks together than the usable workers can hold, even
 // when they are idle. It returns "" if they have room, or if no worker can hold any task.
-func (v *View) tooManyTasks(w *Watch, s *wire.Stage) string {
+func (v *View) explainTooManyTasks(w *Watch, s *wire.Stage) string {
 	need := s.Min
 	key := "train.workers.min"
 	if s.Run == jobfile.Gang {

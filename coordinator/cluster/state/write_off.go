@@ -54,14 +54,14 @@ func (t *tx) replaceLostSegment(hash string, placeholder wire.AttemptSegment) *w
 	placeholder.CreateIndex = old.CreateIndex
 	placeholder.ModifyIndex = t.index
 	t.put(tableSegments, &placeholder)
-	t.put(tableErased, &erasedFile{Hash: hash, Index: t.index})
-	t.restartQuestions(old.Last)
+	t.put(tableErasedFiles, &erasedFile{Hash: hash, Index: t.index})
+	t.resetSumsIncluding(old.Last)
 
 	log := attemptLog(t.Txn)
-	droppedDigests := t.dropKnown(old.First, old.Last)
+	droppedDigests := t.dropDigests(old.First, old.Last)
 	log.Known -= droppedDigests
 	log.Lost += old.Last - old.First + 1
-	t.put(tableLog, &log)
+	t.put(tableAttemptLog, &log)
 	return nil
 }
 
@@ -76,19 +76,19 @@ func (t *tx) dropLostResults(outputs []string) {
 		}
 		return false
 	}
-	for _, r := range listRecords[wire.CachedResult](nil, t.Txn, tableKept, "id") {
+	for _, r := range listRecords[wire.CachedResult](nil, t.Txn, tableCachedResults, "id") {
 		if isAffected(r.Outputs) {
-			t.remove(tableKept, r)
+			t.remove(tableCachedResults, r)
 		}
 	}
-	for _, r := range listRecords[wire.LatestResult](nil, t.Txn, tableHeads, "id") {
+	for _, r := range listRecords[wire.LatestResult](nil, t.Txn, tableLatestResults, "id") {
 		if isAffected(r.Outputs) || slices.Contains(outputs, r.Plan) {
-			t.remove(tableHeads, r)
+			t.remove(tableLatestResults, r)
 		} else if isAffected(r.Inputs) { // otherwise a run without new data would be given the lost inputs again
 			kept := *r
 			kept.Inputs = maps.Clone(r.Inputs)
 			maps.DeleteFunc(kept.Inputs, func(_, hash string) bool { return slices.Contains(outputs, hash) })
-			t.put(tableHeads, &kept)
+			t.put(tableLatestResults, &kept)
 		}
 	}
 }
@@ -96,7 +96,7 @@ func (t *tx) dropLostResults(outputs []string) {
 // dropLostSums resets the item sums and live counts that were stored in a lost blob, so that they are recomputed from
 // the attempt log.
 func (t *tx) dropLostSums(hash string) {
-	for _, sums := range listRecords[wire.QuestionSums](nil, t.Txn, tableQuestions, "id") {
+	for _, sums := range listRecords[wire.QuestionSums](nil, t.Txn, tableItemSums, "id") {
 		if !slices.Contains(sums.Blobs(), hash) && sums.Counts != hash {
 			continue
 		}
@@ -109,7 +109,7 @@ func (t *tx) dropLostSums(hash string) {
 			next.Counts = ""
 			next.Counted = 0
 		}
-		t.put(tableQuestions, &next)
+		t.put(tableItemSums, &next)
 	}
 }
 
