@@ -46,11 +46,18 @@ func (m *Mapper) prepareAccounts() (siteColumn string) {
 		return ""
 	}
 	if m.accounts == nil {
-		site := accountName.FindStringSubmatch(operands[k])[1] + "homePage"
+		nameColumn := operands[k]
+		accountPath := accountName.FindStringSubmatch(nameColumn)[1]
+		site := accountPath + "homePage"
 		m.accounts = &accounts{
-			mask: m.mask, nameColumn: operands[k], siteColumn: site,
-			includeSite: detect.MatchColumn(site, operands) >= 0, matchErased: !m.Rules.Before(schema.IdentityRules),
-			erased: map[account]bool{}, firstSite: map[string]string{}, shared: map[string]bool{},
+			mask:        m.mask,
+			nameColumn:  nameColumn,
+			siteColumn:  site,
+			includeSite: detect.MatchColumn(site, operands) >= 0,
+			matchErased: !m.Rules.Before(schema.IdentityRules),
+			erased:      map[account]bool{},
+			firstSite:   map[string]string{},
+			shared:      map[string]bool{},
 		}
 	}
 	if m.accounts.includeSite {
@@ -86,6 +93,7 @@ func (a *accounts) otherIDs(student, site string) []string {
 	return []string{before, after, after + schema.NameSeparator + before} // the mapping may name the two columns in either order
 }
 
+// addSite records that an account name occurs at a site.
 func (a *accounts) addSite(name, site string) {
 	if len(a.sites) < maxSites && !slices.Contains(a.sites, site) {
 		a.sites = append(a.sites, site)
@@ -113,8 +121,11 @@ func (m *Mapper) Accounts() AccountFindings {
 	if a == nil || a.includeSite {
 		return AccountFindings{}
 	}
+	siteAndName := a.siteColumn + schema.JoinOperator + a.nameColumn
 	return AccountFindings{
-		Sites: a.sites, SharedNames: len(a.shared), SiteColumn: a.siteColumn,
-		Student: strings.Replace(m.c.Student, a.nameColumn, a.siteColumn+schema.JoinOperator+a.nameColumn, 1),
+		Sites:       a.sites,
+		SharedNames: len(a.shared),
+		SiteColumn:  a.siteColumn,
+		Student:     strings.Replace(m.c.Student, a.nameColumn, siteAndName, 1),
 	}
 }

@@ -16,7 +16,8 @@ import (
 // splitSkills parses a skill cell and stores its skills in m.skills.
 func (m *Mapper) splitSkills(text string) *schema.Fault {
 	m.skills = m.skills[:0]
-	if m.c.SkillSeparator == "" && m.c.Missing == nil && ((m.digits && text != "") || literal.IsWhole(text)) {
+	hasDefaults := m.c.SkillSeparator == "" && m.c.Missing == nil
+	if hasDefaults && ((m.digits && text != "") || literal.IsWhole(text)) { // fast path for a numeric skill ID
 		m.skills = append(m.skills, text)
 		return nil
 	}
@@ -25,10 +26,13 @@ func (m *Mapper) splitSkills(text string) *schema.Fault {
 		return nil
 	}
 	if m.c.SkillSeparator == "" && strings.IndexByte(text, value.ListSeparator[0]) < 0 {
-		if !m.Rules.Before(schema.TimeRules) && m.addListed(text) {
+		if m.Rules.Before(schema.TimeRules) {
+			m.addSkill(text)
 			return nil
 		}
-		m.addSkill(text)
+		if isList := m.addListed(text); !isList {
+			m.addSkill(text)
+		}
 		return nil
 	}
 	if m.Rules.Before(schema.FormRules) && strings.Contains(text, value.ListSeparator) {
@@ -44,6 +48,7 @@ func (m *Mapper) splitSkills(text string) *schema.Fault {
 	return nil
 }
 
+// addSkill appends a skill to m.skills, unless the text stands for a missing skill.
 func (m *Mapper) addSkill(text string) {
 	text = value.Name(text)
 	switch {
@@ -51,7 +56,8 @@ func (m *Mapper) addSkill(text string) {
 		if text != "" {
 			m.markers[schema.FieldSkill] = text
 		}
-	case !m.Rules.Before(schema.FormRules) && isErrorCell(text), !m.Rules.Before(schema.TimeRules) && isNoTag(text):
+	case !m.Rules.Before(schema.FormRules) && isErrorCell(text): // not a skill
+	case !m.Rules.Before(schema.TimeRules) && isNoTag(text): // not a skill
 	default:
 		m.skills = append(m.skills, text)
 	}
@@ -65,13 +71,13 @@ func isErrorCell(text string) bool {
 	return text[0] == '#' && slices.Contains([]string{"#REF!", "#VALUE!", "#NAME?", "#DIV/0!", "#NULL!", "#NUM!"}, text)
 }
 
-// parseAnswer reports whether an answer is correct. If the row must be skipped, the result named left holds the reason,
+// parseAnswer reports whether an answer is correct. If the row must be skipped, dropReason holds the reason,
 // such as an ungraded answer, a question worth 0 points, or partial credit without a threshold.
-func (m *Mapper) parseAnswer(v *schema.Values) (right bool, left string, fault *schema.Fault) {
+func (m *Mapper) parseAnswer(v *schema.Values) (right bool, dropReason string, fault *schema.Fault) {
 	text := v[schema.FieldCorrect]
-	right, left, fault = m.parseGrade(text, v[schema.FieldKey])
+	right, dropReason, fault = m.parseGrade(text, v[schema.FieldKey])
 	if fault == nil || m.Rules.Before(schema.ExportRules) {
-		return right, left, fault
+		return right, dropReason, fault
 	}
 	if reason := unscoredReason(text); reason != "" {
 		return false, reason, nil
@@ -79,14 +85,16 @@ func (m *Mapper) parseAnswer(v *schema.Values) (right bool, left string, fault *
 	if m.isPenalty(text) {
 		return false, "", nil
 	}
-	if share, _ := new(detect.Question).Share(text); share != text && share != "" && m.c.Correct.Right == "" && m.c.Correct.Threshold <= 1 {
-		return m.parseGrade(share, "") // the text is a score such as "1 / 2"
+	fraction, _ := new(detect.Question).Share(text)
+	isScore := fraction != text && fraction != "" // such as "1 / 2"
+	if isScore && m.c.Correct.Right == "" && m.c.Correct.Threshold <= 1 {
+		return m.parseGrade(fraction, "")
 	}
 	return false, "", fault
 }
 
 // parseGrade interprets a word or a number that grades an answer, or compares a response with the answer key.
-func (m *Mapper) parseGrade(text, key string) (right bool, left string, fault *schema.Fault) {
+func (m *Mapper) parseGrade(text, key string) (right bool, dropReason string, fault *schema.Fault) {
 	c := &m.c.Correct
 	switch {
 	case text == "":
@@ -101,32 +109,43 @@ func (m *Mapper) parseGrade(text, key string) (right bool, left string, fault *s
 	case c.Threshold <= 1 && (text == "1" || text == "0"):
 		return text == "1", "", nil
 	}
-	if right, known := value.Answer(text); known && c.Threshold <= 1 && (!m.Rules.Before(schema.FormRules) || text == "true" || text == "false") {
-		return right, "", nil
-	}
-	if right, isAnswer, known := tutorOutcome(text); known && c.Threshold <= 1 && !m.Rules.Before(schema.TimeRules) {
-		if !isAnswer {
-			left = m.names[schema.FieldCorrect] + " is " + text
+
+	acceptsWords := c.Threshold <= 1 // a higher threshold counts points
+	if right, known := value.Answer(text); known && acceptsWords {
+		if !m.Rules.Before(schema.FormRules) || text == "true" || text == "false" {
+			return right, "", nil
 		}
-		return right, left, nil
+	}
+	if right, isAnswer, known := tutorOutcome(text); known && acceptsWords && !m.Rules.Before(schema.TimeRules) {
+		if !isAnswer {
+			dropReason = m.names[schema.FieldCorrect] + " is " + text
+		}
+		return right, dropReason, nil
 	}
 	if credit, ok := parseCredit(text, c.Threshold); ok && !m.Rules.Before(schema.FormRules) {
-		if c.Threshold == 0 && (credit == 0 || credit == 1) && !m.Rules.Before(schema.CheckedRules) {
+		if c.Threshold != 0 {
+			return credit >= c.Threshold, "", nil
+		}
+		if (credit == 0 || credit == 1) && !m.Rules.Before(schema.CheckedRules) {
 			return credit == 1, "", nil // 1 or 0 in another notation, such as 1E+00 or 100%
 		}
-		if c.Threshold == 0 {
-			return false, m.names[schema.FieldCorrect] + " is partial credit", nil
-		}
-		return credit >= c.Threshold, "", nil
+		return false, m.names[schema.FieldCorrect] + " is partial credit", nil
 	}
+	return false, "", m.unknownGradeFault()
+}
+
+// unknownGradeFault returns the fault of a row whose answer is neither a known word nor a score.
+func (m *Mapper) unknownGradeFault() *schema.Fault {
 	if m.Rules.Before(schema.FormRules) {
-		return false, "", m.fault(schema.FieldCorrect, `the value is neither "1" (right) nor "0" (wrong)`)
+		return m.fault(schema.FieldCorrect, `the value is neither "1" (right) nor "0" (wrong)`)
 	}
-	fault = m.fault(schema.FieldCorrect, "the value is neither 1 nor 0, nor a word such as true or false: say data.columns.correct: {column: %s, right: …, wrong: …}", c.Column)
+	fault := m.fault(schema.FieldCorrect,
+		"the value is neither 1 nor 0, nor a word such as true or false: say data.columns.correct: {column: %s, right: …, wrong: …}",
+		m.c.Correct.Column)
 	if !m.Rules.Before(schema.TimeRules) {
 		fault.Text += ", or equals: COLUMN where another column has the right answer"
 	}
-	return false, "", fault
+	return fault
 }
 
 // emptyAnswer returns the fault of a row without an answer.
@@ -140,14 +159,14 @@ func (m *Mapper) emptyAnswer() *schema.Fault {
 
 // compareAnswer compares an answer with the job file's words for right and wrong. An exact match takes precedence over
 // a case-insensitive match.
-func (m *Mapper) compareAnswer(text string) (right bool, left string, fault *schema.Fault) {
+func (m *Mapper) compareAnswer(text string) (right bool, dropReason string, fault *schema.Fault) {
 	c := m.c.Correct
 	switch {
 	case text == c.Right:
 		return true, "", nil
 	case text == c.Wrong:
 		return false, "", nil
-	case m.Rules.Before(schema.FormRules) || strings.EqualFold(c.Right, c.Wrong):
+	case m.Rules.Before(schema.FormRules) || strings.EqualFold(c.Right, c.Wrong): // only an exact match counts
 	case strings.EqualFold(text, c.Right):
 		return true, "", nil
 	case strings.EqualFold(text, c.Wrong):
@@ -160,9 +179,11 @@ func (m *Mapper) compareAnswer(text string) (right bool, left string, fault *sch
 // percentage is converted to a fraction unless the threshold is above 1.
 func parseCredit(text string, threshold float64) (float64, bool) {
 	number, isPercent := strings.CutSuffix(text, "%")
-	v, err := strconv.ParseFloat(strings.Replace(strings.TrimSpace(number), ",", ".", 1), 64)
+	number = strings.Replace(strings.TrimSpace(number), ",", ".", 1)
+	credit, err := strconv.ParseFloat(number, 64)
 	if isPercent && threshold <= 1 {
-		v /= 100
+		credit /= 100
 	}
-	return v, err == nil && v >= 0 && (threshold > 0 || v <= 1)
+	inRange := credit >= 0 && (threshold > 0 || credit <= 1)
+	return credit, err == nil && inRange
 }

@@ -22,31 +22,37 @@ func (m *Mapper) explain(fault *schema.Fault, v *schema.Values) string {
 		return text + "; quote values that contain the separator. If the rows differ only after the mapped columns, " +
 			"remove the header row and set data.columns to positions, such as student: 1"
 	}
-	if v != nil && f == schema.FieldCorrect && !m.Sequences && strings.Contains(v[f], ",") && isAnswerList(v[f]) {
-		return "the value is a list of answers: if each row holds a student's answers as comma-separated lists, set data.layout: sequences"
-	}
-	if v == nil || f < 0 || fault.Column == "" {
+	if v == nil || f < 0 {
 		return text
 	}
-	if advice := m.advise(f, text, v[f]); advice != "" {
+	cell := v[f]
+	if f == schema.FieldCorrect && !m.Sequences && strings.Contains(cell, ",") && isAnswerList(cell) {
+		return "the value is a list of answers: if each row holds a student's answers as comma-separated lists, set data.layout: sequences"
+	}
+	if fault.Column == "" {
+		return text
+	}
+
+	if advice := m.advise(f, text, cell); advice != "" {
 		text += "; " + advice
 	}
 	switch {
-	case v[f] == "":
+	case cell == "":
 		return text
 	case m.mayNameStudent(f, v):
 		return schema.EndSentence(text) + " The value is not shown, because it may identify a student"
 	}
-	return schema.EndSentence(text) + fmt.Sprintf(" The value is %q", clipWords(v[f]))
+	return schema.EndSentence(text) + fmt.Sprintf(" The value is %q", clipWords(cell))
 }
 
 // advise suggests a setting that would handle the cell. It returns "" if reason already names a setting.
 func (m *Mapper) advise(f schema.Field, reason, cell string) string {
 	key := "data." + schema.FieldKeys()[f]
+	mayBePoints := literal.IsNumber(strings.Replace(cell, ",", ".", 1)) && cell[0] != '-'
 	switch {
 	case !utf8.ValidString(cell):
 		return "for a text file, set data.encoding, such as windows-1252"
-	case f == schema.FieldCorrect && literal.IsNumber(strings.Replace(cell, ",", ".", 1)) && cell[0] != '-' && m.c.Correct.Right == "":
+	case f == schema.FieldCorrect && mayBePoints && m.c.Correct.Right == "":
 		return "if the values are points, set data.columns.correct.threshold to the minimum for a correct answer"
 	case f == schema.FieldCorrect && cell != "":
 		return "to skip such rows, list the value in data.columns.correct.drop"
@@ -63,13 +69,19 @@ func (m *Mapper) advise(f schema.Field, reason, cell string) string {
 // mayNameStudent reports whether a cell is in the student column, contains the id of the row's student, equals the id of
 // another student, or looks like an email address.
 func (m *Mapper) mayNameStudent(f schema.Field, v *schema.Values) bool {
-	studentColumns := schema.OperandNames(m.names[schema.FieldStudent])
-	if f == schema.FieldStudent || strings.Contains(v[f], "@") ||
-		slices.ContainsFunc(schema.OperandNames(m.names[f]), func(name string) bool { return slices.Contains(studentColumns, name) }) {
+	if f == schema.FieldStudent || strings.Contains(v[f], "@") {
 		return true
 	}
+	studentColumns := schema.OperandNames(m.names[schema.FieldStudent])
+	for _, column := range schema.OperandNames(m.names[f]) {
+		if slices.Contains(studentColumns, column) {
+			return true
+		}
+	}
+
 	cell := strings.ToLower(v[f])
-	for id := range strings.SplitSeq(strings.ToLower(v[schema.FieldStudent]), " / ") { // if the student ID joins several columns, check each part
+	student := strings.ToLower(v[schema.FieldStudent])
+	for id := range strings.SplitSeq(student, schema.NameSeparator) { // if the student ID joins several columns, check each part
 		if containsID(cell, id) {
 			return true
 		}
@@ -94,9 +106,17 @@ func containsID(text, id string) bool {
 	if len(id) >= distinctiveID {
 		return strings.Contains(text, id)
 	}
-	for at := 0; id != "" && at+len(id) <= len(text); at++ {
-		end := at + len(id)
-		if text[at:end] == id && (at == 0 || !sameClass(text[at-1], id[0])) && (end == len(text) || !sameClass(text[end], id[len(id)-1])) {
+	if id == "" {
+		return false
+	}
+	for start := 0; start+len(id) <= len(text); start++ {
+		end := start + len(id)
+		if text[start:end] != id {
+			continue
+		}
+		startsWord := start == 0 || !sameClass(text[start-1], id[0])
+		endsWord := end == len(text) || !sameClass(text[end], id[len(id)-1])
+		if startsWord && endsWord {
 			return true
 		}
 	}
@@ -116,5 +136,7 @@ func clipWords(s string) string {
 	if clipped == s {
 		return s
 	}
-	return clipped[:strings.LastIndexFunc(clipped, func(r rune) bool { return r <= unicode.MaxASCII && unicode.IsSpace(r) })+1] + "…"
+	isASCIISpace := func(r rune) bool { return r <= unicode.MaxASCII && unicode.IsSpace(r) }
+	lastSpace := strings.LastIndexFunc(clipped, isASCIISpace)
+	return clipped[:lastSpace+1] + "…"
 }

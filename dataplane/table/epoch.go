@@ -17,6 +17,7 @@ type numericTimes struct {
 	first, last int64          // range of the numbers that were read as dates, in Unix microseconds; 0 if there were none
 }
 
+// add extends the range to include a time.
 func (n *numericTimes) add(at int64) {
 	if at < n.first || n.first == 0 {
 		n.first = at
@@ -57,7 +58,11 @@ func (m *Mapper) detectUnit(number string) (name string, at int64) {
 // timeIn converts a number to Unix microseconds.
 func (m *Mapper) timeIn(number string, unit value.TimeUnit) (int64, bool) {
 	at, ok := timeparse.Number(number, unit.Scale)
-	if !ok || (unit.Epoch > 0 && at > math.MaxInt64-unit.Epoch) || (unit.Epoch < 0 && at < math.MinInt64-unit.Epoch) {
+	if !ok {
+		return 0, false
+	}
+	overflows := (unit.Epoch > 0 && at > math.MaxInt64-unit.Epoch) || (unit.Epoch < 0 && at < math.MinInt64-unit.Epoch)
+	if overflows {
 		return 0, false
 	}
 	at += unit.Epoch
@@ -73,7 +78,9 @@ func (m *Mapper) timeIn(number string, unit value.TimeUnit) (int64, bool) {
 func (m *Mapper) EpochWarning(now time.Time) string {
 	const firstPlausibleYear = 2000
 	name := cmp.Or(m.c.TimeUnit, m.timeUnit)
-	if unit, ok := value.ParseTimeUnit(name); !ok || unit.Scale != name || m.numeric.first == 0 {
+	unit, ok := value.ParseTimeUnit(name)
+	isUnixTime := ok && unit.Scale == name // the name has no epoch
+	if !isUnixTime || m.numeric.first == 0 {
 		return ""
 	}
 	first := time.UnixMicro(m.numeric.first).UTC()

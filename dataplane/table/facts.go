@@ -69,29 +69,39 @@ var shortDate = regexp.MustCompile(`^(\d{1,2})[-/](\d{1,2})[-/](\d{2})(\D|$)`)
 
 // addShortDate records a date in which either the first or the last number may be the year.
 func (c *columnFacts) addShortDate(text string) {
-	if parts := shortDate.FindStringSubmatch(text); parts != nil {
-		for k, to := range map[int]*numberSpan{1: &c.first, 3: &c.last} {
-			n, _ := strconv.Atoi(parts[k]) //nolint:errcheck // two digits
-			to.add(n)
-		}
+	parts := shortDate.FindStringSubmatch(text)
+	if parts == nil {
+		return
 	}
+	first, _ := strconv.Atoi(parts[1]) //nolint:errcheck // two digits
+	last, _ := strconv.Atoi(parts[3])  //nolint:errcheck // two digits
+	c.first.add(first)
+	c.last.add(last)
 }
 
 // isYearFirst reports whether dates such as 24/03/31 begin with the year. It assumes that years vary less than days.
 func (c *columnFacts) isYearFirst() bool {
-	return c.first.high-c.first.low < c.last.high-c.last.low && c.last.low > 0 && c.last.high <= 31
+	firstSpread := c.first.high - c.first.low
+	lastSpread := c.last.high - c.last.low
+	lastMayBeDay := c.last.low > 0 && c.last.high <= 31
+	return firstSpread < lastSpread && lastMayBeDay
 }
 
+// add records what one value shows about the date or number format of its column.
 func (c *columnFacts) add(text string, rules schema.Rules) {
 	c.addShortDate(text)
-	_, day := timeparse.Read(text, timeparse.DayFirst, time.UTC, rules)
-	_, month := timeparse.Read(text, timeparse.MonthFirst, time.UTC, rules)
-	if day == timeparse.NoFault || month == timeparse.NoFault {
-		c.notDayFirst = c.notDayFirst || day != timeparse.NoFault
-		c.notMonthFirst = c.notMonthFirst || month != timeparse.NoFault
+	_, dayFault := timeparse.Read(text, timeparse.DayFirst, time.UTC, rules)
+	_, monthFault := timeparse.Read(text, timeparse.MonthFirst, time.UTC, rules)
+	fitsDayFirst := dayFault == timeparse.NoFault
+	fitsMonthFirst := monthFault == timeparse.NoFault
+	if fitsDayFirst || fitsMonthFirst {
+		c.notDayFirst = c.notDayFirst || !fitsDayFirst
+		c.notMonthFirst = c.notMonthFirst || !fitsMonthFirst
 		return
 	}
-	switch mark, sure := decimalMark(text); {
+
+	mark, sure := decimalMark(text)
+	switch {
 	case sure && mark == ',':
 		c.commaDecimal = true
 	case sure && mark == '.':
@@ -110,9 +120,12 @@ func decimalMark(text string) (mark byte, sure bool) {
 		return 0, false
 	}
 	mark = text[at]
-	other := strings.ContainsAny(text[:at], map[byte]string{',': ".", '.': ","}[mark])
-	repeated := strings.IndexByte(text[:at], mark) >= 0
-	return mark, !repeated && (other || len(text)-at-1 != thousand || strings.HasPrefix(text, "0"))
+	before, after := text[:at], text[at+1:]
+	if strings.IndexByte(before, mark) >= 0 {
+		return mark, false // a repeated mark separates thousands
+	}
+	followsOtherMark := strings.ContainsAny(before, ",.")
+	return mark, followsOtherMark || len(after) != thousand || strings.HasPrefix(text, "0")
 }
 
 // plainNumber rewrites a number with a decimal point and no thousands separators. ok is false if a comma is still
@@ -127,13 +140,20 @@ func (m *Mapper) plainNumber(f schema.Field, text string) (number string, ok boo
 		facts := m.factsOf(f)
 		switch {
 		case strings.Count(text, string(rune(mark))) > 1:
-			decimal = 0
-		case facts != nil && facts.commaDecimal != facts.dotDecimal:
-			decimal = map[bool]byte{true: ',', false: '.'}[facts.commaDecimal]
+			decimal = 0 // the mark separates thousands
+		case facts != nil && facts.commaDecimal && !facts.dotDecimal:
+			decimal = ','
+		case facts != nil && facts.dotDecimal && !facts.commaDecimal:
+			decimal = '.'
 		case mark == ',' && !m.semicolons:
 			return "", false
 		}
 	}
+	return withDecimalPoint(text, decimal), true
+}
+
+// withDecimalPoint replaces the decimal mark of a number with a dot, and removes all other commas and dots.
+func withDecimalPoint(number string, decimal byte) string {
 	return strings.Map(func(r rune) rune {
 		switch {
 		case r == rune(decimal):
@@ -142,7 +162,7 @@ func (m *Mapper) plainNumber(f schema.Field, text string) (number string, ok boo
 			return -1
 		}
 		return r
-	}, text), true
+	}, number)
 }
 
 // Spreadsheets store a date and time as a serial date, which is a fractional number of days.
@@ -159,9 +179,11 @@ func (m *Mapper) serialTime(text string) (int64, bool) {
 		return 0, false
 	}
 	const secondsPerDay = 24 * 60 * 60
-	return int64(math.Round((v+serialEpoch)*secondsPerDay*1000)) * 1000, true
+	milliseconds := int64(math.Round((v + serialEpoch) * secondsPerDay * 1000))
+	return milliseconds * 1000, true
 }
 
+// serialDate parses a number of days, and reports whether it is in the accepted range of serial dates.
 func serialDate(text string) (float64, bool) {
 	v, err := strconv.ParseFloat(strings.Replace(text, ",", ".", 1), 64)
 	return v, err == nil && v >= serialFrom && v < serialTo
@@ -169,23 +191,28 @@ func serialDate(text string) (float64, bool) {
 
 // hasSerials reports whether all times in the file are serial dates, and at least one has a time of day.
 func (m *Mapper) hasSerials() bool {
-	if m.serials == nil && m.columnScan != nil {
-		all := true
-		timed := false
-		err := m.columnScan(m.names[schema.FieldTime], func(text string) bool {
-			text = strings.TrimSpace(text)
-			if value.Missing(text) {
-				return true
-			}
-			v, ok := serialDate(text)
-			all = ok
-			timed = timed || v != math.Trunc(v)
-			return all
-		})
-		found := err == nil && all && timed
-		m.serials = &found
+	if m.serials != nil {
+		return *m.serials
 	}
-	return m.serials != nil && *m.serials
+	if m.columnScan == nil {
+		return false
+	}
+
+	allSerial := true
+	hasTimeOfDay := false
+	err := m.columnScan(m.names[schema.FieldTime], func(text string) bool {
+		text = strings.TrimSpace(text)
+		if value.Missing(text) {
+			return true
+		}
+		days, ok := serialDate(text)
+		allSerial = ok
+		hasTimeOfDay = hasTimeOfDay || days != math.Trunc(days)
+		return allSerial
+	})
+	found := err == nil && allSerial && hasTimeOfDay
+	m.serials = &found
+	return found
 }
 
 // timeSample summarises the first times in a file. It is used to interpret numbers outside the range of plausible Unix
@@ -225,11 +252,12 @@ func (m *Mapper) sampleTimes() *timeSample {
 
 // compactDate parses a date such as 20240331, or a date and time such as 20240331130500.
 func compactDate(text string) (int64, bool) {
-	const day, second = "20060102", "20060102150405"
-	if len(text) != len(day) && len(text) != len(second) {
+	const dateOnly, dateTime = "20060102", "20060102150405"
+	if len(text) != len(dateOnly) && len(text) != len(dateTime) {
 		return 0, false
 	}
-	t, err := time.Parse(second[:len(text)], text)
+	layout := dateTime[:len(text)]
+	t, err := time.Parse(layout, text)
 	return t.UnixMicro(), err == nil && value.Clock(t.UnixMicro())
 }
 

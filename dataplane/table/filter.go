@@ -27,9 +27,15 @@ type rowFilter struct {
 func (m *Mapper) SetFilters(filters []settings.Filter) {
 	m.filters = nil
 	for k, s := range filters[:min(len(filters), settings.MaxFilters)] {
-		f := rowFilter{column: s.Column, listed: slices.Concat(s.Keep, s.Drop), matched: map[string]*bool{}, keep: len(s.Keep) > 0, reason: s.Column + " is excluded by data.filter"}
-		f.field = schema.Field(slices.Index(m.names[:schema.FieldKey], s.Column))
-		if f.field < 0 {
+		f := rowFilter{
+			column:  s.Column,
+			field:   schema.Field(slices.Index(m.names[:schema.FieldKey], s.Column)),
+			listed:  slices.Concat(s.Keep, s.Drop),
+			matched: map[string]*bool{},
+			keep:    len(s.Keep) > 0,
+			reason:  s.Column + " is excluded by data.filter",
+		}
+		if f.field < 0 { // the column is not mapped, so it is read into the filter's own field
 			f.field = schema.FieldFilter + schema.Field(k)
 			m.names[f.field] = s.Column
 		}
@@ -54,7 +60,7 @@ func (f *rowFilter) filterValue(text string) string {
 	return text
 }
 
-// isListed reports whether a filter lists the value of a cell.
+// isListed reports whether a filter lists the value of a cell. It also records that the listed value has occurred.
 func (m *Mapper) isListed(f *rowFilter, cell string) bool {
 	matched := f.matched[f.filterValue(cell)]
 	if matched == nil && f.matched[""] != nil && m.IsMissing(strings.TrimSpace(cell)) {
@@ -69,7 +75,12 @@ func (m *Mapper) isListed(f *rowFilter, cell string) bool {
 // filterCells applies the filters on columns other than the skill. It returns the reason for dropping the row, or "".
 func (m *Mapper) filterCells(v *schema.Values) (reason string) {
 	for k := range m.filters { // run every filter, so that each records its matches
-		if f := &m.filters[k]; f.field != schema.FieldSkill && m.isListed(f, v[f.field]) != f.keep && reason == "" {
+		f := &m.filters[k]
+		if f.field == schema.FieldSkill {
+			continue
+		}
+		listed := m.isListed(f, v[f.field])
+		if listed != f.keep && reason == "" {
 			reason = f.reason
 		}
 	}
@@ -80,7 +91,11 @@ func (m *Mapper) filterCells(v *schema.Values) (reason string) {
 func (m *Mapper) filterSkills() (reason string) {
 	for k := range m.filters {
 		f := &m.filters[k]
-		if f.field == schema.FieldSkill && m.hasListedSkill(f) != f.keep && reason == "" {
+		if f.field != schema.FieldSkill {
+			continue
+		}
+		listed := m.hasListedSkill(f)
+		if listed != f.keep && reason == "" {
 			reason = f.reason
 		}
 	}
@@ -93,11 +108,15 @@ func (m *Mapper) hasListedSkill(f *rowFilter) (found bool) {
 		return m.isListed(f, "")
 	}
 	for _, skill := range m.skills {
-		found = m.isListed(f, skill) || found
+		if m.isListed(f, skill) {
+			found = true
+		}
 	}
 	if m.CombinedSkills {
 		for skill := range strings.SplitSeq(m.skills[0], dataplane.SkillsBetween) {
-			found = m.isListed(f, skill) || found
+			if m.isListed(f, skill) {
+				found = true
+			}
 		}
 	}
 	return found
@@ -114,7 +133,8 @@ type UnmatchedFilter struct {
 // UnmatchedFilters returns the filters that list a value which occurred in no row.
 func (m *Mapper) UnmatchedFilters() (all []UnmatchedFilter) {
 	for _, f := range m.filters {
-		values := slices.DeleteFunc(slices.Clone(f.listed), func(text string) bool { return *f.matched[f.filterValue(text)] })
+		hasOccurred := func(text string) bool { return *f.matched[f.filterValue(text)] }
+		values := slices.DeleteFunc(slices.Clone(f.listed), hasOccurred)
 		if len(values) > 0 {
 			all = append(all, UnmatchedFilter{Column: f.column, Field: f.field, Values: values, MatchedAny: len(values) < len(f.listed)})
 		}

@@ -38,7 +38,9 @@ func (m *Mapper) stepOf(seed maphash.Seed, v *schema.Values) uint64 {
 	if slices.Contains(m.c.MergeSpellings, settings.MergeItem) {
 		item = value.Spelling(item)
 	}
-	return maphash.Comparable(seed, [3]string{value.ID(v[schema.FieldStudent]), value.ID(v[schema.FieldID]), item})
+	student := value.ID(v[schema.FieldStudent])
+	id := value.ID(v[schema.FieldID])
+	return maphash.Comparable(seed, [3]string{student, id, item})
 }
 
 // findDroppedAttempts makes an extra pass over the input to find, for each step, the earliest attempt that is dropped.
@@ -63,8 +65,9 @@ func (r *Reader) findDroppedAttempts(read func(*Reader) error) error {
 func (d *droppedAttempts) add(m *Mapper, v *schema.Values) {
 	d.rows++
 	outcome := strings.TrimSpace(v[schema.FieldCorrect])
-	_, left, _ := m.Event(v)
-	if left == "" || left == voidedReason || left == voidingReason || !m.isAttempt(outcome) || !m.hasID(v) {
+	_, dropReason, _ := m.Event(v)
+	isDropped := dropReason != "" && dropReason != voidedReason && dropReason != voidingReason
+	if !isDropped || !m.isAttempt(outcome) || !m.hasID(v) {
 		return
 	}
 	at, fault := m.timeOf(strings.TrimSpace(v[schema.FieldTime]))
@@ -72,11 +75,11 @@ func (d *droppedAttempts) add(m *Mapper, v *schema.Values) {
 		return
 	}
 	order, _ := parseOrder(strings.TrimSpace(v[schema.FieldOrder]))
-	if strings.HasPrefix(left, m.names[schema.FieldSkill]+" is ") {
+	if strings.HasPrefix(dropReason, m.names[schema.FieldSkill]+" is ") {
 		order = math.MaxInt64 // sort this row last among rows with the same time, which may be the same attempt with a valid skill
 	}
 	step := m.stepOf(d.seed, v)
-	place := attemptPlace{at, order, d.rows}
+	place := attemptPlace{time: at, order: order, row: d.rows}
 	if earliest, ok := d.earliest[step]; !ok || place.isBefore(earliest) {
 		d.earliest[step] = place
 	}
@@ -89,7 +92,10 @@ func (m *Mapper) isAttempt(outcome string) bool {
 		return true
 	}
 	_, isAnswer, known := tutorOutcome(outcome)
-	return !m.IsMissing(outcome) && !slices.Contains(m.c.Correct.Drop, outcome) && (isAnswer || !known) && unscoredReason(outcome) == ""
+	if known && !isAnswer {
+		return false
+	}
+	return !m.IsMissing(outcome) && !slices.Contains(m.c.Correct.Drop, outcome) && unscoredReason(outcome) == ""
 }
 
 // followsDroppedAttempt reports whether an earlier attempt at the current row's step was dropped.
@@ -97,11 +103,15 @@ func (m *Mapper) followsDroppedAttempt(v *schema.Values) bool {
 	d := m.attempts
 	step := m.stepOf(d.seed, v)
 	dropped, ok := d.earliest[step]
-	if ok && !dropped.isBefore(attemptPlace{m.event.Time, m.event.Order, d.rows}) {
-		delete(d.earliest, step) // a kept attempt precedes the dropped attempt, so later attempts are ordinary duplicates
+	if !ok {
 		return false
 	}
-	return ok
+	current := attemptPlace{time: m.event.Time, order: m.event.Order, row: d.rows}
+	if dropped.isBefore(current) {
+		return true
+	}
+	delete(d.earliest, step) // a kept attempt precedes the dropped attempt, so later attempts are ordinary duplicates
+	return false
 }
 
 // HasDroppedAttempts reports whether the last call to Resolve dropped the first attempt at any step.

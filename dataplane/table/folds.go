@@ -29,7 +29,8 @@ func ReadFolds(ctx context.Context, f decode.File, o FoldOptions) (*lake.Folds, 
 	names[schema.FieldOrder] = o.Column
 	f.Keys[schema.FieldStudent] = "split.student"
 	f.Keys[schema.FieldOrder] = "split.column"
-	return folds, f.Scan(ctx, names, func(row int64, v *schema.Values) error {
+
+	err := f.Scan(ctx, names, func(row int64, v *schema.Values) error {
 		fault := func(column, text string) error {
 			return &dataplane.InputError{File: f.Name, Row: row, Column: column, Text: text}
 		}
@@ -52,4 +53,5 @@ func ReadFolds(ctx context.Context, f decode.File, o FoldOptions) (*lake.Folds, 
 		}
 		return nil
 	})
+	return folds, err
 }

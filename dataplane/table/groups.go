@@ -25,12 +25,14 @@ func (m *Mapper) groupsOf(v *schema.Values) string {
 	g := &m.groups
 	changed := false
 	for k := range m.c.Groups {
-		if cell := v[schema.FieldGroup+schema.Field(k)]; cell != g.cells[k] {
-			g.cells[k] = strings.Clone(cell)
-			changed = true
-			g.values[k] = m.groupValue(g.cells[k])
-			g.hadValue[k] = g.hadValue[k] || g.values[k] != ""
+		cell := v[schema.FieldGroup+schema.Field(k)]
+		if cell == g.cells[k] {
+			continue
 		}
+		changed = true
+		g.cells[k] = strings.Clone(cell)
+		g.values[k] = m.groupValue(g.cells[k])
+		g.hadValue[k] = g.hadValue[k] || g.values[k] != ""
 	}
 	if changed {
 		g.joined = dataplane.JoinGroups(g.values[:])
@@ -41,7 +43,9 @@ func (m *Mapper) groupsOf(v *schema.Values) string {
 // groupValue normalizes a cell of a group column. 7.0 becomes 7, because pandas writes an integer column with missing
 // values as floats.
 func (m *Mapper) groupValue(cell string) string {
-	text := value.Name(strings.ReplaceAll(strings.ToValidUTF8(cell, "\ufffd"), dataplane.GroupSeparator, " "))
+	text := strings.ToValidUTF8(cell, "\ufffd")
+	text = strings.ReplaceAll(text, dataplane.GroupSeparator, " ")
+	text = value.Name(text)
 	if m.IsMissing(text) {
 		return ""
 	}

@@ -16,12 +16,17 @@ import (
 // areAnswerLists reports whether cells are comma-separated lists of outcomes. Some list must have three elements,
 // because 1,0 may be a number with a decimal comma.
 func areAnswerLists(cells []string) bool {
-	if !slices.ContainsFunc(cells, func(cell string) bool { return strings.Count(cell, ",") > 1 }) {
-		return false
+	hasLongList := false
+	for _, cell := range cells {
+		if !isAnswerList(cell) {
+			return false
+		}
+		hasLongList = hasLongList || strings.Count(cell, ",") > 1
 	}
-	return !slices.ContainsFunc(cells, func(cell string) bool { return !isAnswerList(cell) })
+	return hasLongList
 }
 
+// isAnswerList reports whether every comma-separated element of a cell is an outcome or padding.
 func isAnswerList(cell string) bool {
 	for _, element := range splitBracketed(cell) {
 		element = strings.TrimSpace(element)
@@ -54,7 +59,7 @@ var joinedSkills = regexp.MustCompile(`(^|,)\d+(_\d+)+(,|$)`)
 func GuessSequences(ctx context.Context, f decode.File, header []string, c settings.Columns) (_ settings.Columns, ok bool) {
 	const rows = 20
 	names := [schema.NumFields]string{schema.FieldStudent: c.Student}
-	var lists, outcomes []string
+	var lists, outcomes []string // the columns that hold lists, and the columns that hold lists of outcomes
 	hasJoinedSkills := map[string]bool{}
 	for _, column := range sampleColumns(ctx, &f, names, detect.ValueColumns(header), rows) {
 		if slices.ContainsFunc(column.values, func(cell string) bool { return strings.Contains(cell, ",") }) {
@@ -65,13 +70,16 @@ func GuessSequences(ctx context.Context, f decode.File, header []string, c setti
 			outcomes = append(outcomes, column.name)
 		}
 	}
+
 	correct := firstOf(outcomes, c.Correct.Column, "responses", "response", "corrects", "answers", "labels", "outcomes", "results", "correct_seq")
 	if c.Correct.Column == "" && len(outcomes) == 1 {
 		correct = outcomes[0]
 	}
-	if correct == "" || (c.Correct.Column != "" && detect.MatchColumn(c.Correct.Column, outcomes) < 0) {
+	mapsOtherColumn := c.Correct.Column != "" && detect.MatchColumn(c.Correct.Column, outcomes) < 0
+	if correct == "" || mapsOtherColumn {
 		return c, false
 	}
+
 	c.Correct.Column = correct
 	c.Item = firstOf(lists, c.Item, "questions", "question_ids", "problems", "problem_ids", "items", "item_ids", "exercises", "question_seq")
 	c.Skill = firstOf(lists, c.Skill, "skill_ids", "concept_ids", "kc_ids", "topics", "skill_seq", "concept_seq")

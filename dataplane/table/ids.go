@@ -20,7 +20,8 @@ func (m *Mapper) idFault(f schema.Field, text string) string {
 	switch {
 	case m.Rules.Before(schema.FormRules), text == "", literal.IsWhole(text):
 		return ""
-	case f != schema.FieldSkill && isShortened(text), !m.Rules.Before(schema.TimeRules) && strings.Contains(text, "E+") && narrow.MatchString(text):
+	case f != schema.FieldSkill && isShortened(text),
+		!m.Rules.Before(schema.TimeRules) && strings.Contains(text, "E+") && narrow.MatchString(text):
 		return "a spreadsheet has shortened the number to one such as 1.23E+15, so that several are the same: save the column as text"
 	case m.Rules.Before(schema.TimeRules):
 		return ""
@@ -43,7 +44,9 @@ var (
 // withoutExponent rewrites a whole number in exponent notation as plain digits, so that it matches the other ids in its
 // column. It returns any other id unchanged.
 func withoutExponent(id string) string {
-	if kinds := literal.KindsOf(id); kinds&literal.FloatByte == 0 || !kinds.Within(literal.NumberBytes) || !exponent.MatchString(id) {
+	kinds := literal.KindsOf(id)
+	mayHaveExponent := kinds&literal.FloatByte != 0 && kinds.Within(literal.NumberBytes)
+	if !mayHaveExponent || !exponent.MatchString(id) {
 		return id
 	}
 	if v, err := strconv.ParseFloat(id, 64); err == nil && v == math.Trunc(v) && v < exactFloats {
@@ -60,7 +63,8 @@ var rounded = regexp.MustCompile(`^-?[0-9](\.[0-9]+)?[eE]\+?[0-9]{2,3}$|^-?[0-9]
 
 // isRounded reports whether id is a float that is too large to distinguish adjacent integers.
 func isRounded(id string) bool {
-	if !literal.KindsOf(id).Within(literal.NumberBytes) || !strings.ContainsAny(id, ".eE") || !rounded.MatchString(id) {
+	mayBeFloat := literal.KindsOf(id).Within(literal.NumberBytes) && strings.ContainsAny(id, ".eE")
+	if !mayBeFloat || !rounded.MatchString(id) {
 		return false
 	}
 	v, err := strconv.ParseFloat(id, 64)
@@ -76,38 +80,50 @@ func (m *Mapper) isDecimal(f schema.Field, text string) bool {
 		return false
 	}
 	n := decimalBytes(text)
-	if n == 0 || m.columnScan == nil {
-		return 0 < n && n <= small
+	if n == 0 {
+		return false
+	}
+	if m.columnScan == nil {
+		return n <= small
 	}
 	if m.decimals[f] == nil {
-		const maxSamples = 1000
-		all := true
-		seen := 0
-		err := m.columnScan(m.names[f], func(text string) bool {
-			text = strings.TrimSpace(text)
-			if !value.Missing(text) {
-				all = decimalBytes(text) > 0
-				seen++
-			}
-			return all && seen < maxSamples
-		})
-		all = all && err == nil
-		m.decimals[f] = &all
+		m.decimals[f] = new(m.startsWithDecimals(f))
 	}
 	return *m.decimals[f]
+}
+
+// startsWithDecimals rereads a field's column, and reports whether its first values are all base64-encoded numbers.
+func (m *Mapper) startsWithDecimals(f schema.Field) bool {
+	const maxSamples = 1000
+	allDecimals := true
+	seen := 0
+	err := m.columnScan(m.names[f], func(text string) bool {
+		text = strings.TrimSpace(text)
+		if !value.Missing(text) {
+			allDecimals = decimalBytes(text) > 0
+			seen++
+		}
+		return allDecimals && seen < maxSamples
+	})
+	return allDecimals && err == nil
 }
 
 // decimalBytes returns the byte length of a base64-encoded positive number of at most 64 bits. It returns 0 if text is
 // not such a number.
 func decimalBytes(text string) int {
-	const maxBytes, word = 8, 3
+	const (
+		maxBytes     = 8
+		minTextBytes = 3 // fewer bytes are often printable by chance
+		signBit      = 0x80
+	)
+	isUnprintable := func(r rune) bool { return r < ' ' || r > '~' }
 	raw, err := base64.StdEncoding.DecodeString(text)
 	switch {
-	case err != nil, len(raw) == 0, len(raw) > maxBytes, raw[0] >= 0x80:
+	case err != nil, len(raw) == 0, len(raw) > maxBytes, raw[0] >= signBit:
 		return 0
-	case len(raw) > 1 && raw[0] == 0 && raw[1] < 0x80:
+	case len(raw) > 1 && raw[0] == 0 && raw[1] < signBit:
 		return 0 // an unnecessary leading zero byte, which Java never writes
-	case len(raw) >= word && strings.IndexFunc(string(raw), func(r rune) bool { return r < ' ' || r > '~' }) < 0:
+	case len(raw) >= minTextBytes && !strings.ContainsFunc(string(raw), isUnprintable):
 		return 0 // the bytes are printable text, such as "User:12", and not a number
 	}
 	return len(raw)

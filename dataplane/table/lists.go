@@ -30,12 +30,20 @@ func insideBrackets(text string) (inside string, quoted, ok bool) {
 	if text == "" || !strings.ContainsRune("[{(c", rune(text[0])) {
 		return "", false, false
 	}
-	for _, list := range []struct {
+	syntaxes := []struct {
 		begin, end string
 		quoted     bool
-	}{{"[", "]", false}, {"{", "}", false}, {"(", ")", true}, {"c(", ")", true}} {
-		if rest, begins := strings.CutPrefix(text, list.begin); begins && strings.HasSuffix(rest, list.end) {
-			return strings.TrimSpace(strings.TrimSuffix(rest, list.end)), list.quoted, true
+	}{
+		{begin: "[", end: "]"},
+		{begin: "{", end: "}"},
+		{begin: "(", end: ")", quoted: true},
+		{begin: "c(", end: ")", quoted: true},
+	}
+	for _, syntax := range syntaxes {
+		rest, begins := strings.CutPrefix(text, syntax.begin)
+		if begins && strings.HasSuffix(rest, syntax.end) {
+			inside = strings.TrimSuffix(rest, syntax.end)
+			return strings.TrimSpace(inside), syntax.quoted, true
 		}
 	}
 	return "", false, false
@@ -43,8 +51,9 @@ func insideBrackets(text string) (inside string, quoted, ok bool) {
 
 // listElements splits a list into elements. They are separated by commas or, as in NumPy, only by spaces. ok is false
 // if text is not a list or contains nested lists.
-func listElements(text string, quoted bool) (all []string, ok bool) {
-	if !quoted && !strings.ContainsAny(text, `,'"`) && strings.Trim(text, "0123456789. \n") == "" {
+func listElements(text string, quoted bool) (elements []string, ok bool) {
+	isNumberArray := !quoted && !strings.ContainsAny(text, `,'"`) && strings.Trim(text, "0123456789. \n") == ""
+	if isNumberArray {
 		return strings.Fields(text), true
 	}
 	for text != "" {
@@ -53,27 +62,28 @@ func listElements(text string, quoted bool) (all []string, ok bool) {
 		if !ok {
 			return nil, false
 		}
-		all = append(all, element)
-		rest, comma := strings.CutPrefix(strings.TrimSpace(text), ",")
-		if rest != "" && !comma && rest[0] != '\'' && rest[0] != '"' {
+		elements = append(elements, element)
+		rest, hasComma := strings.CutPrefix(strings.TrimSpace(text), ",")
+		if rest != "" && !hasComma && !isQuote(rest[0]) { // only a quoted element may follow without a comma
 			return nil, false
 		}
 		text = strings.TrimSpace(rest)
 	}
-	return all, true
+	return elements, true
 }
 
-// cutElement cuts the first element off a list.
+// cutElement cuts the first element off a list. If quoted is true, the element must be in quotes.
 func cutElement(text string, quoted bool) (element, rest string, ok bool) {
-	if mark := text[0]; mark == '\'' || mark == '"' {
-		return cutQuoted(text[1:], mark)
+	if isQuote(text[0]) {
+		return cutQuoted(text[1:], text[0])
 	}
 	end := strings.IndexByte(text, ',')
 	if end < 0 {
 		end = len(text)
 	}
 	element = strings.TrimRightFunc(text[:end], unicode.IsSpace)
-	return element, text[end:], !quoted && element != "" && !strings.ContainsAny(element, `[]{}()'"`)
+	ok = !quoted && element != "" && !strings.ContainsAny(element, `[]{}()'"`)
+	return element, text[end:], ok
 }
 
 // cutQuoted splits text at the closing quote. Quotes inside the element are escaped with a backslash.
@@ -94,8 +104,11 @@ func withoutEscapes(text string, mark byte) string {
 	if strings.IndexByte(text, '\\') < 0 {
 		return text
 	}
-	if whole := ""; mark == '"' && json.Unmarshal([]byte(`"`+text+`"`), &whole) == nil {
-		return whole
+	if mark == '"' { // try JSON first, because strconv does not know its surrogate pairs
+		var decoded string
+		if err := json.Unmarshal([]byte(`"`+text+`"`), &decoded); err == nil {
+			return decoded
+		}
 	}
 	var out strings.Builder
 	for text != "" {

@@ -55,36 +55,40 @@ func (l *Lookup) find(v *schema.Values) (more []string, ok bool) {
 // addLookupSkills adds the skills from the item's other lookup-file rows to the current event's skills.
 func (m *Mapper) addLookupSkills(more []string) {
 	m.addForm("items with several rows in the lookup file have several skills")
-	all := slices.Clone(m.skills)
+	merged := slices.Clone(m.skills)
 	for _, text := range more {
 		_ = m.splitSkills(text) // splitSkills fails only under rules older than schema.FormRules
 		for _, skill := range m.skills {
-			if !slices.Contains(all, skill) {
-				all = append(all, skill)
+			if !slices.Contains(merged, skill) {
+				merged = append(merged, skill)
 			}
 		}
 	}
-	m.skills = all
+	m.skills = merged
 }
 
 // addRow merges another lookup-file row into an item's existing entry. It returns false if they have different answer
 // keys.
 func (l *Lookup) addRow(item string, row lookupRow) bool {
-	all := l.rows[item]
-	if all.key != "" && row.key != "" && !strings.EqualFold(value.ID(all.key), value.ID(row.key)) {
+	entry := l.rows[item]
+	bothHaveKeys := entry.key != "" && row.key != ""
+	if bothHaveKeys && !strings.EqualFold(value.ID(entry.key), value.ID(row.key)) {
 		return false
 	}
-	all.key = cmp.Or(all.key, row.key)
+	entry.key = cmp.Or(entry.key, row.key)
+
 	switch {
-	case all.skill == "" && row.skill != "":
-		all.skill = row.skill
-		all.name = cmp.Or(row.name, all.name)
-	case row.skill != "" && value.ID(row.skill) != value.ID(all.skill) && !slices.Contains(all.more, row.skill):
-		l.named = append(l.named, all, row)
-		all.more = append(all.more, row.skill)
-		all.name = ""
+	case row.skill == "": // no skill to add
+	case entry.skill == "":
+		entry.skill = row.skill
+		entry.name = cmp.Or(row.name, entry.name)
+	case value.ID(row.skill) != value.ID(entry.skill) && !slices.Contains(entry.more, row.skill):
+		// One name cannot stand for several skills, so the names move to l.named.
+		l.named = append(l.named, entry, row)
+		entry.more = append(entry.more, row.skill)
+		entry.name = ""
 	}
-	l.rows[strings.Clone(item)] = all
+	l.rows[strings.Clone(item)] = entry
 	return true
 }
 
@@ -111,27 +115,32 @@ func ReadLookup(ctx context.Context, f decode.File, s settings.Lookup, c setting
 	f.Keys[schema.FieldItem] = "data.lookup.on"
 	f.Keys[schema.FieldSkill] = "data.lookup.take"
 	f.Keys[schema.FieldKey] = "data.lookup.take"
-	return l, f.Scan(ctx, names, func(number int64, v *schema.Values) error {
+
+	err := f.Scan(ctx, names, func(number int64, v *schema.Values) error {
 		item := value.ID(v[schema.FieldItem])
 		row := lookupRow{
-			skill: presentText(c.Missing, v[schema.FieldSkill]), key: presentText(c.Missing, v[schema.FieldKey]), name: strings.Clone(v[schema.FieldSkillName]),
+			skill: presentText(c.Missing, v[schema.FieldSkill]),
+			key:   presentText(c.Missing, v[schema.FieldKey]),
+			name:  strings.Clone(v[schema.FieldSkillName]),
 		}
-		switch _, twice := l.rows[item]; {
-		case isMissing(c.Missing, item), twice && f.Rules.Before(schema.CheckedRules):
-		case twice:
-			if !l.addRow(item, row) {
+		_, isRepeated := l.rows[item]
+		switch {
+		case isMissing(c.Missing, item), isRepeated && f.Rules.Before(schema.CheckedRules): // ignore the row
+		case isRepeated:
+			if merged := l.addRow(item, row); !merged {
 				return &dataplane.InputError{
 					File: f.Name, Row: number, Column: c.Correct.Equals,
 					Text: "the item has several rows with different answer keys: keep one answer key per item",
 				}
 			}
-		case l.rows == nil:
+		case l.rows == nil: // the file has one row per skill, so item is a skill
 			l.named = append(l.named, lookupRow{skill: strings.Clone(item), name: row.name})
 		default:
 			l.rows[strings.Clone(item)] = row
 		}
 		return nil
 	})
+	return l, err
 }
 
 // presentText returns a trimmed copy of text, or "" if text marks a missing value.

@@ -80,6 +80,10 @@ type Mapper struct {
 // Bounds is a range of event times in microseconds: From ≤ time < To. 0 means no bound.
 type Bounds struct{ From, To int64 }
 
+func (b Bounds) excludes(at int64) bool {
+	return (at < b.From && b.From != 0) || (at >= b.To && b.To != 0)
+}
+
 // NewMapper returns a Mapper for the columns c. It masks students with mask, and leaves out events
 // outside bounds.
 func NewMapper(c settings.Columns, mask *mask.Masker, bounds Bounds) *Mapper {
@@ -122,20 +126,21 @@ func (m *Mapper) addForm(form string) {
 
 // Forms describes the file and value formats that were detected automatically.
 func (m *Mapper) Forms() []string {
-	all := slices.Clone(m.forms)
+	forms := slices.Clone(m.forms)
 	if m.timeUnit != "" && m.c.TimeUnit == "" {
-		all = append(all, "times are in "+m.timeUnit)
+		forms = append(forms, "times are in "+m.timeUnit)
 	}
 	if m.ordered {
-		all = append(all, "times are numbers that only give an order")
+		forms = append(forms, "times are numbers that only give an order")
 	}
 	if m.lists {
-		all = append(all, "values are lists of skills")
+		forms = append(forms, "values are lists of skills")
 	}
 	if m.order != timeparse.UnknownOrder && m.c.TimeFormat == "" {
-		all = append(all, "dates have the "+map[timeparse.DateOrder]string{timeparse.DayFirst: "day", timeparse.MonthFirst: "month", timeparse.YearFirst: "year"}[m.order]+" first")
+		firstPart := map[timeparse.DateOrder]string{timeparse.DayFirst: "day", timeparse.MonthFirst: "month", timeparse.YearFirst: "year"}
+		forms = append(forms, "dates have the "+firstPart[m.order]+" first")
 	}
-	return all
+	return forms
 }
 
 // Columns returns the names of all columns, indexed by Field. Unmapped fields are empty.
@@ -163,16 +168,15 @@ func (m *Mapper) fault(f schema.Field, format string, args ...any) *schema.Fault
 // Event converts a row to an event for the answer's first skill; the Skills method returns all of its skills. Event
 // normalises v in place. The event shares its strings with v and is valid until the next call. If a rule drops the row,
 // the second result is the reason. If the row is not a valid event, the third result is the reason.
-func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, left string, fault *schema.Fault) {
+func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, dropReason string, fault *schema.Fault) {
 	e = &m.event
 	m.event = dataplane.Event{}
 	if m.filters != nil || m.voided != nil || m.attempts != nil || m.parents {
-		left = m.selectRow(v)
-		if left != "" {
-			return e, left, nil
+		if reason := m.selectRow(v); reason != "" {
+			return e, reason, nil
 		}
 	}
-	if !m.digits || v[schema.FieldStudent] == "" {
+	if !m.digits || v[schema.FieldStudent] == "" { // see expectDigits
 		if fault := m.checkValues(v); fault != nil && !m.isOtherActivity(v) {
 			return e, "", fault
 		}
@@ -180,26 +184,27 @@ func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, left string, fault
 	if slices.Contains(m.c.Correct.Drop, v[schema.FieldCorrect]) {
 		return e, m.names[schema.FieldCorrect] + " is " + cmp.Or(v[schema.FieldCorrect], "empty"), nil
 	}
-	left, fault = m.findSkills(v)
-	if fault != nil || left != "" {
-		return e, left, fault
+
+	dropReason, fault = m.findSkills(v)
+	if fault != nil || dropReason != "" {
+		return e, dropReason, fault
 	}
-	e.Correct, left, fault = m.parseAnswer(v)
-	if fault != nil || left != "" {
-		return e, left, fault
+	e.Correct, dropReason, fault = m.parseAnswer(v)
+	if fault != nil || dropReason != "" {
+		return e, dropReason, fault
 	}
 	e.Time, fault = m.timeOf(v[schema.FieldTime])
 	if fault != nil {
 		return e, "", fault
 	}
-	if b := m.bounds; (e.Time < b.From && b.From != 0) || (e.Time >= b.To && b.To != 0) {
+	if m.bounds.excludes(e.Time) {
 		return e, m.names[schema.FieldTime] + " is outside from and to", nil
 	}
 	e.Elapsed, fault = m.elapsedOf(v[schema.FieldElapsed])
 	if fault != nil {
 		return e, "", fault
 	}
-	ok := false
+	var ok bool
 	e.Order, ok = parseOrder(v[schema.FieldOrder])
 	if !ok {
 		return e, "", m.fault(schema.FieldOrder, "the value is no whole number")
@@ -208,19 +213,21 @@ func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, left string, fault
 	if !ok {
 		return e, "", m.fault(schema.FieldUpdated, "the value is neither a whole number nor a time such as 2006-01-02 15:04:05")
 	}
+
 	e.Student = m.mask.Mask(v[schema.FieldStudent])
 	if e.Student == "" {
 		return e, dataplane.ForgottenReason, nil
 	}
-	left = m.dependentReason(v)
-	if left != "" {
-		return e, left, nil
+	if reason := m.dependentReason(v); reason != "" {
+		return e, reason, nil
 	}
+
 	e.ID = v[schema.FieldID]
 	e.Skill = m.skills[0]
 	e.Item = v[schema.FieldItem]
 	e.Together = v[schema.FieldTogether]
-	if !(m.kinds[schema.FieldID] | m.kinds[schema.FieldItem] | m.kinds[schema.FieldTogether]).Within(literal.WordBytes) {
+	kinds := m.kinds[schema.FieldID] | m.kinds[schema.FieldItem] | m.kinds[schema.FieldTogether]
+	if !kinds.Within(literal.WordBytes) { // plain words are already in normal form
 		e.ID = value.ID(e.ID)
 		e.Item = value.Name(e.Item)
 		e.Together = value.ID(e.Together)
@@ -234,7 +241,7 @@ func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, left string, fault
 
 // findSkills stores the skills of a row in m.skills. It returns the reason if the row is dropped or invalid, as Event
 // does.
-func (m *Mapper) findSkills(v *schema.Values) (left string, fault *schema.Fault) {
+func (m *Mapper) findSkills(v *schema.Values) (dropReason string, fault *schema.Fault) {
 	var more []string
 	if m.Lookup != nil {
 		found := false
@@ -253,19 +260,22 @@ func (m *Mapper) findSkills(v *schema.Values) (left string, fault *schema.Fault)
 		m.mergeSpellings(v)
 	}
 	if m.filters != nil {
-		left = m.filterSkills()
+		dropReason = m.filterSkills()
 	}
-	if left == "" && len(m.skills) == 0 {
+	if dropReason == "" && len(m.skills) == 0 {
 		m.noteUnskilled()
-		left = m.names[schema.FieldSkill] + " is empty"
+		dropReason = m.names[schema.FieldSkill] + " is empty"
 	}
-	return left, nil
+	return dropReason, nil
 }
 
 // isOtherActivity reports whether a row has neither a student nor an outcome, and columns.correct.drop skips empty outcomes.
 // Activity logs have such rows for events other than answers.
 func (m *Mapper) isOtherActivity(v *schema.Values) bool {
-	return !m.Rules.Before(schema.CheckedRules) && v[schema.FieldStudent] == "" && v[schema.FieldCorrect] == "" && slices.Contains(m.c.Correct.Drop, "")
+	if m.Rules.Before(schema.CheckedRules) {
+		return false
+	}
+	return v[schema.FieldStudent] == "" && v[schema.FieldCorrect] == "" && slices.Contains(m.c.Correct.Drop, "")
 }
 
 // expectDigits tells the mapper whether the values in the next rows contain only digits, as in most logs with numeric
@@ -306,24 +316,24 @@ func (m *Mapper) Skills() []string { return m.skills }
 // normalise trims whitespace from the values and clears missing values. It skips the group columns, which groupsOf
 // handles.
 func (m *Mapper) normalise(v *schema.Values) *schema.Fault {
-	for f := range v[:schema.FieldGroup] {
+	for f := range schema.FieldGroup {
 		if m.markers[f] != "" {
 			m.markers[f] = ""
 		}
 		m.kinds[f] = literal.KindsOf(v[f])
 		if m.kinds[f].Within(literal.DigitByte) && (m.c.Missing == nil || v[f] == "") {
-			continue
+			continue // a number marks a missing value only if data.columns.missing lists it
 		}
 		if !m.kinds[f].Within(literal.WordBytes) {
 			v[f] = strings.TrimSpace(v[f])
 			if !utf8.ValidString(v[f]) {
-				return m.fault(schema.Field(f), "the text is not UTF-8")
+				return m.fault(f, "the text is not UTF-8")
 			}
-			if !m.Rules.Before(schema.TimeRules) && isID(schema.Field(f)) {
+			if !m.Rules.Before(schema.TimeRules) && isID(f) {
 				v[f] = value.Name(v[f])
 			}
 		}
-		if m.IsMissing(v[f]) && (schema.Field(f) != schema.FieldCorrect || !m.namesAnswer(v[f])) {
+		if m.IsMissing(v[f]) && (f != schema.FieldCorrect || !m.namesAnswer(v[f])) {
 			m.markers[f] = v[f]
 			v[f] = ""
 		}
@@ -356,9 +366,10 @@ func (m *Mapper) parseUpdated(s string) (int64, bool) {
 	if n, ok := literal.ParseWhole(s); ok {
 		return n, true
 	}
-	at, fault := timeparse.Read(s, timeparse.DateOrderOf(m.c.TimeFormat), m.zone, schema.NewestRules)
+	order := timeparse.DateOrderOf(m.c.TimeFormat)
+	at, fault := timeparse.Read(s, order, m.zone, schema.NewestRules)
 	if fault != timeparse.NoFault {
-		at, fault = m.readTime(s, timeparse.DateOrderOf(m.c.TimeFormat))
+		at, fault = m.readTime(s, order) // the time may have a zone name
 	}
 	return at, fault == timeparse.NoFault
 }
@@ -371,7 +382,7 @@ func parseOrder(s string) (int64, bool) {
 	return literal.ParseWhole(s)
 }
 
-// elapsedOf returns the response time of a row.
+// elapsedOf returns the response time of a row in milliseconds.
 func (m *Mapper) elapsedOf(text string) (int64, *schema.Fault) {
 	if text == "" {
 		return 0, nil
@@ -382,7 +393,8 @@ func (m *Mapper) elapsedOf(text string) (int64, *schema.Fault) {
 			return elapsed, nil
 		}
 	}
-	if !m.Rules.Before(schema.FormRules) && (m.semicolons || (!isPlain && strings.ContainsAny(text, ", \u00a0\u202f"))) {
+	mayBeLocalised := m.semicolons || (!isPlain && strings.ContainsAny(text, ", \u00a0\u202f"))
+	if mayBeLocalised && !m.Rules.Before(schema.FormRules) {
 		number, ok := m.plainNumber(schema.FieldElapsed, strings.Map(withoutSpace, text))
 		if !ok {
 			return 0, m.formFault(schema.FieldElapsed, "the comma may stand before decimals or between thousands: write numbers such as 1234.5")

@@ -35,8 +35,9 @@ func (m *Mapper) emptyFault(f schema.Field, name string) *schema.Fault {
 // noteUnskilled records the missing-value marker that left the last row without a skill.
 func (m *Mapper) noteUnskilled() {
 	const maxMarkers = 3
-	if text := m.markers[schema.FieldSkill]; text != "" && len(m.unskilled) < maxMarkers && !slices.Contains(m.unskilled, text) {
-		m.unskilled = append(m.unskilled, strings.Clone(text))
+	marker := m.markers[schema.FieldSkill]
+	if marker != "" && len(m.unskilled) < maxMarkers && !slices.Contains(m.unskilled, marker) {
+		m.unskilled = append(m.unskilled, strings.Clone(marker))
 	}
 }
 

@@ -48,7 +48,8 @@ func (m *Mapper) largestScore() float64 {
 		return 0
 	}
 	_ = m.columnScan(m.names[schema.FieldCorrect], func(text string) bool { // an invalid row is reported when it is read
-		points, _, _ := strings.Cut(strings.TrimSpace(strings.ReplaceAll(text, "/", " ")), " ")
+		text = strings.TrimSpace(strings.ReplaceAll(text, "/", " "))
+		points, _, _ := strings.Cut(text, " ") // the 3 in "3 / 4"
 		if score, ok := detect.ParsePoints(points); ok && score != 0 && score != 1 {
 			*m.maxScore = max(*m.maxScore, score, 1)
 		}

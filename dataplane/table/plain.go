@@ -30,12 +30,18 @@ type plainBatch struct {
 func (r *Reader) takesColumns() bool {
 	c := &r.c
 	names := &r.names
-	return r.EmitColumns != nil && r.Reject == nil && r.Rows == nil && r.Answer == nil && r.visit == nil &&
-		!r.Rules.Before(schema.TimeRules) && !r.Sequences && r.Lookup == nil && r.bounds == Bounds{} &&
-		r.filters == nil && r.voided == nil && r.attempts == nil && r.revisions == nil && r.accounts == nil && !r.parents &&
-		c.Missing == nil && c.SkillSeparator == "" && len(c.MergeSpellings)+len(c.Groups) == 0 &&
-		names[schema.FieldStudent] != "" && names[schema.FieldSkill] != "" && names[schema.FieldCorrect] != "" && names[schema.FieldTime] != "" &&
-		names[schema.FieldKey]+names[schema.FieldUpdated]+names[schema.FieldTogether] == ""
+	hasRowCallback := r.Reject != nil || r.Rows != nil || r.Answer != nil || r.visit != nil
+	if r.EmitColumns == nil || hasRowCallback || r.Rules.Before(schema.TimeRules) {
+		return false
+	}
+	dropsRows := r.bounds != Bounds{} || r.filters != nil || r.voided != nil || r.attempts != nil || r.revisions != nil ||
+		r.accounts != nil || r.parents
+	changesValues := r.Sequences || r.Lookup != nil || c.Missing != nil || c.SkillSeparator != "" || len(c.MergeSpellings) > 0
+	hasBasicColumns := names[schema.FieldStudent] != "" && names[schema.FieldSkill] != "" &&
+		names[schema.FieldCorrect] != "" && names[schema.FieldTime] != ""
+	hasUnsupportedColumn := len(c.Groups) > 0 || names[schema.FieldKey] != "" ||
+		names[schema.FieldUpdated] != "" || names[schema.FieldTogether] != ""
+	return hasBasicColumns && !hasUnsupportedColumn && !dropsRows && !changesValues
 }
 
 // loadPlain fills r.plain with a batch. It does not change the Mapper's state.
@@ -53,24 +59,35 @@ func (r *Reader) loadPlain(b *decode.Batch) {
 		p.cells[f] = b.AppendColumn(p.cells[f][:0], f)
 		p.checkCells(b, f)
 	}
-	p.correct = resized(p.correct, b.N)
-	isDefault := r.c.Correct.Right == "" && r.c.Correct.Threshold <= 1 && len(r.c.Correct.Drop) == 0
-	for k, text := range p.cells[schema.FieldCorrect] {
-		if isDefault && len(text) == 1 && text[0]|1 == '1' {
-			p.correct[k] = text[0] == '1'
-			continue
-		}
-		right, left, fault := r.parseGrade(text, "")
-		p.correct[k] = right
-		if left != "" || fault != nil || slices.Contains(r.c.Correct.Drop, text) {
-			p.general[k] = 1
-		}
-	}
+
+	r.parsePlainGrades(b.N)
 	p.order = p.parseNumbers(p.order, schema.FieldOrder, parseOrder)
 	p.elapsed = p.parseNumbers(p.elapsed, schema.FieldElapsed, func(text string) (int64, bool) {
 		elapsed, ok := parseElapsed(text, r.c.ElapsedUnit)
-		return elapsed, ok && (literal.AreDigits(text) || (!r.semicolons && literal.KindsOf(text).Within(literal.NumberBytes)))
+		if !ok || literal.AreDigits(text) {
+			return elapsed, ok
+		}
+		// In a file with semicolons, a dot may separate thousands.
+		return elapsed, !r.semicolons && literal.KindsOf(text).Within(literal.NumberBytes)
 	})
+}
+
+// parsePlainGrades parses the answers of the n rows in r.plain, and marks the rows that are dropped or invalid.
+func (r *Reader) parsePlainGrades(n int) {
+	p := &r.plain
+	p.correct = resized(p.correct, n)
+	isDefault := r.c.Correct.Right == "" && r.c.Correct.Threshold <= 1 && len(r.c.Correct.Drop) == 0
+	for k, text := range p.cells[schema.FieldCorrect] {
+		if isDefault && len(text) == 1 && text[0]|1 == '1' { // the text is 0 or 1
+			p.correct[k] = text[0] == '1'
+			continue
+		}
+		right, dropReason, fault := r.parseGrade(text, "")
+		p.correct[k] = right
+		if dropReason != "" || fault != nil || slices.Contains(r.c.Correct.Drop, text) {
+			p.general[k] = 1
+		}
+	}
 }
 
 // checkCells marks the rows whose value of a field checkValues or splitSkills may change or reject.
@@ -83,8 +100,10 @@ func (p *plainBatch) checkCells(b *decode.Batch, f schema.Field) {
 	for k, text := range p.cells[f] {
 		plain := text != "" || !required
 		if text != "" && !b.Digits {
-			plain = (b.Printable || literal.IsPrintable(text)) && text[0] != ' ' && text[len(text)-1] != ' ' &&
-				(!isName || literal.IsName(text)) && ((text[0] <= '9' && text[0] >= '0') || !value.Missing(text))
+			plain = (b.Printable || literal.IsPrintable(text)) &&
+				text[0] != ' ' && text[len(text)-1] != ' ' && // already trimmed
+				(!isName || literal.IsName(text)) &&
+				((text[0] <= '9' && text[0] >= '0') || !value.Missing(text)) // no marker begins with a digit
 		}
 		if !plain {
 			p.general[k] = 1
@@ -96,7 +115,7 @@ func (p *plainBatch) checkCells(b *decode.Batch, f schema.Field) {
 func (p *plainBatch) parseNumbers(to []int64, f schema.Field, parse func(string) (int64, bool)) []int64 {
 	to = resized(to, len(p.cells[f]))
 	for k, text := range p.cells[f] {
-		ok := false
+		var ok bool
 		to[k], ok = parse(text)
 		if !ok {
 			p.general[k] = 1
@@ -105,7 +124,7 @@ func (p *plainBatch) parseNumbers(to []int64, f schema.Field, parse func(string)
 	return to
 }
 
-// takePlain passes the consecutive plain rows that begin with row from of r.plain to r.EmitColumns, and returns their number.
+// takePlain passes consecutive plain rows of r.plain to r.EmitColumns, starting at the index from. It returns their number.
 func (r *Reader) takePlain(from int) (int, error) {
 	p := &r.plain
 	n := bytes.IndexByte(p.general[from:], 1)
@@ -115,6 +134,8 @@ func (r *Reader) takePlain(from int) (int, error) {
 	if n == 0 || r.survey.file.remaining > 0 { // surveyRow must see the first rows of a file
 		return 0, nil
 	}
+
+	// An erased student or an invalid time ends the run of plain rows early.
 	e := &p.events
 	n = r.maskStudents(e, p.cells[schema.FieldStudent][from:][:n])
 	e.Time = r.appendTimes(e.Time[:0], p.cells[schema.FieldTime][from:][:n])
@@ -122,6 +143,7 @@ func (r *Reader) takePlain(from int) (int, error) {
 	if n == 0 {
 		return 0, nil
 	}
+
 	e.Student = e.Student[:n]
 	e.Number = e.Number[:n]
 	e.Correct = p.correct[from:][:n]
@@ -138,6 +160,7 @@ func (r *Reader) takePlain(from int) (int, error) {
 		}
 		r.noteSkillNames(name, at)
 	}
+
 	r.Stats.Rows += int64(n)
 	r.Stats.Kept += int64(n)
 	r.survey.countAnswers(e.Number, r.mask.Len())
@@ -150,6 +173,8 @@ func (m *Mapper) maskStudents(e *lake.EventColumns, ids []string) int {
 	numbers := resized(e.Number, len(ids))
 	e.Student = students
 	e.Number = numbers
+
+	// Consecutive rows mostly belong to the same student, who is then masked only once.
 	last := ""
 	masked := ""
 	number := uint32(0)

@@ -50,12 +50,12 @@ func (r *Reader) Row(at func() string, v *schema.Values) error {
 		r.visit(v)
 		return nil
 	}
-	e, left, fault := r.Event(v)
+	e, dropReason, fault := r.Event(v)
 	switch {
 	case fault != nil:
 		return r.reject(at(), fault, v)
-	case left != "":
-		r.Stats.countDropped(left, at)
+	case dropReason != "":
+		r.Stats.countDropped(dropReason, at)
 		return nil
 	}
 	r.Stats.Kept++
@@ -63,7 +63,8 @@ func (r *Reader) Row(at func() string, v *schema.Values) error {
 	if r.Answer != nil {
 		r.Answer(v, *e)
 	}
-	for _, e.Skill = range r.Skills() {
+	for _, skill := range r.Skills() {
+		e.Skill = skill
 		if err := r.emit(e, at); err != nil {
 			return err
 		}
@@ -110,7 +111,8 @@ func (r *Reader) countRow() {
 // reject handles a row that is not a valid event. It passes the row to r.Reject, or returns an *InputError if r.Reject
 // is nil or fault.Stops is set. v is nil if the row could not be split into values.
 func (r *Reader) reject(at string, fault *schema.Fault, v *schema.Values) error {
-	if stops := r.Reject == nil || fault.Stops; stops || r.firstReject == nil {
+	stops := r.Reject == nil || fault.Stops
+	if stops || r.firstReject == nil {
 		err := &dataplane.InputError{File: at, Column: fault.Column, Text: r.explain(fault, v)}
 		if stops {
 			return err

@@ -46,8 +46,12 @@ func (r *Reader) earlyReader(c settings.Columns, visit func(early *Mapper, v *sc
 	m.Encoding = r.Encoding
 	m.Sequences = r.Sequences
 	return &Reader{
-		Mapper: m, Again: r.Again, Rows: r.Rows, visit: func(v *schema.Values) { visit(m, v) },
-		Emit: func(dataplane.Event) error { return nil }, Reject: func(lake.Reject) error { return nil },
+		Mapper: m,
+		Again:  r.Again,
+		Rows:   r.Rows,
+		Emit:   func(dataplane.Event) error { return nil },
+		Reject: func(lake.Reject) error { return nil },
+		visit:  func(v *schema.Values) { visit(m, v) },
 	}
 }
 
@@ -77,8 +81,10 @@ func (m *Mapper) dependentReason(v *schema.Values) string {
 		return laterAttemptReason
 	case m.revisions != nil && m.precedesFilteredRevision(v):
 		return filteredRevisionReason
-	case m.accounts != nil && m.accounts.add(v[schema.FieldStudent], v[schema.FieldSite]):
-		return dataplane.ForgottenReason
+	case m.accounts != nil:
+		if isErased := m.accounts.add(v[schema.FieldStudent], v[schema.FieldSite]); isErased {
+			return dataplane.ForgottenReason
+		}
 	}
 	return ""
 }

@@ -33,17 +33,19 @@ func NewReview(ctx context.Context, f decode.File, header []string, c *settings.
 	return r
 }
 
+// read fills r.rows with the basic fields and the spare columns of the first rows.
 func (r *Review) read(ctx context.Context) {
-	all := schema.NamesOf(*r.Columns)
+	mapped := schema.NamesOf(*r.Columns)
 	var names [schema.NumFields]string
-	copy(names[:firstSpare], all[:])
+	copy(names[:firstSpare], mapped[:])
 	copy(names[firstSpare:], r.spare)
-	r.rows = r.file.Sample(ctx, all, names, surveyRows)
+	r.rows = r.file.Sample(ctx, mapped, names, surveyRows)
 }
 
 // unmapped returns the columns that have one of the names and are not in use.
 func (r *Review) unmapped(names []string) []string {
-	return detect.MatchColumns(unmappedColumns(r.header, schema.NamesOf(*r.Columns)), names...)
+	unused := unmappedColumns(r.header, schema.NamesOf(*r.Columns))
+	return detect.MatchColumns(unused, names...)
 }
 
 // sampled returns the fields of r.rows that hold columns with one of the names.
@@ -66,15 +68,20 @@ func (r *Review) CorrectTime(ctx context.Context) (note string) {
 	if len(times.values) == 0 || c.Time == settings.DefaultColumns().Time || times.hasDates() || times.isMonotonic() {
 		return ""
 	}
-	others := *c
-	others.Time = ""
-	found := findDateColumns(ctx, &r.file, schema.NamesOf(*c), unmappedColumns(r.header, schema.NamesOf(others)))
+
+	withoutTime := *c
+	withoutTime.Time = ""
+	candidates := unmappedColumns(r.header, schema.NamesOf(withoutTime))
+	found := findDateColumns(ctx, &r.file, schema.NamesOf(*c), candidates)
 	if len(found) == 0 {
 		return ""
 	}
+	dates := found[0]
+
 	rejected := c.Time
-	c.Time = found[0].name
-	if strings.Contains(times.values[0], ":") && !strings.Contains(found[0].values[0], ":") {
+	c.Time = dates.name
+	addsTimeOfDay := strings.Contains(times.values[0], ":") && !strings.Contains(dates.values[0], ":")
+	if addsTimeOfDay {
 		if strings.Contains(rejected, schema.JoinOperator) {
 			c.Time = rejected // the import explains what is wrong with the time of day
 			return ""
@@ -118,16 +125,20 @@ func (r *Review) CorrectItem() (note string) {
 		return ""
 	}
 	isReused := r.reusesNumbers(schema.FieldItem)
-	for _, field := range append(r.sampled(setNames()), schema.FieldSkill) {
-		if !r.restartsIn(field) || r.reusesNumbers(field) {
+	candidates := append(r.sampled(setNames()), schema.FieldSkill)
+	for _, field := range candidates {
+		makesNumbersUnique := r.restartsIn(field) && !r.reusesNumbers(field)
+		if !makesNumbersUnique {
 			continue
 		}
+		isNeeded := isReused || (field != schema.FieldSkill && r.mergesAcross(field))
+		if !isNeeded {
+			continue
+		}
+
 		set := c.Skill
 		if field != schema.FieldSkill {
 			set = r.spare[field-firstSpare]
-		}
-		if !isReused && (field == schema.FieldSkill || !r.mergesAcross(field)) {
-			continue
 		}
 		note = fmt.Sprintf("the question numbers in %q restart for each value of %q, so both columns identify an item; to use only the number, pass --item %[1]q",
 			c.Item, set)
@@ -145,10 +156,11 @@ func itemInSet(v *schema.Values, set schema.Field) string {
 	if set == schema.FieldItem {
 		return v[set]
 	}
-	return strings.ReplaceAll(v[set], schema.NameSeparator, "/") + schema.NameSeparator + v[schema.FieldItem]
+	setName := strings.ReplaceAll(v[set], schema.NameSeparator, "/") // questionNumber cuts at the first separator
+	return setName + schema.NameSeparator + v[schema.FieldItem]
 }
 
-// reusesNumbers reports whether the items of itemInSet stand for different questions.
+// reusesNumbers reports whether equal items still stand for different questions after they are joined with the set.
 func (r *Review) reusesNumbers(set schema.Field) bool {
 	var numbers numberSurvey
 	for k := 0; k < len(r.rows) && !numbers.unnumbered; k++ {
@@ -181,15 +193,16 @@ func (r *Review) restartsIn(set schema.Field) bool {
 		}
 		previous, seen := last[v[schema.FieldStudent]]
 		switch {
-		case !seen || number <= previous.number:
+		case !seen || number <= previous.number: // the number does not increase
 		case v[set] == previous.set:
 			stays++
 		default:
 			leaves++
 		}
-		last[v[schema.FieldStudent]] = position{v[set], number}
+		last[v[schema.FieldStudent]] = position{set: v[set], number: number}
 	}
-	return len(started) > 1 && stays > 4*leaves
+	usuallyStays := stays > 4*leaves
+	return len(started) > 1 && usuallyStays
 }
 
 // mergesAcross reports whether rows of different sets would count as one answer.

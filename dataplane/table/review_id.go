@@ -64,7 +64,11 @@ func (r *Review) splitsSkills(field schema.Field) bool {
 		earlier := first[timedAnswer(v)]
 		if earlier == nil {
 			first[timedAnswer(v)] = v
-		} else if v[schema.FieldItem] != "" && earlier[field] != v[field] && earlier[schema.FieldSkill] != v[schema.FieldSkill] {
+			continue
+		}
+		hasOtherID := earlier[field] != v[field]
+		hasOtherSkill := earlier[schema.FieldSkill] != v[schema.FieldSkill]
+		if v[schema.FieldItem] != "" && hasOtherID && hasOtherSkill {
 			return true
 		}
 	}
@@ -74,14 +78,16 @@ func (r *Review) splitsSkills(field schema.Field) bool {
 // shufflesTies reports whether IDs such as UUIDs, which say nothing about the order, would replace the file order of
 // answers with the same time.
 func (r *Review) shufflesTies(field schema.Field) bool {
-	last := map[numberedAnswer]string{}
+	lastID := map[numberedAnswer]string{} // by student and time
 	for k := range r.rows {
 		v := &r.rows[k]
+		id := v[field]
 		moment := numberedAnswer{student: v[schema.FieldStudent], time: v[schema.FieldTime]}
-		if !literal.IsWhole(v[field]) && dataplane.Shortlex(v[field], last[moment]) < 0 {
+		sortsEarlier := dataplane.Shortlex(id, lastID[moment]) < 0
+		if sortsEarlier && !literal.IsWhole(id) {
 			return true
 		}
-		last[moment] = v[field]
+		lastID[moment] = id
 	}
 	return false
 }

@@ -39,8 +39,13 @@ func (m *Mapper) answerOf(seed maphash.Seed, v *schema.Values) (answer uint64, o
 	if m.hasID(v) {
 		return step, true
 	}
-	key := timedStep{step, strings.TrimSpace(v[schema.FieldTime]), strings.TrimSpace(v[schema.FieldOrder])}
-	return maphash.Comparable(seed, key), !m.IsMissing(strings.TrimSpace(v[schema.FieldItem]))
+	key := timedStep{
+		step:  step,
+		time:  strings.TrimSpace(v[schema.FieldTime]),
+		order: strings.TrimSpace(v[schema.FieldOrder]),
+	}
+	hasItem := !m.IsMissing(strings.TrimSpace(v[schema.FieldItem]))
+	return maphash.Comparable(seed, key), hasItem
 }
 
 // findFilteredRevisions makes an extra pass over the input to find the records that the filters drop.
@@ -68,8 +73,11 @@ func (f *filteredRevisions) add(m *Mapper, v *schema.Values) {
 		return
 	}
 	answer, ok := m.answerOf(f.seed, v)
-	if newest, known := f.newest[answer]; ok && (!known || updated >= newest.updated) {
-		f.newest[answer] = revision{updated, f.rows}
+	if !ok {
+		return
+	}
+	if newest, known := f.newest[answer]; !known || updated >= newest.updated {
+		f.newest[answer] = revision{updated: updated, row: f.rows}
 	}
 }
 
@@ -78,7 +86,8 @@ func (m *Mapper) precedesFilteredRevision(v *schema.Values) bool {
 	f := m.revisions
 	answer, _ := m.answerOf(f.seed, v)
 	newest, ok := f.newest[answer]
-	return ok && revision{m.event.Updated, f.rows}.isBefore(newest)
+	current := revision{updated: m.event.Updated, row: f.rows}
+	return ok && current.isBefore(newest)
 }
 
 // HasFilteredRevisions reports whether, in the last call to Resolve, a filter dropped a record that may replace another.

@@ -24,7 +24,11 @@ func ScanFile(ctx context.Context, f decode.File, to *Reader) error {
 func Check(ctx context.Context, f decode.File, m *Mapper, rows int64) error {
 	f.Encoding = m.Encoding
 	f.RawPoints = m.countsPoints()
-	to := &Reader{Mapper: m, Emit: func(dataplane.Event) error { return nil }, Reject: func(lake.Reject) error { return nil }}
+	to := &Reader{
+		Mapper: m,
+		Emit:   func(dataplane.Event) error { return nil },
+		Reject: func(lake.Reject) error { return nil },
+	}
 	_, err := decode.Batches(ctx, []decode.File{f}, to.FileNames(), m.Sequences, func(b *decode.Batch) error {
 		if err := to.takeBatch(b); err != nil {
 			return err
@@ -45,7 +49,7 @@ func Check(ctx context.Context, f decode.File, m *Mapper, rows int64) error {
 
 // takeBatch passes the rows of a batch to the mapper.
 func (r *Reader) takeBatch(b *decode.Batch) error {
-	if b.First == 1 {
+	if b.First == 1 { // the batch begins a file
 		r.beginFile()
 		r.beginColumns(b.Again, b.Semicolons)
 		if !r.inFile {
@@ -57,12 +61,15 @@ func (r *Reader) takeBatch(b *decode.Batch) error {
 	if b.TableFormat != "" {
 		r.tableFormat = b.TableFormat
 	}
+
 	r.expectDigits(b.Digits)
 	defer r.expectDigits(false)
 	plain := b.N > r.survey.file.remaining && r.takesColumns()
 	if plain {
 		r.loadPlain(b)
 	}
+
+	// Each iteration takes a run of plain rows on the fast path, and then one row on the general path.
 	var v schema.Values
 	k := 0
 	at := func() string { return b.Place(k) }
@@ -99,18 +106,18 @@ func (r *Reader) takeRow(b *decode.Batch, k int, at func() string, v *schema.Val
 
 // ScanFiles is like ScanFile for several files, which it reads in order. It also returns the name of the file that it
 // was reading last. The name is empty if the last batch was only a format description.
-func ScanFiles(ctx context.Context, all []decode.File, to *Reader) (last string, err error) {
-	all = slices.Clone(all)
-	for k := range all {
-		all[k].RawPoints = to.countsPoints()
+func ScanFiles(ctx context.Context, files []decode.File, to *Reader) (last string, err error) {
+	files = slices.Clone(files)
+	for k := range files {
+		files[k].RawPoints = to.countsPoints()
 	}
-	skipped, err := decode.Batches(ctx, all, to.FileNames(), to.Sequences, func(b *decode.Batch) error {
+	skipped, err := decode.Batches(ctx, files, to.FileNames(), to.Sequences, func(b *decode.Batch) error {
 		last = b.File
 		return to.takeBatch(b)
 	})
 	to.Stats.Skipped = addSkipped(to.Stats.Skipped, skipped)
-	if err == nil && len(all) > 0 {
-		to.surveyDates(ctx, all[0])
+	if err == nil && len(files) > 0 {
+		to.surveyDates(ctx, files[0])
 	}
 	return last, err
 }
@@ -118,8 +125,9 @@ func ScanFiles(ctx context.Context, all []decode.File, to *Reader) (last string,
 // countsPoints reports whether data.columns.correct refers to scores as points, instead of fractions of the maximum.
 func (m *Mapper) countsPoints() bool {
 	c := m.c.Correct
-	return c.Threshold > 1 || c.Right != "" || slices.ContainsFunc(c.Drop, func(text string) bool {
+	isPositivePoints := func(text string) bool {
 		points, ok := detect.ParsePoints(text)
 		return ok && points > 0
-	})
+	}
+	return c.Threshold > 1 || c.Right != "" || slices.ContainsFunc(c.Drop, isPositivePoints)
 }

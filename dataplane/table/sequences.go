@@ -17,22 +17,9 @@ const maxAnswers = 1 << 20
 // takeSequence passes the answers in a row to Row.
 func (r *Reader) takeSequence(at func() string, row int64, v *schema.Values) error {
 	var lists [schema.NumFields][]string
-	n := strings.Count(v[schema.FieldCorrect], ",") + 1
-	split := func(text string) []string { return strings.Split(text, ",") }
-	if strings.HasPrefix(v[schema.FieldCorrect], "[") && !r.Rules.Before(schema.IdentityRules) {
-		split = splitBracketed
-	}
-	for f, text := range v {
-		if field := schema.Field(f); field >= schema.FieldFilter && field < schema.FieldStatement && strings.Count(text, ",")+1 == n {
-			lists[f] = split(text) // a filter column has either one value per answer or one value for the row
-		}
-		if !schema.IsListed(schema.Field(f)) || strings.TrimSpace(text) == "" || r.builtIns[f] != "" {
-			continue
-		}
-		lists[f] = split(text)
-		if len(lists[f]) != n {
-			return r.Bad(at(), r.fault(schema.Field(f), "the list has %d elements, that of %s has %d", len(lists[f]), r.names[schema.FieldCorrect], n))
-		}
+	n, fault := r.splitSequence(v, &lists)
+	if fault != nil {
+		return r.Bad(at(), fault)
 	}
 	for k := range n {
 		answer := *v
@@ -52,4 +39,29 @@ func (r *Reader) takeSequence(at func() string, row int64, v *schema.Values) err
 		}
 	}
 	return nil
+}
+
+// splitSequence stores the elements of a row's lists in lists, and returns the number of answers. It leaves out the
+// fields that have one value for the whole row.
+func (m *Mapper) splitSequence(v *schema.Values, lists *[schema.NumFields][]string) (n int, fault *schema.Fault) {
+	n = strings.Count(v[schema.FieldCorrect], ",") + 1
+	split := func(text string) []string { return strings.Split(text, ",") }
+	if strings.HasPrefix(v[schema.FieldCorrect], "[") && !m.Rules.Before(schema.IdentityRules) {
+		split = splitBracketed
+	}
+	for f := range schema.NumFields {
+		text := v[f]
+		isFilter := f >= schema.FieldFilter && f < schema.FieldStatement
+		if isFilter && strings.Count(text, ",")+1 == n {
+			lists[f] = split(text) // a filter column has either one value per answer or one value for the row
+		}
+		if !schema.IsListed(f) || strings.TrimSpace(text) == "" || m.builtIns[f] != "" {
+			continue
+		}
+		lists[f] = split(text)
+		if len(lists[f]) != n {
+			return 0, m.fault(f, "the list has %d elements, that of %s has %d", len(lists[f]), m.names[schema.FieldCorrect], n)
+		}
+	}
+	return n, nil
 }

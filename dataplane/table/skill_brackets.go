@@ -56,8 +56,9 @@ func isEnclosed(text string) bool {
 		case closing[kind]:
 			depth--
 		}
-		if depth == 0 {
-			return isQuote(text[1]) && isQuote(text[last-1]) && !isQuote(text[k-1])
+		if depth == 0 { // the first bracket closes early, unless this bracket is part of a quoted name
+			hasQuotedNames := isQuote(text[1]) && isQuote(text[last-1])
+			return hasQuotedNames && !isQuote(text[k-1])
 		}
 	}
 	return true

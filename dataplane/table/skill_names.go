@@ -38,8 +38,11 @@ func (m *Mapper) noteSkillNames(text string, at position) {
 		return
 	}
 	names := m.splitNames(text)
-	for k := 0; k < len(names) && len(names) == len(m.skills); k++ {
-		m.nameSkill(m.skills[k], names[k], at)
+	if len(names) != len(m.skills) {
+		return
+	}
+	for k, name := range names {
+		m.nameSkill(m.skills[k], name, at)
 	}
 }
 
@@ -48,7 +51,7 @@ func (m *Mapper) splitNames(text string) []string {
 	skills := m.skills
 	defer func() { m.skills = skills }()
 	m.skills = nil
-	if m.splitSkills(text) != nil {
+	if fault := m.splitSkills(text); fault != nil {
 		return nil
 	}
 	return m.skills
@@ -67,13 +70,13 @@ func (m *Mapper) nameSkill(skill, text string, at position) {
 	}
 	name := m.cleanSkillName(text)
 	switch {
-	case name == "":
+	case name == "": // a missing name changes nothing
 	case known == nil:
-		m.addSkillName(skill, &skillName{strings.Clone(name), at})
+		m.addSkillName(skill, &skillName{name: strings.Clone(name), at: at})
 	case name == known.name:
 		known.at = at
 	case at != known.at || name > known.name:
-		*known = skillName{strings.Clone(name), at}
+		*known = skillName{name: strings.Clone(name), at: at}
 	}
 }
 
@@ -105,9 +108,12 @@ func (m *Mapper) cleanSkillName(text string) string {
 // NoteEarlierAnswer records an answer of an earlier extraction that has already named the answer's skill. Older answers
 // that arrive late then do not rename the skill. Call it before the first row.
 func (m *Mapper) NoteEarlierAnswer(e *dataplane.Event) {
+	if m.FirstSkillNames {
+		return
+	}
 	at := positionOf(e)
-	switch known := m.nameOf(e.Skill); {
-	case m.FirstSkillNames:
+	known := m.nameOf(e.Skill)
+	switch {
 	case known == nil:
 		m.addSkillName(e.Skill, &skillName{at: at})
 	case known.at.before(at):

@@ -37,7 +37,7 @@ func (s *statementSurvey) add(_ *Mapper, v *schema.Values) {
 }
 
 // errNoVerbs ends the survey of a log that has no verbs.
-var errNoVerbs = errors.New("the rows have no verb")
+var errNoVerbs = errors.New("the rows do not contain an xAPI verb")
 
 // surveyStatements prepares the reader for a log with the columns of xAPI. It finds voided statements, and adds the unmapped
 // columns that identify parent statements and the sites of accounts.
@@ -46,7 +46,8 @@ func (r *Reader) surveyStatements(read func(*Reader) error) error {
 	if !ok {
 		return nil
 	}
-	found, err := r.findStatements(c, r.prepareAccounts(), read)
+	siteColumn := r.prepareAccounts()
+	found, err := r.findStatements(c, siteColumn, read)
 	if err != nil {
 		return err
 	}
@@ -69,11 +70,14 @@ func (r *Reader) surveyStatements(read func(*Reader) error) error {
 func (r *Reader) findStatements(c settings.Columns, site string, read func(*Reader) error) (*statementSurvey, error) {
 	spellings := func(name string) []string { return slices.Compact([]string{name, strings.ToLower(name), ""}) }
 	found := &statementSurvey{voided: voidedStatements{targets: map[string]bool{}, voiding: map[string]bool{}}}
-	for _, found.typeColumn = range spellings(strings.TrimSuffix(c.Item, "id") + "objectType") {
-		for _, found.siteColumn = range spellings(site) {
+	objectPath := strings.TrimSuffix(c.Item, "id")
+	for _, typeColumn := range spellings(objectPath + "objectType") {
+		for _, siteColumn := range spellings(site) {
+			found.typeColumn = typeColumn
+			found.siteColumn = siteColumn
 			early := r.earlyReader(c, found.add)
-			early.names[schema.FieldObjectType] = found.typeColumn
-			early.names[schema.FieldSite] = found.siteColumn
+			early.names[schema.FieldObjectType] = typeColumn
+			early.names[schema.FieldSite] = siteColumn
 			mayLackColumn, err := readStatements(early, read)
 			if err != nil || !mayLackColumn {
 				return found, err
@@ -89,7 +93,7 @@ func readStatements(early *Reader, read func(*Reader) error) (mayLackColumn bool
 	const sampleRows = 1000
 	early.FixedColumns = true
 	early.Reject = func(lake.Reject) error {
-		if s := &early.Stats; s.Rows == sampleRows && s.Rejected == s.Rows {
+		if early.Stats.Rows == sampleRows && early.Stats.Rejected == sampleRows {
 			return errNoVerbs
 		}
 		return nil

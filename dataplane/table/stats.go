@@ -34,13 +34,14 @@ func (s *Stats) countDropped(reason string, at func() string) {
 			return
 		}
 	}
-	s.Dropped = append(s.Dropped, Drop{reason, 1, at()})
+	s.Dropped = append(s.Dropped, Drop{Reason: reason, Rows: 1, At: at()})
 }
 
 // addSkipped adds files to the counts, so that each cause is listed once.
 func addSkipped(counts []lake.SkippedFiles, files []listing.Skip) []lake.SkippedFiles {
 	for _, more := range decode.CountSkipped(files) {
-		if k := slices.IndexFunc(counts, func(s lake.SkippedFiles) bool { return s.Cause == more.Cause && s.Ending == more.Ending }); k >= 0 {
+		hasSameCause := func(s lake.SkippedFiles) bool { return s.Cause == more.Cause && s.Ending == more.Ending }
+		if k := slices.IndexFunc(counts, hasSameCause); k >= 0 {
 			counts[k].Files += more.Files
 		} else {
 			counts = append(counts, more)

@@ -29,8 +29,9 @@ func MaskStudent(masker *mask.Masker, id string) (string, error) {
 		return "", nil
 	}
 	if !literal.KindsOf(id).IsWord() {
-		if text := new(Mapper).idFault(schema.FieldStudent, id); text != "" && text != schema.DecimalFault {
-			return "", errors.New(reword.Stored(text))
+		reason := new(Mapper).idFault(schema.FieldStudent, id)
+		if reason != "" && reason != schema.DecimalFault {
+			return "", errors.New(reword.Stored(reason))
 		}
 	}
 	return masker.Mask(withoutExponent(id)), nil

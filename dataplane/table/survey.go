@@ -69,7 +69,7 @@ func (r *Reader) surveyRow(v *schema.Values) {
 	}
 }
 
-// countAnswers counts one answer for each of the given student numbers, which are below students.
+// countAnswers counts one answer for each of the given student numbers. students is the number of students so far.
 func (s *survey) countAnswers(numbers []uint32, students int) {
 	if students > len(s.answers) {
 		s.answers = append(s.answers, make([]int64, students-len(s.answers))...)
@@ -92,6 +92,7 @@ func (m *Mapper) questionField() schema.Field {
 	return schema.FieldItem
 }
 
+// addStudent records the student of a row, to find out whether the IDs count up.
 func (f *fileSurvey) addStudent(id string) {
 	f.rows++
 	n, ok := literal.WholeNumber(id)
@@ -111,9 +112,12 @@ func (f *fileSurvey) addStudent(id string) {
 // countsUp reports whether the student ids count up from about 1. It allows some gaps, because responses may have been
 // deleted.
 func (f *fileSurvey) countsUp() bool {
-	return !f.unordered && f.students > 1 && f.first <= f.students && f.last <= 2*f.students
+	startsLow := f.first <= f.students
+	hasFewGaps := f.last <= 2*f.students
+	return !f.unordered && f.students > 1 && startsLow && hasFewGaps
 }
 
+// addQuestion records the skills of a question, if its name is a question number.
 func (f *fileSurvey) addQuestion(name string, skills []string, wide bool) {
 	if f.unnumbered {
 		return
@@ -135,7 +139,9 @@ func questionNumber(name string) (int64, bool) {
 	if _, last, joined := strings.Cut(name, schema.NameSeparator); joined {
 		name = last
 	}
-	n, ok := literal.WholeNumber(strings.TrimLeft(strings.TrimLeftFunc(name, unicode.IsLetter), " ._-#"))
+	name = strings.TrimLeftFunc(name, unicode.IsLetter)
+	name = strings.TrimLeft(name, " ._-#")
+	n, ok := literal.WholeNumber(name)
 	return n, ok && n <= maxQuizLength
 }
 
@@ -151,6 +157,7 @@ func (r *Reader) surveyFile() {
 	if f.hasFirst && !f.unnumbered {
 		s.compareQuestions(r.isWide())
 	}
+
 	if f.questions == nil {
 		f.questions = map[string]uint64{}
 		s.questions = map[string]uint64{}
@@ -167,14 +174,16 @@ func (s *survey) compareQuestions(wide bool) {
 	changed := 0
 	for name, skills := range s.file.questions {
 		earlier, ok := s.questions[name]
-		if ok {
-			shared++
+		if !ok {
+			continue
 		}
-		if ok && earlier&skills == 0 {
+		shared++
+		if earlier&skills == 0 { // no skill in common
 			changed++
 		}
 	}
-	if (wide && shared > 0) || (changed > 1 && 2*changed > shared) {
+	mostChanged := changed > 1 && 2*changed > shared
+	if (wide && shared > 0) || mostChanged {
 		s.sharing++
 	}
 	if len(s.questions) < maxQuestions {
@@ -187,7 +196,8 @@ func (s *survey) compareQuestions(wide bool) {
 // namesStudents reports whether the name of a column says that it holds students.
 func namesStudents(column string) bool {
 	column = detect.LooseName(column)
-	return slices.ContainsFunc(append(detect.FieldNames()[schema.FieldStudent], "pupil", "matric", "matrikel", "roll"), func(name string) bool {
+	names := append(detect.FieldNames()[schema.FieldStudent], "pupil", "matric", "matrikel", "roll")
+	return slices.ContainsFunc(names, func(name string) bool {
 		return strings.Contains(column, detect.LooseName(name))
 	})
 }

@@ -31,15 +31,19 @@ type sampledColumn struct {
 	values, students []string
 }
 
-// sampleColumns returns the first values of the named columns. all lists the mapped columns.
-func sampleColumns(ctx context.Context, f *decode.File, all [schema.NumFields]string, columns []string, limit int) (sampled []sampledColumn) {
-	for chunk := range slices.Chunk(columns[:min(len(columns), maxSampleColumns)], spareFields) {
-		names := [schema.NumFields]string{schema.FieldStudent: all[schema.FieldStudent]}
+// sampleColumns returns the first values of the named columns. mapped lists the columns of the mapping.
+func sampleColumns(ctx context.Context, f *decode.File, mapped [schema.NumFields]string, columns []string, limit int) (sampled []sampledColumn) {
+	columns = columns[:min(len(columns), maxSampleColumns)]
+	for chunk := range slices.Chunk(columns, spareFields) {
+		names := [schema.NumFields]string{schema.FieldStudent: mapped[schema.FieldStudent]}
 		copy(names[firstSpare:], chunk)
-		rows := f.Sample(ctx, all, names, limit)
+		rows := f.Sample(ctx, mapped, names, limit)
+
+		// One unreadable column, such as a list of objects, invalidates whole rows. Then each column is read on its own.
+		readSeparately := len(rows) == 0 && len(chunk) > 1
 		for k, name := range chunk {
-			if len(rows) == 0 && len(chunk) > 1 { // one unreadable column, such as a list of objects, invalidates whole rows
-				sampled = append(sampled, sampleColumns(ctx, f, all, []string{name}, limit)...)
+			if readSeparately {
+				sampled = append(sampled, sampleColumns(ctx, f, mapped, []string{name}, limit)...)
 				continue
 			}
 			sampled = append(sampled, columnOf(name, rows, firstSpare+schema.Field(k)))
@@ -65,21 +69,22 @@ func columnOf(name string, rows []schema.Values, field schema.Field) sampledColu
 func (c *sampledColumn) hasDates() bool {
 	values := c.values[:min(len(c.values), dateRows)]
 	parser := NewTimeParser(slices.Values(values), time.UTC)
-	numbersCount := detect.SuggestsTime(c.name)
-	others := 0
+	acceptNumbers := detect.SuggestsTime(c.name)
+	nonDates := 0
 	for _, text := range values {
-		if !isDate(parser, text, numbersCount) {
-			others++
+		if !isDate(parser, text, acceptNumbers) {
+			nonDates++
 		}
-		if 2*others >= len(values) {
+		if 2*nonDates >= len(values) {
 			return false
 		}
 	}
 	return len(values) > 0
 }
 
-func isDate(parser TimeParser, text string, numbersCount bool) bool {
-	if !numbersCount && literal.IsNumber(text) {
+// isDate reports whether text is a date, even if its time zone or its order of day and month is unknown.
+func isDate(parser TimeParser, text string, acceptNumbers bool) bool {
+	if !acceptNumbers && literal.IsNumber(text) {
 		return false
 	}
 	at, fault := parser.Time(text)
@@ -87,10 +92,11 @@ func isDate(parser TimeParser, text string, numbersCount bool) bool {
 		return value.Clock(at)
 	}
 	text, _ = timeparse.CutZoneName(text)
-	return slices.ContainsFunc([]timeparse.DateOrder{timeparse.DayFirst, timeparse.MonthFirst}, func(order timeparse.DateOrder) bool {
+	parsesAs := func(order timeparse.DateOrder) bool {
 		_, fault := timeparse.Read(text, order, time.UTC, schema.NewestRules)
 		return fault == timeparse.NoFault
-	})
+	}
+	return parsesAs(timeparse.DayFirst) || parsesAs(timeparse.MonthFirst)
 }
 
 // isConstantPerStudent reports whether students have several rows, and all rows of a student have the same value.
@@ -107,10 +113,15 @@ func (c *sampledColumn) isConstantPerStudent() bool {
 }
 
 // findDateColumns returns the columns that seem to hold the dates of the answers. Columns with the usual names come first.
-func findDateColumns(ctx context.Context, f *decode.File, all [schema.NumFields]string, columns []string) (found []sampledColumn) {
+func findDateColumns(ctx context.Context, f *decode.File, mapped [schema.NumFields]string, columns []string) (found []sampledColumn) {
 	usual := detect.MatchColumns(columns, detect.FieldNames()[schema.FieldTime]...)
-	others := slices.DeleteFunc(slices.Clone(columns), func(name string) bool { return slices.Contains(usual, name) || detect.DescribesStudent(name) })
-	for _, c := range sampleColumns(ctx, f, all, slices.Concat(usual, others), dateRows) {
+	candidates := slices.Clone(usual)
+	for _, name := range columns {
+		if !slices.Contains(usual, name) && !detect.DescribesStudent(name) {
+			candidates = append(candidates, name)
+		}
+	}
+	for _, c := range sampleColumns(ctx, f, mapped, candidates, dateRows) {
 		if c.hasDates() && (slices.Contains(usual, c.name) || !c.isConstantPerStudent()) {
 			found = append(found, c)
 		}
@@ -122,7 +133,9 @@ func findDateColumns(ctx context.Context, f *decode.File, all [schema.NumFields]
 // header is a row of data, so the result names positions too.
 func unmappedColumns(header []string, names [schema.NumFields]string) []string {
 	operands := slices.DeleteFunc(schema.OperandNames(names[:]...), schema.IsVirtual)
-	if len(operands) > 0 && !slices.ContainsFunc(operands, func(name string) bool { return !literal.IsWhole(name) }) {
+	hasName := slices.ContainsFunc(operands, func(name string) bool { return !literal.IsWhole(name) })
+	usesPositions := len(operands) > 0 && !hasName
+	if usesPositions {
 		header = make([]string, len(header))
 		for k := range header {
 			header[k] = strconv.Itoa(k + 1)

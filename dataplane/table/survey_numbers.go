@@ -42,15 +42,18 @@ func (s *numberSurvey) add(v *schema.Values, skills []string) {
 		s.answers = map[numberedAnswer]answerRows{}
 	}
 	key := numberedAnswer{
-		student: strings.Clone(v[schema.FieldStudent]), time: strings.Clone(v[schema.FieldTime]),
-		id: strings.Clone(v[schema.FieldID]), item: strings.Clone(v[schema.FieldItem]),
+		student: strings.Clone(v[schema.FieldStudent]),
+		time:    strings.Clone(v[schema.FieldTime]),
+		id:      strings.Clone(v[schema.FieldID]),
+		item:    strings.Clone(v[schema.FieldItem]),
 	}
 	filter := skillFilter(skills)
 	answer, seen := s.answers[key]
 	if !seen {
 		answer.outcome = strings.Clone(v[schema.FieldCorrect])
 	}
-	if answer.skills&filter == 0 && answer.outcome != v[schema.FieldCorrect] {
+	hasOtherSkills := answer.skills&filter == 0
+	if hasOtherSkills && answer.outcome != v[schema.FieldCorrect] {
 		answer.contradicted = true
 	}
 	answer.skills |= filter
@@ -59,10 +62,11 @@ func (s *numberSurvey) add(v *schema.Values, skills []string) {
 
 // skillFilter returns a Bloom filter of skills.
 func skillFilter(skills []string) (filter uint64) {
+	const bits = 61 // the largest prime below 64
 	for _, skill := range skills {
 		h := fnv.New32a()
 		_, _ = h.Write([]byte(skill)) // never fails
-		filter |= 1 << (h.Sum32() % 61)
+		filter |= 1 << (h.Sum32() % bits)
 	}
 	return filter
 }

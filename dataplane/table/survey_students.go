@@ -43,26 +43,32 @@ func placeholderOf(id string) string {
 // findPlaceholders returns the most frequent placeholder in the student column, and the total number of answers that
 // have any placeholder.
 func (r *Reader) findPlaceholders() (word string, rows int64) {
-	var top, zero, other int64 // number of answers of the most frequent placeholder, of the ID 0, and of the most active other student
+	var (
+		wordAnswers    int64 // of the most frequent placeholder
+		zeroAnswers    int64 // of the ID 0
+		studentAnswers int64 // of the most active other student
+	)
 	for n, answers := range r.survey.answers {
 		id := r.mask.ID(n)
-		switch found := placeholderOf(id); {
+		placeholder := placeholderOf(id)
+		switch {
 		case id == "0":
-			zero = answers
-		case found == "":
-			other = max(other, answers)
-		case answers > top:
-			word = found
-			top = answers
-			fallthrough
+			zeroAnswers = answers
+		case placeholder == "":
+			studentAnswers = max(studentAnswers, answers)
 		default:
 			rows += answers
+			if answers > wordAnswers {
+				word = placeholder
+				wordAnswers = answers
+			}
 		}
 	}
 	// Moodle and WordPress write 0 for visitors, but research datasets number their students from 0. So 0 counts as a
 	// placeholder only if it has far more answers than any other student.
-	if rows == 0 && other > 0 && zero >= 3*other && 5*zero >= r.Stats.Kept {
-		return "0", zero
+	zeroDominates := studentAnswers > 0 && zeroAnswers >= 3*studentAnswers && 5*zeroAnswers >= r.Stats.Kept
+	if rows == 0 && zeroDominates {
+		return "0", zeroAnswers
 	}
 	return word, rows
 }
@@ -73,12 +79,17 @@ func (r *Reader) countCaseVariants() int {
 	var hashes []uint64
 	seed := maphash.MakeSeed()
 	for n, answers := range r.survey.answers {
-		if id := r.mask.ID(n); answers > 0 && !literal.IsWhole(id) && placeholderOf(id) == "" {
-			hashes = append(hashes, maphash.String(seed, strings.ToLower(strings.TrimRight(norm.NFKC.String(id), "."))))
+		id := r.mask.ID(n)
+		if answers == 0 || literal.IsWhole(id) || placeholderOf(id) != "" {
+			continue
 		}
+		folded := norm.NFKC.String(id)
+		folded = strings.ToLower(strings.TrimRight(folded, "."))
+		hashes = append(hashes, maphash.String(seed, folded))
 	}
 	slices.Sort(hashes)
-	return len(hashes) - len(slices.Compact(hashes))
+	distinct := len(slices.Compact(hashes))
+	return len(hashes) - distinct
 }
 
 // GuessStudent checks the values of the student column that was guessed from a file's header. If the column identifies
@@ -87,7 +98,8 @@ func (r *Reader) countCaseVariants() int {
 func GuessStudent(ctx context.Context, f decode.File, header []string, c settings.Columns) string {
 	header = slices.Clone(header)
 	wide := NewMapper(c, nil, Bounds{}).isWide()
-	for column := c.Student; column != ""; {
+	column := c.Student
+	for column != "" {
 		if !identifiesNobody(ctx, &f, column) {
 			return column
 		}
@@ -95,7 +107,7 @@ func GuessStudent(ctx context.Context, f decode.File, header []string, c setting
 		if k < 0 {
 			break
 		}
-		header[k] = ""
+		header[k] = "" // guess again without this column
 		next := detect.GuessColumns(header)
 		if wide {
 			next, _ = detect.GuessWide(header)
@@ -108,8 +120,9 @@ func GuessStudent(ctx context.Context, f decode.File, header []string, c setting
 // identifiesNobody reports whether all values of a column are placeholders or missing. It returns false on a read
 // error, which the import reports later.
 func identifiesNobody(ctx context.Context, f *decode.File, column string) bool {
+	scan := f.ColumnScanner(ctx, [schema.NumFields]string{schema.FieldStudent: column})
 	nobody := true
-	err := f.ColumnScanner(ctx, [schema.NumFields]string{schema.FieldStudent: column})(column, func(id string) bool {
+	err := scan(column, func(id string) bool {
 		id = value.Name(id)
 		nobody = value.Missing(id) || placeholderOf(id) != ""
 		return nobody

@@ -19,12 +19,15 @@ func (m *Mapper) timeOf(s string) (int64, *schema.Fault) {
 	if m.Rules.Before(schema.FormRules) && !timeparse.IsPlainTime(s, m.c.TimeUnit) {
 		return 0, m.fault(schema.FieldTime, "the value is no time: want a number, or 2006-01-02 15:04:05")
 	}
-	if colon := len("2006-01-02 15"); len(s) > colon && s[colon] == ':' { // the most common form of a date is not a number
+	const firstColon = len("2006-01-02 15")
+	if len(s) > firstColon && s[firstColon] == ':' { // the most common form of a date is not a number
 		return m.momentOf(s)
 	}
+
 	at, ok := m.wholeTime(s)
 	if !ok {
-		if !m.Rules.Before(schema.FormRules) && strings.IndexByte(s, ',') >= 0 && strings.Trim(s, "0123456789,.") == "" {
+		isNumberWithComma := strings.IndexByte(s, ',') >= 0 && strings.Trim(s, "0123456789,.") == ""
+		if isNumberWithComma && !m.Rules.Before(schema.FormRules) {
 			if number, ok := m.plainNumber(schema.FieldTime, s); ok && literal.IsNumber(number) {
 				s = number
 			}
@@ -33,24 +36,34 @@ func (m *Mapper) timeOf(s string) (int64, *schema.Fault) {
 			return m.momentOf(s)
 		}
 		at, ok = m.parseTimeNumber(s)
-		if !m.Rules.Before(schema.FormRules) && len(s) < len("1.7356503E+09") && isShortened(s) {
+		lacksDigits := len(s) < len("1.7356503E+09") && isShortened(s)
+		if lacksDigits && !m.Rules.Before(schema.FormRules) {
 			return 0, m.fault(schema.FieldTime, "a spreadsheet has shortened the number to one such as 1.7E+12, so that several are the same: save the column as text")
 		}
 	}
+
 	switch {
 	case ok && value.Clock(at):
 		m.numeric.add(at)
 		return at, nil
-	case ok && m.bounds == Bounds{}, !ok && len(s) == len("20060102150405"):
+	case ok && m.bounds == Bounds{}: // without bounds, the number may be ordinal
+		return m.orderOf(s, at)
+	case !ok && len(s) == len("20060102150405"): // too large for seconds, but it may be a compact date
 		return m.orderOf(s, at)
 	}
-	if unit, _ := m.detectUnit(s); unit != "" {
-		return 0, m.fault(schema.FieldTime, "the number is no time in %s but one in %s: set data.columns.time_unit to %[2]s", cmp.Or(m.c.TimeUnit, "s"), unit)
+	return 0, m.implausibleTimeFault(s, ok)
+}
+
+// implausibleTimeFault explains why a number is not accepted as a time. fits is false if the time overflows an int64.
+func (m *Mapper) implausibleTimeFault(number string, fits bool) *schema.Fault {
+	if unit, _ := m.detectUnit(number); unit != "" {
+		configured := cmp.Or(m.c.TimeUnit, "s")
+		return m.fault(schema.FieldTime, "the number is no time in %s but one in %s: set data.columns.time_unit to %[2]s", configured, unit)
 	}
-	if !ok {
-		return 0, m.fault(schema.FieldTime, "the number is too large for a time")
+	if !fits {
+		return m.fault(schema.FieldTime, "the number is too large for a time")
 	}
-	return 0, m.fault(schema.FieldTime, "the number gives an order and no time: source.from and source.to can't be compared with it")
+	return m.fault(schema.FieldTime, "the number gives an order and no time: source.from and source.to can't be compared with it")
 }
 
 // wholeTime is the fast path for the most common case, a whole number of seconds. It returns false if the job file
@@ -63,7 +76,9 @@ func (m *Mapper) wholeTime(s string) (int64, bool) {
 	if v >= clockFrom && v < clockTo {
 		m.timeUnit = "s"
 	}
-	return v * timeparse.Micro, v < 1000*clockFrom && (v < serialFrom || v >= serialTo)
+	mayBeFinerUnit := v >= 1000*clockFrom
+	mayBeSerialDate := v >= serialFrom && v < serialTo
+	return v * timeparse.Micro, !mayBeFinerUnit && !mayBeSerialDate
 }
 
 // clockFrom and clockTo are the range of plausible dates that value.Clock accepts, in Unix seconds.
@@ -121,13 +136,13 @@ func (m *Mapper) momentOf(s string) (int64, *schema.Fault) {
 // findDateOrder infers the order of day and month from the whole column. It sets m.order, or returns a fault that
 // explains why it cannot.
 func (m *Mapper) findDateOrder() *schema.Fault {
-	const set = "set data.columns.time_format to dmy or mdy"
+	const advice = "set data.columns.time_format to dmy or mdy"
 	facts := m.factsOf(schema.FieldTime)
 	switch {
-	case facts != nil && facts.isYearFirst():
-		m.order = timeparse.YearFirst
 	case facts == nil:
-		return m.formFault(schema.FieldTime, "either number of the date may be the month: "+set)
+		return m.formFault(schema.FieldTime, "either number of the date may be the month: "+advice)
+	case facts.isYearFirst():
+		m.order = timeparse.YearFirst
 	case facts.notDayFirst && facts.notMonthFirst:
 		return m.formFault(schema.FieldTime, "some dates have the day first and some the month: make them one form, such as 2006-01-02")
 	case facts.notDayFirst:
@@ -135,7 +150,7 @@ func (m *Mapper) findDateOrder() *schema.Fault {
 	case facts.notMonthFirst:
 		m.order = timeparse.DayFirst
 	default:
-		return m.formFault(schema.FieldTime, "in all dates of the column either number may be the month: "+set)
+		return m.formFault(schema.FieldTime, "in all dates of the column either number may be the month: "+advice)
 	}
 	return nil
 }

@@ -20,12 +20,13 @@ func NewTimeParser(times iter.Seq[string], zone *time.Location) TimeParser {
 	const column = "time"
 	m := NewMapper(settings.Columns{Time: column}, nil, Bounds{})
 	m.zone = zone
-	m.beginColumns(func(name string, visit func(string) bool) error {
+	scan := func(name string, visit func(string) bool) error {
 		if name == column {
 			times(visit)
 		}
 		return nil
-	}, false)
+	}
+	m.beginColumns(scan, false)
 	return TimeParser{m}
 }
 

@@ -46,7 +46,8 @@ func unscoredReason(text string) string {
 		}
 		return ""
 	}
-	if ungradedPhrases()[literal.FoldWord(strings.ReplaceAll(value.Name(text), "_", " "))] {
+	phrase := strings.ReplaceAll(value.Name(text), "_", " ")
+	if ungradedPhrases()[literal.FoldWord(phrase)] {
 		return ungradedReason
 	}
 	return ""

@@ -47,6 +47,7 @@ func (s *voidedStatements) reason(id string) string {
 
 func statementID(text string) string { return strings.ToLower(strings.TrimSpace(text)) }
 
+// add records a statement if its verb is "voided". object is then the ID of the voided statement.
 func (s *voidedStatements) add(id, verb, object string) {
 	id = statementID(id)
 	object = statementID(object)
@@ -63,11 +64,17 @@ func (s *voidedStatements) add(id, verb, object string) {
 // the ID. ok is false if the columns in c are not xAPI columns.
 func statementColumns(c settings.Columns) (_ settings.Columns, ok bool) {
 	for _, name := range schema.OperandNames(c.Student, c.Correct.Column) {
-		if parts := xapiColumn.FindStringSubmatch(name); parts != nil {
-			path := parts[1]
-			separator := parts[2] + parts[3]
-			return settings.Columns{Student: path + "verb" + separator + "id", Item: path + "object" + separator + "id", ID: path + "id"}, true
+		parts := xapiColumn.FindStringSubmatch(name)
+		if parts == nil {
+			continue
 		}
+		path := parts[1]
+		separator := parts[2] + parts[3] // only one of these groups matches
+		return settings.Columns{
+			Student: path + "verb" + separator + "id",
+			Item:    path + "object" + separator + "id",
+			ID:      path + "id",
+		}, true
 	}
 	return c, false
 }

@@ -15,6 +15,7 @@ func (m *Mapper) readTime(text string, order timeparse.DateOrder) (int64, timepa
 	if fault == timeparse.NoFault || fault == timeparse.Ambiguous || m.Rules.Before(schema.ExportRules) {
 		return at, fault
 	}
+
 	text = strings.ReplaceAll(text, "\u2212", "-") // some locales write negative offsets with the Unicode minus sign
 	rest, name := timeparse.CutZoneName(text)
 	if name == "" {
@@ -26,13 +27,22 @@ func (m *Mapper) readTime(text string, order timeparse.DateOrder) (int64, timepa
 	if zone := timeparse.NamedLocation(name); zone != nil {
 		return timeparse.Read(rest, order, zone, schema.NewestRules)
 	}
+	return m.readAbbreviatedZone(rest, name, order)
+}
+
+// readAbbreviatedZone parses a date and time whose zone name, such as EST, is not the name of a location. rest is the
+// text without the name.
+func (m *Mapper) readAbbreviatedZone(rest, name string, order timeparse.DateOrder) (int64, timeparse.Fault) {
 	wall, fault := timeparse.Read(rest, order, time.UTC, schema.NewestRules)
 	if fault != timeparse.NoFault {
 		return 0, fault
 	}
-	if shifted, _ := timeparse.Read(rest, order, time.FixedZone("", 1), schema.NewestRules); shifted == wall {
-		return wall, timeparse.NoFault // the zone argument had no effect, so the text has its own offset, which takes precedence over the name
+	// If another zone gives the same result, the text has its own offset, which takes precedence over the name.
+	shifted, _ := timeparse.Read(rest, order, time.FixedZone("", 1), schema.NewestRules)
+	if shifted == wall {
+		return wall, timeparse.NoFault
 	}
+
 	name = strings.ToUpper(name)
 	if known, ok := timeparse.ZoneAbbreviations()[name]; ok {
 		return known.Resolve(name, wall, m.zone)

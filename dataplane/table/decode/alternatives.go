@@ -1,7 +1,6 @@
 package decode
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -27,20 +26,20 @@ func requiredExpression(text string) string {
 
 // bindAlternatives adds an expression with alternatives to the mapping. The table must have the columns of one alternative.
 func (m *mapping) bindAlternatives(f *File, e expression, text string, outside partitions, locate locator) error {
-	var firstError error
+	var firstErr error
 	e.alternatives = [][]operand{}
 	for _, alternative := range schema.Alternatives(text) {
 		operands, err := m.bindOperands(f, e.field, alternative, outside, locate)
-		if err != nil {
-			firstError = cmp.Or(firstError, err)
-			continue
+		if err == nil {
+			e.alternatives = append(e.alternatives, operands)
+		} else if firstErr == nil {
+			firstErr = err
 		}
-		e.alternatives = append(e.alternatives, operands)
 	}
 	if len(e.alternatives) == 0 && !schema.MayBeAbsent(text) {
-		return firstError
+		return firstErr
 	}
-	if len(e.alternatives) == 1 && len(e.alternatives[0]) == 1 && e.alternatives[0][0].kind == fromCell {
+	if len(e.alternatives) == 1 && isSingleCell(e.alternatives[0]) {
 		e.cell = e.alternatives[0][0].cell // a single column needs no computation
 	}
 	m.fields = append(m.fields, e)

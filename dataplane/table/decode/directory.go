@@ -34,7 +34,7 @@ func (d *Directory) Classify(ctx context.Context, names [schema.NumFields]string
 			continue
 		}
 		err := decodeAhead(ctx, names, func(*Batch) error { return ErrEnough }, m.decode)
-		if _, isFault := errors.AsType[*dataplane.InputError](err); err != nil && !isFault && !errors.Is(err, errOther) && !errors.Is(err, ErrEnough) {
+		if err != nil && !isProbeResult(err) {
 			return nil, err
 		}
 		if errors.Is(err, errOther) && m.cause != "" {
@@ -42,6 +42,13 @@ func (d *Directory) Classify(ctx context.Context, names [schema.NumFields]string
 		}
 	}
 	return others, nil
+}
+
+// isProbeResult reports whether an error is a normal outcome of reading only the first rows of a file, as opposed to an
+// I/O failure.
+func isProbeResult(err error) bool {
+	_, isInput := errors.AsType[*dataplane.InputError](err)
+	return isInput || errors.Is(err, errOther) || errors.Is(err, ErrEnough)
 }
 
 // errOther stops the decoding of a member whose first rows show that it is not an event log, or that it has no header.
@@ -70,17 +77,18 @@ type member struct {
 	before, after *member
 }
 
-func newDirectoryReader(ctx context.Context, of *File, names [schema.NumFields]string) *directoryReader {
-	r := &directoryReader{ctx: ctx, names: of.allNames(names), earlier: of.directory.Earlier}
-	for _, f := range of.directory.Files {
-		f.header = of.header
-		f.Keys = of.Keys
-		f.names = of.names
-		f.skipped = of.skipped
-		f.sequences = of.sequences
-		f.RawPoints = of.RawPoints
+// newDirectoryReader returns a reader for the files of dir, which inherit its settings.
+func newDirectoryReader(ctx context.Context, dir *File, names [schema.NumFields]string) *directoryReader {
+	r := &directoryReader{ctx: ctx, names: dir.allNames(names), earlier: dir.directory.Earlier}
+	for _, f := range dir.directory.Files {
+		f.header = dir.header
+		f.Keys = dir.Keys
+		f.names = dir.names
+		f.skipped = dir.skipped
+		f.sequences = dir.sequences
+		f.RawPoints = dir.RawPoints
 		if f.Encoding == "" {
-			f.Encoding = of.Encoding
+			f.Encoding = dir.Encoding
 		}
 		r.members = append(r.members, &member{reader: r, file: f})
 	}
@@ -91,26 +99,31 @@ func newDirectoryReader(ctx context.Context, of *File, names [schema.NumFields]s
 // to get an error that says which columns are missing.
 func (f *File) decodeDirectory(s *sender) error {
 	members := newDirectoryReader(s.ctx, f, s.names).members
-	var others []*member
+	var nonLogs []*member
 	for _, m := range members {
-		if err := m.decode(s); errors.Is(err, errOther) {
-			others = append(others, m)
-		} else if err != nil {
+		err := m.decode(s)
+		switch {
+		case errors.Is(err, errOther):
+			nonLogs = append(nonLogs, m)
+		case err != nil:
 			return err
 		}
 	}
-	if len(others) == len(members) && f.member != nil { // f is an archive inside a directory, and it contains no logs
+
+	hasLog := len(nonLogs) < len(members)
+	if !hasLog && f.member != nil { // f is an archive inside a directory
 		f.member.cause = listing.NoColumns
 		return errOther
 	}
-	skipped := slices.Clone(f.directory.Skipped)
-	if len(others) == len(members) {
+	if !hasLog {
 		if err := decodeAll(s, members); err != nil {
 			return err
 		}
-		others = nil
+		nonLogs = nil
 	}
-	for _, m := range others {
+
+	skipped := slices.Clone(f.directory.Skipped)
+	for _, m := range nonLogs {
 		if m.cause != "" {
 			skipped = append(skipped, listing.Skip{Name: m.file.Name, Cause: m.cause})
 		}
@@ -120,7 +133,7 @@ func (f *File) decodeDirectory(s *sender) error {
 
 // decodeAll decodes members without checking that they are logs. It starts with the members that most resemble a log.
 func decodeAll(s *sender, members []*member) error {
-	rank := func(m *member) int {
+	rank := func(m *member) int { // the file extension only breaks ties
 		if listing.HasTableEnding(m.file.Name) {
 			return 2*m.matches + 1
 		}
@@ -128,7 +141,7 @@ func decodeAll(s *sender, members []*member) error {
 	}
 	slices.SortStableFunc(members, func(a, b *member) int { return rank(b) - rank(a) })
 	for _, m := range members {
-		if m.cause == "" {
+		if m.cause == "" { // a blank file
 			continue
 		}
 		if err := m.file.decode(s); err != nil {
@@ -157,13 +170,17 @@ func (f *File) reportSkipped(s *sender, files []listing.Skip) error {
 // decode sends the rows of the member. It returns errOther, and sends nothing, if the member is not a log.
 func (m *member) decode(s *sender) error {
 	err := m.decodeChecked(s)
-	if !errors.Is(err, errOther) || m.firstRow == nil || m.file.header != nil {
+	mayLackHeader := errors.Is(err, errOther) && m.firstRow != nil
+	if !mayLackHeader || m.file.header != nil {
+		return err
+	}
+
+	header, err := m.borrowHeader()
+	if err != nil {
 		return err
 	}
 	part := m.file
-	if part.lentHeader, err = m.borrowHeader(); err != nil {
-		return err
-	}
+	part.lentHeader = header
 	if err := part.decode(s); err != nil {
 		return err
 	}
@@ -175,7 +192,8 @@ func (m *member) decodeChecked(s *sender) error {
 	checked := m.file
 	checked.member = m
 	err := checked.decode(s)
-	if _, isFault := errors.AsType[*dataplane.InputError](err); isFault && !m.accepted && m.isForeign() {
+	_, isInput := errors.AsType[*dataplane.InputError](err)
+	if isInput && !m.accepted && m.isForeign() {
 		err = errOther
 	}
 	m.examined = true

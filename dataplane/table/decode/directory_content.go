@@ -24,14 +24,22 @@ func (m *member) isForeign() bool {
 	}
 	defer rc.Close() //nolint:errcheck // read only
 	in, err := unpack(bufio.NewReaderSize(rc, readAhead))
-	if err != nil || startsWith(in, magicParquet) || startsWith(in, magicZip) || startsWith(in, "\xff\xfe") || startsWith(in, "\xfe\xff") {
+	if err != nil {
 		return false
 	}
+	for _, magic := range []string{magicParquet, magicZip, magicUTF16LE, magicUTF16BE} { // supported formats with zero bytes
+		if startsWith(in, magic) {
+			return false
+		}
+	}
+
 	head, err := in.Peek(readAhead)
-	if errors.Is(err, io.EOF) && len(bytes.TrimSpace(bytes.TrimPrefix(head, []byte("\uFEFF")))) == 0 {
+	content := bytes.TrimSpace(bytes.TrimPrefix(head, []byte("\uFEFF")))
+	if errors.Is(err, io.EOF) && len(content) == 0 {
 		return true
 	}
-	if bytes.IndexByte(head, 0) < 0 || listing.HasTableEnding(m.file.Name) {
+	isBinary := bytes.IndexByte(head, 0) >= 0
+	if !isBinary || listing.HasTableEnding(m.file.Name) {
 		return false
 	}
 	m.cause = listing.NoFormat
@@ -42,18 +50,24 @@ func (m *member) isForeign() bool {
 // often contain notes, question tables and student lists as well as logs. isText is true for delimited text.
 func (f *File) checkHeader(header []string, isText bool) error {
 	m := f.member
-	if m == nil || m.accepted || f.Rules.Before(schema.FormRules) || detect.ArePositions(f.ownNames(m.reader.names)) {
+	if m == nil || m.accepted || f.Rules.Before(schema.FormRules) {
 		return nil
 	}
-	if m.isLog(header, f.ownNames(m.reader.names)) {
+	names := f.ownNames(m.reader.names)
+	if detect.ArePositions(names) {
+		return nil
+	}
+	if m.isLog(header, names) {
 		m.accepted = true
 		if isText {
 			m.header = header
 		}
 		return nil
 	}
+
 	m.cause = listing.NoColumns
-	if isText && !f.Rules.Before(schema.ExportRules) && slices.ContainsFunc(header, isNumeric) && len(header) > 2 {
+	looksLikeData := len(header) > 2 && slices.ContainsFunc(header, isNumeric)
+	if isText && looksLikeData && !f.Rules.Before(schema.ExportRules) {
 		m.cause = listing.NoHeader
 		m.firstRow = header
 	}
@@ -64,33 +78,36 @@ func (f *File) checkHeader(header []string, isText bool) error {
 // and answer columns (or all that are mapped, if fewer), including the student or the answer column. If such a file
 // lacks another mapped column, that is an error, and the file is not skipped.
 func (m *member) isLog(header []string, names [schema.NumFields]string) bool {
-	if m.file.header != nil {
+	isGuessing := m.file.header != nil // Header is reading the file, so no columns are mapped yet
+	if isGuessing {
 		header = m.file.withPartitions(header)
 		if _, wide := detect.GuessWide(header); wide || detect.IsCaliper(header) {
 			return true
 		}
-		c := detect.GuessColumns(header)
-		names = [schema.NumFields]string{schema.FieldStudent: c.Student, schema.FieldItem: c.Item, schema.FieldSkill: c.Skill, schema.FieldCorrect: c.Correct.Column}
+		names = schema.NamesOf(detect.GuessColumns(header))
 	}
+
+	isInHeader := func(name string) bool { return detect.MatchColumn(name, header) >= 0 }
 	var found [schema.NumFields]bool
-	named := 0
+	mapped := 0
 	matches := 0
 	for _, field := range []schema.Field{schema.FieldStudent, schema.FieldItem, schema.FieldSkill, schema.FieldCorrect} {
 		operands := slices.DeleteFunc(schema.OperandNames(names[field]), schema.IsVirtual)
 		if len(operands) == 0 {
 			continue
 		}
-		named++
-		found[field] = slices.ContainsFunc(append(operands, names[field]), func(name string) bool { return detect.MatchColumn(name, header) >= 0 })
+		mapped++
+		found[field] = slices.ContainsFunc(operands, isInHeader) || isInHeader(names[field])
 		if found[field] {
 			matches++
 		}
 	}
+
 	isAboutAnswers := found[schema.FieldStudent] || found[schema.FieldCorrect]
 	if isAboutAnswers {
 		m.matches = matches
 	}
-	return (m.file.header == nil && matches == named) || (isAboutAnswers && matches > 1)
+	return (!isGuessing && matches == mapped) || (isAboutAnswers && matches > 1)
 }
 
 var jsonKey = regexp.MustCompile(`("[^"\n]+")\s*:`)
@@ -107,7 +124,8 @@ func (f *File) checkJSON(text *bufio.Reader) error {
 		if err != nil && !errors.Is(err, io.EOF) {
 			return nil //nolint:nilerr // the error recurs when the file is read
 		}
-		if m.isJSONLog(sample) || (err == nil && size == text.Size()) {
+		fillsBuffer := err == nil && size == text.Size()
+		if m.isJSONLog(sample) || fillsBuffer {
 			m.accepted = true
 			return nil
 		}
@@ -116,6 +134,7 @@ func (f *File) checkJSON(text *bufio.Reader) error {
 	return errOther
 }
 
+// isJSONLog applies isLog to the keys in a sample of JSON. It compares only the last key of a dotted path.
 func (m *member) isJSONLog(sample []byte) bool {
 	var keys []string
 	for _, match := range jsonKey.FindAllSubmatch(sample, -1) {

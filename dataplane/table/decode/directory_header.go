@@ -1,14 +1,12 @@
 package decode
 
 import (
-	"errors"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
 
-	"cohort/dataplane"
 	"cohort/dataplane/table/detect"
 	"cohort/dataplane/table/listing"
 	"cohort/dataplane/table/schema"
@@ -26,12 +24,16 @@ func (m *member) borrowHeader() ([]string, error) {
 		return nil, err
 	}
 	lenders := []*member{m.before, m.after}
-	if m.after != nil && strings.HasPrefix(m.file.Name, strings.TrimSuffix(m.after.file.Name, listing.EndingOf(m.after.file.Name))) {
-		slices.Reverse(lenders)
+	if m.after != nil {
+		nextName := m.after.file.Name
+		nextStem := strings.TrimSuffix(nextName, listing.EndingOf(nextName))
+		if strings.HasPrefix(m.file.Name, nextStem) {
+			slices.Reverse(lenders)
+		}
 	}
-	for _, l := range lenders {
-		if l != nil && fitsHeader(m.firstRow, l.header, m.reader.names) {
-			return l.header, nil
+	for _, lender := range lenders {
+		if lender != nil && fitsHeader(m.firstRow, lender.header, m.reader.names) {
+			return lender.header, nil
 		}
 	}
 	return nil, errOther
@@ -54,8 +56,9 @@ func (r *directoryReader) link() error {
 		}
 		slices.SortFunc(r.byName, func(a, b *member) int { return strings.Compare(a.file.Name, b.file.Name) })
 	}
-	var before *member
-	from := 0
+
+	var before *member // the last file so far that has a header
+	firstWaiting := 0  // the files from this index on have no following header yet
 	for k, m := range r.byName {
 		header, err := m.ownHeader()
 		if err != nil {
@@ -64,11 +67,11 @@ func (r *directoryReader) link() error {
 		m.before = before
 		if header != nil {
 			lender := &member{file: m.file, header: header}
-			for _, waiting := range r.byName[from:k] {
+			for _, waiting := range r.byName[firstWaiting:k] {
 				waiting.after = lender
 			}
 			before = lender
-			from = k
+			firstWaiting = k
 		}
 	}
 	return nil
@@ -83,7 +86,7 @@ func (m *member) ownHeader() ([]string, error) {
 	probe := &member{reader: m.reader, file: m.file}
 	probe.file.skipped = nil
 	err := decodeAhead(m.reader.ctx, m.reader.names, func(*Batch) error { return ErrEnough }, probe.decodeChecked)
-	if _, isFault := errors.AsType[*dataplane.InputError](err); isFault || errors.Is(err, ErrEnough) || errors.Is(err, errOther) {
+	if isProbeResult(err) {
 		err = nil
 	}
 	return probe.header, err
@@ -95,14 +98,24 @@ func fitsHeader(row, header []string, names [schema.NumFields]string) bool {
 	if len(row) != len(header) {
 		return false
 	}
-	if k := detect.MatchColumn(names[schema.FieldTime], header); names[schema.FieldTime] != "" && k >= 0 && !value.Missing(row[k]) && !isNumeric(row[k]) {
+	cellOf := func(field schema.Field) (cell string, ok bool) {
+		k := detect.MatchColumn(names[field], header)
+		if names[field] == "" || k < 0 {
+			return "", false
+		}
+		return row[k], true
+	}
+
+	if at, ok := cellOf(schema.FieldTime); ok && !value.Missing(at) && !isNumeric(at) {
 		return false
 	}
-	if k := detect.MatchColumn(names[schema.FieldCorrect], header); names[schema.FieldCorrect] != "" && names[schema.FieldKey] == "" && k >= 0 {
-		_, err := strconv.ParseFloat(strings.NewReplacer(",", ".", "%", "").Replace(strings.TrimSpace(row[k])), 64)
-		return err == nil || !strings.ContainsFunc(row[k], unicode.IsDigit)
+	outcome, ok := cellOf(schema.FieldCorrect)
+	if !ok || names[schema.FieldKey] != "" { // with an answer key, the outcome is a response, which may be any text
+		return true
 	}
-	return true
+	number := strings.NewReplacer(",", ".", "%", "").Replace(strings.TrimSpace(outcome))
+	_, err := strconv.ParseFloat(number, 64)
+	return err == nil || !strings.ContainsFunc(outcome, unicode.IsDigit)
 }
 
 // isNumeric reports whether a cell looks like a number or a date, and not like the name of a column such as "q1".

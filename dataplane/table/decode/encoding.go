@@ -14,12 +14,11 @@ import (
 // toUTF8 returns a reader that converts in to UTF-8, and a function that reports the detected encoding. Free text, such
 // as feedback, often has corrupt characters. Under the current rules, they cause an error only if they may affect a
 // column that is read.
-
 func (f *File) toUTF8(in *bufio.Reader) (text io.Reader, encoding func() string) {
 	switch {
 	case f.Rules.Before(schema.FormRules):
 		if startsWith(in, "\uFEFF") {
-			_, _ = in.Discard(3) // cannot fail because the bytes are buffered
+			_, _ = in.Discard(len("\uFEFF")) // cannot fail because the bytes are buffered
 		}
 		return in, func() string { return "" }
 	case f.Rules.Before(schema.CheckedRules):
@@ -51,7 +50,11 @@ func (f *File) checkEncoding(cells []byte) error {
 // checkHeaderEncoding is like checkEncoding, but for a header. The encoding of the column names matters only if they
 // name the questions of a wide table, or if a mapped column is not found.
 func (f *File) checkHeaderEncoding(header []string, names [schema.NumFields]string) error {
-	if f.guess == nil || f.headerScorer(names)(header) == math.MaxInt {
+	if f.guess == nil {
+		return nil
+	}
+	score := f.headerScorer(names)
+	if score(header) == math.MaxInt { // all mapped columns were found
 		return nil
 	}
 	return f.checkEncoding([]byte(strings.Join(header, "")))

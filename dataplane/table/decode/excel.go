@@ -19,39 +19,49 @@ func (f *File) decodeExcel(s *sender, c *spooled) error {
 		return f.fault("%v", err)
 	}
 	defer book.Close() //nolint:errcheck // read only
+
 	found := 0
-	left := []string{}
+	var skipped []string
 	for {
-		rows := &sheetRows{sheet: book, ignoreMerges: f.Rules.Before(schema.ExportRules)}
+		rows := f.newSheetRows(book)
 		if err := rows.findHeader(f.headerScorer(s.names)); err != nil {
 			return f.textError(rows.number(), err)
 		}
 		if f.hasColumns(rows.header(), s.names) {
-			if f.lacksHeader(rows.header(), s.names) {
-				rows.headerRow-- // the sheet has no header, so its first row is data
-			}
-			f.noteSheet(c, book.Name())
-			sheet := *f
 			found++
-			if found > 1 {
-				sheet.Name += "/" + book.Name()
-			}
-			if err := sheet.decodeTable(s, rows, func() string { return "Excel workbook" }); err != nil {
+			f.noteSheet(c, book.Name())
+			if err := f.decodeSheet(s, rows, found == 1); err != nil {
 				return err
 			}
 		} else {
-			left = append(left, book.Name())
+			skipped = append(skipped, book.Name())
 		}
-		if err := book.NextSheet(); errors.Is(err, io.EOF) {
+
+		err := book.NextSheet()
+		if errors.Is(err, io.EOF) {
 			break
-		} else if err != nil {
+		}
+		if err != nil {
 			return f.fault("%v", err)
 		}
 	}
 	if found == 0 {
 		return f.explainSheet(s, c)
 	}
-	return s.sendForm(leftOut("sheet", left))
+	return s.sendForm(leftOut("sheet", skipped))
+}
+
+// decodeSheet sends the rows of a sheet whose header has been found. The first sheet that is read keeps the file's name,
+// and each later sheet is named FILE/SHEET.
+func (f *File) decodeSheet(s *sender, rows *sheetRows, isFirst bool) error {
+	if f.lacksHeader(rows.header(), s.names) {
+		rows.headerRow-- // the sheet has no header, so its first row is data
+	}
+	sheet := *f
+	if !isFirst {
+		sheet.Name += "/" + rows.sheet.Name()
+	}
+	return sheet.decodeTable(s, rows, func() string { return "Excel workbook" })
 }
 
 // explainSheet handles a workbook in which no sheet has the mapped columns. It decodes the sheet that most resembles
@@ -71,8 +81,9 @@ func (f *File) explainSheet(s *sender, c *spooled) error {
 			return f.fault("%v", err)
 		}
 	}
+
 	f.noteSheet(c, book.Name())
-	rows := &sheetRows{sheet: book, ignoreMerges: f.Rules.Before(schema.ExportRules)}
+	rows := f.newSheetRows(book)
 	if err := rows.findHeader(f.headerScorer(s.names)); err != nil {
 		return f.textError(rows.number(), err)
 	}
@@ -105,6 +116,11 @@ type sheetRows struct {
 	headerRow    int64 // 1-based number of the header row
 }
 
+// newSheetRows returns an iterator over the current sheet of a workbook.
+func (f *File) newSheetRows(book *excel.Rows) *sheetRows {
+	return &sheetRows{sheet: book, ignoreMerges: f.Rules.Before(schema.ExportRules)}
+}
+
 // sheetRow is a row's own cells, and the merged cells that extend into it from above.
 type sheetRow struct {
 	cells  []string
@@ -133,9 +149,11 @@ func (r sheetRow) filled(after int64) []string {
 
 // read returns the next row of the sheet, which is valid until the next call.
 func (r *sheetRows) read() (row sheetRow, err error) {
-	if row.cells, err = r.sheet.Next(); err == nil && !r.ignoreMerges {
-		row.merged, err = r.sheet.Merged()
+	row.cells, err = r.sheet.Next()
+	if err != nil || r.ignoreMerges {
+		return row, err
 	}
+	row.merged, err = r.sheet.Merged()
 	return row, err
 }
 
@@ -152,12 +170,13 @@ func (r *sheetRows) findHeader(score func(row []string) int) error {
 		if err != nil {
 			return err
 		}
-		r.ahead = append(r.ahead, sheetRow{slices.Clone(row.cells), row.merged})
+		r.ahead = append(r.ahead, sheetRow{cells: slices.Clone(row.cells), merged: row.merged})
 		if s := score(row.filled(0)); s > highest {
 			best = k
 			highest = s
 		}
 	}
+
 	r.row = int64(best)
 	r.headerRow = int64(best) + 1
 	r.ahead = r.ahead[min(best, len(r.ahead)):]
@@ -191,11 +210,16 @@ func (r *sheetRows) next() (_ [][]byte, err error) {
 	if len(r.ahead) > 0 {
 		next = r.ahead[0]
 		r.ahead = r.ahead[1:]
-	} else if next, err = r.read(); err != nil {
-		return nil, err
+	} else {
+		next, err = r.read()
+		if err != nil {
+			return nil, err
+		}
 	}
+
 	row := toBytes(next.filled(r.headerRow)) // ignore merged ranges that begin in the title or header rows
-	if r.width == 0 {
+
+	if r.width == 0 { // the header determines the width
 		r.width = len(row)
 	}
 	if missing := r.width - len(row); missing > 0 {

@@ -63,9 +63,9 @@ func LocalFile(path string) File {
 
 // Batches decodes the files in order, and calls take with the values of the named columns. sequences is true if each
 // row holds a list of answers. Batches returns the files that were skipped in directories.
-func Batches(ctx context.Context, all []File, names [schema.NumFields]string, sequences bool, take func(*Batch) error) (skipped []listing.Skip, err error) {
+func Batches(ctx context.Context, files []File, names [schema.NumFields]string, sequences bool, take func(*Batch) error) (skipped []listing.Skip, err error) {
 	err = decodeAhead(ctx, names, take, func(s *sender) error {
-		for _, f := range all {
+		for _, f := range files {
 			f.sequences = sequences
 			f.skipped = &skipped
 			if err := f.decode(s); err != nil {
@@ -79,7 +79,7 @@ func Batches(ctx context.Context, all []File, names [schema.NumFields]string, se
 
 // Scan calls visit with the values of the named columns in each row. An invalid row ends the scan with an *InputError.
 func (f *File) Scan(ctx context.Context, names [schema.NumFields]string, visit func(row int64, v *schema.Values) error) error {
-	return decodeAhead(ctx, names, func(b *Batch) error {
+	visitRows := func(b *Batch) error {
 		var v schema.Values
 		for k := range b.N {
 			if fault := b.Faults[k]; fault != nil {
@@ -94,25 +94,26 @@ func (f *File) Scan(ctx context.Context, names [schema.NumFields]string, visit f
 			}
 		}
 		return nil
-	}, f.decode)
+	}
+	return decodeAhead(ctx, names, visitRows, f.decode)
 }
 
 // ErrEnough is returned by a callback to end a scan early.
-var ErrEnough = errors.New("enough")
+var ErrEnough = errors.New("the caller stopped the scan early")
 
 // errNotStored ends the scan of a column that is not stored in the file.
 var errNotStored = errors.New("the column is not stored in the file")
 
-// ColumnScanner returns a function that rereads one column of the file. all lists every mapped column.
-func (f *File) ColumnScanner(ctx context.Context, all [schema.NumFields]string) schema.ColumnScan {
+// ColumnScanner returns a function that rereads one column of the file. mapped lists every mapped column.
+func (f *File) ColumnScanner(ctx context.Context, mapped [schema.NumFields]string) schema.ColumnScan {
 	again := *f
-	again.names = all
+	again.names = mapped
 	return func(name string, visit func(string) bool) error {
 		if schema.IsBuiltIn(name) {
 			return errNotStored
 		}
 		var names [schema.NumFields]string
-		names[schema.FieldTime] = name
+		names[schema.FieldTime] = name // every column is reread as this field, whichever field it is mapped to
 		err := again.Scan(ctx, names, func(_ int64, v *schema.Values) error {
 			if !visit(v[schema.FieldTime]) {
 				return ErrEnough
@@ -155,7 +156,8 @@ func (f *File) decodeParts(s *sender) (isParquet bool, err error) {
 		return false, err
 	}
 	defer parts.Close() //nolint:errcheck // read only
-	if f.Open != nil {
+
+	if f.Open != nil { // the file can also be read as a stream, so it may have another format
 		magic := make([]byte, min(parts.Size(), int64(len(magicParquet))))
 		if _, err := parts.ReadAt(magic, 0); err != nil && !errors.Is(err, io.EOF) {
 			return false, explainResult(s.ctx, parts, err)
@@ -164,15 +166,17 @@ func (f *File) decodeParts(s *sender) (isParquet bool, err error) {
 			return false, nil
 		}
 	}
-	return true, explainResult(s.ctx, parts, f.decodeParquet(s, parts, parts.Size()))
+	err = f.decodeParquet(s, parts, parts.Size())
+	return true, explainResult(s.ctx, parts, err)
 }
 
 // explainResult lets an open file replace the error of a read, if the file has an Explain method. Explain is called
 // even if err is nil, so that it can report, for example, that the file changed during the read.
 func explainResult(ctx context.Context, open any, err error) error {
-	if e, ok := open.(interface {
+	type explainer interface {
 		Explain(ctx context.Context, err error) error
-	}); ok {
+	}
+	if e, ok := open.(explainer); ok {
 		return e.Explain(ctx, err)
 	}
 	return err
@@ -208,6 +212,8 @@ const (
 	magicParquet          = "PAR1"
 	magicEncryptedParquet = "PARE"
 	magicZip              = "PK\x03\x04"
+	magicUTF16LE          = "\xff\xfe"
+	magicUTF16BE          = "\xfe\xff"
 	magicOldExcel         = "\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"
 )
 
@@ -218,14 +224,16 @@ func (f *File) fault(format string, args ...any) error {
 // readError converts a read or decompression error into an error for the user.
 func (f *File) readError(err error) error {
 	var input *dataplane.InputError
-	var known *dataplane.Outage
+	var outage *dataplane.Outage
 	switch {
-	case err == nil, errors.Is(err, ErrEnough), errors.Is(err, errOther), errors.As(err, &input), errors.As(err, &known): // these errors need no more context
+	case err == nil, errors.Is(err, ErrEnough), errors.Is(err, errOther):
+		return err
+	case errors.As(err, &input), errors.As(err, &outage): // these errors need no more context
 		return err
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return err
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return f.fault("ends too early: the file is truncated")
+		return f.fault("the file ends too early: it is truncated")
 	case errors.Is(err, errPacked):
 		return f.fault("%v", err)
 	}

@@ -31,8 +31,11 @@ func (f *File) bindTable(header []string, names [schema.NumFields]string) (*mapp
 		})
 	}
 	m, err := f.bind(header, names, func(field schema.Field, name string) ([]int, error) {
-		if field == schema.FieldSkill && name == names[field] && !f.Rules.Before(schema.FormRules) && detect.RepeatedColumns(name, header) != nil {
-			return detect.RepeatedColumns(name, header), nil
+		isOnlySkillColumn := field == schema.FieldSkill && name == names[field]
+		if isOnlySkillColumn && !f.Rules.Before(schema.FormRules) {
+			if repeated := detect.RepeatedColumns(name, header); repeated != nil {
+				return repeated, nil
+			}
 		}
 		return f.locateColumn(keys[field], name, header)
 	})
@@ -54,7 +57,8 @@ func (f *File) lacksHeader(first []string, names [schema.NumFields]string) bool 
 func (f *File) position(key, name string, width int) ([]int, error) {
 	k, err := strconv.Atoi(name)
 	if err != nil || k < 1 || k > width {
-		return nil, &dataplane.InputError{File: f.Name, Column: name, Text: fmt.Sprintf("no such column, for %s: the first row has %d fields", key, width)}
+		text := fmt.Sprintf("no such column, for %s: the first row has %d fields", key, width)
+		return nil, &dataplane.InputError{File: f.Name, Column: name, Text: text}
 	}
 	return []int{k - 1}, nil
 }
@@ -63,9 +67,10 @@ func (f *File) position(key, name string, width int) ([]int, error) {
 func (f *File) locateColumn(key, name string, header []string) ([]int, error) {
 	k, err := f.findColumn(key, name, header)
 	if k < 0 && !detect.AreNames(header) && detect.WideHint(header) == "" {
-		return nil, &dataplane.InputError{File: f.Name, Column: name, Text: fmt.Sprintf(
-			"no such column, for %s. The first row has %d fields, which do not look like column names. If the "+
-				"file has no header, name each column by its position, 1 to %[2]d", key, len(header))}
+		// The first row may hold student data, so this error does not list it.
+		text := fmt.Sprintf("no such column, for %s. The first row has %d fields, which do not look like column names. If the "+
+			"file has no header, name each column by its position, 1 to %[2]d", key, len(header))
+		return nil, &dataplane.InputError{File: f.Name, Column: name, Text: text}
 	}
 	return []int{k}, err
 }
@@ -79,15 +84,16 @@ func (f *File) headerScorer(names [schema.NumFields]string) func(row []string) i
 	return func(row []string) int { return detect.ScoreHeader(row, names) }
 }
 
-// findColumn returns the index of name in all. If the name is missing, it returns −1 and an error. A name that occurs
-// more than once is also an error.
-func (f *File) findColumn(field, name string, all []string) (int, error) {
-	k := detect.MatchColumn(name, all)
+// findColumn returns the index of name in header. If the name is missing, it returns −1 and an error. A name that occurs
+// more than once is also an error. key is the job file key that names the column.
+func (f *File) findColumn(key, name string, header []string) (int, error) {
+	k := detect.MatchColumn(name, header)
 	if k < 0 {
-		return k, detect.NoColumn(f.Name, field, name, slices.Concat(all, f.partitionsOutside(all).names))
+		available := slices.Concat(header, f.partitionsOutside(header).names)
+		return k, detect.NoColumn(f.Name, key, name, available)
 	}
-	if detect.CountColumns(all[k], all) > 1 {
-		return k, &dataplane.InputError{File: f.Name, Column: name, Text: "more than one column has this name, so it cannot be used for " + field}
+	if detect.CountColumns(header[k], header) > 1 {
+		return k, &dataplane.InputError{File: f.Name, Column: name, Text: "more than one column has this name, so it cannot be used for " + key}
 	}
 	return k, nil
 }

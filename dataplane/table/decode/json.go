@@ -20,7 +20,10 @@ import (
 func startsJSON(text *bufio.Reader) bool {
 	head, _ := text.Peek(readAhead)
 	head = bytes.TrimSpace(head)
-	return bytes.HasPrefix(head, []byte("{")) || (bytes.HasPrefix(head, []byte("[")) && bytes.HasPrefix(bytes.TrimSpace(head[1:]), []byte("{")))
+	if elements, isList := bytes.CutPrefix(head, []byte("[")); isList {
+		head = bytes.TrimSpace(elements)
+	}
+	return bytes.HasPrefix(head, []byte("{"))
 }
 
 // jsonForm is the format description that users see for a JSON file.
@@ -30,7 +33,8 @@ const jsonForm = "JSON objects"
 func (f *File) decodeJSON(s *sender, text *bufio.Reader) (err error) {
 	file := *f
 	if file.shape == nil {
-		if file.shape, err = f.findShape(s, text); err != nil {
+		file.shape, err = f.findShape(s, text)
+		if err != nil {
 			return err
 		}
 	}
@@ -55,16 +59,18 @@ func (f *File) decodeObjects(s *sender, objects jsonObjects) (err error) {
 	if f.Rules.Before(schema.ExportRules) {
 		header = append(slices.Clone(header), s.names[:]...) // before schema.ExportRules, "a + b" is a single key instead of an expression
 	}
-	if w.mapping, err = f.bind(header, s.names, columns.locate); err != nil {
+	w.mapping, err = f.bind(header, s.names, columns.locate)
+	if err != nil {
 		return err
 	}
 	columns.prepare(s.ctx)
+
 	number := int64(0)
 	for object, err := range objects {
 		number++
 		if err != nil {
-			if flushed := w.flush(); flushed != nil {
-				return flushed
+			if flushErr := w.flush(); flushErr != nil { // send the rows before the error first
+				return flushErr
 			}
 			return f.jsonError(number, err)
 		}
@@ -112,6 +118,8 @@ func (c *jsonColumns) locate(field schema.Field, name string) ([]int, error) {
 	if isAlternative {
 		field = c.freeField(field)
 	}
+
+	// Use the first pass in which the field is still free.
 	pass := slices.IndexFunc(c.passes, func(p jsonPass) bool { return p.names[field] == "" })
 	if pass < 0 {
 		pass = len(c.passes)
@@ -119,7 +127,7 @@ func (c *jsonColumns) locate(field schema.Field, name string) ([]int, error) {
 	}
 	c.passes[pass].names[field] = name
 	c.passes[pass].lenient[field] = isAlternative
-	c.cells = append(c.cells, jsonCell{pass, field})
+	c.cells = append(c.cells, jsonCell{pass: pass, field: field})
 	return []int{len(c.cells) - 1}, nil
 }
 
@@ -131,16 +139,18 @@ func (c *jsonColumns) prepare(ctx context.Context) {
 	}
 }
 
+// addRow extracts the columns of an object, and adds them to the batch as the row with the given number.
 func (c *jsonColumns) addRow(w *batchBuilder, number int64, object []byte) error {
 	if len(object) > dataplane.MaxLine {
 		return w.addFault(number, &schema.Fault{Text: errLongObject.Error()})
 	}
 	text, repaired := c.file.replaceStrayBytes(string(object))
 	for k := range c.passes {
-		if fault := c.passes[k].fields.Values(text, &c.passes[k].values); fault != nil {
+		pass := &c.passes[k]
+		if fault := pass.fields.Values(text, &pass.values); fault != nil {
 			return w.addFault(number, fault)
 		}
-		if repaired && slices.ContainsFunc(c.passes[k].values[:], hasReplacement) {
+		if repaired && slices.ContainsFunc(pass.values[:], hasReplacement) {
 			return w.addFault(number, &schema.Fault{Text: "the value is not UTF-8"})
 		}
 	}
@@ -156,18 +166,18 @@ func (f *File) jsonFields(ctx context.Context, names [schema.NumFields]string) *
 	if f.Rules.Before(schema.TimeRules) {
 		return jsonrow.NewFields(names)
 	}
-	x := jsonrow.NewConnectFields(names)
-	known := map[schema.Field]bool{}
-	x.HasKey = func(field schema.Field) bool {
-		has, looked := known[field]
-		if !looked {
+	fields := jsonrow.NewConnectFields(names)
+	cache := map[schema.Field]bool{} // hasKey rereads the file, so it runs at most once per field
+	fields.HasKey = func(field schema.Field) bool {
+		has, isCached := cache[field]
+		if !isCached {
 			has = f.hasKey(ctx, names[field])
-			known[field] = has
+			cache[field] = has
 		}
 		return has
 	}
-	x.Payload.HasKey = x.HasKey
-	return x
+	fields.Payload.HasKey = fields.HasKey
+	return fields
 }
 
 // hasKey reports whether any object in the file has a value for the column. It rereads the file up to the first such
@@ -181,8 +191,12 @@ func (f *File) hasKey(ctx context.Context, name string) bool {
 		}
 		return nil
 	})
-	var fault *dataplane.InputError
-	return errors.Is(err, ErrEnough) || (errors.As(err, &fault) && fault.Column != "") // a fault in the column means that the key exists but holds a list or object
+	if errors.Is(err, ErrEnough) {
+		return true
+	}
+	// A fault in the column means that the key exists but holds a list or object.
+	fault, isInput := errors.AsType[*dataplane.InputError](err)
+	return isInput && fault.Column != ""
 }
 
 // keySample collects the keys of the first objects, because a single object may lack some keys.
@@ -199,7 +213,8 @@ type keySample struct {
 const maxSkippedRecords = 2000
 
 func (f *File) newKeySample(s *sender) *keySample {
-	k := &keySample{file: f, wanted: jsonrow.WithoutPayload(f.ownNames(s.names)), left: 100}
+	const maxObjects = 100
+	k := &keySample{file: f, wanted: jsonrow.WithoutPayload(f.ownNames(s.names)), left: maxObjects}
 	if f.Rules.Before(schema.TimeRules) {
 		k.left = 1
 	}
@@ -218,12 +233,17 @@ func (k *keySample) add(object []byte) bool {
 		}
 	}
 	// A log of all activity may begin with many records that lack the keys of an answer.
-	if k.file.header != nil && k.skipped < maxSkippedRecords && detect.IsUngradedActivity(keys) {
+	listsHeader := k.file.header != nil
+	if listsHeader && k.skipped < maxSkippedRecords && detect.IsUngradedActivity(keys) {
 		k.skipped++
 		return true
 	}
 	k.left--
-	return k.left > 0 && (k.file.header != nil || schema.IsWide(k.wanted) || !detect.HasNames(k.all, k.wanted))
+	if k.left <= 0 {
+		return false
+	}
+	needsAllKeys := listsHeader || schema.IsWide(k.wanted)
+	return needsAllKeys || !detect.HasNames(k.all, k.wanted)
 }
 
 // pythonNaN matches the NaN values that Python writes, which are not valid JSON.

@@ -61,7 +61,10 @@ func (f *File) withoutCommentLines(objects jsonObjects) jsonObjects {
 	}
 	return func(yield func([]byte, error) bool) {
 		for object, err := range objects {
-			if !isCommentLine(object) && !yield(object, err) {
+			if isCommentLine(object) {
+				continue
+			}
+			if !yield(object, err) {
 				return
 			}
 		}

@@ -55,6 +55,7 @@ func (shape *jsonShape) objects(in *bufio.Reader) jsonObjects {
 	}
 }
 
+// visitRows calls visit with the text of each row.
 func (shape *jsonShape) visitRows(in *bufio.Reader, visit func(object []byte) error) error {
 	s := &jsonrow.Stream{In: in}
 	switch shape.kind {
@@ -64,7 +65,7 @@ func (shape *jsonShape) visitRows(in *bufio.Reader, visit func(object []byte) er
 		return s.Elements(visit)
 	case inPages:
 		return s.Each('[', ']', func() error { return shape.visitValue(s, visit) })
-	case inValues, inObject:
+	case inValues, inObject: // a sequence of top-level values
 	}
 	for {
 		if end, err := s.AtEnd(); end || err != nil {
@@ -91,7 +92,7 @@ func (shape *jsonShape) visitValue(s *jsonrow.Stream, visit func(object []byte) 
 	found := false
 	err := s.Lists("", func(path string) error {
 		if path != shape.path {
-			_, err := s.Value()
+			_, err := s.Value() // skip this list
 			return err
 		}
 		found = true
@@ -106,8 +107,9 @@ func (shape *jsonShape) visitValue(s *jsonrow.Stream, visit func(object []byte) 
 // visitLines calls visit with each non-empty line.
 func visitLines(in *bufio.Reader, visit func(line []byte) error) error {
 	end := byte('\n')
-	if head, _ := in.Peek(readAhead); bytes.IndexByte(head, end) < 0 && bytes.IndexByte(head, '\r') >= 0 {
-		end = '\r'
+	head, _ := in.Peek(readAhead)
+	if bytes.IndexByte(head, '\n') < 0 && bytes.IndexByte(head, '\r') >= 0 {
+		end = '\r' // classic Mac OS line endings
 	}
 	for {
 		line, err := in.ReadSlice(end)
@@ -138,25 +140,44 @@ func (f *File) findShape(s *sender, text *bufio.Reader) (*jsonShape, error) {
 	case string(bytes.TrimSpace(line)) == "{" && !f.Rules.Before(schema.ExportRules):
 		outer.kind = inValues
 	}
+	outer.keys = f.sampleKeys(s, outer.objects(readerOf(sample)))
+	if f.Rules.Before(schema.ExportRules) {
+		return outer, nil
+	}
+	hasFirstObject := (outer.kind == inList && len(outer.keys) > 0) || keysOf(line) != nil // the sample contains all of it
+	if hasFirstObject && f.scoreKeys(s, outer) == math.MaxInt {
+		return outer, nil
+	}
+
+	// The top-level objects lack some columns, so the rows may be in a nested list.
+	var found listSurvey
+	if hasFirstObject || len(sample) < dataplane.MaxLine {
+		found = f.surveyLists(s, readerOf(sample))
+	} else {
+		err := f.readText(s.ctx, func(wholeFile *bufio.Reader) error {
+			found = f.surveyLists(s, wholeFile)
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	found.spansLines = !hasFirstObject && outer.kind == inLines
+	return f.chooseShape(s, outer, found)
+}
+
+// sampleKeys returns the keys of the first objects. It stops at an error.
+func (f *File) sampleKeys(s *sender, objects jsonObjects) []string {
 	keys := f.newKeySample(s)
-	for object, err := range outer.objects(readerOf(sample)) {
-		if err != nil || !keys.add(object) {
+	for object, err := range objects {
+		if err != nil {
+			break
+		}
+		if wantsMore := keys.add(object); !wantsMore {
 			break
 		}
 	}
-	outer.keys = keys.all
-	whole := (outer.kind == inList && len(outer.keys) > 0) || keysOf(line) != nil // true if the sample contains the complete first object
-	if f.Rules.Before(schema.ExportRules) || (whole && f.scoreKeys(s, outer) == math.MaxInt) {
-		return outer, nil
-	}
-	var found listSurvey
-	if whole || len(sample) < dataplane.MaxLine {
-		found = f.surveyLists(s, readerOf(sample))
-	} else if err := f.readText(s.ctx, func(all *bufio.Reader) error { found = f.surveyLists(s, all); return nil }); err != nil {
-		return nil, err
-	}
-	found.spansLines = !whole && outer.kind == inLines
-	return f.chooseShape(s, outer, found)
+	return keys.all
 }
 
 func readerOf(sample []byte) *bufio.Reader {
@@ -197,7 +218,7 @@ func (f *File) surveyLists(s *sender, text *bufio.Reader) (found listSurvey) {
 	const maxLists = 1000
 	stream := &jsonrow.Stream{In: text}
 	kind := inObject
-	if stream.Expect('[') == nil {
+	if err := stream.Expect('['); err == nil {
 		kind = inPages
 		found.more = true
 	}
@@ -207,12 +228,17 @@ func (f *File) surveyLists(s *sender, text *bufio.Reader) (found listSurvey) {
 		sampling := len(found.lists) < maxLists
 		err := stream.Elements(func(element []byte) error {
 			rows++
-			sampling = sampling && jsonscan.IsObject(element) && keys.add(element)
+			sampling = sampling && jsonscan.IsObject(element)
+			if sampling {
+				sampling = keys.add(element)
+			}
 			return nil
 		})
 		list := &jsonShape{kind: kind, path: path, keys: keys.all}
+		// After an error, ignore a one-element list: in truncated JSON Lines, that element may be the next line.
+		isReliable := err == nil || rows > 1
 		switch {
-		case len(keys.all) > 0 && (err == nil || rows > 1): // after an error, ignore a one-element list: in truncated JSON Lines, that element may be the next line
+		case len(keys.all) > 0 && isReliable:
 			found.lists = append(found.lists, list)
 		case rows == 0 && err == nil && found.empty == nil:
 			found.empty = list
@@ -236,7 +262,7 @@ func (f *File) chooseShape(s *sender, outer *jsonShape, found listSurvey) (*json
 	if found.err != nil {
 		return nil, f.jsonError(1, found.err)
 	}
-	var best []*jsonShape
+	var best []*jsonShape // the lists with the highest score
 	highest := 0
 	outerScore := f.scoreKeys(s, outer)
 	for _, list := range found.lists {
@@ -250,12 +276,14 @@ func (f *File) chooseShape(s *sender, outer *jsonShape, found listSurvey) (*json
 			best = append(best, list)
 		}
 	}
+
+	isEmptyResponse := len(best) == 0 && outerScore == 0 && found.empty != nil && !found.more
+	outerWinsTie := outerScore == highest && highest > 0 && !found.spansLines
+	rowsContainLists := found.more && highest < math.MaxInt && (outerScore > 0 || highest == 0) // as JSON Lines may
 	switch {
-	case len(best) == 0 && outerScore == 0 && found.empty != nil && !found.more: // the file is an API response with an empty list of answers
+	case isEmptyResponse:
 		return found.empty, nil
-	case len(best) == 0, outerScore > highest, outerScore == highest && highest > 0 && !found.spansLines:
-		return outer, nil
-	case found.more && highest < math.MaxInt && (outerScore > 0 || highest == 0): // JSON Lines whose rows contain lists
+	case len(best) == 0, outerScore > highest, outerWinsTie, rowsContainLists:
 		return outer, nil
 	case len(best) > 1 && (f.header == nil || highest == 0):
 		return nil, f.ambiguousLists(s, best)
@@ -268,7 +296,8 @@ func (f *File) scoreKeys(s *sender, shape *jsonShape) int {
 	if len(shape.keys) == 0 {
 		return 0
 	}
-	score := f.headerScorer(jsonrow.WithoutPayload(s.names))(shape.keys)
+	scorer := f.headerScorer(jsonrow.WithoutPayload(s.names))
+	score := scorer(shape.keys)
 	if score == math.MaxInt {
 		return score
 	}
@@ -277,12 +306,15 @@ func (f *File) scoreKeys(s *sender, shape *jsonShape) int {
 
 // isNamedIn reports whether the name of a column begins with the path of the list, as in train.user_id.
 func (shape *jsonShape) isNamedIn(names [schema.NumFields]string) bool {
-	return slices.ContainsFunc(schema.OperandNames(names[:]...), func(name string) bool { return shape.withoutPath(name) != name })
+	hasPath := func(name string) bool { return shape.withoutPath(name) != name }
+	return slices.ContainsFunc(schema.OperandNames(names[:]...), hasPath)
 }
 
 // withoutPath strips the list's path from a column name, so that the name is relative to a row.
 func (shape *jsonShape) withoutPath(name string) string {
-	if inner, ok := strings.CutPrefix(name, shape.path); ok && detect.MatchColumn(name, shape.keys) < 0 && detect.MatchColumn(inner, shape.keys) >= 0 {
+	isKey := func(name string) bool { return detect.MatchColumn(name, shape.keys) >= 0 }
+	inner, hasPath := strings.CutPrefix(name, shape.path)
+	if hasPath && !isKey(name) && isKey(inner) {
 		return inner
 	}
 	return name
@@ -293,7 +325,9 @@ func (f *File) ambiguousLists(s *sender, lists []*jsonShape) error {
 	const maxNames = 5
 	keys := lists[0].keys
 	own := f.ownNames(s.names)
-	if detect.MatchColumn(own[schema.FieldCorrect], keys) >= 0 && detect.MatchColumn(own[schema.FieldStudent], keys) < 0 {
+	hasAnswers := detect.MatchColumn(own[schema.FieldCorrect], keys) >= 0
+	hasStudents := detect.MatchColumn(own[schema.FieldStudent], keys) >= 0
+	if hasAnswers && !hasStudents {
 		// Do not print the names of the lists, because they may be student IDs.
 		return f.fault("the JSON object has %d lists of answers that lack the student column: write one list in which each answer names its student", len(lists))
 	}

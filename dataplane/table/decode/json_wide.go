@@ -24,7 +24,8 @@ var (
 // questions that the student skipped, so a first pass over the file collects the keys.
 func (f *File) decodeWideJSON(s *sender, objects jsonObjects) error {
 	rows := &jsonRows{index: map[string]int{}, row: -1}
-	if err := f.readText(s.ctx, func(text *bufio.Reader) error { return rows.collectKeys(f, text) }); err != nil {
+	collectKeys := func(text *bufio.Reader) error { return rows.collectKeys(f, text) }
+	if err := f.readText(s.ctx, collectKeys); err != nil {
 		return err
 	}
 	if len(rows.header) == 0 && f.shape.kind == inObject {
@@ -71,7 +72,7 @@ func (r *jsonRows) collectKeys(f *File, text *bufio.Reader) error {
 			r.addKeys(keys)
 		}
 	}
-	for k, key := range r.header {
+	for k, key := range r.header { // insertions have shifted the positions
 		r.index[key] = k
 	}
 	return nil
@@ -107,11 +108,12 @@ func (r *jsonRows) next() ([][]byte, error) {
 		return nil, err
 	}
 	cells := make([][]byte, len(r.header))
-	return cells, visitMembers(object, func(key string, text []byte) {
+	err = visitMembers(object, func(key string, text []byte) {
 		if k, ok := r.index[key]; ok {
 			cells[k] = text
 		}
 	})
+	return cells, err
 }
 
 // visitMembers calls visit with each value in an object. Nested values have dotted keys, and null and NaN are passed as
@@ -120,13 +122,15 @@ func visitMembers(object []byte, visit func(key string, text []byte)) error {
 	if len(object) > dataplane.MaxLine {
 		return errLongObject
 	}
-	if !jsonscan.IsObject(object) || (!json.Valid(object) && !json.Valid(withoutNaN(object))) {
+	isValid := jsonscan.IsObject(object) && (json.Valid(object) || json.Valid(withoutNaN(object)))
+	if !isValid {
 		return errNotObject
 	}
 	var walk func(prefix string, object []byte)
 	walk = func(prefix string, object []byte) {
 		for name, member := range jsonscan.Fields(object) {
-			switch key := prefix + string(name); {
+			key := prefix + string(name)
+			switch {
 			case jsonscan.IsObject(member) && len(key) < jsonrow.MaxDepth:
 				walk(key+".", member)
 			case string(member) == "null", string(member) == "NaN":

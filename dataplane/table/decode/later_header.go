@@ -68,7 +68,7 @@ func (h *headerWords) count(row [][]byte) (names, filled int) {
 			continue
 		}
 		filled++
-		if cell[0] > '9' && len(cell) <= maxNameBytes {
+		if cell[0] > '9' && len(cell) <= maxNameBytes { // a name begins with neither a digit nor a sign
 			h.word = appendWord(h.word[:0], cell)
 			if h.known[string(h.word)] || usual[string(h.word)] {
 				names++
@@ -85,37 +85,40 @@ func (h *headerWords) count(row [][]byte) (names, filled int) {
 // consists only of known names, or has the student and answer column names at the same positions as the current header.
 func (t *tableDecoder) isHeader(row [][]byte) bool {
 	switch {
-	case t.headers.known == nil:
+	case t.headers.known == nil: // the table has no header, or the rules do not recognise additional headers
 		return false
 	case slices.EqualFunc(t.header, row, func(name string, cell []byte) bool { return name == string(cell) }):
 		return true
 	case t.isAnswer(row):
 		return false
 	}
-	const several = 2
+
 	names, filled := t.headers.count(row)
-	switch {
-	case names < several || several*names <= filled:
+	mostlyNames := names >= 2 && 2*names > filled
+	if !mostlyNames {
 		return false
-	case names == filled && filled > several:
+	}
+	if names == filled && filled > 2 {
 		return true
 	}
+
 	texts := textsOf(row)
-	return (len(texts) == t.width && t.hasName(texts, schema.FieldStudent) && t.hasName(texts, schema.FieldCorrect)) || detect.HasNames(texts, t.file.allNames(t.w.s.names))
+	keepsPositions := len(texts) == t.width && t.hasName(texts, schema.FieldStudent) && t.hasName(texts, schema.FieldCorrect)
+	return keepsPositions || detect.HasNames(texts, t.file.allNames(t.w.s.names))
 }
 
 // isAnswer reports whether a row has 1 or 0 in the answer column, which quickly rules out a header.
 func (t *tableDecoder) isAnswer(row [][]byte) bool {
-	if at := t.places[schema.FieldCorrect]; len(at) == 1 && at[0] < len(row) {
-		return isBit(row[at[0]])
+	if columns := t.places[schema.FieldCorrect]; len(columns) == 1 && columns[0] < len(row) {
+		return isBit(row[columns[0]])
 	}
 	return false
 }
 
 // hasName reports whether a row has the name of field f's column at that column's position.
 func (t *tableDecoder) hasName(row []string, f schema.Field) bool {
-	at := t.places[f]
-	return len(at) == 1 && detect.MatchColumn(t.w.s.names[f], row) == at[0]
+	columns := t.places[f]
+	return len(columns) == 1 && detect.MatchColumn(t.w.s.names[f], row) == columns[0]
 }
 
 // allNames is like ownNames, but it returns all mapped columns even while ColumnScanner rereads a single column.
@@ -130,16 +133,14 @@ func (f *File) allNames(names [schema.NumFields]string) [schema.NumFields]string
 func (t *tableDecoder) followHeader(row [][]byte) error {
 	number := t.rows.number()
 	header := textsOf(row)
-	var err error
 	if !slices.Equal(header, t.header) {
-		err = t.useHeader(header)
-	}
-	if fault, ok := errors.AsType[*dataplane.InputError](err); ok {
-		fault.Row = number
-		fault.Text = "another header begins here: " + fault.Text
-	}
-	if err != nil {
-		return err
+		if err := t.useHeader(header); err != nil {
+			if fault, ok := errors.AsType[*dataplane.InputError](err); ok {
+				fault.Row = number
+				fault.Text = "another header begins here: " + fault.Text
+			}
+			return err
+		}
 	}
 	return t.w.addLeft(number, repeatedHeader)
 }

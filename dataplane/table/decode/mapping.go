@@ -53,6 +53,11 @@ type operand struct {
 	text string // set for fromConstant
 }
 
+// isSingleCell reports whether the operands are one column of the table, whose value needs no computation.
+func isSingleCell(operands []operand) bool {
+	return len(operands) == 1 && operands[0].kind == fromCell
+}
+
 // locator returns the index of the named column for a field. For skills, it may return several columns with the same
 // name.
 type locator func(field schema.Field, name string) ([]int, error)
@@ -63,17 +68,20 @@ func (f *File) bind(header []string, names [schema.NumFields]string, locate loca
 	wide := schema.IsWide(names)
 	partitions := f.partitionsOutside(header)
 	for _, field := range schema.NamedFields(names) {
-		e := expression{field: field, cell: -1, separator: separatorOf(field), listed: f.sequences && schema.IsListed(field) && !schema.IsBuiltIn(names[field])}
-		e.mayBeEmpty = field == schema.FieldCorrect && !f.Rules.Before(schema.CheckedRules)
-		if f.hasAlternatives(names[field], header) && !wide {
-			if err := m.bindAlternatives(f, e, names[field], partitions, locate); err != nil {
+		text := names[field]
+		e := f.newExpression(field, text)
+		if f.hasAlternatives(text, header) && !wide {
+			if err := m.bindAlternatives(f, e, text, partitions, locate); err != nil {
 				return nil, err
 			}
 			continue
 		}
-		for _, name := range splitExpression(names[field], header) {
+
+		countsTableRows := wide && isPerRow(field) && !f.Rules.Before(schema.CheckedRules)
+		listsQuestions := wide && field == schema.FieldCorrect // bindQuestions binds these columns
+		for _, name := range splitExpression(text, header) {
 			if o, ok := f.virtualOperand(name, partitions); ok {
-				if wide && o.kind == fromRowNumber && isPerRow(field) && !f.Rules.Before(schema.CheckedRules) {
+				if o.kind == fromRowNumber && countsTableRows {
 					o.kind = fromWideRow
 				}
 				e.operands = append(e.operands, o)
@@ -84,11 +92,11 @@ func (f *File) bind(header []string, names [schema.NumFields]string, locate loca
 				return nil, err
 			}
 			m.places[field] = append(m.places[field], columns...)
-			if !wide || field != schema.FieldCorrect { // in a wide table, the answer columns are the questions
+			if !listsQuestions {
 				m.addColumns(&e, columns)
 			}
 		}
-		if len(e.operands) == 1 && e.operands[0].kind == fromCell {
+		if isSingleCell(e.operands) {
 			e.cell = e.operands[0].cell
 		}
 		m.fields = append(m.fields, e)
@@ -97,6 +105,17 @@ func (f *File) bind(header []string, names [schema.NumFields]string, locate loca
 		return m, m.bindQuestions(f, header, names)
 	}
 	return m, nil
+}
+
+// newExpression returns the expression of a field, still without operands.
+func (f *File) newExpression(field schema.Field, text string) expression {
+	return expression{
+		field:      field,
+		cell:       -1,
+		separator:  separatorOf(field),
+		listed:     f.sequences && schema.IsListed(field) && !schema.IsBuiltIn(text),
+		mayBeEmpty: field == schema.FieldCorrect && !f.Rules.Before(schema.CheckedRules),
+	}
 }
 
 // isPerRow reports whether a field has the same value for all answers in a row of a wide table. In such a field, $row
@@ -119,7 +138,8 @@ func splitExpression(text string, header []string) []string {
 func (f *File) virtualOperand(name string, outside partitions) (o operand, ok bool) {
 	switch name {
 	case schema.ColumnFile:
-		stem, _, _ := strings.Cut(path.Base(strings.ReplaceAll(f.Name, `\`, "/")), ".")
+		base := path.Base(strings.ReplaceAll(f.Name, `\`, "/"))
+		stem, _, _ := strings.Cut(base, ".")
 		return operand{kind: fromConstant, text: stem}, true
 	case schema.ColumnRow:
 		return operand{kind: fromRowNumber}, true
@@ -150,9 +170,13 @@ func (m *mapping) addColumns(e *expression, columns []int) {
 // bindQuestions finds the questions of a wide table, and makes their score the value of FieldCorrect.
 func (m *mapping) bindQuestions(f *File, header []string, names [schema.NumFields]string) (err error) {
 	m.questions, err = f.questionsOf(header, names, m.places)
+	if m.questions == nil {
+		return err
+	}
+	scoreCell := len(m.columns) // the extra cell at the end of each batch row
 	for k := range m.fields {
-		if m.fields[k].field == schema.FieldCorrect && m.questions != nil {
-			m.fields[k] = expression{field: schema.FieldCorrect, cell: len(m.columns)}
+		if m.fields[k].field == schema.FieldCorrect {
+			m.fields[k] = expression{field: schema.FieldCorrect, cell: scoreCell}
 		}
 	}
 	return err
@@ -169,14 +193,17 @@ func (m *mapping) cellsPerRow() int {
 // ownNames removes $file, $row and partitions from the expressions. The remaining names must be in the file's header.
 func (f *File) ownNames(names [schema.NumFields]string) [schema.NumFields]string {
 	partitions := f.partitionsOutside(nil)
+	isOutsideTable := func(name string) bool {
+		isPartition := !schema.IsWideName(name) && detect.MatchColumn(name, partitions.names) >= 0
+		return schema.IsBuiltIn(name) || isPartition
+	}
 	for field, name := range names {
 		if schema.HasAlternatives(name) {
 			names[field] = requiredExpression(name)
 			continue
 		}
-		names[field] = strings.Join(slices.DeleteFunc(schema.OperandNames(name), func(name string) bool {
-			return schema.IsBuiltIn(name) || (!schema.IsWideName(name) && detect.MatchColumn(name, partitions.names) >= 0)
-		}), schema.JoinOperator)
+		operands := slices.DeleteFunc(schema.OperandNames(name), isOutsideTable)
+		names[field] = strings.Join(operands, schema.JoinOperator)
 	}
 	return names
 }

@@ -22,10 +22,13 @@ func separatorOf(f schema.Field) string {
 // batch. It runs on the decoding goroutine.
 func (m *mapping) apply(b *Batch) {
 	for k := range m.fields {
-		if e := &m.fields[k]; e.cell < 0 {
-			b.computed[e.field] = slices.Grow(b.computed[e.field][:0], b.N)[:b.N]
-			e.compute(b, b.computed[e.field])
+		e := &m.fields[k]
+		if e.cell >= 0 {
+			continue
 		}
+		out := slices.Grow(b.computed[e.field][:0], b.N)[:b.N]
+		b.computed[e.field] = out
+		e.compute(b, out)
 	}
 }
 
@@ -35,6 +38,7 @@ func (e *expression) compute(b *Batch, out []string) {
 		e.computeAlternatives(b, out)
 		return
 	}
+	joinsSkillNames := e.field == schema.FieldSkill && e.separator != schema.SkillsSeparator
 	values := make([]string, len(e.operands))
 	for row := range out {
 		for k := range e.operands {
@@ -45,7 +49,7 @@ func (e *expression) compute(b *Batch, out []string) {
 			out[row] = e.joinLists(values, ",", b.answersIn(row))
 		case len(values) == 1:
 			out[row] = values[0]
-		case e.field == schema.FieldSkill && e.separator != schema.SkillsSeparator && slices.ContainsFunc(values, isSkillList):
+		case joinsSkillNames && slices.ContainsFunc(values, isSkillList):
 			out[row] = e.joinLists(values, schema.SkillsSeparator, 1)
 		default:
 			out[row] = e.join(values)
@@ -55,6 +59,7 @@ func (e *expression) compute(b *Batch, out []string) {
 
 func isSkillList(text string) bool { return strings.Contains(text, schema.SkillsSeparator) }
 
+// value returns the operand's value in a row of a batch.
 func (o *operand) value(b *Batch, row int) string {
 	switch o.kind {
 	case fromCell:
@@ -92,7 +97,7 @@ func (e *expression) join(values []string) string {
 	if e.field == schema.FieldTime {
 		return timeparse.JoinTime(values)
 	}
-	if e.mayBeEmpty && slices.Max(values) == "" {
+	if e.mayBeEmpty && slices.Max(values) == "" { // all values are empty
 		return ""
 	}
 	return strings.Join(values, e.separator)

@@ -1,9 +1,9 @@
 package decode
 
 import (
-	"cmp"
 	"context"
 	"io"
+	"slices"
 	"strings"
 
 	"cohort/dataplane"
@@ -22,6 +22,7 @@ func (f *File) decodeParquet(s *sender, content io.ReaderAt, size int64) error {
 	}
 	checked := !f.Rules.Before(schema.CheckedRules)
 	p.Options = parquet.Options{Typed: !f.Rules.Before(schema.TimeRules), Binary: checked, Checksums: checked}
+
 	header := p.Columns()
 	if f.header != nil {
 		header = nameSkillList(p)
@@ -32,9 +33,12 @@ func (f *File) decodeParquet(s *sender, content io.ReaderAt, size int64) error {
 	if err := f.tellHeader(header); err != nil {
 		return err
 	}
-	if format := f.tableFormat(p); format != "" && !s.send(chunk{rows: &Batch{TableFormat: format}}) {
-		return s.ctx.Err()
+	if format := f.tableFormat(p); format != "" {
+		if err := s.sendBatch(&Batch{TableFormat: format}); err != nil {
+			return err
+		}
 	}
+
 	if schema.IsWide(s.names) {
 		return f.decodeTable(s, newParquetRows(p), func() string { return "Parquet" })
 	}
@@ -45,6 +49,11 @@ func (f *File) decodeParquet(s *sender, content io.ReaderAt, size int64) error {
 	if err != nil {
 		return err
 	}
+	return f.sendParquetBatches(s, p, m)
+}
+
+// sendParquetBatches reads the columns of a mapping, and sends them in batches.
+func (f *File) sendParquetBatches(s *sender, p *parquet.File, m *mapping) error {
 	var again schema.ColumnScan
 	if !f.Rules.Before(schema.ExportRules) { // before schema.ExportRules, numbers such as 20240331 only order the rows, so no rereading is needed
 		again = f.ColumnScanner(s.ctx, s.names)
@@ -52,7 +61,8 @@ func (f *File) decodeParquet(s *sender, content io.ReaderAt, size int64) error {
 	in := parquetReader{file: p, columns: m.columns}
 	first := int64(1)
 	for {
-		if more, err := in.advance(); !more {
+		more, err := in.advance()
+		if !more {
 			return err
 		}
 		b := s.batch()
@@ -60,7 +70,8 @@ func (f *File) decodeParquet(s *sender, content io.ReaderAt, size int64) error {
 		b.First = first
 		b.mapping = m
 		b.Again = again
-		if b.columns, b.N, err = in.read(b.columns, batchRows); err != nil {
+		b.columns, b.N, err = in.read(b.columns, batchRows)
+		if err != nil {
 			return err
 		}
 		first += int64(b.N)
@@ -79,7 +90,8 @@ func nameSkillList(p *parquet.File) []string {
 	if detect.GuessColumns(header).Skill != "" {
 		return header
 	}
-	if k := detect.MatchColumn(detect.GuessColumns(names).Skill, names); k >= 0 {
+	skillList := detect.GuessColumns(names).Skill
+	if k := detect.MatchColumn(skillList, names); k >= 0 {
 		header[k] = names[k]
 	}
 	return header
@@ -90,10 +102,11 @@ func (f *File) tableFormat(p *parquet.File) string {
 	if p.HasMetadata("iceberg.schema") {
 		return listing.Iceberg
 	}
-	if format := listing.FormatOfDataFile(f.Name); format != listing.Iceberg || p.HasFieldIDs() {
-		return format
+	format := listing.FormatOfDataFile(f.Name)
+	if format == listing.Iceberg && !p.HasFieldIDs() {
+		return "" // the name is a coincidence, because Iceberg writes field IDs
 	}
-	return ""
+	return format
 }
 
 // decodeSpooledParquet sends the rows of a temporary copy of the file. Columns are reread from the same copy.
@@ -115,27 +128,33 @@ func (f *File) parquetColumn(p *parquet.File, field schema.Field, name string) (
 	names := p.Columns()
 	k, err := f.findColumn(key, name, names)
 	if k < 0 && field == schema.FieldSkill {
-		if k := p.FindList(value.Name(name)); k >= 0 {
-			return k, nil
-		}
-		if k := detect.MatchColumn(name, p.Names()); k >= 0 && p.ListDepth(k) == 1 {
-			return k, nil
+		if list := findParquetList(p, name); list >= 0 {
+			return list, nil
 		}
 	}
-	if k < 0 {
-		for _, n := range names {
-			if strings.HasPrefix(n, name+".") {
-				return 0, &dataplane.InputError{File: f.Name, Column: name, Text: "is a nested value, but " + key + " needs a single value. The file has " + strings.Join(names, ", ")}
-			}
-		}
+	isInside := func(path string) bool { return strings.HasPrefix(path, name+".") }
+	if k < 0 && slices.ContainsFunc(names, isInside) {
+		text := "the column is a nested value, but " + key + " needs a single value. The file has " + strings.Join(names, ", ")
+		return 0, &dataplane.InputError{File: f.Name, Column: name, Text: text}
 	}
 	if err != nil {
 		return 0, err
 	}
 	if depth := p.ListDepth(k); depth > 1 || (depth == 1 && field != schema.FieldSkill) {
-		return 0, &dataplane.InputError{File: f.Name, Column: name, Text: "is a list, but " + key + " needs a single value"}
+		return 0, &dataplane.InputError{File: f.Name, Column: name, Text: "the column is a list, but " + key + " needs a single value"}
 	}
 	return k, nil
+}
+
+// findParquetList returns the index of the column with the elements of the named list, or −1.
+func findParquetList(p *parquet.File, name string) int {
+	if k := p.FindList(value.Name(name)); k >= 0 {
+		return k
+	}
+	if k := detect.MatchColumn(name, p.Names()); k >= 0 && p.ListDepth(k) == 1 {
+		return k
+	}
+	return -1
 }
 
 // parquetReader reads the selected columns from each row group in turn.
@@ -150,7 +169,8 @@ type parquetReader struct {
 // advance opens the next row group if the current one is used up, and reports whether there are more rows.
 func (r *parquetReader) advance() (more bool, err error) {
 	for r.left == 0 && r.opened < r.file.RowGroups() {
-		if r.group, err = r.file.RowGroup(r.opened, r.columns); err != nil {
+		r.group, err = r.file.RowGroup(r.opened, r.columns)
+		if err != nil {
 			return false, err
 		}
 		r.opened++
@@ -167,7 +187,8 @@ func (r *parquetReader) read(reuse [][]string, limit int) (columns [][]string, n
 	}
 	n = int(min(r.left, int64(limit)))
 	r.left -= int64(n)
-	return columns, n, r.group.Read(n, columns)
+	err = r.group.Read(n, columns)
+	return columns, n, err
 }
 
 // parquetRows presents a Parquet file as a header and rows, for the layout "wide".
@@ -192,20 +213,33 @@ func newParquetRows(p *parquet.File) *parquetRows {
 
 func (r *parquetRows) number() int64 { return r.row }
 
-func (r *parquetRows) next() (row [][]byte, err error) {
+// refill reads the next rows into r.columns. It returns io.EOF after the last row.
+func (r *parquetRows) refill() error {
 	const rowsAhead = 256 // small, because there may be thousands of columns
+	more, err := r.in.advance()
+	if err != nil {
+		return err
+	}
+	if !more {
+		return io.EOF
+	}
+	r.columns, r.n, err = r.in.read(r.columns, rowsAhead)
+	if err != nil {
+		return err
+	}
+	r.at = 0
+	return nil
+}
+
+func (r *parquetRows) next() ([][]byte, error) {
 	r.row++
 	if r.row == 0 {
-		return r.cells, nil
+		return r.cells, nil // the header
 	}
 	if r.at == r.n {
-		if more, err := r.in.advance(); !more {
-			return nil, cmp.Or(err, io.EOF)
-		}
-		if r.columns, r.n, err = r.in.read(r.columns, rowsAhead); err != nil {
+		if err := r.refill(); err != nil {
 			return nil, err
 		}
-		r.at = 0
 	}
 	for k, column := range r.columns {
 		r.cells[k] = r.cells[k][:0]

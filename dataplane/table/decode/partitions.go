@@ -64,25 +64,35 @@ func decodePercent(text string) string {
 // one of the file's own columns in column detection, because partitions are less precise. For example, date=2026-03-16
 // must not replace the timestamps in the file.
 func (f *File) withPartitions(header []string) []string {
-	all := slices.Clone(header)
-	own := guessNames(header)
+	columns := slices.Clone(header)
+	ownGuesses := guessNames(header)
 	for _, name := range f.partitionsOutside(header).names {
-		more := guessNames(append(slices.Clip(all), name))
-		if field := slices.Index(more[:], name); field < 0 || own[field] == "" {
-			all = append(all, name)
+		extended := append(slices.Clip(columns), name)
+		guesses := guessNames(extended)
+		field := slices.Index(guesses[:], name)
+		displacesColumn := field >= 0 && ownGuesses[field] != ""
+		if !displacesColumn {
+			columns = append(columns, name)
 		}
 	}
-	return all
+	return columns
 }
 
 // guessNames returns the columns guessed from a header, indexed by Field. Fields without a guess are empty.
 func guessNames(header []string) [schema.NumFields]string {
 	c := detect.GuessColumns(header)
-	if wide, _ := detect.GuessWide(header); len(detect.FindQuestions(header)) > 0 {
+	if len(detect.FindQuestions(header)) > 0 {
+		wide, _ := detect.GuessWide(header)
 		c.Student = wide.Student
 		if wide.Time != schema.ColumnRow {
 			c.Time = wide.Time
 		}
 	}
-	return [schema.NumFields]string{schema.FieldStudent: c.Student, schema.FieldItem: c.Item, schema.FieldSkill: c.Skill, schema.FieldCorrect: c.Correct.Column, schema.FieldTime: c.Time}
+	return [schema.NumFields]string{
+		schema.FieldStudent: c.Student,
+		schema.FieldItem:    c.Item,
+		schema.FieldSkill:   c.Skill,
+		schema.FieldCorrect: c.Correct.Column,
+		schema.FieldTime:    c.Time,
+	}
 }

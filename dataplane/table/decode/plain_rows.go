@@ -8,18 +8,24 @@ import (
 )
 
 // takePlainRows takes the rows of a text file as long as they are plain and buffered; see csv.PlainRows.
-func (t *tableDecoder) takePlainRows(from *csv.Reader) (err error) {
-	for rows := from.PeekPlain(batchRows); rows.Len() > 0; rows = from.PeekPlain(batchRows) {
-		for k, n := 0, 0; k < rows.Len(); k += n {
-			n = t.countOrdinary(&rows, k, t.w.room())
-			if n > 0 {
-				t.w.addPlain(&rows, k, n, from.Row()+1)
-				from.SkipPlain(n)
+func (t *tableDecoder) takePlainRows(in *csv.Reader) error {
+	for {
+		rows := in.PeekPlain(batchRows)
+		if rows.Len() == 0 {
+			return nil
+		}
+		for k := 0; k < rows.Len(); {
+			var err error
+			if n := t.countOrdinary(&rows, k, t.w.room()); n > 0 {
+				// Copy a run of ordinary rows into the batch at once.
+				t.w.addPlain(&rows, k, n, in.Row()+1)
+				in.SkipPlain(n)
+				k += n
 				err = t.w.end()
 			} else {
-				n = 1
 				t.fields = rows.AppendFields(t.fields[:0], k)
-				from.SkipPlain(n)
+				in.SkipPlain(1)
+				k++
 				err = t.takeRow(t.fields)
 			}
 			if err != nil {
@@ -27,7 +33,6 @@ func (t *tableDecoder) takePlainRows(from *csv.Reader) (err error) {
 			}
 		}
 	}
-	return nil
 }
 
 // countOrdinary counts the consecutive rows, up to a limit, that takeRow would only pass to addAnswer. An outcome of 0 or
@@ -35,13 +40,18 @@ func (t *tableDecoder) takePlainRows(from *csv.Reader) (err error) {
 func (t *tableDecoder) countOrdinary(rows *csv.PlainRows, from, limit int) int {
 	students := t.places[schema.FieldStudent]
 	outcomes := t.places[schema.FieldCorrect]
-	if rows.Width != t.width || len(students) != 1 || len(outcomes) != 1 || isBit(t.header[outcomes[0]]) || t.questions != nil || !t.students.seen {
+	if rows.Width != t.width || len(students) != 1 || len(outcomes) != 1 {
 		return 0
 	}
-	k := from
-	end := min(rows.Len(), from+limit)
 	student := students[0]
 	outcome := outcomes[0]
+	// A repeated header must not look like an answer, and isSummary must see the first student.
+	if t.questions != nil || isBit(t.header[outcome]) || !t.students.seen {
+		return 0
+	}
+
+	k := from
+	end := min(rows.Len(), from+limit)
 	for k < end && isBit(rows.Field(k, outcome)) && hasDigit(rows.Field(k, student)) {
 		k++
 	}
@@ -61,13 +71,13 @@ func (w *batchBuilder) room() int {
 
 // addPlain adds n rows, like begin and addCells. number is the number of the first of them.
 func (w *batchBuilder) addPlain(rows *csv.PlainRows, from, n int, number int64) {
-	b := w.begin(number)
+	b := w.begin(number) // counts the first row, so n−1 rows remain
 	numbers := slices.Grow(b.numbers, n)
 	for k := 1; k < n; k++ {
 		numbers = append(numbers, number+int64(k))
 	}
 	b.numbers = numbers
-	b.N = b.N + n - 1
-	w.next = w.next + int64(n-1)
+	b.N += n - 1
+	w.next += int64(n - 1)
 	w.arena, b.bounds = rows.AppendCells(w.arena, b.bounds, from, n, w.mapping.columns)
 }

@@ -42,7 +42,7 @@ func (t *tableDecoder) fitRagged(row [][]byte) [][]byte {
 	if len(row) > t.width {
 		return row[:t.width]
 	}
-	return append(slices.Clip(row), make([][]byte, t.width-len(row))...)
+	return append(slices.Clip(row), make([][]byte, t.width-len(row))...) // Clip protects the reader's buffer
 }
 
 // widthFault returns the fault of a row that has the wrong number of fields.

@@ -34,17 +34,19 @@ const chunksAhead = 4
 
 // decodeAhead runs decode in a goroutine, and calls take with each batch that decode sends.
 func decodeAhead(ctx context.Context, names [schema.NumFields]string, take func(*Batch) error, decode func(*sender) error) error {
-	within, cancel := context.WithCancel(ctx)
+	decodeCtx, cancel := context.WithCancel(ctx)
 	chunks := make(chan chunk, chunksAhead)
-	send := func(p chunk) bool {
+	send := func(c chunk) bool {
 		select {
-		case chunks <- p:
+		case chunks <- c:
 			return true
-		case <-within.Done():
+		case <-decodeCtx.Done():
 			return false
 		}
 	}
-	s := &sender{ctx: within, send: send, names: names, free: make(chan *Batch, chunksAhead+2)}
+	const maxBatches = chunksAhead + 2 // one more is being filled, and one is being mapped
+	s := &sender{ctx: decodeCtx, send: send, names: names, free: make(chan *Batch, maxBatches)}
+
 	go func() {
 		defer close(chunks)
 		if err := decode(s); err != nil {
@@ -56,6 +58,7 @@ func decodeAhead(ctx context.Context, names [schema.NumFields]string, take func(
 		for range chunks { // wait until the goroutine has ended
 		}
 	}()
+
 	for next := range chunks {
 		if next.err != nil {
 			return next.err
@@ -83,7 +86,12 @@ type sender struct {
 // sendRows applies the mapping to a batch of cells, and sends it.
 func (s *sender) sendRows(b *Batch) error {
 	b.mapping.apply(b)
-	if !s.send(chunk{rows: b}) {
+	return s.sendBatch(b)
+}
+
+// sendBatch sends a batch. It returns the context's error if the receiver has stopped.
+func (s *sender) sendBatch(b *Batch) error {
+	if sent := s.send(chunk{rows: b}); !sent {
 		return s.ctx.Err()
 	}
 	return nil
@@ -91,10 +99,10 @@ func (s *sender) sendRows(b *Batch) error {
 
 // sendForm sends a description of how a file was read. It does nothing if form is empty.
 func (s *sender) sendForm(form string) error {
-	if form != "" && !s.send(chunk{rows: &Batch{Form: form}}) {
-		return s.ctx.Err()
+	if form == "" {
+		return nil
 	}
-	return nil
+	return s.sendBatch(&Batch{Form: form})
 }
 
 // leftOut describes skipped sheets or files, as in "without the sheet A, B". It returns "" if names is empty.
@@ -198,7 +206,8 @@ func (b *Batch) Values(k int, v *schema.Values) {
 	all := b.all
 	bounds := b.bounds[k*b.width:]
 	for n := range fields {
-		switch e := &fields[n]; {
+		e := &fields[n]
+		switch {
 		case e.cell < 0:
 			v[e.field] = b.computed[e.field][k]
 		case b.width == 0:
@@ -225,9 +234,12 @@ func (b *Batch) AppendColumn(to []string, f schema.Field) []string {
 	all := b.all
 	bounds := b.bounds
 	width := b.width
-	to = slices.Grow(to, b.N)[:len(to)+b.N]
-	for k, at := len(to)-b.N, cell; k < len(to); k, at = k+1, at+width {
+	start := len(to)
+	to = slices.Grow(to, b.N)[:start+b.N]
+	at := cell // index in bounds of this column's cell in the current row
+	for k := start; k < len(to); k++ {
 		to[k] = all[bounds[at]:bounds[at+1]]
+		at += width
 	}
 	return to
 }
@@ -343,6 +355,8 @@ func (w *batchBuilder) flush() error {
 	b := w.b
 	b.all = string(w.arena)
 	w.b = nil
+
+	// Classify all cells at once, so that the mapper can skip its checks of single values.
 	cells := w.arena
 	digits := literal.HasOnlyDigits(w.arena)
 	if digits || literal.IsPrintable(b.all) {

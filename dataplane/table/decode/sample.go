@@ -7,14 +7,14 @@ import (
 	"cohort/dataplane/table/schema"
 )
 
-// Sample returns the values of the named columns in the first valid rows of a file, up to a limit. all lists the mapped
+// Sample returns the values of the named columns in the first valid rows of a file, up to a limit. mapped lists the mapped
 // columns, which identify the header and the logs of a directory. Sample ignores errors, because reading the log reports them.
-func (f *File) Sample(ctx context.Context, all, names [schema.NumFields]string, limit int) (rows []schema.Values) {
+func (f *File) Sample(ctx context.Context, mapped, names [schema.NumFields]string, limit int) (rows []schema.Values) {
 	file := *f
-	file.names = all
+	file.names = mapped
 	fields := schema.NamedFields(names)
 	examined := 0
-	_ = decodeAhead(ctx, names, func(b *Batch) error {
+	collect := func(b *Batch) error {
 		for k := 0; k < b.N && examined < limit; k++ {
 			examined++
 			if b.Faults[k] != nil || b.Left[k] != "" {
@@ -34,7 +34,8 @@ func (f *File) Sample(ctx context.Context, all, names [schema.NumFields]string, 
 			return ErrEnough
 		}
 		return nil
-	}, file.decode)
+	}
+	_ = decodeAhead(ctx, names, collect, file.decode)
 	return rows
 }
 

@@ -85,7 +85,12 @@ type sheetRank [4]int
 
 // rankSheet ranks a sheet whose header has been found. It consumes the rows.
 func (f *File) rankSheet(rows *sheetRows, names [schema.NumFields]string) (rank sheetRank) {
-	const named, wide, words, length = 0, 1, 2, 3
+	const ( // the elements of a rank, the most important first
+		named  = iota // number of wanted columns in the header
+		wide          // 1 if the header has question columns
+		words         // see detect.CountFieldWords
+		length        // number of rows
+	)
 	const maxRows = 10_000
 	header := rows.header()
 	wanted := schema.OperandNames(names[:]...)
@@ -125,7 +130,7 @@ func (f *File) closestSheet(c *spooled, names [schema.NumFields]string) (closest
 	defer book.Close() //nolint:errcheck // read only
 	var best sheetRank
 	for err == nil {
-		rows := &sheetRows{sheet: book, ignoreMerges: f.Rules.Before(schema.ExportRules)}
+		rows := f.newSheetRows(book)
 		if err := rows.findHeader(f.headerScorer(names)); err != nil {
 			return 0, nil, err
 		}

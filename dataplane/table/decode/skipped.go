@@ -33,19 +33,25 @@ func CountSkipped(files []listing.Skip) []lake.SkippedFiles {
 		count.Files++
 		counts[key] = count
 	}
-	all := slices.SortedFunc(maps.Values(counts), func(a, b lake.SkippedFiles) int {
+	// The causes sort in descending order, so that listing.Ending, which is empty, comes last.
+	sorted := slices.SortedFunc(maps.Values(counts), func(a, b lake.SkippedFiles) int {
 		return cmp.Or(strings.Compare(b.Cause, a.Cause), cmp.Compare(b.Files, a.Files), strings.Compare(a.Ending, b.Ending))
 	})
-	first := slices.IndexFunc(all, func(s lake.SkippedFiles) bool { return s.Cause == "" })
-	if first < 0 || len(all)-first <= maxEndings {
-		return all
+	return mergeRareEndings(sorted)
+}
+
+// mergeRareEndings limits the sorted counts to maxEndings file extensions. The last count then covers all rarer extensions.
+func mergeRareEndings(counts []lake.SkippedFiles) []lake.SkippedFiles {
+	first := slices.IndexFunc(counts, func(s lake.SkippedFiles) bool { return s.Cause == string(listing.Ending) })
+	if first < 0 || len(counts)-first <= maxEndings {
+		return counts
 	}
 	last := first + maxEndings - 1
-	all[last].Ending = lake.OtherEndings
-	for _, more := range all[last+1:] {
-		all[last].Files += more.Files
+	counts[last].Ending = lake.OtherEndings
+	for _, rare := range counts[last+1:] {
+		counts[last].Files += rare.Files
 	}
-	return all[:last+1]
+	return counts[:last+1]
 }
 
 // NoFilesError returns the error for a directory without any file to read. It lists the skipped files after the text.

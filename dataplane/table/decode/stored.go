@@ -29,17 +29,17 @@ const maxArchiveDepth = 2
 
 // decodeZip sends the rows of an Excel workbook, or of the files in an archive.
 func (f *File) decodeZip(s *sender, c *spooled) error {
-	all, err := zip.NewReader(c, c.size)
+	archive, err := zip.NewReader(c, c.size)
 	if err != nil {
 		return f.fault("the archive is corrupt (%v)", err)
 	}
-	if _, err := all.Open("[Content_Types].xml"); err == nil {
+	if _, err := archive.Open("[Content_Types].xml"); err == nil { // every workbook has this entry
 		return f.decodeExcel(s, c)
 	}
 	if f.depth == maxArchiveDepth {
 		return f.fault("the archives are nested too deeply: unpack the outer archive first")
 	}
-	return f.decodeArchive(s, all)
+	return f.decodeArchive(s, archive)
 }
 
 // spooled is a temporary copy of a file that supports random access. It is encrypted, because it contains student data.
@@ -58,60 +58,80 @@ func copyToTemp(in io.Reader) (*spooled, error) {
 
 // decodeArchive sends the rows of the logs in a zip archive. Each entry is a separate file whose name is the value of
 // $file.
-func (f *File) decodeArchive(s *sender, all *zip.Reader) error {
+func (f *File) decodeArchive(s *sender, archive *zip.Reader) error {
 	entries := map[string]*zip.File{}
-	selected, err := f.selectEntries(s.ctx, all, entries)
+	selected, err := f.selectEntries(s.ctx, archive, entries)
 	if err != nil {
 		return err
 	}
 	if len(selected.Data) == 0 && f.member == nil {
 		return NoFilesError(f.Name, "the archive contains no files to read", selected.Skipped)
 	}
-	archive := *f
-	archive.directory = &Directory{}
+
+	dir := &Directory{}
 	for _, skip := range selected.Skipped {
-		archive.directory.Skipped = append(archive.directory.Skipped, listing.Skip{Name: f.Name + "/" + skip.Name, Cause: skip.Cause})
+		dir.Skipped = append(dir.Skipped, listing.Skip{Name: f.Name + "/" + skip.Name, Cause: skip.Cause})
 	}
 	for _, name := range selected.Data {
-		archive.directory.Files = append(archive.directory.Files, f.entry(entries[name]))
+		dir.Files = append(dir.Files, f.entry(entries[name]))
 	}
-	return archive.decodeDirectory(s)
+	file := *f
+	file.directory = dir
+	return file.decodeDirectory(s)
 }
 
 // selectEntries selects the files to read from an archive. It also adds every entry to entries, keyed by its name in
 // the selection.
-func (f *File) selectEntries(ctx context.Context, all *zip.Reader, entries map[string]*zip.File) (selected listing.Selection, err error) {
-	names := make([]string, len(all.File))
-	for k, z := range all.File {
-		names[k] = strings.TrimLeft(strings.TrimPrefix(strings.ReplaceAll(z.Name, `\`, "/"), "./"), "/")
+func (f *File) selectEntries(ctx context.Context, archive *zip.Reader, entries map[string]*zip.File) (listing.Selection, error) {
+	if f.Rules.Before(schema.ExportRules) {
+		return selectEntriesByEarlierRules(archive, entries), nil
+	}
+	names := make([]string, len(archive.File))
+	for k, z := range archive.File {
+		name := strings.ReplaceAll(z.Name, `\`, "/")
+		name = strings.TrimPrefix(name, "./")
+		names[k] = strings.TrimLeft(name, "/")
 	}
 	root := listing.ArchiveRoot(names)
-	l := listing.Listing{Root: path.Join(f.Name, root), Rules: f.Rules, Open: func(name string) (io.ReadCloser, error) { return f.entry(entries[name]).Open(ctx) }}
-	var omitted []listing.Skip
-	for k, z := range all.File {
-		name := strings.TrimPrefix(names[k], root)
-		if f.Rules.Before(schema.ExportRules) {
-			name = z.Name
-		}
-		for entries[name] != nil { // an archive may contain duplicate names
-			name += " "
-		}
-		entries[name] = z
+	l := listing.Listing{
+		Root:  path.Join(f.Name, root),
+		Rules: f.Rules,
+		Open:  func(name string) (io.ReadCloser, error) { return f.entry(entries[name]).Open(ctx) },
+	}
+
+	var omitted []listing.Skip // see OmittedEntry
+	for k, z := range archive.File {
+		name := addEntry(entries, strings.TrimPrefix(names[k], root), z)
 		l.Entries = append(l.Entries, listing.Entry{Name: name, Size: z.FileInfo().Size()})
 		if cause, ok := strings.CutPrefix(z.Comment, omittedComment); ok && listing.Cause(cause).IsByName() {
 			omitted = append(omitted, listing.Skip{Name: name, Cause: listing.Cause(cause)})
 		}
-		if f.Rules.Before(schema.ExportRules) && z.UncompressedSize64 > 0 && listing.IsLogByEarlierRules(z.Name) {
+	}
+	selected, err := l.Select()
+	selected.Skipped = append(selected.Skipped, omitted...)
+	return selected, err
+}
+
+// selectEntriesByEarlierRules is selectEntries for the rules before schema.ExportRules.
+func selectEntriesByEarlierRules(archive *zip.Reader, entries map[string]*zip.File) (selected listing.Selection) {
+	for _, z := range archive.File {
+		name := addEntry(entries, z.Name, z)
+		if z.UncompressedSize64 > 0 && listing.IsLogByEarlierRules(z.Name) {
 			selected.Data = append(selected.Data, name)
 		}
 	}
-	if f.Rules.Before(schema.ExportRules) {
-		slices.Sort(selected.Data)
-		return selected, nil
+	slices.Sort(selected.Data)
+	return selected
+}
+
+// addEntry adds a file to entries, and returns its key. An archive may contain duplicate names, so the key is the name
+// followed by as many spaces as make it unique.
+func addEntry(entries map[string]*zip.File, name string, z *zip.File) string {
+	for entries[name] != nil {
+		name += " "
 	}
-	selected, err = l.Select()
-	selected.Skipped = append(selected.Skipped, omitted...)
-	return selected, err
+	entries[name] = z
+	return name
 }
 
 // omittedComment is the prefix of the zip comment on entries created by OmittedEntry.
@@ -148,6 +168,7 @@ func (r entryReader) Read(p []byte) (int, error) {
 	return n, r.file.zipError(err)
 }
 
+// zipError converts the errors of archive/zip into errors for the user. It returns other errors unchanged.
 func (f *File) zipError(err error) error {
 	switch {
 	case errors.Is(err, zip.ErrAlgorithm):

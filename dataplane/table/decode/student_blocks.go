@@ -27,7 +27,7 @@ func (f *File) decodeBlocks(s *sender, text *bufio.Reader) (found bool, err erro
 	if err != nil && !errors.Is(err, io.EOF) {
 		return true, f.textError(1, err)
 	}
-	if err == nil {
+	if err == nil { // the file continues, so drop the incomplete last line
 		sample = sample[:bytes.LastIndexByte(sample, '\n')+1]
 	}
 	layout := detect.Blocks(sample)
@@ -36,7 +36,8 @@ func (f *File) decodeBlocks(s *sender, text *bufio.Reader) (found bool, err erro
 	}
 	rows := &blockRows{BlockLayout: layout, file: f, in: detect.NewLineReader(text, layout.Separator), content: sha256.New()}
 	rows.content.Write(layout.Digest)
-	return true, f.decodeTable(s, rows, func() string { return fmt.Sprintf("text with %d lines for each student", layout.Lines) })
+	describe := func() string { return fmt.Sprintf("text with %d lines for each student", layout.Lines) }
+	return true, f.decodeTable(s, rows, describe)
 }
 
 // blockRows presents the blocks of a text as a table with a header and one row for each answer.
@@ -68,7 +69,8 @@ func (r *blockRows) next() ([][]byte, error) {
 		return toBytes(r.header()), nil
 	}
 	for {
-		if len(r.block) == 0 || r.at == len(r.block[r.AnswerLine].Values) {
+		blockIsDone := len(r.block) == 0 || r.at == len(r.block[r.AnswerLine].Values)
+		if blockIsDone {
 			if err := r.readBlock(); err != nil {
 				return nil, err
 			}
@@ -125,15 +127,18 @@ func (r *blockRows) readBlock() error {
 		line, err := r.in.Next()
 		switch {
 		case errors.Is(err, io.EOF) && len(r.block) > 0:
-			return r.file.fault("the file ends inside the student that begins at line %d: each student needs %d lines", r.block[0].Number, r.Lines)
+			return r.file.fault("the file ends in the middle of a student's block, which begins at line %d: each student needs %d lines",
+				r.block[0].Number, r.Lines)
 		case errors.Is(err, bufio.ErrTooLong):
 			return r.file.fault("line %d is longer than %d bytes: convert the file to one row for each answer", r.in.Number+1, detect.MaxBlockLine)
 		case err != nil:
 			return err
 		}
-		if count, _ := r.countOf(line); len(r.block) > 0 || count != 0 { // skip a student with no answers: the block has only its first line, because blank lines are dropped
-			r.block = append(r.block, line)
+		count, _ := r.countOf(line)
+		if len(r.block) == 0 && count == 0 {
+			continue // a student with no answers has only this line, because blank lines are dropped
 		}
+		r.block = append(r.block, line)
 	}
 	if err := r.checkBlock(); err != nil {
 		return err
@@ -162,17 +167,22 @@ func (r *blockRows) countOf(head detect.ValueLine) (count int, ok bool) {
 // the stated count, which may be a student ID.
 func (r *blockRows) checkBlock() error {
 	head := r.block[0]
-	source := r.block[0]
+	source := head // the line that determines the count
 	count, ok := r.countOf(head)
 	if !ok {
-		return r.file.fault("line %d should begin a student, but differs from the first line of the file: each student needs %d lines", head.Number, r.Lines)
+		return r.file.fault("line %d should begin a student's block, but its format differs from the first line of the file: "+
+			"each student needs %d lines", head.Number, r.Lines)
 	}
 	if count < 0 {
 		source = r.block[r.AnswerLine]
 		count = len(source.Values)
 	}
 	for k, line := range r.block {
-		if k > 0 && len(line.Values) != count && (k == r.AnswerLine || !detect.IsAbsent(line.Values)) {
+		if k == 0 || len(line.Values) == count {
+			continue
+		}
+		isPlaceholder := k != r.AnswerLine && detect.IsAbsent(line.Values)
+		if !isPlaceholder {
 			return r.file.fault("line %d has %d values, which differs from the number of answers in line %d: each of a student's %d lines "+
 				"except the first needs one value for each answer", line.Number, len(line.Values), source.Number, r.Lines)
 		}

@@ -60,14 +60,15 @@ func hasDigit(id []byte) bool {
 // such as "Average", or it is empty and another cell is such a label. A label that could also be a person's name, such
 // as "Media", counts only if the earlier student IDs do not look like names, or if the row lacks required values.
 func (t *tableDecoder) isSummary(row [][]byte) bool {
-	at := t.places[schema.FieldStudent]
-	if len(at) != 1 {
+	columns := t.places[schema.FieldStudent]
+	if len(columns) != 1 {
 		return false
 	}
-	if t.students.seen && startsWithDigit(row[at[0]]) {
+	student := row[columns[0]]
+	if t.students.seen && startsWithDigit(student) { // fast path for numeric IDs
 		return false
 	}
-	student := bytes.TrimSpace(row[at[0]])
+	student = bytes.TrimSpace(student)
 	if len(student) == 0 {
 		return slices.ContainsFunc(row, func(cell []byte) bool { return classifyCell(cell) != noSummary })
 	}
@@ -75,7 +76,8 @@ func (t *tableDecoder) isSummary(row [][]byte) bool {
 	case surelySummary:
 		return true
 	case maybeStudent:
-		return (t.students.seen && !t.students.words) || t.lacksValue(row)
+		idsAreNotNames := t.students.seen && !t.students.words
+		return idsAreNotNames || t.lacksValue(row)
 	case noSummary:
 	}
 	if !t.students.words {
@@ -96,12 +98,11 @@ func classifyCell(cell []byte) summaryWord {
 
 // lacksValue reports whether a row has an empty item, skill, time or response cell.
 func (t *tableDecoder) lacksValue(row [][]byte) bool {
+	isEmpty := func(column int) bool { return len(bytes.TrimSpace(row[column])) == 0 }
 	for _, f := range []schema.Field{schema.FieldItem, schema.FieldSkill, schema.FieldTime} {
-		for _, at := range t.places[f] {
-			if len(bytes.TrimSpace(row[at])) == 0 {
-				return true
-			}
+		if slices.ContainsFunc(t.places[f], isEmpty) {
+			return true
 		}
 	}
-	return slices.ContainsFunc(t.questions, func(q detect.Question) bool { return q.Response > 0 && len(bytes.TrimSpace(row[q.Response])) == 0 })
+	return slices.ContainsFunc(t.questions, func(q detect.Question) bool { return q.Response > 0 && isEmpty(q.Response) })
 }

@@ -20,9 +20,10 @@ const sampleBytes = 256 << 10
 // decodeText sends the rows of a text file, which is JSON, student blocks or delimited text.
 func (f *File) decodeText(s *sender, in *bufio.Reader) error {
 	decoded, encoding := f.toUTF8(in)
-	file := *f
+	file := *f // a copy, because the guess belongs to this read only
 	file.guess = &encodingGuess{encoding: encoding}
 	f = &file
+
 	text := s.textBuffer(decoded)
 	f.skipJSONComments(text)
 	if !f.Rules.Before(schema.FormRules) && startsJSON(text) {
@@ -34,6 +35,11 @@ func (f *File) decodeText(s *sender, in *bufio.Reader) error {
 	if found, err := f.decodeBlocks(s, text); found {
 		return err
 	}
+	return f.decodeDelimited(s, text)
+}
+
+// decodeDelimited sends the rows of delimited text, such as CSV.
+func (f *File) decodeDelimited(s *sender, text *bufio.Reader) error {
 	sample, err := text.Peek(sampleBytes)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return f.textError(1, err)
@@ -41,26 +47,34 @@ func (f *File) decodeText(s *sender, in *bufio.Reader) error {
 	if len(strings.TrimSpace(string(sample))) == 0 {
 		return f.fault("the file is empty")
 	}
-	found := csv.Found{Dialect: csv.Standard()}
-	if !f.Rules.Before(schema.FormRules) {
-		own := f.ownNames(s.names)
-		score := f.headerScorer(s.names)
-		named := !detect.ArePositions(own)
-		found = csv.Recognise(sample, err != nil, func(row []string) int {
-			named = named || detect.HasNames(row, own)
-			return score(row)
-		})
-		if !named || f.lentHeader != nil {
-			found.Header = 0 // the file has no header, so every row is data
-		}
-	}
+	isWholeFile := err != nil
+	found := f.detectDialect(sample, isWholeFile, s.names)
+
 	rows := textRows{csv.NewReader(text, found.Dialect, dataplane.MaxLine)}
-	for range found.Header {
+	for range found.Header { // skip the rows above the header
 		if _, err := rows.next(); err != nil && !isRowError(err) {
 			return f.textError(rows.number(), err)
 		}
 	}
-	return f.decodeTable(s, rows, func() string { return describeText(found, encoding()) })
+	return f.decodeTable(s, rows, func() string { return describeText(found, f.guess.encoding()) })
+}
+
+// detectDialect returns the dialect of delimited text and the position of its header.
+func (f *File) detectDialect(sample []byte, isWholeFile bool, names [schema.NumFields]string) csv.Found {
+	if f.Rules.Before(schema.FormRules) {
+		return csv.Found{Dialect: csv.Standard()}
+	}
+	own := f.ownNames(names)
+	score := f.headerScorer(names)
+	hasHeader := !detect.ArePositions(own) // numbers are positions, unless some row has them as column names
+	found := csv.Recognise(sample, isWholeFile, func(row []string) int {
+		hasHeader = hasHeader || detect.HasNames(row, own)
+		return score(row)
+	})
+	if !hasHeader || f.lentHeader != nil {
+		found.Header = 0 // every row is data
+	}
+	return found
 }
 
 // tableRows iterates over the rows of a table, starting with the header.
@@ -125,11 +139,14 @@ func (f *File) decodeTable(s *sender, rows tableRows, describe func() string) er
 	if err := f.tellHeader(header); err != nil {
 		return err
 	}
+
 	t := &tableDecoder{file: f, rows: rows, w: newBatchBuilder(s, f)}
 	t.w.semicolons = isText && text.Separator == ';'
 	if err := t.useHeader(header); err != nil {
 		return err
 	}
+
+	// Without a header of its own, the table's first row is data.
 	if f.lacksHeader(header, s.names) {
 		if err := t.addRow(first); err != nil {
 			return err
@@ -163,8 +180,8 @@ func (t *tableDecoder) takeRemainingRows(describe func() string) error {
 		case isRowError(err):
 			err = t.w.addFault(rows.number(), &schema.Fault{Text: rowErrorText(err)})
 		default:
-			if flushed := t.w.flush(); flushed != nil {
-				return flushed
+			if flushErr := t.w.flush(); flushErr != nil { // send the rows before the error first
+				return flushErr
 			}
 			err = f.textError(rows.number(), err)
 		}
@@ -187,14 +204,15 @@ type tableDecoder struct {
 	fields   [][]byte // buffer of takePlainRows
 }
 
+// addRow adds a row as an answer, or as a fault if it has the wrong number of fields.
 func (t *tableDecoder) addRow(row [][]byte) error {
 	if !t.file.Rules.Before(schema.FormRules) {
 		row = t.fit(row)
+		if isBlank(row) {
+			return nil
+		}
 	}
-	switch {
-	case !t.file.Rules.Before(schema.FormRules) && isBlank(row):
-		return nil
-	case len(row) != t.width:
+	if len(row) != t.width {
 		return t.w.addFault(t.rows.number(), t.widthFault())
 	}
 	return t.addAnswer(row)

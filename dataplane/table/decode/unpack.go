@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/klauspost/compress/zstd"
@@ -45,24 +46,27 @@ const (
 // unpack returns a reader for the decompressed content of in. Uncompressed input is returned unchanged.
 func unpack(in *bufio.Reader) (*bufio.Reader, error) {
 	for range maxLayers {
-		found := false
-		for _, p := range compressions() {
-			found = startsWith(in, p.magic)
-			if !found {
-				continue
-			}
-			r, err := p.open(in)
-			if err != nil {
-				return nil, packError(err)
-			}
-			in = bufio.NewReaderSize(&unpacked{r}, readAhead)
+		format, isCompressed := detectCompression(in)
+		if !isCompressed {
 			break
 		}
-		if !found {
-			break
+		r, err := format.open(in)
+		if err != nil {
+			return nil, packError(err)
 		}
+		in = bufio.NewReaderSize(&unpacked{r}, readAhead)
 	}
 	return in, nil
+}
+
+// detectCompression recognises a compression format by its magic number. It does not consume any input.
+func detectCompression(in *bufio.Reader) (format compression, ok bool) {
+	for _, format := range compressions() {
+		if startsWith(in, format.magic) {
+			return format, true
+		}
+	}
+	return compression{}, false
 }
 
 // unpacked is a reader that wraps decompression errors in errPacked.
@@ -87,14 +91,10 @@ func packError(err error) error {
 }
 
 func isZstdError(err error) bool {
-	for _, known := range []error{
+	corruptions := []error{
 		zstd.ErrMagicMismatch, zstd.ErrReservedBlockType, zstd.ErrCompressedSizeTooBig, zstd.ErrBlockTooSmall, zstd.ErrWindowSizeExceeded,
 		zstd.ErrWindowSizeTooSmall, zstd.ErrDecoderSizeExceeded, zstd.ErrUnknownDictionary, zstd.ErrFrameSizeExceeded, zstd.ErrFrameSizeMismatch,
 		zstd.ErrCRCMismatch, zstd.ErrUnexpectedBlockSize,
-	} {
-		if errors.Is(err, known) {
-			return true
-		}
 	}
-	return false
+	return slices.ContainsFunc(corruptions, func(known error) bool { return errors.Is(err, known) })
 }

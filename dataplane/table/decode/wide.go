@@ -14,13 +14,19 @@ import (
 
 // checkRowIsAnswer returns an error if the table seems to have one column per question, but the job maps just one of
 // those columns as the answer.
-func (f *File) checkRowIsAnswer(header []string, names [schema.NumFields]string, at [schema.NumFields][]int) error {
-	if f.Rules.Before(schema.FormRules) || schema.IsWide(names) || len(at[schema.FieldCorrect]) != 1 || !strings.ContainsAny(header[at[schema.FieldCorrect][0]], "0123456789[-") {
+func (f *File) checkRowIsAnswer(header []string, names [schema.NumFields]string, places [schema.NumFields][]int) error {
+	if f.Rules.Before(schema.FormRules) || schema.IsWide(names) || len(places[schema.FieldCorrect]) != 1 {
+		return nil
+	}
+	column := places[schema.FieldCorrect][0]
+	mayBeQuestion := strings.ContainsAny(header[column], "0123456789[-") // avoids the slow FindQuestions for most logs
+	if !mayBeQuestion {
 		return nil
 	}
 	for _, q := range detect.FindQuestions(header) {
-		if q.Score == at[schema.FieldCorrect][0] && !q.PointsInName { // a log may have several scores for each answer
-			return &dataplane.InputError{File: f.Name, Column: names[schema.FieldCorrect], Text: "is only one of several questions: " + detect.WideHint(header)}
+		if q.Score == column && !q.PointsInName { // a log may have several scores for each answer
+			text := "the column is only one of several questions: " + detect.WideHint(header)
+			return &dataplane.InputError{File: f.Name, Column: names[schema.FieldCorrect], Text: text}
 		}
 	}
 	return nil
@@ -28,29 +34,38 @@ func (f *File) checkRowIsAnswer(header []string, names [schema.NumFields]string,
 
 // questionsOf returns the questions of a wide table. They are the columns that columns.correct lists or, for $score,
 // the columns whose names look like questions.
-func (f *File) questionsOf(header []string, names [schema.NumFields]string, at [schema.NumFields][]int) (all []detect.Question, err error) {
+func (f *File) questionsOf(header []string, names [schema.NumFields]string, places [schema.NumFields][]int) (questions []detect.Question, err error) {
 	if names[schema.FieldCorrect] != settings.ScoreColumn {
-		for _, k := range at[schema.FieldCorrect] {
-			q := detect.ListedQuestion(header, k)
-			if f.RawPoints || f.Rules.Before(schema.IdentityRules) {
-				q.IgnoreNamedPoints()
-			}
-			all = append(all, q)
-		}
-		return all, nil
+		return f.listedQuestions(header, places[schema.FieldCorrect]), nil
 	}
-	all = detect.FindQuestions(header)
-	if len(all) == 0 || (all[0].PointsInName && f.Rules.Before(schema.IdentityRules)) {
-		err = &dataplane.InputError{File: f.Name, Text: "no column name looks like a question score, such as Q1: list the score columns, as in data.columns.correct: A + B + C. The file has " + strings.Join(header, ", ")}
+
+	questions = detect.FindQuestions(header)
+	if len(questions) == 0 || (questions[0].PointsInName && f.Rules.Before(schema.IdentityRules)) {
+		text := "no column name looks like a question score, such as Q1: list the score columns, as in data.columns.correct: A + B + C. " +
+			"The file has " + strings.Join(header, ", ")
+		err = &dataplane.InputError{File: f.Name, Text: text}
 	}
-	for k := range all {
-		all[k].NoPoints = all[k].NoPoints && !f.Rules.Before(schema.ExportRules)
-		all[k].Penalties = !f.Rules.Before(schema.IdentityRules)
+	for k := range questions {
+		q := &questions[k]
+		q.NoPoints = q.NoPoints && !f.Rules.Before(schema.ExportRules)
+		q.Penalties = !f.Rules.Before(schema.IdentityRules)
 		if f.RawPoints {
-			all[k].IgnoreNamedPoints()
+			q.IgnoreNamedPoints()
 		}
 	}
-	return all, err
+	return questions, err
+}
+
+// listedQuestions returns a question for each of the given columns.
+func (f *File) listedQuestions(header []string, columns []int) (questions []detect.Question) {
+	for _, column := range columns {
+		q := detect.ListedQuestion(header, column)
+		if f.RawPoints || f.Rules.Before(schema.IdentityRules) {
+			q.IgnoreNamedPoints()
+		}
+		questions = append(questions, q)
+	}
+	return questions
 }
 
 // wideCell locates an answer in a wide table.
@@ -71,10 +86,10 @@ func (t *tableDecoder) addAnswers(number int64, row [][]byte) error {
 			continue
 		}
 		b := t.w.begin(number)
-		for len(b.questions) < b.N-1 {
+		for len(b.questions) < b.N-1 { // skipped rows have no question yet
 			b.questions = append(b.questions, wideCell{})
 		}
-		b.questions = append(b.questions, wideCell{q.Name, t.wideRows})
+		b.questions = append(b.questions, wideCell{name: q.Name, row: t.wideRows})
 		t.w.addCells(row)
 		t.w.addText([]byte(share))
 		if err := t.w.end(); err != nil {

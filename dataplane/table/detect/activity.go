@@ -22,15 +22,19 @@ func xapiColumns(header []string) (c settings.Columns, ok bool) {
 	if student < 0 || !slices.Contains(header, "verb.id") || !slices.Contains(header, "object.id") {
 		return c, false
 	}
-	c = settings.Columns{
-		Student: header[student], Item: "object.id", Skill: cmp.Or(skillExtension(header), "object.id"),
-		Time: firstColumn(header, []string{"timestamp", "stored"}), ID: firstColumn(header, []string{"id"}),
+
+	result := firstColumn(header, []string{"result.success", "result.score.scaled"})
+	if result == "" {
+		result = joinColumns(header, "result.score.raw", "result.score.max")
 	}
-	c.Correct = settings.Correct{Column: firstColumn(header, []string{"result.success", "result.score.scaled"}), Drop: []string{""}}
-	if c.Correct.Column == "" {
-		c.Correct.Column = joinColumns(header, "result.score.raw", "result.score.max")
-	}
-	return c, true
+	return settings.Columns{
+		Student: header[student],
+		Item:    "object.id",
+		Skill:   cmp.Or(skillExtension(header), "object.id"),
+		Correct: settings.Correct{Column: result, Drop: []string{""}},
+		Time:    firstColumn(header, []string{"timestamp", "stored"}),
+		ID:      firstColumn(header, []string{"id"}),
+	}, true
 }
 
 // IsCaliper reports whether the keys are those of a Caliper event.
@@ -44,11 +48,15 @@ func IsCaliper(header []string) bool {
 func caliperColumns(header []string) (c settings.Columns, ok bool) {
 	entity := func(name string) string { return firstColumn(header, []string{name + ".id", name}) }
 	c = settings.Columns{
-		Student: entity("object.assignee"), Item: entity("object.assignable"), Time: "eventTime", ID: firstColumn(header, []string{"id"}),
+		Student: entity("object.assignee"),
+		Item:    entity("object.assignable"),
+		Time:    "eventTime",
+		ID:      firstColumn(header, []string{"id"}),
 		Correct: settings.Correct{Column: joinColumns(header, "generated.scoreGiven", "generated.maxScore"), Drop: []string{""}},
 	}
 	c.Skill = cmp.Or(skillExtension(header), c.Item)
-	return c, slices.Contains(header, "eventTime") && slices.Contains(header, "action") && (c.Student != "" || IsCaliper(header))
+	isEvent := slices.Contains(header, "eventTime") && slices.Contains(header, "action")
+	return c, isEvent && (c.Student != "" || IsCaliper(header))
 }
 
 // joinColumns returns the expression that joins the columns, or "" if the header lacks one of them.
@@ -63,7 +71,11 @@ func joinColumns(header []string, names ...string) string {
 func skillExtension(header []string) string {
 	for _, name := range FieldNames()[schema.FieldSkill] {
 		for _, key := range header {
-			if strings.Contains(key, "extensions.") && LooseName(key[strings.LastIndexAny(key, "./#:")+1:]) == LooseName(name) && !isObject(key, header) {
+			if !strings.Contains(key, "extensions.") {
+				continue
+			}
+			lastPart := key[strings.LastIndexAny(key, "./#:")+1:]
+			if LooseName(lastPart) == LooseName(name) && !isObject(key, header) {
 				return key
 			}
 		}

@@ -32,14 +32,18 @@ func NormalSite(site string) string {
 // IsUngradedActivity reports whether the keys are those of an xAPI statement or a Caliper event without a grade.
 func IsUngradedActivity(keys []string) bool {
 	isActivity := IsCaliper(keys) || (slices.Contains(keys, "verb.id") && slices.Contains(keys, "actor"))
-	return isActivity && !slices.ContainsFunc(keys, func(key string) bool {
+	isGrade := func(key string) bool {
 		return key == "result.success" || key == "result.score" || key == "generated.scoreGiven"
-	})
+	}
+	return isActivity && !slices.ContainsFunc(keys, isGrade)
 }
 
 // hasAlternative reports whether an expression has alternatives, and a row has all columns of one of them.
 func hasAlternative(row []string, expression string) bool {
-	return schema.HasAlternatives(expression) && slices.ContainsFunc(schema.Alternatives(expression), func(alternative string) bool {
+	if !schema.HasAlternatives(expression) {
+		return false
+	}
+	return slices.ContainsFunc(schema.Alternatives(expression), func(alternative string) bool {
 		return HasNames(row, [schema.NumFields]string{alternative})
 	})
 }
@@ -71,17 +75,18 @@ func NewActivitySurvey(header []string) *ActivitySurvey {
 	if !isXAPI {
 		s.guess, s.isCaliper = caliperColumns(header)
 	}
-	if isXAPI {
+	switch {
+	case isXAPI:
 		s.results = []string{"result.success", "result.score.scaled", "result.score.raw + result.score.max"}
 		s.keys = slices.Concat([]string{"verb.id", "object.id", "id", "timestamp", "stored", accountSite}, agentIdentifiers())
-	} else if s.isCaliper {
+	case s.isCaliper:
 		s.results = []string{"generated.scoreGiven + generated.maxScore"}
 		s.keys = []string{
 			"action", "eventTime", "id", "object.id", "object.count", "object.endedAtTime", "object.startedAtTime",
 			"object.assignee.id", "object.assignee", "object.assignable.id", "object.assignable", "object.assignable.type",
 		}
 		s.kindField = len(s.keys) - 1
-	} else {
+	default:
 		return nil
 	}
 	s.keys = append(s.keys, schema.OperandNames(s.results...)...)
@@ -103,6 +108,7 @@ func (s *ActivitySurvey) Names() (names [schema.NumFields]string) {
 	return names
 }
 
+// keysOf returns the set of keys that an expression uses.
 func (s *ActivitySurvey) keysOf(expression string) (set keySet) {
 	for _, name := range schema.OperandNames(expression) {
 		set |= 1 << slices.Index(s.keys, name)
@@ -115,22 +121,26 @@ func (s *ActivitySurvey) Add(v *schema.Values) {
 	var shape keySet
 	site := ""
 	for k, key := range s.keys {
-		if !value.Missing(v[k]) {
-			shape |= 1 << k
+		if value.Missing(v[k]) {
+			continue
 		}
-		if key == accountSite && shape&(1<<k) != 0 {
+		shape |= 1 << k
+		if key == accountSite {
 			site = v[k]
 		}
 	}
-	if !slices.ContainsFunc(s.graded, func(result keySet) bool { return shape&result == result }) {
+	hasResult := slices.ContainsFunc(s.graded, func(result keySet) bool { return shape&result == result })
+	if !hasResult {
 		return
 	}
+
 	s.shapes[shape] = true
-	if kind := v[s.kindField]; len(s.kinds) < 2 && !s.kinds[kind] && !value.Missing(kind) {
+	kind := v[s.kindField]
+	if len(s.kinds) < 2 && !s.kinds[kind] && !value.Missing(kind) {
 		s.kinds[strings.Clone(kind)] = true
 	}
 	switch {
-	case site == "", site == s.firstSite, s.manySites:
+	case site == "", site == s.firstSite, s.manySites: // nothing new
 	case s.firstSite == "":
 		s.firstSite = strings.Clone(site)
 	default:
@@ -146,13 +156,15 @@ func (s *ActivitySurvey) Refine(c *settings.Columns) {
 	if len(s.shapes) == 0 {
 		return
 	}
-	best := s.statementColumns
+	var found settings.Columns
 	if s.isCaliper {
-		best = s.gradeColumns
+		found = s.gradeColumns()
+	} else {
+		found = s.statementColumns()
 	}
+
 	guess := s.guess
-	found := best()
-	if c.Skill == guess.Skill && guess.Skill == guess.Item {
+	if c.Skill == guess.Skill && guess.Skill == guess.Item { // each item is its own skill
 		c.Skill = found.Item
 	}
 	replace := func(column *string, guessed, better string) {
@@ -175,26 +187,33 @@ func (s *ActivitySurvey) statementColumns() settings.Columns {
 	// The guessed identifier comes first, so that an actor with several identifiers keeps its ID.
 	identifiers := append([]string{s.guess.Student}, agentIdentifiers()...)
 	if s.manySites {
-		identifiers = slices.Insert(identifiers, slices.Index(identifiers, accountName), accountSite+schema.JoinOperator+accountName)
+		const siteAndName = accountSite + schema.JoinOperator + accountName
+		identifiers = slices.Insert(identifiers, slices.Index(identifiers, accountName), siteAndName)
 	}
 	return settings.Columns{
-		Student: s.cover(identifiers...), Item: "object.id", Correct: settings.Correct{Column: s.cover(s.results...)},
-		Time: s.cover("timestamp", "stored"), ID: s.cover("id"),
+		Student: s.cover(identifiers...),
+		Item:    "object.id",
+		Correct: settings.Correct{Column: s.cover(s.results...)},
+		Time:    s.cover("timestamp", "stored"),
+		ID:      s.cover("id"),
 	}
 }
 
 // gradeColumns returns the columns of Caliper GradeEvents. The answer is the attempt, and each event is a revision of its grade.
 func (s *ActivitySurvey) gradeColumns() settings.Columns {
 	c := settings.Columns{
-		Student: s.cover("object.assignee.id", "object.assignee"), Item: s.cover("object.assignable.id", "object.assignable"),
-		Correct: settings.Correct{Column: s.cover(s.results...)}, Time: s.cover("object.endedAtTime", "object.startedAtTime", "eventTime"),
-		ID: s.cover("object.id", "id"),
+		Student: s.cover("object.assignee.id", "object.assignee"),
+		Item:    s.cover("object.assignable.id", "object.assignable"),
+		Correct: settings.Correct{Column: s.cover(s.results...)},
+		Time:    s.cover("object.endedAtTime", "object.startedAtTime", "eventTime"),
+		ID:      s.cover("object.id", "id"),
 	}
 	if strings.HasPrefix(c.ID, "object.id") {
 		c.Updated = "eventTime"
 	}
 	// A platform may give all attempts at an item the same ID, and number them.
-	if numbered := "object.id + object.count"; s.cover(numbered, "object.id", "id") == numbered {
+	const numbered = "object.id + object.count"
+	if s.cover(numbered, "object.id", "id") == numbered {
 		c.ID = numbered
 	}
 	return c

@@ -18,16 +18,20 @@ import (
 // otherwise. Only KC columns may be repeated.
 func RepeatedColumns(name string, header []string) []int {
 	first := MatchColumn(name, header)
-	if first < 0 || !strings.HasPrefix(value.Name(header[first]), "KC") || CountColumns(header[first], header) < 2 {
+	if first < 0 {
 		return nil
 	}
-	var all []int
+	name = value.Name(header[first])
+	if !strings.HasPrefix(name, "KC") || CountColumns(header[first], header) < 2 {
+		return nil
+	}
+	var columns []int
 	for k := range header {
-		if value.Name(header[k]) == value.Name(header[first]) {
-			all = append(all, k)
+		if value.Name(header[k]) == name {
+			columns = append(columns, k)
 		}
 	}
-	return all
+	return columns
 }
 
 // skillModelColumn matches KC (Default), the KDD Cup's KC(Default), and KC..Default. as R writes it.

@@ -50,7 +50,8 @@ func GuessOtherColumns(header []string, set func(*settings.Columns)) settings.Co
 	c := guessByNames(header)
 	set(&c)
 	required := []string{c.Student, c.Skill, c.Correct.Column, c.Time}
-	if !slices.ContainsFunc(required, func(name string) bool { return name == "" || isObject(name, header) }) {
+	isIncomplete := slices.ContainsFunc(required, func(name string) bool { return name == "" || isObject(name, header) })
+	if !isIncomplete {
 		return c
 	}
 	for _, format := range []func([]string) (settings.Columns, bool){stepColumns, xapiColumns, caliperColumns} {
@@ -68,6 +69,7 @@ func isObject(key string, header []string) bool {
 	return slices.ContainsFunc(header, func(name string) bool { return strings.HasPrefix(name, key) })
 }
 
+// guessByNames gives each field the column with the most reliable of its FieldNames. It uses no column twice.
 func guessByNames(header []string) settings.Columns {
 	if known := settings.DefaultColumns(); HasNames(header, schema.NamesOf(known)) {
 		return known
@@ -75,6 +77,7 @@ func guessByNames(header []string) settings.Columns {
 	if c, ok := transactionColumns(header); ok {
 		return c
 	}
+
 	var found [schema.NumFields]string
 	present := map[string]bool{} // spares most calls of MatchColumn, which is slow
 	for _, name := range header {
@@ -85,16 +88,23 @@ func guessByNames(header []string) settings.Columns {
 			if !present[LooseName(name)] {
 				continue
 			}
-			if k := MatchColumn(name, header); k >= 0 && !slices.Contains(found[:], jsonrow.UnwrapTyped(header[k], header)) {
-				found[f] = jsonrow.UnwrapTyped(header[k], header)
+			k := MatchColumn(name, header)
+			if k < 0 {
+				continue
+			}
+			column := jsonrow.UnwrapTyped(header[k], header)
+			if !slices.Contains(found[:], column) {
+				found[f] = column
 				break
 			}
 		}
 	}
-	found[schema.FieldTime] = joinClock(found[schema.FieldTime], header)
 	return settings.Columns{
-		Student: found[schema.FieldStudent], Item: found[schema.FieldItem], Skill: found[schema.FieldSkill],
-		Correct: settings.Correct{Column: found[schema.FieldCorrect]}, Time: found[schema.FieldTime],
+		Student: found[schema.FieldStudent],
+		Item:    found[schema.FieldItem],
+		Skill:   found[schema.FieldSkill],
+		Correct: settings.Correct{Column: found[schema.FieldCorrect]},
+		Time:    joinClock(found[schema.FieldTime], header),
 	}
 }
 
@@ -104,7 +114,7 @@ func WithMaximum(column string, header []string) string {
 	maximum := firstColumn(header, []string{
 		"max_score", "maximum score", "score_max", "max_points", "maximum points", "points possible", "possible points", "max_mark", "max_grade", "out of",
 	})
-	holdsPoints := slices.ContainsFunc([]string{"score", "points", "mark", "grade"}, func(word string) bool { return strings.Contains(LooseName(column), word) })
+	holdsPoints := containsAny(LooseName(column), "score", "points", "mark", "grade")
 	if maximum == "" || !holdsPoints || MatchColumn(column, header) < 0 {
 		return column
 	}
@@ -113,15 +123,16 @@ func WithMaximum(column string, header []string) string {
 
 // joinClock returns an expression such as "date + time" if the guessed time column is one of two columns that hold the
 // date and the time of day. Otherwise it returns the guessed column unchanged.
-func joinClock(found string, header []string) string {
-	for _, names := range [][2]string{{"date", "time"}, {"date", "hour"}, {"Datum", "Uhrzeit"}, {"Datum", "Zeit"}, {"date", "heure"}, {"fecha", "hora"}} {
-		day := MatchColumn(names[0], header)
-		clock := MatchColumn(names[1], header)
-		if day >= 0 && clock >= 0 && (found == header[day] || found == header[clock]) {
-			return header[day] + " + " + header[clock]
+func joinClock(guessed string, header []string) string {
+	pairs := [][2]string{{"date", "time"}, {"date", "hour"}, {"Datum", "Uhrzeit"}, {"Datum", "Zeit"}, {"date", "heure"}, {"fecha", "hora"}}
+	for _, pair := range pairs {
+		day := MatchColumn(pair[0], header)
+		clock := MatchColumn(pair[1], header)
+		if day >= 0 && clock >= 0 && (guessed == header[day] || guessed == header[clock]) {
+			return header[day] + schema.JoinOperator + header[clock]
 		}
 	}
-	return found
+	return guessed
 }
 
 // GuessHeader scores how likely a row is to be the header when no column names are given.
@@ -133,7 +144,7 @@ func GuessHeader(row []string) int {
 	score := len(row)
 	for _, name := range []string{c.Student, c.Item, c.Skill, c.Correct.Column, c.Time} {
 		if name != "" {
-			score += 1 << 20
+			score += ColumnScore
 		}
 	}
 	return score

@@ -11,17 +11,25 @@ import (
 // table.
 func GuessWide(header []string) (c settings.Columns, ok bool) {
 	c = settings.WideColumns()
-	c.Student = firstColumn(header, append(FieldNames()[schema.FieldStudent],
-		"Email address", "Email", "E-Mail-Adresse", "E-Mail", "Adresse de courriel", "Dirección de correo", "id", "name", "full name"))
-	if at := firstColumn(header, append(FieldNames()[schema.FieldTime],
-		"submitted", "Started on", "Started", "Begonnen am", "Begonnen", "Commencé le", "Comenzado el")); at != "" {
-		c.Time = at
+	studentNames := append(FieldNames()[schema.FieldStudent],
+		"Email address", "Email", "E-Mail-Adresse", "E-Mail", "Adresse de courriel", "Dirección de correo", "id", "name", "full name")
+	c.Student = firstColumn(header, studentNames)
+
+	timeNames := append(FieldNames()[schema.FieldTime],
+		"submitted", "Started on", "Started", "Begonnen am", "Begonnen", "Commencé le", "Comenzado el")
+	if column := firstColumn(header, timeNames); column != "" {
+		c.Time = column
 	}
 	questions := FindQuestions(header)
 	if c.Time == schema.ColumnRow && len(questions) > 0 && questions[0].PointsInName {
 		c.Time = cmp.Or(firstColumn(header, []string{"Submission Time"}), c.Time) // Gradescope
 	}
-	return c, c.Student != "" && GuessColumns(header).Correct.Column == "" && len(questions) > 0
+
+	if c.Student == "" || len(questions) == 0 {
+		return c, false
+	}
+	hasAnswerColumn := GuessColumns(header).Correct.Column != "" // then each row is one answer
+	return c, !hasAnswerColumn
 }
 
 // firstColumn tries the names in order, and returns the first matching column of the header, or "". A column that

@@ -33,7 +33,7 @@ func (r *LineReader) Next() (ValueLine, error) {
 	for r.scanner.Scan() && r.scanner.Err() == nil { // after a read error, the scanner still returns the partial line
 		r.Number++
 		if values := splitValues(r.scanner.Text(), r.separator); len(values) > 0 {
-			return ValueLine{r.Number, values}, nil
+			return ValueLine{Number: r.Number, Values: values}, nil
 		}
 	}
 	if err := r.scanner.Err(); err != nil {

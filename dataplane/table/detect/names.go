@@ -16,16 +16,19 @@ import (
 
 // ArePositions reports whether all columns are named by numbers.
 func ArePositions(names [schema.NumFields]string) bool {
-	found := false
+	hasColumn := false
 	for _, name := range names {
+		if name == "" {
+			continue
+		}
 		for part := range strings.SplitSeq(name, schema.JoinOperator) {
-			if _, err := strconv.Atoi(part); err != nil && name != "" {
+			if _, err := strconv.Atoi(part); err != nil {
 				return false
 			}
-			found = found || name != ""
 		}
+		hasColumn = true
 	}
-	return found
+	return hasColumn
 }
 
 // HasNames reports whether a row contains every column name that the mapping uses.
@@ -35,7 +38,11 @@ func HasNames(row []string, names [schema.NumFields]string) bool {
 			continue
 		}
 		for part := range strings.SplitSeq(name, schema.JoinOperator) {
-			if part != "" && !schema.IsVirtual(part) && MatchColumn(name, row) < 0 && MatchColumn(part, row) < 0 {
+			if part == "" || schema.IsVirtual(part) {
+				continue
+			}
+			// The whole expression may also be the name of one column.
+			if MatchColumn(name, row) < 0 && MatchColumn(part, row) < 0 {
 				return false
 			}
 		}
@@ -49,11 +56,13 @@ const ColumnScore = 1 << 20
 // ScoreHeader scores how likely a row is to be the header. The number of mapped columns in the row counts first, and
 // the number of fields breaks ties.
 func ScoreHeader(row []string, names [schema.NumFields]string) int {
-	score := 0
-	if ArePositions(names) && !HasNames(row, names) {
-		return min(len(row), ColumnScore-1)
+	score := min(len(row), ColumnScore-1)
+	hasAllNames := HasNames(row, names)
+	if ArePositions(names) && !hasAllNames {
+		return score
 	}
-	if HasNames(row, names) && !schema.IsWide(names) {
+	isWide := schema.IsWide(names)
+	if hasAllNames && !isWide {
 		return math.MaxInt // prefer this row even if a later header has more columns
 	}
 	for _, name := range schema.OperandNames(names[:]...) {
@@ -61,10 +70,10 @@ func ScoreHeader(row []string, names [schema.NumFields]string) int {
 			score += ColumnScore
 		}
 	}
-	if schema.IsWide(names) && len(FindQuestions(row)) > 0 {
+	if isWide && len(FindQuestions(row)) > 0 {
 		score += ColumnScore
 	}
-	return score + min(len(row), ColumnScore-1)
+	return score
 }
 
 // addressOrDate matches a cell that begins with an email address or a date.
@@ -91,9 +100,22 @@ func AreNames(row []string) bool {
 		if strings.ContainsFunc(cell, unicode.IsDigit) {
 			withDigits++
 		}
-		hasValue = hasValue || (k > 0 && value.Missing(cell)) || strings.Contains(cell, "@") || strings.IndexFunc(LooseName(cell), unicode.IsDigit) == 0
+		isEmpty := k > 0 && value.Missing(cell)
+		startsWithDigit := strings.IndexFunc(LooseName(cell), unicode.IsDigit) == 0
+		if isEmpty || startsWithDigit || strings.Contains(cell, "@") {
+			hasValue = true
+		}
 	}
-	return usual >= 2 || (!hasValue && (usual > 0 || withDigits == 0 || (!hasOutcome && 2*withDigits < len(row))))
+
+	switch {
+	case usual >= 2:
+		return true
+	case hasValue:
+		return false
+	case usual == 1, withDigits == 0:
+		return true
+	}
+	return !hasOutcome && 2*withDigits < len(row)
 }
 
 // isUsualName reports whether a text is one of FieldNames.
@@ -110,17 +132,18 @@ func isUsualName(text string) bool {
 // MatchColumn returns the index of the column with the given name, or −1. If there is no exact match, it accepts a
 // single column that differs only in letter case, spaces or punctuation. For example, R turns "Anon Student Id" into
 // Anon.Student.Id.
-func MatchColumn(name string, all []string) int {
+func MatchColumn(name string, header []string) int {
 	name = value.Name(name)
-	for k := range all {
-		if value.Name(all[k]) == name {
+	for k, column := range header {
+		if value.Name(column) == name {
 			return k
 		}
 	}
+
 	found := -1
 	loose := LooseName(name)
-	for k := range all {
-		if loose == "" || LooseName(all[k]) != loose {
+	for k, column := range header {
+		if loose == "" || LooseName(column) != loose {
 			continue
 		}
 		if found >= 0 {
@@ -132,10 +155,10 @@ func MatchColumn(name string, all []string) int {
 }
 
 // CountColumns returns how many columns have the given name.
-func CountColumns(name string, all []string) int {
+func CountColumns(name string, header []string) int {
 	n := 0
-	for _, a := range all {
-		if value.Name(a) == value.Name(name) {
+	for _, column := range header {
+		if value.Name(column) == value.Name(name) {
 			n++
 		}
 	}
@@ -152,14 +175,16 @@ func LooseName(name string) string {
 	}, value.Name(name))
 }
 
-// NoColumn returns the error for a missing column. all lists the columns that the file has.
-func NoColumn(file, field, name string, all []string) error {
-	text := fmt.Sprintf("no such column, for %s", field)
-	if near := schema.NearestName(name, all); near != "" {
+// NoColumn returns the error for a missing column. key is the job file key that names the column, and header lists the
+// columns that the file has.
+func NoColumn(file, key, name string, header []string) error {
+	text := fmt.Sprintf("no such column, for %s", key)
+	if near := schema.NearestName(name, header); near != "" {
 		text += fmt.Sprintf("; did you mean %q?", near)
 	}
-	if hint := WideHint(all); hint != "" {
+	if hint := WideHint(header); hint != "" {
 		text += "; " + hint
 	}
-	return &dataplane.InputError{File: file, Column: name, Text: schema.EndSentence(text) + schema.OptionalHint(field) + " The file has " + strings.Join(all, ", ")}
+	text = schema.EndSentence(text) + schema.OptionalHint(key) + " The file has " + strings.Join(header, ", ")
+	return &dataplane.InputError{File: file, Column: name, Text: text}
 }

@@ -31,22 +31,22 @@ func cutPoints(column string) (name string, maximum float64, ok bool) {
 }
 
 // findWithPoints finds the questions whose column names end in their maximum points.
-func findWithPoints(names []string) (all []Question) {
+func findWithPoints(names []string) (questions []Question) {
 	totals := []string{"total", "totalscore", "totalpoints", "totalmarks", "score", "sum", "grade", "finalgrade", "finalscore", "overall", "summe", "gesamt"}
 	count := map[string]int{}
 	for k, column := range names {
 		name, maximum, ok := cutPoints(column)
 		if ok && !slices.Contains(totals, LooseName(name)) {
-			all = append(all, Question{Name: name, Score: k, maxPoints: maximum, NoPoints: maximum == 0, PointsInName: true})
+			questions = append(questions, Question{Name: name, Score: k, maxPoints: maximum, NoPoints: maximum == 0, PointsInName: true})
 			count[name]++
 		}
 	}
-	for k := range all {
-		if count[all[k].Name] > 1 {
-			all[k].Name = names[all[k].Score] // only the points distinguish these questions
+	for k := range questions {
+		if count[questions[k].Name] > 1 {
+			questions[k].Name = names[questions[k].Score] // only the points distinguish these questions
 		}
 	}
-	return atLeastTwo(all)
+	return atLeastTwo(questions)
 }
 
 // ListedQuestion returns the question in column k of a header, with the maximum points that the column's name states.

@@ -46,7 +46,8 @@ func FindQuestions(header []string) []Question {
 	for k, name := range header {
 		names[k] = value.Name(name)
 	}
-	for _, find := range []func([]string) []Question{findCanvas, findMoodle, findForms, findScored, findCompared, findNumbered, findWithPoints} {
+	finders := []func([]string) []Question{findCanvas, findMoodle, findForms, findScored, findCompared, findNumbered, findWithPoints}
+	for _, find := range finders {
 		if found := find(names); len(found) > 0 {
 			return found
 		}
@@ -54,79 +55,85 @@ func FindQuestions(header []string) []Question {
 	return nil
 }
 
-func findCanvas(names []string) (all []Question) {
+// findCanvas finds pairs of a response column and a score column, as Canvas exports them.
+func findCanvas(names []string) (questions []Question) {
 	for k := range len(names) - 1 {
 		id := canvasQuestion.FindStringSubmatch(names[k])
 		if maxPoints, ok := ParsePoints(names[k+1]); ok && id != nil {
-			all = append(all, Question{Name: id[1], Score: k + 1, Response: k, maxPoints: maxPoints, NoPoints: maxPoints == 0})
+			questions = append(questions, Question{Name: id[1], Score: k + 1, Response: k, maxPoints: maxPoints, NoPoints: maxPoints == 0})
 		}
 	}
-	return all
+	return questions
 }
 
-func findMoodle(names []string) (all []Question) {
+// findMoodle finds the score columns of Moodle's grade report.
+func findMoodle(names []string) (questions []Question) {
 	for k, name := range names {
 		if parts := moodleQuestion.FindStringSubmatch(name); parts != nil {
 			maxPoints, _ := ParsePoints(parts[2]) // the pattern guarantees a number
-			all = append(all, Question{Name: parts[1], Score: k, maxPoints: maxPoints, NoPoints: maxPoints == 0})
+			questions = append(questions, Question{Name: parts[1], Score: k, maxPoints: maxPoints, NoPoints: maxPoints == 0})
 		}
 	}
-	return atLeastTwo(all)
+	return atLeastTwo(questions)
 }
 
-func findForms(names []string) (all []Question) {
+// findForms finds the score columns of Google Forms and Microsoft Forms.
+func findForms(names []string) (questions []Question) {
 	for k, name := range names {
 		if parts := formsQuestion.FindStringSubmatch(name); parts != nil {
-			all = append(all, Question{Name: parts[1] + parts[2], Score: k})
+			questions = append(questions, Question{Name: parts[1] + parts[2], Score: k}) // only one of the groups matches
 		}
 	}
-	return all
+	return questions
 }
 
-func findScored(names []string) (all []Question) {
+// findScored finds columns such as "Q1 score", and their response columns if there are any.
+func findScored(names []string) (questions []Question) {
 	responses := columnsBy(responseColumn, names)
 	for k, name := range names {
 		if parts := scoredQuestion.FindStringSubmatch(name); parts != nil {
-			all = append(all, Question{Name: parts[1], Score: k, Response: responses[parts[1]]})
+			questions = append(questions, Question{Name: parts[1], Score: k, Response: responses[parts[1]]})
 		}
 	}
-	return atLeastTwo(all)
+	return atLeastTwo(questions)
 }
 
-func findCompared(names []string) (all []Question) {
+// findCompared finds pairs of a response column and an answer key column, as in Moodle's response report.
+func findCompared(names []string) (questions []Question) {
 	given := columnsBy(givenAnswer, names)
 	for k, name := range names {
 		if parts := rightAnswer.FindStringSubmatch(name); parts != nil && given[parts[1]] > 0 {
-			all = append(all, Question{Name: "Question " + parts[1], Response: given[parts[1]], solution: k})
+			questions = append(questions, Question{Name: "Question " + parts[1], Response: given[parts[1]], solution: k})
 		}
 	}
-	return all
+	return questions
 }
 
 // columnsBy returns the indexes of the columns that match pattern, keyed by the pattern's first group.
 func columnsBy(pattern *regexp.Regexp, names []string) map[string]int {
-	all := map[string]int{}
+	columns := map[string]int{}
 	for k, name := range names {
 		if parts := pattern.FindStringSubmatch(name); parts != nil {
-			all[parts[1]] = k
+			columns[parts[1]] = k
 		}
 	}
-	return all
+	return columns
 }
 
-func findNumbered(names []string) (all []Question) {
+// findNumbered finds score columns that are named only by a question number, such as "Q1".
+func findNumbered(names []string) (questions []Question) {
 	for k, name := range names {
 		if numberedQuestion.MatchString(name) {
-			all = append(all, Question{Name: name, Score: k})
+			questions = append(questions, Question{Name: name, Score: k})
 		}
 	}
-	return atLeastTwo(all)
+	return atLeastTwo(questions)
 }
 
 // atLeastTwo returns nil if there is only one question, because a single match may be an ordinary column.
-func atLeastTwo(all []Question) []Question {
-	if len(all) == 1 {
+func atLeastTwo(questions []Question) []Question {
+	if len(questions) == 1 {
 		return nil
 	}
-	return all
+	return questions
 }

@@ -13,6 +13,7 @@ func (q *Question) ShareOf(row [][]byte) (share string, answered bool) {
 	if q.solution == 0 {
 		return q.Share(string(row[q.Score]))
 	}
+	// There is no score column, so the response is compared with the answer key.
 	given := value.ID(string(row[q.Response]))
 	right := value.ID(string(row[q.solution]))
 	if strings.EqualFold(given, right) {
@@ -27,19 +28,22 @@ func (q *Question) Share(text string) (share string, answered bool) {
 	if text == "" || text == "-" {
 		return "", false
 	}
-	points, maxPoints, ok := CutScore(text)
-	switch {
-	case !ok && q.NoPoints:
-		return "0 / 0", true // the mapper skips and counts this score, as it does in tables with one row per answer
-	case !ok:
+	points, maxPoints, hasMaximum := CutScore(text)
+	if !hasMaximum {
+		if q.NoPoints {
+			return "0 / 0", true // the mapper skips and counts this score, as it does in tables with one row per answer
+		}
 		points = text
 		maxPoints = q.maxPoints
 	}
-	if v, ok := ParsePoints(points); ok && maxPoints > 0 {
-		return strconv.FormatFloat(v/maxPoints, 'f', -1, 64), true
+
+	if earned, ok := ParsePoints(points); ok && maxPoints > 0 {
+		return strconv.FormatFloat(earned/maxPoints, 'f', -1, 64), true
 	}
-	if v, ok := ParsePenalty(points); ok && q.Penalties && maxPoints > 1 && v <= maxPoints {
-		return strings.TrimSpace(points) + " / " + strconv.FormatFloat(maxPoints, 'f', -1, 64), true // the maximum shows that −1 is not padding
+	penalty, isPenalty := ParsePenalty(points)
+	if isPenalty && q.Penalties && maxPoints > 1 && penalty <= maxPoints {
+		maximum := strconv.FormatFloat(maxPoints, 'f', -1, 64)
+		return strings.TrimSpace(points) + " / " + maximum, true // the maximum shows that −1 is not padding
 	}
 	return text, true
 }
@@ -54,11 +58,11 @@ func ParsePenalty(text string) (float64, bool) {
 
 // CutScore splits a score such as "1.00 / 2", which Google Forms writes, into the points and their maximum.
 func CutScore(text string) (points string, maximum float64, ok bool) {
-	points, of, found := strings.Cut(text, "/")
+	points, outOf, found := strings.Cut(text, "/")
 	if !found {
 		return "", 0, false
 	}
-	maximum, ok = ParsePoints(of)
+	maximum, ok = ParsePoints(outOf)
 	return points, maximum, ok
 }
 

@@ -66,16 +66,8 @@ func StartsWithBlockHead(text *bufio.Reader) bool {
 // Blocks returns the layout of a text from its first complete lines, or nil if the text does not consist of blocks. It
 // tolerates invalid blocks, so that reading can report them by line.
 func Blocks(sample []byte) *BlockLayout {
-	const sampleLines = 240
 	layout := &BlockLayout{Separator: listSeparatorOf(sample)}
-	var lines []ValueLine
-	for in := NewLineReader(bytes.NewReader(sample), layout.Separator); len(lines) < sampleLines; {
-		line, err := in.Next()
-		if err != nil {
-			break
-		}
-		lines = append(lines, line)
-	}
+	lines := firstLines(sample, layout.Separator)
 	var blocks [][]ValueLine
 	best := 0
 	for _, shape := range blockShapes() {
@@ -88,10 +80,10 @@ func Blocks(sample []byte) *BlockLayout {
 	if best == 0 {
 		return nil
 	}
+
 	layout.interpretHeads(blocks)
-	twoColumns := !slices.ContainsFunc(lines, func(l ValueLine) bool { return len(l.Values) != maxHeadWidth })
-	if twoColumns && (layout.CountField < 0 || len(blocks)*layout.Lines != len(lines) || !layout.isCount(blocks, layout.CountField)) {
-		return nil // probably a table with two columns, because the first lines of the blocks do not hold matching answer counts
+	if layout.isTwoColumnTable(lines, blocks) {
+		return nil
 	}
 	layout.Timed = layout.TimeLine > 0 && !value.Missing(blocks[0][layout.TimeLine].Values[0])
 	digest := sha256.New()
@@ -100,17 +92,47 @@ func Blocks(sample []byte) *BlockLayout {
 	return layout
 }
 
+// firstLines returns the first lines of a sample that have a value.
+func firstLines(sample []byte, separator string) (lines []ValueLine) {
+	const maxLines = 240
+	in := NewLineReader(bytes.NewReader(sample), separator)
+	for len(lines) < maxLines {
+		line, err := in.Next()
+		if err != nil {
+			break
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+// isTwoColumnTable reports whether lines that resemble blocks are probably an ordinary table: every line has two values,
+// and the heads do not hold matching answer counts.
+func (l *BlockLayout) isTwoColumnTable(lines []ValueLine, blocks [][]ValueLine) bool {
+	for _, line := range lines {
+		if len(line.Values) != maxHeadWidth {
+			return false
+		}
+	}
+	allInBlocks := len(blocks)*l.Lines == len(lines)
+	hasCounts := l.CountField >= 0 && l.isCount(blocks, l.CountField)
+	return !allInBlocks || !hasCounts
+}
+
 // match returns the blocks in the sample that have a head and a line of answers. The score grows with the number of
 // lines that fit the shape. It is 0 if the evidence for this shape is too weak.
 func (s blockShape) match(lines []ValueLine) (blocks [][]ValueLine, score int) {
-	consistent := 0
+	consistent := 0 // blocks in which every line has one value per answer
 	for block := range slices.Chunk(lines, s.Lines) {
-		if len(block) < s.Lines || len(block[0].Values) != len(lines[0].Values) || len(block[0].Values) > maxHeadWidth || !areAnswers(block[s.AnswerLine].Values) {
+		headWidth := len(block[0].Values)
+		hasHead := headWidth == len(lines[0].Values) && headWidth <= maxHeadWidth
+		if len(block) < s.Lines || !hasHead || !areAnswers(block[s.AnswerLine].Values) {
 			continue
 		}
 		blocks = append(blocks, block)
 		count := len(block[s.AnswerLine].Values)
-		if !slices.ContainsFunc(block[1:], func(l ValueLine) bool { return len(l.Values) != count && !IsAbsent(l.Values) }) {
+		hasOtherLength := func(l ValueLine) bool { return len(l.Values) != count && !IsAbsent(l.Values) }
+		if !slices.ContainsFunc(block[1:], hasOtherLength) {
 			consistent++
 		}
 	}
@@ -121,7 +143,9 @@ func (s blockShape) match(lines []ValueLine) (blocks [][]ValueLine, score int) {
 	// numbers, or the line after the block has too many values to begin another block.
 	headFollows := len(lines) == s.Lines || len(lines[s.Lines].Values) <= maxHeadWidth
 	numeric := IsAbsent(lines[1].Values) || literal.IsNumber(lines[1].Values[0])
-	if beginsWell := blocks[0][0].Number == lines[0].Number && numeric && headFollows; !beginsWell && (consistent < 2 || 2*consistent < len(lines)/s.Lines) {
+	beginsWithBlock := blocks[0][0].Number == lines[0].Number && numeric && headFollows
+	mostlyConsistent := consistent >= 2 && 2*consistent >= len(lines)/s.Lines
+	if !beginsWithBlock && !mostlyConsistent {
 		return nil, 0
 	}
 	return blocks, s.Lines * (len(blocks) + consistent)
@@ -129,10 +153,12 @@ func (s blockShape) match(lines []ValueLine) (blocks [][]ValueLine, score int) {
 
 // areAnswers reports whether all values say correct or incorrect, or are padding.
 func areAnswers(values []string) bool {
-	return !slices.ContainsFunc(values, func(v string) bool {
-		_, known := value.Answer(v)
-		return !known && v != schema.Padding
-	})
+	for _, v := range values {
+		if _, known := value.Answer(v); !known && v != schema.Padding {
+			return false
+		}
+	}
+	return true
 }
 
 // interpretHeads decides which value of a head is the count, and which is the student ID. DKT writes the count, pyKT writes
@@ -161,7 +187,12 @@ func (l *BlockLayout) isCount(blocks [][]ValueLine, field int) bool {
 	equal := 0
 	for _, block := range blocks {
 		count, err := strconv.Atoi(block[0].Values[field])
-		if err == nil && (count == len(block[l.AnswerLine].Values) || (count == len(block[l.SkillLine].Values) && count > 1)) {
+		if err != nil {
+			continue
+		}
+		matchesAnswers := count == len(block[l.AnswerLine].Values)
+		matchesSkills := count > 1 && count == len(block[l.SkillLine].Values) // the line of answers may be corrupt
+		if matchesAnswers || matchesSkills {
 			equal++
 		}
 	}
@@ -171,12 +202,16 @@ func (l *BlockLayout) isCount(blocks [][]ValueLine, field int) bool {
 // isID reports whether the head's value at index field identifies students: it is not a number, or it differs between
 // most blocks.
 func (l *BlockLayout) isID(blocks [][]ValueLine, field int) bool {
+	if !literal.IsNumber(blocks[0][0].Values[field]) {
+		return true
+	}
+	isOnlyNumber := len(blocks) == 1 && field == 0 // a single block whose head is a single number
+	if l.Lines == PyKTLines || isOnlyNumber {
+		return false // assume that the number is a count
+	}
 	distinct := map[string]bool{}
 	for _, block := range blocks {
 		distinct[block[0].Values[field]] = true
 	}
-	if !literal.IsNumber(blocks[0][0].Values[field]) {
-		return true
-	}
-	return l.Lines != PyKTLines && 2*len(distinct) > len(blocks) && len(blocks)+field > 1 // with a single block whose head is a single number, assume that the number is a count
+	return 2*len(distinct) > len(blocks)
 }

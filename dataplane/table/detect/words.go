@@ -21,7 +21,8 @@ func CountFieldWords(header []string) (n int) {
 		}
 	}
 	for field, names := range FieldNames() {
-		if !slices.ContainsFunc(names, func(name string) bool { return slices.Contains(words, LooseName(name)) }) {
+		occurs := slices.ContainsFunc(names, func(name string) bool { return slices.Contains(words, LooseName(name)) })
+		if !occurs {
 			continue
 		}
 		n++
@@ -39,16 +40,23 @@ func wordsOf(name string) []string {
 
 // SuggestsTime reports whether the name of a column says that it holds times.
 func SuggestsTime(name string) bool {
-	loose := LooseName(name)
-	return slices.ContainsFunc([]string{"time", "date", "zeit", "datum", "fecha"}, func(part string) bool { return strings.Contains(loose, part) }) ||
-		slices.ContainsFunc(wordsOf(name), func(word string) bool { return word == "at" || word == "ts" })
+	if containsAny(LooseName(name), "time", "date", "zeit", "datum", "fecha") {
+		return true
+	}
+	words := wordsOf(name)
+	return slices.Contains(words, "at") || slices.Contains(words, "ts")
+}
+
+// containsAny reports whether text contains one of the substrings.
+func containsAny(text string, substrings ...string) bool {
+	return slices.ContainsFunc(substrings, func(s string) bool { return strings.Contains(text, s) })
 }
 
 // DescribesStudent reports whether the name of a column says that its dates belong to a student instead of an answer.
 func DescribesStudent(name string) bool {
 	loose := LooseName(name)
-	parts := []string{"birth", "born", "geburt", "naissance", "nacimiento", "enrol", "regist", "signup", "joined", "login"}
-	return loose == "dob" || slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(loose, part) })
+	return loose == "dob" ||
+		containsAny(loose, "birth", "born", "geburt", "naissance", "nacimiento", "enrol", "regist", "signup", "joined", "login")
 }
 
 // MatchColumns returns the columns of a header that have one of the names, in the order of the names. It omits columns

@@ -58,32 +58,53 @@ type commits struct {
 	sinks   map[string]map[string]bool // for the root of each streaming sink, the base names of its committed parts
 }
 
+// readCommits reads the commit records of Databricks and of Spark streaming sinks.
 func (l Listing) readCommits() (*commits, error) {
-	c := &commits{map[string]bool{}, map[string]bool{}, map[string]bool{}, map[string]map[string]bool{}}
-	batches := map[string][]string{}
+	c := &commits{
+		tracked: map[string]bool{},
+		added:   map[string]bool{},
+		removed: map[string]bool{},
+		sinks:   map[string]map[string]bool{},
+	}
+	batches := map[string][]string{} // the files of each sink's log, keyed by the sink's root
 	for _, e := range l.Entries {
 		dir, base := path.Split(e.Name)
-		if root, ok := strings.CutSuffix("/"+dir, "/"+sinkLog+"/"); ok {
-			root = dir[:len(root)]
+		if strings.HasSuffix("/"+dir, "/"+SinkLogPrefix) {
+			root := strings.TrimSuffix(dir, SinkLogPrefix)
 			batches[root] = append(batches[root], base)
-		} else if id, ok := strings.CutPrefix(base, startedPrefix); ok {
-			c.tracked[dir+id] = true
-		} else if id, ok := strings.CutPrefix(base, committedPrefix); ok && e.Size > 0 && !IsHidden(dir) && !strings.Contains(id, ".") {
-			c.tracked[dir+id] = true
-			if err := l.readRecord(e.Name, func(r io.Reader) error { return c.addTransaction(dir, r) }); err != nil {
-				return nil, err
-			}
+			continue
+		}
+		if err := l.readMarker(c, e); err != nil {
+			return nil, err
 		}
 	}
+
 	for _, root := range slices.Sorted(maps.Keys(batches)) {
-		c.sinks[root] = map[string]bool{}
+		parts := map[string]bool{}
+		c.sinks[root] = parts
 		for _, batch := range currentBatches(batches[root]) {
-			if err := l.readRecord(root+sinkLog+"/"+batch, func(r io.Reader) error { return addBatch(c.sinks[root], r) }); err != nil {
+			err := l.readRecord(root+SinkLogPrefix+batch, func(r io.Reader) error { return addBatch(parts, r) })
+			if err != nil {
 				return nil, err
 			}
 		}
 	}
 	return c, nil
+}
+
+// readMarker adds an entry to c if it is a _started_ID or _committed_ID file of Databricks.
+func (l Listing) readMarker(c *commits, e Entry) error {
+	dir, base := path.Split(e.Name)
+	if id, isStart := strings.CutPrefix(base, startedPrefix); isStart {
+		c.tracked[dir+id] = true
+		return nil
+	}
+	id, isCommit := strings.CutPrefix(base, committedPrefix)
+	if !isCommit || e.Size <= 0 || IsHidden(dir) || strings.Contains(id, ".") {
+		return nil
+	}
+	c.tracked[dir+id] = true
+	return l.readRecord(e.Name, func(r io.Reader) error { return c.addTransaction(dir, r) })
 }
 
 // readRecord opens a commit record and passes it to decode. A corrupt record is an error, because guessing could lose
@@ -129,7 +150,7 @@ func currentBatches(names []string) (current []string) {
 	byNumber := map[int]string{}
 	for _, name := range names {
 		if n, err := strconv.Atoi(strings.TrimSuffix(name, ".compact")); err == nil {
-			byNumber[n] = max(byNumber[n], name)
+			byNumber[n] = max(byNumber[n], name) // prefer N.compact to N
 		}
 	}
 	for _, n := range slices.Sorted(maps.Keys(byNumber)) {
@@ -149,14 +170,17 @@ func addBatch(parts map[string]bool, r io.Reader) error {
 	if _, err := text.ReadString('\n'); err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
-	for d := json.NewDecoder(text); ; {
+	decoder := json.NewDecoder(text)
+	for {
 		var part struct {
 			Path   string `json:"path"`
 			Action string `json:"action"`
 		}
-		if err := d.Decode(&part); errors.Is(err, io.EOF) {
+		err := decoder.Decode(&part)
+		if errors.Is(err, io.EOF) {
 			return nil
-		} else if err != nil {
+		}
+		if err != nil {
 			return err
 		}
 		name := path.Base(part.Path)
@@ -177,16 +201,21 @@ func (c *commits) excludes(name string) (Cause, bool) {
 		return Uncommitted, !c.added[name]
 	}
 	parts := c.sinkOf(dir)
-	return Uncommitted, parts != nil && strings.HasPrefix(base, partPrefix) && !parts[base]
+	belongsToSink := parts != nil && strings.HasPrefix(base, partPrefix)
+	return Uncommitted, belongsToSink && !parts[base]
 }
 
 // sinkOf returns the committed parts of the sink that has dir as its root or as a partition. It returns nil if there is
 // no such sink.
 func (c *commits) sinkOf(dir string) map[string]bool {
-	for ; dir != ""; dir, _ = path.Split(strings.TrimSuffix(dir, "/")) {
-		if parts := c.sinks[dir]; parts != nil || !isPartition(path.Base(dir)) {
+	for dir != "" {
+		if parts := c.sinks[dir]; parts != nil {
 			return parts
 		}
+		if !isPartition(path.Base(dir)) {
+			return nil
+		}
+		dir, _ = path.Split(strings.TrimSuffix(dir, "/")) // the parent directory
 	}
 	if parts := c.sinks[""]; parts != nil {
 		return parts

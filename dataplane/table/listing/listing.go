@@ -71,16 +71,19 @@ type Selection struct {
 // Lake.
 func (l Listing) Select() (s Selection, err error) {
 	for _, e := range l.Entries {
-		if e.Size == 0 || isAuxiliary(e.Name) || (l.Match != nil && !l.Match(e.Name)) {
+		if e.Size == 0 || isAuxiliary(e.Name) {
+			continue
+		}
+		if l.Match != nil && !l.Match(e.Name) {
 			continue
 		}
 		switch {
 		case isUnfinished(e.Name):
-			s.Skipped = append(s.Skipped, Skip{e.Name, Unfinished})
+			s.Skipped = append(s.Skipped, Skip{Name: e.Name, Cause: Unfinished})
 		case IsHidden(e.Name):
-			s.Skipped = append(s.Skipped, Skip{e.Name, Hidden})
+			s.Skipped = append(s.Skipped, Skip{Name: e.Name, Cause: Hidden})
 		case l.Match == nil && isDocument(e.Name):
-			s.Skipped = append(s.Skipped, Skip{e.Name, Ending})
+			s.Skipped = append(s.Skipped, Skip{Name: e.Name, Cause: Ending})
 		default:
 			s.Data = append(s.Data, e.Name)
 		}
@@ -89,6 +92,7 @@ func (l Listing) Select() (s Selection, err error) {
 	if err := l.RejectTables(s.Data); err != nil {
 		return s, err
 	}
+
 	records, err := l.readCommits()
 	if err != nil {
 		return s, err
@@ -96,7 +100,7 @@ func (l Listing) Select() (s Selection, err error) {
 	s.Data = slices.DeleteFunc(s.Data, func(name string) bool {
 		cause, excluded := records.excludes(name)
 		if excluded {
-			s.Skipped = append(s.Skipped, Skip{name, cause})
+			s.Skipped = append(s.Skipped, Skip{Name: name, Cause: cause})
 		}
 		return excluded
 	})
@@ -109,13 +113,15 @@ func (l Listing) Select() (s Selection, err error) {
 func ArchiveRoot(names []string) (root string) {
 	for _, name := range names {
 		first, _, nested := strings.Cut(name, "/")
-		switch {
-		case first == macResources:
-		case !nested, root != "" && root != first+"/", isUnfinished(first + "/"), isMetadataDirectory(first):
-			return ""
-		default:
-			root = first + "/"
+		if first == macResources {
+			continue
 		}
+		dir := first + "/"
+		isSecondRoot := root != "" && root != dir
+		if !nested || isSecondRoot || isUnfinished(dir) || isMetadataDirectory(first) {
+			return ""
+		}
+		root = dir
 	}
 	return root
 }

@@ -27,14 +27,17 @@ func EndingOf(name string) string {
 
 // HasTableEnding reports whether name has the extension of a supported table file format.
 func HasTableEnding(name string) bool {
-	format, _, _ := strings.Cut(strings.TrimPrefix(EndingOf(name), "."), ".")
+	ending := strings.TrimPrefix(EndingOf(name), ".")
+	format, _, _ := strings.Cut(ending, ".") // csv in csv.gz
 	return slices.Contains([]string{"csv", "tsv", "parquet", "jsonl", "ndjson", "xlsx"}, format)
 }
 
 // isDocument reports whether name looks like a document, an image, a program or a backup copy.
 func isDocument(name string) bool {
 	base := strings.ToLower(path.Base(name))
-	return hasDocumentEnding(base) || hasSuffix(base, ".bak", ".orig", "~") || (hasDocumentPrefix(base) && !HasTableEnding(base))
+	isBackup := hasSuffix(base, ".bak", ".orig", "~")
+	isNotice := hasDocumentPrefix(base) && !HasTableEnding(base)
+	return hasDocumentEnding(base) || isBackup || isNotice
 }
 
 func hasDocumentPrefix(base string) bool { return hasPrefix(base, "readme", "license", "licence") }
@@ -52,8 +55,8 @@ func IsLog(name string) bool {
 // IsLogByEarlierRules reports whether releases below feature level 18 read an archive file with this name.
 func IsLogByEarlierRules(name string) bool {
 	base := strings.ToLower(path.Base(name))
-	return !hasPrefix(name, macResources+"/") && !hasPrefix(base, ".", "_", "~") && !hasSuffix(base, ".crc") &&
-		!hasDocumentPrefix(base) && !hasDocumentEnding(base)
+	isToolFile := hasPrefix(name, macResources+"/") || hasPrefix(base, ".", "_", "~") || hasSuffix(base, ".crc")
+	return !isToolFile && !hasDocumentPrefix(base) && !hasDocumentEnding(base)
 }
 
 // IsHidden reports whether the name of a file or of one of its directories begins with _ or a dot. As in Spark, a
@@ -78,9 +81,14 @@ var stagingDirectory = regexp.MustCompile(
 // isUnfinished reports whether name indicates a file that is still being written, or whose writer has failed.
 func isUnfinished(name string) bool {
 	dir, base := path.Split(name)
+	if stagingDirectory.MatchString(dir) {
+		return true
+	}
 	base = strings.ToLower(base)
-	download, isDownload := strings.CutSuffix(base, ".part")
-	return stagingDirectory.MatchString(dir) || (isDownload && HasTableEnding(download)) || strings.Contains(base, ".inprogress") ||
+	if download, ok := strings.CutSuffix(base, ".part"); ok && HasTableEnding(download) {
+		return true
+	}
+	return strings.Contains(base, ".inprogress") ||
 		hasSuffix(base, "._copying_", ".in-progress", ".pending", ".tmp", ".gstmp", ".partial", ".filepart", ".crdownload")
 }
 
@@ -92,8 +100,13 @@ func isAuxiliary(name string) bool {
 			return true
 		}
 	}
-	return base == "" || hasPrefix(base, "._", "~$") || hasSuffix(strings.ToLower(base), ".crc", ".md5", ".sha1", ".sha256") ||
-		(hasPrefix(base, ".", "_") && !HasTableEnding(base) && !hasSuffix(base, ".json") && !isUnfinished(base))
+	isChecksum := hasSuffix(strings.ToLower(base), ".crc", ".md5", ".sha1", ".sha256")
+	isSidecar := hasPrefix(base, "._", "~$") // written by macOS and Microsoft Office
+	if base == "" || isChecksum || isSidecar {
+		return true
+	}
+	// A hidden file is a marker, such as _SUCCESS, unless it may hold data.
+	return hasPrefix(base, ".", "_") && !HasTableEnding(base) && !hasSuffix(base, ".json") && !isUnfinished(base)
 }
 
 // IsOpaque reports whether the content of a directory with this base name is irrelevant, as with .git. A listing only

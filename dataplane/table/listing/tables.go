@@ -37,25 +37,35 @@ var icebergMetadata = regexp.MustCompile(`^(v?\d[^/]*\.metadata\.json(\.gz)?|ver
 
 // TableFormats returns the table formats that a version of the rules recognises by their metadata.
 func TableFormats(rules schema.Rules) []TableFormat {
-	all := []TableFormat{{"Delta Lake", deltaLog + "/", nil}, {"Hudi", ".hoodie/", nil}, {Iceberg, "metadata/", icebergMetadata.MatchString}}
-	if rules.Before(schema.CheckedRules) {
-		return all
+	formats := []TableFormat{
+		{Name: "Delta Lake", Prefix: deltaLog + "/"},
+		{Name: "Hudi", Prefix: ".hoodie/"},
+		{Name: Iceberg, Prefix: "metadata/", rest: icebergMetadata.MatchString},
 	}
-	return append(all, TableFormat{paimon, "snapshot/snapshot-", isDigits})
+	if rules.Before(schema.CheckedRules) {
+		return formats
+	}
+	return append(formats, TableFormat{Name: paimon, Prefix: "snapshot/snapshot-", rest: isDigits})
 }
 
+// isMetadataDirectory reports whether a directory with this name holds commit records or the metadata of a table.
 func isMetadataDirectory(name string) bool {
-	return name == sinkLog || slices.ContainsFunc(TableFormats(schema.CheckedRules), func(f TableFormat) bool { return f.Prefix == name+"/" })
+	usesDirectory := func(f TableFormat) bool { return f.Prefix == name+"/" }
+	return name == sinkLog || slices.ContainsFunc(TableFormats(schema.CheckedRules), usesDirectory)
 }
 
 // RootOf checks whether name is a metadata file of this format. If so, it returns the root of the table, which is empty
 // or ends in a slash.
 func (f TableFormat) RootOf(name string) (root string, ok bool) {
-	at := strings.LastIndex("/"+name, "/"+f.Prefix)
-	if at < 0 || (f.rest != nil && !f.rest(name[at+len(f.Prefix):])) {
+	start := strings.LastIndex("/"+name, "/"+f.Prefix) // index in name of the last path segment that begins with the prefix
+	if start < 0 {
 		return "", false
 	}
-	return name[:at], true
+	afterPrefix := name[start+len(f.Prefix):]
+	if f.rest != nil && !f.rest(afterPrefix) {
+		return "", false
+	}
+	return name[:start], true
 }
 
 // RejectTables returns an *InputError if any of the named files belongs to a table in a format such as Delta Lake.
@@ -83,11 +93,12 @@ func (l Listing) RejectTables(names []string) error {
 
 // TableError returns the error for a directory that is the root of a table.
 func TableError(root, format string) error {
-	example := fmt.Sprintf("In Spark: spark.read.format(%q).load(TABLE).write.parquet(DIRECTORY)", strings.ToLower(strings.Fields(format)[0]))
+	sparkFormat := strings.ToLower(strings.Fields(format)[0]) // delta for Delta Lake
+	example := fmt.Sprintf("In Spark: spark.read.format(%q).load(TABLE).write.parquet(DIRECTORY)", sparkFormat)
 	if format == duckLake {
 		example = "In DuckDB: COPY TABLE_NAME TO 'FILE.parquet'"
 	}
-	return &dataplane.InputError{File: strings.TrimSuffix(root, "/"), Text: fmt.Sprintf(
-		"is a table in %s format, whose files still contain deleted rows. Export a snapshot as Parquet or CSV to another directory "+
-			"and read the export. %s. A pipeline can do this in an exec stage", format, example)}
+	text := fmt.Sprintf("is a table in %s format, whose files still contain deleted rows. Export a snapshot as Parquet or CSV to another directory "+
+		"and read the export. %s. A pipeline can do this in an exec stage", format, example)
+	return &dataplane.InputError{File: strings.TrimSuffix(root, "/"), Text: text}
 }

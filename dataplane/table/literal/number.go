@@ -33,7 +33,7 @@ func ParseDecimal(s string, places int) (int64, bool) {
 	if !ok {
 		return 0, false
 	}
-	for k := range places {
+	for k := range places { // shift the decimals into v
 		if v > math.MaxInt64/10-1 {
 			return 0, false
 		}
@@ -42,7 +42,7 @@ func ParseDecimal(s string, places int) (int64, bool) {
 			v += int64(part[k] - '0')
 		}
 	}
-	if whole != digits {
+	if whole != digits { // the number has a minus sign
 		v = -v
 	}
 	return v, true
@@ -64,8 +64,12 @@ func parseExponent(s string, places int) (int64, bool) {
 // IsNumber reports whether s is a number rather than a date or other text.
 func IsNumber(s string) bool {
 	s = strings.TrimPrefix(s, "-")
-	return s != "" && s[0] >= '0' && s[0] <= '9' && KindsOf(s).Within(NumberBytes) && strings.Count(s, ".") <= 1 &&
-		(AreDigits(strings.Replace(s, ".", "", 1)) || strings.ContainsAny(s, "eE"))
+	startsWithDigit := s != "" && s[0] >= '0' && s[0] <= '9'
+	if !startsWithDigit || !KindsOf(s).Within(NumberBytes) || strings.Count(s, ".") > 1 {
+		return false
+	}
+	// A sign may occur only in an exponent. That rules out dates such as 2024-01-02.
+	return AreDigits(strings.Replace(s, ".", "", 1)) || strings.ContainsAny(s, "eE")
 }
 
 // IsNoDigit reports whether r is not an ASCII digit.
@@ -73,9 +77,10 @@ func IsNoDigit(r rune) bool { return r < '0' || r > '9' }
 
 // FoldWord returns a word in lower case and without accents, because people often omit them.
 func FoldWord(word string) string {
+	decomposed := norm.NFD.String(strings.ToLower(word))
 	return strings.Map(func(r rune) rune {
 		switch {
-		case unicode.Is(unicode.Mn, r):
+		case unicode.Is(unicode.Mn, r): // an accent
 			return -1
 		case r == 'ı':
 			return 'i'
@@ -85,5 +90,5 @@ func FoldWord(word string) string {
 			return 'o'
 		}
 		return r
-	}, norm.NFD.String(strings.ToLower(word)))
+	}, decomposed)
 }

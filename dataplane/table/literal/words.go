@@ -65,10 +65,16 @@ func IsWhole(text string) bool { return KindsOf(text) == DigitByte }
 
 // HasOnlyDigits reports whether text contains only digits. It checks eight bytes at a time, so it suits long inputs.
 func HasOnlyDigits(text []byte) bool {
-	const ones = 0x0101010101010101
+	const (
+		ones        = 0x0101010101010101 // multiplying by it repeats a byte eight times
+		zeroDigits  = ones * '0'
+		sixes       = ones * 6
+		highNibbles = ones * 0xf0
+	)
 	for ; len(text) >= 8; text = text[8:] {
-		values := binary.LittleEndian.Uint64(text) ^ ones*'0'
-		if (values|(values+ones*6))&(ones*0xf0) != 0 { // a byte is a digit if its value is below 16 both before and after adding 6
+		// The XOR maps the digits to 0 to 9. Only these values are below 16 both before and after adding 6.
+		values := binary.LittleEndian.Uint64(text) ^ zeroDigits
+		if (values|(values+sixes))&highNibbles != 0 {
 			return false
 		}
 	}
@@ -77,11 +83,17 @@ func HasOnlyDigits(text []byte) bool {
 
 // IsPrintable reports whether text contains only printable ASCII characters, and no two consecutive spaces.
 func IsPrintable(text string) bool {
-	const ones = 0x0101010101010101
+	const (
+		ones     = 0x0101010101010101 // multiplying by it repeats a byte eight times
+		spaces   = ones * ' '
+		highBits = ones * 0x80
+	)
 	rest := text
 	for ; len(rest) >= 8; rest = rest[8:] {
+		// Check eight bytes at once. A high bit is set in word if a byte is not ASCII, in word-spaces if a byte is below
+		// a space, and in word+ones if a byte is DEL.
 		word := binary.LittleEndian.Uint64([]byte(rest[:8]))
-		if (word|(word-ones*' ')|(word+ones))&(ones*0x80) != 0 { // a byte is not ASCII, or below a space, or DEL
+		if (word|(word-spaces)|(word+ones))&highBits != 0 {
 			return false
 		}
 	}
@@ -112,7 +124,7 @@ func IsName(text string) bool {
 func WholeNumber(text string) (v int64, ok bool) {
 	const maxDigits = 18
 	for k := range len(text) {
-		digit := text[k] - '0'
+		digit := text[k] - '0' // a byte below '0' wraps around to a large value
 		if digit > 9 {
 			return 0, false
 		}

@@ -33,10 +33,11 @@ func IsVirtual(name string) bool { return IsBuiltIn(name) || IsWideName(name) }
 // OperandNames returns the names in the expressions.
 func OperandNames(expressions ...string) (names []string) {
 	for _, e := range expressions {
-		if e != "" {
-			for _, alternative := range Alternatives(e) {
-				names = append(names, strings.Split(alternative, JoinOperator)...)
-			}
+		if e == "" {
+			continue
+		}
+		for _, alternative := range Alternatives(e) {
+			names = append(names, strings.Split(alternative, JoinOperator)...)
 		}
 	}
 	return names

@@ -28,15 +28,16 @@ func EndSentence(text string) string {
 	return text + "."
 }
 
-// NearestName returns the entry of all that is closest to name, provided that the edit distance is at most about a
+// NearestName returns the candidate that is closest to name, provided that the edit distance is at most about a
 // third of name's length. Otherwise it returns "".
-func NearestName(name string, all []string) string {
+func NearestName(name string, candidates []string) string {
 	best := ""
 	minDistance := len(name)/3 + 2
-	for _, a := range all {
-		if d := editDistance(strings.ToLower(name), strings.ToLower(a)); d < minDistance {
-			best = a
-			minDistance = d
+	for _, candidate := range candidates {
+		distance := editDistance(strings.ToLower(name), strings.ToLower(candidate))
+		if distance < minDistance {
+			best = candidate
+			minDistance = distance
 		}
 	}
 	return best
@@ -44,19 +45,21 @@ func NearestName(name string, all []string) string {
 
 // editDistance returns the Levenshtein distance of two texts, in bytes.
 func editDistance(a, b string) int {
-	row := make([]int, len(b)+1)
+	row := make([]int, len(b)+1) // row[j] is the distance between b[:j] and the current prefix of a
 	for j := range row {
 		row[j] = j
 	}
 	for i := range len(a) {
-		left := row[0]
+		diagonal := row[0]
 		row[0] = i + 1
 		for j := range len(b) {
 			cost := 1
 			if a[i] == b[j] {
 				cost = 0
 			}
-			left, row[j+1] = row[j+1], min(left+cost, row[j]+1, row[j+1]+1)
+			above := row[j+1]
+			row[j+1] = min(diagonal+cost, row[j]+1, above+1)
+			diagonal = above
 		}
 	}
 	return row[len(b)]

@@ -31,11 +31,13 @@ func Duration(text string) (ms int64, ok bool) {
 		return 0, false
 	}
 	total := 0.0
-	for k, unit := range []time.Duration{24 * time.Hour, time.Hour, time.Minute, time.Second} {
-		if parts[k+1] == "" {
+	units := []time.Duration{24 * time.Hour, time.Hour, time.Minute, time.Second} // of the groups in both patterns
+	for k, unit := range units {
+		amount := parts[k+1]
+		if amount == "" {
 			continue
 		}
-		n, err := strconv.ParseFloat(strings.Replace(parts[k+1], ",", ".", 1), 64)
+		n, err := strconv.ParseFloat(strings.Replace(amount, ",", ".", 1), 64)
 		if err != nil {
 			return 0, false
 		}

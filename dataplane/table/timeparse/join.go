@@ -11,11 +11,13 @@ import (
 
 // JoinTime joins the parts of a time. The parts are a date, or a year, month and day, followed by a time of day.
 func JoinTime(parts []string) string {
-	if len(parts) >= 3 && len(parts[0]) == len("2006") && literal.IsWhole(parts[0]) && literal.IsWhole(parts[1]) && literal.IsWhole(parts[2]) {
-		parts = append([]string{fmt.Sprintf("%s-%02s-%02s", parts[0], parts[1], parts[2])}, parts[3:]...)
+	if startsWithYearMonthDay(parts) {
+		date := fmt.Sprintf("%s-%02s-%02s", parts[0], parts[1], parts[2])
+		parts = append([]string{date}, parts[3:]...)
 	}
 	if len(parts) == 2 {
-		switch date := isoDate(parts[0]); {
+		date := isoDate(parts[0])
+		switch {
 		case isTimeOfDay(parts[1]):
 			return date + schema.TimeSeparator + parts[1]
 		case hasOwnDate(parts[1], date):
@@ -23,6 +25,14 @@ func JoinTime(parts []string) string {
 		}
 	}
 	return strings.Join(parts, schema.TimeSeparator)
+}
+
+// startsWithYearMonthDay reports whether the first parts are a four-digit year and two more whole numbers.
+func startsWithYearMonthDay(parts []string) bool {
+	if len(parts) < 3 || len(parts[0]) != len("2006") {
+		return false
+	}
+	return literal.IsWhole(parts[0]) && literal.IsWhole(parts[1]) && literal.IsWhole(parts[2])
 }
 
 // isTimeOfDay reports whether a text begins like 9:05 or 09:05.
@@ -35,10 +45,11 @@ func isTimeOfDay(text string) bool {
 // type. Other text is returned unchanged.
 func isoDate(text string) string {
 	const n = len(time.DateOnly)
-	switch {
-	case len(text) == len("20060102") && literal.IsWhole(text):
+	if len(text) == len("20060102") && literal.IsWhole(text) {
 		return text[:4] + "-" + text[4:6] + "-" + text[6:]
-	case len(text) > n && (text[n] == 'T' || text[n] == ' ') && text[4] == '-' && strings.Trim(text[n+1:], "0:.Z") == "":
+	}
+	hasTimeOfDay := len(text) > n && text[4] == '-' && (text[n] == 'T' || text[n] == ' ')
+	if hasTimeOfDay && strings.Trim(text[n+1:], "0:.Z") == "" { // midnight
 		return text[:n]
 	}
 	return text
@@ -48,14 +59,19 @@ func isoDate(text string) string {
 // given date. Any other number may be a time since midnight in an unknown unit.
 func hasOwnDate(text, date string) bool {
 	if !literal.IsNumber(text) {
-		_, day := Read(text, DayFirst, time.UTC, schema.NewestRules)
-		_, month := Read(text, MonthFirst, time.UTC, schema.NewestRules)
-		return day == NoFault || month == NoFault
+		_, dayFirstFault := Read(text, DayFirst, time.UTC, schema.NewestRules)
+		_, monthFirstFault := Read(text, MonthFirst, time.UTC, schema.NewestRules)
+		return dayFirstFault == NoFault || monthFirstFault == NoFault
 	}
+
 	const near = 7 * 24 * 60 * 60 * Micro // allow a week, because a partition's date may be the day on which its rows arrived
 	midnight, fault := Read(date, UnknownOrder, time.UTC, schema.NewestRules)
+	if fault != NoFault {
+		return false
+	}
 	for _, unit := range UnixUnits {
-		if at, ok := Number(text, unit); ok && fault == NoFault && midnight-near < at && at < midnight+near {
+		at, ok := Number(text, unit)
+		if ok && midnight-near < at && at < midnight+near {
 			return true
 		}
 	}

@@ -2,7 +2,6 @@
 package timeparse
 
 import (
-	"cmp"
 	"strconv"
 	"strings"
 	"time"
@@ -22,7 +21,15 @@ const (
 
 // DateOrderOf returns the order that data.columns.time_format names.
 func DateOrderOf(format string) DateOrder {
-	return map[string]DateOrder{"dmy": DayFirst, "mdy": MonthFirst, "ymd": YearFirst}[format]
+	switch format {
+	case "dmy":
+		return DayFirst
+	case "mdy":
+		return MonthFirst
+	case "ymd":
+		return YearFirst
+	}
+	return UnknownOrder
 }
 
 // Fault says why a text could not be parsed as a date and time.
@@ -54,8 +61,9 @@ func parseMoment(text string, order DateOrder, zone *time.Location) (int64, Faul
 	if p.fault != NoFault {
 		return 0, p.fault
 	}
+
 	local := time.Date(p.year, time.Month(p.month), p.day, p.hour, p.minute, p.second, p.nano, time.UTC)
-	const shortestMonth = 28
+	const shortestMonth = 28 // time.Date moves a day beyond the end of the month into the next month
 	if p.month < 1 || p.month > 12 || p.day < 1 || (p.day > shortestMonth && local.Day() != p.day) {
 		return 0, NotMoment // an impossible date such as 31 February
 	}
@@ -105,10 +113,14 @@ func (p *momentParser) take(prefix string) bool {
 // the seconds. parseDate and parseClock would give the same result.
 func (p *momentParser) takeISO() bool {
 	s := p.rest
-	if len(s) < len(time.DateTime) || s[4] != '-' || s[7] != '-' || (s[10] != ' ' && s[10] != 'T') || s[13] != ':' || s[16] != ':' {
+	if len(s) < len(time.DateTime) {
 		return false
 	}
-	var pairs [7]int
+	hasSeparators := s[4] == '-' && s[7] == '-' && (s[10] == ' ' || s[10] == 'T') && s[13] == ':' && s[16] == ':'
+	if !hasSeparators {
+		return false
+	}
+	var pairs [7]int // the values of the pairs of digits; the year has two pairs
 	for k, at := range [...]int{0, 2, 5, 8, 11, 14, 17} {
 		tens := s[at] - '0'
 		ones := s[at+1] - '0'
@@ -127,49 +139,51 @@ func (p *momentParser) takeISO() bool {
 	return true
 }
 
+// parseDate parses a date with a month name, or three numbers that are separated by -, / or a dot.
 func (p *momentParser) parseDate(order DateOrder) {
 	if hasLetter(p.rest[:min(len(p.rest), 4)]) {
 		p.parseNamedMonth()
 		return
 	}
-	a, digits := p.number(4)
+	first, firstDigits := p.number(4)
 	if p.rest == "" || !strings.ContainsRune("-/.", rune(p.rest[0])) || p.fault != NoFault {
 		p.fault = NotMoment
 		return
 	}
 	separator := p.rest[:1]
 	p.rest = p.rest[1:]
-	b, _ := p.number(2)
+	middle, _ := p.number(2)
 	if p.fault != NoFault || !p.take(separator) {
 		p.fault = NotMoment
 		return
 	}
-	c, last := p.number(4)
+	last, lastDigits := p.number(4)
 	if p.fault != NoFault {
 		return
 	}
-	if digits == 4 {
-		p.year = a
-		p.month = b
-		p.day = c
+
+	if firstDigits == 4 {
+		p.year = first
+		p.month = middle
+		p.day = last
 		return
 	}
-	if last == 2 {
+	if lastDigits == 2 {
 		if order == UnknownOrder && separator != "." {
 			p.fault = Ambiguous // the first number could also be the year
 			return
 		}
-		if order == YearFirst {
-			a, c = c, a
+		if order == YearFirst { // year, month, day becomes day, month, year
+			first, last = last, first
 			order = DayFirst
 		}
-		c += 2000 // two-digit years are assumed to be in the 2000s
+		last += 2000 // two-digit years are assumed to be in the 2000s
 	}
-	p.year = c
+	p.year = last
 	if separator == "." {
 		order = DayFirst // dotted dates are never month-first
 	}
-	p.setDay(a, b, order)
+	p.setDay(first, middle, order)
 }
 
 // setDay sets the day and month from two numbers, either of which may be the month.
@@ -201,16 +215,17 @@ func (p *momentParser) parseNamedMonth() {
 	after := ""
 	for _, word := range words {
 		number, err := strconv.Atoi(word)
+		isNumber := err == nil
 		switch {
 		case strings.Contains(word, ":") && clock == "":
 			clock = " " + word
 		case p.month == 0 && monthOf(word) > 0:
 			p.month = monthOf(word)
-		case p.day == 0 && err == nil && len(word) <= 2:
+		case p.day == 0 && isNumber && len(word) <= 2:
 			p.day = number
-		case p.year == 0 && err == nil && len(word) == 4 && number > 0:
+		case p.year == 0 && isNumber && len(word) == 4 && number > 0:
 			p.year = number
-		case p.year == 0 && err == nil && len(word) == 2 && p.month > 0: // 04-Mar-24
+		case p.year == 0 && isNumber && len(word) == 2 && p.month > 0: // 04-Mar-24
 			p.year = 2000 + number
 		case !isWeekday(word):
 			after += " " + word // AM, PM or a zone
@@ -244,12 +259,12 @@ func isWeekday(word string) bool {
 // parseClock parses the text after the date: hours and minutes, followed by optional seconds with a fraction, AM or PM,
 // and a zone.
 func (p *momentParser) parseClock() {
-	if trimmed := strings.TrimLeft(p.rest, "T, \u00a0\u202f"); trimmed != p.rest {
-		p.rest = trimmed
-	} else {
+	trimmed := strings.TrimLeft(p.rest, "T, \u00a0\u202f")
+	if trimmed == p.rest { // nothing separates the date from the time
 		p.fault = NotMoment
 		return
 	}
+	p.rest = trimmed
 	p.hour, _ = p.number(2)
 	if !p.take(":") {
 		p.fault = NotMoment
@@ -276,44 +291,43 @@ func (p *momentParser) parseAfterSeconds() {
 	}
 }
 
+// parseFraction parses the optional decimals of the seconds. It drops digits beyond nanoseconds.
 func (p *momentParser) parseFraction() {
 	if !p.take(".") && !p.take(",") {
 		return
 	}
-	value, digits := p.number(9)
-	for range 9 - digits {
+	const nanoDigits = 9
+	value, digits := p.number(nanoDigits)
+	for range nanoDigits - digits {
 		value *= 10
 	}
 	p.nano = value
-	if digits == 9 {
+	if digits == nanoDigits {
 		p.rest = strings.TrimLeft(p.rest, "0123456789")
 	}
 }
 
 // parseHalf parses AM and PM.
 func (p *momentParser) parseHalf() {
-	half := strings.Map(func(r rune) rune {
+	text := strings.Map(func(r rune) rune { // "p. m." becomes "pm"
 		if r == '.' || unicode.IsSpace(r) {
 			return -1
 		}
 		return r
 	}, p.rest)
-	for _, h := range []struct {
-		text string
-		pm   bool
-	}{{"am", false}, {"pm", true}} {
-		if len(half) < len(h.text) || !strings.EqualFold(half[:len(h.text)], h.text) {
-			continue
-		}
-		p.rest = half[len(h.text):]
-		if p.hour < 1 || p.hour > 12 {
-			p.fault = NotMoment
-		}
-		p.hour %= 12
-		if h.pm {
-			p.hour += 12
-		}
+	marker := text[:min(len(text), len("am"))]
+	isPM := strings.EqualFold(marker, "pm")
+	if !isPM && !strings.EqualFold(marker, "am") {
 		return
+	}
+
+	p.rest = text[len(marker):]
+	if p.hour < 1 || p.hour > 12 {
+		p.fault = NotMoment
+	}
+	p.hour %= 12
+	if isPM {
+		p.hour += 12
 	}
 }
 
@@ -333,23 +347,37 @@ func (p *momentParser) parseZone() {
 	if p.rest == "" && named {
 		return
 	}
-	sign := 1
-	if p.take("-") {
-		sign = -1
-	} else if !p.take("+") {
-		p.fault = cmp.Or(map[bool]Fault{true: UnknownZone}[hasLetter(p.rest) && !named], NotMoment)
-		return
-	}
-	hours, _ := p.number(2)
-	minutes := 0
-	if p.take(":") || (p.rest != "" && p.rest[0] != ' ' && p.rest[0] != '[') {
-		minutes, _ = p.number(2)
-	}
-	if (strings.HasPrefix(p.rest, "[") && strings.HasSuffix(p.rest, "]")) || (strings.HasPrefix(p.rest, " ") && !strings.ContainsAny(p.rest, "0123456789")) {
-		p.rest = "" // Java and Go repeat the zone by name: +01:00[Europe/Berlin], +0000 UTC
-	}
-	if p.rest != "" || hours > 18 || minutes > 59 {
+
+	switch {
+	case p.take("-"):
+		p.offset = -p.parseOffset()
+	case p.take("+"):
+		p.offset = p.parseOffset()
+	case hasLetter(p.rest) && !named:
+		p.fault = UnknownZone
+	default:
 		p.fault = NotMoment
 	}
-	p.offset = sign * (hours*3600 + minutes*60)
+}
+
+// parseOffset parses the rest of a zone offset after its sign, and returns it in seconds.
+func (p *momentParser) parseOffset() int {
+	const maxHours = 18
+	hours, _ := p.number(2)
+	minutes := 0
+	hasColon := p.take(":")
+	if hasColon || (p.rest != "" && p.rest[0] != ' ' && p.rest[0] != '[') {
+		minutes, _ = p.number(2)
+	}
+
+	// Java and Go repeat the zone by name: +01:00[Europe/Berlin], +0000 UTC.
+	isJavaName := strings.HasPrefix(p.rest, "[") && strings.HasSuffix(p.rest, "]")
+	isGoName := strings.HasPrefix(p.rest, " ") && !strings.ContainsAny(p.rest, "0123456789")
+	if isJavaName || isGoName {
+		p.rest = ""
+	}
+	if p.rest != "" || hours > maxHours || minutes > 59 {
+		p.fault = NotMoment
+	}
+	return hours*3600 + minutes*60
 }

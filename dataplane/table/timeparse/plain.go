@@ -11,15 +11,15 @@ import (
 // for such a value.
 func IsPlainTime(s, unit string) bool {
 	if literal.IsNumber(s) {
-		_, part, _ := strings.Cut(s, ".")
 		if strings.ContainsAny(s, "eE") {
 			return false
 		}
+		_, decimals, _ := strings.Cut(s, ".")
 		if unit == "us" || unit == "ns" {
-			return strings.Trim(part, "0") == ""
+			return strings.Trim(decimals, "0") == ""
 		}
-		const places = 6
-		return len(part) <= places
+		const maxDecimals = 6
+		return len(decimals) <= maxDecimals
 	}
 	for _, layout := range []string{"2006-01-02 15:04:05", time.RFC3339, "2006-01-02T15:04:05", "2006-01-02"} {
 		if _, err := time.Parse(layout, s); err == nil {

@@ -87,7 +87,9 @@ var datedWords = sync.OnceValue(func() map[string]datedWord { //nolint:gocheckno
 	for word := range strings.FieldsSeq(croatian) {
 		words[word] = datedWord{month: words[word].month, croatian: true}
 	}
-	for word := range strings.FieldsSeq(strings.Join(monthNames[:], " ") + " " + besideDates) {
+	// The usual spellings are also keys, so that most lookups need no folding.
+	allWords := strings.Join(monthNames[:], " ") + " " + besideDates
+	for word := range strings.FieldsSeq(allWords) {
 		words[word] = words[literal.FoldWord(word)]
 	}
 	return words
@@ -121,16 +123,19 @@ func nextPart(text string, from int) (part string, end int) {
 		return "", len(text)
 	}
 	rest := text[from+start:]
-	other := literal.IsNoDigit
-	if literal.IsNoDigit(rune(rest[0])) {
-		other = func(r rune) bool { return !isPart(r) || !literal.IsNoDigit(r) }
+	endsPart := literal.IsNoDigit
+	if literal.IsNoDigit(rune(rest[0])) { // the part is a word
+		endsPart = endsWord
 	}
-	n := strings.IndexFunc(rest, other)
+	n := strings.IndexFunc(rest, endsPart)
 	if n < 0 {
 		n = len(rest)
 	}
 	return rest[:n], from + start + n
 }
+
+// endsWord reports whether a character is neither a letter nor an accent.
+func endsWord(r rune) bool { return !unicode.IsLetter(r) && !unicode.Is(unicode.Mn, r) }
 
 // isPart reports whether a character belongs to a number or a word.
 func isPart(r rune) bool {
@@ -146,14 +151,11 @@ func plainDate(text string) (plain string, fault Fault) {
 	}
 	text = strings.Join(strings.Fields(text), " ") // browsers write several kinds of spaces
 	if clock := leadingClock.FindString(text); clock != "" {
-		text = strings.TrimLeft(text[len(clock):], " ,") + " " + clock
+		text = strings.TrimLeft(text[len(clock):], " ,") + " " + clock // move the time behind the date
 	}
-	date := ""
-	rest := ""
-	if parts := numericDate.FindStringSubmatch(text); parts != nil && parts[3] == parts[5] && areBeside(parts[1]) {
-		date = parts[2] + parts[3] + parts[4] + parts[3] + parts[6]
-		rest = parts[7]
-	} else {
+
+	date, rest, isNumeric := cutNumericDate(text)
+	if !isNumeric {
 		date, rest, fault = namedDate(text)
 		if fault != NoFault {
 			return "", fault
@@ -164,6 +166,25 @@ func plainDate(text string) (plain string, fault Fault) {
 		return "", NotMoment
 	}
 	return date + clock, NoFault
+}
+
+// cutNumericDate extracts a date of three numbers from text, and removes its spaces. rest is the text after the date.
+func cutNumericDate(text string) (date, rest string, ok bool) {
+	const ( // the groups of numericDate
+		before = iota + 1
+		first
+		separator
+		middle
+		secondSeparator
+		last
+		after
+	)
+	parts := numericDate.FindStringSubmatch(text)
+	if parts == nil || parts[separator] != parts[secondSeparator] || !areBeside(parts[before]) {
+		return "", "", false
+	}
+	date = parts[first] + parts[separator] + parts[middle] + parts[separator] + parts[last]
+	return date, parts[after], true
 }
 
 // areBeside reports whether all words in text are in besideDates.
@@ -178,104 +199,147 @@ func areBeside(text string) bool {
 
 // namedDate extracts a date with a month name from text. rest is the text after the date.
 func namedDate(text string) (date, rest string, fault Fault) {
-	var year, month, day int
-	var dotted, sure, unknown bool
-	for part, at := nextPart(text, 0); part != ""; part, at = nextPart(text, at) {
-		number := 0
-		known := datedWord{}
-		isNumber := !literal.IsNoDigit(rune(part[0]))
-		if isNumber {
-			number, _ = strconv.Atoi(part) //nolint:errcheck // overlong numbers are rejected below
-		} else {
-			known = findWord(part)
-		}
-		switch {
-		case isNumber && len(part) <= 2 && day == 0:
-			day = number
-			dotted = strings.HasPrefix(text[at:], ".")
-		case isNumber && year == 0 && (len(part) == 4 || (len(part) == 2 && day > 0 && (month > 0 || unknown))):
-			year = number
-			if len(part) == 2 {
-				year += 2000
-			}
-		case isNumber:
+	var d partialDate
+	for part, end := nextPart(text, 0); part != ""; part, end = nextPart(text, end) {
+		rest = text[end:]
+		if literal.IsNoDigit(rune(part[0])) {
+			d.addWord(findWord(part))
+		} else if ok := d.addNumber(part, rest); !ok {
 			return "", "", NotMoment
-		case known.month == 0 && !known.beside, known.croatian && dotted:
-			unknown = true
-		case known.month > 0 && !sure:
-			month = known.month
-			sure = !known.beside
 		}
-		if year > 0 && day > 0 && (month > 0 || unknown) {
-			switch {
-			case unknown && (month > 0 || day > 31):
-				return "", "", NotMoment
-			case unknown:
-				return "", "", UnknownMonth
-			}
-			return fmt.Sprintf("%04d-%02d-%02d", year, month, day), text[at:], NoFault
+		if d.year == 0 || d.day == 0 || !d.mayHaveMonth() {
+			continue
+		}
+
+		switch {
+		case !d.hasUnknownWord:
+			return fmt.Sprintf("%04d-%02d-%02d", d.year, d.month, d.day), rest, NoFault
+		case d.month == 0 && d.day <= 31: // the unknown word takes the place of the month
+			return "", "", UnknownMonth
+		default:
+			return "", "", NotMoment
 		}
 	}
 	return "", "", NotMoment
 }
 
+// partialDate collects the numbers and words of a date with a month name.
+type partialDate struct {
+	year, month, day int  // 0 until known
+	dayHasDot        bool // a dot follows the day; see croatian
+	monthIsCertain   bool // the name of the month has no other meaning, unlike "mar", which is also Tuesday
+	hasUnknownWord   bool
+}
+
+// mayHaveMonth reports whether a month name has occurred, or an unknown word that may be a month name.
+func (d *partialDate) mayHaveMonth() bool { return d.month > 0 || d.hasUnknownWord }
+
+// addNumber records a number as the day or the year. It returns false if the number can be neither. rest is the text
+// after the number.
+func (d *partialDate) addNumber(digits, rest string) bool {
+	number, _ := strconv.Atoi(digits) //nolint:errcheck // overlong numbers are rejected below
+	switch {
+	case d.day == 0 && len(digits) <= 2:
+		d.day = number
+		d.dayHasDot = strings.HasPrefix(rest, ".")
+	case d.year == 0 && len(digits) == 4:
+		d.year = number
+	case d.year == 0 && len(digits) == 2 && d.mayHaveMonth():
+		d.year = 2000 + number
+	default:
+		return false
+	}
+	return true
+}
+
+// addWord records a word that is a month name or is unknown. It ignores weekdays and filler words.
+func (d *partialDate) addWord(word datedWord) {
+	switch {
+	case word.month == 0 && !word.beside, word.croatian && d.dayHasDot:
+		d.hasUnknownWord = true
+	case word.month > 0 && !d.monthIsCertain:
+		d.month = word.month
+		d.monthIsCertain = !word.beside
+	}
+}
+
 // plainClock converts the time of day and zone that follow a date to the form that parseMoment reads. If text is empty,
 // so is the result.
 func plainClock(text string) (clock string, ok bool) {
-	afternoon := ""
-	text = strings.TrimLeft(text, " ,.")
-	for text != "" && (text[0] < '0' || text[0] > '9') { // skip the words between the date and the time
-		if h, after := cutHalf(text); h != "" {
-			afternoon = h
-			text = strings.TrimLeft(after, " ,.")
-			continue
-		}
-		word, end := nextPart(text, 0)
-		if word == "" || end > len(word) || !findWord(word).beside {
-			return "", false
-		}
-		text = strings.TrimLeft(text[end:], " ,.")
+	text, meridiem, ok := skipToClock(text)
+	if !ok {
+		return "", false
 	}
 	if text == "" {
 		return "", true
 	}
+	const ( // the groups of writtenClock
+		hour = iota + 1
+		minute
+		second
+		fraction
+		rest
+	)
 	parts := writtenClock.FindStringSubmatch(text)
 	if parts == nil {
 		return "", false
 	}
-	zone := strings.TrimLeft(parts[5], " ")
-	if h, after := cutHalf(zone); h != "" {
-		afternoon = h
+
+	zone := strings.TrimLeft(parts[rest], " ")
+	if marker, after := cutHalf(zone); marker != "" {
+		meridiem = marker
 		zone = after
 	}
-	if parts[2] == "" && afternoon == "" && !startsWithAny(zone, "h", "Uhr") {
+	if parts[minute] == "" && meridiem == "" && !startsWithAny(zone, "h", "Uhr") {
 		return "", false // a bare number is not a time of day
 	}
 	for _, unit := range []string{"Uhr", "h", "s"} {
-		if rest, found := strings.CutPrefix(zone, unit); found && (rest == "" || rest[0] == ' ') {
-			zone = rest
+		after, found := strings.CutPrefix(zone, unit)
+		if found && (after == "" || after[0] == ' ') {
+			zone = after
 		}
 	}
-	clock = fmt.Sprintf(" %s:%s:%s.%s0", parts[1], cmp.Or(parts[2], "00"), cmp.Or(parts[3], "00"), parts[4])
-	return strings.TrimRight(clock+" "+afternoon+" "+strings.TrimSpace(zone), " "), true
+
+	clock = fmt.Sprintf(" %s:%s:%s.%s0", parts[hour], cmp.Or(parts[minute], "00"), cmp.Or(parts[second], "00"), parts[fraction])
+	return strings.TrimRight(clock+" "+meridiem+" "+strings.TrimSpace(zone), " "), true
 }
 
-func startsWithAny(text string, all ...string) bool {
-	return slices.ContainsFunc(all, func(s string) bool { return strings.HasPrefix(text, s) })
+// skipToClock removes the words between a date and its time of day. meridiem is "AM" or "PM" if such a marker is among
+// them. ok is false if another word cannot be ignored.
+func skipToClock(text string) (rest, meridiem string, ok bool) {
+	text = strings.TrimLeft(text, " ,.")
+	for text != "" && literal.IsNoDigit(rune(text[0])) {
+		if marker, after := cutHalf(text); marker != "" {
+			meridiem = marker
+			text = strings.TrimLeft(after, " ,.")
+			continue
+		}
+		word, end := nextPart(text, 0)
+		startsWithWord := word != "" && end == len(word)
+		if !startsWithWord || !findWord(word).beside {
+			return "", "", false
+		}
+		text = strings.TrimLeft(text[end:], " ,.")
+	}
+	return text, meridiem, true
+}
+
+func startsWithAny(text string, prefixes ...string) bool {
+	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(text, prefix) })
 }
 
 // cutHalf removes a leading AM or PM marker in any supported language, and returns it as "AM" or "PM".
-func cutHalf(text string) (found, after string) {
+func cutHalf(text string) (marker, after string) {
+	const englishLetter, otherPM = 1, 3 // groups of the pattern
 	parts := half.FindStringSubmatch(text)
-	switch {
-	case parts == nil:
+	if parts == nil {
 		return "", text
-	case strings.EqualFold(parts[1], "p"), parts[3] != "":
-		found = "PM"
-	default:
-		found = "AM"
 	}
-	return found, strings.TrimLeft(text[len(parts[0]):], " ")
+	after = strings.TrimLeft(text[len(parts[0]):], " ")
+	if strings.EqualFold(parts[englishLetter], "p") || parts[otherPM] != "" {
+		return "PM", after
+	}
+	return "AM", after
 }
 
 // Read parses a date and time in any supported form, and returns Unix microseconds. The rules before schema.TimeRules do
@@ -285,11 +349,12 @@ func Read(text string, order DateOrder, zone *time.Location, rules schema.Rules)
 	if fault == NoFault || fault == Ambiguous || rules.Before(schema.TimeRules) {
 		return at, fault
 	}
-	switch plain, unread := plainDate(text); unread {
+	plain, plainFault := plainDate(text)
+	switch plainFault {
 	case NoFault:
 		return parseMoment(plain, order, zone)
 	case UnknownMonth:
-		return 0, unread
+		return 0, UnknownMonth
 	default:
 		return 0, fault
 	}

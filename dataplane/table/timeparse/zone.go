@@ -45,25 +45,41 @@ func NamedLocation(name string) *time.Location {
 // CutZoneName separates the zone name from a date and time. The name may be in brackets at the end, be the last word,
 // or precede the year, as in "Mon Jan 19 13:05:10 EST 2026". name is empty if the text has no zone name.
 func CutZoneName(text string) (rest, name string) {
-	if open := strings.IndexAny(text, "(["); open > 0 && strings.ContainsAny(text[len(text)-1:], ")]") {
-		return strings.TrimSpace(text[:open]), strings.TrimSpace(text[open+1 : len(text)-1])
+	open := strings.IndexAny(text, "([")
+	last := len(text) - 1
+	if open > 0 && (text[last] == ')' || text[last] == ']') {
+		return strings.TrimSpace(text[:open]), strings.TrimSpace(text[open+1 : last])
 	}
 	if strings.HasSuffix(text, " Time") {
 		text = longZoneNames().Replace(text)
 	}
-	year := ""
-	if n := len(text) - len(" 2006"); n > 0 && text[n] == ' ' && literal.AreDigits(text[n+1:]) {
-		year = text[n:]
-		text = text[:n]
-	}
-	name = text[len(strings.TrimRightFunc(text, func(r rune) bool { return !unicode.IsSpace(r) })):]
+
+	text, year := cutTrailingYear(text)
+	name = trailingRun(text, func(r rune) bool { return !unicode.IsSpace(r) })
 	if !ianaName.MatchString(name) {
-		name = name[len(strings.TrimRightFunc(name, unicode.IsLetter)):]
+		name = trailingRun(name, unicode.IsLetter) // an abbreviation may follow the time without a space
 	}
-	if _, known := ZoneAbbreviations()[strings.ToUpper(name)]; !known && !strings.Contains(name, "/") && NamedLocation(name) == nil {
+	_, isAbbreviation := ZoneAbbreviations()[strings.ToUpper(name)]
+	isZone := isAbbreviation || strings.Contains(name, "/") || NamedLocation(name) != nil
+	if !isZone {
 		return text + year, ""
 	}
-	return strings.TrimSpace(text[:len(text)-len(name)]) + year, name
+	return strings.TrimSpace(strings.TrimSuffix(text, name)) + year, name
+}
+
+// cutTrailingYear splits a final year, with the space before it, off a text. year is empty if there is none.
+func cutTrailingYear(text string) (rest, year string) {
+	start := len(text) - len(" 2006")
+	if start > 0 && text[start] == ' ' && literal.AreDigits(text[start+1:]) {
+		return text[:start], text[start:]
+	}
+	return text, ""
+}
+
+// trailingRun returns the longest suffix of text whose characters all satisfy matches.
+func trailingRun(text string, matches func(rune) bool) string {
+	start := len(strings.TrimRightFunc(text, matches))
+	return text[start:]
 }
 
 // kolibriTime matches the format of Kolibri's DateTimeTzField, with or without the microseconds.
@@ -80,7 +96,8 @@ func IsKolibriTime(text string) bool {
 // the rules of zone, so it also disambiguates the repeated hour at the end of daylight saving time.
 func (a zoneAbbreviation) Resolve(name string, wall int64, zone *time.Location) (int64, Fault) {
 	for _, minutes := range a.offsets {
-		if at := wall - int64(minutes)*60*Micro; len(a.offsets) == 1 || usesAbbreviation(zone, name, minutes, at) {
+		at := wall - int64(minutes)*60*Micro
+		if len(a.offsets) == 1 || usesAbbreviation(zone, name, minutes, at) {
 			return at, NoFault
 		}
 	}
@@ -95,8 +112,9 @@ func (a zoneAbbreviation) Resolve(name string, wall int64, zone *time.Location) 
 // Dhaka, and writes AEST for Australia's EST.
 func usesAbbreviation(zone *time.Location, name string, minutes int, at int64) bool {
 	for _, months := range []int{0, -3, -6, -9} {
-		own, offset := time.UnixMicro(at).In(zone).AddDate(0, months, 0).Zone()
-		if offset == minutes*60 && (strings.HasSuffix(own, name) || !hasLetter(own)) {
+		local := time.UnixMicro(at).In(zone).AddDate(0, months, 0)
+		abbreviation, offset := local.Zone()
+		if offset == minutes*60 && (strings.HasSuffix(abbreviation, name) || !hasLetter(abbreviation)) {
 			return true
 		}
 	}
@@ -118,7 +136,11 @@ var longZoneNames = sync.OnceValue(func() *strings.Replacer { //nolint:gocheckno
 		"Australian Eastern Standard Time", "AEST", "Australian Eastern Daylight Time", "AEDT",
 	}
 	for _, region := range []string{"Eastern", "Central", "Mountain", "Pacific"} {
-		pairs = append(pairs, region+" Standard Time", region[:1]+"ST", region+" Daylight Time", region[:1]+"DT", region+" Time", region[:1]+"T")
+		initial := region[:1]
+		pairs = append(pairs,
+			region+" Standard Time", initial+"ST",
+			region+" Daylight Time", initial+"DT",
+			region+" Time", initial+"T")
 	}
 	return strings.NewReplacer(pairs...)
 })

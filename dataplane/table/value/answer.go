@@ -20,9 +20,13 @@ func Answer(text string) (right, known bool) {
 
 // answerNumber parses 1 and 0 followed by zero decimals, such as 1.0, or 1,0 with a decimal comma.
 func answerNumber(s string) (right, known bool) {
-	if len(s) < 3 || (s[0] != '0' && s[0] != '1') || (s[1] != '.' && s[1] != ',') {
+	if len(s) < len("1.0") {
 		return false, false
 	}
-	known = strings.Trim(s[2:], "0") == ""
-	return known && s[0] == '1', known
+	isBit := s[0] == '0' || s[0] == '1'
+	hasMark := s[1] == '.' || s[1] == ','
+	if !isBit || !hasMark || strings.Trim(s[2:], "0") != "" {
+		return false, false
+	}
+	return s[0] == '1', true
 }

@@ -10,8 +10,9 @@ import (
 // TwosComplement decodes a signed integer of any length, big-endian.
 func TwosComplement(raw []byte) *big.Int {
 	v := new(big.Int).SetBytes(raw)
-	if len(raw) > 0 && raw[0] >= 0x80 {
-		v.Sub(v, new(big.Int).Lsh(big.NewInt(1), uint(8*len(raw))))
+	if len(raw) > 0 && raw[0] >= 0x80 { // the sign bit is set
+		modulus := new(big.Int).Lsh(big.NewInt(1), uint(8*len(raw)))
+		v.Sub(v, modulus)
 	}
 	return v
 }
@@ -25,17 +26,18 @@ func AppendDecimal(buf []byte, v *big.Int, scale int) []byte {
 	if scale <= 0 {
 		return append(buf, digits...)
 	}
-	if missing := scale + 1 - len(digits); missing > 0 {
+	if missing := scale + 1 - len(digits); missing > 0 { // pad, so that one digit precedes the point
 		digits = append(slices.Repeat([]byte{'0'}, missing), digits...)
 	}
 	whole := digits[:len(digits)-scale]
-	part := digits[len(digits)-scale:]
-	for len(part) > 0 && part[len(part)-1] == '0' {
-		part = part[:len(part)-1]
+	decimals := digits[len(digits)-scale:]
+	for len(decimals) > 0 && decimals[len(decimals)-1] == '0' {
+		decimals = decimals[:len(decimals)-1]
 	}
 	buf = append(buf, whole...)
-	if len(part) > 0 {
-		buf = append(append(buf, '.'), part...)
+	if len(decimals) > 0 {
+		buf = append(buf, '.')
+		buf = append(buf, decimals...)
 	}
 	return buf
 }

@@ -25,16 +25,20 @@ func Name(s string) string {
 // isPlainName reports whether a trimmed string is ASCII with only single spaces. Such a name is already in normal form.
 func isPlainName(s string) bool {
 	for k := range len(s) {
-		switch c := s[k]; {
-		case c >= utf8.RuneSelf, '\t' <= c && c <= '\r', c == ' ' && s[k+1] == ' ': // s is trimmed, so s[k+1] exists after a space
+		// s is trimmed, so s[k+1] exists after a space.
+		c := s[k]
+		if c >= utf8.RuneSelf || ('\t' <= c && c <= '\r') || (c == ' ' && s[k+1] == ' ') {
 			return false
 		}
 	}
 	return true
 }
 
-// nonJoiner is the zero-width non-joiner, which separates letters that would otherwise be joined.
-const nonJoiner = "\u200c"
+// Zero-width characters that separate letters which would otherwise be joined, or join letters which would not.
+const (
+	nonJoiner = '\u200c'
+	joiner    = '\u200d'
+)
 
 // visibleText removes invisible characters from valid UTF-8, and replaces each run of whitespace with one space. It
 // keeps joiners where they affect rendering, as in Persian, Hindi and emoji.
@@ -42,33 +46,36 @@ func visibleText(s string) string {
 	var out strings.Builder
 	out.Grow(len(s))
 	letter := ' ' // the last base character, ignoring accents
-	// Pending space and non-joiner, written only if a visible character follows.
-	space := false
-	hold := ""
+	// A space or a non-joiner is written only if a visible character follows.
+	pendingSpace := false
+	pendingNonJoiner := false
 	for _, r := range s {
 		switch {
 		case unicode.IsSpace(r):
-			space = out.Len() > 0
-			hold = ""
+			pendingSpace = out.Len() > 0
+			pendingNonJoiner = false
 			letter = ' '
 			continue
 		case isInvisible(r):
 			continue
-		case r == '\u200c':
+		case r == nonJoiner:
 			if isJoined(letter) {
-				hold = nonJoiner // hold it back, because it has an effect only if another letter follows
+				pendingNonJoiner = true
 			}
 			continue
-		case r == '\u200d' && !isJoined(letter):
+		case r == joiner && !isJoined(letter):
 			continue
 		}
-		if space {
+
+		if pendingSpace {
 			out.WriteByte(' ')
 		}
-		out.WriteString(hold)
+		if pendingNonJoiner {
+			out.WriteRune(nonJoiner)
+		}
 		out.WriteRune(r)
-		space = false
-		hold = ""
+		pendingSpace = false
+		pendingNonJoiner = false
 		if !unicode.Is(unicode.Inherited, r) {
 			letter = r
 		}

@@ -33,7 +33,7 @@ func wholeNumber(s string) (whole string, ok bool) {
 		return s, false
 	}
 	digits := strings.TrimPrefix(whole, "-")
-	if digits == "" || (digits[0] == '0' && whole != "0") {
+	if digits == "" || (digits[0] == '0' && whole != "0") { // no digits, a leading zero, or -0
 		return s, false
 	}
 	for k := range len(digits) {

@@ -17,13 +17,15 @@ import (
 //
 // The name must be in the form that Name returns. Datasets store the result, so a change needs a feature level.
 func Spelling(name string) string {
-	if !strings.ContainsFunc(name, func(r rune) bool { return (r < '0' || r > '9') && (r < 'a' || r > 'z') }) {
+	mayChange := func(r rune) bool { return (r < '0' || r > '9') && (r < 'a' || r > 'z') }
+	if !strings.ContainsFunc(name, mayChange) {
 		return name
 	}
+
 	plain := []rune(norm.NFC.String(strings.Map(plainRune, name)))
 	out := make([]rune, 0, len(plain))
 	for k := 0; k < len(plain); {
-		end := k
+		end := k // the end of the run of punctuation that begins at k
 		for end < len(plain) && strings.ContainsRune(punctuation, plain[end]) {
 			end++
 		}
@@ -32,9 +34,11 @@ func Spelling(name string) string {
 			k++
 			continue
 		}
-		out = append(out, []rune(plainPunctuation(plain[:k], string(plain[k:end]), plain[end:]))...)
+		replacement := plainPunctuation(plain[:k], string(plain[k:end]), plain[end:])
+		out = append(out, []rune(replacement)...)
 		k = end
 	}
+
 	name = string(out)
 	if !strings.ContainsAny(name, "/(") {
 		return name
@@ -81,7 +85,7 @@ func plainPunctuation(before []rune, run string, after []rune) string {
 		return strings.TrimRight(run, " .,:;")
 	case run == "'" && followsWord: // drop an apostrophe after a word, as in "Ohm's law"
 		return ""
-	case run == "'", !followsWord && !isWord(after[:min(len(after), wordLetters)]):
+	case run == "'", !followsWord && !isWord(after[:min(len(after), wordLetters)]): // keep punctuation in formulas, as in "x-1"
 		return run
 	case strings.HasSuffix(run, " -"), strings.HasSuffix(run, " ."): // keep a sign or decimal point, as in "add -1" or "round .5"
 		return run[len(run)-2:]
@@ -101,5 +105,6 @@ func isWord(text []rune) bool {
 			return false
 		}
 	}
+	// A single Han character can be a word.
 	return len(text) == wordLetters || (len(text) > 0 && unicode.Is(unicode.Han, text[0]))
 }

@@ -35,14 +35,16 @@ func AppendFloat(buf []byte, v float64, bits int) []byte {
 
 // AppendUUID appends 16 bytes in the usual form of a UUID.
 func AppendUUID(buf, raw []byte) []byte {
-	for k, part := range [][2]int{{0, 4}, {4, 6}, {6, 8}, {8, 10}, {10, 16}} {
-		if part[1] > len(raw) {
+	start := 0
+	for _, end := range [...]int{4, 6, 8, 10, 16} { // the end of each group of bytes
+		if end > len(raw) {
 			break
 		}
-		if k > 0 {
+		if start > 0 {
 			buf = append(buf, '-')
 		}
-		buf = hex.AppendEncode(buf, raw[part[0]:part[1]])
+		buf = hex.AppendEncode(buf, raw[start:end])
+		start = end
 	}
 	return buf
 }

@@ -15,11 +15,16 @@ type Vocabulary struct {
 
 // NewVocabulary returns a vocabulary that numbers the names from 0.
 func NewVocabulary(names []string) *Vocabulary {
-	v := &Vocabulary{exact: make(map[string]int, len(names)), forms: make(map[string]int, len(names)), wholeNumbers: areNumbers(names)}
+	v := &Vocabulary{
+		exact:        make(map[string]int, len(names)),
+		forms:        make(map[string]int, len(names)),
+		wholeNumbers: areNumbers(names),
+	}
 	for k, name := range names {
 		v.exact[name] = k
-		if _, taken := v.forms[v.normalForm(name)]; !taken {
-			v.forms[v.normalForm(name)] = k
+		form := v.normalForm(name)
+		if _, taken := v.forms[form]; !taken {
+			v.forms[form] = k
 		}
 	}
 	return v
