@@ -40,13 +40,20 @@ type Leader struct {
 
 // New returns a Leader for a coordinator that is not leading yet. lease is the duration of a worker's lease.
 func New(c *consensus.Node, s *state.Store, lease time.Duration) *Leader {
-	return &Leader{&Leadership{consensus: c}, newLeases(c, s, lease), newRounds()}
+	return &Leader{
+		Leadership: &Leadership{consensus: c},
+		Leases:     newLeases(c, s, lease),
+		Rounds:     newRounds(),
+	}
 }
 
 // Declare returns the service that runs the leader loop.
 func (l *Leader) Declare(c Config) service.Service {
 	decisions := &loop{Config: c, leader: l, paused: map[int]pausedStep{}, growth: placement.Growth{}}
-	return service.Service{Run: []func(context.Context){decisions.run}, Lead: []func(context.Context){decisions.rewindSchedules}}
+	return service.Service{
+		Run:  []func(context.Context){decisions.run},
+		Lead: []func(context.Context){decisions.rewindSchedules},
+	}
 }
 
 // loop makes the leader's decisions.
@@ -77,7 +84,8 @@ func (l *loop) run(ctx context.Context) {
 	for {
 		changed := l.State.Changed() // get the channel before reading the state, so that no change is missed
 		ticks := ticker.C
-		if l.updateLeadership(ctx) {
+		leads := l.updateLeadership(ctx)
+		if leads {
 			if wait := l.decide(ctx, studies, rounds); wait > 0 {
 				due.Reset(wait)
 			}
@@ -89,15 +97,12 @@ func (l *loop) run(ctx context.Context) {
 				ticks = nil // a follower needs no ticks; consensus.Changes wakes the loop after an election
 			}
 		}
+
 		select {
 		case <-ctx.Done():
 			return
 		case e := <-l.Events:
-			if e.Member.Role == string(wire.RoleWorker) {
-				l.leader.recordGossip(e.Member.Name, e.Alive)
-			} else {
-				l.Moved()
-			}
+			l.handleGossip(e)
 		case <-l.leader.added:
 		case <-l.Found:
 		case <-l.leader.Leadership.consensus.Changes():
@@ -108,25 +113,44 @@ func (l *loop) run(ctx context.Context) {
 	}
 }
 
+// handleGossip records that a worker or a coordinator has joined or left the gossip group.
+func (l *loop) handleGossip(e gossip.Event) {
+	if e.Member.Role == string(wire.RoleWorker) {
+		l.leader.recordGossip(e.Member.Name, e.Alive)
+	} else {
+		l.Moved()
+	}
+}
+
+// decideStep proposes one kind of command. It returns the maximum time until its next call, or 0 for no limit.
+type decideStep func(context.Context) time.Duration
+
+// withoutTimer returns a step that calls f and never requests a wake-up.
+func withoutTimer(f func(context.Context)) decideStep {
+	return func(ctx context.Context) time.Duration {
+		f(ctx)
+		return 0
+	}
+}
+
 // decide proposes the commands that are due. It returns the maximum time until the next call, or 0 for no limit.
 func (l *loop) decide(ctx context.Context, studies map[string]placement.Looked, rounds placement.Rounds) (wait time.Duration) {
-	noWait := func(step func()) func(context.Context) time.Duration {
-		return func(context.Context) time.Duration { step(); return 0 }
-	}
-	for k, step := range []func(context.Context) time.Duration{
-		noWait(func() { l.expireLeases(ctx) }),
-		noWait(func() { l.resumeWorkers(ctx) }),
-		noWait(func() { l.raiseFeatureLevel(ctx) }),
-		noWait(func() { l.extendStudies(ctx, studies) }),
+	steps := []decideStep{
+		withoutTimer(l.expireLeases),
+		withoutTimer(l.resumeWorkers),
+		withoutTimer(l.raiseFeatureLevel),
+		withoutTimer(func(ctx context.Context) { l.extendStudies(ctx, studies) }),
 		l.fireSchedules,
 		l.rollOutDeployments,
-		noWait(func() { l.judgeLinks(ctx, rounds) }),
-		noWait(func() { l.limitGrowth(ctx) }), // before formRounds, which makes the requests stale
+		withoutTimer(func(ctx context.Context) { l.judgeLinks(ctx, rounds) }),
+		withoutTimer(l.limitGrowth), // before formRounds, which makes the requests stale
 		func(ctx context.Context) time.Duration { return l.formRounds(ctx, rounds) },
 		l.moveReplicas,
 		l.placeTasks,
-	} {
-		wait = shorterWait(wait, l.runStep(ctx, k, step))
+	}
+	for k, step := range steps {
+		stepWait := l.runStep(ctx, k, step)
+		wait = shorterWait(wait, stepWait)
 	}
 	return wait
 }
@@ -139,16 +163,27 @@ type pausedStep struct {
 
 // runStep runs the k-th step of decide. A step that panics is paused while the others continue. The node remains the
 // leader, so that it can raise an alert and an operator can stop the job that triggers the panic.
-func (l *loop) runStep(ctx context.Context, k int, step func(context.Context) time.Duration) (wait time.Duration) {
+func (l *loop) runStep(ctx context.Context, k int, step decideStep) (wait time.Duration) {
 	paused := l.paused[k]
 	if time.Now().Before(paused.until) {
 		return 0
 	}
-	if panics.Catch(ctx, func() error { wait = step(ctx); return nil }) != nil {
+	panicErr := panics.Catch(ctx, func() error {
+		wait = step(ctx)
+		return nil
+	})
+	if panicErr != nil {
 		paused.until = time.Now().Add(paused.backoff.Next())
 		l.paused[k] = paused
 	}
 	return wait
+}
+
+// proposeAll proposes the decisions in order.
+func (l *loop) proposeAll(ctx context.Context, decisions []placement.Decision) {
+	for _, d := range decisions {
+		l.Try(ctx, d.Number, d.Body)
+	}
 }
 
 // updateLeadership reports whether this node is the leader. If it has just become the leader, updateLeadership resets
@@ -182,9 +217,8 @@ func (l *loop) expireLeases(ctx context.Context) {
 
 // resumeWorkers proposes to end the suspensions that are over.
 func (l *loop) resumeWorkers(ctx context.Context) {
-	for _, d := range placement.ResumeWorkers(l.State.Read(), l.Now().UnixMilli()) {
-		l.Try(ctx, d.Number, d.Body)
-	}
+	decisions := placement.ResumeWorkers(l.State.Read(), l.Now().UnixMilli())
+	l.proposeAll(ctx, decisions)
 }
 
 // formRounds proposes the next rounds of elastic stages. It returns the time until the next call, or 0 if no call is
@@ -192,10 +226,9 @@ func (l *loop) resumeWorkers(ctx context.Context) {
 func (l *loop) formRounds(ctx context.Context, failed placement.Rounds) time.Duration {
 	v := l.State.Read()
 	now := l.leader.now()
-	decisions, next := placement.FormRounds(v, l.leader.pending(v), failed, now)
-	for _, d := range decisions {
-		l.Try(ctx, d.Number, d.Body)
-	}
+	requests := l.leader.pending(v)
+	decisions, next := placement.FormRounds(v, requests, failed, now)
+	l.proposeAll(ctx, decisions)
 	if next == 0 {
 		return 0
 	}
@@ -205,24 +238,24 @@ func (l *loop) formRounds(ctx context.Context, failed placement.Rounds) time.Dur
 // judgeLinks proposes to suspend the workers whose links to other workers are cut or slow.
 func (l *loop) judgeLinks(ctx context.Context, failed placement.Rounds) {
 	v := l.State.Read()
-	for _, d := range placement.JudgeLinks(v, l.leader.currentLinks(v), failed, l.leader.now()) {
-		l.Try(ctx, d.Number, d.Body)
-	}
+	checks := l.leader.currentLinks(v)
+	decisions := placement.JudgeLinks(v, checks, failed, l.leader.now())
+	l.proposeAll(ctx, decisions)
 }
 
 // limitGrowth proposes to shrink the elastic stages that do not gain from all their members, and to let the others grow.
 func (l *loop) limitGrowth(ctx context.Context) {
 	v := l.State.Read()
-	for _, d := range placement.LimitGrowth(v, l.leader.currentPaces(v), l.leader.pending(v), l.growth, l.leader.now()) {
-		l.Try(ctx, d.Number, d.Body)
-	}
+	paces := l.leader.currentPaces(v)
+	requests := l.leader.pending(v)
+	decisions := placement.LimitGrowth(v, paces, requests, l.growth, l.leader.now())
+	l.proposeAll(ctx, decisions)
 }
 
 // extendStudies proposes the next trials of running studies, and ends the studies that are complete.
 func (l *loop) extendStudies(ctx context.Context, studies map[string]placement.Looked) {
-	for _, d := range placement.Trials(l.State.Read(), studies) {
-		l.Try(ctx, d.Number, d.Body)
-	}
+	decisions := placement.Trials(l.State.Read(), studies)
+	l.proposeAll(ctx, decisions)
 }
 
 // fireSchedules proposes the scheduled runs and backfill runs that are due. It returns the time until the next run is
@@ -236,6 +269,11 @@ func (l *loop) fireSchedules(ctx context.Context) time.Duration {
 		}
 		l.Try(ctx, d.Number, d.Body)
 	}
+	return timeUntil(next, now)
+}
+
+// timeUntil returns the time from now until next, which are both in milliseconds. It returns 0 (no limit) if next is 0.
+func timeUntil(next, now int64) time.Duration {
 	if next == 0 {
 		return 0
 	}
@@ -255,11 +293,6 @@ func shorterWait(a, b time.Duration) time.Duration {
 func (l *loop) placeTasks(ctx context.Context) time.Duration {
 	now := l.Now().UnixMilli()
 	decisions, next := placement.Decide(l.State.Read(), now)
-	for _, d := range decisions {
-		l.Try(ctx, d.Number, d.Body)
-	}
-	if next == 0 {
-		return 0
-	}
-	return time.Duration(next-now) * time.Millisecond
+	l.proposeAll(ctx, decisions)
+	return timeUntil(next, now)
 }

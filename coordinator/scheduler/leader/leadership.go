@@ -49,9 +49,10 @@ func (l *Leadership) begin(ctx context.Context) (leads, isNew bool) {
 		return false, false
 	}
 	term := l.consensus.Term()
-	if l.consensus.Barrier(ctx) != nil {
+	if err := l.consensus.Barrier(ctx); err != nil {
 		return false, false
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.term = term

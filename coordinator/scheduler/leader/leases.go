@@ -29,9 +29,13 @@ type Leases struct {
 
 func newLeases(c *consensus.Node, s *state.Store, length time.Duration) *Leases {
 	return &Leases{
-		consensus: c, state: s, length: length,
-		renewed: map[string]time.Time{}, expired: map[string]string{}, gossipDead: map[string]bool{},
-		machines: map[string]wire.MachineUse{},
+		consensus:  c,
+		state:      s,
+		length:     length,
+		renewed:    map[string]time.Time{},
+		expired:    map[string]string{},
+		gossipDead: map[string]bool{},
+		machines:   map[string]wire.MachineUse{},
 	}
 }
 
@@ -62,13 +66,15 @@ func (l *Leases) extendAfterPause() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := time.Now()
-	if pause := now.Sub(l.checked); !l.checked.IsZero() && pause > maxCheckGap {
-		for id, at := range l.renewed {
-			at = at.Add(pause)
-			if at.After(now) {
-				at = now
+	pause := now.Sub(l.checked)
+	wasPaused := !l.checked.IsZero() && pause > maxCheckGap
+	if wasPaused {
+		for id, renewed := range l.renewed {
+			extended := renewed.Add(pause)
+			if extended.After(now) {
+				extended = now
 			}
-			l.renewed[id] = at
+			l.renewed[id] = extended
 		}
 	}
 	l.checked = now
@@ -91,14 +97,19 @@ func (l *Leases) Renew(ctx context.Context, id string, r wire.RenewRequest) (wir
 	}
 	v := l.state.Read()
 	n, ok := v.Node(nil, id)
-	if !ok || n.Session != r.Session || n.Status == wire.NodeDown || !l.renew(id, r.Session) {
+	if !ok || n.Session != r.Session || n.Status == wire.NodeDown {
+		return wire.RenewReply{Gone: true}, nil
+	}
+	if renewed := l.renew(id, r.Session); !renewed {
 		return wire.RenewReply{Gone: true}, nil
 	}
 	l.recordMachine(id, r.Machine)
+
 	reply := wire.RenewReply{Lost: []wire.TokenOf{}, Level: v.Level(), Erased: l.erased.Load()}
 	for _, held := range r.Tasks {
 		k, ok := v.Task(nil, held.Task)
-		if !ok || k.Status != wire.Running || k.Node != id || k.Token != held.Token {
+		stillOwned := ok && k.Status == wire.Running && k.Node == id && k.Token == held.Token
+		if !stillOwned {
 			reply.Lost = append(reply.Lost, held)
 		}
 	}
@@ -168,8 +179,11 @@ func (l *Leases) IsHeld(id string) bool {
 }
 
 // gossipMargin is how overdue a worker's renewal must be before the leader trusts gossip's report that the worker is
-// dead. Workers renew three times per lease period.
+// dead.
 const gossipMargin = time.Second
+
+// renewalsPerLease is how often a worker renews its lease within one lease period.
+const renewalsPerLease = 3
 
 // findExpired returns the workers whose leases have expired, each with the reason.
 //
@@ -188,10 +202,11 @@ func (l *Leases) findExpired(v *state.View) map[*wire.Node]string {
 			continue
 		}
 		silent := time.Since(l.lastRenewal(n.ID))
+		missedRenewal := silent > l.length/renewalsPerLease+gossipMargin
 		switch {
 		case silent > l.length:
 			reasons[n] = "no lease renewal for " + silent.Round(100*time.Millisecond).String()
-		case l.gossipDead[n.ID] && silent > l.length/3+gossipMargin && trainsWithOthers(v, n.ID):
+		case l.gossipDead[n.ID] && missedRenewal && trainsWithOthers(v, n.ID):
 			reasons[n] = "gossip reports it as down, and it is not renewing its lease"
 		default:
 			continue
@@ -207,15 +222,23 @@ func (l *Leases) findExpired(v *state.View) map[*wire.Node]string {
 // trainsWithOthers reports whether every task of a worker trains together with tasks on other workers.
 func trainsWithOthers(v *state.View, node string) bool {
 	for _, k := range v.TasksOf(nil, node) {
-		others := false
-		if s, ok := v.Stage(nil, k.Job, k.Stage); ok && (s.Run == jobfile.Gang || s.Run == jobfile.Elastic) {
-			for o := range v.Held(k.Job, k.Stage) {
-				others = others || o.Node != node
-			}
-		}
-		if !others {
+		if !hasPeerOnOtherNode(v, k, node) {
 			return false
 		}
 	}
 	return true
+}
+
+// hasPeerOnOtherNode reports whether a task belongs to a gang or an elastic stage that also runs on another node.
+func hasPeerOnOtherNode(v *state.View, k *wire.Task, node string) bool {
+	s, ok := v.Stage(nil, k.Job, k.Stage)
+	if !ok || (s.Run != jobfile.Gang && s.Run != jobfile.Elastic) {
+		return false
+	}
+	for peer := range v.Held(k.Job, k.Stage) {
+		if peer.Node != node {
+			return true
+		}
+	}
+	return false
 }

@@ -52,15 +52,18 @@ func (r *Reachability) Declare() service.Service {
 	if r.Dial == nil {
 		return service.Service{}
 	}
-	return service.Service{Run: []func(context.Context){func(ctx context.Context) {
-		for sleep.For(ctx, probeInterval) {
-			var ports []workerPort
-			if r.Leads() {
-				ports = listWorkerPorts(r.State.Read())
-			}
-			r.checkPorts(ctx, ports, time.Now())
+	return service.Service{Run: []func(context.Context){r.run}}
+}
+
+// run checks the workers' addresses periodically until ctx ends. A follower checks none, which drops its old results.
+func (r *Reachability) run(ctx context.Context) {
+	for sleep.For(ctx, probeInterval) {
+		var ports []workerPort
+		if r.Leads() {
+			ports = listWorkerPorts(r.State.Read())
 		}
-	}}}
+		r.checkPorts(ctx, ports, time.Now())
+	}
 }
 
 // ConnectError returns the reason why the leader cannot connect to a worker's address. It returns nil if the
@@ -101,21 +104,23 @@ func (r *Reachability) checkPorts(ctx context.Context, ports []workerPort, now t
 	for _, p := range ports {
 		next[p] = previous[p]
 	}
+
 	var probes sync.WaitGroup
-	var writing sync.Mutex
-	for p, last := range maps.Clone(next) {
+	var nextMu sync.Mutex
+	for p, last := range maps.Clone(next) { // iterate over a copy, because the probes write to next
 		if last.failures == 0 && now.Sub(last.at) < recheckInterval {
 			continue
 		}
 		probes.Go(func() {
 			result := r.checkPort(ctx, p, last)
 			result.at = now
-			writing.Lock()
-			defer writing.Unlock()
+			nextMu.Lock()
+			defer nextMu.Unlock()
 			next[p] = result
 		})
 	}
 	probes.Wait()
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.results = next
@@ -142,8 +147,10 @@ func (r *Reachability) checkPort(ctx context.Context, p workerPort, last probeRe
 // A connection to it would reach the leader's own machine.
 var errUnspecified = errors.New("the address does not identify a machine")
 
+// connect opens a TCP connection to addr, and closes it again.
 func (r *Reachability) connect(ctx context.Context, addr string) error {
-	if host, _, err := net.SplitHostPort(addr); err == nil && (host == "" || net.ParseIP(host).IsUnspecified()) {
+	host, _, err := net.SplitHostPort(addr)
+	if err == nil && (host == "" || net.ParseIP(host).IsUnspecified()) {
 		return errUnspecified
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)

@@ -22,8 +22,7 @@ func (l *loop) rewindSchedules(ctx context.Context) {
 		if err != nil {
 			continue
 		}
-		for _, d := range placement.Rewinds(l.State.Read(), now.Latest.UnixMilli()) {
-			l.Try(ctx, d.Number, d.Body)
-		}
+		decisions := placement.Rewinds(l.State.Read(), now.Latest.UnixMilli())
+		l.proposeAll(ctx, decisions)
 	}
 }

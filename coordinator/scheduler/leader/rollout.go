@@ -23,10 +23,7 @@ func (l *loop) rollOutDeployments(ctx context.Context) time.Duration {
 		}
 		l.Try(ctx, d.Number, d.Body)
 	}
-	if next == 0 {
-		return 0
-	}
-	return time.Duration(next-now) * time.Millisecond
+	return timeUntil(next, now)
 }
 
 // moveReplicas proposes moving replicas to other workers. It returns the time until the next move may be due, or 0 if
@@ -42,8 +39,5 @@ func (l *loop) moveReplicas(ctx context.Context) time.Duration {
 		}
 		l.Try(ctx, d.Number, d.Body)
 	}
-	if next == 0 {
-		return 0
-	}
-	return time.Duration(next-now) * time.Millisecond
+	return timeUntil(next, now)
 }

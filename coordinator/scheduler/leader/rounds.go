@@ -26,8 +26,11 @@ type Rounds struct {
 
 func newRounds() *Rounds {
 	return &Rounds{
-		started: time.Now(), added: make(chan struct{}, 1), byTask: map[string]placement.PendingRequest{},
-		paces: map[[2]string]wire.Pace{}, links: map[wire.TokenOf]wire.Links{},
+		started: time.Now(),
+		added:   make(chan struct{}, 1),
+		byTask:  map[string]placement.PendingRequest{},
+		paces:   map[[2]string]wire.Pace{},
+		links:   map[wire.TokenOf]wire.Links{},
 	}
 }
 
@@ -56,7 +59,8 @@ func (q *Rounds) pending(v *state.View) map[string]placement.PendingRequest {
 	defer q.mu.Unlock()
 	maps.DeleteFunc(q.byTask, func(task string, r placement.PendingRequest) bool {
 		k, ok := v.Task(nil, task)
-		return !ok || k.Status.Final() || k.Token > r.Token // not !=, because the request may have a newer token than this view of the state
+		// Compare with > and not !=, because the request may have a newer token than this view of the state.
+		return !ok || k.Status.Final() || k.Token > r.Token
 	})
 	return maps.Clone(q.byTask)
 }
@@ -65,7 +69,8 @@ func (q *Rounds) pending(v *state.View) map[string]placement.PendingRequest {
 func (q *Rounds) AddPace(k *wire.Task, p wire.Pace) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if key := [2]string{k.Job, k.Stage}; q.paces[key].Round <= p.Round {
+	key := [2]string{k.Job, k.Stage}
+	if p.Round >= q.paces[key].Round {
 		q.paces[key] = p
 	}
 }

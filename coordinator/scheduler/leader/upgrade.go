@@ -17,17 +17,21 @@ func (l *loop) raiseFeatureLevel(ctx context.Context) {
 	if level >= l.Level {
 		return
 	}
-	u := wire.UpgradeOf(level, l.Coordinators())
-	if level != featurelevel.Initial {
-		u = u.WithWorkers(v.Nodes(nil))
+
+	isNewCluster := level == featurelevel.Initial
+	upgrade := wire.UpgradeOf(level, l.Coordinators())
+	if !isNewCluster {
+		upgrade = upgrade.WithWorkers(v.Nodes(nil))
 	}
-	if u.Check() != nil {
+	if upgrade.Check() != nil {
 		return
 	}
-	if level == featurelevel.Initial || (u.Due > 0 && l.hasPassed(ctx, u.Due)) {
-		l.Log.Info("raising the feature level", "from", level, "to", u.Next)
-		l.Try(ctx, wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: u.Next})
+	isDue := isNewCluster || (upgrade.Due > 0 && l.hasPassed(ctx, upgrade.Due))
+	if !isDue {
+		return
 	}
+	l.Log.Info("raising the feature level", "from", level, "to", upgrade.Next)
+	l.Try(ctx, wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: upgrade.Next})
 }
 
 // clockQueryInterval is the minimum time between two queries of the other coordinators' clocks. Each query delays the

@@ -14,7 +14,10 @@ const backfillPriorityGap = 50
 
 // BackfillPriority returns the default priority of a backfill of a schedule with the given
 // priority.
-func BackfillPriority(schedule int) int { return max(schedule-backfillPriorityGap, -100) }
+func BackfillPriority(schedule int) int {
+	const lowestPriority = -100
+	return max(schedule-backfillPriorityGap, lowestPriority)
+}
 
 // stepBackfills returns the next step of each open backfill that can make progress.
 func stepBackfills(v *state.View) []Decision {
@@ -31,35 +34,51 @@ func stepBackfills(v *state.View) []Decision {
 // false if there is nothing to do.
 func stepBackfill(v *state.View, b *wire.Backfill) (wire.StepBackfill, bool) {
 	c := wire.StepBackfill{ID: b.ID}
-	open := 0
+	running := 0
 	for _, id := range b.Active {
 		if j, ok := v.Job(nil, id); ok && !j.Status.Final() {
-			open++
+			running++
 		}
 	}
-	ended := open < len(b.Active)
-	if b.Next == 0 || open >= b.Parallel || HeldBack(v, b) != nil {
-		return c, ended
+	hasFinishedRuns := running < len(b.Active)
+	canStartRun := b.Next != 0 && running < b.Parallel && HeldBack(v, b) == nil
+	if !canStartRun {
+		return c, hasFinishedRuns
 	}
+
 	zone, err := cron.Zone(b.Zone)
 	if err != nil {
-		return c, ended
+		return c, hasFinishedRuns
 	}
 	times, err := cron.Parse(b.Cron, zone)
 	if err != nil {
-		return c, ended
+		return c, hasFinishedRuns
 	}
 	c.At = b.Next
-	if after := times.Next(c.At); after < b.To {
-		c.Next = after
+	if following := times.Next(c.At); following < b.To {
+		c.Next = following
 	}
-	if c.Job, c.Stages, err = expandJob(wire.Job{
-		ID: b.ID + "-" + cron.Stamp(c.At), Name: b.Schedule, Kind: b.Kind, Priority: b.Priority,
-		Spec: b.Spec, SpecHash: b.SpecHash, At: c.At, Schedule: b.Schedule,
-	}, Run{At: c.At, Backfill: true, Level: v.Level(), State: v}); err != nil {
+
+	run := Run{At: c.At, Backfill: true, Level: v.Level(), State: v}
+	c.Job, c.Stages, err = expandJob(backfillJob(b, c.At), run)
+	if err != nil {
 		c.Error = err.Error()
 	}
 	return c, true
+}
+
+// backfillJob returns the job of a backfill's run for the given scheduled time.
+func backfillJob(b *wire.Backfill, at int64) wire.Job {
+	return wire.Job{
+		ID:       b.ID + "-" + cron.Stamp(at),
+		Name:     b.Schedule,
+		Kind:     b.Kind,
+		Priority: b.Priority,
+		Spec:     b.Spec,
+		SpecHash: b.SpecHash,
+		At:       at,
+		Schedule: b.Schedule,
+	}
 }
 
 // HeldBack returns a job that has a higher priority than the backfill and has an unassigned task, or nil if there is

@@ -33,41 +33,57 @@ func (rs *roundState) silenceLimit() int64 {
 
 // excludeAccused returns the given members, without any member that must skip the next round. If rounds keep breaking
 // before a step is completed, it excludes the member with the most failed connections.
-func (rs *roundState) excludeAccused(stay []*wire.Task) []*wire.Task {
-	for _, request := range rs.memberRequests {
-		if request.Steps > 0 {
-			rs.memory.failedRounds = 0
-			for _, k := range rs.members {
-				delete(rs.memory.exclusions, k.ID)
-			}
-			return stay
-		}
-	}
-	if rs.lost > 0 {
+func (rs *roundState) excludeAccused(staying []*wire.Task) []*wire.Task {
+	if rs.hasCompletedStep() {
 		rs.memory.failedRounds = 0
-		return stay
+		for _, k := range rs.members {
+			delete(rs.memory.exclusions, k.ID)
+		}
+		return staying
 	}
-	spare := len(stay) + len(rs.ready) - max(rs.s.Min, 1)
-	if spare < 0 {
-		return stay // no round follows yet, so this round is judged again later
+	if rs.lost > 0 { // the lost member explains the failure
+		rs.memory.failedRounds = 0
+		return staying
+	}
+
+	aboveMinimum := len(staying) + len(rs.ready) - max(rs.s.Min, 1)
+	if aboveMinimum < 0 {
+		return staying // no round follows yet, so this round is judged again later
 	}
 	if rs.countSilent() > 0 {
 		rs.excludeSilent()
-		return stay
+		return staying
 	}
 	rs.memory.failedRounds++
-	if len(stay) < 2 || spare == 0 {
-		return stay
+	if len(staying) < 2 || aboveMinimum == 0 {
+		return staying
 	}
-	failed := rs.countFailedConnections()
-	worst := slices.MaxFunc(stay, func(x, y *wire.Task) int {
-		return cmp.Or(cmp.Compare(failed[x.ID], failed[y.ID]), compareAge(x, y))
-	})
-	if rs.memory.failedRounds < 2 && rs.memory.exclusions[worst.ID].times == 0 {
-		return stay
+
+	worst := rs.worstConnected(staying)
+	wasExcludedBefore := rs.memory.exclusions[worst.ID].times > 0
+	if rs.memory.failedRounds < 2 && !wasExcludedBefore {
+		return staying
 	}
 	rs.exclude(worst)
-	return slices.DeleteFunc(stay, func(k *wire.Task) bool { return k == worst })
+	return slices.DeleteFunc(staying, func(k *wire.Task) bool { return k == worst })
+}
+
+// hasCompletedStep reports whether any member completed a training step before the round broke.
+func (rs *roundState) hasCompletedStep() bool {
+	for _, request := range rs.memberRequests {
+		if request.Steps > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// worstConnected returns the member with the most failed connections. In a tie, it returns the newest member.
+func (rs *roundState) worstConnected(members []*wire.Task) *wire.Task {
+	failed := rs.countFailedConnections()
+	return slices.MaxFunc(members, func(x, y *wire.Task) int {
+		return cmp.Or(cmp.Compare(failed[x.ID], failed[y.ID]), compareAge(x, y))
+	})
 }
 
 // compareAge orders tasks from the oldest assignment to the newest.
@@ -84,7 +100,8 @@ func (rs *roundState) countFailedConnections() map[string]int {
 			continue
 		}
 		failed[task]++
-		if rs.memberRequests[request.Accused].Accused != task {
+		isMutual := rs.memberRequests[request.Accused].Accused == task
+		if !isMutual { // otherwise the other end's request counts the failure against it
 			failed[request.Accused]++
 		}
 	}
@@ -102,8 +119,10 @@ func (rs *roundState) excludeSilent() {
 
 // exclude temporarily keeps a task out of rounds. The duration doubles with each exclusion.
 func (rs *roundState) exclude(k *wire.Task) {
-	b := rs.memory.exclusions[k.ID]
-	b.until = rs.now + min(int64(exclusionTime)<<min(b.times, 10), maxExclusion)
-	b.times++
-	rs.memory.exclusions[k.ID] = b
+	const maxDoublings = 10 // keeps the shift from overflowing
+	e := rs.memory.exclusions[k.ID]
+	duration := int64(exclusionTime) << min(e.times, maxDoublings)
+	e.until = rs.now + min(duration, maxExclusion)
+	e.times++
+	rs.memory.exclusions[k.ID] = e
 }

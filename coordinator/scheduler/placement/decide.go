@@ -38,17 +38,16 @@ func Decide(v *state.View, now int64) (decisions []Decision, next int64) {
 			p.drainNode(n)
 		}
 	}
+
 	jobs := v.OpenJobs()
 	slices.SortStableFunc(jobs, func(a, b *wire.Job) int { return cmp.Compare(b.Priority, a.Priority) })
 	p.largestWaiting = p.findLargestWaiting(jobs)
 	for len(jobs) > 0 && !p.isPreempting {
-		samePriority := slices.IndexFunc(jobs, func(j *wire.Job) bool { return j.Priority != jobs[0].Priority })
-		if samePriority < 0 {
-			samePriority = len(jobs)
-		}
-		p.placeJobs(jobs[:samePriority])
-		jobs = jobs[samePriority:]
+		n := countTopPriority(jobs)
+		p.placeJobs(jobs[:n])
+		jobs = jobs[n:]
 	}
+
 	if len(p.batch) > 0 {
 		p.decisions = append(p.decisions, Decision{wire.CmdAssign, wire.Assign{Placements: p.batch}})
 	}
@@ -57,6 +56,19 @@ func Decide(v *state.View, now int64) (decisions []Decision, next int64) {
 	}
 	return p.decisions, p.next
 }
+
+// countTopPriority returns how many jobs at the start of the list have the same priority as the first job.
+func countTopPriority(jobs []*wire.Job) int {
+	for k, j := range jobs {
+		if j.Priority != jobs[0].Priority {
+			return k
+		}
+	}
+	return len(jobs)
+}
+
+// stageID returns JOB/STAGE, which identifies a stage in the planner's maps.
+func stageID(s *wire.Stage) string { return s.Job + "/" + s.Name }
 
 // placeJobs assigns as many tasks as possible for jobs that have the same priority.
 func (p *planner) placeJobs(jobs []*wire.Job) {
@@ -96,8 +108,13 @@ type planner struct {
 // newPlanner returns a planner that has assigned nothing yet.
 func newPlanner(v *state.View, now int64) *planner {
 	p := &planner{
-		v: v, now: now, next: math.MaxInt64, free: map[string]wire.Resources{}, replicas: map[string]map[string]int{},
-		occupied: map[string]places{}, reservedGPUs: places{},
+		v:            v,
+		now:          now,
+		next:         math.MaxInt64,
+		free:         map[string]wire.Resources{},
+		replicas:     map[string]map[string]int{},
+		occupied:     map[string]places{},
+		reservedGPUs: places{},
 	}
 	for _, n := range v.Nodes(nil) {
 		if n.Usable() {
@@ -111,8 +128,11 @@ func newPlanner(v *state.View, now int64) *planner {
 // isFull reports whether no task of the stage can be assigned now. That is the case if maxPlacements is reached, or if
 // the stage needs a core and no node has a free core.
 func (p *planner) isFull(s *wire.Stage) bool {
-	if p.placed >= maxPlacements || s.Resources.Cores == 0 {
-		return p.placed >= maxPlacements
+	if p.placed >= maxPlacements {
+		return true
+	}
+	if s.Resources.Cores == 0 {
+		return false
 	}
 	for _, f := range p.free {
 		if f.Cores > 0 {
@@ -124,7 +144,28 @@ func (p *planner) isFull(s *wire.Stage) bool {
 
 // placeStage assigns as many of a stage's pending tasks as possible.
 func (p *planner) placeStage(s *wire.Stage) {
-	var pending []*wire.Task
+	pending := p.assignableTasks(s)
+	if need := p.v.MemoryFor(s); need != s.Resources.MemoryMB {
+		estimated := *s // copy the stage, because the state must not be modified
+		estimated.Resources.MemoryMB = need
+		s = &estimated
+	}
+
+	switch s.Run {
+	case jobfile.Elastic:
+		p.placeElastic(s, pending)
+	case jobfile.Gang:
+		if len(pending) == s.Tasks {
+			p.placeGang(s, pending)
+		}
+	default:
+		p.placeIndependent(s, pending)
+	}
+}
+
+// assignableTasks returns a stage's pending tasks whose retry backoff is over, and requests a wake-up for the others.
+// It returns at most maxPlacements tasks, unless the stage is a gang.
+func (p *planner) assignableTasks(s *wire.Stage) (tasks []*wire.Task) {
 	for k := range p.v.Pending(s.Job, s.Name) {
 		// Ignore a backoff that is longer than MaxPause. It means that this leader's clock was set back or is behind
 		// the previous leader's clock.
@@ -132,31 +173,20 @@ func (p *planner) placeStage(s *wire.Stage) {
 			p.next = min(p.next, k.Pause)
 			continue
 		}
-		pending = append(pending, k)
-		if len(pending) >= maxPlacements && s.Run != jobfile.Gang {
+		tasks = append(tasks, k)
+		if len(tasks) >= maxPlacements && s.Run != jobfile.Gang {
 			break
 		}
 	}
-	if need := p.v.MemoryFor(s); need != s.Resources.MemoryMB {
-		estimated := *s
-		estimated.Resources.MemoryMB = need
-		s = &estimated
-	}
-	switch s.Run {
-	case jobfile.Elastic:
-		p.placeElastic(s, pending)
-		return
-	case jobfile.Gang:
-		if len(pending) == s.Tasks {
-			p.placeGang(s, pending)
-		}
-		return
-	default:
-	}
-	for at, k := range pending {
+	return tasks
+}
+
+// placeIndependent assigns tasks that do not need each other, until one of them does not fit.
+func (p *planner) placeIndependent(s *wire.Stage, tasks []*wire.Task) {
+	for assigned, k := range tasks {
 		o, ok := p.bestRetryOffer(s, nil, k.PastFailures())
 		if !ok || p.placed >= maxPlacements {
-			p.postpone(s, len(pending)-at, 1)
+			p.postpone(s, len(tasks)-assigned, 1)
 			return
 		}
 		if stagekind.Of(s.Kind).Apart {
@@ -175,14 +205,13 @@ func (p *planner) postpone(s *wire.Stage, tasks, minTasks int) {
 
 // placeGang assigns all tasks of a gang, or none.
 func (p *planner) placeGang(s *wire.Stage, tasks []*wire.Task) {
-	before := make(map[string]wire.Resources, len(p.free))
-	maps.Copy(before, p.free)
+	freeBefore := maps.Clone(p.free)
 	placements := make([]wire.Placement, 0, len(tasks))
 	failed := failuresOf(tasks)
 	for _, k := range tasks {
 		o, ok := p.bestRetryOffer(s, nil, failed)
-		if !ok {
-			p.free = before
+		if !ok { // undo the assignments so far
+			p.free = freeBefore
 			p.placed -= len(placements)
 			p.postpone(s, len(tasks), len(tasks))
 			return

@@ -19,35 +19,39 @@ type growingStage struct {
 // separate node or GPU if enough are available.
 func (p *planner) placeElastic(s *wire.Stage, pending []*wire.Task) {
 	occupied := places{}
-	held := 0
+	running := 0
 	for k := range p.v.Held(s.Job, s.Name) {
 		occupied.add(k.Node, k.Granted)
-		held++
+		running++
 	}
-	p.occupied[s.Job+"/"+s.Name] = occupied
+	p.occupied[stageID(s)] = occupied
+
 	g := growingStage{s: s, failed: failuresOf(p.v.Tasks(nil, s.Job, s.Name)), first: len(p.batch)}
-	free := maps.Clone(p.free)
-	working := maps.Clone(occupied)
+	freeBefore := maps.Clone(p.free)
+	occupiedBefore := maps.Clone(occupied)
 	for _, k := range pending {
-		if held+g.placed >= s.Min {
+		if running+g.placed >= s.Min {
 			break
 		}
 		o, ok := p.memberOffer(s, occupied, g.failed)
-		if !ok {
-			p.free = free
+		if !ok { // the minimum does not fit, so undo the assignments so far
+			p.free = freeBefore
 			p.batch = p.batch[:g.first]
 			p.placed -= g.placed
-			p.occupied[s.Job+"/"+s.Name] = working
-			p.postpone(s, len(pending), s.Min-held)
+			p.occupied[stageID(s)] = occupiedBefore
+			p.postpone(s, len(pending), s.Min-running)
 			return
 		}
 		occupied.add(o.node.ID, o.granted)
 		p.batch = append(p.batch, p.assignTask(k, s, o))
 		g.placed++
 	}
+
+	// Leave the other tasks to growElastic.
 	g.pending = pending[g.placed:]
 	if s.Limit > 0 {
-		g.pending = g.pending[:min(len(g.pending), max(s.Limit-held-g.placed, 0))]
+		room := max(s.Limit-running-g.placed, 0)
+		g.pending = g.pending[:min(len(g.pending), room)]
 	}
 	p.growing = append(p.growing, g)
 }
@@ -70,36 +74,45 @@ func (p *planner) memberOffer(s *wire.Stage, occupied places, failed failures) (
 // stage's limit. It then grants the spare cores of the nodes to the newly assigned tasks.
 func (p *planner) growElastic() {
 	for _, g := range p.growing {
-		occupied := p.occupied[g.s.Job+"/"+g.s.Name]
-		var placed []int
+		occupied := p.occupied[stageID(g.s)]
+		var indices []int // of the stage's placements in p.batch
 		for k := range g.placed {
-			placed = append(placed, g.first+k)
+			indices = append(indices, g.first+k)
 		}
-		for at, k := range g.pending {
+		for assigned, k := range g.pending {
 			o, ok := p.bestRetryOffer(g.s, occupied, g.failed)
 			if !ok || p.placed >= maxPlacements {
-				p.unplaced = append(p.unplaced, unplacedTasks{s: g.s, tasks: len(g.pending) - at, minTasks: 1, isGrowth: true, reserved: p.reservedGPUs})
+				p.postponeGrowth(g.s, len(g.pending)-assigned)
 				break
 			}
 			occupied.add(o.node.ID, o.granted)
-			placed = append(placed, len(p.batch))
+			indices = append(indices, len(p.batch))
 			p.batch = append(p.batch, p.assignTask(k, g.s, o))
 		}
-		p.spreadCores(placed)
+		p.spreadCores(indices)
 	}
+}
+
+// postponeGrowth records that no node has room for the tasks by which an elastic stage could grow.
+func (p *planner) postponeGrowth(s *wire.Stage, tasks int) {
+	p.unplaced = append(p.unplaced, unplacedTasks{s: s, tasks: tasks, minTasks: 1, isGrowth: true, reserved: p.reservedGPUs})
 }
 
 // spreadCores grants spare cores round-robin to the placements at the given indices of p.batch.
 func (p *planner) spreadCores(indices []int) {
-	for hasGranted := true; hasGranted; {
-		hasGranted = false
+	for {
+		grantedAny := false
 		for _, k := range indices {
-			at := &p.batch[k]
-			if n, _ := p.v.Node(nil, at.Node); p.spareCores(n) > 0 && at.Granted.Cores < usableCores(n, at.Granted) {
+			granted := &p.batch[k].Granted
+			n, _ := p.v.Node(nil, p.batch[k].Node)
+			if p.spareCores(n) > 0 && granted.Cores < usableCores(n, *granted) {
 				p.free[n.ID] = p.free[n.ID].Less(wire.Resources{Cores: 1})
-				at.Granted.Cores++
-				hasGranted = true
+				granted.Cores++
+				grantedAny = true
 			}
+		}
+		if !grantedAny {
+			return
 		}
 	}
 }

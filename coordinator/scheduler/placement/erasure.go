@@ -37,8 +37,11 @@ func LearnedModels(v *state.View, f *wire.ForgottenStudent) (models []LearnedMod
 			continue
 		}
 		learned.Current, _ = v.Version(nil, m.Name, m.Production)
-		if c := learned.Current; c != nil && c.Remaining != nil && !c.HasLearned(f) {
-			missing = append(missing, fmt.Sprintf("%s@%d is in production and is being retrained to erase other students", c.Model, c.Version))
+		current := learned.Current
+		awaitsOtherErasure := current != nil && current.Remaining != nil && !current.HasLearned(f)
+		if awaitsOtherErasure {
+			why := fmt.Sprintf("%s@%d is in production and is being retrained to erase other students", current.Model, current.Version)
+			missing = append(missing, why)
 		}
 		models = append(models, learned)
 	}
@@ -49,20 +52,22 @@ func LearnedModels(v *state.View, f *wire.ForgottenStudent) (models []LearnedMod
 // if the weights have been deleted.
 func whyWeightsRemain(v *state.View, version *wire.ModelVersion) string {
 	ref := fmt.Sprintf("%s@%d", version.Model, version.Version)
-	use := v.VersionInUse(version)
-	switch j, tried := v.Job(nil, version.Remaining.Job); {
+	use := v.VersionInUse(version) // "is in production", "has replicas" or ""
+	job, hasRetraining := v.Job(nil, version.Remaining.Job)
+	switch {
 	case !version.HasWeights():
 		return ""
 	case use == "":
 		return fmt.Sprintf("the weights of %s are about to be deleted", ref)
 	case version.Remaining.Dataset == wire.ErasedFile || v.IsWrittenOff(version.Manifest):
 		return fmt.Sprintf("%s %s and cannot be retrained because its data or its manifest no longer exists: replace it with a new version", ref, use)
-	case tried && !j.Status.Final():
-		return fmt.Sprintf("%s %s until job %s has trained the next version", ref, use, j.ID)
-	case tried && version.Stage == wire.Production:
-		return fmt.Sprintf("%s %s, and the version that job %s trained has not replaced it: find the cause with \"cohort job status %s\"", ref, use, j.ID, j.ID)
+	case hasRetraining && !job.Status.Final():
+		return fmt.Sprintf("%s %s until job %s has trained the next version", ref, use, job.ID)
+	case hasRetraining && version.Stage == wire.Production:
+		return fmt.Sprintf("%s %s, and the version that job %s trained has not replaced it: find the cause with \"cohort job status %s\"",
+			ref, use, job.ID, job.ID)
 	case version.Stage != wire.Production:
-		return fmt.Sprintf("%s %s: wait until the deployment stops them, or run \"cohort deploy stop %[1]s\"", ref, use)
+		return fmt.Sprintf("%s %s: wait until the deployment stops them, or run \"cohort deploy stop %s\"", ref, use, ref)
 	}
 	return fmt.Sprintf("%s %s", ref, use)
 }
@@ -70,7 +75,8 @@ func whyWeightsRemain(v *state.View, version *wire.ModelVersion) string {
 // DueErasures returns up to limit erased students whose certificates can be issued now.
 func DueErasures(v *state.View, limit int) (due []*wire.ForgottenStudent) {
 	for _, f := range v.ForgottenStudents(nil) {
-		if _, made := v.Erasure(nil, f); made || f.Erased == 0 {
+		_, isCertified := v.Erasure(nil, f)
+		if isCertified || f.Erased == 0 {
 			continue
 		}
 		if _, missing := LearnedModels(v, f); len(missing) == 0 {
@@ -95,18 +101,21 @@ func baseNameOr(name, otherwise string) string {
 }
 
 // CheckingJob returns a job file that reproduces a version's weights from the events in the file RemainingEvents. The
-// argument made is the job that trained the version, and m is the version's manifest.
-func CheckingJob(made *wire.Job, m wire.ModelManifest) (string, error) {
-	spec, _, err := ParseStored(made)
+// argument original is the job that trained the version, and m is the version's manifest.
+func CheckingJob(original *wire.Job, m wire.ModelManifest) (string, error) {
+	spec, _, err := ParseStored(original)
 	if err != nil {
 		return "", err
 	}
+
 	check := jobfile.DefaultSpec()
 	check.Name = m.Model
 	check.Kind = spec.Kind
 	check.Data = spec.Data.WithoutSkillNames()
 	check.Mask = spec.Mask
 	check.Split = spec.Split
+
+	// Replace the uploads with local files.
 	check.Data.Events = RemainingEvents
 	check.Data.EventsName = ""
 	check.Data.Filter = nil // the filter may list student IDs, and the events file is already filtered
@@ -118,12 +127,13 @@ func CheckingJob(made *wire.Job, m wire.ModelManifest) (string, error) {
 		check.Data.Lookup.File = baseNameOr(spec.Data.Lookup.FileName, "lookup.csv")
 		check.Data.Lookup.FileName = ""
 	}
-	check.Validate = jobfile.ValidateSpec{Skew: spec.Validate.Skew} // keep only validate.skew, because the data has already passed the other checks
-	workers := check.Train.Workers
-	gpu := spec.Train.GPU
+
+	// Keep only validate.skew, because the data has already passed the other checks.
+	check.Validate = jobfile.ValidateSpec{Skew: spec.Validate.Skew}
+	defaultWorkers := check.Train.Workers
 	check.Model = m.Spec
 	check.Train = m.Train
-	check.Train.Workers = workers
-	check.Train.GPU = gpu
+	check.Train.Workers = defaultWorkers
+	check.Train.GPU = spec.Train.GPU
 	return check.Text()
 }

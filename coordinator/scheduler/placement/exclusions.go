@@ -7,8 +7,9 @@ import (
 	"cohort/coordinator/jobfile"
 )
 
-// withExclusions returns spec with the wrong keys that are resolved for its model or course. The job file is the run's record of
-// them: reproduction, retraining after an erasure and erasure certificates all start from it. v may be nil.
+// withExclusions returns spec with data.exclude extended by the answers that had a wrong answer key, as resolved for its
+// model or course. The exclusions belong in the job file, because reproduction, retraining after an erasure and erasure
+// certificates all start from it. v may be nil.
 func withExclusions(spec jobfile.Spec, v *state.View) jobfile.Spec {
 	if v == nil || !spec.AppliesExclusions() {
 		return spec
@@ -22,12 +23,13 @@ func withExclusions(spec jobfile.Spec, v *state.View) jobfile.Spec {
 			course = version.Course
 		}
 	}
-	all := slices.Clone(spec.Data.Exclude)
+
+	exclusions := slices.Clone(spec.Data.Exclude)
 	for _, e := range v.Resolutions(model, course).Exclusions() {
-		if !slices.Contains(all, e) {
-			all = append(all, e)
+		if !slices.Contains(exclusions, e) {
+			exclusions = append(exclusions, e)
 		}
 	}
-	spec.Data.Exclude = all
+	spec.Data.Exclude = exclusions
 	return spec
 }

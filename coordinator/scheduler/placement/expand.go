@@ -45,15 +45,17 @@ func Expand(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	return stages, nil
 }
 
-// divideEvaluations lets the test of a large log use as many workers as the training. The folds of a cross-validation already run
-// side by side.
+// divideEvaluations lets test and evaluate stages use as many workers as the training. It skips the tests of
+// cross-validation folds, which already run in parallel.
 func divideEvaluations(stages []wire.Stage, spec jobfile.Spec, level int) {
 	if level < featurelevel.DividedEvaluation || spec.Train.Workers.Max < 2 {
 		return
 	}
 	for k := range stages {
 		s := &stages[k]
-		if s.Of == "" && (s.Kind == stagekind.Test || s.Kind == stagekind.Evaluate) {
+		isEvaluation := s.Kind == stagekind.Test || s.Kind == stagekind.Evaluate
+		isFold := s.Of != ""
+		if isEvaluation && !isFold {
 			s.MaxTasks = min(spec.Train.Workers.Max, maxEvaluationTasks)
 		}
 	}
@@ -100,33 +102,43 @@ const (
 // taskRetries is the number of retries of a built-in stage after failures that the task itself caused.
 const taskRetries = 2
 
+// expandTrain returns the stages of a job of kind train: import → shard → train → test. The import is omitted if the
+// events are already a dataset.
 func expandTrain(spec jobfile.Spec) ([]wire.Stage, error) {
+	source, isDataset := strings.CutPrefix(spec.Data.Events, "dataset:")
+	if isDataset && spec.Split.File != "" {
+		return nil, errors.New("split.file requires data.events to be a file, because the student ids in split.file can be masked only while the events are imported")
+	}
+
 	b := builder{}
-	data := map[string]string{}
-	if id, ok := strings.CutPrefix(spec.Data.Events, "dataset:"); ok {
-		if spec.Split.File != "" {
-			return nil, errors.New("split.file requires data.events to be a file, because the student ids in split.file can be masked only while the events are imported")
-		}
-		data[dataset] = id
-	} else {
+	if !isDataset {
 		b.add(importStage(spec))
-		data[dataset] = "import/" + dataset
+		source = "import/" + dataset
 	}
 	split, inputs := splitSettings(spec, "import")
-	if from := inputs[folds]; from != "" {
-		data[folds] = from
-	}
-	b.add(shardStage(&b, spec, split, data))
+	b.add(shardStage(&b, spec, split, withFolds(source, inputs)))
 	b.add(trainStage(&b, spec, split, inputs))
 	b.add(testStage(&b, "test", spec, split, inputs))
 	return b.stages, b.err
 }
 
+// trainStage returns the elastic stage that trains the model that the job file describes.
 func trainStage(b *builder, spec jobfile.Spec, split wire.Split, inputs map[string]string) wire.Stage {
+	return trainStageWith(b, spec, trainSettings(spec, split), inputs)
+}
+
+// trainStageWith returns a train stage with the given settings, on the workers and GPUs that the job file asks for.
+func trainStageWith(b *builder, spec jobfile.Spec, set wire.TrainSettings, inputs map[string]string) wire.Stage {
+	workers := spec.Train.Workers
 	return withGPU(spec, wire.Stage{
-		Name: "train", Kind: stagekind.Train, Run: jobfile.Elastic, Tasks: spec.Train.Workers.Max, Min: spec.Train.Workers.Min, Inputs: inputs,
-		GrowsAlways: spec.Train.Workers.Grow == jobfile.GrowAlways,
-		Settings:    b.settings(trainSettings(spec, split)),
+		Name:        "train",
+		Kind:        stagekind.Train,
+		Run:         jobfile.Elastic,
+		Tasks:       workers.Max,
+		Min:         workers.Min,
+		GrowsAlways: workers.Grow == jobfile.GrowAlways,
+		Inputs:      inputs,
+		Settings:    b.settings(set),
 	})
 }
 
@@ -136,28 +148,43 @@ func withGPU(spec jobfile.Spec, s wire.Stage) wire.Stage {
 	return s
 }
 
+// testStage returns a stage that tests the weights of the train stage on the test part of the split.
 func testStage(b *builder, name string, spec jobfile.Spec, split wire.Split, inputs map[string]string) wire.Stage {
-	tested := map[string]string{weights: "train/" + weights}
-	maps.Copy(tested, inputs)
+	testInputs := map[string]string{weights: "train/" + weights}
+	maps.Copy(testInputs, inputs)
 	return wire.Stage{
-		Name: name, Kind: stagekind.Test, Inputs: tested,
+		Name:     name,
+		Kind:     stagekind.Test,
+		Inputs:   testInputs,
 		Settings: b.settings(testSettings(spec, split)),
 	}
 }
 
 func trainSettings(spec jobfile.Spec, split wire.Split) wire.TrainSettings {
-	return wire.TrainSettings{Window: spec.Data.Window, Split: split, Model: spec.Model, Train: withoutHardware(spec.Train), Mastered: spec.Mastered}
+	return wire.TrainSettings{
+		Window:   spec.Data.Window,
+		Split:    split,
+		Model:    spec.Model,
+		Train:    withoutHardware(spec.Train),
+		Mastered: spec.Mastered,
+	}
 }
 
 func testSettings(spec jobfile.Spec, split wire.Split) wire.TestSettings {
-	return wire.TestSettings{Window: spec.Data.Window, Split: split, Model: spec.Model, Train: withoutHardware(spec.Train), Baselines: true}
+	return wire.TestSettings{
+		Window:    spec.Data.Window,
+		Split:     split,
+		Model:     spec.Model,
+		Train:     withoutHardware(spec.Train),
+		Baselines: true,
+	}
 }
 
 // withoutHardware clears the number of workers and the GPU setting. They do not affect the result, so training runs that
 // differ only in these settings share a cache key. The exception is bf16 on CPUs, whose results differ from bf16 on
 // GPUs.
 func withoutHardware(t jobfile.TrainSpec) jobfile.TrainSpec {
-	t.Workers = (jobfile.Workers{})
+	t.Workers = jobfile.Workers{}
 	if !t.BF16OnCPU() {
 		t.GPU = ""
 	}
@@ -168,36 +195,43 @@ func withoutHardware(t jobfile.TrainSpec) jobfile.TrainSpec {
 // model.inputs, such as difficulty, are computed from the training students, and a split by time keeps only the answers
 // before the cutoff. Otherwise, the same shards can be used for every split.
 func shardStage(b *builder, spec jobfile.Spec, split wire.Split, data map[string]string) wire.Stage {
-	s := wire.ShardSettings{MultiSkill: spec.Data.MultiSkill, Shards: spec.Data.Shards, Inputs: spec.Model.Inputs, Items: spec.Model.ReadsItems()}
+	set := wire.ShardSettings{
+		MultiSkill: spec.Data.MultiSkill,
+		Shards:     spec.Data.Shards,
+		Inputs:     spec.Model.Inputs,
+		Items:      spec.Model.ReadsItems(),
+	}
 	inputs := map[string]string{dataset: data[dataset]}
-	if len(s.Inputs) > 0 {
-		s.Split = &split
+	if len(spec.Model.Inputs) > 0 {
+		set.Split = &split
 		inputs = data
 	} else if split.ByTime() {
-		s.Split = &wire.Split{Time: split.Time}
+		set.Split = &wire.Split{Time: split.Time}
 	}
-	return wire.Stage{Name: "shard", Kind: stagekind.Shard, Inputs: inputs, Settings: b.settings(s)}
+	return wire.Stage{Name: "shard", Kind: stagekind.Shard, Inputs: inputs, Settings: b.settings(set)}
 }
 
+// importStage returns the stage that converts the uploaded events file to a dataset.
 func importStage(spec jobfile.Spec) wire.Stage {
-	b := builder{}
-	s := wire.ImportSettings{Name: spec.Name, File: spec.Data.EventsName, Columns: spec.Data.Columns, MaskKey: spec.Mask.Key}
-	s.Layout = spec.Data.Layout
-	s.Encoding = spec.Data.Encoding
-	s.Lookup = spec.Data.Lookup
-	s.Filter = spec.Data.Filter
+	set := wire.ImportSettings{Name: spec.Name, File: spec.Data.EventsName, Columns: spec.Data.Columns, MaskKey: spec.Mask.Key}
+	set.Layout = spec.Data.Layout
+	set.Encoding = spec.Data.Encoding
+	set.Lookup = spec.Data.Lookup
+	set.Filter = spec.Data.Filter
+
 	inputs := map[string]string{events: strings.TrimPrefix(spec.Data.Events, "sha256:")}
 	if spec.Data.Lookup.File != "" {
 		inputs[lookup] = strings.TrimPrefix(spec.Data.Lookup.File, "sha256:")
-		s.Lookup.File = ""
+		set.Lookup.File = ""
 	}
 	if spec.Split.File != "" {
 		inputs[folds] = strings.TrimPrefix(spec.Split.File, "sha256:")
-		s.FoldFile = spec.Split.FileName
-		s.FoldStudent = spec.Split.Student
-		s.FoldColumn = spec.Split.Column
+		set.FoldFile = spec.Split.FileName
+		set.FoldStudent = spec.Split.Student
+		set.FoldColumn = spec.Split.Column
 	}
-	return wire.Stage{Name: "import", Kind: stagekind.Import, Inputs: inputs, Settings: b.settings(s)}
+	b := builder{}
+	return wire.Stage{Name: "import", Kind: stagekind.Import, Inputs: inputs, Settings: b.settings(set)}
 }
 
 // builder collects stages. By default, add makes each stage depend on the previous stage.
@@ -209,9 +243,15 @@ type builder struct {
 // settings returns the JSON of a stage's settings. An error is collected in b.err.
 func (b *builder) settings(v any) json.RawMessage {
 	text, err := json.Marshal(v)
-	b.err = errors.Join(b.err, err)
+	b.addError(err)
 	return text
 }
+
+// addError collects an error in b.err. err may be nil.
+func (b *builder) addError(err error) { b.err = errors.Join(b.err, err) }
+
+// lastStage returns the stage that was added last.
+func (b *builder) lastStage() *wire.Stage { return &b.stages[len(b.stages)-1] }
 
 // add appends a stage, and applies defaults to its unset fields.
 func (b *builder) add(s wire.Stage) {
@@ -223,8 +263,8 @@ func (b *builder) add(s wire.Stage) {
 		s.Retries = taskRetries
 	}
 	s.Resources = wire.Resources{Cores: 1}
-	if n := len(b.stages); n > 0 && s.After == nil {
-		s.After = []string{b.stages[n-1].Name}
+	if s.After == nil && len(b.stages) > 0 {
+		s.After = []string{b.lastStage().Name}
 	}
 	b.stages = append(b.stages, s)
 }
@@ -248,37 +288,45 @@ func expandGraph(nodes []jobfile.GraphNode, run Run) ([]wire.Stage, error) {
 // sortStages sorts stages topologically (see jobfile.Order). It rejects duplicate names, unknown dependencies and
 // cycles.
 func sortStages(stages []wire.Stage) ([]wire.Stage, error) {
-	at := make(map[string]int, len(stages))
+	indexOf := make(map[string]int, len(stages))
 	for k, s := range stages {
-		if _, exists := at[s.Name]; exists {
+		if _, exists := indexOf[s.Name]; exists {
 			return nil, fmt.Errorf("stage %s is defined twice", s.Name)
 		}
-		at[s.Name] = k
+		indexOf[s.Name] = k
 	}
-	waits := make([][]int, len(stages))
+
+	dependencies := make([][]int, len(stages))
 	for k, s := range stages {
-		for _, a := range s.After {
-			before, ok := at[a]
+		for _, name := range s.After {
+			dependency, ok := indexOf[name]
 			if !ok {
-				return nil, fmt.Errorf("stage %s depends on %q, which is not a stage of this job", s.Name, a)
+				return nil, fmt.Errorf("stage %s depends on %q, which is not a stage of this job", s.Name, name)
 			}
-			waits[k] = append(waits[k], before)
+			dependencies[k] = append(dependencies[k], dependency)
 		}
 	}
-	order, inCycle := jobfile.Order(waits)
+
+	order, inCycle := jobfile.Order(dependencies)
 	if inCycle >= 0 {
 		return nil, fmt.Errorf("stage %s is part of a dependency cycle", stages[inCycle].Name)
 	}
 	sorted := make([]wire.Stage, len(order))
-	for k, n := range order {
-		sorted[k] = stages[n]
+	for k, index := range order {
+		sorted[k] = stages[index]
 	}
 	return sorted, nil
 }
 
+// graphStage converts an entry of the job file's list of stages to a stage.
 func graphStage(n jobfile.GraphNode, run Run) (wire.Stage, error) {
 	s := wire.Stage{
-		Name: n.Name, Kind: n.Kind, Run: n.Run, After: n.After, Tasks: max(n.Tasks, 1), Resources: wire.Resources{Cores: 1},
+		Name:      n.Name,
+		Kind:      n.Kind,
+		Run:       n.Run,
+		After:     n.After,
+		Tasks:     max(n.Tasks, 1),
+		Resources: wire.Resources{Cores: 1},
 	}
 	if s.Run == "" {
 		s.Run = jobfile.Batch
@@ -289,10 +337,11 @@ func graphStage(n jobfile.GraphNode, run Run) (wire.Stage, error) {
 	if err := setLimits(&s, n); err != nil {
 		return s, err
 	}
-	if s.Kind == stagekind.Exec {
-		return s, execStage(&s, n.Exec, run)
-	}
 	var err error
-	s.Settings, err = n.KindSettings()
+	if s.Kind == stagekind.Exec {
+		err = execStage(&s, n.Exec, run)
+	} else {
+		s.Settings, err = n.KindSettings()
+	}
 	return s, err
 }

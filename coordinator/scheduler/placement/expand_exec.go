@@ -25,7 +25,7 @@ func graphNodes(spec jobfile.Spec) []jobfile.GraphNode {
 func setLimits(s *wire.Stage, n jobfile.GraphNode) (err error) {
 	s.Retries = taskRetries
 	if n.Retries != 0 {
-		s.Retries = max(0, n.Retries)
+		s.Retries = max(0, n.Retries) // a negative value disables retries
 	}
 	s.Timeout, err = n.LimitMS()
 	return err

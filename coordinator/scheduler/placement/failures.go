@@ -15,8 +15,8 @@ func failuresOf(tasks []*wire.Task) (all failures) {
 
 // countAgainst returns the number of failures that count against a GPU of a node, or against the node if gpu is wire.NoGPU. A
 // failure on another GPU counts only if the worker may have caused it.
-func (all failures) countAgainst(node string, gpu int) (n int) {
-	for _, f := range all {
+func (fs failures) countAgainst(node string, gpu int) (n int) {
+	for _, f := range fs {
 		if f.Node == node && (f.GPU == gpu || f.GPU == wire.NoGPU || f.Suspect) {
 			n++
 		}
@@ -25,8 +25,8 @@ func (all failures) countAgainst(node string, gpu int) (n int) {
 }
 
 // countOnGPU returns the number of failures on one GPU of a node.
-func (all failures) countOnGPU(node string, gpu int) (n int) {
-	for _, f := range all {
+func (fs failures) countOnGPU(node string, gpu int) (n int) {
+	for _, f := range fs {
 		if f.Node == node && f.GPU == gpu {
 			n++
 		}

@@ -11,16 +11,35 @@ import (
 
 // checkFeatureLevel rejects a job that uses a key that nodes at the given feature level would ignore or misread.
 func checkFeatureLevel(spec jobfile.Spec, level int) error {
+	for _, feature := range gatedFeatures(spec) {
+		if feature.used && level < feature.level {
+			return fmt.Errorf("%s a finished cluster upgrade; run cohort operator upgrade finish", feature.what)
+		}
+	}
+	return nil
+}
+
+// gatedFeature is a feature of job files that requires a minimum feature level.
+type gatedFeature struct {
+	used  bool
+	level int
+	what  string // the beginning of the error message
+}
+
+// gatedFeatures lists the features that require a minimum feature level, and says which of them a job file uses.
+func gatedFeatures(spec jobfile.Spec) []gatedFeature {
 	gpuPercent, _ := spec.GPUNeed()
 	columns := spec.Data.Columns
 	rules := spec.NamedRules()
-	lacksItems := (spec.Kind == "train" || spec.Kind == "pipeline") && spec.Model.ReadsItems() && columns.Item == "" &&
-		!strings.HasPrefix(spec.Data.Events, "dataset:")
-	for _, feature := range []struct {
-		used  bool
-		level int
-		what  string // the beginning of the error message
-	}{
+	firstRule := ""
+	if len(rules) > 0 {
+		firstRule = rules[0]
+	}
+	trains := spec.Kind == "train" || spec.Kind == "pipeline"
+	usesStoredDataset := strings.HasPrefix(spec.Data.Events, "dataset:")
+	lacksItems := trains && spec.Model.ReadsItems() && columns.Item == "" && !usesStoredDataset
+
+	return []gatedFeature{
 		{spec.Model.Kind != "" || spec.Gates.Logistic, featurelevel.ModelKinds, "model.kind and gates.logistic require"},
 		{spec.Data.HasForms() || spec.Source.HasForms(), featurelevel.DataForms, `some keys under "data" or "source" require`},
 		{spec.Data.HasNames(), featurelevel.LocalTimes, `some keys under "data" or "source" require`},
@@ -34,7 +53,7 @@ func checkFeatureLevel(spec jobfile.Spec, level int) error {
 		{maxContributions(spec) > jobfile.MaxContributions, featurelevel.LargerBatches, "a train.batch of this size requires"},
 		{spec.Train.Workers.Grow != "", featurelevel.GrowthLimit, "train.workers.grow requires"},
 		{spec.Train.BatchScaling != "", featurelevel.LargeBatches, "train.batch_scaling requires"},
-		{len(rules) > 0, featurelevel.ReliablePredictions, strings.Join(rules[:min(len(rules), 1)], "") + " requires"},
+		{len(rules) > 0, featurelevel.ReliablePredictions, firstRule + " requires"},
 		{spec.Split.By != "", featurelevel.TimeSplits, "split.by: time requires"},
 		{spec.Split.TestFrom != "", featurelevel.CheckedSplits, "a date in split.test requires"},
 		{spec.Deploy.CacheMB != 0, featurelevel.Scale, "deploy.cache_mb requires"},
@@ -47,29 +66,27 @@ func checkFeatureLevel(spec jobfile.Spec, level int) error {
 		{len(spec.Data.Exclude) > 0, featurelevel.Resolutions, "data.exclude requires"},
 		{spec.Data.HasAlternatives(), featurelevel.CheckedGuesses, `"||" in a column name requires`},
 		{spec.Scores(), featurelevel.BatchScores, `the key "score" requires`},
-	} {
-		if feature.used && level < feature.level {
-			return fmt.Errorf("%s a finished cluster upgrade; run cohort operator upgrade finish", feature.what)
-		}
 	}
-	return nil
 }
 
 // maxContributions returns the number of terms that a step of the job, or of one of its trials, may add to a gradient
 // entry, as earlier releases count them.
 func maxContributions(spec jobfile.Spec) float64 {
-	largest := func(key string, value int) float64 {
-		domain := spec.Tune.Space[key]
-		n := float64(value)
-		if domain.High != nil {
-			n = max(n, *domain.High)
-		}
-		for _, v := range domain.Values {
-			listed, _ := strconv.ParseFloat(fmt.Sprint(v), 64) // the parser has accepted it as a number
-			n = max(n, listed)
-		}
-		return n
+	batch := largestValue(spec.Tune.Space["train.batch"], spec.Train.Batch)
+	accumulate := largestValue(spec.Tune.Space["train.accumulate"], spec.Train.Accumulate)
+	perSequence := (spec.Data.Window - 1) * max(spec.Model.Describe().Contributions, 1)
+	return batch * accumulate * float64(perSequence)
+}
+
+// largestValue returns the largest value of a setting: its configured value, or a value in its search domain.
+func largestValue(domain jobfile.TuneDomain, configured int) float64 {
+	largest := float64(configured)
+	if domain.High != nil {
+		largest = max(largest, *domain.High)
 	}
-	sequences := largest("train.batch", spec.Train.Batch) * largest("train.accumulate", spec.Train.Accumulate)
-	return sequences * float64((spec.Data.Window-1)*max(spec.Model.Describe().Contributions, 1))
+	for _, v := range domain.Values {
+		listed, _ := strconv.ParseFloat(fmt.Sprint(v), 64) // the parser has accepted it as a number
+		largest = max(largest, listed)
+	}
+	return largest
 }

@@ -37,9 +37,11 @@ func Due(v *state.View, now int64) (decisions []Decision, next int64) {
 		if !s.Paused {
 			wake(s.Next)
 		}
-		if d, ok := fireDue(s, run, now); ok {
-			decisions = append(decisions, d)
-		} else if d, ok := startWaiting(v, s, run); ok {
+		d, ok := fireDue(s, run, now)
+		if !ok {
+			d, ok = startWaiting(v, s, run)
+		}
+		if ok {
 			decisions = append(decisions, d)
 		}
 	}
@@ -59,7 +61,8 @@ func Rewinds(v *state.View, now int64) (decisions []Decision) {
 		}
 		// Look ahead by gracePeriod, so that a run that another leader has just recorded is not repeated.
 		if next := line.Next(now + gracePeriod); next != 0 && next < s.Next {
-			decisions = append(decisions, Decision{wire.CmdFireSchedule, wire.FireSchedule{Schedule: s.Name, At: s.Next, Next: next}})
+			c := wire.FireSchedule{Schedule: s.Name, At: s.Next, Next: next}
+			decisions = append(decisions, Decision{wire.CmdFireSchedule, c})
 		}
 	}
 	return decisions
@@ -79,9 +82,9 @@ func warnOfLateRun(s *wire.Schedule, run *wire.Job, now int64, wake func(int64))
 	if run == nil || run.Warning != "" {
 		return Decision{}, false
 	}
-	by := s.When.Deadline(run.At)
-	wake(by)
-	if by == 0 || now < by {
+	deadline := s.When.Deadline(run.At)
+	wake(deadline)
+	if deadline == 0 || now < deadline {
 		return Decision{}, false
 	}
 	text := fmt.Sprintf("has not finished %s after its scheduled time (finish_by: %s)", s.When.FinishBy, s.When.FinishBy)
@@ -98,23 +101,26 @@ func fireDue(s *wire.Schedule, run *wire.Job, now int64) (Decision, bool) {
 	if err != nil {
 		return Decision{}, false // this release does not know the time zone; the run stays due until a newer release is the leader
 	}
-	due := []int64{s.Next}
 	limit := maxScheduledRuns
 	if s.When.Catchup == jobfile.CatchupAll {
 		limit = wire.KeepFirings - len(s.Waiting) // further runs stay due until the queue has room
 	}
-	after := line.Next(s.Next)
-	for ; after != 0 && after <= now && len(due) < limit; after = line.Next(after) {
-		due = append(due, after)
-	}
-	complete := after == 0 || after > now
 	if limit <= 0 {
 		return Decision{}, false
 	}
-	c := wire.FireSchedule{Schedule: s.Name, At: s.Next, Next: after}
-	inTime := complete && len(due) == 1 && now-s.Next <= gracePeriod
+
+	due := []int64{s.Next}
+	next := line.Next(s.Next)
+	for next != 0 && next <= now && len(due) < limit {
+		due = append(due, next)
+		next = line.Next(next)
+	}
+	complete := next == 0 || next > now // false if the limit has truncated the list
+
+	c := wire.FireSchedule{Schedule: s.Name, At: s.Next, Next: next}
+	onTime := complete && len(due) == 1 && now-s.Next <= gracePeriod
 	switch {
-	case inTime:
+	case onTime:
 		c.Firings = applyOverlap(s, run, due[0])
 	case s.When.Catchup == jobfile.CatchupAll:
 		for _, at := range due {
@@ -130,29 +136,33 @@ func fireDue(s *wire.Schedule, run *wire.Job, now int64) (Decision, bool) {
 // if the catch-up policy is "last", or if it is on time. complete is false if the list was truncated, and therefore
 // lacks the newest run.
 func catchUp(s *wire.Schedule, run *wire.Job, due []int64, complete bool, now int64) []wire.Firing {
-	last := due[len(due)-1]
-	missed := due
-	runLast := complete && (s.When.Catchup == jobfile.CatchupLast || now-last <= gracePeriod)
-	if runLast {
-		missed = due[:len(due)-1]
+	newest := due[len(due)-1]
+	onTime := now-newest <= gracePeriod
+	startsNewest := complete && (s.When.Catchup == jobfile.CatchupLast || onTime)
+	if !startsNewest {
+		return missedRuns(s, due)
 	}
-	var all []wire.Firing
-	for k, at := range missed[max(0, len(missed)-wire.KeepFirings):] {
-		f := wire.Firing{At: at, By: wire.ByCron, State: wire.FiringMissed, Reason: "the cluster had no leader at that time (catchup: " + s.When.Catchup + ")"}
-		if more := len(missed) - wire.KeepFirings; k == 0 && more > 0 {
-			f.Reason += fmt.Sprintf("; %d earlier runs were also missed", more)
-		}
-		all = append(all, f)
+
+	records := missedRuns(s, due[:len(due)-1])
+	records = append(records, applyOverlap(s, run, newest)...)
+	if !onTime {
+		records[len(records)-1].By = wire.ByCatchup // the last record is the newest run's
 	}
-	switch {
-	case runLast && now-last <= gracePeriod:
-		all = append(all, applyOverlap(s, run, last)...)
-	case runLast:
-		made := applyOverlap(s, run, last)
-		made[len(made)-1].By = wire.ByCatchup
-		all = append(all, made...)
+	return records
+}
+
+// missedRuns returns the records of the runs that were missed at the given times. It keeps only the newest
+// wire.KeepFirings records, and the first record then counts the omitted runs.
+func missedRuns(s *wire.Schedule, times []int64) (records []wire.Firing) {
+	reason := "the cluster had no leader at that time (catchup: " + s.When.Catchup + ")"
+	omitted := max(0, len(times)-wire.KeepFirings)
+	for _, at := range times[omitted:] {
+		records = append(records, wire.Firing{At: at, By: wire.ByCron, State: wire.FiringMissed, Reason: reason})
 	}
-	return all
+	if omitted > 0 {
+		records[0].Reason += fmt.Sprintf("; %d earlier runs were also missed", omitted)
+	}
+	return records
 }
 
 // applyOverlap applies the overlap policy to a new scheduled run. It returns the record of that run, preceded by the
@@ -167,17 +177,10 @@ func applyOverlap(s *wire.Schedule, run *wire.Job, at int64) []wire.Firing {
 		f.Reason = fmt.Sprintf("%d scheduled runs are already waiting", wire.KeepFirings)
 		return []wire.Firing{f}
 	}
+
 	switch s.When.Overlap {
 	case jobfile.OverlapQueue:
-		var all []wire.Firing
-		for _, w := range s.Waiting {
-			if w.By == wire.ByCron {
-				w.State = wire.FiringSkipped
-				w.Reason = "a newer scheduled run replaced it in the queue (overlap: queue)"
-				all = append(all, w)
-			}
-		}
-		return append(all, f)
+		return append(replacedRuns(s), f)
 	case jobfile.OverlapStop:
 		return []wire.Firing{f}
 	}
@@ -187,6 +190,18 @@ func applyOverlap(s *wire.Schedule, run *wire.Job, at int64) []wire.Firing {
 		f.Reason = run.ID + " is still running (overlap: skip)"
 	}
 	return []wire.Firing{f}
+}
+
+// replacedRuns returns the waiting runs that a new scheduled run replaces in the queue, marked as skipped.
+func replacedRuns(s *wire.Schedule) (records []wire.Firing) {
+	for _, waiting := range s.Waiting {
+		if waiting.By == wire.ByCron {
+			waiting.State = wire.FiringSkipped
+			waiting.Reason = "a newer scheduled run replaced it in the queue (overlap: queue)"
+			records = append(records, waiting)
+		}
+	}
+	return records
 }
 
 // countKeptScheduledRuns counts the waiting runs that a new scheduled run would not replace.
@@ -219,7 +234,8 @@ func startWaiting(v *state.View, s *wire.Schedule, run *wire.Job) (Decision, boo
 		c.Stop = run.ID
 	}
 	var err error
-	if c.Job, c.Stages, err = RunOf(s, f, Run{Level: v.Level(), State: v}); err != nil {
+	c.Job, c.Stages, err = RunOf(s, f, Run{Level: v.Level(), State: v})
+	if err != nil {
 		c.Error = err.Error()
 	}
 	return Decision{wire.CmdStartRun, c}, true
@@ -230,13 +246,20 @@ func startWaiting(v *state.View, s *wire.Schedule, run *wire.Job) (Decision, boo
 func RunOf(s *wire.Schedule, f wire.Firing, run Run) (wire.Job, []wire.Stage, error) {
 	prefix := ""
 	if f.By == wire.ByTrigger {
-		prefix = "t"
+		prefix = "t" // distinguishes a manual run from a regular run at the same time
 	}
 	run.At = f.At
-	return expandJob(wire.Job{
-		ID: s.Name + "-" + prefix + cron.Stamp(f.At), Name: s.Name, Kind: s.Kind, Priority: s.Priority,
-		Spec: s.Spec, SpecHash: s.SpecHash, At: f.At, Schedule: s.Name,
-	}, run)
+	job := wire.Job{
+		ID:       s.Name + "-" + prefix + cron.Stamp(f.At),
+		Name:     s.Name,
+		Kind:     s.Kind,
+		Priority: s.Priority,
+		Spec:     s.Spec,
+		SpecHash: s.SpecHash,
+		At:       f.At,
+		Schedule: s.Name,
+	}
+	return expandJob(job, run)
 }
 
 // expandJob parses the job's file and returns the job with its stages.

@@ -28,7 +28,8 @@ func (p *planner) rankGPU(s *wire.Stage, free int) int {
 // findLargestWaiting returns the largest GPU share that a stage of the jobs is waiting for. It ignores stages that the
 // cluster's GPUs could never satisfy.
 func (p *planner) findLargestWaiting(jobs []*wire.Job) (percent int) {
-	if !slices.ContainsFunc(p.nodes, func(n *wire.Node) bool { return n.Resources.GPUs != wire.GPUs{} }) {
+	hasGPUs := func(n *wire.Node) bool { return n.Resources.GPUs != wire.GPUs{} }
+	if !slices.ContainsFunc(p.nodes, hasGPUs) {
 		return 0
 	}
 	for _, j := range jobs {
@@ -47,10 +48,11 @@ func (p *planner) findLargestWaiting(jobs []*wire.Job) (percent int) {
 // countMissing returns how many tasks of a stage must be assigned together before it can make further progress.
 func (p *planner) countMissing(s *wire.Stage) int {
 	if s.Run == jobfile.Elastic {
-		return s.Min - len(slices.Collect(p.v.Held(s.Job, s.Name)))
+		assigned := slices.Collect(p.v.Held(s.Job, s.Name))
+		return s.Min - len(assigned)
 	}
 	for range p.v.Pending(s.Job, s.Name) {
-		return 1
+		return 1 // any single pending task is progress
 	}
 	return 0
 }
@@ -62,19 +64,19 @@ type freeGPU struct {
 }
 
 // suitableGPUs returns the unreserved GPUs that could run a task of the stage if their node were idle, the emptiest first.
-func (p *planner) suitableGPUs(s *wire.Stage) (all []freeGPU) {
+func (p *planner) suitableGPUs(s *wire.Stage) (gpus []freeGPU) {
 	for _, n := range p.nodes {
 		if _, ok := p.offerOf(s, n, n.Resources, nil); !ok {
 			continue
 		}
-		for k, offered := range n.Resources.GPUs {
-			if offered >= s.GPU && !p.reservedGPUs[n.ID][k] && n.GPURuns(k, s) {
-				all = append(all, freeGPU{n.ID, k, p.free[n.ID].GPUs[k]})
+		for k, capacity := range n.Resources.GPUs {
+			if capacity >= s.GPU && !p.reservedGPUs[n.ID][k] && n.GPURuns(k, s) {
+				gpus = append(gpus, freeGPU{node: n.ID, index: k, free: p.free[n.ID].GPUs[k]})
 			}
 		}
 	}
-	slices.SortStableFunc(all, func(a, b freeGPU) int { return b.free - a.free })
-	return all
+	slices.SortStableFunc(gpus, func(a, b freeGPU) int { return b.free - a.free })
+	return gpus
 }
 
 // reserveGPUs reserves one GPU for each of a stage's missing tasks if too few GPUs have room. Later jobs cannot use
@@ -83,12 +85,18 @@ func (p *planner) reserveGPUs(s *wire.Stage, missing int) {
 	if s.GPU == 0 || s.OrCPU {
 		return
 	}
-	all := p.suitableGPUs(s)
-	if len(all) < missing || all[missing-1].free >= s.GPU {
-		return
+	suitable := p.suitableGPUs(s)
+	if len(suitable) < missing {
+		return // the stage could not run even on an idle cluster
 	}
-	p.reservedGPUs = maps.Clone(p.reservedGPUs) // copy the map, because earlier entries of p.unplaced still refer to the old reservations
-	for _, gpu := range all[:missing] {
+	emptiest := suitable[:missing]
+	if emptiest[missing-1].free >= s.GPU {
+		return // enough GPUs have room, so the stage waits for another resource
+	}
+
+	// Copy the map, because earlier entries of p.unplaced still refer to the old reservations.
+	p.reservedGPUs = maps.Clone(p.reservedGPUs)
+	for _, gpu := range emptiest {
 		var share wire.Resources
 		share.GPUs[gpu.index] = s.GPU
 		p.reservedGPUs.add(gpu.node, share)
@@ -112,14 +120,14 @@ func (p *planner) spareCores(n *wire.Node) int {
 // and at most the same fraction of the node's cores as it has of the node's GPUs, so that there are enough cores for
 // all GPUs.
 func usableCores(n *wire.Node, granted wire.Resources) int {
-	own := 0
-	all := 0
-	for k, offered := range n.Resources.GPUs {
-		own = own + granted.GPUs[k]
-		all += offered
+	taskPercent := 0
+	nodePercent := 0
+	for k, capacity := range n.Resources.GPUs {
+		taskPercent += granted.GPUs[k]
+		nodePercent += capacity
 	}
-	if own == 0 {
+	if taskPercent == 0 {
 		return n.Resources.Cores
 	}
-	return min(gpuTaskCores, n.Resources.Cores*own/all)
+	return min(gpuTaskCores, n.Resources.Cores*taskPercent/nodePercent)
 }

@@ -18,6 +18,14 @@ const paceLifetime = 10 * 60_000
 // so a new leader measures again.
 type Growth map[[2]string]*paces
 
+// forStage returns the measurements of a stage, which it creates if necessary.
+func (g Growth) forStage(key [2]string, now int64) *paces {
+	if g[key] == nil {
+		g[key] = &paces{since: now, bySize: map[int]wire.Pace{}}
+	}
+	return g[key]
+}
+
 // paces holds the speeds of one stage.
 type paces struct {
 	since  int64             // time of the first measurement
@@ -39,15 +47,17 @@ func LimitGrowth(
 			}
 			key := [2]string{s.Job, s.Name}
 			running[key] = true
+
 			c := wire.LimitStage{Job: s.Job, Stage: s.Name, Round: r.Number, Limit: s.Limit}
+			pace := reports[key]
+			isPaceCurrent := pace.Round == r.Number && len(pace.Shares) == len(r.Members)
 			if isPartitioned(r, requests) { // the stage may need other workers to continue at all
 				c.Limit = 0
 				delete(memory, key)
-			} else if pace := reports[key]; pace.Round == r.Number && len(pace.Shares) == len(r.Members) {
-				if memory[key] == nil {
-					memory[key] = &paces{since: now, bySize: map[int]wire.Pace{}}
-				}
-				c.Limit = memory[key].limitAfter(pace, s, usesGPUs(v, s), now)
+			} else if isPaceCurrent {
+				measured := memory.forStage(key, now)
+				measured.record(pace, now)
+				c.Limit = measured.chooseLimit(s, len(pace.Shares), usesGPUs(v, s))
 				c.Recall = tasksBeyond(c.Limit, v, r, pace.Shares)
 			}
 			if c.Limit != s.Limit {
@@ -76,15 +86,8 @@ func usesGPUs(v *state.View, s *wire.Stage) bool {
 	return false
 }
 
-// limitAfter records the pace of the current round, and returns the stage's limit, or 0 for no limit.
-//
-// CPU members that compute for at least half of a step cannot be faster with fewer members. GPU members can, because they
-// launch the same kernels whatever their share. If fewer members may be faster, the stage tries half as many for as long as
-// that is no slower, and settles on the fastest number. If that is the largest number measured, an existing limit doubles.
-// Lifting it at once could preempt many tasks for nothing.
-func (p *paces) limitAfter(current wire.Pace, s *wire.Stage, onGPUs bool, now int64) int {
-	fewerMayHelp := func(size int) bool { return onGPUs || mostlyWaits(p.bySize[size]) }
-	size := len(current.Shares)
+// record stores the first pace of each round. It first discards the measurements if they have expired.
+func (p *paces) record(current wire.Pace, now int64) {
 	if now-p.since > paceLifetime {
 		p.since = now
 		p.round = 0
@@ -92,21 +95,34 @@ func (p *paces) limitAfter(current wire.Pace, s *wire.Stage, onGPUs bool, now in
 	}
 	if p.round != current.Round {
 		p.round = current.Round
-		p.bySize[size] = current
+		p.bySize[len(current.Shares)] = current
 	}
+}
+
+// chooseLimit returns the limit for a stage whose current round has size members, or 0 for no limit.
+//
+// CPU members that compute for at least half of a step cannot be faster with fewer members. GPU members can, because they
+// launch the same kernels whatever their share. If fewer members may be faster, the stage tries half as many for as long as
+// that is no slower, and settles on the fastest number. If that is the largest number measured, an existing limit doubles.
+// Lifting it at once could preempt many tasks for nothing.
+func (p *paces) chooseLimit(s *wire.Stage, size int, onGPUs bool) int {
+	fewerMayHelp := func(size int) bool { return onGPUs || mostlyWaits(p.bySize[size]) }
 	sizes := slices.Sorted(maps.Keys(p.bySize))
 	largest := sizes[len(sizes)-1]
-	at := slices.Index(sizes, size)
+
 	if fewerMayHelp(largest) {
+		index := slices.Index(sizes, size)
 		half := max((size+1)/2, s.Min)
-		isHalfKnown := half >= size || (at > 0 && sizes[at-1] >= half)
-		if !isHalfKnown && fewerMayHelp(size) && p.fastest(sizes[at:]) == size {
+		triedFewer := index > 0 && sizes[index-1] >= half // a size between half and the current size was measured
+		canHalve := half < size && !triedFewer && fewerMayHelp(size)
+		if canHalve && p.fastest(sizes[index:]) == size {
 			return half
 		}
-		if best := p.fastest(sizes); best < largest {
-			return best
+		if fastest := p.fastest(sizes); fastest < largest {
+			return fastest
 		}
 	}
+
 	if s.Limit == 0 || 2*largest >= s.Tasks {
 		return 0
 	}
@@ -118,26 +134,35 @@ func mostlyWaits(p wire.Pace) bool { return 2*p.ComputeNS < p.StepNS }
 
 // fastest returns the first of the ascending sizes whose step takes at most 5 % longer than the shortest.
 func (p *paces) fastest(sizes []int) int {
-	step := func(size int) int64 { return p.bySize[size].StepNS }
-	shortest := step(slices.MinFunc(sizes, func(a, b int) int { return cmp.Compare(step(a), step(b)) }))
-	return sizes[slices.IndexFunc(sizes, func(size int) bool { return step(size)-shortest <= shortest/20 })]
+	shortest := p.bySize[sizes[0]].StepNS
+	for _, size := range sizes {
+		shortest = min(shortest, p.bySize[size].StepNS)
+	}
+	tolerance := shortest / 20
+	isFastEnough := func(size int) bool { return p.bySize[size].StepNS-shortest <= tolerance }
+	return sizes[slices.IndexFunc(sizes, isFastEnough)]
 }
 
 // tasksBeyond returns the tasks that must leave so that at most limit tasks remain. The members with the largest shares,
 // which are the fastest, remain. Tasks that have not joined the round yet leave first.
 func tasksBeyond(limit int, v *state.View, r *wire.Round, shares []int) (leaving []wire.TokenOf) {
+	if limit <= 0 {
+		return nil
+	}
 	share := func(k *wire.Task) int {
 		if rank := r.Rank(k.ID); rank >= 0 {
 			return shares[rank]
 		}
 		return -1
 	}
-	tasks := slices.DeleteFunc(slices.Collect(v.Held(r.Job, r.Stage)), func(k *wire.Task) bool { return k.Recalled != "" })
+
+	tasks := slices.Collect(v.Held(r.Job, r.Stage))
+	tasks = slices.DeleteFunc(tasks, func(k *wire.Task) bool { return k.Recalled != "" })
 	slices.SortFunc(tasks, func(a, b *wire.Task) int {
 		return cmp.Or(cmp.Compare(share(b), share(a)), cmp.Compare(a.Index, b.Index))
 	})
-	for at := limit; limit > 0 && at < len(tasks); at++ {
-		leaving = append(leaving, tokenOf(tasks[at]))
+	for _, k := range tasks[min(limit, len(tasks)):] {
+		leaving = append(leaving, tokenOf(k))
 	}
 	return leaving
 }

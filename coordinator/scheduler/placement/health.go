@@ -38,7 +38,8 @@ func (r *rollout) checkThresholds(live Live, last, current Health) {
 	if !ok {
 		return
 	}
-	wait := r.d.Spec.ForMS()
+
+	minDuration := r.d.Spec.ForMS()
 	for _, b := range findBreaches(r.d.Spec, stats) {
 		key := Breach{Model: r.d.Model, Version: version, Bound: b.threshold}
 		since, known := last.breaches[key]
@@ -46,9 +47,12 @@ func (r *rollout) checkThresholds(live Live, last, current Health) {
 			since = r.now
 		}
 		current.breaches[key] = since
-		if over := r.isDue(since + wait); r.breachText == "" || (over && !r.overdue) {
+
+		// Report the first breach that is overdue, or else the first breach.
+		isOverdue := r.isDue(since + minDuration)
+		if r.breachText == "" || (isOverdue && !r.overdue) {
 			r.breachText = b.text
-			r.overdue = over
+			r.overdue = isOverdue
 			if b.threshold != "calibration" { // the calibration check covers the whole rollout, so its message omits the period
 				r.breachText += r.breachPeriod()
 			}
@@ -64,20 +68,24 @@ func (r *rollout) breachPeriod() string {
 	return " for " + r.d.Spec.For
 }
 
+// breach has the name of an exceeded threshold, and a description for the user.
 type breach struct{ threshold, text string }
 
 // findBreaches returns the thresholds that a version currently exceeds.
 func findBreaches(spec jobfile.DeploySpec, s wire.LiveStats) []breach {
-	var broken []breach
-	check := func(bound, what string, value, threshold float64, known bool) {
-		if known && threshold > 0 && value > threshold {
-			broken = append(broken, breach{bound, fmt.Sprintf("%s %.3g is above %.3g", what, value, threshold)})
+	var breaches []breach
+	check := func(threshold, label string, value, limit float64) {
+		if limit > 0 && value > limit {
+			text := fmt.Sprintf("%s %.3g is above %.3g", label, value, limit)
+			breaches = append(breaches, breach{threshold: threshold, text: text})
 		}
 	}
-	check("error_rate", "its error rate", s.ErrorRate(), spec.ErrorRate, s.Requests >= minRequests)
-	check("p99_ms", "its p99 latency in ms", s.P99MS, spec.P99MS, s.Requests >= minRequests)
-	if text := shadow.Worse(s.Comparison, spec.Calibration); text != "" {
-		broken = append(broken, breach{"calibration", text})
+	if s.Requests >= minRequests {
+		check("error_rate", "its error rate", s.ErrorRate(), spec.ErrorRate)
+		check("p99_ms", "its p99 latency in ms", s.P99MS, spec.P99MS)
 	}
-	return broken
+	if text := shadow.Worse(s.Comparison, spec.Calibration); text != "" {
+		breaches = append(breaches, breach{threshold: "calibration", text: text})
+	}
+	return breaches
 }

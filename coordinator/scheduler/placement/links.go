@@ -14,7 +14,8 @@ import (
 // maxWitnesses is the maximum number of witnesses of a round.
 const maxWitnesses = 2
 
-// chooseWitnesses returns the witnesses for a round with the given members. See wire.Round.
+// chooseWitnesses returns the witnesses for a round with the given members. Only a round on exactly two workers needs
+// witnesses, because a single link cannot show which end is at fault. See wire.Round.
 func chooseWitnesses(v *state.View, members []*wire.Task) (witnesses []wire.Witness) {
 	used := map[string]bool{}
 	for _, k := range members {
@@ -46,11 +47,15 @@ func JudgeLinks(v *state.View, checks map[wire.TokenOf]wire.Links, memory Rounds
 			if s.Run != jobfile.Elastic || !ok || r.Number != s.Round {
 				continue
 			}
-			m := mapLinks(v, r, checks)
-			if d, ok := m.suspendIsolated(v); ok {
+			links := mapLinks(v, r, checks)
+			if d, ok := links.suspendIsolated(v); ok {
 				decisions = append(decisions, d)
-			} else if k := m.endOfFailedLink(); k != nil && len(m.members) > max(s.Min, 1) {
-				memory.forStage(s).evict(k, r.Number, now)
+				continue
+			}
+			leaving := links.endOfFailedLink()
+			canShrink := len(links.members) > max(s.Min, 1)
+			if leaving != nil && canShrink {
+				memory.forStage(s).evict(leaving, r.Number, now)
 			}
 		}
 	}
@@ -63,6 +68,7 @@ type linkMap struct {
 	members []*wire.Task          // the members of the newest round that still run
 }
 
+// mapLinks collects the link checks of the running tasks of a round's stage.
 func mapLinks(v *state.View, r *wire.Round, checks map[wire.TokenOf]wire.Links) linkMap {
 	m := linkMap{from: map[string]wire.Links{}}
 	for k := range v.Held(r.Job, r.Stage) {
@@ -84,7 +90,22 @@ func (m linkMap) hasFailed(from, to string) bool {
 
 // reachesAny reports whether any link of a node has passed that node's check.
 func (m linkMap) reachesAny(node string) bool {
-	return slices.Contains(slices.Collect(maps.Values(m.from[node])), true)
+	for _, works := range m.from[node] {
+		if works {
+			return true
+		}
+	}
+	return false
+}
+
+// hasFailedLink reports whether any link of a node has failed that node's check.
+func (m linkMap) hasFailedLink(node string) bool {
+	for _, works := range m.from[node] {
+		if !works {
+			return true
+		}
+	}
+	return false
 }
 
 // isMember reports whether a member of the newest round runs on the node.
@@ -105,10 +126,15 @@ func (m linkMap) isIsolated(node string) bool {
 		return true
 	}
 	// The members do not check their links to a newcomer. They confirm the fault by training together without complaint.
-	hasTrouble := func(peer string) bool {
-		return !m.isMember(peer) || slices.Contains(slices.Collect(maps.Values(m.from[peer])), false)
+	if m.isMember(node) {
+		return false
 	}
-	return !m.isMember(node) && !slices.ContainsFunc(peers, hasTrouble)
+	for _, peer := range peers {
+		if !m.isMember(peer) || m.hasFailedLink(peer) {
+			return false
+		}
+	}
+	return true
 }
 
 // suspendIsolated returns the decision to suspend the first isolated worker that can be suspended.
@@ -118,7 +144,10 @@ func (m linkMap) suspendIsolated(v *state.View) (Decision, bool) {
 			continue
 		}
 		peers := strings.Join(slices.Sorted(maps.Keys(m.from[node])), ", ")
-		fault := wire.NodeFault{Evidence: wire.EvidenceSuspicion, Reason: "its links to other workers (" + peers + ") are cut or too slow for training"}
+		fault := wire.NodeFault{
+			Evidence: wire.EvidenceSuspicion,
+			Reason:   "its links to other workers (" + peers + ") are cut or too slow for training",
+		}
 		if d, ok := Suspend(v, node, fault); ok {
 			return d, true
 		}
@@ -131,7 +160,9 @@ func (m linkMap) suspendIsolated(v *state.View) (Decision, bool) {
 func (m linkMap) endOfFailedLink() *wire.Task {
 	var ends, isolated []*wire.Task
 	for _, k := range m.members {
-		failsBothWays := func(other *wire.Task) bool { return m.hasFailed(k.Node, other.Node) && m.hasFailed(other.Node, k.Node) }
+		failsBothWays := func(other *wire.Task) bool {
+			return m.hasFailed(k.Node, other.Node) && m.hasFailed(other.Node, k.Node)
+		}
 		if !slices.ContainsFunc(m.members, failsBothWays) {
 			continue
 		}

@@ -53,11 +53,7 @@ func MoveReplicas(v *state.View, now int64, faults ReplicaFaults, last Moves) (d
 	m.recordArrivals()
 	if v.Level() >= featurelevel.ReplicaMoves {
 		for _, d := range v.Deployments(nil) {
-			for _, version := range slices.Sorted(maps.Keys(d.Jobs)) {
-				if s, ok := v.Stage(nil, d.Jobs[version], state.ServeStage); ok && !s.Status.Final() {
-					m.moveVersion(s, version == d.Next)
-				}
-			}
+			m.moveDeployment(d)
 		}
 	}
 	if m.next == math.MaxInt64 {
@@ -94,9 +90,9 @@ func (m *mover) recordArrivals() {
 		switch {
 		case !known:
 			a = arrival{since: m.now, wait: stableTime}
-		case ready && (!a.ready || a.session != n.Session):
+		case ready && (!a.ready || a.session != n.Session): // the node has returned
 			a.wait = min(2*a.wait, maxStableTime)
-			if m.now-a.since > maxStableTime {
+			if m.now-a.since > maxStableTime { // its previous return was long ago, so it is not flapping
 				a.wait = stableTime
 			}
 			a.since = m.now
@@ -110,31 +106,69 @@ func (m *mover) recordArrivals() {
 	}
 }
 
-// moveVersion decides the moves for the replicas of one version. rollingOut is true while the version is being rolled out.
-// Its replicas are then not rebalanced, because the rollout waits until all of them are ready.
-func (m *mover) moveVersion(s *wire.Stage, rollingOut bool) {
-	tasks := m.v.Tasks(nil, s.Job, s.Name)
-	moving := false
-	failing := false
-	for _, k := range tasks {
-		if k.Replaces != "" {
-			m.stopReplaced(k)
-			moving = moving || k.Failures == 0
-			failing = failing || k.Failures > 0
+// isStable reports whether a node has been ready for long enough to receive replicas.
+func (m *mover) isStable(a arrival) bool {
+	return a.ready && m.isDue(a.since+a.wait)
+}
+
+// moveDeployment decides the moves for each version of a deployment that has replicas.
+func (m *mover) moveDeployment(d *wire.Deployment) {
+	for _, version := range slices.Sorted(maps.Keys(d.Jobs)) {
+		s, ok := m.v.Stage(nil, d.Jobs[version], state.ServeStage)
+		if ok && !s.Status.Final() {
+			m.moveVersion(s, version == d.Next)
 		}
 	}
-	if moving {
+}
+
+// moveVersion decides the moves for the replicas of one version. rollingOut is true while the version is being rolled
+// out. Its replicas are then not rebalanced, because the rollout waits until all of them are ready.
+func (m *mover) moveVersion(s *wire.Stage, rollingOut bool) {
+	tasks := m.v.Tasks(nil, s.Job, s.Name)
+	isMoving := false
+	hasFailedMove := false
+	for _, k := range tasks {
+		if k.Replaces == "" {
+			continue
+		}
+		m.stopReplaced(k)
+		if k.Failures > 0 {
+			hasFailedMove = true
+		} else {
+			isMoving = true
+		}
+	}
+	if isMoving {
 		return // move only one replica at a time
 	}
-	stay := slices.DeleteFunc(state.WantedReplicas(tasks), func(k *wire.Task) bool {
-		return k.Status != wire.Running || slices.ContainsFunc(tasks, func(o *wire.Task) bool { return o.Replaces == k.ID })
-	})
-	if m.leaveUnusable(s, stay) || m.replaceUnreachable(s, stay) || failing {
+
+	replicas := movableReplicas(tasks)
+	if moved := m.leaveUnusable(s, replicas); moved {
 		return
 	}
-	if !m.replaceSlow(s, stay) && !rollingOut {
-		m.rebalance(s, stay)
+	if moved := m.replaceUnreachable(s, replicas); moved {
+		return
 	}
+	if hasFailedMove {
+		return // the remaining moves are optional, and might fail too
+	}
+	if handled := m.replaceSlow(s, replicas); handled {
+		return
+	}
+	if !rollingOut {
+		m.rebalance(s, replicas)
+	}
+}
+
+// movableReplicas returns the running replicas among a stage's tasks that have no replacement yet.
+func movableReplicas(tasks []*wire.Task) (replicas []*wire.Task) {
+	for _, k := range state.WantedReplicas(tasks) {
+		hasReplacement := slices.ContainsFunc(tasks, func(other *wire.Task) bool { return other.Replaces == k.ID })
+		if k.Status == wire.Running && !hasReplacement {
+			replicas = append(replicas, k)
+		}
+	}
+	return replicas
 }
 
 // stopReplaced stops the old replica that task k replaces, once k has been serving for overlapTime milliseconds. If the
@@ -149,20 +183,22 @@ func (m *mover) stopReplaced(k *wire.Task) {
 	if !ok || !k.Serves() || m.unreachable[k.Addr] {
 		return
 	}
-	since, known := m.last.ready[tokenOf(k)]
+
+	readySince, known := m.last.ready[tokenOf(k)]
 	if !known {
-		since = m.now
+		readySince = m.now
 	}
-	m.current.ready[tokenOf(k)] = since
-	if !old.Serves() || m.unreachable[old.Addr] || m.isDue(since+overlapTime) {
+	m.current.ready[tokenOf(k)] = readySince
+	oldResponds := old.Serves() && !m.unreachable[old.Addr]
+	if !oldResponds || m.isDue(readySince+overlapTime) {
 		m.release(old)
 	}
 }
 
+// release adds the decision to take a replica off its node.
 func (m *mover) release(k *wire.Task) {
-	m.decisions = append(m.decisions, Decision{wire.CmdReleaseTasks, wire.ReleaseTasks{
-		Tasks: []wire.TokenOf{tokenOf(k)}, Cause: wire.CauseDrain,
-	}})
+	c := wire.ReleaseTasks{Tasks: []wire.TokenOf{tokenOf(k)}, Cause: wire.CauseDrain}
+	m.decisions = append(m.decisions, Decision{wire.CmdReleaseTasks, c})
 }
 
 // isUnusable reports whether a node that runs tasks is draining or suspended.
@@ -175,7 +211,10 @@ func (m *mover) isUnusable(node string) bool {
 // moved a replica.
 func (m *mover) leaveUnusable(s *wire.Stage, replicas []*wire.Task) bool {
 	for _, k := range replicas {
-		if m.isUnusable(k.Node) && m.move(s, k, nil) {
+		if !m.isUnusable(k.Node) {
+			continue
+		}
+		if moved := m.move(s, k, nil); moved {
 			return true
 		}
 	}
@@ -184,37 +223,43 @@ func (m *mover) leaveUnusable(s *wire.Stage, replicas []*wire.Task) bool {
 
 // replaceUnreachable starts a replacement on another node if all replicas are unreachable. It reports whether it did.
 func (m *mover) replaceUnreachable(s *wire.Stage, replicas []*wire.Task) bool {
-	nodes := places{}
+	if len(replicas) == 0 {
+		return false
+	}
+	unfit := places{}
 	for _, k := range replicas {
 		if k.Addr == "" || !m.unreachable[k.Addr] {
 			return false
 		}
-		nodes.add(k.Node, k.Granted)
+		unfit.add(k.Node, k.Granted)
 	}
-	return len(replicas) > 0 && m.move(s, replicas[0], nodes)
+	return m.move(s, replicas[0], unfit)
 }
 
 // rebalance moves a replica from the node with the most replicas to a node with at least two fewer. The margin of two
 // prevents replicas from moving back and forth.
 func (m *mover) rebalance(s *wire.Stage, replicas []*wire.Task) {
-	on := map[string]int{}
-	var from *wire.Task
+	const margin = 2
+	countByNode := map[string]int{}
+	var candidate *wire.Task // a replica on the node with the most replicas
 	for _, k := range replicas {
-		on[k.Node]++
-		if from == nil || on[k.Node] > on[from.Node] {
-			from = k
+		countByNode[k.Node]++
+		if candidate == nil || countByNode[k.Node] > countByNode[candidate.Node] {
+			candidate = k
 		}
 	}
-	if from == nil || on[from.Node] < 2 || !from.Serves() {
+	if candidate == nil || countByNode[candidate.Node] < margin || !candidate.Serves() {
 		return
 	}
+
+	maxOnTarget := countByNode[candidate.Node] - margin
 	unfit := places{}
-	for id, a := range m.current.arrivals {
-		if on[id] > on[from.Node]-2 || !a.ready || !m.isDue(a.since+a.wait) {
-			unfit.add(id, wire.Resources{})
+	for node, a := range m.current.arrivals {
+		if countByNode[node] > maxOnTarget || !m.isStable(a) {
+			unfit.add(node, wire.Resources{})
 		}
 	}
-	m.move(s, from, unfit)
+	m.move(s, candidate, unfit)
 }
 
 // move starts a replacement for replica k on the best node that is not in unfit. It returns false if no other node has
@@ -229,8 +274,7 @@ func (m *mover) move(s *wire.Stage, k *wire.Task, unfit places) bool {
 	}
 	m.plan.countReplicas(s)[o.node.ID]++
 	p := m.plan.assignTask(k, s, o)
-	m.decisions = append(m.decisions, Decision{wire.CmdMoveReplica, wire.MoveReplica{
-		Replica: tokenOf(k), Node: p.Node, Session: p.Session, Granted: p.Granted,
-	}})
+	c := wire.MoveReplica{Replica: tokenOf(k), Node: p.Node, Session: p.Session, Granted: p.Granted}
+	m.decisions = append(m.decisions, Decision{wire.CmdMoveReplica, c})
 	return true
 }

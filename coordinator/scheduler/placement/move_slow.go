@@ -20,28 +20,32 @@ func (m *mover) isBusy(node string) bool {
 // replica's worker explains the delay, the worker is suspended, which then moves its replicas. Otherwise the worker is
 // only busy, and the replica moves if another worker is free.
 func (m *mover) replaceSlow(s *wire.Stage, replicas []*wire.Task) bool {
-	at := slices.IndexFunc(replicas, func(k *wire.Task) bool { return m.slow[k.Addr] })
-	if at < 0 {
+	index := slices.IndexFunc(replicas, func(k *wire.Task) bool { return m.slow[k.Addr] })
+	if index < 0 {
 		return false
 	}
-	k := replicas[at]
-	if !m.hasOtherWork(k) {
-		fault := wire.NodeFault{Evidence: wire.EvidenceSuspicion, Reason: "its replica " + k.ID + " responds much more slowly than the others"}
-		if d, ok := Suspend(m.v, k.Node, fault); ok {
+	slow := replicas[index]
+	if !m.hasOtherWork(slow) {
+		fault := wire.NodeFault{
+			Evidence: wire.EvidenceSuspicion,
+			Reason:   "its replica " + slow.ID + " responds much more slowly than the others",
+		}
+		if d, ok := Suspend(m.v, slow.Node, fault); ok {
 			m.decisions = append(m.decisions, d)
 			return true
 		}
 	}
+
 	unfit := places{}
-	for _, other := range replicas {
-		unfit.add(other.Node, other.Granted)
+	for _, k := range replicas {
+		unfit.add(k.Node, k.Granted)
 	}
-	for id, a := range m.current.arrivals {
-		if m.isBusy(id) || m.hasSlowReplica(id) || !a.ready || !m.isDue(a.since+a.wait) {
-			unfit.add(id, wire.Resources{})
+	for node, a := range m.current.arrivals {
+		if m.isBusy(node) || m.hasSlowReplica(node) || !m.isStable(a) {
+			unfit.add(node, wire.Resources{})
 		}
 	}
-	return m.move(s, k, unfit)
+	return m.move(s, slow, unfit)
 }
 
 // hasOtherWork reports whether the worker of replica k has recently been busy, or has another replica that receives

@@ -11,17 +11,17 @@ import (
 type places map[string][len(wire.GPUs{})]bool
 
 // add adds a node, and the GPU that a task was granted there.
-func (all places) add(node string, granted wire.Resources) {
-	gpus := all[node]
+func (ps places) add(node string, granted wire.Resources) {
+	gpus := ps[node]
 	for k, percent := range granted.GPUs {
 		gpus[k] = gpus[k] || percent > 0
 	}
-	all[node] = gpus
+	ps[node] = gpus
 }
 
 // subtractFrom returns a node's free resources without the GPUs in the set.
-func (all places) subtractFrom(node string, free wire.Resources) wire.Resources {
-	for k, isMember := range all[node] {
+func (ps places) subtractFrom(node string, free wire.Resources) wire.Resources {
+	for k, isMember := range ps[node] {
 		if isMember {
 			free.GPUs[k] = 0
 		}
@@ -52,25 +52,39 @@ func (p *planner) retryOfferOf(s *wire.Stage, n *wire.Node, free wire.Resources,
 	if n.Resources.MemoryMB == 0 && s.Kind != stagekind.Exec {
 		o.granted.MemoryMB = 0 // the worker's memory is unknown, so the estimate cannot be checked
 	}
-	if !free.Covers(o.granted) || (stagekind.Of(s.Kind).NeedsPermission && !n.Exec) || !n.Runs(s) {
+	if !free.Covers(o.granted) || !canRunStage(n, s) {
 		return o, false
 	}
-	takenGPUs, isTaken := taken[n.ID]
-	fewest := math.MaxInt
-	for k, left := range free.GPUs {
-		if s.GPU == 0 || left < n.GPUShare(k, s) || takenGPUs[k] || !n.GPURuns(k, s) {
+
+	takenGPUs, isNodeTaken := taken[n.ID]
+	fewestFailures := math.MaxInt
+	for gpu, freePercent := range free.GPUs {
+		isUsable := s.GPU != 0 && freePercent >= n.GPUShare(gpu, s) && !takenGPUs[gpu] && n.GPURuns(gpu, s)
+		if !isUsable {
 			continue
 		}
-		count := failed.countOnGPU(n.ID, k)
-		if count < fewest || (count == fewest && p.rankGPU(s, left) > o.gpuRank) {
-			fewest = count
-			o.gpuRank = p.rankGPU(s, left)
+		gpuFailures := failed.countOnGPU(n.ID, gpu)
+		rank := p.rankGPU(s, freePercent)
+		if gpuFailures < fewestFailures || (gpuFailures == fewestFailures && rank > o.gpuRank) {
+			fewestFailures = gpuFailures
+			o.gpuRank = rank
 			o.granted.GPUs = wire.GPUs{}
-			o.granted.GPUs[k] = n.GPUShare(k, s)
+			o.granted.GPUs[gpu] = n.GPUShare(gpu, s)
 		}
 	}
 	o.failures = failed.countAgainst(n.ID, o.granted.GPUs.First())
-	return o, o.gpuRank > 0 || (!isTaken && (s.GPU == 0 || s.OrCPU))
+
+	hasGPU := o.gpuRank > 0
+	canUseCPU := !isNodeTaken && (s.GPU == 0 || s.OrCPU)
+	return o, hasGPU || canUseCPU
+}
+
+// canRunStage reports whether a node supports a stage and has the permission that the stage needs.
+func canRunStage(n *wire.Node, s *wire.Stage) bool {
+	if stagekind.Of(s.Kind).NeedsPermission && !n.Exec {
+		return false
+	}
+	return n.Runs(s)
 }
 
 // bestOffer returns the offer that suits the stage's next task best. Among equal offers, the first node by ID wins.
@@ -81,7 +95,8 @@ func (p *planner) bestOffer(s *wire.Stage, taken places) (best offer, found bool
 // bestRetryOffer is like bestOffer for a task that may have failed before.
 func (p *planner) bestRetryOffer(s *wire.Stage, taken places, failed failures) (best offer, found bool) {
 	for _, n := range p.nodes {
-		o, ok := p.retryOfferOf(s, n, p.reservedGPUs.subtractFrom(n.ID, p.free[n.ID]), taken, failed)
+		unreserved := p.reservedGPUs.subtractFrom(n.ID, p.free[n.ID])
+		o, ok := p.retryOfferOf(s, n, unreserved, taken, failed)
 		if ok && (!found || p.isBetter(s, o, best)) {
 			best = o
 			found = true
@@ -95,8 +110,9 @@ func (p *planner) bestRetryOffer(s *wire.Stage, taken places, failed failures) (
 // and then the node with more free cores.
 func (p *planner) isBetter(s *wire.Stage, o, than offer) bool {
 	if stagekind.Of(s.Kind).Apart {
-		if on := p.countReplicas(s); on[o.node.ID] != on[than.node.ID] {
-			return on[o.node.ID] < on[than.node.ID]
+		replicas := p.countReplicas(s)
+		if replicas[o.node.ID] != replicas[than.node.ID] {
+			return replicas[o.node.ID] < replicas[than.node.ID]
 		}
 	}
 	if o.penalty(s) != than.penalty(s) {

@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
@@ -17,42 +16,56 @@ import (
 // promoted if the job file requests it.
 func expandPipeline(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	b := builder{}
+	split, inputs := splitSettings(spec, "extract")
+	data := withFolds("validate/"+dataset, inputs)
+
 	b.addAfter(extractStage(&b, spec, run))
 	b.addAfter(validateStage(&b, spec, run), "extract")
-	split, inputs := splitSettings(spec, "extract")
 	b.addAfter(featuresStage(&b, spec, run, split), "validate")
-	data := map[string]string{dataset: "validate/" + dataset}
-	if from := inputs[folds]; from != "" {
-		data[folds] = from
-	}
 	b.addAfter(shardStage(&b, spec, split, data), "validate")
-	after := b.addStudy(spec, split, inputs)
-	b.addAfter(trainStage(&b, spec, split, inputs), after)
+	trainAfter := b.addStudy(spec, split, inputs)
+	b.addAfter(trainStage(&b, spec, split, inputs), trainAfter)
+
 	b.addModelStages(spec, run, split, inputs)
 	b.addPipelineScoring(spec, run)
 	b.addItemReport(spec, run.Level, "validate/"+dataset)
-	b.addFolds(spec, split, data, inputs, after)
+	b.addFolds(spec, split, data, inputs, trainAfter)
 	b.addStarter(spec, run, split)
 	for _, n := range graphNodes(spec) {
 		s, err := graphStage(n, run)
-		b.err = errors.Join(b.err, err)
+		b.addError(err)
 		b.stages = append(b.stages, s)
 	}
 	if b.err != nil {
 		return nil, b.err
 	}
+
 	for k := range b.stages {
-		s := &b.stages[k]
-		s.Fresh = spec.Fresh
-		if s.Kind != stagekind.Exec && stagekind.Of(s.Kind).Reusable {
-			// Exec stages are excluded, because execStage decides whether their results are cached.
-			s.Version = run.version(s.Kind)
-		}
-		if run.Backfill {
-			s.Line = ""
-		}
+		setCaching(&b.stages[k], spec, run)
 	}
 	return sortStages(b.stages)
+}
+
+// setCaching sets the fields that determine whether a pipeline's stage uses and provides cached results.
+func setCaching(s *wire.Stage, spec jobfile.Spec, run Run) {
+	s.Fresh = spec.Fresh
+	// Exec stages are excluded, because execStage decides whether their results are cached.
+	if s.Kind != stagekind.Exec && stagekind.Of(s.Kind).Reusable {
+		s.Version = run.version(s.Kind)
+	}
+	if run.Backfill {
+		s.Line = ""
+	}
+}
+
+// withFolds returns the inputs that consist of the dataset at the given source and, if splitInputs has one, the folds
+// file. splitInputs comes from splitSettings.
+func withFolds(source string, splitInputs map[string]string) map[string]string {
+	data := map[string]string{dataset: source}
+	if from := splitInputs[folds]; from != "" {
+		data[folds] = from
+	}
+	return data
 }
 
 // version returns the version that stages of the given kind have in this run.
@@ -62,7 +75,7 @@ func (r Run) version(k stagekind.Kind) int { return stagekind.VersionAt(k, max(r
 func (b *builder) addAfter(s wire.Stage, after ...string) {
 	s.After = after
 	if after == nil {
-		s.After = []string{}
+		s.After = []string{} // with nil, add would make the stage depend on the previous stage
 	}
 	b.add(s)
 }
@@ -73,29 +86,19 @@ const sourceRetries = 7
 
 // extractStage returns the stage that reads events from a file or a source.
 func extractStage(b *builder, spec jobfile.Spec, run Run) wire.Stage {
-	from := importStage(spec)
-	var in wire.ImportSettings
-	b.err = errors.Join(b.err, json.Unmarshal(from.Settings, &in))
-	s := wire.Stage{Name: "extract", Kind: stagekind.Extract, Inputs: from.Inputs}
-	set := wire.ExtractSettings{ImportSettings: in, Source: spec.Source}
-	// Remove relative time bounds, such as "to: run". The validate stage applies them instead, so that the extraction
-	// has all events and the next run can continue it incrementally.
-	if set.Source.To == jobfile.Run {
-		set.Source.To = ""
+	imported := importStage(spec)
+	var importSettings wire.ImportSettings
+	b.addError(json.Unmarshal(imported.Settings, &importSettings))
+	s := wire.Stage{
+		Name:     "extract",
+		Kind:     stagekind.Extract,
+		Inputs:   imported.Inputs,
+		Settings: b.settings(extractSettings(spec, importSettings)),
 	}
-	if _, isRelative := jobfile.ParseWindow(set.Source.From); isRelative {
-		set.Source.From = ""
-	}
-	if spec.Source.Kind == settings.Attempts {
-		set.Attempts.Course = spec.Course
-		if spec.KeepHistory {
-			set.Attempts.HistoryOf = spec.Register.Model
-		}
-	}
-	s.Settings = b.settings(set)
-	if spec.Source.Kind == "" {
+	if spec.Source.Kind == "" { // the events come from a file
 		return s
 	}
+
 	if !spec.HasHistory() {
 		delete(s.Inputs, events)
 	}
@@ -113,6 +116,27 @@ func extractStage(b *builder, spec jobfile.Spec, run Run) wire.Stage {
 	return s
 }
 
+// extractSettings returns the settings of the extract stage.
+func extractSettings(spec jobfile.Spec, importSettings wire.ImportSettings) wire.ExtractSettings {
+	set := wire.ExtractSettings{ImportSettings: importSettings, Source: spec.Source}
+	// Remove relative time bounds, such as "to: run". The validate stage applies them instead, so that the extraction
+	// has all events and the next run can continue it incrementally.
+	if set.Source.To == jobfile.Run {
+		set.Source.To = ""
+	}
+	if _, isRelative := jobfile.ParseWindow(set.Source.From); isRelative {
+		set.Source.From = ""
+	}
+
+	if spec.Source.Kind == settings.Attempts {
+		set.Attempts.Course = spec.Course
+		if spec.KeepHistory {
+			set.Attempts.HistoryOf = spec.Register.Model
+		}
+	}
+	return set
+}
+
 // validateStage returns the stage that checks the extracted events and makes the dataset.
 func validateStage(b *builder, spec jobfile.Spec, run Run) wire.Stage {
 	set := wire.ValidateSettings{Name: spec.Name, Spec: spec.Validate, Columns: spec.Data.Columns}
@@ -127,9 +151,13 @@ func validateStage(b *builder, spec jobfile.Spec, run Run) wire.Stage {
 	}
 	setRelativeBounds(&set, spec, run)
 	set.Exclude = jobfile.ExclusionSet(spec.Data.Exclude)
+
 	s := wire.Stage{
-		Name: "validate", Kind: stagekind.Validate, Line: "validate/" + spec.Name,
-		Inputs: map[string]string{"extraction": "extract/extraction"}, Settings: b.settings(set),
+		Name:     "validate",
+		Kind:     stagekind.Validate,
+		Line:     "validate/" + spec.Name,
+		Inputs:   map[string]string{"extraction": "extract/extraction"},
+		Settings: b.settings(set),
 	}
 	if spec.Validate.Drift && !run.Backfill {
 		s.Inputs["reference"] = "^profile"
@@ -150,17 +178,20 @@ func setRelativeBounds(set *wire.ValidateSettings, spec jobfile.Spec, run Run) {
 // featuresStage returns the stage that computes the feature set.
 func featuresStage(b *builder, spec jobfile.Spec, run Run, split wire.Split) wire.Stage {
 	set := wire.FeaturesSettings{Name: spec.Name, Spec: spec.Features, Split: split}
-	switch cut := spec.Features.Cut; {
-	case cut == jobfile.Run:
-		set.Cut = run.At * 1000
-	case cut != "":
-		t, err := jobfile.ParseBound(cut)
-		b.err = errors.Join(b.err, err)
-		set.Cut = t.UnixMicro()
+	if spec.Features.Cut == jobfile.Run {
+		set.Cut = run.At * 1000 // in microseconds
+	} else if spec.Features.Cut != "" {
+		cut, err := jobfile.ParseBound(spec.Features.Cut)
+		b.addError(err)
+		set.Cut = cut.UnixMicro()
 	}
+
 	s := wire.Stage{
-		Name: "features", Kind: stagekind.Features, Line: "features/" + spec.Name,
-		Inputs: map[string]string{dataset: "validate/" + dataset}, Settings: b.settings(set),
+		Name:     "features",
+		Kind:     stagekind.Features,
+		Line:     "features/" + spec.Name,
+		Inputs:   map[string]string{dataset: "validate/" + dataset},
+		Settings: b.settings(set),
 	}
 	if !run.Backfill {
 		s.Inputs["base"] = "~features"
@@ -176,7 +207,11 @@ func featuresStage(b *builder, spec jobfile.Spec, run Run, split wire.Split) wir
 func splitSettings(spec jobfile.Spec, from string) (wire.Split, map[string]string) {
 	split := wire.Split{Column: spec.Split.Column, Test: spec.Split.Test, Valid: spec.Split.Valid, Seed: spec.Split.Seed}
 	if spec.Split.By == jobfile.SplitByTime {
-		split.Time = wire.TimeSplit{Span: spec.Split.TestSpan().Milliseconds(), Fraction: spec.Split.Test, From: spec.Split.TestStart()}
+		split.Time = wire.TimeSplit{
+			Span:     spec.Split.TestSpan().Milliseconds(),
+			Fraction: spec.Split.Test,
+			From:     spec.Split.TestStart(),
+		}
 		split.Test = 0
 	}
 	inputs := map[string]string{shards: "shard/" + shards}

@@ -1,9 +1,6 @@
 package placement
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
-	"errors"
 	"maps"
 	"slices"
 
@@ -49,7 +46,7 @@ func (b *builder) addModelStages(spec jobfile.Spec, run Run, split wire.Split, i
 func (b *builder) addPromotion(spec jobfile.Spec, set wire.PromoteSettings) {
 	b.addAfter(promoteStage(b, spec, set), register)
 	if spec.Deploys() {
-		b.stages[len(b.stages)-1].Resources = wire.Resources{}
+		b.lastStage().Resources = wire.Resources{}
 	}
 }
 
@@ -65,31 +62,36 @@ func evaluateStage(b *builder, spec jobfile.Spec, split wire.Split, inputs map[s
 	}
 	s.Settings = b.settings(wire.EvaluateSettings{
 		TestSettings: testSettings(spec, split),
-		Name:         spec.Register.Model, Gates: spec.Gates,
+		Name:         spec.Register.Model,
+		Gates:        spec.Gates,
 	})
 	return s
 }
 
 // registerStage returns the stage that registers a signed version of the model.
 func registerStage(b *builder, spec jobfile.Spec, split wire.Split, inputs map[string]string) wire.Stage {
-	text, err := spec.Text()
-	b.err = errors.Join(b.err, err)
-	sum := sha256.Sum256([]byte(text))
-	from := map[string]string{
-		weights: "train/" + weights, dataset: "validate/" + dataset, extraction: "extract/" + extraction, features: features + "/" + features,
+	registerInputs := map[string]string{
+		weights:    "train/" + weights,
+		dataset:    "validate/" + dataset,
+		extraction: "extract/" + extraction,
+		features:   features + "/" + features,
 	}
 	if spec.Train.BatchScaling != "" { // the manifest records the batch size that the training has chosen
-		from["batch"] = "train/batch"
+		registerInputs["batch"] = "train/batch"
 	}
-	maps.Copy(from, inputs)
-	return wire.Stage{
-		Name: register, Kind: stagekind.Register, Inputs: from,
-		Settings: b.settings(wire.RegisterSettings{
-			TrainSettings:  trainSettings(spec, split),
-			CourseSettings: wire.CourseSettings{Course: spec.Course, KeepHistory: spec.KeepHistory},
-			Name:           spec.Register.Model, MultiSkill: spec.Data.MultiSkill, JobSpec: hex.EncodeToString(sum[:]), Evaluation: evaluate,
-		}),
+	maps.Copy(registerInputs, inputs)
+
+	jobFile, err := spec.Text()
+	b.addError(err)
+	set := wire.RegisterSettings{
+		TrainSettings:  trainSettings(spec, split),
+		CourseSettings: wire.CourseSettings{Course: spec.Course, KeepHistory: spec.KeepHistory},
+		Name:           spec.Register.Model,
+		MultiSkill:     spec.Data.MultiSkill,
+		JobSpec:        hashJobFile(jobFile),
+		Evaluation:     evaluate,
 	}
+	return wire.Stage{Name: register, Kind: stagekind.Register, Inputs: registerInputs, Settings: b.settings(set)}
 }
 
 // promoteStage returns the stage that puts the version into production, or deploys it.
@@ -110,13 +112,18 @@ func promoteStage(b *builder, spec jobfile.Spec, set wire.PromoteSettings) wire.
 // promotion, so that it cannot delay a deployment.
 func (b *builder) addItemReport(spec jobfile.Spec, level int, data string) {
 	const name = string(stagekind.Items)
-	taken := slices.ContainsFunc(spec.Stages, func(s jobfile.GraphNode) bool { return s.Name == name })
-	if spec.Register.Model == "" || spec.Data.Columns.Item == "" || level < featurelevel.ItemReports || taken {
+	if spec.Register.Model == "" || spec.Data.Columns.Item == "" || level < featurelevel.ItemReports {
 		return
 	}
+	isNameTaken := slices.ContainsFunc(spec.Stages, func(s jobfile.GraphNode) bool { return s.Name == name })
+	if isNameTaken {
+		return
+	}
+
 	after := register
-	if k := slices.IndexFunc(b.stages, func(s wire.Stage) bool { return s.Kind == stagekind.Promote }); k >= 0 {
-		after = b.stages[k].Name
+	promotion := slices.IndexFunc(b.stages, func(s wire.Stage) bool { return s.Kind == stagekind.Promote })
+	if promotion >= 0 {
+		after = b.stages[promotion].Name
 	}
 	b.addAfter(wire.Stage{Name: name, Kind: stagekind.Items, Inputs: map[string]string{dataset: data}}, after)
 }

@@ -17,10 +17,8 @@ func (b *builder) addStarter(spec jobfile.Spec, run Run, split wire.Split) {
 	for k := range b.stages {
 		s := &b.stages[k]
 		s.Skippable = slices.Contains([]string{"extract", "validate", "shard"}, s.Name)
-		for at, name := range s.After { // every stage that needs enough data waits for the check
-			if !s.Skippable && (name == "validate" || name == "shard") {
-				s.After[at] = jobfile.SizeCheckStage
-			}
+		if !s.Skippable {
+			waitForSizeCheck(s)
 		}
 		if s.Name == "extract" && !run.Backfill {
 			s.After = []string{spec.PromoteStarterStage()}
@@ -30,10 +28,20 @@ func (b *builder) addStarter(spec jobfile.Spec, run Run, split wire.Split) {
 	if run.Backfill {
 		return
 	}
+
 	b.addAfter(starterStage(b, spec))
 	b.addAfter(promoteStarterStage(b, spec), jobfile.StarterStage)
 	if spec.Deploys() {
-		b.stages[len(b.stages)-1].Resources = wire.Resources{} // the stage only waits for replicas
+		b.lastStage().Resources = wire.Resources{} // the stage only waits for replicas
+	}
+}
+
+// waitForSizeCheck makes a stage that needs the validated data wait for the check that there is enough of it.
+func waitForSizeCheck(s *wire.Stage) {
+	for k, name := range s.After {
+		if name == "validate" || name == "shard" {
+			s.After[k] = jobfile.SizeCheckStage
+		}
 	}
 }
 

@@ -27,10 +27,10 @@ func (b *builder) addStudy(spec jobfile.Spec, split wire.Split, inputs map[strin
 	}
 	spec.Mastered = jobfile.MasteredSpec{} // trials do not fit mastery thresholds
 	spec.Train.Length = ""                 // all trials train for the same number of epochs; only the final training chooses its length automatically
-	b.addAfter(withGPU(spec, wire.Stage{
-		Name: jobfile.StudyStage, Kind: stagekind.Tune, Fan: true,
-		Settings: b.settings(wire.TuneSettings{Tune: spec.Tune, Train: trainSettings(spec, split), Inputs: maps.Clone(inputs)}),
-	}), "shard")
+
+	set := wire.TuneSettings{Tune: spec.Tune, Train: trainSettings(spec, split), Inputs: maps.Clone(inputs)}
+	study := wire.Stage{Name: jobfile.StudyStage, Kind: stagekind.Tune, Fan: true, Settings: b.settings(set)}
+	b.addAfter(withGPU(spec, study), "shard")
 	inputs[best] = jobfile.StudyStage + "/" + best
 	return jobfile.StudyStage
 }
@@ -39,39 +39,43 @@ func (b *builder) addStudy(spec jobfile.Spec, split wire.Split, inputs map[strin
 // fold, and a stage that aggregates their results. Each fold recomputes model.inputs, such as difficulty, from its own
 // training students.
 func (b *builder) addFolds(spec jobfile.Spec, split wire.Split, data, inputs map[string]string, after string) {
-	k := spec.CrossValidate.Folds
-	if k == 0 {
+	count := spec.CrossValidate.Folds
+	if count == 0 {
 		return
 	}
-	cross := wire.Stage{
-		Name: jobfile.CrossStage, Kind: stagekind.Cross, Inputs: map[string]string{},
-		Settings: b.settings(wire.CrossSettings{Folds: k}),
+	summary := wire.Stage{
+		Name:     jobfile.CrossStage,
+		Kind:     stagekind.Cross,
+		Inputs:   map[string]string{},
+		Settings: b.settings(wire.CrossSettings{Folds: count}),
 	}
 	var tests []string
-	for fold := 1; fold <= k; fold++ {
+	for fold := 1; fold <= count; fold++ {
 		test := b.addFold(spec, split, data, inputs, after, fold)
-		cross.Inputs[jobfile.FoldStage(fold)] = test + "/test"
+		summary.Inputs[jobfile.FoldStage(fold)] = test + "/test"
 		tests = append(tests, test)
 	}
-	b.addAfter(cross, tests...)
+	b.addAfter(summary, tests...)
 }
 
 // addFold adds the stages of one fold, numbered from 1, and returns the name of its test stage.
-func (b *builder) addFold(spec jobfile.Spec, split wire.Split, data, inputs map[string]string, after string, fold int) (test string) {
+func (b *builder) addFold(spec jobfile.Spec, split wire.Split, data, inputs map[string]string, after string, fold int) string {
 	name := jobfile.FoldStage(fold)
 	spec.Mastered = jobfile.MasteredSpec{} // folds do not fit mastery thresholds
 	split.Folds = spec.CrossValidate.Folds
 	split.Fold = fold
-	waits := []string{after}
+	trainAfter := []string{after}
 	inputs = maps.Clone(inputs)
-	if len(spec.Model.Inputs) > 0 {
-		s := shardStage(b, spec, split, data)
-		s.Name = name + ".shard"
-		s.Of = jobfile.CrossStage
-		b.addAfter(s, "validate")
-		inputs[shards] = s.Name + "/" + shards
-		waits = append(waits, s.Name)
+
+	if len(spec.Model.Inputs) > 0 { // the shards depend on the training students, so the fold needs its own
+		shard := shardStage(b, spec, split, data)
+		shard.Name = name + ".shard"
+		shard.Of = jobfile.CrossStage
+		b.addAfter(shard, "validate")
+		inputs[shards] = shard.Name + "/" + shards
+		trainAfter = append(trainAfter, shard.Name)
 	}
+
 	train := trainStage(b, spec, split, inputs)
 	train.Name = name
 	train.Of = jobfile.CrossStage
@@ -79,25 +83,32 @@ func (b *builder) addFold(spec jobfile.Spec, split wire.Split, data, inputs map[
 	if spec.Train.Length == jobfile.LengthAuto { // the folds use the number of epochs that the final training chose
 		train.Inputs = maps.Clone(inputs)
 		train.Inputs[length] = "train/" + length
-		waits = append(waits, "train")
+		trainAfter = append(trainAfter, "train")
 	}
-	b.addAfter(train, waits...)
-	s := testStage(b, name+".test", spec, split, inputs)
-	s.Of = jobfile.CrossStage
-	s.Inputs[weights] = name + "/" + weights
+	b.addAfter(train, trainAfter...)
+
+	test := testStage(b, name+".test", spec, split, inputs)
+	test.Of = jobfile.CrossStage
+	test.Inputs[weights] = name + "/" + weights
 	set := testSettings(spec, split)
 	set.Baselines = false
-	s.Settings = b.settings(set)
-	b.addAfter(s, name)
-	return s.Name
+	test.Settings = b.settings(set)
+	b.addAfter(test, name)
+	return test.Name
 }
 
 // Study returns the search that a study's settings describe.
 func Study(s wire.TuneSettings) tune.Study {
 	t := s.Tune
 	study := tune.Study{
-		Sampler: t.Sampler, Startup: t.Startup, Lag: max(t.Lag, 1), Seed: t.Seed, Trials: t.Trials,
-		Rungs: t.Rungs, Reduction: t.Reduction, Epochs: trialEpochs(s),
+		Sampler:   t.Sampler,
+		Startup:   t.Startup,
+		Lag:       max(t.Lag, 1),
+		Seed:      t.Seed,
+		Trials:    t.Trials,
+		Rungs:     t.Rungs,
+		Reduction: t.Reduction,
+		Epochs:    trialEpochs(s),
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.Space)) {
 		study.Space = append(study.Space, tuneParameter(name, t.Space[name]))
@@ -113,12 +124,13 @@ func trialEpochs(s wire.TuneSettings) int {
 	return s.Train.Train.Epochs
 }
 
+// tuneParameter converts a hyperparameter's domain in the job file to the form that package tune uses.
 func tuneParameter(name string, d jobfile.TuneDomain) tune.Param {
 	p := tune.Param{Name: name, Step: d.Step, Log: d.Log, Int: d.Int}
 	for _, v := range d.Values {
 		text, err := json.Marshal(v)
 		if err != nil {
-			panic(fmt.Sprintf("schedule: value of %s: %v", name, err)) // cannot happen: the value was decoded from JSON
+			panic(fmt.Sprintf("placement: cannot encode a value of the hyperparameter %s: %v", name, err)) // cannot happen: the value was decoded from JSON
 		}
 		p.Values = append(p.Values, text)
 	}

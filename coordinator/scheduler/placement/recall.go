@@ -29,8 +29,13 @@ func (p *planner) drainNode(n *wire.Node) {
 		}
 	}
 	if len(tasks) > 0 {
-		p.decisions = append(p.decisions, Decision{wire.CmdRecallTasks, wire.RecallTasks{Tasks: tasks, Reason: "left worker " + n.ID + ", which is draining"}})
+		p.recallTasks(tasks, "left worker "+n.ID+", which is draining")
 	}
+}
+
+// recallTasks adds the decision to recall tasks.
+func (p *planner) recallTasks(tasks []wire.TokenOf, reason string) {
+	p.decisions = append(p.decisions, Decision{wire.CmdRecallTasks, wire.RecallTasks{Tasks: tasks, Reason: reason}})
 }
 
 // recallLower preempts (recalls) elastic tasks of jobs below the given priority, to make room for the unplaced tasks.
@@ -39,8 +44,26 @@ func (p *planner) recallLower(priority int) {
 	if len(p.unplaced) == 0 {
 		return
 	}
-	available := maps.Clone(p.free)
-	var preemptible []*wire.Task
+	available, preemptible := p.findPreemptible(priority)
+	for _, unplaced := range p.unplaced {
+		fitting, victims, remaining := p.findPlaces(unplaced, available, preemptible)
+		if fitting < unplaced.minTasks {
+			continue
+		}
+		available = remaining
+		p.isPreempting = true
+		if len(victims) > 0 {
+			isVictim := func(k *wire.Task) bool { return slices.Contains(victims, tokenOf(k)) }
+			preemptible = slices.DeleteFunc(preemptible, isVictim)
+			p.recallTasks(victims, "preempted by job "+unplaced.s.Job+", which has a higher priority")
+		}
+	}
+}
+
+// findPreemptible returns each node's resources that are free or are being freed, and the tasks that a job of the given
+// priority may preempt. The tasks are sorted by ascending priority, and then from newest to oldest.
+func (p *planner) findPreemptible(priority int) (available map[string]wire.Resources, preemptible []*wire.Task) {
+	available = maps.Clone(p.free)
 	for _, n := range p.nodes {
 		for _, k := range p.v.TasksOf(nil, n.ID) {
 			switch {
@@ -51,90 +74,101 @@ func (p *planner) recallLower(priority int) {
 			}
 		}
 	}
-	rank := func(k *wire.Task) int { j, _ := p.v.Job(nil, k.Job); return j.Priority }
-	slices.SortStableFunc(preemptible, func(a, b *wire.Task) int {
-		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(b.Token, a.Token))
-	})
-	for _, unplaced := range p.unplaced {
-		found, victims, left := p.findPlaces(unplaced, available, preemptible)
-		if found < unplaced.minTasks {
-			continue
-		}
-		available = left
-		p.isPreempting = true
-		if len(victims) > 0 {
-			preemptible = slices.DeleteFunc(preemptible, func(k *wire.Task) bool { return slices.Contains(victims, tokenOf(k)) })
-			p.decisions = append(p.decisions, Decision{wire.CmdRecallTasks, wire.RecallTasks{
-				Tasks: victims, Reason: "preempted by job " + unplaced.s.Job + ", which has a higher priority",
-			}})
-		}
+
+	priorityOf := func(k *wire.Task) int {
+		j, _ := p.v.Job(nil, k.Job)
+		return j.Priority
 	}
+	slices.SortStableFunc(preemptible, func(a, b *wire.Task) int {
+		return cmp.Or(cmp.Compare(priorityOf(a), priorityOf(b)), cmp.Compare(b.Token, a.Token))
+	})
+	return available, preemptible
 }
 
 // canRecall reports whether a task may be recalled for a job of the given priority.
 func (p *planner) canRecall(k *wire.Task, priority int) bool {
-	j, ok := p.v.Job(nil, k.Job)
-	s, known := p.v.Stage(nil, k.Job, k.Stage)
-	return ok && known && j.Priority < priority && s.Run == jobfile.Elastic
+	j, hasJob := p.v.Job(nil, k.Job)
+	s, hasStage := p.v.Stage(nil, k.Job, k.Stage)
+	return hasJob && hasStage && j.Priority < priority && s.Run == jobfile.Elastic
 }
 
-// findPlaces finds nodes for unplaced tasks. For each node, the argument available has the resources that are free or are
-// being freed. preemptible lists the tasks that may be preempted. The results are the number of tasks that fit, the tasks to
-// preempt, and the resources that remain.
-func (p *planner) findPlaces(unplaced unplacedTasks, available map[string]wire.Resources, preemptible []*wire.Task) (found int, victims []wire.TokenOf, left map[string]wire.Resources) {
-	left = maps.Clone(available)
-	occupied := maps.Clone(p.occupied[unplaced.s.Job+"/"+unplaced.s.Name])
-	for ; found < unplaced.tasks; found++ {
+// findPlaces finds nodes for unplaced tasks. available has each node's resources that are free or are being freed. The
+// results are the number of tasks that fit, the tasks to preempt, and the resources that remain.
+func (p *planner) findPlaces(
+	unplaced unplacedTasks, available map[string]wire.Resources, preemptible []*wire.Task,
+) (fitting int, victims []wire.TokenOf, remaining map[string]wire.Resources) {
+	remaining = maps.Clone(available)
+	occupied := maps.Clone(p.occupied[stageID(unplaced.s)]) // nil unless the stage is elastic
+	for fitting < unplaced.tasks {
 		taken := occupied
-		if found < unplaced.minTasks && !unplaced.isGrowth {
-			taken = nil
+		if fitting < unplaced.minTasks && !unplaced.isGrowth {
+			taken = nil // the tasks that a stage needs for its minimum may share a node or GPU
 		}
-		o, leaving, ok := p.findPlace(unplaced, left, taken, preemptible)
+		o, leaving, ok := p.findPlace(unplaced, remaining, taken, preemptible)
 		if !ok {
 			break
 		}
+
 		for _, k := range leaving {
-			left[k.Node] = left[k.Node].Plus(k.Granted)
+			remaining[k.Node] = remaining[k.Node].Plus(k.Granted)
 			victims = append(victims, tokenOf(k))
 		}
-		preemptible = slices.DeleteFunc(slices.Clone(preemptible), func(k *wire.Task) bool { return slices.Contains(leaving, k) })
-		left[o.node.ID] = left[o.node.ID].Less(o.granted)
+		isLeaving := func(k *wire.Task) bool { return slices.Contains(leaving, k) }
+		preemptible = slices.DeleteFunc(slices.Clone(preemptible), isLeaving)
+
+		remaining[o.node.ID] = remaining[o.node.ID].Less(o.granted)
 		if occupied != nil {
 			occupied.add(o.node.ID, o.granted)
 		}
+		fitting++
 	}
-	return found, victims, left
+	return fitting, victims, remaining
 }
 
 // findPlace returns an offer for one unplaced task, and the lower-priority tasks that must be preempted for it. It
 // first tries free resources, then preempting a single task, and then preempting all tasks on one GPU.
-func (p *planner) findPlace(unplaced unplacedTasks, left map[string]wire.Resources, taken places, preemptible []*wire.Task) (offer, []*wire.Task, bool) {
-	without := func(n *wire.Node, leaving ...*wire.Task) (offer, bool) {
-		room := left[n.ID]
+func (p *planner) findPlace(
+	unplaced unplacedTasks, available map[string]wire.Resources, taken places, preemptible []*wire.Task,
+) (offer, []*wire.Task, bool) {
+	offerWithout := func(n *wire.Node, leaving ...*wire.Task) (offer, bool) {
+		free := available[n.ID]
 		for _, k := range leaving {
-			room = room.Plus(k.Granted)
+			free = free.Plus(k.Granted)
 		}
-		return p.offerOf(unplaced.s, n, unplaced.reserved.subtractFrom(n.ID, room), taken)
+		return p.offerOf(unplaced.s, n, unplaced.reserved.subtractFrom(n.ID, free), taken)
 	}
+
 	for _, n := range p.nodes {
-		if o, ok := without(n); ok {
+		if o, ok := offerWithout(n); ok {
 			return o, nil, true
 		}
 	}
 	for _, k := range preemptible {
 		n, _ := p.v.Node(nil, k.Node)
-		if o, ok := without(n, k); ok {
+		if o, ok := offerWithout(n, k); ok {
 			return o, []*wire.Task{k}, true
 		}
 	}
-	for at := 0; at < len(preemptible) && unplaced.s.GPU > 0; at++ {
-		leaving := slices.DeleteFunc(slices.Clone(preemptible), func(k *wire.Task) bool { return !sharesGPU(k, preemptible[at]) })
-		n, _ := p.v.Node(nil, preemptible[at].Node)
-		if o, ok := without(n, leaving...); ok {
-			return o, leaving, true
+	if unplaced.s.GPU > 0 {
+		for _, k := range preemptible {
+			leaving := tasksOnSameGPU(preemptible, k)
+			n, _ := p.v.Node(nil, k.Node)
+			if o, ok := offerWithout(n, leaving...); ok {
+				return o, leaving, true
+			}
 		}
 	}
 	return offer{}, nil, false
+}
+
+// tasksOnSameGPU returns the tasks in the list that use the GPU of task k.
+func tasksOnSameGPU(tasks []*wire.Task, k *wire.Task) (sharing []*wire.Task) {
+	for _, other := range tasks {
+		if sharesGPU(other, k) {
+			sharing = append(sharing, other)
+		}
+	}
+	return sharing
 }
 
 func sharesGPU(a, b *wire.Task) bool {

@@ -2,7 +2,6 @@ package placement
 
 import (
 	"encoding/json"
-	"maps"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
@@ -17,36 +16,42 @@ import (
 // spec and run describe the job that trained the model. m is the model's manifest, and hash is the manifest's hash.
 func Reproduce(spec jobfile.Spec, run Run, m wire.ModelManifest, hash string) ([]wire.Stage, error) {
 	b := builder{}
-	s := extractStage(&b, spec, Run{At: run.At, Backfill: true, Level: run.Level})
-	s.Inputs["recorded"] = m.Extraction
-	s.Line = ""
-	b.addAfter(s)
-	s = validateStage(&b, spec, run)
-	s.Inputs = map[string]string{extraction: "extract/" + extraction}
-	s.Line = ""
-	set := wire.ValidateSettings{Name: spec.Name, Spec: jobfile.ValidateSpec{Skew: spec.Validate.Skew}, Columns: spec.Data.Columns}
-	setRelativeBounds(&set, spec, run)
-	set.Exclude = jobfile.ExclusionSet(spec.Data.Exclude)
-	s.Settings = b.settings(set) // omits the checks, which the data has already passed
-	b.addAfter(s, "extract")
-	b.addAfter(compareStage("data", hash, map[string]string{dataset: "validate/" + dataset, "difference": "extract/difference"}), "validate")
+	extract := extractStage(&b, spec, Run{At: run.At, Backfill: true, Level: run.Level})
+	extract.Inputs["recorded"] = m.Extraction
+	extract.Line = ""
+	b.addAfter(extract)
+	b.addAfter(revalidateStage(&b, spec, run), "extract")
+	compared := map[string]string{dataset: "validate/" + dataset, "difference": "extract/difference"}
+	b.addAfter(compareStage("data", hash, compared), "validate")
 
 	_, inputs := splitSettings(spec, "extract")
-	data := maps.Clone(inputs)
-	data[dataset] = "validate/" + dataset
-	delete(data, shards)
 	spec.Model = m.Spec
-	b.addAfter(shardStage(&b, spec, m.Split, data), "data")
-	b.addAfter(withGPU(spec, wire.Stage{
-		Name: "train", Kind: stagekind.Train, Run: jobfile.Elastic, Tasks: spec.Train.Workers.Max, Min: spec.Train.Workers.Min, Inputs: inputs,
-		GrowsAlways: spec.Train.Workers.Grow == jobfile.GrowAlways,
-		Settings:    b.settings(wire.TrainSettings{Window: m.Window, Split: m.Split, Model: m.Spec, Train: m.Train, Mastered: spec.Mastered}),
-	}), "shard")
+	b.addAfter(shardStage(&b, spec, m.Split, withFolds("validate/"+dataset, inputs)), "data")
+	set := wire.TrainSettings{Window: m.Window, Split: m.Split, Model: m.Spec, Train: m.Train, Mastered: spec.Mastered}
+	b.addAfter(trainStageWith(&b, spec, set, inputs), "shard")
 	b.addAfter(compareStage("reproduce", hash, map[string]string{weights: "train/" + weights}), "train")
 	if b.err != nil {
 		return nil, b.err
 	}
 	return b.stages, nil
+}
+
+// revalidateStage returns a validate stage that rebuilds the dataset. It omits the checks, which the data has already
+// passed.
+func revalidateStage(b *builder, spec jobfile.Spec, run Run) wire.Stage {
+	s := validateStage(b, spec, run)
+	s.Inputs = map[string]string{extraction: "extract/" + extraction}
+	s.Line = ""
+
+	set := wire.ValidateSettings{
+		Name:    spec.Name,
+		Spec:    jobfile.ValidateSpec{Skew: spec.Validate.Skew},
+		Columns: spec.Data.Columns,
+	}
+	setRelativeBounds(&set, spec, run)
+	set.Exclude = jobfile.ExclusionSet(spec.Data.Exclude)
+	s.Settings = b.settings(set)
+	return s
 }
 
 // compareStage returns a stage that compares its inputs with a manifest.
@@ -59,8 +64,12 @@ func compareStage(name, hash string, inputs map[string]string) wire.Stage {
 // counts as a backfill, so that later events are excluded again.
 func OriginalRun(v *state.View, j *wire.Job) Run {
 	run := Run{At: j.At, Level: v.Level()}
+	s, ok := v.Stage(nil, j.ID, "validate")
+	if !ok {
+		return run
+	}
 	var set wire.ValidateSettings
-	if s, ok := v.Stage(nil, j.ID, "validate"); ok && json.Unmarshal(s.Settings, &set) == nil {
+	if err := json.Unmarshal(s.Settings, &set); err == nil {
 		run.Backfill = set.To > 0
 	}
 	return run

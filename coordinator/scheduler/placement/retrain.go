@@ -23,10 +23,11 @@ func DueRetrainings(v *state.View) (due []*wire.ModelVersion) {
 	}
 	for _, m := range v.Models(nil) {
 		old := findVersionToRetrain(v, m)
-		if old == nil || old.Remaining.Dataset == wire.ErasedFile || old.Remaining.Job == retrainingID(old) || isRetraining(v, m.Name) {
+		if old == nil || old.Remaining.Dataset == wire.ErasedFile {
 			continue
 		}
-		if d, ok := v.Deployment(nil, m.Name); ok && d.Status != wire.Ended && d.Next != 0 {
+		alreadyTried := old.Remaining.Job == retrainingID(old)
+		if alreadyTried || isRetraining(v, m.Name) || isRollingOut(v, m.Name) {
 			continue
 		}
 		due = append(due, old)
@@ -34,16 +35,22 @@ func DueRetrainings(v *state.View) (due []*wire.ModelVersion) {
 	return due
 }
 
+// isRollingOut reports whether a new version of the model is being rolled out.
+func isRollingOut(v *state.View, model string) bool {
+	d, ok := v.Deployment(nil, model)
+	return ok && d.Status != wire.Ended && d.Next != 0
+}
+
 // findVersionToRetrain returns a version of the model that is in use and was trained on the data of erased students. It checks
 // the production version first, and then the versions with traffic. It returns nil if there is none.
 func findVersionToRetrain(v *state.View, m *wire.Model) *wire.ModelVersion {
-	answers := []int{m.Production}
+	inUse := []int{m.Production}
 	if d, ok := v.Deployment(nil, m.Name); ok && d.Status != wire.Ended {
 		for _, r := range d.Routes {
-			answers = append(answers, r.Version)
+			inUse = append(inUse, r.Version)
 		}
 	}
-	for _, n := range answers {
+	for _, n := range inUse {
 		if version, ok := v.Version(nil, m.Name, n); ok && version.Remaining != nil {
 			return version
 		}
@@ -84,6 +91,7 @@ func Retrain(v *state.View, old *wire.ModelVersion, m wire.ModelManifest) (c wir
 	if err != nil {
 		return c, err
 	}
+
 	run := OriginalRun(v, original)
 	r := retraining{old: old, m: m, spec: retrainingSpec(v, spec, run, m), run: run, level: v.Level()}
 	if err := r.build(evaluationQuality(v, old)); err != nil {
@@ -93,12 +101,22 @@ func Retrain(v *state.View, old *wire.ModelVersion, m wire.ModelManifest) (c wir
 	if err != nil {
 		return c, err
 	}
-	sum := sha256.Sum256([]byte(text))
+
+	job := wire.Job{
+		ID:       retrainingID(old),
+		Name:     "forget-" + old.Model,
+		Kind:     original.Kind,
+		Priority: original.Priority,
+		At:       original.At,
+		Spec:     text,
+		SpecHash: hashJobFile(text),
+	}
 	return wire.RetrainModel{
-		Model: old.Model, Version: old.Version, CheckIndex: old.ModifyIndex, Stages: r.b.stages, Job: wire.Job{
-			ID: retrainingID(old), Name: "forget-" + old.Model, Kind: original.Kind, Priority: original.Priority, At: original.At,
-			Spec: text, SpecHash: hex.EncodeToString(sum[:]),
-		},
+		Model:      old.Model,
+		Version:    old.Version,
+		CheckIndex: old.ModifyIndex,
+		Job:        job,
+		Stages:     r.b.stages,
 	}, nil
 }
 
@@ -114,31 +132,36 @@ func evaluationQuality(v *state.View, old *wire.ModelVersion) string {
 // retrainingSpec returns the job file of a retraining, which is the version's job file with the settings from its
 // manifest. The new version is deployed if the model is deployed, and does not have to improve on the old version.
 func retrainingSpec(v *state.View, spec jobfile.Spec, run Run, m wire.ModelManifest) jobfile.Spec {
-	layout := spec.Train
+	// The manifest has the hyperparameters, but only the job file says which hardware to use.
+	original := spec.Train
 	spec.Model = m.Spec
 	spec.Train = m.Train
-	spec.Train.Workers = layout.Workers
-	spec.Train.GPU = layout.GPU
+	spec.Train.Workers = original.Workers
+	spec.Train.GPU = original.GPU
+
+	// Remove everything that a single training run does not need.
 	spec.Tune = jobfile.TuneSpec{}
 	spec.CrossValidate = jobfile.CrossValidateSpec{}
 	spec.Score = jobfile.ScoreSpec{}
-	spec.FixWindow(run.At)
+	spec.FixWindow(run.At) // needs the schedule, so it comes before the next line
 	spec.Schedule = jobfile.ScheduleSpec{}
 	spec.Stages = nil
 	spec.Fresh = false
-	spec.Gates.Improvement = 0
-	spec.Gates.FoldSpread = 0
-	spec.Register.Promote = true
 	if run.Backfill && spec.Source.To == "" {
 		spec.Source.To = jobfile.Run // the retraining job is not a backfill, but must exclude later events too
 	}
+
+	spec.Gates.Improvement = 0
+	spec.Gates.FoldSpread = 0
+	spec.Register.Promote = true
 	d, ok := v.Deployment(nil, spec.Register.Model)
-	switch deployed := ok && d.Status != wire.Ended; {
-	case !deployed:
+	isDeployed := ok && d.Status != wire.Ended
+	if !isDeployed {
 		spec.Deploy = jobfile.DeploySpec{}
-	case !spec.Deploys():
+	} else if !spec.Deploys() {
 		spec.Deploy = d.Spec
 	}
+
 	if spec.Data.Events != "" {
 		spec.Data.Events = erasedUpload
 	}
@@ -166,29 +189,33 @@ func (r *retraining) build(quality string) error {
 		data[folds] = hash
 		inputs[folds] = hash
 	}
+
 	b := &r.b
 	spec := r.spec
 	split := r.m.Split
 	b.addAfter(shardStage(b, spec, split, data))
-	after := []string{evaluate}
+	registerAfter := []string{evaluate}
 	if r.m.Features != "" {
 		b.addAfter(r.featuresStage(data))
-		after = append(after, features)
+		registerAfter = append(registerAfter, features)
 	}
 	b.addAfter(trainStage(b, spec, split, inputs), "shard")
 	b.addAfter(r.evaluateStage(inputs, quality), "train")
-	b.addAfter(r.registerStage(inputs), after...)
+	b.addAfter(r.registerStage(inputs), registerAfter...)
 	b.addPromotion(spec, wire.PromoteSettings{AfterErasure: spec.Gates.Starter})
 	b.addItemReport(spec, r.level, r.old.Remaining.Dataset)
+
 	divideEvaluations(b.stages, spec, r.level)
 	for k := range b.stages {
-		if s := &b.stages[k]; stagekind.Of(s.Kind).Reusable {
+		s := &b.stages[k]
+		if stagekind.Of(s.Kind).Reusable {
 			s.Version = r.run.version(s.Kind)
 		}
 	}
 	return b.err
 }
 
+// featuresStage returns the stage that computes the feature set from the remaining data.
 func (r *retraining) featuresStage(data map[string]string) wire.Stage {
 	s := featuresStage(&r.b, r.spec, r.run, r.m.Split)
 	s.Inputs = data
@@ -196,17 +223,23 @@ func (r *retraining) featuresStage(data map[string]string) wire.Stage {
 	return s
 }
 
+// evaluateStage returns the stage that evaluates the new version on the remaining data. A retraining has no validate
+// stage, so quality replaces that stage's report.
 func (r *retraining) evaluateStage(inputs map[string]string, quality string) wire.Stage {
 	s := evaluateStage(&r.b, r.spec, r.m.Split, inputs)
 	s.Inputs[dataset] = r.old.Remaining.Dataset
 	delete(s.Inputs, report)
 	s.Settings = r.b.settings(wire.EvaluateSettings{
-		TestSettings: testSettings(r.spec, r.m.Split), Name: r.old.Model,
-		Gates: r.spec.Gates, Margin: wire.ForgettingMargin, Quality: quality,
+		TestSettings: testSettings(r.spec, r.m.Split),
+		Name:         r.old.Model,
+		Gates:        r.spec.Gates,
+		Margin:       wire.ForgettingMargin,
+		Quality:      quality,
 	})
 	return s
 }
 
+// registerStage returns the stage that registers the new version, with the remaining data as its inputs.
 func (r *retraining) registerStage(inputs map[string]string) wire.Stage {
 	s := registerStage(&r.b, r.spec, r.m.Split, inputs)
 	s.Inputs[dataset] = r.old.Remaining.Dataset
@@ -230,8 +263,10 @@ const (
 // ParseStored parses the job file of a stored job. erased reports whether its uploaded events or folds were deleted
 // because they contained data of erased students.
 func ParseStored(j *wire.Job) (spec jobfile.Spec, erased bool, err error) {
-	spec, err = jobfile.ParseSpec("job file of "+j.ID, []byte(strings.ReplaceAll(j.Spec, erasedName, erasedUpload)))
-	return spec, spec.Data.Events == erasedUpload || spec.Split.File == erasedUpload, err
+	text := strings.ReplaceAll(j.Spec, erasedName, erasedUpload)
+	spec, err = jobfile.ParseSpec("job file of "+j.ID, []byte(text))
+	erased = spec.Data.Events == erasedUpload || spec.Split.File == erasedUpload
+	return spec, erased, err
 }
 
 // storedText formats a job file for storage in the state.

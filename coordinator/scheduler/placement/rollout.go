@@ -31,17 +31,13 @@ func Rollout(v *state.View, now int64, live Live, last Health) (decisions []Deci
 	current = Health{breaches: map[Breach]int64{}, unused: map[string]int64{}}
 	next = math.MaxInt64
 	for _, d := range v.Deployments(nil) {
-		r := &rollout{v: v, now: now, d: d, next: math.MaxInt64, unused: current.unused}
 		if d.Status == wire.Ended {
 			continue
 		}
+		r := &rollout{v: v, now: now, d: d, next: math.MaxInt64, unused: current.unused}
 		r.checkThresholds(live, last, current)
 		r.recordUnused(last)
-		for _, step := range []func(){r.rollBack, r.advanceTraffic, r.stopUnused} {
-			if r.decision == nil {
-				step()
-			}
-		}
+		r.decide()
 		if r.decision != nil {
 			decisions = append(decisions, *r.decision)
 		}
@@ -66,6 +62,17 @@ type rollout struct {
 	unused map[string]int64 // see Health.unused
 }
 
+// decide sets r.decision to the most urgent step that is due, if there is one.
+func (r *rollout) decide() {
+	r.rollBack()
+	if r.decision == nil {
+		r.advanceTraffic()
+	}
+	if r.decision == nil {
+		r.stopUnused()
+	}
+}
+
 // isDue reports whether the given time has been reached. If not, it schedules a wake-up for that time in r.next.
 func (r *rollout) isDue(when int64) bool {
 	if when > r.now {
@@ -76,11 +83,12 @@ func (r *rollout) isDue(when int64) bool {
 
 // rollBack rolls the traffic back if the new version has exceeded a threshold for long enough.
 func (r *rollout) rollBack() {
-	if r.overdue {
-		candidate, _ := r.d.Trial()
-		// If the rollback is rejected, the next call retries it.
-		_ = r.moveTraffic(wire.MoveTraffic{Rollback: true, Reason: fmt.Sprintf("version %d: %s", candidate, r.breachText)})
+	if !r.overdue {
+		return
 	}
+	candidate, _ := r.d.Trial()
+	reason := fmt.Sprintf("version %d: %s", candidate, r.breachText)
+	_ = r.moveTraffic(wire.MoveTraffic{Rollback: true, Reason: reason}) // if the rollback is rejected, the next call retries it
 }
 
 // moveTraffic stores the command in r.decision. If the state would reject the command, it returns that error instead.
@@ -109,27 +117,51 @@ func (r *rollout) advanceTraffic() {
 	if d.Next == 0 {
 		return
 	}
-	if d.Returning != "" && r.moveTraffic(wire.MoveTraffic{Rollback: true, Reason: d.Returning}) == nil {
-		return // a rollback moves the traffic as soon as one replica is ready, without waiting for the others
+	isRollback := d.Returning != ""
+	if isRollback {
+		// A rollback moves the traffic as soon as one replica is ready, without waiting for the others.
+		refused := r.moveTraffic(wire.MoveTraffic{Rollback: true, Reason: d.Returning})
+		if refused == nil {
+			return
+		}
 	}
-	share := r.d.Share(d.Next)
+
+	share := d.Share(d.Next)
 	if !r.allReady() {
 		if share == 0 {
 			r.stopUnready()
 		}
 		return
 	}
-	if !d.Auto || d.Returning != "" || (share > 0 && (r.breachText != "" || !r.isDue(d.Moved+d.Spec.HoldMS()))) {
+	if !d.Auto || isRollback {
 		return
 	}
+	if share > 0 && !r.isStepOver() {
+		return
+	}
+	r.shiftTraffic(share)
+}
+
+// isStepOver reports whether the current traffic split has lasted for the hold time, and no threshold is exceeded.
+func (r *rollout) isStepOver() bool {
+	return r.breachText == "" && r.isDue(r.d.Moved+r.d.Spec.HoldMS())
+}
+
+// shiftTraffic moves to the next traffic split, given the new version's current share in percent. If the state would
+// reject that split, it ends the rollout.
+func (r *rollout) shiftTraffic(share int) {
 	c := r.nextTraffic(share)
 	refused := r.moveTraffic(c)
-	if refused == nil || r.lacksReplica(c.Routes) { // do not give up if a replica is missing, because it may become ready again
+	if refused == nil {
 		return
 	}
-	reason := fmt.Sprintf("version %d cannot receive traffic: %s", d.Next, refused.Message)
+	if r.lacksReplica(c.Routes) {
+		return // do not give up, because the replica may become ready again
+	}
+
+	reason := fmt.Sprintf("version %d cannot receive traffic: %s", r.d.Next, refused.Message)
 	if share == 0 {
-		r.stopReplicas(d.Next, reason)
+		r.stopReplicas(r.d.Next, reason)
 		return
 	}
 	_ = r.moveTraffic(wire.MoveTraffic{Rollback: true, Reason: reason}) // if the rollback is rejected, the next call retries it
@@ -149,7 +181,10 @@ func (r *rollout) nextTraffic(share int) wire.MoveTraffic {
 			}
 		}
 	}
-	return wire.MoveTraffic{Routes: []wire.Route{{Version: next, Percent: 100}}, Reason: fmt.Sprintf("%s: version %d has all of the traffic", r.d.Spec.Strategy, next)}
+	return wire.MoveTraffic{
+		Routes: []wire.Route{{Version: next, Percent: 100}},
+		Reason: fmt.Sprintf("%s: version %d has all of the traffic", r.d.Spec.Strategy, next),
+	}
 }
 
 // lacksReplica reports whether a version in routes has no ready replica.
@@ -166,35 +201,44 @@ func (r *rollout) newReplicas() []*wire.Task {
 // allReady reports whether all replicas of the new version are ready.
 func (r *rollout) allReady() bool {
 	tasks := r.newReplicas()
-	return len(tasks) > 0 && !slices.ContainsFunc(tasks, func(k *wire.Task) bool { return !k.Serves() })
+	for _, k := range tasks {
+		if !k.Serves() {
+			return false
+		}
+	}
+	return len(tasks) > 0
 }
 
 // stopUnready stops a new version whose replicas fail too often or take too long to become ready.
 func (r *rollout) stopUnready() {
-	tasks := r.newReplicas()
+	version := r.d.Next
+	jobID := r.d.Jobs[version]
 	retries := 0
-	fresh := false
-	if s, ok := r.v.Stage(nil, r.d.Jobs[r.d.Next], state.ServeStage); ok {
+	if s, ok := r.v.Stage(nil, jobID, state.ServeStage); ok {
 		retries = s.Retries
 	}
-	if j, ok := r.v.Job(nil, r.d.Jobs[r.d.Next]); ok {
-		fresh = j.Submitted == r.d.Started // the tasks' failure counts matter only if the job was started for this rollout
-	}
+	// The tasks' failure counts matter only if the job was started for this rollout.
+	j, ok := r.v.Job(nil, jobID)
+	isNewJob := ok && j.Submitted == r.d.Started
+
+	replicas := r.newReplicas()
 	ready := 0
-	reason := ""
-	for _, k := range tasks {
+	detail := "" // why the first waiting replica is not ready
+	for _, k := range replicas {
+		hasFailed := k.Cause == wire.CauseFatal || k.Failures > retries
 		switch {
 		case k.Serves():
 			ready++
-		case fresh && (k.Cause == wire.CauseFatal || k.Failures > retries):
-			r.stopReplicas(r.d.Next, fmt.Sprintf("replica %s failed %d times: %s", k.ID, k.Failures, k.Error))
+		case isNewJob && hasFailed:
+			r.stopReplicas(version, fmt.Sprintf("replica %s failed %d times: %s", k.ID, k.Failures, k.Error))
 			return
-		case reason == "" && k.Reason != "":
-			reason = ": " + k.Reason
+		case detail == "" && k.Reason != "":
+			detail = ": " + k.Reason
 		}
 	}
 	if r.isDue(r.d.Started + startTimeout) {
-		r.stopReplicas(r.d.Next, fmt.Sprintf("%d of %d replicas ready after %d minutes%s", ready, len(tasks), startTimeout/60_000, reason))
+		reason := fmt.Sprintf("%d of %d replicas ready after %d minutes%s", ready, len(replicas), startTimeout/60_000, detail)
+		r.stopReplicas(version, reason)
 	}
 }
 

@@ -62,24 +62,25 @@ type exclusion struct {
 // because two consecutive rounds either complete a step or lead to a smaller round, down to the stage's minimum.
 func FormRounds(v *state.View, requests map[string]PendingRequest, memory Rounds, now int64) (decisions []Decision, next int64) {
 	next = math.MaxInt64
-	known := map[[2]string]bool{}
+	running := map[[2]string]bool{}
 	for _, j := range v.OpenJobs() {
 		for s := range v.Running(j.ID) {
 			if s.Run != jobfile.Elastic {
 				continue
 			}
-			key := [2]string{s.Job, s.Name}
-			known[key] = true
+			running[[2]string{s.Job, s.Name}] = true
 			rs := inspectRound(v, s, requests, memory.forStage(s), now)
-			if d, wait := rs.decideRound(); d != nil {
-				decisions = append(decisions, Decision{wire.CmdFormRound, *d})
-			} else if wait > 0 {
-				next = min(next, wait)
+			round, retryAt := rs.decideRound()
+			if round != nil {
+				decisions = append(decisions, Decision{wire.CmdFormRound, *round})
+			} else if retryAt > 0 {
+				next = min(next, retryAt)
 			}
 		}
 	}
+
 	for key := range memory {
-		if !known[key] {
+		if !running[key] {
 			delete(memory, key)
 		}
 	}
@@ -108,71 +109,110 @@ type roundState struct {
 
 // inspectRound classifies a stage's running tasks by their role in the newest round.
 func inspectRound(v *state.View, s *wire.Stage, requests map[string]PendingRequest, memory *roundFailures, now int64) *roundState {
-	rs := &roundState{v: v, s: s, now: now, memory: memory, memberRequests: map[string]PendingRequest{}, brokenSince: math.MaxInt64, readySince: math.MaxInt64}
-	held := map[string]*wire.Task{}
-	for k := range v.Held(s.Job, s.Name) {
-		held[k.ID] = k
+	rs := &roundState{
+		v:              v,
+		s:              s,
+		now:            now,
+		memory:         memory,
+		memberRequests: map[string]PendingRequest{},
+		brokenSince:    math.MaxInt64,
+		readySince:     math.MaxInt64,
 	}
-	request := func(k *wire.Task) (PendingRequest, bool) {
-		w, ok := requests[k.ID]
-		return w, ok && w.Token == k.Token && w.Round == s.Round
+	tasks := map[string]*wire.Task{}
+	for k := range v.Held(s.Job, s.Name) {
+		tasks[k.ID] = k
 	}
 	if r, ok := v.Round(nil, s.Job, s.Name); ok && r.Number == s.Round {
-		for _, m := range r.Members {
-			k := held[m.Task]
-			if k == nil || k.Token != m.Token || memory.exclusions[k.ID].round == r.Number {
-				rs.lost++
-				continue
-			}
-			delete(held, m.Task)
-			rs.members = append(rs.members, k)
-			if w, ok := request(k); ok {
-				rs.memberRequests[k.ID] = w
-				rs.brokenSince = min(rs.brokenSince, w.At)
-			}
+		rs.takeMembers(r, tasks, requests)
+	}
+	rs.classifyNonMembers(tasks, requests)
+	return rs
+}
+
+// takeMembers moves the members of the round r from tasks to rs.members, and counts the members that are lost.
+func (rs *roundState) takeMembers(r *wire.Round, tasks map[string]*wire.Task, requests map[string]PendingRequest) {
+	for _, m := range r.Members {
+		k := tasks[m.Task]
+		stillRuns := k != nil && k.Token == m.Token
+		isEvicted := rs.memory.exclusions[m.Task].round == r.Number
+		if !stillRuns || isEvicted {
+			rs.lost++
+			continue
+		}
+		delete(tasks, m.Task)
+		rs.members = append(rs.members, k)
+		if request, ok := rs.currentRequest(k, requests); ok {
+			rs.memberRequests[k.ID] = request
+			rs.brokenSince = min(rs.brokenSince, request.At)
 		}
 	}
-	for _, k := range held {
-		switch w, ok := request(k); {
+}
+
+// classifyNonMembers records which of the tasks are leaving, ready to join or still loading.
+func (rs *roundState) classifyNonMembers(tasks map[string]*wire.Task, requests map[string]PendingRequest) {
+	for _, k := range tasks {
+		request, hasAsked := rs.currentRequest(k, requests)
+		switch {
 		case k.Recalled != "":
 			rs.leaving++
-		case now < memory.exclusions[k.ID].until:
-		case ok:
+		case rs.now < rs.memory.exclusions[k.ID].until:
+			// An excluded task neither joins nor delays the next round.
+		case hasAsked:
 			rs.ready = append(rs.ready, k)
-			rs.readySince = min(rs.readySince, w.At)
+			rs.readySince = min(rs.readySince, request.At)
 		default:
 			rs.loading++
 		}
 	}
 	slices.SortFunc(rs.ready, func(a, b *wire.Task) int { return cmp.Compare(a.Index, b.Index) })
-	return rs
+}
+
+// currentRequest returns a task's request. It returns false unless the request has the task's current token and names
+// the newest round.
+func (rs *roundState) currentRequest(k *wire.Task, requests map[string]PendingRequest) (PendingRequest, bool) {
+	request, ok := requests[k.ID]
+	return request, ok && request.Token == k.Token && request.Round == rs.s.Round
 }
 
 // decideRound returns the next round. If there is none yet, it returns the time at which to decide again, or 0 to wait
 // for the next request.
-func (rs *roundState) decideRound() (d *wire.FormRound, wait int64) {
-	if wait := rs.waitUntil(); wait > 0 {
-		return nil, wait
+func (rs *roundState) decideRound() (round *wire.FormRound, retryAt int64) {
+	if deadline := rs.waitUntil(); deadline > 0 {
+		return nil, deadline
 	}
 	broken := rs.isBroken()
-	next := append(rs.stayingMembers(), rs.ready...)
-	switch {
-	case !broken && len(rs.ready) == 0 && len(next) == len(rs.members):
+	staying := rs.stayingMembers()
+	if !broken && len(rs.ready) == 0 && len(staying) == len(rs.members) {
 		return nil, rs.nextExclusionEnd() // the current round continues unchanged
-	case len(next) < max(rs.s.Min, 1):
-		next = nil
+	}
+
+	next := slices.Concat(staying, rs.ready)
+	if len(next) < max(rs.s.Min, 1) {
 		if len(rs.members) == 0 || (broken && !rs.hasRecalled()) {
 			return nil, rs.nextExclusionEnd() // too few tasks; wait for more
 		}
-	case len(rs.members) == 0 && rs.leaving > 0:
+		return rs.roundCommand(nil), 0 // an empty round lets the recalled members save the state and leave
+	}
+	if len(rs.members) == 0 && rs.leaving > 0 {
 		return nil, 0 // the next round must start from the state that the recalled tasks are saving
 	}
-	d = &wire.FormRound{Job: rs.s.Job, Stage: rs.s.Name, After: rs.s.Round, Orderly: !broken, Lost: rs.lost + rs.countSilent()}
-	for _, k := range next {
-		d.Members = append(d.Members, tokenOf(k))
+	return rs.roundCommand(next), 0
+}
+
+// roundCommand returns the command that forms a round with the given members.
+func (rs *roundState) roundCommand(members []*wire.Task) *wire.FormRound {
+	c := &wire.FormRound{
+		Job:       rs.s.Job,
+		Stage:     rs.s.Name,
+		After:     rs.s.Round,
+		Orderly:   !rs.isBroken(),
+		Lost:      rs.lost + rs.countSilent(),
+		Witnesses: chooseWitnesses(rs.v, members),
 	}
-	d.Witnesses = chooseWitnesses(rs.v, next)
-	return d, 0
+	for _, k := range members {
+		c.Members = append(c.Members, tokenOf(k))
+	}
+	return c
 }
 
 // isBroken reports whether the newest round cannot continue.
@@ -180,11 +220,13 @@ func (rs *roundState) isBroken() bool { return rs.lost > 0 || len(rs.memberReque
 
 // waitUntil returns the deadline for waiting for further requests, or 0 if there is no need to wait.
 func (rs *roundState) waitUntil() int64 {
+	isRecovering := len(rs.members) > 0 && rs.isBroken() // the remaining members should not wait for newcomers
+	isGathering := len(rs.ready) > 0 && rs.loading > 0   // some tasks are ready to join, and more will be soon
 	until := int64(0)
 	switch {
 	case rs.countSilent() > 0:
 		until = rs.brokenSince + rs.silenceLimit()
-	case len(rs.ready) > 0 && rs.loading > 0 && (len(rs.members) == 0 || !rs.isBroken()):
+	case isGathering && !isRecovering:
 		until = rs.readySince + rs.gatherTime()
 	}
 	if until <= rs.now {
@@ -195,14 +237,18 @@ func (rs *roundState) waitUntil() int64 {
 
 // stayingMembers returns the members of the newest round that should be in the next one.
 func (rs *roundState) stayingMembers() []*wire.Task {
-	stay := slices.DeleteFunc(slices.Clone(rs.members), func(k *wire.Task) bool {
-		_, asked := rs.memberRequests[k.ID]
-		return k.Recalled != "" || (rs.countSilent() > 0 && !asked)
-	})
-	if rs.isBroken() {
-		return rs.excludeAccused(stay)
+	var staying []*wire.Task
+	for _, k := range rs.members {
+		_, hasAsked := rs.memberRequests[k.ID]
+		isSilent := rs.countSilent() > 0 && !hasAsked
+		if k.Recalled == "" && !isSilent {
+			staying = append(staying, k)
+		}
 	}
-	return stay
+	if rs.isBroken() {
+		return rs.excludeAccused(staying)
+	}
+	return staying
 }
 
 // gatherTime returns how long ready tasks wait for tasks that are still loading, in milliseconds.
@@ -228,11 +274,11 @@ func (rs *roundState) countSilent() int {
 
 // nextExclusionEnd returns when the next exclusion ends, or 0.
 func (rs *roundState) nextExclusionEnd() int64 {
-	at := int64(0)
-	for _, b := range rs.memory.exclusions {
-		if b.until > rs.now && (at == 0 || b.until < at) {
-			at = b.until
+	earliest := int64(0)
+	for _, e := range rs.memory.exclusions {
+		if e.until > rs.now && (earliest == 0 || e.until < earliest) {
+			earliest = e.until
 		}
 	}
-	return at
+	return earliest
 }

@@ -14,9 +14,11 @@ import (
 // expandScore returns the stages of a job of kind score: import or extract → score → export. The first stage is omitted
 // if the events are already a dataset.
 func expandScore(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
-	if object, _, _ := strings.Cut(spec.Score.To, "?"); run.Backfill && jobfile.ScoreFormatOf(object) != "" {
+	destination, _, _ := strings.Cut(spec.Score.To, "?") // without the URL's query
+	if run.Backfill && jobfile.ScoreFormatOf(destination) != "" {
 		return nil, errors.New("a backfill would overwrite the file in score.to with past scores: set score.to to a directory")
 	}
+
 	b := builder{}
 	data, isDataset := strings.CutPrefix(spec.Data.Events, "dataset:")
 	switch {
@@ -43,38 +45,62 @@ func expandScore(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 // time would overwrite the current scores.
 func (b *builder) addPipelineScoring(spec jobfile.Spec, run Run) {
 	if spec.Scores() && !run.Backfill {
-		b.addScoring(spec, run, "validate/"+dataset, b.stages[len(b.stages)-1].Name)
+		b.addScoring(spec, run, "validate/"+dataset, b.lastStage().Name)
 	}
 }
 
 // addScoring adds the stages that score a dataset. The argument data is the dataset's hash, or the name of a stage's
 // output.
 func (b *builder) addScoring(spec jobfile.Spec, run Run, data string, after ...string) {
+	b.addAfter(scoreStage(b, spec, run, data), after...)
+	b.addAfter(exportStage(b, spec, run, data), jobfile.ScoreStage)
+}
+
+// scoreStage returns the stage that scores a dataset, with one task for each part of the dataset.
+func scoreStage(b *builder, spec jobfile.Spec, run Run, data string) wire.Stage {
 	set := ScoreSettings(spec)
 	set.At = run.At
 	if spec.Score.At != jobfile.Run {
 		at, err := jobfile.ParseBound(spec.Score.At)
+		b.addError(err)
 		set.At = at.UnixMilli()
-		b.err = errors.Join(b.err, err)
 	}
-	scored := map[string]string{dataset: data}
 	if spec.Kind == "score" { // a pipeline scores its validated dataset, which lacks the excluded answers
 		set.Exclude = jobfile.ExclusionSet(spec.Data.Exclude)
 	}
+
+	inputs := map[string]string{dataset: data}
 	if set.Exclude != nil && spec.HasHistory() {
-		scored[extraction] = "extract/" + extraction // has the times of attempts that follow a file without dates
+		inputs[extraction] = "extract/" + extraction // has the times of attempts that follow a file without dates
 	}
-	b.addAfter(wire.Stage{
-		Name: jobfile.ScoreStage, Kind: stagekind.Score, Tasks: dataplane.Parts, Inputs: scored, Settings: b.settings(set),
-	}, after...)
+	return wire.Stage{
+		Name:     jobfile.ScoreStage,
+		Kind:     stagekind.Score,
+		Tasks:    dataplane.Parts,
+		Inputs:   inputs,
+		Settings: b.settings(set),
+	}
+}
+
+// exportStage returns the stage that writes the scores to score.to.
+func exportStage(b *builder, spec jobfile.Spec, run Run, data string) wire.Stage {
 	inputs := map[string]string{dataset: data}
 	for k := range dataplane.Parts {
-		inputs[stagekind.ScorePart(k)] = jobfile.ScoreStage + "/" + stagekind.ScorePart(k)
+		part := stagekind.ScorePart(k)
+		inputs[part] = jobfile.ScoreStage + "/" + part
 	}
-	b.addAfter(wire.Stage{
-		Name: jobfile.ExportStage, Kind: stagekind.Export, Inputs: inputs, Retries: sourceRetries,
-		Settings: b.settings(wire.ExportSettings{To: spec.Score.To, Format: spec.Score.Format, FixedAt: run.Backfill || spec.Score.At != jobfile.Run}),
-	}, jobfile.ScoreStage)
+	set := wire.ExportSettings{
+		To:      spec.Score.To,
+		Format:  spec.Score.Format,
+		FixedAt: run.Backfill || spec.Score.At != jobfile.Run,
+	}
+	return wire.Stage{
+		Name:     jobfile.ExportStage,
+		Kind:     stagekind.Export,
+		Inputs:   inputs,
+		Retries:  sourceRetries,
+		Settings: b.settings(set),
+	}
 }
 
 // ScoreSettings returns the settings of a job's score stage, without the time.

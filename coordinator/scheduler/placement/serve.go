@@ -14,12 +14,17 @@ const servePriority = 100
 // are idle between requests. On a small cluster, they would otherwise leave no room for training the next version.
 func Serve(v *wire.ModelVersion, public []byte, spec jobfile.DeploySpec, id string) (wire.Job, []wire.Stage, error) {
 	b := builder{}
+	set := wire.ServeSettings{Model: v.Model, Version: v.Version, Signature: v.Signature, Public: public, CacheMB: spec.CacheMB}
 	b.add(wire.Stage{
-		Name: state.ServeStage, Kind: stagekind.Serve, Run: jobfile.Service, Tasks: spec.Replicas,
+		Name:     state.ServeStage,
+		Kind:     stagekind.Serve,
+		Run:      jobfile.Service,
+		Tasks:    spec.Replicas,
 		Inputs:   map[string]string{weights: v.Weights, "manifest": v.Manifest},
-		Settings: b.settings(wire.ServeSettings{Model: v.Model, Version: v.Version, Signature: v.Signature, Public: public, CacheMB: spec.CacheMB}),
+		Settings: b.settings(set),
 	})
-	b.stages[0].Resources = wire.Resources{}
+	b.lastStage().Resources = wire.Resources{}
+
 	job := wire.Job{ID: id, Name: wire.ServeName(v.Model, v.Version), Kind: "serve", Priority: servePriority}
 	return job, b.stages, b.err
 }
@@ -27,7 +32,7 @@ func Serve(v *wire.ModelVersion, public []byte, spec jobfile.DeploySpec, id stri
 // countReplicas returns the number of a stage's running tasks on each node. The map is cached, and the caller must
 // increment it for each task that it assigns.
 func (p *planner) countReplicas(s *wire.Stage) map[string]int {
-	key := s.Job + "/" + s.Name
+	key := stageID(s)
 	if p.replicas[key] == nil {
 		count := map[string]int{}
 		for _, k := range p.v.Tasks(nil, s.Job, s.Name) {

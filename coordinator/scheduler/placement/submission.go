@@ -17,8 +17,11 @@ type Submission struct {
 }
 
 // Hash returns the SHA-256 of the text, in hex.
-func (s Submission) Hash() string {
-	sum := sha256.Sum256([]byte(s.Text))
+func (s Submission) Hash() string { return hashJobFile(s.Text) }
+
+// hashJobFile returns the SHA-256 of a job file, in hex.
+func hashJobFile(text string) string {
+	sum := sha256.Sum256([]byte(text))
 	return hex.EncodeToString(sum[:])
 }
 
@@ -30,9 +33,14 @@ func Submit(text string, run Run) (Submission, error) {
 	if err != nil {
 		return Submission{}, err
 	}
-	s := Submission{Spec: withExclusions(spec.WithRulesOf(run.Level), run.State), Text: text}
-	if !slices.Equal(s.Spec.NamedRules(), spec.NamedRules()) || len(s.Spec.Data.Exclude) > len(spec.Data.Exclude) {
-		if s.Text, err = s.Spec.Text(); err != nil {
+
+	completed := withExclusions(spec.WithRulesOf(run.Level), run.State)
+	hasNewRules := !slices.Equal(completed.NamedRules(), spec.NamedRules())
+	hasNewExclusions := len(completed.Data.Exclude) > len(spec.Data.Exclude)
+	s := Submission{Spec: completed, Text: text}
+	if hasNewRules || hasNewExclusions {
+		s.Text, err = s.Spec.Text()
+		if err != nil {
 			return Submission{}, err
 		}
 	}

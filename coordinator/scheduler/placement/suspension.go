@@ -24,11 +24,15 @@ func ResumeWorkers(v *state.View, now int64) (decisions []Decision) {
 	nodes := v.Nodes(nil)
 	for _, n := range nodes {
 		s := n.Health.Suspension
-		if s == nil || s.Evidence == wire.EvidenceProof || n.Fault != nil || n.Status == wire.NodeDown {
+		if s == nil || s.Evidence == wire.EvidenceProof { // a proven fault lasts until the worker restarts
+			continue
+		}
+		if n.Fault != nil || n.Status == wire.NodeDown {
 			continue
 		}
 		clockWentBack := s.Until-now > state.MaxSuspension
-		isNeeded := s.Evidence == wire.EvidenceSuspicion && n.Status == wire.NodeReady && !slices.ContainsFunc(nodes, (*wire.Node).Usable)
+		canEndEarly := s.Evidence == wire.EvidenceSuspicion && n.Status == wire.NodeReady
+		isNeeded := canEndEarly && !slices.ContainsFunc(nodes, (*wire.Node).Usable)
 		if now >= s.Until || clockWentBack || isNeeded {
 			decisions = append(decisions, Decision{wire.CmdResumeNode, wire.ResumeNode{Node: n.ID, CheckIndex: n.ModifyIndex}})
 		}

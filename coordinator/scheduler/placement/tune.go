@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"slices"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
@@ -33,17 +32,19 @@ func Trials(v *state.View, last map[string]Looked) []Decision {
 			trials := v.Parts(nil, j.ID, study.Name)
 			seen := last[id]
 			if seen.modifyIndex != study.ModifyIndex {
-				seen = Looked{modifyIndex: study.ModifyIndex, parts: -1}
+				seen = Looked{modifyIndex: study.ModifyIndex, started: -1} // -1 differs from any number of trials
 			}
-			n := countEnded(trials)
-			if study.Kind != stagekind.Tune || (seen.parts == len(trials) && seen.ended == n) || !isStudyReady(v, study) {
+			ended := countEnded(trials)
+			isUnchanged := seen.started == len(trials) && seen.ended == ended
+			if study.Kind != stagekind.Tune || isUnchanged || !isStudyReady(v, study) {
 				continue
 			}
+
 			if d, ok := stepStudy(v, study, trials, &seen); ok {
 				decisions = append(decisions, d)
 			} else {
-				seen.parts = len(trials)
-				seen.ended = n
+				seen.started = len(trials)
+				seen.ended = ended
 			}
 			last[id] = seen
 		}
@@ -54,15 +55,15 @@ func Trials(v *state.View, last map[string]Looked) []Decision {
 
 // Looked records the progress that Trials has seen in a study.
 type Looked struct {
-	modifyIndex  uint64 // the study's ModifyIndex; it changes when the job is retried, which resets this record
-	parts, ended int    // total and finished trial stages, as of the last call that found no step to take
-	walk         *tune.Walk
+	modifyIndex    uint64 // the study's ModifyIndex; it changes when the job is retried, which resets this record
+	started, ended int    // total and finished trial stages, as of the last call that found no step to take
+	walk           *tune.Walk
 }
 
 // countEnded counts the stages that have ended.
 func countEnded(trials []*wire.Stage) (n int) {
-	for _, p := range trials {
-		if p.Status.Final() {
+	for _, trial := range trials {
+		if trial.Status.Final() {
 			n++
 		}
 	}
@@ -71,46 +72,51 @@ func countEnded(trials []*wire.Stage) (n int) {
 
 // isStudyReady reports whether all stages that a study depends on are done. The study's own trials do not count.
 func isStudyReady(v *state.View, study *wire.Stage) bool {
-	return !slices.ContainsFunc(study.After, func(name string) bool {
+	for _, name := range study.After {
 		s, ok := v.Stage(nil, study.Job, name)
-		return !ok || s.Status != wire.Done
-	})
+		if !ok || s.Status != wire.Done {
+			return false
+		}
+	}
+	return true
 }
 
 // stepStudy returns the next step of one study, if there is one now.
 func stepStudy(v *state.View, study *wire.Stage, trials []*wire.Stage, seen *Looked) (Decision, bool) {
 	var set wire.TuneSettings
-	if json.Unmarshal(study.Settings, &set) != nil {
+	if err := json.Unmarshal(study.Settings, &set); err != nil {
 		return Decision{}, false // the settings were written by a newer release
 	}
-	s := Study(set)
-	if s.Check() != nil {
+	search := Study(set)
+	if search.Check() != nil {
 		return closeStudy(study, nil), true // after the study is closed, its own stage runs and reports the invalid settings
 	}
-	known := map[string]bool{}
-	running := 0
+
+	exists := map[string]bool{}
 	var results []tune.Result
-	for _, p := range trials {
-		known[p.Name] = true
-		if r, ok := rungResult(p); ok {
+	for _, trial := range trials {
+		exists[trial.Name] = true
+		if r, ok := rungResult(trial); ok {
 			results = append(results, r)
-		} else {
-			running++
 		}
 	}
-	if running >= s.Lag {
+	running := len(trials) - len(results)
+	if running >= search.Lag {
 		return Decision{}, false
 	}
+
 	if seen.walk == nil {
-		seen.walk = s.Walk()
+		seen.walk = search.Walk()
 	}
-	start, done := seen.walk.Next(results)
+	actions, done := seen.walk.Next(results)
 	var added []wire.Stage
-	for _, a := range start {
-		if running+len(added) < s.Lag && !known[jobfile.TrialStage(study.Name, a.Number, a.Rung)] {
+	for _, a := range actions {
+		hasRoom := running+len(added) < search.Lag
+		if hasRoom && !exists[jobfile.TrialStage(study.Name, a.Number, a.Rung)] {
 			added = append(added, trialStage(v, study, set, a))
 		}
 	}
+
 	switch {
 	case len(added) > 0:
 		return Decision{wire.CmdAddStages, wire.AddStages{Job: study.Job, Stages: added}}, true
@@ -122,14 +128,18 @@ func stepStudy(v *state.View, study *wire.Stage, trials []*wire.Stage, seen *Loo
 
 // rungResult returns the result of a trial stage. ok is false if the stage has not ended. A stage that did not succeed
 // counts as failed, so that the search avoids its hyperparameters.
-func rungResult(p *wire.Stage) (r tune.Result, ok bool) {
-	if !p.Status.Final() {
+func rungResult(trial *wire.Stage) (r tune.Result, ok bool) {
+	if !trial.Status.Final() {
 		return r, false
 	}
 	var set wire.TrialSettings
+	err := json.Unmarshal(trial.Settings, &set)
+	if err != nil || trial.Status != wire.Done {
+		return tune.Result{Number: set.Number, Rung: set.Rung, Failed: true}, true
+	}
 	var result wire.Trial
-	failed := json.Unmarshal(p.Settings, &set) != nil || p.Status != wire.Done || json.Unmarshal(p.Result, &result) != nil
-	return tune.Result{Number: set.Number, Rung: set.Rung, Value: result.Value, Failed: failed}, true
+	err = json.Unmarshal(trial.Result, &result)
+	return tune.Result{Number: set.Number, Rung: set.Rung, Value: result.Value, Failed: err != nil}, true
 }
 
 // trialStage returns the stage for one rung of a trial. It is a gang of one task with one core, so that several trials
@@ -139,18 +149,29 @@ func trialStage(v *state.View, study *wire.Stage, set wire.TuneSettings, a tune.
 	trial.Train.Epochs = trialEpochs(set)
 	text, err := json.Marshal(trial)
 	if err != nil {
-		panic(fmt.Sprintf("schedule: settings of trial %d: %v", a.Number, err)) // cannot happen: the settings were decoded from JSON
+		panic(fmt.Sprintf("placement: cannot encode the settings of trial %d: %v", a.Number, err)) // cannot happen: the settings were decoded from JSON
 	}
+
 	s := wire.Stage{
-		Name: jobfile.TrialStage(study.Name, a.Number, a.Rung), Kind: stagekind.Trial, Run: jobfile.Gang, Of: study.Name,
-		After: study.After, Inputs: maps.Clone(set.Inputs), Settings: text, Tasks: 1, Retries: taskRetries,
-		Resources: wire.Resources{Cores: 1}, Version: stagekind.VersionAt(stagekind.Trial, v.Level()), Fresh: runsFromScratch(v, study),
-		GPU: study.GPU, OrCPU: study.OrCPU,
+		Name:      jobfile.TrialStage(study.Name, a.Number, a.Rung),
+		Kind:      stagekind.Trial,
+		Run:       jobfile.Gang,
+		Of:        study.Name,
+		After:     study.After,
+		Inputs:    maps.Clone(set.Inputs),
+		Settings:  text,
+		Tasks:     1,
+		Retries:   taskRetries,
+		Resources: wire.Resources{Cores: 1},
+		Version:   stagekind.VersionAt(stagekind.Trial, v.Level()),
+		Fresh:     runsFromScratch(v, study),
+		GPU:       study.GPU,
+		OrCPU:     study.OrCPU,
 	}
 	if a.Rung > 0 {
-		before := jobfile.TrialStage(study.Name, a.Number, a.Rung-1)
-		s.After = []string{before}
-		s.Inputs["state"] = before + "/state"
+		previousRung := jobfile.TrialStage(study.Name, a.Number, a.Rung-1)
+		s.After = []string{previousRung}
+		s.Inputs["state"] = previousRung + "/state"
 	}
 	return s
 }
@@ -158,18 +179,24 @@ func trialStage(v *state.View, study *wire.Stage, set wire.TuneSettings, a tune.
 // runsFromScratch reports whether trials must ignore cached results. That is the case if Fresh is set for the whole job, but
 // not if it is set only for the study stage.
 func runsFromScratch(v *state.View, study *wire.Stage) bool {
-	return study.Fresh && !slices.ContainsFunc(study.After, func(name string) bool {
+	if !study.Fresh {
+		return false
+	}
+	for _, name := range study.After {
 		s, ok := v.Stage(nil, study.Job, name)
-		return !ok || !s.Fresh
-	})
+		if !ok || !s.Fresh {
+			return false
+		}
+	}
+	return true
 }
 
 // closeStudy returns the command that closes a study. The results of the successful trials become the study's inputs.
 func closeStudy(study *wire.Stage, trials []*wire.Stage) Decision {
 	inputs := map[string]string{}
-	for _, p := range trials {
-		if p.Status == wire.Done {
-			inputs[p.Name] = p.Name + "/trial"
+	for _, trial := range trials {
+		if trial.Status == wire.Done {
+			inputs[trial.Name] = trial.Name + "/trial"
 		}
 	}
 	return Decision{wire.CmdCloseFan, wire.CloseFanOut{Job: study.Job, Stage: study.Name, Inputs: inputs}}

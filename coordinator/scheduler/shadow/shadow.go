@@ -52,6 +52,7 @@ type predictions struct {
 	p, logLoss float64
 }
 
+// add records the P(correct) that the version predicted for an answer, and returns that answer's log loss.
 func (s *predictions) add(p float64, correct bool) (logLoss float64) {
 	const floor = 1e-4 // limits the log loss of one answer, so that a single answer cannot decide the comparison
 	s.counts.Count(p, correct)
@@ -79,7 +80,9 @@ func (c *Comparison) Add(id uint64, a Answer) {
 	}
 	s := c.students[id]
 	s.answers++
-	s.excess += c.candidate.add(a.Candidate, a.Correct) - c.baseline.add(a.Baseline, a.Correct)
+	candidateLoss := c.candidate.add(a.Candidate, a.Correct)
+	baselineLoss := c.baseline.add(a.Baseline, a.Correct)
+	s.excess += candidateLoss - baselineLoss
 	c.students[id] = s
 	c.answers++
 	if a.Correct {
@@ -93,11 +96,15 @@ func (c *Comparison) Result() *wire.LiveComparison {
 		return nil
 	}
 	return &wire.LiveComparison{
-		Students: len(c.students), Answers: c.answers, Candidate: c.measure(&c.candidate), Baseline: c.measure(&c.baseline),
+		Students:    len(c.students),
+		Answers:     c.answers,
+		Candidate:   c.measure(&c.candidate),
+		Baseline:    c.measure(&c.baseline),
 		Significant: c.isSignificant(),
 	}
 }
 
+// measure returns the metrics of one version. AUC is left at 0 while either outcome has too few answers.
 func (c *Comparison) measure(s *predictions) wire.LiveQuality {
 	n := float64(c.answers)
 	q := wire.LiveQuality{LogLoss: s.logLoss / n, Bias: (s.p - float64(c.correct)) / n}
@@ -116,6 +123,8 @@ func (c *Comparison) isSignificant() bool {
 	if n < minStudents || excess <= 0 {
 		return false
 	}
+
+	// A student's residual is the student's excess loss, minus the average excess for that many answers.
 	variance := 0.0
 	for _, s := range c.students {
 		residual := s.excess - excess*float64(s.answers)/float64(c.answers)
@@ -138,10 +147,11 @@ func Worse(c *wire.LiveComparison, maxBias float64) string {
 	text := fmt.Sprintf("on the same %d answers of %d students, its log loss is %.3f against %.3f for version %d",
 		c.Answers, c.Students, c.Candidate.LogLoss, c.Baseline.LogLoss, c.Version)
 	bias := math.Abs(c.Candidate.Bias)
-	before := math.Abs(c.Baseline.Bias)
+	baselineBias := math.Abs(c.Baseline.Bias)
 	switch {
-	case bias > maxBias && bias-before > maxBias/2:
-		return fmt.Sprintf("%s, and its mean prediction is off by %.2f against %.2f (the calibration limit is %g)", text, bias, before, maxBias)
+	case bias > maxBias && bias-baselineBias > maxBias/2:
+		return fmt.Sprintf("%s, and its mean prediction is off by %.2f against %.2f (the calibration limit is %g)",
+			text, bias, baselineBias, maxBias)
 	case c.Baseline.AUC-c.Candidate.AUC >= minAUCLoss:
 		return fmt.Sprintf("%s, and its AUC is %.3f against %.3f", text, c.Candidate.AUC, c.Baseline.AUC)
 	}
