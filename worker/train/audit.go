@@ -3,7 +3,6 @@ package train
 import (
 	"context"
 	"errors"
-	"math"
 	"slices"
 
 	"cohort/dkt"
@@ -49,8 +48,8 @@ type auditedStep struct {
 // shareOf returns the sequences of a rank.
 func (s *auditedStep) shareOf(rank int) []kernels.Sequence {
 	share := make([]kernels.Sequence, len(s.parts[rank]))
-	for k, at := range s.parts[rank] {
-		share[k] = s.all[at]
+	for k, index := range s.parts[rank] {
+		share[k] = s.all[index]
 	}
 	return share
 }
@@ -58,12 +57,12 @@ func (s *auditedStep) shareOf(rank int) []kernels.Sequence {
 // beginRound exchanges the members' kinds, and checks that members of one kind start the round with the same weights. Otherwise a
 // faulty member and the members that received its weights could outvote a healthy member.
 func (a *auditor) beginRound(kind int64, p *kernels.Params) error {
-	all, err := a.gather(kind, digestWeights(p.Data))
+	gathered, err := a.gather(kind, digestWeights(p.Data))
 	if err != nil {
 		return err
 	}
-	a.kinds = all[0]
-	weights := all[1]
+	a.kinds = gathered[0]
+	weights := gathered[1]
 	for rank := range a.member.Size {
 		if weights[rank] != weights[a.ownerFor(rank)] {
 			return &ArithmeticError{text: "the members' weights differ, so training restarts from scratch"}
@@ -73,13 +72,15 @@ func (a *auditor) beginRound(kind int64, p *kernels.Params) error {
 }
 
 // gather exchanges values between the members. The result holds, for each argument, its values by rank.
-func (a *auditor) gather(own ...int64) ([][]int64, error) {
-	flat := make([]int64, len(own)*a.member.Size)
-	all := slices.Collect(slices.Chunk(flat, a.member.Size))
-	for k, value := range own {
-		all[k][a.member.Rank] = value
+func (a *auditor) gather(values ...int64) ([][]int64, error) {
+	// Each member fills in only its own column of a table, so the sum of all tables holds every member's values.
+	table := make([]int64, len(values)*a.member.Size)
+	rows := slices.Collect(slices.Chunk(table, a.member.Size))
+	for k, value := range values {
+		rows[k][a.member.Rank] = value
 	}
-	return all, a.sum(flat)
+	err := a.sum(table)
+	return rows, err
 }
 
 // ownerFor returns the rank whose share the given rank recomputes: the next member of the same kind. It returns the given
@@ -101,8 +102,12 @@ func (a *auditor) partition(ctx context.Context, seqs []kernels.Sequence) (_ [][
 // isDue reports whether the current step is audited. A slow member needs longer for the share of a fast member, so audits
 // are rarer if the shares are unequal.
 func (a *auditor) isDue() bool {
+	if !a.hasAudited {
+		return true
+	}
 	shares := a.balancer.shares
-	return !a.hasAudited || a.sinceAudit >= auditEvery*slices.Max(shares)/slices.Min(shares)
+	interval := auditEvery * slices.Max(shares) / slices.Min(shares)
+	return a.sinceAudit >= interval
 }
 
 // Begin implements dkt.Network.
@@ -131,7 +136,7 @@ func (a *auditor) Gradients(seqs []kernels.Sequence, d kernels.Dropout, r kernel
 	if err != nil {
 		return err
 	}
-	for _, v := range own.early {
+	for _, v := range own.early { // start the reductions that the audit has held back
 		r.Start(v)
 	}
 	return own.overflow
@@ -140,9 +145,13 @@ func (a *auditor) Gradients(seqs []kernels.Sequence, d kernels.Dropout, r kernel
 // runClosingAudit audits a few sequences with the state st, whose result is not used. It finds a fault that began after the last audited
 // step, before the faulty member leaves or delivers the result.
 func (a *auditor) runClosingAudit(st *dkt.State, c dkt.Config, train *sequence.Set) error {
-	sample := train.Slice(0, min(train.Len(), closingSample*a.member.Size, c.Batch*c.Accumulate)).Sequences()
+	size := min(train.Len(), closingSample*a.member.Size, c.Batch*c.Accumulate)
+	sample := train.Slice(0, size).Sequences()
 	a.step = auditedStep{
-		params: st.Params, moment1: st.Moment1, moment2: st.Moment2, all: sample,
+		params:  st.Params,
+		moment1: st.Moment1,
+		moment2: st.Moment2,
+		all:     sample,
 		parts:   new(kernels.Partitioner).Deal(sample, a.member.Size),
 		dropout: kernels.Dropout{Seed: c.Seed, Rate: c.Dropout},
 	}
@@ -161,16 +170,19 @@ func (a *auditor) audit() (own shareResult, err error) {
 	if err != nil {
 		return own, err
 	}
-	all, err := a.gather(own.digest, other.digest)
+
+	gathered, err := a.gather(own.digest, other.digest)
 	if err != nil {
 		return own, err
 	}
-	computed := all[0]
-	recomputed := all[1]
+	computed := gathered[0]
+	recomputed := gathered[1]
 	for checker := range a.member.Size {
 		owner := a.ownerFor(checker)
 		if computed[owner] != recomputed[checker] {
-			return own, a.resolve(vote{owner, computed[owner]}, vote{checker, recomputed[checker]})
+			ownerVote := vote{rank: owner, digest: computed[owner]}
+			checkerVote := vote{rank: checker, digest: recomputed[checker]}
+			return own, a.resolve(ownerVote, checkerVote)
 		}
 	}
 	return own, nil
@@ -197,9 +209,11 @@ func (a *auditor) computeShare(n dkt.Network, rank int) (shareResult, error) {
 	if err != nil {
 		return shareResult{}, err
 	}
+
+	// Reduce passes the remaining sums to held, which then stops it with errHeld.
 	early := held.vectors
 	if err := n.Reduce(held); !errors.Is(err, errHeld) {
-		return shareResult{}, errors.Join(errors.New("the engine did not offer its gradient sums for an audit"), err)
+		return shareResult{}, errors.Join(errors.New("the engine did not provide its gradient sums for an audit"), err)
 	}
 	return shareResult{digest: digestSums(held.vectors), early: early}, nil
 }
@@ -219,5 +233,5 @@ func (h *heldReduction) Wait() error            { return errHeld }
 
 // auditSum returns a function that sums the vectors of audits across the members of g.
 func auditSum(ctx context.Context, g dkt.Reducer) func([]int64) error {
-	return func(v []int64) error { return g.Reduce(ctx, math.MaxUint32, 2, v) }
+	return func(v []int64) error { return g.Reduce(ctx, noEpoch, labelAudit, v) }
 }

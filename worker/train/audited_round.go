@@ -28,9 +28,12 @@ func arithmeticOf(env task.Env, a wire.Assignment, c dkt.Config, s wire.TrainSet
 	if path == model.PathGPU && s.Train.Precision == string(cuda.BF16) {
 		return arithmetic{kind: gpuKind(env, a)}
 	}
+
+	// The reference engine runs the portable kernels on the CPU.
 	a.Task.Granted.GPUs = wire.GPUs{}
 	s.Train.Kernels = string(vector.Portable)
-	return arithmetic{reference: func() (closingNetwork, error) { return NewEngine(env, a, c.Shape, s.Model, s.Train) }}
+	openReference := func() (closingNetwork, error) { return NewEngine(env, a, c.Shape, s.Model, s.Train) }
+	return arithmetic{reference: openReference}
 }
 
 // gpuKind returns a digest of the model and the driver of a task's GPU. A GPU without a description is of a kind of its own.
@@ -59,18 +62,26 @@ func (m *member) startAudits(ctx context.Context, g dkt.Reducer, member dkt.Memb
 	if member.Size == 1 || vector.FloatSums || m.j.level < featurelevel.Audits {
 		return nil, nil
 	}
-	a := &auditor{Network: m.j.engine, member: member, balancer: b, sum: auditSum(ctx, g), reference: m.j.arithmetic.reference}
-	a.checkKernels = func() error { return checkKernels(m.j.env, m.j.path) }
+	a := &auditor{
+		Network:      m.j.engine,
+		member:       member,
+		balancer:     b,
+		sum:          auditSum(ctx, g),
+		reference:    m.j.arithmetic.reference,
+		checkKernels: func() error { return checkKernels(m.j.env, m.j.path) },
+	}
 	for _, peer := range r.Members {
 		a.nodes = append(a.nodes, peer.Node)
 	}
-	return a, a.beginRound(m.j.arithmetic.kind, m.st.Params)
+	err := a.beginRound(m.j.arithmetic.kind, m.st.Params)
+	return a, err
 }
 
 // endAudits runs the closing audit if all members have left the training loop together. err is the result of that loop. endAudits
 // returns err unless the audit fails.
 func (m *member) endAudits(a *auditor, err error) error {
-	if a == nil || (err != nil && !errors.Is(err, dkt.ErrTurn)) {
+	leftTogether := err == nil || errors.Is(err, dkt.ErrTurn)
+	if a == nil || !leftTogether {
 		return err
 	}
 	if failure := a.runClosingAudit(m.st, m.j.config, m.j.data.Parts[sequence.Train]); failure != nil {

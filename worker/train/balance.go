@@ -2,7 +2,6 @@ package train
 
 import (
 	"context"
-	"math"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -31,8 +30,9 @@ type balancer struct {
 
 // newBalancer returns a balancer that begins with equal shares.
 func newBalancer(sums dkt.Reducer, member dkt.Member, now func() time.Time) *balancer {
-	equal := slices.Repeat([]int{max(1000/member.Size, 1)}, member.Size)
-	return &balancer{sums: sums, rank: member.Rank, now: now, shares: equal, computed: new(atomic.Int64)}
+	equalShare := max(1000/member.Size, 1)
+	shares := slices.Repeat([]int{equalShare}, member.Size)
+	return &balancer{sums: sums, rank: member.Rank, now: now, shares: shares, computed: new(atomic.Int64)}
 }
 
 // partition implements dkt.Partition. It divides a step's sequences in proportion to b.shares.
@@ -87,9 +87,10 @@ func (b *balancer) exchangeTimes(ctx context.Context) error {
 	times := make([]int64, len(b.shares))
 	if n := len(b.answerTimes); n > 0 {
 		slices.Sort(b.answerTimes)
-		times[b.rank] = max(b.answerTimes[n/2], 1)
+		median := b.answerTimes[n/2]
+		times[b.rank] = max(median, 1) // 0 means unknown
 	}
-	if err := b.sums.Reduce(ctx, math.MaxUint32, 1, times); err != nil {
+	if err := b.sums.Reduce(ctx, noEpoch, labelTimings, times); err != nil {
 		return err
 	}
 	b.shares = rebalanceShares(b.shares, times)
@@ -106,16 +107,22 @@ func rebalanceShares(shares []int, times []int64) []int {
 	if slices.Contains(times, 0) {
 		return shares
 	}
-	const one = int64(1) << 50
-	total := int64(0)
+	const scale = int64(1) << 50 // a member's speed is scale/time, in fixed point
+	totalSpeed := int64(0)
 	for _, t := range times {
-		total += one / t
+		totalSpeed += scale / t
 	}
+
 	updated := make([]int, len(shares))
 	changed := false
 	for rank, t := range times {
-		updated[rank] = max(int((1000*(one/t)+total/2)/total), 1)
-		changed = changed || 5*max(updated[rank]-shares[rank], shares[rank]-updated[rank]) > shares[rank]
+		speed := scale / t
+		perMille := (1000*speed + totalSpeed/2) / totalSpeed // rounded to the nearest integer
+		updated[rank] = max(int(perMille), 1)
+		difference := max(updated[rank], shares[rank]) - min(updated[rank], shares[rank])
+		if 5*difference > shares[rank] {
+			changed = true
+		}
 	}
 	if !changed {
 		return shares

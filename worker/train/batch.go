@@ -1,7 +1,6 @@
 package train
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -33,10 +32,33 @@ type batchRule struct {
 // batchRuleOf returns the rule of a value of train.batch_scaling, or false if the batch does not grow.
 func batchRuleOf(scaling string) (batchRule, bool) {
 	if scaling == jobfile.BatchScalingLarge {
-		return batchRule{perMillion: 256, maxSequences: 1280, maxAnswers: jobfile.MaxStepContributions / 2, minSteps: 450, maxRate: 0.06}, true
+		return batchRule{
+			perMillion:   256,
+			maxSequences: 1280,
+			maxAnswers:   jobfile.MaxStepContributions / 2,
+			minSteps:     450,
+			maxRate:      0.06,
+		}, true
 	}
-	rule := batchRule{perMillion: 64, maxSequences: 320, maxAnswers: jobfile.MaxContributions / 2, minSteps: 1800, maxRate: 0.02}
-	return rule, scaling == jobfile.BatchScalingAuto
+	auto := batchRule{
+		perMillion:   64,
+		maxSequences: 320,
+		maxAnswers:   jobfile.MaxContributions / 2,
+		minSteps:     1800,
+		maxRate:      0.02,
+	}
+	return auto, scaling == jobfile.BatchScalingAuto
+}
+
+// largestBatch returns the largest multiple of baseBatch that stays within the rule's limits, and at least baseBatch.
+func (r batchRule) largestBatch(t jobfile.TrainSpec, data Size, window int) int {
+	byDataSize := int(data.Answers/1_000_000) * r.perMillion
+	byMinSteps := data.Sequences * min(t.Epochs, countedEpochs) / r.minSteps
+	byMaxAnswers := r.maxAnswers / window
+	sequencesPerStep := min(byDataSize, byMinSteps, byMaxAnswers, r.maxSequences)
+
+	batch := sequencesPerStep / max(t.Accumulate, 1)
+	return max(batch/baseBatch, 1) * baseBatch
 }
 
 // Size is the size of the training part of a dataset.
@@ -51,22 +73,27 @@ type Size struct {
 func BatchAndRate(t jobfile.TrainSpec, data Size, window int) (batch int, rate float64) {
 	batch = baseBatch
 	rate = baseRate
-	r, grows := batchRuleOf(t.BatchScaling)
+	rule, grows := batchRuleOf(t.BatchScaling)
 	switch {
 	case data.Answers < fewAnswers:
 		batch = baseBatch / 2
 		rate = 2 * baseRate
 	case grows && t.Batch == 0:
-		steady := data.Sequences * min(t.Epochs, countedEpochs) / r.minSteps
-		step := min(int(data.Answers/1_000_000)*r.perMillion, steady, r.maxAnswers/window, r.maxSequences)
-		batch = max(step/max(t.Accumulate, 1)/baseBatch, 1) * baseBatch
-		rate = min(scaledRate(batch), r.maxRate)
+		batch = rule.largestBatch(t, data, window)
+		rate = min(scaledRate(batch), rule.maxRate)
 	}
-	batch = cmp.Or(t.Batch, batch)
+
+	if t.Batch != 0 {
+		batch = t.Batch
+	}
 	if isLargeBatch(t, batch) {
-		rate = min(scaledRate(batch*max(t.Accumulate, 1)), r.maxRate)
+		sequencesPerStep := batch * max(t.Accumulate, 1)
+		rate = min(scaledRate(sequencesPerStep), rule.maxRate)
 	}
-	return batch, cmp.Or(t.LR, rate)
+	if t.LR != 0 {
+		rate = t.LR
+	}
+	return batch, rate
 }
 
 // isLargeBatch reports whether train.batch_scaling large changes the optimizer of a run with this batch size.
@@ -102,7 +129,7 @@ type chosenBatch struct {
 
 // putBatch stores the batch size and learning rate of the training run, and returns the hash of the file.
 func (j *Job) putBatch(ctx context.Context) (string, error) {
-	text, err := json.Marshal(chosenBatch{j.config.Batch, j.config.Rate.Base})
+	text, err := json.Marshal(chosenBatch{Batch: j.config.Batch, LR: j.config.Rate.Base})
 	if err != nil {
 		return "", fmt.Errorf("encode batch size: %w", err)
 	}
@@ -126,7 +153,7 @@ func WithChosenBatch(ctx context.Context, env task.Env, inputs map[string]string
 	}
 	var chosen chosenBatch
 	if err := json.Unmarshal(text, &chosen); err != nil {
-		return t, inputf("batch size %s is corrupt: %v", hash, err)
+		return t, inputf("the file with the batch size (blob %s) is corrupt: %v", hash, err)
 	}
 	t.Batch = chosen.Batch
 	t.LR = chosen.LR

@@ -13,6 +13,7 @@ import (
 	"cohort/dkt/input"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
+	"cohort/worker/model"
 	"cohort/worker/task"
 )
 
@@ -61,51 +62,80 @@ func LoadCorpus(
 	if err != nil {
 		return nil, fmt.Errorf("load shards: %w", err)
 	}
-	partOf, err := PartByStudent(ctx, env.Blobs, in["folds"], split)
-	if err != nil {
-		return nil, err
-	}
-	if split.Folds > 0 {
-		partOf = partInFold(partOf, split)
-	}
-	parts, err := splitHistories(histories, partOf)
+	parts, err := splitStudents(ctx, env.Blobs, histories, in["folds"], split)
 	if err != nil {
 		return nil, err
 	}
 	if split.ByTime() != (set.Cut != nil) {
-		return nil, inputf("split: the shards %s were made for another kind of split", in["shards"])
+		return nil, inputf("split: the shards %s do not match the job's split: one is by time, and the other is by student", in["shards"])
 	}
-	c := &Corpus{Set: set, Window: window, Skills: set.Skills, Inputs: set.Inputs, all: histories, Tested: parts[sequence.Test], validated: parts[sequence.Valid]}
+
+	c := &Corpus{
+		Set:       set,
+		Window:    window,
+		Skills:    set.Skills,
+		Inputs:    set.Inputs,
+		Tested:    parts[sequence.Test],
+		Clocks:    clocksOf(histories),
+		all:       histories,
+		validated: parts[sequence.Valid],
+		sampled:   fillSample(parts[sequence.Valid], parts[sequence.Train]),
+	}
 	if m.ReadsItems() {
-		if c.ItemNames, err = set.ReadItems(ctx, env.Blobs); err != nil {
+		c.ItemNames, err = set.ReadItems(ctx, env.Blobs)
+		if err != nil {
 			return nil, fmt.Errorf("load shards: %w", err)
 		}
 		c.describeItems(parts[sequence.Train])
 	}
-	c.sampled = fillSample(c.validated, parts[sequence.Train])
 	if split.ByTime() && split.Folds == 0 {
 		c.timed = &timeSplit{past: c, trained: parts[sequence.Train], newSkills: CanReplay(m.Kind)}
 	}
-	c.Clocks = clocksOf(histories)
-	for part := range c.Parts {
-		cut := sequence.Options{
-			Clocks: c.Clocks != kernels.NoClock && kind.Describe().Times, Simultaneous: kind.Describe().Simultaneous, Window: window,
-			Vocabulary: input.Vocabulary(len(set.Skills), set.Inputs), Items: c.itemNumbers, Threads: env.Cores,
+
+	c.testOptions = c.windowOptions(kind, sequence.Test, env.Cores)
+	for _, part := range []sequence.Part{sequence.Train, sequence.Valid, sequence.Test} {
+		c.Parts[part], err = sequence.CutPacked(parts[part], c.windowOptions(kind, part, env.Cores))
+		if err != nil {
+			return nil, fmt.Errorf("cut histories into windows: %w", err)
 		}
-		if part != int(sequence.Train) {
-			cut.Windows = windowsOf(kind, window)
-		}
-		if part == int(sequence.Test) {
-			c.testOptions = cut
-		}
-		if c.Parts[part], err = sequence.CutPacked(parts[part], cut); err != nil {
-			return nil, fmt.Errorf("cut windows: %w", err)
-		}
-		if c.Parts[part].Len() == 0 && (c.timed == nil || part != int(sequence.Test)) {
-			return nil, emptyPartError(sequence.Part(part), parts[part], histories.Len(), describePart(sequence.Part(part), in["folds"] != "", split))
+		mayBeEmpty := part == sequence.Test && c.ByTime()
+		if c.Parts[part].Len() == 0 && !mayBeEmpty {
+			description := describePart(part, in["folds"] != "", split)
+			return nil, emptyPartError(part, parts[part], histories.Len(), description)
 		}
 	}
 	return c, nil
+}
+
+// splitStudents returns the histories of each part of the split, or of the split's cross-validation fold. folds is as for
+// PartByStudent.
+func splitStudents(
+	ctx context.Context, b lake.Blobs, histories *packed.Histories, folds string, split wire.Split,
+) ([3]*packed.Histories, error) {
+	partOf, err := PartByStudent(ctx, b, folds, split)
+	if err != nil {
+		return [3]*packed.Histories{}, err
+	}
+	if split.Folds > 0 {
+		partOf = partInFold(partOf, split)
+	}
+	return splitHistories(histories, partOf)
+}
+
+// windowOptions returns the options for cutting the histories of a part into windows.
+func (c *Corpus) windowOptions(kind model.Kind, part sequence.Part, threads int) sequence.Options {
+	o := sequence.Options{
+		Clocks:       c.Clocks != kernels.NoClock && kind.Describe().Times,
+		Simultaneous: kind.Describe().Simultaneous,
+		Window:       c.Window,
+		Vocabulary:   input.Vocabulary(len(c.Set.Skills), c.Set.Inputs),
+		Items:        c.itemNumbers,
+		Threads:      threads,
+	}
+	if part != sequence.Train {
+		o.Windows = windowsOf(kind, c.Window)
+	}
+	return o
 }
 
 // emptyPartError explains why the histories of a part have no answer to predict. students is the number of students in all parts.
@@ -123,12 +153,14 @@ func emptyPartError(part sequence.Part, histories *packed.Histories, students in
 // Asked returns the label of each row of h, or kernels.Unasked for a row that is not predicted. h must be a history
 // from Tested. See sequence.Options.Asked.
 func (c *Corpus) Asked(h dataplane.History, window int, simultaneous bool) []uint8 {
-	return sequence.Options{Window: window, Simultaneous: simultaneous, Only: c.testOptions.Only}.Asked(h)
+	o := sequence.Options{Window: window, Simultaneous: simultaneous, Only: c.testOptions.Only}
+	return o.Asked(h)
 }
 
 // WithTested returns a copy of the corpus whose test part has only the given students.
 func (c *Corpus) WithTested(students map[string]bool) (*Corpus, error) {
-	return c.withTested(c.Tested.Select(func(k int) bool { return students[c.Tested.Student(k)] }))
+	selected := c.Tested.Select(func(k int) bool { return students[c.Tested.Student(k)] })
+	return c.withTested(selected)
 }
 
 // WithTestedRange is like WithTested for the students [from, to) of Tested.
@@ -136,14 +168,16 @@ func (c *Corpus) WithTestedRange(from, to int) (*Corpus, error) {
 	return c.withTested(c.Tested.Slice(from, to))
 }
 
+// withTested returns a copy of the corpus whose test part consists of the given histories.
 func (c *Corpus) withTested(histories *packed.Histories) (*Corpus, error) {
-	part := *c
-	part.Tested = histories
-	var err error
-	if part.Parts[sequence.Test], err = sequence.CutPacked(part.Tested, c.testOptions); err != nil {
-		return nil, fmt.Errorf("cut windows: %w", err)
+	test, err := sequence.CutPacked(histories, c.testOptions)
+	if err != nil {
+		return nil, fmt.Errorf("cut histories into windows: %w", err)
 	}
-	return &part, nil
+	result := *c
+	result.Tested = histories
+	result.Parts[sequence.Test] = test
+	return &result, nil
 }
 
 // clocksOf returns which timestamps the histories have. All histories have the same columns, so it checks only the
@@ -152,7 +186,8 @@ func clocksOf(histories *packed.Histories) int {
 	if histories.Len() == 0 {
 		return kernels.NoClock
 	}
-	switch first := histories.At(0); {
+	first := histories.At(0)
+	switch {
 	case first.Answered == nil:
 		return kernels.NoClock
 	case first.Asked == nil:
@@ -162,23 +197,25 @@ func clocksOf(histories *packed.Histories) int {
 	}
 }
 
-// describePart names a part of the split in the terms of the job file.
+// describePart names a part of the split in the terms of the job file. byFold is true if the split uses a fold table.
 func describePart(p sequence.Part, byFold bool, s wire.Split) string {
 	if s.Folds > 0 {
 		return fmt.Sprintf("cross_validate fold %d of %d", s.Fold, s.Folds)
 	}
-	name := "test"
-	value := s.Test
-	switch {
-	case p == sequence.Train && s.ByTime():
-		return fmt.Sprintf("the answers before the cut, without valid %v", s.Valid)
-	case p == sequence.Train && byFold:
-		return fmt.Sprintf("all folds but test %v and valid %v of column %s", s.Test, s.Valid, s.Column)
-	case p == sequence.Train:
-		return fmt.Sprintf("the remainder after test %v and valid %v", s.Test, s.Valid)
-	case p == sequence.Valid:
-		name = "valid"
-		value = s.Valid
+	if p == sequence.Train {
+		switch {
+		case s.ByTime():
+			return fmt.Sprintf("the answers before the cut, without valid %v", s.Valid)
+		case byFold:
+			return fmt.Sprintf("all folds but test %v and valid %v of column %s", s.Test, s.Valid, s.Column)
+		default:
+			return fmt.Sprintf("the remainder after test %v and valid %v", s.Test, s.Valid)
+		}
+	}
+
+	name, value := "test", s.Test
+	if p == sequence.Valid {
+		name, value = "valid", s.Valid
 	}
 	if byFold {
 		return fmt.Sprintf("%s: fold %v of column %s", name, value, s.Column)
@@ -212,8 +249,8 @@ func partInFold(
 	partOf func(student string) (sequence.Part, bool), s wire.Split,
 ) func(student string) (sequence.Part, bool) {
 	return func(student string) (sequence.Part, bool) {
-		main, ok := partOf(student)
-		return sequence.PartOfFold(student, s.Seed, s.Folds, s.Fold, main), ok
+		mainPart, ok := partOf(student)
+		return sequence.PartOfFold(student, s.Seed, s.Folds, s.Fold, mainPart), ok
 	}
 }
 

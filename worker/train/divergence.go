@@ -33,7 +33,7 @@ func explainDivergence(err error, c dkt.Config, epoch int) error {
 	if c.Decay > 0 {
 		text += fmt.Sprintf(", or train.weight_decay, which is %g", c.Decay)
 	}
-	return &divergedError{text, err}
+	return &divergedError{text: text, cause: err}
 }
 
 // ExplainingOverflow wraps f so that an overflow of the model's weights is reported as a diverged training run.
@@ -47,11 +47,12 @@ func ExplainingOverflow(f task.Func) task.Func {
 // explainOverflow is like explainDivergence, for weights that overflow only after training, for example on the test
 // students.
 func explainOverflow(err error) error {
-	overflow, ok := errors.AsType[*kernels.NonFiniteError](err)
-	if _, explained := errors.AsType[*divergedError](err); !ok || explained {
+	overflow, isOverflow := errors.AsType[*kernels.NonFiniteError](err)
+	_, isExplained := errors.AsType[*divergedError](err)
+	if !isOverflow || isExplained {
 		return err
 	}
-	return &divergedError{
-		fmt.Sprintf("the model's training diverged (%s is not finite or out of range): train it with a lower learning rate train.lr", overflow.Tensor), err,
-	}
+	text := fmt.Sprintf("the model's training diverged (%s is not finite or out of range): train it with a lower learning rate train.lr",
+		overflow.Tensor)
+	return &divergedError{text: text, cause: err}
 }

@@ -57,20 +57,21 @@ func (r *epochReporter) latest() []wire.EpochMetrics {
 func (r *epochReporter) run(ctx context.Context) {
 	sent := 0
 	pause := epochReportPause
-	for ended := false; !ended; {
-		ended = r.sleep(ctx, pause)
+	for {
+		isLastReport := r.sleep(ctx, pause)
 		pause = epochReportPause
-		epochs := r.latest()
-		if len(epochs) == sent {
-			continue
+		if epochs := r.latest(); len(epochs) != sent {
+			err := r.env.Epochs(ctx, epochs[sent:])
+			sent = len(epochs)
+			if err != nil {
+				r.env.Logger.Debug("metrics of epochs not stored yet", "error", err)
+				sent = 0
+				pause = rejectedReportPause
+			}
 		}
-		if err := r.env.Epochs(ctx, epochs[sent:]); err != nil {
-			r.env.Logger.Debug("metrics of epochs not stored yet", "error", err)
-			sent = 0
-			pause = rejectedReportPause
-			continue
+		if isLastReport {
+			return
 		}
-		sent = len(epochs)
 	}
 }
 
@@ -103,9 +104,14 @@ func epochMetrics(history []dkt.EpochReport, seconds map[int]float64) []wire.Epo
 	bestAUC := 0.0
 	for k, e := range history {
 		metrics[k] = wire.EpochMetrics{
-			Epoch: e.Epoch, Loss: e.Loss, Rate: e.Rate, Seconds: seconds[e.Epoch],
-			ValidLoss: e.Valid.LogLoss, ValidAUC: e.Valid.AUC, ValidAccuracy: e.Valid.Accuracy,
-			Rejected: !e.Best && e.Valid.AUC > bestAUC,
+			Epoch:         e.Epoch,
+			Loss:          e.Loss,
+			Rate:          e.Rate,
+			Seconds:       seconds[e.Epoch],
+			ValidLoss:     e.Valid.LogLoss,
+			ValidAUC:      e.Valid.AUC,
+			ValidAccuracy: e.Valid.Accuracy,
+			Rejected:      !e.Best && e.Valid.AUC > bestAUC, // the epoch has a higher AUC, but did not become the best
 		}
 		if e.Best {
 			bestAUC = e.Valid.AUC

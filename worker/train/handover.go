@@ -36,25 +36,37 @@ func positionOf(st *dkt.State) int64 {
 // Up-to-date members start a training step right after the last exchange. A member that takes part in an exchange must
 // therefore stay for that step, even if a newer round is waiting; see member.mustStay.
 func (m *member) agreeOnState(ctx context.Context, g *collective.Group, member dkt.Member, r wire.Round) error {
-	stored := int64(1) // the position of the initial state
+	stored := statePosition(0, 0) // the initial state is always available
 	if len(r.Checkpoints) > 0 {
 		stored = statePosition(r.Checkpoints[0].Epoch, r.Checkpoints[0].Step)
 	}
-	for restored := false; ; restored = true {
-		positions := make([]int64, member.Size)
-		positions[member.Rank] = positionOf(m.st)
-		m.mustStay.Store(true)
-		if err := g.Reduce(ctx, math.MaxUint32, 0, positions); err != nil {
-			return err
-		}
-		if furthest := slices.Max(positions); restored || furthest >= stored {
-			return m.shareNewestState(ctx, g, member, r, positions, furthest)
-		}
+	positions, err := m.exchangePositions(ctx, g, member)
+	if err != nil {
+		return err
+	}
+
+	if slices.Max(positions) < stored {
 		m.mustStay.Store(false)
 		if err := m.restoreCheckpoint(ctx, r); err != nil {
 			return err
 		}
+		positions, err = m.exchangePositions(ctx, g, member)
+		if err != nil {
+			return err
+		}
 	}
+	return m.shareNewestState(ctx, g, member, r, positions)
+}
+
+// exchangePositions returns the position of each member's state, by rank.
+func (m *member) exchangePositions(ctx context.Context, g *collective.Group, member dkt.Member) ([]int64, error) {
+	positions := make([]int64, member.Size)
+	positions[member.Rank] = positionOf(m.st)
+	m.mustStay.Store(true)
+	if err := g.Reduce(ctx, noEpoch, labelState, positions); err != nil {
+		return nil, err
+	}
+	return positions, nil
 }
 
 // restoreCheckpoint loads the round's newest readable checkpoint, or the initial state if none is readable.
@@ -68,7 +80,8 @@ func (m *member) restoreCheckpoint(ctx context.Context, r wire.Round) (err error
 	}
 	for _, c := range r.Checkpoints {
 		m.st, err = m.j.Restore(ctx, c.Hash)
-		if !errors.Is(err, checkpoint.ErrCorrupt) && !errors.Is(err, lake.ErrCorrupt) && !errors.Is(err, lake.ErrNotFound) {
+		isUnreadable := errors.Is(err, checkpoint.ErrCorrupt) || errors.Is(err, lake.ErrCorrupt) || errors.Is(err, lake.ErrNotFound)
+		if !isUnreadable {
 			return err
 		}
 		m.env.Logger.Warn("cannot read a checkpoint: using the previous checkpoint", "epoch", c.Epoch, "step", c.Step,
@@ -79,12 +92,11 @@ func (m *member) restoreCheckpoint(ctx context.Context, r wire.Round) (err error
 }
 
 // shareNewestState copies the newest state to all members that are behind. The lowest rank that has the state sends it.
-// positions holds each rank's position, and furthest is their maximum.
-func (m *member) shareNewestState(
-	ctx context.Context, g *collective.Group, member dkt.Member, r wire.Round, positions []int64, furthest int64,
-) error {
+// positions holds each rank's position.
+func (m *member) shareNewestState(ctx context.Context, g *collective.Group, member dkt.Member, r wire.Round, positions []int64) error {
+	furthest := slices.Max(positions)
 	from := slices.Index(positions, furthest)
-	behind := []int(nil)
+	var behind []int
 	for rank, p := range positions {
 		if p < furthest {
 			behind = append(behind, rank)
@@ -93,6 +105,7 @@ func (m *member) shareNewestState(
 	if len(behind) == 0 {
 		return nil
 	}
+
 	if member.Rank == from {
 		return sendState(ctx, g, from, behind, m.st)
 	}
@@ -111,47 +124,59 @@ func (m *member) shareNewestState(
 func sendState(ctx context.Context, g *collective.Group, from int, behind []int, st *dkt.State) error {
 	f, err := checkpoint.State(st, "")
 	if err != nil {
-		return fmt.Errorf("hand over state: %w", err)
+		return fmt.Errorf("encode the training state for other members: %w", err)
 	}
-	text, err := io.ReadAll(f)
+	encoded, err := io.ReadAll(f)
 	if err != nil {
-		return fmt.Errorf("hand over state: %w", err)
+		return fmt.Errorf("encode the training state for other members: %w", err)
 	}
-	if err := g.HandOver(ctx, from, behind, []int64{int64(len(text))}); err != nil {
+	if err := g.HandOver(ctx, from, behind, []int64{int64(len(encoded))}); err != nil {
 		return err
 	}
-	text = append(text, make([]byte, 7)...) // pad to a multiple of 8 bytes
-	v := make([]int64, len(text)/8)
-	for k := range v {
-		v[k] = int64(binary.LittleEndian.Uint64(text[8*k:]))
+	return g.HandOver(ctx, from, behind, bytesToWords(encoded))
+}
+
+// bytesToWords packs bytes into little-endian int64 values, and pads the last value with zeros.
+func bytesToWords(data []byte) []int64 {
+	padded := append(data, make([]byte, 7)...)
+	words := make([]int64, len(padded)/8)
+	for k := range words {
+		words[k] = int64(binary.LittleEndian.Uint64(padded[8*k:]))
 	}
-	return g.HandOver(ctx, from, behind, v)
+	return words
+}
+
+// wordsToBytes is the inverse of bytesToWords. size is the number of bytes without the padding.
+func wordsToBytes(words []int64, size int64) []byte {
+	data := make([]byte, 0, 8*len(words))
+	for _, word := range words {
+		data = binary.LittleEndian.AppendUint64(data, uint64(word))
+	}
+	return data[:size]
 }
 
 // receiveState is the counterpart of sendState. Every member except the sender must call it. It returns a nil state
 // unless isBehind is true.
 func receiveState(ctx context.Context, g *collective.Group, from int, behind []int, isBehind bool) (*dkt.State, error) {
-	size := []int64{0}
-	if err := g.HandOver(ctx, from, behind, size); err != nil {
+	header := []int64{0}
+	if err := g.HandOver(ctx, from, behind, header); err != nil {
 		return nil, err
 	}
 	if !isBehind {
 		return nil, g.HandOver(ctx, from, behind, nil)
 	}
-	if size[0] < 0 || size[0] > math.MaxInt32*8 {
-		return nil, fmt.Errorf("%w: the size of the received training state (%d bytes) is out of range", collective.ErrFrame, size[0])
+	size := header[0]
+	if size < 0 || size > math.MaxInt32*8 {
+		return nil, fmt.Errorf("%w: the size of the received training state (%d bytes) is out of range", collective.ErrFrame, size)
 	}
-	v := make([]int64, (size[0]+7)/8)
-	if err := g.HandOver(ctx, from, behind, v); err != nil {
+
+	words := make([]int64, (size+7)/8)
+	if err := g.HandOver(ctx, from, behind, words); err != nil {
 		return nil, err
 	}
-	text := make([]byte, 0, 8*len(v))
-	for _, x := range v {
-		text = binary.LittleEndian.AppendUint64(text, uint64(x))
-	}
-	st, err := checkpoint.ReadState(bytes.NewReader(text[:size[0]]))
+	st, err := checkpoint.ReadState(bytes.NewReader(wordsToBytes(words, size)))
 	if err != nil {
-		return nil, fmt.Errorf("take over state: %w", err)
+		return nil, fmt.Errorf("decode the training state from another member: %w", err)
 	}
 	return st, nil
 }

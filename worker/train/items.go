@@ -15,6 +15,7 @@ func (c *Corpus) describeItems(trained *packed.Histories) {
 			isAnswered[skill] = true
 		}
 	}
+
 	c.Items = sequence.FrequentItems(answers, c.ItemNames)
 	c.itemNumbers = sequence.NumberItems(c.ItemNames, c.Items)
 	c.varied = c.variedSkills(trained)
@@ -31,7 +32,8 @@ func (c *Corpus) variedSkills(histories *packed.Histories) (varied []int32) {
 	items := make([]int32, len(c.Skills)) // for each skill: 0 (no item seen yet), the number of its only item, or -1 (several items)
 	for _, h := range histories.All() {
 		for k, skill := range h.Skill {
-			switch item := c.itemNumbers[h.Item[k]]; {
+			item := c.itemNumbers[h.Item[k]]
+			switch {
 			case items[skill] == 0:
 				items[skill] = item
 			case item != 0 && item != items[skill]:

@@ -39,6 +39,7 @@ func Windows(s kernels.Shape, window int) (int, error) {
 	return windowsOf(kind, window), nil
 }
 
+// windowsOf is like Windows for a known model kind.
 func windowsOf(k model.Kind, window int) int {
 	if windows := k.Describe().Windows; windows != nil {
 		return windows(window)
@@ -53,7 +54,11 @@ func NewEngine(env task.Env, a wire.Assignment, shape kernels.Shape, m jobfile.M
 		return nil, err
 	}
 	return kind.OpenEngine(model.EngineOptions{
-		Shape: shape, Model: m, Train: t, Threads: max(a.Task.Granted.Cores, 1), Path: KernelPath(env, t),
+		Shape:   shape,
+		Model:   m,
+		Train:   t,
+		Threads: max(a.Task.Granted.Cores, 1),
+		Path:    KernelPath(env, t),
 		OnGPU: func(module string, newEngine func(cuda.Device) (model.Engine, error)) (model.Engine, error) {
 			return openGPUEngine(env, a, module, newEngine)
 		},
@@ -73,17 +78,27 @@ func openGPUEngine(env task.Env, a wire.Assignment, module string, newEngine fun
 	if ordinal < 0 {
 		return nil, nil
 	}
-	d, err := env.GPU(cuda.Options{Ordinal: ordinal, Share: float64(a.Task.Granted.GPUs[ordinal]) / 100, Module: module})
+	share := float64(a.Task.Granted.GPUs[ordinal]) / 100
+	engine, err := openEngineOnDevice(env, cuda.Options{Ordinal: ordinal, Share: share, Module: module}, newEngine)
 	if err == nil {
-		var e model.Engine
-		if e, err = newEngine(d); err == nil {
-			return e, nil
-		}
-		err = errors.Join(err, d.Close())
+		return engine, nil
 	}
 	if !a.Stage.OrCPU {
 		return nil, fmt.Errorf("train.gpu: %w", err)
 	}
 	env.Logger.Warn("cannot train on the GPU: using the CPU", "err", err)
 	return nil, nil
+}
+
+// openEngineOnDevice opens a GPU and calls newEngine with it. If newEngine fails, it closes the GPU again.
+func openEngineOnDevice(env task.Env, o cuda.Options, newEngine func(cuda.Device) (model.Engine, error)) (model.Engine, error) {
+	device, err := env.GPU(o)
+	if err != nil {
+		return nil, err
+	}
+	engine, err := newEngine(device)
+	if err != nil {
+		return nil, errors.Join(err, device.Close())
+	}
+	return engine, nil
 }

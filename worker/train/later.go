@@ -56,33 +56,42 @@ func (c *Corpus) ReadItems(ctx context.Context, b lake.Blobs) (*lake.PackedAnswe
 // predicted. Skills lists the model's skills (Set.Skills), followed by the skills that first occur after the cutoff.
 // The sequences lack difficulty levels and response-time bins. They are suitable for baselines, but a model's engine
 // cannot read them.
-func (c *Corpus) After(ctx context.Context, b lake.Blobs, at int64) (_ *Corpus, err error) {
+func (c *Corpus) After(ctx context.Context, b lake.Blobs, at int64) (*Corpus, error) {
 	t := c.timed
-	set := c.Set
-	later := *t.past
-	if later.rowsBeforeTest, err = t.readRowsUntil(ctx, b, at); err != nil {
-		return nil, fmt.Errorf("read the answers after the cut: %w", err)
+	rowsBeforeTest, err := t.readRowsUntil(ctx, b, at)
+	if err != nil {
+		return nil, fmt.Errorf("read the answers after the cutoff time: %w", err)
 	}
-	var numbers []int32
-	later.Skills, numbers = extendSkills(set.Skills, t.answers.Skills)
+	skills, skillNumbers := extendSkills(c.Set.Skills, t.answers.Skills)
+
+	later := *t.past
+	later.rowsBeforeTest = rowsBeforeTest
+	later.Skills = skills
 	later.Inputs = nil
 	later.validated = nil
 	later.Parts[sequence.Valid] = &sequence.Set{}
-	later.testOptions.Vocabulary = kernels.Vocabulary{Skills: len(later.Skills)}
-	if later.Parts[sequence.Train], err = t.plainTrainingPart(later.testOptions); err != nil {
-		return nil, fmt.Errorf("cut windows: %w", err)
+	later.testOptions.Vocabulary = kernels.Vocabulary{Skills: len(skills)}
+	later.Parts[sequence.Train], err = t.plainTrainingPart(later.testOptions)
+	if err != nil {
+		return nil, fmt.Errorf("cut histories into windows: %w", err)
 	}
+
 	if later.ItemNames != nil {
 		later.ItemNames = t.answers.Items
 		later.itemNumbers = sequence.NumberItems(t.answers.Items, later.Items)
 	}
 	later.testOptions.Items = later.itemNumbers
+	modelSkills := len(c.Set.Skills)
 	later.testOptions.Only = func(h *dataplane.History, row int) bool {
-		return row >= later.rowsBeforeTest[h.Student] && (t.newSkills || int(h.Skill[row]) < len(set.Skills))
+		if row < rowsBeforeTest[h.Student] {
+			return false
+		}
+		return t.newSkills || int(h.Skill[row]) < modelSkills
 	}
-	later.Tested = later.laterHistories(numbers)
-	if later.Parts[sequence.Test], err = sequence.CutPacked(later.Tested, later.testOptions); err != nil {
-		return nil, fmt.Errorf("cut windows: %w", err)
+	later.Tested = later.laterHistories(skillNumbers)
+	later.Parts[sequence.Test], err = sequence.CutPacked(later.Tested, later.testOptions)
+	if err != nil {
+		return nil, fmt.Errorf("cut histories into windows: %w", err)
 	}
 	return &later, nil
 }
@@ -92,10 +101,12 @@ func (c *Corpus) After(ctx context.Context, b lake.Blobs, at int64) (_ *Corpus, 
 func (t *timeSplit) readRowsUntil(ctx context.Context, b lake.Blobs, at int64) (_ map[string]int, err error) {
 	set := t.past.Set
 	if t.untilCut == nil {
-		if t.answers, err = lake.ReadPackedAnswers(ctx, b, set.Dataset, set.MultiSkill, nil); err != nil {
+		t.answers, err = lake.ReadPackedAnswers(ctx, b, set.Dataset, set.MultiSkill, nil)
+		if err != nil {
 			return nil, err
 		}
-		if t.untilCut, err = lake.CountRowsUntil(ctx, b, set.Dataset, set.MultiSkill, set.Cut.At); err != nil {
+		t.untilCut, err = lake.CountRowsUntil(ctx, b, set.Dataset, set.MultiSkill, set.Cut.At)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -131,6 +142,7 @@ func (t *timeSplit) plainTrainingPart(o sequence.Options) (*sequence.Set, error)
 // laterHistories returns the whole histories of the students who have test answers. numbers maps the dataset's skill
 // indexes to indexes in c.Skills.
 func (c *Corpus) laterHistories(numbers []int32) *packed.Histories {
-	all := c.timed.answers.Students
-	return all.Select(func(k int) bool { return c.rowsBeforeTest[all.Student(k)] < all.Rows(k) }).Renumbered(numbers, nil)
+	histories := c.timed.answers.Students
+	hasTestAnswers := func(k int) bool { return histories.Rows(k) > c.rowsBeforeTest[histories.Student(k)] }
+	return histories.Select(hasTestAnswers).Renumbered(numbers, nil)
 }

@@ -24,7 +24,7 @@ type chosenLength struct {
 
 // putLength stores the number of epochs that the training run chose, and returns the hash of the file.
 func (j *Job) putLength(ctx context.Context, st *dkt.State) (string, error) {
-	text, err := json.Marshal(chosenLength{j.config.UsefulEpochs(st.History)})
+	text, err := json.Marshal(chosenLength{Epochs: j.config.UsefulEpochs(st.History)})
 	if err != nil {
 		return "", fmt.Errorf("encode training length: %w", err)
 	}
@@ -44,7 +44,7 @@ func (j *Job) adoptLength(ctx context.Context, hash string) error {
 	}
 	var chosen chosenLength
 	if err := json.Unmarshal(text, &chosen); err != nil {
-		return inputf("training length %s is corrupt: %v", hash, err)
+		return inputf("the file with the training length (blob %s) is corrupt: %v", hash, err)
 	}
 	j.config.Epochs = chosen.Epochs
 	j.config.MinGain = 0

@@ -61,7 +61,9 @@ func (c *linkChecker) run(ctx context.Context) {
 		case <-c.urgent:
 			c.check(ctx)
 		case <-time.After(linkInterval):
-			if 2*time.Duration(c.computed.Load()) < linkInterval {
+			computed := time.Duration(c.computed.Load())
+			mostlyWaited := 2*computed < linkInterval
+			if mostlyWaited {
 				c.check(ctx)
 			}
 		}
@@ -96,7 +98,9 @@ func (c *linkChecker) checkBeforeJoining(ctx context.Context, r wire.Round, node
 	}
 	for _, addr := range targets {
 		begin := time.Now()
-		if c.probe(ctx, addr) == nil || time.Since(begin) < collective.ProbeTime {
+		err := c.probe(ctx, addr)
+		timedOut := err != nil && time.Since(begin) >= collective.ProbeTime
+		if !timedOut {
 			return
 		}
 	}
@@ -116,12 +120,11 @@ func linkTargets(r wire.Round, node string) map[string]string {
 	if len(ring) < 2 {
 		return nil
 	}
-	at := slices.Index(ring, node)
-	targets := map[string]string{}
-	for _, offset := range []int{1, len(ring) - 1} {
-		neighbour := ring[(at+offset)%len(ring)]
-		targets[neighbour] = addrs[neighbour]
-	}
+
+	position := slices.Index(ring, node)
+	next := ring[(position+1)%len(ring)]
+	previous := ring[(position+len(ring)-1)%len(ring)]
+	targets := map[string]string{next: addrs[next], previous: addrs[previous]}
 	for _, w := range r.Witnesses {
 		targets[w.Node] = w.Addr
 	}
@@ -148,6 +151,7 @@ func (c *linkChecker) checkTargets(ctx context.Context, targets map[string]strin
 	if len(nodes) == 0 || ctx.Err() != nil {
 		return
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.links = wire.Links{}
@@ -163,7 +167,7 @@ func (c *linkChecker) checkTargets(ctx context.Context, targets map[string]strin
 func (c *linkChecker) linkWorks(ctx context.Context, addr string) bool {
 	for range linkTries {
 		begin := time.Now()
-		if c.probe(ctx, addr) == nil {
+		if err := c.probe(ctx, addr); err == nil {
 			return true
 		}
 		if !sleep.For(ctx, collective.ProbeTime-time.Since(begin)) {
@@ -173,6 +177,7 @@ func (c *linkChecker) linkWorks(ctx context.Context, addr string) bool {
 	return false
 }
 
+// withdrawOldResult stops reporting a check that is older than linkResultLifetime.
 func (c *linkChecker) withdrawOldResult() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

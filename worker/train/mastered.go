@@ -19,30 +19,43 @@ func predictTracks(
 ) ([]mastery.Track, error) {
 	tracks := make([]mastery.Track, histories.Len())
 	corrections := correctionsByIndex(m, c.ItemNames)
+	usesTimes := p.Shape.Clocks != kernels.NoClock
 	err := replayAll(p, m, path, threads, c.Window, len(tracks), func(r replayer, k int) {
 		h := histories.At(k)
-		tracks[k] = mastery.NewTrack(h, c.itemNumbers, c.rowsBeforeTest[h.Student], p.Shape.Clocks != kernels.NoClock, c.readSkills(r, &h, corrections))
+		readRow := c.readSkills(r, &h, corrections)
+		tracks[k] = mastery.NewTrack(h, c.itemNumbers, c.rowsBeforeTest[h.Student], usesTimes, readRow)
 	})
 	return tracks, err
 }
 
 // readSkills returns the callback that mastery.NewTrack calls for each row of h, in order. The callback adds the row to
 // r, and returns a function that predicts the row's skill after a pause. corrections is the result of correctionsByIndex.
-func (c *Corpus) readSkills(r replayer, h *dataplane.History, corrections []float32) func(row int) func(pause int64) float32 {
+func (c *Corpus) readSkills(r replayer, h *dataplane.History, corrections []float32) func(row int) skillPredictor {
 	answered, asked := sequence.TimesOf(*h, 0, len(h.Skill))
 	student := r.begin(h)
-	student.itemCorrection = func(k int) float32 { return corrections[h.Item[k]] }
-	student.answer = func(k int) model.Row {
-		return model.Row{Skill: c.skillNumber(h.Skill[k]), Item: c.itemNumber(h.Item[k]), Right: h.Correct[k] == 1, Asked: asked[k], Answered: answered[k]}
+	student.itemCorrection = func(row int) float32 { return corrections[h.Item[row]] }
+	student.answer = func(row int) model.Row {
+		return model.Row{
+			Skill:    c.skillNumber(h.Skill[row]),
+			Item:     c.itemNumber(h.Item[row]),
+			Right:    h.Correct[row] == 1,
+			Asked:    asked[row],
+			Answered: answered[row],
+		}
 	}
-	return func(k int) func(pause int64) float32 {
-		student.add(k)
-		skill := c.skillNumber(h.Skill[k])
+
+	return func(row int) skillPredictor {
+		student.add(row)
+		skill := c.skillNumber(h.Skill[row])
 		return func(pause int64) float32 {
-			return kernels.Sigmoid(r.reader.Ask(model.Row{Skill: skill, Asked: answered[k] + pause, Planned: true}))
+			question := model.Row{Skill: skill, Asked: answered[row] + pause, Planned: true}
+			return kernels.Sigmoid(r.reader.Ask(question))
 		}
 	}
 }
+
+// skillPredictor returns P(correct) for a question on one skill that is asked after a pause, in milliseconds.
+type skillPredictor = func(pause int64) float32
 
 // skillNumber converts a skill index in the data to its number in a model.Row. Skills that the model does not know are
 // negative.
@@ -104,6 +117,7 @@ func fitMastery(
 	if err != nil {
 		return nil, err
 	}
+
 	promise, support := mastery.Fit(tracks, rule, target, threads)
 	if level >= featurelevel.UnmetTargets {
 		support.Capped = isFullSample(students.Len(), students.TotalRows())
@@ -112,12 +126,14 @@ func fitMastery(
 			support.LowerTarget = &lower
 		}
 	}
+
 	measured := mastery.NewMeasurement(rule, promise)
-	for students := range tested.Tested.Chunks(replayChunkSize) {
+	for chunk := range tested.Tested.Chunks(replayChunkSize) {
 		if !promise.HasThreshold() {
 			break // no skill counts as mastered
 		}
-		if tracks, err = predictTracks(p, m, path, threads, tested, students); err != nil {
+		tracks, err = predictTracks(p, m, path, threads, tested, chunk)
+		if err != nil {
 			return nil, err
 		}
 		measured.Add(tracks, threads)

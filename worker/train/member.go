@@ -46,12 +46,17 @@ func newMember(ctx context.Context, j *Job, a wire.Assignment, st *dkt.State) *m
 		j.env.Updates = task.NewUpdates(a)
 	}
 	m := &member{
-		j: j, env: j.env, task: a.Task, gang: a.Stage.Run == jobfile.Gang, st: st,
+		j:     j,
+		env:   j.env,
+		task:  a.Task,
+		gang:  a.Stage.Run == jobfile.Gang,
+		st:    st,
 		saver: newSaver(ctx, j.env, a.Stage.Job+"/"+a.Stage.Name),
 	}
 	m.links = newLinkChecker(j.env.Dial, j.env.Progress)
-	m.env.Progress = m.links.progress
-	m.monitor = newMonitor(m.env, m.saver, startEpochReporter(ctx, j.env), j.config)
+	m.env.Progress = m.links.progress // adds the link checks to each progress report
+	reporter := startEpochReporter(ctx, j.env)
+	m.monitor = newMonitor(m.env, m.saver, reporter, j.config)
 	return m
 }
 
@@ -59,11 +64,9 @@ func newMember(ctx context.Context, j *Job, a wire.Assignment, st *dkt.State) *m
 // error or a *RecalledError. A gang member also fails when another member is lost.
 func (m *member) train(ctx context.Context) (err error) {
 	defer func() {
-		m.saver.finish(err != nil && ctx.Err() == nil && !DiscardsState(err))
-		m.monitor.reporter.finish()
-		m.closing.Wait()
-		m.j.rate = m.monitor.rate(m.monitor.rateSince)
-		m.j.membership = m.monitor.membership()
+		// After a failure, the task's next attempt can resume from the newest state.
+		saveState := err != nil && ctx.Err() == nil && !DiscardsState(err)
+		m.finish(saveState)
 	}()
 	if !m.gang {
 		stopChecks := m.links.start(ctx)
@@ -71,6 +74,7 @@ func (m *member) train(ctx context.Context) (err error) {
 		current, _, _ := m.env.Updates.Latest()
 		m.links.checkBeforeJoining(ctx, current, m.task.Node)
 	}
+
 	for {
 		r, err := m.awaitRound(ctx)
 		if err != nil {
@@ -78,22 +82,42 @@ func (m *member) train(ctx context.Context) (err error) {
 		}
 		err = m.takePartInRound(ctx, r)
 		m.lastRound = r.Number
-		lost, isLost := errors.AsType[*collective.PeerLostError](err)
-		switch {
-		case err == nil, ctx.Err() != nil, m.gang:
+		if err == nil || ctx.Err() != nil || m.gang {
 			return err
-		case isLost:
-			m.nextRequest = m.lossRequest(r)
-			if m.joinFailed { // report the lost member as unreachable only after a failed connection attempt, which is direct evidence
-				m.nextRequest.Accused = lost.Task
-				m.links.checkSoon()
-			}
-			m.env.Logger.Info("round is broken", "round", r.Number, "steps", m.nextRequest.Steps, "lost", lost.Task,
-				"error", lost.Err)
-		case !errors.Is(err, errReplaced) && !errors.Is(err, dkt.ErrTurn) && !errors.Is(err, collective.ErrStale):
+		}
+		if lost, ok := errors.AsType[*collective.PeerLostError](err); ok {
+			m.recordLoss(r, lost)
+		} else if !isRoundChange(err) {
 			return err
 		}
 	}
+}
+
+// finish stops the member's background work, and copies its statistics to the job. If saveState is true, it first waits
+// for the newest state to be saved.
+func (m *member) finish(saveState bool) {
+	m.saver.finish(saveState)
+	m.monitor.reporter.finish()
+	m.closing.Wait()
+	m.j.rate = m.monitor.rate(m.monitor.rateSince)
+	m.j.membership = m.monitor.membership()
+}
+
+// isRoundChange reports whether err means only that a newer round has replaced the member's round.
+func isRoundChange(err error) bool {
+	return errors.Is(err, errReplaced) || errors.Is(err, dkt.ErrTurn) || errors.Is(err, collective.ErrStale)
+}
+
+// recordLoss prepares the request for a new round after r has lost a member.
+func (m *member) recordLoss(r wire.Round, lost *collective.PeerLostError) {
+	m.nextRequest = m.lossRequest(r)
+	// Report the lost member as unreachable only after a failed connection attempt, which is direct evidence.
+	if m.joinFailed {
+		m.nextRequest.Accused = lost.Task
+		m.links.checkSoon()
+	}
+	m.env.Logger.Info("round is broken", "round", r.Number, "steps", m.nextRequest.Steps, "lost", lost.Task,
+		"error", lost.Err)
 }
 
 // lossRequest returns the request for a new round after r was broken by the loss of a member.
@@ -117,6 +141,7 @@ func (m *member) awaitRound(ctx context.Context) (wire.Round, error) {
 		case !isMember && recalled != "":
 			return r, m.leave(ctx, r, recalled)
 		}
+
 		if m.nextRequest.Round != r.Number {
 			m.nextRequest = wire.RoundRequest{Round: r.Number}
 		}
@@ -138,7 +163,7 @@ func (m *member) leave(ctx context.Context, r wire.Round, reason string) error {
 			m.env.Logger.Warn("could not save the training state: training resumes from the last checkpoint", "error", err)
 		}
 	}
-	return &RecalledError{reason}
+	return &RecalledError{Reason: reason}
 }
 
 // takePartInRound connects the members of a round, brings them to the same state and trains until
@@ -149,37 +174,52 @@ func (m *member) takePartInRound(parent context.Context, r wire.Round) (err erro
 	var watching sync.WaitGroup
 	watching.Go(func() { cancelWhenReplaced(ctx, m.env.Updates, r.Number, m.mustStay.Load, cancel) })
 	defer func() {
-		if context.Cause(ctx) == errReplaced && err != nil && !DiscardsState(err) { //nolint:errorlint // the cause is exactly this value
+		// The cancellation can surface as any error. Report its cause instead, unless the error shows wrong arithmetic.
+		wasReplaced := context.Cause(ctx) == errReplaced //nolint:errorlint // the cause is exactly this value
+		if wasReplaced && err != nil && !DiscardsState(err) {
 			err = errReplaced
 		}
 		cancel(nil)
 		watching.Wait()
 	}()
+
 	member := dkt.Member{Rank: r.Rank(m.task.ID), Size: len(r.Members)}
 	if !m.gang {
 		member.Turn = func() bool { return m.env.Updates.HasRoundAfter(r.Number) }
 	}
 	m.links.beginRound(r, member.Rank)
-	timings := m.env.Timings
-	if !m.gang { // a short timeout suffices: all members are already running, and at worst one must first finish a step
-		timings.Join = joinWait + 2*m.monitor.medianStep()
-	}
-	g, err := collective.Join(ctx, collective.Config{
-		Round: r, Rank: member.Rank, Hub: m.env.Hub, Dial: m.env.Dial, Timings: timings, Logger: m.env.Logger,
-		Dense: m.j.level < featurelevel.SparseGradients,
-	})
+	g, err := m.joinGroup(ctx, r, member.Rank)
 	m.joinFailed = err != nil
 	if err != nil {
 		return err
 	}
-	defer m.closing.Go(func() { _ = g.Close() }) // Close always returns nil
+	// Close the group in the background, so that the next round does not wait for it. Close always returns nil.
+	defer m.closing.Go(func() { _ = g.Close() })
 	if !m.gang {
 		watching.Go(func() { m.reportLoss(ctx, g, r) })
 	}
+
 	if err := m.agreeOnState(ctx, g, member, r); err != nil {
 		return err
 	}
 	return m.trainInRound(ctx, g, member, r)
+}
+
+// joinGroup connects to the other members of a round.
+func (m *member) joinGroup(ctx context.Context, r wire.Round, rank int) (*collective.Group, error) {
+	timings := m.env.Timings
+	if !m.gang { // a short timeout suffices: all members are already running, and at worst one must first finish a step
+		timings.Join = joinWait + 2*m.monitor.medianStep()
+	}
+	return collective.Join(ctx, collective.Config{
+		Round:   r,
+		Rank:    rank,
+		Hub:     m.env.Hub,
+		Dial:    m.env.Dial,
+		Timings: timings,
+		Logger:  m.env.Logger,
+		Dense:   m.j.level < featurelevel.SparseGradients,
+	})
 }
 
 // reportLoss requests a new round as soon as a member is lost, even while this member is computing.
@@ -189,7 +229,8 @@ func (m *member) reportLoss(ctx context.Context, g *collective.Group, r wire.Rou
 	case <-ctx.Done():
 		return
 	}
-	if _, lost := errors.AsType[*collective.PeerLostError](g.Err()); lost && ctx.Err() == nil {
+	_, isLoss := errors.AsType[*collective.PeerLostError](g.Err())
+	if isLoss && ctx.Err() == nil {
 		request := m.lossRequest(r)
 		m.env.RequestRound(&request)
 	}
@@ -199,7 +240,7 @@ func (m *member) reportLoss(ctx context.Context, g *collective.Group, r wire.Rou
 func (m *member) trainInRound(ctx context.Context, g *collective.Group, member dkt.Member, r wire.Round) error {
 	m.monitor.beginRound(r, member, m.st)
 	m.monitor.reportsPace = member.Rank == 0 && !m.gang && m.j.level >= featurelevel.GrowthLimit
-	data := dkt.Data{Train: m.j.data.Parts[sequence.Train], Valid: m.j.data.Parts[sequence.Valid], Best: &m.j.validation}
+
 	b := newBalancer(g, member, m.monitor.now)
 	b.computed = &m.links.computed
 	if member.Size > 1 {
@@ -209,21 +250,32 @@ func (m *member) trainInRound(ctx context.Context, g *collective.Group, member d
 	if err != nil {
 		return err
 	}
-	var network dkt.Network = m.j.engine
+	network := timedNetwork{Network: m.j.engine, balancer: b, pace: &m.monitor.pace}
 	if audits != nil {
-		network = audits
+		network.Network = audits
 		member.Deal = audits.partition
 	}
-	err = dkt.TrainNetwork(ctx, m.j.config, data, timedNetwork{network, b, &m.monitor.pace}, member, &steppedGroup{g, m.monitor, b}, m.st,
-		m.monitor)
-	if err == nil && m.j.sumsItemErrorsTogether() {
-		m.j.itemErrors, err = m.j.sumItemErrors(ctx, m.st, member, g)
-	}
+
+	err = m.runSteps(ctx, g, member, network)
 	err = m.endAudits(audits, err)
 	if err == nil {
 		err = agreeOnHash(ctx, g, member, m.st.BestHash)
 	}
 	return explainDivergence(err, m.j.config, m.st.Epoch)
+}
+
+// runSteps runs the training loop. If training ends in this round, the members then sum the item errors together.
+func (m *member) runSteps(ctx context.Context, g *collective.Group, member dkt.Member, network timedNetwork) (err error) {
+	j := m.j
+	data := dkt.Data{Train: j.data.Parts[sequence.Train], Valid: j.data.Parts[sequence.Valid], Best: &j.validation}
+	group := &steppedGroup{Group: g, monitor: m.monitor, balancer: network.balancer}
+	if err := dkt.TrainNetwork(ctx, j.config, data, network, member, group, m.st, m.monitor); err != nil {
+		return err
+	}
+	if j.sumsItemErrorsTogether() {
+		j.itemErrors, err = j.sumItemErrors(ctx, m.st, member, g)
+	}
+	return err
 }
 
 // steppedGroup is a group that tells the monitor which step is being reduced.

@@ -61,7 +61,7 @@ func (m *monitor) beginRound(r wire.Round, member dkt.Member, st *dkt.State) {
 	}
 	m.savesCheckpoints = member.Rank == 0
 	m.pace = paceMeter{round: r.Number}
-	if m.epoch != st.Epoch {
+	if m.epoch != st.Epoch { // an epoch is timed only if this task trains it from its first step
 		m.epoch = st.Epoch
 		m.epochSince = time.Time{}
 		if st.Step == 0 {
@@ -70,6 +70,7 @@ func (m *monitor) beginRound(r wire.Round, member dkt.Member, st *dkt.State) {
 	}
 	m.reportEpochs(st)
 	m.pauseRate(m.now())
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.rounds.begin(r.Number, positionOf(st))
@@ -111,19 +112,24 @@ func (m *monitor) StepDone(r dkt.StepReport, state func() (*dkt.State, error)) {
 	if r.Norm > 0 {
 		m.gradientNorm = r.Norm
 	}
+
 	now := m.now()
 	m.countStep(now)
 	m.env.Logger.Debug("step done", "epoch", r.Epoch, "step", r.Step)
 	if r.Step == r.Steps { // validation comes next
 		m.pauseRate(now)
 	}
-	if r.Step < r.Steps && now.Sub(m.lastReport) < reportEvery {
-		return
+	if r.Step >= r.Steps || now.Sub(m.lastReport) >= reportEvery {
+		m.reportStep(r, now)
 	}
+}
+
+// reportStep reports the progress after a step.
+func (m *monitor) reportStep(r dkt.StepReport, now time.Time) {
 	m.lastReport = now
 	p := m.progress("training", r.Epoch, r.Step)
 	p.Rate = m.rate(now)
-	if m.lastEpoch.Epoch == 0 {
+	if m.lastEpoch.Epoch == 0 { // no epoch has finished, so there is no epoch's loss to report
 		p.Loss = r.Loss
 	}
 	if r.Step == r.Steps {
@@ -146,21 +152,26 @@ func (m *monitor) saveIfDue(state func() (*dkt.State, error)) {
 		m.env.Logger.Warn("no checkpoint in the middle of an epoch", "error", err)
 		return
 	}
+	m.queueCheckpoint(st)
+}
+
+// queueCheckpoint hands a state to the saver.
+func (m *monitor) queueCheckpoint(st *dkt.State) {
 	m.saver.enqueue(st, m.membership().Round)
 	m.lastSave = m.now()
 }
 
 // waitingProgress returns the progress of a member that waits for a round.
 func (m *monitor) waitingProgress(st *dkt.State) wire.Progress {
-	p := wire.Progress{Message: "waiting for the other members", Epochs: m.config.PlannedEpochs(0)}
-	if st != nil {
-		epoch := st.Epoch + 1
-		if st.Done {
-			epoch = st.Epoch
-		}
-		p = m.progress(p.Message, epoch, st.Step)
+	const message = "waiting for the other members"
+	if st == nil {
+		return wire.Progress{Message: message, Epochs: m.config.PlannedEpochs(0)}
 	}
-	return p
+	epoch := st.Epoch + 1
+	if st.Done {
+		epoch = st.Epoch
+	}
+	return m.progress(message, epoch, st.Step)
 }
 
 // progress returns a progress report. epoch is counted from 1, and step is the number of completed steps in that epoch.
@@ -171,11 +182,20 @@ func (m *monitor) progress(message string, epoch, step int) wire.Progress {
 	if m.reportsPace {
 		pace = m.pace.latest
 	}
+	stepsPerEpoch := int64(m.stepsPerEpoch)
 	return wire.Progress{
-		Message: message, Epoch: epoch, Epochs: epochs, LengthNote: lengthNote(m.config, epochs),
-		Done: int64(epoch-1)*int64(m.stepsPerEpoch) + int64(step), Total: int64(epochs) * int64(m.stepsPerEpoch),
-		Loss: m.lastEpoch.Loss, ValidAUC: m.lastEpoch.Valid.AUC, Norm: m.gradientNorm, Rate: m.rate(m.rateSince),
-		Membership: &membership, Pace: pace,
+		Message:    message,
+		Epoch:      epoch,
+		Epochs:     epochs,
+		LengthNote: lengthNote(m.config, epochs),
+		Done:       int64(epoch-1)*stepsPerEpoch + int64(step),
+		Total:      int64(epochs) * stepsPerEpoch,
+		Loss:       m.lastEpoch.Loss,
+		ValidAUC:   m.lastEpoch.Valid.AUC,
+		Norm:       m.gradientNorm,
+		Rate:       m.rate(m.rateSince),
+		Membership: &membership,
+		Pace:       pace,
 	}
 }
 
@@ -184,6 +204,7 @@ func (m *monitor) EpochDone(r dkt.EpochReport, st *dkt.State) error {
 	m.lastEpoch = r
 	m.env.Logger.Info("epoch done", "epoch", r.Epoch, "loss", r.Loss, "valid_auc", r.Valid.AUC, "best", r.Best)
 	m.env.Progress(m.progress("training", r.Epoch, m.stepsPerEpoch))
+
 	now := m.now()
 	if !m.epochSince.IsZero() {
 		m.epochSeconds[r.Epoch] = now.Sub(m.epochSince).Round(time.Millisecond).Seconds()
@@ -192,9 +213,9 @@ func (m *monitor) EpochDone(r dkt.EpochReport, st *dkt.State) error {
 	m.epochSince = now
 	m.reportEpochs(st)
 	if m.savesCheckpoints {
-		m.saver.enqueue(st, m.membership().Round)
-		m.lastSave = m.now()
+		m.queueCheckpoint(st)
 	}
+
 	m.rateSince = m.now()
 	m.lastReport = m.rateSince
 	return nil

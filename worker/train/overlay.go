@@ -15,7 +15,7 @@ import (
 func overlaySettings(s wire.TrainSettings, chosen map[string]json.RawMessage) (wire.TrainSettings, error) {
 	merged, err := s.Overlay(chosen)
 	if err != nil {
-		return s, inputf("chosen settings: %v", err)
+		return s, inputf("cannot apply the search's chosen settings: %v", err)
 	}
 	return merged, nil
 }
@@ -29,11 +29,11 @@ func readBestSettings(ctx context.Context, blobs lake.Blobs, in map[string]strin
 	}
 	text, err := lake.Read(ctx, blobs, hash)
 	if err != nil {
-		return nil, fmt.Errorf("chosen settings: %w", err)
+		return nil, fmt.Errorf("read the search's chosen settings: %w", err)
 	}
 	var chosen map[string]json.RawMessage
 	if err := json.Unmarshal(text, &chosen); err != nil {
-		return nil, inputf("chosen settings %s: %v", hash, err)
+		return nil, inputf("the file with the search's chosen settings (blob %s) is corrupt: %v", hash, err)
 	}
 	return chosen, nil
 }

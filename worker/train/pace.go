@@ -35,13 +35,20 @@ func (m *paceMeter) record(begin time.Time, compute time.Duration, shares []int)
 	if len(m.steps) < paceSteps || begin.Sub(m.since) < paceTime {
 		return
 	}
-	m.latest = &wire.Pace{Round: m.round, StepNS: medianDuration(m.steps).Nanoseconds(), ComputeNS: medianDuration(m.computes).Nanoseconds(), Shares: shares}
+
+	m.latest = &wire.Pace{
+		Round:     m.round,
+		StepNS:    medianDuration(m.steps).Nanoseconds(),
+		ComputeNS: medianDuration(m.computes).Nanoseconds(),
+		Shares:    shares,
+	}
 	m.since = begin
 	m.steps = m.steps[:0]
 	m.computes = m.computes[:0]
 }
 
 // medianDuration returns the median of at least one duration.
-func medianDuration(all []time.Duration) time.Duration {
-	return slices.Sorted(slices.Values(all))[len(all)/2]
+func medianDuration(durations []time.Duration) time.Duration {
+	sorted := slices.Sorted(slices.Values(durations))
+	return sorted[len(sorted)/2]
 }

@@ -18,35 +18,53 @@ const (
 // supportedPauses returns the longest supported pauses in a rekt model's training set, counting only predicted answers.
 // It returns nil if the set has no timestamps.
 func supportedPauses(set *sequence.Set, skills int) *checkpoint.SupportedPauses {
-	var student, skill pauseSample
-	answered := make([]int64, skills) // for each skill, the time of its latest answer that the model has read in the current sequence
-	for n, q := range set.All() {
-		if q.Answered == nil {
+	c := pauseCollector{lastAnswered: make([]int64, skills)}
+	for n, seq := range set.All() {
+		if seq.Answered == nil {
 			return nil
 		}
-		if n == 0 || set.Student(n) != set.Student(n-1) {
-			student.hasStudent = false
-			skill.hasStudent = false
+		isNewStudent := n == 0 || set.Student(n) != set.Student(n-1)
+		if isNewStudent {
+			c.anySkill.hasStudent = false
+			c.sameSkill.hasStudent = false
 		}
-		read := 0
-		for t, right := range q.Right {
-			known := t + 1
-			if q.Known != nil {
-				known = int(q.Known[t])
-			}
-			for ; read < known; read++ {
-				answered[q.In[read]%int32(skills)] = q.Answered[read]
-			}
-			if right != kernels.Unasked && known > 0 {
-				student.add(q.Answered[known-1], q.Asked[t+1])
-				skill.add(answered[q.Ask[t]], q.Asked[t+1])
-			}
+		c.addSequence(seq)
+	}
+	return &checkpoint.SupportedPauses{Student: c.anySkill.supported(), Skill: c.sameSkill.supported()}
+}
+
+// pauseCollector collects the pauses before predicted answers.
+type pauseCollector struct {
+	anySkill     pauseSample // pauses since the student's previous answer
+	sameSkill    pauseSample // pauses since the student's previous answer on the same skill
+	lastAnswered []int64     // for each skill, the time of its latest answer that the model has read in the current sequence
+}
+
+// addSequence adds the pauses before the predicted answers of one sequence.
+func (c *pauseCollector) addSequence(seq *kernels.Sequence) {
+	skills := int32(len(c.lastAnswered))
+	read := 0 // the number of answers that are recorded in c.lastAnswered
+	for t, right := range seq.Right {
+		known := t + 1 // the number of answers that the model reads before this prediction
+		if seq.Known != nil {
+			known = int(seq.Known[t])
 		}
-		for _, in := range q.In[:read] {
-			answered[in%int32(skills)] = 0
+		for read < known {
+			skill := seq.In[read] % skills
+			c.lastAnswered[skill] = seq.Answered[read]
+			read++
+		}
+		if right != kernels.Unasked && known > 0 {
+			asked := seq.Asked[t+1]
+			c.anySkill.add(seq.Answered[known-1], asked)
+			c.sameSkill.add(c.lastAnswered[seq.Ask[t]], asked)
 		}
 	}
-	return &checkpoint.SupportedPauses{Student: student.supported(), Skill: skill.supported()}
+
+	// Reset only the skills that occurred, which is cheaper than clearing all of them.
+	for _, in := range seq.In[:read] {
+		c.lastAnswered[in%skills] = 0
+	}
 }
 
 // pauseSample collects pauses, in milliseconds, one student after another.
@@ -69,11 +87,12 @@ func (s *pauseSample) add(answered, asked int64) {
 	}
 	last := &s.byStudent[len(s.byStudent)-1]
 	*last = max(*last, pause)
+
 	if pause <= s.threshold && len(s.longest) >= minPauseAnswers {
 		return
 	}
 	s.longest = append(s.longest, pause)
-	if len(s.longest) == 8*minPauseAnswers {
+	if len(s.longest) == 8*minPauseAnswers { // trim only now and then, because sorting is expensive
 		slices.Sort(s.longest)
 		s.longest = slices.Delete(s.longest, 0, len(s.longest)-minPauseAnswers)
 		s.threshold = s.longest[0]
@@ -87,5 +106,7 @@ func (s *pauseSample) supported() int64 {
 	}
 	slices.Sort(s.longest)
 	slices.Sort(s.byStudent)
-	return min(s.longest[len(s.longest)-minPauseAnswers], s.byStudent[len(s.byStudent)-minPauseStudents])
+	withEnoughAnswers := s.longest[len(s.longest)-minPauseAnswers]
+	withEnoughStudents := s.byStudent[len(s.byStudent)-minPauseStudents]
+	return min(withEnoughAnswers, withEnoughStudents)
 }

@@ -21,23 +21,46 @@ func configFrom(s wire.TrainSettings, data *Corpus) (dkt.Config, error) {
 	if err != nil {
 		return dkt.Config{}, err
 	}
-	if m.Cell != "" && m.Cell != "lstm" && m.Engine != model.EngineGraph {
+	if m.Cell != "" && m.Cell != lstm && m.Engine != model.EngineGraph {
 		return dkt.Config{}, inputf("model.cell %q: the kernels engine supports only lstm; set model.engine: graph", m.Cell)
 	}
 	if m.Engine == model.EngineGraph && t.Precision == string(cuda.BF16) {
 		return dkt.Config{}, inputf("train.precision bf16: model.engine graph supports only fp32")
 	}
+
+	sizes := model.Data{Skills: len(data.Skills), Items: len(data.Items), Clocks: data.Clocks, Inputs: data.Inputs}
 	c := dkt.Config{
-		Shape:   kind.Shape(m, model.Data{Skills: len(data.Skills), Items: len(data.Items), Clocks: data.Clocks, Inputs: data.Inputs}),
-		Dropout: m.Dropout, Batch: t.Batch, Accumulate: max(t.Accumulate, 1), Epochs: t.Epochs,
-		Rate: dkt.Rate{Base: t.LR}, Clip: t.Clip, Patience: t.Patience, MinDelta: t.MinDelta, Seed: t.Seed, Lazy: t.Lazy,
+		Shape:      kind.Shape(m, sizes),
+		Dropout:    m.Dropout,
+		Batch:      t.Batch,
+		Accumulate: max(t.Accumulate, 1),
+		Epochs:     t.Epochs,
+		Rate:       dkt.Rate{Base: t.LR},
+		Clip:       t.Clip,
+		Patience:   t.Patience,
+		MinDelta:   t.MinDelta,
+		Seed:       t.Seed,
+		Lazy:       t.Lazy,
 	}
+	applySchedule(&c, s, data.Parts[sequence.Train])
+	if t.Optimizer == "adamw" {
+		c.Decay = t.WeightDecay
+	}
+	if err := c.Validate(); err != nil {
+		return c, inputf("train: %v", err)
+	}
+	return c, nil
+}
+
+// applySchedule sets the learning-rate schedule, and the batch size and the number of epochs where they depend on it.
+func applySchedule(c *dkt.Config, s wire.TrainSettings, train *sequence.Set) {
+	t := s.Train
 	if t.Schedule == jobfile.Falling {
 		c.Rate.Falls = t.Epochs
-		part := data.Parts[sequence.Train]
-		c.Batch, c.Rate.Base = BatchAndRate(t, Size{part.Answers(), part.Len()}, s.Window)
+		size := Size{Answers: train.Answers(), Sequences: train.Len()}
+		c.Batch, c.Rate.Base = BatchAndRate(t, size, s.Window)
 		if isLargeBatch(t, c.Batch) {
-			tuneForLargeBatch(&c)
+			tuneForLargeBatch(c)
 		}
 	}
 	if t.Length == jobfile.LengthAuto {
@@ -51,26 +74,20 @@ func configFrom(s wire.TrainSettings, data *Corpus) (dkt.Config, error) {
 			c.Rate.Cycle = t.Epochs
 		}
 	}
-	if t.Optimizer == "adamw" {
-		c.Decay = t.WeightDecay
-	}
-	if err := c.Validate(); err != nil {
-		return c, inputf("train: %v", err)
-	}
-	return c, nil
 }
 
 // checkStepSize returns a *model.InputError if the sums of a step might not be exact. Earlier versions of the stage keep
 // their lower limit, so that workers of two releases reject the same jobs.
 func checkStepSize(c dkt.Config, s wire.TrainSettings, level int) error {
-	answers := s.Model.AnswersPerWindow(s.Window)
+	perWindow := s.Model.AnswersPerWindow(s.Window)
 	limit := s.Model.MaxAnswers()
 	if level < featurelevel.LargerBatches {
-		answers = s.Window - 1
+		perWindow = s.Window - 1
 		limit = jobfile.MaxContributions / max(s.Model.Describe().Contributions, 1)
 	}
-	if n := c.Batch * c.Accumulate * answers; n > limit {
-		return inputf("train: a step has up to %d answers, but the maximum for exact gradient sums is %d: use a smaller batch", n, limit)
+	perStep := c.Batch * c.Accumulate * perWindow
+	if perStep > limit {
+		return inputf("train: a step has up to %d answers, but the maximum for exact gradient sums is %d: use a smaller batch", perStep, limit)
 	}
 	return nil
 }

@@ -3,7 +3,6 @@ package train
 import (
 	"context"
 	"fmt"
-	"math"
 
 	"cohort/dataplane/table/value"
 	"cohort/dkt"
@@ -24,31 +23,29 @@ func (j *Job) sumItemErrors(ctx context.Context, st *dkt.State, member dkt.Membe
 	if err != nil {
 		return nil, err
 	}
-	_, trained := consecutivePart(c.Parts[sequence.Train], member)
-	unpredicted := []*sequence.Set{trained}
+	_, ownTrain := consecutivePart(c.Parts[sequence.Train], member)
+	earlierValid, ownValid := consecutivePart(c.Parts[sequence.Valid], member)
 	served := j.servingRules().ServedWeights(st.Best)
-	earlier, valid := consecutivePart(c.Parts[sequence.Valid], member)
-	if j.validation.Weights == st.BestHash && served == st.Best {
-		sums.add(valid, j.validation.Logits[earlier.Answers():])
-	} else { // the best epoch was validated before this task joined or resumed, or with other embeddings for untrained skills
-		unpredicted = append(unpredicted, valid)
+
+	// The validation logits cannot be reused if the best epoch was validated before this task joined or resumed, or with
+	// other embeddings for untrained skills.
+	canReuseLogits := j.validation.Weights == st.BestHash && served == st.Best
+	toPredict := []*sequence.Set{ownTrain}
+	if canReuseLogits {
+		sums.add(ownValid, j.validation.Logits[earlierValid.Answers():])
+	} else {
+		toPredict = append(toPredict, ownValid)
 	}
-	for _, set := range unpredicted {
+	for _, set := range toPredict {
 		if err := sums.predict(ctx, j.engine, served, set); err != nil {
 			return nil, fmt.Errorf("cannot compute predictions for the training data: %w", err)
 		}
 	}
+
 	if err := sums.addOtherMembers(ctx, r); err != nil {
 		return nil, err
 	}
-	var all []checkpoint.Question
-	for k, name := range c.ItemNames {
-		if q := sums.byNumber[c.itemNumbers[k]]; c.itemNumbers[k] != 0 && q.Variance > 0 {
-			q.Item = name
-			all = append(all, q)
-		}
-	}
-	return all, nil
+	return sums.named(c.ItemNames, c.itemNumbers), nil
 }
 
 // consecutivePart divides sequences into consecutive parts, and returns the sequences before a member's part and the part
@@ -81,6 +78,18 @@ func newItemErrorSums(path vector.Path, numbers []int32) (*itemErrorSums, error)
 	return &itemErrorSums{byNumber: make([]checkpoint.Question, largest+1), ops: ops}, nil
 }
 
+// named returns the sums of the named items that have predicted answers. numbers[k] is the number of names[k].
+func (s *itemErrorSums) named(names []string, numbers []int32) (items []checkpoint.Question) {
+	for k, name := range names {
+		item := s.byNumber[numbers[k]]
+		if numbers[k] != 0 && item.Variance > 0 {
+			item.Item = name
+			items = append(items, item)
+		}
+	}
+	return items
+}
+
 // predict predicts a set with the weights p, and adds the predictions to the sums. It works in chunks, so that the logits
 // are still in the CPU cache when they are summed.
 func (s *itemErrorSums) predict(ctx context.Context, e dkt.Predictor, p *kernels.Params, set *sequence.Set) error {
@@ -100,17 +109,22 @@ func (s *itemErrorSums) predict(ctx context.Context, e dkt.Predictor, p *kernels
 
 // add adds the logits of the predicted answers of a set.
 func (s *itemErrorSums) add(set *sequence.Set, logits []float32) {
-	for _, q := range set.All() {
-		answers := q.Answers()
+	for _, seq := range set.All() {
+		answers := seq.Answers()
 		s.p = append(s.p[:0], logits[:answers]...)
 		logits = logits[answers:]
-		s.p = append(s.p, make([]float32, vector.ScoreUnits-answers%vector.ScoreUnits)...) // pad to whole vectors, which avoids the slower scalar path
+
+		// Convert the logits to probabilities. Padding to whole vectors avoids the slower scalar path.
+		padding := vector.ScoreUnits - answers%vector.ScoreUnits
+		s.p = append(s.p, make([]float32, padding)...)
 		s.sigmoids.Apply(s.ops, s.p)
-		k := 0
-		for t, right := range q.Right {
+
+		predicted := 0
+		for t, right := range seq.Right {
 			if right != kernels.Unasked {
-				s.byNumber[q.Items[t+1]].AddProbability(s.p[k], right == 1)
-				k++
+				item := seq.Items[t+1] // step t predicts the answer in row t+1
+				s.byNumber[item].AddProbability(s.p[predicted], right == 1)
+				predicted++
 			}
 		}
 	}
@@ -122,7 +136,7 @@ func (s *itemErrorSums) addOtherMembers(ctx context.Context, r dkt.Reducer) erro
 	for _, q := range s.byNumber {
 		v = append(v, q.Excess, q.Variance)
 	}
-	if err := r.Reduce(ctx, math.MaxUint32, 2, v); err != nil {
+	if err := r.Reduce(ctx, noEpoch, labelItemErrors, v); err != nil {
 		return err
 	}
 	for k := range s.byNumber {
@@ -154,18 +168,20 @@ type Corrections map[int32]float32
 // CorrectionsOf returns the corrections of a model. names lists the data's items, and numbers[k] is the number by which
 // sequences refer to names[k].
 func CorrectionsOf(m checkpoint.Model, names []string, numbers []int32) Corrections {
-	known := make([]string, len(m.Questions))
+	modelItems := make([]string, len(m.Questions))
 	for k := range m.Questions {
-		known[k] = m.Questions[k].Item
+		modelItems[k] = m.Questions[k].Item
 	}
-	all := Corrections{}
-	vocabulary := value.NewVocabulary(known)
+	vocabulary := value.NewVocabulary(modelItems)
+
+	corrections := Corrections{}
 	for k, name := range names {
-		if at, ok := vocabulary.Find(name); ok && numbers[k] != 0 {
-			all[numbers[k]] = m.Questions[at].Correction()
+		index, ok := vocabulary.Find(name)
+		if ok && numbers[k] != 0 {
+			corrections[numbers[k]] = m.Questions[index].Correction()
 		}
 	}
-	return all
+	return corrections
 }
 
 // Corrections returns the corrections of a model for the sequences of the corpus.
@@ -178,12 +194,13 @@ func (c Corrections) Apply(set *sequence.Set, logits []float32) {
 	if len(c) == 0 {
 		return
 	}
-	k := 0
-	for _, q := range set.All() {
-		for t, right := range q.Right {
+	predicted := 0
+	for _, seq := range set.All() {
+		for t, right := range seq.Right {
 			if right != kernels.Unasked {
-				logits[k] += c[q.Items[t+1]]
-				k++
+				item := seq.Items[t+1] // step t predicts the answer in row t+1
+				logits[predicted] += c[item]
+				predicted++
 			}
 		}
 	}

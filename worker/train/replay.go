@@ -38,7 +38,7 @@ func (r replayer) begin(h *dataplane.History) *replay {
 
 // add adds a row to the reader. The rows must be consecutive, and the first must be a multiple of the capacity.
 func (r *replay) add(row int) {
-	first := int(r.moments[row])
+	first := int(r.moments[row]) // the first row that was submitted together with this row
 	switch {
 	case row%r.capacity == 0:
 		r.reader.Reset()

@@ -24,23 +24,27 @@ type rowReader struct {
 	clocks        int
 }
 
-// newRowReader returns a reader of histories whose skills and items have the given names.
+// newRowReader returns a reader of histories whose skills and items have the given names. Skills and items that the
+// model does not know get distinct negative numbers.
 func newRowReader(shape kernels.Shape, m checkpoint.Model, skills, items []string) *rowReader {
 	r := &rowReader{skills: make([]int64, len(skills)), items: make([]int64, len(items)), clocks: shape.Clocks}
-	known := value.NewVocabulary(m.Skills)
+	modelSkills := value.NewVocabulary(m.Skills)
 	for k, name := range skills {
-		r.skills[k] = int64(-1 - k)
-		if at, ok := known.Find(name); ok {
-			r.skills[k] = int64(at)
+		if number, ok := modelSkills.Find(name); ok {
+			r.skills[k] = int64(number)
+		} else {
+			r.skills[k] = int64(-1 - k)
 		}
 	}
 	if m.SkillsOnly {
 		return r
 	}
-	for k, n := range sequence.NumberItems(items, m.Items) {
-		r.items[k] = int64(n)
-		if int(n) > len(m.Items) {
-			r.items[k] = -int64(n)
+
+	for k, number := range sequence.NumberItems(items, m.Items) {
+		if int(number) <= len(m.Items) {
+			r.items[k] = int64(number)
+		} else {
+			r.items[k] = -int64(number)
 		}
 	}
 	return r
@@ -68,7 +72,9 @@ type ReplicaLogits struct {
 // PredictAsReplica predicts the test part the way a serving replica would. c must have items (see WithItems), and
 // CanReplay must be true for the model's kind. Unlike a model.Engine, it applies the student's correction, and reads and
 // predicts answers on skills that the model does not know. The last argument is passed to Corpus.Asked.
-func (c *Corpus) PredictAsReplica(p *kernels.Params, m checkpoint.Model, path vector.Path, threads int, simultaneous bool) (all ReplicaLogits, err error) {
+func (c *Corpus) PredictAsReplica(
+	p *kernels.Params, m checkpoint.Model, path vector.Path, threads int, simultaneous bool,
+) (logits ReplicaLogits, err error) {
 	items := c.ItemNames
 	if c.rowsBeforeTest != nil {
 		items = c.timed.answers.Items
@@ -76,24 +82,26 @@ func (c *Corpus) PredictAsReplica(p *kernels.Params, m checkpoint.Model, path ve
 	rows := newRowReader(p.Shape, m, c.Skills, items)
 	corrections := correctionsByIndex(m, items)
 	if test := c.Parts[sequence.Test]; test != nil {
-		all.ByItem = make([]float32, 0, test.Answers())
-		all.BySkill = make([]float32, 0, test.Answers())
+		logits.ByItem = make([]float32, 0, test.Answers())
+		logits.BySkill = make([]float32, 0, test.Answers())
 	}
+
 	for students := range c.Tested.Chunks(replayChunkSize) {
-		found := make([]ReplicaLogits, students.Len())
-		err := replayAll(p, m, path, threads, c.Window, len(found), func(r replayer, k int) {
+		byStudent := make([]ReplicaLogits, students.Len())
+		err := replayAll(p, m, path, threads, c.Window, len(byStudent), func(r replayer, k int) {
 			h := students.At(k)
-			found[k] = rows.predict(r, &h, c.Asked(h, c.Window, simultaneous), corrections)
+			labels := c.Asked(h, c.Window, simultaneous)
+			byStudent[k] = rows.predict(r, &h, labels, corrections)
 		})
 		if err != nil {
-			return all, err
+			return logits, err
 		}
-		for _, one := range found {
-			all.ByItem = append(all.ByItem, one.ByItem...)
-			all.BySkill = append(all.BySkill, one.BySkill...)
+		for _, student := range byStudent {
+			logits.ByItem = append(logits.ByItem, student.ByItem...)
+			logits.BySkill = append(logits.BySkill, student.BySkill...)
 		}
 	}
-	return all, nil
+	return logits, nil
 }
 
 // replayChunkSize is the number of answers whose histories and predictions are unpacked at a time.
@@ -109,11 +117,13 @@ func (c *Corpus) WithItems(ctx context.Context, b lake.Blobs) (*Corpus, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the answers' items: %w", err)
 	}
+
 	var builder packed.Builder
 	var source dataplane.Answered
 	for _, h := range c.Tested.All() {
-		if !answers.Students.ReadStudent(h.Student, &source) || len(source.Item) != len(h.Skill) {
-			return nil, fmt.Errorf("the dataset's answers do not match its shards: student %s", h.Student)
+		found := answers.Students.ReadStudent(h.Student, &source)
+		if !found || len(source.Item) != len(h.Skill) {
+			return nil, fmt.Errorf("the dataset's answers do not match its shards for student %s", h.Student)
 		}
 		withItems := dataplane.Answered{History: *h}
 		withItems.Item = source.Item
@@ -121,10 +131,11 @@ func (c *Corpus) WithItems(ctx context.Context, b lake.Blobs) (*Corpus, error) {
 			return nil, err
 		}
 	}
-	player := *c
-	player.ItemNames = answers.Items
-	player.Tested = builder.Finish()
-	return &player, nil
+
+	result := *c
+	result.ItemNames = answers.Items
+	result.Tested = builder.Finish()
+	return &result, nil
 }
 
 // predict returns the logits of the rows of h whose label is not kernels.Unasked. It skips the rows before the last reset
@@ -134,17 +145,20 @@ func (r *rowReader) predict(player replayer, h *dataplane.History, labels []uint
 	if first < 0 {
 		return out
 	}
+
 	student := player.begin(h)
 	student.labels = labels
 	student.answer = func(row int) model.Row { return r.answer(h, row) }
 	student.itemCorrection = func(row int) float32 { return corrections[h.Item[row]] }
 	student.predict = func(row int, logit float32) {
-		q := r.answer(h, row)
-		q.Item = 0
+		withoutItem := r.answer(h, row)
+		withoutItem.Item = 0
 		out.ByItem = append(out.ByItem, logit)
-		out.BySkill = append(out.BySkill, player.reader.Ask(q))
+		out.BySkill = append(out.BySkill, player.reader.Ask(withoutItem))
 	}
-	for row := first / player.capacity * player.capacity; row < len(labels); row++ {
+
+	lastReset := first - first%player.capacity
+	for row := lastReset; row < len(labels); row++ {
 		student.add(row)
 	}
 	return out
@@ -152,6 +166,7 @@ func (r *rowReader) predict(player replayer, h *dataplane.History, labels []uint
 
 // correctionsByIndex returns the model's correction from training for each of the named items.
 func correctionsByIndex(m checkpoint.Model, items []string) []float32 {
+	// Number the items from 1, because CorrectionsOf ignores the number 0.
 	numbers := make([]int32, len(items))
 	for k := range numbers {
 		numbers[k] = int32(k + 1)
@@ -175,22 +190,23 @@ func replayAll(p *kernels.Params, m checkpoint.Model, path vector.Path, threads,
 	kind, _ := kinds.Find(p.Shape.Architecture)
 	replaying, ok := kind.(model.Replayer)
 	if !ok {
-		return inputf("a model of kind %q cannot read one answer at a time", p.Shape.Architecture)
+		return inputf("a model of kind %q does not support replaying a history one answer at a time", p.Shape.Architecture)
 	}
 	newReader, err := replaying.Readers(m.ServedWeights(p), path)
 	if err != nil {
 		return fmt.Errorf("kernels: %w", err)
 	}
+
 	capacity := windowsOf(kind, window) * window
 	threads = max(threads, 1)
 	var running sync.WaitGroup
-	for first := range threads {
+	for thread := range threads {
 		running.Go(func() {
 			r := replayer{reader: newReader(), capacity: capacity}
 			if m.CorrectsStudents {
 				r.corrector, _ = r.reader.(model.CorrectingReader)
 			}
-			for k := first; k < n; k += threads {
+			for k := thread; k < n; k += threads {
 				f(r, k)
 			}
 		})

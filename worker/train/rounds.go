@@ -10,7 +10,7 @@ import (
 type roundStats struct {
 	membership    wire.Membership
 	lastStep      time.Time       // when the last step was done
-	recent        []time.Duration // durations of up to five recent steps in this round
+	recent        []time.Duration // durations of up to recentSteps recent steps in this round
 	steps         int             // steps completed in this round
 	reducing      int64           // statePosition of the step whose gradients are being summed; 0 between steps
 	lost          bool            // the previous round broke during a step
@@ -18,10 +18,14 @@ type roundStats struct {
 	receivedState bool            // the member received its state from a peer, so its wait does not count as recovery time
 }
 
-// begin records the start of a round. The second argument is the statePosition of the round's initial state.
+// recentSteps is the number of step durations that roundStats keeps.
+const recentSteps = 5
+
+// begin records the start of a round. position is the statePosition of the round's initial state.
 func (r *roundStats) begin(number uint64, position int64) {
-	r.lost = r.reducing != 0 && !r.receivedState
-	if r.reducing == position {
+	wasInterrupted := r.reducing != 0
+	r.lost = wasInterrupted && !r.receivedState
+	if r.reducing == position { // the interrupted step is computed again
 		r.membership.Twice++
 	}
 	r.reducing = 0
@@ -38,7 +42,10 @@ func (r *roundStats) stepDone(now time.Time) (stall time.Duration, isFirstAfterC
 	isFirstAfterChange = r.resuming
 	stall = now.Sub(r.lastStep)
 	if !isFirstAfterChange && r.steps > 0 {
-		r.recent = append(r.recent[max(0, len(r.recent)-4):], stall)
+		r.recent = append(r.recent, stall)
+		if len(r.recent) > recentSteps {
+			r.recent = r.recent[1:]
+		}
 	}
 	if isFirstAfterChange && r.lost {
 		r.membership.Recoveries++

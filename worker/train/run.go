@@ -59,11 +59,14 @@ func Open(ctx context.Context, env task.Env, a wire.Assignment) (*Job, error) {
 		return nil, err
 	}
 	j.hasBatch = s.Train.BatchScaling != ""
-	hash := a.Stage.Inputs[lengthFile]
-	if hash == "" {
+
+	lengthHash := a.Stage.Inputs[lengthFile]
+	if lengthHash == "" {
 		// Cross-validation folds need this output even if a hyperparameter search has chosen a fixed length.
 		j.hasLength = s.Train.Length == jobfile.LengthAuto
-	} else if err := j.adoptLength(ctx, hash); err != nil {
+		return j, nil
+	}
+	if err := j.adoptLength(ctx, lengthHash); err != nil {
 		j.Close()
 		return nil, err
 	}
@@ -85,6 +88,7 @@ func openJob(ctx context.Context, env task.Env, a wire.Assignment, s wire.TrainS
 	if s.Train.FirstAnswers == jobfile.FirstAnswersIncluded {
 		data.Parts[sequence.Train] = data.Parts[sequence.Train].WithFirstAnswers()
 	}
+
 	config, err := configFrom(s, data)
 	if err != nil {
 		return nil, err
@@ -92,20 +96,31 @@ func openJob(ctx context.Context, env task.Env, a wire.Assignment, s wire.TrainS
 	if err := checkStepSize(config, s, a.Stage.CodeLevel()); err != nil {
 		return nil, err
 	}
-	e, err := NewEngine(env, a, config.Shape, s.Model, s.Train)
+
+	engine, err := NewEngine(env, a, config.Shape, s.Model, s.Train)
 	if err != nil {
 		return nil, err
 	}
-	if e.Path() != model.PathGPU && s.Train.Precision == string(cuda.BF16) && !s.Train.BF16OnCPU() {
-		return nil, errors.Join(inputf("train.precision bf16 requires a GPU, but this worker has no free GPU"), e.Close())
+	needsGPU := s.Train.Precision == string(cuda.BF16) && !s.Train.BF16OnCPU()
+	if needsGPU && engine.Path() != model.PathGPU {
+		closeErr := engine.Close()
+		return nil, errors.Join(inputf("train.precision bf16 requires a GPU, but this worker has no free GPU"), closeErr)
 	}
+
 	env.Logger.Info("loaded", "skills", len(data.Skills), "train_sequences", data.Parts[sequence.Train].Len(),
 		"train_answers", data.Parts[sequence.Train].Answers(), "valid_answers", data.Parts[sequence.Valid].Answers(),
-		"batch", config.Batch, "learning_rate", config.Rate.Base, "kernels", string(e.Path()), "threads", max(a.Task.Granted.Cores, 1))
+		"batch", config.Batch, "learning_rate", config.Rate.Base, "kernels", string(engine.Path()), "threads", max(a.Task.Granted.Cores, 1))
 	return &Job{
-		env: env, config: config, cell: cellOf(s.Model), data: data, engine: e, level: a.Stage.CodeLevel(), mastered: s.Mastered,
-		threads: a.Task.Granted.Cores, path: cmp.Or(KernelPath(env, s.Train), vector.Best()),
-		arithmetic: arithmeticOf(env, a, config, s, e.Path()),
+		env:        env,
+		config:     config,
+		cell:       cellOf(s.Model),
+		data:       data,
+		engine:     engine,
+		level:      a.Stage.CodeLevel(),
+		mastered:   s.Mastered,
+		threads:    a.Task.Granted.Cores,
+		path:       cmp.Or(KernelPath(env, s.Train), vector.Best()),
+		arithmetic: arithmeticOf(env, a, config, s, engine.Path()),
 	}, nil
 }
 
@@ -127,30 +142,42 @@ func (j *Job) Restore(ctx context.Context, from string) (*dkt.State, error) {
 		return nil, fmt.Errorf("read checkpoint %s: %w", from, err)
 	}
 	if st.Params.Shape != j.config.Shape {
-		return nil, inputf("checkpoint %s has shape %+v, but the job needs %+v", from, st.Params.Shape, j.config.Shape)
+		return nil, inputf("checkpoint %s is of a model with the shape %+v, but the job's model has the shape %+v", from, st.Params.Shape, j.config.Shape)
 	}
 	j.env.Logger.Info("resumed", "epoch", st.Epoch, "step", st.Step, "checkpoint", from)
 	return st, nil
 }
 
+// Each reduction is labelled with an epoch and a step. Reductions other than those of gradients use noEpoch, and one of
+// the labels below as their step.
+const (
+	noEpoch = math.MaxUint32
+
+	labelState      = 0 // positions of training states, and hashes of weights
+	labelTimings    = 1
+	labelAudit      = 2
+	labelItemErrors = 2
+)
+
 // agreeOnHash returns an error that wraps collective.ErrDiverged unless all members have the same weights. It gathers
 // the hashes with a reduction: each member writes its hash, one byte per element, into its own part of the vector.
 func agreeOnHash(ctx context.Context, g dkt.Reducer, member dkt.Member, hash string) error {
-	sum, err := hex.DecodeString(hash)
+	ownHash, err := hex.DecodeString(hash)
 	if err != nil {
-		return fmt.Errorf("weights hash %q: %w", hash, err)
+		return fmt.Errorf("decode weights hash %q: %w", hash, err)
 	}
-	all := make([]int64, len(sum)*member.Size)
-	own := all[len(sum)*member.Rank:][:len(sum)]
-	for k, b := range sum {
-		own[k] = int64(b)
+	size := len(ownHash)
+	hashes := make([]int64, size*member.Size)
+	for k, b := range ownHash {
+		hashes[member.Rank*size+k] = int64(b)
 	}
-	if err := g.Reduce(ctx, math.MaxUint32, 0, all); err != nil {
+	if err := g.Reduce(ctx, noEpoch, labelState, hashes); err != nil {
 		return err
 	}
+
 	for rank := range member.Size {
-		for k, b := range sum {
-			if all[rank*len(sum)+k] != int64(b) {
+		for k, b := range ownHash {
+			if hashes[rank*size+k] != int64(b) {
 				return fmt.Errorf("%w: member %d has different weights from member %d", collective.ErrDiverged, rank, member.Rank)
 			}
 		}
@@ -177,7 +204,8 @@ type trainResult struct {
 func (j *Job) fitMastery(ctx context.Context, p *kernels.Params, m checkpoint.Model) (_ *wire.MasteryResult, err error) {
 	tested := j.data
 	if j.data.ByTime() {
-		if tested, err = j.data.After(ctx, j.env.Blobs, j.data.Set.Cut.At); err != nil {
+		tested, err = j.data.After(ctx, j.env.Blobs, j.data.Set.Cut.At)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -188,8 +216,11 @@ func (j *Job) fitMastery(ctx context.Context, p *kernels.Params, m checkpoint.Mo
 func (j *Job) putChosenSettings(ctx context.Context, st *dkt.State, outputs map[string]string) (err error) {
 	if j.hasLength {
 		outputs[lengthFile], err = j.putLength(ctx, st)
+		if err != nil {
+			return err
+		}
 	}
-	if j.hasBatch && err == nil {
+	if j.hasBatch {
 		outputs[batchFile], err = j.putBatch(ctx)
 	}
 	return err
@@ -205,39 +236,32 @@ func (j *Job) sumsItemErrorsTogether() bool {
 // same, because blobs are named by their content.
 func (j *Job) Finish(ctx context.Context, st *dkt.State) (r wire.TaskResult, err error) {
 	if !st.Done || st.Best == nil {
-		return r, errors.New("training has not ended")
+		return r, errors.New("cannot store the weights, because training has not ended")
 	}
 	j.env.Progress(wire.Progress{
-		Message: "saving the weights", Epoch: st.Epoch, Epochs: j.config.PlannedEpochs(st.Epoch - 1), Done: 1, Total: 1,
-		ValidAUC: st.BestValid.AUC, Rate: j.rate,
+		Message:    "saving the weights",
+		Epoch:      st.Epoch,
+		Epochs:     j.config.PlannedEpochs(st.Epoch - 1),
+		Done:       1,
+		Total:      1,
+		ValidAUC:   st.BestValid.AUC,
+		Rate:       j.rate,
 		Membership: &j.membership,
 	})
-	m := checkpoint.Model{Skills: j.data.Skills, Items: j.data.Items, Inputs: j.data.Inputs, Cell: j.cell, SkillsOnly: j.data.skillsOnly()}
-	rules := j.servingRules()
-	m.CorrectsStudents = rules.CorrectsStudents
-	m.UntrainedSkills = rules.UntrainedSkills
-	if j.level >= featurelevel.ItemCorrections {
-		m.Questions = j.itemErrors
-		if !j.sumsItemErrorsTogether() {
-			if m.Questions, err = j.sumItemErrors(ctx, st, dkt.Member{Size: 1}, dkt.Alone{}); err != nil {
-				return r, err
-			}
-		}
-		m.LongestPause = longestPause(j.data.Parts[sequence.Train])
-	}
-	if j.level >= featurelevel.SupportedPauses {
-		m.Pauses = supportedPauses(j.data.Parts[sequence.Train], len(j.data.Skills))
-	}
-	if j.requiresEvidence() {
-		m.VariedSkills = j.data.varied
+
+	m, err := j.modelMetadata(ctx, st)
+	if err != nil {
+		return r, err
 	}
 	var mastered *wire.MasteryResult
 	if j.mastered.Right > 0 {
-		if mastered, err = j.fitMastery(ctx, st.Best, m); err != nil {
+		mastered, err = j.fitMastery(ctx, st.Best, m)
+		if err != nil {
 			return r, err
 		}
 		m.Mastered = &mastered.MasteryPromise
 	}
+
 	f, err := checkpoint.WeightsOf(st.Best, m)
 	if err != nil {
 		return r, fmt.Errorf("write weights: %w", err)
@@ -250,13 +274,57 @@ func (j *Job) Finish(ctx context.Context, st *dkt.State) (r wire.TaskResult, err
 	if err := j.putChosenSettings(ctx, st, r.Outputs); err != nil {
 		return r, err
 	}
-	r.Result, err = json.Marshal(trainResult{
-		Kind:  j.config.Shape.Architecture,
-		Valid: st.BestValid, Weights: st.BestHash, Rate: j.rate, Epochs: st.Epoch, BestEpoch: st.BestEpoch,
-		TrainAnswers: j.data.Parts[sequence.Train].Answers(), ValidAnswers: j.data.Parts[sequence.Valid].Answers(),
-		Skills: len(j.data.Skills), Mastered: mastered,
-	})
+
+	r.Result, err = json.Marshal(j.summarize(st, mastered))
 	j.env.Logger.Info("trained", "epochs", st.Epoch, "best_epoch", st.BestEpoch, "valid_auc", st.BestValid.AUC,
 		"weights_sha256", st.BestHash)
 	return r, err
+}
+
+// modelMetadata returns the metadata that is stored with the weights, except for the mastery thresholds. Its fields
+// depend on the version of the stage.
+func (j *Job) modelMetadata(ctx context.Context, st *dkt.State) (m checkpoint.Model, err error) {
+	rules := j.servingRules()
+	m = checkpoint.Model{
+		Skills:           j.data.Skills,
+		Items:            j.data.Items,
+		Inputs:           j.data.Inputs,
+		Cell:             j.cell,
+		SkillsOnly:       j.data.skillsOnly(),
+		CorrectsStudents: rules.CorrectsStudents,
+		UntrainedSkills:  rules.UntrainedSkills,
+	}
+	if j.level >= featurelevel.ItemCorrections {
+		m.Questions = j.itemErrors
+		if !j.sumsItemErrorsTogether() {
+			m.Questions, err = j.sumItemErrors(ctx, st, dkt.Member{Size: 1}, dkt.Alone{})
+			if err != nil {
+				return m, err
+			}
+		}
+		m.LongestPause = longestPause(j.data.Parts[sequence.Train])
+	}
+	if j.level >= featurelevel.SupportedPauses {
+		m.Pauses = supportedPauses(j.data.Parts[sequence.Train], len(j.data.Skills))
+	}
+	if j.requiresEvidence() {
+		m.VariedSkills = j.data.varied
+	}
+	return m, nil
+}
+
+// summarize returns the result of a finished training run. mastered is nil if the job fits no mastery thresholds.
+func (j *Job) summarize(st *dkt.State, mastered *wire.MasteryResult) trainResult {
+	return trainResult{
+		Kind:         j.config.Shape.Architecture,
+		Valid:        st.BestValid,
+		Weights:      st.BestHash,
+		Rate:         j.rate,
+		Epochs:       st.Epoch,
+		BestEpoch:    st.BestEpoch,
+		TrainAnswers: j.data.Parts[sequence.Train].Answers(),
+		ValidAnswers: j.data.Parts[sequence.Valid].Answers(),
+		Skills:       len(j.data.Skills),
+		Mastered:     mastered,
+	}
 }

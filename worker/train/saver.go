@@ -45,8 +45,12 @@ type pendingSave struct {
 func newSaver(ctx context.Context, env task.Env, stage string) *saver {
 	ctx, cancel := context.WithCancel(ctx)
 	s := &saver{
-		env: env, stage: stage, next: make(chan pendingSave, 1), freeState: make(chan *dkt.State, 1),
-		flush: make(chan struct{}), cancel: cancel,
+		env:       env,
+		stage:     stage,
+		next:      make(chan pendingSave, 1),
+		freeState: make(chan *dkt.State, 1),
+		flush:     make(chan struct{}),
+		cancel:    cancel,
 	}
 	s.wg.Go(func() { s.run(ctx) })
 	return s
@@ -54,17 +58,24 @@ func newSaver(ctx context.Context, env task.Env, stage string) *saver {
 
 // enqueue queues a copy of st for saving. It must not be called concurrently, or after finish.
 func (s *saver) enqueue(st *dkt.State, round uint64) {
-	var old *dkt.State
+	buffer := s.takeReusableState()
+	s.next <- pendingSave{st: st.CloneInto(buffer), round: round}
+}
+
+// takeReusableState returns a state whose memory may be overwritten, or nil. It prefers the state that is still waiting
+// to be saved, which it removes from the queue.
+func (s *saver) takeReusableState() *dkt.State {
 	select {
-	case replaced := <-s.next: // replace the state that is still waiting
-		old = replaced.st
+	case waiting := <-s.next:
+		return waiting.st
 	default:
-		select {
-		case old = <-s.freeState:
-		default:
-		}
 	}
-	s.next <- pendingSave{st.CloneInto(old), round}
+	select {
+	case saved := <-s.freeState:
+		return saved
+	default:
+		return nil
+	}
 }
 
 // run saves states one at a time, until finish is called or ctx ends.
@@ -106,8 +117,9 @@ func (s *saver) sleep(ctx context.Context, d time.Duration) {
 // duration, excluding time spent waiting for coordinators.
 func (s *saver) save(ctx context.Context, st *dkt.State, round uint64) (worked time.Duration, err error) {
 	begin := time.Now()
-	counted, waited := CountWaits(ctx)
-	hash, err := putState(counted, s.env, st, fmt.Sprint(s.stage, "/", round))
+	countingCtx, waited := CountWaits(ctx)
+	label := fmt.Sprint(s.stage, "/", round)
+	hash, err := putState(countingCtx, s.env, st, label)
 	worked = time.Since(begin) - time.Duration(waited.Load())
 	if err != nil {
 		return worked, err

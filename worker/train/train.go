@@ -19,6 +19,7 @@ import (
 	"cohort/worker/task"
 )
 
+// inputf returns a *model.InputError, which fails the task without a retry.
 func inputf(format string, args ...any) error {
 	return &model.InputError{Text: fmt.Sprintf(format, args...)}
 }

@@ -17,13 +17,13 @@ import (
 // uninterrupted run.
 func Trial(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskResult, err error) {
 	if a.Round == nil {
-		return r, errors.New("assigned without a round")
+		return r, errors.New("the trial's task was assigned without a training round")
 	}
-	t, err := SettingsOf[wire.TrialSettings](a.Stage)
+	trial, err := SettingsOf[wire.TrialSettings](a.Stage)
 	if err != nil {
 		return r, err
 	}
-	s, err := overlaySettings(t.TrainSettings, t.Params)
+	s, err := overlaySettings(trial.TrainSettings, trial.Params)
 	if err != nil {
 		return r, err
 	}
@@ -32,8 +32,9 @@ func Trial(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskRes
 		return r, err
 	}
 	defer j.Close()
-	wholeEpochs := j.config.Epochs
-	j.config.Epochs = t.Epochs
+	isLastRung := trial.Epochs >= j.config.Epochs
+	j.config.Epochs = trial.Epochs
+
 	from := a.Round.From
 	if from == "" {
 		from = a.Stage.Inputs["state"]
@@ -46,17 +47,26 @@ func Trial(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskRes
 	if err := newMember(ctx, j, a, st).train(ctx); err != nil {
 		return r, err
 	}
-	if r, err = j.Finish(ctx, st); err != nil {
+
+	r, err = j.Finish(ctx, st)
+	if err != nil {
 		return r, err
 	}
-	if t.Epochs < wholeEpochs {
-		if r.Outputs["state"], err = putState(ctx, env, st, ""); err != nil {
+	if !isLastRung {
+		r.Outputs["state"], err = putState(ctx, env, st, "")
+		if err != nil {
 			return r, fmt.Errorf("store state: %w", err)
 		}
 	}
-	return r, addTrial(ctx, env, &r, wire.Trial{
-		Number: t.Number, Rung: t.Rung, Epochs: st.Epoch, Value: st.BestValid.AUC, Params: t.Params, Weights: st.BestHash,
+	err = addTrial(ctx, env, &r, wire.Trial{
+		Number:  trial.Number,
+		Rung:    trial.Rung,
+		Epochs:  st.Epoch,
+		Value:   st.BestValid.AUC,
+		Params:  trial.Params,
+		Weights: st.BestHash,
 	})
+	return r, err
 }
 
 // addTrial stores the trial's outcome as the output "trial", and adds it to the task's result. The stored outcome
@@ -66,13 +76,18 @@ func addTrial(ctx context.Context, env task.Env, r *wire.TaskResult, trial wire.
 	if err != nil {
 		return fmt.Errorf("encode trial: %w", err)
 	}
-	if r.Outputs["trial"], err = lake.Write(ctx, env.Blobs, text); err != nil {
+	r.Outputs["trial"], err = lake.Write(ctx, env.Blobs, text)
+	if err != nil {
 		return fmt.Errorf("store trial: %w", err)
 	}
-	var result map[string]json.RawMessage
-	if err := errors.Join(json.Unmarshal(r.Result, &result), json.Unmarshal(text, &result)); err != nil {
-		return fmt.Errorf("encode result: %w", err)
+
+	// Decoding both JSON objects into one map merges their fields.
+	var merged map[string]json.RawMessage
+	for _, object := range [][]byte{r.Result, text} {
+		if err := json.Unmarshal(object, &merged); err != nil {
+			return fmt.Errorf("encode result: %w", err)
+		}
 	}
-	r.Result, err = json.Marshal(result)
+	r.Result, err = json.Marshal(merged)
 	return err
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // errReplaced ends a member's participation in a round that a newer round has replaced.
-var errReplaced = errors.New("another round follows")
+var errReplaced = errors.New("a newer training round has replaced this round")
 
 // cancelWhenReplaced waits for a round that is newer than the given number, and then calls cancel with errReplaced. If
 // the newer round allows a graceful switch (Orderly), it does not cancel as long as mustStay reports that peers depend on
@@ -18,9 +18,12 @@ func cancelWhenReplaced(
 ) {
 	for {
 		r, _, changed := u.Latest()
-		if r.Number > number && (!r.Orderly || !mustStay()) {
-			cancel(errReplaced)
-			return
+		if r.Number > number {
+			finishesStep := r.Orderly && mustStay()
+			if !finishesStep {
+				cancel(errReplaced)
+				return
+			}
 		}
 		select {
 		case <-changed:

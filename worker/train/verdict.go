@@ -61,7 +61,8 @@ func (a *auditor) resolve(owner, checker vote) *ArithmeticError {
 	mismatch := fmt.Sprintf("workers %s and %s computed different gradients for the same sequences", a.nodes[owner.rank], a.nodes[checker.rank])
 	faulty, err := a.findFaulty(owner, checker)
 	if err != nil {
-		return &ArithmeticError{text: fmt.Sprintf("%s, and the third computation was interrupted (%v), so training restarts from scratch", mismatch, err)}
+		text := fmt.Sprintf("%s, and the third computation was interrupted (%v), so training restarts from scratch", mismatch, err)
+		return &ArithmeticError{text: text}
 	}
 	if len(faulty) == 0 {
 		return &ArithmeticError{
@@ -69,39 +70,49 @@ func (a *auditor) resolve(owner, checker vote) *ArithmeticError {
 			text:      mismatch + ", and no third computation could decide which is faulty: test both machines, or train on at least three workers",
 		}
 	}
+
 	var names []string
 	for _, rank := range faulty {
 		names = append(names, a.nodes[rank])
 	}
-	return &ArithmeticError{
-		faulty: slices.Contains(faulty, a.member.Rank),
-		text:   fmt.Sprintf("%s, and a third computation showed that %s is wrong, so training restarts from scratch", mismatch, strings.Join(names, " and ")),
-	}
+	text := fmt.Sprintf("%s, and a third computation showed that %s is wrong, so training restarts from scratch",
+		mismatch, strings.Join(names, " and "))
+	return &ArithmeticError{faulty: slices.Contains(faulty, a.member.Rank), text: text}
 }
 
 // findFaulty returns the ranks that fail their known-answer check. If all pass, it returns the ranks that a majority outvotes.
-func (a *auditor) findFaulty(owner, checker vote) (ranks []int, err error) {
-	failed := int64(0)
-	if a.checkKernels() != nil {
-		failed = 1
-	}
-	all, err := a.gather(failed)
+func (a *auditor) findFaulty(owner, checker vote) ([]int, error) {
+	failed, err := a.findFailedChecks()
 	if err != nil {
 		return nil, err
 	}
-	for rank, hasFailed := range all[0] {
-		if hasFailed != 0 {
+	if len(failed) > 0 {
+		return failed, nil
+	}
+	votes, err := a.collectVotes(owner.rank, checker.rank)
+	if err != nil {
+		return nil, err
+	}
+	votes = append(votes, owner, checker)
+	return findOutvoted(votes), nil
+}
+
+// findFailedChecks runs the known-answer check on all members, and returns the ranks that fail it.
+func (a *auditor) findFailedChecks() (ranks []int, err error) {
+	ownFailed := int64(0)
+	if a.checkKernels() != nil {
+		ownFailed = 1
+	}
+	gathered, err := a.gather(ownFailed)
+	if err != nil {
+		return nil, err
+	}
+	for rank, failed := range gathered[0] {
+		if failed != 0 {
 			ranks = append(ranks, rank)
 		}
 	}
-	if len(ranks) > 0 {
-		return ranks, nil
-	}
-	further, err := a.collectVotes(owner.rank, checker.rank)
-	if err != nil {
-		return nil, err
-	}
-	return findOutvoted(append(further, owner, checker)), nil
+	return ranks, nil
 }
 
 // collectVotes returns further results for the owner's share. They come from all other members of the owner's kind. If there is no
@@ -113,25 +124,32 @@ func (a *auditor) collectVotes(owner, checker int) ([]vote, error) {
 			voters = append(voters, rank)
 		}
 	}
-	compute := func() (shareResult, error) { return a.computeShare(a.Network, owner) }
-	if len(voters) == 0 && a.reference != nil {
+	useReference := len(voters) == 0 && a.reference != nil
+	if useReference {
 		voters = []int{owner, checker}
-		compute = func() (shareResult, error) { return a.computeReference(owner) }
 	}
-	var own shareResult
-	if slices.Contains(voters, a.member.Rank) {
-		var err error
-		if own, err = compute(); err != nil {
-			return nil, err
-		}
+
+	var result shareResult
+	var err error
+	isVoter := slices.Contains(voters, a.member.Rank)
+	if isVoter && useReference {
+		result, err = a.computeReference(owner)
+	} else if isVoter {
+		result, err = a.computeShare(a.Network, owner)
 	}
-	all, err := a.gather(own.digest)
 	if err != nil {
 		return nil, err
 	}
+
+	// All members take part in the exchange, including those that do not vote.
+	gathered, err := a.gather(result.digest)
+	if err != nil {
+		return nil, err
+	}
+	digests := gathered[0]
 	votes := make([]vote, len(voters))
 	for k, rank := range voters {
-		votes[k] = vote{rank, all[0][rank]}
+		votes[k] = vote{rank: rank, digest: digests[rank]}
 	}
 	return votes, nil
 }
@@ -151,21 +169,27 @@ func (a *auditor) computeReference(rank int) (shareResult, error) {
 
 // findOutvoted returns the sorted ranks that have a vote against the majority. It returns nil unless more than half of the votes agree.
 func findOutvoted(votes []vote) (ranks []int) {
-	counts := map[int64]int{}
-	hasMajority := false
-	isMajority := func(digest int64) bool { return 2*counts[digest] > len(votes) }
-	for _, v := range votes {
-		counts[v.digest]++
-		hasMajority = hasMajority || isMajority(v.digest)
-	}
-	if !hasMajority {
+	majority, ok := majorityDigest(votes)
+	if !ok {
 		return nil
 	}
 	for _, v := range votes {
-		if !isMajority(v.digest) {
+		if v.digest != majority {
 			ranks = append(ranks, v.rank)
 		}
 	}
 	slices.Sort(ranks)
 	return ranks
+}
+
+// majorityDigest returns the digest that has more than half of the votes, or false if there is none.
+func majorityDigest(votes []vote) (int64, bool) {
+	counts := map[int64]int{}
+	for _, v := range votes {
+		counts[v.digest]++
+		if 2*counts[v.digest] > len(votes) {
+			return v.digest, true
+		}
+	}
+	return 0, false
 }

@@ -100,8 +100,9 @@ func (s *Students) WithItems(t testing.TB, b *Blobs) *Students {
 	}
 	for k := range s.List {
 		h := &s.List[k]
-		for a, skill := range h.Skill {
-			h.Item = append(h.Item, (int32(k*a%7)+8*skill)%itemCount)
+		for row, skill := range h.Skill {
+			variant := int32(k * row % 7) // 0 is the most frequent
+			h.Item = append(h.Item, (8*skill+variant)%itemCount)
 		}
 	}
 	return s
@@ -140,11 +141,12 @@ func NewStudents(students int) *Students {
 	s := &Students{Skills: skills}
 	for k := range students {
 		h := dataplane.History{Student: fmt.Sprintf("%032x", k)}
-		able := r.Float64()
-		for range 3 + r.IntN(30) {
+		ability := r.Float64()
+		answers := 3 + r.IntN(30)
+		for range answers {
 			skill := r.IntN(skills)
 			right := uint8(0)
-			if r.Float64() < 0.2+0.5*able+0.2*float64(skill%2) {
+			if r.Float64() < 0.2+0.5*ability+0.2*float64(skill%2) {
 				right = 1
 			}
 			h.Skill = append(h.Skill, int32(skill))
@@ -158,7 +160,7 @@ func NewStudents(students int) *Students {
 // Histories implements task.Shards.
 func (s *Students) Histories(context.Context, string) (*lake.ShardSet, *packed.Histories, error) {
 	if s == nil {
-		return nil, nil, errors.New("no shards")
+		return nil, nil, errors.New("the test provides no shards")
 	}
 	set := &lake.ShardSet{Inputs: s.Inputs}
 	if s.Items != nil {
@@ -244,8 +246,15 @@ func (m *Members) Assignment(t testing.TB, rank int, settings any) wire.Assignme
 		t.Fatal(err)
 	}
 	return wire.Assignment{
-		Task:  wire.Task{ID: m.Round.Members[rank].Task, Granted: wire.Resources{Cores: 1}},
-		Stage: wire.Stage{Job: "job", Name: "train", Kind: stagekind.Train, Run: jobfile.Gang, Settings: text, Inputs: map[string]string{"shards": "x"}},
+		Task: wire.Task{ID: m.Round.Members[rank].Task, Granted: wire.Resources{Cores: 1}},
+		Stage: wire.Stage{
+			Job:      "job",
+			Name:     "train",
+			Kind:     stagekind.Train,
+			Run:      jobfile.Gang,
+			Settings: text,
+			Inputs:   map[string]string{"shards": "x"},
+		},
 		Round: &m.Round,
 	}
 }
