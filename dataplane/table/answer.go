@@ -57,14 +57,14 @@ func (m *Mapper) addSkill(text string) {
 			m.markers[schema.FieldSkill] = text
 		}
 	case !m.Rules.Before(schema.FormRules) && isErrorCell(text): // not a skill
-	case !m.Rules.Before(schema.TimeRules) && isNoTag(text): // not a skill
+	case !m.Rules.Before(schema.TimeRules) && isNoSkillTag(text): // not a skill
 	default:
 		m.skills = append(m.skills, text)
 	}
 }
 
-// isNoTag reports whether text is -1, which marks an item without a skill in EdNet.
-func isNoTag(text string) bool { return text[0] == '-' && value.ID(text) == "-1" }
+// isNoSkillTag reports whether text is -1, which marks an item without a skill in EdNet.
+func isNoSkillTag(text string) bool { return text[0] == '-' && value.ID(text) == "-1" }
 
 // isErrorCell reports whether text is a spreadsheet error value such as #REF!.
 func isErrorCell(text string) bool {

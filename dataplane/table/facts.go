@@ -40,10 +40,10 @@ func (m *Mapper) factsOf(f schema.Field) *columnFacts {
 	return facts
 }
 
-// formFault returns the fault for a value whose format cannot be determined. Other values in the column may be
+// formatFault returns the fault for a value whose format cannot be determined. Other values in the column may be
 // readable, so rejecting only these rows would bias the data. For a file, which the user can correct, the fault
 // therefore stops the read. For a Kafka topic or a database table, it only rejects the row.
-func (m *Mapper) formFault(f schema.Field, text string) *schema.Fault {
+func (m *Mapper) formatFault(f schema.Field, text string) *schema.Fault {
 	fault := m.fault(f, "%s", text)
 	fault.Stops = m.inFile && !m.Rules.Before(schema.TimeRules)
 	return fault
@@ -52,14 +52,14 @@ func (m *Mapper) formFault(f schema.Field, text string) *schema.Fault {
 // numberSpan is the minimum and maximum of a set of numbers.
 type numberSpan struct {
 	low, high int
-	any       bool
+	hasValue  bool
 }
 
 func (s *numberSpan) add(n int) {
-	if !s.any {
+	if !s.hasValue {
 		s.low = n
 		s.high = n
-		s.any = true
+		s.hasValue = true
 	}
 	s.low, s.high = min(s.low, n), max(s.high, n)
 }
@@ -109,8 +109,8 @@ func (c *columnFacts) add(text string, rules schema.Rules) {
 	}
 }
 
-// thousand is the number of digits between thousands separators.
-const thousand = 3
+// digitsPerGroup is the number of digits between thousands separators.
+const digitsPerGroup = 3
 
 // decimalMark returns the last comma or dot in a number, or 0 if there is none. sure is true if the mark must be the
 // decimal separator. In 1,234 it could also be a thousands separator.
@@ -125,7 +125,7 @@ func decimalMark(text string) (mark byte, sure bool) {
 		return mark, false // a repeated mark separates thousands
 	}
 	followsOtherMark := strings.ContainsAny(before, ",.")
-	return mark, followsOtherMark || len(after) != thousand || strings.HasPrefix(text, "0")
+	return mark, followsOtherMark || len(after) != digitsPerGroup || strings.HasPrefix(text, "0")
 }
 
 // plainNumber rewrites a number with a decimal point and no thousands separators. ok is false if a comma is still
@@ -175,7 +175,7 @@ const (
 // serialTime converts a serial date to Unix microseconds, provided that the time column holds serial dates.
 func (m *Mapper) serialTime(text string) (int64, bool) {
 	v, ok := serialDate(text)
-	if !ok || !m.hasSerials() {
+	if !ok || !m.hasSerialDates() {
 		return 0, false
 	}
 	const secondsPerDay = 24 * 60 * 60
@@ -189,8 +189,8 @@ func serialDate(text string) (float64, bool) {
 	return v, err == nil && v >= serialFrom && v < serialTo
 }
 
-// hasSerials reports whether all times in the file are serial dates, and at least one has a time of day.
-func (m *Mapper) hasSerials() bool {
+// hasSerialDates reports whether all times in the file are serial dates, and at least one has a time of day.
+func (m *Mapper) hasSerialDates() bool {
 	if m.serials != nil {
 		return *m.serials
 	}
@@ -261,10 +261,10 @@ func compactDate(text string) (int64, bool) {
 	return t.UnixMicro(), err == nil && value.Clock(t.UnixMicro())
 }
 
-// orderOf interprets a number that is not a plausible Unix time. It is read as a date if all sampled times in the file
+// ordinalOrCompactTime interprets a number that is not a plausible Unix time. It is read as a date if all sampled times in the file
 // look like 20240331, and is a fault if any of them is an ordinary date. Otherwise it is a sequence number that only
 // orders the events.
-func (m *Mapper) orderOf(text string, at int64) (int64, *schema.Fault) {
+func (m *Mapper) ordinalOrCompactTime(text string, at int64) (int64, *schema.Fault) {
 	if m.c.TimeUnit != "" || m.Rules.Before(schema.FormRules) {
 		return at, nil
 	}

@@ -70,7 +70,7 @@ func (d *droppedAttempts) add(m *Mapper, v *schema.Values) {
 	if !isDropped || !m.isAttempt(outcome) || !m.hasID(v) {
 		return
 	}
-	at, fault := m.timeOf(strings.TrimSpace(v[schema.FieldTime]))
+	at, fault := m.parseTime(strings.TrimSpace(v[schema.FieldTime]))
 	if fault != nil {
 		return
 	}

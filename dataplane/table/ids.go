@@ -21,24 +21,24 @@ func (m *Mapper) idFault(f schema.Field, text string) string {
 	case m.Rules.Before(schema.FormRules), text == "", literal.IsWhole(text):
 		return ""
 	case f != schema.FieldSkill && isShortened(text),
-		!m.Rules.Before(schema.TimeRules) && strings.Contains(text, "E+") && narrow.MatchString(text):
+		!m.Rules.Before(schema.TimeRules) && strings.Contains(text, "E+") && narrowNumber.MatchString(text):
 		return "a spreadsheet has shortened the number to one such as 1.23E+15, so that several are the same: save the column as text"
 	case m.Rules.Before(schema.TimeRules):
 		return ""
 	case isRounded(text):
 		return "the number was a float, and has lost its last digits, so that several are the same: " +
 			"keep the column as text or as whole numbers (pandas: dtype str or Int64), and save it again"
-	case m.isDecimal(f, text):
+	case m.isBase64Decimal(f, text):
 		return schema.DecimalFault
 	}
 	return ""
 }
 
 var (
-	// narrow matches a number that a spreadsheet abbreviated to fit a narrow column, such as 1E+05 for 123456.
-	narrow = regexp.MustCompile(`^[0-9]E\+[0-9]{2}$`)
-	// exponent matches how R (1e+05) and Java (1.2345678E7) write some whole numbers.
-	exponent = regexp.MustCompile(`^[0-9](\.[0-9]+)?e\+[0-9]{2}$|^[0-9]\.[0-9]+E[0-9]{1,2}$`)
+	// narrowNumber matches a number that a spreadsheet abbreviated to fit a narrow column, such as 1E+05 for 123456.
+	narrowNumber = regexp.MustCompile(`^[0-9]E\+[0-9]{2}$`)
+	// exponentNumber matches how R (1e+05) and Java (1.2345678E7) write some whole numbers.
+	exponentNumber = regexp.MustCompile(`^[0-9](\.[0-9]+)?e\+[0-9]{2}$|^[0-9]\.[0-9]+E[0-9]{1,2}$`)
 )
 
 // withoutExponent rewrites a whole number in exponent notation as plain digits, so that it matches the other ids in its
@@ -46,7 +46,7 @@ var (
 func withoutExponent(id string) string {
 	kinds := literal.KindsOf(id)
 	mayHaveExponent := kinds&literal.FloatByte != 0 && kinds.Within(literal.NumberBytes)
-	if !mayHaveExponent || !exponent.MatchString(id) {
+	if !mayHaveExponent || !exponentNumber.MatchString(id) {
 		return id
 	}
 	if v, err := strconv.ParseFloat(id, 64); err == nil && v == math.Trunc(v) && v < exactFloats {
@@ -58,28 +58,28 @@ func withoutExponent(id string) string {
 // exactFloats is the limit above which a float64 cannot represent every integer.
 const exactFloats = 1 << 53
 
-// rounded matches the usual text forms of large whole-number floats.
-var rounded = regexp.MustCompile(`^-?[0-9](\.[0-9]+)?[eE]\+?[0-9]{2,3}$|^-?[0-9]{16,}\.0+$`)
+// roundedFloat matches the usual text forms of large whole-number floats.
+var roundedFloat = regexp.MustCompile(`^-?[0-9](\.[0-9]+)?[eE]\+?[0-9]{2,3}$|^-?[0-9]{16,}\.0+$`)
 
 // isRounded reports whether id is a float that is too large to distinguish adjacent integers.
 func isRounded(id string) bool {
 	mayBeFloat := literal.KindsOf(id).Within(literal.NumberBytes) && strings.ContainsAny(id, ".eE")
-	if !mayBeFloat || !rounded.MatchString(id) {
+	if !mayBeFloat || !roundedFloat.MatchString(id) {
 		return false
 	}
 	v, err := strconv.ParseFloat(id, 64)
 	return err == nil && math.Abs(v) >= exactFloats
 }
 
-// isDecimal reports whether an ID is a number that Kafka Connect encoded as base64 bytes, such as AJw= for 156. Real
+// isBase64Decimal reports whether an ID is a number that Kafka Connect encoded as base64 bytes, such as AJw= for 156. Real
 // IDs may also look like base64, so it returns true only if the first 1,000 values of the column are all such numbers.
 // If the column cannot be reread, it returns true only for numbers of at most four bytes.
-func (m *Mapper) isDecimal(f schema.Field, text string) bool {
+func (m *Mapper) isBase64Decimal(f schema.Field, text string) bool {
 	const small = 4 // maximum size in bytes if the column cannot be reread
 	if !strings.HasSuffix(text, "=") {
 		return false
 	}
-	n := decimalBytes(text)
+	n := base64DecimalLength(text)
 	if n == 0 {
 		return false
 	}
@@ -100,7 +100,7 @@ func (m *Mapper) startsWithDecimals(f schema.Field) bool {
 	err := m.columnScan(m.names[f], func(text string) bool {
 		text = strings.TrimSpace(text)
 		if !value.Missing(text) {
-			allDecimals = decimalBytes(text) > 0
+			allDecimals = base64DecimalLength(text) > 0
 			seen++
 		}
 		return allDecimals && seen < maxSamples
@@ -108,9 +108,9 @@ func (m *Mapper) startsWithDecimals(f schema.Field) bool {
 	return allDecimals && err == nil
 }
 
-// decimalBytes returns the byte length of a base64-encoded positive number of at most 64 bits. It returns 0 if text is
+// base64DecimalLength returns the byte length of a base64-encoded positive number of at most 64 bits. It returns 0 if text is
 // not such a number.
-func decimalBytes(text string) int {
+func base64DecimalLength(text string) int {
 	const (
 		maxBytes     = 8
 		minTextBytes = 3 // fewer bytes are often printable by chance

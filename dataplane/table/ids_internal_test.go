@@ -21,7 +21,7 @@ func FuzzWordsMeanWhatTheySay(f *testing.F) {
 		if kinds.Within(literal.WordBytes) && value.ID(text) != text {
 			t.Errorf("%q is the id %q", text, value.ID(text))
 		}
-		if kinds.IsWord() && (m.idFault(schema.FieldID, text) != "" || rounded.MatchString(text) || exponent.MatchString(text)) {
+		if kinds.IsWord() && (m.idFault(schema.FieldID, text) != "" || roundedFloat.MatchString(text) || exponentNumber.MatchString(text)) {
 			t.Errorf("%q is a float, or no id", text)
 		}
 	})

@@ -23,7 +23,7 @@ type Lookup struct {
 
 type lookupRow struct {
 	skill, key, name string
-	more             []string // skills from the item's additional rows
+	otherSkills      []string // skills from the item's additional rows
 }
 
 func (l *Lookup) skillNames() []lookupRow {
@@ -49,7 +49,7 @@ func (l *Lookup) find(v *schema.Values) (more []string, ok bool) {
 	if row.name != "" {
 		v[schema.FieldSkillName] = row.name
 	}
-	return row.more, ok || l.rows == nil
+	return row.otherSkills, ok || l.rows == nil
 }
 
 // addLookupSkills adds the skills from the item's other lookup-file rows to the current event's skills.
@@ -82,10 +82,10 @@ func (l *Lookup) addRow(item string, row lookupRow) bool {
 	case entry.skill == "":
 		entry.skill = row.skill
 		entry.name = cmp.Or(row.name, entry.name)
-	case value.ID(row.skill) != value.ID(entry.skill) && !slices.Contains(entry.more, row.skill):
+	case value.ID(row.skill) != value.ID(entry.skill) && !slices.Contains(entry.otherSkills, row.skill):
 		// One name cannot stand for several skills, so the names move to l.named.
 		l.named = append(l.named, entry, row)
-		entry.more = append(entry.more, row.skill)
+		entry.otherSkills = append(entry.otherSkills, row.skill)
 		entry.name = ""
 	}
 	l.rows[strings.Clone(item)] = entry

@@ -68,9 +68,9 @@ type Mapper struct {
 	order      timeparse.DateOrder // order of day and month
 	orderFault *schema.Fault       // set if the date order could not be determined
 	facts      [schema.NumFields]*columnFacts
-	serials    *bool                   // cached result of hasSerials; nil until known
+	serials    *bool                   // cached result of hasSerialDates; nil until known
 	sample     *timeSample             // cached result of sampleTimes
-	decimals   [schema.NumFields]*bool // cached results of isDecimal; nil until known
+	decimals   [schema.NumFields]*bool // cached results of isBase64Decimal; nil until known
 	columnScan schema.ColumnScan       // nil if the columns cannot be reread
 	maxScore   *float64                // cached result of largestScore; nil until known
 	inFile     bool                    // the rows come from a file
@@ -193,7 +193,7 @@ func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, dropReason string,
 	if fault != nil || dropReason != "" {
 		return e, dropReason, fault
 	}
-	e.Time, fault = m.timeOf(v[schema.FieldTime])
+	e.Time, fault = m.parseTime(v[schema.FieldTime])
 	if fault != nil {
 		return e, "", fault
 	}
@@ -333,7 +333,7 @@ func (m *Mapper) normalise(v *schema.Values) *schema.Fault {
 				v[f] = value.Name(v[f])
 			}
 		}
-		if m.IsMissing(v[f]) && (f != schema.FieldCorrect || !m.namesAnswer(v[f])) {
+		if m.IsMissing(v[f]) && (f != schema.FieldCorrect || !m.isConfiguredAnswer(v[f])) {
 			m.markers[f] = v[f]
 			v[f] = ""
 		}
@@ -346,14 +346,16 @@ func isID(f schema.Field) bool {
 	return f == schema.FieldStudent || f == schema.FieldItem || f == schema.FieldID || f == schema.FieldTogether
 }
 
-// shortened matches the form in which spreadsheets show and save long numbers.
-var shortened = regexp.MustCompile(`^[0-9][.,][0-9]+E\+[0-9]{2,}$`)
+// shortenedNumber matches the form in which spreadsheets show and save long numbers.
+var shortenedNumber = regexp.MustCompile(`^[0-9][.,][0-9]+E\+[0-9]{2,}$`)
 
-func isShortened(id string) bool { return strings.Contains(id, "E+") && shortened.MatchString(id) }
+func isShortened(id string) bool {
+	return strings.Contains(id, "E+") && shortenedNumber.MatchString(id)
+}
 
-// namesAnswer reports whether the job file lists s as a right, wrong or dropped answer. Such a value is never treated
+// isConfiguredAnswer reports whether the job file lists s as a right, wrong or dropped answer. Such a value is never treated
 // as missing.
-func (m *Mapper) namesAnswer(s string) bool {
+func (m *Mapper) isConfiguredAnswer(s string) bool {
 	c := m.c.Correct
 	return s != "" && (s == c.Right || s == c.Wrong || slices.Contains(c.Drop, s))
 }
@@ -397,7 +399,7 @@ func (m *Mapper) elapsedOf(text string) (int64, *schema.Fault) {
 	if mayBeLocalised && !m.Rules.Before(schema.FormRules) {
 		number, ok := m.plainNumber(schema.FieldElapsed, strings.Map(withoutSpace, text))
 		if !ok {
-			return 0, m.formFault(schema.FieldElapsed, "the comma may stand before decimals or between thousands: write numbers such as 1234.5")
+			return 0, m.formatFault(schema.FieldElapsed, "the comma may stand before decimals or between thousands: write numbers such as 1234.5")
 		}
 		text = number
 	}

@@ -20,14 +20,14 @@ func isMissing(listed []string, text string) bool {
 	return text == "" || slices.Contains(listed, text)
 }
 
-// keepMarkers is advice for users whose data has a real name, such as NA, that was read as a missing value.
-const keepMarkers = `data.columns.missing: [""] makes it a name`
+// keepMarkerAdvice is advice for users whose data has a real name, such as NA, that was read as a missing value.
+const keepMarkerAdvice = `data.columns.missing: [""] makes it a name`
 
 // emptyFault returns the fault for a missing required value. Its text begins with "NAME is empty", which package
 // quality relies on to count these faults.
 func (m *Mapper) emptyFault(f schema.Field, name string) *schema.Fault {
 	if marker := m.markers[f]; marker != "" && !m.Rules.Before(schema.TimeRules) {
-		return m.fault(f, "%s is empty: %q stands for a missing value, and %s", name, marker, keepMarkers)
+		return m.fault(f, "%s is empty: %q stands for a missing value, and %s", name, marker, keepMarkerAdvice)
 	}
 	return m.fault(f, "%s is empty", name)
 }
@@ -51,5 +51,5 @@ func (m *Mapper) ExplainUnskilled() string {
 	for k, text := range m.unskilled {
 		quoted[k] = fmt.Sprintf("%q", text)
 	}
-	return strings.Join(quoted, " and ") + " stands for a missing value, and " + keepMarkers
+	return strings.Join(quoted, " and ") + " stands for a missing value, and " + keepMarkerAdvice
 }

@@ -26,8 +26,8 @@ type plainBatch struct {
 	events lake.EventColumns // buffers for takePlain
 }
 
-// takesColumns reports whether the Reader uses only the callbacks, settings and columns that takePlain supports.
-func (r *Reader) takesColumns() bool {
+// canUseFastPath reports whether the Reader uses only the callbacks, settings and columns that takePlain supports.
+func (r *Reader) canUseFastPath() bool {
 	c := &r.c
 	names := &r.names
 	hasRowCallback := r.Reject != nil || r.Rows != nil || r.Answer != nil || r.visit != nil
@@ -47,7 +47,7 @@ func (r *Reader) takesColumns() bool {
 // loadPlain fills r.plain with a batch. It does not change the Mapper's state.
 func (r *Reader) loadPlain(b *decode.Batch) {
 	p := &r.plain
-	p.general = resized(p.general, b.N)
+	p.general = resizeBuffer(p.general, b.N)
 	clear(p.general)
 	for k := range b.Faults {
 		p.general[k] = 1
@@ -75,7 +75,7 @@ func (r *Reader) loadPlain(b *decode.Batch) {
 // parsePlainGrades parses the answers of the n rows in r.plain, and marks the rows that are dropped or invalid.
 func (r *Reader) parsePlainGrades(n int) {
 	p := &r.plain
-	p.correct = resized(p.correct, n)
+	p.correct = resizeBuffer(p.correct, n)
 	isDefault := r.c.Correct.Right == "" && r.c.Correct.Threshold <= 1 && len(r.c.Correct.Drop) == 0
 	for k, text := range p.cells[schema.FieldCorrect] {
 		if isDefault && len(text) == 1 && text[0]|1 == '1' { // the text is 0 or 1
@@ -113,7 +113,7 @@ func (p *plainBatch) checkCells(b *decode.Batch, f schema.Field) {
 
 // parseNumbers parses the values of a field into a buffer, and marks the rows for which parse fails.
 func (p *plainBatch) parseNumbers(to []int64, f schema.Field, parse func(string) (int64, bool)) []int64 {
-	to = resized(to, len(p.cells[f]))
+	to = resizeBuffer(to, len(p.cells[f]))
 	for k, text := range p.cells[f] {
 		var ok bool
 		to[k], ok = parse(text)
@@ -169,8 +169,8 @@ func (r *Reader) takePlain(from int) (int, error) {
 
 // maskStudents sets e.Student and e.Number. It stops at the first erased student, and returns the number of rows before it.
 func (m *Mapper) maskStudents(e *lake.EventColumns, ids []string) int {
-	students := resized(e.Student, len(ids))
-	numbers := resized(e.Number, len(ids))
+	students := resizeBuffer(e.Student, len(ids))
+	numbers := resizeBuffer(e.Number, len(ids))
 	e.Student = students
 	e.Number = numbers
 
@@ -196,7 +196,7 @@ func (m *Mapper) maskStudents(e *lake.EventColumns, ids []string) int {
 // appendTimes parses times and appends them to a slice. It stops at the first invalid time.
 func (m *Mapper) appendTimes(to []int64, texts []string) []int64 {
 	for _, text := range texts {
-		at, fault := m.timeOf(text)
+		at, fault := m.parseTime(text)
 		if fault != nil {
 			break
 		}
@@ -213,5 +213,5 @@ func rowsOf[V any](column []V, from, n int) []V {
 	return column[from : from+n]
 }
 
-// resized returns a slice of length n. It reuses the backing array of s without clearing it.
-func resized[V any](s []V, n int) []V { return slices.Grow(s[:0], n)[:n] }
+// resizeBuffer returns a slice of length n. It reuses the backing array of s without clearing it.
+func resizeBuffer[V any](s []V, n int) []V { return slices.Grow(s[:0], n)[:n] }

@@ -43,7 +43,7 @@ func (r *Review) identifiesAnswers(field schema.Field) bool {
 	for k := range r.rows {
 		v := &r.rows[k]
 		id := v[field]
-		if value.Missing(id) || isShortened(id) || narrow.MatchString(id) || isRounded(id) {
+		if value.Missing(id) || isShortened(id) || narrowNumber.MatchString(id) || isRounded(id) {
 			return false
 		}
 		earlier, seen := answers[id]

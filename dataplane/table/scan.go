@@ -64,7 +64,7 @@ func (r *Reader) takeBatch(b *decode.Batch) error {
 
 	r.expectDigits(b.Digits)
 	defer r.expectDigits(false)
-	plain := b.N > r.survey.file.remaining && r.takesColumns()
+	plain := b.N > r.survey.file.remaining && r.canUseFastPath()
 	if plain {
 		r.loadPlain(b)
 	}

@@ -32,10 +32,10 @@ type survey struct {
 	questions map[string]uint64 // numbered questions from all earlier files, in the form of fileSurvey.questions
 	sharing   int               // number of files that use the question numbers of an earlier file
 
-	numbers     numberSurvey
-	header      []string // of the first file; nil if its format has no header row
-	soughtDates bool     // surveyDates has examined a file
-	unusedDates string
+	numbers       numberSurvey
+	header        []string // of the first file; nil if its format has no header row
+	searchedDates bool     // surveyDates has examined a file
+	unusedDates   string
 }
 
 // fileSurvey describes the first rows of a file.
@@ -151,7 +151,7 @@ func (r *Reader) surveyFile() {
 	f := &r.survey.file
 	// IDs that count up from 1 may be per-file response numbers, but class lists also number students that way. Do not
 	// count the file if the column's name suggests students and some students have several rows.
-	if f.countsUp() && (!namesStudents(r.c.Student) || f.rows == f.students) {
+	if f.countsUp() && (!isStudentColumnName(r.c.Student) || f.rows == f.students) {
 		s.counting++
 	}
 	if f.hasFirst && !f.unnumbered {
@@ -193,8 +193,8 @@ func (s *survey) compareQuestions(wide bool) {
 	}
 }
 
-// namesStudents reports whether the name of a column says that it holds students.
-func namesStudents(column string) bool {
+// isStudentColumnName reports whether the name of a column says that it holds students.
+func isStudentColumnName(column string) bool {
 	column = detect.LooseName(column)
 	names := append(detect.FieldNames()[schema.FieldStudent], "pupil", "matric", "matrikel", "roll")
 	return slices.ContainsFunc(names, func(name string) bool {

@@ -149,10 +149,10 @@ func unmappedColumns(header []string, names [schema.NumFields]string) []string {
 // examines only one file.
 func (r *Reader) surveyDates(ctx context.Context, f decode.File) {
 	s := &r.survey
-	if !r.ordered || r.Sequences || s.soughtDates {
+	if !r.ordered || r.Sequences || s.searchedDates {
 		return
 	}
-	s.soughtDates = true
+	s.searchedDates = true
 	names := r.FileNames()
 	header := s.header
 	if header == nil {

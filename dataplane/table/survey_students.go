@@ -100,7 +100,7 @@ func GuessStudent(ctx context.Context, f decode.File, header []string, c setting
 	wide := NewMapper(c, nil, Bounds{}).isWide()
 	column := c.Student
 	for column != "" {
-		if !identifiesNobody(ctx, &f, column) {
+		if !hasOnlyPlaceholders(ctx, &f, column) {
 			return column
 		}
 		k := slices.Index(header, column)
@@ -117,9 +117,9 @@ func GuessStudent(ctx context.Context, f decode.File, header []string, c setting
 	return c.Student
 }
 
-// identifiesNobody reports whether all values of a column are placeholders or missing. It returns false on a read
+// hasOnlyPlaceholders reports whether all values of a column are placeholders or missing. It returns false on a read
 // error, which the import reports later.
-func identifiesNobody(ctx context.Context, f *decode.File, column string) bool {
+func hasOnlyPlaceholders(ctx context.Context, f *decode.File, column string) bool {
 	scan := f.ColumnScanner(ctx, [schema.NumFields]string{schema.FieldStudent: column})
 	nobody := true
 	err := scan(column, func(id string) bool {

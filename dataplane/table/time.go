@@ -10,9 +10,9 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-// timeOf parses the time of a row into Unix microseconds. If the job has time bounds, a number must be a real date,
+// parseTime parses the time of a row into Unix microseconds. If the job has time bounds, a number must be a real date,
 // because bounds cannot apply to ordinal numbers (1, 2, 3, …).
-func (m *Mapper) timeOf(s string) (int64, *schema.Fault) {
+func (m *Mapper) parseTime(s string) (int64, *schema.Fault) {
 	if s == "" {
 		return 0, m.fault(schema.FieldTime, "the time is empty")
 	}
@@ -21,7 +21,7 @@ func (m *Mapper) timeOf(s string) (int64, *schema.Fault) {
 	}
 	const firstColon = len("2006-01-02 15")
 	if len(s) > firstColon && s[firstColon] == ':' { // the most common form of a date is not a number
-		return m.momentOf(s)
+		return m.parseDateTime(s)
 	}
 
 	at, ok := m.wholeTime(s)
@@ -33,7 +33,7 @@ func (m *Mapper) timeOf(s string) (int64, *schema.Fault) {
 			}
 		}
 		if !literal.IsNumber(s) {
-			return m.momentOf(s)
+			return m.parseDateTime(s)
 		}
 		at, ok = m.parseTimeNumber(s)
 		lacksDigits := len(s) < len("1.7356503E+09") && isShortened(s)
@@ -47,9 +47,9 @@ func (m *Mapper) timeOf(s string) (int64, *schema.Fault) {
 		m.numeric.add(at)
 		return at, nil
 	case ok && m.bounds == Bounds{}: // without bounds, the number may be ordinal
-		return m.orderOf(s, at)
+		return m.ordinalOrCompactTime(s, at)
 	case !ok && len(s) == len("20060102150405"): // too large for seconds, but it may be a compact date
-		return m.orderOf(s, at)
+		return m.ordinalOrCompactTime(s, at)
 	}
 	return 0, m.implausibleTimeFault(s, ok)
 }
@@ -100,8 +100,8 @@ func (m *Mapper) parseTimeNumber(s string) (int64, bool) {
 	return timeparse.Number(s, "s")
 }
 
-// momentOf parses a date and time.
-func (m *Mapper) momentOf(s string) (int64, *schema.Fault) {
+// parseDateTime parses a date and time.
+func (m *Mapper) parseDateTime(s string) (int64, *schema.Fault) {
 	at, fault := m.readTime(s, m.order)
 	if fault == timeparse.Ambiguous {
 		if m.orderFault == nil {
@@ -119,10 +119,10 @@ func (m *Mapper) momentOf(s string) (int64, *schema.Fault) {
 		return 0, m.fault(schema.FieldTime, "the time ends in the name of a zone: write an offset such as +01:00, or no zone and set data.columns.time_zone")
 	case timeparse.AmbiguousZone:
 		_, name := timeparse.CutZoneName(s) // the name is a known zone abbreviation, not personal data, so the message may quote it
-		return 0, m.formFault(schema.FieldTime, "the zone name "+name+" has several meanings: set data.columns.time_zone to a zone that uses it, "+
+		return 0, m.formatFault(schema.FieldTime, "the zone name "+name+" has several meanings: set data.columns.time_zone to a zone that uses it, "+
 			"such as America/Chicago for CST, Europe/London for BST or Asia/Kolkata for IST")
 	case timeparse.UnknownMonth:
-		return 0, m.formFault(schema.FieldTime, "the name of the month is not known: write it in English or as a number, such as 2006-01-02")
+		return 0, m.formatFault(schema.FieldTime, "the name of the month is not known: write it in English or as a number, such as 2006-01-02")
 	case timeparse.NotMoment, timeparse.Ambiguous:
 	}
 	if m.order != timeparse.UnknownOrder {
@@ -140,17 +140,17 @@ func (m *Mapper) findDateOrder() *schema.Fault {
 	facts := m.factsOf(schema.FieldTime)
 	switch {
 	case facts == nil:
-		return m.formFault(schema.FieldTime, "either number of the date may be the month: "+advice)
+		return m.formatFault(schema.FieldTime, "either number of the date may be the month: "+advice)
 	case facts.isYearFirst():
 		m.order = timeparse.YearFirst
 	case facts.notDayFirst && facts.notMonthFirst:
-		return m.formFault(schema.FieldTime, "some dates have the day first and some the month: make them one form, such as 2006-01-02")
+		return m.formatFault(schema.FieldTime, "some dates have the day first and some the month: make them one form, such as 2006-01-02")
 	case facts.notDayFirst:
 		m.order = timeparse.MonthFirst
 	case facts.notMonthFirst:
 		m.order = timeparse.DayFirst
 	default:
-		return m.formFault(schema.FieldTime, "in all dates of the column either number may be the month: "+advice)
+		return m.formatFault(schema.FieldTime, "in all dates of the column either number may be the month: "+advice)
 	}
 	return nil
 }

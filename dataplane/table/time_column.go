@@ -32,7 +32,7 @@ func NewTimeParser(times iter.Seq[string], zone *time.Location) TimeParser {
 
 // Time returns a time in Unix microseconds. If value.Clock is false for the result, the number is an ordinal and not a
 // date.
-func (p TimeParser) Time(text string) (int64, *schema.Fault) { return p.m.timeOf(cellValue(text)) }
+func (p TimeParser) Time(text string) (int64, *schema.Fault) { return p.m.parseTime(cellValue(text)) }
 
 // Elapsed returns a response time in milliseconds, or 0 if it is missing or implausible.
 func (p TimeParser) Elapsed(text string) (int64, *schema.Fault) {

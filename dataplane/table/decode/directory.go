@@ -37,7 +37,7 @@ func (d *Directory) Classify(ctx context.Context, names [schema.NumFields]string
 		if err != nil && !isProbeResult(err) {
 			return nil, err
 		}
-		if errors.Is(err, errOther) && m.cause != "" {
+		if errors.Is(err, errNotLog) && m.cause != "" {
 			others = append(others, listing.Skip{Name: m.file.Name, Cause: m.cause})
 		}
 	}
@@ -48,11 +48,11 @@ func (d *Directory) Classify(ctx context.Context, names [schema.NumFields]string
 // I/O failure.
 func isProbeResult(err error) bool {
 	_, isInput := errors.AsType[*dataplane.InputError](err)
-	return isInput || errors.Is(err, errOther) || errors.Is(err, ErrEnough)
+	return isInput || errors.Is(err, errNotLog) || errors.Is(err, ErrEnough)
 }
 
-// errOther stops the decoding of a member whose first rows show that it is not an event log, or that it has no header.
-var errOther = errors.New("the file is not an event log")
+// errNotLog stops the decoding of a member whose first rows show that it is not an event log, or that it has no header.
+var errNotLog = errors.New("the file is not an event log")
 
 // directoryReader has the state of one pass over a Directory.
 type directoryReader struct {
@@ -81,7 +81,7 @@ type member struct {
 func newDirectoryReader(ctx context.Context, dir *File, names [schema.NumFields]string) *directoryReader {
 	r := &directoryReader{ctx: ctx, names: dir.allNames(names), earlier: dir.directory.Earlier}
 	for _, f := range dir.directory.Files {
-		f.header = dir.header
+		f.onHeader = dir.onHeader
 		f.Keys = dir.Keys
 		f.names = dir.names
 		f.skipped = dir.skipped
@@ -103,7 +103,7 @@ func (f *File) decodeDirectory(s *sender) error {
 	for _, m := range members {
 		err := m.decode(s)
 		switch {
-		case errors.Is(err, errOther):
+		case errors.Is(err, errNotLog):
 			nonLogs = append(nonLogs, m)
 		case err != nil:
 			return err
@@ -113,7 +113,7 @@ func (f *File) decodeDirectory(s *sender) error {
 	hasLog := len(nonLogs) < len(members)
 	if !hasLog && f.member != nil { // f is an archive inside a directory
 		f.member.cause = listing.NoColumns
-		return errOther
+		return errNotLog
 	}
 	if !hasLog {
 		if err := decodeAll(s, members); err != nil {
@@ -159,7 +159,7 @@ func (f *File) reportSkipped(s *sender, files []listing.Skip) error {
 		for _, file := range files {
 			names = append(names, path.Base(file.Name))
 		}
-		return s.sendForm(leftOut("file", names))
+		return s.sendForm(describeSkipped("file", names))
 	}
 	if f.skipped != nil {
 		*f.skipped = append(*f.skipped, files...)
@@ -167,11 +167,11 @@ func (f *File) reportSkipped(s *sender, files []listing.Skip) error {
 	return nil
 }
 
-// decode sends the rows of the member. It returns errOther, and sends nothing, if the member is not a log.
+// decode sends the rows of the member. It returns errNotLog, and sends nothing, if the member is not a log.
 func (m *member) decode(s *sender) error {
 	err := m.decodeChecked(s)
-	mayLackHeader := errors.Is(err, errOther) && m.firstRow != nil
-	if !mayLackHeader || m.file.header != nil {
+	mayLackHeader := errors.Is(err, errNotLog) && m.firstRow != nil
+	if !mayLackHeader || m.file.onHeader != nil {
 		return err
 	}
 
@@ -180,7 +180,7 @@ func (m *member) decode(s *sender) error {
 		return err
 	}
 	part := m.file
-	part.lentHeader = header
+	part.borrowedHeader = header
 	if err := part.decode(s); err != nil {
 		return err
 	}
@@ -193,8 +193,8 @@ func (m *member) decodeChecked(s *sender) error {
 	checked.member = m
 	err := checked.decode(s)
 	_, isInput := errors.AsType[*dataplane.InputError](err)
-	if isInput && !m.accepted && m.isForeign() {
-		err = errOther
+	if isInput && !m.accepted && m.isSkippable() {
+		err = errNotLog
 	}
 	m.examined = true
 	return err

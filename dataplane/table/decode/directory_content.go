@@ -15,15 +15,15 @@ import (
 	"cohort/dataplane/table/schema"
 )
 
-// isForeign reports whether a member that failed to decode can be skipped. This is the case if it is blank, or if it
-// has an unsupported binary format and no table file extension. In the second case isForeign sets m.cause.
-func (m *member) isForeign() bool {
+// isSkippable reports whether a member that failed to decode can be skipped. This is the case if it is blank, or if it
+// has an unsupported binary format and no table file extension. In the second case isSkippable sets m.cause.
+func (m *member) isSkippable() bool {
 	rc, err := m.file.Open(m.reader.ctx)
 	if err != nil {
 		return false
 	}
 	defer rc.Close() //nolint:errcheck // read only
-	in, err := unpack(bufio.NewReaderSize(rc, readAhead))
+	in, err := decompressInput(bufio.NewReaderSize(rc, readAhead))
 	if err != nil {
 		return false
 	}
@@ -46,7 +46,7 @@ func (m *member) isForeign() bool {
 	return true
 }
 
-// checkHeader returns errOther if the file is a member of a directory and its header is not a log header. Directories
+// checkHeader returns errNotLog if the file is a member of a directory and its header is not a log header. Directories
 // often contain notes, question tables and student lists as well as logs. isText is true for delimited text.
 func (f *File) checkHeader(header []string, isText bool) error {
 	m := f.member
@@ -71,14 +71,14 @@ func (f *File) checkHeader(header []string, isText bool) error {
 		m.cause = listing.NoHeader
 		m.firstRow = header
 	}
-	return errOther
+	return errNotLog
 }
 
 // isLog reports whether a header looks like that of an event log. It must have at least two of the student, item, skill
 // and answer columns (or all that are mapped, if fewer), including the student or the answer column. If such a file
 // lacks another mapped column, that is an error, and the file is not skipped.
 func (m *member) isLog(header []string, names [schema.NumFields]string) bool {
-	isGuessing := m.file.header != nil // Header is reading the file, so no columns are mapped yet
+	isGuessing := m.file.onHeader != nil // Header is reading the file, so no columns are mapped yet
 	if isGuessing {
 		header = m.file.withPartitions(header)
 		if _, wide := detect.GuessWide(header); wide || detect.IsCaliper(header) {
@@ -131,7 +131,7 @@ func (f *File) checkJSON(text *bufio.Reader) error {
 		}
 	}
 	m.cause = listing.NoColumns
-	return errOther
+	return errNotLog
 }
 
 // isJSONLog applies isLog to the keys in a sample of JSON. It compares only the last key of a dotted path.

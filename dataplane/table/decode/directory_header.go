@@ -18,9 +18,9 @@ import (
 
 // borrowHeader returns a neighbouring log's header for a file that has none. It tries the nearest preceding log first,
 // and then the nearest following log. For a pair such as log-2.csv and log.csv, where the first part sorts last, it
-// tries them in the opposite order. It returns errOther if neither header fits the file's first row.
+// tries them in the opposite order. It returns errNotLog if neither header fits the file's first row.
 func (m *member) borrowHeader() ([]string, error) {
-	if err := m.reader.link(); err != nil {
+	if err := m.reader.linkNeighbours(); err != nil {
 		return nil, err
 	}
 	lenders := []*member{m.before, m.after}
@@ -36,11 +36,11 @@ func (m *member) borrowHeader() ([]string, error) {
 			return lender.header, nil
 		}
 	}
-	return nil, errOther
+	return nil, errNotLog
 }
 
-// link reads the headers of all files, and sets each member's before and after fields. Later calls do nothing.
-func (r *directoryReader) link() error {
+// linkNeighbours reads the headers of all files, and sets each member's before and after fields. Later calls do nothing.
+func (r *directoryReader) linkNeighbours() error {
 	if r.byName != nil {
 		return nil
 	}

@@ -48,7 +48,7 @@ func (f *File) decodeExcel(s *sender, c *spooled) error {
 	if found == 0 {
 		return f.explainSheet(s, c)
 	}
-	return s.sendForm(leftOut("sheet", skipped))
+	return s.sendForm(describeSkipped("sheet", skipped))
 }
 
 // decodeSheet sends the rows of a sheet whose header has been found. The first sheet that is read keeps the file's name,
@@ -97,7 +97,7 @@ func (f *File) explainSheet(s *sender, c *spooled) error {
 
 // hasColumns reports whether a table with this header has the columns of a log.
 func (f *File) hasColumns(header []string, names [schema.NumFields]string) bool {
-	if f.header == nil {
+	if f.onHeader == nil {
 		names = f.ownNames(names)
 		return detect.ArePositions(names) || detect.HasNames(header, names)
 	}

@@ -34,19 +34,19 @@ type File struct {
 
 	inspected *Table // if set, receives the sheets of a workbook; see Inspect
 
-	header func([]string)           // if set, receives the column names, and decoding stops; see Header
-	Keys   [schema.NumFields]string // job file keys that name the columns, for messages; the default is data.columns
-	names  [schema.NumFields]string // all mapped columns; set only while ColumnScanner rereads a single column
-	shape  *jsonShape               // structure of a JSON file, once it is known
-	guess  *encodingGuess           // encoding of the text being read; nil if the file is not text
+	onHeader func([]string)           // if set, receives the column names, and decoding stops; see Header
+	Keys     [schema.NumFields]string // job file keys that name the columns, for messages; the default is data.columns
+	names    [schema.NumFields]string // all mapped columns; set only while ColumnScanner rereads a single column
+	shape    *jsonShape               // structure of a JSON file, once it is known
+	guess    *encodingGuess           // encoding of the text being read; nil if the file is not text
 
 	sequences bool // each row holds a list of answers; see table.Mapper.Sequences
 
-	directory  *Directory      // set if the File represents a whole directory
-	member     *member         // set if the file belongs to a directory or archive, where files that are not logs are skipped
-	depth      int             // number of enclosing archives
-	lentHeader []string        // header borrowed from a neighbouring file, if this file has none
-	skipped    *[]listing.Skip // collects the skipped files of directories; may be nil
+	directory      *Directory      // set if the File represents a whole directory
+	member         *member         // set if the file belongs to a directory or archive, where files that are not logs are skipped
+	depth          int             // number of enclosing archives
+	borrowedHeader []string        // header borrowed from a neighbouring file, if this file has none
+	skipped        *[]listing.Skip // collects the skipped files of directories; may be nil
 }
 
 // Parts provides random access to an open file.
@@ -142,7 +142,7 @@ func (f *File) decode(s *sender) error {
 		return err
 	}
 	defer rc.Close() //nolint:errcheck // read only
-	in, err := unpack(bufio.NewReaderSize(lake.ContextReader(s.ctx, rc), readAhead))
+	in, err := decompressInput(bufio.NewReaderSize(lake.ContextReader(s.ctx, rc), readAhead))
 	if err == nil {
 		err = f.decodeFormat(s, in)
 	}
@@ -191,9 +191,9 @@ func (f *File) decodeFormat(s *sender, in *bufio.Reader) error {
 	case f.Rules.Before(schema.FormRules):
 		return f.decodeText(s, in)
 	case startsWith(in, magicParquet):
-		return f.decodeStored(s, in, f.decodeSpooledParquet)
+		return f.decodeSpooled(s, in, f.decodeSpooledParquet)
 	case startsWith(in, magicZip):
-		return f.decodeStored(s, in, f.decodeZip)
+		return f.decodeSpooled(s, in, f.decodeZip)
 	case startsWith(in, magicOldExcel):
 		return f.fault("the file is an old Excel workbook or is password-protected: save it as .xlsx or CSV")
 	}
@@ -226,7 +226,7 @@ func (f *File) readError(err error) error {
 	var input *dataplane.InputError
 	var outage *dataplane.Outage
 	switch {
-	case err == nil, errors.Is(err, ErrEnough), errors.Is(err, errOther):
+	case err == nil, errors.Is(err, ErrEnough), errors.Is(err, errNotLog):
 		return err
 	case errors.As(err, &input), errors.As(err, &outage): // these errors need no more context
 		return err
@@ -234,7 +234,7 @@ func (f *File) readError(err error) error {
 		return err
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		return f.fault("the file ends too early: it is truncated")
-	case errors.Is(err, errPacked):
+	case errors.Is(err, errCorruptCompression):
 		return f.fault("%v", err)
 	}
 	return fmt.Errorf("read %s: %w", f.Name, err)

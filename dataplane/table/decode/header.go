@@ -77,7 +77,7 @@ func (f *File) locateColumn(key, name string, header []string) ([]int, error) {
 
 // headerScorer returns a function that scores how likely a row is to be the header.
 func (f *File) headerScorer(names [schema.NumFields]string) func(row []string) int {
-	if f.header != nil {
+	if f.onHeader != nil {
 		return detect.GuessHeader
 	}
 	names = f.allNames(names)

@@ -14,7 +14,7 @@ import (
 // the names are the keys of the first objects.
 func Header(ctx context.Context, f File) ([]string, error) {
 	var columns []string
-	f.header = func(names []string) { columns = slices.Clone(names) }
+	f.onHeader = func(names []string) { columns = slices.Clone(names) }
 	err := decodeAhead(ctx, [schema.NumFields]string{}, func(*Batch) error { return ErrEnough }, f.decode)
 	if err != nil && !errors.Is(err, ErrEnough) {
 		return nil, err
@@ -22,13 +22,13 @@ func Header(ctx context.Context, f File) ([]string, error) {
 	return columns, nil
 }
 
-// tellHeader delivers the column names if the Header function is reading the file, and then returns ErrEnough to stop
+// deliverHeader delivers the column names if the Header function is reading the file, and then returns ErrEnough to stop
 // the read. Otherwise it returns nil.
-func (f *File) tellHeader(names []string) error {
-	if f.header == nil {
+func (f *File) deliverHeader(names []string) error {
+	if f.onHeader == nil {
 		return nil
 	}
-	f.header(f.withPartitions(names))
+	f.onHeader(f.withPartitions(names))
 	return ErrEnough
 }
 

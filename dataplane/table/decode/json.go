@@ -43,8 +43,8 @@ func (f *File) decodeJSON(s *sender, text *bufio.Reader) (err error) {
 	}
 	objects := f.withoutCommentLines(file.shape.objects(text))
 	switch {
-	case f.header != nil && len(file.shape.keys) > 0:
-		return f.tellHeader(file.shape.keys)
+	case f.onHeader != nil && len(file.shape.keys) > 0:
+		return f.deliverHeader(file.shape.keys)
 	case schema.IsWide(s.names):
 		return file.decodeWideJSON(s, objects)
 	}
@@ -74,8 +74,8 @@ func (f *File) decodeObjects(s *sender, objects jsonObjects) (err error) {
 			}
 			return f.jsonError(number, err)
 		}
-		if f.header != nil {
-			return f.tellHeader(keysOf(object))
+		if f.onHeader != nil {
+			return f.deliverHeader(keysOf(object))
 		}
 		if err := columns.addRow(w, number, object); err != nil {
 			return err
@@ -201,10 +201,10 @@ func (f *File) hasKey(ctx context.Context, name string) bool {
 
 // keySample collects the keys of the first objects, because a single object may lack some keys.
 type keySample struct {
-	file   *File
-	wanted [schema.NumFields]string
-	all    []string
-	left   int // number of objects still to sample
+	file      *File
+	wanted    [schema.NumFields]string
+	keys      []string
+	remaining int // number of objects still to sample
 
 	skipped int // number of sampled objects that did not count, because they are not answers
 }
@@ -214,9 +214,9 @@ const maxSkippedRecords = 2000
 
 func (f *File) newKeySample(s *sender) *keySample {
 	const maxObjects = 100
-	k := &keySample{file: f, wanted: jsonrow.WithoutPayload(f.ownNames(s.names)), left: maxObjects}
+	k := &keySample{file: f, wanted: jsonrow.WithoutPayload(f.ownNames(s.names)), remaining: maxObjects}
 	if f.Rules.Before(schema.TimeRules) {
-		k.left = 1
+		k.remaining = 1
 	}
 	return k
 }
@@ -228,22 +228,22 @@ func (k *keySample) add(object []byte) bool {
 	}
 	keys := keysOf(object)
 	for _, key := range keys {
-		if !slices.Contains(k.all, key) {
-			k.all = append(k.all, key)
+		if !slices.Contains(k.keys, key) {
+			k.keys = append(k.keys, key)
 		}
 	}
 	// A log of all activity may begin with many records that lack the keys of an answer.
-	listsHeader := k.file.header != nil
+	listsHeader := k.file.onHeader != nil
 	if listsHeader && k.skipped < maxSkippedRecords && detect.IsUngradedActivity(keys) {
 		k.skipped++
 		return true
 	}
-	k.left--
-	if k.left <= 0 {
+	k.remaining--
+	if k.remaining <= 0 {
 		return false
 	}
 	needsAllKeys := listsHeader || schema.IsWide(k.wanted)
-	return needsAllKeys || !detect.HasNames(k.all, k.wanted)
+	return needsAllKeys || !detect.HasNames(k.keys, k.wanted)
 }
 
 // pythonNaN matches the NaN values that Python writes, which are not valid JSON.

@@ -177,7 +177,7 @@ func (f *File) sampleKeys(s *sender, objects jsonObjects) []string {
 			break
 		}
 	}
-	return keys.all
+	return keys.keys
 }
 
 func readerOf(sample []byte) *bufio.Reader {
@@ -191,7 +191,7 @@ func (f *File) readText(ctx context.Context, read func(*bufio.Reader) error) err
 		return err
 	}
 	defer rc.Close() //nolint:errcheck // read only
-	in, err := unpack(bufio.NewReaderSize(lake.ContextReader(ctx, rc), readAhead))
+	in, err := decompressInput(bufio.NewReaderSize(lake.ContextReader(ctx, rc), readAhead))
 	if err != nil {
 		return err
 	}
@@ -203,9 +203,9 @@ func (f *File) readText(ctx context.Context, read func(*bufio.Reader) error) err
 
 // listSurvey describes the lists in the first object of a JSON file.
 type listSurvey struct {
-	lists []*jsonShape // the lists of objects
-	empty *jsonShape   // the first empty list, or nil
-	more  bool         // other values follow the object
+	lists         []*jsonShape // the lists of objects
+	empty         *jsonShape   // the first empty list, or nil
+	hasMoreValues bool         // other values follow the object
 	// spansLines is true if the object continues past its first line. Lines that look like rows may then be list
 	// elements.
 	spansLines bool
@@ -220,7 +220,7 @@ func (f *File) surveyLists(s *sender, text *bufio.Reader) (found listSurvey) {
 	kind := inObject
 	if err := stream.Expect('['); err == nil {
 		kind = inPages
-		found.more = true
+		found.hasMoreValues = true
 	}
 	err := stream.Lists("", func(path string) error {
 		keys := f.newKeySample(s)
@@ -234,11 +234,11 @@ func (f *File) surveyLists(s *sender, text *bufio.Reader) (found listSurvey) {
 			}
 			return nil
 		})
-		list := &jsonShape{kind: kind, path: path, keys: keys.all}
+		list := &jsonShape{kind: kind, path: path, keys: keys.keys}
 		// After an error, ignore a one-element list: in truncated JSON Lines, that element may be the next line.
 		isReliable := err == nil || rows > 1
 		switch {
-		case len(keys.all) > 0 && isReliable:
+		case len(keys.keys) > 0 && isReliable:
 			found.lists = append(found.lists, list)
 		case rows == 0 && err == nil && found.empty == nil:
 			found.empty = list
@@ -248,7 +248,7 @@ func (f *File) surveyLists(s *sender, text *bufio.Reader) (found listSurvey) {
 	if err == nil && kind == inObject {
 		var end bool
 		end, err = stream.AtEnd()
-		found.more = !end
+		found.hasMoreValues = !end
 	}
 	if !errors.Is(err, jsonrow.ErrMalformed) && !errors.Is(err, io.ErrUnexpectedEOF) {
 		found.err = err
@@ -277,15 +277,15 @@ func (f *File) chooseShape(s *sender, outer *jsonShape, found listSurvey) (*json
 		}
 	}
 
-	isEmptyResponse := len(best) == 0 && outerScore == 0 && found.empty != nil && !found.more
+	isEmptyResponse := len(best) == 0 && outerScore == 0 && found.empty != nil && !found.hasMoreValues
 	outerWinsTie := outerScore == highest && highest > 0 && !found.spansLines
-	rowsContainLists := found.more && highest < math.MaxInt && (outerScore > 0 || highest == 0) // as JSON Lines may
+	rowsContainLists := found.hasMoreValues && highest < math.MaxInt && (outerScore > 0 || highest == 0) // as JSON Lines may
 	switch {
 	case isEmptyResponse:
 		return found.empty, nil
 	case len(best) == 0, outerScore > highest, outerWinsTie, rowsContainLists:
 		return outer, nil
-	case len(best) > 1 && (f.header == nil || highest == 0):
+	case len(best) > 1 && (f.onHeader == nil || highest == 0):
 		return nil, f.ambiguousLists(s, best)
 	}
 	return best[0], nil

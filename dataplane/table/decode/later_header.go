@@ -142,5 +142,5 @@ func (t *tableDecoder) followHeader(row [][]byte) error {
 			return err
 		}
 	}
-	return t.w.addLeft(number, repeatedHeader)
+	return t.w.addSkipped(number, repeatedHeader)
 }

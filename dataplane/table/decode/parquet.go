@@ -24,13 +24,13 @@ func (f *File) decodeParquet(s *sender, content io.ReaderAt, size int64) error {
 	p.Options = parquet.Options{Typed: !f.Rules.Before(schema.TimeRules), Binary: checked, Checksums: checked}
 
 	header := p.Columns()
-	if f.header != nil {
+	if f.onHeader != nil {
 		header = nameSkillList(p)
 	}
 	if err := f.checkHeader(header, false); err != nil {
 		return err
 	}
-	if err := f.tellHeader(header); err != nil {
+	if err := f.deliverHeader(header); err != nil {
 		return err
 	}
 	if format := f.tableFormat(p); format != "" {
@@ -159,24 +159,24 @@ func findParquetList(p *parquet.File, name string) int {
 
 // parquetReader reads the selected columns from each row group in turn.
 type parquetReader struct {
-	file    *parquet.File
-	columns []int // indexes of the columns to read; −1 gives an empty column
-	group   *parquet.RowGroup
-	opened  int   // number of row groups opened so far
-	left    int64 // unread rows in group
+	file      *parquet.File
+	columns   []int // indexes of the columns to read; −1 gives an empty column
+	group     *parquet.RowGroup
+	opened    int   // number of row groups opened so far
+	remaining int64 // unread rows in group
 }
 
 // advance opens the next row group if the current one is used up, and reports whether there are more rows.
 func (r *parquetReader) advance() (more bool, err error) {
-	for r.left == 0 && r.opened < r.file.RowGroups() {
+	for r.remaining == 0 && r.opened < r.file.RowGroups() {
 		r.group, err = r.file.RowGroup(r.opened, r.columns)
 		if err != nil {
 			return false, err
 		}
 		r.opened++
-		r.left = r.group.Rows
+		r.remaining = r.group.Rows
 	}
-	return r.left > 0, nil
+	return r.remaining > 0, nil
 }
 
 // read returns up to limit rows, column by column. It overwrites the slices in reuse if possible. Call advance first.
@@ -185,8 +185,8 @@ func (r *parquetReader) read(reuse [][]string, limit int) (columns [][]string, n
 	if len(columns) != len(r.columns) {
 		columns = make([][]string, len(r.columns))
 	}
-	n = int(min(r.left, int64(limit)))
-	r.left -= int64(n)
+	n = int(min(r.remaining, int64(limit)))
+	r.remaining -= int64(n)
 	err = r.group.Read(n, columns)
 	return columns, n, err
 }

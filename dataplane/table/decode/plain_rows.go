@@ -52,7 +52,7 @@ func (t *tableDecoder) countOrdinary(rows *csv.PlainRows, from, limit int) int {
 
 	k := from
 	end := min(rows.Len(), from+limit)
-	for k < end && isBit(rows.Field(k, outcome)) && hasDigit(rows.Field(k, student)) {
+	for k < end && isBit(rows.Field(k, outcome)) && hasDigitOrAt(rows.Field(k, student)) {
 		k++
 	}
 	return k - from

@@ -42,7 +42,7 @@ func (t *tableDecoder) takeRow(row [][]byte) error {
 	if t.file.Rules.Before(schema.FormRules) {
 		return t.addRow(row)
 	}
-	row = t.fit(row)
+	row = t.fitWidth(row)
 	switch {
 	case isBlank(row):
 		return nil
@@ -51,7 +51,7 @@ func (t *tableDecoder) takeRow(row [][]byte) error {
 	case len(row) != t.width:
 		return t.addRow(row) // addRow reports the wrong number of fields
 	case t.isSummary(row):
-		return t.w.addLeft(t.rows.number(), summaryReason)
+		return t.w.addSkipped(t.rows.number(), summaryReason)
 	case t.questions != nil:
 		return t.addAnswers(t.rows.number(), row)
 	}

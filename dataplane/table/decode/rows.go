@@ -105,8 +105,8 @@ func (s *sender) sendForm(form string) error {
 	return s.sendBatch(&Batch{Form: form})
 }
 
-// leftOut describes skipped sheets or files, as in "without the sheet A, B". It returns "" if names is empty.
-func leftOut(what string, names []string) string {
+// describeSkipped describes skipped sheets or files, as in "without the sheet A, B". It returns "" if names is empty.
+func describeSkipped(what string, names []string) string {
 	const maxNames = 3
 	switch {
 	case len(names) == 0:
@@ -153,11 +153,11 @@ type Batch struct {
 	numbers []int64 // row numbers for messages; if empty, the rows are numbered from First
 	N       int
 	mapping *mapping
-	// The cells are stored in one of two ways: in b.columns for Parquet, and in b.all for other formats.
+	// The cells are stored in one of two ways: in b.columns for Parquet, and in b.text for other formats.
 	columns   [][]string
-	width     int                        // cells per row in b.all; 0 if b.columns is used
-	all       string                     // the concatenated cells, row by row
-	bounds    []uint32                   // 0, followed by the end offset of each cell in b.all
+	width     int                        // cells per row in b.text; 0 if b.columns is used
+	text      string                     // the concatenated cells, row by row
+	bounds    []uint32                   // 0, followed by the end offset of each cell in b.text
 	computed  [schema.NumFields][]string // values that mapping.apply computed, indexed by field and then by row
 	Digits    bool                       // all values in the batch consist only of digits
 	Printable bool                       // all values in the batch are known to satisfy literal.IsPrintable
@@ -196,14 +196,14 @@ func (b *Batch) cell(k, cell int) string {
 		return b.columns[cell][k]
 	}
 	at := k*b.width + cell
-	return b.all[b.bounds[at]:b.bounds[at+1]]
+	return b.text[b.bounds[at]:b.bounds[at+1]]
 }
 
 // Values sets v to the values of row k.
 func (b *Batch) Values(k int, v *schema.Values) {
 	*v = schema.Values{}
 	fields := b.mapping.fields
-	all := b.all
+	text := b.text
 	bounds := b.bounds[k*b.width:]
 	for n := range fields {
 		e := &fields[n]
@@ -213,7 +213,7 @@ func (b *Batch) Values(k int, v *schema.Values) {
 		case b.width == 0:
 			v[e.field] = b.columns[e.cell][k]
 		default:
-			v[e.field] = all[bounds[e.cell]:bounds[e.cell+1]]
+			v[e.field] = text[bounds[e.cell]:bounds[e.cell+1]]
 		}
 	}
 }
@@ -231,14 +231,14 @@ func (b *Batch) AppendColumn(to []string, f schema.Field) []string {
 	case b.width == 0:
 		return append(to, b.columns[cell][:b.N]...)
 	}
-	all := b.all
+	text := b.text
 	bounds := b.bounds
 	width := b.width
 	start := len(to)
 	to = slices.Grow(to, b.N)[:start+b.N]
 	at := cell // index in bounds of this column's cell in the current row
 	for k := start; k < len(to); k++ {
-		to[k] = all[bounds[at]:bounds[at+1]]
+		to[k] = text[bounds[at]:bounds[at+1]]
 		at += width
 	}
 	return to
@@ -321,8 +321,8 @@ func (w *batchBuilder) addFault(number int64, fault *schema.Fault) error {
 	return w.endEmpty()
 }
 
-// addLeft adds a row that is skipped for the given reason.
-func (w *batchBuilder) addLeft(number int64, reason string) error {
+// addSkipped adds a row that is skipped for the given reason.
+func (w *batchBuilder) addSkipped(number int64, reason string) error {
 	b := w.begin(number)
 	if b.Left == nil {
 		b.Left = map[int]string{}
@@ -353,13 +353,13 @@ func (w *batchBuilder) flush() error {
 		return nil
 	}
 	b := w.b
-	b.all = string(w.arena)
+	b.text = string(w.arena)
 	w.b = nil
 
 	// Classify all cells at once, so that the mapper can skip its checks of single values.
 	cells := w.arena
 	digits := literal.HasOnlyDigits(w.arena)
-	if digits || literal.IsPrintable(b.all) {
+	if digits || literal.IsPrintable(b.text) {
 		b.Printable = !slices.ContainsFunc(b.mapping.fields, isComputed)
 		b.Digits = b.Printable && digits
 		cells = nil // checkEncoding need not search ASCII cells

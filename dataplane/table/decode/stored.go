@@ -14,9 +14,9 @@ import (
 	"cohort/dataplane/table/schema"
 )
 
-// decodeStored decodes a format that needs random access. It first copies the file to a temporary file. That file is
+// decodeSpooled decodes a format that needs random access. It first copies the file to a temporary file. That file is
 // closed and deleted only when it becomes unreachable, because a column may be reread after all rows have been sent.
-func (f *File) decodeStored(s *sender, in io.Reader, decode func(*sender, *spooled) error) error {
+func (f *File) decodeSpooled(s *sender, in io.Reader, decode func(*sender, *spooled) error) error {
 	copied, err := copyToTemp(in)
 	if err != nil {
 		return err

@@ -37,17 +37,17 @@ func summaryWordOf(text string) summaryWord {
 
 // idForm describes the student ids seen so far.
 type idForm struct {
-	seen  bool
-	words bool // some id looks like a name, because it has neither a digit nor an @
+	seen     bool
+	hasNames bool // some id looks like a name, because it has neither a digit nor an @
 }
 
 func (s *idForm) add(id []byte) {
 	s.seen = true
-	s.words = !hasDigit(id)
+	s.hasNames = !hasDigitOrAt(id)
 }
 
-// hasDigit reports whether id contains a digit or an @. Personal names and summary labels contain neither.
-func hasDigit(id []byte) bool {
+// hasDigitOrAt reports whether id contains a digit or an @. Personal names and summary labels contain neither.
+func hasDigitOrAt(id []byte) bool {
 	for _, c := range id {
 		if ('0' <= c && c <= '9') || c == '@' {
 			return true
@@ -76,11 +76,11 @@ func (t *tableDecoder) isSummary(row [][]byte) bool {
 	case surelySummary:
 		return true
 	case maybeStudent:
-		idsAreNotNames := t.students.seen && !t.students.words
+		idsAreNotNames := t.students.seen && !t.students.hasNames
 		return idsAreNotNames || t.lacksValue(row)
 	case noSummary:
 	}
-	if !t.students.words {
+	if !t.students.hasNames {
 		t.students.add(student)
 	}
 	return false
@@ -90,7 +90,7 @@ func (t *tableDecoder) isSummary(row [][]byte) bool {
 // labels.
 func classifyCell(cell []byte) summaryWord {
 	const maxLabelBytes = 32 // including surrounding spaces
-	if len(cell) == 0 || len(cell) > maxLabelBytes || hasDigit(cell) {
+	if len(cell) == 0 || len(cell) > maxLabelBytes || hasDigitOrAt(cell) {
 		return noSummary
 	}
 	return summaryWordOf(string(cell))

@@ -71,7 +71,7 @@ func (f *File) detectDialect(sample []byte, isWholeFile bool, names [schema.NumF
 		hasHeader = hasHeader || detect.HasNames(row, own)
 		return score(row)
 	})
-	if !hasHeader || f.lentHeader != nil {
+	if !hasHeader || f.borrowedHeader != nil {
 		found.Header = 0 // every row is data
 	}
 	return found
@@ -126,8 +126,8 @@ func (f *File) decodeTable(s *sender, rows tableRows, describe func() string) er
 		return f.textError(rows.number(), err)
 	}
 	header := textsOf(first)
-	if f.lentHeader != nil {
-		header = f.lentHeader
+	if f.borrowedHeader != nil {
+		header = f.borrowedHeader
 	}
 	text, isText := rows.(textRows)
 	if err := f.checkHeader(header, isText); err != nil {
@@ -136,7 +136,7 @@ func (f *File) decodeTable(s *sender, rows tableRows, describe func() string) er
 	if err := f.checkHeaderEncoding(header, s.names); err != nil {
 		return err
 	}
-	if err := f.tellHeader(header); err != nil {
+	if err := f.deliverHeader(header); err != nil {
 		return err
 	}
 
@@ -152,7 +152,7 @@ func (f *File) decodeTable(s *sender, rows tableRows, describe func() string) er
 			return err
 		}
 	}
-	if f.lentHeader != nil {
+	if f.borrowedHeader != nil {
 		if err := t.takeRow(first); err != nil {
 			return err
 		}
@@ -207,7 +207,7 @@ type tableDecoder struct {
 // addRow adds a row as an answer, or as a fault if it has the wrong number of fields.
 func (t *tableDecoder) addRow(row [][]byte) error {
 	if !t.file.Rules.Before(schema.FormRules) {
-		row = t.fit(row)
+		row = t.fitWidth(row)
 		if isBlank(row) {
 			return nil
 		}
@@ -225,8 +225,8 @@ func (t *tableDecoder) addAnswer(row [][]byte) error {
 	return t.w.end()
 }
 
-// fit removes empty fields beyond the last column, which spreadsheets write. See also fitRagged.
-func (t *tableDecoder) fit(row [][]byte) [][]byte {
+// fitWidth removes empty fields beyond the last column, which spreadsheets write. See also fitRagged.
+func (t *tableDecoder) fitWidth(row [][]byte) [][]byte {
 	if len(row) > t.width && isBlank(row[t.width:]) {
 		return row[:t.width]
 	}

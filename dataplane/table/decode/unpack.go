@@ -14,8 +14,8 @@ import (
 	"github.com/ulikunitz/xz"
 )
 
-// errPacked means that compressed data is corrupt.
-var errPacked = errors.New("the compressed data is corrupt")
+// errCorruptCompression means that compressed data is corrupt.
+var errCorruptCompression = errors.New("the compressed data is corrupt")
 
 // compression is a compression format that is detected by its magic number.
 type compression struct {
@@ -23,7 +23,7 @@ type compression struct {
 	open  func(io.Reader) (io.Reader, error)
 }
 
-func compressions() []compression {
+func compressionFormats() []compression {
 	return []compression{
 		{"\x1f\x8b", func(r io.Reader) (io.Reader, error) { return gzip.NewReader(r) }},
 		{"\x28\xb5\x2f\xfd", func(r io.Reader) (io.Reader, error) {
@@ -43,8 +43,8 @@ const (
 	maxZstdWindow = 128 << 20
 )
 
-// unpack returns a reader for the decompressed content of in. Uncompressed input is returned unchanged.
-func unpack(in *bufio.Reader) (*bufio.Reader, error) {
+// decompressInput returns a reader for the decompressed content of in. Uncompressed input is returned unchanged.
+func decompressInput(in *bufio.Reader) (*bufio.Reader, error) {
 	for range maxLayers {
 		format, isCompressed := detectCompression(in)
 		if !isCompressed {
@@ -52,16 +52,16 @@ func unpack(in *bufio.Reader) (*bufio.Reader, error) {
 		}
 		r, err := format.open(in)
 		if err != nil {
-			return nil, packError(err)
+			return nil, wrapCorruption(err)
 		}
-		in = bufio.NewReaderSize(&unpacked{r}, readAhead)
+		in = bufio.NewReaderSize(&decompressor{r}, readAhead)
 	}
 	return in, nil
 }
 
 // detectCompression recognises a compression format by its magic number. It does not consume any input.
 func detectCompression(in *bufio.Reader) (format compression, ok bool) {
-	for _, format := range compressions() {
+	for _, format := range compressionFormats() {
 		if startsWith(in, format.magic) {
 			return format, true
 		}
@@ -69,23 +69,23 @@ func detectCompression(in *bufio.Reader) (format compression, ok bool) {
 	return compression{}, false
 }
 
-// unpacked is a reader that wraps decompression errors in errPacked.
-type unpacked struct{ io.Reader }
+// decompressor is a reader that wraps decompression errors in errCorruptCompression.
+type decompressor struct{ io.Reader }
 
-func (u *unpacked) Read(p []byte) (int, error) {
+func (u *decompressor) Read(p []byte) (int, error) {
 	n, err := u.Reader.Read(p)
-	return n, packError(err)
+	return n, wrapCorruption(err)
 }
 
-// packError wraps err in errPacked if it indicates corrupt compressed data. It returns I/O errors unchanged.
-func packError(err error) error {
+// wrapCorruption wraps err in errCorruptCompression if it indicates corrupt compressed data. It returns I/O errors unchanged.
+func wrapCorruption(err error) error {
 	var corrupt bzip2.StructuralError
 	switch {
 	case err == nil, errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return err
 	case errors.Is(err, gzip.ErrHeader), errors.Is(err, gzip.ErrChecksum), errors.As(err, &corrupt),
 		strings.HasPrefix(err.Error(), "xz: "), strings.HasPrefix(err.Error(), "lzma: "), isZstdError(err):
-		return fmt.Errorf("%w (%v)", errPacked, err) //nolint:errorlint // the cause is only for display
+		return fmt.Errorf("%w (%v)", errCorruptCompression, err) //nolint:errorlint // the cause is only for display
 	}
 	return err
 }

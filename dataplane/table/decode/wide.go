@@ -80,7 +80,7 @@ func (t *tableDecoder) addAnswers(number int64, row [][]byte) error {
 	for _, q := range t.questions {
 		share, answered := q.ShareOf(row)
 		if !answered {
-			if err := t.w.addLeft(number, "a question has no answer"); err != nil {
+			if err := t.w.addSkipped(number, "a question has no answer"); err != nil {
 				return err
 			}
 			continue

@@ -16,7 +16,7 @@ import (
 )
 
 // Browsers and spreadsheets write localised dates such as "January 4, 2026 at 2:05 PM", "4. Januar 2026 um 14:05" or
-// "4.1.2026 klo 14.05". Such a date is first converted to a plain form that parseMoment can read.
+// "4.1.2026 klo 14.05". Such a date is first converted to a plain form that parseDateTime can read.
 
 // monthNames lists the full, abbreviated and inflected names of each month. They follow Unicode's CLDR and Excel for
 // English, German, French, Dutch, Spanish, Portuguese, Italian, Polish, Danish, Swedish, Norwegian, Finnish, Czech,
@@ -46,8 +46,8 @@ var monthNames = [12]string{ //nolint:gochecknoglobals // only read
 // a dot, which Croatian dates have and Polish dates do not.
 const croatian = "listopad listopada lis lip"
 
-// besideDates lists the words that can be ignored in a date: weekday names and filler words such as "at" and "of".
-const besideDates = "Sunday Sun Monday Mon Tuesday Tue Tues Wednesday Wed Thursday Thu Thurs Fri Friday Sat Saturday " +
+// ignorableWords lists the words that can be ignored in a date: weekday names and filler words such as "at" and "of".
+const ignorableWords = "Sunday Sun Monday Mon Tuesday Tue Tues Wednesday Wed Thursday Thu Thurs Fri Friday Sat Saturday " +
 	"Sonntag So Montag Mo Dienstag Di Mittwoch Mi Donnerstag Do Freitag Fr Samstag Sonnabend Sa " +
 	"dimanche dim lundi lun mardi mar mercredi mer jeudi jeu vendredi ven samedi sam " +
 	"zondag zo maandag ma dinsdag woensdag wo donderdag vrijdag vr zaterdag za " +
@@ -64,31 +64,31 @@ const besideDates = "Sunday Sun Monday Mon Tuesday Tue Tues Wednesday Wed Thursd
 	"at the of on um den am à a le las om de del el às as alle ore o godz kl klo v saat в г год года r roku " +
 	"st nd rd th er e ste Uhr"
 
-// datedWord is the meaning of a word in a date.
-type datedWord struct {
-	month    int  // 0 if the word is not a month
-	beside   bool // the word is in besideDates, so it can be ignored
-	croatian bool
+// dateWord is the meaning of a word in a date.
+type dateWord struct {
+	month     int  // 0 if the word is not a month
+	ignorable bool // the word is in ignorableWords, so it can be ignored
+	croatian  bool
 }
 
-// datedWords returns the known date words, keyed by both their folded form and their usual spelling.
-var datedWords = sync.OnceValue(func() map[string]datedWord { //nolint:gochecknoglobals // a constant table
-	words := map[string]datedWord{}
+// dateWords returns the known date words, keyed by both their folded form and their usual spelling.
+var dateWords = sync.OnceValue(func() map[string]dateWord { //nolint:gochecknoglobals // a constant table
+	words := map[string]dateWord{}
 	for k, names := range monthNames {
 		for name := range strings.FieldsSeq(names) {
-			words[literal.FoldWord(name)] = datedWord{month: k + 1}
+			words[literal.FoldWord(name)] = dateWord{month: k + 1}
 		}
 	}
-	for word := range strings.FieldsSeq(besideDates) {
+	for word := range strings.FieldsSeq(ignorableWords) {
 		known := words[literal.FoldWord(word)] // keep any month meaning: "mar" is both March and Tuesday
-		known.beside = true
+		known.ignorable = true
 		words[literal.FoldWord(word)] = known
 	}
 	for word := range strings.FieldsSeq(croatian) {
-		words[word] = datedWord{month: words[word].month, croatian: true}
+		words[word] = dateWord{month: words[word].month, croatian: true}
 	}
 	// The usual spellings are also keys, so that most lookups need no folding.
-	allWords := strings.Join(monthNames[:], " ") + " " + besideDates
+	allWords := strings.Join(monthNames[:], " ") + " " + ignorableWords
 	for word := range strings.FieldsSeq(allWords) {
 		words[word] = words[literal.FoldWord(word)]
 	}
@@ -96,10 +96,10 @@ var datedWords = sync.OnceValue(func() map[string]datedWord { //nolint:gocheckno
 })
 
 // findWord returns the meaning of a word in a date.
-func findWord(word string) datedWord {
-	known, ok := datedWords()[word]
+func findWord(word string) dateWord {
+	known, ok := dateWords()[word]
 	if !ok {
-		known = datedWords()[literal.FoldWord(word)]
+		known = dateWords()[literal.FoldWord(word)]
 	}
 	return known
 }
@@ -111,8 +111,8 @@ var (
 	leadingClock = regexp.MustCompile(`^\d{1,2}:\d{2}(?::\d{2})?`)
 	// writtenClock matches a time of day that follows the date: 14:05, 14.05.09, 14 h 05 min 09 s or 2 PM.
 	writtenClock = regexp.MustCompile(`^(\d{1,2})(?:(?:[:.]| ?h ?)(\d{2}))?(?:(?:[:.]| min )(\d{2})(?:[.,](\d+))?)?(.*)$`)
-	// half matches AM and PM markers in the languages for which browsers write them.
-	half = regexp.MustCompile(`^(?i:([ap])\.? ?m\b\.?|(?:(öö|fm|f\.m\.|ap\.|dop\.)|(ös|em|e\.m\.|ip\.|odp\.))(?:$|[ ,]))`)
+	// meridiemMarker matches AM and PM markers in the languages for which browsers write them.
+	meridiemMarker = regexp.MustCompile(`^(?i:([ap])\.? ?m\b\.?|(?:(öö|fm|f\.m\.|ap\.|dop\.)|(ös|em|e\.m\.|ip\.|odp\.))(?:$|[ ,]))`)
 )
 
 // nextPart returns the first number or word at or after offset from, and its end offset. part is empty if there is
@@ -142,7 +142,7 @@ func isPart(r rune) bool {
 	return !literal.IsNoDigit(r) || unicode.IsLetter(r) || unicode.Is(unicode.Mn, r)
 }
 
-// plainDate converts a localised date to a form that parseMoment can read. The fault is NotMoment if text is not such a
+// plainDate converts a localised date to a form that parseDateTime can read. The fault is NotMoment if text is not such a
 // date, and UnknownMonth if it looks like a date with an unknown month name.
 func plainDate(text string) (plain string, fault Fault) {
 	const maxBytes = 100
@@ -180,17 +180,17 @@ func cutNumericDate(text string) (date, rest string, ok bool) {
 		after
 	)
 	parts := numericDate.FindStringSubmatch(text)
-	if parts == nil || parts[separator] != parts[secondSeparator] || !areBeside(parts[before]) {
+	if parts == nil || parts[separator] != parts[secondSeparator] || !areIgnorable(parts[before]) {
 		return "", "", false
 	}
 	date = parts[first] + parts[separator] + parts[middle] + parts[separator] + parts[last]
 	return date, parts[after], true
 }
 
-// areBeside reports whether all words in text are in besideDates.
-func areBeside(text string) bool {
+// areIgnorable reports whether all words in text are in ignorableWords.
+func areIgnorable(text string) bool {
 	for part, at := nextPart(text, 0); part != ""; part, at = nextPart(text, at) {
-		if !findWord(part).beside {
+		if !findWord(part).ignorable {
 			return false
 		}
 	}
@@ -253,17 +253,17 @@ func (d *partialDate) addNumber(digits, rest string) bool {
 }
 
 // addWord records a word that is a month name or is unknown. It ignores weekdays and filler words.
-func (d *partialDate) addWord(word datedWord) {
+func (d *partialDate) addWord(word dateWord) {
 	switch {
-	case word.month == 0 && !word.beside, word.croatian && d.dayHasDot:
+	case word.month == 0 && !word.ignorable, word.croatian && d.dayHasDot:
 		d.hasUnknownWord = true
 	case word.month > 0 && !d.monthIsCertain:
 		d.month = word.month
-		d.monthIsCertain = !word.beside
+		d.monthIsCertain = !word.ignorable
 	}
 }
 
-// plainClock converts the time of day and zone that follow a date to the form that parseMoment reads. If text is empty,
+// plainClock converts the time of day and zone that follow a date to the form that parseDateTime reads. If text is empty,
 // so is the result.
 func plainClock(text string) (clock string, ok bool) {
 	text, meridiem, ok := skipToClock(text)
@@ -286,7 +286,7 @@ func plainClock(text string) (clock string, ok bool) {
 	}
 
 	zone := strings.TrimLeft(parts[rest], " ")
-	if marker, after := cutHalf(zone); marker != "" {
+	if marker, after := cutMeridiem(zone); marker != "" {
 		meridiem = marker
 		zone = after
 	}
@@ -309,14 +309,14 @@ func plainClock(text string) (clock string, ok bool) {
 func skipToClock(text string) (rest, meridiem string, ok bool) {
 	text = strings.TrimLeft(text, " ,.")
 	for text != "" && literal.IsNoDigit(rune(text[0])) {
-		if marker, after := cutHalf(text); marker != "" {
+		if marker, after := cutMeridiem(text); marker != "" {
 			meridiem = marker
 			text = strings.TrimLeft(after, " ,.")
 			continue
 		}
 		word, end := nextPart(text, 0)
 		startsWithWord := word != "" && end == len(word)
-		if !startsWithWord || !findWord(word).beside {
+		if !startsWithWord || !findWord(word).ignorable {
 			return "", "", false
 		}
 		text = strings.TrimLeft(text[end:], " ,.")
@@ -328,10 +328,10 @@ func startsWithAny(text string, prefixes ...string) bool {
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(text, prefix) })
 }
 
-// cutHalf removes a leading AM or PM marker in any supported language, and returns it as "AM" or "PM".
-func cutHalf(text string) (marker, after string) {
+// cutMeridiem removes a leading AM or PM marker in any supported language, and returns it as "AM" or "PM".
+func cutMeridiem(text string) (marker, after string) {
 	const englishLetter, otherPM = 1, 3 // groups of the pattern
-	parts := half.FindStringSubmatch(text)
+	parts := meridiemMarker.FindStringSubmatch(text)
 	if parts == nil {
 		return "", text
 	}
@@ -345,14 +345,14 @@ func cutHalf(text string) (marker, after string) {
 // Read parses a date and time in any supported form, and returns Unix microseconds. The rules before schema.TimeRules do
 // not accept localised dates.
 func Read(text string, order DateOrder, zone *time.Location, rules schema.Rules) (int64, Fault) {
-	at, fault := parseMoment(text, order, zone)
+	at, fault := parseDateTime(text, order, zone)
 	if fault == NoFault || fault == Ambiguous || rules.Before(schema.TimeRules) {
 		return at, fault
 	}
 	plain, plainFault := plainDate(text)
 	switch plainFault {
 	case NoFault:
-		return parseMoment(plain, order, zone)
+		return parseDateTime(plain, order, zone)
 	case UnknownMonth:
 		return 0, UnknownMonth
 	default:

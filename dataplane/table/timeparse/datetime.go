@@ -45,10 +45,10 @@ const (
 	UnknownMonth
 )
 
-// parseMoment parses a date with an optional time, in the forms that people, spreadsheets, databases and programs
+// parseDateTime parses a date with an optional time, in the forms that people, spreadsheets, databases and programs
 // write. It returns Unix microseconds. A time without a zone is interpreted in zone.
-func parseMoment(text string, order DateOrder, zone *time.Location) (int64, Fault) {
-	p := momentParser{rest: text}
+func parseDateTime(text string, order DateOrder, zone *time.Location) (int64, Fault) {
+	p := dateTimeParser{rest: text}
 	if p.takeISO() {
 		p.parseFraction()
 		p.parseAfterSeconds()
@@ -76,8 +76,8 @@ func parseMoment(text string, order DateOrder, zone *time.Location) (int64, Faul
 	return local.UnixMicro(), NoFault
 }
 
-// momentParser consumes a date and time from the front of rest.
-type momentParser struct {
+// dateTimeParser consumes a date and time from the front of rest.
+type dateTimeParser struct {
 	rest  string
 	fault Fault
 
@@ -89,7 +89,7 @@ type momentParser struct {
 }
 
 // number consumes a number of up to maxDigits digits. If there is none, it sets a fault and returns −1.
-func (p *momentParser) number(maxDigits int) (value, digits int) {
+func (p *dateTimeParser) number(maxDigits int) (value, digits int) {
 	for digits < len(p.rest) && digits < maxDigits && p.rest[digits] >= '0' && p.rest[digits] <= '9' {
 		value = 10*value + int(p.rest[digits]-'0')
 		digits++
@@ -103,7 +103,7 @@ func (p *momentParser) number(maxDigits int) (value, digits int) {
 }
 
 // take removes a prefix, and reports whether it was there.
-func (p *momentParser) take(prefix string) bool {
+func (p *dateTimeParser) take(prefix string) bool {
 	rest, ok := strings.CutPrefix(p.rest, prefix)
 	p.rest = rest
 	return ok
@@ -111,7 +111,7 @@ func (p *momentParser) take(prefix string) bool {
 
 // takeISO is a fast path for the most common form, 2006-01-02 15:04:05 with a space or a T. It consumes the text up to
 // the seconds. parseDate and parseClock would give the same result.
-func (p *momentParser) takeISO() bool {
+func (p *dateTimeParser) takeISO() bool {
 	s := p.rest
 	if len(s) < len(time.DateTime) {
 		return false
@@ -140,7 +140,7 @@ func (p *momentParser) takeISO() bool {
 }
 
 // parseDate parses a date with a month name, or three numbers that are separated by -, / or a dot.
-func (p *momentParser) parseDate(order DateOrder) {
+func (p *dateTimeParser) parseDate(order DateOrder) {
 	if hasLetter(p.rest[:min(len(p.rest), 4)]) {
 		p.parseNamedMonth()
 		return
@@ -187,7 +187,7 @@ func (p *momentParser) parseDate(order DateOrder) {
 }
 
 // setDay sets the day and month from two numbers, either of which may be the month.
-func (p *momentParser) setDay(a, b int, order DateOrder) {
+func (p *dateTimeParser) setDay(a, b int, order DateOrder) {
 	switch {
 	case order == UnknownOrder && a <= 12 && b <= 12 && a != b:
 		p.fault = Ambiguous
@@ -206,7 +206,7 @@ func hasLetter(s string) bool {
 
 // parseNamedMonth parses dates such as "31 Dec 2024", "Dec 31, 2024" and "Tue, 31-Dec-2024". The year may follow the
 // time. It leaves the time in rest.
-func (p *momentParser) parseNamedMonth() {
+func (p *dateTimeParser) parseNamedMonth() {
 	words := strings.Fields(strings.ReplaceAll(p.rest, ",", " "))
 	if parts := strings.Split(words[0], "-"); len(parts) == 3 {
 		words = append(parts, words[1:]...)
@@ -258,7 +258,7 @@ func isWeekday(word string) bool {
 
 // parseClock parses the text after the date: hours and minutes, followed by optional seconds with a fraction, AM or PM,
 // and a zone.
-func (p *momentParser) parseClock() {
+func (p *dateTimeParser) parseClock() {
 	trimmed := strings.TrimLeft(p.rest, "T, \u00a0\u202f")
 	if trimmed == p.rest { // nothing separates the date from the time
 		p.fault = NotMoment
@@ -279,9 +279,9 @@ func (p *momentParser) parseClock() {
 }
 
 // parseAfterSeconds parses AM or PM, and a zone.
-func (p *momentParser) parseAfterSeconds() {
+func (p *dateTimeParser) parseAfterSeconds() {
 	if p.rest != "" && p.rest[0] != 'Z' && p.rest[0] != '+' && p.rest[0] != '-' {
-		p.parseHalf()
+		p.parseMeridiem()
 	}
 	if p.hour > 23 || p.minute > 59 || p.second > 59 {
 		p.fault = NotMoment
@@ -292,7 +292,7 @@ func (p *momentParser) parseAfterSeconds() {
 }
 
 // parseFraction parses the optional decimals of the seconds. It drops digits beyond nanoseconds.
-func (p *momentParser) parseFraction() {
+func (p *dateTimeParser) parseFraction() {
 	if !p.take(".") && !p.take(",") {
 		return
 	}
@@ -307,8 +307,8 @@ func (p *momentParser) parseFraction() {
 	}
 }
 
-// parseHalf parses AM and PM.
-func (p *momentParser) parseHalf() {
+// parseMeridiem parses AM and PM.
+func (p *dateTimeParser) parseMeridiem() {
 	text := strings.Map(func(r rune) rune { // "p. m." becomes "pm"
 		if r == '.' || unicode.IsSpace(r) {
 			return -1
@@ -332,7 +332,7 @@ func (p *momentParser) parseHalf() {
 }
 
 // parseZone parses Z, UTC, GMT, or an offset such as +02, +0200 or +02:00.
-func (p *momentParser) parseZone() {
+func (p *dateTimeParser) parseZone() {
 	if p.rest == "Z" { // the most common zone
 		p.zoned = true
 		return
@@ -361,7 +361,7 @@ func (p *momentParser) parseZone() {
 }
 
 // parseOffset parses the rest of a zone offset after its sign, and returns it in seconds.
-func (p *momentParser) parseOffset() int {
+func (p *dateTimeParser) parseOffset() int {
 	const maxHours = 18
 	hours, _ := p.number(2)
 	minutes := 0

@@ -7,7 +7,7 @@ func FuzzISOTimesAreReadAsAllOthers(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		short, long := momentParser{rest: text}, momentParser{rest: text}
+		short, long := dateTimeParser{rest: text}, dateTimeParser{rest: text}
 		if !short.takeISO() {
 			return
 		}
