@@ -30,7 +30,9 @@ func (t *tx) deleteJobs(c wire.DeleteJobs) (string, *wire.Error) {
 
 	t.dropJobs(jobs)
 	for _, id := range c.Datasets {
-		t.remove(tableDatasets, t.dataset(id))
+		if d := t.dataset(id); d != nil { // dropJobs has deleted it if only those jobs used it
+			t.remove(tableDatasets, d)
+		}
 	}
 	return "", nil
 }

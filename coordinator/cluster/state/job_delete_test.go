@@ -125,6 +125,17 @@ func TestDeleteJobs_KeepsImportedDatasetUntilDeletedExplicitly(t *testing.T) {
 	}
 }
 
+func TestDeleteJobs_DeletesDatasetTogetherWithItsTrainingJob(t *testing.T) {
+	l := newLog(t)
+	l.node("a", "s-a", 1)
+	l.imports("t1", "train", "d1")
+	l.must(wire.CmdDeleteJobs, wire.DeleteJobs{Datasets: []string{"d1"}, Jobs: []string{"t1"}})
+	v := l.s.Read()
+	if datasets, jobs := v.Datasets(nil), v.Jobs(nil, 0); len(datasets) != 0 || len(jobs) != 0 {
+		t.Errorf("got the datasets %v and the jobs %v, want none", datasets, jobs)
+	}
+}
+
 // Store.After previews a command without changing the state.
 func TestDryRun_PreviewsCommandWithoutChangingState(t *testing.T) {
 	l := newLog(t)
