@@ -111,6 +111,7 @@ func TestParseNext_ErrorNamesInvalidField(t *testing.T) {
 		`{"skills":[]}`: "specify the candidate questions",
 		`{"skills":["1"],"items":[{"item":"a","skill":"1"}]}`: "specify the candidate questions",
 		`{"skills":"1"}`:                                               "skills is a string, but must be a list",
+		`{"skills":["1"],"max_consecutive":[]}`:                        "max_consecutive is an array, but must be a whole number",
 		`{"skills":["1",""]}`:                                          "skills[1] is empty",
 		`{"items":[{"item":"a"}]}`:                                     "items[0].skill is empty",
 		`{"skills":["1"],"target":1.5}`:                                "target is 1.5",

@@ -212,7 +212,7 @@ func fieldError(prefix, expected, knownFields string, err error) error {
 		if typeErr.Field == "" {
 			return invalidRequest("%s must be %s, as a JSON object", object, expected)
 		}
-		return invalidRequest("%s%s is a %s, but must be %s", prefix, typeErr.Field, typeErr.Value, describeType(typeErr.Type))
+		return invalidRequest("%s%s is %s, but must be %s", prefix, typeErr.Field, describeValue(typeErr.Value), describeType(typeErr.Type))
 	}
 	if field, ok := strings.CutPrefix(err.Error(), "json: unknown field "); ok {
 		return invalidRequest("%s%s is unknown; known: %s", prefix, strings.Trim(field, `"`), knownFields)
@@ -220,10 +220,19 @@ func fieldError(prefix, expected, knownFields string, err error) error {
 	return invalidRequest("%s is not a JSON object", object)
 }
 
+// describeValue adds an article to the kind of JSON value in a json.UnmarshalTypeError.
+func describeValue(kind string) string {
+	if kind == "array" || kind == "object" {
+		return "an " + kind
+	}
+	return "a " + kind
+}
+
 // describeType describes the JSON values that decode into a Go type.
 func describeType(t reflect.Type) string {
 	descriptions := map[string]string{
 		"bool":    "true or false",
+		"int":     "a whole number",
 		"int64":   "a whole number",
 		"float64": "a number",
 		"string":  "a string",
