@@ -106,7 +106,7 @@ func metricsOf(t *testing.T, scenarios []Scenario) map[string]map[string]Spread 
 }
 
 func TestKernels_ReportsThroughputRelativeToPeak(t *testing.T) {
-	scenarios, done, err := Kernels([]Load{small(false)}, On{Threads: 2})
+	scenarios, done, err := Kernels([]Load{small(false)}, Hardware{Threads: 2})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,7 +124,7 @@ func TestKernels_ReportsThroughputRelativeToPeak(t *testing.T) {
 	if peaks == 0 || all["Kernels/memory-copy-2"]["GB/s"].Median <= 0 {
 		t.Errorf("no limits of the machine among %d scenarios", len(all))
 	}
-	if _, _, err := Kernels([]Load{{}}, On{Threads: 1}); err == nil {
+	if _, _, err := Kernels([]Load{{}}, Hardware{Threads: 1}); err == nil {
 		t.Error("a model without a shape was measured")
 	}
 }
@@ -137,7 +137,7 @@ func TestTrain_MeasuresEachPartOfAStep(t *testing.T) {
 	if n := len(e.Data.Train.Seqs); n < 20 || n > 40 {
 		t.Errorf("%d sequences", n)
 	}
-	scenarios, done, err := Train([]Epoch{e}, On{Threads: 1})
+	scenarios, done, err := Train([]Epoch{e}, Hardware{Threads: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -196,14 +196,14 @@ func TestRace_RequiresPeersToMatchLoss(t *testing.T) {
 	run := func(sorted bool, dense, epoch float64) ([]Versus, error) {
 		t.Setenv("PEER_LOSS", fmt.Sprint(dense, " ", epoch))
 		peers := []Peer{{Name: "fake", Command: []string{self}, Sorted: sorted}}
-		r, err := NewRace(t.Context(), log(t), 6, On{Threads: 1}, peers)
+		r, err := NewRace(t.Context(), log(t), 6, Hardware{Threads: 1}, peers)
 		if err != nil {
 			t.Fatal(err)
 		}
 		_, all, err := r.Run(t.Context(), 2, &bytes.Buffer{})
 		return all, err
 	}
-	r, err := NewRace(t.Context(), log(t), 6, On{Threads: 1}, nil)
+	r, err := NewRace(t.Context(), log(t), 6, Hardware{Threads: 1}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -243,7 +243,7 @@ func TestReKT_MeasuresEachPartOfAStep(t *testing.T) {
 	l := small(true)
 	l.Shape.Hidden = 32
 	l = l.ReKT(20)
-	scenarios, done, err := Kernels([]Load{l}, On{Threads: 2})
+	scenarios, done, err := Kernels([]Load{l}, Hardware{Threads: 2})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -261,7 +261,7 @@ func TestReKT_MeasuresEachPartOfAStep(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	epochs, end, err := Train([]Epoch{e}, On{Threads: 1})
+	epochs, end, err := Train([]Epoch{e}, Hardware{Threads: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -271,7 +271,7 @@ func TestReKT_MeasuresEachPartOfAStep(t *testing.T) {
 			t.Errorf("%s: %+v", name, metrics)
 		}
 	}
-	if _, _, err := Train([]Epoch{e}, On{BF16: true}); !errors.Is(err, errReKTInBF16) {
+	if _, _, err := Train([]Epoch{e}, Hardware{BF16: true}); !errors.Is(err, errReKTInBF16) {
 		t.Errorf("in bf16: %v", err)
 	}
 }

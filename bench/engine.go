@@ -19,14 +19,14 @@ type Engine interface {
 	Close() error
 }
 
-// On selects the compute device: the first GPU, or a number of CPU threads.
-type On struct {
+// Hardware selects the compute device: the first GPU, or a number of CPU threads.
+type Hardware struct {
 	Threads int
 	GPU     bool
 	BF16    bool // compute matrix products in bf16
 }
 
-func (o On) String() string {
+func (o Hardware) String() string {
 	if o.GPU {
 		return "gpu-" + string(o.precision())
 	}
@@ -36,7 +36,7 @@ func (o On) String() string {
 	return strconv.Itoa(o.Threads)
 }
 
-func (o On) precision() cuda.Precision {
+func (o Hardware) precision() cuda.Precision {
 	if o.BF16 {
 		return cuda.BF16
 	}
@@ -49,7 +49,7 @@ func startGPU(module string) (cuda.Device, error) {
 }
 
 // open creates an engine. path selects the CPU instruction set, and an empty path selects the fastest.
-func (o On) open(s kernels.Shape, path cpu.Path) (Engine, error) {
+func (o Hardware) open(s kernels.Shape, path cpu.Path) (Engine, error) {
 	if !o.GPU {
 		return cpu.New(s, cpu.Options{Threads: o.Threads, Path: path, BF16: o.BF16})
 	}

@@ -17,7 +17,7 @@ const peakTime = 30 * time.Millisecond
 // Kernels returns scenarios for the hardware limits and for each phase of a training step, and a cleanup function. It
 // measures the GPU if on.GPU is set, and otherwise each supported CPU instruction set (cpu.Path). The portable kernels
 // are only a reference implementation, so they are measured only if nothing else is supported.
-func Kernels(loads []Load, on On) ([]Scenario, func(), error) {
+func Kernels(loads []Load, on Hardware) ([]Scenario, func(), error) {
 	paths := []cpu.Path{"cuda"}
 	all := []Scenario{}
 	if !on.GPU {
@@ -59,7 +59,7 @@ type peakMeasurer interface {
 }
 
 // open returns a scenario for each phase of a step with the given CPU instruction set, and the engine that they use.
-func (l Load) open(path cpu.Path, on On) ([]Scenario, peakMeasurer, error) {
+func (l Load) open(path cpu.Path, on Hardware) ([]Scenario, peakMeasurer, error) {
 	if l.Shape.Architecture == rekt.Name {
 		return rektScenarios(l, path, on)
 	}
@@ -91,7 +91,7 @@ type stepper struct {
 	logits  [][]float32
 }
 
-func newStepper(l Load, path cpu.Path, on On) (*stepper, error) {
+func newStepper(l Load, path cpu.Path, on Hardware) (*stepper, error) {
 	e, err := on.open(l.Shape, path)
 	if err != nil {
 		return nil, err
@@ -140,7 +140,7 @@ func (s *stepper) adam() error {
 	return s.engine.Adam(s.params.Data, s.m, s.v, &s.grad, kernels.AdamStep{Beta1: 0.9, Beta2: 0.999, Rate: 1e-6, Root: 3, Epsilon: 1e-8}, kernels.AbsentNow)
 }
 
-func (s *stepper) scenarios(path cpu.Path, on On) []Scenario {
+func (s *stepper) scenarios(path cpu.Path, on Hardware) []Scenario {
 	work := countFLOP(s.load.Shape, s.answers)
 	adam := 28 * float64(len(s.m)) // bytes of memory traffic: Adam reads four float32 vectors and writes three
 	of := func(phase string, flop, bytes float64, f func() error) Scenario {

@@ -25,7 +25,7 @@ import (
 type Race struct {
 	Epoch  Epoch
 	reload func(ctx context.Context) (dkt.Data, error) // cohort's data loading, which is timed with the epoch
-	On     On
+	On     Hardware
 	Peers  []Peer
 }
 
@@ -40,7 +40,7 @@ type Peer struct {
 
 // Peers returns the competitors whose programs, dkt.py and onednn, are in folder. python is an interpreter with
 // PyTorch.
-func Peers(dir, python string, on On) []Peer {
+func Peers(dir, python string, on Hardware) []Peer {
 	script := filepath.Join(dir, "dkt.py")
 	if on.GPU {
 		of := func(name, mode string) Peer {
@@ -88,7 +88,7 @@ type Versus struct {
 }
 
 // NewRace prepares a race on an event log. The embedding size equals hidden, as in the other benchmarks.
-func NewRace(ctx context.Context, l Log, hidden int, on On, peers []Peer) (*Race, error) {
+func NewRace(ctx context.Context, l Log, hidden int, on Hardware, peers []Peer) (*Race, error) {
 	e, reload, err := openLog(ctx, l, hidden)
 	if err != nil {
 		return nil, err

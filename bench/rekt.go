@@ -72,7 +72,7 @@ type rektEngine struct {
 	flop  float64 // floating-point operations in matrix products, summed over all Gradients calls
 }
 
-func openReKT(s kernels.Shape, path cpu.Path, on On) (*rektEngine, error) {
+func openReKT(s kernels.Shape, path cpu.Path, on Hardware) (*rektEngine, error) {
 	if on.BF16 {
 		return nil, errReKTInBF16
 	}
@@ -162,7 +162,7 @@ type rektStepper struct {
 
 // rektScenarios returns a scenario for each phase of a step, and for each part of the gradient computation. path
 // selects the CPU instruction set.
-func rektScenarios(l Load, path cpu.Path, on On) ([]Scenario, *rektEngine, error) {
+func rektScenarios(l Load, path cpu.Path, on Hardware) ([]Scenario, *rektEngine, error) {
 	e, err := openReKT(l.Shape, path, on)
 	if err != nil {
 		return nil, nil, err

@@ -42,7 +42,7 @@ type secureSide struct {
 // start starts the cluster, deploys a model, and uploads the data for later training runs.
 func (s *secureSide) start(ctx context.Context, dir string, students int) error {
 	// The model and the requests have the size that "cohort bench serve" gives them by default.
-	asked := Asked{Shape: kernels.Shape{Skills: 136, Embed: 200, Hidden: 200, Layers: 1}, Length: 100}
+	asked := ServingConfig{Shape: kernels.Shape{Skills: 136, Embed: 200, Hidden: 200, Layers: 1}, Length: 100}
 	if err := s.servingCluster.start(ctx, asked); err != nil {
 		return err
 	}

@@ -31,8 +31,8 @@ import (
 	"cohort/worker/serve"
 )
 
-// Asked configures the serving benchmarks. Each prediction request has one uncached sequence.
-type Asked struct {
+// ServingConfig configures the serving benchmarks. Each prediction request has one uncached sequence.
+type ServingConfig struct {
 	Shape   kernels.Shape
 	Length  int           // answers per sequence
 	Clients int           // closed-loop clients; each sends its next request as soon as it gets a response
@@ -45,7 +45,7 @@ type Asked struct {
 // Serving holds the targets of the serving benchmarks: a bare model, a standalone replica on loopback, and a second
 // replica behind a cluster's gateway.
 type Serving struct {
-	asked         Asked
+	asked         ServingConfig
 	server        *serve.Server
 	replica       *serve.Replica
 	gateway       servingCluster
@@ -68,7 +68,7 @@ const distinctBodies = 4096
 
 // NewServing starts the replicas. The standalone replica serves an untrained model, because the cost does not depend on
 // the weights.
-func NewServing(ctx context.Context, a Asked) (s *Serving, err error) {
+func NewServing(ctx context.Context, a ServingConfig) (s *Serving, err error) {
 	s = &Serving{asked: a, client: direct.New(direct.Config{Dial: new(net.Dialer).DialContext, Conns: max(maxConns, a.Clients), Timeout: time.Minute})}
 	defer func() { //nolint:contextcheck // Close has its own timeout
 		if err != nil {
@@ -273,7 +273,7 @@ func (s *Serving) openLoop(ask func(ctx context.Context, k int) error) func(ctx 
 
 // metricsSince returns the metrics of f and the CPU time per request. used is the process's CPU time before the
 // requests. The CPU time includes the clients, and is barely affected by other load on the machine.
-func metricsSince(used time.Duration, f Flow) ([]Metric, error) {
+func metricsSince(used time.Duration, f TrafficSummary) ([]Metric, error) {
 	found, err := f.metrics()
 	return append(found, Metric{"cpu_us", float64((processCPUTime() - used).Microseconds()) / float64(f.Requests)}), err
 }

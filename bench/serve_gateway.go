@@ -32,7 +32,7 @@ type servingCluster struct {
 
 // start starts the cluster, briefly trains a model of the requested shape, and deploys it. The cost of serving does not
 // depend on the weights. The caller must call close even if start fails.
-func (s *servingCluster) start(ctx context.Context, a Asked) (err error) {
+func (s *servingCluster) start(ctx context.Context, a ServingConfig) (err error) {
 	if s.dir, err = os.MkdirTemp("", "cohort-bench-"); err != nil {
 		return fmt.Errorf("create a temporary directory: %w", err)
 	}
@@ -60,7 +60,7 @@ func (s *servingCluster) start(ctx context.Context, a Asked) (err error) {
 const benchModel = "bench"
 
 // train submits a pipeline that ends with a deployment, and waits for it.
-func (s *servingCluster) train(ctx context.Context, a Asked) error {
+func (s *servingCluster) train(ctx context.Context, a ServingConfig) error {
 	var log bytes.Buffer
 	few := simulate.Config{Students: 4 * a.Shape.Skills, Skills: a.Shape.Skills, Answers: 12, Seed: 1}
 	if _, err := simulate.WriteCSV(&log, few); err != nil {

@@ -15,7 +15,7 @@ import (
 // NewServing leaks no goroutine, no matter when its context is canceled.
 func TestNewServing_LeaksNoGoroutineWhenCanceled(t *testing.T) {
 	earlier := goleak.IgnoreCurrent()
-	a := Asked{Shape: kernels.Shape{Skills: 5, Hidden: 8, Layers: 1}, Length: 10, Lanes: 1}
+	a := ServingConfig{Shape: kernels.Shape{Skills: 5, Hidden: 8, Layers: 1}, Length: 10, Lanes: 1}
 	for _, after := range []time.Duration{0, 50 * time.Millisecond, 300 * time.Millisecond} {
 		ctx, cancel := context.WithTimeout(t.Context(), after)
 		s, err := NewServing(ctx, a)

@@ -83,22 +83,22 @@ func (t *Traffic) Answered() (all, failed int) {
 }
 
 // Stop stops sending, waits for the requests in flight, and returns the summary.
-func (t *Traffic) Stop() Flow {
+func (t *Traffic) Stop() TrafficSummary {
 	t.stop()
 	return t.Wait()
 }
 
 // Wait waits until the traffic has ended, and returns the summary.
-func (t *Traffic) Wait() Flow {
+func (t *Traffic) Wait() TrafficSummary {
 	<-t.ended
 	return t.Sum()
 }
 
 // Sum summarizes the requests that have completed so far.
-func (t *Traffic) Sum() Flow {
+func (t *Traffic) Sum() TrafficSummary {
 	t.mu.Lock()
 	ns := slices.Clone(t.ns)
-	f := Flow{Requests: len(ns), Failed: t.failed, Faults: errors.Join(t.faults...), took: time.Since(t.start)}
+	f := TrafficSummary{Requests: len(ns), Failed: t.failed, Faults: errors.Join(t.faults...), took: time.Since(t.start)}
 	t.mu.Unlock()
 	if f.Requests == 0 {
 		return f
@@ -113,8 +113,8 @@ func (t *Traffic) Sum() Flow {
 	return f
 }
 
-// Flow is the summary of a Traffic. Latencies are in nanoseconds.
-type Flow struct {
+// TrafficSummary is the summary of a Traffic. Latencies are in nanoseconds.
+type TrafficSummary struct {
 	Requests, Failed int
 	Faults           error // the first few errors, joined
 	P50, P99, Max    float64
@@ -123,14 +123,14 @@ type Flow struct {
 }
 
 // Rate returns the number of completed requests per second.
-func (f Flow) Rate() float64 { return float64(f.Requests) / f.took.Seconds() }
+func (f TrafficSummary) Rate() float64 { return float64(f.Requests) / f.took.Seconds() }
 
-func (f Flow) String() string {
+func (f TrafficSummary) String() string {
 	return fmt.Sprintf("%d requests, %d failed, %.0f/s, p50 %.2f ms, p99 %.2f ms, longest %.1f ms", f.Requests, f.Failed, f.Rate(), f.P50/1e6, f.P99/1e6, f.Max/1e6)
 }
 
 // metrics returns the benchmark metrics, or an error if any request failed.
-func (f Flow) metrics() ([]Metric, error) {
+func (f TrafficSummary) metrics() ([]Metric, error) {
 	if f.Faults != nil {
 		return nil, f.Faults
 	}

@@ -65,7 +65,7 @@ func (l Load) histories(n int) []dataplane.History {
 
 // Train returns a scenario for each epoch, and a cleanup function. A scenario reports the percentage of time in each
 // phase.
-func Train(epochs []Epoch, on On) ([]Scenario, func(), error) {
+func Train(epochs []Epoch, on Hardware) ([]Scenario, func(), error) {
 	var all []Scenario
 	var open []io.Closer
 	done := func() {
@@ -86,7 +86,7 @@ func Train(epochs []Epoch, on On) ([]Scenario, func(), error) {
 }
 
 // open creates an engine for the epoch, and returns it with a function that measures the epoch.
-func (e Epoch) open(on On) (run func(context.Context) ([]Metric, error), engine io.Closer, err error) {
+func (e Epoch) open(on Hardware) (run func(context.Context) ([]Metric, error), engine io.Closer, err error) {
 	if e.Config.Shape.Architecture == rekt.Name {
 		engine, err := openReKT(e.Config.Shape, "", on)
 		return func(ctx context.Context) ([]Metric, error) { return engine.run(ctx, e) }, engine, err

@@ -37,8 +37,8 @@ func gpuFlags() []cli.Flag {
 }
 
 // deviceOf returns the threads, device and precision that the flags select for a benchmark.
-func deviceOf(c *cli.Context) bench.On {
-	return bench.On{Threads: c.Int("threads"), GPU: c.Bool("gpu"), BF16: c.Bool("bf16")}
+func deviceOf(c *cli.Context) bench.Hardware {
+	return bench.Hardware{Threads: c.Int("threads"), GPU: c.Bool("gpu"), BF16: c.Bool("bf16")}
 }
 
 func hiddenFlag() cli.Flag {

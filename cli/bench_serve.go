@@ -70,7 +70,7 @@ func (p *program) benchServe(c *cli.Context) (err error) {
 	default:
 		return usagef("--kind %q is unknown; known: dkt, rekt", kind)
 	}
-	s, err := bench.NewServing(c.Context, bench.Asked{
+	s, err := bench.NewServing(c.Context, bench.ServingConfig{
 		Shape:  shape,
 		Length: c.Int("length"), Clients: c.Int("clients"), Rate: c.Float64("rate"), Time: c.Duration("time"), Lanes: serve.Lanes(c.Int("threads")),
 		Known: c.Bool("known"),

@@ -236,7 +236,7 @@ Exit codes: 0 the snapshot is intact, 1 it is corrupt or incomplete, 4 it was no
 }
 
 // openSnapshot opens the backup location in the first argument, and reads the manifest that --snapshot selects.
-func openSnapshot(c *cli.Context) (backup.Place, *backup.Manifest, error) {
+func openSnapshot(c *cli.Context) (backup.Location, *backup.Manifest, error) {
 	where := c.Args().First()
 	keys, err := fileKeys(c)
 	if err != nil {
@@ -249,7 +249,7 @@ func openSnapshot(c *cli.Context) (backup.Place, *backup.Manifest, error) {
 	m, err := backup.Read(c.Context, from, c.String("snapshot"))
 	if err != nil {
 		_ = from.Close() // read only
-		return nil, nil, fmt.Errorf("%s: %w", backup.PlaceName(where), err)
+		return nil, nil, fmt.Errorf("%s: %w", backup.LocationName(where), err)
 	}
 	return from, m, nil
 }

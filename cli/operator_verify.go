@@ -43,7 +43,7 @@ func (p *program) verifyBlobs(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	var from backup.Place
+	var from backup.Location
 	if c.String("from") != "" { // opened first, so that a wrong path or key is reported at once
 		if from, err = openBackup(c); err != nil {
 			return err
@@ -66,7 +66,7 @@ func (p *program) verifyBlobs(c *cli.Context) error {
 }
 
 // openBackup opens the backup location in --from, which must contain a snapshot.
-func openBackup(c *cli.Context) (backup.Place, error) {
+func openBackup(c *cli.Context) (backup.Location, error) {
 	keys, err := fileKeys(c)
 	if err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func openBackup(c *cli.Context) (backup.Place, error) {
 	// The blobs are usable even if the newest manifest is corrupt.
 	if _, err := backup.Read(c.Context, from, ""); err != nil && !errors.Is(err, backup.ErrCorrupt) {
 		_ = from.Close() // read only
-		return nil, fmt.Errorf("--from %s: %w", backup.PlaceName(c.String("from")), err)
+		return nil, fmt.Errorf("--from %s: %w", backup.LocationName(c.String("from")), err)
 	}
 	return from, nil
 }

@@ -44,7 +44,7 @@ func TestBackupRetention_RemovesExpiredBackups(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.Reload(coordinator.Reloadable{Backups: backup.Schedule{To: place, Every: time.Hour, Keep: backup.LeastKeep}})
+	n.Reload(coordinator.Reloadable{Backups: backup.Schedule{To: place, Every: time.Hour, Keep: backup.MinKeep}})
 	until(t, "the older one is removed", func() bool {
 		from, err := backup.Open(t.Context(), place, nil)
 		if err != nil {

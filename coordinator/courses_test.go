@@ -54,7 +54,7 @@ func (w *simCluster) deployVersion(api *client.Client, model string, version int
 	}
 	w.await("traffic and live metrics", time.Minute, func() bool {
 		d, _, err := api.Deployment(w.t.Context(), model, 0, 0)
-		_, begun := w.coordinators[w.leader()].State().Read().Questions(model, version)
+		_, begun := w.coordinators[w.leader()].State().Read().ItemSums(model, version)
 		return err == nil && d.Share(version) == 100 && begun
 	})
 }
@@ -110,7 +110,7 @@ func TestCourses_KeepAttemptsSeparate(t *testing.T) {
 		}
 		for _, model := range []string{"algebra", "french", "school"} {
 			w.await("live metrics", time.Minute, func() bool {
-				q, _ := w.coordinators[w.leader()].State().Read().Questions(model, 1)
+				q, _ := w.coordinators[w.leader()].State().Read().ItemSums(model, 1)
 				return q.Position == 19
 			})
 			live, err := api.Live(t.Context(), model, 0, 3660)

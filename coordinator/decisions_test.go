@@ -154,7 +154,7 @@ func TestRollback_RequiresBetterVersionAndCanBeRepeated(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.await("live item statistics, which the comparison must ignore", time.Minute, func() bool {
-			q, ok := w.coordinators[w.leader()].State().Read().Questions("tutor", 3)
+			q, ok := w.coordinators[w.leader()].State().Read().ItemSums("tutor", 3)
 			return ok && q.Blob != ""
 		})
 		for student := range 25 {

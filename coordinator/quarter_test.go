@@ -280,7 +280,7 @@ func (q *quarterSimulation) serve(version int) {
 		}
 	}
 	counting := func() (had *wire.QuestionSums, ok bool) {
-		return q.coordinators["c1"].State().Read().Questions("tutor", version)
+		return q.coordinators["c1"].State().Read().ItemSums("tutor", version)
 	}
 	q.await("the version in production", time.Hour, func() bool {
 		d, _, err := q.api.Deployment(q.t.Context(), "tutor", 0, 0)
@@ -297,7 +297,7 @@ func (q *quarterSimulation) liveAUC(version, days int) float64 {
 	}
 	q.await("the live counts", time.Hour, func() bool {
 		v := q.coordinators["c1"].State().Read()
-		had, _ := v.Questions("tutor", version)
+		had, _ := v.ItemSums("tutor", version)
 		return had.Counted == v.AttemptLog().Last
 	})
 	r, err := q.api.Live(q.t.Context(), "tutor", version, days)

@@ -58,7 +58,7 @@ gates: {auc: 0.1, accuracy: 0.1, improvement: 0}
 func (w *simCluster) questions(position uint64) (q wire.QuestionSums) {
 	w.t.Helper()
 	w.await(fmt.Sprint("answers learnt up to ", position), time.Minute, func() bool {
-		had, ok := w.coordinators[w.leader()].State().Read().Questions("tutor", 1)
+		had, ok := w.coordinators[w.leader()].State().Read().ItemSums("tutor", 1)
 		if ok {
 			q = *had
 		}
@@ -190,10 +190,10 @@ func TestLiveAnswers_CountFromTheMomentOfDeployment(t *testing.T) {
 		w.serveReKT(api)
 		w.answerRound(api, 0, 1)
 		w.await("the start of the item statistics", time.Minute, func() bool {
-			_, begun := w.coordinators[w.leader()].State().Read().Questions("tutor", 1)
+			_, begun := w.coordinators[w.leader()].State().Read().ItemSums("tutor", 1)
 			return begun
 		})
-		if q, _ := w.coordinators[w.leader()].State().Read().Questions("tutor", 1); q.Began != 0 {
+		if q, _ := w.coordinators[w.leader()].State().Read().ItemSums("tutor", 1); q.Began != 0 {
 			t.Errorf("the first %d answers after the deployment do not count", q.Began)
 		}
 	})

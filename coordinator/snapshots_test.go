@@ -50,7 +50,7 @@ func loggedIDs(t *testing.T, api *client.Client) string {
 	return strings.Join(ids, " ")
 }
 
-func newestSnapshot(t *testing.T, place string) (backup.Place, *backup.Manifest) {
+func newestSnapshot(t *testing.T, place string) (backup.Location, *backup.Manifest) {
 	t.Helper()
 	from, err := backup.Open(t.Context(), place, nil)
 	if err != nil {

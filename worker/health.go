@@ -115,7 +115,7 @@ func (n *Node) checkMachine(ctx context.Context, ending int) <-chan struct{} {
 }
 
 // memoryFault returns the reason why a machine with the given usage cannot run tasks, or "".
-func memoryFault(use machine.Use, known bool) string {
+func memoryFault(use machine.Usage, known bool) string {
 	if known && use.AllMemory-use.MemoryBytes < minAvailableMemory {
 		return fmt.Sprintf("its machine has less than %d MiB of available memory", minAvailableMemory>>20)
 	}

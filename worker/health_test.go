@@ -102,11 +102,11 @@ func TestWriteTempFile_LeavesNothingBehind(t *testing.T) {
 func TestMemoryFault_NeedsAlmostNoAvailableMemory(t *testing.T) {
 	t.Parallel()
 	for available, want := range map[int64]bool{minAvailableMemory: false, minAvailableMemory - 1: true} {
-		if got := memoryFault(machine.Use{AllMemory: 1 << 30, MemoryBytes: 1<<30 - available}, true); (got != "") != want {
+		if got := memoryFault(machine.Usage{AllMemory: 1 << 30, MemoryBytes: 1<<30 - available}, true); (got != "") != want {
 			t.Errorf("%d bytes available: got %q, want a fault: %t", available, got, want)
 		}
 	}
-	if got := memoryFault(machine.Use{}, false); got != "" {
+	if got := memoryFault(machine.Usage{}, false); got != "" {
 		t.Errorf("unknown usage: got %q, want no fault", got)
 	}
 }

@@ -22,7 +22,7 @@ import (
 // binaryBefore returns the binary of the previous release.
 func binaryBefore(t *testing.T) string {
 	t.Helper()
-	path, err := BuildRelease(t.Context(), ReleaseBefore)
+	path, err := BuildRelease(t.Context(), PreviousRelease)
 	if errors.Is(err, ErrNoHistory) {
 		t.Skip(err)
 	}

@@ -34,7 +34,7 @@ var tenGigabits = Network{Latency: 100 * time.Microsecond, Rate: 1250e6}
 // BenchmarkScaleReKT measures the train stage of the default model with real workers, for this release and the
 // previous one. It prints the modelled speedups over one worker of the faster release.
 func BenchmarkScaleReKT(b *testing.B) {
-	before, err := chaos.BuildRelease(b.Context(), chaos.ReleaseBefore)
+	before, err := chaos.BuildRelease(b.Context(), chaos.PreviousRelease)
 	if err != nil {
 		b.Fatal(err)
 	}

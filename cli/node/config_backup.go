@@ -42,7 +42,7 @@ func (b BackupSection) check(note jobfile.Noter) {
 // ParseBackupKeep parses how long snapshots are kept.
 func ParseBackupKeep(text string) (time.Duration, error) {
 	d, err := time.ParseDuration(text)
-	if err != nil || d < backup.LeastKeep {
+	if err != nil || d < backup.MinKeep {
 		return 0, fmt.Errorf("%q is not a duration of at least 24h, such as 720h", text)
 	}
 	return d, nil

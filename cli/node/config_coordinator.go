@@ -79,8 +79,8 @@ func ReadCoordinatorFile(path, id string) (CoordinatorFile, error) {
 }
 
 func (f *CoordinatorFile) check(note jobfile.Noter) {
-	if f.RaftMultiplier < 0 || f.RaftMultiplier > consensus.GreatestMultiplier {
-		note("raft_multiplier", "is %d; want 1 to %d", f.RaftMultiplier, consensus.GreatestMultiplier)
+	if f.RaftMultiplier < 0 || f.RaftMultiplier > consensus.MaxMultiplier {
+		note("raft_multiplier", "is %d; want 1 to %d", f.RaftMultiplier, consensus.MaxMultiplier)
 	}
 	checkLog(note, f.Log, f.LogFormat)
 	f.Alerts.Check("alerts", note)

@@ -270,7 +270,7 @@ func (w *wiring) serveAPIOverTLS(config *coordinator.Config) {
 				return cert.Leaf.NotAfter
 			}
 		}
-		return credentials.Ends()
+		return credentials.Expiry()
 	}
 }
 

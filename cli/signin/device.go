@@ -41,7 +41,7 @@ func (g *publicGrant) StartDevice(ctx context.Context) (*oauth2.DeviceAuthRespon
 }
 
 func (g *publicGrant) DeviceToken(ctx context.Context, deviceCode string) (idToken, wait string, err error) {
-	token, wait, err := oidc.AskDevice(ctx, g.client, g.config, deviceCode, oauth2.VerifierOption(g.verifier))
+	token, wait, err := oidc.PollDevice(ctx, g.client, g.config, deviceCode, oauth2.VerifierOption(g.verifier))
 	if err != nil {
 		return "", "", oidc.ProviderError(err)
 	}
@@ -62,7 +62,7 @@ func (f *flow) onDevice(ctx context.Context) (Result, error) {
 	if err != nil {
 		return Result{}, fmt.Errorf("%w: %w", errNoDevice, err)
 	}
-	_, err = fmt.Fprintf(f.Out, "To log in, open this address on any device:\n\n  %s\n\nand enter the code %s\n", oidc.Plain(d.VerificationURI), oidc.Plain(d.UserCode))
+	_, err = fmt.Fprintf(f.Out, "To log in, open this address on any device:\n\n  %s\n\nand enter the code %s\n", oidc.Sanitize(d.VerificationURI), oidc.Sanitize(d.UserCode))
 	if err != nil {
 		return Result{}, fmt.Errorf("print the login URL: %w", err)
 	}

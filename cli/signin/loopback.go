@@ -114,7 +114,7 @@ func (c *callback) handler(ctx context.Context) http.Handler {
 // redeem validates the redirect's parameters and exchanges its authorization code for the ID token.
 func (c *callback) redeem(ctx context.Context, query url.Values) (idToken string, err error) {
 	if from := query.Get("iss"); from != "" && from != c.Issuer { // check the issuer to prevent mix-up attacks (RFC 9207)
-		return "", fmt.Errorf("the response came from a different login provider: %s", oidc.Plain(from))
+		return "", fmt.Errorf("the response came from a different login provider: %s", oidc.Sanitize(from))
 	}
 	if code := query.Get("error"); code != "" {
 		return "", oidc.ProviderError(&oauth2.RetrieveError{ErrorCode: code, ErrorDescription: query.Get("error_description")})

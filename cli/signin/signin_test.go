@@ -65,7 +65,7 @@ func requestTo(p *oidctest.Provider, open func(context.Context, string) error) s
 }
 
 // identify verifies the result of a login as a coordinator would.
-func identify(t *testing.T, p *oidctest.Provider, r signin.Result) oidc.Person {
+func identify(t *testing.T, p *oidctest.Provider, r signin.Result) oidc.User {
 	t.Helper()
 	v, err := oidc.NewVerifier(oidc.Config{Issuer: p.URL, ClientID: oidctest.ClientID, Groups: map[string]wire.Access{"research": "operator"}})
 	if err != nil {

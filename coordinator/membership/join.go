@@ -202,7 +202,7 @@ func (n *Node) catchUp(ctx context.Context, index uint64) error {
 	ticker := time.NewTicker(catchUpTick)
 	defer ticker.Stop()
 	for {
-		if _, applied := n.Consensus.Reach(); applied >= index {
+		if _, applied := n.Consensus.LogIndexes(); applied >= index {
 			break
 		}
 		select {

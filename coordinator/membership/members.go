@@ -125,7 +125,7 @@ func (n *Node) Join(ctx context.Context, q wire.JoinRequest) (r wire.JoinReply, 
 		}
 	}
 	n.peers.update(map[string]address{q.ID: {HTTP: q.HTTP}}, nil) // gossip may not know the address yet
-	last, _ := n.Consensus.Reach()
+	last, _ := n.Consensus.LogIndexes()
 	return wire.JoinReply{Cluster: n.Consensus.Cluster(), Index: last, Voter: next.Voter, Coordinators: n.List()}, nil
 }
 

@@ -20,9 +20,9 @@ func Conflict(format string, args ...any) error {
 	return &wire.Error{Code: wire.CodeConflict, Message: fmt.Sprintf(format, args...)}
 }
 
-// Fault converts an error to an API error. A wire.Error is returned unchanged, consensus errors and cancellations get
+// APIError converts an error to an API error. A wire.Error is returned unchanged, consensus errors and cancellations get
 // CodeNoLeader, and a missing blob gets CodeNotFound. All other errors get CodeInternal.
-func Fault(err error) *wire.Error {
+func APIError(err error) *wire.Error {
 	var reply *wire.Error
 	switch {
 	case errors.As(err, &reply):

@@ -10,8 +10,8 @@ import (
 	"cohort/dataplane/lake"
 )
 
-// LongestNotes is the maximum size of a version's notes, in bytes.
-const LongestNotes = 10_000
+// MaxNotesBytes is the maximum size of a version's notes, in bytes.
+const MaxNotesBytes = 10_000
 
 // ReadManifest returns the manifest of a version. The code of the error is CodeInvalid if the
 // blob is not a manifest.

@@ -9,7 +9,7 @@ import (
 // Refusal returns the error of a command that the state rejected, worded for users, or nil if the command succeeded.
 //
 // The replicated state stores the outcome of each request, and coordinators of two releases must reach equal states.
-// The texts in package state therefore cannot change, and are reworded here instead.
+// The texts that package state stores therefore cannot change, and are reworded here instead.
 func Refusal(out wire.Outcome) error {
 	if out.Code == wire.OK {
 		return nil

@@ -31,7 +31,7 @@ type TimeCut struct {
 
 // String returns the time of the cut in UTC or, if the data has no timestamps, the number of answers before the cut.
 func (c TimeCut) String() string {
-	if !value.Clock(c.At) {
+	if !value.IsPlausibleDate(c.At) {
 		return fmt.Sprintf("the first %d answers", c.Before)
 	}
 	return time.UnixMicro(c.At).UTC().Format(time.RFC3339Nano)

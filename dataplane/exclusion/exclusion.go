@@ -19,5 +19,5 @@ func (s Set) Covers(item string, at int64) bool {
 		return false
 	}
 	until, listed := s[value.ID(item)]
-	return listed && (at < until || !value.Clock(at))
+	return listed && (at < until || !value.IsPlausibleDate(at))
 }

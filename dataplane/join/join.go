@@ -88,7 +88,7 @@ func (x Export) IsFollowedBy(a *Attempt) bool {
 	if len(x.Rows) == 0 {
 		return true
 	}
-	if !value.Clock(a.Time) || a.Time <= x.latestMatchTime() {
+	if !value.IsPlausibleDate(a.Time) || a.Time <= x.latestMatchTime() {
 		return false
 	}
 	ids := spellingsOf(a)

@@ -156,7 +156,7 @@ func (m *matcher) matchTimes() {
 // findNearest returns the exported answer that an attempt cancels, or None. Among equally near answers it prefers the
 // attempt's outcome, and then the latest answer, because attempts begin where an export ends.
 func (m *matcher) findNearest(a *Attempt) int {
-	if !value.Clock(a.Time) {
+	if !value.IsPlausibleDate(a.Time) {
 		return None
 	}
 	from, _ := slices.BinarySearchFunc(m.Rows, a.Time-tolerance-longestDay, compareTime)
@@ -195,7 +195,7 @@ func isSameItem(a, b string) bool { return a == "" || b == "" || value.ID(a) == 
 // whole day.
 func (x Export) endOf(at int64) int64 {
 	const quarterHour = int64(15 * time.Minute / time.Microsecond) // every zone's offset is a multiple of it
-	if at%quarterHour != 0 || !value.Clock(at) {
+	if at%quarterHour != 0 || !value.IsPlausibleDate(at) {
 		return at
 	}
 	year, month, day := time.UnixMicro(at).In(x.Zone).Date()
@@ -216,7 +216,7 @@ func (m *matcher) countUndecided() (count int) {
 		if m.answerOf[row] != row || m.dropped[row] {
 			continue
 		}
-		isUnidentified := !value.Clock(e.Time) && e.ID == ""
+		isUnidentified := !value.IsPlausibleDate(e.Time) && e.ID == ""
 		if isUnidentified || m.endOf(e.Time) >= m.attempts[first].Time {
 			count++
 		}

@@ -32,11 +32,13 @@ func (m *matcher) mergeByTime() []Step {
 }
 
 // isBefore reports whether an attempt is older than an exported time.
-func isBefore(a *Attempt, exported int64) bool { return value.Clock(a.Time) && a.Time < exported }
+func isBefore(a *Attempt, exported int64) bool {
+	return value.IsPlausibleDate(a.Time) && a.Time < exported
+}
 
 // keepsPlace reports whether an attempt stays in the place of the exported answer that it replaces.
 func keepsPlace(a *Attempt, exported int64) bool {
-	if value.Clock(exported) {
+	if value.IsPlausibleDate(exported) {
 		return a.Untimed || a.Time == exported
 	}
 	// A time cannot place an attempt among sequence numbers. The exception is a number that an earlier join has made

@@ -233,7 +233,7 @@ func (a *historyBuilder) setStep(k int, e *dataplane.Event, skill string) {
 func setTimes(h *dataplane.Answered, k int, at, elapsed int64) {
 	answered := int64(0)
 	asked := int64(0)
-	if value.Clock(at) {
+	if value.IsPlausibleDate(at) {
 		answered = at / 1000
 		asked = answered - elapsed
 	}

@@ -50,7 +50,7 @@ func FindCut(ctx context.Context, b Blobs, dataset string, span time.Duration, f
 			return nil, ErrNothingBefore
 		}
 		at = times[min(max(len(times)-held, 1), older)-1]
-	} else if !value.Clock(newest) {
+	} else if !value.IsPlausibleDate(newest) {
 		return nil, ErrNoClock
 	}
 	return cutSorted(times, at)
@@ -63,7 +63,7 @@ func CutBefore(ctx context.Context, b Blobs, dataset string, from int64) (*Cut, 
 		return nil, err
 	}
 	slices.Sort(times)
-	if len(times) > 0 && !value.Clock(times[len(times)-1]) {
+	if len(times) > 0 && !value.IsPlausibleDate(times[len(times)-1]) {
 		return nil, ErrNoClock
 	}
 	return cutSorted(times, from-1)

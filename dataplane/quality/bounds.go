@@ -18,7 +18,7 @@ type Bounds struct {
 // Outside reports whether an event is out of bounds. It also counts the event for Check.
 func (b *Bounds) Outside(e *dataplane.Event) bool {
 	b.checked++
-	if value.Clock(e.Time) {
+	if value.IsPlausibleDate(e.Time) {
 		b.dated++
 	}
 	return (b.To != 0 && e.Time >= b.To) || (b.From != 0 && e.Time < b.From)

@@ -85,7 +85,7 @@ func (m *Mapper) parseAnswer(v *schema.Values) (right bool, dropReason string, f
 	if m.isPenalty(text) {
 		return false, "", nil
 	}
-	fraction, _ := new(detect.Question).Share(text)
+	fraction, _ := new(detect.Question).Fraction(text)
 	isScore := fraction != text && fraction != "" // such as "1 / 2"
 	if isScore && m.c.Correct.Right == "" && m.c.Correct.Threshold <= 1 {
 		return m.parseGrade(fraction, "")

@@ -48,7 +48,7 @@ func (m *Mapper) configuredUnit() value.TimeUnit {
 func (m *Mapper) detectUnit(number string) (name string, at int64) {
 	for _, name := range m.timeUnits() {
 		unit, _ := value.ParseTimeUnit(name)
-		if at, ok := m.timeIn(number, unit); ok && value.Clock(at) {
+		if at, ok := m.timeIn(number, unit); ok && value.IsPlausibleDate(at) {
 			return name, at
 		}
 	}

@@ -258,7 +258,7 @@ func compactDate(text string) (int64, bool) {
 	}
 	layout := dateTime[:len(text)]
 	t, err := time.Parse(layout, text)
-	return t.UnixMicro(), err == nil && value.Clock(t.UnixMicro())
+	return t.UnixMicro(), err == nil && value.IsPlausibleDate(t.UnixMicro())
 }
 
 // ordinalOrCompactTime interprets a number that is not a plausible Unix time. It is read as a date if all sampled times in the file

@@ -79,8 +79,8 @@ func (r *Reader) emit(e *dataplane.Event, at func() string) error {
 	return r.Emit(*e)
 }
 
-// Bad rejects a row that could not be split into values.
-func (r *Reader) Bad(at string, fault *schema.Fault) error {
+// RejectMalformed rejects a row that could not be split into values.
+func (r *Reader) RejectMalformed(at string, fault *schema.Fault) error {
 	r.countRow()
 	return r.reject(at, fault, nil)
 }
@@ -88,8 +88,8 @@ func (r *Reader) Bad(at string, fault *schema.Fault) error {
 // Tombstone is the reason reported for skipping a Kafka record without a value.
 const Tombstone = "tombstone"
 
-// Leave counts a row that is left out without looking at its values, such as a Kafka tombstone.
-func (r *Reader) Leave(reason string, at func() string) {
+// SkipRow counts a row that is left out without looking at its values, such as a Kafka tombstone.
+func (r *Reader) SkipRow(reason string, at func() string) {
 	r.countRow()
 	r.Stats.countDropped(reason, at)
 }

@@ -91,10 +91,10 @@ func (r *Reader) takeBatch(b *decode.Batch) error {
 // takeRow passes row k of a batch to the mapper. at returns the row's location, and v is a buffer.
 func (r *Reader) takeRow(b *decode.Batch, k int, at func() string, v *schema.Values) error {
 	if fault := b.Faults[k]; fault != nil {
-		return r.Bad(at(), fault)
+		return r.RejectMalformed(at(), fault)
 	}
 	if reason := b.Left[k]; reason != "" {
-		r.Leave(reason, at)
+		r.SkipRow(reason, at)
 		return nil
 	}
 	b.Values(k, v)

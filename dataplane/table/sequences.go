@@ -19,7 +19,7 @@ func (r *Reader) takeSequence(at func() string, row int64, v *schema.Values) err
 	var lists [schema.NumFields][]string
 	n, fault := r.splitSequence(v, &lists)
 	if fault != nil {
-		return r.Bad(at(), fault)
+		return r.RejectMalformed(at(), fault)
 	}
 	for k := range n {
 		answer := *v

@@ -89,7 +89,7 @@ func isDate(parser TimeParser, text string, acceptNumbers bool) bool {
 	}
 	at, fault := parser.Time(text)
 	if fault == nil {
-		return value.Clock(at)
+		return value.IsPlausibleDate(at)
 	}
 	text, _ = timeparse.CutZoneName(text)
 	parsesAs := func(order timeparse.DateOrder) bool {

@@ -43,7 +43,7 @@ func (m *Mapper) parseTime(s string) (int64, *schema.Fault) {
 	}
 
 	switch {
-	case ok && value.Clock(at):
+	case ok && value.IsPlausibleDate(at):
 		m.numeric.add(at)
 		return at, nil
 	case ok && m.bounds == Bounds{}: // without bounds, the number may be ordinal
@@ -123,7 +123,7 @@ func (m *Mapper) parseDateTime(s string) (int64, *schema.Fault) {
 			"such as America/Chicago for CST, Europe/London for BST or Asia/Kolkata for IST")
 	case timeparse.UnknownMonth:
 		return 0, m.formatFault(schema.FieldTime, "the name of the month is not known: write it in English or as a number, such as 2006-01-02")
-	case timeparse.NotMoment, timeparse.Ambiguous:
+	case timeparse.NotDateTime, timeparse.Ambiguous:
 	}
 	if m.order != timeparse.UnknownOrder {
 		if _, fault := m.readTime(s, timeparse.UnknownOrder); fault == timeparse.NoFault {

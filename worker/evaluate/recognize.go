@@ -38,7 +38,7 @@ func (c *comparison) unseenByAnswers(ctx context.Context, d *trainingData) (map[
 		tested[student] = true
 	}
 	err = eachStudent(ctx, c.env.Blobs, c.data.Set.Dataset, func(student string, events []uint64, first, _ int64) {
-		if tested[student] && ((value.Clock(latest) && first > latest) || wasHeldOut(events, learned)) {
+		if tested[student] && ((value.IsPlausibleDate(latest) && first > latest) || wasHeldOut(events, learned)) {
 			unseen[student] = true
 		}
 	})

@@ -67,7 +67,7 @@ func (c *comparison) findTimeOverlap(ctx context.Context) (*wire.Overlap, error)
 		return o, nil
 	case err != nil:
 		return nil, fmt.Errorf("cannot read the training data of the model in production: %w", err)
-	case end != math.MinInt64 && value.Clock(end) != value.Clock(cut): // one is a date and the other a sequence number, so they cannot be compared
+	case end != math.MinInt64 && value.IsPlausibleDate(end) != value.IsPlausibleDate(cut): // one is a date and the other a sequence number, so they cannot be compared
 		return o, nil
 	case end <= cut:
 		return nil, nil

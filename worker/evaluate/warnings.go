@@ -65,7 +65,7 @@ func (out *testResult) orderWarning(ctx context.Context, c *comparison) (string,
 		}
 	}
 	found := fmt.Sprintf("split.by is time, but %d of %d test students have no earlier answers", newcomers, students)
-	switch dated := value.Clock(out.Cut.At); {
+	switch dated := value.IsPlausibleDate(out.Cut.At); {
 	case dated && 10*newcomers >= 9*students: // real logs often have many new students, so the threshold is high
 		return found + ", so the metrics describe new students: to test on known students, move the cut with split.test", nil
 	case dated:

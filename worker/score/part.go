@@ -63,7 +63,7 @@ func (p *partScorer) addEvent(ctx context.Context, e *dataplane.Event) error {
 		p.endStudent()
 	}
 	// Skip answers after the scoring time. If the times are only sequence numbers, keep all answers.
-	isInTime := !value.Clock(e.Time) || e.Time/1000 <= p.header.At
+	isInTime := !value.IsPlausibleDate(e.Time) || e.Time/1000 <= p.header.At
 	p.read++
 	if isInTime && !p.excluded.Covers(e.Item, p.extraction.AnswerTime(e.Time)) {
 		p.events = append(p.events, *e)

@@ -185,7 +185,7 @@ func (r *timeReader) read(k int, h history) (answers []model.Answer, timed bool)
 		moment := dataplane.Moment{Time: row.time, Together: value.ID(cells[row.index].together)}
 		a.Simultaneous = n > 0 && moment.Is(previous)
 		previous = moment
-		if value.Clock(row.time) {
+		if value.IsPlausibleDate(row.time) {
 			a.Answered = row.time / 1000
 			a.Asked = a.Answered - int64(a.Elapsed)
 		}

@@ -52,7 +52,7 @@ func (x *extractor) readAndJoin(ctx context.Context, readLog func(*table.Reader)
 	if err := x.readEventsFile(ctx, x.history); err != nil {
 		return err
 	}
-	j.isNumbered = x.history.Stats.Rows > 0 && !value.Clock(j.lastTime)
+	j.isNumbered = x.history.Stats.Rows > 0 && !value.IsPlausibleDate(j.lastTime)
 	if j.isNumbered {
 		x.made.LastNumber = new(j.lastTime)
 	}

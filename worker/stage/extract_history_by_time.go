@@ -35,7 +35,7 @@ func (l *loggedAnswers) hash(a, b string) uint64 { return maphash.Comparable(l.s
 
 // add indexes the next entry of the log. A second entry with the same ID is a correction.
 func (l *loggedAnswers) add(e dataplane.Event) error {
-	if _, ok := l.first[e.Student]; !ok && value.Clock(e.Time) {
+	if _, ok := l.first[e.Student]; !ok && value.IsPlausibleDate(e.Time) {
 		l.first[strings.Clone(e.Student)] = e.Time
 	}
 	key := l.hash(e.Student, e.ID)
@@ -86,7 +86,7 @@ func (x *extractor) readUntilFirstAttempts(ctx context.Context, readLog func(*ta
 	}
 	x.read.Placed = func(read *dataplane.Event, at func() string) error {
 		e := *read
-		if x.history.Stats.Rows > 0 && !value.Clock(newest) {
+		if x.history.Stats.Rows > 0 && !value.IsPlausibleDate(newest) {
 			e.Time = join.NumberAfter(newest, e.Time) // the file has sequence numbers instead of dates, so number the attempts after the file's last answer
 		}
 		return deliver(&e, at)

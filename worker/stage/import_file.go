@@ -114,7 +114,7 @@ func (i *importer) noteTimes(times []int64, check bool) {
 
 // formatTimestamp formats a time in Unix microseconds as RFC 3339. It returns "" if the time is not a real date.
 func formatTimestamp(at int64) string {
-	if !value.Clock(at) {
+	if !value.IsPlausibleDate(at) {
 		return ""
 	}
 	return time.UnixMicro(at).UTC().Format(time.RFC3339)

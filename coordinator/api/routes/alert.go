@@ -39,7 +39,7 @@ func (a *api) listAlerts(r *http.Request, v *state.View, on *state.Watch) ([]wir
 	}
 	found := v.OpenAlerts(on)
 	if ended > 0 {
-		found = slices.Concat(found, v.EndedAlerts(on, min(ended, wire.MaxListLimit)))
+		found = slices.Concat(found, v.ResolvedAlerts(on, min(ended, wire.MaxListLimit)))
 	}
 	views := []wire.AlertView{}
 	silences := v.Silences(on)

@@ -172,7 +172,7 @@ func checkAccess(rt *route.Route, id access.Identity, node string) error {
 	switch {
 	case open && may != 0:
 		return nil
-	case may&kind == 0 && kind == route.Stranger:
+	case may&kind == 0 && kind == route.Anonymous:
 		return &wire.Error{
 			Code:    wire.CodeUnauthenticated,
 			Message: "this cluster requires authentication: run \"cohort login\", or send a token (COHORT_TOKEN, or the header Authorization: Bearer)",
@@ -219,5 +219,5 @@ func forwardIdentity(r *http.Request, header http.Header) error {
 // callersOf maps each role to its kind of caller.
 var callersOf = map[wire.Access]route.Callers{ //nolint:gochecknoglobals // never modified
 	wire.AccessAdmin: route.Admin, wire.AccessOperator: route.Operator, wire.AccessViewer: route.Viewer, wire.AccessApp: route.App,
-	wire.AccessTeacher: route.Teacher, "": route.Stranger,
+	wire.AccessTeacher: route.Teacher, "": route.Anonymous,
 }

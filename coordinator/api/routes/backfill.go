@@ -84,12 +84,12 @@ func fillRange(b *wire.Backfill, q wire.BackfillRequest, when jobfile.ScheduleSp
 	if err != nil {
 		return nil, service.Invalid("schedule: %v", err)
 	}
-	times = line.Between(b.From, b.To, placement.MostBackfill+1)
+	times = line.Between(b.From, b.To, placement.MaxBackfillRuns+1)
 	switch {
 	case len(times) == 0:
 		return nil, service.Invalid("the schedule has no runs from %s to %s", q.From, q.To)
-	case len(times) > placement.MostBackfill:
-		return nil, service.Invalid("the schedule has more than %d runs from %s to %s: choose a shorter range", placement.MostBackfill, q.From, q.To)
+	case len(times) > placement.MaxBackfillRuns:
+		return nil, service.Invalid("the schedule has more than %d runs from %s to %s: choose a shorter range", placement.MaxBackfillRuns, q.From, q.To)
 	}
 	b.Total = len(times)
 	b.Next = times[0]

@@ -43,7 +43,7 @@ func TestErrors_MapToAPIErrorCodes(t *testing.T) {
 		}})
 		w := httptest.NewRecorder()
 		h.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/v1/students/ann-smith/attempts", nil))
-		if w.Code != c.code.Status() || service.Fault(c.err).Code != c.code || !strings.Contains(w.Body.String(), c.err.Error()) {
+		if w.Code != c.code.Status() || service.APIError(c.err).Code != c.code || !strings.Contains(w.Body.String(), c.err.Error()) {
 			t.Errorf("%v: %d %s", c.err, w.Code, w.Body)
 		}
 		if text := log.String(); (text != "") != c.log || strings.Contains(text, "ann-smith") || c.log && !strings.Contains(text, "/v1/students/{student}/attempts") {

@@ -121,7 +121,7 @@ func (a *api) estimateImports(stages []wire.Stage, level int) {
 			continue
 		}
 		if file, err := a.Copies.Usage(s.Inputs["events"]); err == nil { // fails if the stage reads no file, or this coordinator has no copy yet
-			s.Resources.MemoryMB = memory.OfFile(file.Bytes, level)
+			s.Resources.MemoryMB = memory.EstimateImport(file.Bytes, level)
 		}
 	}
 }
@@ -190,7 +190,7 @@ func (a *api) planJob(_ *http.Request, q wire.SubmitRequest) (wire.PlanReply, er
 		return wire.PlanReply{}, err
 	}
 	v := a.State.Read()
-	return wire.PlanReply{Stages: state.Planned(v, s.Spec.Name, s.Stages), Index: v.Index()}, nil
+	return wire.PlanReply{Stages: state.PlanStages(v, s.Spec.Name, s.Stages), Index: v.Index()}, nil
 }
 
 func (a *api) retryJob(r *http.Request, q wire.RetryRequest) (wire.SubmitReply, error) {

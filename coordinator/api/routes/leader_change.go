@@ -93,7 +93,7 @@ func (a *api) lacksQuorum() bool {
 func markLeaderChange(h route.Func) route.Func {
 	return func(w http.ResponseWriter, r *http.Request) error {
 		err := h(w, r)
-		if err == nil || service.Fault(err).Code != wire.CodeNoLeader {
+		if err == nil || service.APIError(err).Code != wire.CodeNoLeader {
 			return err
 		}
 		if errors.Is(err, consensus.ErrNotLeader) || errors.Is(err, consensus.ErrUnknown) || errors.Is(err, context.Canceled) || r.Context().Err() != nil {

@@ -167,8 +167,8 @@ func (a *api) setNotes(r *http.Request, q wire.SetModel) (wire.Outcome, error) {
 	q.Alias = ""
 	q.Drop = false
 	q.AnyAlias = false
-	if q.Notes == nil || len(*q.Notes) > service.LongestNotes {
-		return wire.Outcome{}, service.Invalid("\"notes\" must be a string of at most %d bytes", service.LongestNotes)
+	if q.Notes == nil || len(*q.Notes) > service.MaxNotesBytes {
+		return wire.Outcome{}, service.Invalid("\"notes\" must be a string of at most %d bytes", service.MaxNotesBytes)
 	}
 	return a.propose(r, wire.CmdSetModel, q)
 }

@@ -116,7 +116,7 @@ func (s *schemas) operation(method, path string, o route.Route, reply object) ob
 	if o.Body != nil {
 		out["requestBody"] = object{"content": s.content(o.Body)}
 	}
-	if o.Callers&route.Stranger == 0 {
+	if o.Callers&route.Anonymous == 0 {
 		out["description"], out["security"] = "Requires the role "+rolesOf(o.Callers)+".", []object{{"token": []string{}}}
 	}
 	return out

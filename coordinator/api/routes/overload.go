@@ -24,7 +24,7 @@ func routeClass(rt route.Route) admission.Class {
 		return admission.Students
 	case strings.HasSuffix(pattern, "/invocations"):
 		return admission.Predictions
-	case rt.Callers&route.Stranger != 0, // probes, logins and the files of the web UI
+	case rt.Callers&route.Anonymous != 0, // probes, logins and the files of the web UI
 		rt.Callers&(route.Operator|route.Viewer|route.App) == 0, rt.Has(route.Own), // nodes and admins
 		rt.Has(route.Large), rt.Reply == any(route.Octets), strings.Contains(pattern, "/v1/blobs/"), // transfers
 		pattern == "GET /metrics", pattern == "GET /v1/status", strings.HasSuffix(pattern, "/checkup"): // monitoring

@@ -18,7 +18,7 @@ const (
 // because a browser has only a few connections available for blocking queries.
 func (a *api) getOverview(_ *http.Request, v *state.View, on *state.Watch) (wire.Overview, error) {
 	o := wire.Overview{Production: a.productionModels(v, on), Open: []wire.JobView{}, Attention: v.Attention(on, a.Now().UnixMilli())}
-	open := v.JobsUnderWay(on)
+	open := v.ActiveJobs(on)
 	o.OpenLeftOut = max(0, len(open)-maxOpen)
 	for _, j := range open[:len(open)-o.OpenLeftOut] {
 		view := a.jobView(v, on, j, overviewStages)

@@ -99,7 +99,7 @@ func (a *api) signedManifest(r *http.Request, view *state.View, v *wire.ModelVer
 		return m, refuse("the signature was not made by key " + v.Key + " for manifest " + v.Manifest)
 	}
 	if m, err = service.ReadManifest(r.Context(), a.Blobs, v); err != nil {
-		if code := service.Fault(err).Code; code == wire.CodeNotFound || code == wire.CodeInvalid || errors.Is(err, lake.ErrCorrupt) {
+		if code := service.APIError(err).Code; code == wire.CodeNotFound || code == wire.CodeInvalid || errors.Is(err, lake.ErrCorrupt) {
 			return m, refuse("manifest: " + err.Error())
 		}
 		return m, err

@@ -111,7 +111,7 @@ func (a *api) onLeader(h, forward route.Func) route.Func {
 // writeError writes an error response. Internal errors are logged with the route's pattern rather than the path, which
 // may contain a student ID.
 func (a *api) writeError(w http.ResponseWriter, r *http.Request, err error) {
-	reply := service.Fault(err)
+	reply := service.APIError(err)
 	if reply.Code == wire.CodeInternal {
 		a.Logger.Warn("request failed", "method", r.Method, "page", r.Pattern, "error", err)
 	}

@@ -36,7 +36,7 @@ var testCallers = map[route.Callers]func(*http.Request){
 	route.Joining:     withToken("joining"),
 	route.Worker:      withCertificate(wire.RoleWorker, "w1"),
 	route.Coordinator: withCertificate(wire.RoleCoordinator, "c2"),
-	route.Stranger:    func(*http.Request) {},
+	route.Anonymous:   func(*http.Request) {},
 }
 
 func withToken(secret string) func(*http.Request) {
@@ -124,7 +124,7 @@ func TestAuthorization_ChecksEveryRoleOnEveryRoute(t *testing.T) {
 			want := http.StatusTeapot
 			if r.Callers&kind == 0 {
 				want = http.StatusForbidden
-				if kind == route.Stranger {
+				if kind == route.Anonymous {
 					want = http.StatusUnauthorized
 				}
 			}

@@ -58,7 +58,7 @@ func scheduleView(v *state.View, on *state.Watch, s *wire.Schedule) wire.Schedul
 		if b.Status.Final() || b.Left == 0 || b.Running >= b.Parallel {
 			continue
 		}
-		if j := placement.HeldBack(v, &b.Backfill); j != nil {
+		if j := placement.FindBlockingJob(v, &b.Backfill); j != nil {
 			b.Reason = "starts no runs while higher-priority job " + j.ID + " waits for a worker"
 		}
 	}

@@ -64,7 +64,7 @@ func (v *Verifier) deviceClient(ctx context.Context, config oauth2.Config) *http
 func (v *Verifier) DeviceToken(ctx context.Context, deviceCode string) (idToken, wait string, err error) {
 	var token *oauth2.Token
 	err = v.callAsClient(ctx, func(config oauth2.Config) (err error) {
-		token, wait, err = AskDevice(ctx, v.client, config, deviceCode)
+		token, wait, err = PollDevice(ctx, v.client, config, deviceCode)
 		return err
 	})
 	if err != nil || wait != "" {
@@ -74,9 +74,9 @@ func (v *Verifier) DeviceToken(ctx context.Context, deviceCode string) (idToken,
 	return idToken, "", err
 }
 
-// AskDevice polls a provider's token endpoint once for the result of a device login. It returns the errors of package
+// PollDevice polls a provider's token endpoint once for the result of a device login. It returns the errors of package
 // oauth2 unchanged.
-func AskDevice(
+func PollDevice(
 	ctx context.Context, client *http.Client, config oauth2.Config, deviceCode string, more ...oauth2.AuthCodeOption,
 ) (token *oauth2.Token, wait string, err error) {
 	// This grant uses device_code instead of code. An empty code is treated as omitted (RFC 6749, section 3.2).

@@ -32,7 +32,7 @@ func listGroups(groups []string) string {
 		return "none"
 	}
 	shown := groups[:min(len(groups), maxListed)]
-	text := Plain(strings.Join(shown, ", "))
+	text := Sanitize(strings.Join(shown, ", "))
 	if more := len(groups) - len(shown); more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}

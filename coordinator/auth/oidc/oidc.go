@@ -30,8 +30,8 @@ var (
 	ErrNoRole = errors.New("the user has no role")
 )
 
-// Person is a user who has logged in.
-type Person struct {
+// User is a user who has logged in.
+type User struct {
 	Name    string // email, preferred username or subject; has no spaces, so it cannot equal a node's name such as "worker w1"
 	Subject string // the provider's permanent ID for the user
 	Role    wire.Access

@@ -58,7 +58,7 @@ func TestVerify_ReturnsUserAndRoleOfValidToken(t *testing.T) {
 		t.Errorf("the login lasts until %v, want 8 hours from its verification at %v", got.Until, before)
 	}
 	got.Until = time.Time{}
-	if want := (oidc.Person{Name: "ann@example.org", Subject: "7", Role: wire.AccessOperator}); !reflect.DeepEqual(got, want) {
+	if want := (oidc.User{Name: "ann@example.org", Subject: "7", Role: wire.AccessOperator}); !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v, want %+v", got, want)
 	}
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // identify extracts the user's name and roles from a verified token.
-func (v *Verifier) identify(token *gooidc.IDToken) (Person, error) {
+func (v *Verifier) identify(token *gooidc.IDToken) (User, error) {
 	var claims struct {
 		Email             string `json:"email"`
 		EmailVerified     any    `json:"email_verified"` // some providers send a string instead of a boolean
@@ -23,22 +23,22 @@ func (v *Verifier) identify(token *gooidc.IDToken) (Person, error) {
 	}
 	all := map[string]json.RawMessage{}
 	if err := errors.Join(token.Claims(&claims), token.Claims(&all)); err != nil {
-		return Person{}, fmt.Errorf("cannot decode the ID token's claims: %s", Plain(err.Error()))
+		return User{}, fmt.Errorf("cannot decode the ID token's claims: %s", Sanitize(err.Error()))
 	}
 	if claims.AuthorizedParty != "" && claims.AuthorizedParty != v.config.ClientID {
-		return Person{}, fmt.Errorf("the ID token was issued to another client, %q", Plain(claims.AuthorizedParty))
+		return User{}, fmt.Errorf("the ID token was issued to another client, %q", Sanitize(claims.AuthorizedParty))
 	}
 	if claims.EmailVerified == false || claims.EmailVerified == "false" {
 		claims.Email = "" // users can put any unverified address in their profile
 	}
-	p := Person{Subject: token.Subject, Until: time.Now().Add(v.config.lifetime())}
+	p := User{Subject: token.Subject, Until: time.Now().Add(v.config.lifetime())}
 	for _, name := range []string{claims.Email, claims.PreferredUsername, token.Subject} {
 		if p.Name == "" && isName(name) {
 			p.Name = name
 		}
 	}
 	if p.Name == "" {
-		return Person{}, errors.New("the ID token does not identify a user: the claims \"email\", \"preferred_username\" and \"sub\" are missing or contain spaces")
+		return User{}, errors.New("the ID token does not identify a user: the claims \"email\", \"preferred_username\" and \"sub\" are missing or contain spaces")
 	}
 	roles, err := v.findRoles(p.Name, all)
 	if err != nil {

@@ -40,10 +40,10 @@ func NewClient(ca []byte) (*http.Client, error) {
 func Discover(ctx context.Context, client *http.Client, issuer string) (*gooidc.Provider, error) {
 	p, err := gooidc.NewProvider(gooidc.ClientContext(ctx, client), issuer)
 	if other, ok := errors.AsType[*gooidc.IssuerMismatchError](err); ok {
-		return nil, fmt.Errorf("%w: %s reports its issuer as %q: use exactly that value as the issuer", ErrUnavailable, issuer, Plain(other.Discovered))
+		return nil, fmt.Errorf("%w: %s reports its issuer as %q: use exactly that value as the issuer", ErrUnavailable, issuer, Sanitize(other.Discovered))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: %s: %s", ErrUnavailable, issuer, Plain(err.Error()))
+		return nil, fmt.Errorf("%w: %s: %s", ErrUnavailable, issuer, Sanitize(err.Error()))
 	}
 	return p, nil
 }
@@ -53,12 +53,12 @@ func Discover(ctx context.Context, client *http.Client, issuer string) (*gooidc.
 func ProviderError(err error) error {
 	refusal, ok := errors.AsType[*oauth2.RetrieveError](err)
 	if !ok {
-		return fmt.Errorf("%w: %s", ErrUnavailable, Plain(err.Error()))
+		return fmt.Errorf("%w: %s", ErrUnavailable, Sanitize(err.Error()))
 	}
-	text := Plain(refusal.ErrorCode)
+	text := Sanitize(refusal.ErrorCode)
 	switch refusal.ErrorCode {
 	case "":
-		return fmt.Errorf("the login provider rejected the request with %s", Plain(refusal.Response.Status))
+		return fmt.Errorf("the login provider rejected the request with %s", Sanitize(refusal.Response.Status))
 	case "access_denied":
 		text = "the login was denied or cancelled"
 	case "expired_token":
@@ -66,7 +66,7 @@ func ProviderError(err error) error {
 	case "invalid_client", "unauthorized_client":
 		text += ", the client is not allowed to use this login method: check its registration with the provider"
 	}
-	if d := Plain(refusal.ErrorDescription); d != "" {
+	if d := Sanitize(refusal.ErrorDescription); d != "" {
 		text += " (" + d + ")"
 	}
 	return fmt.Errorf("the login provider reported an error: %s", text)
@@ -75,8 +75,8 @@ func ProviderError(err error) error {
 // maxPlain is the maximum length, in characters, of provider text in an error.
 const maxPlain = 300
 
-// Plain converts text from the provider to one short line that is safe to show in a terminal.
-func Plain(text string) string {
+// Sanitize converts text from the provider to one short line that is safe to show in a terminal.
+func Sanitize(text string) string {
 	visible := strings.Map(func(r rune) rune {
 		if unicode.IsSpace(r) {
 			return ' '

@@ -24,17 +24,17 @@ func Nonce(secret string) string {
 
 // Verify verifies an ID token and returns its user. secret is the value from which the nonce was derived, or empty for
 // the device flow. If the error wraps ErrNoRole, Verify still returns the user, without a role.
-func (v *Verifier) Verify(ctx context.Context, idToken, secret string) (Person, error) {
+func (v *Verifier) Verify(ctx context.Context, idToken, secret string) (User, error) {
 	provider, err := v.discover(ctx)
 	if err != nil {
-		return Person{}, err
+		return User{}, err
 	}
 	token, err := provider.Verifier(&gooidc.Config{ClientID: v.config.ClientID}).Verify(ctx, idToken)
 	if err != nil {
-		return Person{}, v.explain(provider, err)
+		return User{}, v.explain(provider, err)
 	}
 	if err := checkNonce(token, secret); err != nil {
-		return Person{}, err
+		return User{}, err
 	}
 	return v.identify(token)
 }
@@ -44,7 +44,7 @@ func (v *Verifier) explain(d *discovery, err error) error {
 	if old, ok := errors.AsType[*gooidc.TokenExpiredError](err); ok {
 		return fmt.Errorf("the ID token expired at %s: check that the clocks are synchronized, and log in again", old.Expiry.UTC().Format(time.RFC3339))
 	}
-	text := Plain(strings.ReplaceAll(err.Error(), "oidc: ", ""))
+	text := Sanitize(strings.ReplaceAll(err.Error(), "oidc: ", ""))
 	if strings.HasPrefix(text, "failed to verify signature: fetching keys") { // the library has no error type for this case
 		v.current.CompareAndSwap(d, nil)
 		return fmt.Errorf("%w: %s", ErrUnavailable, text)

@@ -135,8 +135,8 @@ func (c *Credentials) Due(trusted []wire.Authority, now time.Time) bool {
 	return !same || !named || now.After(i.leaf.NotBefore.Add(CertificateLife/3))
 }
 
-// Ends returns the certificate's expiry time, or zero if there is no certificate yet.
-func (c *Credentials) Ends() time.Time {
+// Expiry returns the certificate's expiry time, or zero if there is no certificate yet.
+func (c *Credentials) Expiry() time.Time {
 	if i := c.currentIdentity(); i != nil {
 		return i.leaf.NotAfter
 	}

@@ -21,10 +21,10 @@ const (
 // rowOfFile matches the rest of a row's location after the file name, such as ", row 7".
 var rowOfFile = regexp.MustCompile(`^, (row|line) \d+(, (question|column) ".*")?$`)
 
-// HidePlace removes the location of skipped data if the location may name a student. It keeps only a row number in the
+// HideLocation removes the location of skipped data if the location may name a student. It keeps only a row number in the
 // uploaded file or an offset in a Kafka topic. Other locations are unsafe, because a table's key can contain the
 // student ID and some logs have one file per student.
-func HidePlace(l wire.LeftOut, s *wire.ExtractSettings) wire.LeftOut {
+func HideLocation(l wire.LeftOut, s *wire.ExtractSettings) wire.LeftOut {
 	if rest, inFile := strings.CutPrefix(l.At, s.File); s.Source.Kind != "kafka" && (!inFile || !rowOfFile.MatchString(rest)) {
 		l.At = ""
 	}
@@ -45,7 +45,7 @@ func HideForm(form string) string {
 
 // HideInResult returns the result of an import or an extraction without anything that may name a student.
 func HideInResult(result json.RawMessage, s *wire.ExtractSettings) json.RawMessage {
-	return editResult(result, func(l wire.LeftOut) wire.LeftOut { return HidePlace(l, s) }, HideForm)
+	return editResult(result, func(l wire.LeftOut) wire.LeftOut { return HideLocation(l, s) }, HideForm)
 }
 
 // RedactResult removes the IDs of erased students from the result of an import or an extraction. A result without such

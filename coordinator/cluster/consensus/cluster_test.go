@@ -83,7 +83,7 @@ func TestTransport_RejectsMembersOfOtherClusters(t *testing.T) {
 		}
 	}
 	poll(t, "c1 calls c3", strange.Claimed)
-	if last, _ := fresh.Reach(); last != 0 {
+	if last, _ := fresh.LogIndexes(); last != 0 {
 		t.Errorf("c2 has taken %d entries before it entered", last)
 	}
 	if err := fresh.Enter(lead.Cluster()); err != nil {

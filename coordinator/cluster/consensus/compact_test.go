@@ -56,7 +56,7 @@ func TestCompact_RemovesEarlierCommandsFromAllFiles(t *testing.T) {
 				t.Error("compacted before it began")
 			}
 			silence(t, n, "the end of it")
-			_, at := n.Reach()
+			_, at := n.LogIndexes()
 			var writers sync.WaitGroup
 			for k := range 4 {
 				writers.Go(func() {
@@ -127,7 +127,7 @@ func TestCompact_LetsFollowersCatchUp(t *testing.T) {
 	follower := join()
 	silence(t, lead, "1")
 	has(follower, 1)
-	_, at := follower.Reach()
+	_, at := follower.LogIndexes()
 	if err := follower.Compact(t.Context(), at); err != nil {
 		t.Fatal(err)
 	}
@@ -139,7 +139,7 @@ func TestCompact_LetsFollowersCatchUp(t *testing.T) {
 	for k := range 20 {
 		silence(t, lead, fmt.Sprint("away ", k))
 	}
-	_, at = lead.Reach()
+	_, at = lead.LogIndexes()
 	if err := lead.Compact(t.Context(), at); err != nil {
 		t.Fatal(err)
 	}

@@ -86,7 +86,7 @@ func TestElections_FollowerLogsReasonForElection(t *testing.T) {
 }
 
 func TestMultipliedTimings_AreValidForEveryMultiplier(t *testing.T) {
-	for by := 1; by <= GreatestMultiplier; by++ {
+	for by := 1; by <= MaxMultiplier; by++ {
 		_, transport := raft.NewInmemTransport("")
 		c := Config{ID: "c1", Transport: transport, State: state.New(), Logger: slog.New(slog.DiscardHandler), Timings: MultipliedTimings(by)}
 		if err := errors.Join(c.Validate(), raft.ValidateConfig(raftConfig(c))); err != nil {

@@ -202,7 +202,7 @@ func TestHeartbeat_IsAcknowledgedWhileTheDiskStalls(t *testing.T) {
 		defer resume()
 		call.Go(func() { _, _ = f.replicate(2) }) // times out
 		sendHeartbeats("during the stall")
-		if last, _ := f.Reach(); last != 1 {
+		if last, _ := f.LogIndexes(); last != 1 {
 			t.Fatalf("the log has %d entries during the stall, want 1", last)
 		}
 		resume()

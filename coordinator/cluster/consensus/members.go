@@ -65,9 +65,9 @@ func (n *Node) Remove(ctx context.Context, id string) error {
 	return n.await(ctx, func() raft.Future { return n.raft.RemoveServer(raft.ServerID(id), 0, enqueueTimeout) })
 }
 
-// Reach returns the index of the last entry in this member's log, and the index of the last entry that is applied to
+// LogIndexes returns the index of the last entry in this member's log, and the index of the last entry that is applied to
 // its state. The applied index covers every command for which Propose has returned an outcome.
-func (n *Node) Reach() (last, applied uint64) {
+func (n *Node) LogIndexes() (last, applied uint64) {
 	// Raft advances AppliedIndex just after it hands a command to the state machine, so AppliedIndex may be behind or
 	// ahead of the state. It is accurate only for Raft's internal entries.
 	handed := n.raft.AppliedIndex()

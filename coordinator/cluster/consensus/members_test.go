@@ -6,14 +6,14 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// Propose may return before Raft has advanced its AppliedIndex. Reach must count the command as applied anyway.
+// Propose may return before Raft has advanced its AppliedIndex. LogIndexes must count the command as applied anyway.
 func TestAppliedIndex_IncludesAcknowledgedCommand(t *testing.T) {
 	t.Parallel()
 	n, _ := overTCP(t, "c1", "", true)
 	level(t, n, wire.FeatureLevel)
 	for range 200 {
 		propose(t, n)
-		if last, applied := n.Reach(); applied != last {
+		if last, applied := n.LogIndexes(); applied != last {
 			t.Fatalf("entry %d is acknowledged, but only %d is applied", last, applied)
 		}
 	}
@@ -29,9 +29,9 @@ func TestAppliedIndex_ExcludesCommandStillBeingApplied(t *testing.T) {
 	if err := n.raft.Barrier(0).Error(); err != nil {
 		t.Fatal(err)
 	}
-	poll(t, "Raft's own entry is applied", func() bool { last, applied := n.Reach(); return applied == last })
+	poll(t, "Raft's own entry is applied", func() bool { last, applied := n.LogIndexes(); return applied == last })
 	n.fsm.applied.Store(before) // simulate that the state machine is still applying the command
-	if _, applied := n.Reach(); applied != before {
+	if _, applied := n.LogIndexes(); applied != before {
 		t.Errorf("entry %d counts as applied, but the state ends at %d", applied, before)
 	}
 }

@@ -118,8 +118,8 @@ func TestReadApplied_ReportsEntriesReplacedBySnapshotAsMissing(t *testing.T) {
 		t.Fatal(err)
 	}
 	propose(t, lead)
-	_, want := lead.Reach()
-	poll(t, "c2 has all entries", func() bool { _, applied := fresh.Reach(); return applied >= want })
+	_, want := lead.LogIndexes()
+	poll(t, "c2 has all entries", func() bool { _, applied := fresh.LogIndexes(); return applied >= want })
 	poll(t, "the last entry is read", func() bool { all := readAll(t, fresh); return all[len(all)-1].Index >= want })
 	all := readAll(t, fresh)
 	if !all[0].Missing || all[0].Index < 10 || all[len(all)-1].Command == nil {

@@ -88,7 +88,7 @@ func (c diskCluster) compact(n *Node) string {
 	for k := range 3 {
 		silence(c.t, n, fmt.Sprint(k))
 	}
-	_, index := n.Reach()
+	_, index := n.LogIndexes()
 	c.must(n.Compact(c.t.Context(), index))
 	return filepath.Join(n.dir, snapshotDir, n.snapshots.newestMeta().ID)
 }

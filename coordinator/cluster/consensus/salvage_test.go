@@ -134,7 +134,7 @@ func TestSalvage_ReplaceStartsANewClusterBeyondAllUsedIndexes(t *testing.T) {
 		}
 		replica := state.New()
 		n := alone(t, dir, replica)
-		last, _ := n.Reach()
+		last, _ := n.LogIndexes()
 		if got := replica.Read().AttemptLog().Last; got != loggedAttempts || last <= usedIndex {
 			t.Errorf("got %d attempts at index %d, want %d after index %d", got, last, loggedAttempts, usedIndex)
 		}

@@ -13,8 +13,8 @@ type Timings struct {
 
 // The default and the maximum of the timeout multiplier, which operators can configure.
 const (
-	DefaultMultiplier  = 2
-	GreatestMultiplier = 10
+	DefaultMultiplier = 2
+	MaxMultiplier     = 10
 )
 
 // shortestTimeout is the election timeout with multiplier 1. An idle machine responds to a heartbeat in less than a
@@ -25,7 +25,7 @@ const shortestTimeout = 250 * time.Millisecond
 // machine whose cores are all busy, where a process may be paused for 300 ms.
 func DefaultTimings() Timings { return MultipliedTimings(DefaultMultiplier) }
 
-// MultipliedTimings returns the timings for a multiplier from 1 to GreatestMultiplier. The lease has the maximum length
+// MultipliedTimings returns the timings for a multiplier from 1 to MaxMultiplier. The lease has the maximum length
 // that Raft allows. With a shorter lease, a leader whose process was briefly paused would step down although no
 // follower had timed out.
 func MultipliedTimings(by int) Timings {

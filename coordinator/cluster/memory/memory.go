@@ -76,9 +76,9 @@ const importBytesPerFileByte, importBuffers = 8, 80 << 20
 // Beyond largeImport bytes, an import's memory grows by less than half of the file's size.
 const largeImport = 1 << 30
 
-// OfFile returns how many MB importing a file of size bytes adds to a worker's memory use at the given feature level,
+// EstimateImport returns how many MB importing a file of size bytes adds to a worker's memory use at the given feature level,
 // or 0 if the amount is negligible. A compressed file needs more, by an unknown amount.
-func OfFile(size int64, level int) int64 {
+func EstimateImport(size int64, level int) int64 {
 	if size*importBytesPerFileByte < negligible {
 		return 0
 	}

@@ -180,8 +180,8 @@ func (v *View) OpenAlerts(w *Watch) []*wire.Alert {
 	return allRecords[wire.Alert](v, w, tableAlerts, "open")
 }
 
-// EndedAlerts lists up to limit resolved incidents, most recently resolved first. A limit of 0 means all.
-func (v *View) EndedAlerts(w *Watch, limit int) []*wire.Alert {
+// ResolvedAlerts lists up to limit resolved incidents, most recently resolved first. A limit of 0 means all.
+func (v *View) ResolvedAlerts(w *Watch, limit int) []*wire.Alert {
 	newestFirst := v.scanBackward(w, tableAlerts, "over")
 	return collectRecords[wire.Alert](newestFirst, limit)
 }

@@ -87,8 +87,8 @@ func TestPutAlerts_LimitsNumberOfResolvedIncidents(t *testing.T) {
 		l.putAlert(a)
 	}
 	v := l.s.Read()
-	ended := v.EndedAlerts(nil, 0)
-	if len(ended) != 1000 || ended[0].ID != "a0" || ended[999].ID != "a999" || len(v.EndedAlerts(nil, 3)) != 3 {
+	ended := v.ResolvedAlerts(nil, 0)
+	if len(ended) != 1000 || ended[0].ID != "a0" || ended[999].ID != "a999" || len(v.ResolvedAlerts(nil, 3)) != 3 {
 		t.Errorf("%d are kept, from %s to %s", len(ended), ended[0].ID, ended[len(ended)-1].ID)
 	}
 	if open := v.OpenAlerts(nil); len(open) != 1 || open[0].ID != "open" {

@@ -17,9 +17,9 @@ var tablesWithoutBlobs = []string{ //nolint:gochecknoglobals // only read
 	tableExports,
 }
 
-// WriteNaming writes, as JSON, the records that may refer to blobs, so that the caller can scan them for hashes. It
+// WriteBlobReferrers writes, as JSON, the records that may refer to blobs, so that the caller can scan them for hashes. It
 // skips model versions without weights, because their remaining files are useless.
-func (v *View) WriteNaming(w io.Writer) error {
+func (v *View) WriteBlobReferrers(w io.Writer) error {
 	encoder := json.NewEncoder(w)
 	for _, table := range snapshotTables() {
 		name := table.schema.Name
@@ -54,9 +54,9 @@ func (v *View) writeVersionsWithWeights(encoder *json.Encoder) error {
 // NeededJobs returns the finished jobs that other records depend on, each with a human-readable reason.
 func (v *View) NeededJobs() map[string]string { return neededJobs(v.txn) }
 
-// After is a dry run. It returns the state that would result from a command, and the command's outcome, without
+// DryRun is a dry run. It returns the state that would result from a command, and the command's outcome, without
 // changing the store.
-func (s *Store) After(env wire.Envelope) (*View, wire.Outcome) {
+func (s *Store) DryRun(env wire.Envelope) (*View, wire.Outcome) {
 	s.mu.Lock()
 	copied := &Store{db: s.db.Snapshot(), changed: make(chan struct{}), dropped: make(chan struct{})}
 	s.mu.Unlock()

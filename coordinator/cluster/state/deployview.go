@@ -48,8 +48,8 @@ func readyAddrs(tasks []*wire.Task) []string {
 	return addrs
 }
 
-// Refused returns the error with which a MoveTraffic command would be rejected now, or nil.
-func (v *View) Refused(c wire.MoveTraffic) *wire.Error {
+// CheckMoveTraffic returns the error with which a MoveTraffic command would be rejected now, or nil.
+func (v *View) CheckMoveTraffic(c wire.MoveTraffic) *wire.Error {
 	readOnly := &tx{Txn: v.txn}
 	_, err := readOnly.checkTraffic(c)
 	return err

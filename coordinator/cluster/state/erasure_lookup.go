@@ -123,7 +123,7 @@ func (v *View) IrregularSegments() (firsts []uint64) {
 	return firsts
 }
 
-// AllQuestions lists the item sums of all versions.
-func (v *View) AllQuestions() []*wire.QuestionSums {
+// AllItemSums lists the item sums of all versions.
+func (v *View) AllItemSums() []*wire.QuestionSums {
 	return allRecords[wire.QuestionSums](v, nil, tableItemSums, "id")
 }

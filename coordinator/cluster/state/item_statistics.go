@@ -109,14 +109,14 @@ func (t *tx) deleteItemSums(v *wire.ModelVersion) {
 	}
 }
 
-// Questions returns the statistics that a model version has accumulated from live answers since it was deployed: answer
+// ItemSums returns the statistics that a model version has accumulated from live answers since it was deployed: answer
 // counts and, if the version uses online updates, item sums. ok is false until the leader starts collecting them.
-func (v *View) Questions(model string, version int) (sums *wire.QuestionSums, ok bool) {
+func (v *View) ItemSums(model string, version int) (sums *wire.QuestionSums, ok bool) {
 	return getRecord[wire.QuestionSums](v, nil, tableItemSums, model, uint64(version))
 }
 
-// ModelQuestions returns the item sums of all versions of a model.
-func (v *View) ModelQuestions(model string) (all []*wire.QuestionSums) {
+// ModelItemSums returns the item sums of all versions of a model.
+func (v *View) ModelItemSums(model string) (all []*wire.QuestionSums) {
 	for sums := range eachRecord[wire.QuestionSums](v, tableItemSums, "id") {
 		if sums.Model == model {
 			all = append(all, sums)

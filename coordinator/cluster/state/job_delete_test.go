@@ -49,10 +49,10 @@ func TestDeleteJobs_RemovesAllRecordsOfJob(t *testing.T) {
 		t.Errorf("forgotten twice: %+v", out)
 	}
 	var before, after strings.Builder
-	if err := empty.WriteNaming(&before); err != nil {
+	if err := empty.WriteBlobReferrers(&before); err != nil {
 		t.Fatal(err)
 	}
-	if err := l.s.Read().WriteNaming(&after); err != nil || after.String() != before.String() {
+	if err := l.s.Read().WriteBlobReferrers(&after); err != nil || after.String() != before.String() {
 		t.Errorf("%v; there still is\n%s", err, after.String())
 	}
 	l.must(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: "j4", Name: "p"}, Stages: chain("one", "{}")})
@@ -136,7 +136,7 @@ func TestDeleteJobs_DeletesDatasetTogetherWithItsTrainingJob(t *testing.T) {
 	}
 }
 
-// Store.After previews a command without changing the state.
+// Store.DryRun previews a command without changing the state.
 func TestDryRun_PreviewsCommandWithoutChangingState(t *testing.T) {
 	l := newLog(t)
 	l.node("a", "s-a", 1)
@@ -146,7 +146,7 @@ func TestDryRun_PreviewsCommandWithoutChangingState(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	after, out := l.s.After(env)
+	after, out := l.s.DryRun(env)
 	if _, ok := after.Job(nil, "t"); ok || out.Code != wire.OK || l.s.Read().Hash() != before || after.Hash() == before {
 		t.Errorf("%+v; there after: %t", out, ok)
 	}
@@ -207,7 +207,7 @@ func (l *log) checkKept(rt *rapid.T) {
 	}
 	if len(v.Jobs(nil, 0)) == 0 {
 		var text strings.Builder
-		if err := v.WriteNaming(&text); err != nil || strings.Contains(text.String(), `"job":`) {
+		if err := v.WriteBlobReferrers(&text); err != nil || strings.Contains(text.String(), `"job":`) {
 			rt.Fatalf("%v; there are no jobs, and still\n%s", err, text.String())
 		}
 	}

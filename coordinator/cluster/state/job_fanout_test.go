@@ -238,7 +238,7 @@ func TestPlan_RerunsFanOutStageWithFailedPart(t *testing.T) {
 		l.end("j/fan.0/0", fault)
 		l.must(wire.CmdCloseFan, wire.CloseFanOut{Job: "j", Stage: "fan"})
 		l.end("j/fan/0", "")
-		got := state.Planned(l.s.Read(), l.job("j").Name, []wire.Stage{whole})[0]
+		got := state.PlanStages(l.s.Read(), l.job("j").Name, []wire.Stage{whole})[0]
 		if got.Action != want || (want == wire.ActionRun) != strings.HasPrefix(got.Why, "fan.0 left no reusable result in j") {
 			t.Errorf("a part that came to %q: %s because %q", fault, got.Action, got.Why)
 		}

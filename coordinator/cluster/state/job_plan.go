@@ -11,10 +11,10 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// Planned is a dry run of submitting stages under a job name. It returns what would happen to each stage, and why. It
+// PlanStages is a dry run of submitting stages under a job name. It returns what would happen to each stage, and why. It
 // does not query data sources, so it cannot tell whether a source has new data, or whether later stages would reuse
 // cached results.
-func Planned(v *View, name string, stages []wire.Stage) []wire.PlannedStage {
+func PlanStages(v *View, name string, stages []wire.Stage) []wire.PlannedStage {
 	p := &planner{v: v, name: name, outputs: map[string]map[string]string{}, action: map[string]wire.Action{}}
 	plan := make([]wire.PlannedStage, len(stages))
 	for k, s := range stages {

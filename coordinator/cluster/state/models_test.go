@@ -406,7 +406,7 @@ func TestCacheKey_IncludesProductionWeights(t *testing.T) {
 	if one.Key == none.Key || one.Resolved["production"] != "w1" || one.Reused != "" {
 		t.Errorf("with version 1: %+v", one)
 	}
-	plan := state.Planned(l.s.Read(), "k", []wire.Stage{{
+	plan := state.PlanStages(l.s.Read(), "k", []wire.Stage{{
 		Name: "s", Kind: stagekind.Test, Version: 1, Run: jobfile.Batch, Tasks: 1, Settings: json.RawMessage("{}"),
 		Inputs: map[string]string{"weights": "w", "production": "@" + rasch},
 	}})

@@ -123,8 +123,8 @@ func (v *View) versionAttention(w *Watch, m *wire.Model) (wire.Attention, bool) 
 	return a, true
 }
 
-// JobsUnderWay lists the running jobs and then the pending jobs, each newest first. It excludes serve jobs.
-func (v *View) JobsUnderWay(w *Watch) []*wire.Job {
+// ActiveJobs lists the running jobs and then the pending jobs, each newest first. It excludes serve jobs.
+func (v *View) ActiveJobs(w *Watch) []*wire.Job {
 	jobs := v.JobsWith(w, JobFilter{Status: wire.Running}, 0)
 	pending := v.JobsWith(w, JobFilter{Status: wire.Pending}, 0)
 	jobs = append(jobs, pending...)

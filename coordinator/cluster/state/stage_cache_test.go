@@ -79,7 +79,7 @@ func TestStageCache_SkipsUnchangedStages(t *testing.T) {
 	} {
 		job := fmt.Sprint("j", k)
 		stages := chain(c.content, c.settings)
-		planned := state.Planned(l.s.Read(), "p", stages)
+		planned := state.PlanStages(l.s.Read(), "p", stages)
 		l.must(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: job, Name: "p"}, Stages: stages})
 		ran, reference := l.run(job)
 		if got := strings.Join(ran, " "); got != c.ran || reference != c.reference {
@@ -115,7 +115,7 @@ func TestPlan_ExplainsWhyStageRuns(t *testing.T) {
 	stages := chain("one", `{"a":{"b":2},"d":2}`)
 	stages[0].Version = 2
 	var why []string
-	for _, p := range state.Planned(l.s.Read(), "p", stages) {
+	for _, p := range state.PlanStages(l.s.Read(), "p", stages) {
 		why = append(why, p.Why)
 	}
 	want := []string{
@@ -125,7 +125,7 @@ func TestPlan_ExplainsWhyStageRuns(t *testing.T) {
 		t.Error(d)
 	}
 	stages[0].Version = 1
-	planned := state.Planned(l.s.Read(), "p", stages)
+	planned := state.PlanStages(l.s.Read(), "p", stages)
 	if got := planned[1].Why; planned[0].Action != wire.ActionReuse || got != "input reference, a.b, c, d changed since j" {
 		t.Errorf("%s, %q", planned[0].Action, got)
 	}

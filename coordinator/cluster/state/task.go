@@ -89,7 +89,7 @@ func (t *tx) assignTask(p wire.Placement, gang bool) *wire.Error {
 		return refuseWith(wire.CodeConflict, "node %s allows no exec stages, so it cannot run stage %s/%s", n.ID, s.Job, s.Name)
 	}
 	running := listRecords[wire.Task](nil, t.Txn, tableTasks, "node", n.ID)
-	free := Free(n, running)
+	free := FreeResources(n, running)
 	if !free.Covers(p.Granted) {
 		return refuseWith(wire.CodeConflict, "node %s has only %+v free, but task %s needs %+v", n.ID, free, task.ID, p.Granted)
 	}
@@ -105,8 +105,8 @@ func (t *tx) assignTask(p wire.Placement, gang bool) *wire.Error {
 	return nil
 }
 
-// Free returns a node's resources minus those granted to its running tasks.
-func Free(n *wire.Node, running []*wire.Task) wire.Resources {
+// FreeResources returns a node's resources minus those granted to its running tasks.
+func FreeResources(n *wire.Node, running []*wire.Task) wire.Resources {
 	free := n.Resources
 	for _, task := range running {
 		free = free.Less(task.Granted)

@@ -126,8 +126,8 @@ func (v *View) Running(job string) iter.Seq[*wire.Stage] {
 	return eachRecord[wire.Stage](v, tableStages, "running", job)
 }
 
-// Held iterates over a stage's running tasks.
-func (v *View) Held(job, stage string) iter.Seq[*wire.Task] {
+// RunningTasks iterates over a stage's running tasks.
+func (v *View) RunningTasks(job, stage string) iter.Seq[*wire.Task] {
 	return eachRecord[wire.Task](v, tableTasks, "held", job, stage)
 }
 

@@ -113,7 +113,7 @@ func (s *sums) endStudent() {
 }
 
 func (s *sums) addToDay(e *dataplane.Event) {
-	if !value.Clock(e.Time) {
+	if !value.IsPlausibleDate(e.Time) {
 		return
 	}
 	s.from, s.to = min(s.from, e.Time), max(s.to, e.Time)

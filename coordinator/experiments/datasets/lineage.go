@@ -219,7 +219,7 @@ func (t Tracer) withoutStudents(all []wire.LeftOut, s *wire.ExtractSettings) (sh
 			continue
 		}
 		if !anyPlace {
-			l = privacy.HidePlace(l, s)
+			l = privacy.HideLocation(l, s)
 		}
 		shown = append(shown, l)
 	}

@@ -117,7 +117,7 @@ func (x *index) propose(ctx context.Context, all []*submission) (last uint64, er
 		out, err = x.CommitAs(access.With(ctx, all[0].caller), all[0].caller.Name, wire.CmdEditJournal, c)
 	}
 	if err != nil {
-		return 0, service.Fault(err)
+		return 0, service.APIError(err)
 	}
 	return strconv.ParseUint(out.ID, 10, 64)
 }

@@ -284,7 +284,7 @@ func TestAppend_FailsIfFullTailCannotBeSealed(t *testing.T) {
 	l.diskFull.Store(true)
 	env, _ := state.Envelope(wire.CmdAppendJournal, wire.AppendJournal{Journal: "notes", Entries: []wire.JournalEntry{{Data: make([]byte, maxTailBytes)}}}, "", "")
 	_, _ = l.propose(t.Context(), env)
-	if _, err := l.append("a b"); service.Fault(err).Code != wire.CodeTooMany {
+	if _, err := l.append("a b"); service.APIError(err).Code != wire.CodeTooMany {
 		t.Errorf("with a full tail: %v", err)
 	}
 	l.diskFull.Store(false)
@@ -312,7 +312,7 @@ func TestJournal_ReloadsAfterRestoreAndFailsOnLostSegment(t *testing.T) {
 	l.resign()
 	l.Blobs = lake.NewMemory()
 	l.elect()
-	if _, err := l.append("s 3"); err == nil || service.Fault(err).Code != wire.CodeInternal || !strings.Contains(err.Error(), "segment from 1 to 1") {
+	if _, err := l.append("s 3"); err == nil || service.APIError(err).Code != wire.CodeInternal || !strings.Contains(err.Error(), "segment from 1 to 1") {
 		t.Errorf("without its blobs: %v", err)
 	}
 }

@@ -150,7 +150,7 @@ func readStore[T any](ctx context.Context, s *server, f func(*tracking.Store) (T
 func (s *server) checkLevel(n wire.Number) error {
 	v := s.State.Read()
 	if err := service.CheckLevel(v, n); err != nil && v.Level() > featurelevel.Initial {
-		return &wire.Error{Code: codeUpgrading, Message: service.Fault(err).Message}
+		return &wire.Error{Code: codeUpgrading, Message: service.APIError(err).Message}
 	}
 	return nil
 }

@@ -104,7 +104,7 @@ func cleanPath(at string) (string, error) {
 
 // withFieldPrefix prepends prefix to the field name in a validation error.
 func withFieldPrefix(err error, prefix string) error {
-	text := service.Fault(err).Message
+	text := service.APIError(err).Message
 	if before, after, ok := strings.Cut(text, "parameter '"); ok {
 		return service.Invalid("%sparameter '%s%s", before, prefix, after)
 	}

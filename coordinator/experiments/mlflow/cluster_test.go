@@ -64,7 +64,7 @@ func (c *cluster) restart() {
 	for _, route := range declared.Routes {
 		c.mux.HandleFunc(route.Pattern, func(w http.ResponseWriter, r *http.Request) {
 			if err := route.Serve(w, r); err != nil {
-				route.WriteError(w, service.Fault(err))
+				route.WriteError(w, service.APIError(err))
 			}
 		})
 	}

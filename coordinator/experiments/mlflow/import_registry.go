@@ -67,7 +67,7 @@ type modelImport struct {
 
 func checkImportedTexts(description string, tags map[string]string) error {
 	_, err := parseRegistryTags(sortedTags(tags))
-	return cmp.Or(err, checkCharacters("description", description, service.LongestNotes))
+	return cmp.Or(err, checkCharacters("description", description, service.MaxNotesBytes))
 }
 
 func digestOfModel(description string, tags map[string]string, aliases map[string]int) string {

@@ -40,7 +40,7 @@ func searchPage[R search.Record](q *request, schema search.Schema, all []R) (pag
 	order, badOrder := schema.ParseOrder(q.OrderBy...)
 	first, size, badPage := parsePage(q, defaultPageSize)
 	if err := cmp.Or(badFilter, badOrder, badPage); err != nil {
-		return nil, "", service.Invalid("%s", service.Fault(err).Message)
+		return nil, "", service.Invalid("%s", service.APIError(err).Message)
 	}
 	page, next = cutPage(search.Select(all, filter, order, min(first, len(all))+size+1), first, size)
 	return page, next, nil

@@ -69,7 +69,7 @@ func (s *server) purge(ctx context.Context, c *tracking.Purge) error {
 	c.Needed = listNeeded(s.State.Read())
 	found := false
 	err := s.journal.Read(ctx, func(store *tracking.Store) error { // bypass readStore, because its checkErased call may fail until this purge is done
-		found = store.Finds(c)
+		found = store.WouldPurge(c)
 		return nil
 	})
 	if err == nil && found {

@@ -89,7 +89,7 @@ func parseDescription(q *request) (string, error) {
 	if q.Description == nil {
 		return "", nil
 	}
-	return *q.Description, checkCharacters("description", *q.Description, service.LongestNotes)
+	return *q.Description, checkCharacters("description", *q.Description, service.MaxNotesBytes)
 }
 
 func parseStage(name string) (wire.ModelStage, error) {

@@ -111,7 +111,7 @@ func (s *server) invokeEndpoint(w http.ResponseWriter, r *http.Request) error {
 
 // errorResponse converts an error to an error response, and logs internal errors.
 func (s *server) errorResponse(r *http.Request, err error) *wire.Error {
-	fault := service.Fault(err)
+	fault := service.APIError(err)
 	if fault.Code == wire.CodeInternal {
 		s.Log.Warn("request failed", "page", r.Pattern, "error", err)
 	}

@@ -147,7 +147,7 @@ func TestJobFailed_GroupsManyFailuresIntoOneIncident(t *testing.T) {
 	}
 	w.after(time.Second)
 	w.expect()
-	if over := w.s.Read().EndedAlerts(nil, 0); len(over) != 1 || over[0].ID != a.ID || over[0].Count != 30 || over[0].Ended != w.now {
+	if over := w.s.Read().ResolvedAlerts(nil, 0); len(over) != 1 || over[0].ID != a.ID || over[0].Count != 30 || over[0].Ended != w.now {
 		t.Errorf("over: %+v", over)
 	}
 	w.run(wire.Job{ID: "j00-z", Name: "j00"}, stagekind.Noop, wire.CauseFatal, "broken")

@@ -16,7 +16,7 @@ const (
 	Fired    Kind = "firing"   // the incident has opened
 	Grew     Kind = "grown"    // the incident has more problems than at the last notice
 	Reminded Kind = "reminder" // the incident is still open
-	Over     Kind = "resolved" // the incident has ended
+	Resolved Kind = "resolved" // the incident has ended
 )
 
 // Notice is a message about one incident to one receiver.
@@ -31,17 +31,17 @@ type Notice struct {
 
 // Timing of notices.
 const (
-	// Gather is the delay before an incident's first notice, so that the notice can include further problems.
-	Gather = 5 * time.Second
-	// Regroup is the minimum time between a notice and a following Grew notice.
-	Regroup = 5 * time.Minute
-	// Stale is how long after an incident's end its notices are still sent. Notices can be that late if the receiver
+	// GroupWait is the delay before an incident's first notice, so that the notice can include further problems.
+	GroupWait = 5 * time.Second
+	// GroupInterval is the minimum time between a notice and a following Grew notice.
+	GroupInterval = 5 * time.Minute
+	// MaxNoticeDelay is how long after an incident's end its notices are still sent. Notices can be that late if the receiver
 	// was down.
-	Stale = time.Hour
+	MaxNoticeDelay = time.Hour
 )
 
-// Mail holds the arguments of Due.
-type Mail struct {
+// DueInput holds the arguments of Due.
+type DueInput struct {
 	Open, Ended []*wire.Alert
 	Silences    []*wire.Silence
 	Rules       []jobfile.AlertRule
@@ -51,7 +51,7 @@ type Mail struct {
 }
 
 // Due returns the notices to be sent now, at most one for each incident and receiver.
-func Due(m Mail) []Notice {
+func Due(m DueInput) []Notice {
 	var due []Notice
 	for _, a := range slices.Concat(m.Open, m.Ended) {
 		rule, ok := ruleNamed(m.Rules, a.Rule)
@@ -65,7 +65,7 @@ func Due(m Mail) []Notice {
 			if !ok {
 				continue
 			}
-			n := Notice{Receiver: r, Kind: kind, Alert: *a, After: notified, At: max(m.Now, a.Grown, a.Ended), Held: silent && kind == Over}
+			n := Notice{Receiver: r, Kind: kind, Alert: *a, After: notified, At: max(m.Now, a.Grown, a.Ended), Held: silent && kind == Resolved}
 			if kind == Fired && a.Status == wire.AlertResolved { // announce the incident as firing first; the resolved notice follows
 				n.At = a.Ended - 1
 				n.Alert.Status = wire.AlertFiring
@@ -88,22 +88,22 @@ func ruleNamed(rules []jobfile.AlertRule, name string) (jobfile.AlertRule, bool)
 
 // dueKind returns the kind of notice that is due for an incident, if any. notified is when the receiver was last
 // notified of the incident, or 0 if never.
-func (m Mail) dueKind(a *wire.Alert, rule jobfile.AlertRule, notified int64, silent bool) (Kind, bool) {
+func (m DueInput) dueKind(a *wire.Alert, rule jobfile.AlertRule, notified int64, silent bool) (Kind, bool) {
 	if a.Status == wire.AlertResolved {
 		// An incident that was never announced needs no notice if it ended within Gather or was acknowledged.
-		brief := notified == 0 && (a.Ended-a.Since < Gather.Milliseconds() || a.By != "")
-		kind := Over
+		brief := notified == 0 && (a.Ended-a.Since < GroupWait.Milliseconds() || a.By != "")
+		kind := Resolved
 		if notified == 0 && !silent { // the incident ended before its first notice could be delivered
 			kind = Fired
 		}
-		return kind, notified < a.Ended && m.Now-a.Ended < Stale.Milliseconds() && !brief
+		return kind, notified < a.Ended && m.Now-a.Ended < MaxNoticeDelay.Milliseconds() && !brief
 	}
 	switch again := rule.AgainMS(); {
 	case silent, a.Status == wire.AlertAcknowledged:
 		return "", false
 	case notified == 0:
-		return Fired, m.Now-a.Since >= Gather.Milliseconds()
-	case a.Grown > notified && m.Now-notified >= Regroup.Milliseconds():
+		return Fired, m.Now-a.Since >= GroupWait.Milliseconds()
+	case a.Grown > notified && m.Now-notified >= GroupInterval.Milliseconds():
 		return Grew, true
 	default:
 		return Reminded, again > 0 && m.Now-notified >= again

@@ -20,8 +20,8 @@ func (w *world) due(receivers ...string) []string {
 	v := w.s.Read()
 	var told []wire.DeliveredNotice
 	list := []string{}
-	for _, n := range alert.Due(alert.Mail{
-		Open: v.OpenAlerts(nil), Ended: v.EndedAlerts(nil, 10), Silences: v.Silences(nil), Rules: w.rules, Receivers: receivers, Now: w.now,
+	for _, n := range alert.Due(alert.DueInput{
+		Open: v.OpenAlerts(nil), Ended: v.ResolvedAlerts(nil, 10), Silences: v.Silences(nil), Rules: w.rules, Receivers: receivers, Now: w.now,
 	}) {
 		told = append(told, wire.DeliveredNotice{ID: n.Alert.ID, Receiver: n.Receiver, At: n.At})
 		text := fmt.Sprint(n.Receiver, " ", n.Kind)

@@ -31,7 +31,7 @@
 //     complete or gone, and the next prune removes the leftover files.
 //   - Releases that do not support locks may save to the same location. Recent files are therefore
 //     kept even if no snapshot references them. The files of the newest snapshot are kept for
-//     LeastKeep after the next snapshot is saved, which is longer than a save takes. A snapshot
+//     MinKeep after the next snapshot is saved, which is longer than a save takes. A snapshot
 //     saved without a lock can lose a file only if, when the save started, the file was referenced
 //     by older snapshots alone.
 package backup

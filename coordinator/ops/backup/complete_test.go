@@ -30,7 +30,7 @@ func withDataset(t *testing.T) (c *cluster, manifest, part string) {
 	return c, manifest, part
 }
 
-func openNewest(t *testing.T, where string, keys atrest.Keys) (backup.Place, *backup.Manifest) {
+func openNewest(t *testing.T, where string, keys atrest.Keys) (backup.Location, *backup.Manifest) {
 	t.Helper()
 	from, err := backup.Open(t.Context(), where, keys)
 	if err != nil {

@@ -60,18 +60,18 @@ func listEncrypted(ctx context.Context, from Reader, dir, prefix string, visit f
 
 // decryptingReader reads unencrypted files and files encrypted with any of its keys.
 type decryptingReader struct {
-	Place
+	Location
 	keys atrest.Keys
 }
 
 func (p *decryptingReader) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 	for _, id := range p.keys.IDs() {
-		file, err := openEncrypted(ctx, p.Place, p.keys, dirOf(id)+name)
+		file, err := openEncrypted(ctx, p.Location, p.keys, dirOf(id)+name)
 		if !errors.Is(err, fs.ErrNotExist) {
 			return file, err
 		}
 	}
-	return p.Place.Open(ctx, name)
+	return p.Location.Open(ctx, name)
 }
 
 func openEncrypted(ctx context.Context, from Reader, keys atrest.Keys, name string) (io.ReadCloser, error) {
@@ -108,11 +108,11 @@ func alteredError(name string, err error) error {
 
 func (p *decryptingReader) List(ctx context.Context, prefix string, visit func(name string, size int64)) error {
 	for _, id := range p.keys.IDs() {
-		if err := listEncrypted(ctx, p.Place, dirOf(id), prefix, visit); err != nil {
+		if err := listEncrypted(ctx, p.Location, dirOf(id), prefix, visit); err != nil {
 			return err
 		}
 	}
-	return p.Place.List(ctx, prefix, visit)
+	return p.Location.List(ctx, prefix, visit)
 }
 
 // checkKeys is called when no readable snapshot was found. It returns an error if the location has encrypted files.

@@ -12,4 +12,4 @@ var (
 )
 
 // OpenIn is like Open for a store that is already open.
-func OpenIn(store archive.Store, keys atrest.Keys) Place { return &decryptingReader{store, keys} }
+func OpenIn(store archive.Store, keys atrest.Keys) Location { return &decryptingReader{store, keys} }

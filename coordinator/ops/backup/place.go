@@ -12,16 +12,16 @@ import (
 	"cohort/dataplane/storage/archive"
 )
 
-// Place is an open backup location: a directory, a bucket or a zip file. The caller must close it.
-type Place interface {
+// Location is an open backup location: a directory, a bucket or a zip file. The caller must close it.
+type Location interface {
 	Reader
 	io.Closer
 }
 
 // Open opens a backup location for reading. The location is the path of a zip file or directory, or the URL of a
 // bucket. The Place can read unencrypted snapshots and snapshots encrypted with any of the keys.
-func Open(ctx context.Context, location string, keys atrest.Keys) (Place, error) {
-	var place Place
+func Open(ctx context.Context, location string, keys atrest.Keys) (Location, error) {
+	var place Location
 	var err error
 	if archive.IsStore(location) {
 		place, err = archive.OpenStore(ctx, location)
@@ -99,8 +99,8 @@ func DirLocation(location string) string {
 
 func isURL(location string) bool { return strings.Contains(location, "://") }
 
-// PlaceName returns location without its URL query, which could contain secrets.
-func PlaceName(location string) string {
+// LocationName returns location without its URL query, which could contain secrets.
+func LocationName(location string) string {
 	if !isURL(location) {
 		return location
 	}

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// LeastKeep is the minimum retention period for snapshots.
-	LeastKeep = 24 * time.Hour
+	// MinKeep is the minimum retention period for snapshots.
+	MinKeep = 24 * time.Hour
 	// pruneTime limits the duration of a prune, because it blocks saves. The next prune continues the work.
 	pruneTime = 30 * time.Minute
 	// removeBatchSize is the number of files that a prune removes between checks of its deadline.
@@ -51,7 +51,7 @@ func Prune(ctx context.Context, location string, keys atrest.Keys, keep time.Dur
 	defer store.Close() //nolint:errcheck // Close does not affect completed removals
 	// Check the location first, because taking the lock would create the directory if its name is misspelt.
 	if _, err := Read(ctx, &decryptingReader{store, keys}, ""); err != nil {
-		return Pruned{}, fmt.Errorf("%s: %w", PlaceName(location), err)
+		return Pruned{}, fmt.Errorf("%s: %w", LocationName(location), err)
 	}
 	return pruneStore(ctx, store, keys, keep, dryRun)
 }

@@ -385,7 +385,7 @@ func TestPrune_IsSafeAtAnyPointOfConcurrentSave(t *testing.T) {
 					p.age(pause)
 				}
 				prune := start(p, true, func(at archive.Store) error {
-					_, err := backup.PruneStore(t.Context(), at, nil, backup.LeastKeep, false)
+					_, err := backup.PruneStore(t.Context(), at, nil, backup.MinKeep, false)
 					return err
 				})
 				pruning = prune.steps(within)
@@ -437,7 +437,7 @@ func (w *world) save(r *rapid.T) {
 
 func (w *world) prune(*rapid.T) {
 	w.running = append(w.running, start(w.place, true, func(at archive.Store) error {
-		_, err := backup.PruneStore(w.t.Context(), at, w.keys, backup.LeastKeep, false)
+		_, err := backup.PruneStore(w.t.Context(), at, w.keys, backup.MinKeep, false)
 		return err
 	}))
 }
@@ -528,7 +528,7 @@ func (w *world) finish(r *rapid.T) {
 	w.place.age(25 * time.Hour)
 	w.place.save(w.t, w.cluster, nil)
 	w.place.age(25 * time.Hour)
-	if _, err := backup.Prune(w.t.Context(), w.place.where, w.keys, backup.LeastKeep, false); err != nil {
+	if _, err := backup.Prune(w.t.Context(), w.place.where, w.keys, backup.MinKeep, false); err != nil {
 		r.Fatal(err)
 	}
 	w.check(r)

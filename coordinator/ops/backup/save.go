@@ -56,7 +56,7 @@ type Saved struct {
 
 // Backup returns the record that the cluster stores for a snapshot saved to location.
 func (s Saved) Backup(location string) wire.Backup {
-	return wire.Backup{Taken: s.Taken, Index: s.Index, To: PlaceName(location), Bytes: s.Bytes}
+	return wire.Backup{Taken: s.Taken, Index: s.Index, To: LocationName(location), Bytes: s.Bytes}
 }
 
 // Save takes a snapshot of the cluster and stores the files that are missing or corrupt. An error never affects earlier

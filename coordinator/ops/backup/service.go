@@ -95,7 +95,7 @@ const holdTime = 6 * time.Hour
 // retryInterval is the maximum delay before a failed backup is retried.
 const retryInterval = 10 * time.Minute
 
-// pruneInterval is the time between prunes. It is short compared with LeastKeep.
+// pruneInterval is the time between prunes. It is short compared with MinKeep.
 const pruneInterval = 6 * time.Hour
 
 // save saves a snapshot whenever one is due and prunes old snapshots, until ctx ends.
@@ -115,7 +115,7 @@ func (s *Service) save(ctx context.Context, b Schedule) {
 			}
 		case ctx.Err() == nil:
 			wait = min(b.Every, retryInterval)
-			s.Log.Warn("a backup failed; the previous backup is unchanged", "to", PlaceName(b.To), "error", err, "again_in", wait)
+			s.Log.Warn("a backup failed; the previous backup is unchanged", "to", LocationName(b.To), "error", err, "again_in", wait)
 		}
 		wait = min(wait, time.Minute) // check at least once a minute, in case the clock is changed
 	}
@@ -153,11 +153,11 @@ func (s *Service) saveIfDue(ctx context.Context, b Schedule) (due time.Time, err
 	switch {
 	case errors.Is(err, ErrIncomplete):
 		command = wire.CmdPutIncompleteBackup
-		s.Log.Error("a backup is incomplete; old backups are kept", "to", PlaceName(where), "error", err)
+		s.Log.Error("a backup is incomplete; old backups are kept", "to", LocationName(where), "error", err)
 	case err != nil:
 		return due, err
 	default:
-		s.Log.Info("backup saved", "snapshot", saved.Name, "to", PlaceName(where),
+		s.Log.Info("backup saved", "snapshot", saved.Name, "to", LocationName(where),
 			"bytes", saved.Bytes, "added", saved.Added, "took", time.Since(began))
 	}
 	if _, err := s.record(ctx, command, saved.Backup(where)); err != nil {
@@ -197,10 +197,10 @@ func (s *Service) prune(ctx context.Context, b Schedule) {
 		p, err = Prune(ctx, DirLocation(b.To), keys, b.Keep+ahead, false)
 	}
 	if err != nil && ctx.Err() == nil {
-		s.Log.Warn("old backups were not removed", "from", PlaceName(b.To), "error", err, "again_in", pruneInterval)
+		s.Log.Warn("old backups were not removed", "from", LocationName(b.To), "error", err, "again_in", pruneInterval)
 	}
 	if p.Files > 0 || len(p.Snapshots) > 0 {
-		s.Log.Info("old backups removed", "from", PlaceName(b.To), "snapshots", len(p.Snapshots), "files", p.Files, "bytes", p.Bytes)
+		s.Log.Info("old backups removed", "from", LocationName(b.To), "snapshots", len(p.Snapshots), "files", p.Files, "bytes", p.Bytes)
 	}
 }
 

@@ -27,8 +27,8 @@ type Found struct {
 	Emptied []wire.Attempt
 }
 
-// Nothing reports whether there is nothing to erase.
-func (f *Found) Nothing() bool {
+// IsEmpty reports whether there is nothing to erase.
+func (f *Found) IsEmpty() bool {
 	return !f.Tail && f.Redactions.Empty() && len(f.Replaced)+len(f.Removed)+len(f.Segments)+len(f.Learned)+len(f.Students) == 0
 }
 
@@ -279,7 +279,7 @@ func (f *finder) collect(ctx context.Context, jobs []*wire.Job) error {
 	if err := f.redactAll(ctx, jobs); err != nil {
 		return err
 	}
-	if f.found.Nothing() && len(f.found.Waiting) == 0 {
+	if f.found.IsEmpty() && len(f.found.Waiting) == 0 {
 		f.addCompletedStudents(jobs)
 	}
 	return nil

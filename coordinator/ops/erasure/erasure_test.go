@@ -132,7 +132,7 @@ func TestErasure_KeepsInputsOfUnfinishedJob(t *testing.T) {
 	if s, _ := v.Stage(nil, "import", "s"); s.Inputs["events"] != wire.ErasedFile || s.Outputs["dataset"] != sets[0].ID {
 		t.Errorf("the import has read %v and made %v", s.Inputs, s.Outputs)
 	}
-	if f := c.find(); !f.Nothing() || len(f.Waiting) != 1 {
+	if f := c.find(); !f.IsEmpty() || len(f.Waiting) != 1 {
 		t.Errorf("the job has not ended, and there is more to erase: %+v", f)
 	}
 
@@ -148,7 +148,7 @@ func TestErasure_KeepsInputsOfUnfinishedJob(t *testing.T) {
 	if v := c.state.Read(); erasure.IsDue(v) || v.ForgottenStudents(nil)[0].Erased == 0 {
 		t.Error("the student is not erased")
 	}
-	if f := c.find(); !f.Nothing() {
+	if f := c.find(); !f.IsEmpty() {
 		t.Errorf("there is still more: %+v", f)
 	}
 }
@@ -159,7 +159,7 @@ func TestErasure_WaitsForEarlierJobs(t *testing.T) {
 	c := newCluster(t)
 	token := c.begin("import", stagekind.Import, map[string]string{"events": c.write("rows")})
 	c.forget("ada")
-	if f := c.find(); !f.Nothing() || !slices.Equal(f.Waiting, []string{"import"}) {
+	if f := c.find(); !f.IsEmpty() || !slices.Equal(f.Waiting, []string{"import"}) {
 		t.Fatalf("while it runs: %+v", f)
 	}
 	_, record := c.dataset("ada")

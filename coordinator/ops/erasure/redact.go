@@ -168,7 +168,7 @@ func (f *finder) redactResultsAndAlerts() {
 	}
 	// Alerts created below feature level 15 quote errors. The quote may be truncated in the middle of an ID, so the
 	// entire error is removed.
-	for _, a := range slices.Concat(f.view.OpenAlerts(nil), f.view.EndedAlerts(nil, 0)) {
+	for _, a := range slices.Concat(f.view.OpenAlerts(nil), f.view.ResolvedAlerts(nil, 0)) {
 		if text := privacy.HideError(a.Text); text != a.Text {
 			texts.Alerts = append(texts.Alerts, wire.Alert{ID: a.ID, Text: text, Meta: a.Meta})
 		}

@@ -137,7 +137,7 @@ func (s *Service) describeVersion(ctx context.Context, v *state.View, version *w
 	if !ok {
 		return nil, fmt.Errorf("job %s, which created %s@%d, no longer exists", version.Job, version.Model, version.Version)
 	}
-	text, err := placement.CheckingJob(made, m)
+	text, err := placement.VerificationJobFile(made, m)
 	if err != nil {
 		return nil, err
 	}

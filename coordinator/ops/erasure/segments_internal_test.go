@@ -134,7 +134,7 @@ func (l *leader) finish() int {
 	}
 	found, err := Find(l.t.Context(), l.State.Read(), l.Blobs, time.Now())
 	l.check(err)
-	if !found.Nothing() || IsDue(l.State.Read()) {
+	if !found.IsEmpty() || IsDue(l.State.Read()) {
 		l.t.Errorf("a full scan finds %+v", found)
 	}
 	return int(testutil.ToFloat64(l.metrics.segments) - before)

@@ -172,7 +172,7 @@ func (s *Service) eraseFound(ctx context.Context, search *search) (again bool, e
 	}
 	found.Students = slices.DeleteFunc(found.Students, func(id string) bool { return !settled[id] })
 	s.waiting.Store(&found.Waiting)
-	if found.Nothing() && !hasRunsToErase(v) {
+	if found.IsEmpty() && !hasRunsToErase(v) {
 		return false, nil
 	}
 	datasets := slices.DeleteFunc(slices.Sorted(maps.Keys(found.Replaced)), func(hash string) bool {

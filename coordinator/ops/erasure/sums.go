@@ -51,15 +51,15 @@ func (s *Service) subtract(ctx context.Context, searched, v *state.View, found *
 // haveChanged reports whether any of the item sums have changed since the subtraction read them.
 func haveChanged(v *state.View, sums []wire.SubtractedSums) bool {
 	return slices.ContainsFunc(sums, func(s wire.SubtractedSums) bool {
-		q, ok := v.Questions(s.Model, s.Version)
+		q, ok := v.ItemSums(s.Model, s.Version)
 		return !ok || q.ModifyIndex != s.CheckIndex
 	})
 }
 
 // countResets returns the number of versions whose item sums were reset between two states.
 func countResets(before, after *state.View) (n int) {
-	for _, had := range before.AllQuestions() {
-		if q, ok := after.Questions(had.Model, had.Version); ok && q.Position < had.Position {
+	for _, had := range before.AllItemSums() {
+		if q, ok := after.ItemSums(had.Model, had.Version); ok && q.Position < had.Position {
 			n++
 		}
 	}

@@ -85,7 +85,7 @@ func Needed(ctx context.Context, v *state.View, blobs lake.Blobs, known func(has
 		}
 	}
 	records := &hashFinder{known: known}
-	if err := v.WriteNaming(records); err != nil {
+	if err := v.WriteBlobReferrers(records); err != nil {
 		return nil, err
 	}
 	m.add(all, records.found...)

@@ -310,7 +310,7 @@ func (s *Service) clean(ctx context.Context, dryRun bool) (reply wire.CleanReply
 			return reply, err
 		}
 		env.Time = s.Now().UnixMilli()
-		after, _ = s.State.After(env)
+		after, _ = s.State.DryRun(env)
 		found, err = s.findUnneeded(ctx, UnusedSince(after, s.Rules.Grace, now.Earliest), func() *state.View { return after })
 		if err != nil {
 			return reply, err

@@ -79,7 +79,7 @@ func (l *loop) run(ctx context.Context) {
 	due := time.NewTimer(time.Hour)
 	defer due.Stop()
 	defer l.leader.stop()
-	studies := map[string]placement.Looked{} // kept between calls of placement.Trials
+	studies := map[string]placement.StudyProgress{} // kept between calls of placement.Trials
 	rounds := placement.Rounds{}
 	for {
 		changed := l.State.Changed() // get the channel before reading the state, so that no change is missed
@@ -134,7 +134,7 @@ func withoutTimer(f func(context.Context)) decideStep {
 }
 
 // decide proposes the commands that are due. It returns the maximum time until the next call, or 0 for no limit.
-func (l *loop) decide(ctx context.Context, studies map[string]placement.Looked, rounds placement.Rounds) (wait time.Duration) {
+func (l *loop) decide(ctx context.Context, studies map[string]placement.StudyProgress, rounds placement.Rounds) (wait time.Duration) {
 	steps := []decideStep{
 		withoutTimer(l.expireLeases),
 		withoutTimer(l.resumeWorkers),
@@ -253,7 +253,7 @@ func (l *loop) limitGrowth(ctx context.Context) {
 }
 
 // extendStudies proposes the next trials of running studies, and ends the studies that are complete.
-func (l *loop) extendStudies(ctx context.Context, studies map[string]placement.Looked) {
+func (l *loop) extendStudies(ctx context.Context, studies map[string]placement.StudyProgress) {
 	decisions := placement.Trials(l.State.Read(), studies)
 	l.proposeAll(ctx, decisions)
 }

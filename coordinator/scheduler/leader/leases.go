@@ -235,7 +235,7 @@ func hasPeerOnOtherNode(v *state.View, k *wire.Task, node string) bool {
 	if !ok || (s.Run != jobfile.Gang && s.Run != jobfile.Elastic) {
 		return false
 	}
-	for peer := range v.Held(k.Job, k.Stage) {
+	for peer := range v.RunningTasks(k.Job, k.Stage) {
 		if peer.Node != node {
 			return true
 		}

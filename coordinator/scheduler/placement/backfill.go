@@ -6,8 +6,8 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// MostBackfill is the maximum number of runs in a backfill.
-const MostBackfill = 10_000
+// MaxBackfillRuns is the maximum number of runs in a backfill.
+const MaxBackfillRuns = 10_000
 
 // backfillPriorityGap is subtracted from a schedule's priority to get the default priority of its backfills.
 const backfillPriorityGap = 50
@@ -41,7 +41,7 @@ func stepBackfill(v *state.View, b *wire.Backfill) (wire.StepBackfill, bool) {
 		}
 	}
 	hasFinishedRuns := running < len(b.Active)
-	canStartRun := b.Next != 0 && running < b.Parallel && HeldBack(v, b) == nil
+	canStartRun := b.Next != 0 && running < b.Parallel && FindBlockingJob(v, b) == nil
 	if !canStartRun {
 		return c, hasFinishedRuns
 	}
@@ -81,10 +81,10 @@ func backfillJob(b *wire.Backfill, at int64) wire.Job {
 	}
 }
 
-// HeldBack returns a job that has a higher priority than the backfill and has an unassigned task, or nil if there is
+// FindBlockingJob returns a job that has a higher priority than the backfill and has an unassigned task, or nil if there is
 // none. While such a job exists, the backfill starts no runs. Otherwise, new backfill runs would take each node as it
 // becomes free, and would starve a job that needs several nodes at once.
-func HeldBack(v *state.View, b *wire.Backfill) *wire.Job {
+func FindBlockingJob(v *state.View, b *wire.Backfill) *wire.Job {
 	for _, j := range v.OpenJobs() {
 		if j.Priority > b.Priority && hasPendingTask(v, j) {
 			return j

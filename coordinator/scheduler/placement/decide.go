@@ -119,7 +119,7 @@ func newPlanner(v *state.View, now int64) *planner {
 	for _, n := range v.Nodes(nil) {
 		if n.Usable() {
 			p.nodes = append(p.nodes, n)
-			p.free[n.ID] = state.Free(n, v.TasksOf(nil, n.ID))
+			p.free[n.ID] = state.FreeResources(n, v.TasksOf(nil, n.ID))
 		}
 	}
 	return p

@@ -20,7 +20,7 @@ type growingStage struct {
 func (p *planner) placeElastic(s *wire.Stage, pending []*wire.Task) {
 	occupied := places{}
 	running := 0
-	for k := range p.v.Held(s.Job, s.Name) {
+	for k := range p.v.RunningTasks(s.Job, s.Name) {
 		occupied.add(k.Node, k.Granted)
 		running++
 	}

@@ -100,9 +100,9 @@ func baseNameOr(name, otherwise string) string {
 	return filepath.Base(name)
 }
 
-// CheckingJob returns a job file that reproduces a version's weights from the events in the file RemainingEvents. The
+// VerificationJobFile returns a job file that reproduces a version's weights from the events in the file RemainingEvents. The
 // argument original is the job that trained the version, and m is the version's manifest.
-func CheckingJob(original *wire.Job, m wire.ModelManifest) (string, error) {
+func VerificationJobFile(original *wire.Job, m wire.ModelManifest) (string, error) {
 	spec, _, err := ParseStored(original)
 	if err != nil {
 		return "", err

@@ -337,7 +337,7 @@ func TestBackfill_StoppingItStopsActiveRuns(t *testing.T) {
 	}
 }
 
-// Without HeldBack, a stream of small runs would starve a gang that needs both nodes at once, regardless of the gang's
+// Without FindBlockingJob, a stream of small runs would starve a gang that needs both nodes at once, regardless of the gang's
 // priority.
 func TestBackfill_DoesNotStarveHigherPriorityGangJob(t *testing.T) {
 	c := backfilled(t, 2, false)
@@ -348,7 +348,7 @@ func TestBackfill_DoesNotStarveHigherPriorityGangJob(t *testing.T) {
 	c.submit("live", 0, stage("gang", jobfile.Gang, 2))
 	c.due()
 	c.decide()
-	if got := placement.HeldBack(c.s.Read(), c.backfill()); got == nil || got.ID != "live" {
+	if got := placement.FindBlockingJob(c.s.Read(), c.backfill()); got == nil || got.ID != "live" {
 		t.Errorf("held back by %v", got)
 	}
 	// The two runs finish one after the other. No new run may take the node that the first run frees.

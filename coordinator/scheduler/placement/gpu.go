@@ -48,7 +48,7 @@ func (p *planner) findLargestWaiting(jobs []*wire.Job) (percent int) {
 // countMissing returns how many tasks of a stage must be assigned together before it can make further progress.
 func (p *planner) countMissing(s *wire.Stage) int {
 	if s.Run == jobfile.Elastic {
-		assigned := slices.Collect(p.v.Held(s.Job, s.Name))
+		assigned := slices.Collect(p.v.RunningTasks(s.Job, s.Name))
 		return s.Min - len(assigned)
 	}
 	for range p.v.Pending(s.Job, s.Name) {

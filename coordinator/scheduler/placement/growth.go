@@ -78,7 +78,7 @@ func isPartitioned(r *wire.Round, requests map[string]PendingRequest) bool {
 
 // usesGPUs reports whether any task of a stage has a GPU.
 func usesGPUs(v *state.View, s *wire.Stage) bool {
-	for k := range v.Held(s.Job, s.Name) {
+	for k := range v.RunningTasks(s.Job, s.Name) {
 		if k.Granted.GPUs != (wire.GPUs{}) {
 			return true
 		}
@@ -156,7 +156,7 @@ func tasksBeyond(limit int, v *state.View, r *wire.Round, shares []int) (leaving
 		return -1
 	}
 
-	tasks := slices.Collect(v.Held(r.Job, r.Stage))
+	tasks := slices.Collect(v.RunningTasks(r.Job, r.Stage))
 	tasks = slices.DeleteFunc(tasks, func(k *wire.Task) bool { return k.Recalled != "" })
 	slices.SortFunc(tasks, func(a, b *wire.Task) int {
 		return cmp.Or(cmp.Compare(share(b), share(a)), cmp.Compare(a.Index, b.Index))

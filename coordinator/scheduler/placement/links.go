@@ -71,7 +71,7 @@ type linkMap struct {
 // mapLinks collects the link checks of the running tasks of a round's stage.
 func mapLinks(v *state.View, r *wire.Round, checks map[wire.TokenOf]wire.Links) linkMap {
 	m := linkMap{from: map[string]wire.Links{}}
-	for k := range v.Held(r.Job, r.Stage) {
+	for k := range v.RunningTasks(r.Job, r.Stage) {
 		if links, ok := checks[tokenOf(k)]; ok {
 			m.from[k.Node] = links
 		}

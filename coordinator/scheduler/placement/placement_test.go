@@ -251,7 +251,7 @@ func (c *cluster) check(t *rapid.T) {
 	v := c.s.Read()
 	for _, n := range v.Nodes(nil) {
 		tasks := v.TasksOf(nil, n.ID)
-		if free := state.Free(n, tasks); !free.Covers(wire.Resources{}) {
+		if free := state.FreeResources(n, tasks); !free.Covers(wire.Resources{}) {
 			t.Fatalf("node %s is over-booked: %+v", n.ID, free)
 		}
 		if n.Status == wire.NodeDown && len(tasks) > 0 {

@@ -116,7 +116,7 @@ func TestRetrain_UsesOriginalSettingsOnRemainingData(t *testing.T) {
 	if err != nil || !erased || made.Model.Hidden != 77 || made.Train.LR != 0.5 || made.Tune.Trials != 0 || made.Deploys() || !strings.Contains(c.Job.Spec, "sha256:forgotten") {
 		t.Errorf("%v, erased %v, job file %s", err, erased, c.Job.Spec)
 	}
-	check, err := placement.CheckingJob(&c.Job, m)
+	check, err := placement.VerificationJobFile(&c.Job, m)
 	if err != nil {
 		t.Fatal(err)
 	}

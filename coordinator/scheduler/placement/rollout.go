@@ -96,7 +96,7 @@ func (r *rollout) moveTraffic(c wire.MoveTraffic) *wire.Error {
 	c.Model = r.d.Model
 	c.Auto = true
 	c.CheckIndex = r.d.ModifyIndex
-	if refused := r.v.Refused(c); refused != nil {
+	if refused := r.v.CheckMoveTraffic(c); refused != nil {
 		return refused
 	}
 	r.decision = &Decision{wire.CmdMoveTraffic, c}
@@ -261,7 +261,7 @@ func (r *rollout) stopUnused() {
 		}
 		keep := int64(keepOthers)
 		reason := "no longer receives traffic"
-		if q, ok := r.v.Questions(r.d.Model, version); ok && q.HasUncounted() {
+		if q, ok := r.v.ItemSums(r.d.Model, version); ok && q.HasUncounted() {
 			keep = keepPrevious // the replicas must still predict the answers that the version has served
 		}
 		if version == r.d.Previous {

@@ -119,7 +119,7 @@ func inspectRound(v *state.View, s *wire.Stage, requests map[string]PendingReque
 		readySince:     math.MaxInt64,
 	}
 	tasks := map[string]*wire.Task{}
-	for k := range v.Held(s.Job, s.Name) {
+	for k := range v.RunningTasks(s.Job, s.Name) {
 		tasks[k.ID] = k
 	}
 	if r, ok := v.Round(nil, s.Job, s.Name); ok && r.Number == s.Round {

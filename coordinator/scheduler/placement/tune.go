@@ -19,7 +19,7 @@ import (
 //
 // The map argument is a cache that the caller keeps between calls. Trials uses it to skip studies whose trials have not
 // changed.
-func Trials(v *state.View, last map[string]Looked) []Decision {
+func Trials(v *state.View, last map[string]StudyProgress) []Decision {
 	if v.Level() < wire.CmdCloseFan.Level() {
 		return nil
 	}
@@ -32,7 +32,7 @@ func Trials(v *state.View, last map[string]Looked) []Decision {
 			trials := v.Parts(nil, j.ID, study.Name)
 			seen := last[id]
 			if seen.modifyIndex != study.ModifyIndex {
-				seen = Looked{modifyIndex: study.ModifyIndex, started: -1} // -1 differs from any number of trials
+				seen = StudyProgress{modifyIndex: study.ModifyIndex, started: -1} // -1 differs from any number of trials
 			}
 			ended := countEnded(trials)
 			isUnchanged := seen.started == len(trials) && seen.ended == ended
@@ -49,12 +49,12 @@ func Trials(v *state.View, last map[string]Looked) []Decision {
 			last[id] = seen
 		}
 	}
-	maps.DeleteFunc(last, func(id string, _ Looked) bool { return !open[id] })
+	maps.DeleteFunc(last, func(id string, _ StudyProgress) bool { return !open[id] })
 	return decisions
 }
 
-// Looked records the progress that Trials has seen in a study.
-type Looked struct {
+// StudyProgress records the progress that Trials has seen in a study.
+type StudyProgress struct {
 	modifyIndex    uint64 // the study's ModifyIndex; it changes when the job is retried, which resets this record
 	started, ended int    // total and finished trial stages, as of the last call that found no step to take
 	walk           *tune.Walk
@@ -82,7 +82,7 @@ func isStudyReady(v *state.View, study *wire.Stage) bool {
 }
 
 // stepStudy returns the next step of one study, if there is one now.
-func stepStudy(v *state.View, study *wire.Stage, trials []*wire.Stage, seen *Looked) (Decision, bool) {
+func stepStudy(v *state.View, study *wire.Stage, trials []*wire.Stage, seen *StudyProgress) (Decision, bool) {
 	var set wire.TuneSettings
 	if err := json.Unmarshal(study.Settings, &set); err != nil {
 		return Decision{}, false // the settings were written by a newer release

@@ -59,7 +59,7 @@ func (c *cluster) endTrial(k *wire.Task) {
 
 // look applies the decisions of one call to Trials, and returns their number. Passing an empty map simulates a new
 // leader.
-func (c *cluster) look(last map[string]placement.Looked) int {
+func (c *cluster) look(last map[string]placement.StudyProgress) int {
 	c.t.Helper()
 	decisions := placement.Trials(c.s.Read(), last)
 	for _, d := range decisions {
@@ -97,7 +97,7 @@ func submitted(t rapid.TB, spec jobfile.Spec, cores ...int) *cluster {
 }
 
 // through runs a job to completion. pick chooses which running task ends next.
-func (c *cluster) through(maxTrials int, pick func(running []*wire.Task) (k *wire.Task, lost bool), last func() map[string]placement.Looked) {
+func (c *cluster) through(maxTrials int, pick func(running []*wire.Task) (k *wire.Task, lost bool), last func() map[string]placement.StudyProgress) {
 	c.t.Helper()
 	for step := 0; ; step++ {
 		for c.look(last()) > 0 {
@@ -139,24 +139,24 @@ func TestStudy_RunsSameTrialsDespiteOrderingAndFailures(t *testing.T) {
 		rungs := rapid.SampledFrom([][]int{nil, {3}, {1, 3}}).Draw(rt, "rungs")
 		spec := searchSpec(trials, lag, rungs...)
 		alone := submitted(rt, spec, 1)
-		memory := map[string]placement.Looked{}
-		alone.through(lag, func(r []*wire.Task) (*wire.Task, bool) { return r[0], false }, func() map[string]placement.Looked { return memory })
+		memory := map[string]placement.StudyProgress{}
+		alone.through(lag, func(r []*wire.Task) (*wire.Task, bool) { return r[0], false }, func() map[string]placement.StudyProgress { return memory })
 		j, _ := alone.s.Read().Job(nil, "j")
 		if j.Status != wire.Done {
 			rt.Fatalf("the job is %s: %s", j.Status, j.Reason)
 		}
 		cores := rapid.SliceOfN(rapid.IntRange(1, 3), 1, 4).Draw(rt, "cores")
 		many, losses := submitted(rt, spec, cores...), 0
-		other := map[string]placement.Looked{}
+		other := map[string]placement.StudyProgress{}
 		many.through(lag, func(r []*wire.Task) (*wire.Task, bool) {
 			lost := losses < 5 && rapid.IntRange(0, 9).Draw(rt, "lost") == 0
 			if lost {
 				losses++
 			}
 			return r[rapid.IntRange(0, len(r)-1).Draw(rt, "next")], lost
-		}, func() map[string]placement.Looked {
+		}, func() map[string]placement.StudyProgress {
 			if rapid.Bool().Draw(rt, "new leader") {
-				other = map[string]placement.Looked{}
+				other = map[string]placement.StudyProgress{}
 			}
 			return other
 		})
@@ -170,7 +170,7 @@ func TestStudy_RaisingTrialCountKeepsEarlierTrials(t *testing.T) {
 	var searches []string
 	for _, trials := range []int{5, 11} {
 		c := submitted(t, searchSpec(trials, 2, 3), 2)
-		c.through(2, func(r []*wire.Task) (*wire.Task, bool) { return r[0], false }, func() map[string]placement.Looked { return map[string]placement.Looked{} })
+		c.through(2, func(r []*wire.Task) (*wire.Task, bool) { return r[0], false }, func() map[string]placement.StudyProgress { return map[string]placement.StudyProgress{} })
 		searches = append(searches, c.search())
 	}
 	for n := range 5 {
@@ -193,7 +193,7 @@ func TestStudy_RunsSeveralTrialsOnOneMachine(t *testing.T) {
 		for _, k := range c.running() {
 			c.endTrial(k)
 		}
-		c.look(map[string]placement.Looked{})
+		c.look(map[string]placement.StudyProgress{})
 		if step > 10 {
 			t.Fatal("no trial was started")
 		}
@@ -215,9 +215,9 @@ func TestStudy_TrialsIgnoreCacheOnlyIfWholeJobIsFresh(t *testing.T) {
 		spec := searchSpec(3, 2)
 		spec.Fresh = fresh
 		c := submitted(t, spec, 2)
-		c.through(2, func(r []*wire.Task) (*wire.Task, bool) { return r[0], false }, func() map[string]placement.Looked { return map[string]placement.Looked{} })
+		c.through(2, func(r []*wire.Task) (*wire.Task, bool) { return r[0], false }, func() map[string]placement.StudyProgress { return map[string]placement.StudyProgress{} })
 		c.must(wire.CmdRetryJob, wire.RetryJob{Job: "j", From: "tune"})
-		c.look(map[string]placement.Looked{})
+		c.look(map[string]placement.StudyProgress{})
 		for _, s := range c.s.Read().Parts(nil, "j", "tune") {
 			if s.Fresh != fresh {
 				t.Errorf("of a job that is fresh %v, trial %s is %v", fresh, s.Name, s.Fresh)
@@ -230,7 +230,7 @@ func TestStudy_ProposesNoCommandsBelowFeatureLevel(t *testing.T) {
 	c := submitted(t, searchSpec(3, 2), 2)
 	old := newCluster(t)
 	old.submit("j", 0, wire.Stage{Name: "tune", Kind: stagekind.Tune, Fan: true, Tasks: 1, Settings: c.settings("tune")})
-	if d := placement.Trials(old.s.Read(), map[string]placement.Looked{}); len(d) != 0 {
+	if d := placement.Trials(old.s.Read(), map[string]placement.StudyProgress{}); len(d) != 0 {
 		t.Errorf("%+v", d)
 	}
 }
@@ -250,7 +250,7 @@ func TestStudy_ClosesWithoutTrialsIfSettingsAreInvalid(t *testing.T) {
 		for _, k := range c.running() {
 			c.endTrial(k)
 		}
-		c.look(map[string]placement.Looked{})
+		c.look(map[string]placement.StudyProgress{})
 		s, _ = c.s.Read().Stage(nil, "j", "tune")
 	}
 	if !s.Closed || s.Status != wire.Done || len(s.Inputs) != 0 {

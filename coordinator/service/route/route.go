@@ -60,9 +60,9 @@ const (
 	Worker
 	Coordinator
 	Joining
-	Stranger // has neither a token nor a certificate
+	Anonymous // has neither a token nor a certificate
 
-	Anyone    = Known | Joining | Stranger
+	Anyone    = Known | Joining | Anonymous
 	Known     = Readers | Teacher | App
 	Readers   = Operators | Viewer | Worker | Coordinator
 	Operators = Admin | Operator

@@ -74,7 +74,7 @@ func (s *Student) Add(q wire.Question, correct bool, at int64) {
 	s.run++
 	s.hasReviewed = skill.isDone
 	s.lastTime = 0
-	if value.Clock(at) {
+	if value.IsPlausibleDate(at) {
 		s.lastTime = at / 1000 // microseconds to milliseconds
 	}
 

@@ -26,7 +26,7 @@ func (h *history) newestAnswerTime(request []wire.Attempt, now time.Time) (int64
 	})
 	newest := int64(0)
 	for _, t := range times {
-		if value.Clock(t) {
+		if value.IsPlausibleDate(t) {
 			newest = max(newest, t)
 		}
 	}

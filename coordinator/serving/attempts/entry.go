@@ -74,7 +74,7 @@ func entryOf(a *wire.Attempt, before progress) entry {
 // after returns the progress after entry e has been appended.
 func (p progress) after(e *entry) progress {
 	isCorrection := e.Corrects != 0
-	hasPlausibleTime := value.Clock(e.Time)
+	hasPlausibleTime := value.IsPlausibleDate(e.Time)
 	isLate := hasPlausibleTime && e.Time < p.Newest
 	if isCorrection {
 		p.Corrections++
@@ -91,7 +91,7 @@ func (p progress) after(e *entry) progress {
 // sortTime returns the time by which an entry is sorted. An implausible time is replaced by the time of the newest
 // earlier answer, so that the entry keeps its arrival order.
 func (e *entry) sortTime() int64 {
-	if value.Clock(e.Time) {
+	if value.IsPlausibleDate(e.Time) {
 		return e.Time
 	}
 	return e.Newest

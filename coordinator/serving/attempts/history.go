@@ -242,8 +242,8 @@ func (h *history) versionsOf(id string) ([]entry, error) {
 	return versions, nil
 }
 
-// Newest returns the Seq of the student's newest entry, or 0 if there is none.
-func (h *history) Newest() (uint64, error) {
+// NewestSeq returns the Seq of the student's newest entry, or 0 if there is none.
+func (h *history) NewestSeq() (uint64, error) {
 	n := h.total()
 	if n == 0 {
 		return 0, nil
@@ -255,9 +255,9 @@ func (h *history) Newest() (uint64, error) {
 	return last[0].Seq, nil
 }
 
-// Begin returns the time, in Unix microseconds, and the Seq of the first logged attempt in the scope that has a
+// FirstTimedAttempt returns the time, in Unix microseconds, and the Seq of the first logged attempt in the scope that has a
 // plausible time. seq is 0 if there is no such attempt.
-func (h *history) Begin() (micros int64, seq uint64, err error) {
+func (h *history) FirstTimedAttempt() (micros int64, seq uint64, err error) {
 	const laterPageSize = 100
 	pageSize := uint64(1) // the first entry usually suffices
 	from := uint64(0)
@@ -268,7 +268,7 @@ func (h *history) Begin() (micros int64, seq uint64, err error) {
 			return 0, 0, err
 		}
 		for _, e := range page {
-			if value.Clock(e.Time) {
+			if value.IsPlausibleDate(e.Time) {
 				return e.Time, e.Seq, nil
 			}
 		}

@@ -53,7 +53,7 @@ func Describe(predictions []Prediction, at []uint64, answers []Answer) {
 
 // milliseconds returns the time of the answer in Unix milliseconds, or 0 if it is unknown.
 func (a *Answer) milliseconds() int64 {
-	if !value.Clock(a.Time) {
+	if !value.IsPlausibleDate(a.Time) {
 		return 0
 	}
 	return a.Time / 1000
@@ -61,7 +61,7 @@ func (a *Answer) milliseconds() int64 {
 
 // askedAt returns the time at which the question was asked in Unix milliseconds, or 0 if it is unknown.
 func (a *Answer) askedAt() int64 {
-	if !value.Clock(a.Time) {
+	if !value.IsPlausibleDate(a.Time) {
 		return 0
 	}
 	return a.Time/1000 - a.Elapsed

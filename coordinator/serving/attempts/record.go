@@ -249,7 +249,7 @@ func (l *Log) HasWrongClock(a *wire.Attempt) bool {
 	if a.Time == 0 {
 		return false
 	}
-	return !value.Clock(a.Time) || a.Time > l.Now().Add(clockTolerance).UnixMicro()
+	return !value.IsPlausibleDate(a.Time) || a.Time > l.Now().Add(clockTolerance).UnixMicro()
 }
 
 // withoutWrongClocks returns a copy of the attempts in which implausible times are set to 0. At feature level

@@ -28,9 +28,9 @@ func (r *Recorded) Whole() (*Recorded, error) { return r.whole() }
 // PlaceOf returns the index in the history of the answer that the entry with the given Seq records or corrects.
 func (r *Recorded) PlaceOf(seq uint64) (uint64, error) { return r.placeOf(seq) }
 
-// Corrected takes the Seq of a correction and returns the Seq of the entry that it corrects. It returns 0 if the entry
+// CorrectedSeq takes the Seq of a correction and returns the Seq of the entry that it corrects. It returns 0 if the entry
 // is not a correction, or if the corrected entry was in a lost segment.
-func (r *Recorded) Corrected(seq uint64) (uint64, error) {
+func (r *Recorded) CorrectedSeq(seq uint64) (uint64, error) {
 	e, err := r.entryAt(seq)
 	return e.Corrects, err
 }

@@ -48,7 +48,7 @@ func (s *sample) addStudent(steps []dataplane.Event) {
 			continue
 		}
 		a := answer{item: value.ID(e.Item), correct: e.Correct}
-		if value.Clock(e.Time) {
+		if value.IsPlausibleDate(e.Time) {
 			a.at = e.Time / 1000 // microseconds to milliseconds
 		}
 		*sequence = append(*sequence, a)

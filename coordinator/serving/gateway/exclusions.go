@@ -143,7 +143,7 @@ func (t *timeline) isExcluded(set exclusion.Set, position uint64, a *attempts.An
 		return false, nil
 	}
 	place, isAttempt := t.joined.AttemptAt(position)
-	if !isAttempt || value.Clock(a.Time) {
+	if !isAttempt || value.IsPlausibleDate(a.Time) {
 		return true, nil
 	}
 	// Training data without dates gives its attempts sequence numbers, but the log has their times.

@@ -84,7 +84,7 @@ func (o *fakeCluster) open(s *state.Store, blobs lake.Blobs, dir string) {
 	for _, p := range g.Declare().Routes {
 		mux.HandleFunc(p.Pattern, func(w http.ResponseWriter, r *http.Request) {
 			if err := p.Serve(w, r); err != nil {
-				w.WriteHeader(service.Fault(err).Code.Status())
+				w.WriteHeader(service.APIError(err).Code.Status())
 				_, _ = io.WriteString(w, err.Error())
 			}
 		})

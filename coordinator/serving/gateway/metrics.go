@@ -68,7 +68,7 @@ func (g *Gateway) instrument(path string, serve func(http.ResponseWriter, *http.
 		start := time.Now()
 		err := serve(rec, r)
 		if err != nil {
-			rec.status = service.Fault(err).Code.Status()
+			rec.status = service.APIError(err).Code.Status()
 		}
 		model := w.Header().Get(wire.HeaderModel)
 		version := w.Header().Get(headerVersion)

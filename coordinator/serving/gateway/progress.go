@@ -88,7 +88,7 @@ func (c *skillCounts) add(a *attempts.Answer) {
 	} else {
 		c.streak = min(c.streak, 0) - 1
 	}
-	if value.Clock(a.Time) {
+	if value.IsPlausibleDate(a.Time) {
 		c.lastTime = a.Time
 	}
 }

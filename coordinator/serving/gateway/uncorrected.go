@@ -14,7 +14,7 @@ import (
 // itemStatsHash returns the hash of the item statistics that a version has learned since its deployment, or "" if there are
 // none.
 func (g *Gateway) itemStatsHash(model string, version int) string {
-	if q, ok := g.State.Read().Questions(model, version); ok {
+	if q, ok := g.State.Read().ItemSums(model, version); ok {
 		return q.Blob
 	}
 	return ""

@@ -55,7 +55,7 @@ func (p *Past) joinByTime(log *attempts.Recorded) (*Joined, error) {
 //
 // The result does not depend on entries after log.Seq, because an erasure must reproduce earlier predictions exactly.
 func (p *Past) answersBefore(log *attempts.Recorded) ([]attempts.Answer, error) {
-	newest, err := log.Newest()
+	newest, err := log.NewestSeq()
 	if newest == 0 || len(p.answers) == 0 || err != nil {
 		return p.answers, err
 	}
@@ -88,7 +88,7 @@ func (p *Past) comparisonFor(log *attempts.Recorded, newest uint64) (*comparison
 		p.comparisons[key] = c
 	}
 	if newest > c.compared {
-		firstTime, firstSeq, err := log.Begin()
+		firstTime, firstSeq, err := log.FirstTimedAttempt()
 		if err != nil {
 			return nil, err
 		}

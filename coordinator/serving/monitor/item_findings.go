@@ -44,7 +44,7 @@ func (s *Service) findingsOf(ctx context.Context, v *state.View, m wire.ServedMo
 		return nil, err
 	}
 	liveHash := ""
-	if stored, ok := v.Questions(m.Name, m.Version); ok {
+	if stored, ok := v.ItemSums(m.Name, m.Version); ok {
 		liveHash = stored.Counts
 	}
 	key := fmt.Sprint(m.Name, "@", m.Version)

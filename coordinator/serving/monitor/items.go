@@ -128,7 +128,7 @@ func joinItems(reports []*itemreport.Finding, live []wire.LiveItem) []wire.LiveI
 // liveItems compares the live answers to each item with the model's predictions, and sets m.Learned. Only models that update
 // item difficulties have these statistics.
 func (s *Service) liveItems(ctx context.Context, v *state.View, m *wire.ServedModel) (items []wire.LiveItem, err error) {
-	q, ok := v.Questions(m.Name, m.Version)
+	q, ok := v.ItemSums(m.Name, m.Version)
 	if !ok || q.Blob == "" {
 		return nil, nil
 	}

@@ -34,7 +34,7 @@ func (c *cluster) sealLayers(sealed func()) {
 }
 
 func (c *cluster) storedSums() wire.QuestionSums {
-	q, _ := c.State.Read().Questions("m", 1)
+	q, _ := c.State.Read().ItemSums("m", 1)
 	stored := *q
 	stored.Meta = wire.Meta{}
 	return stored

@@ -76,7 +76,7 @@ func (s *Service) reportLive(ctx context.Context, v *state.View, m wire.ServedMo
 		Mastered:    &wire.LivePromise{},
 		Days:        []wire.LiveDay{},
 	}
-	for _, q := range v.ModelQuestions(m.Name) {
+	for _, q := range v.ModelItemSums(m.Name) {
 		counts, err := readCounts(ctx, s.Blobs, q.Counts)
 		if err != nil {
 			return reply, err

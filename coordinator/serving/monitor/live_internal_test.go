@@ -62,12 +62,12 @@ func TestLiveCounts_SurviveResetOfItemSums(t *testing.T) {
 	c.seal()
 	c.learnNow()
 	want := c.live("")
-	before, _ := c.State.Read().Questions("m", 1)
+	before, _ := c.State.Read().ItemSums("m", 1)
 	restarted := *before
 	restarted.Position, restarted.Blob = 0, ""
 	c.restoreWith(map[string]any{"question_sums": restarted})
 	c.learnNow()
-	after, _ := c.State.Read().Questions("m", 1)
+	after, _ := c.State.Read().ItemSums("m", 1)
 	if d := cmp.Diff(want, c.live("")); d != "" || after.Blob != before.Blob || want.Answers == 0 {
 		t.Errorf("%+v: %s", after, d)
 	}
@@ -123,7 +123,7 @@ func TestLiveCounts_CoverModelWithoutItemStatistics(t *testing.T) {
 	}
 	c.seal()
 	c.learnNow()
-	q, _ := c.State.Read().Questions("m", 1)
+	q, _ := c.State.Read().ItemSums("m", 1)
 	if r := c.live(""); q.Blob != "" || q.Position != 50 || r.Answers != 45 {
 		t.Errorf("%+v of %+v", r, q)
 	}

@@ -145,7 +145,7 @@ func (s *Service) beginWithTraffic(ctx context.Context) {
 
 // begin starts a version's statistics at the end of the attempt log, unless they have started already.
 func (s *Service) begin(ctx context.Context, v *state.View, model string, version int) {
-	_, begun := v.Questions(model, version)
+	_, begun := v.ItemSums(model, version)
 	if !begun && s.isTracked(ctx, v, model, version) {
 		s.Try(ctx, wire.CmdPutQuestions, wire.PutQuestions{Model: model, Version: version})
 	}
@@ -191,7 +191,7 @@ func (s *Service) learnVersion(ctx context.Context, v *state.View, d *wire.Deplo
 	if d.Share(version) > 0 {
 		return s.catchUp(ctx, v, d.Model, version)
 	}
-	stored, begun := v.Questions(d.Model, version)
+	stored, begun := v.ItemSums(d.Model, version)
 	if !begun || !stored.HasUncounted() {
 		return nil
 	}
@@ -205,7 +205,7 @@ func (s *Service) learnVersion(ctx context.Context, v *state.View, d *wire.Deplo
 
 // catchUp updates a version's sums and counts with the sealed attempts of v that they do not include yet.
 func (s *Service) catchUp(ctx context.Context, v *state.View, model string, version int) error {
-	stored, begun := v.Questions(model, version)
+	stored, begun := v.ItemSums(model, version)
 	if !begun || len(v.AttemptSegments(stored.Position)) == 0 {
 		return nil
 	}

@@ -152,7 +152,7 @@ func (c *cluster) learnNow() {
 // learned returns the item sums that the model has learned from live answers.
 func (c *cluster) learned() *checkpoint.Learned {
 	c.t.Helper()
-	q, ok := c.State.Read().Questions("m", 1)
+	q, ok := c.State.Read().ItemSums("m", 1)
 	if !ok || q.Blob == "" {
 		c.t.Fatalf("the model has learnt nothing: %+v", q)
 	}
@@ -187,8 +187,8 @@ func TestItemSums_DoNotDependOnBatching(t *testing.T) {
 		all = all[n:]
 	}
 	once.learnNow()
-	a, _ := step.State.Read().Questions("m", 1)
-	b, _ := once.State.Read().Questions("m", 1)
+	a, _ := step.State.Read().ItemSums("m", 1)
+	b, _ := once.State.Read().ItemSums("m", 1)
 	if a.Blob != b.Blob || a.Position != 200 {
 		t.Errorf("in steps: %+v; in one pass: %+v: %s", a, b, cmp.Diff(step.learned(), once.learned()))
 	}
@@ -211,7 +211,7 @@ func TestItemSums_ExcludeAnswersBeforeDeployment(t *testing.T) {
 	c.answer(all[50:]...)
 	c.seal()
 	c.check(c.catchUp(t.Context(), c.State.Read(), "m", 2))
-	q, _ := c.State.Read().Questions("m", 2)
+	q, _ := c.State.Read().ItemSums("m", 2)
 	l, err := checkpoint.ReadLearned(t.Context(), c.Blobs, q.Blob)
 	c.check(err)
 	answers := int64(0)
@@ -237,7 +237,7 @@ func TestItemSums_RetainOnlyNewestBlob(t *testing.T) {
 		if a.ID == "14" || a.ID == "29" {
 			c.seal()
 			c.learnNow()
-			q, _ := c.State.Read().Questions("m", 1)
+			q, _ := c.State.Read().ItemSums("m", 1)
 			blobs = append(blobs, q.Blob)
 		}
 	}
@@ -302,12 +302,12 @@ func TestItemSums_ExcludeErasedStudent(t *testing.T) {
 	found, err := erasure.Find(t.Context(), before, c.Blobs, time.Now())
 	c.check(err)
 	c.apply(wire.CmdErase, found.Erase)
-	if q, _ := c.State.Read().Questions("m", 1); q.Blob != "" {
+	if q, _ := c.State.Read().ItemSums("m", 1); q.Blob != "" {
 		t.Errorf("her answers still count: %+v", q)
 	}
 	c.answer(drawAnswers(101, 3)[100])
 	c.seal()
-	late, _ := before.Questions("m", 1) // sums that another leader computed before the erasure
+	late, _ := before.ItemSums("m", 1) // sums that another leader computed before the erasure
 	env, err := state.Envelope(wire.CmdPutQuestions, wire.PutQuestions{Model: "m", Version: 1, Position: 101, Blob: late.Blob, CheckIndex: late.ModifyIndex}, "", "")
 	c.check(err)
 	if out, _ := c.Propose(t.Context(), env); out.Code != wire.CodeConflict {

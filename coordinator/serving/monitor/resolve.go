@@ -139,7 +139,7 @@ func parseUntil(text string, now time.Time) (time.Time, error) {
 		return until, service.Invalid("until: %v", err)
 	case until.After(now.Add(clockTolerance)):
 		return until, service.Invalid("until: %s is in the future: correct the key first, and then resolve the question", text)
-	case !value.Clock(until.UnixMicro()):
+	case !value.IsPlausibleDate(until.UnixMicro()):
 		return until, service.Invalid("until: %s is before 1990", text)
 	}
 	return until, nil

@@ -139,7 +139,7 @@ func (s *Service) correctionEntry(ctx context.Context, scope *attempts.Scope, a 
 	if err != nil {
 		return entry{}, err
 	}
-	correctedSeq, err := history.Corrected(a.Seq)
+	correctedSeq, err := history.CorrectedSeq(a.Seq)
 	if err != nil {
 		return entry{}, err //nolint:wrapcheck // the error already names the missing attempts
 	}

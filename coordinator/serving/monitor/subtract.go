@@ -30,7 +30,7 @@ var (
 // Subtract omits any version whose sums it cannot recompute. The command that erases the attempts then resets those
 // sums.
 func (s *Service) Subtract(ctx context.Context, v *state.View, emptied []wire.Attempt) (all []wire.SubtractedSums, err error) {
-	for _, stored := range v.AllQuestions() {
+	for _, stored := range v.AllItemSums() {
 		if stored.Blob == "" {
 			continue
 		}

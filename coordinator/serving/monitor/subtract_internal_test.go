@@ -110,7 +110,7 @@ func (c *erasing) lead(ctx context.Context) {
 }
 
 func (c *erasing) sums() wire.QuestionSums {
-	q, _ := c.State.Read().Questions("m", 1)
+	q, _ := c.State.Read().ItemSums("m", 1)
 	return *q
 }
 

@@ -43,14 +43,14 @@ func TestItemSums_AreRecomputedIfBlobIsLost(t *testing.T) {
 	c.answer(drawAnswers(60, 1)...)
 	c.seal()
 	c.learnNow()
-	want, _ := c.State.Read().Questions("m", 1)
+	want, _ := c.State.Read().ItemSums("m", 1)
 	for _, hash := range []string{want.Blob, want.Counts} {
 		c.apply(wire.CmdWriteOffBlob, wire.WriteOffBlob{Hash: hash, Reason: "test"})
-		if q, _ := c.State.Read().Questions("m", 1); q.Blob == hash || q.Counts == hash {
+		if q, _ := c.State.Read().ItemSums("m", 1); q.Blob == hash || q.Counts == hash {
 			t.Errorf("the sums still need the lost blob: %+v", q)
 		}
 		c.learnNow()
-		if got, _ := c.State.Read().Questions("m", 1); got.Blob != want.Blob || got.Counts != want.Counts {
+		if got, _ := c.State.Read().ItemSums("m", 1); got.Blob != want.Blob || got.Counts != want.Counts {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
 	}

@@ -92,7 +92,7 @@ func (l *Source) files(objects []object, m *table.Mapper) []decode.File {
 	for k, o := range objects {
 		all[k] = decode.File{Name: o.Name, Rules: m.Rules, Encoding: m.Encoding}
 		all[k].Open = func(ctx context.Context) (io.ReadCloser, error) { return openStream(ctx, l.store, o) }
-		if !listing.HasTableEnding(o.Name) || listing.EndingOf(o.Name) == ".parquet" {
+		if !listing.HasTableExtension(o.Name) || listing.ExtensionOf(o.Name) == ".parquet" {
 			all[k].OpenParts = func(ctx context.Context) (decode.Parts, error) {
 				c, err := l.store.open(ctx, o)
 				return objectParts{c, o.Size}, err

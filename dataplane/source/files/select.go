@@ -81,7 +81,7 @@ func (v *inventory) selectByEarlierRules() (s listing.Selection) {
 		case slices.ContainsFunc(strings.Split(e.Name, "/"), isHidden):
 		case v.Match == nil && isParquetOrCSV(e.Name), v.Match != nil && v.Match(e.Name):
 			s.Data = append(s.Data, e.Name)
-		case v.Match == nil && e.Size > 0 && !slices.Contains([]string{".crc", ".md5", ".sha1", ".sha256"}, listing.EndingOf(e.Name)):
+		case v.Match == nil && e.Size > 0 && !slices.Contains([]string{".crc", ".md5", ".sha1", ".sha256"}, listing.ExtensionOf(e.Name)):
 			s.Skipped = append(s.Skipped, listing.Skip{Name: e.Name, Cause: listing.Ending})
 		}
 	}
@@ -92,7 +92,7 @@ func (v *inventory) selectByEarlierRules() (s listing.Selection) {
 func isHidden(segment string) bool { return segment == "" || segment[0] == '_' || segment[0] == '.' }
 
 func isParquetOrCSV(name string) bool {
-	return slices.Contains([]string{".parquet", ".csv", ".csv.gz"}, listing.EndingOf(name))
+	return slices.Contains([]string{".parquet", ".csv", ".csv.gz"}, listing.ExtensionOf(name))
 }
 
 // prefixDirectories returns the directory of the pattern's literal prefix, followed by its ancestors. For a/b/*.csv,

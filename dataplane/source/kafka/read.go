@@ -95,9 +95,9 @@ func passRows(s span, in <-chan kafkaChunk, r *table.Reader) error {
 			var err error
 			switch {
 			case row.tombstone:
-				r.Leave(table.Tombstone, at)
+				r.SkipRow(table.Tombstone, at)
 			case row.fault != nil:
-				err = r.Bad(at(), row.fault)
+				err = r.RejectMalformed(at(), row.fault)
 			default:
 				err = r.Row(at, &row.values)
 			}

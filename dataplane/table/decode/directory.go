@@ -134,7 +134,7 @@ func (f *File) decodeDirectory(s *sender) error {
 // decodeAll decodes members without checking that they are logs. It starts with the members that most resemble a log.
 func decodeAll(s *sender, members []*member) error {
 	rank := func(m *member) int { // the file extension only breaks ties
-		if listing.HasTableEnding(m.file.Name) {
+		if listing.HasTableExtension(m.file.Name) {
 			return 2*m.matches + 1
 		}
 		return 2 * m.matches

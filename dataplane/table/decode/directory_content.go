@@ -39,7 +39,7 @@ func (m *member) isSkippable() bool {
 		return true
 	}
 	isBinary := bytes.IndexByte(head, 0) >= 0
-	if !isBinary || listing.HasTableEnding(m.file.Name) {
+	if !isBinary || listing.HasTableExtension(m.file.Name) {
 		return false
 	}
 	m.cause = listing.NoFormat

@@ -26,7 +26,7 @@ func (m *member) borrowHeader() ([]string, error) {
 	lenders := []*member{m.before, m.after}
 	if m.after != nil {
 		nextName := m.after.file.Name
-		nextStem := strings.TrimSuffix(nextName, listing.EndingOf(nextName))
+		nextStem := strings.TrimSuffix(nextName, listing.ExtensionOf(nextName))
 		if strings.HasPrefix(m.file.Name, nextStem) {
 			slices.Reverse(lenders)
 		}
@@ -80,7 +80,7 @@ func (r *directoryReader) linkNeighbours() error {
 // ownHeader returns the header of a log in delimited text, or nil. It ignores input errors, which are reported when the
 // file is read.
 func (m *member) ownHeader() ([]string, error) {
-	if m.examined || listing.EndingOf(m.file.Name) == ".parquet" {
+	if m.examined || listing.ExtensionOf(m.file.Name) == ".parquet" {
 		return m.header, nil
 	}
 	probe := &member{reader: m.reader, file: m.file}

@@ -21,7 +21,7 @@ func CountSkipped(files []listing.Skip) []lake.SkippedFiles {
 	for _, f := range files {
 		key := lake.SkippedFiles{Cause: string(f.Cause)}
 		if f.Cause == listing.Ending {
-			key.Ending = listing.EndingOf(f.Name)
+			key.Ending = listing.ExtensionOf(f.Name)
 		}
 		count := counts[key]
 		name := strings.ToValidUTF8(f.Name, "?")

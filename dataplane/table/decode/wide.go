@@ -78,7 +78,7 @@ type wideCell struct {
 func (t *tableDecoder) addAnswers(number int64, row [][]byte) error {
 	t.wideRows++
 	for _, q := range t.questions {
-		share, answered := q.ShareOf(row)
+		share, answered := q.FractionOf(row)
 		if !answered {
 			if err := t.w.addSkipped(number, "a question has no answer"); err != nil {
 				return err

@@ -12,7 +12,7 @@ func FuzzListedQuestion_KeepsZeroPoints(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, name string) {
 		q := detect.ListedQuestion([]string{name}, 0)
-		if share, _ := q.Share("0"); share != "0" && !q.NoPoints {
+		if share, _ := q.Fraction("0"); share != "0" && !q.NoPoints {
 			t.Errorf("%q: got the share %q for 0 points, want 0", name, share)
 		}
 	})

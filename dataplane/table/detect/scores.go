@@ -7,11 +7,11 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-// ShareOf returns the fraction of the question's points that the student in row earned. answered is false if the
+// FractionOf returns the fraction of the question's points that the student in row earned. answered is false if the
 // student did not answer.
-func (q *Question) ShareOf(row [][]byte) (share string, answered bool) {
+func (q *Question) FractionOf(row [][]byte) (share string, answered bool) {
 	if q.solution == 0 {
-		return q.Share(string(row[q.Score]))
+		return q.Fraction(string(row[q.Score]))
 	}
 	// There is no score column, so the response is compared with the answer key.
 	given := value.ID(string(row[q.Response]))
@@ -22,8 +22,8 @@ func (q *Question) ShareOf(row [][]byte) (share string, answered bool) {
 	return "0", given != "" && given != "-"
 }
 
-// Share returns the points in a cell as a fraction of the maximum. answered is false if the cell is empty or "-".
-func (q *Question) Share(text string) (share string, answered bool) {
+// Fraction returns the points in a cell as a fraction of the maximum. answered is false if the cell is empty or "-".
+func (q *Question) Fraction(text string) (share string, answered bool) {
 	text = strings.TrimSpace(text)
 	if text == "" || text == "-" {
 		return "", false

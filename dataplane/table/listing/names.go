@@ -10,9 +10,9 @@ import (
 // macResources is the directory in which the macOS Finder stores file attributes in an archive.
 const macResources = "__MACOSX"
 
-// EndingOf returns the file extension of name in lower case, or "". For a compressed file, it includes the preceding
+// ExtensionOf returns the file extension of name in lower case, or "". For a compressed file, it includes the preceding
 // extension, as in ".csv.zst".
-func EndingOf(name string) string {
+func ExtensionOf(name string) string {
 	base := strings.ToLower(path.Base(name))
 	ending := path.Ext(base)
 	switch ending {
@@ -25,9 +25,9 @@ func EndingOf(name string) string {
 	return strings.ToValidUTF8(ending, "?")
 }
 
-// HasTableEnding reports whether name has the extension of a supported table file format.
-func HasTableEnding(name string) bool {
-	ending := strings.TrimPrefix(EndingOf(name), ".")
+// HasTableExtension reports whether name has the extension of a supported table file format.
+func HasTableExtension(name string) bool {
+	ending := strings.TrimPrefix(ExtensionOf(name), ".")
 	format, _, _ := strings.Cut(ending, ".") // csv in csv.gz
 	return slices.Contains([]string{"csv", "tsv", "parquet", "jsonl", "ndjson", "xlsx"}, format)
 }
@@ -36,7 +36,7 @@ func HasTableEnding(name string) bool {
 func isDocument(name string) bool {
 	base := strings.ToLower(path.Base(name))
 	isBackup := hasSuffix(base, ".bak", ".orig", "~")
-	isNotice := hasDocumentPrefix(base) && !HasTableEnding(base)
+	isNotice := hasDocumentPrefix(base) && !HasTableExtension(base)
 	return hasDocumentEnding(base) || isBackup || isNotice
 }
 
@@ -85,7 +85,7 @@ func isUnfinished(name string) bool {
 		return true
 	}
 	base = strings.ToLower(base)
-	if download, ok := strings.CutSuffix(base, ".part"); ok && HasTableEnding(download) {
+	if download, ok := strings.CutSuffix(base, ".part"); ok && HasTableExtension(download) {
 		return true
 	}
 	return strings.Contains(base, ".inprogress") ||
@@ -106,7 +106,7 @@ func isAuxiliary(name string) bool {
 		return true
 	}
 	// A hidden file is a marker, such as _SUCCESS, unless it may hold data.
-	return hasPrefix(base, ".", "_") && !HasTableEnding(base) && !hasSuffix(base, ".json") && !isUnfinished(base)
+	return hasPrefix(base, ".", "_") && !HasTableExtension(base) && !hasSuffix(base, ".json") && !isUnfinished(base)
 }
 
 // IsOpaque reports whether the content of a directory with this base name is irrelevant, as with .git. A listing only

@@ -72,8 +72,8 @@ func IsNumber(s string) bool {
 	return AreDigits(strings.Replace(s, ".", "", 1)) || strings.ContainsAny(s, "eE")
 }
 
-// IsNoDigit reports whether r is not an ASCII digit.
-func IsNoDigit(r rune) bool { return r < '0' || r > '9' }
+// IsNonDigit reports whether r is not an ASCII digit.
+func IsNonDigit(r rune) bool { return r < '0' || r > '9' }
 
 // FoldWord returns a word in lower case and without accents, because people often omit them.
 func FoldWord(word string) string {

@@ -38,7 +38,7 @@ type Fault int
 // Values of Fault.
 const (
 	NoFault Fault = iota
-	NotMoment
+	NotDateTime
 	Ambiguous     // either number may be the month
 	UnknownZone   // the text ends in a word that may name a zone
 	AmbiguousZone // the zone name has several meanings, and data.columns.time_zone selects none
@@ -65,7 +65,7 @@ func parseDateTime(text string, order DateOrder, zone *time.Location) (int64, Fa
 	local := time.Date(p.year, time.Month(p.month), p.day, p.hour, p.minute, p.second, p.nano, time.UTC)
 	const shortestMonth = 28 // time.Date moves a day beyond the end of the month into the next month
 	if p.month < 1 || p.month > 12 || p.day < 1 || (p.day > shortestMonth && local.Day() != p.day) {
-		return 0, NotMoment // an impossible date such as 31 February
+		return 0, NotDateTime // an impossible date such as 31 February
 	}
 	if p.zoned {
 		return local.UnixMicro() - int64(p.offset)*Micro, NoFault
@@ -95,7 +95,7 @@ func (p *dateTimeParser) number(maxDigits int) (value, digits int) {
 		digits++
 	}
 	if digits == 0 {
-		p.fault = NotMoment
+		p.fault = NotDateTime
 		return -1, 0
 	}
 	p.rest = p.rest[digits:]
@@ -147,14 +147,14 @@ func (p *dateTimeParser) parseDate(order DateOrder) {
 	}
 	first, firstDigits := p.number(4)
 	if p.rest == "" || !strings.ContainsRune("-/.", rune(p.rest[0])) || p.fault != NoFault {
-		p.fault = NotMoment
+		p.fault = NotDateTime
 		return
 	}
 	separator := p.rest[:1]
 	p.rest = p.rest[1:]
 	middle, _ := p.number(2)
 	if p.fault != NoFault || !p.take(separator) {
-		p.fault = NotMoment
+		p.fault = NotDateTime
 		return
 	}
 	last, lastDigits := p.number(4)
@@ -233,7 +233,7 @@ func (p *dateTimeParser) parseNamedMonth() {
 	}
 	p.rest = clock + after
 	if p.year == 0 || p.month == 0 || p.day == 0 {
-		p.fault = NotMoment
+		p.fault = NotDateTime
 	}
 }
 
@@ -261,13 +261,13 @@ func isWeekday(word string) bool {
 func (p *dateTimeParser) parseClock() {
 	trimmed := strings.TrimLeft(p.rest, "T, \u00a0\u202f")
 	if trimmed == p.rest { // nothing separates the date from the time
-		p.fault = NotMoment
+		p.fault = NotDateTime
 		return
 	}
 	p.rest = trimmed
 	p.hour, _ = p.number(2)
 	if !p.take(":") {
-		p.fault = NotMoment
+		p.fault = NotDateTime
 		return
 	}
 	p.minute, _ = p.number(2)
@@ -284,7 +284,7 @@ func (p *dateTimeParser) parseAfterSeconds() {
 		p.parseMeridiem()
 	}
 	if p.hour > 23 || p.minute > 59 || p.second > 59 {
-		p.fault = NotMoment
+		p.fault = NotDateTime
 	}
 	if p.fault == NoFault {
 		p.parseZone()
@@ -323,7 +323,7 @@ func (p *dateTimeParser) parseMeridiem() {
 
 	p.rest = text[len(marker):]
 	if p.hour < 1 || p.hour > 12 {
-		p.fault = NotMoment
+		p.fault = NotDateTime
 	}
 	p.hour %= 12
 	if isPM {
@@ -356,7 +356,7 @@ func (p *dateTimeParser) parseZone() {
 	case hasLetter(p.rest) && !named:
 		p.fault = UnknownZone
 	default:
-		p.fault = NotMoment
+		p.fault = NotDateTime
 	}
 }
 
@@ -377,7 +377,7 @@ func (p *dateTimeParser) parseOffset() int {
 		p.rest = ""
 	}
 	if p.rest != "" || hours > maxHours || minutes > 59 {
-		p.fault = NotMoment
+		p.fault = NotDateTime
 	}
 	return hours*3600 + minutes*60
 }

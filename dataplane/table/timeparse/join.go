@@ -37,7 +37,7 @@ func startsWithYearMonthDay(parts []string) bool {
 
 // isTimeOfDay reports whether a text begins like 9:05 or 09:05.
 func isTimeOfDay(text string) bool {
-	digits := strings.IndexFunc(text, literal.IsNoDigit)
+	digits := strings.IndexFunc(text, literal.IsNonDigit)
 	return (digits == 1 || digits == 2) && text[digits] == ':'
 }
 

@@ -123,8 +123,8 @@ func nextPart(text string, from int) (part string, end int) {
 		return "", len(text)
 	}
 	rest := text[from+start:]
-	endsPart := literal.IsNoDigit
-	if literal.IsNoDigit(rune(rest[0])) { // the part is a word
+	endsPart := literal.IsNonDigit
+	if literal.IsNonDigit(rune(rest[0])) { // the part is a word
 		endsPart = endsWord
 	}
 	n := strings.IndexFunc(rest, endsPart)
@@ -139,15 +139,15 @@ func endsWord(r rune) bool { return !unicode.IsLetter(r) && !unicode.Is(unicode.
 
 // isPart reports whether a character belongs to a number or a word.
 func isPart(r rune) bool {
-	return !literal.IsNoDigit(r) || unicode.IsLetter(r) || unicode.Is(unicode.Mn, r)
+	return !literal.IsNonDigit(r) || unicode.IsLetter(r) || unicode.Is(unicode.Mn, r)
 }
 
-// plainDate converts a localised date to a form that parseDateTime can read. The fault is NotMoment if text is not such a
+// plainDate converts a localised date to a form that parseDateTime can read. The fault is NotDateTime if text is not such a
 // date, and UnknownMonth if it looks like a date with an unknown month name.
 func plainDate(text string) (plain string, fault Fault) {
 	const maxBytes = 100
 	if len(text) > maxBytes {
-		return "", NotMoment
+		return "", NotDateTime
 	}
 	text = strings.Join(strings.Fields(text), " ") // browsers write several kinds of spaces
 	if clock := leadingClock.FindString(text); clock != "" {
@@ -163,7 +163,7 @@ func plainDate(text string) (plain string, fault Fault) {
 	}
 	clock, ok := plainClock(rest)
 	if !ok {
-		return "", NotMoment
+		return "", NotDateTime
 	}
 	return date + clock, NoFault
 }
@@ -202,10 +202,10 @@ func namedDate(text string) (date, rest string, fault Fault) {
 	var d partialDate
 	for part, end := nextPart(text, 0); part != ""; part, end = nextPart(text, end) {
 		rest = text[end:]
-		if literal.IsNoDigit(rune(part[0])) {
+		if literal.IsNonDigit(rune(part[0])) {
 			d.addWord(findWord(part))
 		} else if ok := d.addNumber(part, rest); !ok {
-			return "", "", NotMoment
+			return "", "", NotDateTime
 		}
 		if d.year == 0 || d.day == 0 || !d.mayHaveMonth() {
 			continue
@@ -217,10 +217,10 @@ func namedDate(text string) (date, rest string, fault Fault) {
 		case d.month == 0 && d.day <= 31: // the unknown word takes the place of the month
 			return "", "", UnknownMonth
 		default:
-			return "", "", NotMoment
+			return "", "", NotDateTime
 		}
 	}
-	return "", "", NotMoment
+	return "", "", NotDateTime
 }
 
 // partialDate collects the numbers and words of a date with a month name.
@@ -308,7 +308,7 @@ func plainClock(text string) (clock string, ok bool) {
 // them. ok is false if another word cannot be ignored.
 func skipToClock(text string) (rest, meridiem string, ok bool) {
 	text = strings.TrimLeft(text, " ,.")
-	for text != "" && literal.IsNoDigit(rune(text[0])) {
+	for text != "" && literal.IsNonDigit(rune(text[0])) {
 		if marker, after := cutMeridiem(text); marker != "" {
 			meridiem = marker
 			text = strings.TrimLeft(after, " ,.")

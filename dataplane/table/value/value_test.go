@@ -120,7 +120,7 @@ func TestClock_RejectsTimesInWrongUnit(t *testing.T) {
 	t.Parallel()
 	const of2024 = 1_710_000_000_000_000
 	for at, want := range map[int64]bool{of2024: true, of2024 * 1000: false, of2024 / 1000: false, 0: false, 5_000_000: false} {
-		if value.Clock(at) != want {
+		if value.IsPlausibleDate(at) != want {
 			t.Errorf("%d is a clock's: %t", at, !want)
 		}
 	}

@@ -49,8 +49,8 @@ type purgeSet struct {
 	experiments map[string]*Experiment
 }
 
-// Finds reports whether a purge would change anything.
-func (s *Store) Finds(c *Purge) bool {
+// WouldPurge reports whether a purge would change anything.
+func (s *Store) WouldPurge(c *Purge) bool {
 	d := s.findPurgeSet(c)
 	for _, h := range s.held {
 		if slices.ContainsFunc(s.FilesIn(h.Path), func(f *File) bool { return !isInAny(f.Path, c.Needed) }) {

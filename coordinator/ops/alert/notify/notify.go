@@ -90,7 +90,7 @@ func noticeHeadline(n alert.Notice) string {
 func noticeLines(n alert.Notice) []string {
 	a := n.Alert
 	lines := []string{a.Text, "", "since " + formatTime(a.Since)}
-	if n.Kind == alert.Over {
+	if n.Kind == alert.Resolved {
 		lines = append(lines, "resolved at "+formatTime(a.Ended))
 	} else {
 		lines = append(lines, fmt.Sprintf("Acknowledge this alert with \"cohort alert ack %s\"", a.ID))

@@ -87,7 +87,7 @@ func TestWebhook_PostsIncident(t *testing.T) {
 func TestSlack_PostsTextMessage(t *testing.T) {
 	url, bodies := posts(t, http.StatusOK)
 	t.Setenv("SLACK_URL", url)
-	n := notice(alert.Over)
+	n := notice(alert.Resolved)
 	n.Alert.Ended = 1_700_000_060_000
 	if err := send(t, jobfile.AlertReceiver{Name: "chat", Kind: "slack", URL: "env:SLACK_URL"}, n); err != nil {
 		t.Fatal(err)
@@ -256,7 +256,7 @@ func TestNotifier_RetriesAndIsolatesHangingReceiver(t *testing.T) {
 		if at == 0 || len(told["bad"]) != 0 {
 			t.Errorf("told %v", told)
 		}
-		c.Sync(due("one", alert.Over, at))
+		c.Sync(due("one", alert.Resolved, at))
 		c.Stored(wire.DeliveredNotice{ID: "one", Receiver: "good", At: at})
 		<-time.After(time.Second)
 		if d := cmp.Diff([]string{"one firing", "one resolved"}, good.taken()); d != "" {
@@ -267,7 +267,7 @@ func TestNotifier_RetriesAndIsolatesHangingReceiver(t *testing.T) {
 		if d := cmp.Diff([]string{"one firing", "one resolved"}, good.taken()); d != "" {
 			t.Error(d)
 		}
-		held := due("two", alert.Over, 0)
+		held := due("two", alert.Resolved, 0)
 		held[0].Held = true
 		c.Sync(held[:1])
 		if got := c.Delivered()["good"]["two"]; got != held[0].At {

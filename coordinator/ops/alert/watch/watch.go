@@ -199,8 +199,8 @@ const maxResolved = 200
 // this coordinator fails between the delivery and the commit, the next leader sends the notice again.
 func (w *watcher) notify(ctx context.Context, v *state.View, now int64) {
 	delivered := w.notifier.Delivered()
-	w.notifier.Sync(alert.Due(alert.Mail{
-		Open: v.OpenAlerts(nil), Ended: v.EndedAlerts(nil, maxResolved), Silences: v.Silences(nil),
+	w.notifier.Sync(alert.Due(alert.DueInput{
+		Open: v.OpenAlerts(nil), Ended: v.ResolvedAlerts(nil, maxResolved), Silences: v.Silences(nil),
 		Rules: w.settings.Rules, Receivers: w.notifier.Receivers(), Told: delivered, Now: now,
 	}))
 	var uncommitted []wire.DeliveredNotice

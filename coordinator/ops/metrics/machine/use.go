@@ -9,8 +9,8 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-// Use is a machine's total resource usage and capacity.
-type Use struct {
+// Usage is a machine's total resource usage and capacity.
+type Usage struct {
 	Cores       float64 // average number of busy cores between two readings
 	MemoryBytes int64   // memory in use: total minus available
 	AllCores    int
@@ -45,7 +45,7 @@ type Meter struct {
 	mu    sync.Mutex     // guards the fields below
 	at    time.Time      // time of the last reading
 	last  procfs.CPUStat // CPU times at the last reading
-	use   Use
+	use   Usage
 	known bool
 }
 
@@ -54,7 +54,7 @@ func NewMeter(every time.Duration) *Meter { return &Meter{every: every, read: re
 
 // Use returns the machine's current usage. It returns false until there are two readings to average over, and on a
 // machine without /proc.
-func (m *Meter) Use() (Use, bool) {
+func (m *Meter) Use() (Usage, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !m.at.IsZero() && time.Since(m.at) < m.every {
@@ -65,7 +65,7 @@ func (m *Meter) Use() (Use, bool) {
 	stat, memory, err := m.read()
 	if err != nil || memory.MemTotalBytes == nil || memory.MemAvailableBytes == nil {
 		m.known = false
-		return Use{}, false
+		return Usage{}, false
 	}
 	busy := busySeconds(stat.CPUTotal) - busySeconds(m.last)
 	all := allSeconds(stat.CPUTotal) - allSeconds(m.last)
@@ -74,7 +74,7 @@ func (m *Meter) Use() (Use, bool) {
 		return m.use, m.known
 	}
 	cores := len(stat.CPU)
-	m.use = Use{
+	m.use = Usage{
 		Cores:       math.Round(100*float64(cores)*min(max(busy/all, 0), 1)) / 100,
 		MemoryBytes: int64(*memory.MemTotalBytes - *memory.MemAvailableBytes),
 		AllCores:    cores, AllMemory: int64(*memory.MemTotalBytes),

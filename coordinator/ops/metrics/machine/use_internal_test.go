@@ -19,7 +19,7 @@ func TestMeter_AveragesUsageBetweenReadings(t *testing.T) {
 			readings++
 			return stat, procfs.Meminfo{MemTotalBytes: &total, MemAvailableBytes: &free}, failure
 		}
-		check := func(step string, want Use, wantKnown bool) {
+		check := func(step string, want Usage, wantKnown bool) {
 			t.Helper()
 			got, known := m.Use()
 			if diff := cmp.Diff(want, got); diff != "" || known != wantKnown {
@@ -27,10 +27,10 @@ func TestMeter_AveragesUsageBetweenReadings(t *testing.T) {
 			}
 		}
 		stat.CPUTotal = procfs.CPUStat{User: 1000, Idle: 1000, Guest: 500}
-		check("first reading", Use{}, false)
+		check("first reading", Usage{}, false)
 		<-time.After(time.Second)
 		stat.CPUTotal = procfs.CPUStat{User: 1002, System: 1, Idle: 1003, Iowait: 1, Steal: 1, Guest: 502}
-		want := Use{Cores: 1.5, MemoryBytes: 400, AllCores: 4, AllMemory: 1000} // 4 cores, busy for 3 of 8 seconds
+		want := Usage{Cores: 1.5, MemoryBytes: 400, AllCores: 4, AllMemory: 1000} // 4 cores, busy for 3 of 8 seconds
 		check("second reading", want, true)
 		stat.CPUTotal.User += 100
 		check("too soon for another", want, true)
@@ -39,6 +39,6 @@ func TestMeter_AveragesUsageBetweenReadings(t *testing.T) {
 		}
 		<-time.After(time.Second)
 		failure = errors.New("no /proc")
-		check("not readable", Use{}, false)
+		check("not readable", Usage{}, false)
 	})
 }
