@@ -81,7 +81,7 @@ func (m *Mapper) wholeTime(s string) (int64, bool) {
 	return v * timeparse.Micro, !mayBeFinerUnit && !mayBeSerialDate
 }
 
-// clockFrom and clockTo are the range of plausible dates that value.Clock accepts, in Unix seconds.
+// clockFrom and clockTo are the range of plausible dates that value.IsPlausibleDate accepts, in Unix seconds.
 const clockFrom, clockTo = 631_152_000, 4_102_444_800
 
 // parseTimeNumber parses a time that is a number.

@@ -30,7 +30,7 @@ func NewTimeParser(times iter.Seq[string], zone *time.Location) TimeParser {
 	return TimeParser{m}
 }
 
-// Time returns a time in Unix microseconds. If value.Clock is false for the result, the number is an ordinal and not a
+// Time returns a time in Unix microseconds. If value.IsPlausibleDate is false for the result, the number is an ordinal and not a
 // date.
 func (p TimeParser) Time(text string) (int64, *schema.Fault) { return p.m.parseTime(cellValue(text)) }
 

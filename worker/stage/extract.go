@@ -151,7 +151,7 @@ func (x *extractor) name() string {
 	return x.source.String()
 }
 
-// readJSONInputs reads the uploaded file or, for other sources, the rows that the plan selects. If the plan continues a
+// readAll reads the uploaded file or, for other sources, the rows that the plan selects. If the plan continues a
 // dataset, that dataset's events are added first.
 func (x *extractor) readAll(ctx context.Context) error {
 	recorded, err := x.recordedPlans(ctx)

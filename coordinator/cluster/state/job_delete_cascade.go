@@ -7,7 +7,7 @@ import (
 )
 
 // survivingMentions is the set of files and records that the surviving jobs refer to. Its keys come from mentionsOf.
-type remaining map[string]bool
+type survivingMentions map[string]bool
 
 // dropJobs deletes jobs and their stages, and then the records that only those jobs needed.
 func (t *tx) dropJobs(jobs map[string]*wire.Job) {
@@ -76,8 +76,8 @@ func (t *tx) releaseDatasets(jobs map[string]*wire.Job) (ids []string) {
 // findSurvivingMentions collects the references (see mentionsOf) of all jobs except the dropped jobs, which must already be
 // unpacked. To save time, it decompresses a packed job only if the job may have a reference that could prevent a
 // deletion and that has not been found yet.
-func (t *tx) findSurvivingMentions(dropped map[string]*wire.Job, files map[string]bool) remaining {
-	surviving := remaining{}
+func (t *tx) findSurvivingMentions(dropped map[string]*wire.Job, files map[string]bool) survivingMentions {
+	surviving := survivingMentions{}
 	notFoundYet := t.blockingMentions(files)
 	add := func(s *wire.Stage) {
 		for _, mention := range mentionsOf(s) {
@@ -121,7 +121,7 @@ func (t *tx) blockingMentions(files map[string]bool) mentionSet {
 
 // dropStagesOf deletes a job's stages. If another job reused a stage's result, the stage's epochs are kept, because
 // that job displays them.
-func (t *tx) dropStagesOf(job string, surviving remaining) {
+func (t *tx) dropStagesOf(job string, surviving survivingMentions) {
 	stages := t.stages(job)
 	var keptEpochs []*wire.StageEpochs
 	for _, s := range stages {
@@ -138,7 +138,7 @@ func (t *tx) dropStagesOf(job string, surviving remaining) {
 }
 
 // dropResults deletes the result records of deleted jobs, unless a remaining stage has the same result or builds on it.
-func (t *tx) dropResults(surviving remaining) {
+func (t *tx) dropResults(surviving survivingMentions) {
 	isDeleted := func(job string) bool { return t.job(job) == nil }
 	deleteRecords(t, tableCachedResults, func(cached *wire.CachedResult) bool {
 		return isDeleted(cached.Job) && !surviving[mentionKey+cached.Key]

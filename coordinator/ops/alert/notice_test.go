@@ -57,7 +57,7 @@ func TestNotices_AreSentWhenIncidentOpensGrowsAndResolves(t *testing.T) {
 		w.fail(fmt.Sprint("j", k))
 	}
 	w.look()
-	w.told() // no notice yet, because the first notice is delayed by alert.Gather
+	w.told() // no notice yet, because the first notice is delayed by alert.GroupWait
 	w.after(5 * time.Second)
 	w.told("chat firing", "mail firing")
 	w.after(time.Second)
@@ -132,7 +132,7 @@ func TestNotices_SkipBriefAndStaleIncidents(t *testing.T) {
 	w.run(wire.Job{ID: "a2", Name: "a"}, stagekind.Noop, wire.CauseNone, "")
 	w.after(4 * time.Second)
 	w.after(5 * time.Second)
-	w.told() // no notice, because the incident was shorter than alert.Gather
+	w.told() // no notice, because the incident was shorter than alert.GroupWait
 	w.run(wire.Job{ID: "a3", Name: "a"}, stagekind.Noop, wire.CauseFatal, "broken")
 	w.look()
 	w.run(wire.Job{ID: "a4", Name: "a"}, stagekind.Noop, wire.CauseNone, "")
@@ -145,7 +145,7 @@ func TestNotices_SkipBriefAndStaleIncidents(t *testing.T) {
 	w.run(wire.Job{ID: "a6", Name: "a"}, stagekind.Noop, wire.CauseNone, "")
 	w.after(10 * time.Minute)
 	w.now += 3600 * second
-	w.told() // no notice, because the incident ended more than alert.Stale ago
+	w.told() // no notice, because the incident ended more than alert.MaxNoticeDelay ago
 }
 
 // A leader must send the resolved notice even if its clock is behind the previous leader's clock.

@@ -134,8 +134,8 @@ func (s *Skills) Has(name string) bool {
 	}
 
 	// The training data may spell the skill 12 as 12.0.
-	decimal := name + ".0"
-	if value.WithoutDecimals(decimal) == name && s.hasSpelling(decimal) {
+	isWholeNumber := value.WithoutDecimals(name+".0") == name
+	if isWholeNumber && s.hasSpelling(name+".0") {
 		return true
 	}
 

@@ -212,7 +212,7 @@ func (p *dateTimeParser) parseNamedMonth() {
 		words = append(parts, words[1:]...)
 	}
 	clock := ""
-	after := ""
+	var after strings.Builder
 	for _, word := range words {
 		number, err := strconv.Atoi(word)
 		isNumber := err == nil
@@ -228,10 +228,10 @@ func (p *dateTimeParser) parseNamedMonth() {
 		case p.year == 0 && isNumber && len(word) == 2 && p.month > 0: // 04-Mar-24
 			p.year = 2000 + number
 		case !isWeekday(word):
-			after += " " + word // AM, PM or a zone
+			after.WriteString(" " + word) // AM, PM or a zone
 		}
 	}
-	p.rest = clock + after
+	p.rest = clock + after.String()
 	if p.year == 0 || p.month == 0 || p.day == 0 {
 		p.fault = NotDateTime
 	}

@@ -1,6 +1,9 @@
 package main
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // Byte offsets of the fields of ProductArgs.
 const (
@@ -48,18 +51,17 @@ func (i isa) tiles(rows int) []tile {
 
 // products generates the product and outer-product kernels for each tile height, and their tables.
 func (a *assembler) products() {
-	products := ""
-	outers := ""
+	var products, outers strings.Builder
 	for rows := 1; rows <= a.height; rows++ {
-		products += "{"
+		products.WriteString("{")
 		for _, t := range a.tiles(rows) {
-			products += a.product(t) + ","
+			products.WriteString(a.product(t) + ",")
 		}
-		products += "},\n"
-		outers += a.outer(tile{rows, 2}) + ",\n"
+		products.WriteString("},\n")
+		outers.WriteString(a.outer(tile{rows, 2}) + ",\n")
 	}
-	a.table(a.kernelName("Products"), "productKernels", products)
-	a.table(a.kernelName("Outers"), "outerKernels", outers)
+	a.table(a.kernelName("Products"), "productKernels", products.String())
+	a.table(a.kernelName("Outers"), "outerKernels", outers.String())
 }
 
 // product generates a kernel for ProductArgs and returns its name. The kernel computes ProductArgs.rounds tiles of C
