@@ -188,8 +188,8 @@ func (a *historyBuilder) build(events []dataplane.Event) *dataplane.Answered {
 // finish returns the history in a.columns.
 func (a *historyBuilder) finish(student string) *dataplane.Answered {
 	h := &a.history
-	h.Student = student
 	*h = a.columns
+	h.Student = student
 	if !slices.ContainsFunc(h.Answered, isTime) {
 		h.Answered = nil
 		h.Asked = nil
