@@ -59,6 +59,9 @@ func (c *Config) getSettings(_ *http.Request) (wire.AlertSettings, error) {
 }
 
 func (c *Config) putSettings(r *http.Request, q wire.PutAlertSettings) (wire.Outcome, error) {
+	if err := service.CheckStarted(c.State.Read()); err != nil {
+		return wire.Outcome{}, err
+	}
 	if c.State.Read().Level() < wire.CmdPutAlertSettings.Level() {
 		return wire.Outcome{}, service.Conflict("alert settings cannot be changed until the cluster upgrade is finished: see \"cohort operator upgrade status\"")
 	}
