@@ -95,7 +95,7 @@ func describedMetrics() map[string]metric {
 // declaredMetrics parses the remaining metrics from the source code, because their collectors exist only in a running
 // service.
 func declaredMetrics(t *testing.T) map[string]metric {
-	declaration := regexp.MustCompile(`(?s)(?:\.(Counter|Gauge|Histogram)Opts\{\s*Name: |gauge\()"(cohort_\w+)",\s*(?:Help: )?"([^"]*)"` +
+	declaration := regexp.MustCompile(`(?s)(?:\.(Counter|Gauge|Histogram)Opts\{\s*Name: +|gauge\()"(cohort_\w+)",\s*(?:Help: +)?"([^"]*)"` +
 		`(?:, func|(.*?)\n\t+\}(?:, \[\]string\{(.*?)\})?(?:\)|, func))`)
 	all := map[string]metric{}
 	for _, file := range []string{"coordinator/serving/gateway/metrics.go", "coordinator/ops/audit/audit.go", "coordinator/cluster/consensus/metrics.go", "coordinator/ops/erasure/metrics.go", "worker/serve/metrics.go"} {

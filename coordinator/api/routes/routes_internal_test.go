@@ -83,7 +83,7 @@ func newGuardedAPI(t *testing.T) *api {
 			put(uint64(2*k+2), wire.CmdDeleteToken, wire.DeleteToken{ID: token.ID})
 		}
 	}
-	a := &api{Deps: Deps{State: s, Consensus: leading{}, Logger: slog.New(slog.DiscardHandler), AdminToken: "of the files"}, mux: http.NewServeMux()}
+	a := &api{Deps: Deps{State: s, Consensus: leading{}, Logger: slog.New(slog.DiscardHandler), AdminToken: "of the files"}.withDefaults(), mux: http.NewServeMux()}
 	a.Admission, a.routes = admission.New(), map[string]route.Route{}
 	for _, rt := range AllRoutes {
 		rt.Leader, rt.WriteError = false, nil

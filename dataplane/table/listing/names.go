@@ -101,7 +101,7 @@ func isAuxiliary(name string) bool {
 		}
 	}
 	isChecksum := hasSuffix(strings.ToLower(base), ".crc", ".md5", ".sha1", ".sha256")
-	isSidecar := hasPrefix(base, "._", "~$") // written by macOS and Microsoft Office
+	isSidecar := hasPrefix(base, "._", "~$") // written by macOS and Excel
 	if base == "" || isChecksum || isSidecar {
 		return true
 	}
