@@ -37,8 +37,9 @@ type account struct{ student, site string }
 // maxSites is enough to know whether the site varies.
 const maxSites = 2
 
-// prepareAccounts starts checking accounts if the student column is an account's name. It returns the column of the site if
-// the mapping omits it, and otherwise "".
+// prepareAccounts initialises m.accounts if the student expression uses the name of an xAPI account. It returns the
+// account's homePage column if the mapping omits that column, so that the caller can read it too. Otherwise it returns
+// "".
 func (m *Mapper) prepareAccounts() (siteColumn string) {
 	operands := schema.OperandNames(m.c.Student)
 	k := slices.IndexFunc(operands, accountName.MatchString)
@@ -81,7 +82,9 @@ func (a *accounts) add(student, site string) (isErased bool) {
 	return isErased
 }
 
-// otherIDs returns the IDs that other mappings give to a student.
+// otherIDs returns the IDs that the student would have under a mapping that adds, omits or reorders the site. If the
+// mapping omits the site, site is the account's homePage. If the mapping includes it, site is empty and student holds
+// both parts.
 func (a *accounts) otherIDs(student, site string) []string {
 	if site != "" {
 		return []string{site + schema.NameSeparator + student, student + schema.NameSeparator + site}
@@ -93,7 +96,8 @@ func (a *accounts) otherIDs(student, site string) []string {
 	return []string{before, after, after + schema.NameSeparator + before} // the mapping may name the two columns in either order
 }
 
-// addSite records that an account name occurs at a site.
+// addSite records that an account name occurs at a site. It marks the name as shared if the name first occurred at
+// another site.
 func (a *accounts) addSite(name, site string) {
 	if len(a.sites) < maxSites && !slices.Contains(a.sites, site) {
 		a.sites = append(a.sites, site)

@@ -13,7 +13,9 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-// splitSkills parses a skill cell and stores its skills in m.skills.
+// splitSkills parses a skill cell and stores its skills in m.skills. It splits the cell at value.ListSeparator and at
+// data.columns.skill_separator. Without either separator, it recognises list syntax such as ['a', 'b']. It returns a
+// fault only under the rules before schema.FormRules, which do not accept lists.
 func (m *Mapper) splitSkills(text string) *schema.Fault {
 	m.skills = m.skills[:0]
 	hasDefaults := m.c.SkillSeparator == "" && m.c.Missing == nil
@@ -21,7 +23,7 @@ func (m *Mapper) splitSkills(text string) *schema.Fault {
 		m.skills = append(m.skills, text)
 		return nil
 	}
-	if m.c.SkillSeparator == settings.OneSkill {
+	if m.c.SkillSeparator == settings.OneSkill { // the whole cell is one skill, even if the source stores a list
 		m.addSkill(strings.ReplaceAll(text, value.ListSeparator, ", "))
 		return nil
 	}
@@ -48,7 +50,8 @@ func (m *Mapper) splitSkills(text string) *schema.Fault {
 	return nil
 }
 
-// addSkill appends a skill to m.skills, unless the text stands for a missing skill.
+// addSkill normalises text and appends it to m.skills. It skips missing values, spreadsheet errors and EdNet's tag for
+// "no skill". It records a missing-value marker such as NA for ExplainUnskilled.
 func (m *Mapper) addSkill(text string) {
 	text = value.Name(text)
 	switch {
@@ -79,6 +82,7 @@ func (m *Mapper) parseAnswer(v *schema.Values) (right bool, dropReason string, f
 	if fault == nil || m.Rules.Before(schema.ExportRules) {
 		return right, dropReason, fault
 	}
+	// parseGrade rejected the text. It may still be an unscored answer, a penalty, or points with their maximum.
 	if reason := unscoredReason(text); reason != "" {
 		return false, reason, nil
 	}
@@ -93,18 +97,20 @@ func (m *Mapper) parseAnswer(v *schema.Values) (right bool, dropReason string, f
 	return false, "", fault
 }
 
-// parseGrade interprets a word or a number that grades an answer, or compares a response with the answer key.
+// parseGrade interprets a word or a number that grades an answer, or compares a response with the answer key. The
+// results are those of parseAnswer. A threshold above 1 counts points, so the values 1 and "true" then do not mean
+// "correct".
 func (m *Mapper) parseGrade(text, key string) (right bool, dropReason string, fault *schema.Fault) {
 	c := &m.c.Correct
 	switch {
 	case text == "":
 		return false, "", m.emptyAnswer()
-	case c.Equals != "":
+	case c.Equals != "": // Equals names the answer key column
 		if key == "" {
 			return false, c.Equals + " is empty", nil
 		}
 		return strings.EqualFold(value.ID(text), value.ID(key)), "", nil
-	case c.Right != "":
+	case c.Right != "": // the job file defines its own words for right and wrong
 		return m.compareAnswer(text)
 	case c.Threshold <= 1 && (text == "1" || text == "0"):
 		return text == "1", "", nil
@@ -175,8 +181,9 @@ func (m *Mapper) compareAnswer(text string) (right bool, dropReason string, faul
 	return false, "", m.fault(schema.FieldCorrect, "the value is neither %q (right) nor %q (wrong)", c.Right, c.Wrong)
 }
 
-// parseCredit parses partial credit: a fraction between 0 and 1 or, with a threshold, any number of points. A
-// percentage is converted to a fraction unless the threshold is above 1.
+// parseCredit parses partial credit and reports whether it is valid. If threshold is 0 (not set), the credit must be
+// between 0 and 1. Otherwise it may be any non-negative number. A percentage is converted to a fraction unless the
+// threshold is above 1.
 func parseCredit(text string, threshold float64) (float64, bool) {
 	number, isPercent := strings.CutSuffix(text, "%")
 	number = strings.Replace(strings.TrimSpace(number), ",", ".", 1)

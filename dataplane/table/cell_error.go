@@ -17,7 +17,7 @@ import (
 // in a lake.Reject.
 func (m *Mapper) explain(fault *schema.Fault, v *schema.Values) string {
 	text := reword.Stored(fault.Text)
-	f := schema.Field(slices.Index(m.names[:], fault.Column))
+	f := schema.Field(slices.Index(m.names[:], fault.Column)) // the field that is mapped to the fault's column, or -1
 	if strings.Contains(text, "number of fields than the header") {
 		return text + "; quote values that contain the separator. If the rows differ only after the mapped columns, " +
 			"remove the header row and set data.columns to positions, such as student: 1"
@@ -45,7 +45,8 @@ func (m *Mapper) explain(fault *schema.Fault, v *schema.Values) string {
 	return schema.EndSentence(text) + fmt.Sprintf(" The value is %q", clipWords(cell))
 }
 
-// advise suggests a setting that would handle the cell. It returns "" if reason already names a setting.
+// advise suggests a setting that would handle the rejected cell of field f. It returns "" if no advice on encodings or
+// answers applies and reason already names a setting.
 func (m *Mapper) advise(f schema.Field, reason, cell string) string {
 	key := "data." + schema.FieldKeys()[f]
 	mayBePoints := literal.IsNumber(strings.Replace(cell, ",", ".", 1)) && cell[0] != '-'
@@ -66,8 +67,9 @@ func (m *Mapper) advise(f schema.Field, reason, cell string) string {
 	return "if this is the wrong column, set " + key
 }
 
-// mayNameStudent reports whether a cell is in the student column, contains the id of the row's student, equals the id of
-// another student, or looks like an email address.
+// mayNameStudent reports whether the value of field f may identify a student, so that an error must not show it. That
+// is the case if the value comes from a student column, looks like an email address, contains the ID of the row's
+// student, or equals the ID of another student.
 func (m *Mapper) mayNameStudent(f schema.Field, v *schema.Values) bool {
 	if f == schema.FieldStudent || strings.Contains(v[f], "@") {
 		return true

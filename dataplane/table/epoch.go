@@ -55,7 +55,8 @@ func (m *Mapper) detectUnit(number string) (name string, at int64) {
 	return "", 0
 }
 
-// timeIn converts a number to Unix microseconds.
+// timeIn converts a number in the given unit to Unix microseconds. It returns false if the number is invalid or the
+// result overflows an int64.
 func (m *Mapper) timeIn(number string, unit value.TimeUnit) (int64, bool) {
 	at, ok := timeparse.Number(number, unit.Scale)
 	if !ok {
@@ -66,6 +67,7 @@ func (m *Mapper) timeIn(number string, unit value.TimeUnit) (int64, bool) {
 		return 0, false
 	}
 	at += unit.Epoch
+	// The number counts wall-clock time, so reinterpret its date and time of day in the job's zone.
 	if unit.Local && m.zone != time.UTC {
 		t := time.UnixMicro(at).UTC()
 		at = time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), t.Nanosecond(), m.zone).UnixMicro()
@@ -87,7 +89,7 @@ func (m *Mapper) EpochWarning(now time.Time) string {
 	last := time.UnixMicro(m.numeric.last).UTC()
 	var advice string
 	switch {
-	case name == "ns" && last.Year() <= 1990:
+	case name == "ns" && last.Year() <= 1990: // .NET ticks look like such dates when they are read as nanoseconds
 		advice = `"ticks" for .NET`
 	case last.Year() < firstPlausibleYear:
 		advice = fmt.Sprintf(`"%s since 2001-01-01" for Apple platforms`, name)

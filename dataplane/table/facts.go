@@ -22,7 +22,8 @@ type columnFacts struct {
 	first, last                numberSpan // ranges of the first and of the third number in dates such as 24/03/31
 }
 
-// factsOf returns the facts about a field's column, or nil if the column cannot be reread.
+// factsOf returns the facts about a field's column, or nil if the column cannot be reread. The first call for a field
+// scans the column and caches the result. A failed scan disables all further scans of the current file.
 func (m *Mapper) factsOf(f schema.Field) *columnFacts {
 	if m.columnScan == nil || m.facts[f] != nil {
 		return m.facts[f]
@@ -87,7 +88,8 @@ func (c *columnFacts) isYearFirst() bool {
 	return firstSpread < lastSpread && lastMayBeDay
 }
 
-// add records what one value shows about the date or number format of its column.
+// add records what one value shows about the date or number format of its column. A date shows which orders of day and
+// month are impossible. A number may show the decimal mark.
 func (c *columnFacts) add(text string, rules schema.Rules) {
 	c.addShortDate(text)
 	_, dayFault := timeparse.Read(text, timeparse.DayFirst, time.UTC, rules)
@@ -124,14 +126,18 @@ func decimalMark(text string) (mark byte, sure bool) {
 	if strings.IndexByte(before, mark) >= 0 {
 		return mark, false // a repeated mark separates thousands
 	}
+	// A thousands separator cannot follow a different mark (1.234,567) or a leading zero (0,123). It is always followed
+	// by exactly three digits.
 	followsOtherMark := strings.ContainsAny(before, ",.")
 	return mark, followsOtherMark || len(after) != digitsPerGroup || strings.HasPrefix(text, "0")
 }
 
-// plainNumber rewrites a number with a decimal point and no thousands separators. ok is false if a comma is still
-// ambiguous after examining the column.
+// plainNumber rewrites a number of field f so that it has a decimal point and no thousands separators. If the mark is
+// ambiguous, as in 1,234, the other values of the column decide. Without such evidence, the mark counts as a decimal
+// mark, except that a comma in a file without semicolons gives ok == false.
 func (m *Mapper) plainNumber(f schema.Field, text string) (number string, ok bool) {
 	mark, sure := decimalMark(text)
+	// A final dot is a decimal point, except that it may separate thousands in a file with semicolons.
 	if mark == 0 || (mark == '.' && (sure || !m.semicolons)) {
 		return strings.ReplaceAll(text, ",", ""), true
 	}
@@ -152,7 +158,8 @@ func (m *Mapper) plainNumber(f schema.Field, text string) (number string, ok boo
 	return withDecimalPoint(text, decimal), true
 }
 
-// withDecimalPoint replaces the decimal mark of a number with a dot, and removes all other commas and dots.
+// withDecimalPoint replaces the decimal mark of a number with a dot, and removes all other commas and dots. If decimal
+// is 0, the number has no decimal mark.
 func withDecimalPoint(number string, decimal byte) string {
 	return strings.Map(func(r rune) rune {
 		switch {
@@ -172,14 +179,15 @@ const (
 	serialTo    = 73051  // serial date of 2100-01-01, the exclusive upper limit
 )
 
-// serialTime converts a serial date to Unix microseconds, provided that the time column holds serial dates.
+// serialTime converts a serial date to Unix microseconds, rounded to a millisecond. It returns false if text is not a
+// serial date, or if the time column as a whole does not hold serial dates.
 func (m *Mapper) serialTime(text string) (int64, bool) {
-	v, ok := serialDate(text)
+	days, ok := serialDate(text)
 	if !ok || !m.hasSerialDates() {
 		return 0, false
 	}
 	const secondsPerDay = 24 * 60 * 60
-	milliseconds := int64(math.Round((v + serialEpoch) * secondsPerDay * 1000))
+	milliseconds := int64(math.Round((days + serialEpoch) * secondsPerDay * 1000))
 	return milliseconds * 1000, true
 }
 
@@ -261,9 +269,10 @@ func compactDate(text string) (int64, bool) {
 	return t.UnixMicro(), err == nil && value.IsPlausibleDate(t.UnixMicro())
 }
 
-// ordinalOrCompactTime interprets a number that is not a plausible Unix time. It is read as a date if all sampled times in the file
-// look like 20240331, and is a fault if any of them is an ordinary date. Otherwise it is a sequence number that only
-// orders the events.
+// ordinalOrCompactTime interprets a number that is not a plausible Unix time. at is the number as the caller has
+// converted it, and is returned unchanged if the job file names a unit. Otherwise the first times of the file decide.
+// If any of them is an ordinary date, the number is a fault. If all of them look like 20240331, it is read as such a
+// date. In all other cases, it is an ordinal number that only orders the events.
 func (m *Mapper) ordinalOrCompactTime(text string, at int64) (int64, *schema.Fault) {
 	if m.c.TimeUnit != "" || m.Rules.Before(schema.FormRules) {
 		return at, nil

@@ -63,6 +63,7 @@ func (f *rowFilter) filterValue(text string) string {
 // isListed reports whether a filter lists the value of a cell. It also records that the listed value has occurred.
 func (m *Mapper) isListed(f *rowFilter, cell string) bool {
 	matched := f.matched[f.filterValue(cell)]
+	// A listed empty string also matches missing-value markers such as NA.
 	if matched == nil && f.matched[""] != nil && m.IsMissing(strings.TrimSpace(cell)) {
 		matched = f.matched[""]
 	}
@@ -80,7 +81,7 @@ func (m *Mapper) filterCells(v *schema.Values) (reason string) {
 			continue
 		}
 		listed := m.isListed(f, v[f.field])
-		if listed != f.keep && reason == "" {
+		if listed != f.keep && reason == "" { // a keep filter drops unlisted values, and a drop filter drops listed values
 			reason = f.reason
 		}
 	}
@@ -95,14 +96,15 @@ func (m *Mapper) filterSkills() (reason string) {
 			continue
 		}
 		listed := m.hasListedSkill(f)
-		if listed != f.keep && reason == "" {
+		if listed != f.keep && reason == "" { // a keep filter drops unlisted skills, and a drop filter drops listed skills
 			reason = f.reason
 		}
 	}
 	return reason
 }
 
-// hasListedSkill tests every skill of the current row, so that the filter records all its matches.
+// hasListedSkill reports whether the filter lists any skill of the current row. A row without skills is tested as the
+// empty value. The function does not stop at the first match, because the filter must record all its matches.
 func (m *Mapper) hasListedSkill(f *rowFilter) (found bool) {
 	if len(m.skills) == 0 {
 		return m.isListed(f, "")

@@ -56,12 +56,13 @@ func (r *Reader) findDroppedAttempts(read func(*Reader) error) error {
 	}
 	if len(found.earliest) > 0 {
 		r.attempts = found
-		found.rows = 0
+		found.rows = 0 // the main pass counts the rows again
 	}
 	return nil
 }
 
-// add records a row if it is an attempt that m drops.
+// add records the position of a row if m drops the row and it is the earliest dropped attempt at its step. It ignores
+// voided xAPI statements, rows that are not attempts, and rows without an ID or a valid time.
 func (d *droppedAttempts) add(m *Mapper, v *schema.Values) {
 	d.rows++
 	outcome := strings.TrimSpace(v[schema.FieldCorrect])
@@ -91,6 +92,7 @@ func (m *Mapper) isAttempt(outcome string) bool {
 	if word := strings.ToLower(outcome); strings.Contains(word, "hint") || strings.Contains(word, "help") {
 		return true
 	}
+	// Tutors also log messages that are not answers.
 	_, isAnswer, known := tutorOutcome(outcome)
 	if known && !isAnswer {
 		return false
@@ -98,7 +100,8 @@ func (m *Mapper) isAttempt(outcome string) bool {
 	return !m.IsMissing(outcome) && !slices.Contains(m.c.Correct.Drop, outcome) && unscoredReason(outcome) == ""
 }
 
-// followsDroppedAttempt reports whether an earlier attempt at the current row's step was dropped.
+// followsDroppedAttempt reports whether an earlier attempt at the current row's step was dropped. If the current row
+// precedes the dropped attempt, it removes the step from m.attempts.
 func (m *Mapper) followsDroppedAttempt(v *schema.Values) bool {
 	d := m.attempts
 	step := m.stepOf(d.seed, v)

@@ -19,8 +19,8 @@ type groupCells struct {
 	joined        string
 }
 
-// groupsOf returns the value of Event.Groups for a row. It accepts any text, so that group columns do not change which
-// rows are kept.
+// groupsOf returns the value of Event.Groups for a row. It normalises only the cells that differ from the previous row.
+// It never rejects a value, so that group columns do not change which rows are kept.
 func (m *Mapper) groupsOf(v *schema.Values) string {
 	g := &m.groups
 	changed := false

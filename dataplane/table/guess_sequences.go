@@ -71,6 +71,7 @@ func GuessSequences(ctx context.Context, f decode.File, header []string, c setti
 		}
 	}
 
+	// For each field, prefer the column that c already names, and then the usual names of list columns.
 	correct := firstOf(outcomes, c.Correct.Column, "responses", "response", "corrects", "answers", "labels", "outcomes", "results", "correct_seq")
 	if c.Correct.Column == "" && len(outcomes) == 1 {
 		correct = outcomes[0]

@@ -15,11 +15,14 @@ import (
 // Spreadsheets and other programs may round numeric ids, which merges different students. The original ids cannot be
 // recovered from the log, so such ids are rejected with advice on how to export them.
 
-// idFault returns why text is not a valid student, item, skill or answer id, or "" if it is valid.
+// idFault returns why text is not a valid student, item, skill or answer id, or "" if it is valid. It detects numbers
+// that a spreadsheet has shortened, floats that have lost digits, and the base64 decimals of Kafka Connect. Older rules
+// apply fewer of these checks.
 func (m *Mapper) idFault(f schema.Field, text string) string {
 	switch {
 	case m.Rules.Before(schema.FormRules), text == "", literal.IsWhole(text):
 		return ""
+	// The form 1.23E+15 is rejected in every field except the skill. The form 1E+05 is rejected in all fields.
 	case f != schema.FieldSkill && isShortened(text),
 		!m.Rules.Before(schema.TimeRules) && strings.Contains(text, "E+") && narrowNumber.MatchString(text):
 		return "a spreadsheet has shortened the number to one such as 1.23E+15, so that several are the same: save the column as text"
@@ -75,7 +78,7 @@ func isRounded(id string) bool {
 // IDs may also look like base64, so it returns true only if the first 1,000 values of the column are all such numbers.
 // If the column cannot be reread, it returns true only for numbers of at most four bytes.
 func (m *Mapper) isBase64Decimal(f schema.Field, text string) bool {
-	const small = 4 // maximum size in bytes if the column cannot be reread
+	const maxUnconfirmedBytes = 4 // maximum size in bytes if the column cannot be reread
 	if !strings.HasSuffix(text, "=") {
 		return false
 	}
@@ -84,7 +87,7 @@ func (m *Mapper) isBase64Decimal(f schema.Field, text string) bool {
 		return false
 	}
 	if m.columnScan == nil {
-		return n <= small
+		return n <= maxUnconfirmedBytes
 	}
 	if m.decimals[f] == nil {
 		m.decimals[f] = new(m.startsWithDecimals(f))

@@ -24,8 +24,9 @@ func (m *Mapper) addListed(text string) bool {
 	return ok
 }
 
-// insideBrackets returns the text between the brackets of a list. quoted is true if the elements must be quoted.
-// Parentheses require this, because unquoted text in parentheses is usually a remark.
+// insideBrackets returns the text between the brackets of a list. ok is false if text has no list brackets. quoted is
+// true if the elements must be quoted. Parentheses require quotes, because unquoted text in parentheses is usually a
+// remark.
 func insideBrackets(text string) (inside string, quoted, ok bool) {
 	if text == "" || !strings.ContainsRune("[{(c", rune(text[0])) {
 		return "", false, false
@@ -49,8 +50,9 @@ func insideBrackets(text string) (inside string, quoted, ok bool) {
 	return "", false, false
 }
 
-// listElements splits a list into elements. They are separated by commas or, as in NumPy, only by spaces. ok is false
-// if text is not a list or contains nested lists.
+// listElements splits the text between a list's brackets into elements. They are separated by commas or, as in NumPy,
+// only by spaces. If quoted is true, every element must be in quotes. ok is false if text is not a list or contains
+// nested lists.
 func listElements(text string, quoted bool) (elements []string, ok bool) {
 	isNumberArray := !quoted && !strings.ContainsAny(text, `,'"`) && strings.Trim(text, "0123456789. \n") == ""
 	if isNumberArray {
@@ -72,7 +74,8 @@ func listElements(text string, quoted bool) (elements []string, ok bool) {
 	return elements, true
 }
 
-// cutElement cuts the first element off a list. If quoted is true, the element must be in quotes.
+// cutElement cuts the first element off a list. If quoted is true, the element must be in quotes. ok is also false if a
+// quote is not closed, or if an unquoted element is empty or contains brackets or quotes. text must not be empty.
 func cutElement(text string, quoted bool) (element, rest string, ok bool) {
 	if isQuote(text[0]) {
 		return cutQuoted(text[1:], text[0])
@@ -86,14 +89,15 @@ func cutElement(text string, quoted bool) (element, rest string, ok bool) {
 	return element, text[end:], ok
 }
 
-// cutQuoted splits text at the closing quote. Quotes inside the element are escaped with a backslash.
+// cutQuoted splits text, which follows an opening quote, at the closing quote. mark is the quote character. The element
+// is returned with its backslash escapes decoded. ok is false if the closing quote is missing.
 func cutQuoted(text string, mark byte) (element, rest string, ok bool) {
 	for k := 0; k < len(text); k++ {
 		switch text[k] {
 		case mark:
 			return withoutEscapes(text[:k], mark), text[k+1:], true
 		case '\\':
-			k++
+			k++ // skip the escaped byte
 		}
 	}
 	return "", "", false

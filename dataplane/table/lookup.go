@@ -26,6 +26,7 @@ type lookupRow struct {
 	otherSkills      []string // skills from the item's additional rows
 }
 
+// skillNames returns the rows that give a skill a display name. l may be nil.
 func (l *Lookup) skillNames() []lookupRow {
 	if l == nil {
 		return nil
@@ -37,7 +38,8 @@ func (l *Lookup) skillNames() []lookupRow {
 func (l *Lookup) has(column string) bool { return l != nil && slices.Contains(l.take, column) }
 
 // find looks up the row's item, and copies its skill, answer key and skill name into v. If the lookup file has several
-// rows for the item, find returns the skills of the other rows. ok is false if the item is not in the file.
+// rows for the item, more holds the skills of the other rows. ok is false if the item is not in the file. A file with
+// one row per skill lists no items, so ok is then always true.
 func (l *Lookup) find(v *schema.Values) (more []string, ok bool) {
 	row, ok := l.rows[value.ID(v[schema.FieldItem])]
 	if row.skill != "" {
@@ -96,6 +98,7 @@ func (l *Lookup) addRow(item string, row lookupRow) bool {
 // schema.CheckedRules, only its first row counts.
 func ReadLookup(ctx context.Context, f decode.File, s settings.Lookup, c settings.Columns) (*Lookup, error) {
 	l := &Lookup{file: f.Name, take: s.Take, rows: map[string]lookupRow{}}
+	// FieldItem holds the join key. The key is an item, or a skill if the file has one row per skill.
 	var names [schema.NumFields]string
 	names[schema.FieldItem] = cmp.Or(s.On, c.Item)
 	if s.IsBySkill(c) {

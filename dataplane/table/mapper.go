@@ -80,6 +80,7 @@ type Mapper struct {
 // Bounds is a range of event times in microseconds: From ≤ time < To. 0 means no bound.
 type Bounds struct{ From, To int64 }
 
+// excludes reports whether a time is outside the bounds.
 func (b Bounds) excludes(at int64) bool {
 	return (at < b.From && b.From != 0) || (at >= b.To && b.To != 0)
 }
@@ -103,7 +104,8 @@ func NewMapper(c settings.Columns, mask *mask.Masker, bounds Bounds) *Mapper {
 	return m
 }
 
-// beginColumns resets the per-file state for a new file.
+// beginColumns resets the per-file state for a new file. scan rereads a column of the file, and may be nil. semicolons
+// is true if the file's fields are separated by semicolons.
 func (m *Mapper) beginColumns(scan schema.ColumnScan, semicolons bool) {
 	m.columnScan = scan
 	m.semicolons = semicolons
@@ -116,7 +118,8 @@ func (m *Mapper) beginColumns(scan schema.ColumnScan, semicolons bool) {
 	m.maxScore = nil
 }
 
-// addForm records the description of a detected file format.
+// addForm records the description of a detected file format. It ignores empty and repeated descriptions, and keeps at
+// most maxForms.
 func (m *Mapper) addForm(form string) {
 	const maxForms = 5
 	if form != "" && len(m.forms) < maxForms && !slices.Contains(m.forms, form) {
@@ -161,6 +164,7 @@ func (m *Mapper) Names() [schema.NumFields]string {
 	return names
 }
 
+// fault returns a Fault for the column that is mapped to field f.
 func (m *Mapper) fault(f schema.Field, format string, args ...any) *schema.Fault {
 	return &schema.Fault{Column: m.names[f], Text: fmt.Sprintf(format, args...)}
 }
@@ -215,7 +219,7 @@ func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, dropReason string,
 	}
 
 	e.Student = m.mask.Mask(v[schema.FieldStudent])
-	if e.Student == "" {
+	if e.Student == "" { // the student has been erased
 		return e, dataplane.ForgottenReason, nil
 	}
 	if reason := m.dependentReason(v); reason != "" {
@@ -242,10 +246,10 @@ func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, dropReason string,
 // findSkills stores the skills of a row in m.skills. It returns the reason if the row is dropped or invalid, as Event
 // does.
 func (m *Mapper) findSkills(v *schema.Values) (dropReason string, fault *schema.Fault) {
-	var more []string
+	var otherSkills []string
 	if m.Lookup != nil {
 		found := false
-		more, found = m.Lookup.find(v)
+		otherSkills, found = m.Lookup.find(v)
 		if !found {
 			return m.names[schema.FieldItem] + " is not in " + m.Lookup.file, nil
 		}
@@ -253,8 +257,8 @@ func (m *Mapper) findSkills(v *schema.Values) (dropReason string, fault *schema.
 	if fault := m.splitSkills(v[schema.FieldSkill]); fault != nil {
 		return "", fault
 	}
-	if more != nil {
-		m.addLookupSkills(more)
+	if otherSkills != nil {
+		m.addLookupSkills(otherSkills)
 	}
 	if len(m.c.MergeSpellings) > 0 {
 		m.mergeSpellings(v)
@@ -288,7 +292,8 @@ func (m *Mapper) expectDigits(digits bool) {
 	}
 }
 
-// checkValues normalises the values of a row, and checks its IDs.
+// checkValues normalises the values of a row in place. It returns a fault if a value is not UTF-8, the student is
+// missing, or an ID is invalid (see idFault).
 func (m *Mapper) checkValues(v *schema.Values) *schema.Fault {
 	if fault := m.normalise(v); fault != nil {
 		return fault
@@ -313,8 +318,9 @@ func (m *Mapper) checkValues(v *schema.Values) *schema.Fault {
 // Skills returns the skills of the row that Event converted last. They are valid until the next call to Event.
 func (m *Mapper) Skills() []string { return m.skills }
 
-// normalise trims whitespace from the values and clears missing values. It skips the group columns, which groupsOf
-// handles.
+// normalise trims whitespace from the values, applies value.Name to IDs, and clears missing values. It records each
+// value's byte kinds in m.kinds, and each cleared marker in m.markers. It returns a fault for text that is not UTF-8.
+// It skips the fields from schema.FieldGroup on, which are normalised where they are used.
 func (m *Mapper) normalise(v *schema.Values) *schema.Fault {
 	for f := range schema.FieldGroup {
 		if m.markers[f] != "" {
@@ -349,6 +355,7 @@ func isID(f schema.Field) bool {
 // shortenedNumber matches the form in which spreadsheets show and save long numbers.
 var shortenedNumber = regexp.MustCompile(`^[0-9][.,][0-9]+E\+[0-9]{2,}$`)
 
+// isShortened reports whether id looks like a number that a spreadsheet has shortened, such as 1.23E+15.
 func isShortened(id string) bool {
 	return strings.Contains(id, "E+") && shortenedNumber.MatchString(id)
 }
@@ -384,7 +391,8 @@ func parseOrder(s string) (int64, bool) {
 	return literal.ParseWhole(s)
 }
 
-// elapsedOf returns the response time of a row in milliseconds.
+// elapsedOf returns the response time of a row in milliseconds. It accepts durations such as PT3S, and numbers with a
+// decimal comma or thousands separators. An empty text gives 0 (unknown).
 func (m *Mapper) elapsedOf(text string) (int64, *schema.Fault) {
 	if text == "" {
 		return 0, nil
@@ -424,7 +432,7 @@ func parseElapsed(s, unit string) (int64, bool) {
 	if s == "" || s == "." { // DataShop writes a dot for a missing value
 		return 0, true
 	}
-	places := 0
+	places := 0 // number of decimal places to shift, to get milliseconds
 	if unit == "s" {
 		places = 3
 	}

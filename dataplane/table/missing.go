@@ -13,6 +13,8 @@ import (
 // those of value.Missing.
 func (m *Mapper) IsMissing(text string) bool { return isMissing(m.c.Missing, text) }
 
+// isMissing reports whether text is empty or one of the listed markers. If listed is nil, the markers are those of
+// value.Missing.
 func isMissing(listed []string, text string) bool {
 	if listed == nil {
 		return value.Missing(text)

@@ -8,9 +8,10 @@ import (
 	"cohort/dataplane/table/schema"
 )
 
-// isPenalty reports whether a cell holds points that were deducted for a wrong answer (negative marking). A negative whole
-// number may instead be padding or a code for a missing answer, such as −1 or −99. It is therefore a penalty only if the column
-// has scores other than 0 and 1, and a score of at least the same magnitude.
+// isPenalty reports whether a cell holds points that were deducted for a wrong answer (negative marking). A negative
+// number may instead be padding or a code for a missing answer, such as −1 or −99. It is therefore a penalty only if
+// its magnitude is plausible for a score: a percentage up to 100, a fraction below 1, or a number within the scale of
+// the points. The scale comes from the cell's own maximum, the threshold, or the largest score in the column.
 func (m *Mapper) isPenalty(text string) bool {
 	c := &m.c.Correct
 	if m.Rules.Before(schema.IdentityRules) || c.Right != "" || c.Equals != "" {
@@ -37,8 +38,9 @@ func (m *Mapper) isPenalty(text string) bool {
 	return penalty <= m.largestScore()
 }
 
-// largestScore returns the largest score in the file, but at least 1. It returns 0 if the column has only 0, 1 and negative whole
-// numbers, or cannot be reread.
+// largestScore returns the scale of the points in the answer column, and caches it. The scale is the largest magnitude
+// among the scores, but at least 1. The values 0 and 1 and negative whole numbers are ignored, because they also occur
+// in columns without points. The result is 0 if no other score occurs, or if the column cannot be reread.
 func (m *Mapper) largestScore() float64 {
 	if m.maxScore != nil {
 		return *m.maxScore

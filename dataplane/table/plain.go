@@ -44,7 +44,8 @@ func (r *Reader) canUseFastPath() bool {
 	return hasBasicColumns && !hasUnsupportedColumn && !dropsRows && !changesValues
 }
 
-// loadPlain fills r.plain with a batch. It does not change the Mapper's state.
+// loadPlain copies a batch into r.plain by column, and parses its answers, order numbers and response times. It marks
+// each row that needs the general path in r.plain.general. It does not change the Mapper's state.
 func (r *Reader) loadPlain(b *decode.Batch) {
 	p := &r.plain
 	p.general = resizeBuffer(p.general, b.N)
@@ -90,7 +91,9 @@ func (r *Reader) parsePlainGrades(n int) {
 	}
 }
 
-// checkCells marks the rows whose value of a field checkValues or splitSkills may change or reject.
+// checkCells marks a row for the general path if its value of field f may be changed or rejected by checkValues or
+// splitSkills. A plain value is printable, trimmed and not a missing-value marker. In a field for IDs or skills, it
+// must also satisfy literal.IsName. Only the student and the skill must not be empty.
 func (p *plainBatch) checkCells(b *decode.Batch, f schema.Field) {
 	required := f == schema.FieldStudent || f == schema.FieldSkill
 	isName := isID(f) || f == schema.FieldSkill
@@ -124,7 +127,8 @@ func (p *plainBatch) parseNumbers(to []int64, f schema.Field, parse func(string)
 	return to
 }
 
-// takePlain passes consecutive plain rows of r.plain to r.EmitColumns, starting at the index from. It returns their number.
+// takePlain passes consecutive plain rows of r.plain to r.EmitColumns, starting at the index from. It returns the
+// number of rows that it took. The result is 0 if the row at from needs the general path.
 func (r *Reader) takePlain(from int) (int, error) {
 	p := &r.plain
 	n := bytes.IndexByte(p.general[from:], 1)

@@ -72,6 +72,7 @@ func (r *Reader) Row(at func() string, v *schema.Values) error {
 	return nil
 }
 
+// emit passes an event to r.Placed if it is set, and otherwise to r.Emit.
 func (r *Reader) emit(e *dataplane.Event, at func() string) error {
 	if r.Placed != nil {
 		return r.Placed(e, at)

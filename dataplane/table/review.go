@@ -48,7 +48,7 @@ func (r *Review) unmapped(names []string) []string {
 	return detect.MatchColumns(unused, names...)
 }
 
-// sampled returns the fields of r.rows that hold columns with one of the names.
+// sampled returns the fields of r.rows that hold spare columns with one of the names, in the order of the names.
 func (r *Review) sampled(names []string) (fields []schema.Field) {
 	for _, column := range detect.MatchColumns(r.spare, names...) {
 		fields = append(fields, firstSpare+schema.Field(slices.Index(r.spare, column)))
@@ -61,7 +61,9 @@ func (r *Review) HasAnswerLists() bool {
 	return areAnswerLists(columnOf("", r.rows, schema.FieldCorrect).values)
 }
 
-// CorrectTime replaces a time column that holds neither dates nor an order, such as response times, with a column of dates.
+// CorrectTime replaces a time column that holds neither dates nor an order, such as response times, with a column of
+// dates. If the old column holds times of day and the dates have none, it joins both columns instead. It returns a note
+// for the user, or "" if it changes nothing.
 func (r *Review) CorrectTime(ctx context.Context) (note string) {
 	c := r.Columns
 	times := columnOf("time", r.rows, schema.FieldTime)
@@ -78,19 +80,19 @@ func (r *Review) CorrectTime(ctx context.Context) (note string) {
 	}
 	dates := found[0]
 
-	rejected := c.Time
+	oldColumn := c.Time
 	c.Time = dates.name
 	addsTimeOfDay := strings.Contains(times.values[0], ":") && !strings.Contains(dates.values[0], ":")
 	if addsTimeOfDay {
-		if strings.Contains(rejected, schema.JoinOperator) {
-			c.Time = rejected // the import explains what is wrong with the time of day
+		if strings.Contains(oldColumn, schema.JoinOperator) {
+			c.Time = oldColumn // the import explains what is wrong with the time of day
 			return ""
 		}
-		c.Time += schema.JoinOperator + rejected
+		c.Time += schema.JoinOperator + oldColumn
 	}
 	r.read(ctx)
 	return fmt.Sprintf("%q does not hold dates, so the times are read from %q. To use response times, set data.columns.elapsed and elapsed_unit",
-		rejected, c.Time)
+		oldColumn, c.Time)
 }
 
 // isMonotonic reports whether the values are numbers that increase for every student, or decrease for every student.
@@ -107,7 +109,7 @@ func (c *sampledColumn) isMonotonic() bool {
 		falls = falls || (seen && number < previous)
 		last[c.students[k]] = number
 	}
-	return rises != falls
+	return rises != falls // exactly one direction occurs
 }
 
 // setNames returns the common names of a column that says to which set of questions a row belongs.
@@ -118,7 +120,9 @@ func setNames() (names []string) {
 	return names
 }
 
-// CorrectItem adds the set to the item, if the questions of each set are numbered from 1.
+// CorrectItem handles logs in which each set of questions, such as a homework, numbers its questions from 1. It looks
+// for a set column, or the skill, that makes the numbers unique, and joins that column with the item. It returns a note
+// for the user, or "" if it changes nothing.
 func (r *Review) CorrectItem() (note string) {
 	c := r.Columns
 	if c.Item == "" || c.Item == c.Skill {
@@ -131,6 +135,7 @@ func (r *Review) CorrectItem() (note string) {
 		if !makesNumbersUnique {
 			continue
 		}
+		// The set is needed if a number stands for several questions, or if answers in different sets would be merged.
 		isNeeded := isReused || (field != schema.FieldSkill && r.mergesAcross(field))
 		if !isNeeded {
 			continue
@@ -160,7 +165,8 @@ func itemInSet(v *schema.Values, set schema.Field) string {
 	return setName + schema.NameSeparator + v[schema.FieldItem]
 }
 
-// reusesNumbers reports whether equal items still stand for different questions after they are joined with the set.
+// reusesNumbers reports whether equal items still stand for different questions after they are joined with the set. If
+// set is FieldItem, it tests the items alone.
 func (r *Review) reusesNumbers(set schema.Field) bool {
 	var numbers numberSurvey
 	for k := 0; k < len(r.rows) && !numbers.unnumbered; k++ {
@@ -201,11 +207,12 @@ func (r *Review) restartsIn(set schema.Field) bool {
 		}
 		last[v[schema.FieldStudent]] = position{set: v[set], number: number}
 	}
-	usuallyStays := stays > 4*leaves
+	usuallyStays := stays > 4*leaves // in more than 80% of the increases
 	return len(started) > 1 && usuallyStays
 }
 
-// mergesAcross reports whether rows of different sets would count as one answer.
+// mergesAcross reports whether two rows have the same student, time and item, but different values in the field set.
+// Without the set, they would count as one answer.
 func (r *Review) mergesAcross(set schema.Field) bool {
 	sets := map[numberedAnswer]string{}
 	for k := range r.rows {

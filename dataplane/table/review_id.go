@@ -15,7 +15,9 @@ func answerIDNames() []string {
 // bareID is a name that may also stand for a row number or a student.
 const bareID = "id"
 
-// FindID maps a column whose name and values say that it identifies an answer. If acceptBare is true, the name may be just "id".
+// FindID sets r.Columns.ID to a column whose name and values say that it identifies an answer. If acceptBare is true,
+// the name may be just "id". If the IDs would reorder answers with the same time, it also sets the order to $row. It
+// does nothing if the sample cannot show whether an ID is safe; see isSortedBySkill.
 func (r *Review) FindID(acceptBare bool) {
 	names := answerIDNames()
 	if acceptBare {
@@ -75,8 +77,9 @@ func (r *Review) splitsSkills(field schema.Field) bool {
 	return false
 }
 
-// shufflesTies reports whether IDs such as UUIDs, which say nothing about the order, would replace the file order of
-// answers with the same time.
+// shufflesTies reports whether sorting by the IDs in a field would change the file order of a student's answers with
+// the same time. This happens with IDs such as UUIDs. Whole numbers are ignored, because they are assumed to give the
+// true order.
 func (r *Review) shufflesTies(field schema.Field) bool {
 	lastID := map[numberedAnswer]string{} // by student and time
 	for k := range r.rows {
@@ -95,7 +98,7 @@ func (r *Review) shufflesTies(field schema.Field) bool {
 // isSortedBySkill reports whether the log is longer than the sample and seems to be sorted by skill. The other rows of an
 // answer would then be outside the sample, where splitsSkills cannot see them.
 func (r *Review) isSortedBySkill() bool {
-	finished := map[string]bool{}
+	finished := map[string]bool{} // skills whose run of consecutive rows has ended
 	for k := 1; k < len(r.rows); k++ {
 		previous := r.rows[k-1][schema.FieldSkill]
 		skill := r.rows[k][schema.FieldSkill]
@@ -104,5 +107,5 @@ func (r *Review) isSortedBySkill() bool {
 		}
 		finished[previous] = skill != previous
 	}
-	return len(r.rows) == surveyRows
+	return len(r.rows) == surveyRows // a full sample suggests that the log has more rows
 }

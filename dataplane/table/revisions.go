@@ -60,12 +60,12 @@ func (r *Reader) findFilteredRevisions(read func(*Reader) error) error {
 	}
 	if len(found.newest) > 0 {
 		r.revisions = found
-		found.rows = 0
+		found.rows = 0 // the main pass counts the rows again
 	}
 	return nil
 }
 
-// add records a row if m's filters drop it.
+// add records the revision of a row if m's filters drop the row and it is the newest such record of its answer.
 func (f *filteredRevisions) add(m *Mapper, v *schema.Values) {
 	f.rows++
 	updated, isValid := m.parseUpdated(strings.TrimSpace(v[schema.FieldUpdated]))

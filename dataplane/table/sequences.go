@@ -14,7 +14,8 @@ import (
 // row*maxAnswers + k.
 const maxAnswers = 1 << 20
 
-// takeSequence passes the answers in a row to Row.
+// takeSequence splits a row of the "sequences" layout into answers, and passes each answer to r.Row. It skips padding.
+// row is the row's 1-based index in the file, and at returns its location.
 func (r *Reader) takeSequence(at func() string, row int64, v *schema.Values) error {
 	var lists [schema.NumFields][]string
 	n, fault := r.splitSequence(v, &lists)
@@ -42,7 +43,8 @@ func (r *Reader) takeSequence(at func() string, row int64, v *schema.Values) err
 }
 
 // splitSequence stores the elements of a row's lists in lists, and returns the number of answers. It leaves out the
-// fields that have one value for the whole row.
+// fields that have one value for the whole row. It returns a fault if a list differs in length from the list of
+// answers.
 func (m *Mapper) splitSequence(v *schema.Values, lists *[schema.NumFields][]string) (n int, fault *schema.Fault) {
 	n = strings.Count(v[schema.FieldCorrect], ",") + 1
 	split := func(text string) []string { return strings.Split(text, ",") }

@@ -58,6 +58,7 @@ func isEnclosed(text string) bool {
 		}
 		if depth == 0 { // the first bracket closes early, unless this bracket is part of a quoted name
 			hasQuotedNames := isQuote(text[1]) && isQuote(text[last-1])
+			// A bracket that directly follows a quote ends an inner list, as in ['a'],['b'].
 			return hasQuotedNames && !isQuote(text[k-1])
 		}
 	}

@@ -57,14 +57,15 @@ func (m *Mapper) splitNames(text string) []string {
 	return m.skills
 }
 
-// nameSkill records the name that an answer gives to a skill, unless a newer answer has named the skill. Among answers at
-// the same position, the name that sorts last wins, so that the order of the rows does not matter.
+// nameSkill records the name that an answer gives to a skill, unless a newer answer has named the skill. Among answers
+// at the same position, the name that sorts last wins, so that the order of the rows does not matter. If
+// m.FirstSkillNames is set, the first recorded name is kept instead.
 func (m *Mapper) nameSkill(skill, text string, at position) {
 	known := m.nameOf(skill)
 	if known != nil && (m.FirstSkillNames || at.before(known.at)) {
 		return
 	}
-	if known != nil && text == known.name {
+	if known != nil && text == known.name { // fast path: the name is unchanged
 		known.at = at
 		return
 	}
@@ -75,7 +76,7 @@ func (m *Mapper) nameSkill(skill, text string, at position) {
 		m.addSkillName(skill, &skillName{name: strings.Clone(name), at: at})
 	case name == known.name:
 		known.at = at
-	case at != known.at || name > known.name:
+	case at != known.at || name > known.name: // the answer is newer, or its name wins the tie
 		*known = skillName{name: strings.Clone(name), at: at}
 	}
 }

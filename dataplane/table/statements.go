@@ -17,6 +17,7 @@ const (
 	parentReason = "the xAPI statement (GroupActivity) sums up the statements of a problem's questions"
 )
 
+// isParent reports whether a row is a parent statement, which holds the total of a problem's questions.
 func isParent(v *schema.Values) bool {
 	return strings.TrimSpace(v[schema.FieldObjectType]) == parentType
 }
@@ -30,6 +31,8 @@ type statementSurvey struct {
 	hasSites   bool
 }
 
+// add records a statement. v has the mapping of statementColumns, so FieldStudent holds the verb and FieldItem holds
+// the object.
 func (s *statementSurvey) add(_ *Mapper, v *schema.Values) {
 	s.voided.add(v[schema.FieldID], v[schema.FieldStudent], v[schema.FieldItem])
 	s.hasParents = s.hasParents || isParent(v)
@@ -65,8 +68,10 @@ func (r *Reader) surveyStatements(read func(*Reader) error) error {
 	return nil
 }
 
-// findStatements surveys the statements. A database table may spell the unmapped columns in lower case, or lack them. It then
-// fails before its first row, so findStatements tries again with other columns.
+// findStatements makes the preliminary pass over the statements, with the mapping c from statementColumns. It also
+// reads the object type and, unless site is empty, the site column. A database table may spell these two columns in
+// lower case, or lack them. The read then fails before its first row. findStatements therefore tries each column as
+// written, in lower case, and omitted.
 func (r *Reader) findStatements(c settings.Columns, site string, read func(*Reader) error) (*statementSurvey, error) {
 	spellings := func(name string) []string { return slices.Compact([]string{name, strings.ToLower(name), ""}) }
 	found := &statementSurvey{voided: voidedStatements{targets: map[string]bool{}, voiding: map[string]bool{}}}
@@ -87,8 +92,9 @@ func (r *Reader) findStatements(c settings.Columns, site string, read func(*Read
 	return found, nil
 }
 
-// readStatements makes the preliminary pass. It ignores errors in the input, because they are either caused by its own columns or
-// occur again when the answers are read.
+// readStatements calls read with the preliminary reader. mayLackColumn is true if an input error occurred before the
+// first row. Input errors are not returned, because they are either caused by the extra columns or occur again when the
+// answers are read. The pass stops early if the first sampleRows rows are all rejected.
 func readStatements(early *Reader, read func(*Reader) error) (mayLackColumn bool, err error) {
 	const sampleRows = 1000
 	early.FixedColumns = true

@@ -29,6 +29,7 @@ func MaskStudent(masker *mask.Masker, id string) (string, error) {
 		return "", nil
 	}
 	if !literal.KindsOf(id).IsWord() {
+		// The zero Mapper applies the newest rules.
 		reason := new(Mapper).idFault(schema.FieldStudent, id)
 		if reason != "" && reason != schema.DecimalFault {
 			return "", errors.New(reword.Stored(reason))

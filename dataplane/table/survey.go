@@ -57,7 +57,8 @@ const (
 	maxQuizLength = 200     // a higher number is an id, not a position in a quiz
 )
 
-// surveyRow records a row that has become an event.
+// surveyRow adds a row that has become an event to the survey. It counts every answer, but examines the student IDs and
+// question numbers only in the first rows.
 func (r *Reader) surveyRow(v *schema.Values) {
 	s := &r.survey
 	s.countAnswers([]uint32{uint32(r.mask.Last())}, r.mask.Len())
@@ -84,7 +85,8 @@ func (m *Mapper) isWide() bool {
 	return m.c.Correct.Column == settings.ScoreColumn || strings.Contains(m.c.Item+m.c.Skill, settings.QuestionColumn)
 }
 
-// questionField returns the field that may hold bare question numbers.
+// questionField returns the field that may hold bare question numbers. It is the item, unless $question is mapped to
+// the skill and not to the item.
 func (m *Mapper) questionField() schema.Field {
 	if m.c.Skill == settings.QuestionColumn && m.c.Item != settings.QuestionColumn {
 		return schema.FieldSkill
@@ -117,7 +119,8 @@ func (f *fileSurvey) countsUp() bool {
 	return !f.unordered && f.students > 1 && startsLow && hasFewGaps
 }
 
-// addQuestion records the skills of a question, if its name is a question number.
+// addQuestion records the skills of a question, if its name is a question number. Any other name ends the survey of the
+// file's questions, unless the table is wide.
 func (f *fileSurvey) addQuestion(name string, skills []string, wide bool) {
 	if f.unnumbered {
 		return
@@ -134,7 +137,8 @@ func (f *fileSurvey) addQuestion(name string, skills []string, wide bool) {
 	f.hasFirst = f.hasFirst || n <= 1
 }
 
-// questionNumber returns the number in a name such as "3", "Q3", "Question 3" or "grades / Q. 3".
+// questionNumber returns the number in a name such as "3", "Q3", "Question 3" or "grades / Q. 3". It returns false if
+// there is no number, or if the number exceeds maxQuizLength.
 func questionNumber(name string) (int64, bool) {
 	if _, last, joined := strings.Cut(name, schema.NameSeparator); joined {
 		name = last
@@ -158,7 +162,7 @@ func (r *Reader) surveyFile() {
 		s.compareQuestions(r.isWide())
 	}
 
-	if f.questions == nil {
+	if f.questions == nil { // first call
 		f.questions = map[string]uint64{}
 		s.questions = map[string]uint64{}
 	}
@@ -167,8 +171,9 @@ func (r *Reader) surveyFile() {
 }
 
 // compareQuestions compares the question numbers of the current file with those of earlier files, and increments
-// s.sharing if they clash. Files with one row per answer normally share items, so they clash only if most shared
-// numbers have different skills than before.
+// s.sharing if they clash. Wide tables clash if they share any number. Files with one row per answer normally share
+// items, so they clash only if most shared numbers have different skills than before. The file's questions are then
+// added to s.questions.
 func (s *survey) compareQuestions(wide bool) {
 	shared := 0
 	changed := 0
@@ -214,7 +219,7 @@ func (r *Reader) Findings() Findings {
 		found.CountingFiles = s.counting
 	}
 	if s.sharing > 0 {
-		found.SharingFiles = s.sharing + 1
+		found.SharingFiles = s.sharing + 1 // s.sharing omits the first file that used the numbers
 	}
 	return found
 }

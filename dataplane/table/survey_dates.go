@@ -99,7 +99,8 @@ func isDate(parser TimeParser, text string, acceptNumbers bool) bool {
 	return parsesAs(timeparse.DayFirst) || parsesAs(timeparse.MonthFirst)
 }
 
-// isConstantPerStudent reports whether students have several rows, and all rows of a student have the same value.
+// isConstantPerStudent reports whether the value never varies within a student. It returns false if no student has
+// several rows, because the sample then proves nothing.
 func (c *sampledColumn) isConstantPerStudent() bool {
 	first := map[string]string{}
 	for k, student := range c.students {
@@ -112,7 +113,9 @@ func (c *sampledColumn) isConstantPerStudent() bool {
 	return len(first) < len(c.students)
 }
 
-// findDateColumns returns the columns that seem to hold the dates of the answers. Columns with the usual names come first.
+// findDateColumns returns the columns that seem to hold the dates of the answers. Columns with the usual names for a
+// time come first. Any other column is omitted if its name or its constant values show that it describes the student,
+// as a date of birth does.
 func findDateColumns(ctx context.Context, f *decode.File, mapped [schema.NumFields]string, columns []string) (found []sampledColumn) {
 	usual := detect.MatchColumns(columns, detect.FieldNames()[schema.FieldTime]...)
 	candidates := slices.Clone(usual)
@@ -145,8 +148,8 @@ func unmappedColumns(header []string, names [schema.NumFields]string) []string {
 	return slices.DeleteFunc(detect.ValueColumns(header), func(name string) bool { return slices.Contains(mapped, name) })
 }
 
-// surveyDates looks for an unused column of dates in a file that has been read, if the times only give an order. It
-// examines only one file.
+// surveyDates looks for an unmapped column of dates if the mapped times only give an order. It stores the column's name
+// for Findings.UnusedDates. Call it after f has been read. Only the first such file is examined.
 func (r *Reader) surveyDates(ctx context.Context, f decode.File) {
 	s := &r.survey
 	if !r.ordered || r.Sequences || s.searchedDates {

@@ -26,7 +26,8 @@ type answerRows struct {
 	contradicted bool   // a row with other skills has another outcome
 }
 
-// add records a row, unless enough rows have been examined.
+// add records the question number, skills and outcome of a row. It does nothing after surveyRows rows, or after an item
+// that is not a question number.
 func (s *numberSurvey) add(v *schema.Values, skills []string) {
 	if s.unnumbered || s.rows == surveyRows {
 		return
@@ -60,7 +61,7 @@ func (s *numberSurvey) add(v *schema.Values, skills []string) {
 	s.answers[key] = answer
 }
 
-// skillFilter returns a Bloom filter of skills.
+// skillFilter returns a Bloom filter with one bit for each skill. If two filters share no bit, they share no skill.
 func skillFilter(skills []string) (filter uint64) {
 	const bits = 61 // the largest prime below 64
 	for _, skill := range skills {

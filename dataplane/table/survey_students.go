@@ -66,6 +66,7 @@ func (r *Reader) findPlaceholders() (word string, rows int64) {
 	}
 	// Moodle and WordPress write 0 for visitors, but research datasets number their students from 0. So 0 counts as a
 	// placeholder only if it has far more answers than any other student.
+	// It needs three times the answers of the most active other student, and a fifth of all answers.
 	zeroDominates := studentAnswers > 0 && zeroAnswers >= 3*studentAnswers && 5*zeroAnswers >= r.Stats.Kept
 	if rows == 0 && zeroDominates {
 		return "0", zeroAnswers
@@ -108,11 +109,11 @@ func GuessStudent(ctx context.Context, f decode.File, header []string, c setting
 			break
 		}
 		header[k] = "" // guess again without this column
-		next := detect.GuessColumns(header)
+		guess := detect.GuessColumns(header)
 		if wide {
-			next, _ = detect.GuessWide(header)
+			guess, _ = detect.GuessWide(header)
 		}
-		column = next.Student
+		column = guess.Student
 	}
 	return c.Student
 }

@@ -26,6 +26,7 @@ func (m *Mapper) parseTime(s string) (int64, *schema.Fault) {
 
 	at, ok := m.wholeTime(s)
 	if !ok {
+		// The fast path failed. The text is a date, or a number in another notation or unit.
 		isNumberWithComma := strings.IndexByte(s, ',') >= 0 && strings.Trim(s, "0123456789,.") == ""
 		if isNumberWithComma && !m.Rules.Before(schema.FormRules) {
 			if number, ok := m.plainNumber(schema.FieldTime, s); ok && literal.IsNumber(number) {
@@ -36,6 +37,7 @@ func (m *Mapper) parseTime(s string) (int64, *schema.Fault) {
 			return m.parseDateTime(s)
 		}
 		at, ok = m.parseTimeNumber(s)
+		// With fewer than eight significant digits, a Unix time in seconds has a resolution worse than 100 seconds.
 		lacksDigits := len(s) < len("1.7356503E+09") && isShortened(s)
 		if lacksDigits && !m.Rules.Before(schema.FormRules) {
 			return 0, m.fault(schema.FieldTime, "a spreadsheet has shortened the number to one such as 1.7E+12, so that several are the same: save the column as text")
@@ -66,8 +68,9 @@ func (m *Mapper) implausibleTimeFault(number string, fits bool) *schema.Fault {
 	return m.fault(schema.FieldTime, "the number gives an order and no time: source.from and source.to can't be compared with it")
 }
 
-// wholeTime is the fast path for the most common case, a whole number of seconds. It returns false if the job file
-// names a unit, or if the number's magnitude suggests another unit.
+// wholeTime is the fast path for the most common case, a whole number of seconds. It returns Unix microseconds, and
+// records the unit in m.timeUnit if the number is a plausible date. It returns false if s is not a whole number, if the
+// job file names a unit, or if the number's magnitude suggests another unit.
 func (m *Mapper) wholeTime(s string) (int64, bool) {
 	v, ok := literal.WholeNumber(s)
 	if !ok || m.c.TimeUnit != "" || m.Rules.Before(schema.FormRules) {
@@ -84,7 +87,9 @@ func (m *Mapper) wholeTime(s string) (int64, bool) {
 // clockFrom and clockTo are the range of plausible dates that value.IsPlausibleDate accepts, in Unix seconds.
 const clockFrom, clockTo = 631_152_000, 4_102_444_800
 
-// parseTimeNumber parses a time that is a number.
+// parseTimeNumber converts a numeric time to Unix microseconds. It uses the unit from the job file if there is one.
+// Otherwise it tries the units of detectUnit, then spreadsheet serial dates, and finally assumes seconds. It returns
+// false if the number is invalid or overflows.
 func (m *Mapper) parseTimeNumber(s string) (int64, bool) {
 	if m.c.TimeUnit != "" || m.Rules.Before(schema.FormRules) {
 		return m.timeIn(s, m.configuredUnit())
@@ -100,7 +105,9 @@ func (m *Mapper) parseTimeNumber(s string) (int64, bool) {
 	return timeparse.Number(s, "s")
 }
 
-// parseDateTime parses a date and time.
+// parseDateTime parses a date and time into Unix microseconds. At the first date with an ambiguous order of day and
+// month, it infers the order from the whole column. The order, or the failure to find it, applies to the rest of the
+// file.
 func (m *Mapper) parseDateTime(s string) (int64, *schema.Fault) {
 	at, fault := m.readTime(s, m.order)
 	if fault == timeparse.Ambiguous {
@@ -125,6 +132,7 @@ func (m *Mapper) parseDateTime(s string) (int64, *schema.Fault) {
 		return 0, m.formatFault(schema.FieldTime, "the name of the month is not known: write it in English or as a number, such as 2006-01-02")
 	case timeparse.NotDateTime, timeparse.Ambiguous:
 	}
+	// If the date is valid without a fixed order, then it contradicts the order of the column.
 	if m.order != timeparse.UnknownOrder {
 		if _, fault := m.readTime(s, timeparse.UnknownOrder); fault == timeparse.NoFault {
 			return 0, m.fault(schema.FieldTime, "day and month are in another order than in the rest of the column: set data.columns.time_format to dmy or mdy")

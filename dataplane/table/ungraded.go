@@ -37,6 +37,7 @@ var ungradedPhrases = sync.OnceValue(func() map[string]bool { //nolint:gocheckno
 func unscoredReason(text string) string {
 	if points, maximum, ok := detect.CutScore(text); ok {
 		_, isNumber := detect.ParsePoints(points)
+		// The points are pending if they are empty, dashes, or a phrase such as "Not graded".
 		pending := strings.Trim(points, "-–— ") == "" || unscoredReason(points) != ""
 		switch {
 		case maximum == 0 && (isNumber || pending):

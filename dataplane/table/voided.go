@@ -26,7 +26,8 @@ type voidedStatements struct {
 	voiding map[string]bool
 }
 
-// reason returns why a statement is left out, or "". s may be nil.
+// reason returns why the statement with this ID is left out, or "". It also marks a voided statement as read, for
+// UnreadVoided. s may be nil.
 func (s *voidedStatements) reason(id string) string {
 	if s == nil {
 		return ""

@@ -9,7 +9,8 @@ import (
 	"cohort/dataplane/table/timeparse"
 )
 
-// readTime parses a date and time in any form, including forms with a zone name.
+// readTime parses a date and time into Unix microseconds. It first tries timeparse.Read. If that fails, it cuts off a
+// zone name such as Europe/Berlin or EST, and interprets the rest in that zone.
 func (m *Mapper) readTime(text string, order timeparse.DateOrder) (int64, timeparse.Fault) {
 	at, fault := timeparse.Read(text, order, m.zone, m.Rules)
 	if fault == timeparse.NoFault || fault == timeparse.Ambiguous || m.Rules.Before(schema.ExportRules) {
@@ -21,7 +22,7 @@ func (m *Mapper) readTime(text string, order timeparse.DateOrder) (int64, timepa
 	if name == "" {
 		return timeparse.Read(text, order, m.zone, schema.NewestRules)
 	}
-	if timeparse.IsKolibriTime(text) && !m.Rules.Before(schema.IdentityRules) {
+	if timeparse.IsKolibriTime(text) && !m.Rules.Before(schema.IdentityRules) { // Kolibri stores UTC, regardless of the zone name
 		return timeparse.Read(rest, order, time.UTC, schema.NewestRules)
 	}
 	if zone := timeparse.NamedLocation(name); zone != nil {

@@ -16,7 +16,7 @@ func (f *File) hasAlternatives(text string, header []string) bool {
 	return schema.HasAlternatives(text) && !f.Rules.Before(schema.IdentityRules) && !slices.Contains(header, text)
 }
 
-// requiredExpression returns an expression with alternatives, or "" if a file need not have any of its columns.
+// requiredExpression returns text unchanged, or "" if the expression is optional (see schema.OrEmpty).
 func requiredExpression(text string) string {
 	if schema.MayBeAbsent(text) {
 		return ""
@@ -24,10 +24,12 @@ func requiredExpression(text string) string {
 	return text
 }
 
-// bindAlternatives adds an expression with alternatives to the mapping. The table must have the columns of one alternative.
+// bindAlternatives binds an expression such as "a || b" and adds it to the mapping. It omits the alternatives whose
+// columns the table lacks. If none remains and the expression is not optional, it returns the error of the first
+// alternative.
 func (m *mapping) bindAlternatives(f *File, e expression, text string, outside partitions, locate locator) error {
 	var firstErr error
-	e.alternatives = [][]operand{}
+	e.alternatives = [][]operand{} // not nil, so that compute calls computeAlternatives
 	for _, alternative := range schema.Alternatives(text) {
 		operands, err := m.bindOperands(f, e.field, alternative, outside, locate)
 		if err == nil {
@@ -46,7 +48,8 @@ func (m *mapping) bindAlternatives(f *File, e expression, text string, outside p
 	return nil
 }
 
-// bindOperands returns the operands of one alternative.
+// bindOperands returns the operands of one alternative, and adds their columns to the mapping. It returns an error if a
+// column cannot be located.
 func (m *mapping) bindOperands(f *File, field schema.Field, alternative string, outside partitions, locate locator) ([]operand, error) {
 	var bound expression
 	for _, name := range schema.OperandNames(alternative) {
@@ -64,7 +67,9 @@ func (m *mapping) bindOperands(f *File, field schema.Field, alternative string, 
 	return bound.operands, nil
 }
 
-// computeAlternatives is expression.compute for an expression with alternatives.
+// computeAlternatives evaluates an expression such as "a || b" for each row of a batch, and stores the values in out. A
+// row gets the value of the first alternative in which no operand is missing. If there is none, the row gets the first
+// missing-value marker among the single-operand alternatives, or "".
 func (e *expression) computeAlternatives(b *Batch, out []string) {
 	var values []string
 	for row := range out {
@@ -93,8 +98,9 @@ func (e *expression) computeAlternatives(b *Batch, out []string) {
 	}
 }
 
-// freeField returns the field in which a pass extracts a column of an alternative. It prefers an unmapped field of the first
-// pass, because each further pass parses every object again. Only the skill field can hold a list.
+// freeField returns the field that will hold a column of an alternative during extraction. If the column's own field is
+// taken in the first pass, it returns an unmapped field that is free in that pass. This avoids another pass, which
+// would parse every object again. The skill field is never exchanged, because only it can hold a list.
 func (c *jsonColumns) freeField(field schema.Field) schema.Field {
 	if field == schema.FieldSkill || len(c.passes) == 0 || c.passes[0].names[field] == "" {
 		return field

@@ -37,7 +37,7 @@ func (d *Directory) Classify(ctx context.Context, names [schema.NumFields]string
 		if err != nil && !isProbeResult(err) {
 			return nil, err
 		}
-		if errors.Is(err, errNotLog) && m.cause != "" {
+		if errors.Is(err, errNotLog) && m.cause != "" { // a blank file has no cause, and is not reported
 			others = append(others, listing.Skip{Name: m.file.Name, Cause: m.cause})
 		}
 	}
@@ -167,7 +167,9 @@ func (f *File) reportSkipped(s *sender, files []listing.Skip) error {
 	return nil
 }
 
-// decode sends the rows of the member. It returns errNotLog, and sends nothing, if the member is not a log.
+// decode sends the rows of the member. If the member is delimited text without a header, it is decoded again with the
+// header of a neighbouring file. decode returns errNotLog, and sends nothing, if the member is not a log or no header
+// fits.
 func (m *member) decode(s *sender) error {
 	err := m.decodeChecked(s)
 	mayLackHeader := errors.Is(err, errNotLog) && m.firstRow != nil
@@ -187,7 +189,8 @@ func (m *member) decode(s *sender) error {
 	return s.sendForm("files without a header row have the columns of the neighbouring file")
 }
 
-// decodeChecked decodes the member with the checks of checkHeader and checkJSON.
+// decodeChecked decodes the member with the checks of checkHeader and checkJSON. It replaces an input error with
+// errNotLog if the member was not accepted as a log and isSkippable is true.
 func (m *member) decodeChecked(s *sender) error {
 	checked := m.file
 	checked.member = m

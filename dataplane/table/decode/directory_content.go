@@ -47,14 +47,15 @@ func (m *member) isSkippable() bool {
 }
 
 // checkHeader returns errNotLog if the file is a member of a directory and its header is not a log header. Directories
-// often contain notes, question tables and student lists as well as logs. isText is true for delimited text.
+// often contain notes, question tables and student lists as well as logs. isText is true for delimited text. The
+// function records its verdict in f.member, so that an accepted file is not checked again.
 func (f *File) checkHeader(header []string, isText bool) error {
 	m := f.member
 	if m == nil || m.accepted || f.Rules.Before(schema.FormRules) {
 		return nil
 	}
 	names := f.ownNames(m.reader.names)
-	if detect.ArePositions(names) {
+	if detect.ArePositions(names) { // columns that are named by position cannot be checked against a header
 		return nil
 	}
 	if m.isLog(header, names) {
@@ -74,9 +75,9 @@ func (f *File) checkHeader(header []string, isText bool) error {
 	return errNotLog
 }
 
-// isLog reports whether a header looks like that of an event log. It must have at least two of the student, item, skill
-// and answer columns (or all that are mapped, if fewer), including the student or the answer column. If such a file
-// lacks another mapped column, that is an error, and the file is not skipped.
+// isLog reports whether a header looks like that of an event log. It looks for the mapped student, item, skill and
+// answer columns. The header must have all of them, or at least two that include the student or the answer. If no
+// columns are mapped yet, they are guessed and only the second rule applies. isLog also sets m.matches.
 func (m *member) isLog(header []string, names [schema.NumFields]string) bool {
 	isGuessing := m.file.onHeader != nil // Header is reading the file, so no columns are mapped yet
 	if isGuessing {

@@ -24,6 +24,7 @@ func (m *member) borrowHeader() ([]string, error) {
 		return nil, err
 	}
 	lenders := []*member{m.before, m.after}
+	// Prefer the following log if this file's name extends its name, as log-2.csv extends log.csv.
 	if m.after != nil {
 		nextName := m.after.file.Name
 		nextStem := strings.TrimSuffix(nextName, listing.ExtensionOf(nextName))
@@ -78,7 +79,7 @@ func (r *directoryReader) linkNeighbours() error {
 }
 
 // ownHeader returns the header of a log in delimited text, or nil. It ignores input errors, which are reported when the
-// file is read.
+// file is read. If the member has not been examined yet, ownHeader decodes its first rows.
 func (m *member) ownHeader() ([]string, error) {
 	if m.examined || listing.ExtensionOf(m.file.Name) == ".parquet" {
 		return m.header, nil

@@ -33,8 +33,8 @@ type encodingGuess struct {
 	matters  bool          // a cell that was read is not ASCII
 }
 
-// checkEncoding returns an error if the encoding is unknown and non-ASCII text has been seen, either in cells or in an
-// earlier call.
+// checkEncoding returns an error if the file's encoding is unknown and affects the result. The encoding affects the
+// result once the cells of this call, or of an earlier call, contain non-ASCII text.
 func (f *File) checkEncoding(cells []byte) error {
 	g := f.guess
 	if g == nil || f.Rules.Before(schema.CheckedRules) {

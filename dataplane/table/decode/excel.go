@@ -95,7 +95,9 @@ func (f *File) explainSheet(s *sender, c *spooled) error {
 	return err
 }
 
-// hasColumns reports whether a table with this header has the columns of a log.
+// hasColumns reports whether a table with this header has the columns of a log. Columns that are named by position
+// always match. While Header is reading the file, no columns are mapped, so a student and an answer column must be
+// recognisable by their names.
 func (f *File) hasColumns(header []string, names [schema.NumFields]string) bool {
 	if f.onHeader == nil {
 		names = f.ownNames(names)
@@ -127,16 +129,17 @@ type sheetRow struct {
 	merged []excel.Merged
 }
 
-// filled returns the row's cells, with the values of merged ranges filled in. Ranges that begin in or above the given
-// row number are ignored. A range fills only its leftmost column, so a title or column name is never repeated sideways.
-// A row with no values of its own stays empty, because it is only a continuation of the row above.
-func (r sheetRow) filled(after int64) []string {
+// filled returns the row's cells, with the values of merged ranges filled in. It ignores ranges that begin in or above
+// the row with the 1-based number headerRow; 0 ignores none. A range fills only its leftmost column, so a title or
+// column name is never repeated sideways. A row with no values of its own stays empty, because it is only a
+// continuation of the row above.
+func (r sheetRow) filled(headerRow int64) []string {
 	if len(r.cells) == 0 || len(r.merged) == 0 {
 		return r.cells
 	}
 	cells := slices.Clone(r.cells)
 	for _, m := range r.merged {
-		if int64(m.FirstRow) <= after {
+		if int64(m.FirstRow) <= headerRow {
 			continue
 		}
 		if missing := m.Column + 1 - len(cells); missing > 0 {
@@ -157,11 +160,12 @@ func (r *sheetRows) read() (row sheetRow, err error) {
 	return row, err
 }
 
-// findHeader reads the first rows, and drops those above the header.
+// findHeader reads the first rows ahead, and chooses the first row with the highest score as the header. It drops the
+// rows above the header, so that next returns the header first.
 func (r *sheetRows) findHeader(score func(row []string) int) error {
 	const headerRows = 20
-	best := 0
-	highest := -1
+	bestIndex := 0
+	bestScore := -1
 	for k := range headerRows {
 		row, err := r.read()
 		if errors.Is(err, io.EOF) {
@@ -171,15 +175,15 @@ func (r *sheetRows) findHeader(score func(row []string) int) error {
 			return err
 		}
 		r.ahead = append(r.ahead, sheetRow{cells: slices.Clone(row.cells), merged: row.merged})
-		if s := score(row.filled(0)); s > highest {
-			best = k
-			highest = s
+		if s := score(row.filled(0)); s > bestScore {
+			bestIndex = k
+			bestScore = s
 		}
 	}
 
-	r.row = int64(best)
-	r.headerRow = int64(best) + 1
-	r.ahead = r.ahead[min(best, len(r.ahead)):]
+	r.row = int64(bestIndex)
+	r.headerRow = int64(bestIndex) + 1
+	r.ahead = r.ahead[min(bestIndex, len(r.ahead)):]
 	if len(r.ahead) > 0 {
 		r.ahead[0] = sheetRow{cells: r.ahead[0].filled(0)}
 	}
@@ -204,6 +208,8 @@ func toBytes(cells []string) [][]byte {
 
 func (r *sheetRows) number() int64 { return r.row }
 
+// next implements tableRows. It returns the rows that findHeader read ahead before it reads new rows. Every row is
+// padded or cut to the width of the header.
 func (r *sheetRows) next() (_ [][]byte, err error) {
 	r.row++
 	var next sheetRow

@@ -127,7 +127,8 @@ func (f *File) ColumnScanner(ctx context.Context, mapped [schema.NumFields]strin
 	}
 }
 
-// decode sends the rows of the file.
+// decode opens the file, detects its compression and format, and sends its rows. A Parquet file is read by random
+// access if f.OpenParts is set. A directory sends the rows of all its logs.
 func (f *File) decode(s *sender) error {
 	if f.directory != nil {
 		return f.decodeDirectory(s)
@@ -217,6 +218,7 @@ const (
 	magicOldExcel         = "\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"
 )
 
+// fault returns an *InputError that concerns the whole file.
 func (f *File) fault(format string, args ...any) error {
 	return &dataplane.InputError{File: f.Name, Text: fmt.Sprintf(format, args...)}
 }

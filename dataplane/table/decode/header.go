@@ -31,6 +31,7 @@ func (f *File) bindTable(header []string, names [schema.NumFields]string) (*mapp
 		})
 	}
 	m, err := f.bind(header, names, func(field schema.Field, name string) ([]int, error) {
+		// DataShop repeats the skill column under one name. If the skill is mapped to that name alone, use all copies.
 		isOnlySkillColumn := field == schema.FieldSkill && name == names[field]
 		if isOnlySkillColumn && !f.Rules.Before(schema.FormRules) {
 			if repeated := detect.RepeatedColumns(name, header); repeated != nil {
@@ -63,7 +64,9 @@ func (f *File) position(key, name string, width int) ([]int, error) {
 	return []int{k - 1}, nil
 }
 
-// locateColumn returns the index of a named column in delimited text or a sheet.
+// locateColumn returns the index of a named column in delimited text or a sheet. The result is a slice with one
+// element, as the locator type requires. The error for a missing column lists the header only if it looks like column
+// names.
 func (f *File) locateColumn(key, name string, header []string) ([]int, error) {
 	k, err := f.findColumn(key, name, header)
 	if k < 0 && !detect.AreNames(header) && detect.WideHint(header) == "" {

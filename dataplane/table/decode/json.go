@@ -51,7 +51,8 @@ func (f *File) decodeJSON(s *sender, text *bufio.Reader) (err error) {
 	return file.decodeObjects(s, objects)
 }
 
-// decodeObjects sends a row for each object.
+// decodeObjects binds the mapped columns to JSON keys, and sends a row for each object. If Header is reading the file,
+// it delivers the keys of the first object instead.
 func (f *File) decodeObjects(s *sender, objects jsonObjects) (err error) {
 	columns := &jsonColumns{file: f, names: s.names}
 	w := newBatchBuilder(s, f)
@@ -106,8 +107,8 @@ type jsonCell struct {
 	field schema.Field
 }
 
-// locate implements the locator function type. It accepts any name, because later objects may have keys that the
-// sampled objects lack.
+// locate implements the locator function type. It assigns the named key to an extraction pass, and returns the key's
+// index in c.cells. It accepts any name, because later objects may have keys that the sampled objects lack.
 func (c *jsonColumns) locate(field schema.Field, name string) ([]int, error) {
 	shape := c.file.shape
 	name = shape.withoutPath(name)
@@ -161,7 +162,8 @@ func (c *jsonColumns) addRow(w *batchBuilder, number int64, object []byte) error
 	return w.end()
 }
 
-// jsonFields returns an extractor for the named columns of the file's objects.
+// jsonFields returns an extractor for the named columns of the file's objects. From schema.TimeRules on, the extractor
+// also reads Kafka Connect records, and can ask whether a key occurs anywhere in the file.
 func (f *File) jsonFields(ctx context.Context, names [schema.NumFields]string) *jsonrow.Fields {
 	if f.Rules.Before(schema.TimeRules) {
 		return jsonrow.NewFields(names)
@@ -212,6 +214,8 @@ type keySample struct {
 // maxSkippedRecords limits keySample.skipped.
 const maxSkippedRecords = 2000
 
+// newKeySample returns an empty sample for the columns that s reads. The rules before schema.TimeRules sample only the
+// first object.
 func (f *File) newKeySample(s *sender) *keySample {
 	const maxObjects = 100
 	k := &keySample{file: f, wanted: jsonrow.WithoutPayload(f.ownNames(s.names)), remaining: maxObjects}
@@ -221,7 +225,8 @@ func (f *File) newKeySample(s *sender) *keySample {
 	return k
 }
 
-// add adds the keys of an object, and reports whether more objects are wanted.
+// add adds the keys of an object, and reports whether more objects are wanted. Sampling ends at the limit, or as soon
+// as all mapped columns are found. Header and wide tables need every key, so they always sample up to the limit.
 func (k *keySample) add(object []byte) bool {
 	if _, payload, ok := jsonrow.CutEnvelope(string(object)); ok && !k.file.Rules.Before(schema.TimeRules) {
 		object = []byte(payload)

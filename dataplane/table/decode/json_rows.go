@@ -80,7 +80,9 @@ func (shape *jsonShape) visitRows(in *bufio.Reader, visit func(object []byte) er
 // errNoList means that a later page of a response lacks the list that the first page has.
 var errNoList = errors.New("a JSON object lacks the list that holds the rows of the first object")
 
-// visitValue visits the rows in the next value.
+// visitValue reads the next JSON value, and calls visit with each row in it. For the kind inValues, the value is itself
+// the row. Otherwise the rows are the elements of the list at shape.path, and a value without that list gives
+// errNoList.
 func (shape *jsonShape) visitValue(s *jsonrow.Stream, visit func(object []byte) error) error {
 	if shape.kind == inValues {
 		object, err := s.Value()
@@ -128,7 +130,9 @@ func visitLines(in *bufio.Reader, visit func(line []byte) error) error {
 	}
 }
 
-// findShape determines where the rows are in a JSON file. It does not consume any input from text.
+// findShape determines where the rows are in a JSON file. The top-level objects are the rows if they have all mapped
+// columns. Otherwise findShape surveys the lists inside the first object, and chooseShape decides. It reopens the file
+// if that object exceeds the sample. It does not consume any input from text.
 func (f *File) findShape(s *sender, text *bufio.Reader) (*jsonShape, error) {
 	sample, _ := text.Peek(dataplane.MaxLine) // any error recurs when the file is read
 	head := bytes.TrimSpace(sample)
@@ -144,7 +148,7 @@ func (f *File) findShape(s *sender, text *bufio.Reader) (*jsonShape, error) {
 	if f.Rules.Before(schema.ExportRules) {
 		return outer, nil
 	}
-	hasFirstObject := (outer.kind == inList && len(outer.keys) > 0) || keysOf(line) != nil // the sample contains all of it
+	hasFirstObject := (outer.kind == inList && len(outer.keys) > 0) || keysOf(line) != nil // the sample contains the whole first object
 	if hasFirstObject && f.scoreKeys(s, outer) == math.MaxInt {
 		return outer, nil
 	}
@@ -257,7 +261,8 @@ func (f *File) surveyLists(s *sender, text *bufio.Reader) (found listSurvey) {
 }
 
 // chooseShape decides where the rows are. It returns the nested list that has the most mapped columns, or the argument
-// outer if the top-level objects are the rows.
+// outer if the top-level objects are the rows. A list whose path prefixes a mapped column always wins. A tie between
+// lists is an error, except that Header accepts the first list that has any recognised column.
 func (f *File) chooseShape(s *sender, outer *jsonShape, found listSurvey) (*jsonShape, error) {
 	if found.err != nil {
 		return nil, f.jsonError(1, found.err)
@@ -279,6 +284,8 @@ func (f *File) chooseShape(s *sender, outer *jsonShape, found listSurvey) (*json
 
 	isEmptyResponse := len(best) == 0 && outerScore == 0 && found.empty != nil && !found.hasMoreValues
 	outerWinsTie := outerScore == highest && highest > 0 && !found.spansLines
+	// Several top-level objects may be rows that merely contain lists, as in JSON Lines. Assume so if no list has all
+	// mapped columns, unless only the lists have any of them.
 	rowsContainLists := found.hasMoreValues && highest < math.MaxInt && (outerScore > 0 || highest == 0) // as JSON Lines may
 	switch {
 	case isEmptyResponse:

@@ -45,7 +45,8 @@ type jsonRows struct {
 	row    int64 // number of the last row returned: 0 for the header, −1 before the header
 }
 
-// collectKeys sets the header to the keys of all objects, in the order in which they are written.
+// collectKeys sets r.header to the union of the keys of all objects, and r.index to their positions. The object with
+// the most keys determines the order. addKeys inserts the other keys.
 func (r *jsonRows) collectKeys(f *File, text *bufio.Reader) error {
 	const maxColumns = 1 << 14 // the same limit as Excel's
 	var keys []string
@@ -78,7 +79,8 @@ func (r *jsonRows) collectKeys(f *File, text *bufio.Reader) error {
 	return nil
 }
 
-// addKeys inserts each new key into the header, directly after its predecessor in keys.
+// addKeys inserts each new key into the header, directly after its predecessor in keys. An insertion shifts later keys,
+// so the caller must recompute the positions in r.index.
 func (r *jsonRows) addKeys(keys []string) {
 	for k, key := range keys {
 		if _, known := r.index[key]; known {
@@ -95,6 +97,8 @@ func (r *jsonRows) addKeys(keys []string) {
 
 func (r *jsonRows) number() int64 { return r.row }
 
+// next implements tableRows. It returns the header first, and then the values of each object in the order of the
+// header. A missing key gives an empty cell.
 func (r *jsonRows) next() ([][]byte, error) {
 	r.row++
 	if r.row == 0 {

@@ -58,8 +58,8 @@ func appendWord(to, name []byte) []byte {
 	return to
 }
 
-// count returns the number of cells that are known column names, and the number of non-empty cells. It stops early once
-// more than half of the cells are known not to be names.
+// count returns the number of cells that are known column names, and the number of non-empty cells. Once more than half
+// of the row's cells are known not to be names, it stops and returns names == 0.
 func (h *headerWords) count(row [][]byte) (names, filled int) {
 	const maxNameBytes = 100
 	usual := usualWords()
@@ -81,8 +81,10 @@ func (h *headerWords) count(row [][]byte) (names, filled int) {
 	return names, filled
 }
 
-// isHeader reports whether a row is an additional header. This is the case if it has the names of all mapped columns,
-// consists only of known names, or has the student and answer column names at the same positions as the current header.
+// isHeader reports whether a row is an additional header. An exact copy of the current header always is. Any other row
+// must consist mostly of known column names, and must meet one of three conditions. It has at least three values, all
+// of them known names. Or it has the student and answer column names at their current positions. Or it has the names of
+// all mapped columns.
 func (t *tableDecoder) isHeader(row [][]byte) bool {
 	switch {
 	case t.headers.known == nil: // the table has no header, or the rules do not recognise additional headers

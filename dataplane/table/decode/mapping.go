@@ -62,7 +62,8 @@ func isSingleCell(operands []operand) bool {
 // name.
 type locator func(field schema.Field, name string) ([]int, error)
 
-// bind resolves the expressions for a table with the given header.
+// bind resolves the column expressions in names for a table with the given header. Each operand is a virtual column
+// such as $row, a Hive partition, or a column that locate finds. For a wide table, bind also finds the questions.
 func (f *File) bind(header []string, names [schema.NumFields]string, locate locator) (*mapping, error) {
 	m := &mapping{}
 	wide := schema.IsWide(names)
@@ -134,7 +135,8 @@ func splitExpression(text string, header []string) []string {
 	return names
 }
 
-// virtualOperand returns the operand for a name that is not a column of the table.
+// virtualOperand returns the operand for a name that is not a column of the table. Such a name is $file, $row,
+// $question, $score, or a Hive partition in outside. ok is false for any other name.
 func (f *File) virtualOperand(name string, outside partitions) (o operand, ok bool) {
 	switch name {
 	case schema.ColumnFile:
@@ -191,6 +193,7 @@ func (m *mapping) cellsPerRow() int {
 }
 
 // ownNames removes $file, $row and partitions from the expressions. The remaining names must be in the file's header.
+// An expression with alternatives is kept whole, or is cleared if it is optional.
 func (f *File) ownNames(names [schema.NumFields]string) [schema.NumFields]string {
 	partitions := f.partitionsOutside(nil)
 	isOutsideTable := func(name string) bool {

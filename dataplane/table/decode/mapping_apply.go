@@ -59,7 +59,8 @@ func (e *expression) compute(b *Batch, out []string) {
 
 func isSkillList(text string) bool { return strings.Contains(text, schema.SkillsSeparator) }
 
-// value returns the operand's value in a row of a batch.
+// value returns the operand's value in a row of a batch. In a wide table, a skipped row may have no entry in
+// b.questions. Its question and row number are then empty.
 func (o *operand) value(b *Batch, row int) string {
 	switch o.kind {
 	case fromCell:
@@ -79,7 +80,8 @@ func (o *operand) value(b *Batch, row int) string {
 	return o.text
 }
 
-// answersIn returns the number of answers in a row of the layout "sequences".
+// answersIn returns the number of answers in a row of the layout "sequences". It returns 1 if the answer field is not a
+// single column.
 func (b *Batch) answersIn(row int) int {
 	for _, e := range b.mapping.fields {
 		if e.field == schema.FieldCorrect && e.cell >= 0 {
@@ -89,7 +91,8 @@ func (b *Batch) answersIn(row int) int {
 	return 1
 }
 
-// join joins the values of the operands. It may modify the values slice.
+// join trims the values of the operands in place, and joins them with e.separator. The parts of a time are joined by
+// timeparse.JoinTime instead.
 func (e *expression) join(values []string) string {
 	for k := range values {
 		values[k] = strings.TrimSpace(values[k])
@@ -118,7 +121,7 @@ func (e *expression) joinLists(values []string, separator string, n int) string 
 	elements := make([]string, length)
 	for at := range elements {
 		for k, list := range lists {
-			values[k] = list[min(at, len(list)-1)]
+			values[k] = list[min(at, len(list)-1)] // a shorter list repeats its last element
 		}
 		elements[at] = e.join(values)
 	}

@@ -127,6 +127,7 @@ func (f *File) parquetColumn(p *parquet.File, field schema.Field, name string) (
 	key := f.fieldKeys()[field]
 	names := p.Columns()
 	k, err := f.findColumn(key, name, names)
+	// A list of skills may be mapped by its own name instead of the path of its elements.
 	if k < 0 && field == schema.FieldSkill {
 		if list := findParquetList(p, name); list >= 0 {
 			return list, nil
@@ -200,6 +201,8 @@ type parquetRows struct {
 	cells   [][]byte
 }
 
+// newParquetRows returns an iterator over all columns of a Parquet file. A column that holds lists of lists has empty
+// cells.
 func newParquetRows(p *parquet.File) *parquetRows {
 	r := &parquetRows{in: parquetReader{file: p}, row: -1, cells: toBytes(p.Columns())}
 	for k := range r.cells {
@@ -243,7 +246,7 @@ func (r *parquetRows) next() ([][]byte, error) {
 	}
 	for k, column := range r.columns {
 		r.cells[k] = r.cells[k][:0]
-		if len(column) > 0 {
+		if len(column) > 0 { // a column that is not read has no values
 			r.cells[k] = append(r.cells[k], column[r.at]...)
 		}
 	}

@@ -78,7 +78,8 @@ func (f *File) withPartitions(header []string) []string {
 	return columns
 }
 
-// guessNames returns the columns guessed from a header, indexed by Field. Fields without a guess are empty.
+// guessNames returns the columns guessed from a header, indexed by Field. Fields without a guess are empty. If the
+// header has question columns, the guesses for a wide table replace the student and, if they find one, the time.
 func guessNames(header []string) [schema.NumFields]string {
 	c := detect.GuessColumns(header)
 	if len(detect.FindQuestions(header)) > 0 {

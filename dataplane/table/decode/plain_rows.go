@@ -35,8 +35,9 @@ func (t *tableDecoder) takePlainRows(in *csv.Reader) error {
 	}
 }
 
-// countOrdinary counts the consecutive rows, up to a limit, that takeRow would only pass to addAnswer. An outcome of 0 or
-// 1 rules out a header and a blank row, and a student with a digit rules out a summary.
+// countOrdinary returns how many consecutive rows, starting at the index from, are certainly answers. It counts at most
+// limit rows. Such rows can bypass the checks of takeRow: an outcome of 0 or 1 rules out a header and a blank row, and
+// a student with a digit or an @ rules out a summary.
 func (t *tableDecoder) countOrdinary(rows *csv.PlainRows, from, limit int) int {
 	students := t.places[schema.FieldStudent]
 	outcomes := t.places[schema.FieldCorrect]
@@ -58,7 +59,7 @@ func (t *tableDecoder) countOrdinary(rows *csv.PlainRows, from, limit int) int {
 	return k - from
 }
 
-// isBit reports whether a cell is 0 or 1.
+// isBit reports whether a cell is 0 or 1. The bytes '0' and '1' differ only in their lowest bit.
 func isBit[Text string | []byte](cell Text) bool { return len(cell) == 1 && cell[0]|1 == '1' }
 
 // room returns how many more rows fit into the current batch.
@@ -69,7 +70,9 @@ func (w *batchBuilder) room() int {
 	return batchRows - w.b.N
 }
 
-// addPlain adds n rows, like begin and addCells. number is the number of the first of them.
+// addPlain adds n rows, starting at the index from, to the current batch. It has the effect of calling begin and
+// addCells for each row. number is the row number of the first row, for messages. The rows must fit into the batch; see
+// room.
 func (w *batchBuilder) addPlain(rows *csv.PlainRows, from, n int, number int64) {
 	b := w.begin(number) // counts the first row, so n−1 rows remain
 	numbers := slices.Grow(b.numbers, n)

@@ -16,8 +16,8 @@ func (f *File) requiredWidth(first []string, names [schema.NumFields]string) int
 	if f.Rules.Before(schema.IdentityRules) || !f.lacksHeader(first, names) {
 		return 0
 	}
-	width := 0
-	endsInName := false
+	width := 0          // the highest mapped position
+	endsInName := false // the column at that position may hold free text, unlike an answer or a time
 	for field, expression := range f.allNames(names) {
 		for _, name := range schema.OperandNames(expression) {
 			position, err := strconv.Atoi(name)
@@ -33,7 +33,8 @@ func (f *File) requiredWidth(first []string, names [schema.NumFields]string) int
 	return width
 }
 
-// fitRagged cuts or pads a row to the length of the first row, if it has all mapped columns.
+// fitRagged cuts or pads a row of a table without a header to the length of the first row. It returns the row unchanged
+// if the row lacks a mapped column, or if the table requires rows of equal length.
 func (t *tableDecoder) fitRagged(row [][]byte) [][]byte {
 	if t.minWidth == 0 || len(row) < t.minWidth {
 		return row

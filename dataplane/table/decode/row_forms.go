@@ -31,13 +31,15 @@ func (t *tableDecoder) useHeader(header []string) error {
 	t.header = header
 	t.width = len(header)
 	t.minWidth = t.file.requiredWidth(header, t.w.s.names)
+	// Remember the names, so that isHeader recognises later headers.
 	if !t.file.Rules.Before(schema.FormRules) && !detect.ArePositions(t.file.ownNames(t.w.s.names)) {
 		t.headers.add(header)
 	}
 	return nil
 }
 
-// takeRow sends the answers of a row.
+// takeRow classifies a row of the table, and adds its answers to the batch. It ignores a blank row, switches to an
+// additional header, and counts a summary row as skipped. A row of a wide table gives one answer per question.
 func (t *tableDecoder) takeRow(row [][]byte) error {
 	if t.file.Rules.Before(schema.FormRules) {
 		return t.addRow(row)

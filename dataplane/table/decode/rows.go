@@ -32,7 +32,8 @@ const (
 // chunksAhead is how many chunks may wait for the mapper.
 const chunksAhead = 4
 
-// decodeAhead runs decode in a goroutine, and calls take with each batch that decode sends.
+// decodeAhead runs decode in a goroutine, and calls take with each batch that decode sends. It returns the first error
+// from take or decode. It always waits for the goroutine to end.
 func decodeAhead(ctx context.Context, names [schema.NumFields]string, take func(*Batch) error, decode func(*sender) error) error {
 	decodeCtx, cancel := context.WithCancel(ctx)
 	chunks := make(chan chunk, chunksAhead)
@@ -59,15 +60,15 @@ func decodeAhead(ctx context.Context, names [schema.NumFields]string, take func(
 		}
 	}()
 
-	for next := range chunks {
-		if next.err != nil {
-			return next.err
+	for received := range chunks {
+		if received.err != nil {
+			return received.err
 		}
-		if err := take(next.rows); err != nil {
+		if err := take(received.rows); err != nil {
 			return err
 		}
 		select {
-		case s.free <- next.rows:
+		case s.free <- received.rows:
 		default: // the free list can be full, because sendForm allocates extra batches
 		}
 	}
@@ -126,7 +127,8 @@ func (s *sender) textBuffer(text io.Reader) *bufio.Reader {
 	return s.text
 }
 
-// batch returns a batch that can be filled.
+// batch returns a batch from the free list, or a new batch. A reused batch keeps its buffers. The caller must set File,
+// First, N and mapping.
 func (s *sender) batch() *Batch {
 	select {
 	case b := <-s.free:

@@ -7,8 +7,9 @@ import (
 	"cohort/dataplane/table/schema"
 )
 
-// Sample returns the values of the named columns in the first valid rows of a file, up to a limit. mapped lists the mapped
-// columns, which identify the header and the logs of a directory. Sample ignores errors, because reading the log reports them.
+// Sample examines the first limit rows of a file, and returns the trimmed values of the named columns. It omits rows
+// that are invalid or skipped. mapped lists the mapped columns, which identify the header and the logs of a directory.
+// Sample ignores errors, because reading the log reports them.
 func (f *File) Sample(ctx context.Context, mapped, names [schema.NumFields]string, limit int) (rows []schema.Values) {
 	file := *f
 	file.names = mapped

@@ -42,6 +42,7 @@ func (t *Table) DescribeColumns() string {
 	return text
 }
 
+// describeSheets returns sentences for an error that name the chosen sheet and the workbook's other sheets.
 func describeSheets(chosen string, all []string) string {
 	const maxNames = 20
 	var others []string
@@ -117,8 +118,8 @@ func (f *File) rankSheet(rows *sheetRows, names [schema.NumFields]string) (rank 
 	return rank
 }
 
-// closestSheet returns the index of the sheet that most resembles a log, and the names of all sheets. In a directory,
-// the first sheet decides whether a workbook is skipped.
+// closestSheet returns the index of the sheet that most resembles a log, and the names of all sheets. For a workbook in
+// a directory, it returns index 0 and no names, because the first sheet decides whether the workbook is skipped.
 func (f *File) closestSheet(c *spooled, names [schema.NumFields]string) (closest int, sheets []string, err error) {
 	if f.member != nil {
 		return 0, nil, nil

@@ -15,7 +15,7 @@ import (
 const maxEndings = 8
 
 // CountSkipped counts skipped files by cause. Files skipped for their extension are counted by extension, and are
-// listed last.
+// listed last. The example in each count is the file name that sorts first.
 func CountSkipped(files []listing.Skip) []lake.SkippedFiles {
 	counts := map[lake.SkippedFiles]lake.SkippedFiles{}
 	for _, f := range files {

@@ -112,7 +112,8 @@ func (f *File) selectEntries(ctx context.Context, archive *zip.Reader, entries m
 	return selected, err
 }
 
-// selectEntriesByEarlierRules is selectEntries for the rules before schema.ExportRules.
+// selectEntriesByEarlierRules is selectEntries for the rules before schema.ExportRules. It selects the non-empty
+// entries by name only, and reports no skipped files.
 func selectEntriesByEarlierRules(archive *zip.Reader, entries map[string]*zip.File) (selected listing.Selection) {
 	for _, z := range archive.File {
 		name := addEntry(entries, z.Name, z)
@@ -143,7 +144,7 @@ func OmittedEntry(s listing.Skip) *zip.FileHeader {
 	return &zip.FileHeader{Name: s.Name, Comment: omittedComment + string(s.Cause)}
 }
 
-// entry returns a file in an archive.
+// entry returns the File for an entry of the archive f. The entry inherits the settings of f, but has no random access.
 func (f *File) entry(z *zip.File) File {
 	part := *f
 	part.Name = f.Name + "/" + z.Name

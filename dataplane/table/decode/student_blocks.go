@@ -56,6 +56,8 @@ type blockRows struct {
 	row      [][]byte
 }
 
+// number implements tableRows. It returns the line number of the current block's answers. While the block is
+// incomplete, it returns the number of the last line read.
 func (r *blockRows) number() int64 {
 	if len(r.block) < r.Lines {
 		return r.in.Number
@@ -63,6 +65,7 @@ func (r *blockRows) number() int64 {
 	return r.block[r.AnswerLine].Number
 }
 
+// next implements tableRows. It returns the header first, and then one row for each answer that is not padding.
 func (r *blockRows) next() ([][]byte, error) {
 	if !r.started {
 		r.started = true
@@ -94,14 +97,14 @@ func (r *blockRows) header() []string {
 func (r *blockRows) answerRow() [][]byte {
 	r.position++
 	skill := r.valueAt(r.SkillLine)
-	at := strconv.FormatInt(r.position, 10)
-	if r.Lines == detect.PyKTLines {
+	timeOrPosition := strconv.FormatInt(r.position, 10)
+	if r.Lines == detect.PyKTLines { // pyKT joins the skills of an answer with _
 		skill = strings.ReplaceAll(skill, "_", value.ListSeparator)
 	}
 	if r.Timed {
-		at = r.valueAt(r.TimeLine)
+		timeOrPosition = r.valueAt(r.TimeLine)
 	}
-	cells := [...]string{r.student, r.valueAt(r.ItemLine), skill, r.valueAt(r.AnswerLine), at, r.valueAt(r.ElapsedLine)}
+	cells := [...]string{r.student, r.valueAt(r.ItemLine), skill, r.valueAt(r.AnswerLine), timeOrPosition, r.valueAt(r.ElapsedLine)}
 	if r.row == nil {
 		r.row = make([][]byte, len(cells))
 	}
@@ -111,12 +114,13 @@ func (r *blockRows) answerRow() [][]byte {
 	return r.row
 }
 
-// valueAt returns the value of the current answer in a line of the block, or "" if the line is absent.
+// valueAt returns the value of the current answer in a line of the block. It returns "" if the line is a placeholder,
+// or if line is 0, which means that the layout has no such line.
 func (r *blockRows) valueAt(line int) string {
 	if line == 0 || detect.IsAbsent(r.block[line].Values) {
 		return ""
 	}
-	return r.block[line].Values[r.at-1]
+	return r.block[line].Values[r.at-1] // next has already advanced r.at
 }
 
 // readBlock reads and checks the lines of the next student.

@@ -24,6 +24,7 @@ const (
 	surelySummary             // certainly a summary label
 )
 
+// summaryWordOf classifies a text by comparing it with the usual labels of summary rows, ignoring letter case.
 func summaryWordOf(text string) summaryWord {
 	switch strings.ToLower(value.Name(text)) {
 	case "average", "overall average", "group average", "class average", "grand total", "points possible", "durchschnitt", "gesamtdurchschnitt", "mittelwert",
@@ -41,6 +42,7 @@ type idForm struct {
 	hasNames bool // some id looks like a name, because it has neither a digit nor an @
 }
 
+// add records a student ID. It overwrites hasNames, so the caller must stop calling it once hasNames is true.
 func (s *idForm) add(id []byte) {
 	s.seen = true
 	s.hasNames = !hasDigitOrAt(id)
@@ -58,7 +60,8 @@ func hasDigitOrAt(id []byte) bool {
 
 // isSummary reports whether a row holds averages or totals instead of an answer. Either the student cell is a label
 // such as "Average", or it is empty and another cell is such a label. A label that could also be a person's name, such
-// as "Media", counts only if the earlier student IDs do not look like names, or if the row lacks required values.
+// as "Media", counts only if the earlier student IDs do not look like names, or if the row lacks required values. The
+// function also records the form of ordinary student IDs in t.students.
 func (t *tableDecoder) isSummary(row [][]byte) bool {
 	columns := t.places[schema.FieldStudent]
 	if len(columns) != 1 {

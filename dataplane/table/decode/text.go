@@ -47,7 +47,7 @@ func (f *File) decodeDelimited(s *sender, text *bufio.Reader) error {
 	if len(strings.TrimSpace(string(sample))) == 0 {
 		return f.fault("the file is empty")
 	}
-	isWholeFile := err != nil
+	isWholeFile := err != nil // Peek reached the end of the file
 	found := f.detectDialect(sample, isWholeFile, s.names)
 
 	rows := textRows{csv.NewReader(text, found.Dialect, dataplane.MaxLine)}
@@ -239,7 +239,7 @@ func (t *tableDecoder) fitWidth(row [][]byte) [][]byte {
 // isBlank reports whether all fields of a row are empty or whitespace.
 func isBlank(row [][]byte) bool {
 	for _, field := range row {
-		if startsWithDigit(field) || len(bytes.TrimSpace(field)) > 0 {
+		if startsWithDigit(field) || len(bytes.TrimSpace(field)) > 0 { // the digit test is only a fast path
 			return false
 		}
 	}

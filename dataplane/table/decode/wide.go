@@ -33,7 +33,7 @@ func (f *File) checkRowIsAnswer(header []string, names [schema.NumFields]string,
 }
 
 // questionsOf returns the questions of a wide table. They are the columns that columns.correct lists or, for $score,
-// the columns whose names look like questions.
+// the columns whose names look like questions. For $score, it returns an error if no column looks like a question.
 func (f *File) questionsOf(header []string, names [schema.NumFields]string, places [schema.NumFields][]int) (questions []detect.Question, err error) {
 	if names[schema.FieldCorrect] != settings.ScoreColumn {
 		return f.listedQuestions(header, places[schema.FieldCorrect]), nil
@@ -47,6 +47,7 @@ func (f *File) questionsOf(header []string, names [schema.NumFields]string, plac
 	}
 	for k := range questions {
 		q := &questions[k]
+		// Older rules neither skip questions that are worth 0 points nor recognise penalties.
 		q.NoPoints = q.NoPoints && !f.Rules.Before(schema.ExportRules)
 		q.Penalties = !f.Rules.Before(schema.IdentityRules)
 		if f.RawPoints {
@@ -78,7 +79,7 @@ type wideCell struct {
 func (t *tableDecoder) addAnswers(number int64, row [][]byte) error {
 	t.wideRows++
 	for _, q := range t.questions {
-		share, answered := q.FractionOf(row)
+		fraction, answered := q.FractionOf(row)
 		if !answered {
 			if err := t.w.addSkipped(number, "a question has no answer"); err != nil {
 				return err
@@ -91,7 +92,7 @@ func (t *tableDecoder) addAnswers(number int64, row [][]byte) error {
 		}
 		b.questions = append(b.questions, wideCell{name: q.Name, row: t.wideRows})
 		t.w.addCells(row)
-		t.w.addText([]byte(share))
+		t.w.addText([]byte(fraction))
 		if err := t.w.end(); err != nil {
 			return err
 		}

@@ -116,7 +116,8 @@ func (s *ActivitySurvey) keysOf(expression string) (set keySet) {
 	return set
 }
 
-// Add surveys a record.
+// Add records which keys have a value in a record. It also notes the record's kind of activity, and whether its account
+// is at another site than the first account. It ignores records without a result.
 func (s *ActivitySurvey) Add(v *schema.Values) {
 	var shape keySet
 	site := ""
@@ -151,7 +152,8 @@ func (s *ActivitySurvey) Add(v *schema.Values) {
 // Kinds returns up to two distinct values of ActivityColumn in the records with a result, sorted.
 func (s *ActivitySurvey) Kinds() []string { return slices.Sorted(maps.Keys(s.kinds)) }
 
-// Refine replaces the columns that were guessed from the header. It keeps the columns that were chosen in another way.
+// Refine replaces the columns in c that were guessed from the header with columns that fit all surveyed records. It
+// keeps any column that differs from the guess, such as a user's choice. It does nothing if no record had a result.
 func (s *ActivitySurvey) Refine(c *settings.Columns) {
 	if len(s.shapes) == 0 {
 		return
@@ -186,6 +188,7 @@ func (s *ActivitySurvey) Refine(c *settings.Columns) {
 func (s *ActivitySurvey) statementColumns() settings.Columns {
 	// The guessed identifier comes first, so that an actor with several identifiers keeps its ID.
 	identifiers := append([]string{s.guess.Student}, agentIdentifiers()...)
+	// An account name is unique only within its site, so prefer the site and name to the name alone.
 	if s.manySites {
 		const siteAndName = accountSite + schema.JoinOperator + accountName
 		identifiers = slices.Insert(identifiers, slices.Index(identifiers, accountName), siteAndName)
@@ -219,8 +222,9 @@ func (s *ActivitySurvey) gradeColumns() settings.Columns {
 	return c
 }
 
-// cover returns an expression that gives each record the first of the candidates that the record has. It omits the candidates
-// that no record needs.
+// cover returns an expression such as "a || b" that has a value in as many surveyed records as possible. It takes the
+// candidates in order, and keeps a candidate only if some record has it and has none of the earlier candidates. It
+// returns "" if no record has any candidate.
 func (s *ActivitySurvey) cover(candidates ...string) string {
 	var needed []string
 	uncovered := maps.Clone(s.shapes)

@@ -45,7 +45,7 @@ func SkillModels(header []string) (models []string) {
 			models = append(models, name)
 		}
 	}
-	rank := map[string]int{"kcdefault": -1, "kcuniquestep": 1, "kcsinglekc": 2}
+	rank := map[string]int{"kcdefault": -1, "kcuniquestep": 1, "kcsinglekc": 2} // lower ranks come first; any other model has rank 0
 	slices.SortStableFunc(models, func(a, b string) int { return rank[LooseName(a)] - rank[LooseName(b)] })
 	return models
 }

@@ -69,7 +69,8 @@ func isObject(key string, header []string) bool {
 	return slices.ContainsFunc(header, func(name string) bool { return strings.HasPrefix(name, key) })
 }
 
-// guessByNames gives each field the column with the most reliable of its FieldNames. It uses no column twice.
+// guessByNames guesses the columns from their names. It first tries the default columns and DataShop's transaction
+// export. Otherwise it gives each field the column with the most reliable of its FieldNames, and uses no column twice.
 func guessByNames(header []string) settings.Columns {
 	if known := settings.DefaultColumns(); HasNames(header, schema.NamesOf(known)) {
 		return known
@@ -135,7 +136,9 @@ func joinClock(guessed string, header []string) string {
 	return guessed
 }
 
-// GuessHeader scores how likely a row is to be the header when no column names are given.
+// GuessHeader scores how likely a row is to be the header when no column names are given. A row with a student, a skill
+// and an answer column scores math.MaxInt. Otherwise each recognised column adds ColumnScore, and the number of fields
+// breaks ties.
 func GuessHeader(row []string) int {
 	c := GuessColumns(row)
 	if c.Student != "" && c.Skill != "" && c.Correct.Column != "" {

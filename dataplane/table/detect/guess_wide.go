@@ -21,6 +21,7 @@ func GuessWide(header []string) (c settings.Columns, ok bool) {
 		c.Time = column
 	}
 	questions := FindQuestions(header)
+	// "Submission Time" is used only if no other time column was found and the questions are named as in Gradescope.
 	if c.Time == schema.ColumnRow && len(questions) > 0 && questions[0].PointsInName {
 		c.Time = cmp.Or(firstColumn(header, []string{"Submission Time"}), c.Time) // Gradescope
 	}

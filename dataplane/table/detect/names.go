@@ -14,7 +14,8 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-// ArePositions reports whether all columns are named by numbers.
+// ArePositions reports whether at least one column is mapped, and all mapped columns are named by numbers. Such numbers
+// may be positions in a file without a header.
 func ArePositions(names [schema.NumFields]string) bool {
 	hasColumn := false
 	for _, name := range names {
@@ -31,7 +32,8 @@ func ArePositions(names [schema.NumFields]string) bool {
 	return hasColumn
 }
 
-// HasNames reports whether a row contains every column name that the mapping uses.
+// HasNames reports whether a row contains every column name that the mapping uses. It ignores virtual columns. For an
+// expression with alternatives, one complete alternative is enough.
 func HasNames(row []string, names [schema.NumFields]string) bool {
 	for _, name := range names {
 		if hasAlternative(row, name) {
@@ -54,7 +56,8 @@ func HasNames(row []string, names [schema.NumFields]string) bool {
 const ColumnScore = 1 << 20
 
 // ScoreHeader scores how likely a row is to be the header. The number of mapped columns in the row counts first, and
-// the number of fields breaks ties.
+// the number of fields breaks ties. A row with all mapped columns scores math.MaxInt, except in a wide table, where
+// question columns add to the score too.
 func ScoreHeader(row []string, names [schema.NumFields]string) int {
 	score := min(len(row), ColumnScore-1)
 	hasAllNames := HasNames(row, names)
@@ -84,10 +87,10 @@ var addressOrDate = regexp.MustCompile(`^\s*(\S+@\S+\.\w|\d{1,4}[-/.]\d\d?[-/.]\
 // empty cell, or an ID with a digit next to an outcome. The first cell may be empty, because pandas and R do not name
 // the column of row numbers.
 func AreNames(row []string) bool {
-	usual := 0
+	usualNames := 0
 	withDigits := 0
 	hasOutcome := false
-	hasValue := false
+	hasDataCell := false
 	for k, cell := range row {
 		if addressOrDate.MatchString(cell) {
 			return false
@@ -95,7 +98,7 @@ func AreNames(row []string) bool {
 		if _, isOutcome := value.Answer(cell); isOutcome {
 			hasOutcome = true
 		} else if isUsualName(cell) {
-			usual++
+			usualNames++
 		}
 		if strings.ContainsFunc(cell, unicode.IsDigit) {
 			withDigits++
@@ -103,18 +106,21 @@ func AreNames(row []string) bool {
 		isEmpty := k > 0 && value.Missing(cell)
 		startsWithDigit := strings.IndexFunc(LooseName(cell), unicode.IsDigit) == 0
 		if isEmpty || startsWithDigit || strings.Contains(cell, "@") {
-			hasValue = true
+			hasDataCell = true
 		}
 	}
 
 	switch {
-	case usual >= 2:
+	// Two usual column names outweigh cells that look like data.
+	case usualNames >= 2:
 		return true
-	case hasValue:
+	case hasDataCell:
 		return false
-	case usual == 1, withDigits == 0:
+	case usualNames == 1, withDigits == 0:
 		return true
 	}
+	// The digits may belong to names such as Q1, or to IDs such as u17. Accept them if they occur in fewer than half of
+	// the cells and no cell is an outcome.
 	return !hasOutcome && 2*withDigits < len(row)
 }
 

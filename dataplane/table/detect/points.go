@@ -26,7 +26,7 @@ func cutPoints(column string) (name string, maximum float64, ok bool) {
 	if parts == nil {
 		return "", 0, false
 	}
-	maximum, ok = ParsePoints(cmp.Or(parts[2], parts[3]))
+	maximum, ok = ParsePoints(cmp.Or(parts[2], parts[3])) // at most one of the two groups matches
 	return parts[1], maximum, ok
 }
 
@@ -55,7 +55,8 @@ func ListedQuestion(header []string, k int) Question {
 	return Question{Name: header[k], Score: k, maxPoints: maximum, NoPoints: ok && maximum == 0, PointsInName: ok}
 }
 
-// IgnoreNamedPoints makes the question's scores points instead of fractions, if only its name states the maximum.
+// IgnoreNamedPoints discards a maximum that was taken from the end of the column's name. The question's scores then
+// stay points instead of becoming fractions.
 func (q *Question) IgnoreNamedPoints() {
 	if q.PointsInName {
 		q.maxPoints = 0

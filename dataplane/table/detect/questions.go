@@ -8,7 +8,7 @@ import (
 
 // Question describes the columns of one question in a wide table.
 type Question struct {
-	// Penalties makes Share write negative points together with their maximum.
+	// Penalties makes Fraction return negative points together with their maximum.
 	Penalties bool
 
 	Name      string

@@ -9,21 +9,23 @@ import (
 
 // FractionOf returns the fraction of the question's points that the student in row earned. answered is false if the
 // student did not answer.
-func (q *Question) FractionOf(row [][]byte) (share string, answered bool) {
+func (q *Question) FractionOf(row [][]byte) (fraction string, answered bool) {
 	if q.solution == 0 {
 		return q.Fraction(string(row[q.Score]))
 	}
 	// There is no score column, so the response is compared with the answer key.
 	given := value.ID(string(row[q.Response]))
-	right := value.ID(string(row[q.solution]))
-	if strings.EqualFold(given, right) {
-		return "1", right != ""
+	answerKey := value.ID(string(row[q.solution]))
+	if strings.EqualFold(given, answerKey) {
+		return "1", answerKey != ""
 	}
 	return "0", given != "" && given != "-"
 }
 
 // Fraction returns the points in a cell as a fraction of the maximum. answered is false if the cell is empty or "-".
-func (q *Question) Fraction(text string) (share string, answered bool) {
+// The maximum comes from the cell, as in "1 / 2", or otherwise from the question. Text that cannot be converted is
+// returned trimmed, for the mapper to interpret.
+func (q *Question) Fraction(text string) (fraction string, answered bool) {
 	text = strings.TrimSpace(text)
 	if text == "" || text == "-" {
 		return "", false
@@ -66,7 +68,7 @@ func CutScore(text string) (points string, maximum float64, ok bool) {
 	return points, maximum, ok
 }
 
-// ParsePoints parses a number that may have a decimal comma.
+// ParsePoints parses a non-negative number that may have a decimal comma.
 func ParsePoints(text string) (float64, bool) {
 	v, err := strconv.ParseFloat(strings.Replace(strings.TrimSpace(text), ",", ".", 1), 64)
 	return v, err == nil && v >= 0

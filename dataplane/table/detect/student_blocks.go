@@ -45,7 +45,8 @@ type BlockLayout struct {
 	Digest              []byte // hash of the first lines; distinguishes files that begin with the same student
 }
 
-// listSeparatorOf returns the separator between the values of a text.
+// listSeparatorOf returns the separator between the values of a text. It prefers a comma, then a tab, then a semicolon,
+// and returns a space if none of them occurs.
 func listSeparatorOf(sample []byte) string {
 	for _, separator := range []string{",", "\t", ";"} {
 		if bytes.Contains(sample, []byte(separator)) {
@@ -69,15 +70,15 @@ func Blocks(sample []byte) *BlockLayout {
 	layout := &BlockLayout{Separator: listSeparatorOf(sample)}
 	lines := firstLines(sample, layout.Separator)
 	var blocks [][]ValueLine
-	best := 0
+	bestScore := 0
 	for _, shape := range blockShapes() {
-		if found, score := shape.match(lines); score > best {
+		if found, score := shape.match(lines); score > bestScore {
 			layout.blockShape = shape
 			blocks = found
-			best = score
+			bestScore = score
 		}
 	}
-	if best == 0 {
+	if bestScore == 0 {
 		return nil
 	}
 
@@ -167,7 +168,7 @@ func (l *BlockLayout) interpretHeads(blocks [][]ValueLine) {
 	l.HeadWidth = len(blocks[0][0].Values)
 	last := l.HeadWidth - 1
 	switch {
-	case l.isCount(blocks, last):
+	case l.isCount(blocks, last): // if the head has only the count, IdField becomes -1
 		l.CountField = last
 		l.IdField = last - 1
 	case l.isCount(blocks, 0):
@@ -183,6 +184,7 @@ func (l *BlockLayout) interpretHeads(blocks [][]ValueLine) {
 }
 
 // isCount reports whether the head's value at index field equals the number of answers in at least half of the blocks.
+// A value above 1 that equals the number of skills also matches.
 func (l *BlockLayout) isCount(blocks [][]ValueLine, field int) bool {
 	equal := 0
 	for _, block := range blocks {
@@ -200,7 +202,7 @@ func (l *BlockLayout) isCount(blocks [][]ValueLine, field int) bool {
 }
 
 // isID reports whether the head's value at index field identifies students: it is not a number, or it differs between
-// most blocks.
+// most blocks. A number in pyKT's layout, or the first value of the only block, is assumed to be a count.
 func (l *BlockLayout) isID(blocks [][]ValueLine, field int) bool {
 	if !literal.IsNumber(blocks[0][0].Values[field]) {
 		return true

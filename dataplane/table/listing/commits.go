@@ -100,7 +100,7 @@ func (l Listing) readMarker(c *commits, e Entry) error {
 		return nil
 	}
 	id, isCommit := strings.CutPrefix(base, committedPrefix)
-	if !isCommit || e.Size <= 0 || IsHidden(dir) || strings.Contains(id, ".") {
+	if !isCommit || e.Size <= 0 || IsHidden(dir) || strings.Contains(id, ".") { // skip other files, empty or hidden markers, and names with an extension
 		return nil
 	}
 	c.tracked[dir+id] = true
@@ -191,7 +191,9 @@ func addBatch(parts map[string]bool, r io.Reader) error {
 	}
 }
 
-// excludes reports whether the records exclude a file, and why.
+// excludes reports whether the commit records exclude a file. The cause is meaningful only if the second result is
+// true. A file is excluded if a later write removed it, or if it belongs to a Databricks write or a streaming sink that
+// has not committed it.
 func (c *commits) excludes(name string) (Cause, bool) {
 	dir, base := path.Split(name)
 	if c.removed[name] {
@@ -217,6 +219,7 @@ func (c *commits) sinkOf(dir string) map[string]bool {
 		}
 		dir, _ = path.Split(strings.TrimSuffix(dir, "/")) // the parent directory
 	}
+	// The sink's root may be the listed directory itself, or a directory above it.
 	if parts := c.sinks[""]; parts != nil {
 		return parts
 	}

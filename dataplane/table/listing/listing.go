@@ -109,7 +109,8 @@ func (l Listing) Select() (s Selection, err error) {
 }
 
 // ArchiveRoot returns the top-level directory that contains all files of an archive, with a trailing slash, or "". The
-// person who packed the archive chose this directory, so the rules for hidden names do not apply to it.
+// person who packed the archive chose this directory, so the rules for hidden names do not apply to it. A staging or
+// metadata directory is never the root, because its name must still affect the selection.
 func ArchiveRoot(names []string) (root string) {
 	for _, name := range names {
 		first, _, nested := strings.Cut(name, "/")

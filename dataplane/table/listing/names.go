@@ -19,7 +19,7 @@ func ExtensionOf(name string) string {
 	case ".gz", ".zst", ".bz2", ".xz", ".lz4", ".snappy", ".br":
 		ending = path.Ext(strings.TrimSuffix(base, ending)) + ending
 	}
-	if ending == base {
+	if ending == base { // a name such as .gitignore has no extension
 		return ""
 	}
 	return strings.ToValidUTF8(ending, "?")

@@ -19,7 +19,8 @@ func ParseWhole(s string) (int64, bool) {
 	return v, err == nil && strings.Trim(part, "0") == ""
 }
 
-// ParseDecimal parses a decimal number and returns it multiplied by 10^places. Any remaining decimals are dropped.
+// ParseDecimal parses a decimal number and returns it multiplied by 10^places. Any remaining decimals are dropped. A
+// number in exponent notation is rounded instead. It returns false if s is not a number or the result overflows.
 func ParseDecimal(s string, places int) (int64, bool) {
 	if KindsOf(s)&FloatByte != 0 && strings.ContainsAny(s, "eE") {
 		return parseExponent(s, places)
@@ -34,7 +35,7 @@ func ParseDecimal(s string, places int) (int64, bool) {
 		return 0, false
 	}
 	for k := range places { // shift the decimals into v
-		if v > math.MaxInt64/10-1 {
+		if v > math.MaxInt64/10-1 { // another digit could overflow
 			return 0, false
 		}
 		v *= 10
@@ -51,7 +52,8 @@ func ParseDecimal(s string, places int) (int64, bool) {
 // AreDigits reports whether s is empty or consists only of ASCII digits.
 func AreDigits(s string) bool { return KindsOf(s).Within(DigitByte) }
 
-// parseExponent parses a number such as 1.7356503e9, which spreadsheets and data frames write.
+// parseExponent parses a number such as 1.7356503e9, which spreadsheets and data frames write. It returns the number
+// multiplied by 10^places and rounded.
 func parseExponent(s string, places int) (int64, bool) {
 	v, err := strconv.ParseFloat(s, 64)
 	v = math.Round(v * math.Pow10(places))

@@ -57,6 +57,7 @@ func (k ByteKinds) Within(set ByteKinds) bool { return k&^set == 0 }
 // IsWord reports whether k describes a plain word: a text of letters, digits, _ and - that cannot be a float, or the
 // empty text. value.Name and value.ID leave such a text unchanged, and it is valid in every field.
 func (k ByteKinds) IsWord() bool {
+	// The bytes e, E and - may be part of a float such as 1e5, unless another letter occurs too.
 	return k.Within(WordBytes) && (k&FloatByte == 0 || k&letterByte != 0)
 }
 
@@ -105,9 +106,10 @@ func IsPrintable(text string) bool {
 	return !strings.Contains(text, "  ")
 }
 
-// IsName reports whether a printable text (see IsPrintable) is a whole number, or a name such as p12, "Adding fractions",
-// a UUID or an email address. Such a name begins and ends with a letter or a digit, and has a letter that no number has.
-// Like a word, it needs no normalisation and is valid in every field.
+// IsName reports whether a printable text (see IsPrintable) is a whole number, or a name such as p12, "Adding
+// fractions", a UUID or an email address. A name contains an underscore or a letter other than e and E, so it cannot be
+// a number. It begins and ends with a letter, a digit or an underscore, and may also end with a hyphen. Like a word, it
+// needs no normalisation and is valid in every field.
 func IsName(text string) bool {
 	var kinds ByteKinds
 	for k := range len(text) {

@@ -77,15 +77,15 @@ func Put(t testing.TB, dir, name string, data []byte) {
 	}
 }
 
-// ByDay groups rows by day.
-func ByDay(rows []Answer) (days []string, of map[string][]Answer) {
-	of = map[string][]Answer{}
+// ByDay groups rows by date. days lists the dates in order of first appearance, and rowsByDay is keyed by them.
+func ByDay(rows []Answer) (days []string, rowsByDay map[string][]Answer) {
+	rowsByDay = map[string][]Answer{}
 	for _, r := range rows {
 		day := r.at.Format(time.DateOnly)
-		if len(of[day]) == 0 {
+		if len(rowsByDay[day]) == 0 {
 			days = append(days, day)
 		}
-		of[day] = append(of[day], r)
+		rowsByDay[day] = append(rowsByDay[day], r)
 	}
-	return days, of
+	return days, rowsByDay
 }

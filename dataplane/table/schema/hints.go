@@ -32,7 +32,7 @@ func EndSentence(text string) string {
 // third of name's length. Otherwise it returns "".
 func NearestName(name string, candidates []string) string {
 	best := ""
-	minDistance := len(name)/3 + 2
+	minDistance := len(name)/3 + 2 // exclusive limit; it shrinks to the best distance so far
 	for _, candidate := range candidates {
 		distance := editDistance(strings.ToLower(name), strings.ToLower(candidate))
 		if distance < minDistance {
@@ -58,7 +58,7 @@ func editDistance(a, b string) int {
 				cost = 0
 			}
 			above := row[j+1]
-			row[j+1] = min(diagonal+cost, row[j]+1, above+1)
+			row[j+1] = min(diagonal+cost, row[j]+1, above+1) // substitution, insertion, deletion
 			diagonal = above
 		}
 	}

@@ -40,7 +40,8 @@ func ReadText(t testing.TB, text string, c settings.Columns) ([]dataplane.Event,
 	return events, stats, err
 }
 
-// ScanAnswers returns the answers of a file as "student|item|skill|correct|time".
+// ScanAnswers returns the answers of a file as "student|item|skill|correct|time". Only the students ann, bo and
+// ann@x.org are shown; any other student is empty. A time in 1970, which is an ordinal number, is shown as "-".
 func ScanAnswers(t *testing.T, f decode.File, c settings.Columns, options ...func(*table.Mapper)) (answers []string, err error) {
 	t.Helper()
 	masker := mask.New(nil)

@@ -139,7 +139,9 @@ func (p *dateTimeParser) takeISO() bool {
 	return true
 }
 
-// parseDate parses a date with a month name, or three numbers that are separated by -, / or a dot.
+// parseDate consumes a date with a month name, or three numbers that are separated by -, / or a dot. If the first
+// number has four digits, the date is year, month, day. Otherwise order determines the meaning of the numbers. It sets
+// p.fault if the date is invalid or ambiguous.
 func (p *dateTimeParser) parseDate(order DateOrder) {
 	if hasLetter(p.rest[:min(len(p.rest), 4)]) {
 		p.parseNamedMonth()
@@ -186,7 +188,8 @@ func (p *dateTimeParser) parseDate(order DateOrder) {
 	p.setDay(first, middle, order)
 }
 
-// setDay sets the day and month from two numbers, either of which may be the month.
+// setDay sets the day and month from two numbers, either of which may be the month. If the order is unknown, a number
+// above 12 must be the day. Two different numbers up to 12 then set the fault Ambiguous.
 func (p *dateTimeParser) setDay(a, b int, order DateOrder) {
 	switch {
 	case order == UnknownOrder && a <= 12 && b <= 12 && a != b:
@@ -278,7 +281,7 @@ func (p *dateTimeParser) parseClock() {
 	p.parseAfterSeconds()
 }
 
-// parseAfterSeconds parses AM or PM, and a zone.
+// parseAfterSeconds parses an optional AM or PM, checks the range of the time of day, and parses an optional zone.
 func (p *dateTimeParser) parseAfterSeconds() {
 	if p.rest != "" && p.rest[0] != 'Z' && p.rest[0] != '+' && p.rest[0] != '-' {
 		p.parseMeridiem()
@@ -307,7 +310,7 @@ func (p *dateTimeParser) parseFraction() {
 	}
 }
 
-// parseMeridiem parses AM and PM.
+// parseMeridiem consumes AM or PM if it follows, and converts p.hour to the 24-hour clock.
 func (p *dateTimeParser) parseMeridiem() {
 	text := strings.Map(func(r rune) rune { // "p. m." becomes "pm"
 		if r == '.' || unicode.IsSpace(r) {
@@ -331,7 +334,8 @@ func (p *dateTimeParser) parseMeridiem() {
 	}
 }
 
-// parseZone parses Z, UTC, GMT, or an offset such as +02, +0200 or +02:00.
+// parseZone parses Z, UTC, GMT, or an offset such as +02, +0200 or +02:00. It sets p.zoned unless the rest of the text
+// is empty. Any other word gives the fault UnknownZone.
 func (p *dateTimeParser) parseZone() {
 	if p.rest == "Z" { // the most common zone
 		p.zoned = true
@@ -366,7 +370,7 @@ func (p *dateTimeParser) parseOffset() int {
 	hours, _ := p.number(2)
 	minutes := 0
 	hasColon := p.take(":")
-	if hasColon || (p.rest != "" && p.rest[0] != ' ' && p.rest[0] != '[') {
+	if hasColon || (p.rest != "" && p.rest[0] != ' ' && p.rest[0] != '[') { // minutes follow, as in +02:00 or +0200
 		minutes, _ = p.number(2)
 	}
 

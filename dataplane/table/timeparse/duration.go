@@ -27,7 +27,7 @@ func Duration(text string) (ms int64, ok bool) {
 	if parts == nil {
 		parts = clockTime.FindStringSubmatch(text)
 	}
-	if parts == nil || strings.Join(parts[1:], "") == "" {
+	if parts == nil || strings.Join(parts[1:], "") == "" { // isoDuration also matches "PT", which has no amount
 		return 0, false
 	}
 	total := 0.0

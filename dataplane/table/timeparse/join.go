@@ -9,7 +9,9 @@ import (
 	"cohort/dataplane/table/schema"
 )
 
-// JoinTime joins the parts of a time. The parts are a date, or a year, month and day, followed by a time of day.
+// JoinTime joins the values of a time expression such as "date + time" into one timestamp. The parts are a date, or a
+// year, month and day, followed by a time of day. If the last part is already a complete timestamp, it is returned
+// alone. Parts of any other form are joined with spaces.
 func JoinTime(parts []string) string {
 	if startsWithYearMonthDay(parts) {
 		date := fmt.Sprintf("%s-%02s-%02s", parts[0], parts[1], parts[2])

@@ -189,7 +189,7 @@ func cutNumericDate(text string) (date, rest string, ok bool) {
 
 // areIgnorable reports whether all words in text are in ignorableWords.
 func areIgnorable(text string) bool {
-	for part, at := nextPart(text, 0); part != ""; part, at = nextPart(text, at) {
+	for part, end := nextPart(text, 0); part != ""; part, end = nextPart(text, end) {
 		if !findWord(part).ignorable {
 			return false
 		}
@@ -197,7 +197,8 @@ func areIgnorable(text string) bool {
 	return true
 }
 
-// namedDate extracts a date with a month name from text. rest is the text after the date.
+// namedDate extracts a date with a month name from text. rest is the text after the date. The date has the form
+// 2006-01-02. The faults are those of plainDate.
 func namedDate(text string) (date, rest string, fault Fault) {
 	var d partialDate
 	for part, end := nextPart(text, 0); part != ""; part, end = nextPart(text, end) {
@@ -207,7 +208,7 @@ func namedDate(text string) (date, rest string, fault Fault) {
 		} else if ok := d.addNumber(part, rest); !ok {
 			return "", "", NotDateTime
 		}
-		if d.year == 0 || d.day == 0 || !d.mayHaveMonth() {
+		if d.year == 0 || d.day == 0 || !d.mayHaveMonth() { // the date is still incomplete
 			continue
 		}
 
@@ -252,7 +253,9 @@ func (d *partialDate) addNumber(digits, rest string) bool {
 	return true
 }
 
-// addWord records a word that is a month name or is unknown. It ignores weekdays and filler words.
+// addWord records a word that is a month name or is unknown. It ignores weekdays and filler words. A later month name
+// replaces an earlier one that may also be a weekday. A Polish month name that may be Croatian counts as unknown if a
+// dot follows the day.
 func (d *partialDate) addWord(word dateWord) {
 	switch {
 	case word.month == 0 && !word.ignorable, word.croatian && d.dayHasDot:
@@ -285,23 +288,25 @@ func plainClock(text string) (clock string, ok bool) {
 		return "", false
 	}
 
-	zone := strings.TrimLeft(parts[rest], " ")
-	if marker, after := cutMeridiem(zone); marker != "" {
+	suffix := strings.TrimLeft(parts[rest], " ")
+	if marker, after := cutMeridiem(suffix); marker != "" {
 		meridiem = marker
-		zone = after
+		suffix = after
 	}
-	if parts[minute] == "" && meridiem == "" && !startsWithAny(zone, "h", "Uhr") {
+	if parts[minute] == "" && meridiem == "" && !startsWithAny(suffix, "h", "Uhr") {
 		return "", false // a bare number is not a time of day
 	}
+	// Remove a unit that follows the time, as in "14 Uhr". The remaining suffix is the zone.
 	for _, unit := range []string{"Uhr", "h", "s"} {
-		after, found := strings.CutPrefix(zone, unit)
+		after, found := strings.CutPrefix(suffix, unit)
 		if found && (after == "" || after[0] == ' ') {
-			zone = after
+			suffix = after
 		}
 	}
 
+	// The extra 0 keeps the decimals valid if the time has no fraction of a second.
 	clock = fmt.Sprintf(" %s:%s:%s.%s0", parts[hour], cmp.Or(parts[minute], "00"), cmp.Or(parts[second], "00"), parts[fraction])
-	return strings.TrimRight(clock+" "+meridiem+" "+strings.TrimSpace(zone), " "), true
+	return strings.TrimRight(clock+" "+meridiem+" "+strings.TrimSpace(suffix), " "), true
 }
 
 // skipToClock removes the words between a date and its time of day. meridiem is "AM" or "PM" if such a marker is among

@@ -93,7 +93,9 @@ func IsKolibriTime(text string) bool {
 }
 
 // Resolve converts a wall-clock time in microseconds to Unix time. The offset comes from the abbreviation and not from
-// the rules of zone, so it also disambiguates the repeated hour at the end of daylight saving time.
+// the rules of zone, so it also disambiguates the repeated hour at the end of daylight saving time. If the abbreviation
+// has several offsets, Resolve chooses the one that zone uses under this name. If zone uses none of them, the result is
+// the first offset, or the fault AmbiguousZone if the abbreviation has no default.
 func (a zoneAbbreviation) Resolve(name string, wall int64, zone *time.Location) (int64, Fault) {
 	for _, minutes := range a.offsets {
 		at := wall - int64(minutes)*60*Micro
@@ -111,6 +113,7 @@ func (a zoneAbbreviation) Resolve(name string, wall int64, zone *time.Location) 
 // earlier. The name is matched loosely, because the IANA database has only numbers for some zones, such as +06 for
 // Dhaka, and writes AEST for Australia's EST.
 func usesAbbreviation(zone *time.Location, name string, minutes int, at int64) bool {
+	// Check all seasons, because a log may use the name for standard time during daylight saving time, or the reverse.
 	for _, months := range []int{0, -3, -6, -9} {
 		local := time.UnixMicro(at).In(zone).AddDate(0, months, 0)
 		abbreviation, offset := local.Zone()

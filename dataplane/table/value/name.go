@@ -45,25 +45,25 @@ const (
 func visibleText(s string) string {
 	var out strings.Builder
 	out.Grow(len(s))
-	letter := ' ' // the last base character, ignoring accents
+	lastBase := ' ' // the last base character, ignoring accents
 	// A space or a non-joiner is written only if a visible character follows.
 	pendingSpace := false
 	pendingNonJoiner := false
 	for _, r := range s {
 		switch {
 		case unicode.IsSpace(r):
-			pendingSpace = out.Len() > 0
+			pendingSpace = out.Len() > 0 // drop leading spaces
 			pendingNonJoiner = false
-			letter = ' '
+			lastBase = ' '
 			continue
 		case isInvisible(r):
 			continue
 		case r == nonJoiner:
-			if isJoined(letter) {
+			if isJoined(lastBase) {
 				pendingNonJoiner = true
 			}
 			continue
-		case r == joiner && !isJoined(letter):
+		case r == joiner && !isJoined(lastBase):
 			continue
 		}
 
@@ -77,7 +77,7 @@ func visibleText(s string) string {
 		pendingSpace = false
 		pendingNonJoiner = false
 		if !unicode.Is(unicode.Inherited, r) {
-			letter = r
+			lastBase = r
 		}
 	}
 	return out.String()

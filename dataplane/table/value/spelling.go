@@ -98,7 +98,9 @@ func plainPunctuation(before []rune, run string, after []rune) string {
 // wordLetters is the minimum length of a word. Shorter runs of letters may be variables.
 const wordLetters = 3
 
-// isWord reports whether text, the characters on one side of some punctuation, is part of a word.
+// isWord reports whether text is part of a word rather than a variable or a number. text holds at most wordLetters
+// characters from one side of some punctuation. It must consist of letters, and must have that full length unless it
+// begins with a Han character.
 func isWord(text []rune) bool {
 	for _, r := range text {
 		if !unicode.IsLetter(r) && !unicode.IsMark(r) {

@@ -59,7 +59,8 @@ func areNumbers(names []string) bool {
 	return true
 }
 
-// withoutAnyDecimals returns 12 for 12.0, and 12+45 for 45+12.0.
+// withoutAnyDecimals applies WithoutDecimals to a name, or to each skill of a combined name. It returns 12 for 12.0. A
+// combined name with decimals is also sorted again, so 45+12.0 becomes 12+45.
 func withoutAnyDecimals(name string) string {
 	if !strings.Contains(name, dataplane.SkillsBetween) || !strings.Contains(name, ".") {
 		return WithoutDecimals(name)
