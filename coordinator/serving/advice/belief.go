@@ -48,7 +48,9 @@ func NewBelief(t wire.Tracing, halfLife float64) Belief {
 	return Belief{prior: t.Prior, known: t.Prior, halfLife: halfLife * day}
 }
 
-// KnownAt returns the probability at a time in Unix milliseconds. It decays towards that of a newcomer.
+// KnownAt returns the probability of knowing the skill at a time in Unix milliseconds. After the last answer, the part
+// above the prior halves with each half-life. The probability does not decay if it is at or below the prior, or if the
+// time of the last answer is unknown.
 func (b *Belief) KnownAt(at int64) float64 {
 	if b.answered == 0 || at <= b.answered || b.known <= b.prior {
 		return b.known
@@ -58,9 +60,11 @@ func (b *Belief) KnownAt(at int64) float64 {
 	return b.prior + (b.known-b.prior)*retained
 }
 
-// Add adds an answer, and returns the probability that the belief gave its outcome. The time is in Unix milliseconds, or
-// 0 if it is unknown. easiness is the item's value in wire.Curriculum.Easiness: a correct answer says less on an easy
-// item, and a wrong answer says more.
+// Add updates the belief with an answer. It returns the probability that the belief assigned to the answer's outcome
+// before the update. at is in Unix milliseconds, or 0 if it is unknown.
+//
+// easiness is the item's value in wire.Curriculum.Easiness. On an easy item, a correct answer is weaker evidence, and a
+// wrong answer is stronger evidence.
 func (b *Belief) Add(t wire.Tracing, easiness float64, correct bool, at int64) (likelihood float64) {
 	ifKnown, ifNot := chancesOf(t, easiness)
 	if !correct {
@@ -74,11 +78,13 @@ func (b *Belief) Add(t wire.Tracing, easiness float64, correct bool, at int64) (
 	known := before * ifKnown / likelihood
 	b.known = min(known+(1-known)*t.Learn, maxKnown)
 
+	// Spacing effect: a correct answer after a pause slows down later forgetting.
 	if correct && b.answered != 0 && at > b.answered {
 		b.halfLife += spacingGain * float64(at-b.answered)
 	}
 	b.answered = at
 
+	// Only a correct answer can finish the skill, and only a wrong answer can reopen it.
 	b.wrong <<= 1
 	b.tries++
 	if correct {
@@ -104,7 +110,9 @@ func chancesOf(t wire.Tracing, easiness float64) (ifKnown, ifNot float64) {
 	return addEasiness(1 - t.Slip), addEasiness(t.Guess)
 }
 
-// isStuck reports whether the student has many answers on the skill, and shows no progress.
+// isStuck reports whether the student has many answers on the skill, and shows no progress. That needs at least
+// stuckAnswers answers since the skill was last done, a probability below maxStuck, and errors in at least half of the
+// last stuckAnswers answers.
 func (b *Belief) isStuck() bool {
 	const recentMask = 1<<stuckAnswers - 1
 	recentWrong := bits.OnesCount16(b.wrong & recentMask)

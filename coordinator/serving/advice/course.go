@@ -56,7 +56,7 @@ func NewCourse(skills []string, c *wire.Curriculum) *Course {
 			course.ranks[key] = rank
 		}
 	}
-	if len(course.taught) == 0 {
+	if len(course.taught) == 0 { // the curriculum lists none of the model's skills
 		course.taught = skills
 	}
 	return course
@@ -69,7 +69,8 @@ func (c *Course) Taught() []string { return c.taught }
 // Size returns the number of skills and items that the course describes.
 func (c *Course) Size() int { return len(c.names) + len(c.easiness) }
 
-// keyOf returns the same name for all spellings of a skill.
+// keyOf returns a name that is the same for all spellings of a skill. It is the model's spelling if the model knows the
+// skill.
 func (c *Course) keyOf(skill string) string {
 	if k, known := c.skills.Find(skill); known {
 		return c.names[k]
@@ -77,6 +78,7 @@ func (c *Course) keyOf(skill string) string {
 	return value.ID(skill)
 }
 
+// tracingOf returns the fitted parameters of a skill, or the defaults if none were fitted. key is a result of keyOf.
 func (c *Course) tracingOf(key string) wire.Tracing {
 	if t, fitted := c.tracing[key]; fitted {
 		return t

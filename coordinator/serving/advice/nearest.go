@@ -85,7 +85,8 @@ func (c Candidates) without(eligible, skip func(k int) bool) (narrowed func(k in
 	return func(k int) bool { return eligible(k) && !skip(k) }, remaining
 }
 
-// nearest returns one of the eligible questions that are tied for the smallest distance to the target.
+// nearest returns the eligible question whose P(correct) is nearest to the target. Questions within tolerance of the
+// smallest distance are tied, and seed breaks the tie. The Index is -1 if no question is eligible.
 func (c Candidates) nearest(target float64, seed string, eligible func(k int) bool) Choice {
 	choice := Choice{Index: -1}
 	minDistance := math.Inf(1)

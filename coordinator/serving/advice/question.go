@@ -75,7 +75,8 @@ type Decision struct {
 	Skipped  int                 // number of questions that were not eligible because they are recent
 }
 
-// Choose chooses a skill, and then the skill's item whose P(correct) is nearest to Target.
+// Choose chooses a skill, and then the skill's item whose P(correct) is nearest to Target. It avoids the items that the
+// student was asked recently, unless the skill has no others.
 func (s *Student) Choose(r Request) (d Decision) {
 	skills, bySkill := groupBySkill(r.Questions)
 	for _, skill := range skills {
@@ -111,6 +112,8 @@ func (s *Student) Choose(r Request) (d Decision) {
 	return d
 }
 
+// withoutJustAsked returns the questions for which recent.WasJustAsked is false. It does not modify questions, and
+// copies the slice only if it removes a question.
 func withoutJustAsked(questions []wire.AskedQuestion, recent Recent) []wire.AskedQuestion {
 	if !slices.ContainsFunc(questions, recent.WasJustAsked) {
 		return questions

@@ -53,6 +53,10 @@ type options struct {
 }
 
 // ChooseSkill returns the skill that the student should practise next.
+//
+// The skill of the last answer rests if the student is stuck on it, or has answered it MaxConsecutive times in a row. A
+// skill also rests if it needs a pause. A resting skill is chosen only if all skills rest. If the student is stuck on
+// the last skill, a doubtful prerequisite of that skill comes first. Otherwise chooseAmong decides.
 func (s *Student) ChooseSkill(r SkillRequest) SkillChoice {
 	var choice SkillChoice
 	var available []option
@@ -107,7 +111,8 @@ func (s *Student) chooseResting(resting []option, now int64) (choice SkillChoice
 	return choice
 }
 
-// findDoubtful returns the available prerequisite that the student is least likely to know, or "" if there is no doubt.
+// findDoubtful returns the available prerequisite that the student is least likely to know. It returns "" if the
+// student knows every available prerequisite with a probability of at least maxDoubtful.
 func (s *Student) findDoubtful(prerequisites []string, available []option, now int64) (weakest string) {
 	lowest := maxDoubtful
 	for _, prerequisite := range prerequisites {
@@ -121,7 +126,8 @@ func (s *Student) findDoubtful(prerequisites []string, available []option, now i
 	return weakest
 }
 
-// bestByPurpose returns the best of the skills for each purpose.
+// bestByPurpose returns the best candidate for each purpose; see the fields of options. skills must be in the order of
+// the curriculum.
 func bestByPurpose(skills []option, now int64) (best options) {
 	lowestKnown := reopenBelow
 	for _, skill := range skills {
@@ -151,11 +157,14 @@ func bestByPurpose(skills []option, now int64) (best options) {
 
 func (o option) exists() bool { return o.name != "" }
 
+// isOlderThan reports whether the last answer on o precedes the last answer on other. Both skills must be practised.
 func (o option) isOlderThan(other option) bool { return o.record.position < other.record.position }
 
 // chooseAmong returns the skill with the most urgent purpose. wasStuck says whether the last answer was on a skill on which
 // the student is stuck.
 func (s *Student) chooseAmong(best options, wasStuck bool) (skill string, purpose Purpose) {
+	// A stuck skill that precedes the open skill alternates with it. Without an open skill, the stuck skill need not
+	// wait.
 	isStuckSkillsTurn := !best.open.exists() || (best.stuckFirst && !wasStuck)
 	switch {
 	case best.faded.exists() && !s.hasReviewed: // at most every other question, so that a long holiday does not halt the course

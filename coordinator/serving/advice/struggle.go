@@ -15,8 +15,12 @@ const (
 	minStruggleSkills = 2
 )
 
-// Struggle returns a description of the latest answers if most of them are wrong, on several skills. Otherwise it returns
-// nil. It finds a student who guesses, but has too few answers on each skill to be stuck.
+// Struggle describes the student's latest answers if they show a struggle, and returns nil otherwise. It finds a
+// student who guesses, but has too few answers on each skill to be stuck.
+//
+// A student struggles if three conditions hold. Fewer than half of the last struggleAnswers answers are correct. At
+// most half of the last recoveryAnswers answers are correct. At least minStruggleSkills of the recent skills show no
+// progress.
 func (s *Student) Struggle() *wire.Struggle {
 	if s.answers < struggleAnswers {
 		return nil

@@ -72,7 +72,7 @@ func (s *Student) Add(q wire.Question, correct bool, at int64) {
 		s.run = 0
 	}
 	s.run++
-	s.hasReviewed = skill.isDone
+	s.hasReviewed = skill.isDone // read before skill.Add changes isDone
 	s.lastTime = 0
 	if value.IsPlausibleDate(at) {
 		s.lastTime = at / 1000 // microseconds to milliseconds
@@ -110,7 +110,8 @@ func (s *Student) Practised() (skills []string) {
 	return skills
 }
 
-// Known returns the probability that the student knows a skill at a time in Unix milliseconds.
+// Known returns the probability that the student knows a skill at a time in Unix milliseconds. For a skill that the
+// student has not practised, it is the skill's prior.
 func (s *Student) Known(skill string, at int64) float64 {
 	if p := s.find(skill); p != nil {
 		return p.KnownAt(at)

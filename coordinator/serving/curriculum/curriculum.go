@@ -27,6 +27,8 @@ func Fit(ctx context.Context, b lake.Blobs, dataset, multiSkill string, withTrac
 	return s.fit(withTracing), nil
 }
 
+// fit derives the curriculum from the sample. It leaves out the skills with fewer than minSkillAnswers answers. If
+// withTracing is false, the curriculum has only the skills and their order.
 func (s *sample) fit(withTracing bool) *wire.Curriculum {
 	var names []string
 	for _, name := range slices.SortedFunc(maps.Keys(s.skills), dataplane.Shortlex) {
@@ -47,7 +49,7 @@ func (s *sample) fit(withTracing bool) *wire.Curriculum {
 		c.Skills = append(c.Skills, skill)
 	}
 	if withTracing {
-		c.HalfLife = s.fitHalfLife(c)
+		c.HalfLife = s.fitHalfLife(c) // needs the tracing parameters and the easiness
 	}
 	return c
 }

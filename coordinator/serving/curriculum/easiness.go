@@ -21,7 +21,7 @@ const (
 // itemSums compares an item's answers with all answers at the same stage of practice on the skill.
 type itemSums struct {
 	answers          int
-	excess, variance float64
+	excess, variance float64 // sums of correct − expected, and of expected × (1 − expected)
 }
 
 // fitEasiness returns wire.Curriculum.Easiness. An answer is compared with the other students' answers after the same
@@ -37,6 +37,7 @@ func (s *sample) fitEasiness() map[string]float64 {
 		if sum.answers < minItemAnswers || len(easiness) == maxItems {
 			break
 		}
+		// Estimate the item's offset in logits by one Newton step from 0. The prior shrinks the estimate towards 0.
 		logits := sum.excess / (sum.variance + easinessPrior)
 		if math.Abs(logits) >= minEasiness {
 			easiness[item] = roundToHundredths(logits)

@@ -16,7 +16,8 @@ const (
 )
 
 // commonOrder returns the skills in the order in which the students met them. If the students had no common order, it
-// returns the skills unchanged, and false.
+// returns the skills unchanged, and false. Each path lists one student's skills in the order in which the student met
+// them.
 func commonOrder(skills []string, paths [][]string) (ordered []string, isCommon bool) {
 	numbers := make(map[string]int, len(skills))
 	for k, name := range skills {
@@ -30,7 +31,7 @@ func commonOrder(skills []string, paths [][]string) (ordered []string, isCommon 
 				numberedPath = append(numberedPath, k)
 			}
 		}
-		if len(numberedPath) > 1 {
+		if len(numberedPath) > 1 { // a single skill says nothing about the order
 			numberedPaths = append(numberedPaths, numberedPath)
 		}
 	}
@@ -44,15 +45,19 @@ func commonOrder(skills []string, paths [][]string) (ordered []string, isCommon 
 	return ordered, true
 }
 
-// fitPositions places the skills on a line, by alternating least squares. A student's path may begin anywhere on the line,
-// because a log often starts in the middle of some students' course. The mean rank of a skill would ignore that.
-func fitPositions(skills int, paths [][]int) []float64 {
-	positions := make([]float64, skills)
+// fitPositions returns a position on a line for each skill. Each path lists skill numbers below skillCount, in the
+// order in which one student met them.
+//
+// The fit assumes that a skill's position is the start of the path plus the skill's rank in the path, and uses
+// alternating least squares. Each path has its own start, because a log often begins in the middle of a student's
+// course. The mean rank of a skill would ignore that.
+func fitPositions(skillCount int, paths [][]int) []float64 {
+	positions := make([]float64, skillCount)
 	starts := make([]float64, len(paths))
 	for range orderRounds {
 		// Place each skill at the mean of its positions on the students' paths.
-		sums := make([]float64, skills)
-		counts := make([]float64, skills)
+		sums := make([]float64, skillCount)
+		counts := make([]float64, skillCount)
 		for student, path := range paths {
 			for rank, skill := range path {
 				sums[skill] += starts[student] + float64(rank)
@@ -60,7 +65,7 @@ func fitPositions(skills int, paths [][]int) []float64 {
 			}
 		}
 		for skill := range positions {
-			positions[skill] = float64(skills) // a skill that was never met with another comes last
+			positions[skill] = float64(skillCount) // a skill that was never met with another comes last
 			if counts[skill] > 0 {
 				positions[skill] = sums[skill] / counts[skill]
 			}
@@ -78,7 +83,8 @@ func fitPositions(skills int, paths [][]int) []float64 {
 	return positions
 }
 
-// agreementOf returns the fraction of the pairs of skills that students have met in the order of the positions.
+// agreementOf returns the fraction of the pairs of skills that students have met in the order of the positions. It
+// counts only the pairs that are at most pairWindow apart in a path, and returns 0 if there are none.
 func agreementOf(positions []float64, paths [][]int) float64 {
 	agreeing := 0
 	pairs := 0

@@ -20,7 +20,8 @@ const (
 	fittedWeight = 0.5
 )
 
-// fitTracing returns the parameters of a skill, or nil if too few students have practised it.
+// fitTracing fits the knowledge tracing parameters of a skill, and blends them with the defaults. sequences has each
+// student's answers on the skill. It returns nil if too few students have practised the skill.
 func fitTracing(sequences [][]answer) *wire.Tracing {
 	if len(sequences) < minStudents {
 		return nil
@@ -64,7 +65,8 @@ func (r *rate) add(events, chances float64) {
 	r.chances += chances
 }
 
-// clamped returns the rate, limited to a range in which knowing a skill still shows in the answers.
+// clamped returns events / chances, smoothed and limited to [lo, hi]. Callers choose the limits so that a student who
+// knows the skill still answers better than a student who does not.
 func (r *rate) clamped(lo, hi float64) float64 {
 	smoothed := (r.events + lo) / (r.chances + 1) // equals lo if there were no chances
 	return min(max(smoothed, lo), hi)
@@ -73,8 +75,8 @@ func (r *rate) clamped(lo, hi float64) float64 {
 // expectedCounts holds the result of the expectation step.
 type expectedCounts struct{ prior, learn, guess, slip rate }
 
-// add adds one student's answers. Without forgetting, the hidden state is only the answer from which the student knows
-// the skill, so its posterior can be enumerated.
+// add adds the expected counts for one student's answers, under the parameters t. The fit assumes no forgetting, so the
+// only hidden variable is the first answer at which the student knows the skill. add enumerates its possible values.
 func (c *expectedCounts) add(t wire.Tracing, sequence []answer) {
 	var buffer [maxSequence + 1]float64
 	knowsFrom := buffer[:len(sequence)+1]
@@ -134,8 +136,9 @@ const (
 	minPauses = 200
 )
 
-// fitHalfLife returns the half-life that best predicts the answers after a pause, or 0 if there are too few. It stays
-// within a factor of two of the default, because a pause also selects which students come back.
+// fitHalfLife returns the half-life in days that best predicts the answers after a pause, or 0 if there are too few
+// such answers. It tries only the default, half of it and twice it. The range is narrow because the data is biased:
+// only some students return after a pause.
 func (s *sample) fitHalfLife(c *wire.Curriculum) (best float64) {
 	highest := math.Inf(-1)
 	for _, halfLife := range []float64{advice.DefaultHalfLife / 2, advice.DefaultHalfLife, 2 * advice.DefaultHalfLife} {
@@ -148,8 +151,10 @@ func (s *sample) fitHalfLife(c *wire.Curriculum) (best float64) {
 	return best
 }
 
-// scorePauses returns the log likelihood of the answers after a pause, and their number.
-func (s *sample) scorePauses(c *wire.Curriculum, halfLife float64) (sum float64, pauses int) {
+// scorePauses replays the sample with the given half-life. It returns the log likelihood of the answers that follow a
+// pause of at least minPause on their skill, and the number of those answers. Skills without fitted parameters are
+// skipped.
+func (s *sample) scorePauses(c *wire.Curriculum, halfLife float64) (logLikelihood float64, pauses int) {
 	for _, skill := range c.Skills {
 		if skill.Tracing == nil {
 			continue
@@ -161,11 +166,11 @@ func (s *sample) scorePauses(c *wire.Curriculum, halfLife float64) (sum float64,
 				likelihood := belief.Add(*skill.Tracing, c.Easiness[a.item], a.correct, a.at)
 				followsPause := k > 0 && sequence[k-1].at != 0 && a.at-sequence[k-1].at >= minPause
 				if followsPause {
-					sum += math.Log(likelihood)
+					logLikelihood += math.Log(likelihood)
 					pauses++
 				}
 			}
 		}
 	}
-	return sum, pauses
+	return logLikelihood, pauses
 }

@@ -9,8 +9,8 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// askedVersion returns the version that a request names by number or alias. It returns 0 if the deployment chooses the version,
-// as for NAME and NAME@production.
+// askedVersion returns the version that a request names by number or alias. It returns 0 if the deployment chooses the
+// version, as for NAME and NAME@production. It also returns 0 for an unknown version or alias.
 func (g *Gateway) askedVersion(r *http.Request) int {
 	name, alias, _ := strings.Cut(modelOf(r), "@")
 	if alias == "" || alias == string(wire.Production) {
@@ -25,7 +25,7 @@ func (g *Gateway) askedVersion(r *http.Request) int {
 // checkServes returns an error with wire.CodeConflict if a version has neither traffic nor a replica. A version with traffic is
 // about to get a replica, so the request waits for it.
 func (m *model) checkServes(version int) error {
-	serving := m.orderVersions(0)
+	serving := m.orderVersions(0) // the versions with traffic; the bucket affects only their order
 	if len(m.pools[version]) > 0 || slices.Contains(serving, version) {
 		return nil
 	}

@@ -55,7 +55,8 @@ func (g *Gateway) correctAttempt(w http.ResponseWriter, r *http.Request) error {
 	return g.respondToAttempts(w, r, recorded, []wire.Attempt{a}, selected)
 }
 
-// respondToAttempts writes the response to a request whose attempts have been committed.
+// respondToAttempts writes the response to a request whose attempts have been committed. The status is 200 with a
+// prediction, or 202 with the reason why there is none.
 func (g *Gateway) respondToAttempts(w http.ResponseWriter, r *http.Request, recorded *attempts.Recorded, submitted []wire.Attempt, selected selection) error {
 	if recorded.NamesSender {
 		service.NoteCommitted(r.Context())
@@ -81,7 +82,7 @@ func (g *Gateway) respondToAttempts(w http.ResponseWriter, r *http.Request, reco
 	if reply.Model != nil {
 		setVersionHeaders(w, reply.Model.Name, reply.Model.Version)
 	}
-	text, err := step.marshalWith(reply)
+	text, err := step.marshalWith(reply) // step is nil if there is no prediction
 	if err != nil {
 		return err
 	}

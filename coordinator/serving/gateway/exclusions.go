@@ -42,6 +42,8 @@ type filtered struct {
 	joined   *history.Joined // nil if no answer is excluded
 }
 
+// newExcluder returns an excluder with empty caches. The cache of sets is measured in entries: each set is charged for
+// its exclusions, and for the resolutions in its key. The cache of filtered timelines is measured in bytes.
 func newExcluder() excluder {
 	setSize := func(_ state.Resolutions, set exclusion.Set) int64 { return int64(wire.MaxResolutions + len(set)) }
 	filteredSize := func(key filteredKey, f filtered) int64 {
@@ -55,14 +57,14 @@ func newExcluder() excluder {
 	return excluder{sets: lru.New(cachedExclusions, setSize), filtered: lru.New(filteredBytes, filteredSize)}
 }
 
-// setOf returns the exclusions among the resolutions.
+// setOf returns the exclusions among the resolutions, and caches the result.
 func (x excluder) setOf(r state.Resolutions) exclusion.Set {
 	if r == (state.Resolutions{}) {
 		return nil
 	}
 	set := x.sets.Get(r)
 	if set == nil {
-		set = exclusion.Set{}
+		set = exclusion.Set{} // never nil, because nil means a cache miss
 		maps.Copy(set, jobfile.ExclusionSet(r.Exclusions()))
 		x.sets.Put(r, set)
 	}
@@ -91,8 +93,8 @@ func (x excluder) apply(v *state.View, version int, t *timeline) error {
 	return nil
 }
 
-// filterTimeline examines the answers of an unfiltered timeline that follow those of an earlier result. It starts from scratch if
-// that result does not describe a prefix of the timeline.
+// filterTimeline finds the excluded answers of an unfiltered timeline, which must not be empty. If earlier is the
+// result for a prefix of the timeline, only the later answers are examined. Otherwise all answers are examined.
 func filterTimeline(t *timeline, set exclusion.Set, earlier filtered) (filtered, error) {
 	end := t.end()
 	if earlier.examined > end {

@@ -135,7 +135,9 @@ func (s *replicaSearch) searchAfterFirst(
 	return s.search(ctx)
 }
 
-// search continues the current round, and starts further rounds until the search ends.
+// search tries each remaining replica of the current round, and then starts further rounds after a pause. It ends with
+// the first usable response, a fatal error, or the time limit. If the model has no replica, it fails immediately,
+// unless the model has only just lost its last replica.
 func (s *replicaSearch) search(ctx context.Context) (*replicaResponse, *replica, error) {
 	for {
 		for r := s.nextReplica(); r != nil; r = s.nextReplica() {
@@ -191,7 +193,8 @@ func (s *replicaSearch) fatalError(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// isTimeOver reports whether the time limit for retries has passed.
+// isTimeOver reports whether the time limit for retries has passed. The limit is retryTime if the last replica was
+// busy, and s.retryLimit otherwise.
 func (s *replicaSearch) isTimeOver() bool {
 	limit := s.retryLimit
 	if errors.Is(s.lastErr, errBusy) {
@@ -206,7 +209,9 @@ func (g *Gateway) justLostLastReplica(name string, within time.Duration) bool {
 	return m != nil && time.Since(m.lostAt) < within
 }
 
-// nextReplica returns the best replica that may be tried now, or nil if there is none.
+// nextReplica returns the best replica that may be tried now, or nil if there is none. It skips the replicas that were
+// tried in this round, have a request in flight, or are down. Skipping a replica that is down sets s.lastErr if it is
+// nil, so that the search does not conclude that the model has no replica.
 func (s *replicaSearch) nextReplica() *replica {
 	now := time.Now().UnixNano()
 	for _, r := range s.candidates() {
@@ -266,8 +271,9 @@ func (s *replicaSearch) prepareSend(ctx context.Context, r *replica) (send func(
 	return send, start
 }
 
-// awaitReplica waits for the request that was sent to r at the given time. Its result is that of tryReplica. delay is
-// the remainder of the hedging delay.
+// awaitReplica waits for the request that was sent to r at the time start. It returns the first usable response from
+// any replica. It returns nil if r fails, after a final error, or if the request should be hedged because r is silent.
+// delay is the remainder of the hedging delay.
 func (s *replicaSearch) awaitReplica(ctx context.Context, r *replica, start time.Time, delay time.Duration) *sendResult {
 	for {
 		result := s.await(ctx, r, delay)
@@ -275,7 +281,8 @@ func (s *replicaSearch) awaitReplica(ctx context.Context, r *replica, start time
 			return result
 		}
 
-		// The delay has passed. A replica that has responded to other requests meanwhile is alive, so keep waiting for it.
+		// The delay has passed. Keep waiting if the request must not be hedged, or if the replica has shown that it is
+		// alive by responding to other requests.
 		mayHedge := !s.batch && ctx.Err() == nil
 		isSilent := r.lastResponse.Load() < start.UnixNano()
 		if mayHedge && isSilent {
@@ -288,8 +295,10 @@ func (s *replicaSearch) awaitReplica(ctx context.Context, r *replica, start time
 }
 
 // await waits up to d for a usable response from any replica, and returns it. It returns nil on a timeout or a final
-// error. If a replica is given, await also returns nil when that replica fails. Otherwise it also returns nil when ctx
-// ends.
+// error.
+//
+// If awaited is not nil, await also returns nil when that replica fails. If awaited is nil, await also returns nil when
+// ctx ends.
 func (s *replicaSearch) await(ctx context.Context, awaited *replica, d time.Duration) *sendResult {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
@@ -317,7 +326,8 @@ func (s *replicaSearch) await(ctx context.Context, awaited *replica, d time.Dura
 }
 
 // evaluate records the outcome of a request to a replica. It reports whether the response can be returned to the
-// client.
+// client. A response is usable unless its status is 503. A replica that is busy or fails is demoted, unless the error
+// is final or ctx has ended.
 func (s *replicaSearch) evaluate(ctx context.Context, result sendResult) bool {
 	r := result.from
 	err := result.err
@@ -376,7 +386,8 @@ func isDialError(err error) bool {
 	return ok && opErr.Op == "dial"
 }
 
-// demote records that a replica failed with err. For a while, other replicas are tried first.
+// demote records that a replica failed with err. For a while, other replicas are tried first. Unless the replica is
+// only busy, it is also queued for a probe by the leader.
 func (s *replicaSearch) demote(r *replica, err error) {
 	s.lastErr = err
 	s.countOutcome(r, "failed")

@@ -59,7 +59,9 @@ func (l *latency) recent(now time.Time) (p75 time.Duration, lasting, ok bool) {
 	return l.p75, lasting, now.Sub(l.measured) < latencyLife
 }
 
-// compare judges the last window against the latencies of the version's other replicas, which it may reorder.
+// compare decides whether the last window was slow, by comparing it with the median latency of the version's other
+// replicas. After slowWindows consecutive slow windows, it marks the replica as slow. Any other window clears the mark.
+// compare sorts others.
 func (l *latency) compare(others []time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -81,7 +83,8 @@ func (l *latency) compare(others []time.Duration) {
 	l.slow.Store(l.slowCount >= slowWindows)
 }
 
-// recordLatency records a request to a replica of the named model that began at start.
+// recordLatency records a request to a replica of the named model that began at start. If the request completes a
+// window, the replica is compared with the other replicas of its version.
 func (g *Gateway) recordLatency(name string, r *replica, start time.Time) {
 	now := time.Now()
 	isWindowComplete := r.latency.add(now.Sub(start), now)
@@ -101,8 +104,9 @@ func (g *Gateway) recordLatency(name string, r *replica, start time.Time) {
 	r.latency.compare(others)
 }
 
-// avoidSlow takes replicas in the order in which a request would try them. If the first is slow, it usually swaps it with
-// the next replica of that version that is neither slow nor penalized.
+// avoidSlow changes the order in which a request tries the replicas, so that a slow replica rarely comes first. It
+// swaps a slow first replica with the next replica of the same version that is neither slow nor penalized. One in
+// slowSampleEvery requests keeps the slow replica first. now is in Unix nanoseconds.
 func avoidSlow(ordered []*replica, now int64) {
 	if len(ordered) == 0 || !ordered[0].latency.slow.Load() {
 		return

@@ -47,6 +47,7 @@ func (c *chooser) gatherEvidence(seen *timeline, reported map[string]wire.Master
 
 // needsEvidence reports whether any skill is judged by a threshold instead of the status that the model has reported.
 func (c *chooser) needsEvidence(reported map[string]wire.Mastery) bool {
+	// Without reported masteries, only prerequisites are judged, by comparing P(correct) with the threshold.
 	if len(reported) == 0 {
 		return len(c.prerequisites) > 0
 	}
@@ -69,8 +70,9 @@ func provesMastery(e *mastery.Evidence) bool {
 	return e.Answers >= mastery.MinAnswers && e.Sufficient()
 }
 
-// wasLearned reports whether a skill satisfies a prerequisite. A skill that is due for review still satisfies it, so
-// that a holiday does not lock the rest of a course.
+// wasLearned reports whether the student has learned a skill, by the model's status or else by the threshold and the
+// student's own answers. A skill that is due for review counts as learned, so that it still satisfies prerequisites
+// after a holiday.
 func (c *chooser) wasLearned(skill string, m wire.Mastery) bool {
 	if c.usesStatus(m) {
 		return m.Status != wire.StatusLearning

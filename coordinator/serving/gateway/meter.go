@@ -151,11 +151,11 @@ func (m *meter) window(now time.Time) wire.LiveWindow {
 	return w
 }
 
-// latencyBucket returns the bucket of a latency. Below 16 µs each microsecond has its own bucket;
-// above, each power of two is divided into 8 buckets.
+// latencyBucket returns the histogram bucket of a latency. Below 16 µs, each microsecond has its own bucket. From 16
+// µs, each power of two is divided into 8 buckets. The last bucket also takes all longer latencies.
 func latencyBucket(d time.Duration) int {
 	us := uint64(max(d.Microseconds(), 0))
-	if us < 8 {
+	if us < 8 { // the formula below needs at least four bits
 		return int(us)
 	}
 	shift := bits.Len64(us) - 4
@@ -202,7 +202,8 @@ func liveStatistics(v int, windows []wire.LiveWindow) wire.LiveStats {
 	return s
 }
 
-// p99Millis returns the 99th percentile of a latency histogram in milliseconds, or 0 if there are no requests.
+// p99Millis returns the 99th percentile of a latency histogram in milliseconds, rounded up to the end of its bucket.
+// requests is the sum of the histogram's counts. The result is 0 if there are no requests.
 func p99Millis(histogram []int64, requests int64) float64 {
 	if requests <= 0 {
 		return 0

@@ -12,7 +12,9 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// chooseNext handles POST /v1/students/{student}/next on the leader.
+// chooseNext handles POST /v1/students/{student}/next on the leader. It predicts the request's candidate questions,
+// chooses one, and explains the choice. If the model has no serving version, the predictions come from knowledge
+// tracing.
 func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 	student, err := studentOf(r)
 	if err != nil {
@@ -72,8 +74,9 @@ func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 	return writeJSON(w, reply)
 }
 
-// modelAPIError converts an error from askModel to an API error. If no replica responded, the result has status 503,
-// because that is not an internal error of the coordinator.
+// modelAPIError returns the error to report when askModel fails. An API error or a *finalError is returned unchanged.
+// Any other error means that no replica gave a prediction. It becomes wire.CodeNoLeader, whose status is 503, because
+// it is not an internal error of the coordinator.
 func modelAPIError(err error) error {
 	if _, isAPIError := errors.AsType[*wire.Error](err); isAPIError {
 		return err
@@ -111,6 +114,7 @@ type chooser struct {
 func newChooser(q wire.NextRequest) *chooser {
 	q.MaxConsecutive = cmp.Or(q.MaxConsecutive, advice.MaxConsecutive)
 	c := &chooser{NextRequest: q, candidates: q.Items, prerequisites: []string{}, byPolicy: followsPolicy(q)}
+	// With a date, a missing target stays 0, which selects the question with the lowest P(correct).
 	if q.At == "" {
 		c.Target = cmp.Or(q.Target, advice.Target)
 	}
@@ -144,7 +148,8 @@ func (c *chooser) stepQuery(at time.Time) stepQuery {
 	}
 }
 
-// readStudent collects what the chooser needs to know about the student at the given time.
+// readStudent stores in c the facts about the student that choose needs. reported is the model's mastery estimate by
+// skill, and at is the time of the next question.
 func (c *chooser) readStudent(response *modelResponse, reported map[string]wire.Mastery, at time.Time) (err error) {
 	seen := response.timeline
 	c.noteUnknown(response.AskedUnknown)
@@ -170,7 +175,7 @@ func (c *chooser) readStudent(response *modelResponse, reported map[string]wire.
 // negative if the model does not know the skill. reported is the model's mastery estimate by skill.
 func (c *chooser) choose(p []float64, reported map[string]wire.Mastery) wire.NextReply {
 	reply := wire.NextReply{Target: c.Target, Unknown: c.unknownSkills(p)}
-	masteries := c.prerequisiteMasteries(p[len(c.candidates):], reported)
+	masteries := c.prerequisiteMasteries(p[len(c.candidates):], reported) // in c.asked, the prerequisites follow the candidates
 
 	blocked := map[string]bool{} // has an entry for each skill whose prerequisites were checked
 	allowed := make([]wire.AskedQuestion, 0, len(c.candidates))

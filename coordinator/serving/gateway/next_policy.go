@@ -9,8 +9,8 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// followsPolicy reports whether a request leaves the choice to the policy of package advice. Otherwise the question
-// nearest to the request's target is chosen.
+// followsPolicy reports whether a request leaves the choice to the policy of package advice. It does so if it sets no
+// target, date or mastery threshold. Otherwise the question nearest to the request's target is chosen.
 func followsPolicy(q wire.NextRequest) bool { return q.Target == 0 && q.At == "" && q.Mastered == 0 }
 
 // decide lets the policy choose among the allowed questions, and stores the result in r.
@@ -31,8 +31,8 @@ func (c *chooser) decide(r *wire.NextReply, allowed []wire.AskedQuestion) {
 	}
 }
 
-// unmetByPolicy returns the prerequisites of a skill from which the student cannot move on yet. A skill with the status
-// learned always satisfies a prerequisite.
+// unmetByPolicy returns the unmet prerequisites of a skill for a request that follows the policy. A prerequisite is met
+// if the policy lets the student move on from it, or if the model reports it as learned or due for review.
 func (c *chooser) unmetByPolicy(skill string, masteries map[string]wire.Mastery) (unmet []wire.NeededSkill) {
 	for _, prerequisite := range c.After[skill] {
 		m := masteries[prerequisite]
@@ -72,6 +72,8 @@ func explainDecision(r *wire.NextReply, c *chooser) (sentences []string) {
 	return sentences
 }
 
+// explainPurpose returns the sentence that says why the policy chose a skill. known is the probability that the student
+// knows the skill.
 func explainPurpose(choice advice.SkillChoice, known float64) string {
 	var text string
 	switch choice.Purpose {
@@ -91,8 +93,8 @@ func explainPurpose(choice advice.SkillChoice, known float64) string {
 	return fmt.Sprintf("%s: the probability that the student knows it is %.2f.", text, known)
 }
 
-// recommendSkill returns the skill for the field next of a knowledge state, or "" if there are no skills. They must be in
-// the order of the curriculum. now is in Unix milliseconds; 0 means just after the last answer.
+// recommendSkill returns the skill for the "next" field of a knowledge state, or "" if skills is empty. skills must be
+// in the order of the curriculum. now is in Unix milliseconds; 0 means just after the last answer.
 func recommendSkill(student *advice.Student, skills []string, now int64) string {
 	if now == 0 {
 		now = student.LastTime()
@@ -101,8 +103,9 @@ func recommendSkill(student *advice.Student, skills []string, now int64) string 
 	return choice.Skill
 }
 
-// skillsToRecommend returns the skills among which the field next is chosen, or nil if the version's skills are not
-// available. A model without a vocabulary offers the skills that the student has practised.
+// skillsToRecommend returns the skills from which the "next" field is chosen. These are normally the skills that the
+// course teaches. A model without a vocabulary teaches none, so the result is the skills that the student has
+// practised. The result is empty if the version's manifest is not available.
 func skillsToRecommend(student *advice.Student, scope *attempts.Scope) []string {
 	taught := student.Course().Taught()
 	isManifestMissing := scope.Skills() == nil

@@ -19,7 +19,9 @@ func (c *chooser) listedSkills() []string {
 	return slices.Sorted(maps.Keys(listed))
 }
 
-// wantedMasteries returns the skills whose mastery is needed to choose a question. The result is never nil.
+// wantedMasteries returns the skills whose mastery is needed to choose a question. These always include the
+// prerequisites. pickNearest also needs the candidates' skills if there are several, so that it can skip the learned
+// skills. The result is never nil, because nil would ask the replica for all skills.
 func (c *chooser) wantedMasteries() []string {
 	if c.byPolicy {
 		return c.prerequisites
@@ -86,8 +88,9 @@ func (c *chooser) pickNearest(r *wire.NextReply, allowed []wire.AskedQuestion, r
 	}
 }
 
-// withoutRecent removes the questions that the student was asked recently. If that leaves none on a skill that needs
-// practice, the oldest questions on those skills are repeated.
+// withoutRecent removes the questions that the student was asked recently; see advice.Recent.Without. A skill needs
+// practice if it is neither learned nor overused. If no remaining question is on such a skill, the result also includes
+// the questions on those skills that were asked longest ago.
 func (c *chooser) withoutRecent(allowed []wire.AskedQuestion, learned map[string]bool) []wire.AskedQuestion {
 	needsPractice := func(q wire.AskedQuestion) bool { return !learned[q.Skill] && q.Skill != c.overused }
 	fresh := c.recent.Without(allowed)
@@ -102,7 +105,8 @@ func (c *chooser) withoutRecent(allowed []wire.AskedQuestion, learned map[string
 	return slices.Concat(fresh, oldest)
 }
 
-// learnedSkills returns the request's skills that are learned and not due for review.
+// learnedSkills reports, for each of the candidates' skills, whether it is learned and not due for review. A skill
+// without a reported mastery has no entry.
 func (c *chooser) learnedSkills(reported map[string]wire.Mastery) map[string]bool {
 	if c.At != "" && c.Target == 0 {
 		return nil // with a date and no target, the weakest skill on that date is chosen, even if it is learned today

@@ -12,8 +12,9 @@ import (
 // untrainedReason begins the reason of a question that was chosen without a model.
 const untrainedReason = "No model is serving, so the choice uses only the student's own answers. "
 
-// hasNoModel reports whether the named model accepts attempts, but has no version that is serving. It is false for an
-// unknown name, which is probably misspelt.
+// hasNoModel reports whether the named model accepts attempts, but has no version that is serving. That is the case if
+// its deployment has no routes, or if it is not deployed and scopeForAttempts accepts its name. A name that
+// scopeForAttempts rejects is probably misspelt, so the result is false.
 func (g *Gateway) hasNoModel(ctx context.Context, name, student string) bool {
 	m, err := g.find(name)
 	if err == nil {

@@ -117,6 +117,7 @@ func readAttemptsBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 
 // checkValueCount rejects a body that has too many values, before any of them is decoded.
 func checkValueCount(text []byte) error {
+	// Each value takes at least one byte, so a short body needs no scan.
 	if len(text) > maxValues && jsonscan.CountValues(text) > maxValues {
 		return invalidRequest("the body has more than %d JSON values: send at most %d attempts, %d questions or %d students in one request",
 			maxValues, maxAttempts, maxQuestions, maxClass)

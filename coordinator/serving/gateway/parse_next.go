@@ -84,6 +84,7 @@ func decodeNextFast(body []byte) (q wire.NextRequest, ok bool) {
 		return q, false
 	}
 	items, scanned := wire.ScanQuestions(fields.Items)
+	// A request without the field "items" has nothing to scan, which is not a failure.
 	if !scanned && fields.Items != nil {
 		return q, false
 	}
@@ -162,8 +163,8 @@ func checkNextLimits(q wire.NextRequest) error {
 	return nil
 }
 
-// checkListed validates and normalizes the name at index k of a list. field is a format string such as "skills[%d]",
-// which is formatted only for an error.
+// checkListed validates and normalizes the name at index k of a list. field is a format string such as "skills[%d]". To
+// avoid formatting it for every valid name, checkListed checks an invalid name a second time with the formatted field.
 func checkListed(field string, k int, name string) (string, error) {
 	name = value.Name(name)
 	if checked, err := checkName(field, name, maxName); err == nil {

@@ -19,8 +19,9 @@ import (
 // last attempt, and the replica responds with the position from which it needs the history.
 const maxFirstAttempts = 1000
 
-// predict adds the model's prediction after the last recorded attempt to reply, except for the per-skill fields, which
-// the caller takes from the returned stepReply. An error explains why there is no prediction.
+// predict asks the model for its prediction after the last recorded attempt, and adds the prediction to reply. The
+// caller takes the per-skill fields from the returned stepReply. An error explains why there is no prediction. predict
+// also passes the new attempts to the live statistics, the shadow comparison and the cache of served predictions.
 //
 // The prediction depends only on the student's history up to that attempt, so a retried request gets the same
 // prediction.
@@ -56,7 +57,8 @@ func (g *Gateway) predict(
 	return &response.stepReply, nil
 }
 
-// firstPositionToSend returns the position of the first answer that predict sends to a replica. See maxFirstAttempts.
+// firstPositionToSend returns the position of the first answer that predict sends to a replica. That is the position of
+// the request's first attempt, or of the last answer if more than maxFirstAttempts attempts would be sent.
 func firstPositionToSend(t *timeline) uint64 {
 	newAttempts := t.End - t.From
 	if newAttempts > maxFirstAttempts {
@@ -231,9 +233,10 @@ func (g *Gateway) prepareStep(
 	return send, nil
 }
 
-// requestAdvisedStep is requestStep for a traced student, who may be nil. If the caller wants the next skill among all of
-// the model's skills, the policy chooses it, and the replica only predicts it. The replica chooses only if the version's
-// skills are not available.
+// requestAdvisedStep calls requestStep, and adds student and the recommended skill to the response. student may be nil.
+//
+// If the query asks for the next skill, the policy chooses it here, and the replica only predicts its P(correct). The
+// replica chooses the skill itself if student is nil or the policy has no skills to choose from.
 func (g *Gateway) requestAdvisedStep(
 	ctx context.Context, r *replica, seen *timeline, begin uint64, query stepQuery, student *advice.Student,
 ) (*replicaResponse, error) {
@@ -266,7 +269,7 @@ func (g *Gateway) requestAdvisedStep(
 	return response, nil
 }
 
-// errorMessage returns the message of a replica's error response.
+// errorMessage returns the message of a replica's error response, or the text of its HTTP status if it has none.
 func errorMessage(response *replicaResponse) string {
 	var body struct {
 		Message string `json:"message"`
@@ -277,7 +280,8 @@ func errorMessage(response *replicaResponse) string {
 	return body.Message
 }
 
-// unknownSkills filters skills down to the distinct names that the model does not know.
+// unknownSkills filters skills down to the distinct names that the model does not know. It returns nil if neither the
+// manifest nor the response lists the model's skills.
 func (a *modelResponse) unknownSkills(skills []string) (unknown []string, err error) {
 	known := a.timeline.Scope().Skills()
 	if known == nil { // the manifest is not available, so use the skills that the reply has predictions for

@@ -81,6 +81,7 @@ func countAnswers(names []string, answers []attempts.Answer) []skillCounts {
 	return counts
 }
 
+// add counts an answer. c.streak is positive for a run of correct answers, and negative for a run of wrong answers.
 func (c *skillCounts) add(a *attempts.Answer) {
 	c.Add(a.Correct)
 	if a.Correct {
@@ -93,7 +94,9 @@ func (c *skillCounts) add(a *attempts.Answer) {
 	}
 }
 
-// status returns wire.SkillProgress.Status. m is zero if the model reports no mastery, and p is P(correct).
+// status returns the skill's wire.SkillProgress.Status. Being stuck overrides the status that the model reports in m.
+// If the model reports no status, the skill is learned if p reaches the default threshold and the answers prove
+// mastery. p is the skill's P(correct).
 func (c *skillCounts) status(m wire.Mastery, p float64, isStuck bool) string {
 	switch {
 	case isStuck:

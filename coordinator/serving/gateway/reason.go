@@ -33,7 +33,9 @@ func reasonOf(r *wire.NextReply, c *chooser, isNew bool) string {
 	return strings.Join(sentences, " ")
 }
 
-// explainNearest returns the sentences that explain the choice of the question nearest to the target.
+// explainNearest returns the sentences that explain the choice of the question nearest to the target. A request with a
+// date has no default target, so without a target its choice is the lowest P(correct). isNew is true if the student has
+// no answers yet.
 func explainNearest(r *wire.NextReply, c *chooser, isNew bool) (sentences []string) {
 	compared := formatCount(c.chosen.Compared, "eligible question")
 	if r.At != "" && r.Target == 0 {
@@ -77,7 +79,8 @@ func explainBlock(b wire.BlockedSkill, c *chooser) string {
 	return fmt.Sprintf("Skill %s is blocked until %s is mastered%s.", b.Skill, need.Skill, masteryText(need, c.threshold()))
 }
 
-// masteryText explains why a prerequisite is not met.
+// masteryText returns the clause that explains why a prerequisite is not met, including its leading punctuation. wanted
+// is the mastery threshold.
 func masteryText(n wire.NeededSkill, wanted float64) string {
 	if n.Mastery == nil {
 		return ", but the model does not know that skill"

@@ -57,8 +57,8 @@ func (g *Gateway) send(ctx context.Context, r *replica, request replicaRequest) 
 // readResponse reads a replica's complete response. It returns a *finalError if the body is longer than maxBytes.
 func readResponse(reply *http.Response, maxBytes int64) (*replicaResponse, error) {
 	var text bytes.Buffer
-	announced := max(reply.ContentLength, 0) // ContentLength is -1 if it is unknown
-	text.Grow(int(min(announced, maxPresized)) + bytes.MinRead)
+	announced := max(reply.ContentLength, 0)                    // ContentLength is -1 if it is unknown
+	text.Grow(int(min(announced, maxPresized)) + bytes.MinRead) // without MinRead spare bytes, ReadFrom would grow the buffer
 	if _, err := text.ReadFrom(io.LimitReader(reply.Body, maxBytes+1)); err != nil {
 		return nil, err
 	}

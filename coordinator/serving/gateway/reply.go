@@ -21,7 +21,8 @@ type stepReply struct {
 	Mastery json.RawMessage `json:"mastery"`
 }
 
-// decodeStep decodes a replica's response. The result shares memory with text.
+// decodeStep decodes a replica's response. If possible, it cuts the long fields out of text without parsing them, and
+// passes only the rest to json.Unmarshal. Otherwise it unmarshals all of text. The result shares memory with text.
 func decodeStep(text []byte) (s stepReply, err error) {
 	// Assign the long fields to s only after json.Unmarshal. They are slices of the input, so decoding into them would
 	// overwrite the input.
@@ -73,7 +74,7 @@ func (s *stepReply) cutLongFields(text []byte) (short []byte, ok bool) {
 			return nil, false
 		}
 	}
-	return append(slices.Clip(short), '}'), true
+	return append(slices.Clip(short), '}'), true // Clip makes append copy, so that text is not overwritten
 }
 
 // isBeyond reports whether the prediction for a question assumes a longer pause than the training data covers. q may be

@@ -86,8 +86,9 @@ func (g *Gateway) Live(model string) map[int]wire.LiveStats {
 	return stats
 }
 
-// sendReport sends this gateway's live statistics and the addresses of unresponsive replicas to the leader. It sends
-// nothing if this node is the leader.
+// sendReport sends this gateway's live statistics to the leader. silent lists the addresses of replicas that did not
+// respond. It sends nothing if this node is the leader, if no leader is known, or if there is nothing to report. A
+// failed report is not retried.
 func (g *Gateway) sendReport(ctx context.Context, silent ...string) {
 	windows := g.meters.windows(time.Now(), "") // must run on the leader too, because it removes old meters
 	leaderURL := g.LeaderURL()

@@ -93,9 +93,11 @@ func newTable(old *table, deployments []Deployed) *table {
 	return t
 }
 
-// replicaLossTime returns when a model lost its last replica, or the zero time if it has a replica. t is the previous
-// table and may be nil. A new model without replicas counts as having just lost them, because a starting coordinator
-// may learn about a model before it learns about the replicas.
+// replicaLossTime returns when m lost its last replica, or the zero time if m has a replica. m belongs to the new
+// table. The receiver is the previous table, and may be nil.
+//
+// A new model without replicas counts as having just lost them, because a starting coordinator may learn about a model
+// before it learns about the replicas.
 func (t *table) replicaLossTime(m *model) time.Time {
 	if m.hasReplica() {
 		return time.Time{}
@@ -177,8 +179,8 @@ func (m *model) orderVersions(bucket int) []int {
 }
 
 // orderLast converts a condition to a sort key, so that the elements for which it is true sort last.
-func orderLast(is bool) int {
-	if is {
+func orderLast(isLast bool) int {
+	if isLast {
 		return 1
 	}
 	return 0
@@ -197,8 +199,9 @@ type candidate struct {
 	rank        uint64 // rank among the replicas of its version
 }
 
-// orderReplicas returns the replicas in the order in which a request tries them: by version, and by
-// rank within a version. Replicas that failed a moment ago come last, and a slow replica rarely comes first.
+// orderReplicas returns the replicas in the order in which a request tries them. Penalized replicas come last.
+// Otherwise the replicas are sorted by version (see orderVersions for bucket), and within a version by ascending rank.
+// Finally, avoidSlow may move a slow replica away from the first position.
 func (m *model) orderReplicas(bucket int, rank func(*replica) uint64) []*replica {
 	now := time.Now().UnixNano()
 	var candidates []candidate

@@ -36,7 +36,7 @@ func (s *scheduledModels) list(view *state.View) []scheduledModel {
 			models = append(models, m)
 		}
 	}
-	s.parsed = current
+	s.parsed = current // drops the job files that no schedule uses any more
 	return models
 }
 
@@ -50,6 +50,8 @@ func (s *scheduledModels) find(view *state.View, name string) (scheduledModel, b
 	return scheduledModel{}, false
 }
 
+// parseScheduledModel returns the model that a schedule's job file registers. The name is empty if the job file is
+// invalid or registers no model.
 func parseScheduledModel(s *wire.Schedule) scheduledModel {
 	spec, err := jobfile.ParseSpec(s.Name, []byte(s.Spec))
 	if err != nil {

@@ -64,6 +64,8 @@ func (g *Gateway) scopeForAttempts(ctx context.Context, name, student string) (*
 			`to start a new course, see "cohort job init course"`,
 			name, listed)
 	}
+
+	// No model has been trained yet, so any name is accepted. An alias is dropped.
 	name, _, _ = strings.Cut(name, "@")
 	return g.scopeFor(ctx, name, student)
 }
@@ -104,8 +106,9 @@ func (g *Gateway) scopeFor(ctx context.Context, name, student string) (*attempts
 }
 
 // scopeWithoutDefault returns the scope of a request that names no model while no model is deployed. If all registered
-// models belong to one course, it returns a scope of that course. Otherwise it rejects the request, because an attempt
-// in the wrong course would be acknowledged but never used.
+// models belong to one course, it returns a scope of that course. If their courses differ, it rejects the request,
+// because an attempt in the wrong course would be acknowledged but never used. If no model has a version that can
+// serve, the scheduled pipelines decide the scope.
 func (g *Gateway) scopeWithoutDefault(ctx context.Context) (*attempts.Scope, error) {
 	view := g.State.Read()
 	var chosen *wire.ModelVersion
@@ -123,13 +126,14 @@ func (g *Gateway) scopeWithoutDefault(ctx context.Context) (*attempts.Scope, err
 		return scopeOfScheduled(g.scheduled.list(view))
 	}
 	if chosen.Course == "" {
-		return g.scopeOf(ctx, "", 0), nil
+		return g.scopeOf(ctx, "", 0), nil // no model has a course, so use the shared log
 	}
 	return g.scopeOf(ctx, chosen.Model, chosen.Version), nil
 }
 
-// scopeOfScheduled returns the scope of a request that names no model while no model has a version. That is the shared
-// log, unless every scheduled pipeline reads a course.
+// scopeOfScheduled returns the scope of a request that names no model while no model has a version. The scope is the
+// shared log if there are no scheduled models, or if any of them has no course. Otherwise all of them must have the
+// same course, and the result is the scope of the first model.
 func scopeOfScheduled(models []scheduledModel) (*attempts.Scope, error) {
 	readsSharedLog := func(m scheduledModel) bool { return m.Course == "" }
 	if len(models) == 0 || slices.ContainsFunc(models, readsSharedLog) {
@@ -143,8 +147,9 @@ func scopeOfScheduled(models []scheduledModel) (*attempts.Scope, error) {
 	return attempts.NewScope(first.name, first.CourseSettings), nil
 }
 
-// expectedVersion returns the version that will most likely serve a model's requests once the model has traffic. It
-// returns 0 if there is none.
+// expectedVersion returns the version that will most likely serve a model's requests once the model has traffic. In
+// order of preference, that is the version being rolled out, the production version, or the newest version that is not
+// external. It returns 0 if there is none.
 func (g *Gateway) expectedVersion(name string) int {
 	view := g.State.Read()
 	m, ok := view.Model(nil, name)

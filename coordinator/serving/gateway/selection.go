@@ -55,9 +55,11 @@ func parseSelection(r *http.Request, known ...string) (s selection, err error) {
 // has reports whether an optional field is selected.
 func (s selection) has(field string) bool { return s.Fields == nil || slices.Contains(s.Fields, field) }
 
-// stepQuery returns the replica request for this selection. Each selected skill is sent as a question, because replicas
-// of every release support questions. A replica of an older release also returns unselected fields; selection.narrow
-// removes them.
+// stepQuery returns the replica query for this selection.
+//
+// If skills are selected, each is sent as a question, because replicas of every release support questions. The query
+// then omits the fields p and next, which narrowSkills derives from the predictions for the questions. A replica of an
+// older release also returns unselected fields; selection.narrow removes them.
 func (s selection) stepQuery() stepQuery {
 	hasSkills := len(s.Skills) > 0
 	q := stepQuery{
@@ -78,7 +80,8 @@ func (s selection) stepQuery() stepQuery {
 	return q
 }
 
-// narrow reduces a replica's response to the selected skills and fields. The request must have used s.stepQuery().
+// narrow reduces a replica's response to the selected skills and fields. The request must have used s.stepQuery(). If
+// mastery is selected, narrow also sets r.stuck.
 func (s selection) narrow(r *modelResponse) error {
 	if len(s.Skills) > 0 {
 		if err := s.narrowSkills(r); err != nil {
@@ -117,6 +120,7 @@ func (s selection) narrowSkills(r *modelResponse) error {
 	practised := value.NewVocabulary(names)
 	beyond := value.NewVocabulary(r.BeyondSkills)
 
+	// Clear the per-skill fields, and rebuild them from the selected skills. r.Asked[k] is P(correct) for s.Skills[k].
 	p := map[string]float64{}
 	mastery := map[string]json.RawMessage{}
 	var recommendable []string

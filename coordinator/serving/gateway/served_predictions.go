@@ -60,7 +60,8 @@ func (s *servedPredictions) hashInputs(model string, version int, seen *timeline
 	return maphash.Comparable(s.seed, inputs), position, nil
 }
 
-// keep stores the predictions for the attempts that a request added. An older replica returns none.
+// keep stores the uncorrected predictions for the attempts that a request added. It skips the attempts for which the
+// response has none; a replica of an older release returns none at all.
 func (s *servedPredictions) keep(response *modelResponse) {
 	for _, seq := range response.timeline.FreshSeqs() {
 		inputs, position, err := s.hashInputs(response.model.Name, response.model.Version, response.timeline, seq)
@@ -93,7 +94,7 @@ func (s *servedPredictions) find(model string, version int, seen *timeline, seqs
 		s.mu.Lock()
 		slot := s.slots[seq%servedSlots]
 		s.mu.Unlock()
-		if slot.inputs != inputs {
+		if slot.inputs != inputs { // the slot is empty, belongs to another attempt, or is outdated
 			return nil
 		}
 		predictions[k].P = slot.p

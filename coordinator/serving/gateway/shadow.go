@@ -28,7 +28,7 @@ type shadowRequest struct {
 	trial
 	history *attempts.Recorded
 	fresh   []uint64 // Seqs of the new answers that the candidate sees
-	seqs    []uint64 // the part of fresh that it has predicted
+	seqs    []uint64 // the Seqs in fresh for which the candidate made a prediction
 	correct []bool
 	served  []float64 // the candidate's predictions, as the application received them
 }
@@ -142,6 +142,9 @@ func (g *Gateway) compareAnswers(ctx context.Context, q shadowRequest) error {
 	if err != nil {
 		return err
 	}
+
+	// The served predictions include the candidate's live item statistics. If it has any, replay the answers without
+	// them.
 	candidate := q.served
 	if g.itemStatsHash(q.model, q.candidate) != "" {
 		candidate, err = g.replay(ctx, q, q.candidate)

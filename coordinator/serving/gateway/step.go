@@ -20,6 +20,7 @@ const maxStepTries = 4
 func (g *Gateway) requestStep(
 	ctx context.Context, r *replica, seen *timeline, begin uint64, query stepQuery,
 ) (*replicaResponse, error) {
+	// With query.recall, first send no answers, and ask the replica to return its cached predictions instead.
 	from := begin // position of the first answer to send
 	isShortHistory := begin == 0 && seen.end() <= answersPage
 	if query.recall && !isShortHistory { // sending a short history costs less than a cache miss
@@ -64,8 +65,10 @@ func (g *Gateway) requestStep(
 }
 
 // resendPosition returns the position from which to send the answers after a replica has responded with status 409.
-// sentFrom is the first position of the rejected step, and begin is as in requestStep.
+// sentFrom is the first position of the rejected step, and begin is the first position that needs a prediction. It
+// returns errNeedsMore if the rejected step already had all answers that the replica asks for.
 func resendPosition(reply *stepReply, begin, sentFrom uint64) (uint64, error) {
+	// The replica's cached state ends at reply.Has. Without that state, it needs the answers from reply.Need onwards.
 	if reply.Need < reply.Has && reply.Has < sentFrom {
 		return reply.Has, nil // continue from the replica's cached state
 	}
@@ -106,6 +109,7 @@ func (g *Gateway) sendStep(
 	request.Attempts = steps
 
 	replicaChoosesNext := !request.Brief && !request.OmitNext && !request.Uncorrected
+	// To choose the next skill, the replica needs the tie-breaking seed and the skill to avoid.
 	if replicaChoosesNext {
 		request.Seed = advice.Seed(seen.Student, seen.end())
 		request.Overused, err = seen.repeatedSkill(advice.MaxConsecutive)

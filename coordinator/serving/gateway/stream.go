@@ -59,9 +59,10 @@ func (r *replica) canStream() bool {
 	return !isPaused && r.outstanding.Load() < maxStreams
 }
 
-// streamStep sends a step on an idle or a new stream.
+// streamStep sends a step on an idle stream, or on a new stream if none is idle. It returns errNoStream if the caller
+// should use HTTP instead: the step is too large, the upgrade was refused, or the stream broke.
 func (g *Gateway) streamStep(ctx context.Context, r *replica, q *wire.StepRequest) (_ *replicaResponse, err error) {
-	estimatedSize := 256 + 32*(len(q.Attempts)+len(q.Ask))
+	estimatedSize := 256 + 32*(len(q.Attempts)+len(q.Ask)) // only an initial capacity, in bytes
 	frame := wire.AppendStep(make([]byte, wire.FrameHeaderSize, estimatedSize), q)
 	if len(frame) > wire.MaxStreamedStep {
 		return nil, errNoStream
@@ -153,6 +154,7 @@ func (p *idleStreams) take(r *replica) *stream {
 	return streams[len(streams)-1]
 }
 
+// put stores a stream for reuse, or closes it if p is closed.
 func (p *idleStreams) put(r *replica, s *stream) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -46,7 +46,8 @@ func newSuspects() *suspects {
 	}
 }
 
-// add queues a replica that did not respond.
+// add queues a replica that did not respond. It does nothing if the replica was added less than suspectMargin ago, and
+// drops the address if the queue is full.
 func (s *suspects) add(addr string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -54,6 +55,7 @@ func (s *suspects) add(addr string) {
 	if now.Sub(s.lastAdded[addr]) < suspectMargin {
 		return
 	}
+	// Remove old entries, so that the map does not grow without limit.
 	maps.DeleteFunc(s.lastAdded, func(_ string, at time.Time) bool { return now.Sub(at) > time.Minute })
 	s.lastAdded[addr] = now
 	select {
@@ -72,6 +74,7 @@ func (s *suspects) beginProbe(addr string) bool {
 	return first
 }
 
+// endProbe ends the probe that beginProbe started. The replica no longer counts as unreachable.
 func (s *suspects) endProbe(addr string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -79,7 +82,7 @@ func (s *suspects) endProbe(addr string) {
 	delete(s.unreachable, addr)
 }
 
-// markUnreachable records that a replica does not respond to probes.
+// markUnreachable records that a replica does not respond to probes. The first call for a probe also signals s.found.
 func (s *suspects) markUnreachable(addr string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -126,7 +129,8 @@ func (g *Gateway) followSuspects(ctx context.Context) {
 	}
 }
 
-// probeUntilResponse probes a replica until it responds or is no longer deployed, or until this node loses the leadership.
+// probeUntilResponse probes a replica until it responds or is no longer deployed, or until this node loses the
+// leadership. It marks the replica as unreachable after silentPings timeouts, or after one error of another kind.
 func (g *Gateway) probeUntilResponse(ctx context.Context, addr string) {
 	defer g.suspects.endProbe(addr)
 	failures := 0

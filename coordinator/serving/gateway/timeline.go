@@ -85,7 +85,7 @@ func (t *timeline) steps(from, to uint64) ([]wire.StepAttempt, error) {
 		return []wire.StepAttempt{}, nil
 	}
 	// Also read the preceding answer, because the first step may be simultaneous with it.
-	preceding := min(from, 1)
+	preceding := min(from, 1) // 0 at the start of the timeline, and 1 otherwise
 	answers, err := t.answers(from-preceding, to)
 	if err != nil {
 		return nil, err
@@ -102,8 +102,9 @@ func (t *timeline) steps(from, to uint64) ([]wire.StepAttempt, error) {
 // stateKey returns the key under which replicas cache the student's state. If two timelines have the same key, one is a
 // prefix of the other.
 //
-// The key therefore identifies the part that was joined with the training data, and includes the Seq of the last late
-// answer or correction. Zero bytes are safe separators, because student IDs cannot contain them.
+// The key therefore includes everything that can change earlier answers: the join with the training data (joined.Key),
+// the last late answer or correction (Disorder), lost attempts, and whether the attempts are filtered by skill. Zero
+// bytes are safe separators, because student IDs cannot contain them.
 func (t *timeline) stateKey() string {
 	key := t.Student
 	if t.joined.Key != "" || t.Disorder != 0 {

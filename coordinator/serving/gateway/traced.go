@@ -34,7 +34,8 @@ func newTracedCache() *tracedCache {
 	return lru.New(tracedBytes, size)
 }
 
-// traceStudent returns what the policy knows about the student of a version's timeline.
+// traceStudent returns what the policy knows about the student of a version's timeline. It continues from the cached
+// student if possible, and updates the cache. The caller must not change the result.
 func (g *Gateway) traceStudent(version int, seen *timeline) (*advice.Student, error) {
 	course := seen.Scope().Policy()
 	end := seen.end()

@@ -115,8 +115,8 @@ func (g *Gateway) askUncorrected(ctx context.Context, name string, version int, 
 	return predictions, nil
 }
 
-// extendTimeline adds the student's later attempts to a timeline if they merely append to it. The replica can then use
-// its cached state instead of recomputing an earlier state.
+// extendTimeline returns the timeline of the student's whole history if seen is a prefix of it. The replica can then
+// use its cached state instead of recomputing an earlier state. Otherwise it returns seen.
 func (g *Gateway) extendTimeline(ctx context.Context, name string, version int, seen *timeline) (*timeline, error) {
 	whole, err := seen.Whole()
 	if err != nil {
@@ -141,6 +141,8 @@ func (g *Gateway) askVersion(
 	if err != nil {
 		return nil, nil, err
 	}
+
+	// Request predictions from the earliest of the attempts onwards.
 	from := seen.end()
 	for _, position := range positions {
 		from = min(from, position)

@@ -142,8 +142,9 @@ func (p historyPage) bounds(t *timeline) (begin, end uint64) {
 	return end - min(end, p.limit), end
 }
 
-// predictFrom returns the position from which the replica returns a prediction and a mastery for each answer. An old page
-// gets none, because the replica would have to replay too many answers.
+// predictFrom returns the position from which the replica must return a prediction and a mastery for each answer. That
+// is normally the start of the page. For a page far back in the history, the replica would have to replay too many
+// answers. The result is then the end of the timeline, so the page gets no predictions.
 func (p historyPage) predictFrom(t *timeline) uint64 {
 	begin, _ := p.bounds(t)
 	if t.end()-begin > max(p.limit, maxFirstAttempts) {
@@ -169,7 +170,7 @@ func (a *modelResponse) history(begin uint64, page []attempts.Answer) []wire.Stu
 			Time:    answer.Time,
 			Elapsed: answer.Elapsed,
 		}
-		if position >= a.from {
+		if position >= a.from { // the response has no predictions for earlier answers
 			index := position - a.from
 			entry.P = a.Before.load(index, &storage[2*k])
 			entry.Mastery = a.After.load(index, &storage[2*k+1])

@@ -54,6 +54,7 @@ func (c *clusters) isBelow(target *big.Rat) bool { return c.fractionCorrect().Cm
 // it assumes a fraction of about 15/16 instead, so that the variance is not zero.
 func (c *clusters) variance() *big.Rat {
 	if c.correct == 0 || c.correct == nextAnswers*c.moments {
+		// This approximates p × (1 − p) / n for p = 15/16, with one observation per moment and four extra observations.
 		return big.NewRat(1, 16*(c.moments+4))
 	}
 	answers := big.NewRat(nextAnswers*c.moments, 1)

@@ -34,8 +34,11 @@ func (e *Evidence) Add(correct bool) {
 	}
 }
 
-// Sufficient reports whether the answers are unlikely to be guesses. A high prediction alone is not evidence, because
-// an easy skill has a high prediction before any answer.
+// Sufficient reports whether the answers are unlikely to be guesses. That is the case if they end with convincingRun
+// correct answers. It is also the case if the recent errors number at most maxRecentWrong, and fewer than half of all
+// answers.
+//
+// A high prediction alone is not evidence, because an easy skill has a high prediction before any answer.
 func (e *Evidence) Sufficient() bool {
 	const recentMask = 1<<recentAnswers - 1
 	recentWrong := bits.OnesCount16(e.wrong & recentMask)
@@ -50,7 +53,8 @@ type variety struct {
 	unnamed  bool  // the last correct answer named no item, so it counts as varied
 }
 
-// add adds a correct answer. earlier is the number of previous answers on the skill.
+// add adds a correct answer, and records a switch if the previous correct answer named a different item. item is 0 if
+// the answer names no item. earlier is the number of previous answers on the skill.
 func (v *variety) add(item int64, earlier int) {
 	if v.item != 0 && v.item != item {
 		v.switched = earlier
@@ -59,7 +63,8 @@ func (v *variety) add(item int64, earlier int) {
 	v.unnamed = item == 0
 }
 
-// isVaried reports whether the recent correct answers were on different items. answers is the number of answers on the skill.
+// isVaried reports whether the recent correct answers were on different items. answers is the number of answers on the
+// skill. A last correct answer without an item counts as varied.
 func (v *variety) isVaried(answers int) bool {
 	switchedRecently := v.switched > 0 && answers-v.switched < recentAnswers
 	return v.unnamed || switchedRecently

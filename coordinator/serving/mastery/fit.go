@@ -67,7 +67,8 @@ func (s *sums) addCoverage(c Coverage) {
 	s.Unchecked += c.Unchecked
 }
 
-// sumTracks is the single-threaded part of sumMastered.
+// sumTracks is the single-threaded part of sumMastered. It first counts each student's moments separately, because each
+// student is one statistical cluster.
 func sumTracks(tracks []Track, rule *Rule) sums {
 	total := sums{rows: make([]clusters, len(rule.thresholds.From))}
 	byRow := make([]momentCount, len(total.rows)) // the current student's counts for each row of wire.MasteryRows
@@ -75,8 +76,8 @@ func sumTracks(tracks []Track, rule *Rule) sums {
 		track := &tracks[k]
 		clear(byRow)
 		var early, late momentCount
-		coverage := track.MasteredMoments(rule, func(row, answers int) {
-			correct := track.nextCorrect[row]
+		coverage := track.MasteredMoments(rule, func(historyRow, answers int) {
+			correct := track.nextCorrect[historyRow]
 			byRow[wire.MasteryRow(answers)].add(correct)
 			if answers >= lateAnswers {
 				late.add(correct)
@@ -129,6 +130,7 @@ func Fit(tracks []Track, rule *Rule, target float64, threads int) (*wire.Mastery
 		target:  new(big.Rat).SetFloat64(target),
 		support: wire.MasterySupport{Students: int64(len(tracks))},
 	}
+	// The added verdicts may miss the target by 10 percentage points. A thresholdsOnly rule allows no such margin.
 	f.minAdded = f.target
 	if !rule.thresholdsOnly {
 		f.minAdded = new(big.Rat).Sub(f.target, big.NewRat(1, 10))
@@ -149,11 +151,12 @@ func Fit(tracks []Track, rule *Rule, target float64, threads int) (*wire.Mastery
 	return promise, f.support
 }
 
-// LowerTarget searches for a target at which Fit finds a threshold, after Fit found none for the given target and
-// returned support. It tries whole percentages in descending order, and returns the first that fits, or 0 if none does.
+// LowerTarget searches for a lower target at which Fit finds a threshold. Call it after Fit has found none for target,
+// and pass the support that Fit returned. It tries whole percentages in descending order, and returns the first that
+// fits, or 0 if none does.
 //
-// support.Best itself rarely fits, because Fit requires statistical confidence, and because a lower target shortens
-// the long run. It only limits the search.
+// The search starts at support.Best, the highest accuracy that Fit observed. That value itself rarely fits, because Fit
+// requires statistical confidence, and because a lower target shortens the long run.
 func LowerTarget(tracks []Track, rule *Rule, target float64, support wire.MasterySupport, threads int) float64 {
 	for percent := int(100 * support.Best); percent >= minTargetPercent; percent-- {
 		lower := float64(percent) / 100
@@ -168,9 +171,12 @@ func LowerTarget(tracks []Track, rule *Rule, target float64, support wire.Master
 	return 0
 }
 
-// fitRow returns the lowest threshold for a row at which students reach the target, or 0 if there is none. It descends
-// from the highest candidate and stops at the first failure. sparse is true if no candidate gave verdicts to enough
-// students.
+// fitRow returns the lowest threshold for a row at which students reach the target, or 0 if there is none. sparse is
+// true if no candidate gave verdicts to enough students.
+//
+// It tries the candidates in descending order. A candidate is accepted if the row confirms the target, the verdicts
+// that it adds reach f.minAdded, and the later rows keep the promise. fitRow leaves the last tried candidate in f.rule,
+// so the caller must store the result there.
 func (f *fitter) fitRow(row int) (lowest float64, sparse bool) {
 	thresholds := f.rule.thresholds.From
 	var current clusters
@@ -202,6 +208,8 @@ func (f *fitter) fitRow(row int) (lowest float64, sparse bool) {
 		if !hasEnoughStudents {
 			continue // a lower candidate may include enough students
 		}
+		// The candidate has failed with enough students. Continue only if none was accepted yet and the row reaches the
+		// target, because a lower candidate adds answers that may confirm it. A thresholdsOnly rule always stops here.
 		if lowest > 0 || f.rule.thresholdsOnly || current.isBelow(f.target) {
 			return lowest, false
 		}
@@ -252,7 +260,7 @@ func NewMeasurement(rule *Rule, promise *wire.MasteryPromise) *Measurement {
 	return &Measurement{rule: rule, promise: promise}
 }
 
-// Add adds students.
+// Add adds students to the measurement. It does nothing if the promise has no threshold.
 func (m *Measurement) Add(tracks []Track, threads int) {
 	if !m.promise.HasThreshold() {
 		return

@@ -33,7 +33,8 @@ type move struct {
 // Bytes returns the memory usage of the skill in bytes.
 func (m *Skill) Bytes() int { return int(unsafe.Sizeof(*m)) + len(m.Name) + len(m.Text) }
 
-// Add adds the answer at the given position in the student's log. p is the skill's P(correct) after that answer.
+// Add adds the answer at the given position in the student's log. p is the skill's P(correct) after that answer. The
+// level moves to p only if a correct answer raises it or a wrong answer lowers it.
 func (m *Skill) Add(at uint64, correct bool, p float32) {
 	m.Last = at
 	rises := p > m.P
@@ -43,7 +44,7 @@ func (m *Skill) Add(at uint64, correct bool, p float32) {
 	copy(m.moved[:], m.moved[1:]) // drop the oldest move
 	m.moved[maxMoves-1] = move{at: at, by: p - m.P}
 	m.P = p
-	m.Text = ""
+	m.Text = "" // makes Encode rebuild the cached JSON
 }
 
 // Encode sets Text for each skill whose Text is empty. It does not write to the other skills.

@@ -19,7 +19,8 @@ type Track struct {
 	from        int     // first row whose verdict counts
 }
 
-// countNextCorrect returns Track.nextCorrect for a history.
+// countNextCorrect returns Track.nextCorrect for a history. For each row, it counts the correct answers among the
+// nextAnswers answers on the row's skill that start at that row. The count is −1 if fewer answers remain.
 func countNextCorrect(h dataplane.History) []int8 {
 	nextCorrect := make([]int8, len(h.Skill))
 	rowsBySkill := map[int32][]int{}
@@ -69,9 +70,11 @@ type Coverage struct {
 	Unchecked int64 // questions on mastered skills that are followed by too few answers to check the promise
 }
 
-// MasteredMoments calls yield for each row whose skill counted as mastered when the question was asked, if at least
-// nextAnswers answers on the skill remain. answers is the number of earlier answers on the skill. Simultaneous answers
-// on one skill yield only once.
+// MasteredMoments replays the track under a rule, and returns how often the rule gave a verdict.
+//
+// It calls yield for each row whose skill counted as mastered when the question was asked, if at least nextAnswers
+// answers on the skill remain. yield's parameter answers is the number of earlier answers on the skill. Simultaneous
+// answers on one skill yield only once. Rows before t.from update the verdicts, but are not counted.
 func (t *Track) MasteredMoments(rule *Rule, yield func(row, answers int)) (c Coverage) {
 	type skillState struct {
 		Verdict
@@ -79,7 +82,7 @@ func (t *Track) MasteredMoments(rule *Rule, yield func(row, answers int)) (c Cov
 		practised, earned bool  // whether the skill is already counted in c.Practised and c.Earned
 	}
 	answered, asked := sequence.TimesOf(t.History, 0, len(t.Skill))
-	moments := sequence.MomentsOf(t.History)
+	moments := sequence.MomentsOf(t.History) // for each row, the first row of its group of simultaneous answers
 	states := map[int32]*skillState{}
 	var clock Clock
 	var groupStart Clock // the clock at the start of the current group of simultaneous answers
@@ -115,7 +118,7 @@ func (t *Track) MasteredMoments(rule *Rule, yield func(row, answers int)) (c Cov
 			state.practised = true
 			c.Practised++
 		}
-		if isCounted && !state.earned && state.Mastered(clock, 0) {
+		if isCounted && !state.earned && state.Mastered(clock, 0) { // 0 means just after this answer
 			state.earned = true
 			c.Earned++
 		}

@@ -79,11 +79,12 @@ func (v *Verdict) Add(rule *Rule, c Clock, a Answer, predict func(pause int64) f
 	} else if threshold > 0 && v.hasEnoughVariety(rule, a.Skill) {
 		v.extend(threshold, predict)
 	}
+	// A correct answer keeps Earned after mastery has expired, so that the skill remains due for review.
 	v.Earned = v.lasts > 0 || (v.Earned && a.Correct)
 }
 
-// shorten ends mastery after the longest pause at which P(correct) still reaches the threshold. A threshold of 0 ends it
-// immediately.
+// shorten reduces v.lasts until P(correct) reaches the threshold in the longest pause range that is still mastered. A
+// threshold of 0 means that the skill cannot be mastered, so it ends mastery immediately.
 func (v *Verdict) shorten(threshold float64, predict func(pause int64) float32) {
 	if threshold == 0 {
 		v.lasts = 0
@@ -98,7 +99,8 @@ func (v *Verdict) shorten(threshold float64, predict func(pause int64) float32) 
 	}
 }
 
-// extend extends mastery to longer pauses, for as long as P(correct) reaches the threshold.
+// extend increases v.lasts by one pause range at a time, for as long as P(correct) in the next range reaches the
+// threshold.
 func (v *Verdict) extend(threshold float64, predict func(pause int64) float32) {
 	for v.lasts < Pauses && float64(predict(pauseStarts[v.lasts])) >= threshold {
 		v.lasts++
@@ -106,6 +108,7 @@ func (v *Verdict) extend(threshold float64, predict func(pause int64) float32) {
 }
 
 // hasEnoughVariety reports whether the correct answers were on enough different items for the skill to be mastered.
+// Variety is not required if mastery has already been earned, or if the skill does not have several known items.
 func (v *Verdict) hasEnoughVariety(rule *Rule, skill int64) bool {
 	return v.Earned || v.variety.isVaried(v.Answers) || !rule.needsVariety(skill)
 }
@@ -117,6 +120,7 @@ func (v *Verdict) threshold(rule *Rule, predict func(pause int64) float32) float
 		return 0
 	}
 	fitted := rule.thresholds.Threshold(v.Answers)
+	// The fitted threshold applies without a long run, and also if mastery never expires and so cannot be extended.
 	if v.run < rule.longRun || v.lasts == Pauses {
 		return fitted
 	}
@@ -161,6 +165,7 @@ func (v *Verdict) At(rule *Rule, c Clock, at int64) Judgement {
 		j.Mastered = wire.NoPromise
 	case j.Status == wire.StatusLearned:
 		j.Mastered = wire.Mastered
+	// The student has made no error, but no threshold exists for this number of answers.
 	case !v.Earned && neverWrong && rule.thresholds.Threshold(v.Answers) == 0:
 		j.Mastered = wire.TooFew
 	default:
@@ -170,7 +175,8 @@ func (v *Verdict) At(rule *Rule, c Clock, at int64) Judgement {
 	return j
 }
 
-// holdsAt reports whether mastery has not expired at a time in Unix milliseconds.
+// holdsAt reports whether the skill is still mastered at a time in Unix milliseconds. Mastery does not expire if it
+// covers all pause ranges, or if the time of the last answer is unknown.
 func (v *Verdict) holdsAt(at int64) bool {
 	if v.lasts == 0 {
 		return false

@@ -59,15 +59,17 @@ func adviseOnNoThreshold(m *wire.MasteryResult) string {
 	}
 	var remedies []string
 	switch {
+	// Too few students had verdicts to measure any threshold.
 	case s.Best == 0:
 		remedies = append(remedies, "train on longer histories")
-	case s.LowerTarget == nil:
+	case s.LowerTarget == nil: // the result has no search for a lower target
 		remedies = append(remedies, "lower mastered.right")
 	case *s.LowerTarget > 0:
 		remedies = append(remedies, fmt.Sprintf("lower mastered.right to %g, which the data supports", *s.LowerTarget))
 	default:
 		remedies = append(remedies, "no lower target fits either, so remove mastered.right to use the default threshold")
 	}
+	// More students help if nothing could be measured, or if the target was reached but not confirmed.
 	tooFewStudents := s.Best == 0 || s.Best >= m.Right
 	if tooFewStudents && !isCapped(s) {
 		remedies = append(remedies, "train on more students")

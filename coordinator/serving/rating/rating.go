@@ -34,7 +34,8 @@ type Rating struct {
 	submission uint64
 }
 
-// asOf returns the value before any answer of a submission.
+// asOf returns the rating as it was before the current submission, whose number is given. It ignores the answers of
+// that submission that have already been added.
 func (r *Rating) asOf(submission uint64) float32 {
 	if r.submission == submission {
 		return r.before
@@ -61,17 +62,19 @@ func (s *Settings) Logit(student *Student, skill *Rating) float32 {
 	return s.Start + student.general.value + skill.value
 }
 
-// Add adds an answer on a skill, and returns its logit without the difficulty of the question. simultaneous says whether
-// the answer was submitted together with the previous answer.
+// Add updates the student's general rating and the skill's rating with an answer. It returns the logit that was
+// predicted before the answer's submission, without the difficulty of the question. simultaneous is true if the answer
+// was submitted together with the previous answer.
 func (s *Settings) Add(student *Student, skill *Rating, correct, simultaneous bool) (logit float32) {
+	// Submissions are numbered from 1, so the first answer always starts a submission.
 	if !simultaneous || student.submissions == 0 {
 		student.submissions++
 	}
 	submission := student.submissions
 	logit = s.Start + student.general.asOf(submission) + skill.asOf(submission)
 
-	// The error uses the current ratings, so that a long quiz does not overshoot. The conversions prevent fused
-	// multiply-adds, which would round differently on some CPUs.
+	// surprise is the outcome (1 or 0) minus P(correct). It uses the current ratings, so that a long quiz does not
+	// overshoot. The float32 conversions prevent fused multiply-adds, which would round differently on some CPUs.
 	surprise := -kernels.Sigmoid(s.Logit(student, skill))
 	if correct {
 		surprise++
@@ -84,7 +87,8 @@ func (s *Settings) Add(student *Student, skill *Rating, correct, simultaneous bo
 	return logit
 }
 
-// stepOf returns the step size of a rating. It starts at first, and shrinks with the number of answers.
+// stepOf returns the step size of a rating. It starts at first, and shrinks with the number of answers, but not below
+// first × s.MinStep. The outer float32 conversion prevents a fused multiply-add.
 func (s *Settings) stepOf(r *Rating, first, decay float32) float32 {
 	fraction := 1 / (1 + float32(decay*float32(r.answers)))
 	return first * max(fraction, s.MinStep)

@@ -22,6 +22,7 @@ func ReadBody(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 		return nil, err
 	}
 
+	// Read the start before allocating, so that a false Content-Length alone cannot reserve much memory.
 	start := make([]byte, trustedAfter)
 	if _, err := io.ReadFull(body, start); err != nil {
 		return nil, err

@@ -7,6 +7,8 @@ import (
 	"slices"
 )
 
+// countCSV counts each row after the header as one answer, and collects the students if there is a student column. It
+// returns an error only if a limit is exceeded.
 func (c *counter) countCSV(body []byte) error {
 	rows, err := countCSVRows(body)
 	if err != nil {
@@ -48,7 +50,7 @@ func countCSVRows(body []byte) (rows int, err error) {
 			return 0, fmt.Errorf("row %d of the CSV is longer than %d bytes: check its quotes, and leave out unused columns", rows, maxRowBytes)
 		case b == '"':
 			quoted = !quoted
-		case quoted, b == '\r':
+		case quoted, b == '\r': // commas and newlines inside quotes are not separators
 			continue
 		case b == '\n':
 			rowStart = offset + 1

@@ -27,8 +27,8 @@ func ParseDate(at, zone string, now time.Time) (time.Time, *time.Location, error
 	return now, nil, fmt.Errorf("the value of \"at\" is %.60q, but must be a date such as 2027-06-14 or a time such as 2027-06-14T08:00:00+02:00", at)
 }
 
-// FromQueryOrBody returns the value of a parameter that may be in a request's query or in its body. It returns an error if
-// the two differ.
+// FromQueryOrBody returns the value of a parameter that may be in a request's query or in its body. It returns an error
+// if the two differ. An empty string means that the parameter is absent there.
 func FromQueryOrBody(name, query, body string) (string, error) {
 	switch {
 	case body == "":

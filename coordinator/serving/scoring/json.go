@@ -25,6 +25,8 @@ func SplitFrame(frame []byte) (columns, data []byte) {
 	return columns, data
 }
 
+// countJSON counts the answers and students under each of the top-level fields in Formats. A missing field counts as
+// empty. It first rejects any list, object or string that is longer than MaxAnswers.
 func (c *counter) countJSON(body []byte) (err error) {
 	if jsonscan.HasLongerThan(body, MaxAnswers) {
 		return fmt.Errorf("a list, object or string in the request exceeds the maximum length of %d: split it into several requests", MaxAnswers)
@@ -48,7 +50,9 @@ func (c *counter) countJSON(body []byte) (err error) {
 	return nil
 }
 
-// countRows counts a list whose rows are sequences, or the records of a data frame.
+// countRows counts the answers and students in a list of rows. A row with a student is a record of a data frame, and
+// counts as one answer. A row that is a list, or that has the field "skills", is a sequence with one answer per
+// element. Any other row counts as one answer. field names the list in errors.
 func (c *counter) countRows(field string, rows []byte) error {
 	names := []string{studentColumn, "skills"}
 	values := make([][]byte, 2)

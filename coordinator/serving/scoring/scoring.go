@@ -43,6 +43,7 @@ type counter struct {
 	seen     map[string]bool // the set of students
 }
 
+// addAnswers counts n answers, and returns an error if the total exceeds MaxAnswers.
 func (c *counter) addAnswers(n int) error {
 	c.answers += n
 	if c.answers > MaxAnswers {
@@ -51,6 +52,8 @@ func (c *counter) addAnswers(n int) error {
 	return nil
 }
 
+// addStudent records a student who has not been seen yet. It returns an error if the number of distinct students would
+// exceed MaxSequences.
 func (c *counter) addStudent(id []byte) error {
 	if c.seen[string(id)] {
 		return nil
