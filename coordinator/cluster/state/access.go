@@ -45,8 +45,11 @@ func (t *tx) deleteToken(c wire.DeleteToken) (string, *wire.Error) {
 	return token.ID, nil
 }
 
-// putAuthority adds a certificate authority (CA). Earlier CAs expire by c.Until, and CAs that have already expired are
-// deleted.
+// putAuthority adds a certificate authority (CA). It rejects the command unless c.After names the newest stored CA and
+// the new CA starts later. For the first CA, c.After must be empty.
+//
+// Earlier CAs are deleted if they expired before the new CA starts. The others expire at c.Until at the latest. An
+// Until of 0 in a stored CA means that it has no expiry time.
 func (t *tx) putAuthority(c wire.PutAuthority) (string, *wire.Error) {
 	added := c.Authority
 	existing := listRecords[wire.Authority](nil, t.Txn, tableAuthorities, "id") // oldest first

@@ -2,17 +2,18 @@ package state
 
 import "cohort/coordinator/wire"
 
-// putAlertSettings stores the alert notification settings.
+// putAlertSettings stores the alert notification settings. It rejects the command if c.CheckIndex is neither 0 nor the
+// ModifyIndex of the stored settings.
 func (t *tx) putAlertSettings(c wire.PutAlertSettings) (string, *wire.Error) {
-	next := wire.AlertSettings{Text: c.Text, Meta: wire.Meta{CreateIndex: t.index, ModifyIndex: t.index}}
+	updated := wire.AlertSettings{Text: c.Text, Meta: wire.Meta{CreateIndex: t.index, ModifyIndex: t.index}}
 	old := firstRecord[wire.AlertSettings](t.Txn, tableAlertSettings, "id", "settings")
 	if old != nil {
-		next.CreateIndex = old.CreateIndex
+		updated.CreateIndex = old.CreateIndex
 	}
 	if c.CheckIndex != 0 && (old == nil || old.ModifyIndex != c.CheckIndex) {
 		return "", refuseWith(wire.CodeConflict, "the settings of alerts have changed")
 	}
-	t.put(tableAlertSettings, &next)
+	t.put(tableAlertSettings, &updated)
 	return "", nil
 }
 

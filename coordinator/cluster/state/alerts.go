@@ -108,8 +108,8 @@ func (t *tx) ackAlert(c wire.AckAlert) (string, *wire.Error) {
 	return a.ID, nil
 }
 
-// putSilence stores a new silence. For an existing silence, it accepts only an end time that has passed, which expires
-// the silence.
+// putSilence creates a silence or expires an existing silence. An end time that has passed is a request to expire the
+// silence. Any other change to an existing silence is rejected.
 func (t *tx) putSilence(c wire.PutSilence) (string, *wire.Error) {
 	s := c.Silence
 	old := firstRecord[wire.Silence](t.Txn, tableSilences, "id", s.ID)

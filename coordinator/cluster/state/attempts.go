@@ -23,13 +23,13 @@ type attempt struct {
 	Appended int64  `json:"come_ms"` // when it was appended, Unix milliseconds
 }
 
-// key returns the attempt's key in an index by student. It returns nil if the student was erased, in which case the
-// attempt is only a placeholder in the log.
-func (a *attempt) key(rest []byte) []byte {
+// key returns the attempt's key in an index by student: the student ID followed by suffix. It returns nil if the
+// student was erased, in which case the attempt is only a placeholder in the log.
+func (a *attempt) key(suffix []byte) []byte {
 	if a.Student == "" {
 		return nil
 	}
-	return append(textKey(a.Student), rest...)
+	return append(textKey(a.Student), suffix...)
 }
 
 // attemptLog returns the attempt log's metadata, such as its last position and its last sealed position.
@@ -42,6 +42,8 @@ func attemptLog(txn *memdb.Txn) wire.AttemptLog {
 
 // appendAttempts appends the attempts that are not in the log yet, in the given order. It silently skips attempts of
 // erased students, and whole requests that conflict with the log. The sender detects this by reading the log.
+//
+// c.Requests divides c.Attempts into client requests: each element is the number of attempts in one request.
 func (t *tx) appendAttempts(c wire.AppendAttempts) (string, *wire.Error) {
 	for k, a := range c.Attempts {
 		if a.ID == "" || a.Student == "" || a.Skill == "" {
@@ -73,7 +75,7 @@ func (t *tx) appendAttempts(c wire.AppendAttempts) (string, *wire.Error) {
 }
 
 // appendRequest appends the attempts of one request, skipping duplicates and erased students. For newestAnswer, see
-// assignTime.
+// assignTime. It updates log, which the caller must store. salts is the result of forgottenSalts.
 func (t *tx) appendRequest(log *wire.AttemptLog, salts [][]byte, request []wire.Attempt, newestAnswer int64) {
 	for _, a := range request {
 		_, isLogged := findAttempt(t.Txn, a.Student, a.Key())
@@ -88,6 +90,7 @@ func (t *tx) appendRequest(log *wire.AttemptLog, salts [][]byte, request []wire.
 			a.Time = t.assignTime(log, newestAnswer)
 			newestAnswer = max(newestAnswer, a.Time)
 		}
+		// Oldest is when the oldest attempt in the tail was appended. It is 0 while the tail is empty.
 		if log.Oldest == 0 {
 			log.Oldest = t.now
 		}
@@ -120,14 +123,17 @@ func (t *tx) assignTime(log *wire.AttemptLog, newestAnswer int64) int64 {
 	if clockHasCaughtUp || log.Time > newestAnswer {
 		return log.Time
 	}
+	// The clock is still behind the student's newest answer. Keep the student's answers in order.
 	assigned := newestAnswer + 1
 	log.Ahead = max(log.Ahead, assigned)
 	return assigned
 }
 
 // contradictsLog reports whether a request conflicts with attempts that were appended after the leader checked it. A
-// conflict is a different attempt with the same ID, or a newer correction. Strings are compared exactly, because looser
-// matching rules may differ between releases.
+// correction conflicts if the attempt that it corrects is no longer the newest version. Any other attempt conflicts if
+// its ID is already logged, unless the tail holds the same answer under that ID.
+//
+// Strings are compared exactly, because looser matching rules may differ between releases.
 func (t *tx) contradictsLog(request []wire.Attempt) bool {
 	for _, a := range request {
 		latest, isLogged := findAttempt(t.Txn, a.Student, a.Key())
@@ -154,7 +160,7 @@ func (t *tx) tailHasSameAnswer(a wire.Attempt) bool {
 }
 
 // findAttempt returns the position of the newest attempt with the given wire.AttemptKey. It searches the tail, and the
-// sealed attempts whose digests are still kept.
+// sealed attempts whose digests are still kept. For a sealed attempt, the position has no Raft index.
 func findAttempt(txn *memdb.Txn, student, key string) (wire.AttemptPosition, bool) {
 	versions := listRecords[attempt](nil, txn, tableAttempts, "name", student, key)
 	if len(versions) > 0 {

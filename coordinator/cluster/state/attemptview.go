@@ -55,6 +55,7 @@ func (v *View) AttemptSegments(after uint64) []wire.AttemptSegment {
 	for r := it.Next(); r != nil; r = it.Next() {
 		segments = append(segments, *r.(*wire.AttemptSegment))
 	}
+	// The first segment starts right after the given position, so no earlier segment is needed.
 	if len(segments) > 0 && segments[0].First == after+1 {
 		return segments
 	}

@@ -10,8 +10,11 @@ import (
 // the trail's newest line (its head), but are now missing from the trail.
 const keepLostHeads = 100
 
-// putAudit stores the audit key, if none is stored yet, and the head of a coordinator's audit trail. If the trail no
-// longer contains its previous head, that head is kept as lost, so that truncating the trail cannot be hidden.
+// putAudit stores the audit key, if none is stored yet. It then records c.Removed if that is set (see
+// noteRemovedLines), or else c.Head, which is the newest line of a coordinator's audit trail.
+//
+// c.Lost means that the trail no longer contains its previous head. That head is then kept as lost, so that truncating
+// the trail cannot be hidden.
 func (t *tx) putAudit(c wire.PutAudit) (string, *wire.Error) {
 	if len(c.Key) > 0 && firstRecord[wire.AuditKey](t.Txn, tableAuditKey, "id", "key") == nil {
 		t.put(tableAuditKey, &wire.AuditKey{Key: c.Key})
@@ -26,24 +29,24 @@ func (t *tx) putAudit(c wire.PutAudit) (string, *wire.Error) {
 		return "", refuseWith(wire.CodeInvalid, "the head of an audit trail needs a coordinator, a line number and that line's hash")
 	}
 
-	next := wire.AuditTrail{Coordinator: c.Coordinator, Cluster: c.Cluster}
+	trail := wire.AuditTrail{Coordinator: c.Coordinator, Cluster: c.Cluster}
 	old := firstRecord[wire.AuditTrail](t.Txn, tableAudit, "id", c.Coordinator)
 	if old != nil && old.Cluster == c.Cluster { // ignore the record of another cluster, which a restored snapshot may contain
-		next = *old
+		trail = *old
 	}
-	followsStoredHead := c.After == next.Head.Seq
-	isValidMove := c.Lost || c.Head.Seq > next.Head.Seq // the head may move back only if lines were lost
+	followsStoredHead := c.After == trail.Head.Seq
+	isValidMove := c.Lost || c.Head.Seq > trail.Head.Seq // the head may move back only if lines were lost
 	if !followsStoredHead || !isValidMove {
-		return "", refuseWith(wire.CodeConflict, "the new head of the audit trail of %s does not follow the recorded head, which is line %d", c.Coordinator, next.Head.Seq)
+		return "", refuseWith(wire.CodeConflict, "the new head of the audit trail of %s does not follow the recorded head, which is line %d", c.Coordinator, trail.Head.Seq)
 	}
 
-	if c.Lost && next.Head.Seq > 0 {
-		lost := append(slices.Clone(next.Lost), next.Head)
-		next.Lost = lastElements(lost, keepLostHeads)
+	if c.Lost && trail.Head.Seq > 0 {
+		lost := append(slices.Clone(trail.Lost), trail.Head)
+		trail.Lost = lastElements(lost, keepLostHeads)
 	}
-	next.Head = *c.Head
-	next.ModifyIndex = t.index
-	t.put(tableAudit, &next)
+	trail.Head = *c.Head
+	trail.ModifyIndex = t.index
+	t.put(tableAudit, &trail)
 	return c.Coordinator, nil
 }
 

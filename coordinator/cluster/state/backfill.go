@@ -19,7 +19,8 @@ func (t *tx) setBackfill(b wire.Backfill, change func(*wire.Backfill)) {
 	t.put(tableBackfills, &b)
 }
 
-// putBackfill stores a new backfill of a schedule and gives it an id.
+// putBackfill stores a new backfill of a schedule and gives it an ID. It resets the fields that track progress,
+// whatever the command contains.
 func (t *tx) putBackfill(c wire.PutBackfill) (string, *wire.Error) {
 	b := c.Backfill
 	s, err := t.checkSchedule(b.Schedule, 0)
@@ -29,6 +30,7 @@ func (t *tx) putBackfill(c wire.PutBackfill) (string, *wire.Error) {
 	if b.Total < 1 || b.Next == 0 || b.Parallel < 1 {
 		return "", refuseWith(wire.CodeInvalid, "a backfill needs a firing and at least one run at a time")
 	}
+	// s.Made counts the backfills that the schedule has had.
 	b.ID = fmt.Sprintf("%s-b%d", s.Name, s.Made+1)
 	b.Active = nil
 	b.Started = 0
@@ -75,7 +77,8 @@ func (t *tx) stopBackfill(c wire.StopBackfill) (string, *wire.Error) {
 }
 
 // countEndedRuns removes the finished runs from Active, and counts them in Done or Failed. It allocates a new Active
-// slice, so that the stored record is not modified.
+// slice, so that the stored record is not modified. A run that was stopped, or whose job no longer exists, counts as
+// failed.
 func (t *tx) countEndedRuns(b *wire.Backfill) {
 	active := slices.Clone(b.Active)[:0] // an empty copy, which is nil only if b.Active is nil
 	for _, id := range b.Active {
@@ -97,8 +100,11 @@ func (t *tx) countEndedRuns(b *wire.Backfill) {
 	b.Active = active
 }
 
-// stepBackfill counts the finished runs, and starts the run for c.At unless c.At is 0. It rejects the command if that
-// run is not the next run, or if there is nothing to do.
+// stepBackfill counts the finished runs, and starts the run for time c.At. It starts no run if c.At is 0 or the
+// backfill is halted. It ends the backfill if nothing is left to do.
+//
+// It rejects the command if the run is not the next run, if the limit of parallel runs is reached, or if the command
+// would change nothing.
 func (t *tx) stepBackfill(c wire.StepBackfill) (string, *wire.Error) {
 	old := t.backfill(c.ID)
 	if old == nil {
@@ -143,8 +149,9 @@ func (t *tx) advanceBackfill(b *wire.Backfill, c wire.StepBackfill) {
 // Halted reports whether a failed run prevents a backfill from starting more runs.
 func Halted(b *wire.Backfill) bool { return b.StopOnFailure && b.Failed > 0 }
 
-// concludeBackfill ends a backfill that has nothing left to do. While the backfill is running, b.Reason holds the cause
-// of a run's failure, which becomes part of the final reason.
+// concludeBackfill sets the final status of a backfill that is halted, or that has no active runs and no runs left to
+// start. Otherwise it does nothing. While the backfill is running, b.Reason holds the cause of a run's failure, which
+// becomes part of the final reason.
 func (t *tx) concludeBackfill(b *wire.Backfill) {
 	hasWorkLeft := b.Next != 0 || len(b.Active) > 0
 	if hasWorkLeft && !Halted(b) {

@@ -54,8 +54,8 @@ func (v *View) writeVersionsWithWeights(encoder *json.Encoder) error {
 // NeededJobs returns the finished jobs that other records depend on, each with a human-readable reason.
 func (v *View) NeededJobs() map[string]string { return neededJobs(v.txn) }
 
-// DryRun is a dry run. It returns the state that would result from a command, and the command's outcome, without
-// changing the store.
+// DryRun applies a command to a copy of the store. It returns the resulting state and the command's outcome. The store
+// itself does not change.
 func (s *Store) DryRun(env wire.Envelope) (*View, wire.Outcome) {
 	s.mu.Lock()
 	copied := &Store{db: s.db.Snapshot(), changed: make(chan struct{}), dropped: make(chan struct{})}

@@ -53,6 +53,8 @@ type references struct {
 	all []Reference
 }
 
+// add appends a reference, whose description is built from format and args. It ignores an empty hash, and the marker of
+// an erased file.
 func (r *references) add(hash string, c stagekind.Content, format string, args ...any) {
 	if hash != "" && hash != wire.ErasedFile {
 		r.all = append(r.all, Reference{Hash: hash, Content: c, What: fmt.Sprintf(format, args...)})
@@ -61,10 +63,10 @@ func (r *references) add(hash string, c stagekind.Content, format string, args .
 
 // addStandalone is like add, but marks the reference as Standalone.
 func (r *references) addStandalone(hash string, c stagekind.Content, format string, args ...any) {
-	next := len(r.all)
+	countBefore := len(r.all)
 	r.add(hash, c, format, args...)
-	if len(r.all) > next { // add skips empty and erased hashes
-		r.all[next].Standalone = true
+	if len(r.all) > countBefore { // add skips empty and erased hashes
+		r.all[countBefore].Standalone = true
 	}
 }
 
@@ -125,11 +127,11 @@ func (r *references) addModels() {
 		}
 		r.add(m.Weights, stagekind.ContentLearned, "weights of model %s@%d", m.Model, m.Version)
 		r.add(m.Manifest, stagekind.ContentModel, "manifest of model %s@%d", m.Model, m.Version)
-		if left := m.Remaining; left != nil {
+		if remaining := m.Remaining; remaining != nil {
 			const what = "the remaining training data of model %s@%d"
-			r.add(left.Dataset, stagekind.ContentDataset, what, m.Model, m.Version)
-			r.add(left.Extraction, stagekind.ContentExtraction, what, m.Model, m.Version)
-			r.add(left.Folds, stagekind.ContentFolds, what, m.Model, m.Version)
+			r.add(remaining.Dataset, stagekind.ContentDataset, what, m.Model, m.Version)
+			r.add(remaining.Extraction, stagekind.ContentExtraction, what, m.Model, m.Version)
+			r.add(remaining.Folds, stagekind.ContentFolds, what, m.Model, m.Version)
 		}
 	}
 	for sums := range eachRecord[wire.QuestionSums](r.View, tableItemSums, "id") {
@@ -190,6 +192,7 @@ func contentByName() map[string]stagekind.Content {
 	return contents
 }
 
+// isHash reports whether s is a SHA-256 hash in lowercase hex.
 func isHash(s string) bool {
 	return len(s) == 2*sha256.Size && strings.Trim(s, "0123456789abcdef") == ""
 }

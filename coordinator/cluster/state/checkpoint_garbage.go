@@ -3,7 +3,8 @@ package state
 // maxGarbage limits the garbage list on replicas that never call Garbage.
 const maxGarbage = 10_000
 
-// addGarbage stores the hashes of dropped checkpoints until the next call of Garbage.
+// addGarbage stores the hashes of dropped checkpoints until the next call of Garbage. It discards the hashes if the
+// list already has maxGarbage entries.
 func (s *Store) addGarbage(hashes []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

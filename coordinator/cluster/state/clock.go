@@ -25,12 +25,15 @@ type setback struct {
 	Recovered int64 `json:"recovered_ms,omitempty"`
 }
 
+// isBehind reports whether a timestamp is more than clockSkew earlier than the time before the setback.
 func (s setback) isBehind(at int64) bool { return at < s.From-clockSkew }
 
 // endsAt reports whether a command with the given timestamp would end the setback.
 func (s setback) endsAt(now int64) bool { return s.Recovered == 0 && !s.isBehind(now) }
 
-// after returns the clock after a command. It does not modify the elements of c.Setbacks, which older views share.
+// after returns the clock after a command with the given Raft index and timestamp. It marks the setbacks that the
+// timestamp ends as recovered. It adds a setback if the timestamp is more than clockSkew behind c.Time. It does not
+// modify the elements of c.Setbacks, which older views share.
 func (c logClock) after(index uint64, now int64) logClock {
 	if now == 0 { // the command has no timestamp
 		return c
@@ -41,13 +44,13 @@ func (c logClock) after(index uint64, now int64) logClock {
 			c.Setbacks[k].Recovered = now
 		}
 	}
-	step := setback{Index: index, From: c.Time}
-	if !step.isBehind(now) {
+	candidate := setback{Index: index, From: c.Time}
+	if !candidate.isBehind(now) {
 		c.Time = max(c.Time, now)
 		return c
 	}
 	kept := lastElements(c.Setbacks, maxSetbacks-1) // leaves room for the new setback
-	return logClock{Time: now, Setbacks: append(slices.Clone(kept), step)}
+	return logClock{Time: now, Setbacks: append(slices.Clone(kept), candidate)}
 }
 
 func (v *View) setbacks() []setback {
@@ -75,7 +78,8 @@ func (v *View) LatestEnd(j *wire.Job, now int64) int64 {
 	return end
 }
 
-// ClockHasRecovered reports whether now, in Unix milliseconds, ends a setback that the last command did not end.
+// ClockHasRecovered reports whether a command with the timestamp now, in Unix milliseconds, would end a setback that is
+// still open.
 func (v *View) ClockHasRecovered(now int64) bool {
 	return slices.ContainsFunc(v.setbacks(), func(s setback) bool { return s.endsAt(now) })
 }

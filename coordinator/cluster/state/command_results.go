@@ -20,6 +20,8 @@ type results struct {
 	order       []uint64 // the map's keys, ascending
 }
 
+// record stores the result of the command at an index. Beyond keepResults, it drops the oldest stored result. It then
+// moves r.first past that index, so that the dropped result is not mistaken for ResultOK.
 func (r *results) record(index uint64, result string) {
 	if r.other == nil { // the first command of this process
 		r.first = index

@@ -57,11 +57,11 @@ func successorOf(tasks []*wire.Task, id string) *wire.Task {
 // replaceWithSuccessor replaces a replica with its successor, and deletes the replica. If there is no successor, it does nothing
 // and returns false.
 func (t *tx) replaceWithSuccessor(task *wire.Task) bool {
-	next := successorOf(t.tasks(task.Job, task.Stage), task.ID)
-	if next == nil {
+	successor := successorOf(t.tasks(task.Job, task.Stage), task.ID)
+	if successor == nil {
 		return false
 	}
-	t.setTask(*next, func(next *wire.Task) { next.Replaces = "" })
+	t.setTask(*successor, func(successor *wire.Task) { successor.Replaces = "" })
 	t.remove(tableTasks, task)
 	return true
 }

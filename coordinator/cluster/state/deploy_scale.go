@@ -11,7 +11,8 @@ import (
 	"cohort/dataplane/featurelevel"
 )
 
-// changeSpec applies new settings to a deployed version, and scales it to spec.Replicas.
+// changeSpec applies new settings to a deployed version, and scales it to spec.Replicas. It does nothing below
+// featurelevel.Scaling, or if the settings are unchanged.
 func (t *tx) changeSpec(d *wire.Deployment, version int, spec jobfile.DeploySpec) {
 	if t.level() < featurelevel.Scaling || reflect.DeepEqual(d.Spec, spec) {
 		return
@@ -58,8 +59,9 @@ func withCacheMB(settings json.RawMessage, mb int64) json.RawMessage {
 	return must(json.Marshal(set))
 }
 
-// dropReplicas deletes the given number of replicas from the wanted list, along with their successors. It picks
-// replicas that are not serving first, and then the newest. Workers stop the deleted tasks.
+// dropReplicas deletes count of the replicas in wanted, along with their successors, which it finds in tasks. It
+// deletes nothing if count is not positive. It picks replicas that are not serving first, and then the newest. Workers
+// stop the deleted tasks.
 func (t *tx) dropReplicas(tasks, wanted []*wire.Task, count int) {
 	slices.SortFunc(wanted, func(a, b *wire.Task) int {
 		switch {
@@ -71,8 +73,8 @@ func (t *tx) dropReplicas(tasks, wanted []*wire.Task, count int) {
 		return cmp.Or(cmp.Compare(b.CreateIndex, a.CreateIndex), cmp.Compare(b.Index, a.Index))
 	})
 	for _, replica := range wanted[:max(count, 0)] {
-		if next := successorOf(tasks, replica.ID); next != nil {
-			t.remove(tableTasks, next)
+		if successor := successorOf(tasks, replica.ID); successor != nil {
+			t.remove(tableTasks, successor)
 		}
 		t.remove(tableTasks, replica)
 	}

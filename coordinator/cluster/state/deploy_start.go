@@ -40,7 +40,8 @@ func (t *tx) startDeployment(c wire.StartDeployment) (string, *wire.Error) {
 	return c.Model, nil
 }
 
-// beginRollout makes c.Version the incoming version of d, and clears the traces of the previous rollout.
+// beginRollout makes c.Version the incoming version of d, and resets the fields that describe the previous rollout. It
+// records the reason and the actor of a forced rollout or a rollback, because the traffic moves in a later command.
 func (t *tx) beginRollout(d *wire.Deployment, c wire.StartDeployment) {
 	if d.Jobs[c.Version] == "" {
 		d.Jobs[c.Version] = c.Job.ID
@@ -75,9 +76,12 @@ func (t *tx) beginRollout(d *wire.Deployment, c wire.StartDeployment) {
 	}
 }
 
-// checkStart returns the model's deployment, or a new deployment, and reports whether the version is already deployed.
-// For an automatic or forced rollout, it also checks now whether the version may be promoted, because nobody may be
-// watching when the traffic moves.
+// checkStart validates a StartDeployment command. It returns the model's deployment, or a new deployment that is not
+// stored yet. deployed is true if the version is already being rolled out, or if it has all the traffic and no rollout
+// is in progress. The command is rejected while another version is being rolled out.
+//
+// For a rollback, an automatic rollout or a forced rollout, checkStart also checks now whether the version may go into
+// production, because nobody may be watching when the traffic moves.
 func (t *tx) checkStart(c wire.StartDeployment) (d *wire.Deployment, deployed bool, err *wire.Error) {
 	v := t.version(c.Model, c.Version)
 	if v == nil {
@@ -125,8 +129,9 @@ func (t *tx) checkStart(c wire.StartDeployment) (d *wire.Deployment, deployed bo
 	return d, false, err
 }
 
-// checkNotServing rejects stopping or retrying a job that belongs, or used to belong, to a deployment. Only the
-// deployment commands manage such jobs.
+// checkNotServing rejects stopping or retrying a job that belongs to a deployment, and retrying a finished job that
+// used to belong to a deployment. Only the deployment commands manage such jobs. An unfinished serve job without a
+// deployment may be stopped.
 func (t *tx) checkNotServing(j *wire.Job) *wire.Error {
 	if j.Kind != kindServe {
 		return nil

@@ -28,7 +28,8 @@ func (t *tx) failReplica(task *wire.Task, s *wire.Stage, c wire.TaskResult) {
 	})
 }
 
-// isOwnFailure reports whether a task failed or exited on its own, rather than because of its node, its peers or a user.
+// isOwnFailure reports whether a task failed or exited on its own, rather than because of its node, its peers or a
+// user. A result with neither a cause nor an error counts too, because a replica is not supposed to exit.
 func isOwnFailure(c wire.TaskResult) bool {
 	switch c.Cause {
 	case wire.CauseTask, wire.CauseFatal, wire.CauseGate:

@@ -9,7 +9,8 @@ import (
 )
 
 // moveTraffic changes how traffic is split among versions. A version that gets all the traffic is promoted to
-// production in the same transaction.
+// production in the same transaction. A rollback of a new version that has no traffic yet only stops that version's
+// replicas.
 func (t *tx) moveTraffic(c wire.MoveTraffic) (string, *wire.Error) {
 	m, err := t.checkTraffic(c)
 	if err != nil {
@@ -25,6 +26,7 @@ func (t *tx) moveTraffic(c wire.MoveTraffic) (string, *wire.Error) {
 			return "", err
 		}
 	}
+	// During a rollout, the command may change the deployment's status even if the routes stay the same.
 	if m.from.Next != 0 || !slices.Equal(m.routes, m.from.Routes) {
 		t.trackTraffic(m, c)
 		t.storeRoutes(m, c)
@@ -82,8 +84,8 @@ func (t *tx) checkTraffic(c wire.MoveTraffic) (m trafficMove, err *wire.Error) {
 	return m, err
 }
 
-// rollbackRoutes returns the routes that a rollback restores. It returns nil if the new version has no traffic yet,
-// since the routes then need no change.
+// rollbackRoutes returns the routes that a rollback restores. It returns nil routes and no error if the new version has
+// no traffic yet, since the routes then need no change. It returns an error if there is no version to return to.
 func rollbackRoutes(d *wire.Deployment) ([]wire.Route, *wire.Error) {
 	var target int
 	switch {
@@ -127,8 +129,11 @@ func (t *tx) checkRoutes(d *wire.Deployment, routes []wire.Route) *wire.Error {
 	return nil
 }
 
-// promotionOf returns the promotion that is needed before a version can get all the traffic, or nil if none is needed.
-// It returns an error if the model's gates do not allow the promotion.
+// promotionOf returns the promotion that is needed before a version can get all the traffic. It returns nil if the
+// version is already in production, or if version is 0, which means that the traffic is split.
+//
+// It returns an error if the model's gates do not allow the promotion. A rollback skips the gates, but its version must
+// have been in production before.
 func (t *tx) promotionOf(d *wire.Deployment, version int, c wire.MoveTraffic) (*wire.Promote, *wire.Error) {
 	if version == 0 {
 		return nil, nil
@@ -180,6 +185,7 @@ func markShifting(d *wire.Deployment, oldBase int, c wire.MoveTraffic) {
 	d.Status = wire.Shifting
 	d.Reason = c.Reason
 	d.Auto = d.Auto && c.Auto // once a user splits the traffic manually, the leader no longer moves it
+	// A split has exactly two routes (see checkRoutes). The route that is not the old base is the incoming version.
 	for _, r := range d.Routes {
 		if r.Version != oldBase {
 			d.Next = r.Version

@@ -7,7 +7,8 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// discardTrainingOn calls discardTraining for each stage in whose current round the node takes part.
+// discardTrainingOn discards the training progress of each stage in whose current round the node takes part (see
+// discardTraining). It also returns the node's tasks of those stages to pending.
 func (t *tx) discardTrainingOn(node, reason string) {
 	for _, task := range listRecords[wire.Task](nil, t.Txn, tableTasks, "node", node) {
 		if !t.isInCurrentRound(task) {
@@ -31,8 +32,11 @@ func (t *tx) isInCurrentRound(task *wire.Task) bool {
 	return slices.ContainsFunc(round.Members, func(m wire.Member) bool { return m.Task == task.ID && m.Token == task.Token })
 }
 
-// discardTraining drops everything that wrong arithmetic may have affected in the reporter's stage: the checkpoints, the epochs,
-// and the states in the memory of the other tasks. Those tasks lose their tokens, so they can store nothing more.
+// discardTraining drops everything in a stage that a worker's wrong computation may have affected. reporter is the task
+// that reported the error, or that ran on the faulty worker.
+//
+// The stage's checkpoints and epochs are deleted. Its other running tasks return to pending, because the state in their
+// memory may be wrong too. They lose their tokens, so they can store nothing more. The caller must release reporter.
 func (t *tx) discardTraining(reporter *wire.Task, reason string) {
 	s := t.stage(reporter.Job, reporter.Stage)
 	for _, task := range t.tasks(s.Job, s.Name) {

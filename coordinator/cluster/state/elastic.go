@@ -36,7 +36,8 @@ func (t *tx) formRound(c wire.FormRound) (string, *wire.Error) {
 	return s.Name, nil
 }
 
-// nextRound returns the next round of an elastic stage, without its members.
+// nextRound returns the next round of an elastic stage, without its members. A round's number is the Raft index of the
+// command that forms it.
 func (t *tx) nextRound(s *wire.Stage, c wire.FormRound) wire.Round {
 	round := wire.Round{Job: s.Job, Stage: s.Name, Number: t.index, Orderly: c.Orderly, Count: 1, Losses: c.Lost}
 	round.CreateIndex = t.index
@@ -69,7 +70,8 @@ func (t *tx) recallTasks(c wire.RecallTasks) (string, *wire.Error) {
 	return "", nil
 }
 
-// markRecalled recalls those of the tasks that can be recalled, and returns their number.
+// markRecalled recalls the listed tasks, and returns how many it recalled. It skips a task if its token is stale, if it
+// is already recalled, or if its stage is not elastic.
 func (t *tx) markRecalled(tasks []wire.TokenOf, reason string) (recalled int) {
 	for _, held := range tasks {
 		task, refused := t.checkToken(held.Task, held.Token)
@@ -82,7 +84,8 @@ func (t *tx) markRecalled(tasks []wire.TokenOf, reason string) (recalled int) {
 	return recalled
 }
 
-// limitStage sets the maximum number of tasks of an elastic stage, and recalls the listed tasks.
+// limitStage sets the maximum number of tasks of an elastic stage, and recalls the listed tasks. A limit of 0 removes
+// the maximum.
 func (t *tx) limitStage(c wire.LimitStage) (string, *wire.Error) {
 	s := t.stage(c.Job, c.Stage)
 	switch {
@@ -101,7 +104,8 @@ func (t *tx) limitStage(c wire.LimitStage) (string, *wire.Error) {
 // keptCheckpoints is the number of checkpoints that an elastic stage keeps while it trains.
 const keptCheckpoints = 3
 
-// setCheckpoint makes c the newest checkpoint of s. An elastic stage keeps up to keptCheckpoints, and drops the oldest.
+// setCheckpoint makes c the newest checkpoint of s. An elastic stage also keeps its earlier checkpoints, up to
+// keptCheckpoints in total. The hashes of the checkpoints that it drops are added to t.garbage.
 func (t *tx) setCheckpoint(s *wire.Stage, c wire.Checkpoint) {
 	if s.Checkpoint != nil && s.Run == jobfile.Elastic {
 		s.Earlier = append([]wire.Checkpoint{*s.Checkpoint}, s.Earlier...)
@@ -114,7 +118,8 @@ func (t *tx) setCheckpoint(s *wire.Stage, c wire.Checkpoint) {
 	s.Checkpoint = &c
 }
 
-// deleteCheckpoints drops all checkpoints of an elastic stage that has finished or restarts from scratch.
+// deleteCheckpoints drops all checkpoints of an elastic stage that has finished or restarts from scratch. It does
+// nothing for other stages. The caller must store s.
 func (t *tx) deleteCheckpoints(s *wire.Stage) {
 	if s.Run != jobfile.Elastic {
 		return

@@ -8,7 +8,7 @@ import (
 )
 
 // putEpochs appends per-epoch metrics to a training stage. It ignores epochs that are already stored, because an epoch
-// that is repeated after a failure has the same metrics.
+// that is repeated after a failure has the same metrics. It rejects an epoch that would leave a gap.
 func (t *tx) putEpochs(c wire.PutEpochs) (string, *wire.Error) {
 	task, refused := t.checkToken(c.Task, c.Token)
 	if refused != nil {

@@ -81,8 +81,9 @@ func (t *tx) eraseAttempts(c wire.Erase) *wire.Error {
 	return nil
 }
 
-// markStudentErased records that a student's erasure is complete, and whether it redacted text fields. A completed
-// erasure changes only to record its first redaction.
+// markStudentErased records that a student's erasure is complete, and whether it redacted text fields. If the erasure
+// was already complete, the record changes only when text is redacted for the first time. It then keeps its original
+// completion time.
 func (t *tx) markStudentErased(id string, redacted bool) {
 	student := firstRecord[wire.ForgottenStudent](t.Txn, tableForgotten, "id", id)
 	if student == nil {
@@ -99,21 +100,25 @@ func (t *tx) markStudentErased(id string, redacted bool) {
 	t.put(tableForgotten, &done)
 }
 
-// eraseVersion records that a version was trained on erased students, and drops its weights if l.DropWeights is set.
-func (t *tx) eraseVersion(l wire.LearnedVersion) *wire.Error {
-	v := t.version(l.Model, l.Version)
+// eraseVersion records that a version was trained on erased students. It drops the weights if learned.DropWeights is
+// set, and returns an error if the version still needs them. It resets the version's item sums if learned.OthersChanged
+// is set.
+func (t *tx) eraseVersion(learned wire.LearnedVersion) *wire.Error {
+	v := t.version(learned.Model, learned.Version)
 	if v == nil {
 		return nil // it was deleted in the meantime
 	}
 	changed := *v
 	changed.ModifyIndex = t.index
 	if v.Remaining == nil {
-		changed.Remaining = l.Remaining
+		changed.Remaining = learned.Remaining
 	}
+	// An existing record without students means that the students are unknown. Adding some would make the list look
+	// complete.
 	if v.Remaining == nil || len(v.Remaining.Students) > 0 {
-		changed.Remaining = addLearnedFrom(changed.Remaining, l.Students)
+		changed.Remaining = addLearnedFrom(changed.Remaining, learned.Students)
 	}
-	if l.DropWeights {
+	if learned.DropWeights {
 		if why := versionInUse(t.Txn, v); why != "" {
 			return refuseWith(wire.CodeConflict, "cannot drop the weights of %s@%d, because it %s", v.Model, v.Version, why)
 		}
@@ -121,8 +126,8 @@ func (t *tx) eraseVersion(l wire.LearnedVersion) *wire.Error {
 	}
 	t.put(tableVersions, &changed)
 
-	sums := t.itemSums(l.Model, l.Version)
-	if sums != nil && l.OthersChanged {
+	sums := t.itemSums(learned.Model, learned.Version)
+	if sums != nil && learned.OthersChanged {
 		t.resetSums(sums)
 	}
 	return nil
@@ -154,7 +159,9 @@ func refuseWithoutWeights(v *wire.ModelVersion) *wire.Error {
 	return refuseWith(wire.CodeConflict, "version %d of model %s has no weights any more: it had learned from a student who was forgotten", v.Version, v.Model)
 }
 
-// replaceDatasets replaces dataset records with their successors, which exclude the erased students.
+// replaceDatasets replaces dataset records with their successors, which exclude the erased students. A successor
+// inherits the name, the mask and the creation details of the old record. A replaced dataset without a successor is
+// deleted.
 func (t *tx) replaceDatasets(c wire.Erase) {
 	oldIDs := slices.Sorted(maps.Keys(c.Replaced)) // sorted for determinism, since several datasets may have the same successor
 	for _, successor := range c.Datasets {
@@ -183,6 +190,8 @@ func (t *tx) replaceDatasets(c wire.Erase) {
 var hashInText = regexp.MustCompile(`[0-9a-f]{64}`)
 
 // replaceHashes rewrites the hashes in all records that refer to files, except in the records of unfinished jobs.
+// replaced maps each old hash to its successor, or to "" if there is none. A record that is useless without an erased
+// file is deleted.
 func (t *tx) replaceHashes(replaced map[string]string) {
 	t.unpackJobsReferringTo(replaced)
 	for _, table := range snapshotTables() {
@@ -202,6 +211,7 @@ func (t *tx) replaceHashes(replaced map[string]string) {
 			if err := json.Unmarshal(text, changed); err != nil {
 				panic(fmt.Sprintf("state: decode a record of table %s after replacing its hashes: %v", name, err)) // impossible, since hashes occur only in strings
 			}
+			// Remove the old record explicitly, because the replaced hash may be part of its key.
 			t.remove(name, record)
 			if isUsefulAfterErasure(changed) {
 				t.put(name, changed)

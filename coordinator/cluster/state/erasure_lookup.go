@@ -77,7 +77,8 @@ func (t *tx) dropLookup(id string) {
 	}
 }
 
-// dropErasureLookups deletes the lookups that no coordinator needs anymore.
+// dropErasureLookups deletes the lookups of the erasures that were completed at or before Raft index c.Through. No
+// coordinator needs those lookups anymore.
 func (t *tx) dropErasureLookups(c wire.DropErasureLookups) (string, *wire.Error) {
 	for _, l := range listRecords[wire.ErasureLookup](nil, t.Txn, tableLookups, "id") {
 		student := firstRecord[wire.ForgottenStudent](t.Txn, tableForgotten, "id", l.ID)

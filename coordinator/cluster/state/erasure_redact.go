@@ -6,7 +6,8 @@ import (
 )
 
 // redact replaces text fields that contain the IDs of erased students. It skips a record whose Meta shows that it has
-// changed since the leader read it.
+// changed since the leader read it. Each callback below edits a copy of the record, and its result decides whether
+// editRecord stores that copy.
 func (t *tx) redact(r *wire.Redactions) {
 	for _, job := range r.Jobs {
 		editRecord(t, tableJobs, func(stored *wire.Job) bool {
@@ -94,9 +95,10 @@ func (v *View) LatestResults() []*wire.LatestResult {
 	return allRecords[wire.LatestResult](v, nil, tableLatestResults, "id")
 }
 
-// ExtractionOf returns the hash of the extraction that a version's training data came from. The recorded argument is
-// the hash in the version's signed manifest, which cannot change. If an erasure replaced that extraction, ExtractionOf
-// returns the replacement, which it finds in the job that registered the version.
+// ExtractionOf returns the hash of the extraction that a version's training data came from. recorded is the hash in the
+// version's signed manifest. The manifest cannot change, so that hash is stale once an erasure has replaced the
+// extraction. ExtractionOf therefore prefers the input of the stage that registered the version, and falls back to
+// recorded.
 func (v *View) ExtractionOf(version *wire.ModelVersion, recorded string) string {
 	for _, s := range v.Stages(nil, version.Job) {
 		if s.Kind != stagekind.Register {

@@ -6,7 +6,8 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// retrainModel submits a job that retrains a model on a version's remaining data.
+// retrainModel submits a job that retrains a model on a version's remaining data. It rejects the command if the version
+// has changed since c.CheckIndex, or if another job is already retraining the model.
 func (t *tx) retrainModel(c wire.RetrainModel) (string, *wire.Error) {
 	v := t.version(c.Model, c.Version)
 	switch {
@@ -44,7 +45,7 @@ func retrainingJob(t *tx, model string) string {
 }
 
 // addLearnedFrom returns a copy of r whose Students field also lists the given students. That field holds the erased
-// students that the version was trained on.
+// students that the version was trained on. It returns r itself if r is nil or there are no students to add.
 func addLearnedFrom(r *wire.RemainingData, students []string) *wire.RemainingData {
 	if r == nil || len(students) == 0 {
 		return r
@@ -68,7 +69,7 @@ func (t *tx) putErasures(c wire.PutErasures) (string, *wire.Error) {
 
 // Erasure returns an erased student's certificate. It returns false if there is none, or if the certificate is for an
 // earlier erasure.
-func (v *View) Erasure(w *Watch, f *wire.ForgottenStudent) (*wire.StudentErasure, bool) {
-	e, ok := getRecord[wire.StudentErasure](v, w, tableErasures, f.ID)
-	return e, ok && e.Erased == f.Erased && f.Erased != 0
+func (v *View) Erasure(w *Watch, student *wire.ForgottenStudent) (*wire.StudentErasure, bool) {
+	e, ok := getRecord[wire.StudentErasure](v, w, tableErasures, student.ID)
+	return e, ok && e.Erased == student.Erased && student.Erased != 0
 }

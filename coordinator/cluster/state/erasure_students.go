@@ -108,8 +108,8 @@ func (v *View) IsForgotten(student string) bool {
 func (v *View) ForgottenStudent(student string) (*wire.ForgottenStudent, bool) {
 	for _, salt := range forgottenSalts(v.txn) {
 		hashedID := wire.HashStudent(salt, student)
-		if f := firstRecord[wire.ForgottenStudent](v.txn, tableForgotten, "id", hashedID); f != nil {
-			return f, true
+		if record := firstRecord[wire.ForgottenStudent](v.txn, tableForgotten, "id", hashedID); record != nil {
+			return record, true
 		}
 	}
 	return nil, false
@@ -135,9 +135,9 @@ func (v *View) ErasedFiles() (hashes []string) {
 
 // ErasedThrough returns the index of the last command that completed a student's erasure, or 0 if there is none.
 func (v *View) ErasedThrough() (index uint64) {
-	for f := range eachRecord[wire.ForgottenStudent](v, tableForgotten, "id") {
-		if f.Erased != 0 {
-			index = max(index, f.ModifyIndex)
+	for student := range eachRecord[wire.ForgottenStudent](v, tableForgotten, "id") {
+		if student.Erased != 0 {
+			index = max(index, student.ModifyIndex)
 		}
 	}
 	return index

@@ -27,7 +27,8 @@ func checkVersion(env wire.Envelope) {
 	}
 }
 
-// snapshotVersion returns the version to write in the first line of a snapshot at the given feature level.
+// snapshotVersion returns the version to write in the first line of a snapshot at the given feature level. The version
+// equals the level, except that all levels below featurelevel.StageVersions use version 1.
 func snapshotVersion(level int) int {
 	if level < featurelevel.StageVersions {
 		return 1
@@ -35,8 +36,8 @@ func snapshotVersion(level int) int {
 	return level
 }
 
-// checkSnapshotVersion returns ErrNewer or ErrSnapshot for a version that this binary cannot
-// read.
+// checkSnapshotVersion returns ErrNewer for a version above this binary's feature level. It returns ErrSnapshot for a
+// version that snapshotVersion never produces.
 func checkSnapshotVersion(version int) error {
 	switch {
 	case version > wire.FeatureLevel:
@@ -47,7 +48,8 @@ func checkSnapshotVersion(version int) error {
 	return nil
 }
 
-// raiseFeatureLevel raises the feature level. It panics if this binary does not know the new level.
+// raiseFeatureLevel raises the feature level, and runs the one-time migrations of the levels that it reaches. It panics
+// if this binary does not know the new level.
 func (t *tx) raiseFeatureLevel(c wire.SetFeatureLevel) (string, *wire.Error) {
 	m := t.meta()
 	if c.Level > wire.FeatureLevel {
@@ -77,9 +79,12 @@ func (t *tx) meta() meta {
 
 func (t *tx) level() int { return t.meta().Level }
 
-// codeVersion returns the code version that a new stage's tasks must run. Below LevelVersions it returns 0, because
-// coordinators that run the previous release would not store the version. The result is deterministic, since all
-// coordinators have the same version table for a given level.
+// codeVersion returns the code version that a new stage's tasks must run: the stage's own Version if it has one, or
+// else the version of its kind at the current feature level. The result is deterministic, since all coordinators have
+// the same version table for a given level.
+//
+// Below featurelevel.StageVersions it returns 0, because coordinators that run the previous release would not store the
+// version.
 func (t *tx) codeVersion(s *wire.Stage) int {
 	level := t.level()
 	switch {

@@ -10,16 +10,16 @@ import (
 
 // putFeatures stores a feature set under its pipeline's name. If the set already exists, it becomes the pipeline's
 // newest set again.
-func (t *tx) putFeatures(f wire.FeatureSet, job string) {
-	f.Job = job
-	f.CreateIndex = t.index
-	f.ModifyIndex = t.index
-	f.Created = t.now
-	if old := firstRecord[wire.FeatureSet](t.Txn, tableFeatures, "id", f.Name, f.ID); old != nil {
-		f.CreateIndex = old.CreateIndex
-		f.Created = old.Created
+func (t *tx) putFeatures(features wire.FeatureSet, job string) {
+	features.Job = job
+	features.CreateIndex = t.index
+	features.ModifyIndex = t.index
+	features.Created = t.now
+	if old := firstRecord[wire.FeatureSet](t.Txn, tableFeatures, "id", features.Name, features.ID); old != nil {
+		features.CreateIndex = old.CreateIndex
+		features.Created = old.Created
 	}
-	t.put(tableFeatures, &f)
+	t.put(tableFeatures, &features)
 }
 
 // FeatureSets lists all feature sets, ordered by pipeline name and within a pipeline newest

@@ -74,8 +74,8 @@ func (t *tx) lastOrder(job string) int {
 
 // resetStage stores a stage as not started. Training will resume at the given checkpoint, or start from scratch if the
 // checkpoint is nil.
-func (t *tx) resetStage(s *wire.Stage, from *wire.Checkpoint) {
-	if from == nil {
+func (t *tx) resetStage(s *wire.Stage, checkpoint *wire.Checkpoint) {
+	if checkpoint == nil {
 		t.deleteCheckpoints(s)
 		t.deleteEpochs(s)
 	}
@@ -84,7 +84,7 @@ func (t *tx) resetStage(s *wire.Stage, from *wire.Checkpoint) {
 	s.Outputs = nil
 	s.Result = nil
 	s.Round = 0
-	s.Checkpoint = from
+	s.Checkpoint = checkpoint
 	s.Started = 0
 	s.Ended = 0
 	s.Cause = wire.CauseNone
@@ -120,6 +120,7 @@ func (t *tx) makeReady(job, name string) {
 	keyed := t.resolveInputs(&s)
 	t.prepareScoring(&s)
 	t.divideIfLarge(&s)
+	// A stage with version 0 is never cached. A stage that reads a source gets its key later, in putPlan.
 	if s.Version > 0 && !readsSource(&s) {
 		s.Key = resultKey(&s, keyed)
 	}
@@ -201,28 +202,28 @@ func (t *tx) advanceStage(j *wire.Job, s *wire.Stage) {
 		return
 	}
 
-	next := *s
+	updated := *s
 	hasStarted := t.exists(tableTasks, "held", s.Job, s.Name) || t.exists(tableTasks, "done", s.Job, s.Name)
 	switch {
 	case hasStarted:
-		next.Status = wire.Running
-		next.Reason = ""
-		if next.Started == 0 {
-			next.Started = t.now
+		updated.Status = wire.Running
+		updated.Reason = ""
+		if updated.Started == 0 {
+			updated.Started = t.now
 		}
 	case s.Waits == 0 && unfinished.Failures > 0:
 		// A source outage may last minutes, so show the reason for the retry on the stage.
-		next.Status = wire.Pending
-		next.Reason = unfinished.Reason
+		updated.Status = wire.Pending
+		updated.Reason = unfinished.Reason
 	case s.Waits == 0:
-		next.Status = wire.Pending
-		next.Reason = "waits for " + describeWorker(s)
+		updated.Status = wire.Pending
+		updated.Reason = "waits for " + describeWorker(s)
 	default:
-		next.Status = wire.Pending
-		next.Reason = ""
+		updated.Status = wire.Pending
+		updated.Reason = ""
 	}
-	if next.Status != s.Status || next.Reason != s.Reason {
-		t.setStage(next, noChange)
+	if updated.Status != s.Status || updated.Reason != s.Reason {
+		t.setStage(updated, noChange)
 	}
 }
 
@@ -241,30 +242,32 @@ func (t *tx) failStage(j *wire.Job, s *wire.Stage, failed *wire.Task) {
 	t.endJob(j, wire.Failed, "stage "+s.Name+" failed: "+failed.Error)
 }
 
-// advanceJob derives the status of a job from its stages.
+// advanceJob derives the status and the reason of an unfinished job from its stages. The job is done when no stage is
+// left unfinished. It counts as running once any stage is running or done. advanceJob never fails a job; failStage does
+// that.
 func (t *tx) advanceJob(id string) {
 	j := t.job(id)
 	if j.Status.Final() {
 		return
 	}
-	next := *j
-	next.Reason = ""
+	updated := *j
+	updated.Reason = ""
 	switch {
 	case !t.exists(tableStages, "open", id):
-		next.Status = wire.Done
-		next.Ended = t.now
+		updated.Status = wire.Done
+		updated.Ended = t.now
 	case t.exists(tableStages, "running", id):
-		next.Status = wire.Running
+		updated.Status = wire.Running
 	default: // no stage is running, so report why the next stage is waiting
 		if t.exists(tableStages, "done", id) {
-			next.Status = wire.Running
+			updated.Status = wire.Running
 		}
 		if s := firstRecord[wire.Stage](t.Txn, tableStages, "ready", id); s != nil {
-			next.Reason = "stage " + s.Name + " " + s.Reason
+			updated.Reason = "stage " + s.Name + " " + s.Reason
 		}
 	}
-	if next.Status != j.Status || next.Reason != j.Reason {
-		t.setJob(next, noChange)
+	if updated.Status != j.Status || updated.Reason != j.Reason {
+		t.setJob(updated, noChange)
 	}
 }
 

@@ -9,7 +9,8 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-// resolutionsOwner returns the empty record to which a resolution belongs.
+// resolutionsOwner returns an empty record with the key under which a resolution is stored. The key is the resolution's
+// course, or its model if it has no course.
 func resolutionsOwner(r *wire.ItemResolution) wire.CourseResolutions {
 	if r.Course != "" {
 		return wire.CourseResolutions{Course: r.Course}
@@ -17,8 +18,9 @@ func resolutionsOwner(r *wire.ItemResolution) wire.CourseResolutions {
 	return wire.CourseResolutions{Model: r.Model}
 }
 
-// resolveItem adds a resolution of a finding in the item report. A dismissal replaces an earlier dismissal of the same item. Exclusions accumulate, so that
-// undoing the newest exclusion restores the previous exclusion.
+// resolveItem adds a resolution of a finding in the item report. A dismissal (wire.VerdictSound) replaces an earlier
+// dismissal of the same item. Exclusions (wire.VerdictWrongKey) accumulate, so that undoing the newest exclusion
+// restores the previous exclusion.
 func (t *tx) resolveItem(c wire.ResolveItem) (string, *wire.Error) {
 	r := c.Resolution
 	if r.Item == "" || r.Model == "" {
@@ -28,21 +30,21 @@ func (t *tx) resolveItem(c wire.ResolveItem) (string, *wire.Error) {
 	r.By = t.actor
 	r.Time = t.now
 
-	next := resolutionsOwner(&r)
-	if had := firstRecord[wire.CourseResolutions](t.Txn, tableResolutions, "id", next.Course, next.Model); had != nil {
-		next.Resolutions = slices.Clone(had.Resolutions)
+	record := resolutionsOwner(&r)
+	if stored := firstRecord[wire.CourseResolutions](t.Txn, tableResolutions, "id", record.Course, record.Model); stored != nil {
+		record.Resolutions = slices.Clone(stored.Resolutions)
 	}
 	if r.Verdict == wire.VerdictSound { // a dismissal
-		next.Resolutions = slices.DeleteFunc(next.Resolutions, func(old wire.ItemResolution) bool {
+		record.Resolutions = slices.DeleteFunc(record.Resolutions, func(old wire.ItemResolution) bool {
 			return old.Verdict == wire.VerdictSound && value.ID(old.Item) == value.ID(r.Item)
 		})
 	}
-	if len(next.Resolutions) >= wire.MaxResolutions {
+	if len(record.Resolutions) >= wire.MaxResolutions {
 		return "", refuseWith(wire.CodeConflict, "the course of model %s has %d resolutions, which is the maximum: undo those that are no longer needed",
 			r.Model, wire.MaxResolutions)
 	}
-	next.Resolutions = append(next.Resolutions, r)
-	t.put(tableResolutions, &next)
+	record.Resolutions = append(record.Resolutions, r)
+	t.put(tableResolutions, &record)
 	t.resetSumsFor(&r)
 	return r.ID, nil
 }
@@ -130,7 +132,7 @@ func (r Resolutions) List() (all []wire.ItemResolution) {
 	return all
 }
 
-// Exclusions returns the wrong keys in the form of a job file.
+// Exclusions returns the resolutions that mark an item's answer key as wrong, converted to a job file's exclusions.
 func (r Resolutions) Exclusions() (exclusions []jobfile.ExcludeSpec) {
 	for _, resolution := range r.List() {
 		if resolution.Verdict == wire.VerdictWrongKey {

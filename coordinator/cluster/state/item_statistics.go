@@ -21,6 +21,7 @@ func (t *tx) putItemSums(c wire.PutQuestions) (string, *wire.Error) {
 	log := attemptLog(t.Txn)
 	old := t.itemSums(c.Model, c.Version)
 	isCreation := old == nil && c.CheckIndex == 0 && c.Blob == ""
+	// New sums start at the end of the log, so they cover only later attempts.
 	if isCreation {
 		t.put(tableItemSums, &wire.QuestionSums{
 			Model:    c.Model,
@@ -59,8 +60,10 @@ func (t *tx) putItemSums(c wire.PutQuestions) (string, *wire.Error) {
 	return "", nil
 }
 
-// recordTrafficEnds sets QuestionSums.Until for the versions that have just lost their traffic, and clears it for those
-// that have traffic. It keeps ModifyIndex, because an update that the leader is computing remains valid.
+// recordTrafficEnds records in QuestionSums.Until the log position at which a version lost its traffic. It clears Until
+// for the versions that have traffic. before holds the deployment's previous routes.
+//
+// It does not change the ModifyIndex of the sums, so that an update that the leader is computing remains valid.
 func (t *tx) recordTrafficEnds(d *wire.Deployment, before []wire.Route) {
 	if t.level() < featurelevel.RetiredCounts || slices.Equal(before, d.Routes) {
 		return
@@ -89,7 +92,8 @@ func (t *tx) resetSumsIncluding(last uint64) {
 	}
 }
 
-// resetSums clears a version's item sums, so that the leader recomputes them from the log.
+// resetSums clears a version's item sums, so that the leader recomputes them from the log. It advances ModifyIndex even
+// if there are no sums yet, so that putItemSums rejects an update that the leader is still computing.
 func (t *tx) resetSums(sums *wire.QuestionSums) {
 	next := *sums
 	next.ModifyIndex = t.index

@@ -82,8 +82,8 @@ func (t *tx) stopJob(c wire.StopJob) (string, *wire.Error) {
 }
 
 // refuseStale returns the error for a command whose CheckIndex does not match the job.
-func refuseStale(j *wire.Job, check uint64) *wire.Error {
-	return refuseWith(wire.CodeConflict, "job %s has changed: its index is %d, not %d", j.ID, j.ModifyIndex, check)
+func refuseStale(j *wire.Job, checkIndex uint64) *wire.Error {
+	return refuseWith(wire.CodeConflict, "job %s has changed: its index is %d, not %d", j.ID, j.ModifyIndex, checkIndex)
 }
 
 // endJob sets a job's final status, and stops its unfinished stages and tasks.
@@ -151,10 +151,12 @@ func (t *tx) retryJob(c wire.RetryJob) (string, *wire.Error) {
 	return j.ID, nil
 }
 
-// stagesToRetry returns, in order, the stages that a retry reruns: the stages that are not done, the stage that the
-// from argument names, and all their dependents. If a fan-out stage restarts from scratch, its parts are returned in
-// the dropped list, because the leader will add new parts. A fan-out stage that was only interrupted keeps its parts,
-// even the failed ones, because their results determined which parts were added later.
+// stagesToRetry returns, in order, the stages that a retry reruns: the stages that are not done, the stage named by
+// from, and all their dependents.
+//
+// If a fan-out stage restarts from scratch, its parts are returned in dropped, because the leader will add new parts. A
+// fan-out stage that was only interrupted keeps its parts. Its failed parts are not rerun, because their failures
+// determined which parts were added later.
 func (t *tx) stagesToRetry(job, from string) (rerun, dropped []*wire.Stage) {
 	isRetried := map[string]bool{}
 	getsNewParts := map[string]bool{}
@@ -179,7 +181,8 @@ func (t *tx) stagesToRetry(job, from string) (rerun, dropped []*wire.Stage) {
 }
 
 // restartStages resets stages and their tasks to pending. The stage that the from argument names bypasses the result
-// cache, because the user asked for it to run.
+// cache, because the user asked for it to run. That stage, and each stage that must wait for others, starts from
+// scratch. The remaining stages resume from their checkpoints.
 func (t *tx) restartStages(job, from string, stages []*wire.Stage) {
 	isRestarted := map[string]bool{}
 	for _, s := range stages {

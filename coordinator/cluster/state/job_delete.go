@@ -105,13 +105,16 @@ func stageRefersTo(s *wire.Stage, hash string) bool {
 // maxListedJobs is the maximum number of jobs that an error message lists.
 const maxListedJobs = 3
 
-// claimDataset returns an error if a dataset is needed by anything other than the jobs that are being deleted. A
-// finished job that only imported the dataset does not block the deletion: claimDataset adds it to the jobs to delete.
+// claimDataset checks that a dataset can be deleted together with jobs. It returns an error if another job, a schedule
+// or a backfill needs the dataset. needed is the result of neededJobs.
+//
+// A finished job that only imported the dataset does not block the deletion. claimDataset adds such a job to jobs, so
+// that it is deleted too.
 func (t *tx) claimDataset(id string, jobs map[string]*wire.Job, needed map[string]string) *wire.Error {
 	if t.dataset(id) == nil {
 		return refuseWith(wire.CodeNotFound, "no data set %s", id)
 	}
-	users := map[string]bool{}
+	blockingJobs := map[string]bool{}
 	for _, s := range listRecords[wire.Stage](nil, t.Txn, tableStages, "id") {
 		if jobs[s.Job] != nil || !stageRefersTo(s, id) {
 			continue
@@ -121,11 +124,11 @@ func (t *tx) claimDataset(id string, jobs map[string]*wire.Job, needed map[strin
 		if isDeletableImport {
 			jobs[s.Job] = j
 		} else {
-			users[s.Job] = true
+			blockingJobs[s.Job] = true
 		}
 	}
-	if len(users) > 0 {
-		list := formatJobList(slices.Sorted(maps.Keys(users)))
+	if len(blockingJobs) > 0 {
+		list := formatJobList(slices.Sorted(maps.Keys(blockingJobs)))
 		return refuseWith(wire.CodeConflict, "data set %s is that of job %s: delete them first, or with it (--with-jobs)", id, list)
 	}
 	if why := t.reasonToKeepDataset(id); why != "" {

@@ -48,7 +48,8 @@ func (t *tx) dropJobs(jobs map[string]*wire.Job) {
 }
 
 // releaseDatasets returns the IDs of the datasets that the jobs created, as candidates for deletion. The dataset of an
-// import job must outlive the job, so it is marked as imported instead. The jobs must already be unpacked.
+// import job must outlive the job, so releaseDatasets marks it as imported, which keeps dropJobs from deleting it. The
+// jobs must already be unpacked.
 func (t *tx) releaseDatasets(jobs map[string]*wire.Job) (ids []string) {
 	for _, s := range unpackedRecords[wire.Stage](t.Txn, tableStages) {
 		j := jobs[s.Job]
@@ -73,9 +74,11 @@ func (t *tx) releaseDatasets(jobs map[string]*wire.Job) (ids []string) {
 	return ids
 }
 
-// findSurvivingMentions collects the references (see mentionsOf) of all jobs except the dropped jobs, which must already be
-// unpacked. To save time, it decompresses a packed job only if the job may have a reference that could prevent a
-// deletion and that has not been found yet.
+// findSurvivingMentions collects the references (see mentionsOf) of all jobs except the dropped jobs, which must
+// already be unpacked. files holds the IDs of the datasets and feature sets that are candidates for deletion.
+//
+// The result is complete only for the references that could prevent a deletion (see blockingMentions). To save time, a
+// packed job is decompressed only if it may have such a reference that has not been found yet.
 func (t *tx) findSurvivingMentions(dropped map[string]*wire.Job, files map[string]bool) survivingMentions {
 	surviving := survivingMentions{}
 	notFoundYet := t.blockingMentions(files)
@@ -100,8 +103,9 @@ func (t *tx) findSurvivingMentions(dropped map[string]*wire.Job, files map[strin
 	return surviving
 }
 
-// blockingMentions returns the references (see mentionsOf) that would prevent a deletion if a surviving stage had
-// them. They refer to the given files, and to the unpacked result records that dropResults could delete.
+// blockingMentions returns the references (see mentionsOf) that would prevent a deletion if a surviving stage had them.
+// There is one reference for each of the given files, and one for each unpacked cached result, latest result and epochs
+// record.
 func (t *tx) blockingMentions(files map[string]bool) mentionSet {
 	set := mentionSet{}
 	for id := range files {

@@ -41,7 +41,8 @@ func (m partSummaries) countParts(stages []*wire.Stage) []*wire.Stage {
 	return others
 }
 
-// add counts the stage s, which is a part. isPart holds the names of all parts seen so far, including s.
+// add adds the part s to the summary: its group's status, its dependencies, its start time, its reason for waiting and
+// its result's value. isPart holds the names of all parts seen so far, including s.
 func (c *partCount) add(s *wire.Stage, isPart map[string]bool) {
 	// A part is named PARENT.GROUP, or PARENT.GROUP.STEP.
 	withoutParent := strings.TrimPrefix(s.Name, s.Of+".")
@@ -69,7 +70,8 @@ func (c *partCount) add(s *wire.Stage, isPart map[string]bool) {
 	}
 }
 
-// combineStatuses combines the statuses of two stages into the status of their group.
+// combineStatuses combines the statuses of two stages into the status of their group. The order of precedence is
+// failed, running, pending, stopped, done. An empty status is ignored.
 func combineStatuses(a, b wire.Status) wire.Status {
 	for _, s := range []wire.Status{wire.Failed, wire.Running, wire.Pending, wire.Stopped} {
 		if a == s || b == s {
@@ -79,8 +81,11 @@ func combineStatuses(a, b wire.Status) wire.Status {
 	return wire.Done
 }
 
-// addTo adds the counts of a stage's parts to its view. The stage is shown as running while any part runs. The view
-// does not list the parts, so unless the stage is a fan, its After field is replaced with the parts' own dependencies.
+// addTo adds the summary of a stage's parts to the stage's view. A pending stage is shown as running while any part
+// runs, and otherwise shows why a part is waiting.
+//
+// The view does not list the parts. A stage that is not a fan therefore shows the parts' dependencies in its After
+// field.
 func (m partSummaries) addTo(sv *wire.StageView) {
 	c := m[sv.Name]
 	if c == nil {

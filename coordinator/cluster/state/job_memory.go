@@ -103,6 +103,7 @@ func (v *View) explainTooLittleMemory(w *Watch, s *wire.Stage) string {
 		if stagekind.Of(s.Kind).NeedsPermission && !n.Exec {
 			continue
 		}
+		// A worker that states no memory size is assumed to have enough.
 		if n.Resources.MemoryMB == 0 || n.Resources.MemoryMB >= need {
 			return ""
 		}

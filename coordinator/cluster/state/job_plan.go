@@ -33,7 +33,8 @@ type planner struct {
 	action  map[string]wire.Action
 }
 
-// planStage returns what would be done with a stage, and why.
+// planStage returns what would be done with a stage, and why. The action is wire.ActionAsk if it depends on whether a
+// data source has new data. For a stage that would reuse a result, planStage also records the outputs in p.outputs.
 func (p *planner) planStage(s *wire.Stage) (wire.Action, string) {
 	for _, dependency := range s.After {
 		if p.action[dependency] == wire.ActionRun {
@@ -154,7 +155,8 @@ func (p *planner) hadPlannedOutputs(job string, stages []string) bool {
 	return true
 }
 
-// findUnusablePart returns a part of an earlier fan whose result cannot be reused, if there is one.
+// findUnusablePart returns a part of an earlier fan whose result cannot be reused, if there is one. A result cannot be
+// reused if the part is not done, or if its kind now has another code version.
 func (p *planner) findUnusablePart(job, fan string) (part string, found bool) {
 	for _, s := range p.v.Parts(nil, job, fan) {
 		if s.Status != wire.Done || s.Version != stagekind.VersionAt(s.Kind, p.v.Level()) {
@@ -177,7 +179,8 @@ func (p *planner) findLastStage(stage string) *wire.Stage {
 	return nil
 }
 
-// differingPaths lists the paths, such as "model.hidden", at which two JSON objects differ.
+// differingPaths lists the paths, such as "model.hidden", at which two JSON objects differ. path is the path of a and b
+// themselves, and is "" at the top level.
 func differingPaths(path string, a, b json.RawMessage) []string {
 	var fieldsA, fieldsB map[string]json.RawMessage
 	if json.Unmarshal(a, &fieldsA) != nil || json.Unmarshal(b, &fieldsB) != nil {

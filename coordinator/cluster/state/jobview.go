@@ -88,7 +88,7 @@ func (v *View) stageView(w *Watch, s *wire.Stage, parts partSummaries) wire.Stag
 }
 
 // stagesToShow picks the most relevant stages, up to the limit. It prefers failed, running and ready stages, then the
-// most recently finished, and then upcoming stages.
+// most recently finished, and then upcoming stages. The result is in job order. A negative limit means all.
 func stagesToShow(stages []*wire.Stage, limit int) []*wire.Stage {
 	if limit < 0 || len(stages) <= limit {
 		return stages
@@ -115,7 +115,8 @@ func stagesToShow(stages []*wire.Stage, limit int) []*wire.Stage {
 	return picked
 }
 
-// waitReason names the first unfinished stage that s waits for.
+// waitReason names the first unfinished stage that s waits for. If all dependencies are done, s is an open fan, which
+// waits for its parts.
 func (v *View) waitReason(s *wire.Stage) string {
 	for _, dependency := range s.After {
 		if before, ok := v.Stage(nil, s.Job, dependency); !ok || before.Status != wire.Done {
@@ -125,7 +126,8 @@ func (v *View) waitReason(s *wire.Stage) string {
 	return "waits for its parts"
 }
 
-// mergeResult adds a stage's result to the result of its job.
+// mergeResult copies the fields of a stage's result into the result of its job. They overwrite earlier fields of the
+// same name, except that the "warnings" lists are concatenated.
 func mergeResult(job, stage map[string]json.RawMessage) {
 	var earlier, added []string
 	stageHasWarnings := json.Unmarshal(stage["warnings"], &added) == nil

@@ -25,7 +25,7 @@ func journalOf(txn *memdb.Txn, name string) wire.Journal {
 	return wire.Journal{Name: name}
 }
 
-// appendJournal appends entries to a journal's tail.
+// appendJournal appends entries to a journal's tail. It returns the sequence number of the last entry, in decimal.
 func (t *tx) appendJournal(c wire.AppendJournal) (string, *wire.Error) {
 	if c.Journal == "" || len(c.Entries) == 0 {
 		return "", refuseWith(wire.CodeInvalid, "appending to a journal requires the journal's name and an entry")
@@ -40,7 +40,9 @@ func (t *tx) appendJournal(c wire.AppendJournal) (string, *wire.Error) {
 	return strconv.FormatUint(j.Last, 10), nil
 }
 
-// sealJournal replaces the oldest entries of the tail, or a range of existing segments, with a new segment.
+// sealJournal stores a new segment of a journal. A segment that starts right after the sealed entries replaces the
+// oldest entries of the tail. Any other segment replaces the existing segments with the same range. The command is
+// rejected if the journal's revision is no longer c.Revision.
 func (t *tx) sealJournal(c wire.SealJournal) (string, *wire.Error) {
 	j := journalOf(t.Txn, c.Journal)
 	s := c.Segment

@@ -155,7 +155,7 @@ func (v *View) JobsWith(w *Watch, f JobFilter, limit int) (found []*wire.Job) {
 	for r := it.Next(); r != nil && (limit == 0 || len(found) < limit); r = it.Next() {
 		j := r.(*wire.Job)
 		if j.Submitted < f.Since-clockSkew {
-			break // all remaining jobs are older
+			break // jobs are in log order, so even with clock skew all remaining jobs are older than f.Since
 		}
 		if f.matches(j) {
 			found = append(found, j)

@@ -36,12 +36,13 @@ func (t *tx) putIncompleteBackup(c wire.PutBackup) (string, *wire.Error) {
 // LostBlobs returns the referenced blobs for which the leader found no intact copy.
 func (v *View) LostBlobs() wire.LostBlobs { return v.blobHealth().Lost }
 
-// IncompleteBackup returns the newest backup if it is incomplete, or nil.
+// IncompleteBackup returns the newest incomplete backup. It returns nil if there is none, or if a successful backup is
+// at least as new.
 func (v *View) IncompleteBackup() *wire.Backup {
-	b := v.blobHealth().IncompleteBackup
-	good := v.Backup()
-	if b != nil && good != nil && good.Taken >= b.Taken {
+	incomplete := v.blobHealth().IncompleteBackup
+	successful := v.Backup()
+	if incomplete != nil && successful != nil && successful.Taken >= incomplete.Taken {
 		return nil
 	}
-	return b
+	return incomplete
 }

@@ -25,7 +25,8 @@ func (t *tx) putKey(c wire.PutKey) (string, *wire.Error) {
 	return key.ID, nil
 }
 
-// editModel sets or deletes an alias, or sets the notes of a version.
+// editModel sets or deletes an alias, or sets the notes of a version. If the command has both notes and an alias, only
+// the notes are set.
 func (t *tx) editModel(c wire.SetModel) (string, *wire.Error) {
 	m, err := t.checkModel(c.Model, c.CheckIndex)
 	if err != nil {

@@ -45,7 +45,8 @@ func (t *tx) addVersion(c wire.AddVersion) (string, *wire.Error) {
 	return strconv.Itoa(v.Version), nil
 }
 
-// editExternal replaces m.External with a changed copy, creating it if necessary.
+// editExternal replaces m.External with a changed copy, creating it if necessary. A new record takes LastTrained from
+// m.Versions, because all versions so far came from pipelines.
 func editExternal(m *wire.Model, change func(*wire.ExternalVersions)) {
 	e := wire.ExternalVersions{LastTrained: m.Versions}
 	if m.External != nil {
@@ -106,12 +107,15 @@ func (t *tx) archiveExternal(p wire.Promote) {
 	}
 }
 
-// checkCopy checks whether an external copy of a pipeline's version may go into production, and returns the names of
-// the failed checks. The original version must pass its gates. The baseline check applies only if the copy belongs to
-// the same model as the original, because the copy would then be in production alongside that model's production
-// version.
+// checkCopy checks whether an external version may go into production. If it may not, checkCopy returns an error and
+// the names of the failed checks. An external version that is not a copy of a pipeline's version always passes.
+//
+// A copy passes if its original has weights and passes its gates. A failed baseline check counts only if the copy
+// belongs to the original's model and the original is not in production. The copy would then be in production alongside
+// a different version of that model.
 func (t *tx) checkCopy(v *wire.ModelVersion) (failed string, err *wire.Error) {
 	original := t.version(v.External.Original.Model, v.External.Original.Version) // an original cannot be deleted while it has copies
+	// There is no original only if v is not a copy.
 	if original == nil {
 		return "", nil
 	}

@@ -82,6 +82,7 @@ func (t *tx) importVersion(c wire.ImportVersion) (string, *wire.Error) {
 	} else if t.wasAssigned(m, c.Version) {
 		return "", refuseWith(wire.CodeConflict, "version %d of model %s was deleted, and its number is not reused", c.Version, m.Name)
 	}
+	// A new version has ModifyIndex 0, so this also checks that the command expected no existing version.
 	if v.ModifyIndex != c.CheckIndex {
 		return "", refuseWith(wire.CodeConflict, "version %d of model %s has changed", c.Version, m.Name)
 	}

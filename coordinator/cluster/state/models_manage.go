@@ -48,7 +48,8 @@ func (t *tx) describeModel(c wire.DescribeModel) (string, *wire.Error) {
 	return m.Name, nil
 }
 
-// renameModel moves a model, its versions and its history to another name.
+// renameModel moves a model, its versions and its history to another name. Renaming a model to its current name does
+// nothing. A model with versions from pipelines cannot be renamed.
 func (t *tx) renameModel(c wire.RenameModel) (string, *wire.Error) {
 	m, err := t.checkUntrained(c.Model, "renamed: their manifests are signed with its name")
 	if err != nil || c.To == c.Model {
@@ -81,15 +82,15 @@ func (t *tx) deleteModel(c wire.DeleteModel) (string, *wire.Error) {
 }
 
 // checkUntrained returns a model, or an error if a pipeline has ever registered a version in it. Jobs, deployments and
-// copies refer to such a version by model name and number, so neither may change or be reused. The wanted argument
-// describes the rejected operation in the error.
-func (t *tx) checkUntrained(name, wanted string) (*wire.Model, *wire.Error) {
+// copies refer to such a version by model name and number, so neither may change or be reused. operation completes the
+// error message "so it is not ...", for example with "renamed".
+func (t *tx) checkUntrained(name, operation string) (*wire.Model, *wire.Error) {
 	m, err := t.checkModel(name, 0)
 	if err != nil {
 		return nil, err
 	}
 	if m.LastTrained() > 0 {
-		return nil, refuseWith(wire.CodeConflict, "pipelines have registered versions of model %s, so it is not %s", name, wanted)
+		return nil, refuseWith(wire.CodeConflict, "pipelines have registered versions of model %s, so it is not %s", name, operation)
 	}
 	return m, nil
 }
@@ -108,8 +109,8 @@ func (t *tx) dropModel(m *wire.Model) ([]*wire.ModelVersion, []*wire.ModelChange
 	return versions, history
 }
 
-// tagModel sets or deletes a tag. Tag changes are not recorded in the history, because clients may set thousands of
-// tags.
+// tagModel sets or deletes a tag of a version, or of the model itself if c.Version is 0. Tag changes are not recorded
+// in the history, because clients may set thousands of tags.
 func (t *tx) tagModel(c wire.TagModel) (string, *wire.Error) {
 	m, err := t.checkModel(c.Model, 0)
 	if err != nil {
@@ -128,7 +129,8 @@ func (t *tx) tagModel(c wire.TagModel) (string, *wire.Error) {
 	return m.Name, err
 }
 
-// withTag returns a copy of tags with key set to value, or with key deleted if value is nil.
+// withTag returns a copy of tags with key set to value, or with key deleted if value is nil. It also returns an error
+// if the resulting tags exceed maxTagBytes.
 func withTag(tags map[string]string, key string, value *string) (map[string]string, *wire.Error) {
 	changed := map[string]string{}
 	maps.Copy(changed, tags)

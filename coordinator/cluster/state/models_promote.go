@@ -13,8 +13,9 @@ func (t *tx) promote(p wire.Promote) (string, *wire.Error) {
 	return p.Model, t.moveModel(p)
 }
 
-// moveModel implements promote, and is shared with commands that promote as a side effect. It is idempotent: a version
-// that is already in the target stage does not change.
+// moveModel moves a version to the stage p.Stage, or rolls production back if p.Rollback is set. It is shared by
+// promote and the commands that promote as a side effect. A version that is already in the target stage does not
+// change.
 func (t *tx) moveModel(p wire.Promote) *wire.Error {
 	if p.Rollback {
 		return t.rollBackModel(p)
@@ -105,8 +106,9 @@ func (t *tx) checkPromotion(p wire.Promote) (v *wire.ModelVersion, overridden st
 // version.
 const failedBaseline = "baseline"
 
-// checkGates returns an error, and the names of the failed checks, unless a version passed all gates and was evaluated
-// against the current production version.
+// checkGates checks that a version has an evaluation, passed all gates, and was compared with the current production
+// version. If a check fails, it returns an error and the check's name: "evaluation", the names of the failed gates, or
+// failedBaseline. For a starter version, see checkStarter.
 func (t *tx) checkGates(m *wire.Model, v *wire.ModelVersion) (failed string, err *wire.Error) {
 	if v.Starter {
 		return t.checkStarter(m, v)
@@ -125,8 +127,8 @@ func (t *tx) checkGates(m *wire.Model, v *wire.ModelVersion) (failed string, err
 	return "", nil
 }
 
-// checkStarter is checkGates for a starter version. That version has no evaluation, and may replace any version except a
-// trained version.
+// checkStarter is checkGates for a starter version, which has no evaluation. It may go into production if production is
+// empty or holds another starter version. It may not replace a trained version.
 func (t *tx) checkStarter(m *wire.Model, v *wire.ModelVersion) (failed string, err *wire.Error) {
 	current := t.version(m.Name, m.Production)
 	if current == nil || current.Starter {
@@ -143,7 +145,8 @@ func describeVersion(version int) string {
 	return "version " + strconv.Itoa(version)
 }
 
-// rollBackModel returns a former production version to production.
+// rollBackModel returns a former production version to production. If p.Version is 0, the target is the model's
+// previous production version. Gates are not checked.
 func (t *tx) rollBackModel(p wire.Promote) *wire.Error {
 	m, err := t.checkModel(p.Model, p.CheckIndex)
 	if err != nil {
@@ -173,7 +176,9 @@ func (t *tx) rollBackModel(p wire.Promote) *wire.Error {
 	return nil
 }
 
-// moveVersion moves a version to another stage. It also updates the displaced version, the model and the history.
+// moveVersion moves a pipeline's version to the stage c.To, and appends c to the model's history. Production and
+// staging each hold one such version. The version that was in production is archived, and the version that was in
+// staging returns to development.
 func (t *tx) moveVersion(v *wire.ModelVersion, c wire.ModelChange) {
 	m := t.model(v.Model)
 	c.Model = v.Model

@@ -8,8 +8,8 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// recordModel stores the evaluation or the model version in a task's result, if it has one. The
-// caller has checked the task's token.
+// recordModel stores the evaluation or the model version in a task's result, if it has one. For a register stage, it
+// also adds the model's name and the version number to c.Result. The caller has checked the task's token.
 func (t *tx) recordModel(s *wire.Stage, c *wire.TaskResult) *wire.Error {
 	if c.Evaluation != nil {
 		if s.Kind != stagekind.Evaluate {

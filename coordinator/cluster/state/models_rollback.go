@@ -32,8 +32,7 @@ func (t *tx) recordRollback(model string, version int, reason string) {
 }
 
 // readmitVersion deletes a version's rollback record, because the version has received traffic or gone into production.
-// Unless that happened through a rollback (byRollback), it also deletes the records of other versions with the same
-// weights.
+// If byRollback is false, it also deletes the records of other versions with the same weights.
 func (t *tx) readmitVersion(model string, version int, byRollback bool) {
 	if v := t.version(model, version); v != nil {
 		t.dropRollbacks(model, func(r wire.Rollback) bool {
@@ -55,11 +54,11 @@ func (t *tx) dropRollbacks(model string, drop func(wire.Rollback) bool) {
 	})
 }
 
-// trackProduction updates the rollback records when a version goes into production. The past argument lists the
-// versions that were in production before the change. Forcing an earlier version back into production also counts as a
-// rollback.
+// trackProduction updates the rollback records when the change c puts a version into production. past lists the
+// versions that were in production before the change, oldest first. Forcing an earlier version back into production
+// also counts as a rollback.
 func (t *tx) trackProduction(c wire.ModelChange, past []int) {
-	wasForced := c.Passed != ""
+	wasForced := c.Passed != "" // Passed names the failed gates that an admin overrode
 	isEarlierVersion := c.Version < c.Before && slices.Contains(past, c.Version)
 	isRollback := c.What == wire.ChangeRolledBack || (wasForced && isEarlierVersion)
 	t.readmitVersion(c.Model, c.Version, isRollback)
@@ -76,8 +75,9 @@ func (t *tx) trackProduction(c wire.ModelChange, past []int) {
 	}
 }
 
-// trackTraffic updates the rollback records when traffic moves. A canary that loses all its traffic counts as rolled
-// back, even without an explicit rollback.
+// trackTraffic updates the rollback records when traffic moves. A version that gains traffic is readmitted, unless it
+// was already the base version. A version that loses all its traffic is recorded as rolled back if the command is a
+// rollback, or if the version was the canary.
 func (t *tx) trackTraffic(m trafficMove, c wire.MoveTraffic) {
 	before := m.from
 	after := wire.Deployment{Routes: m.routes}

@@ -33,8 +33,8 @@ func (v *View) Attention(w *Watch, now int64) []wire.Attention {
 	return items
 }
 
-// failedJobs returns the recent failed jobs that were neither dismissed nor followed by a successful or active run of
-// the same name.
+// failedJobs returns an item for each job name whose newest failed job needs attention. That job needs no attention if
+// it was dismissed, ended more than failureAge ago, or has a later run (see hasLaterRun).
 func (v *View) failedJobs(w *Watch, now int64) []wire.Attention {
 	items := []wire.Attention{}
 	seenNames := map[string]bool{}
@@ -57,7 +57,8 @@ func (v *View) failedJobs(w *Watch, now int64) []wire.Attention {
 	return items
 }
 
-// hasLaterRun reports whether a job with the same name was submitted after j and was not stopped.
+// hasLaterRun reports whether a job with the same name was submitted after j and was not stopped. It examines only the
+// newest maxLaterRuns jobs of that name.
 func (v *View) hasLaterRun(w *Watch, j *wire.Job) bool {
 	runs := v.JobsNamed(w, j.Name, maxLaterRuns)
 	return slices.ContainsFunc(runs, func(run *wire.Job) bool {
@@ -65,7 +66,9 @@ func (v *View) hasLaterRun(w *Watch, j *wire.Job) bool {
 	})
 }
 
-// versionAttention reports whether a model's newest pipeline version needs attention, and why.
+// versionAttention reports whether a model's newest pipeline version needs attention, and why. A version needs
+// attention if its job has finished but the version has not reached production. The item's kind tells whether the
+// version is ready to be promoted, cannot be promoted automatically, or was rolled back automatically.
 func (v *View) versionAttention(w *Watch, m *wire.Model) (wire.Attention, bool) {
 	version, ok := v.Version(w, m.Name, m.LastTrained())
 	if !ok || version.Stage == wire.Production || version.Stage == wire.Archived {
@@ -80,7 +83,7 @@ func (v *View) versionAttention(w *Watch, m *wire.Model) (wire.Attention, bool) 
 		return wire.Attention{}, false // the rollout is still in progress
 	}
 
-	a := wire.Attention{
+	item := wire.Attention{
 		Kind:    wire.Promotable,
 		Job:     version.Job,
 		Model:   m.Name,
@@ -88,7 +91,7 @@ func (v *View) versionAttention(w *Watch, m *wire.Model) (wire.Attention, bool) 
 		Reason:  "it passes its gates",
 		Since:   version.Created,
 	}
-	e, evaluated := v.Evaluation(w, version.Evaluation)
+	evaluation, evaluated := v.Evaluation(w, version.Evaluation)
 	// This version belongs to the latest rollout if its serve job was submitted at or after d.Started.
 	serveJobs := v.JobsNamed(w, wire.ServeName(m.Name, version.Version), 1)
 	isInLatestRollout := deployed && len(serveJobs) > 0 && serveJobs[0].Submitted >= d.Started
@@ -98,29 +101,29 @@ func (v *View) versionAttention(w *Watch, m *wire.Model) (wire.Attention, bool) 
 	case wasJustRolledBack && !d.Undone:
 		return wire.Attention{}, false // a user rolled it back
 	case wasJustRolledBack:
-		a.Kind = wire.TrafficTakenBack
-		a.Reason = d.Reason
-		a.Since = d.Moved
+		item.Kind = wire.TrafficTakenBack
+		item.Reason = d.Reason
+		item.Since = d.Moved
 	case earlierRollback != nil:
-		a.Kind = wire.NotPromoted
-		a.Reason = earlierRollback.Message
+		item.Kind = wire.NotPromoted
+		item.Reason = earlierRollback.Message
 	case version.Starter:
 		return wire.Attention{}, false // it has no gates, and a failed deployment fails its job
 	case !evaluated:
-		a.Kind = wire.NotPromoted
-		a.Reason = "it has no evaluation"
-	case e.Candidate == e.BaselineWeights:
+		item.Kind = wire.NotPromoted
+		item.Reason = "it has no evaluation"
+	case evaluation.Candidate == evaluation.BaselineWeights:
 		return wire.Attention{}, false // its weights were in production already
-	case e.KeepsStarter(e.Gates):
+	case evaluation.KeepsStarter(evaluation.Gates):
 		return wire.Attention{}, false // the course needs more data, not a user's help
-	case slices.ContainsFunc(e.Gates, func(g wire.GateResult) bool { return !g.Pass }):
-		a.Kind = wire.NotPromoted
-		_, a.Reason = wire.FailedGates(e.Gates)
-	case e.Baseline != m.Production:
-		a.Kind = wire.NotPromoted
-		a.Reason = "it was compared with " + describeVersion(e.Baseline) + ", but production now has " + describeVersion(m.Production)
+	case slices.ContainsFunc(evaluation.Gates, func(g wire.GateResult) bool { return !g.Pass }):
+		item.Kind = wire.NotPromoted
+		_, item.Reason = wire.FailedGates(evaluation.Gates)
+	case evaluation.Baseline != m.Production:
+		item.Kind = wire.NotPromoted
+		item.Reason = "it was compared with " + describeVersion(evaluation.Baseline) + ", but production now has " + describeVersion(m.Production)
 	}
-	return a, true
+	return item, true
 }
 
 // ActiveJobs lists the running jobs and then the pending jobs, each newest first. It excludes serve jobs.

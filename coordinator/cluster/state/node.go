@@ -8,7 +8,7 @@ import (
 )
 
 // registerNode marks a node as ready under its session. A new session means that the worker has restarted, so the old
-// session's tasks return to pending.
+// session's tasks return to pending. A draining node that registers again under the same session keeps draining.
 func (t *tx) registerNode(c wire.RegisterNode) (string, *wire.Error) {
 	n := c.Node
 	if n.ID == "" || n.Session == "" {
@@ -81,7 +81,8 @@ func (t *tx) releaseNode(id string, cause wire.Cause) {
 	t.releaseTasksOf(id, cause, "", func(*wire.Stage) bool { return true })
 }
 
-// releaseTasksOf sends a node's tasks of the selected stages back to pending. text is added to their reasons.
+// releaseTasksOf returns a node's running tasks to pending, if selects returns true for their stage. text is added to
+// their reasons.
 func (t *tx) releaseTasksOf(id string, cause wire.Cause, text string, selects func(*wire.Stage) bool) {
 	changed := stageSet{}
 	for _, task := range listRecords[wire.Task](nil, t.Txn, tableTasks, "node", id) {

@@ -20,9 +20,11 @@ func withoutHealth(n wire.Node) *wire.Node {
 	return &n
 }
 
-// putWithHealth stores a registration together with the health from the node's old record, which is nil for a new node.
-// It suspends a worker that reports a fault. A restart ends a suspension, except a suspension on suspicion, because
-// restarts may be its very reason.
+// putWithHealth stores a registering node, and carries over the health from its old record. old is nil for a new node.
+//
+// A worker that reports a fault is suspended. If the worker's process has restarted, the tasks that it lost are
+// recorded as a crash. A restart also ends a suspension, unless the worker was suspended on suspicion, because repeated
+// crashes may be the reason for that suspicion.
 func (t *tx) putWithHealth(n wire.Node, old *wire.Node) {
 	n.Health = wire.Health{}
 	if old != nil {

@@ -21,12 +21,14 @@ func (v *View) CanSuspend(n *wire.Node, e wire.Evidence) bool {
 	return v.Level() >= featurelevel.WorkerHealth && checkSuspension(n, e, v.Nodes(nil)) == nil
 }
 
-// checkSuspension returns an error if the evidence does not suffice to suspend n, which is one of the nodes in all.
-func checkSuspension(n *wire.Node, e wire.Evidence, all []*wire.Node) *wire.Error {
-	if s := n.Health.Suspension; s != nil && !e.Outweighs(s.Evidence) {
+// checkSuspension returns an error if n may not be suspended on the given evidence. A worker that is already suspended
+// can be suspended again only on stronger evidence. Suspicion never suspends the last usable worker. all lists all
+// nodes, including n.
+func checkSuspension(n *wire.Node, evidence wire.Evidence, all []*wire.Node) *wire.Error {
+	if s := n.Health.Suspension; s != nil && !evidence.Outweighs(s.Evidence) {
 		return refuseWith(wire.CodeConflict, "worker %s is already suspended", n.ID)
 	}
-	if e != wire.EvidenceSuspicion {
+	if evidence != wire.EvidenceSuspicion {
 		return nil
 	}
 	for _, other := range all {
@@ -51,23 +53,25 @@ func (t *tx) suspendNode(c wire.SuspendNode) (string, *wire.Error) {
 
 // suspend suspends a worker, and releases the tasks that must not continue there. If it returns an error, it has changed
 // nothing.
-func (t *tx) suspend(n *wire.Node, f wire.NodeFault) *wire.Error {
+func (t *tx) suspend(n *wire.Node, fault wire.NodeFault) *wire.Error {
 	nodes := listRecords[wire.Node](nil, t.Txn, tableNodes, "id")
-	if refused := checkSuspension(n, f.Evidence, nodes); refused != nil {
+	if refused := checkSuspension(n, fault.Evidence, nodes); refused != nil {
 		return refused
 	}
-	t.setNode(*n, func(n *wire.Node) { t.beginSuspension(&n.Health, f) })
+	t.setNode(*n, func(n *wire.Node) { t.beginSuspension(&n.Health, fault) })
 
-	reason := "worker " + n.ID + " is suspended: " + f.Reason
-	if f.Evidence == wire.EvidenceProof {
+	reason := "worker " + n.ID + " is suspended: " + fault.Reason
+	if fault.Evidence == wire.EvidenceProof {
 		t.discardTrainingOn(n.ID, "training restarts from scratch, because "+reason)
 	}
-	t.releaseTasksOf(n.ID, wire.CauseNode, reason, func(s *wire.Stage) bool { return mustLeave(s, f.Evidence) })
+	t.releaseTasksOf(n.ID, wire.CauseNode, reason, func(s *wire.Stage) bool { return mustLeave(s, fault.Evidence) })
 	return nil
 }
 
-// beginSuspension records a suspension in a worker's health. A suspension for a proven fault has no end time.
-func (t *tx) beginSuspension(h *wire.Health, f wire.NodeFault) {
+// beginSuspension records a suspension in a worker's health. A suspension for a proven fault has no end time. Any other
+// suspension lasts longer the more suspensions the worker has had. That count starts over once the worker has been back
+// for longer than healthMemory.
+func (t *tx) beginSuspension(h *wire.Health, fault wire.NodeFault) {
 	if h.Suspension == nil { // stronger evidence for a current suspension does not count again
 		if !t.isRecent(h.Returned) {
 			h.Suspensions = 0
@@ -75,8 +79,8 @@ func (t *tx) beginSuspension(h *wire.Health, f wire.NodeFault) {
 		h.Suspensions++
 	}
 	h.Strikes = 0
-	h.Suspension = &wire.Suspension{NodeFault: f, Since: t.now}
-	if f.Evidence != wire.EvidenceProof {
+	h.Suspension = &wire.Suspension{NodeFault: fault, Since: t.now}
+	if fault.Evidence != wire.EvidenceProof {
 		h.Suspension.Until = t.now + suspensionLength(h.Suspensions)
 	}
 }
@@ -88,8 +92,11 @@ func suspensionLength(n int) int64 {
 	return min(int64(firstSuspension)<<doublings, MaxSuspension)
 }
 
-// mustLeave reports whether a suspension releases the worker's tasks of a stage. Replicas that stay are moved by the
-// leader, so that they serve until their replacements are ready.
+// mustLeave reports whether a suspension releases the worker's tasks of a stage. Suspicion releases only the tasks of
+// elastic stages and gangs. A failed check releases all tasks except replicas. Proof of a wrong result releases all
+// tasks.
+//
+// Replicas that stay are moved by the leader, so that they serve until their replacements are ready.
 func mustLeave(s *wire.Stage, e wire.Evidence) bool {
 	if e == wire.EvidenceSuspicion {
 		return s.Run == jobfile.Elastic || s.Run == jobfile.Gang

@@ -134,7 +134,7 @@ func cutUvarint(b []byte) (n int, rest []byte) {
 	return int(value), b[size:]
 }
 
-// indexKeys returns the keys that memdb gives a record in an index.
+// indexKeys returns the keys that memdb gives a record in an index. The result is empty if the index omits the record.
 func indexKeys(table, index string, record any) (keys [][]byte) {
 	schema := tablesByName()[table].schema.Indexes[index]
 	switch indexer := schema.Indexer.(type) { // no indexer of this package returns an error

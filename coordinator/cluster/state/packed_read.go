@@ -16,8 +16,11 @@ const (
 	linkStudy   = "study"
 )
 
-// packedOwner returns the packed job that would own all records that match a lookup. It returns nil if the lookup spans
-// several jobs or the job is not packed. It also returns a channel that is closed when that job is packed or unpacked.
+// packedOwner returns the packed job that would own all records that match a lookup. It takes the job ID from the
+// lookup's first argument. It returns nil if that job is not packed, if the lookup spans several jobs, or if the table
+// is never packed.
+//
+// For a lookup within one job, it also returns a channel that is closed when that job is packed or unpacked.
 func packedOwner(txn *memdb.Txn, table, index string, args []any) (*packedJob, <-chan struct{}) {
 	if len(args) == 0 {
 		return nil, nil

@@ -21,8 +21,9 @@ func (t *tx) Delete(table string, record any) error {
 	return t.Txn.Delete(table, record)
 }
 
-// prepareWrite unpacks the job that owns a record, so that the record can be stored or deleted. For item sums, it
-// instead marks the old record's blobs as superseded.
+// prepareWrite must be called before a record is stored or deleted. It unpacks the job that owns the record, because
+// packed records cannot be changed. A job record is never packed, so its job is only marked as touched. For item sums,
+// prepareWrite marks the old record's blobs as superseded.
 func (t *tx) prepareWrite(record any) {
 	switch r := record.(type) {
 	case *wire.Job:
@@ -49,6 +50,7 @@ func (t *tx) prepareWrite(record any) {
 	}
 }
 
+// touchJob marks a job, so that packTouchedJobs packs or unpacks it before the transaction commits.
 func (t *tx) touchJob(id string) {
 	if t.touched == nil {
 		t.touched = map[string]bool{}
@@ -56,7 +58,8 @@ func (t *tx) touchJob(id string) {
 	t.touched[id] = true
 }
 
-// unpackJob moves the records of a job back into their tables, if it is packed.
+// unpackJob moves the records of a job back into their tables, if it is packed. It marks the job as touched in either
+// case.
 func (t *tx) unpackJob(id string) {
 	t.touchJob(id)
 	p := firstRecord[packedJob](t.Txn, tablePacked, "id", id)
@@ -187,6 +190,8 @@ const (
 	mentionFile   = "file " // an input or an output
 )
 
+// mentionsOf returns a stage's references to things that other jobs may share: its series, its cache key, the stage
+// whose result it reused, its plan, and its input and output files.
 func mentionsOf(s *wire.Stage) []string {
 	all := []string{mentionLine + s.Line, mentionKey + s.Key, mentionReused + s.Reused, mentionPlan + s.Plan}
 	for _, files := range []map[string]string{s.Outputs, s.Inputs, s.Resolved} {
@@ -201,21 +206,21 @@ func mentionsOf(s *wire.Stage) []string {
 type mentionSet map[uint32][]string
 
 func (set mentionSet) add(mention string) {
-	f := fingerprintOf(mention)
-	set[f] = append(set[f], mention)
+	fingerprint := fingerprintOf(mention)
+	set[fingerprint] = append(set[fingerprint], mention)
 }
 
 func (set mentionSet) remove(mention string) {
-	f := fingerprintOf(mention)
-	set[f] = slices.DeleteFunc(set[f], func(m string) bool { return m == mention })
-	if len(set[f]) == 0 {
-		delete(set, f)
+	fingerprint := fingerprintOf(mention)
+	set[fingerprint] = slices.DeleteFunc(set[fingerprint], func(m string) bool { return m == mention })
+	if len(set[fingerprint]) == 0 {
+		delete(set, fingerprint)
 	}
 }
 
 // mayMention reports whether a stage of the job may have one of the mentions. It does not open the job.
 func (p *packedJob) mayMention(set mentionSet) bool {
-	return slices.ContainsFunc(p.mentions, func(f uint32) bool { return set[f] != nil })
+	return slices.ContainsFunc(p.mentions, func(fingerprint uint32) bool { return set[fingerprint] != nil })
 }
 
 // unpackMentioning unpacks the jobs whose stages may have one of the mentions.

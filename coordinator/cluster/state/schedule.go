@@ -22,13 +22,13 @@ func (t *tx) setSchedule(s wire.Schedule, change func(*wire.Schedule)) {
 
 // checkSchedule returns a schedule. It returns an error if the schedule does not exist, or if check is neither 0 nor
 // the schedule's ModifyIndex.
-func (t *tx) checkSchedule(name string, check uint64) (*wire.Schedule, *wire.Error) {
+func (t *tx) checkSchedule(name string, checkIndex uint64) (*wire.Schedule, *wire.Error) {
 	s := t.schedule(name)
 	if s == nil {
 		return nil, refuseWith(wire.CodeNotFound, "no schedule %s", name)
 	}
-	if check != 0 && check != s.ModifyIndex {
-		return nil, refuseWith(wire.CodeConflict, "schedule %s has changed: its index is %d, not %d", name, s.ModifyIndex, check)
+	if checkIndex != 0 && checkIndex != s.ModifyIndex {
+		return nil, refuseWith(wire.CodeConflict, "schedule %s has changed: its index is %d, not %d", name, s.ModifyIndex, checkIndex)
 	}
 	return s, nil
 }
@@ -103,8 +103,11 @@ func (t *tx) deleteSchedule(c wire.DeleteSchedule) (string, *wire.Error) {
 	return s.Name, nil
 }
 
-// fireSchedule records the leader's decisions about the scheduled runs that are due. It rejects the command unless
-// those runs begin at the schedule's Next time, so no run is lost or counted twice.
+// fireSchedule records the leader's decisions about the scheduled runs that are due, and moves the schedule's next run
+// time from c.At to c.Next. It rejects the command unless c.At is the stored next run time, so no run is lost or
+// counted twice.
+//
+// The next run time normally advances. It may move back only in a command without runs, after the clock was set back.
 func (t *tx) fireSchedule(c wire.FireSchedule) (string, *wire.Error) {
 	s, err := t.checkSchedule(c.Schedule, 0)
 	if err != nil {
@@ -191,8 +194,9 @@ func (t *tx) stopOverlappingRun(active *wire.Job, nextJob string) {
 	t.endJob(active, wire.Stopped, "stopped by its schedule: "+nextJob+" begins (overlap: stop)")
 }
 
-// beginRun submits a scheduled run's job, and records the run as started, or as skipped if there is a problem. It
-// returns the job's ID, or "" if the job was not started.
+// beginRun submits a scheduled run's job, and records the run as started. It records the run as skipped if the job
+// cannot be submitted, or if problem already gives a reason not to submit it. It returns the job's ID, or "" if the run
+// was skipped.
 func (t *tx) beginRun(s *wire.Schedule, run wire.Firing, problem string, c wire.SubmitJob) string {
 	if problem == "" {
 		problem = t.submitRun(c)
@@ -214,8 +218,8 @@ func (t *tx) beginRun(s *wire.Schedule, run wire.Firing, problem string, c wire.
 	return run.Job
 }
 
-// submitRun submits a job. It returns "" if the job was stored, and otherwise the reason. If a stage is rejected after
-// the job was stored, the job is kept and marked as failed.
+// submitRun submits the job of a scheduled run or a backfill run. It returns the reason if no job was stored, and
+// otherwise "". If one of the job's stages is rejected, the job is stored as failed, so the result is still "".
 func (t *tx) submitRun(c wire.SubmitJob) (problem string) {
 	if t.job(c.Job.ID) != nil {
 		return "job " + c.Job.ID + " exists already"
@@ -231,7 +235,9 @@ func (t *tx) submitRun(c wire.SubmitJob) (problem string) {
 	return err.Message
 }
 
-// triggerSchedule starts or queues a manually triggered run, according to the overlap policy.
+// triggerSchedule starts a manually triggered run, and returns its job's ID. If another run is active or about to
+// start, the overlap policy decides. "queue" queues the run if the queue is empty. "stop" stops the active run and
+// starts the new run. In all other cases the command is rejected.
 func (t *tx) triggerSchedule(c wire.TriggerSchedule) (string, *wire.Error) {
 	s, err := t.checkSchedule(c.Schedule, 0)
 	if err != nil {

@@ -34,14 +34,14 @@ func ScheduleView(v *View, w *Watch, s *wire.Schedule) wire.ScheduleView {
 	view := wire.ScheduleView{Schedule: *s, History: []wire.FiringView{}, Backfills: []wire.BackfillView{}}
 	for _, list := range [][]wire.Firing{s.Runs, s.Waiting} {
 		for _, run := range list {
-			fv := wire.FiringView{Firing: run}
+			runView := wire.FiringView{Firing: run}
 			if j, ok := v.Job(w, run.Job); ok && run.Job != "" {
-				fv.Status = j.Status
-				fv.Problem = j.Reason
-				fv.Warning = j.Warning
-				fv.Ended = j.Ended
+				runView.Status = j.Status
+				runView.Problem = j.Reason
+				runView.Warning = j.Warning
+				runView.Ended = j.Ended
 			}
-			view.History = append(view.History, fv)
+			view.History = append(view.History, runView)
 		}
 	}
 	for _, b := range v.Backfills(w, s.Name) {

@@ -89,10 +89,10 @@ func (t *tx) putExport(e wire.Export, dataset string) {
 //
 // It leaves out two kinds of exports. An export that began after the erasure request omits the student. An export whose
 // dataset still exists never contained the student, because the erasure would have replaced that dataset.
-func (v *View) ExportsWith(f *wire.ForgottenStudent) (all []wire.Export) {
+func (v *View) ExportsWith(student *wire.ForgottenStudent) (all []wire.Export) {
 	for e := range eachRecord[exportRecord](v, tableExports, "id") {
 		_, datasetExists := v.Dataset(nil, e.Dataset)
-		beganBeforeRequest := e.Index < f.CreateIndex || e.Time < f.Requested
+		beganBeforeRequest := e.Index < student.CreateIndex || e.Time < student.Requested
 		if beganBeforeRequest && !datasetExists {
 			all = append(all, e.Export)
 		}

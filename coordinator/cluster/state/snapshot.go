@@ -61,9 +61,9 @@ func (v *View) WriteRestored(w io.Writer, own *View) (int64, error) {
 	})
 }
 
-// write writes a snapshot at the feature level of v. For each table, the callback returns the views whose records are
+// write writes a snapshot at the feature level of v. For each table, viewsFor returns the views whose records are
 // written. If two records have the same key, the later record wins on restore.
-func (v *View) write(w io.Writer, from func(table string) []*View) (int64, error) {
+func (v *View) write(w io.Writer, viewsFor func(table string) []*View) (int64, error) {
 	counter := &countWriter{w: bufio.NewWriter(w)}
 	e := json.NewEncoder(counter)
 	if err := e.Encode(snapshotLine{Version: snapshotVersion(v.Level())}); err != nil {
@@ -71,7 +71,7 @@ func (v *View) write(w io.Writer, from func(table string) []*View) (int64, error
 	}
 	count := 0
 	for _, t := range snapshotTables() {
-		for _, view := range from(t.schema.Name) {
+		for _, view := range viewsFor(t.schema.Name) {
 			n, err := view.writeTable(e, t.schema.Name)
 			if err != nil {
 				return counter.n, err

@@ -66,6 +66,7 @@ func (r resolver) resolve(s *wire.Stage) (all, keyed map[string]string) {
 		return all, keyed
 	}
 
+	// Bare is the previous run's result key, computed from its unmarked inputs only.
 	isUnchanged := latest.Bare == resultKey(s, keyed)
 	for name, value := range s.Inputs {
 		if !isMarked(value) {
@@ -87,8 +88,9 @@ func (r resolver) resolve(s *wire.Stage) (all, keyed map[string]string) {
 	return all, keyed
 }
 
-// resolveUnmarked resolves the inputs that do not come from the stage's series. It omits a model that has no weights in
-// production.
+// resolveUnmarked resolves the inputs that do not come from the stage's series. A reference to a model resolves to its
+// weights in production, and is omitted if there are none. STAGE/OUTPUT resolves to that output's hash. Any other value
+// is kept as it is.
 func (r resolver) resolveUnmarked(s *wire.Stage) map[string]string {
 	resolved := map[string]string{}
 	for name, value := range s.Inputs {
@@ -108,10 +110,12 @@ func (r resolver) resolveUnmarked(s *wire.Stage) map[string]string {
 	return resolved
 }
 
+// isMarked reports whether an input comes from the latest result in the stage's series; see markKeyed and markUnkeyed.
 func isMarked(value string) bool {
 	return strings.HasPrefix(value, markKeyed) || strings.HasPrefix(value, markUnkeyed)
 }
 
+// resolver returns a resolver that reads the job's stages, the latest results and the models from the state.
 func (t *tx) resolver(job string) resolver {
 	return resolver{
 		output: func(stage, output string) string {

@@ -14,18 +14,18 @@ func (t *tx) skipStage(s *wire.Stage, why string) {
 	t.setStage(*s, func(s *wire.Stage) { s.Result = result })
 
 	skipped := map[string]bool{}
-	for _, next := range t.stages(s.Job) { // in order, so that a stage comes after its dependencies
-		dependsOnSkipped := slices.ContainsFunc(next.After, func(name string) bool { return skipped[name] })
-		if next.Name != s.Name && !dependsOnSkipped {
+	for _, stage := range t.stages(s.Job) { // in order, so that a stage comes after its dependencies
+		dependsOnSkipped := slices.ContainsFunc(stage.After, func(name string) bool { return skipped[name] })
+		if stage.Name != s.Name && !dependsOnSkipped {
 			continue
 		}
 		reason := "skipped"
-		if next.Name == s.Name {
+		if stage.Name == s.Name {
 			reason += ": " + why
 		}
-		skipped[next.Name] = true
-		t.stopTasks(next, reason)
-		t.setStage(*next, func(s *wire.Stage) {
+		skipped[stage.Name] = true
+		t.stopTasks(stage, reason)
+		t.setStage(*stage, func(s *wire.Stage) {
 			s.Status = wire.Stopped
 			s.Reason = reason
 			s.Ended = t.now

@@ -157,8 +157,8 @@ func markBestTrial(view *wire.StudyView, trials []wire.TrialView, result json.Ra
 // canBeBest reports whether a trial has a value and has not failed.
 func canBeBest(t wire.TrialView) bool { return t.Value != nil && t.Status != wire.Failed }
 
-// bestTrialSoFar returns the first trial with the highest value among those that can be the best. It returns the zero
-// value if there is no such trial.
+// bestTrialSoFar returns the trial with the highest value, ignoring trials that failed or have no value. The first
+// trial wins a tie. It returns the zero value if no trial qualifies.
 func bestTrialSoFar(trials []wire.TrialView) (best wire.TrialView) {
 	for _, trial := range trials {
 		if !canBeBest(trial) {

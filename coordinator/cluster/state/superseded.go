@@ -15,6 +15,8 @@ type superseded struct {
 	newer, older map[string]bool
 }
 
+// add remembers hashes in the newer of two generations. When that generation is full, it replaces the older generation,
+// which bounds the memory.
 func (s *superseded) add(hashes []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

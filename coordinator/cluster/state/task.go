@@ -65,7 +65,8 @@ func (t *tx) advanceStages(set stageSet) {
 }
 
 // assignTask assigns one task to one node. It returns an error if the task or the node has changed since the leader's
-// decision, or if the node lacks free resources.
+// decision, or if the node lacks free resources. gang tells whether the placement is part of a gang's assignment, and
+// must match the stage's run mode. The command's Raft index becomes the task's fencing token.
 func (t *tx) assignTask(p wire.Placement, gang bool) *wire.Error {
 	task := t.task(p.Task)
 	n := t.node(p.Node)
@@ -105,7 +106,7 @@ func (t *tx) assignTask(p wire.Placement, gang bool) *wire.Error {
 	return nil
 }
 
-// FreeResources returns a node's resources minus those granted to its running tasks.
+// FreeResources returns a node's resources minus those granted to its running tasks. A faulty GPU has no free capacity.
 func FreeResources(n *wire.Node, running []*wire.Task) wire.Resources {
 	free := n.Resources
 	for _, task := range running {
@@ -159,7 +160,9 @@ func (t *tx) checkToken(id string, token uint64) (*wire.Task, *wire.Error) {
 	return task, nil
 }
 
-// taskResult applies a task's result, which the worker reports with the token of its assignment.
+// taskResult applies a task's result, which the worker reports with the token of its assignment. Depending on the
+// result, the task completes, skips its stage, fails, or returns to pending. A replica never completes: it is restarted
+// even if it exits without an error.
 func (t *tx) taskResult(c wire.TaskResult) (string, *wire.Error) {
 	task, refused := t.checkToken(c.Task, c.Token)
 	if refused != nil {
@@ -192,8 +195,9 @@ func (t *tx) taskResult(c wire.TaskResult) (string, *wire.Error) {
 	return task.ID, nil
 }
 
-// completeTask marks a task as done and stores its outputs in the stage. For a gang, only the outputs of rank 0 are
-// stored.
+// completeTask marks a task as done, and merges its outputs into those of the stage. For a gang, only the outputs of
+// rank 0 are stored. For an elastic stage, the first task to finish completes all tasks. A dataset or feature set in
+// the result is stored too.
 func (t *tx) completeTask(task *wire.Task, s *wire.Stage, c wire.TaskResult) {
 	t.setTask(*task, func(task *wire.Task) {
 		task.Status = wire.Done
@@ -238,8 +242,8 @@ func (t *tx) putDataset(d wire.Dataset) {
 	t.put(tableDatasets, &d)
 }
 
-// failTask counts a task's own failure against the stage's retries. The task is retried after a backoff, or fails
-// permanently.
+// failTask counts a task's own failure against the stage's retries. A failure with wire.CauseTask is retried after a
+// backoff while retries remain. Otherwise the task fails permanently.
 func (t *tx) failTask(task *wire.Task, s *wire.Stage, c wire.TaskResult) {
 	failure := failureOf(task, c)
 	task = t.recordFailure(task, failure)
@@ -312,15 +316,15 @@ func (t *tx) returnToPending(task *wire.Task, s *wire.Stage, cause wire.Cause, t
 	if s.Run == jobfile.Gang {
 		released = t.tasks(s.Job, s.Name)
 	}
-	for _, m := range released {
-		t.setTask(*m, func(m *wire.Task) {
-			m.Status = wire.Pending
-			m.Reason = reason
-			m.Node = ""
-			m.Token = 0
-			m.Granted = wire.Resources{}
+	for _, member := range released {
+		t.setTask(*member, func(member *wire.Task) {
+			member.Status = wire.Pending
+			member.Reason = reason
+			member.Node = ""
+			member.Token = 0
+			member.Granted = wire.Resources{}
 			if s.Run == jobfile.Gang {
-				m.Pause = t.now + peerPause
+				member.Pause = t.now + peerPause
 			}
 		})
 	}

@@ -16,16 +16,18 @@ const (
 	keptFailures = 8
 )
 
-// isRecent reports whether a time on the leader's clock is within healthMemory of now. The clock may have been set back.
+// isRecent reports whether a time on the leader's clock is within healthMemory of now. It accepts a difference in
+// either direction, because the clock may have been set back.
 func (t *tx) isRecent(when int64) bool { return max(t.now-when, when-t.now) <= healthMemory }
 
-// recordFailure adds a failure to a task's record, and returns the changed task.
-func (t *tx) recordFailure(task *wire.Task, f wire.TaskFailure) *wire.Task {
+// recordFailure appends a failure to a task's history, which keeps the newest keptFailures entries. It returns the
+// updated task. Below featurelevel.WorkerHealth it returns the task unchanged.
+func (t *tx) recordFailure(task *wire.Task, failure wire.TaskFailure) *wire.Task {
 	if t.level() < featurelevel.WorkerHealth {
 		return task
 	}
-	f.At = t.now
-	failures := append(slices.Clone(task.PastFailures()), f)
+	failure.At = t.now
+	failures := append(slices.Clone(task.PastFailures()), failure)
 	failures = lastElements(failures, keptFailures)
 	t.setTask(*task, func(task *wire.Task) { task.FailedOn = &failures })
 	return t.task(task.ID)
@@ -36,7 +38,9 @@ func failureOf(task *wire.Task, c wire.TaskResult) wire.TaskFailure {
 	return wire.TaskFailure{Node: task.Node, GPU: task.Granted.GPUs.First(), Suspect: c.Suspect}
 }
 
-// recordCrash records that a worker's process ended while it held the given tasks.
+// recordCrash records that a worker's process ended while it held the given tasks. Each unfinished task records a
+// failure on that worker. A task that has since succeeded elsewhere gives the worker a strike, unless its stage is
+// elastic.
 func (t *tx) recordCrash(node string, tasks []string) {
 	for _, id := range tasks {
 		task := t.task(id)
@@ -53,8 +57,11 @@ func (t *tx) recordCrash(node string, tasks []string) {
 	}
 }
 
-// updateStrikesOnSuccess draws the conclusions from a task's success. It clears the strikes of the task's worker. If the task had
-// failed on exactly one other worker, that worker gets a strike. Failures on several workers point to the job instead.
+// updateStrikesOnSuccess updates the workers' strikes after a task has succeeded. It clears the strikes of the task's
+// worker. Another worker gets a strike if all of the task's failures happened there, and the worker may have caused the
+// last failure. Failures on several workers point to the job instead.
+//
+// Tasks of elastic stages give no strikes; see suspendIfFailingAlone.
 func (t *tx) updateStrikesOnSuccess(task *wire.Task, s *wire.Stage) {
 	if n := t.node(task.Node); n != nil && n.Health.Strikes > 0 {
 		t.setNode(*n, func(n *wire.Node) { n.Health.Strikes = 0 })
@@ -64,14 +71,15 @@ func (t *tx) updateStrikesOnSuccess(task *wire.Task, s *wire.Stage) {
 		return
 	}
 	last := failures[len(failures)-1]
-	failedElsewhere := slices.ContainsFunc(failures, func(f wire.TaskFailure) bool { return f.Node != last.Node })
-	if last.Suspect && last.Node != task.Node && !failedElsewhere {
+	failedOnSeveralWorkers := slices.ContainsFunc(failures, func(f wire.TaskFailure) bool { return f.Node != last.Node })
+	if last.Suspect && last.Node != task.Node && !failedOnSeveralWorkers {
 		t.addStrike(last.Node, last.At, task)
 	}
 }
 
-// addStrike gives a worker a strike, because a task that failed there at failedAt has succeeded elsewhere. A failure from
-// before the previous strike does not count, so one incident is one strike however many tasks it hits.
+// addStrike gives a worker a strike, because a task that failed there at failedAt has succeeded elsewhere. A failure
+// from before the previous strike does not count, so one incident is one strike however many tasks it hits. Strikes
+// expire after healthMemory without a new strike. At maxStrikes, the worker is suspended on suspicion.
 func (t *tx) addStrike(node string, failedAt int64, task *wire.Task) {
 	n := t.node(node)
 	if n == nil || n.Health.Suspension != nil {
@@ -100,8 +108,9 @@ func (t *tx) suspendOnSuspicion(n *wire.Node, reason string) {
 	_ = t.suspend(n, wire.NodeFault{Evidence: wire.EvidenceSuspicion, Reason: reason})
 }
 
-// suspendIfFailingAlone suspends a worker on which an elastic stage keeps failing, while the stage trains on a worker where it has
-// not failed. Such a stage succeeds only at its end, which may be hours away.
+// suspendIfFailingAlone suspends a worker on which an elastic stage has recently failed at least maxStrikes times. It
+// does so only if the stage's round has a member on a worker without recent failures. Strikes do not work for an
+// elastic stage, because they need a task to succeed, and that may be hours away.
 func (t *tx) suspendIfFailingAlone(s *wire.Stage, node string) {
 	if s.Run != jobfile.Elastic {
 		return
@@ -118,8 +127,9 @@ func (t *tx) suspendIfFailingAlone(s *wire.Stage, node string) {
 	}
 }
 
-// isCausedByWorker reports whether a failure of an elastic stage repeats on one worker, while enough tasks run on other
-// workers. It then must not use up the task's retries, which would fail the whole stage.
+// isCausedByWorker reports whether a failure of an elastic stage should be blamed on its worker. That is so if the
+// stage has failed there more than once, while at least its minimum number of tasks run on workers without recent
+// failures. Such a failure must not use up the task's retries, because that would fail the whole stage.
 func (t *tx) isCausedByWorker(s *wire.Stage, f wire.TaskFailure) bool {
 	if s.Run != jobfile.Elastic || !f.Suspect {
 		return false
@@ -128,8 +138,9 @@ func (t *tx) isCausedByWorker(s *wire.Stage, f wire.TaskFailure) bool {
 	return failures > 1 && len(unaffected) >= max(s.Min, 1)
 }
 
-// compareMembers returns the number of a stage's recent failures that a worker may have caused, and the stage's running
-// tasks on the workers where it has not failed recently.
+// compareMembers compares a worker with the other workers of a stage. failures is the number of the stage's recent
+// failures that this worker may have caused. unaffected lists the stage's running tasks on other workers where the
+// stage has not failed recently.
 func (t *tx) compareMembers(s *wire.Stage, node string) (failures int, unaffected []*wire.Task) {
 	tasks := t.tasks(s.Job, s.Name)
 	incidents := map[int64]bool{} // by time, because one crash may hit several tasks

@@ -105,6 +105,7 @@ func (t *tx) request(id string) *request {
 func (t *tx) shareSpec(j *wire.Job) {
 	newest, ok := must(t.Last(tableJobs, "name", j.Name)).(*wire.Job)
 	if ok && newest.Spec == j.Spec {
+		// The strings are equal. The assignment lets the garbage collector free j's own copy.
 		j.Spec = newest.Spec
 	}
 }
@@ -121,6 +122,7 @@ func (t *tx) setJob(j wire.Job, change func(*wire.Job)) {
 	t.put(tableJobs, &j)
 }
 
+// setStage stores a changed copy of a stage. It also records when the stage starts or stops running; see noteRunning.
 func (t *tx) setStage(s wire.Stage, change func(*wire.Stage)) {
 	change(&s)
 	t.noteRunning(&s)

@@ -227,6 +227,7 @@ func (v *View) assignmentOf(w *Watch, task *wire.Task) wire.Assignment {
 		a.At = j.At
 	}
 
+	// Last is the read plan of the previous run in the stage's series. A fresh run does not build on it.
 	latest := firstRecord[wire.LatestResult](v.txn, tableLatestResults, "id", s.Line)
 	if latest != nil && s.Line != "" && !s.Fresh {
 		a.Last = latest.Plan

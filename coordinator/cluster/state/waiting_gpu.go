@@ -6,14 +6,15 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// explainMissingGPU returns an explanation if a stage requires a GPU and no ready worker offers one with sufficient
-// compute capability. It returns "" if compute capability is not the obstacle.
+// explainMissingGPU returns an explanation if a stage requires a GPU and no ready worker offers a GPU with sufficient
+// compute capability. Otherwise it returns "". If no worker offers any GPU, it returns an explanation only for a stage
+// that needs bf16, since the default reason already mentions the GPU.
 func (v *View) explainMissingGPU(w *Watch, s *wire.Stage) string {
 	if s.GPU == 0 || s.OrCPU {
 		return ""
 	}
 	var best wire.GPU
-	var owner string
+	var bestWorker string
 	for _, n := range v.Nodes(w) {
 		for k, offered := range n.Resources.GPUs {
 			if offered == 0 || n.Status != wire.NodeReady {
@@ -24,21 +25,21 @@ func (v *View) explainMissingGPU(w *Watch, s *wire.Stage) string {
 			}
 			if n.GPUs[k].Capability > best.Capability {
 				best = n.GPUs[k]
-				owner = n.ID
+				bestWorker = n.ID
 			}
 		}
 	}
 
 	found := "no worker offers a GPU"
-	if owner != "" {
-		found = fmt.Sprintf("the best is %s on worker %s, with %.1f", best.Name, owner, best.Capability)
+	if bestWorker != "" {
+		found = fmt.Sprintf("the best is %s on worker %s, with %.1f", best.Name, bestWorker, best.Capability)
 	}
 	need := s.MinCapability()
 	switch {
 	case need == wire.MinCapabilityBF16:
 		return fmt.Sprintf("waits for a GPU with compute capability %.1f or later, which bf16 requires (%s): "+
 			"add a worker with such a GPU, or set train.precision to fp32 or train.gpu to none", need, found)
-	case owner != "":
+	case bestWorker != "":
 		return fmt.Sprintf("waits for a GPU with compute capability %.1f or later (%s): "+
 			"add a worker with such a GPU, or set train.gpu to none", need, found)
 	}

@@ -11,32 +11,33 @@ import (
 // when they are idle. It returns "" if they have room, or if no worker can hold any task.
 func (v *View) explainTooManyTasks(w *Watch, s *wire.Stage) string {
 	need := s.Min
-	key := "train.workers.min"
+	settingToLower := "train.workers.min"
 	if s.Run == jobfile.Gang {
 		need = s.Tasks
-		key = "its number of tasks"
+		settingToLower = "its number of tasks"
 	}
 	if need <= 1 || s.Resources.Cores == 0 {
 		return ""
 	}
-	memory := v.MemoryFor(s)
+	memoryMB := v.MemoryFor(s)
 	room := 0
 	for _, n := range v.Nodes(w) {
 		if n.Usable() && n.Runs(s) {
-			room += tasksThatFit(n, s, memory)
+			room += tasksThatFit(n, s, memoryMB)
 		}
 	}
 	if room == 0 || room >= need {
 		return ""
 	}
-	return fmt.Sprintf("waits for room for %d tasks at once, but the workers can hold only %d: start more workers, or lower %s", need, room, key)
+	return fmt.Sprintf("waits for room for %d tasks at once, but the workers can hold only %d: start more workers, or lower %s", need, room, settingToLower)
 }
 
-// tasksThatFit returns how many tasks of a stage an idle worker can hold, if each needs the given memory in MB.
-func tasksThatFit(n *wire.Node, s *wire.Stage, memory int64) int {
+// tasksThatFit returns how many tasks of a stage an idle worker can hold, if each needs the given memory in MB. The
+// result is the lowest of the limits that cores, memory and required GPUs impose.
+func tasksThatFit(n *wire.Node, s *wire.Stage, memoryMB int64) int {
 	fit := n.Resources.Cores / s.Resources.Cores
-	if memory > 0 && n.Resources.MemoryMB > 0 {
-		fit = min(fit, int(n.Resources.MemoryMB/memory))
+	if memoryMB > 0 && n.Resources.MemoryMB > 0 {
+		fit = min(fit, int(n.Resources.MemoryMB/memoryMB))
 	}
 	if s.GPU == 0 || s.OrCPU {
 		return fit

@@ -23,6 +23,7 @@ func (t *tx) noteRunning(s *wire.Stage) {
 	count := len(s.Ran)
 	hasOpenSpan := count > 0 && s.Ran[count-1][spanEnd] == 0
 	isRunning := s.Status == wire.Running
+	// The spans are up to date if a running stage has an open span, or another stage has none.
 	if hasOpenSpan == isRunning || t.level() < featurelevel.RunTimes {
 		return
 	}

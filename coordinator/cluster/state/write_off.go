@@ -66,11 +66,12 @@ func (t *tx) replaceLostSegment(hash string, placeholder wire.AttemptSegment) *w
 }
 
 // dropLostResults deletes the cached and latest results that include any of the lost outputs, so that their stages run
-// again.
-func (t *tx) dropLostResults(outputs []string) {
+// again. It also deletes a latest result whose plan is lost. A latest result that has only lost inputs is kept without
+// those inputs.
+func (t *tx) dropLostResults(lost []string) {
 	isAffected := func(named map[string]string) bool {
 		for _, hash := range named {
-			if slices.Contains(outputs, hash) {
+			if slices.Contains(lost, hash) {
 				return true
 			}
 		}
@@ -82,12 +83,12 @@ func (t *tx) dropLostResults(outputs []string) {
 		}
 	}
 	for _, r := range listRecords[wire.LatestResult](nil, t.Txn, tableLatestResults, "id") {
-		if isAffected(r.Outputs) || slices.Contains(outputs, r.Plan) {
+		if isAffected(r.Outputs) || slices.Contains(lost, r.Plan) {
 			t.remove(tableLatestResults, r)
 		} else if isAffected(r.Inputs) { // otherwise a run without new data would be given the lost inputs again
 			kept := *r
 			kept.Inputs = maps.Clone(r.Inputs)
-			maps.DeleteFunc(kept.Inputs, func(_, hash string) bool { return slices.Contains(outputs, hash) })
+			maps.DeleteFunc(kept.Inputs, func(_, hash string) bool { return slices.Contains(lost, hash) })
 			t.put(tableLatestResults, &kept)
 		}
 	}
@@ -116,13 +117,13 @@ func (t *tx) dropLostSums(hash string) {
 // reinstateBlob reverses a write-off. It reopens the erasures that finished since the write-off, because they did not
 // search the blob.
 func (t *tx) reinstateBlob(c wire.ReinstateBlob) (string, *wire.Error) {
-	w := firstRecord[wire.WrittenOffBlob](t.Txn, tableWrittenOff, "id", c.Hash)
-	if w == nil {
+	writeOff := firstRecord[wire.WrittenOffBlob](t.Txn, tableWrittenOff, "id", c.Hash)
+	if writeOff == nil {
 		return "", refuseWith(wire.CodeNotFound, "blob %s is not written off", c.Hash)
 	}
-	t.remove(tableWrittenOff, w)
+	t.remove(tableWrittenOff, writeOff)
 	for _, student := range listRecords[wire.ForgottenStudent](nil, t.Txn, tableForgotten, "id") {
-		if student.Erased != 0 && student.ModifyIndex > w.CreateIndex {
+		if student.Erased != 0 && student.ModifyIndex > writeOff.CreateIndex {
 			reopened := *student
 			reopened.Erased = 0
 			reopened.ModifyIndex = t.index
@@ -134,7 +135,8 @@ func (t *tx) reinstateBlob(c wire.ReinstateBlob) (string, *wire.Error) {
 }
 
 // noteUnsearched applies the parts of an erasure that concern written-off blobs. It rejects the erasure if it skipped a
-// blob that has since been reinstated.
+// blob that has since been reinstated. It then updates the list of datasets whose MLflow runs must still be erased (see
+// deferredRuns).
 func (t *tx) noteUnsearched(c wire.Erase) *wire.Error {
 	for _, hash := range c.Unsearched {
 		if !isWrittenOff(t.Txn, hash) {
