@@ -99,8 +99,9 @@ func (a *auditor) partition(ctx context.Context, seqs []kernels.Sequence) (_ [][
 	return a.step.parts, err
 }
 
-// isDue reports whether the current step is audited. A slow member needs longer for the share of a fast member, so audits
-// are rarer if the shares are unequal.
+// isDue reports whether the current step is audited. The first step of a round is always audited. After that, the
+// interval is auditEvery steps times the ratio of the largest share to the smallest. Unequal shares make audits rarer,
+// because a slow member needs longer for the share of a fast member.
 func (a *auditor) isDue() bool {
 	if !a.hasAudited {
 		return true
@@ -110,14 +111,16 @@ func (a *auditor) isDue() bool {
 	return a.sinceAudit >= interval
 }
 
-// Begin implements dkt.Network.
+// Begin implements dkt.Network. It keeps the step's inputs, so that an audit can begin the step again. m and v are
+// Adam's moments.
 func (a *auditor) Begin(p *kernels.Params, m, v []float32, seqs []kernels.Sequence) error {
 	a.step = auditedStep{params: p, moment1: m, moment2: v, all: seqs}
 	a.sinceAudit++
 	return a.Network.Begin(p, m, v, seqs)
 }
 
-// Prepare implements dkt.Preparer. An audit begins its step again, which would discard the preparation.
+// Prepare implements dkt.Preparer. It does nothing if an audit is due, because an audit begins its step again and would
+// discard the preparation.
 func (a *auditor) Prepare(all, own []kernels.Sequence) {
 	if p, ok := a.Network.(dkt.Preparer); ok && !a.isDue() {
 		p.Prepare(all, own)
@@ -142,8 +145,9 @@ func (a *auditor) Gradients(seqs []kernels.Sequence, d kernels.Dropout, r kernel
 	return own.overflow
 }
 
-// runClosingAudit audits a few sequences with the state st, whose result is not used. It finds a fault that began after the last audited
-// step, before the faulty member leaves or delivers the result.
+// runClosingAudit audits a few training sequences with the state st, and discards the gradients. It detects a fault
+// that began after the last audited step, before the faulty member leaves or delivers the result. The sample is no
+// larger than a regular step.
 func (a *auditor) runClosingAudit(st *dkt.State, c dkt.Config, train *sequence.Set) error {
 	size := min(train.Len(), closingSample*a.member.Size, c.Batch*c.Accumulate)
 	sample := train.Slice(0, size).Sequences()
@@ -159,8 +163,8 @@ func (a *auditor) runClosingAudit(st *dkt.State, c dkt.Config, train *sequence.S
 	return err
 }
 
-// audit computes another member's share and then this member's, and compares the digests of all members. The engine is left
-// with the sums of this member's share.
+// audit computes another member's share and then this member's, and compares the digests of all members. The engine is
+// left with the sums of this member's share. If two digests of one share differ, audit returns an *ArithmeticError.
 func (a *auditor) audit() (own shareResult, err error) {
 	other, err := a.computeShare(a.Network, a.ownerFor(a.member.Rank))
 	if err != nil {
@@ -195,7 +199,8 @@ type shareResult struct {
 	overflow error     // a *kernels.NonFiniteError, which is a result like any other: healthy members agree on it
 }
 
-// computeShare computes the gradient sums of a rank's sequences with n, and sends nothing to other members.
+// computeShare computes the gradient sums of a rank's sequences with n, and sends nothing to other members. An overflow
+// is returned in the result, not as an error.
 func (a *auditor) computeShare(n dkt.Network, rank int) (shareResult, error) {
 	s := &a.step
 	if err := n.Begin(s.params, s.moment1, s.moment2, s.all); err != nil {

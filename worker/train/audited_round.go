@@ -22,8 +22,9 @@ type arithmetic struct {
 	reference func() (closingNetwork, error) // see auditor.reference
 }
 
-// arithmeticOf returns the arithmetic of a task whose engine has the given path. All engines compute the same bits, except in bf16
-// on GPUs.
+// arithmeticOf returns the arithmetic of a task whose engine has the given path. In bf16 on a GPU, the bits depend on
+// the GPU's model and driver, and there is no reference engine. All other engines compute the same bits, so they have
+// kind 0 and share a reference engine.
 func arithmeticOf(env task.Env, a wire.Assignment, c dkt.Config, s wire.TrainSettings, path vector.Path) arithmetic {
 	if path == model.PathGPU && s.Train.Precision == string(cuda.BF16) {
 		return arithmetic{kind: gpuKind(env, a)}
@@ -36,7 +37,8 @@ func arithmeticOf(env task.Env, a wire.Assignment, c dkt.Config, s wire.TrainSet
 	return arithmetic{reference: openReference}
 }
 
-// gpuKind returns a digest of the model and the driver of a task's GPU. A GPU without a description is of a kind of its own.
+// gpuKind returns a digest of the model and the driver of a task's GPU. If the GPU has no description, it digests the
+// task ID instead, so that no other member has the same kind.
 func gpuKind(env task.Env, a wire.Assignment) int64 {
 	description := a.Task.ID
 	if ordinal := grantedGPU(a); ordinal < len(env.GPUs) {
@@ -48,7 +50,7 @@ func gpuKind(env task.Env, a wire.Assignment) int64 {
 	return int64(digest.Sum64())
 }
 
-// checkKernels compares the CPU kernels of a path with known answers, if the environment can.
+// checkKernels compares the CPU kernels of a path with known answers. It returns nil if env provides no such check.
 func checkKernels(env task.Env, path vector.Path) error {
 	if env.CheckKernels == nil {
 		return nil
@@ -56,8 +58,9 @@ func checkKernels(env task.Env, path vector.Path) error {
 	return env.CheckKernels(string(path))
 }
 
-// startAudits returns the auditor of a round, or nil if the round is not audited. Workers that do not audit can run only earlier
-// versions of the stage.
+// startAudits returns the auditor of a round, or nil if the round is not audited. A round is not audited if it has only
+// one member, or if the build uses floating-point sums. Neither is an earlier version of the stage, because its members
+// may include workers that cannot audit.
 func (m *member) startAudits(ctx context.Context, g dkt.Reducer, member dkt.Member, r wire.Round, b *balancer) (*auditor, error) {
 	if member.Size == 1 || vector.FloatSums || m.j.level < featurelevel.Audits {
 		return nil, nil

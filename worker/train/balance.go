@@ -35,7 +35,8 @@ func newBalancer(sums dkt.Reducer, member dkt.Member, now func() time.Time) *bal
 	return &balancer{sums: sums, rank: member.Rank, now: now, shares: shares, computed: new(atomic.Int64)}
 }
 
-// partition implements dkt.Partition. It divides a step's sequences in proportion to b.shares.
+// partition implements dkt.Partition. It divides a step's sequences in proportion to b.shares. Every balanceEvery
+// steps, it first updates the shares together with the other members.
 func (b *balancer) partition(ctx context.Context, seqs []kernels.Sequence) ([][]int, error) {
 	if b.steps == balanceEvery {
 		if err := b.exchangeTimes(ctx); err != nil {
@@ -46,7 +47,8 @@ func (b *balancer) partition(ctx context.Context, seqs []kernels.Sequence) ([][]
 	return b.partitioner.DealBy(seqs, b.shares), nil
 }
 
-// recordTime records how long this member took to compute its sequences of a step.
+// recordTime records how long this member took to compute its sequences of a step. It adds the duration to b.computed,
+// and stores the time per answer.
 func (b *balancer) recordTime(seqs []kernels.Sequence, took time.Duration) {
 	b.computed.Add(took.Nanoseconds())
 	answers := 0

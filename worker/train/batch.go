@@ -51,6 +51,7 @@ func batchRuleOf(scaling string) (batchRule, bool) {
 }
 
 // largestBatch returns the largest multiple of baseBatch that stays within the rule's limits, and at least baseBatch.
+// The limits apply to a whole step, which consists of t.Accumulate batches.
 func (r batchRule) largestBatch(t jobfile.TrainSpec, data Size, window int) int {
 	byDataSize := int(data.Answers/1_000_000) * r.perMillion
 	byMinSteps := data.Sequences * min(t.Epochs, countedEpochs) / r.minSteps
@@ -75,6 +76,7 @@ func BatchAndRate(t jobfile.TrainSpec, data Size, window int) (batch int, rate f
 	rate = baseRate
 	rule, grows := batchRuleOf(t.BatchScaling)
 	switch {
+	// A small dataset gets half the batch, and thus twice the steps.
 	case data.Answers < fewAnswers:
 		batch = baseBatch / 2
 		rate = 2 * baseRate
@@ -86,6 +88,7 @@ func BatchAndRate(t jobfile.TrainSpec, data Size, window int) (batch int, rate f
 	if t.Batch != 0 {
 		batch = t.Batch
 	}
+	// With train.batch_scaling large, the rate follows the size of the whole step, even if t sets the batch.
 	if isLargeBatch(t, batch) {
 		sequencesPerStep := batch * max(t.Accumulate, 1)
 		rate = min(scaledRate(sequencesPerStep), rule.maxRate)

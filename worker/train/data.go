@@ -88,6 +88,7 @@ func LoadCorpus(
 		}
 		c.describeItems(parts[sequence.Train])
 	}
+	// A cross-validation fold holds out students, even if the job splits by time.
 	if split.ByTime() && split.Folds == 0 {
 		c.timed = &timeSplit{past: c, trained: parts[sequence.Train], newSkills: CanReplay(m.Kind)}
 	}
@@ -132,13 +133,16 @@ func (c *Corpus) windowOptions(kind model.Kind, part sequence.Part, threads int)
 		Items:        c.itemNumbers,
 		Threads:      threads,
 	}
+	// Only validation and testing carry the model's state across consecutive windows.
 	if part != sequence.Train {
 		o.Windows = windowsOf(kind, c.Window)
 	}
 	return o
 }
 
-// emptyPartError explains why the histories of a part have no answer to predict. students is the number of students in all parts.
+// emptyPartError explains why the histories of a part have no answer to predict. Either the answers are simultaneous,
+// or no student has two answers. students is the number of students in all parts, and description comes from
+// describePart.
 func emptyPartError(part sequence.Part, histories *packed.Histories, students int, description string) error {
 	for _, h := range histories.All() {
 		if slices.Contains(h.Together, 1) {
@@ -240,6 +244,7 @@ func PartByStudent(
 	}
 	return func(student string) (sequence.Part, bool) {
 		fold, ok := table.Fold(student)
+		// With a fold table, s.Test and s.Valid are fold numbers instead of fractions.
 		return sequence.PartByFold(fold, int(s.Test), int(s.Valid)), ok
 	}, nil
 }

@@ -7,6 +7,7 @@ import (
 
 // mixDigest adds a value to a digest. It is a bijection in each argument, so a change of any single value changes the digest.
 func mixDigest(digest, value uint64) uint64 {
+	// Multiplication by an odd number is invertible modulo 2^64. The rotation carries the high bits into the low bits.
 	const odd = 0x9e3779b97f4a7c15
 	return bits.RotateLeft64((digest^value)*odd, 29)
 }

@@ -97,8 +97,8 @@ func (r *epochReporter) finish() {
 	r.cancel()
 }
 
-// epochMetrics converts a training history to per-epoch metrics. seconds maps epoch numbers to durations. It lacks the
-// epochs that this task did not train from start to end.
+// epochMetrics converts a training history to per-epoch metrics. seconds maps epoch numbers to durations. An epoch that
+// this task did not train from start to end is missing from seconds, and gets the duration 0.
 func epochMetrics(history []dkt.EpochReport, seconds map[int]float64) []wire.EpochMetrics {
 	metrics := make([]wire.EpochMetrics, len(history))
 	bestAUC := 0.0

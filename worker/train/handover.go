@@ -17,8 +17,8 @@ import (
 	"cohort/worker/collective"
 )
 
-// statePosition returns a number that orders training states by progress. It is at least 1, so that 0 can mean no
-// state.
+// statePosition returns a number that orders training states by progress. The epoch is in the high 32 bits, and the
+// step is in the low bits. The result is at least 1, so that 0 can mean no state.
 func statePosition(epoch, step int) int64 { return int64(epoch)<<32 + int64(step) + 1 }
 
 // positionOf returns the position of st, or 0 if st is nil.
@@ -36,16 +36,17 @@ func positionOf(st *dkt.State) int64 {
 // Up-to-date members start a training step right after the last exchange. A member that takes part in an exchange must
 // therefore stay for that step, even if a newer round is waiting; see member.mustStay.
 func (m *member) agreeOnState(ctx context.Context, g *collective.Group, member dkt.Member, r wire.Round) error {
-	stored := statePosition(0, 0) // the initial state is always available
+	checkpointPosition := statePosition(0, 0) // the initial state is always available
 	if len(r.Checkpoints) > 0 {
-		stored = statePosition(r.Checkpoints[0].Epoch, r.Checkpoints[0].Step)
+		checkpointPosition = statePosition(r.Checkpoints[0].Epoch, r.Checkpoints[0].Step)
 	}
 	positions, err := m.exchangePositions(ctx, g, member)
 	if err != nil {
 		return err
 	}
 
-	if slices.Max(positions) < stored {
+	if slices.Max(positions) < checkpointPosition {
+		// No step follows the first exchange, so the member may leave while it loads the checkpoint.
 		m.mustStay.Store(false)
 		if err := m.restoreCheckpoint(ctx, r); err != nil {
 			return err
@@ -58,7 +59,8 @@ func (m *member) agreeOnState(ctx context.Context, g *collective.Group, member d
 	return m.shareNewestState(ctx, g, member, r, positions)
 }
 
-// exchangePositions returns the position of each member's state, by rank.
+// exchangePositions returns the position of each member's state, by rank. It sets m.mustStay, because the other members
+// may start a step right after the exchange.
 func (m *member) exchangePositions(ctx context.Context, g *collective.Group, member dkt.Member) ([]int64, error) {
 	positions := make([]int64, member.Size)
 	positions[member.Rank] = positionOf(m.st)
@@ -69,7 +71,8 @@ func (m *member) exchangePositions(ctx context.Context, g *collective.Group, mem
 	return positions, nil
 }
 
-// restoreCheckpoint loads the round's newest readable checkpoint, or the initial state if none is readable.
+// restoreCheckpoint loads the round's newest readable checkpoint into m.st, or the initial state if none is readable. A
+// gang member loads only r.From, and has no fallback.
 func (m *member) restoreCheckpoint(ctx context.Context, r wire.Round) (err error) {
 	if m.st != nil {
 		m.monitor.countReload()
@@ -138,6 +141,7 @@ func sendState(ctx context.Context, g *collective.Group, from int, behind []int,
 
 // bytesToWords packs bytes into little-endian int64 values, and pads the last value with zeros.
 func bytesToWords(data []byte) []int64 {
+	// With 7 more bytes, the division by 8 rounds up.
 	padded := append(data, make([]byte, 7)...)
 	words := make([]int64, len(padded)/8)
 	for k := range words {
@@ -162,6 +166,7 @@ func receiveState(ctx context.Context, g *collective.Group, from int, behind []i
 	if err := g.HandOver(ctx, from, behind, header); err != nil {
 		return nil, err
 	}
+	// A member that is up to date takes part in the second transfer too, but receives nothing.
 	if !isBehind {
 		return nil, g.HandOver(ctx, from, behind, nil)
 	}

@@ -5,7 +5,8 @@ import (
 	"cohort/dkt/sequence"
 )
 
-// describeItems sets the fields of the corpus that a model with items derives from the training histories.
+// describeItems derives the corpus's item fields from the training histories. These are the items that get an
+// embedding, the numbers of all items, the skills with several items, and the skills without training answers.
 func (c *Corpus) describeItems(trained *packed.Histories) {
 	answers := make([]int, len(c.ItemNames))
 	isAnswered := make([]bool, len(c.Skills))
@@ -29,19 +30,19 @@ func (c *Corpus) describeItems(trained *packed.Histories) {
 // variedSkills returns, in ascending order, the skills that occur with more than one named item in the histories.
 func (c *Corpus) variedSkills(histories *packed.Histories) (varied []int32) {
 	const several = -1
-	items := make([]int32, len(c.Skills)) // for each skill: 0 (no item seen yet), the number of its only item, or -1 (several items)
+	onlyItem := make([]int32, len(c.Skills)) // for each skill: 0 (no item seen yet), the number of its only item, or -1 (several items)
 	for _, h := range histories.All() {
 		for k, skill := range h.Skill {
 			item := c.itemNumbers[h.Item[k]]
 			switch {
-			case items[skill] == 0:
-				items[skill] = item
-			case item != 0 && item != items[skill]:
-				items[skill] = several
+			case onlyItem[skill] == 0:
+				onlyItem[skill] = item
+			case item != 0 && item != onlyItem[skill]:
+				onlyItem[skill] = several
 			}
 		}
 	}
-	for skill, item := range items {
+	for skill, item := range onlyItem {
 		if item == several {
 			varied = append(varied, int32(skill))
 		}

@@ -35,13 +35,15 @@ func (c *Corpus) IsAfterCut(student string, row int) bool {
 // ReadAnswers returns the dataset's answers from which the corpus's histories were built. The caller must not modify
 // them.
 func (c *Corpus) ReadAnswers(ctx context.Context, b lake.Blobs) (*lake.PackedAnswers, error) {
+	// A corpus from After already holds all answers.
 	if c.rowsBeforeTest != nil {
 		return c.timed.answers, nil
 	}
 	return lake.ReadPackedAnswers(ctx, b, c.Set.Dataset, c.Set.MultiSkill, c.Set.Cut)
 }
 
-// ReadItems is like ReadAnswers for a caller that needs no response times. It reads nothing if the shards have the items.
+// ReadItems is like ReadAnswers for a caller that needs no response times. It reads nothing if the shards have the
+// items.
 func (c *Corpus) ReadItems(ctx context.Context, b lake.Blobs) (*lake.PackedAnswers, error) {
 	if c.rowsBeforeTest == nil && c.ItemNames != nil && c.all != nil {
 		return &lake.PackedAnswers{Skills: c.Skills, Items: c.ItemNames, Students: c.all}, nil
@@ -82,6 +84,7 @@ func (c *Corpus) After(ctx context.Context, b lake.Blobs, at int64) (*Corpus, er
 	}
 	later.testOptions.Items = later.itemNumbers
 	modelSkills := len(c.Set.Skills)
+	// Predict only the rows after the given time. Skip new skills, unless the model can predict them.
 	later.testOptions.Only = func(h *dataplane.History, row int) bool {
 		if row < rowsBeforeTest[h.Student] {
 			return false
@@ -116,8 +119,8 @@ func (t *timeSplit) readRowsUntil(ctx context.Context, b lake.Blobs, at int64) (
 	return lake.CountRowsUntil(ctx, b, set.Dataset, set.MultiSkill, at)
 }
 
-// extendSkills returns the known skills, followed by any names that are not among them. The second result holds each
-// name's index in that list. Names are matched the same way as in replicas.
+// extendSkills returns the known skills, followed by any names that are not among them. numbers[k] is the index of
+// names[k] in that list. Names are matched the same way as in replicas.
 func extendSkills(known, names []string) (skills []string, numbers []int32) {
 	skills = slices.Clone(known)
 	vocabulary := value.NewVocabulary(known)

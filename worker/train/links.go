@@ -52,6 +52,8 @@ func (c *linkChecker) start(ctx context.Context) (stop func()) {
 	}
 }
 
+// run checks the links after each linkInterval in which the member mostly waited, and whenever checkSoon requests it.
+// It returns when ctx ends.
 func (c *linkChecker) run(ctx context.Context) {
 	for {
 		c.computed.Store(0)
@@ -90,6 +92,7 @@ func (c *linkChecker) beginRound(r wire.Round, rank int) {
 // probes time out, it runs a whole check, so that the leader can suspend this worker before it holds up the round. A
 // probe that fails quickly is ignored, because workers of the previous release reject probes.
 func (c *linkChecker) checkBeforeJoining(ctx context.Context, r wire.Round, node string) {
+	// Choose the targets as if this node were already a member.
 	r.Members = append(slices.Clone(r.Members), wire.Member{Node: node})
 	r.Witnesses = nil
 	targets := linkTargets(r, node)

@@ -58,7 +58,7 @@ func (c *Corpus) readSkills(r replayer, h *dataplane.History, corrections []floa
 type skillPredictor = func(pause int64) float32
 
 // skillNumber converts a skill index in the data to its number in a model.Row. Skills that the model does not know are
-// negative.
+// negative. Only a corpus from After has such skills, which follow the model's skills in c.Skills.
 func (c *Corpus) skillNumber(skill int32) int64 {
 	if c.rowsBeforeTest != nil && int(skill) >= len(c.Set.Skills) {
 		return -int64(skill)
@@ -66,8 +66,8 @@ func (c *Corpus) skillNumber(skill int32) int64 {
 	return int64(skill)
 }
 
-// itemNumber converts an item index in the data to its number in a model.Row. Items that the model does not know are
-// negative.
+// itemNumber converts an item index in the data to its number in a model.Row. Items without an embedding, which
+// sequence.NumberItems numbers above len(c.Items), become negative.
 func (c *Corpus) itemNumber(item int32) int64 {
 	n := int64(c.itemNumbers[item])
 	if n > int64(len(c.Items)) {
@@ -102,8 +102,11 @@ func fillSample(validated, trained *packed.Histories) *packed.Histories {
 }
 
 // fitMastery fits mastery thresholds, so that the fraction of correct answers on mastered skills reaches target. It
-// fits them on students of the first corpus, and measures them on the test part of the second. level is the code
-// level of the train stage.
+// fits them on the validation students of c, and measures them on the test part of tested.
+//
+// level is the code level of the train stage. From featurelevel.MasteryEvidence on, the fit also uses a sample of
+// training students. From featurelevel.UnmetTargets on, the result suggests a lower target if no threshold reaches
+// target.
 func fitMastery(
 	p *kernels.Params, m checkpoint.Model, path vector.Path, threads int, c, tested *Corpus, target float64, level int,
 ) (*wire.MasteryResult, error) {

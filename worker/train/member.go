@@ -126,7 +126,8 @@ func (m *member) lossRequest(r wire.Round) wire.RoundRequest {
 }
 
 // awaitRound returns the next round that includes this task. While it waits, it requests a round from the leader and
-// reports its progress as waiting. It returns a *RecalledError if the task is recalled.
+// reports its progress as waiting. It returns a *RecalledError if the task is recalled. A gang member never waits: it
+// fails unless it is in the current round.
 func (m *member) awaitRound(ctx context.Context) (wire.Round, error) {
 	defer m.env.RequestRound(nil)
 	for {
@@ -142,6 +143,7 @@ func (m *member) awaitRound(ctx context.Context) (wire.Round, error) {
 			return r, m.leave(ctx, r, recalled)
 		}
 
+		// A request from recordLoss applies only to the round that broke.
 		if m.nextRequest.Round != r.Number {
 			m.nextRequest = wire.RoundRequest{Round: r.Number}
 		}
@@ -236,7 +238,8 @@ func (m *member) reportLoss(ctx context.Context, g *collective.Group, r wire.Rou
 	}
 }
 
-// trainInRound trains from the state that the members have agreed on.
+// trainInRound trains from the state that the members have agreed on. It balances the members' shares and audits their
+// arithmetic. If training ends in this round, it checks that all members have the same weights.
 func (m *member) trainInRound(ctx context.Context, g *collective.Group, member dkt.Member, r wire.Round) error {
 	m.monitor.beginRound(r, member, m.st)
 	m.monitor.reportsPace = member.Rank == 0 && !m.gang && m.j.level >= featurelevel.GrowthLimit
@@ -264,7 +267,8 @@ func (m *member) trainInRound(ctx context.Context, g *collective.Group, member d
 	return explainDivergence(err, m.j.config, m.st.Epoch)
 }
 
-// runSteps runs the training loop. If training ends in this round, the members then sum the item errors together.
+// runSteps runs the training loop. If training ends in this round and the version of the stage supports it, the members
+// then sum the item errors together.
 func (m *member) runSteps(ctx context.Context, g *collective.Group, member dkt.Member, network timedNetwork) (err error) {
 	j := m.j
 	data := dkt.Data{Train: j.data.Parts[sequence.Train], Valid: j.data.Parts[sequence.Valid], Best: &j.validation}

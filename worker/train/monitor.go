@@ -78,8 +78,8 @@ func (m *monitor) beginRound(r wire.Round, member dkt.Member, st *dkt.State) {
 		"step", st.Step)
 }
 
-// pauseRate ends the current stretch of steps, so that the time until the next step does not count toward the
-// throughput.
+// pauseRate adds the current stretch of steps to m.finishedTime, and begins a new stretch at now. The time since the
+// last step does not count toward the throughput.
 func (m *monitor) pauseRate(now time.Time) {
 	if m.answersSince > 0 {
 		m.finishedTime += m.rounds.lastStep.Sub(m.rateSince)
@@ -88,7 +88,8 @@ func (m *monitor) pauseRate(now time.Time) {
 	m.rateSince = now
 }
 
-// rate returns the training throughput in answers per second, excluding validation time.
+// rate returns the training throughput in answers per second, excluding validation time. The current stretch of steps
+// counts until upTo, so upTo = m.rateSince leaves out its duration.
 func (m *monitor) rate(upTo time.Time) float64 {
 	d := m.finishedTime
 	if m.answersSince > 0 {
@@ -161,12 +162,13 @@ func (m *monitor) queueCheckpoint(st *dkt.State) {
 	m.lastSave = m.now()
 }
 
-// waitingProgress returns the progress of a member that waits for a round.
+// waitingProgress returns the progress of a member that waits for a round. st is nil before the first round.
 func (m *monitor) waitingProgress(st *dkt.State) wire.Progress {
 	const message = "waiting for the other members"
 	if st == nil {
 		return wire.Progress{Message: message, Epochs: m.config.PlannedEpochs(0)}
 	}
+	// st.Epoch counts the completed epochs, so the current epoch is the next one unless training has ended.
 	epoch := st.Epoch + 1
 	if st.Done {
 		epoch = st.Epoch

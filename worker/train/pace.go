@@ -22,7 +22,9 @@ type paceMeter struct {
 	latest          *wire.Pace // nil until the first measurement is complete
 }
 
-// record adds a step whose computation began at the given time. shares is balancer.shares.
+// record adds a step whose computation began at begin and lasted for compute. A step's duration is the time since the
+// previous step began, so the first call only starts the clock. Once it has enough steps, record stores their medians
+// in m.latest and starts a new measurement. shares is balancer.shares.
 func (m *paceMeter) record(begin time.Time, compute time.Duration, shares []int) {
 	if m.since.IsZero() {
 		m.since = begin

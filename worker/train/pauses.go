@@ -43,18 +43,20 @@ type pauseCollector struct {
 // addSequence adds the pauses before the predicted answers of one sequence.
 func (c *pauseCollector) addSequence(seq *kernels.Sequence) {
 	skills := int32(len(c.lastAnswered))
-	read := 0 // the number of answers that are recorded in c.lastAnswered
-	for t, right := range seq.Right {
+	recorded := 0 // the number of answers that are recorded in c.lastAnswered
+	for t, label := range seq.Right {
 		known := t + 1 // the number of answers that the model reads before this prediction
 		if seq.Known != nil {
 			known = int(seq.Known[t])
 		}
-		for read < known {
-			skill := seq.In[read] % skills
-			c.lastAnswered[skill] = seq.Answered[read]
-			read++
+		for recorded < known {
+			// An input encodes the skill as its remainder modulo the number of skills.
+			skill := seq.In[recorded] % skills
+			c.lastAnswered[skill] = seq.Answered[recorded]
+			recorded++
 		}
-		if right != kernels.Unasked && known > 0 {
+		if label != kernels.Unasked && known > 0 {
+			// Step t predicts the answer in row t+1.
 			asked := seq.Asked[t+1]
 			c.anySkill.add(seq.Answered[known-1], asked)
 			c.sameSkill.add(c.lastAnswered[seq.Ask[t]], asked)
@@ -62,7 +64,7 @@ func (c *pauseCollector) addSequence(seq *kernels.Sequence) {
 	}
 
 	// Reset only the skills that occurred, which is cheaper than clearing all of them.
-	for _, in := range seq.In[:read] {
+	for _, in := range seq.In[:recorded] {
 		c.lastAnswered[in%skills] = 0
 	}
 }
@@ -75,7 +77,8 @@ type pauseSample struct {
 	hasStudent bool    // the last entry of byStudent belongs to the current student
 }
 
-// add records the pause between two times, unless either time is unknown (0).
+// add records the pause between two times, unless either time is unknown (0). It updates the current student's longest
+// pause, and keeps the pause if it may be among the minPauseAnswers longest.
 func (s *pauseSample) add(answered, asked int64) {
 	if answered == 0 || asked == 0 {
 		return

@@ -76,8 +76,9 @@ func applySchedule(c *dkt.Config, s wire.TrainSettings, train *sequence.Set) {
 	}
 }
 
-// checkStepSize returns a *model.InputError if the sums of a step might not be exact. Earlier versions of the stage keep
-// their lower limit, so that workers of two releases reject the same jobs.
+// checkStepSize returns a *model.InputError if a step has so many answers that its gradient sums might not be exact.
+// Below featurelevel.LargerBatches, it applies the lower limit of earlier releases, so that workers of two releases
+// reject the same jobs.
 func checkStepSize(c dkt.Config, s wire.TrainSettings, level int) error {
 	perWindow := s.Model.AnswersPerWindow(s.Window)
 	limit := s.Model.MaxAnswers()
@@ -92,7 +93,8 @@ func checkStepSize(c dkt.Config, s wire.TrainSettings, level int) error {
 	return nil
 }
 
-// KernelPath returns the kernels that a task uses on the CPU.
+// KernelPath returns the kernels that a task uses on the CPU. train.kernels overrides the worker's setting, unless it
+// is empty or "auto".
 func KernelPath(env task.Env, t jobfile.TrainSpec) cpu.Path {
 	if t.Kernels == "" || t.Kernels == "auto" {
 		return cpu.Path(env.Kernels)

@@ -13,7 +13,8 @@ import (
 )
 
 // sumItemErrors returns each item's summed prediction errors, from which its correction is computed. It uses the best
-// weights' predictions on the training and validation data. Each member predicts a part of the sequences.
+// weights' predictions on the training and validation data. Each member predicts a part of the sequences. It returns
+// nil if the model does not read items.
 func (j *Job) sumItemErrors(ctx context.Context, st *dkt.State, member dkt.Member, r dkt.Reducer) ([]checkpoint.Question, error) {
 	c := j.data
 	if c.ItemNames == nil {
@@ -32,6 +33,7 @@ func (j *Job) sumItemErrors(ctx context.Context, st *dkt.State, member dkt.Membe
 	canReuseLogits := j.validation.Weights == st.BestHash && served == st.Best
 	toPredict := []*sequence.Set{ownTrain}
 	if canReuseLogits {
+		// The logits cover the whole validation part, so skip the answers of the lower ranks.
 		sums.add(ownValid, j.validation.Logits[earlierValid.Answers():])
 	} else {
 		toPredict = append(toPredict, ownValid)
@@ -82,6 +84,7 @@ func newItemErrorSums(path vector.Path, numbers []int32) (*itemErrorSums, error)
 func (s *itemErrorSums) named(names []string, numbers []int32) (items []checkpoint.Question) {
 	for k, name := range names {
 		item := s.byNumber[numbers[k]]
+		// Number 0 is the unnamed item. An item without predicted answers has no variance.
 		if numbers[k] != 0 && item.Variance > 0 {
 			item.Item = name
 			items = append(items, item)
@@ -146,16 +149,16 @@ func (s *itemErrorSums) addOtherMembers(ctx context.Context, r dkt.Reducer) erro
 	return nil
 }
 
-// longestPause returns the longest time between two consecutive answers of a sequence, in milliseconds, or 0 if there
-// are no timestamps.
+// longestPause returns the longest time from an answer to the next question of the same sequence, in milliseconds. It
+// skips answers whose time is unknown (0), and returns 0 if there are no timestamps.
 func longestPause(set *sequence.Set) (longest int64) {
-	for _, q := range set.All() {
-		if q.Answered == nil {
+	for _, seq := range set.All() {
+		if seq.Answered == nil {
 			return 0
 		}
-		for t := range q.Answered {
-			if t > 0 && q.Answered[t-1] > 0 {
-				longest = max(longest, q.Asked[t]-q.Answered[t-1])
+		for t := range seq.Answered {
+			if t > 0 && seq.Answered[t-1] > 0 {
+				longest = max(longest, seq.Asked[t]-seq.Answered[t-1])
 			}
 		}
 	}

@@ -37,6 +37,10 @@ func (r replayer) begin(h *dataplane.History) *replay {
 }
 
 // add adds a row to the reader. The rows must be consecutive, and the first must be a multiple of the capacity.
+//
+// At each multiple of the capacity, add resets the reader as a replica would. Otherwise, if the row begins a
+// submission, add first predicts all rows of that submission. If the model corrects students, the corrector then
+// observes the row's outcome.
 func (r *replay) add(row int) {
 	first := int(r.moments[row]) // the first row that was submitted together with this row
 	switch {
@@ -53,7 +57,9 @@ func (r *replay) add(row int) {
 	}
 }
 
-// predictSubmission predicts the submission that begins at the given row.
+// predictSubmission predicts the rows that were submitted together with the row first, including that row. It passes
+// the logits of labelled rows to r.predict. If the model corrects students, it predicts the other rows too, because the
+// corrector needs r.expected for each row.
 func (r *replay) predictSubmission(first int) {
 	r.expected = r.expected[:0]
 	for row := first; row < len(r.moments) && int(r.moments[row]) == first; row++ {

@@ -36,6 +36,7 @@ func newRowReader(shape kernels.Shape, m checkpoint.Model, skills, items []strin
 			r.skills[k] = int64(-1 - k)
 		}
 	}
+	// A model that was trained without item names reads every item as 0, the unnamed item.
 	if m.SkillsOnly {
 		return r
 	}
@@ -50,7 +51,8 @@ func newRowReader(shape kernels.Shape, m checkpoint.Model, skills, items []strin
 	return r
 }
 
-// answer returns a row of a history as the model reads it.
+// answer returns a row of a history as the model reads it. The answer's time also serves as the question's time, unless
+// both the history and the model have question times.
 func (r *rowReader) answer(h *dataplane.History, row int) model.Row {
 	a := model.Row{Skill: r.skills[h.Skill[row]], Item: r.items[h.Item[row]], Right: h.Correct[row] == 1}
 	if h.Answered != nil {
@@ -110,6 +112,7 @@ const replayChunkSize = 1 << 20
 // WithItems returns a corpus whose test histories have items. It reads them from the dataset if c was loaded for a model
 // that ignores items.
 func (c *Corpus) WithItems(ctx context.Context, b lake.Blobs) (*Corpus, error) {
+	// A corpus from After always has items.
 	if c.ItemNames != nil || c.rowsBeforeTest != nil {
 		return c, nil
 	}
@@ -138,8 +141,9 @@ func (c *Corpus) WithItems(ctx context.Context, b lake.Blobs) (*Corpus, error) {
 	return &result, nil
 }
 
-// predict returns the logits of the rows of h whose label is not kernels.Unasked. It skips the rows before the last reset
-// that precedes the first prediction. corrections is the result of correctionsByIndex.
+// predict returns the logits of the rows of h whose label is not kernels.Unasked. The replay starts at the last reset
+// before the first predicted row, because earlier rows cannot affect a prediction. corrections is the result of
+// correctionsByIndex.
 func (r *rowReader) predict(player replayer, h *dataplane.History, labels []uint8, corrections []float32) (out ReplicaLogits) {
 	first := slices.IndexFunc(labels, func(right uint8) bool { return right != kernels.Unasked })
 	if first < 0 {
@@ -185,8 +189,9 @@ func CanReplay(name string) bool {
 	return ok
 }
 
-// replayAll calls f for each of n students, on several threads that each have their own reader.
-func replayAll(p *kernels.Params, m checkpoint.Model, path vector.Path, threads, window, n int, f func(r replayer, student int)) error {
+// replayAll calls replayStudent for the students 0 to n-1, on several threads that each have their own reader. It
+// returns a *model.InputError if the model does not implement model.Replayer.
+func replayAll(p *kernels.Params, m checkpoint.Model, path vector.Path, threads, window, n int, replayStudent func(r replayer, student int)) error {
 	kind, _ := kinds.Find(p.Shape.Architecture)
 	replaying, ok := kind.(model.Replayer)
 	if !ok {
@@ -207,7 +212,7 @@ func replayAll(p *kernels.Params, m checkpoint.Model, path vector.Path, threads,
 				r.corrector, _ = r.reader.(model.CorrectingReader)
 			}
 			for k := thread; k < n; k += threads {
-				f(r, k)
+				replayStudent(r, k)
 			}
 		})
 	}

@@ -21,7 +21,8 @@ type roundStats struct {
 // recentSteps is the number of step durations that roundStats keeps.
 const recentSteps = 5
 
-// begin records the start of a round. position is the statePosition of the round's initial state.
+// begin records the start of a round. position is the statePosition of the round's initial state. A member that has
+// just received its state from a peer counts as a newcomer, so it records no recovery.
 func (r *roundStats) begin(number uint64, position int64) {
 	wasInterrupted := r.reducing != 0
 	r.lost = wasInterrupted && !r.receivedState
@@ -37,26 +38,27 @@ func (r *roundStats) begin(number uint64, position int64) {
 }
 
 // stepDone records a completed step. It returns the time since the previous step, and whether this is the first step
-// after a change of round.
-func (r *roundStats) stepDone(now time.Time) (stall time.Duration, isFirstAfterChange bool) {
+// after a change of round. That first step counts as a recovery if the previous round broke during a step. The first
+// step of a round is left out of r.recent, because its duration includes the wait for the round.
+func (r *roundStats) stepDone(now time.Time) (sincePrevious time.Duration, isFirstAfterChange bool) {
 	isFirstAfterChange = r.resuming
-	stall = now.Sub(r.lastStep)
+	sincePrevious = now.Sub(r.lastStep)
 	if !isFirstAfterChange && r.steps > 0 {
-		r.recent = append(r.recent, stall)
+		r.recent = append(r.recent, sincePrevious)
 		if len(r.recent) > recentSteps {
 			r.recent = r.recent[1:]
 		}
 	}
 	if isFirstAfterChange && r.lost {
 		r.membership.Recoveries++
-		r.membership.LastMS = stall.Milliseconds()
+		r.membership.LastMS = sincePrevious.Milliseconds()
 		r.membership.WorstMS = max(r.membership.WorstMS, r.membership.LastMS)
 	}
 	r.lastStep = now
 	r.resuming = false
 	r.reducing = 0
 	r.steps++
-	return stall, isFirstAfterChange
+	return sincePrevious, isFirstAfterChange
 }
 
 // countStep records a completed step.

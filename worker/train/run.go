@@ -44,7 +44,8 @@ type Job struct {
 	hasBatch   bool                  // true if the stage must output batchFile
 }
 
-// Open loads a training task's data and opens its engine. The caller must call Close.
+// Open loads a training task's data and opens its engine. It applies the settings that a hyperparameter search chose,
+// and the number of epochs that another training run chose, if the stage has these inputs. The caller must call Close.
 func Open(ctx context.Context, env task.Env, a wire.Assignment) (*Job, error) {
 	s, err := SettingsOf[wire.TrainSettings](a.Stage)
 	if err != nil {
@@ -226,8 +227,9 @@ func (j *Job) putChosenSettings(ctx context.Context, st *dkt.State, outputs map[
 	return err
 }
 
-// sumsItemErrorsTogether reports whether the members compute the item corrections together, before their last round ends. Workers
-// that compute them alone can run only earlier versions of the stage.
+// sumsItemErrorsTogether reports whether the members compute the item corrections together, before their last round
+// ends. In earlier versions of the stage, each member computes them alone, because older workers do not take part in
+// that exchange.
 func (j *Job) sumsItemErrorsTogether() bool {
 	return j.level >= featurelevel.LargerBatches
 }

@@ -78,20 +78,21 @@ func (s *saver) takeReusableState() *dkt.State {
 	}
 }
 
-// run saves states one at a time, until finish is called or ctx ends.
+// run saves states one at a time, until finish is called or ctx ends. After each save, it offers the state's memory for
+// reuse and pauses; see pauseFactor.
 func (s *saver) run(ctx context.Context) {
 	for {
 		select {
-		case next, ok := <-s.next:
+		case pending, ok := <-s.next:
 			if !ok {
 				return
 			}
-			worked, err := s.save(ctx, next.st, next.round)
+			worked, err := s.save(ctx, pending.st, pending.round)
 			if err != nil && ctx.Err() == nil {
-				s.env.Logger.Warn("checkpoint not saved", "epoch", next.st.Epoch, "error", err)
+				s.env.Logger.Warn("checkpoint not saved", "epoch", pending.st.Epoch, "error", err)
 			}
 			select {
-			case s.freeState <- next.st:
+			case s.freeState <- pending.st:
 			default:
 			}
 			s.sleep(ctx, min(pauseFactor*worked, maxSavePause))

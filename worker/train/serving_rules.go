@@ -6,7 +6,8 @@ import (
 	"cohort/worker/model/kinds"
 )
 
-// servingRules returns the part of the model's metadata that changes how predictions follow from the weights.
+// servingRules returns a checkpoint.Model with only the fields that change how predictions follow from the weights. The
+// result is empty unless both the model kind and the version of the stage support student corrections.
 func (j *Job) servingRules() checkpoint.Model {
 	kind, ok := kinds.Find(j.config.Shape.Architecture)
 	if !ok || !kind.Describe().CorrectsStudents || j.level < featurelevel.StudentCorrections {

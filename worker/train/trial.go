@@ -33,6 +33,7 @@ func Trial(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskRes
 	}
 	defer j.Close()
 	isLastRung := trial.Epochs >= j.config.Epochs
+	// Stop at the end of this rung. The learning-rate schedule still spans the whole trial.
 	j.config.Epochs = trial.Epochs
 
 	from := a.Round.From

@@ -29,7 +29,8 @@ func (e *ArithmeticError) Unwrap() error {
 	return &task.WrongArithmeticError{Reason: "its gradients differed from another worker's, and a third computation confirmed the error"}
 }
 
-// cause returns the cause to report. A worker's fault does not count against the stage's retries.
+// cause returns the cause to report. An undecided mismatch is fatal, because a retry might use the faulty worker again.
+// Any other mismatch is a worker's fault, which does not count against the stage's retries.
 func (e *ArithmeticError) cause() wire.Cause {
 	if e.undecided {
 		return wire.CauseFatal
@@ -55,8 +56,9 @@ type vote struct {
 	digest int64
 }
 
-// resolve decides a mismatch between the owner of a share and the member that recomputed it. It returns an *ArithmeticError even
-// if the round breaks meanwhile, because the member must not carry its state into another round.
+// resolve finds out which member caused a mismatch between the owner of a share and the member that recomputed it. It
+// always returns an *ArithmeticError, even if the round breaks meanwhile, because the member must not carry its state
+// into another round.
 func (a *auditor) resolve(owner, checker vote) *ArithmeticError {
 	mismatch := fmt.Sprintf("workers %s and %s computed different gradients for the same sequences", a.nodes[owner.rank], a.nodes[checker.rank])
 	faulty, err := a.findFaulty(owner, checker)
@@ -156,6 +158,7 @@ func (a *auditor) collectVotes(owner, checker int) ([]vote, error) {
 
 // computeReference computes a rank's share with the reference engine.
 func (a *auditor) computeReference(rank int) (shareResult, error) {
+	// Bring the weights up to date, because the reference engine cannot see the updates that this engine has deferred.
 	if err := a.Settle(a.step.params, a.step.moment1, a.step.moment2); err != nil {
 		return shareResult{}, err
 	}

@@ -162,7 +162,8 @@ type pausedStep struct {
 }
 
 // runStep runs the k-th step of decide. A step that panics is paused while the others continue. The node remains the
-// leader, so that it can raise an alert and an operator can stop the job that triggers the panic.
+// leader, so that it can raise an alert and an operator can stop the job that triggers the panic. runStep returns the
+// wait that the step requests, or 0 if the step is paused or panics.
 func (l *loop) runStep(ctx context.Context, k int, step decideStep) (wait time.Duration) {
 	paused := l.paused[k]
 	if time.Now().Before(paused.until) {
@@ -227,12 +228,13 @@ func (l *loop) formRounds(ctx context.Context, failed placement.Rounds) time.Dur
 	v := l.State.Read()
 	now := l.leader.now()
 	requests := l.leader.pending(v)
-	decisions, next := placement.FormRounds(v, requests, failed, now)
+	decisions, wakeAt := placement.FormRounds(v, requests, failed, now)
 	l.proposeAll(ctx, decisions)
-	if next == 0 {
+	if wakeAt == 0 {
 		return 0
 	}
-	return time.Duration(max(next-now, 1)) * time.Millisecond
+	// Wait at least 1 ms, because 0 would mean no limit.
+	return time.Duration(max(wakeAt-now, 1)) * time.Millisecond
 }
 
 // judgeLinks proposes to suspend the workers whose links to other workers are cut or slow.

@@ -185,11 +185,12 @@ const gossipMargin = time.Second
 // renewalsPerLease is how often a worker renews its lease within one lease period.
 const renewalsPerLease = 3
 
-// findExpired returns the workers whose leases have expired, each with the reason.
+// findExpired returns the workers whose leases have expired, each with the reason. It records their sessions, so that
+// later renewals are rejected. It also deletes the records of workers that are already down.
 //
-// If gossip reports a worker as dead, its lease ends early, but only if all its tasks belong to distributed training
-// runs in which other workers are waiting for it. Any other worker keeps its full lease, because the gossip report may
-// be wrong and the worker may still finish its tasks.
+// If gossip reports a worker as dead and the worker has missed a renewal, its lease ends early. This applies only if
+// all its tasks belong to distributed training runs in which other workers are waiting for it. Any other worker keeps
+// its full lease, because the gossip report may be wrong and the worker may still finish its tasks.
 func (l *Leases) findExpired(v *state.View) map[*wire.Node]string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -219,7 +220,8 @@ func (l *Leases) findExpired(v *state.View) map[*wire.Node]string {
 	return reasons
 }
 
-// trainsWithOthers reports whether every task of a worker trains together with tasks on other workers.
+// trainsWithOthers reports whether every task of a worker trains together with tasks on other workers. It returns true
+// for a worker without tasks.
 func trainsWithOthers(v *state.View, node string) bool {
 	for _, k := range v.TasksOf(nil, node) {
 		if !hasPeerOnOtherNode(v, k, node) {

@@ -100,33 +100,34 @@ func (r *Reachability) checkPorts(ctx context.Context, ports []workerPort, now t
 	r.mu.Lock()
 	previous := r.results
 	r.mu.Unlock()
-	next := map[workerPort]probeResult{}
+	updated := map[workerPort]probeResult{}
 	for _, p := range ports {
-		next[p] = previous[p]
+		updated[p] = previous[p]
 	}
 
 	var probes sync.WaitGroup
-	var nextMu sync.Mutex
-	for p, last := range maps.Clone(next) { // iterate over a copy, because the probes write to next
+	var updatedMu sync.Mutex
+	for p, last := range maps.Clone(updated) { // iterate over a copy, because the probes write to updated
 		if last.failures == 0 && now.Sub(last.at) < recheckInterval {
 			continue
 		}
 		probes.Go(func() {
 			result := r.checkPort(ctx, p, last)
 			result.at = now
-			nextMu.Lock()
-			defer nextMu.Unlock()
-			next[p] = result
+			updatedMu.Lock()
+			defer updatedMu.Unlock()
+			updated[p] = result
 		})
 	}
 	probes.Wait()
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.results = next
+	r.results = updated
 }
 
-// checkPort connects to a port, and logs when it becomes unreachable or reachable again.
+// checkPort connects to a port and returns the new result. last is the port's previous result, which is returned
+// unchanged if ctx has ended. checkPort logs when the port becomes unreachable or reachable again.
 func (r *Reachability) checkPort(ctx context.Context, p workerPort, last probeResult) probeResult {
 	err := r.connect(ctx, p.addr)
 	switch {

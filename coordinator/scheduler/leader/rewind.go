@@ -15,6 +15,7 @@ const rewindInterval = 30 * time.Second
 // ahead. It returns when ctx ends.
 func (l *loop) rewindSchedules(ctx context.Context) {
 	for sleep.For(ctx, rewindInterval) {
+		// Check with the local clock first, because TrueTime queries the other coordinators.
 		if len(placement.Rewinds(l.State.Read(), l.Now().UnixMilli())) == 0 {
 			continue
 		}

@@ -98,7 +98,8 @@ func (q *Rounds) SetLinks(k *wire.Task, l wire.Links) {
 	q.links[held] = l
 }
 
-// currentLinks returns the checks of the running tasks, and deletes the others.
+// currentLinks returns the link checks by task attempt. It first deletes the checks of tasks that no longer exist or
+// whose token has changed.
 func (q *Rounds) currentLinks(v *state.View) map[wire.TokenOf]wire.Links {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -10,7 +10,7 @@ import (
 
 // raiseFeatureLevel raises the cluster's feature level to the highest level that all voters support. In a new cluster
 // it does so immediately, because there is no previous release to roll back to. Otherwise it waits until the time that
-// wire.UpgradeOf returns.
+// wire.UpgradeOf returns. It does nothing while a node blocks the upgrade.
 func (l *loop) raiseFeatureLevel(ctx context.Context) {
 	v := l.State.Read()
 	level := v.Level()

@@ -30,8 +30,9 @@ func stepBackfills(v *state.View) []Decision {
 	return all
 }
 
-// stepBackfill returns the command that counts a backfill's finished runs and starts its next run. The second result is
-// false if there is nothing to do.
+// stepBackfill returns the command that counts a backfill's finished runs and, if possible, starts its next run. No run
+// starts if this release cannot parse the backfill's time zone or cron expression. If the run's job file is invalid,
+// the command carries the error. The second result is false if there is nothing to do.
 func stepBackfill(v *state.View, b *wire.Backfill) (wire.StepBackfill, bool) {
 	c := wire.StepBackfill{ID: b.ID}
 	running := 0
@@ -55,6 +56,7 @@ func stepBackfill(v *state.View, b *wire.Backfill) (wire.StepBackfill, bool) {
 		return c, hasFinishedRuns
 	}
 	c.At = b.Next
+	// c.Next stays 0 if this run is the last run before the end of the range.
 	if following := times.Next(c.At); following < b.To {
 		c.Next = following
 	}

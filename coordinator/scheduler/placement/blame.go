@@ -7,11 +7,13 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// silenceLimit returns how long a broken round waits for the members that have sent no request, in milliseconds.
+// silenceLimit returns how long a broken round waits for the silent members, which have sent no request. The result is
+// in milliseconds.
 //
-// A member that is cut off also reports a failed connection, and may do so first: a newcomer has the shortest timeout,
-// because it does not know how long a step takes. The silent members are therefore blamed at once only if they are
-// outnumbered by reporters that nobody accuses.
+// The wait is short (requestWait) if no member is accused, or if the reporters that nobody accuses outnumber the silent
+// members. Otherwise it is long (verdictWait), because a reporter may itself be cut off. Such a member also reports a
+// failed connection, and may do so first: a newcomer has the shortest timeout, because it does not know how long a step
+// takes.
 func (rs *roundState) silenceLimit() int64 {
 	accused := map[string]bool{}
 	for _, request := range rs.memberRequests {
@@ -31,8 +33,13 @@ func (rs *roundState) silenceLimit() int64 {
 	return verdictWait
 }
 
-// excludeAccused returns the given members, without any member that must skip the next round. If rounds keep breaking
-// before a step is completed, it excludes the member with the most failed connections.
+// excludeAccused decides which member is to blame for a broken round, and returns staying without that member. It
+// updates the stage's count of failed rounds and its exclusions.
+//
+// No member is blamed if the round completed a step or lost a member. Otherwise the silent members are blamed; the
+// caller has already left them out of staying. If no member is silent, the member with the most failed connections is
+// blamed. That member is excluded from the second consecutive failed round on, or at once if it has been excluded
+// before.
 func (rs *roundState) excludeAccused(staying []*wire.Task) []*wire.Task {
 	if rs.hasCompletedStep() {
 		rs.memory.failedRounds = 0
@@ -55,6 +62,7 @@ func (rs *roundState) excludeAccused(staying []*wire.Task) []*wire.Task {
 		return staying
 	}
 	rs.memory.failedRounds++
+	// An exclusion must leave at least one member, and must not take the stage below its minimum.
 	if len(staying) < 2 || aboveMinimum == 0 {
 		return staying
 	}
@@ -117,7 +125,7 @@ func (rs *roundState) excludeSilent() {
 	}
 }
 
-// exclude temporarily keeps a task out of rounds. The duration doubles with each exclusion.
+// exclude temporarily keeps a task out of rounds. The duration doubles with each exclusion, up to maxExclusion.
 func (rs *roundState) exclude(k *wire.Task) {
 	const maxDoublings = 10 // keeps the shift from overflowing
 	e := rs.memory.exclusions[k.ID]

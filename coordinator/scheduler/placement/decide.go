@@ -70,12 +70,15 @@ func countTopPriority(jobs []*wire.Job) int {
 // stageID returns JOB/STAGE, which identifies a stage in the planner's maps.
 func stageID(s *wire.Stage) string { return s.Job + "/" + s.Name }
 
-// placeJobs assigns as many tasks as possible for jobs that have the same priority.
+// placeJobs assigns as many tasks as possible for jobs that have the same priority. It then grows their elastic stages,
+// and preempts lower-priority tasks for the tasks that did not fit.
 func (p *planner) placeJobs(jobs []*wire.Job) {
 	p.growing = nil
 	p.unplaced = nil
 	for _, j := range jobs {
 		for s := range p.v.Ready(j.ID) {
+			// On a full cluster, skip the rest of the job. At least one stage must be recorded as unplaced first, so
+			// that recallLower can preempt for it.
 			if p.isFull(s) && len(p.unplaced) > 0 {
 				break
 			}
@@ -155,6 +158,7 @@ func (p *planner) placeStage(s *wire.Stage) {
 	case jobfile.Elastic:
 		p.placeElastic(s, pending)
 	case jobfile.Gang:
+		// A gang starts only when all its tasks are assignable.
 		if len(pending) == s.Tasks {
 			p.placeGang(s, pending)
 		}

@@ -16,7 +16,7 @@ type growingStage struct {
 }
 
 // placeElastic assigns enough tasks for an elastic stage to reach its minimum, or none at all. Each task gets a
-// separate node or GPU if enough are available.
+// separate node or GPU if enough are available. If the minimum fits, the remaining tasks are queued for growElastic.
 func (p *planner) placeElastic(s *wire.Stage, pending []*wire.Task) {
 	occupied := places{}
 	running := 0
@@ -56,8 +56,9 @@ func (p *planner) placeElastic(s *wire.Stage, pending []*wire.Task) {
 	p.growing = append(p.growing, g)
 }
 
-// memberOffer returns the best offer for a task that an elastic stage needs for its minimum. The task shares a node or
-// GPU with another task of the stage only if there is no other place, or if the stage has failed there repeatedly.
+// memberOffer returns the best offer for a task that an elastic stage needs for its minimum. It prefers a separate
+// place, which is a node or GPU that the stage does not use yet. The task shares a place in two cases: no separate
+// place has room, or the separate place has at least two failures and a shared place has fewer.
 func (p *planner) memberOffer(s *wire.Stage, occupied places, failed failures) (offer, bool) {
 	separate, ok := p.bestRetryOffer(s, occupied, failed)
 	if ok && separate.failures <= 1 {
@@ -98,7 +99,8 @@ func (p *planner) postponeGrowth(s *wire.Stage, tasks int) {
 	p.unplaced = append(p.unplaced, unplacedTasks{s: s, tasks: tasks, minTasks: 1, isGrowth: true, reserved: p.reservedGPUs})
 }
 
-// spreadCores grants spare cores round-robin to the placements at the given indices of p.batch.
+// spreadCores grants spare cores round-robin to the placements at the given indices of p.batch. It stops when no
+// placement can use another core or find one on its node.
 func (p *planner) spreadCores(indices []int) {
 	for {
 		grantedAny := false

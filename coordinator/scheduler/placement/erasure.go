@@ -18,14 +18,14 @@ type LearnedModel struct {
 
 // LearnedModels returns the models that were trained on an erased student's data. missing describes the steps that
 // remain before the erasure can be certified, and is empty if there are none.
-func LearnedModels(v *state.View, f *wire.ForgottenStudent) (models []LearnedModel, missing []string) {
-	if f.Erased == 0 {
+func LearnedModels(v *state.View, student *wire.ForgottenStudent) (models []LearnedModel, missing []string) {
+	if student.Erased == 0 {
 		missing = append(missing, "files with the student's data are being replaced")
 	}
 	for _, m := range v.Models(nil) {
 		learned := LearnedModel{Name: m.Name}
 		for _, version := range v.Versions(nil, m.Name) {
-			if !version.HasLearned(f) {
+			if !version.HasLearned(student) {
 				continue
 			}
 			learned.Forgotten = append(learned.Forgotten, version)
@@ -38,7 +38,7 @@ func LearnedModels(v *state.View, f *wire.ForgottenStudent) (models []LearnedMod
 		}
 		learned.Current, _ = v.Version(nil, m.Name, m.Production)
 		current := learned.Current
-		awaitsOtherErasure := current != nil && current.Remaining != nil && !current.HasLearned(f)
+		awaitsOtherErasure := current != nil && current.Remaining != nil && !current.HasLearned(student)
 		if awaitsOtherErasure {
 			why := fmt.Sprintf("%s@%d is in production and is being retrained to erase other students", current.Model, current.Version)
 			missing = append(missing, why)
@@ -48,8 +48,8 @@ func LearnedModels(v *state.View, f *wire.ForgottenStudent) (models []LearnedMod
 	return models, missing
 }
 
-// whyWeightsRemain explains why a version that was trained on an erased student's data still has its weights. It returns ""
-// if the weights have been deleted.
+// whyWeightsRemain explains why a version that was trained on an erased student's data still has its weights. It
+// returns "" if the weights have been deleted. version.Remaining must not be nil.
 func whyWeightsRemain(v *state.View, version *wire.ModelVersion) string {
 	ref := fmt.Sprintf("%s@%d", version.Model, version.Version)
 	use := v.VersionInUse(version) // "is in production", "has replicas" or ""
@@ -74,13 +74,13 @@ func whyWeightsRemain(v *state.View, version *wire.ModelVersion) string {
 
 // DueErasures returns up to limit erased students whose certificates can be issued now.
 func DueErasures(v *state.View, limit int) (due []*wire.ForgottenStudent) {
-	for _, f := range v.ForgottenStudents(nil) {
-		_, isCertified := v.Erasure(nil, f)
-		if isCertified || f.Erased == 0 {
+	for _, student := range v.ForgottenStudents(nil) {
+		_, isCertified := v.Erasure(nil, student)
+		if isCertified || student.Erased == 0 {
 			continue
 		}
-		if _, missing := LearnedModels(v, f); len(missing) == 0 {
-			due = append(due, f)
+		if _, missing := LearnedModels(v, student); len(missing) == 0 {
+			due = append(due, student)
 		}
 		if len(due) == limit {
 			break
@@ -108,32 +108,32 @@ func VerificationJobFile(original *wire.Job, m wire.ModelManifest) (string, erro
 		return "", err
 	}
 
-	check := jobfile.DefaultSpec()
-	check.Name = m.Model
-	check.Kind = spec.Kind
-	check.Data = spec.Data.WithoutSkillNames()
-	check.Mask = spec.Mask
-	check.Split = spec.Split
+	verification := jobfile.DefaultSpec()
+	verification.Name = m.Model
+	verification.Kind = spec.Kind
+	verification.Data = spec.Data.WithoutSkillNames()
+	verification.Mask = spec.Mask
+	verification.Split = spec.Split
 
 	// Replace the uploads with local files.
-	check.Data.Events = RemainingEvents
-	check.Data.EventsName = ""
-	check.Data.Filter = nil // the filter may list student IDs, and the events file is already filtered
+	verification.Data.Events = RemainingEvents
+	verification.Data.EventsName = ""
+	verification.Data.Filter = nil // the filter may list student IDs, and the events file is already filtered
 	if spec.Split.File != "" {
-		check.Split.File = baseNameOr(spec.Split.FileName, "folds.csv")
-		check.Split.FileName = ""
+		verification.Split.File = baseNameOr(spec.Split.FileName, "folds.csv")
+		verification.Split.FileName = ""
 	}
-	if check.Data.Lookup.File != "" {
-		check.Data.Lookup.File = baseNameOr(spec.Data.Lookup.FileName, "lookup.csv")
-		check.Data.Lookup.FileName = ""
+	if verification.Data.Lookup.File != "" {
+		verification.Data.Lookup.File = baseNameOr(spec.Data.Lookup.FileName, "lookup.csv")
+		verification.Data.Lookup.FileName = ""
 	}
 
 	// Keep only validate.skew, because the data has already passed the other checks.
-	check.Validate = jobfile.ValidateSpec{Skew: spec.Validate.Skew}
-	defaultWorkers := check.Train.Workers
-	check.Model = m.Spec
-	check.Train = m.Train
-	check.Train.Workers = defaultWorkers
-	check.Train.GPU = spec.Train.GPU
-	return check.Text()
+	verification.Validate = jobfile.ValidateSpec{Skew: spec.Validate.Skew}
+	defaultWorkers := verification.Train.Workers
+	verification.Model = m.Spec
+	verification.Train = m.Train
+	verification.Train.Workers = defaultWorkers
+	verification.Train.GPU = spec.Train.GPU
+	return verification.Text()
 }

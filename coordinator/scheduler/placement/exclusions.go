@@ -7,9 +7,11 @@ import (
 	"cohort/coordinator/jobfile"
 )
 
-// withExclusions returns spec with data.exclude extended by the answers that had a wrong answer key, as resolved for its
-// model or course. The exclusions belong in the job file, because reproduction, retraining after an erasure and erasure
-// certificates all start from it. v may be nil.
+// withExclusions adds the answers that had a wrong answer key to data.exclude. It takes them from the resolutions of
+// the job's model or course. It returns spec unchanged if v is nil or the job does not apply exclusions.
+//
+// The exclusions belong in the job file, because reproduction, retraining after an erasure and erasure certificates all
+// start from it.
 func withExclusions(spec jobfile.Spec, v *state.View) jobfile.Spec {
 	if v == nil || !spec.AppliesExclusions() {
 		return spec

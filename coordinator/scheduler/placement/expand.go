@@ -66,6 +66,7 @@ const maxEvaluationTasks = 8
 
 // expandKind returns the stages for the job's kind, if the cluster's feature level supports the job.
 func expandKind(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
+	// Workers below this level do not support the falling learning rate.
 	if run.Level < featurelevel.Clocks {
 		spec.Train = spec.Train.WithoutFalling()
 	}
@@ -191,9 +192,12 @@ func withoutHardware(t jobfile.TrainSpec) jobfile.TrainSpec {
 	return t
 }
 
-// shardStage returns the stage that divides a dataset into shards. The shards depend on the split in two cases:
-// model.inputs, such as difficulty, are computed from the training students, and a split by time keeps only the answers
-// before the cutoff. Otherwise, the same shards can be used for every split.
+// shardStage returns the stage that divides a dataset into shards. data holds the dataset input and, optionally, the
+// folds input.
+//
+// The shards depend on the split in two cases. First, model.inputs, such as difficulty, are computed from the training
+// students. Second, a split by time keeps only the answers before the cutoff. Otherwise the stage omits the split, so
+// that every split can use the same shards.
 func shardStage(b *builder, spec jobfile.Spec, split wire.Split, data map[string]string) wire.Stage {
 	set := wire.ShardSettings{
 		MultiSkill: spec.Data.MultiSkill,
@@ -222,6 +226,7 @@ func importStage(spec jobfile.Spec) wire.Stage {
 	inputs := map[string]string{events: strings.TrimPrefix(spec.Data.Events, "sha256:")}
 	if spec.Data.Lookup.File != "" {
 		inputs[lookup] = strings.TrimPrefix(spec.Data.Lookup.File, "sha256:")
+		// The stage gets the file as an input, so the settings omit its hash.
 		set.Lookup.File = ""
 	}
 	if spec.Split.File != "" {
@@ -253,7 +258,8 @@ func (b *builder) addError(err error) { b.err = errors.Join(b.err, err) }
 // lastStage returns the stage that was added last.
 func (b *builder) lastStage() *wire.Stage { return &b.stages[len(b.stages)-1] }
 
-// add appends a stage, and applies defaults to its unset fields.
+// add appends a stage that requests one core. By default, the stage is a batch stage with one task and taskRetries
+// retries. If s.After is nil, the stage depends on the previous stage.
 func (b *builder) add(s wire.Stage) {
 	if s.Run == "" {
 		s.Run = jobfile.Batch

@@ -47,6 +47,7 @@ func execStage(s *wire.Stage, e jobfile.ExecSpec, run Run) error {
 		s.Inputs[in.Name] = strings.TrimPrefix(in.From, "sha256:")
 	}
 	if len(e.Inputs) > 0 && len(e.Outputs) > 0 {
+		// A stage is cached only if it has a version.
 		s.Version = run.version(stagekind.Exec)
 	}
 	return nil

@@ -13,8 +13,9 @@ func failuresOf(tasks []*wire.Task) (all failures) {
 	return all
 }
 
-// countAgainst returns the number of failures that count against a GPU of a node, or against the node if gpu is wire.NoGPU. A
-// failure on another GPU counts only if the worker may have caused it.
+// countAgainst returns the number of failures that count against running a task on the given node and GPU. gpu is
+// wire.NoGPU for a task on the CPU. A failure on the node counts if it happened on the same GPU, if it happened without
+// a GPU, or if the worker may have caused it.
 func (fs failures) countAgainst(node string, gpu int) (n int) {
 	for _, f := range fs {
 		if f.Node == node && (f.GPU == gpu || f.GPU == wire.NoGPU || f.Suspect) {
@@ -34,8 +35,9 @@ func (fs failures) countOnGPU(node string, gpu int) (n int) {
 	return n
 }
 
-// penalty is lower for an offer that is more likely to succeed. Falling back to the CPU weighs as much as one failure,
-// so that a single restart of a GPU worker does not slow down the rest of a training run.
+// penalty returns the number of failures that count against an offer; lower is better. An offer without a GPU counts
+// one more failure if the stage asks for a GPU. A single restart of a GPU worker therefore does not move the rest of a
+// training run to the CPU.
 func (o offer) penalty(s *wire.Stage) int {
 	if s.GPU > 0 && o.gpuRank == 0 {
 		return o.failures + 1

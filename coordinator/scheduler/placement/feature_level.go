@@ -74,6 +74,7 @@ func gatedFeatures(spec jobfile.Spec) []gatedFeature {
 func maxContributions(spec jobfile.Spec) float64 {
 	batch := largestValue(spec.Tune.Space["train.batch"], spec.Train.Batch)
 	accumulate := largestValue(spec.Tune.Space["train.accumulate"], spec.Train.Accumulate)
+	// A window of n answers has n-1 predictions.
 	perSequence := (spec.Data.Window - 1) * max(spec.Model.Describe().Contributions, 1)
 	return batch * accumulate * float64(perSequence)
 }

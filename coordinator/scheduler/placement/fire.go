@@ -30,16 +30,16 @@ func Due(v *state.View, now int64) (decisions []Decision, next int64) {
 		}
 	}
 	for _, s := range v.Schedules(nil) {
-		run := findRunningJob(v, s)
-		if d, ok := warnOfLateRun(s, run, now, wake); ok {
+		running := findRunningJob(v, s)
+		if d, ok := warnOfLateRun(s, running, now, wake); ok {
 			decisions = append(decisions, d)
 		}
 		if !s.Paused {
 			wake(s.Next)
 		}
-		d, ok := fireDue(s, run, now)
+		d, ok := fireDue(s, running, now)
 		if !ok {
-			d, ok = startWaiting(v, s, run)
+			d, ok = startWaiting(v, s, running)
 		}
 		if ok {
 			decisions = append(decisions, d)
@@ -77,7 +77,9 @@ func findRunningJob(v *state.View, s *wire.Schedule) *wire.Job {
 	return j
 }
 
-// warnOfLateRun warns once about a run that has missed its deadline (finish_by). It calls wake with the deadline.
+// warnOfLateRun returns the decision to warn about a run that has missed its deadline (finish_by). run is the
+// schedule's running job, or nil. Each run gets at most one warning. Until then, warnOfLateRun calls wake with the
+// deadline.
 func warnOfLateRun(s *wire.Schedule, run *wire.Job, now int64, wake func(int64)) (Decision, bool) {
 	if run == nil || run.Warning != "" {
 		return Decision{}, false
@@ -91,8 +93,9 @@ func warnOfLateRun(s *wire.Schedule, run *wire.Job, now int64, wake func(int64))
 	return Decision{wire.CmdWarnJob, wire.WarnJob{Job: run.ID, Warning: text}}, true
 }
 
-// fireDue returns the command that records the scheduled runs that are due. The catch-up policy applies to runs that
-// were missed because the cluster had no leader.
+// fireDue returns the command that records the scheduled runs that are due, or false if it can record none. run is the
+// schedule's running job, or nil. The overlap policy applies to a single run that is on time. The catch-up policy
+// applies to runs that were missed because the cluster had no leader.
 func fireDue(s *wire.Schedule, run *wire.Job, now int64) (Decision, bool) {
 	if s.Paused || s.Next == 0 || s.Next > now {
 		return Decision{}, false
@@ -166,30 +169,30 @@ func missedRuns(s *wire.Schedule, times []int64) (records []wire.Firing) {
 }
 
 // applyOverlap applies the overlap policy to a new scheduled run. It returns the record of that run, preceded by the
-// records of any waiting runs that it replaces.
+// records of any waiting runs that it replaces. run is the schedule's running job, or nil.
 func applyOverlap(s *wire.Schedule, run *wire.Job, at int64) []wire.Firing {
-	f := wire.Firing{At: at, By: wire.ByCron, State: wire.FiringWaiting}
+	firing := wire.Firing{At: at, By: wire.ByCron, State: wire.FiringWaiting}
 	if run == nil && len(s.Waiting) == 0 {
-		return []wire.Firing{f}
+		return []wire.Firing{firing}
 	}
 	if countKeptScheduledRuns(s) >= wire.KeepFirings { // an earlier catch-up policy may have filled the queue
-		f.State = wire.FiringSkipped
-		f.Reason = fmt.Sprintf("%d scheduled runs are already waiting", wire.KeepFirings)
-		return []wire.Firing{f}
+		firing.State = wire.FiringSkipped
+		firing.Reason = fmt.Sprintf("%d scheduled runs are already waiting", wire.KeepFirings)
+		return []wire.Firing{firing}
 	}
 
 	switch s.When.Overlap {
 	case jobfile.OverlapQueue:
-		return append(replacedRuns(s), f)
-	case jobfile.OverlapStop:
-		return []wire.Firing{f}
+		return append(replacedRuns(s), firing)
+	case jobfile.OverlapStop: // startWaiting stops the running job
+		return []wire.Firing{firing}
 	}
-	f.State = wire.FiringSkipped
-	f.Reason = "earlier runs are still waiting (overlap: skip)"
+	firing.State = wire.FiringSkipped
+	firing.Reason = "earlier runs are still waiting (overlap: skip)"
 	if run != nil {
-		f.Reason = run.ID + " is still running (overlap: skip)"
+		firing.Reason = run.ID + " is still running (overlap: skip)"
 	}
-	return []wire.Firing{f}
+	return []wire.Firing{firing}
 }
 
 // replacedRuns returns the waiting runs that a new scheduled run replaces in the queue, marked as skipped.
@@ -215,26 +218,28 @@ func countKeptScheduledRuns(s *wire.Schedule) int {
 	return n
 }
 
-// startWaiting returns the command that starts the first waiting run, if that run may start now.
+// startWaiting returns the command that starts the first waiting run, if that run may start now. A paused schedule
+// starts only manually triggered runs. run is the schedule's running job, or nil. A running job blocks the start,
+// unless the overlap policy is "stop".
 func startWaiting(v *state.View, s *wire.Schedule, run *wire.Job) (Decision, bool) {
 	if len(s.Waiting) == 0 {
 		return Decision{}, false
 	}
-	f := s.Waiting[0]
-	if s.Paused && f.By != wire.ByTrigger {
+	first := s.Waiting[0]
+	if s.Paused && first.By != wire.ByTrigger {
 		return Decision{}, false
 	}
-	c := wire.StartRun{Schedule: s.Name, At: f.At, By: f.By}
+	c := wire.StartRun{Schedule: s.Name, At: first.At, By: first.By}
 	if run != nil {
 		// Catch-up runs wait for their predecessor even under the policy "stop". Otherwise each of them would stop the
 		// previous run.
-		if s.When.Overlap != jobfile.OverlapStop || f.By == wire.ByCatchup {
+		if s.When.Overlap != jobfile.OverlapStop || first.By == wire.ByCatchup {
 			return Decision{}, false
 		}
 		c.Stop = run.ID
 	}
 	var err error
-	c.Job, c.Stages, err = RunOf(s, f, Run{Level: v.Level(), State: v})
+	c.Job, c.Stages, err = RunOf(s, first, Run{Level: v.Level(), State: v})
 	if err != nil {
 		c.Error = err.Error()
 	}
@@ -262,7 +267,8 @@ func RunOf(s *wire.Schedule, f wire.Firing, run Run) (wire.Job, []wire.Stage, er
 	return expandJob(job, run)
 }
 
-// expandJob parses the job's file and returns the job with its stages.
+// expandJob parses the job's file and returns the job with its stages. If Submit adds defaults or exclusions to the
+// file, the returned job has the new text and hash.
 func expandJob(j wire.Job, run Run) (wire.Job, []wire.Stage, error) {
 	s, err := Submit(j.Spec, run)
 	if err != nil {

@@ -25,8 +25,8 @@ func (p *planner) rankGPU(s *wire.Stage, free int) int {
 	return free
 }
 
-// findLargestWaiting returns the largest GPU share that a stage of the jobs is waiting for. It ignores stages that the
-// cluster's GPUs could never satisfy.
+// findLargestWaiting returns the largest GPU share that a stage of the jobs is waiting for, or 0. It ignores stages
+// that can fall back to the CPU, and stages that the cluster's GPUs could never satisfy.
 func (p *planner) findLargestWaiting(jobs []*wire.Job) (percent int) {
 	hasGPUs := func(n *wire.Node) bool { return n.Resources.GPUs != wire.GPUs{} }
 	if !slices.ContainsFunc(p.nodes, hasGPUs) {
@@ -45,7 +45,8 @@ func (p *planner) findLargestWaiting(jobs []*wire.Job) (percent int) {
 	return percent
 }
 
-// countMissing returns how many tasks of a stage must be assigned together before it can make further progress.
+// countMissing returns how many tasks of a stage must be assigned together before it can make further progress. The
+// result is 0 or negative if the stage needs none.
 func (p *planner) countMissing(s *wire.Stage) int {
 	if s.Run == jobfile.Elastic {
 		assigned := slices.Collect(p.v.RunningTasks(s.Job, s.Name))
@@ -107,13 +108,13 @@ func (p *planner) reserveGPUs(s *wire.Stage, missing int) {
 // each GPU that has room for another task, up to half of the node's cores.
 func (p *planner) spareCores(n *wire.Node) int {
 	free := p.free[n.ID]
-	kept := 0
+	gpusWithRoom := 0
 	for _, percent := range free.GPUs {
 		if percent > 0 {
-			kept++
+			gpusWithRoom++
 		}
 	}
-	return free.Cores - min(kept, n.Resources.Cores/2)
+	return free.Cores - min(gpusWithRoom, n.Resources.Cores/2)
 }
 
 // usableCores returns the maximum number of cores for an elastic task on a node. A GPU task gets at most gpuTaskCores,

@@ -101,10 +101,12 @@ func (p *paces) record(current wire.Pace, now int64) {
 
 // chooseLimit returns the limit for a stage whose current round has size members, or 0 for no limit.
 //
-// CPU members that compute for at least half of a step cannot be faster with fewer members. GPU members can, because they
-// launch the same kernels whatever their share. If fewer members may be faster, the stage tries half as many for as long as
-// that is no slower, and settles on the fastest number. If that is the largest number measured, an existing limit doubles.
-// Lifting it at once could preempt many tasks for nothing.
+// Fewer members may be faster on GPUs, because each member launches the same kernels whatever its share. On CPUs, they
+// may be faster only if the members compute for less than half of a step. In these cases the stage halves its size for
+// as long as that is no slower, and then settles on the fastest size.
+//
+// If the largest measured size is the best, an existing limit becomes twice that size. The limit is lifted once it
+// would cover all tasks. Lifting it at once could preempt many tasks for nothing.
 func (p *paces) chooseLimit(s *wire.Stage, size int, onGPUs bool) int {
 	fewerMayHelp := func(size int) bool { return onGPUs || mostlyWaits(p.bySize[size]) }
 	sizes := slices.Sorted(maps.Keys(p.bySize))
@@ -115,6 +117,7 @@ func (p *paces) chooseLimit(s *wire.Stage, size int, onGPUs bool) int {
 		half := max((size+1)/2, s.Min)
 		triedFewer := index > 0 && sizes[index-1] >= half // a size between half and the current size was measured
 		canHalve := half < size && !triedFewer && fewerMayHelp(size)
+		// Halve only if no larger size was clearly faster than the current size.
 		if canHalve && p.fastest(sizes[index:]) == size {
 			return half
 		}
@@ -132,7 +135,8 @@ func (p *paces) chooseLimit(s *wire.Stage, size int, onGPUs bool) int {
 // mostlyWaits reports whether a member computes for less than half of a step.
 func mostlyWaits(p wire.Pace) bool { return 2*p.ComputeNS < p.StepNS }
 
-// fastest returns the first of the ascending sizes whose step takes at most 5 % longer than the shortest.
+// fastest returns the smallest size whose step takes at most 5 % longer than the shortest step. sizes must be ascending
+// and not empty.
 func (p *paces) fastest(sizes []int) int {
 	shortest := p.bySize[sizes[0]].StepNS
 	for _, size := range sizes {
@@ -143,8 +147,9 @@ func (p *paces) fastest(sizes []int) int {
 	return sizes[slices.IndexFunc(sizes, isFastEnough)]
 }
 
-// tasksBeyond returns the tasks that must leave so that at most limit tasks remain. The members with the largest shares,
-// which are the fastest, remain. Tasks that have not joined the round yet leave first.
+// tasksBeyond returns the tasks that must leave so that at most limit tasks remain. The members with the largest
+// shares, which are the fastest, remain. Tasks that have not joined the round yet leave first. shares has the members'
+// shares by rank. A limit of 0 means no limit.
 func tasksBeyond(limit int, v *state.View, r *wire.Round, shares []int) (leaving []wire.TokenOf) {
 	if limit <= 0 {
 		return nil

@@ -26,9 +26,9 @@ type Breach struct {
 // both thresholds count as met.
 const minRequests = 10
 
-// checkThresholds compares the live statistics of the version under evaluation with the deployment's thresholds, and sets
-// r.breachText and r.overdue. It adds each breach to current, keeping the start time from the previous check (last)
-// if there is one.
+// checkThresholds compares the live statistics of the version under evaluation with the deployment's thresholds. It
+// sets r.breachText and r.overdue, and adds each breach to current. A breach that is already in last keeps its start
+// time. A breach is overdue once it has lasted for the deployment's "for" period.
 func (r *rollout) checkThresholds(live Live, last, current Health) {
 	version, _ := r.d.Trial()
 	if version == 0 {

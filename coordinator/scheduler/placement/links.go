@@ -113,9 +113,11 @@ func (m linkMap) isMember(node string) bool {
 	return slices.ContainsFunc(m.members, func(k *wire.Task) bool { return k.Node == node })
 }
 
-// isIsolated reports whether a node is to blame for its failed links. The node must have reported the failures itself,
-// which a paused process does not. Other workers must also show that the network works without the node, which they do
-// not on an overloaded machine.
+// isIsolated reports whether a node is to blame for its failed links. Two conditions must hold.
+//
+// First, the node has checked at least two links itself, and all of them have failed. This rules out a paused process,
+// which reports nothing. Second, other workers show that the network works without the node. This rules out an
+// overloaded machine, on which all links fail.
 func (m linkMap) isIsolated(node string) bool {
 	peers := slices.Collect(maps.Keys(m.from[node]))
 	if len(peers) < 2 || m.reachesAny(node) {
@@ -180,7 +182,8 @@ func (m linkMap) endOfFailedLink() *wire.Task {
 	return nil
 }
 
-// evict makes a member leave a round without finishing its step, which could take minutes on a slow link.
+// evict makes a member leave a round without finishing its step, which could take minutes on a slow link. The member is
+// then excluded from rounds for maxExclusion.
 func (f *roundFailures) evict(k *wire.Task, round uint64, now int64) {
 	f.exclusions[k.ID] = exclusion{until: now + maxExclusion, times: f.exclusions[k.ID].times, round: round}
 }

@@ -81,28 +81,28 @@ func (m *mover) isDue(when int64) bool {
 	return when <= m.now
 }
 
-// recordArrivals records when each node became ready. For a node that returns, it doubles the delay until the node counts
-// as stable.
+// recordArrivals records when each node became ready. For a node that returns, it doubles the delay until the node
+// counts as stable. It also records until when each node counts as busy.
 func (m *mover) recordArrivals() {
 	for _, n := range m.v.Nodes(nil) {
-		a, known := m.last.arrivals[n.ID]
+		entry, known := m.last.arrivals[n.ID]
 		ready := n.Usable()
 		switch {
 		case !known:
-			a = arrival{since: m.now, wait: stableTime}
-		case ready && (!a.ready || a.session != n.Session): // the node has returned
-			a.wait = min(2*a.wait, maxStableTime)
-			if m.now-a.since > maxStableTime { // its previous return was long ago, so it is not flapping
-				a.wait = stableTime
+			entry = arrival{since: m.now, wait: stableTime}
+		case ready && (!entry.ready || entry.session != n.Session): // the node has returned
+			entry.wait = min(2*entry.wait, maxStableTime)
+			if m.now-entry.since > maxStableTime { // its previous return was long ago, so it is not flapping
+				entry.wait = stableTime
 			}
-			a.since = m.now
+			entry.since = m.now
 		}
-		a.session = n.Session
-		a.ready = ready
+		entry.session = n.Session
+		entry.ready = ready
 		if m.isBusy(n.ID) {
-			a.busyUntil = m.now + busyMemory
+			entry.busyUntil = m.now + busyMemory
 		}
-		m.current.arrivals[n.ID] = a
+		m.current.arrivals[n.ID] = entry
 	}
 }
 
@@ -123,6 +123,9 @@ func (m *mover) moveDeployment(d *wire.Deployment) {
 
 // moveVersion decides the moves for the replicas of one version. rollingOut is true while the version is being rolled
 // out. Its replicas are then not rebalanced, because the rollout waits until all of them are ready.
+//
+// The reasons for a move are tried in order of urgency: an unusable node, unreachable replicas, a slow replica, and an
+// uneven distribution.
 func (m *mover) moveVersion(s *wire.Stage, rollingOut bool) {
 	tasks := m.v.Tasks(nil, s.Job, s.Name)
 	isMoving := false

@@ -16,9 +16,9 @@ func (m *mover) isBusy(node string) bool {
 	return slices.ContainsFunc(m.v.TasksOf(nil, node), func(k *wire.Task) bool { return k.Stage != state.ServeStage })
 }
 
-// replaceSlow handles the first slow replica, and reports whether it has made a decision. If nothing else on the
-// replica's worker explains the delay, the worker is suspended, which then moves its replicas. Otherwise the worker is
-// only busy, and the replica moves if another worker is free.
+// replaceSlow handles the first slow replica, and reports whether it has made a decision. If no other work on the
+// replica's worker explains the delay, the worker is suspended, which then moves its replicas. If the worker is only
+// busy or cannot be suspended, the replica moves to a free worker if there is one.
 func (m *mover) replaceSlow(s *wire.Stage, replicas []*wire.Task) bool {
 	index := slices.IndexFunc(replicas, func(k *wire.Task) bool { return m.slow[k.Addr] })
 	if index < 0 {
@@ -36,6 +36,7 @@ func (m *mover) replaceSlow(s *wire.Stage, replicas []*wire.Task) bool {
 		}
 	}
 
+	// The target must be a stable, idle node that has neither a replica of this version nor a slow replica.
 	unfit := places{}
 	for _, k := range replicas {
 		unfit.add(k.Node, k.Granted)
@@ -65,6 +66,7 @@ func (m *mover) hasOtherWork(k *wire.Task) bool {
 	})
 }
 
+// hasSlowReplica reports whether a node runs a slow replica of any model.
 func (m *mover) hasSlowReplica(node string) bool {
 	return slices.ContainsFunc(m.v.TasksOf(nil, node), func(k *wire.Task) bool { return m.slow[k.Addr] })
 }

@@ -46,7 +46,7 @@ func (p *planner) offerOf(s *wire.Stage, n *wire.Node, free wire.Resources, take
 }
 
 // retryOfferOf is like offerOf for a task that may have failed before. It chooses among the GPUs on which the task has
-// failed least often.
+// failed least often. Among those GPUs, the highest rank wins; see rankGPU.
 func (p *planner) retryOfferOf(s *wire.Stage, n *wire.Node, free wire.Resources, taken places, failed failures) (o offer, ok bool) {
 	o = offer{node: n, granted: s.Resources}
 	if n.Resources.MemoryMB == 0 && s.Kind != stagekind.Exec {
@@ -105,26 +105,27 @@ func (p *planner) bestRetryOffer(s *wire.Stage, taken places, failed failures) (
 	return best, found
 }
 
-// isBetter reports whether one offer suits a stage's next task better than another. For replicas, the node with the
-// fewest replicas of the stage wins. After that, the place with fewer failures of the task wins, then the better GPU,
-// and then the node with more free cores.
-func (p *planner) isBetter(s *wire.Stage, o, than offer) bool {
+// isBetter reports whether candidate suits a stage's next task better than best. For replicas, the node with the fewest
+// replicas of the stage wins. After that, the lower penalty for failures wins, then the better GPU, and then the node
+// with more free cores.
+func (p *planner) isBetter(s *wire.Stage, candidate, best offer) bool {
 	if stagekind.Of(s.Kind).Apart {
 		replicas := p.countReplicas(s)
-		if replicas[o.node.ID] != replicas[than.node.ID] {
-			return replicas[o.node.ID] < replicas[than.node.ID]
+		if replicas[candidate.node.ID] != replicas[best.node.ID] {
+			return replicas[candidate.node.ID] < replicas[best.node.ID]
 		}
 	}
-	if o.penalty(s) != than.penalty(s) {
-		return o.penalty(s) < than.penalty(s)
+	if candidate.penalty(s) != best.penalty(s) {
+		return candidate.penalty(s) < best.penalty(s)
 	}
-	if o.gpuRank != than.gpuRank {
-		return o.gpuRank > than.gpuRank
+	if candidate.gpuRank != best.gpuRank {
+		return candidate.gpuRank > best.gpuRank
 	}
-	return p.free[o.node.ID].Cores > p.free[than.node.ID].Cores
+	return p.free[candidate.node.ID].Cores > p.free[best.node.ID].Cores
 }
 
-// assignTask assigns a task of the stage according to an offer.
+// assignTask returns the placement of a task according to an offer, and subtracts the granted resources from p.free. A
+// stage kind with AllCores also gets the node's spare cores. The caller adds the placement to a command.
 func (p *planner) assignTask(k *wire.Task, s *wire.Stage, o offer) wire.Placement {
 	n := o.node
 	if stagekind.Of(s.Kind).AllCores {

@@ -53,6 +53,7 @@ func setCaching(s *wire.Stage, spec jobfile.Spec, run Run) {
 	if s.Kind != stagekind.Exec && stagekind.Of(s.Kind).Reusable {
 		s.Version = run.version(s.Kind)
 	}
+	// Without a Line, a backfill neither builds on other runs nor becomes their base.
 	if run.Backfill {
 		s.Line = ""
 	}
@@ -84,7 +85,8 @@ func (b *builder) addAfter(s wire.Stage, after ...string) {
 // minute.
 const sourceRetries = 7
 
-// extractStage returns the stage that reads events from a file or a source.
+// extractStage returns the stage that reads events from a file or a source. An extraction from a source continues the
+// previous run's extraction where possible.
 func extractStage(b *builder, spec jobfile.Spec, run Run) wire.Stage {
 	imported := importStage(spec)
 	var importSettings wire.ImportSettings
@@ -99,6 +101,7 @@ func extractStage(b *builder, spec jobfile.Spec, run Run) wire.Stage {
 		return s
 	}
 
+	// Without a history file, all events come from the source.
 	if !spec.HasHistory() {
 		delete(s.Inputs, events)
 	}
@@ -111,7 +114,7 @@ func extractStage(b *builder, spec jobfile.Spec, run Run) wire.Stage {
 	// A pipeline that combines a history file with live attempts always extracts from scratch, because a new attempt
 	// can replace answers from that file.
 	if !spec.Fresh && !run.Backfill && !spec.HasHistory() {
-		s.Inputs["base"] = "~extraction"
+		s.Inputs["base"] = "~extraction" // the previous run's output; see wire.Stage.Inputs
 	}
 	return s
 }
@@ -160,12 +163,13 @@ func validateStage(b *builder, spec jobfile.Spec, run Run) wire.Stage {
 		Settings: b.settings(set),
 	}
 	if spec.Validate.Drift && !run.Backfill {
-		s.Inputs["reference"] = "^profile"
+		s.Inputs["reference"] = "^profile" // the previous run's output; see wire.Stage.Inputs
 	}
 	return s
 }
 
-// setRelativeBounds resolves relative time bounds, such as "to: run", to Unix microseconds.
+// setRelativeBounds resolves relative time bounds, such as "to: run", to Unix microseconds. run.At is in milliseconds.
+// A backfill always ends at the time of its run.
 func setRelativeBounds(set *wire.ValidateSettings, spec jobfile.Spec, run Run) {
 	if from, isRelative := spec.WindowStart(run.At); isRelative {
 		set.From = from * 1000
@@ -194,7 +198,7 @@ func featuresStage(b *builder, spec jobfile.Spec, run Run, split wire.Split) wir
 		Settings: b.settings(set),
 	}
 	if !run.Backfill {
-		s.Inputs["base"] = "~features"
+		s.Inputs["base"] = "~features" // the previous run's output; see wire.Stage.Inputs
 	}
 	if spec.Split.File != "" {
 		s.Inputs[folds] = "extract/" + folds

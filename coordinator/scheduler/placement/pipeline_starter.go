@@ -9,7 +9,8 @@ import (
 )
 
 // addStarter extends the stages of a pipeline for register.starter. The run first puts the starter into production, and
-// skips the training if there is too little data. A backfill leaves production alone.
+// skips the training if there is too little data. The stages up to the size check are skippable, and the stages that
+// use their data wait for that check. A backfill gets only the size check, because it must not change production.
 func (b *builder) addStarter(spec jobfile.Spec, run Run, split wire.Split) {
 	if !spec.Register.Starter {
 		return

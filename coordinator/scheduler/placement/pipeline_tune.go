@@ -58,7 +58,9 @@ func (b *builder) addFolds(spec jobfile.Spec, split wire.Split, data, inputs map
 	b.addAfter(summary, tests...)
 }
 
-// addFold adds the stages of one fold, numbered from 1, and returns the name of its test stage.
+// addFold adds the stages of one fold, numbered from 1, and returns the name of its test stage. data holds the inputs
+// of a shard stage, and inputs holds the inputs of a train stage. after names the stage that the fold's training waits
+// for.
 func (b *builder) addFold(spec jobfile.Spec, split wire.Split, data, inputs map[string]string, after string, fold int) string {
 	name := jobfile.FoldStage(fold)
 	spec.Mastered = jobfile.MasteredSpec{} // folds do not fit mastery thresholds

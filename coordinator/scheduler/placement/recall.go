@@ -47,6 +47,7 @@ func (p *planner) recallLower(priority int) {
 	available, preemptible := p.findPreemptible(priority)
 	for _, unplaced := range p.unplaced {
 		fitting, victims, remaining := p.findPlaces(unplaced, available, preemptible)
+		// Preempt nothing for a stage that still could not make progress.
 		if fitting < unplaced.minTasks {
 			continue
 		}

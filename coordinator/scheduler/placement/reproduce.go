@@ -16,6 +16,7 @@ import (
 // spec and run describe the job that trained the model. m is the model's manifest, and hash is the manifest's hash.
 func Reproduce(spec jobfile.Spec, run Run, m wire.ModelManifest, hash string) ([]wire.Stage, error) {
 	b := builder{}
+	// Backfill keeps the extraction from building on the result of an earlier run.
 	extract := extractStage(&b, spec, Run{At: run.At, Backfill: true, Level: run.Level})
 	extract.Inputs["recorded"] = m.Extraction
 	extract.Line = ""
@@ -54,7 +55,8 @@ func revalidateStage(b *builder, spec jobfile.Spec, run Run) wire.Stage {
 	return s
 }
 
-// compareStage returns a stage that compares its inputs with a manifest.
+// compareStage returns a stage that compares its inputs with the manifest that has the given hash. It adds the manifest
+// to inputs.
 func compareStage(name, hash string, inputs map[string]string) wire.Stage {
 	inputs[manifest] = hash
 	return wire.Stage{Name: name, Kind: stagekind.Compare, Inputs: inputs, Settings: []byte("{}")}

@@ -162,6 +162,7 @@ func retrainingSpec(v *state.View, spec jobfile.Spec, run Run, m wire.ModelManif
 		spec.Deploy = d.Spec
 	}
 
+	// The original uploads contain the erased students, so the job file gets placeholders instead.
 	if spec.Data.Events != "" {
 		spec.Data.Events = erasedUpload
 	}
@@ -269,7 +270,8 @@ func ParseStored(j *wire.Job) (spec jobfile.Spec, erased bool, err error) {
 	return spec, erased, err
 }
 
-// storedText formats a job file for storage in the state.
+// storedText formats a job file for storage in the state. It reverses the substitution that ParseStored makes for
+// erased uploads.
 func storedText(spec jobfile.Spec) (string, error) {
 	text, err := spec.Text()
 	return strings.ReplaceAll(text, erasedUpload, erasedName), err

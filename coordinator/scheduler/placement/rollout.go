@@ -110,8 +110,10 @@ func (r *rollout) stopReplicas(version int, reason string) {
 	}}
 }
 
-// advanceTraffic shifts the next share of traffic to the new version once its replicas are ready and the hold time has
-// passed. If the version cannot receive the traffic, it is stopped, or rolled back if it already has traffic.
+// advanceTraffic takes the next step for the new version, d.Next, if there is one. During a rollback, it returns the
+// traffic to that version as soon as possible. In an automatic rollout, it shifts the next share of traffic once all
+// replicas are ready and the current step is over. A version that has no traffic yet is stopped if its replicas do not
+// become ready.
 func (r *rollout) advanceTraffic() {
 	d := r.d
 	if d.Next == 0 {
@@ -148,7 +150,8 @@ func (r *rollout) isStepOver() bool {
 }
 
 // shiftTraffic moves to the next traffic split, given the new version's current share in percent. If the state would
-// reject that split, it ends the rollout.
+// reject that split, the rollout ends: a version without traffic is stopped, and a version with traffic is rolled back.
+// If a version merely lacks a ready replica, the rollout waits instead.
 func (r *rollout) shiftTraffic(share int) {
 	c := r.nextTraffic(share)
 	refused := r.moveTraffic(c)
@@ -167,23 +170,24 @@ func (r *rollout) shiftTraffic(share int) {
 	_ = r.moveTraffic(wire.MoveTraffic{Rollback: true, Reason: reason}) // if the rollback is rejected, the next call retries it
 }
 
-// nextTraffic returns the next traffic split, given the new version's current share in percent.
+// nextTraffic returns the next traffic split, given the new version's current share in percent. A canary rollout takes
+// its next larger percentage, as long as another version has traffic. Otherwise the new version gets all traffic.
 func (r *rollout) nextTraffic(share int) wire.MoveTraffic {
 	base := r.d.Base()
-	next := r.d.Next
+	newVersion := r.d.Next
 	if r.d.Spec.Strategy == "canary" && base != 0 {
 		for _, percent := range r.d.Spec.Canary {
 			if percent > share {
 				return wire.MoveTraffic{
-					Routes: []wire.Route{{Version: base, Percent: 100 - percent}, {Version: next, Percent: percent}},
-					Reason: fmt.Sprintf("canary: %d %% for version %d", percent, next),
+					Routes: []wire.Route{{Version: base, Percent: 100 - percent}, {Version: newVersion, Percent: percent}},
+					Reason: fmt.Sprintf("canary: %d %% for version %d", percent, newVersion),
 				}
 			}
 		}
 	}
 	return wire.MoveTraffic{
-		Routes: []wire.Route{{Version: next, Percent: 100}},
-		Reason: fmt.Sprintf("%s: version %d has all of the traffic", r.d.Spec.Strategy, next),
+		Routes: []wire.Route{{Version: newVersion, Percent: 100}},
+		Reason: fmt.Sprintf("%s: version %d has all of the traffic", r.d.Spec.Strategy, newVersion),
 	}
 }
 
@@ -242,8 +246,9 @@ func (r *rollout) stopUnready() {
 	}
 }
 
-// recordUnused records when each unused version lost its traffic. The deployment has only the time of the latest shift,
-// which every rollout overwrites. A new leader falls back to that time, so it never stops replicas early.
+// recordUnused records when each unused version lost its traffic. It keeps the time from last if there is one.
+// Otherwise it uses the time of the deployment's latest traffic shift. That time is never earlier than the true time,
+// so a new leader never stops replicas early.
 func (r *rollout) recordUnused(last Health) {
 	for version, job := range r.d.Jobs {
 		if version != r.d.Next && r.d.Share(version) == 0 {
@@ -252,7 +257,7 @@ func (r *rollout) recordUnused(last Health) {
 	}
 }
 
-// stopUnused stops replicas that have had no traffic for long enough.
+// stopUnused stops the replicas of the lowest version that has had no traffic for long enough.
 func (r *rollout) stopUnused() {
 	for _, version := range slices.Sorted(maps.Keys(r.d.Jobs)) {
 		since, isUnused := r.unused[r.d.Jobs[version]]

@@ -129,7 +129,9 @@ func inspectRound(v *state.View, s *wire.Stage, requests map[string]PendingReque
 	return rs
 }
 
-// takeMembers moves the members of the round r from tasks to rs.members, and counts the members that are lost.
+// takeMembers moves the members of the round r from tasks to rs.members, and counts the members that are lost. A member
+// is lost if its attempt has ended or JudgeLinks has evicted it. takeMembers also collects the remaining members'
+// requests.
 func (rs *roundState) takeMembers(r *wire.Round, tasks map[string]*wire.Task, requests map[string]PendingRequest) {
 	for _, m := range r.Members {
 		k := tasks[m.Task]
@@ -186,8 +188,8 @@ func (rs *roundState) decideRound() (round *wire.FormRound, retryAt int64) {
 		return nil, rs.nextExclusionEnd() // the current round continues unchanged
 	}
 
-	next := slices.Concat(staying, rs.ready)
-	if len(next) < max(rs.s.Min, 1) {
+	nextMembers := slices.Concat(staying, rs.ready)
+	if len(nextMembers) < max(rs.s.Min, 1) {
 		if len(rs.members) == 0 || (broken && !rs.hasRecalled()) {
 			return nil, rs.nextExclusionEnd() // too few tasks; wait for more
 		}
@@ -196,7 +198,7 @@ func (rs *roundState) decideRound() (round *wire.FormRound, retryAt int64) {
 	if len(rs.members) == 0 && rs.leaving > 0 {
 		return nil, 0 // the next round must start from the state that the recalled tasks are saving
 	}
-	return rs.roundCommand(next), 0
+	return rs.roundCommand(nextMembers), 0
 }
 
 // roundCommand returns the command that forms a round with the given members.
@@ -218,7 +220,9 @@ func (rs *roundState) roundCommand(members []*wire.Task) *wire.FormRound {
 // isBroken reports whether the newest round cannot continue.
 func (rs *roundState) isBroken() bool { return rs.lost > 0 || len(rs.memberRequests) > 0 }
 
-// waitUntil returns the deadline for waiting for further requests, or 0 if there is no need to wait.
+// waitUntil returns the deadline for waiting for further requests, or 0 if there is no need to wait. A broken round
+// waits for its silent members. Tasks that are ready to join wait for the tasks that are still loading, unless that
+// would delay the recovery of a broken round.
 func (rs *roundState) waitUntil() int64 {
 	isRecovering := len(rs.members) > 0 && rs.isBroken() // the remaining members should not wait for newcomers
 	isGathering := len(rs.ready) > 0 && rs.loading > 0   // some tasks are ready to join, and more will be soon
@@ -235,7 +239,8 @@ func (rs *roundState) waitUntil() int64 {
 	return until
 }
 
-// stayingMembers returns the members of the newest round that should be in the next one.
+// stayingMembers returns the members of the newest round that should be in the next one. It omits recalled members and
+// silent members. If the round is broken, it may also exclude a member; see excludeAccused.
 func (rs *roundState) stayingMembers() []*wire.Task {
 	var staying []*wire.Task
 	for _, k := range rs.members {
@@ -264,7 +269,8 @@ func (rs *roundState) hasRecalled() bool {
 	return slices.ContainsFunc(rs.members, func(k *wire.Task) bool { return k.Recalled != "" })
 }
 
-// countSilent counts the members that have sent no request although the round is broken.
+// countSilent counts the members that have sent no request although another member has reported the round as broken. It
+// returns 0 if a member is lost, because the loss already explains the failure.
 func (rs *roundState) countSilent() int {
 	if rs.lost > 0 || len(rs.memberRequests) == 0 {
 		return 0

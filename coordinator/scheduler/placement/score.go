@@ -103,7 +103,8 @@ func exportStage(b *builder, spec jobfile.Spec, run Run, data string) wire.Stage
 	}
 }
 
-// ScoreSettings returns the settings of a job's score stage, without the time.
+// ScoreSettings returns the settings of a job's score stage, without the time. If score.model names no version, the
+// production version is used. A job of kind score then falls back to the latest version.
 func ScoreSettings(spec jobfile.Spec) wire.ScoreSettings {
 	name, version, _ := strings.Cut(spec.Score.Model, "@")
 	set := wire.ScoreSettings{Model: name, Versions: []string{version}}

@@ -18,8 +18,9 @@ func Suspend(v *state.View, node string, f wire.NodeFault) (Decision, bool) {
 	return Decision{wire.CmdSuspendNode, wire.SuspendNode{Node: n.ID, Session: n.Session, NodeFault: f}}, true
 }
 
-// ResumeWorkers returns the decisions to end the suspensions whose pause is over, for the workers whose own checks pass.
-// A suspicion ends early if no other worker is usable. now is the leader's clock in Unix milliseconds.
+// ResumeWorkers returns the decisions to end the suspensions that are over. A worker stays suspended while it is down
+// or its own checks fail. A suspension that rests on a suspicion ends early if no worker is usable. now is the leader's
+// clock in Unix milliseconds.
 func ResumeWorkers(v *state.View, now int64) (decisions []Decision) {
 	nodes := v.Nodes(nil)
 	for _, n := range nodes {
@@ -30,6 +31,7 @@ func ResumeWorkers(v *state.View, now int64) (decisions []Decision) {
 		if n.Fault != nil || n.Status == wire.NodeDown {
 			continue
 		}
+		// No suspension is longer than MaxSuspension, so a later end means that the clock was set back.
 		clockWentBack := s.Until-now > state.MaxSuspension
 		canEndEarly := s.Evidence == wire.EvidenceSuspicion && n.Status == wire.NodeReady
 		isNeeded := canEndEarly && !slices.ContainsFunc(nodes, (*wire.Node).Usable)

@@ -81,7 +81,8 @@ func isStudyReady(v *state.View, study *wire.Stage) bool {
 	return true
 }
 
-// stepStudy returns the next step of one study, if there is one now.
+// stepStudy returns the next step of one study, if there is one now. The step adds trial stages until search.Lag of
+// them are running, or closes the study once the search is done. stepStudy keeps the state of the search in seen.walk.
 func stepStudy(v *state.View, study *wire.Stage, trials []*wire.Stage, seen *StudyProgress) (Decision, bool) {
 	var set wire.TuneSettings
 	if err := json.Unmarshal(study.Settings, &set); err != nil {
@@ -176,8 +177,9 @@ func trialStage(v *state.View, study *wire.Stage, set wire.TuneSettings, a tune.
 	return s
 }
 
-// runsFromScratch reports whether trials must ignore cached results. That is the case if Fresh is set for the whole job, but
-// not if it is set only for the study stage.
+// runsFromScratch reports whether trials must ignore cached results. That is the case if Fresh is set for the whole
+// job, but not if it is set only for the study stage. The job counts as fresh if the study and all stages that it
+// depends on are fresh.
 func runsFromScratch(v *state.View, study *wire.Stage) bool {
 	if !study.Fresh {
 		return false

@@ -118,9 +118,9 @@ func (c *Comparison) measure(s *predictions) wire.LiveQuality {
 // clustered by student. The threshold is the normal mixture bound of Robbins (1970, Statistical Methods Related to the
 // Law of the Iterated Logarithm), which remains valid when the test is repeated as the sample grows.
 func (c *Comparison) isSignificant() bool {
-	n := float64(len(c.students))
+	students := float64(len(c.students))
 	excess := c.candidate.logLoss - c.baseline.logLoss
-	if n < minStudents || excess <= 0 {
+	if students < minStudents || excess <= 0 {
 		return false
 	}
 
@@ -128,9 +128,10 @@ func (c *Comparison) isSignificant() bool {
 	variance := 0.0
 	for _, s := range c.students {
 		residual := s.excess - excess*float64(s.answers)/float64(c.answers)
-		variance += residual * residual * n / (n - 1)
+		variance += residual * residual * students / (students - 1)
 	}
-	bound := (1 + typicalStudents/n) * math.Log((1+n/typicalStudents)/(falseAlarms*falseAlarms))
+	// Robbins's bound on the squared z-score, which is excess²/variance.
+	bound := (1 + typicalStudents/students) * math.Log((1+students/typicalStudents)/(falseAlarms*falseAlarms))
 	return excess*excess > bound*variance
 }
 
@@ -149,6 +150,7 @@ func Worse(c *wire.LiveComparison, maxBias float64) string {
 	bias := math.Abs(c.Candidate.Bias)
 	baselineBias := math.Abs(c.Baseline.Bias)
 	switch {
+	// The bias must exceed the threshold, and must also be clearly larger than the baseline's bias.
 	case bias > maxBias && bias-baselineBias > maxBias/2:
 		return fmt.Sprintf("%s, and its mean prediction is off by %.2f against %.2f (the calibration limit is %g)",
 			text, bias, baselineBias, maxBias)

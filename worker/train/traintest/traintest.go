@@ -146,6 +146,7 @@ func NewStudents(students int) *Students {
 		for range answers {
 			skill := r.IntN(skills)
 			right := uint8(0)
+			// P(correct) is 0.2 to 0.7 depending on the ability, plus 0.2 for an odd-numbered skill.
 			if r.Float64() < 0.2+0.5*ability+0.2*float64(skill%2) {
 				right = 1
 			}
