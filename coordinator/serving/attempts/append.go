@@ -26,8 +26,9 @@ type commitResult struct {
 	err   error
 }
 
-// append commits attempts and returns the Raft index of the command that holds them. Requests that
-// arrive while another command is being committed, or while the pacer waits, share the next command.
+// append commits attempts and returns the Raft index of the command that holds them. Requests that arrive while another
+// command is being committed, or while the pacer waits, share the next command. For the parameter after, see
+// wire.AppendAttempts.After.
 func (l *Log) append(ctx context.Context, attempts []wire.Attempt, after int64) (uint64, error) {
 	caller := access.Of(ctx)
 	req := &request{
@@ -92,7 +93,9 @@ func countAttempts(batch []*request) (n int) {
 	return n
 }
 
-// commitBatch commits the attempts of a batch in one command, and sends the result to each request.
+// commitBatch commits the attempts of a batch in one command, and sends the result to each request. It leaves out the
+// attempts of requests whose context has ended. It sets only the fields of the command that the cluster's feature level
+// supports.
 func (l *Log) commitBatch(ctx context.Context, batch []*request) {
 	var command wire.AppendAttempts
 	level := l.State.Read().Level()

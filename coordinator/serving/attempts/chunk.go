@@ -153,6 +153,8 @@ func (c *chunkCursor) readText(field int) {
 	}
 	lengths := uint64(c.rest[0])
 	c.rest = c.rest[1:]
+
+	// The byte holds both lengths (see appendText), unless it is the marker longLengths.
 	prefixLength := lengths / shortSuffixLimit
 	suffixLength := lengths % shortSuffixLimit
 	if lengths == longLengths {
@@ -277,9 +279,11 @@ const (
 	minHexLength = 16 // shorter texts gain more from prefix compression
 )
 
+// isUUIDDash reports whether a UUID, whose groups have 8-4-4-4-12 digits, has a dash at the given index.
 func isUUIDDash(at int) bool { return at == 8 || at == 13 || at == 18 || at == 23 }
 
-// packText appends the packed form of a text.
+// packText appends the packed form of a text. A long hexadecimal text or a UUID takes one byte per two digits. Any
+// other text is copied unchanged after the byte formPlain.
 func packText(to []byte, text string) []byte {
 	if text == "" {
 		return to
@@ -323,7 +327,7 @@ func packHex(to []byte, text string) (packed []byte, ok bool) {
 			return nil, false
 		}
 		digits++
-		if digits%2 == 1 {
+		if digits%2 == 1 { // the first digit of a pair takes the high four bits of a new byte
 			to = append(to, digit<<4)
 		} else {
 			to[len(to)-1] |= digit

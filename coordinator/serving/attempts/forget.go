@@ -55,8 +55,9 @@ func (l *Log) SeqsOfMask(ctx context.Context, mask []byte) (seqs []uint64, err e
 // ForgetInIndex erases students from this coordinator's index and its file. masks are the results of access.MaskStudent
 // with the cluster's audit key. The students' attempts must already have been removed from the segments.
 //
-// It also rebuilds the index if a segment has been written off as lost since the index was built. That segment may have
-// contained other spellings of the students' IDs, which the masks would not match.
+// It rebuilds the index if the index is corrupt or cannot look up the masks. It also rebuilds the index if a segment
+// has been written off as lost since the index was built. That segment may have contained other spellings of the
+// students' IDs, which the masks would not match.
 func (l *Log) ForgetInIndex(ctx context.Context, masks [][]byte) error {
 	if len(masks) == 0 {
 		return nil

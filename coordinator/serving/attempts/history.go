@@ -69,7 +69,8 @@ func (l *Log) historyOf(ctx context.Context, v *state.View, scope *Scope, studen
 	return h.withTail(v, scope)
 }
 
-// withTail sets the entries of h that are not in the index, selects the entries in a scope, and returns h.
+// withTail sets h.tail to the student's attempts in v that are not in the index, selects the entries in a scope, and
+// returns h. If the selection fails, its error is stored in h.scopeErr instead of being returned.
 func (h *history) withTail(v *state.View, scope *Scope) (*history, error) {
 	h.summary = h.indexed
 	h.tailIndexOf = map[string]int{}
@@ -106,7 +107,8 @@ func (h *history) total() uint64 { return h.indexedCount + uint64(len(h.tail)) }
 // firstNewest returns the position of h.newest[0].
 func (h *history) firstNewest() uint64 { return h.indexedCount - uint64(len(h.newest)) }
 
-// position returns the position of the first entry with at least the given Seq.
+// position returns the position of the first entry with at least the given Seq, or h.total() if there is none. It reads
+// the index only if the entries in memory do not decide the result.
 func (h *history) position(seq uint64) (uint64, error) {
 	if seq > h.through {
 		return h.indexedCount + countBeforeSeq(h.tail, seq), nil
@@ -200,6 +202,8 @@ func (h *history) correctedInIndex(seq uint64) (corrected uint64, err error) {
 // lookUp returns the newest entry with the given attempt ID. It searches the scope's own course first, and then the
 // attempts that the scope includes from other courses. A retry or a correction therefore finds its attempt even after
 // the model's course has changed.
+//
+// If no entry in the scope has the ID, the result may be an entry of the scope's own course that the scope excludes.
 func (h *history) lookUp(id string) (e entry, ok bool, err error) {
 	ownCourse := h.scope.course()
 	e, ok, err = h.newestOf(wire.AttemptKey(id, ownCourse))
@@ -222,7 +226,7 @@ func (h *history) lookUp(id string) (e entry, ok bool, err error) {
 			return other, true, nil
 		}
 	}
-	return e, ok, nil // an entry of the scope's own course holds the ID even if the scope does not include it
+	return e, ok, nil // IDs are unique within a course, so an excluded entry still occupies its ID
 }
 
 // versionsOf returns the original attempt with an ID and all its corrections, newest first.

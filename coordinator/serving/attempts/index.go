@@ -20,7 +20,7 @@ type index interface {
 	// add adds attempts in log order. It skips attempts that are already indexed, and fails if there is a gap. An
 	// erased attempt is not stored, but still counts as indexed.
 	add(attempts []wire.Attempt) error
-	// seqOf returns the Seq of the student's newest attempt with the given wire.AttemptKey.
+	// seqOf returns the Seq of the student's newest attempt with the given wire.AttemptKey. ok is false if there is none.
 	seqOf(student, key string) (seq uint64, ok bool, err error)
 	// last returns the end of a student's indexed entries. through is a Seq up to which the index has all of this
 	// student's entries; it may exceed the Seq up to which the whole index is complete.
@@ -89,7 +89,7 @@ func openIndex(dir string, keys *atrest.Keyring) (index, error) {
 	if err := os.Remove(path); err != nil {
 		return nil, fmt.Errorf("remove a corrupt index: %w", err)
 	}
-	return openFileIndex(filepath.Join(dir, indexName(keys != nil, false)), keys, nil)
+	return openFileIndex(filepath.Join(dir, indexName(keys != nil, false)), keys, nil) // a nil format selects rowLayout
 }
 
 // indexName returns the name of the index file. The name includes the format version, so a release that does not know

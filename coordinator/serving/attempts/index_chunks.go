@@ -48,7 +48,8 @@ func (x *chunkLayout) fingerprint(mask, id []byte) []byte {
 	return sum[:fingerprintSize]
 }
 
-// openChunk places c at the beginning of a stored chunk.
+// openChunk decrypts a stored chunk and places c at its beginning. key is the chunk's database key: a mask for a chunk
+// in bucketHeads, or a result of chunkKey for a chunk in bucketChunks.
 func (x *chunkLayout) openChunk(c *chunkCursor, key, sealed []byte) error {
 	chunk, err := x.cipher.open(key, sealed)
 	if err != nil {
@@ -81,6 +82,7 @@ func (x *chunkLayout) openFull(tx *boltsum.Snapshot, c *chunkCursor, mask []byte
 	return x.openChunk(c, key, value[fingerprintsSize:])
 }
 
+// last implements layoutReader. It decodes the student's newest chunk, and returns that chunk's entries in end.newest.
 func (x *chunkLayout) last(tx *boltsum.Snapshot, student string) (end studentEnd, seq uint64, err error) {
 	var c chunkCursor
 	mask := access.MaskStudent(x.key, student)
@@ -161,8 +163,10 @@ func (x *chunkLayout) position(tx *boltsum.Snapshot, student string, seq uint64)
 			return 0, err
 		}
 	}
+
+	// Advance to the first entry with at least the given Seq. Its position is c.end-1.
 	for c.current.Seq < seq {
-		if !c.next() {
+		if !c.next() { // all entries of the chunk have a lower Seq
 			return c.end, c.err()
 		}
 	}
@@ -212,7 +216,7 @@ func (x *chunkLayout) scan(tx *boltsum.Snapshot, mask []byte, from, to uint64, v
 
 		start := position
 		for position < to && c.next() {
-			if c.end > position { // skips the chunk's entries before the range
+			if c.end > position { // the current entry is at c.end-1; skip the entries before the range
 				visit(c)
 				position++
 			}
@@ -224,6 +228,8 @@ func (x *chunkLayout) scan(tx *boltsum.Snapshot, mask []byte, from, to uint64, v
 	return nil
 }
 
+// seqsOf returns the Seq of each entry of the student with the given mask. It reads the newest chunk first to learn the
+// number of entries.
 func (x *chunkLayout) seqsOf(tx *boltsum.Snapshot, mask []byte) (seqs []uint64, err error) {
 	var c chunkCursor
 	if err := x.openHead(tx, &c, mask); err != nil {
@@ -236,7 +242,8 @@ func (x *chunkLayout) seqsOf(tx *boltsum.Snapshot, mask []byte) (seqs []uint64, 
 	return seqs, err
 }
 
-// maskWith only checks the key. The masks are this layout's database keys, so another key requires a rebuild.
+// maskWith returns errOtherMaskKey unless the layout already uses the given key. The masks are this layout's database
+// keys, so another key requires a rebuild.
 func (x *chunkLayout) maskWith(_ *boltsum.Guard, key []byte) error {
 	if !bytes.Equal(key, x.key) {
 		return errOtherMaskKey

@@ -16,7 +16,7 @@ type studentBatch struct {
 	attempts []*wire.Attempt
 }
 
-// groupByStudent returns the attempts of each student, sorted by mask.
+// groupByStudent returns the attempts of each student, sorted by mask. It skips erased attempts.
 func (x *chunkLayout) groupByStudent(attempts []wire.Attempt) (batches []studentBatch) {
 	batchOf := map[string]int{} // index in batches, by student
 	for k := range attempts {
@@ -97,8 +97,8 @@ func (x *chunkLayout) addStudents(tx *boltsum.Tx, c *chunkCursor, batches []stud
 	return added, nil
 }
 
-// addStudent appends attempts to a student's newest chunk. It skips the attempts that an interrupted add has already
-// stored.
+// addStudent appends attempts to a student's newest chunk, moves full chunks to bucketChunks, and updates the student's
+// summary. It skips the attempts that an interrupted add has already stored. c is scratch space that the caller reuses.
 func (x *chunkLayout) addStudent(tx *boltsum.Tx, c *chunkCursor, b *studentBatch) error {
 	mask := b.mask[:]
 	prefix := b.attempts[0].Student + "\x00" // see bucketHeads
@@ -152,7 +152,7 @@ func (x *chunkLayout) readHead(tx *boltsum.Tx, mask []byte, prefix string) ([]by
 	return head, nil
 }
 
-// putFull stores a copy of a full chunk in bucketChunks.
+// putFull stores a copy of a full chunk in bucketChunks, preceded by the fingerprint of each entry's ID.
 func (x *chunkLayout) putFull(tx *boltsum.Tx, mask, chunk []byte) error {
 	var c chunkCursor
 	value := make([]byte, 0, fingerprintsSize+len(chunk))

@@ -120,7 +120,8 @@ func markCorruption(err error, causes ...error) error {
 	return err
 }
 
-// initialize sets f.layout and f.guard. It gives a new file the given format.
+// initialize sets f.layout and f.guard. It gives a new file the given format. If the file uses chunkLayout, it also
+// brings bucketSummaries up to date.
 func (f *fileIndex) initialize(format []byte) error {
 	err := boltsum.Update(f.db, func(tx *boltsum.Tx) (err error) {
 		f.layout, err = openLayout(tx, f.keys, format)
@@ -168,7 +169,7 @@ func openLayout(tx *boltsum.Tx, keys *atrest.Keyring, format []byte) (layout, er
 		}
 		err := createBuckets(tx.Tx, bucketHeads, bucketChunks)
 		return &chunkLayout{cipher: cipher, key: format}, err
-	default:
+	default: // a new or existing file with rows
 		err := createBuckets(tx.Tx, bucketIDs, bucketAttempts, bucketStudents)
 		return &rowLayout{cipher: cipher}, err
 	}
@@ -189,7 +190,8 @@ func (f *fileIndex) update(write func(*boltsum.Tx) error) error {
 // call until it is replaced.
 func isCorruption(err error) bool { return errors.Is(err, boltsum.ErrCorrupt) }
 
-// explainCorruption adds an API error that asks the client to retry, if err is a corruption.
+// explainCorruption wraps a corruption error together with an API error that asks the client to retry. It returns any
+// other error, including nil, unchanged.
 func explainCorruption(err error) error {
 	if !isCorruption(err) {
 		return err
@@ -213,6 +215,8 @@ func keyAfter(key []byte) []byte { return append(slices.Clip(key), 0) }
 
 func encodeNumber(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 
+// decodeNumber decodes the 8-byte big-endian number at the start of b. It returns 0 if b is too short, so a missing
+// value reads as 0.
 func decodeNumber(b []byte) uint64 {
 	if len(b) < 8 {
 		return 0
@@ -236,6 +240,8 @@ func (f *fileIndex) through() (n uint64, err error) {
 	return n, err
 }
 
+// add implements index. It skips the attempts that are already indexed, and fails without writing if the rest have a
+// gap.
 func (f *fileIndex) add(attempts []wire.Attempt) error {
 	f.writing.Lock()
 	defer f.writing.Unlock()
@@ -266,6 +272,8 @@ func (f *fileIndex) seqOf(student, key string) (seq uint64, ok bool, err error) 
 	return seq, seq != 0, err
 }
 
+// last implements index. After an add that is unfinished, a student's last entry may be beyond keyThrough, so the
+// result through is the greater of the two Seqs.
 func (f *fileIndex) last(student string) (end studentEnd, through uint64, err error) {
 	err = f.view(func(tx *boltsum.Snapshot) (err error) {
 		end, through, err = f.layout.last(tx, student)

@@ -14,7 +14,7 @@ import (
 type memoryIndex struct {
 	mu      sync.RWMutex         // guards the fields below
 	newest  uint64               // Seq of the last attempt
-	ids     map[[2]string]uint64 // Seq by student and id
+	ids     map[[2]string]uint64 // Seq by student and wire.AttemptKey
 	entries map[string][]entry   // by student, in order
 	maskKey []byte
 }
@@ -40,7 +40,7 @@ func (m *memoryIndex) add(attempts []wire.Attempt) error {
 			return gapError(m.newest, a.Seq)
 		}
 		m.newest = a.Seq
-		if a.Student == "" {
+		if a.Student == "" { // an erased attempt
 			continue
 		}
 		m.ids[[2]string{a.Student, a.Key()}] = a.Seq
@@ -50,10 +50,10 @@ func (m *memoryIndex) add(attempts []wire.Attempt) error {
 	return nil
 }
 
-func (m *memoryIndex) seqOf(student, id string) (uint64, bool, error) {
+func (m *memoryIndex) seqOf(student, key string) (uint64, bool, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	seq, ok := m.ids[[2]string{student, id}]
+	seq, ok := m.ids[[2]string{student, key}]
 	return seq, ok, nil
 }
 

@@ -193,11 +193,14 @@ func (x *rowLayout) seqOf(tx *boltsum.Snapshot, student, key string) (uint64, er
 	return decodeNumber(tx.Get(bucketIDs, idKey)), nil
 }
 
+// last implements layoutReader. seq is always 0, because this layout never stores entries beyond keyThrough.
 func (x *rowLayout) last(tx *boltsum.Snapshot, student string) (end studentEnd, seq uint64, err error) {
 	end, err = x.endInFile(tx, x.cipher.student(student))
 	return end, 0, err
 }
 
+// position returns the number of a student's entries whose Seq is lower than seq. It uses a binary search over the
+// student's rows.
 func (x *rowLayout) position(tx *boltsum.Snapshot, student string, seq uint64) (uint64, error) {
 	prefix := x.cipher.student(student)
 	end, errs := x.endInFile(tx, prefix)
@@ -210,6 +213,8 @@ func (x *rowLayout) position(tx *boltsum.Snapshot, student string, seq uint64) (
 	return uint64(position), errs
 }
 
+// window calls visit for each of a student's entries at the positions [from, to). It fails if any of these positions
+// has no row.
 func (x *rowLayout) window(tx *boltsum.Snapshot, student string, from, to uint64, visit func(entry)) error {
 	prefix := x.cipher.student(student)
 	wantKey := positionKey(prefix, from) // updated in place for each position

@@ -14,15 +14,15 @@ import (
 // indexedStudent is a student in bucketStudents.
 type indexedStudent struct {
 	student string
-	count   uint64
-	last    int64
+	count   uint64 // number of attempts, excluding corrections
+	last    int64  // time of the newest attempt, in Unix microseconds
 }
 
 // studentOffset is the byte offset of the student ID in a value of bucketStudents.
 const studentOffset = 16
 
-// readMaskKey returns the file's key for masking student IDs. A new file gets a random key, so that masked IDs do not
-// reveal students even before the cluster has an audit key.
+// readMaskKey returns the file's key for masking student IDs. If the file has none, it generates and stores a random
+// key, so that masked IDs do not reveal students even before the cluster has an audit key.
 func (x *rowLayout) readMaskKey(tx *boltsum.Tx) ([]byte, error) {
 	metaKey := []byte(keyMask)
 	if sealed := tx.Get(bucketMeta, metaKey); sealed != nil {
@@ -47,7 +47,8 @@ func (x *rowLayout) putStudent(tx *boltsum.Tx, s indexedStudent) error {
 	return tx.Put(bucketStudents, mask, x.cipher.seal(mask, value))
 }
 
-// decodeStudent decrypts and decodes a value of bucketStudents.
+// decodeStudent decrypts and decodes a value of bucketStudents. A value that cannot be decoded is reported as if the
+// student's first attempt were missing.
 func (x *rowLayout) decodeStudent(mask, sealed []byte) (s indexedStudent, err error) {
 	v, err := x.cipher.open(mask, sealed)
 	if err != nil || len(v) < studentOffset {

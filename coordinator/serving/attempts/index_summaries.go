@@ -40,7 +40,7 @@ func (x *chunkLayout) restoreSummaries(tx *boltsum.Tx) error {
 		meta := tx.Bucket([]byte(bucketMeta))
 		summarizedTx := decodeNumber(meta.Get([]byte(keySummarized)))
 		previousTx := uint64(tx.ID()) - 1
-		if summarizedTx == previousTx {
+		if summarizedTx == previousTx { // the last commit maintained the bucket
 			return nil
 		}
 		if err := tx.DeleteBucket([]byte(bucketSummaries)); err != nil {
@@ -64,7 +64,8 @@ func (x *chunkLayout) restoreSummaries(tx *boltsum.Tx) error {
 	})
 }
 
-// putSummary stores the summary of a student, given a cursor at the student's last entry.
+// putSummary stores the summary of a student, given a cursor at the student's last entry. The summary consists of three
+// varints: the number of attempts without corrections, the time of the newest attempt, and the Seq of the last entry.
 func (x *chunkLayout) putSummary(tx *boltsum.Tx, mask []byte, c *chunkCursor) error {
 	value := binary.AppendUvarint(nil, c.end-c.current.Corrections)
 	value = binary.AppendUvarint(value, uint64(c.current.Newest))

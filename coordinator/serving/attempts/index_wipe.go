@@ -13,7 +13,8 @@ import (
 	"cohort/coordinator/cluster/boltsum"
 )
 
-// forget deletes students, and then overwrites every page that is not in use. It can be repeated after a crash.
+// forget deletes students, and then overwrites every page that is not in use. It can be repeated after a crash. It
+// returns errOtherMaskKey unless the file uses chunkLayout with the given key.
 func (f *fileIndex) forget(key []byte, masks [][]byte) error {
 	f.writing.Lock()
 	defer f.writing.Unlock()

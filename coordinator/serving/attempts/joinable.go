@@ -12,7 +12,8 @@ import (
 // is replaced soon after the upgrade.
 var ErrNoIDs = errors.New("the attempt index does not list IDs until it is rebuilt")
 
-// Joinable returns the answers from the given place to the end, in the form that package join needs.
+// Joinable returns the answers from the given place to the end, in the form that package join needs. It returns
+// ErrNoIDs if the index does not store the ID of one of the answers.
 func (r *Recorded) Joinable(from uint64) ([]join.Attempt, error) {
 	entries, err := r.newestEntries(from)
 	if err != nil {

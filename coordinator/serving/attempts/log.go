@@ -103,7 +103,8 @@ func (l *Log) Run(ctx context.Context) {
 	loops.Wait()
 }
 
-// commit commits a command through Raft and returns the Raft index of its entry.
+// commit commits a command through Raft and returns the Raft index of its entry. n is the command's type. It also
+// returns an error if the state machine rejects the command.
 func (l *Log) commit(ctx context.Context, n wire.Number, command any) (uint64, error) {
 	env, err := state.Envelope(n, command, "gateway", "")
 	if err != nil {

@@ -45,12 +45,13 @@ func orderEntries(entries []entry) *ordered {
 }
 
 // applyCorrections returns one slot for each answer, in arrival order. A slot holds the answer's newest version. slotOf
-// maps the Seq of each entry to the index of its slot.
+// maps the Seq of each entry to the index of its slot. A correction whose corrected entry is not in the list gets its
+// own slot.
 func applyCorrections(entries []entry) (slots []entry, slotOf map[uint64]int) {
 	slots = make([]entry, 0, len(entries))
 	slotOf = make(map[uint64]int, len(entries))
 	for _, e := range entries {
-		slot, isCorrection := slotOf[e.Corrects]
+		slot, isCorrection := slotOf[e.Corrects] // false for an original answer, because no entry has Seq 0
 		if !isCorrection {
 			slotOf[e.Seq] = len(slots)
 			slots = append(slots, e)

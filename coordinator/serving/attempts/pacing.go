@@ -24,7 +24,8 @@ type pacer struct {
 }
 
 // fill blocks until the next command is due. gather adds the waiting requests to that command, and reports whether
-// there were any and whether the command is full.
+// there were any and whether the command is full. fill returns early if the command is full, and does not wait while
+// pacing is paused.
 func (p *pacer) fill(ctx context.Context, gather func() (grew, full bool)) {
 	defer func() { p.lastStart = time.Now() }()
 	now := time.Now()

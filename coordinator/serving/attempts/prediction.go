@@ -28,7 +28,7 @@ func Describe(predictions []Prediction, at []uint64, answers []Answer) {
 	seenItems := map[string]bool{}  // the items of those answers
 	for k := range answers {
 		a := &answers[k]
-		startsGroup := k == 0 || !a.Is(answers[k-1].Moment)
+		startsGroup := k == 0 || !a.Is(answers[k-1].Moment) // a group is a run of simultaneous answers
 		if startsGroup {
 			for j := earlier; j < k; j++ { // the previous group now counts as earlier
 				lastOnSkill[value.Name(answers[j].Skill)] = j

@@ -43,8 +43,9 @@ const (
 	pauseFactor  = 10
 )
 
-// isOutdated reports whether the index needs RebuildIndex. An empty index in the wrong format does not, because
-// updateIndex replaces it.
+// isOutdated reports whether the index needs RebuildIndex, because it is corrupt, is stale or has the wrong format. An
+// empty index in the wrong format needs no rebuild, because updateIndex replaces it. The result is false until the
+// state has caught up with the Raft log.
 func (l *Log) isOutdated() bool {
 	if !l.CaughtUp() {
 		return false
@@ -54,8 +55,9 @@ func (l *Log) isOutdated() bool {
 	return isCorruption(err) || l.isStale() || wrongFormat
 }
 
-// formatFor returns the format that the index should have (see index.format). The previous release can neither read a
-// chunkLayout file nor erase students from it, so that layout is not used while a downgrade is still possible.
+// formatFor returns the format that the index should have (see index.format). The audit key selects chunkLayout, and
+// nil selects rowLayout or an in-memory index. The previous release can neither read a chunkLayout file nor erase
+// students from it, so that layout is not used while a downgrade is still possible.
 func (l *Log) formatFor(v *state.View) []byte {
 	if l.Dir == "" || v.Level() < featurelevel.Scale {
 		return nil
@@ -123,13 +125,13 @@ func (l *Log) replaceIndex(ctx context.Context, next index) error {
 	} else if err != nil {
 		return err
 	}
-	var rest []wire.Attempt
+	var unsealed []wire.Attempt
 	for _, a := range v.AttemptTail(0) {
 		if a.Seq <= through {
-			rest = append(rest, a)
+			unsealed = append(unsealed, a)
 		}
 	}
-	if err := l.addToIndex(next, rest); err != nil {
+	if err := l.addToIndex(next, unsealed); err != nil {
 		return err
 	}
 	return l.index.swap(next)
@@ -170,6 +172,8 @@ func (d *draftIndex) close() error {
 	return errors.Join(d.fileIndex.close(), os.RemoveAll(d.temporary))
 }
 
+// swap implements index. It syncs the temporary file of next, renames it to the index's file name, and exchanges the
+// open databases. Closing next then closes the old database.
 func (f *fileIndex) swap(next index) error {
 	draft, ok := next.(*draftIndex)
 	if !ok {

@@ -33,9 +33,10 @@ func (l *Log) Record(ctx context.Context, scope *Scope, student string, attempts
 	return l.record(ctx, scope, student, attempts, (*history).selectNew)
 }
 
-// Correct is like Record, but the attempt replaces the recorded attempt with the same ID. A correction without a time
-// keeps the time of the recorded attempt. Correct returns an error with wire.CodeConflict if the recorded attempt is
-// for another question.
+// Correct is like Record, but the attempt replaces the recorded attempt with the same ID. If no attempt has that ID,
+// the attempt is recorded as new. A correction without a time keeps the time of the recorded attempt. Correct returns
+// an error with wire.CodeConflict if the recorded attempt is for another question, or if the cluster's feature level
+// does not support corrections.
 func (l *Log) Correct(ctx context.Context, scope *Scope, student string, a wire.Attempt) (*Recorded, error) {
 	if l.State.Read().Level() < featurelevel.Corrections {
 		return nil, apiError(wire.CodeConflict, "attempts cannot be corrected until the cluster upgrade is finished: see \"cohort operator upgrade status\"")
@@ -53,7 +54,9 @@ const maxTries = 5
 // attemptChooser returns those attempts of a request that must be committed, given the student's history.
 type attemptChooser func(*history, []wire.Attempt) ([]wire.Attempt, error)
 
-// record commits the attempts that choose selects.
+// record implements Record and Correct. It commits the attempts that choose selects, and returns the student's history.
+// It starts again if a concurrent request has changed the same attempts, and fails with wire.CodeConflict after
+// maxTries tries.
 func (l *Log) record(ctx context.Context, scope *Scope, student string, attempts []wire.Attempt, choose attemptChooser) (*Recorded, error) {
 	attempts = l.withoutWrongClocks(attempts)
 	setServerFields(attempts, scope, l.State.Read().Level())
@@ -66,7 +69,8 @@ func (l *Log) record(ctx context.Context, scope *Scope, student string, attempts
 	return nil, apiError(wire.CodeConflict, "other requests are changing the same attempts: send this request again")
 }
 
-// tryRecord is one try of record. It returns nil and no error if a concurrent request has changed the same attempts.
+// tryRecord reads the student's history, commits the attempts that choose selects, and locates the request's attempts
+// in the updated history. It returns nil and no error if a concurrent request has changed the same attempts.
 func (l *Log) tryRecord(ctx context.Context, scope *Scope, student string, attempts []wire.Attempt, choose attemptChooser) (*Recorded, error) {
 	h, err := l.readHistory(ctx, scope, student, nil)
 	if err != nil {
@@ -118,7 +122,9 @@ func setServerFields(attempts []wire.Attempt, scope *Scope, level int) {
 	}
 }
 
-// readHistory returns a student's history as of now. earlier is nil, or the same history as of an earlier time.
+// readHistory returns a student's current history, or an error if the student was erased. earlier is nil, or the result
+// of a previous call for the same student. If the indexed part of earlier is still sufficient, the index is not read
+// again.
 func (l *Log) readHistory(ctx context.Context, scope *Scope, student string, earlier *history) (*history, error) {
 	v := l.State.Read()
 	if v.IsForgotten(student) { // reject early, because proposing a command would write the erased student's ID to the Raft log
@@ -132,7 +138,8 @@ func (l *Log) readHistory(ctx context.Context, scope *Scope, student string, ear
 	return h.withTail(v, scope)
 }
 
-// selectNew returns the attempts that are not in the log yet.
+// selectNew returns the attempts that are not in the log yet. It skips an attempt that matches any recorded version of
+// its ID. It returns an error with wire.CodeConflict if an ID is in use and no version matches.
 func (h *history) selectNew(attempts []wire.Attempt) (chosen []wire.Attempt, err error) {
 	for k, a := range attempts {
 		versions, err := h.versionsOf(a.ID)
@@ -169,8 +176,9 @@ func containsAttempt(entries []entry, a *wire.Attempt) bool {
 	return slices.ContainsFunc(entries, func(e entry) bool { return e.isSame(a) })
 }
 
-// selectCorrections returns the attempts that are new or that differ from their recorded version. For the latter, it
-// sets Corrects to the Seq of the recorded version.
+// selectCorrections returns the attempts that are new, that change the correctness of their recorded version, or that
+// repair its time. It turns the last two kinds into corrections with asCorrectionOf. It returns an error with
+// wire.CodeConflict if an ID belongs to another question.
 func (h *history) selectCorrections(attempts []wire.Attempt, now time.Time) (chosen []wire.Attempt, err error) {
 	for k, a := range attempts {
 		recorded, ok, err := h.lookUp(a.ID)
@@ -195,7 +203,7 @@ func (h *history) selectCorrections(attempts []wire.Attempt, now time.Time) (cho
 // asCorrectionOf returns attempt a as a correction of entry e. It takes the time and Together from e if a lacks them.
 func asCorrectionOf(a wire.Attempt, e *entry) wire.Attempt {
 	a.Corrects = e.Seq
-	a.Amends = false
+	a.Amends = false // Corrects now marks the attempt as a correction
 
 	// Every scope that includes the answer must include its correction.
 	a.Model = e.model
@@ -218,8 +226,11 @@ func conflictError(k int, e *entry) error {
 	return apiError(wire.CodeConflict, "attempts[%d].id is already used by another attempt, for %s", k, question)
 }
 
-// locate returns the history up to the last of the given attempts. It returns nil if any of them is missing from the
-// log or was recorded with different content. raftIndex identifies the command that added the new attempts, if any.
+// locate returns the history up to the last of the given attempts. It returns nil and no error if any of them is
+// missing from the log or was recorded with different content.
+//
+// raftIndex identifies the command that this request committed, or is 0 if there was none. An attempt is marked as
+// fresh only if that command added it, and its newest version is not a correction.
 func (h *history) locate(v *state.View, attempts []wire.Attempt, raftIndex uint64) (*Recorded, error) {
 	sent := make([]sentAttempt, len(attempts))
 	lastSeq := uint64(0)
@@ -243,8 +254,9 @@ func (h *history) locate(v *state.View, attempts []wire.Attempt, raftIndex uint6
 // clockTolerance is how far a client's clock may be ahead of this machine's clock.
 const clockTolerance = 15 * time.Minute
 
-// HasWrongClock reports whether an attempt's time is implausible. Such an attempt is recorded with its arrival time
-// instead of being rejected, because the client may have the only copy.
+// HasWrongClock reports whether an attempt's time is implausible or more than clockTolerance in the future. It returns
+// false for an attempt without a time. An attempt with a wrong clock is recorded with its arrival time instead of being
+// rejected, because the client may have the only copy.
 func (l *Log) HasWrongClock(a *wire.Attempt) bool {
 	if a.Time == 0 {
 		return false
@@ -275,7 +287,8 @@ func (l *Log) withoutWrongClocks(attempts []wire.Attempt) []wire.Attempt {
 
 // markSimultaneous gives a common Together value to the attempts of one request that have no time, or the same
 // implausible time. This marks them as simultaneous. Their times cannot do so, because each attempt will get a distinct
-// arrival time.
+// arrival time. The common value is the ID of the group's first attempt. Attempts that already have a Together value
+// keep it.
 func markSimultaneous(attempts []wire.Attempt) {
 	first := map[int64]*wire.Attempt{} // the first such attempt, keyed by the time that the client sent
 	for k := range attempts {

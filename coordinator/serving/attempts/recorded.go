@@ -39,7 +39,8 @@ type sentAttempt struct {
 	fresh bool   // this request added the attempt; it is not a retry
 }
 
-// upTo returns the history up to and including the entry with the given Seq.
+// upTo returns the history up to and including the entry with the given Seq. If that part of the history has late
+// answers or corrections, upTo reads all of its entries and sorts them.
 func (h *history) upTo(seq uint64) (*Recorded, error) {
 	end, err := h.position(seq + 1)
 	if err != nil {
@@ -64,7 +65,8 @@ func (h *history) upTo(seq uint64) (*Recorded, error) {
 	return r, nil
 }
 
-// withRequest is like upTo, but also locates a request's attempts in the history.
+// withRequest is like upTo, but also sets Skills, From and Fresh from a request's attempts. Attempts outside the scope
+// count only for Skills. From equals End if no attempt is in the scope.
 func (h *history) withRequest(seq uint64, sent []sentAttempt) (*Recorded, error) {
 	r, err := h.upTo(seq)
 	if err != nil {
@@ -152,11 +154,13 @@ type Logged struct {
 }
 
 // Find looks up a dataset's answer IDs among the student's attempts in the scope. For each ID, it returns the original
-// attempt and all corrections, including entries beyond r.Seq. It may omit entries whose Seq is at most the parameter
-// after.
+// attempt and all corrections, including entries beyond r.Seq. A dataset adds dataplane.ForeignIDSuffix to the IDs from
+// other courses, so Find removes that suffix when it searches those courses.
+//
+// The caller has already seen the entries whose Seq is at most after, so Find may omit them.
 func (r *Recorded) Find(ids []string, after uint64) (map[string][]Logged, error) {
 	found := map[string][]Logged{}
-	needsIndex := after < r.through
+	needsIndex := after < r.through // the index may have entries that the caller has not seen
 	for _, course := range r.selected.courses {
 		isOwnCourse := course == r.scope.course()
 		suffix := dataplane.ForeignIDSuffix(course)
@@ -197,7 +201,7 @@ func (r *Recorded) appendVersions(to []Logged, key string, after uint64) ([]Logg
 		if r.scope.includesEntry(&e) {
 			to = append(to, Logged{Answer: e.Answer, Seq: e.Seq, Corrected: e.Corrects != 0})
 		}
-		if e.Corrects <= after {
+		if e.Corrects <= after { // also true for an original attempt, whose Corrects is 0
 			return to, nil
 		}
 		e, err = r.entryAt(e.Corrects)

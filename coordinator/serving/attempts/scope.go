@@ -20,7 +20,7 @@ type Scope struct {
 	wire.CourseSettings
 	model  string
 	skills *Skills        // nil if the version's skills are not available; every skill then counts as known
-	policy *advice.Course // nil if skills is
+	policy *advice.Course // nil if skills is nil
 	key    string
 }
 
@@ -56,8 +56,8 @@ func (s *Scope) Skills() *Skills {
 	return s.skills
 }
 
-// Policy returns what the policy for the next question knows about the version. If the version's skills are not
-// available, it has only the default parameters.
+// Policy returns the version's data for the policy that chooses the next question. If the version's skills are not
+// available, the result has only the default parameters.
 func (s *Scope) Policy() *advice.Course {
 	if s == nil || s.policy == nil {
 		return advice.NewCourse(nil, nil)
@@ -87,7 +87,8 @@ func (s *Scope) Includes(a *wire.Attempt) bool {
 
 func (s *Scope) includesEntry(e *entry) bool { return s.includes(e.destination, e.Skill) }
 
-// includes reports whether the version sees an attempt on a skill that was sent to the given destination.
+// includes reports whether the version sees an attempt on a skill that was sent to the given destination. An attempt
+// has no model if it was recorded below featurelevel.Courses or without a scope.
 func (s *Scope) includes(to destination, skill string) bool {
 	if s == nil {
 		return true
@@ -110,8 +111,10 @@ func (s *Scope) includes(to destination, skill string) bool {
 	return isForThisModel || (hasNoModel && s.accepts(skill))
 }
 
+// accepts is like Skills.Accepts, but returns true if the version's skills are not available.
 func (s *Scope) accepts(skill string) bool { return s.skills == nil || s.skills.Accepts(skill) }
 
+// knows is like Skills.Has, but returns true if the version's skills are not available.
 func (s *Scope) knows(skill string) bool { return s.skills == nil || s.skills.Has(skill) }
 
 // Skills is the set of skills that a model knows.
@@ -123,8 +126,8 @@ type Skills struct {
 // NewSkills returns the set of the given skills.
 func NewSkills(names []string) *Skills { return &Skills{names: value.NewVocabulary(names)} }
 
-// Accepts reports whether the model can use answers on a skill. A model that is not trained knows no skill, so that it
-// claims no attempts of other models, but accepts every skill.
+// Accepts reports whether the model can use answers on a skill. A trained model accepts the skills that it knows. An
+// untrained model accepts every skill. It knows none, so that it claims no attempts of other models.
 func (s *Skills) Accepts(name string) bool { return s.acceptsAll || s.Has(name) }
 
 // Has reports whether the model knows a skill. It accepts the same spellings as a replica.
@@ -171,9 +174,11 @@ func newScopeCache() *lru.Cache[string, *loadedScope] {
 	return lru.New(cachedSkills, func(_ string, s *loadedScope) int64 { return int64(overhead + s.size) })
 }
 
-// ScopeOf returns the scope of a model version. If the version does not exist, the scope has no course. If the
-// version's manifest cannot be read, ScopeOf returns the error together with a scope that lacks the skills, so that
-// attempts can still be stored in the right course.
+// ScopeOf returns the scope of a model version. If the version does not exist, the scope has no course. If the version
+// has no weights or no manifest, the scope lacks the skills.
+//
+// If the manifest cannot be read, ScopeOf returns the error together with a scope that lacks the skills, so that
+// attempts can still be stored in the right course. That result is cached for manifestRetry.
 func (l *Log) ScopeOf(ctx context.Context, model string, version int) (*Scope, error) {
 	view := l.State.Read()
 	v, ok := view.Version(nil, model, version)

@@ -49,7 +49,7 @@ func (l *Log) sealIfDue(ctx context.Context) {
 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stop := context.AfterFunc(leaderCtx, cancel) //nolint:contextcheck // leading only cancels ctx
+	stop := context.AfterFunc(leaderCtx, cancel) //nolint:contextcheck // leaderCtx only cancels ctx
 	defer stop()
 	if err := l.Seal(ctx); err != nil && ctx.Err() == nil {
 		l.Logger.Warn("the attempt log could not be sealed", "error", err)

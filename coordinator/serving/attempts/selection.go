@@ -39,7 +39,7 @@ func (s *selection) add(scope *Scope, e *entry) {
 	}
 	s.count++
 	s.summary = s.summary.after(e)
-	if s.summary.Disorder == e.Seq {
+	if s.summary.Disorder == e.Seq { // the entry is a late answer or a correction
 		s.disorders = append(s.disorders, e.Seq)
 	}
 	if !slices.Contains(s.courses, e.course) {
@@ -73,7 +73,7 @@ func (s *selection) countBefore(position uint64) uint64 {
 		return 0
 	}
 	offsetInRun := position - s.runs[k].position
-	return min(s.runs[k].rank+offsetInRun, s.endOfRun(k))
+	return min(s.runs[k].rank+offsetInRun, s.endOfRun(k)) // the position may be in the gap after the run
 }
 
 // disorderUpTo returns the value that s.summary.Disorder had after the entries up to seq.
@@ -138,7 +138,8 @@ func newSelectionCache() *selectionCache {
 	return lru.New(selectionBytes, func(_ selectionKey, c cachedSelection) int64 { return c.bytes })
 }
 
-// setScope selects the entries that a scope includes.
+// setScope sets h.scope, and sets h.selected to the entries that the scope includes. It extends the student's cached
+// selection, so usually only new entries are examined.
 func (h *history) setScope(scope *Scope) error {
 	h.scope = scope
 	h.selected = selection{}

@@ -68,8 +68,9 @@ func (l *Log) Students(ctx context.Context, after string, limit int) (r wire.Stu
 	return r, nil
 }
 
-// addTail merges the attempts that are not indexed yet into a page of students. The page starts after the mask "after",
-// and the index is complete up to the Seq "through". The result may be longer than the page.
+// addTail merges the attempts that are not indexed yet into a page of students, and returns the page sorted by mask.
+// key is the key for masking student IDs. The page has only masks that are greater than after. The index has all
+// attempts up to the Seq through. The result may be longer than the page, because the tail may have new students.
 func addTail(v *state.View, key []byte, page []maskedStudent, after []byte, through uint64) []maskedStudent {
 	const onEarlierPage = -1
 	indexed := len(page)      // page[:indexed] stays sorted while students are appended

@@ -33,7 +33,7 @@ func (l *Log) CheckIndex() error {
 	if lag <= l.MaxIndexLag {
 		return nil
 	}
-	sealed := max(lag, l.State.Read().AttemptLog().Sealed)
+	sealed := max(lag, l.State.Read().AttemptLog().Sealed) // keeps sealed positive and at least lag if the state has changed
 	cause := ""
 	if lastErr := l.updateError.Load(); lastErr != nil && *lastErr != nil {
 		cause = fmt.Sprintf(" (last error: %v)", *lastErr)
@@ -45,7 +45,8 @@ func (l *Log) CheckIndex() error {
 		indexed, sealed, percent, cause)
 }
 
-// updateForRequest is like updateIndex, but fails instead of waiting for a rebuild.
+// updateForRequest is like updateIndex, but fails at once if the index lags by more than MaxIndexLag, so that a request
+// does not wait for a long rebuild.
 func (l *Log) updateForRequest(ctx context.Context, v *state.View) error {
 	if err := l.CheckIndex(); err != nil {
 		return err
@@ -54,7 +55,7 @@ func (l *Log) updateForRequest(ctx context.Context, v *state.View) error {
 }
 
 // updateIndex adds the sealed segments of v that the index lacks. On the leader, only segments from earlier leaders can
-// be missing, because Seal indexes a segment before it commits it.
+// be missing, because Seal indexes a segment before it commits it. It first clears the index if mustClear says so.
 func (l *Log) updateIndex(ctx context.Context, v *state.View) error {
 	through, err := l.index.through()
 	if err != nil {

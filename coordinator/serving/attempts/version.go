@@ -4,7 +4,8 @@ import "context"
 
 // HistoryThrough returns a student's history in a scope, up to and including the log entry with the given Seq. The
 // history is joined with exported answers by the rule that applied when that entry was recorded, so that an erasure can
-// reproduce the predictions that were made then.
+// reproduce the predictions that were made then. It returns errStaleIndex while the index may still have attempts of a
+// lost segment.
 func (l *Log) HistoryThrough(ctx context.Context, scope *Scope, student string, seq uint64) (*Recorded, error) {
 	if l.isStale() {
 		return nil, errStaleIndex
@@ -35,19 +36,20 @@ func (r *Recorded) CorrectedSeq(seq uint64) (uint64, error) {
 	return e.Corrects, err
 }
 
-// Version describes the entry with the given Seq. first is the Seq of the original answer, which differs from seq only
-// if the entry is a correction. right is the entry's own Correct field.
-func (r *Recorded) Version(seq uint64) (first uint64, right bool, err error) {
+// Version describes one version of an answer: the entry with the given Seq. originalSeq is the Seq of the original
+// answer, which differs from seq only if the entry is a correction. isCorrect is the correctness that the given entry
+// records.
+func (r *Recorded) Version(seq uint64) (originalSeq uint64, isCorrect bool, err error) {
 	e, err := r.entryAt(seq)
 	if err != nil {
 		return 0, false, err
 	}
-	right = e.Correct
+	isCorrect = e.Correct
 	for e.Corrects != 0 {
 		e, err = r.entryAt(e.Corrects)
 		if err != nil {
 			return 0, false, err
 		}
 	}
-	return e.Seq, right, nil
+	return e.Seq, isCorrect, nil
 }

@@ -40,6 +40,7 @@ type blockReader struct {
 	err  error
 }
 
+// number decodes a signed varint. If that fails, it sets r.err and returns 0.
 func (r *blockReader) number() int64 {
 	n, size := binary.Varint(r.data)
 	if size <= 0 {
@@ -51,6 +52,8 @@ func (r *blockReader) number() int64 {
 	return n
 }
 
+// text decodes a text that appendText has written. The result points into the block. If the length is invalid, it sets
+// r.err and returns nil.
 func (r *blockReader) text() (text []byte) {
 	n := r.number()
 	if n < 0 || n > int64(len(r.data)) {
@@ -76,11 +79,12 @@ func findInBlock(block []byte, masked string) ([]dataplane.Event, error) {
 	return nil, r.err
 }
 
+// decodeEvents decodes the events that appendEvent has written for the student with the given masked ID.
 func decodeEvents(data []byte, masked string) (events []dataplane.Event, err error) {
 	r := blockReader{data: data}
 	e := dataplane.Event{Student: masked}
 	for len(r.data) > 0 {
-		e.Time += r.number()
+		e.Time += r.number() // a delta from the previous event
 		e.Order = r.number()
 		e.Rank = r.number()
 		e.Elapsed = r.number()

@@ -36,7 +36,8 @@ func datasetKey(v *wire.ModelVersion) string {
 	return v.Manifest
 }
 
-// datasetOf returns the training data of a version.
+// datasetOf returns the training data of a version, from the cache if possible. If the data was deleted, it returns a
+// placeholder without parts, and checks again after retryMissing.
 func (s *Store) datasetOf(ctx context.Context, v *wire.ModelVersion) (*dataset, error) {
 	d := s.datasets.Get(datasetKey(v))
 	isCurrent := d != nil && (d.recheckAt.IsZero() || time.Now().Before(d.recheckAt))

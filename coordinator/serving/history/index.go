@@ -38,7 +38,8 @@ type blockRef struct {
 	offset, size int64
 }
 
-// nonce returns the nonce of the block, which is unique under the key of its index.
+// nonce returns the block's AES-GCM nonce, which is its offset padded with zeros. Each index has its own key, so a
+// nonce is never reused under a key.
 func (b blockRef) nonce() []byte {
 	const nonceSize, offsetSize = 12, 8
 	padding := make([]byte, nonceSize-offsetSize, nonceSize)
@@ -125,8 +126,9 @@ type indexWriter struct {
 	ref   blockRef // location of the current block
 }
 
-// endStudent adds the current student to the block, and writes the block if it has at least size bytes.
-func (w *indexWriter) endStudent(size int) error {
+// endStudent adds the current student to the block, and writes the block if it has reached minBlockBytes. It does
+// nothing if there is no current student.
+func (w *indexWriter) endStudent(minBlockBytes int) error {
 	if len(w.events) == 0 {
 		return nil
 	}
@@ -137,7 +139,7 @@ func (w *indexWriter) endStudent(size int) error {
 	w.block = appendText(w.block, w.events)
 	w.events = w.events[:0]
 	w.time = 0
-	if len(w.block) < size {
+	if len(w.block) < minBlockBytes {
 		return nil
 	}
 	return w.writeBlock()

@@ -145,8 +145,10 @@ func (s *Store) DropUnusedIndexes(ctx context.Context) error {
 	})
 }
 
-// deployedParts returns the parts of the training data of the deployed versions, by hash. It skips datasets that cannot be opened:
-// Find reports these errors.
+// deployedParts returns the parts of the deployed versions' training data, by hash. It omits empty and withdrawn parts.
+//
+// It skips a dataset that cannot be opened, and leaves reporting the error to Find. It records the failure in failed,
+// and does not try to open the datasets that are listed there.
 func (s *Store) deployedParts(ctx context.Context, failed failures) map[string]datasetPart {
 	parts := map[string]datasetPart{}
 	for _, v := range s.Deployed() {
@@ -173,7 +175,8 @@ func (s *Store) deployedParts(ctx context.Context, failed failures) map[string]d
 	return parts
 }
 
-// findInIndex returns the events of a student in a part. ok is false if the part has no usable index.
+// findInIndex returns the events of a student in a part. ok is false if the part has no usable index. It drops an
+// unreadable index, so that MaintainIndexes rebuilds it.
 func (s *Store) findInIndex(d *dataset, part int, masked string) (events []dataplane.Event, ok bool) {
 	if part >= len(d.parts.Parts) {
 		return nil, false
@@ -183,7 +186,7 @@ func (s *Store) findInIndex(d *dataset, part int, masked string) (events []datap
 		return nil, false
 	}
 	events, err := x.find(masked)
-	if err != nil && !errors.Is(err, os.ErrClosed) {
+	if err != nil && !errors.Is(err, os.ErrClosed) { // a closed index has been dropped already
 		s.Logger.Warn("the index of a model's training data is unreadable and will be rebuilt", "dataset", d.id, "error", err)
 		s.indexes.drop(func(_ string, other *partIndex) bool { return other == x })
 	}

@@ -10,12 +10,13 @@ import (
 // The position of an answer is its index in that sequence. A Joined is immutable, and its zero value describes a
 // student with only attempts.
 type Joined struct {
-	// Head has the dataset's answers that count, and the student's first attempts if they belong among them.
+	// Head is the beginning of the history. It has the dataset's answers that the join has kept, merged with the
+	// attempts that belong among them.
 	Head []attempts.Answer
 	// Key identifies Head among the histories of a student that have the same Disorder. It is empty if Head is.
 	Key string
 
-	positions []uint64          // of the attempts in Head, by their place in the attempt log's history
+	positions []uint64          // position of each attempt in Head, by its place (see attempts.Recorded)
 	places    map[uint64]uint64 // the inverse of positions
 	omitted   map[uint64]bool   // places of the attempts that Without has left out; each has the position of the next answer
 }
@@ -30,7 +31,8 @@ func (j *Joined) placeAttempt(place int, a attempts.Answer) {
 	j.Head = append(j.Head, a)
 }
 
-// setPosition gives the attempt with the given place the position after Head, and returns that position.
+// setPosition records that the attempt with the given place has the position len(j.Head), where the next answer will be
+// appended. It returns that position.
 func (j *Joined) setPosition(place int) uint64 {
 	if missing := place + 1 - len(j.positions); missing > 0 {
 		j.positions = append(j.positions, make([]uint64, missing)...)
@@ -51,7 +53,8 @@ func (j *Joined) PositionOf(place uint64) uint64 {
 	return uint64(len(j.Head)) + offsetAfterHead
 }
 
-// FirstPositionFrom returns the lowest position of the attempts from the given place on.
+// FirstPositionFrom returns the lowest position of any attempt at or after the given place. It may differ from
+// PositionOf, because a join can reorder the attempts in Head.
 func (j *Joined) FirstPositionFrom(place uint64) uint64 {
 	if place < uint64(len(j.positions)) {
 		return slices.Min(j.positions[place:])

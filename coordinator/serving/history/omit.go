@@ -46,6 +46,7 @@ func (j *Joined) omitAttempt(place uint64) {
 // IsOmitted reports whether the attempt with the given place is left out of the history.
 func (j *Joined) IsOmitted(place uint64) bool { return j.omitted[place] }
 
+// digestOfPositions returns a short hash of omitted positions, which Without appends to Joined.Key.
 func digestOfPositions(positions []uint64) string {
 	var numbers []byte
 	for _, position := range positions {

@@ -37,7 +37,7 @@ func cacheKeyOf(log *attempts.Recorded) cacheKey {
 	return cacheKey{scope: log.Scope().Key(), lost: log.Lost}
 }
 
-// cachedJoin is the result of a join with the first end attempts of the histories that have the same Disorder.
+// cachedJoin is the result of a join, with the Disorder and the End of the attempts.Recorded that it is valid for.
 type cachedJoin struct {
 	*Joined
 	disorder, end uint64
@@ -87,7 +87,8 @@ func eventOf(a *attempts.Answer) dataplane.Event {
 }
 
 // Join returns the student's history with the dataset's answers. The result does not depend on entries after log.Seq,
-// because an erasure must reproduce earlier predictions exactly.
+// because an erasure must reproduce earlier predictions exactly. It joins by time if log.JoinsByIdentity is false, or
+// if the index does not have the attempts' IDs.
 func (p *Past) Join(log *attempts.Recorded) (*Joined, error) {
 	if len(p.answers) == 0 {
 		return &Joined{}, nil
@@ -102,7 +103,9 @@ func (p *Past) Join(log *attempts.Recorded) (*Joined, error) {
 	return joined, err
 }
 
-// joinByIdentity implements Join. Most requests only examine the attempts since the previous request.
+// joinByIdentity joins the dataset's answers with the attempts by the rules of join.Export.Join. It reuses the cached
+// join if that is still valid, so most requests examine only the attempts since the previous request. The join of an
+// older history does not replace the cached join of a newer history.
 func (p *Past) joinByIdentity(log *attempts.Recorded) (*Joined, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -126,8 +129,8 @@ func (p *Past) joinByIdentity(log *attempts.Recorded) (*Joined, error) {
 	return joined, nil
 }
 
-// isJoinValid reports whether a cached join is valid for log. It is valid if all attempts that were added since come
-// after the dataset's answers.
+// isJoinValid reports whether a cached join is valid for log. Two conditions must hold: log must extend the cached
+// join's history without reordering it, and all added attempts must come after the dataset's answers.
 func (p *Past) isJoinValid(cached cachedJoin, log *attempts.Recorded) (bool, error) {
 	if cached.Joined == nil || cached.disorder != log.Disorder || cached.end > log.End {
 		return false, nil
@@ -158,7 +161,7 @@ func (p *Past) joinAll(log *attempts.Recorded) (*Joined, error) {
 	head := p.headSteps(&result, logged)
 
 	joined := &Joined{Key: digestOf(head, result.Replaced)}
-	if isPrefixOfExport(head) {
+	if isPrefixOfExport(head) { // share p.answers instead of copying it
 		joined.Head = p.answers[:len(head):len(head)]
 		return joined, nil
 	}
@@ -173,8 +176,8 @@ func (p *Past) joinAll(log *attempts.Recorded) (*Joined, error) {
 	return joined, nil
 }
 
-// headSteps returns the steps of a join that belong in Joined.Head. It omits the attempts at the end that are in their
-// own order and unchanged, because they need no copy.
+// headSteps returns the steps of a join that belong in Joined.Head. It drops steps from the end as long as they are the
+// last attempts of logged, in the same order and unchanged. Those attempts follow Head, and need no copy.
 func (p *Past) headSteps(result *join.Result, logged []attempts.Answer) []join.Step {
 	head := result.Steps
 	for place, answer := range slices.Backward(logged) {
@@ -198,7 +201,8 @@ func isPrefixOfExport(steps []join.Step) bool {
 	return true
 }
 
-// answerAt returns the answer of a step of a join.
+// answerAt returns the answer for a step of a join. The answer is a row of the dataset, a logged attempt, or an attempt
+// that is merged with the row that it replaces.
 func (p *Past) answerAt(step join.Step, result *join.Result, logged []attempts.Answer) attempts.Answer {
 	if step.Attempt == join.None {
 		return p.answers[step.Row]

@@ -17,7 +17,8 @@ type comparison struct {
 }
 
 // joinByTime joins the dataset's answers with the attempts by the rule of the feature levels below
-// featurelevel.JoinedAnswers: the student's first attempt ends the dataset's answers.
+// featurelevel.JoinedAnswers. It keeps only the dataset's answers that precede the student's first attempt; see
+// answersBefore.
 func (p *Past) joinByTime(log *attempts.Recorded) (*Joined, error) {
 	before, err := p.answersBefore(log)
 	if err != nil {
@@ -27,7 +28,7 @@ func (p *Past) joinByTime(log *attempts.Recorded) (*Joined, error) {
 	if len(before) == 0 {
 		return joined, nil
 	}
-	joined.Key = strconv.Itoa(len(before)) // new attempts can only reduce the number
+	joined.Key = strconv.Itoa(len(before)) // the length identifies the list, because new attempts can only shrink it
 	if log.Disorder == 0 {
 		joined.Head = before
 		return joined, nil
@@ -79,7 +80,9 @@ func (p *Past) answersBefore(log *attempts.Recorded) ([]attempts.Answer, error) 
 	return before, nil
 }
 
-// comparisonFor returns a comparison that is valid at log.Seq. newest is the Seq of the student's last entry. The caller holds p.mu.
+// comparisonFor returns a comparison that is valid at log.Seq. It first extends the cached comparison up to newest,
+// which is the Seq of the student's last entry. If the first timed attempt comes after log.Seq, it returns an uncached
+// comparison instead. The caller holds p.mu.
 func (p *Past) comparisonFor(log *attempts.Recorded, newest uint64) (*comparison, error) {
 	key := cacheKeyOf(log)
 	c := p.comparisons[key]
@@ -137,7 +140,8 @@ func (p *Past) compare(c *comparison, log *attempts.Recorded) error {
 }
 
 // isSameEvent reports whether an answer and an attempt with the same ID are the same event. Equal IDs are not enough,
-// because an application may restart its numbering.
+// because an application may restart its numbering. The skills must be equal too. The correctness must be equal unless
+// the attempt is a correction.
 func isSameEvent(answer *attempts.Answer, attempt *attempts.Logged) bool {
 	if answer.Correct != attempt.Correct && !attempt.Corrected {
 		return false

@@ -49,7 +49,8 @@ func (q *queue) take(part partKey) map[string]studentKey {
 	return all
 }
 
-// read reads a student's answers from the index. Without an index, it scans the part for all students who wait for it.
+// read reads a student's answers from the index of the student's part, and caches them. If the part has no index, read
+// scans the part. One scan reads and caches the answers of all students who are waiting for that part.
 func (s *Store) read(ctx context.Context, d *dataset, student studentKey) (*Past, error) {
 	masked := s.mask(d, student.student)
 	number := dataplane.StudentShard(masked, dataplane.Parts)

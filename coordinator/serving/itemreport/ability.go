@@ -26,7 +26,7 @@ type skillFit struct {
 	responses []Response
 	offset    float64 // ability on the skill minus the general ability
 	weight    float64 // sum of p(1-p)
-	gradient  float64
+	gradient  float64 // derivative of the log posterior with respect to offset
 }
 
 // shrinkage returns the fraction of a change in general ability that carries over to this skill. The offset absorbs the
@@ -35,7 +35,8 @@ func (s *skillFit) shrinkage() float64 { return 1 / (1 + s.weight*skillVariance)
 
 func sigmoid(z float64) float64 { return 1 / (1 + math.Exp(-z)) }
 
-// EstimateAbilities sets the Ability of one student's responses.
+// EstimateAbilities sets the Ability of one student's responses. It fits a general ability and an offset for each skill
+// with Newton's method, and then removes each response's own influence from its Ability.
 func EstimateAbilities(responses []Response) {
 	skills := groupBySkill(responses)
 
@@ -71,7 +72,7 @@ func (s *skillFit) setAbilities(general, generalVariance float64) {
 	const minDivisor = 0.5 // limits the step for a response with high leverage
 	shrinkage := s.shrinkage()
 	ability := general + s.offset
-	variance := shrinkage*skillVariance + shrinkage*shrinkage*generalVariance
+	variance := shrinkage*skillVariance + shrinkage*shrinkage*generalVariance // posterior variance of ability
 	for k := range s.responses {
 		r := &s.responses[k]
 		p := sigmoid(ability + float64(r.Easiness))
@@ -81,8 +82,9 @@ func (s *skillFit) setAbilities(general, generalVariance float64) {
 	}
 }
 
-// newtonStep updates the offsets, and returns the new general ability, its posterior variance and the largest change.
-func newtonStep(general float64, skills []skillFit) (next, variance, moved float64) {
+// newtonStep takes one step of Newton's method on the log posterior of a student's abilities. It updates the skills in
+// place. It returns the new general ability, its posterior variance, and the largest absolute change of any parameter.
+func newtonStep(general float64, skills []skillFit) (newGeneral, variance, largestChange float64) {
 	// Sum the gradient and the precision of the general ability, with the offsets eliminated from Newton's equations.
 	gradient := -general / studentVariance
 	precision := 1 / studentVariance
@@ -102,17 +104,17 @@ func newtonStep(general float64, skills []skillFit) (next, variance, moved float
 
 	// Solve for the change in general ability, and then for the change in each offset.
 	change := limitStep(gradient / precision)
-	moved = math.Abs(change)
+	largestChange = math.Abs(change)
 	for k := range skills {
 		s := &skills[k]
 		step := limitStep((s.gradient - s.weight*change) * skillVariance * s.shrinkage())
 		s.offset += step
-		moved = max(moved, math.Abs(step))
+		largestChange = max(largestChange, math.Abs(step))
 	}
-	return general + change, 1 / precision, moved
+	return general + change, 1 / precision, largestChange
 }
 
-// limitStep keeps Newton's method from overshooting where the likelihood is flat.
+// limitStep clamps a step to [-1, 1] logits. This keeps Newton's method from overshooting where the likelihood is flat.
 func limitStep(step float64) float64 { return min(max(step, -1), 1) }
 
 func indicatorOf(correct bool) float64 {

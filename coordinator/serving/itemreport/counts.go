@@ -102,6 +102,7 @@ func (i *Item) mergePeriods() {
 // table holds the number of students and of correct answers in each ability bin.
 type table [bins]struct{ students, correct float64 }
 
+// tableOf sums the counts of the periods by ability bin. A bin number that is out of range counts as the nearest bin.
 func tableOf(periods []period) (t table) {
 	for _, p := range periods {
 		for _, c := range p.Cells {

@@ -40,27 +40,27 @@ func (a firstAnswer) isCorrect() bool   { return a&flagCorrect != 0 }
 // Count fits a Rasch model to the first answers of a dataset, and counts them by item and ability.
 func Count(data *lake.PackedAnswers) *Counts {
 	items := make([]Item, len(data.Items))
-	f := collectFirstAnswers(data, items)
+	firsts := collectFirstAnswers(data, items)
 	counts := &Counts{Items: map[string]*Item{}}
 	for range fitRounds {
-		counts.Easiness = f.fitItems(items)
-		f.estimateAbilities(items)
+		counts.Easiness = firsts.fitItems(items)
+		firsts.estimateAbilities(items)
 	}
 
-	if f.hasTimes {
-		f.addInOrderOfTime(data, items, sortedAtOnce)
+	if firsts.hasTimes {
+		firsts.addInOrderOfTime(data, items, sortedAtOnce)
 	} else {
-		for k, a := range f.answers {
-			items[a.item()].Add(0, f.abilities[k], a.isCorrect())
+		for k, a := range firsts.answers {
+			items[a.item()].Add(0, firsts.abilities[k], a.isCorrect())
 		}
 	}
 
 	for item := range items {
 		id := value.ID(data.Items[item])
-		if counts.Items[id] != nil { // the dataset has both 12 and 12.0
+		if counts.Items[id] != nil { // two spellings share an ID, such as 12 and 12.0; keep both under distinct keys
 			id += "\x00" + data.Items[item]
 		}
-		if f.students[item] > 0 {
+		if firsts.students[item] > 0 {
 			counts.Items[id] = &items[item]
 		}
 	}
@@ -68,6 +68,7 @@ func Count(data *lake.PackedAnswers) *Counts {
 }
 
 // forEachStudent calls visit with each student's history and the rows of its first answers to items, sorted by skill.
+// It skips answers without an item. visit must not keep rows, which is reused.
 func forEachStudent(data *lake.PackedAnswers, visit func(h *dataplane.History, rows []int)) {
 	lastStudent := make([]int, len(data.Items)) // the last student who answered each item, counted from 1
 	var rows []int
@@ -116,7 +117,8 @@ func collectFirstAnswers(data *lake.PackedAnswers, items []Item) *firstAnswers {
 	return f
 }
 
-// fitItems re-estimates each item's easiness from the current abilities. It returns the easiness of an average item.
+// fitItems re-estimates each item's easiness from the current abilities. It returns the center of the prior, which
+// serves as the easiness of an average item.
 func (f *firstAnswers) fitItems(items []Item) (average float32) {
 	// The prior is centered on the log odds of a correct answer, smoothed with one correct and one wrong answer.
 	correct := 1.0
@@ -138,6 +140,8 @@ func (f *firstAnswers) fitItems(items []Item) (average float32) {
 			gradient[item] += indicatorOf(a.isCorrect()) - p
 			weight[item] += p * (1 - p)
 		}
+
+		// Take one Newton step for each item, with a normal prior around center.
 		for k := range items {
 			priorGradient := (center - float64(items[k].Easiness)) / easinessVariance
 			precision := weight[k] + 1/easinessVariance
@@ -177,7 +181,8 @@ type timedAnswer struct {
 	index int
 }
 
-// addInOrderOfTime adds the first answers to their items. It takes the items in groups of about groupSize answers.
+// addInOrderOfTime adds the first answers to their items, oldest first. To limit memory, it processes the items in
+// groups of about groupSize answers.
 func (f *firstAnswers) addInOrderOfTime(data *lake.PackedAnswers, items []Item, groupSize int) {
 	first := 0
 	for first < len(items) {
@@ -195,8 +200,8 @@ func (f *firstAnswers) addInOrderOfTime(data *lake.PackedAnswers, items []Item, 
 	}
 }
 
-// endOfGroup returns the end of the shortest range of items from first on that has at least groupSize first answers, or
-// else the number of items.
+// endOfGroup returns the exclusive end of the group of items that starts at first. The group ends as soon as it has
+// groupSize first answers, or after the last item.
 func (f *firstAnswers) endOfGroup(first, groupSize int) int {
 	end := first
 	answers := 0
@@ -228,6 +233,7 @@ func (f *firstAnswers) collectTimes(data *lake.PackedAnswers, first, end int) []
 	return byItem
 }
 
+// timeOf returns the time of an answer in Unix milliseconds, or 0 if the history has no times.
 func timeOf(h *dataplane.History, row int) int64 {
 	if h.Answered == nil {
 		return 0

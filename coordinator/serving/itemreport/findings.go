@@ -47,9 +47,13 @@ type Finding struct {
 func Analyze(trained, live *Counts) []*Finding {
 	all := describeItems(trained, live)
 	tested := slices.DeleteFunc(slices.Clone(all), func(f *Finding) bool { return f.Students < MinStudents })
+
+	// A later test overwrites an earlier test's finding, so the most urgent kind comes last. findWrongKeys also needs
+	// the change points that findChanges sets.
 	findFlatItems(tested)
 	findChanges(tested)
 	findWrongKeys(tested)
+
 	slices.SortFunc(all, func(a, b *Finding) int {
 		return cmp.Or(
 			cmp.Compare(b.rank, a.rank),
@@ -119,16 +123,17 @@ func (f *Finding) setFinding(kind string, rank int, score float64, from int) {
 	}
 }
 
-// findWrongKeys sets each item's probability of a wrong answer key, and reports the items for which it is high.
+// findWrongKeys sets each item's probability of a wrong answer key, and reports the items for which it is high. It also
+// reports an item for which hasNoCorrectAnswers holds.
 func findWrongKeys(items []*Finding) {
-	curves := newKeyTest()
+	baseTest := newKeyTest()
 	prior := newEasinessPrior(items)
-	tests := map[string]*keyTest{}
+	testsBySkill := map[string]*keyTest{}
 	for skill, center := range prior.centers {
-		tests[skill] = curves.withPrior(center, prior.spread)
+		testsBySkill[skill] = baseTest.withPrior(center, prior.spread)
 	}
 	for _, f := range items {
-		logOdds, from := tests[f.Skill].logOddsOfWrongKey(f.periods, f.changes)
+		logOdds, from := testsBySkill[f.Skill].logOddsOfWrongKey(f.periods, f.changes)
 		f.WrongKey = sigmoid(logOdds)
 		switch {
 		case f.WrongKey >= probable || hasNoCorrectAnswers(f.periods[from:]):
@@ -148,8 +153,8 @@ func hasNoCorrectAnswers(periods []period) bool {
 	return students >= minStudents && correct == 0
 }
 
-// selectSignificant returns the indexes of the p-values that are significant under the procedure of Benjamini and Hochberg
-// (1995).
+// selectSignificant returns the indexes of the p-values that are significant under the procedure of Benjamini and
+// Hochberg (1995). The procedure limits the expected fraction of false discoveries to falseDiscoveries.
 func selectSignificant(pValues []float64) (indexes []int) {
 	largestSignificant := -1.0
 	for k, p := range slices.Sorted(slices.Values(pValues)) {
@@ -166,7 +171,8 @@ func selectSignificant(pValues []float64) (indexes []int) {
 	return indexes
 }
 
-// findFlatItems reports the items that do not distinguish strong from weak students.
+// findFlatItems reports the items that do not distinguish strong from weak students. For each item whose estimated
+// slope is below lowSlope/2, it runs a one-sided test of whether the true slope is below lowSlope.
 func findFlatItems(items []*Finding) {
 	pValues := make([]float64, len(items))
 	for k, f := range items {
@@ -182,7 +188,8 @@ func findFlatItems(items []*Finding) {
 	}
 }
 
-// findChanges sets each item's possible change points, and reports the items that have become much easier or harder.
+// findChanges sets each item's possible change points, and reports the items that have become much easier or harder. It
+// tests whether an item's most significant change of easiness exceeds largeChange.
 func findChanges(items []*Finding) {
 	pValues := make([]float64, len(items))
 	strongest := make([]change, len(items))
@@ -213,7 +220,9 @@ type change struct {
 	from int
 }
 
-// findChangePoints returns the boundaries between periods at which the easiness or the slope may have changed, in order of time.
+// findChangePoints returns the boundaries between periods at which the easiness or the slope may have changed, in order
+// of time. A boundary qualifies if both sides have at least MinStudents students, and either value differs between them
+// by more than minZ standard errors. The result always holds the change of easiness.
 func findChangePoints(periods []period) (changes []change) {
 	const minZ = 2.0
 	for from := 1; from < len(periods); from++ {

@@ -12,6 +12,7 @@ const z95 = 1.96
 // estimate is a value with its standard error.
 type estimate struct{ value, stdErr float64 }
 
+// minus returns the difference of two independent estimates.
 func (e estimate) minus(o estimate) estimate {
 	return estimate{value: e.value - o.value, stdErr: math.Hypot(e.stdErr, o.stdErr)}
 }
@@ -19,6 +20,7 @@ func (e estimate) minus(o estimate) estimate {
 // z returns the distance from 0 in standard errors.
 func (e estimate) z() float64 { return math.Abs(e.value) / e.stdErr }
 
+// interval returns the value with its 95 % confidence interval.
 func (e estimate) interval() wire.Estimate {
 	return wire.Estimate{Value: e.value, Low: e.value - z95*e.stdErr, High: e.value + z95*e.stdErr}
 }
@@ -79,7 +81,8 @@ func (t *table) regress(slopeVariance float64) (intercept, slope estimate) {
 	return intercept, slope
 }
 
-// fractionCorrect returns the fraction of correct answers, with its Wilson interval.
+// fractionCorrect returns the fraction of correct answers, with its 95 % Wilson score interval. An empty table has the
+// interval [0, 1].
 func (t *table) fractionCorrect() wire.Estimate {
 	n, correct := t.total()
 	if n == 0 {
@@ -91,7 +94,7 @@ func (t *table) fractionCorrect() wire.Estimate {
 }
 
 // byAbility merges the bins into a few groups of about equal size. Every group is large enough not to reveal an
-// individual student.
+// individual student. A table with fewer than minSize students has no groups.
 func (t *table) byAbility() (groups []wire.AbilityGroup) {
 	const maxGroups, minSize = 6, 5
 	remaining, _ := t.total()

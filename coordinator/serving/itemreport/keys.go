@@ -49,14 +49,14 @@ func logLikelihoods(curves []curve, t *table, maxStudents float64) []float64 {
 	return sums
 }
 
-// logWeightedSum returns the logarithm of a weighted sum of likelihoods, which is their mean if the weights sum to 1. Both
-// arguments are logarithms.
-func logWeightedSum(weights, likelihoods []float64) float64 {
+// logWeightedSum returns log(Σ exp(logWeights[k] + logValues[k])), the logarithm of a weighted sum. It works relative
+// to the largest term (log-sum-exp), so that tiny likelihoods do not underflow.
+func logWeightedSum(logWeights, logValues []float64) float64 {
 	const negligible = 15 // skip terms that are smaller than the largest term by a factor of e^15
 	largest := math.Inf(-1)
 	sum := 0.0 // relative to the largest term so far, which prevents underflow
-	for k, w := range weights {
-		term := w + likelihoods[k]
+	for k, w := range logWeights {
+		term := w + logValues[k]
 		switch {
 		case term > largest:
 			sum = 1 + sum*math.Exp(largest-term)
@@ -89,7 +89,7 @@ func newKeyTest() *keyTest {
 		for _, s := range slopePrior {
 			knows := func(ability float64) float64 { return sigmoid(easinessAt(point) + s.slope*ability) }
 			isMistaken := func(ability float64) float64 { return 1 - knows(ability) }
-			picksKeyedOption := func(ability float64) float64 { return isMistaken(ability) / 3 }
+			picksKeyedOption := func(ability float64) float64 { return isMistaken(ability) / 3 } // one of three wrong options
 			t.sound = append(t.sound, newCurve(knows))
 			t.twoOptions = append(t.twoOptions, newCurve(isMistaken))
 			t.fourOptions = append(t.fourOptions, newCurve(picksKeyedOption))
@@ -100,7 +100,9 @@ func newKeyTest() *keyTest {
 
 func easinessAt(point int) float64 { return minEasiness + float64(point)*easinessStep }
 
-// withPrior returns a copy of the test for items whose easiness has the given center and spread.
+// withPrior returns a copy of the test with logPrior set. The prior of the easiness is a mixture of two normal
+// distributions around center, and the narrower one has the standard deviation spread. The prior of the slope is
+// slopePrior.
 func (k *keyTest) withPrior(center, spread float64) *keyTest {
 	const outliers, wider = 0.05, 1.7 // the prior is a mixture: 5 % of the items come from a distribution that is 1.7 times as wide
 	var density [easinessPoints]float64
@@ -124,14 +126,14 @@ func (k *keyTest) withPrior(center, spread float64) *keyTest {
 // logProbabilityIfWrong returns the log probability of a table if the key is wrong. weights has the log probability of each
 // combination of easiness and slope.
 func (k *keyTest) logProbabilityIfWrong(weights []float64, t *table) float64 {
-	third := math.Log(1.0 / 3)
-	half := math.Log(0.5)
+	logThird := math.Log(1.0 / 3)
+	logHalf := math.Log(0.5)
 	twoOptions := logWeightedSum(weights, logLikelihoods(k.twoOptions, t, maxEvidence))
 	fourOptions := logWeightedSum(weights, logLikelihoods(k.fourOptions, t, maxEvidence))
-	typed := logWeightedSum([]float64{half, half}, logLikelihoods(k.typed, t, maxEvidence))
+	typed := logWeightedSum([]float64{logHalf, logHalf}, logLikelihoods(k.typed, t, maxEvidence))
 
 	// The three kinds of item are equally probable.
-	return logWeightedSum([]float64{third, third, third}, []float64{twoOptions, fourOptions, typed})
+	return logWeightedSum([]float64{logThird, logThird, logThird}, []float64{twoOptions, fourOptions, typed})
 }
 
 // logBayesFactor returns the log Bayes factor for a wrong key, with k.logPrior as the prior of the item's easiness and
@@ -168,8 +170,12 @@ func (k *keyTest) logOddsOfBreak(before, after *table) float64 {
 	return math.Log(brokeOdds) + k.logProbabilityIfWrong(posterior, after) - stillSound
 }
 
-// logOddsOfWrongKey returns the log odds that an item's key is currently wrong, and the index of the first period with the wrong
-// key.
+// logOddsOfWrongKey returns the log odds that an item's key is currently wrong. It starts with the hypothesis that the
+// key was always wrong, and then examines the change points, oldest first. If the answers after a change point clearly
+// indicate a sound key, they replace the earlier evidence. Otherwise a break at that point replaces the hypothesis if
+// it has higher odds.
+//
+// from is the index of the first period after the chosen break, or 0 if no break was chosen.
 func (k *keyTest) logOddsOfWrongKey(periods []period, changes []change) (logOdds float64, from int) {
 	const repaired = -4 // if the log Bayes factor of the later answers is below this, the key counts as repaired
 	all := tableOf(periods)

@@ -56,9 +56,12 @@ func firstAnswerRows(history []Answer) (rows []int) {
 	return rows
 }
 
-// AddLive counts a live answer, given at a time in Unix milliseconds. trained has the counts of the training data. ability is
-// used only if first is true, which means that the student had not answered the item before.
-func (c *Counts) AddLive(trained *Counts, a Answer, at int64, first bool, ability float32) {
+// AddLive counts a live answer, given at a time in Unix milliseconds. isFirst means that the student had not answered
+// the item before. Only such an answer is counted by ability.
+//
+// An answer to a new item is ignored if c has reached its limit of items; see maxLiveItems. trained has the counts of
+// the training data, whose items have a higher limit.
+func (c *Counts) AddLive(trained *Counts, a Answer, at int64, isFirst bool, ability float32) {
 	id := value.ID(a.Item)
 	limit := maxLiveItems
 	if trained.Items[id] != nil {
@@ -73,7 +76,7 @@ func (c *Counts) AddLive(trained *Counts, a Answer, at int64, first bool, abilit
 		c.Items[id] = item
 	}
 	item.Answers++
-	if first {
+	if isFirst {
 		item.Add(at, ability, a.Correct)
 	}
 }

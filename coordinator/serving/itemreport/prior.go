@@ -24,8 +24,11 @@ func newEasinessPrior(items []*Finding) easinessPrior {
 	}
 	centers := skillCenters(items)
 	spread := spreadAround(centers, items)
-	uncertainty := 1 + minItems/float64(2*len(items)) // the spread of a small catalogue may be underestimated
-	return easinessPrior{centers: centers, spread: spread * uncertainty}
+
+	// The spread of a small catalogue may be underestimated, so widen it. The factor is 1.5 at minItems items, and
+	// approaches 1 for a large catalogue.
+	widening := 1 + minItems/float64(2*len(items))
+	return easinessPrior{centers: centers, spread: spread * widening}
 }
 
 // skillCenters returns each skill's median easiness, shrunk towards the median of the catalogue.
@@ -53,10 +56,10 @@ func skillCenters(items []*Finding) map[string]float64 {
 	return centers
 }
 
-// spreadAround returns the standard deviation of the items' easiness around their skills' centers, without the part that
-// sampling error explains.
+// spreadAround returns the standard deviation of the items' easiness around their skills' centers, without the part
+// that sampling error explains. The result is at least minSpread.
 func spreadAround(centers map[string]float64, items []*Finding) float64 {
-	const deciles = 2.56 // the distance from the 10th to the 90th percentile of a normal distribution, in standard deviations
+	const interdecileRange = 2.56 // the distance from the 10th to the 90th percentile of a normal distribution, in standard deviations
 	const minSpread = 0.8
 	var residuals, standardErrors []float64
 	for _, f := range items {
@@ -64,12 +67,13 @@ func spreadAround(centers map[string]float64, items []*Finding) float64 {
 		residuals = append(residuals, easiness-centers[f.Skill])
 		standardErrors = append(standardErrors, (f.Difficulty.High-f.Difficulty.Value)/z95)
 	}
-	observed := (quantileOf(residuals, 0.9) - quantileOf(residuals, 0.1)) / deciles
+	observed := (quantileOf(residuals, 0.9) - quantileOf(residuals, 0.1)) / interdecileRange
 	noise := quantileOf(standardErrors, 0.5)
 	return math.Sqrt(max(observed*observed-noise*noise, minSpread*minSpread))
 }
 
-// quantileOf sorts values, which must not be empty, and returns the quantile q. Of two middle values, the median is the larger.
+// quantileOf returns the quantile q of values, for 0 ≤ q < 1. It sorts values in place, and they must not be empty. It
+// does not interpolate, so the median of an even number of values is the larger middle value.
 func quantileOf(values []float64, q float64) float64 {
 	slices.Sort(values)
 	return values[int(q*float64(len(values)))]

@@ -12,7 +12,8 @@ type group struct{ students, correct float64 }
 
 func (g group) fraction() float64 { return g.correct / g.students }
 
-// describe returns a phrase such as "3 of 40 students (8 %)". format places the number of students in its noun phrase.
+// describe returns a phrase such as "3 of 40 students (8 %)". format is the part after "of", with one verb for the
+// number of students, such as "%.0f students". The percentage is omitted if no answer or every answer is correct.
 func (g group) describe(format string) string {
 	text := fmt.Sprintf("%.0f of "+format, g.correct, g.students)
 	if g.correct == 0 || g.correct == g.students {
@@ -28,7 +29,8 @@ func (t *table) allStudents() group {
 	return group{students: students, correct: correct}
 }
 
-// quarter returns at least a quarter of the students, taken bin by bin from the bin first in the direction step.
+// quarter returns the weakest or the strongest quarter of the students. It starts at the bin first and moves by step,
+// which is 1 or -1. It takes whole bins, so the group may have more than a quarter of the students.
 func (t *table) quarter(first, step int) (g group) {
 	students, _ := t.total()
 	for bin := first; g.students < students/4; bin += step {

@@ -114,9 +114,11 @@ func (b binCounts) addTo(sum *wire.AnswerCounts) {
 	}
 }
 
-// addSegment counts the answers of a segment. It adjusts each prediction with the item statistics from before the
-// segment. If an attempt corrects an answer in an earlier segment, addSegment ignores it, because the prediction that
-// was counted for that answer is no longer known.
+// addSegment counts the answers of a segment. It adjusts each prediction with learned, the item statistics from before
+// the segment. It skips answers without a prediction.
+//
+// A correction replaces the count of the answer that it corrects. A correction of an answer in an earlier segment is
+// ignored, because the prediction that was counted for that answer is no longer known.
 func (c *liveCounts) addSegment(segment wire.AttemptSegment, groups map[group][]entry, trained *trainedQuestions, learned checkpoint.LearnedSums) {
 	days := map[uint64]string{} // day of each original answer, by Seq; a correction does not change the day
 	for _, entries := range groups {
@@ -147,8 +149,9 @@ func (c *liveCounts) addSegment(segment wire.AttemptSegment, groups map[group][]
 	}
 }
 
-// correctedPrediction returns the prediction that a replica makes for an entry with the given live statistics, and whether the
-// item occurs in the training data.
+// correctedPrediction returns the prediction that a replica makes for an entry. It corrects e.P with the item's sums
+// from training and from the live answers in learned. For a model that learns skills, it also uses the skill's sums.
+// known reports whether the item occurs in the training data.
 func correctedPrediction(e *entry, trained *trainedQuestions, learned checkpoint.LearnedSums) (p float64, known bool) {
 	sums, known := trained.find(e.item)
 	if live := learned[value.Name(e.item)]; live != nil {

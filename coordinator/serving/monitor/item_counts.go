@@ -16,7 +16,8 @@ import (
 // errReportPending means that the job that trained a version has not finished its item report stage.
 var errReportPending = errors.New("the item report is not ready yet")
 
-// itemCountsOf returns the hash of the item counts of a version's training data, or "" if it has none.
+// itemCountsOf returns the hash of the item counts of a version's training data, or "" if it has none. It returns
+// errReportPending while the job may still produce the counts.
 func itemCountsOf(v *state.View, model string, version int) (hash string, err error) {
 	m, ok := v.Version(nil, model, version)
 	if !ok {
@@ -60,12 +61,12 @@ type ratedAnswer struct {
 	itemreport.Answer
 	seq     uint64
 	at      int64 // Unix milliseconds
-	first   bool
+	first   bool  // the student had not answered the item before; only then is ability set
 	ability float32
 }
 
 // countItems adds the answers of a segment to the version's item report. It ignores corrections, which reach the report
-// with the next training run.
+// with the next training run. It does nothing if the version has no report, or if the segment is already counted.
 func (l *learner) countItems(segment wire.AttemptSegment, groups map[group][]entry) {
 	if l.items == nil || segment.Last <= l.stored.Counted {
 		return
@@ -87,7 +88,8 @@ func (l *learner) countItems(segment wire.AttemptSegment, groups map[group][]ent
 	}
 }
 
-// rateAnswers estimates a student's ability at each new answer that names an item, and sets the field rated of its entry.
+// rateAnswers sets entry.rated for each of a student's entries that names an item and is neither a correction nor
+// excluded. It estimates the student's ability with the items' easiness from the training data.
 func (s *Service) rateAnswers(ctx context.Context, stored *wire.QuestionSums, items *itemreport.Counts, recorded *attempts.Recorded, entries []entry) error {
 	var seqs []uint64
 	var counted []*entry

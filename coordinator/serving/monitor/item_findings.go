@@ -79,7 +79,7 @@ func (s *Service) WrongKeys(ctx context.Context) map[string][]string {
 			continue
 		}
 		report, err := s.resolvedReportOf(ctx, v, served)
-		if err != nil {
+		if err != nil { // report has no findings in this case
 			found[d.Model] = s.reports.wrongKeys[d.Model]
 		}
 		for _, f := range report.findings {

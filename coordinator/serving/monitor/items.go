@@ -74,7 +74,9 @@ func whyNoReport(v *state.View, m wire.ServedModel) string {
 	return "this version has no item report; run its pipeline again on data that has an item column (data.columns.item)"
 }
 
-// reportedVersion resolves NAME@VERSION, or NAME. A name means the version with the most traffic, or else the newest version.
+// reportedVersion resolves a reference of the form NAME@VERSION or NAME. A name alone means the version with the most
+// traffic, or the newest version if the model has no traffic. An empty name means the default model's version with the
+// most traffic.
 func reportedVersion(v *state.View, ref string) (wire.ServedModel, error) {
 	name, alias, _ := strings.Cut(ref, "@")
 	served, err := servedVersion(v, name)
@@ -128,15 +130,15 @@ func joinItems(reports []*itemreport.Finding, live []wire.LiveItem) []wire.LiveI
 // liveItems compares the live answers to each item with the model's predictions, and sets m.Learned. Only models that update
 // item difficulties have these statistics.
 func (s *Service) liveItems(ctx context.Context, v *state.View, m *wire.ServedModel) (items []wire.LiveItem, err error) {
-	q, ok := v.ItemSums(m.Name, m.Version)
-	if !ok || q.Blob == "" {
+	stored, ok := v.ItemSums(m.Name, m.Version)
+	if !ok || stored.Blob == "" {
 		return nil, nil
 	}
 	trained, err := s.trainedOf(ctx, v, m.Name, m.Version)
 	if err != nil {
 		return nil, err
 	}
-	live, err := checkpoint.ReadLearned(ctx, s.Blobs, q.Blob)
+	live, err := checkpoint.ReadLearned(ctx, s.Blobs, stored.Blob)
 	if err != nil {
 		return nil, err //nolint:wrapcheck // the error already names the operation
 	}
@@ -155,18 +157,18 @@ func (s *Service) liveItems(ctx context.Context, v *state.View, m *wire.ServedMo
 
 // servedVersion returns the version of a model that has the most traffic. An empty name means the default model.
 func servedVersion(v *state.View, model string) (m wire.ServedModel, err error) {
-	highest := 0
+	highestPercent := 0
 	for _, d := range v.DefaultOrder(nil) {
 		if model != "" && d.Model != model {
 			continue
 		}
 		for _, r := range d.Routes {
-			if r.Percent > highest {
+			if r.Percent > highestPercent {
 				m = wire.ServedModel{Name: d.Model, Version: r.Version}
-				highest = r.Percent
+				highestPercent = r.Percent
 			}
 		}
-		if highest > 0 {
+		if highestPercent > 0 {
 			return m, nil
 		}
 	}
@@ -183,15 +185,16 @@ func compareWithTraining(trained checkpoint.Question, live checkpoint.LearnedQue
 	excess := float64(live.Excess) / kernels.FixedOne
 	variance := float64(live.Variance) / kernels.FixedOne
 	surprise := excess - float64(trained.Correction())*variance // the correct answers beyond the expected number
-	both := checkpoint.Question{Excess: trained.Excess + live.Excess, Variance: trained.Variance + live.Variance}
+	combined := checkpoint.Question{Excess: trained.Excess + live.Excess, Variance: trained.Variance + live.Variance}
 	item := wire.LiveItem{
 		Item:       live.Item,
 		Answers:    live.Answers,
 		Right:      live.Right,
 		Expected:   float64(live.Right) - surprise,
-		Correction: float64(both.Correction()),
+		Correction: float64(combined.Correction()),
 	}
 	if variance > 0 {
+		// Deviation is a z-score. The variance of surprise is that of the answers plus that of the correction's effect.
 		item.Deviation = surprise / math.Sqrt(variance+variance*variance*trained.CorrectionVariance())
 	}
 	return item

@@ -28,7 +28,8 @@ type learner struct {
 	liveChanged bool // true once the learner has changed l.live
 }
 
-// read reads the stored sums and counts. It does not read the sums if the learner has them already.
+// read loads l.live and l.sums from their blobs. The sums start empty if none are stored. Otherwise, sums that the
+// learner already has from the cache are not read again.
 func (l *learner) read(ctx context.Context, b lake.Blobs) (err error) {
 	if l.stored.Blob == "" {
 		l.sums = checkpoint.NewLearnedStack(l.stored.Began)
@@ -42,7 +43,8 @@ func (l *learner) read(ctx context.Context, b lake.Blobs) (err error) {
 	return err
 }
 
-// add adds the answers of a segment.
+// add adds the answers of a segment to the live counts and, if the version learns, to the item sums. The counts skip a
+// segment that they already include. That happens when the sums are replayed after a reset.
 func (l *learner) add(segment wire.AttemptSegment, answers map[group][]entry) {
 	l.position = segment.Last
 	if l.supportsCounts && segment.Last > l.stored.Counted {
@@ -57,11 +59,13 @@ func (l *learner) add(segment wire.AttemptSegment, answers map[group][]entry) {
 	}
 }
 
-// hasServed reports whether the version still had traffic when the attempt with the given Seq arrived.
+// hasServed reports whether the attempt with the given Seq arrived before the version lost its traffic. Until is 0
+// while the version has traffic.
 func (l *learner) hasServed(seq uint64) bool { return l.stored.Until == 0 || seq <= l.stored.Until }
 
-// servedAnswers returns the answers that arrived while the version had traffic. The item sums must not be limited in this
-// way, because an erasure subtracts whole segments from them.
+// servedAnswers returns the answers that arrived before the version lost its traffic. Only the live counts use this
+// filter. The item sums must include whole segments, because an erasure subtracts a student's answers from whole
+// segments.
 func (l *learner) servedAnswers(answers map[group][]entry) map[group][]entry {
 	if l.stored.Until == 0 {
 		return answers

@@ -57,8 +57,9 @@ func intParameter(r *http.Request, name string, absent, limit int) (int, error) 
 	return n, nil
 }
 
-// reportLive reports a version's prediction quality on live answers, starting at the given day. The list of days also
-// covers the model's other versions.
+// reportLive reports a version's prediction quality on live answers. from is the first day to include, in the form
+// 2006-01-02. The list of days also covers the model's other versions. reply.Mastered is nil if the version promises no
+// accuracy on mastered skills.
 func (s *Service) reportLive(ctx context.Context, v *state.View, m wire.ServedModel, from string) (reply wire.LiveReport, err error) {
 	version, ok := v.Version(nil, m.Name, m.Version)
 	if !ok {
@@ -76,8 +77,8 @@ func (s *Service) reportLive(ctx context.Context, v *state.View, m wire.ServedMo
 		Mastered:    &wire.LivePromise{},
 		Days:        []wire.LiveDay{},
 	}
-	for _, q := range v.ModelItemSums(m.Name) {
-		counts, err := readCounts(ctx, s.Blobs, q.Counts)
+	for _, stored := range v.ModelItemSums(m.Name) {
+		counts, err := readCounts(ctx, s.Blobs, stored.Counts)
 		if err != nil {
 			return reply, err
 		}
@@ -87,9 +88,9 @@ func (s *Service) reportLive(ctx context.Context, v *state.View, m wire.ServedMo
 				continue
 			}
 			dayTotal := sums.add(splits)
-			reply.Days = append(reply.Days, wire.LiveDay{Day: day, Version: q.Version, LiveMeasures: dayTotal.Measure()})
+			reply.Days = append(reply.Days, wire.LiveDay{Day: day, Version: stored.Version, LiveMeasures: dayTotal.Measure()})
 		}
-		if q.Version == m.Version {
+		if stored.Version == m.Version {
 			sums.describe(&reply)
 		}
 	}

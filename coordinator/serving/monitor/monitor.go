@@ -124,8 +124,9 @@ const (
 	pauseFactor = 10
 )
 
-// beginWithTraffic runs on the leader. As soon as a version first receives traffic, it records the current end of the
-// attempt log. Only later answers count for the version, so this cannot wait for the periodic Service.learn loop.
+// beginWithTraffic calls begin for each version that has traffic, whenever the deployments change. It runs on the
+// leader until ctx ends. A version's statistics include only the answers after that call, so the call cannot wait for
+// the periodic Service.learn loop.
 func (s *Service) beginWithTraffic(ctx context.Context) {
 	for ctx.Err() == nil {
 		v := s.State.Read()
@@ -185,8 +186,9 @@ func (s *Service) learn(ctx context.Context) {
 	}
 }
 
-// learnVersion updates the statistics of a version that has replicas. If the version has lost its traffic, it seals the
-// log first, because the replicas may stop before the log is due.
+// learnVersion updates the statistics of a version that has replicas. A version that has lost its traffic is updated
+// only if it has served attempts that are not counted yet. If those attempts are not sealed, learnVersion seals the log
+// first, because the replicas may stop before the next regular seal.
 func (s *Service) learnVersion(ctx context.Context, v *state.View, d *wire.Deployment, version int) error {
 	if d.Share(version) > 0 {
 		return s.catchUp(ctx, v, d.Model, version)
@@ -232,7 +234,8 @@ func (s *Service) catchUp(ctx context.Context, v *state.View, model string, vers
 	if err != nil {
 		return err
 	}
-	// Do not wait for the item report, which may be delayed by a long rollout. It then lacks these answers.
+	// Do not wait for a pending item report, because a long rollout may delay it. The report will lack the answers that
+	// are counted in the meantime.
 	l.items, err = s.trainedItems(ctx, v, model, version)
 	if err != nil && !errors.Is(err, errReportPending) {
 		return err
@@ -262,7 +265,8 @@ func (s *Service) addAndCommit(ctx context.Context, v *state.View, l *learner, s
 	return addErr
 }
 
-// addSegments adds the sealed segments that the learner does not include yet. It stops early after commitEvery.
+// addSegments adds the sealed segments that the learner does not include yet. It stops at the first segment that begins
+// after the version lost its traffic. It also stops after commitEvery, so that the caller can commit the progress.
 func (s *Service) addSegments(ctx context.Context, v *state.View, l *learner) error {
 	began := time.Now()
 	for _, segment := range v.AttemptSegments(l.stored.Position) {

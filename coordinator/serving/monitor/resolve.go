@@ -24,7 +24,9 @@ const (
 	clockTolerance = 15 * time.Minute
 )
 
-// resolveItem handles POST /v1/items/resolutions.
+// resolveItem handles POST /v1/items/resolutions. The verdict wire.VerdictSound dismisses the item's finding. The
+// verdict wire.VerdictWrongKey excludes the item's answers up to a given time. If an equal exclusion exists, it is
+// returned and nothing is committed.
 func (s *Service) resolveItem(r *http.Request, q wire.ResolveItemRequest) (resolution wire.ItemResolution, err error) {
 	v := s.State.Read()
 	if err := service.CheckLevel(v, wire.CmdResolveItem); err != nil {
@@ -151,7 +153,7 @@ func findExclusion(v *state.View, proposed wire.ItemResolution, until time.Time)
 	resolutions := v.Resolutions(proposed.Model, proposed.Course).List()
 	for _, r := range slices.Backward(resolutions) {
 		end, err := jobfile.ParseBound(r.Until)
-		excludesItem := err == nil && value.ID(r.Item) == value.ID(proposed.Item)
+		excludesItem := err == nil && value.ID(r.Item) == value.ID(proposed.Item) // a dismissal has no Until, so err is set
 		if !excludesItem {
 			continue
 		}
@@ -166,8 +168,9 @@ func findExclusion(v *state.View, proposed wire.ItemResolution, until time.Time)
 	return nil, nil //nolint:nilnil // there is no such exclusion
 }
 
-// findItem returns the report on an item before any resolution, or nil if it has none. It returns an error if the version has a
-// report, and neither the report nor a recent attempt has the item.
+// findItem returns the report on an item before any resolution is applied. It returns nil and no error if the item has
+// no report but may exist. That is the case if the version has no report at all, or if an unsealed attempt or a
+// resolution names the item. For any other item, it returns an error with wire.CodeNotFound.
 func (s *Service) findItem(ctx context.Context, v *state.View, m wire.ServedModel, item string) (*wire.ItemReport, error) {
 	findings, err := s.findingsOf(ctx, v, m)
 	if err != nil && !errors.Is(err, errReportPending) {

@@ -36,7 +36,8 @@ func (s *Service) resolvedReportOf(ctx context.Context, v *state.View, m wire.Se
 	return applyResolutions(findings, resolutionsOf(v, m), runTimeOf(v, m)), err
 }
 
-// runTimeOf returns the time of the run that read a version's training data, in Unix milliseconds.
+// runTimeOf returns the time of the run that read a version's training data, in Unix milliseconds. It returns 0 if the
+// version or its job does not exist.
 func runTimeOf(v *state.View, m wire.ServedModel) int64 {
 	version, ok := v.Version(nil, m.Name, m.Version)
 	if !ok {
@@ -49,7 +50,9 @@ func runTimeOf(v *state.View, m wire.ServedModel) int64 {
 	return job.At
 }
 
-// applyResolutions clears the findings that the resolutions settle. It does not change its arguments.
+// applyResolutions clears the findings that the resolutions settle, and records each item's newest resolution that is
+// in effect. An exclusion is always in effect. A dismissal is in effect only while it settles the item's finding.
+// resolutions must be sorted oldest first. runTime is the result of runTimeOf. The arguments are not changed.
 func applyResolutions(findings []*itemreport.Finding, resolutions []wire.ItemResolution, runTime int64) resolvedReport {
 	if len(resolutions) == 0 {
 		return resolvedReport{findings: findings}
@@ -88,29 +91,34 @@ func withOpenFirst(reports []*itemreport.Finding) []*itemreport.Finding {
 	return slices.Concat(open, others)
 }
 
-// settlesFinding reports whether a resolution accounts for an item's current finding.
-func settlesFinding(r *wire.ItemResolution, now *wire.ItemReport, runTime int64) bool {
+// settlesFinding reports whether a resolution accounts for an item's current finding. A dismissal does so until the
+// evidence changes. An exclusion does so only if the version's run came before the exclusion, because a later run has
+// already left out the excluded answers. runTime is the time of that run, in Unix milliseconds.
+func settlesFinding(r *wire.ItemResolution, current *wire.ItemReport, runTime int64) bool {
 	if r.Dismissed != nil {
-		return !hasEvidenceChanged(r.Dismissed, now)
+		return !hasEvidenceChanged(r.Dismissed, current)
 	}
-	// A later run has excluded the answers, so its findings are new. In an earlier run, only a key that broke again is new.
-	hasBrokenAgain := now.Finding == wire.ItemWrongKey && now.Since > r.Until
+
+	// A key that broke after the exclusion ended is a new finding. Since is a date and Until is an RFC 3339 time in UTC,
+	// so the string comparison is true only if Since is a later day.
+	hasBrokenAgain := current.Finding == wire.ItemWrongKey && current.Since > r.Until
 	isEarlierRun := runTime < r.Time
 	return isEarlierRun && !hasBrokenAgain
 }
 
-// hasEvidenceChanged reports whether the fraction of correct answers has left the confidence interval of the dismissed finding,
-// or whether the item has another finding that is at least as urgent.
-func hasEvidenceChanged(then *wire.DismissedFinding, now *wire.ItemReport) bool {
-	if now.Finding == "" {
+// hasEvidenceChanged reports whether the fraction of correct answers has left the confidence interval of the dismissed
+// finding, or whether the item has another finding that is at least as urgent. It returns false if the item currently
+// has no finding.
+func hasEvidenceChanged(dismissed *wire.DismissedFinding, current *wire.ItemReport) bool {
+	if current.Finding == "" {
 		return false
 	}
-	hasMoved := now.Correct.Value < then.Correct.Low || now.Correct.Value > then.Correct.High
-	isWeaker := urgencyOf(now.Finding) < urgencyOf(then.Finding)
-	return hasMoved || (now.Finding != then.Finding && !isWeaker)
+	hasMoved := current.Correct.Value < dismissed.Correct.Low || current.Correct.Value > dismissed.Correct.High
+	isLessUrgent := urgencyOf(current.Finding) < urgencyOf(dismissed.Finding)
+	return hasMoved || (current.Finding != dismissed.Finding && !isLessUrgent)
 }
 
-// urgencyOf ranks the findings about answer keys. All other findings have the lowest urgency, -1.
+// urgencyOf returns 1 for wire.ItemWrongKey, 0 for wire.ItemSuspect, and -1 for any other finding.
 func urgencyOf(finding string) int {
 	return slices.Index([]string{wire.ItemSuspect, wire.ItemWrongKey}, finding)
 }
@@ -124,8 +132,9 @@ func withoutFinding(f *itemreport.Finding) *itemreport.Finding {
 	return &cleared
 }
 
-// annotate adds the resolutions to the items, and moves the resolved items behind those with a finding. An item whose answers
-// are all excluded is listed too, so that its resolution can be undone.
+// annotate adds the resolutions to the items. It orders the items with an open finding first, then the resolved items,
+// and then the rest. It also adds resolved items that are not in the list, such as an item whose answers are all
+// excluded, so that their resolutions can be undone.
 func (r resolvedReport) annotate(items []wire.LiveItem) []wire.LiveItem {
 	if len(r.newest) == 0 {
 		return items

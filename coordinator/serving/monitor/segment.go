@@ -29,7 +29,8 @@ type entry struct {
 	time        int64
 
 	attempts.Prediction // the prediction just before the answer
-	// opening is a newcomer's P(correct) for an answer of a student's first submission that has no Prediction; otherwise 0.
+	// opening stands in for the missing Prediction of an answer in a student's first submission. It is the P(correct)
+	// of a student without answers. It is 0 for all other entries.
 	opening float32
 	rated   *ratedAnswer // nil if the answer is not counted in the item report
 }
@@ -156,7 +157,8 @@ func (s *Service) correctionEntry(ctx context.Context, scope *attempts.Scope, a 
 	return e, nil
 }
 
-// addAnswers adds the answers to a version's sums. For a correction, it first removes the corrected answer.
+// addAnswers adds each answer to the sums of its item, if it names one. If the version learns skills, it also adds the
+// answer to the sums of its skill.
 func addAnswers(sums checkpoint.LearnedSums, groups map[group][]entry, trained *trainedQuestions) {
 	for _, entries := range groups {
 		for k := range entries {
@@ -171,7 +173,8 @@ func addAnswers(sums checkpoint.LearnedSums, groups map[group][]entry, trained *
 	}
 }
 
-// addTo adds an answer to the sums with the given key, unless the answer has no prediction.
+// addTo adds an answer to the sums with the given key. For a correction, it first removes the corrected answer. It uses
+// e.opening as the prediction if that is set, and does nothing if the answer has no prediction.
 func (e *entry) addTo(sums checkpoint.LearnedSums, key string) {
 	p := e.P
 	if e.opening != 0 {
@@ -191,7 +194,7 @@ func forEachGroup(ctx context.Context, groups map[group][]entry, do func(context
 	workers, ctx := errgroup.WithContext(ctx)
 	runPart := func(part []group) error {
 		for _, g := range part {
-			cancelErr := context.Cause(ctx) // takes precedence over the errors that the cancellation causes in do
+			cancelErr := context.Cause(ctx) // if ctx ended before this call of do, its cause replaces the error of do
 			err := do(ctx, g, groups[g])
 			if cancelErr != nil {
 				return cancelErr
@@ -204,7 +207,7 @@ func forEachGroup(ctx context.Context, groups map[group][]entry, do func(context
 	}
 
 	keys := slices.Collect(maps.Keys(groups))
-	partSize := 1 + len(groups)/studentRequests
+	partSize := 1 + len(groups)/studentRequests // at least 1, and gives at most studentRequests parts
 	for part := range slices.Chunk(keys, partSize) {
 		workers.Go(func() error {
 			return panics.Catch(ctx, func() error { return runPart(part) })
@@ -226,14 +229,20 @@ func (s *Service) predictGroup(ctx context.Context, stored *wire.QuestionSums, h
 	for k := range entries {
 		entries[k].Prediction = p[k]
 	}
-	if !history.JoinsByIdentity { // the sums of earlier feature levels lack first submissions, and an erasure must agree
+
+	// Below featurelevel.JoinedAnswers, first submissions were not added to the sums. An erasure must recompute the same
+	// sums, so such histories get no opening predictions.
+	if !history.JoinsByIdentity {
 		return nil
 	}
 	return s.predictOpening(ctx, stored, entries)
 }
 
-// predictOpening sets the field opening of the entries that need it. A model does not predict a student's first submission
-// in tests or live metrics, but an opening quiz says as much about its items as any later answer.
+// predictOpening sets entry.opening for the answers of a student's first submission that name an item and have no
+// prediction. It does nothing if the version does not learn.
+//
+// Tests and live metrics have no predictions for a first submission. The item sums need them, because an opening quiz
+// says as much about its items as any later answer.
 func (s *Service) predictOpening(ctx context.Context, stored *wire.QuestionSums, entries []entry) error {
 	var opening []*entry
 	var questions []wire.Question

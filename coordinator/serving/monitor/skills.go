@@ -12,8 +12,9 @@ import (
 	"cohort/dataplane/lake"
 )
 
-// serveSkills returns the display names of a model's skills. They come from the newest trained version, so that new names
-// appear without a promotion.
+// serveSkills returns the display names of a model's skills. They come from the newest trained version, so that new
+// names appear without a promotion. The response always lists the deployed models. It has no names if the requested
+// model has no traffic, or if its extraction is gone.
 func (s *Service) serveSkills(r *http.Request) (wire.SkillsReply, error) {
 	v := s.State.Read()
 	reply := wire.SkillsReply{Models: []string{}, Names: map[string]string{}}

@@ -48,7 +48,9 @@ func (s *Service) Subtract(ctx context.Context, v *state.View, emptied []wire.At
 	return all, nil
 }
 
-// subtractFrom returns the blob of a version's sums without the attempts.
+// subtractFrom recomputes what the attempts in emptied have contributed to a version's sums, and stores the sums
+// without that contribution. It returns the hash of the new blob, or stored.Blob if the sums include none of the
+// attempts.
 func (s *Service) subtractFrom(ctx context.Context, v *state.View, stored *wire.QuestionSums, emptied []wire.Attempt) (string, error) {
 	isOutsideSums := func(a wire.Attempt) bool { return a.Seq <= stored.Began || a.Seq > stored.Position }
 	counted := slices.DeleteFunc(slices.Clone(emptied), isOutsideSums)
@@ -107,15 +109,16 @@ func (s *Service) checkRecomputable(v *state.View, stored *wire.QuestionSums, sc
 }
 
 // isErasedFrom reports whether any student with an attempt in counted may already have been erased from a version's
-// training data.
+// training data. It returns true in case of doubt: if r does not list the erased students, or if a student has no
+// erasure record.
 func isErasedFrom(v *state.View, r *wire.RemainingData, counted []wire.Attempt) bool {
 	if len(r.Students) == 0 { // it is not known who was erased
 		return true
 	}
 	removed := map[string]bool{} // keyed by masked ID, because several erasure records may refer to the same student
-	for _, f := range v.ForgottenStudents(nil) {
-		if slices.Contains(r.Students, f.ID) {
-			for _, masked := range f.Masked {
+	for _, record := range v.ForgottenStudents(nil) {
+		if slices.Contains(r.Students, record.ID) {
+			for _, masked := range record.Masked {
 				removed[masked] = true
 			}
 		}
