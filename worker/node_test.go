@@ -58,7 +58,7 @@ func TestNode_ReportsFailureCause(t *testing.T) {
 			{stagekind.Noop, `{"fail_attempts":1}`, wire.CauseTask, "attempt 1 fails"},
 			{stagekind.Noop, `{"fail_attempts":"x"}`, wire.CauseFatal, "settings of stage"},
 			{"polka", ``, wire.CauseFatal, `kind "polka"`},
-			{stagekind.Trial, `{}`, wire.CauseTask, "without a round"},
+			{stagekind.Trial, `{}`, wire.CauseTask, "without a training round"},
 		} {
 			before := len(c.results)
 			c.assign("job/stage/0", k.kind, jobfile.Batch, k.settings)

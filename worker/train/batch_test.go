@@ -7,6 +7,7 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
+	"cohort/dataplane/featurelevel"
 	"cohort/dkt"
 	"cohort/worker/task"
 	"cohort/worker/train/traintest"
@@ -124,11 +125,10 @@ func TestCheckStepSize_KeepsTheLimitOfEarlierVersions(t *testing.T) {
 	t.Parallel()
 	s := traintest.ReKT()
 	s.Window = 200
-	current := stagekind.VersionAt(stagekind.Train, stagekind.LargerBatches)
-	for version, largest := range map[int]int{current - 1: 329, current: 1310} {
+	for level, largest := range map[int]int{featurelevel.LargeBatches: 329, featurelevel.LargerBatches: 1310} {
 		fits, exceeds := dkt.Config{Batch: largest, Accumulate: 1}, dkt.Config{Batch: largest + 1, Accumulate: 1}
-		if checkStepSize(fits, s, version) != nil || checkStepSize(exceeds, s, version) == nil {
-			t.Errorf("version %d: want %d to be the largest batch", version, largest)
+		if checkStepSize(fits, s, level) != nil || checkStepSize(exceeds, s, level) == nil {
+			t.Errorf("level %d: want %d to be the largest batch", level, largest)
 		}
 	}
 }

@@ -135,7 +135,7 @@ func TestTrain_AppliesSettingsChosenBySearch(t *testing.T) {
 		t.Error("the chosen settings come to other weights than the same written out")
 	}
 	for text, part := range map[string]string{
-		`{"model.hidden":0.5}`: "model.hidden cannot be 0.5", `{"train.epochs":9}`: "not a tunable hyperparameter", `[1]`: "chosen settings", `{"model.hidden":0}`: "train:",
+		`{"model.hidden":0.5}`: "model.hidden cannot be set to 0.5", `{"train.epochs":9}`: "not a tunable hyperparameter", `[1]`: "chosen settings", `{"model.hidden":0}`: "train:",
 	} {
 		hash, _, err := r.blobs.Put(t.Context(), strings.NewReader(text))
 		if err != nil {
