@@ -76,7 +76,7 @@ var (
 		Reusable: true,
 		Inputs:   contents{"dataset": ContentDataset, "folds": ContentFolds},
 		Outputs:  contents{"shards": ContentShards},
-		Memory:   Memory{First: 160, Event: 40, Packed: 20, Skill: 1200},
+		Memory:   Memory{First: 160, Event: 40, Packed: 20, Detailed: 8, Skill: 1200},
 	})
 	_ = defineKind(Train, Definition{
 		Levels: []int{
@@ -87,7 +87,7 @@ var (
 		Reusable: true,
 		Inputs:   contents{"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "length": ContentGeneral},
 		Outputs:  contents{"weights": ContentLearned, "length": ContentGeneral, "batch": ContentGeneral},
-		Memory:   Memory{First: 100, Event: 40, Packed: 12, Model: 42, Table: 34, Unit: 1500},
+		Memory:   Memory{First: 100, Event: 40, Packed: 12, Detailed: 8, Model: 42, Table: 34, Unit: 1500},
 	})
 	_ = defineKind(Test, Definition{
 		Levels: []int{
@@ -97,7 +97,7 @@ var (
 		Reusable: true, AllCores: true,
 		Inputs:  contents{"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "weights": ContentLearned},
 		Outputs: contents{"test": ContentGeneral, "predictions": ContentDerived},
-		Memory:  Memory{First: 150, Event: 120, Packed: 18, Model: 16, Unit: 1500},
+		Memory:  Memory{First: 150, Event: 120, Packed: 18, Detailed: 26, Model: 16, Unit: 1500},
 	})
 
 	_ = defineKind(Tune, Definition{Levels: []int{featurelevel.Initial}, Reusable: true, Outputs: contents{"best": ContentGeneral}})
@@ -109,7 +109,7 @@ var (
 		Reusable: true,
 		Inputs:   contents{"shards": ContentShards, "folds": ContentFolds, "state": ContentLearned},
 		Outputs:  contents{"state": ContentLearned, "trial": ContentGeneral},
-		Memory:   Memory{First: 100, Event: 40, Packed: 12, Model: 42, Table: 34, Unit: 1500},
+		Memory:   Memory{First: 100, Event: 40, Packed: 12, Detailed: 8, Model: 42, Table: 34, Unit: 1500},
 	})
 	_ = defineKind(Cross, Definition{Levels: []int{featurelevel.Initial}, Reusable: true, Outputs: contents{"cross": ContentGeneral}})
 
@@ -125,7 +125,7 @@ var (
 			"dataset": ContentDataset, "report": ContentGeneral, "cross": ContentGeneral,
 		},
 		Outputs: contents{"report": ContentGeneral, "predictions": ContentDerived},
-		Memory:  Memory{First: 150, Event: 120, Packed: 24, Model: 16, Unit: 1500},
+		Memory:  Memory{First: 150, Event: 120, Packed: 24, Detailed: 26, Model: 16, Unit: 1500},
 	})
 	_ = defineKind(Register, Definition{
 		Levels: []int{

@@ -58,6 +58,9 @@ type Memory struct {
 	// Packed replaces Event from the feature level PackedHistories on, unless it is 0. It was measured with 10 and
 	// 100 million events.
 	Packed int64
+	// Detailed is added to Packed if the answers have IDs. It was measured with 100 million events that have dates and
+	// UUIDs.
+	Detailed int64
 }
 
 // Settings are the settings of a stage of one kind, decoded from a job file.

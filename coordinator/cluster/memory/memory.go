@@ -17,6 +17,7 @@ import (
 type Data struct {
 	Events int64
 	Skills int64
+	HasIDs bool // whether the answers have IDs
 	// Trained holds the settings that the model was trained with. It is set for a stage that serves the model.
 	Trained json.RawMessage
 }
@@ -34,10 +35,13 @@ func Estimate(s *wire.Stage, level int, data func() Data) int64 {
 	if n == (stagekind.Memory{}) {
 		return 0
 	}
+	d := data()
 	if n.Packed > 0 && level >= featurelevel.PackedHistories {
 		n.Event = n.Packed
+		if d.HasIDs {
+			n.Event += n.Detailed
+		}
 	}
-	d := data()
 	if d.Trained == nil {
 		d.Trained = s.Settings
 	}

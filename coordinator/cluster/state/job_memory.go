@@ -10,6 +10,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/settings"
 )
 
 // MemoryFor returns the memory in MB that a task of the stage needs, from the job file or else as an estimate. 0 means
@@ -27,19 +28,32 @@ func (v *View) dataOf(s *wire.Stage) memory.Data {
 		return v.trainingDataOf(s)
 	}
 	if d := v.datasetOf(s); d != nil {
-		return memory.Data{Events: d.Events, Skills: d.Skills}
+		return memory.Data{Events: d.Events, Skills: d.Skills, HasIDs: v.readsAnswerIDs(s.Job)}
 	}
 	return memory.Data{}
+}
+
+// readsAnswerIDs reports whether a job imports or extracts answers that have IDs. Attempts always have IDs. The result is
+// false for a job that names an existing dataset, because the record of a dataset does not say.
+func (v *View) readsAnswerIDs(job string) bool {
+	for _, name := range []string{"extract", "import"} {
+		var source wire.ExtractSettings // it includes the settings of an import
+		stage, ok := v.Stage(nil, job, name)
+		if ok && json.Unmarshal(stage.Settings, &source) == nil {
+			return source.Columns.ID != "" || source.Source.Kind == settings.Attempts
+		}
+	}
+	return false
 }
 
 // trainingDataOf returns the data size and the training settings of the version that a serve stage serves. It returns
 // the zero value if they are unknown.
 func (v *View) trainingDataOf(serve *wire.Stage) memory.Data {
-	var settings wire.ServeSettings
-	if json.Unmarshal(serve.Settings, &settings) != nil {
+	var served wire.ServeSettings
+	if json.Unmarshal(serve.Settings, &served) != nil {
 		return memory.Data{}
 	}
-	version, ok := v.Version(nil, settings.Model, settings.Version)
+	version, ok := v.Version(nil, served.Model, served.Version)
 	if !ok {
 		return memory.Data{}
 	}
