@@ -87,7 +87,7 @@ func TestMasteryFit_ReachesTargetOnHeldOutStudents(t *testing.T) {
 	if c.validated, err = packed.Pack(reversed); err != nil {
 		t.Fatal(err)
 	}
-	again, err := fitMastery(p, m, "", 3, c, c, 0.85, a.Stage.Version)
+	again, err := fitMastery(p, m, "", 3, c, c, 0.85, a.Stage.CodeLevel())
 	if err != nil {
 		t.Fatal(err)
 	}
