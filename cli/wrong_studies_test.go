@@ -19,7 +19,7 @@ func (w *wrongs) studies(t *testing.T) []wrongInput {
 		{"setting_of_the_data", space("data.window: [100, 200]"), 1, "tune.space.data.window is not a tunable hyperparameter"},
 		{"low_above_high", space("train.lr: {low: 0.1, high: 0.001}"), 1, "tune.space.train.lr has low 0.1, which must be less than high 0.001"},
 		{"log_of_zero", space("train.lr: {low: 0, high: 0.1, log: true}"), 1, "must be greater than 0 with log: true"},
-		{"half_a_unit", space("model.hidden: [8, 8.5]"), 1, "tune.space.model.hidden cannot be 8.5"},
+		{"half_a_unit", space("model.hidden: [8, 8.5]"), 1, "tune.space.model.hidden cannot be set to 8.5"},
 		{"grid_without_end", tune("sampler: grid, space: {train.lr: {low: 0.001, high: 0.1}}"), 1, "is a continuous range, but the grid sampler needs values or a step"},
 		{"rungs_fall", tune("rungs: [1, 1], epochs: 9, space: {train.lr: [0.1, 0.2]}"), 1, "tune.rungs[1] is 1; it must be greater than the previous rung, 1"},
 		{"rung_past_the_end", tune("rungs: [2], space: {train.lr: [0.1, 0.2]}"), 1, "tune.rungs[0] is 2; a rung is an epoch number, which must be at least 1 and less than the 2 epochs of a trial"},
