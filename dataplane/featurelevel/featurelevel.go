@@ -7,7 +7,7 @@
 package featurelevel
 
 // Newest is the highest level that this binary supports.
-const Newest = 23
+const Newest = 24
 
 // Levels 1 to 4.
 const (
@@ -263,4 +263,24 @@ const (
 	UnmetTargets = 23
 	// WorkerHealth suspends unhealthy workers, and makes a task record where it has failed.
 	WorkerHealth = 23
+)
+
+// Level 24.
+const (
+	// CrashLimits fails a task that keeps crashing its workers.
+	CrashLimits = 24
+	// ExactSnapshots makes loading a snapshot give exactly the saved records, and repairs the records that earlier loads
+	// changed.
+	ExactSnapshots = 24
+	// ImmutableVersions makes a retry a new job if it would change what a registered version refers to.
+	ImmutableVersions = 24
+	// InheritedResolutions applies a wrong-key resolution to every version that reads the affected answers.
+	InheritedResolutions = 24
+	// RefusedResults makes a result that is refused under a valid token end its task.
+	RefusedResults = 24
+	// SafeRetraining makes the retraining after an erasure replace only the version that it was made for. Rollbacks skip
+	// the versions that were trained on erased students.
+	SafeRetraining = 24
+	// StudentSites records the sites that an import adds to student IDs, so that an erasure can match an account name.
+	StudentSites = 24
 )
