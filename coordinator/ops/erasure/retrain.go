@@ -2,7 +2,6 @@ package erasure
 
 import (
 	"context"
-	"crypto/ed25519"
 	"encoding/json"
 	"fmt"
 	"time"
@@ -14,12 +13,8 @@ import (
 	"cohort/dataplane/support/sleep"
 )
 
-const (
-	// certificateBatch is the maximum number of certificates per command.
-	certificateBatch = 100
-	// maxRetrainWait is the maximum backoff after a failure.
-	maxRetrainWait = time.Minute
-)
+// maxRetrainWait is the maximum backoff after a failure.
+const maxRetrainWait = time.Minute
 
 // retrain runs on the leader. It retrains the models that were trained on erased students, and issues erasure
 // certificates.
@@ -59,92 +54,6 @@ func (s *Service) retrainDue(ctx context.Context, v *state.View) error {
 		s.Try(ctx, wire.CmdRetrainModel, c)
 	}
 	return s.certifyDue(ctx, v)
-}
-
-// certifyDue issues the certificates that are due.
-func (s *Service) certifyDue(ctx context.Context, v *state.View) error {
-	if _, known := v.Key(nil, wire.KeyID(s.Sign.Public().(ed25519.PublicKey))); !known {
-		return nil // publishing the signing key changes the state, which triggers another call
-	}
-	var c wire.PutErasures
-	current := map[string]*wire.CurrentVersion{} // by model
-	due := placement.DueErasures(v, certificateBatch)
-	if len(due) == 0 {
-		return nil
-	}
-	var unsearched []wire.UnsearchedFiles
-	if v.AwaitedSegment() == "" {
-		var err error
-		if unsearched, err = s.Runs.ListUnsearched(ctx); err != nil {
-			return err
-		}
-	}
-	for _, f := range due {
-		signed, err := s.certify(ctx, v, f, current, unsearched)
-		if err != nil {
-			return err
-		}
-		c.Erasures = append(c.Erasures, wire.StudentErasure{Student: f.ID, Erased: f.Erased, SignedErasure: signed})
-	}
-	s.Try(ctx, wire.CmdPutErasures, c)
-	return nil
-}
-
-// certify builds and signs a student's certificate. current caches the descriptions of versions, by model name.
-func (s *Service) certify(ctx context.Context, v *state.View, f *wire.ForgottenStudent, current map[string]*wire.CurrentVersion,
-	unsearched []wire.UnsearchedFiles,
-) (signed wire.SignedErasure, err error) {
-	c := wire.ErasureCertificate{
-		FormatVersion: wire.ErasureFormat, Salt: f.Salt, ID: f.ID, Masked: f.Masked, Requested: f.Requested, Erased: f.Erased, Models: []wire.CleanedModel{},
-		Unsearched: unsearched, Lost: lostFiles(v), MLflowUnsearched: v.AwaitedSegment() != "", Exports: v.ExportsWith(f),
-	}
-	models, _ := placement.LearnedModels(v, f)
-	for _, m := range models {
-		cleaned := wire.CleanedModel{Model: m.Name}
-		for _, old := range m.Forgotten {
-			cleaned.Forgotten = append(cleaned.Forgotten, wire.ForgottenVersion{Version: old.Version, WeightsHash: old.WeightsHash})
-		}
-		if m.Current != nil && !m.Current.Starter && current[m.Name] == nil { // the starter has no training to describe
-			if current[m.Name], err = s.describeVersion(ctx, v, m.Current); err != nil {
-				return signed, err
-			}
-		}
-		cleaned.Current = current[m.Name]
-		c.Models = append(c.Models, cleaned)
-	}
-	c.Statement = c.Describe()
-	return wire.SignErasure(c, s.Sign)
-}
-
-// describeVersion describes a model's current version for an erasure certificate.
-func (s *Service) describeVersion(ctx context.Context, v *state.View, version *wire.ModelVersion) (*wire.CurrentVersion, error) {
-	unverifiable := &wire.CurrentVersion{Version: version.Version, WeightsHash: version.WeightsHash}
-	if v.IsWrittenOff(version.Manifest) {
-		return unverifiable, nil
-	}
-	m, err := s.readManifest(ctx, version)
-	if err != nil {
-		return nil, err
-	}
-	if v.IsWrittenOff(m.Dataset) {
-		return unverifiable, nil
-	}
-	data, err := lake.ReadManifest(ctx, s.Blobs, m.Dataset)
-	if err != nil {
-		return nil, fmt.Errorf("read the data of %s@%d: %w", version.Model, version.Version, err)
-	}
-	made, ok := v.Job(nil, version.Job)
-	if !ok {
-		return nil, fmt.Errorf("job %s, which created %s@%d, no longer exists", version.Job, version.Model, version.Version)
-	}
-	text, err := placement.VerificationJobFile(made, m)
-	if err != nil {
-		return nil, err
-	}
-	return &wire.CurrentVersion{
-		Version: version.Version, WeightsHash: version.WeightsHash, Dataset: m.Dataset,
-		Events: data.Events, Students: data.Students, Mask: data.Mask, JobFile: text,
-	}, nil
 }
 
 // readManifest reads the manifest of a version.

@@ -1,0 +1,36 @@
+package erasure
+
+import (
+	"net/http"
+
+	"cohort/coordinator/wire"
+)
+
+func (s *Service) serveForgotten(_ *http.Request) (wire.ForgottenReply, error) {
+	return s.list()
+}
+
+// list returns the erased students, and the jobs, disks and errors that their erasure is waiting for.
+func (s *Service) list() (r wire.ForgottenReply, err error) {
+	v := s.State.Read()
+	r = wire.ForgottenReply{Students: v.ForgottenStudents(nil), Waiting: []string{}, Disks: []string{}}
+	if waiting := s.waiting.Load(); waiting != nil {
+		r.Waiting = append(r.Waiting, *waiting...)
+	}
+	if failed := s.blocked.Load(); failed != nil && *failed != nil && IsDue(v) {
+		r.Blocked = (*failed).Error()
+	}
+	r.MLflowUnsearched = v.AwaitedSegment() != ""
+	through := v.ErasedThrough()
+	clean := map[string]bool{}
+	for _, d := range v.CleanedDisks() {
+		clean[d.Coordinator] = d.Through >= through
+	}
+	all, err := s.Members.IDs()
+	for _, id := range all {
+		if through > 0 && !clean[id] {
+			r.Disks = append(r.Disks, id)
+		}
+	}
+	return r, err
+}
