@@ -95,6 +95,7 @@ func (c Config) Validate() error {
 // block until Raft responds, the context ends or the node is closed.
 type Node struct {
 	id          string
+	log         *slog.Logger
 	header      raft.RPCHeader // header of this member's requests
 	replication *replication
 	raft        *raft.Raft
@@ -124,6 +125,7 @@ type Node struct {
 	restoring, transferring atomic.Bool
 
 	heartbeatWanted chan struct{} // see sendHeartbeats
+	dryRunTurn      chan struct{} // semaphore held from a dry run until its command is applied
 
 	commitSeconds prometheus.Histogram
 
@@ -147,10 +149,11 @@ func Open(c Config) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{
-		id: c.ID, fsm: &fsm{state: c.State}, state: c.State, file: s.file, dir: c.Dir, disk: c.Disk, operations: newOperations(),
+		id: c.ID, log: c.Logger, fsm: &fsm{state: c.State}, state: c.State, file: s.file, dir: c.Dir, disk: c.Disk, operations: newOperations(),
 		down: make(chan struct{}), stopped: make(chan struct{}), commitSeconds: newCommitSeconds(), elections: &elections{log: c.Logger},
 	}
 	n.fsm.hashes.wanted = make(chan struct{}, 1)
+	n.dryRunTurn = make(chan struct{}, 1)
 	n.heartbeatWanted = make(chan struct{}, 1)
 	if c.Dir != "" {
 		n.elections.pauses = watchPauses()
@@ -266,6 +269,8 @@ const enqueueTimeout = 10 * time.Second
 // Propose commits a command, applies it to this node's state and returns its outcome. Only the leader can commit; other
 // members return ErrNotLeader. A command above the state's feature level is rejected, because a voter with an older
 // binary might not know it. Propose records the client's address from ctx (access.Of) in the command.
+//
+// A command that panics in its dry run is rejected with wire.CodeInternal; see needsDryRun.
 func (n *Node) Propose(ctx context.Context, env wire.Envelope) (wire.Outcome, error) {
 	need := max(env.Number.Level(), env.Needs)
 	have := n.state.Read().Level()
@@ -282,10 +287,6 @@ func (n *Node) Propose(ctx context.Context, env wire.Envelope) (wire.Outcome, er
 				"upgrade all coordinators, then run \"cohort operator upgrade finish\"", env.Number, need, have),
 		}
 	}
-	entry, err := state.Encode(env)
-	if err != nil {
-		return wire.Outcome{}, err
-	}
 	n.proposing.RLock()
 	defer n.proposing.RUnlock()
 	n.proposals.Add(1)
@@ -293,15 +294,29 @@ func (n *Node) Propose(ctx context.Context, env wire.Envelope) (wire.Outcome, er
 	if n.transferring.Load() || !n.IsLeader() {
 		return wire.Outcome{}, ErrNotLeader
 	}
+	commit := n.commit
+	if needsDryRun(env.Number) {
+		commit = n.commitAfterDryRun
+	}
+	out, err := commit(ctx, env)
+	if errors.Is(err, errRaft) { // the log write failed, for example on a full disk, and Raft steps down
+		err = fmt.Errorf("%w: %w", ErrUnknown, err)
+	}
+	return out, err
+}
+
+// commit appends a command to the log, and waits until this node has applied it.
+func (n *Node) commit(ctx context.Context, env wire.Envelope) (wire.Outcome, error) {
+	entry, err := state.Encode(env)
+	if err != nil {
+		return wire.Outcome{}, err
+	}
 	var f raft.ApplyFuture
 	began := time.Now()
 	err = n.await(ctx, func() raft.Future {
 		f = n.raft.Apply(entry, enqueueTimeout)
 		return f
 	})
-	if errors.Is(err, errRaft) { // the log write failed, for example on a full disk, and Raft steps down
-		err = fmt.Errorf("%w: %w", ErrUnknown, err)
-	}
 	if err != nil {
 		return wire.Outcome{}, err
 	}

@@ -54,16 +54,5 @@ func (v *View) writeVersionsWithWeights(encoder *json.Encoder) error {
 // NeededJobs returns the finished jobs that other records depend on, each with a human-readable reason.
 func (v *View) NeededJobs() map[string]string { return neededJobs(v.txn) }
 
-// DryRun applies a command to a copy of the store. It returns the resulting state and the command's outcome. The store
-// itself does not change.
-func (s *Store) DryRun(env wire.Envelope) (*View, wire.Outcome) {
-	s.mu.Lock()
-	copied := &Store{db: s.db.Snapshot(), changed: make(chan struct{}), dropped: make(chan struct{})}
-	s.mu.Unlock()
-	nextIndex := copied.Read().Index() + 1
-	out := copied.Apply(nextIndex, env)
-	return copied.Read(), out
-}
-
 // LastDeletion returns the index of the last CmdDeleteJobs that this process applied, or 0 if there was none.
 func (s *Store) LastDeletion() uint64 { return s.lastDeletion.Load() }

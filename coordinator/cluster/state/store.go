@@ -4,6 +4,7 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -28,8 +29,10 @@ type Store struct {
 }
 
 // New returns an empty state.
-func New() *Store {
-	return &Store{db: newDatabase(), changed: make(chan struct{}), dropped: make(chan struct{})}
+func New() *Store { return newStore(newDatabase()) }
+
+func newStore(db *memdb.MemDB) *Store {
+	return &Store{db: db, changed: make(chan struct{}), dropped: make(chan struct{})}
 }
 
 func newDatabase() *memdb.MemDB {
@@ -65,8 +68,34 @@ func (s *Store) notifyChanged() {
 
 // Apply executes the command in a committed log entry and returns its outcome, which is the same on every replica. A
 // repeated request ID gets the original outcome. Apply panics on a command that this binary does not know, because
-// skipping it would make this replica diverge from the others.
+// skipping it would make this replica diverge from the others. Every panic names the log index and the command.
 func (s *Store) Apply(index uint64, env wire.Envelope) wire.Outcome {
+	defer annotatePanic(index, env.Number)
+	return s.apply(index, env)
+}
+
+// annotatePanic is deferred, and adds the log index and the command's name to a panic. It omits the command's body, which
+// may contain student data. The stack trace still shows the origin of the panic.
+func annotatePanic(index uint64, command wire.Number) {
+	if value := recover(); value != nil {
+		name := cmp.Or(command.Name(), "unknown")
+		panic(fmt.Sprintf("cannot apply Raft log index %d, command %s (keep the data directory): %v", index, name, value))
+	}
+}
+
+// DryRun applies a command to a copy of the store. It returns the resulting state and the command's outcome. The store
+// itself does not change, even if the command panics. The copy takes constant time, because it shares the records, which
+// are immutable. It has its own locks, counters and watches.
+func (s *Store) DryRun(env wire.Envelope) (*View, wire.Outcome) {
+	s.mu.Lock()
+	copied := newStore(s.db.Snapshot())
+	s.mu.Unlock()
+	nextIndex := copied.Read().Index() + 1
+	out := copied.apply(nextIndex, env)
+	return copied.Read(), out
+}
+
+func (s *Store) apply(index uint64, env wire.Envelope) wire.Outcome {
 	if wakesLeader(env.Number) {
 		defer s.notifyChanged()
 	}
