@@ -47,6 +47,8 @@ func (p *program) dev(c *cli.Context) (err error) {
 		return err
 	}
 	node.TightenCollector(c.Context)
+	restoreCollector := node.LimitCollector(0)
+	defer restoreCollector()
 	dir := c.String("data-dir")
 	if c.Bool("temporary") {
 		if dir, err = os.MkdirTemp("", "cohort-dev-"); err != nil {

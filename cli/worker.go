@@ -34,6 +34,8 @@ func (p *program) worker(c *cli.Context) error {
 		return err
 	}
 	node.TightenCollector(c.Context)
+	restoreCollector := node.LimitCollector(f.MemoryMB)
+	defer restoreCollector()
 	config := f.Worker()
 	if config.TLS.JoinToken, err = p.initialJoinToken(path, f.JoinToken, f.DataDir); err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime/debug"
 	"syscall"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/sleep"
 	"cohort/kernels"
+	"cohort/worker/device"
 	"cohort/worker/task"
 )
 
@@ -107,7 +109,7 @@ func (n *Node) checkMachine(ctx context.Context, ending int) <-chan struct{} {
 	case err != nil:
 		n.setFault(wire.EvidenceCheck, err.Error())
 	case isIdle && ending == 0:
-		n.setFault(wire.EvidenceCheck, memoryFault(n.machine.Use()))
+		n.setFault(wire.EvidenceCheck, cmp.Or(memoryFault(n.machine.Use()), n.checkMemoryLimits()))
 	default:
 		n.setFault(wire.EvidenceCheck, "")
 	}
@@ -118,6 +120,26 @@ func (n *Node) checkMachine(ctx context.Context, ending int) <-chan struct{} {
 func memoryFault(use machine.Usage, known bool) string {
 	if known && use.AllMemory-use.MemoryBytes < minAvailableMemory {
 		return fmt.Sprintf("its machine has less than %d MiB of available memory", minAvailableMemory>>20)
+	}
+	return ""
+}
+
+// checkMemoryLimits returns the reason why the memory limits of the process leave no room for tasks, or "".
+func (n *Node) checkMemoryLimits() string {
+	if limitFault(device.MemoryLimits(n.cfg.MemoryLimitMB)) == "" {
+		return ""
+	}
+	debug.FreeOSMemory() // an idle process keeps the garbage of its last task for minutes
+	return limitFault(device.MemoryLimits(n.cfg.MemoryLimitMB))
+}
+
+// limitFault returns a description of the first limit that is almost reached, or "". A small limit needs only a sixteenth
+// to be available, so that a small worker is not suspended permanently.
+func limitFault(limits []device.MemoryLimit) string {
+	for _, limit := range limits {
+		if limit.Bytes-limit.Used < min(minAvailableMemory, limit.Bytes/16) {
+			return fmt.Sprintf("it has almost no available memory within its limit of %d MiB", limit.Bytes>>20)
+		}
 	}
 	return ""
 }

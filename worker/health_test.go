@@ -18,6 +18,7 @@ import (
 	"cohort/dataplane/support/sleep"
 	"cohort/kernels/cuda"
 	"cohort/kernels/kerneltest"
+	"cohort/worker/device"
 )
 
 func startWith(t *testing.T, cfg Config) *Node {
@@ -130,6 +131,32 @@ func TestWatchGPU_OffersTheGPUAgainAfterAGrowingPause(t *testing.T) {
 		}
 		if n := c.registeredAfter(firstGPUPause); n.Resources.GPUs[0] != 100 || n.GPUs[0].Fault != "" {
 			t.Errorf("after the third check: got %+v, want a usable GPU", n.GPUs)
+		}
+	})
+}
+
+func TestLimitFault_AsksLessOfASmallWorker(t *testing.T) {
+	t.Parallel()
+	for limit, want := range map[device.MemoryLimit]bool{
+		{Bytes: 4096 << 20, Used: 4000 << 20}: false,
+		{Bytes: 4096 << 20, Used: 4050 << 20}: true,
+		{Bytes: 80 << 20, Used: 40 << 20}:     false,
+		{Bytes: 80 << 20, Used: 78 << 20}:     true,
+	} {
+		if got := limitFault([]device.MemoryLimit{limit}); (got != "") != want {
+			t.Errorf("%+v: got %q, want a fault: %t", limit, got, want)
+		}
+	}
+}
+
+func TestCheckMachine_AppliesTheMemoryLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster()
+		cfg := testConfig(t, c)
+		cfg.MemoryLimitMB = 1
+		defer closeNode(t, c, startWith(t, cfg))
+		if f := c.registeredAfter(time.Second).Fault; f == nil || f.Evidence != wire.EvidenceCheck {
+			t.Errorf("got %+v, want a failed check", f)
 		}
 	})
 }

@@ -30,6 +30,7 @@ type Node struct {
 	log          *slog.Logger
 	kernels      string
 	process      string          // see wire.Node.Process
+	isCleanStart bool            // see wire.Node.CleanStart
 	execDir      string          // directory for exec stages
 	hub          *collective.Hub // accepts connections from the other workers in a training round
 	reports      *reports
@@ -96,6 +97,7 @@ func Start(ctx context.Context, c Config) (*Node, error) {
 		cancel(errClosed)
 		return nil, err
 	}
+	n.markRunning()
 	if c.Keys != nil {
 		n.wg.Go(func() { c.Keys.Run(ctx) })
 	}
@@ -149,6 +151,7 @@ func (n *Node) Ready(ctx context.Context) error {
 // tasks when their leases expire. Call Drain first to hand them back without that delay.
 func (n *Node) Close() error {
 	n.cancel(errClosed)
+	n.markStopped() // before the wait, because the process may be killed if its tasks stop too slowly
 	n.wg.Wait()
 	err := errors.Join(n.hub.Close(), n.gossipClient.close())
 	n.mu.Lock()
@@ -199,6 +202,7 @@ func (n *Node) register(ctx context.Context, session string) bool {
 		ID: n.cfg.ID, Session: session, Role: wire.RoleWorker, Addr: n.cfg.Addr,
 		Resources: resources, GPUs: gpus, Version: n.cfg.Version, Kernels: n.kernels, Exec: len(n.cfg.Exec) > 0,
 		Stages: stagekind.Versions(), Status: wire.NodeReady, Process: n.process, Fault: n.fault(),
+		CleanStart: n.isCleanStart, Group: n.cfg.Group,
 	}
 	var b backoff
 	for lastError := ""; ; {

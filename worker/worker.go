@@ -73,6 +73,12 @@ type Config struct {
 	Gossip    *gossip.Config // must set Transport, or Bind and Port; nil disables gossip
 	Logger    *slog.Logger
 
+	// Group is set if the process has several workers; see wire.Node.Group.
+	Group string
+	// MemoryLimitMB is the configured memory limit of the whole process, or 0. The health check applies it in addition to
+	// the limits of the operating system.
+	MemoryLimitMB int64
+
 	// CheckArithmetic compares the worker's arithmetic with known answers. The worker calls it before it first registers,
 	// and after a task has failed. An error suspends the worker until it is restarted, unless ctx has ended.
 	// It defaults to device.CheckCPU.

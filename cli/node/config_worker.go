@@ -36,7 +36,8 @@ type WorkerFile struct {
 	// Cores is the number of CPU cores that the worker offers. Default: all.
 	Cores int `yaml:"cores"`
 	// MemoryMB is the memory that the worker offers, in MiB. By default, the worker offers all of the machine's memory, up
-	// to any limit set by its cgroup or by `ulimit -d`.
+	// to any limit set by its cgroup or by `ulimit -d`. The garbage collector and the health check treat this value as the
+	// limit of the worker's process.
 	MemoryMB int64 `yaml:"memory_mb"`
 	// Kernels is the CPU instruction set: `auto`, `avx512`, `avx2` or `portable`.
 	Kernels string `yaml:"kernels"`

@@ -1,11 +1,14 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
+
+	"cohort/worker/device"
 )
 
 // Go's default lets a heap double between collections. That suits neither of our processes. A coordinator's live heap is often
@@ -45,4 +48,26 @@ func tuneCollector(ctx context.Context, maxPercent int) {
 // gcPercent returns the value of GOGC for a live heap, of which the given number of bytes have pointers.
 func gcPercent(live, scanned uint64) int {
 	return int(min(max(100*max(heapHeadroom, scanned)/max(live, 1), minGCPercent), maxGCPercent))
+}
+
+// collectorLimitPercent is the part of a worker's memory that the Go runtime may fill. The rest is for memory that the runtime
+// does not count, and for allocations during a collection.
+const collectorLimitPercent = 90
+
+// LimitCollector gives a worker's memory limit to the garbage collector, so that garbage does not crash a task that fits.
+// configuredMB is 0 if only the operating system limits the memory. LimitCollector affects the whole process until restore is
+// called, and does nothing if the environment sets GOMEMLIMIT.
+func LimitCollector(configuredMB int64) (restore func()) {
+	limit := collectorLimit(configuredMB, device.Inventory().MemoryMB)
+	if limit == 0 || os.Getenv("GOMEMLIMIT") != "" {
+		return func() {}
+	}
+	previous := debug.SetMemoryLimit(limit)
+	return func() { debug.SetMemoryLimit(previous) }
+}
+
+// collectorLimit returns the collector's limit in bytes. In the arguments and the result, 0 means no limit.
+func collectorLimit(configuredMB, detectedMB int64) int64 {
+	smallestMB := min(cmp.Or(configuredMB, detectedMB), cmp.Or(detectedMB, configuredMB))
+	return (smallestMB << 20) * collectorLimitPercent / 100
 }

@@ -1,6 +1,9 @@
 package node
 
-import "testing"
+import (
+	"runtime/debug"
+	"testing"
+)
 
 func TestGCPercent_BoundsTheExtraMemory(t *testing.T) {
 	t.Parallel()
@@ -16,6 +19,27 @@ func TestGCPercent_CollectsMoreOftenIfLittleIsScanned(t *testing.T) {
 	for scanned, want := range map[uint64]int{1 << 20: 20, 2 << 30: 50} {
 		if got := gcPercent(4<<30, scanned); got != want {
 			t.Errorf("gcPercent(4 GiB, %d) = %d, want %d", scanned, got, want)
+		}
+	}
+}
+
+func TestCollectorLimit_FollowsTheSmallerLimit(t *testing.T) {
+	t.Parallel()
+	for limits, wantMB := range map[[2]int64]int64{{0, 0}: 0, {0, 500}: 450, {500, 0}: 450, {500, 900}: 450, {900, 500}: 450} {
+		if got := collectorLimit(limits[0], limits[1]); got != wantMB<<20 {
+			t.Errorf("limits of %v MiB: got %d bytes, want %d MiB", limits, got, wantMB)
+		}
+	}
+}
+
+func TestLimitCollector_RespectsGOMEMLIMIT(t *testing.T) {
+	for variable, want := range map[string]int64{"": 450 << 20, "off": debug.SetMemoryLimit(-1)} {
+		t.Setenv("GOMEMLIMIT", variable)
+		restore := LimitCollector(500)
+		got := debug.SetMemoryLimit(-1)
+		restore()
+		if got != want {
+			t.Errorf("GOMEMLIMIT=%q: got a limit of %d bytes, want %d", variable, got, want)
 		}
 	}
 }

@@ -7,6 +7,7 @@ package node
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -126,6 +127,7 @@ func (c *Cluster) start(ctx context.Context, conf Config) error {
 		}
 	}
 	have := device.Inventory()
+	group := rand.Text()
 	for k := range conf.Workers {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -139,7 +141,7 @@ func (c *Cluster) start(ctx context.Context, conf Config) error {
 		w, err := StartWorker(ctx, Worker{
 			ID: id, DataDir: filepath.Join(conf.DataDir, id), Coordinators: []string{c.URL()}, Listen: "127.0.0.1:0", TLS: protected,
 			Cores: coresOf(conf, k), MemoryMB: max(1, have.MemoryMB/int64(conf.Workers)), Kernels: conf.Kernels,
-			Exec: conf.Exec, Version: conf.Version, Logger: conf.Logger, AtRest: conf.AtRest, stream: conn,
+			Exec: conf.Exec, Version: conf.Version, Logger: conf.Logger, AtRest: conf.AtRest, stream: conn, group: group,
 		})
 		if err != nil {
 			return err

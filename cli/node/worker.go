@@ -46,6 +46,7 @@ type Worker struct {
 	Logger       *slog.Logger
 	AtRest       atrest.Setting // encryption of DataDir
 	stream       *stream.Conn   // connection to a coordinator in the same process
+	group        string         // set if the worker shares its process; see wire.Node.Group
 	protection   protection
 	route        route
 	resolver     *net.Resolver // nil selects the system's resolver
@@ -115,6 +116,8 @@ func StartWorker(ctx context.Context, c Worker) (*WorkerNode, error) {
 		Gossip:           gossipConfig,
 		ListCoordinators: api.Coordinators,
 		StreamTLS:        c.streamTLS(),
+		Group:            c.group,
+		MemoryLimitMB:    c.processLimitMB(),
 	})
 	if err != nil {
 		return nil, errors.Join(err, l.Close(), lock.Close())
@@ -135,6 +138,15 @@ func StartWorker(ctx context.Context, c Worker) (*WorkerNode, error) {
 	n.metrics = serveMetrics(scraped, node, c)
 	n.metricsAddr = scraped.Addr().String()
 	return n, nil
+}
+
+// processLimitMB returns the configured memory limit of the worker's process, or 0. If the worker shares its process,
+// MemoryMB is only the worker's part.
+func (c *Worker) processLimitMB() int64 {
+	if c.group != "" {
+		return 0
+	}
+	return c.MemoryMB
 }
 
 // checkAddresses returns an error for every invalid or unsafe address. It skips OwnAddress, which always resolves to an

@@ -94,6 +94,18 @@ func (k *Task) PastFailures() []TaskFailure {
 	return *k.FailedOn
 }
 
+// Interruption records that a worker was lost while it ran tasks of a stage.
+type Interruption struct {
+	Node     string `json:"node"`
+	Index    uint64 `json:"index"`    // Raft index at which the worker was lost
+	Assigned uint64 `json:"assigned"` // Raft index at which the worker got the task
+	// Oldest is the Raft index at which the oldest member of an elastic stage got its task. For other stages, it equals
+	// Assigned.
+	Oldest uint64 `json:"oldest"`
+	Alone  bool   `json:"alone,omitempty"` // the worker's process ran no other stage, except services
+	Crash  bool   `json:"crash,omitempty"` // the worker has returned, and its process had crashed
+}
+
 // SuspendNode suspends a worker on the evidence of other workers.
 type SuspendNode struct {
 	Node    string `json:"node"`

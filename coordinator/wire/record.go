@@ -99,6 +99,9 @@ type Stage struct {
 	// Ran lists the [start, end] intervals during which the stage was running, including those before retries. The end
 	// of the last interval is 0 while the stage is running. See LevelRunTimes.
 	Ran [][2]int64 `json:"ran_ms,omitempty"`
+	// Interruptions lists the workers that the stage has lost since it last made progress, oldest first. It is empty below
+	// feature level 24, and for services.
+	Interruptions []Interruption `json:"interruptions,omitempty"`
 	Meta
 }
 
@@ -236,6 +239,13 @@ type Node struct {
 	Process string     `json:"process,omitempty"` // random ID of the worker's process, which can have several sessions
 	Fault   *NodeFault `json:"fault,omitempty"`   // why the worker's own checks fail; nil if they pass
 	Health  Health     `json:"health,omitzero"`   // ignored in a registration
+
+	// CleanStart means that the worker's previous process did not crash: it exited gracefully, or it was lost together with
+	// its machine. It is false below feature level 24.
+	CleanStart bool `json:"clean_start,omitempty"`
+	// Group is a random ID that the workers of one process share, as in cohort dev. Such workers crash together. It is empty
+	// for a worker with its own process, and below feature level 24.
+	Group string `json:"group,omitempty"`
 	Meta
 }
 

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"cohort/dataplane/support/panics"
-	"cohort/worker/device"
 )
 
 // pathPrefix is the common prefix of all replicas' paths.
@@ -52,7 +51,7 @@ type mount struct {
 // NewServer starts serving on l, which Close closes. addr is the advertised address, as HOST:PORT.
 func NewServer(l net.Listener, addr string, log *slog.Logger) *Server {
 	s := &Server{addr: addr, done: make(chan struct{}), unusedConns: unusedConns{conns: map[net.Conn]bool{}}}
-	s.headroom = make([]byte, headroomFor(device.Inventory().MemoryMB))
+	s.headroom = make([]byte, headroomFor(usableMemoryMB()))
 	s.closing, s.beginClose = context.WithCancel(context.Background())
 	s.http = &http.Server{
 		Handler: s, ReadHeaderTimeout: headerTimeout, ReadTimeout: defaultTimeout, IdleTimeout: idleTimeout,

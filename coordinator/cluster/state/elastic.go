@@ -116,6 +116,7 @@ func (t *tx) setCheckpoint(s *wire.Stage, c wire.Checkpoint) {
 		}
 	}
 	s.Checkpoint = &c
+	s.Interruptions = nil // progress restarts the count of crashes
 }
 
 // deleteCheckpoints drops all checkpoints of an elastic stage that has finished or restarts from scratch. It does

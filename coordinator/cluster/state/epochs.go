@@ -38,6 +38,7 @@ func (t *tx) putEpochs(c wire.PutEpochs) (string, *wire.Error) {
 	if len(record.Epochs) > storedEpochs {
 		record.ModifyIndex = t.index
 		t.put(tableEpochs, &record)
+		t.clearInterruptions(s.Job, s.Name)
 	}
 	return s.Name, nil
 }

@@ -89,6 +89,7 @@ func (t *tx) resetStage(s *wire.Stage, checkpoint *wire.Checkpoint) {
 	s.Ended = 0
 	s.Cause = wire.CauseNone
 	s.Limit = 0
+	s.Interruptions = nil
 	s.ModifyIndex = t.index
 	if s.Waits == 0 {
 		s.Reason = "waits for " + describeWorker(s)

@@ -15,7 +15,9 @@ func (t *tx) registerNode(c wire.RegisterNode) (string, *wire.Error) {
 		return "", refuseWith(wire.CodeInvalid, "a node needs an id and a session")
 	}
 	old := t.node(n.ID)
-	if old != nil && old.Session != n.Session {
+	if followsCrash(&n, old) && old.Group != "" {
+		t.loseGroup(old)
+	} else if old != nil && old.Session != n.Session {
 		t.noteInterrupted(old)
 		t.releaseNode(n.ID, wire.CauseNode)
 	}
@@ -42,6 +44,10 @@ func (t *tx) registerNode(c wire.RegisterNode) (string, *wire.Error) {
 	}
 	if t.level() < featurelevel.StageVersions {
 		n.Stages = nil
+	}
+	if t.level() < featurelevel.CrashLimits {
+		n.CleanStart = false
+		n.Group = ""
 	}
 	if t.level() < featurelevel.WorkerHealth {
 		t.put(tableNodes, withoutHealth(n))

@@ -43,6 +43,9 @@ func (t *tx) putWithHealth(n wire.Node, old *wire.Node) {
 	if isRestart {
 		t.recordCrash(n.ID, old.Health.Interrupted)
 	}
+	if followsCrash(&n, old) {
+		t.confirmCrash(n.ID, old.Health.Interrupted)
+	}
 }
 
 // noteInterrupted records the tasks that a worker is about to lose. A draining worker is expected to leave, so its tasks
@@ -56,4 +59,26 @@ func (t *tx) noteInterrupted(n *wire.Node) {
 		held = append(held, task.ID)
 	}
 	t.setNode(*n, func(n *wire.Node) { n.Health.Interrupted = held })
+	t.recordInterruptions(n)
+}
+
+// followsCrash reports whether a registering worker replaces a process that has crashed. old is nil for a new node.
+func followsCrash(n, old *wire.Node) bool {
+	return old != nil && old.Process != n.Process && !n.CleanStart
+}
+
+// loseGroup marks all workers of a crashed process as down. It records their tasks before it releases any, because each of
+// those tasks may have caused the crash.
+func (t *tx) loseGroup(crashed *wire.Node) {
+	workers := t.workersOfProcess(crashed)
+	for _, n := range workers {
+		t.noteInterrupted(n)
+	}
+	for _, n := range workers {
+		t.setNode(*t.node(n.ID), func(n *wire.Node) {
+			n.Status = wire.NodeDown
+			n.Reason = "its process crashed"
+		})
+		t.releaseNode(n.ID, wire.CauseNode)
+	}
 }

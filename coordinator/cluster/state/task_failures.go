@@ -61,8 +61,9 @@ func (t *tx) recordCrash(node string, tasks []string) {
 // worker. Another worker gets a strike if all of the task's failures happened there, and the worker may have caused the
 // last failure. Failures on several workers point to the job instead.
 //
-// Tasks of elastic stages give no strikes; see suspendIfFailingAlone.
+// Tasks of elastic stages give no strikes; see suspendIfFailingAlone. Any success restarts the stage's count of crashes.
 func (t *tx) updateStrikesOnSuccess(task *wire.Task, s *wire.Stage) {
+	t.clearInterruptions(s.Job, s.Name)
 	if n := t.node(task.Node); n != nil && n.Health.Strikes > 0 {
 		t.setNode(*n, func(n *wire.Node) { n.Health.Strikes = 0 })
 	}

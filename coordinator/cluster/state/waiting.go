@@ -38,6 +38,10 @@ func (v *View) withWaitReason(w *Watch, s *wire.Stage) *wire.Stage {
 	if explained.Reason != "" {
 		return &explained
 	}
+	if NeedsIsolation(s) {
+		explained.Reason = v.explainIsolation(s)
+		return &explained
+	}
 
 	// Add the memory estimate to the default reason, but keep a more specific reason.
 	explained.Resources.MemoryMB = v.MemoryFor(s)

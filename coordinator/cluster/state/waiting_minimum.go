@@ -23,7 +23,7 @@ func (v *View) explainTooManyTasks(w *Watch, s *wire.Stage) string {
 	room := 0
 	for _, n := range v.Nodes(w) {
 		if n.Usable() && n.Runs(s) {
-			room += tasksThatFit(n, s, memoryMB)
+			room += tasksThatFit(n, n.Resources, s, memoryMB)
 		}
 	}
 	if room == 0 || room >= need {
@@ -32,18 +32,21 @@ func (v *View) explainTooManyTasks(w *Watch, s *wire.Stage) string {
 	return fmt.Sprintf("waits for room for %d tasks at once, but the workers can hold only %d: start more workers, or lower %s", need, room, settingToLower)
 }
 
-// tasksThatFit returns how many tasks of a stage an idle worker can hold, if each needs the given memory in MB. The
-// result is the lowest of the limits that cores, memory and required GPUs impose.
-func tasksThatFit(n *wire.Node, s *wire.Stage, memoryMB int64) int {
-	fit := n.Resources.Cores / s.Resources.Cores
+// tasksThatFit returns how many tasks of a stage fit into a worker's free resources, if each needs the given memory in
+// MB. The result is the lowest of the limits that cores, memory and required GPUs impose.
+func tasksThatFit(n *wire.Node, free wire.Resources, s *wire.Stage, memoryMB int64) int {
+	fit := s.Tasks
+	if s.Resources.Cores > 0 {
+		fit = free.Cores / s.Resources.Cores
+	}
 	if memoryMB > 0 && n.Resources.MemoryMB > 0 {
-		fit = min(fit, int(n.Resources.MemoryMB/memoryMB))
+		fit = min(fit, int(free.MemoryMB/memoryMB))
 	}
 	if s.GPU == 0 || s.OrCPU {
 		return fit
 	}
 	onGPUs := 0
-	for k, offered := range n.Resources.GPUs {
+	for k, offered := range free.GPUs {
 		if n.GPURuns(k, s) {
 			onGPUs += offered / n.GPUShare(k, s)
 		}

@@ -106,6 +106,9 @@ type planner struct {
 
 	reservedGPUs   places // GPUs that are held back for waiting stages
 	largestWaiting int    // largest GPU share that a stage is waiting for, in percent; see rankGPU
+
+	tenants           map[string][]tenant // by processOf, after the assignments so far
+	reservedProcesses map[string]string   // the isolated JOB/STAGE for which a process is held back, by processOf
 }
 
 // newPlanner returns a planner that has assigned nothing yet.
@@ -118,11 +121,20 @@ func newPlanner(v *state.View, now int64) *planner {
 		replicas:     map[string]map[string]int{},
 		occupied:     map[string]places{},
 		reservedGPUs: places{},
+
+		tenants:           map[string][]tenant{},
+		reservedProcesses: map[string]string{},
 	}
 	for _, n := range v.Nodes(nil) {
+		running := v.TasksOf(nil, n.ID)
+		for _, k := range running {
+			if s, ok := v.Stage(nil, k.Job, k.Stage); ok {
+				p.addTenant(n, k, s)
+			}
+		}
 		if n.Usable() {
 			p.nodes = append(p.nodes, n)
-			p.free[n.ID] = state.FreeResources(n, v.TasksOf(nil, n.ID))
+			p.free[n.ID] = state.FreeResources(n, running)
 		}
 	}
 	return p
@@ -205,17 +217,20 @@ func (p *planner) placeIndependent(s *wire.Stage, tasks []*wire.Task) {
 func (p *planner) postpone(s *wire.Stage, tasks, minTasks int) {
 	p.unplaced = append(p.unplaced, unplacedTasks{s: s, tasks: tasks, minTasks: minTasks, reserved: p.reservedGPUs})
 	p.reserveGPUs(s, minTasks)
+	p.reserveProcess(s)
 }
 
 // placeGang assigns all tasks of a gang, or none.
 func (p *planner) placeGang(s *wire.Stage, tasks []*wire.Task) {
 	freeBefore := maps.Clone(p.free)
+	tenantsBefore := maps.Clone(p.tenants)
 	placements := make([]wire.Placement, 0, len(tasks))
 	failed := failuresOf(tasks)
 	for _, k := range tasks {
 		o, ok := p.bestRetryOffer(s, nil, failed)
 		if !ok { // undo the assignments so far
 			p.free = freeBefore
+			p.tenants = tenantsBefore
 			p.placed -= len(placements)
 			p.postpone(s, len(tasks), len(tasks))
 			return

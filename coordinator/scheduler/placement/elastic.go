@@ -28,6 +28,7 @@ func (p *planner) placeElastic(s *wire.Stage, pending []*wire.Task) {
 
 	g := growingStage{s: s, failed: failuresOf(p.v.Tasks(nil, s.Job, s.Name)), first: len(p.batch)}
 	freeBefore := maps.Clone(p.free)
+	tenantsBefore := maps.Clone(p.tenants)
 	occupiedBefore := maps.Clone(occupied)
 	for _, k := range pending {
 		if running+g.placed >= s.Min {
@@ -36,6 +37,7 @@ func (p *planner) placeElastic(s *wire.Stage, pending []*wire.Task) {
 		o, ok := p.memberOffer(s, occupied, g.failed)
 		if !ok { // the minimum does not fit, so undo the assignments so far
 			p.free = freeBefore
+			p.tenants = tenantsBefore
 			p.batch = p.batch[:g.first]
 			p.placed -= g.placed
 			p.occupied[stageID(s)] = occupiedBefore

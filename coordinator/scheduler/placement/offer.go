@@ -97,7 +97,8 @@ func (p *planner) bestRetryOffer(s *wire.Stage, taken places, failed failures) (
 	for _, n := range p.nodes {
 		unreserved := p.reservedGPUs.subtractFrom(n.ID, p.free[n.ID])
 		o, ok := p.retryOfferOf(s, n, unreserved, taken, failed)
-		if ok && (!found || p.isBetter(s, o, best)) {
+		isBest := ok && (!found || p.isBetter(s, o, best))
+		if isBest && p.admits(n, s, p.tenants[processOf(n)]) {
 			best = o
 			found = true
 		}
@@ -132,6 +133,7 @@ func (p *planner) assignTask(k *wire.Task, s *wire.Stage, o offer) wire.Placemen
 		o.granted.Cores = max(o.granted.Cores, p.spareCores(n))
 	}
 	p.free[n.ID] = p.free[n.ID].Less(o.granted)
+	p.addTenant(n, k, s)
 	p.placed++
 	return wire.Placement{Task: k.ID, Node: n.ID, Session: n.Session, Granted: o.granted}
 }

@@ -136,7 +136,8 @@ func (p *planner) findPlace(
 		for _, k := range leaving {
 			free = free.Plus(k.Granted)
 		}
-		return p.offerOf(unplaced.s, n, unplaced.reserved.subtractFrom(n.ID, free), taken)
+		o, ok := p.offerOf(unplaced.s, n, unplaced.reserved.subtractFrom(n.ID, free), taken)
+		return o, ok && p.admits(n, unplaced.s, p.tenantsWithout(n, leaving))
 	}
 
 	for _, n := range p.nodes {
