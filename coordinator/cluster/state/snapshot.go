@@ -170,7 +170,7 @@ func loadSnapshot(db *memdb.MemDB, r io.Reader) error {
 	if err := t.loadRecords(decoder); err != nil {
 		return err
 	}
-	deriveWaitCounts(txn)
+	t.deriveStageFields()
 	t.packTouchedJobs()
 	txn.Commit()
 	return nil
@@ -221,20 +221,17 @@ func decodeRecord(types map[string]func() any, l snapshotLine) (any, error) {
 	return record, nil
 }
 
-// deriveWaitCounts recomputes each stage's wait count, which snapshots do not contain. It also resolves the inputs of ready
-// stages, if an older release did not store them.
-func deriveWaitCounts(txn *memdb.Txn) {
-	t := &tx{Txn: txn}
-	for _, s := range listRecords[wire.Stage](nil, txn, tableStages, "id") {
+// deriveStageFields restores what a snapshot omits from each stage: the wait count, and in some cases the resolved inputs.
+func (t *tx) deriveStageFields() {
+	for _, s := range listRecords[wire.Stage](nil, t.Txn, tableStages, "id") {
 		derived := *s
 		derived.Waits = t.countWaits(s)
 		t.setWaits(s.Job, s.Name, derived.Waits)
 
-		lacksResolvedInputs := s.Resolved == nil && len(s.Inputs) > 0
 		if derived.Waits > 0 {
 			t.put(tableStages, &derived)
-		} else if lacksResolvedInputs {
-			t.resolveInputs(&derived)
+		} else if s.Resolved == nil {
+			t.restoreInputs(&derived)
 			t.put(tableStages, &derived)
 		}
 	}
