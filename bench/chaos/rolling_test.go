@@ -45,26 +45,33 @@ func (s *site) replaceEach(path string, level int) {
 	start := time.Now()
 	s.Binary = path
 	for _, id := range s.IDs() {
-		session := s.session(id)
-		if err := s.Terminate(id); err != nil {
-			s.t.Fatal(err)
-		}
-		if err := s.Start(id); err != nil {
-			s.t.Fatal(err)
-		}
-		s.poll(id+" takes part again", func() bool {
-			if !s.Runs(id) {
-				s.t.Fatalf("%s has ended by itself", id)
-			}
-			if at := slices.Index([]string{"c1", "c2", "c3"}, id); at >= 0 {
-				return s.votes(id, level) && s.answers(s.Addrs[at])
-			}
-			current := s.session(id)
-			return current != "" && current != session
-		})
-		s.await(func(d wire.DeploymentView) bool { return live(1)(d) && d.Versions[0].Ready == 2 })
+		s.restartNode(id, level)
 	}
 	s.t.Logf("all nodes know feature level %d after %v", level, time.Since(start).Round(time.Millisecond))
+}
+
+// restartNode restarts a node with s.Binary, which supports the given feature level. It waits until the node has rejoined
+// and the model has all its replicas.
+func (s *site) restartNode(id string, level int) {
+	s.t.Helper()
+	session := s.session(id)
+	if err := s.Terminate(id); err != nil {
+		s.t.Fatal(err)
+	}
+	if err := s.Start(id); err != nil {
+		s.t.Fatal(err)
+	}
+	s.poll(id+" takes part again", func() bool {
+		if !s.Runs(id) {
+			s.t.Fatalf("%s has ended by itself", id)
+		}
+		if at := slices.Index([]string{"c1", "c2", "c3"}, id); at >= 0 {
+			return s.votes(id, level) && s.answers(s.Addrs[at])
+		}
+		current := s.session(id)
+		return current != "" && current != session
+	})
+	s.await(func(d wire.DeploymentView) bool { return live(1)(d) && d.Versions[0].Ready == 2 })
 }
 
 // votes reports whether a coordinator is a live voter whose binary has the given feature level.
