@@ -17,9 +17,6 @@ type erasureLog struct{ node *Node }
 
 // Count includes all courses. It returns 0 for an erased student.
 func (l erasureLog) Count(ctx context.Context, student string) (uint64, error) {
-	if l.node.core.State.Read().IsForgotten(student) {
-		return 0, nil
-	}
 	history, err := l.node.gateway.Attempts.HistoryOf(ctx, nil, student)
 	if err != nil {
 		return 0, err
@@ -49,6 +46,11 @@ func (e erasureMembers) IDs() (ids []string, err error) {
 	return ids, err
 }
 
+// isDiskClean reports whether this coordinator has removed all erased students of v from its disk.
+func (n *Node) isDiskClean(v *state.View) bool {
+	return erasure.IsDiskClean(v, n.cfg.ID, n.consensus.Compacted())
+}
+
 // erasureDisk implements erasure.Disk.
 type erasureDisk struct {
 	node      *Node
@@ -65,15 +67,24 @@ func (d erasureDisk) ReportClean(ctx context.Context, cleaned wire.CleanedDisk) 
 
 func (d erasureDisk) CleanupSteps() []erasure.CleanupStep {
 	return []erasure.CleanupStep{
-		d.checkRejoinFinished,
-		d.removeLeftoverBlobs,
-		d.cleanAttemptIndex,
 		d.dropHistoryIndexes,
 		d.eraseStreamedShards,
 		d.eraseJobLogLines,
-		d.eraseRejoinAttempts,
-		d.checkAuditCaughtUp,
-		d.compactRaftLog,
+		inOrder(d.checkRejoinFinished, d.eraseRejoinAttempts),
+		inOrder(d.checkRejoinFinished, d.removeLeftoverBlobs),
+		inOrder(d.checkRejoinFinished, d.checkAuditCaughtUp, d.compactRaftLog),
+	}
+}
+
+// inOrder combines steps that depend on each other into one step, which stops at the first error.
+func inOrder(steps ...erasure.CleanupStep) erasure.CleanupStep {
+	return func(ctx context.Context, v *state.View, through uint64) error {
+		for _, step := range steps {
+			if err := step(ctx, v, through); err != nil {
+				return err
+			}
+		}
+		return nil
 	}
 }
 
@@ -88,8 +99,8 @@ func (d erasureDisk) removeLeftoverBlobs(ctx context.Context, v *state.View, _ u
 	return d.retention.RemoveLeftovers(ctx, v)
 }
 
-// cleanAttemptIndex removes the students from the index. It rebuilds the index if it cannot look up every student.
-func (d erasureDisk) cleanAttemptIndex(ctx context.Context, v *state.View, _ uint64) error {
+// CleanIndex removes the students from the index. It rebuilds the index if it cannot look up every student.
+func (d erasureDisk) CleanIndex(ctx context.Context, v *state.View) error {
 	log := d.node.gateway.Attempts
 	if masks, ok := erasure.IndexedMasks(v, d.node.cfg.ID, d.Compacted()); ok {
 		return log.ForgetInIndex(ctx, masks)

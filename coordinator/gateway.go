@@ -11,7 +11,7 @@ import (
 func (n *Node) openGateway() error {
 	log, err := attempts.Open(attempts.Config{
 		Dir: n.subdir("gateway"), Keys: n.cfg.Keys, State: n.core.State, Blobs: n.core.Blobs, Propose: n.consensus.Propose, Serving: n.leader.Serving,
-		CaughtUp: n.consensus.CaughtUp, MaxIndexLag: n.cfg.MaxIndexLag, Now: n.cfg.Now, Logger: n.core.Log,
+		CaughtUp: n.consensus.CaughtUp, IsIndexClean: n.isDiskClean, MaxIndexLag: n.cfg.MaxIndexLag, Now: n.cfg.Now, Logger: n.core.Log,
 	})
 	if err != nil {
 		return err

@@ -87,7 +87,7 @@ const maxEvents = 10_000
 
 // getStudentFeatures returns a student's stored feature rows. With the cut parameter, it instead computes the rows from
 // the events before that time. With events=N, it adds the student's last N events.
-func (a *api) getStudentFeatures(r *http.Request, _ *state.View) (wire.StudentFeatures, error) {
+func (a *api) getStudentFeatures(r *http.Request, v *state.View) (wire.StudentFeatures, error) {
 	record, set, err := a.findFeatureSet(r.Context(), r.PathValue("id"))
 	if err != nil {
 		return wire.StudentFeatures{}, err
@@ -101,6 +101,9 @@ func (a *api) getStudentFeatures(r *http.Request, _ *state.View) (wire.StudentFe
 		return wire.StudentFeatures{}, err
 	}
 	out := wire.StudentFeatures{Set: record.ID, Student: r.PathValue("student"), Cut: cut, Stored: cut == set.Cut}
+	if wire.NewForgottenSet(v.ForgottenStudents(nil)).FindMasked(set.Mask, out.Student) != "" {
+		return wire.StudentFeatures{}, notFound("student", out.Student)
+	}
 	var rows []lake.StudentRows
 	var seen []dataplane.Event
 	if !out.Stored || last > 0 {

@@ -45,7 +45,8 @@ func (a *api) getPredictions(w http.ResponseWriter, r *http.Request) error {
 		all = append(all, b)
 	}
 	w.Header().Set("Content-Type", mediaType)
-	if err := writePredictions(w, all, format, r.URL.Query().Get("ids") == "true"); err != nil {
+	erased := erasedStudentFilter(a.State.Read()) // read after the download was recorded, as in getScores
+	if err := writePredictions(w, all, erased, format, r.URL.Query().Get("ids") == "true"); err != nil {
 		a.Logger.Warn("sending predictions was interrupted", "job", j.ID, "error", err)
 		panic(http.ErrAbortHandler) // so that the client notices that the response is incomplete
 	}
@@ -66,20 +67,36 @@ func (a *api) recordPredictionsDownload(r *http.Request, v *state.View, j *wire.
 
 // writePredictions writes stored prediction files to w. An empty format selects the stored format, in which answer IDs
 // are included only if wantsIDs is set, because clients of earlier releases reject that column.
-func writePredictions(w io.Writer, files []io.Reader, format string, wantsIDs bool) (err error) {
-	switch {
-	case format != "":
-		_, err = predictions.Convert(w, io.MultiReader(files...), format)
-	case wantsIDs:
-		_, err = io.Copy(w, io.MultiReader(files...))
-	default:
-		for _, file := range files {
-			if err := predictions.CopyWithoutIDs(w, file); err != nil {
-				return err
-			}
+func writePredictions(w io.Writer, files []io.Reader, erased predictions.Filter, format string, wantsIDs bool) error {
+	if format != "" {
+		_, err := erased.Convert(w, io.MultiReader(files...), format)
+		return err
+	}
+	for _, file := range files {
+		if err := erased.Copy(w, file, wantsIDs); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
+}
+
+// erasedStudentFilter returns a filter for the students whose erasure is in progress, or nil if there are none. A finished
+// erasure has deleted the prediction files. The files do not name their mask key, so the filter tries the keys of all datasets.
+func erasedStudentFilter(v *state.View) predictions.Filter {
+	pending := slices.DeleteFunc(v.ForgottenStudents(nil), func(f *wire.ForgottenStudent) bool { return f.Erased != 0 })
+	if len(pending) == 0 {
+		return nil
+	}
+	erased := wire.NewForgottenSet(pending)
+	var masks []string
+	for _, d := range v.Datasets(nil) {
+		if !slices.Contains(masks, d.Mask) {
+			masks = append(masks, d.Mask)
+		}
+	}
+	return func(student string) bool {
+		return slices.ContainsFunc(masks, func(mask string) bool { return erased.FindMasked(mask, student) != "" })
+	}
 }
 
 // predictionFormats maps each prediction format to its media type. The empty format is the stored format.

@@ -14,7 +14,7 @@ import (
 // certificateBatch is the maximum number of certificates per command.
 const certificateBatch = 100
 
-// certifyDue issues the certificates that are due.
+// certifyDue issues the certificates that are due. It first removes the students from the leader's attempt index.
 func (s *Service) certifyDue(ctx context.Context, v *state.View) error {
 	if _, known := v.Key(nil, wire.KeyID(s.Sign.Public().(ed25519.PublicKey))); !known {
 		return nil // publishing the signing key changes the state, which triggers another call
@@ -24,6 +24,9 @@ func (s *Service) certifyDue(ctx context.Context, v *state.View) error {
 	due := placement.DueErasures(v, certificateBatch)
 	if len(due) == 0 {
 		return nil
+	}
+	if err := s.cleanIndex(ctx, v); err != nil {
+		return err
 	}
 	var unsearched []wire.UnsearchedFiles
 	if v.AwaitedSegment() == "" {

@@ -2,12 +2,15 @@ package erasure
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"math"
 	"net/http"
+	"slices"
 	"time"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/support/sleep"
 )
 
 // Disk is the disk of this coordinator, from which erased students' data must be removed.
@@ -16,8 +19,11 @@ type Disk interface {
 	BeginCleanup(through uint64)
 	// Compacted returns the index up to which the Raft log has been deleted.
 	Compacted() uint64
-	// CleanupSteps returns the same steps on every call, in order. They need not remove the blobs that the state lists as
-	// erased, because removeFiles does that.
+	// CleanIndex removes the students whose erasure is complete in v from the attempt index.
+	CleanIndex(ctx context.Context, v *state.View) error
+	// CleanupSteps returns the same steps on every call. A step runs even if an earlier step has failed, so it must check its
+	// own preconditions. The last step compacts the Raft log. The steps need not clean the attempt index, or remove the blobs
+	// that the state lists as erased.
 	CleanupSteps() []CleanupStep
 	// ReportClean tells the leader that the disk is clean.
 	ReportClean(ctx context.Context, d wire.CleanedDisk) error
@@ -45,10 +51,7 @@ func (s *Service) cleanDisk(ctx context.Context) {
 		began := time.Now()
 		s.Disk.BeginCleanup(v.ErasedThrough())
 		end := s.metrics.begin(phaseDisk)
-		err := s.removeFiles(v)
-		if err == nil {
-			err = s.cleanRest(ctx, v, &done)
-		}
+		err := s.cleanOnce(ctx, v, &done)
 		end()
 		if err == nil {
 			lastLogged = ""
@@ -59,7 +62,9 @@ func (s *Service) cleanDisk(ctx context.Context) {
 			lastLogged = err.Error()
 			s.Log.Info("data of erased students may remain on this disk; retrying", "reason", err)
 		}
-		sleep.For(ctx, max(cleanRetry, cleanPauseFactor*time.Since(began)))
+		pause, cancel := context.WithTimeout(ctx, max(cleanRetry, cleanPauseFactor*time.Since(began)))
+		_ = change.Wait(pause) // a step that keeps failing must not delay the next erasure
+		cancel()
 	}
 }
 
@@ -73,30 +78,68 @@ func (s *Service) removeFiles(v *state.View) error {
 	return nil
 }
 
-// cleanedSteps counts the cleanup steps that have succeeded for an erasure, so that a retry does not repeat them.
+// cleanedSteps records the cleanup steps that have succeeded for an erasure, so that a retry does not repeat them.
 type cleanedSteps struct {
-	through uint64
-	count   int
+	through   uint64
+	succeeded map[int]bool // by the step's index
 }
 
-// cleanRest runs the cleanup steps and then reports the disk as clean. It does nothing if the disk is already
-// clean.
-func (s *Service) cleanRest(ctx context.Context, v *state.View, done *cleanedSteps) error {
+// cleanOnce tries all cleanup work that remains, and reports the disk as clean if nothing has failed.
+func (s *Service) cleanOnce(ctx context.Context, v *state.View, done *cleanedSteps) error {
+	filesErr := s.removeFiles(v)
 	through := v.ErasedThrough()
 	if through == 0 || cleanedThrough(v, s.ID, s.Disk.Compacted()) >= through {
-		return nil
+		return filesErr
 	}
 	if done.through != through {
-		*done = cleanedSteps{through: through}
+		*done = cleanedSteps{through: through, succeeded: map[int]bool{}}
 	}
-	steps := s.Disk.CleanupSteps()
-	for ; done.count < len(steps); done.count++ {
-		if err := steps[done.count](ctx, v, through); err != nil {
-			return err
-		}
+	stepsErr := s.runSteps(ctx, v, done)
+	if err := errors.Join(filesErr, stepsErr); err != nil {
+		return err
 	}
 	s.Log.Info("this disk no longer holds data of erased students", "through", through)
 	return s.Disk.ReportClean(ctx, wire.CleanedDisk{Coordinator: s.ID, Through: through})
+}
+
+// runSteps cleans the attempt index, and runs the steps that have not succeeded yet. It returns all their errors.
+//
+// On a disk that was replaced after a report, only the uncompacted Raft log shows that work remains (see cleanedThrough).
+// The compaction then waits for the other steps.
+func (s *Service) runSteps(ctx context.Context, v *state.View, done *cleanedSteps) error {
+	isReplaced := s.Disk.Compacted() < cleanedThrough(v, s.ID, math.MaxUint64)
+	failures := s.cleanIndex(ctx, v)
+	steps := s.Disk.CleanupSteps()
+	for k, step := range steps {
+		isCompaction := k == len(steps)-1
+		mustWait := isCompaction && isReplaced && failures != nil
+		if done.succeeded[k] || mustWait {
+			continue
+		}
+		err := step(ctx, v, done.through)
+		done.succeeded[k] = err == nil
+		failures = errors.Join(failures, err)
+	}
+	return failures
+}
+
+// cleanIndex calls Disk.CleanIndex, unless that has already succeeded for the erasures of v. It is safe for concurrent use.
+func (s *Service) cleanIndex(ctx context.Context, v *state.View) error {
+	select {
+	case s.indexLock <- struct{}{}:
+		defer func() { <-s.indexLock }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	through := v.ErasedThrough()
+	if s.indexCleaned == through {
+		return nil
+	}
+	if err := s.Disk.CleanIndex(ctx, v); err != nil {
+		return fmt.Errorf("remove erased students from the attempt index: %w", err)
+	}
+	s.indexCleaned = through
+	return nil
 }
 
 // cleanedThrough returns the Raft index of the last erasure for which a coordinator has cleaned its disk. It caps the
@@ -109,6 +152,14 @@ func cleanedThrough(v *state.View, coordinator string, compacted uint64) uint64 
 		}
 	}
 	return 0
+}
+
+// IsDiskClean reports whether a coordinator has removed all erased students of v from its disk. compacted is the result of
+// Disk.Compacted.
+func IsDiskClean(v *state.View, coordinator string, compacted uint64) bool {
+	cleaned := cleanedThrough(v, coordinator, compacted)
+	mayRemain := func(f *wire.ForgottenStudent) bool { return f.Erased == 0 || f.ModifyIndex > cleaned }
+	return !slices.ContainsFunc(v.ForgottenStudents(nil), mayRemain)
 }
 
 // IndexedMasks returns the attempt index keys (masked IDs) of the erased students who may still be in a coordinator's

@@ -54,15 +54,7 @@ type noRuns struct{ Runs }
 
 func (noRuns) EraseRuns(context.Context, []string) error { return nil }
 
-// stepsDisk is a disk with the given cleanup steps, whose Raft log was never compacted.
-type stepsDisk struct {
-	Disk
-	steps []CleanupStep
-}
-
-func (stepsDisk) Compacted() uint64 { return 0 }
-
-func (d stepsDisk) CleanupSteps() []CleanupStep { return d.steps }
+func (noRuns) ListUnsearched(context.Context) ([]wire.UnsearchedFiles, error) { return nil, nil }
 
 func newLeader(t *testing.T, level int) *leader {
 	t.Helper()
@@ -78,9 +70,9 @@ func newLeader(t *testing.T, level int) *leader {
 	l := &leader{t: t, log: log}
 	l.check(err)
 	t.Cleanup(func() { l.check(log.Close()) })
-	l.Service = &Service{metrics: newMetrics(), Config: Config{
+	l.Service = newService(Config{
 		Core: core, Attempts: testLog{Log: log}, ItemSums: noSums{}, Runs: noRuns{},
-	}}
+	})
 	l.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: level})
 	l.apply(wire.CmdPutAudit, wire.PutAudit{Key: []byte("key")})
 	return l
@@ -286,26 +278,5 @@ func TestChangesOthers_IsTrueOnlyIfErasureRenamesSkills(t *testing.T) {
 		if got := f.changesOthers(id); got != want {
 			t.Errorf("without skill %s: changesOthers() = %t, want %t", skill, got, want)
 		}
-	}
-}
-
-func TestCleanRest_ResumesAtTheFailedStep(t *testing.T) {
-	t.Parallel()
-	l := newLeader(t, wire.FeatureLevel)
-	l.apply(wire.CmdForgetStudents, l.command("ada"))
-	l.finish()
-	calls := 0
-	l.Disk = stepsDisk{steps: []CleanupStep{
-		func(context.Context, *state.View, uint64) error { calls++; return nil },
-		func(context.Context, *state.View, uint64) error { return errors.New("not yet") },
-	}}
-	var done cleanedSteps
-	for range 3 {
-		if l.cleanRest(t.Context(), l.State.Read(), &done) == nil {
-			t.Fatal("the disk counts as clean")
-		}
-	}
-	if calls != 1 {
-		t.Errorf("the first step ran %d times, want once", calls)
 	}
 }

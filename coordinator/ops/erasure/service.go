@@ -69,11 +69,18 @@ type Service struct {
 	metrics *metrics
 	waiting atomic.Pointer[[]string] // jobs that the last pass is waiting for; nil before the first pass
 	blocked atomic.Pointer[error]    // error of the last pass; nil before the first pass
+
+	indexLock    chan struct{} // held while the attempt index is cleaned, which may take long; guards indexCleaned
+	indexCleaned uint64        // Raft index of the last erasure that was removed from the attempt index
+}
+
+func newService(c Config) *Service {
+	return &Service{Config: c, metrics: newMetrics(), indexLock: make(chan struct{}, 1)}
 }
 
 // New returns the erasure service.
 func New(c Config) service.Service {
-	s := &Service{Config: c, metrics: newMetrics()}
+	s := newService(c)
 	return service.Service{
 		Routes: []route.Route{
 			route.OnLeader("POST /v1/forgotten", route.Admin, route.JSON(s.serveForget),

@@ -30,6 +30,8 @@ type history struct {
 	// JoinsByIdentity selects the rule that joins the history with exported answers. If it is false, the rule of the
 	// feature levels below featurelevel.JoinedAnswers applies.
 	JoinsByIdentity bool
+	// IsReplay marks a result of HistoryThrough. It may have the answers of an erased student, so no response may show it.
+	IsReplay bool
 
 	scope      *Scope
 	selected   selection // the entries in the scope

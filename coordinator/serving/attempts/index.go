@@ -34,6 +34,8 @@ type index interface {
 	// students returns up to limit students whose masked IDs are greater than after, in ascending order. It also
 	// returns the Seq of the last indexed attempt, read in the same snapshot.
 	students(after []byte, limit int) (found []maskedStudent, through uint64, err error)
+	// idsOf returns the unmasked ID of each student in a result of students, or "" if the student has been removed since.
+	idsOf(page []maskedStudent) ([]string, error)
 	// seqsOf returns the Seq of each entry of the student with the given mask.
 	seqsOf(mask []byte) ([]uint64, error)
 	// forget removes the students with the given masks, which were computed with key. None of their data remains in the

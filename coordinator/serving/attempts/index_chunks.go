@@ -72,6 +72,19 @@ func (x *chunkLayout) openHead(tx *boltsum.Snapshot, c *chunkCursor, mask []byte
 	return x.openChunk(c, mask, sealed)
 }
 
+func (x *chunkLayout) idOf(tx *boltsum.Snapshot, mask []byte) (string, error) {
+	sealed := tx.Get(bucketHeads, mask)
+	if sealed == nil {
+		return "", nil
+	}
+	head, err := x.cipher.open(mask, sealed)
+	if err != nil {
+		return "", err
+	}
+	id, _, _ := bytes.Cut(head, []byte{0})
+	return string(id), nil
+}
+
 // openFull places c at the beginning of a student's full chunk with the given number.
 func (x *chunkLayout) openFull(tx *boltsum.Snapshot, c *chunkCursor, mask []byte, number uint64) error {
 	key := chunkKey(mask, number)

@@ -39,6 +39,8 @@ type layout interface {
 	add(db *boltsum.Guard, attempts []wire.Attempt) error
 	maskWith(db *boltsum.Guard, key []byte) error
 	students(tx *boltsum.Snapshot, after []byte, limit int) ([]maskedStudent, error)
+	// idOf returns "" if no student has the mask.
+	idOf(tx *boltsum.Snapshot, mask []byte) (string, error)
 	seqsOf(tx *boltsum.Snapshot, mask []byte) ([]uint64, error)
 }
 
@@ -308,6 +310,20 @@ func (f *fileIndex) students(after []byte, limit int) (found []maskedStudent, th
 		return err
 	})
 	return found, through, err
+}
+
+func (f *fileIndex) idsOf(page []maskedStudent) ([]string, error) {
+	ids := make([]string, len(page))
+	err := f.view(func(tx *boltsum.Snapshot) (err error) {
+		for k, s := range page {
+			ids[k], err = f.layout.idOf(tx, s.mask)
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	return ids, err
 }
 
 func (f *fileIndex) seqsOf(mask []byte) (seqs []uint64, err error) {

@@ -146,3 +146,16 @@ func (m *memoryIndex) students(after []byte, limit int) (found []maskedStudent, 
 }
 
 func (m *memoryIndex) close() error { return nil }
+
+func (m *memoryIndex) idsOf(page []maskedStudent) (ids []string, err error) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	byMask := map[string]string{}
+	for student := range m.entries {
+		byMask[string(access.MaskStudent(m.maskKey, student))] = student
+	}
+	for _, s := range page {
+		ids = append(ids, byMask[string(s.mask)])
+	}
+	return ids, nil
+}

@@ -122,6 +122,15 @@ func (x *rowLayout) students(tx *boltsum.Snapshot, after []byte, limit int) (fou
 	return found, nil
 }
 
+func (x *rowLayout) idOf(tx *boltsum.Snapshot, mask []byte) (string, error) {
+	sealed := tx.Get(bucketStudents, mask)
+	if sealed == nil {
+		return "", nil
+	}
+	s, err := x.decodeStudent(mask, sealed)
+	return s.student, err
+}
+
 func (x *rowLayout) seqsOf(tx *boltsum.Snapshot, mask []byte) (seqs []uint64, err error) {
 	sealed := tx.Get(bucketStudents, mask)
 	if sealed == nil {

@@ -38,6 +38,9 @@ type Config struct {
 	// State is always considered current.
 	CaughtUp func() bool
 	Now      func() time.Time // this machine's clock; defaults to time.Now
+	// IsIndexClean reports whether all erased students of a view have been removed from the index, so that the student
+	// list needs no filter. It may be nil.
+	IsIndexClean func(*state.View) bool
 	// MaxIndexLag is the maximum number of sealed attempts by which the index may lag behind the log. Up to this lag,
 	// requests wait for the index to catch up. Beyond it, requests fail with an error that says the index is being
 	// rebuilt. 0 selects defaultMaxIndexLag.

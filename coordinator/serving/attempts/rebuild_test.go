@@ -99,6 +99,7 @@ func TestRebuildIndex_RemovesErasedStudent(t *testing.T) {
 		if d := cmp.Diff(want, c.record("bob", "29", 29%3 == 0)); d != "" {
 			t.Error(d)
 		}
+		c.IsIndexClean = func(*state.View) bool { return true } // list the index without the filter
 		var others []wire.StudentSummary
 		for _, s := range open {
 			if s.ID != c.MaskedID(student) {
@@ -108,7 +109,7 @@ func TestRebuildIndex_RemovesErasedStudent(t *testing.T) {
 		if d := cmp.Diff(others, c.pages(3)); d != "" || len(others) != 6 {
 			t.Errorf("students: %s", d)
 		}
-		if h, err := c.HistoryOf(t.Context(), nil, student); err != nil || h.total() != 0 {
+		if h, err := c.historyOf(t.Context(), c.State.Read(), nil, student); err != nil || h.total() != 0 {
 			t.Errorf("the student has %d attempts: %v", h.total(), err)
 		}
 		commands := c.commands

@@ -12,9 +12,14 @@ import (
 )
 
 // HistoryOf returns a student's whole history in a scope. The result is not tied to a request, so From and End both
-// equal the number of answers.
+// equal the number of answers. An erased student has no answers, even if the index still has them.
 func (l *Log) HistoryOf(ctx context.Context, scope *Scope, student string) (*Recorded, error) {
-	h, err := l.historyOf(ctx, l.State.Read(), scope, student)
+	v := l.State.Read()
+	if v.IsForgotten(student) {
+		empty := history{index: l.index, Student: student, scope: scope}
+		return empty.whole()
+	}
+	h, err := l.historyOf(ctx, v, scope, student)
 	if err != nil {
 		return nil, err
 	}
@@ -34,7 +39,7 @@ func (l *Log) MaskedID(student string) string {
 }
 
 // Students returns a page of the students who have attempts, sorted by masked ID. after is the last masked ID of the
-// previous page, or "" for the first page.
+// previous page, or "" for the first page. It omits erased students.
 func (l *Log) Students(ctx context.Context, after string, limit int) (r wire.StudentsReply, err error) {
 	from, err := hex.DecodeString(after)
 	if err != nil || (len(from) != 0 && len(from) != access.MaskBytes) {
@@ -52,7 +57,7 @@ func (l *Log) Students(ctx context.Context, after string, limit int) (r wire.Stu
 		return r, err
 	}
 
-	page, through, err := l.index.students(from, limit+1) // the extra student shows whether there is a next page
+	page, through, err := l.indexedStudents(v, from, limit+1) // the extra student shows whether there is a next page
 	if err != nil {
 		return r, err
 	}
@@ -66,6 +71,40 @@ func (l *Log) Students(ctx context.Context, after string, limit int) (r wire.Stu
 		r.Next = r.Students[limit-1].ID
 	}
 	return r, nil
+}
+
+// indexedStudents is like index.students, but omits erased students. It may return more than limit students.
+func (l *Log) indexedStudents(v *state.View, after []byte, limit int) (page []maskedStudent, through uint64, err error) {
+	if l.IsIndexClean != nil && l.IsIndexClean(v) {
+		return l.index.students(after, limit)
+	}
+	// Each try starts over, because the page and through must come from one snapshot of the index.
+	for size := limit; ; size *= 2 {
+		page, through, err = l.index.students(after, size)
+		if err != nil {
+			return nil, 0, err
+		}
+		isLastPage := len(page) < size
+		page, err = l.withoutErased(v, page)
+		if err != nil || isLastPage || len(page) >= limit {
+			return page, through, err
+		}
+	}
+}
+
+// withoutErased returns the students of a page who are not erased. It compares IDs rather than masks, because an erasure
+// may have no wire.ErasureLookup, and covers several spellings of an ID.
+func (l *Log) withoutErased(v *state.View, page []maskedStudent) (kept []maskedStudent, err error) {
+	ids, err := l.index.idsOf(page)
+	if err != nil {
+		return nil, err
+	}
+	for k, id := range ids {
+		if id != "" && !v.IsForgotten(id) {
+			kept = append(kept, page[k])
+		}
+	}
+	return kept, nil
 }
 
 // addTail merges the attempts that are not indexed yet into a page of students, and returns the page sorted by mask.

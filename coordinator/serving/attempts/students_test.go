@@ -118,3 +118,38 @@ func TestHistoryOf_ReturnsSealedAndUnsealedAnswersWithTimes(t *testing.T) {
 		t.Errorf("%v %s", err, d)
 	}
 }
+
+// The erasure records have no lookups, as after a restore, and the log spells the IDs differently.
+func TestStudents_OmitsErasedStudentsWhoAreStillIndexed(t *testing.T) {
+	for name, c := range map[string]*cluster{"memory": newCluster(t, ""), "rows": newCluster(t, t.TempDir()), "chunks": newChunkedCluster(t, 1)} {
+		if c.State.Read().AuditKey() == nil {
+			c.putKey()
+		}
+		want := c.pages(100)
+		salt := []byte("salt")
+		var erase wire.ForgetStudents
+		for k := range 30 {
+			student := fmt.Sprint(k, ".0")
+			if _, err := c.Record(t.Context(), nil, student, []wire.Attempt{{Student: student, ID: "a", Skill: "s1", Time: may2026}}); err != nil {
+				t.Fatal(err)
+			}
+			if k%6 == 0 {
+				want = append(want, wire.StudentSummary{ID: c.MaskedID(student), Answers: 1, Last: may2026})
+			} else {
+				erase.Students = append(erase.Students, wire.ForgottenStudent{Salt: salt, ID: wire.HashStudent(salt, fmt.Sprint(k))})
+			}
+		}
+		if err := c.Seal(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := c.commit(t.Context(), wire.CmdForgetStudents, erase); err != nil {
+			t.Fatal(err)
+		}
+		slices.SortFunc(want, func(a, b wire.StudentSummary) int { return cmpText(a.ID, b.ID) })
+		for _, limit := range []int{1, 2, 100} {
+			if d := cmp.Diff(want, c.pages(limit)); d != "" {
+				t.Errorf("%s, pages of %d (-want +got):\n%s", name, limit, d)
+			}
+		}
+	}
+}

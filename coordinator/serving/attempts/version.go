@@ -20,6 +20,7 @@ func (l *Log) HistoryThrough(ctx context.Context, scope *Scope, student string, 
 	}
 	joinedFrom := v.AttemptLog().JoinedFrom
 	h.JoinsByIdentity = joinedFrom != 0 && seq >= joinedFrom
+	h.IsReplay = true
 	return h.upTo(seq)
 }
 

@@ -5,9 +5,11 @@ import (
 	"slices"
 	"strconv"
 
+	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/serving/history"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/table/value"
 )
 
 // timeline is a student's history as one model version sees it: the attempts, joined with the answers from the version's
@@ -25,7 +27,8 @@ func (g *Gateway) timelineOf(ctx context.Context, model string, version int, rec
 		return nil, err
 	}
 	t := &timeline{Recorded: recorded}
-	if g.TrainingData != nil {
+	v := g.State.Read()
+	if g.TrainingData != nil && !hidesTrainingData(v, recorded) {
 		past, err := g.TrainingData.Find(ctx, model, version, recorded.Student)
 		if err != nil {
 			return t, err
@@ -36,8 +39,18 @@ func (g *Gateway) timelineOf(ctx context.Context, model string, version int, rec
 		}
 		t.joined = *joined
 	}
-	err = g.excluder.apply(g.State.Read(), version, t)
+	err = g.excluder.apply(v, version, t)
 	return t, err
+}
+
+// hidesTrainingData reports whether a student's answers in the training data are erased. The data keeps them until it is
+// rewritten. A replay still reads them, because the erasure must reproduce the predictions that it subtracts.
+func hidesTrainingData(v *state.View, recorded *attempts.Recorded) bool {
+	if recorded.IsReplay {
+		return false
+	}
+	id := value.ID(recorded.Student) // datasets ignore invisible characters
+	return v.IsForgotten(id) || (id != recorded.Student && v.IsForgotten(recorded.Student))
 }
 
 // expectedTimeline returns the timeline of the version that a student is routed to. It is used when no replica

@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/serving/history"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
@@ -275,5 +276,34 @@ func TestTimelineSteps_MarksSimultaneousAnswers(t *testing.T) {
 				t.Errorf("from %d: answer %d was given together with the one before: %t", from, at, s.Simultaneous)
 			}
 		}
+	}
+}
+
+func TestTimeline_IsEmptyOnceAnErasureIsAcknowledged(t *testing.T) {
+	o, versions := newFakeCluster(t, ""), map[int]*wire.ModelVersion{}
+	o.deploy(deployed(trafficRoutes(100), []*fake{newFake(t)}))
+	read := func() []any {
+		_, class, _ := o.send("/v1/students/standing?progress=true&at="+future, `{"students":["ann"]}`)
+		view := readAs[wire.StudentView](t, o, "/v1/students/ann?at="+future)
+		withInvisibleCharacter := readAs[wire.StudentView](t, o, "/v1/students/a%E2%80%8Bnn?at="+future)
+		return []any{class, view, withInvisibleCharacter}
+	}
+	want := read()
+	o.learnFrom(versions, 1, past(rand.New(rand.NewPCG(1, 1)), "ann", 5))
+	o.know(versions, maskKey)
+	o.answer("ann", timed("live", "s1", true, morning+100*pause))
+	if err := o.Attempts.Seal(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if cmp.Equal(want, read()) {
+		t.Fatal("the student has no answers before the erasure")
+	}
+	salt := []byte("salt")
+	erase := wire.ForgetStudents{Students: []wire.ForgottenStudent{{Salt: salt, ID: wire.HashStudent(salt, "ann")}}}
+	if out := must(o.propose(t.Context(), must(state.Envelope(wire.CmdForgetStudents, erase, "test", "")))); out.Code != wire.OK {
+		t.Fatal(out)
+	}
+	if d := cmp.Diff(want, read()); d != "" {
+		t.Errorf("responses (-new student +erased student):\n%s", d)
 	}
 }

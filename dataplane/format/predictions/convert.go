@@ -28,6 +28,11 @@ type encoder interface {
 // Convert reads the streams in r and writes them in the given format. It holds one record batch in memory at a time,
 // and returns the number of answers.
 func Convert(w io.Writer, r io.Reader, format string) (count int64, err error) {
+	return Filter(nil).Convert(w, r, format)
+}
+
+// Convert is like the function Convert, but skips the omitted answers.
+func (omits Filter) Convert(w io.Writer, r io.Reader, format string) (count int64, err error) {
 	var e encoder
 	switch format {
 	case CSV:
@@ -42,7 +47,7 @@ func Convert(w io.Writer, r io.Reader, format string) (count int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	err = Read(r, func(answers []Answer) error {
+	err = omits.read(r, func(answers []Answer) error {
 		count += int64(len(answers))
 		return e.write(answers)
 	})

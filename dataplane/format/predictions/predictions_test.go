@@ -232,17 +232,17 @@ func TestRead_AcceptsStreamsWithAndWithoutIDs(t *testing.T) {
 	}
 }
 
-func TestCopyWithoutIDs_GivesTheEarlierFormat(t *testing.T) {
+func TestCopy_WithoutIDsGivesTheEarlierFormat(t *testing.T) {
 	t.Parallel()
 	answers := slices.Values(identified(batchRows + 10))
 	with, want := writeWithIDs(t, answers), write(t, answers)
 	for name, stored := range map[string][]byte{"with IDs": with, "without IDs": want} {
 		var got bytes.Buffer
-		if err := predictions.CopyWithoutIDs(&got, bytes.NewReader(stored)); err != nil || !bytes.Equal(got.Bytes(), want) {
+		if err := predictions.Filter(nil).Copy(&got, bytes.NewReader(stored), false); err != nil || !bytes.Equal(got.Bytes(), want) {
 			t.Errorf("%s: got %d bytes, %v; want the %d bytes of Write", name, got.Len(), err, len(want))
 		}
 	}
-	if err := predictions.CopyWithoutIDs(io.Discard, bytes.NewReader(with[:len(with)-20])); err == nil {
+	if err := predictions.Filter(nil).Copy(io.Discard, bytes.NewReader(with[:len(with)-20]), false); err == nil {
 		t.Error("a truncated file was copied without an error")
 	}
 }
