@@ -104,7 +104,7 @@ func (p *program) verifyCertificate(c *cli.Context, path string) error {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	if id := c.String("id"); id != "" && !checked.IsOf(id) {
-		return fmt.Errorf("%s is not a certificate for the student given with --id", path)
+		return fmt.Errorf("%s is not a certificate for the student given with --id; if the id includes a site, pass \"SITE / NAME\"", path)
 	}
 	differs := error(nil)
 	if data := c.String("data"); data != "" {

@@ -1,8 +1,8 @@
 package cli
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,8 +12,10 @@ import (
 
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/support/sleep"
+	"cohort/dataplane/table"
 )
 
 func (p *program) studentForgetCommand() *cli.Command {
@@ -21,6 +23,7 @@ func (p *program) studentForgetCommand() *cli.Command {
 		&cli.StringSliceFlag{Name: "mask-key", Usage: "additional `KEY` that was used to mask student ids and that the coordinators do not have, given as env:NAME, file:PATH or vault:PATH#FIELD"},
 		&cli.BoolFlag{Name: "yes", Usage: "do not ask for confirmation"},
 		&cli.BoolFlag{Name: "unseen", Usage: "also accept students who have no data yet, and discard any data that arrives for them later"},
+		&cli.BoolFlag{Name: "exact", Usage: "treat each STUDENT as a full ID, and do not match the names of xAPI accounts"},
 		&cli.BoolFlag{Name: "wait", Usage: "wait until the data is erased from every coordinator"})
 	c := p.command("forget", "STUDENT...", "permanently erase all data of one or more students", flags, p.forgetStudents)
 	c.Description = `STUDENT is the ID that your application uses. The student's answers and features are erased, as
@@ -31,24 +34,24 @@ and asks for confirmation. Only admins can erase students. See "cohort docs eras
 }
 
 func (p *program) forgetStudents(c *cli.Context) error {
-	q := wire.ForgetStudentsRequest{}
-	for _, student := range c.Args().Slice() {
-		masked := map[string]string{}
-		for _, ref := range c.StringSlice("mask-key") {
-			key, err := p.maskKey(ref)
-			if err != nil {
-				return usagef("--mask-key: %v", err)
-			}
-			m := mask.New(key)
-			masked[m.Fingerprint()] = m.Mask(student)
+	var maskers []*mask.Masker
+	for _, ref := range c.StringSlice("mask-key") {
+		key, err := p.maskKey(ref)
+		if err != nil {
+			return usagef("--mask-key: %v", err)
 		}
-		q.Students = append(q.Students, wire.StudentToForget{Student: student, Masked: masked})
+		maskers = append(maskers, mask.New(key))
 	}
 	api, err := p.client(c)
 	if err != nil {
 		return err
 	}
-	if err := p.confirmErasure(c, api, q); err != nil {
+	q, err := erasureRequest(c, api, maskers)
+	if err != nil {
+		return err
+	}
+	ids, err := p.confirmErasure(c, api, q)
+	if err != nil {
 		return err
 	}
 	r, err := api.ForgetStudents(c.Context, q)
@@ -63,7 +66,7 @@ func (p *program) forgetStudents(c *cli.Context) error {
 	if p.format == "json" {
 		return p.printJSON(r)
 	}
-	names := strings.Join(c.Args().Slice(), ", ")
+	names := strings.Join(ids, ", ")
 	if c.Bool("wait") && r.MLflowUnsearched {
 		p.printf("erased: %s. %s\n", names, remainsText(r))
 		return nil
@@ -76,36 +79,75 @@ func (p *program) forgetStudents(c *cli.Context) error {
 	return nil
 }
 
-// confirmErasure returns an error if a student has no data and --unseen is not set, or if the user declines the
-// confirmation prompt.
-func (p *program) confirmErasure(c *cli.Context, api *client.Client, q wire.ForgetStudentsRequest) error {
-	found, err := api.FindStudents(c.Context, q)
-	if reply, ok := errors.AsType[*wire.Error](err); ok && reply.Code == wire.CodeNotFound {
-		return nil // a leader of the previous release lacks the route
+// erasureRequest returns the request for the command's arguments. The keys of the maskers never leave this machine, so it masks
+// every ID that an argument may match.
+func erasureRequest(c *cli.Context, api *client.Client, maskers []*mask.Masker) (q wire.ForgetStudentsRequest, err error) {
+	var sites dataplane.StudentSites
+	if len(maskers) > 0 && !c.Bool("exact") {
+		if sites, err = listStudentSites(c.Context, api); err != nil {
+			return q, err
+		}
 	}
+	for _, id := range c.Args().Slice() {
+		student := wire.StudentToForget{
+			Student: id, Exact: c.Bool("exact"), Masked: maskWithEach(maskers, id), MaskedFullIDs: map[string]map[string]string{},
+		}
+		for _, fullID := range table.FullIDs(&sites, id) {
+			student.MaskedFullIDs[fullID] = maskWithEach(maskers, fullID)
+		}
+		q.Students = append(q.Students, student)
+	}
+	return q, nil
+}
+
+// listStudentSites returns the sites in the student IDs of all datasets.
+func listStudentSites(ctx context.Context, api *client.Client) (sites dataplane.StudentSites, err error) {
+	datasets, err := api.Datasets(ctx)
+	for _, d := range datasets {
+		if d.Sites != nil {
+			sites.Add(*d.Sites)
+		}
+	}
+	return sites, err
+}
+
+// maskWithEach returns the masked forms of an ID, by the fingerprint of the key.
+func maskWithEach(maskers []*mask.Masker, id string) map[string]string {
+	masked := map[string]string{}
+	for _, m := range maskers {
+		masked[m.Fingerprint()] = m.Mask(id)
+	}
+	return masked
+}
+
+// confirmErasure returns the full IDs of the students to erase. It returns an error if a student has no data and --unseen is
+// not set, or if the user declines the confirmation prompt.
+func (p *program) confirmErasure(c *cli.Context, api *client.Client, q wire.ForgetStudentsRequest) (ids []string, err error) {
+	found, err := api.FindStudents(c.Context, q)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for _, s := range found.Students {
 		if s.Attempts == 0 && len(s.Datasets) == 0 && !s.Forgotten && !c.Bool("unseen") {
-			return &exitError{code: exitNotFound, text: fmt.Sprintf(
+			return nil, &exitError{code: exitNotFound, text: fmt.Sprintf(
 				"no data was found for student %q; pass --unseen to exclude this ID from future data anyway", s.Student)}
 		}
+		ids = append(ids, cmp.Or(oneLine(s.FullID), s.Student))
 	}
 	if c.Bool("yes") || !onTerminal(p.in) || !onTerminal(p.err.w) {
-		return nil
+		return ids, nil
 	}
-	for _, s := range found.Students {
-		text := fmt.Sprintf("%s: %d attempts, and answers in %d datasets", s.Student, s.Attempts, len(s.Datasets))
+	for k, s := range found.Students {
+		text := fmt.Sprintf("%s: %d attempts, and answers in %d datasets", ids[k], s.Attempts, len(s.Datasets))
 		if s.Forgotten {
-			text = s.Student + " has already been erased"
+			text = ids[k] + " has already been erased"
 		}
 		p.err.printf("%s\n", text)
 	}
 	if !p.confirm(c.Context, "Erase this data permanently?") {
-		return &exitError{code: exitFailed, text: "nothing was erased"}
+		return nil, &exitError{code: exitFailed, text: "nothing was erased"}
 	}
-	return nil
+	return ids, nil
 }
 
 // awaitErasure waits until the students' data is gone from every disk.

@@ -26,6 +26,12 @@ type ForgottenStudent struct {
 	// Redacted is set once the student's id has also been removed from file names and messages. This requires feature
 	// level LevelSafeguards.
 	Redacted bool `json:"redacted,omitempty"`
+	// Exact means that the erasure covers only this id. Otherwise imports also skip the xAPI accounts with that name at every
+	// site. It requires feature level 24.
+	Exact bool `json:"exact,omitempty"`
+	// AccountName is the hash of the xAPI account name by which the erasure was requested, if the id also includes the site. It
+	// requires feature level 24.
+	AccountName string `json:"account_name,omitempty"`
 	Meta
 }
 
@@ -49,11 +55,12 @@ func hashWith(salt []byte, text string) string {
 type ForgottenSet struct {
 	salts   []string
 	records map[string]string // maps the hash of an id or of a masked id to the id of the erasure record
+	exact   map[string]bool   // ids of the records whose field Exact is set
 }
 
 // NewForgottenSet returns a set of the given students.
 func NewForgottenSet(students []*ForgottenStudent) *ForgottenSet {
-	s := &ForgottenSet{records: map[string]string{}}
+	s := &ForgottenSet{records: map[string]string{}, exact: map[string]bool{}}
 	salts := map[string]bool{}
 	for _, f := range students {
 		if salt := string(f.Salt); !salts[salt] {
@@ -61,6 +68,9 @@ func NewForgottenSet(students []*ForgottenStudent) *ForgottenSet {
 			s.salts = append(s.salts, salt)
 		}
 		s.records[f.ID] = f.ID
+		if f.Exact {
+			s.exact[f.ID] = true
+		}
 		for _, masked := range f.Masked {
 			s.records[masked] = f.ID
 		}
@@ -70,6 +80,9 @@ func NewForgottenSet(students []*ForgottenStudent) *ForgottenSet {
 
 // Has reports whether the student with the given unmasked id is erased.
 func (s *ForgottenSet) Has(student string) bool { return s.Find(student) != "" }
+
+// IsExact reports whether the student with the given unmasked id has an erasure record whose field Exact is set.
+func (s *ForgottenSet) IsExact(student string) bool { return s != nil && s.exact[s.Find(student)] }
 
 // Find returns the id of a student's erasure record, or "" if the student is not erased.
 func (s *ForgottenSet) Find(student string) string {

@@ -19,6 +19,10 @@ type StudentToForget struct {
 	// Masked maps the fingerprint of a mask key to the student's masked id. It is needed for datasets whose mask key is
 	// unknown to the coordinators.
 	Masked map[string]string `json:"masked,omitempty"`
+	// Exact means that Student is the full ID. Otherwise it also matches the name of an xAPI account whose ID includes the site.
+	Exact bool `json:"exact,omitempty"`
+	// MaskedFullIDs has the value of Masked for each full ID that Student may match, such as "site / name". Datasets list their sites.
+	MaskedFullIDs map[string]map[string]string `json:"masked_full_ids,omitempty"`
 }
 
 // FoundStudents lists the data that the cluster holds about each student, in request order.
@@ -32,6 +36,8 @@ type FoundStudent struct {
 	Attempts  uint64   `json:"attempts"`  // number of attempts in the attempt log
 	Datasets  []string `json:"datasets"`  // datasets that contain the student's answers
 	Forgotten bool     `json:"forgotten"` // the student is already erased
+	// FullID is the ID that would be erased, if Student is the name of an xAPI account whose ID includes the site.
+	FullID string `json:"full_id,omitempty"`
 }
 
 // ForgottenReply lists the erased students and the erasure work that remains.

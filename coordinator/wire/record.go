@@ -6,6 +6,7 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
+	"cohort/dataplane"
 )
 
 // Meta is embedded in every record. It has the Raft indexes of the commands that created and last changed the record.
@@ -275,6 +276,9 @@ type Dataset struct {
 	// Imported keeps the dataset until a user deletes it. It is set when the import job that created the dataset is
 	// deleted.
 	Imported bool `json:"imported,omitempty"`
+	// Sites lists the xAPI sites that are part of student IDs. It is absent if the dataset predates feature level 24, or if
+	// the IDs join other columns.
+	Sites *dataplane.StudentSites `json:"sites,omitempty"`
 	Meta
 }
 

@@ -55,6 +55,8 @@ type Extraction struct {
 	TimeZone string `json:"time_zone,omitempty"`
 	// Sites has hashes of up to two sites (homePage) of the xAPI accounts that were read, if the student IDs omit the site.
 	Sites []string `json:"sites,omitempty"`
+	// StudentSites has the sites that are part of student IDs. It is nil if the mapping omits the site, and below feature level 24.
+	StudentSites *dataplane.StudentSites `json:"student_sites,omitempty"`
 }
 
 // AnswerTime converts the time of an event in the dataset to the time of the answer. They differ for an attempt that follows a

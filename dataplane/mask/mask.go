@@ -79,6 +79,21 @@ func (m *Masker) IsErased(student string) bool {
 	return m.Forgotten.Has(student) || (id != student && m.Forgotten.Has(id))
 }
 
+// exactErasures is an optional interface of Masker.Forgotten.
+type exactErasures interface {
+	// IsExact reports whether the erasure of an ID leaves the xAPI accounts with that name alone.
+	IsExact(student string) bool
+}
+
+// IsErasedAtEverySite reports whether an erasure covers all xAPI accounts with the given name.
+func (m *Masker) IsErasedAtEverySite(name string) bool {
+	if !m.IsErased(name) {
+		return false
+	}
+	exact, ok := m.Forgotten.(exactErasures)
+	return !ok || !exact.IsExact(m.formOf(name))
+}
+
 // compute masks an ID without using the cache.
 func (m *Masker) compute(student string) string {
 	if m.IsErased(student) {

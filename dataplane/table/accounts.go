@@ -14,14 +14,15 @@ import (
 // An xAPI account is a site (homePage) and a name (xAPI 1.0.3, part two, section 2.4.2.4). A student's ID is either the
 // name or "site / name". Only the mapping decides between the two forms, so an ID never changes when a second site appears.
 
-// accountName matches the column of an account's name. Its group is the path to the account, with the final separator.
-var accountName = regexp.MustCompile(`^(.*actor[._]account[._])name$`)
+// accountName matches the column of an account's name.
+var accountName = regexp.MustCompile(`actor[._]account[._]name$`)
 
 // accounts checks the xAPI accounts of the answers.
 type accounts struct {
 	mask        *mask.Masker
 	nameColumn  string
 	siteColumn  string
+	layout      idLayout
 	includeSite bool // the student IDs have the form "site / name"
 	matchErased bool // an erasure applies to both forms of an ID
 
@@ -48,12 +49,12 @@ func (m *Mapper) prepareAccounts() (siteColumn string) {
 	}
 	if m.accounts == nil {
 		nameColumn := operands[k]
-		accountPath := accountName.FindStringSubmatch(nameColumn)[1]
-		site := accountPath + "homePage"
+		site := siteColumnOf(nameColumn)
 		m.accounts = &accounts{
 			mask:        m.mask,
 			nameColumn:  nameColumn,
 			siteColumn:  site,
+			layout:      layoutOf(m.c.Student),
 			includeSite: detect.MatchColumn(site, operands) >= 0,
 			matchErased: !m.Rules.Before(schema.IdentityRules),
 			erased:      map[account]bool{},
@@ -74,7 +75,7 @@ func (a *accounts) add(student, site string) (isErased bool) {
 	}
 	student = strings.Clone(student)
 	site = strings.Clone(site)
-	isErased = a.matchErased && slices.ContainsFunc(a.otherIDs(student, site), a.mask.IsErased)
+	isErased = a.matchErased && a.isErasedInOtherForm(student, site)
 	a.erased[account{student, site}] = isErased
 	if !isErased && !value.Missing(site) {
 		a.addSite(student, detect.NormalSite(site))
@@ -82,18 +83,20 @@ func (a *accounts) add(student, site string) (isErased bool) {
 	return isErased
 }
 
-// otherIDs returns the IDs that the student would have under a mapping that adds, omits or reorders the site. If the
-// mapping omits the site, site is the account's homePage. If the mapping includes it, site is empty and student holds
+// isErasedInOtherForm reports whether the student was erased under the ID of a mapping that adds, omits or reorders the site.
+// If the mapping omits the site, site is the account's homePage. If the mapping includes it, site is empty and student holds
 // both parts.
-func (a *accounts) otherIDs(student, site string) []string {
+func (a *accounts) isErasedInOtherForm(student, site string) bool {
 	if site != "" {
-		return []string{site + schema.NameSeparator + student, student + schema.NameSeparator + site}
+		return a.isErasedAt(site, student)
 	}
-	before, after, isJoined := strings.Cut(student, schema.NameSeparator)
-	if !a.includeSite || !isJoined {
-		return nil
-	}
-	return []string{before, after, after + schema.NameSeparator + before} // the mapping may name the two columns in either order
+	site, name, ok := a.layout.split(student)
+	return ok && (a.mask.IsErasedAtEverySite(name) || a.isErasedAt(site, name))
+}
+
+// isErasedAt reports whether an account was erased under its full ID, whose parts may be in either order.
+func (a *accounts) isErasedAt(site, name string) bool {
+	return a.mask.IsErased(site+schema.NameSeparator+name) || a.mask.IsErased(name+schema.NameSeparator+site)
 }
 
 // addSite records that an account name occurs at a site. It marks the name as shared if the name first occurred at

@@ -84,6 +84,10 @@ func TestResolve_DropsErasedAccountWithOrWithoutSiteInID(t *testing.T) {
 		{withSite, "https://east / 17", "bc"},
 		{name, "https://east / 17", "bc"},
 		{withSite, "7", "abc"},
+		{withSite, "https://east", "abc"},
+		{name + " + actor.account.homePage", "https://east", "abc"},
+		{name + " + actor.account.homePage", "17", "c"},
+		{name + " + actor.account.homePage", "https://east / 17", "bc"},
 	} {
 		masker := mask.New(nil)
 		masker.Forgotten = erasedID(c.erased)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"cohort/dataplane"
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/table"
 )
@@ -49,4 +50,25 @@ func (x *extractor) recordSites(read *table.Reader) {
 		x.warnings = append(x.warnings, fmt.Sprintf("the xAPI accounts belong to several sites (%s), and accounts with the same name count as one student: %s",
 			found.SiteColumn, adviseOnSites(found, isFile)))
 	}
+}
+
+// studentSites returns the value of wire.Dataset.Sites for the rows that were read. level is the cluster's feature level. The
+// stage's code version does not matter, because the sites do not affect the dataset's ID.
+func studentSites(read *table.Reader, level int) *dataplane.StudentSites {
+	if level < featurelevel.StudentSites {
+		return nil
+	}
+	return read.StudentSites()
+}
+
+// recordStudentSites adds the sites in this run's student IDs to those of the earlier runs, and returns the value of
+// wire.Dataset.Sites.
+func (x *extractor) recordStudentSites(read *table.Reader) *dataplane.StudentSites {
+	sites := studentSites(read, x.a.Level)
+	if sites == nil || !table.IncludesSite(x.s.Columns.Student) {
+		return sites
+	}
+	sites.Add(x.earlierSites)
+	x.made.StudentSites = sites
+	return sites
 }

@@ -47,6 +47,7 @@ type extractor struct {
 		student   string
 		forgotten bool
 	}
+	earlierSites dataplane.StudentSites // of the extraction that this extraction continues
 	// The following fields are set only when reproducing an earlier ("recorded") extraction.
 	recordedDataset string   // ID of the recorded extraction's dataset
 	recordedRejects []string // hashes of the recorded extraction's rejects
@@ -304,6 +305,7 @@ func (x *extractor) continueFrom(ctx context.Context, base string) (lastRead tim
 	x.made.Rejects = b.Rejects
 	x.made.SkillNames = b.SkillNames
 	x.made.Sites = b.Sites
+	x.earlierSites = *cmp.Or(b.StudentSites, &dataplane.StudentSites{Incomplete: true})
 	return time.UnixMilli(b.At), lake.ReadEvents(ctx, x.env.Blobs, cmp.Or(b.Written, b.Dataset), x.addEarlierEvent)
 }
 
@@ -345,12 +347,13 @@ func (x *extractor) finish(ctx context.Context, r *wire.TaskResult) error {
 		maps.Copy(e.SkillNames, names)
 	}
 	x.recordSites(surveyed)
+	sites := x.recordStudentSites(surveyed)
 	lake.RedactExtraction(x.redactor, e)
 	r.Outputs["dataset"] = id
 	if r.Outputs["extraction"], err = lake.WriteExtraction(ctx, x.env.Blobs, e); err != nil {
 		return fmt.Errorf("write extraction: %w", err)
 	}
-	r.Dataset = &wire.Dataset{ID: id, Name: x.s.Name, Events: m.Events, Students: m.Students, Skills: int64(len(m.Skills)), Mask: m.Mask}
+	r.Dataset = &wire.Dataset{ID: id, Name: x.s.Name, Events: m.Events, Students: m.Students, Skills: int64(len(m.Skills)), Mask: m.Mask, Sites: sites}
 	r.Result, err = encodeResult("dataset", extractResult{
 		importResult: importResult{
 			ID: id, Events: m.Events, Students: m.Students, Skills: len(m.Skills), Rows: e.Rows, Dropped: read.Dropped, ReadAs: surveyed.Forms(),

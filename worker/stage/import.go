@@ -125,6 +125,7 @@ func (i *importer) run(ctx context.Context, a wire.Assignment) (r wire.TaskResul
 	r.Outputs["dataset"] = id
 	r.Dataset = &wire.Dataset{
 		ID: id, Name: s.Name, Events: m.Events, Students: m.Students, Skills: int64(len(m.Skills)), Mask: m.Mask,
+		Sites: studentSites(read, a.Level),
 	}
 	r.Result, err = encodeResult("dataset", importResult{
 		ID: id, Events: m.Events, Students: m.Students, Skills: len(m.Skills), Rows: stats.Rows, Dropped: stats.Dropped,

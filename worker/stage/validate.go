@@ -2,6 +2,7 @@ package stage
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -83,6 +84,9 @@ func runValidate(ctx context.Context, env task.Env, a wire.Assignment) (r wire.T
 	if report.OK {
 		if r.Dataset, err = v.writeAccepted(ctx, report); err != nil {
 			return r, err
+		}
+		if r.Dataset != nil && a.Level >= featurelevel.StudentSites {
+			r.Dataset.Sites = cmp.Or(v.extraction.StudentSites, &dataplane.StudentSites{})
 		}
 		found.Dataset = v.out["dataset"]
 	}

@@ -6,6 +6,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
 )
@@ -19,9 +20,9 @@ func (a *api) erasureRoutes() []route.Route {
 
 // getErasure returns a student's erasure certificate, or an error that lists the steps that remain.
 func (a *api) getErasure(r *http.Request, v *state.View) (wire.SignedErasure, error) {
-	f, ok := v.ForgottenStudent(r.PathValue("student"))
-	if !ok {
-		return wire.SignedErasure{}, &wire.Error{Code: wire.CodeNotFound, Message: `no erasure was requested for a student with this id: request it with "cohort student forget ID"`}
+	f, err := findErasureRecord(v, r.PathValue("student"))
+	if err != nil {
+		return wire.SignedErasure{}, err
 	}
 	if e, ok := v.Erasure(nil, f); ok {
 		return e.SignedErasure, nil
@@ -31,4 +32,19 @@ func (a *api) getErasure(r *http.Request, v *state.View) (wire.SignedErasure, er
 		missing = []string{"the certificate is being signed"}
 	}
 	return wire.SignedErasure{}, &wire.Error{Code: wire.CodeConflict, Message: "the erasure certificate is not available yet: " + strings.Join(missing, "; ")}
+}
+
+// findErasureRecord finds an erasure by the student's ID, or by the account name with which it was requested.
+func findErasureRecord(v *state.View, student string) (*wire.ForgottenStudent, error) {
+	if f, ok := v.ForgottenStudent(student); ok {
+		return f, nil
+	}
+	accounts := v.ForgottenAccounts(student)
+	switch len(accounts) {
+	case 0:
+		return nil, &wire.Error{Code: wire.CodeNotFound, Message: `no erasure was requested for a student with this id: request it with "cohort student forget ID"`}
+	case 1:
+		return accounts[0], nil
+	}
+	return nil, service.Conflict(`%d erased accounts have this name: pass the full id, "SITE / NAME"`, len(accounts))
 }

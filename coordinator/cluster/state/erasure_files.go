@@ -174,6 +174,7 @@ func (t *tx) replaceDatasets(c wire.Erase) {
 				successor.Created = old.Created
 				successor.Imported = old.Imported
 				successor.Mask = old.Mask
+				successor.Sites = old.Sites
 				successor.CreateIndex = old.CreateIndex
 				successor.ModifyIndex = t.index
 				t.put(tableDatasets, &successor)

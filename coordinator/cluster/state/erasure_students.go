@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 
 	"github.com/hashicorp/go-memdb"
 )
@@ -26,6 +27,10 @@ func (t *tx) registerErasures(c wire.ForgetStudents) (string, *wire.Error) {
 		}
 		s.Erased = 0
 		s.Redacted = false
+		if t.level() < featurelevel.StudentSites {
+			s.Exact = false
+			s.AccountName = ""
+		}
 		s.CreateIndex = t.index
 		s.ModifyIndex = t.index
 		t.put(tableForgotten, &s)
@@ -113,6 +118,16 @@ func (v *View) ForgottenStudent(student string) (*wire.ForgottenStudent, bool) {
 		}
 	}
 	return nil, false
+}
+
+// ForgottenAccounts returns the erasure records that were requested by the name of an xAPI account, without its site.
+func (v *View) ForgottenAccounts(name string) (records []*wire.ForgottenStudent) {
+	for f := range eachRecord[wire.ForgottenStudent](v, tableForgotten, "id") {
+		if f.AccountName != "" && f.AccountName == wire.HashStudent(f.Salt, name) {
+			records = append(records, f)
+		}
+	}
+	return records
 }
 
 // ForgottenStudents lists the students who are registered for erasure, ordered by hashed ID.

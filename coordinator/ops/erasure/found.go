@@ -7,19 +7,29 @@ import (
 	"net/http"
 	"slices"
 
-	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 )
 
 // serveFind reports the data that the cluster holds about students. It changes nothing.
 func (s *Service) serveFind(r *http.Request, q wire.ForgetStudentsRequest) (wire.FoundStudents, error) {
-	if _, err := s.commandOf(s.State.Read(), q); err != nil { // reject the same requests as a real erasure
-		return wire.FoundStudents{}, err
-	}
-	found, err := s.find(r.Context(), q.Students)
+	matches, err := s.matchStudents(r.Context(), s.State.Read(), q) // rejects the same requests as a real erasure
 	if err != nil {
 		return wire.FoundStudents{}, err
+	}
+	students := make([]wire.StudentToForget, len(matches))
+	for k, m := range matches {
+		students[k] = m.StudentToForget
+	}
+	found, err := s.find(r.Context(), students)
+	if err != nil {
+		return wire.FoundStudents{}, err
+	}
+	for k, m := range matches {
+		if m.accountName != "" {
+			found[k].Student = m.accountName
+			found[k].FullID = m.Student
+		}
 	}
 	return wire.FoundStudents{Students: found}, nil
 }
@@ -27,9 +37,11 @@ func (s *Service) serveFind(r *http.Request, q wire.ForgetStudentsRequest) (wire
 func (s *Service) find(ctx context.Context, students []wire.StudentToForget) ([]wire.FoundStudent, error) {
 	v := s.State.Read()
 	found := make([]wire.FoundStudent, len(students))
+	if len(students) == 0 {
+		return found, nil
+	}
 	whose := map[string]map[string][]int{} // mask key fingerprint → masked ID → indexes in the slice found
 	for k, student := range students {
-		service.NoteStudents(ctx, student.Student)
 		attempts, err := s.Attempts.Count(ctx, student.Student)
 		if err != nil {
 			return nil, err

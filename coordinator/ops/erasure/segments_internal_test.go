@@ -107,10 +107,7 @@ func (l *leader) seal(students ...string) {
 }
 
 func (l *leader) command(student string) wire.ForgetStudents {
-	l.t.Helper()
-	c, err := l.commandOf(l.State.Read(), wire.ForgetStudentsRequest{Students: []wire.StudentToForget{{Student: student}}})
-	l.check(err)
-	return c
+	return l.commandOf(l.State.Read(), []match{{StudentToForget: wire.StudentToForget{Student: student}}}, nil)
 }
 
 // finish runs erasure passes until all erasures have ended, and checks that a full scan finds nothing more. It returns

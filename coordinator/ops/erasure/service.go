@@ -2,20 +2,15 @@ package erasure
 
 import (
 	"context"
-	"crypto/rand"
 	"maps"
-	"net/http"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
-	"cohort/coordinator/auth/access"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/mask"
 	"cohort/dataplane/support/sleep"
 )
 
@@ -197,75 +192,4 @@ func (s *Service) eraseFound(ctx context.Context, search *search) (again bool, e
 	s.Log.Info("student data was erased", "files", len(found.Removed), "segments", len(found.Segments), "item_sums_subtracted", len(found.Sums),
 		"model_versions", len(found.Learned), "students_done", len(found.Students), "waiting_for_jobs", len(found.Waiting))
 	return true, nil
-}
-
-func (s *Service) serveForget(r *http.Request, q wire.ForgetStudentsRequest) (wire.ForgottenReply, error) {
-	for _, student := range q.Students {
-		service.NoteStudents(r.Context(), student.Student)
-	}
-	v := s.State.Read()
-	if err := service.CheckLevel(v, wire.CmdDeleteJobs); err != nil {
-		return wire.ForgottenReply{}, err
-	}
-	c, err := s.commandOf(v, q)
-	if err != nil {
-		return wire.ForgottenReply{}, err
-	}
-	if _, err := s.CommitAs(r.Context(), access.Of(r.Context()).Name, wire.CmdForgetStudents, c); err != nil {
-		return wire.ForgottenReply{}, err
-	}
-	reply, err := s.list()
-	if err != nil {
-		return wire.ForgottenReply{}, err
-	}
-	reply.Students = slices.DeleteFunc(reply.Students, func(f *wire.ForgottenStudent) bool {
-		return !slices.ContainsFunc(q.Records, func(asked wire.ForgottenStudent) bool { return f.ID == asked.ID }) &&
-			!slices.ContainsFunc(q.Students, func(asked wire.StudentToForget) bool { return f.ID == wire.HashStudent(f.Salt, asked.Student) })
-	})
-	return reply, nil
-}
-
-// maskKeys returns the keys for masking student IDs that this coordinator knows.
-func (s *Service) maskKeys() [][]byte {
-	keys := [][]byte{[]byte(mask.DefaultKey)}
-	if len(s.MaskKey) > 0 {
-		keys = append(keys, s.MaskKey)
-	}
-	return keys
-}
-
-// commandOf builds the command for an erasure request. It fails if a dataset cannot be searched because its mask key is
-// unknown.
-func (s *Service) commandOf(v *state.View, q wire.ForgetStudentsRequest) (c wire.ForgetStudents, err error) {
-	keys := s.maskKeys()
-	known := map[string]bool{}
-	for _, key := range keys {
-		known[mask.New(key).Fingerprint()] = true
-	}
-	salt := make([]byte, 16)
-	_, _ = rand.Read(salt) // never fails
-	if earlier := v.ForgottenStudents(nil); len(earlier) > 0 {
-		salt = earlier[0].Salt
-	}
-	c.Students = q.Records
-	if len(q.Students)+len(q.Records) == 0 {
-		return c, service.Invalid("the list of students is empty: specify at least one student")
-	}
-	for k, student := range q.Students {
-		if strings.TrimSpace(student.Student) == "" {
-			return c, service.Invalid("students[%d].student is empty", k)
-		}
-		for _, d := range v.Datasets(nil) {
-			if !known[d.Mask] && student.Masked[d.Mask] == "" {
-				return c, service.Conflict("dataset %s (%s) cannot be searched for students because the coordinators do not have its mask "+
-					"key: pass the key with --mask-key, or set mask.key in the coordinators' configuration files", d.ID, d.Name)
-			}
-		}
-		for _, id := range idsOf(student.Student) {
-			record := NewRecord(salt, id, keys, student.Masked, s.Now().UnixMilli())
-			c.Students = append(c.Students, record)
-			addLookup(v, &c, record.ID, id)
-		}
-	}
-	return c, nil
 }
