@@ -387,3 +387,29 @@ func TestModelResolve_DismissesAFindingAndRejectsBadInput(t *testing.T) {
 		}
 	}
 }
+
+func TestModelResolve_FollowsARenamedCourse(t *testing.T) {
+	long(t)
+	t.Parallel()
+	c := newBrokenCourse(t, true)
+	export := c.writeExport(0, slices.Clone)
+	c.train("tutor", export)
+	c.send("ada", c.exported[0])
+	c.run("model", "resolve", "tutor", brokenItem, "--wrong-key")
+	c.train("tutor", export, "--set", "course=renamed", "--set", "keep_history=true", "--set", "train.epochs=4")
+	expectAnswers := func(student string, want uint64) {
+		t.Helper()
+		var view wire.StudentView
+		until(t, "the second version", func() bool {
+			_, body := c.get("/v1/students/" + student + "?model=tutor")
+			return json.Unmarshal(body, &view) == nil && view.Model != nil && view.Model.Version == 2
+		})
+		if view.Answers != want {
+			t.Errorf("student %s: got %d answers, want %d", student, view.Answers, want)
+		}
+	}
+	expectAnswers("ada", 23)
+	c.run("model", "resolve", "tutor", brokenItem, "--undo")
+	expectAnswers("ada", 24)
+	expectAnswers("e0", 23) // the training data lacks the excluded answer
+}

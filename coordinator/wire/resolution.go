@@ -26,6 +26,7 @@ type ItemResolution struct {
 	ID    string `json:"id"`
 	Model string `json:"model"`
 	// Course is the course whose models the resolution applies to. If it is empty, the resolution applies only to Model.
+	// A wrong key also applies to the versions that keep the history of that course.
 	Course  string `json:"course,omitempty"`
 	Item    string `json:"item"`
 	Verdict string `json:"verdict"`         // "sound" or "wrong_key"

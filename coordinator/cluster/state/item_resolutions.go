@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strconv"
 
-	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/table/value"
 )
@@ -73,12 +72,8 @@ func (t *tx) resetSumsFor(r *wire.ItemResolution) {
 		return
 	}
 	for _, sums := range listRecords[wire.QuestionSums](nil, t.Txn, tableItemSums, "id") {
-		applies := sums.Model == r.Model
-		if r.Course != "" {
-			v := t.version(sums.Model, sums.Version)
-			applies = v != nil && v.Course == r.Course
-		}
-		if applies {
+		reader := t.view().VersionReader(sums.Model, sums.Version)
+		if reader.Owns(r) || t.view().inheritanceOf(nil, reader).includes(r) {
 			t.resetSums(sums)
 		}
 	}
@@ -102,42 +97,4 @@ func (v *View) Resolution(id string) (r wire.ItemResolution, ok bool) {
 		return r, false
 	}
 	return c.Resolutions[k], true
-}
-
-// Resolutions holds the resolutions that apply to a model in a course. Its records are immutable, so equal values have the same
-// resolutions. The zero value has none.
-type Resolutions struct {
-	ofModel  *wire.CourseResolutions // made while the model had no course
-	ofCourse *wire.CourseResolutions
-}
-
-// Resolutions returns the resolutions that apply to a model. course may be empty.
-func (v *View) Resolutions(model, course string) (r Resolutions) {
-	if model != "" {
-		r.ofModel = firstRecord[wire.CourseResolutions](v.txn, tableResolutions, "id", "", model)
-	}
-	if course != "" {
-		r.ofCourse = firstRecord[wire.CourseResolutions](v.txn, tableResolutions, "id", course, "")
-	}
-	return r
-}
-
-// List returns the resolutions: first those of the model and then those of the course, each oldest first.
-func (r Resolutions) List() (all []wire.ItemResolution) {
-	for _, c := range []*wire.CourseResolutions{r.ofModel, r.ofCourse} {
-		if c != nil {
-			all = append(all, c.Resolutions...)
-		}
-	}
-	return all
-}
-
-// Exclusions returns the resolutions that mark an item's answer key as wrong, converted to a job file's exclusions.
-func (r Resolutions) Exclusions() (exclusions []jobfile.ExcludeSpec) {
-	for _, resolution := range r.List() {
-		if resolution.Verdict == wire.VerdictWrongKey {
-			exclusions = append(exclusions, jobfile.ExcludeSpec{Item: resolution.Item, Until: resolution.Until})
-		}
-	}
-	return exclusions
 }

@@ -36,6 +36,18 @@ func (w *Watch) add(ch <-chan struct{}) {
 // Wait blocks until the result of a watched read may have changed. It returns ctx's error if ctx ends first.
 func (w *Watch) Wait(ctx context.Context) error { return w.set.WatchCtx(ctx) }
 
+// HasFired reports whether Wait would return at once.
+func (w *Watch) HasFired() bool {
+	for changed := range w.set {
+		select {
+		case <-changed:
+			return true
+		default:
+		}
+	}
+	return false
+}
+
 // getRecord returns the record of a table whose ID is args.
 func getRecord[T any](v *View, w *Watch, table string, args ...any) (*T, bool) {
 	w.add(v.dropped)

@@ -5,10 +5,11 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/wire"
 )
 
 // withExclusions adds the answers that had a wrong answer key to data.exclude. It takes them from the resolutions of
-// the job's model or course. It returns spec unchanged if v is nil or the job does not apply exclusions.
+// the answers that the job reads. It returns spec unchanged if v is nil or the job does not apply exclusions.
 //
 // The exclusions belong in the job file, because reproduction, retraining after an erasure and erasure certificates all
 // start from it.
@@ -17,17 +18,20 @@ func withExclusions(spec jobfile.Spec, v *state.View) jobfile.Spec {
 		return spec
 	}
 	model := spec.Register.Model
-	course := spec.Course
+	course := wire.CourseSettings{Course: spec.Course, KeepHistory: spec.KeepHistory}
 	if spec.Kind == "score" {
 		set := ScoreSettings(spec)
 		model = set.Model
 		if version, ok := v.ScoredVersion(set); ok {
-			course = version.Course
+			course = version.CourseSettings
+		}
+		if set.Attempts != nil { // the job's own setting selects the attempts
+			course.KeepHistory = set.Attempts.KeepHistory
 		}
 	}
 
 	exclusions := slices.Clone(spec.Data.Exclude)
-	for _, e := range v.Resolutions(model, course).Exclusions() {
+	for _, e := range v.Resolutions(nil, state.JobReader(model, course)).Exclusions() {
 		if !slices.Contains(exclusions, e) {
 			exclusions = append(exclusions, e)
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/serving/advice"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
@@ -65,12 +66,12 @@ func (s *Scope) Policy() *advice.Course {
 	return s.policy
 }
 
-// Owner returns the model and the course of the scope. Either may be empty.
-func (s *Scope) Owner() (model, course string) {
+// Reader returns the value that selects the resolutions of the scope's answers.
+func (s *Scope) Reader() state.AnswerReader {
 	if s == nil {
-		return "", ""
+		return state.AnswerReader{}
 	}
-	return s.model, s.Course
+	return state.ServingReader(s.model, s.CourseSettings)
 }
 
 func (s *Scope) course() string {

@@ -1,14 +1,14 @@
 package gateway
 
 import (
-	"maps"
+	"crypto/sha256"
+	"fmt"
 	"slices"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/serving/history"
-	"cohort/coordinator/wire"
 	"cohort/dataplane/exclusion"
 	"cohort/dataplane/support/lru"
 	"cohort/dataplane/table/value"
@@ -23,15 +23,23 @@ const (
 // excluder removes the answers to questions with a wrong key from timelines. It filters after the join with the training data,
 // as a pipeline does, so that an excluded attempt still replaces its exported copy.
 type excluder struct {
-	sets     *lru.Cache[state.Resolutions, exclusion.Set]
+	sets     *lru.Cache[state.AnswerReader, *exclusionSet]
 	filtered *lru.Cache[filteredKey, filtered] // lets a request examine only the new answers
 }
 
+// exclusionSet holds the exclusions of a reader. It is immutable, and valid until its watch fires or the feature level changes.
+type exclusionSet struct {
+	exclusion.Set
+	digest [sha256.Size]byte // equal for equal sets
+	watch  state.Watch
+	level  int
+}
+
 type filteredKey struct {
-	resolutions state.Resolutions
-	version     int
-	scope       string
-	state       string // the stateKey of the unfiltered timeline
+	exclusions [sha256.Size]byte // see exclusionSet.digest
+	version    int
+	scope      string
+	state      string // the stateKey of the unfiltered timeline
 }
 
 // filtered is the result of examining the first answers of a timeline. It is immutable.
@@ -42,10 +50,11 @@ type filtered struct {
 	joined   *history.Joined // nil if no answer is excluded
 }
 
-// newExcluder returns an excluder with empty caches. The cache of sets is measured in entries: each set is charged for
-// its exclusions, and for the resolutions in its key. The cache of filtered timelines is measured in bytes.
+// newExcluder returns an excluder with empty caches. The cache of sets is measured in exclusions.
+// The cache of filtered timelines is measured in bytes.
 func newExcluder() excluder {
-	setSize := func(_ state.Resolutions, set exclusion.Set) int64 { return int64(wire.MaxResolutions + len(set)) }
+	const setOverhead = 20
+	setSize := func(_ state.AnswerReader, set *exclusionSet) int64 { return int64(setOverhead + len(set.Set)) }
 	filteredSize := func(key filteredKey, f filtered) int64 {
 		const bytesPerAnswer = 160
 		size := cacheEntryBytes + len(key.state)
@@ -57,30 +66,28 @@ func newExcluder() excluder {
 	return excluder{sets: lru.New(cachedExclusions, setSize), filtered: lru.New(filteredBytes, filteredSize)}
 }
 
-// setOf returns the exclusions among the resolutions, and caches the result.
-func (x excluder) setOf(r state.Resolutions) exclusion.Set {
-	if r == (state.Resolutions{}) {
-		return nil
+// setOf returns the exclusions of a reader. It caches them, because selecting them reads all versions of the model.
+func (x excluder) setOf(v *state.View, reader state.AnswerReader) *exclusionSet {
+	set := x.sets.Get(reader)
+	if set != nil && set.level == v.Level() && !set.watch.HasFired() {
+		return set
 	}
-	set := x.sets.Get(r)
-	if set == nil {
-		set = exclusion.Set{} // never nil, because nil means a cache miss
-		maps.Copy(set, jobfile.ExclusionSet(r.Exclusions()))
-		x.sets.Put(r, set)
-	}
+	set = &exclusionSet{level: v.Level()}
+	set.Set = jobfile.ExclusionSet(v.Resolutions(&set.watch, reader).Exclusions())
+	set.digest = sha256.Sum256(fmt.Appendf(nil, "%#v", set.Set)) // fmt sorts the keys
+	x.sets.Put(reader, set)
 	return set
 }
 
 // apply removes the excluded answers from the timeline of a version.
 func (x excluder) apply(v *state.View, version int, t *timeline) error {
-	resolutions := v.Resolutions(t.Scope().Owner())
-	set := x.setOf(resolutions)
-	if len(set) == 0 || t.end() == 0 {
+	set := x.setOf(v, t.Scope().Reader())
+	if len(set.Set) == 0 || t.end() == 0 {
 		return nil
 	}
-	key := filteredKey{resolutions: resolutions, version: version, scope: t.Scope().Key(), state: t.stateKey()}
+	key := filteredKey{exclusions: set.digest, version: version, scope: t.Scope().Key(), state: t.stateKey()}
 	cached := x.filtered.Get(key)
-	result, err := filterTimeline(t, set, cached)
+	result, err := filterTimeline(t, set.Set, cached)
 	if err != nil {
 		return err
 	}

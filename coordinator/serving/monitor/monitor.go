@@ -258,7 +258,7 @@ func (s *Service) addAndCommit(ctx context.Context, v *state.View, l *learner, s
 	}
 	// An erasure can recompute a student's part of the sums only if no prediction lacked the training data.
 	if command.Blob != "" && v.Level() >= featurelevel.Scale && s.historyMisses() == missesBefore {
-		command.Inputs = s.inputsDigest(scope)
+		command.Inputs = s.inputsDigest(v, scope)
 	}
 	s.Try(ctx, wire.CmdPutQuestions, command)
 	s.stacks.put(command, l.sums)

@@ -44,9 +44,10 @@ func (s *Service) resolveItem(r *http.Request, q wire.ResolveItemRequest) (resol
 		return resolution, err
 	}
 
+	reader := v.VersionReader(m.Name, m.Version)
 	resolution = wire.ItemResolution{
 		Model:   m.Name,
-		Course:  courseOf(v, m),
+		Course:  reader.Course,
 		Item:    value.Name(q.Item),
 		Verdict: q.Verdict,
 		Reason:  q.Reason,
@@ -65,7 +66,7 @@ func (s *Service) resolveItem(r *http.Request, q wire.ResolveItemRequest) (resol
 		return resolution, err
 	}
 	resolution.Until = until.Format(time.RFC3339Nano)
-	existing, err := findExclusion(v, resolution, until)
+	existing, err := findExclusion(v, reader, resolution, until)
 	if existing != nil {
 		return *existing, err // err is set if the existing exclusion ends later
 	}
@@ -149,15 +150,15 @@ func parseUntil(text string, now time.Time) (time.Time, error) {
 
 // findExclusion returns an existing exclusion of the item that ends at or after until, or nil. If it ends later, it also returns
 // an error, because the new resolution would have no effect.
-func findExclusion(v *state.View, proposed wire.ItemResolution, until time.Time) (*wire.ItemResolution, error) {
-	resolutions := v.Resolutions(proposed.Model, proposed.Course).List()
+func findExclusion(v *state.View, reader state.AnswerReader, proposed wire.ItemResolution, until time.Time) (*wire.ItemResolution, error) {
+	resolutions := v.Resolutions(nil, reader)
 	for _, r := range slices.Backward(resolutions) {
 		end, err := jobfile.ParseBound(r.Until)
 		excludesItem := err == nil && value.ID(r.Item) == value.ID(proposed.Item) // a dismissal has no Until, so err is set
 		if !excludesItem {
 			continue
 		}
-		if end.Equal(until) {
+		if end.Equal(until) && reader.Owns(&r) { // an inherited exclusion does not apply to the course's other models
 			return &r, nil
 		}
 		if end.After(until) {

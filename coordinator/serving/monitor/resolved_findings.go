@@ -11,16 +11,9 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-func courseOf(v *state.View, m wire.ServedModel) string {
-	if version, ok := v.Version(nil, m.Name, m.Version); ok {
-		return version.Course
-	}
-	return ""
-}
-
 // resolutionsOf returns the resolutions that apply to a version, oldest first.
 func resolutionsOf(v *state.View, m wire.ServedModel) []wire.ItemResolution {
-	return v.Resolutions(m.Name, courseOf(v, m)).List()
+	return v.Resolutions(nil, v.VersionReader(m.Name, m.Version))
 }
 
 // resolvedReport is a version's item report after the resolutions.

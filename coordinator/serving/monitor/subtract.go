@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"slices"
+	"strings"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/serving/attempts"
@@ -100,7 +101,7 @@ func (s *Service) checkRecomputable(v *state.View, stored *wire.QuestionSums, sc
 	switch {
 	case !ok || !slices.ContainsFunc(v.Deployments(nil), hasReplicas):
 		return errNoReplica
-	case stored.Inputs != s.inputsDigest(scope):
+	case stored.Inputs != s.inputsDigest(v, scope):
 		return errInputsChanged
 	case version.Remaining != nil && isErasedFrom(v, version.Remaining, counted):
 		return errHistoryErased
@@ -168,8 +169,15 @@ func (s *Service) historyMisses() uint64 {
 
 // inputsDigest returns a hash of the mask key and the scope, because a change in either can change the predictions. The
 // mask key decides whether a student's earlier history is found. The scope changes if the version's manifest is written
-// off as lost.
-func (s *Service) inputsDigest(scope *attempts.Scope) string {
-	sum := sha256.Sum256([]byte(mask.New(s.MaskKey).Fingerprint() + " " + scope.Key()))
+// off as lost. The hash also covers inherited resolutions, which an upgrade or a new version can add without a reset of the sums.
+func (s *Service) inputsDigest(v *state.View, scope *attempts.Scope) string {
+	inputs := []string{mask.New(s.MaskKey).Fingerprint(), scope.Key()}
+	reader := scope.Reader()
+	for _, r := range v.Resolutions(nil, reader) {
+		if !reader.Owns(&r) {
+			inputs = append(inputs, r.ID)
+		}
+	}
+	sum := sha256.Sum256([]byte(strings.Join(inputs, " ")))
 	return hex.EncodeToString(sum[:8])
 }
