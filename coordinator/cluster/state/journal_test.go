@@ -4,19 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"pgregory.net/rapid"
-
 	"cohort/coordinator/wire"
 )
-
-func journalBodies(t *rapid.T) map[wire.Number]any {
-	appended := wire.AppendJournal{Journal: "j", Entries: []wire.JournalEntry{{Data: []byte("a"), Blobs: []string{"h"}}, {Data: []byte("bc")}}}
-	small := func(name string) uint64 { return rapid.Uint64Range(0, 3).Draw(t, name) }
-	return map[wire.Number]any{
-		wire.CmdAppendJournal: appended, wire.CmdEditJournal: appended,
-		wire.CmdSealJournal: wire.SealJournal{Journal: "j", Revision: small("revision"), Segment: wire.JournalSegment{First: small("first"), Last: small("last"), Records: "r"}},
-	}
-}
 
 func TestSealJournal_RejectsGapsAndStaleRevisions(t *testing.T) {
 	l := newLog(t)

@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"pgregory.net/rapid"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
@@ -230,16 +229,6 @@ func TestPacking_DoesNotChangeReadsOfPipelineJobs(t *testing.T) {
 	if checkLikeUnpacked(t, l.entries, from) == 0 {
 		t.Error("no job was packed")
 	}
-}
-
-func TestPacking_DoesNotChangeReadsUnderRandomCommands(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
-		entries := make([]wire.Envelope, 40)
-		for k := range entries {
-			entries[k] = randomCommand(rt, k)
-		}
-		checkLikeUnpacked(rt, entries, len(entries)-1)
-	})
 }
 
 func TestPacking_WakesBlockingQueries(t *testing.T) {

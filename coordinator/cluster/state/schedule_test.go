@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"pgregory.net/rapid"
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
@@ -17,33 +16,6 @@ func known(n wire.Number) bool {
 	return n >= 1 && n <= wire.CmdRetryJob || n >= wire.CmdPutSchedule && n <= wire.CmdCloseFan ||
 		n >= wire.CmdPutKey && n <= wire.CmdDeleteVersion ||
 		n >= wire.CmdTaskReady && n <= wire.CmdSealAttempts || n >= wire.CmdPutAlerts && n <= wire.CmdPutSilence
-}
-
-// scheduleBodies returns random schedule commands that are likely to succeed in sequence.
-func scheduleBodies(t *rapid.T, k int) map[wire.Number]any {
-	at := int64(rapid.IntRange(1, 6).Draw(t, "at"))
-	by := rapid.SampledFrom([]string{wire.ByCron, wire.ByTrigger}).Draw(t, "by")
-	job := wire.Job{ID: fmt.Sprint("s-", by, at), Name: "s", At: at, Schedule: "s"}
-	stages := []wire.Stage{batch("one"), batch("two", rapid.SampledFrom([]string{"one", "nowhere"}).Draw(t, "after"))}
-	overlap := rapid.SampledFrom([]string{"skip", "queue", "stop"}).Draw(t, "overlap")
-	var states []wire.Firing
-	for _, s := range []wire.FiringState{wire.FiringWaiting, wire.FiringSkipped, wire.FiringMissed}[:rapid.IntRange(0, 3).Draw(t, "firings")] {
-		states = append(states, wire.Firing{At: at, By: by, State: s})
-	}
-	return map[wire.Number]any{
-		wire.CmdPutSchedule: wire.PutSchedule{Schedule: wire.Schedule{
-			Name: "s", Next: at, When: jobfile.ScheduleSpec{Cron: fmt.Sprint(k % 2), Overlap: overlap},
-		}},
-		wire.CmdSetSchedule:     wire.SetSchedule{Name: "s", Paused: k%3 == 0, Next: at},
-		wire.CmdFireSchedule:    wire.FireSchedule{Schedule: "s", At: at, Next: at + 1, Firings: states},
-		wire.CmdStartRun:        wire.StartRun{Schedule: "s", At: at, By: by, Job: job, Stages: stages},
-		wire.CmdTriggerSchedule: wire.TriggerSchedule{Schedule: "s", At: at, Job: job, Stages: stages},
-		wire.CmdDeleteSchedule:  wire.DeleteSchedule{Name: "s", CheckIndex: uint64(k % 7)},
-		wire.CmdPutBackfill:     wire.PutBackfill{Backfill: wire.Backfill{Schedule: "s", Total: 3, Next: at, Parallel: 1 + k%2, StopOnFailure: k%2 == 0}},
-		wire.CmdStopBackfill:    wire.StopBackfill{ID: "s-b1"},
-		wire.CmdStepBackfill:    wire.StepBackfill{ID: "s-b1", At: at, Next: (at + 1) % 7, Job: job, Stages: stages},
-		wire.CmdWarnJob:         wire.WarnJob{Job: job.ID, Warning: by},
-	}
 }
 
 func weekly(next int64) wire.PutSchedule {

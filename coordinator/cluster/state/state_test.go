@@ -5,12 +5,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"pgregory.net/rapid"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
@@ -436,95 +434,6 @@ func TestFeatureLevel_NeverDecreases(t *testing.T) {
 	if out := l.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: 2}); out.Code != wire.CodeConflict || l.s.Read().Level() != 2 {
 		t.Errorf("%+v", out)
 	}
-}
-
-// Property: a replay of the log gives the same state as a snapshot and a restore at any point.
-func TestRestore_GivesSameHashAsLogReplay(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
-		var entries [][]byte
-		n := rapid.IntRange(1, 40).Draw(rt, "commands")
-		for k := range n {
-			env := randomCommand(rt, k)
-			env.Time = int64(1000 * k)
-			b, err := state.Encode(env)
-			if err != nil {
-				rt.Fatal(err)
-			}
-			entries = append(entries, b)
-		}
-		cut := rapid.IntRange(0, n).Draw(rt, "snapshot-after")
-		whole, restored := state.New(), state.New()
-		for k, b := range entries {
-			if k == cut {
-				var snap bytes.Buffer
-				if _, err := restored.Read().WriteTo(&snap); err != nil {
-					rt.Fatal(err)
-				}
-				restored = state.New()
-				if err := restored.Restore(&snap); err != nil {
-					rt.Fatal(err)
-				}
-			}
-			env, err := state.Decode(b)
-			if err != nil {
-				rt.Fatal(err)
-			}
-			a, c := whole.Apply(uint64(k+1), env), restored.Apply(uint64(k+1), env)
-			if a != c {
-				rt.Fatalf("command %d: %+v and %+v", k, a, c)
-			}
-		}
-		if whole.Read().Hash() != restored.Read().Hash() {
-			rt.Fatal("the states differ")
-		}
-	})
-}
-
-// randomCommand returns a random command. It uses only two nodes and three jobs, so that many commands in a sequence
-// succeed.
-func randomCommand(t *rapid.T, k int) wire.Envelope {
-	node := rapid.SampledFrom([]string{"a", "b"}).Draw(t, "node")
-	job := rapid.SampledFrom([]string{"j1", "j2", "j3"}).Draw(t, "job")
-	task := job + "/train/" + rapid.SampledFrom([]string{"0", "1"}).Draw(t, "task")
-	token := uint64(rapid.IntRange(1, k+1).Draw(t, "token"))
-	number := wire.Number(rapid.OneOf(rapid.IntRange(1, 12), rapid.IntRange(20, 30), rapid.IntRange(40, 43), rapid.IntRange(50, 53), rapid.IntRange(60, 62), rapid.IntRange(140, 145), rapid.IntRange(150, 152), rapid.SampledFrom([]int{int(wire.CmdPutEpochs), int(wire.CmdDeleteJobs), int(wire.CmdMarkJob)})).Draw(t, "number"))
-	bodies := map[wire.Number]any{
-		wire.CmdRegisterNode: wire.RegisterNode{Node: wire.Node{ID: node, Session: "s-" + node, Resources: wire.Resources{Cores: 2}}},
-		wire.CmdNodeStatus: wire.SetNodeStatus{
-			Node: node, Status: rapid.SampledFrom([]wire.NodeStatus{wire.NodeDown, wire.NodeReady, wire.NodeDraining}).Draw(t, "status"),
-		},
-		wire.CmdSubmitJob: wire.SubmitJob{Job: wire.Job{ID: job}, Stages: []wire.Stage{gang(2), fan("fan"), batch("after", "train", "fan")}},
-		wire.CmdStopJob:   wire.StopJob{Job: job},
-		wire.CmdAssign: wire.Assign{Gang: true, Placements: []wire.Placement{
-			on(job+"/train/0", node), on(job+"/train/1", node),
-		}},
-		wire.CmdTaskResult: wire.TaskResult{
-			Task: task, Token: token,
-			Error: rapid.SampledFrom([]string{"", "", "x"}).Draw(t, "error"), Cause: wire.CauseTask,
-			Dataset: &wire.Dataset{ID: job}, Features: &wire.FeatureSet{ID: job, Name: "n"},
-		},
-		wire.CmdReleaseTasks:  wire.ReleaseTasks{Tasks: []wire.TokenOf{{Task: task, Token: token}}, Cause: wire.CauseLease},
-		wire.CmdPutCheckpoint: wire.PutCheckpoint{Task: task, Token: token, Checkpoint: wire.Checkpoint{Hash: "h", Epoch: k}},
-		wire.CmdPutEpochs:     wire.PutEpochs{Task: task, Token: token, Epochs: epochs(1, 2, k%3+1)},
-		wire.CmdAddStages:     wire.AddStages{Job: job, Stages: []wire.Stage{batch(fmt.Sprint("more", k)), partOf("fan", fmt.Sprint("fan.", k/4))}},
-		wire.CmdCloseFan:      wire.CloseFanOut{Job: job, Stage: "fan"},
-		wire.CmdDeleteJobs:    wire.DeleteJobs{Jobs: []string{job}, ByRule: k%2 == 0, Datasets: []string{"j1"}[:k%2]},
-		wire.CmdMarkJob:       wire.MarkJob{Job: job, Nickname: &node, Dismissed: new(true)},
-		wire.CmdFeatureLevel:  wire.SetFeatureLevel{Level: k % 4},
-		wire.CmdPutPlan:       wire.PutPlan{Task: task, Token: token, Plan: "p"},
-		wire.CmdRetryJob:      wire.RetryJob{Job: job, From: rapid.SampledFrom([]string{"", "train", "after", "fan"}).Draw(t, "from")},
-	}
-	maps.Copy(bodies, scheduleBodies(t, k))
-	maps.Copy(bodies, modelBodies(t))
-	maps.Copy(bodies, deployBodies(t))
-	maps.Copy(bodies, alertBodies(t, k))
-	maps.Copy(bodies, journalBodies(t))
-	request := rapid.SampledFrom([]string{"", "", "r1", "r2"}).Draw(t, "request")
-	env, err := state.Envelope(number, bodies[number], "rapid", request)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return env
 }
 
 func TestRestore_KeepsStateOnInvalidSnapshot(t *testing.T) {

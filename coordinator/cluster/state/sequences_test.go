@@ -1,0 +1,88 @@
+package state_test
+
+import (
+	"fmt"
+	"os"
+	"strconv"
+	"testing"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
+)
+
+const (
+	sequenceSteps = 250 // operations in one sequence
+	defaultSeeds  = 10
+)
+
+// Random sequences of all commands keep the invariants in DESIGN.md. The generator draws the commands, and the replicaSet
+// applies and checks them.
+//
+// COHORT_SEED replays one sequence. COHORT_SEEDS sets the number of sequences, starting at that seed.
+func TestApply_KeepsInvariantsInRandomSequences(t *testing.T) {
+	first, count := seedRange(t)
+	accepted := map[wire.Number]int{}
+	completed := 0
+	for seed := first; seed < first+count; seed++ {
+		t.Run(fmt.Sprint("COHORT_SEED=", seed), func(t *testing.T) {
+			for _, entry := range runSequence(t, seed) {
+				if entry.wasAccepted() {
+					accepted[entry.env.Number]++
+				}
+			}
+			completed++
+		})
+	}
+
+	if completed < defaultSeeds {
+		return // a few sequences may miss a rare command
+	}
+	for _, n := range state.Commands() {
+		if accepted[n] == 0 {
+			t.Errorf("command %d (%s) was never accepted: add it to generator.operations", n, n.Name())
+		}
+	}
+	t.Log("accepted commands by number:", accepted)
+}
+
+// seedRange returns the seeds to run. The default seeds are fixed, so that every run covers the same commands.
+func seedRange(t *testing.T) (first, count uint64) {
+	count = defaultSeeds
+	if testing.Short() || os.Getenv("COHORT_SEED") != "" {
+		count = 1
+	}
+	return numberFromEnv(t, "COHORT_SEED", 1), numberFromEnv(t, "COHORT_SEEDS", count)
+}
+
+func numberFromEnv(t *testing.T, name string, fallback uint64) uint64 {
+	text := os.Getenv(name)
+	if text == "" {
+		return fallback
+	}
+	n, err := strconv.ParseUint(text, 10, 64)
+	if err != nil {
+		t.Fatalf("%s: %v", name, err)
+	}
+	return n
+}
+
+// runSequence runs one sequence and returns its log. The sequence starts at feature level 23, and finishes the
+// upgrade at a random step.
+func runSequence(t *testing.T, seed uint64) []logEntry {
+	g := newGenerator(t, seed)
+	defer g.replicas.reportFailure()
+
+	g.bootstrap(featurelevel.ExactSnapshots - 1)
+	upgradeStep := g.random.IntN(sequenceSteps / 2)
+	for step := range sequenceSteps {
+		if step == upgradeStep {
+			g.propose(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+			g.replicas.compareStates()
+		}
+		g.step()
+	}
+	g.replicas.compareStates()
+	g.replicas.compareReads()
+	return g.replicas.entries
+}
