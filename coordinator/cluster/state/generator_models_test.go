@@ -42,6 +42,17 @@ func (g *generator) rollBack() {
 	g.request(wire.CmdPromote, c)
 }
 
+// changeProduction rolls a model back if it has a previous version, and otherwise forces one of its versions into production.
+func (g *generator) changeProduction(model string) {
+	c := back(0)
+	if m, ok := g.view().Model(nil, model); ok && m.Previous == 0 {
+		version := drawRecord(g, g.view().Versions(nil, model)).Version
+		c = wire.Promote{Version: version, Stage: wire.Production, Force: true, Admin: true, Reason: "needed"}
+	}
+	c.Model = model
+	g.request(wire.CmdPromote, c)
+}
+
 func (g *generator) editVersion() {
 	v := g.drawVersion()
 	switch g.random.IntN(4) {

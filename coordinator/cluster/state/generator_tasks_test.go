@@ -34,8 +34,8 @@ func (g *generator) work(a wire.Assignment) {
 		g.propose(wire.CmdMoveReplica, wire.MoveReplica{Replica: tokenOf(a.Task), Node: n.ID, Session: n.Session})
 	case kind == stagekind.Train && g.oneIn(2):
 		g.train(a)
-	case kind == stagekind.Evaluate && g.oneIn(4): // production changes during the evaluation
-		g.runOneOf(g.rollBack, g.promote)
+	case kind == stagekind.Evaluate && g.oneIn(3):
+		g.changeProduction(decodeJSON[wire.EvaluateSettings](g.t, a.Stage.Settings).Name)
 	case a.Stage.Skippable && g.oneIn(4):
 		g.propose(wire.CmdTaskResult, wire.TaskResult{Task: a.Task.ID, Token: a.Task.Token, Skip: "too little data"})
 	default:
