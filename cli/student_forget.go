@@ -174,7 +174,7 @@ func (p *program) awaitErasure(ctx context.Context, api *client.Client, students
 	}
 }
 
-// remainsText describes what an erasure is still waiting for, or returns "" if nothing remains.
+// remainsText describes what the removal of the data is still waiting for, or returns "". It does not cover models.
 func remainsText(r wire.ForgottenReply) string {
 	switch {
 	case r.Blocked != "":
@@ -187,34 +187,4 @@ func remainsText(r wire.ForgottenReply) string {
 		return "MLflow runs will be erased after their journal is restored; MLflow tracking is unavailable until then"
 	}
 	return ""
-}
-
-func (p *program) studentForgottenCommand() *cli.Command {
-	c := p.command("forgotten", "", "list erasure requests and their progress", clientFlags(), func(c *cli.Context) error {
-		api, err := p.client(c)
-		if err != nil {
-			return err
-		}
-		r, err := api.Forgotten(c.Context)
-		if err != nil {
-			return err
-		}
-		if p.format == "json" {
-			return p.printJSON(r)
-		}
-		now := time.Now()
-		err = printList(p, r.Students, func(s *wire.ForgottenStudent) string { return s.ID }, "RECORD | ASKED | ERASED", func(s *wire.ForgottenStudent) []string {
-			erased := "not yet"
-			if s.Erased != 0 {
-				erased = timeAgo(s.Erased, now)
-			}
-			return []string{s.ID, timeAgo(s.Requested, now), erased}
-		})
-		if text := remainsText(r); err == nil && text != "" && !p.quiet {
-			p.printf("%s\n", text)
-		}
-		return err
-	})
-	c.Description = "The records do not reveal the students' identities."
-	return c
 }

@@ -47,8 +47,18 @@ type ForgottenReply struct {
 	Waiting []string `json:"waiting"`
 	// Disks lists the coordinators whose disks may still hold the students' data.
 	Disks []string `json:"disks"`
+	// Models lists the model versions whose weights must be deleted before an erasure can be certified.
+	Models []BlockingVersion `json:"models"`
 	// Blocked is the error that stopped the last erasure pass, such as a lost blob that has not been written off.
 	Blocked string `json:"blocked,omitempty"`
 	// MLflowUnsearched means that the erasure of MLflow runs is waiting until their lost journal is restored.
 	MLflowUnsearched bool `json:"mlflow_unsearched,omitempty"`
+}
+
+// BlockingVersion is a model version that was trained on an erased student's data and still has its weights.
+type BlockingVersion struct {
+	Model   string   `json:"model"`
+	Version int      `json:"version"`
+	Reason  string   `json:"reason"`  // why the weights remain
+	Records []string `json:"records"` // ids of the erasure records that are waiting for this version
 }

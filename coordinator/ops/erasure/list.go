@@ -3,6 +3,7 @@ package erasure
 import (
 	"net/http"
 
+	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/wire"
 )
 
@@ -10,7 +11,7 @@ func (s *Service) serveForgotten(_ *http.Request) (wire.ForgottenReply, error) {
 	return s.list()
 }
 
-// list returns the erased students, and the jobs, disks and errors that their erasure is waiting for.
+// list returns the erased students, and the jobs, models, disks and errors that their erasure is waiting for.
 func (s *Service) list() (r wire.ForgottenReply, err error) {
 	v := s.State.Read()
 	r = wire.ForgottenReply{Students: v.ForgottenStudents(nil), Waiting: []string{}, Disks: []string{}}
@@ -20,6 +21,7 @@ func (s *Service) list() (r wire.ForgottenReply, err error) {
 	if failed := s.blocked.Load(); failed != nil && *failed != nil && IsDue(v) {
 		r.Blocked = (*failed).Error()
 	}
+	r.Models = placement.BlockingVersions(v)
 	r.MLflowUnsearched = v.AwaitedSegment() != ""
 	through := v.ErasedThrough()
 	clean := map[string]bool{}

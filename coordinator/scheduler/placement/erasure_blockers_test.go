@@ -1,0 +1,59 @@
+package placement_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/wire"
+)
+
+func TestBlockingVersions_AgreesWithLearnedModels(t *testing.T) {
+	trainedOn := func(version int, students ...string) wire.LearnedVersion {
+		remaining := &wire.RemainingData{Since: noon, Dataset: strings.Repeat("a", 64)}
+		return wire.LearnedVersion{Model: rasch, Version: version, Remaining: remaining, Students: students}
+	}
+	dropped := trainedOn(2, "bob")
+	dropped.DropWeights = true
+	for name, c := range map[string]struct {
+		learned []wire.LearnedVersion
+		want    map[int][]string // blocked records by version; version 1 is in production
+	}{
+		"two students":      {[]wire.LearnedVersion{trainedOn(1, "ada", "bob"), trainedOn(2, "bob")}, map[int][]string{1: {"ada", "bob"}, 2: {"bob"}}},
+		"unknown students":  {[]wire.LearnedVersion{trainedOn(2)}, map[int][]string{2: {"ada", "bob"}}},
+		"certified student": {[]wire.LearnedVersion{trainedOn(2, "cy")}, map[int][]string{}},
+		"deleted weights":   {[]wire.LearnedVersion{dropped}, map[int][]string{}},
+		"another erasure":   {[]wire.LearnedVersion{trainedOn(1, "ada"), dropped}, map[int][]string{1: {"ada", "bob"}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newTraffic(t, 1)
+			h.must(wire.CmdPromote, wire.Promote{Model: rasch, Version: 1, Stage: wire.Production})
+			h.version(2)
+			ids := []string{"ada", "bob", "cy"}
+			for _, id := range ids {
+				h.must(wire.CmdForgetStudents, wire.ForgetStudents{Students: []wire.ForgottenStudent{{ID: id, Salt: []byte("salt")}}})
+			}
+			h.must(wire.CmdErase, wire.Erase{Learned: c.learned, Students: ids})
+			students := h.s.Read().ForgottenStudents(nil)
+			h.must(wire.CmdPutErasures, wire.PutErasures{Erasures: []wire.StudentErasure{{Student: "cy", Erased: students[2].Erased}}})
+
+			got := map[int][]string{}
+			var blocked []string
+			for _, b := range placement.BlockingVersions(h.s.Read()) {
+				got[b.Version] = b.Records
+				blocked = append(blocked, b.Records...)
+			}
+			if d := cmp.Diff(c.want, got); d != "" {
+				t.Errorf("blocked records (-want +got):\n%s", d)
+			}
+			for _, s := range students[:2] {
+				if _, missing := placement.LearnedModels(h.s.Read(), s); slices.Contains(blocked, s.ID) != (len(missing) > 0) {
+					t.Errorf("got the blocked records %v, but the certificate of %s waits for %q", blocked, s.ID, missing)
+				}
+			}
+		})
+	}
+}
