@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -207,6 +208,26 @@ var conditions = map[string]func(s *troubled) (end func()){
 		return func() {
 			s.stopCoordinator("c3", false)
 			s.startCoordinator("c3")
+		}
+	},
+	jobfile.WhenErasureOverdue: func(s *troubled) func() {
+		const promoted = "register: {model: latin, promote: true}\ngates: {auc: 0.1, accuracy: 0.1, improvement: 0, fold_spread: 0.9}"
+		job := s.submit(s.pipeline(simulate.Config{Students: 60, Skills: 4, Answers: 10, Seed: 5}, promoted))
+		s.await("a model", time.Hour, func() bool { return s.status(s.api, job).Status.Final() })
+		s.must(s.api.Drain(s.t.Context(), "w1")) // the retraining cannot run
+		_, err := s.api.ForgetStudents(s.t.Context(), wire.ForgetStudentsRequest{Students: []wire.StudentToForget{{Student: "7"}}})
+		s.must(err)
+		return func() {
+			_, err := s.api.TransferLeadership(s.t.Context(), "")
+			s.must(err)
+			sleep(30 * time.Second)
+			r, err := s.api.Forgotten(s.t.Context())
+			s.must(err)
+			open := s.coordinators[s.leader()].State().Read().OpenAlerts(nil)
+			if len(r.Models) != 1 || len(open) != 1 || !strings.Contains(open[0].Text, "latin@1") {
+				s.t.Errorf("got the blocking models %+v and the incidents %+v, want latin@1 in both", r.Models, open)
+			}
+			s.must(s.api.Undrain(s.t.Context(), "w1"))
 		}
 	},
 	jobfile.WhenCertificateEnds: func(s *troubled) func() {

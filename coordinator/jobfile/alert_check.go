@@ -132,6 +132,12 @@ const (
 	//
 	// Restart that coordinator with an empty `data_dir`. Keep the old directory, and report the bug.
 	WhenStateMismatch = "state-mismatch"
+	// WhenErasureOverdue fires when a student's erasure has no certificate, or a coordinator has not removed the data from
+	// its disk. The rule's `for` delay starts at the erasure request. The alert stays open until the erasure is complete. A
+	// coordinator that has just started has ten minutes to clean its disk.
+	//
+	// Run `cohort student forgotten`, which lists the jobs, models and disks that block the erasure. See `cohort docs erasure`.
+	WhenErasureOverdue = "erasure-overdue"
 )
 
 // AlertConditions lists all conditions.
@@ -140,6 +146,7 @@ func AlertConditions() []string {
 		WhenJobFailed, WhenWaiting, WhenWorkerLost, WhenNoWorkers, WhenLate, WhenDataGate, WhenDrift, WhenRolledBack, WhenDegraded,
 		WhenLeaderFlaps, WhenBackupLate, WhenBlobLost, WhenCoordinatorLost, WhenDiskFull, WhenCertificateEnds, WhenServicePanic,
 		WhenOverloaded, WhenDiskFault, WhenClockSkew, WhenStateMismatch, WhenWrongKey, WhenFileCorrupt, WhenWorkerSuspended,
+		WhenErasureOverdue,
 	}
 }
 
@@ -174,6 +181,7 @@ func DefaultAlertRules() []AlertRule {
 		{Name: WhenFileCorrupt, When: WhenFileCorrupt, Again: "24h"},
 		{Name: WhenClockSkew, When: WhenClockSkew, For: "1m", Again: "24h"},
 		{Name: WhenStateMismatch, When: WhenStateMismatch, For: "2m", Again: "4h"},
+		{Name: WhenErasureOverdue, When: WhenErasureOverdue, For: "24h", Again: "24h"},
 	}
 }
 

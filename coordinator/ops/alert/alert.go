@@ -18,7 +18,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// Facts holds the leader's in-memory knowledge, which is not in the replicated state.
+// Facts holds the leader's in-memory knowledge, and the results that other packages derive from the replicated state.
 type Facts struct {
 	LeaderChanges int   // number of leader changes that this coordinator saw within FlapWindow
 	BackupEvery   int64 // milliseconds between backups; 0 if none are scheduled
@@ -29,6 +29,8 @@ type Facts struct {
 	Machines     map[string]*wire.MachineUse // resource usage of each worker, by ID
 	WrongKeys    map[string][]string         // items that probably have a wrong answer key, by model
 	Live         map[string]wire.LiveStats   // by model: live statistics of the candidate version (see wire.Deployment.Trial)
+
+	BlockingVersions []wire.BlockingVersion // model versions that block an erasure
 }
 
 // FlapWindow is the period in which leader changes are counted.
@@ -98,7 +100,7 @@ type evaluator struct {
 // has seen that problem for less than For.
 func (d *evaluator) applyRule(r jobfile.AlertRule, open map[string]*wire.Alert) {
 	groups := map[string][]problem{} // by group key: the problems that have lasted for r.For; a group with none has an empty entry
-	for _, f := range d.problems[r.When] {
+	for _, f := range d.problemsOf(r, len(open) > 0) {
 		key := groupOf(r, f.labels)
 		lasting := groups[key]
 		if d.since(r.When, f)+r.ForMS() <= d.Now {
@@ -116,6 +118,15 @@ func (d *evaluator) applyRule(r jobfile.AlertRule, open map[string]*wire.Alert) 
 			d.resolve(open[key])
 		}
 	}
+}
+
+// problemsOf returns the problems that a rule watches. An erasure in progress is not a problem until the rule's delay has
+// passed, so a recent erasure does not keep an incident open.
+func (d *evaluator) problemsOf(r jobfile.AlertRule, isOpen bool) []problem {
+	if r.When == jobfile.WhenErasureOverdue {
+		return findOverdueErasures(d.Input, r.ForMS(), isOpen)
+	}
+	return d.problems[r.When]
 }
 
 // since returns the earliest known time at which a problem existed.
@@ -211,14 +222,19 @@ func describeProblems(problems []problem) string {
 	slices.SortFunc(sorted, func(a, b problem) int { return cmp.Compare(a.key, b.key) })
 	sorted = summarizeWrongKeys(sorted)
 	var texts []string
-	for _, f := range sorted[:min(maxDescribed, len(sorted))] {
+	for _, f := range sorted {
 		texts = append(texts, f.text)
 	}
-	text := strings.Join(texts, "; ")
-	if more := len(sorted) - maxDescribed; more > 0 {
+	return joinFirst(texts) + ". " + sorted[0].todo
+}
+
+// joinFirst joins the first maxDescribed texts, and counts the remaining texts.
+func joinFirst(texts []string) string {
+	text := strings.Join(texts[:min(maxDescribed, len(texts))], "; ")
+	if more := len(texts) - maxDescribed; more > 0 {
 		text += fmt.Sprintf("; and %d more", more)
 	}
-	return text + ". " + sorted[0].todo
+	return text
 }
 
 // View is the subset of state.View that is needed to find problems.
@@ -235,4 +251,7 @@ type View interface {
 	Backup() *wire.Backup
 	IncompleteBackup() *wire.Backup
 	LostBlobs() wire.LostBlobs
+	ForgottenStudents(w *state.Watch) []*wire.ForgottenStudent
+	Erasure(w *state.Watch, student *wire.ForgottenStudent) (*wire.StudentErasure, bool)
+	CleanedDisks() []*wire.CleanedDisk
 }

@@ -23,7 +23,7 @@ const (
 	maxReasonBytes = 300
 )
 
-// findProblems returns all current problems, keyed by alert condition.
+// findProblems returns the current problems that do not depend on a rule, keyed by alert condition.
 func findProblems(in Input) map[string][]problem {
 	problems := map[string][]problem{}
 	add := func(when string, f problem) { problems[when] = append(problems[when], f) }

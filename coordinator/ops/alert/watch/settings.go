@@ -30,7 +30,11 @@ func checkSettings(text string, level int) error {
 		return service.Invalid("%v", err)
 	}
 	written, _ := jobfile.ParseAlerts("alerts", []byte(text)) // valid, and without the default rules
-	levels := map[string]int{jobfile.WhenFileCorrupt: featurelevel.FileAlerts, jobfile.WhenWorkerSuspended: featurelevel.WorkerHealth}
+	levels := map[string]int{
+		jobfile.WhenFileCorrupt:     featurelevel.FileAlerts,
+		jobfile.WhenWorkerSuspended: featurelevel.WorkerHealth,
+		jobfile.WhenErasureOverdue:  featurelevel.SafeRetraining,
+	}
 	for _, r := range written.Rules {
 		if level < levels[r.When] {
 			return service.Conflict("a rule cannot watch %q until the cluster upgrade is finished: see \"cohort operator upgrade status\"", r.When)

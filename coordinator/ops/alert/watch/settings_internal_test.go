@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 func TestCheckSettings_RequiresFeatureLevelForNewCondition(t *testing.T) {
@@ -20,6 +21,8 @@ func TestCheckSettings_RequiresFeatureLevelForNewCondition(t *testing.T) {
 		{newRule, wire.LevelFileAlerts - 1, false},
 		{newRule, wire.LevelFileAlerts, true},
 		{"alerts: {rules: [{name: a, when: worker-suspended}]}", wire.LevelWorkerHealth - 1, false},
+		{"alerts: {rules: [{name: a, when: erasure-overdue}]}", featurelevel.SafeRetraining - 1, false},
+		{"alerts: {rules: [{name: a, when: erasure-overdue}]}", featurelevel.SafeRetraining, true},
 		{defaultRules, wire.LevelFileAlerts - 1, true},
 	} {
 		if err := checkSettings(c.text, c.level); (err == nil) != c.accepted {

@@ -10,6 +10,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/ops/alert"
 	"cohort/coordinator/ops/alert/notify"
+	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
@@ -161,7 +162,7 @@ func (w *watcher) evaluate(ctx context.Context, v *state.View, now int64) {
 func (w *watcher) facts(ctx context.Context, v *state.View) alert.Facts {
 	f := alert.Facts{
 		LeaderChanges: len(w.changes), Coordinators: w.Coordinators(), Checkups: w.checkups, ClockOffsets: w.offsets, Machines: map[string]*wire.MachineUse{},
-		Live: map[string]wire.LiveStats{},
+		Live: map[string]wire.LiveStats{}, BlockingVersions: placement.BlockingVersions(v),
 	}
 	for _, n := range v.Nodes(nil) {
 		if n.Status != wire.NodeDown {

@@ -1,0 +1,98 @@
+package alert
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// cleanupGrace is the time that a coordinator has to clean its disk after it starts. A new coordinator has reported no
+// cleanup yet, so old erasures would otherwise be overdue as soon as it joins.
+const cleanupGrace = 10 * time.Minute
+
+// findOverdueErasures returns one problem for all incomplete erasures that were requested at least delay milliseconds
+// ago, or nil. The problem names only the blockers. isOpen means that the rule already has an incident.
+func findOverdueErasures(in Input, delay int64, isOpen bool) []problem {
+	deadline := in.Now - delay
+	due := slices.DeleteFunc(in.View.ForgottenStudents(nil), func(s *wire.ForgottenStudent) bool { return s.Requested > deadline })
+	blockers := slices.Concat(describeCertificateBlockers(in, due), describeUncleanDisks(in, due, isOpen))
+	if len(blockers) == 0 {
+		return nil
+	}
+	return []problem{{
+		key: "erasure", since: deadline, text: "an erasure is overdue: " + joinFirst(blockers),
+		todo: "See the remaining work with \"cohort student forgotten\"",
+	}}
+}
+
+// describeCertificateBlockers says why some of the students have no certificate. It returns nil if all are certified.
+func describeCertificateBlockers(in Input, students []*wire.ForgottenStudent) []string {
+	uncertified := map[string]bool{}
+	for _, s := range students {
+		if _, isCertified := in.View.Erasure(nil, s); !isCertified {
+			uncertified[s.ID] = true
+		}
+	}
+	if len(uncertified) == 0 {
+		return nil
+	}
+	blockers := describeFileBlockers(in.View, students)
+	for _, version := range in.Facts.BlockingVersions {
+		if slices.ContainsFunc(version.Records, func(id string) bool { return uncertified[id] }) {
+			blockers = append(blockers, shortenLine(version.Reason))
+		}
+	}
+	if len(blockers) == 0 {
+		return []string{"the certificate has not been signed: find the cause in the leader's log"}
+	}
+	return blockers
+}
+
+// describeFileBlockers says why files still contain some of the students. It returns nil if all files are replaced.
+func describeFileBlockers(v View, students []*wire.ForgottenStudent) (blockers []string) {
+	var requests []int64
+	for _, s := range students {
+		if s.Erased == 0 {
+			requests = append(requests, s.Requested)
+		}
+	}
+	if len(requests) == 0 {
+		return nil
+	}
+	latest := slices.Max(requests)
+	for _, j := range v.OpenJobs() {
+		if j.Kind != string(stagekind.Serve) && j.Submitted <= latest {
+			blockers = append(blockers, fmt.Sprintf("job %s started before the erasure and has not ended", j.ID))
+		}
+	}
+	if len(blockers) == 0 {
+		return []string{"files with the student's data have not been replaced"}
+	}
+	return blockers
+}
+
+// describeUncleanDisks names the coordinators that have not cleaned their disks since the students' files were replaced.
+// cleanupGrace does not apply if an incident is open, so that a restart cannot resolve it.
+func describeUncleanDisks(in Input, students []*wire.ForgottenStudent, isOpen bool) (blockers []string) {
+	through := uint64(0)
+	for _, s := range students {
+		if s.Erased != 0 {
+			through = max(through, s.ModifyIndex)
+		}
+	}
+	cleaned := map[string]uint64{}
+	for _, d := range in.View.CleanedDisks() {
+		cleaned[d.Coordinator] = d.Through
+	}
+	for _, c := range in.Facts.Coordinators {
+		isMember := c.Raft != ""
+		hasGrace := !isOpen && c.Alive && in.Now-c.Since < cleanupGrace.Milliseconds()
+		if isMember && !hasGrace && cleaned[c.ID] < through {
+			blockers = append(blockers, fmt.Sprintf("coordinator %s has not removed the data from its disk", c.ID))
+		}
+	}
+	return blockers
+}
