@@ -177,7 +177,7 @@ func (n *Node) putEpochs(ctx context.Context, t *runningTask, epochs []wire.Epoc
 }
 
 // deliverResult sends a task's result until the coordinator accepts or refuses it, or the
-// assignment is lost.
+// assignment is lost. If a success is refused, it reports a failure instead, so that the task does not stay running.
 func (n *Node) deliverResult(ctx context.Context, t *runningTask, r wire.TaskResult, log *slog.Logger) {
 	err := callUntilAnswered(ctx, t.lease, func(call context.Context) error {
 		out, err := n.cfg.API.Result(call, r)
@@ -195,7 +195,16 @@ func (n *Node) deliverResult(ctx context.Context, t *runningTask, r wire.TaskRes
 		log.Info("task ended", "cause", string(r.Cause), "error", r.Error)
 	case isFinal(err):
 		log.Warn("result refused", "error", err)
+		if r.Error == "" && !isStaleToken(err) {
+			n.deliverResult(ctx, t, r.Refused(err.Error()), log)
+		}
 	default: // usually the assignment ended before the response arrived
 		log.Info("result not acknowledged", "reason", err)
 	}
+}
+
+// isStaleToken reports whether a result was refused because its task has ended or was reassigned.
+func isStaleToken(err error) bool {
+	e, ok := errors.AsType[*wire.Error](err)
+	return ok && e.Code == wire.CodeConflict
 }

@@ -136,6 +136,12 @@ type TaskResult struct {
 	Skip string `json:"skip,omitempty"`
 }
 
+// Refused returns the failure that takes the place of a result that the coordinator has refused. The task is not retried,
+// because it would compute the same result.
+func (r TaskResult) Refused(why string) TaskResult {
+	return TaskResult{Task: r.Task, Token: r.Token, Cause: CauseFatal, Error: "the coordinator refused the result: " + why}
+}
+
 // ReleaseTasks takes tasks away from their workers, for example after a lease has expired or during a drain. It skips a
 // task whose current token differs from the given token.
 type ReleaseTasks struct {
@@ -221,6 +227,9 @@ type RetryJob struct {
 	Job        string `json:"job"`
 	From       string `json:"from,omitempty"`
 	CheckIndex uint64 `json:"check_index,omitempty"`
+	// As is an unused job ID. The retry becomes a new job with this ID if it would otherwise change the records of a
+	// registered version. It is ignored below feature level 24.
+	As string `json:"as,omitempty"`
 }
 
 // Outcome is the result of applying a command. It is the same on every coordinator.

@@ -279,8 +279,11 @@ const (
 	// RefusedResults makes a result that is refused under a valid token end its task.
 	RefusedResults = 24
 	// SafeRetraining makes the retraining after an erasure replace only the version that it was made for. Rollbacks skip
-	// the versions that were trained on erased students.
+	// the versions that an erasure has retired, and an overdue erasure raises an alert.
 	SafeRetraining = 24
+	// StandbyVersions gives a version that regains its traffic the deployment's current number of replicas, and lets a
+	// rollback return to it even if the registry has rolled it back.
+	StandbyVersions = 24
 	// StudentSites records the sites that an import adds to student IDs, so that an erasure can match an account name.
 	StudentSites = 24
 )

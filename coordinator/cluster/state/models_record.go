@@ -3,13 +3,16 @@ package state
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // recordModel stores the evaluation or the model version in a task's result, if it has one. For a register stage, it
-// also adds the model's name and the version number to c.Result. The caller has checked the task's token.
+// also adds the model's name and the version number to c.Result. The caller has checked the task's token. If it
+// returns an error, it has written nothing.
 func (t *tx) recordModel(s *wire.Stage, c *wire.TaskResult) *wire.Error {
 	if c.Evaluation != nil {
 		if s.Kind != stagekind.Evaluate {
@@ -51,6 +54,9 @@ func (t *tx) putEvaluation(s *wire.Stage, e wire.Evaluation) *wire.Error {
 	if e.Baseline == 0 && e.BaselineWeights != "" {
 		return refuseWith(wire.CodeInvalid, "stage %s/%s: model %s has had no version of weights %q in production", s.Job, s.Name, e.Model, e.BaselineWeights)
 	}
+	if refused := t.checkOverwrite(&e); refused != nil {
+		return refused
+	}
 	e.Gates = settings.CheckGates(e)
 	e.Created = t.now
 	e.CreateIndex = t.index
@@ -60,6 +66,30 @@ func (t *tx) putEvaluation(s *wire.Stage, e wire.Evaluation) *wire.Error {
 	}
 	t.put(tableEvaluations, &e)
 	return nil
+}
+
+// checkOverwrite returns an error if an evaluation would replace the evaluation of a version with other weights. Only a
+// retry that began below featurelevel.ImmutableVersions can attempt that.
+func (t *tx) checkOverwrite(e *wire.Evaluation) *wire.Error {
+	if t.level() < featurelevel.ImmutableVersions {
+		return nil
+	}
+	for _, v := range t.view().Versions(nil, e.Model) {
+		if v.Evaluation == e.ID && v.Weights != e.Candidate {
+			return refuseWith(wire.CodeConflict, "evaluation %s belongs to %s@%d, which has other weights: retry the job", e.ID, v.Model, v.Version)
+		}
+	}
+	return nil
+}
+
+// hasStaleBaseline reports whether an evaluate stage compares with weights that are no longer in production, for example
+// after a rollback. Its result could never promote a version, so the stage must run again.
+func (t *tx) hasStaleBaseline(s *wire.Stage) bool {
+	model, comparesWithModel := strings.CutPrefix(s.Inputs["production"], wire.ModelInput)
+	if s.Kind != stagekind.Evaluate || !comparesWithModel || t.level() < featurelevel.RefusedResults {
+		return false
+	}
+	return s.Resolved["production"] != weightsInProduction(t.Txn, model)
 }
 
 // baselineVersion returns the most recent production version, current or past, that has the given weights. It returns 0

@@ -162,7 +162,8 @@ func (t *tx) checkToken(id string, token uint64) (*wire.Task, *wire.Error) {
 
 // taskResult applies a task's result, which the worker reports with the token of its assignment. Depending on the
 // result, the task completes, skips its stage, fails, or returns to pending. A replica never completes: it is restarted
-// even if it exits without an error.
+// even if it exits without an error. From featurelevel.RefusedResults on, every result under a valid token ends the
+// assignment, because the worker sends no other result.
 func (t *tx) taskResult(c wire.TaskResult) (string, *wire.Error) {
 	task, refused := t.checkToken(c.Task, c.Token)
 	if refused != nil {
@@ -175,17 +176,17 @@ func (t *tx) taskResult(c wire.TaskResult) (string, *wire.Error) {
 	s := t.stage(task.Job, task.Stage)
 	succeeded := c.Error == ""
 	switch {
+	case t.hasStaleBaseline(s):
+		t.restartStages(s.Job, s.Name, []*wire.Stage{s})
 	case s.Kind == stagekind.Serve && isOwnFailure(c):
 		failed := t.recordFailure(task, failureOf(task, c))
 		t.failReplica(failed, s, c)
 	case succeeded && c.Skip != "" && s.Skippable:
 		t.skipStage(s, c.Skip)
 	case succeeded && s.Run != jobfile.Service:
-		if refused := t.recordModel(s, &c); refused != nil {
+		if refused := t.applySuccess(task, s, c); refused != nil {
 			return "", refused
 		}
-		t.completeTask(task, s, c)
-		t.updateStrikesOnSuccess(task, s)
 	case !succeeded && isOwnFailure(c):
 		t.failTask(task, s, c)
 	default: // the task was interrupted, or it is a service that exited
@@ -193,6 +194,22 @@ func (t *tx) taskResult(c wire.TaskResult) (string, *wire.Error) {
 	}
 	t.advance(task.Job, task.Stage)
 	return task.ID, nil
+}
+
+// applySuccess completes a task that reports success. An invalid evaluation or version fails the task instead. Below
+// featurelevel.RefusedResults, it is an error.
+func (t *tx) applySuccess(task *wire.Task, s *wire.Stage, c wire.TaskResult) *wire.Error {
+	refused := t.recordModel(s, &c)
+	switch {
+	case refused == nil:
+		t.completeTask(task, s, c)
+		t.updateStrikesOnSuccess(task, s)
+	case t.level() < featurelevel.RefusedResults:
+		return refused
+	default:
+		t.failTask(task, s, c.Refused(refused.Message))
+	}
+	return nil
 }
 
 // completeTask marks a task as done, and merges its outputs into those of the stage. For a gang, only the outputs of
