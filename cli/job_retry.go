@@ -16,7 +16,8 @@ func (p *program) jobRetryCommand() *cli.Command {
 	)
 	c := p.command("retry", "JOB", "retry a job that has ended", flags, p.jobRetry)
 	c.Description = `Stages that succeeded keep their results, and the other stages run again. Use --from to also
-rerun stages that succeeded.`
+rerun stages that succeeded. If the job has registered a model version, such a retry becomes a
+new job, so that the version stays reproducible.`
 	return c
 }
 

@@ -66,7 +66,8 @@ func (a *api) jobRoutes() []route.Route {
 			route.Param("name", "", "Compare the newest 200 runs with this name instead of individual jobs."),
 			route.Param("epochs", "", "Set to `no` to omit the per-epoch metrics.")),
 		route.OnLeader("POST /v1/jobs/{job}/stop", route.Operators, route.JSON(a.stopJob), "Stop a job"),
-		route.OnLeader("POST /v1/jobs/{job}/retry", route.Operators, route.JSON(a.retryJob), "Retry a job"),
+		route.OnLeader("POST /v1/jobs/{job}/retry", route.Operators, route.JSON(a.retryJob),
+			"Retry a job. If the retry would change a registered version, it becomes a new job, whose id is returned"),
 		route.OnLeader("POST /v1/jobs/{job}/marks", route.Operators, route.JSON(a.markJob),
 			"Change a job's nickname, note or star, or dismiss it from the overview"),
 		route.OnLeader("POST /v1/jobs/{job}/delete", route.Operators, route.JSON(a.deleteJob), "Delete a finished job"),
@@ -198,7 +199,7 @@ func (a *api) retryJob(r *http.Request, q wire.RetryRequest) (wire.SubmitReply, 
 	if err != nil {
 		return wire.SubmitReply{}, err
 	}
-	return a.proposeForID(r, wire.CmdRetryJob, wire.RetryJob{Job: j.ID, From: q.From, CheckIndex: q.CheckIndex})
+	return a.proposeForID(r, wire.CmdRetryJob, wire.RetryJob{Job: j.ID, From: q.From, CheckIndex: q.CheckIndex, As: a.newJobID(j.Name)})
 }
 
 // maxStages is the default limit on the number of stages in a job's view. In a list of jobs, the limit cannot be

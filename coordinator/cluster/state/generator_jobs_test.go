@@ -63,6 +63,7 @@ func (g *generator) retryJob() {
 	if !g.oneIn(3) {
 		c.From = drawRecord(g, g.view().Stages(nil, c.Job)).Name
 	}
+	c.As = fmt.Sprint("retry-", g.view().Index())
 	g.request(wire.CmdRetryJob, c)
 }
 
