@@ -191,6 +191,8 @@ type RemainingData struct {
 	Students []string `json:"students,omitempty"`
 	// Job is the newest job that retrains the model on this data; see RetrainModel.
 	Job string `json:"job,omitempty"`
+	// Successor is the retrained version that has replaced this version in production. It is 0 below feature level 24.
+	Successor int `json:"successor,omitempty"`
 }
 
 // CleanedDisk reports that a coordinator's disk no longer holds data of the students who were erased up to a log

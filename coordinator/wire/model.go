@@ -9,7 +9,7 @@ type Model struct {
 	Versions   int    `json:"versions"`           // the highest version number assigned so far; numbers are never reused
 	Production int    `json:"production"`         // 0: none
 	Staging    int    `json:"staging"`            // 0: none
-	Previous   int    `json:"previous,omitempty"` // the previous production version; 0 if none
+	Previous   int    `json:"previous,omitempty"` // the former production version that a rollback returns to; 0 if none
 	// Aliases are additional names for versions.
 	Aliases map[string]int `json:"aliases,omitempty"`
 	// Rollbacks lists the versions that were rolled back. Pipelines may not deploy or promote them, but users may. It
@@ -251,6 +251,8 @@ type EvaluateSettings struct {
 	Gates jobfile.GatesSpec `json:"gates"`
 	// Margin is how far the AUC may be below the baseline's. 0 disables this gate.
 	Margin float64 `json:"margin,omitempty"`
+	// AllowsChance lets a loss beyond Margin pass unless it is statistically significant. It requires feature level 24.
+	AllowsChance bool `json:"allows_chance,omitempty"`
 	// Quality is the result of the data checks. It is used if the stage has no "report" input.
 	Quality string `json:"quality,omitempty"`
 }
@@ -286,6 +288,10 @@ type PromoteSettings struct {
 	// AfterErasure means that the version must replace a version that was trained on erased students. A failed starter
 	// gate then fails the stage.
 	AfterErasure bool `json:"after_erasure,omitempty"`
+	// Replaces is the version that was retrained after an erasure. The stage then follows the model's current deployment
+	// instead of Deploy. If that version has left production, or another version is being rolled out, the stage promotes
+	// nothing and its result has "postponed": true. It requires feature level 24.
+	Replaces int `json:"replaces,omitempty"`
 }
 
 // A compare stage has no settings. It checks a reproduced dataset and reproduced weights against a model's manifest. A

@@ -5,9 +5,12 @@ import (
 	"slices"
 )
 
-// ForgettingMargin is the maximum loss of AUC that is accepted when a model is retrained without erased students. Such
+// ForgettingMargin is the loss of AUC that is always accepted when a model is retrained without erased students. Such
 // a retrained version need not be an improvement.
 const ForgettingMargin = 0.005
+
+// RetrainingName returns the name of the jobs that retrain a model without erased students.
+func RetrainingName(model string) string { return "forget-" + model }
 
 // RetrainModel submits a job that retrains a model on a version's training data without the erased students (see
 // RemainingData). Only one such job runs at a time for the same data.
@@ -19,12 +22,19 @@ type RetrainModel struct {
 	CheckIndex uint64  `json:"check_index"` // expected index of the version
 }
 
-// marginGate passes if the candidate's AUC is at most margin below the baseline's.
-func marginGate(margin float64, e Evaluation) GateResult {
+// marginGate passes if the candidate's AUC is at most s.Margin below the baseline's. With s.AllowsChance, it also passes
+// if the confidence interval of the gain reaches 0: on a small course, two equally good models differ by more than the margin.
+func (s *EvaluateSettings) marginGate(e Evaluation) GateResult {
+	margin := s.Margin
 	e.Of = e.Paired()
 	r := GateResult{Name: "margin", Value: e.Of.AUC - e.Against.AUC, Bound: -margin}
 	r.Pass = e.Of.AUC >= e.Against.AUC-margin
 	r.Text = fmt.Sprintf("AUC %.4f is at most %.4g below the %.4f of %s", e.Of.AUC, margin, e.Against.AUC, baselineOf(e))
+	if !r.Pass && s.AllowsChance && e.GainHigh >= 0 {
+		r.Pass = true
+		r.Text = fmt.Sprintf("AUC %.4f is below the %.4f of %s, but the difference may be chance (95 %%: %+.2f to %+.2f %%)",
+			e.Of.AUC, e.Against.AUC, baselineOf(e), 100*e.GainLow, 100*e.GainHigh)
+	}
 	if !r.Pass {
 		r.Text = fmt.Sprintf("AUC %.4f is more than %.4g below the %.4f of %s, which learned from students who are forgotten: "+
 			"train the model on other data or settings, or have an admin promote this version with --force", e.Of.AUC, margin, e.Against.AUC, baselineOf(e))
@@ -36,7 +46,7 @@ func marginGate(margin float64, e Evaluation) GateResult {
 func (s *EvaluateSettings) CheckGates(e Evaluation) []GateResult {
 	results := CheckGates(s.Gates, e)
 	if s.Margin != 0 {
-		results = append(results, explainOverlap(marginGate(s.Margin, e), e))
+		results = append(results, explainOverlap(s.marginGate(e), e))
 	}
 	return results
 }
@@ -45,4 +55,10 @@ func (s *EvaluateSettings) CheckGates(e Evaluation) []GateResult {
 // trained on erased students whose identity is unknown.
 func (v *ModelVersion) HasLearned(s *ForgottenStudent) bool {
 	return v.Remaining != nil && (len(v.Remaining.Students) == 0 || slices.Contains(v.Remaining.Students, s.ID))
+}
+
+// IsRetired reports whether an erasure has deleted the version's weights, or has replaced the version with a retrained
+// version. Rollbacks skip such a version.
+func (v *ModelVersion) IsRetired() bool {
+	return v.Weights == ErasedFile || (v.Remaining != nil && (!v.HasWeights() || v.Remaining.Successor != 0))
 }

@@ -16,9 +16,10 @@ import (
 
 // promoteResult is the result of a promotion, as JSON.
 type promoteResult struct {
-	Promoted bool   `json:"promoted"`
-	Version  int    `json:"version"`
-	Why      string `json:"why"`
+	Promoted  bool   `json:"promoted"`
+	Version   int    `json:"version"`
+	Why       string `json:"why"`
+	Postponed bool   `json:"postponed,omitempty"` // see wire.PromoteSettings.Replaces
 }
 
 // runPromote asks the coordinator to promote a version to production. The stage succeeds without a promotion if the
@@ -44,6 +45,9 @@ func runPromote(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Ta
 		return reportPromotion(env, s.Name, promoteResult{Version: version, Why: "it could not be served in production: " + unserved})
 	}
 	env.Progress(wire.Progress{Message: fmt.Sprintf("promoting version %d of %s", version, s.Name)})
+	if s.Replaces != 0 {
+		return promoteRetrained(ctx, env, s, version)
+	}
 	why := "the gates of job " + a.Stage.Job + " are passed"
 	out := promoteResult{Promoted: true, Version: version, Why: why}
 	index, err := promoteVersion(ctx, env, s, version, why)

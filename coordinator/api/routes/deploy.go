@@ -204,10 +204,9 @@ func (a *api) rollBack(r *http.Request, q wire.TrafficRequest) (wire.Outcome, er
 	case d.Next != 0:
 		kept = d.Base()
 	case target == 0 && kept == 0 && d.Base() != 0:
-		target = versionBefore(view.History(nil, model), d.Base())
-		if target == 0 {
-			return wire.Outcome{}, &wire.Error{Code: wire.CodeConflict, Message: fmt.Sprintf(
-				"model %s has nothing to roll back to: version %d is the oldest version that has been in production", model, d.Base())}
+		var err error
+		if target, err = findRollbackTarget(view, d); err != nil {
+			return wire.Outcome{}, err
 		}
 	}
 	if target == 0 || target == kept {
@@ -223,9 +222,23 @@ func (a *api) rollBack(r *http.Request, q wire.TrafficRequest) (wire.Outcome, er
 	return a.startReplicas(r, wire.DeployRequest{Version: target, Auto: true, Reason: q.Reason, CheckIndex: q.CheckIndex}, true)
 }
 
+// findRollbackTarget returns the version that preceded a deployment's serving version, skipping the versions that an
+// erasure has retired.
+func findRollbackTarget(v *state.View, d *wire.Deployment) (int, error) {
+	history := v.History(nil, d.Model)
+	isRetired := func(version int) bool { return v.IsRetired(d.Model, version) }
+	if target := versionBefore(history, d.Base(), isRetired); target != 0 {
+		return target, nil
+	}
+	if slices.ContainsFunc(wire.Replay(history).Past, isRetired) {
+		return 0, service.Conflict("model %s has nothing to roll back to: its earlier versions were trained on erased students", d.Model)
+	}
+	return 0, service.Conflict("model %s has nothing to roll back to: version %d is the oldest version that has been in production", d.Model, d.Base())
+}
+
 // versionBefore returns the version that was in production before the serving version, or 0 if there is none. If
-// "cohort model rollback" has already chosen a version, it returns that version.
-func versionBefore(history []wire.ModelChange, serving int) int {
+// "cohort model rollback" has already chosen a version, it returns that version. It skips retired versions.
+func versionBefore(history []wire.ModelChange, serving int, isRetired func(version int) bool) int {
 	for _, c := range slices.Backward(history) {
 		if c.To != wire.Production || c.External {
 			continue
@@ -242,6 +255,7 @@ func versionBefore(history []wire.ModelChange, serving int) int {
 			break
 		}
 	}
+	stages.Past = slices.DeleteFunc(stages.Past, func(version int) bool { return version == serving || isRetired(version) })
 	return stages.Production()
 }
 

@@ -8,6 +8,7 @@ import (
 
 func TestVersionBefore_FollowsTheProductionHistory(t *testing.T) {
 	t.Parallel()
+	const retired = 9
 	for name, c := range map[string]struct {
 		changes       []int // the versions that went into production; negative for a rollback
 		serving, want int
@@ -17,6 +18,8 @@ func TestVersionBefore_FollowsTheProductionHistory(t *testing.T) {
 		"the model was already rolled back":      {[]int{1, 3, 2, -3}, 2, 3},
 		"the serving version was promoted twice": {[]int{1, 2, 3, 2, -3}, 2, 3},
 		"a second rollback":                      {[]int{1, 2, 3, -2}, 2, 1},
+		"a retired version":                      {[]int{1, retired, 10}, 10, 1},
+		"only a retired version":                 {[]int{retired, 10}, 10, 0},
 		"the first version":                      {[]int{1, 2}, 1, 0},
 	} {
 		var history []wire.ModelChange
@@ -27,7 +30,7 @@ func TestVersionBefore_FollowsTheProductionHistory(t *testing.T) {
 			}
 			history = append(history, change)
 		}
-		if got := versionBefore(history, c.serving); got != c.want {
+		if got := versionBefore(history, c.serving, func(version int) bool { return version == retired }); got != c.want {
 			t.Errorf("%s: got version %d, want %d", name, got, c.want)
 		}
 	}

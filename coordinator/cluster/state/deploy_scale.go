@@ -33,6 +33,21 @@ func (t *tx) changeSpec(d *wire.Deployment, version int, spec jobfile.DeploySpec
 	t.scaleReplicas(job, spec.Replicas)
 }
 
+// scaleStandby gives a version that was kept for a rollback the deployment's number of replicas, which may have changed
+// since the version last had traffic.
+func (t *tx) scaleStandby(model string, version int) {
+	if t.level() < featurelevel.StandbyVersions {
+		return
+	}
+	d := t.deployment(model)
+	s := t.stage(d.Jobs[version], ServeStage)
+	if s == nil || s.Status.Final() || s.Tasks == d.Spec.Replicas {
+		return
+	}
+	t.setStage(*s, func(s *wire.Stage) { s.Tasks = d.Spec.Replicas })
+	t.scaleReplicas(s.Job, d.Spec.Replicas)
+}
+
 // scaleReplicas adds or deletes tasks of a serve job until it has the given number of replicas.
 func (t *tx) scaleReplicas(job string, replicas int) {
 	tasks := t.tasks(job, ServeStage)

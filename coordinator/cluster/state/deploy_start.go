@@ -37,6 +37,9 @@ func (t *tx) startDeployment(c wire.StartDeployment) (string, *wire.Error) {
 		}
 	}
 	t.setDeployment(*d, func(d *wire.Deployment) { t.beginRollout(d, c) })
+	if d.Jobs[c.Version] != "" {
+		t.scaleStandby(c.Model, c.Version)
+	}
 	return c.Model, nil
 }
 
@@ -87,7 +90,7 @@ func (t *tx) checkStart(c wire.StartDeployment) (d *wire.Deployment, deployed bo
 	if v == nil {
 		return nil, false, refuseUnknownVersion(c.Model, c.Version)
 	}
-	if err := refuseWithoutWeights(v); err != nil {
+	if err := t.checkUsable(v); err != nil {
 		return nil, false, err
 	}
 	if err := t.checkUnattended(v, c.Unattended); err != nil {

@@ -30,6 +30,10 @@ func (t *tx) moveTraffic(c wire.MoveTraffic) (string, *wire.Error) {
 	if m.from.Next != 0 || !slices.Equal(m.routes, m.from.Routes) {
 		t.trackTraffic(m, c)
 		t.storeRoutes(m, c)
+		t.refreshRollbackTarget(c.Model)
+	}
+	if version := versionWithAllTraffic(m.routes); version != 0 && version != m.from.Next {
+		t.scaleStandby(c.Model, version)
 	}
 	return c.Model, nil
 }
@@ -112,6 +116,9 @@ func (t *tx) checkRoutes(d *wire.Deployment, routes []wire.Route) *wire.Error {
 		if job == "" {
 			return refuseUndeployed(d.Model, r.Version)
 		}
+		if err := t.checkNotReplaced(d.Model, r.Version); err != nil {
+			return err
+		}
 		replicas := t.tasks(job, ServeStage)
 		if len(readyAddrs(replicas)) == 0 {
 			return refuseWith(wire.CodeConflict, "version %d of model %s has no ready replica", r.Version, d.Model)
@@ -153,12 +160,26 @@ func (t *tx) promotionOf(d *wire.Deployment, version int, c wire.MoveTraffic) (*
 	}
 	if c.Rollback {
 		if !slices.Contains(t.replayHistory(d.Model).Past, version) {
-			return nil, refuseWith(wire.CodeConflict, "version %d of model %s was not in production before: promote it", version, d.Model)
+			return t.rollbackOutsideHistory(d, p)
 		}
 		return &p, nil
 	}
 	_, _, err := t.checkPromotion(p)
 	return &p, err
+}
+
+// rollbackOutsideHistory handles a rollback p to a version that kept its traffic after the registry had rolled it back.
+// The traffic returns to that version, and the registry returns to its state before the rollout.
+func (t *tx) rollbackOutsideHistory(d *wire.Deployment, p wire.Promote) (*wire.Promote, *wire.Error) {
+	if t.level() < featurelevel.StandbyVersions || d.Returning != "" {
+		return nil, refuseWith(wire.CodeConflict, "version %d of model %s was not in production before: promote it", p.Version, d.Model)
+	}
+	m := t.model(d.Model)
+	if m.Production != d.Base() || m.Previous == 0 {
+		return nil, nil
+	}
+	p.Version = m.Previous
+	return &p, nil
 }
 
 // storeRoutes stores the new routes and the status that follows from them.

@@ -41,6 +41,7 @@ func (t *tx) erase(c wire.Erase) (string, *wire.Error) {
 		t.replaceDatasets(c)
 		t.replaceHashes(c.Replaced)
 	}
+	t.refreshRollbackTargets()
 
 	for _, hash := range c.Removed {
 		t.put(tableErasedFiles, &erasedFile{Hash: hash, Index: t.index})

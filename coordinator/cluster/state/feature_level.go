@@ -70,6 +70,9 @@ func (t *tx) raiseFeatureLevel(c wire.SetFeatureLevel) (string, *wire.Error) {
 	if before < featurelevel.ExactSnapshots && c.Level >= featurelevel.ExactSnapshots {
 		t.reconcileInputs()
 	}
+	if before < featurelevel.SafeRetraining && c.Level >= featurelevel.SafeRetraining {
+		t.refreshRollbackTargets()
+	}
 	return "", nil
 }
 

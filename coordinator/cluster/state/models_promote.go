@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // promote moves a version of a model to a stage, or rolls production back.
@@ -91,7 +92,7 @@ func (t *tx) checkPromotion(p wire.Promote) (v *wire.ModelVersion, overridden st
 	if v.External != nil {
 		failedGates, err = t.checkCopy(v)
 	} else {
-		if err := refuseWithoutWeights(v); err != nil {
+		if err := t.checkUsable(v); err != nil {
 			return nil, "", err
 		}
 		failedGates, err = t.checkGates(m, v)
@@ -158,6 +159,8 @@ func (t *tx) rollBackModel(p wire.Promote) *wire.Error {
 	v := t.version(m.Name, p.Version)
 	past := t.replayHistory(m.Name).Past
 	switch {
+	case p.Version == 0 && len(past) > 1 && t.level() >= featurelevel.SafeRetraining:
+		return refuseWith(wire.CodeConflict, "model %s has nothing to roll back to: its earlier versions were trained on erased students", m.Name)
 	case p.Version == 0:
 		return refuseWith(wire.CodeConflict, "model %s has nothing to roll back to: no version was in production before", m.Name)
 	case v == nil:
@@ -169,7 +172,7 @@ func (t *tx) rollBackModel(p wire.Promote) *wire.Error {
 	case !slices.Contains(past, v.Version):
 		return refuseWith(wire.CodeConflict, "version %d of model %s was not in production before: promote it", v.Version, m.Name)
 	}
-	if err := refuseWithoutWeights(v); err != nil {
+	if err := t.checkUsable(v); err != nil {
 		return err
 	}
 	t.moveVersion(v, wire.ModelChange{What: wire.ChangeRolledBack, To: wire.Production, Reason: p.Reason})
@@ -203,6 +206,8 @@ func (t *tx) moveVersion(v *wire.ModelVersion, c wire.ModelChange) {
 		m.Previous = replayed.Previous()
 		m.Staging = replayed.Staging()
 	})
+	t.trackSuccessor(c)
+	t.refreshRollbackTarget(m.Name)
 }
 
 // moveDisplaced moves a version that another version has displaced to the given stage. It does nothing if the version

@@ -3,6 +3,7 @@ package erasure
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"time"
 
@@ -36,24 +37,35 @@ func (s *Service) retrain(ctx context.Context) {
 	}
 }
 
-// retrainDue submits the retraining jobs and issues the certificates that are due.
+// retrainDue submits the retraining jobs, the fallbacks and the certificates that are due. An error of one model does
+// not delay the others.
 func (s *Service) retrainDue(ctx context.Context, v *state.View) error {
-	for _, old := range placement.DueRetrainings(v) {
-		if v.IsWrittenOff(old.Manifest) {
-			continue // without the manifest the settings are unknown, so the version must be retrained manually
-		}
-		m, err := s.readManifest(ctx, old)
-		if err != nil {
-			return err
-		}
-		c, err := placement.Retrain(v, old, m)
-		if err != nil {
-			return err
-		}
-		s.Log.Info("retraining a model without the erased students", "model", old.Model, "version", old.Version, "job", c.Job.ID)
-		s.Try(ctx, wire.CmdRetrainModel, c)
+	fallbacks, err := placement.DueFallbacks(v)
+	for _, fallback := range fallbacks {
+		s.Try(ctx, fallback.Number, fallback.Body)
 	}
-	return s.certifyDue(ctx, v)
+	for _, old := range placement.DueRetrainings(v) {
+		err = errors.Join(err, s.submitRetraining(ctx, v, old))
+	}
+	return errors.Join(err, s.certifyDue(ctx, v))
+}
+
+// submitRetraining submits the job that retrains a version.
+func (s *Service) submitRetraining(ctx context.Context, v *state.View, old *wire.ModelVersion) error {
+	if v.IsWrittenOff(old.Manifest) {
+		return nil // without the manifest the settings are unknown, so the version must be retrained manually
+	}
+	m, err := s.readManifest(ctx, old)
+	if err != nil {
+		return err
+	}
+	c, err := placement.Retrain(v, old, m)
+	if err != nil {
+		return err
+	}
+	s.Log.Info("retraining a model without the erased students", "model", old.Model, "version", old.Version, "job", c.Job.ID)
+	s.Try(ctx, wire.CmdRetrainModel, c)
+	return nil
 }
 
 // readManifest reads the manifest of a version.

@@ -59,17 +59,26 @@ func whyWeightsRemain(v *state.View, version *wire.ModelVersion) string {
 		return ""
 	case use == "":
 		return fmt.Sprintf("the weights of %s are about to be deleted", ref)
+	case isRollingOut(v, version.Model):
+		return fmt.Sprintf("%s %s until the rollout in progress has ended: see \"cohort deploy status %s\"", ref, use, version.Model)
+	case version.Stage != wire.Production && hasTraffic(v, version):
+		return fmt.Sprintf("%s is serving, although it is not in production: run \"cohort deploy start %s@production\"", ref, version.Model)
+	case version.Stage != wire.Production:
+		return fmt.Sprintf("%s %s: wait until the deployment stops them, or run \"cohort deploy stop %s\"", ref, use, ref)
 	case version.Remaining.Dataset == wire.ErasedFile || v.IsWrittenOff(version.Manifest):
 		return fmt.Sprintf("%s %s and cannot be retrained because its data or its manifest no longer exists: replace it with a new version", ref, use)
 	case hasRetraining && !job.Status.Final():
 		return fmt.Sprintf("%s %s until job %s has trained the next version", ref, use, job.ID)
-	case hasRetraining && version.Stage == wire.Production:
+	case hasRetraining:
 		return fmt.Sprintf("%s %s, and the version that job %s trained has not replaced it: find the cause with \"cohort job status %s\"",
 			ref, use, job.ID, job.ID)
-	case version.Stage != wire.Production:
-		return fmt.Sprintf("%s %s: wait until the deployment stops them, or run \"cohort deploy stop %s\"", ref, use, ref)
 	}
 	return fmt.Sprintf("%s %s", ref, use)
+}
+
+func hasTraffic(v *state.View, version *wire.ModelVersion) bool {
+	d, ok := v.Deployment(nil, version.Model)
+	return ok && d.Share(version.Version) > 0
 }
 
 // DueErasures returns up to limit erased students whose certificates can be issued now.

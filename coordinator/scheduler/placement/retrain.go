@@ -1,8 +1,6 @@
 package placement
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"strings"
 
@@ -10,72 +8,8 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
-
-// DueRetrainings returns the versions that must be retrained now, at most one per model. These versions are serving or
-// in production, and were trained on the data of erased students.
-//
-// A model is skipped while a retraining or a rollout of it is in progress, because a second rollout would be rejected.
-// A retraining is never repeated with the same remaining data.
-func DueRetrainings(v *state.View) (due []*wire.ModelVersion) {
-	if v.Level() < wire.CmdRetrainModel.Level() {
-		return nil
-	}
-	for _, m := range v.Models(nil) {
-		old := findVersionToRetrain(v, m)
-		if old == nil || old.Remaining.Dataset == wire.ErasedFile {
-			continue
-		}
-		alreadyTried := old.Remaining.Job == retrainingID(old)
-		if alreadyTried || isRetraining(v, m.Name) || isRollingOut(v, m.Name) {
-			continue
-		}
-		due = append(due, old)
-	}
-	return due
-}
-
-// isRollingOut reports whether a new version of the model is being rolled out.
-func isRollingOut(v *state.View, model string) bool {
-	d, ok := v.Deployment(nil, model)
-	return ok && d.Status != wire.Ended && d.Next != 0
-}
-
-// findVersionToRetrain returns a version of the model that is in use and was trained on the data of erased students. It checks
-// the production version first, and then the versions with traffic. It returns nil if there is none.
-func findVersionToRetrain(v *state.View, m *wire.Model) *wire.ModelVersion {
-	inUse := []int{m.Production}
-	if d, ok := v.Deployment(nil, m.Name); ok && d.Status != wire.Ended {
-		for _, r := range d.Routes {
-			inUse = append(inUse, r.Version)
-		}
-	}
-	for _, n := range inUse {
-		if version, ok := v.Version(nil, m.Name, n); ok && version.Remaining != nil {
-			return version
-		}
-	}
-	return nil
-}
-
-// isRetraining reports whether a retraining job for the model is unfinished.
-func isRetraining(v *state.View, model string) bool {
-	for _, version := range v.Versions(nil, model) {
-		if version.Remaining == nil {
-			continue
-		}
-		if j, ok := v.Job(nil, version.Remaining.Job); ok && !j.Status.Final() {
-			return true
-		}
-	}
-	return false
-}
-
-// retrainingID returns the ID of the job that retrains a version on its remaining data.
-func retrainingID(old *wire.ModelVersion) string {
-	sum := sha256.Sum256([]byte(old.Remaining.Dataset + "/" + old.Remaining.Folds))
-	return fmt.Sprintf("forget-%s-%s", wire.ServeName(old.Model, old.Version), hex.EncodeToString(sum[:4]))
-}
 
 // Retrain returns the job that retrains a version on its remaining data: shard → train → evaluate → register → promote
 // or deploy, plus features if the version had them. m is the version's manifest.
@@ -103,8 +37,8 @@ func Retrain(v *state.View, old *wire.ModelVersion, m wire.ModelManifest) (c wir
 	}
 
 	job := wire.Job{
-		ID:       retrainingID(old),
-		Name:     "forget-" + old.Model,
+		ID:       retrainingID(v, old),
+		Name:     wire.RetrainingName(old.Model),
 		Kind:     original.Kind,
 		Priority: original.Priority,
 		At:       original.At,
@@ -130,7 +64,7 @@ func evaluationQuality(v *state.View, old *wire.ModelVersion) string {
 }
 
 // retrainingSpec returns the job file of a retraining, which is the version's job file with the settings from its
-// manifest. The new version is deployed if the model is deployed, and does not have to improve on the old version.
+// manifest. The new version gets the settings of the current deployment, and does not have to improve on the old version.
 func retrainingSpec(v *state.View, spec jobfile.Spec, run Run, m wire.ModelManifest) jobfile.Spec {
 	// The manifest has the hyperparameters, but only the job file says which hardware to use.
 	original := spec.Train
@@ -154,11 +88,8 @@ func retrainingSpec(v *state.View, spec jobfile.Spec, run Run, m wire.ModelManif
 	spec.Gates.Improvement = 0
 	spec.Gates.FoldSpread = 0
 	spec.Register.Promote = true
-	d, ok := v.Deployment(nil, spec.Register.Model)
-	isDeployed := ok && d.Status != wire.Ended
-	if !isDeployed {
-		spec.Deploy = jobfile.DeploySpec{}
-	} else if !spec.Deploys() {
+	spec.Deploy = jobfile.DeploySpec{}
+	if d, ok := v.Deployment(nil, spec.Register.Model); ok && d.Status != wire.Ended {
 		spec.Deploy = d.Spec
 	}
 
@@ -203,7 +134,7 @@ func (r *retraining) build(quality string) error {
 	b.addAfter(trainStage(b, spec, split, inputs), "shard")
 	b.addAfter(r.evaluateStage(inputs, quality), "train")
 	b.addAfter(r.registerStage(inputs), registerAfter...)
-	b.addPromotion(spec, wire.PromoteSettings{AfterErasure: spec.Gates.Starter})
+	b.addPromotion(spec, r.promoteSettings())
 	b.addItemReport(spec, r.level, r.old.Remaining.Dataset)
 
 	divideEvaluations(b.stages, spec, r.level)
@@ -214,6 +145,15 @@ func (r *retraining) build(quality string) error {
 		}
 	}
 	return b.err
+}
+
+// promoteSettings returns the settings of the promote stage that do not come from the job file.
+func (r *retraining) promoteSettings() wire.PromoteSettings {
+	set := wire.PromoteSettings{AfterErasure: r.spec.Gates.Starter}
+	if r.level >= featurelevel.SafeRetraining {
+		set.Replaces = r.old.Version
+	}
+	return set
 }
 
 // featuresStage returns the stage that computes the feature set from the remaining data.
@@ -235,6 +175,7 @@ func (r *retraining) evaluateStage(inputs map[string]string, quality string) wir
 		Name:         r.old.Model,
 		Gates:        r.spec.Gates,
 		Margin:       wire.ForgettingMargin,
+		AllowsChance: r.level >= featurelevel.SafeRetraining,
 		Quality:      quality,
 	})
 	return s
