@@ -50,14 +50,14 @@ type Config struct {
 // Service deletes expired jobs and removes this coordinator's unreferenced blobs.
 type Service struct {
 	Config
-	sweeping  sync.Mutex // held during a sweep
-	holdMu    sync.Mutex // guards heldUntil, and is held while a file is removed
-	heldUntil time.Time  // see Hold
-	leftovers leftovers  // used only by RemoveLeftovers
+	sweeping  chan struct{} // semaphore held during a sweep, which waits for other coordinators
+	holdMu    sync.Mutex    // guards heldUntil, and is held while a file is removed
+	heldUntil time.Time     // see Hold
+	leftovers leftovers     // used only by RemoveLeftovers
 }
 
 // New returns the service.
-func New(c Config) *Service { return &Service{Config: c} }
+func New(c Config) *Service { return &Service{Config: c, sweeping: make(chan struct{}, 1)} }
 
 // Declare returns the service's routes and background loops.
 func (s *Service) Declare() service.Service {
@@ -232,8 +232,12 @@ func (s *Service) reasonToKeepAll() string {
 
 // removeUnused removes the unreferenced blobs that have not been used within the grace period.
 func (s *Service) removeUnused(ctx context.Context, grace time.Duration) (found Found, err error) {
-	s.sweeping.Lock()
-	defer s.sweeping.Unlock()
+	select {
+	case s.sweeping <- struct{}{}:
+	case <-ctx.Done():
+		return found, ctx.Err()
+	}
+	defer func() { <-s.sweeping }()
 	now, err := s.TrueTime(ctx)
 	if err != nil {
 		return found, fmt.Errorf("%w: %w", errStaleState, err)
