@@ -47,6 +47,7 @@ type finder struct {
 	uploads     map[string]bool           // uploads to erase; true if known to contain an erased student
 	producers   map[string]stagekind.Kind // the kind of stage that produced each blob
 	incomplete  map[string]bool           // blobs that are written off or reference a written-off blob
+	segments    []string                  // blobs of the attempt log that contain erased students
 	found       Found
 }
 
@@ -78,6 +79,7 @@ func (s *search) find(ctx context.Context, v *state.View, now time.Time) (Found,
 	if err := f.findInLog(ctx); err != nil {
 		return Found{}, err
 	}
+	f.segments = f.eraser.Holding()
 	defer s.metrics.begin(phaseDatasets)()
 	jobs := v.Jobs(nil, 0)
 	slices.Reverse(jobs) // oldest first, so that a blob's producer is searched before its readers
@@ -263,7 +265,7 @@ func (f *finder) collect(ctx context.Context, jobs []*wire.Job) error {
 			f.found.Datasets = append(f.found.Datasets, wire.Dataset{ID: successor, Events: m.Events, Students: m.Students, Skills: int64(len(m.Skills))})
 		}
 	}
-	removed := f.eraser.Holding()
+	removed := f.removableFiles(jobs)
 	for hash, holds := range f.uploads {
 		if holds {
 			removed = append(removed, hash)

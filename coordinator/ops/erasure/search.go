@@ -18,6 +18,10 @@ type search struct {
 
 	clean    map[string]bool // blobs that are known to contain no erased student
 	cleanFor []string        // IDs of the erased students and hashes of the written-off blobs; clean is reset when they change
+
+	// postponed has the files whose removal had to wait; see removableFiles. The state may no longer refer to them. If the
+	// leader changes, the disk cleanup deletes them as unreferenced blobs.
+	postponed []string
 }
 
 // cleanFiles returns the blobs in which earlier passes found none of the erased students of v. A blob's content never
