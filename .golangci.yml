@@ -1,7 +1,7 @@
 version: "2"
 run:
   timeout: 20m
-  build-tags: [accuracy, deep, interop, journeys, kubernetes, quarter]
+  build-tags: [accuracy, deep, interop, journeys, kubernetes, quarter, soak]
 linters:
   default: none
   enable:

@@ -140,6 +140,10 @@ func soakSuites() []suite {
 		group("restarts", "the wait of attempts during rolling restarts", "COHORT_RESTARTS=10 COHORT_ENTRIES=15000"),
 		group("live", "serving under faults at full rate", "COHORT_LIVE_RATE=1000"),
 		group("memory", "each stage's memory, compared with its estimate", ""),
+		{
+			name: "sequences", about: "random sequences of user operations, with new seeds", soakOnly: true,
+			command: ".ci/gotest -v --only soak ./coordinator", soakEnv: "COHORT_DURATION=15m",
+		},
 		{name: "fuzz", about: "mutation fuzzing of every fuzz target; the other suites run the seed inputs", soakOnly: true, command: ".ci/fuzz ${FUZZTIME:-1m}"},
 		{name: "deep", about: "the activation functions on all 2^32 inputs", soakOnly: true, command: ".ci/gotest -v --only deep ./kernels/vector"},
 	}
