@@ -37,6 +37,25 @@ func (g *generator) proposeAll(decisions []placement.Decision) {
 	}
 }
 
+// finishJobs checks that every job except a deployment's ends, once the workers are healthy and users do nothing more.
+func (g *generator) finishJobs() {
+	const maxRounds = 100
+	for _, n := range g.view().Nodes(nil) {
+		g.registerWorker(n.ID)
+	}
+	isServing := func(j *wire.Job) bool { return j.Kind == string(stagekind.Serve) }
+	var open []*wire.Job
+	for range maxRounds {
+		g.runLeader()
+		g.runWorkers(g.succeed)
+		open = slices.DeleteFunc(g.view().OpenJobs(), isServing)
+		if len(open) == 0 {
+			return
+		}
+	}
+	g.t.Fatalf("job %s is still %s after %d rounds without faults: %s", open[0].ID, open[0].Status, maxRounds, open[0].Reason)
+}
+
 func (g *generator) drawWorker() *wire.Node { return draw(g, g.view().Nodes(nil)...) }
 
 // registerWorker registers a new process of a worker.

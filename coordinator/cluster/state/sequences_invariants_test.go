@@ -6,6 +6,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // transition is the effect of one command on the state.
@@ -20,6 +21,12 @@ type transition struct {
 func (c transition) check() {
 	if !c.wasAccepted() {
 		c.checkNothingChanged()
+	}
+	if c.env.Number == wire.CmdTaskResult && c.before.Level() >= featurelevel.RefusedResults {
+		c.checkResultEndedTask()
+	}
+	if c.before.Level() >= featurelevel.ImmutableVersions {
+		c.checkEvaluations()
 	}
 	for _, j := range c.after.OpenJobs() {
 		if !canProgress(c.after, j) {
@@ -38,6 +45,37 @@ func (c transition) checkNothingChanged() {
 	if c.after.Level() != c.before.Level() {
 		c.t.Fatal("a refused or repeated command has changed the feature level")
 	}
+}
+
+// checkResultEndedTask fails if a task keeps running under the token of its result. Its worker would never report again.
+func (c transition) checkResultEndedTask() {
+	result := decodeJSON[wire.TaskResult](c.t, c.env.Body)
+	task, ok := c.after.Task(nil, result.Task)
+	if ok && task.Status == wire.Running && task.Token == result.Token {
+		c.t.Fatalf("task %s is still running after its result: %s", task.ID, c.outcome.Error)
+	}
+}
+
+// checkEvaluations fails if the command has given a version the evaluation of other weights.
+func (c transition) checkEvaluations() {
+	for _, version := range c.after.AllVersions() {
+		if hasOwnEvaluation(c.after, version) {
+			continue
+		}
+		old, existed := c.before.Version(nil, version.Model, version.Version)
+		if !existed || hasOwnEvaluation(c.before, old) { // otherwise it happened at an earlier feature level
+			c.t.Fatalf("evaluation %s does not describe the weights of %s@%d", version.Evaluation, version.Model, version.Version)
+		}
+	}
+}
+
+// hasOwnEvaluation reports whether a version's evaluation describes its weights. It is true if the version lacks either.
+func hasOwnEvaluation(v *state.View, version *wire.ModelVersion) bool {
+	if version.Evaluation == "" || !version.HasWeights() {
+		return true
+	}
+	e, ok := v.Evaluation(nil, version.Evaluation)
+	return ok && e.Candidate == version.Weights
 }
 
 // canProgress reports whether a job has a task that runs or can be assigned, or a fan that waits only for the leader.

@@ -82,6 +82,7 @@ func runSequence(t *testing.T, seed uint64) []logEntry {
 		}
 		g.step()
 	}
+	g.finishJobs()
 	g.replicas.compareStates()
 	g.replicas.compareReads()
 	return g.replicas.entries
