@@ -71,6 +71,10 @@ func (p *program) forgetStudents(c *cli.Context) error {
 		p.printf("erased: %s. %s\n", names, remainsText(r))
 		return nil
 	}
+	if c.Bool("wait") && len(r.Models) > 0 {
+		p.printf("erased: %s. Models that were trained on erased students remain; run \"cohort student forgotten\" to see the progress.\n", names)
+		return nil
+	}
 	if c.Bool("wait") {
 		p.printf("nothing of %s is left\n", names)
 		return nil

@@ -4,11 +4,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"net/http"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"cohort/coordinator"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 )
@@ -35,13 +37,15 @@ type newCourse struct {
 	students int // number of students who have answered
 }
 
+const courseAdminToken = "admin-token-of-the-course"
+
 // withNewCourse runs a test in simulated time, on a cluster of three coordinators.
 func withNewCourse(t *testing.T, test func(t *testing.T, c *newCourse)) {
 	t.Helper()
 	t.Parallel()
 	skipInLightRace(t)
 	synctest.Test(t, func(t *testing.T) {
-		w := newStoringCluster(t)
+		w := newStoringCluster(t, func(c *coordinator.Config) { c.AdminToken = courseAdminToken })
 		defer w.close()
 		test(t, &newCourse{simCluster: w, api: w.client("laptop")})
 	})
@@ -295,6 +299,28 @@ func TestStarter_AppliesGatesToRetrainingAfterErasure(t *testing.T) {
 		}
 		if got, want := strings.Join(gates, " "), "starter quality margin"; got != want {
 			t.Errorf("got the gates %q, want %q", got, want)
+		}
+	})
+}
+
+func TestStarter_TakesOverIfTheRetrainingFailsItsGates(t *testing.T) {
+	withNewCourse(t, func(t *testing.T, c *newCourse) {
+		c.store(fmt.Sprintf(physicsJob, "gates: {auc: 0.99}"))
+		c.run()
+		c.enrol(60)
+		c.awaitRun(c.trigger(), wire.Failed)
+		transport := &http.Transport{DialContext: c.net.Host("laptop").Dial}
+		defer transport.CloseIdleConnections()
+		admin := client.New(c.addrs, client.Options{HTTP: &http.Client{Transport: transport}, Token: courseAdminToken})
+		if _, err := admin.StartDeployment(t.Context(), "physics", wire.DeployRequest{Version: 2, Auto: true, Force: true, Reason: "test"}); err != nil {
+			t.Fatal(err)
+		}
+		c.wantServing(2)
+
+		c.erase(physicsStudent(3))
+		c.wantServing(1)
+		if view, err := c.api.Student(t.Context(), "physics", physicsStudent(0)); err != nil || view.Answers != answersPerStudent {
+			t.Errorf("got %d answers, %v; want %d", view.Answers, err, answersPerStudent)
 		}
 	})
 }

@@ -126,6 +126,19 @@ func TestNode_DoesNotResendRejectedResult(t *testing.T) {
 	})
 }
 
+func TestNode_ReportsARefusedResultAsAFailure(t *testing.T) {
+	inSimulatedTime(t, func(t *testing.T, c *cluster) {
+		c.refuse = &wire.Error{Code: wire.CodeInvalid, Message: "wrong manifest"}
+		n := startNode(t, c)
+		defer closeNode(t, c, n)
+		c.assign("job/noop/0", stagekind.Noop, jobfile.Batch, "")
+		delay(time.Hour)
+		if len(c.results) != 2 || c.results[1].Cause != wire.CauseFatal || !strings.Contains(c.results[1].Error, "wrong manifest") {
+			t.Errorf("got %+v, want the result and then one failure with the reason", c.results)
+		}
+	})
+}
+
 func TestNode_ResendsResultAfterCoordinatorError(t *testing.T) {
 	inSimulatedTime(t, func(t *testing.T, c *cluster) {
 		c.refuse = &wire.Error{Code: wire.CodeNoLeader, Message: "no leader"}

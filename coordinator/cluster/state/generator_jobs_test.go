@@ -63,7 +63,7 @@ func (g *generator) retryJob() {
 	if !g.oneIn(3) {
 		c.From = drawRecord(g, g.view().Stages(nil, c.Job)).Name
 	}
-	c.As = fmt.Sprint("retry-", g.view().Index())
+	c.As = g.newID("job")
 	g.request(wire.CmdRetryJob, c)
 }
 

@@ -109,7 +109,7 @@ func TestRetrain_UsesOriginalSettingsOnRemainingData(t *testing.T) {
 	golden(t, "retrain.txt", listed(c.Stages))
 	var set wire.EvaluateSettings
 	k := slices.IndexFunc(c.Stages, func(s wire.Stage) bool { return s.Name == "evaluate" })
-	if err := json.Unmarshal(c.Stages[k].Settings, &set); err != nil || set.Margin != wire.ForgettingMargin || set.Gates.Improvement != 0 || set.Quality != wire.QualityPassed {
+	if err := json.Unmarshal(c.Stages[k].Settings, &set); err != nil || set.Margin != wire.ForgettingMargin || !set.AllowsChance || set.Gates.Improvement != 0 || set.Quality != wire.QualityPassed {
 		t.Errorf("%+v, %v", set, err)
 	}
 	made, erased, err := placement.ParseStored(&c.Job)
@@ -135,6 +135,19 @@ func TestRetrain_GatesAllowSmallDropInAUC(t *testing.T) {
 	}
 	if names, _ := wire.FailedGates(set.CheckGates(wire.Evaluation{Of: wire.Measures{AUC: 0.9, Accuracy: 0.6}})); names != "accuracy" {
 		t.Errorf("the job file's gates hold as they are, failed %q", names)
+	}
+}
+
+func TestRetrain_GateFailsOnlyForASignificantLoss(t *testing.T) {
+	set := wire.EvaluateSettings{Margin: wire.ForgettingMargin, AllowsChance: true}
+	for _, c := range []struct {
+		auc, gainHigh float64
+		want          string
+	}{{0.78, 0.01, ""}, {0.797, -0.001, ""}, {0.78, -0.001, "margin"}} {
+		e := wire.Evaluation{Baseline: 1, Of: wire.Measures{AUC: c.auc}, Against: wire.Measures{AUC: 0.8}, GainHigh: c.gainHigh}
+		if got, text := wire.FailedGates(set.CheckGates(e)); got != c.want {
+			t.Errorf("%+v: got the failed gates %q: %s", c, got, text)
+		}
 	}
 }
 
