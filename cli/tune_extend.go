@@ -109,5 +109,5 @@ func (p *program) tuneResume(c *cli.Context) error {
 	if c.Bool("detach") {
 		return p.printID(r)
 	}
-	return p.followToEnd(c.Context, api, s.Job)
+	return p.followToEnd(c.Context, api, r.ID)
 }

@@ -97,11 +97,19 @@ func (s *school) checkErasuresFinish() {
 }
 
 // checkProductionWasRetrained checks that the production version knows erased students only if its retraining has failed
-// or was stopped.
+// or was stopped, or if a user has rolled back the retrained version's canary.
 func (s *school) checkProductionWasRetrained(course string) {
 	v, ok := s.view().VersionNamed(nil, course, string(wire.Production))
 	if !ok || v.Remaining == nil {
 		return
+	}
+	m, _ := s.view().Model(nil, course)
+	for _, rollback := range m.Rollbacks {
+		retrained, ok := s.view().Version(nil, course, rollback.Version)
+		wasOnlyCanary := ok && retrained.Stage == wire.Development
+		if wasOnlyCanary && retrained.Job == v.Remaining.Job {
+			return
+		}
 	}
 	j, ok := s.view().Job(nil, v.Remaining.Job)
 	if v.Remaining.Job == "" || (ok && j.Status == wire.Done) {

@@ -133,7 +133,7 @@ func TestNode_ReportsARefusedResultAsAFailure(t *testing.T) {
 		defer closeNode(t, c, n)
 		c.assign("job/noop/0", stagekind.Noop, jobfile.Batch, "")
 		delay(time.Hour)
-		if len(c.results) != 2 || c.results[1].Cause != wire.CauseFatal || !strings.Contains(c.results[1].Error, "wrong manifest") {
+		if len(c.results) != 2 || c.results[1].Cause != wire.CauseTask || !strings.Contains(c.results[1].Error, "wrong manifest") {
 			t.Errorf("got %+v, want the result and then one failure with the reason", c.results)
 		}
 	})

@@ -196,7 +196,9 @@ func (n *Node) deliverResult(ctx context.Context, t *runningTask, r wire.TaskRes
 	case isFinal(err):
 		log.Warn("result refused", "error", err)
 		if r.Error == "" && !isStaleToken(err) {
-			n.deliverResult(ctx, t, r.Refused(err.Error()), log)
+			failure := r.Refused(err.Error())
+			failure.Cause = wire.CauseTask // the API may refuse for a temporary reason, such as overload
+			n.deliverResult(ctx, t, failure, log)
 		}
 	default: // usually the assignment ended before the response arrived
 		log.Info("result not acknowledged", "reason", err)

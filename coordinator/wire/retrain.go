@@ -32,8 +32,10 @@ func (s *EvaluateSettings) marginGate(e Evaluation) GateResult {
 	r.Text = fmt.Sprintf("AUC %.4f is at most %.4g below the %.4f of %s", e.Of.AUC, margin, e.Against.AUC, baselineOf(e))
 	if !r.Pass && s.AllowsChance && e.GainHigh >= 0 {
 		r.Pass = true
-		r.Text = fmt.Sprintf("AUC %.4f is below the %.4f of %s, but the difference may be chance (95 %%: %+.2f to %+.2f %%)",
-			e.Of.AUC, e.Against.AUC, baselineOf(e), 100*e.GainLow, 100*e.GainHigh)
+		r.Text = fmt.Sprintf("AUC %.4f is below the %.4f of %s, but the difference may be chance", e.Of.AUC, e.Against.AUC, baselineOf(e))
+		if e.GainLow < e.GainHigh { // too few test students give no interval
+			r.Text += fmt.Sprintf(" (95 %%: %+.2f to %+.2f %%)", 100*e.GainLow, 100*e.GainHigh)
+		}
 	}
 	if !r.Pass {
 		r.Text = fmt.Sprintf("AUC %.4f is more than %.4g below the %.4f of %s, which learned from students who are forgotten: "+

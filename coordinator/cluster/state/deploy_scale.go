@@ -48,6 +48,16 @@ func (t *tx) scaleStandby(model string, version int) {
 	t.scaleReplicas(s.Job, d.Spec.Replicas)
 }
 
+// restoreReplicaCount resets a deployment's number of replicas to that of the serving version, after a rollout with other
+// settings was abandoned.
+func (t *tx) restoreReplicaCount(model string) {
+	d := t.deployment(model)
+	s := t.stage(d.Jobs[d.Base()], ServeStage)
+	if t.level() >= featurelevel.StandbyVersions && s != nil && s.Tasks != d.Spec.Replicas {
+		t.setDeployment(*d, func(d *wire.Deployment) { d.Spec.Replicas = s.Tasks })
+	}
+}
+
 // scaleReplicas adds or deletes tasks of a serve job until it has the given number of replicas.
 func (t *tx) scaleReplicas(job string, replicas int) {
 	tasks := t.tasks(job, ServeStage)

@@ -27,3 +27,27 @@ func TestRollback_UndoesARolloutThatFollowedARegistryRollback(t *testing.T) {
 		t.Errorf("version %d serves and version %d is in production, want 2 and 1", d.Base(), l.production())
 	}
 }
+
+func TestRollback_DiscardsTheReplicaCountOfAnAbandonedRollout(t *testing.T) {
+	for _, hasTraffic := range []bool{false, true} {
+		l := servedInTurn(t, featurelevel.StandbyVersions, 1)
+		start := startOf(l.version("j2", "w2", asIs))
+		start.Spec.Replicas = 1
+		l.must(wire.CmdStartDeployment, start)
+		if hasTraffic {
+			l.serve(2)
+			l.route(split(1, 90, 2))
+		}
+		l.rollBack(false)
+		if wanted, got := l.deployment().Spec.Replicas, len(l.replicas(1)); wanted != 2 || got != 2 {
+			t.Errorf("with traffic %t: got %d of %d replicas, want 2 of 2", hasTraffic, got, wanted)
+		}
+	}
+}
+
+func TestRollback_StartsOnlyAFormerProductionVersion(t *testing.T) {
+	l := servedInTurn(t, featurelevel.StandbyVersions, 1)
+	start := startOf(l.version("j2", "w2", asIs))
+	start.Rollback = true
+	l.declined(wire.CmdStartDeployment, start, wire.CodeConflict, "not in production before")
+}

@@ -120,8 +120,7 @@ func (t *tx) checkStart(c wire.StartDeployment) (d *wire.Deployment, deployed bo
 	}
 
 	if c.Rollback {
-		_, err = t.promotionOf(d, c.Version, wire.MoveTraffic{Rollback: true})
-		return d, false, err
+		return d, false, t.checkWasInProduction(c.Model, c.Version)
 	}
 	if !c.Auto && !c.Force {
 		return d, false, nil

@@ -25,6 +25,7 @@ func (t *tx) moveTraffic(c wire.MoveTraffic) (string, *wire.Error) {
 		if err := t.promoteWithTraffic(m, c); err != nil {
 			return "", err
 		}
+		t.retireDisplacedBase(m.from)
 	}
 	// During a rollout, the command may change the deployment's status even if the routes stay the same.
 	if m.from.Next != 0 || !slices.Equal(m.routes, m.from.Routes) {
@@ -32,7 +33,11 @@ func (t *tx) moveTraffic(c wire.MoveTraffic) (string, *wire.Error) {
 		t.storeRoutes(m, c)
 		t.refreshRollbackTarget(c.Model)
 	}
-	if version := versionWithAllTraffic(m.routes); version != 0 && version != m.from.Next {
+	switch version := versionWithAllTraffic(m.routes); version {
+	case 0, m.from.Next: // the version got its replicas when its rollout began
+	case m.from.Base():
+		t.restoreReplicaCount(c.Model)
+	default:
 		t.scaleStandby(c.Model, version)
 	}
 	return c.Model, nil
@@ -159,20 +164,30 @@ func (t *tx) promotionOf(d *wire.Deployment, version int, c wire.MoveTraffic) (*
 		p.Reason = d.Forced
 	}
 	if c.Rollback {
-		if !slices.Contains(t.replayHistory(d.Model).Past, version) {
-			return t.rollbackOutsideHistory(d, p)
-		}
-		return &p, nil
+		return t.registryRollback(d, p)
 	}
 	_, _, err := t.checkPromotion(p)
 	return &p, err
 }
 
-// rollbackOutsideHistory handles a rollback p to a version that kept its traffic after the registry had rolled it back.
-// The traffic returns to that version, and the registry returns to its state before the rollout.
-func (t *tx) rollbackOutsideHistory(d *wire.Deployment, p wire.Promote) (*wire.Promote, *wire.Error) {
-	if t.level() < featurelevel.StandbyVersions || d.Returning != "" {
-		return nil, refuseWith(wire.CodeConflict, "version %d of model %s was not in production before: promote it", p.Version, d.Model)
+// checkWasInProduction returns an error unless a version is in the model's stack of production versions.
+func (t *tx) checkWasInProduction(model string, version int) *wire.Error {
+	if !slices.Contains(t.replayHistory(model).Past, version) {
+		return refuseWith(wire.CodeConflict, "version %d of model %s was not in production before: promote it", version, model)
+	}
+	return nil
+}
+
+// registryRollback returns the change of the registry that goes with the rollback p of the traffic, or nil. Usually that is
+// p itself. But the target may have kept its traffic after the registry had rolled it back. The registry then returns to
+// its state before the rollout.
+func (t *tx) registryRollback(d *wire.Deployment, p wire.Promote) (*wire.Promote, *wire.Error) {
+	err := t.checkWasInProduction(d.Model, p.Version)
+	if err == nil {
+		return &p, nil
+	}
+	if t.level() < featurelevel.StandbyVersions {
+		return nil, err
 	}
 	m := t.model(d.Model)
 	if m.Production != d.Base() || m.Previous == 0 {
@@ -262,6 +277,9 @@ func (t *tx) dropVersion(d *wire.Deployment, version int, status wire.Deployment
 			d.DefaultIndex = 0
 		}
 	})
+	if d.Next == version {
+		t.restoreReplicaCount(d.Model)
+	}
 }
 
 // endReplicas stops the job whose tasks are a version's replicas.

@@ -22,6 +22,20 @@ func (t *tx) trackSuccessor(c wire.ModelChange) {
 	}
 }
 
+// retireDisplacedBase retires the serving version of d if a retrained version has just taken its traffic. This matters if
+// it served without being in production, because such a version is never retrained itself.
+func (t *tx) retireDisplacedBase(d *wire.Deployment) {
+	if t.level() < featurelevel.SafeRetraining {
+		return
+	}
+	history := t.history(d.Model)
+	latest := history[len(history)-1]
+	replaced := t.version(d.Model, latest.Before)
+	if replaced != nil && replaced.Remaining != nil && replaced.Remaining.Successor == latest.Version && d.Base() != latest.Version {
+		t.setSuccessor(t.version(d.Model, d.Base()), latest.Version)
+	}
+}
+
 // isRetrainedFrom reports whether a retraining job has evaluated v as the replacement of another version.
 func (t *tx) isRetrainedFrom(v *wire.ModelVersion, predecessor int) bool {
 	e, ok := t.view().Evaluation(nil, v.Evaluation)
@@ -60,7 +74,7 @@ func (t *tx) checkNotReplaced(model string, version int) *wire.Error {
 	if d := t.deployment(model); d != nil && d.Share(version) > 0 {
 		return nil
 	}
-	return refuseWith(wire.CodeConflict, "version %d of model %s was trained on erased students: use version %d, which was retrained without them",
+	return refuseWith(wire.CodeConflict, "version %d of model %s was trained on erased students, and version %d has replaced it: choose another version",
 		version, model, v.Remaining.Successor)
 }
 

@@ -42,9 +42,9 @@ func TestRollback_NeverRestoresARetrainedVersion(t *testing.T) {
 	if got := l.deployment().Previous; got != 0 {
 		t.Errorf("the deployment would roll back to version %d, want none", got)
 	}
-	l.declined(wire.CmdPromote, back(2), wire.CodeConflict, "use version 3")
-	l.declined(wire.CmdStartDeployment, startOf(2), wire.CodeConflict, "use version 3")
-	l.declined(wire.CmdMoveTraffic, wire.MoveTraffic{Model: rasch, Routes: split(2, 50, 3)}, wire.CodeConflict, "use version 3")
+	l.declined(wire.CmdPromote, back(2), wire.CodeConflict, "version 3 has replaced")
+	l.declined(wire.CmdStartDeployment, startOf(2), wire.CodeConflict, "version 3 has replaced")
+	l.declined(wire.CmdMoveTraffic, wire.MoveTraffic{Model: rasch, Routes: split(2, 50, 3)}, wire.CodeConflict, "version 3 has replaced")
 	l.must(wire.CmdPromote, back(0))
 	if got := l.production(); got != 1 {
 		t.Errorf("version %d is in production, want 1", got)
@@ -76,4 +76,14 @@ func TestRollback_SkipsVersionsWithoutWeights(t *testing.T) {
 			t.Errorf("after an erasure at level %d: version %d is in production, want 1", level, got)
 		}
 	}
+}
+
+func TestRollback_NeverRestoresAVersionThatARetrainingDisplaced(t *testing.T) {
+	l := servedInTurn(t, featurelevel.SafeRetraining, 2)
+	l.must(wire.CmdPromote, back(0))
+	l.eraseFrom(1, false)
+	l.eraseFrom(2, false)
+	l.must(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: "j3", Name: wire.RetrainingName(rasch)}, Stages: l.lifeOf("w3")})
+	l.rollOut(l.ends("j3", "w3", asIs))
+	l.declined(wire.CmdMoveTraffic, wire.MoveTraffic{Model: rasch, Rollback: true}, wire.CodeConflict, "nothing to roll back to")
 }

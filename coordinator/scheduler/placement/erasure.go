@@ -59,7 +59,7 @@ func whyWeightsRemain(v *state.View, version *wire.ModelVersion) string {
 		return ""
 	case use == "":
 		return fmt.Sprintf("the weights of %s are about to be deleted", ref)
-	case isRollingOut(v, version.Model):
+	case isRollingOut(v, version.Model) && (version.Stage == wire.Production || hasTraffic(v, version)):
 		return fmt.Sprintf("%s %s until the rollout in progress has ended: see \"cohort deploy status %s\"", ref, use, version.Model)
 	case version.Stage != wire.Production && hasTraffic(v, version):
 		return fmt.Sprintf("%s is serving, although it is not in production: run \"cohort deploy start %s@production\"", ref, version.Model)
@@ -69,6 +69,9 @@ func whyWeightsRemain(v *state.View, version *wire.ModelVersion) string {
 		return fmt.Sprintf("%s %s and cannot be retrained because its data or its manifest no longer exists: replace it with a new version", ref, use)
 	case hasRetraining && !job.Status.Final():
 		return fmt.Sprintf("%s %s until job %s has trained the next version", ref, use, job.ID)
+	case hasRetraining && job.Status == wire.Done && wasRetrained(v, version):
+		return fmt.Sprintf("%s %s, because the rollout of its retrained version was undone: repeat it with \"cohort job retry %s --from evaluate\"",
+			ref, use, job.ID)
 	case hasRetraining:
 		return fmt.Sprintf("%s %s, and the version that job %s trained has not replaced it: find the cause with \"cohort job status %s\"",
 			ref, use, job.ID, job.ID)

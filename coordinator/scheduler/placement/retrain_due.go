@@ -63,7 +63,11 @@ func wasRetrained(v *state.View, old *wire.ModelVersion) bool {
 		return true
 	}
 	j, ok := v.Job(nil, old.Remaining.Job)
-	if !ok || slices.ContainsFunc(v.Stages(nil, j.ID), isPostponedPromotion) {
+	if !ok {
+		return false
+	}
+	stages := v.Stages(nil, j.ID)
+	if slices.ContainsFunc(stages, isPostponedPromotion) || slices.ContainsFunc(stages, hasStrictMargin) {
 		return false
 	}
 	d, wasDeployed := v.Deployment(nil, old.Model)
@@ -82,6 +86,13 @@ func isPostponedPromotion(s *wire.Stage) bool {
 		Postponed bool `json:"postponed"`
 	}
 	return s.Kind == stagekind.Promote && json.Unmarshal(s.Result, &result) == nil && result.Postponed
+}
+
+// hasStrictMargin reports whether a stage has the margin gate of the levels below featurelevel.SafeRetraining, which a
+// small course can fail by chance.
+func hasStrictMargin(s *wire.Stage) bool {
+	var settings wire.EvaluateSettings
+	return s.Kind == stagekind.Evaluate && json.Unmarshal(s.Settings, &settings) == nil && !settings.AllowsChance
 }
 
 // retrainingPrefix returns the beginning of the IDs of all jobs that retrain a version on its current remaining data.

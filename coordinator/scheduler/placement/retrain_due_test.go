@@ -97,6 +97,12 @@ func TestDueRetrainings_RepeatsARetrainingThatWasOvertaken(t *testing.T) {
 			h.endRetraining(wire.TaskResult{})
 			h.must(wire.CmdStopDeployment, wire.StopDeployment{Model: rasch})
 		},
+		"strict margin": func(h *traffic) {
+			c, _ := placement.Retrain(h.s.Read(), placement.DueRetrainings(h.s.Read())[0], wire.ModelManifest{})
+			c.Stages = []wire.Stage{{Name: "evaluate", Kind: stagekind.Evaluate, Run: jobfile.Batch, Tasks: 1, Settings: []byte(`{"margin":0.005}`)}}
+			h.must(wire.CmdRetrainModel, c)
+			h.finishes(c.Job.ID, "evaluate", wire.TaskResult{Error: "failed", Cause: wire.CauseGate})
+		},
 		"rolled back": func(h *traffic) {
 			h.endRetraining(wire.TaskResult{})
 			h.version(3)

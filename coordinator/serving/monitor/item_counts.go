@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/serving/attempts"
@@ -16,6 +17,17 @@ import (
 // errReportPending means that the job that trained a version has not finished its item report stage.
 var errReportPending = errors.New("the item report is not ready yet")
 
+// itemReportStage returns the stage that counts the items of a version. If the version's own job ended before that stage,
+// a later job that evaluated the same version may have run it.
+func itemReportStage(v *state.View, m *wire.ModelVersion) (*wire.Stage, bool) {
+	stage, ok := v.Stage(nil, m.Job, string(stagekind.Items))
+	if !ok || stage.Status != wire.Stopped {
+		return stage, ok
+	}
+	evaluatingJob, _, _ := strings.Cut(m.Evaluation, "/")
+	return v.Stage(nil, evaluatingJob, stage.Name)
+}
+
 // itemCountsOf returns the hash of the item counts of a version's training data, or "" if it has none. It returns
 // errReportPending while the job may still produce the counts.
 func itemCountsOf(v *state.View, model string, version int) (hash string, err error) {
@@ -23,11 +35,11 @@ func itemCountsOf(v *state.View, model string, version int) (hash string, err er
 	if !ok {
 		return "", nil
 	}
-	stage, ok := v.Stage(nil, m.Job, string(stagekind.Items))
+	stage, ok := itemReportStage(v, m)
 	if !ok || stage.Kind != stagekind.Items {
 		return "", nil
 	}
-	job, ok := v.Job(nil, m.Job)
+	job, ok := v.Job(nil, stage.Job)
 	isPending := ok && !job.Status.Final() && !stage.Status.Final()
 	if isPending {
 		return "", errReportPending
