@@ -82,7 +82,7 @@ func (s *school) editThroughMLflow(c *courseLedger, choice int) error {
 }
 
 // checkVersionsUnchanged compares each version and its evaluation with the state before the step. A later job may
-// evaluate the same manifest again, but must store that evaluation under its own ID.
+// evaluate a candidate again, but must store that evaluation under its own ID.
 func (s *school) checkVersionsUnchanged(c *courseLedger) {
 	const invariant = "a registered version is immutable"
 	var options gocmp.Options
@@ -98,7 +98,7 @@ func (s *school) checkVersionsUnchanged(c *courseLedger) {
 		if v.Manifest != old.Manifest || v.WeightsHash != old.WeightsHash {
 			s.violate(invariant, "got %+v, want %+v", v, old)
 		}
-		if v.Evaluation != old.Evaluation && old.Stage != wire.Production {
+		if v.Evaluation != old.Evaluation && old.Stage != wire.Production && old.Stage != wire.Archived {
 			continue
 		}
 		want, _ := s.before.Evaluation(nil, old.Evaluation)

@@ -1,6 +1,10 @@
 package wire
 
-import "cohort/coordinator/jobfile"
+import (
+	"cmp"
+
+	"cohort/coordinator/jobfile"
+)
 
 // Model is a named entry of the model registry, with its versions. At most one version is in production, not counting
 // external versions. Each change of a version's stage is atomic.
@@ -51,6 +55,9 @@ type ModelVersion struct {
 	Key         string  `json:"key"`           // id of the signing key
 	Notes       string  `json:"notes,omitempty"`
 	Created     int64   `json:"created_ms"`
+	// Reevaluation is the id of the newest evaluation that a job made after the version was archived. It requires feature
+	// level 24.
+	Reevaluation string `json:"reevaluation,omitempty"`
 	// Remaining is set once students in the version's training data have been erased.
 	Remaining *RemainingData    `json:"remaining,omitempty"`
 	Tags      map[string]string `json:"tags,omitempty"`
@@ -65,6 +72,9 @@ type ModelVersion struct {
 // HasWeights reports whether the version has weights. External versions have none, and versions that were trained on
 // erased students lose theirs.
 func (v *ModelVersion) HasWeights() bool { return v.Weights != "" && v.Weights != ErasedFile }
+
+// NewestEvaluation returns the id of the evaluation whose gates decide the version's next promotion.
+func (v *ModelVersion) NewestEvaluation() string { return cmp.Or(v.Reevaluation, v.Evaluation) }
 
 // SignedText returns the bytes that a version's signature covers, given the hash of its manifest.
 func SignedText(manifest string) []byte { return []byte("cohort model v1\n" + manifest + "\n") }

@@ -26,6 +26,9 @@ func promoteRetrained(ctx context.Context, env task.Env, s wire.PromoteSettings,
 	why := fmt.Sprintf("it is version %d, retrained without the erased students", s.Replaces)
 	err = m.install(ctx, env, version, why)
 	if refused, ok := errors.AsType[*wire.Error](err); ok && refused.Code == wire.CodeGate {
+		if s.AfterErasure {
+			return r, &GateError{"the starter takes over, unless that would shorten histories: " + refused.Message}
+		}
 		return r, &GateError{refused.Message}
 	}
 	if err != nil {

@@ -25,7 +25,6 @@ func (t *tx) moveTraffic(c wire.MoveTraffic) (string, *wire.Error) {
 		if err := t.promoteWithTraffic(m, c); err != nil {
 			return "", err
 		}
-		t.retireDisplacedBase(m.from)
 	}
 	// During a rollout, the command may change the deployment's status even if the routes stay the same.
 	if m.from.Next != 0 || !slices.Equal(m.routes, m.from.Routes) {

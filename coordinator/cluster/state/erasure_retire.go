@@ -22,23 +22,9 @@ func (t *tx) trackSuccessor(c wire.ModelChange) {
 	}
 }
 
-// retireDisplacedBase retires the serving version of d if a retrained version has just taken its traffic. This matters if
-// it served without being in production, because such a version is never retrained itself.
-func (t *tx) retireDisplacedBase(d *wire.Deployment) {
-	if t.level() < featurelevel.SafeRetraining {
-		return
-	}
-	history := t.history(d.Model)
-	latest := history[len(history)-1]
-	replaced := t.version(d.Model, latest.Before)
-	if replaced != nil && replaced.Remaining != nil && replaced.Remaining.Successor == latest.Version && d.Base() != latest.Version {
-		t.setSuccessor(t.version(d.Model, d.Base()), latest.Version)
-	}
-}
-
 // isRetrainedFrom reports whether a retraining job has evaluated v as the replacement of another version.
 func (t *tx) isRetrainedFrom(v *wire.ModelVersion, predecessor int) bool {
-	e, ok := t.view().Evaluation(nil, v.Evaluation)
+	e, ok := t.view().Evaluation(nil, v.NewestEvaluation())
 	if !ok || e.Baseline != predecessor {
 		return false
 	}
@@ -91,7 +77,7 @@ func (t *tx) refreshRollbackTarget(model string) {
 	if t.level() < featurelevel.SafeRetraining {
 		return
 	}
-	if d := t.deployment(model); d != nil && t.view().IsRetired(model, d.Previous) {
+	if d := t.deployment(model); d != nil && t.wouldUndoErasure(t.version(model, d.Previous)) {
 		t.setDeployment(*d, func(d *wire.Deployment) { d.Previous = 0 })
 	}
 	m := t.model(model)
@@ -101,6 +87,15 @@ func (t *tx) refreshRollbackTarget(model string) {
 	stages := t.replayHistory(model)
 	stages.Past = slices.DeleteFunc(stages.Past, func(n int) bool { return n == m.Production || t.view().IsRetired(model, n) })
 	t.putModel(*m, func(m *wire.Model) { m.Previous = stages.Production() })
+}
+
+// wouldUndoErasure reports whether a rollback of the traffic to a version would serve erased students' weights for good. A
+// version that the registry has rolled back would not return to production, where it would be retrained. v may be nil.
+func (t *tx) wouldUndoErasure(v *wire.ModelVersion) bool {
+	if v == nil || v.Remaining == nil {
+		return false
+	}
+	return v.IsRetired() || t.checkWasInProduction(v.Model, v.Version) != nil
 }
 
 // IsRetired reports whether a version exists and an erasure has retired it; see wire.ModelVersion.IsRetired.

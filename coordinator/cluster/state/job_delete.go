@@ -70,8 +70,9 @@ func neededJobs(txn *memdb.Txn) map[string]string {
 	needed := map[string]string{}
 	for _, v := range listRecords[wire.ModelVersion](nil, txn, tableVersions, "id") {
 		ref := fmt.Sprintf("%s@%d", v.Model, v.Version)
-		evaluatingJob, _, _ := strings.Cut(v.Evaluation, "/")
-		needed[evaluatingJob] = "has evaluated model " + ref + ": delete that first"
+		for _, job := range evaluatingJobs(v) {
+			needed[job] = "has evaluated model " + ref + ": delete that first"
+		}
 		needed[v.Job] = "has made model " + ref + ", which is reproduced from it: delete that first"
 	}
 	for _, d := range listRecords[wire.Deployment](nil, txn, tableDeployments, "id") {

@@ -3,7 +3,6 @@ package state
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -21,7 +20,7 @@ func (t *tx) wouldChangeVersion(job string, rerun []*wire.Stage) bool {
 		return false
 	}
 	return slices.ContainsFunc(t.view().AllVersions(), func(v *wire.ModelVersion) bool {
-		return !v.Starter && (v.Job == job || strings.HasPrefix(v.Evaluation, job+"/"))
+		return !v.Starter && (v.Job == job || slices.Contains(evaluatingJobs(v), job))
 	})
 }
 
@@ -64,6 +63,9 @@ func (t *tx) copyStage(original *wire.Stage, job string) {
 		s.Round = 0
 		s.Checkpoint = nil // the original owns its checkpoints
 		s.Earlier = nil
+		if s.Kind == stagekind.Promote {
+			s.Result = nil // it describes what was in production when the original ran
+		}
 		if s.Status == wire.Done {
 			s.Reused = cmp.Or(s.Reused, original.Job+"/"+s.Name)
 			s.Reason = "unchanged since " + s.Reused

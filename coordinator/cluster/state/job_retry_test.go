@@ -38,6 +38,17 @@ func TestRetryJob_CopiesTheJobOfAVersion(t *testing.T) {
 	}
 }
 
+func TestRetryJob_KeepsTheEvaluationOfAnArchivedVersion(t *testing.T) {
+	l := servedInTurn(t, featurelevel.ImmutableVersions, 2)
+	l.must(wire.CmdRetryJob, wire.RetryJob{Job: "j1", From: "evaluate", As: "copy"})
+	l.ends("copy", "w1", asIs)
+	if v, _ := l.s.Read().Version(nil, rasch, 1); v.Evaluation != "j1/evaluate" {
+		t.Errorf("got the evaluation %q, want the original", v.Evaluation)
+	}
+	l.refused(wire.CodeConflict, wire.CmdDeleteJobs, wire.DeleteJobs{Jobs: []string{"copy"}})
+	l.must(wire.CmdPromote, to(1, wire.Production)) // needs the comparison with version 2
+}
+
 func TestRetryJob_ResumesAFailedDeploymentInPlace(t *testing.T) {
 	l := registryAt(t, featurelevel.ImmutableVersions)
 	deploy := wire.Stage{Name: "deploy", Kind: stagekind.Promote, Run: jobfile.Batch, Tasks: 1, After: []string{"register"}}

@@ -1,6 +1,8 @@
 package state
 
 import (
+	"strings"
+
 	"cohort/coordinator/wire"
 
 	"github.com/hashicorp/go-memdb"
@@ -105,4 +107,11 @@ func (t *tx) checkModel(name string, checkIndex uint64) (*wire.Model, *wire.Erro
 // refuseUnknownVersion returns the error for a command on a version that does not exist.
 func refuseUnknownVersion(model string, n int) *wire.Error {
 	return refuseWith(wire.CodeNotFound, "model %s has no version %d", model, n)
+}
+
+// evaluatingJobs returns the IDs of the jobs whose evaluations a version refers to. They may be equal or empty.
+func evaluatingJobs(v *wire.ModelVersion) []string {
+	first, _, _ := strings.Cut(v.Evaluation, "/")
+	newest, _, _ := strings.Cut(v.NewestEvaluation(), "/")
+	return []string{first, newest}
 }

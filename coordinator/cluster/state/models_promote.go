@@ -114,7 +114,7 @@ func (t *tx) checkGates(m *wire.Model, v *wire.ModelVersion) (failed string, err
 	if v.Starter {
 		return t.checkStarter(m, v)
 	}
-	e := firstRecord[wire.Evaluation](t.Txn, tableEvaluations, "id", v.Evaluation)
+	e := firstRecord[wire.Evaluation](t.Txn, tableEvaluations, "id", v.NewestEvaluation())
 	if e == nil || e.Model != m.Name || e.Candidate != v.Weights {
 		return "evaluation", refuseWith(wire.CodeGate, "version %d of model %s has no evaluation", v.Version, m.Name)
 	}

@@ -122,6 +122,7 @@ func (t *tx) registerVersion(s *wire.Stage, c *wire.TaskResult) (version int, re
 
 	v.Job = s.Job
 	v.Evaluation = ""
+	v.Reevaluation = ""
 	v.AUC = 0
 	evaluation := firstRecord[wire.Evaluation](t.Txn, tableEvaluations, "id", s.Job+"/"+settings.Evaluation)
 	if evaluation != nil && evaluation.Candidate == v.Weights && evaluation.Model == v.Model {
@@ -134,15 +135,26 @@ func (t *tx) registerVersion(s *wire.Stage, c *wire.TaskResult) (version int, re
 		v.CourseSettings = settings.CourseSettings
 		return t.addTrainedVersion(v), nil
 	}
-	// Update the evaluation, except for the production version. That version would be compared with itself, so it keeps
-	// the evaluation that it was promoted with.
-	if existing.Stage != wire.Production {
-		t.putVersion(*existing, func(updated *wire.ModelVersion) {
-			updated.Evaluation = v.Evaluation
-			updated.AUC = v.AUC
-		})
-	}
+	t.noteReevaluation(existing, &v)
 	return existing.Version, nil
+}
+
+// noteReevaluation records the evaluation of a job that has produced an existing version again. A candidate takes the new
+// evaluation. An archived version keeps the evaluation that it served with, and needs the new one only for another
+// promotion. The production version was compared with itself, so it does not change.
+func (t *tx) noteReevaluation(existing, again *wire.ModelVersion) {
+	if existing.Stage == wire.Production {
+		return
+	}
+	wasArchived := existing.Stage == wire.Archived || existing.Reevaluation != ""
+	t.putVersion(*existing, func(v *wire.ModelVersion) {
+		if wasArchived && t.level() >= featurelevel.ImmutableVersions {
+			v.Reevaluation = again.Evaluation
+			return
+		}
+		v.Evaluation = again.Evaluation
+		v.AUC = again.AUC
+	})
 }
 
 // addTrainedVersion stores v as the next version of its model, and returns its number. It creates the model if necessary.
