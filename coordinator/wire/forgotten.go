@@ -152,6 +152,10 @@ type Erase struct {
 	// Regular lists the segments in which every student ID is now in normalized form (see IsRegularID). Each segment is
 	// identified by the sequence number of its first attempt.
 	Regular []uint64 `json:"regular,omitempty"`
+
+	// Readers lists the unfinished jobs whose files were left out of Removed. From feature level 24, the command is rejected if
+	// it removes files while another unfinished job refers to a replaced file.
+	Readers []string `json:"readers,omitempty"`
 }
 
 // ErasedFile replaces the hash of a file that held data of erased students.

@@ -16,6 +16,9 @@ import (
 // erase removes the state's references to data of erased students. It skips unfinished jobs, which may still read that
 // data; the leader erases their references after they finish.
 func (t *tx) erase(c wire.Erase) (string, *wire.Error) {
+	if err := t.checkReaders(c); err != nil {
+		return "", err
+	}
 	if err := t.noteUnsearched(c); err != nil {
 		return "", err
 	}

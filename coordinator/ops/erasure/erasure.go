@@ -252,6 +252,7 @@ func (f *finder) collect(ctx context.Context, jobs []*wire.Job) error {
 	if err != nil {
 		return err
 	}
+	f.found.Readers = slices.Clone(f.found.Waiting)
 	for hash, successor := range f.successors {
 		if successor == hash || !f.replaceable[hash] {
 			continue
