@@ -267,6 +267,8 @@ const (
 
 // Level 24.
 const (
+	// ChangingCourses makes the drift check compare like with like, and lets a user accept a dataset as its baseline.
+	ChangingCourses = 24
 	// CrashLimits fails a task that keeps crashing its workers.
 	CrashLimits = 24
 	// ExactSnapshots makes loading a snapshot give exactly the saved records, and repairs the records that earlier loads
@@ -276,14 +278,26 @@ const (
 	ImmutableVersions = 24
 	// InheritedResolutions applies a wrong-key resolution to every version that reads the affected answers.
 	InheritedResolutions = 24
+	// KeptAnswers keeps the answers that a pipeline has read when its source is edited, expires or is cleaned by an erasure.
+	KeptAnswers = 24
+	// LatestDeploySettings lets the latest decision of a user determine how a model is served.
+	LatestDeploySettings = 24
+	// QuietRuns lets a run skip its training if it has no new answers, or too few.
+	QuietRuns = 24
 	// RefusedResults makes a result that is refused under a valid token end its task.
 	RefusedResults = 24
 	// SafeRetraining makes the retraining after an erasure replace only the version that it was made for. Rollbacks skip
 	// the versions that an erasure has retired, and an overdue erasure raises an alert.
 	SafeRetraining = 24
+	// SkipAlerts raises an alert for a schedule that keeps skipping its runs.
+	SkipAlerts = 24
 	// StandbyVersions gives a version that regains its traffic the deployment's current number of replicas, and lets a
 	// rollback return to it even if the registry has rolled it back.
 	StandbyVersions = 24
 	// StudentSites records the sites that an import adds to student IDs, so that an erasure can match an account name.
 	StudentSites = 24
+	// TrainingWindows lets a job train on recent answers only, while students keep their whole histories.
+	TrainingWindows = 24
+	// VersionLimits lets a job file limit the number of versions that its model keeps.
+	VersionLimits = 24
 )
