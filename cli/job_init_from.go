@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/jobfile/templates"
 )
 
 // printJobForFile prints a job template whose data section reads the file given by --from.
@@ -18,9 +19,9 @@ func (p *program) printJobForFile(c *cli.Context, template string) error {
 	switch {
 	case c.String("from") == "":
 		return usagef("--preset, --set and the column flags describe an event log: pass --from FILE")
-	case template == sampleCourse:
+	case template == templates.Course:
 		return usagef("--from cannot be used with the course template, which starts without a log: use the pipeline template")
-	case template != sampleJob && template != samplePipeline:
+	case template != templates.Job && template != templates.Pipeline:
 		return usagef("--from writes a job file, but %q is a configuration file: use the job or pipeline template", c.Args().First())
 	}
 	for _, set := range c.StringSlice("set") {
@@ -45,7 +46,7 @@ func (p *program) printJobForFile(c *cli.Context, template string) error {
 	data = strings.ReplaceAll(data, "\n    ", "\n  ") + "  # to report accuracy for each group of students, add to columns: groups: [school, grade]\n"
 	text := replaceSection(template, "name", "name: "+strconv.Quote(spec.Name)+"\n")
 	text = replaceSection(replaceSection(text, "source", ""), "data", data)
-	if template == samplePipeline { // disable the freshness gate and the time split: an export may be old, or lack real timestamps
+	if template == templates.Pipeline { // disable the freshness gate and the time split: an export may be old, or lack real timestamps
 		text = strings.NewReplacer(
 			"  freshness: 72h  ", "  # freshness: 72h", "\nsplit: {by: time", "\n# split: {by: time", "\n# split: {test", "\nsplit: {test",
 			"# or hold out", "# hold out", "model: algebra", "model: "+strconv.Quote(spec.Name),

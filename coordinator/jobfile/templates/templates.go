@@ -1,0 +1,108 @@
+// Package templates holds the job files that "cohort job init" prints.
+package templates
+
+// Job is the template for a training job.
+const Job = `name: assist2009
+kind: train                            # to also tune, register and deploy, see "cohort job init pipeline"
+data:
+  events: assist2009_events.csv.gz     # a CSV file, optionally gzipped, or dataset:ID from "cohort data list"
+  columns: {student: user_id, item: problem_id, skill: skill_id, correct: correct, time: order_id}
+  # if the log has skills but no items, set item: ""
+  # correct: {column: Outcome, right: CORRECT, wrong: INCORRECT, drop: [STUDY]}
+  multi_skill: combine                 # combine | repeat | first
+  window: 200                          # maximum answers per sequence
+  shards: 16                           # number of shards; does not affect the trained weights
+# mask: {key: env:MASK_KEY}            # secret that masks student IDs; the default key is public
+split: {test: 0.2, valid: 0.2, seed: 1}   # fractions of the students; or use a fold file:
+# split: {file: assist2009_split.csv.gz, column: akt_test_fold, test: 1, valid: 2}
+model: {kind: rekt, hidden: 32, dropout: 0.3}   # or the classic model: {kind: dkt, hidden: 200, dropout: 0.1}
+train:
+  workers: 2
+  # epochs: 6                          # default: chosen by validation loss; for dkt, up to 200 with early stopping (patience: 10)
+  optimizer: adam                      # adam | adamw
+  schedule: falling                    # learning rate schedule: falling (decays to 0) | constant | cosine
+  # batch: 32                          # batch size in sequences; if batch and lr are omitted, the dataset size determines both
+  # lr: 0.01
+  clip: 0                              # gradient clipping: the maximum gradient norm; 0 disables it
+  seed: 42
+  precision: fp32
+`
+
+// Pipeline is the template for a pipeline.
+const Pipeline = `# "cohort job run retrain.yaml" runs this pipeline now, and then on its schedule if it has one.
+name: retrain
+kind: pipeline
+# course: algebra                      # keeps the answers recorded for this model separate from those of other courses
+# schedule: {cron: "0 3 * * 1", zone: Europe/Berlin, catchup: last, overlap: skip, finish_by: 6h}
+source:                                # or read a file with data.events, as in a training job
+  kind: postgres                       # postgres | kafka | lake | attempts (answers recorded through /v1/students)
+  postgres: {url: "env:ATTEMPTS_URL", table: public.attempts, key: id}
+  # kafka: {brokers: ["broker:9092"], topics: [user.attempts], tls: {enabled: true},
+  #         sasl: {mechanism: scram-sha-512, user: "env:KAFKA_USER", password: "file:/run/secrets/kafka"}}
+  # lake: {url: "s3://bucket/attempts?region=eu-central-1", pattern: "day=*/*.parquet"}
+  # from: 2025-01-01                   # skip earlier events; "to" sets an exclusive end, as a time or as "run"
+data:
+  columns: {student: user_id, item: problem_id, skill: skill_id, correct: correct, time: answered_at, id: id}
+  # if the log has skills but no items, set item: ""
+  # further columns: elapsed: response_ms, elapsed_unit: ms
+  # to report accuracy for each group of students, add to columns: groups: [school, grade]
+  multi_skill: combine
+mask: {key: "env:MASK_KEY"}            # secret that the workers use to mask student IDs; without it, IDs can be guessed
+validate:                              # data quality gates; a failed gate stops the pipeline
+  completeness: 0.95                   # minimum fraction of rows that are complete events
+  nulls: 0.05                          # maximum fraction of empty values in a column
+  duplicates: 0.05
+  freshness: 72h                       # maximum age of the newest event; not checked if omitted
+  skew: 1h                             # events dated more than this after the run are quarantined
+  min_class: 0.01                      # minimum fraction of the rarer outcome (correct or incorrect)
+  drift: true                          # check for drift from the last accepted dataset
+features: {recent: 10, gap: 30m}
+split: {by: time, test: 7d, valid: 0.05}   # test on the last 7 days (or a fraction of the answers); best for scheduled runs
+# split: {test: 0.2, valid: 0.2, seed: 1}  # or hold out students, to measure the accuracy for new students only
+model: {kind: rekt, hidden: 32, dropout: 0.3}   # or the classic model: {kind: dkt, hidden: 200, dropout: 0.1}
+train: {workers: 2, seed: 42}
+# mastered: {right: 0.85}              # report a skill as mastered if students then answer this fraction correctly
+# tune:                                # hyperparameter search; the final training uses the best trial's values
+#   trials: 12
+#   sampler: tpe                       # tpe | random | grid
+#   epochs: 8                          # maximum epochs per trial
+#   rungs: [3]                         # epochs after which only the best third of the trials continue (see reduction)
+#   lag: 2                             # concurrent trials; affects which values are tried, unlike the number of workers
+#   space:
+#     train.lr: {low: 0.004, high: 0.03, log: true}
+#     model.hidden: {values: [32, 64]}
+#     model.dropout: {values: [0.1, 0.3, 0.5]}
+# cross_validate: {folds: 5}           # cross-validation by student, in addition to the training
+register: {model: algebra, promote: true}   # register a model version, and promote it if it passes the gates
+gates:                                 # default thresholds on the test answers; 0 disables a gate
+  auc: 0.75
+  accuracy: 0.70
+  improvement: 0.0001                  # minimum AUC gain over production; the default accepts any significant gain
+  # logistic: true                     # reject a model that is worse than a logistic regression
+  # fold_spread: 0.05                  # maximum AUC spread between folds; requires cross_validate
+  quality: true                        # require the data quality checks to pass
+deploy:                                # serve the model at POST /invocations on every coordinator
+  replicas: 2
+  strategy: blue-green                 # or canary, with traffic steps such as canary: [10, 50] and hold: 5m per step
+  error_rate: 0.02                     # roll back if one of these three thresholds is exceeded for the duration "for"
+  p99_ms: 250
+  calibration: 0.15
+  for: 30s
+# stages:                              # additional stages; a worker runs only the commands that its configuration allows
+#   - {name: notify, kind: exec, after: [deploy], timeout: 1m, exec: {command: [./notify.sh]}}
+`
+
+// Course is the template for a course that has no log yet.
+const Course = `# "cohort job run course.yaml" deploys the starter model, which needs no data. Each scheduled run then trains a model
+# on the recorded answers, and promotes it once it beats the starter. See "cohort docs new-course".
+name: algebra
+kind: pipeline
+course: algebra                        # keeps these answers separate from those of other courses
+schedule: "0 3 * * *"                  # every night at 03:00 UTC
+source: {kind: attempts}               # the answers recorded through /v1/students
+# mask: {key: "env:MASK_KEY"}          # secret that the workers use to mask student IDs; without it, IDs can be guessed
+model: {kind: rekt}
+register: {model: algebra, promote: true, starter: true}
+# gates: {auc: 0.75}                   # further gates that a trained model must pass
+deploy: {replicas: 1}                  # use 2 or more in production
+`
