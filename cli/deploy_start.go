@@ -71,6 +71,7 @@ func (p *program) deployStart(c *cli.Context) error {
 	for _, w := range spec.Warnings(c.IsSet) {
 		p.inform("warning: %s", asFlags.Replace(w))
 	}
+	p.warnOfLostHistory(c.Context, api, v.Found)
 	if c.Bool("default") {
 		if err := checkDefaultModel(c.Context, api); err != nil {
 			return err
@@ -94,6 +95,18 @@ func (p *program) deployStart(c *cli.Context) error {
 		return err
 	}
 	return errors.Join(p.printDeployment(d), rolloutError(d, v.Version))
+}
+
+// warnOfLostHistory warns if a version has shorter histories than the version that is serving. e is the version's
+// evaluation, and may be nil.
+func (p *program) warnOfLostHistory(ctx context.Context, api *client.Client, e *wire.Evaluation) {
+	if e == nil || e.LostHistory == nil {
+		return
+	}
+	d, _, err := api.Deployment(ctx, e.Model, 0, 0)
+	if err == nil && d.Share(e.Baseline) > 0 {
+		p.inform("warning: %s", e.LostHistory.Warning())
+	}
 }
 
 // checkDefaultModel rejects --default until the cluster's upgrade is finished, because a leader of the previous release

@@ -167,6 +167,7 @@ func (d *decoder) checkMask(m MaskSpec) {
 
 func (d *decoder) checkSplit(s *SplitSpec, data DataSpec) {
 	d.checkSplitBy(s)
+	d.checkTrainWindow(s)
 	if s.By != "" || s.testPeriod() != "" {
 		d.checkTimeSplit(s)
 		return

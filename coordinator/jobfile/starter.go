@@ -20,7 +20,7 @@ func starterStages(s *Spec) []string {
 }
 
 // setStarterDefaults sets the defaults of a file with register.starter. The comparison with the starter replaces the
-// fixed thresholds, which some courses never reach. Drift is expected, because a new course keeps reaching new skills.
+// fixed thresholds, which some courses never reach. The drift check is off.
 func setStarterDefaults(root *yaml.Node, s *Spec) {
 	node := fieldAt(root, "register", "starter")
 	var wanted bool

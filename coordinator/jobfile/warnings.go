@@ -2,6 +2,7 @@ package jobfile
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -21,12 +22,12 @@ func Warnings(text []byte, now time.Time, set ...string) []string {
 	if d.isGenerated() {
 		written = nil
 	}
-	return append(s.ignoredKeys(written), s.scheduleWarnings(now)...)
+	return slices.Concat(s.ignoredKeys(written), s.scheduleWarnings(now), s.historyWarnings())
 }
 
 // Warnings is like the function Warnings, but considers a key set only if its value differs from the default.
 func (s Spec) Warnings(now time.Time) []string {
-	return append(s.ignoredKeys(nil), s.scheduleWarnings(now)...)
+	return slices.Concat(s.ignoredKeys(nil), s.scheduleWarnings(now), s.historyWarnings())
 }
 
 // isGenerated reports whether the file has every key that Spec.Text always writes. In such a file, the presence of a key
@@ -55,7 +56,7 @@ func (s Spec) scheduleWarnings(now time.Time) []string {
 	}
 	if s.Split.TestFrom != "" {
 		all = append(all, fmt.Sprintf("split.test: %s is a fixed cut, so scheduled runs will never learn from newer answers; "+
-			"use a duration such as 7d, which moves with the data", s.Split.TestFrom))
+			"use a fraction such as 0.1, which moves with the data", s.Split.TestFrom))
 	}
 	w, _ := ParseWindow(s.Source.From)
 	if w.Span > 0 && line.LosesTime(now.UnixMilli(), w.Span) {

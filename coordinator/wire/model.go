@@ -232,6 +232,8 @@ type Evaluation struct {
 	WorstGroup *StudentGroup `json:"worst_group,omitempty"`
 	// Cut is set if the split is by time. The answers after the cut are the test set.
 	Cut *TimeCut `json:"cut,omitempty"`
+	// LostHistory is set if the candidate serves shorter histories than the baseline. It requires feature level 24.
+	LostHistory *LostHistory `json:"lost_history,omitempty"`
 
 	// Gates has the result of each gate. The cluster sets this and the following fields.
 	Gates   []GateResult `json:"gates"`

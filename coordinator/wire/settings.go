@@ -25,6 +25,8 @@ type Split struct {
 	Fold  int `json:"fold,omitempty"`
 	// Time is set if the latest answers are held out instead of students. Test is then 0.
 	Time TimeSplit `json:"time,omitzero"`
+	// TrainWindow is the length of the training window; 0 means all answers. It requires feature level 24.
+	TrainWindow int64 `json:"train_window_ms,omitempty"`
 }
 
 // ImportSettings are the settings of an import stage, which converts an events file to masked Parquet in the lake.

@@ -48,6 +48,12 @@ func attemptLogErrorf(format string, args ...any) error {
 	return &dataplane.InputError{File: attemptsName, Text: fmt.Sprintf(format, args...)}
 }
 
+// IsAttemptPlan reports whether a plan reads the attempt log.
+func IsAttemptPlan(plan json.RawMessage) bool {
+	p, err := parseAttemptPlan(plan)
+	return err == nil && p.Segments != nil
+}
+
 // parseAttemptPlan decodes and checks a plan.
 func parseAttemptPlan(plan json.RawMessage) (p attemptPlan, err error) {
 	d := json.NewDecoder(bytes.NewReader(plan))

@@ -121,6 +121,9 @@ func (c *comparison) evaluate(ctx context.Context, written wire.TestSettings) (r
 	if err := c.storeReport(ctx, e, out.StudentGroups); err != nil {
 		return r, err
 	}
+	if err := out.addLostHistory(ctx, c); err != nil {
+		return r, err
+	}
 	r.Outputs["report"] = e.Report
 	r.Evaluation = e
 	r.Result, err = json.Marshal(out)

@@ -48,6 +48,7 @@ func readLineage(ctx context.Context, b lake.Blobs, l *wire.Lineage) (m wire.Mod
 	}
 	if r := l.Remaining; r != nil {
 		m.Dataset = r.Dataset
+		m.Extraction = r.Extraction
 		m.Folds = r.Folds
 	}
 	return m, nil

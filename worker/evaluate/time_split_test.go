@@ -118,6 +118,7 @@ func timedEnv(r *round) task.Env {
 func (run timedRun) runStage(r *round, s wire.Stage, production timedRun) (wire.TaskResult, error) {
 	r.Round.Number++
 	a := r.assignment(0, s.Settings)
+	a.Level = wire.FeatureLevel
 	a.Stage.Kind, a.Stage.Code, a.Stage.Inputs = s.Kind, stagekind.VersionAt(s.Kind, wire.FeatureLevel), map[string]string{}
 	for name, from := range s.Inputs {
 		if by, output, _ := strings.Cut(from, "/"); run[by].Outputs[output] != "" {

@@ -12,6 +12,7 @@ import (
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/table/value"
+	"cohort/kernels"
 	"cohort/worker/train"
 )
 
@@ -29,12 +30,20 @@ func (out *testResult) addDiagnosis(ctx context.Context, c *comparison, written 
 		out.ChangedSettings = slices.DeleteFunc(changedSettings(written), func(s string) bool { return !slices.Contains(used, s) })
 	}
 	order, err := out.orderWarning(ctx, c)
-	out.Warnings = slices.DeleteFunc([]string{out.sizeWarning(c.data), order}, func(w string) bool { return w == "" })
+	out.Warnings = slices.DeleteFunc([]string{out.sizeWarning(c.data), order, c.windowWarning()}, func(w string) bool { return w == "" })
 	return err
 }
 
 func changedSettings(s wire.TestSettings) []string {
 	return jobfile.Spec{Data: jobfile.DataSpec{Window: s.Window}, Model: s.Model, Train: s.Train}.ChangedModelSettings()
+}
+
+// windowWarning returns a warning if the job has a training window that it cannot apply, and otherwise "".
+func (c *comparison) windowWarning() string {
+	if c.s.Split.TrainWindow == 0 || c.data.Clocks != kernels.NoClock {
+		return ""
+	}
+	return "split.train_window has no effect, because the answers have no dates: map data.columns.time to a column of dates, or remove the key"
 }
 
 // sizeWarning returns a warning if the test set is too small to judge a model, and otherwise "".

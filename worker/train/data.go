@@ -30,6 +30,7 @@ type Corpus struct {
 	all         *packed.Histories // histories of all students in the shards
 	validated   *packed.Histories // source histories of the validation part
 	sampled     *packed.Histories // training students that supplement the validation students when fitting mastery thresholds; see fillSample
+	recent      trainingWindow    // the answers that the training and validation parts predict
 	varied      []int32           // see checkpoint.Model.VariedSkills
 	untrained   []int32           // see checkpoint.Model.UntrainedSkills
 	testOptions sequence.Options  // the options with which the test histories were cut into windows
@@ -80,6 +81,7 @@ func LoadCorpus(
 		all:       histories,
 		validated: parts[sequence.Valid],
 		sampled:   fillSample(parts[sequence.Valid], parts[sequence.Train]),
+		recent:    findTrainingWindow(parts[sequence.Train], len(set.Skills), split.TrainWindow),
 	}
 	if m.ReadsItems() {
 		c.ItemNames, err = set.ReadItems(ctx, env.Blobs)
@@ -95,7 +97,11 @@ func LoadCorpus(
 
 	c.testOptions = c.windowOptions(kind, sequence.Test, env.Cores)
 	for _, part := range []sequence.Part{sequence.Train, sequence.Valid, sequence.Test} {
-		c.Parts[part], err = sequence.CutPacked(parts[part], c.windowOptions(kind, part, env.Cores))
+		cut := c.recent.cut
+		if part == sequence.Test {
+			cut = sequence.CutPacked
+		}
+		c.Parts[part], err = cut(parts[part], c.windowOptions(kind, part, env.Cores))
 		if err != nil {
 			return nil, fmt.Errorf("cut histories into windows: %w", err)
 		}

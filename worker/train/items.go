@@ -11,7 +11,7 @@ func (c *Corpus) describeItems(trained *packed.Histories) {
 	answers := make([]int, len(c.ItemNames))
 	isAnswered := make([]bool, len(c.Skills))
 	for _, h := range trained.All() {
-		sequence.CountItems(answers, h)
+		c.recent.countItems(answers, h)
 		for _, skill := range h.Skill {
 			isAnswered[skill] = true
 		}

@@ -139,7 +139,7 @@ func extendSkills(known, names []string) (skills []string, numbers []int32) {
 // the test part's options.
 func (t *timeSplit) plainTrainingPart(o sequence.Options) (*sequence.Set, error) {
 	o.Windows = 0
-	return sequence.CutPacked(t.trained.WithoutInputs(), o)
+	return t.past.recent.cut(t.trained.WithoutInputs(), o)
 }
 
 // laterHistories returns the whole histories of the students who have test answers. numbers maps the dataset's skill

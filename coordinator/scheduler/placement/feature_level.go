@@ -56,6 +56,7 @@ func gatedFeatures(spec jobfile.Spec) []gatedFeature {
 		{len(rules) > 0, featurelevel.ReliablePredictions, firstRule + " requires"},
 		{spec.Split.By != "", featurelevel.TimeSplits, "split.by: time requires"},
 		{spec.Split.TestFrom != "", featurelevel.CheckedSplits, "a date in split.test requires"},
+		{spec.Split.TrainWindow != "", featurelevel.TrainingWindows, "split.train_window requires"},
 		{spec.Deploy.CacheMB != 0, featurelevel.Scale, "deploy.cache_mb requires"},
 		{spec.Course != "", featurelevel.Courses, `the key "course" requires`},
 		{lacksItems, featurelevel.ReliablePredictions, "model.kind rekt without data.columns.item requires"},

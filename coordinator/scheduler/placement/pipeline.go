@@ -210,6 +210,7 @@ func featuresStage(b *builder, spec jobfile.Spec, run Run, split wire.Split) wir
 // the folds file.
 func splitSettings(spec jobfile.Spec, from string) (wire.Split, map[string]string) {
 	split := wire.Split{Column: spec.Split.Column, Test: spec.Split.Test, Valid: spec.Split.Valid, Seed: spec.Split.Seed}
+	split.TrainWindow = spec.Split.TrainSpan().Milliseconds()
 	if spec.Split.By == jobfile.SplitByTime {
 		split.Time = wire.TimeSplit{
 			Span:     spec.Split.TestSpan().Milliseconds(),

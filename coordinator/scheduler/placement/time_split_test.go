@@ -9,6 +9,7 @@ import (
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 func TestTimeSplit_AppliesToEveryStageThatReadsAnswers(t *testing.T) {
@@ -59,5 +60,17 @@ func TestTimeSplit_DateNeedsItsFeatureLevel(t *testing.T) {
 	}
 	if _, err := placement.Expand(spec, placement.Run{Level: stagekind.CheckedSplits - 1}); err == nil {
 		t.Errorf("got no error below feature level %d", stagekind.CheckedSplits)
+	}
+}
+
+func TestTrainWindow_RequiresItsFeatureLevel(t *testing.T) {
+	spec, err := jobfile.ParseSpec("job", []byte("name: p\nsplit: {train_window: 2d}\ndata: {events: sha256:"+strings.Repeat("a", 64)+"}\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for level, isAccepted := range map[int]bool{featurelevel.TrainingWindows - 1: false, featurelevel.TrainingWindows: true} {
+		if _, err := placement.Expand(spec, placement.Run{Level: level}); (err == nil) != isAccepted {
+			t.Errorf("level %d: got %v, want acceptance: %t", level, err, isAccepted)
+		}
 	}
 }
