@@ -46,10 +46,10 @@ func (p *program) printJobForFile(c *cli.Context, template string) error {
 	data = strings.ReplaceAll(data, "\n    ", "\n  ") + "  # to report accuracy for each group of students, add to columns: groups: [school, grade]\n"
 	text := replaceSection(template, "name", "name: "+strconv.Quote(spec.Name)+"\n")
 	text = replaceSection(replaceSection(text, "source", ""), "data", data)
-	if template == templates.Pipeline { // disable the freshness gate and the time split: an export may be old, or lack real timestamps
+	if template == templates.Pipeline {
 		text = strings.NewReplacer(
-			"  freshness: 72h  ", "  # freshness: 72h", "\nsplit: {by: time", "\n# split: {by: time", "\n# split: {test", "\nsplit: {test",
-			"# or hold out", "# hold out", "model: algebra", "model: "+strconv.Quote(spec.Name),
+			"  train_window: 365d  ", "  # train_window: 365d", // an export may lack dates
+			"model: algebra", "model: "+strconv.Quote(spec.Name),
 		).Replace(text)
 	}
 	p.printf("%s", text)

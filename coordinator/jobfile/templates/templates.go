@@ -40,7 +40,7 @@ source:                                # or read a file with data.events, as in 
   # kafka: {brokers: ["broker:9092"], topics: [user.attempts], tls: {enabled: true},
   #         sasl: {mechanism: scram-sha-512, user: "env:KAFKA_USER", password: "file:/run/secrets/kafka"}}
   # lake: {url: "s3://bucket/attempts?region=eu-central-1", pattern: "day=*/*.parquet"}
-  # from: 2025-01-01                   # skip earlier events; "to" sets an exclusive end, as a time or as "run"
+  # from: 2025-01-01                   # drop earlier events, also from the students' histories; "to" sets an exclusive end
 data:
   columns: {student: user_id, item: problem_id, skill: skill_id, correct: correct, time: answered_at, id: id}
   # if the log has skills but no items, set item: ""
@@ -52,13 +52,16 @@ validate:                              # data quality gates; a failed gate stops
   completeness: 0.95                   # minimum fraction of rows that are complete events
   nulls: 0.05                          # maximum fraction of empty values in a column
   duplicates: 0.05
-  freshness: 72h                       # maximum age of the newest event; not checked if omitted
+  # freshness: 72h                     # maximum age of the newest event; fails the runs during a longer holiday
   skew: 1h                             # events dated more than this after the run are quarantined
   min_class: 0.01                      # minimum fraction of the rarer outcome (correct or incorrect)
   drift: true                          # check for drift from the last accepted dataset
 features: {recent: 10, gap: 30m}
-split: {by: time, test: 7d, valid: 0.05}   # test on the last 7 days (or a fraction of the answers); best for scheduled runs
-# split: {test: 0.2, valid: 0.2, seed: 1}  # or hold out students, to measure the accuracy for new students only
+split:
+  by: student                          # or time, to test on the newest answers, which the model then does not learn from
+  test: 0.2                            # a fraction; a period such as 7d would be almost empty after a holiday
+  valid: 0.2
+  train_window: 365d                   # train on the last year of answers; students keep their whole histories
 model: {kind: rekt, hidden: 32, dropout: 0.3}   # or the classic model: {kind: dkt, hidden: 200, dropout: 0.1}
 train: {workers: 2, seed: 42}
 # mastered: {right: 0.85}              # report a skill as mastered if students then answer this fraction correctly
@@ -101,6 +104,7 @@ course: algebra                        # keeps these answers separate from those
 schedule: "0 3 * * *"                  # every night at 03:00 UTC
 source: {kind: attempts}               # the answers recorded through /v1/students
 # mask: {key: "env:MASK_KEY"}          # secret that the workers use to mask student IDs; without it, IDs can be guessed
+split: {train_window: 365d}            # train on the last year of answers; students keep their whole histories
 model: {kind: rekt}
 register: {model: algebra, promote: true, starter: true}
 # gates: {auc: 0.75}                   # further gates that a trained model must pass
