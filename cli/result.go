@@ -28,7 +28,7 @@ type result struct {
 	NewSkills int64         // for a split by time: number of answers after the cutoff whose skill does not occur before it
 	Warnings  []string      // from the test and scoring stages
 	Changed   []string      // settings that differ from the defaults; set only if the model is no better than a baseline
-	Skipped   string        // why a pipeline with the starter trained no model
+	Skipped   string        // why a pipeline trained no model
 	Starter   *wire.StarterStatus
 	modelOutcome
 }

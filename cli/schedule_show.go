@@ -30,6 +30,9 @@ func (p *program) printSchedule(s wire.ScheduleView) error {
 	p.printf("%s  %s  %s\n", s.Name, s.When.Cron, s.When.Zone)
 	p.printf("next: %s\n", formatNextRun(s))
 	p.printf("catchup %s, overlap %s", s.When.Catchup, s.When.Overlap)
+	if s.When.MinNew > 0 {
+		p.printf(", waits for %.3g %% new answers", 100*s.When.MinNew)
+	}
 	if s.When.FinishBy != "" {
 		p.printf(", finish by %s", s.When.FinishBy)
 	}

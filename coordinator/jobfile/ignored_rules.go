@@ -22,6 +22,7 @@ func (f *ignoredFinder) checkJob() {
 	f.warnIf(kind == "graph" || kind == "import" || kind == "score", needsKind("train or pipeline"), "split", "model", "train", "mastered")
 	f.warnIf(kind == "import" || kind == "score", needsKind("train or pipeline"), "data.multi_skill", "data.window", "data.shards")
 	f.warnIf(kind == "import", needsKind("graph or pipeline"), "stages")
+	f.warnIf(f.spec.Schedule.MinNew == 0, "without schedule.min_new: no run waits", "schedule.max_wait")
 	if kind != "graph" {
 		f.checkData()
 	}

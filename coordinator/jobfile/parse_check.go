@@ -35,6 +35,7 @@ func (d *decoder) checkSpec(s *Spec) {
 		d.errorAt("schedule", "applies only to kinds pipeline, train, score and graph, but this job is of kind import")
 	}
 	d.checkSchedule(s.Schedule)
+	d.checkWaiting(s)
 	d.checkExclusions(s)
 	switch s.Kind {
 	case "pipeline":

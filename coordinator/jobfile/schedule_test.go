@@ -51,6 +51,9 @@ func TestParseSpec_ScheduleErrorNamesFieldAndLine(t *testing.T) {
 		"schedule:\n  cron: '@daily'\n  zone: Europe/Bonn": `job.yaml:6: schedule.zone "Europe/Bonn" is not an IANA time zone`,
 		"schedule: {cron: '@daily', overlap: skp}":         `schedule.overlap "skp" is unknown; did you mean skip?`,
 		"schedule: {cron: '@daily', catchup: first}":       `schedule.catchup "first" is unknown`,
+		"schedule: {cron: '@daily', min_new: 500}":         `schedule.min_new is 500; it must be a fraction`,
+		"schedule: {cron: '@daily', min_new: 0.1}":         `schedule.min_new applies only to a job of kind pipeline`,
+		"schedule: {cron: '@daily', max_wait: 0d}":         `schedule.max_wait "0d" is not a positive duration`,
 		"schedule: {cron: '@daily', finish_by: soon}":      `schedule.finish_by "soon" is not a duration`,
 	} {
 		_, err := jobfile.ParseSpec("job.yaml", []byte(graphFile+text+"\n"))

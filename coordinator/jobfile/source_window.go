@@ -52,14 +52,19 @@ func BeforeRun(s string) (span time.Duration, ok bool) {
 // a schedule.
 func (s Spec) WindowStart(run int64) (from int64, moves bool) {
 	w, moves := ParseWindow(s.Source.From)
+	return s.Schedule.before(run, w), moves
+}
+
+// before returns the start of a window that ends at a run. Both times are in Unix milliseconds.
+func (s ScheduleSpec) before(run int64, w Window) int64 {
 	if w.Days == 0 {
-		return run - w.Span.Milliseconds(), moves
+		return run - w.Span.Milliseconds()
 	}
-	line, err := s.Schedule.Line()
+	line, err := s.Line()
 	if err != nil {
 		line = cron.Line{} // the file was validated, so an error means that it has no schedule
 	}
-	return line.DaysBefore(run, w.Days), true
+	return line.DaysBefore(run, w.Days)
 }
 
 // FixWindow rewrites a window of calendar days as its exact duration for the given run, so that the window no longer

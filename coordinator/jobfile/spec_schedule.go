@@ -80,4 +80,11 @@ type ScheduleSpec struct {
 	Overlap string `yaml:"overlap" json:"overlap,omitempty"`
 	// FinishBy is the deadline of a run, as a duration after its scheduled time. A late run causes a warning.
 	FinishBy string `yaml:"finish_by" json:"finish_by,omitempty"`
+	// MinNew makes a pipeline's scheduled run skip its training until the new answers are this fraction of the answers
+	// at the last training run, such as `0.05`. Manual runs never wait, and neither do runs after an erasure or a change
+	// of the settings, the exclusions or the production version. Default: any new answer is enough.
+	MinNew float64 `yaml:"min_new,omitempty" json:"min_new,omitempty"`
+	// MaxWait limits the waiting of `min_new`: once the last training run is this old, any new answer is enough. It is a
+	// number of calendar days, such as `7d`, or a duration, such as `36h`. Default: `7d`.
+	MaxWait string `yaml:"max_wait,omitempty" json:"max_wait,omitempty"`
 }

@@ -78,6 +78,8 @@ type Stage struct {
 	// Skippable means that too little data is no failure. The stage and the stages that depend on it are then stopped, and
 	// the job succeeds with the reason under the key "skipped" of its result. It requires feature level 23.
 	Skippable bool `json:"skippable,omitempty"`
+	// TrainingSkip is set only for the validate stage of a pipeline.
+	TrainingSkip *TrainingSkip `json:"training_skip,omitempty"`
 
 	// Key is the cache key of the result. It covers the kind, version, settings and inputs, and is set when the stage
 	// becomes ready. For an extract stage it also covers the plan, and is set once the plan is committed.

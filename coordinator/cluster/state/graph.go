@@ -118,6 +118,10 @@ func (t *tx) decrementWaits(job, stage string) {
 func (t *tx) makeReady(job, name string) {
 	s := *t.stage(job, name)
 	s.Waits = 0
+	if s.Reused != "" { // see adoptResult
+		t.completeReused(s)
+		return
+	}
 	keyed := t.resolveInputs(&s)
 	t.prepareScoring(&s)
 	t.divideIfLarge(&s)
@@ -133,7 +137,16 @@ func (t *tx) makeReady(job, name string) {
 
 // reuseResult completes a stage with a cached result.
 func (t *tx) reuseResult(job, name string, cached *wire.CachedResult) {
-	for _, task := range t.tasks(job, name) {
+	s := *t.stage(job, name)
+	s.Outputs = cached.Outputs
+	s.Result = cached.Result
+	s.Reused = cached.Job + "/" + cached.Stage
+	t.completeReused(s)
+}
+
+// completeReused completes a stage that already has the result of another stage.
+func (t *tx) completeReused(s wire.Stage) {
+	for _, task := range t.tasks(s.Job, s.Name) {
 		t.setTask(*task, func(task *wire.Task) {
 			task.Status = wire.Done
 			task.Reason = ""
@@ -141,23 +154,21 @@ func (t *tx) reuseResult(job, name string, cached *wire.CachedResult) {
 			task.Node = ""
 		})
 	}
-	t.setStage(*t.stage(job, name), func(s *wire.Stage) {
+	t.setStage(s, func(s *wire.Stage) {
 		s.Status = wire.Done
-		s.Outputs = cached.Outputs
-		s.Result = cached.Result
-		s.Reused = cached.Job + "/" + cached.Stage
 		s.Ended = t.now
 		s.Reason = "unchanged since " + s.Reused
 		if s.Started == 0 {
 			s.Started = t.now
 		}
 	})
-	t.unblockSuccessors(job, name)
+	t.unblockSuccessors(s.Job, s.Name)
 }
 
 // unblockSuccessors decrements the wait counts of a finished stage's dependents, and makes each dependent ready when
 // its count reaches zero.
 func (t *tx) unblockSuccessors(job, name string) {
+	t.decideTraining(t.stage(job, name))
 	for _, dependent := range listRecords[wire.Stage](nil, t.Txn, tableStages, "after", job, name) {
 		if !dependent.Status.Final() {
 			t.decrementWaits(job, dependent.Name)
@@ -257,6 +268,7 @@ func (t *tx) advanceJob(id string) {
 	case !t.exists(tableStages, "open", id):
 		updated.Status = wire.Done
 		updated.Ended = t.now
+		t.noteProduction(id)
 	case t.exists(tableStages, "running", id):
 		updated.Status = wire.Running
 	default: // no stage is running, so report why the next stage is waiting

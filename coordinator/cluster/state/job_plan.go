@@ -21,6 +21,9 @@ func PlanStages(v *View, name string, stages []wire.Stage) []wire.PlannedStage {
 		action, why := p.planStage(&s)
 		plan[k] = wire.PlannedStage{Stage: stages[k], Action: action, Why: why}
 		p.action[s.Name] = action
+		if s.TrainingSkip != nil && action == wire.ActionReuse {
+			p.planTrainingSkip(&s, stages)
+		}
 	}
 	return plan
 }
@@ -31,11 +34,34 @@ type planner struct {
 	name    string
 	outputs map[string]map[string]string // stage → output → hash, for stages with a cached result
 	action  map[string]wire.Action
+	adopted map[string]*wire.Stage // the earlier stages whose results a run that skips its training would take
+}
+
+// planTrainingSkip fills p.adopted if the run would skip its training. validate has a cached result.
+func (p *planner) planTrainingSkip(validate *wire.Stage, stages []wire.Stage) {
+	t := &tx{Txn: p.v.txn}
+	var stored []*wire.Stage
+	for _, s := range stages {
+		s.Code = t.codeVersion(&s)
+		stored = append(stored, &s)
+	}
+	last := p.v.findRepeatedRun(p.name, validate.TrainingSkip, stored)
+	if last == nil || p.v.explainSameData(last, p.outputs[validate.Name]["dataset"]) == "" {
+		return
+	}
+	p.adopted = map[string]*wire.Stage{}
+	for _, name := range validate.TrainingSkip.Stages {
+		p.adopted[name] = t.stage(last.Job, name)
+	}
 }
 
 // planStage returns what would be done with a stage, and why. The action is wire.ActionAsk if it depends on whether a
 // data source has new data. For a stage that would reuse a result, planStage also records the outputs in p.outputs.
 func (p *planner) planStage(s *wire.Stage) (wire.Action, string) {
+	if earlier := p.adopted[s.Name]; earlier != nil {
+		p.outputs[s.Name] = earlier.Outputs
+		return wire.ActionReuse, "unchanged since " + originOf(earlier)
+	}
 	for _, dependency := range s.After {
 		if p.action[dependency] == wire.ActionRun {
 			return wire.ActionRun, "stage " + dependency + " runs before it"

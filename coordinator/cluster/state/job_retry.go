@@ -26,7 +26,7 @@ func (t *tx) retryJob(c wire.RetryJob) (string, *wire.Error) {
 		return "", err
 	}
 	roots := map[string]bool{c.From: true}
-	if err := t.addErasedProducers(j.ID, roots); err != nil {
+	if err := t.addRetryRoots(j.ID, roots); err != nil {
 		return "", err
 	}
 	rerun, dropped := t.stagesToRetry(j.ID, roots)
@@ -103,6 +103,7 @@ func (t *tx) restartStages(job, from string, stages []*wire.Stage) {
 			}
 		}
 		reopenFan(&s)
+		forbidTrainingSkip(&s)
 		s.Fresh = s.Fresh || s.Name == from
 		checkpoint := s.Checkpoint
 		if s.Waits > 0 || s.Name == from {

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"cmp"
 	"slices"
 
 	"cohort/coordinator/stagekind"
@@ -67,7 +66,7 @@ func (t *tx) copyStage(original *wire.Stage, job string) {
 			s.Result = nil // it describes what was in production when the original ran
 		}
 		if s.Status == wire.Done {
-			s.Reused = cmp.Or(s.Reused, original.Job+"/"+s.Name)
+			s.Reused = originOf(original)
 			s.Reason = "unchanged since " + s.Reused
 		}
 	})

@@ -10,15 +10,17 @@ import (
 	"cohort/dataplane/featurelevel"
 )
 
-// addErasedProducers extends the roots of a retry (see stagesToRetry) with the stages that must rebuild the files that an
-// erasure has deleted. It returns an error if the retry needs a deleted file that no stage produces, such as an upload.
-func (t *tx) addErasedProducers(job string, roots map[string]bool) *wire.Error {
+// addRetryRoots extends the roots of a retry (see stagesToRetry) with the stages that must rebuild its inputs, because an
+// erasure has deleted them or the run has skipped its training. It returns an error if the retry needs a deleted file that no
+// stage produces, such as an upload.
+func (t *tx) addRetryRoots(job string, roots map[string]bool) *wire.Error {
 	if t.level() < featurelevel.ImmutableVersions {
 		return nil
 	}
 	// A producer may have erased inputs itself, so repeat until no root is added.
 	for known := 0; known < len(roots); {
 		known = len(roots)
+		t.addSkippedTraining(job, roots)
 		rerun, _ := t.stagesToRetry(job, roots)
 		for _, s := range rerun {
 			if err := t.addErasedProducersOf(s, roots); err != nil {
@@ -29,7 +31,7 @@ func (t *tx) addErasedProducers(job string, roots map[string]bool) *wire.Error {
 	return nil
 }
 
-// addErasedProducersOf is addErasedProducers for the inputs of one stage.
+// addErasedProducersOf adds the producers of a stage's erased inputs to roots.
 func (t *tx) addErasedProducersOf(s *wire.Stage, roots map[string]bool) *wire.Error {
 	for _, name := range slices.Sorted(maps.Keys(s.Inputs)) {
 		if s.Inputs[name] == wire.ErasedFile {

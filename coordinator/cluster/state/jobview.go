@@ -70,6 +70,9 @@ func (v *View) mergedResult(w *Watch, job string) map[string]json.RawMessage {
 		if json.Unmarshal(s.Result, &result) == nil {
 			mergeResult(merged, result)
 		}
+		if s.TrainingSkip != nil && s.TrainingSkip.Reason != "" {
+			merged["skipped"] = must(json.Marshal(s.TrainingSkip.Reason))
+		}
 	}
 	return merged
 }

@@ -22,6 +22,7 @@ import (
 type Run struct {
 	At       int64 // the logical time of the run, in Unix milliseconds
 	Backfill bool  // the run is for a past time, so it neither reuses earlier runs' results nor provides results to later runs
+	MayWait  bool  // no user has asked for the run, so schedule.min_new applies
 	Level    int   // the cluster's feature level, which determines the versions of stages; 0 means 1
 	// State has the resolved wrong keys, which Submit adds to the job file. It may be nil.
 	State *state.View

@@ -254,6 +254,7 @@ func RunOf(s *wire.Schedule, f wire.Firing, run Run) (wire.Job, []wire.Stage, er
 		prefix = "t" // distinguishes a manual run from a regular run at the same time
 	}
 	run.At = f.At
+	run.MayWait = f.By != wire.ByTrigger
 	job := wire.Job{
 		ID:       s.Name + "-" + prefix + cron.Stamp(f.At),
 		Name:     s.Name,

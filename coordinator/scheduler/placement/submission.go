@@ -45,5 +45,8 @@ func Submit(text string, run Run) (Submission, error) {
 		}
 	}
 	s.Stages, err = Expand(s.Spec, run)
-	return s, err
+	if err != nil {
+		return s, err
+	}
+	return s, allowTrainingSkip(s.Stages, s.Spec, run)
 }
