@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -12,7 +13,8 @@ func (p *program) gcCommand() *cli.Command {
 	flags := clientFlags(&cli.BoolFlag{Name: "dry-run", Usage: "show what would be removed without removing it"})
 	c := p.command("gc", "", "run garbage collection now, according to the retention rules", flags, p.collectGarbage)
 	c.Description = `The leader also runs garbage collection every hour. The rules are in the retention section of
-the coordinator configuration file. See "cohort docs operations".`
+the coordinator configuration file, and in register.keep of job files.
+See "cohort docs operations".`
 	return c
 }
 
@@ -30,7 +32,10 @@ func (p *program) collectGarbage(c *cli.Context) error {
 		return p.printJSON(r)
 	}
 	now := time.Now()
-	rows := make([][]string, 0, len(r.Jobs)+len(r.Datasets))
+	rows := make([][]string, 0, len(r.Versions)+len(r.Jobs)+len(r.Datasets))
+	for _, v := range r.Versions {
+		rows = append(rows, []string{"version", fmt.Sprintf("%s@%d", v.Model, v.Version), timeAgo(v.Created, now), v.Why})
+	}
 	for _, j := range r.Jobs {
 		rows = append(rows, []string{"job", j.ID, timeAgo(j.Ended, now), j.Why})
 	}
@@ -49,6 +54,9 @@ func (p *program) collectGarbage(c *cli.Context) error {
 		}
 	}
 	verb := map[bool]string{true: "would be removed", false: "removed"}[dry]
+	if len(r.Versions) > 0 {
+		p.printf("%s, ", plural(len(r.Versions), "model version"))
+	}
 	p.printf("%s, %s and %s (%s) %s on each coordinator\n",
 		plural(len(r.Jobs), "job"), plural(len(r.Datasets), "data set"), plural(r.Files, "file"), formatBytes(r.Bytes), verb)
 	if r.Fresh > 0 {

@@ -33,6 +33,9 @@ func (d *decoder) checkModelStages(s *Spec) {
 	if !registers {
 		return
 	}
+	if s.Register.Keep < 0 {
+		d.errorAt("register.keep", "is %d; it must be at least 1, or 0 to keep all versions", s.Register.Keep)
+	}
 	d.checkGates(s.Gates)
 	d.checkGroupGate(s)
 	d.checkStarter(s)

@@ -231,5 +231,10 @@ type AttemptSegment struct {
 	Meta
 }
 
+// ReproductionName returns the name of the jobs that reproduce a version.
+func ReproductionName(model string, version int) string {
+	return "reproduce-" + ServeName(model, version)
+}
+
 // ServeName returns the name of the jobs that serve a version.
 func ServeName(model string, version int) string { return fmt.Sprintf("%s-v%d", model, version) }

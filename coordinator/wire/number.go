@@ -164,7 +164,7 @@ var commands = map[Number]command{ //nolint:gochecknoglobals // read-only
 	CmdPutAuthority:    {featurelevel.AccessControl, "put_authority", "${authority.id}"},
 	CmdPutAudit:        {featurelevel.AccessControl, "put_audit", ""},
 	CmdPutEpochs:       {featurelevel.EpochRecords, "put_epochs", ""},
-	CmdDeleteJobs:      {featurelevel.Erasure, "forget", "$jobs $datasets"},
+	CmdDeleteJobs:      {featurelevel.Erasure, "forget", "$jobs $datasets ${surplus.jobs}"},
 	CmdForgetStudents:  {featurelevel.Erasure, "forget_students", "students"},
 	CmdErase:           {featurelevel.Erasure, "erase", ""},
 	CmdCleanedDisk:     {featurelevel.Erasure, "cleaned_disk", ""},

@@ -30,6 +30,17 @@ type DeleteJobs struct {
 	// exists. Otherwise such an entry causes the command to be rejected.
 	ByRule bool   `json:"by_rule,omitempty"`
 	Reason string `json:"reason,omitempty"`
+	// Surplus is deleted first, except for the versions and jobs that are still needed. It requires feature level 24.
+	Surplus *Surplus `json:"surplus,omitempty"`
+}
+
+// Surplus lists the versions and jobs that exceed the register.keep of their pipelines.
+type Surplus struct {
+	// JobFiles has the hash of the job file that set each pipeline's limit, by pipeline name. If any of these files has been
+	// replaced, nothing is deleted.
+	JobFiles map[string]string `json:"job_files"`
+	Versions []VersionRef      `json:"versions,omitempty"`
+	Jobs     []string          `json:"jobs,omitempty"`
 }
 
 // MostDeleted is the maximum number of jobs in one DeleteJobs command.
@@ -51,6 +62,8 @@ type CleanRequest struct {
 type CleanReply struct {
 	Jobs     []DeletedJob `json:"jobs"`
 	Datasets []Dataset    `json:"datasets"` // datasets that only the deleted jobs used
+	// Versions lists the model versions that exceed the register.keep of their pipelines.
+	Versions []DeletedVersion `json:"versions,omitempty"`
 	// Files and Bytes count the leader's files that are unreferenced once the jobs are deleted. The other coordinators
 	// have about as many.
 	Files int   `json:"files"`
@@ -68,4 +81,11 @@ type DeletedJob struct {
 	Name  string `json:"name"`
 	Ended int64  `json:"ended_ms"`
 	Why   string `json:"why"`
+}
+
+// DeletedVersion is a model version that retention deletes.
+type DeletedVersion struct {
+	VersionRef
+	Created int64  `json:"created_ms"`
+	Why     string `json:"why"`
 }

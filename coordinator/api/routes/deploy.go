@@ -225,38 +225,15 @@ func (a *api) rollBack(r *http.Request, q wire.TrafficRequest) (wire.Outcome, er
 // findRollbackTarget returns the version that preceded a deployment's serving version, skipping the versions that an
 // erasure has retired.
 func findRollbackTarget(v *state.View, d *wire.Deployment) (int, error) {
-	history := v.History(nil, d.Model)
-	isRetired := func(version int) bool { return v.IsRetired(d.Model, version) }
-	if target := versionBefore(history, d.Base(), isRetired); target != 0 {
+	if target := v.VersionBeforeServing(d); target != 0 {
 		return target, nil
 	}
+	history := v.History(nil, d.Model)
+	isRetired := func(version int) bool { return v.IsRetired(d.Model, version) }
 	if slices.ContainsFunc(wire.Replay(history).Past, isRetired) {
 		return 0, service.Conflict("model %s has nothing to roll back to: its earlier versions were trained on erased students", d.Model)
 	}
 	return 0, service.Conflict("model %s has nothing to roll back to: version %d is the oldest version that has been in production", d.Model, d.Base())
-}
-
-// versionBefore returns the version that was in production before the serving version, or 0 if there is none. If
-// "cohort model rollback" has already chosen a version, it returns that version. It skips retired versions.
-func versionBefore(history []wire.ModelChange, serving int, isRetired func(version int) bool) int {
-	for _, c := range slices.Backward(history) {
-		if c.To != wire.Production || c.External {
-			continue
-		}
-		if c.What == wire.ChangeRolledBack && c.Version != serving {
-			return c.Version
-		}
-		break
-	}
-	stages := wire.Replay(history)
-	for k, version := range slices.Backward(stages.Past) {
-		if version == serving {
-			stages.Past = stages.Past[:k]
-			break
-		}
-	}
-	stages.Past = slices.DeleteFunc(stages.Past, func(version int) bool { return version == serving || isRetired(version) })
-	return stages.Production()
 }
 
 // setRoutes copies the traffic split from the request.

@@ -43,7 +43,7 @@ func (a *api) reproduceVersion(r *http.Request, q wire.ReproduceRequest) (wire.S
 	if err != nil {
 		return wire.SubmitReply{}, service.Invalid("%v", err)
 	}
-	name := "reproduce-" + wire.ServeName(v.Model, v.Version)
+	name := wire.ReproductionName(v.Model, v.Version)
 	return a.proposeForID(r, wire.CmdSubmitJob, wire.SubmitJob{
 		Job: wire.Job{
 			ID: a.newJobID(name), Name: name, Kind: made.Kind, Priority: made.Priority, At: a.Now().UnixMilli(),

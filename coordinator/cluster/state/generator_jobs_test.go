@@ -83,6 +83,17 @@ func (g *generator) deleteJob() {
 	g.request(wire.CmdDeleteJobs, c)
 }
 
+// deleteSurplus proposes any version and job for deletion, so Apply must protect the records that are needed.
+func (g *generator) deleteSurplus() {
+	v := g.drawVersion()
+	pipeline := g.drawJobName()
+	g.propose(wire.CmdDeleteJobs, wire.DeleteJobs{ByRule: true, Surplus: &wire.Surplus{
+		JobFiles: map[string]string{pipeline: g.view().CurrentJobFile(pipeline).Hash},
+		Versions: []wire.VersionRef{{Model: v.Model, Version: v.Version}},
+		Jobs:     []string{v.Job, g.drawJob().ID},
+	}})
+}
+
 func (g *generator) drawDataset() string { return drawRecord(g, g.view().Datasets(nil)).ID }
 
 func (g *generator) deleteDataset() {

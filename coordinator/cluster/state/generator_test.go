@@ -29,7 +29,7 @@ func newGenerator(t *testing.T, seed uint64) *generator {
 func (g *generator) operations() []func() {
 	return []func(){
 		g.submitJob, g.submitJob, g.submitJob, g.submitJob, g.stopJob, g.retryJob, g.retryJob, g.annotateJob,
-		g.deleteJob, g.deleteJob, g.deleteDataset, g.deleteDataset,
+		g.deleteJob, g.deleteJob, g.deleteDataset, g.deleteDataset, g.deleteSurplus,
 		g.putSchedule, g.controlSchedule, g.controlSchedule, g.controlBackfill,
 		g.restartWorker, g.restartWorker, g.crashWorkers, g.disturbWorker,
 		g.promote, g.rollBack, g.editVersion, g.editModel, g.editModel, g.addExternalVersion, g.importModel,

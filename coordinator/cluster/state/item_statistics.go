@@ -113,13 +113,33 @@ func (t *tx) deleteItemSums(v *wire.ModelVersion) {
 	}
 }
 
+// maxPastCounts is the number of a model's deleted versions whose counts of live answers are kept. It covers a year of
+// nightly deployments.
+const maxPastCounts = 366
+
+// keepOnlyCounts deletes the item sums of a deleted version, but keeps its daily counts for the model's live report.
+func (t *tx) keepOnlyCounts(v *wire.ModelVersion) {
+	sums := t.itemSums(v.Model, v.Version)
+	if sums == nil || sums.Counts == "" {
+		t.deleteItemSums(v)
+		return
+	}
+	t.resetSums(sums)
+
+	past := listRecords[wire.QuestionSums](nil, t.Txn, tableItemSums, "id", v.Model) // oldest first
+	past = slices.DeleteFunc(past, func(s *wire.QuestionSums) bool { return t.version(s.Model, s.Version) != nil })
+	if len(past) > maxPastCounts {
+		t.remove(tableItemSums, past[0])
+	}
+}
+
 // ItemSums returns the statistics that a model version has accumulated from live answers since it was deployed: answer
 // counts and, if the version uses online updates, item sums. ok is false until the leader starts collecting them.
 func (v *View) ItemSums(model string, version int) (sums *wire.QuestionSums, ok bool) {
 	return getRecord[wire.QuestionSums](v, nil, tableItemSums, model, uint64(version))
 }
 
-// ModelItemSums returns the item sums of all versions of a model.
+// ModelItemSums returns the item sums of all versions of a model, including the counts that keepOnlyCounts has kept.
 func (v *View) ModelItemSums(model string) (all []*wire.QuestionSums) {
 	for sums := range eachRecord[wire.QuestionSums](v, tableItemSums, "id") {
 		if sums.Model == model {

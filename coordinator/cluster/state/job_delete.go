@@ -17,6 +17,9 @@ const kindImport = "import"
 // deleteJobs deletes jobs and datasets, along with the records that only they needed. It checks for references when the
 // command is applied, so a reference created after the leader's decision still prevents the deletion.
 func (t *tx) deleteJobs(c wire.DeleteJobs) (string, *wire.Error) {
+	if c.Surplus != nil {
+		t.deleteSurplus(c.Surplus)
+	}
 	needed := neededJobs(t.Txn)
 	jobs, err := t.deletableJobs(c, needed)
 	if err != nil {
@@ -28,7 +31,7 @@ func (t *tx) deleteJobs(c wire.DeleteJobs) (string, *wire.Error) {
 		}
 	}
 
-	t.dropJobs(jobs)
+	t.dropJobs(jobs, nil)
 	for _, id := range c.Datasets {
 		if d := t.dataset(id); d != nil { // dropJobs has deleted it if only those jobs used it
 			t.remove(tableDatasets, d)
@@ -40,6 +43,10 @@ func (t *tx) deleteJobs(c wire.DeleteJobs) (string, *wire.Error) {
 // deletableJobs returns the jobs in c.Jobs that may be deleted, by ID. A job that is missing or must be kept is an error
 // if a user named it. If a retention rule selected it (c.ByRule), it is skipped.
 func (t *tx) deletableJobs(c wire.DeleteJobs, needed map[string]string) (map[string]*wire.Job, *wire.Error) {
+	var sources map[string]bool
+	if c.ByRule && len(c.Jobs) > 0 {
+		sources = t.view().SourceJobs()
+	}
 	jobs := map[string]*wire.Job{}
 	for _, id := range c.Jobs {
 		j := t.job(id)
@@ -56,7 +63,7 @@ func (t *tx) deletableJobs(c wire.DeleteJobs, needed map[string]string) (map[str
 		} else if c.ByRule && j.Marks.Starred {
 			whyKeep = "has a star"
 		}
-		if whyKeep == "" {
+		if whyKeep == "" && !sources[id] {
 			jobs[id] = j
 		} else if !c.ByRule {
 			return nil, refuseWith(wire.CodeConflict, "job %s %s", id, whyKeep)

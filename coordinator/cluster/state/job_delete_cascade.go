@@ -9,8 +9,9 @@ import (
 // survivingMentions is the set of files and records that the surviving jobs refer to. Its keys come from mentionsOf.
 type survivingMentions map[string]bool
 
-// dropJobs deletes jobs and their stages, and then the records that only those jobs needed.
-func (t *tx) dropJobs(jobs map[string]*wire.Job) {
+// dropJobs deletes jobs and their stages, and then the records that only those jobs needed. inputs lists further
+// datasets to delete if nothing else refers to them.
+func (t *tx) dropJobs(jobs map[string]*wire.Job, inputs []string) {
 	if len(jobs) == 0 {
 		return
 	}
@@ -25,7 +26,7 @@ func (t *tx) dropJobs(jobs map[string]*wire.Job) {
 			candidates[features.ID] = true
 		}
 	}
-	datasets := t.releaseDatasets(jobs)
+	datasets := append(t.releaseDatasets(jobs), inputs...)
 	for _, id := range datasets {
 		candidates[id] = true
 	}

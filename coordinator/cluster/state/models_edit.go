@@ -89,14 +89,21 @@ func (t *tx) deleteVersion(c wire.DeleteVersion) (string, *wire.Error) {
 	if why := t.reasonToKeep(m, v); why != "" {
 		return "", refuseWith(wire.CodeConflict, "version %d of model %s %s", v.Version, m.Name, why)
 	}
-	t.remove(tableVersions, v)
 	t.deleteItemSums(v)
+	t.removeVersion(v, c.Reason)
+	return m.Name, nil
+}
+
+// removeVersion deletes a version's record, and notes the deletion in the model's history.
+func (t *tx) removeVersion(v *wire.ModelVersion, reason string) {
+	m := t.model(v.Model)
+	t.remove(tableVersions, v)
 	t.appendChange(wire.ModelChange{
 		Model:    m.Name,
 		Version:  v.Version,
 		What:     wire.ChangeDeleted,
 		From:     v.Stage,
-		Reason:   c.Reason,
+		Reason:   reason,
 		External: v.External != nil,
 	})
 	t.putModel(*m, func(m *wire.Model) {
@@ -104,7 +111,6 @@ func (t *tx) deleteVersion(c wire.DeleteVersion) (string, *wire.Error) {
 			unlistExternal(m, v.Version)
 		}
 	})
-	return m.Name, nil
 }
 
 // reasonToKeep returns why a version can't be deleted, or "" if it can.

@@ -1,4 +1,4 @@
-// Package retention finds expired jobs and unreferenced blobs for garbage collection. See
+// Package retention finds expired jobs, surplus versions and unreferenced blobs for garbage collection. See
 // DESIGN.md.
 package retention
 
@@ -15,16 +15,17 @@ import (
 func Expired(v *state.View, rules wire.Retention, now time.Time) []wire.DeletedJob {
 	expired := []wire.DeletedJob{}
 	needed := v.NeededJobs()
+	sources := v.SourceJobs()
 	ended := map[string]int{} // number of finished jobs seen so far, by name
 	for _, j := range v.Jobs(nil, 0) {
 		if !j.Status.Final() {
 			continue
 		}
 		ended[j.Name]++
-		age := now.Sub(time.UnixMilli(v.LatestEnd(j, now.UnixMilli())))
+		age := ageOf(v, j, now)
 		why := ""
 		switch {
-		case age < rules.Grace || needed[j.ID] != "" || j.Marks.Starred:
+		case age < rules.Grace || needed[j.ID] != "" || sources[j.ID] || j.Marks.Starred:
 			continue
 		case rules.Jobs > 0 && age >= rules.Jobs:
 			why = "it ended more than " + periodText(rules.Jobs) + " ago"
@@ -36,6 +37,11 @@ func Expired(v *state.View, rules wire.Retention, now time.Time) []wire.DeletedJ
 		expired = append(expired, wire.DeletedJob{ID: j.ID, Name: j.Name, Ended: j.Ended, Why: why})
 	}
 	return expired
+}
+
+// ageOf returns the time since a finished job has ended.
+func ageOf(v *state.View, j *wire.Job, now time.Time) time.Duration {
+	return now.Sub(time.UnixMilli(v.LatestEnd(j, now.UnixMilli())))
 }
 
 // UnusedSince returns the cutoff for garbage collection: an unreferenced blob may be removed if it has not been used

@@ -4,12 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
-	"slices"
 	"sync"
 	"time"
 
-	"cohort/coordinator/auth/access"
 	"cohort/coordinator/cluster/blobs"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/service"
@@ -129,7 +126,7 @@ func (s *Service) sweep(ctx context.Context) {
 	}
 }
 
-// applyRules deletes expired jobs and the logs of deleted jobs every hour, while this coordinator is the leader.
+// applyRules deletes old versions, jobs and logs every hour, while this coordinator is the leader.
 func (s *Service) applyRules(ctx context.Context) {
 	for sleep.For(ctx, time.Until(nextSweep())) {
 		if s.State.Read().Level() < wire.CmdDeleteJobs.Level() {
@@ -137,39 +134,13 @@ func (s *Service) applyRules(ctx context.Context) {
 		}
 		now, err := s.TrueTime(ctx)
 		if err == nil {
-			err = s.deleteJobs(ctx, "leader", Expired(s.State.Read(), s.Rules, now.Earliest), now.Earliest)
+			_, err = s.deleteRecords(ctx, "leader", now.Earliest)
 		}
 		if err != nil && ctx.Err() == nil {
 			s.Log.Warn("old jobs could not be deleted; retrying", "error", err)
 		}
 		s.deleteLogs(ctx)
 	}
-}
-
-// deleteJobs commits the deletion of jobs. The command skips any job that has become needed in the meantime.
-//
-// If a clock that was behind has been corrected since the last command, deleteJobs commits even an empty list. Jobs that
-// ended while the clock was behind begin to age only with the next command, which an idle cluster would never commit.
-func (s *Service) deleteJobs(ctx context.Context, actor string, jobs []wire.DeletedJob, now time.Time) error {
-	if len(jobs) == 0 && s.State.Read().ClockHasRecovered(now.UnixMilli()) {
-		_, err := s.CommitAs(ctx, actor, wire.CmdDeleteJobs, commandOf(nil))
-		return err
-	}
-	for page := range slices.Chunk(jobs, wire.MostDeleted) {
-		if _, err := s.CommitAs(ctx, actor, wire.CmdDeleteJobs, commandOf(page)); err != nil {
-			return err
-		}
-		s.Log.Info("old jobs were deleted", "jobs", len(page))
-	}
-	return nil
-}
-
-func commandOf(jobs []wire.DeletedJob) wire.DeleteJobs {
-	c := wire.DeleteJobs{ByRule: true, Reason: "retention"}
-	for _, j := range jobs {
-		c.Jobs = append(c.Jobs, j.ID)
-	}
-	return c
 }
 
 // deleteLogs deletes the logs of jobs that no longer exist.
@@ -288,62 +259,4 @@ func (s *Service) RemoveLeftovers(ctx context.Context, v *state.View) error {
 		return errLeftovers
 	}
 	return nil
-}
-
-// serveClean applies the retention rules immediately, or reports their effect in a dry run.
-func (s *Service) serveClean(r *http.Request, q wire.CleanRequest) (wire.CleanReply, error) {
-	if s.Files == nil {
-		return wire.CleanReply{}, service.Conflict("coordinator %s has no local blob store", s.ID)
-	}
-	return s.clean(r.Context(), q.DryRun)
-}
-
-func (s *Service) clean(ctx context.Context, dryRun bool) (reply wire.CleanReply, err error) {
-	now, err := s.TrueTime(ctx)
-	if err != nil {
-		return reply, &wire.Error{Code: wire.CodeNoLeader, Message: err.Error()}
-	}
-	before := s.State.Read()
-	expired := Expired(before, s.Rules, now.Earliest)
-	reply = wire.CleanReply{Grace: s.Rules.Grace.Milliseconds(), Jobs: expired, Datasets: []wire.Dataset{}}
-	after := before
-	found := Found{}
-	if dryRun {
-		env, err := state.Envelope(wire.CmdDeleteJobs, commandOf(expired), "", "")
-		if err != nil {
-			return reply, err
-		}
-		env.Time = s.Now().UnixMilli()
-		after, _ = s.State.DryRun(env)
-		found, err = s.findUnneeded(ctx, UnusedSince(after, s.Rules.Grace, now.Earliest), func() *state.View { return after })
-		if err != nil {
-			return reply, err
-		}
-	} else {
-		if err := service.CheckLevel(before, wire.CmdDeleteJobs); err != nil {
-			return reply, err
-		}
-		if s.isHeld() {
-			return reply, service.Conflict("files cannot be removed while a backup is being saved: try again when it has finished")
-		}
-		if err := s.deleteJobs(ctx, access.Of(ctx).Name, expired, now.Earliest); err != nil {
-			return reply, err
-		}
-		after = s.State.Read()
-		if found, err = s.removeUnneeded(ctx); err != nil {
-			return reply, err
-		}
-		s.deleteLogs(ctx)
-	}
-	for _, d := range before.Datasets(nil) {
-		if _, ok := after.Dataset(nil, d.ID); !ok {
-			reply.Datasets = append(reply.Datasets, *d)
-		}
-	}
-	reply.Files = found.Gone.Files
-	reply.Bytes = found.Gone.Bytes
-	reply.FreshBytes = found.Fresh.Bytes
-	reply.Fresh = found.Fresh.Files
-	reply.Needed = found.Needed.Bytes
-	return reply, nil
 }

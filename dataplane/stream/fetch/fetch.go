@@ -35,6 +35,7 @@ type Fetcher struct {
 	cache *lake.DirStore // nil if there is no cache
 
 	streamRetryAt atomic.Int64 // when the stream may be tried again, Unix milliseconds
+	evictedAt     atomic.Int64 // when unused shards were last evicted, Unix milliseconds
 }
 
 // streamPause is how long the stream is skipped after a failure, so that a training run waits for one timeout instead
@@ -117,6 +118,7 @@ func (f *Fetcher) Histories(ctx context.Context, set string) (*lake.ShardSet, *p
 	if err := g.Wait(); err != nil {
 		return nil, nil, fmt.Errorf("shards of %s: %w", set, err)
 	}
+	f.evictUnused()
 	return s, packed.Concat(parts...).Sorted(), nil
 }
 
@@ -150,6 +152,7 @@ func (f *Fetcher) fetchMessages(ctx context.Context, set string, k int, info lak
 	if cache != nil {
 		all, err := lake.Read(ctx, cache, info.Hash)
 		if err == nil {
+			_, _ = cache.Has(ctx, info.Hash) // records the use; after a failure, the shard is only evicted early
 			return info.Cut(all)
 		}
 		if errors.Is(err, lake.ErrCorrupt) {

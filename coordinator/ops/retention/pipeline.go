@@ -1,0 +1,140 @@
+package retention
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// parsedFiles caches job files by their text.
+type parsedFiles map[string]*jobfile.Spec
+
+// parse returns the settings of a stored job file. An invalid file has none, so it causes no deletion.
+func (files parsedFiles) parse(text string) *jobfile.Spec {
+	if files[text] == nil {
+		spec, _, err := placement.ParseStored(&wire.Job{Spec: text})
+		if err != nil {
+			spec = jobfile.Spec{}
+		}
+		files[text] = &spec
+	}
+	return files[text]
+}
+
+// limitedPipeline is a pipeline whose current job file sets register.keep.
+type limitedPipeline struct {
+	view  *state.View
+	files parsedFiles
+	file  state.JobFile
+	name  string
+	model string
+	keep  int
+}
+
+// limitedPipelines returns the pipelines that have a limit, ordered by name.
+func limitedPipelines(v *state.View, files parsedFiles) (all []limitedPipeline) {
+	names := map[string]bool{}
+	for _, j := range v.Jobs(nil, 0) {
+		if j.Kind == "pipeline" {
+			names[j.Name] = true
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(names)) {
+		file := v.CurrentJobFile(name)
+		spec := files.parse(file.Text)
+		isBorrowed := spec.Name != name // retrainings and reproductions have the file of the original job
+		lostSchedule := spec.Schedule.Cron != "" && !file.Scheduled
+		if spec.Register.Keep > 0 && !isBorrowed && !lostSchedule {
+			all = append(all, limitedPipeline{view: v, files: files, file: file, name: name, model: spec.Register.Model, keep: spec.Register.Keep})
+		}
+	}
+	return all
+}
+
+// owns reports whether a job has run this pipeline for its current model, or has retrained one of its versions.
+func (p limitedPipeline) owns(j *wire.Job) bool {
+	spec := p.files.parse(j.Spec)
+	return spec.Name == p.name && spec.Register.Model == p.model
+}
+
+// counts reports whether a job of the pipeline counts towards the limit. Backfills and runs beside the schedule do not, so
+// that a series of experiments cannot displace the regular versions.
+func (p limitedPipeline) counts(j *wire.Job) bool {
+	if !p.file.Scheduled || j.Name == wire.RetrainingName(p.model) {
+		return true
+	}
+	return j.Schedule != "" && !p.view.IsBackfillRun(j)
+}
+
+// oldVersions returns the pipeline's versions that precede the newest p.keep versions that count, oldest first.
+func (p limitedPipeline) oldVersions() (old []*wire.ModelVersion) {
+	newer := 0
+	for _, version := range slices.Backward(p.view.Versions(nil, p.model)) {
+		j, ok := p.view.Job(nil, version.Job)
+		switch {
+		case !ok || version.Starter || !p.owns(j):
+		case newer == p.keep:
+			old = append(old, version)
+		case p.counts(j):
+			newer++
+		}
+	}
+	slices.Reverse(old)
+	return old
+}
+
+// oldRuns returns the pipeline's jobs that precede the newest p.keep finished jobs that count.
+func (p limitedPipeline) oldRuns() (old []*wire.Job) {
+	jobs := slices.Concat(p.view.JobsNamed(nil, p.name, 0), p.view.JobsNamed(nil, wire.RetrainingName(p.model), 0))
+	slices.SortFunc(jobs, func(a, b *wire.Job) int { return cmp.Compare(b.CreateIndex, a.CreateIndex) })
+	newer := 0
+	for _, j := range jobs {
+		switch {
+		case !p.owns(j):
+		case newer == p.keep:
+			old = append(old, j)
+		case j.Status.Final() && p.counts(j):
+			newer++
+		}
+	}
+	return old
+}
+
+// jobsOfDeletedVersions returns the jobs that have served or reproduced the model's deleted versions. It checks more than
+// the names, because a user's job may have any name.
+func (p limitedPipeline) jobsOfDeletedVersions() (jobs []*wire.Job) {
+	for _, c := range p.view.History(nil, p.model) {
+		if c.What != wire.ChangeDeleted {
+			continue
+		}
+		for _, j := range p.view.JobsNamed(nil, wire.ServeName(p.model, c.Version), 0) {
+			if j.Kind == string(stagekind.Serve) {
+				jobs = append(jobs, j)
+			}
+		}
+		for _, j := range p.view.JobsNamed(nil, wire.ReproductionName(p.model, c.Version), 0) {
+			if p.owns(j) {
+				jobs = append(jobs, j)
+			}
+		}
+	}
+	return jobs
+}
+
+// scoredVersions returns the versions with which the next runs of the schedules would compute scores.
+func scoredVersions(v *state.View, files parsedFiles) map[wire.VersionRef]bool {
+	scored := map[wire.VersionRef]bool{}
+	for _, s := range v.Schedules(nil) {
+		settings := placement.ScoreSettings(*files.parse(s.Spec))
+		if version, ok := v.ScoredVersion(settings); ok {
+			scored[wire.VersionRef{Model: version.Model, Version: version.Version}] = true
+		}
+	}
+	return scored
+}
