@@ -82,7 +82,7 @@ func (p *program) jobInitCommand() *cli.Command {
 	flags := append([]cli.Flag{
 		&cli.StringFlag{Name: "from", Usage: "write the job for the event log `FILE`, with the columns that \"cohort data import\" detects"},
 	}, append(columnFlags(), setFlag())...)
-	c := p.command("init", "[job|pipeline|course|coordinator|worker]", "print a template for a job file or a configuration file", flags, func(c *cli.Context) error {
+	c := p.command("init", "[job|pipeline|course|coordinator|worker] [NAME]", "print a template for a job file or a configuration file", flags, func(c *cli.Context) error {
 		text, ok := map[string]string{
 			"": templates.Job, "job": templates.Job, "pipeline": templates.Pipeline, "course": templates.Course,
 			"coordinator": sampleCoordinator, "worker": sampleWorker,
@@ -90,14 +90,21 @@ func (p *program) jobInitCommand() *cli.Command {
 		if !ok {
 			return usagef("template %q is unknown; known: job, pipeline, course, coordinator, worker", c.Args().First())
 		}
+		hasName := c.NArg() > 1
+		if hasName && text != templates.Course {
+			return usagef("unexpected argument %q: only the course template takes a name", c.Args().Get(1))
+		}
 		if slices.ContainsFunc(flags, func(f cli.Flag) bool { return c.IsSet(f.Names()[0]) }) {
 			return p.printJobForFile(c, text)
+		}
+		if hasName {
+			return p.printCourse(c.Args().Get(1))
 		}
 		p.printf("%s", text)
 		return nil
 	})
 	c.Description = `Prints a commented template to standard output. The default template is a training job.
-The template course needs no event log.
+The template course needs no event log. NAME names its job, course and model (default: algebra).
 With --from, the job reads that file, and the other flags correct the detected columns.`
 	return c
 }
