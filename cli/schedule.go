@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -23,8 +24,8 @@ func (p *program) scheduleCommand() *cli.Command {
 const scheduleHelp = `
 
 If the job file has a schedule section, the command saves the schedule and runs the job once
-immediately. An existing schedule with the same name is replaced. Use "cohort schedule" to manage
-the schedule. Overrides from --set apply only to this run and do not change a saved schedule. The
+immediately. An existing schedule with the same name is replaced, and the command prints the
+changes. Overrides from --set apply only to this run and do not change a saved schedule. The
 exceptions are overrides of the "name" and "schedule" keys.`
 
 func (p *program) scheduleListCommand() *cli.Command {
@@ -41,9 +42,30 @@ func (p *program) scheduleListCommand() *cli.Command {
 		return printList(p, all, func(s wire.ScheduleView) string { return s.Name },
 			"NAME | CRON | ZONE | NEXT | LAST RUN | STATUS | WARNING", func(s wire.ScheduleView) []string {
 				run := lastRun(s)
-				return []string{s.Name, s.When.Cron, s.When.Zone, formatNextRun(s), timeAgo(run.Settled, now), valueOrDash(string(run.Status)), valueOrDash(oneLine(run.Warning))}
+				status, warning := scheduleStatus(s)
+				return []string{s.Name, s.When.Cron, s.When.Zone, formatNextRun(s), timeAgo(run.Settled, now), valueOrDash(status), valueOrDash(oneLine(warning))}
 			})
 	})
+}
+
+// scheduleStatus returns the status and the warning of a schedule's last run. If later runs were skipped, it reports them
+// instead of that run's success.
+func scheduleStatus(s wire.ScheduleView) (status, warning string) {
+	run := lastRun(s)
+	status = string(run.Status)
+	skipped := s.SkippedRuns()
+	if len(skipped) == 0 {
+		return status, run.Warning
+	}
+	newest := skipped[len(skipped)-1]
+	if run.Status == wire.Done || run.Status == "" {
+		status = string(newest.State)
+	}
+	warning = fmt.Sprintf("%d %s: %s", len(skipped), newest.State, newest.Reason)
+	if run.Warning != "" {
+		warning = run.Warning + "; " + warning
+	}
+	return status, warning
 }
 
 // formatNextRun formats the time of a schedule's next run in the schedule's time zone.

@@ -73,6 +73,16 @@ var conditions = map[string]func(s *troubled) (end func()){
 		return func() { machine.set(healthy) }
 	},
 	jobfile.WhenNoWorkers: (*troubled).loseWorker,
+	jobfile.WhenSkipped: func(s *troubled) func() {
+		_, err := s.api.PutSchedule(s.t.Context(), wire.ScheduleRequest{
+			Spec: "name: stuck\nkind: graph\nstages: [{name: one, kind: idle}]\nschedule: '* * * * *'\n",
+		})
+		s.must(err)
+		return func() {
+			_, err := s.api.PauseSchedule(s.t.Context(), "stuck", wire.CheckRequest{})
+			s.must(err)
+		}
+	},
 	jobfile.WhenLate: func(s *troubled) func() {
 		_, err := s.api.PutSchedule(s.t.Context(), wire.ScheduleRequest{
 			Spec: "name: yearly\nkind: graph\nstages: [{name: one, kind: idle}]\nschedule: {cron: '0 0 1 7 *', finish_by: 1m}\n",

@@ -50,6 +50,11 @@ const (
 	//
 	// Check `cohort job status JOB`. Wait for the run, or stop it with `cohort job stop JOB`.
 	WhenLate = "schedule-late"
+	// WhenSkipped fires when a schedule has skipped or missed two runs in a row, or has stopped them because of `overlap: stop`.
+	// It does not fire for a paused schedule, or for runs that skip their training because they have too few new answers.
+	//
+	// Read the reasons in `cohort schedule show NAME`, fix the cause, and run `cohort schedule trigger NAME`.
+	WhenSkipped = "schedule-skipped"
 	// WhenDataGate fires when a pipeline's data fails a validation check other than a drift check.
 	//
 	// Read `cohort job report JOB`. Fix the data source, or change the thresholds in the job's `validate` section.
@@ -146,7 +151,7 @@ func AlertConditions() []string {
 		WhenJobFailed, WhenWaiting, WhenWorkerLost, WhenNoWorkers, WhenLate, WhenDataGate, WhenDrift, WhenRolledBack, WhenDegraded,
 		WhenLeaderFlaps, WhenBackupLate, WhenBlobLost, WhenCoordinatorLost, WhenDiskFull, WhenCertificateEnds, WhenServicePanic,
 		WhenOverloaded, WhenDiskFault, WhenClockSkew, WhenStateMismatch, WhenWrongKey, WhenFileCorrupt, WhenWorkerSuspended,
-		WhenErasureOverdue,
+		WhenErasureOverdue, WhenSkipped,
 	}
 }
 
@@ -166,6 +171,7 @@ func DefaultAlertRules() []AlertRule {
 		{Name: WhenWorkerSuspended, When: WhenWorkerSuspended, Again: "24h"},
 		{Name: WhenNoWorkers, When: WhenNoWorkers, For: "1m", Again: "4h"},
 		{Name: WhenLate, When: WhenLate, Group: []string{"schedule"}},
+		{Name: WhenSkipped, When: WhenSkipped, Group: []string{"schedule"}, Again: "24h"},
 		{Name: WhenRolledBack, When: WhenRolledBack, Group: []string{"model"}},
 		{Name: WhenWrongKey, When: WhenWrongKey, Group: []string{"model"}},
 		{Name: WhenDegraded, When: WhenDegraded, For: "2m", Group: []string{"model"}, Again: "4h"},

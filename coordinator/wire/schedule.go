@@ -21,6 +21,18 @@ type Schedule struct {
 	Meta
 }
 
+// SkippedRuns returns the runs that were skipped or missed since a run last started, newest last.
+func (s *Schedule) SkippedRuns() []Firing {
+	first := len(s.Runs)
+	for first > 0 && s.Runs[first-1].State != FiringStarted {
+		first--
+	}
+	return s.Runs[first:]
+}
+
+// ReasonOverlap is the prefix of Job.Reason for a run that was stopped so that its schedule's next run could start.
+const ReasonOverlap = "stopped by its schedule: "
+
 // KeepFirings is the maximum length of a schedule's history, and of its queue.
 const KeepFirings = 50
 
@@ -31,7 +43,7 @@ type FiringState string
 const (
 	FiringWaiting FiringState = "waiting" // waiting for the previous run, or about to start
 	FiringStarted FiringState = "started"
-	FiringSkipped FiringState = "skipped" // skipped by the overlap policy, because the previous run was still active
+	FiringSkipped FiringState = "skipped" // the previous run was still active, or the job file could not be run
 	FiringMissed  FiringState = "missed"  // there was no leader at that time, and the catchup policy skipped the run
 )
 

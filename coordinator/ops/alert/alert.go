@@ -240,7 +240,9 @@ func joinFirst(texts []string) string {
 // View is the subset of state.View that is needed to find problems.
 type View interface {
 	Jobs(w *state.Watch, limit int) []*wire.Job
+	Job(w *state.Watch, id string) (*wire.Job, bool)
 	OpenJobs() []*wire.Job
+	Schedules(w *state.Watch) []*wire.Schedule
 	Stages(w *state.Watch, job string) []*wire.Stage
 	Waiting(job string) []*wire.Stage
 	Nodes(w *state.Watch) []*wire.Node

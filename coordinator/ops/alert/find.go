@@ -31,6 +31,7 @@ func findProblems(in Input) map[string][]problem {
 	for _, j := range in.View.OpenJobs() {
 		checkOpenJob(in, j, add)
 	}
+	findSkippingSchedules(in, add)
 	findLostWorkers(in, add)
 	findSuspendedWorkers(in, add)
 	findDeploymentProblems(in, add)

@@ -34,6 +34,7 @@ func checkSettings(text string, level int) error {
 		jobfile.WhenFileCorrupt:     featurelevel.FileAlerts,
 		jobfile.WhenWorkerSuspended: featurelevel.WorkerHealth,
 		jobfile.WhenErasureOverdue:  featurelevel.SafeRetraining,
+		jobfile.WhenSkipped:         featurelevel.SkipAlerts,
 	}
 	for _, r := range written.Rules {
 		if level < levels[r.When] {

@@ -23,6 +23,7 @@ func TestCheckSettings_RequiresFeatureLevelForNewCondition(t *testing.T) {
 		{"alerts: {rules: [{name: a, when: worker-suspended}]}", wire.LevelWorkerHealth - 1, false},
 		{"alerts: {rules: [{name: a, when: erasure-overdue}]}", featurelevel.SafeRetraining - 1, false},
 		{"alerts: {rules: [{name: a, when: erasure-overdue}]}", featurelevel.SafeRetraining, true},
+		{"alerts: {rules: [{name: a, when: schedule-skipped}]}", featurelevel.SkipAlerts - 1, false},
 		{defaultRules, wire.LevelFileAlerts - 1, true},
 	} {
 		if err := checkSettings(c.text, c.level); (err == nil) != c.accepted {
