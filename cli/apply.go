@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"cohort/cli/apply"
+	"cohort/cli/fields"
 	"cohort/coordinator/jobfile"
 )
 
@@ -84,13 +85,18 @@ func (p *program) printChanges(changes []apply.Change) error {
 			continue
 		}
 		p.printf("\n")
-		rows := make([][]string, len(c.Fields))
-		for k, f := range c.Fields {
-			rows[k] = []string{f.Field, valueOrDash(oneLine(f.A)), valueOrDash(oneLine(f.B))}
-		}
-		if err := p.printTable(fmt.Sprintf("%s %s | BEFORE | AFTER", c.What, c.Name), rows); err != nil {
+		if err := p.printTable(fmt.Sprintf("%s %s | BEFORE | AFTER", c.What, c.Name), differenceRows(c.Fields)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// differenceRows returns a table row for each changed field: its name, its old value and its new value.
+func differenceRows(changes []fields.Difference) [][]string {
+	rows := make([][]string, len(changes))
+	for k, f := range changes {
+		rows[k] = []string{f.Field, valueOrDash(oneLine(f.A)), valueOrDash(oneLine(f.B))}
+	}
+	return rows
 }

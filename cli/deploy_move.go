@@ -139,7 +139,10 @@ func (p *program) deployStopCommand() *cli.Command {
 		return p.modelChanged(out, "%s stopped", c.Args().First())
 	})
 	c.Description = `MODEL is NAME to stop all versions, or NAME@VERSION to stop one version. A single version can be
-stopped only if it receives no traffic.`
+stopped only if it receives no traffic. Stopping a version during its rollout counts as a rollback.
+
+Scheduled runs still train and promote a stopped model, but do not deploy it. To serve it again,
+run "cohort deploy start", or submit its job file.`
 	return c
 }
 

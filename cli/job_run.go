@@ -18,6 +18,10 @@ func (p *program) jobRunCommand() *cli.Command {
 	c := p.command("run", "FILE", "submit a job and show its progress", flags, p.jobRun)
 	c.Description = jobFileHelp + scheduleHelp + `
 
+The deploy section applies immediately, even if the run promotes nothing, and restarts a stopped
+model. A run with --set leaves the settings of a deployment unchanged, unless it overrides a
+deploy key and deploys its version.
+
 Ctrl-C stops waiting, but the job keeps running.
 Exit codes: 0 the job succeeded, 8 the job failed, 130 interrupted.`
 	return c
@@ -53,8 +57,8 @@ func (p *program) jobRun(c *cli.Context) error {
 	return err
 }
 
-// submit uploads a job's files and submits the job.
-func (p *program) submit(ctx context.Context, api *client.Client, spec jobfile.Spec, dir string) (id string, err error) {
+// submit uploads a job's files and submits the job. overrides lists the keys that were changed for this run only.
+func (p *program) submit(ctx context.Context, api *client.Client, spec jobfile.Spec, dir string, overrides ...string) (id string, err error) {
 	if err := p.resolve(ctx, api.Blobs(), &spec, dir); err != nil {
 		return "", err
 	}
@@ -62,7 +66,7 @@ func (p *program) submit(ctx context.Context, api *client.Client, spec jobfile.S
 	if err != nil {
 		return "", err
 	}
-	r, err := api.Submit(ctx, text)
+	r, err := api.SubmitJob(ctx, wire.SubmitRequest{Spec: text, Overrides: overrides})
 	return r.ID, err
 }
 

@@ -15,13 +15,16 @@ import (
 func (p *program) modelDeleteCommand() *cli.Command {
 	flags := clientFlags(
 		&cli.IntFlag{Name: "keep", Value: -1, Usage: "delete all unused versions except the newest `N`"},
+		&cli.BoolFlag{Name: "all", Usage: "delete every version of a stopped model, including the production version"},
 		reasonFlag(),
 	)
 	c := p.command("delete", "MODEL", "delete a model version, or all old versions", flags, p.deleteModel)
 	c.Description = `MODEL is NAME@VERSION, or NAME with --keep. A version is not deleted if it is in production or
 staging, has an alias, or is the rollback target. However, if you name an external version (one
 that an MLflow client registered), it is deleted regardless of its stage, together with its
-aliases. A deleted version remains in the model's history, and its number is not reused.`
+aliases. A deleted version remains in the model's history, and its number is not reused.
+
+To retire a model, delete its schedule, stop its deployment, and pass NAME with --all.`
 	return c
 }
 
@@ -31,6 +34,9 @@ func (p *program) deleteModel(c *cli.Context) error {
 		return err
 	}
 	ref := c.Args().First()
+	if c.Bool("all") {
+		return p.deleteAllVersions(c, api, ref)
+	}
 	if keep := c.Int("keep"); keep >= 0 {
 		return p.pruneVersions(c.Context, api, ref, keep, c.String("reason"))
 	} else if c.IsSet("keep") {
@@ -45,6 +51,17 @@ func (p *program) deleteModel(c *cli.Context) error {
 		return err
 	}
 	return p.modelChanged(out, "%s deleted", refOf(&v.ModelVersion))
+}
+
+func (p *program) deleteAllVersions(c *cli.Context, api *client.Client, name string) error {
+	if c.IsSet("keep") || strings.Contains(name, "@") {
+		return usagef("--all requires a model NAME without a version, and cannot be combined with --keep")
+	}
+	out, err := api.DeleteVersion(c.Context, wire.DeleteVersion{Model: name, All: true, Reason: c.String("reason")})
+	if err != nil {
+		return err
+	}
+	return p.modelChanged(out, "all versions of %s deleted", name)
 }
 
 // pruneVersions deletes a model's unused versions, but spares the given number of the newest ones. It skips a version

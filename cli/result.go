@@ -195,10 +195,22 @@ func gainsOf(e *wire.Evaluation) string {
 // printDeploymentOf prints the rollout status of the version that a job deployed.
 func (p *program) printDeploymentOf(ctx context.Context, api *client.Client, j wire.JobView) {
 	r, err := resultOf(j)
-	if err != nil || r.Version == 0 {
+	model := r.Model
+	if r.Starter != nil {
+		model = r.Starter.Model
+	}
+	if err != nil || model == "" {
 		return
 	}
-	d, _, err := api.Deployment(ctx, r.Model, 0, 0)
+	d, _, err := api.Deployment(ctx, model, 0, 0)
+	if err == nil && d.Stopped {
+		p.printf("deploy   %s stays stopped; to serve it, run \"cohort deploy start %[1]s\"\n", model)
+		return
+	}
+	isRejected := r.Promoted != nil && !*r.Promoted
+	if r.Version == 0 || isRejected {
+		return
+	}
 	if err != nil || d.Started < j.Submitted || d.Started > j.Ended {
 		return // there is no deployment, or another job started it
 	}

@@ -37,6 +37,7 @@ func (s *school) scale(c *courseLedger, choice int) error {
 func (s *school) startRollout(c *courseLedger, version int, spec jobfile.DeploySpec) error {
 	request := wire.DeployRequest{Version: version, Spec: spec, Auto: true, Force: true, Reason: "the teachers prefer it"}
 	_, err := s.api.StartDeployment(s.t.Context(), c.name, request)
+	c.stopped = c.stopped && err != nil
 	c.settings = s.deploymentSettings(c)
 	return err
 }
@@ -83,6 +84,7 @@ func (s *school) stopIdleVersions(c *courseLedger, _ int) error {
 
 func (s *school) undeploy(c *courseLedger, _ int) error {
 	_, err := s.api.StopDeployment(s.t.Context(), c.name, wire.UndeployRequest{})
+	c.stopped = c.stopped || err == nil
 	c.settings = s.deploymentSettings(c)
 	return err
 }
@@ -96,11 +98,24 @@ func (s *school) deploymentSettings(c *courseLedger) jobfile.DeploySpec {
 	return d.Spec
 }
 
-// checkDeploymentSettings checks that only users and the course's own pipeline start, stop or reconfigure the
-// deployment. In particular, an erasure does not.
+// expectSettingsOf records that a user has submitted a job file, whose settings apply to the production version immediately.
+func (s *school) expectSettingsOf(c *courseLedger, text string) {
+	spec, err := jobfile.ParseSpec("job file", []byte(text))
+	if err != nil {
+		s.violate("a valid job file is accepted", "%v", err)
+	}
+	c.stopped = false
+	if m, ok := s.view().Model(nil, c.name); ok && m.Production != 0 {
+		c.settings = spec.Deploy
+	}
+}
+
+// checkDeploymentSettings checks that only users stop, restart or reconfigure the deployment. Scheduled runs, retries and
+// erasures do not, but the course's pipeline may create the deployment.
 func (s *school) checkDeploymentSettings(c *courseLedger) {
 	got := s.deploymentSettings(c)
-	if slices.ContainsFunc(s.view().JobsNamed(nil, c.name, 0), s.ranDuringStep) {
+	mayBeCreated := c.settings.Replicas == 0 && !c.stopped
+	if mayBeCreated && slices.ContainsFunc(s.view().JobsNamed(nil, c.name, 0), s.ranDuringStep) {
 		c.settings = got
 	}
 	if diff := gocmp.Diff(c.settings, got, cmpopts.EquateEmpty()); diff != "" {

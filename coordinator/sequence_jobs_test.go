@@ -46,6 +46,7 @@ func (s *school) runPipeline(c *courseLedger, choice int) error {
 		s.violate("a valid job file is accepted", "%v", err)
 		return err
 	}
+	s.expectSettingsOf(c, spec)
 	_, err := s.api.TriggerSchedule(s.t.Context(), c.name)
 	return err
 }

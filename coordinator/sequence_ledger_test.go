@@ -54,6 +54,7 @@ type courseLedger struct {
 	wrongKeys []wire.ItemResolution // the resolutions in force
 	undone    map[string]bool       // items whose resolution was undone
 	settings  jobfile.DeploySpec    // zero while the model is not deployed
+	stopped   bool                  // a user has stopped the model, and has not started it again
 }
 
 func newCourseLedger(name string) *courseLedger {

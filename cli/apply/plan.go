@@ -104,11 +104,22 @@ func (p *Planner) planSchedules(ctx context.Context, f *Directory) ([]Change, er
 	}
 	var changes []Change
 	for _, s := range f.schedules {
-		c, err := p.planSchedule(ctx, s, stored)
+		keepDeployment := f.hasDeployment(s.spec.Register.Model)
+		c, err := p.planSchedule(ctx, s, stored, keepDeployment)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", s.path, err)
 		}
 		changes = append(changes, c)
+		if c.Action == Keep || keepDeployment {
+			continue
+		}
+		effects, err := DeploymentChanges(ctx, p.API, s.spec)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", s.path, err)
+		}
+		if len(effects) > 0 { // storing the schedule makes this change
+			changes = append(changes, Change{What: "deployment", Name: s.spec.Register.Model, File: s.path, Action: Update, Fields: effects})
+		}
 	}
 	kept := f.names()
 	for _, s := range all {
@@ -123,7 +134,7 @@ func (p *Planner) planSchedules(ctx context.Context, f *Directory) ([]Change, er
 	return changes, nil
 }
 
-func (p *Planner) planSchedule(ctx context.Context, s scheduleFile, stored map[string]wire.ScheduleView) (c Change, err error) {
+func (p *Planner) planSchedule(ctx context.Context, s scheduleFile, stored map[string]wire.ScheduleView, keepDeployment bool) (c Change, err error) {
 	c = Change{What: "schedule", Name: s.spec.Name, File: s.path, Action: Create}
 	spec := s.spec
 	dir := filepath.Dir(s.path)
@@ -150,7 +161,7 @@ func (p *Planner) planSchedule(ctx context.Context, s scheduleFile, stored map[s
 		if err := p.Resolve(ctx, &s.spec, dir, true); err != nil {
 			return err
 		}
-		_, err := p.API.PutSchedule(ctx, wire.ScheduleRequest{Spec: text, CheckIndex: had.ModifyIndex})
+		_, err := p.API.PutSchedule(ctx, wire.ScheduleRequest{Spec: text, CheckIndex: had.ModifyIndex, KeepDeployment: keepDeployment})
 		return err //nolint:wrapcheck // Do adds the context
 	}
 	return c, nil

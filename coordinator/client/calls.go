@@ -31,7 +31,12 @@ func (c *Client) Status(ctx context.Context) (r wire.StatusReply, err error) {
 
 // Submit submits a job.
 func (c *Client) Submit(ctx context.Context, spec string) (r wire.SubmitReply, err error) {
-	_, err = c.do(ctx, http.MethodPost, "/v1/jobs", wire.SubmitRequest{Spec: spec}, &r)
+	return c.SubmitJob(ctx, wire.SubmitRequest{Spec: spec})
+}
+
+// SubmitJob is like Submit, but takes the whole request.
+func (c *Client) SubmitJob(ctx context.Context, q wire.SubmitRequest) (r wire.SubmitReply, err error) {
+	_, err = c.do(ctx, http.MethodPost, "/v1/jobs", q, &r)
 	return r, err
 }
 

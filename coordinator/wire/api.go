@@ -21,6 +21,10 @@ const (
 // blobs.
 type SubmitRequest struct {
 	Spec string `json:"spec"` // YAML text
+	// Overrides lists the keys that the client has changed for this run only, such as train.epochs. Without overrides, the file's
+	// deploy section applies immediately. If a deploy key is overridden, the section applies when the job deploys its version.
+	// Other overrides leave an existing deployment's settings unchanged.
+	Overrides []string `json:"overrides,omitempty"`
 }
 
 // SubmitReply is the response to a write.

@@ -85,8 +85,9 @@ type SetNodeStatus struct {
 // SubmitJob stores a job with its expanded graph. The leader expands the graph and Apply only stores it, so that a
 // newer binary replays an older log to the same state.
 type SubmitJob struct {
-	Job    Job     `json:"job"`
-	Stages []Stage `json:"stages"`
+	Job    Job             `json:"job"`
+	Stages []Stage         `json:"stages"`
+	Deploy *DeploySettings `json:"deploy,omitempty"`
 }
 
 // StopJob stops a job at a user's request.

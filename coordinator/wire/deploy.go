@@ -52,6 +52,11 @@ type Deployment struct {
 	TrafficIndex uint64 `json:"traffic_index,omitempty"`
 	// DefaultIndex is the log index at which the model was last made the default; 0 if never.
 	DefaultIndex uint64 `json:"default_index,omitempty"`
+	// Stopped is true if a user has ended the deployment. Scheduled runs then promote versions without deploying them.
+	Stopped bool `json:"stopped,omitempty"`
+	// DecidedIndex is the Raft index at which a user last chose the settings, or stopped the deployment. It is 0 below feature
+	// level 24.
+	DecidedIndex uint64 `json:"decided_index,omitempty"`
 	Meta
 }
 
@@ -139,6 +144,17 @@ type StartDeployment struct {
 	Job        Job                `json:"job"`
 	Stages     []Stage            `json:"stages"`
 	CheckIndex uint64             `json:"check_index,omitempty"` // expected index of the deployment
+	FromJob    string             `json:"from_job,omitempty"`    // see DeployRequest
+}
+
+// DeploySettings is the deploy section of a job file that a user submits. It has no effect below feature level 24.
+type DeploySettings struct {
+	Model string             `json:"model"`
+	Spec  jobfile.DeploySpec `json:"spec"`
+	// AtPromotion delays the settings until the submitted job deploys its version.
+	AtPromotion bool `json:"at_promotion,omitempty"`
+	// Start deploys the production version if the model has no replicas. It is nil if no such version can be served.
+	Start *StartDeployment `json:"start,omitempty"`
 }
 
 // MoveTraffic changes the traffic split. It is rejected unless each version that gets traffic has a ready replica with
@@ -159,6 +175,7 @@ type MoveTraffic struct {
 type StopDeployment struct {
 	Model      string `json:"model"`
 	Version    int    `json:"version,omitempty"` // 0 stops all versions
+	ByUser     bool   `json:"by_user,omitempty"` // false if the leader stops an unused or failing version
 	Reason     string `json:"reason,omitempty"`
 	CheckIndex uint64 `json:"check_index,omitempty"`
 }

@@ -31,6 +31,9 @@ type DeployRequest struct {
 	// Unattended marks a request from a pipeline rather than a user. A version that was rolled back is then rejected with
 	// CodeRolledBack.
 	Unattended bool `json:"unattended,omitempty"`
+	// FromJob is the job whose stage sends the request. Unless a user submitted that job's settings after the deployment's, the
+	// deployment keeps its settings, and a version of a stopped model is only promoted.
+	FromJob string `json:"from_job,omitempty"`
 }
 
 // CheckDefaultModel returns an error if the feature level is too low for setting the default model (LevelDefaultModel).

@@ -355,4 +355,7 @@ type DeleteVersion struct {
 	Model   string `json:"model"`
 	Version int    `json:"version"`
 	Reason  string `json:"reason,omitempty"`
+	// All deletes every version and alias of a model without replicas, including the production version. It requires feature
+	// level 24.
+	All bool `json:"all,omitempty"`
 }

@@ -30,6 +30,9 @@ type Job struct {
 	Schedule string   `json:"schedule,omitempty"` // the schedule that started the job
 	Warning  string   `json:"warning,omitempty"`  // a problem that needs attention although nothing failed
 	Marks    JobMarks `json:"marks,omitzero"`     // users' annotations; empty below feature level 13
+	// DeployIndex is the Raft index at which a user submitted the job's deploy settings. It is 0 if the job follows the
+	// settings of the deployment, as a scheduled run does.
+	DeployIndex uint64 `json:"deploy_index,omitempty"`
 	// Submitted and Ended are Unix milliseconds on the leader's clock. Ended is 0 until the job ends.
 	Submitted int64 `json:"submitted_ms"`
 	Ended     int64 `json:"ended_ms"`

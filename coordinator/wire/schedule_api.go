@@ -6,6 +6,8 @@ package wire
 type ScheduleRequest struct {
 	Spec       string `json:"spec"`
 	CheckIndex uint64 `json:"check_index,omitempty"`
+	// KeepDeployment stores the schedule without applying the file's deploy section to the model's deployment.
+	KeepDeployment bool `json:"keep_deployment,omitempty"`
 }
 
 // CheckRequest is the body of a write whose only parameter is the expected index (compare-and-set).

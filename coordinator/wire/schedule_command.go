@@ -4,8 +4,9 @@ package wire
 // existing schedule keeps its history, its queue and its paused state. It also keeps Next if the cron expression and
 // time zone are unchanged.
 type PutSchedule struct {
-	Schedule   Schedule `json:"schedule"`
-	CheckIndex uint64   `json:"check_index,omitempty"`
+	Schedule   Schedule        `json:"schedule"`
+	Deploy     *DeploySettings `json:"deploy,omitempty"`
+	CheckIndex uint64          `json:"check_index,omitempty"`
 }
 
 // SetSchedule pauses or resumes a schedule. Runs that fall into the pause do not take place. When resuming, Next is the

@@ -29,6 +29,9 @@ func runPromote(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Ta
 	if err != nil {
 		return r, err
 	}
+	if err := awaitRestart(ctx, env, s); err != nil {
+		return r, err
+	}
 	if s.Starter {
 		return promoteStarter(ctx, env, a, s)
 	}
@@ -50,7 +53,7 @@ func runPromote(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Ta
 	}
 	why := "the gates of job " + a.Stage.Job + " are passed"
 	out := promoteResult{Promoted: true, Version: version, Why: why}
-	index, err := promoteVersion(ctx, env, s, version, why)
+	index, err := promoteVersion(ctx, env, s, version, a.Stage.Job, why)
 	if err != nil {
 		refused, ok := errors.AsType[*wire.Error](err)
 		if ok && refused.Code == wire.CodeRolledBack {
@@ -123,12 +126,12 @@ func findRegistered(ctx context.Context, env task.Env, model, manifest string) (
 }
 
 // promoteVersion promotes the version immediately, or starts a deployment if the job file describes one. It returns the
-// Raft index of the command.
-func promoteVersion(ctx context.Context, env task.Env, s wire.PromoteSettings, version int, why string) (index uint64, err error) {
+// Raft index of the command. The coordinator replaces the job's settings if a user has made a later decision.
+func promoteVersion(ctx context.Context, env task.Env, s wire.PromoteSettings, version int, job, why string) (index uint64, err error) {
 	var out wire.Outcome
 	if s.Deploy != nil {
 		out, err = env.Registry.StartDeployment(ctx, s.Name,
-			wire.DeployRequest{Version: version, Spec: *s.Deploy, Auto: true, Reason: why, Unattended: true})
+			wire.DeployRequest{Version: version, Spec: *s.Deploy, Auto: true, Reason: why, Unattended: true, FromJob: job})
 	} else {
 		out, err = env.Registry.Promote(ctx, wire.Promote{Model: s.Name, Version: version, Stage: wire.Production, Reason: why, Unattended: true})
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // promoteStarter puts the starter version into production, unless it is there already or a trained version has replaced
-// it. It leaves an existing deployment of the starter alone, which a user may have scaled, or which may be rolling out a
+// it. It leaves an existing deployment of the starter alone, which a user may have scaled or stopped, or which may be rolling out a
 // trained version.
 func promoteStarter(ctx context.Context, env task.Env, a wire.Assignment, s wire.PromoteSettings) (r wire.TaskResult, err error) {
 	manifest := a.Stage.Inputs["manifest"]
@@ -57,13 +57,13 @@ func isInPlace(ctx context.Context, env task.Env, s wire.PromoteSettings, v wire
 	if err != nil {
 		return false, fmt.Errorf("cannot read the deployment of model %s: %w", s.Name, err)
 	}
-	return d.Status != wire.Ended, nil
+	return d.Status != wire.Ended || d.Stopped, nil
 }
 
 // installStarter promotes a version. If the job file deploys the model, it waits until the version is serving.
 func installStarter(ctx context.Context, env task.Env, s wire.PromoteSettings, version int, job string) error {
 	env.Progress(wire.Progress{Message: fmt.Sprintf("promoting version %d of %s", version, s.Name)})
-	index, err := promoteVersion(ctx, env, s, version, "job "+job+" asks for the starter model")
+	index, err := promoteVersion(ctx, env, s, version, job, "job "+job+" asks for the starter model")
 	if err != nil || s.Deploy == nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package stage
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -20,9 +21,35 @@ const (
 	pollPause = 50 * time.Millisecond
 )
 
+// awaitRestart waits while a model without traffic is being started, because that rollout would block the stage's own. Submitting
+// a job file restarts a stopped model. The leader ends the rollout if its replicas do not start.
+func awaitRestart(ctx context.Context, env task.Env, s wire.PromoteSettings) error {
+	if s.Deploy == nil || s.Replaces != 0 {
+		return nil
+	}
+	index := uint64(0)
+	for {
+		d, next, err := env.Registry.Deployment(ctx, s.Name, index)
+		if refused, ok := errors.AsType[*wire.Error](err); ok && refused.Code == wire.CodeNotFound {
+			return nil
+		}
+		if err != nil {
+			return fmt.Errorf("cannot read the deployment of model %s: %w", s.Name, err)
+		}
+		if d.Status != wire.Starting || !d.Auto || len(d.Routes) > 0 {
+			return nil
+		}
+		index = next
+		env.Progress(wire.Progress{Message: d.Reason})
+		if !sleep.For(ctx, pollPause) {
+			return context.Cause(ctx)
+		}
+	}
+}
+
 // awaitServing waits until a version has traffic and a ready replica. A canary rollout reaches this point at its first
 // step. The last argument is the Raft index at which the deployment was accepted. If the version cannot serve, the
-// error is not retryable.
+// error is not retryable. It does not wait if a user had already stopped the model.
 func awaitServing(ctx context.Context, env task.Env, model string, version int, started uint64) error {
 	deadline := time.Now().Add(serveWithin)
 	index := uint64(0)
@@ -34,7 +61,8 @@ func awaitServing(ctx context.Context, env task.Env, model string, version int, 
 		index = next
 		if index >= started { // ignore older views: a new leader may not have applied the deployment's start yet
 			serves, waiting, failure := servingState(d, version)
-			if serves {
+			wasOnlyPromoted := d.Stopped && d.ModifyIndex < started
+			if serves || wasOnlyPromoted {
 				return nil
 			}
 			if failure == "" && time.Now().After(deadline) {

@@ -18,11 +18,17 @@ import (
 // rollout is a registry whose deployment advances by one state on each read, and then stays in the last state.
 type rollout struct {
 	fakeRegistry
+	before []wire.DeploymentView // states before the stage starts its rollout
 	states []wire.DeploymentView
 	reads  int
 }
 
 func (r *rollout) Deployment(context.Context, string, uint64) (wire.DeploymentView, uint64, error) {
+	if len(r.started) == 0 && len(r.before) > 0 {
+		d := r.before[0]
+		r.before = r.before[1:]
+		return d, 0, nil
+	}
 	r.reads++
 	return r.states[min(r.reads, len(r.states))-1], uint64(r.reads), nil
 }
@@ -38,9 +44,12 @@ func deploying(percent, ready int) wire.DeploymentView {
 func TestPromote_WaitsUntilVersionServes(t *testing.T) {
 	t.Parallel()
 	ended := wire.DeploymentView{Deployment: wire.Deployment{Status: wire.Ended, Reason: "port in use"}}
+	stopped := wire.DeploymentView{Deployment: wire.Deployment{Status: wire.Ended, Stopped: true}}
+	restarting := wire.DeploymentView{Deployment: wire.Deployment{Status: wire.Starting, Next: 1, Auto: true}}
 	rolledBack, manual := deploying(0, 1), deploying(0, 1)
 	rolledBack.Next, rolledBack.Reason, manual.Auto = 0, "too slow", false
 	for name, c := range map[string]struct {
+		before  []wire.DeploymentView
 		states  []wire.DeploymentView
 		started uint64
 		failure string
@@ -50,6 +59,8 @@ func TestPromote_WaitsUntilVersionServes(t *testing.T) {
 		"stale read":        {states: []wire.DeploymentView{ended, deploying(10, 1)}, started: 2},
 		"replicas fail":     {states: []wire.DeploymentView{deploying(0, 0), ended}, failure: "port in use"},
 		"rolled back":       {states: []wire.DeploymentView{rolledBack}, failure: "too slow"},
+		"stopped model":     {states: []wire.DeploymentView{stopped}, started: 1},
+		"restarted model":   {before: []wire.DeploymentView{restarting, restarting}, states: []wire.DeploymentView{deploying(100, 1)}},
 		"manual":            {states: []wire.DeploymentView{manual}, failure: "--manual"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -57,7 +68,7 @@ func TestPromote_WaitsUntilVersionServes(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				b := newStageRunner(t)
 				manifest := b.put("{}")
-				r := &rollout{states: c.states}
+				r := &rollout{before: append(c.before, wire.DeploymentView{}), states: c.states}
 				r.versions, r.out.Index = []wire.ModelVersion{{Version: 2, Manifest: manifest}}, c.started
 				b.env.Registry = r
 				_, err := b.run(stagekind.Promote, wire.PromoteSettings{Name: "m", Deploy: new(jobfile.DefaultDeploy())}, map[string]string{"manifest": manifest})
@@ -65,7 +76,7 @@ func TestPromote_WaitsUntilVersionServes(t *testing.T) {
 				if c.failure == "" && err != nil || c.failure != "" && (!final || !strings.Contains(err.Error(), c.failure)) {
 					t.Errorf("error %v, want %q", err, c.failure)
 				}
-				if r.reads < len(c.states) {
+				if r.reads < len(c.states) || len(r.before) > 0 {
 					t.Errorf("ended after %d of %d states", r.reads, len(c.states))
 				}
 			})

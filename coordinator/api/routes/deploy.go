@@ -103,6 +103,9 @@ func (a *api) startReplicas(r *http.Request, q wire.DeployRequest, rollback bool
 	if err := service.CheckServable(r.Context(), a.Blobs, version, "deployed"); err != nil {
 		return wire.Outcome{}, err
 	}
+	if spec, ok := scheduledSettings(view, q.FromJob, model); ok {
+		q.Spec = spec
+	}
 	if q.Spec.Replicas == 0 {
 		q.Spec = jobfile.DefaultDeploy()
 		if d, ok := view.Deployment(nil, model); ok {
@@ -117,7 +120,7 @@ func (a *api) startReplicas(r *http.Request, q wire.DeployRequest, rollback bool
 	}
 	c := wire.StartDeployment{
 		Model: model, Version: version.Version, Spec: q.Spec, Auto: q.Auto, Force: q.Force, Reason: q.Reason, CheckIndex: q.CheckIndex,
-		Default: q.Default, Unattended: q.Unattended, Rollback: rollback,
+		Default: q.Default, Unattended: q.Unattended, Rollback: rollback, FromJob: q.FromJob,
 	}
 	if c.Admin, err = a.isAdmin(r); err != nil {
 		return wire.Outcome{}, err
@@ -244,6 +247,7 @@ func setRoutes(q wire.TrafficRequest, c *wire.MoveTraffic) error {
 
 func (a *api) stopDeployment(r *http.Request, q wire.UndeployRequest) (wire.Outcome, error) {
 	return a.propose(r, wire.CmdStopDeployment, wire.StopDeployment{
-		Model: r.PathValue("model"), Version: q.Version, Reason: q.Reason, CheckIndex: q.CheckIndex,
+		ByUser: true,
+		Model:  r.PathValue("model"), Version: q.Version, Reason: q.Reason, CheckIndex: q.CheckIndex,
 	})
 }

@@ -161,6 +161,7 @@ func (a *api) submitJob(r *http.Request, q wire.SubmitRequest) (wire.SubmitReply
 			Spec: s.Text, SpecHash: s.Hash(),
 		},
 		Stages: s.Stages,
+		Deploy: a.deploySettings(r.Context(), spec, q.Overrides),
 	})
 }
 

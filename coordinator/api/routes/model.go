@@ -175,5 +175,10 @@ func (a *api) setNotes(r *http.Request, q wire.SetModel) (wire.Outcome, error) {
 
 func (a *api) deleteVersion(r *http.Request, q wire.DeleteVersion) (wire.Outcome, error) {
 	q.Model = r.PathValue("model")
+	if q.All {
+		if err := checkDeleteAll(a.State.Read(), q.Model); err != nil {
+			return wire.Outcome{}, err
+		}
+	}
 	return a.propose(r, wire.CmdDeleteVersion, q)
 }

@@ -97,7 +97,11 @@ func (a *api) putSchedule(r *http.Request, q wire.ScheduleRequest) (wire.SubmitR
 	if s.Next, err = a.nextScheduledRun(s.Name, s.When); err != nil {
 		return wire.SubmitReply{}, err
 	}
-	return a.proposeForID(r, wire.CmdPutSchedule, wire.PutSchedule{Schedule: s, CheckIndex: q.CheckIndex})
+	c := wire.PutSchedule{Schedule: s, CheckIndex: q.CheckIndex}
+	if !q.KeepDeployment {
+		c.Deploy = a.deploySettings(r.Context(), spec, nil)
+	}
+	return a.proposeForID(r, wire.CmdPutSchedule, c)
 }
 
 func hashText(text string) string {

@@ -17,8 +17,13 @@ func (t *tx) changeSpec(d *wire.Deployment, version int, spec jobfile.DeploySpec
 	if t.level() < featurelevel.Scaling || reflect.DeepEqual(d.Spec, spec) {
 		return
 	}
-	resizesCache := spec.CacheMB != d.Spec.CacheMB
 	t.setDeployment(*d, func(d *wire.Deployment) { d.Spec = spec })
+	t.resizeVersion(d, version, spec)
+}
+
+// resizeVersion gives a version the number of replicas and the cache size of spec. d has the settings before the change.
+func (t *tx) resizeVersion(d *wire.Deployment, version int, spec jobfile.DeploySpec) {
+	resizesCache := spec.CacheMB != d.Spec.CacheMB
 	job := d.Jobs[version]
 	s := t.stage(job, ServeStage)
 	if s == nil || s.Status.Final() {

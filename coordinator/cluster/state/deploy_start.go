@@ -11,9 +11,22 @@ import (
 // kindServe is the kind of the jobs whose tasks are replicas.
 const kindServe = "serve"
 
-// startDeployment starts the replicas of a version, without moving any traffic. If the version is already deployed, it
-// only applies c.Spec and, if c.Default is set, makes the model the default.
+// startDeployment deploys a version. A request from a job gives way to a user's later decision.
 func (t *tx) startDeployment(c wire.StartDeployment) (string, *wire.Error) {
+	switch {
+	case !t.tracksDecisions():
+		return t.startVersion(c)
+	case c.FromJob != "":
+		return t.startForJob(c)
+	case t.keepsSettings(c):
+		return t.startVersion(c)
+	}
+	return t.startAsDecided(c, t.index)
+}
+
+// startVersion starts the replicas of a version, without moving any traffic. If the version is already deployed, it
+// only applies c.Spec and, if c.Default is set, makes the model the default.
+func (t *tx) startVersion(c wire.StartDeployment) (string, *wire.Error) {
 	d, deployed, err := t.checkStart(c)
 	if err != nil {
 		return "", err
@@ -50,6 +63,7 @@ func (t *tx) beginRollout(d *wire.Deployment, c wire.StartDeployment) {
 		d.Jobs[c.Version] = c.Job.ID
 	}
 	d.Status = wire.Starting
+	d.Stopped = false
 	d.Next = c.Version
 	d.Spec = c.Spec
 	d.Auto = c.Auto

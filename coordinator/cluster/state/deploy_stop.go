@@ -17,7 +17,10 @@ func (t *tx) stopDeployment(c wire.StopDeployment) (string, *wire.Error) {
 	if reason == "" {
 		reason = "stopped by hand"
 	}
+	isDecision := c.ByUser && t.tracksDecisions()
 	switch {
+	case c.Version == 0 && isDecision && !d.Stopped: // also after a failed rollout, which the next run would repeat
+		t.stopAllVersions(d, reason)
 	case c.Version == 0 && d.Status == wire.Ended:
 		return "", refuseWith(wire.CodeConflict, "model %s is not deployed any more", c.Model)
 	case c.Version == 0:
@@ -28,6 +31,9 @@ func (t *tx) stopDeployment(c wire.StopDeployment) (string, *wire.Error) {
 		return "", refuseWith(wire.CodeConflict, "version %d of model %s has traffic: move that first", c.Version, c.Model)
 	default:
 		t.dropVersion(d, c.Version, wire.Live, reason)
+	}
+	if isDecision {
+		t.recordStop(d, c.Version, reason)
 	}
 	return c.Model, nil
 }

@@ -67,6 +67,9 @@ func (t *tx) raiseFeatureLevel(c wire.SetFeatureLevel) (string, *wire.Error) {
 	if before < featurelevel.Scale && c.Level >= featurelevel.Scale {
 		t.markSegmentsIrregular()
 	}
+	if before < featurelevel.LatestDeploySettings && c.Level >= featurelevel.LatestDeploySettings {
+		t.markEarlierStops()
+	}
 	if before < featurelevel.ExactSnapshots && c.Level >= featurelevel.ExactSnapshots {
 		t.reconcileInputs()
 	}

@@ -51,7 +51,7 @@ func (g *generator) submitJob() {
 	if g.oneIn(15) { // the command is refused after it has stored the other stages
 		s.Stages = append(s.Stages, batch("invalid", "nowhere"))
 	}
-	g.request(wire.CmdSubmitJob, wire.SubmitJob{Job: j, Stages: s.Stages})
+	g.request(wire.CmdSubmitJob, wire.SubmitJob{Job: j, Stages: s.Stages, Deploy: g.drawDeploySettings()})
 }
 
 func (g *generator) stopJob() {
@@ -113,7 +113,7 @@ func (g *generator) putSchedule() {
 	name := g.drawJobName()
 	when := jobfile.ScheduleSpec{Cron: "@hourly", Overlap: draw(g, "skip", "queue", "stop")}
 	s := wire.Schedule{Name: name, Spec: g.drawJobFile(name), When: when, Next: g.nextCronTime()}
-	g.request(wire.CmdPutSchedule, wire.PutSchedule{Schedule: s})
+	g.request(wire.CmdPutSchedule, wire.PutSchedule{Schedule: s, Deploy: g.drawDeploySettings()})
 }
 
 // controlSchedule pauses, resumes, deletes or triggers a schedule.

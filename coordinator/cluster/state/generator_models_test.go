@@ -61,7 +61,7 @@ func (g *generator) editVersion() {
 	case 1:
 		g.request(wire.CmdTagModel, wire.TagModel{Model: v.Model, Version: draw(g, 0, v.Version), Key: "team", Value: draw(g, nil, new("a"))})
 	default:
-		g.request(wire.CmdDeleteVersion, wire.DeleteVersion{Model: v.Model, Version: v.Version})
+		g.request(wire.CmdDeleteVersion, wire.DeleteVersion{Model: v.Model, Version: v.Version, All: g.oneIn(5)})
 	}
 }
 
@@ -117,7 +117,20 @@ func (g *generator) deploy() {
 	c.Force = !c.Rollback && !g.oneIn(4)
 	c.Admin = true
 	c.Reason = "needed"
+	c.FromJob = draw(g, "", "", g.drawJob().ID)
 	g.request(wire.CmdStartDeployment, c)
+}
+
+// drawDeploySettings returns the deploy section of a submitted job file, or nil.
+func (g *generator) drawDeploySettings() *wire.DeploySettings {
+	if !g.oneIn(4) {
+		return nil
+	}
+	spec := jobfile.DefaultDeploy()
+	spec.Replicas = draw(g, 1, 2, 3)
+	start := g.deploymentOf(g.drawVersion(), spec)
+	start.Auto = true
+	return &wire.DeploySettings{Model: start.Model, Spec: spec, AtPromotion: g.oneIn(3), Start: &start}
 }
 
 // controlDeployment moves traffic, or stops one or all versions.
@@ -125,7 +138,7 @@ func (g *generator) controlDeployment() {
 	d := drawRecord(g, g.view().Deployments(nil))
 	version := draw(g, slices.Sorted(maps.Keys(d.Jobs))...)
 	if g.oneIn(2) {
-		g.request(wire.CmdStopDeployment, wire.StopDeployment{Model: d.Model, Version: draw(g, 0, version)})
+		g.request(wire.CmdStopDeployment, wire.StopDeployment{Model: d.Model, Version: draw(g, 0, version), ByUser: true})
 		return
 	}
 	routes := draw(g, all(version), split(d.Base(), 80, version))

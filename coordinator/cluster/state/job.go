@@ -7,8 +7,14 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// submitJob stores a new job with its stages and tasks.
+// submitJob stores a new job with its stages and tasks, and applies the deploy settings that were submitted with it.
 func (t *tx) submitJob(c wire.SubmitJob) (string, *wire.Error) {
+	if c.Deploy != nil && t.tracksDecisions() {
+		c.Job.DeployIndex = t.index
+	}
+	if err := t.applyDeploySettings(c.Deploy); err != nil {
+		return "", err
+	}
 	return t.newJob(c.Job, c.Stages)
 }
 

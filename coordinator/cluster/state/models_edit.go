@@ -78,6 +78,9 @@ func (t *tx) setAlias(m *wire.Model, c wire.SetModel) *wire.Error {
 
 // deleteVersion deletes a version that nothing depends on. Its number is never reused, and its history is kept.
 func (t *tx) deleteVersion(c wire.DeleteVersion) (string, *wire.Error) {
+	if t.deletesAllVersions(c) {
+		return t.deleteAllVersions(c)
+	}
 	m, err := t.checkModel(c.Model, 0)
 	if err != nil {
 		return "", err

@@ -68,7 +68,7 @@ func (t *tx) putSchedule(c wire.PutSchedule) (string, *wire.Error) {
 		}
 	}
 	t.put(tableSchedules, &s)
-	return s.Name, nil
+	return s.Name, t.applyDeploySettings(c.Deploy)
 }
 
 // pauseSchedule pauses or resumes a schedule.
@@ -191,7 +191,7 @@ func (t *tx) startRun(c wire.StartRun) (string, *wire.Error) {
 
 // stopOverlappingRun stops a schedule's active job, so that the job with the ID nextJob can start.
 func (t *tx) stopOverlappingRun(active *wire.Job, nextJob string) {
-	t.endJob(active, wire.Stopped, "stopped by its schedule: "+nextJob+" begins (overlap: stop)")
+	t.endJob(active, wire.Stopped, wire.ReasonOverlap+nextJob+" begins (overlap: stop)")
 }
 
 // beginRun submits a scheduled run's job, and records the run as started. It records the run as skipped if the job

@@ -1,0 +1,25 @@
+package routes
+
+import (
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/service"
+	"cohort/dataplane/featurelevel"
+)
+
+// checkDeleteAll rejects the deletion of all versions of a model while a schedule or a job would register more.
+func checkDeleteAll(v *state.View, model string) error {
+	if v.Level() < featurelevel.VersionLimits {
+		return service.Conflict(`deleting all versions is not possible until the cluster upgrade is finished: run "cohort operator upgrade finish"`)
+	}
+	for _, s := range v.Schedules(nil) {
+		if _, ok := parseIfRegisters(s.Spec, model); ok {
+			return service.Conflict(`schedule %s retrains model %s: run "cohort schedule delete %[1]s" first`, s.Name, model)
+		}
+	}
+	for _, j := range v.ActiveJobs(nil) {
+		if _, ok := parseIfRegisters(j.Spec, model); ok {
+			return service.Conflict(`job %s is training model %s: run "cohort job stop %[1]s" first`, j.ID, model)
+		}
+	}
+	return nil
+}
