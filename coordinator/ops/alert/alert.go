@@ -241,6 +241,7 @@ func joinFirst(texts []string) string {
 type View interface {
 	Jobs(w *state.Watch, limit int) []*wire.Job
 	Job(w *state.Watch, id string) (*wire.Job, bool)
+	JobsNamed(w *state.Watch, name string, limit int) []*wire.Job
 	OpenJobs() []*wire.Job
 	Schedules(w *state.Watch) []*wire.Schedule
 	Stages(w *state.Watch, job string) []*wire.Stage

@@ -59,7 +59,7 @@ func findProblems(in Input) map[string][]problem {
 // jobs, jobs that are being retried, and unscheduled jobs that failed more than failureAge ago are ignored.
 func findFailedJobs(in Input, add func(string, problem)) {
 	succeeded := map[string]bool{}
-	for _, j := range in.View.Jobs(nil, maxJobs) { // newest first
+	for _, j := range recentJobs(in.View) {
 		switch {
 		case succeeded[j.Name]:
 		case j.Status == wire.Done:
@@ -68,6 +68,28 @@ func findFailedJobs(in Input, add func(string, problem)) {
 			addFailedJob(in, j, add)
 		}
 	}
+}
+
+// recentJobs returns the cluster's newest jobs, and the newest jobs of each schedule, which other jobs may have displaced. Jobs
+// with the same name are listed newest first.
+func recentJobs(v View) []*wire.Job {
+	const perSchedule = 2 // the newest run may be in progress
+	jobs := v.Jobs(nil, maxJobs)
+	if len(jobs) < maxJobs {
+		return jobs
+	}
+	listed := make(map[string]bool, len(jobs))
+	for _, j := range jobs {
+		listed[j.ID] = true
+	}
+	for _, s := range v.Schedules(nil) {
+		for _, j := range v.JobsNamed(nil, s.Name, perSchedule) {
+			if !listed[j.ID] {
+				jobs = append(jobs, j)
+			}
+		}
+	}
+	return jobs
 }
 
 // addFailedJob adds a problem for a failed job. The cause of the failure determines the alert condition. It adds

@@ -71,3 +71,14 @@ func TestScheduleSkipped_FiresIfNoRunFinishes(t *testing.T) {
 	w.trigger()
 	w.expect(skipping)
 }
+
+func TestJobFailed_FindsAScheduledRunBehindManyJobs(t *testing.T) {
+	t.Parallel()
+	w := scheduledWorld(t, "skip")
+	w.run(wire.Job{ID: "nightly-1", Name: "nightly", Schedule: "nightly"}, stagekind.Noop, wire.CauseFatal, "broken")
+	for k := range 1000 {
+		w.run(wire.Job{ID: fmt.Sprint("other-", k), Name: "other"}, stagekind.Noop, wire.CauseNone, "")
+	}
+	w.look()
+	w.expect("job-failed map[job:nightly run:nightly-1 schedule:nightly] 1")
+}
