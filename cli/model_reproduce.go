@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"encoding/json"
 	"fmt"
 
 	"github.com/urfave/cli/v2"
@@ -17,6 +18,8 @@ type reproduction struct {
 	Weights    string `json:"weights_sha256"` // hash of the registered weights
 	Job        string `json:"job"`            // ID of the retraining job
 	Why        string `json:"why,omitempty"`  // reason why the version was not reproduced
+	// StoredDataset is true if the source no longer had the training data, so the stored dataset was used.
+	StoredDataset bool `json:"stored_dataset,omitempty"`
 }
 
 func (p *program) modelReproduceCommand() *cli.Command {
@@ -25,7 +28,7 @@ func (p *program) modelReproduceCommand() *cli.Command {
 	c.Description = refHelp + `
 
 Reads the source again at the recorded positions and trains from scratch, without cached
-results.
+results. If the source no longer has the data, the stored dataset is used instead.
 
 Exit codes: 0 the weights are identical, 1 the data or weights differ (a modified event is
 reported), 8 the job failed before the comparison.`
@@ -51,6 +54,7 @@ func (p *program) reproduceModel(c *cli.Context) error {
 	}
 	r := reproduction{
 		Model: v.Model, Version: v.Version, Weights: v.WeightsHash, Job: j.ID, Reproduced: j.Status == wire.Done, Why: j.Reason,
+		StoredDataset: usedStoredDataset(j),
 	}
 	if p.format == "json" {
 		if err := p.printJSON(r); err != nil {
@@ -58,8 +62,19 @@ func (p *program) reproduceModel(c *cli.Context) error {
 		}
 	} else if r.Reproduced && !p.quiet {
 		p.printf("%s is reproduced: job %s produced the same weights, sha256:%s\n", refOf(&v.ModelVersion), j.ID, r.Weights)
+		if r.StoredDataset {
+			p.printf("the source no longer has all of the training data, so the stored dataset was used instead\n")
+		}
 	}
 	return reproductionError(refOf(&v.ModelVersion), j)
+}
+
+// usedStoredDataset reports whether a job took its events from a stored dataset instead of its source.
+func usedStoredDataset(j wire.JobView) bool {
+	var dataset struct {
+		Stored bool `json:"stored"`
+	}
+	return json.Unmarshal(j.Result["dataset"], &dataset) == nil && dataset.Stored
 }
 
 // reproductionError returns an error unless the reproduction job succeeded. The exit code is 1 if the comparison found a

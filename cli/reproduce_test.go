@@ -27,6 +27,7 @@ type reproductionOf struct {
 	Reproduced bool
 	Weights    string `json:"weights_sha256"`
 	Job, Why   string
+	Stored     bool `json:"stored_dataset"`
 }
 
 // reproduce runs "model reproduce", and returns its output and the reproduction job.
@@ -313,10 +314,12 @@ func TestModelReproduce_ReportsAlteredEvent(t *testing.T) {
 	if err := os.Remove(day); err != nil {
 		t.Fatal(err)
 	}
-	reproduce(t, url, "dkt@2", 8, "cannot reproduce dkt@2: job reproduce-dkt-v2-")
-	reproduce(t, url, "dkt@2", 8, "stage extract failed: day=2026-01-02/a.csv: was deleted after this extraction was planned")
+	if r, _ := reproduce(t, url, "dkt@2", 0, ""); !r.Stored {
+		t.Errorf("without the file: got %+v, want a reproduction from the stored dataset", r)
+	}
 	if err := os.RemoveAll(dir); err != nil {
 		t.Fatal(err)
 	}
+	reproduce(t, url, "dkt@2", 8, "cannot reproduce dkt@2: job reproduce-dkt-v2-")
 	reproduce(t, url, "dkt@1", 8, dir+": no such file or directory")
 }

@@ -12,6 +12,8 @@ type InputError struct {
 	Row    int64  // the header is row 1; 0 if the error is not about a row
 	Column string // empty if the error is not about a column
 	Text   string
+	// Expired is true if a source no longer has data that a plan covers, for example because of its retention.
+	Expired bool
 }
 
 func (e *InputError) Error() string {

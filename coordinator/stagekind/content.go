@@ -22,3 +22,7 @@ const (
 
 // contents maps the names of inputs or outputs to their content.
 type contents = map[string]Content
+
+// Cleaned is the prefix of the inputs that replace an upload after an erasure has deleted it. Cleaned + "dataset" is the output
+// "dataset" of the last stage that read the upload, without the erased students.
+const Cleaned = "cleaned_"

@@ -29,7 +29,10 @@ var (
 			featurelevel.Initial, featurelevel.FileOrder, featurelevel.DataForms, featurelevel.LocalTimes,
 			featurelevel.PlatformExports, featurelevel.StudentGroups, featurelevel.CheckedExports, featurelevel.CheckedGuesses,
 		},
-		Inputs:  contents{"events": ContentUpload, "folds": ContentUpload, "lookup": ContentGeneral},
+		Inputs: contents{
+			"events": ContentUpload, "folds": ContentUpload, "lookup": ContentGeneral,
+			Cleaned + "dataset": ContentDataset, Cleaned + "folds": ContentFolds,
+		},
 		Outputs: contents{"dataset": ContentDataset, "folds": ContentFolds},
 	})
 	_ = defineKind(Extract, Definition{
@@ -41,6 +44,7 @@ var (
 		FailsExternally: true, Reusable: true,
 		Inputs: contents{
 			"events": ContentUpload, "folds": ContentUpload, "lookup": ContentGeneral, "base": ContentExtraction, "recorded": ContentExtraction,
+			Cleaned + "extraction": ContentExtraction, Cleaned + "dataset": ContentDataset, Cleaned + "folds": ContentFolds,
 		},
 		Outputs: contents{
 			"extraction": ContentExtraction, "dataset": ContentDataset, "folds": ContentFolds,

@@ -263,6 +263,8 @@ type Assignment struct {
 	// Previous is the extraction that the pipeline last validated. It is set only for an extract stage, which uses it
 	// to detect a change in how the source is parsed.
 	Previous string `json:"previous,omitempty"`
+	// Stored is set only for an extract stage that reads a source, from feature level 24.
+	Stored *StoredExtraction `json:"stored,omitempty"`
 	// Production identifies the training data of the production version, with which an evaluate stage compares its
 	// model.
 	Production *Lineage `json:"production,omitempty"`

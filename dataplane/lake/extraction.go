@@ -15,6 +15,12 @@ type Plan struct {
 	At      int64           `json:"at_ms"`          // time of the run that the plan is for, in Unix milliseconds
 	Base    string          `json:"base,omitempty"` // hash of the earlier extraction that this extraction continues
 	Source  json.RawMessage `json:"source"`         // in a format that depends on the source; see package dataplane/source
+	// Rereads is true if Source covers the whole source although there is a Base. The rows then replace their stored answers.
+	Rereads bool `json:"rereads,omitempty"`
+	// KeepsMissing is true if a reread keeps the stored answers that the source lacks. Otherwise such answers are an error.
+	KeepsMissing bool `json:"keeps_missing,omitempty"`
+	// Gap is the number of records that expired unread since Base.
+	Gap int64 `json:"gap,omitempty"`
 }
 
 // Extraction is the manifest of everything that has been extracted from a source so far, including by the earlier
@@ -57,6 +63,10 @@ type Extraction struct {
 	Sites []string `json:"sites,omitempty"`
 	// StudentSites has the sites that are part of student IDs. It is nil if the mapping omits the site, and below feature level 24.
 	StudentSites *dataplane.StudentSites `json:"student_sites,omitempty"`
+	// Gap is the number of records that expired before this or an earlier extraction could read them.
+	Gap int64 `json:"gap,omitempty"`
+	// Retained is the number of stored answers that this extraction's reread kept, because the source lacked them.
+	Retained int64 `json:"retained,omitempty"`
 }
 
 // AnswerTime converts the time of an event in the dataset to the time of the answer. They differ for an attempt that follows a

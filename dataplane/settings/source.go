@@ -20,6 +20,10 @@ type Source struct {
 	Kafka    Kafka    `yaml:"kafka" json:"kafka"`
 	Postgres Postgres `yaml:"postgres" json:"postgres"`
 	Lake     Lake     `yaml:"lake" json:"lake"`
+	// AcceptGap lets a run continue with the stored answers and whatever the source has now, if it cannot resume where the last
+	// run ended. Examples are Kafka records that expired unread, a recreated topic, a pruned table and a moved source. The job's
+	// result counts the skipped Kafka offsets as `dataset.gap`. Pass the key once with `--set`, so that later gaps are noticed.
+	AcceptGap bool `yaml:"accept_gap,omitempty" json:"accept_gap,omitempty"`
 }
 
 // Attempts is the kind of source for the cluster's own attempt log.

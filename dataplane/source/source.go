@@ -44,6 +44,27 @@ type PauseChecker interface {
 	WarnOfPause(ctx context.Context, pause time.Duration) []string
 }
 
+// A Resumer is a Source that can recognise itself after its settings were edited.
+type Resumer interface {
+	// Resumes reports whether last, a plan that was made with the settings old, belongs to this source, and whether the current
+	// settings still select everything that was read. The settings are of the same kind of source.
+	Resumes(ctx context.Context, old settings.Source, last json.RawMessage) (bool, error)
+}
+
+// A GapCounter is a Source whose records can expire before they are read.
+type GapCounter interface {
+	// Gap returns the number of expired records that a plan skips.
+	Gap(plan json.RawMessage) (int64, error)
+}
+
+// A FileSource is a Source whose files may be deleted or replaced after they were read.
+type FileSource interface {
+	// PlanAgain returns a plan for all current files, including those that last covers.
+	PlanAgain(ctx context.Context, last json.RawMessage) (json.RawMessage, error)
+	// LacksFiles reports whether a file is gone that was first read after the plan since, up to the plan last. since may be nil.
+	LacksFiles(ctx context.Context, since, last json.RawMessage) (bool, error)
+}
+
 // Cluster has the parts of the cluster that a source may read from.
 type Cluster struct {
 	Blobs    lake.Blobs
@@ -70,7 +91,11 @@ type Cluster struct {
 func Open(ctx context.Context, s settings.Source, c Cluster) (Source, error) {
 	switch s.Kind {
 	case "kafka":
-		return opened(kafka.Open(s.Kafka)) //nolint:contextcheck // it only reads settings
+		k, err := kafka.Open(s.Kafka) //nolint:contextcheck // it only reads settings
+		if err == nil {
+			k.AcceptGap = s.AcceptGap
+		}
+		return opened(k, err)
 	case "postgres":
 		p, err := postgres.Open(ctx, s.Postgres)
 		if err == nil && c.WatchValues {

@@ -33,6 +33,7 @@ func TestInteropSources_ExtractFromRealServers(t *testing.T) {
 	broker := servers.StartKafka(t)
 	t.Run("GiveTheSameShards", func(t *testing.T) { sourcesGiveTheSameShards(t, broker) })
 	t.Run("ASecondRunReadsOnlyWhatIsNew", func(t *testing.T) { secondRunReadsOnlyWhatIsNew(t, broker) })
+	t.Run("ExpiredRecords", func(t *testing.T) { expiredRecords(t, broker) })
 	t.Run("KilledExtractions", func(t *testing.T) { killedExtractions(t, broker) })
 }
 

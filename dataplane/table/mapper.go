@@ -80,8 +80,8 @@ type Mapper struct {
 // Bounds is a range of event times in microseconds: From ≤ time < To. 0 means no bound.
 type Bounds struct{ From, To int64 }
 
-// excludes reports whether a time is outside the bounds.
-func (b Bounds) excludes(at int64) bool {
+// Excludes reports whether a time is outside the bounds.
+func (b Bounds) Excludes(at int64) bool {
 	return (at < b.From && b.From != 0) || (at >= b.To && b.To != 0)
 }
 
@@ -201,7 +201,7 @@ func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, dropReason string,
 	if fault != nil {
 		return e, "", fault
 	}
-	if m.bounds.excludes(e.Time) {
+	if m.bounds.Excludes(e.Time) {
 		return e, m.names[schema.FieldTime] + " is outside from and to", nil
 	}
 	e.Elapsed, fault = m.elapsedOf(v[schema.FieldElapsed])

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"cohort/dataplane"
 	"cohort/dataplane/lake"
 )
 
@@ -28,6 +29,9 @@ func (x *extractor) recordedPlans(ctx context.Context) (plans []*lake.Plan, err 
 			x.recordedRejects = e.Rejects
 			x.read.Again = true
 		}
+		if e.Retained > 0 {
+			return nil, &dataplane.InputError{File: x.name(), Text: "some answers had already expired before the training run", Expired: true}
+		}
 		hash = e.Base
 		if e.Plan == "" {
 			continue // extractions of files have no plan: the whole file is read
@@ -37,6 +41,9 @@ func (x *extractor) recordedPlans(ctx context.Context) (plans []*lake.Plan, err 
 			return nil, err
 		}
 		plans = append(plans, p)
+		if p.Rereads {
+			break
+		}
 	}
 	slices.Reverse(plans)
 	return plans, nil

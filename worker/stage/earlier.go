@@ -1,10 +1,12 @@
 package stage
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
 	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
@@ -23,7 +25,7 @@ func (x *extractor) resolveRules(ctx context.Context) error {
 		x.made.TimeZone = x.s.Columns.TimeZone
 	}
 	x.firstSkillNames = x.a.Stage.CodeLevel() < featurelevel.JoinedAnswers
-	for _, earlier := range []string{x.in["base"], x.in["recorded"]} {
+	for _, earlier := range []string{x.in["base"], x.in["recorded"], x.in[cleanedExtraction]} {
 		if earlier == "" {
 			continue
 		}
@@ -32,7 +34,7 @@ func (x *extractor) resolveRules(ctx context.Context) error {
 			return err
 		}
 		x.made.Rules = e.Rules
-		x.made.JoinsByIdentity = e.JoinsByIdentity
+		x.made.JoinsByIdentity = e.JoinsByIdentity || readsCleaned(x.a)
 	}
 	x.mask.AsWritten = x.made.MasksAsWritten()
 	x.rules = schema.Rules(stagekind.LevelOf(stagekind.Extract, x.made.Rules))
@@ -57,9 +59,17 @@ func newestRules(level int) int {
 // extractVersionAt returns the version of the extract stage at a feature level.
 func extractVersionAt(level int) int { return stagekind.VersionAt(stagekind.Extract, level) }
 
-// addEarlierEvent copies an event from the previous extraction's dataset, unless its student is erased. It normalizes
+// readStored passes the events of an earlier extraction to add; see copyEarlierEvent.
+func (x *extractor) readStored(ctx context.Context, from *lake.Extraction, add func(dataplane.Event) error) error {
+	x.env.Progress(wire.Progress{Message: "reusing previously extracted events"})
+	return lake.ReadEvents(ctx, x.env.Blobs, cmp.Or(from.Written, from.Dataset), func(e dataplane.Event) error {
+		return x.copyEarlierEvent(e, add)
+	})
+}
+
+// copyEarlierEvent copies an event from the previous extraction's dataset, unless its student is erased. It normalizes
 // the event's names with the current rules, and drops the event if its skill now counts as missing.
-func (x *extractor) addEarlierEvent(e dataplane.Event) error {
+func (x *extractor) copyEarlierEvent(e dataplane.Event, add func(dataplane.Event) error) error {
 	if e.Student != x.earlier.student {
 		x.earlier.student = strings.Clone(e.Student)
 		x.earlier.forgotten = x.mask.HasForgotten(e.Student)
@@ -67,18 +77,19 @@ func (x *extractor) addEarlierEvent(e dataplane.Event) error {
 	if x.earlier.forgotten {
 		return nil
 	}
-	if x.read.IsMissing(e.Skill) {
+	read := cmp.Or(x.history, x.read)
+	if read.IsMissing(e.Skill) {
 		x.made.Kept--
-		x.made.Dropped = addCounts(x.made.Dropped, []table.Drop{{Reason: x.read.Columns()[schema.FieldSkill] + " is empty", Rows: 1}})
+		x.made.Dropped = addCounts(x.made.Dropped, []table.Drop{{Reason: read.Columns()[schema.FieldSkill] + " is empty", Rows: 1}})
 		return nil
 	}
 	e.Skill = value.Name(e.Skill)
-	if x.read.IsMissing(e.Item) {
+	if read.IsMissing(e.Item) {
 		e.Item = ""
 	}
 	e.Item = value.Name(e.Item)
 	if len(x.made.SkillNames) > 0 && x.made.SkillNames[value.ID(e.Skill)] != "" {
-		x.read.NoteEarlierAnswer(&e)
+		read.NoteEarlierAnswer(&e)
 	}
-	return x.events.Add(e)
+	return add(e)
 }

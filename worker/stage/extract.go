@@ -3,7 +3,6 @@ package stage
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -27,6 +26,9 @@ type extractResult struct {
 	importResult
 	Read     int64 `json:"read"` // rows read by this extraction, without those of earlier extractions
 	Rejected int64 `json:"rejected"`
+	Gap      int64 `json:"gap,omitempty"`    // see lake.Extraction.Gap
+	Lost     int64 `json:"lost,omitempty"`   // answers of the job's previous dataset that this dataset lacks
+	Stored   bool  `json:"stored,omitempty"` // the source was not read; the dataset was stored earlier
 }
 
 // extractor reads a source into the lake, and masks student IDs. A lake.Plan fixes which rows it reads, so that all
@@ -34,6 +36,7 @@ type extractResult struct {
 type extractor struct {
 	importer
 	a        wire.Assignment
+	mode     readMode
 	source   jobfile.SourceSpec
 	course   dataplane.CourseFilter
 	events   *lake.Events
@@ -43,7 +46,7 @@ type extractor struct {
 	joiner   historyJoiner
 	made     lake.Extraction
 	warnings []string // from the source
-	earlier  struct { // the last student that addEarlierEvent saw, and whether that student is erased
+	earlier  struct { // the last student that copyEarlierEvent saw, and whether that student is erased
 		student   string
 		forgotten bool
 	}
@@ -55,7 +58,7 @@ type extractor struct {
 
 // runExtract reads the new events of a source. It stores them in one dataset with the events of the previous
 // extraction, if it continues one.
-func runExtract(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskResult, err error) {
+func runExtract(ctx context.Context, env task.Env, a wire.Assignment, mode readMode) (r wire.TaskResult, err error) {
 	s, err := settingsOf[wire.ExtractSettings](a.Stage)
 	if err != nil {
 		return r, err
@@ -63,9 +66,9 @@ func runExtract(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Ta
 	x := &extractor{
 		importer: importer{
 			env: env, s: s.ImportSettings, in: a.Stage.Inputs, ignoresFileOrder: a.Stage.CodeLevel() < featurelevel.FileOrder,
-			fixedColumns: s.Source.Kind == settings.Attempts && a.Stage.Inputs["events"] == "",
+			fixedColumns: s.Source.Kind == settings.Attempts && a.Stage.Inputs["events"] == "" && !readsCleaned(a),
 		},
-		a: a, source: s.Source, course: s.Attempts, events: lake.NewEvents(),
+		a: a, mode: mode, source: s.Source, course: s.Attempts, events: lake.NewEvents(),
 	}
 	x.events.SpillTo(env.TempDir)
 	defer x.events.Close()
@@ -108,7 +111,7 @@ func runExtract(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Ta
 		x.separateHistory(bounds)
 	}
 	if err := x.readAll(ctx); err != nil {
-		return r, err
+		return x.fallBackToStored(ctx, err)
 	}
 	if a.Stage.Skippable && x.isEmpty() {
 		return wire.TaskResult{Skip: "too little data: " + x.describeEmpty()}, nil
@@ -178,13 +181,12 @@ func (x *extractor) readAll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if x.keepsAnswers() && x.made.Plan == x.a.Last {
+		return errNothingNew
+	}
 	if plan.Base != "" {
-		lastRead, err := x.continueFrom(ctx, plan.Base)
-		if err != nil {
+		if err := x.continueFrom(ctx, src, plan); err != nil {
 			return err
-		}
-		if s, ok := src.(source.PauseChecker); ok {
-			x.warnings = s.WarnOfPause(ctx, time.UnixMilli(plan.At).Sub(lastRead))
 		}
 	}
 	x.env.Progress(wire.Progress{Message: "reading " + x.name()})
@@ -231,82 +233,47 @@ func (x *extractor) readFile(ctx context.Context) error {
 	return nil
 }
 
-// ErrReused means that an earlier extraction has already read the same data. The coordinator has completed the stage
-// with that extraction's result.
-var ErrReused = errors.New("no new data: reusing the earlier result")
-
-// committedPlan returns the plan that the coordinator has stored for the stage. If no earlier attempt committed a plan,
-// it creates and commits one.
-func (x *extractor) committedPlan(ctx context.Context, src source.Source) (*lake.Plan, error) {
-	hash := x.a.Stage.Plan
-	if hash == "" {
-		x.env.Progress(wire.Progress{Message: "looking for what is new in " + x.name()})
-		made, err := x.makePlan(ctx, src)
-		if err != nil {
-			return nil, err
-		}
-		var reused bool
-		if hash, reused, err = x.env.Commit(ctx, made); err != nil {
-			return nil, err
-		}
-		if reused {
-			x.env.Logger.Info("nothing new in the source")
-			return nil, ErrReused
-		}
-	}
-	x.made.Plan = hash
-	plan, err := lake.ReadPlan(ctx, x.env.Blobs, hash)
+// continueFrom adds the events and counts of the extraction that a plan continues.
+func (x *extractor) continueFrom(ctx context.Context, src source.Source, plan *lake.Plan) error {
+	b, err := x.inherit(ctx, plan.Base)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	x.made.Base = plan.Base
-	x.made.At = plan.At
-	return plan, nil
-}
-
-// makePlan makes a plan that continues after the stage's last extraction, and returns its hash. If
-// the source has nothing new, it returns the hash of the last plan.
-func (x *extractor) makePlan(ctx context.Context, src source.Source) (hash string, err error) {
-	p := &lake.Plan{At: x.a.At}
-	var last *lake.Plan
-	if base := x.in["base"]; base != "" && x.a.Last != "" {
-		if last, err = lake.ReadPlan(ctx, x.env.Blobs, x.a.Last); err != nil {
-			return "", err
-		}
-		p.Base = continuedBase(src, base)
-		hasNew := false
-		if p.Source, hasNew, err = src.Plan(ctx, last.Source); err != nil || !hasNew {
-			return x.a.Last, err
-		}
-	} else if p.Source, _, err = src.Plan(ctx, nil); err != nil {
-		return "", err
+	if s, ok := src.(source.PauseChecker); ok {
+		x.warnings = s.WarnOfPause(ctx, time.UnixMilli(plan.At).Sub(time.UnixMilli(b.At)))
 	}
-	return lake.WritePlan(ctx, x.env.Blobs, p)
-}
-
-// continueFrom adds the events and counts of an earlier extraction, and returns the time of its run.
-func (x *extractor) continueFrom(ctx context.Context, base string) (lastRead time.Time, err error) {
-	b, err := lake.ReadExtraction(ctx, x.env.Blobs, base)
-	if err != nil {
-		return lastRead, err
+	x.made.Gap = b.Gap + plan.Gap
+	if plan.Gap > 0 {
+		x.warnings = append(x.warnings, fmt.Sprintf("accepted a gap: %d records expired before they were read", plan.Gap))
 	}
-	m, err := lake.ReadManifest(ctx, x.env.Blobs, b.Dataset)
-	if err != nil {
-		return lastRead, err
+	if plan.Rereads {
+		return x.retainMissing(ctx, src, plan, b)
 	}
-	if m.Mask != x.mask.Fingerprint() {
-		return lastRead, inputf("mask key %s differs from the key used when the source was last read: to read the whole source again, set fresh: true", cmp.Or(x.s.MaskKey, "(none)"))
-	}
-	x.env.Progress(wire.Progress{Message: "reusing previously extracted events"})
 	x.made.Rows = b.Rows
 	x.made.Kept = b.Kept
 	x.made.Rejected = b.Rejected
 	x.made.Dropped = b.Dropped
 	x.made.Rejects = b.Rejects
+	return x.readStored(ctx, b, x.events.Add)
+}
+
+// inherit reads an earlier extraction whose events will be reused, and takes over its skill names and sites.
+func (x *extractor) inherit(ctx context.Context, hash string) (*lake.Extraction, error) {
+	b, err := lake.ReadExtraction(ctx, x.env.Blobs, hash)
+	if err != nil {
+		return nil, err
+	}
+	m, err := lake.ReadManifest(ctx, x.env.Blobs, b.Dataset)
+	if err != nil {
+		return nil, err
+	}
+	if m.Mask != x.mask.Fingerprint() {
+		return nil, inputf("mask key %s differs from the key used when the source was last read: to read the whole source again, set fresh: true", cmp.Or(x.s.MaskKey, "(none)"))
+	}
 	x.made.SkillNames = b.SkillNames
 	x.made.Sites = b.Sites
 	x.earlierSites = *cmp.Or(b.StudentSites, &dataplane.StudentSites{Incomplete: true})
-	return time.UnixMilli(b.At), lake.ReadEvents(ctx, x.env.Blobs, cmp.Or(b.Written, b.Dataset), x.addEarlierEvent)
+	return b, nil
 }
 
 // finish writes the dataset, the rejected rows and the extraction's manifest, and sets the task's
@@ -360,7 +327,7 @@ func (x *extractor) finish(ctx context.Context, r *wire.TaskResult) error {
 			LeftOut:  append(omittedFiles(e.Skipped), omittedRows(e.Dropped, e.Rejected, x.firstReject())...),
 			Warnings: slices.Concat(x.checkPlausibility(surveyed, x.events, m), x.warnOfRowSelection(), warnOfTombstones(e.Dropped), x.warnOfOverlap(), x.warnings),
 		},
-		Read: read.Rows, Rejected: e.Rejected,
+		Read: read.Rows, Rejected: e.Rejected, Gap: e.Gap,
 	})
 	x.env.Logger.Info("extracted", "rows", read.Rows, "rejected", read.Rejected, "events", m.Events,
 		"students", m.Students, "skills", len(m.Skills), "dataset", id)

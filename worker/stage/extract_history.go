@@ -49,10 +49,9 @@ func (x *extractor) readAndJoin(ctx context.Context, readLog func(*table.Reader)
 		j.noteExported(&e)
 		return exported.Add(e)
 	}
-	if err := x.readEventsFile(ctx, x.history); err != nil {
+	if err := x.readExport(ctx); err != nil {
 		return err
 	}
-	j.isNumbered = x.history.Stats.Rows > 0 && !value.IsPlausibleDate(j.lastTime)
 	if j.isNumbered {
 		x.made.LastNumber = new(j.lastTime)
 	}
@@ -69,6 +68,16 @@ func (x *extractor) readAndJoin(ctx context.Context, readLog func(*table.Reader)
 		return err
 	}
 	return lake.EachStudentOf(ctx, exported, logged, j.joinStudent)
+}
+
+// readExport passes the exported answers to x.history.Emit, and notes whether they have dates.
+func (x *extractor) readExport(ctx context.Context) error {
+	if readsCleaned(x.a) {
+		return x.readCleanedExport(ctx)
+	}
+	err := x.readEventsFile(ctx, x.history)
+	x.joiner.isNumbered = x.history.Stats.Rows > 0 && !value.IsPlausibleDate(x.joiner.lastTime)
+	return err
 }
 
 // warnOfOverlap returns a warning if the history file has answers that may also be attempts.
@@ -92,6 +101,11 @@ func (x *extractor) warnOfOverlap() []string {
 // countHistory starts the extraction's row counts with the counts of the history file.
 func (x *extractor) countHistory() {
 	if x.history == nil {
+		return
+	}
+	if readsCleaned(x.a) { // the cleaned dataset has copies of earlier attempts, which are not rows of the export
+		x.made.Rows = max(int64(x.events.Len())-x.read.Stats.Kept, 0)
+		x.made.Kept = x.made.Rows
 		return
 	}
 	s := x.history.Stats

@@ -61,6 +61,9 @@ type importer struct {
 
 // runImport reads a client's file and stores it as a dataset.
 func runImport(ctx context.Context, env task.Env, a wire.Assignment) (wire.TaskResult, error) {
+	if readsCleaned(a) {
+		return passOnCleaned(ctx, env, a)
+	}
 	i, err := newImporter(env, a)
 	if err != nil {
 		return wire.TaskResult{}, err

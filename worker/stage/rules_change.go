@@ -40,8 +40,8 @@ type rulesCheck struct {
 }
 
 // runExtractAndCompareRules is runExtract, with a warning if a correction of the reading rules affects the pipeline's data.
-func runExtractAndCompareRules(ctx context.Context, env task.Env, a wire.Assignment) (wire.TaskResult, error) {
-	r, err := runExtract(ctx, env, a)
+func runExtractAndCompareRules(ctx context.Context, env task.Env, a wire.Assignment, mode readMode) (wire.TaskResult, error) {
+	r, err := runExtract(ctx, env, a, mode)
 	if err != nil || r.Skip != "" || a.Stage.CodeLevel() < featurelevel.CheckedExports || a.Stage.Inputs["recorded"] != "" {
 		return r, err
 	}
@@ -160,7 +160,7 @@ func (c *rulesCheck) dryRun(ctx context.Context, rules int, plan *string) (datas
 	a.Stage.Plan = *plan
 	a.Stage.Inputs = maps.Clone(a.Stage.Inputs)
 	delete(a.Stage.Inputs, "base")
-	r, err := runExtract(ctx, env, a)
+	r, err := runExtract(ctx, env, a, readNew)
 	if _, rejected := errors.AsType[*dataplane.InputError](err); rejected {
 		return "", nil
 	}
@@ -168,13 +168,18 @@ func (c *rulesCheck) dryRun(ctx context.Context, rules int, plan *string) (datas
 }
 
 // warn adds a warning to the task's result.
-func (c *rulesCheck) warn(text string) (err error) {
+func (c *rulesCheck) warn(text string) error {
+	return editResult(c.result, func(d *extractResult) { d.Warnings = append(d.Warnings, text) })
+}
+
+// editResult changes the result of an extraction.
+func editResult(r *wire.TaskResult, edit func(*extractResult)) (err error) {
 	var result map[string]extractResult
-	if err := json.Unmarshal(c.result.Result, &result); err != nil {
+	if err := json.Unmarshal(r.Result, &result); err != nil {
 		return fmt.Errorf("decode result: %w", err)
 	}
 	d := result["dataset"]
-	d.Warnings = append(d.Warnings, text)
-	c.result.Result, err = encodeResult("dataset", d)
+	edit(&d)
+	r.Result, err = encodeResult("dataset", d)
 	return err
 }

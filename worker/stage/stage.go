@@ -19,7 +19,7 @@ func Tasks() task.Table {
 		stagekind.Compare:  runCompare,
 		stagekind.Cross:    runCross,
 		stagekind.Exec:     runExec,
-		stagekind.Extract:  runExtractAndCompareRules,
+		stagekind.Extract:  runExtractStage,
 		stagekind.Features: runFeatures,
 		stagekind.Idle:     runIdle,
 		stagekind.Import:   runImport,

@@ -56,7 +56,8 @@ func (a *api) newBackfill(r *http.Request, q wire.BackfillRequest) (b wire.Backf
 	if times, err = fillRange(&b, q, s.When); err != nil {
 		return b, nil, err
 	}
-	if _, err := placement.Submit(b.Spec, placement.Run{At: b.Next, Backfill: true, Level: a.State.Read().Level()}); err != nil {
+	view := a.State.Read()
+	if _, err := placement.SubmitStored(b.Spec, placement.Run{At: b.Next, Backfill: true, Level: view.Level(), State: view}); err != nil {
 		return b, nil, service.Invalid("the runs of the backfill cannot start: %v", err)
 	}
 	return b, times, nil

@@ -144,9 +144,9 @@ func (r *references) addModels() {
 
 // addUploads adds the uploads that each run of a schedule reads.
 func (r *references) addUploads(s *wire.Schedule) {
-	spec, err := jobfile.ParseSpec(s.Name, []byte(s.Spec))
+	spec, err := jobfile.ParseStored(s.Name, s.Spec)
 	if err != nil {
-		return // the schedule cannot run, for example because its upload was erased
+		return // the schedule cannot run
 	}
 	files := []string{spec.Data.Events, spec.Data.Lookup.File, spec.Split.File}
 	for _, stage := range spec.Stages {
@@ -155,7 +155,7 @@ func (r *references) addUploads(s *wire.Schedule) {
 		}
 	}
 	for _, file := range files {
-		if hash, ok := strings.CutPrefix(file, "sha256:"); ok {
+		if hash, ok := strings.CutPrefix(file, "sha256:"); ok && file != jobfile.ErasedUpload {
 			r.add(hash, stagekind.ContentUpload, "an uploaded file of schedule %s", s.Name)
 		}
 	}

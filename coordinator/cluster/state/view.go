@@ -232,6 +232,7 @@ func (v *View) assignmentOf(w *Watch, task *wire.Task) wire.Assignment {
 	a.Stage.Resolved = nil
 	a.Production = v.productionLineage(s)
 	a.Previous = v.previousExtraction(s)
+	a.Stored = v.storedExtraction(s)
 	if level := v.Level(); level >= featurelevel.Safeguards {
 		a.Level = level
 	}

@@ -37,7 +37,7 @@ func Of(v *state.View, on *state.Watch, j *wire.Job) (wire.ComparedRun, map[stri
 // Settings returns a job's settings by key, including the values that a hyperparameter search chose. It returns nil if
 // this release cannot parse the job file.
 func Settings(j *wire.Job, result map[string]json.RawMessage) map[string]any {
-	spec, err := jobfile.ParseSpec("job file", []byte(j.Spec))
+	spec, err := jobfile.ParseStored("job file", j.Spec)
 	if err != nil {
 		return nil
 	}

@@ -199,14 +199,13 @@ const (
 	// erasedName replaces an upload's name in stored job files if the upload contained data of erased students.
 	erasedName = "sha256:" + wire.ErasedFile
 	// erasedUpload replaces erasedName for parsing, because the parser requires a hash with 64 digits.
-	erasedUpload = "sha256:0000000000000000000000000000000000000000000000000000000000000000"
+	erasedUpload = jobfile.ErasedUpload
 )
 
 // ParseStored parses the job file of a stored job. erased reports whether its uploaded events or folds were deleted
 // because they contained data of erased students.
 func ParseStored(j *wire.Job) (spec jobfile.Spec, erased bool, err error) {
-	text := strings.ReplaceAll(j.Spec, erasedName, erasedUpload)
-	spec, err = jobfile.ParseSpec("job file of "+j.ID, []byte(text))
+	spec, err = jobfile.ParseStored("job file of "+j.ID, j.Spec)
 	erased = spec.Data.Events == erasedUpload || spec.Split.File == erasedUpload
 	return spec, erased, err
 }

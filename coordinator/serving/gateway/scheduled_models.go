@@ -53,7 +53,7 @@ func (s *scheduledModels) find(view *state.View, name string) (scheduledModel, b
 // parseScheduledModel returns the model that a schedule's job file registers. The name is empty if the job file is
 // invalid or registers no model.
 func parseScheduledModel(s *wire.Schedule) scheduledModel {
-	spec, err := jobfile.ParseSpec(s.Name, []byte(s.Spec))
+	spec, err := jobfile.ParseStored(s.Name, s.Spec)
 	if err != nil {
 		return scheduledModel{} // the schedule's runs report the error
 	}

@@ -154,8 +154,11 @@ const (
 	vanishedText = "was deleted after this extraction was planned"
 )
 
-func changedError(o object) error  { return &dataplane.InputError{File: o.Name, Text: changedText} }
-func vanishedError(o object) error { return &dataplane.InputError{File: o.Name, Text: vanishedText} }
+func changedError(o object) error { return &dataplane.InputError{File: o.Name, Text: changedText} }
+
+func vanishedError(o object) error {
+	return &dataplane.InputError{File: o.Name, Text: vanishedText, Expired: true}
+}
 
 // isStale reports whether err means that an object has changed or been deleted since it was listed.
 func isStale(err error) bool {

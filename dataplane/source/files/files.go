@@ -22,6 +22,7 @@ import (
 
 // Source implements source.Source for the files in a directory or under a bucket prefix.
 type Source struct {
+	url         string
 	store       store
 	pattern     *pattern
 	LegacyPlans bool // omit skipped files from plans, so that releases below feature level 5 can read them
@@ -69,7 +70,7 @@ func Open(ctx context.Context, s settings.Lake) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Source{store: st, pattern: p}, nil
+	return &Source{url: s.URL, store: st, pattern: p}, nil
 }
 
 // openStore opens the directory or bucket that a path or a URL names.

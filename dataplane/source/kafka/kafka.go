@@ -31,6 +31,10 @@ import (
 // a missing response as the end. Offsets deleted by retention, and recreated topics, cause an *InputError. A compacted
 // topic loses records by design, so Read returns the planned records that remain.
 type Source struct {
+	// AcceptGap makes Plan skip the offsets that retention has deleted before they were read, instead of failing.
+	AcceptGap bool
+
+	brokers []string
 	client  *kgo.Client
 	admin   *kadm.Client
 	topics  []string // sorted, without duplicates
@@ -75,6 +79,7 @@ const brokerTimeout = 15 * time.Second
 // Open returns a source for the configured topics. It does not connect yet.
 func Open(s settings.Kafka) (*Source, error) {
 	k := &Source{
+		brokers: s.Brokers,
 		topics:  slices.Compact(slices.Sorted(slices.Values(s.Topics))),
 		columns: s.Columns, timeout: brokerTimeout, login: s.SASL, overTLS: s.TLS.Enabled,
 		unpack: kgo.DefaultDecompressor(), topicMetas: map[string]topicMeta{},

@@ -38,6 +38,8 @@ type span struct {
 	End       int64 `json:"end"`
 	// Epoch is the leader epoch at which End was listed, or nil if the brokers report none.
 	Epoch *int32 `json:"epoch,omitempty"`
+	// Gap is the number of offsets just before Start that retention has deleted unread.
+	Gap int64 `json:"gap,omitempty"`
 
 	topic, id string
 }
@@ -51,6 +53,11 @@ func (s span) place() string { return fmt.Sprintf("%s/%d", s.topic, s.Partition)
 // errorf returns an *InputError about the partition.
 func (s span) errorf(format string, args ...any) error {
 	return &dataplane.InputError{File: "kafka " + s.place(), Text: fmt.Sprintf(format, args...)}
+}
+
+// expiredf is like errorf, for planned records that no longer exist.
+func (s span) expiredf(format string, args ...any) error {
+	return &dataplane.InputError{File: "kafka " + s.place(), Text: fmt.Sprintf(format, args...), Expired: true}
 }
 
 // parseKafkaPlan decodes and checks a plan.
@@ -106,6 +113,9 @@ func (k *Source) Plan(ctx context.Context, last json.RawMessage) (json.RawMessag
 		return nil, false, err
 	}
 	next, more, err := nextKafkaPlan(before, current)
+	if err == nil && !k.AcceptGap {
+		err = next.refuseGap()
+	}
 	if err == nil {
 		err = k.checkLogs(ctx, before.spansOf(k.topics))
 	}
@@ -137,43 +147,32 @@ func nextKafkaPlan(before kafkaPlan, current []kafkaTopic) (next kafkaPlan, more
 			t.Partitions = slices.Clone(t.Partitions)
 			for k, s := range t.Partitions {
 				t.Partitions[k].Start = s.End
+				t.Partitions[k].Gap = 0
 			}
 			next.Topics = append(next.Topics, t)
 		}
 	}
 	slices.SortFunc(next.Topics, func(a, b kafkaTopic) int { return cmp.Compare(a.Topic, b.Topic) })
-	return next, more, nil
+	return next, more || next.gap() > 0, nil
 }
 
 // continueSpans sets the Start of each span in current to the End of the same partition's span in the previous plan.
-// done holds that plan's spans. It returns an error if a partition cannot continue from there.
+// done holds that plan's spans. If retention has passed that offset, it sets Gap instead. It returns an error if a
+// partition cannot continue for another reason.
 func continueSpans(current, done []span) error {
 	for _, d := range done {
 		at, ok := slices.BinarySearchFunc(current, d, func(a, b span) int { return cmp.Compare(a.Partition, b.Partition) })
 		if !ok {
 			return d.errorf("the partition no longer exists: its topic was recreated after a job planned to read up to offset %d", d.End)
 		}
-		d.Start = d.End
+		d.Start = max(d.End, current[at].Start)
 		if err := checkOffsets(current[at], d); err != nil {
 			return err
 		}
-		current[at].Start = d.End
+		current[at].Start = d.Start
+		current[at].Gap = d.Start - d.End
 	}
-	return checkAdded(current, done)
-}
-
-// checkAdded returns an error if a partition was added since the previous plan and retention has already deleted some
-// of its records. done holds the previous plan's spans.
-func checkAdded(current, done []span) error {
-	if len(done) == 0 {
-		return nil // the first plan of a topic starts at its oldest records
-	}
-	for _, s := range current {
-		if s.Partition > done[len(done)-1].Partition && s.Start > 0 {
-			return s.errorf("the partition was added after the last run, and retention has already deleted its offsets below %d: "+
-				"to read only the records that the topic still has, set fresh: true", s.Start)
-		}
-	}
+	noteGapsOfAdded(current, done)
 	return nil
 }
 
@@ -182,9 +181,9 @@ func checkAdded(current, done []span) error {
 func checkOffsets(has, want span) error {
 	switch {
 	case has.id != "" && want.id != "" && has.id != want.id:
-		return want.errorf("the topic was deleted and recreated after a job planned to read up to offset %d, so its offsets now refer to different rows", want.End)
+		return want.expiredf("the topic was deleted and recreated after a job planned to read up to offset %d, so its offsets now refer to different rows", want.End)
 	case want.Start < has.Start:
-		return want.errorf("offset %d is needed, but retention has deleted the offsets below %d", want.Start, has.Start)
+		return want.expiredf("offset %d is needed, but retention has deleted the offsets below %d", want.Start, has.Start)
 	case want.End > has.End:
 		return want.errorf("offsets up to %d are needed, but the partition now ends at %d: its topic was recreated, or rows were lost", want.End, has.End)
 	}

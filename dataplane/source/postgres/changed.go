@@ -2,10 +2,13 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
+	"cohort/dataplane"
 	"cohort/dataplane/table/schema"
 )
 
@@ -15,6 +18,9 @@ type pgIncompleteRange struct {
 	rows, left int64 // rows were planned for this range, and left of them are unchanged
 	others     int64 // number of rows in the range that are not in the plan
 }
+
+// hasDeletedRows reports whether more rows are missing than updates can explain.
+func (r pgIncompleteRange) hasDeletedRows() bool { return r.left+r.others < r.rows }
 
 const (
 	pgNamedRanges = 3
@@ -59,7 +65,11 @@ func (p *Source) describeChanges(ctx context.Context, plan *pgPlan) error {
 	if more := len(short) - pgNamedRanges; more > 0 {
 		text = append(text, fmt.Sprintf("and more rows in %d other ranges", more))
 	}
-	return s.changedError(t.name, fmt.Sprintf("%d planned rows were changed or deleted after the extraction was planned: %s. Run the extraction again; if rows are meant to change, %s", missing, strings.Join(text, "; "), pgFullHint))
+	err = s.changedError(t.name, fmt.Sprintf("%d planned rows were changed or deleted after the extraction was planned: %s. Run the extraction again; if rows are meant to change, %s", missing, strings.Join(text, "; "), pgFullHint))
+	if fault, ok := errors.AsType[*dataplane.InputError](err); ok {
+		fault.Expired = slices.ContainsFunc(short, pgIncompleteRange.hasDeletedRows)
+	}
+	return err
 }
 
 // findIncomplete finds the ranges in which planned rows are missing.

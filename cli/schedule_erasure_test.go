@@ -1,0 +1,71 @@
+//go:build linux
+
+package cli_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"cohort/coordinator/client"
+	"cohort/coordinator/wire"
+)
+
+func TestSchedule_ContinuesAfterItsExportIsErased(t *testing.T) {
+	t.Parallel()
+	export := fmt.Sprintf("data: {events: %q, %s}", write(t, "export.csv", lessonLog(1)+strings.SplitN(lessonLog(2), "\n", 2)[1]), lessonColumns)
+	var folds strings.Builder
+	folds.WriteString("pupil,fold\n")
+	for k := range 40 {
+		fmt.Fprintf(&folds, "pupil-%d,%d\n", k, k%4+1)
+	}
+	split := fmt.Sprintf("file: %q, student: pupil, column: fold, test: 1, valid: 2", write(t, "folds.csv", folds.String()))
+	joined := pipelineOf(export, "source: {kind: attempts}", "validate: {drift: false}")
+	for name, job := range map[string]string{
+		"Export":           pipelineOf(export, "register: {model: dkt, promote: true}", "gates: {auc: 0.1, accuracy: 0.1, improvement: 0}"),
+		"Folds":            strings.Replace(pipelineOf(export), "test: 0.3, valid: 0.3, seed: 1", split, 1),
+		"Training":         strings.Replace(pipelineOf(export), "kind: pipeline", "kind: train", 1),
+		"Attempts":         joined,
+		"NumberedAttempts": strings.Replace(joined, "time: at", "time: $row", 1),
+	} {
+		t.Run(name, func(t *testing.T) { checkRunsAfterErasures(t, job+"\nschedule: {cron: '0 3 29 2 *'}\n") })
+	}
+}
+
+// checkRunsAfterErasures schedules a job whose export has ten answers for each of 40 students, and erases two students in turn.
+func checkRunsAfterErasures(t *testing.T, job string) {
+	url := startCluster(t, 1).URL()
+	api := client.New([]string{url}, client.Options{})
+	defer api.Close()
+	run := func(args ...string) outcome { return cohort(t, "", nil, append(args, "--addr", url)...) }
+	want := 400
+	answer := func(id string) {
+		if _, err := api.SendAttempts(t.Context(), "", "pupil-9", []wire.Attempt{{ID: id, Item: "q1", Skill: "t1", Correct: true}}); err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(job, "kind: attempts") {
+			want++
+		}
+	}
+	trigger := func() (shards string) {
+		j := final(t, run("schedule", "trigger", "weekly", "-q", "-o", "json"))
+		if got := extractCountsOf(t, j).Events; got != want || j.Status != wire.Done {
+			t.Fatalf("got %d events and status %s (%s), want %d events", got, j.Status, j.Reason, want)
+		}
+		return outputOf(j, "shard", "shards")
+	}
+
+	answer("first")
+	run("job", "run", write(t, "job.yaml", job), "-q").expect(t, 0, "")
+	trigger()
+	for k, student := range []string{"pupil-21", "pupil-22"} {
+		run("student", "forget", student, "--yes").expect(t, 0, "")
+		until(t, "the certificate", func() bool { return run("student", "certificate", student).code == 0 })
+		want -= 10
+		answer(fmt.Sprint("later-", k))
+		first := trigger()
+		if second := trigger(); second != first {
+			t.Errorf("without new answers: got shards %s, want %s", second, first)
+		}
+	}
+}

@@ -1,0 +1,31 @@
+package placement_test
+
+import (
+	"fmt"
+	"testing"
+
+	"cohort/coordinator/scheduler/placement"
+	"cohort/dataplane/featurelevel"
+)
+
+func TestAcceptGap_ContinuesTheSeriesOfThePreviousRelease(t *testing.T) {
+	t.Parallel()
+	submit := func(accept bool, level int) (placement.Submission, error) {
+		const job = "{name: nightly, kind: pipeline, source: {kind: lake, lake: {url: /logs}, accept_gap: %t}}"
+		return placement.Submit(fmt.Sprintf(job, accept), placement.Run{Level: level})
+	}
+	if _, err := submit(true, featurelevel.KeptAnswers-1); err == nil {
+		t.Error("before the upgrade is finished: got no error, want a refusal")
+	}
+	old, err := submit(false, featurelevel.KeptAnswers-1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	accepting, err := submit(true, featurelevel.KeptAnswers)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := accepting.Stages[0].Line, old.Stages[0].Line; got != want {
+		t.Errorf("got series %q, want %q", got, want)
+	}
+}

@@ -1,0 +1,107 @@
+//go:build interop
+
+package source_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/source/kafka/kafkatest"
+	"cohort/dataplane/source/servers"
+)
+
+// answerCounts is a part of the result of an extraction.
+type answerCounts struct{ Events, Read, Gap, Lost int }
+
+// runToEnd runs a job file with overrides.
+func (p *product) runToEnd(file string, overrides ...string) wire.JobView {
+	p.t.Helper()
+	var args []string
+	for _, o := range overrides {
+		args = append(args, "--set", o)
+	}
+	job := p.submit(file, args...)
+	p.poll(job+" ends", func() bool { return p.view(job).Status.Final() }, new(error))
+	return p.view(job)
+}
+
+func (p *product) expectCounts(want answerCounts, file string, overrides ...string) {
+	p.t.Helper()
+	j := p.runToEnd(file, overrides...)
+	var got answerCounts
+	if err := json.Unmarshal(j.Result["dataset"], &got); err != nil || got != want || j.Status != wire.Done {
+		p.t.Fatalf("with %q: got %+v and status %s (%s), want %+v", overrides, got, j.Status, j.Reason, want)
+	}
+}
+
+func (p *product) expectFailure(reason, file string, overrides ...string) {
+	p.t.Helper()
+	if j := p.runToEnd(file, overrides...); j.Status != wire.Failed || !strings.Contains(j.Reason, reason) {
+		p.t.Fatalf("with %q: got status %s (%s), want a failure with %q", overrides, j.Status, j.Reason, reason)
+	}
+}
+
+func (p *product) expectReproduction(version string, fromStored bool) {
+	p.t.Helper()
+	out, err := p.Command(p.t.Context(), "model", "reproduce", version)
+	if err != nil || strings.Contains(out, "stored dataset") != fromStored {
+		p.t.Fatalf("got %q and error %v, want a reproduction (from the stored dataset: %t)", out, err, fromStored)
+	}
+}
+
+// expiredRecords checks that a pipeline outlives its topic's retention.
+func expiredRecords(t *testing.T, broker *servers.Kafka) {
+	const topic = "expiring"
+	log := servers.AttemptLog{Users: 53}
+	admin := kafkatest.Connect(t, []string{broker.Plain})
+	admin.Create(t, topic, 2)
+	send := func(from, to int) {
+		broker.Fill(t, topic, 2, to-from, func(k int) []byte { return log.JSON(from + k) })
+	}
+	p := startProduct(t)
+	file := p.pipeline(topic, "register: {model: tutor}\n"+kafkaSource(broker, topic))
+	send(0, 800)
+	p.expectCounts(answerCounts{Events: 800, Read: 800}, file)
+	p.expectReproduction("tutor@1", false)
+	admin.Retain(t, topic, 0, 300)
+	p.expectReproduction("tutor@1", true)
+
+	send(800, 900)
+	twoBrokers := fmt.Sprintf("source.kafka.brokers=[%q, %q]", broker.Plain, strings.Replace(broker.Plain, "127.0.0.1", "localhost", 1))
+	p.expectCounts(answerCounts{Events: 900, Read: 100}, file, twoBrokers)
+	p.expectFailure("would lose 300 earlier answers", file, "data.columns.elapsed_unit=s")
+
+	send(900, 1000)
+	admin.Retain(t, topic, 0, 454)
+	admin.Retain(t, topic, 1, 453)
+	p.expectFailure("7 records expired unread", file)
+	p.expectCounts(answerCounts{Events: 993, Read: 93, Gap: 7}, file, "source.accept_gap=true")
+	p.expectCounts(answerCounts{Events: 993, Gap: 7}, file)
+	send(1000, 1400)
+	p.expectCounts(answerCounts{Events: 1393, Read: 400, Gap: 7}, file)
+	p.expectCounts(answerCounts{Events: 493, Read: 493, Lost: 900}, file, "fresh=true")
+}
+
+func TestInteropSources_KeepAnswersOfPrunedTable(t *testing.T) {
+	server := servers.StartPostgres(t)
+	db := servers.ConnectPostgres(t, server.URL("postgres"))
+	servers.Execute(t, db, servers.LogTable)
+	t.Setenv(logURL, server.URL("postgres"))
+	log := servers.AttemptLog{Users: 53}
+	p := startProduct(t)
+	file := p.pipeline("pruned", "register: {model: tutor}\n"+postgresSource("env:"+logURL))
+	log.Copy(t, db, 0, 800)
+	p.expectCounts(answerCounts{Events: 800, Read: 800}, file)
+
+	servers.Execute(t, db, "DELETE FROM log WHERE id IN (SELECT id FROM log ORDER BY id LIMIT 300)")
+	p.expectReproduction("tutor@1", true)
+	p.expectFailure("source.accept_gap=true", file)
+	p.expectFailure("would lose 300 earlier answers", file, "source.postgres.batch=50")
+	p.expectCounts(answerCounts{Events: 800, Read: 500}, file, "source.accept_gap=true")
+	log.Copy(t, db, 800, 900)
+	p.expectCounts(answerCounts{Events: 900, Read: 100}, file, "source.postgres.batch=50")
+	p.expectCounts(answerCounts{Events: 600, Read: 600, Lost: 300}, file, "source.postgres.mode=full")
+}

@@ -1,0 +1,48 @@
+package stage
+
+import (
+	"context"
+	"strings"
+
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/table/value"
+	"cohort/worker/task"
+)
+
+const (
+	cleanedExtraction = stagekind.Cleaned + "extraction"
+	cleanedWarning    = "an erasure deleted the uploaded file, so its answers come from the stored dataset, without the erased students"
+)
+
+// readsCleaned reports whether a stage gets a cleaned dataset instead of its upload; see stagekind.Cleaned.
+func readsCleaned(a wire.Assignment) bool { return a.Stage.Inputs[stagekind.Cleaned+"dataset"] != "" }
+
+// passOnCleaned outputs the cleaned inputs of a stage that has no other source than its upload.
+func passOnCleaned(ctx context.Context, env task.Env, a wire.Assignment) (wire.TaskResult, error) {
+	outputs := map[string]string{}
+	for input, hash := range a.Stage.Inputs {
+		if name, ok := strings.CutPrefix(input, stagekind.Cleaned); ok {
+			outputs[name] = hash
+		}
+	}
+	return storedResult(ctx, env.Blobs, outputs, cleanedWarning)
+}
+
+// readCleanedExport reads the cleaned dataset in place of the history file. That dataset also has the attempts up to the
+// erasure, and the join matches each of them with its copy.
+func (x *extractor) readCleanedExport(ctx context.Context) error {
+	cleaned, err := x.inherit(ctx, x.in[cleanedExtraction])
+	if err != nil {
+		return err
+	}
+	x.warnings = append(x.warnings, cleanedWarning)
+	if err := x.readStored(ctx, cleaned, x.history.Emit); err != nil {
+		return err
+	}
+	if cleaned.LastNumber != nil {
+		x.joiner.lastTime = *cleaned.LastNumber
+	}
+	x.joiner.isNumbered = !value.IsPlausibleDate(x.joiner.lastTime)
+	return nil
+}

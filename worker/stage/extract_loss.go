@@ -1,0 +1,133 @@
+package stage
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"reflect"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/settings"
+)
+
+// reportLoss adds the number of dropped answers to a result. It returns an error instead if they must not be dropped.
+func (e *sourceEdit) reportLoss(ctx context.Context, r wire.TaskResult) (wire.TaskResult, error) {
+	lost, err := e.checkLoss(ctx, r.Outputs["extraction"])
+	if err != nil {
+		return wire.TaskResult{}, err
+	}
+	if lost == 0 {
+		return r, nil
+	}
+	err = editResult(&r, func(d *extractResult) {
+		d.Lost = lost
+		d.Warnings = append(d.Warnings, fmt.Sprintf("%d earlier answers were dropped, because the source no longer has them or the job no longer selects them", lost))
+	})
+	return r, err
+}
+
+// checkLoss counts the stored answers that an extraction lacks. It returns an error if an edit would drop their only copy.
+func (e *sourceEdit) checkLoss(ctx context.Context, extraction string) (lost int64, err error) {
+	made, err := lake.ReadExtraction(ctx, e.env.Blobs, extraction)
+	if err != nil {
+		return 0, err
+	}
+	if ok, err := e.onlyAdds(ctx, made); err != nil || ok || extraction == e.a.Stored.Hash {
+		return 0, err
+	}
+	c, err := e.newLossCounter(ctx)
+	if err == nil {
+		lost, err = c.countMissing(ctx, made.Dataset)
+	}
+	isUnreadable := errors.Is(err, lake.ErrNotFound) || errors.Is(err, lake.ErrCorrupt) || errors.Is(err, lake.ErrWrittenOff)
+	if isUnreadable && e.mayDrop() {
+		return 0, nil // a fresh run is how a user replaces a lost dataset
+	}
+	if err != nil || e.mayDrop() || (lost == 0 && !c.ignoresTimes) {
+		return lost, err
+	}
+	return lost, e.refuseExpired(ctx, c, made.Dataset)
+}
+
+// onlyAdds reports whether an extraction has all stored answers by construction, so that they need not be compared.
+func (e *sourceEdit) onlyAdds(ctx context.Context, made *lake.Extraction) (bool, error) {
+	if e.current.Source.Kind == settings.Attempts && reflect.DeepEqual(e.old, e.current) {
+		return true, nil
+	}
+	plan, err := lake.ReadPlan(ctx, e.env.Blobs, made.Plan)
+	if err != nil {
+		return false, err
+	}
+	return plan.Base == e.a.Stored.Hash && !plan.Rereads, nil
+}
+
+// mayDrop reports whether the run drops stored answers only on purpose.
+func (e *sourceEdit) mayDrop() bool {
+	if e.a.Stored.Discard || e.base == e.a.Stored.Hash || isReadInFull(e.current.Source) || !canExpire(e.old.Source) {
+		return true
+	}
+	// With a base, the job has returned to earlier settings, for example after a trial with another source.
+	return e.base != "" && (e.current.Source.AcceptGap || !hasSameAddress(e.old.Source, e.current.Source))
+}
+
+// refuseExpired returns an error if stored answers within the job's time range are neither in the dataset nor in the source.
+func (e *sourceEdit) refuseExpired(ctx context.Context, c *lossCounter, dataset string) error {
+	available, err := e.readWithOldSettings(ctx, c.rules)
+	if err != nil {
+		return err
+	}
+	copies := []string{dataset, available}
+	switch {
+	case available == "":
+		copies = []string{dataset}
+	case c.ignoresTimes && e.base == "": // new answers would hide the expired answers
+		copies = []string{available}
+		c.ignoresTimes = false
+	}
+	if c.bounds, err = boundsOf(e.current.Source); err != nil {
+		return err
+	}
+	expired, err := c.countMissing(ctx, copies...)
+	if err != nil || expired == 0 {
+		return err
+	}
+	advice := "To keep them, undo the edit. " + freshAdvice
+	if e.canKeep {
+		advice = acceptGapAdvice + ". " + freshAdvice
+	} else if e.base != "" {
+		advice = "To keep them, undo the edit. To continue without them, run the job once with --set source.accept_gap=true"
+	}
+	return inputf("the edited settings would lose %d earlier answers that the source no longer has. %s", expired, advice)
+}
+
+// readWithOldSettings returns a dataset of what the source now has under the stored extraction's settings, or "" if it has nothing.
+func (e *sourceEdit) readWithOldSettings(ctx context.Context, rules int) (dataset string, err error) {
+	if e.old.Source.Kind != e.current.Source.Kind {
+		return "", nil
+	}
+	c := rulesCheck{env: e.env, a: e.a}
+	c.a.Stage.Inputs = map[string]string{"lookup": e.a.Stored.Lookup}
+	if c.a.Stage.Settings, err = json.Marshal(withCurrentAccess(e.old, e.current)); err != nil {
+		return "", fmt.Errorf("encode settings: %w", err)
+	}
+	return c.dryRun(ctx, rules, new(""))
+}
+
+func (e *sourceEdit) newLossCounter(ctx context.Context) (*lossCounter, error) {
+	stored, err := lake.ReadExtraction(ctx, e.env.Blobs, e.a.Stored.Hash)
+	if err != nil {
+		return nil, err
+	}
+	c := &lossCounter{blobs: e.env.Blobs, rules: stored.Rules}
+	if c.stored, err = lake.ReadManifest(ctx, c.blobs, stored.Dataset); err != nil {
+		return nil, err
+	}
+	if c.mask, err = e.masker(ctx); err != nil {
+		return nil, err
+	}
+	c.ignoresStudents = c.stored.Mask != c.mask.Fingerprint() || e.old.Columns.Student != e.current.Columns.Student
+	c.ignoresTimes = e.old.Source.Kind == e.current.Source.Kind && !hasSameTimes(e.old.Columns, e.current.Columns)
+	return c, nil
+}
