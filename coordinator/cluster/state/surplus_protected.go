@@ -76,14 +76,14 @@ func (p *protected) addUsedBy(s *wire.Stage) {
 }
 
 // addLastSuccesses protects a pipeline's newest successful run, and the newest successful run that did not skip its
-// registration. A run without new data reuses their results.
+// registration. A run without new data reuses their results, but never those of a backfill.
 func (p *protected) addLastSuccesses(pipeline string) {
 	isNewest := true
 	for _, j := range p.t.view().JobsNamed(nil, pipeline, 0) {
-		if j.Status != wire.Done {
+		if j.Status != wire.Done || p.t.view().IsBackfillRun(j) {
 			continue
 		}
-		register := p.t.stage(j.ID, string(stagekind.Register))
+		register := p.t.stage(j.ID, registerStage)
 		hasRegistered := register != nil && register.Status == wire.Done && register.Reused == ""
 		if !isNewest && !hasRegistered {
 			continue
@@ -106,7 +106,7 @@ func (p *protected) addOpenBackfills(pipeline string) {
 			continue
 		}
 		for _, j := range p.t.view().JobsNamed(nil, pipeline, 0) {
-			register := p.t.stage(j.ID, string(stagekind.Register))
+			register := p.t.stage(j.ID, registerStage)
 			if register != nil && strings.HasPrefix(j.ID, b.ID+"-") {
 				p.jobs[j.ID] = true
 				p.addUsedBy(register)

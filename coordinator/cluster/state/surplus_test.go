@@ -135,12 +135,16 @@ func TestDeleteSurplus_KeepsTheJobsThatRunsBuildOn(t *testing.T) {
 		submit(run[0], chain(run[1], "{}"))
 		l.run(run[0])
 	}
+	backfill := chain("two", "{}")[:2]
+	backfill[1].Line = ""
+	l.must(wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: "backfill", Name: "p", Schedule: "p"}, Stages: backfill})
+	l.run("backfill")
 	l.deleteEverything()
 	var got []string
 	for _, j := range l.s.Read().JobsNamed(nil, "p", 0) {
 		got = append(got, j.ID)
 	}
-	if want := []string{"newest", "baseline", "trained"}; !slices.Equal(got, want) {
+	if want := []string{"backfill", "newest", "baseline", "trained"}; !slices.Equal(got, want) {
 		t.Errorf("got the jobs %v, want %v", got, want)
 	}
 }
