@@ -29,6 +29,9 @@ func (t *tx) deleteAllVersions(c wire.DeleteVersion) (string, *wire.Error) {
 			return "", err
 		}
 	}
+	for _, counts := range t.view().ModelItemSums(m.Name) { // left by keepOnlyCounts
+		t.remove(tableItemSums, counts)
+	}
 	return m.Name, nil
 }
 

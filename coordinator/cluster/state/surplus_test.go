@@ -165,4 +165,8 @@ func TestDeleteSurplus_KeepsAYearOfLiveCounts(t *testing.T) {
 	if oldest := kept[0]; len(kept) != 367 || oldest.Version != 4 || oldest.Counts == "" || oldest.Blob != "" {
 		t.Errorf("got %d records, beginning with %+v; want 367, beginning with only the counts of version 4", len(kept), oldest)
 	}
+	l.must(wire.CmdDeleteVersion, wire.DeleteVersion{Model: rasch, All: true})
+	if left := l.s.Read().ModelItemSums(rasch); len(left) > 0 {
+		t.Errorf("got %d records after deleting all versions, want none", len(left))
+	}
 }
