@@ -54,3 +54,18 @@ func TestJobInit_NamesTheJobAndPrintsTheImportsWarnings(t *testing.T) {
 	unreadable := write(t, "log.csv", "student,skill,correct,time\nann,add,perhaps,1\n")
 	cohort(t, "", unreachable, "job", "init", "--from", unreadable).expect(t, 0, "the import would fail")
 }
+
+func TestJobInit_PipelinesAreSetUpForUnattendedRuns(t *testing.T) {
+	t.Parallel()
+	log := write(t, "log.csv", "student,skill,correct,time\nann,add,1,1\n")
+	for _, args := range [][]string{{"course"}, {"pipeline"}, {"pipeline", "--from", log}} {
+		text := cohort(t, "", unreachable, append([]string{"job", "init"}, args...)...).out
+		s, err := jobfile.ParseSpec("job.yaml", []byte(strings.Replace(text, "# schedule:", "schedule:", 1)))
+		if err != nil || s.Register.Keep == 0 || s.Schedule.MinNew == 0 || s.Validate.Freshness != "" || s.Split.TestSpan() != 0 {
+			t.Errorf("%q: got %+v, %v; want keep and min_new, and no setting that a holiday breaks", args, s, err)
+		}
+		if hasDates := len(args) == 1; (s.Split.TrainSpan() > 0) != hasDates {
+			t.Errorf("%q: got the training window %q, want a window: %t", args, s.Split.TrainWindow, hasDates)
+		}
+	}
+}

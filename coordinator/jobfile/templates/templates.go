@@ -33,7 +33,8 @@ const Pipeline = `# "cohort job run retrain.yaml" runs this pipeline now, and th
 name: retrain
 kind: pipeline
 # course: algebra                      # keeps the answers recorded for this model separate from those of other courses
-# schedule: {cron: "0 3 * * 1", zone: Europe/Berlin, catchup: last, overlap: skip, finish_by: 6h}
+# schedule: {cron: "0 3 * * 1", zone: Europe/Berlin, catchup: last, overlap: skip, finish_by: 6h, min_new: 0.05, max_wait: 7d}
+#                                      a scheduled run waits for 5 % new answers before it trains, but at most for 7 days
 source:                                # or read a file with data.events, as in a training job
   kind: postgres                       # postgres | kafka | lake | attempts (answers recorded through /v1/students)
   postgres: {url: "env:ATTEMPTS_URL", table: public.attempts, key: id}
@@ -76,7 +77,7 @@ train: {workers: 2, seed: 42}
 #     model.hidden: {values: [32, 64]}
 #     model.dropout: {values: [0.1, 0.3, 0.5]}
 # cross_validate: {folds: 5}           # cross-validation by student, in addition to the training
-register: {model: algebra, promote: true}   # register a model version, and promote it if it passes the gates
+register: {model: algebra, promote: true, keep: 5}   # promote a version that passes the gates; keep the 5 newest, and those in use
 gates:                                 # default thresholds on the test answers; 0 disables a gate
   auc: 0.75
   accuracy: 0.70
@@ -101,12 +102,15 @@ const Course = `# "cohort job run course.yaml" deploys the starter model, which 
 name: algebra
 kind: pipeline
 course: algebra                        # keeps these answers separate from those of other courses
-schedule: "0 3 * * *"                  # every night at 03:00 UTC
+schedule:
+  cron: "0 3 * * *"                    # every night at 03:00 UTC
+  min_new: 0.05                        # train once there are 5 % more answers,
+  max_wait: 7d                         # or after 7 days with any new answer
 source: {kind: attempts}               # the answers recorded through /v1/students
 # mask: {key: "env:MASK_KEY"}          # secret that the workers use to mask student IDs; without it, IDs can be guessed
 split: {train_window: 365d}            # train on the last year of answers; students keep their whole histories
 model: {kind: rekt}
-register: {model: algebra, promote: true, starter: true}
+register: {model: algebra, promote: true, starter: true, keep: 5}   # keep the 5 newest versions, and those in use
 # gates: {auc: 0.75}                   # further gates that a trained model must pass
 deploy: {replicas: 1}                  # use 2 or more in production
 `
