@@ -8,10 +8,8 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -261,13 +259,7 @@ func TestStateCache_StaysWithinMemoryLimit(t *testing.T) {
 		_, err := sendSteps(r, fmt.Sprint(n), randomLog(10*n, uint64(n)), 0)
 		noError(t, err)
 	}
-	a, err := sendRequest(http.MethodGet, "http://"+r.Addr()+"/metrics", "", "")
-	noError(t, err)
-	var students, used float64
-	for line := range strings.Lines(a.body) {
-		_, _ = fmt.Sscanf(line, "cohort_replica_states %g", &students)
-		_, _ = fmt.Sscanf(line, "cohort_replica_state_bytes %g", &used)
-	}
+	students, used := cacheSize(t, r)
 	if students < 2 || students > 30 || used < 100_000 || used > 200_000 {
 		t.Errorf("%g students take %g bytes", students, used)
 	}

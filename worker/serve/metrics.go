@@ -7,8 +7,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
-
-	"cohort/dataplane/support/lru"
 )
 
 // metrics holds the metrics of one replica. Each replica has its own registry, because one process may run several
@@ -47,17 +45,17 @@ func newMetrics(model string, version int) *metrics {
 }
 
 // addGauges adds the gauges that read the model's queue and the state cache.
-func (s *metrics) addGauges(m *servedModel, st *lru.Cache[string, cachedState]) {
+func (s *metrics) addGauges(m *servedModel, st *stateCache) {
 	gauge := func(name, help string, value func() float64) {
 		s.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value))
 	}
 	gauge("cohort_replica_queue_sequences", "Number of sequences that are waiting for a batch slot.", func() float64 { return float64(m.Queued()) })
 	gauge("cohort_replica_states", "Number of students whose state is cached.", func() float64 {
-		students, _ := st.Size()
+		students, _ := st.size()
 		return float64(students)
 	})
 	gauge("cohort_replica_state_bytes", "Memory used by cached student states.", func() float64 {
-		_, bytes := st.Size()
+		_, bytes := st.size()
 		return float64(bytes)
 	})
 }

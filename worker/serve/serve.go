@@ -12,10 +12,8 @@ import (
 	"sync"
 	"time"
 
-	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/support/lru"
 )
 
 // Config describes a replica. The replica does not close any of these resources. If Timeout, Queue or States is 0, a
@@ -29,7 +27,7 @@ type Config struct {
 	Version string        // the response to GET /version
 	Timeout time.Duration // time limit of a request
 	Queue   int           // maximum number of queued sequences; further requests are rejected
-	States  int64         // size of the state cache in bytes; 0 selects the size in the stage's settings
+	States  int64         // size of the state cache in bytes; 0 selects the size in the stage's settings, or else the server's budget
 	Logger  *slog.Logger
 }
 
@@ -48,7 +46,7 @@ type Replica struct {
 	model    *servedModel
 	version  string
 	timeout  time.Duration
-	states   *lru.Cache[string, cachedState] // knowledge states by student; a miss costs a replay, but does not change the response
+	states   *stateCache // knowledge states by student; a miss costs a replay, but does not change the response
 	learned  *learnedQuestions
 	buffers  sync.Pool // pool of *[]byte for step responses
 	metrics  *metrics
@@ -74,9 +72,6 @@ func Start(ctx context.Context, c Config) (*Replica, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.States == 0 {
-		c.States = cmp.Or(s.CacheMB, jobfile.DefaultCacheMB) << 20
-	}
 	measures := newMetrics(s.Model, s.Version)
 	m, err := loadModel(ctx, c, s, measures.observeBatch)
 	if err != nil {
@@ -84,7 +79,7 @@ func Start(ctx context.Context, c Config) (*Replica, error) {
 	}
 	r := &Replica{
 		model: m, metrics: measures, version: c.Version, timeout: c.Timeout, log: c.Logger, server: c.Server,
-		states: lru.New(c.States, sizeOf), learned: newLearnedQuestions(c, m.Network),
+		states: newStateCache(budgetFor(c, s)), learned: newLearnedQuestions(c, m.Network),
 	}
 	r.stopping, r.stop = context.WithCancel(c.Server.closing)
 	r.metrics.addGauges(m, r.states)
@@ -92,6 +87,15 @@ func Start(ctx context.Context, c Config) (*Replica, error) {
 	r.log.Info("serving", "model", m.name, "version", m.version, "addr", r.Addr(), "skills", len(m.skills),
 		"window", m.window, "kernels", string(m.Path()), "threads", max(c.Threads, 1))
 	return r, nil
+}
+
+// budgetFor returns the budget of a replica's state cache. A replica with a cache size has its own budget, for which the
+// scheduler reserves memory. The other replicas of a worker share one budget.
+func budgetFor(c Config, s wire.ServeSettings) *cacheBudget {
+	if limit := cmp.Or(c.States, s.CacheMB<<20); limit != 0 {
+		return &cacheBudget{limit: limit}
+	}
+	return c.Server.states
 }
 
 // Addr returns the address at which others reach the replica: HOST:PORT and a path.
@@ -102,6 +106,7 @@ func (r *Replica) Close() error {
 	r.once.Do(func() {
 		r.stop()
 		r.closed = r.server.remove(r.mount)
+		r.states.clear()
 		r.learned.Close()
 		r.model.Close()
 		r.log.Info("no longer serving", "model", r.model.name, "version", r.model.version, "addr", r.Addr())

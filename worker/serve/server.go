@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"cohort/coordinator/jobfile"
 	"cohort/dataplane/support/panics"
 )
 
@@ -30,6 +31,7 @@ type Server struct {
 	err         error
 	closing     context.Context //nolint:containedctx // ends when Close begins
 	beginClose  func()
+	states      *cacheBudget // shared by the replicas that have no cache size of their own
 
 	// headroom is a GC ballast for all replicas. It is never written, so it takes no physical memory, but the garbage
 	// collector counts it and runs less often. With a small heap, collections would otherwise take several percent of
@@ -51,6 +53,7 @@ type mount struct {
 // NewServer starts serving on l, which Close closes. addr is the advertised address, as HOST:PORT.
 func NewServer(l net.Listener, addr string, log *slog.Logger) *Server {
 	s := &Server{addr: addr, done: make(chan struct{}), unusedConns: unusedConns{conns: map[net.Conn]bool{}}}
+	s.states = &cacheBudget{limit: jobfile.DefaultCacheMB << 20}
 	s.headroom = make([]byte, headroomFor(usableMemoryMB()))
 	s.closing, s.beginClose = context.WithCancel(context.Background())
 	s.http = &http.Server{

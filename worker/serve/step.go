@@ -75,7 +75,7 @@ func (r *Replica) runStep(ctx context.Context, q wire.StepRequest, room []byte) 
 	if err != nil {
 		return nil, 0, err
 	}
-	cached := r.states.Get(q.Student)
+	cached := r.states.get(q.Student)
 	had := cached.stateFor(q.From, answers)
 	asked := r.model.readQuestions(q.Ask)
 	ask := model.Questions{
@@ -101,7 +101,7 @@ func (r *Replica) runStep(ctx context.Context, q wire.StepRequest, room []byte) 
 	}
 	// Do not store the state after a read-only request, because the cache may hold a newer state by now.
 	if o.From != "state" || o.State.End() != had.End() {
-		r.states.Put(q.Student, cached.after(o, q.From, answers, max(maxRemembered, r.model.window)))
+		r.states.put(q.Student, cached.after(o, q.From, answers, max(maxRemembered, r.model.window)))
 	}
 	full := reply{
 		Outcome: o, omitP: q.OmitP, omitMoves: q.Brief, recalled: q.Recall, learned: learned, uncorrected: q.Uncorrected,
