@@ -50,8 +50,9 @@ func (s *Store) Read() *View {
 	return &View{txn: s.db.Txn(false), dropped: s.dropped}
 }
 
-// Changed returns a channel that is closed by the next applied command or restore. Frequent commands that never affect
-// the leader's decisions do not close it: appending and sealing attempts or journal entries, and storing epoch metrics.
+// Changed returns a channel that is closed by the next applied command or restore. Frequent commands that need no prompt
+// decision of the leader do not close it: appending and sealing attempts or journal entries, and storing epoch metrics or
+// item sums.
 func (s *Store) Changed() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -136,7 +137,7 @@ func (s *Store) begin(index uint64, env wire.Envelope) *tx {
 // wakesLeader reports whether a command closes the Changed channel.
 func wakesLeader(command wire.Number) bool {
 	switch command {
-	case wire.CmdAppendAttempts, wire.CmdSealAttempts, wire.CmdPutEpochs,
+	case wire.CmdAppendAttempts, wire.CmdSealAttempts, wire.CmdPutEpochs, wire.CmdPutQuestions,
 		wire.CmdAppendJournal, wire.CmdEditJournal, wire.CmdSealJournal:
 		return false
 	default:

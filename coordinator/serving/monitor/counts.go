@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"cohort/coordinator/serving/itemreport"
@@ -172,10 +173,16 @@ func correctedPrediction(e *entry, trained *trainedQuestions, learned checkpoint
 	return odds / (odds + 1 - float64(e.P)), known
 }
 
+// compressors holds idle gzip writers. A new writer allocates a megabyte, which costs more than compressing the counts of a
+// small course.
+var compressors = sync.Pool{New: func() any { return gzip.NewWriter(nil) }} //nolint:gochecknoglobals // safe for concurrent use
+
 // writeCounts stores counts, and returns the hash of the blob.
 func writeCounts(ctx context.Context, b lake.Blobs, c *liveCounts) (hash string, err error) {
 	var text bytes.Buffer
-	w := gzip.NewWriter(&text)
+	w := compressors.Get().(*gzip.Writer)
+	defer compressors.Put(w)
+	w.Reset(&text)
 	if err := json.NewEncoder(w).Encode(c); err != nil {
 		return "", fmt.Errorf("encode live counts: %w", err)
 	}

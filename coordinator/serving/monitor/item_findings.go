@@ -3,7 +3,6 @@ package monitor
 import (
 	"context"
 	"fmt"
-	"sync"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/serving/itemreport"
@@ -18,9 +17,6 @@ const cachedItems = 200_000
 type reportCache struct {
 	trained  *lru.Cache[string, *itemreport.Counts] // by hash
 	analyzed *lru.Cache[string, *analysis]          // by NAME@VERSION
-
-	mu        sync.Mutex
-	wrongKeys map[string][]string // the last result of WrongKeys
 }
 
 // analysis holds a version's findings, and the hashes of the two blobs that they were computed from.
@@ -31,9 +27,8 @@ type analysis struct {
 
 func newReportCache() reportCache {
 	return reportCache{
-		trained:   lru.New(cachedItems, func(_ string, c *itemreport.Counts) int64 { return int64(1 + len(c.Items)) }),
-		analyzed:  lru.New(cachedItems, func(_ string, a *analysis) int64 { return int64(1 + len(a.findings)) }),
-		wrongKeys: map[string][]string{},
+		trained:  lru.New(cachedItems, func(_ string, c *itemreport.Counts) int64 { return int64(1 + len(c.Items)) }),
+		analyzed: lru.New(cachedItems, func(_ string, a *analysis) int64 { return int64(1 + len(a.findings)) }),
 	}
 }
 
@@ -43,10 +38,7 @@ func (s *Service) findingsOf(ctx context.Context, v *state.View, m wire.ServedMo
 	if err != nil || trainedHash == "" {
 		return nil, err
 	}
-	liveHash := ""
-	if stored, ok := v.ItemSums(m.Name, m.Version); ok {
-		liveHash = stored.Counts
-	}
+	liveHash := liveCountsOf(v, m)
 	key := fmt.Sprint(m.Name, "@", m.Version)
 	cached := s.reports.analyzed.Get(key)
 	if cached != nil && cached.trained == trainedHash && cached.live == liveHash {
@@ -66,28 +58,10 @@ func (s *Service) findingsOf(ctx context.Context, v *state.View, m wire.ServedMo
 	return findings, nil
 }
 
-// WrongKeys returns the items that probably have a wrong answer key, for each model with traffic. While the report of a new
-// version is not available, the model keeps its previous result, so that an alert does not end and fire again.
-func (s *Service) WrongKeys(ctx context.Context) map[string][]string {
-	s.reports.mu.Lock()
-	defer s.reports.mu.Unlock()
-	v := s.State.Read()
-	found := map[string][]string{}
-	for _, d := range v.Deployments(nil) {
-		served, err := servedVersion(v, d.Model)
-		if err != nil {
-			continue
-		}
-		report, err := s.resolvedReportOf(ctx, v, served)
-		if err != nil { // report has no findings in this case
-			found[d.Model] = s.reports.wrongKeys[d.Model]
-		}
-		for _, f := range report.findings {
-			if f.Finding == wire.ItemWrongKey {
-				found[d.Model] = append(found[d.Model], f.Item)
-			}
-		}
+// liveCountsOf returns the hash of a version's live counts, or "" if it has none.
+func liveCountsOf(v *state.View, m wire.ServedModel) string {
+	if stored, ok := v.ItemSums(m.Name, m.Version); ok {
+		return stored.Counts
 	}
-	s.reports.wrongKeys = found
-	return found
+	return ""
 }

@@ -158,10 +158,7 @@ func (s *Service) liveItems(ctx context.Context, v *state.View, m *wire.ServedMo
 // servedVersion returns the version of a model that has the most traffic. An empty name means the default model.
 func servedVersion(v *state.View, model string) (m wire.ServedModel, err error) {
 	highestPercent := 0
-	for _, d := range v.DefaultOrder(nil) {
-		if model != "" && d.Model != model {
-			continue
-		}
+	for _, d := range activeDeployments(v, model) {
 		for _, r := range d.Routes {
 			if r.Percent > highestPercent {
 				m = wire.ServedModel{Name: d.Model, Version: r.Version}
@@ -176,6 +173,19 @@ func servedVersion(v *state.View, model string) (m wire.ServedModel, err error) 
 		return m, &wire.Error{Code: wire.CodeNotFound, Message: "no model is deployed"}
 	}
 	return m, &wire.Error{Code: wire.CodeNotFound, Message: "no model " + strconv.Quote(model) + " is deployed"}
+}
+
+// activeDeployments returns a model's deployment, unless it has ended. For an empty name, it returns those of all models,
+// starting with the default model.
+func activeDeployments(v *state.View, model string) []*wire.Deployment {
+	if model == "" {
+		return v.DefaultOrder(nil)
+	}
+	d, ok := v.Deployment(nil, model)
+	if !ok || d.Status == wire.Ended {
+		return nil
+	}
+	return []*wire.Deployment{d}
 }
 
 // compareWithTraining compares an item's live answers with what the model predicts after its per-item correction from

@@ -16,6 +16,7 @@ import (
 // learner adds live answers to a version's item sums, from which its per-item corrections are computed, and to its live
 // counts.
 type learner struct {
+	round          *round
 	stored         *wire.QuestionSums
 	trained        *trainedQuestions
 	items          *itemreport.Counts // item counts of the training data; nil if the version has no item report
@@ -143,10 +144,11 @@ func (c *stackCache) put(command wire.PutQuestions, sums *checkpoint.LearnedStac
 func (c *stackCache) keepDeployed(deployments []*wire.Deployment) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	maps.DeleteFunc(c.byVersion, func(key versionKey, _ cachedStack) bool {
-		hasTraffic := slices.ContainsFunc(deployments, func(d *wire.Deployment) bool {
-			return d.Model == key.model && d.Share(key.version) > 0
-		})
-		return !hasTraffic
-	})
+	hasTraffic := map[versionKey]bool{}
+	for _, d := range deployments {
+		for _, r := range d.Routes {
+			hasTraffic[versionKey{model: d.Model, version: r.Version}] = r.Percent > 0
+		}
+	}
+	maps.DeleteFunc(c.byVersion, func(key versionKey, _ cachedStack) bool { return !hasTraffic[key] })
 }

@@ -57,9 +57,10 @@ type Config struct {
 // Service maintains and serves the live statistics and item reports of deployed models.
 type Service struct {
 	Config
-	trained *lru.Cache[string, *trainedQuestions] // by the hash of the weights
-	stacks  stackCache
-	reports reportCache
+	trained   *lru.Cache[string, *trainedQuestions] // by the hash of the weights
+	stacks    stackCache
+	reports   reportCache
+	wrongKeys wrongKeyCache
 }
 
 // trainedQuestions holds the item sums that training stored with a model's weights.
@@ -120,7 +121,9 @@ func (s *Service) Declare() service.Service {
 const (
 	// learnEvery is the interval at which the leader checks for new sealed attempts.
 	learnEvery = time.Second
-	// After an error, the leader pauses for pauseFactor times the duration of the failed round.
+	// backlogPause replaces learnEvery while the leader works through a backlog of segments.
+	backlogPause = 10 * time.Millisecond
+	// After an error, the leader pauses for pauseFactor times the duration of the failed update.
 	pauseFactor = 10
 )
 
@@ -169,29 +172,41 @@ func (s *Service) isTracked(ctx context.Context, v *state.View, model string, ve
 // not counted yet. It runs on the leader.
 func (s *Service) learn(ctx context.Context) {
 	defer s.stacks.keepDeployed(nil)
-	for sleep.For(ctx, learnEvery) {
-		v := s.State.Read()
-		s.stacks.keepDeployed(v.Deployments(nil))
-		for _, d := range v.Deployments(nil) {
-			for _, version := range slices.Sorted(maps.Keys(d.Jobs)) {
-				began := time.Now()
-				if err := s.learnVersion(ctx, v, d, version); err != nil && ctx.Err() == nil {
-					s.Log.Warn("live answers could not be added to a model's item statistics; retrying",
-						"model", d.Model, "version", version, "error", err)
-					pause := max(pauseFactor*time.Since(began), learnEvery)
-					sleep.For(ctx, min(pause, time.Minute))
-				}
+	wait := learnEvery
+	for sleep.For(ctx, wait) {
+		wait = learnEvery
+		if hasBacklog := s.learnRound(ctx); hasBacklog {
+			wait = backlogPause
+		}
+	}
+}
+
+// learnRound updates each deployed version once. It reports whether a version has segments left.
+func (s *Service) learnRound(ctx context.Context) (hasBacklog bool) {
+	v := s.State.Read()
+	r := newRound()
+	deployments := v.Deployments(nil)
+	s.stacks.keepDeployed(deployments)
+	for _, d := range deployments {
+		for _, version := range slices.Sorted(maps.Keys(d.Jobs)) {
+			began := time.Now()
+			if err := s.learnVersion(ctx, v, r, d, version); err != nil && ctx.Err() == nil {
+				s.Log.Warn("live answers could not be added to a model's item statistics; retrying",
+					"model", d.Model, "version", version, "error", err)
+				pause := max(pauseFactor*time.Since(began), learnEvery)
+				sleep.For(ctx, min(pause, time.Minute))
 			}
 		}
 	}
+	return r.hasBacklog
 }
 
 // learnVersion updates the statistics of a version that has replicas. A version that has lost its traffic is updated
 // only if it has served attempts that are not counted yet. If those attempts are not sealed, learnVersion seals the log
 // first, because the replicas may stop before the next regular seal.
-func (s *Service) learnVersion(ctx context.Context, v *state.View, d *wire.Deployment, version int) error {
+func (s *Service) learnVersion(ctx context.Context, v *state.View, r *round, d *wire.Deployment, version int) error {
 	if d.Share(version) > 0 {
-		return s.catchUp(ctx, v, d.Model, version)
+		return s.catchUp(ctx, v, r, d.Model, version)
 	}
 	stored, begun := v.ItemSums(d.Model, version)
 	if !begun || !stored.HasUncounted() {
@@ -202,13 +217,13 @@ func (s *Service) learnVersion(ctx context.Context, v *state.View, d *wire.Deplo
 			return err
 		}
 	}
-	return s.catchUp(ctx, s.State.Read(), d.Model, version)
+	return s.catchUp(ctx, s.State.Read(), r, d.Model, version)
 }
 
 // catchUp updates a version's sums and counts with the sealed attempts of v that they do not include yet.
-func (s *Service) catchUp(ctx context.Context, v *state.View, model string, version int) error {
+func (s *Service) catchUp(ctx context.Context, v *state.View, r *round, model string, version int) error {
 	stored, begun := v.ItemSums(model, version)
-	if !begun || len(v.AttemptSegments(stored.Position)) == 0 {
+	if !begun || stored.Position >= v.AttemptLog().Sealed {
 		return nil
 	}
 	trained, err := s.trainedOf(ctx, v, model, version)
@@ -221,6 +236,7 @@ func (s *Service) catchUp(ctx context.Context, v *state.View, model string, vers
 	}
 
 	l := learner{
+		round:          r,
 		stored:         stored,
 		trained:        trained,
 		supportsCounts: supportsCounts,
@@ -266,7 +282,7 @@ func (s *Service) addAndCommit(ctx context.Context, v *state.View, l *learner, s
 }
 
 // addSegments adds the sealed segments that the learner does not include yet. It stops at the first segment that begins
-// after the version lost its traffic. It also stops after commitEvery, so that the caller can commit the progress.
+// after the version lost its traffic. It also stops after commitEvery or roundAttempts, and leaves the rest to the next round.
 func (s *Service) addSegments(ctx context.Context, v *state.View, l *learner) error {
 	began := time.Now()
 	for _, segment := range v.AttemptSegments(l.stored.Position) {
@@ -279,7 +295,8 @@ func (s *Service) addSegments(ctx context.Context, v *state.View, l *learner) er
 		}
 		l.countItems(segment, answers)
 		l.add(segment, answers)
-		if time.Since(began) > commitEvery {
+		if time.Since(began) > commitEvery || l.position-l.stored.Position >= roundAttempts {
+			l.round.hasBacklog = true
 			return nil
 		}
 	}

@@ -146,7 +146,7 @@ func (c *cluster) seal() {
 func (c *cluster) learnNow() {
 	c.t.Helper()
 	c.begin(c.t.Context(), c.State.Read(), "m", 1)
-	c.check(c.catchUp(c.t.Context(), c.State.Read(), "m", 1))
+	c.check(c.catchUp(c.t.Context(), c.State.Read(), newRound(), "m", 1))
 }
 
 // learned returns the item sums that the model has learned from live answers.
@@ -210,7 +210,7 @@ func TestItemSums_ExcludeAnswersBeforeDeployment(t *testing.T) {
 	c.begin(t.Context(), c.State.Read(), "m", 2)
 	c.answer(all[50:]...)
 	c.seal()
-	c.check(c.catchUp(t.Context(), c.State.Read(), "m", 2))
+	c.check(c.catchUp(t.Context(), c.State.Read(), newRound(), "m", 2))
 	q, _ := c.State.Read().ItemSums("m", 2)
 	l, err := checkpoint.ReadLearned(t.Context(), c.Blobs, q.Blob)
 	c.check(err)

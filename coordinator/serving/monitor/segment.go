@@ -60,13 +60,9 @@ func (s *Service) predictSegment(ctx context.Context, v *state.View, l *learner,
 	if err != nil {
 		return nil, err
 	}
-	var all []wire.Attempt
-	err = attempts.ReadSegment(ctx, s.Blobs, segment, func(a wire.Attempt) error {
-		all = append(all, a)
-		return nil
-	})
+	all, err := l.round.readSegment(ctx, s.Blobs, segment)
 	if err != nil {
-		return nil, err //nolint:wrapcheck // the error already names the segment
+		return nil, err
 	}
 	return s.predictAttempts(ctx, v, stored, scope, all, items)
 }
@@ -102,10 +98,11 @@ func (s *Service) groupAttempts(
 	ctx context.Context, v *state.View, scope *attempts.Scope, all []wire.Attempt, began uint64,
 ) (map[group][]entry, error) {
 	groups := map[group][]entry{}
-	var corrections []wire.Attempt
-	for _, a := range all {
+	var corrections []*wire.Attempt
+	for k := range all {
+		a := &all[k]
 		isErased := a.Student == ""
-		if a.Seq <= began || isErased || !scope.Includes(&a) {
+		if a.Seq <= began || isErased || !scope.Includes(a) {
 			continue
 		}
 		if a.Corrects != 0 {
@@ -113,11 +110,11 @@ func (s *Service) groupAttempts(
 			continue
 		}
 		g := groupOf(v, a.Student, a.Seq)
-		groups[g] = append(groups[g], answerEntry(&a))
+		groups[g] = append(groups[g], answerEntry(a))
 	}
 
 	for _, a := range corrections {
-		e, err := s.correctionEntry(ctx, scope, &a)
+		e, err := s.correctionEntry(ctx, scope, a)
 		if err != nil {
 			return nil, err
 		}
