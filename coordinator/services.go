@@ -56,6 +56,7 @@ func (n *Node) openServices() {
 			Core: core, Level: n.cfg.Level, Coordinators: n.members.List, Events: n.members.Events(),
 			Moved: n.refreshPeers, Live: n.live().Live,
 			Unreachable: n.gateway.Unreachable, Found: n.gateway.FoundUnreachable(), Slow: n.gateway.SlowReplicas,
+			Probe: n.gateway.Probe, Probing: n.gateway.Probing,
 		}).Named("leader"),
 		n.reachability.Declare().Named("reachability"),
 		kept.Declare().Named("retention"),

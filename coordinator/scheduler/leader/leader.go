@@ -27,6 +27,8 @@ type Config struct {
 
 	Live        placement.Live
 	Unreachable func() map[string]bool // returns the addresses of the replicas that do not respond to a gateway
+	Probe       func(addr string)      // starts to check whether a replica responds
+	Probing     func() map[string]bool // returns the addresses of the replicas that have not responded to a probe yet
 	Found       <-chan struct{}        // receives a value whenever a replica becomes unreachable
 	Slow        func() map[string]bool // returns the addresses of the replicas that are much slower than the others of their version
 }
@@ -64,6 +66,7 @@ type loop struct {
 	moves  placement.Moves    // kept between calls of placement.MoveReplicas
 	growth placement.Growth   // kept between calls of placement.LimitGrowth
 	paused map[int]pausedStep // steps of decide that have panicked, by index
+	rest   rest
 
 	lastClockQuery time.Time // when hasPassed last asked for the other coordinators' clocks
 }
@@ -81,13 +84,18 @@ func (l *loop) run(ctx context.Context) {
 	defer l.leader.stop()
 	studies := map[string]placement.StudyProgress{} // kept between calls of placement.Trials
 	rounds := placement.Rounds{}
+	isTick := false
 	for {
 		changed := l.State.Changed() // get the channel before reading the state, so that no change is missed
 		ticks := ticker.C
 		leads := l.updateLeadership(ctx)
 		if leads {
-			if wait := l.decide(ctx, studies, rounds); wait > 0 {
+			isResting := isTick && l.rest.continues(changed)
+			if wait := l.decide(ctx, isResting, studies, rounds); wait > 0 {
 				due.Reset(wait)
+			}
+			if !isResting {
+				l.rest = newRest(l.State.Read(), changed)
 			}
 		} else {
 			clear(rounds)
@@ -98,6 +106,7 @@ func (l *loop) run(ctx context.Context) {
 			}
 		}
 
+		isTick = false
 		select {
 		case <-ctx.Done():
 			return
@@ -109,6 +118,7 @@ func (l *loop) run(ctx context.Context) {
 		case <-changed:
 		case <-due.C:
 		case <-ticks:
+			isTick = true
 		}
 	}
 }
@@ -134,7 +144,8 @@ func withoutTimer(f func(context.Context)) decideStep {
 }
 
 // decide proposes the commands that are due. It returns the maximum time until the next call, or 0 for no limit.
-func (l *loop) decide(ctx context.Context, studies map[string]placement.StudyProgress, rounds placement.Rounds) (wait time.Duration) {
+// During a rest, it only expires leases.
+func (l *loop) decide(ctx context.Context, isResting bool, studies map[string]placement.StudyProgress, rounds placement.Rounds) (wait time.Duration) {
 	steps := []decideStep{
 		withoutTimer(l.expireLeases),
 		withoutTimer(l.resumeWorkers),
@@ -147,6 +158,9 @@ func (l *loop) decide(ctx context.Context, studies map[string]placement.StudyPro
 		func(ctx context.Context) time.Duration { return l.formRounds(ctx, rounds) },
 		l.moveReplicas,
 		l.placeTasks,
+	}
+	if isResting {
+		steps = steps[:1]
 	}
 	for k, step := range steps {
 		stepWait := l.runStep(ctx, k, step)
@@ -196,6 +210,7 @@ func (l *loop) updateLeadership(ctx context.Context) bool {
 		l.leader.forgetLinks()
 		l.health = placement.Health{}
 		l.moves = placement.Moves{}
+		l.rest = rest{}
 		l.Log.Info("leads")
 	}
 	return leads

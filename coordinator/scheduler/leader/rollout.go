@@ -30,9 +30,12 @@ func (l *loop) rollOutDeployments(ctx context.Context) time.Duration {
 // none is known.
 func (l *loop) moveReplicas(ctx context.Context) time.Duration {
 	now := time.Now().UnixMilli()
-	faults := placement.ReplicaFaults{Unreachable: l.Unreachable(), Slow: l.Slow()}
+	faults := placement.ReplicaFaults{Unreachable: l.Unreachable(), Slow: l.Slow(), Probing: l.Probing()}
 	decisions, next, moves := placement.MoveReplicas(l.State.Read(), now, faults, l.moves)
 	l.moves = moves
+	for _, addr := range moves.ToProbe {
+		l.Probe(addr)
+	}
 	for _, d := range decisions {
 		if c, ok := d.Body.(wire.MoveReplica); ok {
 			l.Log.Info("moving a replica", "replica", c.Replica.Task, "to", c.Node)

@@ -96,6 +96,7 @@ type planner struct {
 	nodes        []*wire.Node
 	free         map[string]wire.Resources // by node, after the assignments so far
 	replicas     map[string]map[string]int // running replicas per node, keyed by JOB/STAGE and then by node
+	load         map[string]int            // see servingLoad; nil until its first use
 	occupied     map[string]places         // nodes and GPUs that each elastic stage uses, by JOB/STAGE
 	growing      []growingStage
 	unplaced     []unplacedTasks
@@ -160,11 +161,10 @@ func (p *planner) isFull(s *wire.Stage) bool {
 // placeStage assigns as many of a stage's pending tasks as possible.
 func (p *planner) placeStage(s *wire.Stage) {
 	pending := p.assignableTasks(s)
-	if need := p.v.MemoryFor(s); need != s.Resources.MemoryMB {
-		estimated := *s // copy the stage, because the state must not be modified
-		estimated.Resources.MemoryMB = need
-		s = &estimated
+	if len(pending) == 0 {
+		return
 	}
+	s = withMemoryEstimate(p.v, s)
 
 	switch s.Run {
 	case jobfile.Elastic:
@@ -177,6 +177,14 @@ func (p *planner) placeStage(s *wire.Stage) {
 	default:
 		p.placeIndependent(s, pending)
 	}
+}
+
+// withMemoryEstimate returns a copy of a stage that requests the memory that its tasks need. It is slow for a replica,
+// because it decodes the finished job that trained the version.
+func withMemoryEstimate(v *state.View, s *wire.Stage) *wire.Stage {
+	estimated := *s
+	estimated.Resources.MemoryMB = v.MemoryFor(s)
+	return &estimated
 }
 
 // assignableTasks returns a stage's pending tasks whose retry backoff is over, and requests a wake-up for the others.
@@ -206,7 +214,7 @@ func (p *planner) placeIndependent(s *wire.Stage, tasks []*wire.Task) {
 			return
 		}
 		if stagekind.Of(s.Kind).Apart {
-			p.countReplicas(s)[o.node.ID]++
+			p.addReplica(s, o.node.ID)
 		}
 		p.batch = append(p.batch, p.assignTask(k, s, o))
 	}

@@ -17,11 +17,20 @@ const (
 	overlapTime   = 1_000       // how long the old and the new replica overlap, so that every gateway learns the new address
 )
 
+// moveMargin is how many fewer replicas a node must have to receive a replica from another node. With a margin of one,
+// replicas would move back and forth.
+const moveMargin = 2
+
 // Moves is what the leader remembers between two calls of MoveReplicas. A new leader starts with the
 // zero value.
 type Moves struct {
+	// ToProbe has the addresses of the replacements that have just become ready. The leader must probe them, because a
+	// model without requests could otherwise lose its only replica to a worker that no gateway can reach.
+	ToProbe []string
+
 	arrivals map[string]arrival     // by node
 	ready    map[wire.TokenOf]int64 // when each replacement replica became ready
+	spreadAt int64                  // when spreadModels next compares the nodes
 }
 
 // arrival records when a node became ready.
@@ -31,13 +40,15 @@ type arrival struct {
 	since   int64
 	wait    int64 // how long the node must stay ready to count as stable, in milliseconds
 
-	busyUntil int64 // until this time, the node's own work may explain a slow replica
+	busyUntil  int64 // until this time, the node's own work may explain a slow replica
+	avoidUntil int64 // until this time, spreadModels moves no replica to the node
 }
 
 // ReplicaFaults has the gateways' findings about replicas, by address.
 type ReplicaFaults struct {
 	Unreachable map[string]bool // the replica does not respond to the coordinators
 	Slow        map[string]bool // the replica is much slower than the other replicas of its version
+	Probing     map[string]bool // the replica has not responded to a probe yet
 }
 
 // MoveReplicas decides which model replicas move to other nodes. A move starts a replacement first, and stops the old
@@ -45,16 +56,17 @@ type ReplicaFaults struct {
 // time at which more work is due, or 0.
 //
 // A replica moves if it is slow, if its node is draining or suspended, or if its node has at least two more replicas of
-// the version than another node. If no replica of a version is reachable, a replacement starts immediately, because the
-// leases of their nodes may take seconds to expire.
+// the version, or of all models, than another node. If no replica of a version is reachable, a replacement starts
+// immediately, because the leases of their nodes may take seconds to expire.
 func MoveReplicas(v *state.View, now int64, faults ReplicaFaults, last Moves) (decisions []Decision, next int64, current Moves) {
-	m := &mover{v: v, now: now, next: math.MaxInt64, unreachable: faults.Unreachable, slow: faults.Slow, last: last}
-	m.current = Moves{arrivals: map[string]arrival{}, ready: map[wire.TokenOf]int64{}}
+	m := &mover{v: v, now: now, next: math.MaxInt64, unreachable: faults.Unreachable, slow: faults.Slow, probing: faults.Probing, last: last}
+	m.current = Moves{arrivals: map[string]arrival{}, ready: map[wire.TokenOf]int64{}, spreadAt: last.spreadAt}
 	m.recordArrivals()
 	if v.Level() >= featurelevel.ReplicaMoves {
 		for _, d := range v.Deployments(nil) {
 			m.moveDeployment(d)
 		}
+		m.spreadModels()
 	}
 	if m.next == math.MaxInt64 {
 		m.next = 0
@@ -68,9 +80,11 @@ type mover struct {
 	now, next     int64
 	unreachable   map[string]bool
 	slow          map[string]bool
+	probing       map[string]bool
 	last, current Moves
 	plan          *planner // created on first use
 	decisions     []Decision
+	moving        int // number of unfinished moves
 }
 
 // isDue reports whether the given time has been reached. If not, it schedules a wake-up for that time in m.next.
@@ -82,7 +96,7 @@ func (m *mover) isDue(when int64) bool {
 }
 
 // recordArrivals records when each node became ready. For a node that returns, it doubles the delay until the node
-// counts as stable. It also records until when each node counts as busy.
+// counts as stable. It also records until when each node counts as busy or faulty.
 func (m *mover) recordArrivals() {
 	for _, n := range m.v.Nodes(nil) {
 		entry, known := m.last.arrivals[n.ID]
@@ -96,11 +110,15 @@ func (m *mover) recordArrivals() {
 				entry.wait = stableTime
 			}
 			entry.since = m.now
+			entry.avoidUntil = 0
 		}
 		entry.session = n.Session
 		entry.ready = ready
 		if m.isBusy(n.ID) {
 			entry.busyUntil = m.now + busyMemory
+		}
+		if m.hasFaultyReplica(n.ID) {
+			entry.avoidUntil = m.now + faultMemory
 		}
 		m.current.arrivals[n.ID] = entry
 	}
@@ -134,6 +152,7 @@ func (m *mover) moveVersion(s *wire.Stage, rollingOut bool) {
 		if k.Replaces == "" {
 			continue
 		}
+		m.moving++
 		m.stopReplaced(k)
 		if k.Failures > 0 {
 			hasFailedMove = true
@@ -166,17 +185,21 @@ func (m *mover) moveVersion(s *wire.Stage, rollingOut bool) {
 // movableReplicas returns the running replicas among a stage's tasks that have no replacement yet.
 func movableReplicas(tasks []*wire.Task) (replicas []*wire.Task) {
 	for _, k := range state.WantedReplicas(tasks) {
-		hasReplacement := slices.ContainsFunc(tasks, func(other *wire.Task) bool { return other.Replaces == k.ID })
-		if k.Status == wire.Running && !hasReplacement {
+		if k.Status == wire.Running && !hasReplacement(tasks, k) {
 			replicas = append(replicas, k)
 		}
 	}
 	return replicas
 }
 
-// stopReplaced stops the old replica that task k replaces, once k has been serving for overlapTime milliseconds. If the
-// old replica no longer responds, it is stopped as soon as k serves. If k itself is on an unusable node, k is released
-// instead, so that it is placed again.
+// hasReplacement reports whether one of the tasks will replace replica k.
+func hasReplacement(tasks []*wire.Task, k *wire.Task) bool {
+	return slices.ContainsFunc(tasks, func(other *wire.Task) bool { return other.Replaces == k.ID })
+}
+
+// stopReplaced stops the old replica that task k replaces, once k has been serving for overlapTime milliseconds and has
+// responded to a probe. If the old replica no longer responds, it is stopped as soon as k serves. If k itself is on an
+// unusable node, k is released instead, so that it is placed again.
 func (m *mover) stopReplaced(k *wire.Task) {
 	if k.Status == wire.Running && m.isUnusable(k.Node) {
 		m.release(k)
@@ -190,10 +213,11 @@ func (m *mover) stopReplaced(k *wire.Task) {
 	readySince, known := m.last.ready[tokenOf(k)]
 	if !known {
 		readySince = m.now
+		m.current.ToProbe = append(m.current.ToProbe, k.Addr)
 	}
 	m.current.ready[tokenOf(k)] = readySince
 	oldResponds := old.Serves() && !m.unreachable[old.Addr]
-	if !oldResponds || m.isDue(readySince+overlapTime) {
+	if !oldResponds || (m.isDue(readySince+overlapTime) && !m.probing[k.Addr]) {
 		m.release(old)
 	}
 }
@@ -239,10 +263,8 @@ func (m *mover) replaceUnreachable(s *wire.Stage, replicas []*wire.Task) bool {
 	return m.move(s, replicas[0], unfit)
 }
 
-// rebalance moves a replica from the node with the most replicas to a node with at least two fewer. The margin of two
-// prevents replicas from moving back and forth.
+// rebalance moves a replica from the node with the most replicas to a node with at least two fewer.
 func (m *mover) rebalance(s *wire.Stage, replicas []*wire.Task) {
-	const margin = 2
 	countByNode := map[string]int{}
 	var candidate *wire.Task // a replica on the node with the most replicas
 	for _, k := range replicas {
@@ -251,11 +273,11 @@ func (m *mover) rebalance(s *wire.Stage, replicas []*wire.Task) {
 			candidate = k
 		}
 	}
-	if candidate == nil || countByNode[candidate.Node] < margin || !candidate.Serves() {
+	if candidate == nil || countByNode[candidate.Node] < moveMargin || !candidate.Serves() {
 		return
 	}
 
-	maxOnTarget := countByNode[candidate.Node] - margin
+	maxOnTarget := countByNode[candidate.Node] - moveMargin
 	unfit := places{}
 	for node, a := range m.current.arrivals {
 		if countByNode[node] > maxOnTarget || !m.isStable(a) {
@@ -268,16 +290,28 @@ func (m *mover) rebalance(s *wire.Stage, replicas []*wire.Task) {
 // move starts a replacement for replica k on the best node that is not in unfit. It returns false if no other node has
 // room.
 func (m *mover) move(s *wire.Stage, k *wire.Task, unfit places) bool {
-	if m.plan == nil {
-		m.plan = newPlanner(m.v, m.now)
+	plan := m.planner()
+	if _, ok := plan.bestOffer(s, unfit); !ok {
+		return false // no node qualifies, so the memory need not be estimated
 	}
-	o, ok := m.plan.bestOffer(s, unfit)
+	s = withMemoryEstimate(m.v, s)
+	o, ok := plan.bestOffer(s, unfit)
 	if !ok || o.node.ID == k.Node {
 		return false
 	}
-	m.plan.countReplicas(s)[o.node.ID]++
-	p := m.plan.assignTask(k, s, o)
+	m.moving++
+	plan.addReplica(s, o.node.ID)
+	plan.servingLoad()[k.Node]--
+	p := plan.assignTask(k, s, o)
 	c := wire.MoveReplica{Replica: tokenOf(k), Node: p.Node, Session: p.Session, Granted: p.Granted}
 	m.decisions = append(m.decisions, Decision{wire.CmdMoveReplica, c})
 	return true
+}
+
+// planner returns the planner that places the replacements.
+func (m *mover) planner() *planner {
+	if m.plan == nil {
+		m.plan = newPlanner(m.v, m.now)
+	}
+	return m.plan
 }

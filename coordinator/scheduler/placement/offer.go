@@ -107,10 +107,11 @@ func (p *planner) bestRetryOffer(s *wire.Stage, taken places, failed failures) (
 }
 
 // isBetter reports whether candidate suits a stage's next task better than best. For replicas, the node with the fewest
-// replicas of the stage wins. After that, the lower penalty for failures wins, then the better GPU, and then the node
-// with more free cores.
+// replicas of the stage wins. After that, the lower penalty for failures wins, then (for replicas) the node with the fewest
+// replicas of all models, then the better GPU, and then the node with more free cores.
 func (p *planner) isBetter(s *wire.Stage, candidate, best offer) bool {
-	if stagekind.Of(s.Kind).Apart {
+	isReplica := stagekind.Of(s.Kind).Apart
+	if isReplica {
 		replicas := p.countReplicas(s)
 		if replicas[candidate.node.ID] != replicas[best.node.ID] {
 			return replicas[candidate.node.ID] < replicas[best.node.ID]
@@ -118,6 +119,12 @@ func (p *planner) isBetter(s *wire.Stage, candidate, best offer) bool {
 	}
 	if candidate.penalty(s) != best.penalty(s) {
 		return candidate.penalty(s) < best.penalty(s)
+	}
+	if isReplica {
+		load := p.servingLoad()
+		if load[candidate.node.ID] != load[best.node.ID] {
+			return load[candidate.node.ID] < load[best.node.ID]
+		}
 	}
 	if candidate.gpuRank != best.gpuRank {
 		return candidate.gpuRank > best.gpuRank

@@ -61,18 +61,23 @@ func (h *traffic) version(n int) {
 // worse registers a version with a given AUC.
 func (h *traffic) worse(n int, auc float64) {
 	h.t.Helper()
-	job, weights := fmt.Sprint("train", n), fmt.Sprint("w", n)
-	evaluate, _ := json.Marshal(wire.EvaluateSettings{Name: rasch, Gates: jobfile.DefaultGates()})
-	register, _ := json.Marshal(wire.RegisterSettings{Name: rasch, Evaluation: "evaluate"})
+	h.register(rasch, fmt.Sprint("train", n), fmt.Sprint("w", n), auc)
+}
+
+// register runs a job that registers the next version of a model.
+func (h *traffic) register(model, job, weights string, auc float64) {
+	h.t.Helper()
+	evaluate, _ := json.Marshal(wire.EvaluateSettings{Name: model, Gates: jobfile.DefaultGates()})
+	register, _ := json.Marshal(wire.RegisterSettings{Name: model, Evaluation: "evaluate"})
 	h.submit(job, 0,
-		wire.Stage{Name: "evaluate", Kind: stagekind.Evaluate, Run: jobfile.Batch, Tasks: 1, Settings: evaluate, Inputs: map[string]string{"weights": weights, "production": "@" + rasch}},
+		wire.Stage{Name: "evaluate", Kind: stagekind.Evaluate, Run: jobfile.Batch, Tasks: 1, Settings: evaluate, Inputs: map[string]string{"weights": weights, "production": "@" + model}},
 		wire.Stage{Name: "register", Kind: stagekind.Register, Run: jobfile.Batch, Tasks: 1, Settings: register, After: []string{"evaluate"}, Inputs: map[string]string{"weights": weights}})
 	s, _ := h.s.Read().Stage(nil, job, "evaluate")
 	e := &wire.Evaluation{
 		Candidate: weights, BaselineWeights: s.Resolved["production"], Quality: wire.QualityPassed,
 		Of: wire.Measures{AUC: auc, Accuracy: 0.75}, Gain: 0.02, GainLow: 0.01, GainHigh: 0.03,
 	}
-	v := &wire.ModelVersion{Model: rasch, Manifest: "m" + weights, Weights: weights, Key: h.public.ID}
+	v := &wire.ModelVersion{Model: model, Manifest: "m" + weights, Weights: weights, Key: h.public.ID}
 	v.Signature = ed25519.Sign(h.key, wire.SignedText(v.Manifest))
 	for stage, result := range map[string]wire.TaskResult{"evaluate": {Evaluation: e}} {
 		h.finishes(job, stage, result)

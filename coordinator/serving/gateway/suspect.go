@@ -103,6 +103,20 @@ func (g *Gateway) Unreachable() map[string]bool {
 	return maps.Clone(g.suspects.unreachable)
 }
 
+// Probe starts to check whether a replica responds, although no request to it has failed.
+func (g *Gateway) Probe(addr string) {
+	if g.currentTable().hasAddr(addr) { // this also updates the table, in which the probe must find the replica
+		g.suspects.add(addr)
+	}
+}
+
+// Probing returns the addresses of the replicas that have not responded to this node's probes yet.
+func (g *Gateway) Probing() map[string]bool {
+	g.suspects.mu.Lock()
+	defer g.suspects.mu.Unlock()
+	return maps.Clone(g.suspects.probing)
+}
+
 // FoundUnreachable returns a channel that receives a value when a replica is added to Unreachable.
 func (g *Gateway) FoundUnreachable() <-chan struct{} { return g.suspects.found }
 
