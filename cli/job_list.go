@@ -17,6 +17,7 @@ func (p *program) jobListCommand() *cli.Command {
 		&cli.StringFlag{Name: "name", Usage: "list only jobs with this `NAME`"},
 		&cli.StringFlag{Name: "since", Usage: "list only jobs submitted within the last `DURATION`, such as 24h"},
 		&cli.UintFlag{Name: "limit", Value: 200, Usage: "list at most `N` jobs"},
+		&cli.BoolFlag{Name: "all", Usage: "include the jobs that run model replicas in the table; --name, --quiet and JSON output always include them"},
 	)
 	return p.command("list", "", "list jobs, newest first", flags, func(c *cli.Context) error {
 		q := client.JobQuery{Name: c.String("name"), Status: wire.Status(c.String("status")), Limit: int(c.Uint("limit"))}
@@ -29,6 +30,8 @@ func (p *program) jobListCommand() *cli.Command {
 				return usagef("--since %q is not a positive duration, such as 24h", s)
 			}
 		}
+		isTable := p.format != "json" && !p.quiet
+		q.OmitReplicas = isTable && q.Name == "" && !c.Bool("all")
 		api, err := p.client(c)
 		if err != nil {
 			return err

@@ -60,6 +60,8 @@ type JobQuery struct {
 	Since  time.Duration // maximum time since submission
 	Limit  int           // 0 means the coordinator's default
 	Stages int           // maximum number of stages listed per job
+
+	OmitReplicas bool // omit the jobs that run the replicas of deployed models
 }
 
 // ListJobs lists jobs, newest first.
@@ -69,6 +71,9 @@ func (c *Client) ListJobs(ctx context.Context, q JobQuery) (r []wire.JobView, er
 		if value != "" {
 			all.Set(key, value)
 		}
+	}
+	if q.OmitReplicas {
+		all.Set("omit_replicas", "true")
 	}
 	if q.Since > 0 {
 		all.Set("since", q.Since.String())

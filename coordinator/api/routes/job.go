@@ -39,6 +39,7 @@ func (a *api) jobRoutes() []route.Route {
 			route.Param("since", "", "Return only jobs submitted within this duration, such as 24h."),
 			route.Param("stages", 0, "Number of stages to include for each job."),
 			route.Param("starred", false, "If true, return only starred jobs."),
+			route.Param("omit_replicas", false, "If true, omit the jobs that run the replicas of deployed models."),
 			route.Param("before", 0, "Pagination: the create_index of the last job on the previous page."),
 			route.Param("result", "", "Include only this field of each job's result, such as `test`. Repeat the parameter for several fields.")),
 		route.OnLeader("POST /v1/jobs", route.Operators, route.JSON(a.submitJob), "Submit a job"),
@@ -226,6 +227,7 @@ func (a *api) listJobs(r *http.Request, v *state.View, on *state.Watch) ([]wire.
 		return nil, err
 	}
 	f.Before = uint64(before)
+	f.OmitReplicas = q.Get("omit_replicas") == "true"
 	stages := 0
 	if f.Name != "" {
 		stages = maxStages

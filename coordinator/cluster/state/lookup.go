@@ -111,6 +111,8 @@ type JobFilter struct {
 	Since   int64  // earliest submission time, in Unix milliseconds
 	Before  uint64 // only jobs created before this Raft index
 	Starred bool
+
+	OmitReplicas bool // omit the jobs that run the replicas of deployed models
 }
 
 // matches reports whether a job passes the filter, ignoring Name. Search must be in lower case.
@@ -121,6 +123,8 @@ func (f JobFilter) matches(j *wire.Job) bool {
 	case f.Status != "" && j.Status != f.Status:
 		return false
 	case f.Before > 0 && j.CreateIndex >= f.Before:
+		return false
+	case f.OmitReplicas && j.Kind == kindServe:
 		return false
 	case f.Starred && !j.Marks.Starred:
 		return false
