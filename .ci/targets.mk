@@ -1,6 +1,6 @@
 # Targets for generated files, special builds and benchmarks. The test suites are in .ci/runner/suites.go.
 
-.PHONY: bench-overload web kernels screens sbom scale idle snapshots page-speed benchcmp bench-peers bench-duckdb bench-mlflow bench-students bench-learning
+.PHONY: bench-overload web kernels screens sbom scale idle snapshots page-speed benchcmp bench-peers bench-duckdb bench-mlflow bench-students bench-courses bench-learning
 
 ## Generated files
 
@@ -75,6 +75,10 @@ bench-mlflow: # compare search_runs, log_metric and uploads with "mlflow server"
 BINARY ?=
 bench-students: $(if $(BINARY),,build) # measure the student API with 50,000 and 500,000 students; fails if its costs grow too much
 	$(GO) run ./bench/students -binary $(or $(BINARY),bin/cohort) $(FLAGS)
+
+# BINARY is as above. FLAGS takes the flags of bench/courses, such as "-batch 10" or "-idle 0".
+bench-courses: $(if $(BINARY),,build) # compare the cost of the same attempts with 10 and 100 courses, and measure 1,000 idle courses
+	$(GO) run ./bench/courses -binary $(or $(BINARY),bin/cohort) $(FLAGS)
 
 # BINARY is as above. FLAGS takes the flags of bench/overload, such as "-leader" or "-loads 1.2,10".
 DURATION ?= 30s
