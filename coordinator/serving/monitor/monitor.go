@@ -121,8 +121,6 @@ func (s *Service) Declare() service.Service {
 const (
 	// learnEvery is the interval at which the leader checks for new sealed attempts.
 	learnEvery = time.Second
-	// backlogPause replaces learnEvery while the leader works through a backlog of segments.
-	backlogPause = 10 * time.Millisecond
 	// After an error, the leader pauses for pauseFactor times the duration of the failed update.
 	pauseFactor = 10
 )
@@ -174,15 +172,12 @@ func (s *Service) learn(ctx context.Context) {
 	defer s.stacks.keepDeployed(nil)
 	wait := learnEvery
 	for sleep.For(ctx, wait) {
-		wait = learnEvery
-		if hasBacklog := s.learnRound(ctx); hasBacklog {
-			wait = backlogPause
-		}
+		wait = s.learnRound(ctx)
 	}
 }
 
-// learnRound updates each deployed version once. It reports whether a version has segments left.
-func (s *Service) learnRound(ctx context.Context) (hasBacklog bool) {
+// learnRound updates each deployed version once. It returns the time until the next round.
+func (s *Service) learnRound(ctx context.Context) time.Duration {
 	v := s.State.Read()
 	r := newRound()
 	deployments := v.Deployments(nil)
@@ -196,9 +191,13 @@ func (s *Service) learnRound(ctx context.Context) (hasBacklog bool) {
 				pause := max(pauseFactor*time.Since(began), learnEvery)
 				sleep.For(ctx, min(pause, time.Minute))
 			}
+			if time.Since(r.committedAt) > commitDelay {
+				s.commitUpdates(ctx, r)
+			}
 		}
 	}
-	return r.hasBacklog
+	s.commitUpdates(ctx, r)
+	return r.pause()
 }
 
 // learnVersion updates the statistics of a version that has replicas. A version that has lost its traffic is updated
@@ -220,7 +219,8 @@ func (s *Service) learnVersion(ctx context.Context, v *state.View, r *round, d *
 	return s.catchUp(ctx, s.State.Read(), r, d.Model, version)
 }
 
-// catchUp updates a version's sums and counts with the sealed attempts of v that they do not include yet.
+// catchUp updates a version's sums and counts with the sealed attempts of v that they do not include yet. The update
+// takes effect with commitUpdates.
 func (s *Service) catchUp(ctx context.Context, v *state.View, r *round, model string, version int) error {
 	stored, begun := v.ItemSums(model, version)
 	if !begun || stored.Position >= v.AttemptLog().Sealed {
@@ -256,12 +256,12 @@ func (s *Service) catchUp(ctx context.Context, v *state.View, r *round, model st
 	if err != nil && !errors.Is(err, errReportPending) {
 		return err
 	}
-	return s.addAndCommit(ctx, v, &l, scope)
+	return s.addAndStore(ctx, v, &l, scope)
 }
 
-// addAndCommit adds sealed segments to the learner, and commits the result. If a segment fails, it still commits the
-// earlier segments, and then returns the error.
-func (s *Service) addAndCommit(ctx context.Context, v *state.View, l *learner, scope *attempts.Scope) error {
+// addAndStore adds sealed segments to the learner, stores the result, and queues its commit. If a segment fails, it still
+// stores the earlier segments, and then returns the error.
+func (s *Service) addAndStore(ctx context.Context, v *state.View, l *learner, scope *attempts.Scope) error {
 	missesBefore := s.historyMisses()
 	addErr := s.addSegments(ctx, v, l)
 	if l.position == 0 { // no segment was added
@@ -276,7 +276,7 @@ func (s *Service) addAndCommit(ctx context.Context, v *state.View, l *learner, s
 	if command.Blob != "" && v.Level() >= featurelevel.Scale && s.historyMisses() == missesBefore {
 		command.Inputs = s.inputsDigest(v, scope)
 	}
-	s.Try(ctx, wire.CmdPutQuestions, command)
+	l.round.updates = append(l.round.updates, command)
 	s.stacks.put(command, l.sums)
 	return addErr
 }

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -52,9 +53,12 @@ func newClusterAt(t *testing.T, level int) *cluster {
 	c.check(err)
 	manifest, err := lake.Write(t.Context(), blobs, []byte("{}"))
 	c.check(err)
+	var applying sync.Mutex
 	core := service.Core{
 		State: state.New(), Blobs: blobs, Log: slog.New(slog.DiscardHandler), Now: time.Now,
 		Propose: func(_ context.Context, env wire.Envelope) (wire.Outcome, error) {
+			applying.Lock()
+			defer applying.Unlock()
 			c.index++
 			return c.State.Apply(c.index, env), nil
 		},
@@ -146,7 +150,14 @@ func (c *cluster) seal() {
 func (c *cluster) learnNow() {
 	c.t.Helper()
 	c.begin(c.t.Context(), c.State.Read(), "m", 1)
-	c.check(c.catchUp(c.t.Context(), c.State.Read(), newRound(), "m", 1))
+	c.check(c.update(c.State.Read(), 1))
+}
+
+// update adds the sealed attempts of v to the statistics of a version, and commits them.
+func (c *cluster) update(v *state.View, version int) error {
+	r := newRound()
+	defer c.commitUpdates(c.t.Context(), r)
+	return c.catchUp(c.t.Context(), v, r, "m", version)
 }
 
 // learned returns the item sums that the model has learned from live answers.
@@ -210,7 +221,7 @@ func TestItemSums_ExcludeAnswersBeforeDeployment(t *testing.T) {
 	c.begin(t.Context(), c.State.Read(), "m", 2)
 	c.answer(all[50:]...)
 	c.seal()
-	c.check(c.catchUp(t.Context(), c.State.Read(), newRound(), "m", 2))
+	c.check(c.update(c.State.Read(), 2))
 	q, _ := c.State.Read().ItemSums("m", 2)
 	l, err := checkpoint.ReadLearned(t.Context(), c.Blobs, q.Blob)
 	c.check(err)

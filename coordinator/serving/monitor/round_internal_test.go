@@ -33,7 +33,7 @@ func (c *cluster) deployCourse(name string) {
 
 func TestLearnRound_DecodesASegmentOnceForAllCourses(t *testing.T) {
 	t.Parallel()
-	const courses, perCourse = 4, 15
+	const courses, perCourse = 12, 5
 	c := newCluster(t)
 	for k := range courses {
 		c.deployCourse(fmt.Sprint("course", k))
@@ -50,7 +50,9 @@ func TestLearnRound_DecodesASegmentOnceForAllCourses(t *testing.T) {
 	c.Blobs = blobs
 	changed := c.State.Changed()
 
-	c.learnRound(t.Context())
+	if got, want := c.learnRound(t.Context()), courses*pausePerUpdate; got != want {
+		t.Errorf("the next round starts after %v, want %v", got, want)
+	}
 
 	v := c.State.Read()
 	for _, segment := range v.AttemptSegments(0) {
