@@ -168,3 +168,14 @@ func TestScheduledRun_TrainsOnItsOwnDataWhenRetried(t *testing.T) {
 		c.wantOutcome("the run after the retry", c.nextScheduledRun(), nothingNew)
 	})
 }
+
+func TestQuietRun_FollowsACanaryThatOutlastsItsJob(t *testing.T) {
+	withNewCourse(t, func(_ *testing.T, c *newCourse) {
+		c.store(strings.Replace(fmt.Sprintf(physicsJob, ""), "replicas: 1", "replicas: 1, strategy: canary, canary: [50], hold: 20s", 1))
+		c.run()
+		c.enrol(60)
+		c.wantOutcome("the first answers", c.trigger(), trainsNow)
+		c.wantServing(2)
+		c.wantOutcome("the end of the rollout", c.trigger(), nothingNew)
+	})
+}

@@ -71,12 +71,16 @@ func (v *View) hasCurrentVersion(validate *wire.Stage) bool {
 	model := validate.TrainingSkip.Model
 	register, _ := v.Stage(nil, validate.Job, registerStage)
 	version := firstRecord[wire.ModelVersion](v.txn, tableVersions, "manifest", model, register.Outputs["manifest"])
-	if version == nil || version.Remaining != nil || v.productionOf(model) != validate.TrainingSkip.Production {
+	if version == nil || version.Remaining != nil {
 		return false
+	}
+	if version.Stage == wire.Production { // a canary gets there only after its run has ended
+		return true
 	}
 	// Production may also have changed between the evaluation and the end of the run.
 	evaluate, _ := v.Stage(nil, validate.Job, evaluateStage)
-	return version.Stage == wire.Production || evaluate.Resolved["production"] == weightsInProduction(v.txn, model)
+	hasSameBaseline := evaluate.Resolved["production"] == weightsInProduction(v.txn, model)
+	return hasSameBaseline && v.productionOf(model) == validate.TrainingSkip.Production
 }
 
 // productionOf returns the number of a model's production version, or 0.
