@@ -11,13 +11,17 @@ import (
 func (p *program) jobRetryCommand() *cli.Command {
 	flags := clientFlags(
 		&cli.StringFlag{Name: "from", Usage: "rerun `STAGE` and all stages that depend on it, even if they succeeded"},
+		&cli.BoolFlag{Name: "accept-drift", Usage: "accept data that failed a drift gate as the new baseline"},
 		&cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "exit without waiting for the job"},
 		&cli.UintFlag{Name: "check-index", Usage: "fail unless the job's modify_index is still `N`"},
 	)
 	c := p.command("retry", "JOB", "retry a job that has ended", flags, p.jobRetry)
 	c.Description = `Stages that succeeded keep their results, and the other stages run again. Use --from to also
 rerun stages that succeeded. If the job has registered a model version, such a retry becomes a
-new job, so that the version stays reproducible.`
+new job, so that the version stays reproducible.
+
+If a drift gate stopped the job although its data is correct, use --accept-drift. The job then
+continues, and later runs are compared with its data. The other gates still apply.`
 	return c
 }
 
@@ -27,7 +31,8 @@ func (p *program) jobRetry(c *cli.Context) error {
 		return err
 	}
 	id := c.Args().First()
-	r, err := api.Retry(c.Context, id, wire.RetryRequest{From: c.String("from"), CheckIndex: uint64(c.Uint("check-index"))})
+	request := wire.RetryRequest{From: c.String("from"), CheckIndex: uint64(c.Uint("check-index")), AcceptDrift: c.Bool("accept-drift")}
+	r, err := api.Retry(c.Context, id, request)
 	if err != nil {
 		return err
 	}

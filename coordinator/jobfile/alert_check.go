@@ -59,10 +59,10 @@ const (
 	//
 	// Read `cohort job report JOB`. Fix the data source, or change the thresholds in the job's `validate` section.
 	WhenDataGate = "data-gate"
-	// WhenDrift fires when validation detects data drift, which suggests that the students or their answers changed.
-	// It also fires when a new version exceeds `deploy.calibration` and the previous version is not clearly better.
+	// WhenDrift fires when validation detects data drift, which suggests a broken export.
+	// It also fires when a new version exceeds `deploy.calibration`, ranks answers no better than chance, and is not rolled back.
 	//
-	// Read `cohort job report JOB` or `cohort model live MODEL`. Fix the data source, or change the job's `validate` section.
+	// Read `cohort job report JOB` or `cohort model live MODEL`. Fix the data source, or run `cohort job retry JOB --accept-drift`.
 	WhenDrift = "drift"
 	// WhenRolledBack fires when a deployment was rolled back because its live metrics exceeded their thresholds. The
 	// previous version is serving again.

@@ -53,10 +53,10 @@ var (
 	})
 	_ = defineKind(Validate, Definition{
 		Levels: []int{
-			featurelevel.Initial, featurelevel.FileOrder, featurelevel.StudentGroups,
+			featurelevel.Initial, featurelevel.FileOrder, featurelevel.StudentGroups, featurelevel.ChangingCourses,
 		},
 		Reusable: true,
-		Inputs:   contents{"extraction": ContentExtraction, "reference": ContentProfile},
+		Inputs:   contents{"extraction": ContentExtraction, "accepted": ContentDataset, "reference": ContentProfile},
 		Outputs: contents{
 			"dataset": ContentDataset, "report": ContentGeneral, "profile": ContentProfile,
 			"quarantine": ContentDerived, // contains the times of individual answers

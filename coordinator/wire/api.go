@@ -60,6 +60,8 @@ type PlannedStage struct {
 type RetryRequest struct {
 	From       string `json:"from,omitempty"`
 	CheckIndex uint64 `json:"check_index,omitempty"`
+	// AcceptDrift validates the job's data without the drift gates, so that it becomes the baseline of later runs.
+	AcceptDrift bool `json:"accept_drift,omitempty"`
 }
 
 // StopRequest gives the reason for stopping.

@@ -233,6 +233,12 @@ type RetryJob struct {
 	As string `json:"as,omitempty"`
 }
 
+// AcceptDrift retries a job whose validation has failed, without comparing its data with the last accepted dataset.
+type AcceptDrift struct {
+	Job        string `json:"job"`
+	CheckIndex uint64 `json:"check_index,omitempty"`
+}
+
 // Outcome is the result of applying a command. It is the same on every coordinator.
 type Outcome struct {
 	Index  uint64 `json:"index"`

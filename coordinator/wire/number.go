@@ -107,6 +107,8 @@ const (
 
 	CmdResolveItem    Number = 210
 	CmdUndoResolution Number = 211
+
+	CmdAcceptDrift Number = 240
 )
 
 // command is the metadata of a command.
@@ -132,6 +134,7 @@ var commands = map[Number]command{ //nolint:gochecknoglobals // read-only
 	CmdFeatureLevel:    {featurelevel.Initial, "feature_level", "$level"},
 	CmdPutPlan:         {featurelevel.Schedules, "put_plan", ""},
 	CmdRetryJob:        {featurelevel.Schedules, "retry_job", "$job"},
+	CmdAcceptDrift:     {featurelevel.ChangingCourses, "accept_drift", "$job"},
 	CmdPutSchedule:     {featurelevel.Schedules, "put_schedule", "${schedule.name}"},
 	CmdSetSchedule:     {featurelevel.Schedules, "set_schedule", "$name paused=$paused"},
 	CmdFireSchedule:    {featurelevel.Schedules, "fire_schedule", ""},

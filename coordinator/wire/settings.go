@@ -116,7 +116,7 @@ type ExtractSettings struct {
 
 // ValidateSettings are the settings of a validate stage, which checks the quality of a dataset.
 //
-// Inputs: "extraction" and, optionally, "reference" (the profile of the last accepted dataset).
+// Inputs: "extraction" and, optionally, "accepted" (the last accepted dataset) and "reference" (its profile).
 // Outputs: "dataset" (without the quarantined events), "quarantine", "report" (JSON) and "profile".
 type ValidateSettings struct {
 	Name    string               `json:"name"` // name of the pipeline, whose last accepted dataset is the reference

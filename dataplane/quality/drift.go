@@ -26,10 +26,9 @@ type Side struct {
 	AnswerRate float64 `json:"answer_rate"` // fraction of correct answers; a student counts for at most 32 answers
 }
 
-// Statistic is one measure of drift. The thresholds (Bound) of all statistics are chosen together, so that only about
-// 0.5% of comparisons raise any alarm when nothing has changed.
+// Statistic is one measure of drift. Bound is its threshold.
 type Statistic struct {
-	Gate  string  `json:"gate"` // answer_rate | population
+	Gate  string  `json:"gate"` // answer_rate | population | skills | times
 	Name  string  `json:"name"`
 	Value float64 `json:"value"`
 	Bound float64 `json:"bound"`
@@ -49,7 +48,12 @@ type Moved struct {
 const (
 	gateRate       = "answer_rate"
 	gatePopulation = "population"
+	gateSkills     = "skills"
+	gateTimes      = "times"
 )
+
+// driftPrefix starts the name of each drift gate in a report.
+const driftPrefix = "drift."
 
 // statisticNames returns the gate and the name of each statistic.
 func statisticNames() [numStatistics][2]string {

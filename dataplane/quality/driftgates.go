@@ -6,12 +6,13 @@ import (
 )
 
 // drift compares the dataset with the last accepted dataset. It returns two gates: one for the correctness of answers,
-// and one for the population of students and skills. The gates share one false-alarm rate.
+// and one for the population of students and skills. The gates share one false-alarm rate. They apply below
+// featurelevel.ChangingCourses.
 func (g *gates) drift() (*Drift, []Gate) {
 	names := [...]string{gateRate, gatePopulation}
 	whole := func(make func(name string) Gate) (gates []Gate) {
 		for _, n := range names {
-			gates = append(gates, make("drift."+n))
+			gates = append(gates, make(driftPrefix+n))
 		}
 		return gates
 	}
@@ -36,7 +37,7 @@ func (g *gates) drift() (*Drift, []Gate) {
 // statistic that is highest relative to its threshold.
 func (d *Drift) gate(of string) Gate {
 	var worst *Statistic
-	gate := Gate{Name: "drift." + of, Status: Passed}
+	gate := Gate{Name: driftPrefix + of, Status: Passed}
 	for k := range d.Statistics {
 		s := &d.Statistics[k]
 		if s.Gate != of {

@@ -17,12 +17,11 @@ type gates struct {
 	profile *Profile
 }
 
-// all returns the results of all gates in the order of the report.
-func (g *gates) all() ([]Gate, *Drift) {
-	drift, gates := g.drift()
-	return append([]Gate{
+// all returns the results of all gates except the drift gates, in the order of the report.
+func (g *gates) all() []Gate {
+	return []Gate{
 		g.completeness(), g.nulls(), g.types(), g.duplicates(), g.order(), g.freshness(), g.skew(), g.minClass(), g.minEvents(),
-	}, gates...), drift
+	}
 }
 
 // notedGate, gateOff and gateNotApplicable return gates that neither pass nor fail.

@@ -22,6 +22,9 @@ type Profile struct {
 	Skills   []Skill `json:"skills"` // in shortlex order
 	Whole    Sample  `json:"whole"`  // students with their whole histories
 	Recent   Sample  `json:"recent"` // per-day counts of the students who were active in the last recentDays days; empty unless Clock is set
+	// LastScaled is the newest timestamp that had a wrong unit, in microseconds. The dataset lacks such events, so only
+	// this field shows that they were accepted.
+	LastScaled int64 `json:"last_scaled,omitempty"`
 }
 
 // Skill holds the answer counts of one skill.

@@ -23,6 +23,10 @@ type Input struct {
 	Columns   settings.Columns // names of the columns that the extraction has mapped
 	Counts    Counts           // the extraction's row counts
 	Reference *Profile         // profile of the last accepted dataset, or nil
+	// LikeWithLike selects the drift gates of featurelevel.ChangingCourses. They compare the dataset with Baseline, and
+	// use Reference to describe the population. Otherwise any significant difference from Reference fails.
+	LikeWithLike bool
+	Baseline     *Baseline // the last accepted dataset, or nil
 }
 
 // Counts has the row counts of an extraction.
@@ -53,6 +57,8 @@ type Check struct {
 	skills     names
 	quarantine *quarantine
 	clock      clockCount
+	units      *timeUnits
+	comparison *comparison // nil without a baseline
 	// counts is indexed by asOrder and asClock. Whether event times are real dates is known only after the last event,
 	// so events are counted under both assumptions.
 	counts [2]*eventCounts
@@ -66,7 +72,10 @@ func New(in Input) (*Check, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Check{in: in, limits: l, rejects: newRejectCounts(), quarantine: newQuarantine(l)}
+	c := &Check{in: in, limits: l, rejects: newRejectCounts(), quarantine: newQuarantine(l), units: newTimeUnits(l, in)}
+	if in.Spec.Drift && in.Baseline != nil {
+		c.comparison = newComparison(in.Baseline)
+	}
 	for as := range c.counts {
 		c.counts[as] = newEventCounts(l, as == asClock)
 	}
@@ -75,6 +84,9 @@ func New(in Input) (*Check, error) {
 
 // Reject counts a row that the extraction has rejected.
 func (c *Check) Reject(r lake.Reject) { c.rejects.add(r) }
+
+// OutOfBounds notes the time of an event that the run does not use, because a wrong unit may be the reason.
+func (c *Check) OutOfBounds(time int64) { c.units.add(time) }
 
 // Event checks the next event.
 func (c *Check) Event(e dataplane.Event) error {
@@ -86,8 +98,13 @@ func (c *Check) Event(e dataplane.Event) error {
 	c.seen++
 	c.clock.add(&c.limits, e.Time)
 	skill := c.skills.number(e.Skill)
-	for as, cause := range c.quarantine.causes(first, &e) {
+	causes := c.quarantine.causes(first, &e)
+	for as, cause := range causes {
 		c.counts[as].add(first, &e, skill, cause)
+	}
+	c.units.add(e.Time)
+	if c.comparison != nil {
+		c.comparison.add(&e, causes)
 	}
 	return nil
 }
@@ -107,7 +124,14 @@ func (c *Check) Finish() (*Report, *Profile) {
 		Events: t.events, Students: t.students, Skills: len(p.Skills), Right: t.right, Quarantined: t.quarantined(),
 	}
 	g := gates{in: c.in, limits: c.limits, clock: clock, seen: c.seen, rejects: &c.rejects, counts: t, profile: p}
-	r.Gates, r.Drift = g.all()
+	var drift []Gate
+	if c.in.LikeWithLike {
+		p.LastScaled = c.units.lastScaled
+		r.Drift, drift = c.likeWithLike(p)
+	} else {
+		r.Drift, drift = g.drift()
+	}
+	r.Gates = append(g.all(), drift...)
 	r.summarize()
 	return r, p
 }
@@ -132,11 +156,16 @@ const (
 	latest = 253_402_300_800_000
 )
 
+// dateLimits returns the limits that depend only on the run's time, which is in Unix milliseconds.
+func dateLimits(at int64) limits {
+	return limits{at: at * millisecond, early: earliest, late: at*millisecond + ahead}
+}
+
 func newLimits(at int64, s settings.Validate) (limits, error) {
 	if at < 0 || at > latest {
 		return limits{}, fmt.Errorf("validate: the run's time %d is not a Unix time in milliseconds", at)
 	}
-	l := limits{at: at * millisecond, early: earliest, late: at*millisecond + ahead}
+	l := dateLimits(at)
 	for _, d := range []struct {
 		key, text string
 		to        *int64

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -76,6 +77,11 @@ func (r *Report) Err() error {
 		return nil
 	}
 	return fmt.Errorf("%w: %s", ErrFailed, r.Failure)
+}
+
+// FailedDrift reports whether a drift gate has failed.
+func (r *Report) FailedDrift() bool {
+	return slices.ContainsFunc(r.Gates, func(g Gate) bool { return g.Status == Failed && strings.HasPrefix(g.Name, driftPrefix) })
 }
 
 // ErrFailed means that a dataset is not suitable for training.

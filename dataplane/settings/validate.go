@@ -18,8 +18,10 @@ type Validate struct {
 	MinClass float64 `yaml:"min_class" json:"min_class"`
 	// MinEvents is the minimum number of events.
 	MinEvents int64 `yaml:"min_events" json:"min_events"`
-	// Drift enables data drift detection. The data is compared with the last accepted dataset, using the population
-	// stability index (PSI) and the Kolmogorov-Smirnov test.
+	// Drift enables data drift detection. The data is compared with the last accepted dataset. A run stops for signs
+	// of a broken export: rewritten, inverted or constant outcomes, other skill IDs for known items, or other time units.
+	// A changed mix of skills or activity is only reported, with the population stability index (PSI) and the
+	// Kolmogorov-Smirnov test. `cohort job retry JOB --accept-drift` makes a stopped run's data the new baseline.
 	Drift bool `yaml:"drift" json:"drift"`
 }
 

@@ -40,6 +40,7 @@ type validator struct {
 	// ignoresFileOrder is true if answers with the same time do not keep their file order, as in stage versions before
 	// featurelevel.FileOrder.
 	ignoresFileOrder bool
+	likeWithLike     bool // see quality.Input
 	in               map[string]string
 	extraction       *lake.Extraction // the extraction to check
 	check            *quality.Check
@@ -58,6 +59,7 @@ func runValidate(ctx context.Context, env task.Env, a wire.Assignment) (r wire.T
 	v := &validator{
 		env: env, s: s, ignoresFileOrder: a.Stage.CodeLevel() < featurelevel.FileOrder, in: a.Stage.Inputs,
 		bounds: quality.Bounds{From: s.From, To: s.To}, out: map[string]string{},
+		likeWithLike: a.Stage.CodeLevel() >= featurelevel.ChangingCourses,
 	}
 	r.Outputs = v.out
 	if v.extraction, err = lake.ReadExtraction(ctx, env.Blobs, v.in["extraction"]); err != nil {
@@ -93,10 +95,19 @@ func runValidate(ctx context.Context, env task.Env, a wire.Assignment) (r wire.T
 	if r.Result, err = encodeResult("validation", found); err != nil {
 		return r, err
 	}
-	if err := report.Err(); err != nil {
-		return r, &GateError{reword.Stored(err.Error())}
+	return r, v.gateError(report, a.Stage.Job)
+}
+
+// gateError returns a *GateError, or nil if the dataset has passed.
+func (v *validator) gateError(report *quality.Report, job string) error {
+	if report.OK {
+		return nil
 	}
-	return r, nil
+	text := reword.Stored(report.Err().Error())
+	if v.likeWithLike && report.FailedDrift() {
+		text += fmt.Sprintf(`. Fix the source, or accept this data as the new baseline with "cohort job retry %s --accept-drift"`, job)
+	}
+	return &GateError{text}
 }
 
 // startCheck creates the check, and gives it the rows that the extraction has rejected.
@@ -107,14 +118,12 @@ func (v *validator) startCheck(ctx context.Context) (err error) {
 	for _, d := range v.extraction.Dropped {
 		in.Counts.Dropped = append(in.Counts.Dropped, quality.Drop{Reason: d.Reason, Rows: d.Rows})
 	}
-	if hash := v.in["reference"]; hash != "" && hash != wire.ErasedFile {
-		data, err := lake.Read(ctx, v.env.Blobs, hash)
-		if err != nil {
-			return fmt.Errorf("cannot read the profile of the last accepted dataset: %w", err)
-		}
-		if in.Reference, err = quality.DecodeProfile(data); err != nil {
-			return fmt.Errorf("cannot read the profile of the last accepted dataset: %w", err)
-		}
+	in.LikeWithLike = v.likeWithLike
+	if in.Reference, err = v.readReference(ctx); err != nil {
+		return fmt.Errorf("cannot read the profile of the last accepted dataset: %w", err)
+	}
+	if in.Baseline, err = v.readBaseline(ctx); err != nil {
+		return fmt.Errorf("cannot read the last accepted dataset: %w", err)
 	}
 	if v.check, err = quality.New(in); err != nil {
 		return inputf("%v", err)
@@ -152,6 +161,7 @@ func (v *validator) visitEvents(ctx context.Context, message string, visit func(
 			v.env.Progress(wire.Progress{Message: message, Done: n, Total: max(n, v.extraction.Kept)})
 		}
 		if v.bounds.Outside(&e) {
+			v.check.OutOfBounds(e.Time)
 			return nil
 		}
 		if exclusion.Set(v.s.Exclude).Covers(e.Item, v.extraction.AnswerTime(e.Time)) {

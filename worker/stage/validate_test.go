@@ -19,7 +19,7 @@ func TestValidate_RunsWithoutErasedProfile(t *testing.T) {
 		t.Fatal(err)
 	}
 	r, err := b.run(stagekind.Validate, wire.ValidateSettings{Name: "g", Columns: s.Columns}, map[string]string{
-		"extraction": extracted.Outputs["extraction"], "reference": wire.ErasedFile,
+		"extraction": extracted.Outputs["extraction"], "reference": wire.ErasedFile, "accepted": wire.ErasedFile,
 	})
 	if err != nil || r.Outputs["profile"] == "" {
 		t.Errorf("outputs %v, %v", r.Outputs, err)

@@ -201,7 +201,20 @@ func (a *api) retryJob(r *http.Request, q wire.RetryRequest) (wire.SubmitReply, 
 	if err != nil {
 		return wire.SubmitReply{}, err
 	}
+	if q.AcceptDrift {
+		return a.acceptDrift(r, j.ID, q)
+	}
 	return a.proposeForID(r, wire.CmdRetryJob, wire.RetryJob{Job: j.ID, From: q.From, CheckIndex: q.CheckIndex, As: a.newJobID(j.Name)})
+}
+
+func (a *api) acceptDrift(r *http.Request, job string, q wire.RetryRequest) (wire.SubmitReply, error) {
+	if q.From != "" {
+		return wire.SubmitReply{}, &wire.Error{Code: wire.CodeInvalid, Message: "accepting drift resumes a job at its validation: omit the stage to retry from"}
+	}
+	if err := service.CheckLevel(a.State.Read(), wire.CmdAcceptDrift); err != nil {
+		return wire.SubmitReply{}, err
+	}
+	return a.proposeForID(r, wire.CmdAcceptDrift, wire.AcceptDrift{Job: job, CheckIndex: q.CheckIndex})
 }
 
 // maxStages is the default limit on the number of stages in a job's view. In a list of jobs, the limit cannot be

@@ -22,6 +22,7 @@ var commands = map[wire.Number]func(*tx, wire.Envelope) (string, *wire.Error){ /
 	wire.CmdFeatureLevel:    applyBody((*tx).raiseFeatureLevel),
 	wire.CmdPutPlan:         applyBody((*tx).putPlan),
 	wire.CmdRetryJob:        applyBody((*tx).retryJob),
+	wire.CmdAcceptDrift:     applyBody((*tx).acceptDrift),
 	wire.CmdPutSchedule:     applyBody((*tx).putSchedule),
 	wire.CmdSetSchedule:     applyBody((*tx).pauseSchedule),
 	wire.CmdFireSchedule:    applyBody((*tx).fireSchedule),

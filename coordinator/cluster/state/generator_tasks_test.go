@@ -32,6 +32,9 @@ func (g *generator) work(a wire.Assignment) {
 	case kind == stagekind.Serve && g.oneIn(30):
 		n := g.drawWorker()
 		g.propose(wire.CmdMoveReplica, wire.MoveReplica{Replica: tokenOf(a.Task), Node: n.ID, Session: n.Session})
+	case kind == stagekind.Validate && g.oneIn(6):
+		g.propose(wire.CmdTaskResult, wire.TaskResult{Task: a.Task.ID, Token: a.Task.Token, Error: "drift", Cause: wire.CauseGate})
+		g.request(wire.CmdAcceptDrift, wire.AcceptDrift{Job: a.Task.Job})
 	case kind == stagekind.Train && g.oneIn(2):
 		g.train(a)
 	case kind == stagekind.Evaluate && g.oneIn(3):

@@ -185,6 +185,7 @@ func (t *tx) completeStage(s *wire.Stage) {
 		s.Ended = t.now
 	})
 	t.cacheResult(t.stage(s.Job, s.Name))
+	t.releaseBaseline(*t.stage(s.Job, s.Name))
 	t.unblockSuccessors(s.Job, s.Name)
 }
 

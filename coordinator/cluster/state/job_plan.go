@@ -133,7 +133,8 @@ func (p *planner) describeChanges(s *wire.Stage, inputs map[string]string) strin
 	}
 	var changed []string
 	for _, name := range slices.Sorted(maps.Keys(inputs)) {
-		if old.Resolved[name] != inputs[name] {
+		isReleased := old.Kind == stagekind.Validate && name == acceptedInput // see releaseBaseline
+		if !isReleased && old.Resolved[name] != inputs[name] {
 			changed = append(changed, "input "+name)
 		}
 	}

@@ -116,8 +116,10 @@ func addFailedJob(in Input, j *wire.Job, add func(string, problem)) {
 // WhenDataGate problem for the other checks. The stage's Reason lists the failed checks, joined by "; and ".
 func addBadData(j *wire.Job, gate *wire.Stage, f problem, add func(string, problem)) {
 	f.todo = fmt.Sprintf("See each check with \"cohort job report %s\". Fix the source data or change the thresholds in the job file, then run the job again", j.ID)
+	const adviceStart = "Fix the source" // see gateError in worker/stage
+	checks, advice, hasAdvice := strings.Cut(gate.Reason, ". "+adviceStart)
 	var drift, other []string
-	for part := range strings.SplitSeq(gate.Reason, "; and ") {
+	for part := range strings.SplitSeq(checks, "; and ") {
 		if strings.Contains(part, "drift.") {
 			drift = append(drift, part)
 		} else {
@@ -127,6 +129,9 @@ func addBadData(j *wire.Job, gate *wire.Stage, f problem, add func(string, probl
 	if len(drift) > 0 {
 		g := f
 		g.text = fmt.Sprintf("data drift in %s (job %s): %s", j.Name, j.ID, shortenLine(strings.Join(drift, "; ")))
+		if hasAdvice {
+			g.todo = fmt.Sprintf("See each check with \"cohort job report %s\". %s%s", j.ID, adviceStart, advice)
+		}
 		add(jobfile.WhenDrift, g)
 	}
 	if len(other) > 0 {

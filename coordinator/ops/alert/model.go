@@ -29,7 +29,7 @@ func findDeploymentProblems(in Input, add func(string, problem)) {
 				key: "model/" + d.Model, labels: labels,
 				text: fmt.Sprintf("the live answers of model %s differ from the predictions of version %d by more than %.3g on average; "+
 					"the previous version is not clearly better, so nothing was rolled back", d.Model, s.Version, d.Spec.Calibration),
-				todo: fmt.Sprintf("The students or the questions may have changed. Watch \"cohort model live %s\", and retrain if it lasts", d.Model),
+				todo: fmt.Sprintf("Check how the app grades answers. Watch \"cohort model live %s\", and retrain if it lasts", d.Model),
 			})
 		}
 		for _, item := range in.Facts.WrongKeys[d.Model] {
@@ -74,9 +74,14 @@ func lacksImprovement(v View, job string) bool {
 }
 
 // hasDrifted reports whether the live data has drifted: a new version's calibration error exceeds the deployment's
-// threshold, but the previous version is not clearly better.
+// threshold, but the previous version is not clearly better. Harder questions and a new class also bias the predictions,
+// but the version then still ranks the answers better than chance.
 func hasDrifted(d *wire.Deployment, s wire.LiveStats) bool {
 	const minAnswers = 100
+	const chanceAUC = 0.5
+	if s.AUC != nil && *s.AUC > chanceAUC {
+		return false
+	}
 	threshold := d.Spec.Calibration
 	return threshold > 0 && s.Answers >= minAnswers && s.Calibration() > threshold && shadow.Worse(s.Comparison, threshold) == ""
 }

@@ -4,6 +4,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/settings"
 )
 
@@ -101,6 +102,9 @@ func validateStage(b *builder, spec jobfile.Spec, run Run) wire.Stage {
 	}
 	if spec.Validate.Drift && !run.Backfill {
 		s.Inputs["reference"] = "^profile" // the previous run's output; see wire.Stage.Inputs
+		if run.Level >= featurelevel.ChangingCourses {
+			s.Inputs["accepted"] = "^" + dataset
+		}
 	}
 	return s
 }

@@ -1,0 +1,115 @@
+package quality
+
+import (
+	"fmt"
+	"slices"
+
+	"cohort/dataplane"
+)
+
+// comparison compares the events of a dataset with a Baseline.
+type comparison struct {
+	baseline  *Baseline
+	dated     bool // the baseline's times are real dates
+	increment increment
+}
+
+func newComparison(b *Baseline) *comparison {
+	dated := b.clock.decide(b.limits).Is
+	return &comparison{baseline: b, dated: dated, increment: increment{baseline: b, dated: dated, practice: map[uint32]uint32{}}}
+}
+
+// add takes the next event, with the causes of its quarantine under asOrder and asClock.
+func (c *comparison) add(e *dataplane.Event, causes [2]cause) {
+	way := asOrder
+	if c.dated {
+		way = asClock
+	}
+	if causes[way] != causeNone {
+		return
+	}
+	skill := c.baseline.skills.number(e.Skill)
+	c.baseline.repeated.match(e, skill)
+	c.increment.add(e, skill)
+}
+
+// testAnswers tests the repeated answers, and each period of the new answers.
+func (c *comparison) testAnswers(repeated rewrites) (found []finding) {
+	// If an export without dates is renumbered, a few different answers share a key by chance.
+	if c.dated || repeated.found > repeated.missing {
+		found = repeated.findings()
+	}
+	b := c.baseline
+	for _, p := range periodsOf(c.increment.finish(), c.dated) {
+		for _, f := range append(b.testOutcomes(p.answers), b.testItemSkills(p.answers), b.testResponseTimes(p.answers)) {
+			f.text = p.name + ", " + f.text
+			found = keepWorst(found, f)
+		}
+	}
+	return found
+}
+
+// likeWithLike returns the drift gates, which fail only for signs of a broken export. p is the dataset's profile.
+func (c *Check) likeWithLike(p *Profile) (*Drift, []Gate) {
+	if c.comparison == nil {
+		return nil, gatesWithoutBaseline(c.in.Spec.Drift)
+	}
+	repeated := c.in.Baseline.repeated.count(p.First)
+	found := c.comparison.testAnswers(repeated)
+	if c.comparison.dated {
+		for _, f := range append(c.units.findings(), testDates(c.clock)) {
+			found = keepWorst(found, f)
+		}
+	}
+	d, population := describePopulation(c.in.Reference, p)
+	if missing := ratioOf(repeated.missing, repeated.missing+repeated.found); missing > maxMissing {
+		population.Status = Warned
+		population.Text += fmt.Sprintf("; %s of the accepted answers are missing, or have another student, item or time", formatPercent(missing))
+	}
+	for _, f := range found {
+		d.Statistics = append(d.Statistics, f.statistic())
+	}
+	return d, []Gate{gateOf(gateRate, found), population, gateOf(gateSkills, found), gateOf(gateTimes, found)}
+}
+
+func gatesWithoutBaseline(enabled bool) (all []Gate) {
+	for _, kind := range [...]string{gateRate, gatePopulation, gateSkills, gateTimes} {
+		name := driftPrefix + kind
+		gate := Gate{Name: name, Status: Off, Text: name + ": off"}
+		if enabled {
+			gate = gateNotApplicable(name, "this dataset starts a new baseline")
+		}
+		all = append(all, gate)
+	}
+	return all
+}
+
+// describePopulation reports how the mix of skills and the students' activity have changed. Its gate never fails,
+// because both change whenever a course moves on. accepted is nil if an erasure has deleted that profile.
+func describePopulation(accepted, p *Profile) (*Drift, Gate) {
+	const name = driftPrefix + gatePopulation
+	if accepted == nil {
+		return &Drift{}, gateNotApplicable(name, "the accepted dataset has no profile")
+	}
+	d := Compare(accepted, p)
+	if d.Why != "" { // too few students for the statistics, but the change can still be described
+		d = describeProfiles(accepted, p)
+	}
+	gate := notedGate(name, "%s", d.change(gatePopulation))
+	d.Statistics = slices.DeleteFunc(d.Statistics, func(s Statistic) bool { return s.Gate != gatePopulation })
+	for k := range d.Statistics {
+		s := &d.Statistics[k]
+		s.Alarm = false
+		gate.Lines = append(gate.Lines, fmt.Sprintf("%s %.3f; chance explains up to %.3f", s.Name, s.Value, s.Bound))
+	}
+	return d, gate
+}
+
+// describeProfiles is Compare without the statistics.
+func describeProfiles(accepted, candidate *Profile) *Drift {
+	p := pairProfiles(accepted, candidate)
+	side := func(of *Profile) Side {
+		return Side{Students: int(of.Students), Answers: of.Events, AnswerRate: round4(ratioOf(of.Right, of.Events))}
+	}
+	return &Drift{Accepted: side(accepted), Candidate: side(candidate), Moved: movedSkills(p, accepted.Skills, candidate.Skills)}
+}
