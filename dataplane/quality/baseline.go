@@ -9,19 +9,20 @@ import (
 // A Baseline summarizes the last accepted dataset, so that a Check can compare like with like. It is built from the
 // dataset's events, is never stored, and serves a single Check.
 type Baseline struct {
-	limits    limits
-	clock     clockCount
-	last      int64 // time of the newest event
-	skills    names
-	students  map[uint64]*knownStudent // by studentHash
-	items     map[uint64]knownItem     // by hashText of the item
-	varying   int                      // number of items whose skill varies
-	bySkill   map[skillLevel]tally
-	reachedBy map[skillLevel]int // number of students
-	byItem    map[itemLevel]tally
-	total     tally
-	durations durations
-	repeated  repeatedAnswers
+	limits      limits
+	clock       clockCount
+	last        int64 // time of the newest event
+	skills      names
+	students    map[uint64]*knownStudent // by studentHash
+	items       map[uint64]knownItem     // by hashText of the item
+	varying     int                      // number of items whose skill varies
+	bySkill     map[skillLevel]tally
+	reachedBy   map[skillLevel]int // number of students
+	byItem      map[itemLevel]tally
+	total       tally
+	unpractised tally // each student's first answer on each skill
+	durations   durations
+	repeated    repeatedAnswers
 
 	previous dataplane.Event
 	student  *knownStudent  // the student of previous
@@ -117,6 +118,7 @@ func (b *Baseline) countOutcome(e *dataplane.Event, skill uint32) {
 	if !ok {
 		k = len(b.student.skills)
 		b.position[skill] = k
+		b.unpractised = b.unpractised.with(e.Correct)
 		b.student.skills = append(b.student.skills, skillTally{skill: skill})
 	}
 	own := &b.student.skills[k]

@@ -211,3 +211,26 @@ func TestDrift_DoesNotDependOnStudentOrder(t *testing.T) {
 		t.Error(d)
 	}
 }
+
+// With one accepted unit, nothing shows that ability carries over, so the reversed learning curve must support the test.
+func TestDrift_StopsInvertedSecondUnit(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	all := make([]history, 60)
+	for s := range all {
+		ability := 0.7 * r.NormFloat64()
+		for k := range 24 {
+			logit := ability - 1 + 0.25*float64(k%12)
+			all[s] = append(all[s], dataplane.Event{
+				Student: masked(fmt.Sprint(s)), Time: night(k/12).UnixMicro() + int64(k),
+				Item: fmt.Sprint(k), Skill: fmt.Sprint(k / 12), Correct: r.Float64() < 1/(1+math.Exp(-logit)),
+			})
+		}
+	}
+	accepted := until(all, night(1))
+	if r := compare(t, accepted, all, night(2)); !r.OK {
+		t.Error(r.Failure)
+	}
+	if r := compare(t, accepted, corrupt(all, night(1), night(2), invert), night(2)); r.OK {
+		t.Errorf("want a failure, got\n%s", text(t, r))
+	}
+}

@@ -34,7 +34,7 @@ func (b *Baseline) testOutcomes(all []*newAnswer) []finding {
 		ofReturning.run(returning, "returning students' answers to known items"),
 		ofAll.run(known, "answers to known items"),
 		testItemOrder(known),
-		testStudentOrder(all),
+		b.testStudentOrder(all),
 		b.testConstantOutcome(all),
 	}
 	for _, answers := range groupBy(known, func(a *newAnswer) uint32 { return a.skill }) {

@@ -8,19 +8,7 @@ const minReversal = 0.25
 // testItemOrder regresses each student's outcomes on their expected rates. The slope is positive for a weak class and
 // for a strong class. It is negative for inverted outcomes, even if half of the answers are correct.
 func testItemOrder(known []*newAnswer) finding {
-	var slope ratioEstimate
-	for _, own := range groupByStudent(known) {
-		center := meanOf(own, func(a *newAnswer) float64 { return a.expected })
-		var products, squares float64
-		for _, a := range own {
-			d := a.expected - center
-			products += float64(d * a.outcome())
-			squares += float64(d * d)
-		}
-		if squares > minSpread {
-			slope.add(products, squares)
-		}
-	}
+	slope := slopeWithinStudents(known, func(a *newAnswer) float64 { return a.expected })
 	if len(slope.students) < minTestStudents {
 		return finding{}
 	}
@@ -35,7 +23,7 @@ func testItemOrder(known []*newAnswer) finding {
 
 // testStudentOrder correlates the students' abilities in the baseline with their new results. It needs no known item:
 // a hard new unit lowers everyone's results, but only inverted outcomes put the strong students last.
-func testStudentOrder(all []*newAnswer) finding {
+func (b *Baseline) testStudentOrder(all []*newAnswer) finding {
 	const minCorrelated = 15 // students
 	peers := map[skillLevel]tally{}
 	for _, a := range all {
@@ -57,10 +45,14 @@ func testStudentOrder(all []*newAnswer) finding {
 	if overTime.n < minCorrelated {
 		return finding{}
 	}
-	// If ability carries over between skills, sound data has a positive correlation, so less evidence is needed.
-	evidence := standardErrors + 1
-	if overSkills.value() > overSkills.criticalValue(2) {
-		evidence = standardErrors - 1
+	var evidence float64 // the required t statistic
+	switch {
+	case b.isLearningReversed(all): // a second sign of inversion
+		evidence = 2
+	case overSkills.value() > overSkills.criticalValue(2): // ability carries over, so sound data is far from 0
+		evidence = 3.5
+	default:
+		evidence = 5.5
 	}
 	return finding{
 		gate:  gateRate,
@@ -69,4 +61,31 @@ func testStudentOrder(all []*newAnswer) finding {
 		bound: max(minReversal, overTime.criticalValue(evidence)),
 		text:  fmt.Sprintf("strong students do worse than weak students (correlation %.2f), as if the outcomes were inverted", overTime.value()),
 	}
+}
+
+// isLearningReversed reports whether students get worse with practice, although they improved in the baseline. That
+// alone is no error, because a unit may end with its hardest items.
+func (b *Baseline) isLearningReversed(all []*newAnswer) bool {
+	if b.total.rate() < b.unpractised.rate()+ordinaryShift {
+		return false
+	}
+	slope := slopeWithinStudents(all, func(a *newAnswer) float64 { return float64(a.level) })
+	return len(slope.students) >= minTestStudents && -slope.value() > standardErrors*slope.standardError()
+}
+
+// slopeWithinStudents regresses outcomes on x, with a separate intercept for each student.
+func slopeWithinStudents(all []*newAnswer, x func(*newAnswer) float64) (slope ratioEstimate) {
+	for _, own := range groupByStudent(all) {
+		center := meanOf(own, x)
+		var products, squares float64
+		for _, a := range own {
+			d := x(a) - center
+			products += float64(d * a.outcome())
+			squares += float64(d * d)
+		}
+		if squares > minSpread {
+			slope.add(products, squares)
+		}
+	}
+	return slope
 }

@@ -14,6 +14,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/settings"
 )
@@ -69,6 +70,8 @@ func TestStages_MatchGoldenHashesOfTheirVersion(t *testing.T) {
 	}
 	extracted := run(stagekind.Extract, extraction, events)
 	spec := settings.DefaultValidate()
+	runVersion(stagekind.Validate, stagekind.VersionAt(stagekind.Validate, featurelevel.ChangingCourses-1),
+		wire.ValidateSettings{Name: "g", Spec: spec, Columns: columns}, extracted)
 	checked := run(stagekind.Validate, wire.ValidateSettings{Name: "g", Spec: spec, Columns: columns}, extracted)
 	if checked["dataset"] == extracted["dataset"] || checked["quarantine"] == "" {
 		t.Errorf("nothing is quarantined: %v", checked)
