@@ -59,9 +59,9 @@ func practiceLevel(earlier uint32) uint32 { return uint32(min(bits.Len32(earlier
 
 // knownStudent is a student of the baseline.
 type knownStudent struct {
-	first, last int64  // times of the first and the last answer
-	opening     uint64 // answerKey of the first answer
-	skills      []skillTally
+	last    int64    // time of the last answer
+	answers []uint32 // the low bits of each answerKey
+	skills  []skillTally
 }
 
 type skillTally struct {
@@ -97,11 +97,12 @@ func NewBaseline(at, events int64) *Baseline {
 func (b *Baseline) Add(e dataplane.Event) {
 	key := answerKey(&e)
 	if b.student == nil || e.Student != b.previous.Student {
-		b.student = &knownStudent{first: e.Time, opening: key}
+		b.student = &knownStudent{}
 		b.students[studentHash(e.Student)] = b.student
 		clear(b.position)
 	}
 	b.student.last = e.Time
+	b.student.answers = append(b.student.answers, uint32(key))
 	b.last = max(b.last, e.Time)
 	b.clock.add(&b.limits, e.Time)
 	b.durations.add(magnitudeOf(e.Elapsed))

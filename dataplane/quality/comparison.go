@@ -16,7 +16,8 @@ type comparison struct {
 
 func newComparison(b *Baseline) *comparison {
 	dated := b.clock.decide(b.limits).Is
-	return &comparison{baseline: b, dated: dated, increment: increment{baseline: b, dated: dated, practice: map[uint32]uint32{}}}
+	n := increment{baseline: b, dated: dated, seen: map[uint32]uint32{}, continued: map[uint32]uint32{}}
+	return &comparison{baseline: b, dated: dated, increment: n}
 }
 
 // add takes the next event, with the causes of its quarantine under asOrder and asClock.
@@ -92,6 +93,7 @@ func describePopulation(accepted, p *Profile) (*Drift, Gate) {
 		return &Drift{}, gateNotApplicable(name, "the accepted dataset has no profile")
 	}
 	d := Compare(accepted, p)
+	d.Compared = "(for the population) " + d.Compared
 	if d.Why != "" { // too few students for the statistics, but the change can still be described
 		d = describeProfiles(accepted, p)
 	}

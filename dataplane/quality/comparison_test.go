@@ -234,3 +234,14 @@ func TestDrift_StopsInvertedSecondUnit(t *testing.T) {
 		t.Errorf("want a failure, got\n%s", text(t, r))
 	}
 }
+
+func TestDrift_ChecksAnswersAtAcceptedDates(t *testing.T) {
+	all := class(40, 0, 0)
+	shifted := corrupt(all, start, night(63), func(e *dataplane.Event) { e.Time -= time.Hour.Microseconds() })
+	if r := compare(t, all, shifted, night(63)); !r.OK {
+		t.Error(r.Failure)
+	}
+	if r := compare(t, all, corrupt(shifted, night(9), night(10), invert), night(63)); r.OK {
+		t.Errorf("want a failure, got\n%s", text(t, r))
+	}
+}

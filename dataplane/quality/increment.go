@@ -13,15 +13,16 @@ const (
 	maxNewAnswers  = 512
 )
 
-// increment samples the new answers of a dataset: the answers that follow their student's last accepted answer.
+// increment samples the new answers of a dataset: the answers that the baseline lacks.
 type increment struct {
 	baseline *Baseline
 	dated    bool             // the baseline's times are real dates
 	students []*activeStudent // sorted by hash
 
-	id       string // of the current student
-	current  *activeStudent
-	practice map[uint32]uint32 // the current student's number of answers, by skill
+	id      string // of the current student
+	current *activeStudent
+	// The current student's numbers of answers by skill: in the new dataset so far, and in the baseline and after it.
+	seen, continued map[uint32]uint32
 }
 
 // activeStudent is a student with new answers.
@@ -51,37 +52,46 @@ func (n *increment) add(e *dataplane.Event, skill uint32) {
 		n.beginStudent(e)
 	}
 	s := n.current
-	isAccepted := s.known != nil && e.Time <= s.known.last
-	if isAccepted || len(s.answers) == maxNewAnswers {
+	earlier := n.countPractice(e, skill)
+	if len(s.answers) == maxNewAnswers || (s.known != nil && s.known.has(e)) {
 		return
 	}
-	key := itemLevel{hashText(e.Item), skillLevel{skill, practiceLevel(n.practice[skill])}}
-	n.practice[skill]++
+	key := itemLevel{hashText(e.Item), skillLevel{skill, practiceLevel(earlier)}}
 	s.answers = append(s.answers, newAnswer{itemLevel: key, student: s, time: e.Time, correct: e.Correct, magnitude: magnitudeOf(e.Elapsed)})
 }
 
-// beginStudent takes the student's practice from the baseline, because a sliding window may have dropped those answers.
+// countPractice counts an answer, and returns the student's number of earlier answers on its skill. After the last
+// accepted answer, it continues the baseline's count, because a sliding window may have dropped those answers.
+func (n *increment) countPractice(e *dataplane.Event, skill uint32) uint32 {
+	counts := n.seen
+	if known := n.current.known; known != nil && e.Time > known.last {
+		counts = n.continued
+	}
+	counts[skill]++
+	return counts[skill] - 1
+}
+
 func (n *increment) beginStudent(first *dataplane.Event) {
 	n.id = first.Student
 	n.current = &activeStudent{hash: studentHash(first.Student)}
-	clear(n.practice)
+	clear(n.seen)
+	clear(n.continued)
 	known := n.baseline.students[n.current.hash]
-	if known == nil || n.isRenumbered(known, first) {
+	hasGainedDates := !n.dated && n.baseline.limits.isDate(first.Time) // the whole history would seem to follow itself
+	if known == nil || hasGainedDates {
 		return
 	}
 	n.current.known = known
+	slices.Sort(known.answers)
 	for _, s := range known.skills {
-		n.practice[s.skill] = s.n
+		n.continued[s.skill] = s.n
 	}
 }
 
-// isRenumbered reports whether a student's times do not continue the sequence numbers of a baseline without dates.
-// The student then counts as new.
-func (n *increment) isRenumbered(known *knownStudent, first *dataplane.Event) bool {
-	if n.dated || answerKey(first) == known.opening {
-		return false
-	}
-	return first.Time <= known.first || n.baseline.limits.isDate(first.Time)
+// has reports whether the baseline has an answer. beginStudent must have sorted s.answers.
+func (s *knownStudent) has(e *dataplane.Event) bool {
+	_, found := slices.BinarySearch(s.answers, uint32(answerKey(e)))
+	return found
 }
 
 func (n *increment) endStudent() {
