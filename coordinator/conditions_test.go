@@ -102,9 +102,10 @@ var conditions = map[string]func(s *troubled) (end func()){
 		return func() { s.submit(graphJob("weekly")) }
 	},
 	jobfile.WhenDrift: func(s *troubled) func() {
-		accepted := s.submit(s.pipeline(simulate.Config{Students: 300, Skills: 30, Answers: 40, Seed: 5}, ""))
+		job := s.pipeline(simulate.Config{Students: 300, Skills: 30, Answers: 40, Seed: 5}, "")
+		accepted := s.submit(job)
 		s.await("a run whose data are accepted", time.Hour, func() bool { return s.status(s.api, accepted).Status.Final() })
-		s.submit(s.pipeline(simulate.Config{Students: 300, Skills: 12, Answers: 25, Seed: 6}, ""))
+		s.submit(strings.Replace(job, "window: 20", "window: 20, columns: {skill: skill_name}", 1)) // other skill IDs
 		return func() { s.submit(graphJob("weekly")) }
 	},
 	jobfile.WhenRolledBack: func(s *troubled) func() {
