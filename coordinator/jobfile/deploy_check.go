@@ -109,7 +109,8 @@ type DeploySpec struct {
 	// For is how long a threshold must be exceeded before traffic is rolled back.
 	For string `yaml:"for" json:"for,omitempty"`
 	// CacheMB is the size of each replica's cache of knowledge states, in MiB. It does not affect predictions. If it
-	// is set, the scheduler reserves this memory for each replica. By default, the cache grows to 256 MiB without a reservation.
+	// is set, the scheduler reserves this memory for each replica. By default, a worker's replicas share 256 MiB without
+	// a reservation.
 	CacheMB int64 `yaml:"cache_mb,omitempty" json:"cache_mb,omitempty"`
 }
 
