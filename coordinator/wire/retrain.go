@@ -2,6 +2,7 @@ package wire
 
 import (
 	"fmt"
+	"math"
 	"slices"
 )
 
@@ -22,11 +23,25 @@ type RetrainModel struct {
 	CheckIndex uint64  `json:"check_index"` // expected index of the version
 }
 
-// marginGate passes if the candidate's AUC is at most s.Margin below the baseline's. With s.AllowsChance, it also passes
+// maxMargin limits the margin of a small test set.
+const maxMargin = 0.02
+
+// marginFor returns the accepted loss of AUC on a test set. Erasing one student changes every batch, so the retrained model
+// differs as if it had another seed. The bootstrap over test students does not see that noise, which is largest in a small
+// course. With s.AllowsChance, the margin is therefore about one standard error of an AUC, if that is more than s.Margin.
+func (s *EvaluateSettings) marginFor(tested Measures) float64 {
+	if !s.AllowsChance || tested.Answers == 0 {
+		return s.Margin
+	}
+	standardError := 0.5 / math.Sqrt(float64(tested.Answers))
+	return max(s.Margin, min(standardError, maxMargin))
+}
+
+// marginGate passes if the candidate's AUC is at most the margin below the baseline's. With s.AllowsChance, it also passes
 // if the confidence interval of the gain reaches 0: on a small course, two equally good models differ by more than the margin.
 func (s *EvaluateSettings) marginGate(e Evaluation) GateResult {
-	margin := s.Margin
 	e.Of = e.Paired()
+	margin := s.marginFor(e.Of)
 	r := GateResult{Name: "margin", Value: e.Of.AUC - e.Against.AUC, Bound: -margin}
 	r.Pass = e.Of.AUC >= e.Against.AUC-margin
 	r.Text = fmt.Sprintf("AUC %.4f is at most %.4g below the %.4f of %s", e.Of.AUC, margin, e.Against.AUC, baselineOf(e))
@@ -47,10 +62,24 @@ func (s *EvaluateSettings) marginGate(e Evaluation) GateResult {
 // CheckGates checks the gates of an evaluate stage, including the margin gate if Margin is set.
 func (s *EvaluateSettings) CheckGates(e Evaluation) []GateResult {
 	results := CheckGates(s.Gates, e)
+	if s.AllowsChance && e.Starter != nil {
+		relaxStarterGate(results, s.marginFor(e.Of))
+	}
 	if s.Margin != 0 {
 		results = append(results, explainOverlap(s.marginGate(e), e))
 	}
 	return results
+}
+
+// relaxStarterGate applies the margin to the starter gate, which the replaced version may have passed only narrowly.
+func relaxStarterGate(results []GateResult, margin float64) {
+	for k := range results {
+		r := &results[k]
+		if r.Name == GateStarter && !r.Pass && r.Value >= r.Bound-margin {
+			r.Pass = true
+			r.Text = fmt.Sprintf("AUC %.4f is at most %.4g below the starter's %.4f", r.Value, margin, r.Bound)
+		}
+	}
 }
 
 // HasLearned reports whether the version was trained on the erased student s. It also returns true if the version was
