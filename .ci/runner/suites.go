@@ -53,8 +53,8 @@ func lowPrioritySuites() []suite {
 			command: ".ci/gpu", soakEnv: "GPU_CHECKS=5000 GPU_WIDE=150",
 		},
 		{
-			name: "quarter", about: "simulated quarters of weekly retraining",
-			command: ".ci/gotest -v --only quarter ./coordinator", soakEnv: "COHORT_QUARTERS=20",
+			name: "quarter", about: "simulated quarters and a school year of scheduled retraining",
+			command: ".ci/gotest -v --only quarter ./coordinator", soakEnv: "COHORT_QUARTERS=20 COHORT_WHOLE_YEAR=1",
 		},
 	}
 	for k := range suites {
