@@ -66,7 +66,7 @@ func (p *program) submit(ctx context.Context, api *client.Client, spec jobfile.S
 	if err != nil {
 		return "", err
 	}
-	r, err := api.SubmitJob(ctx, wire.SubmitRequest{Spec: text, Overrides: overrides})
+	r, err := api.SubmitJob(ctx, submitRequest(text, overrides))
 	return r.ID, err
 }
 

@@ -47,7 +47,7 @@ func (p *program) tuneExtend(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	r, err := api.SubmitJob(c.Context, wire.SubmitRequest{Spec: text, Overrides: []string{"tune.trials"}})
+	r, err := api.SubmitJob(c.Context, wire.SubmitRequest{Spec: text, KeepDeployment: true})
 	if err != nil {
 		return err
 	}

@@ -21,10 +21,11 @@ const (
 // blobs.
 type SubmitRequest struct {
 	Spec string `json:"spec"` // YAML text
-	// Overrides lists the keys that the client has changed for this run only, such as train.epochs. Without overrides, the file's
-	// deploy section applies immediately. If a deploy key is overridden, the section applies when the job deploys its version.
-	// Other overrides leave an existing deployment's settings unchanged.
-	Overrides []string `json:"overrides,omitempty"`
+	// KeepDeployment leaves the settings of an existing deployment unchanged. By default, the file's deploy section applies
+	// immediately.
+	KeepDeployment bool `json:"keep_deployment,omitempty"`
+	// DeployAtPromotion applies the deploy section only if the job deploys its version. It overrides KeepDeployment.
+	DeployAtPromotion bool `json:"deploy_at_promotion,omitempty"`
 }
 
 // SubmitReply is the response to a write.

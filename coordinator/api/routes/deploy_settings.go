@@ -2,8 +2,6 @@ package routes
 
 import (
 	"context"
-	"slices"
-	"strings"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
@@ -12,24 +10,22 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// deploySettings returns the deploy settings that a submitted job file asks for, or nil. See wire.SubmitRequest for overrides.
-func (a *api) deploySettings(ctx context.Context, spec jobfile.Spec, overrides []string) *wire.DeploySettings {
+// deploySettings returns the deploy settings that a submitted job file asks for, or nil.
+func (a *api) deploySettings(ctx context.Context, spec jobfile.Spec, q wire.SubmitRequest) *wire.DeploySettings {
 	if !spec.Deploys() {
 		return nil
 	}
 	c := &wire.DeploySettings{Model: spec.Register.Model, Spec: spec.Deploy}
 	switch {
-	case len(overrides) == 0:
-		c.Start = a.productionStart(ctx, c.Model, c.Spec)
-	case slices.ContainsFunc(overrides, isDeployKey):
+	case q.DeployAtPromotion:
 		c.AtPromotion = true
-	default:
+	case q.KeepDeployment:
 		return nil
+	default:
+		c.Start = a.productionStart(ctx, c.Model, c.Spec)
 	}
 	return c
 }
-
-func isDeployKey(key string) bool { return key == "deploy" || strings.HasPrefix(key, "deploy.") }
 
 // productionStart returns the command that deploys a model's production version. It returns nil if that version cannot be
 // deployed, because the submitted job may be meant to replace it.

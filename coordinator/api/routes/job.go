@@ -162,7 +162,7 @@ func (a *api) submitJob(r *http.Request, q wire.SubmitRequest) (wire.SubmitReply
 			Spec: s.Text, SpecHash: s.Hash(),
 		},
 		Stages: s.Stages,
-		Deploy: a.deploySettings(r.Context(), spec, q.Overrides),
+		Deploy: a.deploySettings(r.Context(), spec, q),
 	})
 }
 

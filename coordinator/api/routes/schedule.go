@@ -98,9 +98,7 @@ func (a *api) putSchedule(r *http.Request, q wire.ScheduleRequest) (wire.SubmitR
 		return wire.SubmitReply{}, err
 	}
 	c := wire.PutSchedule{Schedule: s, CheckIndex: q.CheckIndex}
-	if !q.KeepDeployment {
-		c.Deploy = a.deploySettings(r.Context(), spec, nil)
-	}
+	c.Deploy = a.deploySettings(r.Context(), spec, wire.SubmitRequest{KeepDeployment: q.KeepDeployment})
 	return a.proposeForID(r, wire.CmdPutSchedule, c)
 }
 
