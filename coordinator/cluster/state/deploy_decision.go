@@ -30,7 +30,7 @@ func (t *tx) applyDeploySettings(c *wire.DeploySettings) *wire.Error {
 	}
 	v := t.version(c.Model, c.Start.Version)
 	if v == nil || v.Stage != wire.Production || t.checkUsable(v) != nil {
-		return nil // the next promotion deploys the model
+		return nil //nolint:nilerr // the next promotion deploys the model
 	}
 	_, err := t.startAsDecided(*c.Start, t.index)
 	return err
