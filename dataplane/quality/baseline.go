@@ -16,11 +16,11 @@ type Baseline struct {
 	students    map[uint64]*knownStudent // by studentHash
 	items       map[uint64]knownItem     // by hashText of the item
 	varying     int                      // number of items whose skill varies
-	bySkill     map[skillLevel]tally
+	bySkill     map[skillLevel]outcomeCount
 	reachedBy   map[skillLevel]int // number of students
-	byItem      map[itemLevel]tally
-	total       tally
-	unpractised tally // each student's first answer on each skill
+	byItem      map[itemLevel]outcomeCount
+	total       outcomeCount
+	unpractised outcomeCount // each student's first answer on each skill
 	durations   durations
 	repeated    repeatedAnswers
 
@@ -29,10 +29,10 @@ type Baseline struct {
 	position map[uint32]int // index in student.skills, by skill
 }
 
-// tally counts answers, and the correct answers among them.
-type tally struct{ n, right uint32 }
+// outcomeCount counts answers, and the correct answers among them.
+type outcomeCount struct{ n, right uint32 }
 
-func (t tally) with(correct bool) tally {
+func (t outcomeCount) with(correct bool) outcomeCount {
 	t.n++
 	if correct {
 		t.right++
@@ -40,7 +40,7 @@ func (t tally) with(correct bool) tally {
 	return t
 }
 
-func (t tally) rate() float64 { return ratioOf(int64(t.right), int64(t.n)) }
+func (t outcomeCount) rate() float64 { return ratioOf(int64(t.right), int64(t.n)) }
 
 // skillLevel identifies the answers on a skill at one practice level.
 type skillLevel struct{ skill, level uint32 }
@@ -61,12 +61,12 @@ func practiceLevel(earlier uint32) uint32 { return uint32(min(bits.Len32(earlier
 type knownStudent struct {
 	last    int64    // time of the last answer
 	answers []uint32 // the low bits of each answerKey
-	skills  []skillTally
+	skills  []skillOutcomes
 }
 
-type skillTally struct {
+type skillOutcomes struct {
 	skill uint32
-	tally
+	outcomeCount
 }
 
 // knownItem is an item of the baseline.
@@ -85,9 +85,9 @@ func NewBaseline(at, events int64) *Baseline {
 		limits:    dateLimits(at),
 		students:  map[uint64]*knownStudent{},
 		items:     map[uint64]knownItem{},
-		bySkill:   map[skillLevel]tally{},
+		bySkill:   map[skillLevel]outcomeCount{},
 		reachedBy: map[skillLevel]int{},
-		byItem:    map[itemLevel]tally{},
+		byItem:    map[itemLevel]outcomeCount{},
 		repeated:  newRepeatedAnswers(events),
 		position:  map[uint32]int{},
 	}
@@ -120,14 +120,14 @@ func (b *Baseline) countOutcome(e *dataplane.Event, skill uint32) {
 		k = len(b.student.skills)
 		b.position[skill] = k
 		b.unpractised = b.unpractised.with(e.Correct)
-		b.student.skills = append(b.student.skills, skillTally{skill: skill})
+		b.student.skills = append(b.student.skills, skillOutcomes{skill: skill})
 	}
 	own := &b.student.skills[k]
 	key := itemLevel{hashText(e.Item), skillLevel{skill, practiceLevel(own.n)}}
 	if own.n == 0 || practiceLevel(own.n-1) != key.level {
 		b.reachedBy[key.skillLevel]++
 	}
-	own.tally = own.with(e.Correct)
+	own.outcomeCount = own.with(e.Correct)
 	b.total = b.total.with(e.Correct)
 	b.byItem[key] = b.byItem[key].with(e.Correct)
 	b.bySkill[key.skillLevel] = b.bySkill[key.skillLevel].with(e.Correct)

@@ -15,7 +15,7 @@ type residual struct {
 	excess  float64 // correct answers minus expected correct answers
 }
 
-func (r *residual) add(t tally, expectedRight float64) {
+func (r *residual) add(t outcomeCount, expectedRight float64) {
 	r.answers += float64(t.n)
 	r.excess += float64(t.right) - expectedRight
 }
@@ -58,8 +58,8 @@ func (b *Baseline) abilityOf(s *knownStudent) (a ability) {
 		for earlier := range own.n {
 			expectedRight += b.bySkill[skillLevel{own.skill, practiceLevel(earlier)}].rate()
 		}
-		a.overall.add(own.tally, expectedRight)
-		a.halves[k%2].add(own.tally, expectedRight)
+		a.overall.add(own.outcomeCount, expectedRight)
+		a.halves[k%2].add(own.outcomeCount, expectedRight)
 	}
 	return a
 }

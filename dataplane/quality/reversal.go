@@ -25,7 +25,7 @@ func testItemOrder(known []*newAnswer) finding {
 // a hard new unit lowers everyone's results, but only inverted outcomes put the strong students last.
 func (b *Baseline) testStudentOrder(all []*newAnswer) finding {
 	const minCorrelated = 15 // students
-	peers := map[skillLevel]tally{}
+	peers := map[skillLevel]outcomeCount{}
 	for _, a := range all {
 		peers[a.skillLevel] = peers[a.skillLevel].with(a.correct)
 	}
@@ -37,7 +37,7 @@ func (b *Baseline) testStudentOrder(all []*newAnswer) finding {
 		}
 		var now residual
 		for _, a := range own {
-			now.add(tally{}.with(a.correct), peers[a.skillLevel].rate())
+			now.add(outcomeCount{}.with(a.correct), peers[a.skillLevel].rate())
 		}
 		overTime.add(s.ability.overall.effect(), now.effect())
 		overSkills.add(s.ability.halves[0].effect(), s.ability.halves[1].effect())
