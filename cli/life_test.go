@@ -44,7 +44,7 @@ func TestPipeline_PromotesOnlyBetterModels(t *testing.T) {
 		t.Errorf("%+v, %v", found, err)
 	}
 	again := run(0, "register (evaluate, features) ─ promote")
-	if promoted, version, _ := promotion(t, again); !promoted || version != 1 || reused(again) != "extract validate features shard train evaluate register items" {
+	if promoted, version, _ := promotion(t, again); !promoted || version != 1 || reused(again) != "extract validate features shard train evaluate register item-report" {
 		t.Errorf("nothing new: %v, version %d, reused %s", promoted, version, reused(again))
 	}
 	if outputOf(again, "register", "manifest") != outputOf(first, "register", "manifest") {

@@ -74,6 +74,14 @@ func resultOf(j wire.JobView) (result, error) {
 	return r, nil
 }
 
+// baselineName labels the version with which the model was compared.
+func (r result) baselineName() string {
+	if r.Skipped != "" { // the comparison is from an earlier run
+		return "then in production"
+	}
+	return "in production"
+}
+
 // modelNames maps model kinds to display names.
 func modelNames() map[string]string { return map[string]string{"": "DKT", jobfile.ReKT: "ReKT"} }
 
@@ -98,7 +106,7 @@ func (p *program) printResult(j wire.JobView) error {
 			}
 		}
 		if e := r.Found; e != nil && e.BaselineWeights != "" && e.Overlap == nil && !e.AgainstStarter {
-			rows = append(rows, measuredRow("in production", e.Against))
+			rows = append(rows, measuredRow(r.baselineName(), e.Against))
 		}
 		if err := p.printTable(measuresHeader, rows); err != nil {
 			return err
@@ -122,7 +130,7 @@ func (p *program) printResult(j wire.JobView) error {
 	if err := p.printSearch(j); err != nil {
 		return err
 	}
-	p.printRegisteredVersion(r.modelOutcome)
+	p.printRegisteredVersion(r.modelOutcome, r.Skipped != "")
 	p.printStarter(r)
 	return nil
 }
@@ -152,18 +160,20 @@ func (p *program) printOverlap(r result) error {
 	}
 	p.printf("\n%s\n", e.Overlap)
 	return p.printTable(measuresHeader, [][]string{
-		measuredRow(cmp.Or(modelNames()[r.Kind], r.Kind), e.Paired()), measuredRow("in production", e.Against),
+		measuredRow(cmp.Or(modelNames()[r.Kind], r.Kind), e.Paired()), measuredRow(r.baselineName(), e.Against),
 	})
 }
 
 // printRegisteredVersion prints the registered version, with its AUC gains or the reason why it was not promoted.
-func (p *program) printRegisteredVersion(l modelOutcome) {
+// isEarlier means that the run has skipped its training, and reports an earlier run's version.
+func (p *program) printRegisteredVersion(l modelOutcome, isEarlier bool) {
 	if l.Version == 0 {
 		return
 	}
 	p.printf("model    %s@%d", l.Model, l.Version)
+	staysInProduction := isEarlier && l.Promoted != nil && *l.Promoted
 	switch e := l.Found; {
-	case e != nil && e.Candidate == e.BaselineWeights:
+	case staysInProduction, e != nil && e.Candidate == e.BaselineWeights:
 		p.printf(", whose weights are in production")
 	case l.Promoted != nil && !*l.Promoted:
 		p.printf(" is not promoted: %s", oneLine(l.Why))
