@@ -95,12 +95,12 @@ func compareCosts(ctx context.Context, o options, out io.Writer) error {
 	}
 	_, err = fmt.Fprintf(out, "Coordinator CPU seconds for %d attempts, %d per request; median (range) of %d runs\n"+
 		"  %d courses: %s\n  %d courses: %s\n  ratio: %s\n",
-		o.students*attemptsPerStudent, o.batch, o.runs, o.few, summarize(withFew), o.many, summarize(withMany), summarize(ratios))
+		o.students*attemptsPerStudent, o.batch, o.runs, o.few, formatMedian(withFew), o.many, formatMedian(withMany), formatMedian(ratios))
 	return err
 }
 
-// summarize formats the median and the range of one or more values.
-func summarize(values []float64) string {
+// formatMedian formats the median and the range of one or more values.
+func formatMedian(values []float64) string {
 	sorted := slices.Sorted(slices.Values(values))
 	last := len(sorted) - 1
 	median := (sorted[last/2] + sorted[(last+1)/2]) / 2

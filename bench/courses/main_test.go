@@ -15,7 +15,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestSummarize_GivesMedianAndRange(t *testing.T) {
-	if got, want := summarize([]float64{9, 1, 2, 4}), "3.00 (1.00 to 9.00)"; got != want {
+	if got, want := formatMedian([]float64{9, 1, 2, 4}), "3.00 (1.00 to 9.00)"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

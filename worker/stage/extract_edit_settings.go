@@ -34,7 +34,7 @@ func hasSameSelection(old, current wire.ExtractSettings) bool {
 func canFilterStored(old, current wire.ExtractSettings) bool {
 	storedColumns := []string{current.Columns.Student, current.Columns.Item, current.Columns.Skill}
 	for _, f := range current.Filter {
-		isImplied := slices.ContainsFunc(old.Filter, func(passed settings.Filter) bool { return implies(passed, f) })
+		isImplied := slices.ContainsFunc(old.Filter, func(passed settings.Filter) bool { return filterImplies(passed, f) })
 		if !isImplied && !slices.Contains(storedColumns, f.Column) {
 			return false
 		}
@@ -42,8 +42,8 @@ func canFilterStored(old, current wire.ExtractSettings) bool {
 	return true
 }
 
-// implies reports whether every row that passes filter a also passes filter b.
-func implies(a, b settings.Filter) bool {
+// filterImplies reports whether every row that passes filter a also passes filter b.
+func filterImplies(a, b settings.Filter) bool {
 	isComparable := a.Column == b.Column && (len(a.Keep) > 0) == (len(b.Keep) > 0)
 	return isComparable && isSubset(a.Keep, b.Keep) && isSubset(b.Drop, a.Drop)
 }

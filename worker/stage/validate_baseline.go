@@ -30,14 +30,14 @@ func (v *validator) readBaseline(ctx context.Context) (*quality.Baseline, error)
 	if hash == "" || hash == wire.ErasedFile {
 		return nil, nil
 	}
-	b, err := v.summarize(ctx, hash)
+	b, err := v.buildBaseline(ctx, hash)
 	if errors.Is(err, lake.ErrNotFound) || errors.Is(err, lake.ErrWrittenOff) {
 		return nil, nil
 	}
 	return b, err
 }
 
-func (v *validator) summarize(ctx context.Context, dataset string) (*quality.Baseline, error) {
+func (v *validator) buildBaseline(ctx context.Context, dataset string) (*quality.Baseline, error) {
 	m, err := lake.ReadManifest(ctx, v.env.Blobs, dataset)
 	if err != nil {
 		return nil, err
