@@ -207,7 +207,7 @@ func (r *nightlyReplay) logDiskUse(days int) {
 	}
 }
 
-// The course template is compared with a copy that trains after every day with answers, and deletes nothing.
+// The course template is compared with a copy that trains after every day with answers.
 func TestNightlyReplay_WaitingKeepsTheLiveAUC(t *testing.T) {
 	data := os.Getenv("COHORT_TEST_DATA")
 	if data == "" || os.Getenv("COHORT_WHOLE_YEAR") == "" {
@@ -221,7 +221,7 @@ func TestNightlyReplay_WaitingKeepsTheLiveAUC(t *testing.T) {
 		return r
 	}
 	waiting := replay("template", templates.Course)
-	eager := replay("every-night", strings.NewReplacer("min_new: 0.05", "min_new: 0", "keep: 5", "keep: 0").Replace(templates.Course))
+	eager := replay("every-night", strings.Replace(templates.Course, "min_new: 0.05", "min_new: 0", 1))
 	if waiting == nil || eager == nil {
 		return // a subtest has failed, or was not selected
 	}

@@ -16,8 +16,10 @@ func TestRetrainingGates_AllowForTheTrainingNoiseOfASmallCourse(t *testing.T) {
 	}{
 		{wire.Measures{AUC: 0.788, Answers: 900}, true, ""},
 		{wire.Measures{AUC: 0.788, Answers: 900}, false, both},
-		{wire.Measures{AUC: 0.794, Answers: 10_000}, true, both},
-		{wire.Measures{AUC: 0.779, Answers: 100}, true, both},
+		{wire.Measures{AUC: 0.791, Answers: 10_000}, true, ""},
+		{wire.Measures{AUC: 0.789, Answers: 10_000}, true, both},
+		{wire.Measures{AUC: 0.794, Answers: 40_000}, true, both},
+		{wire.Measures{AUC: 0.759, Answers: 100}, true, both},
 	} {
 		set := wire.EvaluateSettings{Gates: jobfile.GatesSpec{Starter: true}, Margin: wire.ForgettingMargin, AllowsChance: c.allowsChance}
 		better := wire.Measures{AUC: 0.8}
