@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"cohort/coordinator/serving/mastery"
+	"cohort/coordinator/student/mastery"
 	"cohort/coordinator/wire"
 )
 

@@ -15,7 +15,7 @@ import (
 	"cohort/coordinator"
 	"cohort/coordinator/client"
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/serving/advice"
+	"cohort/coordinator/student/advice"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 )

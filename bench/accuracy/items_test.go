@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"cohort/coordinator/serving/itemreport"
+	"cohort/coordinator/student/itemreport"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"

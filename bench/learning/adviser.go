@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"cohort/coordinator/serving/advice"
+	"cohort/coordinator/student/advice"
 	"cohort/coordinator/wire"
 )
 

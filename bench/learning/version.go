@@ -7,8 +7,8 @@ import (
 	"runtime"
 
 	"cohort/coordinator/client"
-	"cohort/coordinator/serving/advice"
-	"cohort/coordinator/serving/rating"
+	"cohort/coordinator/student/advice"
+	"cohort/coordinator/student/rating"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/dkt/checkpoint"

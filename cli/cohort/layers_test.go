@@ -67,10 +67,11 @@ var topLevel = []string{"kernels", "dataplane", "dkt", "coordinator", "worker", 
 
 // groups lists the subdirectories of coordinator/ in dependency order, lowest first. A package may import only from its
 // own group and from lower groups.
-var groups = []string{"auth", "cluster", "service", "scheduler", "serving", "experiments", "ops", "membership", "api"}
+var groups = []string{"auth", "cluster", "service", "scheduler", "student", "serving", "experiments", "ops", "membership", "api"}
 
 // importLimits lists the only packages of this module that the lowest directories may import.
 var importLimits = map[string][]string{
+	"coordinator/student":    {"coordinator/student", "coordinator/wire", "dataplane", "dkt", "kernels"},
 	"dataplane/featurelevel": {},
 	"dataplane/support":      {"dataplane/support"},
 }

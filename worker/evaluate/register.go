@@ -6,7 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"cohort/coordinator/serving/curriculum"
+	"cohort/coordinator/student/curriculum"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"

@@ -1,7 +1,7 @@
 package evaluate
 
 import (
-	"cohort/coordinator/serving/rating"
+	"cohort/coordinator/student/rating"
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/sequence"
 	"cohort/kernels"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"cohort/coordinator/serving/rating"
+	"cohort/coordinator/student/rating"
 	"cohort/dataplane"
 	"cohort/dkt/sequence"
 	"cohort/kernels"

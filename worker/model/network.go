@@ -4,7 +4,7 @@ import (
 	"context"
 	"hash/fnv"
 
-	"cohort/coordinator/serving/mastery"
+	"cohort/coordinator/student/mastery"
 	"cohort/dataplane"
 	"cohort/dataplane/table/value"
 	"cohort/dkt/checkpoint"

@@ -3,7 +3,7 @@ package serve
 import (
 	"slices"
 
-	"cohort/coordinator/serving/advice"
+	"cohort/coordinator/student/advice"
 	"cohort/coordinator/wire"
 )
 

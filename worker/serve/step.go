@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"cohort/coordinator/serving/mastery"
 	"cohort/coordinator/serving/scoring"
+	"cohort/coordinator/student/mastery"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/format/jsonscan"
 	"cohort/dataplane/table/value"

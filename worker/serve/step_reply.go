@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"strings"
 
-	"cohort/coordinator/serving/mastery"
+	"cohort/coordinator/student/mastery"
 	"cohort/worker/model"
 )
 

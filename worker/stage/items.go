@@ -3,8 +3,8 @@ package stage
 import (
 	"context"
 
-	"cohort/coordinator/serving/itemreport"
 	"cohort/coordinator/stagekind"
+	"cohort/coordinator/student/itemreport"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/worker/task"

@@ -1,7 +1,7 @@
 package train
 
 import (
-	"cohort/coordinator/serving/mastery"
+	"cohort/coordinator/student/mastery"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/featurelevel"

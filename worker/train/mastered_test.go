@@ -11,8 +11,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"cohort/coordinator/serving/mastery"
 	"cohort/coordinator/stagekind"
+	"cohort/coordinator/student/mastery"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/packed"

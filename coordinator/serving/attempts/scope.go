@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"cohort/coordinator/cluster/state"
-	"cohort/coordinator/serving/advice"
+	"cohort/coordinator/student/advice"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"

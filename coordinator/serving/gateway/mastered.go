@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"cohort/coordinator/serving/mastery"
+	"cohort/coordinator/student/mastery"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/table/value"
 )

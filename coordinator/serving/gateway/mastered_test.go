@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"cohort/coordinator/serving/mastery"
+	"cohort/coordinator/student/mastery"
 	"cohort/coordinator/wire"
 )
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"cohort/coordinator/serving/advice"
-	"cohort/coordinator/serving/mastery"
+	"cohort/coordinator/student/advice"
+	"cohort/coordinator/student/mastery"
 	"cohort/coordinator/wire"
 )
 

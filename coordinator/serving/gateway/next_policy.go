@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"cohort/coordinator/serving/advice"
 	"cohort/coordinator/serving/attempts"
+	"cohort/coordinator/student/advice"
 	"cohort/coordinator/wire"
 )
 

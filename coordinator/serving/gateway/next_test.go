@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"cohort/coordinator/serving/advice"
+	"cohort/coordinator/student/advice"
 	"cohort/coordinator/wire"
 )
 

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
-	"cohort/coordinator/serving/advice"
 	"cohort/coordinator/serving/attempts"
+	"cohort/coordinator/student/advice"
 	"cohort/coordinator/wire"
 )
 

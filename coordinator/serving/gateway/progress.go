@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"cohort/coordinator/serving/attempts"
-	"cohort/coordinator/serving/mastery"
+	"cohort/coordinator/student/mastery"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/table/value"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"cohort/coordinator/serving/advice"
+	"cohort/coordinator/student/advice"
 	"cohort/coordinator/wire"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cohort/coordinator/serving/advice"
+	"cohort/coordinator/student/advice"
 	"cohort/coordinator/wire"
 )
 

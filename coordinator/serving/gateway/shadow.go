@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"cohort/coordinator/scheduler/shadow"
-	"cohort/coordinator/serving/advice"
 	"cohort/coordinator/serving/attempts"
+	"cohort/coordinator/student/advice"
 	"cohort/coordinator/wire"
 )
 

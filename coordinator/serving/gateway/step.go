@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"net/http"
 
-	"cohort/coordinator/serving/advice"
+	"cohort/coordinator/student/advice"
 )
 
 // maxStepTries limits the requests that requestStep sends to a replica. A retry resends the student's answers from an

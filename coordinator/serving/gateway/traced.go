@@ -1,8 +1,8 @@
 package gateway
 
 import (
-	"cohort/coordinator/serving/advice"
 	"cohort/coordinator/serving/attempts"
+	"cohort/coordinator/student/advice"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/lru"
 )

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"cohort/coordinator/serving/itemreport"
-	"cohort/coordinator/serving/rating"
+	"cohort/coordinator/student/itemreport"
+	"cohort/coordinator/student/rating"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/table/value"

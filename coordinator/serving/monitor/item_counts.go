@@ -9,8 +9,8 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/serving/attempts"
-	"cohort/coordinator/serving/itemreport"
 	"cohort/coordinator/stagekind"
+	"cohort/coordinator/student/itemreport"
 	"cohort/coordinator/wire"
 )
 

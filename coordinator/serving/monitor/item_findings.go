@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"cohort/coordinator/cluster/state"
-	"cohort/coordinator/serving/itemreport"
+	"cohort/coordinator/student/itemreport"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/lru"
 )

@@ -12,9 +12,9 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/service"
-	"cohort/coordinator/serving/itemreport"
-	"cohort/coordinator/serving/rating"
 	"cohort/coordinator/stagekind"
+	"cohort/coordinator/student/itemreport"
+	"cohort/coordinator/student/rating"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/table/value"
 	"cohort/dkt/checkpoint"

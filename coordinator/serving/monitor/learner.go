@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 
-	"cohort/coordinator/serving/itemreport"
+	"cohort/coordinator/student/itemreport"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/dkt/checkpoint"

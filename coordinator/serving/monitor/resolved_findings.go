@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/cluster/state"
-	"cohort/coordinator/serving/itemreport"
+	"cohort/coordinator/student/itemreport"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/table/value"
 )

@@ -9,8 +9,8 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/serving/attempts"
-	"cohort/coordinator/serving/itemreport"
-	"cohort/coordinator/serving/rating"
+	"cohort/coordinator/student/itemreport"
+	"cohort/coordinator/student/rating"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/panics"
 	"cohort/dkt/checkpoint"

@@ -3,7 +3,7 @@ package rektmodel
 import (
 	"cmp"
 
-	"cohort/coordinator/serving/mastery"
+	"cohort/coordinator/student/mastery"
 	"cohort/kernels"
 )
 

@@ -1,7 +1,7 @@
 package rektmodel
 
 import (
-	"cohort/coordinator/serving/mastery"
+	"cohort/coordinator/student/mastery"
 	"cohort/kernels"
 	"cohort/kernels/rekt"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"unsafe"
 
-	"cohort/coordinator/serving/mastery"
+	"cohort/coordinator/student/mastery"
 	"cohort/dataplane/table/value"
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/infer"

@@ -6,8 +6,8 @@ import (
 	"errors"
 
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/serving/mastery"
-	"cohort/coordinator/serving/rating"
+	"cohort/coordinator/student/mastery"
+	"cohort/coordinator/student/rating"
 	"cohort/dkt/checkpoint"
 	"cohort/kernels"
 	"cohort/worker/model"

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"cohort/coordinator/serving/mastery"
-	"cohort/coordinator/serving/rating"
+	"cohort/coordinator/student/mastery"
+	"cohort/coordinator/student/rating"
 	"cohort/dkt/checkpoint"
 	"cohort/kernels"
 	"cohort/kernels/vector"

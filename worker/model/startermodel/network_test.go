@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"cohort/coordinator/serving/rating"
+	"cohort/coordinator/student/rating"
 	"cohort/coordinator/wire"
 	"cohort/dkt/checkpoint"
 	"cohort/worker/model"

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"unsafe"
 
-	"cohort/coordinator/serving/mastery"
-	"cohort/coordinator/serving/rating"
+	"cohort/coordinator/student/mastery"
+	"cohort/coordinator/student/rating"
 	"cohort/kernels"
 	"cohort/worker/model"
 )

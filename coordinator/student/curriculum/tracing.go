@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"cohort/coordinator/serving/advice"
+	"cohort/coordinator/student/advice"
 	"cohort/coordinator/wire"
 )
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"cohort/coordinator/serving/advice"
-	"cohort/coordinator/serving/curriculum"
+	"cohort/coordinator/student/advice"
+	"cohort/coordinator/student/curriculum"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"

@@ -4,7 +4,7 @@ import (
 	"math"
 	"testing"
 
-	"cohort/coordinator/serving/rating"
+	"cohort/coordinator/student/rating"
 	"cohort/dataplane/table/value"
 	"cohort/dkt/checkpoint"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"cohort/coordinator/serving/advice"
+	"cohort/coordinator/student/advice"
 	"cohort/coordinator/wire"
 )
 
