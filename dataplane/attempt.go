@@ -28,6 +28,10 @@ type Attempt struct {
 	// Amends is true if the attempt was sent as a correction, but the log had no attempt with its ID. It may correct an
 	// exported answer. It is never set below feature level 23.
 	Amends bool `json:"amends,omitempty"`
+
+	Skills   SkillList `json:"skills,omitempty"`
+	Options  uint8     `json:"options,omitempty"`
+	FirstTry bool      `json:"first_try,omitempty"`
 }
 
 // CourseFilter selects the attempts of one course. The zero value selects the shared log.

@@ -13,7 +13,11 @@ type Event struct {
 	Item    string
 	Skill   string
 	Correct bool
-	Elapsed int64 // response time in milliseconds; 0 if unknown
+	// Options is the number of options of a multiple-choice question, or 0. FirstTry says that the answer is not a retry,
+	// even if it repeats an item. Only recorded attempts have these two fields.
+	Options  uint8
+	FirstTry bool
+	Elapsed  int64 // response time in milliseconds; 0 if unknown
 	// Updated decides which record is kept when an answer is recorded several times. The highest value wins, and a tie
 	// goes to the record that was read last. It is not stored in datasets.
 	Updated int64

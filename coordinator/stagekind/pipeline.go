@@ -86,7 +86,7 @@ var (
 		Levels: []int{
 			featurelevel.Initial, featurelevel.ModelKinds, featurelevel.Clocks, featurelevel.GraphSteps,
 			featurelevel.ReliablePredictions, featurelevel.TimeSplits, featurelevel.LargeBatches, featurelevel.MasteryEvidence,
-			featurelevel.UnmetTargets,
+			featurelevel.UnmetTargets, featurelevel.LastingMemory,
 		},
 		Reusable: true,
 		Inputs:   contents{"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "length": ContentGeneral},
@@ -121,7 +121,7 @@ var (
 		Levels: []int{
 			featurelevel.Initial, featurelevel.ModelKinds, featurelevel.EvaluationCurves, featurelevel.FirstAnswers,
 			featurelevel.Clocks, featurelevel.GuardedPromotions, featurelevel.ReliablePredictions, featurelevel.StudentGroups,
-			featurelevel.MasteryEvidence,
+			featurelevel.MasteryEvidence, featurelevel.StudentProgress,
 		},
 		AllCores: true,
 		Inputs: contents{
@@ -134,7 +134,7 @@ var (
 	_ = defineKind(Register, Definition{
 		Levels: []int{
 			featurelevel.Initial, featurelevel.ModelKinds, featurelevel.ReliablePredictions, featurelevel.TimeSplits,
-			featurelevel.LargeBatches, featurelevel.CheckedSplits, featurelevel.Curricula,
+			featurelevel.LargeBatches, featurelevel.CheckedSplits, featurelevel.Curricula, featurelevel.StudentProgress,
 		},
 		Inputs: contents{
 			"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "weights": ContentLearned,

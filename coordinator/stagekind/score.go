@@ -17,11 +17,11 @@ const (
 
 var (
 	_ = defineKind(Score, Definition{
-		Levels:  []int{featurelevel.BatchScores, featurelevel.MasteryEvidence, featurelevel.UnmetTargets},
+		Levels:  []int{featurelevel.BatchScores, featurelevel.MasteryEvidence, featurelevel.UnmetTargets, featurelevel.StudentProgress},
 		Inputs:  contents{"dataset": ContentDataset, "manifest": ContentGeneral, "weights": ContentLearned},
 		Outputs: scoreParts(),
 	})
-	_ = defineKind(Export, Definition{Levels: []int{featurelevel.BatchScores, featurelevel.MasteryEvidence}, FailsExternally: true, Inputs: contents{"dataset": ContentDataset}})
+	_ = defineKind(Export, Definition{Levels: []int{featurelevel.BatchScores, featurelevel.MasteryEvidence, featurelevel.StudentProgress}, FailsExternally: true, Inputs: contents{"dataset": ContentDataset}})
 )
 
 // ScorePart returns the name of the score stage's output for part k of the dataset. A part without scores has no output.

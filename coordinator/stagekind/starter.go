@@ -12,7 +12,7 @@ const (
 
 var (
 	_ = defineKind(Starter, Definition{
-		Levels:  []int{featurelevel.Starters},
+		Levels:  []int{featurelevel.Starters, featurelevel.StudentProgress},
 		Outputs: contents{"manifest": ContentModel},
 	})
 	_ = defineKind(SizeCheck, Definition{

@@ -62,6 +62,8 @@ type AttemptsReply struct {
 	WrongClock []string `json:"wrong_clock,omitempty"`
 	// Stuck lists the skills on which the student has many answers and shows no progress.
 	Stuck []string `json:"stuck,omitempty"`
+	// Progress is present if the request has the parameter progress=true.
+	Progress *StudentProgress `json:"progress,omitempty"`
 }
 
 // ServedModel identifies the model version that served a request.
@@ -77,6 +79,8 @@ type ServedModel struct {
 type Advice struct {
 	Skill string  `json:"skill"`
 	P     float64 `json:"p"`
+	// Purpose is "start", "practice", "extra", "stuck", "refresh" or "review".
+	Purpose Purpose `json:"purpose,omitempty"`
 }
 
 // SealReply lists sealed segments, in order, without gaps.

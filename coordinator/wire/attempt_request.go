@@ -22,6 +22,10 @@ type AttemptRequest struct {
 	// Together identifies answers that the student submitted together, such as the id of a page or quiz. By default,
 	// attempts in one request count as submitted together if they have the same time or no time.
 	Together SkillName `json:"together,omitempty"`
+	// Options is the number of options of a multiple-choice question, from 2 to 255. It sets the chance of guessing.
+	Options int `json:"options,omitempty"`
+	// FirstTry says that the answer is not a retry, although it may repeat an item, as a generated variant does.
+	FirstTry bool `json:"first_try,omitempty"`
 }
 
 // SkillName is the name of a skill or an item. In JSON it is a string or a number. The number 12.0 becomes the name

@@ -19,6 +19,8 @@ type Curriculum struct {
 type CurriculumSkill struct {
 	Name    string   `json:"name"`
 	Tracing *Tracing `json:"tracing,omitempty"` // absent if the skill uses the default parameters
+	// Unplaced is true if too few students have met the skill to tell its place in the order.
+	Unplaced bool `json:"unplaced,omitempty"`
 }
 
 // Tracing holds the parameters of Bayesian knowledge tracing for one skill (Corbett and Anderson 1995).

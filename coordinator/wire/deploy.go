@@ -208,6 +208,11 @@ type Attempt struct {
 	// Amends is true if the attempt was sent as a correction, but the log had no attempt with its ID. It may correct an
 	// exported answer. It is never set below feature level 23.
 	Amends bool `json:"amends,omitempty"`
+	// Skills is set if the answer has several skills. In the log, Skill is then their combined name. Skills, Options and
+	// FirstTry are never stored below feature level 24.
+	Skills   SkillList `json:"skills,omitempty"`
+	Options  uint8     `json:"options,omitempty"`   // see AttemptRequest
+	FirstTry bool      `json:"first_try,omitempty"` // see AttemptRequest
 }
 
 // AppendAttempts appends attempts to the log. It skips attempts whose ID is already in the log.

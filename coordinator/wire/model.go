@@ -104,6 +104,9 @@ type ModelManifest struct {
 	Binary        string            `json:"binary"`   // version of the binary that registered it
 	Mastered      *MasteryPromise   `json:"mastered,omitempty"`
 	Curriculum    *Curriculum       `json:"curriculum,omitempty"` // absent below feature level 23
+	// ConfirmsProgress is true if the version leaves retries out of mastery, and reports only done skills as learned. It is
+	// false for versions that were registered below feature level 24.
+	ConfirmsProgress bool `json:"confirms_progress,omitempty"`
 	CourseSettings
 }
 
@@ -221,6 +224,8 @@ type Evaluation struct {
 	// NewMasteryRule is true if the candidate has the same weights as the baseline, and differs only in the rule for
 	// reporting a skill as mastered.
 	NewMasteryRule bool `json:"new_mastery_rule,omitempty"`
+	// NewAdvice is true if the candidate has the same weights as the baseline, and another Curriculum.
+	NewAdvice bool `json:"new_advice,omitempty"`
 	// Starter has the starter model's metrics on all test answers, if the gates compare the candidate with the starter.
 	Starter *Measures `json:"starter,omitempty"`
 	// AgainstStarter is true if the baseline is a starter version. For the comparison, it learns from the training answers only.

@@ -15,11 +15,17 @@ type StudentProgress struct {
 
 // SkillProgress summarises a student's answers on one skill.
 type SkillProgress struct {
+	// Done is true if the student can move on from the skill. It depends only on the student's answers, never on a model,
+	// and only wrong answers withdraw it.
+	Done bool `json:"done"`
+	// Known is the probability that the student knows the skill. It depends only on the answers and the time.
+	Known float64 `json:"known"`
 	// Status is "stuck", "due for review", "learning" or "learned". If the model reports no mastery, a skill is learned
 	// when its P(correct) is at least 0.8 and the recent answers are unlikely to be guesses.
 	Status  string `json:"status"`
 	Answers int    `json:"answers"`
 	Correct int    `json:"correct"`
+	Retries int    `json:"retries,omitempty"` // how many of the answers were retries
 	// Streak is the number of consecutive correct answers at the end, or minus the number of consecutive wrong answers.
 	Streak   int   `json:"streak"`
 	LastTime int64 `json:"last_time_us,omitempty"` // time of the last answer, in microseconds since 1970; absent if unknown

@@ -3,7 +3,7 @@ package wire
 import "strings"
 
 // ScanQuestions decodes a list of questions from valid JSON, several times as fast as encoding/json. It handles only
-// the common case: objects with no fields other than skill and item, whose values are unsigned integers or strings
+// the common case: objects with no fields other than skill, skills and item, whose names are unsigned integers or strings
 // without escapes. For any other input ok is false, and the caller must fall back to encoding/json.
 func ScanQuestions(text []byte) (all []Question, ok bool) {
 	s := scanner(text) // converting to a string copies the text once; the names are then substrings
@@ -46,6 +46,8 @@ func (s *scanner) readQuestion() (q Question, ok bool) {
 			q.Skill, ok = s.readName()
 		case field == "item" && s.skip(':'):
 			q.Item, ok = s.readName()
+		case field == "skills" && s.skip(':'):
+			q.Skills, ok = s.readSkills()
 		default:
 			ok = false
 		}
@@ -54,6 +56,22 @@ func (s *scanner) readQuestion() (q Question, ok bool) {
 		}
 	}
 	return q, s.skip('}')
+}
+
+// readSkills reads a list of one or more names, none of which may be empty.
+func (s *scanner) readSkills() (list SkillList, ok bool) {
+	if !s.skip('[') {
+		return "", false
+	}
+	var names []string
+	for more := true; more; more = s.skip(',') {
+		name, ok := s.readName()
+		if !ok || name == "" {
+			return "", false
+		}
+		names = append(names, name)
+	}
+	return NewSkillList(names...), s.skip(']')
 }
 
 // readName reads a string without escapes, or the leading digits of a number.

@@ -37,12 +37,18 @@ type StepRequest struct {
 	Uncorrected bool `json:"uncorrected,omitempty"`
 	// AlsoUncorrected requests StepReply.BeforeUncorrected and StepReply.MasteredBefore in addition to the usual fields.
 	AlsoUncorrected bool `json:"also_uncorrected,omitempty"`
+	// Unfinished lists practised skills that are not done, and so must not be reported as learned or due for review. See
+	// ModelManifest.ConfirmsProgress.
+	Unfinished []string `json:"unfinished,omitempty"`
 }
 
 // Question is a question that a student may be asked.
 type Question struct {
 	Skill string `json:"skill"`
 	Item  string `json:"item,omitempty"` // empty means any item of the skill
+	// Skills lists the skills of an item that has several. A request may then omit skill, and the response sets it to the
+	// skill for which the item was chosen.
+	Skills SkillList `json:"skills,omitempty"`
 }
 
 // StepAttempt is one answer.
@@ -56,6 +62,8 @@ type StepAttempt struct {
 	// Simultaneous means that the answer was submitted together with the previous answer, so neither outcome was known
 	// when the other question was asked.
 	Simultaneous bool `json:"simultaneous,omitempty"`
+	// Retry means that the network reads the answer, but that it is no evidence of mastery. See ModelManifest.ConfirmsProgress.
+	Retry bool `json:"retry,omitempty"`
 }
 
 // Step returns the fields of the attempt that a replica needs. It does not set Answered or Simultaneous.

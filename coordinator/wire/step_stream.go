@@ -56,27 +56,31 @@ func ReadFrame(r io.Reader, limit int64) (status int, payload []byte, err error)
 // AppendStep appends the binary form of a request. Numbers are varints, and texts and lists have a length prefix. A new
 // field goes at the end, where older replicas ignore it. ParseStep must accept its absence, for older gateways.
 func AppendStep(b []byte, q *StepRequest) []byte {
-	b = appendFlags(b, q.Planned, q.Brief, q.OmitP, q.OmitNext, q.Uncorrected, q.AlsoUncorrected, q.Masteries != nil)
+	b = appendFlags(b, q.Planned, q.Brief, q.OmitP, q.OmitNext, q.Uncorrected, q.AlsoUncorrected, q.Masteries != nil, len(q.Unfinished) > 0)
 	b = appendNumbers(b, q.From, q.Recall, uint64(q.At))
 	b = appendTexts(b, q.Student, q.Overused, q.Seed, q.Learned)
 	b = appendNumbers(b, uint64(len(q.Attempts)))
 	for k := range q.Attempts {
 		a := &q.Attempts[k]
-		b = appendFlags(b, a.Correct, a.Simultaneous)
+		b = appendFlags(b, a.Correct, a.Simultaneous, a.Retry)
 		b = appendTexts(appendNumbers(b, uint64(a.Elapsed), uint64(a.Answered)), a.Skill, a.Item)
 	}
 	b = appendNumbers(b, uint64(len(q.Ask)))
 	for _, question := range q.Ask {
 		b = appendTexts(b, question.Skill, question.Item)
 	}
-	return appendTexts(appendNumbers(b, uint64(len(q.Masteries))), q.Masteries...)
+	b = appendTexts(appendNumbers(b, uint64(len(q.Masteries))), q.Masteries...)
+	if len(q.Unfinished) == 0 {
+		return b
+	}
+	return appendTexts(appendNumbers(b, uint64(len(q.Unfinished))), q.Unfinished...)
 }
 
 // ParseStep is the inverse of AppendStep. The result shares no memory with b.
 func ParseStep(b []byte) (q StepRequest, err error) {
 	r := stepReader{rest: b}
-	hasMasteries := false
-	r.flags(&q.Planned, &q.Brief, &q.OmitP, &q.OmitNext, &q.Uncorrected, &q.AlsoUncorrected, &hasMasteries)
+	var hasMasteries, hasUnfinished bool
+	r.flags(&q.Planned, &q.Brief, &q.OmitP, &q.OmitNext, &q.Uncorrected, &q.AlsoUncorrected, &hasMasteries, &hasUnfinished)
 	q.From = r.number()
 	q.Recall = r.number()
 	q.At = int64(r.number())
@@ -87,7 +91,7 @@ func ParseStep(b []byte) (q StepRequest, err error) {
 	q.Attempts = make([]StepAttempt, r.length(5))
 	for k := range q.Attempts {
 		a := &q.Attempts[k]
-		r.flags(&a.Correct, &a.Simultaneous)
+		r.flags(&a.Correct, &a.Simultaneous, &a.Retry)
 		a.Elapsed = int64(r.number())
 		a.Answered = int64(r.number())
 		a.Skill = r.text()
@@ -102,6 +106,11 @@ func ParseStep(b []byte) (q StepRequest, err error) {
 	}
 	for k := range q.Masteries {
 		q.Masteries[k] = r.text()
+	}
+	if hasUnfinished {
+		for range r.length(1) {
+			q.Unfinished = append(q.Unfinished, r.text())
+		}
 	}
 	return q, r.err
 }

@@ -44,8 +44,10 @@ type StudentView struct {
 	MasteredRight float64 `json:"mastered_right,omitempty"`
 	// Stuck lists the skills on which the student has many answers and shows no progress.
 	Stuck []string `json:"stuck,omitempty"`
-	// Progress is present if the request has the parameter progress=true, and a model responded.
+	// Progress is present if the request has the parameter progress=true.
 	Progress *StudentProgress `json:"progress,omitempty"`
+	// Reviews lists the done skills that the student may have forgotten, the most urgent first. It needs progress=true.
+	Reviews []string `json:"reviews,omitempty"`
 }
 
 // StudentAnswer is an answer that a student has given.
@@ -59,6 +61,12 @@ type StudentAnswer struct {
 	P       *float64 `json:"p,omitempty"`          // P(correct) just before the answer; absent if the model has no prediction
 	Mastery *float64 `json:"mastery,omitempty"`    // mastery of the answer's skill just after the answer; absent if the model has no prediction
 	Source  string   `json:"source,omitempty"`     // "data" for an answer from the model's training data; absent for a live attempt
+
+	ID       string    `json:"id,omitempty"`        // the attempt's id; absent for an answer from the training data
+	Skills   SkillList `json:"skills,omitempty"`    // the skills of an answer that has several
+	Options  int       `json:"options,omitempty"`   // as in the attempt
+	FirstTry bool      `json:"first_try,omitempty"` // as in the attempt
+	Retry    bool      `json:"retry,omitempty"`     // true if the answer repeats an item of the previous submission
 }
 
 // SourceData is the StudentAnswer.Source of an answer that comes from the training data rather than the attempt log.
@@ -93,6 +101,7 @@ type StudentStanding struct {
 	Stuck        []string `json:"stuck,omitempty"`              // see StudentView
 
 	Progress *StudentProgress `json:"progress,omitempty"` // see StudentView
+	Reviews  []string         `json:"reviews,omitempty"`  // see StudentView
 }
 
 // NextRequest asks for a student's next question. Exactly one of Skills and Items is required. If Target, At or
@@ -110,6 +119,9 @@ type NextRequest struct {
 	// MaxConsecutive is the maximum number of consecutive answers on one skill while other skills are eligible. The
 	// default is 5.
 	MaxConsecutive int `json:"max_consecutive,omitempty"`
+	// Ordered is true if the order of the candidates is the curriculum, and false if the order of the training data is. The
+	// default is true for a model that has a starter version.
+	Ordered *bool `json:"ordered,omitempty"`
 }
 
 // NextReply is the recommended next question for a student, with the reason.
@@ -130,6 +142,14 @@ type NextReply struct {
 	// field target, at or mastered.
 	Known *float64 `json:"known,omitempty"`
 	Stuck []string `json:"stuck,omitempty"` // the candidate skills on which the student has many answers and shows no progress
+
+	// Purpose is "start", "practice", "extra", "stuck", "prerequisite", "refresh", "review" or "target". It is absent if
+	// next is null.
+	Purpose Purpose `json:"purpose,omitempty"`
+	// Finished is true if all skills of the candidates are done, and the model advises no extra practice.
+	Finished bool `json:"finished"`
+	// Cycle lists skills that block each other: each needs the following skill, and the last needs the first.
+	Cycle []string `json:"cycle,omitempty"`
 }
 
 // AskedQuestion is a question with the model's prediction for it.

@@ -280,6 +280,9 @@ const (
 	InheritedResolutions = 24
 	// KeptAnswers keeps the answers that a pipeline has read when its source is edited, expires or is cleaned by an erasure.
 	KeptAnswers = 24
+	// LastingMemory makes a new rekt model keep its states through a long history, and forget slowly in the pauses that its
+	// training data does not support.
+	LastingMemory = 24
 	// LatestDeploySettings lets the latest decision of a user determine how a model is served.
 	LatestDeploySettings = 24
 	// QuietRuns lets a run skip its training if it has no new answers, or too few.
@@ -294,6 +297,9 @@ const (
 	// StandbyVersions gives a version that regains its traffic the deployment's current number of replicas, and lets a
 	// rollback return to it even if the registry has rolled it back.
 	StandbyVersions = 24
+	// StudentProgress stores an attempt's list of skills, its number of options and whether it is a first try. New versions
+	// leave retries out of mastery, and report only done skills as learned.
+	StudentProgress = 24
 	// StudentSites records the sites that an import adds to student IDs, so that an erasure can match an account name.
 	StudentSites = 24
 	// TrainingWindows lets a job train on recent answers only, while students keep their whole histories.

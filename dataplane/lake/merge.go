@@ -1,6 +1,7 @@
 package lake
 
 import (
+	"iter"
 	"slices"
 
 	"cohort/dataplane"
@@ -77,4 +78,16 @@ func Steps(events []dataplane.Event, multiSkill string) []dataplane.Event {
 		}
 	}
 	return steps
+}
+
+// MergedAnswers yields the answers in a student's events, which must be in canonical order. Each answer consists of its
+// first event and its distinct skills.
+func MergedAnswers(events []dataplane.Event) iter.Seq2[*dataplane.Event, []string] {
+	return func(yield func(*dataplane.Event, []string) bool) {
+		for _, a := range new(merger).merge(events) {
+			if !yield(a.first, a.skills) {
+				return
+			}
+		}
+	}
 }

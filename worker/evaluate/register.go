@@ -43,6 +43,7 @@ func Register(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 		Extraction: in["extraction"], Dataset: in["dataset"], Shards: in["shards"], Features: in["features"],
 		Folds: in["folds"], JobSpec: s.JobSpec, Binary: env.Version, Mastered: m.Mastered, CourseSettings: s.CourseSettings,
 	}
+	made.ConfirmsProgress = a.Stage.CodeLevel() >= featurelevel.StudentProgress
 	if made.Cut, err = readCut(ctx, env.Blobs, in["shards"], s.Split); err != nil {
 		return r, err
 	}

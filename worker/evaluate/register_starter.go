@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dkt/checkpoint"
 	"cohort/worker/model/startermodel"
 	"cohort/worker/task"
@@ -42,6 +43,7 @@ func RegisterStarter(ctx context.Context, env task.Env, a wire.Assignment) (r wi
 	return storeManifest(ctx, env, wire.ModelManifest{
 		FormatVersion: 1, Model: s.Name, Weights: weights, WeightsHash: m.Hash, Engine: fusedKernels,
 		Skills: []string{}, Window: s.Window, MultiSkill: s.MultiSkill, Spec: s.Model, CourseSettings: s.CourseSettings,
+		ConfirmsProgress: a.Stage.CodeLevel() >= featurelevel.StudentProgress,
 	})
 }
 

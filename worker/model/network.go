@@ -94,6 +94,7 @@ type Answer struct {
 	Right   bool
 
 	Simultaneous bool // given together with the previous answer
+	Retry        bool // see wire.StepAttempt
 
 	Asked, Answered int64 // Unix milliseconds; 0: unknown
 }

@@ -169,6 +169,7 @@ func (m *servedModel) readAttempt(a wire.StepAttempt) model.Answer {
 	read.Elapsed = int32(min(a.Elapsed, math.MaxInt32))
 	read.Right = a.Correct
 	read.Simultaneous = a.Simultaneous
+	read.Retry = a.Retry
 	if value.IsPlausibleDate(a.Answered) {
 		read.Answered = a.Answered / 1000
 		read.Asked = read.Answered - a.Elapsed

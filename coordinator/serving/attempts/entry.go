@@ -10,6 +10,13 @@ import (
 type Answer struct {
 	wire.StepAttempt
 	dataplane.Moment // Time is in Unix microseconds
+
+	Skills   wire.SkillList // empty unless the answer has several skills
+	Options  uint8          // see wire.AttemptRequest
+	FirstTry bool           // see wire.AttemptRequest
+	// Again is true for a further skill of the previous answer, in training data with multi_skill "repeat". Only the model
+	// reads such an entry.
+	Again bool
 }
 
 func answerOf(a *wire.Attempt) Answer {

@@ -23,6 +23,9 @@ type Scope struct {
 	skills *Skills        // nil if the version's skills are not available; every skill then counts as known
 	policy *advice.Course // nil if skills is nil
 	key    string
+
+	multiSkill       string // see wire.ModelManifest
+	confirmsProgress bool   // see wire.ModelManifest
 }
 
 // NewScope returns a scope without a list of the model's skills, in which every skill counts as known. model may be
@@ -37,6 +40,8 @@ func (s Scope) withManifest(m *wire.ModelManifest, hash string) *Scope {
 	s.skills = NewSkills(m.Skills)
 	s.skills.acceptsAll = m.Spec.Describe().Untrained
 	s.policy = advice.NewCourse(m.Skills, m.Curriculum)
+	s.multiSkill = m.MultiSkill
+	s.confirmsProgress = m.ConfirmsProgress
 	s.key += "\x00" + hash
 	return &s
 }
@@ -64,6 +69,17 @@ func (s *Scope) Policy() *advice.Course {
 		return advice.NewCourse(nil, nil)
 	}
 	return s.policy
+}
+
+// ConfirmsProgress returns wire.ModelManifest.ConfirmsProgress, or false if the manifest is not available.
+func (s *Scope) ConfirmsProgress() bool { return s != nil && s.confirmsProgress }
+
+// InputSkill returns the name by which the version's network knows an answer or a question with several skills.
+func (s *Scope) InputSkill(skills wire.SkillList) string {
+	if s != nil && (s.multiSkill == lake.First || s.multiSkill == lake.Repeat) {
+		return skills.Names()[0]
+	}
+	return skills.Combined()
 }
 
 // Reader returns the value that selects the resolutions of the scope's answers.

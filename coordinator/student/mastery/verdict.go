@@ -41,6 +41,7 @@ type Answer struct {
 	Skill   int64
 	Item    int64 // 0 if the answer names no item
 	Correct bool
+	Retry   bool // see progress.Retries
 }
 
 // Verdict says whether one student has mastered one skill. The zero Verdict has seen no answer.
@@ -48,6 +49,8 @@ type Verdict struct {
 	Evidence
 	// Earned is true if the skill was mastered after some answer, and all later answers on it were correct.
 	Earned bool
+	// Retries and CorrectRetries count the answers that Evidence omits.
+	Retries, CorrectRetries int32
 
 	variety  variety
 	answered int64 // time of the last answer on the skill
@@ -60,6 +63,10 @@ type Verdict struct {
 //
 // A correct answer can only extend the time for which the skill is mastered, and a wrong answer can only shorten it.
 func (v *Verdict) Add(rule *Rule, c Clock, a Answer, predict func(pause int64) float32) {
+	if a.Retry {
+		v.countRetry(a.Correct)
+		return
+	}
 	if !v.holdsAt(c.previous) {
 		v.lasts = 0 // mastery had expired by the student's previous answer on any skill, so it cannot be extended
 	}
@@ -81,6 +88,13 @@ func (v *Verdict) Add(rule *Rule, c Clock, a Answer, predict func(pause int64) f
 	}
 	// A correct answer keeps Earned after mastery has expired, so that the skill remains due for review.
 	v.Earned = v.lasts > 0 || (v.Earned && a.Correct)
+}
+
+func (v *Verdict) countRetry(correct bool) {
+	v.Retries++
+	if correct {
+		v.CorrectRetries++
+	}
 }
 
 // shorten reduces v.lasts until P(correct) reaches the threshold in the longest pause range that is still mastered. A
@@ -145,6 +159,14 @@ type Judgement struct {
 	Status   string // see wire.Mastery.Status
 	Mastered string // see wire.Mastery.Mastered
 	Lapsed   bool   // see wire.Mastery.Lapsed
+}
+
+// Unfinished returns the judgement for a skill that is not done. Such a skill is neither learned nor due for review.
+func (j Judgement) Unfinished() Judgement {
+	if j.Mastered == wire.Mastered {
+		j.Mastered = wire.NotMastered
+	}
+	return Judgement{Status: wire.StatusLearning, Mastered: j.Mastered}
 }
 
 // At returns the verdict's Judgement at the given time, which is interpreted as in Mastered.

@@ -1,0 +1,130 @@
+package progress
+
+import (
+	"math/bits"
+
+	"cohort/coordinator/wire"
+)
+
+const (
+	// stuckAnswers is the number of answers after which a student without progress is stuck. Beck and Gong (2013) call this
+	// wheel-spinning.
+	stuckAnswers = 10
+	// maxStuck is the probability of knowing below which a student shows no progress.
+	maxStuck = 0.6
+	// minDecisiveOptions is the number of options that a multiple-choice question needs to finish a skill by itself.
+	minDecisiveOptions = 4
+	// repeatsPerAnswer is the number of consecutive retries with one outcome that count as one answer, while a student has met
+	// only one item of a skill.
+	repeatsPerAnswer = 4
+)
+
+// Skill is a student's progress on one skill.
+type Skill struct {
+	Name string // as the first answer on the skill spelled it
+	Key  string // see Key
+	// IsCombination is true if Name only stands for the several skills of some answers, as "12+45" does for 12 and 45.
+	IsCombination bool
+
+	belief   Belief
+	lastTime int64  // see wire.SkillProgress
+	item     string // key of the first answer's item; empty once an answer has had another item
+	rank     int32  // number of skills that the student had begun earlier; negative for a combination
+	position int32  // see Position
+
+	answers, correct, retries, streak int32 // see wire.SkillProgress
+
+	counted int32  // number of answers that were evidence
+	tries   int32  // how many of them came since the skill was last done
+	repeats int32  // like streak, for the retries since the last evidence
+	wrong   uint16 // bit k is set if the evidence k places before the last was a wrong answer
+}
+
+// IsDone reports whether the student can move on from the skill. Only errors undo that.
+func (s *Skill) IsDone() bool { return s.belief.isDone }
+
+// KnownAt returns the probability that the student knows the skill at a time in Unix milliseconds.
+func (s *Skill) KnownAt(at int64) float64 { return s.belief.KnownAt(at) }
+
+// Position returns the number of the student's answers, without retries, up to the last answer on the skill.
+func (s *Skill) Position() int { return int(s.position) }
+
+// IsStuck reports whether the student shows no progress. That needs stuckAnswers answers since the skill was last done,
+// errors in at least half of the last stuckAnswers answers, and a probability below maxStuck.
+func (s *Skill) IsStuck() bool {
+	const recentMask = 1<<stuckAnswers - 1
+	isOftenWrong := 2*bits.OnesCount16(s.wrong&recentMask) >= stuckAnswers
+	return s.tries >= stuckAnswers && s.belief.known < maxStuck && isOftenWrong
+}
+
+// Summary returns the skill's progress at a time in Unix milliseconds. Its status is stuck or learning, because only a model
+// can confirm that a skill is learned.
+func (s *Skill) Summary(at int64) wire.SkillProgress {
+	status := wire.StatusLearning
+	if s.IsStuck() {
+		status = wire.StatusStuck
+	}
+	return wire.SkillProgress{
+		Done:     s.IsDone(),
+		Known:    s.KnownAt(at),
+		Status:   status,
+		Answers:  int(s.answers),
+		Correct:  int(s.correct),
+		Retries:  int(s.retries),
+		Streak:   int(s.streak),
+		LastTime: s.lastTime,
+	}
+}
+
+// add adds an answer to an item with the given key, and reports whether the answer was evidence.
+func (s *Skill) add(a *Answer, item string, isRetry bool) (isEvidence bool) {
+	s.count(a)
+	if item != s.item {
+		s.item = ""
+	}
+	if isRetry {
+		s.retries++
+		s.repeats = extendStreak(s.repeats, a.Correct)
+		if s.item == "" || s.repeats%repeatsPerAnswer != 0 {
+			return false
+		}
+	}
+	s.repeats = 0
+	s.addEvidence(a)
+	return true
+}
+
+func (s *Skill) count(a *Answer) {
+	s.answers++
+	if a.Correct {
+		s.correct++
+	}
+	s.streak = extendStreak(s.streak, a.Correct)
+	if a.Date() != 0 {
+		s.lastTime = a.Time
+	}
+}
+
+func (s *Skill) addEvidence(a *Answer) {
+	s.belief.Add(WithOptions(Tracing(), a.Options), a.Correct, a.Date())
+	s.counted++
+	if s.counted == 1 && a.Options > 0 && a.Options < minDecisiveOptions {
+		s.belief.isDone = false
+	}
+	s.wrong <<= 1
+	if !a.Correct {
+		s.wrong |= 1
+	}
+	s.tries++
+	if s.IsDone() {
+		s.tries = 0
+	}
+}
+
+// extendStreak adds an answer to a streak, which is positive for correct answers and negative for wrong answers.
+func extendStreak(streak int32, correct bool) int32 {
+	if correct {
+		return max(streak, 0) + 1
+	}
+	return min(streak, 0) - 1
+}
