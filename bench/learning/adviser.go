@@ -3,89 +3,81 @@ package main
 import (
 	"context"
 	"errors"
-	"slices"
+	"time"
 
 	"cohort/coordinator/student/advice"
+	"cohort/coordinator/student/progress"
 	"cohort/coordinator/wire"
+	"cohort/dataplane"
 )
 
-// An adviser chooses what POST /v1/students/ID/next chooses, but in simulated time and without a cluster. It does the
-// gateway's part, which is to block skills and to supply predictions, and leaves the decision to package advice.
+// An adviser is an application that follows POST /v1/students/ID/next, but in simulated time and without a cluster. It sends
+// each of its requests until the response says finished, and keeps sending the last.
 type adviser struct {
-	id        string
-	request   *request
+	id             string
+	requests       []*request
+	recordsRetries bool
+
 	student   *advice.Student
 	predictor *predictor
-	items     []string             // of the student's answers
-	open      []wire.AskedQuestion // reused between choices
+	recorded  int // number of the history's answers that were recorded
 }
 
-func newAdviser(id string, v *version, r *request) *adviser {
-	return &adviser{id: id, request: r, student: v.course.NewStudent(), predictor: &predictor{version: v}}
+func newAdviser(id string, v *version, requests ...*request) *adviser {
+	return &adviser{id: id, requests: requests, student: v.course.NewStudent(), predictor: &predictor{version: v}}
 }
 
 func (a *adviser) next(ctx context.Context, history []answer, now int64) (question, error) {
 	a.read(history)
-	return a.choose(ctx, now*1e3)
+	return a.choose(ctx, time.Unix(now, 0))
 }
 
-// read adds the answers that are new in the history.
+// read records the answers that are new in the history.
 func (a *adviser) read(history []answer) {
-	for _, given := range history[len(a.items):] {
-		q := given.named()
-		a.student.Add(q, given.correct, given.time*1e6)
-		a.predictor.add(q, given.correct, given.time*1e3)
-		a.items = append(a.items, q.Item)
+	for _, given := range history[a.recorded:] {
+		a.record(given)
+		for left := given.retries; a.recordsRetries && left > 0; left-- {
+			given.time++
+			given.correct = left == 1
+			a.record(given)
+		}
 	}
+	a.recorded = len(history)
 }
 
-// choose returns the next question at a time in Unix milliseconds.
-func (a *adviser) choose(ctx context.Context, now int64) (question, error) {
-	open, err := a.openQuestions(ctx, now)
-	if err != nil {
+func (a *adviser) record(given answer) {
+	q := given.named()
+	a.student.Add(&progress.Answer{Question: q, Moment: dataplane.Moment{Time: given.time * 1e6}, Correct: given.correct, Options: given.options})
+	a.predictor.add(q, given.correct, given.time*1e3)
+}
+
+// choose returns the question to ask at a time.
+func (a *adviser) choose(ctx context.Context, now time.Time) (question, error) {
+	reply, err := a.ask(ctx, a.requests[0], now)
+	switch {
+	case err != nil:
 		return question{}, err
+	case reply.Finished && len(a.requests) > 1:
+		a.requests = a.requests[1:]
+		return a.choose(ctx, now)
 	}
-	r := advice.Request{
-		Questions: open, After: a.request.after, MaxConsecutive: advice.MaxConsecutive, Now: now,
-		Seed: advice.Seed(a.id, a.student.Answers()),
-	}
-	if a.request.hasItems() {
-		r.Recent = advice.RecentOf(a.items[max(0, len(a.items)-advice.RecentAnswers):])
-	}
-	decision := a.student.Choose(r)
-	if decision.Question == nil {
-		return question{}, errors.New("cannot choose a question because every candidate is blocked")
-	}
-	if a.request.hasItems() {
-		// The choice of the skill does not depend on predictions, so only the chosen skill's items need them.
-		r.Questions = slices.DeleteFunc(open, func(q wire.AskedQuestion) bool { return q.Skill != decision.Skill })
-		if err := a.predictor.predict(ctx, r.Questions, now); err != nil {
-			return question{}, err
-		}
-		decision = a.student.Choose(r)
-	}
-	return a.request.numbers[decision.Question.Question], nil
+	return a.requests[0].numbers[reply.Next.Question], nil
 }
 
-// openQuestions returns the candidates whose prerequisites are met, without predictions.
-func (a *adviser) openQuestions(ctx context.Context, now int64) ([]wire.AskedQuestion, error) {
-	var learned map[string]bool
-	if len(a.request.after) > 0 {
-		var err error
-		if learned, err = a.predictor.learnedSkills(ctx, now); err != nil {
-			return nil, err
-		}
+// ask returns the response to a request. The choice of the skill does not depend on the network, so it saves time by
+// predicting only the items of the chosen skill.
+func (a *adviser) ask(ctx context.Context, r *request, now time.Time) (reply wire.NextReply, err error) {
+	query := r.query()
+	predictions := advice.Predictions{P: make([]float64, len(query.Questions())), ConfirmsProgress: true}
+	reply = query.Choose(a.id, a.student, predictions, now)
+	if reply.Next == nil {
+		return reply, errors.New(reply.Reason)
 	}
-	isUnmet := func(skill string) bool { return !learned[skill] && !a.student.IsDone(skill) }
-	a.open = a.open[:0]
-	isBlocked := false
-	for k, q := range a.request.candidates {
-		if k == 0 || q.Skill != a.request.candidates[k-1].Skill {
-			isBlocked = slices.ContainsFunc(a.request.after[q.Skill], isUnmet)
-		}
-		if !isBlocked {
-			a.open = append(a.open, wire.AskedQuestion{Question: q})
-		}
+	if reply.Next.Item == "" {
+		return reply, nil
 	}
-	return a.open, nil
+	if err := a.predictor.predictSkill(ctx, reply.Next.Skill, query.Questions(), predictions.P, now); err != nil {
+		return reply, err
+	}
+	return query.Choose(a.id, a.student, predictions, now), nil
 }

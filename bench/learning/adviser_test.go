@@ -17,7 +17,7 @@ import (
 // The test sends too few attempts for the log to be sealed, so item difficulties get no online updates.
 func TestAdviser_ChoosesSameQuestionsAsAPI(t *testing.T) {
 	t.Parallel()
-	tested := []*world{forgettingWorld(), bktWorld(), chainWorld()}
+	tested := []*world{forgettingWorld(), guessingWorld()}
 	answers := 150
 	if testing.Short() {
 		tested = tested[:1]
@@ -37,15 +37,6 @@ func TestAdviser_ChoosesSameQuestionsAsAPI(t *testing.T) {
 			}
 		}
 	}
-}
-
-// chainWorld is a course in which each skill needs the previous skill. In such a course, the choice often
-// depends on the rule that the status learned satisfies a prerequisite.
-func chainWorld() *world {
-	w := bktWorld()
-	w.name = "chain"
-	w.prerequisites = factorsWorld().prerequisites[:w.skills()]
-	return w
 }
 
 // deploy starts a replica of a model, and waits until it is serving.
@@ -85,7 +76,7 @@ func (c *comparedAdviser) next(ctx context.Context, history []answer, _ int64) (
 	// The gateway read its clock at an unknown moment of the request.
 	var got question
 	for now := time.Now().UnixMilli(); now >= sent; now-- {
-		if got, err = c.choose(ctx, now); err != nil || got == want {
+		if got, err = c.choose(ctx, time.UnixMilli(now)); err != nil || got == want {
 			return got, err
 		}
 	}
@@ -99,26 +90,18 @@ func (c *comparedAdviser) sendLast(ctx context.Context, history []answer) error 
 	last := history[len(history)-1]
 	_, err := c.api.SendAttempts(ctx, c.model, c.id, []wire.Attempt{{
 		ID:    fmt.Sprintf("%s-%s-%d", c.model, c.id, len(history)),
-		Skill: last.named().Skill, Item: last.named().Item, Correct: last.correct, Time: last.time * 1e6,
+		Skill: last.named().Skill, Item: last.named().Item, Correct: last.correct, Time: last.time * 1e6, Options: last.options,
 	}})
 	return err
 }
 
 func (c *comparedAdviser) askAPI(ctx context.Context) (question, error) {
-	body := wire.NextRequest{After: c.request.after}
-	for _, q := range c.request.candidates {
-		if c.request.hasItems() {
-			body.Items = append(body.Items, q)
-		} else {
-			body.Skills = append(body.Skills, q.Skill)
-		}
-	}
-	reply, err := c.api.NextQuestion(ctx, c.model, c.id, body)
+	reply, err := c.api.NextQuestion(ctx, c.model, c.id, c.requests[0].NextRequest)
 	if err != nil {
 		return question{}, err
 	}
 	if reply.Next == nil {
 		return question{}, errors.New("the API chose no question: " + reply.Reason)
 	}
-	return c.request.numbers[reply.Next.Question], nil
+	return c.requests[0].numbers[reply.Next.Question], nil
 }

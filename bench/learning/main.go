@@ -62,7 +62,7 @@ func compareArms(ctx context.Context, api *client.Client, w *world, o options) (
 		return "", err
 	}
 	defer trained.network.Close()
-	e := &experiment{world: w, trained: trained, students: o.students, horizons: o.horizons}
+	e := &experiment{world: w, trained: trained, students: o.students, horizons: o.horizonsFor(w)}
 	var results []*result
 	for _, a := range append([]arm{baselineArm}, o.arms...) {
 		r, err := e.run(ctx, a)

@@ -14,13 +14,13 @@ type options struct {
 	worlds   []*world
 	arms     []arm // without the baseline
 	students int
-	horizons []int
+	horizons []int // nil selects the defaults
 	trace    string
 }
 
 // parseOptions defines the flags in a set, and parses the arguments.
 func parseOptions(flags *flag.FlagSet, args []string) (options, error) {
-	o := options{worlds: worlds(), arms: comparedArms(), horizons: []int{80, 150, 300}}
+	o := options{worlds: worlds(), arms: comparedArms()}
 	flags.IntVar(&o.students, "students", 1000, "number of students")
 	flags.StringVar(&o.trace, "trace", "", "directory in which to write every answer as CSV")
 	flags.Func("models", "comma-separated student models (default: all)", func(list string) (err error) {
@@ -31,7 +31,7 @@ func parseOptions(flags *flag.FlagSet, args []string) (options, error) {
 		o.arms, err = selectNamed(list, comparedArms(), func(a arm) string { return string(a) })
 		return err
 	})
-	flags.Func("answers", "comma-separated numbers of answers after which to measure (default 80,150,300)", func(list string) (err error) {
+	flags.Func("answers", "comma-separated numbers of answers after which to measure (default 80,150,300; 500 for placed)", func(list string) (err error) {
 		o.horizons, err = parseHorizons(list)
 		return err
 	})
@@ -42,6 +42,17 @@ func parseOptions(flags *flag.FlagSet, args []string) (options, error) {
 		return o, errors.New("-students must be at least 2")
 	}
 	return o, nil
+}
+
+// horizonsFor returns the numbers of answers after which the students of a world are measured.
+func (o options) horizonsFor(w *world) []int {
+	switch {
+	case o.horizons != nil:
+		return o.horizons
+	case w.horizons != nil:
+		return w.horizons
+	}
+	return []int{80, 150, 300}
 }
 
 // selectNamed returns the elements that a comma-separated list names.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"cohort/coordinator/wire"
 	"cohort/worker/model"
@@ -32,35 +33,22 @@ func (p *predictor) input(q wire.Question) model.Answer {
 	return model.Answer{Skill: model.UnknownNumber(q.Skill), Name: q.Skill, Item: q.Item}
 }
 
-// learnedSkills returns the skills whose status satisfies a prerequisite.
-func (p *predictor) learnedSkills(ctx context.Context, now int64) (map[string]bool, error) {
-	learned := map[string]bool{}
-	o, err := p.step(ctx, model.Questions{At: now})
-	if err != nil {
-		return nil, err
-	}
-	for k, judged := range o.Judged {
-		name := o.Mastery[k].Name
-		if skill := o.Mastery[k].Skill; skill >= 0 {
-			name = p.version.skills[skill]
-		}
-		learned[name] = judged.Status != wire.StatusLearning
-	}
-	return learned, nil
-}
-
-// predict sets P(correct) of each question.
-func (p *predictor) predict(ctx context.Context, questions []wire.AskedQuestion, now int64) error {
-	ask := model.Questions{At: now, All: make([]model.Answer, len(questions))}
+// predictSkill sets the elements of chances that belong to the questions on one skill to their P(correct).
+func (p *predictor) predictSkill(ctx context.Context, skill string, questions []wire.Question, chances []float64, now time.Time) error {
+	ask := model.Questions{At: now.UnixMilli()}
+	var indexes []int
 	for k, q := range questions {
-		ask.All[k] = p.input(q.Question)
+		if q.Skill == skill {
+			ask.All = append(ask.All, p.input(q))
+			indexes = append(indexes, k)
+		}
 	}
 	o, err := p.step(ctx, ask)
 	if err != nil {
 		return err
 	}
-	for k := range questions {
-		questions[k].P = float64(o.Asked[k])
+	for n, k := range indexes {
+		chances[k] = float64(o.Asked[n])
 	}
 	return nil
 }

@@ -2,50 +2,65 @@ package main
 
 import (
 	"math/rand/v2"
+	"sync"
 
+	"cohort/coordinator/student/advice"
 	"cohort/coordinator/wire"
 )
 
+// lessonSkills is the number of skills in a lesson.
+const lessonSkills = 3
+
 // A request is the body that an application sends to POST /v1/students/ID/next.
 type request struct {
-	candidates []wire.Question
-	after      map[string][]string
-	numbers    map[wire.Question]question // the world's numbers of each candidate
+	wire.NextRequest
+	query   func() *advice.Query
+	numbers map[wire.Question]question // the world's numbers of each candidate
 }
 
-func (r *request) add(named wire.Question, q question) {
-	r.candidates = append(r.candidates, named)
-	r.numbers[named] = q
-}
-
-func (r *request) hasItems() bool { return r.candidates[0].Item != "" }
-
-// newRequest returns a request with the world's prerequisites, and no candidates.
-func newRequest(w *world) *request {
-	r := &request{after: map[string][]string{}, numbers: map[wire.Question]question{}}
-	for skill, needs := range w.prerequisites {
-		for _, before := range needs {
-			r.after[skillName(skill)] = append(r.after[skillName(skill)], skillName(before))
+// newRequest returns a request with the prerequisites of the skills [from, to), and no candidates.
+func newRequest(w *world, from, to int) *request {
+	r := &request{NextRequest: wire.NextRequest{After: map[string][]string{}}, numbers: map[wire.Question]question{}}
+	r.query = sync.OnceValue(func() *advice.Query { return advice.NewQuery(r.NextRequest) })
+	for skill := from; skill < to; skill++ {
+		for _, before := range w.prerequisites[skill] {
+			r.After[skillName(skill)] = append(r.After[skillName(skill)], skillName(before))
 		}
 	}
 	return r
 }
 
-// skillsRequest lists the skills in curriculum order, with their prerequisites.
-func skillsRequest(w *world) *request {
-	r := newRequest(w)
-	for skill := range w.skills() {
-		r.add(wire.Question{Skill: skillName(skill)}, question{skill, anyItem})
+// rangeRequest lists the skills [from, to) in curriculum order, with their prerequisites.
+func rangeRequest(w *world, from, to int) *request {
+	r := newRequest(w, from, to)
+	for skill := from; skill < to; skill++ {
+		r.Skills = append(r.Skills, skillName(skill))
+		r.numbers[wire.Question{Skill: skillName(skill)}] = question{skill, anyItem}
 	}
 	return r
 }
 
+// skillsRequest lists all skills in curriculum order, with their prerequisites.
+func skillsRequest(w *world) *request { return rangeRequest(w, 0, w.skills()) }
+
+// lessonRequests returns a request for each lesson, and a last request that reviews the whole course.
+func lessonRequests(w *world) (requests []*request) {
+	for first := 0; first < w.skills(); first += lessonSkills {
+		lesson := rangeRequest(w, first, min(first+lessonSkills, w.skills()))
+		lesson.Ordered = new(true)
+		requests = append(requests, lesson)
+	}
+	return append(requests, skillsRequest(w))
+}
+
 // itemsRequest lists all items in curriculum order, with the prerequisites of their skills.
 func itemsRequest(w *world) *request {
-	r := newRequest(w)
+	r := newRequest(w, 0, w.skills())
 	for skill := range w.skills() {
 		for item := range w.items {
-			r.add(question{skill, item}.named(), question{skill, item})
+			q := question{skill, item}
+			r.Items = append(r.Items, q.named())
+			r.numbers[q.named()] = q
 		}
 	}
 	return r
@@ -54,8 +69,8 @@ func itemsRequest(w *world) *request {
 // shuffledRequest lists the skills in random order, without prerequisites.
 func shuffledRequest(w *world, random *rand.Rand) *request {
 	r := skillsRequest(w)
-	r.after = nil
-	random.Shuffle(len(r.candidates), func(i, j int) { r.candidates[i], r.candidates[j] = r.candidates[j], r.candidates[i] })
+	r.After = nil
+	random.Shuffle(len(r.Skills), func(i, j int) { r.Skills[i], r.Skills[j] = r.Skills[j], r.Skills[i] })
 	return r
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -23,6 +24,8 @@ type answer struct {
 	question
 	correct bool
 	time    int64
+	options uint8 // 0 if the application does not send the number of options
+	retries int   // number of further tries up to the correct answer, from which the student learns nothing more
 }
 
 // A policy chooses the questions of one student.
@@ -33,12 +36,13 @@ type policy interface {
 
 // A session is one student's way through a course.
 type session struct {
-	id      string
-	world   *world
-	student student
-	start   int64
-	random  *rand.Rand // for the application's choices, so that they do not disturb the student's generator
-	decks   [][]int    // by skill, the items that remain to be dealt
+	id       string
+	world    *world
+	student  student
+	start    int64
+	random   *rand.Rand // for the application's choices, so that they do not disturb the student's generator
+	retrying *rand.Rand // for the retries, likewise
+	decks    [][]int    // by skill, the items that remain to be dealt
 
 	knownAtStart int
 	history      []answer
@@ -56,7 +60,7 @@ type truth struct {
 func newSession(w *world, id string, start int64) *session {
 	s := &session{
 		id: id, world: w, start: start, student: w.newStudent(w, seeded("student "+id)),
-		random: seeded("application " + id), decks: make([][]int, w.skills()),
+		random: seeded("application " + id), retrying: seeded("retries " + id), decks: make([][]int, w.skills()),
 	}
 	s.knownAtStart = s.countKnown(start)
 	return s
@@ -81,9 +85,26 @@ func (s *session) follow(ctx context.Context, p policy, total int) error {
 		}
 		known := s.student.knows(q.skill, now)
 		s.truths = append(s.truths, truth{known: known, early: !known && !s.student.ready(q.skill, now)})
-		s.history = append(s.history, answer{question: q, correct: s.student.answer(q.skill, q.item, now), time: now})
+		s.history = append(s.history, s.ask(q, now))
 	}
 	return ctx.Err()
+}
+
+// ask returns the student's answer to a question. After an error, a student who knows the skill needs one more try. Any other
+// student goes through the remaining options, or through those of a question with four.
+func (s *session) ask(q question, now int64) answer {
+	a := answer{question: q, correct: s.student.answer(q.skill, q.item, now), time: now}
+	if s.world.options != nil {
+		a.options = s.world.options[q.skill]
+	}
+	switch {
+	case a.correct:
+	case s.student.knows(q.skill, now):
+		a.retries = 1
+	default:
+		a.retries = 1 + s.retrying.IntN(int(cmp.Or(a.options, 4))-1)
+	}
+	return a
 }
 
 // nextItem returns the next item from a shuffled deck of the skill's items.

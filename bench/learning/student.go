@@ -25,13 +25,15 @@ type world struct {
 	name          string
 	prerequisites [][]int // the prerequisites of each skill
 	items         int     // per skill
+	options       []uint8 // the number of options of each skill's questions; nil if the application does not send it
+	horizons      []int   // replaces the default numbers of answers after which students are measured
 	// newStudent draws a student. The generator is the student's own, and also decides the answers.
 	newStudent func(w *world, random *rand.Rand) student
 }
 
 // worlds lists the student models. Their constants are fixed: a change would invalidate comparisons between policies.
 func worlds() []*world {
-	return []*world{bktWorld(), forgettingWorld(), factorsWorld(), memoryWorld()}
+	return []*world{bktWorld(), forgettingWorld(), factorsWorld(), memoryWorld(), guessingWorld(), placedWorld()}
 }
 
 func (w *world) skills() int { return len(w.prerequisites) }

@@ -57,13 +57,15 @@ type bktStudent struct {
 	skills []bktSkill
 	random *rand.Rand
 	speed  float64
-	known  []bool
+	// slowdown divides the chance of learning a skill whose prerequisites are unknown.
+	slowdown float64
+	known    []bool
 }
 
 func newBKTStudent(w *world, skills []bktSkill, random *rand.Rand) student {
 	prior := 0.6 * random.Float64()
 	speed := math.Exp(0.35 * random.NormFloat64())
-	s := &bktStudent{world: w, skills: skills, random: random, speed: speed, known: make([]bool, w.skills())}
+	s := &bktStudent{world: w, skills: skills, random: random, speed: speed, slowdown: 10, known: make([]bool, w.skills())}
 	for skill := range s.known {
 		s.known[skill] = s.ready(skill, 0) && random.Float64() < prior
 	}
@@ -85,7 +87,7 @@ func (s *bktStudent) answer(skill, _ int, now int64) bool {
 	correct := s.random.Float64() < chance
 	learn := rates.learn * s.speed
 	if !s.ready(skill, now) {
-		learn /= 10
+		learn /= s.slowdown
 	}
 	if s.random.Float64() < learn {
 		s.known[skill] = true

@@ -7,8 +7,8 @@ import (
 	"cohort/coordinator/wire"
 )
 
-// nextSkill returns the index of the skill to practise next, among all skills of the model. It serves gateways of
-// the previous release, and gateways that cannot read the model's manifest. Other gateways choose the skill themselves.
+// nextSkill returns the index of the skill to practise next, among all skills of the model. Only a gateway of
+// feature level 23 that cannot read the model's manifest asks for it, so it is needed only for an upgrade from that level.
 func (m *servedModel) nextSkill(o *reply) int {
 	overused, known := m.findSkill(o.overused)
 	slices.Sort(o.Learned)

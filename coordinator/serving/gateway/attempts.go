@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"strconv"
+	"time"
 
 	"cohort/coordinator/service"
 	"cohort/coordinator/serving/attempts"
@@ -22,6 +23,10 @@ func (g *Gateway) recordAttempts(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	withProgress, err := wantsProgress(r, selected)
+	if err != nil {
+		return err
+	}
 	scope, err := g.scopeForAttempts(r.Context(), g.resolveModel(r), student)
 	if err != nil {
 		return err
@@ -30,7 +35,7 @@ func (g *Gateway) recordAttempts(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return g.respondToAttempts(w, r, recorded, submitted, selected)
+	return g.respondToAttempts(w, r, recorded, submitted, selected, withProgress)
 }
 
 // correctAttempt handles PUT /v1/students/{student}/attempts/{id} on the leader. The attempt replaces the recorded
@@ -44,6 +49,10 @@ func (g *Gateway) correctAttempt(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	withProgress, err := wantsProgress(r, selected)
+	if err != nil {
+		return err
+	}
 	scope, err := g.scopeForAttempts(r.Context(), g.resolveModel(r), a.Student)
 	if err != nil {
 		return err
@@ -52,12 +61,14 @@ func (g *Gateway) correctAttempt(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return g.respondToAttempts(w, r, recorded, []wire.Attempt{a}, selected)
+	return g.respondToAttempts(w, r, recorded, []wire.Attempt{a}, selected, withProgress)
 }
 
 // respondToAttempts writes the response to a request whose attempts have been committed. The status is 200 with a
 // prediction, or 202 with the reason why there is none.
-func (g *Gateway) respondToAttempts(w http.ResponseWriter, r *http.Request, recorded *attempts.Recorded, submitted []wire.Attempt, selected selection) error {
+func (g *Gateway) respondToAttempts(
+	w http.ResponseWriter, r *http.Request, recorded *attempts.Recorded, submitted []wire.Attempt, selected selection, withProgress bool,
+) (err error) {
 	if recorded.NamesSender {
 		service.NoteCommitted(r.Context())
 	}
@@ -69,20 +80,31 @@ func (g *Gateway) respondToAttempts(w http.ResponseWriter, r *http.Request, reco
 	}
 
 	status := http.StatusOK
-	step, predictErr := g.predict(r.Context(), g.resolveModel(r), recorded, selected, &reply)
+	response, predictErr := g.predict(r.Context(), g.resolveModel(r), recorded, selected, &reply)
 	if predictErr != nil {
 		if lost := context.Cause(r.Context()); lost != nil {
 			return lost // leadership was lost; the client retries on the next leader, which deduplicates the attempts
 		}
 		reply.Why = predictErr.Error()
 		status = http.StatusAccepted
+		response, err = g.assessWithoutModel(r.Context(), g.resolveModel(r), recorded, time.Time{})
+		if err != nil {
+			return err
+		}
+	}
+	reply.Stuck = selected.stuckSkills(response)
+	if withProgress {
+		reply.Progress, err = response.progress()
+		if err != nil {
+			return err
+		}
 	}
 
 	g.markDegraded(w)
 	if reply.Model != nil {
 		setVersionHeaders(w, reply.Model.Name, reply.Model.Version)
 	}
-	text, err := step.marshalWith(reply) // step is nil if there is no prediction
+	text, err := response.marshalWith(reply)
 	if err != nil {
 		return err
 	}

@@ -71,23 +71,28 @@ func (g *Gateway) encodeStanding(
 	if err != nil {
 		return nil, err
 	}
-	standing := wire.StudentStanding{Student: student, Answers: history.End}
+	standing := wire.StudentStanding{Student: student}
 	response, err := g.askState(ctx, g.resolveModel(r), history, (*timeline).end, at, selected)
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
 	if err != nil {
 		standing.Why = err.Error()
-		return json.Marshal(standing)
+		response, err = g.assessWithoutModel(ctx, g.resolveModel(r), history, at)
+		if err != nil {
+			return nil, err
+		}
+	} else {
+		standing.Model = &response.model
 	}
 
 	standing.Answers = response.timeline.end()
-	standing.Model = &response.model
-	standing.Next = response.advice()
+	standing.Next = response.next
 	standing.Beyond = response.Beyond
 	standing.BeyondSkills = response.BeyondSkills
-	standing.Stuck = response.stuck
+	standing.Stuck = selected.stuckSkills(response)
 	if withProgress {
+		standing.Reviews = response.student.Reviews(response.now)
 		standing.Progress, err = response.progress()
 		if err != nil {
 			return nil, err

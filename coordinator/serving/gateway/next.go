@@ -1,14 +1,13 @@
 package gateway
 
 import (
-	"cmp"
+	"context"
 	"errors"
 	"net/http"
 	"slices"
 	"time"
 
 	"cohort/coordinator/student/advice"
-	"cohort/coordinator/student/mastery"
 	"cohort/coordinator/wire"
 )
 
@@ -32,46 +31,54 @@ func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	history, err := g.historyOf(r.Context(), g.resolveModel(r), student)
+	name := g.resolveModel(r)
+	if request.Ordered == nil {
+		request.Ordered = new(g.hasStarter(name))
+	}
+
+	query := advice.NewQuery(request)
+	step := stepQuery{
+		questions:    query.Questions(),
+		masteries:    query.Masteries(),
+		at:           at,
+		planned:      request.At != "",
+		brief:        true,
+		needsStudent: true,
+	}
+	response, err := g.predictCandidates(r.Context(), name, student, step)
+	if err != nil {
+		return err
+	}
+	predictions, err := response.predictions()
 	if err != nil {
 		return err
 	}
 
-	c := newChooser(request)
-	var response *modelResponse
-	isUntrained := g.hasNoModel(r.Context(), g.resolveModel(r), student)
-	if isUntrained {
-		response, err = g.predictWithoutModel(history, c.asked, at)
-	} else {
-		response, err = g.askAbout(r.Context(), g.resolveModel(r), history, (*timeline).end, c.stepQuery(at))
-	}
-	if err != nil {
-		return modelAPIError(err)
-	}
-	reported, err := decodeBySkill[wire.Mastery](response.Mastery)
-	if err != nil {
-		return err
-	}
-	if err := c.readStudent(response, reported, at); err != nil {
-		return err
-	}
-
-	reply := c.choose(response.Asked, reported)
-	reply.Student = student
+	reply := query.Choose(student, response.student, predictions, at)
 	reply.Model = response.model
 	reply.Beyond = response.isBeyond(reply.Next)
-	if request.At != "" {
-		reply.At = at.Format(time.RFC3339)
-	}
-	reply.Reason = reasonOf(&reply, c, response.timeline.end() == 0)
-	if isUntrained {
-		reply.Reason = untrainedReason + reply.Reason
-	} else {
+	if response.model.Version != 0 {
 		setVersionHeaders(w, response.model.Name, response.model.Version)
 	}
 	selected.narrowNext(&reply)
 	g.markDegraded(w)
 	return writeJSON(w, reply)
+}
+
+// predictCandidates asks a model about a student. If the model has no serving version, the response has no predictions.
+func (g *Gateway) predictCandidates(ctx context.Context, name, student string, step stepQuery) (*modelResponse, error) {
+	history, err := g.historyOf(ctx, name, student)
+	if err != nil {
+		return nil, err
+	}
+	if g.hasNoModel(ctx, name, student) {
+		return g.assessWithoutModel(ctx, name, history, step.at)
+	}
+	response, err := g.askAbout(ctx, name, history, (*timeline).end, step)
+	if err != nil {
+		return nil, modelAPIError(err)
+	}
+	return response, nil
 }
 
 // modelAPIError returns the error to report when askModel fails. An API error or a *finalError is returned unchanged.
@@ -87,120 +94,22 @@ func modelAPIError(err error) error {
 	return apiError(wire.CodeNoLeader, "no model responded: %v", err)
 }
 
-// chooser selects the next question from the candidates of a request. The result depends only on the request, the
-// student's answers and the model's predictions.
-type chooser struct {
-	wire.NextRequest
-	candidates    []wire.Question // the candidates, in request order
-	prerequisites []string        // prerequisite skills, sorted; never nil
-	// asked lists the questions that are sent to the model: first the candidates, then one question per prerequisite
-	// skill, then one per skill from unlistedDependents.
-	asked    []wire.Question
-	unknown  map[string]bool // skills that the model does not know, even if it predicts a P(correct) for them
-	recent   advice.Recent
-	seed     string                       // seed for breaking ties; differs by student and number of answers
-	evidence map[string]*mastery.Evidence // by skill; see gatherEvidence
-
-	byPolicy bool // see followsPolicy
-	student  *advice.Student
-	now      int64 // Unix milliseconds
-	decision advice.Decision
-
-	overused string // the skill that was answered MaxConsecutive times in a row, or ""
-	chosen   advice.Choice
+// predictions returns the part of the response that package advice reads.
+func (a *modelResponse) predictions() (advice.Predictions, error) {
+	masteries, err := decodeBySkill[wire.Mastery](a.Mastery)
+	confirms := a.model.Version == 0 || a.timeline.Scope().ConfirmsProgress()
+	return advice.Predictions{P: a.Asked, Unknown: a.AskedUnknown, Masteries: masteries, ConfirmsProgress: confirms}, err
 }
 
-// newChooser applies the defaults to a request, and lists the questions that the model must predict.
-func newChooser(q wire.NextRequest) *chooser {
-	q.MaxConsecutive = cmp.Or(q.MaxConsecutive, advice.MaxConsecutive)
-	c := &chooser{NextRequest: q, candidates: q.Items, prerequisites: []string{}, byPolicy: followsPolicy(q)}
-	// With a date, a missing target stays 0, which selects the question with the lowest P(correct).
-	if q.At == "" {
-		c.Target = cmp.Or(q.Target, advice.Target)
+// hasStarter reports whether a deployed model has a starter version. The order of its training data then only repeats the
+// order of earlier requests.
+func (g *Gateway) hasStarter(name string) bool {
+	m, err := g.find(name)
+	if err != nil {
+		return false
 	}
-	for _, skill := range q.Skills {
-		c.candidates = append(c.candidates, wire.Question{Skill: skill})
-	}
-
-	for _, needs := range q.After {
-		c.prerequisites = append(c.prerequisites, needs...)
-	}
-	slices.Sort(c.prerequisites)
-	c.prerequisites = slices.Compact(c.prerequisites)
-
-	c.asked = make([]wire.Question, 0, len(c.candidates)+len(c.prerequisites)+len(q.After))
-	c.asked = append(c.asked, c.candidates...)
-	for _, skill := range slices.Concat(c.prerequisites, c.unlistedDependents()) {
-		c.asked = append(c.asked, wire.Question{Skill: skill})
-	}
-	return c
-}
-
-// stepQuery returns the query for the predictions that the chooser needs, for questions at the given time.
-func (c *chooser) stepQuery(at time.Time) stepQuery {
-	return stepQuery{
-		questions:    c.asked,
-		at:           at,
-		planned:      c.At != "",
-		brief:        true,
-		masteries:    c.wantedMasteries(),
-		needsStudent: true,
-	}
-}
-
-// readStudent stores in c the facts about the student that choose needs. reported is the model's mastery estimate by
-// skill, and at is the time of the next question.
-func (c *chooser) readStudent(response *modelResponse, reported map[string]wire.Mastery, at time.Time) (err error) {
-	seen := response.timeline
-	c.noteUnknown(response.AskedUnknown)
-	c.student = response.student
-	c.now = at.UnixMilli()
-	c.seed = advice.Seed(seen.Student, seen.end())
-	if len(c.Items) > 0 {
-		c.recent, err = seen.recentItems()
-		if err != nil {
-			return err
-		}
-	}
-	if c.byPolicy {
-		return nil // the policy needs only c.student
-	}
-	if err := c.findOverusedSkill(seen); err != nil {
-		return err
-	}
-	return c.gatherEvidence(seen, reported)
-}
-
-// choose selects a question among those whose prerequisites are met. p[k] is the model's P(correct) for c.asked[k], or
-// negative if the model does not know the skill. reported is the model's mastery estimate by skill.
-func (c *chooser) choose(p []float64, reported map[string]wire.Mastery) wire.NextReply {
-	reply := wire.NextReply{Target: c.Target, Unknown: c.unknownSkills(p)}
-	masteries := c.prerequisiteMasteries(p[len(c.candidates):], reported) // in c.asked, the prerequisites follow the candidates
-
-	blocked := map[string]bool{} // has an entry for each skill whose prerequisites were checked
-	allowed := make([]wire.AskedQuestion, 0, len(c.candidates))
-	for k, q := range c.candidates {
-		_, isChecked := blocked[q.Skill]
-		if !isChecked && len(c.After[q.Skill]) > 0 {
-			unmet := c.unmetPrerequisites(q.Skill, masteries)
-			blocked[q.Skill] = len(unmet) > 0
-			if blocked[q.Skill] {
-				reply.Blocked = append(reply.Blocked, wire.BlockedSkill{Skill: q.Skill, Needs: unmet})
-			}
-		}
-		if p[k] < 0 || blocked[q.Skill] {
-			continue
-		}
-		allowed = append(allowed, wire.AskedQuestion{Question: q, P: p[k]})
-	}
-
-	if len(c.student.Stuck()) > 0 {
-		reply.Stuck = stuckAmong(c.student, c.listedSkills())
-	}
-	if c.byPolicy {
-		c.decide(&reply, allowed)
-	} else {
-		c.pickNearest(&reply, allowed, reported)
-	}
-	return reply
+	m.findStarter.Do(func() {
+		m.hasStarter = slices.ContainsFunc(g.State.Read().Versions(nil, m.name), func(v *wire.ModelVersion) bool { return v.Starter })
+	})
+	return m.hasStarter
 }

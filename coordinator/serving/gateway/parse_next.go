@@ -14,16 +14,18 @@ import (
 
 // Limits of a request for the next question.
 const (
-	maxQuestions = 1000
-	maxNeeded    = 1000 // total number of prerequisites in the field "after"
+	maxQuestions  = 1000
+	maxItemSkills = 32
+	maxNeeded     = 1000 // total number of prerequisites in the field "after"
 )
 
 // nextFields mirrors wire.NextRequest, but also accepts JSON numbers as names.
 type nextFields struct {
 	Skills []wire.SkillName `json:"skills"`
 	Items  []struct {
-		Item  wire.SkillName `json:"item"`
-		Skill wire.SkillName `json:"skill"`
+		Item   wire.SkillName   `json:"item"`
+		Skill  wire.SkillName   `json:"skill"`
+		Skills []wire.SkillName `json:"skills"`
 	} `json:"items"`
 	Target   float64                     `json:"target"`
 	After    map[string][]wire.SkillName `json:"after"`
@@ -31,7 +33,8 @@ type nextFields struct {
 	At       string                      `json:"at"`
 	Zone     string                      `json:"zone"`
 
-	MaxConsecutive int `json:"max_consecutive"`
+	MaxConsecutive int   `json:"max_consecutive"`
+	Ordered        *bool `json:"ordered"`
 }
 
 func (f *nextFields) request() wire.NextRequest {
@@ -42,9 +45,11 @@ func (f *nextFields) request() wire.NextRequest {
 		At:             f.At,
 		Zone:           f.Zone,
 		MaxConsecutive: f.MaxConsecutive,
+		Ordered:        f.Ordered,
 	}
 	for _, item := range f.Items {
-		q.Items = append(q.Items, wire.Question{Item: string(item.Item), Skill: string(item.Skill)})
+		skills := wire.NewSkillList(namesToStrings(item.Skills)...)
+		q.Items = append(q.Items, wire.Question{Item: string(item.Item), Skill: string(item.Skill), Skills: skills})
 	}
 	if len(f.After) > 0 {
 		q.After = make(map[string][]string, len(f.After))
@@ -98,7 +103,7 @@ func decodeNextInto(body []byte, to any) error {
 	d := json.NewDecoder(bytes.NewReader(body))
 	d.DisallowUnknownFields()
 	if err := d.Decode(to); err != nil {
-		return fieldError("", "a request", "skills, items, target, after, mastered, max_consecutive, at, zone", err)
+		return fieldError("", "a request", "skills, items, target, after, ordered, mastered, max_consecutive, at, zone", err)
 	}
 	if _, err := d.Token(); err != io.EOF { //nolint:errorlint // Token returns io.EOF unwrapped
 		return invalidRequest("the body has extra data after the JSON object")
@@ -130,17 +135,44 @@ func parseNext(r *http.Request) (q wire.NextRequest, err error) {
 		}
 	}
 	for k, item := range q.Items {
-		q.Items[k].Item, err = checkListed("items[%d].item", k, item.Item)
-		if err != nil {
-			return q, err
-		}
-		q.Items[k].Skill, err = checkListed("items[%d].skill", k, item.Skill)
+		q.Items[k], err = checkItem(k, item)
 		if err != nil {
 			return q, err
 		}
 	}
 	q.After, err = parseAfter(q)
 	return q, err
+}
+
+// checkItem validates and normalizes the candidate at index k. The result has either a skill or a list of several skills.
+func checkItem(k int, item wire.Question) (q wire.Question, err error) {
+	q.Item, err = checkListed("items[%d].item", k, item.Item)
+	if err != nil {
+		return q, err
+	}
+	if item.Skills == "" {
+		q.Skill, err = checkListed("items[%d].skill", k, item.Skill)
+		return q, err
+	}
+
+	names := item.Skills.Names()
+	if len(names) > maxItemSkills {
+		return q, invalidRequest("items[%d].skills has %d entries, but the maximum is %d", k, len(names), maxItemSkills)
+	}
+	if item.Skill != "" && !slices.Contains(names, item.Skill) {
+		return q, invalidRequest("items[%d] has both skill and skills: use only one of them", k)
+	}
+	for n := range names {
+		names[n], err = checkListed("a name in items[%d].skills", k, names[n])
+		if err != nil {
+			return q, err
+		}
+	}
+	q.Skills = wire.NewSkillList(names...)
+	if len(q.Skills.Names()) == 1 {
+		return wire.Question{Skill: names[0], Item: q.Item}, nil
+	}
+	return q, nil
 }
 
 // checkNextLimits returns an error unless a request has exactly one list of candidates, and its numbers are in range.
@@ -203,7 +235,9 @@ func parseAfter(q wire.NextRequest) (map[string][]string, error) {
 // JSON number 12.0, which is read as "12", but a key must be a string and stays "12.0". skillOfKey then returns "12".
 func skillOfKey(q wire.NextRequest, key string) string {
 	isListed := func(skill string) bool {
-		isOnSkill := func(item wire.Question) bool { return item.Skill == skill }
+		isOnSkill := func(item wire.Question) bool {
+			return item.Skill == skill || slices.Contains(item.Skills.Names(), skill)
+		}
 		return slices.Contains(q.Skills, skill) || slices.ContainsFunc(q.Items, isOnSkill)
 	}
 	whole := value.WithoutDecimals(key)

@@ -20,14 +20,14 @@ import (
 const maxFirstAttempts = 1000
 
 // predict asks the model for its prediction after the last recorded attempt, and adds the prediction to reply. The
-// caller takes the per-skill fields from the returned stepReply. An error explains why there is no prediction. predict
+// caller takes the per-skill fields from the returned response. An error explains why there is no prediction. predict
 // also passes the new attempts to the live statistics, the shadow comparison and the cache of served predictions.
 //
 // The prediction depends only on the student's history up to that attempt, so a retried request gets the same
 // prediction.
 func (g *Gateway) predict(
 	ctx context.Context, name string, recorded *attempts.Recorded, selected selection, reply *wire.AttemptsReply,
-) (*stepReply, error) {
+) (*modelResponse, error) {
 	query := selected.stepQuery()
 	query.checksSkills = true
 	query.alsoUncorrected = true
@@ -43,18 +43,17 @@ func (g *Gateway) predict(
 	if response.Unknown > 0 && len(reply.Unknown) > 0 {
 		reply.Why = fmt.Sprintf("the model does not know skill %q: the attempt is stored but does not affect predictions", reply.Unknown[0])
 	}
-	if err := selected.narrow(response); err != nil {
+	if err := selected.narrow(response, g.hasStarter(name)); err != nil {
 		return nil, err
 	}
 	reply.Model = &response.model
-	reply.Next = response.advice()
+	reply.Next = response.next
 	reply.BeyondSkills = response.BeyondSkills
-	reply.Stuck = response.stuck
 
 	g.countOutcomes(response)
 	g.queueShadow(response)
 	g.served.keep(response)
-	return &response.stepReply, nil
+	return response, nil
 }
 
 // firstPositionToSend returns the position of the first answer that predict sends to a replica. That is the position of
@@ -76,15 +75,7 @@ type modelResponse struct {
 
 	student *advice.Student // nil unless stepQuery.needsStudent was set
 	now     int64           // time of the questions in Unix milliseconds; 0 means just after the last answer
-	stuck   []string        // set by selection.narrow
-}
-
-// advice returns the skill to practise next, or nil if the model advises none.
-func (a *modelResponse) advice() *wire.Advice {
-	if a.Next == "" {
-		return nil
-	}
-	return &wire.Advice{Skill: a.Next, P: a.NextP}
+	next    *wire.Advice    // nil if no skill is recommended
 }
 
 // stepQuery specifies what a replica should predict after a student's answers, in addition to P(correct) for each
@@ -96,12 +87,13 @@ type stepQuery struct {
 
 	brief           bool     // see wire.StepRequest
 	omitP           bool     // see wire.StepRequest
-	omitNext        bool     // see wire.StepRequest
+	unfinished      []string // see wire.StepRequest
 	masteries       []string // see wire.StepRequest
 	learned         string   // see wire.StepRequest
 	uncorrected     bool     // see wire.StepRequest
 	alsoUncorrected bool     // see wire.StepRequest
 
+	needsNext       bool // the caller needs modelResponse.next, chosen among all skills; it requires needsStudent
 	needsStudent    bool // the caller needs modelResponse.student
 	recall          bool // the replica has probably seen the answers, so they are sent only on a cache miss
 	failIfOvertaken bool // if the replica has newer answers, return errOvertaken instead of replaying the history
@@ -117,7 +109,8 @@ func (q stepQuery) request() (r wire.StepRequest) {
 	r.Learned = q.learned
 	r.Uncorrected = q.uncorrected
 	r.OmitP = q.omitP
-	r.OmitNext = q.omitNext
+	r.OmitNext = true
+	r.Unfinished = q.unfinished
 	r.AlsoUncorrected = q.alsoUncorrected
 	r.Ask = q.questions
 	r.Planned = q.planned
@@ -163,7 +156,7 @@ func (g *Gateway) askState(
 	if err != nil {
 		return nil, err
 	}
-	err = selected.narrow(response)
+	err = selected.narrow(response, g.hasStarter(name))
 	return response, err
 }
 
@@ -225,7 +218,12 @@ func (g *Gateway) prepareStep(
 		if err != nil {
 			return nil, err
 		}
+		wantsMastery := query.masteries == nil || len(query.masteries) > 0
+		if wantsMastery && seen.Scope().ConfirmsProgress() {
+			query.unfinished = student.Record().Unfinished()
+		}
 	}
+	query.questions = inputQuestions(seen.Scope(), query.questions)
 
 	send := func(ctx context.Context) (*replicaResponse, error) {
 		return g.requestAdvisedStep(ctx, r, seen, from(seen), query, student)
@@ -233,26 +231,33 @@ func (g *Gateway) prepareStep(
 	return send, nil
 }
 
+// inputQuestions returns questions as a version's network reads them, with one skill each.
+func inputQuestions(scope *attempts.Scope, questions []wire.Question) []wire.Question {
+	if !slices.ContainsFunc(questions, func(q wire.Question) bool { return q.Skills != "" }) {
+		return questions
+	}
+	inputs := slices.Clone(questions)
+	for k, q := range inputs {
+		if q.Skills != "" {
+			inputs[k] = wire.Question{Skill: scope.InputSkill(q.Skills), Item: q.Item}
+		}
+	}
+	return inputs
+}
+
 // requestAdvisedStep calls requestStep, and adds student and the recommended skill to the response. student may be nil.
-//
-// If the query asks for the next skill, the policy chooses it here, and the replica only predicts its P(correct). The
-// replica chooses the skill itself if student is nil or the policy has no skills to choose from.
+// The policy chooses the skill before the step, and the replica only predicts its P(correct).
 func (g *Gateway) requestAdvisedStep(
 	ctx context.Context, r *replica, seen *timeline, begin uint64, query stepQuery, student *advice.Student,
 ) (*replicaResponse, error) {
 	now := query.request().At
-	nextSkill := ""
-	wantsNext := !query.brief && !query.omitNext
-	if student != nil && wantsNext {
-		skills := skillsToRecommend(student, seen.Scope())
-		nextSkill = recommendSkill(student, skills, now)
+	var next *wire.Advice
+	if query.needsNext {
+		next = student.Recommend(now)
 	}
-
-	// Add the recommended skill as a further question, to get its P(correct).
 	nextIndex := len(query.questions)
-	if nextSkill != "" {
-		query.questions = append(slices.Clip(query.questions), wire.Question{Skill: nextSkill})
-		query.omitNext = true
+	if next != nil {
+		query.questions = append(slices.Clip(query.questions), wire.Question{Skill: next.Skill})
 	}
 	response, err := g.requestStep(ctx, r, seen, begin, query)
 	if err != nil || response.decoded == nil {
@@ -262,9 +267,9 @@ func (g *Gateway) requestAdvisedStep(
 	decoded := response.decoded
 	decoded.student = student
 	decoded.now = now
-	if nextSkill != "" {
-		decoded.Next = nextSkill
-		decoded.NextP = decoded.Asked[nextIndex]
+	if next != nil && decoded.Asked[nextIndex] >= 0 {
+		next.P = decoded.Asked[nextIndex]
+		decoded.next = next
 	}
 	return response, nil
 }

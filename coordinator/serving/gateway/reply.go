@@ -132,11 +132,11 @@ func (n numbers) load(k uint64, to *float64) *float64 {
 	return to
 }
 
-// marshalWith encodes reply as JSON, and adds the fields "p" and "mastery" from s, if s is not nil and has them. reply must
+// marshalWith encodes reply as JSON, and adds the fields "p" and "mastery" from s, if s has them. reply must
 // encode as a non-empty object without those fields.
 func (s *stepReply) marshalWith(reply any) ([]byte, error) {
 	text, err := json.Marshal(reply)
-	if err != nil || s == nil {
+	if err != nil {
 		return text, err
 	}
 	unclosed := text[:len(text)-1] // without the closing brace

@@ -3,6 +3,7 @@ package gateway
 import (
 	"cmp"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -34,6 +35,9 @@ type model struct {
 	routes []wire.Route       // sorted by version
 	pools  map[int][]*replica // by version, sorted by address
 	lostAt time.Time          // when the model lost its last replica (see replicaLossTime); zero if it has a replica
+
+	findStarter sync.Once // sets hasStarter
+	hasStarter  bool
 }
 
 // replica is a process that serves a version of a model at one address.

@@ -64,12 +64,12 @@ func (s selection) stepQuery() stepQuery {
 	hasSkills := len(s.Skills) > 0
 	q := stepQuery{
 		omitP:        hasSkills || !s.has(wire.FieldP),
-		omitNext:     hasSkills || !s.has(wire.FieldNext),
+		needsNext:    !hasSkills && s.has(wire.FieldNext),
 		masteries:    s.Skills,
 		needsStudent: s.has(wire.FieldNext) || s.has(wire.FieldMastery),
 	}
 	if !s.has(wire.FieldMastery) {
-		q.brief = q.omitP && q.omitNext
+		q.brief = q.omitP && !q.needsNext
 		if !hasSkills {
 			q.masteries = []string{} // no skills; nil would mean all skills
 		}
@@ -80,27 +80,19 @@ func (s selection) stepQuery() stepQuery {
 	return q
 }
 
-// narrow reduces a replica's response to the selected skills and fields. The request must have used s.stepQuery(). If
-// mastery is selected, narrow also sets r.stuck.
-func (s selection) narrow(r *modelResponse) error {
+// narrow reduces a replica's response to the selected skills and fields. The request must have used s.stepQuery().
+// ordered says whether the order of the selected skills is the curriculum.
+func (s selection) narrow(r *modelResponse, ordered bool) error {
 	if len(s.Skills) > 0 {
-		if err := s.narrowSkills(r); err != nil {
+		if err := s.narrowSkills(r, ordered); err != nil {
 			return err
 		}
 	}
 	if !s.has(wire.FieldP) {
 		r.P = nil
 	}
-	if !s.has(wire.FieldNext) {
-		r.Next = ""
-	}
-	switch {
-	case !s.has(wire.FieldMastery):
+	if !s.has(wire.FieldMastery) {
 		r.Mastery = nil
-	case len(s.Skills) > 0:
-		r.stuck = stuckAmong(r.student, s.Skills)
-	default:
-		r.stuck = r.student.Stuck()
 	}
 	if !s.has(wire.FieldP) && !s.has(wire.FieldNext) {
 		r.BeyondSkills = nil // BeyondSkills is meaningless without the predictions
@@ -108,10 +100,21 @@ func (s selection) narrow(r *modelResponse) error {
 	return nil
 }
 
+// stuckSkills returns the selected skills on which the student of a response is stuck. They belong to the field mastery.
+func (s selection) stuckSkills(r *modelResponse) []string {
+	switch {
+	case !s.has(wire.FieldMastery):
+		return nil
+	case len(s.Skills) > 0:
+		return r.student.StuckAmong(s.Skills)
+	}
+	return r.student.Stuck()
+}
+
 // narrowSkills reduces the per-skill fields of a response to the selected skills, spelled as in the request. As in a
 // full response, a skill that the model does not know has a prediction only if the student has practised it, and is
 // never recommended.
-func (s selection) narrowSkills(r *modelResponse) error {
+func (s selection) narrowSkills(r *modelResponse, ordered bool) error {
 	reported, err := decodeBySkill[json.RawMessage](r.Mastery)
 	if err != nil {
 		return err
@@ -124,7 +127,6 @@ func (s selection) narrowSkills(r *modelResponse) error {
 	p := map[string]float64{}
 	mastery := map[string]json.RawMessage{}
 	var recommendable []string
-	r.Next = ""
 	r.BeyondSkills = nil
 	r.Mastery = nil
 	for k, skill := range s.Skills {
@@ -144,10 +146,9 @@ func (s selection) narrowSkills(r *modelResponse) error {
 		}
 	}
 
-	if s.has(wire.FieldNext) {
-		r.student.Course().Sort(recommendable)
-		r.Next = recommendSkill(r.student, recommendable, r.now)
-		r.NextP = p[r.Next]
+	if s.has(wire.FieldNext) && len(recommendable) > 0 {
+		r.next = r.student.RecommendAmong(recommendable, ordered, r.now)
+		r.next.P = p[r.next.Skill]
 	}
 	if len(mastery) > 0 {
 		r.Mastery, err = json.Marshal(mastery)

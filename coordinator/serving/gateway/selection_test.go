@@ -13,7 +13,9 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"cohort/coordinator/student/advice"
+	"cohort/coordinator/student/progress"
 	"cohort/coordinator/wire"
+	"cohort/dataplane"
 )
 
 func decodeAs[T any](text string) (v T) {
@@ -33,12 +35,13 @@ func selectFrom(v wire.StudentView, s wire.Selection, student *advice.Student) w
 		v.BeyondSkills = slices.DeleteFunc(slices.Clone(s.Skills), func(skill string) bool { return !slices.Contains(v.BeyondSkills, skill) })
 	}
 	known := slices.DeleteFunc(slices.Clone(s.Skills), func(skill string) bool { return v.P[skill] == 0 || skill == "21" })
-	now := student.LastTime()
+	now := int64(0)
 	if at, err := time.Parse(time.RFC3339, v.At); err == nil {
 		now = at.UnixMilli()
 	}
-	if next := student.ChooseSkill(advice.SkillRequest{Skills: known, MaxConsecutive: advice.MaxConsecutive, Now: now}).Skill; next != "" {
-		v.Next = &wire.Advice{Skill: next, P: v.P[next]}
+	if next := student.RecommendAmong(known, false, now); next != nil {
+		next.P = v.P[next.Skill]
+		v.Next = next
 	}
 	only := selection(s)
 	if !only.has(wire.FieldP) {
@@ -82,7 +85,7 @@ func TestSelection_ReturnsPartOfTheFullResponse(t *testing.T) {
 			full := decodeAs[wire.StudentView](l.view(""))
 			student := advice.NewCourse(nil, nil).NewStudent()
 			for _, a := range slices.Backward(decodeAs[wire.StudentView](l.want200(http.MethodGet, "?limit=100", "")).History) {
-				student.Add(wire.Question{Skill: a.Skill, Item: a.Item}, a.Correct, a.Time)
+				student.Add(&progress.Answer{Question: wire.Question{Skill: a.Skill, Item: a.Item}, Correct: a.Correct, Moment: dataplane.Moment{Time: a.Time}})
 			}
 			for _, s := range selections {
 				query := s.Query().Encode()

@@ -50,6 +50,7 @@ func (g *Gateway) attemptRoutes() []route.Route {
 			route.Raw(oneOrMany, wire.AttemptsReply{}, g.instrument("/v1/students/attempts", g.recordAttempts)),
 			"Record a student's answers and get the prediction after the last answer. Status 202 means that the answers were recorded but no model responded",
 			route.Model,
+			progressParam(),
 			skillParam(),
 			fieldsParam(),
 		).With(route.Large | route.WritesStudents | route.Shared | route.Idempotent),
@@ -57,6 +58,7 @@ func (g *Gateway) attemptRoutes() []route.Route {
 			route.Raw(wire.AttemptRequest{}, wire.AttemptsReply{}, g.instrument("/v1/students/attempts", g.correctAttempt)),
 			"Correct the answer with this id, or record the answer if the id is new. Status 202 means that no model responded",
 			route.Model,
+			progressParam(),
 			skillParam(),
 			fieldsParam(),
 		).With(route.WritesStudents | route.Shared | route.Idempotent),
@@ -121,7 +123,7 @@ func fieldsParam() route.Parameter {
 }
 
 func progressParam() route.Parameter {
-	return route.Param("progress", false, "Also return `progress`: the status and answer counts of each practised skill. It excludes `skill` and `fields`.")
+	return route.Param("progress", false, "Also return `progress`: whether each practised skill is done, with its status and answer counts. It excludes `skill` and `fields`.")
 }
 
 // Score returns the handler of /invocations.

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-
-	"cohort/coordinator/student/advice"
 )
 
 // maxStepTries limits the requests that requestStep sends to a replica. A retry resends the student's answers from an
@@ -107,15 +105,5 @@ func (g *Gateway) sendStep(
 	request.From = from
 	request.Recall = recall
 	request.Attempts = steps
-
-	replicaChoosesNext := !request.Brief && !request.OmitNext && !request.Uncorrected
-	// To choose the next skill, the replica needs the tie-breaking seed and the skill to avoid.
-	if replicaChoosesNext {
-		request.Seed = advice.Seed(seen.Student, seen.end())
-		request.Overused, err = seen.repeatedSkill(advice.MaxConsecutive)
-		if err != nil {
-			return nil, &finalError{err}
-		}
-	}
 	return g.deliverStep(ctx, r, &request)
 }

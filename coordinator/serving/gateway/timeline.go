@@ -53,25 +53,6 @@ func hidesTrainingData(v *state.View, recorded *attempts.Recorded) bool {
 	return v.IsForgotten(id) || (id != recorded.Student && v.IsForgotten(recorded.Student))
 }
 
-// expectedTimeline returns the timeline of the version that a student is routed to. It is used when no replica
-// responds. If that timeline is not available, the result has only the attempts.
-func (g *Gateway) expectedTimeline(ctx context.Context, name string, recorded *attempts.Recorded) *timeline {
-	attemptsOnly := &timeline{Recorded: recorded}
-	m, err := g.find(name)
-	if err != nil {
-		return attemptsOnly
-	}
-	versions := m.orderVersions(trafficBucket(recorded.Student))
-	if len(versions) == 0 {
-		return attemptsOnly
-	}
-	t, err := g.timelineOf(ctx, m.name, versions[0], recorded)
-	if err != nil {
-		return attemptsOnly
-	}
-	return t
-}
-
 // end returns the number of answers in the timeline.
 func (t *timeline) end() uint64 { return t.joined.PositionOf(t.End) }
 
@@ -109,7 +90,11 @@ func (t *timeline) steps(from, to uint64) ([]wire.StepAttempt, error) {
 		steps[k].Answered = answer.Time
 		steps[k].Simultaneous = k > 0 && answer.Is(answers[k-1].Moment)
 	}
-	return steps[preceding:], nil
+	steps = steps[preceding:]
+	if t.Scope().ConfirmsProgress() {
+		err = t.forEachRetry(from, to, func(position uint64) { steps[position-from].Retry = true })
+	}
+	return steps, err
 }
 
 // stateKey returns the key under which replicas cache the student's state. If two timelines have the same key, one is a

@@ -3,11 +3,12 @@ package gateway
 import (
 	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/student/advice"
+	"cohort/coordinator/student/progress"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/lru"
 )
 
-// tracedBytes is the capacity of the cache of traced students. A student takes about 70 bytes for each practised skill.
+// tracedBytes is the capacity of the cache of traced students. A student takes about 200 bytes for each practised skill.
 const tracedBytes = 128 << 20
 
 // cacheEntryBytes is the approximate fixed size of a cache entry for one student.
@@ -24,6 +25,7 @@ type tracedKey struct {
 
 type traced struct {
 	student *advice.Student // immutable
+	end     uint64          // number of the timeline's answers that were added
 	last    attempts.Answer
 }
 
@@ -52,12 +54,13 @@ func (g *Gateway) traceStudent(version int, seen *timeline) (*advice.Student, er
 
 	student = student.Clone() // the cached student is shared
 	for k := range answers {
-		a := &answers[k]
-		student.Add(wire.Question{Skill: a.Skill, Item: a.Item}, a.Correct, a.Time)
+		if !answers[k].Again {
+			answer := evidenceOf(&answers[k])
+			student.Add(&answer)
+		}
 	}
-	cacheIsNewer := cached.student != nil && cached.student.Answers() > end
-	if !cacheIsNewer {
-		g.traced.Put(key, traced{student: student, last: answers[len(answers)-1]})
+	if end >= cached.end {
+		g.traced.Put(key, traced{student: student, end: end, last: answers[len(answers)-1]})
 	}
 	return student, nil
 }
@@ -65,9 +68,9 @@ func (g *Gateway) traceStudent(version int, seen *timeline) (*advice.Student, er
 // resumeTrace returns the cached student and the answers since then, if the cached answers are a prefix of the timeline.
 // Otherwise it returns a new student and all answers.
 func resumeTrace(course *advice.Course, cached traced, seen *timeline) (*advice.Student, []attempts.Answer, error) {
-	if cached.student != nil && cached.student.Answers() <= seen.end() {
+	if cached.student != nil && cached.end <= seen.end() {
 		// Read the last cached answer again, to verify that the cached answers are a prefix.
-		answers, err := seen.answers(cached.student.Answers()-1, seen.end())
+		answers, err := seen.answers(cached.end-1, seen.end())
 		if err != nil {
 			return nil, nil, err
 		}
@@ -77,4 +80,15 @@ func resumeTrace(course *advice.Course, cached traced, seen *timeline) (*advice.
 	}
 	answers, err := seen.answers(0, seen.end())
 	return course.NewStudent(), answers, err
+}
+
+// evidenceOf returns the part of an answer on which progress depends.
+func evidenceOf(a *attempts.Answer) progress.Answer {
+	return progress.Answer{
+		Question: wire.Question{Skill: a.Skill, Skills: a.Skills, Item: a.Item},
+		Moment:   a.Moment,
+		Correct:  a.Correct,
+		Options:  a.Options,
+		FirstTry: a.FirstTry,
+	}
 }

@@ -70,18 +70,22 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 	view := wire.StudentView{Student: student, Masked: g.Attempts.MaskedID(student), At: at.Format(time.RFC3339)}
 	if modelErr != nil { // return the answers without predictions
 		view.Why = modelErr.Error()
-		response = &modelResponse{timeline: g.expectedTimeline(r.Context(), g.resolveModel(r), history)}
-		return g.writeView(w, &view, response, page)
+		response, err = g.assessWithoutModel(r.Context(), g.resolveModel(r), history, at)
+		if err != nil {
+			return err
+		}
+	} else {
+		view.Model = &response.model
+		setVersionHeaders(w, response.model.Name, response.model.Version)
 	}
 
-	view.Model = &response.model
-	view.Next = response.advice()
+	view.Next = response.next
 	view.Beyond = response.Beyond
 	view.MasteredRight = response.MasteredRight
 	view.BeyondSkills = response.BeyondSkills
-	view.Stuck = response.stuck
-	setVersionHeaders(w, response.model.Name, response.model.Version)
+	view.Stuck = selected.stuckSkills(response)
 	if withProgress {
+		view.Reviews = response.student.Reviews(response.now)
 		view.Progress, err = response.progress()
 		if err != nil {
 			return err

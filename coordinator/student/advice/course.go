@@ -1,36 +1,34 @@
-// Package advice chooses a student's next question. It follows the student's knowledge of each skill, chooses a skill,
-// and then chooses an item of that skill. See DESIGN.md.
+// Package advice chooses a student's next question. It starts from the student's progress, adds the opinion of a model
+// version, chooses a skill, and then chooses an item of that skill. See DESIGN.md.
 package advice
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
+	"cohort/coordinator/student/progress"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/table/value"
 )
 
-// DefaultHalfLife is the value of wire.Curriculum.HalfLife if the training data does not determine it.
-const DefaultHalfLife = 60
-
-// DefaultTracing returns the parameters of a skill for which none were fitted. With them, three correct answers in a row
-// are enough to move on.
-func DefaultTracing() wire.Tracing {
-	return wire.Tracing{Prior: 0.25, Learn: 0.15, Guess: 0.25, Slip: 0.1}
-}
-
-// Course is what the policy knows about the skills and items of a model version. It is immutable.
+// Course is what a model version knows about skills and items. It is immutable. Its maps use progress.Key.
 type Course struct {
 	skills   *value.Vocabulary // every skill of the model
 	names    []string          // by index in skills
 	tracing  map[string]wire.Tracing
 	ranks    map[string]int // position of each skill in the common order; empty if there is none
-	taught   []string
+	taught   []skillName    // the skills to recommend if a request lists none, in the order of the curriculum
 	easiness map[string]float64
 	halfLife float64 // in days
 }
 
-// NewCourse returns the course of a model with the given skills. If c is nil, all parameters are the defaults.
+// skillName is a spelling of a skill, with its progress.Key.
+type skillName struct{ name, key string }
+
+func nameOf(skill string) skillName { return skillName{name: skill, key: progress.Key(skill)} }
+
+// NewCourse returns the course of a model with the given skills. If c is nil, the model has no opinion of its own.
 func NewCourse(skills []string, c *wire.Curriculum) *Course {
 	if c == nil {
 		c = &wire.Curriculum{}
@@ -41,63 +39,83 @@ func NewCourse(skills []string, c *wire.Curriculum) *Course {
 		tracing:  map[string]wire.Tracing{},
 		ranks:    map[string]int{},
 		easiness: c.Easiness,
-		halfLife: cmp.Or(c.HalfLife, DefaultHalfLife),
+		halfLife: cmp.Or(c.HalfLife, progress.HalfLife),
 	}
 
 	for rank, skill := range c.Skills {
-		key := course.keyOf(skill.Name)
-		if _, known := course.skills.Find(skill.Name); known {
-			course.taught = append(course.taught, key)
+		key := progress.Key(skill.Name)
+		if course.knows(skill.Name) {
+			course.taught = append(course.taught, nameOf(course.spelling(skill.Name)))
 		}
 		if skill.Tracing != nil {
 			course.tracing[key] = *skill.Tracing
 		}
-		if c.Ordered {
+		if c.Ordered && !skill.Unplaced {
 			course.ranks[key] = rank
 		}
 	}
 	if len(course.taught) == 0 { // the curriculum lists none of the model's skills
-		course.taught = skills
+		for _, skill := range skills {
+			course.taught = append(course.taught, nameOf(skill))
+		}
 	}
 	return course
 }
 
-// Taught returns the skills that are recommended if a request lists none, in the order of the curriculum. The caller
-// must not change the result.
-func (c *Course) Taught() []string { return c.taught }
-
 // Size returns the number of skills and items that the course describes.
 func (c *Course) Size() int { return len(c.names) + len(c.easiness) }
 
-// keyOf returns a name that is the same for all spellings of a skill. It is the model's spelling if the model knows the
-// skill.
-func (c *Course) keyOf(skill string) string {
+func (c *Course) knows(skill string) bool {
+	_, known := c.skills.Find(skill)
+	return known
+}
+
+// spelling returns the model's spelling of a skill. It returns an unknown skill unchanged.
+func (c *Course) spelling(skill string) string {
 	if k, known := c.skills.Find(skill); known {
 		return c.names[k]
 	}
-	return value.ID(skill)
+	return skill
 }
 
-// tracingOf returns the fitted parameters of a skill, or the defaults if none were fitted. key is a result of keyOf.
+// tracingOf returns the fitted parameters of a skill, or those of progress if none were fitted.
 func (c *Course) tracingOf(key string) wire.Tracing {
 	if t, fitted := c.tracing[key]; fitted {
 		return t
 	}
-	return DefaultTracing()
+	return progress.Tracing()
 }
 
-// Sort sorts skills into the order of the curriculum. Skills that it does not order come last, and keep their order.
-func (c *Course) Sort(skills []string) {
+// sort sorts the skills that the training data places. The other skills keep their positions.
+func (c *Course) sort(skills []option) {
 	if len(c.ranks) == 0 {
 		return
 	}
-	ranks := make(map[string]int, len(skills))
-	for _, skill := range skills {
-		rank, ordered := c.ranks[c.keyOf(skill)]
-		if !ordered {
-			rank = len(c.ranks)
+	type placedSkill struct{ position, rank int }
+	var placed []placedSkill
+	for position := range skills {
+		if rank, ok := c.ranks[skills[position].key]; ok {
+			placed = append(placed, placedSkill{position: position, rank: rank})
 		}
-		ranks[skill] = rank
 	}
-	slices.SortStableFunc(skills, func(a, b string) int { return cmp.Compare(ranks[a], ranks[b]) })
+	sorted := slices.Clone(placed)
+	slices.SortStableFunc(sorted, func(a, b placedSkill) int { return cmp.Compare(a.rank, b.rank) })
+	before := slices.Clone(skills)
+	for k := range placed {
+		skills[placed[k].position] = before[sorted[k].position]
+	}
 }
+
+// ForItem returns a skill's parameters for one item. easiness is the item's value in wire.Curriculum.Easiness. On an easy item,
+// a correct answer is weaker evidence, and a wrong answer is stronger evidence.
+func ForItem(t wire.Tracing, easiness float64, options uint8) wire.Tracing {
+	if easiness != 0 {
+		oddsRatio := math.Exp(easiness)
+		t.Guess = scaleOdds(t.Guess, oddsRatio)
+		t.Slip = scaleOdds(t.Slip, 1/oddsRatio)
+	}
+	return progress.WithOptions(t, options)
+}
+
+// scaleOdds multiplies the odds of a probability.
+func scaleOdds(p, ratio float64) float64 { return p * ratio / (p*ratio + 1 - p) }

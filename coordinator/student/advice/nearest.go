@@ -47,7 +47,6 @@ func Seed(student string, answers uint64) string {
 // It first excludes the questions of the overused skill, and then those of learned skills. Either exclusion is dropped if
 // it would leave no question.
 func (c Candidates) Choose(target float64, seed string) Choice {
-	anyQuestion := func(int) bool { return true }
 	overall := c.nearest(target, seed, anyQuestion)
 	if overall.Index < 0 {
 		return overall
@@ -66,6 +65,8 @@ func (c Candidates) Choose(target float64, seed string) Choice {
 	preferred.SkippedLearned = notOverusedCount - preferred.Compared
 	return preferred
 }
+
+func anyQuestion(int) bool { return true }
 
 // without returns a filter that accepts the questions for which eligible is true and skip is false, and the number of
 // those questions. If there are none, it returns eligible unchanged, with the number of questions that it accepts.

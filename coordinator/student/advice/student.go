@@ -1,153 +1,113 @@
 package advice
 
 import (
-	"cmp"
 	"slices"
-	"strings"
 	"unsafe"
 
+	"cohort/coordinator/student/mastery"
+	"cohort/coordinator/student/progress"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/table/value"
 )
 
-// Student holds what the policy knows about one student. It depends only on the course and the student's answers.
+// Student is a student's progress, with the opinion of a model version on each skill. It depends only on the course and
+// the student's answers.
 type Student struct {
-	course  *Course
-	skills  []practised // sorted by key
-	answers uint64
-	// outcomes has bit k set if the answer k places before the last was correct, on any skill.
-	outcomes uint32
-
-	lastTime    int64  // of the last answer, in Unix milliseconds; 0 if unknown
-	last        string // key of the last answer's skill
-	run         int    // number of consecutive answers on that skill
-	hasReviewed bool   // that skill was already done before the last answer
+	course      *Course
+	record      progress.Record
+	opinions    []opinion // one for each skill of the record
+	items       itemRing
+	hasReviewed bool // all skills of the last first try were already done
 }
 
-// practised is a skill that the student has answered.
-type practised struct {
-	Belief
-	key      string
-	first    uint64 // position of the first answer on the skill
-	position uint64 // of the last answer on the skill
+// opinion is what the policy adds to the progress on one skill.
+type opinion struct {
+	belief     progress.Belief  // by the version's fitted parameters
+	evidence   mastery.Evidence // stands in for the status of a model that reports none
+	position   int32            // number of first tries up to the last first try on the skill
+	run        int32            // number of consecutive first tries on the skill, up to that position
+	extra      int32            // number of questions since the skill became done
+	wasCorrect bool             // the last answer, which may be a retry
 }
 
 // NewStudent returns a student without answers.
 func (c *Course) NewStudent() *Student { return &Student{course: c} }
 
-// Course returns the student's course.
-func (s *Student) Course() *Course { return s.course }
+// Record returns the student's progress. The caller must not change it.
+func (s *Student) Record() *progress.Record { return &s.record }
 
 // Clone returns a copy to which answers can be added.
 func (s *Student) Clone() *Student {
 	clone := *s
-	clone.skills = slices.Clone(s.skills)
+	clone.record = s.record.Clone()
+	clone.opinions = slices.Clone(s.opinions)
 	return &clone
 }
 
-// Answers returns the number of answers that were added.
-func (s *Student) Answers() uint64 { return s.answers }
-
-// LastTime returns the time of the last answer in Unix milliseconds, or 0 if it is unknown.
-func (s *Student) LastTime() int64 { return s.lastTime }
-
 // Bytes returns the approximate memory usage.
 func (s *Student) Bytes() int {
-	return int(unsafe.Sizeof(*s)) + cap(s.skills)*int(unsafe.Sizeof(practised{}))
+	return int(unsafe.Sizeof(s.items)) + s.record.Bytes() + cap(s.opinions)*int(unsafe.Sizeof(opinion{}))
 }
 
-// Add adds the next answer. The time is in Unix microseconds, and is ignored if it is not a date.
-func (s *Student) Add(q wire.Question, correct bool, at int64) {
-	key := s.course.keyOf(q.Skill)
-	tracing := s.course.tracingOf(key)
-	index, found := s.search(key)
-	if !found {
-		record := practised{key: strings.Clone(key), first: s.answers, Belief: NewBelief(tracing, s.course.halfLife)}
-		s.skills = slices.Insert(s.skills, index, record)
+// Add adds the student's next answer, and reports whether it is a retry.
+func (s *Student) Add(a *progress.Answer) (isRetry bool) {
+	isReview := true
+	isRetry = s.record.Add(a, func(u progress.Update) {
+		isReview = isReview && (u.WasDone || s.record.Skills()[u.Index].IsCombination)
+		s.updateOpinion(a, u)
+	})
+	if !isRetry {
+		s.hasReviewed = isReview
+		s.items.add(a.Item)
 	}
-	skill := &s.skills[index]
+	return isRetry
+}
 
-	if key != s.last {
-		s.last = skill.key
-		s.run = 0
+func (s *Student) updateOpinion(a *progress.Answer, u progress.Update) {
+	tracing := s.course.tracingOf(s.record.Skills()[u.Index].Key)
+	if u.IsNew {
+		belief := progress.NewBelief(personalPrior(tracing.Prior, u.Prior), tracing.Prior, s.course.halfLife)
+		s.opinions = slices.Insert(s.opinions, u.Index, opinion{belief: belief})
 	}
-	s.run++
-	s.hasReviewed = skill.isDone // read before skill.Add changes isDone
-	s.lastTime = 0
-	if value.IsPlausibleDate(at) {
-		s.lastTime = at / 1000 // microseconds to milliseconds
+	o := &s.opinions[u.Index]
+	if u.IsEvidence {
+		easiness := s.course.easiness[progress.Key(a.Item)]
+		o.belief.Add(ForItem(tracing, easiness, a.Options), a.Correct, a.Date())
+		o.evidence.Add(a.Correct)
+	}
+	if !u.IsRetry {
+		o.extendRun(int32(s.record.FirstTries()))
 	}
 
-	easiness := s.course.easiness[value.ID(q.Item)]
-	skill.Add(tracing, easiness, correct, s.lastTime)
-	skill.position = s.answers
-	s.answers++
-	s.outcomes <<= 1
-	if correct {
-		s.outcomes |= 1
+	// Repeating a solved item uses up extra practice too. Otherwise a request with one item might never finish.
+	switch {
+	case !u.WasDone:
+		o.extra = 0
+	case u.IsEvidence || o.wasCorrect:
+		o.extra++
 	}
+	o.wasCorrect = a.Correct
 }
 
-// search returns the index of a skill in s.skills, or the index at which to insert it.
-func (s *Student) search(key string) (k int, found bool) {
-	return slices.BinarySearchFunc(s.skills, key, func(p practised, key string) int { return strings.Compare(p.key, key) })
-}
-
-// find returns the student's record of a skill, or nil if the student has not practised it.
-func (s *Student) find(skill string) *practised {
-	if k, found := s.search(s.course.keyOf(skill)); found {
-		return &s.skills[k]
+func (o *opinion) extendRun(position int32) {
+	if o.position != position-1 {
+		o.run = 0
 	}
-	return nil
+	o.run++
+	o.position = position
 }
 
-// Practised returns the student's skills, in the order in which the student met them.
-func (s *Student) Practised() (skills []string) {
-	byFirst := func(a, b practised) int { return cmp.Compare(a.first, b.first) }
-	for _, p := range slices.SortedFunc(slices.Values(s.skills), byFirst) {
-		skills = append(skills, p.key)
+// personalPrior moves a skill's fitted prior towards 1, as far as the student's own prior has moved from a new student's.
+func personalPrior(fitted, own float64) float64 {
+	return 1 - (1-fitted)*(1-own)/(1-progress.Tracing().Prior)
+}
+
+// predict returns the probability of a correct answer to a question at a time in Unix milliseconds. It stands in for a missing
+// prediction of a model. Of several skills, the weakest decides.
+func (s *Student) predict(q wire.Question, at int64) float64 {
+	known := 1.0
+	for skill := range skillsOf(q) {
+		known = min(known, s.record.Known(skill, at))
 	}
-	return skills
-}
-
-// Known returns the probability that the student knows a skill at a time in Unix milliseconds. For a skill that the
-// student has not practised, it is the skill's prior.
-func (s *Student) Known(skill string, at int64) float64 {
-	if p := s.find(skill); p != nil {
-		return p.KnownAt(at)
-	}
-	return s.course.tracingOf(s.course.keyOf(skill)).Prior
-}
-
-// Predict returns the probability of a correct answer to a question at a time in Unix milliseconds. It stands in for a
-// model's prediction while no model is serving.
-func (s *Student) Predict(q wire.Question, at int64) float64 {
-	tracing := s.course.tracingOf(s.course.keyOf(q.Skill))
-	easiness := s.course.easiness[value.ID(q.Item)]
-	ifKnown, ifNot := chancesOf(tracing, easiness)
-	known := s.Known(q.Skill, at)
-	return known*ifKnown + (1-known)*ifNot
-}
-
-// IsDone reports whether the student can move on from a skill. Only errors undo that, so that a holiday does not lock
-// the rest of a course.
-func (s *Student) IsDone(skill string) bool {
-	p := s.find(skill)
-	return p != nil && p.isDone
-}
-
-// IsStuck reports whether the student has many answers on a skill, and shows no progress.
-func (s *Student) IsStuck(skill string) bool {
-	p := s.find(skill)
-	return p != nil && p.isStuck()
-}
-
-// Stuck returns the skills for which IsStuck is true, sorted.
-func (s *Student) Stuck() (skills []string) {
-	for k := range s.skills {
-		if s.skills[k].isStuck() {
-			skills = append(skills, s.skills[k].key)
-		}
-	}
-	return skills
+	tracing := progress.Tracing()
+	return known*(1-tracing.Slip) + (1-known)*tracing.Guess
 }

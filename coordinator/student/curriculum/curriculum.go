@@ -10,6 +10,7 @@ import (
 	"math"
 	"slices"
 
+	"cohort/coordinator/student/progress"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
@@ -20,7 +21,7 @@ const minSkillAnswers = 20
 
 // Fit returns the curriculum of a dataset. If withTracing is false, it has only the skills and their order.
 func Fit(ctx context.Context, b lake.Blobs, dataset, multiSkill string, withTracing bool) (*wire.Curriculum, error) {
-	s, err := readSample(ctx, b, dataset, multiSkill)
+	s, err := readSample(ctx, b, dataset)
 	if err != nil {
 		return nil, fmt.Errorf("derive the curriculum: %w", err)
 	}
@@ -42,7 +43,7 @@ func (s *sample) fit(withTracing bool) *wire.Curriculum {
 		c.Easiness = s.fitEasiness()
 	}
 	for _, name := range names {
-		skill := wire.CurriculumSkill{Name: name}
+		skill := wire.CurriculumSkill{Name: name, Unplaced: c.Ordered && !s.placesSkill(name)}
 		if withTracing {
 			skill.Tracing = fitTracing(s.skills[name].sequences)
 		}
@@ -52,6 +53,15 @@ func (s *sample) fit(withTracing bool) *wire.Curriculum {
 		c.HalfLife = s.fitHalfLife(c) // needs the tracing parameters and the easiness
 	}
 	return c
+}
+
+// minPlacingStudents is the number of students who must have met a skill to give it a place in the order. A few students may
+// just have come back to a skill that the author has inserted.
+const minPlacingStudents = 20
+
+// placesSkill reports whether enough students have met a skill to tell its place. In a small course, half of them are enough.
+func (s *sample) placesSkill(name string) bool {
+	return len(s.skills[name].sequences) >= min(minPlacingStudents, len(s.paths)/2)
 }
 
 // roundToHundredths keeps two decimals, which is more than the estimates support, and keeps the manifest short.
@@ -64,14 +74,14 @@ const maxSample = 500_000
 var errSampleFull = errors.New("the sample is full")
 
 // readSample reads the first students of a dataset. They are a pseudo-random sample, because their IDs are masked.
-func readSample(ctx context.Context, b lake.Blobs, dataset, multiSkill string) (*sample, error) {
+func readSample(ctx context.Context, b lake.Blobs, dataset string) (*sample, error) {
 	s := &sample{skills: map[string]*skillSample{}}
 	var events []dataplane.Event // of the current student
 	eventCount := 0
 	err := lake.ReadEvents(ctx, b, dataset, func(e dataplane.Event) error {
 		isNextStudent := len(events) > 0 && e.Student != events[0].Student
 		if isNextStudent {
-			s.addStudent(lake.Steps(events, multiSkill))
+			s.addStudent(progress.AnswersOf(events))
 			events = events[:0]
 			if eventCount >= maxSample {
 				return errSampleFull
@@ -84,6 +94,6 @@ func readSample(ctx context.Context, b lake.Blobs, dataset, multiSkill string) (
 	if err != nil && !errors.Is(err, errSampleFull) {
 		return nil, err
 	}
-	s.addStudent(lake.Steps(events, multiSkill))
+	s.addStudent(progress.AnswersOf(events))
 	return s, nil
 }

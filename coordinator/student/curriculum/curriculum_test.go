@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"cohort/coordinator/student/advice"
 	"cohort/coordinator/student/curriculum"
+	"cohort/coordinator/student/progress"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
@@ -85,7 +85,7 @@ func TestFit_RecoversSkillOrderFromPartialHistories(t *testing.T) {
 		from := random.IntN(len(order) - 2)
 		return order[from : from+3]
 	}
-	c := course{path: part, truth: advice.DefaultTracing()}.fit(t, false)
+	c := course{path: part, truth: progress.Tracing()}.fit(t, false)
 	if !c.Ordered || !slices.Equal(namesOf(c), order) || c.Skills[0].Tracing != nil || c.Easiness != nil {
 		t.Errorf("got %+v, want only the order %v", c, order)
 	}
@@ -99,7 +99,7 @@ func TestFit_FindsNoOrderInRandomPractice(t *testing.T) {
 		}
 		return path
 	}
-	if c := (course{path: shuffled, truth: advice.DefaultTracing()}).fit(t, false); c.Ordered || len(c.Skills) != 6 {
+	if c := (course{path: shuffled, truth: progress.Tracing()}).fit(t, false); c.Ordered || len(c.Skills) != 6 {
 		t.Errorf("got %+v, want six skills without an order", c)
 	}
 }
@@ -122,7 +122,7 @@ func TestFit_HalfLifeFollowsTheForgettingInTheData(t *testing.T) {
 		days          int64
 		forgets, want float64
 	}{{0, 0, 0}, {30, 0, 120}, {30, 0.8, 30}} {
-		got := course{path: oneSkill, truth: advice.DefaultTracing(), pauseDays: c.days, forgets: c.forgets}.fit(t, true).HalfLife
+		got := course{path: oneSkill, truth: progress.Tracing(), pauseDays: c.days, forgets: c.forgets}.fit(t, true).HalfLife
 		if got != c.want {
 			t.Errorf("%+v: got a half-life of %g days", c, got)
 		}

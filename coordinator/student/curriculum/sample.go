@@ -1,9 +1,6 @@
 package curriculum
 
-import (
-	"cohort/dataplane"
-	"cohort/dataplane/table/value"
-)
+import "cohort/coordinator/student/progress"
 
 // maxSequence is the number of a student's first answers on a skill that are kept. Later answers say little about learning.
 const maxSequence = 30
@@ -20,38 +17,48 @@ type skillSample struct {
 }
 
 type answer struct {
-	item    string // normalized with value.ID
+	item    string // normalized with progress.Key
 	at      int64  // Unix milliseconds; 0 if unknown
 	correct bool
+	options uint8
 }
 
-// addStudent adds a student's history, as lake.Steps returns it.
-func (s *sample) addStudent(steps []dataplane.Event) {
+// addStudent adds those of a student's answers that are evidence, to each of their skills.
+func (s *sample) addStudent(answers []progress.Answer) {
 	var path []string
+	var record progress.Record
 	met := map[string]bool{}
-	for k := range steps {
-		e := &steps[k]
-		skill := s.skills[e.Skill]
-		if skill == nil {
-			skill = &skillSample{}
-			s.skills[e.Skill] = skill
-		}
-		if !met[e.Skill] {
-			met[e.Skill] = true
-			path = append(path, e.Skill)
-			skill.sequences = append(skill.sequences, nil)
-		}
-		skill.answers++
-
-		sequence := &skill.sequences[len(skill.sequences)-1] // this student's sequence
-		if len(*sequence) == maxSequence {
-			continue
-		}
-		a := answer{item: value.ID(e.Item), correct: e.Correct}
-		if value.IsPlausibleDate(e.Time) {
-			a.at = e.Time / 1000 // microseconds to milliseconds
-		}
-		*sequence = append(*sequence, a)
+	for k := range answers {
+		a := &answers[k]
+		record.Add(a, func(u progress.Update) {
+			skill := &record.Skills()[u.Index]
+			if !u.IsEvidence || skill.IsCombination {
+				return
+			}
+			if !met[skill.Name] {
+				met[skill.Name] = true
+				path = append(path, skill.Name)
+				s.beginSequence(skill.Name)
+			}
+			s.skills[skill.Name].add(a)
+		})
 	}
 	s.paths = append(s.paths, path)
+}
+
+// beginSequence adds a student to a skill.
+func (s *sample) beginSequence(skill string) {
+	if s.skills[skill] == nil {
+		s.skills[skill] = &skillSample{}
+	}
+	s.skills[skill].sequences = append(s.skills[skill].sequences, nil)
+}
+
+// add adds an answer of the latest student.
+func (s *skillSample) add(a *progress.Answer) {
+	s.answers++
+	sequence := &s.sequences[len(s.sequences)-1]
+	if len(*sequence) < maxSequence {
+		*sequence = append(*sequence, answer{item: progress.Key(a.Item), at: a.Date(), correct: a.Correct, options: a.Options})
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/student/advice"
+	"cohort/coordinator/student/progress"
 	"cohort/coordinator/wire"
 )
 
@@ -29,7 +30,7 @@ func fitTracing(sequences [][]answer) *wire.Tracing {
 	sequences = sequences[:min(len(sequences), maxStudents)]
 
 	// Fit by expectation maximisation, starting from the defaults.
-	defaults := advice.DefaultTracing()
+	defaults := progress.Tracing()
 	fitted := defaults
 	for range fitRounds {
 		var counts expectedCounts
@@ -109,7 +110,7 @@ func weighLearningTimes(knowsFrom []float64, t wire.Tracing, sequence []answer) 
 	total = knowsFrom[0]
 	stillUnknown := 1 - t.Prior
 	for k, a := range sequence {
-		stillUnknown *= chanceOf(a.correct, t.Guess)
+		stillUnknown *= chanceOf(a.correct, progress.WithOptions(t, a.options).Guess)
 		if k+1 < len(sequence) {
 			knowsFrom[k+1] *= stillUnknown * t.Learn
 			stillUnknown *= 1 - t.Learn
@@ -141,7 +142,7 @@ const (
 // only some students return after a pause.
 func (s *sample) fitHalfLife(c *wire.Curriculum) (best float64) {
 	highest := math.Inf(-1)
-	for _, halfLife := range []float64{advice.DefaultHalfLife / 2, advice.DefaultHalfLife, 2 * advice.DefaultHalfLife} {
+	for _, halfLife := range []float64{progress.HalfLife / 2, progress.HalfLife, 2 * progress.HalfLife} {
 		logLikelihood, pauses := s.scorePauses(c, halfLife)
 		if pauses >= minPauses && logLikelihood > highest {
 			best = halfLife
@@ -161,9 +162,9 @@ func (s *sample) scorePauses(c *wire.Curriculum, halfLife float64) (logLikelihoo
 		}
 		sequences := s.skills[skill.Name].sequences
 		for _, sequence := range sequences[:min(len(sequences), maxStudents)] {
-			belief := advice.NewBelief(*skill.Tracing, halfLife)
+			belief := progress.NewBelief(skill.Tracing.Prior, skill.Tracing.Prior, halfLife)
 			for k, a := range sequence {
-				likelihood := belief.Add(*skill.Tracing, c.Easiness[a.item], a.correct, a.at)
+				likelihood := belief.Add(advice.ForItem(*skill.Tracing, c.Easiness[a.item], a.options), a.correct, a.at)
 				followsPause := k > 0 && sequence[k-1].at != 0 && a.at-sequence[k-1].at >= minPause
 				if followsPause {
 					logLikelihood += math.Log(likelihood)

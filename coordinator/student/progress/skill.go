@@ -30,7 +30,7 @@ type Skill struct {
 	lastTime int64  // see wire.SkillProgress
 	item     string // key of the first answer's item; empty once an answer has had another item
 	rank     int32  // number of skills that the student had begun earlier; negative for a combination
-	position int32  // see Position
+	position int32  // number of the student's first tries up to the last answer on the skill
 
 	answers, correct, retries, streak int32 // see wire.SkillProgress
 
@@ -45,9 +45,6 @@ func (s *Skill) IsDone() bool { return s.belief.isDone }
 
 // KnownAt returns the probability that the student knows the skill at a time in Unix milliseconds.
 func (s *Skill) KnownAt(at int64) float64 { return s.belief.KnownAt(at) }
-
-// Position returns the number of the student's answers, without retries, up to the last answer on the skill.
-func (s *Skill) Position() int { return int(s.position) }
 
 // IsStuck reports whether the student shows no progress. That needs stuckAnswers answers since the skill was last done,
 // errors in at least half of the last stuckAnswers answers, and a probability below maxStuck.

@@ -1,4 +1,4 @@
-package advice_test
+package progress_test
 
 import (
 	"testing"
@@ -21,7 +21,7 @@ func TestStruggle_NeedsMostlyWrongAnswersOnSeveralSkills(t *testing.T) {
 		"half correct":      {"a1111110000 b1111000000", nil},
 		"recovering":        {"a0000000 b00000000 c11111", nil},
 	} {
-		if d := cmp.Diff(c.want, newLearner(nil).play(c.script).Struggle()); d != "" {
+		if d := cmp.Diff(c.want, assess(c.script).Struggle()); d != "" {
 			t.Errorf("%s (-want +got):\n%s", name, d)
 		}
 	}

@@ -1,0 +1,95 @@
+package advice
+
+import (
+	"cohort/coordinator/student/mastery"
+	"cohort/coordinator/student/progress"
+)
+
+const (
+	// maxExtra is the number of further questions that a model may advise on a done skill.
+	maxExtra = 6
+	// extraSpan is the number of answers on other skills after which a model advises no more extra practice on a skill. A new
+	// version therefore does not send a student back through the course.
+	extraSpan = 20
+)
+
+// option is a skill that may be chosen. Its pointers are nil if the student has not practised it.
+type option struct {
+	skillName
+	progress   *progress.Skill
+	opinion    *opinion
+	needsPause bool // the skill has only items that the student has just answered
+}
+
+func (s *Student) optionOf(skill skillName) option {
+	if index, found := s.record.Search(skill.key); found {
+		return option{skillName: skill, progress: &s.record.Skills()[index], opinion: &s.opinions[index]}
+	}
+	return option{skillName: skill}
+}
+
+// practised returns the student's skills, sorted by key, in the model's spelling.
+func (s *Student) practised() []option {
+	skills := s.record.Skills()
+	options := make([]option, 0, len(skills))
+	for k := range skills {
+		if skill := &skills[k]; !skill.IsCombination {
+			name := skillName{name: s.course.spelling(skill.Name), key: skill.Key}
+			options = append(options, option{skillName: name, progress: skill, opinion: &s.opinions[k]})
+		}
+	}
+	return options
+}
+
+func (o option) exists() bool { return o.name != "" }
+
+func (o option) isNew() bool { return o.progress == nil }
+
+func (o option) isDone() bool { return !o.isNew() && o.progress.IsDone() }
+
+func (o option) isStuck() bool { return !o.isNew() && o.progress.IsStuck() }
+
+// isProven reports whether the student has enough answers on the skill, and they are unlikely to be guesses.
+func (o option) isProven() bool {
+	return !o.isNew() && o.opinion.evidence.Answers >= mastery.MinAnswers && o.opinion.evidence.Sufficient()
+}
+
+// isOlderThan reports whether the last answer on o precedes the last answer on other. Both skills must be practised.
+func (o option) isOlderThan(other option) bool { return o.opinion.position < other.opinion.position }
+
+// retentionAt returns the model's probability that the student still knows a done skill at a time in Unix milliseconds. A doubt
+// that the model had right after the last answer is not forgetting, and so is left out.
+func (o option) retentionAt(now int64) float64 {
+	belief := &o.opinion.belief
+	if !belief.IsDone() {
+		return o.progress.KnownAt(now)
+	}
+	return belief.KnownAt(now)
+}
+
+// answersSince returns the number of first tries since the last first try on a practised skill.
+func (s *Student) answersSince(o option) int { return s.record.FirstTries() - int(o.opinion.position) }
+
+// isLast reports whether the student's last answer was on a skill.
+func (s *Student) isLast(o option) bool { return !o.isNew() && s.answersSince(o) == 0 }
+
+func (s *Student) isOverused(o option, maxConsecutive int) bool {
+	return s.isLast(o) && int(o.opinion.run) >= maxConsecutive
+}
+
+// needsPractice reports whether a skill is not done, or the model advises extra practice on it.
+func (s *Student) needsPractice(o option) bool {
+	if !o.isDone() {
+		return true
+	}
+	return !o.opinion.belief.IsDone() && o.opinion.extra < maxExtra && s.answersSince(o) < extraSpan
+}
+
+func stuckAmong(skills []option) (names []string) {
+	for _, skill := range skills {
+		if skill.isStuck() {
+			names = append(names, skill.name)
+		}
+	}
+	return names
+}

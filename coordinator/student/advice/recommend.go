@@ -1,0 +1,82 @@
+package advice
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"cohort/coordinator/student/progress"
+	"cohort/coordinator/wire"
+)
+
+// The times in this file are in Unix milliseconds, and 0 means just after the student's last answer.
+
+// Recommend returns the skill for the field "next" of a knowledge state, without its P(correct). It returns nil if there is no
+// skill to choose.
+//
+// No request says what the student is meant to learn, so the student's own skills come first, from the latest backwards. The
+// course's new skills follow, from the place of the latest skill on. A model with a vocabulary recommends no skill outside it.
+func (s *Student) Recommend(now int64) *wire.Advice {
+	skills := s.practised()
+	if len(s.course.names) > 0 {
+		skills = slices.DeleteFunc(skills, func(o option) bool { return !s.course.knows(o.name) })
+	}
+	latestFirst := func(a, b option) int {
+		return cmp.Or(cmp.Compare(b.opinion.position, a.opinion.position), strings.Compare(a.key, b.key))
+	}
+	slices.SortFunc(skills, latestFirst)
+	if next := s.nextNewSkill(skills); next.exists() {
+		skills = append(skills, next)
+	}
+	return s.recommend(skills, now)
+}
+
+// nextNewSkill returns the course's first new skill after the first of the practised skills.
+func (s *Student) nextNewSkill(practised []option) option {
+	taught := s.course.taught
+	start := 0
+	if len(practised) > 0 {
+		start = 1 + slices.IndexFunc(taught, func(skill skillName) bool { return skill.key == practised[0].key })
+	}
+	for k := range taught {
+		if skill := s.optionOf(taught[(start+k)%len(taught)]); skill.isNew() {
+			return skill
+		}
+	}
+	return option{}
+}
+
+// RecommendAmong is like Recommend, but chooses among the given skills as Query.Choose does. See wire.NextRequest for ordered.
+func (s *Student) RecommendAmong(names []string, ordered bool, now int64) *wire.Advice {
+	skills := s.optionsOf(names)
+	if !ordered {
+		s.course.sort(skills)
+	}
+	return s.recommend(skills, now)
+}
+
+func (s *Student) recommend(skills []option, now int64) *wire.Advice {
+	if len(skills) == 0 {
+		return nil
+	}
+	choice := s.chooseSkill(skills, nil, MaxConsecutive, cmp.Or(now, s.record.LastDate()))
+	return &wire.Advice{Skill: choice.name, Purpose: choice.purpose}
+}
+
+// Reviews returns the done skills that the student may have forgotten, the most urgent first.
+func (s *Student) Reviews(now int64) (names []string) {
+	faded := slices.DeleteFunc(s.practised(), func(o option) bool { return !o.isDone() || o.retentionAt(now) >= progress.ReopenBelow })
+	slices.SortStableFunc(faded, func(a, b option) int { return cmp.Compare(a.retentionAt(now), b.retentionAt(now)) })
+	for _, skill := range faded {
+		names = append(names, skill.name)
+	}
+	return names
+}
+
+func (s *Student) optionsOf(names []string) []option {
+	skills := make([]option, len(names))
+	for k, name := range names {
+		skills[k] = s.optionOf(nameOf(name))
+	}
+	return skills
+}
