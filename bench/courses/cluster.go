@@ -5,19 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"time"
 
 	"cohort/bench/chaos"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/support/sleep"
 )
 
 const (
 	coordinator = "c1"
 	workers     = 2
-	// pollInterval is long, so that polling adds little to the measured CPU time.
-	pollInterval = 250 * time.Millisecond
 )
 
 // courseFile is a course's job file. Its arguments are the name, and the hour of the nightly run.
@@ -73,7 +69,7 @@ func (c *cluster) startNodes(ctx context.Context) error {
 	if err := c.Start(c.IDs()...); err != nil {
 		return err
 	}
-	return c.await(ctx, "the workers", func() (bool, error) {
+	return c.PollUntil(ctx, "the workers", func() (bool, error) {
 		nodes, _ := c.API.Nodes(ctx) // an error means that there is no leader yet
 		return len(nodes) == workers, nil
 	})
@@ -99,28 +95,11 @@ func (c *cluster) deployCourses(ctx context.Context) error {
 }
 
 func (c *cluster) awaitJob(ctx context.Context, id string) error {
-	return c.await(ctx, "job "+id, func() (bool, error) {
+	return c.PollUntil(ctx, "job "+id, func() (bool, error) {
 		job, _, err := c.API.Job(ctx, id, 0, 0)
 		if job.Status == wire.Failed {
 			return false, errors.New(job.Reason)
 		}
 		return job.Status == wire.Done, err
 	})
-}
-
-// await polls until done returns true or an error. It fails if a node has exited.
-func (c *cluster) await(ctx context.Context, what string, done func() (bool, error)) error {
-	for {
-		ok, err := done()
-		switch {
-		case err != nil:
-			return fmt.Errorf("wait for %s: %w", what, err)
-		case ok:
-			return nil
-		case slices.ContainsFunc(c.IDs(), c.Exited):
-			return fmt.Errorf("wait for %s: a node has exited", what)
-		case !sleep.For(ctx, pollInterval):
-			return fmt.Errorf("wait for %s: %w", what, ctx.Err())
-		}
-	}
 }

@@ -39,7 +39,7 @@ func (w workload) cost(ctx context.Context, c *cluster, run int) (seconds float6
 	// The leader updates the courses in the order of their names. A student's first answer has no prediction to count.
 	last := courseName(c.courses - 1)
 	want := (run + 1) * (w.students / c.courses) * (attemptsPerStudent - 1)
-	err = c.await(ctx, "the live statistics", func() (bool, error) {
+	err = c.PollUntil(ctx, "the live statistics", func() (bool, error) {
 		live, err := c.API.Live(ctx, last, 0, 0)
 		return int(live.Answers) >= want, err
 	})

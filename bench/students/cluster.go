@@ -24,7 +24,6 @@ import (
 	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/support/sleep"
 )
 
 // worker is the ID of the only worker. It trains the model and runs the model's replica.
@@ -102,7 +101,7 @@ func (c *cluster) bootstrap(ctx context.Context) (level int, err error) {
 	if err := c.Start(c.coordinators...); err != nil {
 		return 0, err
 	}
-	err = c.await(ctx, "the coordinators", func() (bool, error) {
+	err = c.PollUntil(ctx, "the coordinators", func() (bool, error) {
 		members, _ := c.API.Coordinators(ctx) // an error means that there is no leader yet
 		if len(members) < len(c.coordinators) || slices.ContainsFunc(members, func(m wire.Coordinator) bool { return !m.Voter }) {
 			return false, nil
@@ -146,26 +145,6 @@ func stateText(level int, segments []wire.AttemptSegment) ([]byte, error) {
 		}
 	}
 	return text.Bytes(), nil
-}
-
-// pollInterval is the pause between polls. It is long, so that polling adds little to the measured CPU time.
-const pollInterval = 250 * time.Millisecond
-
-// await polls until done returns true or an error. It fails if a node has exited.
-func (c *cluster) await(ctx context.Context, what string, done func() (bool, error)) error {
-	for {
-		ok, err := done()
-		switch {
-		case err != nil:
-			return fmt.Errorf("wait for %s: %w", what, err)
-		case ok:
-			return nil
-		case slices.ContainsFunc(c.IDs(), c.Exited):
-			return fmt.Errorf("wait for %s: a node has exited", what)
-		case !sleep.For(ctx, pollInterval):
-			return fmt.Errorf("wait for %s: %w", what, ctx.Err())
-		}
-	}
 }
 
 // errUnavailable is the error for status 503.

@@ -60,7 +60,7 @@ func (c *cluster) erase(ctx context.Context, student int) error {
 		return err
 	}
 	backdated := false
-	err := c.await(ctx, "the erasure", func() (bool, error) {
+	err := c.PollUntil(ctx, "the erasure", func() (bool, error) {
 		r, err := c.API.Forgotten(ctx)
 		if err != nil || slices.ContainsFunc(r.Students, func(s *wire.ForgottenStudent) bool { return s.Erased == 0 }) {
 			return false, err
@@ -90,7 +90,7 @@ func (c *cluster) backdateBlobs() (err error) {
 // measureRetraining lets the worker run the retraining job that the erasure submitted, and measures the job's cost.
 func (c *cluster) measureRetraining(ctx context.Context, into *costs) (err error) {
 	var job string
-	err = c.await(ctx, "the retraining job", func() (bool, error) {
+	err = c.PollUntil(ctx, "the retraining job", func() (bool, error) {
 		var m wire.ModelVersion
 		err := c.get(ctx, "/v1/models/"+modelName+"/versions/1", &m)
 		if m.Remaining != nil {

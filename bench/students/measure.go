@@ -116,7 +116,7 @@ func (c *cluster) rebuildAndDeploy(ctx context.Context, into *costs) error {
 
 // awaitIndex waits until the leader finds all attempts of the last student.
 func (c *cluster) awaitIndex(ctx context.Context) error {
-	return c.await(ctx, "the index", func() (bool, error) {
+	return c.PollUntil(ctx, "the index", func() (bool, error) {
 		var view wire.StudentView
 		err := c.get(ctx, "/v1/students/"+studentID(c.students-1), &view)
 		if errors.Is(err, errUnavailable) {
@@ -132,7 +132,7 @@ func (c *cluster) awaitIndex(ctx context.Context) error {
 // awaitJob waits until a job has succeeded.
 func (c *cluster) awaitJob(ctx context.Context, id string) error {
 	var job chaos.Job
-	err := c.await(ctx, "job "+id, func() (done bool, err error) {
+	err := c.PollUntil(ctx, "job "+id, func() (done bool, err error) {
 		job, err = c.Status(ctx, id)
 		return job.Status.Final(), err
 	})

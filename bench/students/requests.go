@@ -155,7 +155,7 @@ func (c *cluster) awaitItemSums(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return c.await(ctx, "the live item sums", func() (bool, error) {
+	return c.PollUntil(ctx, "the live item sums", func() (bool, error) {
 		view, err := c.API.Student(ctx, modelName, studentID(firstOther))
 		return view.Model != nil && view.Model.Learned == log.Last, err
 	})

@@ -39,7 +39,7 @@ const quietLoad = 0.035
 
 // settle waits until the nodes have finished their background work.
 func (c *cluster) settle(ctx context.Context) error {
-	return c.await(ctx, "the nodes to become idle", func() (bool, error) {
+	return c.PollUntil(ctx, "the nodes to become idle", func() (bool, error) {
 		_, load := c.load(ctx, time.Second)
 		return load < quietLoad*float64(len(c.IDs())), nil
 	})
