@@ -69,7 +69,7 @@ type ServedModel struct {
 	Name    string `json:"name"`
 	Version int    `json:"version"`
 	// Learned is the position in the attempt log up to which live answers have been used to update item difficulty. It
-	// is absent if the model is served without such updates.
+	// is absent if the model is served without such updates. Attempts of other courses need not advance it.
 	Learned uint64 `json:"learned,omitempty"`
 }
 

@@ -24,6 +24,7 @@ type learner struct {
 	supportsLayers bool               // the cluster's feature level supports layered sums
 	position       uint64             // Seq of the last attempt that was added; 0 if none
 
+	pending     []wire.AttemptSegment // see pendingSegments
 	sums        *checkpoint.LearnedStack
 	live        *liveCounts
 	liveChanged bool // true once the learner has changed l.live

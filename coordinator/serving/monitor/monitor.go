@@ -58,6 +58,7 @@ type Config struct {
 type Service struct {
 	Config
 	trained   *lru.Cache[string, *trainedQuestions] // by the hash of the weights
+	idle      *lru.Cache[versionKey, idleMark]
 	stacks    stackCache
 	reports   reportCache
 	wrongKeys wrongKeyCache
@@ -93,7 +94,7 @@ const maxTrained = 1_000_000
 // New returns the service.
 func New(c Config) *Service {
 	sizeOf := func(_ string, q *trainedQuestions) int64 { return int64(1 + len(q.sums)) }
-	return &Service{Config: c, reports: newReportCache(), trained: lru.New(maxTrained, sizeOf)}
+	return &Service{Config: c, reports: newReportCache(), idle: newIdleMarks(), trained: lru.New(maxTrained, sizeOf)}
 }
 
 // Declare returns the service's routes and the tasks that run on the leader.
@@ -223,7 +224,7 @@ func (s *Service) learnVersion(ctx context.Context, v *state.View, r *round, d *
 // takes effect with commitUpdates.
 func (s *Service) catchUp(ctx context.Context, v *state.View, r *round, model string, version int) error {
 	stored, begun := v.ItemSums(model, version)
-	if !begun || stored.Position >= v.AttemptLog().Sealed {
+	if !begun || s.idleMarkOf(stored).through >= v.AttemptLog().Sealed {
 		return nil
 	}
 	trained, err := s.trainedOf(ctx, v, model, version)
@@ -241,13 +242,17 @@ func (s *Service) catchUp(ctx context.Context, v *state.View, r *round, model st
 		trained:        trained,
 		supportsCounts: supportsCounts,
 		supportsLayers: v.Level() >= featurelevel.Scale,
-		sums:           s.stacks.take(stored),
-	}
-	if err := l.read(ctx, s.Blobs); err != nil {
-		return err
 	}
 	scope, err := s.ScopeOf(ctx, model, version)
 	if err != nil {
+		return err
+	}
+	l.pending, err = s.pendingSegments(ctx, v, &l, scope)
+	if err != nil || len(l.pending) == 0 {
+		return err
+	}
+	l.sums = s.stacks.take(stored)
+	if err := l.read(ctx, s.Blobs); err != nil {
 		return err
 	}
 	// Do not wait for a pending item report, because a long rollout may delay it. The report will lack the answers that
@@ -263,7 +268,7 @@ func (s *Service) catchUp(ctx context.Context, v *state.View, r *round, model st
 // stores the earlier segments, and then returns the error.
 func (s *Service) addAndStore(ctx context.Context, v *state.View, l *learner, scope *attempts.Scope) error {
 	missesBefore := s.historyMisses()
-	addErr := s.addSegments(ctx, v, l)
+	addErr := s.addSegments(ctx, v, l, scope)
 	if l.position == 0 { // no segment was added
 		return addErr
 	}
@@ -281,13 +286,20 @@ func (s *Service) addAndStore(ctx context.Context, v *state.View, l *learner, sc
 	return addErr
 }
 
-// addSegments adds the sealed segments that the learner does not include yet. It stops at the first segment that begins
-// after the version lost its traffic. It also stops after commitEvery or roundAttempts, and leaves the rest to the next round.
-func (s *Service) addSegments(ctx context.Context, v *state.View, l *learner) error {
+// addSegments adds the pending segments that the learner needs. It stops at the first segment that begins
+// after the version lost its traffic. It also stops after commitEvery or at endsRound, and leaves the rest to the next round.
+func (s *Service) addSegments(ctx context.Context, v *state.View, l *learner, scope *attempts.Scope) error {
 	began := time.Now()
-	for _, segment := range v.AttemptSegments(l.stored.Position) {
+	for _, segment := range l.pending {
 		if !l.hasServed(segment.First) {
 			return nil
+		}
+		isNeeded, err := s.needsSegment(ctx, l, scope, segment)
+		if err != nil {
+			return err
+		}
+		if !isNeeded {
+			continue
 		}
 		answers, err := s.predictSegment(ctx, v, l, segment)
 		if err != nil {
@@ -295,7 +307,7 @@ func (s *Service) addSegments(ctx context.Context, v *state.View, l *learner) er
 		}
 		l.countItems(segment, answers)
 		l.add(segment, answers)
-		if time.Since(began) > commitEvery || l.position-l.stored.Position >= roundAttempts {
+		if time.Since(began) > commitEvery || endsRound(segment) {
 			l.round.hasBacklog = true
 			return nil
 		}

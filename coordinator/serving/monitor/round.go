@@ -12,9 +12,15 @@ import (
 	"cohort/dataplane/support/lru"
 )
 
-// roundAttempts is how far a version advances through the attempt log in one round. Without this limit, the first version
-// would push the start of a long backlog out of the cache before the second version reads it.
-const roundAttempts = 1 << 16
+// roundAttempts divides the attempt log into ranges, and a version advances through at most one range in a round. Without
+// this limit, the first version would push the start of a long backlog out of the cache before the second version reads it.
+const roundAttempts = 1 << 17
+
+// endsRound reports whether a segment has the last attempt of a range. Even idle versions store their position there, so a
+// new leader reads at most one range again.
+func endsRound(segment wire.AttemptSegment) bool {
+	return segment.Last/roundAttempts > (segment.First-1)/roundAttempts
+}
 
 const (
 	// pausePerUpdate is how much each updated version delays the next round. An update writes two blobs however few answers
@@ -41,7 +47,8 @@ type round struct {
 
 func newRound() *round {
 	sizeOf := func(_ string, all []wire.Attempt) int64 { return int64(len(all)) }
-	return &round{decoded: lru.New(2*roundAttempts, sizeOf), committedAt: time.Now()}
+	// The first and the last segment of a range extend beyond it.
+	return &round{decoded: lru.New(roundAttempts*5/4, sizeOf), committedAt: time.Now()}
 }
 
 // readSegment returns the attempts of a segment. The caller must not change them.
