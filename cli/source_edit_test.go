@@ -128,7 +128,9 @@ func TestSourceEdit_KeepsOrCountsStoredAnswers(t *testing.T) {
 			for _, edit := range []string{zone, otherKey, room, narrower, "data.columns.skill=room"} {
 				l.fail(stop, edit)
 			}
-			l.run(extractCounts{400, 400, 200}, "fresh=true")
+			l.fail("drops at least 200 stored answers", zone)
+			l.fail("drops 250 stored answers", room)
+			l.run(extractCounts{300, 400, 250}, room, "fresh=true")
 		},
 		"NarrowerSelectionAndBack": func(l *lessonLake) {
 			l.expire(1)

@@ -48,7 +48,7 @@ func (e *sourceEdit) checkLoss(ctx context.Context, extraction string) (lost int
 	if err != nil || e.mayDrop() || (lost == 0 && !c.ignoresTimes) {
 		return lost, err
 	}
-	return lost, e.refuseExpired(ctx, c, made.Dataset)
+	return lost, e.refuseExpired(ctx, c, made.Dataset, lost)
 }
 
 // onlyAdds reports whether an extraction has all stored answers by construction, so that they need not be compared.
@@ -73,7 +73,9 @@ func (e *sourceEdit) mayDrop() bool {
 }
 
 // refuseExpired returns an error if stored answers within the job's time range are neither in the dataset nor in the source.
-func (e *sourceEdit) refuseExpired(ctx context.Context, c *lossCounter, dataset string) error {
+// lost is the number of all stored answers that the dataset lacks.
+func (e *sourceEdit) refuseExpired(ctx context.Context, c *lossCounter, dataset string, lost int64) error {
+	isExact := !c.ignoresTimes // without times, new answers hide lost answers
 	available, err := e.readWithOldSettings(ctx, c.rules)
 	if err != nil {
 		return err
@@ -93,13 +95,27 @@ func (e *sourceEdit) refuseExpired(ctx context.Context, c *lossCounter, dataset 
 	if err != nil || expired == 0 {
 		return err
 	}
-	advice := "To keep them, undo the edit. " + freshAdvice
-	if e.canKeep {
-		advice = acceptGapAdvice + ". " + freshAdvice
-	} else if e.base != "" {
-		advice = "To keep them, undo the edit. To continue without them, run the job once with --set source.accept_gap=true"
-	}
+	advice := e.adviseOnLoss(max(lost, expired), isExact)
 	return inputf("the edited settings would lose %d earlier answers that the source no longer has. %s", expired, advice)
+}
+
+// adviseOnLoss says how to keep the expired answers, and how to continue without them. total also counts the answers that
+// the job no longer selects.
+func (e *sourceEdit) adviseOnLoss(total int64, isExact bool) string {
+	keep := "To keep them, undo the edit"
+	drop := freshAdvice
+	switch {
+	case e.canKeep:
+		keep = acceptGapAdvice
+		isExact = isExact && e.base == "" // a fresh run also drops the base's expired answers
+	case e.base != "":
+		drop = "To continue without them, run the job once with --set source.accept_gap=true"
+	}
+	count := fmt.Sprint(total)
+	if !isExact {
+		count = "at least " + count
+	}
+	return fmt.Sprintf("%s. %s (this drops %s stored answers in total)", keep, drop, count)
 }
 
 // readWithOldSettings returns a dataset of what the source now has under the stored extraction's settings, or "" if it has nothing.

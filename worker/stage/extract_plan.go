@@ -24,7 +24,7 @@ const (
 // Advice in the errors of a run that cannot keep the stored answers by itself.
 const (
 	acceptGapAdvice = "To keep the stored answers and add what the source has now, run the job once with --set source.accept_gap=true"
-	freshAdvice     = "To drop them, run the job once with --set fresh=true"
+	freshAdvice     = "To keep only what the job reads from the source now, run the job once with --set fresh=true"
 )
 
 // ErrReused means that an earlier extraction has already read the same data. The coordinator has completed the stage
