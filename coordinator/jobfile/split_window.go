@@ -7,6 +7,8 @@ import (
 	"cohort/dataplane/settings"
 )
 
+const monthsAdvice = "m means minutes, so write months in days, such as 180d"
+
 // TrainSpan returns the length of the training window, or 0 if split.train_window is not a valid duration. A day has 24 hours.
 func (s SplitSpec) TrainSpan() time.Duration {
 	span, _ := BeforeRun(Run + "-" + s.TrainWindow)
@@ -15,8 +17,14 @@ func (s SplitSpec) TrainSpan() time.Duration {
 
 // checkTrainWindow checks the key split.train_window.
 func (d *decoder) checkTrainWindow(s *SplitSpec) {
-	if s.TrainWindow != "" && s.TrainSpan() == 0 {
+	if s.TrainWindow == "" {
+		return
+	}
+	switch span := s.TrainSpan(); {
+	case span == 0:
 		d.errorAt("split.train_window", "is %q; it must be a duration before the newest answer, such as 90d or 36h", s.TrainWindow)
+	case span < day:
+		d.errorAt("split.train_window", "is %q, but must be at least one day; %s", s.TrainWindow, monthsAdvice)
 	}
 }
 
