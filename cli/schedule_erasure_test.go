@@ -4,6 +4,7 @@ package cli_test
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -67,5 +68,29 @@ func checkRunsAfterErasures(t *testing.T, job string) {
 		if second := trigger(); second != first {
 			t.Errorf("without new answers: got shards %s, want %s", second, first)
 		}
+	}
+	checkEditAfterErasure(t, run, job)
+	trigger()
+}
+
+// checkEditAfterErasure edits a job file whose uploads were erased, and submits it by following the error's advice.
+func checkEditAfterErasure(t *testing.T, run func(...string) outcome, job string) {
+	submit := func(text string) outcome { return run("job", "run", write(t, "job.yaml", text), "-q") }
+	job = strings.Replace(job, "0 3 29", "0 4 29", 1)
+	const advice = `data.events: "sha256:forgotten", data.events_name: "export.csv"`
+	submit(job).expect(t, 5, advice)
+	submit(strings.Replace(job, "export.csv", "deleted.csv", 1)).expect(t, 4, advice)
+
+	upload := regexp.MustCompile(`(events|file): "[^"]*/(\w+\.csv)"`)
+	job = upload.ReplaceAllString(job, `$1: "sha256:forgotten", ${1}_name: $2`)
+	const refusal = "A cleaned dataset can replace the file only if"
+	submit(strings.Replace(job, "skill: topic", "skill: room", 1)).expect(t, 1, refusal)
+	if strings.Contains(job, "folds.csv") { // the erased folds must not make the job ignore a new export
+		newExport := fmt.Sprintf("events: %q", write(t, "export.csv", lessonLog(3)))
+		submit(strings.Replace(job, `events: "sha256:forgotten"`, newExport, 1)).expect(t, 1, refusal)
+	}
+	submit(job).expect(t, 0, "")
+	if got := run("schedule", "list").out; !strings.Contains(got, "0 4 29") {
+		t.Errorf("got %q, want the edited cron expression", got)
 	}
 }

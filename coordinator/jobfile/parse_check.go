@@ -117,6 +117,9 @@ const Erased = "forgotten"
 
 // checkSource checks a file reference: a path, sha256:HASH, or the given prefix followed by an ID.
 func (d *decoder) checkSource(path, value, prefix string) {
+	if value == ErasedReference { // only a coordinator knows whether a cleaned dataset can replace the file
+		return
+	}
 	for _, p := range []string{"sha256:", prefix} {
 		hash, ok := strings.CutPrefix(value, p)
 		if ok && hash == Erased {

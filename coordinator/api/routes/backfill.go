@@ -57,7 +57,7 @@ func (a *api) newBackfill(r *http.Request, q wire.BackfillRequest) (b wire.Backf
 		return b, nil, err
 	}
 	view := a.State.Read()
-	if _, err := placement.SubmitStored(b.Spec, placement.Run{At: b.Next, Backfill: true, Level: view.Level(), State: view}); err != nil {
+	if _, err := placement.Submit(b.Spec, placement.Run{At: b.Next, Backfill: true, Level: view.Level(), State: view}); err != nil {
 		return b, nil, service.Invalid("the runs of the backfill cannot start: %v", err)
 	}
 	return b, times, nil

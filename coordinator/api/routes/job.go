@@ -98,7 +98,7 @@ func (a *api) expandJobFile(ctx context.Context, text string, run placement.Run)
 	if err != nil {
 		return s, err
 	}
-	if s.Spec.Kind != "graph" {
+	if s.Spec.Kind != "graph" && !s.ReadsCleaned {
 		if err := a.checkContent(ctx, s.Spec); err != nil {
 			return s, err
 		}

@@ -2,24 +2,21 @@ package placement
 
 import (
 	"bytes"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
-	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 )
 
-// SubmitStored is like Submit, for the job file of a schedule or a backfill. If an erasure has deleted the uploaded events, the
-// job reads the cleaned dataset instead.
-func SubmitStored(text string, run Run) (Submission, error) {
-	if !strings.Contains(text, erasedName) || run.State == nil || run.Level < featurelevel.KeptAnswers {
-		return Submit(text, run)
-	}
-	s, err := Submit(strings.ReplaceAll(text, erasedName, erasedUpload), run)
+// expandWithCleanedData expands a job file whose uploads an erasure has deleted. The job reads the cleaned dataset instead.
+func expandWithCleanedData(text string, run Run) (Submission, error) {
+	s, err := expandText(strings.ReplaceAll(text, erasedName, erasedUpload), run)
 	if err != nil {
 		return s, err
 	}
@@ -28,10 +25,11 @@ func SubmitStored(text string, run Run) (Submission, error) {
 		if !hasInput(&stage, strings.TrimPrefix(erasedUpload, "sha256:")) {
 			continue
 		}
-		cleaned := findCleaned(run.State, s.Spec.Name, &stage)
-		if cleaned == nil {
-			return Submit(text, run) // the parser's error explains what to do
+		cleaned, err := findCleaned(run, &s.Spec, &stage)
+		if err != nil {
+			return Submission{}, err
 		}
+		s.ReadsCleaned = true
 		delete(stage.Inputs, events)
 		delete(stage.Inputs, folds)
 		maps.Copy(stage.Inputs, cleaned)
@@ -43,21 +41,32 @@ func hasInput(s *wire.Stage, hash string) bool {
 	return slices.Contains(slices.Collect(maps.Values(s.Inputs)), hash)
 }
 
-// findCleaned returns the inputs that replace a stage's erased uploads, or nil if no job with the given name has them.
-func findCleaned(v *state.View, name string, s *wire.Stage) map[string]string {
-	if s.Kind != stagekind.Extract && s.Kind != stagekind.Import {
-		return nil
+// findCleaned returns the inputs that replace a stage's erased uploads. They come from a job with the same name that has read
+// the same files with the same settings.
+func findCleaned(run Run, spec *jobfile.Spec, s *wire.Stage) (map[string]string, error) {
+	const refusal = "stage %s reads a file that was deleted because the file contained an erased student: " +
+		"submit the job with a file that does not contain the student"
+	readsEvents := s.Kind == stagekind.Extract || s.Kind == stagekind.Import
+	if !readsEvents || run.State == nil || run.Level < featurelevel.KeptAnswers {
+		return nil, fmt.Errorf(refusal, s.Name)
 	}
-	for _, j := range v.JobsNamed(nil, name, 0) {
-		earlier, ok := v.Stage(nil, j.ID, s.Name)
-		if !ok || earlier.Status != wire.Done || !bytes.Equal(earlier.Settings, s.Settings) {
+	for _, j := range run.State.JobsNamed(nil, spec.Name, 0) {
+		earlier, ok := run.State.Stage(nil, j.ID, s.Name)
+		if !ok || earlier.Status != wire.Done || !bytes.Equal(earlier.Settings, s.Settings) || !hasSameUploads(j, spec) {
 			continue
 		}
 		if cleaned := cleanedInputs(earlier); cleaned[stagekind.Cleaned+dataset] != "" {
-			return cleaned
+			return cleaned, nil
 		}
 	}
-	return nil
+	return nil, fmt.Errorf(refusal+". A cleaned dataset can replace the file only if a stored job named %s has read it with "+
+		"the same file names (data.events_name), other files, columns, filters, source, course and mask", s.Name, spec.Name)
+}
+
+// hasSameUploads reports whether a stored job names the same files as spec. Its dataset would ignore any new file.
+func hasSameUploads(j *wire.Job, spec *jobfile.Spec) bool {
+	old, _, err := ParseStored(j)
+	return err == nil && old.Data.Events == spec.Data.Events && old.Split.File == spec.Split.File && old.Data.Lookup.File == spec.Data.Lookup.File
 }
 
 // cleanedInputs returns what a completed stage has left of an erased upload. A stage that has read cleaned inputs passes on those

@@ -271,7 +271,7 @@ func RunOf(s *wire.Schedule, f wire.Firing, run Run) (wire.Job, []wire.Stage, er
 // expandJob parses the job's file and returns the job with its stages. If Submit adds defaults or exclusions to the
 // file, the returned job has the new text and hash.
 func expandJob(j wire.Job, run Run) (wire.Job, []wire.Stage, error) {
-	s, err := SubmitStored(j.Spec, run)
+	s, err := Submit(j.Spec, run)
 	if err != nil {
 		return j, nil, err
 	}

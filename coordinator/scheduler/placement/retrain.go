@@ -197,7 +197,7 @@ func (r *retraining) registerStage(inputs map[string]string) wire.Stage {
 
 const (
 	// erasedName replaces an upload's name in stored job files if the upload contained data of erased students.
-	erasedName = "sha256:" + wire.ErasedFile
+	erasedName = jobfile.ErasedReference
 	// erasedUpload replaces erasedName for parsing, because the parser requires a hash with 64 digits.
 	erasedUpload = jobfile.ErasedUpload
 )

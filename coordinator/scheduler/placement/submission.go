@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"slices"
+	"strings"
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
@@ -14,6 +15,8 @@ type Submission struct {
 	Spec   jobfile.Spec
 	Text   string // the stored job file; parsing it gives Spec
 	Stages []wire.Stage
+	// ReadsCleaned is true if a cleaned dataset replaces the uploaded events and folds.
+	ReadsCleaned bool
 }
 
 // Hash returns the SHA-256 of the text, in hex.
@@ -29,6 +32,13 @@ func hashJobFile(text string) string {
 // defaults of rules such as model.forgetting into the file, so that repeating the job gives the same result even after
 // the defaults have changed.
 func Submit(text string, run Run) (Submission, error) {
+	if strings.Contains(text, erasedName) {
+		return expandWithCleanedData(text, run)
+	}
+	return expandText(text, run)
+}
+
+func expandText(text string, run Run) (Submission, error) {
 	spec, err := jobfile.ParseSpec("job file", []byte(text))
 	if err != nil {
 		return Submission{}, err
