@@ -45,10 +45,18 @@ func (p *program) jobListCommand() *cli.Command {
 			"ID | NAME | STATUS | EPOCH | VALID AUC | SUBMITTED | NICKNAME | REASON", func(j wire.JobView) []string {
 				return []string{
 					j.ID, j.Name, string(j.Status), epochOf(j), aucOf(j), timeAgo(j.Submitted, now), starredNickname(j.Nickname, j.Marks),
-					valueOrDash(oneLine(j.Reason)),
+					valueOrDash(oneLine(describeRun(j.Reason, j.SkipReason()))),
 				}
 			})
 	})
+}
+
+// describeRun returns the reason for a job's status if there is one, and otherwise why the job skipped its training.
+func describeRun(reason, skipped string) string {
+	if reason != "" || skipped == "" {
+		return reason
+	}
+	return "training skipped: " + skipped
 }
 
 func epochOf(j wire.JobView) string {

@@ -15,7 +15,7 @@ import (
 )
 
 func (p *program) modelListCommand() *cli.Command {
-	c := p.command("list", "[NAME]", "list models, or a model's versions", clientFlags(), func(c *cli.Context) error {
+	return p.command("list", "[NAME]", "list models, or a model's versions", clientFlags(), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {
 			return err
@@ -35,13 +35,12 @@ func (p *program) modelListCommand() *cli.Command {
 			"NAME | VERSIONS | PRODUCTION | STAGING | PREVIOUS | ALIASES", func(m wire.Model) []string {
 				external := cmp.Or(m.External, &wire.ExternalVersions{})
 				return []string{
-					m.Name, fmt.Sprint(m.Versions), versionsInStage(m.Production, external.Production), versionsInStage(m.Staging, external.Staging),
+					m.Name, fmt.Sprint(m.Versions - m.DeletedVersions),
+					versionsInStage(m.Production, external.Production), versionsInStage(m.Staging, external.Staging),
 					versionOrDash(m.Previous), valueOrDash(aliasesOf(m, 0)),
 				}
 			})
 	})
-	c.Description = "VERSIONS counts all versions ever registered, including deleted versions. Numbers are not reused."
-	return c
 }
 
 // aliasesOf formats the aliases of one version, or all of the model's aliases if version is 0.

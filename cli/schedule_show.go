@@ -1,11 +1,13 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
 	"github.com/urfave/cli/v2"
 
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 )
 
@@ -31,7 +33,7 @@ func (p *program) printSchedule(s wire.ScheduleView) error {
 	p.printf("next: %s\n", formatNextRun(s))
 	p.printf("catchup %s, overlap %s", s.When.Catchup, s.When.Overlap)
 	if s.When.MinNew > 0 {
-		p.printf(", waits for %.3g %% new answers", 100*s.When.MinNew)
+		p.printf(", waits up to %s for %.3g %% new answers", cmp.Or(s.When.MaxWait, jobfile.DefaultMaxWait), 100*s.When.MinNew)
 	}
 	if s.When.FinishBy != "" {
 		p.printf(", finish by %s", s.When.FinishBy)
@@ -62,7 +64,7 @@ func (p *program) printScheduledRuns(s wire.ScheduleView) error {
 		note := f.Reason
 		if f.State == wire.FiringStarted {
 			status = string(f.Status)
-			note = f.Problem
+			note = describeRun(f.Problem, f.Skipped)
 		}
 		if f.Warning != "" {
 			note = "warning: " + f.Warning

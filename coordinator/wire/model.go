@@ -14,6 +14,9 @@ type Model struct {
 	Production int    `json:"production"`         // 0: none
 	Staging    int    `json:"staging"`            // 0: none
 	Previous   int    `json:"previous,omitempty"` // the former production version that a rollback returns to; 0 if none
+	// DeletedVersions is the number of assigned version numbers that have no version. It is computed for responses, and
+	// is not stored.
+	DeletedVersions int `json:"deleted_versions,omitempty"`
 	// Aliases are additional names for versions.
 	Aliases map[string]int `json:"aliases,omitempty"`
 	// Rollbacks lists the versions that were rolled back. Pipelines may not deploy or promote them, but users may. It

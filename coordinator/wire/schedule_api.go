@@ -50,6 +50,8 @@ type FiringView struct {
 	Problem string `json:"problem,omitempty"`
 	Warning string `json:"warning,omitempty"`
 	Ended   int64  `json:"ended_ms,omitempty"`
+	// Skipped says why the job trained no model. Lists of schedules omit it.
+	Skipped string `json:"skipped,omitempty"`
 }
 
 // BackfillView is a backfill with the current counts of its runs.

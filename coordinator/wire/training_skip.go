@@ -1,5 +1,7 @@
 package wire
 
+import "encoding/json"
+
 // TrainingSkip lets a pipeline's run keep the model of the last successful run, instead of training again. It belongs to
 // the validate stage, and is decided when that stage succeeds. It requires feature level 24.
 type TrainingSkip struct {
@@ -32,4 +34,12 @@ type TrainingRun struct {
 	// those before a moving source.from.
 	Answers   int64 `json:"answers"`
 	Extracted int64 `json:"extracted"`
+}
+
+// SkipReason returns why a pipeline's run skipped its training, or "" if it did not.
+func (j *JobView) SkipReason() (reason string) {
+	if j.Kind == "pipeline" {
+		_ = json.Unmarshal(j.Result["skipped"], &reason) // a run that trains has no such key
+	}
+	return reason
 }

@@ -38,7 +38,17 @@ func (a *api) modelRoutes() []route.Route {
 }
 
 func (a *api) listModels(_ *http.Request, v *state.View, on *state.Watch) ([]*wire.Model, error) {
-	return append([]*wire.Model{}, v.Models(on)...), nil
+	models := []*wire.Model{}
+	for _, m := range v.Models(on) {
+		models = append(models, withDeletedVersions(v, on, *m))
+	}
+	return models, nil
+}
+
+// withDeletedVersions returns a copy of a model with its count of deleted versions.
+func withDeletedVersions(v *state.View, on *state.Watch, m wire.Model) *wire.Model {
+	m.DeletedVersions = m.Versions - len(v.Versions(on, m.Name))
+	return &m
 }
 
 func (a *api) getModel(r *http.Request, v *state.View, on *state.Watch) (wire.ModelView, error) {
@@ -47,7 +57,7 @@ func (a *api) getModel(r *http.Request, v *state.View, on *state.Watch) (wire.Mo
 	if !ok {
 		return wire.ModelView{}, notFound("model", name)
 	}
-	view := wire.ModelView{Model: *m, List: []wire.ModelVersion{}}
+	view := wire.ModelView{Model: *withDeletedVersions(v, on, *m), List: []wire.ModelVersion{}}
 	for _, version := range v.Versions(on, name) {
 		view.List = append(view.List, *version)
 	}

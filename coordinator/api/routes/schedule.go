@@ -45,7 +45,19 @@ func (a *api) getSchedule(r *http.Request, v *state.View, on *state.Watch) (wire
 	if !ok {
 		return wire.ScheduleView{}, notFound("schedule", name)
 	}
-	return scheduleView(v, on, s), nil
+	view := scheduleView(v, on, s)
+	addSkipReasons(v, on, view.History)
+	return view, nil
+}
+
+// addSkipReasons sets FiringView.Skipped. It reads the stages of every run, which is too slow for a list of schedules.
+func addSkipReasons(v *state.View, on *state.Watch, runs []wire.FiringView) {
+	for k, run := range runs {
+		if j, ok := v.Job(on, run.Job); ok && run.Job != "" {
+			job := state.JobView(v, on, j, 0)
+			runs[k].Skipped = job.SkipReason()
+		}
+	}
 }
 
 // scheduleView returns state.ScheduleView with the upcoming run times added. For a backfill that is held back, it also
