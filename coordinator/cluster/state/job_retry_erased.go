@@ -12,7 +12,7 @@ import (
 
 // addRetryRoots extends the roots of a retry (see stagesToRetry) with the stages that must rebuild its inputs, because an
 // erasure has deleted them or the run has skipped its training. It returns an error if the retry needs a deleted file that no
-// stage produces, such as an upload.
+// stage produces, such as an upload, or a deleted version.
 func (t *tx) addRetryRoots(job string, roots map[string]bool) *wire.Error {
 	if t.level() < featurelevel.ImmutableVersions {
 		return nil
@@ -28,7 +28,7 @@ func (t *tx) addRetryRoots(job string, roots map[string]bool) *wire.Error {
 			}
 		}
 	}
-	return nil
+	return t.checkRetriedPromotions(job, roots)
 }
 
 // addErasedProducersOf adds the producers of a stage's erased inputs to roots.
