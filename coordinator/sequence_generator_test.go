@@ -34,6 +34,11 @@ var userOperations = map[string]userOperation{
 	"delete-job":  {(*school).deleteJob, 2, 2},
 	"delete-data": {(*school).deleteDataset, 2, 2},
 
+	"night":        {(*school).awaitScheduledRun, 3, 0},
+	"retag":        {(*school).retagItems, 1, 0},
+	"accept-drift": {(*school).acceptDrift, 1, 1},
+	"delete-model": {(*school).deleteAllVersions, 1, 2},
+
 	"promote":        {(*school).promote, 2, 3},
 	"rollback-model": {(*school).rollBackModel, 2, 4},
 	"alias":          {(*school).setAlias, 1, 1},
@@ -120,7 +125,11 @@ func (g *sequenceGenerator) addWeighted(course string, weight func(userOperation
 	for _, name := range slices.Sorted(maps.Keys(userOperations)) {
 		names = append(names, slices.Repeat([]string{name}, weight(userOperations[name]))...)
 	}
-	g.add(g.oneOf(names...), course)
+	name := g.oneOf(names...)
+	g.add(name, course)
+	if name == "retag" && g.chance.IntN(3) > 0 { // most users follow the error's advice at once
+		g.add("accept-drift", course)
+	}
 }
 
 func (g *sequenceGenerator) add(operation, course string) {

@@ -16,6 +16,7 @@ func (s *school) checkInvariants(c *courseLedger, choice int) {
 	s.checkStatesAgree()
 	for _, name := range schoolCourses {
 		s.checkVersionsUnchanged(s.courses[name])
+		s.checkUsedVersionsExist(s.courses[name])
 		s.checkProductionIsIntact(s.courses[name])
 		s.checkDeploymentSettings(s.courses[name])
 		s.checkRetrainingKeepsCleanVersions(s.courses[name])
@@ -44,12 +45,13 @@ func (s *school) ranDuringStep(j *wire.Job) bool {
 }
 
 // expectedFailure matches the reasons for which another operation or a weak model may fail a job.
-var expectedFailure = regexp.MustCompile(`gates|erased|with weights|rolled out|evaluate it again|is not serving`)
+var expectedFailure = regexp.MustCompile(`gates|erased|with weights|rolled out|evaluate it again|is not serving|accept-drift`)
 
 func (s *school) checkJobs() {
 	for _, j := range s.view().Jobs(nil, 0) {
 		if j.Kind != "serve" && s.ranDuringStep(j) {
 			s.logf("    job %s is %s %s", j.ID, j.Status, j.Reason)
+			s.checkWaiting(j)
 		}
 		if j.Status == wire.Failed && !expectedFailure.MatchString(j.Reason) {
 			s.violate("a job fails only for an expected reason", "%s: %s", j.ID, j.Reason)

@@ -12,17 +12,18 @@ import (
 	"cohort/dataplane/lake"
 )
 
-// coursePipeline takes the course, the training seed, whether there is a starter, and the key "data".
+// coursePipeline takes the course, the training seed, whether there is a starter, the key "data", whether drift stops
+// a run, and the number of versions to keep.
 const coursePipeline = `name: %[1]s
 kind: pipeline
 course: %[1]s
-schedule: "0 3 1 7 *"
+schedule: {cron: "0 3 28 * *", min_new: 0.05, max_wait: 45d}
 source: {kind: attempts}
-validate: {drift: false}
+validate: {drift: %[5]t}
 model: {kind: rekt, hidden: 32}
 train: {workers: 1, epochs: 6, batch: 8, lr: 0.03, seed: %[2]d}
 gates: {improvement: 0}
-register: {model: %[1]s, promote: true, starter: %[3]t}
+register: {model: %[1]s, promote: true, starter: %[3]t, keep: %[6]d}
 deploy: {replicas: 1, error_rate: 0, p99_ms: 0, calibration: 0}
 %[4]s
 `
@@ -39,9 +40,9 @@ func (s *school) uploadAnswers(answers answerBook) string {
 	return fmt.Sprintf(`data: {events: "sha256:%s", events_name: answers.csv, columns: %s}`, hash, bookColumns)
 }
 
-// runPipeline stores the course's schedule and starts a run.
+// runPipeline stores the course's schedule and starts a run. High choices keep only the newest version.
 func (s *school) runPipeline(c *courseLedger, choice int) error {
-	spec := fmt.Sprintf(coursePipeline, c.name, 1+choice%3, c.name == liveCourse, s.uploadAnswers(c.exported))
+	spec := fmt.Sprintf(coursePipeline, c.name, 1+choice%3, c.name == liveCourse, s.uploadAnswers(c.exported), c.checksDrift, choice/50)
 	if _, err := s.api.PutSchedule(s.t.Context(), wire.ScheduleRequest{Spec: spec}); err != nil {
 		s.violate("a valid job file is accepted", "%v", err)
 		return err

@@ -55,6 +55,8 @@ type courseLedger struct {
 	undone    map[string]bool       // items whose resolution was undone
 	settings  jobfile.DeploySpec    // zero while the model is not deployed
 	stopped   bool                  // a user has stopped the model, and has not started it again
+
+	checksDrift bool // the course's job file enables the drift gates
 }
 
 func newCourseLedger(name string) *courseLedger {

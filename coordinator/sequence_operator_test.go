@@ -13,9 +13,11 @@ import (
 )
 
 func (s *school) collectGarbage(*courseLedger, int) error {
-	if _, err := s.api.Clean(s.t.Context(), wire.CleanRequest{}); err != nil {
+	cleaned, err := s.api.Clean(s.t.Context(), wire.CleanRequest{})
+	if err != nil {
 		return err
 	}
+	s.logf("    retention deleted %d versions and %d jobs", len(cleaned.Versions), len(cleaned.Jobs))
 	if r, err := s.api.Verify(s.t.Context(), wire.VerifyRequest{Quick: true}); err != nil || len(r.Lost) > 0 {
 		s.violate("no needed blob is lost", "lost %+v, %v", r.Lost, err)
 	}
@@ -58,19 +60,23 @@ func (s *school) restartWorker(_ *courseLedger, choice int) error {
 // Simulating the heartbeats of those hours would be too slow.
 func (s *school) shutDownForHours(_ *courseLedger, choice int) error {
 	defer s.expectSameRecords()()
+	s.shutDownFor(choose(choice, 2*time.Hour, 26*time.Hour))
+	return nil
+}
+
+func (s *school) shutDownFor(d time.Duration) {
 	for _, id := range schoolWorkers {
 		s.must(s.workers[id].Close())
 	}
 	for _, id := range s.ids {
 		s.stopCoordinator(id, false)
 	}
-	sleep(choose(choice, 2*time.Hour, 26*time.Hour))
+	sleep(d)
 	for _, id := range s.ids {
 		s.startCoordinator(id)
 	}
 	s.startWorkers()
 	s.awaitRecovery()
-	return nil
 }
 
 // restoreBackup saves a backup, and moves the school to a new cluster that restores it.

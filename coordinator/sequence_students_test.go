@@ -35,7 +35,10 @@ func (s *school) answer(c *courseLedger, choice int) error {
 }
 
 func (s *school) sendAnswers(c *courseLedger, student string, count int) error {
-	answers := c.nextAnswers(student, count)
+	return s.recordAnswers(c, student, c.nextAnswers(student, count))
+}
+
+func (s *school) recordAnswers(c *courseLedger, student string, answers []wire.Attempt) error {
 	if _, err := s.api.SendAttempts(s.t.Context(), c.name, student, answers); err != nil {
 		return err
 	}

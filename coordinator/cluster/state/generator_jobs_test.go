@@ -7,6 +7,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // drawJobFile returns the text of a job file. Pipelines with the same name build on each other.
@@ -145,4 +146,48 @@ func (g *generator) controlBackfill() {
 		Schedule: s.Name, Spec: s.Spec, Cron: s.When.Cron, From: from, To: from + 2*cronPeriod,
 		Next: from, Total: 2, Parallel: draw(g, 1, 2), StopOnFailure: g.oneIn(2),
 	}})
+}
+
+// waitingPipeline takes a name and a model.
+const waitingPipeline = `name: %s
+kind: pipeline
+schedule: {cron: "@hourly", min_new: 0.5, max_wait: 3h}
+source: {kind: attempts}
+model: {kind: rekt}
+register: {model: %s, promote: true, keep: 1}
+`
+
+// startWaitingSchedule lets a schedule's first run succeed, and starts its second run, which may wait for more answers.
+func (g *generator) startWaitingSchedule() {
+	if g.view().Level() < featurelevel.QuietRuns || g.hasWaited { // finishing all jobs too often would hide their overlaps
+		return
+	}
+	name := g.drawJobName()
+	when := jobfile.ScheduleSpec{Cron: "@hourly", Overlap: "stop"}
+	s := wire.Schedule{Name: name, Spec: fmt.Sprintf(waitingPipeline, name, g.drawTrainedModel()), When: when.Filled(), Next: g.nextCronTime()}
+	g.request(wire.CmdPutSchedule, wire.PutSchedule{Schedule: s})
+	g.skipToNextRuns()
+	g.finishJobs()
+	g.skipToNextRuns()
+	for range 3 { // the plan, the extraction and the validation
+		g.runLeader()
+		g.runWorkers(g.succeed)
+	}
+	g.noteWaitingRuns()
+}
+
+func (g *generator) skipToNextRuns() {
+	g.now = g.nextCronTime()
+	g.runSchedules() // queues the runs
+	g.runSchedules() // starts them
+}
+
+// noteWaitingRuns sets g.hasWaited if schedule.min_new has made a schedule's newest run skip its training.
+func (g *generator) noteWaitingRuns() {
+	for _, schedule := range g.view().Schedules(nil) {
+		s, ok := g.view().Stage(nil, schedule.Run, "validate")
+		if ok && s.TrainingSkip != nil && strings.Contains(s.TrainingSkip.Reason, "min_new") {
+			g.hasWaited = true
+		}
+	}
 }

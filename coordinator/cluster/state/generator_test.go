@@ -14,10 +14,11 @@ import (
 // generator plays the users, the leader and the workers of a cluster. It draws the arguments of each command from the
 // current state, so that most commands are accepted and jobs get as far as a deployment. A seed determines all commands.
 type generator struct {
-	t        *testing.T
-	random   *rand.Rand
-	replicas *replicaSet
-	now      int64 // the leader's clock, Unix milliseconds
+	t         *testing.T
+	random    *rand.Rand
+	replicas  *replicaSet
+	now       int64 // the leader's clock, Unix milliseconds
+	hasWaited bool  // a scheduled run has waited for more answers
 }
 
 func newGenerator(t *testing.T, seed uint64) *generator {
@@ -30,7 +31,7 @@ func (g *generator) operations() []func() {
 	return []func(){
 		g.submitJob, g.submitJob, g.submitJob, g.submitJob, g.stopJob, g.retryJob, g.retryJob, g.annotateJob,
 		g.deleteJob, g.deleteJob, g.deleteDataset, g.deleteDataset, g.deleteSurplus,
-		g.putSchedule, g.controlSchedule, g.controlSchedule, g.controlBackfill,
+		g.putSchedule, g.startWaitingSchedule, g.controlSchedule, g.controlSchedule, g.controlBackfill,
 		g.restartWorker, g.restartWorker, g.crashWorkers, g.disturbWorker,
 		g.promote, g.rollBack, g.editVersion, g.editModel, g.editModel, g.addExternalVersion, g.importModel,
 		g.deploy, g.controlDeployment,

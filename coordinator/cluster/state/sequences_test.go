@@ -24,9 +24,14 @@ func TestApply_KeepsInvariantsInRandomSequences(t *testing.T) {
 	first, count := seedRange(t)
 	accepted := map[wire.Number]int{}
 	completed := 0
+	waited := 0
 	for seed := first; seed < first+count; seed++ {
 		t.Run(fmt.Sprint("COHORT_SEED=", seed), func(t *testing.T) {
-			for _, entry := range runSequence(t, seed) {
+			g := runSequence(t, seed)
+			if g.hasWaited {
+				waited++
+			}
+			for _, entry := range g.replicas.entries {
 				if entry.wasAccepted() {
 					accepted[entry.env.Number]++
 				}
@@ -43,6 +48,10 @@ func TestApply_KeepsInvariantsInRandomSequences(t *testing.T) {
 			t.Errorf("command %d (%s) was never accepted: add it to generator.operations", n, n.Name())
 		}
 	}
+	if waited == 0 {
+		t.Error("no scheduled run waited for more answers")
+	}
+	t.Log("sequences with a waiting run:", waited)
 	t.Log("accepted commands by number:", accepted)
 }
 
@@ -67,9 +76,9 @@ func numberFromEnv(t *testing.T, name string, fallback uint64) uint64 {
 	return n
 }
 
-// runSequence runs one sequence and returns its log. The sequence starts at feature level 23, and finishes the
+// runSequence runs one sequence and returns its generator. The sequence starts at feature level 23, and finishes the
 // upgrade at a random step.
-func runSequence(t *testing.T, seed uint64) []logEntry {
+func runSequence(t *testing.T, seed uint64) *generator {
 	g := newGenerator(t, seed)
 	defer g.replicas.reportFailure()
 
@@ -85,5 +94,5 @@ func runSequence(t *testing.T, seed uint64) []logEntry {
 	g.finishJobs()
 	g.replicas.compareStates()
 	g.replicas.compareReads()
-	return g.replicas.entries
+	return g
 }
