@@ -2,13 +2,11 @@ package gateway
 
 import (
 	"encoding/json"
-	"math"
 	"net/http"
 	"strconv"
 	"time"
 
 	"cohort/coordinator/service"
-	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 )
 
@@ -88,98 +86,6 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 	return g.writeView(w, &view, response, page)
-}
-
-// writeView adds a page of the student's history and the model's per-skill fields to view, and writes it.
-func (g *Gateway) writeView(w http.ResponseWriter, view *wire.StudentView, response *modelResponse, page historyPage) error {
-	seen := response.timeline
-	begin, end := page.bounds(seen)
-	answers, err := seen.answers(begin, end)
-	if err != nil {
-		return err
-	}
-	view.Answers = seen.end()
-	view.FromData = seen.joined.FromData()
-	view.Older = begin
-
-	g.markDegraded(w)
-	type viewWithHistory struct {
-		*wire.StudentView
-		History []wire.StudentAnswer `json:"history"` // shadows StudentView.History, so that the history follows the short fields
-	}
-	text, err := response.marshalWith(viewWithHistory{StudentView: view, History: response.history(begin, answers)})
-	if err != nil {
-		return err
-	}
-	writeBody(w, http.StatusOK, text)
-	return nil
-}
-
-// historyPage selects the last limit answers before a position.
-type historyPage struct {
-	before uint64
-	limit  uint64
-}
-
-// parseHistoryPage returns the page for the query parameter "before". The page is empty if the history is not selected.
-func parseHistoryPage(before string, limit int, selected selection) (page historyPage, err error) {
-	page = historyPage{before: math.MaxUint64, limit: uint64(limit)}
-	if before != "" {
-		page.before, err = strconv.ParseUint(before, 10, 64)
-		if err != nil {
-			return page, invalidRequest("parameter \"before\" must be the position of an answer: a non-negative integer")
-		}
-	}
-	if !selected.has(wire.FieldHistory) {
-		return historyPage{before: math.MaxUint64, limit: 0}, nil
-	}
-	return page, nil
-}
-
-// bounds returns the positions [begin, end) of the page in a timeline.
-func (p historyPage) bounds(t *timeline) (begin, end uint64) {
-	end = min(t.end(), p.before)
-	return end - min(end, p.limit), end
-}
-
-// predictFrom returns the position from which the replica must return a prediction and a mastery for each answer. That
-// is normally the start of the page. For a page far back in the history, the replica would have to replay too many
-// answers. The result is then the end of the timeline, so the page gets no predictions.
-func (p historyPage) predictFrom(t *timeline) uint64 {
-	begin, _ := p.bounds(t)
-	if t.end()-begin > max(p.limit, maxFirstAttempts) {
-		return t.end()
-	}
-	return begin
-}
-
-// history converts a page of answers to the API's type, newest first. begin is the position of page[0]. It adds the
-// prediction before each answer and the mastery after it.
-func (a *modelResponse) history(begin uint64, page []attempts.Answer) []wire.StudentAnswer {
-	entries := make([]wire.StudentAnswer, len(page))
-	storage := make([]float64, 2*len(page)) // one allocation for the P and Mastery pointers of all entries
-	for k := range page {
-		position := begin + uint64(k)
-		answer := &page[k]
-		entry := &entries[len(page)-1-k]
-		*entry = wire.StudentAnswer{
-			At:      position,
-			Skill:   answer.Skill,
-			Item:    answer.Item,
-			Correct: answer.Correct,
-			Time:    answer.Time,
-			Elapsed: answer.Elapsed,
-		}
-		if position >= a.from { // the response has no predictions for earlier answers
-			index := position - a.from
-			entry.P = a.Before.load(index, &storage[2*k])
-			entry.Mastery = a.After.load(index, &storage[2*k+1])
-		}
-		if _, isAttempt := a.timeline.joined.AttemptAt(position); !isAttempt {
-			entry.Source = wire.SourceData
-		}
-	}
-	return entries
 }
 
 func writeJSON(w http.ResponseWriter, v any) error {
