@@ -29,6 +29,8 @@ type Attempt struct {
 	// exported answer. It is never set below feature level 23.
 	Amends bool `json:"amends,omitempty"`
 
+	// Skills lists the skills of an answer that has several, and Skill is then their combined name. For Options and FirstTry, see
+	// Event. These three fields are never set below feature level 24.
 	Skills   SkillList `json:"skills,omitempty"`
 	Options  uint8     `json:"options,omitempty"`
 	FirstTry bool      `json:"first_try,omitempty"`

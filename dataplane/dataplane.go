@@ -44,6 +44,8 @@ type History struct {
 	// Together is 1 if an answer was given together with the preceding answer, so that neither was known when the other
 	// was asked; see Moment. The slice is nil if there are no such answers.
 	Together []uint8
+	// FirstTry is 1 for each entry of an answer that has Event.FirstTry. The slice is nil if there are no such answers.
+	FirstTry []uint8
 
 	// Additional inputs of some models; see Inputs. Each is nil if the shard set lacks it.
 	Level []uint8 // difficulty level of the item

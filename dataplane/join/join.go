@@ -75,6 +75,8 @@ func Replace(exported *dataplane.Event, attempt dataplane.Event, inPlace bool) d
 		e = *exported
 		e.Skill = attempt.Skill
 		e.Correct = attempt.Correct
+		e.Options = attempt.Options
+		e.FirstTry = attempt.FirstTry
 	}
 	e.Item = cmp.Or(attempt.Item, exported.Item)
 	e.Elapsed = cmp.Or(attempt.Elapsed, exported.Elapsed)

@@ -74,6 +74,7 @@ func cloneHistory(h *dataplane.Answered) dataplane.Answered {
 	return dataplane.Answered{Elapsed: slices.Clone(h.Elapsed), History: dataplane.History{
 		Student: strings.Clone(h.Student), Skill: slices.Clone(h.Skill), Correct: slices.Clone(h.Correct), Item: slices.Clone(h.Item),
 		Again: slices.Clone(h.Again), Together: slices.Clone(h.Together), Answered: slices.Clone(h.Answered), Asked: slices.Clone(h.Asked),
+		FirstTry: slices.Clone(h.FirstTry),
 	}}
 }
 
@@ -151,6 +152,7 @@ func (a *historyBuilder) buildSeparate(b *eventBatch, from, to int) *dataplane.A
 	b.skill.numberIn(&a.skills, c.Skill, from)
 	b.item.numberIn(&a.items, c.Item, from)
 	clear(c.Again)
+	clear(c.FirstTry)
 	var last, elapsed int64
 	for k := range to - from {
 		at := b.time.int(from + k)
@@ -174,7 +176,7 @@ func (a *historyBuilder) build(events []dataplane.Event) *dataplane.Answered {
 	for k := range merged {
 		of := &merged[k]
 		together := k > 0 && of.first.Moment().Is(merged[k-1].first.Moment())
-		for n, skill := range of.steps(a.multiSkill) {
+		for n, skill := range StepSkills(of.skills, a.multiSkill) {
 			a.setStep(steps, of.first, skill)
 			c.Again[steps] = boolToBit(n > 0)
 			c.Together[steps] = boolToBit(n == 0 && together)
@@ -194,7 +196,7 @@ func (a *historyBuilder) finish(student string) *dataplane.Answered {
 		h.Answered = nil
 		h.Asked = nil
 	}
-	for _, marks := range []*[]uint8{&h.Again, &h.Together} {
+	for _, marks := range []*[]uint8{&h.Again, &h.Together, &h.FirstTry} {
 		if bytes.IndexByte(*marks, 1) < 0 {
 			*marks = nil
 		}
@@ -210,6 +212,7 @@ func resizeHistory(h *dataplane.Answered, n int) {
 	h.Correct = resized(h.Correct, n)
 	h.Again = resized(h.Again, n)
 	h.Together = resized(h.Together, n)
+	h.FirstTry = resized(h.FirstTry, n)
 	h.Answered = resized(h.Answered, n)
 	h.Asked = resized(h.Asked, n)
 }
@@ -226,6 +229,7 @@ func (a *historyBuilder) setStep(k int, e *dataplane.Event, skill string) {
 	c.Skill[k] = int32(skillNumber)
 	c.Item[k] = int32(itemNumber)
 	c.Correct[k] = boolToBit(e.Correct)
+	c.FirstTry[k] = boolToBit(e.FirstTry)
 	setTimes(c, k, e.Time, e.Elapsed)
 }
 

@@ -41,6 +41,7 @@ const (
 	hasID
 	hasOthers // Order, Rank, Updated and Together
 	hasGroups
+	hasEvidence // Options and FirstTry
 )
 
 // appendEvent encodes an event, except for its student, and appends it to a buffer. item, skill and file are the
@@ -69,6 +70,10 @@ func (b *bucket) appendEvent(to []byte, v *dataplane.Event, item, skill uint32, 
 	if v.Groups != "" {
 		to[flags] |= hasGroups
 		to = appendText(to, v.Groups)
+	}
+	if v.Options != 0 || v.FirstTry {
+		to[flags] |= hasEvidence
+		to = append(to, v.Options, boolToBit(v.FirstTry))
 	}
 	return to
 }
@@ -238,6 +243,10 @@ func (s *bucketSorter) readEvent(e *arrivedEvent, r *recordReader) {
 	}
 	if flags&hasGroups != 0 {
 		e.Groups = s.textAt(r.span())
+	}
+	if flags&hasEvidence != 0 {
+		e.Options = r.byte()
+		e.FirstTry = r.byte() != 0
 	}
 }
 

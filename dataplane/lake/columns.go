@@ -7,14 +7,19 @@ import (
 // eventColumns says which optional columns a Parquet file of a dataset has. The column elapsed
 // exists if any event of the dataset has a response time; the others exist if any event of the part has
 // a value for them.
-type eventColumns struct{ elapsed, order, rank, together, groups bool }
+type eventColumns struct{ elapsed, order, rank, together, groups, options, firstTry bool }
+
+// eventColumnsOf returns the optional columns for whose names has returns true.
+func eventColumnsOf(has func(name string) bool) eventColumns {
+	return eventColumns{has("elapsed"), has("order"), has("rank"), has("together"), has("groups"), has("options"), has("first_try")}
+}
 
 // numbers returns the names of the optional integer columns, in file order.
 func (c eventColumns) numbers() (names []string) {
 	for _, f := range []struct {
 		name string
 		is   bool
-	}{{"elapsed", c.elapsed}, {"order", c.order}, {"rank", c.rank}} {
+	}{{"elapsed", c.elapsed}, {"order", c.order}, {"rank", c.rank}, {"options", c.options}, {"first_try", c.firstTry}} {
 		if f.is {
 			names = append(names, f.name)
 		}
@@ -48,8 +53,8 @@ func (c eventColumns) columns() []TableColumn {
 type eventBatch struct {
 	rows int
 
-	student, time, id, item, skill, correct *columnReader
-	elapsed, order, rank, together, groups  *columnReader // nil if the file does not have the column
+	student, time, id, item, skill, correct                   *columnReader
+	elapsed, order, rank, together, groups, options, firstTry *columnReader // nil if the file does not have the column
 }
 
 func newEventBatch(readers []columnReader) *eventBatch {
@@ -60,6 +65,7 @@ func newEventBatch(readers []columnReader) *eventBatch {
 	return &eventBatch{
 		student: c["student"], time: c["time"], id: c["id"], item: c["item"], skill: c["skill"], correct: c["correct"],
 		elapsed: c["elapsed"], order: c["order"], rank: c["rank"], together: c["together"], groups: c["groups"],
+		options: c["options"], firstTry: c["first_try"],
 	}
 }
 
@@ -68,7 +74,7 @@ func newEventBatch(readers []columnReader) *eventBatch {
 func eachBatch(data []byte, rows int64, visit func(*eventBatch) error) error {
 	const batchRows = 8 << 10 // small enough for the CPU cache, and much larger than most histories
 	columns := func(has func(string) bool) []TableColumn {
-		return eventColumns{has("elapsed"), has("order"), has("rank"), has("together"), has("groups")}.columns()
+		return eventColumnsOf(has).columns()
 	}
 	return eachRowGroup(data, rows, columns, func(readers []columnReader, left int64) (err error) {
 		for b := newEventBatch(readers); left > 0 && err == nil; left -= int64(b.rows) {
@@ -135,6 +141,12 @@ func (b *eventBatch) read(row int, e *dataplane.Event) {
 	if b.groups != nil {
 		e.Groups = b.groups.text(row)
 	}
+	if b.options != nil {
+		e.Options = uint8(b.options.int(row))
+	}
+	if b.firstTry != nil {
+		e.FirstTry = b.firstTry.int(row) != 0
+	}
 }
 
 // studentEnd returns the row after the last row of the student in the given row.
@@ -148,10 +160,10 @@ func (b *eventBatch) studentEnd(row int) int {
 }
 
 // areSeparate reports whether the rows [from, to) of one student are certain to be different answers, and have no
-// submissions. That is so if they have different IDs, or if they have different times and no IDs. A dictionary lists
+// submissions and no FirstTry. That is so if they have different IDs, or if they have different times and no IDs. A dictionary lists
 // distinct values in order of first occurrence, so new IDs have ascending indices.
 func (b *eventBatch) areSeparate(from, to int) bool {
-	if b.together != nil || b.id.runs == nil || b.item.runs == nil || b.skill.runs == nil {
+	if b.together != nil || b.firstTry != nil || b.id.runs == nil || b.item.runs == nil || b.skill.runs == nil {
 		return false
 	}
 	ids := b.id.indices

@@ -116,7 +116,7 @@ func CountRowsUntil(ctx context.Context, b Blobs, dataset, multiSkill string, at
 		n := 0
 		for _, a := range m.merge(events) {
 			if a.first.Time <= at {
-				n += len(a.steps(multiSkill))
+				n += len(StepSkills(a.skills, multiSkill))
 			}
 		}
 		if n > 0 {

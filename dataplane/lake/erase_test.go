@@ -64,6 +64,7 @@ func TestEraser_EqualsDatasetBuiltWithoutTheStudent(t *testing.T) {
 				Student: fmt.Sprint("s", rapid.IntRange(0, 5).Draw(t, "student")), Time: rapid.Int64Range(0, 3).Draw(t, "time"),
 				Skill: skill.Draw(t, "skill"), Item: rapid.SampledFrom([]string{"", "3", "3.0", "i"}).Draw(t, "item"),
 				Correct: rapid.Bool().Draw(t, "correct"), Elapsed: rapid.SampledFrom([]int64{0, 0, 0, 7}).Draw(t, "elapsed"),
+				Options: rapid.SampledFrom([]uint8{0, 0, 4}).Draw(t, "options"), FirstTry: rapid.Bool().Draw(t, "first try"),
 			}
 		}), 1, 30).Draw(t, "events")
 		events = withoutRepeats(events)

@@ -26,7 +26,7 @@ type eventFile struct {
 
 // eventGroup is a row group of an eventFile.
 type eventGroup struct {
-	student, time, id, item, skill, elapsed, order, rank, together, groups dictionaryColumn
+	student, time, id, item, skill, elapsed, order, rank, together, groups, options, firstTry dictionaryColumn
 
 	correct   []bool
 	unchecked int // number of rows added since the last call to check
@@ -46,11 +46,14 @@ func (g *eventGroup) byName() map[string]*dictionaryColumn {
 	return map[string]*dictionaryColumn{
 		"student": &g.student, "time": &g.time, "id": &g.id, "item": &g.item, "skill": &g.skill,
 		"elapsed": &g.elapsed, "order": &g.order, "rank": &g.rank, "together": &g.together, "groups": &g.groups,
+		"options": &g.options, "first_try": &g.firstTry,
 	}
 }
 
 func (g *eventGroup) check(last bool) {
-	for _, c := range []*dictionaryColumn{&g.student, &g.time, &g.id, &g.item, &g.skill, &g.elapsed, &g.order, &g.rank, &g.together, &g.groups} {
+	for _, c := range []*dictionaryColumn{
+		&g.student, &g.time, &g.id, &g.item, &g.skill, &g.elapsed, &g.order, &g.rank, &g.together, &g.groups, &g.options, &g.firstTry,
+	} {
 		c.check(g.unchecked, last)
 	}
 	g.unchecked = 0
@@ -70,6 +73,8 @@ func (f *eventFile) add(e *arrivedEvent) {
 	g.rank.setInt(row, e.Rank)
 	g.together.setText(row, e.Together)
 	g.groups.setText(row, e.Groups)
+	g.options.setInt(row, int64(e.Options))
+	g.firstTry.setInt(row, int64(boolToBit(e.FirstTry)))
 	g.correct = append(g.correct, e.Correct)
 	g.unchecked++
 	if g.unchecked == checkRows {
@@ -131,7 +136,9 @@ func (f *eventFile) finish(out *fileBuffer, elapsed bool) error {
 			has[name] = has[name] || !c.isEmpty()
 		}
 	}
-	root, err := parquetSchema(eventColumns{elapsed, has["order"], has["rank"], has["together"], has["groups"]}.columns())
+	optional := eventColumnsOf(func(name string) bool { return has[name] })
+	optional.elapsed = elapsed
+	root, err := parquetSchema(optional.columns())
 	if err != nil {
 		return err
 	}

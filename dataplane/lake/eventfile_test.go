@@ -40,6 +40,8 @@ func encodeWithLibrary(rows []dataplane.Event, elapsed bool, more ...parquet.Wri
 	addText := func(name, v string) { texts[name] = append(texts[name], v) }
 	for _, e := range rows {
 		has.order, has.rank, has.together = has.order || e.Order != 0, has.rank || e.Rank != 0, has.together || e.Together != ""
+		has.options = has.options || e.Options != 0
+		has.firstTry = has.firstTry || e.FirstTry
 		addText("student", e.Student)
 		addText("id", e.ID)
 		addText("item", e.Item)
@@ -50,6 +52,8 @@ func encodeWithLibrary(rows []dataplane.Event, elapsed bool, more ...parquet.Wri
 		add("elapsed", e.Elapsed)
 		add("order", e.Order)
 		add("rank", e.Rank)
+		add("options", int64(e.Options))
+		add("first_try", int64(boolToBit(e.FirstTry)))
 	}
 	table := emptyTable(has.columns())
 	for k := range table.Columns {
@@ -73,7 +77,7 @@ func runsOf(seed, distinct, length int) func(k int) int64 {
 
 // eventsOf returns n events. It calls column once per field to get the generator of that field's values.
 func eventsOf(n int, column func() func(k int) int64) []dataplane.Event {
-	var c [10]func(int) int64
+	var c [12]func(int) int64
 	for k := range c {
 		c[k] = column()
 	}
@@ -82,7 +86,7 @@ func eventsOf(n int, column func() func(k int) int64) []dataplane.Event {
 	for k := range rows {
 		rows[k] = dataplane.Event{
 			Student: text(c[0](k)), Time: c[1](k) - 3, ID: text(c[2](k)), Item: text(c[3](k)), Skill: text(c[4](k)), Correct: c[5](k)%2 == 1,
-			Elapsed: c[6](k), Order: -c[7](k), Rank: c[8](k), Together: text(c[9](k)),
+			Elapsed: c[6](k), Order: -c[7](k), Rank: c[8](k), Together: text(c[9](k)), Options: uint8(c[10](k)), FirstTry: c[11](k)%2 == 1,
 		}
 	}
 	return rows

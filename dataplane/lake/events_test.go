@@ -26,6 +26,7 @@ func TestEvents_ReturnsAddedEventsUnchanged(t *testing.T) {
 				Order: rapid.Int64().Draw(t, "order"), Rank: rapid.Int64Min(0).Draw(t, "rank"),
 				Item: rapid.StringN(0, 3, 12).Draw(t, "item"), Skill: rapid.StringN(0, 3, 12).Draw(t, "skill"), Correct: rapid.Bool().Draw(t, "correct"),
 				Elapsed: rapid.Int64Range(0, dataplane.MaxElapsed).Draw(t, "elapsed"), Updated: rapid.Int64().Draw(t, "updated"), Together: text.Draw(t, "together"),
+				Options: rapid.Uint8().Draw(t, "options"), FirstTry: rapid.Bool().Draw(t, "first try"),
 			}
 			if err := e.Add(v); err != nil {
 				t.Fatal(err)

@@ -11,6 +11,7 @@ const (
 	isAgain = 2 << iota
 	isTogether
 	hasTimes
+	isFirstTry
 )
 
 // appendHistory appends a history record: the student, the number of steps, and each step's flags, skill, item and
@@ -24,6 +25,9 @@ func appendHistory(to []byte, h *dataplane.History) []byte {
 		}
 		if h.Together != nil {
 			flags |= h.Together[k] * isTogether
+		}
+		if h.FirstTry != nil {
+			flags |= h.FirstTry[k] * isFirstTry
 		}
 		if h.Answered != nil {
 			flags |= hasTimes
@@ -84,6 +88,9 @@ func (r *historyReader) history(columns shardColumns) dataplane.History {
 		}
 		if flags&isTogether != 0 {
 			h.Together[k] = 1
+		}
+		if flags&isFirstTry != 0 {
+			h.FirstTry[k] = 1
 		}
 		if flags&hasTimes != 0 {
 			answered += r.varint()

@@ -52,17 +52,17 @@ func (m *merger) joinEarlier(e *dataplane.Event) bool {
 	return known
 }
 
-// steps returns the skill of each history step that the answer produces. Repeat gives one step per skill, and the other
-// modes give a single step. The answer must not be used afterwards.
-func (a *answer) steps(multiSkill string) []string {
+// StepSkills takes the skills of an answer, and returns the skill of each history step that the answer produces. Repeat gives one
+// step per skill, and the other modes give a single step. The result may share memory with skills.
+func StepSkills(skills []string, multiSkill string) []string {
 	switch {
-	case len(a.skills) == 1:
+	case len(skills) <= 1:
 	case multiSkill == First:
-		return a.skills[:1]
+		return skills[:1]
 	case multiSkill == Combine:
-		return []string{dataplane.CombineSkills(a.skills)}
+		return []string{dataplane.CombineSkills(skills)}
 	}
-	return a.skills
+	return skills
 }
 
 // Steps converts a student's events, which must be in canonical order, to the steps that training sees. It returns one
@@ -71,7 +71,7 @@ func Steps(events []dataplane.Event, multiSkill string) []dataplane.Event {
 	merged := new(merger).merge(events)
 	steps := make([]dataplane.Event, 0, len(merged))
 	for _, of := range merged {
-		for _, skill := range of.steps(multiSkill) {
+		for _, skill := range StepSkills(of.skills, multiSkill) {
 			step := *of.first
 			step.Skill = skill
 			steps = append(steps, step)

@@ -103,13 +103,14 @@ func WriteAnswers(
 }
 
 // shardColumns lists the optional columns of a shard set. If any history needs a column, all shards have it.
-type shardColumns struct{ again, together, answered, asked, item bool }
+type shardColumns struct{ again, together, firstTry, answered, asked, item bool }
 
 // enableFor enables the columns that h needs.
 func (c *shardColumns) enableFor(h *dataplane.Answered) {
 	c.add(shardColumns{
 		again: slices.Contains(h.Again, 1), together: slices.Contains(h.Together, 1), answered: h.Answered != nil,
-		asked: h.Answered != nil && slices.ContainsFunc(h.Elapsed, func(ms int32) bool { return ms > 0 }),
+		asked:    h.Answered != nil && slices.ContainsFunc(h.Elapsed, func(ms int32) bool { return ms > 0 }),
+		firstTry: slices.Contains(h.FirstTry, 1),
 	})
 }
 
@@ -117,6 +118,7 @@ func (c *shardColumns) enableFor(h *dataplane.Answered) {
 func (c *shardColumns) add(o shardColumns) {
 	c.again = c.again || o.again
 	c.together = c.together || o.together
+	c.firstTry = c.firstTry || o.firstTry
 	c.answered = c.answered || o.answered
 	c.asked = c.asked || o.asked
 }
@@ -126,6 +128,7 @@ func (c *shardColumns) add(o shardColumns) {
 func (c *shardColumns) applyTo(h *dataplane.History) {
 	setColumn(&h.Again, c.again, len(h.Skill))
 	setColumn(&h.Together, c.together, len(h.Skill))
+	setColumn(&h.FirstTry, c.firstTry, len(h.Skill))
 	setColumn(&h.Answered, c.answered, len(h.Skill))
 	setColumn(&h.Asked, c.asked, len(h.Skill))
 	setColumn(&h.Item, c.item, len(h.Skill))

@@ -211,6 +211,8 @@ func (m *recordMerger) add(e arrivedEvent) {
 func (e *arrivedEvent) takeOutcome(other *arrivedEvent) {
 	e.Correct = other.Correct
 	e.Elapsed = other.Elapsed
+	e.Options = other.Options
+	e.FirstTry = other.FirstTry
 	e.Updated = other.Updated
 	e.arrival = other.arrival
 }

@@ -23,7 +23,7 @@ func (b *Builder) Add(h *dataplane.Answered) error {
 	var stored columnSet
 	for k, length := range [...]int{
 		lengthOf(h.Skill), lengthOf(h.Correct), lengthOf(h.Again), lengthOf(h.Together), lengthOf(h.Level), lengthOf(h.Pace),
-		lengthOf(h.Item), lengthOf(h.Answered), lengthOf(h.Asked), lengthOf(h.Elapsed),
+		lengthOf(h.Item), lengthOf(h.Answered), lengthOf(h.Asked), lengthOf(h.Elapsed), lengthOf(h.FirstTry),
 	} {
 		if length == absent {
 			continue
@@ -47,6 +47,7 @@ func (b *Builder) Add(h *dataplane.Answered) error {
 	addColumn(b, h.Answered)
 	addColumn(b, b.storedAsked(&h.History))
 	addColumn(b, h.Elapsed)
+	addColumn(b, h.FirstTry)
 	if len(b.open) >= blockBytes {
 		b.closeBlock()
 	}

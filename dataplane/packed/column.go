@@ -20,6 +20,7 @@ const (
 	answeredColumn
 	askedColumn // stored as the difference from answeredColumn, if there is one
 	elapsedColumn
+	firstTryColumn
 )
 
 const (

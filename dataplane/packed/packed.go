@@ -133,6 +133,7 @@ func (p *Histories) Read(k, from, to int, h *dataplane.Answered) {
 	h.Answered = readColumn(&r, answeredColumn, h.Answered)
 	h.Asked = readColumn(&r, askedColumn, h.Asked)
 	h.Elapsed = readColumn(&r, elapsedColumn, h.Elapsed)
+	h.FirstTry = readColumn(&r, firstTryColumn, h.FirstTry)
 	for row := range min(len(h.Asked), len(h.Answered)) {
 		h.Asked[row] += h.Answered[row]
 	}

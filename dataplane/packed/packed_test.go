@@ -35,7 +35,8 @@ func drawHistory(random *rand.Rand) dataplane.Answered {
 	rows := 1 + random.IntN(300)
 	h := dataplane.Answered{Elapsed: drawColumn[int32](random, rows), History: dataplane.History{
 		Student: fmt.Sprint("same-prefix-"[:random.IntN(12)], random.Uint64()), Correct: drawColumn[uint8](random, rows),
-		Again: drawColumn[uint8](random, rows), Together: drawColumn[uint8](random, rows), Level: drawColumn[uint8](random, rows),
+		FirstTry: drawColumn[uint8](random, rows),
+		Again:    drawColumn[uint8](random, rows), Together: drawColumn[uint8](random, rows), Level: drawColumn[uint8](random, rows),
 		Pace: drawColumn[uint8](random, rows), Item: drawColumn[int32](random, rows),
 		Answered: drawColumn[int64](random, rows), Asked: drawColumn[int64](random, rows),
 	}}
@@ -76,6 +77,7 @@ func TestHistories_ReadReturnsAnyRangeOfWhatWasAdded(t *testing.T) {
 		to := from + 1 + random.IntN(len(h.Skill)-from)
 		want := dataplane.Answered{Elapsed: cut(h.Elapsed, from, to), History: dataplane.History{
 			Student: h.Student, Skill: h.Skill[from:to], Correct: cut(h.Correct, from, to), Again: cut(h.Again, from, to),
+			FirstTry: cut(h.FirstTry, from, to),
 			Together: cut(h.Together, from, to), Level: cut(h.Level, from, to), Pace: cut(h.Pace, from, to), Item: cut(h.Item, from, to),
 			Answered: cut(h.Answered, from, to), Asked: cut(h.Asked, from, to),
 		}}

@@ -125,7 +125,8 @@ func (a *attemptLog) Read(ctx context.Context, plan json.RawMessage, r *table.Re
 			if t.Course != a.course.Course {
 				t.ID += dataplane.ForeignIDSuffix(t.Course)
 			}
-			return r.Row(func() string { return fmt.Sprintf("%s, attempt %d", attemptsName, t.Seq) }, attemptValues(t, &names))
+			at := func() string { return fmt.Sprintf("%s, attempt %d", attemptsName, t.Seq) }
+			return r.DetailedRow(at, attemptValues(t, &names), table.Details{Skills: t.Skills, Options: t.Options, FirstTry: t.FirstTry})
 		})
 		if errors.Is(err, lake.ErrNotFound) {
 			return attemptLogErrorf("attempts %d to %d are lost: blob %s is missing", s.First, s.Last, s.Hash)

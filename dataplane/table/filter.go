@@ -114,7 +114,7 @@ func (m *Mapper) hasListedSkill(f *rowFilter) (found bool) {
 			found = true
 		}
 	}
-	if m.CombinedSkills {
+	if m.CombinedSkills && m.details.Skills == "" {
 		for skill := range strings.SplitSeq(m.skills[0], dataplane.SkillsBetween) {
 			if m.isListed(f, skill) {
 				found = true

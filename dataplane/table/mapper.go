@@ -30,7 +30,7 @@ type Mapper struct {
 	Sequences bool
 	// Lookup holds the contents of the look-up file, or is nil if there is none.
 	Lookup *Lookup
-	// CombinedSkills means that the skills of an answer arrive joined by dataplane.CombineSkills.
+	// CombinedSkills means that the skills of an answer arrive joined by dataplane.CombineSkills, unless its Details list them.
 	CombinedSkills bool
 	// FirstSkillNames gives each skill the display name of its first row instead of its newest answer, as extractions
 	// below feature level 23 do.
@@ -48,6 +48,7 @@ type Mapper struct {
 	markers    schema.Values                       // missing-value markers in the last row
 	digits     bool                                // the current rows contain only digits; see expectDigits
 	groups     groupCells
+	details    Details               // of the current row
 	skillNames map[string]*skillName // keyed by the value.ID of the skill; see SkillNames
 	unskilled  []string              // markers such as NA that were read as a missing skill; see ExplainUnskilled
 
@@ -174,7 +175,7 @@ func (m *Mapper) fault(f schema.Field, format string, args ...any) *schema.Fault
 // the second result is the reason. If the row is not a valid event, the third result is the reason.
 func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, dropReason string, fault *schema.Fault) {
 	e = &m.event
-	m.event = dataplane.Event{}
+	m.event = dataplane.Event{Options: m.details.Options, FirstTry: m.details.FirstTry}
 	if m.filters != nil || m.voided != nil || m.attempts != nil || m.parents {
 		if reason := m.selectRow(v); reason != "" {
 			return e, reason, nil
@@ -254,7 +255,9 @@ func (m *Mapper) findSkills(v *schema.Values) (dropReason string, fault *schema.
 			return m.names[schema.FieldItem] + " is not in " + m.Lookup.file, nil
 		}
 	}
-	if fault := m.splitSkills(v[schema.FieldSkill]); fault != nil {
+	if m.details.Skills != "" {
+		m.setSkills(m.details.Skills)
+	} else if fault := m.splitSkills(v[schema.FieldSkill]); fault != nil {
 		return "", fault
 	}
 	if otherSkills != nil {

@@ -67,6 +67,7 @@ func (x *extractor) readAndJoin(ctx context.Context, readLog func(*table.Reader)
 	if err := readLog(x.read); err != nil {
 		return err
 	}
+	j.logged = int64(logged.Len())
 	return lake.EachStudentOf(ctx, exported, logged, j.joinStudent)
 }
 
@@ -104,7 +105,7 @@ func (x *extractor) countHistory() {
 		return
 	}
 	if readsCleaned(x.a) { // the cleaned dataset has copies of earlier attempts, which are not rows of the export
-		x.made.Rows = max(int64(x.events.Len())-x.read.Stats.Kept, 0)
+		x.made.Rows = max(int64(x.events.Len())-x.joiner.logged, 0)
 		x.made.Kept = x.made.Rows
 		return
 	}

@@ -21,6 +21,7 @@ type historyJoiner struct {
 	lastTime, lastOrder int64 // the highest values in the history file
 	isNumbered          bool  // the history file has sequence numbers instead of dates
 
+	logged            int64 // events of the attempt log
 	dropped           int64 // exported answers that an attempt has replaced or cancelled
 	undecided         int64 // see join.Result.Undecided
 	undecidedStudents int64

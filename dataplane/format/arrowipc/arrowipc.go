@@ -3,7 +3,7 @@
 // record batch.
 //
 // The required columns are student (utf8), skill (list of int32) and correct (list of uint8). The
-// optional columns, present only if the histories have them, are level, pace, again and together
+// optional columns, present only if the histories have them, are level, pace, again, together and first_try
 // (lists of uint8), item (list of int32), and answered and asked (lists of int64).
 package arrowipc
 
@@ -20,21 +20,22 @@ import (
 var ErrFormat = errors.New("the message is not a batch of histories")
 
 // optionalColumns records which optional columns a history has.
-type optionalColumns struct{ level, pace, again, together, item, answered, asked bool }
+type optionalColumns struct{ level, pace, again, together, item, answered, asked, firstTry bool }
 
 // optionalColumnsOf returns the optional columns of a history.
 func optionalColumnsOf(h dataplane.History) optionalColumns {
 	return optionalColumns{
 		level: h.Level != nil, pace: h.Pace != nil, again: h.Again != nil, together: h.Together != nil, item: h.Item != nil,
-		answered: h.Answered != nil, asked: h.Asked != nil,
+		answered: h.Answered != nil, asked: h.Asked != nil, firstTry: h.FirstTry != nil,
 	}
 }
 
 // allOptionalColumns returns every combination of optional columns, starting with the empty one.
 func allOptionalColumns() (all []optionalColumns) {
-	for n := range 128 {
+	for n := range 256 {
 		all = append(all, optionalColumns{
 			level: n&1 != 0, pace: n&2 != 0, again: n&4 != 0, item: n&8 != 0, together: n&16 != 0, answered: n&32 != 0, asked: n&64 != 0,
+			firstTry: n&128 != 0,
 		})
 	}
 	return all
@@ -74,6 +75,9 @@ func (e optionalColumns) names() (all []string) {
 	if e.together {
 		all = append(all, "together")
 	}
+	if e.firstTry {
+		all = append(all, "first_try")
+	}
 	return all
 }
 
@@ -90,6 +94,9 @@ func (e optionalColumns) pointers(h *dataplane.History) (all []*[]uint8) {
 	}
 	if e.together {
 		all = append(all, &h.Together)
+	}
+	if e.firstTry {
+		all = append(all, &h.FirstTry)
 	}
 	return all
 }

@@ -50,6 +50,7 @@ func decodeAll(t testing.TB, messages [][]byte) []dataplane.History {
 func same(a, b dataplane.History) bool {
 	return a.Student == b.Student && slices.Equal(a.Skill, b.Skill) && bytes.Equal(a.Correct, b.Correct) &&
 		optionalColumnsOf(a) == optionalColumnsOf(b) && bytes.Equal(a.Level, b.Level) && bytes.Equal(a.Pace, b.Pace) && bytes.Equal(a.Again, b.Again) && slices.Equal(a.Item, b.Item) &&
+		bytes.Equal(a.FirstTry, b.FirstTry) &&
 		slices.Equal(a.Answered, b.Answered) && slices.Equal(a.Asked, b.Asked)
 }
 
@@ -57,8 +58,10 @@ func same(a, b dataplane.History) bool {
 func again(h []dataplane.History) []dataplane.History {
 	for i := range h {
 		h[i].Again = make([]uint8, len(h[i].Skill))
+		h[i].FirstTry = make([]uint8, len(h[i].Skill))
 		for j := 2; j < len(h[i].Again); j += 3 {
 			h[i].Again[j] = 1
+			h[i].FirstTry[j-1] = 1
 		}
 	}
 	return h

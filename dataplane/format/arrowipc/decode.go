@@ -1,6 +1,7 @@
 package arrowipc
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -102,6 +103,8 @@ func setColumn(h *dataplane.History, name string, values arrow.Array, from, to i
 		h.Pace = slices.Clone(values.(*array.Uint8).Uint8Values()[from:to])
 	case "again":
 		h.Again = slices.Clone(values.(*array.Uint8).Uint8Values()[from:to])
+	case "first_try":
+		h.FirstTry = slices.Clone(values.(*array.Uint8).Uint8Values()[from:to])
 	case "together":
 		h.Together = slices.Clone(values.(*array.Uint8).Uint8Values()[from:to])
 	}
@@ -130,11 +133,15 @@ func checkHistory(h dataplane.History) error {
 		if s < 0 || h.Correct[i] > 1 {
 			return fmt.Errorf("%w: skill number %d is negative, or correctness value %d is not 0 or 1", ErrFormat, s, h.Correct[i])
 		}
-		if h.Again != nil && h.Again[i] > 1 {
-			return fmt.Errorf("%w: column \"again\" has the value %d; expected 0 or 1", ErrFormat, h.Again[i])
-		}
-		if h.Together != nil && h.Together[i] > 1 {
-			return fmt.Errorf("%w: column \"together\" has the value %d; expected 0 or 1", ErrFormat, h.Together[i])
+	}
+	return cmp.Or(checkBits("again", h.Again), checkBits("together", h.Together), checkBits("first_try", h.FirstTry))
+}
+
+// checkBits checks that the named column has only the values 0 and 1.
+func checkBits(name string, column []uint8) error {
+	for _, v := range column {
+		if v > 1 {
+			return fmt.Errorf("%w: column %q has the value %d; expected 0 or 1", ErrFormat, name, v)
 		}
 	}
 	return nil
