@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"net/http"
-	"slices"
 	"strconv"
 
 	"cohort/coordinator/wire"
@@ -24,18 +23,18 @@ func (c *Client) AttemptLog(ctx context.Context) (r wire.AttemptLog, err error) 
 }
 
 // SendAttempts stores a student's attempts and returns the model's predictions after the last attempt. An empty model
-// selects the default model. Attempts are deduplicated by ID, so resending is safe.
+// selects the default model. Attempts are deduplicated by ID, so resending is safe. An attempt with Skills needs no Skill.
 func (c *Client) SendAttempts(ctx context.Context, model, student string, attempts []wire.Attempt) (r wire.AttemptsReply, err error) {
 	return c.SendAttemptsWith(ctx, model, student, attempts, wire.Selection{})
 }
 
 // SendAttemptsWith is like SendAttempts, but returns only the selected skills and fields.
 func (c *Client) SendAttemptsWith(ctx context.Context, model, student string, attempts []wire.Attempt, s wire.Selection) (r wire.AttemptsReply, err error) {
-	attempts = slices.Clone(attempts)
-	for k := range attempts {
-		attempts[k] = withoutAnnotations(attempts[k])
+	bodies := make([]attemptBody, len(attempts))
+	for k, a := range attempts {
+		bodies[k] = attemptBodyOf(a)
 	}
-	_, err = c.do(ctx, http.MethodPost, studentsPath(student, "/attempts", model, s), wire.AppendAttempts{Attempts: attempts}, &r)
+	_, err = c.do(ctx, http.MethodPost, studentsPath(student, "/attempts", model, s), map[string]any{"attempts": bodies}, &r)
 	return r, err
 }
 
@@ -46,21 +45,29 @@ func (c *Client) CorrectAttempt(ctx context.Context, model, student string, a wi
 
 // CorrectAttemptWith is like CorrectAttempt, but returns only the selected skills and fields.
 func (c *Client) CorrectAttemptWith(ctx context.Context, model, student string, a wire.Attempt, s wire.Selection) (r wire.AttemptsReply, err error) {
-	a = withoutAnnotations(a)
 	a.Seq = 0
 	a.Corrects = 0
 	a.Sent = 0
-	_, err = c.do(ctx, http.MethodPut, studentsPath(student, "/attempts/"+escapePath(a.ID), model, s), a, &r)
+	_, err = c.do(ctx, http.MethodPut, studentsPath(student, "/attempts/"+escapePath(a.ID), model, s), attemptBodyOf(a), &r)
 	return r, err
 }
 
-// withoutAnnotations clears the fields that the coordinator adds to an attempt, so that a stored attempt can be sent again.
-func withoutAnnotations(a wire.Attempt) wire.Attempt {
+// attemptBody is an attempt in a request, which must not have both skill and skills.
+type attemptBody struct {
+	wire.Attempt
+	Skill string `json:"skill,omitempty"` // shadows Attempt.Skill
+}
+
+// attemptBodyOf omits the fields that the coordinator adds to an attempt, so that a stored attempt can be sent again.
+func attemptBodyOf(a wire.Attempt) attemptBody {
 	a.Model = ""
 	a.Course = ""
 	a.Untimed = false
 	a.Amends = false
-	return a
+	if a.Skill == a.Skills.Combined() {
+		return attemptBody{Attempt: a}
+	}
+	return attemptBody{Attempt: a, Skill: a.Skill}
 }
 
 // Gateway returns the gateway status of the responding coordinator.

@@ -2,6 +2,7 @@ package attempts
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"encoding/hex"
 	"fmt"
@@ -23,7 +24,7 @@ const chunkLength = 32
 // The text fields of an entry. The ID is always stored. Any other field k is stored only if bit k of the flags is set,
 // and otherwise has the same value as in the previous entry.
 const (
-	textSkill = iota
+	textSkill = iota // the wire.SkillList instead, if the entry has markSkillList
 	textItem
 	textTogether
 	textModel
@@ -116,7 +117,7 @@ func (c *chunkCursor) next() bool {
 	e := &c.current
 	seqDelta := c.number()
 	if seqDelta == marksFollow {
-		e.marks = marks(c.number())
+		e.setMarks(marks(c.number()))
 		seqDelta = c.number()
 	}
 	e.Seq += seqDelta
@@ -199,10 +200,26 @@ func (c *chunkCursor) err() error {
 // entry returns the current entry with its texts.
 func (c *chunkCursor) entry() entry {
 	e := &c.current
-	for k, text := range [...]*string{&e.Skill, &e.Item, &e.Together, &e.model, &e.course, &e.id} {
+	skills := e.skillText()
+	for k, text := range [...]*string{&skills, &e.Item, &e.Together, &e.model, &e.course, &e.ID} {
 		*text = unpackText(c.texts[k], *text)
 	}
+	e.setSkillText(skills)
 	return *e
+}
+
+// skillText returns the value of the field textSkill.
+func (e *entry) skillText() string { return cmp.Or(string(e.Skills), e.Skill) }
+
+// setSkillText is the inverse of skillText. e.marks must be set.
+func (e *entry) setSkillText(text string) {
+	if e.marks&markSkillList == 0 {
+		e.Skills = ""
+		e.Skill = text
+	} else if text != string(e.Skills) {
+		e.Skills = wire.SkillList(text)
+		e.Skill = e.Skills.Combined()
+	}
 }
 
 // appendAttempt appends an attempt to a chunk. The cursor must be at the end of the chunk, and moves to the new entry.
@@ -229,7 +246,7 @@ func (c *chunkCursor) appendAttempt(chunk []byte, a *wire.Attempt) []byte {
 		flags |= flagElapsed
 		chunk = binary.AppendUvarint(chunk, uint64(e.Elapsed))
 	}
-	for field, text := range [textCount]string{e.Skill, e.Item, e.Together, e.model, e.course, a.ID} {
+	for field, text := range [textCount]string{e.skillText(), e.Item, e.Together, e.model, e.course, a.ID} {
 		c.packed = packText(c.packed[:0], text)
 		if field != textID {
 			if bytes.Equal(c.packed, c.texts[field]) {

@@ -6,11 +6,12 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-// Answer is an attempt as it appears in a student's history.
+// Answer is an attempt as it appears in a student's history. In a Recorded, its Skill is the model's input; see Scope.InputSkill.
 type Answer struct {
 	wire.StepAttempt
 	dataplane.Moment // Time is in Unix microseconds
 
+	ID       string         // the attempt's ID; empty in training data, and in an index with rowLayout
 	Skills   wire.SkillList // empty unless the answer has several skills
 	Options  uint8          // see wire.AttemptRequest
 	FirstTry bool           // see wire.AttemptRequest
@@ -20,7 +21,14 @@ type Answer struct {
 }
 
 func answerOf(a *wire.Attempt) Answer {
-	return Answer{StepAttempt: a.Step(), Moment: dataplane.Moment{Time: a.Time, Together: a.Together}}
+	return Answer{
+		StepAttempt: a.Step(),
+		Moment:      dataplane.Moment{Time: a.Time, Together: a.Together},
+		ID:          a.ID,
+		Skills:      a.Skills,
+		Options:     a.Options,
+		FirstTry:    a.FirstTry,
+	}
 }
 
 // entry is an attempt with its sequence number in the log.
@@ -30,16 +38,19 @@ type entry struct {
 	Corrects uint64 // Seq of the entry that this entry corrects; 0 if it is not a correction
 	destination
 	progress
-	id    string // empty in an index with rowLayout, which does not store it
 	marks marks
 }
 
-// marks holds the flags of a wire.Attempt that say how it was sent.
+// marks holds the flags of a wire.Attempt and its number of options. The index stores these bits.
 type marks uint64
 
 const (
 	markUntimed marks = 1 << iota
 	markAmends
+	markFirstTry
+	markSkillList
+	// optionsShift is the position of the eight bits that hold the number of options.
+	optionsShift = iota
 )
 
 func marksOf(a *wire.Attempt) (m marks) {
@@ -49,7 +60,20 @@ func marksOf(a *wire.Attempt) (m marks) {
 	if a.Amends {
 		m |= markAmends
 	}
-	return m
+	if a.FirstTry {
+		m |= markFirstTry
+	}
+	if a.Skills != "" {
+		m |= markSkillList
+	}
+	return m | marks(a.Options)<<optionsShift
+}
+
+// setMarks sets e.marks, and the fields of the answer that the marks hold.
+func (e *entry) setMarks(m marks) {
+	e.marks = m
+	e.FirstTry = m&markFirstTry != 0
+	e.Options = uint8(m >> optionsShift)
 }
 
 // destination is the model that an attempt was sent to, and that model's course.
@@ -71,7 +95,6 @@ func entryOf(a *wire.Attempt, before progress) entry {
 		Seq:         a.Seq,
 		Corrects:    a.Corrects,
 		destination: destination{model: a.Model, course: a.Course},
-		id:          a.ID,
 		marks:       marksOf(a),
 	}
 	e.progress = before.after(&e)

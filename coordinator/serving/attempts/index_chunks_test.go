@@ -108,6 +108,18 @@ func TestChunkLayout_MatchesInMemoryIndex(t *testing.T) {
 	for k := range log {
 		a := &log[k]
 		a.Course, a.Together = []string{"", "maths"}[r.IntN(2)], []string{"", a.ID}[r.IntN(2)]
+		a.Options = []uint8{0, 0, 2, 255}[r.IntN(4)]
+		a.FirstTry = r.IntN(4) == 0
+		if k%7 == 0 && a.Course == "" {
+			a.Model = ""
+		}
+		switch list := wire.NewSkillList("x+y", fmt.Sprint(r.IntN(2))); r.IntN(3) {
+		case 0:
+			a.Skills = list
+			a.Skill = list.Combined()
+		case 1:
+			a.Skill = list.Combined()
+		}
 		if earlier := log[r.IntN(k+1)]; k%5 == 4 {
 			a.ID, a.Student, a.Time, a.Corrects = earlier.ID, earlier.Student, -earlier.Time*int64(k%2), earlier.Seq
 		}

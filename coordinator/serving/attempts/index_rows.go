@@ -100,7 +100,7 @@ const (
 
 // encodeEntry returns an entry's value in bucketAttempts: the numeric fields, one byte for Correct, and then Skill,
 // Item and Together, separated by zero bytes. If the entry has a model, the model and the course follow in the same
-// way.
+// way. If it has Options, FirstTry or Skills, they are followed by a zero byte, the marks as a varint, and Skills.
 func encodeEntry(e *entry) []byte {
 	numbers := [entryNumbers]uint64{
 		numberSeq:         e.Seq,
@@ -124,11 +124,18 @@ func encodeEntry(e *entry) []byte {
 	v = append(v, e.Skill...)
 	v = appendSeparated(v, e.Item)
 	v = appendSeparated(v, e.Together)
-	if e.model == "" { // below featurelevel.Courses, no entry has a model, so the previous release can still read the file
+	hasDetails := e.Options != 0 || e.FirstTry || e.Skills != "" // never below featurelevel.StudentProgress
+	if e.model == "" && !hasDetails {                            // below featurelevel.Courses, no entry has a model, so the previous release can still read the file
 		return v
 	}
 	v = appendSeparated(v, e.model)
-	return appendSeparated(v, e.course)
+	v = appendSeparated(v, e.course)
+	if !hasDetails {
+		return v
+	}
+	v = append(v, 0)
+	v = binary.AppendUvarint(v, uint64(e.marks))
+	return append(v, e.Skills...)
 }
 
 // appendSeparated appends a zero byte and a text.
@@ -146,11 +153,12 @@ func decodeEntry(v []byte) (e entry, ok bool) {
 	skill, rest, _ := strings.Cut(string(v[skillOffset:]), "\x00")
 	item, rest, _ := strings.Cut(rest, "\x00")
 	together, rest, _ := strings.Cut(rest, "\x00")
-	model, course, _ := strings.Cut(rest, "\x00")
+	model, rest, _ := strings.Cut(rest, "\x00")
+	course, details, hasDetails := strings.Cut(rest, "\x00")
 
 	step := wire.StepAttempt{Skill: skill, Item: item, Correct: v[correctOffset] == 1, Elapsed: int64(number(numberElapsed))}
 	moment := dataplane.Moment{Time: int64(number(numberTime)), Together: together}
-	return entry{
+	e = entry{
 		Answer:      Answer{StepAttempt: step, Moment: moment},
 		Seq:         number(numberSeq),
 		Corrects:    number(numberCorrects),
@@ -160,7 +168,17 @@ func decodeEntry(v []byte) (e entry, ok bool) {
 			Newest:      int64(number(numberNewest)),
 			Corrections: number(numberCorrections),
 		},
-	}, true
+	}
+	if !hasDetails {
+		return e, true
+	}
+	bits, size := binary.Uvarint([]byte(details))
+	if size <= 0 {
+		return e, false
+	}
+	e.setMarks(marks(bits))
+	e.Skills = wire.SkillList(details[size:])
+	return e, true
 }
 
 // readEntry decrypts and decodes a value of bucketAttempts.

@@ -44,7 +44,7 @@ func hasRows(x index) bool {
 // storedIn returns the fields of an entry that an index stores.
 func storedIn(x index, e entry) entry {
 	if hasRows(x) {
-		e.id = ""
+		e.ID = ""
 		e.marks = 0
 	}
 	return e

@@ -22,11 +22,11 @@ func (r *Recorded) Joinable(from uint64) ([]join.Attempt, error) {
 	all := make([]join.Attempt, len(entries))
 	for k := range entries {
 		e := &entries[k]
-		if e.id == "" {
+		if e.ID == "" {
 			return nil, ErrNoIDs
 		}
 		all[k] = join.Attempt{
-			ID:         value.ID(e.id),
+			ID:         value.ID(e.ID),
 			Item:       e.Item,
 			Skill:      e.Skill,
 			Correct:    e.Correct,

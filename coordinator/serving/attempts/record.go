@@ -59,7 +59,11 @@ type attemptChooser func(*history, []wire.Attempt) ([]wire.Attempt, error)
 // maxTries tries.
 func (l *Log) record(ctx context.Context, scope *Scope, student string, attempts []wire.Attempt, choose attemptChooser) (*Recorded, error) {
 	attempts = l.withoutWrongClocks(attempts)
-	setServerFields(attempts, scope, l.State.Read().Level())
+	level := l.State.Read().Level()
+	setServerFields(attempts, scope, level)
+	if level < featurelevel.StudentProgress {
+		clearProgressFields(attempts)
+	}
 	for range maxTries {
 		recorded, err := l.tryRecord(ctx, scope, student, attempts, choose)
 		if recorded != nil || err != nil {
@@ -122,6 +126,16 @@ func setServerFields(attempts []wire.Attempt, scope *Scope, level int) {
 	}
 }
 
+// clearProgressFields clears the fields that the previous release cannot store. A list of skills remains as its combined name.
+// The attempts are not rejected, because the client may have the only copy.
+func clearProgressFields(attempts []wire.Attempt) {
+	for k := range attempts {
+		attempts[k].Skills = ""
+		attempts[k].Options = 0
+		attempts[k].FirstTry = false
+	}
+}
+
 // readHistory returns a student's current history, or an error if the student was erased. earlier is nil, or the result
 // of a previous call for the same student. If the indexed part of earlier is still sufficient, the index is not read
 // again.
@@ -176,8 +190,8 @@ func containsAttempt(entries []entry, a *wire.Attempt) bool {
 	return slices.ContainsFunc(entries, func(e entry) bool { return e.isSame(a) })
 }
 
-// selectCorrections returns the attempts that are new, that change the correctness of their recorded version, or that
-// repair its time. It turns the last two kinds into corrections with asCorrectionOf. It returns an error with
+// selectCorrections returns the attempts that are new, that change Correct, Options or FirstTry of their recorded version, or
+// that repair its time. It turns the last two kinds into corrections with asCorrectionOf. It returns an error with
 // wire.CodeConflict if an ID belongs to another question.
 func (h *history) selectCorrections(attempts []wire.Attempt, now time.Time) (chosen []wire.Attempt, err error) {
 	for k, a := range attempts {
@@ -192,15 +206,18 @@ func (h *history) selectCorrections(attempts []wire.Attempt, now time.Time) (cho
 		if !recorded.isSameQuestion(&a) {
 			return nil, conflictError(k, &recorded)
 		}
-		isChanged := !recorded.isSame(&a) || repairsTime(&a, &recorded, now)
+		correction := asCorrectionOf(a, &recorded)
+		changesEvidence := correction.Options != recorded.Options || correction.FirstTry != recorded.FirstTry
+		isChanged := !recorded.isSame(&a) || changesEvidence || repairsTime(&a, &recorded, now)
 		if isChanged {
-			chosen = append(chosen, asCorrectionOf(a, &recorded))
+			chosen = append(chosen, correction)
 		}
 	}
 	return chosen, nil
 }
 
-// asCorrectionOf returns attempt a as a correction of entry e. It takes the time and Together from e if a lacks them.
+// asCorrectionOf returns attempt a as a correction of entry e. It takes the time, Together, Options and FirstTry from e if a
+// lacks them.
 func asCorrectionOf(a wire.Attempt, e *entry) wire.Attempt {
 	a.Corrects = e.Seq
 	a.Amends = false // Corrects now marks the attempt as a correction
@@ -214,6 +231,11 @@ func asCorrectionOf(a wire.Attempt, e *entry) wire.Attempt {
 		a.Untimed = e.marks&markUntimed != 0
 	}
 	a.Together = cmp.Or(a.Together, e.Together)
+	a.Options = cmp.Or(a.Options, e.Options)
+	a.FirstTry = a.FirstTry || e.FirstTry
+
+	// A dataset applies a correction skill by skill, so a list must stay a list, and a combined name must stay one skill.
+	a.Skills = e.Skills
 	return a
 }
 

@@ -19,7 +19,7 @@ type Recorded struct {
 	Seq       uint64          // log entries after this Seq are excluded
 	From, End uint64          // From is the lowest place of the request's attempts; End is the number of answers
 	Fresh     map[uint64]bool // correctness of the attempts that this request added, by place
-	Skills    []string        // skills of the request's attempts
+	Skills    []string        // the model's input skill for each of the request's attempts
 	// Disorder is the Seq of the newest late answer or correction, or 0 if there is none. If two histories of a student
 	// have the same Disorder, the earlier history is a prefix of the later history.
 	Disorder uint64
@@ -61,6 +61,9 @@ func (h *history) upTo(seq uint64) (*Recorded, error) {
 		return nil, err
 	}
 	r.order = orderEntries(all)
+	for k, a := range r.order.answers {
+		r.order.answers[k] = h.scope.asInput(a)
+	}
 	r.End = uint64(len(r.order.answers))
 	return r, nil
 }
@@ -76,7 +79,7 @@ func (h *history) withRequest(seq uint64, sent []sentAttempt) (*Recorded, error)
 	r.sent = sent
 	for k := range sent {
 		a := &sent[k]
-		r.Skills = append(r.Skills, a.skill)
+		r.Skills = append(r.Skills, h.scope.InputSkillOf(a.skill, a.Skills))
 		if !h.scope.includesEntry(&a.entry) {
 			continue
 		}
@@ -143,7 +146,7 @@ func (r *Recorded) Answers(from, to uint64) ([]Answer, error) {
 	if r.order != nil {
 		return r.order.answers[from:to:to], nil
 	}
-	return collectSelected(r.history, from, to, func(e entry) Answer { return e.Answer })
+	return collectSelected(r.history, from, to, func(e entry) Answer { return r.scope.asInput(e.Answer) })
 }
 
 // Logged is a log entry that Find returns.
@@ -212,7 +215,8 @@ func (r *Recorded) appendVersions(to []Logged, key string, after uint64) ([]Logg
 }
 
 // isSameQuestion reports whether an attempt has the same skill and item as the entry. It treats 12 and 12.0 as equal,
-// because older entries store JSON numbers as the client wrote them.
+// because older entries store JSON numbers as the client wrote them. It compares lists of skills by their combined names,
+// because entries below featurelevel.StudentProgress have nothing else.
 func (e *entry) isSameQuestion(a *wire.Attempt) bool {
 	return value.ID(e.Skill) == value.ID(a.Skill) && value.ID(e.Item) == value.ID(a.Item)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -76,10 +77,24 @@ func (s *Scope) ConfirmsProgress() bool { return s != nil && s.confirmsProgress 
 
 // InputSkill returns the name by which the version's network knows an answer or a question with several skills.
 func (s *Scope) InputSkill(skills wire.SkillList) string {
-	if s != nil && (s.multiSkill == lake.First || s.multiSkill == lake.Repeat) {
-		return skills.Names()[0]
+	return s.InputSkillOf(skills.Combined(), skills)
+}
+
+// InputSkillOf is like InputSkill for the fields Skill and Skills of an attempt. The list may be empty.
+func (s *Scope) InputSkillOf(skill string, skills wire.SkillList) string {
+	if skills == "" || s == nil || (s.multiSkill != lake.First && s.multiSkill != lake.Repeat) {
+		return skill
 	}
-	return skills.Combined()
+	if !s.confirmsProgress && s.skills.Has(skill) {
+		return skill // the version was trained when the log had only combined names
+	}
+	return slices.Min(skills.Names()) // a dataset sorts the skills of an answer, so training took this skill as the first
+}
+
+// asInput returns a logged answer with the skill that the version's network reads.
+func (s *Scope) asInput(a Answer) Answer {
+	a.Skill = s.InputSkillOf(a.Skill, a.Skills)
+	return a
 }
 
 // Reader returns the value that selects the resolutions of the scope's answers.
@@ -99,14 +114,14 @@ func (s *Scope) course() string {
 
 // Includes reports whether the version sees an attempt.
 func (s *Scope) Includes(a *wire.Attempt) bool {
-	return s.includes(destination{model: a.Model, course: a.Course}, a.Skill)
+	return s.includes(destination{model: a.Model, course: a.Course}, a.Skill, a.Skills)
 }
 
-func (s *Scope) includesEntry(e *entry) bool { return s.includes(e.destination, e.Skill) }
+func (s *Scope) includesEntry(e *entry) bool { return s.includes(e.destination, e.Skill, e.Skills) }
 
 // includes reports whether the version sees an attempt on a skill that was sent to the given destination. An attempt
 // has no model if it was recorded below featurelevel.Courses or without a scope.
-func (s *Scope) includes(to destination, skill string) bool {
+func (s *Scope) includes(to destination, skill string, listed wire.SkillList) bool {
 	if s == nil {
 		return true
 	}
@@ -115,7 +130,7 @@ func (s *Scope) includes(to destination, skill string) bool {
 	if s.Course == "" {
 		// Attempts that were sent to this model count regardless of their course. Otherwise a rollback to a version
 		// without a course would hide answers.
-		return hasNoModel || isForThisModel || (to.course == "" && s.knows(skill))
+		return hasNoModel || isForThisModel || (to.course == "" && anySkill(skill, listed, s.knows))
 	}
 	if to.course == s.Course {
 		return true
@@ -125,7 +140,12 @@ func (s *Scope) includes(to destination, skill string) bool {
 	if !s.KeepHistory {
 		return false
 	}
-	return isForThisModel || (hasNoModel && s.accepts(skill))
+	return isForThisModel || (hasNoModel && anySkill(skill, listed, s.accepts))
+}
+
+// anySkill reports whether an attempt's skill, or any skill in its list, passes a test.
+func anySkill(skill string, listed wire.SkillList, test func(string) bool) bool {
+	return test(skill) || slices.ContainsFunc(listed.Names(), test)
 }
 
 // accepts is like Skills.Accepts, but returns true if the version's skills are not available.

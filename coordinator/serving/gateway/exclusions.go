@@ -56,7 +56,7 @@ func newExcluder() excluder {
 	const setOverhead = 20
 	setSize := func(_ state.AnswerReader, set *exclusionSet) int64 { return int64(setOverhead + len(set.Set)) }
 	filteredSize := func(key filteredKey, f filtered) int64 {
-		const bytesPerAnswer = 160
+		const bytesPerAnswer = 200
 		size := cacheEntryBytes + len(key.state)
 		if f.joined != nil {
 			size += bytesPerAnswer * len(f.joined.Head)

@@ -88,6 +88,11 @@ func (a *modelResponse) history(begin uint64, page []attempts.Answer) []wire.Stu
 			Correct: answer.Correct,
 			Time:    answer.Time,
 			Elapsed: answer.Elapsed,
+
+			ID:       answer.ID,
+			Skills:   answer.Skills,
+			Options:  int(answer.Options),
+			FirstTry: answer.FirstTry,
 		}
 		if position >= a.from { // the response has no predictions for earlier answers
 			index := position - a.from

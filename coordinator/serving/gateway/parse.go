@@ -26,6 +26,9 @@ const (
 	maxStudent      = 256     // bytes
 	maxID           = 128     // bytes
 	maxName         = 256     // bytes in a skill or item name
+	maxSkillList    = 1024    // bytes in the combined name of a list of skills
+	minOptions      = 2
+	maxOptions      = 255
 )
 
 // invalidRequest returns an error with wire.CodeInvalid.
@@ -33,18 +36,24 @@ func invalidRequest(format string, args ...any) error {
 	return apiError(wire.CodeInvalid, format, args...)
 }
 
-// joinSkills returns the combined skill of an answer that has several skills. Training combines skills in the same way
-// if data.multi_skill is "combine".
-func joinSkills(prefix string, skills []wire.SkillName) (string, error) {
-	var parts []string
+// parseSkills validates the field "skills". It returns the skills' combined name, and their list in the given order. The list is
+// empty if there is only one distinct skill.
+func parseSkills(prefix string, skills []wire.SkillName) (combined string, list wire.SkillList, err error) {
+	names := make([]string, len(skills))
 	for k, skill := range skills {
-		name, err := checkName(fmt.Sprintf("%sskills[%d]", prefix, k), value.Name(string(skill)), maxName)
+		names[k], err = checkName(fmt.Sprintf("%sskills[%d]", prefix, k), value.Name(string(skill)), maxName)
 		if err != nil {
-			return "", err
+			return "", "", err
 		}
-		parts = append(parts, name)
 	}
-	return checkName(prefix+"skills", dataplane.CombineSkills(parts), maxName)
+	combined = dataplane.CombineSkills(names)
+	if len(combined) > maxSkillList {
+		return "", "", invalidRequest("%sskills is longer than %d bytes in total: list fewer skills, or use shorter names", prefix, maxSkillList)
+	}
+	if slices.Contains(names, combined) {
+		return combined, "", nil
+	}
+	return combined, wire.NewSkillList(names...), nil
 }
 
 // studentOf returns the student ID from the request path. Its errors do not contain the ID.
@@ -149,7 +158,7 @@ func parseAttempt(prefix string, text []byte, student, pathID string) (a wire.At
 	decoder := json.NewDecoder(strings.NewReader(string(text)))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&request); err != nil {
-		return a, fieldError(prefix, "an attempt", "id, item, skill, correct, skills, time_us, elapsed_ms, together", err)
+		return a, fieldError(prefix, "an attempt", "id, item, skill, correct, skills, time_us, elapsed_ms, together, options, first_try", err)
 	}
 	if request.ID == nil && pathID != "" {
 		request.ID = &pathID
@@ -159,6 +168,8 @@ func parseAttempt(prefix string, text []byte, student, pathID string) (a wire.At
 	}
 
 	a = wire.Attempt{Student: student, Correct: *request.Correct, Time: request.Time, Elapsed: request.Elapsed}
+	a.Options = uint8(request.Options)
+	a.FirstTry = request.FirstTry
 	a.ID, err = checkName(prefix+"id", *request.ID, maxID)
 	if err != nil {
 		return a, err
@@ -166,7 +177,7 @@ func parseAttempt(prefix string, text []byte, student, pathID string) (a wire.At
 	if request.Skill != nil {
 		a.Skill, err = checkName(prefix+"skill", value.Name(string(*request.Skill)), maxName)
 	} else {
-		a.Skill, err = joinSkills(prefix, request.Skills)
+		a.Skill, a.Skills, err = parseSkills(prefix, request.Skills)
 	}
 	if err != nil {
 		return a, err
@@ -201,6 +212,9 @@ func checkAttemptFields(prefix string, request *wire.AttemptRequest, student, pa
 		return invalidRequest("%scorrect is missing: set it to true or false", prefix)
 	case request.Elapsed < 0 || request.Elapsed > dataplane.MaxElapsed:
 		return invalidRequest("%selapsed_ms is %d, but must be between 0 and %d", prefix, request.Elapsed, int64(dataplane.MaxElapsed))
+	case request.Options != 0 && (request.Options < minOptions || request.Options > maxOptions):
+		return invalidRequest("%soptions is %d, but must be between %d and %d: omit it unless the question is multiple-choice",
+			prefix, request.Options, minOptions, maxOptions)
 	}
 	return nil
 }

@@ -112,6 +112,9 @@ func TestTimeline_IncludesAnswersFromTrainingData(t *testing.T) {
 			} else {
 				a.Source = ""
 			}
+			if fresh.History[k].At < known.FromData {
+				fresh.History[k].ID = "" // only attempts have an ID
+			}
 		}
 		known.FromData, known.Student, known.Masked = 0, fresh.Student, fresh.Masked
 		if d := cmp.Diff(fresh, known); d != "" {

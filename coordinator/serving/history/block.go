@@ -19,13 +19,28 @@ func appendText[T string | []byte](to []byte, text T) []byte {
 	return append(to, text...)
 }
 
+// The flags of an event.
+const (
+	flagCorrect = 1 << iota
+	flagFirstTry
+	// optionsShift is the position of the remaining bits, which hold the number of options.
+	optionsShift = iota
+)
+
+func flagsOf(e *dataplane.Event) int64 {
+	flags := int64(e.Options) << optionsShift
+	if e.Correct {
+		flags |= flagCorrect
+	}
+	if e.FirstTry {
+		flags |= flagFirstTry
+	}
+	return flags
+}
+
 // appendEvent encodes an event without its student. previous is the time of the student's previous event, or 0.
 func appendEvent(to []byte, e *dataplane.Event, previous int64) []byte {
-	correct := int64(0)
-	if e.Correct {
-		correct = 1
-	}
-	for _, n := range [...]int64{e.Time - previous, e.Order, e.Rank, e.Elapsed, correct} {
+	for _, n := range [...]int64{e.Time - previous, e.Order, e.Rank, e.Elapsed, flagsOf(e)} {
 		to = binary.AppendVarint(to, n)
 	}
 	for _, text := range [...]string{e.ID, e.Item, e.Skill, e.Together} {
@@ -88,7 +103,10 @@ func decodeEvents(data []byte, masked string) (events []dataplane.Event, err err
 		e.Order = r.number()
 		e.Rank = r.number()
 		e.Elapsed = r.number()
-		e.Correct = r.number() != 0
+		flags := r.number()
+		e.Correct = flags&flagCorrect != 0
+		e.FirstTry = flags&flagFirstTry != 0
+		e.Options = uint8(flags >> optionsShift)
 		e.ID = string(r.text())
 		e.Item = string(r.text())
 		e.Skill = string(r.text())

@@ -67,6 +67,7 @@ func (f *fixture) deploy(students int, more ...dataplane.Event) *lake.Manifest {
 			check(f.tb, events.Add(dataplane.Event{
 				Student: masked, Time: 1_777_600_000_000_000 + int64(n+k*k)*1e6, ID: fmt.Sprint(n, "-", k),
 				Item: fmt.Sprint("item ", (n*7+k*131)%5000), Skill: fmt.Sprint("skill ", (n+k)%100), Correct: (n+k)%3 > 0, Elapsed: int64(k * 700),
+				Options: uint8(k * 51), FirstTry: k%4 == 1,
 			}))
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/join"
+	"cohort/dataplane/lake"
 )
 
 // Past holds a student's answers in a dataset. Some of them may also be in the attempt log, because datasets are
@@ -43,42 +44,62 @@ type cachedJoin struct {
 	disorder, end uint64
 }
 
-// newPast returns a Past that holds one student's answers, as lake.Steps returns them. It takes ownership of steps.
-func newPast(steps []dataplane.Event, zone *time.Location) *Past {
+// newPast returns a Past with the steps that training sees in one student's events, which must be in canonical order.
+func newPast(events []dataplane.Event, multiSkill string, zone *time.Location) *Past {
 	p := &Past{
-		export:      join.Export{Rows: steps, Zone: zone},
-		answers:     make([]attempts.Answer, len(steps)),
-		bytes:       bytesPerPast,
+		export:      join.Export{Rows: make([]dataplane.Event, 0, len(events)), Zone: zone},
+		answers:     make([]attempts.Answer, 0, len(events)),
+		bytes:       bytesPerPast + bytesPerAnswer*int64(len(events)),
 		joins:       map[cacheKey]cachedJoin{},
 		comparisons: map[cacheKey]*comparison{},
 	}
-	for k, e := range steps {
-		// Clone the strings, because they would otherwise keep a whole batch of events in memory.
-		steps[k] = dataplane.Event{
-			Time:     e.Time,
-			Order:    e.Order,
-			Correct:  e.Correct,
-			Elapsed:  e.Elapsed,
-			ID:       strings.Clone(e.ID),
-			Item:     strings.Clone(e.Item),
-			Skill:    strings.Clone(e.Skill),
-			Together: strings.Clone(e.Together),
-		}
-		p.answers[k] = answerOf(&steps[k])
-		p.bytes += bytesPerAnswer + int64(len(e.Skill)+len(e.Item)+len(e.ID))
+	for e, skills := range lake.MergedAnswers(events) {
+		p.addAnswer(e, skills, multiSkill)
 	}
 	return p
 }
 
+// addAnswer adds the steps of an answer, given its first event and its skills.
+func (p *Past) addAnswer(e *dataplane.Event, skills []string, multiSkill string) {
+	// Clone the strings, because they would otherwise keep a whole batch of events in memory.
+	row := dataplane.Event{
+		Time:     e.Time,
+		Order:    e.Order,
+		Correct:  e.Correct,
+		Options:  e.Options,
+		FirstTry: e.FirstTry,
+		Elapsed:  e.Elapsed,
+		ID:       strings.Clone(e.ID),
+		Item:     strings.Clone(e.Item),
+		Together: strings.Clone(e.Together),
+	}
+	answer := answerOf(&row)
+	if len(skills) > 1 {
+		answer.Skills = wire.NewSkillList(skills...)
+	}
+	p.bytes += int64(len(e.Item) + len(e.ID) + len(answer.Skills))
+
+	for k, skill := range lake.StepSkills(skills, multiSkill) {
+		row.Skill = strings.Clone(skill)
+		answer.Skill = row.Skill
+		answer.Again = k > 0
+		p.export.Rows = append(p.export.Rows, row)
+		p.answers = append(p.answers, answer)
+		p.bytes += int64(len(skill))
+	}
+}
+
 const (
 	bytesPerPast   = 512 // approximate size of a Past without answers
-	bytesPerAnswer = 240 // size of a row and its answer, without their strings
+	bytesPerAnswer = 280 // size of a row and its answer, without their strings
 )
 
 func answerOf(e *dataplane.Event) attempts.Answer {
 	return attempts.Answer{
 		StepAttempt: wire.StepAttempt{Skill: e.Skill, Item: e.Item, Correct: e.Correct, Elapsed: e.Elapsed},
 		Moment:      e.Moment(),
+		Options:     e.Options,
+		FirstTry:    e.FirstTry,
 	}
 }
 
@@ -211,10 +232,13 @@ func (p *Past) answerAt(step join.Step, result *join.Result, logged []attempts.A
 	if replacedRow == join.None {
 		return logged[step.Attempt]
 	}
-	attempt := eventOf(&logged[step.Attempt])
+	answer := logged[step.Attempt]
 	inPlace := step.Row != join.None
-	e := join.Replace(&p.export.Rows[replacedRow], attempt, inPlace)
-	return answerOf(&e)
+	e := join.Replace(&p.export.Rows[replacedRow], eventOf(&answer), inPlace)
+	answer.Item = e.Item
+	answer.Elapsed = e.Elapsed
+	answer.Moment = e.Moment()
+	return answer
 }
 
 // digestOf returns the value of Joined.Key for the steps of the head. Every coordinator computes the same value, so the

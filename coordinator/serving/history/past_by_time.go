@@ -146,6 +146,9 @@ func isSameEvent(answer *attempts.Answer, attempt *attempts.Logged) bool {
 	if answer.Correct != attempt.Correct && !attempt.Corrected {
 		return false
 	}
+	if answer.Skills != "" && attempt.Skills != "" {
+		return answer.Skills.Combined() == attempt.Skills.Combined()
+	}
 	normalize := func(skill string) string { return value.WithoutDecimals(value.Name(skill)) }
 	return normalize(answer.Skill) == normalize(attempt.Skill)
 }

@@ -7,6 +7,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/lake"
 )
 
 func TestAnswersBefore_IgnoresLaterLogEntries(t *testing.T) {
@@ -30,14 +31,14 @@ func TestAnswersBefore_IgnoresLaterLogEntries(t *testing.T) {
 		{wire.Attempt{Student: "ann", ID: "b", Correct: true, Corrects: 3}, nil},
 		{wire.Attempt{Student: "ann", ID: "b", Corrects: 5}, nil},
 	}
-	cached := newPast(slices.Clone(data), time.UTC)
+	cached := newPast(data, lake.Combine, time.UTC)
 	for last, e := range entries {
 		e.Skill, e.Time = e.ID, now
 		log.add(e.Attempt)
 		for k := range last + 1 {
 			r, err := log.HistoryThrough(t.Context(), nil, "ann", uint64(k+1))
 			log.check(err)
-			for name, p := range map[string]*Past{"cached": cached, "new": newPast(slices.Clone(data), time.UTC)} {
+			for name, p := range map[string]*Past{"cached": cached, "new": newPast(data, lake.Combine, time.UTC)} {
 				before, err := p.answersBefore(r)
 				log.check(err)
 				var got []string

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
@@ -54,7 +56,7 @@ func (l *testLog) add(a wire.Attempt) {
 func TestJoin_UsesOldRuleForEntriesRecordedBeforeUpgrade(t *testing.T) {
 	t.Parallel()
 	const start, hour = 1_780_000_000_000_000, 3_600_000_000
-	past := newPast([]dataplane.Event{{Skill: "s", Time: start}, {Skill: "s", Time: start + 2*hour}}, time.UTC)
+	past := newPast([]dataplane.Event{{Skill: "s", Time: start}, {Skill: "s", Time: start + 2*hour}}, lake.Combine, time.UTC)
 	log := openTestLog(t, wire.LevelJoinedAnswers-1)
 	fromData := func(r *attempts.Recorded, err error) uint64 {
 		t.Helper()
@@ -74,5 +76,37 @@ func TestJoin_UsesOldRuleForEntriesRecordedBeforeUpgrade(t *testing.T) {
 	got = append(got, fromData(log.HistoryThrough(t.Context(), nil, "ann", 2)))
 	if want := []uint64{1, 2, 1, 2}; !slices.Equal(got, want) {
 		t.Errorf("exported answers before the upgrade, in a read after it, and through each entry: got %v, want %v", got, want)
+	}
+}
+
+func TestJoin_KeepsFieldsOfEachAnswerInEveryMode(t *testing.T) {
+	t.Parallel()
+	const start, hour = 1_780_000_000_000_000, 3_600_000_000
+	var events []dataplane.Event
+	for k, id := range []string{"logged", "exported"} {
+		for _, skill := range []string{"a+b", "c"} {
+			events = append(events, dataplane.Event{ID: id, Skill: skill, Time: start + int64(k)*hour, Options: 3, FirstTry: true})
+		}
+	}
+	log := openTestLog(t, wire.FeatureLevel)
+	sent := wire.NewSkillList("c", "a+b")
+	log.add(wire.Attempt{Student: "ann", ID: "logged", Skill: sent.Combined(), Skills: sent, Time: start, Options: 4, FirstTry: true})
+	recorded, err := log.HistoryOf(t.Context(), nil, "ann")
+	log.check(err)
+
+	for multiSkill, inputs := range map[string][]string{lake.Combine: {"c+a+b"}, lake.First: {"a+b"}, lake.Repeat: {"a+b", "c"}} {
+		want, err := recorded.Answers(0, 1)
+		log.check(err)
+		for k, skill := range inputs {
+			want = append(want, attempts.Answer{
+				StepAttempt: wire.StepAttempt{Skill: skill}, Moment: dataplane.Moment{Time: start + hour},
+				Skills: wire.NewSkillList("a+b", "c"), Options: 3, FirstTry: true, Again: k > 0,
+			})
+		}
+		joined, err := newPast(events, multiSkill, time.UTC).Join(recorded)
+		log.check(err)
+		if d := cmp.Diff(want, joined.Head); d != "" {
+			t.Errorf("%s (-want +got):\n%s", multiSkill, d)
+		}
 	}
 }

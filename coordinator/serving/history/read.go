@@ -55,7 +55,7 @@ func (s *Store) read(ctx context.Context, d *dataset, student studentKey) (*Past
 	masked := s.mask(d, student.student)
 	number := dataplane.StudentShard(masked, dataplane.Parts)
 	if events, ok := s.findInIndex(d, number, masked); ok {
-		p := newPast(lake.Steps(events, d.multiSkill), d.zone)
+		p := newPast(events, d.multiSkill, d.zone)
 		s.students.Put(student, p)
 		return p, nil
 	}
@@ -101,7 +101,7 @@ func readStudents(ctx context.Context, b lake.Blobs, d *dataset, masked []string
 	}
 	found := map[string]*Past{}
 	for _, id := range masked {
-		found[id] = newPast(lake.Steps(events[id], d.multiSkill), d.zone)
+		found[id] = newPast(events[id], d.multiSkill, d.zone)
 	}
 	return found, nil
 }

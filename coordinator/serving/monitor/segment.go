@@ -110,7 +110,7 @@ func (s *Service) groupAttempts(
 			continue
 		}
 		g := groupOf(v, a.Student, a.Seq)
-		groups[g] = append(groups[g], answerEntry(a))
+		groups[g] = append(groups[g], answerEntry(scope, a))
 	}
 
 	for _, a := range corrections {
@@ -127,8 +127,8 @@ func (s *Service) groupAttempts(
 }
 
 // answerEntry returns the entry for an attempt that counts as an original answer.
-func answerEntry(a *wire.Attempt) entry {
-	return entry{first: a.Seq, item: a.Item, skill: a.Skill, right: a.Correct, time: a.Time}
+func answerEntry(scope *attempts.Scope, a *wire.Attempt) entry {
+	return entry{first: a.Seq, item: a.Item, skill: scope.InputSkillOf(a.Skill, a.Skills), right: a.Correct, time: a.Time}
 }
 
 // correctionEntry returns the entry for a correction. It finds the original answer in the student's history.
@@ -141,7 +141,7 @@ func (s *Service) correctionEntry(ctx context.Context, scope *attempts.Scope, a 
 	if err != nil {
 		return entry{}, err //nolint:wrapcheck // the error already names the missing attempts
 	}
-	e := answerEntry(a)
+	e := answerEntry(scope, a)
 	if correctedSeq == 0 { // the original answer was in a lost segment, so the correction counts as the answer
 		return e, nil
 	}
