@@ -110,6 +110,11 @@ func TestExtract_KeepsSkillListsOptionsAndFirstTries(t *testing.T) {
 	b.mustSucceed(err)
 	b.wantAnswers(second.Outputs["dataset"], logged)
 	b.wantFirstTries(second.Outputs["dataset"], []uint8{1, 0, 1, 0, 0, 1, 0, 0, 0, 0, 1, 0})
+
+	// Validation rewrites the dataset without the correction's duplicate records.
+	validated, err := b.run(stagekind.Validate, wire.ValidateSettings{Name: "school"}, map[string]string{"extraction": second.Outputs["extraction"]})
+	b.mustSucceed(err)
+	b.wantAnswers(validated.Outputs["dataset"], logged)
 }
 
 func TestExtract_KeepsFieldsOfAttemptThatReplacesExportedAnswer(t *testing.T) {

@@ -36,6 +36,7 @@ func TestHistory_SortsAnswersByTime(t *testing.T) {
 	for _, dir := range []string{"", t.TempDir(), t.TempDir(), t.TempDir()} {
 		c := newCluster(t, dir)
 		c.raise()
+		c.putKey()
 		var want []wire.Attempt // in order of time
 		for k := range 40 {
 			a := wire.Attempt{Student: "ann", ID: fmt.Sprint(k), Skill: "s1", Item: fmt.Sprint(k), Correct: draw.IntN(2) == 0, Time: may2026 + int64(draw.IntN(30))}

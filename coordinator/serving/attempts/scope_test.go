@@ -58,6 +58,7 @@ func TestLog_KeepsCoursesApart(t *testing.T) {
 	scopes := []*Scope{scopeWith("a", "algebra", false, "s"), scopeWith("f", "french", false, "s"), scopeWith("m", "", false, "s")}
 	common, students := newCluster(t, t.TempDir()), 0
 	common.raise()
+	common.putKey()
 	var own []*cluster
 	for range scopes {
 		own = append(own, newCluster(t, ""))

@@ -97,6 +97,8 @@ func TestStudents_RejectsInvalidPageCursor(t *testing.T) {
 // A history has the times of both sealed and unsealed answers, and From and End point just past its last answer.
 func TestHistoryOf_ReturnsSealedAndUnsealedAnswersWithTimes(t *testing.T) {
 	c := newCluster(t, t.TempDir())
+	c.raise()
+	c.putKey()
 	var want []Answer
 	for k := range 6 {
 		a := wire.Attempt{Student: "ann", ID: fmt.Sprint(k), Skill: "s1", Item: "i", Correct: k%2 == 0, Time: may2026 + int64(k), Elapsed: 7}

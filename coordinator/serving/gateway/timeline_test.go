@@ -214,6 +214,9 @@ func TestTimeline_OrdersLateAndCorrectedAnswersByTime(t *testing.T) {
 	}
 	late.Student, late.Masked, late.FromData = prompt.Student, prompt.Masked, 0
 	for k := range late.History {
+		if late.History[k].Source == wire.SourceData {
+			prompt.History[k].ID = "" // only attempts have an ID
+		}
 		late.History[k].Source = ""
 	}
 	if d := cmp.Diff(prompt, late); d != "" {
