@@ -79,7 +79,7 @@ func (h *history) withRequest(seq uint64, sent []sentAttempt) (*Recorded, error)
 	r.sent = sent
 	for k := range sent {
 		a := &sent[k]
-		r.Skills = append(r.Skills, h.scope.InputSkillOf(a.skill, a.Skills))
+		r.Skills = append(r.Skills, h.scope.InputSkill(a.skill, a.Skills))
 		if !h.scope.includesEntry(&a.entry) {
 			continue
 		}

@@ -75,13 +75,9 @@ func (s *Scope) Policy() *advice.Course {
 // ConfirmsProgress returns wire.ModelManifest.ConfirmsProgress, or false if the manifest is not available.
 func (s *Scope) ConfirmsProgress() bool { return s != nil && s.confirmsProgress }
 
-// InputSkill returns the name by which the version's network knows an answer or a question with several skills.
-func (s *Scope) InputSkill(skills wire.SkillList) string {
-	return s.InputSkillOf(skills.Combined(), skills)
-}
-
-// InputSkillOf is like InputSkill for the fields Skill and Skills of an attempt. The list may be empty.
-func (s *Scope) InputSkillOf(skill string, skills wire.SkillList) string {
+// InputSkill returns the name by which the version's network knows an answer or a question. If the list of skills is not empty,
+// skill must be their combined name.
+func (s *Scope) InputSkill(skill string, skills wire.SkillList) string {
 	if skills == "" || s == nil || (s.multiSkill != lake.First && s.multiSkill != lake.Repeat) {
 		return skill
 	}
@@ -93,7 +89,7 @@ func (s *Scope) InputSkillOf(skill string, skills wire.SkillList) string {
 
 // asInput returns a logged answer with the skill that the version's network reads.
 func (s *Scope) asInput(a Answer) Answer {
-	a.Skill = s.InputSkillOf(a.Skill, a.Skills)
+	a.Skill = s.InputSkill(a.Skill, a.Skills)
 	return a
 }
 

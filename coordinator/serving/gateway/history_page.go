@@ -17,6 +17,10 @@ func (g *Gateway) writeView(w http.ResponseWriter, view *wire.StudentView, respo
 	if err != nil {
 		return err
 	}
+	history := response.history(begin, answers)
+	if err := seen.forEachRetry(begin, end, func(position uint64) { history[end-1-position].Retry = true }); err != nil {
+		return err
+	}
 	view.Answers = seen.end()
 	view.FromData = seen.joined.FromData()
 	view.Older = begin
@@ -26,7 +30,7 @@ func (g *Gateway) writeView(w http.ResponseWriter, view *wire.StudentView, respo
 		*wire.StudentView
 		History []wire.StudentAnswer `json:"history"` // shadows StudentView.History, so that the history follows the short fields
 	}
-	text, err := response.marshalWith(viewWithHistory{StudentView: view, History: response.history(begin, answers)})
+	text, err := response.marshalWith(viewWithHistory{StudentView: view, History: history})
 	if err != nil {
 		return err
 	}

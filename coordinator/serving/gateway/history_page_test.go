@@ -43,9 +43,9 @@ func TestHistoryPage_ShowsWhatTheClientSentAndCorrected(t *testing.T) {
 }
 
 func TestParseSkills_LimitsTotalLength(t *testing.T) {
-	var names []wire.SkillName
+	var names []string
 	for k := range 6 {
-		names = append(names, wire.SkillName(fmt.Sprintf("%0204d", k)))
+		names = append(names, fmt.Sprintf("%0204d", k))
 	}
 	if combined, _, err := parseSkills("", names[:5]); err != nil || len(combined) != maxSkillList {
 		t.Errorf("got %d bytes and error %v, want %d bytes", len(combined), err, maxSkillList)

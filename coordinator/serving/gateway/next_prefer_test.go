@@ -4,10 +4,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
-	"strings"
 	"testing"
+	"time"
 
+	"cohort/coordinator/student/advice"
 	"cohort/coordinator/wire"
 )
 
@@ -25,7 +25,7 @@ func TestNext_LimitsConsecutiveQuestionsOnOneSkill(t *testing.T) {
 	// Each student answers only s1. Without a limit, some of them would be asked s1 again.
 	stays := map[string]bool{}
 	const both, long, short, alone = `{"skills":["s1","s2"]}`, `{"skills":["s1","s2"],"max_consecutive":7}`,
-		`{"skills":["s1","s2"],"max_consecutive":2}`, `{"skills":["s1","odd"]}`
+		`{"skills":["s1","s2"],"max_consecutive":2}`, `{"skills":["s1","s2"],"after":{"s2":["odd"]}}`
 	for s := range 8 {
 		student := fmt.Sprint("student", s)
 		for n := 1; n <= 7; n++ {
@@ -71,15 +71,14 @@ func TestNext_PrefersSkillsThatAreNotMastered(t *testing.T) {
 		{`{"skills":["high","yes"]}`, "high", "yes"},
 		{`{"skills":["yes","high"],"at":"2999-01-01"}`, "", "yes"},
 	} {
-		q, err := parseNext(httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/", strings.NewReader(c.body)))
-		if err != nil {
-			t.Fatal(err)
+		answers := []string{"yes=111", "high=111", "unpromised=111"}
+		if c.overused != "" {
+			answers = append(answers, c.overused+"=11111")
 		}
-		choice := nearestChoice(q)
-		withEvidence(choice, map[string]string{"yes": "111", "high": "111", "unpromised": "111"})
-		choice.overused = c.overused
-		if r := choice.choose([]float64{0.75, 0.95}, shown); r.Next.Skill != c.want || len(choice.wantedMasteries()) != 2 {
-			t.Errorf("%+v: got %s, with the masteries of %v", c, r.Next.Skill, choice.wantedMasteries())
+		query := targetQuery(t, c.body)
+		r := query.Choose("ann", studentWith(answers...), advice.Predictions{P: []float64{0.75, 0.95}, Masteries: shown}, time.Time{})
+		if r.Next.Skill != c.want || len(query.Masteries()) != 2 {
+			t.Errorf("%+v: got %s, with the masteries of %v", c, r.Next.Skill, query.Masteries())
 		}
 	}
 }

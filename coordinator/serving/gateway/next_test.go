@@ -8,44 +8,49 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/student/advice"
+	"cohort/coordinator/student/progress"
 	"cohort/coordinator/wire"
 )
 
-// choiceWithoutAnswers returns the choice for a new student.
-func choiceWithoutAnswers(q wire.NextRequest) *chooser {
-	c := newChooser(q)
-	c.student = advice.NewCourse(nil, nil).NewStudent()
-	return c
-}
-
-// nearestChoice is like choiceWithoutAnswers, but sets the default target if the request would follow the policy.
-func nearestChoice(q wire.NextRequest) *chooser {
-	if followsPolicy(q) {
-		q.Target = advice.Target
+// studentWith returns a student with answers such as "add=110". In each, 1 is a correct answer and 0 a wrong answer.
+func studentWith(answers ...string) *advice.Student {
+	student := advice.NewCourse(nil, nil).NewStudent()
+	for _, text := range answers {
+		skill, outcomes, _ := strings.Cut(text, "=")
+		for _, outcome := range outcomes {
+			student.Add(&progress.Answer{Question: wire.Question{Skill: skill}, Correct: outcome == '1'})
+		}
 	}
-	return choiceWithoutAnswers(q)
+	return student
 }
 
-// chooseFrom returns the response to a request for the question nearest to a target. p has the model's predictions for the candidates,
-// followed by those for the prerequisite skills.
-func chooseFrom(t *testing.T, body string, shown map[string]wire.Mastery, p ...float64) wire.NextReply {
+// targetQuery parses a request, and gives it the default target if it has neither a target nor a date.
+func targetQuery(t *testing.T, body string) *advice.Query {
 	t.Helper()
 	q, err := parseNext(httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/", strings.NewReader(body)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := nearestChoice(q)
-	if n := len(c.asked); n != len(p) {
+	if q.Target == 0 && q.At == "" {
+		q.Target = advice.Target
+	}
+	return advice.NewQuery(q)
+}
+
+// chooseFrom returns the response to a request for the question nearest to a target. p has the model's predictions for the candidates,
+// followed by those for the prerequisite skills. The student's answers on the skills 1, 2 and 5 are evidence, but finish no skill.
+func chooseFrom(t *testing.T, body string, shown map[string]wire.Mastery, p ...float64) wire.NextReply {
+	t.Helper()
+	query := targetQuery(t, body)
+	if n := len(query.Questions()); n != len(p) {
 		t.Fatalf("%d questions for the model, want %d", n, len(p))
 	}
-	withEvidence(c, map[string]string{"1": "111", "2": "111", "5": "111"})
-	r := c.choose(p, shown)
-	r.Reason = reasonOf(&r, c, false)
-	return r
+	return query.Choose("ann", studentWith("1=011", "2=011", "5=011"), advice.Predictions{P: p, Masteries: shown}, time.Time{})
 }
 
 func TestNext_ChoosesQuestionNearestToTarget(t *testing.T) {
@@ -87,16 +92,11 @@ func TestNext_ChoosesQuestionNearestToTarget(t *testing.T) {
 // unknown, because their names may be misspelt.
 func TestNext_ListsUnknownSkillsFromAllRequestFields(t *testing.T) {
 	body := `{"skills":["1","sest",2.0],"after":{"2.0":["1","mpas"],"stes":["1"]}}`
-	q, err := parseNext(httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/", strings.NewReader(body)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := nearestChoice(q)
-	if d := cmp.Diff([]wire.Question{{Skill: "1"}, {Skill: "sest"}, {Skill: "2"}, {Skill: "1"}, {Skill: "mpas"}, {Skill: "stes"}}, c.asked); d != "" {
+	query := targetQuery(t, body)
+	if d := cmp.Diff([]wire.Question{{Skill: "1"}, {Skill: "sest"}, {Skill: "2"}, {Skill: "1"}, {Skill: "mpas"}, {Skill: "stes"}}, query.Questions()); d != "" {
 		t.Fatal(d)
 	}
-	c.noteUnknown([]int{1, 4, 5})
-	r := c.choose([]float64{0.2, 0.75, 0.3, 0.2, 0.9, 0.5}, nil)
+	r := query.Choose("ann", studentWith(), advice.Predictions{P: []float64{0.2, 0.75, 0.3, 0.2, 0.9, 0.5}, Unknown: []int{1, 4, 5}}, time.Time{})
 	if d := cmp.Diff([]string{"sest", "mpas", "stes"}, r.Unknown); d != "" || r.Next.Skill != "sest" {
 		t.Errorf("%+v %s", r, d)
 	}
@@ -114,6 +114,9 @@ func TestParseNext_ErrorNamesInvalidField(t *testing.T) {
 		`{"skills":["1"],"max_consecutive":[]}`:                        "max_consecutive is an array, but must be a whole number",
 		`{"skills":["1",""]}`:                                          "skills[1] is empty",
 		`{"items":[{"item":"a"}]}`:                                     "items[0].skill is empty",
+		`{"items":[{"item":"a","skills":["1",""]}]}`:                   "items[0].skills[1] is empty",
+		`{"items":[{"item":"a","skill":"3","skills":[1,2]}]}`:          "items[0] has both skill and skills",
+		`{"skills":["1"],"ordered":"yes"}`:                             "ordered is a string, but must be true or false",
 		`{"skills":["1"],"target":1.5}`:                                "target is 1.5",
 		`{"skills":["1"],"target":"high"}`:                             "target is a string, but must be a number",
 		`{"skills":["1"],"mastered":-1}`:                               "mastered is -1",

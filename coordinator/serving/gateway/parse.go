@@ -38,10 +38,10 @@ func invalidRequest(format string, args ...any) error {
 
 // parseSkills validates the field "skills". It returns the skills' combined name, and their list in the given order. The list is
 // empty if there is only one distinct skill.
-func parseSkills(prefix string, skills []wire.SkillName) (combined string, list wire.SkillList, err error) {
+func parseSkills(prefix string, skills []string) (combined string, list wire.SkillList, err error) {
 	names := make([]string, len(skills))
 	for k, skill := range skills {
-		names[k], err = checkName(fmt.Sprintf("%sskills[%d]", prefix, k), value.Name(string(skill)), maxName)
+		names[k], err = checkName(fmt.Sprintf("%sskills[%d]", prefix, k), value.Name(skill), maxName)
 		if err != nil {
 			return "", "", err
 		}
@@ -177,7 +177,7 @@ func parseAttempt(prefix string, text []byte, student, pathID string) (a wire.At
 	if request.Skill != nil {
 		a.Skill, err = checkName(prefix+"skill", value.Name(string(*request.Skill)), maxName)
 	} else {
-		a.Skill, a.Skills, err = parseSkills(prefix, request.Skills)
+		a.Skill, a.Skills, err = parseSkills(prefix, namesToStrings(request.Skills))
 	}
 	if err != nil {
 		return a, err

@@ -14,9 +14,8 @@ import (
 
 // Limits of a request for the next question.
 const (
-	maxQuestions  = 1000
-	maxItemSkills = 32
-	maxNeeded     = 1000 // total number of prerequisites in the field "after"
+	maxQuestions = 1000
+	maxNeeded    = 1000 // total number of prerequisites in the field "after"
 )
 
 // nextFields mirrors wire.NextRequest, but also accepts JSON numbers as names.
@@ -144,7 +143,7 @@ func parseNext(r *http.Request) (q wire.NextRequest, err error) {
 	return q, err
 }
 
-// checkItem validates and normalizes the candidate at index k. The result has either a skill or a list of several skills.
+// checkItem validates and normalizes the candidate at index k.
 func checkItem(k int, item wire.Question) (q wire.Question, err error) {
 	q.Item, err = checkListed("items[%d].item", k, item.Item)
 	if err != nil {
@@ -155,24 +154,11 @@ func checkItem(k int, item wire.Question) (q wire.Question, err error) {
 		return q, err
 	}
 
-	names := item.Skills.Names()
-	if len(names) > maxItemSkills {
-		return q, invalidRequest("items[%d].skills has %d entries, but the maximum is %d", k, len(names), maxItemSkills)
-	}
-	if item.Skill != "" && !slices.Contains(names, item.Skill) {
+	if item.Skill != "" && !slices.Contains(item.Skills.Names(), item.Skill) {
 		return q, invalidRequest("items[%d] has both skill and skills: use only one of them", k)
 	}
-	for n := range names {
-		names[n], err = checkListed("a name in items[%d].skills", k, names[n])
-		if err != nil {
-			return q, err
-		}
-	}
-	q.Skills = wire.NewSkillList(names...)
-	if len(q.Skills.Names()) == 1 {
-		return wire.Question{Skill: names[0], Item: q.Item}, nil
-	}
-	return q, nil
+	q.Skill, q.Skills, err = parseSkills(fmt.Sprintf("items[%d].", k), item.Skills.Names())
+	return q, err
 }
 
 // checkNextLimits returns an error unless a request has exactly one list of candidates, and its numbers are in range.

@@ -239,7 +239,7 @@ func inputQuestions(scope *attempts.Scope, questions []wire.Question) []wire.Que
 	inputs := slices.Clone(questions)
 	for k, q := range inputs {
 		if q.Skills != "" {
-			inputs[k] = wire.Question{Skill: scope.InputSkill(q.Skills), Item: q.Item}
+			inputs[k] = wire.Question{Skill: scope.InputSkill(q.Skill, q.Skills), Item: q.Item}
 		}
 	}
 	return inputs

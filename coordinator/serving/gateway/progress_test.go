@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"cohort/coordinator/student/advice"
 	"cohort/coordinator/wire"
 )
 
@@ -32,7 +33,7 @@ func TestProgress_MatchesBetweenStudentAndClassResponses(t *testing.T) {
 	for name, got := range map[string]*wire.StudentProgress{
 		"student": readAs[wire.StudentView](t, o, "/v1/students/ann?progress=true").Progress, "class": class.Students[0].Progress,
 	} {
-		if d := cmp.Diff(want, got, cmpopts.IgnoreFields(wire.SkillProgress{}, "LastTime")); d != "" {
+		if d := cmp.Diff(want, got, cmpopts.IgnoreFields(wire.SkillProgress{}, "LastTime", "Known")); d != "" {
 			t.Errorf("%s (-want +got):\n%s", name, d)
 		}
 	}
@@ -56,14 +57,16 @@ func TestProgress_RequiresEvidenceIfModelReportsNoMastery(t *testing.T) {
 	}{
 		{"1111", 0.9, "", wire.StatusLearned},
 		{"1111", 0.7, "", wire.StatusLearning},
+		{"011", 0.9, "", wire.StatusLearning},
 		{"00100", 0.9, "", wire.StatusLearning},
 		{"1111", 0.9, wire.StatusDue, wire.StatusDue},
 	} {
-		var counts skillCounts
-		for _, outcome := range c.outcomes {
-			counts.Add(outcome == '1')
+		model := advice.Predictions{ConfirmsProgress: true}
+		if c.reported != "" {
+			model.Masteries = map[string]wire.Mastery{"a": {Status: c.reported}}
 		}
-		if got := counts.status(wire.Mastery{Status: c.reported}, c.p, false); got != c.want {
+		summary := studentWith("a="+c.outcomes).Summarise(model, map[string]float64{"a": c.p}, 0)
+		if got := summary.Skills["a"].Status; got != c.want {
 			t.Errorf("%+v: got %q", c, got)
 		}
 	}

@@ -128,7 +128,7 @@ func (s *Service) groupAttempts(
 
 // answerEntry returns the entry for an attempt that counts as an original answer.
 func answerEntry(scope *attempts.Scope, a *wire.Attempt) entry {
-	return entry{first: a.Seq, item: a.Item, skill: scope.InputSkillOf(a.Skill, a.Skills), right: a.Correct, time: a.Time}
+	return entry{first: a.Seq, item: a.Item, skill: scope.InputSkill(a.Skill, a.Skills), right: a.Correct, time: a.Time}
 }
 
 // correctionEntry returns the entry for a correction. It finds the original answer in the student's history.

@@ -77,8 +77,7 @@ func (q *Query) newChooser(s *Student, model Predictions, now int64) *chooser {
 	}
 	for number := range q.skills {
 		c.options[number] = s.optionOf(q.skills[number].skillName)
-		isPrerequisite := q.skills[number].asked != 0
-		c.isMet[number] = isPrerequisite && c.meetsPrerequisite(number)
+		c.isMet[number] = q.skills[number].isPrerequisite() && c.meetsPrerequisite(number)
 	}
 	return c
 }
@@ -145,6 +144,7 @@ func (c *chooser) chooseByPolicy(r *wire.NextReply) {
 		}
 		if len(items) > 0 {
 			skill.needsPause = len(without(items, c.ages.wasJustAsked)) == 0
+			skill.canWait = !c.skills[number].isPrerequisite() && c.student.canWait(skill)
 			skills = append(skills, skill)
 		}
 	}

@@ -160,6 +160,16 @@ func TestChoose_AdvisesExtraPracticeAfterEasyItems(t *testing.T) {
 	}
 }
 
+func TestChoose_PostponesTheLastQuestionIfTheModelIsConvinced(t *testing.T) {
+	t.Parallel()
+	c := &wire.Curriculum{Skills: []wire.CurriculumSkill{{Name: "a", Tracing: &wire.Tracing{Prior: 0.25, Learn: 0.3, Guess: 0.1, Slip: 0.1}}}}
+	for want, request := range map[string]wire.NextRequest{"aacccbba": {}, "aaacccbb": bAfterA()} {
+		if got := newLearner(c, "").follow("a c b", request, ""); got != want {
+			t.Errorf("with the prerequisites %v: got %s, want %s", request.After, got, want)
+		}
+	}
+}
+
 func TestChoose_MeetsAPrerequisiteThatIsDone(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

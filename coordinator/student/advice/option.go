@@ -11,6 +11,8 @@ const (
 	// extraSpan is the number of answers on other skills after which a model advises no more extra practice on a skill. A new
 	// version therefore does not send a student back through the course.
 	extraSpan = 20
+	// waitSpan is the number of answers for which a model may postpone the last questions on a skill.
+	waitSpan = 60
 )
 
 // option is a skill that may be chosen. Its pointers are nil if the student has not practised it.
@@ -19,6 +21,7 @@ type option struct {
 	progress   *progress.Skill
 	opinion    *opinion
 	needsPause bool // the skill has only items that the student has just answered
+	canWait    bool // see Student.canWait
 }
 
 func (s *Student) optionOf(skill skillName) option {
@@ -57,6 +60,11 @@ func (o option) isProven() bool {
 // isOlderThan reports whether the last answer on o precedes the last answer on other. Both skills must be practised.
 func (o option) isOlderThan(other option) bool { return o.opinion.position < other.opinion.position }
 
+// overtakes reports whether o is asked before an open skill that precedes it in the curriculum.
+func (o option) overtakes(earlier option) bool {
+	return earlier.canWait && (!o.canWait || o.isOlderThan(earlier))
+}
+
 // retentionAt returns the model's probability that the student still knows a done skill at a time in Unix milliseconds. A doubt
 // that the model had right after the last answer is not forgetting, and so is left out.
 func (o option) retentionAt(now int64) float64 {
@@ -83,6 +91,12 @@ func (s *Student) needsPractice(o option) bool {
 		return true
 	}
 	return !o.opinion.belief.IsDone() && o.opinion.extra < maxExtra && s.answersSince(o) < extraSpan
+}
+
+// canWait reports whether the model already believes in a skill that is not done. The remaining questions then teach more after
+// a break.
+func (s *Student) canWait(o option) bool {
+	return !o.isNew() && !o.isDone() && o.opinion.belief.IsDone() && s.answersSince(o) < waitSpan
 }
 
 func stuckAmong(skills []option) (names []string) {

@@ -63,7 +63,7 @@ func (c *chooser) allowedCandidates() []bool {
 		}
 	}
 	for skill := range c.offered {
-		isOpenPrerequisite := c.skills[skill].asked != 0 && !c.isMet[skill] && !c.isBlocked(skill)
+		isOpenPrerequisite := c.skills[skill].isPrerequisite() && !c.isMet[skill] && !c.isBlocked(skill)
 		if isOpenPrerequisite && !slices.ContainsFunc(c.skills[skill].candidates, func(k int) bool { return isAllowed[k] }) {
 			setAllowed(skill, true)
 		}

@@ -30,6 +30,8 @@ type listedSkill struct {
 	asked      int   // for a prerequisite, the index of its own question in Query.asked; otherwise 0
 }
 
+func (s *listedSkill) isPrerequisite() bool { return s.asked != 0 }
+
 // NewQuery prepares a request, which must be valid and have normalised names.
 func NewQuery(r wire.NextRequest) *Query {
 	q := &Query{request: r, byTarget: r.Target != 0 || r.At != "" || r.Mastered != 0, prerequisites: []string{}}

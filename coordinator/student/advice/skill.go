@@ -20,7 +20,7 @@ type skillChoice struct {
 
 // bestOptions holds the best allowed skill for each purpose. A name is empty if there is none.
 type bestOptions struct {
-	open   option // the first skill that needs practice and is not stuck
+	open   option // the first skill that needs practice and is not stuck; if possible, one that cannot wait
 	stuck  option // the stuck skill that was asked longest ago
 	faded  option // the done skill that a pause has taken furthest below progress.ReopenBelow
 	oldest option // the done skill that was asked longest ago
@@ -111,7 +111,7 @@ func (s *Student) bestByPurpose(skills []option, now int64) (best bestOptions) {
 			if !best.stuck.exists() || skill.isOlderThan(best.stuck) {
 				best.stuck = skill
 			}
-		case !best.open.exists():
+		case !best.open.exists() || skill.overtakes(best.open):
 			best.open = skill
 		}
 	}
