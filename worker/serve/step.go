@@ -103,6 +103,7 @@ func (r *Replica) runStep(ctx context.Context, q wire.StepRequest, room []byte) 
 	if o.From != "state" || o.State.End() != had.End() {
 		r.states.put(q.Student, cached.after(o, q.From, answers, max(maxRemembered, r.model.window)))
 	}
+	r.model.markUnfinished(&o, q.Unfinished)
 	full := reply{
 		Outcome: o, omitP: q.OmitP, omitMoves: q.Brief, recalled: q.Recall, learned: learned, uncorrected: q.Uncorrected,
 		overused: q.Overused, seed: q.Seed, timeless: q.Planned && !r.model.readsPauses,
@@ -208,11 +209,7 @@ func (m *servedModel) selectMasteries(names []string) func([]mastery.Skill) []ma
 	}
 	return func(all []mastery.Skill) (some []mastery.Skill) {
 		for k := 0; k < len(all) && len(wanted) > 0; k++ {
-			name := all[k].Name
-			if all[k].Skill >= 0 {
-				name = m.skills[all[k].Skill]
-			}
-			name = value.Name(name)
+			name := value.Name(m.nameOf(&all[k]))
 			if hasDecimals(name) {
 				return all
 			}

@@ -147,8 +147,8 @@ func (m *servedModel) appendMastery(b []byte, o reply) []byte {
 		b = append(append(b, ":{"...), p...)
 		j := o.Judged[k] // the strings in j need no JSON escaping
 		b = append(append(append(b, `,"status":"`...), j.Status...), '"')
-		b = strconv.AppendInt(append(b, `,"answers":`...), int64(s.Verdict.Answers), 10)
-		b = strconv.AppendInt(append(b, `,"correct":`...), int64(s.Verdict.Correct), 10)
+		b = strconv.AppendInt(append(b, `,"answers":`...), int64(s.Verdict.Answers)+int64(s.Verdict.Retries), 10)
+		b = strconv.AppendInt(append(b, `,"correct":`...), int64(s.Verdict.Correct)+int64(s.Verdict.CorrectRetries), 10)
 		if j.Mastered != "" {
 			b = append(append(append(b, `,"mastered":"`...), j.Mastered...), '"')
 		}

@@ -90,10 +90,12 @@ func (n *network) add(s *state, a model.Answer) tracedAnswer {
 	t := tracedAnswer{question: questionOf(a.Name, a.Item), correct: a.Right}
 	t.logit = n.settings.Add(&s.student, &s.ratings[k], a.Right, a.Simultaneous)
 	p := kernels.Sigmoid(n.settings.Logit(&s.student, &s.ratings[k]))
-	skill.Add(s.position, a.Right, p)
+	if !a.Retry {
+		skill.Add(s.position, a.Right, p)
+	}
 	t.mastery = skill.P
 	s.position++
 	s.clock.Advance(a.Answered, a.Simultaneous)
-	skill.Verdict.Add(n.rule, s.clock, mastery.Answer{Skill: a.Skill, Item: t.item, Correct: a.Right}, func(int64) float32 { return p })
+	skill.Verdict.Add(n.rule, s.clock, mastery.Answer{Skill: a.Skill, Item: t.item, Correct: a.Right, Retry: a.Retry}, func(int64) float32 { return p })
 	return t
 }
