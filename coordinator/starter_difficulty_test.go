@@ -44,8 +44,12 @@ func TestStarter_LearnsItemDifficultyAndRevertsItOnErasure(t *testing.T) {
 		if hard >= other || other >= untouched {
 			t.Fatalf("got %.2f for the failed item, %.2f for another item of its skill and %.2f at first; want them rising", hard, other, untouched)
 		}
-		if items, err := c.api.Items(t.Context(), "physics", 0); err != nil || len(items.Items) != 1 {
-			t.Errorf("got %+v, %v; want the statistics of one item", items, err)
+		items, err := c.api.Items(t.Context(), "physics", 0)
+		if err != nil || len(items.Items) != 1 {
+			t.Fatalf("got %+v, %v; want the statistics of one item", items, err)
+		}
+		if r := items.Items[0].Report; r == nil || r.Skill != "force" || r.Students != 20 || r.Difficulty.Low <= 0 || items.Note != "" {
+			t.Errorf("got the report %+v and the note %q, want a hard item of the skill force with 20 students", r, items.Note)
 		}
 
 		c.failItem("ada", "hard")

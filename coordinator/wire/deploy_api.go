@@ -69,6 +69,16 @@ type DeploymentView struct {
 	Deployment
 	Default  bool              `json:"default"`  // the model serves requests that name no model
 	Versions []DeployedVersion `json:"versions"` // newest first
+	// Starters is present only in the response for a single deployment.
+	Starters []StarterStatistics `json:"starters,omitempty"`
+}
+
+// StarterStatistics locates the difficulties that a starter version has learned from live answers.
+type StarterStatistics struct {
+	Version  int    `json:"version"`
+	Blob     string `json:"blob,omitempty"` // content hash; absent if the version has learned nothing
+	Position uint64 `json:"position"`       // the last position in the attempt log that the statistics include
+	Sealed   uint64 `json:"sealed"`         // the last sealed position, which the statistics reach if the version has traffic
 }
 
 // DeployedVersion is a version that has replicas.

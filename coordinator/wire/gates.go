@@ -111,7 +111,7 @@ func improvementGate(bound float64, e Evaluation) GateResult {
 		r.Text = "the weights are those of " + baselineOf(e) + ", and only the rule for mastery has changed"
 	case e.NewAdvice:
 		r.Pass = true
-		r.Text = "the weights are those of " + baselineOf(e) + ", and only the parameters for the next question have changed"
+		r.Text = "the weights are those of " + baselineOf(e) + ", and only the rules for serving or for the next question have changed"
 	case r.Pass:
 		r.Text = fmt.Sprintf("%s, at least %+.4g %%", gain, 100*bound)
 	case e.Gain >= bound:

@@ -224,7 +224,8 @@ type Evaluation struct {
 	// NewMasteryRule is true if the candidate has the same weights as the baseline, and differs only in the rule for
 	// reporting a skill as mastered.
 	NewMasteryRule bool `json:"new_mastery_rule,omitempty"`
-	// NewAdvice is true if the candidate has the same weights as the baseline, and another Curriculum.
+	// NewAdvice is true if the candidate has the same weights as the baseline, and another Curriculum or other rules for
+	// serving.
 	NewAdvice bool `json:"new_advice,omitempty"`
 	// Starter has the starter model's metrics on all test answers, if the gates compare the candidate with the starter.
 	Starter *Measures `json:"starter,omitempty"`

@@ -14,6 +14,7 @@ type Overview struct {
 type ProductionModel struct {
 	Model
 	AUC        float64         `json:"auc,omitempty"`        // AUC of the production version on held-out students
+	Starter    bool            `json:"starter,omitempty"`    // the production version is the starter, which has no AUC
 	Deployment *DeploymentView `json:"deployment,omitempty"` // null if the model is not serving
 }
 

@@ -53,7 +53,21 @@ func (a *api) getDeployment(r *http.Request, v *state.View, on *state.Watch) (wi
 	if !ok {
 		return wire.DeploymentView{}, notFound("deployment of model", model)
 	}
-	return a.deploymentView(v, on, d), nil
+	view := a.deploymentView(v, on, d)
+	view.Starters = starterStatistics(v, model)
+	return view, nil
+}
+
+func starterStatistics(v *state.View, model string) (all []wire.StarterStatistics) {
+	for _, version := range v.Versions(nil, model) {
+		if !version.Starter {
+			continue
+		}
+		if sums, ok := v.ItemSums(model, version.Version); ok {
+			all = append(all, wire.StarterStatistics{Version: version.Version, Blob: sums.Blob, Position: sums.Position, Sealed: v.AttemptLog().Sealed})
+		}
+	}
+	return all
 }
 
 // deploymentView returns state.DeploymentView with the live statistics added.

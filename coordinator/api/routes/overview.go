@@ -37,6 +37,7 @@ func (a *api) productionModels(v *state.View, on *state.Watch) []wire.Production
 		p := wire.ProductionModel{Model: *m}
 		if version, ok := v.Version(on, m.Name, m.Production); ok {
 			p.AUC = version.AUC
+			p.Starter = version.Starter
 		}
 		if d, ok := v.Deployment(on, m.Name); ok {
 			if d.Status == wire.Ended {

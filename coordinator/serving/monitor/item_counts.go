@@ -11,6 +11,7 @@ import (
 	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/student/itemreport"
+	"cohort/coordinator/student/rating"
 	"cohort/coordinator/wire"
 )
 
@@ -32,7 +33,7 @@ func itemReportStage(v *state.View, m *wire.ModelVersion) (*wire.Stage, bool) {
 // errReportPending while the job may still produce the counts.
 func itemCountsOf(v *state.View, model string, version int) (hash string, err error) {
 	m, ok := v.Version(nil, model, version)
-	if !ok {
+	if !ok || m.Starter { // the starter's job may have counted the items of a trained version
 		return "", nil
 	}
 	stage, ok := itemReportStage(v, m)
@@ -51,8 +52,17 @@ func itemCountsOf(v *state.View, model string, version int) (hash string, err er
 	return hash, nil
 }
 
+func isStarter(v *state.View, model string, version int) bool {
+	m, ok := v.Version(nil, model, version)
+	return ok && m.Starter
+}
+
 // trainedItems returns the item counts of a version's training data, or nil if it has none. The caller must not change them.
+// The starter's counts are empty, so its report has live answers only.
 func (s *Service) trainedItems(ctx context.Context, v *state.View, model string, version int) (*itemreport.Counts, error) {
+	if isStarter(v, model, version) {
+		return &itemreport.Counts{Easiness: rating.DefaultSettings().Start}, nil
+	}
 	hash, err := itemCountsOf(v, model, version)
 	if err != nil || hash == "" {
 		return nil, err

@@ -35,7 +35,8 @@ func newReportCache() reportCache {
 // findingsOf returns the item report of a version, or nil if it has none. The caller must not change it.
 func (s *Service) findingsOf(ctx context.Context, v *state.View, m wire.ServedModel) ([]*itemreport.Finding, error) {
 	trainedHash, err := itemCountsOf(v, m.Name, m.Version)
-	if err != nil || trainedHash == "" {
+	hasReport := trainedHash != "" || isStarter(v, m.Name, m.Version)
+	if err != nil || !hasReport {
 		return nil, err
 	}
 	liveHash := liveCountsOf(v, m)

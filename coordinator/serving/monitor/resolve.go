@@ -170,8 +170,8 @@ func findExclusion(v *state.View, reader state.AnswerReader, proposed wire.ItemR
 }
 
 // findItem returns the report on an item before any resolution is applied. It returns nil and no error if the item has
-// no report but may exist. That is the case if the version has no report at all, or if an unsealed attempt or a
-// resolution names the item. For any other item, it returns an error with wire.CodeNotFound.
+// no report but may exist. That is the case if the version has no report on training data, or if an unsealed attempt
+// or a resolution names the item. For any other item, it returns an error with wire.CodeNotFound.
 func (s *Service) findItem(ctx context.Context, v *state.View, m wire.ServedModel, item string) (*wire.ItemReport, error) {
 	findings, err := s.findingsOf(ctx, v, m)
 	if err != nil && !errors.Is(err, errReportPending) {
@@ -187,7 +187,7 @@ func (s *Service) findItem(ctx context.Context, v *state.View, m wire.ServedMode
 
 	isRecent := slices.ContainsFunc(v.AttemptTail(0), func(a wire.Attempt) bool { return isItem(a.Item) })
 	isResolved := slices.ContainsFunc(resolutionsOf(v, m), func(r wire.ItemResolution) bool { return isItem(r.Item) })
-	if len(findings) == 0 || isRecent || isResolved {
+	if len(findings) == 0 || isRecent || isResolved || isStarter(v, m.Name, m.Version) {
 		return nil, nil //nolint:nilnil // the item may exist, but has no report
 	}
 	return nil, &wire.Error{

@@ -54,8 +54,12 @@ func (s *Service) WrongKeys(ctx context.Context) map[string][]string {
 	return found
 }
 
-// findWrongKeys returns the items for which a version's report has an unresolved finding of a wrong key.
+// findWrongKeys returns the items for which a version's report has an unresolved finding of a wrong key. It returns
+// none for the starter, because the alert's threshold assumes abilities that allow for the easiness of the items.
 func (s *Service) findWrongKeys(ctx context.Context, v *state.View, m wire.ServedModel) (items []string, err error) {
+	if isStarter(v, m.Name, m.Version) {
+		return nil, nil
+	}
 	report, err := s.resolvedReportOf(ctx, v, m)
 	for _, f := range report.findings {
 		if f.Finding == wire.ItemWrongKey {
