@@ -46,7 +46,8 @@ type Questions struct {
 	AllSkills bool
 	// StateOnly skips the prediction before each answer. The resulting state must not be passed to a later Step.
 	StateOnly bool
-	// Masteries filters the student's skills down to those whose mastery is wanted. If it is nil, all are wanted.
+	// Masteries filters the student's skills down to those whose mastery is wanted, and keeps their order. If it is nil,
+	// all are wanted.
 	Masteries func([]mastery.Skill) []mastery.Skill
 
 	Corrections     Corrections // corrections including live updates; nil selects the corrections from training
@@ -118,6 +119,8 @@ type Stored struct {
 	Threads int       // number of inference goroutines (lanes), at least 1
 	Queue   int       // maximum number of waiting sequences
 	Observe func(int) // called when a lane takes a sequence, with the lane's number of concurrent sequences
+
+	ConfirmsProgress bool // see wire.ModelManifest
 
 	// DefaultMasteryFallback makes the model use the default mastery threshold if no threshold fits its target. Only
 	// score stages below feature level 23 set it.

@@ -67,10 +67,10 @@ func (Kind) OpenNetwork(m model.Stored) (model.Network, error) {
 	for k, field := range settings.Fields() {
 		*field = m.Data[k]
 	}
-	return NewNetwork(settings), nil
+	return &network{settings: settings, rule: mastery.NewRule(nil, nil), ignoresEasiness: !m.ConfirmsProgress}, nil
 }
 
-// NewNetwork returns the network of a starter version with the given settings. It needs no closing.
+// NewNetwork returns the network of a new starter version with the given settings. It needs no closing.
 func NewNetwork(settings rating.Settings) model.Network {
 	return &network{settings: settings, rule: mastery.NewRule(nil, nil)}
 }

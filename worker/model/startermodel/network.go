@@ -7,6 +7,7 @@ import (
 
 	"cohort/coordinator/student/mastery"
 	"cohort/coordinator/student/rating"
+	"cohort/coordinator/wire"
 	"cohort/dkt/checkpoint"
 	"cohort/kernels"
 	"cohort/kernels/vector"
@@ -17,6 +18,8 @@ import (
 type network struct {
 	settings rating.Settings
 	rule     *mastery.Rule
+	// ignoresEasiness makes mastery treat all skills as average, as versions from below feature level 24 do.
+	ignoresEasiness bool
 }
 
 func (*network) Path() vector.Path { return vector.Portable }
@@ -50,13 +53,17 @@ func questionOf(skill, item string) question {
 
 // predict returns P(correct) of a question, given its logit without the question's easiness.
 func (q question) predict(logit float32, c model.Corrections) float32 {
+	return kernels.Sigmoid(logit + q.easiness(c))
+}
+
+func (q question) easiness(c model.Corrections) float32 {
 	sumsOf := func(number int64) (sums checkpoint.Question) {
 		if live := c.Find(number).Live; len(live) > 0 {
 			sums = live[0]
 		}
 		return sums
 	}
-	return kernels.Sigmoid(logit + rating.Easiness(sumsOf(q.skill), sumsOf(q.item)))
+	return rating.Easiness(sumsOf(q.skill), sumsOf(q.item))
 }
 
 // Step implements model.Network.
@@ -79,20 +86,27 @@ func (n *network) Step(_ context.Context, had model.State, from uint64, answers 
 			trace = append(trace, n.add(s, a))
 		}
 		s.remember(trace[len(trace)-(len(answers)-known):])
-		mastery.Encode(s.mastery)
 	}
+	s = s.applyEasiness(n.masteryCorrections(q), known == len(answers))
 	o.State = s
-	describeAnswers(&o, trace, q)
+	n.describeAnswers(&o, trace, q)
 	n.predictQuestions(&o, s, q)
-	n.judgeSkills(&o, s, q)
+	judgeSkills(&o, s, q)
 	return o, nil
 }
 
+func (n *network) masteryCorrections(q model.Questions) model.Corrections {
+	if n.ignoresEasiness {
+		return nil
+	}
+	return q.Corrections
+}
+
 // describeAnswers sets the predictions before each answer, and the masteries after it.
-func describeAnswers(o *model.Outcome, trace []tracedAnswer, q model.Questions) {
+func (n *network) describeAnswers(o *model.Outcome, trace []tracedAnswer, q model.Questions) {
 	for _, t := range trace {
 		o.Before = append(o.Before, float64(t.predict(t.logit, q.Corrections)))
-		o.After = append(o.After, t.mastery)
+		o.After = append(o.After, question{skill: t.skill}.predict(t.mastery, n.masteryCorrections(q)))
 		if q.AlsoUncorrected {
 			o.BeforeUncorrected = append(o.BeforeUncorrected, float64(t.predict(t.logit, nil)))
 		}
@@ -104,7 +118,7 @@ func (n *network) predictQuestions(o *model.Outcome, s *state, q model.Questions
 	for _, a := range q.All {
 		skill := &rating.Rating{}
 		if k := s.find(a.Skill); k >= 0 {
-			skill = &s.ratings[k]
+			skill = &s.skills[k].rating
 		}
 		o.Asked = append(o.Asked, questionOf(a.Name, a.Item).predict(n.settings.Logit(&s.student, skill), q.Corrections))
 	}
@@ -112,18 +126,26 @@ func (n *network) predictQuestions(o *model.Outcome, s *state, q model.Questions
 		return
 	}
 	for k := range s.mastery {
-		name := s.mastery[k].Name
-		p := questionOf(name, "").predict(n.settings.Logit(&s.student, &s.ratings[k]), q.Corrections)
-		o.More = append(o.More, model.OfSkill{Name: name, P: p})
+		skill := &s.skills[k]
+		p := skill.question.predict(n.settings.Logit(&s.student, &skill.rating), q.Corrections)
+		o.More = append(o.More, model.OfSkill{Name: s.mastery[k].Name, P: p})
 	}
 }
 
-func (n *network) judgeSkills(o *model.Outcome, s *state, q model.Questions) {
+func judgeSkills(o *model.Outcome, s *state, q model.Questions) {
 	o.Mastery = s.mastery
 	if q.Masteries != nil {
 		o.Mastery = q.Masteries(s.mastery)
 	}
+	index := 0 // in s.mastery, whose order the filter keeps
 	for k := range o.Mastery {
-		o.Judged = append(o.Judged, o.Mastery[k].Verdict.At(n.rule, s.clock, q.At))
+		for s.mastery[index].Skill != o.Mastery[k].Skill {
+			index++
+		}
+		j := mastery.Judgement{Status: wire.StatusLearning}
+		if skill := &s.skills[index]; skill.track.isLearned(skill.easiness) {
+			j.Status = wire.StatusLearned
+		}
+		o.Judged = append(o.Judged, j)
 	}
 }

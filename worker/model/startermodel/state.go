@@ -6,7 +6,6 @@ import (
 
 	"cohort/coordinator/student/mastery"
 	"cohort/coordinator/student/rating"
-	"cohort/kernels"
 	"cohort/worker/model"
 )
 
@@ -19,9 +18,20 @@ type state struct {
 	position uint64
 	student  rating.Student
 	mastery  []mastery.Skill // the practised skills, in order of first practice
-	ratings  []rating.Rating // one for each element of mastery
+	skills   []skillState    // one for each element of mastery
 	clock    mastery.Clock
 	trace    []tracedAnswer // the last answers
+}
+
+// skillState is a student's state on one skill.
+type skillState struct {
+	question question // on no particular item
+	rating   rating.Rating
+	track    track
+
+	// If hasLevel is true, the skill's element of state.mastery has the track's level at this easiness.
+	easiness float32
+	hasLevel bool
 }
 
 // tracedAnswer is an answer with the model's predictions around it.
@@ -29,13 +39,13 @@ type tracedAnswer struct {
 	question
 	correct bool
 	logit   float32 // before the answer, without the question's easiness
-	mastery float32 // of the answer's skill, after the answer
+	mastery float32 // logit of the skill's mastery level after the answer, without the skill's easiness
 }
 
 func (s *state) End() uint64 { return s.position }
 
 func (s *state) Bytes() int {
-	n := int(unsafe.Sizeof(*s)) + cap(s.trace)*int(unsafe.Sizeof(tracedAnswer{})) + cap(s.ratings)*int(unsafe.Sizeof(rating.Rating{}))
+	n := int(unsafe.Sizeof(*s)) + cap(s.trace)*int(unsafe.Sizeof(tracedAnswer{})) + cap(s.skills)*int(unsafe.Sizeof(skillState{}))
 	for k := range s.mastery {
 		n += s.mastery[k].Bytes()
 	}
@@ -58,7 +68,7 @@ func (s *state) continues(from uint64, answers []model.Answer, recall uint64) bo
 func (s *state) clone() *state {
 	clone := *s
 	clone.mastery = slices.Clone(s.mastery)
-	clone.ratings = slices.Clone(s.ratings)
+	clone.skills = slices.Clone(s.skills)
 	return &clone
 }
 
@@ -78,24 +88,48 @@ func (s *state) find(skill int64) int {
 	return -1
 }
 
-// add adds an answer to a state, except to its trace.
+// add adds an answer to a state, except to its trace. The caller must then call applyEasiness.
 func (n *network) add(s *state, a model.Answer) tracedAnswer {
+	t := tracedAnswer{question: questionOf(a.Name, a.Item), correct: a.Right}
 	k := s.find(a.Skill)
 	if k < 0 {
 		k = len(s.mastery)
-		s.ratings = append(s.ratings, rating.Rating{})
-		s.mastery = append(s.mastery, mastery.Skill{Skill: a.Skill, Name: a.Name, P: kernels.Sigmoid(n.settings.Logit(&s.student, &s.ratings[k]))})
+		logit := n.settings.Logit(&s.student, &rating.Rating{})
+		s.skills = append(s.skills, skillState{question: question{skill: t.skill}, track: newTrack(logit)})
+		s.mastery = append(s.mastery, mastery.Skill{Skill: a.Skill, Name: a.Name})
 	}
-	skill := &s.mastery[k]
-	t := tracedAnswer{question: questionOf(a.Name, a.Item), correct: a.Right}
-	t.logit = n.settings.Add(&s.student, &s.ratings[k], a.Right, a.Simultaneous)
-	p := kernels.Sigmoid(n.settings.Logit(&s.student, &s.ratings[k]))
-	if !a.Retry {
-		skill.Add(s.position, a.Right, p)
-	}
-	t.mastery = skill.P
-	s.position++
+	skill := &s.skills[k]
+	t.logit = n.settings.Add(&s.student, &skill.rating, a.Right, a.Simultaneous)
 	s.clock.Advance(a.Answered, a.Simultaneous)
-	skill.Verdict.Add(n.rule, s.clock, mastery.Answer{Skill: a.Skill, Item: t.item, Correct: a.Right, Retry: a.Retry}, func(int64) float32 { return p })
+
+	// The verdict weighs only the evidence. The track applies the threshold.
+	verdict := &s.mastery[k].Verdict
+	verdict.Add(n.rule, s.clock, mastery.Answer{Skill: a.Skill, Item: t.item, Correct: a.Right, Retry: a.Retry}, func(int64) float32 { return 1 })
+	if !a.Retry {
+		after := level{position: s.position, logit: n.settings.Logit(&s.student, &skill.rating)}
+		skill.track.add(after, a.Right, verdict.WasMastered())
+	}
+	skill.hasLevel = false
+	t.mastery = skill.track.logit()
+	s.position++
 	return t
+}
+
+// applyEasiness returns the state with its mastery levels at the easiness in c. It does not change a state that is shared.
+func (s *state) applyEasiness(c model.Corrections, isShared bool) *state {
+	for k := range s.skills {
+		easiness := s.skills[k].question.easiness(c)
+		if s.skills[k].hasLevel && s.skills[k].easiness == easiness {
+			continue
+		}
+		if isShared {
+			s = s.clone()
+			isShared = false
+		}
+		s.skills[k].easiness = easiness
+		s.skills[k].hasLevel = true
+		s.skills[k].track.setLevel(&s.mastery[k], easiness)
+	}
+	mastery.Encode(s.mastery)
+	return s
 }
