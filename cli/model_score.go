@@ -37,8 +37,9 @@ func (p *program) modelScoreCommand() *cli.Command {
 	c.Description = refHelp + `
 
 Runs a job on the workers, and writes one row for each student and practised skill. The columns are
-student (masked), skill, p, mastery, mastered, answers, last_id, last_time, at, model, version and status.
-The values equal those of the students' API for the same answers. A dkt model provides only p,
+student (masked), skill, p, mastery, mastered, answers, last_id, last_time, at, model, version, status,
+done, known and stuck. The values equal those of the students' API for the same answers.
+The last three do not depend on the model. A dkt model provides neither mastery nor status,
 and mastered is empty unless the training job set mastered.right. A file is read with the column
 mapping of the training job, unless that does not fit or you pass column flags.
 With --events attempts, answers that are only in the model's training data are not included.

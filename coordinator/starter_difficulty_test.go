@@ -1,7 +1,9 @@
 package coordinator_test
 
 import (
+	"encoding/csv"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -62,6 +64,60 @@ func TestStarter_LearnsItemDifficultyAndRevertsItOnErasure(t *testing.T) {
 		}
 		if versions := c.coordinators[c.leader()].State().Read().Versions(nil, "physics"); len(versions) != 1 {
 			t.Errorf("got %d versions, want no retraining", len(versions))
+		}
+	})
+}
+
+// scoreAttempts scores the course's attempt log, and returns the rows by the ID of their last answer.
+func (c *newCourse) scoreAttempts() map[string][]string {
+	c.t.Helper()
+	job, err := c.api.Submit(c.t.Context(), "{name: scores, kind: score, course: physics, source: {kind: attempts}, score: {model: physics}}")
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	c.awaitRun(job.ID, wire.Done)
+	file, err := c.api.Scores(c.t.Context(), job.ID, "csv")
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	defer file.Close() //nolint:errcheck // read only
+	rows, err := csv.NewReader(file).ReadAll()
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	byID := map[string][]string{}
+	for _, row := range rows {
+		byID[row[slices.Index(rows[0], "last_id")]] = row
+	}
+	return byID
+}
+
+func TestStarter_ScoresWithLiveDifficultiesAndWithoutRetries(t *testing.T) {
+	withNewCourse(t, func(t *testing.T, c *newCourse) {
+		c.store(fmt.Sprintf(physicsJob, ""))
+		c.run()
+		for n := range 5 {
+			c.failItem(physicsStudent(n), "hard")
+		}
+		retried := []wire.Attempt{
+			{ID: "try", Skill: "force", Item: "hard", Time: 946_684_000e6},
+			{ID: "retry", Skill: "force", Item: "hard", Time: 946_684_010e6, Correct: true},
+		}
+		if _, err := c.api.SendAttempts(t.Context(), "physics", "ada", retried); err != nil {
+			t.Fatal(err)
+		}
+		rows := c.scoreAttempts() // the answers were not sealed before this job
+		c.newcomerChance("hard")
+		view, err := c.api.Student(t.Context(), "physics", physicsStudent(0))
+		if err != nil {
+			t.Fatal(err)
+		}
+		want := []string{fmt.Sprint(view.P["force"]), fmt.Sprint(view.Mastery["force"].P)}
+		if got := rows["1"][2:4]; !slices.Equal(got, want) {
+			t.Errorf("got p and mastery %v, want the API's %v", got, want)
+		}
+		if got := rows["retry"][2:4]; got[0] == want[0] || got[1] != want[1] {
+			t.Errorf("after a retry: got p and mastery %v, want only p to differ from %v", got, want)
 		}
 	})
 }

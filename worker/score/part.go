@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 
 	"cohort/coordinator/wire"
@@ -38,7 +39,7 @@ type partScorer struct {
 	out      *scores.Writer
 	events   []dataplane.Event   // the current student's events
 	batch    [][]dataplane.Event // histories that wait to be scored
-	answers  int                 // number of answers in batch
+	answers  int                 // number of events in batch
 	read     int64               // number of events read so far
 	students int                 // number of students scored so far
 }
@@ -78,9 +79,8 @@ func (p *partScorer) addEvent(ctx context.Context, e *dataplane.Event) error {
 // endStudent adds the current student to the batch, unless the student is erased.
 func (p *partScorer) endStudent() {
 	if len(p.events) > 0 && (p.erased == nil || p.erased.FindMasked(p.data.Mask, p.events[0].Student) == "") {
-		steps := lake.Steps(p.events, p.scorer.Manifest.MultiSkill)
-		p.batch = append(p.batch, steps)
-		p.answers += len(steps)
+		p.batch = append(p.batch, slices.Clone(p.events))
+		p.answers += len(p.events)
 	}
 	p.events = p.events[:0]
 }
@@ -90,15 +90,15 @@ func (p *partScorer) scoreBatch(ctx context.Context) error {
 	skills := make([][]scores.Skill, len(p.batch))
 	errs := make([]error, len(p.batch))
 	var running sync.WaitGroup
-	for k, steps := range p.batch {
-		running.Go(func() { skills[k], errs[k] = p.scorer.Score(ctx, steps, p.header.At) })
+	for k, events := range p.batch {
+		running.Go(func() { skills[k], errs[k] = p.scorer.Score(ctx, events, p.header.At) })
 	}
 	running.Wait()
-	for k, steps := range p.batch {
+	for k, events := range p.batch {
 		if errs[k] != nil {
 			return errs[k]
 		}
-		if err := p.out.Write(steps[0].Student, skills[k]); err != nil {
+		if err := p.out.Write(events[0].Student, skills[k]); err != nil {
 			return err
 		}
 	}

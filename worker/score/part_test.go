@@ -5,7 +5,6 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
-	"cohort/worker/serve"
 )
 
 // erasedStudent is a dataplane.Forgotten with one student, by masked ID.
@@ -23,8 +22,7 @@ func (e erasedStudent) FindMasked(_, masked string) string {
 
 func TestPartScorer_SkipsErasedStudents(t *testing.T) {
 	t.Parallel()
-	p := &partScorer{scorer: &serve.Scorer{}, data: &lake.Manifest{}, erased: erasedStudent{masked: "b"}}
-	p.scorer.Manifest.MultiSkill = lake.Combine
+	p := &partScorer{data: &lake.Manifest{}, erased: erasedStudent{masked: "b"}}
 	for _, student := range []string{"a", "b", "b", "c"} {
 		if err := p.addEvent(t.Context(), &dataplane.Event{Student: student, Skill: "s"}); err != nil {
 			t.Fatal(err)

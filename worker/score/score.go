@@ -47,6 +47,12 @@ func runScore(ctx context.Context, env task.Env, a wire.Assignment, erased datap
 		return r, err
 	}
 	defer scorer.Close()
+	withProgress := a.Stage.CodeLevel() >= featurelevel.StudentProgress
+	if withProgress {
+		if err := loadDifficulties(ctx, env, scorer, set.Selected.Version); err != nil {
+			return r, err
+		}
+	}
 	data, err := lake.ReadManifest(ctx, env.Blobs, a.Stage.Inputs["dataset"])
 	if err != nil {
 		return r, err
@@ -62,6 +68,9 @@ func runScore(ctx context.Context, env task.Env, a wire.Assignment, erased datap
 			return r, err
 		}
 		p.extraction = *extraction
+	}
+	if !withProgress {
+		p.header.Format = scores.FormatWithoutProgress
 	}
 	if a.Stage.CodeLevel() < featurelevel.MasteryEvidence {
 		p.header.Format = scores.FormatWithoutStatus

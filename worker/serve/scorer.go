@@ -8,13 +8,17 @@ import (
 	"cohort/dataplane"
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/format/scores"
+	"cohort/dataplane/lake"
+	"cohort/dkt/checkpoint"
 	"cohort/worker/model"
 )
 
 // Scorer computes knowledge states for batch scoring. It shares its code with replicas, so its results equal those of
 // the students' API. Score may be called from many goroutines.
 type Scorer struct {
-	model *servedModel
+	model        *servedModel
+	corrections  model.Corrections
+	withProgress bool
 	// Manifest describes the model version that the Scorer uses.
 	Manifest wire.ModelManifest
 }
@@ -31,7 +35,7 @@ func OpenScorer(ctx context.Context, c Config, version wire.ServeSettings) (*Sco
 	if err != nil {
 		return nil, err
 	}
-	return &Scorer{model: m, Manifest: manifest}, nil
+	return &Scorer{model: m, Manifest: manifest, withProgress: c.Stage.CodeLevel() >= featurelevel.StudentProgress}, nil
 }
 
 // Close stops the scorer's goroutines.
@@ -40,32 +44,61 @@ func (s *Scorer) Close() { s.model.Close() }
 // ReadsPauses reports whether the model's predictions depend on the time between answers.
 func (s *Scorer) ReadsPauses() bool { return s.model.readsPauses }
 
-// Score returns a student's knowledge state for each practised skill, in order of first practice. steps is the
-// student's history as lake.Steps returns it, and must not be empty. The last argument is the time to score for, in
+// LoadStatistics makes the scores use the live statistics in a blob, as wire.StepRequest.Learned does for a step. It must not
+// run concurrently with Score.
+func (s *Scorer) LoadStatistics(ctx context.Context, b lake.Blobs, hash string) error {
+	corrector, ok := s.model.Network.(model.Corrector)
+	if !ok || hash == "" {
+		return nil
+	}
+	learned, err := checkpoint.ReadLearned(ctx, b, hash)
+	if err != nil {
+		return err //nolint:wrapcheck // the error already names what was read
+	}
+	s.corrections = corrector.CorrectionsWith(nil, hash, learned.Questions)
+	return nil
+}
+
+// Score returns a student's knowledge state for each practised skill. The model's input skills come first, in order of
+// first practice. events must be in canonical order, and must not be empty. The last argument is the time to score for, in
 // Unix milliseconds.
-//
-// Live item statistics do not affect the result, because they correct only predictions for specific items.
-func (s *Scorer) Score(ctx context.Context, steps []dataplane.Event, at int64) ([]scores.Skill, error) {
+func (s *Scorer) Score(ctx context.Context, events []dataplane.Event, at int64) ([]scores.Skill, error) {
+	steps := lake.Steps(events, s.Manifest.MultiSkill)
+	assessed := assessEvents(events, s.Manifest.MultiSkill)
 	answers := make([]model.Answer, len(steps))
 	for k := range steps {
 		e := &steps[k]
 		answers[k] = s.model.readAttempt(wire.StepAttempt{
 			Skill: e.Skill, Correct: e.Correct, Item: e.Item, Elapsed: e.Elapsed, Answered: e.Time,
 			Simultaneous: k > 0 && e.Moment().Is(steps[k-1].Moment()),
+			Retry:        s.Manifest.ConfirmsProgress && assessed.isRetry[k],
 		})
 	}
-	// Pass only the last window of answers at first, as a gateway does. Pass earlier answers only if the model asks for
-	// them.
-	q := model.Questions{At: at, Planned: true, AllSkills: true, StateOnly: true}
-	from := (len(answers) - 1) / s.model.window * s.model.window
-	o, err := s.model.Step(ctx, nil, uint64(from), answers[from:], q)
-	if err == nil && o.State == nil {
-		o, err = s.model.Step(ctx, nil, o.Need, answers[o.Need:], q)
-	}
+	o, err := s.predict(ctx, answers, at)
 	if err != nil {
 		return nil, err
 	}
-	return s.practisedSkills(steps, answers, &o), nil
+	if s.Manifest.ConfirmsProgress {
+		s.model.markUnfinished(&o, assessed.record.Unfinished())
+	}
+	skills := s.practisedSkills(steps, answers, &o)
+	if s.withProgress {
+		skills = s.addProgress(skills, assessed, scoredHistory{steps, answers, o.P}, at)
+	}
+	return skills, nil
+}
+
+// predict runs the model over a student's answers.
+func (s *Scorer) predict(ctx context.Context, answers []model.Answer, at int64) (model.Outcome, error) {
+	// Pass only the last window of answers at first, as a gateway does. Pass earlier answers only if the model asks for
+	// them.
+	q := model.Questions{At: at, Planned: true, AllSkills: true, StateOnly: true, Corrections: s.corrections}
+	from := (len(answers) - 1) / s.model.window * s.model.window
+	o, err := s.model.Step(ctx, nil, uint64(from), answers[from:], q)
+	if err == nil && o.State == nil {
+		return s.model.Step(ctx, nil, o.Need, answers[o.Need:], q)
+	}
+	return o, err
 }
 
 // practisedSkills extracts from an outcome the scores of the skills that occur in answers.
@@ -77,12 +110,7 @@ func (s *Scorer) practisedSkills(steps []dataplane.Event, answers []model.Answer
 		if !seen {
 			place = len(skills)
 			places[a.Skill] = len(skills)
-			skill := scores.Skill{Name: a.Name, P: scores.None, Mastery: scores.None, Unknown: a.Skill < 0 && !s.model.acceptsAnySkill()}
-			if a.Skill >= 0 {
-				skill.Name = s.model.skills[a.Skill]
-				skill.P = o.P[a.Skill]
-			}
-			skills = append(skills, skill)
+			skills = append(skills, s.newRow(a, o.P))
 		}
 		skill := &skills[place]
 		skill.Answers++
@@ -99,6 +127,14 @@ func (s *Scorer) practisedSkills(steps []dataplane.Event, answers []model.Answer
 		skill.Status = o.Judged[k].Status
 	}
 	return skills
+}
+
+// newRow returns a row for an answer's skill. p has P(correct) of the skills of the vocabulary.
+func (s *Scorer) newRow(a *model.Answer, p []float32) scores.Skill {
+	if a.Skill >= 0 {
+		return scores.Skill{Name: s.model.skills[a.Skill], P: p[a.Skill], Mastery: scores.None}
+	}
+	return scores.Skill{Name: a.Name, P: scores.None, Mastery: scores.None, Unknown: !s.model.acceptsAnySkill()}
 }
 
 // usesMasteryFallback reports whether the stage is a score stage from before featurelevel.UnmetTargets. Workers of the

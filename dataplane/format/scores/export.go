@@ -1,6 +1,7 @@
 package scores
 
 import (
+	"bufio"
 	"context"
 	"fmt"
 	"io"
@@ -13,7 +14,7 @@ import (
 )
 
 // The formats of an export. Both have the columns student, skill, p, mastery, mastered, answers, last_id, last_time, at, model,
-// version and status.
+// version, status, done, known and stuck. The last three are absent if the parts have no progress.
 const (
 	CSV     = "csv"
 	Parquet = "parquet"
@@ -78,12 +79,16 @@ func (p Parts) Count(ctx context.Context) (Totals, error) {
 
 // Export writes the scores as one file. Its bytes depend only on the parts and the erased students.
 func (p Parts) Export(ctx context.Context, w io.Writer, format string) (t Totals, err error) {
+	withProgress, err := p.hasProgress(ctx)
+	if err != nil {
+		return t, err
+	}
 	var e encoder
 	switch format {
 	case CSV:
-		e = newCSVEncoder(w)
+		e = newCSVEncoder(w, withProgress)
 	case Parquet:
-		e, err = newParquetEncoder(w)
+		e, err = newParquetEncoder(w, withProgress)
 	default:
 		err = fmt.Errorf("scores cannot be written as %q: use parquet or csv", format)
 	}
@@ -94,6 +99,20 @@ func (p Parts) Export(ctx context.Context, w io.Writer, format string) (t Totals
 		return t, err
 	}
 	return t, e.close()
+}
+
+// hasProgress reports whether the parts have the students' progress. All parts of a job agree on that.
+func (p Parts) hasProgress(ctx context.Context) (bool, error) {
+	if len(p.Hashes) == 0 {
+		return true, nil
+	}
+	r, err := p.Blobs.Get(ctx, p.Hashes[0])
+	if err != nil {
+		return false, fmt.Errorf("open scores: %w", err)
+	}
+	defer r.Close() //nolint:errcheck // read only
+	h, err := readHeader(bufio.NewReader(r))
+	return h.Format > FormatWithoutProgress, err
 }
 
 func (p Parts) eachRow(ctx context.Context, visit func(*Header, string, *Skill) error) (t Totals, err error) {
@@ -125,13 +144,14 @@ func (p Parts) eachRow(ctx context.Context, visit func(*Header, string, *Skill) 
 }
 
 type csvEncoder struct {
-	out *spreadsheet.Writer
-	row []string
+	out          *spreadsheet.Writer
+	row          []string
+	withProgress bool
 }
 
-func newCSVEncoder(w io.Writer) *csvEncoder {
-	e := &csvEncoder{out: spreadsheet.NewWriter(w)}
-	for _, c := range columns() {
+func newCSVEncoder(w io.Writer, withProgress bool) *csvEncoder {
+	e := &csvEncoder{out: spreadsheet.NewWriter(w), withProgress: withProgress}
+	for _, c := range columns(withProgress) {
 		e.row = append(e.row, c.Name)
 	}
 	_ = e.out.Write(e.row) // an error here is reported later by close
@@ -141,6 +161,9 @@ func newCSVEncoder(w io.Writer) *csvEncoder {
 func (e *csvEncoder) write(h *Header, student string, s *Skill) error {
 	e.row = append(e.row[:0], student, s.Name, formatP(s.P), formatP(s.Mastery), s.Mastered, strconv.FormatInt(s.Answers, 10),
 		s.LastID, formatTime(s.LastTime), formatTime(h.At), h.Model, strconv.Itoa(h.Version), s.Status)
+	if e.withProgress {
+		e.row = append(e.row, strconv.FormatBool(s.Done), strconv.FormatFloat(s.Known, 'g', -1, 64), strconv.FormatBool(s.Stuck))
+	}
 	return e.out.Write(e.row)
 }
 

@@ -11,8 +11,8 @@ import (
 const groupRows = 1 << 16
 
 // columns returns the columns of an export.
-func columns() []parquet.Field {
-	return []parquet.Field{
+func columns(withProgress bool) []parquet.Field {
+	all := []parquet.Field{
 		{Name: "student"},
 		{Name: "skill"},
 		{Name: "p", Type: parquet.Float64, Distinct: true},
@@ -26,13 +26,24 @@ func columns() []parquet.Field {
 		{Name: "version", Type: parquet.Int64},
 		{Name: "status"},
 	}
+	if !withProgress {
+		return all
+	}
+	return append(all,
+		parquet.Field{Name: "done"},
+		parquet.Field{Name: "known", Type: parquet.Float64, Distinct: true},
+		parquet.Field{Name: "stuck"},
+	)
 }
 
-type parquetEncoder struct{ *parquet.Writer }
+type parquetEncoder struct {
+	*parquet.Writer
+	withProgress bool
+}
 
-func newParquetEncoder(w io.Writer) (parquetEncoder, error) {
-	out, err := parquet.NewWriter(w, columns())
-	return parquetEncoder{out}, err
+func newParquetEncoder(w io.Writer, withProgress bool) (parquetEncoder, error) {
+	out, err := parquet.NewWriter(w, columns(withProgress))
+	return parquetEncoder{out, withProgress}, err
 }
 
 func (e parquetEncoder) write(h *Header, student string, s *Skill) error {
@@ -49,6 +60,11 @@ func (e parquetEncoder) write(h *Header, student string, s *Skill) error {
 	c[9].AddText(h.Model, h.Model != "")
 	c[10].AddInt64(int64(h.Version), h.Version != 0)
 	c[11].AddText(s.Status, s.Status != "")
+	if e.withProgress {
+		c[12].AddText(strconv.FormatBool(s.Done), true)
+		c[13].AddFloat64(s.Known, true)
+		c[14].AddText(strconv.FormatBool(s.Stuck), true)
+	}
 	if e.Buffered() < groupRows {
 		return nil
 	}

@@ -18,9 +18,10 @@ import (
 
 // The versions of the format of parts.
 const (
-	FormatWithoutStatus  = 1
-	formatWithoutUnknown = 2
-	formatVersion        = 3
+	FormatWithoutStatus   = 1
+	formatWithoutUnknown  = 2
+	FormatWithoutProgress = 3
+	formatVersion         = 4
 )
 
 // Header describes how the scores of a part were computed.
@@ -48,6 +49,10 @@ type Skill struct {
 	LastID   string // ID of the last answer on the skill; empty if unknown
 	LastTime int64  // time of that answer in Unix milliseconds; 0 if unknown
 	Unknown  bool   // the model was not trained on the skill
+
+	// The student's progress at the time Header.At. It does not depend on the model.
+	Done, Stuck bool
+	Known       float64
 }
 
 // Writer writes a part.
@@ -78,6 +83,11 @@ func (w *Writer) Write(student string, skills []Skill) error {
 		}
 		if w.format > formatWithoutUnknown {
 			b = appendBool(b, s.Unknown)
+		}
+		if w.format > FormatWithoutProgress {
+			b = appendBool(b, s.Done)
+			b = binary.AppendVarint(b, int64(math.Float64bits(s.Known)))
+			b = appendBool(b, s.Stuck)
 		}
 	}
 	w.record = b
@@ -166,6 +176,11 @@ func (d *decoder) skill(format int) Skill {
 	}
 	if format > formatWithoutUnknown {
 		s.Unknown = d.number() != 0
+	}
+	if format > FormatWithoutProgress {
+		s.Done = d.number() != 0
+		s.Known = math.Float64frombits(uint64(d.number()))
+		s.Stuck = d.number() != 0
 	}
 	return s
 }

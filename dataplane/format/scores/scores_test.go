@@ -28,12 +28,17 @@ func (e erasedStudent) FindMasked(mask, masked string) string {
 // encodePart returns a part with two skills for each of the students s0, s1, and so on.
 func encodePart(t *testing.T, students int) []byte {
 	t.Helper()
+	return encodePartAs(t, students, 0)
+}
+
+func encodePartAs(t *testing.T, students, format int) []byte {
+	t.Helper()
 	var b bytes.Buffer
-	w, err := scores.NewWriter(&b, scores.Header{Model: "tutor", Version: 3, At: 86_400_000, Mask: "key"})
+	w, err := scores.NewWriter(&b, scores.Header{Format: format, Model: "tutor", Version: 3, At: 86_400_000, Mask: "key"})
 	for k := 0; k < students && err == nil; k++ {
 		err = w.Write(fmt.Sprint("s", k), []scores.Skill{
-			{Name: "add", P: 0.1, Mastery: 0.75, Mastered: "yes", Status: "learned", Answers: 4, LastID: "a9", LastTime: 1500},
-			{Name: "=new", P: scores.None, Mastery: scores.None, Answers: 1},
+			{Name: "add", P: 0.1, Mastery: 0.75, Mastered: "yes", Status: "learned", Answers: 4, LastID: "a9", LastTime: 1500, Done: true, Known: 0.96},
+			{Name: "=new", P: scores.None, Mastery: scores.None, Answers: 1, Known: 0.2, Stuck: true},
 		})
 	}
 	if err != nil || w.Flush() != nil {
@@ -58,9 +63,9 @@ func TestExport_CSVOmitsErasedStudents(t *testing.T) {
 	t.Parallel()
 	got, totals, err := export(t, encodePart(t, 2), scores.CSV)
 	want := strings.Join([]string{
-		"student,skill,p,mastery,mastered,answers,last_id,last_time,at,model,version,status",
-		"s1,add,0.1,0.75,yes,4,a9,1970-01-01T00:00:01.500Z,1970-01-02T00:00:00.000Z,tutor,3,learned",
-		"s1,'=new,,,,1,,,1970-01-02T00:00:00.000Z,tutor,3,\n",
+		"student,skill,p,mastery,mastered,answers,last_id,last_time,at,model,version,status,done,known,stuck",
+		"s1,add,0.1,0.75,yes,4,a9,1970-01-01T00:00:01.500Z,1970-01-02T00:00:00.000Z,tutor,3,learned,true,0.96,false",
+		"s1,'=new,,,,1,,,1970-01-02T00:00:00.000Z,tutor,3,,false,0.2,true\n",
 	}, "\n")
 	if diff := cmp.Diff(want, string(got)); diff != "" || err != nil || totals.Students != 1 || totals.Rows != 2 {
 		t.Errorf("got totals %+v and error %v, want 1 student and 2 rows (-want +got):\n%s", totals, err, diff)
@@ -94,5 +99,20 @@ func TestExport_RejectsTruncatedPart(t *testing.T) {
 		if _, _, err := export(t, part[:size], scores.CSV); err == nil {
 			t.Errorf("%d of %d bytes: got no error", size, len(part))
 		}
+	}
+}
+
+func TestExport_KeepsTheColumnsOfStoredParts(t *testing.T) {
+	t.Parallel()
+	part := encodePartAs(t, 2, scores.FormatWithoutProgress)
+	got, _, err := export(t, part, scores.CSV)
+	if err != nil || !bytes.Contains(got, []byte(",status\n")) || !bytes.Contains(got, []byte(",learned\n")) {
+		t.Errorf("got %q and error %v, want status as the last column", got, err)
+	}
+	if got, _, err = export(t, part, scores.Parquet); err != nil {
+		t.Fatal(err)
+	}
+	if r, err := file.NewParquetReader(bytes.NewReader(got)); err != nil || r.MetaData().Schema.NumColumns() != 12 {
+		t.Errorf("got error %v, want 12 columns", err)
 	}
 }
