@@ -22,6 +22,7 @@ type modelShowOutput struct {
 	Lineage wire.ModelManifest     `json:"lineage"`          // empty for an external version
 	Curves  *wire.EvaluationCurves `json:"curves,omitempty"` // nil if the version was not evaluated or its report was deleted
 	Advice  wire.VersionAdvice     `json:"advice,omitzero"`
+	Fitted  *fittedSummary         `json:"fitted,omitempty"` // nil if the version has no curriculum
 }
 
 func (p *program) modelShowCommand() *cli.Command {
@@ -40,6 +41,7 @@ func (p *program) modelShowCommand() *cli.Command {
 		if s.Advice, err = readAdvice(c.Context, api, s); err != nil {
 			return err
 		}
+		s.Fitted = summarizeFitted(s.Lineage.Curriculum)
 		if p.format == "json" {
 			return p.printJSON(s)
 		}
@@ -169,6 +171,9 @@ func versionRows(v wire.ModelVersion, m wire.ModelManifest) [][]string {
 	}
 	if m.Mastered != nil {
 		rows = append(rows, []string{"mastered", describePromise(m.Mastered)})
+	}
+	if fitted := summarizeFitted(m.Curriculum); fitted != nil {
+		rows = append(rows, fitted.rows()...)
 	}
 	if forgotten != "" {
 		rows = append(rows, []string{"forgotten", forgotten})

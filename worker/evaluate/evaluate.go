@@ -95,6 +95,9 @@ func (c *comparison) evaluate(ctx context.Context, written wire.TestSettings) (r
 		return r, err
 	}
 	e.NewMasteryRule = c.newMasteryRule && a.Stage.CodeLevel() >= featurelevel.MasteryEvidence
+	if e.NewAdvice, err = c.hasNewAdvice(ctx); err != nil {
+		return r, err
+	}
 	out := evaluateResult{testResult: newTestResult(data), Evaluation: e}
 	var answers *lake.PackedAnswers
 	if a.Stage.CodeLevel() >= featurelevel.FirstAnswers || (s.Baselines && data.ItemNames == nil) {
@@ -233,6 +236,8 @@ type comparison struct {
 	production        *production // nil if there is no production model
 	simultaneous      bool        // true if both models predict every answer in a group of answers given together
 	newMasteryRule    bool        // see wire.Evaluation
+	sameWeights       bool        // the candidate has the production model's weights
+	sameMetadata      bool        // it also has their metadata, which holds the rules for serving
 }
 
 // predict computes both models' logits.
@@ -245,6 +250,8 @@ func (c *comparison) predict(ctx context.Context) error {
 		return err
 	}
 	if old := c.production; old != nil && old.Hash == m.Hash {
+		c.sameWeights = true
+		c.sameMetadata = reflect.DeepEqual(old.Model, m)
 		c.newMasteryRule = !reflect.DeepEqual(old.Mastered, m.Mastered) || !slices.Equal(old.VariedSkills, m.VariedSkills)
 	}
 	c.simultaneous = train.PredictsSimultaneous(p.Shape) && (c.production == nil || train.PredictsSimultaneous(c.production.weights.Shape))

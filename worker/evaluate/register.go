@@ -48,7 +48,8 @@ func Register(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 		return r, err
 	}
 	if made.Dataset != "" && a.Stage.CodeLevel() >= featurelevel.Curricula {
-		if made.Curriculum, err = curriculum.Fit(ctx, env.Blobs, made.Dataset, s.MultiSkill, s.Model.Describe().Mastery); err != nil {
+		withTracing := s.Model.Describe().Mastery || a.Stage.CodeLevel() >= featurelevel.StudentProgress
+		if made.Curriculum, err = curriculum.Fit(ctx, env.Blobs, made.Dataset, s.MultiSkill, withTracing); err != nil {
 			return r, err
 		}
 	}

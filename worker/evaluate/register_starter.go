@@ -2,6 +2,8 @@ package evaluate
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -24,8 +26,8 @@ func RegisterStarter(ctx context.Context, env task.Env, a wire.Assignment) (r wi
 	if err != nil {
 		return r, err
 	}
-	replaced, err := hasTrainedProduction(ctx, env, s.Name)
-	if err != nil || replaced {
+	versions, err := listVersions(ctx, env, s.Name)
+	if err != nil || slices.ContainsFunc(versions, isTrainedProduction) {
 		return r, err
 	}
 	file, err := startermodel.Weights()
@@ -40,23 +42,42 @@ func RegisterStarter(ctx context.Context, env task.Env, a wire.Assignment) (r wi
 	if err != nil {
 		return r, err
 	}
-	return storeManifest(ctx, env, wire.ModelManifest{
+	manifest := wire.ModelManifest{
 		FormatVersion: 1, Model: s.Name, Weights: weights, WeightsHash: m.Hash, Engine: fusedKernels,
 		Skills: []string{}, Window: s.Window, MultiSkill: s.MultiSkill, Spec: s.Model, CourseSettings: s.CourseSettings,
-		ConfirmsProgress: a.Stage.CodeLevel() >= featurelevel.StudentProgress,
-	})
+	}
+
+	// A starter from before ConfirmsProgress stays, because a new version would lose the difficulties that it has learned.
+	isStored, err := isRegistered(versions, manifest)
+	if err != nil {
+		return r, err
+	}
+	manifest.ConfirmsProgress = !isStored && a.Stage.CodeLevel() >= featurelevel.StudentProgress
+	return storeManifest(ctx, env, manifest)
 }
 
-// hasTrainedProduction reports whether a model's production version is a trained version.
-func hasTrainedProduction(ctx context.Context, env task.Env, model string) (bool, error) {
+// listVersions returns a model's versions, or nil if the model does not exist.
+func listVersions(ctx context.Context, env task.Env, model string) ([]wire.ModelVersion, error) {
 	versions, err := env.Registry.Versions(ctx, model)
 	if refusal, ok := errors.AsType[*wire.Error](err); ok && refusal.Code == wire.CodeNotFound {
-		return false, nil
+		return nil, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("cannot list the versions of model %s: %w", model, err)
+		return nil, fmt.Errorf("cannot list the versions of model %s: %w", model, err)
 	}
-	return slices.ContainsFunc(versions, func(v wire.ModelVersion) bool {
-		return v.Stage == wire.Production && v.External == nil && !v.Starter
-	}), nil
+	return versions, nil
+}
+
+func isTrainedProduction(v wire.ModelVersion) bool {
+	return v.Stage == wire.Production && v.External == nil && !v.Starter
+}
+
+// isRegistered reports whether one of the versions has a manifest.
+func isRegistered(versions []wire.ModelVersion, m wire.ModelManifest) (bool, error) {
+	text, err := json.Marshal(m)
+	if err != nil {
+		return false, fmt.Errorf("encode model manifest: %w", err)
+	}
+	hash := fmt.Sprintf("%x", sha256.Sum256(text))
+	return slices.ContainsFunc(versions, func(v wire.ModelVersion) bool { return v.Manifest == hash }), nil
 }

@@ -1,0 +1,126 @@
+package evaluate
+
+import (
+	"context"
+	"testing"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/lake"
+	"cohort/dkt/checkpoint"
+	"cohort/worker/task"
+	"cohort/worker/train/traintest"
+)
+
+const (
+	withProgress   = featurelevel.StudentProgress
+	beforeProgress = withProgress - 1
+)
+
+// runAt runs a stage with the code of a feature level.
+func (r *round) runAt(env task.Env, kind stagekind.Kind, level int, a wire.Assignment) wire.TaskResult {
+	r.t.Helper()
+	a.Stage.Kind = kind
+	a.Stage.Code = stagekind.VersionAt(kind, level)
+	result, err := Tasks()[kind](r.t.Context(), env, a)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	return result
+}
+
+func (r *round) manifestOf(result wire.TaskResult) wire.ModelManifest {
+	r.t.Helper()
+	m, err := readLineage(r.t.Context(), r.blobs, &wire.Lineage{Manifest: result.Version.Manifest})
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	return m
+}
+
+// withOtherMetadata stores a copy of a weights file that differs only in its metadata.
+func (r *round) withOtherMetadata(weights string) string {
+	r.t.Helper()
+	p, m, err := checkpoint.LoadWeights(r.t.Context(), r.blobs, weights)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	m.LongestPause++
+	file, err := checkpoint.WeightsOf(p, m)
+	if err == nil {
+		weights, _, err = r.blobs.Put(r.t.Context(), file)
+	}
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	return weights
+}
+
+func TestEvaluate_FindsNewAdviceForEqualWeights(t *testing.T) {
+	t.Parallel()
+	r := newRound(t, 1, traintest.NewStudents(80))
+	weights := r.trial(1)
+	log := newMaskedLog(r, "key", 200, func(n int) (int, int) { return 0, n })
+	env := r.env(0)
+	env.Shards = log
+	register := r.assignment(0, wire.RegisterSettings{TrainSettings: traintest.Settings(), Name: "dkt", MultiSkill: lake.Combine})
+	register.Stage.Inputs = map[string]string{"weights": weights, "dataset": log.dataset}
+	stored := r.manifestOf(r.runAt(env, stagekind.Register, beforeProgress, register))
+	current := r.manifestOf(r.runAt(env, stagekind.Register, withProgress, register))
+	unfitted := current
+	unfitted.Curriculum = stored.Curriculum // a dkt model had no tracing
+	unconfirmed := current
+	unconfirmed.ConfirmsProgress = false
+
+	for name, c := range map[string]struct {
+		production wire.ModelManifest
+		candidate  string
+		level      int
+		want       bool
+	}{
+		"identical rerun":     {current, weights, withProgress, false},
+		"other curriculum":    {unfitted, weights, withProgress, true},
+		"no ConfirmsProgress": {unconfirmed, weights, withProgress, true},
+		"other metadata":      {current, r.withOtherMetadata(weights), withProgress, true},
+		"other weights":       {stored, r.trial(2), withProgress, false},
+		"previous level":      {stored, weights, beforeProgress, false},
+	} {
+		a := r.evaluation(map[string]string{"weights": c.candidate, "production": weights})
+		a.Production = &wire.Lineage{Manifest: r.put(c.production)}
+		e := r.runAt(env, stagekind.Evaluate, c.level, a).Evaluation
+		gate := wire.CheckGates(jobfile.GatesSpec{Improvement: 0.9}, *e)[0]
+		if e.NewAdvice != c.want || gate.Pass != c.want {
+			t.Errorf("%s: got NewAdvice %t and the gate %+v, want %t", name, e.NewAdvice, gate, c.want)
+		}
+	}
+}
+
+// listedVersions is a task.Registry that only lists versions.
+type listedVersions struct {
+	task.Registry
+	all []wire.ModelVersion
+}
+
+func (l listedVersions) Versions(context.Context, string) ([]wire.ModelVersion, error) {
+	return l.all, nil
+}
+
+func TestRegisterStarter_KeepsTheStoredVersion(t *testing.T) {
+	t.Parallel()
+	r := newRound(t, 1, traintest.NewStudents(1))
+	register := func(level int, course string, versions ...wire.ModelVersion) wire.TaskResult {
+		env := r.env(0)
+		env.Registry = listedVersions{all: versions}
+		s := wire.RegisterSettings{Name: "m", CourseSettings: wire.CourseSettings{Course: course}}
+		return r.runAt(env, stagekind.Starter, level, r.assignment(0, s))
+	}
+	stored := register(beforeProgress, "latin")
+	if again := register(withProgress, "latin", *stored.Version); again.Version.Manifest != stored.Version.Manifest {
+		t.Errorf("after the upgrade: got %+v, want %+v", r.manifestOf(again), r.manifestOf(stored))
+	}
+	if other := r.manifestOf(register(withProgress, "greek", *stored.Version)); !other.ConfirmsProgress || r.manifestOf(stored).ConfirmsProgress {
+		t.Errorf("got %+v and %+v, want only the new version to confirm progress", r.manifestOf(stored), other)
+	}
+}
