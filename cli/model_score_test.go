@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -126,19 +127,19 @@ func (s *scoringCluster) get(path string) (status int, body []byte) {
 
 func maskedID(student string) string { return mask.New([]byte(mask.DefaultKey)).Mask(student) }
 
-// scoresByStudent returns p, mastery and mastered from a CSV file, by student and skill.
-func scoresByStudent(t *testing.T, text string) map[string]map[string][3]string {
+// scoresByStudent returns p, mastery, mastered, status, done, known and stuck from a CSV file, by student and skill.
+func scoresByStudent(t *testing.T, text string) map[string]map[string][7]string {
 	t.Helper()
 	rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()
 	if err != nil || len(rows) < 2 {
 		t.Fatalf("got %d rows and error %v, want scores", len(rows), err)
 	}
-	all := map[string]map[string][3]string{}
+	all := map[string]map[string][7]string{}
 	for _, r := range rows[1:] {
 		if all[r[0]] == nil {
-			all[r[0]] = map[string][3]string{}
+			all[r[0]] = map[string][7]string{}
 		}
-		all[r[0]][r[1]] = [3]string(r[2:5])
+		all[r[0]][r[1]] = [7]string(slices.Concat(r[2:5], r[11:]))
 	}
 	return all
 }
@@ -152,15 +153,16 @@ func (s *scoringCluster) checkEqualsAPI(text string, students ...string) {
 	}
 	for _, student := range students {
 		var view wire.StudentView
-		if status, body := s.get("/v1/students/" + student + "?at=" + s.at); json.Unmarshal(body, &view) != nil || view.Model == nil {
+		if status, body := s.get("/v1/students/" + student + "?progress=true&at=" + s.at); json.Unmarshal(body, &view) != nil || view.Model == nil {
 			s.t.Fatalf("student %s: status %d: %s", student, status, body)
 		}
-		want := map[string][3]string{}
-		for _, a := range view.History { // view.Mastery may be empty, so also take the skills from the history
-			want[a.Skill] = [3]string{}
+		want := map[string][7]string{}
+		for skill := range view.Mastery { // the API may have no progress for a combination of skills
+			got := all[maskedID(student)][skill]
+			want[skill] = [7]string{4: got[4], got[5], got[6]}
 		}
-		for skill := range view.Mastery {
-			want[skill] = [3]string{}
+		for skill, p := range view.Progress.Skills {
+			want[skill] = [7]string{4: fmt.Sprint(p.Done), fmt.Sprint(p.Known), fmt.Sprint(p.Status == wire.StatusStuck)}
 		}
 		for skill, row := range want {
 			if p, ok := view.P[skill]; ok {
@@ -168,6 +170,7 @@ func (s *scoringCluster) checkEqualsAPI(text string, students ...string) {
 			}
 			if m, ok := view.Mastery[skill]; ok {
 				row[1], row[2] = strconv.FormatFloat(m.P, 'g', -1, 64), m.Mastered
+				row[3] = m.Status
 			}
 			want[skill] = row
 		}

@@ -1,6 +1,7 @@
 package serve_test
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"testing"
@@ -148,7 +149,7 @@ func TestScorer_AgreesWithStepsOnACorrectedStudent(t *testing.T) {
 	defer scorer.Close()
 	var events []dataplane.Event
 	for _, a := range log {
-		events = append(events, dataplane.Event{Skill: a.Skill, Item: a.Item, Correct: a.Correct, Time: a.Answered, Elapsed: a.Elapsed})
+		events = append(events, dataplane.Event{ID: fmt.Sprint(len(events)), Skill: a.Skill, Item: a.Item, Correct: a.Correct, Time: a.Answered, Elapsed: a.Elapsed})
 	}
 	skills, err := scorer.Score(t.Context(), events, at)
 	noError(t, err)
