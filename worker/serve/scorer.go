@@ -63,8 +63,8 @@ func (s *Scorer) LoadStatistics(ctx context.Context, b lake.Blobs, hash string) 
 // first practice. events must be in canonical order, and must not be empty. The last argument is the time to score for, in
 // Unix milliseconds.
 func (s *Scorer) Score(ctx context.Context, events []dataplane.Event, at int64) ([]scores.Skill, error) {
-	steps := lake.Steps(events, s.Manifest.MultiSkill)
-	assessed := assessEvents(events, s.Manifest.MultiSkill)
+	steps := lake.Steps(events, s.multiSkill())
+	assessed := assessEvents(events, s.multiSkill())
 	answers := make([]model.Answer, len(steps))
 	for k := range steps {
 		e := &steps[k]
@@ -86,6 +86,15 @@ func (s *Scorer) Score(ctx context.Context, events []dataplane.Event, at int64) 
 		skills = s.addProgress(skills, assessed, scoredHistory{steps, answers, o.P}, at)
 	}
 	return skills, nil
+}
+
+// multiSkill returns how the model reads an answer with several skills. A gateway never repeats a live answer, and the
+// starter has no other answers.
+func (s *Scorer) multiSkill() string {
+	if s.withProgress && s.model.acceptsAnySkill() && s.Manifest.MultiSkill == lake.Repeat {
+		return lake.First
+	}
+	return s.Manifest.MultiSkill
 }
 
 // predict runs the model over a student's answers.

@@ -126,7 +126,7 @@ func (n *network) predictQuestions(o *model.Outcome, s *state, q model.Questions
 		return
 	}
 	for k := range s.mastery {
-		skill := &s.skills[k]
+		skill := s.skills[k]
 		p := skill.question.predict(n.settings.Logit(&s.student, &skill.rating), q.Corrections)
 		o.More = append(o.More, model.OfSkill{Name: s.mastery[k].Name, P: p})
 	}
@@ -137,13 +137,14 @@ func judgeSkills(o *model.Outcome, s *state, q model.Questions) {
 	if q.Masteries != nil {
 		o.Mastery = q.Masteries(s.mastery)
 	}
+	o.Judged = make([]mastery.Judgement, 0, len(o.Mastery))
 	index := 0 // in s.mastery, whose order the filter keeps
 	for k := range o.Mastery {
 		for s.mastery[index].Skill != o.Mastery[k].Skill {
 			index++
 		}
 		j := mastery.Judgement{Status: wire.StatusLearning}
-		if skill := &s.skills[index]; skill.track.isLearned(skill.easiness) {
+		if s.skills[index].isLearned {
 			j.Status = wire.StatusLearned
 		}
 		o.Judged = append(o.Judged, j)

@@ -118,7 +118,7 @@ func statisticsOf(n model.Network, skill string, correct int) model.Corrections 
 	for k := range 100 {
 		sums.AddProbability(0.6, k < correct)
 	}
-	return n.(model.Corrector).CorrectionsWith(nil, "hash", []checkpoint.LearnedQuestion{sums})
+	return n.(model.Corrector).CorrectionsWith(nil, fmt.Sprint(skill, correct), []checkpoint.LearnedQuestion{sums})
 }
 
 func levelsOf(o model.Outcome) (texts []string) {

@@ -18,9 +18,11 @@ type state struct {
 	position uint64
 	student  rating.Student
 	mastery  []mastery.Skill // the practised skills, in order of first practice
-	skills   []skillState    // one for each element of mastery
+	skills   []*skillState   // one for each element of mastery; shared with clones
 	clock    mastery.Clock
 	trace    []tracedAnswer // the last answers
+
+	statistics string // hash of the live statistics that applyEasiness last used
 }
 
 // skillState is a student's state on one skill.
@@ -29,9 +31,9 @@ type skillState struct {
 	rating   rating.Rating
 	track    track
 
-	// If hasLevel is true, the skill's element of state.mastery has the track's level at this easiness.
-	easiness float32
-	hasLevel bool
+	// applyEasiness sets these fields, together with the level in state.mastery.
+	easiness  float32
+	isLearned bool
 }
 
 // tracedAnswer is an answer with the model's predictions around it.
@@ -95,10 +97,10 @@ func (n *network) add(s *state, a model.Answer) tracedAnswer {
 	if k < 0 {
 		k = len(s.mastery)
 		logit := n.settings.Logit(&s.student, &rating.Rating{})
-		s.skills = append(s.skills, skillState{question: question{skill: t.skill}, track: newTrack(logit)})
+		s.skills = append(s.skills, &skillState{question: question{skill: t.skill}, track: newTrack(logit)})
 		s.mastery = append(s.mastery, mastery.Skill{Skill: a.Skill, Name: a.Name})
 	}
-	skill := &s.skills[k]
+	skill := s.editSkill(k)
 	t.logit = n.settings.Add(&s.student, &skill.rating, a.Right, a.Simultaneous)
 	s.clock.Advance(a.Answered, a.Simultaneous)
 
@@ -109,7 +111,7 @@ func (n *network) add(s *state, a model.Answer) tracedAnswer {
 		after := level{position: s.position, logit: n.settings.Logit(&s.student, &skill.rating)}
 		skill.track.add(after, a.Right, verdict.WasMastered())
 	}
-	skill.hasLevel = false
+	s.mastery[k].Text = "" // makes applyEasiness set the level
 	t.mastery = skill.track.logit()
 	s.position++
 	return t
@@ -117,19 +119,38 @@ func (n *network) add(s *state, a model.Answer) tracedAnswer {
 
 // applyEasiness returns the state with its mastery levels at the easiness in c. It does not change a state that is shared.
 func (s *state) applyEasiness(c model.Corrections, isShared bool) *state {
-	for k := range s.skills {
-		easiness := s.skills[k].question.easiness(c)
-		if s.skills[k].hasLevel && s.skills[k].easiness == easiness {
+	statistics := ""
+	if len(c) > 0 {
+		statistics = c[len(c)-1].Hash // it determines the layers below
+	}
+	isCurrent := s.statistics == statistics
+	if isShared && isCurrent {
+		return s
+	}
+	if isShared {
+		s = s.clone()
+	}
+	s.statistics = statistics
+	for k, skill := range s.skills {
+		hasLevel := s.mastery[k].Text != ""
+		if hasLevel && isCurrent {
 			continue
 		}
-		if isShared {
-			s = s.clone()
-			isShared = false
+		easiness := skill.question.easiness(c)
+		if hasLevel && easiness == skill.easiness {
+			continue
 		}
-		s.skills[k].easiness = easiness
-		s.skills[k].hasLevel = true
-		s.skills[k].track.setLevel(&s.mastery[k], easiness)
+		skill = s.editSkill(k)
+		skill.easiness = easiness
+		skill.isLearned = skill.track.isLearned(easiness)
+		skill.track.setLevel(&s.mastery[k], easiness)
 	}
 	mastery.Encode(s.mastery)
 	return s
+}
+
+// editSkill replaces a skill's state with a copy, which the caller may change.
+func (s *state) editSkill(k int) *skillState {
+	s.skills[k] = new(*s.skills[k])
+	return s.skills[k]
 }
