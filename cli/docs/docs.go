@@ -29,7 +29,7 @@ func contents() (parts []string, topics [][]string) {
 			"capacity", "backup", "upgrades", "monitoring", "erasure", "troubleshooting",
 		},
 		{"jobs", "configuration", "commands", "cli", "rest-api", "student-api", "metrics", "alerts", "limits", "glossary", "benchmarks"},
-		{"rekt", "architecture", "reproducibility", "high-availability", "evaluation", "security", "compatibility"},
+		{"progress", "rekt", "architecture", "reproducibility", "high-availability", "evaluation", "security", "compatibility"},
 	}
 }
 

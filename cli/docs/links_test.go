@@ -82,7 +82,7 @@ func checkMentions(t *testing.T, path string) {
 }
 
 func TestPages_StayWithinTheWordLimit(t *testing.T) {
-	const limit = 32_000
+	const limit = 35_000
 	words := 0
 	for _, p := range docs.Pages() {
 		if !strings.HasPrefix(p.Text, "<!-- Generated ") {
