@@ -20,6 +20,7 @@ const (
 	Int32
 	Int64
 	Timestamp // Unix milliseconds
+	Bool
 )
 
 // Field describes a column that a Writer writes.
@@ -42,6 +43,7 @@ type Buffer struct {
 	floats  []float64
 	int32s  []int32
 	int64s  []int64
+	bools   []bool
 	defined []int16 // for each row: 1 if it has a value, otherwise 0
 }
 
@@ -58,7 +60,7 @@ func NewWriter(w io.Writer, fields []Field) (*Writer, error) {
 			return nil, fmt.Errorf("column %s: %w", f.Name, err)
 		}
 		nodes = append(nodes, node)
-		options = append(options, parquet.WithDictionaryFor(f.Name, !f.Distinct))
+		options = append(options, parquet.WithDictionaryFor(f.Name, !f.Distinct && f.Type != Bool))
 	}
 	root, err := schema.NewGroupNode("schema", parquet.Repetitions.Repeated, nodes, -1)
 	if err != nil {
@@ -86,6 +88,8 @@ func (f Field) node() (schema.Node, error) {
 		physical = parquet.Types.Int32
 	case Timestamp:
 		logical = schema.NewTimestampLogicalType(true, schema.TimeUnitMillis)
+	case Bool:
+		physical = parquet.Types.Boolean
 	case Int64:
 	}
 	return schema.NewPrimitiveNodeLogical(f.Name, repetition, logical, physical, -1, -1)
@@ -118,6 +122,9 @@ func (b *Buffer) AddInt32(v int32, valid bool) { add(b, &b.int32s, v, valid) }
 // AddInt64 adds a value to a column of type Int64 or Timestamp.
 func (b *Buffer) AddInt64(v int64, valid bool) { add(b, &b.int64s, v, valid) }
 
+// AddBool adds a value to a column of type Bool.
+func (b *Buffer) AddBool(v, valid bool) { add(b, &b.bools, v, valid) }
+
 // flush writes the values as the next column of a row group, and empties the buffer.
 func (b *Buffer) flush(group file.SerialRowGroupWriter) error {
 	next, err := group.NextColumn()
@@ -130,8 +137,10 @@ func (b *Buffer) flush(group file.SerialRowGroupWriter) error {
 		_, err = w.WriteBatch(b.int32s, b.defined, nil)
 	case *file.Int64ColumnChunkWriter:
 		_, err = w.WriteBatch(b.int64s, b.defined, nil)
+	case *file.BooleanColumnChunkWriter:
+		_, err = w.WriteBatch(b.bools, b.defined, nil)
 	}
-	*b = Buffer{b.texts[:0], b.floats[:0], b.int32s[:0], b.int64s[:0], b.defined[:0]}
+	*b = Buffer{b.texts[:0], b.floats[:0], b.int32s[:0], b.int64s[:0], b.bools[:0], b.defined[:0]}
 	return err
 }
 

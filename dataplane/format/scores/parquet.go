@@ -30,9 +30,9 @@ func columns(withProgress bool) []parquet.Field {
 		return all
 	}
 	return append(all,
-		parquet.Field{Name: "done"},
+		parquet.Field{Name: "done", Type: parquet.Bool},
 		parquet.Field{Name: "known", Type: parquet.Float64, Distinct: true},
-		parquet.Field{Name: "stuck"},
+		parquet.Field{Name: "stuck", Type: parquet.Bool},
 	)
 }
 
@@ -61,9 +61,9 @@ func (e parquetEncoder) write(h *Header, student string, s *Skill) error {
 	c[10].AddInt64(int64(h.Version), h.Version != 0)
 	c[11].AddText(s.Status, s.Status != "")
 	if e.withProgress {
-		c[12].AddText(strconv.FormatBool(s.Done), true)
+		c[12].AddBool(s.Done, true)
 		c[13].AddFloat64(s.Known, true)
-		c[14].AddText(strconv.FormatBool(s.Stuck), true)
+		c[14].AddBool(s.Stuck, true)
 	}
 	if e.Buffered() < groupRows {
 		return nil

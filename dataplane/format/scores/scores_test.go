@@ -90,6 +90,18 @@ func TestExport_ParquetHasRowGroupsAndNulls(t *testing.T) {
 	if _, _, err := column.(*file.Float64ColumnChunkReader).ReadBatch(2, p, defined, nil); err != nil || p[0] != 0.1 || defined[1] != 0 {
 		t.Errorf("got p %v, definition levels %v and error %v, want 0.1 and null", p, defined, err)
 	}
+	if column, err = r.RowGroup(0).Column(12); err != nil {
+		t.Fatal(err)
+	}
+	done := make([]bool, 1<<16)
+	if _, _, err := column.(*file.BooleanColumnChunkReader).ReadBatch(1<<16, done, make([]int16, 1<<16), nil); err != nil {
+		t.Fatal(err)
+	}
+	for row, got := range done {
+		if want := row%2 == 0; got != want {
+			t.Fatalf("row %d: got done %t, want %t", row, got, want)
+		}
+	}
 }
 
 func TestExport_RejectsTruncatedPart(t *testing.T) {
