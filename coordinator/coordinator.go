@@ -39,6 +39,7 @@ import (
 	"cohort/coordinator/service/admission"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/serving/gateway"
+	"cohort/coordinator/serving/monitor"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/lake"
@@ -149,6 +150,7 @@ type Node struct {
 	reachability *leader.Reachability
 	replica      *blobs.Store // the replicated blob store; nil if Config.Own is nil
 	gateway      *gateway.Gateway
+	monitor      *monitor.Service
 	audit        *audit.Log    // nil if the node has no data directory
 	streams      *joblogs.Node // nil if the node has no stream server
 	reloadable   *reloadable

@@ -40,6 +40,7 @@ func (n *Node) openServices() {
 		ScopeOf: n.gateway.Attempts.ScopeOf, HistoryThrough: n.gateway.Attempts.HistoryThrough, PredictedBefore: n.gateway.PredictedBefore,
 		AnswersOf: n.gateway.AnswersOf, Seal: n.gateway.Attempts.Seal, PredictedForNewcomer: n.gateway.PredictedForNewcomer,
 	})
+	n.monitor = questions
 	n.services = []service.Service{
 		{Routes: n.checkupRoutes()},
 		n.gateway.Declare().Named("gateway"),

@@ -54,17 +54,18 @@ func (a *api) getDeployment(r *http.Request, v *state.View, on *state.Watch) (wi
 		return wire.DeploymentView{}, notFound("deployment of model", model)
 	}
 	view := a.deploymentView(v, on, d)
-	view.Starters = starterStatistics(v, model)
+	view.Starters = a.starterStatistics(v, model)
 	return view, nil
 }
 
-func starterStatistics(v *state.View, model string) (all []wire.StarterStatistics) {
+func (a *api) starterStatistics(v *state.View, model string) (all []wire.StarterStatistics) {
 	for _, version := range v.Versions(nil, model) {
 		if !version.Starter {
 			continue
 		}
 		if sums, ok := v.ItemSums(model, version.Version); ok {
-			all = append(all, wire.StarterStatistics{Version: version.Version, Blob: sums.Blob, Position: sums.Position, Sealed: v.AttemptLog().Sealed})
+			position := a.CurrentThrough(sums)
+			all = append(all, wire.StarterStatistics{Version: version.Version, Blob: sums.Blob, Position: position, Sealed: v.AttemptLog().Sealed})
 		}
 	}
 	return all

@@ -52,6 +52,8 @@ type Deps struct {
 	Progress      *Progress
 	RoundRequests RoundRequests
 	Live          LiveStats // nil if there are no live statistics
+	// CurrentThrough is monitor.Service.CurrentThrough. It is needed only if a starter is deployed.
+	CurrentThrough func(*wire.QuestionSums) uint64
 
 	// Security.
 	Audit        *audit.Log          // records requests for student data; nil disables recording

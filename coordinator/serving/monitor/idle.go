@@ -55,6 +55,11 @@ func (s *Service) idleMarkOf(stored *wire.QuestionSums) idleMark {
 	return mark
 }
 
+// CurrentThrough returns the position in the attempt log up to which a version's statistics lack nothing.
+func (s *Service) CurrentThrough(stored *wire.QuestionSums) uint64 {
+	return s.idleMarkOf(stored).through
+}
+
 // pendingSegments returns the sealed segments from the first segment that the learner needs.
 func (s *Service) pendingSegments(ctx context.Context, v *state.View, l *learner, scope *attempts.Scope) ([]wire.AttemptSegment, error) {
 	after := l.stored.Position

@@ -44,6 +44,9 @@ func TestLearnRound_LeavesAnIdleCourseAlone(t *testing.T) {
 	if got := c.sumsOf("idle"); got != want {
 		t.Errorf("got %+v, want the unchanged record %+v", got, want)
 	}
+	if got, sealed := c.CurrentThrough(&want), c.State.Read().AttemptLog().Sealed; got != sealed {
+		t.Errorf("the statistics are current through %d, want %d", got, sealed)
+	}
 	for hash, reads := range blobs.reads {
 		if reads > 1 || hash == want.Counts {
 			t.Errorf("blob %s was read %d times, want only one read of each new segment", hash, reads)

@@ -224,7 +224,7 @@ func (s *Service) learnVersion(ctx context.Context, v *state.View, r *round, d *
 // takes effect with commitUpdates.
 func (s *Service) catchUp(ctx context.Context, v *state.View, r *round, model string, version int) error {
 	stored, begun := v.ItemSums(model, version)
-	if !begun || s.idleMarkOf(stored).through >= v.AttemptLog().Sealed {
+	if !begun || s.CurrentThrough(stored) >= v.AttemptLog().Sealed {
 		return nil
 	}
 	trained, err := s.trainedOf(ctx, v, model, version)
