@@ -2,6 +2,7 @@ package main
 
 import (
 	"math"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -26,7 +27,7 @@ func TestExperiment_PolicyBeatsThreeInARowBaseline(t *testing.T) {
 	api := connect(t)
 	for w, minimums := range map[*world][]minimum{
 		bktWorld():        {{skillsArm, 0, 0}, {itemsArm, 0, 0}, {starterArm, 0, 0}},
-		forgettingWorld(): {{skillsArm, 0.6, 1}, {itemsArm, 0.9, 1.5}, {starterArm, 0.2, 0}},
+		forgettingWorld(): {{skillsArm, 0.6, 1}, {itemsArm, 0.9, 1.5}, {starterArm, 0.2, 0}, {lessonsArm, 0.2, 0}},
 	} {
 		e := &experiment{world: w, trained: mustTrain(t, api, w, trainingStudents), students: shortStudents, horizons: []int{shortAnswers}}
 		baseline := mustRun(t, e, baselineArm)
@@ -57,7 +58,10 @@ func TestExperiment_BaselineIsFixed(t *testing.T) {
 		outcomes := mustRun(t, &experiment{world: w, students: 100, horizons: []int{shortAnswers}}, baselineArm)
 		got[w.name] = [2]float64{mean(outcomes, gained), mean(outcomes, retained)}
 	}
-	want := map[string][2]float64{"bkt": {13.43, 13.43}, "forgetting": {10.08, 6.02}, "factors": {8.29, 8.29}, "memory": {5.03, 0.98}}
+	want := map[string][2]float64{
+		"bkt": {13.43, 13.43}, "forgetting": {10.08, 6.02}, "factors": {8.29, 8.29}, "memory": {5.03, 0.98},
+		"guessing": {12.42, 12.42}, "placed": {1.22, 1.22},
+	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("skills gained and retained (-want +got):\n%s", diff)
 	}
@@ -78,5 +82,22 @@ func mustRun(t *testing.T, e *experiment, a arm) []outcome {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return r.outcomes[shortAnswers]
+	return r.outcomes[e.horizons[0]]
+}
+
+func TestExperiment_StarterSkipsWhatAPlacedStudentKnows(t *testing.T) {
+	t.Parallel()
+	e := &experiment{world: placedWorld(), students: 20, horizons: []int{500}}
+	if ratio := mean(mustRun(t, e, starterArm), gained) / mean(mustRun(t, e, baselineArm), gained); ratio < 1.8 {
+		t.Errorf("got %.2f times the baseline's gain, want at least 1.8", ratio)
+	}
+}
+
+// All items of the world guessing are alike, so equal choices of skills give equal outcomes.
+func TestExperiment_RecordingRetriesChangesNothing(t *testing.T) {
+	t.Parallel()
+	e := &experiment{world: guessingWorld(), trained: starterVersion(), students: 10, horizons: []int{shortAnswers}}
+	if got, want := mustRun(t, e, retriesArm), mustRun(t, e, itemsArm); !slices.Equal(got, want) {
+		t.Errorf("got %v with retries, want %v", got, want)
+	}
 }

@@ -16,6 +16,10 @@ import (
 // normalized replaces the nil lists that mean the same as empty lists.
 func normalized(q wire.StepRequest) wire.StepRequest {
 	q.Attempts, q.Ask = append([]wire.StepAttempt{}, q.Attempts...), append([]wire.Question{}, q.Ask...)
+	q.Unfinished = append([]string(nil), q.Unfinished...)
+	for k := range q.Ask {
+		q.Ask[k].Skills = "" // a replica reads only the input skill
+	}
 	return q
 }
 

@@ -49,7 +49,7 @@ func Register(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 	}
 	if made.Dataset != "" && a.Stage.CodeLevel() >= featurelevel.Curricula {
 		withTracing := s.Model.Describe().Mastery || a.Stage.CodeLevel() >= featurelevel.StudentProgress
-		if made.Curriculum, err = curriculum.Fit(ctx, env.Blobs, made.Dataset, s.MultiSkill, withTracing); err != nil {
+		if made.Curriculum, err = curriculum.Fit(ctx, env.Blobs, made.Dataset, withTracing); err != nil {
 			return r, err
 		}
 	}

@@ -77,7 +77,7 @@ func TestRecordAttempts_ResponsesMatchLogReplayDespiteFailures(t *testing.T) {
 					var status int
 					status, s.reply = o.attempt(s.student, s.id, s.skill, s.right)
 					logs[s.student] = append(logs[s.student], wire.StepAttempt{Skill: s.skill, Correct: s.right})
-					if d := cmp.Diff(replay(logs[s.student]), s.reply.P); d != "" || status != http.StatusOK || s.reply.Next.Skill != "s2" {
+					if d := cmp.Diff(replay(logs[s.student]), s.reply.P); d != "" || status != http.StatusOK || s.reply.Next.P != s.reply.P[s.reply.Next.Skill] {
 						t.Fatalf("attempt %d of %s: %d %s", n, s.student, status, d)
 					}
 					all = append(all, s)

@@ -55,16 +55,6 @@ func TestNext_ChoosesQuestionWithoutAModel(t *testing.T) {
 	}
 }
 
-func TestNext_LearnedSkillSatisfiesAPrerequisite(t *testing.T) {
-	t.Parallel()
-	for status, want := range map[string]int{wire.StatusLearning: 1, wire.StatusLearned: 0, wire.StatusDue: 0} {
-		c := choiceWithoutAnswers(wire.NextRequest{Skills: []string{"b"}, After: map[string][]string{"b": {"a"}}})
-		if r := c.choose([]float64{0.5, 0.5}, map[string]wire.Mastery{"a": {Status: status}}); len(r.Blocked) != want {
-			t.Errorf("%s: got %d blocked skills, want %d", status, len(r.Blocked), want)
-		}
-	}
-}
-
 func TestStuck_IsReportedInEveryResponse(t *testing.T) {
 	o := newFakeCluster(t, "")
 	o.deploy(deployed(trafficRoutes(100), []*fake{newFake(t)}))
@@ -95,14 +85,10 @@ func TestStuck_IsReportedInEveryResponse(t *testing.T) {
 	}
 }
 
-func TestNext_WithATargetRepeatsTheItemsOfAWeakSkill(t *testing.T) {
-	t.Parallel()
-	c := choiceWithoutAnswers(wire.NextRequest{Target: 0.75, Items: []wire.Question{{Skill: "a", Item: "a1"}, {Skill: "b", Item: "b1"}, {Skill: "b", Item: "b2"}}})
-	shown := map[string]wire.Mastery{"a": {Status: wire.StatusLearned}, "b": {Status: wire.StatusLearning}}
-	for want, ages := range map[string][2]int{"b2": {0, 5}, "a1": {0, 1}} {
-		c.recent = map[string]int{"b1": ages[0], "b2": ages[1]}
-		if got := c.choose([]float64{0.75, 0.1, 0.1}, shown).Next.Item; got != want {
-			t.Errorf("with items of b asked %v answers ago: got %s, want %s", ages, got, want)
-		}
+func TestNext_OffersASkillThatTheModelCannotPredict(t *testing.T) {
+	o := newFakeCluster(t, "")
+	o.deploy(deployed(trafficRoutes(100), []*fake{newFake(t)}))
+	if r := o.next("ann", `{"skills":["odd","s1"]}`); r.Next.Skill != "odd" || r.Next.P <= 0 || !slices.Equal(r.Unknown, []string{"odd"}) {
+		t.Errorf("got %+v, want the unknown skill with a probability", r)
 	}
 }

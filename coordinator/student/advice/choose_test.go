@@ -196,6 +196,18 @@ func TestChoose_MeetsAPrerequisiteThatIsDone(t *testing.T) {
 	}
 }
 
+func TestChoose_WithATargetRepeatsTheItemsOfAWeakSkill(t *testing.T) {
+	t.Parallel()
+	shown := map[string]wire.Mastery{"a": {Status: wire.StatusLearned}, "b": {Status: wire.StatusLearning}}
+	for script, want := range map[string]string{"b0:r c1111 b0:q": "r", "b0:r b0:q": "p"} {
+		l := newLearner(nil, script)
+		l.model = advice.Predictions{P: []float64{0.75, 0.1, 0.1}, Masteries: shown}
+		if got := l.choose("a:p b:q b:r", wire.NextRequest{Target: 0.75}).Next.Item; got != want {
+			t.Errorf("%s: got %s, want %s", script, got, want)
+		}
+	}
+}
+
 func TestChoose_NamesACycleOfPrerequisites(t *testing.T) {
 	t.Parallel()
 	for want, after := range map[string]map[string][]string{

@@ -20,7 +20,7 @@ import (
 const minSkillAnswers = 20
 
 // Fit returns the curriculum of a dataset. If withTracing is false, it has only the skills and their order.
-func Fit(ctx context.Context, b lake.Blobs, dataset, multiSkill string, withTracing bool) (*wire.Curriculum, error) {
+func Fit(ctx context.Context, b lake.Blobs, dataset string, withTracing bool) (*wire.Curriculum, error) {
 	s, err := readSample(ctx, b, dataset)
 	if err != nil {
 		return nil, fmt.Errorf("derive the curriculum: %w", err)

@@ -59,7 +59,7 @@ func (c course) fit(t *testing.T, withTracing bool) *wire.Curriculum {
 	if err != nil {
 		t.Fatal(err)
 	}
-	fitted, err := curriculum.Fit(t.Context(), blobs, id, lake.Combine, withTracing)
+	fitted, err := curriculum.Fit(t.Context(), blobs, id, withTracing)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,5 +126,19 @@ func TestFit_HalfLifeFollowsTheForgettingInTheData(t *testing.T) {
 		if got != c.want {
 			t.Errorf("%+v: got a half-life of %g days", c, got)
 		}
+	}
+}
+
+func TestFit_GivesNoPlaceToASkillThatFewStudentsMet(t *testing.T) {
+	t.Parallel()
+	path := func(_ *rand.Rand, student int) []string {
+		if student < 5 {
+			return []string{"a", "b", "inserted"}
+		}
+		return []string{"a", "b"}
+	}
+	got := course{path: path, truth: progress.Tracing()}.fit(t, false).Skills
+	if want := []wire.CurriculumSkill{{Name: "a"}, {Name: "b"}, {Name: "inserted", Unplaced: true}}; !slices.Equal(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
