@@ -12,7 +12,7 @@ import (
 	"cohort/dataplane/lake"
 	"cohort/dkt"
 	"cohort/kernels"
-	_ "cohort/kernels/rekt" // defines its architecture, so that every program can read its files
+	"cohort/kernels/rekt" // also defines its architecture, so that every program can read its files
 )
 
 // versionOf returns the format version to write in a model's files. It is 2 if Shape.Floor is set, so that older
@@ -24,16 +24,21 @@ func versionOf(s kernels.Shape) string {
 	return "1"
 }
 
-// weightsVersionOf is like versionOf for a weights file. It is 3 if older releases would ignore metadata that changes
+// weightsVersionOf is like versionOf for a weights file. It is 3 or 4 if older releases would ignore metadata that changes
 // the predictions.
 func weightsVersionOf(m Model) string {
+	if m.CarriesStates || m.DefaultForgetting != nil {
+		return "4"
+	}
 	if m.CorrectsStudents || len(m.UntrainedSkills) > 0 {
 		return "3"
 	}
 	return versionOf(m.Shape)
 }
 
-func isKnownVersion(version string) bool { return version == "1" || version == "2" || version == "3" }
+func isKnownVersion(version string) bool {
+	return slices.Contains([]string{"1", "2", "3", "4"}, version)
+}
 
 // splitTensors splits a flat parameter vector into named tensors, and prepends prefix to each name.
 func splitTensors(prefix string, s kernels.Shape, data []float32) []tensor {
@@ -172,9 +177,13 @@ type Model struct {
 	// CorrectsStudents is set if a rekt model corrects its predictions for each student by its errors on the student's
 	// earlier submissions. See worker/model/rektmodel/DESIGN.md.
 	CorrectsStudents bool `json:"corrects_students,omitempty"`
-	// UntrainedSkills lists, in ascending order, the ids of a rekt model's skills that have no training answers. See
-	// ServedWeights.
+	// UntrainedSkills lists, in ascending order, the ids of a rekt model's skills that have no training answers. They are
+	// served with the mean of the trained embeddings.
 	UntrainedSkills []int32 `json:"untrained_skills,omitempty"`
+	// CarriesStates is set if a rekt model trims a full memory instead of resetting it. See rekt.Lane.Trim.
+	CarriesStates bool `json:"carries_states,omitempty"`
+	// DefaultForgetting is nil if a rekt model uses its forgetting weights even for unsupported pauses.
+	DefaultForgetting *rekt.DefaultForgetting `json:"default_forgetting,omitempty"`
 }
 
 // ReadsItems reports whether the model uses item ids as input.
@@ -233,6 +242,9 @@ func ReadWeights(r io.Reader) (*kernels.Params, Model, error) {
 	}
 	if !m.hasValidUntrainedSkills() {
 		return nil, m, fmt.Errorf("%w: the list of untrained skills does not fit the model", ErrCorrupt)
+	}
+	if !m.hasValidDefaultForgetting() {
+		return nil, m, fmt.Errorf("%w: the default forgetting does not fit the model", ErrCorrupt)
 	}
 	p := &kernels.Params{Shape: m.Shape}
 	if p.Data, err = joinTensors("", m.Shape, c); err != nil {

@@ -18,3 +18,8 @@ func (m Model) SupportedPauses() SupportedPauses {
 	}
 	return *m.Pauses
 }
+
+// hasValidDefaultForgetting reports whether predictions can use m.DefaultForgetting.
+func (m Model) hasValidDefaultForgetting() bool {
+	return m.DefaultForgetting == nil || (m.Shape.Floor && m.DefaultForgetting.HalfLife > 0)
+}

@@ -6,17 +6,11 @@ import (
 	"cohort/kernels"
 )
 
-// ServedWeights returns the weights to predict with, given the stored weights p. The embedding of each of
-// m.UntrainedSkills still has its random initial values, so it is replaced by the mean of the trained embeddings. Such a
-// skill is then predicted like a skill that the model does not know. ServedWeights does not modify p, and returns p
-// itself if all skills were trained.
-func (m Model) ServedWeights(p *kernels.Params) *kernels.Params {
-	if len(m.UntrainedSkills) == 0 {
-		return p
-	}
-	served := &kernels.Params{Shape: p.Shape, Data: slices.Clone(p.Data)}
+// replaceUntrainedSkills sets the embedding of each of m.UntrainedSkills, which still has its random initial values, to
+// the mean of the trained embeddings. Such a skill is then predicted like a skill that the model does not know.
+func (m Model) replaceUntrainedSkills(p *kernels.Params) {
 	width := p.Shape.Hidden
-	embeddings := served.Data[:p.Shape.Skills*width] // Es is the first tensor
+	embeddings := p.Data[:p.Shape.Skills*width] // Es is the first tensor
 	sums := make([]float64, width)
 	for skill := range p.Shape.Skills {
 		if _, untrained := slices.BinarySearch(m.UntrainedSkills, int32(skill)); untrained {
@@ -32,7 +26,6 @@ func (m Model) ServedWeights(p *kernels.Params) *kernels.Params {
 			embeddings[int(skill)*width+unit] = float32(sum / trained)
 		}
 	}
-	return served
 }
 
 // hasValidUntrainedSkills reports whether ServedWeights can use m.UntrainedSkills.

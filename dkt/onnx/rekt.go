@@ -49,8 +49,8 @@ type answers struct {
 	joins    value // whether an answer was submitted together with the previous one
 }
 
-// rektGraph returns a rekt model as a GraphProto. The last argument is the number of answers after which the LSTM
-// states are reset.
+// rektGraph returns a rekt model as a GraphProto. The last argument is the capacity of the model's memory, in answers
+// (see expiries).
 func rektGraph(p *kernels.Params, m checkpoint.Model, memory int) message {
 	b := rektBuilder{newBuilder(rekt.Name), p.Shape, m, map[string][]float32{}}
 	data := m.ServedWeights(p).Data

@@ -40,12 +40,13 @@ func (b rektBuilder) logits(q questions, planned, embedded value, r reading) hea
 		weights = make([]float32, h) // start from zero, so that w collects only the negated forgetting terms (see pauseTables)
 	}
 	w := b.rowsOf("w", weights)
+	var lengths [streams]value
 	if b.shape.Clocks != rekt.NoClock {
 		for k, stream := range streamNames() {
-			lengths := b.pauseLengths(q.asked, planned, r, rows[k])
+			lengths[k] = b.pauseLengths(q.asked, planned, r, rows[k])
 			rhythm, forgotten := b.pauseTables(stream)
-			a = b.op("Add", a, b.op("Gather", rhythm, lengths))
-			w = b.op("Sub", w, b.op("Gather", forgotten, lengths))
+			a = b.op("Add", a, b.op("Gather", rhythm, lengths[k]))
+			w = b.op("Sub", w, b.op("Gather", forgotten, lengths[k]))
 		}
 	}
 	output := b.op("Relu", a)
@@ -55,6 +56,11 @@ func (b rektBuilder) logits(q questions, planned, embedded value, r reading) hea
 	z := b.outputLayer(output, b.matrix("w"))
 	floor := b.floors(embedded, noItem)
 	divisor := b.op("Sub", b.floats("one", nil, 1), b.sumRows(b.op("Mul", output, w), h)) // 1 + the amount forgotten (Y in kernels/DESIGN.md)
+	if d := b.model.DefaultForgetting; d != nil {
+		amounts := d.Amounts()
+		byPause := b.floats("default_forgetting", []int{len(amounts)}, amounts...)
+		divisor = b.op("Add", divisor, b.op("Gather", byPause, lengths[skillStream]))
+	}
 	faded := b.op("Min", z, b.op("Add", floor, b.op("Mul", b.op("Relu", b.op("Sub", z, floor)), b.op("Reciprocal", divisor))))
 	return headLogits{faded: faded, unfaded: z, floor: floor}
 }

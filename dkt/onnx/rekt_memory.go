@@ -60,10 +60,15 @@ func (b rektBuilder) readAnswers(had table, a answers, x, names value, memory in
 	positions := b.op("Add", order, r.firstPosition)
 	firstRows := b.op("Add", b.op("Mul", order, streams), b.length(had.names))
 
+	added := b.op("Range", 0, b.op("Mul", count, streams), 1)
+	answerOf := b.op("Div", added, streams)
+	addedMarks := b.columns(b.op("Mod", added, streams), b.op("Gather", positions, answerOf), b.op("Gather", a.answered, answerOf))
+	r.marks = b.op("Concat", had.marks, addedMarks, axis(0))
+
 	hadSlots, slots, empty := b.assignSlots(had, names)
 	last := b.op("ScatterElements", empty, hadSlots, b.op("Range", 0, b.length(had.names), 1))
 	body := b.loopBody(steps{
-		slots: slots, gates: b.inputGates(x), joins: a.joins, begins: b.op("Equal", b.op("Mod", positions, memory), 0),
+		slots: slots, gates: b.inputGates(x), joins: a.joins, positions: positions, expiries: b.expiries(r.marks, memory),
 		rows: b.op("Add", b.op("Unsqueeze", firstRows, []int{1}), []int{studentStream, skillStream, itemStream}),
 	})
 	out := b.opWithOutputs(5, "Loop", count, value(""), last, last, b.op("Gather", had.cells, last), graphAttribute("body", body))
@@ -71,14 +76,8 @@ func (b rektBuilder) readAnswers(had table, a answers, x, names value, memory in
 	read := out[3]
 	cells := out[4]
 
-	added := b.op("Range", 0, b.op("Mul", count, streams), 1)
-	streamOf := b.op("Mod", added, streams)
-	answerOf := b.op("Div", added, streams)
-	r.table = b.concatTables(had, table{
-		names: b.op("Gather", names, added),
-		marks: b.columns(streamOf, b.op("Gather", positions, answerOf), b.op("Gather", a.answered, answerOf)),
-		cells: b.op("Reshape", cells, []int{-1, width}),
-	})
+	r.names = b.op("Concat", had.names, b.op("Gather", names, added), axis(0))
+	r.cells = b.op("Concat", had.cells, b.op("Reshape", cells, []int{-1, width}), axis(0))
 	askSlots := b.op("Gather", slots, b.op("Range", count, b.length(slots), 1))
 	r.rows = b.op("Concat", read, b.op("Gather", last, askSlots), axis(0))
 	r.lastAnswered = b.op("Gather", b.column(r.marks, answeredMark), b.op("Gather", last, 0))
@@ -114,13 +113,14 @@ func (b rektBuilder) inputGates(x value) value {
 	return b.op("Reshape", b.op("Concat", args...), []int{-1, streams, 1, kernels.Gates * h})
 }
 
-// steps holds the loop's inputs, with one entry per answer in the first dimension.
+// steps holds the loop's inputs. All but expiries have one entry per answer in the first dimension.
 type steps struct {
-	slots  value // see assignSlots
-	rows   value // [T, 3]: the table rows that the answer creates
-	gates  value // see inputGates
-	joins  value // see answers.joins
-	begins value // whether the states are reset before the answer
+	slots     value // see assignSlots
+	rows      value // [T, 3]: the table rows that the answer creates
+	gates     value // see inputGates
+	joins     value // see answers.joins
+	positions value // see positionMark
+	expiries  value // one entry per table row; see rektBuilder.expiries
 }
 
 // loopBody returns the GraphProto that processes one answer. The loop carries three lists, indexed by slot (see
@@ -139,7 +139,8 @@ func (b rektBuilder) loopBody(s steps) message {
 	cells := b.input("cells", cellsType)
 
 	slots := b.op("Gather", s.slots, t)
-	last = b.op("Where", b.op("Gather", s.begins, t), 0, last)
+	expired := b.op("GreaterOrEqual", b.op("Gather", s.positions, t), b.op("Gather", s.expiries, last))
+	last = b.op("Where", expired, 0, last)
 	known = b.op("Where", b.op("Gather", s.joins, t), known, last)
 	where := b.op("Unsqueeze", slots, []int{1})
 	remembered := b.cast(b.op("Greater", b.op("Gather", last, where), 0), float)

@@ -19,6 +19,9 @@ import (
 // every window (see rekt.Windows).
 const memory = 501
 
+// lasting names the test model that carries its states and has default forgetting.
+const lasting = "corrected and lasting with floor"
+
 // rektModel is a model of kind rekt.
 type rektModel struct {
 	*kernels.Params
@@ -33,6 +36,7 @@ func rektModels() map[string]rektModel {
 		"no clock": {20, 32, rekt.NoClock}, "one clock": {20, 32, rekt.OneClock}, "two clocks": {20, 32, rekt.TwoClocks},
 		"wide without items": {0, 64, rekt.TwoClocks}, "floor": {20, 32, rekt.TwoClocks}, "skills only": {0, 32, rekt.OneClock},
 		"corrected": {20, 32, rekt.NoClock}, "corrected with floor": {20, 32, rekt.TwoClocks},
+		lasting: {20, 32, rekt.TwoClocks},
 	} {
 		s := rekt.NewShape(6, c.items, c.hidden)
 		s.Clocks, s.Floor = c.clocks, strings.HasSuffix(name, "floor")
@@ -41,6 +45,10 @@ func rektModels() map[string]rektModel {
 		if strings.HasPrefix(name, "corrected") {
 			m.CorrectsStudents = true
 			m.UntrainedSkills = []int32{2}
+		}
+		if name == lasting {
+			m.CarriesStates = true
+			m.DefaultForgetting = &rekt.DefaultForgetting{Student: 7200e3, Skill: 86400e3, Item: -1, HalfLife: 60 * 86400e3}
 		}
 		for k := range m.Data {
 			m.Data[k] += 0.3 * (random.Float32() - 0.5)
@@ -194,6 +202,9 @@ func (m rektModel) native(t *testing.T, c call) [][]float64 {
 		t.Fatal(err)
 	}
 	n := nativeReKT{m, rekt.NewLane(predictor), map[string]int64{}}
+	if m.DefaultForgetting != nil {
+		n.SetDefaultForgetting(*m.DefaultForgetting)
+	}
 	var before, after []float64
 	remembered, known, at := &rekt.Memory{}, &rekt.Memory{}, c.AskTime/1000
 	observes := false
@@ -205,7 +216,9 @@ func (m rektModel) native(t *testing.T, c call) [][]float64 {
 		if a.Asked = a.Answered; a.Answered != 0 && m.Params.Shape.Clocks == rekt.TwoClocks {
 			a.Asked -= entry(c.Elapsed, k)
 		}
-		if k%memory == 0 {
+		if m.CarriesStates {
+			n.Trim(remembered, memory)
+		} else if k%memory == 0 {
 			remembered = &rekt.Memory{}
 			observes = false
 		}

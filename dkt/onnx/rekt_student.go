@@ -53,11 +53,6 @@ func (b rektBuilder) totalErrors(had, p, right, known value, r reading, memory i
 	return t
 }
 
-// lastReset returns the position of the first answer that the state remembers after the answer at each position.
-func (b rektBuilder) lastReset(positions value, memory int) value {
-	return b.op("Sub", positions, b.op("Mod", positions, memory))
-}
-
 // sumsAfter returns the sums after the answer at each of N positions, with shape [N, 2]. The sums are 0 for position −1.
 func (b rektBuilder) sumsAfter(t errorTotals, positions value) value {
 	from := b.atLeastZero(b.op("Add", b.op("Sub", b.lastReset(b.atLeastZero(positions), t.memory), t.first), 1))

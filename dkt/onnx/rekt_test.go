@@ -67,13 +67,20 @@ func TestExport_MatchesNativeReKT(t *testing.T) {
 
 func TestReKTExport_StatefulStepsMatchWholeHistory(t *testing.T) {
 	t.Parallel()
-	for _, model := range []string{"two clocks", "corrected with floor"} {
+	for _, model := range []string{"two clocks", "corrected with floor", lasting} {
 		m := rektModels()[model]
 		file := m.export(t)
 		for name, c := range students() {
 			t.Run(model+"/"+name, func(t *testing.T) { agree(t, load(t, file).runCalls(c.steps()), m.native(t, c)) })
 		}
 	}
+}
+
+func TestReKTExport_MatchesNativeAfterSeveralTrims(t *testing.T) {
+	t.Parallel()
+	m := rektModels()[lasting]
+	c := student(2*memory + 50)
+	agree(t, load(t, m.export(t)).runCalls([]call{c}), m.native(t, c))
 }
 
 func TestReKTExport_StateHasRowPerRecentSkillAndItem(t *testing.T) {

@@ -167,7 +167,8 @@ func GapRows() []int32 {
 }
 
 // Windows returns the length of the history that a model uses in validation, testing and serving, as a multiple of the
-// training window. A model trained on short windows loses no accuracy on the longer history.
+// training window. A model trained on short windows loses no accuracy on the longer history. With Lane.Trim, this
+// length limits only the answers that a Memory stores.
 func Windows(window int) int { return max(1, 1000/window) }
 
 // ReadsItems implements the optional method that kernels.Shape.ReadsItems calls.

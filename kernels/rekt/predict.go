@@ -94,6 +94,9 @@ type Memory struct {
 	skills     []skillMemory        // in order of first answer
 	items      map[int64]itemMemory // see KeepItems
 	errors     studentErrors        // see Observe
+	// carried has the states, as of the last Lane.Trim, of the items that cannot be recomputed from Answers. Clones share
+	// the map, so it is never modified.
+	carried map[int64]itemMemory
 }
 
 // itemMemory is the state of an item's LSTM.
@@ -131,16 +134,17 @@ func (s cell) c() []float32 { return s.units[len(s.units)/2:] }
 
 // skillMemory is the state of a skill's LSTM.
 type skillMemory struct {
-	skill int64
-	last  int // index of the last answer on the skill
-	cell  cell
+	skill    int64
+	last     int   // index of the last answer on the skill; negative if Lane.Trim has removed that answer
+	answered int64 // time of that answer
+	cell     cell
 }
 
 // Clone returns a copy of m. Adding answers to the copy does not change m.
 func (m *Memory) Clone() *Memory {
 	n := len(m.Answers)
 	return &Memory{
-		Answers: m.Answers[:n:n], generation: m.generation + 1, student: m.student, errors: m.errors,
+		Answers: m.Answers[:n:n], generation: m.generation + 1, student: m.student, errors: m.errors, carried: m.carried,
 		skills: append(make([]skillMemory, 0, len(m.skills)+1), m.skills...),
 	}
 }
@@ -155,7 +159,7 @@ func (m *Memory) Frozen() *Memory {
 // Bytes returns the approximate size of m in bytes.
 func (m *Memory) Bytes() int {
 	n := 128 + int(unsafe.Sizeof(Answer{}))*cap(m.Answers)
-	return n + (1+len(m.skills))*(4*len(m.student.units)+int(unsafe.Sizeof(skillMemory{})))
+	return n + (1+len(m.skills)+len(m.carried))*(4*len(m.student.units)+int(unsafe.Sizeof(skillMemory{})))
 }
 
 // skillState returns the state of a skill, or nil if m has no answer on it.
@@ -180,6 +184,8 @@ type Lane struct {
 	start     []float32 // initial value of the head's hidden units for one question
 	sigmoids  vector.Sigmoids
 	inputs    *inputCache // nil without CacheInputs
+
+	defaultForgotten [pauseRows + forgetRows]float32 // see SetDefaultForgetting
 
 	// Buffers for AskAllAt.
 	heads, met, begins rows
@@ -246,9 +252,10 @@ func (l *Lane) Add(m *Memory, a Answer) {
 	m.student = l.step(m, student, a, m.student)
 	if of := m.skillState(a.Skill); of != nil {
 		of.last = n
+		of.answered = a.Answered
 		of.cell = l.step(m, skill, a, of.cell)
 	} else {
-		m.skills = append(m.skills, skillMemory{a.Skill, n, l.step(m, skill, a, cell{})})
+		m.skills = append(m.skills, skillMemory{a.Skill, n, a.Answered, l.step(m, skill, a, cell{})})
 	}
 	if of, kept := m.items[a.Item]; kept {
 		m.items[a.Item] = itemMemory{last: n, cell: l.caughtUp(m, of).cell, pending: true}
@@ -273,11 +280,7 @@ func (l *Lane) itemCell(m *Memory, id int64) (c cell, ago int) {
 		m.items[id] = of
 	}
 	if !kept {
-		for k := range m.Answers {
-			if m.Answers[k].Item == id {
-				of = itemMemory{last: k, cell: l.step(m, item, m.Answers[k], of.cell)}
-			}
-		}
+		of = l.recomputeItem(m, id)
 		if m.items != nil {
 			m.items[id] = of
 		}
@@ -288,13 +291,29 @@ func (l *Lane) itemCell(m *Memory, id int64) (c cell, ago int) {
 	return of.cell, len(m.Answers) - of.last
 }
 
-// pause returns the bucket of the pause between m.Answers[answer] and the question q.
-func (l *Lane) pause(m *Memory, answer int, q Answer) int {
+// recomputeItem computes the state of an item's LSTM from m.carried and m.Answers.
+func (l *Lane) recomputeItem(m *Memory, id int64) itemMemory {
+	from := 0
+	of, isCarried := m.carried[id]
+	if isCarried {
+		from = of.last + 1
+	}
+	answers := m.Answers[from:]
+	for k := range answers {
+		if answers[k].Item == id {
+			of = itemMemory{last: from + k, cell: l.step(m, item, answers[k], of.cell)}
+		}
+	}
+	return of
+}
+
+// pause returns the bucket of the pause between the time of an answer and the question q.
+func (l *Lane) pause(answered int64, q Answer) int {
 	clocks := l.p.e.shape.Clocks
 	if clocks == NoClock {
 		return noPause
 	}
-	length := pauseLength(clocks, m.Answers[answer].Answered, q.Asked)
+	length := pauseLength(clocks, answered, q.Asked)
 	if q.Planned && length != unknownPause {
 		return max(length, longPause)
 	}
@@ -329,19 +348,19 @@ func (l *Lane) Predict(m *Memory, q Answer) (logit, uncorrected float32) {
 	byItem := unknownItem
 	w := pauseBuckets{}
 	if n := len(m.Answers); n > 0 {
-		w[student] = l.pause(m, n-1, q)
+		w[student] = l.pause(m.Answers[n-1].Answered, q)
 	}
 	if of := m.skillState(q.Skill); of != nil {
 		copy(in[h:], of.cell.h())
 		bySkill = gapRow(len(m.Answers) - of.last)
-		w[skill] = l.pause(m, of.last, q)
+		w[skill] = l.pause(of.answered, q)
 	}
 	if q.Item != 0 {
 		c, ago := l.itemCell(m, q.Item)
 		byItem = gapRow(ago)
 		if c.units != nil {
 			copy(in[2*h:], c.h())
-			w[item] = l.pause(m, len(m.Answers)-ago, q)
+			w[item] = l.pause(m.Answers[len(m.Answers)-ago].Answered, q)
 		}
 	}
 	t.sum(in[3*h:], l.p.skillRow(q.Skill), l.p.itemRow(q.Item))
@@ -374,7 +393,7 @@ func (l *Lane) logit(r []float32, w pauseBuckets) (z, forgotten float32) {
 		return e.tiles.ops.Dot(r, e.w.ends.at(row)) + e.w.params.b[0], 0
 	}
 	if row > 0 {
-		forgotten = -e.tiles.ops.Dot(r, e.w.ends.at(row))
+		forgotten = l.defaultForgotten[w[skill]] - e.tiles.ops.Dot(r, e.w.ends.at(row))
 	}
 	return e.tiles.ops.Dot(r, e.w.params.w) + e.w.params.b[0], forgotten
 }
@@ -392,13 +411,13 @@ func (l *Lane) AskAllAt(m *Memory, q Answer, logits []float32) {
 	h := l.p.e.shape.Hidden
 	before := pauseBuckets{} // the pauses for any skill that has no answer in m
 	if n := len(m.Answers); n > 0 {
-		before[student] = l.pause(m, n-1, q)
+		before[student] = l.pause(m.Answers[n-1].Answered, q)
 	}
 	l.initKeys = append(l.initKeys[:0], headInitKey{0, before})
 	l.metBegun = slices.Grow(l.metBegun[:0], len(m.skills))[:len(m.skills)]
 	for k := range m.skills {
 		of := headInitKey{gapRow(len(m.Answers) - m.skills[k].last), before}
-		of.pauseBuckets[skill] = l.pause(m, m.skills[k].last, q)
+		of.pauseBuckets[skill] = l.pause(m.skills[k].answered, q)
 		l.metBegun[k] = slices.Index(l.initKeys, of)
 		if l.metBegun[k] < 0 {
 			l.metBegun[k] = len(l.initKeys)

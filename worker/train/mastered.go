@@ -13,9 +13,10 @@ import (
 	"cohort/worker/model"
 )
 
-// predictTracks replays each history as a serving replica would, and returns its predictions as a mastery.Track.
+// predictTracks replays each history as a serving replica would, and returns its predictions as a mastery.Track. level
+// is the code level of the train stage.
 func predictTracks(
-	p *kernels.Params, m checkpoint.Model, path vector.Path, threads int, c *Corpus, histories *packed.Histories,
+	p *kernels.Params, m checkpoint.Model, path vector.Path, threads int, c *Corpus, histories *packed.Histories, level int,
 ) ([]mastery.Track, error) {
 	tracks := make([]mastery.Track, histories.Len())
 	corrections := correctionsByIndex(m, c.ItemNames)
@@ -24,6 +25,9 @@ func predictTracks(
 		h := histories.At(k)
 		readRow := c.readSkills(r, &h, corrections)
 		tracks[k] = mastery.NewTrack(h, c.itemNumbers, c.rowsBeforeTest[h.Student], usesTimes, readRow)
+		if level >= featurelevel.StudentProgress {
+			tracks[k].OmitRetries()
+		}
 	})
 	return tracks, err
 }
@@ -116,7 +120,7 @@ func fitMastery(
 		rule = mastery.NewRule(nil, c.varied)
 		students = packed.Concat(c.validated, c.sampled)
 	}
-	tracks, err := predictTracks(p, m, path, threads, c, students)
+	tracks, err := predictTracks(p, m, path, threads, c, students, level)
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +139,7 @@ func fitMastery(
 		if !promise.HasThreshold() {
 			break // no skill counts as mastered
 		}
-		tracks, err = predictTracks(p, m, path, threads, tested, chunk)
+		tracks, err = predictTracks(p, m, path, threads, tested, chunk, level)
 		if err != nil {
 			return nil, err
 		}

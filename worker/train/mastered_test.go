@@ -100,11 +100,11 @@ func TestMasteryFit_ReachesTargetOnHeldOutStudents(t *testing.T) {
 		t.Errorf("got the result %s, %v; want %+v", result.Result, err, again)
 	}
 
-	tracks, err := predictTracks(p, m, "", 1, c, c.Tested)
+	tracks, err := predictTracks(p, m, "", 1, c, c.Tested, a.Stage.CodeLevel())
 	if err != nil {
 		t.Fatal(err)
 	}
-	portable, err := predictTracks(p, m, "portable", 3, c, c.Tested.Slice(0, 20))
+	portable, err := predictTracks(p, m, "portable", 3, c, c.Tested.Slice(0, 20), a.Stage.CodeLevel())
 	if err != nil {
 		t.Fatal(err)
 	}

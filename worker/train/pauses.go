@@ -3,9 +3,11 @@ package train
 import (
 	"slices"
 
+	"cohort/dataplane/featurelevel"
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
+	"cohort/kernels/rekt"
 )
 
 // A model supports a pause length if the training data has enough pauses that long or longer: at least minPauseAnswers
@@ -15,10 +17,33 @@ const (
 	minPauseStudents = 20
 )
 
+// defaultHalfLife is the value of rekt.DefaultForgetting.HalfLife for new models: 60 days, in milliseconds.
+const defaultHalfLife = 60 * 86400e3
+
+// describePauses sets the fields of m that say which pauses the training data supports.
+func (j *Job) describePauses(m *checkpoint.Model) {
+	longest := supportedPauses(j.data.Parts[sequence.Train], len(j.data.Skills), len(j.data.Items)+len(j.data.ItemNames))
+	if longest == nil {
+		return
+	}
+	m.Pauses = &longest.SupportedPauses
+	if j.level >= featurelevel.LastingMemory && j.config.Shape.Floor {
+		m.DefaultForgetting = &rekt.DefaultForgetting{
+			Student: longest.Student, Skill: longest.Skill, Item: longest.item, HalfLife: defaultHalfLife,
+		}
+	}
+}
+
+// pauseSupport holds the longest supported pause of each of rekt's streams.
+type pauseSupport struct {
+	checkpoint.SupportedPauses
+	item int64 // since the student's previous answer on the same item
+}
+
 // supportedPauses returns the longest supported pauses in a rekt model's training set, counting only predicted answers.
-// It returns nil if the set has no timestamps.
-func supportedPauses(set *sequence.Set, skills int) *checkpoint.SupportedPauses {
-	c := pauseCollector{lastAnswered: make([]int64, skills)}
+// maxItem is the highest possible item number. It returns nil if the set has no timestamps.
+func supportedPauses(set *sequence.Set, skills, maxItem int) *pauseSupport {
+	c := pauseCollector{lastAnswered: make([]int64, skills), lastOnItem: make([]int64, maxItem+1)}
 	for n, seq := range set.All() {
 		if seq.Answered == nil {
 			return nil
@@ -27,17 +52,23 @@ func supportedPauses(set *sequence.Set, skills int) *checkpoint.SupportedPauses 
 		if isNewStudent {
 			c.anySkill.hasStudent = false
 			c.sameSkill.hasStudent = false
+			c.sameItem.hasStudent = false
 		}
 		c.addSequence(seq)
 	}
-	return &checkpoint.SupportedPauses{Student: c.anySkill.supported(), Skill: c.sameSkill.supported()}
+	return &pauseSupport{
+		SupportedPauses: checkpoint.SupportedPauses{Student: c.anySkill.supported(), Skill: c.sameSkill.supported()},
+		item:            c.sameItem.supported(),
+	}
 }
 
 // pauseCollector collects the pauses before predicted answers.
 type pauseCollector struct {
 	anySkill     pauseSample // pauses since the student's previous answer
 	sameSkill    pauseSample // pauses since the student's previous answer on the same skill
+	sameItem     pauseSample // pauses since the student's previous answer on the same item
 	lastAnswered []int64     // for each skill, the time of its latest answer that the model has read in the current sequence
+	lastOnItem   []int64     // the same for each item
 }
 
 // addSequence adds the pauses before the predicted answers of one sequence.
@@ -53,6 +84,9 @@ func (c *pauseCollector) addSequence(seq *kernels.Sequence) {
 			// An input encodes the skill as its remainder modulo the number of skills.
 			skill := seq.In[recorded] % skills
 			c.lastAnswered[skill] = seq.Answered[recorded]
+			if item := itemAt(seq, recorded); item != 0 {
+				c.lastOnItem[item] = seq.Answered[recorded]
+			}
 			recorded++
 		}
 		if label != kernels.Unasked && known > 0 {
@@ -60,13 +94,23 @@ func (c *pauseCollector) addSequence(seq *kernels.Sequence) {
 			asked := seq.Asked[t+1]
 			c.anySkill.add(seq.Answered[known-1], asked)
 			c.sameSkill.add(c.lastAnswered[seq.Ask[t]], asked)
+			c.sameItem.add(c.lastOnItem[itemAt(seq, t+1)], asked)
 		}
 	}
 
-	// Reset only the skills that occurred, which is cheaper than clearing all of them.
-	for _, in := range seq.In[:recorded] {
+	// Reset only the skills and items that occurred, which is cheaper than clearing all of them.
+	for row, in := range seq.In[:recorded] {
 		c.lastAnswered[in%skills] = 0
+		c.lastOnItem[itemAt(seq, row)] = 0
 	}
+}
+
+// itemAt returns the item number of a sequence's row, or 0 if the row names no item.
+func itemAt(seq *kernels.Sequence, row int) int32 {
+	if len(seq.Items) == 0 {
+		return 0
+	}
+	return seq.Items[row]
 }
 
 // pauseSample collects pauses, in milliseconds, one student after another.

@@ -2,6 +2,7 @@ package train
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"cohort/dataplane"
@@ -43,8 +44,25 @@ func TestSupportedPauses_RequireEnoughAnswersAndStudents(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := supportedPauses(set, 2); *got != c.want {
+		if got := supportedPauses(set, 2, 0); got.SupportedPauses != c.want {
 			t.Errorf("%s: got %+v, want %+v", name, *got, c.want)
+		}
+	}
+}
+
+func TestSupportedPauses_CountOnlyRepeatsOfNamedItems(t *testing.T) {
+	t.Parallel()
+	histories := pausing(40, 29, 10)
+	for k := range histories {
+		histories[k].Item = slices.Repeat([]int32{0, 1, 2}, 10)
+	}
+	for want, numbers := range map[int64][]int32{30: {1, 2, 3}, -1: {0, 0, 0}} {
+		set, err := sequence.Cut(histories, sequence.Options{Window: 200, Vocabulary: kernels.Vocabulary{Skills: 2}, Clocks: true, Items: numbers})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := supportedPauses(set, 2, 3).item; got != want {
+			t.Errorf("items %v: got %d, want %d", numbers, got, want)
 		}
 	}
 }
@@ -55,6 +73,6 @@ func BenchmarkSupportedPauses(b *testing.B) {
 		b.Fatal(err)
 	}
 	for b.Loop() {
-		supportedPauses(set, 2)
+		supportedPauses(set, 2, 0)
 	}
 }

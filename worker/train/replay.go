@@ -2,8 +2,10 @@ package train
 
 import (
 	"cohort/dataplane"
+	"cohort/dkt/checkpoint"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
+	"cohort/kernels/rekt"
 	"cohort/worker/model"
 )
 
@@ -28,7 +30,42 @@ type replay struct {
 type replayer struct {
 	reader    model.Reader
 	corrector model.CorrectingReader // the same reader; nil unless the model corrects students
-	capacity  int                    // number of answers after which a replica resets its reader
+	carrier   lastingReader          // the same reader; nil unless the model carries its states
+	capacity  int                    // maximum number of answers in a replica's memory
+}
+
+// lastingReader is the model.Reader of a kind whose models may set checkpoint.Model.CarriesStates and DefaultForgetting.
+// Its methods are those of rekt.Lane.
+type lastingReader interface {
+	Trim(capacity int)
+	SetDefaultForgetting(d rekt.DefaultForgetting)
+}
+
+// newReplayer returns a replayer that follows the serving rules of m.
+func newReplayer(reader model.Reader, m checkpoint.Model, capacity int) replayer {
+	r := replayer{reader: reader, capacity: capacity}
+	if m.CorrectsStudents {
+		r.corrector, _ = reader.(model.CorrectingReader)
+	}
+	lasting, ok := reader.(lastingReader)
+	if !ok {
+		return r
+	}
+	if m.CarriesStates {
+		r.carrier = lasting
+	}
+	if m.DefaultForgetting != nil {
+		lasting.SetDefaultForgetting(*m.DefaultForgetting)
+	}
+	return r
+}
+
+// lastReset returns the first row that can affect the prediction of a row.
+func (r replayer) lastReset(row int) int {
+	if r.carrier != nil {
+		return 0
+	}
+	return row - row%r.capacity
 }
 
 // begin returns a replay of h. The caller sets its functions.
@@ -36,15 +73,18 @@ func (r replayer) begin(h *dataplane.History) *replay {
 	return &replay{replayer: r, moments: sequence.MomentsOf(*h)}
 }
 
-// add adds a row to the reader. The rows must be consecutive, and the first must be a multiple of the capacity.
+// add adds a row to the reader. The rows must be consecutive, and the first must be a result of lastReset.
 //
-// At each multiple of the capacity, add resets the reader as a replica would. Otherwise, if the row begins a
+// add trims or resets the reader where a replica would. If there is no reset and the row begins a
 // submission, add first predicts all rows of that submission. If the model corrects students, the corrector then
 // observes the row's outcome.
 func (r *replay) add(row int) {
 	first := int(r.moments[row]) // the first row that was submitted together with this row
+	if r.carrier != nil && row > 0 {
+		r.carrier.Trim(r.capacity)
+	}
 	switch {
-	case row%r.capacity == 0:
+	case row == r.lastReset(row):
 		r.reader.Reset()
 		r.expected = r.expected[:0]
 	case row == first:

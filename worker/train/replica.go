@@ -161,8 +161,7 @@ func (r *rowReader) predict(player replayer, h *dataplane.History, labels []uint
 		out.BySkill = append(out.BySkill, player.reader.Ask(withoutItem))
 	}
 
-	lastReset := first - first%player.capacity
-	for row := lastReset; row < len(labels); row++ {
+	for row := player.lastReset(first); row < len(labels); row++ {
 		student.add(row)
 	}
 	return out
@@ -207,10 +206,7 @@ func replayAll(p *kernels.Params, m checkpoint.Model, path vector.Path, threads,
 	var running sync.WaitGroup
 	for thread := range threads {
 		running.Go(func() {
-			r := replayer{reader: newReader(), capacity: capacity}
-			if m.CorrectsStudents {
-				r.corrector, _ = r.reader.(model.CorrectingReader)
-			}
+			r := newReplayer(newReader(), m, capacity)
 			for k := thread; k < n; k += threads {
 				replayStudent(r, k)
 			}

@@ -295,6 +295,7 @@ func (j *Job) modelMetadata(ctx context.Context, st *dkt.State) (m checkpoint.Mo
 		SkillsOnly:       j.data.skillsOnly(),
 		CorrectsStudents: rules.CorrectsStudents,
 		UntrainedSkills:  rules.UntrainedSkills,
+		CarriesStates:    rules.CarriesStates,
 	}
 	if j.level >= featurelevel.ItemCorrections {
 		m.Questions = j.itemErrors
@@ -307,7 +308,7 @@ func (j *Job) modelMetadata(ctx context.Context, st *dkt.State) (m checkpoint.Mo
 		m.LongestPause = longestPause(j.data.Parts[sequence.Train])
 	}
 	if j.level >= featurelevel.SupportedPauses {
-		m.Pauses = supportedPauses(j.data.Parts[sequence.Train], len(j.data.Skills))
+		j.describePauses(&m)
 	}
 	if j.requiresEvidence() {
 		m.VariedSkills = j.data.varied

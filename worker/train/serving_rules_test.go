@@ -6,7 +6,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
+	"cohort/dataplane/featurelevel"
 	"cohort/dkt/checkpoint"
 	"cohort/kernels"
 	"cohort/worker/train/traintest"
@@ -18,6 +20,7 @@ func trainAtLevel(t *testing.T, students *traintest.Students, level int) (*kerne
 	r := newRound(t, 1, students)
 	r.students.WithItems(t, r.blobs)
 	s := fastReKT()
+	s.Model.Forgetting = jobfile.ForgettingBounded
 	a := r.assignment(0, s)
 	a.Stage.Version = stagekind.VersionAt(stagekind.Train, level)
 	result, err := Train(t.Context(), r.env(0), a)
@@ -53,6 +56,34 @@ func TestTrain_SetsServingRulesWithoutChangingTheWeights(t *testing.T) {
 	}
 	if m.Hash != previous.Hash {
 		t.Errorf("got the weights %s, want %s", m.Hash, previous.Hash)
+	}
+}
+
+func TestTrain_SetsLastingMemoryWithoutChangingTheWeights(t *testing.T) {
+	t.Parallel()
+	inOneSitting := func() *traintest.Students {
+		students := traintest.NewStudents(80)
+		for k := range students.List {
+			h := &students.List[k]
+			for row := range int64(len(h.Skill)) {
+				h.Answered = append(h.Answered, 1e12+row*1000)
+			}
+		}
+		return students
+	}
+	_, previous, _ := trainAtLevel(t, inOneSitting(), featurelevel.LastingMemory-1)
+	if previous.CarriesStates || previous.DefaultForgetting != nil {
+		t.Errorf("previous level: got CarriesStates %t and %+v, want neither", previous.CarriesStates, previous.DefaultForgetting)
+	}
+	p, m, _ := trainAtLevel(t, inOneSitting(), featurelevel.LastingMemory)
+	if d := m.DefaultForgetting; !m.CarriesStates || d == nil || d.Student != 1000 || d.Skill != m.Pauses.Skill {
+		t.Errorf("got CarriesStates %t and %+v, want true and the pauses %+v", m.CarriesStates, d, m.Pauses)
+	}
+	if m.Hash != previous.Hash {
+		t.Errorf("got the weights %s, want %s", m.Hash, previous.Hash)
+	}
+	if last := len(p.Data) - 1; m.ServedWeights(p).Data[last] != 0 || p.Data[last] == 0 {
+		t.Error("want the forgetting weight of the longest pause to be 0 only when it is served")
 	}
 }
 

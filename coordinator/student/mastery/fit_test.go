@@ -46,7 +46,7 @@ func repeatedTracks(answers string, p ...float32) []Track {
 	for _, a := range []byte(answers) {
 		h.Correct = append(h.Correct, a-'0')
 	}
-	return slices.Repeat([]Track{{History: h, pauses: 1, p: p, nextCorrect: countNextCorrect(h)}}, 100)
+	return slices.Repeat([]Track{{History: h, pauses: 1, p: p, nextCorrect: countNextCorrect(h, nil)}}, 100)
 }
 
 func TestFit_FindsLowestThresholdThatReachesTarget(t *testing.T) {

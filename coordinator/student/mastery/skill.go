@@ -10,7 +10,7 @@ const maxMoves = 3
 
 // Skill is a student's mastery level on one skill. The level starts as P(correct) just before the student's first
 // answer on the skill. After each answer it becomes the new P(correct), except that a correct answer never lowers it
-// and a wrong answer never raises it.
+// and a wrong answer never raises it. A retry does not move it.
 type Skill struct {
 	Skill int64
 	Name  string // set only if the model does not know the skill
@@ -19,7 +19,10 @@ type Skill struct {
 	// Text caches the JSON of the fields "p" and "moved" of a wire.Mastery (see Encode). Every response includes the
 	// text of all skills, but an answer changes only one skill.
 	Text string
-	Last uint64 // position of the last answer on the skill in the student's log
+	// Last and Answered are the position in the student's log and the time, in Unix milliseconds, of the last answer on the
+	// skill, which may be a retry. Only models that read pauses set them.
+	Last     uint64
+	Answered int64
 
 	Verdict Verdict
 }
@@ -36,7 +39,6 @@ func (m *Skill) Bytes() int { return int(unsafe.Sizeof(*m)) + len(m.Name) + len(
 // Add adds the answer at the given position in the student's log. p is the skill's P(correct) after that answer. The
 // level moves to p only if a correct answer raises it or a wrong answer lowers it.
 func (m *Skill) Add(at uint64, correct bool, p float32) {
-	m.Last = at
 	rises := p > m.P
 	if p == m.P || rises != correct {
 		return // the level moves only in the direction of the answer

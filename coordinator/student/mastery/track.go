@@ -17,15 +17,20 @@ type Track struct {
 	nextCorrect []int8
 	items       []int32 // maps the history's items to values of Answer.Item; may be nil
 	from        int     // first row whose verdict counts
+	retries     []bool  // by row; nil without OmitRetries
 }
 
 // countNextCorrect returns Track.nextCorrect for a history. For each row, it counts the correct answers among the
-// nextAnswers answers on the row's skill that start at that row. The count is −1 if fewer answers remain.
-func countNextCorrect(h dataplane.History) []int8 {
+// nextAnswers answers on the row's skill that start at that row. The count is −1 if fewer answers remain. It skips the
+// rows that are set in retries, which may be nil.
+func countNextCorrect(h dataplane.History, retries []bool) []int8 {
 	nextCorrect := make([]int8, len(h.Skill))
 	rowsBySkill := map[int32][]int{}
 	for row, skill := range h.Skill {
 		nextCorrect[row] = -1
+		if retries != nil && retries[row] {
+			continue
+		}
 		rows := append(rowsBySkill[skill], row)
 		rowsBySkill[skill] = rows
 		if len(rows) < nextAnswers {
@@ -49,7 +54,7 @@ func countNextCorrect(h dataplane.History) []int8 {
 // Verdict.Add. timed is true if the model's predictions depend on pauses. items maps the history's items to values of
 // Answer.Item, and may be nil.
 func NewTrack(h dataplane.History, items []int32, from int, timed bool, read func(row int) func(pause int64) float32) Track {
-	t := Track{History: h, pauses: 1, nextCorrect: countNextCorrect(h), items: items, from: from}
+	t := Track{History: h, pauses: 1, nextCorrect: countNextCorrect(h, nil), items: items, from: from}
 	if timed {
 		t.pauses = Pauses
 	}
@@ -97,6 +102,10 @@ func (t *Track) MasteredMoments(rule *Rule, yield func(row, answers int)) (c Cov
 		if !together {
 			groupStart = clock
 		}
+		clock.Advance(answered[row], together)
+		if t.retries != nil && t.retries[row] {
+			continue
+		}
 
 		// Check the verdict as it was when the question was asked.
 		isCounted := row >= t.from
@@ -111,7 +120,6 @@ func (t *Track) MasteredMoments(rule *Rule, yield func(row, answers int)) (c Cov
 
 		// Update the verdict with the answer.
 		state.moment = moments[row]
-		clock.Advance(answered[row], together)
 		predict := func(pause int64) float32 { return t.prediction(row, pause) }
 		state.Add(rule, clock, t.answer(row), predict)
 		if isCounted && !state.practised {

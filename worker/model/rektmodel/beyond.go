@@ -20,8 +20,10 @@ func (n *network) findUnsupportedPauses(s *state, at int64) (student bool, skill
 	first := s.position - uint64(len(given))
 	at = cmp.Or(at, last)
 	exceeds := func(answered, supported int64) bool { return answered != 0 && max(at-answered, 0) > supported }
-	for k := range s.mastery { // skip skills whose last answer is no longer in s.memory: the model sees no pause for them
-		if m := &s.mastery[k]; m.Last >= first && exceeds(given[m.Last-first].Answered, n.pauses.Skill) {
+	for k := range s.mastery {
+		m := &s.mastery[k]
+		seesPause := n.carriesStates || m.Last >= first // a reset loses the time of the skill's last answer
+		if seesPause && exceeds(m.Answered, n.pauses.Skill) {
 			skills = append(skills, m)
 		}
 	}

@@ -31,7 +31,8 @@ func (l lane) updateVerdict(r *run, k int, m *mastery.Skill) (before bool) {
 		before = s.trace[len(s.trace)-1].mastered
 	}
 	s.clock.Advance(a.Answered, r.joins(k))
-	m.Verdict.Add(l.rule, s.clock, mastery.Answer{Skill: a.Skill, Item: a.Item, Correct: a.Right}, func(pause int64) float32 {
+	answer := mastery.Answer{Skill: a.Skill, Item: a.Item, Correct: a.Right, Retry: r.isRetry(k)}
+	m.Verdict.Add(l.rule, s.clock, answer, func(pause int64) float32 {
 		return kernels.Sigmoid(l.Ask(s.memory, rekt.Answer{Skill: a.Skill, Asked: a.Answered + pause, Planned: true}))
 	})
 	return before

@@ -10,7 +10,6 @@ import (
 	"cohort/coordinator/student/mastery"
 	"cohort/dataplane/table/value"
 	"cohort/dkt/checkpoint"
-	"cohort/dkt/infer"
 	"cohort/kernels"
 	"cohort/kernels/rekt"
 	"cohort/kernels/vector"
@@ -19,14 +18,15 @@ import (
 )
 
 // network serves a repetition-aware knowledge tracing (ReKT) model. A student's state is computed from the whole
-// history, but the LSTMs are reset every network.capacity answers, as in validation and testing.
+// history, but stores at most network.capacity answers (see makeRoom).
 type network struct {
 	*batch.Batcher[run]
 	p        *rekt.Predictor
 	items    *value.Vocabulary
-	capacity int // maximum number of answers that the LSTMs remember
+	capacity int // maximum number of answers in a memory
 
-	skillsOnly bool // see checkpoint.Model
+	skillsOnly    bool // see checkpoint.Model
+	carriesStates bool // see checkpoint.Model
 
 	clocks    int                           // which times the model reads: kernels.NoClock, OneClock or TwoClocks
 	pauses    checkpoint.SupportedPauses    // the longest pauses that the training data supports
@@ -49,6 +49,7 @@ func (Kind) OpenNetwork(m model.Stored) (model.Network, error) {
 	}
 	n := &network{p: predictor, items: value.NewVocabulary(m.Info.Items), capacity: rekt.Windows(m.Window) * m.Window}
 	n.skillsOnly = m.Info.SkillsOnly
+	n.carriesStates = m.Info.CarriesStates
 	n.clocks = m.Shape.Clocks
 	n.pauses = m.Info.SupportedPauses()
 	n.questions = map[int64]checkpoint.Question{}
@@ -65,7 +66,11 @@ func (Kind) OpenNetwork(m model.Stored) (model.Network, error) {
 	}
 	lanes := make([]batch.Lane[run], m.Threads)
 	for k := range lanes {
-		lanes[k] = lane{Lane: rekt.NewLane(predictor), rule: rule, correctsStudents: m.Info.CorrectsStudents, trained: n.trained}
+		l := rekt.NewLane(predictor)
+		if d := m.Info.DefaultForgetting; d != nil {
+			l.SetDefaultForgetting(*d)
+		}
+		lanes[k] = lane{Lane: l, rule: rule, correctsStudents: m.Info.CorrectsStudents, carriesStates: n.carriesStates, trained: n.trained}
 	}
 	n.Batcher = batch.New(lanes, m.Queue, m.Observe)
 	return n, nil
@@ -120,6 +125,7 @@ type predictionsAround struct {
 	mastery float32 // mastery of the answer's skill after the answer
 	// mastered reports whether the skill counted as mastered after the previous answer on it.
 	mastered bool
+	retry    bool // see model.Answer
 }
 
 // unpredicted is the logit that is stored for an answer without a prediction, such as the first answer after the LSTMs
@@ -164,6 +170,7 @@ type run struct {
 	names    func(k int) string  // returns the skill name of answer k
 	steps    bool                // set by Step: also record the trace and update the masteries
 	joins    func(k int) bool    // whether answer k was given together with the previous answer
+	isRetry  func(k int) bool    // whether answer k is a retry; set only with steps
 	state    state               // the initial state, updated in place
 	trace    []predictionsAround // predictions for the recalled answers (see model.Questions.Recall) and the request's answers
 	at       rekt.Answer         // holds the time at which the questions are asked; the zero value means right after the last answer
@@ -187,6 +194,7 @@ type lane struct {
 	rule *mastery.Rule
 
 	correctsStudents bool              // see checkpoint.Model
+	carriesStates    bool              // see checkpoint.Model
 	trained          model.Corrections // see network
 }
 
@@ -246,16 +254,6 @@ func (l lane) ask(r *run, q rekt.Answer) float32 {
 	return kernels.Sigmoid(l.Ask(r.state.memory, q) + r.correct.Of(q.Item))
 }
 
-// makeRoom resets the LSTM states if s.memory already holds the maximum number of answers.
-func (s *state) makeRoom(capacity int) {
-	if len(s.memory.Answers) == capacity {
-		s.memory = &rekt.Memory{}
-		s.trace = slices.Clone(s.trace[max(0, len(s.trace)-infer.Remembered):])
-		s.memory.KeepItems()
-		s.observes = false
-	}
-}
-
 // addMoments adds a run's answers to its state. Answers that were given together are all predicted before any of them
 // is added.
 func (l lane) addMoments(r *run) {
@@ -266,7 +264,7 @@ func (l lane) addMoments(r *run) {
 		}
 		asked := s.asked
 		if asked == nil || !r.joins(from) {
-			s.makeRoom(r.capacity)
+			l.makeRoom(r)
 			s.observes = l.correctsStudents && len(s.memory.Answers) > 0
 			asked = s.memory
 			if end == len(r.answers) {
@@ -303,7 +301,7 @@ func (l lane) remember(s *state, a rekt.Answer, before prediction) {
 func (l lane) add(r *run, k int, before prediction) {
 	s := &r.state
 	a := r.answers[k]
-	s.makeRoom(r.capacity)
+	l.makeRoom(r)
 	if !r.steps {
 		l.remember(s, a, before)
 		return
@@ -317,9 +315,13 @@ func (l lane) add(r *run, k int, before prediction) {
 		}
 	}
 	l.remember(s, a, before)
-	m.Add(s.position, a.Right, l.ask(r, rekt.Answer{Skill: a.Skill, Asked: a.Answered}))
+	if !r.isRetry(k) {
+		m.Add(s.position, a.Right, l.ask(r, rekt.Answer{Skill: a.Skill, Asked: a.Answered}))
+	}
+	m.Last = s.position
+	m.Answered = a.Answered
 	s.position++
-	one := predictionsAround{a.Item, before.logit, m.P, l.updateVerdict(r, k, m)}
+	one := predictionsAround{a.Item, before.logit, m.P, l.updateVerdict(r, k, m), r.isRetry(k)}
 	r.trace = append(r.trace, one)
 	s.trace = append(s.trace, one)
 }
@@ -349,7 +351,7 @@ func (n *network) AfterEach(ctx context.Context, sequences [][]model.Answer, at 
 	p := make([][]float32, len(sequences))
 	for k, s := range sequences {
 		r := &run{capacity: n.capacity, p: make([]float32, n.p.Skills()), state: state{memory: &rekt.Memory{}}}
-		remembered := s[(len(s)-1)/n.capacity*n.capacity:]
+		remembered := n.remembered(s)
 		last := s[len(s)-1].Answered
 		if last == 0 {
 			r.answers = n.readAtOnce(remembered)
@@ -401,6 +403,7 @@ func (n *network) Step(ctx context.Context, had model.State, from uint64, answer
 	r.answers = read[at:]
 	r.names = func(k int) string { return answers[at+k].Name }
 	r.joins = func(k int) bool { return answers[at+k].Simultaneous }
+	r.isRetry = func(k int) bool { return answers[at+k].Retry }
 	if !q.Uncorrected && len(r.answers) <= batch.ShortRun {
 		err = n.RunShort(ctx, r)
 	} else {
@@ -418,7 +421,7 @@ func (n *network) Step(ctx context.Context, had model.State, from uint64, answer
 			o.BeforeUncorrected = append(o.BeforeUncorrected, t.before(nil))
 		}
 		if (q.Uncorrected || q.AlsoUncorrected) && n.promised > 0 {
-			o.WasMastered = append(o.WasMastered, t.mastered)
+			o.WasMastered = append(o.WasMastered, t.mastered && !t.retry) // a retry does not test the promise
 		}
 	}
 	o.Beyond, o.BeyondSkills = n.findUnsupportedPauses(&r.state, q.At)
