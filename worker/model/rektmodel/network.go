@@ -163,6 +163,20 @@ func (s *state) continues(from uint64, answers []rekt.Answer) bool {
 	return slices.Equal(had, answers[:len(had)])
 }
 
+// unshare copies the slices that s shares with a cached state, with room for more answers. append would allocate about
+// half as much again, which no later request could use.
+func (s *state) unshare(answers int) {
+	s.mastery = withRoom(s.mastery, 1)
+	s.trace = withRoom(s.trace, answers)
+	s.memory.Answers = withRoom(s.memory.Answers, answers)
+}
+
+func withRoom[T any](s []T, room int) []T {
+	copied := make([]T, len(s)+room)
+	copy(copied, s)
+	return copied[:len(s)]
+}
+
 // run is a sequence that a lane computes, with its results.
 type run struct {
 	capacity int
@@ -392,7 +406,7 @@ func (n *network) Step(ctx context.Context, had model.State, from uint64, answer
 		r.trace = slices.Clip(s.trace[len(s.trace)-at-int(q.Recall):])
 		r.state = state{s.position, s.memory.Clone(), slices.Clip(s.trace), s.mastery, s.asked, s.clock, s.observes}
 		if at < len(read) {
-			r.state.mastery = append(make([]mastery.Skill, 0, len(s.mastery)+1), s.mastery...)
+			r.state.unshare(min(len(read)-at, n.capacity))
 		}
 	case from == 0:
 		o.From = "window"
