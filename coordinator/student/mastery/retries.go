@@ -31,7 +31,7 @@ type question struct {
 
 // try describes the answer that starts at a row.
 func (t *Track) try(row int) progress.Try[question] {
-	try := progress.Try[question]{Item: t.question(row), Together: isSet(t.Together, row)}
+	try := progress.Try[question]{Item: t.question(row), Together: isSet(t.Together, row), FirstTry: isSet(t.FirstTry, row)}
 	if t.Answered != nil {
 		try.Date = t.Answered[row]
 	}

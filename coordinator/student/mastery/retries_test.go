@@ -25,6 +25,7 @@ func TestTrack_RecognisesRetries(t *testing.T) {
 		want []int
 	}{
 		"undated":       {dataplane.History{Skill: same, Item: []int32{1, 1, 2, 1}}, []int{1}},
+		"first tries":   {dataplane.History{Skill: same, Item: same, FirstTry: []uint8{0, 1, 0, 1}}, []int{2}},
 		"no items":      {dataplane.History{Skill: same, Item: make([]int32, 4)}, nil},
 		"an hour later": {dataplane.History{Skill: same, Item: same, Answered: []int64{1, 2, hour, hour + 1}}, []int{1, 3}},
 		"steps":         {dataplane.History{Skill: []int32{0, 1, 2, 2}, Item: same}, []int{3}},
