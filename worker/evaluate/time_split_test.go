@@ -269,6 +269,7 @@ func TestTimeSplit_PredictsWithTheEarlierHistory(t *testing.T) {
 		t.Fatal(err)
 	}
 	m.CorrectsStudents = false // the engine does not correct students
+	m.DefaultForgetting = nil  // and has no default forgetting
 	got, err := data.PredictAsReplica(p, m, "", 3, true)
 	if err != nil {
 		t.Fatal(err)
