@@ -22,8 +22,9 @@ const (
 type nextFields struct {
 	Skills []wire.SkillName `json:"skills"`
 	Items  []struct {
-		Item  wire.SkillName `json:"item"`
-		Skill wire.SkillName `json:"skill"`
+		Item   wire.SkillName   `json:"item"`
+		Skill  wire.SkillName   `json:"skill"`
+		Skills []wire.SkillName `json:"skills"`
 	} `json:"items"`
 	Target   float64                     `json:"target"`
 	After    map[string][]wire.SkillName `json:"after"`
@@ -31,7 +32,8 @@ type nextFields struct {
 	At       string                      `json:"at"`
 	Zone     string                      `json:"zone"`
 
-	MaxConsecutive int `json:"max_consecutive"`
+	MaxConsecutive int   `json:"max_consecutive"`
+	Ordered        *bool `json:"ordered"`
 }
 
 func (f *nextFields) request() wire.NextRequest {
@@ -42,9 +44,11 @@ func (f *nextFields) request() wire.NextRequest {
 		At:             f.At,
 		Zone:           f.Zone,
 		MaxConsecutive: f.MaxConsecutive,
+		Ordered:        f.Ordered,
 	}
 	for _, item := range f.Items {
-		q.Items = append(q.Items, wire.Question{Item: string(item.Item), Skill: string(item.Skill)})
+		skills := wire.NewSkillList(namesToStrings(item.Skills)...)
+		q.Items = append(q.Items, wire.Question{Item: string(item.Item), Skill: string(item.Skill), Skills: skills})
 	}
 	if len(f.After) > 0 {
 		q.After = make(map[string][]string, len(f.After))
@@ -98,7 +102,7 @@ func decodeNextInto(body []byte, to any) error {
 	d := json.NewDecoder(bytes.NewReader(body))
 	d.DisallowUnknownFields()
 	if err := d.Decode(to); err != nil {
-		return fieldError("", "a request", "skills, items, target, after, mastered, max_consecutive, at, zone", err)
+		return fieldError("", "a request", "skills, items, target, after, ordered, mastered, max_consecutive, at, zone", err)
 	}
 	if _, err := d.Token(); err != io.EOF { //nolint:errorlint // Token returns io.EOF unwrapped
 		return invalidRequest("the body has extra data after the JSON object")
@@ -130,16 +134,30 @@ func parseNext(r *http.Request) (q wire.NextRequest, err error) {
 		}
 	}
 	for k, item := range q.Items {
-		q.Items[k].Item, err = checkListed("items[%d].item", k, item.Item)
-		if err != nil {
-			return q, err
-		}
-		q.Items[k].Skill, err = checkListed("items[%d].skill", k, item.Skill)
+		q.Items[k], err = checkItem(k, item)
 		if err != nil {
 			return q, err
 		}
 	}
 	q.After, err = parseAfter(q)
+	return q, err
+}
+
+// checkItem validates and normalizes the candidate at index k.
+func checkItem(k int, item wire.Question) (q wire.Question, err error) {
+	q.Item, err = checkListed("items[%d].item", k, item.Item)
+	if err != nil {
+		return q, err
+	}
+	if item.Skills == "" {
+		q.Skill, err = checkListed("items[%d].skill", k, item.Skill)
+		return q, err
+	}
+
+	if item.Skill != "" && !slices.Contains(item.Skills.Names(), item.Skill) {
+		return q, invalidRequest("items[%d] has both skill and skills: use only one of them", k)
+	}
+	q.Skill, q.Skills, err = parseSkills(fmt.Sprintf("items[%d].", k), item.Skills.Names())
 	return q, err
 }
 
@@ -203,7 +221,9 @@ func parseAfter(q wire.NextRequest) (map[string][]string, error) {
 // JSON number 12.0, which is read as "12", but a key must be a string and stays "12.0". skillOfKey then returns "12".
 func skillOfKey(q wire.NextRequest, key string) string {
 	isListed := func(skill string) bool {
-		isOnSkill := func(item wire.Question) bool { return item.Skill == skill }
+		isOnSkill := func(item wire.Question) bool {
+			return item.Skill == skill || slices.Contains(item.Skills.Names(), skill)
+		}
 		return slices.Contains(q.Skills, skill) || slices.ContainsFunc(q.Items, isOnSkill)
 	}
 	whole := value.WithoutDecimals(key)
