@@ -25,6 +25,7 @@ import pandas as pd
 import cohort
 from cohort.local import find_binary, start_cluster
 from cohort.settings import find_token
+from cohort.types import Question
 
 WITHIN = 60.0  # seconds
 
@@ -99,6 +100,49 @@ class ClusterTest(unittest.TestCase):
         self.assertIn((client.next_question("ada", ["1", "2"])["next"] or {})["skill"], ("1", "2"))
         with self.assertRaisesRegex(cohort.InvalidRequest, "max_consecutive is -1"):
             client.next_question("ada", ["1", "2"], max_consecutive=-1)
+
+    def test_a_lesson_with_several_skills_per_item_finishes(self) -> None:
+        client = self.model.client
+        items: list[Question] = [{"item": f"q{k}", "skills": ["1", "2"]} for k in range(30)]
+        first = client.next_question("cy", items=items)
+        self.assertEqual((first["purpose"], first["finished"]), ("start", False))
+        for item in items:
+            last = client.answer("cy", item["skills"], True, item=item["item"], progress=True)
+        self.assertTrue(client.next_question("cy", items=items)["finished"])
+        for state in (last, client.student("cy", progress=True), *client.students(["cy"], progress=True)):
+            self.assertEqual(
+                {name: k["done"] for name, k in state["progress"]["skills"].items()}, {"1": True, "2": True}
+            )
+        self.assertNotIn("progress", client.student("cy"))
+
+    def test_ordered_keeps_the_order_of_the_candidates(self) -> None:
+        for skills in (["1", "3"], ["3", "1"]):
+            chosen = self.model.client.next_question("di", skills, ordered=True)["next"] or {}
+            self.assertEqual(chosen["skill"], skills[0])
+
+    def test_history_has_options_retries_and_skills(self) -> None:
+        client = self.model.client
+        client.answer("ed", "1", False, item="q", options=2)
+        client.answer("ed", "1", True, item="q")
+        client.answer("ed", "1", True, item="q", first_try=True)
+        skills = pd.Series(["1", "2"]).to_numpy()  # as read from a Parquet file
+        rows = pd.DataFrame({"skills": [skills, skills], "correct": True, "options": [4, None]})
+        client.answers("ed", rows.to_dict("records"))
+        history = client.student("ed")["history"][::-1]
+        self.assertEqual([h.get("retry", False) for h in history], [False, True, False, False, False])
+        self.assertCountEqual([h.get("options") for h in history], [2, None, None, 4, None])
+        self.assertEqual(history[-1]["skills"], ["1", "2"])
+
+    def test_correct_attempt_replaces_the_answer(self) -> None:
+        client = self.model.client
+        client.answer("flo", "1", False, id="quiz 1/a?")
+        [before] = client.student("flo")["history"]
+        state = client.correct_attempt("flo", {"id": before["id"], "skill": "1", "correct": True}, progress=True)
+        self.assertEqual(state["progress"]["skills"]["1"]["correct"], 1)
+        [after] = client.student("flo")["history"]
+        self.assertEqual((after["id"], after["correct"], after["time_us"]), ("quiz 1/a?", True, before["time_us"]))
+        with self.assertRaisesRegex(ValueError, "has no id"):
+            client.correct_attempt("flo", {"skill": "1", "correct": True})
 
     def test_wrong_arguments_are_named(self) -> None:
         client = self.model.client

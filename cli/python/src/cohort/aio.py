@@ -74,6 +74,7 @@ class AsyncClient:
 
     answer = _awaitable(Client.answer)
     answers = _awaitable(Client.answers)
+    correct_attempt = _awaitable(Client.correct_attempt)
     student = _awaitable(Client.student)
     students = _awaitable(Client.students)
     next_question = _awaitable(Client.next_question)

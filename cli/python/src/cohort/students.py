@@ -18,6 +18,7 @@ class Students:
 
     Where a method returns a knowledge state, skills limits the state to these skills. fields lists the optional fields
     to return: "p", "next" and "mastery", and "history" for student(). The default is all skills and fields.
+    progress=True adds the student's progress, even if no model is serving. It cannot be combined with skills or fields.
     """
 
     _transport: Transport
@@ -25,20 +26,28 @@ class Students:
     def answer(
         self,
         student: str,
-        skill: str,
+        skill: str | Sequence[str],
         correct: bool,
         *,
         item: str | None = None,
         time: datetime | None = None,
         id: str | None = None,
+        options: int | None = None,
+        first_try: bool = False,
         skills: Sequence[str] | None = None,
         fields: Sequence[str] | None = None,
+        progress: bool = False,
         model: str | None = None,
     ) -> Standing:
-        """Record a student's answer and return the updated knowledge state."""
-        given = {"skill": skill, "correct": correct, "item": item, "time": time, "id": id}
-        attempt = cast(Attempt, {key: value for key, value in given.items() if value is not None})
-        return self.answers(student, [attempt], skills=skills, fields=fields, model=model)
+        """Record a student's answer and return the updated knowledge state.
+
+        skill is a list if the question has several skills. ``cohort.types.Attempt`` describes the other fields.
+        """
+        attempt: dict[Hashable, Any] = {
+            "skill": skill, "correct": correct, "item": item, "time": time, "id": id, "options": options,
+            "first_try": first_try or None,
+        }  # fmt: skip
+        return self.answers(student, [attempt], skills=skills, fields=fields, progress=progress, model=model)
 
     def answers(
         self,
@@ -47,6 +56,7 @@ class Students:
         *,
         skills: Sequence[str] | None = None,
         fields: Sequence[str] | None = None,
+        progress: bool = False,
         model: str | None = None,
     ) -> Standing:
         """Record several answers of one student atomically: if there is an error, no answer is recorded.
@@ -55,9 +65,32 @@ class Students:
         ``DataFrame.to_dict("records")``.
         """
         path = f"/v1/students/{escape(student)}/attempts"
-        sent = {"attempts": [_attempt_as_sent(a) for a in attempts]}
-        query = {"model": model, **_selection(skills, fields)}
+        # An ID makes it safe to send an attempt again.
+        sent = {"attempts": [{"id": secrets.token_hex(12), **_attempt_as_sent(a)} for a in attempts]}
+        query = {"model": model, **_selection(skills, fields, progress)}
         return cast(Standing, self._transport.request("POST", path, sent, query=query).json())
+
+    def correct_attempt(
+        self,
+        student: str,
+        attempt: Attempt | Mapping[Hashable, Any],
+        *,
+        skills: Sequence[str] | None = None,
+        fields: Sequence[str] | None = None,
+        progress: bool = False,
+        model: str | None = None,
+    ) -> Standing:
+        """Correct the recorded attempt that has the same id, and return the updated knowledge state.
+
+        Repeat the attempt's skills and item. Without a time, the attempt keeps its recorded time. If the id is new,
+        the attempt is recorded.
+        """
+        sent = _attempt_as_sent(attempt)
+        if not sent.get("id"):
+            raise ValueError("the attempt has no id: pass the id that the student's history shows")
+        path = f"/v1/students/{escape(student)}/attempts/{escape(str(sent['id']))}"
+        query = {"model": model, **_selection(skills, fields, progress)}
+        return cast(Standing, self._transport.request("PUT", path, sent, query=query).json())
 
     def student(
         self,
@@ -69,6 +102,7 @@ class Students:
         before: int | None = None,
         skills: Sequence[str] | None = None,
         fields: Sequence[str] | None = None,
+        progress: bool = False,
         model: str | None = None,
     ) -> Standing:
         """Return a student's knowledge state, now or at a date, and the most recent answers.
@@ -76,7 +110,7 @@ class Students:
         limit is the maximum number of answers. For the next page, pass the response's ``older`` value as before.
         """
         page = {"limit": limit, "before": before}
-        query = {"at": date_as_sent(at), "zone": zone, "model": model, **page, **_selection(skills, fields)}
+        query = {"at": date_as_sent(at), "zone": zone, "model": model, **page, **_selection(skills, fields, progress)}
         return cast(Standing, self._transport.request("GET", f"/v1/students/{escape(student)}", query=query).json())
 
     def students(
@@ -87,13 +121,14 @@ class Students:
         zone: str | None = None,
         skills: Sequence[str] | None = None,
         fields: Sequence[str] | None = None,
+        progress: bool = False,
         model: str | None = None,
     ) -> list[Standing]:
         """Return the knowledge state of each student of a class, now or at a date."""
         if isinstance(students, str):
             raise TypeError("students is a string: pass a list of student IDs")
         found: list[Standing] = []
-        query = {"at": date_as_sent(at), "zone": zone, "model": model, **_selection(skills, fields)}
+        query = {"at": date_as_sent(at), "zone": zone, "model": model, **_selection(skills, fields, progress)}
         for k in range(0, len(students), _CLASS):
             ids = {"students": list(students[k : k + _CLASS])}
             found += self._transport.request("POST", "/v1/students/standing", ids, query=query).json()["students"]
@@ -109,6 +144,7 @@ class Students:
         after: Mapping[str, Sequence[str]] | None = None,
         mastered: float | None = None,
         max_consecutive: int | None = None,
+        ordered: bool | None = None,
         at: date | str | None = None,
         zone: str | None = None,
         fields: Sequence[str] | None = None,
@@ -119,13 +155,14 @@ class Students:
         after maps each skill to its prerequisites. By default, the skill that needs practice is chosen. With target,
         mastered or at, the question whose probability of a correct answer is nearest to target is chosen instead.
         max_consecutive limits the consecutive answers on one skill while other skills are available; the default
-        is 5. fields lists the optional fields to return: "blocked", "unknown" and "reason".
+        is 5. ordered says whether the order of the candidates is the curriculum; the default is True for a model that
+        has a starter version. fields lists the optional fields to return: "blocked", "unknown" and "reason".
         """
         if (skills is None) == (items is None):
             raise ValueError("pass either skills or items (but not both) to choose the next question from")
         wanted = {
             "skills": skills, "items": items, "target": target, "after": after, "mastered": mastered,
-            "max_consecutive": max_consecutive, "at": date_as_sent(at), "zone": zone,
+            "max_consecutive": max_consecutive, "ordered": ordered, "at": date_as_sent(at), "zone": zone,
         }  # fmt: skip
         sent = {key: value for key, value in wanted.items() if value is not None}
         path = f"/v1/students/{escape(student)}/next"
@@ -133,22 +170,36 @@ class Students:
         return cast(NextQuestion, self._transport.request("POST", path, sent, query=query).json())
 
 
-def _selection(skills: Sequence[str] | None, fields: Sequence[str] | None) -> dict[str, object]:
-    """Return the query parameters that select skills and fields."""
+def _selection(skills: Sequence[str] | None, fields: Sequence[str] | None, progress: bool = False) -> dict[str, object]:
+    """Return the query parameters that select skills, fields and progress."""
     if isinstance(skills, str) or isinstance(fields, str):
         raise TypeError("skills or fields is a string: pass a list of names")
-    return {"skill": None if skills is None else list(skills), "fields": None if fields is None else ",".join(fields)}
+    return {
+        "skill": None if skills is None else list(skills),
+        "fields": None if fields is None else ",".join(fields),
+        "progress": "true" if progress else None,
+    }
 
 
 def _attempt_as_sent(attempt: Attempt | Mapping[Hashable, Any]) -> dict[str, object]:
-    """Return an answer with an ID, so that retries are idempotent. None and NaN values are omitted."""
-    given = {str(key): value for key, value in attempt.items() if value is not None and value == value}
-    sent: dict[str, object] = {"id": secrets.token_hex(12), **given}
+    """Return an answer in the format of the API. None and NaN values are omitted."""
+    given = {str(key): _list_or_scalar(value) for key, value in attempt.items()}
+    sent = {key: value for key, value in given.items() if value is not None and value == value}
+    if isinstance(sent.get("skill"), list) and "skills" not in sent:
+        sent["skills"] = sent.pop("skill")
+    if isinstance(options := sent.get("options"), float) and options.is_integer():
+        sent["options"] = int(options)  # pandas stores integers as floats if a column has missing values
     if isinstance(time := sent.pop("time", None), datetime):
         sent["time_us"] = round((time if time.tzinfo else time.replace(tzinfo=timezone.utc)).timestamp() * 1e6)
     elif time is not None:
         raise TypeError(f"time is {time!r}: pass a datetime")
     return sent
+
+
+def _list_or_scalar(value: Any) -> object:
+    """Convert a sequence or a NumPy array to a list, and return any other value unchanged."""
+    is_sequence = isinstance(value, Sequence) and not isinstance(value, str | bytes)
+    return list(value) if is_sequence or getattr(value, "ndim", 0) > 0 else value
 
 
 def date_as_sent(at: date | str | None) -> str | None:

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from datetime import datetime
-from typing import Any, TypedDict
+from typing import Any, Literal, TypedDict
+
+# Why a skill or a question is recommended.
+Purpose = Literal["start", "practice", "extra", "stuck", "prerequisite", "refresh", "review", "target"]
 
 
 class Attempt(TypedDict, total=False):
@@ -18,6 +21,8 @@ class Attempt(TypedDict, total=False):
     time: datetime  # defaults to now; a naive datetime is in UTC
     elapsed_ms: int
     together: str  # the page or quiz that the answer was submitted with
+    options: int  # the number of options of a multiple-choice question, which sets the chance of guessing
+    first_try: bool  # the answer is not a retry, although it may repeat an item, as a generated variant does
 
 
 class ServedModel(TypedDict):
@@ -27,7 +32,11 @@ class ServedModel(TypedDict):
     version: int
 
 
-class Advice(TypedDict):
+class _OptionalAdvice(TypedDict, total=False):
+    purpose: Purpose
+
+
+class Advice(_OptionalAdvice):
     """The skill to practise next, and the probability of a correct answer."""
 
     skill: str
@@ -44,6 +53,54 @@ class Mastery(TypedDict, total=False):
     mastered: str
     lapsed: bool
     moved: list[dict[str, float]]
+
+
+class SkillProgress(TypedDict, total=False):
+    """A student's progress on a skill. ``done`` and ``known`` never depend on a model."""
+
+    done: bool  # the student can move on
+    known: float  # probability that the student knows the skill
+    status: str  # "stuck", "learning", "learned" or "due for review"
+    answers: int
+    correct: int
+    retries: int  # absent if 0
+    streak: int  # consecutive correct answers at the end; negative for wrong answers
+    last_time_us: int
+
+
+class Struggle(TypedDict):
+    """The latest answers of a student who gets most of them wrong, on several skills."""
+
+    answers: int
+    correct: int
+    skills: list[str]
+
+
+class Progress(TypedDict, total=False):
+    """A student's progress on each practised skill."""
+
+    skills: dict[str, SkillProgress]
+    struggle: Struggle
+    timeless: bool  # the model ignores the times of answers
+
+
+class HistoryEntry(TypedDict, total=False):
+    """An answer in a student's history."""
+
+    id: str  # absent for an answer from the training data
+    at: int  # position among the student's answers, starting at 0
+    skill: str
+    skills: list[str]  # present if the answer has several skills
+    item: str
+    correct: bool
+    time_us: int
+    elapsed_ms: int
+    options: int
+    first_try: bool
+    retry: bool  # the answer repeats an item of the previous submission; absent if False
+    p: float  # probability of a correct answer, just before the answer
+    mastery: float
+    source: str  # "data" for an answer from the training data
 
 
 class Standing(TypedDict, total=False):
@@ -63,7 +120,9 @@ class Standing(TypedDict, total=False):
     at: str
     beyond_data: bool
     beyond_data_skills: list[str]
-    history: list[dict[str, Any]]
+    progress: Progress  # needs progress=True
+    reviews: list[str]  # done skills that may be forgotten; from student() and students() with progress=True
+    history: list[HistoryEntry]
     older: int
 
 
@@ -72,6 +131,7 @@ class Question(TypedDict, total=False):
 
     item: str
     skill: str
+    skills: Sequence[str]  # the skills of an item that has several; a candidate may then omit skill
     p: float
 
 
@@ -81,6 +141,9 @@ class NextQuestion(TypedDict, total=False):
     student: str
     model: ServedModel
     next: Question | None
+    purpose: Purpose
+    finished: bool  # all candidate skills are done, and the model advises no extra practice
+    cycle: list[str]  # skills whose prerequisites block each other
     reason: str
     target: float
     considered: int
@@ -121,7 +184,11 @@ class Job(TypedDict, total=False):
     result: dict[str, Any]
 
 
-class RegisteredModel(TypedDict):
+class _OptionalModel(TypedDict, total=False):
+    deleted_versions: int  # how many of the versions no longer exist
+
+
+class RegisteredModel(_OptionalModel):
     """A registered model. production is 0 if no version is in production."""
 
     name: str
