@@ -47,36 +47,42 @@ test('only the stuck and the guessing student need help, and the returning stude
   expect(await headline()).toBe(`2 of 5 students need help: ${five.guessing}, ${five.stuck}`)
   expect(await studentsIn('Needs help')).toEqual([five.guessing, five.stuck])
   expect(await rowOf('Needs help', five.stuck).innerText()).toContain(`Stuck on ${stuckOn}: 2 of 15 correct`)
-  expect(await rowOf('Needs help', five.guessing).innerText()).toContain('of the last 20 answers are correct')
+  expect(await rowOf('Needs help', five.guessing).innerText()).toContain(
+    'of the last 20 first tries are correct',
+  )
   expect(await studentsIn('Due for review')).toEqual([five.back])
-  expect(await table('Students by skill').locator('td.bad').allInnerTexts()).toEqual(['! 2/15'])
+  expect(await table('Students by skill').locator('td.bad').allInnerTexts()).toEqual(['! 17 %'])
   await expectAccessible(page)
 })
 
 test.each([
-  [five.strong, /^All practised skills are learned/],
-  [five.slowStarter, /^(Still learning|All practised)/],
-  [five.stuck, new RegExp(`^Needs help with ${stuckOn}$`)],
-  [five.guessing, /^Needs help with .*;/],
-  [five.back, /^Due for review/],
-])('the headline, table, legend and suggestion of %s agree with the class', async (id, expected) => {
+  [five.strong, '4 of 4 practised skills done'],
+  [five.slowStarter, '4 of 4 practised skills done'],
+  [five.stuck, '3 of 4 practised skills done · needs help with 1 skill'],
+  [five.guessing, '0 of 4 practised skills done · needs help with 4 skills'],
+  [five.back, '4 of 4 practised skills done'],
+])('the screen of %s agrees with the class and with the API', async (id, expected) => {
+  const { next } = await (await fetch(`${cluster.url}/v1/students/${id}`)).json()
   await show(classHash(ids), 'Class')
   const cells = await rowOf('Students by skill', id).locator('td[title]').all()
   const inClass = await Promise.all(cells.map((cell) => cell.getAttribute('title')))
+  const suggested = await rowOf('Suggested next', id).getByRole('cell').innerText()
+  expect(suggested).toContain(`${next.skill} (`)
 
   await show(`students/${id}`, `Student ${id}`)
-  expect(await headline()).toMatch(expected)
+  expect(await headline()).toBe(expected)
   const skillRows = await table('Skills').locator('tbody tr').all()
   const rows = await Promise.all(skillRows.map((row) => row.locator('th, td').allInnerTexts()))
-  const inTable = rows.map(([, status, right]) => `${status?.slice(2)}: ${right} correct`)
+  const inTable = rows.map(
+    ([, status, known, right]) => `${status?.replace(/^\S+\s/, '')}: known ${known}, ${right} correct`,
+  )
   expect(inTable.sort()).toEqual(inClass.sort())
 
   const legend = () => page.locator('.u-legend .u-value').allInnerTexts()
-  const chances = rows.slice(0, 3).map((row) => row[3]?.replace(' uncertain', ''))
+  const chances = rows.slice(0, 3).map((row) => row[4]?.replace(' uncertain', ''))
   await expect.poll(legend).toEqual(['now', ...chances])
 
-  const suggested = await page.getByText('Suggested next').locator('strong').innerText()
-  if (!(await headline()).startsWith('All')) expect(await headline()).toContain(suggested)
+  await page.getByText(`Suggested next: ${suggested}`).waitFor()
   for (const width of widths) {
     await page.setViewportSize({ width, height: 900 })
     await expect.poll(() => findLayoutErrors(page)).toEqual([])
@@ -116,7 +122,7 @@ test('AUC by skill has the names of a model that is not deployed', async () => {
   }
 })
 
-test('a model without times does not speak of breaks or reviews', async () => {
+test('with a model that ignores times, a forecast has progress but no chances', async () => {
   cluster.run('deploy', 'start', 'ordered@1')
   const attempts = [0, 1, 2, 3].map((n) => ({
     id: `ordered-${n}`,
@@ -129,9 +135,9 @@ test('a model without times does not speak of breaks or reviews', async () => {
     headers: { 'Content-Type': 'application/json' },
     body: JSON.stringify({ attempts }),
   })
-  for (const hash of ['students/s-60?model=ordered', 'class?student=s-60&model=ordered']) {
-    await show(hash, '')
-    await page.getByText('estimated by').waitFor()
-    expect(await page.locator('main').innerText()).not.toMatch(/review|break|forecast|last practised/i)
-  }
+  const at = new Date(Date.now() + 30 * 86_400_000).toISOString().slice(0, 10)
+  await show(`students/s-60?model=ordered&at=${at}`, 'Student s-60')
+  const heads = (await table('Skills').getByRole('columnheader').allInnerTexts()).join()
+  expect(heads).toMatch(/Known on .*,Chance now$/)
+  expect(await table('Skills').innerText()).toContain('last practised 10 weeks ago')
 })

@@ -61,7 +61,7 @@ test('a teacher finds the hardest skill of a class, and who is weakest in it', a
   expect((await readStudent(id)).stuck).toContain(skill)
   await first.click()
   await awaitScreen(page, `Student ${id}`)
-  await page.getByRole('heading', { name: new RegExp(`^Needs help with.*${skill}`) }).waitFor()
+  await page.getByText(`Stuck on ${skill}`).waitFor()
 })
 
 test('a class has a forecast for the day of a test', async () => {
@@ -74,6 +74,7 @@ test('a class has a forecast for the day of a test', async () => {
   const least = Math.min(...Object.keys(mastery).map((skill) => p[skill]))
   await page.getByLabel('Show chances').check()
   await heatmap()
+    .locator('small')
     .getByText(`${(100 * least).toFixed()} %`)
     .first()
     .waitFor()
@@ -83,7 +84,7 @@ test('a class has a forecast for the day of a test', async () => {
 test("a class has today's statuses, and its links keep the date", async () => {
   const today = new Date().toLocaleDateString('sv')
   await show(`${classHash(['amara'])}&at=${today}`, 'Class')
-  await page.getByRole('heading', { name: 'Status by student' }).waitFor()
+  await page.getByRole('heading', { name: 'Progress by student' }).waitFor()
   await expect.poll(() => heatmap().getByRole('link').getAttribute('href')).toContain(`at=${today}`)
 })
 
@@ -100,7 +101,8 @@ test('a link shows a class that is larger than one request, on a phone', async (
   await show(classHash([...ids, 'x'.repeat(300), ...more]), 'Class')
   await page.getByText('No answers from 1 ID: xxx').waitFor()
   await expectAccessible(page)
-  await page.getByRole('button', { name: 'Show all 114 students' }).click()
+  const section = page.locator('section', { has: heatmap() })
+  await section.getByRole('button', { name: 'Show all 114 students' }).click()
   await expect.poll(() => heatmap().getByRole('link').count()).toBe(114)
   await page.setViewportSize({ width: 1280, height: 800 })
 })
@@ -152,7 +154,7 @@ test('after a rollback students get the old version at once', async () => {
   expect((await readStudent('amara')).mastery).toEqual(before)
 
   await page.evaluate("location.hash = '#/students/amara'")
-  expect(await page.getByText('estimated by').innerText()).toContain('maths@1')
+  expect(await page.getByText('advice by').innerText()).toContain('maths@1')
 })
 
 test('where several models answer, a teacher chooses one', async () => {
@@ -160,7 +162,7 @@ test('where several models answer, a teacher chooses one', async () => {
   await expect.poll(() => page.getByLabel('Model').count()).toBe(0)
   train('dkt', 6, 'register: {model: classic, promote: true}\ndeploy: {replicas: 1}')
   await page.getByLabel('Model').selectOption('classic')
-  await page.getByRole('heading', { name: 'Status by student' }).waitFor()
+  await page.getByRole('heading', { name: 'Progress by student' }).waitFor()
   await heatmap().getByRole('link', { name: 'amara' }).click()
   await page.getByRole('link', { name: 'classic@1' }).waitFor()
   await page.getByRole('img', { name: /Chance before each answer/ }).waitFor()

@@ -66,7 +66,6 @@ export interface ClassSkill {
 export interface ClassGrid {
   students: ClassStudent[] // the most urgent first
   skills: ClassSkill[] // the hardest first
-  isTimeless: boolean // the model ignores the times of answers
   needsLongRun: boolean // only a long run of correct answers makes a skill learned
 }
 
@@ -77,9 +76,7 @@ export function gridOf(standings: Standing[]): ClassGrid {
     .filter((s) => s.skills.length > 0)
     .map((s) => ({ ...s, bySkill: new Map(s.skills.map((k) => [k.name, k])) }))
     .sort(byNeed)
-  const estimated = standings.filter((s) => s.model)
-  const isTimeless = estimated.length > 0 && estimated.every((s) => s.progress?.timeless)
-  return { students, skills: rankSkills(students), isTimeless, needsLongRun: standings.some(needsLongRun) }
+  return { students, skills: rankSkills(students), needsLongRun: standings.some(needsLongRun) }
 }
 
 // byNeed orders students by the number of skills with which they need help, and then by their most urgent skill.

@@ -1,56 +1,77 @@
 import { expect, test } from 'vitest'
 import { gridOf, needingHelp } from './class'
-import { due, focusOf, progressOf, recencyOf, type Standing, suggestionOf, tallyOf } from './progress'
+import {
+  detailsOf,
+  done,
+  due,
+  inProgress,
+  knownOf,
+  learned,
+  progressOf,
+  type Standing,
+  tallyOf,
+} from './progress'
+import type { Schemas } from './types'
 
-type Shown = [status: string, correct: number, answers: number]
+type Shown = Partial<Schemas['SkillProgress']>
 
 function standing(student: string, shown: Record<string, Shown>, more = {}): Standing {
-  const entries = Object.entries(shown)
-  const skills = entries.map(([name, [status, correct, answers]]) => [
-    name,
-    { status, correct, answers, streak: 2, last_time_us: 1e15 },
-  ])
-  const p = Object.fromEntries(entries.map(([name, [status]]) => [name, status === 'learned' ? 0.7 : 0.88]))
-  return { student, answers: 30, model: null, p, progress: { skills: Object.fromEntries(skills), ...more } }
+  const usual = {
+    done: false,
+    known: 0.5,
+    status: 'learning',
+    correct: 2,
+    answers: 4,
+    streak: 2,
+    last_time_us: 1e15,
+  }
+  const skills = Object.fromEntries(Object.entries(shown).map(([name, k]) => [name, { ...usual, ...k }]))
+  return { student, answers: 30, model: null, progress: { skills, ...more } }
 }
 
 const names = (all: { name: string }[]) => all.map((k) => k.name)
 
-const mixed = standing('a', {
-  add: ['learned', 9, 10],
-  once: ['learning', 0, 1],
-  carry: ['learning', 1, 9],
-  halve: [due, 8, 8],
-  divide: ['stuck', 4, 15],
-})
+const mixed = {
+  ...standing('a', {
+    add: { done: true, status: 'learned' },
+    count: { done: true },
+    once: { known: 0.6 },
+    carry: { known: 0.2 },
+    double: { done: true, known: 0.4 },
+    halve: { done: true, known: 0.7 },
+    divide: { status: 'stuck' },
+  }),
+  p: { once: 0.1, carry: 0.9 },
+  reviews: ['halve', 'double'],
+}
 
-test('skills are ranked by status and answers, whatever the chance is', () => {
+test('skills are ranked by progress, and reviews keep the order of the API', () => {
   const { skills } = progressOf(mixed)
-  expect(names(skills)).toEqual(['divide', 'halve', 'carry', 'once', 'add'])
-  expect(tallyOf(skills)).toBe('1 stuck, 1 due for review, 2 learning, 1 learned')
+  expect(names(skills)).toEqual(['divide', 'halve', 'double', 'carry', 'once', 'count', 'add'])
+  expect(tallyOf(skills)).toBe('1 stuck, 2 in progress, 4 done (1 learned, 2 due for review)')
 })
 
-test('the suggested skill fits the headline', () => {
-  const isStuck = progressOf(mixed)
-  expect(focusOf(isStuck).kind).toBe('help')
-  expect(suggestionOf(isStuck, 'new')).toBe('divide')
-  const back = standing('b', { add: [due, 5, 6], halve: [due, 8, 8] })
-  for (const [next, want] of Object.entries({ halve: 'halve', new: 'add' })) {
-    const isBack = progressOf({ ...back, next: { skill: next, p: 0.7 } })
-    expect([suggestionOf(isBack, next), isBack.skills[0]?.name]).toEqual([want, want])
-  }
-  const isLearning = progressOf(standing('c', { add: ['learned', 6, 6], carry: ['learning', 3, 3] }))
-  expect(['new', 'add'].map((next) => suggestionOf(isLearning, next))).toEqual(['carry', 'carry'])
-  expect(suggestionOf(progressOf(standing('d', { add: ['learned', 6, 6] })), 'new')).toBe('new')
+test.each([
+  [{ done: true, status: 'learning' }, [], done],
+  [{ done: true, status: 'learned' }, [], learned],
+  [{ done: false, status: 'learned', known: 0.99 }, [], inProgress],
+  [{ done: true, status: 'due for review' }, [], done],
+  [{ done: true, status: 'learned' }, ['add'], due],
+])('a model only confirms progress: %j with the reviews %j is "%s"', (add, reviews, status) => {
+  expect(progressOf({ ...standing('a', { add }), reviews }).skills).toMatchObject([{ status }])
+})
+
+test('known is not rounded up to the threshold', () => {
+  expect([0.949, 0.95].map((known) => knownOf({ known }))).toEqual(['94 %', '95 %'])
 })
 
 test('only stuck and struggling students need help', () => {
   const struggle = { answers: 20, correct: 5, skills: ['add', 'carry'] }
   const grid = gridOf([
-    standing('slow', { add: ['learning', 4, 12] }),
-    standing('back', { add: [due, 8, 8] }),
+    standing('slow', { add: { known: 0.2 } }),
+    { ...standing('back', { add: { done: true } }), reviews: ['add'] },
     mixed,
-    standing('guess', { add: ['learning', 2, 8], carry: ['learning', 1, 8] }, { struggle }),
+    standing('guess', { add: { known: 0.3 }, carry: { known: 0.2 } }, { struggle }),
   ])
   expect(needingHelp(grid).map((s) => [s.student, names(s.helpWith)])).toEqual([
     ['guess', ['carry', 'add']],
@@ -60,25 +81,19 @@ test('only stuck and struggling students need help', () => {
 
 test('the skills on which most students are stuck come first, and rarely practised skills last', () => {
   const grid = gridOf([
-    standing('a', {
-      add: ['learning', 1, 4],
-      carry: ['stuck', 5, 12],
-      constructor: ['learning', 0, 5] as Shown,
-    }),
-    ...['b', 'c', 'd'].map((id) => standing(id, { add: ['learning', 1, 4], carry: ['learned', 9, 9] })),
+    standing('a', { add: { correct: 1 }, carry: { status: 'stuck' }, constructor: { correct: 0 } }),
+    ...['b', 'c', 'd'].map((id) => standing(id, { add: { correct: 1 }, carry: { done: true, correct: 4 } })),
     { student: 'nobody', answers: 0, model: null },
   ])
   expect(names(grid.skills)).toEqual(['carry', 'add', 'constructor'])
   expect(grid.students).toHaveLength(4)
 })
 
-test('a break is mentioned only if the model uses times', () => {
-  const describe = (more: object) =>
-    progressOf(standing('a', { add: ['learned', 3, 4] }, more)).skills.map((k) =>
-      recencyOf(k, 1e12 + 42 * 86_400_000),
-    )
+test('the details mention retries, and a break if the answers have times', () => {
+  const describe = (add: Shown) =>
+    progressOf(standing('a', { add })).skills.map((k) => detailsOf(k, 1e12 + 42 * 86_400_000))
   expect(describe({})).toEqual(['the last 2 correct · last practised 6 weeks ago'])
-  expect(describe({ timeless: true })).toEqual(['the last 2 correct'])
+  expect(describe({ last_time_us: 0, retries: 2 })).toEqual(['2 answers were retries · the last 2 correct'])
 })
 
 test('a chance after too long a break is uncertain', () => {
@@ -87,7 +102,7 @@ test('a chance after too long a break is uncertain', () => {
 })
 
 test('a response without progress still gives statuses', () => {
-  const mastery = { add: { p: 0.2, status: 'learning', answers: 12 } }
+  const mastery = { add: { p: 0.2, status: 'learning', answers: 12 }, carry: { p: 0.9, status: 'learned' } }
   const { skills } = progressOf({ student: 'a', answers: 12, model: null, mastery, stuck: ['add'] })
-  expect(skills).toMatchObject([{ status: 'stuck', right: 0, answers: 12 }])
+  expect(skills).toMatchObject([{ status: 'stuck', right: 0, answers: 12 }, { status: learned }])
 })

@@ -1,7 +1,7 @@
 // What a student has shown on each skill. The Class and Student screens both read it from here, so they agree.
-// The coordinator decides each status.
+// The coordinator assesses the answers and chooses the reviews. This file only labels and sorts the results.
 
-import { count, plural } from './format'
+import { count, percent, plural } from './format'
 import type { Schemas, Student } from './types'
 
 export type Standing = Pick<
@@ -15,21 +15,21 @@ export type Standing = Pick<
   | 'mastery'
   | 'stuck'
   | 'progress'
+  | 'reviews'
   | 'beyond_data'
   | 'beyond_data_skills'
 >
 
-// The statuses of a practised skill.
+// The statuses of a practised skill. The part before the comma depends only on the student's answers.
 export const stuck = 'stuck'
-export const due = 'due for review'
-export const learning = 'learning'
-export const learned = 'learned'
+export const struggling = 'in progress, needs help'
+export const due = 'done, due for review'
+export const inProgress = 'in progress'
+export const done = 'done'
+export const learned = 'done, learned'
 
 // statuses lists the statuses, the most urgent first.
-export const statuses = [stuck, due, learning, learned]
-
-// strugglesText is shown instead of "learning" for a skill on which the student needs help.
-export const strugglesText = 'learning, needs help'
+export const statuses = [stuck, struggling, due, inProgress, done, learned]
 
 // With fewer answers than this, a student cannot be stuck.
 export const enoughAnswers = 10
@@ -37,10 +37,12 @@ export const enoughAnswers = 10
 export interface Skill {
   name: string
   status: string
+  known: number | undefined // undefined if the leader runs the previous release
   answers: number
   right: number
+  retries: number
   streak: number // consecutive correct answers at the end; negative for wrong answers
-  lastUs: number | undefined // time of the last answer; undefined if the model ignores times
+  lastUs: number | undefined // time of the last answer; undefined if unknown
   p: number | undefined
   isUncertain: boolean // p follows a longer pause than the training data supports
 }
@@ -50,44 +52,57 @@ export interface Progress {
   skills: Skill[] // the most urgent first
   struggle: Schemas['Struggle'] | undefined
   helpWith: Skill[] // the skills with which the student needs help
+  next: Standing['next']
 }
 
-// practisedOf returns the practised skills. A leader of the previous release sends no progress.
-function practisedOf(s: Standing): [string, Schemas['SkillProgress']][] {
+type Practised = Omit<Schemas['SkillProgress'], 'done' | 'known'> & { done?: boolean; known?: number }
+
+// practisedOf returns the practised skills. A leader of an older release may send no progress.
+function practisedOf(s: Standing): [string, Practised][] {
   if (s.progress) return Object.entries(s.progress.skills ?? {})
   return Object.entries(s.mastery ?? {}).map(([name, m]) => {
-    const status = s.stuck?.includes(name) ? stuck : (m.status ?? learning)
+    const status = s.stuck?.includes(name) ? 'stuck' : (m.status ?? 'learning')
     return [name, { status, answers: m.answers ?? 0, correct: m.correct ?? 0, streak: 0 }]
   })
 }
 
-// byUrgency orders skills by status, and then by the fraction of correct answers. The fraction is smoothed, so
-// that 0 of 1 comes after 1 of 9.
+// legacyStatuses labels the skills during a rolling upgrade, while the leader does not send `done`.
+const legacyStatuses: Record<string, string> = { learned, 'due for review': due }
+
+function statusOf(s: Standing, name: string, k: Practised): string {
+  if (k.status === 'stuck') return stuck
+  const unfinished = s.progress?.struggle?.skills?.includes(name) ? struggling : inProgress
+  if (k.done === undefined) return legacyStatuses[k.status] ?? unfinished
+  if (!k.done) return unfinished
+  if (s.reviews?.includes(name)) return due
+  return k.status === 'learned' ? learned : done
+}
+
+// byUrgency orders skills by status, and then by the probability that the student knows them.
 export function byUrgency(a: Skill, b: Skill): number {
-  const fraction = (k: Skill) => (k.right + 1) / (k.answers + 2)
-  return statuses.indexOf(a.status) - statuses.indexOf(b.status) || fraction(a) - fraction(b)
+  return statuses.indexOf(a.status) - statuses.indexOf(b.status) || (a.known ?? 0) - (b.known ?? 0)
 }
 
 export function progressOf(s: Standing): Progress {
   const chances = new Map(Object.entries(s.p ?? {}))
   const skills = practisedOf(s).map(([name, k]) => ({
     name,
-    status: k.status,
+    status: statusOf(s, name, k),
+    known: k.known,
     answers: k.answers,
     right: k.correct,
+    retries: k.retries ?? 0,
     streak: k.streak,
-    lastUs: s.progress?.timeless ? undefined : k.last_time_us,
+    lastUs: k.last_time_us,
     p: chances.get(name),
     isUncertain: Boolean(s.beyond_data || s.beyond_data_skills?.includes(name)),
   }))
-  const struggle = s.progress?.struggle
-  const strugglesWith = (k: Skill) => k.status === learning && struggle?.skills?.includes(k.name)
-  const needsHelp = (k: Skill) => Boolean(k.status === stuck || strugglesWith(k))
-  // Among equally urgent skills, the policy's choice comes first, so that the suggested skill leads the table.
-  const groupOf = (k: Skill) => statuses.indexOf(k.status) + (needsHelp(k) ? 0 : statuses.length)
-  const isNext = (k: Skill) => Number(k.name === s.next?.skill)
-  skills.sort((a, b) => groupOf(a) - groupOf(b) || isNext(b) - isNext(a) || byUrgency(a, b))
-  return { student: s.student, skills, struggle, helpWith: skills.filter(needsHelp) }
+  const reviewRank = (k: Skill) => s.reviews?.indexOf(k.name) ?? 0
+  skills.sort((a, b) =>
+    a.status === due && b.status === due ? reviewRank(a) - reviewRank(b) : byUrgency(a, b),
+  )
+  const helpWith = withStatus(skills, stuck, struggling)
+  return { student: s.student, skills, struggle: s.progress?.struggle, helpWith, next: s.next }
 }
 
 // needsLongRun reports whether the model has a mastery target that no threshold fits.
@@ -95,38 +110,44 @@ export function needsLongRun(s: Pick<Standing, 'mastery'>): boolean {
   return Object.values(s.mastery ?? {}).some((m) => m.mastered === 'the data support no promise')
 }
 
-export function withStatus(skills: Skill[], status: string): Skill[] {
-  return skills.filter((k) => k.status === status)
+export function withStatus(skills: Skill[], ...wanted: string[]): Skill[] {
+  return skills.filter((k) => wanted.includes(k.status))
 }
 
-// tallyOf counts skills by status: "1 stuck, 3 learned".
-export function tallyOf(skills: Skill[]): string {
-  return statuses
-    .map((status) => ({ status, n: withStatus(skills, status).length }))
-    .filter(({ n }) => n > 0)
-    .map(({ status, n }) => `${count(n)} ${status}`)
+export function doneAmong(skills: Skill[]): Skill[] {
+  return withStatus(skills, done, learned, due)
+}
+
+function listCounts(groups: Record<string, Skill[]>): string {
+  return Object.entries(groups)
+    .filter(([, skills]) => skills.length > 0)
+    .map(([label, skills]) => `${count(skills.length)} ${label}`)
     .join(', ')
 }
 
-export interface Focus {
-  kind: 'help' | 'review' | 'practice' | 'none'
-  skills: Skill[]
+// tallyOf counts skills by progress, with the model's opinions in brackets: "1 stuck, 3 done (2 learned)".
+export function tallyOf(skills: Skill[]): string {
+  const progress = listCounts({
+    [stuck]: withStatus(skills, stuck),
+    [inProgress]: withStatus(skills, inProgress, struggling),
+    [done]: doneAmong(skills),
+  })
+  const opinions = listCounts({
+    learned: withStatus(skills, learned),
+    'due for review': withStatus(skills, due),
+  })
+  return opinions ? `${progress} (${opinions})` : progress
 }
 
-// focusOf returns the skills that the student's headline names, and why.
-export function focusOf(p: Progress): Focus {
-  const all: Focus[] = [
-    { kind: 'help', skills: p.helpWith },
-    { kind: 'review', skills: withStatus(p.skills, due) },
-    { kind: 'practice', skills: withStatus(p.skills, learning) },
-  ]
-  return all.find((f) => f.skills.length > 0) ?? { kind: 'none', skills: [] }
+// knownOf rounds down, so that a skill just below the threshold for done does not seem to have reached it.
+export function knownOf({ known }: Pick<Skill, 'known'>): string {
+  return percent(known === undefined ? undefined : Math.floor(100 * known) / 100)
 }
 
-// suggestionOf returns the skill to work on next. `next` is the policy's choice for the next question. The
-// policy interleaves other skills with an urgent skill, so its choice counts only if no skill is more urgent.
-export function suggestionOf(p: Progress, next: string | undefined): string | undefined {
-  return focusOf(p).skills[0]?.name ?? next
+// retriesOf returns an empty string if no answer on the skill was a retry.
+function retriesOf({ retries }: Skill): string {
+  if (retries === 0) return ''
+  return retries === 1 ? '1 answer was a retry' : `${count(retries)} answers were retries`
 }
 
 export function rightOf(k: Pick<Skill, 'right' | 'answers'>): string {
@@ -142,10 +163,10 @@ export function pauseOf(lastUs: number | undefined, nowMs = Date.now()): string 
   return `last practised ${days < 14 ? plural(days, 'day') : plural(Math.round(days / 7), 'week')} ago`
 }
 
-// recencyOf describes the latest answers on a skill.
-export function recencyOf(k: Skill, nowMs = Date.now()): string {
+// detailsOf describes the retries and the latest answers on a skill.
+export function detailsOf(k: Skill, nowMs = Date.now()): string {
   const length = Math.abs(k.streak)
   const isInformative = length >= 2 && length < k.answers
   const streak = `the last ${count(length)} ${k.streak > 0 ? 'correct' : 'wrong'}`
-  return [isInformative && streak, pauseOf(k.lastUs, nowMs)].filter(Boolean).join(' · ')
+  return [retriesOf(k), isInformative && streak, pauseOf(k.lastUs, nowMs)].filter(Boolean).join(' · ')
 }

@@ -1,9 +1,9 @@
 import { useState } from 'preact/hooks'
 import type { ClassGrid, ClassStudent } from '../lib/class'
 import { percent } from '../lib/format'
-import { byUrgency, due, learning, rightOf, statuses, strugglesText } from '../lib/progress'
+import { byUrgency, knownOf, rightOf, statuses, struggling } from '../lib/progress'
 import { link } from '../lib/route'
-import { useSkillName } from '../lib/skill-names'
+import { SkillName, useSkillName } from '../lib/skill-names'
 import { Scroll } from '../ui/scroll'
 import { look } from '../ui/state'
 import { chanceMeans, FirstRows, guessMeans, longRunMeans } from './student-parts'
@@ -18,14 +18,12 @@ function cell(student: ClassStudent, skill: string, withChance: boolean) {
   const k = student.bySkill.get(skill)
   if (!k) return <td />
   const [tone, sign] = look(k.status)
-  const isStruggle = k.status === learning && student.helpWith.includes(k)
-  const status = isStruggle ? strugglesText : k.status
   return (
-    <td class={isStruggle ? `${tone} struggle` : tone} title={`${status}: ${rightOf(k)} correct`}>
-      <span role="img" aria-label={status}>
+    <td class={tone} title={`${k.status}: known ${knownOf(k)}, ${rightOf(k)} correct`}>
+      <span role="img" aria-label={k.status}>
         {sign}
       </span>{' '}
-      {k.right}/{k.answers}
+      {knownOf(k)}
       {withChance && <small class={k.isUncertain ? 'unsure' : undefined}>{percent(k.p)}</small>}
     </td>
   )
@@ -53,43 +51,42 @@ export function Heatmap({ grid, model, at }: { grid: ClassGrid; model: string; a
   const students = by ? sortBySkill(grid.students, by) : grid.students
   const turned = skills.some((s) => nameOf(s.name).length > shortName)
   const few = skills.length <= fewSkills
+  const hasChances = grid.students.some((s) => s.skills.some((k) => k.p !== undefined))
   const hasUncertain = grid.students.some((s) => s.skills.some((k) => k.isUncertain))
   const head = (skill: string) => (
     <th scope="col" aria-sort={skill === by ? 'ascending' : undefined}>
       <button type="button" class="sort" onClick={() => setBy(skill === by ? undefined : skill)}>
-        {nameOf(skill)}
+        <SkillName of={skill} />
       </button>
     </th>
   )
   return (
     <section>
       <div class="title">
-        <h2>Status by student and skill</h2>
-        <label class="actions check">
-          <input type="checkbox" checked={withChance} onChange={() => setWithChance(!withChance)} />
-          Show chances
-        </label>
+        <h2>Progress by student and skill</h2>
+        {hasChances && (
+          <label class="actions check">
+            <input type="checkbox" checked={withChance} onChange={() => setWithChance(!withChance)} />
+            Show chances
+          </label>
+        )}
       </div>
       <p class="dim">
-        7/9 means 7 correct answers of 9. The status depends most on the latest answers. Select a skill to
-        sort by it.
+        The percentage is the probability that the student knows the skill. A skill is done once it reaches 95
+        %, and stays done when a break lowers the percentage. Select a skill to sort by it.
+        {hasChances && ' Two ticks mean that the model confirms the skill as learned.'}
         {grid.needsLongRun && ` ${longRunMeans}`}
-        {withChance && ` The percentage is the chance. ${chanceMeans}`}
+        {withChance && ` The second percentage is the chance. ${chanceMeans}`}
         {withChance && hasUncertain && ` A question mark means uncertain. ${guessMeans}`}
       </p>
       <p class="levels">
         {statuses
-          .filter((status) => status !== due || !grid.isTimeless)
+          .filter((status) => status !== struggling || grid.students.some((s) => s.struggle))
           .map((status) => (
             <span key={status} class={look(status)[0]}>
               {look(status)[1]} {status}
             </span>
           ))}
-        {grid.students.some((s) => s.struggle) && (
-          <span class="busy struggle">
-            {look(learning)[1]} {strugglesText}
-          </span>
-        )}
         <span>empty: not practised</span>
         {by && <strong>Sorted by {nameOf(by)}</strong>}
       </p>

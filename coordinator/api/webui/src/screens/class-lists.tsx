@@ -2,10 +2,10 @@
 
 import type { ClassSkill, ClassStudent } from '../lib/class'
 import { due, pauseOf, rightOf, tallyOf, withStatus } from '../lib/progress'
-import { useSkillName } from '../lib/skill-names'
+import { SkillName } from '../lib/skill-names'
 import { type Column, Table } from '../ui/table'
 import { StudentLink } from './class-heatmap'
-import { FirstRows, HelpReasons, listOf } from './student-parts'
+import { FirstRows, HelpReasons, NextSkill, SkillList } from './student-parts'
 
 interface StudentsProps {
   students: ClassStudent[]
@@ -33,20 +33,29 @@ export function NeedsHelp(props: StudentsProps) {
   return <StudentList {...props} title="Needs help" reason={reason} />
 }
 
-// DueForReview lists the students who had learned skills that are now due for review.
+// DueForReview lists the students who may have forgotten skills that are done.
 export function DueForReview(props: StudentsProps) {
-  const nameOf = useSkillName()
   const cell = (s: ClassStudent) => {
     const skills = withStatus(s.skills, due)
-    const names = skills.map((k) => nameOf(k.name))
     const pause = pauseOf(Math.max(...skills.map((k) => k.lastUs ?? 0)))
-    return `${listOf(names, '; ')}${pause && ` (${pause})`}`
+    return (
+      <>
+        <SkillList of={skills} />
+        {pause && ` (${pause})`}
+      </>
+    )
   }
-  return <StudentList {...props} title="Due for review" reason={{ head: 'Skills learned earlier', cell }} />
+  return (
+    <StudentList {...props} title="Due for review" reason={{ head: 'Skills, most urgent first', cell }} />
+  )
+}
+
+export function SuggestedNext(props: StudentsProps) {
+  const cell = (s: ClassStudent) => s.next && <NextSkill of={s.next} />
+  return <StudentList {...props} title="Suggested next" reason={{ head: 'Skill and purpose', cell }} />
 }
 
 export function HardestSkills({ skills }: { skills: ClassSkill[] }) {
-  const nameOf = useSkillName()
   return (
     <section>
       <h2>Hardest skills for the class</h2>
@@ -54,10 +63,11 @@ export function HardestSkills({ skills }: { skills: ClassSkill[] }) {
         {(shown) => (
           <Table
             caption="Hardest skills"
+            cards
             id={(k) => k.name}
             rows={shown}
             columns={[
-              { head: 'Skill', main: true, cell: (k) => nameOf(k.name) },
+              { head: 'Skill', main: true, cell: (k) => <SkillName of={k.name} /> },
               { head: 'Students', cell: (k) => tallyOf(k.students) },
               { head: 'Correct answers', num: true, cell: rightOf },
             ]}

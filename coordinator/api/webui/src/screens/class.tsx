@@ -16,13 +16,14 @@ import { link, type Route } from '../lib/route'
 import { WithSkillNames } from '../lib/skill-names'
 import { Hint, Loaded } from '../ui/hint'
 import { Heatmap } from './class-heatmap'
-import { DueForReview, HardestSkills, NeedsHelp } from './class-lists'
+import { DueForReview, HardestSkills, NeedsHelp, SuggestedNext } from './class-lists'
 import {
   DateChoice,
   EstimatedBy,
   futureDay,
   listOf,
   ModelChoice,
+  NoModel,
   noAnswersMeans,
   today,
 } from './student-parts'
@@ -36,7 +37,6 @@ export function ClassScreen({ route }: { route: Route }) {
   const list = formatIds(ids)
   const [editing, setEditing] = useState(false)
   const [looks, setLooks] = useState(0)
-  const [hasForecast, setHasForecast] = useState(false)
   const submit = (event: SubmitEvent) => {
     event.preventDefault()
     const typed = parseIds(String(new FormData(event.currentTarget as HTMLFormElement).get('ids')))
@@ -53,7 +53,7 @@ export function ClassScreen({ route }: { route: Route }) {
         {ids.length > 0 && (
           <div class="actions filter">
             <ModelChoice model={model} />
-            {(hasForecast || date) && <DateChoice date={date} />}
+            <DateChoice date={date} />
             <button type="button" aria-expanded={editing} onClick={() => setEditing(!editing)}>
               Edit student list
             </button>
@@ -75,13 +75,7 @@ export function ClassScreen({ route }: { route: Route }) {
         </form>
       )}
       {ids.length > 0 ? (
-        <Standings
-          key={`${looks} ${model} ${at} ${list}`}
-          ids={ids}
-          model={model}
-          at={at}
-          loaded={(grid) => setHasForecast(!grid.isTimeless)}
-        />
+        <Standings key={`${looks} ${model} ${at} ${list}`} ids={ids} model={model} at={at} />
       ) : (
         <Hint title="Paste a column of student IDs from your spreadsheet">
           This page shows which skills to teach again and which students need help. Bookmark it to save the
@@ -96,18 +90,13 @@ interface StandingsProps {
   ids: string[]
   model: string
   at: string
-  loaded: (grid: ClassGrid) => void
 }
 
 // Every lookup is recorded in the audit trail, so Standings reloads only at the user's request.
-function Standings({ ids, model, at, loaded }: StandingsProps) {
+function Standings({ ids, model, at }: StandingsProps) {
   const [read, setRead] = useState<Live<{ all: Standing[]; grid: ClassGrid }>>({})
   useEffect(() => {
-    const show = (all: Standing[]) => {
-      const grid = gridOf(all)
-      setRead({ value: { all, grid } })
-      loaded(grid)
-    }
+    const show = (all: Standing[]) => setRead({ value: { all, grid: gridOf(all) } })
     readStandings(ids, model, futureDay(at) && at).then(show, (error: ApiError) => setRead({ error }))
   }, [])
   return <Loaded live={read}>{(value) => <Overview {...value} model={model} at={at} />}</Loaded>
@@ -123,7 +112,7 @@ interface OverviewProps {
 // Overview shows a class today, or on a later date.
 function Overview({ all, grid, model, at }: OverviewProps) {
   if (grid.students.length === 0) return <Notes all={all} />
-  const day = grid.isTimeless ? '' : futureDay(at)
+  const day = futureDay(at)
   const needy = needingHelp(grid)
   const returning = grid.students.filter((s) => withStatus(s.skills, due).length > 0)
   const total = plural(grid.students.length, 'student')
@@ -138,8 +127,8 @@ function Overview({ all, grid, model, at }: OverviewProps) {
         </h2>
         {returning.length > 0 && (
           <p>
-            {plural(returning.length, 'student')} {returning.length === 1 ? 'has' : 'have'} skills that are{' '}
-            {due}.
+            {plural(returning.length, 'student')} {returning.length === 1 ? 'has' : 'have'} skills that are
+            due for review.
           </p>
         )}
         {day && <p>This is a forecast for {day}. It assumes no practice before that date.</p>}
@@ -150,9 +139,10 @@ function Overview({ all, grid, model, at }: OverviewProps) {
       </section>
       <Notes all={all} />
       <NeedsHelp students={needy} model={model} at={at} />
-      <DueForReview students={returning} model={model} at={at} />
       <Heatmap grid={grid} model={model} at={at} />
       <HardestSkills skills={grid.skills} />
+      <DueForReview students={returning} model={model} at={at} />
+      <SuggestedNext students={grid.students.filter((s) => s.next)} model={model} at={at} />
     </>
   )
 }
@@ -183,11 +173,7 @@ function Notes({ all }: { all: Standing[] }) {
           return after such a long break.
         </p>
       )}
-      {failed.length > 0 && (
-        <p class="fault" role="alert">
-          No estimate for {listOf(failed.map((s) => s.student))}: {failed[0]?.why}
-        </p>
-      )}
+      {failed.length > 0 && <NoModel why={failed[0]?.why} students={failed.map((s) => s.student)} />}
     </>
   )
 }

@@ -1,5 +1,5 @@
 import { count, decimal, percent } from '../lib/format'
-import { useSkillName } from '../lib/skill-names'
+import { SkillName } from '../lib/skill-names'
 import type { Schemas } from '../lib/types'
 import { State } from '../ui/state'
 import { Table } from '../ui/table'
@@ -41,13 +41,14 @@ interface Props {
 }
 
 export function ItemTable({ items, chosen, choose, model, mayResolve, changed }: Props) {
-  const nameOf = useSkillName()
   const question = (i: Item) => (
     <>
       <button type="button" class="quiet" onClick={() => choose(i.item)}>
         {i.item}
       </button>
-      <small>{nameOf(i.skill)}</small>
+      <small>
+        <SkillName of={i.skill} />
+      </small>
     </>
   )
   const finding = (i: Item) => (

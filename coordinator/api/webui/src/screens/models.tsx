@@ -4,6 +4,7 @@ import { useLive, useNow, useOnce } from '../lib/live'
 import { link, type Route } from '../lib/route'
 import { useMay } from '../lib/session'
 import type { Deployment, Job, Model, ModelView, Version } from '../lib/types'
+import { countVersions } from '../lib/versions'
 import { Ask } from '../ui/ask'
 import { Hint, Loaded } from '../ui/hint'
 import { State } from '../ui/state'
@@ -56,7 +57,7 @@ function ModelList() {
                     <VersionLink model={m.name} version={m.staging || m.external?.staging?.at(-1)} />
                   ),
                 },
-                { head: 'Versions', num: true, wide: true, cell: (m) => m.versions },
+                { head: 'Versions', num: true, wide: true, cell: countVersions },
               ]}
             />
           )

@@ -47,6 +47,7 @@ function One({ model: m }: { model: ProductionModel }) {
         <h2>
           <span class="dim">In production</span>{' '}
           <a href={link(['models', m.name, m.production].filter(Boolean))}>{name}</a>
+          {m.starter && ' (starter model)'}
         </h2>
         {d && <State of={d.status} text={d.status === 'rolled back' ? 'restored by a rollback' : d.status} />}
         <span class="actions">
@@ -60,6 +61,12 @@ function One({ model: m }: { model: ProductionModel }) {
           'This model is not deployed, so it serves no requests.'
         )}
       </p>
+      {m.starter && (
+        <p class="dim">
+          The starter model needs no training data, so it has no test AUC. It serves until a trained version
+          is promoted.
+        </p>
+      )}
       {m.production ? <RetrainAdvice model={m.name} version={m.production} /> : null}
       <div class="live">
         <dl class="tiles">

@@ -4,6 +4,7 @@ import { useLive, useNow } from '../lib/live'
 import { link } from '../lib/route'
 import { useMay } from '../lib/session'
 import type { DeployedVersion, Deployment, LiveStats, Model } from '../lib/types'
+import { countVersions } from '../lib/versions'
 import { Bar } from '../ui/bar'
 import { Hint, Loaded } from '../ui/hint'
 import { State } from '../ui/state'
@@ -23,7 +24,8 @@ export function Serving() {
           const now = all.filter((d) => d.status !== 'ended')
           const idle = (models.value ?? []).filter(
             (m) =>
-              (m.external ? m.external.last_trained : m.versions) && !now.some((d) => d.model === m.name),
+              (m.external ? m.external.last_trained : countVersions(m)) &&
+              !now.some((d) => d.model === m.name),
           )
           return (
             <>
@@ -56,7 +58,7 @@ function Idle({ models }: { models: Model[] }) {
           <li key={m.name}>
             <div>
               <a href={link(['models', m.name])}>{m.name}</a>
-              <small>{plural(m.versions, 'version')}</small>
+              <small>{plural(countVersions(m), 'version')}</small>
             </div>
             {operator && <Deploy key={m.versions} model={m.name} />}
           </li>

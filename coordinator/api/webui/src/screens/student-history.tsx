@@ -1,7 +1,7 @@
 import { useMemo, useState } from 'preact/hooks'
 import { moment, percent, plural } from '../lib/format'
 import type { Skill } from '../lib/progress'
-import { useSkillName } from '../lib/skill-names'
+import { SkillName, useSkillName } from '../lib/skill-names'
 import { sortRows } from '../lib/sort'
 import type { Student } from '../lib/types'
 import { Curve } from '../ui/curve'
@@ -11,12 +11,16 @@ import { calendarDay, FirstRows } from './student-parts'
 
 type Answer = Student['history'][number]
 
+function skillsOf(h: Answer): string[] {
+  return h.skills ?? [h.skill]
+}
+
 // stepsOf returns a skill's chance before each answer, oldest first. Each value is repeated until the next
 // answer on that skill. The last value is the current chance, so the chart's legend agrees with the table.
 export function stepsOf(answers: Answer[], skill: Pick<Skill, 'name' | 'p'>): (number | null)[] {
   let last: number | null = null
   const before = answers.map((h) => {
-    if (h.skill === skill.name) last = h.p ?? last
+    if (skillsOf(h).includes(skill.name)) last = h.p ?? last
     return last
   })
   return [...before, skill.p ?? null]
@@ -37,12 +41,12 @@ function timeOf(h: Answer): number {
 export function History({ student: s, skills }: { student: Student; skills: Skill[] }) {
   const [chosen, setChosen] = useState('')
   const nameOf = useSkillName()
-  const answers = useMemo(() => s.history.filter((h) => !chosen || h.skill === chosen), [s, chosen])
+  const answers = useMemo(() => s.history.filter((h) => !chosen || skillsOf(h).includes(chosen)), [s, chosen])
   const old = answers.toReversed()
   const drawn = chosen ? skills.filter((k) => k.name === chosen) : skills.slice(0, mostLines)
   const x = old.map((h, k) => (chosen ? k : h.at) + 1)
   const next = (x.at(-1) ?? 0) + 1
-  const practised = new Set([...skills.map((k) => k.name), ...s.history.map((h) => h.skill)])
+  const practised = new Set([...skills.map((k) => k.name), ...s.history.flatMap(skillsOf)])
   const times = old.map(timeOf).filter(Boolean)
   const days = new Set([...times.slice(0, 1), ...times.slice(-1)].map(calendarDay))
   return (
@@ -63,9 +67,15 @@ export function History({ student: s, skills }: { student: Student; skills: Skil
       </div>
       <p class="dim">
         {s.older ? 'Most recent' : 'Full history:'} {plural(answers.length, 'answer')}
+        {chosen && (
+          <>
+            {' '}
+            on <SkillName of={chosen} />
+          </>
+        )}
         {days.size > 0 && `, ${[...days].join(' to ')}`}
       </p>
-      {drawn.length > 0 && old.length > 1 && (
+      {s.model && drawn.length > 0 && old.length > 1 && (
         <Curve
           title={`Chance before each answer, and now${chosen ? '' : ', in the most urgent skills'}`}
           x={[...x, next]}
@@ -89,7 +99,7 @@ export function History({ student: s, skills }: { student: Student; skills: Skil
 }
 
 function Answers({ answers }: { answers: Answer[] }) {
-  const nameOf = useSkillName()
+  const chance = { head: 'Chance before', num: true, cell: (h: Answer) => percent(h.p) }
   const time = { head: 'Time', num: true, wide: true, cell: (h: Answer) => moment(timeOf(h)) }
   return (
     <Table
@@ -100,7 +110,15 @@ function Answers({ answers }: { answers: Answer[] }) {
         {
           head: 'Answer',
           cell: (h) => (
-            <State of={h.correct ? 'done' : 'failed'} text={h.correct ? 'correct' : 'incorrect'} />
+            <>
+              <State of={h.correct ? 'done' : 'failed'} text={h.correct ? 'correct' : 'incorrect'} />
+              {h.retry && (
+                <>
+                  {' '}
+                  <State of="retry" />
+                </>
+              )}
+            </>
           ),
         },
         {
@@ -108,12 +126,16 @@ function Answers({ answers }: { answers: Answer[] }) {
           main: true,
           cell: (h) => (
             <>
-              {nameOf(h.skill)}
+              {skillsOf(h).map((skill) => (
+                <div key={skill} class="tagged">
+                  <SkillName of={skill} />
+                </div>
+              ))}
               <small>{h.item}</small>
             </>
           ),
         },
-        { head: 'Chance before', num: true, cell: (h) => percent(h.p) },
+        ...(answers.some((h) => h.p !== undefined) ? [chance] : []),
         ...(answers.some(timeOf) ? [time] : []),
       ]}
     />

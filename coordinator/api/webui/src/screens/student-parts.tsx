@@ -3,28 +3,12 @@
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { count, moment, percent } from '../lib/format'
-import {
-  due,
-  learned,
-  learning,
-  type Progress,
-  recencyOf,
-  rightOf,
-  type Skill,
-  stuck,
-  withStatus,
-} from '../lib/progress'
+import { detailsOf, type Progress, rightOf, type Skill, stuck, withStatus } from '../lib/progress'
 import { link, setQuery } from '../lib/route'
 import { useMay } from '../lib/session'
-import { useServedModels, useSkillName } from '../lib/skill-names'
+import { SkillName, useServedModels } from '../lib/skill-names'
 import type { Student } from '../lib/types'
 
-export const statusMeans = {
-  [stuck]: 'At least half of the last 10 answers are wrong, and they show no progress.',
-  [due]: 'The skill was learned, but the student has probably forgotten some of it during a break.',
-  [learning]: 'The answers do not yet confirm that the skill is learned.',
-  [learned]: 'The recent answers are too good to be guesses.',
-}
 export const chanceMeans =
   "The model's estimate that the next answer is correct. It also depends on other skills and on how hard the skill is, so it can be high after few correct answers."
 export const longRunMeans =
@@ -84,7 +68,7 @@ export function EstimatedBy({ models }: { models: Student['model'][] }) {
   if (byName.size === 0) return null
   return (
     <>
-      {' · estimated by'}
+      {' · chances and advice by'}
       {[...byName].map(([name, m], k) => (
         <>
           {k > 0 ? ' and ' : ' '}
@@ -108,30 +92,83 @@ export function Chance({ of: k }: { of: Skill | undefined }) {
 // fewNames is the number of names to which a long list is shortened.
 const fewNames = 4
 
-export function listOf(names: string[], separator = ', '): string {
-  const more = names.length - fewNames
-  if (more <= 1) return names.join(separator)
-  return `${names.slice(0, fewNames).join(separator)} and ${count(more)} more`
+// shorten returns the first entries of a long list, and a text for the rest.
+function shorten<T>(all: T[]): [shown: T[], rest: string] {
+  const more = all.length - fewNames
+  return more <= 1 ? [all, ''] : [all.slice(0, fewNames), ` and ${count(more)} more`]
+}
+
+export function listOf(names: string[]): string {
+  const [shown, rest] = shorten(names)
+  return shown.join(', ') + rest
+}
+
+// SkillList separates skills by semicolons, because their names may contain commas.
+export function SkillList({ of: skills }: { of: Skill[] }) {
+  const [shown, rest] = shorten(skills)
+  return (
+    <>
+      {shown.map((k, n) => [n > 0 && '; ', <SkillName key={k.name} of={k.name} />])}
+      {rest}
+    </>
+  )
+}
+
+const purposes: Record<string, string> = {
+  start: 'a new skill',
+  practice: 'not done yet',
+  extra: 'done, but the model advises more practice',
+  stuck: 'the student is stuck on it',
+  refresh: 'done, but possibly forgotten',
+  review: 'a review',
+}
+
+// NextSkill shows the skill that the coordinator recommends, and the purpose.
+export function NextSkill({ of: next }: { of: NonNullable<Student['next']> }) {
+  const purpose = purposes[next.purpose ?? '']
+  return (
+    <>
+      <strong>
+        <SkillName of={next.skill} />
+      </strong>
+      {purpose && ` (${purpose})`}
+    </>
+  )
+}
+
+// NoModel explains why a screen shows progress only. `students` lists the affected students of a class.
+export function NoModel({ why, students }: { why: string | undefined; students?: string[] }) {
+  return (
+    <p class="note wait">
+      <strong>No model responded{students && ` for ${listOf(students)}`}.</strong> Progress does not need a
+      model, but chances and the confirmation “learned” do.{why && ` Reason: ${why}`}
+    </p>
+  )
 }
 
 // HelpReasons says with which skills a student needs help, and why.
 export function HelpReasons({ of: { helpWith, struggle } }: { of: Progress }) {
-  const nameOf = useSkillName()
   const stuckOn = withStatus(helpWith, stuck)
-  const shown = stuckOn.length > fewNames + 1 ? stuckOn.slice(0, fewNames) : stuckOn
-  const struggling = helpWith.filter((k) => struggle?.skills?.includes(k.name)).map((k) => nameOf(k.name))
+  const [shown] = shorten(stuckOn)
+  const struggling = helpWith.filter((k) => struggle?.skills?.includes(k.name))
   return (
     <ul class="help-reasons">
       {struggle && (
         <li>
-          Only {struggle.correct} of the last {struggle.answers} answers are correct, across{' '}
-          <strong>{listOf(struggling, '; ')}</strong>. The student may be guessing.
+          Only {struggle.correct} of the last {struggle.answers} first tries are correct, across{' '}
+          <strong>
+            <SkillList of={struggling} />
+          </strong>
+          . The student may be guessing.
         </li>
       )}
       {shown.map((k) => (
         <li key={k.name}>
-          Stuck on <strong>{nameOf(k.name)}</strong>:{' '}
-          {[`${rightOf(k)} correct`, recencyOf(k)].filter(Boolean).join(' · ')}
+          Stuck on{' '}
+          <strong>
+            <SkillName of={k.name} />
+          </strong>
+          : {[`${rightOf(k)} correct`, detailsOf(k)].filter(Boolean).join(' · ')}
         </li>
       ))}
       {shown.length < stuckOn.length && <li>Stuck on {count(stuckOn.length - shown.length)} more skills</li>}

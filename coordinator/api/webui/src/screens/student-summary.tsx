@@ -1,23 +1,7 @@
-import { plural } from '../lib/format'
-import {
-  enoughAnswers,
-  type Focus,
-  focusOf,
-  type Progress,
-  stuck,
-  suggestionOf,
-  tallyOf,
-} from '../lib/progress'
-import { useSkillName } from '../lib/skill-names'
+import { count, plural } from '../lib/format'
+import { doneAmong, due, enoughAnswers, type Progress, stuck, tallyOf, withStatus } from '../lib/progress'
 import type { Student } from '../lib/types'
-import { EstimatedBy, guessMeans, HelpReasons, listOf } from './student-parts'
-
-const headlines: Record<Focus['kind'], string> = {
-  help: 'Needs help with',
-  review: 'Due for review:',
-  practice: 'Still learning:',
-  none: 'All practised skills are learned',
-}
+import { EstimatedBy, guessMeans, HelpReasons, NextSkill, SkillList } from './student-parts'
 
 interface Props {
   student: Student
@@ -25,30 +9,35 @@ interface Props {
   day: string // the date of the forecast; empty for today
 }
 
-// Summary says what a student needs most, and what to do next.
+// Summary shows a student's progress, and then the coordinator's advice.
 export function Summary({ student: s, progress, day }: Props) {
-  const nameOf = useSkillName()
-  const focus = focusOf(progress)
-  const suggested = suggestionOf(progress, s.next?.skill)
-  const status = progress.skills.find((k) => k.name === suggested)?.status ?? 'not practised yet'
-  const names = focus.skills.map((k) => nameOf(k.name))
+  const { skills, helpWith } = progress
+  const needsHelp = helpWith.length > 0
+  const reviews = withStatus(skills, due)
   return (
-    <section class={`takeaway ${focus.kind}`}>
+    <section class={needsHelp ? 'takeaway help' : 'takeaway'}>
       <h2>
-        {headlines[focus.kind]} <strong>{listOf(names, '; ')}</strong>
+        {count(doneAmong(skills).length)} of {plural(skills.length, 'practised skill')} done
+        {needsHelp && <strong> · needs help with {plural(helpWith.length, 'skill')}</strong>}
       </h2>
-      {focus.kind === 'help' && <HelpReasons of={progress} />}
+      {needsHelp && <HelpReasons of={progress} />}
       <p>
-        {day && `On ${day}, assuming no practice before then. `}
-        Of {plural(progress.skills.length, 'practised skill')}: {tallyOf(progress.skills)}.
-        {focus.kind === 'review' && ' The student may have forgotten the skills that are due.'}
+        {day ? `Skills on ${day}, assuming no practice before then` : 'Skills'}: {tallyOf(skills)}.
         {s.answers < enoughAnswers &&
           ` With only ${plural(s.answers, 'answer')}, it is too early to say whether the student is ${stuck}.`}
         {s.beyond_data && ` The chances are uncertain. ${guessMeans}`}
       </p>
-      {suggested && (
+      {reviews.length > 0 && (
         <p>
-          Suggested next: <strong>{nameOf(suggested)}</strong> ({status})
+          Due for review:{' '}
+          <strong>
+            <SkillList of={reviews} />
+          </strong>
+        </p>
+      )}
+      {s.next && (
+        <p>
+          Suggested next: <NextSkill of={s.next} />
         </p>
       )}
       <p class="dim">

@@ -1,7 +1,6 @@
 import { useMemo, useState } from 'preact/hooks'
 import { path } from '../lib/api'
 import { attemptCommand } from '../lib/command'
-import { plural } from '../lib/format'
 import { useOnce } from '../lib/live'
 import { progressOf } from '../lib/progress'
 import { link, type Route } from '../lib/route'
@@ -9,7 +8,7 @@ import { WithSkillNames } from '../lib/skill-names'
 import type { Student } from '../lib/types'
 import { Hint, Loaded } from '../ui/hint'
 import { History } from './student-history'
-import { DateChoice, futureDay, ModelChoice, noAnswersMeans } from './student-parts'
+import { DateChoice, futureDay, ModelChoice, NoModel, noAnswersMeans } from './student-parts'
 import { Skills } from './student-skills'
 import { Summary } from './student-summary'
 
@@ -77,7 +76,7 @@ function One({ id, model, date }: { id: string; model: string; date: string }) {
             {noAnswersMeans}
           </Hint>
         ) : (
-          <Known student={whole?.model ? whole : s} path={pathOf(1)} date={date} />
+          <Known student={whole && (whole.model || !s.model) ? whole : s} path={pathOf(1)} date={date} />
         )
       }
     </Loaded>
@@ -87,33 +86,24 @@ function One({ id, model, date }: { id: string; model: string; date: string }) {
 // Known shows a student's state today, or its forecast for a date. `path` is the student's API path, with a query.
 function Known({ student: s, path, date }: { student: Student; path: string; date: string }) {
   const today = useMemo(() => progressOf(s).skills, [s])
-  const hasForecast = Boolean(s.model) && !s.progress?.timeless
-  const day = hasForecast ? futureDay(date) : ''
+  const day = futureDay(date)
   const zone = Intl.DateTimeFormat().resolvedOptions().timeZone
   const forecast = useOnce<Student>(day ? `${path}&${new URLSearchParams({ at: date, zone })}` : undefined)
   const show = (then: Student) => {
-    if (!then.model) {
-      return (
-        <p class="note">
-          {plural(then.answers, 'answer')}, but no estimate: {then.why || 'no model is serving'}
-        </p>
-      )
-    }
     const progress = progressOf(then)
     return (
       <>
         <Summary student={then} progress={progress} day={day} />
-        <Skills student={s} today={today} skills={progress.skills} helpWith={progress.helpWith} day={day} />
+        {!then.model && <NoModel why={then.why} />}
+        <Skills student={s} today={today} skills={progress.skills} day={day} />
       </>
     )
   }
   return (
     <>
-      {hasForecast && (
-        <div class="filter">
-          <DateChoice date={date} />
-        </div>
-      )}
+      <div class="filter">
+        <DateChoice date={date} />
+      </div>
       <Loaded live={day ? forecast : { value: s }}>{show}</Loaded>
       <History student={s} skills={today} />
     </>

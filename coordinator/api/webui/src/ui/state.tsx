@@ -23,9 +23,11 @@ const looks: Record<string, [tone: string, sign: string]> = {
   down: ['bad', '✕'],
   missed: ['bad', '✕'],
   stuck: ['bad', '!'],
-  learning: ['busy', '○'],
-  learned: ['good', '✓'],
-  'due for review': ['wait', '↻'],
+  'in progress, needs help': ['busy struggle', '○'],
+  'in progress': ['busy', '○'],
+  'done, learned': ['good', '✓✓'],
+  'done, due for review': ['wait', '✓↻'],
+  retry: ['still', '↩'],
   'rolled back': ['bad', '↩'],
 }
 
