@@ -115,10 +115,12 @@ class ClusterTest(unittest.TestCase):
             )
         self.assertNotIn("progress", client.student("cy"))
 
-    def test_ordered_keeps_the_order_of_the_candidates(self) -> None:
-        for skills in (["1", "3"], ["3", "1"]):
-            chosen = self.model.client.next_question("di", skills, ordered=True)["next"] or {}
-            self.assertEqual(chosen["skill"], skills[0])
+    def test_ordered_is_sent_only_if_it_is_set(self) -> None:
+        client = self.model.client
+        with mock.patch.object(client._transport, "request", wraps=client._transport.request) as request:
+            choices = [client.next_question("di", ["3", "1"], ordered=ordered) for ordered in (True, False, None)]
+        self.assertEqual([call.args[2].get("ordered", "unset") for call in request.mock_calls], [True, False, "unset"])
+        self.assertEqual((choices[0]["next"] or {})["skill"], "3")
 
     def test_history_has_options_retries_and_skills(self) -> None:
         client = self.model.client
