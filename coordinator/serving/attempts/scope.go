@@ -26,7 +26,8 @@ type Scope struct {
 	key    string
 
 	multiSkill       string // see wire.ModelManifest
-	confirmsProgress bool   // see wire.ModelManifest
+	predictsUnknown  bool
+	confirmsProgress bool // see wire.ModelManifest
 }
 
 // NewScope returns a scope without a list of the model's skills, in which every skill counts as known. model may be
@@ -41,6 +42,7 @@ func (s Scope) withManifest(m *wire.ModelManifest, hash string) *Scope {
 	s.skills = NewSkills(m.Skills)
 	s.skills.acceptsAll = m.Spec.Describe().Untrained
 	s.policy = advice.NewCourse(m.Skills, m.Curriculum)
+	s.predictsUnknown = m.Spec.Describe().Mastery // such kinds follow every skill that a student practises
 	s.multiSkill = m.MultiSkill
 	s.confirmsProgress = m.ConfirmsProgress
 	s.key += "\x00" + hash
@@ -74,6 +76,9 @@ func (s *Scope) Policy() *advice.Course {
 
 // ConfirmsProgress returns wire.ModelManifest.ConfirmsProgress, or false if the manifest is not available.
 func (s *Scope) ConfirmsProgress() bool { return s != nil && s.confirmsProgress }
+
+// PredictsUnknown reports whether the version predicts skills outside its vocabulary.
+func (s *Scope) PredictsUnknown() bool { return s != nil && s.predictsUnknown }
 
 // InputSkill returns the name by which the version's network knows an answer or a question. If the list of skills is not empty,
 // skill must be their combined name.

@@ -88,12 +88,12 @@ func (g *Gateway) respondToAttempts(
 		reply.Why = predictErr.Error()
 		status = http.StatusAccepted
 		response, err = g.assessWithoutModel(r.Context(), g.resolveModel(r), recorded, time.Time{})
-		if err != nil {
-			return err
+		if err != nil { // the attempts are stored, so the request has not failed
+			response = &modelResponse{}
 		}
 	}
 	reply.Stuck = selected.stuckSkills(response)
-	if withProgress {
+	if withProgress && response.student != nil {
 		reply.Progress, err = response.progress()
 		if err != nil {
 			return err

@@ -33,7 +33,7 @@ func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 	}
 	name := g.resolveModel(r)
 	if request.Ordered == nil {
-		request.Ordered = new(g.hasStarter(name))
+		request.Ordered = new(g.keepsRequestOrder(name))
 	}
 
 	query := advice.NewQuery(request)
@@ -101,12 +101,12 @@ func (a *modelResponse) predictions() (advice.Predictions, error) {
 	return advice.Predictions{P: a.Asked, Unknown: a.AskedUnknown, Masteries: masteries, ConfirmsProgress: confirms}, err
 }
 
-// hasStarter reports whether a deployed model has a starter version. The order of its training data then only repeats the
-// order of earlier requests.
-func (g *Gateway) hasStarter(name string) bool {
+// keepsRequestOrder returns the default of wire.NextRequest.Ordered. It is true if the model is not deployed, or has a starter
+// version. The training data of such a model only repeats the order of earlier requests.
+func (g *Gateway) keepsRequestOrder(name string) bool {
 	m, err := g.find(name)
 	if err != nil {
-		return false
+		return true
 	}
 	m.findStarter.Do(func() {
 		m.hasStarter = slices.ContainsFunc(g.State.Read().Versions(nil, m.name), func(v *wire.ModelVersion) bool { return v.Starter })

@@ -43,7 +43,7 @@ func (g *Gateway) predict(
 	if response.Unknown > 0 && len(reply.Unknown) > 0 {
 		reply.Why = fmt.Sprintf("the model does not know skill %q: the attempt is stored but does not affect predictions", reply.Unknown[0])
 	}
-	if err := selected.narrow(response, g.hasStarter(name)); err != nil {
+	if err := selected.narrow(response, g.keepsRequestOrder(name)); err != nil {
 		return nil, err
 	}
 	reply.Model = &response.model
@@ -156,7 +156,7 @@ func (g *Gateway) askState(
 	if err != nil {
 		return nil, err
 	}
-	err = selected.narrow(response, g.hasStarter(name))
+	err = selected.narrow(response, g.keepsRequestOrder(name))
 	return response, err
 }
 
@@ -253,7 +253,7 @@ func (g *Gateway) requestAdvisedStep(
 	now := query.request().At
 	var next *wire.Advice
 	if query.needsNext {
-		next = student.Recommend(now)
+		next = student.Recommend(seen.Scope().PredictsUnknown(), now)
 	}
 	nextIndex := len(query.questions)
 	if next != nil {

@@ -103,7 +103,7 @@ func (s selection) narrow(r *modelResponse, ordered bool) error {
 // stuckSkills returns the selected skills on which the student of a response is stuck. They belong to the field mastery.
 func (s selection) stuckSkills(r *modelResponse) []string {
 	switch {
-	case !s.has(wire.FieldMastery):
+	case !s.has(wire.FieldMastery) || r.student == nil:
 		return nil
 	case len(s.Skills) > 0:
 		return r.student.StuckAmong(s.Skills)

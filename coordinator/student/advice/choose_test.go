@@ -225,7 +225,16 @@ func TestChoose_NamesACycleOfPrerequisites(t *testing.T) {
 func TestRecommend_ContinuesTheStudentsOwnWork(t *testing.T) {
 	t.Parallel()
 	for script, want := range map[string]string{"": "a", "c011": "c", "b0 c0": "c", "b111": "c", "d111": "a", "a0 c111": "a", "c0 typo0": "c"} {
-		if got := newLearner(nil, script).student().Recommend(0).Skill; got != want {
+		if got := newLearner(nil, script).student().Recommend(false, 0).Skill; got != want {
+			t.Errorf("%q: got %s, want %s", script, got, want)
+		}
+	}
+}
+
+func TestRecommend_ContinuesANewUnitOnlyWhileItIsCurrent(t *testing.T) {
+	t.Parallel()
+	for script, want := range map[string]string{"c0 new01": "new", "new01 c" + strings.Repeat("1", 20): "d"} {
+		if got := newLearner(nil, script).student().Recommend(true, 0).Skill; got != want {
 			t.Errorf("%q: got %s, want %s", script, got, want)
 		}
 	}

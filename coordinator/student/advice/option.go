@@ -8,9 +8,9 @@ import (
 const (
 	// maxExtra is the number of further questions that a model may advise on a done skill.
 	maxExtra = 6
-	// extraSpan is the number of answers on other skills after which a model advises no more extra practice on a skill. A new
-	// version therefore does not send a student back through the course.
-	extraSpan = 20
+	// currentSpan is the number of answers on other skills after which a skill is no longer current work. A model advises extra
+	// practice only on current work, so a new version does not send a student back through the course.
+	currentSpan = 20
 	// waitSpan is the number of answers for which a model may postpone the last questions on a skill.
 	waitSpan = 60
 )
@@ -90,7 +90,7 @@ func (s *Student) needsPractice(o option) bool {
 	if !o.isDone() {
 		return true
 	}
-	return !o.opinion.belief.IsDone() && o.opinion.extra < maxExtra && s.answersSince(o) < extraSpan
+	return !o.opinion.belief.IsDone() && o.opinion.extra < maxExtra && s.answersSince(o) < currentSpan
 }
 
 // canWait reports whether the model already believes in a skill that is not done. The remaining questions then teach more after

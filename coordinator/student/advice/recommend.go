@@ -15,11 +15,15 @@ import (
 // skill to choose.
 //
 // No request says what the student is meant to learn, so the student's own skills come first, from the latest backwards. The
-// course's new skills follow, from the place of the latest skill on. A model with a vocabulary recommends no skill outside it.
-func (s *Student) Recommend(now int64) *wire.Advice {
+// course's new skills follow, from the place of the latest skill on. A skill outside the model's vocabulary may be misspelt, so
+// it is recommended only during the student's work on it, and only if predictsUnknown is true.
+func (s *Student) Recommend(predictsUnknown bool, now int64) *wire.Advice {
 	skills := s.practised()
 	if len(s.course.names) > 0 {
-		skills = slices.DeleteFunc(skills, func(o option) bool { return !s.course.knows(o.name) })
+		skills = slices.DeleteFunc(skills, func(o option) bool {
+			isCurrent := predictsUnknown && s.answersSince(o) < currentSpan
+			return !isCurrent && !s.course.knows(o.name)
+		})
 	}
 	latestFirst := func(a, b option) int {
 		return cmp.Or(cmp.Compare(b.opinion.position, a.opinion.position), strings.Compare(a.key, b.key))

@@ -25,6 +25,11 @@ func (s *Student) StuckAmong(names []string) []string { return stuckAmong(s.opti
 // now is as for Recommend.
 func (s *Student) Summarise(model Predictions, p map[string]float64, now int64) *wire.StudentProgress {
 	result := &wire.StudentProgress{Skills: map[string]wire.SkillProgress{}, Struggle: s.record.Struggle()}
+	if struggle := result.Struggle; struggle != nil {
+		for k, skill := range struggle.Skills {
+			struggle.Skills[k] = s.course.spelling(skill)
+		}
+	}
 	masteries := byKey(model.Masteries)
 	for _, skill := range s.practised() {
 		summary := skill.progress.Summary(cmp.Or(now, s.record.LastDate()))
