@@ -46,7 +46,7 @@ class Scores(Jobs, Models):
         file keys, such as data.columns and mask.key.
 
         The columns are student (masked, see ``cohort.mask_ids``), skill, p, mastery, mastered, answers, last_id,
-        last_time, at, model and version. Erasure certificates list the download.
+        last_time, at, model, version, status, done, known and stuck. Erasure certificates list the download.
         """
         return self.scores(self._run_scoring(model, data, {"at": _moment(at, zone)}, settings, progress)["id"])
 
