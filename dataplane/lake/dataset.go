@@ -98,6 +98,9 @@ func (w *partWriter) encode(k int, p *Part, found *Found) ([]byte, error) {
 		if len(ev.Groups) > 0 {
 			unifyGroups(rows, len(ev.Groups))
 		}
+		if ev.MovesCorrected {
+			rows = moveCorrected(rows)
+		}
 		rows = merger.merge(rows)
 		counted.addStudent(rows)
 		for n := range rows {

@@ -24,6 +24,7 @@ func (x *extractor) resolveRules(ctx context.Context) error {
 		x.made.JoinsByIdentity = x.hasHistory()
 		x.made.TimeZone = x.s.Columns.TimeZone
 	}
+	x.made.MovesCorrected = x.fixedColumns && x.a.Level >= featurelevel.StudentProgress
 	x.firstSkillNames = x.a.Stage.CodeLevel() < featurelevel.JoinedAnswers
 	for _, earlier := range []string{x.in["base"], x.in["recorded"], x.in[cleanedExtraction]} {
 		if earlier == "" {
@@ -35,6 +36,9 @@ func (x *extractor) resolveRules(ctx context.Context) error {
 		}
 		x.made.Rules = e.Rules
 		x.made.JoinsByIdentity = e.JoinsByIdentity || readsCleaned(x.a)
+		if earlier == x.in["recorded"] {
+			x.made.MovesCorrected = e.MovesCorrected
+		}
 	}
 	x.mask.AsWritten = x.made.MasksAsWritten()
 	x.rules = schema.Rules(stagekind.LevelOf(stagekind.Extract, x.made.Rules))
