@@ -178,6 +178,9 @@ func (p *Past) joinAll(log *attempts.Recorded) (*Joined, error) {
 	if err != nil {
 		return nil, err
 	}
+	if log.Scope().ConfirmsProgress() { // an older version must keep its predictions
+		p.respell(joinable, logged)
+	}
 	result := p.export.Join(joinable)
 	head := p.headSteps(&result, logged)
 
