@@ -43,7 +43,7 @@ func (g *Gateway) assessWithoutModel(ctx context.Context, name string, recorded 
 			return nil, err
 		}
 	}
-	student, err := g.traceStudent(version, seen)
+	student, err := g.traceStudent(version, false, seen)
 	if err != nil {
 		return nil, err
 	}

@@ -214,7 +214,7 @@ func (g *Gateway) prepareStep(
 	}
 	var student *advice.Student
 	if query.needsStudent {
-		student, err = g.traceStudent(r.version, seen)
+		student, err = g.traceStudent(r.version, true, seen)
 		if err != nil {
 			return nil, err
 		}

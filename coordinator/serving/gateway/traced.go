@@ -19,6 +19,7 @@ type tracedCache = lru.Cache[tracedKey, traced]
 
 type tracedKey struct {
 	version int
+	advises bool
 	scope   string
 	state   string // see timeline.stateKey
 }
@@ -37,15 +38,19 @@ func newTracedCache() *tracedCache {
 }
 
 // traceStudent returns what the policy knows about the student of a version's timeline. It continues from the cached
-// student if possible, and updates the cache. The caller must not change the result.
-func (g *Gateway) traceStudent(version int, seen *timeline) (*advice.Student, error) {
+// student if possible, and updates the cache. advises says whether the version's opinion counts. The caller must not change
+// the result.
+func (g *Gateway) traceStudent(version int, advises bool, seen *timeline) (*advice.Student, error) {
 	course := seen.Scope().Policy()
+	if !advises {
+		course = advice.NewCourse(nil, nil)
+	}
 	end := seen.end()
 	if end == 0 {
 		return course.NewStudent(), nil
 	}
 
-	key := tracedKey{version: version, scope: seen.Scope().Key(), state: seen.stateKey()}
+	key := tracedKey{version: version, advises: advises, scope: seen.Scope().Key(), state: seen.stateKey()}
 	cached := g.traced.Get(key)
 	student, answers, err := resumeTrace(course, cached, seen)
 	if err != nil || len(answers) == 0 {
