@@ -51,7 +51,11 @@ func (a *Answer) Try(previous dataplane.Moment) Try[Question] {
 	}
 	skills := a.Skill
 	if a.Skills != "" {
-		skills = a.Skills.Combined()
+		keys := a.Skills.Names()
+		for k, name := range keys {
+			keys[k] = Key(name)
+		}
+		skills = dataplane.CombineSkills(keys)
 	}
 	t.Item = Question{item: Key(a.Item), skills: Key(skills)}
 	return t
