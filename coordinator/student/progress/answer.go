@@ -3,6 +3,8 @@
 package progress
 
 import (
+	"strings"
+
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
@@ -40,5 +42,19 @@ func AnswersOf(events []dataplane.Event) []Answer {
 	return answers
 }
 
-// Key returns a name that is the same for all spellings of a skill or an item.
-func Key(name string) string { return value.ID(name) }
+// Key returns a name that is the same for all spellings of a skill or an item. That includes a combination of numbers, such
+// as 45+12.0 for 12+45.
+func Key(name string) string {
+	key := value.ID(name)
+	if !strings.Contains(key, ".0") {
+		return key
+	}
+	parts := strings.Split(key, dataplane.SkillsBetween)
+	if !value.WholeNumbers(parts) {
+		return key
+	}
+	for k, part := range parts {
+		parts[k] = value.WithoutDecimals(part)
+	}
+	return dataplane.CombineSkills(parts)
+}
