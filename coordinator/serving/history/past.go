@@ -178,10 +178,12 @@ func (p *Past) joinAll(log *attempts.Recorded) (*Joined, error) {
 	if err != nil {
 		return nil, err
 	}
-	if log.Scope().ConfirmsProgress() { // an older version must keep its predictions
-		p.respell(joinable, logged)
+	var result join.Result
+	if log.Scope().ConfirmsProgress() {
+		result = p.joinAsSent(joinable, logged)
+	} else { // an older version must keep its predictions
+		result = p.export.Join(joinable)
 	}
-	result := p.export.Join(joinable)
 	head := p.headSteps(&result, logged)
 
 	joined := &Joined{Key: digestOf(head, result.Replaced)}

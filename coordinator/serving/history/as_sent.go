@@ -1,0 +1,67 @@
+package history
+
+import (
+	"cohort/coordinator/serving/attempts"
+	"cohort/dataplane"
+	"cohort/dataplane/join"
+	"cohort/dataplane/table/value"
+)
+
+// joinAsSent is like join.Export.Join, but does not let the dataset's copies change the attempts. A student's progress would
+// otherwise depend on the version. logged has the answer of each attempt.
+func (p *Past) joinAsSent(joinable []join.Attempt, logged []attempts.Answer) join.Result {
+	p.respell(joinable, logged)
+	result := p.export.Join(joinable)
+	for k, step := range result.Steps {
+		switch {
+		case step.Attempt == join.None:
+		case step.Row == join.None:
+			restoreArrivalOrder(result.Steps[:k+1], logged)
+		case joinable[step.Attempt].Correction && changesSubmission(&logged[step.Attempt], &p.answers[step.Row]):
+			result.Steps[k].Row = join.None // the attempt keeps the place, but not the row's submission
+		}
+	}
+	return result
+}
+
+// restoreArrivalOrder moves the last step ahead of the attempts that have the same time and arrived later.
+func restoreArrivalOrder(steps []join.Step, logged []attempts.Answer) {
+	for k := len(steps) - 1; k > 0; k-- {
+		before, moved := steps[k-1].Attempt, steps[k].Attempt
+		if before < moved || logged[before].Time != logged[moved].Time {
+			return
+		}
+		steps[k-1], steps[k] = steps[k], steps[k-1]
+	}
+}
+
+func changesSubmission(correction, stored *attempts.Answer) bool {
+	return correction.Time == stored.Time && correction.Together != "" && correction.Together != stored.Together
+}
+
+// respell lets attempts match their copies in a dataset that was made with data.columns.merge_spellings. It gives an attempt's
+// skills their merged spelling if the dataset has only that spelling.
+func (p *Past) respell(joinable []join.Attempt, logged []attempts.Answer) {
+	isStored := map[string]bool{}
+	for k := range p.answers {
+		for _, skill := range skillsOf(&p.answers[k]) {
+			isStored[skill] = true
+		}
+	}
+	for k := range joinable {
+		skills := skillsOf(&logged[k])
+		for n, skill := range skills {
+			if !isStored[skill] && isStored[value.Spelling(skill)] {
+				skills[n] = value.Spelling(skill)
+				joinable[k].Skill = dataplane.CombineSkills(skills)
+			}
+		}
+	}
+}
+
+func skillsOf(a *attempts.Answer) []string {
+	if a.Skills == "" {
+		return []string{a.Skill}
+	}
+	return a.Skills.Names()
+}
