@@ -98,8 +98,8 @@ func (w *partWriter) encode(k int, p *Part, found *Found) ([]byte, error) {
 		if len(ev.Groups) > 0 {
 			unifyGroups(rows, len(ev.Groups))
 		}
-		if ev.MovesCorrected {
-			rows = moveCorrected(rows)
+		if ev.FoldsCorrections {
+			rows = merger.foldCorrections(rows)
 		}
 		rows = merger.merge(rows)
 		counted.addStudent(rows)

@@ -20,9 +20,9 @@ type Events struct {
 	// Uncorrected stops WriteDataset from giving all records of an answer the outcome of the newest record. It is for
 	// datasets that were first written when the cluster's feature level was below 10.
 	Uncorrected bool
-	// MovesCorrected is for the attempt log, in which Event.Order is the position of a record. If a later record of an answer has
-	// another Moment, WriteDataset drops the earlier records. The answer keeps its Order.
-	MovesCorrected bool
+	// FoldsCorrections is for the attempt log, in which Event.Order is the position of a record. WriteDataset then keeps
+	// only the last record of an answer, at its own time and with the Order of the first record.
+	FoldsCorrections bool
 	// Unplaced makes WriteDataset omit Event.Order and Event.Rank, which releases below feature level 5 cannot read.
 	Unplaced bool
 	// Groups has the names of the group columns, whose values are in Event.Groups.

@@ -55,8 +55,8 @@ type Extraction struct {
 	// JoinsByIdentity is true if an exported file and the attempt log were joined by the identity of their answers. Below
 	// feature level 23, a student's first attempt ended the student's exported answers.
 	JoinsByIdentity bool `json:"joins_by_identity,omitempty"`
-	// MovesCorrected is Events.MovesCorrected. It is false below feature level 24.
-	MovesCorrected bool `json:"moves_corrected,omitempty"`
+	// FoldsCorrections is Events.FoldsCorrections. It is false below feature level 24.
+	FoldsCorrections bool `json:"folds_corrections,omitempty"`
 	// LastNumber is the highest sequence number of an exported file without dates that attempts follow. See AnswerTime.
 	LastNumber *int64 `json:"last_number,omitempty"`
 	// TimeZone is the zone in which dates without a time of day were read. It is empty for UTC, and below feature level 23.

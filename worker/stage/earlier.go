@@ -24,7 +24,7 @@ func (x *extractor) resolveRules(ctx context.Context) error {
 		x.made.JoinsByIdentity = x.hasHistory()
 		x.made.TimeZone = x.s.Columns.TimeZone
 	}
-	x.made.MovesCorrected = x.fixedColumns && x.a.Level >= featurelevel.StudentProgress
+	x.made.FoldsCorrections = x.fixedColumns && x.a.Level >= featurelevel.StudentProgress
 	x.firstSkillNames = x.a.Stage.CodeLevel() < featurelevel.JoinedAnswers
 	for _, earlier := range []string{x.in["base"], x.in["recorded"], x.in[cleanedExtraction]} {
 		if earlier == "" {
@@ -37,7 +37,7 @@ func (x *extractor) resolveRules(ctx context.Context) error {
 		x.made.Rules = e.Rules
 		x.made.JoinsByIdentity = e.JoinsByIdentity || readsCleaned(x.a)
 		if earlier == x.in["recorded"] {
-			x.made.MovesCorrected = e.MovesCorrected
+			x.made.FoldsCorrections = e.FoldsCorrections
 		}
 	}
 	x.mask.AsWritten = x.made.MasksAsWritten()

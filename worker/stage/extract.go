@@ -83,7 +83,7 @@ func runExtract(ctx context.Context, env task.Env, a wire.Assignment, mode readM
 	}
 	x.mask.Unseen = x.made.MasksUnseen()
 	x.events.Uncorrected = x.isUncorrected()
-	x.events.MovesCorrected = x.made.MovesCorrected
+	x.events.FoldsCorrections = x.made.FoldsCorrections
 	bounds, err := boundsOf(s.Source)
 	if err != nil {
 		return r, err

@@ -117,6 +117,38 @@ func TestExtract_KeepsSkillListsOptionsAndFirstTries(t *testing.T) {
 	b.wantAnswers(validated.Outputs["dataset"], logged)
 }
 
+func TestExtract_MovesCorrectedAnswerInContinuedAndFullRuns(t *testing.T) {
+	t.Parallel()
+	b := newStageRunner(t)
+	b.level = wire.FeatureLevel
+	l := &attemptLog{t: t, blobs: b.env.Blobs}
+	b.env.Attempts = l.seal
+	s := wire.ExtractSettings{
+		ImportSettings: wire.ImportSettings{Name: "school", Columns: settings.AttemptColumns()}, Source: jobfile.SourceSpec{Kind: settings.Attempts},
+	}
+	logged := quizAttempts()
+	l.addAll(logged...)
+	moved := logged[0]
+	moved.Corrects = 1
+	var extraction, plan string
+	for _, page := range []int{8, 8, 4} { // the index of the first answer with the new time
+		moved.Correct = !moved.Correct
+		moved.Time = logged[page].Time
+		l.addAll(moved)
+		continued, nextPlan, err := b.extractDir(s, extraction, plan, "")
+		b.mustSucceed(err)
+		extraction = continued.Outputs["extraction"]
+		plan = nextPlan
+		b.wantAnswers(continued.Outputs["dataset"], slices.Concat(logged[1:page], []dataplane.Attempt{moved}, logged[page:]))
+
+		full, _, err := b.extractDir(s, "", "", "")
+		b.mustSucceed(err)
+		if got, want := continued.Outputs["dataset"], full.Outputs["dataset"]; got != want {
+			t.Errorf("got dataset %s, want that of a full run, %s", got, want)
+		}
+	}
+}
+
 func TestExtract_KeepsFieldsOfAttemptThatReplacesExportedAnswer(t *testing.T) {
 	t.Parallel()
 	b := newStageRunner(t)

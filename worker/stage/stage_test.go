@@ -41,11 +41,12 @@ func TestMain(m *testing.M) {
 
 // stageRunner runs stages on a blob store in memory.
 type stageRunner struct {
-	t    *testing.T
-	env  task.Env
-	log  bytes.Buffer
-	seen []wire.Progress
-	at   int64 // time of the run, Unix milliseconds
+	t     *testing.T
+	env   task.Env
+	log   bytes.Buffer
+	seen  []wire.Progress
+	at    int64 // time of the run, Unix milliseconds
+	level int   // the cluster's feature level in extractDir
 }
 
 func newStageRunner(t *testing.T) *stageRunner {
