@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"cohort/coordinator"
 	"cohort/coordinator/client"
@@ -102,4 +103,11 @@ func (c *progressCourse) serveTrained(keys string) {
 	_, err = c.api.StartDeployment(c.t.Context(), "physics", wire.DeployRequest{Version: version, Auto: true, Force: true, Reason: "test"})
 	c.must(err)
 	c.awaitVersion(version)
+}
+
+func (c *progressCourse) stopModel() {
+	_, err := c.api.StopDeployment(c.t.Context(), "physics", wire.UndeployRequest{})
+	c.must(err)
+	c.await("the end of the deployment", time.Minute, func() bool { return c.view("newcomer", "").Model == nil })
+	c.version = 0
 }

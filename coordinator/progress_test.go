@@ -23,6 +23,7 @@ type randomClass struct {
 	chance    *rand.Rand
 	skills    [][]string // the spellings of each skill
 	members   []*randomStudent
+	resolved  []wire.ItemResolution
 	wrongKeys map[string]int64 // by item, the time at which its key was corrected
 	at        time.Time        // the time of views and scores
 	data      string           // the section data of a job that reads all answers
@@ -116,17 +117,13 @@ func (c *randomClass) playVersions() {
 	}
 }
 
+// rollBack returns to the previous version. It also undoes the first resolution, whose answers that version's dataset lacks.
 func (c *randomClass) rollBack() {
+	c.must(c.api.UndoResolution(c.t.Context(), c.resolved[0].ID))
+	delete(c.wrongKeys, c.resolved[0].Item)
 	_, err := c.api.RollBackDeployment(c.t.Context(), "physics", wire.TrafficRequest{})
 	c.must(err)
 	c.awaitVersion(c.version - 1)
-}
-
-func (c *randomClass) stopModel() {
-	_, err := c.api.StopDeployment(c.t.Context(), "physics", wire.UndeployRequest{})
-	c.must(err)
-	c.await("the end of the deployment", time.Minute, func() bool { return c.view("newcomer", "").Model == nil })
-	c.version = 0
 }
 
 // serveWithExport adds students whose first answers are only in the training data.
@@ -160,12 +157,13 @@ func (c *randomClass) serveWithExport() {
 
 // resolveWrongKey excludes the answers to another item. Some students' clocks have not reached the end of the exclusion.
 func (c *randomClass) resolveWrongKey() {
-	item := randomItemName([]int{0, 8, 3, 5, 9}[len(c.wrongKeys)])
+	item := randomItemName([]int{0, 8, 3, 5, 9}[len(c.resolved)])
 	until := drawFrom(c.chance, c.members...).clock
-	_, err := c.api.ResolveItem(c.t.Context(), wire.ResolveItemRequest{
+	resolution, err := c.api.ResolveItem(c.t.Context(), wire.ResolveItemRequest{
 		Model: "physics", Item: item, Verdict: wire.VerdictWrongKey, Until: until.Format(time.RFC3339),
 	})
 	c.must(err)
+	c.resolved = append(c.resolved, resolution)
 	c.wrongKeys[item] = until.UnixMicro()
 }
 

@@ -77,7 +77,22 @@ func TestRealCourse_StudentsFinishEveryLessonAcrossTheHandover(t *testing.T) {
 		for _, s := range append(students, placedLater) {
 			c.logQuestions(s)
 		}
+
+		c.wantAuthorsOrder()
+		c.stopModel()
+		c.wantAuthorsOrder()
 	})
+}
+
+// wantAuthorsOrder offers two skills against the order of the training data.
+func (c *realCourse) wantAuthorsOrder() {
+	c.t.Helper()
+	skills := []string{c.Lessons[9].Skills[0], c.Lessons[0].Skills[0]}
+	r, err := c.api.NextQuestion(c.t.Context(), "physics", "newcomer", wire.NextRequest{Skills: skills})
+	c.must(err)
+	if r.Next.Skill != skills[0] {
+		c.t.Errorf("got the skill %s, want %s", r.Next.Skill, skills[0])
+	}
 }
 
 func (c *realCourse) read(path string) {
