@@ -178,7 +178,12 @@ func (p *Past) joinAll(log *attempts.Recorded) (*Joined, error) {
 	if err != nil {
 		return nil, err
 	}
-	result := p.export.Join(joinable)
+	var result join.Result
+	if log.Scope().ConfirmsProgress() {
+		result = p.joinAsSent(joinable, logged)
+	} else { // an older version must keep its predictions
+		result = p.export.Join(joinable)
+	}
 	head := p.headSteps(&result, logged)
 
 	joined := &Joined{Key: digestOf(head, result.Replaced)}
