@@ -27,10 +27,10 @@ func (a *realAnswer) isHidden() bool {
 	return h.Sum32()%5 == 0
 }
 
-// readAssist2009 returns each student's answers in chronological order.
-func readAssist2009(t *testing.T) map[string][]*realAnswer {
+// readRealLog returns the rows of a real log, beginning with the header.
+func readRealLog(t testing.TB, name string) [][]string {
 	t.Helper()
-	f, err := os.Open(logtest.RealLog(t, "assist2009_events.csv.gz"))
+	f, err := os.Open(logtest.RealLog(t, name))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,6 +43,13 @@ func readAssist2009(t *testing.T) map[string][]*realAnswer {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return rows
+}
+
+// readAssist2009 returns each student's answers in chronological order.
+func readAssist2009(t *testing.T) map[string][]*realAnswer {
+	t.Helper()
+	rows := readRealLog(t, "assist2009_events.csv.gz")
 	all, known := map[string][]*realAnswer{}, map[string]*realAnswer{}
 	for _, r := range rows[1:] {
 		if a := known[r[0]]; a != nil {

@@ -20,7 +20,7 @@ import (
 )
 
 // binaryBefore returns the binary of the previous release.
-func binaryBefore(t *testing.T) string {
+func binaryBefore(t testing.TB) string {
 	t.Helper()
 	path, err := BuildRelease(t.Context(), PreviousRelease)
 	if errors.Is(err, ErrNoHistory) {
