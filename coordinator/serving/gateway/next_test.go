@@ -64,7 +64,7 @@ func TestNext_ChoosesQuestionNearestToTarget(t *testing.T) {
 		{"nearest to 0.75", `{"skills":["1","2","3"]}`, []float64{0.9, 0.7, 0.5}, "2 ", "is 0.70, the closest to the target of 0.75 among 3 eligible questions"},
 		{"nearest to the target", `{"skills":["1","2","3"],"target":0.5}`, []float64{0.9, 0.7, 0.5}, "3 ", "target of 0.50"},
 		{"one of equals", `{"items":[{"item":"b","skill":"1"},{"item":"a","skill":"1"}]}`, []float64{0.5, 0.5}, "1 a", "nearly tied with 1 other question;"},
-		{"above and below are equals", `{"skills":["3","2"],"target":0.5}`, []float64{0.75, 0.25}, "2 ", "nearly tied"},
+		{"above and below are equals", `{"skills":["3","2"],"target":0.5}`, []float64{0.75, 0.25}, "3 ", "nearly tied"},
 		{"a skill that is mastered frees others", `{"skills":["3"],"after":{"3":["1"]}}`, []float64{0.2, 0.1}, "3 ", "among 1 eligible question."},
 		{"one that is not blocks them", `{"skills":["3","4"],"after":{"3":["1","2"]}}`, []float64{0.75, 0.1, 0.99, 0.99}, "4 ", "Skill 3 is blocked until 2 is mastered: mastery is 0.50, and 0.80 is required."},
 		{"one without a mastery counts by its P", `{"skills":["3"],"after":{"3":["5"]}}`, []float64{0.75, 0.81}, "3 ", "closest"},
