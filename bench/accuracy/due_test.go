@@ -30,7 +30,7 @@ type dueAnswers struct{ count, correct, predicted float64 }
 // Each student is replayed through the network of the fold that holds the student out.
 func TestDueSkills_ArePredictedAsTheyAreAnswered(t *testing.T) {
 	if testing.Short() {
-		t.Skip("trains five models")
+		t.Skip("trains five models; make soak SUITES=accuracy runs it")
 	}
 	cluster := startCluster(t)
 	histories := readAlgebraHistories(t)

@@ -16,10 +16,10 @@ func guessingWorld() *world {
 	for skill := range w.skills() {
 		options := uint8(4 - 2*(skill%2))
 		w.options = append(w.options, options)
-		skills = append(skills, bktSkill{guess: 1 / float64(options), slip: uniform(content, 0.04, 0.1), learn: uniform(content, 0.1, 0.22)})
+		skills = append(skills, bktSkill{guess: 1 / float64(options), slip: drawBetween(content, 0.04, 0.1), learn: drawBetween(content, 0.1, 0.22)})
 	}
 	w.newStudent = func(w *world, random *rand.Rand) student {
-		prior := uniform(random, 0, 0.4)
+		prior := drawBetween(random, 0, 0.4)
 		s := newStrandStudent(w, skills, random, 0.4)
 		for skill := range s.known {
 			s.known[skill] = s.ready(skill, 0) && random.Float64() < prior
@@ -35,7 +35,7 @@ func placedWorld() *world {
 	content := seeded("placed skills")
 	var skills []bktSkill
 	for range w.skills() {
-		skills = append(skills, bktSkill{guess: drawGuess(content), slip: uniform(content, 0.05, 0.12), learn: uniform(content, 0.12, 0.3)})
+		skills = append(skills, bktSkill{guess: drawGuess(content), slip: drawBetween(content, 0.05, 0.12), learn: drawBetween(content, 0.12, 0.3)})
 	}
 	w.newStudent = func(w *world, random *rand.Rand) student {
 		frontier := 60 + random.IntN(81)
@@ -75,4 +75,4 @@ func newStrandStudent(w *world, skills []bktSkill, random *rand.Rand, deviation 
 	return &bktStudent{world: w, skills: skills, random: random, speed: speed, slowdown: 5, known: make([]bool, w.skills())}
 }
 
-func uniform(random *rand.Rand, lo, hi float64) float64 { return lo + (hi-lo)*random.Float64() }
+func drawBetween(random *rand.Rand, lo, hi float64) float64 { return lo + (hi-lo)*random.Float64() }

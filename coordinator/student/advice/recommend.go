@@ -50,7 +50,7 @@ func (s *Student) nextNewSkill(practised []option) option {
 	return option{}
 }
 
-// RecommendAmong is like Recommend, but chooses among the given skills as Query.Choose does. See wire.NextRequest for ordered.
+// RecommendAmong is like Recommend, but chooses among the given skills, in curriculum order. See wire.NextRequest for ordered.
 func (s *Student) RecommendAmong(names []string, ordered bool, now int64) *wire.Advice {
 	skills := s.optionsOf(names)
 	if !ordered {

@@ -151,7 +151,7 @@ type csvEncoder struct {
 
 func newCSVEncoder(w io.Writer, withProgress bool) *csvEncoder {
 	e := &csvEncoder{out: spreadsheet.NewWriter(w), withProgress: withProgress}
-	for _, c := range columns(withProgress) {
+	for _, c := range exportColumns(withProgress) {
 		e.row = append(e.row, c.Name)
 	}
 	_ = e.out.Write(e.row) // an error here is reported later by close

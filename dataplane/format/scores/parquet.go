@@ -10,8 +10,8 @@ import (
 // groupRows is the number of rows in a row group, which is in memory until it is written.
 const groupRows = 1 << 16
 
-// columns returns the columns of an export.
-func columns(withProgress bool) []parquet.Field {
+// exportColumns returns the columns of an export.
+func exportColumns(withProgress bool) []parquet.Field {
 	all := []parquet.Field{
 		{Name: "student"},
 		{Name: "skill"},
@@ -42,7 +42,7 @@ type parquetEncoder struct {
 }
 
 func newParquetEncoder(w io.Writer, withProgress bool) (parquetEncoder, error) {
-	out, err := parquet.NewWriter(w, columns(withProgress))
+	out, err := parquet.NewWriter(w, exportColumns(withProgress))
 	return parquetEncoder{out, withProgress}, err
 }
 
