@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -30,8 +29,7 @@ func withLimitedCourse(t *testing.T, test func(t *testing.T, s limitedCourse)) {
 
 // limitedPipeline returns a job file of the course.
 func limitedPipeline(keep, seed int) string {
-	text := fmt.Sprintf(coursePipeline, liveCourse, seed, true, "")
-	return strings.Replace(text, "starter: true", fmt.Sprint("starter: true, keep: ", keep), 1)
+	return fmt.Sprintf(coursePipeline, liveCourse, seed, true, "", false, keep)
 }
 
 func (s limitedCourse) schedule(spec string) {

@@ -426,18 +426,7 @@ func (n *network) Step(ctx context.Context, had model.State, from uint64, answer
 	if err != nil {
 		return o, err
 	}
-	o.Before = make([]float64, len(r.trace))
-	o.After = make([]float32, len(r.trace))
-	for k, t := range r.trace {
-		o.Before[k] = t.before(correct)
-		o.After[k] = t.mastery
-		if q.AlsoUncorrected {
-			o.BeforeUncorrected = append(o.BeforeUncorrected, t.before(nil))
-		}
-		if (q.Uncorrected || q.AlsoUncorrected) && n.promised > 0 {
-			o.WasMastered = append(o.WasMastered, t.mastered && !t.retry) // a retry does not test the promise
-		}
-	}
+	n.describeAnswers(&o, r, q)
 	o.Beyond, o.BeyondSkills = n.findUnsupportedPauses(&r.state, q.At)
 	after := r.state // copy, so that the cache does not retain the run and the whole request
 	o.State = &after
@@ -449,4 +438,20 @@ func (n *network) Step(ctx context.Context, had model.State, from uint64, answer
 	o.Learned = r.learned
 	o.Promised = n.promised
 	return o, nil
+}
+
+// describeAnswers sets the predictions before each answer of a run, and the masteries after it.
+func (n *network) describeAnswers(o *model.Outcome, r *run, q model.Questions) {
+	o.Before = make([]float64, len(r.trace))
+	o.After = make([]float32, len(r.trace))
+	for k, t := range r.trace {
+		o.Before[k] = t.before(r.correct)
+		o.After[k] = t.mastery
+		if q.AlsoUncorrected {
+			o.BeforeUncorrected = append(o.BeforeUncorrected, t.before(nil))
+		}
+		if (q.Uncorrected || q.AlsoUncorrected) && n.promised > 0 {
+			o.WasMastered = append(o.WasMastered, t.mastered && !t.retry) // a retry does not test the promise
+		}
+	}
 }
