@@ -12,7 +12,7 @@ import (
 	"cohort/dataplane/lake"
 	"cohort/dkt"
 	"cohort/kernels"
-	"cohort/kernels/rekt" // also defines its architecture, so that every program can read its files
+	_ "cohort/kernels/rekt" // defines its architecture, so that every program can read its files
 )
 
 // versionOf returns the format version to write in a model's files. It is 2 if Shape.Floor is set, so that older
@@ -183,7 +183,7 @@ type Model struct {
 	// CarriesStates is set if a rekt model trims a full memory instead of resetting it. See rekt.Lane.Trim.
 	CarriesStates bool `json:"carries_states,omitempty"`
 	// DefaultForgetting is nil if a rekt model uses its forgetting weights even for unsupported pauses.
-	DefaultForgetting *rekt.DefaultForgetting `json:"default_forgetting,omitempty"`
+	DefaultForgetting *kernels.DefaultForgetting `json:"default_forgetting,omitempty"`
 }
 
 // ReadsItems reports whether the model uses item ids as input.

@@ -49,7 +49,7 @@ func TestWeightsOf_RaisesTheVersionForStudentCorrections(t *testing.T) {
 
 func TestWeightsOf_RaisesTheVersionForLastingMemory(t *testing.T) {
 	p := kernels.InitParams(rekt.NewShape(1, 0, 32), 1)
-	for _, m := range []Model{{CarriesStates: true}, {DefaultForgetting: &rekt.DefaultForgetting{}}} {
+	for _, m := range []Model{{CarriesStates: true}, {DefaultForgetting: &kernels.DefaultForgetting{}}} {
 		c, err := readContents(file(t)(WeightsOf(p, m)))
 		if err != nil {
 			t.Fatal(err)
@@ -65,7 +65,7 @@ func TestReadWeights_RejectsInvalidDefaultForgetting(t *testing.T) {
 	s.Clocks = rekt.OneClock
 	for floor, halfLife := range map[bool]int64{true: 0, false: 1} {
 		s.Floor = floor
-		m := Model{DefaultForgetting: &rekt.DefaultForgetting{HalfLife: halfLife}}
+		m := Model{DefaultForgetting: &kernels.DefaultForgetting{HalfLife: halfLife}}
 		if _, _, err := ReadWeights(file(t)(WeightsOf(kernels.InitParams(s, 1), m))); !errors.Is(err, ErrCorrupt) {
 			t.Errorf("floor %t, half-life %d: got %v, want ErrCorrupt", floor, halfLife, err)
 		}

@@ -57,7 +57,7 @@ func (b rektBuilder) logits(q questions, planned, embedded value, r reading) hea
 	floor := b.floors(embedded, noItem)
 	divisor := b.op("Sub", b.floats("one", nil, 1), b.sumRows(b.op("Mul", output, w), h)) // 1 + the amount forgotten (Y in kernels/DESIGN.md)
 	if d := b.model.DefaultForgetting; d != nil {
-		amounts := d.Amounts()
+		amounts := rekt.DefaultAmounts(*d)
 		byPause := b.floats("default_forgetting", []int{len(amounts)}, amounts...)
 		divisor = b.op("Add", divisor, b.op("Gather", byPause, lengths[skillStream]))
 	}

@@ -48,7 +48,7 @@ func rektModels() map[string]rektModel {
 		}
 		if name == lasting {
 			m.CarriesStates = true
-			m.DefaultForgetting = &rekt.DefaultForgetting{Student: 7200e3, Skill: 86400e3, Item: -1, HalfLife: 60 * 86400e3}
+			m.DefaultForgetting = &kernels.DefaultForgetting{Student: 7200e3, Skill: 86400e3, Item: -1, HalfLife: 60 * 86400e3}
 		}
 		for k := range m.Data {
 			m.Data[k] += 0.3 * (random.Float32() - 0.5)

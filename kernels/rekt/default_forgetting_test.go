@@ -3,12 +3,14 @@ package rekt
 import (
 	"math"
 	"testing"
+
+	"cohort/kernels"
 )
 
 const dayMillis = 86400e3
 
 // leadAfter returns how far a student's logit is above a new student's after a pause. d may be nil.
-func leadAfter(t *testing.T, d *DefaultForgetting, pause int64) float64 {
+func leadAfter(t *testing.T, d *kernels.DefaultForgetting, pause int64) float64 {
 	t.Helper()
 	p := timedWeights()
 	v := viewOf(p.Shape, p.Data)
@@ -31,7 +33,7 @@ func leadAfter(t *testing.T, d *DefaultForgetting, pause int64) float64 {
 
 func TestDefaultForgetting_FollowsTheHalfLife(t *testing.T) {
 	t.Parallel()
-	d := &DefaultForgetting{Student: -1, Skill: 20e3, Item: -1, HalfLife: 60 * dayMillis}
+	d := &kernels.DefaultForgetting{Student: -1, Skill: 20e3, Item: -1, HalfLife: 60 * dayMillis}
 	for days, want := range map[int64]float64{1: 0.996, 10: 0.857, 60: 0.5} {
 		if got := leadAfter(t, d, days*dayMillis) / leadAfter(t, d, 0); !(math.Abs(got-want) < 1e-3) {
 			t.Errorf("after %d days: got %.3f of the lead, want %v", days, got, want)
@@ -41,7 +43,7 @@ func TestDefaultForgetting_FollowsTheHalfLife(t *testing.T) {
 
 func TestDefaultForgetting_KeepsSupportedPauses(t *testing.T) {
 	t.Parallel()
-	d := &DefaultForgetting{Student: 4 * dayMillis, Skill: 4 * dayMillis, Item: 4 * dayMillis, HalfLife: 60 * dayMillis}
+	d := &kernels.DefaultForgetting{Student: 4 * dayMillis, Skill: 4 * dayMillis, Item: 4 * dayMillis, HalfLife: 60 * dayMillis}
 	supported := leadAfter(t, nil, 9*dayMillis)
 	if got := leadAfter(t, d, 9*dayMillis); got != supported {
 		t.Errorf("in the last supported bucket: got %v, want %v", got, supported)

@@ -7,7 +7,6 @@ import (
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
-	"cohort/kernels/rekt"
 )
 
 // A model supports a pause length if the training data has enough pauses that long or longer: at least minPauseAnswers
@@ -17,7 +16,7 @@ const (
 	minPauseStudents = 20
 )
 
-// defaultHalfLife is the value of rekt.DefaultForgetting.HalfLife for new models: 60 days, in milliseconds.
+// defaultHalfLife is the value of kernels.DefaultForgetting.HalfLife for new models: 60 days, in milliseconds.
 const defaultHalfLife = 60 * 86400e3
 
 // describePauses sets the fields of m that say which pauses the training data supports.
@@ -28,7 +27,7 @@ func (j *Job) describePauses(m *checkpoint.Model) {
 	}
 	m.Pauses = &longest.SupportedPauses
 	if j.level >= featurelevel.LastingMemory && j.config.Shape.Floor {
-		m.DefaultForgetting = &rekt.DefaultForgetting{
+		m.DefaultForgetting = &kernels.DefaultForgetting{
 			Student: longest.Student, Skill: longest.Skill, Item: longest.item, HalfLife: defaultHalfLife,
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
-	"cohort/kernels/rekt"
 	"cohort/worker/model"
 )
 
@@ -38,7 +37,7 @@ type replayer struct {
 // Its methods are those of rekt.Lane.
 type lastingReader interface {
 	Trim(capacity int)
-	SetDefaultForgetting(d rekt.DefaultForgetting)
+	SetDefaultForgetting(d kernels.DefaultForgetting)
 }
 
 // newReplayer returns a replayer that follows the serving rules of m.

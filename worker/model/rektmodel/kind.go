@@ -100,4 +100,4 @@ func (r *reader) Observe(p float32, right bool) { r.memory.Observe(p, right) }
 
 func (r *reader) Trim(capacity int) { r.lane.Trim(r.memory, capacity) }
 
-func (r *reader) SetDefaultForgetting(d rekt.DefaultForgetting) { r.lane.SetDefaultForgetting(d) }
+func (r *reader) SetDefaultForgetting(d kernels.DefaultForgetting) { r.lane.SetDefaultForgetting(d) }

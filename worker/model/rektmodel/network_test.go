@@ -28,7 +28,7 @@ func newVersion() model.Stored {
 	info := checkpoint.Model{
 		Skills: []string{"a", "b", "c", "d"}, CorrectsStudents: true, CarriesStates: true,
 		Pauses:            &checkpoint.SupportedPauses{Student: hour, Skill: 100 * hour},
-		DefaultForgetting: &rekt.DefaultForgetting{Student: hour, Skill: hour, Item: -1, HalfLife: 24 * hour},
+		DefaultForgetting: &kernels.DefaultForgetting{Student: hour, Skill: hour, Item: -1, HalfLife: 24 * hour},
 		Mastered:          &wire.MasteryPromise{Right: 0.8, From: []float64{0, 0.01, 0.01, 0.01}},
 	}
 	return model.Stored{Params: kernels.InitParams(s, 1), Info: info, Window: 200, Threads: 1, Queue: 8, Observe: func(int) {}}
