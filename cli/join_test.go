@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -64,6 +65,7 @@ func (j *joinTrial) sendRequests(random *rand.Rand) {
 	ctx := j.t.Context()
 	for _, s := range j.students {
 		for n, r := range s.requests {
+			awaitNextMillisecond()
 			var err error
 			if r.isPut {
 				_, err = j.api.CorrectAttempt(ctx, "", s.name, r.attempt())
@@ -80,6 +82,14 @@ func (j *joinTrial) sendRequests(random *rand.Rand) {
 				j.checkAPI(1, joinedStudent{name: s.name, exported: s.exported, requests: s.requests[:n+1]})
 			}
 		}
+	}
+}
+
+// awaitNextMillisecond keeps the arrival times of requests apart. After an export without dates, a dataset reads the attempts
+// of one millisecond as one submission; see join.NumberAfter.
+func awaitNextMillisecond() {
+	for start := time.Now().UnixMilli(); time.Now().UnixMilli() == start; {
+		runtime.Gosched()
 	}
 }
 

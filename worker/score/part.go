@@ -33,8 +33,7 @@ type partScorer struct {
 	erased dataplane.Forgotten
 	header scores.Header
 
-	excluded   exclusion.Set
-	extraction lake.Extraction // converts times for excluded
+	excluded exclusion.Set
 
 	out      *scores.Writer
 	events   []dataplane.Event   // the current student's events
@@ -66,7 +65,7 @@ func (p *partScorer) addEvent(ctx context.Context, e *dataplane.Event) error {
 	// Skip answers after the scoring time. If the times are only sequence numbers, keep all answers.
 	isInTime := !value.IsPlausibleDate(e.Time) || e.Time/1000 <= p.header.At
 	p.read++
-	if isInTime && !p.excluded.Covers(e.Item, p.extraction.AnswerTime(e.Time)) {
+	if isInTime && !p.excluded.Covers(e.Item, p.scorer.Extraction.AnswerTime(e.Time)) {
 		p.events = append(p.events, *e)
 	}
 	if len(p.batch) < batchStudents && p.answers < batchAnswers {

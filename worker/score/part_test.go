@@ -5,6 +5,7 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/worker/serve"
 )
 
 // erasedStudent is a dataplane.Forgotten with one student, by masked ID.
@@ -22,7 +23,7 @@ func (e erasedStudent) FindMasked(_, masked string) string {
 
 func TestPartScorer_SkipsErasedStudents(t *testing.T) {
 	t.Parallel()
-	p := &partScorer{data: &lake.Manifest{}, erased: erasedStudent{masked: "b"}}
+	p := &partScorer{scorer: &serve.Scorer{}, data: &lake.Manifest{}, erased: erasedStudent{masked: "b"}}
 	for _, student := range []string{"a", "b", "b", "c"} {
 		if err := p.addEvent(t.Context(), &dataplane.Event{Student: student, Skill: "s"}); err != nil {
 			t.Fatal(err)

@@ -67,7 +67,7 @@ func runScore(ctx context.Context, env task.Env, a wire.Assignment, erased datap
 		if err != nil {
 			return r, err
 		}
-		p.extraction = *extraction
+		scorer.Extraction = *extraction
 	}
 	if !withProgress {
 		p.header.Format = scores.FormatWithoutProgress

@@ -21,6 +21,8 @@ type Scorer struct {
 	withProgress bool
 	// Manifest describes the model version that the Scorer uses.
 	Manifest wire.ModelManifest
+	// Extraction describes the scored dataset. Progress needs it for the dates of attempts that follow an undated file.
+	Extraction lake.Extraction
 }
 
 // OpenScorer loads and verifies a model version, as Start does. It uses the fields Blobs, Stage, Threads and Kernels of
@@ -64,7 +66,7 @@ func (s *Scorer) LoadStatistics(ctx context.Context, b lake.Blobs, hash string) 
 // Unix milliseconds.
 func (s *Scorer) Score(ctx context.Context, events []dataplane.Event, at int64) ([]scores.Skill, error) {
 	steps := lake.Steps(events, s.multiSkill())
-	assessed := assessEvents(events, s.multiSkill())
+	assessed := s.assessEvents(events)
 	answers := make([]model.Answer, len(steps))
 	for k := range steps {
 		e := &steps[k]

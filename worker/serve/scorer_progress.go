@@ -17,7 +17,7 @@ type assessment struct {
 	lastStep []int  // for each of record.Skills, a step of the last answer on the skill
 }
 
-func assessEvents(events []dataplane.Event, multiSkill string) *assessment {
+func (s *Scorer) assessEvents(events []dataplane.Event) *assessment {
 	a := &assessment{}
 	noteStep := func(u progress.Update) {
 		if u.IsNew {
@@ -27,8 +27,9 @@ func assessEvents(events []dataplane.Event, multiSkill string) *assessment {
 	}
 	answers := progress.AnswersOf(events)
 	for k := range answers {
+		answers[k].Time = s.Extraction.AnswerTime(answers[k].Time)
 		isRetry := a.record.Add(&answers[k], noteStep)
-		for range countSteps(&answers[k], multiSkill) {
+		for range countSteps(&answers[k], s.multiSkill()) {
 			a.isRetry = append(a.isRetry, isRetry)
 		}
 	}

@@ -70,7 +70,7 @@ func scoreStage(b *builder, spec jobfile.Spec, run Run, data string) wire.Stage 
 	}
 
 	inputs := map[string]string{dataset: data}
-	if set.Exclude != nil && spec.HasHistory() {
+	if spec.HasHistory() {
 		inputs[extraction] = "extract/" + extraction // has the times of attempts that follow a file without dates
 	}
 	return wire.Stage{

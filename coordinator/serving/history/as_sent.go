@@ -16,7 +16,7 @@ func (p *Past) joinAsSent(joinable []join.Attempt, logged []attempts.Answer) joi
 		switch {
 		case step.Attempt == join.None:
 		case step.Row == join.None:
-			restoreArrivalOrder(result.Steps[:k+1], logged)
+			p.restoreArrivalOrder(result.Steps[:k+1], logged)
 		case joinable[step.Attempt].Correction && changesSubmission(&logged[step.Attempt], &p.answers[step.Row]):
 			result.Steps[k].Row = join.None // the attempt keeps the place, but not the row's submission
 		}
@@ -24,11 +24,14 @@ func (p *Past) joinAsSent(joinable []join.Attempt, logged []attempts.Answer) joi
 	return result
 }
 
-// restoreArrivalOrder moves the last step ahead of the attempts that have the same time and arrived later.
-func restoreArrivalOrder(steps []join.Step, logged []attempts.Answer) {
+// restoreArrivalOrder moves the last step ahead of the attempts that have the same time and arrived later. It does not
+// pass a row without an Order, because that row is an exported answer: the copy of an attempt always has an Order.
+func (p *Past) restoreArrivalOrder(steps []join.Step, logged []attempts.Answer) {
 	for k := len(steps) - 1; k > 0; k-- {
 		before, moved := steps[k-1].Attempt, steps[k].Attempt
-		if before < moved || logged[before].Time != logged[moved].Time {
+		row := steps[k-1].Row
+		isExported := row != join.None && p.export.Rows[row].Order == 0
+		if isExported || before < moved || logged[before].Time != logged[moved].Time {
 			return
 		}
 		steps[k-1], steps[k] = steps[k], steps[k-1]
