@@ -41,9 +41,9 @@ func (p *program) apply(c *cli.Context) error {
 	}
 	planner := apply.Planner{API: api, Prune: c.Bool("prune"), Resolve: func(ctx context.Context, spec *jobfile.Spec, dir string, upload bool) error {
 		if !upload {
-			return explainErasedUpload(ctx, api, spec.Name, p.resolve(ctx, nil, spec, dir))
+			return explainErasedUpload(ctx, api, spec, p.resolve(ctx, nil, spec, dir))
 		}
-		return explainErasedUpload(ctx, api, spec.Name, p.resolve(ctx, api.Blobs(), spec, dir))
+		return explainErasedUpload(ctx, api, spec, p.resolve(ctx, api.Blobs(), spec, dir))
 	}}
 	changes, err := planner.Plan(c.Context, dir)
 	if err != nil {

@@ -17,8 +17,11 @@ import (
 const adviceTimeout = 3 * time.Second
 
 // explainErasedUpload adds advice to the error for a missing or rejected file, if an erasure has deleted an upload of the
-// schedule with the given name. It returns any other error unchanged.
-func explainErasedUpload(ctx context.Context, api *client.Client, name string, err error) error {
+// job file's schedule. It returns any other error unchanged.
+func explainErasedUpload(ctx context.Context, api *client.Client, spec *jobfile.Spec, err error) error {
+	if spec.Schedule.Cron == "" {
+		return err
+	}
 	reply, isReply := errors.AsType[*wire.Error](err)
 	isRejected := isReply && reply.Code == wire.CodeConflict
 	if !isRejected && !errors.Is(err, fs.ErrNotExist) {
@@ -26,7 +29,7 @@ func explainErasedUpload(ctx context.Context, api *client.Client, name string, e
 	}
 	ctx, cancel := context.WithTimeout(ctx, adviceTimeout)
 	defer cancel()
-	s, findErr := api.Schedule(ctx, name)
+	s, findErr := api.Schedule(ctx, spec.Name)
 	if findErr != nil {
 		return err
 	}
@@ -35,7 +38,7 @@ func explainErasedUpload(ctx context.Context, api *client.Client, name string, e
 		return err
 	}
 	return fmt.Errorf("%w. An erasure has deleted an upload of schedule %s. To continue from its cleaned dataset, set these keys in the job file: %s",
-		err, name, strings.Join(keys, ", "))
+		err, spec.Name, strings.Join(keys, ", "))
 }
 
 // cleanedDatasetKeys returns the settings by which a stored job file refers to its erased uploads.

@@ -31,7 +31,7 @@ func (p *program) jobPlan(c *cli.Context) error {
 		return err
 	}
 	if err := p.resolve(c.Context, nil, &spec, dir); err != nil {
-		return explainErasedUpload(c.Context, api, spec.Name, err)
+		return explainErasedUpload(c.Context, api, &spec, err)
 	}
 	text, err := spec.Text()
 	if err != nil {

@@ -60,7 +60,7 @@ func (p *program) jobRun(c *cli.Context) error {
 // submit uploads a job's files and submits the job. overrides lists the keys that were changed for this run only.
 func (p *program) submit(ctx context.Context, api *client.Client, spec jobfile.Spec, dir string, overrides ...string) (id string, err error) {
 	if err := p.resolve(ctx, api.Blobs(), &spec, dir); err != nil {
-		return "", explainErasedUpload(ctx, api, spec.Name, err)
+		return "", explainErasedUpload(ctx, api, &spec, err)
 	}
 	text, err := spec.Text()
 	if err != nil {

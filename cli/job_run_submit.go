@@ -79,7 +79,7 @@ func (p *program) storeAndTrigger(c *cli.Context, api *client.Client, f jobText,
 // storeSchedule uploads a job's files, and saves the job as a schedule.
 func (p *program) storeSchedule(c *cli.Context, api *client.Client, f jobText, spec jobfile.Spec) error {
 	if err := p.resolve(c.Context, api.Blobs(), &spec, f.dir); err != nil {
-		return explainErasedUpload(c.Context, api, spec.Name, err)
+		return explainErasedUpload(c.Context, api, &spec, err)
 	}
 	text, err := spec.Text()
 	if err != nil {

@@ -135,7 +135,7 @@ func TestEventFile_MatchesArrowLibraryPageBoundaries(t *testing.T) {
 	if testing.Short() {
 		t.Skip("encodes 620,000 events: make test-all runs it")
 	}
-	distinct, k := []int{1, 1e9, 1e9, 5_000, 1, 2, 70_000, 1, 1, 1}, -1
+	distinct, k := []int{1, 1e9, 1e9, 5_000, 1, 2, 70_000, 1, 1, 1, 5, 2}, -1
 	rows := eventsOf(620_000, func() func(int) int64 { k++; return runsOf(k*1e7, distinct[k], 1+k%2) })
 	if err := checkFile(newEventFile(), rows); err != nil {
 		t.Error(err)

@@ -64,7 +64,7 @@ func (s *Service) serveItems(r *http.Request) (reply wire.ItemsReply, err error)
 func whyNoReport(v *state.View, m wire.ServedModel) string {
 	if version, ok := v.Version(nil, m.Name, m.Version); ok {
 		if version.Starter {
-			return "the starter's report uses live answers only; a question appears once its answers are sealed"
+			return "the starter has no training data, so its report uses live answers only; a question appears once its answers are sealed"
 		}
 		if stage, ok := v.Stage(nil, version.Job, string(stagekind.Items)); ok && stage.Status != wire.Done {
 			return "this version has no item report, because job " + version.Job + " ended before that stage was done; " +
