@@ -44,7 +44,7 @@ func (n *SkillName) UnmarshalJSON(text []byte) error {
 	}
 	if json.Unmarshal(text, &number) != nil {
 		kind := map[byte]string{'[': "list", '{': "object", 't': "bool", 'f': "bool"}[text[0]]
-		return &json.UnmarshalTypeError{Value: kind, Field: "skills", Type: reflect.TypeFor[string]()}
+		return &json.UnmarshalTypeError{Value: kind, Type: reflect.TypeFor[string]()}
 	}
 	*n = SkillName(jsonscan.NumberName(number.String()))
 	return nil

@@ -257,6 +257,8 @@ func TestRecordAttempts_ErrorNamesInvalidField(t *testing.T) {
 		`{"id":"1","skill":"s","correct":true,"first_try":1}`:                                       "first_try is a number, but must be true or false",
 		`{"id":"1","skill":"s"}`:                                                                    "correct is missing",
 		`{"id":"1","skill":"s","correct":1}`:                                                        "correct is a number, but must be true or false",
+		`{"id":"1","skill":["s","t"],"correct":true}`:                                               "skill is a list, but must be a string: put several skills in the field skills",
+		`{"id":"1","skill":"s","item":{},"correct":true}`:                                           "item is an object, but must be a string",
 		`{"id":1,"skill":"s","correct":true}`:                                                       "id is a number, but must be a string",
 		`{"id":" ","skill":"s","correct":true}`:                                                     "id is empty",
 		`{"id":"1","skill":"","correct":true}`:                                                      "skill is empty",

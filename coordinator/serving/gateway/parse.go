@@ -227,7 +227,11 @@ func fieldError(prefix, expected, knownFields string, err error) error {
 		if typeErr.Field == "" {
 			return invalidRequest("%s must be %s, as a JSON object", object, expected)
 		}
-		return invalidRequest("%s%s is %s, but must be %s", prefix, typeErr.Field, describeValue(typeErr.Value), describeType(typeErr.Type))
+		hint := ""
+		if typeErr.Value == "list" && strings.HasSuffix(typeErr.Field, "skill") {
+			hint = ": put several skills in the field skills"
+		}
+		return invalidRequest("%s%s is %s, but must be %s%s", prefix, typeErr.Field, describeValue(typeErr.Value), describeType(typeErr.Type), hint)
 	}
 	if field, ok := strings.CutPrefix(err.Error(), "json: unknown field "); ok {
 		return invalidRequest("%s%s is unknown; known: %s", prefix, strings.Trim(field, `"`), knownFields)

@@ -18,6 +18,9 @@ const (
 	maxNeeded    = 1000 // total number of prerequisites in the field "after"
 )
 
+// nextFieldNames lists the fields of a request for an error, because the decoder does not say where an unknown field is.
+const nextFieldNames = "skills, items, target, after, ordered, mastered, max_consecutive, at, zone; in an item: item, skill, skills"
+
 // nextFields mirrors wire.NextRequest, but also accepts JSON numbers as names.
 type nextFields struct {
 	Skills []wire.SkillName `json:"skills"`
@@ -102,7 +105,7 @@ func decodeNextInto(body []byte, to any) error {
 	d := json.NewDecoder(bytes.NewReader(body))
 	d.DisallowUnknownFields()
 	if err := d.Decode(to); err != nil {
-		return fieldError("", "a request", "skills, items, target, after, ordered, mastered, max_consecutive, at, zone", err)
+		return fieldError("", "a request", nextFieldNames, err)
 	}
 	if _, err := d.Token(); err != io.EOF { //nolint:errorlint // Token returns io.EOF unwrapped
 		return invalidRequest("the body has extra data after the JSON object")

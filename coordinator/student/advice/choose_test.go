@@ -128,6 +128,7 @@ func TestChoose_FinishesEveryKindOfLesson(t *testing.T) {
 	}{
 		{nil, "", "a:1 c:2 d:3", "acdacdacd"},
 		{nil, "a0:1", "a:1", strings.Repeat("a", 12)},
+		{nil, "a1", "a:1", strings.Repeat("a", 5)},
 		{nil, "", "a,b:1 a,b:2 a,b:3", "aaa"},
 		{nil, "", "a,b:1 a:2 a:3 a:4 b:5 b:6", "aaabbb"},
 		{sceptical(), "", "a", strings.Repeat("a", 3+6)},
@@ -167,6 +168,32 @@ func TestChoose_PostponesTheLastQuestionIfTheModelIsConvinced(t *testing.T) {
 		if got := newLearner(c, "").follow("a c b", request, ""); got != want {
 			t.Errorf("with the prerequisites %v: got %s, want %s", request.After, got, want)
 		}
+	}
+}
+
+func TestRecommendAmong_PostponesLikeChoose(t *testing.T) {
+	t.Parallel()
+	c := &wire.Curriculum{Skills: []wire.CurriculumSkill{{Name: "a", Tracing: &wire.Tracing{Prior: 0.25, Learn: 0.3, Guess: 0.1, Slip: 0.1}}}}
+	if got := newLearner(c, "a11").student().RecommendAmong([]string{"a", "c"}, true, 0).Skill; got != "c" {
+		t.Errorf("got skill %s, want c", got)
+	}
+}
+
+func TestChoose_AsksForMoreItemsIfARepeatCannotCount(t *testing.T) {
+	t.Parallel()
+	for script, want := range map[string]bool{"a0:p a1:q": true, "a01:q": false, "a0:q a1:p": false, "a1:p a1:r a1:q": false} {
+		reason := newLearner(nil, script).choose("a:q", wire.NextRequest{}).Reason
+		if got := strings.Contains(reason, "offer more items"); got != want {
+			t.Errorf("%s: got the reason %q, want the advice: %t", script, reason, want)
+		}
+	}
+}
+
+func TestChoose_WithATargetNamesTheOpenSkillOfAnItem(t *testing.T) {
+	t.Parallel()
+	r := newLearner(nil, "").choose("b,a:p", wire.NextRequest{After: bAfterA().After, Target: 0.6})
+	if r.Next == nil || r.Next.Skill != "a" {
+		t.Errorf("got %+v, want skill a", r.Next)
 	}
 }
 

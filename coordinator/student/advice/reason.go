@@ -51,11 +51,20 @@ func (c *chooser) explainDecision(r *wire.NextReply) (sentences []string) {
 	if c.skill.overused != "" {
 		sentences = append(sentences, explainOveruse(c.skill.overused, c.request.MaxConsecutive))
 	}
+	if c.isFutileRepeat(r.Next) {
+		sentences = append(sentences, fmt.Sprintf("The student has just answered this item, and a retry is no evidence: offer more items of skill %s.", c.skill.name))
+	}
 	if c.item.Compared > 1 {
 		sentences = append(sentences, fmt.Sprintf("Of %s on the skill, this item is closest to the target of %.2f, with a predicted probability of a correct answer of %.2f.",
 			formatCount(c.item.Compared, "eligible question"), r.Target, r.Next.P))
 	}
 	return sentences
+}
+
+// isFutileRepeat reports whether the chosen question repeats the last item of an open skill on which repeats do not count.
+func (c *chooser) isFutileRepeat(q *wire.AskedQuestion) bool {
+	skill := c.options[c.numbers[c.skill.name]]
+	return !skill.isNew() && !skill.isDone() && !skill.progress.CountsRepeats() && c.student.items.endsWith(q.Item)
 }
 
 // explainPurpose returns the sentence that says why the policy chose a skill. known is the probability that the student

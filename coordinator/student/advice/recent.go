@@ -32,6 +32,11 @@ func (r *itemRing) add(item string) {
 	r.added++
 }
 
+// endsWith reports whether the last answer was to an item.
+func (r *itemRing) endsWith(item string) bool {
+	return item != "" && r.added > 0 && r.hashes[(r.added-1)%recentAnswers] == hashItem(item)
+}
+
 // ages has, for each candidate, the number of answers since its item was last answered. That is at most recentAnswers.
 type ages []uint8
 

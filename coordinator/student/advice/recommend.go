@@ -53,6 +53,9 @@ func (s *Student) nextNewSkill(practised []option) option {
 // RecommendAmong is like Recommend, but chooses among the given skills, in curriculum order. See wire.NextRequest for ordered.
 func (s *Student) RecommendAmong(names []string, ordered bool, now int64) *wire.Advice {
 	skills := s.optionsOf(names)
+	for k := range skills {
+		skills[k].canWait = s.canWait(skills[k])
+	}
 	if !ordered {
 		s.course.sort(skills)
 	}

@@ -39,9 +39,15 @@ func (c *chooser) chooseByTarget(r *wire.NextReply) {
 	c.item = candidates.Choose(c.request.Target, c.seed)
 	if c.item.Index >= 0 {
 		chosen := eligible[c.item.Index]
-		r.Next = c.askedQuestion(chosen, slices.Collect(skillsOf(c.asked[chosen]))[0])
+		r.Next = c.askedQuestion(chosen, c.firstOpenSkill(chosen))
 		r.Purpose = wire.PurposeTarget
 	}
+}
+
+// firstOpenSkill returns the first skill of an allowed candidate that is not blocked.
+func (c *chooser) firstOpenSkill(candidate int) string {
+	skills := slices.Collect(skillsOf(c.asked[candidate]))
+	return skills[slices.IndexFunc(skills, func(skill string) bool { return !c.isBlocked(c.numbers[skill]) })]
 }
 
 // withoutRecent removes the candidates that the student was asked recently. If no remaining candidate needs practice, the

@@ -54,7 +54,7 @@ func (r *Record) Add(a *Answer, observe func(Update)) (isRetry bool) {
 
 	before := r.background // all skills of the answer get the same prior
 	addTo := func(name string, isCombination bool) {
-		u := r.open(Skill{Name: name, Key: Key(name), IsCombination: isCombination, item: item}, &before)
+		u := r.open(Skill{Name: name, Key: Key(name), IsCombination: isCombination}, &before)
 		skill := &r.skills[u.Index]
 		u.WasDone = skill.IsDone()
 		u.IsRetry = isRetry
@@ -102,7 +102,6 @@ func (r *Record) open(s Skill, b *background) Update {
 	// The answer's strings may be parts of a large buffer.
 	s.Name = strings.Clone(s.Name)
 	s.Key = Key(s.Name)
-	s.item = strings.Clone(s.item)
 	prior := b.prior()
 	s.belief = NewBelief(prior, Tracing().Prior, HalfLife)
 	s.rank = -1

@@ -37,6 +37,8 @@ func TestIsDone_FollowsTheEvidence(t *testing.T) {
 		"a11111111:p":           false,
 		"a111111111:p":          true,
 		"a0111111111111:p":      true,
+		"a1 a11111:p":           true,
+		"a1:p a0 a111111111:p":  true,
 		flawless + "a1":         true,
 		flawless + "a1/4":       true,
 		flawless + "a1/3":       false,

@@ -2,6 +2,7 @@ package progress
 
 import (
 	"math/bits"
+	"strings"
 
 	"cohort/coordinator/wire"
 )
@@ -28,7 +29,7 @@ type Skill struct {
 
 	belief   Belief
 	lastTime int64  // see wire.SkillProgress
-	item     string // key of the first answer's item; empty once an answer has had another item
+	item     string // key of the first item that an answer named
 	rank     int32  // number of skills that the student had begun earlier; negative for a combination
 	position int32  // number of the student's first tries up to the last answer on the skill
 
@@ -38,10 +39,15 @@ type Skill struct {
 	tries   int32  // how many of them came since the skill was last done
 	repeats int32  // like streak, for the retries since the last evidence
 	wrong   uint16 // bit k is set if the evidence k places before the last was a wrong answer
+
+	hasOtherItems bool // an answer has named an item other than item
 }
 
 // IsDone reports whether the student can move on from the skill. Only errors undo that.
 func (s *Skill) IsDone() bool { return s.belief.isDone }
+
+// CountsRepeats reports whether repeating one item can finish the skill. That ends when the student meets a second item.
+func (s *Skill) CountsRepeats() bool { return !s.hasOtherItems }
 
 // KnownAt returns the probability that the student knows the skill at a time in Unix milliseconds.
 func (s *Skill) KnownAt(at int64) float64 { return s.belief.KnownAt(at) }
@@ -76,19 +82,27 @@ func (s *Skill) Summary(at int64) wire.SkillProgress {
 // add adds an answer to an item with the given key, and reports whether the answer was evidence.
 func (s *Skill) add(a *Answer, item string, isRetry bool) (isEvidence bool) {
 	s.count(a)
-	if item != s.item {
-		s.item = ""
-	}
+	s.noteItem(item)
 	if isRetry {
 		s.retries++
 		s.repeats = extendStreak(s.repeats, a.Correct)
-		if s.item == "" || s.repeats%repeatsPerAnswer != 0 {
+		if s.hasOtherItems || s.repeats%repeatsPerAnswer != 0 {
 			return false
 		}
 	}
 	s.repeats = 0
 	s.addEvidence(a)
 	return true
+}
+
+// noteItem tracks whether the student has met several items of the skill. An answer without an item does not show that.
+func (s *Skill) noteItem(item string) {
+	switch {
+	case s.item == "":
+		s.item = strings.Clone(item) // the answer's strings may be parts of a large buffer
+	case item != "" && item != s.item:
+		s.hasOtherItems = true
+	}
 }
 
 func (s *Skill) count(a *Answer) {
