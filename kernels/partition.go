@@ -5,9 +5,10 @@ import "slices"
 // Partitioner partitions sequences among members or threads, balancing the number of steps. It reuses
 // its memory from call to call and is not safe for concurrent use.
 type Partitioner struct {
-	order, load []int // sequence indices, longest first; number of steps assigned to each member
-	equal       []int // all ones: the shares that Deal passes to DealBy
-	parts       [][]int
+	order []int64 // the sequences, longest first; the low 32 bits are a sequence's index
+	load  []int   // number of steps assigned to each member
+	equal []int   // all ones: the shares that Deal passes to DealBy
+	parts [][]int
 }
 
 // Deal partitions seqs among members of equal speed. It takes the sequences from longest to shortest and assigns each
@@ -24,12 +25,8 @@ func (d *Partitioner) Deal(seqs []Sequence, members int) [][]int {
 // positive. Each sequence goes to the member that would finish it first.
 func (d *Partitioner) DealBy(seqs []Sequence, shares []int) [][]int {
 	members := len(shares)
-	d.order = d.order[:0]
+	d.sortByLength(seqs)
 	d.load = append(d.load[:0], make([]int, members)...)
-	for k := range seqs {
-		d.order = append(d.order, k)
-	}
-	slices.SortStableFunc(d.order, func(a, b int) int { return len(seqs[b].In) - len(seqs[a].In) })
 	for len(d.parts) < members {
 		d.parts = append(d.parts, nil)
 	}
@@ -37,20 +34,40 @@ func (d *Partitioner) DealBy(seqs []Sequence, shares []int) [][]int {
 	for m := range parts {
 		parts[m] = parts[m][:0]
 	}
-	equal := slices.Min(shares) == slices.Max(shares)
-	for n, k := range d.order {
-		best := 0
-		if equal && n < members {
+	isEqual := slices.Min(shares) == slices.Max(shares)
+	for n, key := range d.order {
+		k := int(uint32(key))
+		steps := len(seqs[k].In)
+		var best int
+		switch {
+		case !isEqual:
+			best = d.firstToFinish(steps, shares)
+		case n < members:
 			best = n // every member gets one sequence before any gets a second
-		} else {
-			for m, load := range d.load {
-				if long := len(seqs[k].In); (load+long)*shares[best] < (d.load[best]+long)*shares[m] {
-					best = m
-				}
-			}
+		default:
+			best = slices.Index(d.load, slices.Min(d.load))
 		}
 		parts[best] = append(parts[best], k)
-		d.load[best] += len(seqs[k].In)
+		d.load[best] += steps
 	}
 	return parts
+}
+
+// sortByLength sets d.order. Sorting plain integers is several times as fast as a stable sort with a comparison function.
+func (d *Partitioner) sortByLength(seqs []Sequence) {
+	d.order = d.order[:0]
+	for k := range seqs {
+		d.order = append(d.order, -int64(len(seqs[k].In))<<32|int64(k))
+	}
+	slices.Sort(d.order)
+}
+
+// firstToFinish returns the member that would finish first if it got a sequence with the given number of steps.
+func (d *Partitioner) firstToFinish(steps int, shares []int) (best int) {
+	for m, load := range d.load {
+		if (load+steps)*shares[best] < (d.load[best]+steps)*shares[m] {
+			best = m
+		}
+	}
+	return best
 }

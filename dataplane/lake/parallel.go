@@ -3,7 +3,9 @@ package lake
 import (
 	"cmp"
 	"context"
+	"math"
 	"runtime"
+	"runtime/debug"
 	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
@@ -11,17 +13,30 @@ import (
 
 // These constants limit the number of goroutines, to save memory on machines with many cores. Each goroutine needs tens
 // of megabytes for compressors, plus the dictionaries of its part. There is at most one goroutine per eventsPerWorker
-// events, and the parts in progress hold at most about eventsAtOnce events. Neither limit reduces the number below two.
+// events. The parts in progress hold at most about minEventsAtOnce events, or one event per memoryPerEvent bytes of the
+// process's memory limit if that is more. Neither limit reduces the number below two.
 const (
 	eventsPerWorker = 1 << 20
-	eventsAtOnce    = 8 << 20
+	minEventsAtOnce = 8 << 20
+	memoryPerEvent  = 512 // an event in progress takes up to about 64 bytes, so the parts take up to an eighth of the memory
 )
 
 // workersFor returns the number of goroutines for n parts or shards with the given total number of events.
 func workersFor(n int, events int64) int {
+	memoryLimit := debug.SetMemoryLimit(-1) // a negative value only reads the limit
+	return workersWithin(runtime.GOMAXPROCS(0), memoryLimit, n, events)
+}
+
+// workersWithin is like workersFor for a number of cores and a memory limit in bytes, which is math.MaxInt64 if it is unknown.
+func workersWithin(cores int, memoryLimit int64, n int, events int64) int {
 	const minWorkers = 2
-	workers := max(minWorkers, min(events/eventsPerWorker, eventsAtOnce*int64(n)/max(events, 1)))
-	return int(min(workers, int64(n), int64(runtime.GOMAXPROCS(0))))
+	eventsAtOnce := int64(minEventsAtOnce)
+	if memoryLimit != math.MaxInt64 {
+		eventsAtOnce = max(eventsAtOnce, memoryLimit/memoryPerEvent)
+	}
+	eventsPerPart := max(events/int64(max(n, 1)), 1)
+	workers := max(minWorkers, min(events/eventsPerWorker, eventsAtOnce/eventsPerPart))
+	return int(min(workers, int64(n), int64(cores)))
 }
 
 // inParallel processes n parts or shards concurrently. events is their total number of events. Each goroutine calls

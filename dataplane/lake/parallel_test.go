@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"math"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -45,6 +46,28 @@ func TestWriteInParallel_ReturnsTheCause(t *testing.T) {
 		})
 		if !errors.Is(err, cause) {
 			t.Errorf("a failing %s gives the error %v, want %v", name, err, cause)
+		}
+	}
+}
+
+func TestWorkersWithin_GrowWithCoresAndMemory(t *testing.T) {
+	t.Parallel()
+	const gib = 1 << 30
+	for _, c := range []struct {
+		cores          int
+		memory, events int64
+		want           int
+	}{
+		{64, 256 * gib, 100e6, 16},
+		{64, 256 * gib, 1e9, 8},
+		{64, 16 * gib, 100e6, 5},
+		{64, 4 * gib, 100e6, 2},
+		{64, math.MaxInt64, 100e6, 2},
+		{64, 256 * gib, 1e6, 2},
+		{4, 256 * gib, 100e6, 4},
+	} {
+		if got := workersWithin(c.cores, c.memory, 16, c.events); got != c.want {
+			t.Errorf("%+v: got %d goroutines", c, got)
 		}
 	}
 }

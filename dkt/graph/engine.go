@@ -41,15 +41,18 @@ func New(s kernels.Shape, c Cell, threads int) (*Engine, error) {
 	if err != nil {
 		return nil, fmt.Errorf("graph: %w", err)
 	}
-	made := &Engine{Engine: e, cell: c, threads: max(threads, 1)}
-	for range made.threads {
-		graphs, err := lru.NewWithEvict(maxGraphs, func(_ int, k *compiled) { k.close() })
-		if err != nil {
-			return nil, errors.Join(fmt.Errorf("graph: %w", err), made.Close())
-		}
-		made.graphs = append(made.graphs, graphs)
-	}
+	made := &Engine{Engine: e, cell: c}
+	made.SetThreads(threads)
 	return made, nil
+}
+
+// SetThreads changes the number of threads. It may be called between steps, and between calls of Logits.
+func (e *Engine) SetThreads(threads int) {
+	e.threads = max(threads, 1)
+	for len(e.graphs) < e.threads {
+		graphs, _ := lru.NewWithEvict(maxGraphs, func(_ int, k *compiled) { k.close() }) // fails only for a capacity below 1
+		e.graphs = append(e.graphs, graphs)
+	}
 }
 
 // Close frees the graphs and ends the engine's goroutines.

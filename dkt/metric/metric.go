@@ -107,22 +107,50 @@ type answerSums struct {
 
 func sumAnswers(z []float32, right []uint8) (t answerSums) {
 	for k, v := range z {
-		x, y := float64(v), float64(right[k])
-		p, e := logistic(x)
-		t.loss += kernels.Log1p(e) - float64(x*y)
-		if x > 0 {
-			t.loss += x
-		}
-		t.bins.add(p, y)
-		if x >= 0 {
-			t.hits += y
-			t.found += y
-			t.called++
-		} else {
-			t.hits += 1 - y
-		}
+		t.add(v, right[k], termsOf(v))
 	}
 	return t
+}
+
+// answerTerms holds the values that are expensive to compute from a logit z.
+type answerTerms struct {
+	p    float64 // P(correct)
+	tail float64 // log(1 + exp(−|z|))
+}
+
+func termsOf(z float32) answerTerms {
+	p, e := logistic(float64(z))
+	return answerTerms{p: p, tail: kernels.Log1p(e)}
+}
+
+func (t *answerSums) add(z float32, right uint8, terms answerTerms) {
+	x, y := float64(z), float64(right)
+	t.loss += terms.tail - float64(x*y)
+	if x > 0 {
+		t.loss += x
+	}
+	t.bins.add(terms.p, y)
+	if x >= 0 {
+		t.hits += y
+		t.found += y
+		t.called++
+	} else {
+		t.hits += 1 - y
+	}
+}
+
+// metricsWithPairs is like metrics, but takes twice the number of correctly ordered pairs; see AUC.
+func (t *answerSums) metricsWithPairs(twice int64) (Binary, error) {
+	var answers, rights int64
+	for k := range bins {
+		answers += int64(t.bins.count[k])
+		rights += int64(t.bins.observed[k])
+	}
+	wrongs := answers - rights
+	if rights == 0 || wrongs == 0 {
+		return Binary{}, ErrOneClass
+	}
+	return t.metrics(float64(twice) / float64(2*rights*wrongs)), nil
 }
 
 // metrics returns the metrics of at least one answer.

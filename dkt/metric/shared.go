@@ -3,6 +3,8 @@ package metric
 import (
 	"math"
 	"slices"
+
+	"cohort/dataplane/support/parallel"
 )
 
 // sharedBlocks is the number of consecutive blocks into which ComputeShared divides the answers. Floating-point sums
@@ -15,36 +17,42 @@ const sharedBlocks = 240
 // The result is the same on all members and for any number of members. The log loss and the calibration error differ
 // from those of Compute in the last bits.
 func ComputeShared(z []float32, right []uint8, rank, size int, sum func([]int64) error) (Binary, error) {
+	return ComputeSharedOn(1, z, right, rank, size, sum)
+}
+
+// ComputeSharedOn is like ComputeShared, but uses several threads. The members may have different numbers of threads.
+func ComputeSharedOn(threads int, z []float32, right []uint8, rank, size int, sum func([]int64) error) (Binary, error) {
 	if err := checkLogits(z, right); err != nil {
 		return Binary{}, err
 	}
 	var total answerSums
 	sums := total.sums()
 	v := make([]int64, sharedBlocks*len(sums)+1) // the bits of each block's sums, and then countPairs
-	for block := sharedBlocks * rank / size; block < sharedBlocks*(rank+1)/size; block++ {
-		from := len(z) * block / sharedBlocks
-		end := len(z) * (block + 1) / sharedBlocks
-		t := sumAnswers(z[from:end], right[from:end])
-		for k, x := range t.sums() {
-			v[block*len(sums)+k] = int64(math.Float64bits(*x))
+	firstBlock := sharedBlocks * rank / size
+	endBlock := sharedBlocks * (rank + 1) / size
+	parallel.Ranges(threads, endBlock-firstBlock, func(from, end int) {
+		for block := firstBlock + from; block < firstBlock+end; block++ {
+			sumBlock(v[block*len(sums):], z, right, block)
 		}
-	}
-	v[len(v)-1] = countPairs(z, right, keyQuantile(z, rank, size), keyQuantile(z, rank+1, size))
+	})
+	v[len(v)-1] = countPairsOfPart(max(threads, 1), z, right, rank, size)
 	if err := sum(v); err != nil {
 		return Binary{}, err
 	}
 	for k, bits := range v[:len(v)-1] {
 		*sums[k%len(sums)] += math.Float64frombits(uint64(bits))
 	}
-	rights := int64(0)
-	for _, n := range total.bins.observed {
-		rights += int64(n)
+	return total.metricsWithPairs(v[len(v)-1])
+}
+
+// sumBlock stores the bits of a block's sums at the start of to.
+func sumBlock(to []int64, z []float32, right []uint8, block int) {
+	from := len(z) * block / sharedBlocks
+	end := len(z) * (block + 1) / sharedBlocks
+	t := sumAnswers(z[from:end], right[from:end])
+	for k, x := range t.sums() {
+		to[k] = int64(math.Float64bits(*x))
 	}
-	wrongs := int64(len(z)) - rights
-	if rights == 0 || wrongs == 0 {
-		return Binary{}, ErrOneClass
-	}
-	return total.metrics(float64(v[len(v)-1]) / float64(2*rights*wrongs)), nil
 }
 
 // sums returns the addresses of all sums.

@@ -4,6 +4,7 @@ import (
 	"iter"
 
 	"cohort/dataplane"
+	"cohort/dataplane/support/parallel"
 	"cohort/kernels"
 )
 
@@ -54,20 +55,28 @@ func (s *Set) All() iter.Seq2[int, *kernels.Sequence] {
 }
 
 // Expand returns the sequences with the given indices. Their columns must not be modified.
-func (s *Set) Expand(indices []int32) []kernels.Sequence {
-	r := s.NewReader()
-	for _, k := range indices {
-		r.slabRows += s.Steps(int(k)) + 1
-	}
+func (s *Set) Expand(indices []int32) []kernels.Sequence { return s.ExpandOn(1, indices) }
+
+// ExpandOn is like Expand, but uses several threads.
+func (s *Set) ExpandOn(threads int, indices []int32) []kernels.Sequence {
 	all := make([]kernels.Sequence, len(indices))
-	for n, k := range indices {
-		r.expand(int(k), &all[n])
-	}
+	parallel.Ranges(threads, len(indices), func(from, end int) {
+		r := s.NewReader()
+		for _, k := range indices[from:end] {
+			r.slabRows += s.Steps(int(k)) + 1
+		}
+		for n := from; n < end; n++ {
+			r.expand(int(indices[n]), &all[n])
+		}
+	})
 	return all
 }
 
 // Sequences is like Expand for all sequences of the set.
-func (s *Set) Sequences() []kernels.Sequence {
+func (s *Set) Sequences() []kernels.Sequence { return s.SequencesOn(1) }
+
+// SequencesOn is like Sequences, but uses several threads.
+func (s *Set) SequencesOn(threads int) []kernels.Sequence {
 	if !s.isPacked() {
 		return s.Seqs
 	}
@@ -75,7 +84,7 @@ func (s *Set) Sequences() []kernels.Sequence {
 	for k := range indices {
 		indices[k] = int32(k)
 	}
-	return s.Expand(indices)
+	return s.ExpandOn(threads, indices)
 }
 
 // Slice returns the sequences [from, to) as a set. They keep their IDs.

@@ -27,7 +27,8 @@ type Engine struct {
 	ops      vector.Ops
 	path     Path
 	w        weights
-	threads  []*thread // the first runs on the caller's goroutine
+	threads  []*thread // a prefix of created; the first runs on the caller's goroutine
+	created  []*thread // idle threads keep their memory, because the number of threads often returns to an earlier value
 	parts    [][]int   // indices of the sequences of each thread, longest first
 	dealer   kernels.Partitioner
 	zeros    []float32            // all zeros: the gradient of a row that does not occur in the step
@@ -73,16 +74,25 @@ func New(s kernels.Shape, o Options) (*Engine, error) {
 	}
 	e := &Engine{d: padShape(s, prims), path: o.Path, ops: prims}
 	e.w = newWeights(e.d, o.BF16)
-	for range max(o.Threads, 1) {
-		e.threads = append(e.threads, newThread(e, o.BF16))
-	}
+	e.created = []*thread{newThread(e, o.BF16)}
 	e.derive = newDeriveBuffers(e.d)
 	e.zeros = make([]float32, max(s.RowWidth(), s.Hidden))
 	e.applied = [3][]int32{make([]int32, s.EmbedRows()), make([]int32, s.HeadRows()), make([]int32, s.HeadRows())}
 	e.checker = kernels.NewCheck(s)
-	e.pool = vector.NewPool(len(e.threads))
+	e.pool = vector.NewPool(o.Threads)
+	e.SetThreads(o.Threads)
 	e.onThread = func(k int) error { return e.phase(e, k, e.threads[k]) }
 	return e, nil
+}
+
+// SetThreads changes Options.Threads. It may be called between steps, and between calls of Logits.
+func (e *Engine) SetThreads(threads int) {
+	e.pool.SetThreads(threads)
+	usesBF16 := e.created[0].bf16 != nil
+	for len(e.created) < e.pool.Threads() {
+		e.created = append(e.created, newThread(e, usesBF16))
+	}
+	e.threads = e.created[:e.pool.Threads()]
 }
 
 // Path returns the path in use.

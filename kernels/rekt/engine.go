@@ -25,7 +25,8 @@ type Engine struct {
 	w       weights
 	packing atomic.Int32 // number of the next weights.pack task; any free thread claims it
 	pool    *vector.Pool
-	threads []*thread
+	threads []*thread // a prefix of created
+	created []*thread // idle threads keep their memory, because the number of threads often returns to an earlier value
 	dealer  kernels.Partitioner
 	checker kernels.Check
 	step    step
@@ -57,10 +58,17 @@ func New(s kernels.Shape, o Options) (*Engine, error) {
 	e := &Engine{shape: s, path: o.Path, tiles: newTiles(ops), pool: vector.NewPool(o.Threads), checker: kernels.NewCheck(s), ask: byItem}
 	e.w = newWeights(s)
 	e.step = newStep(s)
-	for range e.pool.Threads() {
-		e.threads = append(e.threads, newThread(e))
-	}
+	e.SetThreads(o.Threads)
 	return e, nil
+}
+
+// SetThreads changes Options.Threads. It may be called between steps, and between calls of Logits.
+func (e *Engine) SetThreads(threads int) {
+	e.pool.SetThreads(threads)
+	for len(e.created) < e.pool.Threads() {
+		e.created = append(e.created, newThread(e))
+	}
+	e.threads = e.created[:e.pool.Threads()]
 }
 
 // Path returns the path in use.

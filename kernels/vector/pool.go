@@ -31,7 +31,23 @@ type helper struct {
 
 // NewPool returns a pool with the given number of threads, at least one. Call Close to stop its goroutines.
 func NewPool(threads int) *Pool {
-	p := &Pool{errs: make([]error, max(threads, 1)), helpers: make([]helper, max(threads, 1)-1)}
+	p := &Pool{}
+	p.start(threads)
+	return p
+}
+
+// SetThreads changes the number of threads, which is at least one. No phase may be running.
+func (p *Pool) SetThreads(threads int) {
+	if max(threads, 1) != p.Threads() {
+		p.Close()
+		p.start(threads)
+	}
+}
+
+// start starts the helper goroutines.
+func (p *Pool) start(threads int) {
+	p.errs = make([]error, max(threads, 1))
+	p.helpers = make([]helper, max(threads, 1)-1)
 	for k := range p.helpers {
 		h := &p.helpers[k]
 		h.wake = make(chan struct{}, 1)
@@ -43,7 +59,6 @@ func NewPool(threads int) *Pool {
 			}
 		})
 	}
-	return p
 }
 
 // runPending runs a helper's task unless it has already started.
