@@ -44,7 +44,8 @@ func (p *program) nodeListCommand() *cli.Command {
 		return err
 	})
 	c.Description = `CORES and MEMORY show how much of the worker's capacity is allocated to tasks. The memory of
-small tasks is not counted. CPU and RAM show the actual usage of the whole machine.`
+small tasks is not counted, nor are the idle cores that tasks borrow. CPU and RAM show the actual
+usage of the whole machine.`
 	return c
 }
 

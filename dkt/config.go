@@ -29,6 +29,12 @@ type Config struct {
 	// MinGain ends the run after the first restarted cycle (see Rate.Restarts) that lowers the validation log loss by
 	// less than this, in nats per answer. 0 disables it.
 	MinGain float64
+	// KeepGain is how far an epoch after a restart must lower the first cycle's validation log loss to become the best epoch.
+	// 0 means MinGain.
+	KeepGain float64
+	// MinTransfer applies with MinGain. The run ends after its first cycle if the second half of that cycle lowered the validation
+	// log loss by less than this fraction of what it lowered the training loss. 0 disables it.
+	MinTransfer float64
 	// Beta1 and Beta2 are the decay rates of Adam's moments. 0 means 0.9 and 0.999.
 	Beta1, Beta2 float64
 	// SharedMetrics divides the computation of the validation metrics among the members. It changes the last bits of the
@@ -61,6 +67,7 @@ func (c Config) Validate() error {
 	need(c.Clip >= 0, "clip is %g, want at least 0", c.Clip)
 	need(c.Patience >= 0, "patience is %d, want at least 0", c.Patience)
 	need(c.MinGain == 0 || (c.MinGain > 0 && c.Rate.Restarts), "minimum gain is %g; it must not be negative, and a positive value requires learning rate restarts", c.MinGain)
+	need(c.KeepGain >= 0 && c.MinTransfer >= 0, "the gain to keep an epoch is %g and the minimum transfer is %g; they must not be negative", c.KeepGain, c.MinTransfer)
 	faults = append(faults, c.Rate.Validate())
 	return errors.Join(faults...)
 }

@@ -49,13 +49,14 @@ func Predict(b Predictor, p *kernels.Params, set *sequence.Set) ([]float32, erro
 // setShare is the part of a set that one member predicts.
 type setShare struct {
 	set     *sequence.Set
+	member  Member
 	indices []int32 // of the member's sequences
 	starts  []int   // for each of them, the index of its first step among all steps of the set
 	steps   int     // number of steps in the whole set
 }
 
 func shareOfSet(set *sequence.Set, member Member) setShare {
-	all := setShare{set: set, indices: make([]int32, set.Len()), starts: make([]int, set.Len())}
+	all := setShare{set: set, member: member, indices: make([]int32, set.Len()), starts: make([]int, set.Len())}
 	for k := range set.Len() {
 		all.indices[k] = int32(k)
 		all.starts[k] = all.steps
@@ -64,7 +65,7 @@ func shareOfSet(set *sequence.Set, member Member) setShare {
 	if member.Size == 1 {
 		return all
 	}
-	own := setShare{set: set, steps: all.steps}
+	own := setShare{set: set, member: member, steps: all.steps}
 	for _, k := range new(kernels.Partitioner).Deal(outlinesOf(set), member.Size)[member.Rank] {
 		own.indices = append(own.indices, int32(k))
 		own.starts = append(own.starts, all.starts[k])
@@ -96,7 +97,9 @@ func (s setShare) predict(b Predictor, p *kernels.Params) ([]float32, error) {
 	}
 	z := make([]float32, s.steps)
 	for from := 0; from < len(s.indices); from += predictedAtOnce {
-		seqs := s.set.Expand(s.indices[from:min(from+predictedAtOnce, len(s.indices))])
+		indices := s.indices[from:min(from+predictedAtOnce, len(s.indices))]
+		threads := s.member.threadsFor(len(indices) / sequencesPerThread)
+		seqs := s.set.ExpandOn(threads, indices)
 		rows := make([][]float32, len(seqs))
 		for k := range seqs {
 			rows[k] = z[s.starts[from+k]:][:len(seqs[k].In)]
@@ -110,17 +113,42 @@ func (s setShare) predict(b Predictor, p *kernels.Params) ([]float32, error) {
 
 // evaluator measures weights on one set together with the other members. It can be used repeatedly.
 type evaluator struct {
-	set           *sequence.Set
 	member        Member
 	own           setShare
-	right         []uint8
+	right         []uint8 // the label of each predicted answer
+	unasked       []int   // the indices of the other steps, among all steps of the set
 	sharesMetrics bool    // see Config.SharedMetrics
 	bits          []int64 // see gatherLogits
 }
 
 func newEvaluator(set *sequence.Set, member Member, sharesMetrics bool) *evaluator {
-	return &evaluator{set: set, member: member, own: shareOfSet(set, member), right: set.Right(), sharesMetrics: sharesMetrics}
+	e := &evaluator{member: member, own: shareOfSet(set, member), sharesMetrics: sharesMetrics}
+	e.right = make([]uint8, 0, e.own.steps)
+	for _, q := range set.All() {
+		for _, right := range q.Right {
+			if right == kernels.Unasked {
+				e.unasked = append(e.unasked, len(e.right)+len(e.unasked))
+			} else {
+				e.right = append(e.right, right)
+			}
+		}
+	}
+	return e
 }
+
+// predicted is like sequence.Predicted, but does not expand the set again.
+func (e *evaluator) predicted(steps []float32) []float32 {
+	kept := steps[:0]
+	from := 0
+	for _, step := range e.unasked {
+		kept = append(kept, steps[from:step]...)
+		from = step + 1
+	}
+	return append(kept, steps[from:]...)
+}
+
+// answersPerThread is the least work for which another thread speeds up the metrics.
+const answersPerThread = 4096
 
 // evaluate returns the metrics of the weights p, and the logits of the predicted answers.
 func (e *evaluator) evaluate(ctx context.Context, b Predictor, p *kernels.Params, c reduceCall) (metric.Binary, []float32, error) {
@@ -131,12 +159,13 @@ func (e *evaluator) evaluate(ctx context.Context, b Predictor, p *kernels.Params
 	if err != nil {
 		return metric.Binary{}, nil, err
 	}
-	z = sequence.Predicted(e.set, z)
+	z = e.predicted(z)
+	threads := e.member.threadsFor(len(z) / answersPerThread)
 	if !e.sharesMetrics {
-		measured, err := metric.Compute(z, e.right)
+		measured, err := metric.ComputeOn(threads, z, e.right)
 		return measured, z, err
 	}
-	measured, err := metric.ComputeShared(z, e.right, e.member.Rank, e.member.Size, func(v []int64) error { return c.sum(ctx, v) })
+	measured, err := metric.ComputeSharedOn(threads, z, e.right, e.member.Rank, e.member.Size, func(v []int64) error { return c.sum(ctx, v) })
 	return measured, z, err
 }
 

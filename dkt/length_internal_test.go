@@ -28,3 +28,15 @@ func TestState_RejectsARestartedEpochThatOnlyGainsAUC(t *testing.T) {
 		st.History = append(st.History, EpochReport{Valid: valid})
 	}
 }
+
+func TestMayReplaceBest_NeedsOnlyKeepGain(t *testing.T) {
+	t.Parallel()
+	c := Config{Rate: Rate{Falls: 1, Restarts: true}, MinGain: 0.003, KeepGain: 0.001}
+	first := metric.Binary{LogLoss: 0.5}
+	st := &State{History: []EpochReport{{Valid: first}}, BestValid: first}
+	for loss, want := range map[float64]bool{0.4995: false, 0.498: true} {
+		if got := c.mayReplaceBest(st, loss); got != want {
+			t.Errorf("loss %v: got %t, want %t", loss, got, want)
+		}
+	}
+}

@@ -69,3 +69,31 @@ func TestRate_WarmsUpInEachCycle(t *testing.T) {
 		}
 	}
 }
+
+func TestConfig_SkipsTheSecondCycleAfterOverfittingAndKeepsSmallGains(t *testing.T) {
+	t.Parallel()
+	rate := dkt.Rate{Base: 0.01, Falls: 6, Restarts: true}
+	c := dkt.Config{Epochs: 27, Rate: rate, MinGain: 0.003, KeepGain: 0.001, MinTransfer: 1.0 / 3}
+	for name, test := range map[string]struct {
+		trainGain, validGain float64 // per epoch
+		epochs, useful       int
+	}{
+		"overfits":                {0.01, 0.003, 6, 6},
+		"gains enough to go on":   {0.01, 0.004, 27, 27},
+		"gains enough to be kept": {0.001, 0.0005, 9, 9},
+		"gains too little":        {0.0005, 0.0003, 9, 6},
+	} {
+		st := &dkt.State{}
+		planned := 0
+		for !st.Done {
+			planned = c.PlannedEpochs(st.Epoch)
+			st.Epoch++
+			valid := metric.Binary{LogLoss: 0.6 - test.validGain*float64(st.Epoch)}
+			st.History = append(st.History, dkt.EpochReport{Loss: 0.6 - test.trainGain*float64(st.Epoch), Valid: valid})
+			st.Extend(c)
+		}
+		if useful := c.UsefulEpochs(st.History); st.Epoch != test.epochs || planned != test.epochs || useful != test.useful {
+			t.Errorf("%s: ran %d epochs of %d planned, %d useful; want %d, %d useful", name, st.Epoch, planned, useful, test.epochs, test.useful)
+		}
+	}
+}

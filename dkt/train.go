@@ -43,6 +43,9 @@ type Member struct {
 	// members return ErrTurn. Turn may be nil.
 	Turn func() bool
 	Deal Partition // how to partition a step's sequences; nil means evenly
+	// Threads is called before each step and each part of a validation, with the number of threads that this work can use. It
+	// may change the Network's threads, and returns their number, which the trainer then uses too. It may be nil.
+	Threads func(demand int) int
 }
 
 // Partition divides a step's sequences among the members and returns each rank's indices into seqs. All members must
@@ -160,6 +163,7 @@ func (t *trainer) runEpoch(ctx context.Context) error {
 func (t *trainer) runStep(ctx context.Context, steps int) error {
 	st := t.st
 	n := t.n
+	t.member.threadsFor(t.member.stepDemand(t.c.Batch * t.c.Accumulate))
 	if err := n.Begin(st.Params, st.Moment1, st.Moment2, t.current.all); err != nil {
 		return err
 	}

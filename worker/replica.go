@@ -73,7 +73,7 @@ func (n *Node) serveReplica(ctx context.Context, env task.Env, a wire.Assignment
 	defer func() { err = errors.Join(err, n.replicaServer.release()) }() //nolint:contextcheck // Close has a time limit of its own
 	r, err := serve.Start(ctx, serve.Config{
 		Server: server, Blobs: env.Blobs, Stage: a.Stage, Threads: serve.Lanes(env.Cores), Kernels: env.Kernels,
-		Version: env.Version, Logger: env.Logger,
+		Version: env.Version, Logger: env.Logger, OnRequest: n.cfg.Cores.NoteRequest,
 	})
 	if err != nil {
 		return res, err

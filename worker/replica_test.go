@@ -17,6 +17,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dkt/checkpoint"
 	"cohort/kernels"
+	"cohort/worker/cores"
 )
 
 // serveStage stores a small model in blobs, and returns a stage that serves it. It calls spoil to let the test modify
@@ -124,6 +125,18 @@ func TestReplica_ServesUntilItsTaskIsLost(t *testing.T) {
 	if len(c.results) > 0 || len(c.readies) > 1 {
 		t.Errorf("told %+v, %+v", c.results, c.readies)
 	}
+}
+
+func TestReplica_KeepsACoreFromOtherTasksOnceItHasRequests(t *testing.T) {
+	pool := cores.NewPool(4)
+	training := pool.Reserve(1, 0)
+	c, n := startServing(t, func(cfg *Config, _ *wire.ServeSettings) { cfg.Cores = pool })
+	defer closeNode(t, c, n)
+	c.await(t, "readiness", func() bool { return len(c.readies) == 1 })
+	idle := training.Threads(cores.All)
+	c.await(t, "a core for the replica", func() bool {
+		return queryReplica(c.readies[0].Addr) == nil && training.Threads(cores.All) == idle-1
+	})
 }
 
 // During a rollout two versions serve side by side, even if the configuration file sets a fixed port.

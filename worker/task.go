@@ -120,11 +120,17 @@ func (n *Node) executeTask(ctx context.Context, t *runningTask, log *slog.Logger
 	defer requests.stop()
 	shards := &taskShards{shared: &n.shards, load: n.fetchShards}
 	defer shards.close()
+	share := n.cfg.Cores.Reserve(t.a.Task.Granted.Cores, t.a.Priority)
+	defer share.Release()
+	setProgress := func(p wire.Progress) {
+		p.Cores = share.Cores()
+		n.reports.setProgress(t.token(), p)
+	}
 	return n.taskTable().Run(ctx, task.Env{
 		Logger:   slog.New(n.reports.handler(t.token(), log.Handler())),
-		Progress: func(p wire.Progress) { n.reports.setProgress(t.token(), p) },
+		Progress: setProgress,
 		Version:  n.cfg.Version, Kernels: n.kernels, Dir: n.execDir, TempDir: n.cfg.DataDir, Exec: n.cfg.Exec, GPU: n.gpuOpener(ctx, t),
-		GPUs: n.cfg.GPUs, CheckKernels: n.checkKernels,
+		GPUs: n.cfg.GPUs, CheckKernels: n.checkKernels, Share: share,
 		Blobs: n.cfg.Blobs, Shards: shards, Stream: n.streamConn, Attempts: n.sealAttempts, Forgotten: n.forgottenStudents,
 		Hub: n.hub, Dial: n.cfg.Dial, Timings: n.cfg.Timings, Updates: t.updates,
 		Registry: &registry{n, t}, RequestRound: requests.set,

@@ -21,6 +21,7 @@ import (
 	"cohort/kernels/cpu"
 	"cohort/kernels/cuda"
 	"cohort/worker/collective"
+	"cohort/worker/cores"
 	"cohort/worker/device"
 	"cohort/worker/stage"
 )
@@ -75,6 +76,8 @@ type Config struct {
 
 	// Group is set if the process has several workers; see wire.Node.Group.
 	Group string
+	// Cores holds the cores that tasks may borrow. The workers of a process share one pool. The default has Resources.Cores.
+	Cores *cores.Pool
 	// MemoryLimitMB is the configured memory limit of the whole process, or 0. The health check applies it in addition to
 	// the limits of the operating system.
 	MemoryLimitMB int64
@@ -163,6 +166,9 @@ func (c *Config) fillDefaults() {
 	machine := device.Inventory()
 	if c.Resources.Cores <= 0 {
 		c.Resources.Cores = machine.Cores
+	}
+	if c.Cores == nil {
+		c.Cores = cores.NewPool(c.Resources.Cores)
 	}
 	if c.Resources.MemoryMB <= 0 {
 		c.Resources.MemoryMB = machine.MemoryMB

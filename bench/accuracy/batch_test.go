@@ -102,7 +102,8 @@ func trainInProcess(b *testing.B, students task.Shards, blobs *traintest.Blobs, 
 		Epochs:     func(context.Context, []wire.EpochMetrics) error { return nil },
 	}
 	a := members.Assignment(b, 0, s)
-	a.Task.Granted.Cores, a.Stage.Code = runtime.GOMAXPROCS(0), stagekind.VersionAt(stagekind.Train, wire.FeatureLevel)
+	env.Cores = runtime.GOMAXPROCS(0)
+	a.Stage.Code = stagekind.VersionAt(stagekind.Train, wire.FeatureLevel)
 	result, err := train.Train(ctx, env, a)
 	if err != nil {
 		b.Fatal(err)

@@ -6,6 +6,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -23,6 +24,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/stream"
+	"cohort/worker/cores"
 	"cohort/worker/device"
 )
 
@@ -128,6 +130,7 @@ func (c *Cluster) start(ctx context.Context, conf Config) error {
 	}
 	have := device.Inventory()
 	group := rand.Text()
+	sharedCores := cores.NewPool(cmp.Or(conf.Cores*conf.Workers, runtime.GOMAXPROCS(0)))
 	for k := range conf.Workers {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -141,7 +144,7 @@ func (c *Cluster) start(ctx context.Context, conf Config) error {
 		w, err := StartWorker(ctx, Worker{
 			ID: id, DataDir: filepath.Join(conf.DataDir, id), Coordinators: []string{c.URL()}, Listen: "127.0.0.1:0", TLS: protected,
 			Cores: coresOf(conf, k), MemoryMB: max(1, have.MemoryMB/int64(conf.Workers)), Kernels: conf.Kernels,
-			Exec: conf.Exec, Version: conf.Version, Logger: conf.Logger, AtRest: conf.AtRest, stream: conn, group: group,
+			Exec: conf.Exec, Version: conf.Version, Logger: conf.Logger, AtRest: conf.AtRest, stream: conn, group: group, sharedCores: sharedCores,
 		})
 		if err != nil {
 			return err

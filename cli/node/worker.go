@@ -19,6 +19,7 @@ import (
 	"cohort/dataplane/stream"
 	"cohort/worker"
 	"cohort/worker/collective"
+	"cohort/worker/cores"
 )
 
 // Timeouts of a worker.
@@ -47,6 +48,7 @@ type Worker struct {
 	AtRest       atrest.Setting // encryption of DataDir
 	stream       *stream.Conn   // connection to a coordinator in the same process
 	group        string         // set if the worker shares its process; see wire.Node.Group
+	sharedCores  *cores.Pool    // set together with group
 	protection   protection
 	route        route
 	resolver     *net.Resolver // nil selects the system's resolver
@@ -117,6 +119,7 @@ func StartWorker(ctx context.Context, c Worker) (*WorkerNode, error) {
 		ListCoordinators: api.Coordinators,
 		StreamTLS:        c.streamTLS(),
 		Group:            c.group,
+		Cores:            c.sharedCores,
 		MemoryLimitMB:    c.processLimitMB(),
 	})
 	if err != nil {

@@ -234,7 +234,7 @@ type TrainSpec struct {
 	//
 	// Empty means FirstAnswersExcluded in a stored job or model.
 	FirstAnswers string `yaml:"first_answers,omitempty" json:"first_answers,omitempty"`
-	// Length determines the number of epochs for `rekt` if `train.epochs` is not set. `auto` chooses 9, 15 or 27 epochs by
+	// Length determines the number of epochs for `rekt` if `train.epochs` is not set. `auto` chooses 6, 9, 15 or 27 epochs by
 	// validation log loss. `fixed` trains for 6 epochs. See `cohort docs rekt`. Default: `auto`.
 	//
 	// Empty means LengthFixed in a stored job or model.

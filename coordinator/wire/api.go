@@ -87,6 +87,8 @@ type Progress struct {
 	Lines    []string `json:"lines,omitempty"` // log lines since the last report
 	// LengthNote is a human-readable explanation of Epochs if training chooses its own length. Epochs can then grow.
 	LengthNote string `json:"length_note,omitempty"`
+	// Cores is the number of cores that the task has now, including the idle cores that its worker lends it.
+	Cores int `json:"cores,omitempty"`
 
 	Membership *Membership `json:"membership,omitempty"` // set for a task of an elastic stage
 	Pace       *Pace       `json:"pace,omitempty"`       // set by the first member of a round, once it has timed enough steps
@@ -190,7 +192,7 @@ type JobView struct {
 // StageView is a stage with its tasks.
 type StageView struct {
 	Stage
-	TaskList []Task `json:"task_list"`
+	TaskList []Task `json:"task_list"` // the cores granted to a running task include those that it has borrowed
 	// Parts counts this stage's trials or folds by status. It is set if they are not listed as separate stages.
 	Parts map[Status]int `json:"parts,omitempty"`
 	// Best is the highest value that any of these trials or folds has reached so far.
@@ -273,6 +275,8 @@ type Assignment struct {
 	Production *Lineage `json:"production,omitempty"`
 	// Level is the cluster's feature level, or 0 if that is below LevelSafeguards.
 	Level int `json:"level,omitempty"`
+	// Priority is the job's priority, by which the worker lends its idle cores.
+	Priority int `json:"priority,omitempty"`
 }
 
 // TasksReply is a worker's whole current set of assignments.

@@ -267,6 +267,8 @@ const (
 
 // Level 24.
 const (
+	// BorrowedCores guarantees that workers lend their idle cores to running tasks, so the scheduler grants no spare cores.
+	BorrowedCores = 24
 	// ChangingCourses makes the drift check compare like with like, and lets a user accept a dataset as its baseline.
 	ChangingCourses = 24
 	// CrashLimits fails a task that keeps crashing its workers.
@@ -292,6 +294,8 @@ const (
 	// SafeRetraining makes the retraining after an erasure replace only the version that it was made for. Rollbacks skip
 	// the versions that an erasure has retired, and an overdue erasure raises an alert.
 	SafeRetraining = 24
+	// ScaledLength makes train.length: auto keep smaller gains on a large validation set, and skip a cycle that cannot pay.
+	ScaledLength = 24
 	// SkipAlerts raises an alert for a schedule that keeps skipping its runs.
 	SkipAlerts = 24
 	// StandbyVersions gives a version that regains its traffic the deployment's current number of replicas, and lets a

@@ -16,6 +16,11 @@ type Engine interface {
 	Close() error
 }
 
+// Resizable is an Engine whose number of threads can change between steps, without affecting its results.
+type Resizable interface {
+	SetThreads(threads int)
+}
+
 // PathGPU is the Path of engines on a GPU.
 const PathGPU cpu.Path = "cuda"
 

@@ -11,6 +11,7 @@ import (
 
 // handleInvocations responds with P(correct) of each skill after each sequence of the request.
 func (r *Replica) handleInvocations(w http.ResponseWriter, req *http.Request) {
+	r.onRequest()
 	ctx, cancel := context.WithTimeout(req.Context(), r.timeout)
 	defer cancel()
 	out, err := r.predict(ctx, w, req)

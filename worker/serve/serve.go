@@ -29,6 +29,8 @@ type Config struct {
 	Queue   int           // maximum number of queued sequences; further requests are rejected
 	States  int64         // size of the state cache in bytes; 0 selects the size in the stage's settings, or else the server's budget
 	Logger  *slog.Logger
+	// OnRequest is called for each request for predictions. It must not block, and may be nil.
+	OnRequest func()
 }
 
 // Defaults and limits of a replica.
@@ -57,6 +59,8 @@ type Replica struct {
 	stop     func()
 	once     sync.Once
 	closed   error // the error that Close returns
+
+	onRequest func() // see Config.OnRequest
 }
 
 // Start loads the model that the stage names, and serves it until Close. If the error is a *dataplane.InputError, a
@@ -67,6 +71,9 @@ func Start(ctx context.Context, c Config) (*Replica, error) {
 	}
 	if c.Queue == 0 {
 		c.Queue = defaultQueue
+	}
+	if c.OnRequest == nil {
+		c.OnRequest = func() {}
 	}
 	s, err := readSettings(c.Stage)
 	if err != nil {
@@ -79,7 +86,7 @@ func Start(ctx context.Context, c Config) (*Replica, error) {
 	}
 	r := &Replica{
 		model: m, metrics: measures, version: c.Version, timeout: c.Timeout, log: c.Logger, server: c.Server,
-		states: newStateCache(budgetFor(c, s)), learned: newLearnedQuestions(c, m.Network),
+		states: newStateCache(budgetFor(c, s)), learned: newLearnedQuestions(c, m.Network), onRequest: c.OnRequest,
 	}
 	r.stopping, r.stop = context.WithCancel(c.Server.closing)
 	r.metrics.addGauges(m, r.states)

@@ -71,6 +71,7 @@ func readStep(w http.ResponseWriter, req *http.Request) (q wire.StepRequest, err
 // and the request lacks the earlier answers that are needed to rebuild it, the status is 409, and the response gives
 // the position from which to resend.
 func (r *Replica) runStep(ctx context.Context, q wire.StepRequest, room []byte) (out []byte, status int, err error) {
+	r.onRequest()
 	answers, err := r.model.readAttempts(q)
 	if err != nil {
 		return nil, 0, err

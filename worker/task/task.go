@@ -16,6 +16,7 @@ import (
 	"cohort/dataplane/stream"
 	"cohort/kernels/cuda"
 	"cohort/worker/collective"
+	"cohort/worker/cores"
 )
 
 // Func runs a task and returns its outputs and result. It returns when the task finishes or ctx ends. It reports errors
@@ -35,6 +36,15 @@ func (t Table) Run(ctx context.Context, env Env, a wire.Assignment) (wire.TaskRe
 	return f(ctx, env, a)
 }
 
+// Threads returns how many threads the task may use for its next piece of work, which can use at most demand threads. The
+// result changes while the task runs, so long work must ask again.
+func (e Env) Threads(demand int) int {
+	if e.Share == nil {
+		return max(min(e.Cores, demand), 1)
+	}
+	return e.Share.Threads(demand)
+}
+
 // Env holds the resources and services available to a task. Commit, Checkpoint, Epochs and Ready send the task's
 // fencing token, so they have no effect once the task has been revoked.
 type Env struct {
@@ -48,6 +58,8 @@ type Env struct {
 	Dir     string   // absolute path of the parent directory for the work directories of exec stages
 	TempDir string   // directory for events that do not fit in memory; empty means the system default
 	Exec    []string // allowlist of the programs that exec stages may run
+	// Share lends the task the worker's idle cores; see Threads. It may be nil.
+	Share *cores.Share
 	// CheckKernels returns a *WrongArithmeticError unless the named CPU kernels compute the known answers. It may be nil.
 	CheckKernels func(path string) error
 	// GPUs describes the worker's GPUs, by ordinal.

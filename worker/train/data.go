@@ -13,6 +13,7 @@ import (
 	"cohort/dkt/input"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
+	"cohort/worker/cores"
 	"cohort/worker/model"
 	"cohort/worker/task"
 )
@@ -95,13 +96,14 @@ func LoadCorpus(
 		c.timed = &timeSplit{past: c, trained: parts[sequence.Train], newSkills: CanReplay(m.Kind)}
 	}
 
-	c.testOptions = c.windowOptions(kind, sequence.Test, env.Cores)
+	threads := env.Threads(cores.All)
+	c.testOptions = c.windowOptions(kind, sequence.Test, threads)
 	for _, part := range []sequence.Part{sequence.Train, sequence.Valid, sequence.Test} {
 		cut := c.recent.cut
 		if part == sequence.Test {
 			cut = sequence.CutPacked
 		}
-		c.Parts[part], err = cut(parts[part], c.windowOptions(kind, part, env.Cores))
+		c.Parts[part], err = cut(parts[part], c.windowOptions(kind, part, threads))
 		if err != nil {
 			return nil, fmt.Errorf("cut histories into windows: %w", err)
 		}

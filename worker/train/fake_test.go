@@ -9,6 +9,7 @@ import (
 	"go.uber.org/goleak"
 
 	"cohort/coordinator/wire"
+	"cohort/worker/cores"
 	"cohort/worker/task"
 	"cohort/worker/train/traintest"
 )
@@ -21,7 +22,8 @@ type round struct {
 	t        *testing.T
 	blobs    *traintest.Blobs
 	students *traintest.Students
-	version  int // code version of the stage; 0 is an early version
+	version  int          // code version of the stage; 0 is an early version
+	share    *cores.Share // may be nil
 
 	mu          sync.Mutex
 	checkpoints []wire.Checkpoint
@@ -42,6 +44,7 @@ func (r *round) env(rank int) task.Env {
 	return task.Env{
 		Blobs: r.blobs, Shards: r.students, Hub: r.Hubs[rank],
 		Dial:         traintest.Dial,
+		Share:        r.share,
 		RequestRound: func(*wire.RoundRequest) {},
 		Progress: func(p wire.Progress) {
 			r.mu.Lock()

@@ -9,6 +9,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/kernels"
 	"cohort/kernels/cuda"
+	"cohort/worker/cores"
 	"cohort/worker/model"
 	"cohort/worker/model/kinds"
 	"cohort/worker/task"
@@ -47,7 +48,7 @@ func windowsOf(k model.Kind, window int) int {
 	return 1
 }
 
-// NewEngine returns the engine for a task. The caller must close it.
+// NewEngine returns the engine for a task, with the threads that the task may use now. The caller must close it.
 func NewEngine(env task.Env, a wire.Assignment, shape kernels.Shape, m jobfile.ModelSpec, t jobfile.TrainSpec) (model.Engine, error) {
 	kind, err := kindOf(shape.Architecture)
 	if err != nil {
@@ -57,7 +58,7 @@ func NewEngine(env task.Env, a wire.Assignment, shape kernels.Shape, m jobfile.M
 		Shape:   shape,
 		Model:   m,
 		Train:   t,
-		Threads: max(a.Task.Granted.Cores, 1),
+		Threads: max(env.Threads(cores.All), a.Task.Granted.Cores),
 		Path:    KernelPath(env, t),
 		OnGPU: func(module string, newEngine func(cuda.Device) (model.Engine, error)) (model.Engine, error) {
 			return openGPUEngine(env, a, module, newEngine)

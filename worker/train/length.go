@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"math"
 
 	"cohort/dataplane/lake"
 	"cohort/dkt"
@@ -12,6 +13,28 @@ import (
 // minCycleGain applies to train.length: auto. Training ends after the first restarted learning-rate cycle that lowers
 // the validation log loss by less than this, in nats per answer. DESIGN.md has the measurements.
 const minCycleGain = 0.003
+
+const (
+	// keepGainPerAnswer, divided by the square root of the number of validation answers, is the gain for which an epoch after a
+	// restart is kept. That is about one and a half standard errors of the validation log loss.
+	keepGainPerAnswer = 0.7
+	// minTransfer is the value of dkt.Config.MinTransfer.
+	minTransfer = 1.0 / 3
+	// minTransferAnswers is the number of validation answers below which the transfer is too noisy to end a run.
+	minTransferAnswers = 20_000
+)
+
+// scaleLengthRule makes a run that chooses its length keep smaller gains on a large validation set, and skip a second cycle
+// that cannot pay.
+func scaleLengthRule(c *dkt.Config, validAnswers int64) {
+	if !c.ChoosesLength() {
+		return
+	}
+	c.KeepGain = min(keepGainPerAnswer/math.Sqrt(float64(validAnswers)), minCycleGain)
+	if validAnswers >= minTransferAnswers {
+		c.MinTransfer = minTransfer
+	}
+}
 
 // lengthFile is the name of the file that a training stage with train.length: auto outputs, and that its
 // cross-validation folds read.
@@ -48,6 +71,7 @@ func (j *Job) adoptLength(ctx context.Context, hash string) error {
 	}
 	j.config.Epochs = chosen.Epochs
 	j.config.MinGain = 0
+	j.config.KeepGain = 0
 	return nil
 }
 

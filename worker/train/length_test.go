@@ -5,8 +5,13 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dkt"
 	"cohort/dkt/metric"
 	"cohort/kernels/cpu"
@@ -123,5 +128,36 @@ func TestEpochMetrics_PreserveBestEpochChosenByTraining(t *testing.T) {
 	}
 	if got := wire.BestEpoch(epochMetrics(history, nil)).Epoch; got != 3 {
 		t.Errorf("best epoch = %d, want 3", got)
+	}
+}
+
+func TestOpen_ScalesTheLengthRuleOnlyInNewStages(t *testing.T) {
+	t.Parallel()
+	for level, want := range map[int]float64{featurelevel.ScaledLength - 1: 0, featurelevel.ScaledLength: minCycleGain} {
+		r, s := autoLengthRound(t, 1, false)
+		r.version = stagekind.VersionAt(stagekind.Train, level)
+		j, err := Open(t.Context(), r.env(0), r.assignment(0, s))
+		if err != nil {
+			t.Fatal(err)
+		}
+		j.Close()
+		if j.config.KeepGain != want {
+			t.Errorf("level %d: got the gain %v, want %v", level, j.config.KeepGain, want)
+		}
+	}
+}
+
+func TestScaleLengthRule_TrustsALargeValidationSet(t *testing.T) {
+	t.Parallel()
+	for answers, want := range map[int64]dkt.Config{
+		19_000:  {MinGain: 0.003, KeepGain: 0.003},
+		50_000:  {MinGain: 0.003, KeepGain: 0.003, MinTransfer: 1.0 / 3},
+		490_000: {MinGain: 0.003, KeepGain: 0.001, MinTransfer: 1.0 / 3},
+	} {
+		got := dkt.Config{MinGain: minCycleGain}
+		scaleLengthRule(&got, answers)
+		if diff := cmp.Diff(want, got, cmpopts.EquateApprox(0, 1e-9)); diff != "" {
+			t.Errorf("%d answers (-want +got):\n%s", answers, diff)
+		}
 	}
 }

@@ -148,6 +148,7 @@ func (m *member) awaitRound(ctx context.Context) (wire.Round, error) {
 			m.nextRequest = wire.RoundRequest{Round: r.Number}
 		}
 		m.env.RequestRound(&m.nextRequest)
+		m.env.Threads(1) // returns the borrowed cores
 		m.env.Progress(m.monitor.waitingProgress(m.st))
 		select {
 		case <-changed:
@@ -185,7 +186,7 @@ func (m *member) takePartInRound(parent context.Context, r wire.Round) (err erro
 		watching.Wait()
 	}()
 
-	member := dkt.Member{Rank: r.Rank(m.task.ID), Size: len(r.Members)}
+	member := dkt.Member{Rank: r.Rank(m.task.ID), Size: len(r.Members), Threads: m.j.useThreads}
 	if !m.gang {
 		member.Turn = func() bool { return m.env.Updates.HasRoundAfter(r.Number) }
 	}

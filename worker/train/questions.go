@@ -39,7 +39,7 @@ func (j *Job) sumItemErrors(ctx context.Context, st *dkt.State, member dkt.Membe
 		toPredict = append(toPredict, ownValid)
 	}
 	for _, set := range toPredict {
-		if err := sums.predict(ctx, j.engine, served, set); err != nil {
+		if err := sums.predict(ctx, j.engine, served, set, j.useThreads); err != nil {
 			return nil, fmt.Errorf("cannot compute predictions for the training data: %w", err)
 		}
 	}
@@ -94,13 +94,15 @@ func (s *itemErrorSums) named(names []string, numbers []int32) (items []checkpoi
 }
 
 // predict predicts a set with the weights p, and adds the predictions to the sums. It works in chunks, so that the logits
-// are still in the CPU cache when they are summed.
-func (s *itemErrorSums) predict(ctx context.Context, e dkt.Predictor, p *kernels.Params, set *sequence.Set) error {
+// are still in the CPU cache when they are summed. useThreads is like dkt.Member.Threads.
+func (s *itemErrorSums) predict(
+	ctx context.Context, e dkt.Predictor, p *kernels.Params, set *sequence.Set, useThreads func(demand int) int,
+) error {
 	for chunk := range set.Chunks() {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		expanded := &sequence.Set{Seqs: chunk.Sequences()}
+		expanded := &sequence.Set{Seqs: chunk.SequencesOn(useThreads(chunk.Len()))}
 		logits, err := dkt.Predict(e, p, expanded)
 		if err != nil {
 			return err

@@ -20,6 +20,7 @@ import (
 	"cohort/kernels/cuda"
 	"cohort/kernels/vector"
 	"cohort/worker/collective"
+	"cohort/worker/cores"
 	"cohort/worker/model"
 	"cohort/worker/task"
 )
@@ -36,7 +37,6 @@ type Job struct {
 	membership wire.Membership
 	level      int // see wire.Stage.CodeLevel
 	mastered   jobfile.MasteredSpec
-	threads    int
 	path       vector.Path           // CPU kernels for computations outside the engine
 	validation dkt.Validation        // validation logits of the latest best epoch that this task validated
 	itemErrors []checkpoint.Question // the result of sumItemErrors, if the members computed it together
@@ -94,6 +94,9 @@ func openJob(ctx context.Context, env task.Env, a wire.Assignment, s wire.TrainS
 	if err != nil {
 		return nil, err
 	}
+	if a.Stage.CodeLevel() >= featurelevel.ScaledLength {
+		scaleLengthRule(&config, data.Parts[sequence.Valid].Answers())
+	}
 	if err := checkStepSize(config, s, a.Stage.CodeLevel()); err != nil {
 		return nil, err
 	}
@@ -110,7 +113,7 @@ func openJob(ctx context.Context, env task.Env, a wire.Assignment, s wire.TrainS
 
 	env.Logger.Info("loaded", "skills", len(data.Skills), "train_sequences", data.Parts[sequence.Train].Len(),
 		"train_answers", data.Parts[sequence.Train].Answers(), "valid_answers", data.Parts[sequence.Valid].Answers(),
-		"batch", config.Batch, "learning_rate", config.Rate.Base, "kernels", string(engine.Path()), "threads", max(a.Task.Granted.Cores, 1))
+		"batch", config.Batch, "learning_rate", config.Rate.Base, "kernels", string(engine.Path()))
 	return &Job{
 		env:        env,
 		config:     config,
@@ -119,7 +122,6 @@ func openJob(ctx context.Context, env task.Env, a wire.Assignment, s wire.TrainS
 		engine:     engine,
 		level:      a.Stage.CodeLevel(),
 		mastered:   s.Mastered,
-		threads:    a.Task.Granted.Cores,
 		path:       cmp.Or(KernelPath(env, s.Train), vector.Best()),
 		arithmetic: arithmeticOf(env, a, config, s, engine.Path()),
 	}, nil
@@ -210,7 +212,7 @@ func (j *Job) fitMastery(ctx context.Context, p *kernels.Params, m checkpoint.Mo
 			return nil, err
 		}
 	}
-	return fitMastery(p, m, j.path, j.threads, j.data, tested, j.mastered.Right, j.level)
+	return fitMastery(p, m, j.path, j.env.Threads(cores.All), j.data, tested, j.mastered.Right, j.level)
 }
 
 // putChosenSettings stores the settings that training chose and that later stages need, and adds them to outputs.

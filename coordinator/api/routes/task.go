@@ -154,9 +154,11 @@ func (p *Progress) fill(view *wire.JobView, isPart func(task string) bool) {
 		addReports(view.Training, reports)
 	}
 	for _, s := range view.Stages {
-		for _, k := range s.TaskList {
+		for n := range s.TaskList {
+			k := &s.TaskList[n]
 			if q, ok := reports[k.ID]; ok && k.Status == wire.Running && q.Token == k.Token {
 				view.Progress = append(view.Progress, q)
+				k.Granted.Cores = max(k.Granted.Cores, q.Cores)
 			}
 		}
 	}

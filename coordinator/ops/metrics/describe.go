@@ -34,7 +34,7 @@ func describeMetrics() map[string]desc {
 	gauge("attempt_log_sealed_bytes", "Total size of the attempt log's sealed segments.")
 
 	gauge("workers", "Number of workers by status: ready, draining or down.", "status")
-	gauge("worker_cores", "CPU cores of ready workers. The 'use' label is either 'used' or 'free'.", "use")
+	gauge("worker_cores", "CPU cores of ready workers. The 'use' label is either 'used' (reserved by tasks) or 'free'.", "use")
 	gauge("scheduler_tasks", "Tasks of active jobs, by state: 'placed' (assigned to a worker), 'waiting' (not yet assigned) or 'tried_again' (waiting for a retry).", "state")
 	gauge("jobs", "Number of jobs by status.", "status")
 

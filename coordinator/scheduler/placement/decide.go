@@ -28,9 +28,8 @@ const maxPlacements = 256
 // or not at all. An elastic stage first gets its minimum number of tasks. After all jobs of the same priority have been
 // considered, it grows onto the nodes and GPUs that it does not use yet, up to its limit (see LimitGrowth).
 //
-// Elastic tasks on CPUs and test tasks also get the spare cores of their nodes, because they can use any number of
-// cores. Trials do not, because other trials run on the same node. If a job finds no capacity, it preempts (recalls)
-// elastic tasks of lower priority.
+// A task on a CPU gets only the cores that its stage requests, and borrows more from its worker; see grantsSpareCores. If a
+// job finds no capacity, it preempts (recalls) elastic tasks of lower priority.
 func Decide(v *state.View, now int64) (decisions []Decision, next int64) {
 	p := newPlanner(v, now)
 	for _, n := range v.Nodes(nil) {

@@ -36,7 +36,7 @@ func (c *cluster) expect(what string, want, got any) {
 	}
 }
 
-func TestElasticStage_GetsOneTaskPerNodeWithAllCores(t *testing.T) {
+func TestElasticStage_GetsOneTaskPerNodeWithAllCoresUnlessWorkersLendThem(t *testing.T) {
 	c := newCluster(t)
 	c.submit("j", 0, elastic(2, 3))
 	c.node("a", 4)

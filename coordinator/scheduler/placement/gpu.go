@@ -6,6 +6,7 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 const (
@@ -102,6 +103,12 @@ func (p *planner) reserveGPUs(s *wire.Stage, missing int) {
 		share.GPUs[gpu.index] = s.GPU
 		p.reservedGPUs.add(gpu.node, share)
 	}
+}
+
+// grantsSpareCores reports whether a task gets more cores than its stage requests. A task on a CPU borrows them from its
+// worker instead, unless the cluster may have workers that do not lend cores.
+func (p *planner) grantsSpareCores(granted wire.Resources) bool {
+	return granted.GPUs != (wire.GPUs{}) || p.v.Level() < featurelevel.BorrowedCores
 }
 
 // spareCores returns the number of a node's free cores that may be granted as extra cores. It holds back one core for

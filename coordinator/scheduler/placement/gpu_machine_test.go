@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
@@ -201,4 +203,18 @@ func TestGPUs_FractionalTasksStillSpreadWhileWholeGPUTaskRuns(t *testing.T) {
 	}
 	c.decide()
 	c.expect("shares", wire.GPUs{100, 25, 25, 25}, c.use("").GPUs)
+}
+
+func TestDecide_GrantsSpareCoresOnlyToGPUTasksIfWorkersLendCores(t *testing.T) {
+	c := newGPUMachine(t)
+	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+	test := stage("test", jobfile.Batch, 1)
+	test.Kind = stagekind.Test
+	for job, s := range map[string]wire.Stage{"training": elastic(1, 1), "test": test, "gpu": onGPUs(4, 100)} {
+		c.submit(job, 0, s)
+		c.decide()
+	}
+	c.expect("training", 1, c.use("training").Cores)
+	c.expect("test", 1, c.use("test").Cores)
+	c.expect("gpu", 8, c.use("gpu").Cores)
 }

@@ -78,5 +78,12 @@ type engine struct {
 // Path implements model.Engine.
 func (e engine) Path() cpu.Path { return e.path }
 
+// SetThreads implements model.Resizable. It does nothing on a GPU.
+func (e engine) SetThreads(threads int) {
+	if backend, ok := e.backend.(model.Resizable); ok {
+		backend.SetThreads(threads)
+	}
+}
+
 // Close implements model.Engine.
 func (e engine) Close() error { return e.backend.Close() } //nolint:wrapcheck // the backend's error names the backend

@@ -1,0 +1,102 @@
+package train
+
+import (
+	"maps"
+	"slices"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/wire"
+	"cohort/kernels"
+	"cohort/kernels/cpu"
+	"cohort/worker/cores"
+	"cohort/worker/model"
+	"cohort/worker/train/traintest"
+)
+
+// crowdedEngine lets another task reserve a different number of cores after each step, and records the threads of its steps.
+type crowdedEngine struct {
+	model.Engine
+	pool    *cores.Pool
+	other   *cores.Share
+	path    cpu.Path
+	threads int
+	steps   int
+	used    map[int]bool
+}
+
+func (e *crowdedEngine) Path() cpu.Path { return e.path }
+
+func (e *crowdedEngine) SetThreads(threads int) {
+	e.threads = threads
+	e.Engine.(model.Resizable).SetThreads(threads)
+}
+
+func (e *crowdedEngine) Update(p *kernels.Params, m, v []float32, a kernels.AdamStep, lazy bool) error {
+	e.used[e.threads] = true
+	e.steps++
+	e.other.Release()
+	e.other = e.pool.Reserve([]int{15, 0, 14, 13}[e.steps%4], 0)
+	return e.Engine.Update(p, m, v, a, lazy)
+}
+
+func threadsRound(t *testing.T) *round {
+	t.Helper()
+	r := newRound(t, 1, traintest.NewStudents(40))
+	r.students.WithItems(t, r.blobs)
+	return r
+}
+
+// trainCrowded trains on a worker with 16 cores. It returns the hash of the weights, and the numbers of threads that the steps had.
+func trainCrowded(t *testing.T, s wire.TrainSettings, path cpu.Path) (weights string, threads []int) {
+	t.Helper()
+	pool := cores.NewPool(16)
+	engine := &crowdedEngine{pool: pool, other: pool.Reserve(15, 0), path: path, used: map[int]bool{}}
+	r := threadsRound(t)
+	r.share = pool.Reserve(1, 0)
+	var trained *member
+	errs := r.runChanged(s, func(_ int, m *member) {
+		engine.Engine = m.j.engine
+		m.j.engine = engine
+		trained = m
+	})
+	if errs[0] != nil {
+		t.Fatal(errs[0])
+	}
+	if path == model.PathGPU && r.share.Cores() != 1 {
+		t.Errorf("the task on a GPU has %d cores, want 1", r.share.Cores())
+	}
+	return trained.st.BestHash, slices.Sorted(maps.Keys(engine.used))
+}
+
+func TestTrain_GivesTheUsualHashWhileItsThreadsChange(t *testing.T) {
+	t.Parallel()
+	bf16 := traintest.Settings()
+	bf16.Train.Precision = "bf16"
+	bf16.Train.GPU = "none"
+	graph := traintest.Settings()
+	graph.Model.Engine = model.EngineGraph
+	for name, s := range map[string]wire.TrainSettings{"dkt": traintest.Settings(), "bf16": bf16, "graph": graph, jobfile.ReKT: traintest.ReKT()} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s.Train.Kernels = "auto"
+			want := decode(t, mustRun(t, threadsRound(t), s)[0]).Weights
+			got, threads := trainCrowded(t, s, cpu.Best())
+			if got != want {
+				t.Errorf("got the weights %s, want %s", got, want)
+			}
+			if diff := cmp.Diff([]int{1, 2, 3, 4}, threads); diff != "" {
+				t.Errorf("threads of steps with 16 sequences (-want +got):\n%s", diff)
+			}
+		})
+	}
+}
+
+func TestTrain_BorrowsNoCoresOnAGPU(t *testing.T) {
+	t.Parallel()
+	if _, threads := trainCrowded(t, traintest.Settings(), model.PathGPU); !slices.Equal(threads, []int{0}) {
+		t.Errorf("got the threads %v, want the engine never to be resized", threads)
+	}
+}
