@@ -1,6 +1,6 @@
 # Targets for generated files, special builds and benchmarks. The test suites are in .ci/runner/suites.go.
 
-.PHONY: bench-overload web kernels screens sbom scale idle snapshots page-speed benchcmp bench-peers bench-duckdb bench-mlflow bench-students bench-courses bench-learning
+.PHONY: bench-overload web kernels screens sbom scale idle snapshots page-speed benchcmp bench-peers bench-peers-rekt bench-duckdb bench-mlflow bench-students bench-courses bench-learning
 
 ## Generated files
 
@@ -58,7 +58,13 @@ bench-peers: build # compare training with PyTorch and oneDNN, and the import wi
 	@test -x $(VENV)/bin/pip || /usr/bin/python3 -m venv $(VENV)
 	$(VENV)/bin/pip install --quiet --upgrade $(TORCH) numpy
 	bin/cohort bench peers --python $(VENV)/bin/python --count $(COUNT) $(LOG)
+	@$(MAKE) --no-print-directory bench-peers-rekt BUILD=
 	@$(MAKE) --no-print-directory bench-duckdb BUILD=
+
+bench-peers-rekt: $(BUILD) # compare only rekt's training with PyTorch, which it installs; needs no oneDNN, g++ or root
+	@test -x $(VENV)/bin/pip || /usr/bin/python3 -m venv $(VENV)
+	$(VENV)/bin/pip install --quiet --upgrade $(TORCH) numpy
+	bin/cohort bench peers --kind rekt --python $(VENV)/bin/python --count $(COUNT)
 
 # FLAGS takes the flags of `cohort bench job`, such as "--students 17000" or "--compare FILE".
 bench-duckdb: $(BUILD) # time a whole job and compare its import with the newest DuckDB, which it installs; needs no PyTorch

@@ -30,12 +30,14 @@ type Race struct {
 }
 
 // Peer is a competitor's program. It takes a data directory and a thread count as arguments, and prints its version.
-// Then it runs one workload ("dense" or "epoch") for each line on its standard input.
+// Then it runs one workload for each line on its standard input: "dense" or "epoch" in a Race, and "check" or "train"
+// in a ReKTRace.
 type Peer struct {
 	Name    string
 	Command []string
 	Sorted  bool // whether it batches sequences of similar lengths together
 	Coarse  bool // whether it computes with reduced precision
+	Spins   bool // whether its OpenMP threads keep their default of spinning for a few milliseconds before they sleep
 }
 
 // Peers returns the competitors whose programs, dkt.py and onednn, are in folder. python is an interpreter with
@@ -75,7 +77,7 @@ type outcome struct {
 
 // Versus compares cohort with one competitor on one workload.
 type Versus struct {
-	Event string  `json:"event"` // "dense" or "epoch"
+	Event string  `json:"event"` // "dense" or "epoch"; in a ReKTRace, the batch size, such as "rekt/B=32"
 	Peer  string  `json:"peer"`
 	Code  string  `json:"version"`
 	Rates Spread  `json:"answers_per_second"`
@@ -164,8 +166,7 @@ func (o *runner) race(ctx context.Context, event string, field []*peer, count in
 				own = got.Seconds
 			}
 			times[k+1] = append(times[k+1], got.Seconds)
-			metrics := []Metric{{"ns/op", 1e9 * got.Seconds}, {"answers/s", n / got.Seconds}, {"x-cohort", got.Seconds / own}}
-			if _, err := io.WriteString(lines, benchmarkLine("Race/"+event+"/"+name, metrics)); err != nil {
+			if _, err := io.WriteString(lines, raceLine(event, name, n, got.Seconds, own)); err != nil {
 				return nil, err
 			}
 		}
@@ -174,6 +175,12 @@ func (o *runner) race(ctx context.Context, event string, field []*peer, count in
 		all[k].compare(n, times[k+1], times[0])
 	}
 	return all, nil
+}
+
+// raceLine formats one run of a workload in Go's benchmark format. ownSeconds is cohort's time in the same round.
+func raceLine(event, name string, answers, seconds, ownSeconds float64) string {
+	metrics := []Metric{{"ns/op", 1e9 * seconds}, {"answers/s", answers / seconds}, {"x-cohort", seconds / ownSeconds}}
+	return benchmarkLine("Race/"+event+"/"+name, metrics)
 }
 
 // qualify runs a competitor once and checks that its loss matches cohort's.
@@ -234,8 +241,10 @@ func startPeer(ctx context.Context, c Peer, dir string, threads int) (*peer, err
 	p := &peer{Peer: c}
 	args := append(slices.Clone(c.Command[1:]), dir, strconv.Itoa(threads))
 	p.cmd = exec.CommandContext(ctx, c.Command[0], args...) //nolint:gosec // the user's own competitors
-	// Idle threads must not spin, or a competitor that has finished would slow down the others.
-	p.cmd.Env = append(os.Environ(), "OMP_NUM_THREADS="+strconv.Itoa(threads), "OMP_WAIT_POLICY=passive")
+	p.cmd.Env = append(os.Environ(), "OMP_NUM_THREADS="+strconv.Itoa(threads))
+	if !c.Spins { // a competitor that has finished would otherwise slow down the start of the next run
+		p.cmd.Env = append(p.cmd.Env, "OMP_WAIT_POLICY=passive")
+	}
 	p.cmd.Stderr = os.Stderr
 	var err error
 	if p.in, err = p.cmd.StdinPipe(); err != nil {

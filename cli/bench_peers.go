@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -10,27 +12,35 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"cohort/bench"
+	"cohort/coordinator/jobfile"
 	"cohort/dkt/simulate"
 )
 
 func (p *program) benchPeersCommand() *cli.Command {
 	flags := []cli.Flag{
-		&cli.StringFlag{Name: "programs", Value: "bench/peers", Usage: "`DIR` that contains dkt.py and the compiled onednn program"},
+		kindFlag(),
+		&cli.StringFlag{Name: "programs", Value: "bench/peers", Usage: "`DIR` that contains dkt.py, rekt.py and the compiled onednn program"},
 		&cli.StringFlag{Name: "python", Value: "python3", Usage: "`PROGRAM` to use as the Python interpreter; it must have PyTorch installed"},
 		&cli.StringFlag{Name: "events", Usage: "train on the event log in this CSV `FILE`, which must have the columns of the ASSISTments dataset (default: simulated students)"},
 		&cli.StringFlag{Name: "split", Usage: "read each student's cross-validation fold from `FILE:COLUMN` (default: split the students randomly)"},
 		&cli.IntFlag{Name: "fold", Value: 1, Usage: "use fold `N` of 5 for testing, and the next fold for validation"},
 		&cli.IntFlag{Name: "hidden", Value: 200, Usage: "hidden `SIZE` of the LSTM"},
 		&cli.IntFlag{Name: "count", Value: 5, Usage: "run `N` rounds; each implementation runs once per round"},
-		&cli.IntFlag{Name: "batch", Value: 64, Usage: "batch `SIZE`, in sequences"},
+		&cli.IntFlag{Name: "batch", Value: 64, Usage: "batch `SIZE`, in sequences; for rekt, the default is both 32 and 1280"},
 		&cli.IntFlag{Name: "threads", Value: runtime.GOMAXPROCS(0), Usage: "use `N` threads for each implementation"},
 	}
 	flags = append(flags, gpuFlags()...)
 	c := p.benchSubcommand("peers", "compare training speed with PyTorch and oneDNN", flags, p.benchPeers)
 	c.Description = `Every implementation starts from the same weights and trains on the same batches, and the losses
-must agree. The benchmark times the forward and backward pass of a dense batch (64 sequences of
-200 steps), and a full epoch with data loading, the optimizer and validation. Run
-"make bench-peers" to install and compile the other implementations.
+must agree. Run "make bench-peers" to install and compile the other implementations.
+
+For dkt, the benchmark times the forward and backward pass of a dense batch (64 sequences of
+200 steps), and a full epoch with data loading, the optimizer and validation.
+
+For rekt, it times the training steps of an epoch on the CPU, with dropout and the optimizer. The
+sequences are simulated, and have realistic lengths and no timestamps. Before the timing, eight
+steps without dropout must give the same losses and weights. PyTorch prepares its batches outside
+the timing, and uses fewer threads if that is faster. This comparison needs only PyTorch and NumPy.
 
 Prints a table. If the output is not a terminal, or with -o lines, one line per repetition in Go's
 benchmark format comes first. To compare the import with DuckDB, see "cohort bench job".`
@@ -41,23 +51,19 @@ func (p *program) benchPeers(c *cli.Context) error {
 	if c.Int("count") < 1 || c.Int("threads") < 1 || c.Int("hidden") < 1 || c.Int("batch") < 1 {
 		return usagef("--batch, --count, --threads and --hidden must be at least 1")
 	}
-	l := logOf(c)
-	if l.Events == "" {
-		dir, err := os.MkdirTemp("", "cohort-race-")
-		if err != nil {
-			return err
-		}
-		defer os.RemoveAll(dir) //nolint:errcheck // temporary
-		l.Events = filepath.Join(dir, "events.csv")
-		if _, err := simulateFile(c.Context, l.Events, simulate.DefaultConfig()); err != nil {
-			return err
-		}
+	var race peerRace
+	var err error
+	switch kind := c.String("kind"); kind {
+	case jobfile.DKT:
+		race, err = newDKTRace(c)
+	case jobfile.ReKT:
+		race, err = newReKTRace(c)
+	default:
+		err = usagef("--kind %q is unknown, want dkt or rekt", kind)
 	}
-	race, err := bench.NewRace(c.Context, l, c.Int("hidden"), deviceOf(c), bench.Peers(c.String("programs"), c.String("python"), deviceOf(c)))
 	if err != nil {
 		return err
 	}
-	race.Epoch.Config.Batch = c.Int("batch")
 	if p.format == "table" {
 		p.inform("running %s", plural(c.Int("count"), "round"))
 	}
@@ -80,4 +86,59 @@ func (p *program) benchPeers(c *cli.Context) error {
 	}
 	p.printf("\n")
 	return p.printTable("EVENT | AGAINST | VERSION | COHORT/S | THEIRS/S | RATIO | RANGE | BEST | COHORT LOSS | LOSS", rows)
+}
+
+// peerRace compares cohort with other implementations of one kind of model.
+type peerRace interface {
+	Run(ctx context.Context, count int, lines io.Writer) (bench.Machine, []bench.Versus, error)
+}
+
+func newDKTRace(c *cli.Context) (*bench.Race, error) {
+	l := logOf(c)
+	if l.Events == "" {
+		dir, err := os.MkdirTemp("", "cohort-race-")
+		if err != nil {
+			return nil, err
+		}
+		defer os.RemoveAll(dir) //nolint:errcheck // temporary; NewRace keeps the log in memory
+		l.Events = filepath.Join(dir, "events.csv")
+		if _, err := simulateFile(c.Context, l.Events, simulate.DefaultConfig()); err != nil {
+			return nil, err
+		}
+	}
+	race, err := bench.NewRace(c.Context, l, c.Int("hidden"), deviceOf(c), bench.Peers(c.String("programs"), c.String("python"), deviceOf(c)))
+	if err != nil {
+		return nil, err
+	}
+	race.Epoch.Config.Batch = c.Int("batch")
+	return race, nil
+}
+
+func newReKTRace(c *cli.Context) (*bench.ReKTRace, error) {
+	const (
+		defaultHidden          = 32
+		smallBatch, largeBatch = 32, 1280 // the default batch sizes of jobs on small and large logs
+	)
+	for _, flag := range []string{"events", "split", "fold", "gpu", "bf16"} {
+		if c.IsSet(flag) {
+			return nil, usagef("--%s requires --kind dkt", flag)
+		}
+	}
+	if c.Int("batch") > largeBatch {
+		return nil, usagef("--batch is %d; for rekt, it must be between 1 and %d", c.Int("batch"), largeBatch)
+	}
+	hidden := defaultHidden
+	if c.IsSet("hidden") {
+		hidden = c.Int("hidden")
+	}
+	batches := []int{smallBatch, largeBatch}
+	if c.IsSet("batch") {
+		batches = []int{c.Int("batch")}
+	}
+	return &bench.ReKTRace{
+		Load:    bench.Ragged(hidden).ReKT(rektItems),
+		Batches: batches,
+		Threads: c.Int("threads"),
+		Peer:    bench.ReKTPeer(c.String("programs"), c.String("python")),
+	}, nil
 }
