@@ -41,7 +41,7 @@ func compareTraces(c dkt.Config, got, want rektTrace) error {
 		update := distance(want.weights[first:end], initial[first:end])
 		difference := distance(want.weights[first:end], got.weights[first:end])
 		if !(difference <= updateTolerance*update) {
-			return fmt.Errorf("after %d steps, tensor %s differs by %.2g%% of its update", checkedSteps, tensor.Name, 100*difference/update)
+			return fmt.Errorf("after %d steps, tensor %s differs by %.1f%% of its update", checkedSteps, tensor.Name, 100*difference/update)
 		}
 		first = end
 	}

@@ -53,7 +53,7 @@ class Workload:
         """Run the first steps of the epoch with dropout."""
         model = ReKT(self.weights, self.settings["dropout"])
         seconds, losses = self._run(model, steps)
-        questions = [batch.questions for batch in self.batches[:steps]]
+        questions = [len(batch.labels) for batch in self.batches[:steps]]
         return {"seconds": seconds, "loss": float(np.average(losses, weights=questions))}
 
     def _run(self, model: ReKT, steps: int) -> tuple[float, list[float]]:
@@ -76,7 +76,7 @@ def keep_freed_memory() -> None:
 
 def fastest_thread_count(workload: Workload, limit: int) -> int:
     """Return the fastest of limit, limit/2, ... 1 threads. Small operations can be slower on more threads."""
-    steps = min(math.ceil(CALIBRATION_QUESTIONS / workload.batches[0].questions), len(workload.batches))
+    steps = min(math.ceil(CALIBRATION_QUESTIONS / len(workload.batches[0].labels)), len(workload.batches))
     counts = [limit >> shift for shift in range(limit.bit_length())]
     best = dict.fromkeys(counts, math.inf)
     for _ in range(3):

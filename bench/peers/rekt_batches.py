@@ -1,7 +1,8 @@
 """Precomputes the index tensors of rekt's batches, so that the timed steps do only arithmetic.
 
 A chain is the answers that one LSTM reads in order: those of a window, or those on one skill or item within a window.
-Chains of similar length form a bucket, which is padded to a dense tensor.
+Chains of similar length form a bucket, which is padded to a dense tensor. On the CPU, nn.LSTM runs dense tensors in
+oneDNN, which makes a step more than twice as fast as with a PackedSequence.
 """
 
 from dataclasses import dataclass
@@ -25,11 +26,8 @@ UNKNOWN_ITEM = 16
 NOTHING = -1
 
 # The fixed costs of an LSTM call and of each of its time steps, in units of the cost of one padded answer.
-CALL_COST = 400
-STEP_COST = 4
-
-# A larger batch is split into micro-batches of about this many answers, whose activations stay in the cache.
-MICRO_BATCH_ANSWERS = 16_000
+CALL_COST = 200
+STEP_COST = 8
 
 
 @dataclass
@@ -58,23 +56,15 @@ class Stream:
 
 
 @dataclass
-class MicroBatch:
-    """Some windows of a step. The table is Es, A, Ts, Ti and the step's rows of Ei, concatenated."""
+class Batch:
+    """The input of one optimizer step. The table is Es, A, Ts, Ti and the step's rows of Ei, concatenated."""
 
+    items: torch.Tensor  # the rows of Ei that the step updates
     streams: list[Stream]
     questions: RowSums  # from the table to the embeddings of the questions
     gaps: RowSums  # from the table to the sums of Ts and Ti
     item_readers: torch.Tensor  # the few questions that read a state of the item stream
     labels: torch.Tensor
-
-
-@dataclass
-class Batch:
-    """The input of one optimizer step."""
-
-    items: torch.Tensor  # the rows of Ei that the step updates
-    parts: list[MicroBatch]
-    questions: int
 
 
 def _bags(outputs: Ints, inputs: Ints, count: int) -> Bags:
@@ -152,7 +142,8 @@ def _gap_rows(asked: Ints, read: Ints) -> Ints:
     return np.searchsorted(GAP_BOUNDS, gaps, side="right")
 
 
-def _micro_batch(answers: Ints, items: Ints, skills: int) -> MicroBatch:
+def _batch(answers: Ints, skills: int) -> Batch:
+    items = np.union1d([0], answers[:, ITEM])
     a_start = skills
     ts_start = a_start + 2
     ti_start = ts_start + SKILL_GAPS
@@ -181,7 +172,8 @@ def _micro_batch(answers: Ints, items: Ints, skills: int) -> MicroBatch:
 
     questions = np.column_stack([skill[asked], ei_start + np.where(hidden, 0, item[asked])])
     gaps = np.column_stack([ts_start + skill_gap, ti_start + item_gap])
-    return MicroBatch(
+    return Batch(
+        items=torch.from_numpy(items),
         streams=streams,
         questions=_row_sums(questions, table_rows),
         gaps=_row_sums(gaps, table_rows),
@@ -190,26 +182,11 @@ def _micro_batch(answers: Ints, items: Ints, skills: int) -> MicroBatch:
     )
 
 
-def _split_by_length(answers: Ints) -> list[Ints]:
-    """Split a batch into micro-batches of whole windows with similar lengths."""
-    _, window, lengths = np.unique(answers[:, WINDOW], return_inverse=True, return_counts=True)
-    order = np.argsort(lengths, kind="stable")
-    count = max(1, round(len(answers) / MICRO_BATCH_ANSWERS))
-    part = np.empty_like(lengths)
-    part[order] = (np.cumsum(lengths[order]) - 1) * count // len(answers)
-    return [answers[part[window] == k] for k in np.unique(part)]
-
-
 def build_batches(answers: Ints, size: int, skills: int) -> list[Batch]:
     """Return the batches of an epoch, each with size windows.
 
     Every answer must have an item with an embedding. All answers except the first of a window are asked.
     """
     step = answers[:, WINDOW] // size
-    batches = []
-    for rows in np.split(answers, 1 + np.flatnonzero(np.diff(step))):
-        items = np.union1d([0], rows[:, ITEM])
-        parts = [_micro_batch(part, items, skills) for part in _split_by_length(rows)]
-        questions = sum(len(part.labels) for part in parts)
-        batches.append(Batch(torch.from_numpy(items), parts, questions))
-    return batches
+    starts = 1 + np.flatnonzero(np.diff(step))
+    return [_batch(rows, skills) for rows in np.split(answers, starts)]

@@ -7,7 +7,7 @@ import torch
 from torch import Tensor, nn
 from torch.nn import functional
 
-from rekt_batches import Bags, MicroBatch, RowSums, Stream
+from rekt_batches import Bags, Batch, RowSums, Stream
 
 STREAMS = ("student", "skill", "item")
 
@@ -85,7 +85,7 @@ class ReKT(nn.Module):
             views[f"{stream}.B"] = lstm.get_parameter("bias_ih_l0")
         return {name: view.detach() for name, view in views.items()}
 
-    def forward(self, item_rows: Tensor, batch: MicroBatch) -> Tensor:
+    def forward(self, item_rows: Tensor, batch: Batch) -> Tensor:
         """Return the logit of each question. item_rows holds the step's rows of the item embeddings."""
         table = torch.cat([self.table, item_rows])
         student, skill, item = (self._read(lstm, table, s) for lstm, s in zip(self.lstms, batch.streams, strict=True))

@@ -51,15 +51,12 @@ class Trainer:
         """Train on a batch, and return its mean loss."""
         item_rows = self.model.items.index_select(0, batch.items)
         item_rows.requires_grad_()
-        total = 0.0
-        for part in batch.parts:
-            logits = self.model(item_rows, part)
-            loss = functional.binary_cross_entropy_with_logits(logits, part.labels, reduction="sum") / batch.questions
-            torch.autograd.backward(loss)
-            total += loss.item()
+        logits = self.model(item_rows, batch)
+        loss = functional.binary_cross_entropy_with_logits(logits, batch.labels)
+        torch.autograd.backward(loss)
         _adam(self.dense, self.dense_moments, self.dense_steps, rate, l2=0)
         self._update_items(batch.items, item_rows, rate)
-        return total
+        return loss.item()
 
     def _update_items(self, items: Tensor, rows: Tensor, rate: float) -> None:
         first, second = (moment.index_select(0, items) for moment in self.item_moments)
