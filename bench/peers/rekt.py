@@ -35,7 +35,7 @@ class Workload:
         self.settings = json.loads((directory / "meta.json").read_text())
         flat = torch.from_numpy(np.fromfile(directory / "weights.f32", dtype="<f4"))
         shapes = {tensor["Name"]: tensor["Size"] for tensor in self.settings["tensors"]}
-        parts = flat.split([math.prod(shape) for shape in shapes.values()])
+        parts = torch.split(flat, [math.prod(shape) for shape in shapes.values()])
         self.weights = {name: part.view(shapes[name]) for name, part in zip(shapes, parts, strict=True)}
         answers = np.fromfile(directory / "answers.i32", dtype="<i4").reshape(-1, COLUMNS)
         self.batches = build_batches(answers.astype(np.int64), self.settings["batch"], len(self.weights["Es"]))

@@ -31,7 +31,7 @@ class _SumRows(torch.autograd.Function):
 
 
 def _sum_rows(rows: Tensor, sums: RowSums) -> Tensor:
-    result: Tensor = _SumRows.apply(rows, sums)  # type: ignore[no-untyped-call]
+    result: Tensor = _SumRows.apply(rows, sums)
     return result
 
 
@@ -77,7 +77,7 @@ class ReKT(nn.Module):
 
     def tensors(self) -> dict[str, Tensor]:
         """Return views of the weights, with cohort's names and layouts."""
-        views = dict(zip(("Es", "A", "Ts", "Ti"), self.table.split(self.table_sizes), strict=True))
+        views = dict(zip(("Es", "A", "Ts", "Ti"), torch.split(self.table, self.table_sizes), strict=True))
         views.update(Ei=self.items, Wo=self.join, Bo=self.join_bias, w=self.out, b=self.out_bias)
         for stream, lstm in zip(STREAMS, self.lstms, strict=True):
             views[f"{stream}.Wx"] = lstm.get_parameter("weight_ih_l0").T
@@ -107,7 +107,7 @@ class ReKT(nn.Module):
         if not stream.buckets:
             return table.new_zeros(len(stream.states.forward.offsets) - 1, hidden)
         x = self.drop(_sum_rows(table, stream.inputs))
-        parts = x.split([steps * chains for steps, chains in stream.buckets])
+        parts = torch.split(x, [steps * chains for steps, chains in stream.buckets])
         outputs = []
         for part, (steps, chains) in zip(parts, stream.buckets, strict=True):
             output, _ = lstm(part.view(steps, chains, hidden))
