@@ -206,10 +206,12 @@ func TestGPUs_FractionalTasksStillSpreadWhileWholeGPUTaskRuns(t *testing.T) {
 }
 
 func TestDecide_GrantsSpareCoresOnlyToGPUTasksIfWorkersLendCores(t *testing.T) {
-	c := newGPUMachine(t)
+	c := newCluster(t)
 	c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+	c.gpuNode("a", 16, 4)
 	test := stage("test", jobfile.Batch, 1)
 	test.Kind = stagekind.Test
+	test.Code = stagekind.VersionAt(stagekind.Test, wire.FeatureLevel)
 	for job, s := range map[string]wire.Stage{"training": elastic(1, 1), "test": test, "gpu": onGPUs(4, 100)} {
 		c.submit(job, 0, s)
 		c.decide()
