@@ -1,6 +1,6 @@
 # Targets for generated files, special builds and benchmarks. The test suites are in .ci/runner/suites.go.
 
-.PHONY: bench-overload web kernels screens sbom scale idle snapshots page-speed benchcmp bench-peers bench-duckdb bench-mlflow bench-students bench-courses bench-learning
+.PHONY: bench-overload web kernels screens sbom scale idle snapshots page-speed benchcmp bench-peers bench-duckdb bench-pipeline bench-mlflow bench-students bench-courses bench-learning
 
 ## Generated files
 
@@ -65,6 +65,10 @@ bench-duckdb: $(BUILD) # time a whole job and compare its import with the newest
 	@test -x $(VENV)/bin/pip || /usr/bin/python3 -m venv $(VENV)
 	$(VENV)/bin/pip install --quiet --upgrade $(DUCKDB)
 	bin/cohort bench job --duckdb-python $(VENV)/bin/python --count $(COUNT) $(if $(EVENTS),--events $(EVENTS)) $(FLAGS)
+
+# FLAGS takes the flags of `cohort bench pipeline`, such as "--workers 1" or "--compare FILE".
+bench-pipeline: build # time a default pipeline from the log to the first prediction, by stage
+	bin/cohort bench pipeline --count $(COUNT) $(if $(EVENTS),--events $(EVENTS)) $(FLAGS)
 
 # Flags of bench/mlflow, such as "-runs 1000 -megabytes 100", "-follower" or "-tls".
 FLAGS ?=

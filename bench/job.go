@@ -55,9 +55,15 @@ type JobOutcome struct {
 	Shards  string  `json:"shards,omitempty"`
 	Weights string  `json:"weights_sha256,omitempty"`
 	TestAUC float64 `json:"test_auc,omitempty"`
+
+	// Only a PipelineBenchmark sets the following fields.
+	CalibrationError float64  `json:"test_calibration_error,omitempty"`
+	Epochs           int      `json:"epochs,omitempty"`
+	BestEpoch        int      `json:"best_epoch,omitempty"`
+	Stages           []string `json:"stages,omitempty"` // names of the stages that ran, in the job's order
 }
 
-// JobReport is the result of a JobBenchmark.
+// JobReport is the result of a JobBenchmark or a PipelineBenchmark.
 type JobReport struct {
 	Machine  Machine    `json:"machine"`
 	Threads  int        `json:"threads"`
@@ -67,6 +73,8 @@ type JobReport struct {
 	DuckDB   *JobResult `json:"duckdb,omitempty"`
 	// Ratios holds, for each metric, the median of Compared divided by the median of Cohort.
 	Ratios map[string]float64 `json:"ratios,omitempty"`
+	// PairedRatios holds, for each metric of a PipelineBenchmark, Compared divided by Cohort in each round.
+	PairedRatios map[string]Spread `json:"paired_ratios,omitempty"`
 	// TimesDuckDB is the median, over the rounds, of cohort's import time (JobImport) divided by DuckDB's.
 	TimesDuckDB float64 `json:"times_duckdb,omitempty"`
 }
@@ -120,17 +128,36 @@ func askVersion(ctx context.Context, s sandbox, program string, args ...string) 
 // after each round, so that no program is always first. Run calls the starting callback before each run, and writes
 // each result to the writer in Go's benchmark format.
 func (b JobBenchmark) Run(ctx context.Context, r *JobReport, count int, lines io.Writer, starting func(round int, name string)) error {
-	if err := cacheFile(ctx, b.Events); err != nil {
-		return err
-	}
-	if _, err := io.WriteString(lines, r.Machine.header()); err != nil {
-		return err
-	}
-	programs := slices.DeleteFunc([]jobProgram{
+	programs := []jobProgram{
 		{"duckdb", r.DuckDB, samples{}, b.runDuckDB},
 		{"cohort", r.Cohort, samples{}, b.jobRunner(b.Binary)},
 		{"compared", r.Compared, samples{}, b.jobRunner(b.Compare)},
-	}, func(p jobProgram) bool { return p.result == nil })
+	}
+	if err := b.prepare(ctx, r.Machine, lines); err != nil {
+		return err
+	}
+	if err := b.alternate(ctx, "Job", programs, count, lines, starting); err != nil {
+		return err
+	}
+	r.setRatios()
+	return nil
+}
+
+// prepare caches the event file, and writes the header of Go's benchmark format.
+func (b JobBenchmark) prepare(ctx context.Context, m Machine, lines io.Writer) error {
+	if err := cacheFile(ctx, b.Events); err != nil {
+		return err
+	}
+	_, err := io.WriteString(lines, m.header())
+	return err
+}
+
+// alternate runs count rounds of the programs that have a result, as Run describes. The name of each line begins with
+// the title.
+func (b JobBenchmark) alternate(
+	ctx context.Context, title string, programs []jobProgram, count int, lines io.Writer, starting func(round int, name string),
+) error {
+	programs = slices.DeleteFunc(programs, func(p jobProgram) bool { return p.result == nil })
 	for round := 1; round <= count; round++ {
 		for _, p := range programs {
 			starting(round, p.name)
@@ -138,13 +165,12 @@ func (b JobBenchmark) Run(ctx context.Context, r *JobReport, count int, lines io
 			if err != nil {
 				return fmt.Errorf("%s: %w", p.name, err)
 			}
-			if _, err := io.WriteString(lines, benchmarkLine("Job/"+p.name, metrics)); err != nil {
+			if _, err := io.WriteString(lines, benchmarkLine(title+"/"+p.name, metrics)); err != nil {
 				return err
 			}
 		}
 		slices.Reverse(programs)
 	}
-	r.setRatios()
 	return nil
 }
 

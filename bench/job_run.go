@@ -8,9 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
-	"sync"
 	"time"
 
 	"cohort/coordinator/client"
@@ -28,12 +25,17 @@ train: {epochs: 1}
 // interleavedColumns maps the columns of simulate.InterleavedHeader.
 const interleavedColumns = ", columns: {id: answer_id, time: answered_at}"
 
-// finishedJob holds the fields that the benchmark needs from the output of "cohort job run". Every release prints them.
+// finishedJob holds the fields that the benchmarks need from the output of "cohort job run". Every release prints them.
 type finishedJob struct {
 	Stages []finishedStage
 	Result struct {
-		Data         struct{ Answers int64 }
-		Test         struct{ AUC float64 }
+		Data struct{ Answers int64 }
+		Test struct {
+			AUC              float64
+			CalibrationError float64 `json:"calibration_error"`
+		}
+		Epochs       int
+		BestEpoch    int     `json:"best_epoch"`
 		Weights      string  `json:"weights_sha256"`
 		TrainAnswers int64   `json:"train_answers"`
 		Rate         float64 `json:"answers_per_second"`
@@ -97,9 +99,14 @@ func (b JobBenchmark) jobRunner(binary string) func(context.Context, sandbox) ([
 	}
 }
 
+// jobRunArguments returns the arguments with which cohort runs job.yaml and prints the job as JSON.
+func jobRunArguments(addr string) []string {
+	return []string{"job", "run", "job.yaml", "--addr", addr, "-o", "json", "--quiet"}
+}
+
 // runJob runs the job, and returns the job as JSON and the client's CPU time.
 func (b JobBenchmark) runJob(ctx context.Context, s sandbox, binary, addr string) ([]byte, time.Duration, error) {
-	args := []string{"job", "run", "job.yaml", "--addr", addr, "-o", "json", "--quiet"}
+	args := jobRunArguments(addr)
 	if !b.ImportOnly {
 		return s.output(ctx, binary, args...)
 	}
@@ -177,43 +184,4 @@ func (j finishedJob) metrics(total, cpu time.Duration, peaks []memorySample) ([]
 		metrics = append(metrics, Metric{JobMemory, peaks[len(peaks)-1].megabytes})
 	}
 	return metrics, nil
-}
-
-// memorySample is a process's peak resident memory up to a point in time.
-type memorySample struct {
-	at        int64 // Unix milliseconds
-	megabytes float64
-}
-
-// samplePeakMemory samples a process's peak memory every 20 ms, and once more when stop is called. There are no samples
-// on systems without /proc.
-func samplePeakMemory(pid int) (stop func() []memorySample) {
-	var all []memorySample
-	sample := func() {
-		at := time.Now().UnixMilli()
-		peak := procField(fmt.Sprintf("/proc/%d/status", pid), "VmHWM")
-		if kibibytes, err := strconv.ParseFloat(strings.TrimSuffix(peak, " kB"), 64); err == nil {
-			all = append(all, memorySample{at, kibibytes * 1024 / 1e6})
-		}
-	}
-	done := make(chan struct{})
-	var sampling sync.WaitGroup
-	sampling.Go(func() {
-		tick := time.NewTicker(20 * time.Millisecond)
-		defer tick.Stop()
-		for {
-			select {
-			case <-tick.C:
-				sample()
-			case <-done:
-				return
-			}
-		}
-	})
-	return func() []memorySample {
-		close(done)
-		sampling.Wait()
-		sample()
-		return all
-	}
 }

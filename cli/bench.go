@@ -18,7 +18,7 @@ import (
 func (p *program) benchCommand() *cli.Command {
 	return &cli.Command{
 		Name: "bench", Usage: "run performance benchmarks on this machine", HideHelp: true,
-		Subcommands: []*cli.Command{p.benchJobCommand(), p.benchKernelsCommand(), p.benchTrainCommand(), p.benchAllreduceCommand(), p.benchDataCommand(), p.benchSchedulerCommand(), p.benchServeCommand(), p.benchSecureCommand(), p.benchPeersCommand()},
+		Subcommands: []*cli.Command{p.benchPipelineCommand(), p.benchJobCommand(), p.benchKernelsCommand(), p.benchTrainCommand(), p.benchAllreduceCommand(), p.benchDataCommand(), p.benchSchedulerCommand(), p.benchServeCommand(), p.benchSecureCommand(), p.benchPeersCommand()},
 	}
 }
 

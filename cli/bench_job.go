@@ -41,7 +41,24 @@ with zstd compression. With -o lines, the command prints each run in Go's benchm
 	return c
 }
 
-func (p *program) benchJob(c *cli.Context) (err error) {
+func (p *program) benchJob(c *cli.Context) error {
+	run := func(ctx context.Context, b bench.JobBenchmark, r *bench.JobReport) error {
+		return b.Run(ctx, r, c.Int("count"), p.benchLines(), p.announceRun(c))
+	}
+	printTable := func(r *bench.JobReport) error { return p.printJobBenchmark(r, c.Int("count"), c.Bool("import-only")) }
+	return p.benchOnDevCluster(c, run, printTable)
+}
+
+// announceRun returns a function that tells the user which run is starting.
+func (p *program) announceRun(c *cli.Context) func(round int, name string) {
+	return func(round int, name string) { p.inform("run %d of %d: %s", round, c.Int("count"), name) }
+}
+
+// benchOnDevCluster is the shared part of "bench job" and "bench pipeline". It prepares a temporary directory and the
+// events, calls run, and prints the report. It removes the directory even after an interrupt.
+func (p *program) benchOnDevCluster(
+	c *cli.Context, run func(context.Context, bench.JobBenchmark, *bench.JobReport) error, printTable func(*bench.JobReport) error,
+) (err error) {
 	b, err := jobBenchmarkOf(c)
 	if err != nil {
 		return err
@@ -56,14 +73,17 @@ func (p *program) benchJob(c *cli.Context) (err error) {
 	if b.Dir, err = filepath.Abs(dir); err != nil {
 		return err
 	}
-	report, err := p.runJobBenchmark(ctx, b, c.Int("students"), c.Int("count"))
+	report, err := p.prepareJobBenchmark(ctx, &b, c.Int("students"))
+	if err == nil {
+		err = run(ctx, b, report)
+	}
 	switch {
 	case err != nil:
 		return cmp.Or(abandoned(ctx), err)
 	case p.format == "json":
 		return p.printJSON(report)
 	case p.format == "table":
-		return p.printJobBenchmark(report, c.Int("count"), b.ImportOnly)
+		return printTable(report)
 	}
 	return nil
 }
@@ -121,8 +141,9 @@ func programOf(c *cli.Context, flag string) (string, error) {
 	return filepath.Abs(path)
 }
 
-// runJobBenchmark checks the programs, simulates the events if there are none, and runs the benchmark.
-func (p *program) runJobBenchmark(ctx context.Context, b bench.JobBenchmark, students, count int) (*bench.JobReport, error) {
+// prepareJobBenchmark checks the programs, and returns a report without measurements. If b has no events, it simulates
+// them and sets b.Events.
+func (p *program) prepareJobBenchmark(ctx context.Context, b *bench.JobBenchmark, students int) (*bench.JobReport, error) {
 	report, err := b.Check(ctx)
 	if err != nil {
 		return nil, err
@@ -140,7 +161,7 @@ func (p *program) runJobBenchmark(ctx context.Context, b bench.JobBenchmark, stu
 			return nil, err
 		}
 	}
-	return report, b.Run(ctx, report, count, p.benchLines(), func(round int, name string) { p.inform("run %d of %d: %s", round, count, name) })
+	return report, nil
 }
 
 // printJobBenchmark prints the measurements for each part of the job, and any comparisons in the report.
@@ -214,6 +235,8 @@ func formatJobMetric(r *bench.JobResult, unit string) string {
 		return "-"
 	case strings.HasSuffix(unit, "MB"):
 		return groupDigits(int64(s.Median+0.5)) + " MB"
+	case unit == bench.PipelineBusy:
+		return fmt.Sprintf("%.0f %%", s.Median)
 	}
 	return fmt.Sprintf("%.2f s", s.Median)
 }

@@ -30,8 +30,14 @@ func writeScript(t *testing.T, body string) string {
 	return path
 }
 
-// benchJob returns a "cohort bench job" command. The test fails if the command leaves temporary files behind.
+// benchJob returns a "cohort bench job" command.
 func benchJob(t *testing.T, args ...string) *exec.Cmd {
+	t.Helper()
+	return benchCommand(t, "job", args...)
+}
+
+// benchCommand returns a subcommand of "cohort bench". The test fails if the command leaves temporary files behind.
+func benchCommand(t *testing.T, name string, args ...string) *exec.Cmd {
 	t.Helper()
 	temporary := t.TempDir()
 	t.Cleanup(func() {
@@ -39,7 +45,7 @@ func benchJob(t *testing.T, args ...string) *exec.Cmd {
 			t.Errorf("temporary files: got %v and error %v, want none", left, err)
 		}
 	})
-	cmd := exec.CommandContext(t.Context(), os.Args[0], append([]string{"bench", "job"}, args...)...)
+	cmd := exec.CommandContext(t.Context(), os.Args[0], append([]string{"bench", name}, args...)...)
 	cmd.Env = []string{asProgram + "=1", "TMPDIR=" + temporary, "COHORT_KERNELS=unknown"} // the invalid COHORT_KERNELS makes "cohort dev" fail if the benchmark passes its environment on
 	return cmd
 }
@@ -107,6 +113,11 @@ func TestBenchJob_RepeatsOnAGivenFile(t *testing.T) {
 
 func TestBenchJob_CleansUpAfterAnInterrupt(t *testing.T) {
 	t.Parallel()
+	checkInterruptCleansUp(t, "job")
+}
+
+func checkInterruptCleansUp(t *testing.T, benchmark string) {
+	t.Helper()
 	// The fake binary's "job" command sends SIGINT to the benchmark while the fake "dev" command is running. Both
 	// commands sleep for ten minutes unless the benchmark kills them.
 	pids := filepath.Join(t.TempDir(), "pids")
@@ -115,7 +126,7 @@ version) echo '{"version": "other"}' ;;
 dev) echo $$ >> '%[1]s'; echo '{"addr": "unused"}'; exec sleep 600 ;;
 job) echo $$ >> '%[1]s'; kill -INT $PPID; exec sleep 600 ;;
 esac`, pids))
-	cmd := benchJob(t, "--students", "60", "--compare", other)
+	cmd := benchCommand(t, benchmark, "--students", "60", "--compare", other)
 	if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != 130 {
 		t.Errorf("got %v, want exit code 130: %s", cmd.ProcessState, out)
 	}

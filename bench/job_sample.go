@@ -1,0 +1,91 @@
+package bench
+
+import (
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+)
+
+// memorySample is a process's peak resident memory up to a point in time.
+type memorySample struct {
+	at        int64 // Unix milliseconds
+	megabytes float64
+}
+
+// samplePeakMemory samples a process's peak memory until stop is called. There are no samples on systems without /proc.
+func samplePeakMemory(pid int) (stop func() []memorySample) {
+	return sampleUntilStopped(func() (memorySample, error) {
+		at := time.Now().UnixMilli()
+		peak := procField(fmt.Sprintf("/proc/%d/status", pid), "VmHWM")
+		kibibytes, err := strconv.ParseFloat(strings.TrimSuffix(peak, " kB"), 64)
+		return memorySample{at, kibibytes * 1024 / 1e6}, err
+	})
+}
+
+// cpuSample is the CPU time that a process has used up to a point in time.
+type cpuSample struct {
+	at      int64 // Unix milliseconds
+	seconds float64
+}
+
+// sampleCPUTime samples a process's CPU time until stop is called. There are no samples on systems without /proc.
+func sampleCPUTime(pid int) (stop func() []cpuSample) {
+	return sampleUntilStopped(func() (cpuSample, error) {
+		at := time.Now().UnixMilli()
+		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+		if err != nil {
+			return cpuSample{}, err
+		}
+		seconds, err := parseCPUSeconds(string(stat))
+		return cpuSample{at, seconds}, err
+	})
+}
+
+// parseCPUSeconds returns the sum of the user and system time in a /proc/PID/stat file; see proc_pid_stat(5).
+func parseCPUSeconds(stat string) (float64, error) {
+	const (
+		ticksPerSecond = 100 // USER_HZ
+		userField      = 11  // counted from the field after the program's name, which may contain spaces and parentheses
+	)
+	fields := strings.Fields(stat[strings.LastIndexByte(stat, ')')+1:])
+	if len(fields) < userField+2 {
+		return 0, fmt.Errorf("the process status %q has too few fields", stat)
+	}
+	var user, system float64
+	_, err := fmt.Sscan(fields[userField]+" "+fields[userField+1], &user, &system)
+	return (user + system) / ticksPerSecond, err
+}
+
+// sampleUntilStopped calls read at once, then every 20 ms, and once more when stop is called. It skips failed readings.
+func sampleUntilStopped[T any](read func() (T, error)) (stop func() []T) {
+	var all []T
+	sample := func() {
+		if s, err := read(); err == nil {
+			all = append(all, s)
+		}
+	}
+	sample()
+	done := make(chan struct{})
+	var sampling sync.WaitGroup
+	sampling.Go(func() {
+		tick := time.NewTicker(20 * time.Millisecond)
+		defer tick.Stop()
+		for {
+			select {
+			case <-tick.C:
+				sample()
+			case <-done:
+				return
+			}
+		}
+	})
+	return func() []T {
+		close(done)
+		sampling.Wait()
+		sample()
+		return all
+	}
+}

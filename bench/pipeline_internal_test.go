@@ -1,0 +1,72 @@
+package bench
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+)
+
+func TestPipelineRun_DividesTimeAmongOverlappingStages(t *testing.T) {
+	run := pipelineRun{
+		job: finishedJob{Stages: []finishedStage{
+			{Name: "train", Started: 3000, Ended: 6000},
+			{Name: "features", Started: 2000, Ended: 4000},
+			{Name: "skipped"},
+		}},
+		cores: 2, total: 6 * time.Second, clientCPU: time.Second, clusterCPU: 11 * time.Second,
+		cpu:   []cpuSample{{1000, 3}, {3000, 5}, {5000, 9}, {7000, 11}},
+		peaks: []memorySample{{1000, 50}, {7000, 300}},
+	}
+	wall := []Metric{{"ns/op", 6e9}, {"train-s", 3}, {"features-s", 2}, {"outside-s", 2}}
+	want := append(wall, []Metric{
+		{"train-cpu-s", 4}, {"features-cpu-s", 2}, {"outside-cpu-s", 3},
+		{JobTotal, 6}, {JobCPU, 9}, {PipelineBusy, 75}, {JobMemory, 300},
+	}...)
+	if d := cmp.Diff(want, run.metrics(), cmpopts.EquateApprox(1e-9, 0)); d != "" {
+		t.Error(d)
+	}
+	run.cpu = nil
+	run.peaks = nil
+	want = append(wall, Metric{JobTotal, 6}, Metric{JobCPU, 12}, Metric{PipelineBusy, 100})
+	if d := cmp.Diff(want, run.metrics()); d != "" {
+		t.Errorf("without samples: %s", d)
+	}
+}
+
+func TestJobReport_PairsTheRounds(t *testing.T) {
+	result := func(s samples) *JobResult { return &JobResult{Metrics: s.spreads()} }
+	r := JobReport{
+		Cohort:   result(samples{JobTotal: {1, 2, 4}, "zero-s": {1, 0, 1}, "new-s": {1, 1, 1}}),
+		Compared: result(samples{JobTotal: {3, 8, 4}, "zero-s": {1, 1, 1}}),
+	}
+	r.setPairedRatios()
+	want := map[string]Spread{JobTotal: {Median: 3, Min: 1, Max: 4, Samples: []float64{3, 4, 1}}}
+	if d := cmp.Diff(want, r.PairedRatios); d != "" {
+		t.Error(d)
+	}
+}
+
+func TestParseCPUSeconds_SkipsTheProgramName(t *testing.T) {
+	got, err := parseCPUSeconds("7 (a) b 1) S 1 7 7 0 -1 4194304 90 0 0 0 250 50 9 9 20 0\n")
+	if got != 3 || err != nil {
+		t.Errorf("got %v and error %v, want 3", got, err)
+	}
+	if _, err := parseCPUSeconds("7 (a) S 1"); err == nil {
+		t.Error("got no error for a truncated status")
+	}
+}
+
+func TestRequestPrediction_FailsIfNoModelIsServing(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, "no deployment", http.StatusNotFound)
+	}))
+	defer server.Close()
+	if err := requestPrediction(t.Context(), server.URL); err == nil || !strings.Contains(err.Error(), "no deployment") {
+		t.Errorf("got %v, want the server's error", err)
+	}
+}

@@ -1,0 +1,134 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"runtime"
+	"slices"
+	"strconv"
+
+	"github.com/urfave/cli/v2"
+
+	"cohort/bench"
+)
+
+func (p *program) benchPipelineCommand() *cli.Command {
+	flags := []cli.Flag{
+		&cli.IntFlag{Name: "students", Value: 42_000, Usage: "simulate `N` students, with about 60 answers each"},
+		&cli.StringFlag{Name: "events", Usage: "use the event log in this CSV `FILE`, which must have the columns of the ASSISTments dataset (default: simulated students)"},
+		&cli.IntFlag{Name: "epochs", Usage: "train for `N` epochs", DefaultText: "training chooses its length"},
+		&cli.StringFlag{Name: "compare", Usage: "also run the pipeline with this cohort `BINARY`, and print the ratios"},
+		&cli.IntFlag{Name: "count", Value: 1, Usage: "run each program `N` times in alternation, and print medians"},
+		&cli.IntFlag{Name: "threads", Value: runtime.GOMAXPROCS(0), Usage: "use `N` threads for each program"},
+		&cli.IntFlag{Name: "workers", Value: 2, Usage: "start the cluster with `N` workers"},
+	}
+	c := p.commandWithFormats("pipeline", "", "benchmark a default pipeline, from an event log to the first prediction", flags, p.benchPipeline, "table", "lines", "json")
+	c.Description = `Starts a temporary "cohort dev" cluster, runs a pipeline that trains, registers and deploys a rekt
+model with default settings, and then requests one prediction. The gates for AUC and accuracy are off.
+Each run has a new cluster, which does not use your configuration or environment variables. The
+default log has 2.5 million answers.
+
+The cluster's CPU time is sampled every 20 ms (on Linux only), and divided equally among the stages
+that are running. It is therefore an estimate for stages that overlap. CPU time and peak memory include
+the coordinator. With -o lines, the command prints each run in Go's benchmark format.`
+	return c
+}
+
+func (p *program) benchPipeline(c *cli.Context) error {
+	const maxEpochs = 1000
+	epochs := c.Int("epochs")
+	if c.IsSet("epochs") && (epochs < 1 || epochs > maxEpochs) {
+		return usagef("--epochs is %d; it must be from 1 to %d", epochs, maxEpochs)
+	}
+	run := func(ctx context.Context, b bench.JobBenchmark, r *bench.JobReport) error {
+		pipeline := bench.PipelineBenchmark{JobBenchmark: b, Epochs: epochs}
+		return pipeline.Run(ctx, r, c.Int("count"), p.benchLines(), p.announceRun(c))
+	}
+	printTable := func(r *bench.JobReport) error { return p.printPipelineBenchmark(r, c.Int("count")) }
+	return p.benchOnDevCluster(c, run, printTable)
+}
+
+// printPipelineBenchmark prints the times of the stages, and then the results of the whole pipeline.
+func (p *program) printPipelineBenchmark(r *bench.JobReport, count int) error {
+	p.printf("rekt pipeline, %s answers; %s, %s; median of %s\n%s\n", groupDigits(r.Cohort.Answers),
+		plural(r.Threads, "thread"), plural(r.Workers, "worker"), plural(count, "run"), describeMachine(r.Machine))
+	for _, table := range [][][]string{
+		pipelineStageRows(r, "WALL TIME", bench.StageWall, bench.JobTotal),
+		pipelineStageRows(r, "CPU TIME", bench.StageCPU, bench.JobCPU),
+		pipelineResultRows(r),
+	} {
+		p.printf("\n")
+		if err := p.printAligned(table); err != nil {
+			return err
+		}
+	}
+	p.printf("\nStages can overlap. CPU time is sampled every 20 ms, and divided equally among the running stages.\n")
+	if r.Compared != nil {
+		same := map[bool]string{true: "the same", false: "different"}
+		p.printf("RATIO is COMPARED divided by COHORT: the median and range of the pairs.\nThe weights are %s.\n",
+			same[r.Compared.Weights == r.Cohort.Weights])
+	}
+	return nil
+}
+
+// pipelineStageRows returns a table of one kind of time. unitOf returns the name of a stage's metric, and total is the
+// name of the metric of the whole pipeline.
+func pipelineStageRows(r *bench.JobReport, title string, unitOf func(stage string) string, total string) [][]string {
+	rows := [][]string{pipelineHeader(r, title)}
+	for _, stage := range pipelineStages(r) {
+		rows = append(rows, pipelineMetricRow(r, stage, unitOf(stage)))
+	}
+	rows = append(rows, pipelineMetricRow(r, "outside the stages", unitOf(bench.PipelineOutside)))
+	return append(rows, pipelineMetricRow(r, "total", total))
+}
+
+// pipelineStages returns the names of the stages that either program ran.
+func pipelineStages(r *bench.JobReport) []string {
+	stages := slices.Clone(r.Cohort.Stages)
+	if r.Compared == nil {
+		return stages
+	}
+	for _, stage := range r.Compared.Stages {
+		if !slices.Contains(stages, stage) {
+			stages = append(stages, stage)
+		}
+	}
+	return stages
+}
+
+func pipelineResultRows(r *bench.JobReport) [][]string {
+	outcomeRow := func(name string, format func(*bench.JobResult) string) []string {
+		if r.Compared == nil {
+			return []string{name, format(r.Cohort)}
+		}
+		return []string{name, format(r.Cohort), format(r.Compared), "-"}
+	}
+	return [][]string{
+		pipelineHeader(r, "RESULT"),
+		pipelineMetricRow(r, "cores busy", bench.PipelineBusy),
+		pipelineMetricRow(r, "peak memory", bench.JobMemory),
+		outcomeRow("epochs", func(o *bench.JobResult) string { return strconv.Itoa(o.Epochs) }),
+		outcomeRow("best epoch", func(o *bench.JobResult) string { return strconv.Itoa(o.BestEpoch) }),
+		outcomeRow("test AUC", func(o *bench.JobResult) string { return fmt.Sprintf("%.4f", o.TestAUC) }),
+		outcomeRow("calibration error", func(o *bench.JobResult) string { return fmt.Sprintf("%.4f", o.CalibrationError) }),
+	}
+}
+
+func pipelineHeader(r *bench.JobReport, title string) []string {
+	if r.Compared == nil {
+		return []string{title, "COHORT"}
+	}
+	return []string{title, "COHORT", "COMPARED", "RATIO"}
+}
+
+func pipelineMetricRow(r *bench.JobReport, name, unit string) []string {
+	row := []string{name, formatJobMetric(r.Cohort, unit)}
+	if r.Compared == nil {
+		return row
+	}
+	ratio := "-"
+	if s, ok := r.PairedRatios[unit]; ok {
+		ratio = fmt.Sprintf("%.2f (%.2f to %.2f)", s.Median, s.Min, s.Max)
+	}
+	return append(row, formatJobMetric(r.Compared, unit), ratio)
+}

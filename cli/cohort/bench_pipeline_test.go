@@ -1,0 +1,68 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"math"
+	"os"
+	"regexp"
+	"slices"
+	"testing"
+
+	"cohort/bench"
+)
+
+func TestBenchPipeline_ComparesPrograms(t *testing.T) {
+	t.Parallel()
+	out, err := benchCommand(t, "pipeline", "--students", "100", "--compare", os.Args[0]).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	for _, want := range []string{
+		`2 workers; median of 1 run`,
+		`(?m)^train +[\d.]+ s +[\d.]+ s +[\d.]+ \([\d.]+ to [\d.]+\)$`,
+		`(?m)^deploy +[\d.]+ s +[\d.]+ s `,
+		`(?m)^CPU TIME +COHORT +COMPARED +RATIO$`,
+		`(?m)^cores busy +\d+ % +\d+ % `,
+		`(?m)^peak memory +[\d,]+ MB +[\d,]+ MB `,
+		`(?m)^calibration error +0\.\d{4} +0\.\d{4} +-$`,
+		`The weights are the same`,
+	} {
+		if !regexp.MustCompile(want).Match(out) {
+			t.Errorf("got no match for %s in:\n%s", want, out)
+		}
+	}
+}
+
+func TestBenchPipeline_TrainsForTheGivenEpochsOnOneWorker(t *testing.T) {
+	t.Parallel()
+	out, err := benchCommand(t, "pipeline", "--students", "100", "--epochs", "2", "--workers", "1", "-o", "json", "--quiet").Output()
+	var r bench.JobReport
+	if err != nil || json.Unmarshal(out, &r) != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	got := r.Cohort
+	if got.Epochs != 2 || got.BestEpoch == 0 || got.TestAUC <= 0.5 || got.CalibrationError <= 0 || !slices.Contains(got.Stages, "deploy") {
+		t.Errorf("got %+v, want 2 epochs, a best epoch, test metrics and a deploy stage", got.JobOutcome)
+	}
+	sum := got.Metrics[bench.StageCPU(bench.PipelineOutside)].Median
+	for _, stage := range got.Stages {
+		sum += got.Metrics[bench.StageCPU(stage)].Median
+	}
+	if total := got.Metrics[bench.JobCPU].Median; math.Abs(sum-total) > 1e-6 {
+		t.Errorf("the CPU times of the stages add up to %v s, want the total of %v s", sum, total)
+	}
+}
+
+func TestBenchPipeline_CleansUpAfterAnInterrupt(t *testing.T) {
+	t.Parallel()
+	checkInterruptCleansUp(t, "pipeline")
+}
+
+func TestBenchPipeline_RejectsInvalidEpochs(t *testing.T) {
+	t.Parallel()
+	cmd := benchCommand(t, "pipeline", "--epochs", "0")
+	if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != 2 || !bytes.Contains(out, []byte("--epochs is 0")) {
+		t.Errorf("got %v and %q, want exit code 2 and an error about --epochs", cmd.ProcessState, out)
+	}
+}
