@@ -37,7 +37,14 @@ func (p *program) tuneShow(c *cli.Context) error {
 		return nil
 	}
 	p.printf("best is trial %d with a validation AUC of %.4f after %d epochs\n\n", s.Best.Number, s.Best.Value, s.Best.Epochs)
-	names := slices.SortedFunc(maps.Keys(s.Best.Params), func(a, b string) int {
+	values := map[string]string{}
+	for name := range s.Importance {
+		values[name] = "automatic" // the first trial omits the settings that training derives from the data
+	}
+	for name, value := range s.Best.Params {
+		values[name] = string(value)
+	}
+	names := slices.SortedFunc(maps.Keys(values), func(a, b string) int {
 		return cmp.Or(cmp.Compare(s.Importance[b], s.Importance[a]), cmp.Compare(a, b))
 	})
 	rows := make([][]string, len(names))
@@ -46,7 +53,7 @@ func (p *program) tuneShow(c *cli.Context) error {
 		if x, ok := s.Importance[name]; ok {
 			importance = fmt.Sprintf("%.3f", x)
 		}
-		rows[k] = []string{name, string(s.Best.Params[name]), importance}
+		rows[k] = []string{name, values[name], importance}
 	}
 	return p.printTable("SETTING | BEST | IMPORTANCE", rows)
 }
@@ -81,6 +88,6 @@ func trialRow(t wire.TrialView) []string {
 		took = formatDuration(time.Duration(t.Ended-t.Started) * time.Millisecond)
 	}
 	return []string{
-		mark, fmt.Sprint(t.Number), string(t.Status), fmt.Sprint(t.Rung), fmt.Sprint(t.Epochs), value, took, formatSettings(t.Params), valueOrDash(oneLine(t.Reason)),
+		mark, fmt.Sprint(t.Number), string(t.Status), fmt.Sprint(t.Rung), fmt.Sprint(t.Epochs), value, took, valueOrDash(formatSettings(t.Params)), valueOrDash(oneLine(t.Reason)),
 	}
 }

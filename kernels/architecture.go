@@ -88,7 +88,8 @@ type lstm struct{}
 // is negative. Kinds must be even, because each kind of wrong answer has a matching kind of correct answer.
 func (lstm) Check(s Shape) error {
 	if s.Skills < 1 || s.Embed < 0 || s.Hidden < 1 || s.Layers < 1 {
-		return fmt.Errorf("model shape %+v needs at least one skill, hidden unit and layer, and an embedding size of 0 or more", s)
+		return fmt.Errorf("the model has %d skills, %d hidden units, %d layers and an embedding size of %d; "+
+			"it needs at least one skill, hidden unit and layer, and an embedding size of 0 or more", s.Skills, s.Hidden, s.Layers, s.Embed)
 	}
 	if s.Kinds < 0 || s.Kinds%2 != 0 || s.Levels < 0 {
 		return fmt.Errorf("model shape %+v: Kinds must be even, and Kinds and Levels must not be negative", s)

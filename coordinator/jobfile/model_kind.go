@@ -32,6 +32,9 @@ type ModelKind struct {
 	GPULevel     int // the first feature level at which the kind can be trained on a GPU
 	// Contributions is the maximum number of terms that one answer adds to one gradient entry; 0 means 1.
 	Contributions int
+	// Multiples maps a key, such as model.hidden, to the number of which its values must be multiples. A search skips the
+	// other values of a range.
+	Multiples map[string]int
 
 	// Each of the following functions may be nil.
 	Defaults      func(s *Spec)                             // sets the defaults of the model and train sections

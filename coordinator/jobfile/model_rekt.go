@@ -5,6 +5,7 @@ import "cohort/dataplane/featurelevel"
 // Repetition-aware knowledge tracing: LSTMs for the student, the skill and the item.
 var _ = DefineModel(ModelKind{
 	Name: ReKT, Items: true, Mastery: true, Contributions: 2, Rules: true, GPUOnRequest: true, GPULevel: featurelevel.ReKTOnGPUs,
+	Multiples: map[string]int{"model.hidden": rektUnitGroup},
 	Defaults: func(s *Spec) {
 		s.Model = ModelSpec{Kind: ReKT, Hidden: 32, Dropout: 0.3}
 		s.Train.Schedule = Falling
@@ -21,8 +22,11 @@ var _ = DefineModel(ModelKind{
 	},
 })
 
+// rektUnitGroup is the number of hidden units that the kernels of rekt compute together.
+const rektUnitGroup = 32
+
 func checkReKT(report Report, m *ModelSpec) {
-	if m.Hidden < 32 || m.Hidden > 1024 || m.Hidden%32 != 0 {
+	if m.Hidden < rektUnitGroup || m.Hidden > 1024 || m.Hidden%rektUnitGroup != 0 {
 		report("model.hidden", "is %d; for model kind rekt it must be a multiple of 32, from 32 to 1024", m.Hidden)
 	}
 	for _, f := range []struct {

@@ -1,6 +1,7 @@
 package jobfile
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -15,6 +16,18 @@ func Tunable() []string {
 		"train.accumulate", "train.batch", "train.clip", "train.cycle", "train.cycle_mult", "train.lazy", "train.lr",
 		"train.min_lr", "train.optimizer", "train.schedule", "train.weight_decay",
 	}
+}
+
+// TunableValues returns the values of the settings in Tunable, by path. They are encoded like the values that a search
+// space lists.
+func TunableValues(m ModelSpec, t TrainSpec) map[string]json.RawMessage {
+	s := Spec{Model: m, Train: t}
+	s.Model.Engine = cmp.Or(m.Engine, "kernels")
+	values := map[string]json.RawMessage{}
+	for _, path := range Tunable() {
+		values[path], _ = json.Marshal(valueAt(s, path).Interface()) // scalars can always be encoded
+	}
+	return values
 }
 
 // Overlay returns the model and training settings with the chosen hyperparameters applied. chosen maps paths such as

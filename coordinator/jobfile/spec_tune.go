@@ -3,7 +3,8 @@ package jobfile
 // TuneSpec configures a hyperparameter search (a study) that a pipeline runs before training. The trials do not depend
 // on the available workers or on failures. See `cohort docs tuning`.
 type TuneSpec struct {
-	// Trials is the number of trials. For a grid search, it is an upper limit. 0 disables the search.
+	// Trials is the number of trials. For a grid search, it is an upper limit. 0 disables the search. The first
+	// trial has the job's own settings if they lie in the search space, and is never pruned.
 	Trials int `yaml:"trials" json:"trials,omitempty"`
 	// Sampler is the search algorithm: `tpe` (Tree-structured Parzen Estimator), `random` or `grid`.
 	Sampler string `yaml:"sampler" json:"sampler,omitempty"`
@@ -39,7 +40,7 @@ type TuneDomain struct {
 	Step float64 `yaml:"step" json:"step,omitempty"`
 	// Log samples the range on a logarithmic scale.
 	Log bool `yaml:"log" json:"log,omitempty"`
-	// Int restricts the range to integers.
+	// Int restricts the range to integers. For `rekt`, a range of `model.hidden` contains only multiples of 32.
 	Int bool `yaml:"int" json:"int,omitempty"`
 }
 

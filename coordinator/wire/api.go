@@ -26,6 +26,9 @@ type SubmitRequest struct {
 	KeepDeployment bool `json:"keep_deployment,omitempty"`
 	// DeployAtPromotion applies the deploy section only if the job deploys its version. It overrides KeepDeployment.
 	DeployAtPromotion bool `json:"deploy_at_promotion,omitempty"`
+	// Extends is the ID of a job whose study the new job extends. The new study proposes its trials by the same rules, even
+	// if an earlier release started that study.
+	Extends string `json:"extends,omitempty"`
 }
 
 // SubmitReply is the response to a write.

@@ -18,6 +18,9 @@ type TuneSettings struct {
 	Train TrainSettings    `json:"train"` // the base settings that the trials override
 	// Inputs are the inputs of every trial, as references.
 	Inputs map[string]string `json:"inputs"`
+	// Baseline makes the study try the job's own settings first, and propose only sizes that the model supports. It is set
+	// from featurelevel.BaselineTrials on.
+	Baseline bool `json:"baseline,omitempty"`
 }
 
 // TrialSettings are the settings of a trial stage, which trains one rung of a trial in a single task. Params override

@@ -267,6 +267,8 @@ const (
 
 // Level 24.
 const (
+	// BaselineTrials makes a new study try the job's own settings first, and propose only sizes that the model supports.
+	BaselineTrials = 24
 	// ChangingCourses makes the drift check compare like with like, and lets a user accept a dataset as its baseline.
 	ChangingCourses = 24
 	// CrashLimits fails a task that keeps crashing its workers.

@@ -19,7 +19,7 @@ func (p Param) Check() error {
 		}
 	}
 	if len(p.Values) > 0 {
-		need(p.Low == 0 && p.High == 0 && p.Step == 0 && !p.Log && !p.Int, "both values and a range are set")
+		need(p.Low == 0 && p.High == 0 && p.Step == 0 && !p.Log && !p.Int && p.Multiple == 0, "both values and a range are set")
 		return errors.Join(faults...)
 	}
 	finite := math.Abs(p.Low) <= 0x1p53 && math.Abs(p.High) <= 0x1p53 // false for NaN
@@ -28,6 +28,10 @@ func (p Param) Check() error {
 	need(p.Step == 0 || (p.High-p.Low)/p.Step <= 1<<31, "the range has more than 2^31 steps of %g; use a larger step", p.Step)
 	need(!p.Log || p.Low > 0, "a logarithmic range cannot start at %g", p.Low)
 	need(!p.Log || p.Step == 0 || (p.Int && p.Step == 1), "a logarithmic range cannot have a step")
+	if p.Multiple != 0 {
+		need(p.Int && p.Multiple > 0 && math.Mod(p.Low, float64(p.Multiple)) == 0,
+			"a range of the multiples of %d must be an integer range that starts at such a multiple", p.Multiple)
+	}
 	if p.Int {
 		need(math.Floor(p.Low) == p.Low && math.Floor(p.High) == p.High && math.Floor(p.Step) == p.Step,
 			"the integer range from %g to %g with step %g is not valid", p.Low, p.High, p.Step)
@@ -50,6 +54,9 @@ func newDomain(p Param) domain {
 	if p.Int && p.Step == 0 {
 		d.Step = 1
 	}
+	if p.Multiple > 0 {
+		d.Step = leastCommonMultiple(d.Step, float64(p.Multiple))
+	}
 	if d.Step > 0 {
 		steps := math.Floor(float64((p.High-p.Low)/d.Step) + 1e-9)
 		d.High = d.at(int(steps))
@@ -59,6 +66,15 @@ func newDomain(p Param) domain {
 		d.from, d.to = kernels.Log(d.from), kernels.Log(d.to)
 	}
 	return d
+}
+
+// leastCommonMultiple returns the least common multiple of two positive whole numbers.
+func leastCommonMultiple(a, b float64) float64 {
+	divisor, rest := a, b
+	for rest > 0 {
+		divisor, rest = rest, math.Mod(divisor, rest)
+	}
+	return float64(a / divisor * b)
 }
 
 func (s Study) domains() []domain {

@@ -14,8 +14,9 @@ type bracketResult struct {
 }
 
 // climbRungs replays successive halving for one bracket from the results so far. The argument members lists the
-// bracket's trial numbers, keep is Study.Reduction, and top is the index of the last rung.
-func climbRungs(members []int, results map[rungID]Result, keep, top int) bracketResult {
+// bracket's trial numbers, keep is Study.Reduction, and top is the index of the last rung. If hasBaseline is true,
+// trial 0 advances in addition to the winners, unless it has failed.
+func climbRungs(members []int, results map[rungID]Result, keep, top int, hasBaseline bool) bracketResult {
 	l := bracketResult{ended: map[int]Result{}}
 	for rung := 0; rung <= top; rung++ {
 		var here []Result
@@ -29,7 +30,11 @@ func climbRungs(members []int, results map[rungID]Result, keep, top int) bracket
 		if len(here) < len(members) {
 			return l
 		}
+		keepsBaseline := hasBaseline && slices.Contains(members, 0) && !l.ended[0].fails()
 		members = pickWinners(here, keep)
+		if keepsBaseline && !slices.Contains(members, 0) {
+			members = slices.Insert(members, 0, 0)
+		}
 	}
 	l.closed = true
 	return l

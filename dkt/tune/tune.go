@@ -30,6 +30,9 @@ type Param struct {
 	Step      float64 // spacing of the values; 0 means continuous, or a spacing of 1 if Int is set
 	Log       bool    // search on a logarithmic scale; Step must then be 0 (or 1, if Int is set)
 	Int       bool    // integers only
+	// Multiple restricts a range of integers to the multiples of this number, on either scale. Low must be a multiple.
+	// 0 allows every integer.
+	Multiple int
 }
 
 // Study is a hyperparameter search. Its trials depend only on these fields and on the results. All methods other than
@@ -47,6 +50,9 @@ type Study struct {
 	Rungs     []int
 	Reduction int
 	Epochs    int // epochs of a trial that is not stopped early
+	// Baseline holds the settings that the search must beat, by name. If they lie in the space, trial 0 has them and is
+	// never pruned. Otherwise the study ignores them.
+	Baseline map[string]Setting
 }
 
 // Result is the outcome of one rung of a trial. A failed result, or one whose Value is NaN, is worse than any other.
@@ -57,7 +63,8 @@ type Result struct {
 }
 
 // Action tells the caller to train the trial with the given Number until it has completed Epochs epochs in total. Rung
-// is the rung to report the result for. Params has a value for each hyperparameter, by name.
+// is the rung to report the result for. Params has a value for each hyperparameter, by name, except for the automatic
+// settings of the baseline trial.
 type Action struct {
 	Number, Rung, Epochs int
 	Params               map[string]json.RawMessage

@@ -12,6 +12,7 @@ type Walk struct {
 	bracketSize int
 	results     map[rungID]Result
 	grid        [][]float64           // with the Grid sampler, the values of every trial; otherwise nil
+	baseline    []float64             // the values of Study.Baseline; nil if they do not lie in the space
 	points      [][]float64           // values of the trials proposed so far, by trial number
 	brackets    map[int]bracketResult // cache of the results of finished brackets
 }
@@ -22,8 +23,10 @@ func (s Study) Walk() *Walk {
 		Study: s, domains: s.domains(), trials: s.Trials,
 		results: map[rungID]Result{}, brackets: map[int]bracketResult{},
 	}
+	w.baseline = s.baselinePoint(w.domains)
 	if s.Sampler == Grid {
 		w.grid = s.gridPoints(w.domains)
+		moveToFront(w.grid, w.baseline)
 		w.trials = min(w.trials, len(w.grid))
 	}
 	w.bracketSize = 1
@@ -65,9 +68,12 @@ func (w *Walk) update(results []Result) {
 		if !ok {
 			return
 		}
-		if w.grid != nil {
+		switch {
+		case w.grid != nil:
 			w.points = append(w.points, w.grid[n])
-		} else {
+		case w.isBaseline(n):
+			w.points = append(w.points, w.baseline)
+		default:
 			w.points = append(w.points, w.propose(n, w.domains, seen, w.points[len(seen):]))
 		}
 	}
@@ -111,7 +117,7 @@ func (w *Walk) evaluateBracket(bracket int) bracketResult {
 	for n := bracket * w.bracketSize; n < w.bracketEnd(bracket); n++ {
 		members = append(members, n)
 	}
-	l := climbRungs(members, w.results, w.Reduction, len(w.Rungs))
+	l := climbRungs(members, w.results, w.Reduction, len(w.Rungs), w.baseline != nil)
 	if l.closed {
 		w.brackets[bracket] = l
 	}
@@ -134,6 +140,9 @@ func (w *Walk) action(p rungID) Action {
 		a.Epochs = w.Rungs[p.rung]
 	}
 	for k, d := range w.domains {
+		if w.isBaseline(p.number) && w.Baseline[d.Name].Automatic {
+			continue
+		}
 		a.Params[d.Name] = d.toJSON(w.points[p.number][k])
 	}
 	return a

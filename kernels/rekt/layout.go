@@ -43,7 +43,8 @@ type architecture struct{}
 // Check implements kernels.Architecture.
 func (architecture) Check(s kernels.Shape) error {
 	if s.Skills < 1 || s.Items < 0 || s.Hidden < 1 || s.Hidden%unitGroup != 0 {
-		return fmt.Errorf("model shape %+v needs at least one skill, and a hidden size that is a multiple of %d units", s, unitGroup)
+		return fmt.Errorf("the model has %d skills, %d items and %d hidden units; it needs at least one skill, and a hidden size that is a multiple of %d units",
+			s.Skills, s.Items, s.Hidden, unitGroup)
 	}
 	plain := s
 	plain.Clocks = NoClock

@@ -151,6 +151,7 @@ func (a *api) submitJob(r *http.Request, q wire.SubmitRequest) (wire.SubmitReply
 	if err != nil {
 		return wire.SubmitReply{}, err
 	}
+	run.Extends = q.Extends
 	s, err := a.expandJobFile(r.Context(), q.Spec, run)
 	if err != nil {
 		return wire.SubmitReply{}, err
@@ -188,6 +189,7 @@ func (a *api) planJob(_ *http.Request, q wire.SubmitRequest) (wire.PlanReply, er
 	if err != nil {
 		return wire.PlanReply{}, err
 	}
+	run.Extends = q.Extends
 	s, err := parseAndExpand(q.Spec, run)
 	if err != nil {
 		return wire.PlanReply{}, err

@@ -26,6 +26,8 @@ type Run struct {
 	Level    int   // the cluster's feature level, which determines the versions of stages; 0 means 1
 	// State has the resolved wrong keys, which Submit adds to the job file. It may be nil.
 	State *state.View
+	// Extends is the ID of the job in State whose study the job extends, or empty. The study keeps that job's rules.
+	Extends string
 }
 
 // Expand returns the stages of a job in topological order. It rejects a job that is too large. Only the leader calls

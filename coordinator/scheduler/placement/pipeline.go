@@ -20,7 +20,7 @@ func expandPipeline(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	b.addAfter(validateStage(&b, spec, run), "extract")
 	b.addAfter(featuresStage(&b, spec, run, split), "validate")
 	b.addAfter(shardStage(&b, spec, split, data), "validate")
-	trainAfter := b.addStudy(spec, split, inputs)
+	trainAfter := b.addStudy(spec, run, split, inputs)
 	b.addAfter(trainStage(&b, spec, split, inputs), trainAfter)
 
 	b.addModelStages(spec, run, split, inputs)

@@ -9,6 +9,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dkt/tune"
 )
 
@@ -21,7 +22,7 @@ const length = "length"
 
 // addStudy adds the hyperparameter search if the job file has one, and adds its best settings to the training stages'
 // inputs. It returns the name of the stage that the training stages must wait for.
-func (b *builder) addStudy(spec jobfile.Spec, split wire.Split, inputs map[string]string) (after string) {
+func (b *builder) addStudy(spec jobfile.Spec, run Run, split wire.Split, inputs map[string]string) (after string) {
 	if spec.Tune.Trials == 0 {
 		return "shard"
 	}
@@ -29,6 +30,7 @@ func (b *builder) addStudy(spec jobfile.Spec, split wire.Split, inputs map[strin
 	spec.Train.Length = ""                 // all trials train for the same number of epochs; only the final training chooses its length automatically
 
 	set := wire.TuneSettings{Tune: spec.Tune, Train: trainSettings(spec, split), Inputs: maps.Clone(inputs)}
+	set.Baseline = run.Level >= featurelevel.BaselineTrials && !run.extendsStudyWithoutBaseline()
 	study := wire.Stage{Name: jobfile.StudyStage, Kind: stagekind.Tune, Fan: true, Settings: b.settings(set)}
 	b.addAfter(withGPU(spec, study), "shard")
 	inputs[best] = jobfile.StudyStage + "/" + best
@@ -113,7 +115,14 @@ func Study(s wire.TuneSettings) tune.Study {
 		Epochs:    trialEpochs(s),
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.Space)) {
-		study.Space = append(study.Space, tuneParameter(name, t.Space[name]))
+		p := tuneParameter(name, t.Space[name])
+		if s.Baseline && p.Int {
+			p.Multiple = s.Train.Model.Describe().Multiples[name]
+		}
+		study.Space = append(study.Space, p)
+	}
+	if s.Baseline {
+		study.Baseline = ownSettings(s)
 	}
 	return study
 }
