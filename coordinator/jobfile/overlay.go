@@ -18,6 +18,9 @@ func Tunable() []string {
 	}
 }
 
+// BatchScalingPath names a setting that cannot be searched, but that the first trial of a study may set.
+const BatchScalingPath = "train.batch_scaling"
+
 // TunableValues returns the values of the settings in Tunable, by path. They are encoded like the values that a search
 // space lists.
 func TunableValues(m ModelSpec, t TrainSpec) map[string]json.RawMessage {
@@ -33,7 +36,7 @@ func TunableValues(m ModelSpec, t TrainSpec) map[string]json.RawMessage {
 // Overlay returns the model and training settings with the chosen hyperparameters applied. chosen maps paths such as
 // "train.lr" to JSON values.
 func Overlay(m ModelSpec, t TrainSpec, chosen map[string]json.RawMessage) (ModelSpec, TrainSpec, error) {
-	known := Tunable()
+	known := append(Tunable(), BatchScalingPath)
 	for _, path := range slices.Sorted(maps.Keys(chosen)) {
 		if !slices.Contains(known, path) {
 			return m, t, fmt.Errorf("%q is not a tunable hyperparameter", path)

@@ -146,7 +146,7 @@ func rungResult(trial *wire.Stage) (r tune.Result, ok bool) {
 // trialStage returns the stage for one rung of a trial. It is a gang of one task with one core, so that several trials
 // fit on a machine. It resumes from the state of the previous rung.
 func trialStage(v *state.View, study *wire.Stage, set wire.TuneSettings, a tune.Action) wire.Stage {
-	trial := wire.TrialSettings{TrainSettings: set.Train, Number: a.Number, Rung: a.Rung, Epochs: a.Epochs, Params: a.Params}
+	trial := wire.TrialSettings{TrainSettings: set.Train, Number: a.Number, Rung: a.Rung, Epochs: a.Epochs, Params: trialParams(set, a)}
 	trial.Train.Epochs = trialEpochs(set)
 	text, err := json.Marshal(trial)
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"testing"
 
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -70,5 +71,33 @@ func TestStudy_KeepsItsRulesWhenExtended(t *testing.T) {
 		if set.Baseline != want {
 			t.Errorf("a study of level %d: got Baseline %v after extending it, want %v", level, set.Baseline, want)
 		}
+	}
+}
+
+func TestTrials_GiveOnlyTheFirstTrialTheDefaultBatchScaling(t *testing.T) {
+	const search = "tune: {trials: 2, lag: 2, space: {train.lr: {low: 0.004, high: 0.03}}}\n"
+	for train, want := range map[string][]string{
+		"":                              {jobfile.BatchScalingLarge, jobfile.BatchScalingAuto},
+		"train: {lr: 0.005}":            {jobfile.BatchScalingAuto, jobfile.BatchScalingAuto},
+		"train: {batch_scaling: fixed}": {jobfile.BatchScalingFixed, jobfile.BatchScalingFixed},
+	} {
+		_, set := submitStudy(t, search+train, placement.Run{Level: wire.FeatureLevel})
+		text, _ := json.Marshal(set)
+		c := newCluster(t)
+		c.apply(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: wire.FeatureLevel})
+		c.submit("j", 0, wire.Stage{Name: jobfile.StudyStage, Kind: stagekind.Tune, Run: jobfile.Batch, Tasks: 1, Fan: true, Settings: text})
+		var got []string
+		for _, stage := range placement.Trials(c.s.Read(), map[string]placement.StudyProgress{})[0].Body.(wire.AddStages).Stages {
+			var trial wire.TrialSettings
+			if err := json.Unmarshal(stage.Settings, &trial); err != nil {
+				t.Fatal(err)
+			}
+			merged, err := trial.Overlay(trial.Params)
+			if err != nil {
+				t.Fatal(err)
+			}
+			got = append(got, merged.Train.BatchScaling)
+		}
+		c.expect(train, want, got)
 	}
 }
