@@ -119,6 +119,14 @@ func (t *thread) joinItems() []unsafe.Pointer {
 
 // join runs the heads' forward pass and computes their logits.
 func (t *thread) join() {
+	t.joinWithoutFloors()
+	if t.e.shape.Floor {
+		t.applyFloors()
+	}
+}
+
+// joinWithoutFloors is like join, but with Shape.Floor the logits do not include forgetting yet.
+func (t *thread) joinWithoutFloors() {
 	w := &t.e.w
 	p := &t.e.w.params
 	d := &t.heads
@@ -141,9 +149,6 @@ func (t *thread) join() {
 	t.dotRows(n, d.output.by(t.order), t.outputWeights(), d.logits)
 	for k := range d.logits[:n] {
 		d.logits[k] += p.b[0]
-	}
-	if t.e.shape.Floor {
-		t.applyFloors()
 	}
 }
 

@@ -367,13 +367,12 @@ func (l *Lane) Predict(m *Memory, q Answer) (logit, uncorrected float32) {
 	t.starts = append(t.starts[:0], l.begin(l.start, bySkill, byItem, w))
 	t.multiply(1, l.joined, l.p.e.w.join, t.starts, l.a)
 	t.relu(l.a.at(0), l.keep)
-	z, forgotten := l.logit(l.a.at(0), w)
-	if forgotten == 0 {
-		return z + m.errors.correction, z
+	var terms logitTerms
+	terms.z, terms.forgotten = l.logit(l.a.at(0), w)
+	if terms.forgotten != 0 {
+		terms.floor = l.floor(q)
 	}
-	floor := l.floor(q)
-	faded, _, _ := fade(z, floor, forgotten)
-	return correctFaded(faded, z, floor, m.errors.correction), faded
+	return terms.corrected(m.errors.correction)
 }
 
 // floor returns the logit of a question for a new student.

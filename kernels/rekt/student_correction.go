@@ -14,17 +14,30 @@ type studentErrors struct {
 
 // Observe adds the error of a prediction to the student's correction, which all later predictions from m include. p is
 // the answer's P(correct) without that correction. A memory that has observed nothing has no correction.
-func (m *Memory) Observe(p float32, right bool) {
+func (m *Memory) Observe(p float32, right bool) { m.errors.observe(p, right) }
+
+func (e *studentErrors) observe(p float32, right bool) {
 	outcome := float32(0)
 	if right {
 		outcome = 1
 	}
 	excess, _ := kernels.ToFixed(outcome - p) // probabilities are always in range
 	variance, _ := kernels.ToFixed(p * (1 - p))
-	e := &m.errors
 	e.excess += excess
 	e.variance += variance
 	e.correction = float32(float64(e.excess) / float64(e.variance+StudentPrior*kernels.FixedOne))
+}
+
+// logitTerms holds the terms of a logit that do not depend on the student's correction. See fade.
+type logitTerms struct{ z, floor, forgotten float32 }
+
+// corrected returns the logit with and without a student's correction.
+func (t logitTerms) corrected(correction float32) (logit, uncorrected float32) {
+	if t.forgotten == 0 {
+		return t.z + correction, t.z
+	}
+	faded, _, _ := fade(t.z, t.floor, t.forgotten)
+	return correctFaded(faded, t.z, t.floor, correction), faded
 }
 
 // correctFaded adds a student's correction to faded, the result of fade for the logit z. A negative correction must not

@@ -72,6 +72,14 @@ type CorrectingReader interface {
 	Observe(p float32, right bool)
 }
 
+// BatchReader is a Reader that can also predict many short histories at once, which is faster.
+type BatchReader interface {
+	Reader
+	// PredictHistories sets the logits of each history to those of a reader that is reset before the history's first answer,
+	// and is never trimmed or reset afterwards. If correctsStudents is true, that reader observes every prediction.
+	PredictHistories(histories []kernels.History, correctsStudents bool)
+}
+
 // Row is an answer or a question, with its skill and item given as the model's numbers.
 type Row struct {
 	Skill           int64 // negative for a skill that the model does not know

@@ -30,6 +30,7 @@ type replayer struct {
 	reader    model.Reader
 	corrector model.CorrectingReader // the same reader; nil unless the model corrects students
 	carrier   lastingReader          // the same reader; nil unless the model carries its states
+	batcher   model.BatchReader      // the same reader; nil unless it can predict in batches
 	capacity  int                    // maximum number of answers in a replica's memory
 }
 
@@ -43,6 +44,7 @@ type lastingReader interface {
 // newReplayer returns a replayer that follows the serving rules of m.
 func newReplayer(reader model.Reader, m checkpoint.Model, capacity int) replayer {
 	r := replayer{reader: reader, capacity: capacity}
+	r.batcher, _ = reader.(model.BatchReader)
 	if m.CorrectsStudents {
 		r.corrector, _ = reader.(model.CorrectingReader)
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
@@ -21,13 +22,13 @@ import (
 // rowReader converts the rows of histories to the answers that a replica reads.
 type rowReader struct {
 	skills, items []int64 // map the histories' skill and item indexes to the numbers in model.Row
-	clocks        int
+	shape         kernels.Shape
 }
 
 // newRowReader returns a reader of histories whose skills and items have the given names. Skills and items that the
 // model does not know get distinct negative numbers.
 func newRowReader(shape kernels.Shape, m checkpoint.Model, skills, items []string) *rowReader {
-	r := &rowReader{skills: make([]int64, len(skills)), items: make([]int64, len(items)), clocks: shape.Clocks}
+	r := &rowReader{skills: make([]int64, len(skills)), items: make([]int64, len(items)), shape: shape}
 	modelSkills := value.NewVocabulary(m.Skills)
 	for k, name := range skills {
 		if number, ok := modelSkills.Find(name); ok {
@@ -59,7 +60,7 @@ func (r *rowReader) answer(h *dataplane.History, row int) model.Row {
 		a.Asked = h.Answered[row]
 		a.Answered = h.Answered[row]
 	}
-	if h.Asked != nil && r.clocks == kernels.TwoClocks {
+	if h.Asked != nil && r.shape.Clocks == kernels.TwoClocks {
 		a.Asked = h.Asked[row]
 	}
 	return a
@@ -90,10 +91,14 @@ func (c *Corpus) PredictAsReplica(
 
 	for students := range c.Tested.Chunks(replayChunkSize) {
 		byStudent := make([]ReplicaLogits, students.Len())
-		err := replayAll(p, m, path, threads, c.Window, len(byStudent), func(r replayer, k int) {
-			h := students.At(k)
-			labels := c.Asked(h, c.Window, simultaneous)
-			byStudent[k] = rows.predict(r, &h, labels, corrections)
+		ends := batchEnds(students)
+		err := replayAll(p, m, path, threads, c.Window, len(ends)-1, func(r replayer, k int) {
+			batch := replicaBatch{rows: rows, player: r, corrections: corrections}
+			for student := ends[k]; student < ends[k+1]; student++ {
+				h := students.At(student)
+				batch.add(&h, c.Asked(h, c.Window, simultaneous), &byStudent[student])
+			}
+			batch.finish()
 		})
 		if err != nil {
 			return logits, err
@@ -188,9 +193,9 @@ func CanReplay(name string) bool {
 	return ok
 }
 
-// replayAll calls replayStudent for the students 0 to n-1, on several threads that each have their own reader. It
+// replayAll calls work for the numbers 0 to n-1, on several threads that each have their own reader. It
 // returns a *model.InputError if the model does not implement model.Replayer.
-func replayAll(p *kernels.Params, m checkpoint.Model, path vector.Path, threads, window, n int, replayStudent func(r replayer, student int)) error {
+func replayAll(p *kernels.Params, m checkpoint.Model, path vector.Path, threads, window, n int, work func(r replayer, k int)) error {
 	kind, _ := kinds.Find(p.Shape.Architecture)
 	replaying, ok := kind.(model.Replayer)
 	if !ok {
@@ -202,13 +207,13 @@ func replayAll(p *kernels.Params, m checkpoint.Model, path vector.Path, threads,
 	}
 
 	capacity := windowsOf(kind, window) * window
-	threads = max(threads, 1)
+	var claimed atomic.Int64
 	var running sync.WaitGroup
-	for thread := range threads {
+	for range min(max(threads, 1), n) {
 		running.Go(func() {
 			r := newReplayer(newReader(), m, capacity)
-			for k := thread; k < n; k += threads {
-				replayStudent(r, k)
+			for k := int(claimed.Add(1)) - 1; k < n; k = int(claimed.Add(1)) - 1 {
+				work(r, k)
 			}
 		})
 	}

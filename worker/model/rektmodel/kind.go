@@ -74,7 +74,7 @@ func (Kind) Readers(p *kernels.Params, path vector.Path) (func() model.Reader, e
 	return newReader, err
 }
 
-// reader implements model.CorrectingReader, and has the methods that checkpoint.Model.CarriesStates and DefaultForgetting need.
+// reader implements model.CorrectingReader and model.BatchReader, and has the methods that checkpoint.Model.CarriesStates and DefaultForgetting need.
 type reader struct {
 	lane   *rekt.Lane
 	memory *rekt.Memory
@@ -97,6 +97,10 @@ func (r *reader) Predict(q model.Row) (logit, uncorrected float32) {
 }
 
 func (r *reader) Observe(p float32, right bool) { r.memory.Observe(p, right) }
+
+func (r *reader) PredictHistories(histories []kernels.History, correctsStudents bool) {
+	r.lane.PredictHistories(histories, correctsStudents)
+}
 
 func (r *reader) Trim(capacity int) { r.lane.Trim(r.memory, capacity) }
 

@@ -109,7 +109,19 @@ func TestNetwork_AgreesWithItselfAndEvaluationOnALongHistory(t *testing.T) {
 	if err != nil || !slices.Equal(invoked[0], whole.P) {
 		t.Errorf("AfterEach: got %v, %v; want %v", invoked, err, whole.P)
 	}
+	checkEvaluation(t, m, answers, whole)
+}
 
+func TestNetwork_AgreesWithEvaluationOnABatchedHistory(t *testing.T) {
+	t.Parallel()
+	m := newVersion()
+	answers := history(999)
+	checkEvaluation(t, m, answers, step(t, open(t, m), nil, answers))
+}
+
+// checkEvaluation checks that an evaluation predicts the answers as a replica did in the outcome whole.
+func checkEvaluation(t *testing.T, m model.Stored, answers []model.Answer, whole model.Outcome) {
+	t.Helper()
 	data := corpusOf(m, answers)
 	logits, err := data.PredictAsReplica(m.Params, m.Info, "", 1, true)
 	if err != nil {
