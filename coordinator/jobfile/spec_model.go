@@ -8,7 +8,7 @@ type GatesSpec struct {
 	// Accuracy is the minimum test accuracy.
 	Accuracy float64 `yaml:"accuracy" json:"accuracy"`
 	// Improvement is the minimum relative gain in AUC over the production model. The gain must also be statistically
-	// significant: the lower bound of its bootstrap interval must be above 0.
+	// significant: the lower bound of its confidence interval must be above 0.
 	Improvement float64 `yaml:"improvement" json:"improvement"`
 	// FoldSpread is the maximum coefficient of variation of the folds' AUC. It requires `cross_validate.folds`.
 	FoldSpread float64 `yaml:"fold_spread" json:"fold_spread"`

@@ -121,7 +121,7 @@ var (
 		Levels: []int{
 			featurelevel.Initial, featurelevel.ModelKinds, featurelevel.EvaluationCurves, featurelevel.FirstAnswers,
 			featurelevel.Clocks, featurelevel.GuardedPromotions, featurelevel.ReliablePredictions, featurelevel.StudentGroups,
-			featurelevel.MasteryEvidence, featurelevel.StudentProgress,
+			featurelevel.MasteryEvidence, featurelevel.AnalyticIntervals,
 		},
 		AllCores: true,
 		Inputs: contents{

@@ -267,6 +267,8 @@ const (
 
 // Level 24.
 const (
+	// AnalyticIntervals makes an evaluation compute the confidence interval of a gain without resampling, from 100 test students on.
+	AnalyticIntervals = 24
 	// ChangingCourses makes the drift check compare like with like, and lets a user accept a dataset as its baseline.
 	ChangingCourses = 24
 	// CrashLimits fails a task that keeps crashing its workers.

@@ -25,18 +25,23 @@ func NewInfluence(z []float32, right []uint8, student []int32) (Influence, error
 		return Influence{}, err
 	}
 	ranked := newRanking(z, p)
-	all := ranked.count()
-	if all[0] == 0 || all[1] == 0 {
+	if all := ranked.count(); all[0] == 0 || all[1] == 0 {
 		return Influence{}, ErrOneClass
 	}
+	return ranked.influence(students), nil
+}
+
+// influence implements NewInfluence for a ranking that has both correct and wrong answers.
+func (r ranking) influence(students int) Influence {
 	// A correct answer's placement is the fraction of wrong answers that rank below it. A wrong answer's placement is
 	// the fraction of correct answers that rank above it. The AUC is the mean placement in either class.
+	all := r.count()
 	in := Influence{Students: make([]float64, students)}
-	ranked.eachPlacement(all, func(_, kind uint32, placement float64) { in.AUC += float64(placement / all[kind] / 2) })
-	ranked.eachPlacement(all, func(student, kind uint32, placement float64) {
+	r.eachPlacement(all, func(_, kind uint32, placement float64) { in.AUC += float64(placement / all[kind] / 2) })
+	r.eachPlacement(all, func(student, kind uint32, placement float64) {
 		in.Students[student] += (placement - in.AUC) / all[kind]
 	})
-	return in, nil
+	return in
 }
 
 // count returns the numbers of wrong and correct answers.
@@ -86,10 +91,15 @@ func (in Influence) Difference(other Influence) (difference, low, high float64, 
 		d := own - other.Students[k]
 		squares += float64(d * d)
 	}
-	// The quantile of Student's t with n−1 degrees of freedom, by the first terms of its expansion (Abramowitz and Stegun 26.7.5).
-	free := float64(len(in.Students) - 1)
-	t := 1.96 + 2.372/free + 2.823/(free*free)
-	margin := float64(t * math.Sqrt(squares*(free+1)/free))
+	margin := marginOf(squares, len(in.Students))
 	difference = in.AUC - other.AUC
 	return difference, difference - margin, difference + margin, nil
+}
+
+// marginOf returns half the width of a 95% confidence interval, given the sum of the students' squared influences.
+func marginOf(squares float64, students int) float64 {
+	// The quantile of Student's t with n−1 degrees of freedom, by the first terms of its expansion (Abramowitz and Stegun 26.7.5).
+	free := float64(students - 1)
+	t := 1.96 + 2.372/free + 2.823/(free*free)
+	return float64(t * math.Sqrt(squares*(free+1)/free))
 }

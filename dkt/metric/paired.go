@@ -34,7 +34,7 @@ func pick[T any](values []T, indices []int32) []T {
 // confidence interval.
 type Gain struct {
 	Gain, Low, High float64
-	Resamples       int // number of usable resamples, which had both correct and wrong answers
+	Resamples       int // number of usable resamples, which had both correct and wrong answers; 0 for an analytic interval
 }
 
 // ErrFewResamples means that most resamples had only correct or only wrong answers, so there is no confidence interval.

@@ -6,10 +6,10 @@ import (
 	"cohort/dkt/sequence"
 )
 
-// Costs of the parts of a plan; see part.cost.
+// Costs of the parts of a plan; see part.cost. The members of a team must agree on them, so a change needs a feature level.
 const (
-	costOfResample    = 3
 	costOfMetrics     = 150 // of one model, which sorts its logits
+	costOfGain        = 200
 	costOfPredictions = 500 // to store them
 	costOfStarter     = 700
 	costOfLogistic    = 2400

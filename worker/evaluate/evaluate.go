@@ -59,7 +59,11 @@ func Evaluate(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 	if err != nil {
 		return r, err
 	}
-	return runInTeam(ctx, env, a, func(ctx context.Context, t *team) (wire.TaskResult, error) {
+	run := runInTeam
+	if a.Stage.CodeLevel() < featurelevel.AnalyticIntervals {
+		run = runAlone // workers of earlier releases have other plans; see DESIGN.md
+	}
+	return run(ctx, env, a, func(ctx context.Context, t *team) (wire.TaskResult, error) {
 		c := &comparison{env: env, a: a, s: s, team: t, data: data, test: data.Parts[sequence.Test], productionWeights: in["production"]}
 		return c.evaluate(ctx, written)
 	})
@@ -135,12 +139,12 @@ func (c *comparison) evaluate(ctx context.Context, written wire.TestSettings) (r
 	return r, err
 }
 
-// maxEvaluationParts limits how many parts of an evaluation run at once on a worker, because most add to the peak memory.
-const maxEvaluationParts = 4
+// threads returns the number of threads that the task may use now.
+func (c *comparison) threads() int { return max(c.a.Task.Granted.Cores, 1) }
 
 // run computes a plan with the comparison's team.
 func (c *comparison) run(ctx context.Context, p *plan) error {
-	return c.team.run(ctx, min(c.a.Task.Granted.Cores, maxEvaluationParts), p)
+	return c.team.run(ctx, partsAtOnce(c.threads(), int(c.test.Answers())), p)
 }
 
 // measureAll computes the metrics on all test students and stores the predictions. It skips the steps that the stage's

@@ -49,9 +49,8 @@ func (c *comparison) measureFirstAnswers(in []bool) wire.Segment {
 	return s
 }
 
-// addMeanComparison adds the parts that compare the candidate with the per-skill mean on the answers k for which in[k] is true.
-// They leave s.SkillMean nil if the bootstrap fails, for example because there are too few such answers.
-func (c *comparison) addMeanComparison(p *plan, in []bool, s *wire.Segment) {
+// compareWithMean compares the candidate with the per-skill mean on the answers k for which in[k] is true.
+func (c *comparison) compareWithMean(in []bool) (*wire.MeanComparison, error) {
 	answers := make([]int32, 0, len(in))
 	for k, is := range in {
 		if is {
@@ -60,19 +59,29 @@ func (c *comparison) addMeanComparison(p *plan, in []bool, s *wire.Segment) {
 	}
 	all := c.paired
 	all.Baseline = c.skillMean
-	var auc float64
-	addPart(p, costOfMetrics, &auc, func() (float64, error) {
-		m, _ := metric.Part(all.Baseline, all.Right, in) // if it fails, so does the bootstrap
-		return m.AUC, nil
-	})
-	fraction := float64(len(answers)) / float64(len(in))
-	addBootstrap(p, func() metric.Paired { return all.Part(answers) }, fraction, c.s.Train.Seed, func(gain metric.Gain, err error) error {
-		switch {
-		case s.Note != "":
-		case err != nil:
+	pair := all.Part(answers)
+	gain, err := c.measureGain(pair)
+	if err != nil {
+		return nil, err
+	}
+	auc, err := metric.AUC(pair.Baseline, pair.Right)
+	return &wire.MeanComparison{AUC: auc, Gain: gain.Gain, GainLow: gain.Low, GainHigh: gain.High}, err
+}
+
+// addMeanComparison adds a part that sets s.SkillMean to the result of compareWithMean. The field stays nil if the comparison fails,
+// for example because there are too few such answers.
+func (c *comparison) addMeanComparison(p *plan, in []bool, s *wire.Segment) {
+	var found *wire.MeanComparison
+	addPart(p, costOfGain+costOfMetrics, &found, func() (*wire.MeanComparison, error) {
+		compared, err := c.compareWithMean(in)
+		if err != nil {
 			c.env.Logger.Warn("first answers are not compared with the mean of each skill", "reason", err)
-		default:
-			s.SkillMean = &wire.MeanComparison{AUC: auc, Gain: gain.Gain, GainLow: gain.Low, GainHigh: gain.High}
+		}
+		return compared, nil
+	})
+	p.then(func() error {
+		if s.Note == "" {
+			s.SkillMean = found
 		}
 		return nil
 	})

@@ -1,48 +1,42 @@
 package evaluate
 
 import (
-	"slices"
-	"sync"
+	"errors"
+	"fmt"
 
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dkt/metric"
 )
 
-const (
-	// resamples is the number of bootstrap samples for the confidence interval of a gain.
-	resamples = 1000
-	// resamplesPerPart is small enough to fill the gaps between the other parts of a plan.
-	resamplesPerPart = 25
-)
+// resamples is the number of bootstrap samples for the confidence interval of a gain.
+const resamples = 1000
 
-// resampled is the result of some resamples.
-type resampled struct {
-	Gain  float64   // without resampling
-	Gains []float64 // of the usable resamples
-	Error string    // why there is no gain
+// measureGain returns the gain of a pair's candidate over its baseline, with a confidence interval.
+func (c *comparison) measureGain(pair metric.Paired) (metric.Gain, error) {
+	if c.a.Stage.CodeLevel() < featurelevel.AnalyticIntervals {
+		return pair.Bootstrap(c.s.Train.Seed, resamples)
+	}
+	return pair.Compare(c.s.Train.Seed, resamples)
 }
 
-// addBootstrap adds the parts of a bootstrap of two models' gain. It calls finish with the result of metric.Paired.Bootstrap.
-// fraction is about the fraction of the test answers that the pair has.
-func addBootstrap(p *plan, pair func() metric.Paired, fraction float64, seed uint32, finish func(metric.Gain, error) error) {
-	resampler := sync.OnceValues(func() (*metric.Resampler, error) { return pair().NewResampler() })
-	found := make([]resampled, resamples/resamplesPerPart)
-	for k := range found {
-		addPart(p, 1+int(fraction*costOfResample*resamplesPerPart), &found[k], func() (resampled, error) {
-			r, err := resampler()
-			if err != nil {
-				return resampled{Error: err.Error()}, nil //nolint:nilerr // finish decides whether the evaluation fails
-			}
-			return resampled{Gain: r.Gain(), Gains: r.Resample(seed, k*resamplesPerPart, (k+1)*resamplesPerPart)}, nil
-		})
-	}
+// addGain adds a part that sets the candidate's gain over the baseline in e.
+func (c *comparison) addGain(p *plan, e *wire.Evaluation) {
+	var gain metric.Gain
+	addPart(p, costOfGain, &gain, func() (metric.Gain, error) {
+		found, err := c.measureGain(c.paired)
+		switch {
+		case errors.Is(err, metric.ErrFewResamples):
+			c.env.Logger.Warn("cannot compute a confidence interval for the gain, so the gain may be due to chance", "reason", err)
+		case err != nil:
+			return found, fmt.Errorf("compare the models: %w", inputf("%s", err))
+		}
+		return found, nil
+	})
 	p.then(func() error {
-		if found[0].Error != "" {
-			return finish(metric.Gain{}, inputf("%s", found[0].Error))
-		}
-		var gains []float64
-		for _, r := range found {
-			gains = slices.Concat(gains, r.Gains)
-		}
-		return finish(metric.GainInterval(found[0].Gain, gains, resamples))
+		e.Gain = gain.Gain
+		e.GainLow = gain.Low
+		e.GainHigh = gain.High
+		return nil
 	})
 }

@@ -15,8 +15,8 @@ import (
 	"cohort/worker/train"
 )
 
-// minCompared is the minimum number of students for a comparison on a subset of the test students. The bootstrap
-// resamples students, so its confidence interval is unreliable with fewer.
+// minCompared is the minimum number of students for a comparison on a subset of the test students. The
+// confidence interval of a gain is unreliable with fewer.
 const minCompared = 10
 
 // trainingData says which students the model in production was trained on.

@@ -19,14 +19,49 @@ import (
 	"cohort/worker/train/traintest"
 )
 
+// partsOf returns parts of equal cost.
+func partsOf(functions ...func() error) (parts []part) {
+	for _, f := range functions {
+		parts = append(parts, part{compute: f})
+	}
+	return parts
+}
+
+func TestPartsAtOnce_UsesAllThreadsWithinTheMemoryBudget(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ threads, answers, want int }{
+		{1, 0, 1}, {2, 200_000_000, 2}, {16, 2_000_000, 16}, {64, 20_000_000, 8}, {64, 200_000_000, 4},
+	} {
+		if got := partsAtOnce(c.threads, c.answers); got != c.want {
+			t.Errorf("%d threads, %d answers: got %d parts, want %d", c.threads, c.answers, got, c.want)
+		}
+	}
+}
+
+func TestRunParallel_StartsCostlyPartsFirst(t *testing.T) {
+	t.Parallel()
+	var parts []part
+	var started []int
+	for _, cost := range []int{1, 3, 2} {
+		parts = append(parts, part{cost: cost, compute: func() error {
+			started = append(started, cost)
+			return fmt.Errorf("cost %d", cost)
+		}})
+	}
+	err := runParallel(t.Context(), 1, parts)
+	if want := []int{3, 2, 1}; !slices.Equal(started, want) || err == nil || err.Error() != "cost 1" {
+		t.Errorf("got the order %v and the error %v, want %v and the first part's error", started, err, want)
+	}
+}
+
 func TestRunParallel_ReturnsFirstErrorInOrder(t *testing.T) {
 	t.Parallel()
 	first, secondEnded := errors.New("first"), make(chan struct{})
-	err := runParallel(t.Context(), 2,
+	err := runParallel(t.Context(), 2, partsOf(
 		func() error { <-secondEnded; return first },
 		func() error { return errors.New("second") },
 		func() error { close(secondEnded); return nil },
-	)
+	))
 	if !errors.Is(err, first) {
 		t.Errorf("got %v, want %v", err, first)
 	}
@@ -44,7 +79,7 @@ func TestRunParallel_StaysWithinCores(t *testing.T) {
 			runtime.Gosched()
 			return nil
 		}
-		if err := runParallel(t.Context(), cores, slices.Repeat([]func() error{check}, 50)...); err != nil {
+		if err := runParallel(t.Context(), cores, slices.Repeat(partsOf(check), 50)); err != nil {
 			t.Error(err)
 		}
 	}
@@ -54,11 +89,11 @@ func TestRunParallel_ReportsPanicAndCancellation(t *testing.T) {
 	t.Parallel()
 	ctx, cancel := context.WithCancel(panics.WithReporter(t.Context(), func(*panics.Error) {}))
 	fail := func() error { panic("test") }
-	if _, ok := errors.AsType[*panics.Error](runParallel(ctx, 1, fail)); !ok {
+	if _, ok := errors.AsType[*panics.Error](runParallel(ctx, 1, partsOf(fail))); !ok {
 		t.Error("a panic did not become a *panics.Error")
 	}
 	cancel()
-	if err := runParallel(ctx, 1, fail); !errors.Is(err, context.Canceled) {
+	if err := runParallel(ctx, 1, partsOf(fail)); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v, want %v", err, context.Canceled)
 	}
 }

@@ -17,7 +17,7 @@ type plan struct {
 
 // part is a computation with one result.
 type part struct {
-	cost    int // roughly, nanoseconds per test answer; it affects only which member computes the part
+	cost    int // roughly, nanoseconds per test answer; it affects only which member computes the part, and when
 	compute func() error
 	encode  func() ([]byte, error)
 	decode  func([]byte) error

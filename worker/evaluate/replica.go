@@ -36,7 +36,7 @@ func (c *comparison) predictAsReplica(
 	if err != nil {
 		return nil, nil, err
 	}
-	found, err := data.PredictAsReplica(p, m, train.KernelPath(c.env, c.s.Train), c.a.Task.Granted.Cores, c.simultaneous)
+	found, err := data.PredictAsReplica(p, m, train.KernelPath(c.env, c.s.Train), c.threads(), c.simultaneous)
 	if err != nil || m.SkillsOnly {
 		return found.ByItem, nil, err
 	}

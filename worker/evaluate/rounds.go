@@ -45,6 +45,38 @@ func runInTeam(ctx context.Context, env task.Env, a wire.Assignment, work teamWo
 	}
 }
 
+// runAlone does the work without joining a round. A task of an elastic stage returns a *train.RecalledError if it is recalled.
+func runAlone(ctx context.Context, env task.Env, a wire.Assignment, work teamWork) (wire.TaskResult, error) {
+	if a.Stage.Run != jobfile.Elastic {
+		return work(ctx, nil)
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer cancel(nil)
+	watching.Go(func() { cancel(awaitRecall(ctx, env.Updates)) })
+	result, err := work(ctx, nil)
+	if recalled, ok := errors.AsType[*train.RecalledError](context.Cause(ctx)); ok && err != nil {
+		return result, recalled
+	}
+	return result, err
+}
+
+// awaitRecall returns a *train.RecalledError as soon as the task is recalled, or the context's error.
+func awaitRecall(ctx context.Context, updates *task.Updates) error {
+	for {
+		_, recalled, changed := updates.Latest()
+		if recalled != "" {
+			return &train.RecalledError{Reason: recalled}
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
 // awaitRound returns the first round after last.Round that includes the task, and requests one until then. It returns a
 // *train.RecalledError if the task is recalled.
 func awaitRound(ctx context.Context, env task.Env, own wire.Task, last wire.RoundRequest) (wire.Round, error) {

@@ -39,22 +39,6 @@ func (c *comparison) addMetrics(p *plan, e *wire.Evaluation, candidate *metric.B
 	})
 }
 
-// addGain adds the parts that set the candidate's gain over the baseline in e.
-func (c *comparison) addGain(p *plan, e *wire.Evaluation) {
-	addBootstrap(p, func() metric.Paired { return c.paired }, 1, c.s.Train.Seed, func(gain metric.Gain, err error) error {
-		switch {
-		case errors.Is(err, metric.ErrFewResamples):
-			c.env.Logger.Warn("cannot compute a confidence interval for the gain, so the gain may be due to chance", "reason", err)
-		case err != nil:
-			return fmt.Errorf("compare the models: %w", err)
-		}
-		e.Gain = gain.Gain
-		e.GainLow = gain.Low
-		e.GainHigh = gain.High
-		return nil
-	})
-}
-
 // measureSegment measures both models on the answers k for which in[k] is true. If that is not possible, the segment's
 // note says why. emptyNote is the note for a segment without answers.
 func (c *comparison) measureSegment(name string, in []bool, emptyNote string) wire.Segment {

@@ -34,7 +34,7 @@ func (t *team) beginRound(r dkt.Reducer, rank, size int) {
 func (t *team) run(ctx context.Context, cores int, p *plan) error {
 	var err error
 	if t == nil {
-		err = computeAlone(ctx, cores, p.parts)
+		err = runParallel(ctx, cores, p.parts)
 	} else {
 		err = t.share(ctx, cores, p.parts)
 	}
@@ -44,14 +44,6 @@ func (t *team) run(ctx context.Context, cores int, p *plan) error {
 		}
 	}
 	return err
-}
-
-func computeAlone(ctx context.Context, cores int, parts []part) error {
-	functions := make([]func() error, len(parts))
-	for k := range parts {
-		functions[k] = parts[k].compute
-	}
-	return runParallel(ctx, cores, functions...)
 }
 
 // share computes this member's parts, and exchanges the results with the other members.
@@ -65,18 +57,19 @@ func (t *team) share(ctx context.Context, cores int, parts []part) error {
 		return err
 	}
 	senders := assignParts(parts, holders, t.size)
-	var own []func() error
+	var own []part
 	for k, p := range parts {
 		if senders[k] == t.rank && results[k] == nil {
-			own = append(own, func() (err error) {
+			computeAndEncode := func() (err error) {
 				if err = p.compute(); err == nil {
 					results[k], err = p.encode()
 				}
 				return err
-			})
+			}
+			own = append(own, part{cost: p.cost, compute: computeAndEncode})
 		}
 	}
-	if err := runParallel(ctx, cores, own...); err != nil {
+	if err := runParallel(ctx, cores, own); err != nil {
 		return err
 	}
 	for k, p := range parts {

@@ -92,7 +92,8 @@ func TestEvaluate_GivesTheSameResultOnAnyNumberOfWorkers(t *testing.T) {
 			} {
 				a := r.assignment(0, wire.EvaluateSettings{TestSettings: wire.TestSettings{Window: s.Window, Split: s.Split, Model: s.Model, Train: s.Train, Baselines: true}})
 				a.Stage.Kind = kind
-				a.Stage.Code = groups // the last version that compares with production without its lineage
+				a.Stage.Code = stagekind.VersionAt(kind, wire.FeatureLevel)
+				a.Production = &wire.Lineage{Manifest: r.put(wire.ModelManifest{Dataset: wire.ErasedFile})} // no overlap with the test students
 				a.Stage.Inputs["weights"] = weights[0]
 				a.Stage.Inputs["production"] = weights[1]
 				want, err := run(t.Context(), env, a)
