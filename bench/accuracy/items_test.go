@@ -197,5 +197,5 @@ func analyzeItems(data *lake.Answers) []*itemreport.Finding {
 	if err != nil {
 		panic(err)
 	}
-	return itemreport.Analyze(itemreport.Count(answers), nil)
+	return itemreport.Analyze(itemreport.Count(answers, func() int { return 1 }), nil)
 }

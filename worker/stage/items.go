@@ -17,7 +17,8 @@ func runItems(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 	if err != nil {
 		return r, err
 	}
-	hash, err := itemreport.Count(answers).Write(ctx, env.Blobs)
+	threads := func() int { return max(a.Task.Granted.Cores, 1) }
+	hash, err := itemreport.Count(answers, threads).Write(ctx, env.Blobs)
 	r.Outputs = map[string]string{stagekind.ItemCounts: hash}
 	return r, err
 }

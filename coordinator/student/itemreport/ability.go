@@ -37,9 +37,10 @@ func sigmoid(z float64) float64 { return 1 / (1 + math.Exp(-z)) }
 
 // EstimateAbilities sets the Ability of one student's responses. It fits a general ability and an offset for each skill
 // with Newton's method, and then removes each response's own influence from its Ability.
-func EstimateAbilities(responses []Response) {
-	skills := groupBySkill(responses)
+func EstimateAbilities(responses []Response) { fitSkills(appendSkills(nil, responses)) }
 
+// fitSkills implements EstimateAbilities for the result of appendSkills.
+func fitSkills(skills []skillFit) {
 	const maxSteps, tolerance = 20, 0.02
 	var general, variance float64
 	largestChange := math.Inf(1)
@@ -52,8 +53,8 @@ func EstimateAbilities(responses []Response) {
 	}
 }
 
-// groupBySkill returns one skillFit for each run of responses on the same skill.
-func groupBySkill(responses []Response) (skills []skillFit) {
+// appendSkills appends one skillFit for each run of responses on the same skill.
+func appendSkills(skills []skillFit, responses []Response) []skillFit {
 	from := 0
 	for from < len(responses) {
 		to := from + 1

@@ -22,6 +22,7 @@ type firstAnswers struct {
 	ends      []int     // end index of each student's answers
 	students  []int     // number of students of each item
 	hasTimes  bool
+	threads   func() int // see Count
 }
 
 // firstAnswer packs an item's number and two flags.
@@ -37,10 +38,12 @@ func (a firstAnswer) item() int32       { return int32(a >> flagBits) }
 func (a firstAnswer) beginsSkill() bool { return a&flagBeginsSkill != 0 }
 func (a firstAnswer) isCorrect() bool   { return a&flagCorrect != 0 }
 
-// Count fits a Rasch model to the first answers of a dataset, and counts them by item and ability.
-func Count(data *lake.PackedAnswers) *Counts {
+// Count fits a Rasch model to the first answers of a dataset, and counts them by item and ability. threads returns how many
+// threads the next phase may use, which does not affect the result.
+func Count(data *lake.PackedAnswers, threads func() int) *Counts {
 	items := make([]Item, len(data.Items))
 	firsts := collectFirstAnswers(data, items)
+	firsts.threads = threads
 	counts := &Counts{Items: map[string]*Item{}}
 	for range fitRounds {
 		counts.Easiness = firsts.fitItems(items)
@@ -131,14 +134,17 @@ func (f *firstAnswers) fitItems(items []Item) (average float32) {
 	const newtonSteps = 2
 	gradient := make([]float64, len(items))
 	weight := make([]float64, len(items))
+	block := make([]float64, min(len(f.answers), predictedAtOnce))
 	for range newtonSteps {
 		clear(gradient)
 		clear(weight)
-		for k, a := range f.answers {
-			item := a.item()
-			p := sigmoid(float64(items[item].Easiness + f.abilities[k]))
-			gradient[item] += indicatorOf(a.isCorrect()) - p
-			weight[item] += p * (1 - p)
+		for first := 0; first < len(f.answers); first += len(block) {
+			// Only the predictions run in parallel, because the sums depend on their order.
+			for k, p := range f.predict(items, first, block) {
+				a := f.answers[first+k]
+				gradient[a.item()] += indicatorOf(a.isCorrect()) - p
+				weight[a.item()] += p * (1 - p)
+			}
 		}
 
 		// Take one Newton step for each item, with a normal prior around center.
@@ -151,11 +157,38 @@ func (f *firstAnswers) fitItems(items []Item) (average float32) {
 	return float32(center)
 }
 
+// Sizes of the work that a thread takes at a time, and of the block of predictions that fitItems holds.
+const (
+	answersPerRange  = 1 << 13
+	studentsPerRange = 64
+	predictedAtOnce  = 1 << 18
+)
+
+// predict returns P(correct) of the answers from the index first on, as far as they fit in block.
+func (f *firstAnswers) predict(items []Item, first int, block []float64) []float64 {
+	block = block[:min(len(block), len(f.answers)-first)]
+	forEachRange(f.threads(), len(block), answersPerRange, func(from, to int) {
+		for k := from; k < to; k++ {
+			block[k] = sigmoid(float64(items[f.answers[first+k].item()].Easiness + f.abilities[first+k]))
+		}
+	})
+	return block
+}
+
 // estimateAbilities re-estimates the abilities from the items' current easiness.
 func (f *firstAnswers) estimateAbilities(items []Item) {
+	forEachRange(f.threads(), len(f.ends), studentsPerRange, func(from, to int) { f.estimateStudents(items, from, to) })
+}
+
+// estimateStudents implements estimateAbilities for the students [first, last).
+func (f *firstAnswers) estimateStudents(items []Item, first, last int) {
 	var responses []Response
+	var skills []skillFit
 	from := 0
-	for _, end := range f.ends {
+	if first > 0 {
+		from = f.ends[first-1]
+	}
+	for _, end := range f.ends[first:last] {
 		responses = responses[:0]
 		skill := int32(0)
 		for _, a := range f.answers[from:end] {
@@ -164,7 +197,8 @@ func (f *firstAnswers) estimateAbilities(items []Item) {
 			}
 			responses = append(responses, Response{Skill: skill, Easiness: items[a.item()].Easiness, Correct: a.isCorrect()})
 		}
-		EstimateAbilities(responses)
+		skills = appendSkills(skills[:0], responses)
+		fitSkills(skills)
 		for k := range responses {
 			f.abilities[from+k] = responses[k].Ability
 		}
@@ -187,16 +221,19 @@ func (f *firstAnswers) addInOrderOfTime(data *lake.PackedAnswers, items []Item, 
 	first := 0
 	for first < len(items) {
 		end := f.endOfGroup(first, groupSize)
-		for k, answers := range f.collectTimes(data, first, end) {
-			slices.SortFunc(answers, func(a, b timedAnswer) int {
-				return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.index, b.index))
-			})
-			item := &items[first+k]
-			for _, a := range answers {
-				item.Add(a.at, f.abilities[a.index], f.answers[a.index].isCorrect())
-			}
-		}
+		byItem := f.collectTimes(data, first, end)
+		forEachRange(f.threads(), len(byItem), 1, func(k, _ int) { f.addToItem(&items[first+k], byItem[k]) })
 		first = end
+	}
+}
+
+// addToItem sorts an item's first answers by time, and adds them to it.
+func (f *firstAnswers) addToItem(item *Item, answers []timedAnswer) {
+	slices.SortFunc(answers, func(a, b timedAnswer) int {
+		return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.index, b.index))
+	})
+	for _, a := range answers {
+		item.Add(a.at, f.abilities[a.index], f.answers[a.index].isCorrect())
 	}
 }
 

@@ -52,9 +52,11 @@ func (c *catalogue) student(items []int) (history []Answer) {
 	return history
 }
 
-// train returns the counts of a simulated dataset in which each item has about 200 answers, and each student answers 40
-// items on one day.
-func (c *catalogue) train() *Counts {
+// train returns the counts of a simulated dataset.
+func (c *catalogue) train() *Counts { return Count(c.dataset(), func() int { return 1 }) }
+
+// dataset returns answers in which each item has about 200 answers, and each student answers 40 items on one day.
+func (c *catalogue) dataset() *lake.PackedAnswers {
 	data := &lake.Answers{}
 	for k := range simulatedItems {
 		data.Items, data.Skills = append(data.Items, strconv.Itoa(k)), append(data.Skills, strconv.Itoa(k))
@@ -72,7 +74,7 @@ func (c *catalogue) train() *Counts {
 	if err != nil {
 		panic(err)
 	}
-	return Count(answers)
+	return answers
 }
 
 // live adds the answers of simulated students to the live counts. Each student answers item 0 and about 30 other items.
