@@ -71,17 +71,25 @@ func (c *comparison) compareWithMean(in []bool) (*wire.MeanComparison, error) {
 // addMeanComparison adds a part that sets s.SkillMean to the result of compareWithMean. The field stays nil if the comparison fails,
 // for example because there are too few such answers.
 func (c *comparison) addMeanComparison(p *plan, in []bool, s *wire.Segment) {
-	var found *wire.MeanComparison
-	addPart(p, costOfGain+costOfMetrics, &found, func() (*wire.MeanComparison, error) {
-		compared, err := c.compareWithMean(in)
-		if err != nil {
-			c.env.Logger.Warn("first answers are not compared with the mean of each skill", "reason", err)
+	type outcome struct {
+		Comparison *wire.MeanComparison
+		Failure    string // why there is no comparison
+	}
+	var found outcome
+	addPart(p, costOfGain+costOfMetrics, &found, func() (o outcome, _ error) {
+		var err error
+		if o.Comparison, err = c.compareWithMean(in); err != nil {
+			o.Failure = err.Error()
 		}
-		return compared, nil
+		return o, nil
 	})
 	p.then(func() error {
-		if s.Note == "" {
-			s.SkillMean = found
+		switch {
+		case s.Note != "":
+		case found.Failure != "":
+			c.env.Logger.Warn("first answers are not compared with the mean of each skill", "reason", found.Failure)
+		default:
+			s.SkillMean = found.Comparison
 		}
 		return nil
 	})

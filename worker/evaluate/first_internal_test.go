@@ -7,6 +7,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dkt/sequence"
 	"cohort/worker/task"
 )
 
@@ -26,7 +27,7 @@ func TestFirstOnItems_MarksFirstAnswerPerItem(t *testing.T) {
 // candidate that only reproduces the per-skill mean has a gain of 0.
 func TestCompareWithMean_UsesSkillMeanForFirstAnswers(t *testing.T) {
 	t.Parallel()
-	c := &comparison{env: task.Env{Logger: slog.New(slog.DiscardHandler)}}
+	c := &comparison{env: task.Env{Logger: slog.New(slog.DiscardHandler)}, test: &sequence.Set{}}
 	var first, again []bool
 	for k := range 400 { // every second answer is a correct answer to a repeated question
 		is, skill, right := k%2 == 0, k/2%2, uint8(1)
