@@ -217,7 +217,7 @@ func TestEvaluate_UsesModelsOwnBinBoundaries(t *testing.T) {
 		if err := json.Unmarshal(text, &m.Inputs); err != nil {
 			t.Fatal(err)
 		}
-		cmpr := &comparison{env: r.env(0), s: s, test: test, places: test.Places(s.Window), data: &train.Corpus{
+		cmpr := &comparison{env: r.env(0), s: s, test: test, data: &train.Corpus{
 			Set: &lake.ShardSet{Dataset: id, MultiSkill: "combine"}, Skills: today.Skills, Inputs: current, Tested: traintest.Pack(tested...),
 		}}
 		got, err := cmpr.translateTest(t.Context(), m, cmpr.data.Tested)

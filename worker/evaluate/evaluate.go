@@ -228,8 +228,8 @@ type comparison struct {
 	later   *train.Corpus
 	dataset *lake.PackedAnswers // kept by addFromEvents until the whole test set is translated
 
-	paired metric.Paired    // both models' logits, and the labels
-	places []sequence.Place // student and position of each predicted answer
+	paired    metric.Paired // both models' logits, and the labels
+	positions []int32       // of each predicted answer in its student's history; see sequence.Place
 
 	bySkill   []float32 // see predictWithBySkill
 	skillMean []float32 // logits of the per-skill mean
@@ -263,12 +263,7 @@ func (c *comparison) predict(ctx context.Context) error {
 		c.test = c.test.WithoutSimultaneous()
 		c.data.Parts[sequence.Test] = c.test
 	}
-	c.places = c.test.Places(c.s.Window)
-	c.paired.Right = c.test.Right()
-	c.paired.Student = make([]int32, len(c.places))
-	for k, at := range c.places {
-		c.paired.Student[k] = at.Student
-	}
+	c.listAnswers()
 	c.env.Progress(wire.Progress{Message: "testing"})
 	if c.paired.Candidate, err = c.predictCandidate(ctx, p, m); err != nil {
 		return err
@@ -276,4 +271,16 @@ func (c *comparison) predict(ctx context.Context) error {
 	c.env.Progress(wire.Progress{Message: "testing the models to compare with"})
 	c.paired.Baseline, err = c.baselineLogits(ctx)
 	return err
+}
+
+// listAnswers sets the label, the student and the position of each predicted answer.
+func (c *comparison) listAnswers() {
+	places := c.test.Places(c.s.Window)
+	c.paired.Right = c.test.Right()
+	c.paired.Student = make([]int32, len(places))
+	c.positions = make([]int32, len(places))
+	for k, at := range places {
+		c.paired.Student[k] = at.Student
+		c.positions[k] = at.Position
+	}
 }

@@ -51,21 +51,18 @@ func (c *comparison) measureFirstAnswers(in []bool) wire.Segment {
 
 // compareWithMean compares the candidate with the per-skill mean on the answers k for which in[k] is true.
 func (c *comparison) compareWithMean(in []bool) (*wire.MeanComparison, error) {
-	answers := make([]int32, 0, len(in))
-	for k, is := range in {
-		if is {
-			answers = append(answers, int32(k))
-		}
+	pair := metric.Paired{Baseline: selectWhere(c.skillMean, in, true), Right: selectWhere(c.paired.Right, in, true)}
+	auc, err := metric.AUC(pair.Baseline, pair.Right)
+	if err != nil {
+		return nil, err
 	}
-	all := c.paired
-	all.Baseline = c.skillMean
-	pair := all.Part(answers)
+	pair.Candidate = selectWhere(c.paired.Candidate, in, true)
+	pair.Student = selectWhere(c.paired.Student, in, true)
 	gain, err := c.measureGain(pair)
 	if err != nil {
 		return nil, err
 	}
-	auc, err := metric.AUC(pair.Baseline, pair.Right)
-	return &wire.MeanComparison{AUC: auc, Gain: gain.Gain, GainLow: gain.Low, GainHigh: gain.High}, err
+	return &wire.MeanComparison{AUC: auc, Gain: gain.Gain, GainLow: gain.Low, GainHigh: gain.High}, nil
 }
 
 // addMeanComparison adds a part that sets s.SkillMean to the result of compareWithMean. The field stays nil if the comparison fails,
@@ -98,7 +95,7 @@ func (c *comparison) addMeanComparison(p *plan, in []bool, s *wire.Segment) {
 // ofFirstAnswers returns a flag for each predicted answer, which is true if the student had not answered that question
 // before. The second result reports whether any question was repeated.
 func (c *comparison) ofFirstAnswers(answers *lake.PackedAnswers) (in []bool, again bool) {
-	in = make([]bool, 0, len(c.places))
+	in = make([]bool, 0, len(c.positions))
 	var h dataplane.Answered
 	var first []bool // for the current student, by position
 	for k, q := range c.test.All() {
@@ -108,8 +105,8 @@ func (c *comparison) ofFirstAnswers(answers *lake.PackedAnswers) (in []bool, aga
 				first = firstOnItems(&h, answers.Items)
 			}
 		}
-		for _, at := range c.places[len(in):][:q.Answers()] {
-			isFirst := int(at.Position) >= len(first) || first[at.Position]
+		for _, position := range c.positions[len(in):][:q.Answers()] {
+			isFirst := int(position) >= len(first) || first[position]
 			in = append(in, isFirst)
 			again = again || !isFirst
 		}

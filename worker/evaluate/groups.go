@@ -38,18 +38,15 @@ func (c *comparison) addGroups(p *plan) *wire.AnswerGroups {
 
 // measureEach measures both models on the answers of each group. groups has the group of each predicted answer.
 func (c *comparison) measureEach(names []string, groups []int8) (list []wire.GroupMeasures) {
-	answers := make([][]int32, len(names))
-	for k, group := range groups {
-		answers[group] = append(answers[group], int32(k))
-	}
 	for group, name := range names {
-		if name == metric.UnknownGroup && len(answers[group]) == 0 {
+		right := selectWhere(c.paired.Right, groups, int8(group))
+		if name == metric.UnknownGroup && len(right) == 0 {
 			continue
 		}
-		p := c.paired.Part(answers[group])
-		list = append(list, wire.GroupMeasures{
-			Name: name, Answers: int64(len(p.Right)), Candidate: measurePart(p.Candidate, p.Right), Baseline: measurePart(p.Baseline, p.Right),
-		})
+		m := wire.GroupMeasures{Name: name, Answers: int64(len(right))}
+		m.Candidate = measurePart(selectWhere(c.paired.Candidate, groups, int8(group)), right)
+		m.Baseline = measurePart(selectWhere(c.paired.Baseline, groups, int8(group)), right)
+		list = append(list, m)
 	}
 	return list
 }
@@ -81,6 +78,8 @@ func (c *comparison) eachPredicted(visit func(h *dataplane.History, row int)) {
 // since the previous answer on the same skill. Answers that were given together do not count as earlier than each
 // other.
 func (c *comparison) groupByHistory() (earlier, pauses []int8) {
+	earlier = make([]int8, 0, len(c.paired.Right))
+	pauses = make([]int8, 0, len(c.paired.Right))
 	var student string
 	var moments []int32
 	var before, answers int // numbers of rows and of answers that precede the current group of answers given together

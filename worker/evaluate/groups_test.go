@@ -26,8 +26,9 @@ func testedOn(t *testing.T, histories ...dataplane.History) *comparison {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &comparison{test: test, places: test.Places(100), data: &train.Corpus{Tested: traintest.Pack(histories...), Clocks: kernels.TwoClocks}}
-	c.s.Window, c.paired.Right = 100, test.Right()
+	c := &comparison{test: test, data: &train.Corpus{Tested: traintest.Pack(histories...), Clocks: kernels.TwoClocks}}
+	c.s.Window = 100
+	c.listAnswers()
 	return c
 }
 

@@ -61,9 +61,9 @@ func (c *comparison) measureSegment(name string, in []bool, emptyNote string) wi
 
 // ofNewStudents returns, for each predicted answer, whether it is among the student's first few (see newAnswers).
 func (c *comparison) ofNewStudents() []bool {
-	in := make([]bool, len(c.places))
-	for k, at := range c.places {
-		in[k] = at.Position < newAnswers
+	in := make([]bool, len(c.positions))
+	for k, position := range c.positions {
+		in[k] = position < newAnswers
 	}
 	return in
 }
@@ -83,12 +83,12 @@ func (c *comparison) ofRareSkills() []bool {
 	sum := int64(0)
 	for _, k := range order {
 		sum += tested[k]
-		if float64(sum) > rareShare*float64(len(c.places)) {
+		if float64(sum) > rareShare*float64(len(c.positions)) {
 			break
 		}
 		rare[k] = true
 	}
-	in := make([]bool, 0, len(c.places))
+	in := make([]bool, 0, len(c.positions))
 	for _, skill := range c.askedSkills() {
 		in = append(in, rare[skill])
 	}

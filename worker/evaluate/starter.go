@@ -26,6 +26,7 @@ func starterLogits(training, test *sequence.Set, skillCount int) (logits []float
 			items.of(a.item).AddProbability(p, a.correct)
 		}
 	})
+	logits = make([]float32, 0, test.Answers())
 	rateAnswers(test, skillCount, func(a ratedAnswer) {
 		if a.isPredicted {
 			logits = append(logits, a.logit+rating.Easiness(*skills.of(a.skill), *items.of(a.item)))
