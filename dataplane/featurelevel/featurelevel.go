@@ -267,6 +267,8 @@ const (
 
 // Level 24.
 const (
+	// AnalyticIntervals makes an evaluation compute the confidence interval of a gain without resampling, from 100 test students on.
+	AnalyticIntervals = 24
 	// BaselineTrials makes a new study try the job's own settings first, and propose only sizes that the model supports.
 	BaselineTrials = 24
 	// BorrowedCores guarantees that workers lend their idle cores to running tasks, so the scheduler grants no spare cores.

@@ -59,7 +59,11 @@ func Evaluate(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 	if err != nil {
 		return r, err
 	}
-	return runInTeam(ctx, env, a, func(ctx context.Context, t *team) (wire.TaskResult, error) {
+	run := runInTeam
+	if a.Stage.CodeLevel() < featurelevel.AnalyticIntervals {
+		run = runAlone // workers of earlier releases have other plans; see DESIGN.md
+	}
+	return run(ctx, env, a, func(ctx context.Context, t *team) (wire.TaskResult, error) {
 		c := &comparison{env: env, a: a, s: s, team: t, data: data, test: data.Parts[sequence.Test], productionWeights: in["production"]}
 		return c.evaluate(ctx, written)
 	})
@@ -135,12 +139,12 @@ func (c *comparison) evaluate(ctx context.Context, written wire.TestSettings) (r
 	return r, err
 }
 
-// maxEvaluationParts limits how many parts of an evaluation run at once on a worker, because most add to the peak memory.
-const maxEvaluationParts = 4
+// threads returns the number of threads that the task may use now.
+func (c *comparison) threads() int { return max(c.a.Task.Granted.Cores, 1) }
 
 // run computes a plan with the comparison's team.
 func (c *comparison) run(ctx context.Context, p *plan) error {
-	return c.team.run(ctx, min(c.a.Task.Granted.Cores, maxEvaluationParts), p)
+	return c.team.run(ctx, partsAtOnce(c.threads(), int(c.test.Answers())), p)
 }
 
 // measureAll computes the metrics on all test students and stores the predictions. It skips the steps that the stage's
@@ -224,8 +228,8 @@ type comparison struct {
 	later   *train.Corpus
 	dataset *lake.PackedAnswers // kept by addFromEvents until the whole test set is translated
 
-	paired metric.Paired    // both models' logits, and the labels
-	places []sequence.Place // student and position of each predicted answer
+	paired    metric.Paired // both models' logits, and the labels
+	positions []int32       // of each predicted answer in its student's history; see sequence.Place
 
 	bySkill   []float32 // see predictWithBySkill
 	skillMean []float32 // logits of the per-skill mean
@@ -259,12 +263,7 @@ func (c *comparison) predict(ctx context.Context) error {
 		c.test = c.test.WithoutSimultaneous()
 		c.data.Parts[sequence.Test] = c.test
 	}
-	c.places = c.test.Places(c.s.Window)
-	c.paired.Right = c.test.Right()
-	c.paired.Student = make([]int32, len(c.places))
-	for k, at := range c.places {
-		c.paired.Student[k] = at.Student
-	}
+	c.listAnswers()
 	c.env.Progress(wire.Progress{Message: "testing"})
 	if c.paired.Candidate, err = c.predictCandidate(ctx, p, m); err != nil {
 		return err
@@ -272,4 +271,16 @@ func (c *comparison) predict(ctx context.Context) error {
 	c.env.Progress(wire.Progress{Message: "testing the models to compare with"})
 	c.paired.Baseline, err = c.baselineLogits(ctx)
 	return err
+}
+
+// listAnswers sets the label, the student and the position of each predicted answer.
+func (c *comparison) listAnswers() {
+	places := c.test.Places(c.s.Window)
+	c.paired.Right = c.test.Right()
+	c.paired.Student = make([]int32, len(places))
+	c.positions = make([]int32, len(places))
+	for k, at := range places {
+		c.paired.Student[k] = at.Student
+		c.positions[k] = at.Position
+	}
 }

@@ -49,30 +49,44 @@ func (c *comparison) measureFirstAnswers(in []bool) wire.Segment {
 	return s
 }
 
-// addMeanComparison adds the parts that compare the candidate with the per-skill mean on the answers k for which in[k] is true.
-// They leave s.SkillMean nil if the bootstrap fails, for example because there are too few such answers.
-func (c *comparison) addMeanComparison(p *plan, in []bool, s *wire.Segment) {
-	answers := make([]int32, 0, len(in))
-	for k, is := range in {
-		if is {
-			answers = append(answers, int32(k))
-		}
+// compareWithMean compares the candidate with the per-skill mean on the answers k for which in[k] is true.
+func (c *comparison) compareWithMean(in []bool) (*wire.MeanComparison, error) {
+	pair := metric.Paired{Baseline: selectWhere(c.skillMean, in, true), Right: selectWhere(c.paired.Right, in, true)}
+	auc, err := metric.AUC(pair.Baseline, pair.Right)
+	if err != nil {
+		return nil, err
 	}
-	all := c.paired
-	all.Baseline = c.skillMean
-	var auc float64
-	addPart(p, costOfMetrics, &auc, func() (float64, error) {
-		m, _ := metric.Part(all.Baseline, all.Right, in) // if it fails, so does the bootstrap
-		return m.AUC, nil
+	pair.Candidate = selectWhere(c.paired.Candidate, in, true)
+	pair.Student = selectWhere(c.paired.Student, in, true)
+	gain, err := c.measureGain(pair)
+	if err != nil {
+		return nil, err
+	}
+	return &wire.MeanComparison{AUC: auc, Gain: gain.Gain, GainLow: gain.Low, GainHigh: gain.High}, nil
+}
+
+// addMeanComparison adds a part that sets s.SkillMean to the result of compareWithMean. The field stays nil if the comparison fails,
+// for example because there are too few such answers.
+func (c *comparison) addMeanComparison(p *plan, in []bool, s *wire.Segment) {
+	type outcome struct {
+		Comparison *wire.MeanComparison
+		Failure    string // why there is no comparison
+	}
+	var found outcome
+	addPart(p, costOfGain+costOfMetrics, &found, func() (o outcome, _ error) {
+		var err error
+		if o.Comparison, err = c.compareWithMean(in); err != nil {
+			o.Failure = err.Error()
+		}
+		return o, nil
 	})
-	fraction := float64(len(answers)) / float64(len(in))
-	addBootstrap(p, func() metric.Paired { return all.Part(answers) }, fraction, c.s.Train.Seed, func(gain metric.Gain, err error) error {
+	p.then(func() error {
 		switch {
 		case s.Note != "":
-		case err != nil:
-			c.env.Logger.Warn("first answers are not compared with the mean of each skill", "reason", err)
+		case found.Failure != "":
+			c.env.Logger.Warn("first answers are not compared with the mean of each skill", "reason", found.Failure)
 		default:
-			s.SkillMean = &wire.MeanComparison{AUC: auc, Gain: gain.Gain, GainLow: gain.Low, GainHigh: gain.High}
+			s.SkillMean = found.Comparison
 		}
 		return nil
 	})
@@ -81,7 +95,7 @@ func (c *comparison) addMeanComparison(p *plan, in []bool, s *wire.Segment) {
 // ofFirstAnswers returns a flag for each predicted answer, which is true if the student had not answered that question
 // before. The second result reports whether any question was repeated.
 func (c *comparison) ofFirstAnswers(answers *lake.PackedAnswers) (in []bool, again bool) {
-	in = make([]bool, 0, len(c.places))
+	in = make([]bool, 0, len(c.positions))
 	var h dataplane.Answered
 	var first []bool // for the current student, by position
 	for k, q := range c.test.All() {
@@ -91,8 +105,8 @@ func (c *comparison) ofFirstAnswers(answers *lake.PackedAnswers) (in []bool, aga
 				first = firstOnItems(&h, answers.Items)
 			}
 		}
-		for _, at := range c.places[len(in):][:q.Answers()] {
-			isFirst := int(at.Position) >= len(first) || first[at.Position]
+		for _, position := range c.positions[len(in):][:q.Answers()] {
+			isFirst := int(position) >= len(first) || first[position]
 			in = append(in, isFirst)
 			again = again || !isFirst
 		}

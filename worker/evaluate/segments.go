@@ -39,22 +39,6 @@ func (c *comparison) addMetrics(p *plan, e *wire.Evaluation, candidate *metric.B
 	})
 }
 
-// addGain adds the parts that set the candidate's gain over the baseline in e.
-func (c *comparison) addGain(p *plan, e *wire.Evaluation) {
-	addBootstrap(p, func() metric.Paired { return c.paired }, 1, c.s.Train.Seed, func(gain metric.Gain, err error) error {
-		switch {
-		case errors.Is(err, metric.ErrFewResamples):
-			c.env.Logger.Warn("cannot compute a confidence interval for the gain, so the gain may be due to chance", "reason", err)
-		case err != nil:
-			return fmt.Errorf("compare the models: %w", err)
-		}
-		e.Gain = gain.Gain
-		e.GainLow = gain.Low
-		e.GainHigh = gain.High
-		return nil
-	})
-}
-
 // measureSegment measures both models on the answers k for which in[k] is true. If that is not possible, the segment's
 // note says why. emptyNote is the note for a segment without answers.
 func (c *comparison) measureSegment(name string, in []bool, emptyNote string) wire.Segment {
@@ -77,9 +61,9 @@ func (c *comparison) measureSegment(name string, in []bool, emptyNote string) wi
 
 // ofNewStudents returns, for each predicted answer, whether it is among the student's first few (see newAnswers).
 func (c *comparison) ofNewStudents() []bool {
-	in := make([]bool, len(c.places))
-	for k, at := range c.places {
-		in[k] = at.Position < newAnswers
+	in := make([]bool, len(c.positions))
+	for k, position := range c.positions {
+		in[k] = position < newAnswers
 	}
 	return in
 }
@@ -99,12 +83,12 @@ func (c *comparison) ofRareSkills() []bool {
 	sum := int64(0)
 	for _, k := range order {
 		sum += tested[k]
-		if float64(sum) > rareShare*float64(len(c.places)) {
+		if float64(sum) > rareShare*float64(len(c.positions)) {
 			break
 		}
 		rare[k] = true
 	}
-	in := make([]bool, 0, len(c.places))
+	in := make([]bool, 0, len(c.positions))
 	for _, skill := range c.askedSkills() {
 		in = append(in, rare[skill])
 	}
