@@ -16,6 +16,7 @@ import (
 	"cohort/dataplane/quality"
 	"cohort/dkt/metric"
 	"cohort/dkt/sequence"
+	"cohort/worker/cores"
 	"cohort/worker/model"
 	"cohort/worker/task"
 	"cohort/worker/train"
@@ -140,7 +141,7 @@ func (c *comparison) evaluate(ctx context.Context, written wire.TestSettings) (r
 }
 
 // threads returns the number of threads that the task may use now.
-func (c *comparison) threads() int { return max(c.a.Task.Granted.Cores, 1) }
+func (c *comparison) threads() int { return max(c.env.Threads(cores.All), c.a.Task.Granted.Cores) }
 
 // run computes a plan with the comparison's team.
 func (c *comparison) run(ctx context.Context, p *plan) error {

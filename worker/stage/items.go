@@ -7,6 +7,7 @@ import (
 	"cohort/coordinator/student/itemreport"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/worker/cores"
 	"cohort/worker/task"
 )
 
@@ -17,7 +18,7 @@ func runItems(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 	if err != nil {
 		return r, err
 	}
-	threads := func() int { return max(a.Task.Granted.Cores, 1) }
+	threads := func() int { return env.Threads(cores.All) }
 	hash, err := itemreport.Count(answers, threads).Write(ctx, env.Blobs)
 	r.Outputs = map[string]string{stagekind.ItemCounts: hash}
 	return r, err

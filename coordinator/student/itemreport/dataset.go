@@ -7,6 +7,7 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/parallel"
 	"cohort/dataplane/table/value"
 )
 
@@ -167,7 +168,7 @@ const (
 // predict returns P(correct) of the answers from the index first on, as far as they fit in block.
 func (f *firstAnswers) predict(items []Item, first int, block []float64) []float64 {
 	block = block[:min(len(block), len(f.answers)-first)]
-	forEachRange(f.threads(), len(block), answersPerRange, func(from, to int) {
+	parallel.Chunks(f.threads(), len(block), answersPerRange, func(from, to int) {
 		for k := from; k < to; k++ {
 			block[k] = sigmoid(float64(items[f.answers[first+k].item()].Easiness + f.abilities[first+k]))
 		}
@@ -177,7 +178,7 @@ func (f *firstAnswers) predict(items []Item, first int, block []float64) []float
 
 // estimateAbilities re-estimates the abilities from the items' current easiness.
 func (f *firstAnswers) estimateAbilities(items []Item) {
-	forEachRange(f.threads(), len(f.ends), studentsPerRange, func(from, to int) { f.estimateStudents(items, from, to) })
+	parallel.Chunks(f.threads(), len(f.ends), studentsPerRange, func(from, to int) { f.estimateStudents(items, from, to) })
 }
 
 // estimateStudents implements estimateAbilities for the students [first, last).
@@ -222,7 +223,7 @@ func (f *firstAnswers) addInOrderOfTime(data *lake.PackedAnswers, items []Item, 
 	for first < len(items) {
 		end := f.endOfGroup(first, groupSize)
 		byItem := f.collectTimes(data, first, end)
-		forEachRange(f.threads(), len(byItem), 1, func(k, _ int) { f.addToItem(&items[first+k], byItem[k]) })
+		parallel.Chunks(f.threads(), len(byItem), 1, func(k, _ int) { f.addToItem(&items[first+k], byItem[k]) })
 		first = end
 	}
 }
