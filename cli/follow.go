@@ -66,8 +66,16 @@ func (p *program) follow(ctx context.Context, api *client.Client, id string) (wi
 			gone = time.Now()
 			d.Report(oneLine(err.Error()) + "; waiting to reconnect while the training continues")
 		}
-		if !sleep.For(ctx, followEvery/2) {
+		if !sleep.For(ctx, pauseAfter(j)) {
 			return j, ctx.Err()
 		}
 	}
+}
+
+// pauseAfter returns the time until a job is read again. It is short during the last stage, so that the command ends with the job.
+func pauseAfter(j wire.JobView) time.Duration {
+	if j.Counts[wire.Running] == 1 && j.Counts[wire.Pending] == 0 {
+		return followEvery / 10
+	}
+	return followEvery / 2
 }

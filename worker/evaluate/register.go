@@ -11,6 +11,7 @@ import (
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dkt/checkpoint"
+	"cohort/worker/cores"
 	"cohort/worker/task"
 	"cohort/worker/train"
 )
@@ -49,7 +50,7 @@ func Register(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 	}
 	if made.Dataset != "" && a.Stage.CodeLevel() >= featurelevel.Curricula {
 		withTracing := s.Model.Describe().Mastery || a.Stage.CodeLevel() >= featurelevel.StudentProgress
-		if made.Curriculum, err = curriculum.Fit(ctx, env.Blobs, made.Dataset, withTracing); err != nil {
+		if made.Curriculum, err = curriculum.Fit(ctx, env.Blobs, made.Dataset, withTracing, env.Threads(cores.All)); err != nil {
 			return r, err
 		}
 	}

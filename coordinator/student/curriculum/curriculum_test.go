@@ -7,6 +7,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"cohort/coordinator/student/curriculum"
 	"cohort/coordinator/student/progress"
 	"cohort/coordinator/wire"
@@ -59,7 +61,14 @@ func (c course) fit(t *testing.T, withTracing bool) *wire.Curriculum {
 	if err != nil {
 		t.Fatal(err)
 	}
-	fitted, err := curriculum.Fit(t.Context(), blobs, id, withTracing)
+	alone, err := curriculum.Fit(t.Context(), blobs, id, withTracing, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	fitted, err := curriculum.Fit(t.Context(), blobs, id, withTracing, 3)
+	if diff := cmp.Diff(alone, fitted); diff != "" {
+		t.Errorf("the curriculum depends on the threads (-one +three):\n%s", diff)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -163,10 +163,9 @@ func (s *sample) scorePauses(c *wire.Curriculum, halfLife float64) (logLikelihoo
 		sequences := s.skills[skill.Name].sequences
 		for _, sequence := range sequences[:min(len(sequences), maxStudents)] {
 			belief := progress.NewBelief(skill.Tracing.Prior, skill.Tracing.Prior, halfLife)
-			for k, a := range sequence {
+			for k, a := range throughLastPause(sequence) {
 				likelihood := belief.Add(advice.ForItem(*skill.Tracing, c.Easiness[a.item], a.options), a.correct, a.at)
-				followsPause := k > 0 && sequence[k-1].at != 0 && a.at-sequence[k-1].at >= minPause
-				if followsPause {
+				if followsPause(sequence, k) {
 					logLikelihood += math.Log(likelihood)
 					pauses++
 				}
@@ -174,4 +173,18 @@ func (s *sample) scorePauses(c *wire.Curriculum, halfLife float64) (logLikelihoo
 		}
 	}
 	return logLikelihood, pauses
+}
+
+// followsPause reports whether answer k came at least minPause after the previous answer.
+func followsPause(sequence []answer, k int) bool {
+	return k > 0 && sequence[k-1].at != 0 && sequence[k].at-sequence[k-1].at >= minPause
+}
+
+// throughLastPause returns the answers up to the last answer that follows a pause. Most sequences have none.
+func throughLastPause(sequence []answer) []answer {
+	end := len(sequence)
+	for end > 0 && !followsPause(sequence, end-1) {
+		end--
+	}
+	return sequence[:end]
 }
