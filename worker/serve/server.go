@@ -36,7 +36,7 @@ type Server struct {
 	// headroom is a GC ballast for all replicas. It is never written, so it takes no physical memory, but the garbage
 	// collector counts it and runs less often. With a small heap, collections would otherwise take several percent of
 	// the time and delay requests.
-	headroom []byte
+	headroom [][]byte
 
 	mu       sync.Mutex // guards the fields below
 	replicas []*mount   // oldest first
@@ -54,7 +54,7 @@ type mount struct {
 func NewServer(l net.Listener, addr string, log *slog.Logger) *Server {
 	s := &Server{addr: addr, done: make(chan struct{}), unusedConns: unusedConns{conns: map[net.Conn]bool{}}}
 	s.states = &cacheBudget{limit: jobfile.DefaultCacheMB << 20}
-	s.headroom = make([]byte, headroomFor(usableMemoryMB()))
+	s.headroom = newBallast(headroomFor(usableMemoryMB()))
 	s.closing, s.beginClose = context.WithCancel(context.Background())
 	s.http = &http.Server{
 		Handler: s, ReadHeaderTimeout: headerTimeout, ReadTimeout: defaultTimeout, IdleTimeout: idleTimeout,
