@@ -24,8 +24,13 @@ func TestPipelineRun_DividesTimeAmongOverlappingStages(t *testing.T) {
 	}
 	wall := []Metric{{"ns/op", 6e9}, {"train-s", 3}, {"features-s", 2}, {"outside-s", 2}}
 	want := append(wall, []Metric{
-		{"train-cpu-s", 4}, {"features-cpu-s", 2}, {"outside-cpu-s", 3},
-		{JobTotal, 6}, {JobCPU, 9}, {PipelineBusy, 75}, {JobMemory, 300},
+		{"train-cpu-s", 4},
+		{"features-cpu-s", 2},
+		{"outside-cpu-s", 3},
+		{JobTotal, 6},
+		{JobCPU, 9},
+		{PipelineBusy, 75},
+		{JobMemory, 300},
 	}...)
 	if d := cmp.Diff(want, run.metrics(), cmpopts.EquateApprox(1e-9, 0)); d != "" {
 		t.Error(d)

@@ -10,14 +10,19 @@ import (
 const (
 	LengthAuto  = "auto"  // after the first train.epochs epochs, training continues while the validation log loss falls
 	LengthFixed = "fixed" // training runs for train.epochs epochs
+	// LengthAdaptive is like LengthAuto, but keeps smaller gains on a large validation set, and skips a cycle that cannot pay.
+	LengthAdaptive = "adaptive"
 )
 
-// maxAutoEpochs is the maximum number of epochs with LengthAuto: the first 6, plus extensions of 3, 6 and 12.
+// maxAutoEpochs is the maximum number of epochs if a run chooses its length: the first 6, plus extensions of 3, 6 and 12.
 const maxAutoEpochs = 27
+
+// ChoosesLength reports whether the validation log loss decides the number of epochs.
+func (t TrainSpec) ChoosesLength() bool { return t.Length == LengthAuto || t.Length == LengthAdaptive }
 
 // MaxEpochs returns the maximum number of epochs of the training run.
 func (t TrainSpec) MaxEpochs() int {
-	if t.Length == LengthAuto {
+	if t.ChoosesLength() {
 		return maxAutoEpochs
 	}
 	return t.Epochs
@@ -25,7 +30,7 @@ func (t TrainSpec) MaxEpochs() int {
 
 // omitsEpochs reports whether train.epochs is unset in a job whose length can be chosen automatically.
 func (s Spec) omitsEpochs() bool {
-	return (s.DefaultEpochs || s.Train.Length == LengthAuto) &&
+	return (s.DefaultEpochs || s.Train.ChoosesLength()) &&
 		s.Model.Describe().Rules && s.Train.Schedule == Falling && s.Train.Epochs == fallingEpochs
 }
 
@@ -51,11 +56,11 @@ func (s Spec) withoutEpochs() (*yaml.Node, error) {
 // checkLength checks that no other key contradicts train.length.
 func (d *decoder) checkLength(s *Spec) {
 	switch {
-	case !s.Model.Describe().Rules || s.Train.Length != LengthAuto:
+	case !s.Model.Describe().Rules || !s.Train.ChoosesLength():
 	case s.Train.Schedule != Falling:
-		d.errorAt("train.length", "%s requires train.schedule: %s; remove one of the two keys", LengthAuto, Falling)
+		d.errorAt("train.length", "%s requires train.schedule: %s; remove one of the two keys", s.Train.Length, Falling)
 	case !s.DefaultEpochs:
 		d.errorAt("train.length", "%s chooses the number of epochs, but train.epochs is set; remove train.epochs, or set train.length: %s",
-			LengthAuto, LengthFixed)
+			s.Train.Length, LengthFixed)
 	}
 }

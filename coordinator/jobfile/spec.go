@@ -234,8 +234,9 @@ type TrainSpec struct {
 	//
 	// Empty means FirstAnswersExcluded in a stored job or model.
 	FirstAnswers string `yaml:"first_answers,omitempty" json:"first_answers,omitempty"`
-	// Length determines the number of epochs for `rekt` if `train.epochs` is not set. `auto` chooses 6, 9, 15 or 27 epochs by
-	// validation log loss. `fixed` trains for 6 epochs. See `cohort docs rekt`. Default: `auto`.
+	// Length determines the number of epochs for `rekt` if `train.epochs` is not set. `adaptive` chooses 6, 9, 15 or 27
+	// epochs by validation log loss. `auto` is similar, but trains for at least 9 epochs and ignores gains below 0.003. `fixed`
+	// trains for 6 epochs. See `cohort docs rekt`. Default: `adaptive`.
 	//
 	// Empty means LengthFixed in a stored job or model.
 	Length string `yaml:"length,omitempty" json:"length,omitempty"`

@@ -16,7 +16,7 @@ type EpochMetrics struct {
 	Rate          float64 `json:"learning_rate"`
 	Seconds       float64 `json:"seconds,omitempty"` // duration including validation; 0 if unknown
 	// Rejected is true if the epoch had the highest validation AUC so far, but was not chosen as the best epoch because
-	// of its validation log loss. This happens only with train.length: auto.
+	// of its validation log loss. This happens only if training chooses its length.
 	Rejected bool `json:"rejected,omitempty"`
 }
 
@@ -53,7 +53,7 @@ type StageMetrics struct {
 	Trial   *int           `json:"trial,omitempty"` // trial number in a study, starting at 0; the metrics are from the trial's last round of training (rung)
 	Status  Status         `json:"status"`
 	Planned int            `json:"epochs_planned"`   // maximum number of epochs
-	Length  string         `json:"length,omitempty"` // train.length; with auto, validation log loss decides when training ends
+	Length  string         `json:"length,omitempty"` // auto if validation log loss decides when training ends; otherwise train.length
 	Reused  string         `json:"reused,omitempty"` // "JOB/STAGE" whose cached result and epochs were reused
 	Best    int            `json:"best_epoch"`       // the epoch with the highest validation AUC, ignoring rejected epochs; 0 until the first epoch has ended
 	Epochs  []EpochMetrics `json:"epochs"`

@@ -64,7 +64,7 @@ type ShardSettings struct {
 // TrainSettings are the settings of a train stage, which trains weights on shards.
 //
 // Inputs: "shards". Optional inputs: "folds", "best" (the tuned hyperparameters) and "length".
-// Outputs: "weights" (the best weights, as safetensors). With train.length: auto, the final training run also has the
+// Outputs: "weights" (the best weights, as safetensors). If it chooses its length, the final training run also has the
 // output "length", which the cross-validation folds read. With train.batch_scaling, it also has the output "batch",
 // which tells the register stage the batch size and learning rate.
 // Result: {"valid":{…},"weights_sha256":…,"answers_per_second":…,"epochs":…,"best_epoch":…}.

@@ -267,6 +267,8 @@ const (
 
 // Level 24.
 const (
+	// AdaptiveLength adds train.length: adaptive, and makes it the default.
+	AdaptiveLength = 24
 	// AnalyticIntervals makes an evaluation compute the confidence interval of a gain without resampling, from 100 test students on.
 	AnalyticIntervals = 24
 	// BaselineTrials makes a new study try the job's own settings first, and propose only sizes that the model supports.
@@ -298,8 +300,6 @@ const (
 	// SafeRetraining makes the retraining after an erasure replace only the version that it was made for. Rollbacks skip
 	// the versions that an erasure has retired, and an overdue erasure raises an alert.
 	SafeRetraining = 24
-	// ScaledLength makes train.length: auto keep smaller gains on a large validation set, and skip a cycle that cannot pay.
-	ScaledLength = 24
 	// SkipAlerts raises an alert for a schedule that keeps skipping its runs.
 	SkipAlerts = 24
 	// StandbyVersions gives a version that regains its traffic the deployment's current number of replicas, and lets a

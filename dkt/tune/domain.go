@@ -29,7 +29,7 @@ func (p Param) Check() error {
 	need(!p.Log || p.Low > 0, "a logarithmic range cannot start at %g", p.Low)
 	need(!p.Log || p.Step == 0 || (p.Int && p.Step == 1), "a logarithmic range cannot have a step")
 	if p.Multiple != 0 {
-		need(p.Int && p.Multiple > 0 && math.Mod(p.Low, float64(p.Multiple)) == 0,
+		need(p.Int && p.Multiple > 0 && int64(p.Low)%int64(p.Multiple) == 0,
 			"a range of the multiples of %d must be an integer range that starts at such a multiple", p.Multiple)
 	}
 	if p.Int {
@@ -70,11 +70,11 @@ func newDomain(p Param) domain {
 
 // leastCommonMultiple returns the least common multiple of two positive whole numbers.
 func leastCommonMultiple(a, b float64) float64 {
-	divisor, rest := a, b
+	divisor, rest := int64(a), int64(b)
 	for rest > 0 {
-		divisor, rest = rest, math.Mod(divisor, rest)
+		divisor, rest = rest, divisor%rest
 	}
-	return float64(a / divisor * b)
+	return float64(a / float64(divisor) * b)
 }
 
 func (s Study) domains() []domain {

@@ -10,7 +10,7 @@ import (
 	"cohort/dkt"
 )
 
-// minCycleGain applies to train.length: auto. Training ends after the first restarted learning-rate cycle that lowers
+// minCycleGain applies if a run chooses its length. Training ends after the first restarted learning-rate cycle that lowers
 // the validation log loss by less than this, in nats per answer. DESIGN.md has the measurements.
 const minCycleGain = 0.003
 
@@ -24,19 +24,16 @@ const (
 	minTransferAnswers = 20_000
 )
 
-// scaleLengthRule makes a run that chooses its length keep smaller gains on a large validation set, and skip a second cycle
-// that cannot pay.
-func scaleLengthRule(c *dkt.Config, validAnswers int64) {
-	if !c.ChoosesLength() {
-		return
-	}
+// adaptLengthRule implements jobfile.LengthAdaptive. The job's settings select the rule, not the stage's version, because a
+// stored model version is reproduced by the newest stage.
+func adaptLengthRule(c *dkt.Config, validAnswers int64) {
 	c.KeepGain = min(keepGainPerAnswer/math.Sqrt(float64(validAnswers)), minCycleGain)
 	if validAnswers >= minTransferAnswers {
 		c.MinTransfer = minTransfer
 	}
 }
 
-// lengthFile is the name of the file that a training stage with train.length: auto outputs, and that its
+// lengthFile is the name of the file that a training stage outputs if it chooses its length, and that its
 // cross-validation folds read.
 const lengthFile = "length"
 

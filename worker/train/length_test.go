@@ -11,7 +11,6 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 	"cohort/dkt"
 	"cohort/dkt/metric"
 	"cohort/kernels/cpu"
@@ -131,23 +130,24 @@ func TestEpochMetrics_PreserveBestEpochChosenByTraining(t *testing.T) {
 	}
 }
 
-func TestOpen_ScalesTheLengthRuleOnlyInNewStages(t *testing.T) {
+func TestOpen_KeepsTheLengthRuleOfStoredSettingsInTheNewestStage(t *testing.T) {
 	t.Parallel()
-	for level, want := range map[int]float64{featurelevel.ScaledLength - 1: 0, featurelevel.ScaledLength: minCycleGain} {
+	for length, want := range map[string]float64{jobfile.LengthAuto: 0, jobfile.LengthAdaptive: minCycleGain} {
 		r, s := autoLengthRound(t, 1, false)
-		r.version = stagekind.VersionAt(stagekind.Train, level)
+		r.version = stagekind.VersionAt(stagekind.Train, wire.FeatureLevel)
+		s.Train.Length = length
 		j, err := Open(t.Context(), r.env(0), r.assignment(0, s))
 		if err != nil {
 			t.Fatal(err)
 		}
 		j.Close()
-		if j.config.KeepGain != want {
-			t.Errorf("level %d: got the gain %v, want %v", level, j.config.KeepGain, want)
+		if j.config.KeepGain != want || !j.config.ChoosesLength() || !j.hasLength {
+			t.Errorf("%s: got %+v, want a chosen length and the gain %v", length, j.config, want)
 		}
 	}
 }
 
-func TestScaleLengthRule_TrustsALargeValidationSet(t *testing.T) {
+func TestAdaptLengthRule_TrustsALargeValidationSet(t *testing.T) {
 	t.Parallel()
 	for answers, want := range map[int64]dkt.Config{
 		19_000:  {MinGain: 0.003, KeepGain: 0.003},
@@ -155,7 +155,7 @@ func TestScaleLengthRule_TrustsALargeValidationSet(t *testing.T) {
 		490_000: {MinGain: 0.003, KeepGain: 0.001, MinTransfer: 1.0 / 3},
 	} {
 		got := dkt.Config{MinGain: minCycleGain}
-		scaleLengthRule(&got, answers)
+		adaptLengthRule(&got, answers)
 		if diff := cmp.Diff(want, got, cmpopts.EquateApprox(0, 1e-9)); diff != "" {
 			t.Errorf("%d answers (-want +got):\n%s", answers, diff)
 		}

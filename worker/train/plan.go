@@ -43,6 +43,9 @@ func configFrom(s wire.TrainSettings, data *Corpus) (dkt.Config, error) {
 		Lazy:       t.Lazy,
 	}
 	applySchedule(&c, s, data.Parts[sequence.Train])
+	if t.Length == jobfile.LengthAdaptive {
+		adaptLengthRule(&c, data.Parts[sequence.Valid].Answers())
+	}
 	if t.Optimizer == "adamw" {
 		c.Decay = t.WeightDecay
 	}
@@ -63,7 +66,7 @@ func applySchedule(c *dkt.Config, s wire.TrainSettings, train *sequence.Set) {
 			tuneForLargeBatch(c)
 		}
 	}
-	if t.Length == jobfile.LengthAuto {
+	if t.ChoosesLength() {
 		c.Epochs = t.MaxEpochs()
 		c.Rate.Restarts = true
 		c.MinGain = minCycleGain

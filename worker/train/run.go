@@ -64,7 +64,7 @@ func Open(ctx context.Context, env task.Env, a wire.Assignment) (*Job, error) {
 	lengthHash := a.Stage.Inputs[lengthFile]
 	if lengthHash == "" {
 		// Cross-validation folds need this output even if a hyperparameter search has chosen a fixed length.
-		j.hasLength = s.Train.Length == jobfile.LengthAuto
+		j.hasLength = s.Train.ChoosesLength()
 		return j, nil
 	}
 	if err := j.adoptLength(ctx, lengthHash); err != nil {
@@ -93,9 +93,6 @@ func openJob(ctx context.Context, env task.Env, a wire.Assignment, s wire.TrainS
 	config, err := configFrom(s, data)
 	if err != nil {
 		return nil, err
-	}
-	if a.Stage.CodeLevel() >= featurelevel.ScaledLength {
-		scaleLengthRule(&config, data.Parts[sequence.Valid].Answers())
 	}
 	if err := checkStepSize(config, s, a.Stage.CodeLevel()); err != nil {
 		return nil, err

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -47,6 +48,9 @@ func (v *View) stageMetrics(w *Watch, s *wire.Stage) wire.StageMetrics {
 		m.Fold = settings.Split.Fold
 		m.Planned = settings.Train.MaxEpochs()
 		m.Length = settings.Train.Length
+		if settings.Train.ChoosesLength() {
+			m.Length = jobfile.LengthAuto
+		}
 	}
 	if s.Kind == stagekind.Trial {
 		m.Trial = &settings.Number

@@ -10,6 +10,7 @@ import (
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // submitAsCLI submits a job file with its defaults written out, as the CLI does.
@@ -55,6 +56,22 @@ func TestSubmit_UsesAutoLengthOnlyIfEpochsAreUnset(t *testing.T) {
 		if c.level < level && strings.Contains(s.Text, "length:") {
 			t.Errorf("level %d: the file has a key that the previous release rejects:\n%s", c.level, s.Text)
 		}
+	}
+}
+
+func TestSubmit_UsesAdaptiveLengthOnlyForNewJobs(t *testing.T) {
+	const level = featurelevel.AdaptiveLength
+	earlier := submitAsCLI(t, rektFile, level-1)
+	got := []string{
+		earlier.Spec.Train.Length,
+		submitAsCLI(t, earlier.Text, level).Spec.Train.Length,
+		submitAsCLI(t, rektFile, level).Spec.Train.Length,
+	}
+	if want := []string{jobfile.LengthAuto, jobfile.LengthAuto, jobfile.LengthAdaptive}; !slices.Equal(got, want) {
+		t.Errorf("got %v for an earlier job, that job submitted again and a new job, want %v", got, want)
+	}
+	if _, err := placement.Submit(rektFile+"train: {length: adaptive}", placement.Run{Level: level - 1}); err == nil {
+		t.Error("got no error for train.length: adaptive during an upgrade")
 	}
 }
 

@@ -84,7 +84,7 @@ func (b *builder) addFold(spec jobfile.Spec, split wire.Split, data, inputs map[
 	train.Name = name
 	train.Of = jobfile.CrossStage
 	train.Tasks = 1
-	if spec.Train.Length == jobfile.LengthAuto { // the folds use the number of epochs that the final training chose
+	if spec.Train.ChoosesLength() { // the folds use the number of epochs that the final training chose
 		train.Inputs = maps.Clone(inputs)
 		train.Inputs[length] = "train/" + length
 		trainAfter = append(trainAfter, "train")
