@@ -118,7 +118,7 @@ cohort_pipeline_last_duration_seconds{job_name="weekly"} 6
 cohort_scheduler_tasks{state="placed"} 1
 cohort_scheduler_tasks{state="tried_again"} 0
 cohort_scheduler_tasks{state="waiting"} 1
-# HELP cohort_worker_cores CPU cores of ready workers. The 'use' label is either 'used' or 'free'.
+# HELP cohort_worker_cores CPU cores of ready workers. The 'use' label is either 'used' (reserved by tasks) or 'free'.
 # TYPE cohort_worker_cores gauge
 cohort_worker_cores{use="free"} 1
 cohort_worker_cores{use="used"} 3
