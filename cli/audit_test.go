@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -21,7 +22,10 @@ func TestAudit_ListsActionsWithTheirCallers(t *testing.T) {
 		t.Helper()
 		return cohort(t, "", []string{"USER=ann"}, append(append([]string{"audit"}, args...), "--addr", url)...)
 	}
-	post(t, url+"/v1/students/student-bob/attempts", "application/json", `{"id":"1","skill":"1","correct":true}`)
+	until(t, "the new cluster accepts an attempt", func() bool {
+		status, _ := post(t, url+"/v1/students/student-bob/attempts", "application/json", `{"id":"1","skill":"1","correct":true}`)
+		return status != http.StatusServiceUnavailable
+	})
 	cohort(t, "", []string{"USER=ann"}, "alert", "silence", "--all", "--for", "1h", "--reason", "x", "--addr", url).expect(t, 0, "")
 	until(t, "both are recorded", func() bool { return strings.Contains(run("tail").out, "put_silence") })
 	o := run("tail", "--since", "1h")
