@@ -38,8 +38,8 @@ func compareTraces(c dkt.Config, got, want rektTrace) error {
 	first := 0
 	for _, tensor := range c.Shape.Tensors() {
 		end := first + tensor.Len()
-		update := distance(want.weights[first:end], initial[first:end])
-		difference := distance(want.weights[first:end], got.weights[first:end])
+		update := euclideanDistance(want.weights[first:end], initial[first:end])
+		difference := euclideanDistance(want.weights[first:end], got.weights[first:end])
 		if !(difference <= updateTolerance*update) {
 			return fmt.Errorf("after %d steps, tensor %s differs by %.1f%% of its update", checkedSteps, tensor.Name, 100*difference/update)
 		}
@@ -48,8 +48,8 @@ func compareTraces(c dkt.Config, got, want rektTrace) error {
 	return nil
 }
 
-// distance returns the Euclidean distance between two vectors.
-func distance(a, b []float32) float64 {
+// euclideanDistance returns the Euclidean distance between two vectors.
+func euclideanDistance(a, b []float32) float64 {
 	sum := 0.0
 	for k := range a {
 		d := float64(a[k] - b[k])
