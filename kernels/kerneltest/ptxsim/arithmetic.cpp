@@ -115,6 +115,8 @@ void addWideIntegers(Operations& all)
     all["mul.wide.s32"] = each<i64, i32, i32>([](i64 a, i64 b) { return a * b; });
     all["mul.wide.u32"] = each<u64, u32, u32>([](u64 a, u64 b) { return a * b; });
     all["mul.hi.s32"] = each<i32, i32, i32>([](i64 a, i64 b) { return a * b >> 32; });
+    all["popc.b32"] = each<u32, u32>([](u32 a) { return std::popcount(a); });
+    all["clz.b32"] = each<u32, u32>([](u32 a) { return std::countl_zero(a); });
     all["bfi.b32"] = each<u32, u32, u32, u32, u32>([](u32 field, u32 into, u32 position, u32 length) {
         position = std::min(position & 0xff, 32u);
         const u64 mask = ((u64(1) << std::min(length & 0xff, 32u)) - 1) << position;

@@ -1,6 +1,7 @@
 // The state of a running cluster: its blocks, warps and barriers. A kernel without clusters has clusters of one block.
 #pragma once
 
+#include "counts.h"
 #include "global_memory.h"
 #include "ptx.h"
 
@@ -95,6 +96,7 @@ struct Block {
 struct Cluster {
     const Launch& launch;
     GlobalMemory& memory;
+    Counts& counts; // of the launch
     u32 serial; // counts the clusters that a device has run
     u32 firstSerial; // of this launch
     int firstBlock;

@@ -48,9 +48,10 @@ void Device::run(const Launch& launch)
     constexpr int SCHEDULERS = 4; // of a processor
     const int size = launch.kernel.clusterSize, count = launch.blocks / size;
     const u32 firstSerial = clusters + 1;
-    u64 longest = 0, issued = 0;
+    u64 longest = 0;
+    latest = {};
     for (int k = 0; k < count; k++) {
-        Cluster cluster { launch, memory, ++clusters, firstSerial, size * (isReversed ? count - 1 - k : k) };
+        Cluster cluster { launch, memory, latest, ++clusters, firstSerial, size * (isReversed ? count - 1 - k : k) };
         try {
             cluster.run(registers, isReversed);
         } catch (const Error& error) {
@@ -59,8 +60,8 @@ void Device::run(const Launch& launch)
         for (const Block& block : cluster.blocks)
             for (const Warp& warp : block.warps) {
                 longest = std::max(longest, warp.clock.path);
-                issued += warp.issued;
+                latest.instructions += warp.issued;
             }
     }
-    criticalPath += std::max(longest, issued / (SCHEDULERS * profile.processors));
+    criticalPath += std::max(longest, latest.instructions / (SCHEDULERS * profile.processors));
 }

@@ -38,6 +38,8 @@ public:
     // the device's warp schedulers if that is larger. It ignores latencies, so it is not a time.
     u64 criticalPath = 0;
 
+    Counts latest; // of the latest launch
+
     // run executes a launch that has passed checkLaunch. It throws an Error if the kernel faults.
     void run(const Launch&);
 

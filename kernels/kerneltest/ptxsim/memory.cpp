@@ -29,6 +29,7 @@ void readGlobal(Warp& warp, int lane, u64 address, void* to, u32 bytes)
 {
     checkAlignment(address, bytes);
     const auto [data, lastWrite] = warp.block.cluster.memory.locate(address, bytes);
+    warp.block.cluster.counts.loadedBytes += bytes;
     memcpy(to, data, bytes);
     for (u32 k = 0; 4 * k < bytes; k++)
         if (!isVisible(lastWrite[k], warp, lane))
@@ -111,6 +112,7 @@ void atomic(Warp& warp, const Instruction& instruction)
     u64 previous[WARP_SIZE] = {};
     forEachLane(warp.active, [&](int lane) {
         u8* place = writableGlobal(warp, lane, base[lane] + instruction.offset, 8, true);
+        warp.block.cluster.counts.noteAtomic(base[lane] + instruction.offset);
         memcpy(&previous[lane], place, 8);
         const u64 combined = combine(previous[lane], value[lane]);
         memcpy(place, &combined, 8);

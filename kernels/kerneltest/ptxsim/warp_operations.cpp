@@ -1,20 +1,45 @@
-// Instructions in which the threads of a warp exchange registers.
+// Instructions in which the threads of a warp exchange registers, or wait for each other.
 #include "operands.h"
 
 namespace {
 
-// shfl.sync.bfly to|isValid, from, laneMask, range, members
+void requireWholeWarp(Warp& warp, Operand members)
+{
+    if (warp.active != ALL_LANES || Values<u32>(warp, members)[0] != ALL_LANES)
+        throw Error(Result::LaunchFailed, "only operations of a whole warp are supported");
+}
+
+// shfl.sync.idx to|isValid, from, source, range, members. In shfl.sync.bfly, source has the bits in which the lanes differ.
+template <bool isButterfly>
 void shuffle(Warp& warp, const Instruction& instruction)
 {
     const auto& operands = instruction.operands;
-    const Values<u32> from(warp, operands[2]), laneMask(warp, operands[3]), range(warp, operands[4]), members(warp, operands[5]);
-    if (warp.active != ALL_LANES || members[0] != ALL_LANES || range[0] != WARP_SIZE - 1)
-        throw Error(Result::LaunchFailed, "only shuffles of a whole warp are supported");
+    const Values<u32> from(warp, operands[2]), source(warp, operands[3]), range(warp, operands[4]);
+    requireWholeWarp(warp, operands[5]);
+    if (range[0] != WARP_SIZE - 1)
+        throw Error(Result::LaunchFailed, "shuffles within a part of a warp are not supported");
     u32 values[WARP_SIZE];
     for (int lane = 0; lane < WARP_SIZE; lane++)
-        values[lane] = from[(lane ^ laneMask[lane]) % WARP_SIZE];
+        values[lane] = from[(isButterfly ? lane ^ source[lane] : source[lane]) % WARP_SIZE];
     setValues(warp, operands[0], values);
     setPredicate(warp, operands[1], ALL_LANES);
+}
+
+// vote.sync.ballot lanes, condition, members
+void ballot(Warp& warp, const Instruction& instruction)
+{
+    const auto& operands = instruction.operands;
+    requireWholeWarp(warp, operands[2]);
+    u32 values[WARP_SIZE];
+    std::ranges::fill(values, predicate(warp, operands[1]));
+    setValues(warp, operands[0], values);
+}
+
+// bar.warp.sync members
+void syncWarp(Warp& warp, const Instruction& instruction)
+{
+    requireWholeWarp(warp, instruction.operands[0]);
+    warp.clock.known[warp.agent]++;
 }
 
 // mma {4 of D}, {4 of A}, {2 of B}, {4 of C} computes D = A·B + C. The layouts are those of "Matrix Fragments for
@@ -54,6 +79,9 @@ void multiplyMatrices(Warp& warp, const Instruction& instruction)
 
 void addWarpOperations(Operations& all)
 {
-    all["shfl.sync.bfly.b32"] = { shuffle, Flow::Collective };
+    all["shfl.sync.bfly.b32"] = { shuffle<true>, Flow::Collective };
+    all["shfl.sync.idx.b32"] = { shuffle<false>, Flow::Collective };
+    all["vote.sync.ballot.b32"] = { ballot, Flow::Collective };
+    all["bar.warp.sync"] = { syncWarp, Flow::Collective };
     all["mma.sync.aligned.m16n8k16.row.col.f32.bf16.bf16.f32"] = { multiplyMatrices, Flow::Collective };
 }

@@ -2,7 +2,7 @@
 //
 // Each request on standard input is a line, which some bytes may follow:
 //
-//   limits | path | alloc BYTES | free ADDRESS | fill ADDRESS BYTES VALUE | read ADDRESS BYTES
+//   limits | path | counts | alloc BYTES | free ADDRESS | fill ADDRESS BYTES VALUE | read ADDRESS BYTES
 //   write ADDRESS BYTES, followed by the data
 //   launch KERNEL BLOCKS THREADS SHARED BYTES, followed by the arguments
 //
@@ -67,6 +67,14 @@ struct Server {
         return text.str();
     }
 
+    string counts() const
+    {
+        const Counts& latest = device.latest;
+        std::ostringstream text;
+        text << latest.instructions << ' ' << latest.loadedBytes << ' ' << latest.atomics << ' ' << latest.contention;
+        return text.str();
+    }
+
     void launch(std::istream& request)
     {
         const string name = next<string>(request);
@@ -99,6 +107,8 @@ struct Server {
             return limits();
         if (verb == "path")
             return std::to_string(device.criticalPath);
+        if (verb == "counts")
+            return counts();
         if (verb == "alloc")
             return std::to_string(device.memory.allocate(next<size_t>(request)));
         if (verb == "read" || verb == "write" || verb == "fill")
