@@ -30,7 +30,8 @@ type waveArgs struct {
 	count, loss, worst, transposed                         cuda.Pointer
 	sequences, answers, times                              cuda.Pointer
 	links, order, inputs, gates, cBefore, tc, h, dRead, dh cuda.Pointer
-	joined, da, logits, retained                           cuda.Pointer
+	joined, embedded, outputs, floorOutputs, change, da    cuda.Pointer
+	kept, logits, retained                                 cuda.Pointer
 	drop                                                   dropout
 	training, hideItems                                    int32
 	n, sequenceCount, groups                               int32

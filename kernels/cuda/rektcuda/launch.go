@@ -8,6 +8,16 @@ import (
 // streams is the number of LSTMs: student, skill and item.
 const streams = 3
 
+// These constants mirror src/tile.cuh and src/matrices.cuh.
+const (
+	warpThreads = 32
+	slabUnits   = 32
+	tileAnswers = 16
+	tileBytes   = 8192 // of shared memory
+	patchWarps  = 8
+	patchBytes  = 34 << 10 // of shared memory
+)
+
 // tensorsAt returns the device address of each tensor in a vector that is ordered like Params.Data. The arguments are
 // the vector's address, the size of an entry in bytes, and the numbers of rows of Es and Ei.
 func (e *Engine) tensorsAt(at cuda.Pointer, bytes, skills, items int) (t tensors) {
@@ -39,6 +49,7 @@ func (e *Engine) modelArgs() waveArgs {
 	args := waveArgs{
 		params: e.tensorsAt(e.model.Params.At(), 4, s.Skills, s.Items+1),
 		hidden: int32(s.Hidden), items: int32(s.Items), clocks: int32(s.Clocks),
+		drop: dropout{gain: 1},
 	}
 	if s.Floor {
 		args.floor = 1
@@ -66,9 +77,9 @@ func (e *Engine) trainingArgs(d kernels.Dropout) waveArgs {
 func (e *Engine) forward(args waveArgs) {
 	n := int(args.n)
 	cuda.LaunchEach(e.Queue, "rekt_plan", streams*n, args)
-	e.launchRows("rekt_start_steps", streams*n, args)
+	e.launchTiles("rekt_start_steps", streams, args)
 	e.launchStreams("rekt_forward", args)
-	e.launchRows("rekt_heads", n, args)
+	e.launchTiles("rekt_heads", 1, args)
 }
 
 // backward completes the backward pass that forward began, and adds the wave's losses and gradients to the sums.
@@ -76,23 +87,30 @@ func (e *Engine) backward(args waveArgs) {
 	const answersOfThread = 4 // each thread adds several answers, to reduce contention on the counters
 	n := int(args.n)
 	h := e.shape.Hidden
-	cuda.LaunchEach(e.Queue, "rekt_add_losses", (n+answersOfThread-1)/answersOfThread, args)
-	cuda.LaunchEach(e.Queue, "rekt_gather_reads", streams*n*h, args)
+	cuda.LaunchEach(e.Queue, "rekt_add_losses", divideUp(n, answersOfThread), args)
+	cuda.LaunchEach(e.Queue, "rekt_gather_reads", streams*n*h/4, args)
 	e.launchStreams("rekt_backward", args)
-	e.launchRows("rekt_embed_back", n, args)
-
-	// Each thread computes 4 × 4 entries for one group of sequences. Use only enough groups to fill the
-	// multiprocessors, because each further group costs more atomic additions.
-	tiles := e.matrixEntries()/16 + streams*h
-	args.groups = int32(max(1, min(int(args.sequenceCount), 512*e.limits.Processors/tiles)))
-	cuda.LaunchEach(e.Queue, "rekt_add_matrices", tiles*int(args.groups), args)
+	e.launchTiles("rekt_embed_back", 1, args)
+	e.addMatrices(args)
 }
 
-// launchRows runs a kernel in which a block processes one row at a time, with one thread per unit.
-func (e *Engine) launchRows(kernel string, rows int, args waveArgs) {
-	h := e.shape.Hidden
-	cuda.Launch(e.Queue, kernel, min(rows, maxUnits/h*e.limits.Processors), h, 4*4*h, args)
+// addMatrices adds the gradients of the matrices. A block computes one patch of a matrix for one group of sequences.
+// It uses only enough groups to fill the multiprocessors, because each group costs an atomic addition for each entry.
+func (e *Engine) addMatrices(args waveArgs) {
+	const minBlocks = 264 // so that a small GPU still balances sequences of different lengths
+	patches := e.matrixEntries() / (slabUnits * slabUnits)
+	blocks := max(minBlocks, 3*e.limits.Processors)
+	groups := min(divideUp(int(args.sequenceCount), patchWarps), divideUp(blocks, patches))
+	args.groups = int32(groups)
+	cuda.Launch(e.Queue, "rekt_add_matrices", patches*groups, patchWarps*warpThreads, patchBytes, args)
 }
+
+// launchTiles runs a kernel that has blocksOfTile blocks for each tile of answers. Each block is one warp.
+func (e *Engine) launchTiles(kernel string, blocksOfTile int, args waveArgs) {
+	cuda.Launch(e.Queue, kernel, blocksOfTile*divideUp(int(args.n), tileAnswers), warpThreads, tileBytes, args)
+}
+
+func divideUp(n, divisor int) int { return (n + divisor - 1) / divisor }
 
 // launchStreams runs a kernel that has a block for each stream of each sequence, with a thread for each unit.
 func (e *Engine) launchStreams(kernel string, args waveArgs) {

@@ -121,7 +121,7 @@ func stateParts(a *waveArgs) []statePart {
 	h := int(a.hidden)
 	return []statePart{
 		{&a.links, streams * 4},
-		{&a.inputs, streams * (2*h + 4)},
+		{&a.inputs, streams * 2 * h},
 		{&a.gates, streams * 4 * h},
 		{&a.cBefore, streams * h},
 		{&a.tc, streams * h},
@@ -129,7 +129,12 @@ func stateParts(a *waveArgs) []statePart {
 		{&a.dRead, streams * h},
 		{&a.dh, streams * h},
 		{&a.joined, 4 * h},
+		{&a.embedded, h},
+		{&a.outputs, h},
+		{&a.floorOutputs, h},
+		{&a.change, h},
 		{&a.da, h},
+		{&a.kept, h / 4},
 		{&a.order, streams},
 		{&a.logits, 1},
 		{&a.retained, 1},

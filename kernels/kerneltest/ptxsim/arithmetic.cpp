@@ -114,6 +114,7 @@ void addWideIntegers(Operations& all)
 {
     all["mul.wide.s32"] = each<i64, i32, i32>([](i64 a, i64 b) { return a * b; });
     all["mul.wide.u32"] = each<u64, u32, u32>([](u64 a, u64 b) { return a * b; });
+    all["mul.wide.u16"] = each<u32, u16, u16>([](u32 a, u32 b) { return a * b; });
     all["mul.hi.s32"] = each<i32, i32, i32>([](i64 a, i64 b) { return a * b >> 32; });
     all["popc.b32"] = each<u32, u32>([](u32 a) { return std::popcount(a); });
     all["clz.b32"] = each<u32, u32>([](u32 a) { return std::countl_zero(a); });
@@ -161,6 +162,7 @@ void addConversions(Operations& all)
     all["cvt.s64.s32"] = each<i64, i32>(cast);
     all["cvt.u64.u32"] = each<u64, u32>(cast);
     all["cvt.u32.u64"] = each<u32, u64>(cast);
+    all["cvt.s32.s16"] = each<i32, i16>(cast);
     all["cvt.u16.u32"] = each<u16, u32>(cast);
     all["cvt.u32.u16"] = each<u32, u16>(cast);
     all["cvt.f64.f32"] = each<double, float>(cast);

@@ -194,6 +194,7 @@ void addLoadsAndStores(Operations& all)
     addAccesses<i16, 1>(all, ".s16");
     addAccesses<i32, 1>(all, ".s32");
     addAccesses<u64, 1>(all, ".u64");
+    addAccesses<u64, 2>(all, ".v2.u64");
     addAccesses<u64, 1>(all, ".f64");
     all["atom.global.add.u64"] = atomic<sum>;
     all["atom.global.min.u64"] = atomic<minimum>;

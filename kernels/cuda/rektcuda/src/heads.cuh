@@ -1,101 +1,121 @@
 // The heads: logits, and in training the loss and all that follows from its slope, up to the gradients of h. But for
-// addLosses, a block has one answer at a time, and thread u has unit u.
+// addLosses, a block has a tile. Its phases pass vectors to each other through Wave's arrays, so that its shared memory
+// does not grow with H.
 #pragma once
 
-// The row of Ti for an item that is not known.
-static const int UNKNOWN_ITEM = 16;
-
-// hidesItem reports whether training hides the item of answer t from the head, as it does with one in ten.
-DEVICE bool hidesItem(Dropout chance, u32 sequence, int t)
-{
-    chance.purpose = 32;
-    return words(chance, sequence, t, 0).x < 429496729;
-}
-
-// A Question is what the head of an answer reads.
-struct Question {
-    bool hidden; // its item is not known
-    int step[STREAMS]; // the answer that has the step, or −1
-    int pause[STREAMS]; // its length
-    int skillGap, itemGap; // rows of Ts and Ti
+// Slopes are the derivatives of an answer's loss by z, and the negative of that by Y.
+struct Slopes {
+    float dz, lost;
 };
 
-DEVICE Question questionOf(const Wave& w, const Sequence& s, const Answer& a, int answer)
+// Heads is the shared memory of a block.
+struct Heads {
+    TileMemory tile;
+    Question questions[TILE];
+    Slopes slopes[TILE];
+};
+static_assert(sizeof(Heads) <= TILE_BYTES);
+
+DEVICE Heads& headMemory() { return *(Heads*)shared(); }
+
+// ownQuestion is the question of the thread's answer i, and ownRow is that answer's number in the wave.
+DEVICE const Question& ownQuestion(int i) { return headMemory().questions[ownAnswer(i)]; }
+DEVICE int ownRow(int i) { return block() * TILE + ownAnswer(i); }
+
+// ownVector is the vector of the thread's answer i in an array of Wave that has so many parts of H units for each answer.
+DEVICE float* ownVector(const Wave& w, float* array, int i, int parts = 1) { return rowAt(w, array, i64(parts) * ownRow(i)); }
+
+// multiplyAsked continues the chains of a slab over the vectors in an array, which are zeros where nothing is asked.
+DEVICE void multiplyAsked(const Wave& w, Quad (&sum)[4], const float* array, int parts, const float* matrix, int width)
 {
-    Question q = {};
-    q.hidden = a.item == 0 || w.hideItems || (w.training && hidesItem(w.drop, s.id, answer - s.first));
-    q.itemGap = q.hidden ? UNKNOWN_ITEM : 0;
-#pragma unroll
-    for (int k = 0; k < STREAMS; k++) {
-        const Links l = w.links[rowOf(w, k, answer)];
-        q.step[k] = -1;
-        if (l.source < 0 || (k == ITEM && q.hidden))
-            continue;
-        q.step[k] = l.via;
-        if (k != STUDENT)
-            (k == SKILL ? q.skillGap : q.itemGap) = gapRow(a.known - l.source);
-        if (w.clocks)
-            q.pause[k] = pauseLength(w.clocks, w.times[l.source].answered, w.times[answer].asked);
+    int rows[4];
+    OWN(i) {
+        rows[i] = ownQuestion(i).isAsked ? ownRow(i) : -1;
     }
-    return q;
+    multiplyTile(sum, array, rows, matrix, parts * w.hidden, width);
 }
 
-// pauseRow is the row of Tr in Tensors.clocks.
-DEVICE int pauseRow(const Question& q, int stream) { return stream * CLOCK_ROWS + min(q.pause[stream], LONG_PAUSE); }
-
-// forgetRow is the row of F in Tensors.clocks for a pause that is longer than LONG_PAUSE.
-DEVICE int forgetRow(int stream, int length) { return stream * CLOCK_ROWS + PAUSE_ROWS + length - LONG_PAUSE - 1; }
-
-// startOf is where the chain of a begins.
-DEVICE float startOf(const Wave& w, const Question& q)
+// join sets a quad of joined, embedded and kept for the thread's answer i.
+DEVICE void join(const Wave& w, int i, int unit)
 {
-    const float start = add(add(entry(w.p.bo, 0), entry(w.p.ts, q.skillGap)), entry(w.p.ti, q.itemGap));
-    if (!w.clocks)
-        return start;
-    auto rhythm = [&](int stream) { return entry(w.p.clocks, pauseRow(q, stream)); };
-    return add(start, add(add(rhythm(STUDENT), rhythm(SKILL)), rhythm(ITEM)));
-}
-
-// lessForgotten is left − D, where D is what the pauses make the student forget.
-DEVICE float lessForgotten(const Wave& w, const Question& q, float left)
-{
+    const Question& q = ownQuestion(i);
+    float* joined = ownVector(w, w.joined, i, 4) + unit;
+    u32 allKept = 0;
 #pragma unroll
     for (int k = 0; k < STREAMS; k++) {
-        float lost = 0;
-#pragma unroll 1
-        for (int length = LONG_PAUSE + 1; length <= q.pause[k]; length++) {
-            const float f = entry(w.p.clocks, forgetRow(k, length));
-            lost = fused(f, f, lost);
+        Quad state = {};
+        if (q.step[k] >= 0) {
+            const u32 kept = keptUnits(w, q.sequence, q.position, STATE + k, unit);
+            state = dropped(w, kept, quadAt(rowAt(w, w.h, rowOf(w, k, q.step[k])) + unit));
+            allKept |= kept << 4 * k;
         }
-        left = sub(left, lost);
+        setQuad(&joined[k * w.hidden], state);
     }
-    return left;
+    const Quad embedded = plus(quadAt(rowAt(w, w.p.es, q.skill) + unit), quadAt(rowAt(w, w.p.ei, q.item) + unit));
+    const u32 kept = keptUnits(w, q.sequence, q.position, QUESTION, unit);
+    setQuad(&joined[STREAMS * w.hidden], dropped(w, kept, embedded));
+    setQuad(ownVector(w, w.embedded, i) + unit, embedded);
+    w.kept[(i64(ownRow(i)) * w.hidden + unit) / 4] = allKept | kept << 4 * STREAMS;
 }
 
-// dot is r·weight over all units, in the order of logits. Each half of a warp computes it.
-DEVICE float dot(float r, float weight)
+// positiveUnits has a bit for each unit that the rectifier passes, which includes NaN.
+DEVICE u32 positiveUnits(const Quad& x) { return !(x.at[0] <= 0) | !(x.at[1] <= 0) << 1 | !(x.at[2] <= 0) << 2 | !(x.at[3] <= 0) << 3; }
+
+// setOutputs sets a slab of r and of change.
+DEVICE void setOutputs(const Wave& w, int slab)
 {
-    const float* rows = share({ r, weight });
-    float z = 0;
+    const int unit = slab + ownUnit();
+    Quad a[4];
+    OWN(i) {
+        a[i] = startOf(w, ownQuestion(i), unit);
+    }
+    multiplyAsked(w, a, w.joined, 4, &w.p.wo[slab], w.hidden);
+    const Quad unchanged = w.floor ? Quad {} : quadAt(&w.p.w[unit]);
+    OWN(i) {
+        const Question& q = ownQuestion(i);
+        if (!q.isAsked)
+            continue;
+        const u32 active = positiveUnits(a[i]) & keptUnits(w, q.sequence, q.position, OUTPUT, unit);
+        setQuad(ownVector(w, w.outputs, i) + unit, dropped(w, active, a[i]));
+        setQuad(ownVector(w, w.change, i) + unit, lessForgotten(w, q, unit, unchanged));
+    }
+}
+
+// setFloorOutputs sets a slab of the r that the same questions have for a student without answers.
+DEVICE void setFloorOutputs(const Wave& w, int slab)
+{
+    const int H = w.hidden;
+    const int unit = slab + ownUnit();
+    Quad a[4];
+    OWN(i) {
+        a[i] = startOf(w, withoutHistory(ownQuestion(i)), unit);
+    }
+    multiplyAsked(w, a, w.embedded, 1, &w.p.wo[STREAMS * H * H + slab], H);
+    OWN(i) {
+        for (int u = 0; u < 4; u++)
+            a[i].at[u] = a[i].at[u] <= 0 ? 0 : a[i].at[u];
+        if (ownQuestion(i).isAsked)
+            setQuad(ownVector(w, w.floorOutputs, i) + unit, a[i]);
+    }
+}
+
+// dot is r·weights over all units, in the order of logits: 16 interleaved chains, and then a tree.
+DEVICE float dot(const Wave& w, const float* r, const float* weights)
+{
+    float z[16] = {};
 #pragma unroll 2
-    for (int k = thread() % 16; k < threads(); k += 16)
-        z = fused(rows[k], rows[threads() + k], z);
-    for (int n = 8; n > 0; n /= 2)
-        z = add(z, exchange(z, n));
-    return z;
-}
-
-// floorOf is the logit of a question for a student without answers. embedded is q without dropout.
-DEVICE float floorOf(const Wave& w, const Question& q, float embedded)
-{
-    Question fresh = {};
-    fresh.itemGap = q.hidden ? UNKNOWN_ITEM : 0;
-    float a = startOf(w, fresh);
-    const float* v = share({ embedded });
-#pragma unroll 4
-    for (int k = 0; k < threads(); k++)
-        a = fused(v[k], entry(w.p.wo, STREAMS * threads() + k), a);
-    return add(dot(a <= 0 ? 0 : a, entry(w.p.w, 0)), *w.p.b);
+    for (int first = 0; first < w.hidden; first += 16)
+#pragma unroll
+        for (int k = 0; k < 16; k += 4) {
+            const Quad left = quadAt(&r[first + k]);
+            const Quad right = quadAt(&weights[first + k]);
+            for (int u = 0; u < 4; u++)
+                z[k + u] = fused(left.at[u], right.at[u], z[k + u]);
+        }
+    float quarters[4];
+    for (int k = 0; k < 4; k++)
+        quarters[k] = add(add(z[k], z[k + 8]), add(z[k + 4], z[k + 12]));
+    return add(add(quarters[0], quarters[2]), add(quarters[1], quarters[3]));
 }
 
 // Faded is a logit after a pause, its derivative by z, and the negative of its derivative by Y.
@@ -113,94 +133,134 @@ DEVICE Faded fade(float z, float floor, float forgotten)
     return { logit > z ? z : logit, retained, mul(mul(above, retained), retained) };
 }
 
-// addHead adds the gradients of w, of the forgetting tables and of a to the sums of the rows that a question has read.
-DEVICE void addHead(const Wave& w, const Question& q, i64 dw, i64 dForgetting, i64 da)
+// setLogit sets the logit of an answer, and returns the slopes of its loss. One thread computes it.
+DEVICE Slopes setLogit(const Wave& w, int answer, int label)
 {
-    addTo(w.sums.w, 0, dw);
-    addTo(w.sums.bo, 0, da);
-    addTo(w.sums.ts, q.skillGap, da);
-    addTo(w.sums.ti, q.itemGap, da);
-#pragma unroll
-    for (int k = 0; k < STREAMS; k++) {
-        if (w.clocks)
-            addTo(w.sums.clocks, pauseRow(q, k), da);
-        if (q.pause[k] > LONG_PAUSE)
-            addTo(w.sums.clocks, forgetRow(k, q.pause[k]), dForgetting);
+    const float* r = rowAt(w, w.outputs, answer);
+    const float changed = dot(w, r, rowAt(w, w.change, answer));
+    Faded z = { add(changed, *w.p.b), 1, 0 };
+    if (w.floor) {
+        const float floor = add(dot(w, rowAt(w, w.floorOutputs, answer), w.p.w), *w.p.b);
+        z = fade(add(dot(w, r, w.p.w), *w.p.b), floor, -changed);
     }
+    w.logits[answer] = z.logit;
+    w.retained[answer] = z.retained;
+    const float slope = sub(sigmoid(z.logit), float(label));
+    const float dz = mul(slope, z.retained);
+    return { dz, w.floor ? mul(slope, z.lost) : dz };
 }
 
-// Slopes are what the other kernels need of a head; zeros if nothing is asked.
-struct Slopes {
-    float joined[4], da, dRead[STREAMS];
-};
-
-// runHead sets the logit of an answer. In training it adds the gradients of what the head has read to the sums.
-DEVICE Slopes runHead(const Wave& w, const Answer& a, int answer)
+// setHeadTerms is setTerms for gradients whose fault is reported with their question.
+DEVICE void setHeadTerms(const Wave& w, const Quad (&gradients)[4], Fault fault)
 {
-    const Sequence s = w.sequences[a.sequence];
-    const Question q = questionOf(w, s, a, answer);
-    const float embedded = add(entry(w.p.es, a.skill), entry(w.p.ei, q.hidden ? 0 : itemRow(w, a)));
-    const float floor = w.floor ? floorOf(w, q, embedded) : 0;
-    Slopes out = {};
-    bool kept[4];
-#pragma unroll
-    for (int k = 0; k < STREAMS; k++) {
-        kept[k] = q.step[k] >= 0 && keeps(w, s, answer, STATE + k);
-        out.joined[k] = kept[k] ? dropped(w, true, entry(w.h, rowOf(w, k, q.step[k]))) : 0;
+    setTerms(gradients, [&](int i) { bad(w.worst, fault, ownQuestion(i).sequence, max(ownQuestion(i).position - 1, 0)); });
+}
+
+// addHeadTerms is addTerms for the asked answers. q is the question of answer thread().
+DEVICE void addHeadTerms(const Wave& w, i64* sums, const Question& q, int row) { addTerms(w, sums, q.isAsked ? row : -1); }
+
+// slopeOfA is a quad of da for the thread's answer i, whose output is r.
+DEVICE Quad slopeOfA(const Wave& w, int i, int unit, const Quad& r)
+{
+    const Slopes slopes = headMemory().slopes[ownAnswer(i)];
+    const u32 active = positiveUnits(r); // dropout's gain is at least 1, so it turns no positive a into 0
+    const Quad change = quadAt(ownVector(w, w.change, i) + unit);
+    if (!w.floor)
+        return dropped(w, active, times(slopes.dz, change));
+    return plus(dropped(w, active, times(slopes.dz, quadAt(&w.p.w[unit]))), dropped(w, active, times(slopes.lost, change)));
+}
+
+// addOutputGradients sets a slab of da, and adds the gradients of w and of the tables' rows that the questions have read.
+DEVICE void addOutputGradients(const Wave& w, const Question& q, int slab)
+{
+    const int unit = slab + ownUnit();
+    Quad dw[4] = {}, dForgetting[4] = {}, da[4] = {};
+    OWN(i) {
+        if (!ownQuestion(i).isAsked)
+            continue;
+        const Slopes slopes = headMemory().slopes[ownAnswer(i)];
+        const Quad r = quadAt(ownVector(w, w.outputs, i) + unit);
+        dw[i] = times(slopes.dz, r);
+        dForgetting[i] = times(slopes.lost, r);
+        da[i] = slopeOfA(w, i, unit, r);
+        setQuad(ownVector(w, w.da, i) + unit, da[i]);
     }
-    kept[STREAMS] = keeps(w, s, answer, QUESTION);
-    out.joined[STREAMS] = dropped(w, kept[STREAMS], embedded);
+    setHeadTerms(w, dw, BAD_HEAD);
+    addHeadTerms(w, w.sums.w + slab, q, 0);
 
-    float sum[1] = { startOf(w, q) };
-    multiply(sum, share(out.joined), w.p.wo);
-    const bool active = !(sum[0] <= 0) && keeps(w, s, answer, OUTPUT); // NaN passes
-    const float r = active ? dropped(w, true, sum[0]) : 0;
-    const float change = lessForgotten(w, q, w.floor ? 0 : entry(w.p.w, 0)), weight = w.floor ? entry(w.p.w, 0) : change;
-    Faded z = { add(dot(r, weight), *w.p.b), 1, 0 };
-    if (w.floor)
-        z = fade(z.logit, floor, -dot(r, change));
-    if (thread() == 0)
-        w.logits[answer] = z.logit, w.retained[answer] = z.retained;
-    if (!w.training)
-        return out;
-
-    auto toFixed = [&](float x, Fault fault) {
-        if (!passes(x))
-            bad(w.worst, fault, s.id, max(answer - s.first - 1, 0));
-        return fixed(x);
-    };
-    const float slope = sub(sigmoid(z.logit), float(a.label)), dz = mul(slope, z.retained), lost = w.floor ? mul(slope, z.lost) : dz;
-    out.da = active ? dropped(w, true, mul(dz, weight)) : 0;
-    if (active && w.floor)
-        out.da = add(out.da, dropped(w, true, mul(lost, change)));
-    addHead(w, q, toFixed(mul(dz, r), BAD_HEAD), toFixed(mul(lost, r), BAD_HEAD), toFixed(out.da, BAD_HEAD));
-
-    float dJoined[4] = {};
-    multiply(dJoined, share({ out.da }), transposedMatrix(w, 2 * STREAMS));
+    setHeadTerms(w, dForgetting, BAD_HEAD);
 #pragma unroll
     for (int k = 0; k < STREAMS; k++)
-        out.dRead[k] = kept[k] ? dropped(w, true, dJoined[k]) : 0;
-    const i64 dq = toFixed(dropped(w, kept[STREAMS], dJoined[STREAMS]), BAD_QUESTION);
-    addTo(w.sums.es, a.skillSum, dq);
-    addTo(w.sums.ei, q.hidden ? 0 : a.itemSum, dq); // row 0 of Ei is the first in every step
-    return out;
+        addHeadTerms(w, w.sums.clocks + slab, q, q.pause[k] > LONG_PAUSE ? forgetRow(k, q.pause[k]) : -1);
+
+    setHeadTerms(w, da, BAD_HEAD);
+    addHeadTerms(w, w.sums.bo + slab, q, 0);
+    addHeadTerms(w, w.sums.ts + slab, q, q.skillGap);
+    addHeadTerms(w, w.sums.ti + slab, q, q.itemGap);
+#pragma unroll
+    for (int k = 0; k < STREAMS; k++)
+        addHeadTerms(w, w.sums.clocks + slab, q, w.clocks ? pauseRow(q, k) : -1);
 }
 
+// addJoinedGradients sets a slab of dRead for each stream, and adds the gradients of q to the sums of the embeddings.
+DEVICE void addJoinedGradients(const Wave& w, const Question& q, int slab)
+{
+    const int H = w.hidden;
+    const int unit = slab + ownUnit();
+    u32 kept[4];
+    OWN(i) {
+        kept[i] = ownQuestion(i).isAsked ? w.kept[(i64(ownRow(i)) * H + unit) / 4] : 0;
+    }
+    Quad dJoined[4];
+#pragma unroll 1
+    for (int part = 0; part <= STREAMS; part++) {
+        OWN(i) {
+            dJoined[i] = {};
+        }
+        multiplyAsked(w, dJoined, w.da, 1, transposedMatrix(w, 2 * STREAMS) + part * H + slab, 4 * H);
+        OWN(i) {
+            dJoined[i] = dropped(w, kept[i] >> 4 * part, dJoined[i]);
+            if (part < STREAMS && ownRow(i) < w.n)
+                setQuad(rowAt(w, w.dRead, rowOf(w, part, ownRow(i))) + unit, dJoined[i]);
+        }
+    }
+    setHeadTerms(w, dJoined, BAD_QUESTION);
+    addHeadTerms(w, w.sums.es + slab, q, q.skillSum);
+    addHeadTerms(w, w.sums.ei + slab, q, q.itemSum);
+}
+
+// heads computes a tile. What an answer has only once is the work of one thread: thread t has answer t.
 DEVICE void heads(const Wave& w)
 {
-    for (int answer = block(); answer < w.n; answer += blocks()) {
-        const Answer a = w.answers[answer];
-        const Slopes out = a.label == UNASKED ? Slopes {} : runHead(w, a, answer);
-        if (!w.training)
-            continue;
-        for (int k = 0; k < 4; k++)
-            entry(w.joined, 4 * i64(answer) + k) = out.joined[k];
-        entry(w.da, answer) = out.da;
-        for (int k = 0; k < STREAMS; k++)
-            entry(w.dRead, rowOf(w, k, answer)) = out.dRead[k];
+    const int answer = block() * TILE + thread();
+    const Question q = thread() < TILE && answer < w.n ? questionOf(w, answer) : Question {};
+    if (thread() < TILE)
+        headMemory().questions[thread()] = q;
+    barrier();
+
+#pragma unroll 1
+    for (int i = 0; i < 4; i++)
+#pragma unroll 1
+        for (int unit = ownUnit(); unit < w.hidden && ownQuestion(i).isAsked; unit += SLAB)
+            join(w, i, unit);
+    for (int slab = 0; slab < w.hidden; slab += SLAB) {
+        setOutputs(w, slab);
+        if (w.floor)
+            setFloorOutputs(w, slab);
     }
+    barrier();
+    if (q.isAsked)
+        headMemory().slopes[thread()] = setLogit(w, answer, q.label);
+    if (!w.training)
+        return;
+
+    barrier();
+    for (int slab = 0; slab < w.hidden; slab += SLAB)
+        addOutputGradients(w, q, slab);
+    for (int slab = 0; slab < w.hidden; slab += SLAB)
+        addJoinedGradients(w, q, slab);
 }
-KERNEL(rekt_heads, 1, MOST_UNITS, Wave, heads)
+KERNEL(rekt_heads, 1, WARP, Wave, heads)
 
 // addLosses adds to the counters and to the gradient of b. A thread has an answer at a time, as float64 is slow on most
 // GPUs.

@@ -1,32 +1,31 @@
 // The LSTMs of the three streams. But for gatherReads, thread u of a block has unit u.
 #pragma once
 
-// startSteps sets x and B + x·Wx of all steps. A block has one at a time.
-DEVICE void startSteps(const Wave& w)
+// entry is the thread's entry of a row of a table that is H wide.
+template <typename T>
+DEVICE T& entry(T* table, i64 row)
 {
-    const int H = w.hidden;
-    for (int row = block(); row < STREAMS * w.n; row += blocks()) {
-        const int stream = row / w.n, before = w.links[row].before;
-        float x[1] = {}, z[4] = {};
-        if (before >= 0) {
-            const Answer a = w.answers[before];
-            const float embedded = add(add(entry(w.p.es, a.skill), entry(w.p.ei, itemRow(w, a))), entry(w.p.a, a.right));
-            x[0] = dropped(w, keeps(w, w.sequences[a.sequence], before, INPUT + stream), embedded);
-            const float* wx = &w.p.lstm[lstmOffset(stream, H)];
-            for (int g = 0; g < 4; g++)
-                z[g] = entry(wx, 2 * H * 4 + g);
-            multiply(z, share(x), wx);
-        }
-        float* input = &w.inputs[i64(row) * inputWidth(H)];
-        entry(input, 0) = x[0];
-        entry(input, 1) = 0;
-        if (thread() < 4)
-            entry(input, 2) = thread() == 0 && before >= 0;
-        for (int g = 0; g < 4; g++)
-            entry(w.gates, i64(row) * 4 + g) = z[g];
+    return table[row * threads() + thread()];
+}
+
+// multiplyBy continues C chains of a thread over v, which lies in shared memory, times the columns c·H + u of a matrix
+// [4H/C][C·H]: all matrices and their transposes have this form, with C = 1 or 4. weight(k, c) gives their entries.
+// If UNITS is not 0, it is H, and k and c are constants after unrolling.
+template <int UNITS, int C, typename Weight>
+DEVICE void multiplyBy(float (&sum)[C], const float* v, Weight weight)
+{
+    const int depth = 4 * (UNITS ? UNITS : threads()) / C;
+#pragma unroll(UNITS ? UNITS / C : 4 / C)
+    for (int k = 0; k < depth; k += 4) {
+        alignas(16) float four[4];
+        load(four, &v[k]);
+#pragma unroll
+        for (int j = 0; j < 4; j++)
+#pragma unroll
+            for (int c = 0; c < C; c++)
+                sum[c] = fused(four[j], weight(k + j, c), sum[c]);
     }
 }
-KERNEL(rekt_start_steps, 1, MOST_UNITS, Wave, startSteps)
 
 // walk runs the steps of one stream of one sequence, which are the block's, chain by chain; with DIRECTION −1 each
 // chain from its end. fetch(row) reads what a step needs, while the step before it runs. step(row, fetched, continues,
@@ -91,7 +90,7 @@ DEVICE void forward(const Wave& w)
             float z[4] = { start.i, start.f, start.g, start.o }, tc;
             const float before = continues ? c : 0;
             if (continues) {
-                entry(&w.inputs[row * inputWidth(H)], 1) = h;
+                entry(w.inputs, 2 * row + 1) = h;
                 product(z);
             }
             const Gates y = unit<false>(z, before, c, tc, h);
@@ -103,20 +102,24 @@ DEVICE void forward(const Wave& w)
 KERNEL(rekt_forward_32, 1, 32, Wave, forward<32>)
 KERNEL(rekt_forward, 1, MOST_UNITS, Wave, forward<0>)
 
-// gatherReads adds up the gradients of each h, in the order of the answers whose heads read it.
+// gatherReads adds up the gradients of each h, in the order of the answers whose heads read it. A thread has a quad.
 DEVICE void gatherReads(const Wave& w)
 {
-    const int H = w.hidden;
-    EACH(i, i64(STREAMS) * w.n * H) {
-        const int row = i / H, stream = row / w.n, step = row % w.n;
-        float sum = 0;
+    const int quads = w.hidden / 4;
+    EACH(i, i64(STREAMS) * w.n * quads) {
+        const int row = u32(i) / quads; // a wave has less than 2^32 quads
+        if (w.links[row].before < 0)
+            continue;
+        const int unit = u32(i) % quads * 4;
+        const int stream = row / w.n, step = row % w.n;
+        Quad sum = {};
         for (int reader = step; reader >= 0;) {
             const Links l = w.links[rowOf(w, stream, reader)];
             if (l.via == step)
-                sum = add(sum, w.dRead[rowOf(w, stream, reader) * H + i % H]);
+                sum = plus(sum, quadAt(rowAt(w, w.dRead, rowOf(w, stream, reader)) + unit));
             reader = l.via > step ? -1 : l.after; // via never falls along a chain
         }
-        w.dh[i] = sum;
+        setQuad(rowAt(w, w.dh, row) + unit, sum);
     }
 }
 KERNEL(rekt_gather_reads, 1, 256, Wave, gatherReads)
@@ -146,30 +149,3 @@ DEVICE void backward(const Wave& w)
 }
 KERNEL(rekt_backward_32, 1, 32, Wave, backward<32>)
 KERNEL(rekt_backward, 1, MOST_UNITS, Wave, backward<0>)
-
-// embedBack adds the gradient of each answer's x to the sums of the embeddings. A block has one answer at a time.
-DEVICE void embedBack(const Wave& w)
-{
-    for (int answer = block(); answer < w.n; answer += blocks()) {
-        const Answer a = w.answers[answer];
-        const Sequence s = w.sequences[a.sequence];
-        float dx = 0;
-#pragma unroll 1
-        for (int stream = 0; stream < STREAMS; stream++) {
-            const int reader = w.links[rowOf(w, stream, answer)].after;
-            if (reader < 0)
-                continue;
-            const Gates d = gatesOf(w, rowOf(w, stream, reader));
-            float part[1] = {};
-            multiply(part, share({ d.i, d.f, d.g, d.o }), transposedMatrix(w, 2 * stream));
-            dx = add(dx, dropped(w, keeps(w, s, answer, INPUT + stream), part[0]));
-        }
-        if (!passes(dx))
-            bad(w.worst, BAD_EMBEDDING, s.id, answer - s.first);
-        const i64 q = fixed(dx);
-        addTo(w.sums.es, a.skillSum, q);
-        addTo(w.sums.ei, a.itemSum, q);
-        addTo(w.sums.a, a.right, q);
-    }
-}
-KERNEL(rekt_embed_back, 1, MOST_UNITS, Wave, embedBack)

@@ -62,22 +62,27 @@ struct Wave {
     const Answer* answers;
     const Times* times; // by answer; null without clocks
 
-    // By stream and answer, see rowOf. The step of an answer is the one on the answer before it.
+    // By stream and answer, see rowOf. The step of an answer is the one on the answer before it. The vectors of an
+    // answer without a step are undefined, except for dRead.
     Links* links;
     int* order; // of each sequence: its answers chain by chain, but −1 for those without a step
-    float* inputs; // [inputWidth]: x after dropout, h⁻, and the 1 that B is multiplied by; zeros without a step
-    float* gates; // [4H]: B + x·Wx, then the gates, then dG; zeros without a step
+    float* inputs; // [2H]: x after dropout, and h⁻
+    float* gates; // [4H]: B + x·Wx, then the gates, then dG
     float *cBefore, *tc, *h; // [H], like the next two
     float* dRead; // the gradient of the h that the answer's head reads
     float* dh; // that of the step's h, from all heads
 
-    // By answer.
-    float* joined; // [4H]: what is multiplied by Wo; zeros if nothing is asked
-    float* da; // [H]
+    // By answer; undefined if nothing is asked.
+    float* joined; // [4H]: what is multiplied by Wo
+    float* embedded; // [H], like the next four: q without dropout
+    float *outputs, *floorOutputs; // r, and that of a student without answers
+    float* change; // C with a floor, or else w − D
+    float* da;
+    u32* kept; // [H/4]: for each quad, four bits for each part of joined, which are set where it has read and kept a unit
     float* logits;
     float* retained; // the derivative of the logit by z
 
-    Dropout drop;
+    Dropout drop; // its gain is 1 if it is off
     int training, hideItems; // the latter, from all heads
     int n, sequenceCount;
     int groups; // that the sequences are divided into for the gradients of weights
@@ -85,72 +90,13 @@ struct Wave {
 };
 
 DEVICE i64 rowOf(const Wave& w, int stream, int answer) { return i64(stream) * w.n + answer; }
-DEVICE int inputWidth(int H) { return 2 * H + 4; }
 DEVICE i64 lstmOffset(int stream, int H) { return i64(stream) * (2 * H + 1) * 4 * H; }
 DEVICE float* transposedMatrix(const Wave& w, int matrix) { return &w.transposed[i64(matrix) * 4 * w.hidden * w.hidden]; }
 DEVICE int itemRow(const Wave& w, const Answer& a) { return a.item > w.items ? 0 : a.item; }
 
-// The rest is for blocks in which thread u has unit u.
-
-// entry is the thread's entry of a row of a table that is H wide.
+// rowAt is a row of a table that is H wide.
 template <typename T>
-DEVICE T& entry(T* table, i64 row)
+DEVICE T* rowAt(const Wave& w, T* table, i64 row)
 {
-    return table[row * threads() + thread()];
-}
-
-// addTo adds to the thread's entry of a row of sums.
-DEVICE void addTo(i64* sums, int row, i64 q)
-{
-    if (q != 0)
-        atomicSum(&entry(sums, row), q);
-}
-
-// keeps reports whether dropout keeps the thread's unit of a place at an answer.
-DEVICE bool keeps(const Wave& w, const Sequence& s, int answer, int place)
-{
-    if (!w.drop.on)
-        return true;
-    const uint4 four = words(w.drop, s.id, answer - s.first, (place * threads() + thread()) / 4);
-    const int k = thread() % 4;
-    return (k == 0 ? four.x : k == 1 ? four.y : k == 2 ? four.z : four.w) >= w.drop.least;
-}
-
-DEVICE float dropped(const Wave& w, bool kept, float x) { return !w.drop.on ? x : kept ? mul(x, w.drop.gain) : 0; }
-
-// multiplyBy continues C chains of a thread over v, which lies in shared memory, times the columns c·H + u of a matrix
-// [4H/C][C·H]: all matrices and their transposes have this form, with C = 1 or 4. weight(k, c) gives their entries.
-// If UNITS is not 0, it is H, and k and c are constants after unrolling.
-template <int UNITS, int C, typename Weight>
-DEVICE void multiplyBy(float (&sum)[C], const float* v, Weight weight)
-{
-    const int depth = 4 * (UNITS ? UNITS : threads()) / C;
-#pragma unroll(UNITS ? UNITS / C : 4 / C)
-    for (int k = 0; k < depth; k += 4) {
-        alignas(16) float four[4];
-        load(four, &v[k]);
-#pragma unroll
-        for (int j = 0; j < 4; j++)
-#pragma unroll
-            for (int c = 0; c < C; c++)
-                sum[c] = fused(four[j], weight(k + j, c), sum[c]);
-    }
-}
-
-template <int C>
-DEVICE void multiply(float (&sum)[C], const float* v, const float* matrix)
-{
-    multiplyBy<0>(sum, v, [&](int k, int c) { return entry(matrix, k * C + c); });
-}
-
-// share gives all threads of the block C rows, of which each has its own entries. The rows of the call before are gone.
-template <int C>
-DEVICE const float* share(const float (&own)[C])
-{
-    float* rows = (float*)shared();
-    barrier();
-    for (int c = 0; c < C; c++)
-        entry(rows, c) = own[c];
-    barrier();
-    return rows;
+    return &table[row * w.hidden];
 }

@@ -15,62 +15,6 @@ DEVICE void transpose(const Wave& w)
 }
 KERNEL(rekt_transpose, 1, 256, Wave, transpose)
 
-// An Outer is the gradient of a matrix: for each sequence the sum of a[answer]ᵀ·b[answer].
-struct Outer {
-    const float *a, *b; // [answers][stride], [answers][width]
-    i64* sums; // [height][width]
-    int stride, height, width;
-    Fault fault;
-};
-
-// addOuter adds 4 × 4 entries for the sequences of a group. Each is one chain a sequence, from its last answer.
-DEVICE void addOuter(const Wave& w, const Outer& o, int tile, int group)
-{
-    const int row = tile / (o.width / 4) * 4, column = tile % (o.width / 4) * 4;
-    i64 total[4][4] = {};
-    for (int k = group; k < w.sequenceCount; k += w.groups) {
-        const Sequence s = w.sequences[k];
-        float sum[4][4];
-        clear(sum);
-#pragma unroll 8
-        for (int answer = s.end - 1; answer >= s.first; answer--) {
-            alignas(16) float a[4], b[4];
-            load(a, &o.a[i64(answer) * o.stride + row]);
-            load(b, &o.b[i64(answer) * o.width + column]);
-            chain(sum, a, b);
-        }
-        bool good = true;
-        for (int i = 0; i < 4; i++)
-            for (int j = 0; j < 4; j++) {
-                good = good && passes(sum[i][j]);
-                total[i][j] += fixed(sum[i][j]);
-            }
-        if (!good)
-            bad(w.worst, o.fault, s.id, -1);
-    }
-    for (int i = 0; i < 4; i++)
-        for (int j = 0; j < 4; j++)
-            if (row + i < o.height && total[i][j] != 0)
-                atomicSum(&o.sums[i64(row + i) * o.width + column + j], total[i][j]);
-}
-
-// addMatrices adds the gradients of the three LSTMs and of Wo. A thread has a tile of one of them.
-DEVICE void addMatrices(const Wave& w)
-{
-    const int H = w.hidden, ofStream = inputWidth(H) / 4 * H, tiles = STREAMS * ofStream + H * H / 4;
-    EACH(i, i64(tiles) * w.groups) {
-        const int tile = i % tiles, stream = tile / ofStream;
-        Outer o = { w.joined, w.da, w.sums.wo, 4 * H, 4 * H, H, BAD_WO };
-        if (stream < STREAMS) {
-            const i64 first = rowOf(w, stream, 0);
-            o = Outer { &w.inputs[first * inputWidth(H)], &w.gates[first * 4 * H], &w.sums.lstm[lstmOffset(stream, H)],
-                inputWidth(H), 2 * H + 1, 4 * H, BAD_LSTM };
-        }
-        addOuter(w, o, tile % ofStream, i / tiles);
-    }
-}
-KERNEL(rekt_add_matrices, 1, 256, Wave, addMatrices)
-
 // The mean gradient of the sums, with a row for every skill and item.
 struct MeanGradient {
     float* to; // in the order of Params.Data; zeros at first
