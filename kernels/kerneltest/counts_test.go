@@ -126,12 +126,18 @@ func (l rektWorkload) batch() []kernels.Sequence {
 	return seqs
 }
 
-// runStep runs one training step of a rekt model with the default settings and all optional parts.
-func (l rektWorkload) runStep(t testing.TB, device cuda.Device) {
-	t.Helper()
+// countedShape returns the shape of a rekt model with the default size and all optional parts.
+func countedShape() kernels.Shape {
 	s := rekt.NewShape(countedSkills, countedItems, 32)
 	s.Clocks = rekt.TwoClocks
 	s.Floor = true
+	return s
+}
+
+// runStep runs one training step.
+func (l rektWorkload) runStep(t testing.TB, device cuda.Device) {
+	t.Helper()
+	s := countedShape()
 	e, err := rektcuda.New(s, device)
 	if err != nil {
 		t.Fatal(err)
@@ -148,6 +154,65 @@ func (l rektWorkload) runStep(t testing.TB, device cuda.Device) {
 	}
 }
 
+func TestReKTStep_StaysWithinItsBudgetOnAGPU(t *testing.T) {
+	t.Parallel()
+	skipOnARealGPU(t)
+	const answers = 64 * 60
+	device := startCountingGPU(t, "H100")
+	rektWorkload{64, 60, 600}.runStep(t, device)
+	t.Log("\n" + device.table(answers))
+	total := device.total()
+	for _, cost := range []struct {
+		name              string
+		got, floor, limit int // the floors are what any implementation needs, so that a count cannot pass by being lost
+	}{
+		{"warp instructions", total.instructions, 1500, 6000},
+		{"loaded bytes", total.loadedBytes, 4 * 4 * 32, 60_000},
+		{"atomics", total.atomics, 1, 150},
+	} {
+		if got := cost.got / answers; got < cost.floor || got > cost.limit {
+			t.Errorf("an answer costs %d %s, want %d to %d", got, cost.name, cost.floor, cost.limit)
+		}
+	}
+	if tiles := answers / 16; total.contention != tiles {
+		t.Errorf("the busiest address gets %d atomics in a launch, want one from each of %d tiles", total.contention, tiles)
+	}
+}
+
+// blockRecorder is a device that records the blocks of each kernel's latest launch, and runs none.
+type blockRecorder struct {
+	cuda.Device
+	blocks map[string]int
+}
+
+func (d blockRecorder) Launch(kernel string, blocks, _, _ int, _ []byte) error {
+	d.blocks[kernel] = blocks
+	return nil
+}
+
+func TestReKTStep_FillsLargeGPUsAtALargeBatch(t *testing.T) {
+	t.Parallel()
+	skipOnARealGPU(t)
+	for _, answers := range []int{5, 60} {
+		device := blockRecorder{Interpreted{Profile: "T4"}.Start(t), map[string]int{}}
+		e, err := rektcuda.New(countedShape(), device)
+		if err != nil {
+			t.Fatal(err)
+		}
+		seqs := rektWorkload{1280, answers, 600}.batch()
+		p := kernels.InitParams(countedShape(), 1)
+		if err := errors.Join(e.Begin(p, nil, nil, seqs), e.Gradients(seqs, kernels.Dropout{}, &twins{members: 2}), e.Close()); err != nil {
+			t.Fatal(err)
+		}
+		for _, kernel := range []string{"rekt_start_steps", "rekt_heads", "rekt_embed_back", "rekt_add_matrices"} {
+			t.Logf("%d answers a sequence: %s has %d blocks", answers, kernel, device.blocks[kernel])
+			if device.blocks[kernel] < 2*132 {
+				t.Errorf("%s has %d blocks, want two for each of an H100's 132 multiprocessors", kernel, device.blocks[kernel])
+			}
+		}
+	}
+}
+
 // BenchmarkCounts prints the counts of each kernel in a training step of both models. It takes two minutes.
 func BenchmarkCounts(b *testing.B) {
 	for _, step := range []struct {
@@ -157,6 +222,7 @@ func BenchmarkCounts(b *testing.B) {
 	}{
 		{"rekt", 64 * 60, rektWorkload{64, 60, 600}.runStep},
 		{"rekt-repeated-items", 64 * 60, rektWorkload{64, 60, 16}.runStep},
+		{"rekt-batch-32", 32 * 200, rektWorkload{32, 200, 600}.runStep},
 		{"rekt-batch-640", 640 * 60, rektWorkload{640, 60, 600}.runStep},
 		{"dkt", 64 * 200, runDefaultStep},
 	} {

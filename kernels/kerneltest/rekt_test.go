@@ -210,6 +210,23 @@ func TestReKTOnGPU_MatchesCPUAtFullSize(t *testing.T) {
 	})
 }
 
+// Tiles cross the ends of sequences. The matrices' kernel has two groups, whose warps take several sequences each, and
+// its last round leaves warps idle.
+func TestReKTOnGPU_MatchesCPUOnManySequences(t *testing.T) {
+	t.Parallel()
+	s := rekt.NewShape(4, 6, 32)
+	s.Clocks = rekt.TwoClocks
+	s.Floor = true
+	lengths := make([]int, 139)
+	for k := range lengths {
+		lengths[k] = 1 + k*k%5
+	}
+	lengths[70] = 37
+	for _, down := range []bool{false, true} {
+		sameReKT(t, GPU(t, down), randomReKT(s, 7, lengths...))
+	}
+}
+
 // tensorOf returns the entries of a tensor of p.
 func tensorOf(p *kernels.Params, name string) []float32 {
 	data := p.Data
@@ -220,6 +237,18 @@ func tensorOf(p *kernels.Params, name string) []float32 {
 		data = data[tensor.Len():]
 	}
 	return nil
+}
+
+// unaskedSequences returns sequences that have no gradients. They move a later sequence to another tile and another warp.
+func unaskedSequences(s kernels.Shape, n int) (seqs []kernels.Sequence) {
+	r := rand.New(rand.NewPCG(2, 5))
+	for range n {
+		q := rektSequence(r, s, 1)
+		q.First = false
+		q.Right[0] = kernels.Unasked
+		seqs = append(seqs, q)
+	}
+	return seqs
 }
 
 func TestReKTOnGPU_ReportsSameOutOfRangeErrorsAsCPU(t *testing.T) {
@@ -239,6 +268,9 @@ func TestReKTOnGPU_ReportsSameOutOfRangeErrorsAsCPU(t *testing.T) {
 	} {
 		c := randomReKT(s, 1, 3)
 		c.members, c.seqs[0].Right, c.seqs[0].Known = test.members, []uint8{kernels.Unasked, 1, kernels.Unasked}, nil
+		if test.tensor != "logit" { // a NaN would also reach the chains of answers that are not asked
+			c.seqs = append(unaskedSequences(s, 10), c.seqs...)
+		}
 		for name, factor := range test.factors {
 			for k := range tensorOf(c.params, name) {
 				tensorOf(c.params, name)[k] *= factor

@@ -15,7 +15,7 @@ const (
 	tileAnswers = 16
 	tileBytes   = 8192 // of shared memory
 	patchWarps  = 8
-	patchBytes  = 34 << 10 // of shared memory
+	patchBytes  = 42 << 10 // of shared memory
 )
 
 // tensorsAt returns the device address of each tensor in a vector that is ordered like Params.Data. The arguments are
@@ -84,10 +84,9 @@ func (e *Engine) forward(args waveArgs) {
 
 // backward completes the backward pass that forward began, and adds the wave's losses and gradients to the sums.
 func (e *Engine) backward(args waveArgs) {
-	const answersOfThread = 4 // each thread adds several answers, to reduce contention on the counters
 	n := int(args.n)
 	h := e.shape.Hidden
-	cuda.LaunchEach(e.Queue, "rekt_add_losses", divideUp(n, answersOfThread), args)
+	cuda.LaunchEach(e.Queue, "rekt_add_losses", n, args)
 	cuda.LaunchEach(e.Queue, "rekt_gather_reads", streams*n*h/4, args)
 	e.launchStreams("rekt_backward", args)
 	e.launchTiles("rekt_embed_back", 1, args)
@@ -95,12 +94,16 @@ func (e *Engine) backward(args waveArgs) {
 }
 
 // addMatrices adds the gradients of the matrices. A block computes one patch of a matrix for one group of sequences.
-// It uses only enough groups to fill the multiprocessors, because each group costs an atomic addition for each entry.
+// Each group costs an atomic addition for each entry, so a group has as much work as the following constants allow.
 func (e *Engine) addMatrices(args waveArgs) {
-	const minBlocks = 264 // so that a small GPU still balances sequences of different lengths
+	const (
+		answersOfGroup   = 1024
+		sequencesOfGroup = 128
+	)
+	sequences := int(args.sequenceCount)
+	groups := max(divideUp(int(args.n), answersOfGroup), divideUp(sequences, sequencesOfGroup))
+	groups = min(groups, divideUp(sequences, patchWarps)) // a warp takes whole sequences
 	patches := e.matrixEntries() / (slabUnits * slabUnits)
-	blocks := max(minBlocks, 3*e.limits.Processors)
-	groups := min(divideUp(int(args.sequenceCount), patchWarps), divideUp(blocks, patches))
 	args.groups = int32(groups)
 	cuda.Launch(e.Queue, "rekt_add_matrices", patches*groups, patchWarps*warpThreads, patchBytes, args)
 }

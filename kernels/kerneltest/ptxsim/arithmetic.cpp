@@ -110,8 +110,20 @@ void addIntegers(Operations& all)
     all["rem" + s] = each<S, S, S>([](S a, S b) { return b == 0 ? S(-1) : b == -1 ? S(0) : S(a % b); });
 }
 
+// mov.b64 {low, high}, whole
+void unpackHalves(Warp& warp, const Instruction& instruction)
+{
+    const Values<u64> whole(warp, instruction.operands[2]);
+    const auto low = [](u64 a) { return u32(a); };
+    const auto high = [](u64 a) { return u32(a >> 32); };
+    compute<u32, decltype(low)>(warp, instruction.operands[0], whole);
+    compute<u32, decltype(high)>(warp, instruction.operands[1], whole);
+}
+
 void addWideIntegers(Operations& all)
 {
+    all["mov.b64 pack"] = each<u64, u32, u32>([](u64 low, u64 high) { return high << 32 | low; });
+    all["mov.b64 unpack"] = unpackHalves;
     all["mul.wide.s32"] = each<i64, i32, i32>([](i64 a, i64 b) { return a * b; });
     all["mul.wide.u32"] = each<u64, u32, u32>([](u64 a, u64 b) { return a * b; });
     all["mul.wide.u16"] = each<u32, u16, u16>([](u32 a, u32 b) { return a * b; });

@@ -107,6 +107,8 @@ private:
             instruction.guard = parseOperand(words[0].substr(instruction.isGuardNegated ? 2 : 1), true);
             words.erase(words.begin());
         }
+        if (words[0] == "mov.b64" && words.size() == 4) // only the operands distinguish these two from a plain move
+            words[0] += parseOperand(words[1], false).isWide ? " pack" : " unpack";
         const auto known = allOperations().find(words[0]);
         if (known == allOperations().end())
             throw invalid("unsupported instruction " + words[0]);

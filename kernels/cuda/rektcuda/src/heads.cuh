@@ -25,7 +25,7 @@ DEVICE int ownRow(int i) { return block() * TILE + ownAnswer(i); }
 // ownVector is the vector of the thread's answer i in an array of Wave that has so many parts of H units for each answer.
 DEVICE float* ownVector(const Wave& w, float* array, int i, int parts = 1) { return rowAt(w, array, i64(parts) * ownRow(i)); }
 
-// multiplyAsked continues the chains of a slab over the vectors in an array, which are zeros where nothing is asked.
+// multiplyAsked continues the chains of a slab over the vectors in an array. The results are undefined where nothing is asked.
 DEVICE void multiplyAsked(const Wave& w, Quad (&sum)[4], const float* array, int parts, const float* matrix, int width)
 {
     int rows[4];
@@ -276,7 +276,10 @@ DEVICE void addLosses(const Wave& w)
             bad(w.worst, BAD_LOGIT, w.sequences[a.sequence].id, max(int(answer) - w.sequences[a.sequence].first - 1, 0));
         count++, lost += fixed(l), slopes += fixed(mul(sub(sigmoid(z), float(a.label)), w.retained[answer]));
     }
-    if (count) {
+    count = warpSum(count);
+    lost = warpSum(lost);
+    slopes = warpSum(slopes);
+    if (count && thread() % WARP == 0) {
         atomicSum(w.count, count);
         atomicSum(w.loss, lost);
         atomicSum(w.sums.b, slopes);

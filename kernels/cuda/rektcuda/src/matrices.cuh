@@ -3,7 +3,7 @@
 #pragma once
 
 // The warps and the shared memory of a block. launch.go has the same numbers.
-static const int PATCH_WARPS = 8, PATCH_BYTES = 34 << 10;
+static const int PATCH_WARPS = 8, PATCH_BYTES = 42 << 10;
 
 // A warp stages the operands of so many answers at a time.
 static const int CHUNK = 16;
@@ -42,7 +42,7 @@ struct alignas(16) WarpMemory {
         struct {
             float a[CHUNK][SLAB], b[CHUNK][SLAB];
         } operands;
-        float chains[SLAB + 1][SLAB]; // the last row is that of B
+        float chains[SLAB + 1][SLAB + 8]; // the last row is that of B; the padding avoids bank conflicts
     };
     int terms; // the number of answers in the chains
 };
@@ -62,14 +62,22 @@ DEVICE int stageChunk(const Wave& w, const Patch& p, WarpMemory& memory, int fir
     const int candidate = last - thread() % WARP;
     const bool isInChunk = candidate >= max(first, last - CHUNK + 1);
     const u32 present = lanesWhere(isInChunk && contributes(w, p, candidate));
+    if (!present)
+        return 0;
+    Quad a[4], b[4];
+    OWN(i) { // without a branch, so that the loads overlap
+        const i64 answer = max(last - ownAnswer(i), first);
+        a[i] = quadAt(&p.a[answer * p.aWidth + ownUnit()]);
+        b[i] = quadAt(&p.b[answer * p.bWidth + ownUnit()]);
+    }
     warpBarrier();
     OWN(i) {
         const int k = ownAnswer(i);
         if (!(present >> k & 1))
             continue;
         const int place = countBits(present & ((1u << k) - 1));
-        setQuad(&memory.operands.a[place][ownUnit()], quadAt(&p.a[i64(last - k) * p.aWidth + ownUnit()]));
-        setQuad(&memory.operands.b[place][ownUnit()], quadAt(&p.b[i64(last - k) * p.bWidth + ownUnit()]));
+        setQuad(&memory.operands.a[place][ownUnit()], a[i]);
+        setQuad(&memory.operands.b[place][ownUnit()], b[i]);
     }
     warpBarrier();
     return countBits(present);
@@ -108,47 +116,64 @@ DEVICE void setChains(const Wave& w, const Patch& p, WarpMemory& memory, const S
         memory.terms = terms;
 }
 
-// addChain converts a chain of the given sequence, and adds it to total.
-DEVICE void addChain(const Wave& w, const Patch& p, i64& total, float chain, int sequence)
+// totalColumn is the column of a thread's total u of N. The atomics of adjacent threads have adjacent addresses.
+template <int N>
+DEVICE int totalColumn(int u)
 {
-    if (!passes(chain))
-        bad(w.worst, p.stream < STREAMS ? BAD_LSTM : BAD_WO, w.sequences[sequence].id, -1);
-    total += fixed(chain);
+    return thread() % (SLAB / N) + u * (SLAB / N);
 }
 
-// addMatrices adds the gradients of the three LSTMs and of Wo. When the block converts chains, a warp takes every eighth
-// row, and its lanes take the columns. The last warp also takes the row of B.
+// addChains converts the chains of a row that the first count warps have computed, and adds them to the thread's totals.
+template <int N>
+DEVICE void addChains(const Wave& w, const Patch& p, i64 (&totals)[N], int row, int firstSequence, int count)
+{
+#pragma unroll 2
+    for (int k = 0; k < count; k++) {
+        const WarpMemory& memory = warpMemory(k);
+        if (memory.terms == 0)
+            continue;
+        bool isInRange = true;
+        for (int u = 0; u < N; u++) {
+            const float chain = memory.chains[row][totalColumn<N>(u)];
+            isInRange &= passes(chain);
+            totals[u] += fixed(chain);
+        }
+        if (!isInRange)
+            bad(w.worst, p.stream < STREAMS ? BAD_LSTM : BAD_WO, w.sequences[firstSequence + k].id, -1);
+    }
+}
+
+// addTotals adds the thread's totals to a row of the patch's sums.
+template <int N>
+DEVICE void addTotals(const Patch& p, const i64 (&totals)[N], int row)
+{
+    for (int u = 0; u < N; u++)
+        if (totals[u] != 0)
+            atomicSum(&p.sums[row * p.bWidth + totalColumn<N>(u)], totals[u]);
+}
+
+// addMatrices adds the gradients of the three LSTMs and of Wo. When the block converts chains, eight threads share a row
+// of the patch, and the first warp also takes the row of B.
 DEVICE void addMatrices(const Wave& w)
 {
     const Patch p = patchOf(w, block() / w.groups);
     const int warp = thread() / WARP;
-    const int column = thread() % WARP;
-    const bool hasBias = p.hasBias && warp == PATCH_WARPS - 1;
-    i64 totals[SLAB / PATCH_WARPS] = {};
-    i64 biasTotal = 0;
+    const int row = thread() / 8;
+    const bool hasBias = p.hasBias && warp == 0;
+    i64 totals[4] = {}, biasTotal[1] = {};
     for (int first = block() % w.groups * PATCH_WARPS; first < w.sequenceCount; first += w.groups * PATCH_WARPS) {
         const int count = min(PATCH_WARPS, w.sequenceCount - first);
         barrier();
         if (warp < count)
             setChains(w, p, warpMemory(warp), w.sequences[first + warp]);
         barrier();
-#pragma unroll 1
-        for (int k = 0; k < count; k++) {
-            const WarpMemory& memory = warpMemory(k);
-            if (memory.terms == 0)
-                continue;
-#pragma unroll
-            for (int r = 0; r < SLAB / PATCH_WARPS; r++)
-                addChain(w, p, totals[r], memory.chains[warp + r * PATCH_WARPS][column], first + k);
-            if (hasBias)
-                addChain(w, p, biasTotal, memory.chains[SLAB][column], first + k);
-        }
+        addChains(w, p, totals, row, first, count);
+        if (hasBias)
+            addChains(w, p, biasTotal, SLAB, first, count);
     }
-#pragma unroll
-    for (int r = 0; r < SLAB / PATCH_WARPS; r++)
-        if (totals[r] != 0)
-            atomicSum(&p.sums[(warp + r * PATCH_WARPS) * p.bWidth + column], totals[r]);
-    if (biasTotal != 0)
-        atomicSum(&p.sums[2 * w.hidden * p.bWidth + column], biasTotal);
+    addTotals(p, totals, row);
+    if (hasBias)
+        addTotals(p, biasTotal, 2 * w.hidden);
 }
-KERNEL(rekt_add_matrices, 1, WARP * PATCH_WARPS, Wave, addMatrices)
+// The limit of twice the threads leaves registers for a second block on each multiprocessor.
+KERNEL(rekt_add_matrices, 1, 2 * WARP * PATCH_WARPS, Wave, addMatrices)

@@ -3,9 +3,9 @@
 
 // entry is the thread's entry of a row of a table that is H wide.
 template <typename T>
-DEVICE T& entry(T* table, i64 row)
+DEVICE T& entry(const Wave& w, T* table, i64 row)
 {
-    return table[row * threads() + thread()];
+    return rowAt(w, table, row)[thread()];
 }
 
 // multiplyBy continues C chains of a thread over v, which lies in shared memory, times the columns c·H + u of a matrix
@@ -40,8 +40,8 @@ DEVICE void walk(const Wave& w, const float* matrix, Fetch fetch, Step step)
     if constexpr (UNITS > 0)
 #pragma unroll
         for (int k = 0; k < 4 * UNITS; k++)
-            held[k] = entry(matrix, k);
-    auto weight = [&](int k, int c) { return UNITS ? held[k * C + c] : entry(matrix, k * C + c); };
+            held[k] = entry(w, matrix, k);
+    auto weight = [&](int k, int c) { return UNITS ? held[k * C + c] : entry(w, matrix, k * C + c); };
 
     const Sequence s = w.sequences[block() / STREAMS];
     const i64 rows = rowOf(w, block() % STREAMS, 0);
@@ -60,7 +60,7 @@ DEVICE void walk(const Wave& w, const float* matrix, Fetch fetch, Step step)
         if (next >= 0)
             coming = fetch(rows + next);
         if (answer >= 0) { // two parts of shared memory take turns, so that one barrier a step is enough
-            float *in = (float*)shared() + turn * 4 * threads(), *out = (float*)shared() + (1 - turn) * 4 * threads();
+            float *in = (float*)shared() + turn * 4 * w.hidden, *out = (float*)shared() + (1 - turn) * 4 * w.hidden;
             barrier();
             step(rows + answer, fetched, continues, [&](float (&sum)[C]) { multiplyBy<UNITS>(sum, in, weight); }, out);
             turn = 1 - turn;
@@ -69,14 +69,25 @@ DEVICE void walk(const Wave& w, const float* matrix, Fetch fetch, Step step)
     }
 }
 
+// with32Units runs a kernel's function with H as a constant, which shortens the address arithmetic of each step.
+template <void (*function)(const Wave&)>
+DEVICE void with32Units(Wave w)
+{
+    w.hidden = 32;
+    function(w);
+}
+
 DEVICE Gates gatesOf(const Wave& w, i64 row)
 {
-    return Gates { entry(w.gates, 4 * row), entry(w.gates, 4 * row + 1), entry(w.gates, 4 * row + 2), entry(w.gates, 4 * row + 3) };
+    return Gates { entry(w, w.gates, 4 * row), entry(w, w.gates, 4 * row + 1), entry(w, w.gates, 4 * row + 2), entry(w, w.gates, 4 * row + 3) };
 }
 
 DEVICE void setGates(const Wave& w, i64 row, const Gates& y)
 {
-    entry(w.gates, 4 * row) = y.i, entry(w.gates, 4 * row + 1) = y.f, entry(w.gates, 4 * row + 2) = y.g, entry(w.gates, 4 * row + 3) = y.o;
+    entry(w, w.gates, 4 * row) = y.i;
+    entry(w, w.gates, 4 * row + 1) = y.f;
+    entry(w, w.gates, 4 * row + 2) = y.g;
+    entry(w, w.gates, 4 * row + 3) = y.o;
 }
 
 template <int UNITS>
@@ -90,16 +101,16 @@ DEVICE void forward(const Wave& w)
             float z[4] = { start.i, start.f, start.g, start.o }, tc;
             const float before = continues ? c : 0;
             if (continues) {
-                entry(w.inputs, 2 * row + 1) = h;
+                entry(w, w.inputs, 2 * row + 1) = h;
                 product(z);
             }
             const Gates y = unit<false>(z, before, c, tc, h);
-            entry(out, 0) = h;
+            entry(w, out, 0) = h;
             setGates(w, row, y);
-            entry(w.cBefore, row) = before, entry(w.tc, row) = tc, entry(w.h, row) = h;
+            entry(w, w.cBefore, row) = before, entry(w, w.tc, row) = tc, entry(w, w.h, row) = h;
         });
 }
-KERNEL(rekt_forward_32, 1, 32, Wave, forward<32>)
+KERNEL(rekt_forward_32, 1, 32, Wave, with32Units<forward<32>>)
 KERNEL(rekt_forward, 1, MOST_UNITS, Wave, forward<0>)
 
 // gatherReads adds up the gradients of each h, in the order of the answers whose heads read it. A thread has a quad.
@@ -135,7 +146,7 @@ DEVICE void backward(const Wave& w)
     float carry = 0;
     walk<UNITS, 1, -1>(
         w, transposedMatrix(w, 2 * (block() % STREAMS) + 1),
-        [&](i64 row) { return Saved { gatesOf(w, row), entry(w.tc, row), entry(w.cBefore, row), entry(w.dh, row) }; },
+        [&](i64 row) { return Saved { gatesOf(w, row), entry(w, w.tc, row), entry(w, w.cBefore, row), entry(w, w.dh, row) }; },
         [&](i64 row, const Saved& s, bool continues, auto product, float* out) {
             float after[1] = {}, d[4];
             if (continues)
@@ -144,8 +155,8 @@ DEVICE void backward(const Wave& w)
                 carry = 0;
             slope(d, s.y, s.tc, s.cBefore, add(s.dh, after[0]), carry);
             for (int g = 0; g < 4; g++)
-                entry(out, g) = entry(w.gates, 4 * row + g) = d[g];
+                entry(w, out, g) = entry(w, w.gates, 4 * row + g) = d[g];
         });
 }
-KERNEL(rekt_backward_32, 1, 32, Wave, backward<32>)
+KERNEL(rekt_backward_32, 1, 32, Wave, with32Units<backward<32>>)
 KERNEL(rekt_backward, 1, MOST_UNITS, Wave, backward<0>)

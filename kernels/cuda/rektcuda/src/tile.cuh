@@ -51,11 +51,12 @@ DEVICE u32 keptUnits(const Wave& w, u32 sequence, int position, int place, int u
 }
 
 // dropped scales the units whose bits are set in kept, and replaces the others by 0.
-DEVICE Quad dropped(const Wave& w, u32 kept, Quad x)
+DEVICE Quad dropped(const Wave& w, u32 kept, const Quad& x)
 {
+    Quad scaled = times(w.drop.gain, x);
     for (int u = 0; u < 4; u++)
-        x.at[u] = kept >> u & 1 ? mul(x.at[u], w.drop.gain) : 0;
-    return x;
+        scaled.at[u] = ofBits(bits(scaled.at[u]) & -int(kept >> u & 1)); // a mask, because a condition becomes a branch
+    return scaled;
 }
 
 // TileMemory is the start of a block's shared memory.
@@ -72,8 +73,9 @@ DEVICE TileMemory& tileMemory() { return *(TileMemory*)shared(); }
 // hasAnyRow reports whether any thread of the block has a row other than −1.
 DEVICE bool hasAnyRow(const int (&rows)[4]) { return lanesWhere(max(max(rows[0], rows[1]), max(rows[2], rows[3])) >= 0); }
 
-// multiplyTile continues the chains of a slab. The thread's answers have the given rows of vectors, which are depth wide;
-// −1 stands for zeros. A thread reads only its own quads of them, so it needs no barrier after it has written those.
+// multiplyTile continues the chains of a slab. The thread's answers have the given rows of vectors, which are depth wide.
+// For row −1 the results are undefined: it loads row 0, because a branch would make each load wait for the one before.
+// A thread reads only its own quads of the vectors, so it needs no barrier after it has written those.
 // matrix points to the slab's first column, and has depth rows of the given width.
 DEVICE void multiplyTile(Quad (&sum)[4], const float* vectors, const int (&rows)[4], const float* matrix, int depth, int width)
 {
@@ -84,7 +86,7 @@ DEVICE void multiplyTile(Quad (&sum)[4], const float* vectors, const int (&rows)
     for (int first = 0; first < depth; first += SLAB) {
         barrier();
         OWN(i) {
-            setQuad(&staged.left[ownAnswer(i)][unit], rows[i] < 0 ? Quad {} : quadAt(&vectors[i64(rows[i]) * depth + first + unit]));
+            setQuad(&staged.left[ownAnswer(i)][unit], quadAt(&vectors[i64(max(rows[i], 0)) * depth + first + unit]));
         }
 #pragma unroll
         for (int k = 0; k < SLAB; k += 4) {
