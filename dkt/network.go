@@ -41,6 +41,13 @@ type Preparer interface {
 	Prepare(all, own []kernels.Sequence)
 }
 
+// deviceBackend is a Backend that can leave results on its device, which saves waiting for them. Its methods are
+// documented at kernels/cuda.Engine.
+type deviceBackend interface {
+	DeriveOnDevice(g *kernels.Sums, d *kernels.Derived) error
+	AdamOnDevice(theta, m, v []float32, grad *kernels.Gradient, a kernels.AdamStep, absent kernels.Absent) error
+}
+
 // lstm implements Network for DKT's LSTM on top of a Backend.
 type lstm struct {
 	Backend
@@ -102,7 +109,7 @@ func (n *lstm) Reduce(r kernels.Reduction) error {
 		rank = 0
 		size = 1
 	}
-	if err := n.DeriveShare(n.params, &n.sums, rank, size, &n.derived); err != nil {
+	if err := n.deriveGradients(rank, size); err != nil {
 		return err
 	}
 	if size > 1 {
@@ -117,6 +124,15 @@ func (n *lstm) Reduce(r kernels.Reduction) error {
 	return n.Mean(&n.sums, &n.derived, &n.grad)
 }
 
+// deriveGradients computes this member's share of n.derived. If no other member needs the result, it may stay on a
+// device.
+func (n *lstm) deriveGradients(rank, size int) error {
+	if b, ok := n.Backend.(deviceBackend); ok && size == 1 {
+		return b.DeriveOnDevice(&n.sums, &n.derived)
+	}
+	return n.DeriveShare(n.params, &n.sums, rank, size, &n.derived)
+}
+
 // Norm implements Network.
 func (n *lstm) Norm() (float64, error) { return n.Backend.Norm(&n.grad) }
 
@@ -125,6 +141,9 @@ func (n *lstm) Update(p *kernels.Params, m, v []float32, a kernels.AdamStep, laz
 	absent := kernels.AbsentLater
 	if lazy {
 		absent = kernels.AbsentNever
+	}
+	if b, ok := n.Backend.(deviceBackend); ok {
+		return b.AdamOnDevice(p.Data, m, v, &n.grad, a, absent)
 	}
 	return n.Adam(p.Data, m, v, &n.grad, a, absent)
 }

@@ -20,6 +20,10 @@ const childArg = "__gpu"
 // stagingBytes is the size of the shared memory through which parent and child exchange data.
 const stagingBytes = 16 << 20
 
+// requestBufferBytes is the size of the buffers at both ends of the request pipe. It is a pipe's default capacity on
+// Linux, and holds about 900 requests.
+const requestBufferBytes = 64 << 10
+
 type operation byte
 
 // The operations that a parent can request. The child replies to opAlloc and to the operations declared after it.
@@ -114,8 +118,12 @@ func serveParent(args []string, open func(Options) (Device, error)) error {
 	if d, ok := s.device.(pinner); ok {
 		d.pin(staging)
 	}
-	requests := bufio.NewReader(os.NewFile(4, "requests"))
-	replies := os.NewFile(5, "replies")
+	return s.serve(os.NewFile(4, "requests"), os.NewFile(5, "replies"))
+}
+
+// serve carries out the requests from a pipe until EOF.
+func (s *server) serve(pipe io.Reader, replies io.Writer) error {
+	requests := bufio.NewReaderSize(pipe, requestBufferBytes)
 	for r := new(request); ; {
 		if _, err := io.ReadFull(requests, bytesOfOne(r)); errors.Is(err, io.EOF) {
 			return nil
@@ -133,7 +141,7 @@ func serveParent(args []string, open func(Options) (Device, error)) error {
 		}
 		answer := reply{value: value}
 		if err != nil {
-			answer = reply{int64(copy(staging, err.Error())), true, errors.Is(err, ErrLost)}
+			answer = reply{int64(copy(s.staging, err.Error())), true, errors.Is(err, ErrLost)}
 		}
 		if _, err := replies.Write(bytesOfOne(&answer)); err != nil {
 			return err

@@ -10,8 +10,8 @@ import "math/bits"
 type Pointer uint64
 
 // Device is a GPU. Calls take effect in order. Free, Write, Fill and Launch may be asynchronous, in which case a later
-// call returns their error. Read waits for all earlier calls. The caller may reuse Write's buffer as soon as Write
-// returns. A Device is not safe for concurrent use.
+// call returns their error. They may not even start before the next Read or Queue.Flush. Read waits for all earlier
+// calls. The caller may reuse Write's buffer as soon as Write returns. A Device is not safe for concurrent use.
 type Device interface {
 	Limits() Limits
 	Alloc(bytes int) (Pointer, error) // the memory is uninitialised

@@ -26,14 +26,20 @@ type Engine struct {
 
 	answers []float32 // buffer for the logits of a wave
 
+	sumsLen int // length of the current step's Sums.Data
+	// meanAnswers is the number of answers with which Gradients has already derived and averaged the step's gradient. It is
+	// 0 if DeriveShare and Mean still have to do that work.
+	meanAnswers int64
+	// isDerivedOnDevice is true between DeriveOnDevice and Mean.
+	isDerivedOnDevice bool
+
 	// Memory on the device.
 	whole              Buffer // fixed-point sums in the order of Params.Data
 	ints, maps, found  Buffer // ints holds the wave's lists, maps holds the lists from writeMaps, and found backs rows and asks
-	sums, derived      Buffer // laid out as the Data of kernels.Sums and kernels.Derived
+	sums, derived      Buffer // laid out as the Data of kernels.Sums and kernels.Derived; see also errorMark
 	embedded, table    Buffer // per interaction of the step: its embedding, and its row of layer 0's input table
 	wout, bout         Buffer // the head's weights and biases for the step's question ids
 	slopes, dz, logits Buffer
-	mark               Buffer // see errorMark
 	layers             []layer
 	recurrence         recurrence
 
@@ -64,7 +70,10 @@ func New(s kernels.Shape, d Device, p Precision) (*Engine, error) {
 }
 
 // Load sets the parameters for the following steps. See Model.Load.
-func (e *Engine) Load(p *kernels.Params) error { return e.model.Load(p) }
+func (e *Engine) Load(p *kernels.Params) error {
+	e.meanAnswers = 0
+	return e.model.Load(p)
+}
 
 // takeError calls Queue.TakeError. After an error the device's memory is in an unknown state, so it also makes
 // writeMaps rewrite its lists.
@@ -215,6 +224,9 @@ func (e *Engine) placeOccurring(seqs []kernels.Sequence) {
 // wave's first sequence.
 func (e *Engine) waves(seqs []kernels.Sequence, training bool, compute func(from int)) error {
 	for from := 0; from < len(seqs) && e.err == nil; {
+		if from > 0 {
+			e.Flush() // the device computes a wave while the host plans the next
+		}
 		n, rows, longest := e.countFitting(seqs[from:])
 		e.form = chooseForm(e.forms, e.limits, e.Hidden, n, rows, longest)
 		e.wave.plan(e, seqs[from:from+n], training)

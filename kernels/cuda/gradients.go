@@ -12,8 +12,15 @@ func (e *Engine) sumPointer(g *kernels.Sums, part []int64) Pointer {
 }
 
 // errorMark returns the address of the device word in which kernels record where a value was out of range. If there are
-// several such values, the word keeps the first, ordered by tensor, sequence and step.
-func (e *Engine) errorMark() Pointer { return e.Reserve(&e.mark, 1, 8) }
+// several such values, the word keeps the first, ordered by tensor, sequence and step. It follows the sums, so that one
+// read brings both.
+func (e *Engine) errorMark() Pointer { return e.reserveSums() + Pointer(8*e.sumsLen) }
+
+// reserveSums returns the address of the sums, after making room for e.sumsLen entries and the model's trailer.
+func (e *Engine) reserveSums() Pointer { return e.Reserve(&e.sums, e.sumsLen+e.model.TrailerLen(), 8) }
+
+// clearMark sets an error mark to NoError.
+func (e *Engine) clearMark(mark Pointer) { e.Fill(mark, 0xff, 8) }
 
 // headArgs returns the arguments of the head's kernel that training and evaluation have in common.
 // h is the output of the top layer.
@@ -28,13 +35,15 @@ func (e *Engine) headArgs(h *Buffer) headArgs {
 // Gradients runs the forward and backward passes over the sequences. It sets g to the gradients of their summed loss,
 // and sets its answer and loss counters. g must have a row for every id in seqs (see Sums.Place).
 //
+// If g.Stays is set, no other member contributes to the sums. Gradients then also launches the kernels of DeriveShare and
+// Mean, so that the step waits for the device only once. This replaces the gradient from the last Mean.
+//
 // If a value is out of range, Gradients returns a *kernels.NonFiniteError and leaves g unchanged.
 func (e *Engine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, g *kernels.Sums) error {
-	if g.Shape != e.Shape || len(g.Data) != g.Len() {
-		return errShape
-	}
-	if e.model.host == nil {
-		return errNotLoaded
+	e.meanAnswers = 0
+	e.isDerivedOnDevice = false
+	if err := e.checkSums(g); err != nil {
+		return err
 	}
 	if err := e.checker.Places(g); err != nil {
 		return err
@@ -47,8 +56,9 @@ func (e *Engine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, g *kernel
 	e.writeMaps(g.Rows, g.Asked)
 	e.foldTable()
 	e.gatherHead()
-	e.Fill(e.Reserve(&e.sums, len(g.Data), 8), 0, 8*len(g.Data))
-	e.Fill(e.errorMark(), 0xff, 8)
+	e.sumsLen = len(g.Data)
+	e.Fill(e.reserveSums(), 0, 8*len(g.Data))
+	e.clearMark(e.errorMark())
 	err := e.waves(seqs, true, func(int) {
 		e.forward(d)
 		h := e.headArgs(e.output(e.Layers-1, d))
@@ -62,8 +72,10 @@ func (e *Engine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, g *kernel
 		LaunchEach(e.Queue, "head_rows", 16*w.rows, h)
 		e.backward(d, g)
 	})
-	if err == nil {
-		err = e.rangeError()
+	if err == nil && g.Stays {
+		err = e.averageAndReadCounters(seqs, g)
+	} else if err == nil {
+		err = e.readSums(g.Data, e.errorMark())
 	}
 	if errors.Is(err, errNotScheduled) {
 		return e.explainInvalidSequences(seqs, g)
@@ -71,17 +83,33 @@ func (e *Engine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, g *kernel
 	if err != nil {
 		return err
 	}
-	if g.Stays {
-		Read(e.Queue, g.Counters(), e.sumPointer(g, g.Counters()))
-	} else {
-		Read(e.Queue, g.Data, e.sums.at)
-	}
-	if err := e.takeError(); err != nil {
-		return err
-	}
 	if g.OnTable != nil {
 		g.OnTable()
 	}
+	return nil
+}
+
+// averageAndReadCounters launches the kernels of DeriveShare and Mean for a lone member, and then reads g's counters.
+func (e *Engine) averageAndReadCounters(seqs []kernels.Sequence, g *kernels.Sums) error {
+	answers := int64(0)
+	for k := range seqs {
+		answers += int64(seqs[k].Answers())
+	}
+	if answers > 0 {
+		e.launchDerive(g, 0, 1, e.errorMark())
+		e.launchMean(g, answers)
+	}
+	counters, mark, err := e.readMark(e.errorMark(), kernels.CountLen)
+	switch {
+	case err != nil:
+		return err
+	case mark == NoError:
+		e.meanAnswers = answers
+	case mark>>56 == summed: // DeriveShare or Mean repeats the work and reports the error
+	default:
+		return markError(mark)
+	}
+	copy(g.Counters(), counters)
 	return nil
 }
 
@@ -97,17 +125,35 @@ func (e *Engine) explainInvalidSequences(seqs []kernels.Sequence, g *kernels.Sum
 	return errNotScheduled // the sequences were modified concurrently, or the device is faulty
 }
 
-// rangeError returns the error that the kernels recorded at errorMark, or nil if there is none.
-func (e *Engine) rangeError() error {
-	mark := []uint64{0}
-	Read(e.Queue, mark, e.mark.at)
-	if err := e.takeError(); err != nil || mark[0] == ^uint64(0) {
+// readMark reads an error mark and the n sums before it. See Model.ReadSums.
+func (e *Engine) readMark(at Pointer, n int) ([]int64, uint64, error) {
+	sums, mark, err := e.model.ReadSums(at, n, nil)
+	if err != nil {
+		e.mapped = [2][]int32{} // see takeError
+	}
+	return sums, mark, err
+}
+
+// readSums waits for the device, and returns its error or the error that the kernels recorded in the error mark at
+// the given address. If there is no error, it fills the slice with the sums before the mark.
+func (e *Engine) readSums(to []int64, at Pointer) error {
+	sums, mark, err := e.readMark(at, len(to))
+	if err != nil {
 		return err
 	}
-	if mark[0]>>56 == refused {
+	if mark != NoError {
+		return markError(mark)
+	}
+	copy(to, sums)
+	return nil
+}
+
+// markError converts the error mark of a DKT kernel to an error.
+func markError(mark uint64) error {
+	if mark>>56 == refused {
 		return errNotScheduled
 	}
-	return RangeError(mark[0], "", "logit", "Wout", "table", "bias", "U", "Wx", "a summed gradient")
+	return RangeError(mark, "", "logit", "Wout", "table", "bias", "U", "Wx", "a summed gradient")
 }
 
 // RangeError converts an error mark, as set by the function bad in src/arith.cuh, to an error. tensors maps tensor

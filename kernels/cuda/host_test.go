@@ -2,7 +2,6 @@ package cuda
 
 import (
 	"encoding/binary"
-	"math"
 	"testing"
 
 	"cohort/kernels"
@@ -26,11 +25,11 @@ func (i *idle) Write(Pointer, []byte) error                { return nil }
 func (i *idle) Fill(Pointer, byte, int) error              { return nil }
 func (i *idle) Launch(string, int, int, int, []byte) error { return nil }
 
-// Read sets the error mark to "no error", and everything else to zero.
+// Read sets the error mark after the counters to "no error", and everything else to zero.
 func (i *idle) Read(to []byte, _ Pointer) error {
 	clear(to)
-	if len(to) == 8 {
-		binary.NativeEndian.PutUint64(to, math.MaxUint64)
+	if len(to) == 8*(kernels.CountLen+1) {
+		binary.NativeEndian.PutUint64(to[8*kernels.CountLen:], NoError)
 	}
 	return nil
 }

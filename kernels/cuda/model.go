@@ -2,7 +2,6 @@ package cuda
 
 import (
 	"errors"
-	"math"
 
 	"cohort/kernels"
 )
@@ -22,6 +21,7 @@ type Model struct {
 	shape       kernels.Shape
 	n           int // number of parameters
 	m, v, norms Buffer
+	norm        normState
 	host        *kernels.Params // the caller's parameters from the last Load or BeginUpdate
 	deviceNewer bool            // the device's parameters are newer than host
 }
@@ -57,19 +57,6 @@ func (d *Model) CheckLoaded() error {
 	return nil
 }
 
-// Norm returns the L2 norm of the gradient, summed in the same order as in kernels.Norm. kernel is the name under which
-// the caller's module exports norm from src/point.cuh.
-func (d *Model) Norm(kernel string) (float64, error) {
-	blocks := make([]float64, (d.n+255)/256)
-	LaunchEach(d.queue, kernel, len(blocks), normArgs{d.queue.Reserve(&d.norms, len(blocks), 8), d.Grad.at, int64(d.n)})
-	Read(d.queue, blocks, d.norms.at)
-	total := 0.0
-	for _, sum := range blocks {
-		total += sum
-	}
-	return math.Sqrt(total), d.queue.TakeError()
-}
-
 // BeginUpdate uploads the parameters theta and their moments m and v, unless the device already has newer copies. The
 // device's copies then count as newer until Settle. It returns the arguments for an Adam update of all entries.
 func (d *Model) BeginUpdate(theta, m, v []float32, a kernels.AdamStep) (AdamArgs, error) {
@@ -78,6 +65,7 @@ func (d *Model) BeginUpdate(theta, m, v []float32, a kernels.AdamStep) (AdamArgs
 	if len(theta) != n || len(m) != n || len(v) != n {
 		return AdamArgs{}, errShape
 	}
+	d.norm = normState{expected: d.norm.requested}
 	if !d.deviceNewer {
 		Write(q, q.Reserve(&d.Params, n, 4), theta)
 		Write(q, q.Reserve(&d.m, n, 4), m)

@@ -30,8 +30,8 @@ type Options struct {
 const exitGrace = time.Minute
 
 // process is a Device that forwards its calls to a child process (child.go). Requests and replies go through pipes, and
-// their data goes through shared memory. Free, Fill, Write and Launch do not wait for a reply, so the next call that
-// does wait reports their errors.
+// their data goes through shared memory. Free, Fill, Write and Launch only queue a request. The child gets the queued
+// requests in one write, at the next flush or with the next call that waits for a reply. That call reports their errors.
 type process struct {
 	cmd      *exec.Cmd
 	stop     context.CancelFunc // starts the exitGrace timer, after which the child is killed
@@ -102,11 +102,15 @@ func (p *process) spawn() error {
 	if p.replies, files[2], err = os.Pipe(); err != nil {
 		return err
 	}
-	p.requests = bufio.NewWriter(p.toChild)
+	p.requests = newRequestWriter(p.toChild)
 	if _, err := p.cmd.StdinPipe(); err != nil { // the pipe stays open until Wait or our exit, so the child can detect that we are gone
 		return err
 	}
 	return p.cmd.Start()
+}
+
+func newRequestWriter(pipe io.Writer) *bufio.Writer {
+	return bufio.NewWriterSize(pipe, requestBufferBytes)
 }
 
 // release frees the parent's resources for a child that is not running.
@@ -163,6 +167,7 @@ func (p *process) send(r request) error {
 	return nil
 }
 
+// flush implements flusher.
 func (p *process) flush() error {
 	if p.ended == nil && p.requests.Flush() != nil {
 		return p.reapChild()
@@ -172,12 +177,21 @@ func (p *process) flush() error {
 
 // call sends a request and waits for its reply. After that, the child has read all staged data.
 func (p *process) call(r request) (int64, error) {
+	if err := p.sendNow(r); err != nil {
+		return 0, err
+	}
+	return p.awaitReply()
+}
+
+// sendNow sends a request together with all queued requests.
+func (p *process) sendNow(r request) error {
 	if err := p.send(r); err != nil {
-		return 0, err
+		return err
 	}
-	if err := p.flush(); err != nil {
-		return 0, err
-	}
+	return p.flush()
+}
+
+func (p *process) awaitReply() (int64, error) {
 	var answer reply
 	if _, err := io.ReadFull(p.replies, bytesOfOne(&answer)); err != nil {
 		return 0, p.reapChild()
@@ -241,13 +255,21 @@ func (p *process) Read(to []byte, from Pointer) error {
 	return nil
 }
 
-// Launch does not wait for the kernel, but it flushes the queued requests so that the GPU works while the caller
-// continues.
-func (p *process) Launch(kernel string, blocks, threads, shared int, args []byte) error {
-	if err := p.sendWith(request{op: opLaunch, blocks: blocks, threads: threads, shared: shared}, kernel, args); err != nil {
-		return err
+// view implements viewer.
+func (p *process) view(from Pointer, n int, meanwhile func()) ([]byte, error) {
+	err := p.sendNow(request{op: opRead, at: from, bytes: n})
+	meanwhile()
+	if err != nil {
+		return nil, err
 	}
-	return p.flush()
+	if _, err := p.awaitReply(); err != nil {
+		return nil, err
+	}
+	return p.staging[:n], nil
+}
+
+func (p *process) Launch(kernel string, blocks, threads, shared int, args []byte) error {
+	return p.sendWith(request{op: opLaunch, blocks: blocks, threads: threads, shared: shared}, kernel, args)
 }
 
 // Busy returns the GPU's compute time since the last call.

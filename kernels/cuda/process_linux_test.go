@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 	}
 	if len(os.Args) == 2 && os.Args[1] == asParent {
 		p, err := startProcess(context.Background(), Options{}, exitGrace)
-		if err == nil && p.Launch("hang", 1, 1, 0, nil) == nil {
+		if err == nil && p.Launch("hang", 1, 1, 0, nil) == nil && p.flush() == nil {
 			fmt.Fprintln(os.Stdout, p.cmd.Process.Pid)
 			_ = p.Read(make([]byte, 1), 0)
 		}
@@ -264,7 +264,7 @@ func BenchmarkChild(b *testing.B) {
 			for range 25 {
 				err = errors.Join(err, p.Launch("copy", 0, 0, 0, data[:96]))
 			}
-			return errors.Join(err, p.Read(data[:8], 0), p.Read(data[:8], 0), p.Read(data[:8], 0))
+			return errors.Join(err, p.Read(data[:8], 0), p.Launch("copy", 0, 0, 0, data[:96]), p.flush())
 		},
 		"4MiB-both-ways": func() error { return errors.Join(p.Write(0, data), p.Read(data, 0)) },
 	} {

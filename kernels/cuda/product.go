@@ -72,7 +72,7 @@ const (
 type outer struct {
 	a, b, runs, groupsAt Pointer
 	groups               int
-	sums                 Pointer
+	sums, worst          Pointer
 	step                 int
 	height, width        int
 	tensor               int
@@ -91,7 +91,7 @@ func (e *Engine) outer(p outer) {
 	}
 	tiles := t.count(p.height, p.width)
 	Launch(e.Queue, kernel, tiles*p.groups, threads, tileShared, outerArgs{
-		a: p.a, b: p.b, runs: p.runs, groups: p.groupsAt, sums: p.sums, worst: e.errorMark(),
+		a: p.a, b: p.b, runs: p.runs, groups: p.groupsAt, sums: p.sums, worst: p.worst,
 		step: int32(p.step), height: int32(p.height), width: int32(p.width),
 		down: int32(t.down), across: int32(t.across), tiles: int32(tiles), tensor: int32(p.tensor),
 	})

@@ -8,7 +8,8 @@ type Queue struct {
 	dev    Device
 	limits Limits
 	err    error
-	word   Buffer // output of the kernel that Peak runs
+	word   Buffer  // output of the kernel that Peak runs
+	words  []int64 // result of viewWords, unless the device lends its own memory
 }
 
 // NewQueue returns a queue for the device d.
@@ -22,6 +23,17 @@ func (q *Queue) TakeError() error {
 	err := q.err
 	q.err = nil
 	return err
+}
+
+// flusher is a Device that holds its asynchronous calls back until a flush or a call that waits.
+type flusher interface{ flush() error }
+
+// Flush makes the device start the calls so far, and does not wait for them. Call it before the host turns to other
+// work, unless a read follows.
+func (q *Queue) Flush() {
+	if d, ok := q.dev.(flusher); ok && q.err == nil {
+		q.err = d.flush()
+	}
 }
 
 // Buffer is device memory that grows on demand. Growing loses its content.

@@ -100,7 +100,8 @@ func (e *Engine) backward(d kernels.Dropout, g *kernels.Sums) {
 		}
 		outer := outer{
 			a: s.h.at, b: s.gates.at, runs: w.at(w.runs), groupsAt: w.at(w.groups), groups: min(e.groups, len(w.seqs)),
-			sums: e.sumPointer(g, g.U(l)), step: -1, height: e.Hidden, width: e.Width(), tensor: tensorU, bf16: true,
+			sums: e.sumPointer(g, g.U(l)), worst: e.errorMark(),
+			step: -1, height: e.Hidden, width: e.Width(), tensor: tensorU, bf16: true,
 		}
 		e.outer(outer)
 		if l == 0 {

@@ -1,6 +1,7 @@
 package kerneltest
 
 import (
+	"encoding/binary"
 	"errors"
 	"math/rand/v2"
 	"slices"
@@ -50,14 +51,10 @@ func (d dryRun) Launch(kernel string, blocks, _, _ int, _ []byte) error {
 	return nil
 }
 
-// Read fakes a successful step. A single-word read (the error mark) gets "no error", and any other read gets positive
-// counters.
+// Read fakes a successful step: it returns the number of answers first and an error mark without an error last.
 func (dryRun) Read(to []byte, _ cuda.Pointer) error {
-	for k := range to {
-		if to[k] = 1; len(to) == 8 {
-			to[k] = 0xff
-		}
-	}
+	binary.NativeEndian.PutUint64(to, 64*200)
+	binary.NativeEndian.PutUint64(to[len(to)-8:], cuda.NoError)
 	return nil
 }
 

@@ -40,8 +40,11 @@ type Engine struct {
 	data []int64
 	// alone is true if the step has no other members, so its sums stay on the device.
 	alone bool
+	// meanAnswers is the number of answers with which Gradients has already averaged the step's gradient. It is 0 if Reduce
+	// still has to do that work.
+	meanAnswers int64
 
-	sums       cuda.Buffer // device copy of data
+	sums       cuda.Buffer // device copy of data, followed by the rest of the model's trailer
 	ids        cuda.Buffer // row ids of the sums: skills, then items
 	transposed cuda.Buffer
 }
@@ -63,7 +66,10 @@ func New(s kernels.Shape, d cuda.Device) (*Engine, error) {
 }
 
 // Load sets the parameters for the following steps. See cuda.Model.Load.
-func (e *Engine) Load(p *kernels.Params) error { return e.model.Load(p) }
+func (e *Engine) Load(p *kernels.Params) error {
+	e.meanAnswers = 0
+	return e.model.Load(p)
+}
 
 // HideItems sets whether later calls to Logits predict by skill alone.
 func (e *Engine) HideItems(hide bool) { e.hideItems = hide }
@@ -103,7 +109,7 @@ func (e *Engine) Begin(p *kernels.Params, _, _ []float32, seqs []kernels.Sequenc
 	}
 	n := e.rows.Len() + 1
 	e.data = slices.Grow(e.data[:0], n)[:n]
-	e.Reserve(&e.sums, cap(e.data), 8)
+	e.Reserve(&e.sums, cap(e.data)+e.model.TrailerLen(), 8)
 	ids := slices.Concat(e.rows.Skills().IDs, e.rows.Items().IDs)
 	cuda.Write(e.Queue, e.Reserve(&e.ids, e.shape.Skills+e.shape.Items+1, 4), ids)
 	return e.TakeError()
@@ -111,7 +117,10 @@ func (e *Engine) Begin(p *kernels.Params, _, _ []float32, seqs []kernels.Sequenc
 
 // Gradients runs the forward and backward passes over this member's sequences of the step started by Begin, and
 // computes the member's sums. It returns a *kernels.NonFiniteError if a value is out of range.
+//
+// A lone member's sums are final, so Gradients then also computes the mean gradient, and the step waits only once.
 func (e *Engine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, r kernels.Reduction) error {
+	e.meanAnswers = 0
 	if e.data == nil {
 		return errNotBegun
 	}
@@ -129,6 +138,9 @@ func (e *Engine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, r kernels
 	e.Fill(args.worst, 0xff, 8)
 	cuda.LaunchEach(e.Queue, "rekt_transpose", e.matrixEntries(), args)
 	for done := 0; done < len(seqs); done += len(e.wave.sequences) {
+		if done > 0 {
+			e.Flush() // the device computes a wave while the host fills the next
+		}
 		if !isPrepared {
 			e.wave.fill(e.shape, seqs[done:], &e.rows, e.answerCapacity())
 		}
@@ -136,13 +148,45 @@ func (e *Engine) Gradients(seqs []kernels.Sequence, d kernels.Dropout, r kernels
 		e.forward(args)
 		e.backward(args)
 	}
-	e.prepareAnnounced()
 	_, members := r.Seat()
 	e.alone = members == 1
 	if e.alone {
-		return e.readSums(e.counterIndex())
+		return e.averageAndReadCounters(countAnswers(seqs))
 	}
-	return e.readSums(0)
+	mark, err := e.readSums(0, e.prepareAnnounced)
+	if err != nil {
+		return err
+	}
+	return markError(mark)
+}
+
+// averageAndReadCounters launches a lone member's mean gradient, and then reads the counters.
+func (e *Engine) averageAndReadCounters(answers int64) error {
+	if answers > 0 {
+		e.launchMean(answers)
+	}
+	mark, err := e.readSums(e.counterIndex(), e.prepareAnnounced)
+	switch {
+	case err != nil:
+		return err
+	case mark == cuda.NoError:
+		e.meanAnswers = answers
+	case mark>>56 == badMean: // Reduce repeats the work and reports the error
+	default:
+		return markError(mark)
+	}
+	return nil
+}
+
+// countAnswers returns the number of answers that training predicts.
+func countAnswers(seqs []kernels.Sequence) (answers int64) {
+	for k := range seqs {
+		answers += int64(seqs[k].Answers())
+		if seqs[k].First {
+			answers++
+		}
+	}
+	return answers
 }
 
 // counterIndex and markIndex return the indices of the counters and of the error mark in data.
@@ -152,12 +196,20 @@ func (e *Engine) markIndex() int    { return len(e.data) - 1 }
 // sumPointer returns the device address of data[index].
 func (e *Engine) sumPointer(index int) cuda.Pointer { return e.sums.At() + cuda.Pointer(8*index) }
 
-// readSums reads data[from:] from the device. It returns the device's error or the error recorded in the error mark.
-func (e *Engine) readSums(from int) error {
-	cuda.Read(e.Queue, e.data[from:], e.sumPointer(from))
-	mark := uint64(e.data[e.markIndex()])
-	if err := e.TakeError(); err != nil || mark == ^uint64(0) {
-		return err
+// readSums reads data[from:] from the device, and returns the error mark. For meanwhile, see cuda.Model.ReadSums.
+func (e *Engine) readSums(from int, meanwhile func()) (uint64, error) {
+	sums, mark, err := e.model.ReadSums(e.sumPointer(e.markIndex()), e.markIndex()-from, meanwhile)
+	copy(e.data[from:], sums)
+	return mark, err
+}
+
+// badMean is BAD_MEAN in src/wave.cuh. It is the highest Fault, so it never hides another in an error mark.
+const badMean = 6
+
+// markError returns the error that an error mark records, or nil.
+func markError(mark uint64) error {
+	if mark == cuda.NoError {
+		return nil
 	}
 	// The names are in the order of the Fault constants in src/wave.cuh.
 	return cuda.RangeError(mark, "logit", "the head", "Wo", "the question", "the weights of an LSTM", "the embeddings", "a gradient")
@@ -184,19 +236,51 @@ func (e *Engine) Reduce(r kernels.Reduction) error {
 		return fmt.Errorf("rekt: cannot average the gradient: the step has %d answers", answers)
 	}
 	if !e.alone {
-		cuda.Write(e.Queue, e.sums.At(), shared)
+		return e.averageSharedSums(answers)
 	}
+	isAveraged := e.meanAnswers == answers
+	e.meanAnswers = 0
+	if isAveraged {
+		return nil
+	}
+	e.launchMean(answers)
+	mark, err := e.readSums(e.markIndex(), nil)
+	if err != nil {
+		return err
+	}
+	return markError(mark)
+}
+
+// averageSharedSums uploads the members' sums and launches the mean gradient. The host has the sums, so it checks their
+// range itself instead of waiting for the error mark.
+func (e *Engine) averageSharedSums(answers int64) error {
+	sums := e.data[:e.counterIndex()]
+	cuda.Write(e.Queue, e.sums.At(), sums)
+	e.launchMean(answers)
+	e.Flush()
+	if err := e.TakeError(); err != nil {
+		return err
+	}
+	for _, sum := range sums {
+		if sum >= kernels.SumLimit || sum <= -kernels.SumLimit {
+			return markError(badMean << 56)
+		}
+	}
+	return nil
+}
+
+// launchMean launches the kernel that computes the mean gradient from the sums on the device.
+func (e *Engine) launchMean(answers int64) {
 	s := e.shape
 	sums := e.sumTensors()
 	n := e.counterIndex()
-	e.Fill(e.Reserve(&e.model.Grad, e.model.Len(), 4), 0, 4*e.model.Len())
+	e.Fill(e.model.BeginMean(), 0, 4*e.model.Len())
 	cuda.LaunchEach(e.Queue, "rekt_mean_gradient", n, meanArgs{
 		to: e.model.Grad.At(), params: e.model.Params.At(), sums: sums.es, ids: e.ids.At(), worst: e.sumPointer(e.markIndex()),
 		scale: kernels.Scale(answers), n: int64(n), clocks: int64(sums.clocks-sums.es) / 8,
 		skillRows: int32(len(e.rows.Skills().IDs)), itemRows: int32(len(e.rows.Items().IDs)),
 		skills: int32(s.Skills), items: int32(s.Items), hidden: int32(s.Hidden),
 	})
-	return e.readSums(e.markIndex())
 }
 
 // Norm returns the L2 norm of the mean gradient.
@@ -205,6 +289,7 @@ func (e *Engine) Norm() (float64, error) { return e.model.Norm("rekt_norm") }
 // Update applies Adam to the parameters p and their moments m and v on the device. Rows of items that do not occur in
 // the step are unchanged.
 func (e *Engine) Update(p *kernels.Params, m, v []float32, a kernels.AdamStep, _ bool) error {
+	e.meanAnswers = 0
 	all, err := e.model.BeginUpdate(p.Data, m, v, a)
 	if err != nil {
 		return err
@@ -218,6 +303,7 @@ func (e *Engine) Update(p *kernels.Params, m, v []float32, a kernels.AdamStep, _
 		items:  all.Part(ei, e.ids.At()+cuda.Pointer(4*len(e.rows.Skills().IDs)), items, s.Hidden),
 		rest:   all.Part(rest, 0, len(p.Data)-rest, 1),
 	})
+	e.Flush() // the device updates the parameters while the host begins the next step
 	return e.TakeError()
 }
 

@@ -2,6 +2,7 @@ package rektcuda
 
 import (
 	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"hash"
 	"math/rand/v2"
@@ -39,15 +40,12 @@ func (d *idle) Launch(string, int, int, int, []byte) error {
 	return nil
 }
 
-// Read sets the last word, the error mark, to "no error", and makes the counters before it positive.
+// Read returns the counters of a step of defaultSteps, and an error mark without an error.
 func (d *idle) Read(to []byte, _ cuda.Pointer) error {
 	d.waits++
 	d.overlapped += time.Since(d.lastLaunch)
-	for k := range to {
-		if to[k] = 1; k >= len(to)-8 {
-			to[k] = 0xff
-		}
-	}
+	binary.NativeEndian.PutUint64(to[8*kernels.CountAnswers:], 32*199)
+	binary.NativeEndian.PutUint64(to[len(to)-8:], cuda.NoError)
 	return nil
 }
 
@@ -91,13 +89,13 @@ func defaultSteps(t testing.TB, d *idle, isPrepared bool) (*Engine, func()) {
 	}
 }
 
-func TestStep_LaunchesTwelveKernelsAndSynchronizesTwice(t *testing.T) {
+func TestStep_LaunchesTwelveKernelsAndSynchronizesOnce(t *testing.T) {
 	d := &idle{}
 	_, step := defaultSteps(t, d, true)
 	step() // the first step on each batch allocates
 	step()
 	*d = idle{}
-	if step(); d.launches != 12 || d.waits != 2 {
+	if step(); d.launches != 12 || d.waits != 1 {
 		t.Errorf("%d launches, and %d calls that wait for the device", d.launches, d.waits)
 	}
 }
