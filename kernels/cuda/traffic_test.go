@@ -105,25 +105,31 @@ func TestTrainingStep_SendsAndWaitsRarely(t *testing.T) {
 	dktShape := kernels.Shape{Skills: 4, Embed: 3, Hidden: 4, Layers: 1}
 	directShape := kernels.Shape{Skills: 4, Hidden: 4, Layers: 1}
 	manySkills := kernels.Shape{Skills: 3300, Embed: 1, Hidden: 1, Layers: 1}
+	asIs := func(*cuda.Limits) {}
+	noClusters := func(l *cuda.Limits) { l.Clusters = [4]int{} }
+	littleMemory := func(l *cuda.Limits) { l.Memory = 1 }
 	for _, test := range []struct {
 		name           string
 		config         dkt.Config
 		members        int
 		batch, answers int
 		usual, last    counts
+		limit          func(*cuda.Limits)
 	}{
-		{"rekt", dkt.Config{Shape: rektShape}, 1, 2, 3, counts{1, 2}, counts{2, 3}},
-		{"rekt with clipping", dkt.Config{Shape: rektShape, Clip: 0.01}, 1, 2, 3, counts{1, 2}, counts{1, 2}},
-		{"rekt in a group", dkt.Config{Shape: rektShape}, 2, 2, 3, counts{1, 3}, counts{2, 4}},
-		{"rekt in a group with clipping", dkt.Config{Shape: rektShape, Clip: 0.01}, 2, 2, 3, counts{2, 4}, counts{2, 4}},
-		{"dkt", dkt.Config{Shape: dktShape}, 1, 2, 3, counts{1, 2}, counts{2, 3}},
-		{"dkt with clipping", dkt.Config{Shape: dktShape, Clip: 0.01}, 1, 2, 3, counts{1, 2}, counts{1, 2}},
-		{"dkt with lazy Adam", dkt.Config{Shape: dktShape, Lazy: true}, 1, 2, 3, counts{1, 2}, counts{2, 3}},
-		{"dkt without embeddings", dkt.Config{Shape: directShape}, 1, 2, 3, counts{1, 2}, counts{2, 3}},
-		{"dkt with a launch per time step", dkt.Config{Shape: dktShape}, 1, 1, 200, counts{1, 2}, counts{2, 3}},
-		{"dkt in a group", dkt.Config{Shape: dktShape}, 2, 2, 3, counts{2, 4}, counts{3, 5}},
-		{"dkt in a group with clipping", dkt.Config{Shape: dktShape, Clip: 0.01}, 2, 2, 3, counts{2, 4}, counts{2, 4}},
-		{"dkt in a group that shares the derivation", dkt.Config{Shape: manySkills}, 2, 100, 12, counts{3, 4}, counts{4, 5}},
+		{"rekt", dkt.Config{Shape: rektShape}, 1, 2, 3, counts{1, 2}, counts{2, 3}, asIs},
+		{"rekt with clipping", dkt.Config{Shape: rektShape, Clip: 0.01}, 1, 2, 3, counts{1, 2}, counts{1, 2}, asIs},
+		{"rekt in two waves", dkt.Config{Shape: rektShape}, 1, 2, 3, counts{1, 3}, counts{2, 4}, littleMemory},
+		{"rekt in a group", dkt.Config{Shape: rektShape}, 2, 2, 3, counts{1, 3}, counts{2, 4}, asIs},
+		{"rekt in a group with clipping", dkt.Config{Shape: rektShape, Clip: 0.01}, 2, 2, 3, counts{2, 4}, counts{2, 4}, asIs},
+		{"dkt", dkt.Config{Shape: dktShape}, 1, 2, 3, counts{1, 2}, counts{2, 3}, asIs},
+		{"dkt with clipping", dkt.Config{Shape: dktShape, Clip: 0.01}, 1, 2, 3, counts{1, 2}, counts{1, 2}, asIs},
+		{"dkt with lazy Adam", dkt.Config{Shape: dktShape, Lazy: true}, 1, 2, 3, counts{1, 2}, counts{2, 3}, asIs},
+		{"dkt without embeddings", dkt.Config{Shape: directShape}, 1, 2, 3, counts{1, 2}, counts{2, 3}, asIs},
+		{"dkt with a launch per time step", dkt.Config{Shape: dktShape}, 1, 1, 200, counts{1, 2}, counts{2, 3}, noClusters},
+		{"dkt in two waves", dkt.Config{Shape: dktShape}, 1, 2, 3, counts{1, 3}, counts{2, 4}, littleMemory},
+		{"dkt in a group", dkt.Config{Shape: dktShape}, 2, 2, 3, counts{2, 4}, counts{3, 5}, asIs},
+		{"dkt in a group with clipping", dkt.Config{Shape: dktShape, Clip: 0.01}, 2, 2, 3, counts{2, 4}, counts{2, 4}, asIs},
+		{"dkt in a group that shares the derivation", dkt.Config{Shape: manySkills}, 2, 100, 12, counts{3, 4}, counts{4, 5}, asIs},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
@@ -134,12 +140,9 @@ func TestTrainingStep_SendsAndWaitsRarely(t *testing.T) {
 			c.Rate = dkt.Rate{Base: 0.01}
 			set := studentsOf(t, c.Shape, stepsPerEpoch*c.Batch, test.answers)
 			gpu := kerneltest.Interpreted{Profile: "T4"}.Start(t)
-			if c.Batch == 1 { // without clusters, each time step is a launch
-				limits := gpu.Limits()
-				limits.Clusters = [4]int{}
-				gpu = kerneltest.Limited{Device: gpu, Less: limits}
-			}
-			device, traffic := cuda.ThroughPipes(t, gpu)
+			limits := gpu.Limits()
+			test.limit(&limits)
+			device, traffic := cuda.ThroughPipes(t, kerneltest.Limited{Device: gpu, Less: limits})
 			onCPU, onGPU := networksOf(t, c.Shape, device)
 			want := trainEpoch(t, c, set, onCPU, test.members, func() {})
 
