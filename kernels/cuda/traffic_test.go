@@ -66,6 +66,9 @@ func studentsOf(t *testing.T, s kernels.Shape, students, answers int) *sequence.
 	if err != nil {
 		t.Fatal(err)
 	}
+	if s.Architecture == rekt.Name {
+		return set.WithFirstAnswers()
+	}
 	return set
 }
 

@@ -82,8 +82,8 @@ func TestGPU_FailedStepKeepsWeightsAndMoments(t *testing.T) {
 	other := []kernels.Sequence{{In: []int32{1}, Ask: []int32{1}, Right: []uint8{1}, Items: []int32{1, 1}}}
 	hugeLogit := func(p *kernels.Params) { p.Bout()[1] = -1e6 }
 	hugeDerived := func(p *kernels.Params) { // only the second skill's head passes a gradient down
-		scaleEntries(p.E(), 1e-9)
-		scaleEntries(p.Wx(0), 1e9)
+		scaleEntries(p.E(), 1e-7)
+		scaleEntries(p.Wx(0), 1e7)
 		clear(p.Wout()[:dktShape.Hidden])
 	}
 	largeHead := func(p *kernels.Params) { // each answer adds about -30,000 to the gradient of w
@@ -130,6 +130,23 @@ func TestGPU_FailedStepKeepsWeightsAndMoments(t *testing.T) {
 				t.Errorf("the failed step changed entry %d of the weights and moments", k)
 			}
 		})
+	}
+}
+
+// DeriveShare reads its own error mark, together with the share that the member would send to the others.
+func TestDeriveShare_ReportsOutOfRangeGradientOnGPU(t *testing.T) {
+	t.Parallel()
+	s := kernels.Shape{Skills: 2, Embed: 3, Hidden: 4, Layers: 1}
+	e, err := cuda.New(s, GPU(t, false), cuda.FP32)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := kernels.InitParams(s, 1)
+	g := kernels.NewSums(s)
+	g.T()[0] = kernels.SumLimit
+	err = errors.Join(e.Load(p), e.DeriveShare(p, g, 0, 1, &kernels.Derived{}), e.Close())
+	if _, ok := errors.AsType[*kernels.NonFiniteError](err); !ok {
+		t.Errorf("got %v, want a NonFiniteError", err)
 	}
 }
 
