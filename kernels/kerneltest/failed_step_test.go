@@ -82,8 +82,8 @@ func TestGPU_FailedStepKeepsWeightsAndMoments(t *testing.T) {
 	other := []kernels.Sequence{{In: []int32{1}, Ask: []int32{1}, Right: []uint8{1}, Items: []int32{1, 1}}}
 	hugeLogit := func(p *kernels.Params) { p.Bout()[1] = -1e6 }
 	hugeDerived := func(p *kernels.Params) { // only the second skill's head passes a gradient down
-		scaleEntries(p.E(), 1e-7)
-		scaleEntries(p.Wx(0), 1e7)
+		scaleEntries(p.E(), 1e-6)
+		scaleEntries(p.Wx(0), 2e6) // just enough: a far larger gradient would also overflow the sums
 		clear(p.Wout()[:dktShape.Hidden])
 	}
 	largeHead := func(p *kernels.Params) { // each answer adds about -30,000 to the gradient of w
