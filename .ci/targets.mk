@@ -1,6 +1,6 @@
 # Targets for generated files, special builds and benchmarks. The test suites are in .ci/runner/suites.go.
 
-.PHONY: bench-overload web kernels screens sbom scale idle snapshots page-speed benchcmp bench-peers bench-peers-rekt bench-duckdb bench-pipeline bench-mlflow bench-students bench-courses bench-learning
+.PHONY: bench-overload web kernels screens sbom scale idle snapshots page-speed benchcmp bench-peers bench-peers-rekt bench-duckdb bench-pipeline bench-mlflow bench-students bench-courses bench-learning bench-gpu-counts
 
 ## Generated files
 
@@ -71,6 +71,9 @@ bench-duckdb: $(BUILD) # time a whole job and compare its import with the newest
 	@test -x $(VENV)/bin/pip || /usr/bin/python3 -m venv $(VENV)
 	$(VENV)/bin/pip install --quiet --upgrade $(DUCKDB)
 	bin/cohort bench job --duckdb-python $(VENV)/bin/python --count $(COUNT) $(if $(EVENTS),--events $(EVENTS)) $(FLAGS)
+
+bench-gpu-counts: # count the instructions, loads and atomics of each GPU kernel on the interpreter; needs g++, but no GPU
+	$(GO) test ./kernels/kerneltest -v -run '^$$' -bench '^BenchmarkCounts$$' -benchtime 1x
 
 # FLAGS takes the flags of `cohort bench pipeline`, such as "--workers 1" or "--compare FILE".
 bench-pipeline: build # time a default pipeline from the log to the first prediction, by stage
