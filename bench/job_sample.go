@@ -1,12 +1,14 @@
 package bench
 
 import (
+	"errors"
 	"fmt"
 	"os"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
+
+	"cohort/dataplane/support/host"
 )
 
 // memorySample is a process's peak resident memory up to a point in time.
@@ -19,9 +21,11 @@ type memorySample struct {
 func samplePeakMemory(pid int) (stop func() []memorySample) {
 	return sampleUntilStopped(func() (memorySample, error) {
 		at := time.Now().UnixMilli()
-		peak := procField(fmt.Sprintf("/proc/%d/status", pid), "VmHWM")
-		kibibytes, err := strconv.ParseFloat(strings.TrimSuffix(peak, " kB"), 64)
-		return memorySample{at, kibibytes * 1024 / 1e6}, err
+		peak := host.PeakMemory(pid)
+		if peak == 0 {
+			return memorySample{}, errors.New("the peak memory is unknown")
+		}
+		return memorySample{at, float64(peak) / 1e6}, nil
 	})
 }
 

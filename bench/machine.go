@@ -1,15 +1,13 @@
 package bench
 
 import (
-	"bufio"
 	"fmt"
-	"os"
 	"runtime"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
 
+	"cohort/dataplane/support/host"
 	"cohort/kernels/cpu"
 )
 
@@ -26,11 +24,14 @@ type Machine struct {
 
 // Describe describes this machine. Fields that the OS does not report are empty.
 func Describe() Machine {
-	return Machine{
-		OS: runtime.GOOS, Arch: runtime.GOARCH, CPU: procField("/proc/cpuinfo", "model name"),
-		Cores: runtime.GOMAXPROCS(0), Memory: procField("/proc/meminfo", "MemTotal"),
+	m := Machine{
+		OS: runtime.GOOS, Arch: runtime.GOARCH, CPU: host.CPUModel(), Cores: runtime.GOMAXPROCS(0),
 		Go: runtime.Version(), Kernels: string(cpu.Best()),
 	}
+	if bytes := host.TotalMemory(); bytes > 0 {
+		m.Memory = fmt.Sprintf("%d kB", bytes>>10)
+	}
+	return m
 }
 
 // header returns the configuration lines of Go's benchmark format.
@@ -46,20 +47,6 @@ func processCPUTime() time.Duration {
 		return 0
 	}
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
-}
-
-func procField(file, name string) string {
-	f, err := os.Open(file)
-	if err != nil {
-		return ""
-	}
-	defer f.Close() //nolint:errcheck // read only
-	for s := bufio.NewScanner(f); s.Scan(); {
-		if key, value, ok := strings.Cut(s.Text(), ":"); ok && strings.TrimSpace(key) == name {
-			return strings.TrimSpace(value)
-		}
-	}
-	return ""
 }
 
 // bandwidth measures memory bandwidth with one copy per thread. It counts both the bytes read and the bytes written.

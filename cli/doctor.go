@@ -10,9 +10,9 @@ import (
 	"runtime"
 
 	"github.com/urfave/cli/v2"
-	"golang.org/x/sys/unix"
 
 	"cohort/cli/node"
+	"cohort/dataplane/support/host"
 	"cohort/kernels/cpu"
 	"cohort/worker/device"
 )
@@ -99,11 +99,10 @@ func checkDir(dir string) finding {
 	if err != nil {
 		return bad(err)
 	}
-	var s unix.Statfs_t
-	if err := unix.Statfs(existing, &s); err != nil {
+	_, free, err := host.DiskSpace(existing)
+	if err != nil {
 		return bad(err)
 	}
-	free := int64(s.Bavail) * s.Bsize
 	f := finding{"data folder", "ok", fmt.Sprintf("%s is writable, %s free", dir, formatBytes(free))}
 	if free < 1<<30 {
 		f.Status = "warn"

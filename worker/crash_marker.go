@@ -1,15 +1,13 @@
 package worker
 
 import (
-	"bytes"
 	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
-)
 
-// bootIDFile has a random ID that Linux generates at each boot.
-const bootIDFile = "/proc/sys/kernel/random/boot_id"
+	"cohort/dataplane/support/host"
+)
 
 // crashMarker is the path of a file that exists while the worker runs, and that contains the machine's boot ID. Only a crash
 // of the process leaves the current boot ID behind. A graceful exit removes the file, and a spot instance returns with
@@ -20,12 +18,12 @@ func crashMarkerIn(dataDir string) crashMarker { return crashMarker(filepath.Joi
 
 // create writes the marker, and reports whether the previous process crashed.
 func (m crashMarker) create() (crashed bool, err error) {
-	bootID, _ := os.ReadFile(bootIDFile) // without a boot ID, a reboot counts as a crash
+	bootID := host.BootID() // without a boot ID, a reboot counts as a crash
 	previous, err := os.ReadFile(string(m))
-	if err == nil && bytes.Equal(previous, bootID) {
+	if err == nil && string(previous) == bootID {
 		return true, nil
 	}
-	return false, os.WriteFile(string(m), bootID, 0o600)
+	return false, os.WriteFile(string(m), []byte(bootID), 0o600)
 }
 
 func (m crashMarker) remove() error {

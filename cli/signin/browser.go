@@ -3,16 +3,18 @@ package signin
 import (
 	"context"
 	"os/exec"
+	"runtime"
 	"syscall"
 )
 
 // FindBrowser returns a function that opens a URL in the desktop's browser, or nil if there is no desktop or no
-// xdg-open.
+// program that opens URLs.
 func FindBrowser(getenv func(string) string) func(ctx context.Context, address string) error {
-	if getenv("DISPLAY") == "" && getenv("WAYLAND_DISPLAY") == "" {
+	name := openerName(runtime.GOOS, getenv)
+	if name == "" {
 		return nil
 	}
-	program, err := exec.LookPath("xdg-open")
+	program, err := exec.LookPath(name)
 	if err != nil {
 		return nil
 	}
@@ -25,4 +27,18 @@ func FindBrowser(getenv func(string) string) func(ctx context.Context, address s
 		}
 		return cmd.Process.Release()
 	}
+}
+
+// openerName returns the program that opens URLs on an operating system, or "" if the user is not at its desktop.
+func openerName(goos string, getenv func(string) string) string {
+	if goos == "darwin" {
+		if getenv("SSH_CONNECTION") != "" {
+			return ""
+		}
+		return "open"
+	}
+	if getenv("DISPLAY") == "" && getenv("WAYLAND_DISPLAY") == "" {
+		return ""
+	}
+	return "xdg-open"
 }

@@ -7,6 +7,8 @@ import (
 	"syscall"
 
 	"github.com/nats-io/nats-server/v2/server"
+
+	"cohort/dataplane/support/host"
 )
 
 // minFreeBytes is how many bytes must be free before a server that found its disk full is
@@ -56,11 +58,11 @@ func powerOfTwo(n int64) int64 { return 1 << max(0, bits.Len64(uint64(max(0, n))
 
 // freeBytes returns how many bytes an unprivileged process can still write to the disk of dir.
 func freeBytes(dir string) (int64, error) {
-	var s syscall.Statfs_t
-	if err := syscall.Statfs(dir, &s); err != nil {
+	_, free, err := host.DiskSpace(dir)
+	if err != nil {
 		return 0, fmt.Errorf("cannot check the free space of %s: %w", dir, err)
 	}
-	return int64(s.Bavail) * int64(s.Bsize), nil
+	return free, nil
 }
 
 // isDiskFull reports whether the arguments of a NATS log message include a disk-full error.

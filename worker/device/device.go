@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/host"
 )
 
 // Inventory returns the CPU cores and memory that this process may use. Cores respects the CPU affinity and the cgroup
@@ -18,13 +19,14 @@ import (
 func Inventory() wire.Resources {
 	return wire.Resources{
 		Cores:    min(runtime.NumCPU(), runtime.GOMAXPROCS(0)),
-		MemoryMB: memoryBytes(os.DirFS("/")) >> 20,
+		MemoryMB: memoryBytes(os.DirFS("/"), host.TotalMemory()) >> 20,
 	}
 }
 
-// memoryBytes returns the memory that this process may use, or 0 if the files under root do not specify it.
-func memoryBytes(root fs.FS) int64 {
-	smallest := namedNumber(root, "proc/meminfo", "MemTotal:") << 10
+// memoryBytes returns the smallest of the machine's memory and the limits in the files under root. Only Linux has these
+// files. In the argument and the result, 0 means unknown.
+func memoryBytes(root fs.FS, machineBytes int64) int64 {
+	smallest := machineBytes
 	for _, limit := range memoryLimits(root, 0) {
 		if smallest == 0 || limit.Bytes < smallest {
 			smallest = limit.Bytes

@@ -20,7 +20,7 @@ func Isolate() (cleanup func()) {
 			must(os.Unsetenv(name))
 		}
 	}
-	config, err := os.UserConfigDir()
+	config, err := configDir()
 	if err != nil {
 		return func() {} // without a home directory, there are no logins
 	}
@@ -31,6 +31,15 @@ func Isolate() (cleanup func()) {
 	must(err)
 	must(os.Setenv("XDG_CONFIG_HOME", others))
 	return func() { must(os.RemoveAll(others)) }
+}
+
+// configDir returns the directory in which cohort looks for its settings. On macOS, os.UserConfigDir returns another one.
+func configDir() (string, error) {
+	if dir := os.Getenv("XDG_CONFIG_HOME"); dir != "" {
+		return dir, nil
+	}
+	home, err := os.UserHomeDir()
+	return filepath.Join(home, ".config"), err
 }
 
 // isUserSetting reports whether an environment variable selects a cluster, holds a credential, or changes what cohort

@@ -3,10 +3,11 @@ package machine
 import (
 	"math"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/prometheus/procfs"
+
+	"cohort/dataplane/support/host"
 )
 
 // Usage is a machine's total resource usage and capacity.
@@ -21,11 +22,8 @@ type Usage struct {
 
 // DiskOf returns the total and free bytes of the disk that holds dir. Both are 0 if they are unknown.
 func DiskOf(dir string) (all, free int64) {
-	var s syscall.Statfs_t
-	if dir == "" || syscall.Statfs(dir, &s) != nil {
-		return 0, 0
-	}
-	return int64(s.Blocks) * s.Bsize, int64(s.Bavail) * s.Bsize
+	all, free, _ = host.DiskSpace(dir) // both are 0 after an error
+	return all, free
 }
 
 // IsDiskFull reports whether the disk that holds a directory is full, as IsFull defines it.
