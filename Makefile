@@ -1,4 +1,5 @@
 # Everyday targets. .ci/targets.mk has the targets for generated files, special builds and benchmarks.
+# The help, run, build and install targets must also work on macOS, which has GNU make 3.81, bash 3.2 and BSD's tools.
 SHELL := /bin/bash
 GO    ?= go
 TOOL  := $(GO) tool -modfile=.ci/tools.mod
@@ -35,18 +36,21 @@ CORES    := $(shell getconf _NPROCESSORS_ONLN)
 PARALLEL := -parallel $(shell echo $$((2 * $(CORES))))
 TEST     := GOGC=400 $(GO) test -p $(shell echo $$(($(CORES) + ($(CORES) + 1) / 2))) $(PARALLEL)
 
+# The pattern ./... does not match hidden directories.
+CI_PACKAGES := ./.ci/runner ./.ci/statements ./.ci/typecheck
+
 .DEFAULT_GOAL := help
 .PHONY: help run test test-all soak kubernetes suites lint build build-gpu image install dist packages check fmt bench clean
 
 help: ## list these targets
-	@grep -hE '^[a-z-]+:.*##' Makefile | sed -E 's/:[^#]*## /\t/' | expand -t 12
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-12s%s\n", $$1, $$2 }' Makefile
 
 run: build ## run the whole pipeline in one process, from an event log to a serving model
 	@exec bin/cohort demo --workers $(WORKERS) --fold $(FOLD) \
 	  $(if $(DATA),--data-dir $(DATA)) $(if $(EVENTS),--events $(EVENTS)) $(if $(SPLIT),--split $(SPLIT))
 
 test: ## test every package, in minutes; unchanged packages use Go's test cache
-	$(TEST) -short -timeout 20m ./... ./.ci/runner ./.ci/statements
+	$(TEST) -short -timeout 20m ./... $(CI_PACKAGES)
 
 # The suites to run, such as SUITES="web python". The default is all suites.
 SUITES ?=
@@ -84,9 +88,10 @@ bin/rootfs.tar: go.mod $(wildcard cli/package/container/*.go cli/package/image/*
 	@$(IMAGE_BUILDER) -rootfs -o $@
 
 install: $(BUILD) ## install the binary and shell completions: make install PREFIX=~/.local
-	install -D bin/cohort "$(TARGET)/bin/cohort"
-	install -D -m 644 cli/completion.bash "$(TARGET)/share/bash-completion/completions/cohort"
-	install -D -m 644 cli/completion.fish "$(TARGET)/share/fish/vendor_completions.d/cohort.fish"
+	umask 022 && mkdir -p "$(TARGET)/bin" "$(TARGET)/share/bash-completion/completions" "$(TARGET)/share/fish/vendor_completions.d"
+	install -m 755 bin/cohort "$(TARGET)/bin/cohort"
+	install -m 644 cli/completion.bash "$(TARGET)/share/bash-completion/completions/cohort"
+	install -m 644 cli/completion.fish "$(TARGET)/share/fish/vendor_completions.d/cohort.fish"
 
 DIST = cohort-$(VERSION)-linux-$(shell $(GO) env GOARCH)
 dist: sbom ## pack the binary and the manual as bin/cohort-VERSION-linux-ARCH.tar.gz
@@ -105,7 +110,7 @@ check: lint test ## run lint and test; do this before a commit
 
 lint: ## check the style of statements, run golangci-lint, and check that go.mod is tidy
 	$(GO) run ./.ci/statements
-	$(TOOL) golangci-lint run ./... ./.ci/runner ./.ci/statements
+	$(TOOL) golangci-lint run ./... $(CI_PACKAGES)
 	$(GO) mod tidy -diff
 
 fmt: ## format with gofumpt and goimports

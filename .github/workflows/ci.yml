@@ -38,3 +38,16 @@ jobs:
           restore-keys: ci-
       - run: git config --global --add safe.directory '*'
       - run: bash .ci/run
+
+  macos:
+    name: make run and make install on macOS
+    runs-on: macos-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+      - run: make run
+      - run: make install PREFIX=~/.local
+      - run: ~/.local/bin/cohort version
