@@ -25,5 +25,4 @@ func main() {
 		fmt.Fprintf(os.Stderr, "error: type-check for %s/%s:\n%v\n", target.goos, target.goarch, err)
 		os.Exit(1)
 	}
-	fmt.Printf("type-checked %d packages for %s/%s\n", len(packages), target.goos, target.goarch)
 }

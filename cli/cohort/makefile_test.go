@@ -43,7 +43,7 @@ func dryRun(t *testing.T, targets ...string) (commands [][]string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer makefile.Close()
+	defer makefile.Close() //nolint:errcheck // read only
 	cmd := exec.CommandContext(t.Context(), "make", append([]string{"--dry-run", "--always-make", "--file=-", "BUILD=build"}, targets...)...)
 	cmd.Dir = root
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "GOFLAGS=-trimpath"}
