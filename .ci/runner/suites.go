@@ -46,6 +46,7 @@ func lowPrioritySuites() []suite {
 	suites := []suite{
 		{name: "lint", about: "formatting, linters, a tidy go.mod and known vulnerabilities", command: "make lint; .ci/vuln"},
 		{name: "compat", about: "the Go API, the HTTP API and the CLI, compared with the latest release", command: ".ci/compat/check"},
+		{name: "darwin", about: "the types of all packages for macOS, and the compilation of its own packages", command: ".ci/darwin"},
 		directorySuite("dkt", ".ci/gotest ./dkt/...", ""),
 		directorySuite("kernels", ".ci/gotest $(go list ./kernels/... | grep -v /kerneltest$); .ci/gotest --only floatsums ./kernels/cpu", "COHORT_DRAWS=all"),
 		{
@@ -75,7 +76,7 @@ func clusterSuites() []suite {
 		directorySuite("worker", ".ci/gotest ./worker/...", ""),
 		directorySuite("coordinator", "RAPID_CHECKS=${RAPID_CHECKS:-30} .ci/gotest ./coordinator/...", "COHORT_SEEDS=1000 RAPID_CHECKS=100"),
 		directorySuite("cli", ".ci/gotest ./cli/...", ""),
-		directorySuite("bench", ".ci/gotest $(go list ./bench/... | grep -v /chaos$) ./.ci/runner ./.ci/statements", ""),
+		directorySuite("bench", ".ci/gotest $(go list ./bench/... | grep -v /chaos$) ./.ci/runner ./.ci/statements ./.ci/typecheck", ""),
 		{
 			name: "race", about: "the race detector on concurrent packages", soakEnv: "LIGHT=",
 			command: "COHORT_LIGHT_RACE=${LIGHT-1} .ci/race",
