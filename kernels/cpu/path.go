@@ -9,6 +9,7 @@ type Path = vector.Path
 const (
 	AVX512   = vector.AVX512
 	AVX2     = vector.AVX2
+	NEON     = vector.NEON
 	Portable = vector.Portable
 )
 

@@ -2,8 +2,6 @@ package vector
 
 import sys "golang.org/x/sys/cpu"
 
-//go:generate go run ./gen
-
 func hasAVX2() bool { return sys.X86.HasAVX2 && sys.X86.HasFMA && sys.X86.HasBMI1 && sys.X86.HasBMI2 }
 
 func hasAVX512() bool {

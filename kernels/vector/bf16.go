@@ -23,7 +23,7 @@ func RoundBF16(x float32) float32 {
 	return math.Float32frombits((bits + 0x7fff + bits>>16&1) & 0xffff0000)
 }
 
-// roundArgs are the arguments of the kernel that sets dst = RoundBF16(src) for n groups of 8 floats.
+// roundArgs are the arguments of the kernel that sets dst = RoundBF16(src) for n registers of floats.
 type roundArgs struct {
 	dst, src *float32
 	n        int

@@ -25,7 +25,7 @@ type KeepRowsArgs struct {
 
 	Key0, Key1, C0, First, Least uint32
 
-	// These fields are for the assembly kernels (see prepare).
+	// These fields are for the amd64 kernels (see prepare).
 	least   uint32                   // Least with its top bit flipped, for signed comparisons
 	keys    [9][2]uint32             // keys of each round but the last
 	last    [2]uint64                // keys of the last round

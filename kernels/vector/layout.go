@@ -51,7 +51,7 @@ func (portable) packPanel(p *packPanelArgs) {
 }
 
 // transposeArgs are the arguments of the kernel that sets dst[n][r] = src[r][n] for four rows and n groups of 8
-// columns. Strides are in bytes.
+// columns (4 with NEON). Strides are in bytes.
 type transposeArgs struct {
 	dst    *float32
 	dstRow int

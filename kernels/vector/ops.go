@@ -1,6 +1,6 @@
 // Package vector provides the SIMD primitives from which the CPU engines are built, and the threads
-// that run them. The primitives produce bit-identical results on every path: portable Go, AVX2 and
-// AVX-512.
+// that run them. The primitives produce bit-identical results on every path: portable Go, AVX2,
+// AVX-512 and NEON.
 package vector
 
 import "cohort/kernels"
@@ -128,7 +128,8 @@ type KeepArgs struct {
 	Key0, Key1, C0, C1, C2, Least uint32
 }
 
-// fixedArgs are the arguments of the kernel that adds src to dst in fixed point, for n registers of int64.
+// fixedArgs are the arguments of the kernel that adds src to dst in fixed point, for n groups of 4 entries
+// (8 with AVX-512).
 type fixedArgs struct {
 	dst   *int64
 	src   *float32
@@ -141,7 +142,7 @@ type meanArgs struct {
 	src   *int64
 	n     int
 	scale float64
-	union uint64 // output: a bit at position 53 or above is set if an entry is out of range
+	union uint64 // output: a high bit is set if an entry is out of range: from bit 53 on amd64, and from bit 52 on arm64
 }
 
 // dotArgs are the arguments of the kernel that sets out = a·b over n groups of 8 entries.

@@ -5,6 +5,8 @@ import (
 	"slices"
 )
 
+//go:generate go run ./gen
+
 // Path names an implementation of the vector primitives.
 type Path string
 
@@ -12,12 +14,16 @@ type Path string
 const (
 	AVX512   Path = "avx512"
 	AVX2     Path = "avx2"
+	NEON     Path = "neon"
 	Portable Path = "portable"
 )
 
 // Paths returns the paths that this machine can run, the fastest first.
 func Paths() []Path {
 	paths := []Path{Portable}
+	if hasNEON() {
+		paths = append([]Path{NEON}, paths...)
+	}
 	if hasAVX2() {
 		paths = append([]Path{AVX2}, paths...)
 	}
@@ -36,11 +42,11 @@ func OpsOf(p Path) (Ops, error) {
 	if p == "" {
 		p = Best()
 	}
-	all := map[Path]Ops{AVX512: avx512{}, AVX2: avx2{}, Portable: portable{}}
+	all := map[Path]Ops{AVX512: avx512{}, AVX2: avx2{}, NEON: neon{}, Portable: portable{}}
 	o, known := all[p]
 	switch {
 	case !known:
-		return nil, fmt.Errorf("unknown kernel path %q; expected avx512, avx2 or portable", p)
+		return nil, fmt.Errorf("unknown kernel path %q; expected avx512, avx2, neon or portable", p)
 	case !slices.Contains(Paths(), p):
 		return nil, fmt.Errorf("this CPU cannot run the %s kernels: it supports %v", p, Paths())
 	}

@@ -7,7 +7,7 @@ import (
 	"cohort/kernels"
 )
 
-// portable is the reference implementation: one lane at a time, with an emulated FMA.
+// portable is the reference implementation: one lane at a time.
 type portable struct{}
 
 var _ Ops = portable{}

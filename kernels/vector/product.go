@@ -30,7 +30,7 @@ type ProductArgs struct {
 }
 
 // Ahead is a memory range to prefetch. A product spreads the prefetches between its FMAs, where they are almost free.
-// Back-to-back prefetches would stall like loads.
+// Back-to-back prefetches would stall like loads. Only the amd64 kernels prefetch.
 type Ahead struct {
 	at      uintptr // used only by prefetch instructions, which accept any address
 	fetches int     // number of prefetches, two cache lines each

@@ -9,6 +9,7 @@ import (
 // Byte offsets of the fields of KeepRowsArgs.
 const (
 	keepRowsCounters = 32
+	keepRowsKey      = 40 // followed by Key1, C0, First and Least
 	keepRowsLeast    = 60
 	keepRowsKeys     = 64
 	keepRowsLast     = keepRowsKeys + 8*(philoxRounds-1)

@@ -1,35 +1,11 @@
 package main
 
 import (
-	"bytes"
 	"math"
 	"slices"
-	"strings"
 
 	"cohort/kernels"
 )
-
-// merge interleaves the instructions that the functions generate, so that the CPU finds more independent work in its
-// out-of-order window. The functions must use different registers.
-func (a *assembler) merge(functions ...func()) {
-	whole := a.text
-	parts := make([][]string, len(functions))
-	longest := 0
-	for k, f := range functions {
-		a.text = bytes.Buffer{}
-		f()
-		parts[k] = slices.Collect(strings.Lines(a.text.String()))
-		longest = max(longest, len(parts[k]))
-	}
-	a.text = whole
-	for n := range longest {
-		for _, lines := range parts {
-			for _, line := range lines[n*len(lines)/longest : (n+1)*len(lines)/longest] {
-				a.text.WriteString(line)
-			}
-		}
-	}
-}
 
 // Masks for the sign bit and the magnitude bits of a float32.
 //

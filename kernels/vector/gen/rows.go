@@ -277,6 +277,9 @@ func (a *assembler) addLanes() {
 	a.op("VADDSS X1, X0, X0")
 }
 
+// Moments below these magnitudes become +0.
+const leastMoment1, leastMoment2 = 0x1p-100, 0x1p-120
+
 // adam generates the kernel for adamArgs{theta, m, v, grad, n, s}; see "Clip, Adam" in kernels/DESIGN.md. Divisions and
 // memory limit its speed, so wider registers would not help, and the AVX-512 path reuses the AVX2 kernel.
 func (a *assembler) adam() {
@@ -329,12 +332,12 @@ func (a *assembler) adamStep(theta, m, v string) {
 	a.op("VMOVUPS %s, Y4", theta)
 	a.op("VMULPS Y0, Y9, Y1")
 	a.op("VFMADD231PS Y2, Y8, Y1") // the new m
-	a.flush("Y1", 0x1p-100, true)
+	a.flush("Y1", leastMoment1, true)
 	a.op("VMOVUPS Y1, %s", m)
 	a.op("VMULPS Y0, Y11, Y2")
 	a.op("VMULPS Y0, Y2, Y2")
 	a.op("VFMADD231PS Y3, Y10, Y2") // the new v
-	a.flush("Y2", 0x1p-120, false)
+	a.flush("Y2", leastMoment2, false)
 	a.op("VMOVUPS Y2, %s", v)
 	a.op("VSQRTPS Y2, Y2")
 	a.op("VMULPS Y13, Y2, Y2")

@@ -38,6 +38,26 @@ func (a *assembler) polynomial64(c []float64, v, out string) {
 	}
 }
 
+// logSeries returns the coefficients of the polynomial in kernels.Log, highest power first.
+func logSeries() []float64 {
+	var series []float64
+	for k := 23; k > 1; k -= 2 {
+		series = append(series, 2/float64(k))
+	}
+	return series
+}
+
+// expSeries returns the coefficients of the polynomial in kernels.Exp, highest power first.
+func expSeries() []float64 {
+	series := []float64{0.5}
+	factorial := 2.0
+	for k := 3.0; k <= 13; k++ {
+		factorial *= k
+		series = append([]float64{1 / factorial}, series...)
+	}
+	return series
+}
+
 // crossEntropy computes max(z,0) − z·y + Log1p(Exp(−|z|)) for half a register of logits. It uses eight consecutive
 // registers, and the first argument is the lowest of them. In the last term, |z| is capped at 700, where the term is
 // already too small for a float32.
@@ -65,11 +85,7 @@ func (a *assembler) crossEntropy(from, half int) {
 	a.op("VADDPD %s, %s, %s", a.double(2), v(f), v(s))
 	a.op("VDIVPD %s, %s, %s", v(s), v(f), v(s))
 	a.op("VMULPD %s, %s, %s", v(s), v(s), v(z))
-	odd := []float64{}
-	for k := 23; k > 1; k -= 2 {
-		odd = append(odd, 2/float64(k))
-	}
-	a.polynomial64(odd, v(z), v(x))
+	a.polynomial64(logSeries(), v(z), v(x))
 	a.op("VMULPD %s, %s, %s", v(z), v(x), v(x))
 	a.op("VMULPD %s, %s, %s", a.double(0.5), v(f), v(z))
 	a.op("VMULPD %s, %s, %s", v(f), v(z), v(z)) // f²/2
@@ -100,13 +116,7 @@ func (a *assembler) exp64(x, n, p, t string) {
 	a.op("VSUBPD %s, %s, %s", t, x, x)
 	a.op("VMULPD %s, %s, %s", a.double(kernels.Ln2Lo), n, t)
 	a.op("VSUBPD %s, %s, %s", t, x, x)
-	inverse := []float64{0.5}
-	factorial := 2.0
-	for k := 3.0; k <= 13; k++ {
-		factorial *= k
-		inverse = append([]float64{1 / factorial}, inverse...)
-	}
-	a.polynomial64(inverse, x, p)
+	a.polynomial64(expSeries(), x, p)
 	a.op("VMULPD %s, %s, %s", x, p, p)
 	a.op("VMULPD %s, %s, %s", x, p, p)
 	a.op("VADDPD %s, %s, %s", x, p, p)
