@@ -37,7 +37,7 @@ func (p *program) devCommand() *cli.Command {
 func clusterFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.IntFlag{Name: "workers", Value: 2, Usage: "run `N` workers in this process"},
-		&cli.StringFlag{Name: "kernels", Value: "auto", Usage: "CPU `KERNELS` to use: auto, avx512, avx2 or portable; the choice does not affect results"},
+		&cli.StringFlag{Name: "kernels", Value: "auto", Usage: "CPU `KERNELS` to use: auto, avx512, avx2, neon or portable; the choice does not affect results"},
 	}
 }
 

@@ -64,7 +64,7 @@ func checkCPU() finding {
 	f.Detail = fmt.Sprintf("%s, %d cores, kernels %s", runtime.GOARCH, runtime.NumCPU(), cpu.Best())
 	if cpu.Best() == cpu.Portable {
 		f.Status = "warn"
-		f.Detail += ": results are correct, but training is slow; use an amd64 machine with AVX2 for real jobs"
+		f.Detail += ": results are correct, but training is slow; use arm64, or amd64 with AVX2, for real jobs"
 	}
 	return f
 }

@@ -70,7 +70,7 @@ coordinators: [127.0.0.1:7070]
 # insecure: true         # allow connections from other machines without TLS; only for trusted networks
 # cores: 1               # default: all cores of the machine
 # memory_mb: 2048
-# kernels: auto          # auto | avx512 | avx2 | portable
+# kernels: auto          # auto | avx512 | avx2 | neon | portable
 # metrics: 127.0.0.1:7080  # serves /metrics for Prometheus; default: off
 # log: info              # debug | info | warn | error; SIGHUP reloads this setting
 # log_format: text       # text | json

@@ -260,7 +260,7 @@ func TestFloat64Functions_AreAccurate(t *testing.T) {
 		{Exp(-1000), 0},
 		{Log(0), math.Inf(-1)},
 		{Log(math.Inf(1)), math.Inf(1)},
-		{Exp(-745), math.Exp(-745)},
+		{Exp(-745), math.SmallestNonzeroFloat64}, // math.Exp returns 0 on arm64
 		{CosPi(0.5), 0},
 		{CosPi(1), -1},
 		{Log(1), 0},

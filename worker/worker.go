@@ -67,7 +67,7 @@ type Config struct {
 	Resources wire.Resources  // zero fields default to the machine's capacity
 	GPUs      []wire.GPU      // if nil, the machine's GPUs are detected
 	OpenGPU   device.OpenGPU  // defaults to cuda.Start
-	Kernels   string          // auto | avx512 | avx2 | portable; empty is auto
+	Kernels   string          // auto | avx512 | avx2 | neon | portable; empty is auto
 	Exec      []string        // programs that exec stages may run (see stage.CheckExec); empty disables exec
 	Version   string
 	Timings   collective.Timings
@@ -183,12 +183,12 @@ func kernelPath(name string) (cpu.Path, error) {
 	if name == "" || name == "auto" {
 		return cpu.Best(), nil
 	}
-	for _, p := range []cpu.Path{cpu.AVX512, cpu.AVX2, cpu.Portable} {
+	for _, p := range []cpu.Path{cpu.AVX512, cpu.AVX2, cpu.NEON, cpu.Portable} {
 		if name == string(p) {
 			return p, nil
 		}
 	}
-	return "", fmt.Errorf("kernels %q: must be auto, avx512, avx2 or portable", name)
+	return "", fmt.Errorf("kernels %q: must be auto, avx512, avx2, neon or portable", name)
 }
 
 // isFinal reports whether err is a final response from the coordinator, which a retry would not change.

@@ -39,7 +39,7 @@ type WorkerFile struct {
 	// to any limit set by its cgroup or by `ulimit -d`. The garbage collector and the health check treat this value as the
 	// limit of the worker's process.
 	MemoryMB int64 `yaml:"memory_mb"`
-	// Kernels is the CPU instruction set: `auto`, `avx512`, `avx2` or `portable`.
+	// Kernels is the CPU instruction set: `auto`, `avx512`, `avx2`, `neon` or `portable`.
 	Kernels string `yaml:"kernels"`
 	// Metrics is the `HOST:PORT` at which the worker serves `/metrics` for Prometheus. Without it, the worker does not
 	// serve metrics.

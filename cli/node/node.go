@@ -38,7 +38,7 @@ type Config struct {
 	HTTP     string   // HOST:PORT of the API; empty selects a free loopback port
 	Insecure bool     // allow an HTTP address that other machines can reach
 	Cores    int      // cores per worker; 0 divides the machine's cores among the workers
-	Kernels  string   // auto | avx512 | avx2 | portable; empty is auto
+	Kernels  string   // auto | avx512 | avx2 | neon | portable; empty is auto
 	Exec     []string // programs that exec stages may run
 	Version  string
 	Logger   *slog.Logger

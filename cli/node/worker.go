@@ -40,7 +40,7 @@ type Worker struct {
 	TLS          TLS      // Cert and Key are not used
 	Cores        int      // 0: all of the machine's cores
 	MemoryMB     int64    // 0: all of the machine's memory
-	Kernels      string   // auto | avx512 | avx2 | portable
+	Kernels      string   // auto | avx512 | avx2 | neon | portable
 	Exec         []string // programs that exec stages may run: names, and patterns of absolute paths
 	Metrics      string   // HOST:PORT of /metrics; empty disables the endpoint
 	Version      string

@@ -255,7 +255,7 @@ func (d *decoder) checkTrain(s *TrainSpec) {
 	d.between("train.epochs", float64(s.Epochs), 1, 1<<20)
 	d.oneOf("train.optimizer", s.Optimizer, "adam", "adamw")
 	d.oneOf("train.schedule", s.Schedule, "constant", "cosine", Falling)
-	d.oneOf("train.kernels", s.Kernels, "auto", "avx512", "avx2", "portable")
+	d.oneOf("train.kernels", s.Kernels, "auto", "avx512", "avx2", "neon", "portable")
 	if _, _, ok := s.GPUShare(); !ok {
 		d.errorAt("train.gpu", "is %q; it must be auto, none, or a fraction of GPU memory greater than 0 and at most 1", s.GPU)
 	}

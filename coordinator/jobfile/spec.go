@@ -222,7 +222,7 @@ type TrainSpec struct {
 	// weights. On a GPU, `bf16` needs compute capability 9.0 or later. With `gpu: none`, it runs on CPUs. See
 	// `cohort docs gpu`.
 	Precision string `yaml:"precision" json:"precision"`
-	// Kernels is the CPU instruction set: `auto`, `avx512`, `avx2` or `portable`. It does not affect the trained weights.
+	// Kernels is the CPU instruction set: `auto`, `avx512`, `avx2`, `neon` or `portable`. It does not affect the trained weights.
 	Kernels string `yaml:"kernels" json:"kernels"`
 	// GPU specifies each worker's use of a GPU. `auto` uses a GPU if one is free, and otherwise the CPU; with `bf16`
 	// it waits for a GPU. For `rekt`, `auto`

@@ -231,7 +231,7 @@ type Node struct {
 	Addr      string     `json:"addr"` // HOST:PORT at which the worker accepts connections from other training workers
 	Resources Resources  `json:"resources"`
 	Version   string     `json:"version"`
-	Kernels   string     `json:"kernels"`        // the CPU instruction set that the kernels use: avx512, avx2 or portable
+	Kernels   string     `json:"kernels"`        // the CPU instruction set that the kernels use: avx512, avx2, neon or portable
 	GPUs      []GPU      `json:"gpus,omitempty"` // in the order of Resources.GPUs
 	Exec      bool       `json:"exec,omitempty"` // the worker allows exec stages
 	Status    NodeStatus `json:"status"`

@@ -293,6 +293,8 @@ const (
 	LastingMemory = 24
 	// LatestDeploySettings lets the latest decision of a user determine how a model is served.
 	LatestDeploySettings = 24
+	// NEONKernels adds train.kernels: neon.
+	NEONKernels = 24
 	// QuietRuns lets a run skip its training if it has no new answers, or too few.
 	QuietRuns = 24
 	// RefusedResults makes a result that is refused under a valid token end its task.

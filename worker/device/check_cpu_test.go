@@ -9,7 +9,7 @@ import (
 
 func TestCheckCPU_PassesOnEveryPath(t *testing.T) {
 	t.Parallel()
-	for _, path := range []cpu.Path{cpu.Portable, cpu.AVX2, cpu.AVX512, "unknown"} {
+	for _, path := range []cpu.Path{cpu.Portable, cpu.AVX2, cpu.AVX512, cpu.NEON, "unknown"} {
 		if err := CheckCPU(path); err != nil {
 			t.Errorf("%s: got %v, want no error", path, err)
 		}

@@ -23,7 +23,7 @@ type Config struct {
 	Blobs   lake.Blobs
 	Stage   wire.Stage    // the serve stage
 	Threads int           // number of inference goroutines; 0 means 1
-	Kernels string        // auto | avx512 | avx2 | portable; empty means auto
+	Kernels string        // auto | avx512 | avx2 | neon | portable; empty means auto
 	Version string        // the response to GET /version
 	Timeout time.Duration // time limit of a request
 	Queue   int           // maximum number of queued sequences; further requests are rejected
