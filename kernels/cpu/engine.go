@@ -1,5 +1,5 @@
-// Package cpu computes DKT training steps on the CPU. Its portable reference path and its AVX2 and
-// AVX-512 paths produce bit-identical results (see ../DESIGN.md). Sequences are partitioned among
+// Package cpu computes DKT training steps on the CPU. Its portable reference path and its AVX2, AVX-512
+// and NEON paths produce bit-identical results (see ../DESIGN.md). Sequences are partitioned among
 // threads and processed side by side in slots. Matrix rows are independent, so neither the number
 // of threads nor the grouping of sequences affects the result. DESIGN.md describes the performance
 // optimizations.

@@ -7,7 +7,7 @@ import (
 )
 
 // slots is the maximum number of sequences that a thread runs side by side. They share each load of a weight panel. 12
-// rows fill one AVX-512 tile or two AVX2 tiles.
+// rows fill one AVX-512 tile or two AVX2 or NEON tiles.
 const slots = 12
 
 // waveRows is the approximate maximum total length of the sequences in a wave. It bounds the size of layerState.

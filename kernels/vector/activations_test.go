@@ -63,4 +63,3 @@ func TestActivations_MatchPortablePath(t *testing.T) {
 	}
 	holdActivations(t, 0, 1<<32, stride)
 }
-

@@ -35,4 +35,3 @@ func TestAssembly_MatchesGeneratorOutput(t *testing.T) {
 		}
 	}
 }
-

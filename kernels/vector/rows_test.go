@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"cohort/kernels"
 )
 
 func same(a, b float32) bool { return a == b || a != a && b != b }
@@ -122,6 +124,22 @@ func TestKeepRows_MatchesPortablePath(t *testing.T) {
 			args.Dst = &got[0]
 			if o.KeepRows(&args); !slices.Equal(got[:stride*rows], want[:stride*rows]) || got[stride*room] != 0 {
 				t.Errorf("%s, %d rows, threshold %d: got %x, want %x", path, rows, least, got, want)
+			}
+		}
+	}
+}
+
+func TestDropout_KeepsWordEqualToThreshold(t *testing.T) {
+	word := kernels.Philox([2]uint32{}, [4]uint32{})[0]
+	for path, o := range pathsUnderTest(t) {
+		for least, want := range map[uint32]uint32{word: 1, word + 1: 0} {
+			var bits [KeepUnits / 8]byte
+			var sources [KeepBlock]uint64
+			var rows [KeepBlock]uint32
+			o.Keep(&KeepArgs{Dst: &bits[0], N: 1, Least: least})
+			o.KeepRows(&KeepRowsArgs{Rows: 1, Sources: &sources[0], Dst: &rows[0], Stride: 4, Counters: 1, Least: least})
+			if uint32(bits[0]&1) != want || rows[0]&1 != want {
+				t.Errorf("%s, word %d, threshold %d: got the bits %d and %d, want %d", path, word, least, bits[0]&1, rows[0]&1, want)
 			}
 		}
 	}

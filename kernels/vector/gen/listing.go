@@ -92,4 +92,3 @@ func (l *listing) merge(functions ...func()) {
 		}
 	}
 }
-

@@ -25,7 +25,11 @@ func (n *neon) sigmoid(x vreg) {
 // tanh replaces x with kernels.Tanh(x). It computes the numerators and denominators of both formulas, selects one pair per
 // lane, and divides once.
 func (n *neon) tanh(x vreg) {
-	magnitude, t, exp, above, below, temp := x+1, x+2, x+3, x+4, x+5, x+6
+	magnitude := x + 1
+	t := x + 2
+	exp := x + 3
+	above, below := x+4, x+5
+	temp := x + 6
 	odd := kernels.TanhOdd()
 	even := kernels.TanhEven()
 	n.emit("fabs", magnitude, x)

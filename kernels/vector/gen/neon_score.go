@@ -90,7 +90,10 @@ func (d doubles) exp64(x, p, n, t vreg) {
 
 // log1p64 replaces p with kernels.Log1p(p) for 0 ≤ p ≤ 1. It overwrites t and the five registers from u on.
 func (d doubles) log1p64(p, t, u vreg) {
-	k, f, s, z := u+1, u+2, u+3, u+4
+	k := u + 1
+	f := u + 2
+	s := u + 3
+	z := u + 4
 	d.emit("fadd.d", u, p, d.constant(1))
 	d.emit("fcmgt.d", k, u, d.constant(math.Sqrt2))
 	d.emit("fmul.d", f, u, d.constant(0.5))
