@@ -1,6 +1,6 @@
 # Targets for generated files, special builds and benchmarks. The test suites are in .ci/runner/suites.go.
 
-.PHONY: bench-overload web kernels screens sbom scale idle snapshots page-speed benchcmp bench-peers bench-peers-rekt bench-duckdb bench-pipeline bench-mlflow bench-students bench-courses bench-learning
+.PHONY: bench-overload web kernels screens sbom scale idle snapshots page-speed benchcmp bench-peers bench-peers-rekt bench-duckdb bench-pipeline bench-mlflow bench-students bench-courses bench-learning bench-instructions
 
 ## Generated files
 
@@ -40,6 +40,11 @@ idle: # measure the CPU and memory use of an idle cluster of three coordinators 
 
 snapshots: # time a snapshot of 100,000 jobs, 1,000 versions and a million attempts, another after a 1 % change, and a restore
 	$(GO) test -run '^$$' -bench Snapshots -benchtime 1x -timeout 60m ./bench/chaos
+
+# BEFORE is a commit whose kernels are counted too.
+BEFORE ?=
+bench-instructions: # count the instructions of the products and of a step, with AVX2 and on arm64; needs gcc and qemu-user
+	@bench/instructions/run $(BEFORE)
 
 OLD ?=
 NEW ?=
