@@ -107,6 +107,7 @@ func systemSuites() []suite {
 			name: "interop", about: "real PostgreSQL, Kafka, S3, Azure, Prometheus, OIDC, Optuna, ONNX Runtime and MLflow",
 			command: ".ci/interop/run ${INTEROP_FLAGS--short}", soakEnv: "INTEROP_FLAGS=",
 		},
+		{name: "arm", about: "the kernels' tests for arm64 under QEMU, which must give amd64's bits", command: ".ci/arm"},
 		{
 			name: "python", about: "the Python client: types, style, tests, and the manual's examples",
 			command: "make build; .ci/interop/client/run",
