@@ -109,17 +109,18 @@ func (p *program) searchManual(query string) error {
 }
 
 var (
-	pageLink = regexp.MustCompile(`\[([^\]\n]+)\]\([^)\n]+\)`)
-	pageCode = regexp.MustCompile("`([^`\n]+)`")
+	pageImage = regexp.MustCompile(`(?m)^!\[.*\]\(.*\)\n\n?`)
+	pageLink  = regexp.MustCompile(`\[([^\]\n]+)\]\([^)\n]+\)`)
+	pageCode  = regexp.MustCompile("`([^`\n]+)`")
 )
 
-// formatPage renders Markdown for a terminal. It highlights headings, aligns table columns, and removes link and code
+// formatPage renders Markdown for a terminal. It highlights headings, aligns table columns, and removes images, and link and code
 // markup. Code blocks are only indented.
 func formatPage(text string, color bool, width int) string {
 	var b strings.Builder
 	var table [][]string
 	code := false
-	for line := range strings.Lines(docs.StripComment(text)) {
+	for line := range strings.Lines(pageImage.ReplaceAllString(docs.StripComment(text), "")) {
 		heading := strings.HasPrefix(line, "#") && !code
 		fence := strings.HasPrefix(line, "```")
 		if !code && !fence && !heading {

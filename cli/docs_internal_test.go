@@ -108,7 +108,7 @@ func TestManual_ListsAllExitCodes(t *testing.T) {
 
 func TestFormatPage_RendersMarkdownForTerminal(t *testing.T) {
 	t.Parallel()
-	text := "# Title\n\nSee `x` and [y](y.md).\n\n| a | b |\n|---|---|\n| long | c |\n\n```\nls # all\n```\n"
+	text := "# Title\n\n![A screen](x.png)\n\nSee `x` and [y](y.md).\n\n| a | b |\n|---|---|\n| long | c |\n\n```\nls # all\n```\n"
 	want := "\x1b[1mTitle\x1b[0m\n\nSee x and y.\n\na     b\nlong  c\n\n    ls # all\n"
 	if d := cmp.Diff(want, formatPage(text, true, 80)); d != "" {
 		t.Error(d)
