@@ -2,7 +2,7 @@
 # The help, run, build and install targets must also work on macOS, which has GNU make 3.81, bash 3.2 and BSD's tools.
 SHELL := /bin/bash
 GO    ?= go
-TOOL  := $(GO) tool -modfile=.ci/tools.mod
+TOOL  := GOGC=400 GOMEMLIMIT=4GiB $(GO) tool -modfile=.ci/tools.mod
 
 # The data directory, event log, split and fold for `make run`. Without EVENTS, it simulates students.
 DATA    ?=
@@ -12,8 +12,10 @@ FOLD    ?= 1
 WORKERS ?= 2
 
 # All targets use the same build flags, so they share the build cache. go vet runs in `make lint`, not with each test.
+# The binary and the tests are linked without DWARF, so the compiler need not write it.
 export CGO_ENABLED ?= 0
-override GOFLAGS := -trimpath -vet=off $(filter-out -trimpath -vet=off,$(or $(GOFLAGS),$(shell $(GO) env GOFLAGS)))
+SHARED_FLAGS := -trimpath -vet=off -gcflags=all=-dwarf=false
+override GOFLAGS := $(SHARED_FLAGS) $(filter-out $(SHARED_FLAGS),$(or $(GOFLAGS),$(shell $(GO) env GOFLAGS)))
 export GOFLAGS
 
 # `make install` installs under PREFIX. BUILD selects the build target: BUILD=build-gpu, or BUILD= to use the existing
@@ -31,7 +33,7 @@ VERSION  := $(or $(shell git describe --tags --always --dirty 2> /dev/null),unve
 LINK     := -s -w -X cohort/cli.linkedVersion=$(VERSION) -X cohort/cli.linkedRevision=$(REVISION)
 
 # Many tests wait for processes and timers, so more tests run at once than there are cores. Their live heap is small, so
-# GOGC=400 trades memory for less garbage collection.
+# GOGC=400 trades memory for less garbage collection. It also saves a fifth of the compiler's CPU time.
 CORES    := $(shell getconf _NPROCESSORS_ONLN)
 PARALLEL := -parallel $(shell echo $$((2 * $(CORES))))
 TEST     := GOGC=400 $(GO) test -p $(shell echo $$(($(CORES) + ($(CORES) + 1) / 2))) $(PARALLEL)
@@ -72,7 +74,7 @@ bin/runner: $(wildcard .ci/runner/*.go dataplane/support/envtest/*.go)
 	@$(GO) build -o $@ ./.ci/runner
 
 build: bin/rootfs.tar ## build the static binary, bin/cohort
-	CGO_ENABLED=0 $(GO) build -ldflags "$(LINK)" -o bin/cohort ./cli/cohort
+	CGO_ENABLED=0 GOGC=400 $(GO) build -ldflags "$(LINK)" -o bin/cohort ./cli/cohort
 
 build-gpu: ## build bin/cohort with GPU support; needs a C compiler; also runs without a GPU
 	kernels/cuda/libcuda/with $(GO) build -ldflags "$(LINK)" -tags gpu -o bin/cohort ./cli/cohort

@@ -26,7 +26,7 @@ type suite struct {
 func allSuites() []suite {
 	build := suite{
 		name: "build", about: "the binary and the test tools, so that the lanes do not both compile them",
-		command: "make build; go tool -modfile=.ci/tools.mod -n gotestsum > /dev/null",
+		command: "make build; GOGC=400 go tool -modfile=.ci/tools.mod -n gotestsum > /dev/null",
 	}
 	kubernetes := suite{ // runs alone, because coordinators in pods lose their leader if no core is idle
 		name: "kubernetes", about: "the Helm chart on a real single-node Kubernetes",
@@ -44,9 +44,9 @@ func directorySuite(name, command, soakEnv string) suite {
 // lowPrioritySuites returns the CPU-bound suites that use no real timers.
 func lowPrioritySuites() []suite {
 	suites := []suite{
-		{name: "lint", about: "formatting, linters, a tidy go.mod and known vulnerabilities", command: "make lint; .ci/vuln"},
-		{name: "compat", about: "the Go API, the HTTP API and the CLI, compared with the latest release", command: ".ci/compat/check"},
-		{name: "darwin", about: "the types of all packages for macOS, and the compilation of its own packages", command: ".ci/darwin"},
+		{name: "lint", about: "formatting, linters, a tidy go.mod and known vulnerabilities", command: "make lint; GOGC=400 .ci/vuln"},
+		{name: "compat", about: "the Go API, the HTTP API and the CLI, compared with the latest release", command: "GOGC=400 .ci/compat/check"},
+		{name: "darwin", about: "the types of all packages for macOS, and the compilation of its own packages", command: "GOGC=400 .ci/darwin"},
 		directorySuite("dkt", ".ci/gotest ./dkt/...", ""),
 		directorySuite("kernels", ".ci/gotest $(go list ./kernels/... | grep -v /kerneltest$); .ci/gotest --only floatsums ./kernels/cpu", "COHORT_DRAWS=all"),
 		{
