@@ -18,6 +18,7 @@ import (
 	"cohort/coordinator/membership/rejoin"
 	"cohort/coordinator/service"
 	"cohort/dataplane/atrest"
+	"cohort/dataplane/storage/badblock"
 	"cohort/dataplane/storage/durable"
 )
 
@@ -127,16 +128,22 @@ func copyTree(from, to string) error {
 	return nil
 }
 
+// originalSuffix is the name suffix of the hard link that keeps a file with bad blocks.
+const originalSuffix = ".original"
+
+// copyFile durably copies a file, with zeros in place of its bad blocks. It then also keeps the original file, because
+// the blocks may become readable again, for example after a cable is replaced.
 func copyFile(from, to string) error {
-	f, err := os.Open(from)
-	if err != nil {
-		return err
-	}
-	defer f.Close() //nolint:errcheck // read only
-	return durable.Replace(durable.OS{}, to, func(w io.Writer) error {
-		_, err := io.Copy(w, f)
+	complete := false
+	err := durable.Replace(durable.OS{}, to, func(w io.Writer) (err error) {
+		complete, err = badblock.CopyFile(w, from)
 		return err
 	})
+	if err != nil || complete {
+		return err
+	}
+	_ = os.Link(from, to+originalSuffix) // impossible across file systems; the copy has every readable byte
+	return durable.SyncDir(filepath.Dir(to))
 }
 
 // removeFiles durably removes the files in a directory. It keeps the directory, which may be a mount point.

@@ -18,7 +18,8 @@ import (
 var (
 	// ErrNotFound means that there is no blob with the hash.
 	ErrNotFound = errors.New("blob not found")
-	// ErrCorrupt means that a blob's bytes do not match its hash, or that its content is invalid.
+	// ErrCorrupt means that a blob's bytes do not match its hash, that the disk cannot read them, or that the content
+	// is invalid.
 	ErrCorrupt = errors.New("blob corrupt")
 	// ErrWrittenOff means that a blob is permanently lost. The reader should continue without it if possible.
 	ErrWrittenOff = errors.New("blob written off")

@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+
+	"cohort/dataplane/storage/badblock"
 )
 
 // parts holds the fields in which the manifests of datasets, shard sets and feature sets refer to other blobs.
@@ -42,7 +44,7 @@ func CountMissing(ctx context.Context, b Blobs, hash string) (n int, err error) 
 	_ = json.Unmarshal(text, &p) // a blob that is not a manifest has no parts
 	for _, part := range p.hashes() {
 		has, err := b.Has(ctx, part)
-		if err != nil {
+		if err != nil && !badblock.Is(err) {
 			return n, err
 		}
 		if !has {

@@ -14,6 +14,7 @@ import (
 	"sync"
 
 	"cohort/dataplane/atrest"
+	"cohort/dataplane/storage/badblock"
 	"cohort/dataplane/storage/durable"
 )
 
@@ -136,19 +137,45 @@ func (f *DirStore) Get(_ context.Context, hash string) (io.ReadCloser, error) {
 	if !ValidHash(hash) {
 		return nil, fmt.Errorf("%w: %q is not a hash", ErrNotFound, hash)
 	}
-	r, err := os.Open(f.path(hash))
+	r, err := f.openPlaintext(hash)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%w: %s", ErrNotFound, hash)
+	}
+	if badblock.Is(err) { // callers expect corruption from Read, and repair the blob there
+		return Verify(unreadableFile{err}, hash), nil
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open blob: %w", err)
 	}
-	plain, err := f.decrypt(r)
-	if err != nil {
-		return nil, fmt.Errorf("open blob: %w", errors.Join(err, r.Close()))
-	}
-	return Verify(plain, hash), nil
+	return Verify(blobFile{r}, hash), nil
 }
+
+// openPlaintext opens a blob's file, and decrypts it if necessary.
+func (f *DirStore) openPlaintext(hash string) (io.ReadCloser, error) {
+	file, err := os.Open(f.path(hash))
+	if err != nil {
+		return nil, err
+	}
+	plain, err := f.decrypt(file)
+	if err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return plain, nil
+}
+
+// blobFile reads a blob from the disk, and reports a bad block as ErrCorrupt.
+type blobFile struct{ io.ReadCloser }
+
+func (b blobFile) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	return n, badblock.Mark(err, ErrCorrupt)
+}
+
+// unreadableFile stands in for a blob that cannot be opened because of a bad block.
+type unreadableFile struct{ cause error }
+
+func (u unreadableFile) Read([]byte) (int, error) { return 0, badblock.Mark(u.cause, ErrCorrupt) }
+func (unreadableFile) Close() error               { return nil }
 
 // Has implements Blobs. It counts as a use of the blob. See RemoveUnused.
 func (f *DirStore) Has(_ context.Context, hash string) (bool, error) {

@@ -14,7 +14,10 @@ import (
 
 	"cohort/coordinator/cluster/blobs"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/atrest"
+	"cohort/dataplane/atrest/atresttest"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/storage/badblock/badblocktest"
 )
 
 // site is a coordinator in a test. It has a replicated store and a local store, which the other sites access as
@@ -183,6 +186,35 @@ func TestGet_RepairsCorruptBlob(t *testing.T) {
 	}
 	if got, err := lake.Read(t.Context(), all[0].store, hash); string(got) != "text" || err != nil {
 		t.Errorf("the second time: %q, %v", got, err)
+	}
+}
+
+func TestGet_RepairsBadBlockButKeepsTheOnlyCopy(t *testing.T) {
+	t.Parallel()
+	text := strings.Repeat("long text ", 1000)
+	hash := lake.Hash([]byte(text))
+	for _, keys := range []*atrest.Keyring{nil, atresttest.NewKeyring(t)} {
+		for block := range 3 {
+			all := cluster(t, 2)
+			all[0].WithKeys(keys)
+			if err := put(t, all[0], text); err != nil {
+				t.Fatal(err)
+			}
+			path := filepath.Join(all[0].dir, hash[:2], hash)
+			badblocktest.Break(t, path, block)
+			for _, down := range []bool{true, false} {
+				all[1].down = down
+				if _, err := lake.Read(t.Context(), all[0].store, hash); !errors.Is(err, lake.ErrCorrupt) {
+					t.Errorf("block %d: Read = %v, want ErrCorrupt", block, err)
+				}
+				if _, err := os.Lstat(path); err != nil {
+					t.Errorf("block %d: the file was removed: %v", block, err)
+				}
+			}
+			if got, err := lake.Read(t.Context(), all[0].store, hash); string(got) != text {
+				t.Errorf("block %d: got %d bytes after the repair, want %d: %v", block, len(got), len(text), err)
+			}
+		}
 	}
 }
 

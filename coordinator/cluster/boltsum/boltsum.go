@@ -55,25 +55,29 @@ type Tx struct {
 // Update is like db.Update, but it also updates the file's checksum.
 func Update(db *bolt.DB, write func(*Tx) error) error {
 	return db.Update(func(raw *bolt.Tx) error {
-		own, err := raw.CreateBucketIfNotExists([]byte(checksumBucket))
-		if err != nil {
-			return err
-		}
-		stored, ok := decodeChecksum(own.Get([]byte(checksumKey)))
-		tx := &Tx{Tx: raw, pairs: stored.Pairs, outdated: !ok || stored.TxID != uint64(raw.ID())-1}
-		if err := write(tx); err != nil {
-			return err
-		}
-		next, err := tx.checksum()
-		if err != nil {
-			return err
-		}
-		value, err := binary.Append(nil, binary.BigEndian, next)
-		if err != nil {
-			return err
-		}
-		return own.Put([]byte(checksumKey), value)
+		return CatchFault(func() error { return writeWithChecksum(raw, write) })
 	})
+}
+
+func writeWithChecksum(raw *bolt.Tx, write func(*Tx) error) error {
+	own, err := raw.CreateBucketIfNotExists([]byte(checksumBucket))
+	if err != nil {
+		return err
+	}
+	stored, ok := decodeChecksum(own.Get([]byte(checksumKey)))
+	tx := &Tx{Tx: raw, pairs: stored.Pairs, outdated: !ok || stored.TxID != uint64(raw.ID())-1}
+	if err := write(tx); err != nil {
+		return err
+	}
+	next, err := tx.checksum()
+	if err != nil {
+		return err
+	}
+	value, err := binary.Append(nil, binary.BigEndian, next)
+	if err != nil {
+		return err
+	}
+	return own.Put([]byte(checksumKey), value)
 }
 
 // checksum returns the checksum of the file after the transaction's writes.

@@ -6,12 +6,13 @@ import (
 	"hash/crc32"
 	"io"
 	"os"
-	"runtime/debug"
 	"slices"
 	"sync"
 	"sync/atomic"
 
 	bolt "go.etcd.io/bbolt"
+
+	"cohort/dataplane/storage/badblock"
 )
 
 // Guard detects corruption that occurs while a file is open. It keeps a CRC-32C of every page in memory, and verifies a
@@ -54,7 +55,7 @@ func NewGuard(db *bolt.DB) (*Guard, error) {
 		g.current.Store(first)
 		return err
 	})
-	return g, err
+	return g, badblock.Mark(err, ErrCorrupt)
 }
 
 // sumPages returns the checksums of a file's first pages. It avoids the memory map, which would make the whole file
@@ -190,17 +191,13 @@ type aborted struct{ err error }
 
 func abortTransaction(format string, args ...any) { panic(aborted{newCorruption(format, args...)}) }
 
-// catch calls f, and records any corruption that f finds. A memory fault counts as corruption, because it means that
-// the mapped file was truncated or that the disk cannot read it.
+// catch calls f, and records any corruption that f finds. See also CatchFault.
 func (g *Guard) catch(f func() error) (err error) {
-	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		switch r := recover().(type) {
 		case nil:
 		case aborted:
 			err = r.err
-		case interface{ Addr() uintptr }:
-			err = newCorruption("a page cannot be read")
 		default:
 			panic(r)
 		}
@@ -209,5 +206,5 @@ func (g *Guard) catch(f func() error) (err error) {
 			g.failure.CompareAndSwap(nil, &first)
 		}
 	}()
-	return f()
+	return CatchFault(f)
 }

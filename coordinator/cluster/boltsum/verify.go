@@ -6,9 +6,11 @@ import (
 	"io"
 	"io/fs"
 	"os"
+
+	"cohort/dataplane/storage/badblock"
 )
 
-// ErrCorrupt is wrapped by the errors of Verify that are caused by the content of the file.
+// ErrCorrupt is wrapped by the errors of Verify that are caused by the content of the file or by a bad block.
 var ErrCorrupt = errors.New("corrupt")
 
 func newCorruption(format string, args ...any) error {
@@ -16,10 +18,12 @@ func newCorruption(format string, args ...any) error {
 }
 
 // Verify reads a whole file, which must not be open for writing, and checks its structure and its checksum. A missing or empty
-// file is valid.
+// file is valid. A bad block makes the file corrupt even in a free page, because bbolt would reuse that page.
 //
 // Verify does not use bbolt, which follows the offsets in a page without checking them.
-func Verify(path string) error {
+func Verify(path string) error { return badblock.Mark(verifyFile(path), ErrCorrupt) }
+
+func verifyFile(path string) error {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil

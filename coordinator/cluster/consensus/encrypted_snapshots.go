@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"cohort/dataplane/atrest"
+	"cohort/dataplane/storage/badblock"
 )
 
 // encryptedSnapshots is a file snapshot store that encrypts the snapshots' content. Callers see the plaintext and its
@@ -118,7 +119,8 @@ func (s *encryptedSnapshots) encryptOld(transport raft.Transport, log *slog.Logg
 		if kept && errors.Is(err, fs.ErrNotExist) {
 			continue // the store has removed its oldest snapshot to make room for the copy
 		}
-		if err != nil {
+		isObsolete := kept && badblock.Is(err) // it may be unencrypted, and a newer snapshot replaces it
+		if err != nil && !isObsolete {
 			return fmt.Errorf("read snapshot %s: %w", m.ID, err)
 		}
 		if encrypted {

@@ -15,7 +15,8 @@ import (
 //
 // Older releases ignore the CRC field and do not write it, so their entries begin with uncheckedStart.
 const (
-	checksumFormat = `{"CRC":"%08x",`
+	checkedStart   = `{"CRC":"`
+	checksumFormat = checkedStart + `%08x",`
 	checksumSize   = len(`{"CRC":"1a2b3c4d",`)
 	uncheckedStart = `{"Index":`
 )

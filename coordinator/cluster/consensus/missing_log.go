@@ -11,6 +11,7 @@ import (
 
 	"cohort/coordinator/cluster/boltsum"
 	"cohort/dataplane/atrest"
+	"cohort/dataplane/storage/badblock"
 	"cohort/dataplane/storage/durable"
 )
 
@@ -27,7 +28,7 @@ func verifyLog(dir string, used bool) error {
 	case errors.Is(err, fs.ErrNotExist):
 		problem = "missing"
 	case err != nil:
-		return err
+		return badblock.Mark(err, ErrCorrupt)
 	case info.Size() > 0:
 		return boltsum.Verify(path)
 	}

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"iter"
 	"log/slog"
 	"maps"
 	"os"
@@ -23,6 +24,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
+	"cohort/dataplane/storage/badblock"
 	"cohort/dataplane/storage/durable"
 )
 
@@ -69,7 +71,7 @@ func (s *Salvage) loadNewestSnapshot() error {
 		return err
 	}
 	for _, id := range ids {
-		err := s.loadSnapshot(files, id)
+		err := badblock.Mark(s.loadSnapshot(files, id), ErrCorrupt)
 		if !errors.Is(err, ErrCorrupt) {
 			return err
 		}
@@ -137,13 +139,22 @@ func (s *Salvage) startAtSnapshot(id string) {
 // scanEntries returns the entries after an index that match their checksums, by index. Free pages may hold entries that
 // a later leader has overwritten, so the entry with the highest term wins.
 func scanEntries(path string, keys *atrest.Keyring, after uint64) (map[uint64]*raft.Log, error) {
-	content, err := os.ReadFile(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	var content bytes.Buffer
+	if _, err := badblock.CopyFile(&content, path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
 	entries := map[uint64]*raft.Log{}
-	for key, value := range boltsum.Scan(content) {
-		if len(key) != len(indexKey(0)) {
+	err := collectEntries(entries, boltsum.Scan(content.Bytes()), keys, after)
+	if err != nil {
+		return nil, err
+	}
+	return entries, collectEntries(entries, carveEntries(content.Bytes()), keys, after)
+}
+
+// collectEntries adds the pairs that are intact entries after an index to the map.
+func collectEntries(entries map[uint64]*raft.Log, pairs iter.Seq2[[]byte, []byte], keys *atrest.Keyring, after uint64) error {
+	for key, value := range pairs {
+		if len(key) != indexKeySize {
 			continue
 		}
 		index := binary.BigEndian.Uint64(key)
@@ -152,7 +163,7 @@ func scanEntries(path string, keys *atrest.Keyring, after uint64) (map[uint64]*r
 		}
 		text, err := keys.Keys().Open(value, key)
 		if err != nil && keys == nil { // the entry is encrypted, and may well be intact
-			return nil, err
+			return err
 		}
 		entry := new(raft.Log)
 		if err != nil || decodeEntry(text, index, entry) != nil {
@@ -162,7 +173,7 @@ func scanEntries(path string, keys *atrest.Keyring, after uint64) (map[uint64]*r
 			entries[index] = entry
 		}
 	}
-	return entries, nil
+	return nil
 }
 
 // apply applies the next entry that was found.

@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 
+	"cohort/dataplane/storage/badblock"
 	"cohort/dataplane/storage/durable"
 )
 
@@ -54,7 +55,8 @@ func (s *encryptedSnapshots) verifyMeta(id string) error {
 	return nil
 }
 
-// verify returns an error that wraps ErrCorrupt if a snapshot does not match its checksums, or lacks a file.
+// verify returns an error that wraps ErrCorrupt if a snapshot does not match its checksums, lacks a file or has a
+// bad block.
 func (s *encryptedSnapshots) verify(id string) error {
 	err := s.verifyMeta(id)
 	if err == nil {
@@ -64,7 +66,7 @@ func (s *encryptedSnapshots) verify(id string) error {
 			return content.Close()
 		}
 	}
-	if _, isIO := errors.AsType[*fs.PathError](err); isIO && !errors.Is(err, fs.ErrNotExist) {
+	if _, isIO := errors.AsType[*fs.PathError](err); isIO && !errors.Is(err, fs.ErrNotExist) && !badblock.Is(err) {
 		return err
 	}
 	return fmt.Errorf("%s: %w: %w", filepath.Join(s.dir, id), ErrCorrupt, err)

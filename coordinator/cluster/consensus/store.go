@@ -76,13 +76,16 @@ func (s *store) Close() error {
 func (s *store) view(read func(*bolt.Tx) error) error {
 	s.replacing.RLock()
 	defer s.replacing.RUnlock()
-	return s.db.View(read)
+	err := s.db.View(func(tx *bolt.Tx) error {
+		return boltsum.CatchFault(func() error { return read(tx) })
+	})
+	return s.report(err)
 }
 
 func (s *store) update(write func(*boltsum.Tx) error) error {
 	s.replacing.RLock()
 	defer s.replacing.RUnlock()
-	return boltsum.Update(s.db, write)
+	return s.report(boltsum.Update(s.db, write))
 }
 
 func indexKey(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
@@ -107,7 +110,7 @@ func (s *store) LastIndex() (uint64, error) { return s.indexAt((*bolt.Cursor).La
 
 // GetLog reads the entry at an index into l. It returns raft.ErrLogNotFound if there is none.
 func (s *store) GetLog(index uint64, l *raft.Log) error {
-	err := s.view(func(tx *bolt.Tx) error {
+	return s.view(func(tx *bolt.Tx) error {
 		b := tx.Bucket([]byte(bucketLog)).Get(indexKey(index))
 		if b == nil {
 			return raft.ErrLogNotFound
@@ -121,7 +124,6 @@ func (s *store) GetLog(index uint64, l *raft.Log) error {
 		}
 		return decodeEntry(text, index, l)
 	})
-	return s.report(err)
 }
 
 // report passes an error on to Node.Corrupt if it wraps ErrCorrupt, and returns it.

@@ -12,6 +12,7 @@ import (
 	"cohort/coordinator/ops/blobrefs"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/storage/badblock"
 )
 
 // ErrIncomplete means that a snapshot lacks blobs that its state needs.
@@ -101,7 +102,7 @@ func RestoreBlob(ctx context.Context, from Reader, hash string, to Target) error
 	case errors.Is(err, lake.ErrCorrupt), errors.Is(err, zip.ErrChecksum):
 		return fmt.Errorf("%w: %s was altered", ErrCorrupt, blobFile(hash))
 	case err != nil:
-		return err
+		return badblock.Mark(err, ErrCorrupt)
 	}
 	return to.PutBlob(ctx, hash, func() (io.ReadCloser, error) { return from.Open(ctx, blobFile(hash)) })
 }

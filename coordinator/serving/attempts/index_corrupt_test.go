@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"reflect"
 	"strconv"
 	"sync"
@@ -17,6 +18,7 @@ import (
 
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/storage/badblock/badblocktest"
 	"cohort/dataplane/support/sleep"
 )
 
@@ -148,6 +150,22 @@ func TestLog_RebuildsCorruptIndex(t *testing.T) {
 }
 
 // A flipped key must not hide a student from an erasure.
+func TestOpenIndex_DiscardsAFileWithABadBlock(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	x, err := openIndex(dir, nil)
+	check(t, err)
+	check(t, errors.Join(x.add(randomAttempts(rand.New(rand.NewPCG(1, 0)), 1, 20, 2)), x.close()))
+	badblocktest.Break(t, filepath.Join(dir, indexName(false, false)), 2)
+	x, err = openIndex(dir, nil)
+	check(t, err)
+	through, err := x.through()
+	check(t, errors.Join(err, x.close()))
+	if through != 0 {
+		t.Errorf("got an index through attempt %d, want an empty index", through)
+	}
+}
+
 func TestForgetInIndex_RebuildsCorruptIndex(t *testing.T) {
 	t.Parallel()
 	c, _ := newCorruptCluster(t)

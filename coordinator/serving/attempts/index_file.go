@@ -94,7 +94,7 @@ func openFileIndex(path string, keys *atrest.Keyring, format []byte) (*fileIndex
 	f := &fileIndex{path: path, keys: keys, db: db}
 	if err := f.initialize(format); err != nil {
 		err = errors.Join(fmt.Errorf("initialize %s: %w", path, err), db.Close())
-		return nil, markCorruption(err, atrest.ErrUnknownKey, atrest.ErrCorrupt, errCorruptIndex)
+		return nil, markCorruption(err, atrest.ErrUnknownKey, atrest.ErrCorrupt, boltsum.ErrCorrupt)
 	}
 	return f, nil
 }

@@ -11,6 +11,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"cohort/coordinator/cluster/boltsum"
+	"cohort/dataplane/storage/badblock"
 )
 
 // forget deletes students, and then overwrites every page that is not in use. It can be repeated after a crash. It
@@ -140,10 +141,11 @@ func zeroPages(file *os.File, pageSize int64, ids []int64) error {
 	page := make([]byte, pageSize)
 	zeros := make([]byte, pageSize)
 	for _, id := range ids {
-		if _, err := file.ReadAt(page, id*pageSize); err != nil {
+		_, err := file.ReadAt(page, id*pageSize)
+		if err != nil && !badblock.Is(err) { // a disk replaces a bad block when the block is written
 			return err
 		}
-		if bytes.Equal(page, zeros) {
+		if err == nil && bytes.Equal(page, zeros) {
 			continue
 		}
 		if _, err := file.WriteAt(zeros, id*pageSize); err != nil {
