@@ -25,15 +25,16 @@ func (p *program) recoverCommand() *cli.Command {
 		logFlag("error"),
 	}
 	c := p.command("recover", "", "recover the cluster from one coordinator after a permanent loss of quorum, or from corrupt Raft data", flags, p.recover)
-	c.Description = `Stop the surviving coordinator first. The command shows what its data directory contains and
-what may be missing, and asks for confirmation. Afterwards, start the coordinator with its
-existing configuration file. Add new coordinators with empty data directories, and set "join:
-[HOST:PORT]" to the survivor's HTTP address. The data directories of the lost coordinators
-cannot be used again.
+	c.Description = `Stop the surviving coordinator first, and run the command as the user who owns its data
+directory. The command shows what the directory contains and what may be missing, and asks for
+confirmation. Afterwards, start the coordinator with its existing configuration file. Add new
+coordinators with empty data directories, and set "join: [HOST:PORT]" to the survivor's HTTP
+address. The data directories of the lost coordinators cannot be used again.
 
-If the Raft log or a Raft snapshot is corrupt, the command recovers every write that still
-verifies. It keeps a copy of the corrupt files in the data directory, under set-aside. The copy
-is encrypted if the files were, and the next erasure of a student deletes it.
+If the Raft log or a Raft snapshot is corrupt or has unreadable blocks, the command recovers
+every write that still verifies. It keeps a copy of the corrupt files in the data directory,
+under set-aside. The copy is encrypted if the files were, and the next erasure of a student
+deletes it.
 
 Do not use this command if the other coordinators are only temporarily down.`
 	return c

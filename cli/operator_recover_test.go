@@ -18,6 +18,8 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/atrest/atresttest"
+	"cohort/dataplane/storage/badblock"
+	"cohort/dataplane/storage/badblock/badblocktest"
 )
 
 // singleCoordinator is a coordinator with encryption at rest that a test starts several times.
@@ -120,6 +122,26 @@ func TestRecover_KeepsAnEncryptedCopyUntilTheNextErasure(t *testing.T) {
 		cohort(t, "", env, "student", "forget", c.students[0], "--yes", "--wait").expect(t, 0, "")
 		if _, err := os.Stat(result.Copy); !errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("after an erasure, Stat of the copy = %v, want fs.ErrNotExist", err)
+		}
+	})
+}
+
+func TestRecover_SkipsABadBlockAndKeepsTheOriginalFile(t *testing.T) {
+	t.Parallel()
+	c := newSingleCoordinator(t)
+	badblocktest.Break(t, filepath.Join(c.config.DataDir, "raft", "log.db"), 1)
+	done := c.recover("--yes", "-o", "json")
+	done.expect(t, 0, "input/output error")
+	var result struct{ Copy string }
+	if err := json.Unmarshal([]byte(done.out), &result); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := os.ReadFile(filepath.Join(result.Copy, "log.db.original")); !badblock.Is(err) {
+		t.Errorf("reading the kept file returned %v, want the original's bad block", err)
+	}
+	c.run(func(api *client.Client, _ []string) {
+		if got := c.countAttempts(api, c.students[1]); got != 1 {
+			t.Errorf("got %d attempts, want 1", got)
 		}
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/storage/badblock"
 	"cohort/dataplane/storage/durable"
 )
 
@@ -24,6 +25,9 @@ var (
 	ErrDir = errors.New("data directory cannot be used")
 )
 
+// lockFile is the name of the lock file in a data directory.
+const lockFile = "lock"
+
 // Directory is a node's data directory, locked by this process. Close releases the lock.
 type Directory struct {
 	io.Closer
@@ -33,14 +37,18 @@ type Directory struct {
 }
 
 // Lock creates a node's data directory if necessary, and locks it. The lock is held until it is closed or the process
-// exits, even by a crash.
+// exits, even by a crash. Every command that writes to a data directory calls Lock first, so Lock also refuses a user
+// whose files would lock out the directory's owner.
 func Lock(dir string) (*Directory, error) {
 	if err := makeDataDir(dir); err != nil {
 		return nil, unusableDir(err)
 	}
-	f, err := os.OpenFile(filepath.Join(dir, "lock"), os.O_RDWR|os.O_CREATE, 0o644)
-	if err != nil {
+	if err := checkOwner(dir); err != nil {
 		return nil, unusableDir(err)
+	}
+	f, err := os.OpenFile(filepath.Join(dir, lockFile), os.O_RDWR|os.O_CREATE, 0o644)
+	if err != nil {
+		return nil, unusableDir(explainDenial(dir, err))
 	}
 	if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
 		holder, _ := io.ReadAll(io.LimitReader(f, 20))
@@ -86,6 +94,9 @@ const (
 // writeLockFile writes this process's ID and feature level to the lock file, and returns the value for Directory.Since.
 func writeLockFile(f *os.File) (time.Time, error) {
 	text, err := io.ReadAll(f)
+	if badblock.Is(err) { // frees the block; only Directory.Since is lost
+		err = f.Truncate(0)
+	}
 	if err != nil {
 		return time.Time{}, err
 	}
