@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/storage/badblock"
 )
 
 // begun returns the time of the file's first line.
@@ -39,7 +40,7 @@ func (l *Log) repair() error {
 	}
 	removed := int64(0)
 	for k, f := range slices.Backward(files) {
-		last, end, err := findLastLine(f.path)
+		last, end, err := findLastReadableLine(f.path)
 		if err != nil {
 			return err
 		}
@@ -84,11 +85,12 @@ func movePartialLine(f file, end int64) error {
 	if f.size == end {
 		return nil
 	}
-	text, err := os.ReadFile(f.path)
-	if err != nil {
+	var text bytes.Buffer
+	if _, err := badblock.CopyFile(&text, f.path); err != nil {
 		return err
 	}
-	if err := os.WriteFile(f.path+tornSuffix, text[end:], 0o600); err != nil {
+	rest := text.Bytes()[min(end, int64(text.Len())):]
+	if err := os.WriteFile(f.path+tornSuffix, rest, 0o600); err != nil {
 		return err
 	}
 	return os.Truncate(f.path, end)
