@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"cohort/cli/node"
+	"cohort/coordinator/client"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 )
@@ -126,7 +127,7 @@ func (p *program) report(err error, c *call) {
 	if rest, ok := strings.CutPrefix(text, name); !ok || rest == "" {
 		text = name + ": " + text
 	}
-	text += adviceFor(err)
+	text += p.adviceFor(err)
 	if p.lines != nil {
 		p.lines.Error(text) //nolint:sloglint // a user-facing message, not a constant
 		return
@@ -135,12 +136,15 @@ func (p *program) report(err error, c *call) {
 }
 
 // adviceFor returns a hint to append to an API error whose remedy is specific to the CLI, or "" if there is none.
-func adviceFor(err error) string {
+func (p *program) adviceFor(err error) string {
 	var reply *wire.Error
 	switch {
 	case !errors.As(err, &reply):
 		return ""
 	case reply.Code == wire.CodeNoLeader && strings.Contains(reply.Message, "no coordinator responds"):
+		if slices.ContainsFunc(p.clients, (*client.Client).HasConnected) {
+			return "; check the network, the coordinators' logs, and --addr or COHORT_ADDR"
+		}
 		return "; start a cluster with \"cohort dev\", or set --addr or COHORT_ADDR to the address of your cluster"
 	case reply.Code == wire.CodeConflict && strings.Contains(reply.Message, "has changed"):
 		return "; check the current state and try again"

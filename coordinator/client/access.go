@@ -58,7 +58,7 @@ func (c *Client) LoginInfo(ctx context.Context) (r wire.LoginInfo, err error) {
 
 // LoginCode exchanges the authorization code from a browser login for an ID token.
 func (c *Client) LoginCode(ctx context.Context, q wire.LoginCode) (r wire.LoginCodeReply, err error) {
-	_, err = c.do(ctx, http.MethodPost, "/v1/login/code", q, &r)
+	_, err = c.doCall(ctx, call{method: http.MethodPost, path: "/v1/login/code", isSingleUse: true}, q, &r)
 	return r, err
 }
 
@@ -70,7 +70,7 @@ func (c *Client) LoginDevice(ctx context.Context) (r wire.LoginDevice, err error
 
 // LoginDeviceToken polls whether a device login has been confirmed.
 func (c *Client) LoginDeviceToken(ctx context.Context, q wire.LoginDeviceCode) (r wire.LoginDeviceReply, err error) {
-	_, err = c.do(ctx, http.MethodPost, "/v1/login/device/token", q, &r)
+	_, err = c.doCall(ctx, call{method: http.MethodPost, path: "/v1/login/device/token", isSingleUse: true}, q, &r)
 	return r, err
 }
 

@@ -13,12 +13,15 @@ import (
 	"cohort/coordinator/wire"
 )
 
+// maxWait limits the wait of a blocking query, because load balancers end a request after as little as 30 seconds.
+const maxWait = 25 * time.Second
+
 // blockingQuery adds the long-polling parameters index and wait to path, unless both are 0.
 func blockingQuery(path string, index uint64, wait time.Duration) string {
 	if index == 0 && wait == 0 {
 		return path
 	}
-	return fmt.Sprintf("%s?index=%d&wait=%s", path, index, wait)
+	return fmt.Sprintf("%s?index=%d&wait=%s", path, index, min(wait, maxWait))
 }
 
 func escapePath(s string) string { return url.PathEscape(s) }
@@ -115,7 +118,7 @@ func (c *Client) listJobPages(ctx context.Context, limit int, firstPage func(siz
 }
 
 // Job reads a job. It is a blocking query: the server responds once the job's index exceeds the given index, or the
-// wait time is over.
+// wait time is over. The wait time is limited to 25 seconds.
 func (c *Client) Job(ctx context.Context, id string, index uint64, wait time.Duration) (r wire.JobView, next uint64, err error) {
 	next, err = c.do(ctx, http.MethodGet, blockingQuery("/v1/jobs/"+escapePath(id), index, wait), nil, &r)
 	return r, next, err
@@ -153,7 +156,7 @@ func (c *Client) Retry(ctx context.Context, id string, q wire.RetryRequest) (r w
 
 // Logs reads a page of a job's log.
 func (c *Client) Logs(ctx context.Context, id string, from uint64, wait time.Duration) (r wire.LogsReply, err error) {
-	_, err = c.do(ctx, http.MethodGet, fmt.Sprintf("/v1/jobs/%s/logs?from=%d&wait=%s", escapePath(id), from, wait), nil, &r)
+	_, err = c.do(ctx, http.MethodGet, fmt.Sprintf("/v1/jobs/%s/logs?from=%d&wait=%s", escapePath(id), from, min(wait, maxWait)), nil, &r)
 	return r, err
 }
 
@@ -216,7 +219,7 @@ func (c *Client) Register(ctx context.Context, node wire.Node) (r wire.RegisterR
 
 // Tasks reads a worker's assignments. It is a blocking query, like Job.
 func (c *Client) Tasks(ctx context.Context, node, session string, index uint64, wait time.Duration) (r wire.TasksReply, err error) {
-	path := fmt.Sprintf("/v1/nodes/%s/tasks?session=%s&index=%d&wait=%s", escapePath(node), url.QueryEscape(session), index, wait)
+	path := fmt.Sprintf("/v1/nodes/%s/tasks?session=%s&index=%d&wait=%s", escapePath(node), url.QueryEscape(session), index, min(wait, maxWait))
 	_, err = c.do(ctx, http.MethodGet, path, nil, &r)
 	return r, err
 }

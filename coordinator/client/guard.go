@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"slices"
 	"time"
 
 	"cohort/dataplane/support/sleep"
@@ -14,30 +15,40 @@ import (
 // A coordinator can freeze or become unreachable during a request, but some requests are legitimately slow. So instead
 // of using a timeout, the client probes the coordinator while a request is in progress.
 const (
-	firstProbeDelay = 500 * time.Millisecond // delay before the first probe; doubles after each probe
-	maxProbeDelay   = 4 * time.Second        // maximum delay between probes
-	probeTimeout    = time.Second            // probe timeout, after which the next coordinator is tried
+	firstProbeDelay   = 500 * time.Millisecond // delay before the first probe; doubles after each probe
+	maxProbeDelay     = 4 * time.Second        // maximum delay between probes
+	firstProbeTimeout = time.Second            // probe timeout in a call's first pass over the addresses; doubles with each pass
+	maxProbeTimeout   = 20 * time.Second       // probe timeout on a congested line
 )
 
 var errUnresponsive = errors.New("accepts connections but does not respond")
 
-// guarded sends a request and cancels it if the coordinator fails a liveness probe. With a single address there is no
+// guard cancels a request if its coordinator shows no sign of life.
+type guard struct {
+	client       *Client
+	addr         string
+	probeTimeout time.Duration
+	transfer     *transfer
+}
+
+// guarded sends a request and cancels it if the coordinator shows no sign of life. With a single address there is no
 // alternative coordinator, so guarded probes only if OnSilent is set.
-func (c *Client) guarded(req *http.Request, addr string) (*http.Response, error) {
+func (c *Client) guarded(req *http.Request, addr string, probeTimeout time.Duration) (*http.Response, error) {
 	if len(c.addrs) < 2 && c.onSilent == nil {
 		return c.http.Do(req)
 	}
+	g := &guard{client: c, addr: addr, probeTimeout: probeTimeout, transfer: &transfer{socketBytes: c.socketBytes}}
 	ctx, cancel := context.WithCancelCause(req.Context())
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		c.guard(ctx, addr, cancel)
+		g.watch(ctx, cancel)
 	}()
 	stop := func() {
 		cancel(nil)
 		<-done
 	}
-	r, err := c.http.Do(req.WithContext(ctx))
+	r, err := c.http.Do(req.WithContext(g.transfer.trace(ctx)))
 	if err != nil {
 		if errors.Is(context.Cause(ctx), errUnresponsive) {
 			err = errUnresponsive
@@ -45,27 +56,55 @@ func (c *Client) guarded(req *http.Request, addr string) (*http.Response, error)
 		stop()
 		return nil, err
 	}
-	r.Body = &guardedBody{r.Body, stop}
+	r.Body = &guardedBody{r.Body, g.transfer, stop}
 	return r, nil
 }
 
-// guard probes the coordinator at addr until ctx ends. If a probe fails, it calls cancel and returns.
-func (c *Client) guard(ctx context.Context, addr string, cancel context.CancelCauseFunc) {
-	for pause := firstProbeDelay; ; pause = min(2*pause, maxProbeDelay) {
-		if !sleep.For(ctx, pause) {
-			return
-		}
-		if !c.isAlive(ctx, addr) {
-			cancel(errUnresponsive)
-			return
+// watch checks the coordinator until ctx ends. If a check fails, it calls cancel and returns.
+func (g *guard) watch(ctx context.Context, cancel context.CancelCauseFunc) {
+	for pause := firstProbeDelay; sleep.For(ctx, pause); pause = min(2*pause, maxProbeDelay) {
+		// Moving bytes are checked again without a pause, so that a coordinator that freezes is noticed soon.
+		for before := g.transfer.progress(); !g.probe(ctx, before); {
+			after := g.transfer.progress()
+			if after == before || ctx.Err() != nil {
+				cancel(errUnresponsive)
+				return
+			}
+			before = after
 		}
 	}
 }
 
-// isAlive reports whether the coordinator at addr responds. A coordinator with an untrusted certificate counts as
-// alive, because the guarded request will soon report the certificate error.
-func (c *Client) isAlive(ctx context.Context, addr string) bool {
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+// probe reports whether the coordinator responds to a probe. before is the transfer's progress at the start.
+//
+// A bulk transfer can congest the line, and can seem to stall while its bytes wait in a tunnel or are retransmitted.
+// Such a transfer gets a second probe. If another coordinator responds, the line is not at fault, and the second probe
+// is as short as the first.
+func (g *guard) probe(ctx context.Context, before uint64) bool {
+	deadline := time.Now().Add(g.probeTimeout)
+	if g.client.responds(ctx, g.addr, g.probeTimeout) {
+		return true
+	}
+	if !g.transfer.isBulk() {
+		return false
+	}
+	sleep.For(ctx, time.Until(deadline)) // a stopping coordinator refuses probes at once, but finishes its transfers
+	if g.transfer.progress() != before {
+		return false
+	}
+	isLineClear := slices.ContainsFunc(g.client.addrs, func(other string) bool {
+		return other != g.addr && g.client.responds(ctx, other, firstProbeTimeout)
+	})
+	if isLineClear {
+		return g.client.responds(ctx, g.addr, g.probeTimeout)
+	}
+	return g.client.responds(ctx, g.addr, maxProbeTimeout)
+}
+
+// responds reports whether the coordinator at addr responds in time. An untrusted certificate counts as a response,
+// because the guarded request will soon report the certificate error.
+func (c *Client) responds(ctx context.Context, addr string, timeout time.Duration) bool {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, addr+"/v1/status", nil)
 	if err != nil {
@@ -79,10 +118,17 @@ func (c *Client) isAlive(ctx context.Context, addr string) bool {
 	return r.Body.Close() == nil
 }
 
-// guardedBody stops the probes when the response body is closed.
+// guardedBody counts the bytes of a response body, and stops the probes when the body is closed.
 type guardedBody struct {
 	io.ReadCloser
-	stop func()
+	transfer *transfer
+	stop     func()
+}
+
+func (b *guardedBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	b.transfer.add(n)
+	return n, err
 }
 
 func (b *guardedBody) Close() error {

@@ -6,7 +6,10 @@ import "strings"
 // the coordinator with the given id, so that one load-balanced address is enough. It shares c's connections.
 // Coordinators of a release that cannot relay respond with wire.CodeNotFound.
 func (c *Client) ForCoordinator(id string) *Client {
-	relayed := &Client{addrs: c.addrs, http: c.http, actor: c.actor, token: c.token, patience: c.patience, onSilent: c.onSilent, target: id}
+	relayed := &Client{
+		addrs: c.addrs, http: c.http, actor: c.actor, token: c.token, patience: c.patience, onSilent: c.onSilent, target: id,
+		hasConnected: c.hasConnected, socketBytes: c.socketBytes,
+	}
 	relayed.at.Store(c.at.Load())
 	return relayed
 }

@@ -76,7 +76,7 @@ func (c *Client) CheckRestore(ctx context.Context) error {
 func (c *Client) Restore(ctx context.Context, index uint64, hash string, size int64, open func() (io.ReadCloser, error)) (r wire.RestoreReply, err error) {
 	resp, err := c.send(ctx, call{
 		method: http.MethodPost, path: fmt.Sprintf("/v1/snapshot/restore?index=%d&sha256=%s", index, escapePath(hash)), length: size,
-		body: func() (io.Reader, error) { return open() },
+		body: func() (io.Reader, error) { return open() }, isSingleUse: true,
 	})
 	if err != nil {
 		return r, err

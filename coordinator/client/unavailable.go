@@ -13,6 +13,16 @@ import (
 // failures maps each address to the last error that a call got from that address.
 type failures map[string]error
 
+// hasUnresponsive reports whether the last try at any address was cancelled by its guard.
+func (f failures) hasUnresponsive() bool {
+	for _, err := range f {
+		if errors.Is(err, errUnresponsive) {
+			return true
+		}
+	}
+	return false
+}
+
 // unavailable returns the error for a call that no coordinator served. The error includes the reason given by a
 // coordinator that responded, and lists the addresses that did not respond.
 func (f failures) unavailable(addrs []string) error {
@@ -37,6 +47,11 @@ func (f failures) unavailable(addrs []string) error {
 	}
 	return &wire.Error{Code: wire.CodeNoLeader, Message: reason}
 }
+
+// unknownOutcomeError is a gateway timeout (status 504) of a request that is not safe to repeat.
+type unknownOutcomeError struct{ reply *wire.Error }
+
+func (e *unknownOutcomeError) Error() string { return e.reply.Error() }
 
 // causeOf returns the underlying cause of a transport error, without the address.
 func causeOf(err error) string {

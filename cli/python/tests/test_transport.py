@@ -105,6 +105,36 @@ class TransportTest(unittest.TestCase):
         electing = Coordinator(self, (503, {"error": "no leader"}), (503, {"error": "no leader"}), (200, "done"))
         self.assertEqual(self.transport(electing.addr).request("GET", "/v1/jobs").json(), "done")
 
+    @mock.patch("cohort.transport.pause")
+    def test_a_late_gateway_timeout_is_retried_with_the_same_request_id(self, _: mock.Mock) -> None:
+        proxy = Coordinator(self, (504, "upstream timed out"), (200, "done"))
+        with mock.patch("cohort.transport.time") as clock:
+            clock.monotonic = lambda: 60.0 * len(proxy.seen)  # each response takes a minute
+            self.assertEqual(self.transport(proxy.addr).request("POST", "/v1/jobs", {}).json(), "done")
+        first, second = (headers["Cohort-Request-Id"] for _, _, headers, _ in proxy.seen)
+        self.assertEqual(first, second)
+
+    @mock.patch("cohort.transport.pause")
+    def test_a_retry_waits_longer(self, _: mock.Mock) -> None:
+        transport = self.transport("127.0.0.1:1,127.0.0.1:2")
+        failures = [TimeoutError()] * 4 + [cohort.Denied()]
+        with mock.patch.object(transport, "_connect", side_effect=failures) as connect:
+            self.assertRaises(cohort.Denied, transport.request, "GET", "/v1/jobs")
+        self.assertEqual([call.args[1] for call in connect.call_args_list], [10, 10, 20, 20, 40])
+
+    def test_the_path_of_an_address_is_a_prefix(self) -> None:
+        server = Coordinator(self, (200, "done"))
+        for addr in (f"http://{server.addr}/cohort/", f"{server.addr}/a b/c%2Fd"):
+            self.transport(addr).request("GET", "/v1/jobs")
+        self.assertEqual([path for _, path, _, _ in server.seen], ["/cohort/v1/jobs", "/a%20b/c%2Fd/v1/jobs"])
+
+    def test_proxy_variables_are_ignored(self) -> None:
+        proxy = Coordinator(self, (200, "proxy"))
+        server = Coordinator(self, (200, "direct"))
+        variables = dict.fromkeys(("http_proxy", "HTTP_PROXY", "HTTPS_PROXY"), f"http://{proxy.addr}")
+        with mock.patch.dict("os.environ", variables, clear=True):
+            self.assertEqual(self.transport(server.addr).request("GET", "/v1/jobs").json(), "direct")
+
     def test_a_connection_that_the_server_has_closed_is_replaced(self) -> None:
         server = Coordinator(self, (202, 1), (202, 2), (200, 3))
         transport = self.transport(server.addr)
@@ -133,7 +163,7 @@ class TransportTest(unittest.TestCase):
             self.transport("127.0.0.1:1").request("GET", "/")
 
     def test_an_address_that_is_none_is_named(self) -> None:
-        for addr in ("ftp://a:1", ",", "http://"):
+        for addr in ("ftp://a:1", ",", "http://", "http://a:1/b?c=d", "a:1#b"):
             with self.subTest(addr), self.assertRaisesRegex(ValueError, "addr"):
                 Transport(addr)
 

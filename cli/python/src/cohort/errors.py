@@ -39,5 +39,5 @@ class JobFailed(Error):
 
 BY_STATUS: dict[int, type[Error]] = {
     400: InvalidRequest, 401: Denied, 403: Denied, 404: NotFound, 409: Conflict, 429: Overloaded,
-    502: Unavailable, 503: Unavailable,
+    502: Unavailable, 503: Unavailable, 504: Unavailable,
 }  # fmt: skip

@@ -23,9 +23,10 @@ from cohort.tls import CoordinatorConnection, authority_of, discover, is_static,
 
 PATIENCE = 5.0  # seconds to keep retrying a request while no coordinator can serve it
 TIMEOUT = 90.0  # socket timeout in seconds; a batch of predictions may take 60
-SHORT_TIMEOUT = 10.0  # socket timeout for a small request that can fail over to another coordinator
+SHORT_TIMEOUT = 10.0  # socket timeout for a small request that can fail over; doubles with each retry
 _MAX_BACKOFF = 10.0  # maximum seconds before retrying a request that was rejected for overload, excluding jitter
 _SMALL = 1 << 16  # bytes
+_PATH_CHARACTERS = "/%:@!$&'()*+;="  # not escaped in the path of an address
 
 # The event is set when the caller no longer waits for the call, for example when an asyncio task is cancelled.
 abandoned: ContextVar[threading.Event | None] = ContextVar("abandoned", default=None)
@@ -60,7 +61,10 @@ class Transport:
     def __init__(
         self, addr: str, token: str = "", ca: str | None = None, has_ended: Callable[[], bool] | None = None
     ) -> None:
-        """Send requests to addr. For a temporary local cluster, has_ended reports whether the cluster has exited."""
+        """Send requests to addr. For a temporary local cluster, has_ended reports whether the cluster has exited.
+
+        The path of an address is a prefix of every request's path. HTTP_PROXY and HTTPS_PROXY are ignored.
+        """
         self.is_temporary = has_ended is not None
         self.has_ended = has_ended or (lambda: False)
         scheme = "https" if ca or authority_of(token) or is_static(token) else "http"
@@ -68,9 +72,9 @@ class Transport:
         self.addresses: list[str] = []
         for a in filter(None, (a.strip() for a in addr.split(","))):
             url = urlsplit(a if "://" in a else f"{scheme}://{a}")
-            if url.scheme not in ("http", "https") or not url.hostname:
+            if url.scheme not in ("http", "https") or not url.hostname or url.query or url.fragment:
                 raise ValueError(f"addr={addr!r} is invalid: use HOST:PORT or http://HOST:PORT, separated by commas")
-            self.addresses.append(f"{url.scheme}://{url.netloc}")
+            self.addresses.append(f"{url.scheme}://{url.netloc}{quote(url.path.rstrip('/'), safe=_PATH_CHARACTERS)}")
             if "://" not in a:
                 self._without_scheme.add(self.addresses[-1])
         if not self.addresses:
@@ -110,43 +114,60 @@ class Transport:
                 pause(_backoff(e.retry_after, waited))
 
     def _send(self, method: str, path: str, body: BinaryIO | io.IOBase, headers: dict[str, str]) -> Answer:
-        began, failed = time.monotonic(), dict[str, str]()
+        """Try the addresses in turn. Every request of this client is safe to repeat, even after a gateway timeout."""
+        failed: dict[str, str] = {}
+        began: float | None = None
+        short_timeout = SHORT_TIMEOUT
         while True:
+            has_timed_out = False
             for _ in self.addresses:
                 address = self.addresses[self._next % len(self.addresses)]
                 try:
-                    return self._send_to(address, method, path, body, headers)
+                    return self._send_to(address, method, path, body, headers, short_timeout)
                 except Unavailable as e:
                     failed[address] = str(e)
                 except (OSError, http.client.HTTPException) as e:
                     why = getattr(e, "strerror", None) or str(e) or type(e).__name__
                     failed[address] = f"no response from {address} ({why})"
                     self._trusted.pop(address, None)  # the cluster may have a new CA
+                    has_timed_out |= isinstance(e, TimeoutError)
                 self._next += 1
             if self.has_ended():
                 raise Unavailable("the local cluster has stopped: call cohort.start() to start a new cluster")
+            if has_timed_out:
+                short_timeout = min(2 * short_timeout, TIMEOUT)
+            if began is None:  # the first pass does not count, because an upload or a timeout outlasts PATIENCE
+                began = time.monotonic()
             waited = time.monotonic() - began
-            if waited > PATIENCE:
+            if waited >= PATIENCE:
                 raise Unavailable("; ".join(dict.fromkeys(failed.values())))
             pause(max(0.1, waited / 10))
 
     def _send_to(
-        self, address: str, method: str, path: str, body: BinaryIO | io.IOBase, headers: dict[str, str]
+        self,
+        address: str,
+        method: str,
+        path: str,
+        body: BinaryIO | io.IOBase,
+        headers: dict[str, str],
+        short_timeout: float,
     ) -> Answer:
         pause(0)  # raises if the call was cancelled
         size = body.seek(0, io.SEEK_END)
         body.seek(0)
         is_short = size < _SMALL and len(self.addresses) > 1
-        connection, is_new = self._connect(address, SHORT_TIMEOUT if is_short else TIMEOUT)
+        connection, is_new = self._connect(address, short_timeout if is_short else TIMEOUT)
+        target = urlsplit(address).path + path
         try:
-            connection.request(method, path, body if size else None, {**headers, "Content-Length": str(size)})
+            connection.request(method, target, body if size else None, {**headers, "Content-Length": str(size)})
             reply = connection.getresponse()
             text = reply.read()
         except (ConnectionError, http.client.HTTPException):
             connection.close()
             if is_new:
                 raise
-            return self._send_to(address, method, path, body, headers)  # the server had closed an idle connection
+            # The server had closed an idle connection.
+            return self._send_to(address, method, path, body, headers, short_timeout)
         except BaseException:
             connection.close()
             raise
@@ -186,6 +207,8 @@ def _error_in(reply: http.client.HTTPResponse, text: bytes) -> Error:
         said = json.loads(text)
         message = said.get("error") or said["message"]
     except (ValueError, KeyError, AttributeError):
+        if BY_STATUS.get(reply.status) is Unavailable and reply.headers.get_content_type() == "text/html":
+            text = b""  # a proxy's error page only repeats the status
         message = reply.headers.get("Cohort-Error") or text.decode(errors="replace").strip() or reply.reason
     error = BY_STATUS.get(reply.status, Error)(message)
     retry_after = reply.headers.get("Retry-After", "")
