@@ -47,6 +47,26 @@ func TestOpenAPIDescription_IsValid(t *testing.T) {
 	}
 }
 
+// A generated TypeScript client takes the type of a body with alternatives from the body's own properties.
+func TestOpenAPIDescription_ListsFieldsOfAlternativeBodiesAsOptional(t *testing.T) {
+	t.Parallel()
+	document, err := openapi3.NewLoader().LoadFromData(openAPI)
+	if err != nil {
+		t.Fatal(err)
+	}
+	body := document.Paths.Value("/v1/students/{student}/attempts").Post.RequestBody.Value.Content.Get("application/json").Schema.Value
+	if len(body.AnyOf) != 2 || len(body.Required) > 0 {
+		t.Fatalf("got %d alternatives and the required fields %v, want 2 and none", len(body.AnyOf), body.Required)
+	}
+	for _, alternative := range body.AnyOf {
+		for name := range alternative.Value.Properties {
+			if body.Properties[name] == nil {
+				t.Errorf("the body does not list the field %s", name)
+			}
+		}
+	}
+}
+
 var pathParameter = regexp.MustCompile(`\{(\w+)\}`)
 
 // describeAPI returns the description of all routes in OpenAPI 3.1.
@@ -133,13 +153,37 @@ func (s *schemas) content(body any) object {
 		}
 		return object{string(body): object{"schema": object{"type": "string"}}}
 	case route.Either:
-		var all []object
-		for _, one := range body {
-			all = append(all, s.of(reflect.TypeOf(one)))
-		}
-		return object{string(route.AnyJSON): object{"schema": object{"anyOf": all}}}
+		return object{string(route.AnyJSON): object{"schema": s.anyOf(body)}}
 	}
 	return object{string(route.AnyJSON): object{"schema": s.of(reflect.TypeOf(body))}}
+}
+
+// anyOf returns the schema of a body that has one of several struct types. It also lists the properties of all those
+// types as optional. Without that list, OpenAPI Generator's TypeScript clients require the fields of all types at once.
+func (s *schemas) anyOf(body route.Either) object {
+	var alternatives []object
+	properties := object{}
+	for _, one := range body {
+		t := reflect.TypeOf(one)
+		alternatives = append(alternatives, s.of(t))
+		own, _ := s.structOf(t)["properties"].(object)
+		for name, schema := range own {
+			properties[name] = withoutUnions(schema.(object))
+		}
+	}
+	return object{"anyOf": alternatives, "properties": properties}
+}
+
+// withoutUnions removes lists of types from a schema. OpenAPI Generator names a class after the first occurrence of
+// such a list, so a copy of the list would rename a class in the generated clients.
+func withoutUnions(schema object) object {
+	if _, isUnion := schema["type"].([]string); isUnion {
+		delete(schema, "type")
+	}
+	if items, ok := schema["items"].(object); ok {
+		withoutUnions(items)
+	}
+	return schema
 }
 
 // operationID returns a unique name for a method and path, such as getJobsJobLogs.
