@@ -59,12 +59,8 @@ func (c *Client) send(ctx context.Context, k call) (*http.Response, error) {
 			tries-- // retry the same coordinator, since the others forward to the same leader
 			continue
 		}
-		if unknown, ok := errors.AsType[*unknownOutcomeError](err); ok {
-			return nil, unknown.reply
-		}
-		var reply *wire.Error
-		if errors.As(err, &reply) && reply.Code != wire.CodeNoLeader {
-			return nil, err
+		if reply := finalReply(err); reply != nil {
+			return nil, reply
 		}
 		c.at.CompareAndSwap(at, at+1) // has no effect if a concurrent call has already advanced c.at
 		if ctx.Err() != nil {
@@ -93,6 +89,17 @@ func (c *Client) send(ctx context.Context, k call) (*http.Response, error) {
 			return nil, ctx.Err()
 		}
 	}
+}
+
+// finalReply returns the error response in err if it ends a call, and nil if the call may be retried.
+func finalReply(err error) *wire.Error {
+	if unknown, ok := errors.AsType[*unknownOutcomeError](err); ok {
+		return unknown.reply
+	}
+	if reply, ok := errors.AsType[*wire.Error](err); ok && reply.Code != wire.CodeNoLeader {
+		return reply
+	}
+	return nil
 }
 
 // sendOnce sends a request to one address. An error response is returned as a *wire.Error.

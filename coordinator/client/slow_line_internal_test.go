@@ -189,12 +189,12 @@ func TestSocketBytes_IgnoresSendBuffer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer frozen.Close()
+	defer frozen.Close() //nolint:errcheck // irrelevant to the test
 	conn, err := (&net.Dialer{}).DialContext(t.Context(), "tcp", frozen.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer conn.Close()
+	defer conn.Close() //nolint:errcheck // irrelevant to the test
 	written := 0
 	for block := make([]byte, 1<<20); ; { // until the buffers are full
 		if err := conn.SetWriteDeadline(time.Now().Add(100 * time.Millisecond)); err != nil {
