@@ -76,7 +76,7 @@ func TestManual_YAMLBlocksParse(t *testing.T) {
 	t.Parallel()
 	for _, p := range docs.Pages() {
 		for _, text := range blocks(p.Text, "yaml") {
-			if slices.ContainsFunc([]string{"alerts:", "backup:", "at_rest:", "login:", "retention:", "cors:", "audit:", "static_tokens:"}, func(key string) bool { return strings.HasPrefix(text, key) }) {
+			if slices.ContainsFunc([]string{"alerts:", "backup:", "at_rest:", "login:", "retention:", "cors:", "audit:", "static_tokens:", "tls:"}, func(key string) bool { return strings.HasPrefix(text, key) }) {
 				if err := jobfile.ParseStrict(p.Name, []byte(text), &node.CoordinatorFile{}); err != nil {
 					t.Errorf("%v\n%s", err, text)
 				}

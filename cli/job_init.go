@@ -25,6 +25,7 @@ routes: 127.0.0.1:7074   # connects the coordinators' stream servers; default: a
 #   cert: ./cohort.pem   # your own certificate, served to clients that request one of its names
 #   key: ./cohort.key
 # insecure: true         # allow connections from other machines without TLS; only for trusted networks
+# trusted_proxies: [10.0.0.0/24]   # proxies whose X-Forwarded-For header gives the caller's address; see "cohort docs tls"
 # raft_multiplier: 2     # scales the Raft heartbeat timeout, from 1 to 10; 2 means half a second
 # log: info              # debug | info | warn | error; SIGHUP reloads log, alerts and backup
 # log_format: text       # text | json

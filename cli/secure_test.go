@@ -33,9 +33,15 @@ type secureCluster struct {
 
 func newSecureCluster(t *testing.T) *secureCluster {
 	t.Helper()
+	return newSecureClusterWith(t, "tls: {mode: on}\n")
+}
+
+// newSecureClusterWith starts a cluster whose first coordinator has the given settings, which must enable TLS.
+func newSecureClusterWith(t *testing.T, settings string) *secureCluster {
+	t.Helper()
 	c := &secureCluster{t: t, dir: t.TempDir()}
 	c.env = []string{"XDG_CONFIG_HOME=" + filepath.Join(c.dir, "home")}
-	c.coordinator("c1", "tls: {mode: on}\n")
+	c.coordinator("c1", settings)
 	path := filepath.Join(c.dir, "c1", "admin.token")
 	until(t, "the first admin's token", func() bool {
 		text, err := os.ReadFile(path)

@@ -103,6 +103,8 @@ type Config struct {
 	StaticTokens access.StaticTokens
 	// PlainAPI makes the API require a token even on connections without TLS, such as those from a TLS proxy.
 	PlainAPI bool
+	// TrustedProxies are the proxies whose X-Forwarded-For header gives the caller's address.
+	TrustedProxies access.Proxies
 
 	Login      *oidc.Verifier      // verifies users' OIDC logins; if nil, only tokens are accepted
 	Origins    []string            // CORS origins that may call the application routes; see routes.CheckOrigin

@@ -28,6 +28,10 @@ type server struct {
 	inFlight atomic.Int64 // requests that drain waits for
 }
 
+// idleTimeout is how long the server keeps an idle connection open. Google Cloud's load balancer reuses a connection for
+// 600 s. If the server closed the connection first, a request sent at that moment would fail with status 502.
+const idleTimeout = 620 * time.Second
+
 // serve starts the HTTP server. Until serveAPI is called, the server responds that the node is starting, because
 // reading a long Raft log takes seconds.
 func (n *Node) serve(ctx context.Context) {
@@ -35,7 +39,7 @@ func (n *Node) serve(ctx context.Context) {
 	n.admission = admission.New()
 	s := &server{Server: http.Server{
 		BaseContext:       func(net.Listener) context.Context { return ctx },
-		ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 64 << 10,
+		ReadHeaderTimeout: 10 * time.Second, IdleTimeout: idleTimeout, MaxHeaderBytes: 64 << 10,
 		ErrorLog: panics.ServerLog(n.core.Log), ConnContext: n.admission.ConnContext,
 	}}
 	s.api.Store(&starting)
@@ -147,6 +151,8 @@ func (n *Node) serveAPI() {
 		PlainAPI:     n.cfg.PlainAPI,
 		Login:        n.cfg.Login,
 		Origins:      n.cfg.Origins,
+
+		TrustedProxies: n.cfg.TrustedProxies,
 	})
 	n.routes = api.Routes
 	n.server.api.Store(&api.Handler)

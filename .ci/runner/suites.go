@@ -104,7 +104,7 @@ func systemSuites() []suite {
 			command: ".ci/interop/chromium/install; make build; .ci/web",
 		},
 		{
-			name: "interop", about: "real PostgreSQL, Kafka, S3, Azure, Prometheus, OIDC, Optuna, ONNX Runtime and MLflow",
+			name: "interop", about: "real PostgreSQL, Kafka, S3, Azure, Prometheus, nginx, OIDC, Optuna, ONNX Runtime and MLflow",
 			command: ".ci/interop/run ${INTEROP_FLAGS--short}", soakEnv: "INTEROP_FLAGS=",
 		},
 		{name: "arm", about: "the kernels' tests for arm64 under QEMU, which must give amd64's bits", command: ".ci/arm"},

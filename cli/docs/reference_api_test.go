@@ -24,7 +24,8 @@ which also has the fields of every request and response type named here. New fie
 - An error response is a JSON object with a ´code´ and an ´error´ message.
 - The header ´Cohort-Request-Id´ makes a write idempotent: a request that is repeated with the same ID takes effect once.
 - Endpoints with the parameters ´index´ and ´wait´ support long polling. Set ´index´ to the ´Cohort-Index´ header of the
-  previous response. The server responds as soon as its state has a higher index, or after the ´wait´ time, such as ´30s´.
+  previous response. The server responds as soon as its state has a higher index, or after the ´wait´ time, such as ´20s´.
+  It waits at most 25 seconds, so that load balancers do not time out.
 `
 
 type operation struct {

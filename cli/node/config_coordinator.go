@@ -2,7 +2,9 @@ package node
 
 import (
 	"cmp"
+	"fmt"
 
+	"cohort/coordinator/auth/access"
 	"cohort/coordinator/auth/oidc"
 	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/jobfile"
@@ -37,6 +39,10 @@ type CoordinatorFile struct {
 	// then has full access.
 	Insecure bool       `yaml:"insecure"`
 	TLS      TLSSection `yaml:"tls"`
+	// TrustedProxies lists the IP addresses and CIDR ranges of reverse proxies and load balancers. For their requests,
+	// the audit log and the rate limits use the rightmost address in `X-Forwarded-For` that is not in this list. The
+	// header is ignored in all other requests.
+	TrustedProxies []string `yaml:"trusted_proxies"`
 	// JoinToken is a secret reference to a token from `cohort operator join-token --role coordinator`, or to the token
 	// `static_tokens.coordinator`. If the cluster uses TLS, a joining coordinator needs the token until the coordinator
 	// has received its certificate.
@@ -82,6 +88,11 @@ func (f *CoordinatorFile) check(note jobfile.Noter) {
 	if f.RaftMultiplier < 0 || f.RaftMultiplier > consensus.MaxMultiplier {
 		note("raft_multiplier", "is %d; want 1 to %d", f.RaftMultiplier, consensus.MaxMultiplier)
 	}
+	for k, entry := range f.TrustedProxies {
+		if _, err := access.ParseProxy(entry); err != nil {
+			note(fmt.Sprintf("trusted_proxies[%d]", k), "%v", err)
+		}
+	}
 	checkLog(note, f.Log, f.LogFormat)
 	f.Alerts.Check("alerts", note)
 	f.Backup.check(note)
@@ -97,7 +108,7 @@ func (f *CoordinatorFile) Coordinator() Coordinator {
 	return Coordinator{
 		ID: f.ID, DataDir: f.DataDir,
 		HTTP: f.HTTP, Raft: f.Raft, Gossip: f.Gossip, Stream: f.Stream, Routes: f.Routes,
-		Join: f.Join, Advertise: f.Advertise, Insecure: f.Insecure, TLS: f.TLS.settings(),
+		Join: f.Join, Advertise: f.Advertise, Insecure: f.Insecure, TLS: f.TLS.settings(), TrustedProxies: f.TrustedProxies,
 		RaftMultiplier: f.RaftMultiplier, Login: f.Login, Origins: f.CORS.Origins, Alerts: f.Alerts,
 		Backups: f.Backup.schedule(), AtRest: f.AtRest, Retention: f.Retention.rules(), Audit: f.Audit.rules(),
 	}

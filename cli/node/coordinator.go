@@ -49,6 +49,7 @@ type Coordinator struct {
 	Logger                     *slog.Logger
 	Login                      oidc.Config // already validated; the zero value disables single sign-on
 	Origins                    []string    // already validated; CORS origins that may use the application routes
+	TrustedProxies             []string    // IP addresses and CIDR ranges of reverse proxies
 	AdminToken                 string      // authorizes overriding gates; may be empty
 	StaticTokens               access.StaticTokens
 	MaskKey                    []byte             // key that masks student IDs; see coordinator.Config
@@ -194,9 +195,13 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 	config.PublicSettings = map[string]any{
 		"http": w.HTTP, "raft": w.Raft, "gossip": w.Gossip, "stream": w.Stream, "routes": w.Routes, "join": w.Join,
 		"advertise": w.Advertise, "insecure": w.Insecure, "tls.mode": w.TLS.Mode, "tls.names": w.TLS.Names,
+		"trusted_proxies": w.TrustedProxies,
 	}
 	config.StaticTokens = w.StaticTokens
 	config.PlainAPI = w.TLS.PlainAPI && w.TLS.Mode != TLSBoth
+	if config.TrustedProxies, err = access.ParseProxies(w.TrustedProxies); err != nil {
+		return config, fmt.Errorf("trusted_proxies: %w", err)
+	}
 	if config.Receivers, err = notify.Open(w.Alerts.Receivers); err != nil {
 		return config, err
 	}

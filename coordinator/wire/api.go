@@ -5,7 +5,7 @@ import "encoding/json"
 // Conventions of the HTTP API, version 1. GET /v1/openapi.json describes all routes.
 //
 // Every write accepts the header "Cohort-Request-Id". Every read of the state returns the header "Cohort-Index" and
-// accepts ?index=N&wait=30s, which makes it a blocking query: the server responds when the result's index exceeds N or
+// accepts ?index=N&wait=20s, which makes it a blocking query: the server responds when the result's index exceeds N or
 // the wait time is over. The body of an error response is an Error as JSON. In a path, {job} is a job's id, a unique
 // prefix of an id, or a name, which selects the newest job with that name.
 

@@ -32,7 +32,7 @@ coordinators:
   nodeSelector: {}
   tolerations: []
   affinity: {}               # replaces the default, which prefers a different node for each pod
-  config: {}                 # extra configuration, such as backup, alerts or login; see "cohort job init coordinator"
+  config: {}                 # extra configuration, such as backup, alerts, login or trusted_proxies; see "cohort job init coordinator"
 
 workers:
   replicas: 2

@@ -19,7 +19,7 @@ type api struct {
 	Deps
 	mux        *http.ServeMux
 	routes     map[string]route.Route // by pattern
-	rejections rejectionLimiter
+	allowances allowances
 	inFlight   inFlightCounter
 	warnings   jobWarnings
 	counter    *datasets.Counter

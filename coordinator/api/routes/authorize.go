@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"net"
 	"net/http"
 	"strings"
 	"time"
@@ -33,10 +32,8 @@ func (a *api) admit(rt *route.Route, r *http.Request) (*http.Request, error) {
 	if err == nil {
 		err = checkAccess(rt, id, r.PathValue("node"))
 	}
-	if !a.isOpen(r) && !id.Proven && (err != nil || strings.HasPrefix(rt.Pattern, "POST /v1/login")) {
-		if from, _, _ := net.SplitHostPort(r.RemoteAddr); a.rejections.tooMany(from) {
-			return r, &wire.Error{Code: wire.CodeTooMany, Message: "too many requests from this address were rejected: try again in a minute"}
-		}
+	if !a.isOpen(r) && !id.Proven {
+		err = a.limitUnauthenticated(rt, r, id.From, err)
 	}
 	if err != nil {
 		return r, err
@@ -44,14 +41,30 @@ func (a *api) admit(rt *route.Route, r *http.Request) (*http.Request, error) {
 	return r.WithContext(access.With(r.Context(), id)), nil
 }
 
+// limitUnauthenticated counts an unauthenticated request from an address against its allowance. rejection is the reason
+// why the request was rejected, or nil. The result is rejection, unless the allowance is used up.
+func (a *api) limitUnauthenticated(rt *route.Route, r *http.Request, address string, rejection error) error {
+	if rejection != nil {
+		token, _ := access.BearerToken(r.Header)
+		if !a.allowances.allowRejection(address, token) {
+			return &wire.Error{Code: wire.CodeTooMany, Message: "too many requests from this address were rejected: " + rejection.Error()}
+		}
+		return rejection
+	}
+	if strings.HasPrefix(rt.Pattern, "POST /v1/login") && !a.allowances.allowLogin(address) {
+		return &wire.Error{Code: wire.CodeTooMany, Message: "too many login requests came from this address: try again in a minute"}
+	}
+	return nil
+}
+
 // isOpen reports whether a request needs no token. That holds for connections without TLS, which are meant for
 // loopback addresses and trusted networks, unless they come from a proxy that terminates TLS (tls.plain_api).
 func (a *api) isOpen(r *http.Request) bool { return r.TLS == nil && !a.PlainAPI }
 
-// identify authenticates a request and returns the caller's identity.
+// identify authenticates a request and returns the caller's identity. After an error, the identity still has the
+// caller's address.
 func (a *api) identify(r *http.Request) (access.Identity, error) {
-	id := access.Identity{Name: r.Header.Get(wire.HeaderActor)}
-	id.From, _, _ = net.SplitHostPort(r.RemoteAddr) // empty in a simulation
+	id := access.Identity{Name: r.Header.Get(wire.HeaderActor), From: a.TrustedProxies.CallerAddress(r)}
 	var forwarded access.Identity
 	if text := r.Header.Get(headerCallerIdentity); text != "" && json.Unmarshal([]byte(text), &forwarded) != nil {
 		return id, service.Invalid("the header %s is invalid", headerCallerIdentity)
@@ -75,10 +88,13 @@ func (a *api) identify(r *http.Request) (access.Identity, error) {
 	if err != nil && a.isOpen(r) {
 		return id, nil // ignore a bad token if none is required; isAdmin still rejects it for admin-only actions
 	}
-	if proven.Joining && r.TLS == nil && a.PlainAPI {
-		return access.Identity{}, &wire.Error{Code: wire.CodeDenied, Message: "a join token requires a direct TLS connection to a coordinator"}
+	if err != nil {
+		return id, err
 	}
-	return proven, err
+	if proven.Joining && r.TLS == nil && a.PlainAPI {
+		return id, &wire.Error{Code: wire.CodeDenied, Message: "a join token requires a direct TLS connection to a coordinator"}
+	}
+	return proven, nil
 }
 
 // peerOf returns the node that a request's client certificate identifies. The role is empty without a certificate.

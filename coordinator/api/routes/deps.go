@@ -65,6 +65,8 @@ type Deps struct {
 	PlainAPI     bool                // if true, callers need a token even on connections without TLS
 	Login        *oidc.Verifier      // verifies single sign-on logins; nil if only tokens are used
 	Origins      []string            // CORS origins that may use the application routes; see CheckOrigin
+
+	TrustedProxies access.Proxies // proxies whose X-Forwarded-For header gives the caller's address
 }
 
 // Consensus is the part of consensus.Node that the API needs. Handlers call it concurrently.

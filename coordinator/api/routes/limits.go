@@ -9,8 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/time/rate"
-
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
@@ -18,11 +16,9 @@ import (
 
 // Request limits. They are far above what legitimate clients need, and only stop broken or malicious clients.
 const (
-	maxBody                 = 4 << 20         // maximum body size in bytes, except on route.Large routes
-	bodyTimeout             = time.Minute     // time limit for receiving a body, except on route.Large routes
-	bodyIdleTimeout         = time.Minute     // maximum pause within a body on a route.Large route
-	rejectionBurst          = 50              // burst of logins and rejected requests allowed per address
-	rejectionRefillInterval = time.Second / 5 // refill interval of the per-address rate limiter, whose burst is rejectionBurst
+	maxBody         = 4 << 20     // maximum body size in bytes, except on route.Large routes
+	bodyTimeout     = time.Minute // time limit for receiving a body, except on route.Large routes
+	bodyIdleTimeout = time.Minute // maximum pause within a body on a route.Large route
 
 	// maxConcurrentRequests is the maximum number of concurrent requests per caller on one coordinator. It also limits the rate: at
 	// 50 ms per request, a caller gets 40,000 responses per second.
@@ -72,29 +68,6 @@ func (b *timedBody) Read(p []byte) (int, error) {
 		_ = b.control.SetReadDeadline(time.Time{})
 	}
 	return n, err
-}
-
-// rejectionLimiter limits how many login requests and rejected unauthenticated requests each client address may send. This
-// prevents token guessing and protects the login provider from floods.
-type rejectionLimiter struct {
-	mu      sync.Mutex // guards the fields below
-	callers map[string]*rate.Limiter
-}
-
-// maxTrackedAddresses is the maximum number of tracked addresses. When it is reached, all limiters are discarded.
-const maxTrackedAddresses = 10_000
-
-// tooMany counts a request from an address, and reports whether the address has exceeded its rate limit.
-func (f *rejectionLimiter) tooMany(from string) bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if len(f.callers) >= maxTrackedAddresses || f.callers == nil {
-		f.callers = map[string]*rate.Limiter{}
-	}
-	if f.callers[from] == nil {
-		f.callers[from] = rate.NewLimiter(rate.Every(rejectionRefillInterval), rejectionBurst)
-	}
-	return !f.callers[from].Allow()
 }
 
 // inFlightCounter counts the requests in progress for each caller.

@@ -40,7 +40,7 @@ func TestAuth_RateLimitsInvalidTokens(t *testing.T) {
 		})
 		return status
 	}
-	for k := range rejectionBurst {
+	for k := range allowanceBurst {
 		if status := ask("192.0.2.1", "guess"); status != http.StatusUnauthorized {
 			t.Fatalf("wrong token %d: %d", k, status)
 		}

@@ -65,9 +65,6 @@ func writeWatched(w http.ResponseWriter, r *http.Request, v *state.View, reply a
 	return writeCompressed(w, r, v.Index(), reply)
 }
 
-// maxWait is the maximum wait of a blocking query.
-const maxWait = time.Minute
-
 // query holds the parameters of a blocking query.
 type query struct {
 	index uint64        // respond as soon as the state's index is higher
@@ -85,7 +82,7 @@ func parseQuery(r *http.Request) (q query, err error) {
 			return q, &wire.Error{Code: wire.CodeInvalid, Message: fmt.Sprintf("wait %q is not a duration such as 30s", s)}
 		}
 	}
-	q.wait = min(q.wait, maxWait)
+	q.wait = min(q.wait, route.MaxWait)
 	return q, nil
 }
 

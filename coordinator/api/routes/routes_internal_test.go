@@ -299,8 +299,8 @@ func TestAuth_Returns503ForUnknownTokenDuringStartup(t *testing.T) {
 	a := newGuardedAPI(t)
 	a.Consensus = starting{}
 	status, reply := call(t, a, "GET /v1/jobs", withToken("new"))
-	if status != http.StatusServiceUnavailable || reply.Code != wire.CodeNoLeader || len(a.rejections.callers) > 0 {
-		t.Errorf("%d %s, refused: %v", status, reply.Message, a.rejections.callers)
+	if status != http.StatusServiceUnavailable || reply.Code != wire.CodeNoLeader || len(a.allowances.limiters) > 0 {
+		t.Errorf("%d %s, refused: %v", status, reply.Message, a.allowances.limiters)
 	}
 }
 

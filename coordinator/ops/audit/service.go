@@ -144,11 +144,8 @@ func (s *Service) publishKey(ctx context.Context, v *state.View) {
 	s.c.Try(ctx, wire.CmdPutAudit, wire.PutAudit{Key: key})
 }
 
-// Limits of a page of the trail.
-const (
-	pageLength = 1000 // lines
-	maxWait    = time.Minute
-)
+// pageLength is the maximum number of lines in a page of the trail.
+const pageLength = 1000
 
 // serveTrail returns a page of the trail. See trailParameters for the query parameters.
 func (s *Service) serveTrail(r *http.Request) (wire.AuditPage, error) {
@@ -173,7 +170,7 @@ func (s *Service) serveTrail(r *http.Request) (wire.AuditPage, error) {
 		if q.Wait, err = time.ParseDuration(text); err != nil || q.Wait < 0 {
 			return wire.AuditPage{}, invalidParameter(query, "wait", "not a duration such as 30s")
 		}
-		q.Wait = min(q.Wait, maxWait)
+		q.Wait = min(q.Wait, route.MaxWait)
 	}
 	return s.c.Trail.Read(r.Context(), q)
 }

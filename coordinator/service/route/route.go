@@ -5,6 +5,7 @@ package route
 import (
 	"net/http"
 	"slices"
+	"time"
 
 	"cohort/coordinator/wire"
 )
@@ -104,5 +105,9 @@ var (
 	Model = Param("model", "", "Model name, or the header Cohort-Model. Omit it for the default model.")
 	Ports = Param("ports", true, "If false, skip the connectivity check to the other coordinators.")
 	Index = Param("index", 0, "Blocking query: wait until the state's index is higher than this value. Pass the Cohort-Index header of the previous response.")
-	Wait  = Param("wait", "", "Maximum time that a blocking query waits, such as 30s.")
+	Wait  = Param("wait", "", "Maximum time that a blocking query waits, such as 20s. The server waits at most 25s.")
 )
+
+// MaxWait is the maximum time that the server holds a blocking query, whatever its parameter Wait says. Google Cloud's
+// load balancer abandons a request after 30 s by default. The remaining time is for forwarding and for the response.
+const MaxWait = 25 * time.Second

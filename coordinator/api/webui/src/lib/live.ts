@@ -130,7 +130,7 @@ function share(path: string, wait: string, show: (live: Live<unknown>) => void):
 // useLive follows an API path, or reads nothing if the path is undefined. Some values, such as training
 // progress, are not replicated state, so their changes do not end a blocking query. Use a short `wait` for
 // them.
-export function useLive<T>(path: string | undefined, wait = '30s', turn: unknown = 0): Live<T> {
+export function useLive<T>(path: string | undefined, wait = '20s', turn: unknown = 0): Live<T> {
   const [live, setLive] = useState<{ path?: string | undefined; now: Live<T> }>({ now: {} })
   useEffect(() => {
     if (!path) return
