@@ -41,7 +41,7 @@ type CoordinatorFile struct {
 	TLS      TLSSection `yaml:"tls"`
 	// TrustedProxies lists the IP addresses and CIDR ranges of reverse proxies and load balancers. For their requests,
 	// the audit log and the rate limits use the rightmost address in `X-Forwarded-For` that is not in this list. The
-	// header is ignored in all other requests.
+	// header is ignored in all other requests. Quote IPv6 addresses.
 	TrustedProxies []string `yaml:"trusted_proxies"`
 	// JoinToken is a secret reference to a token from `cohort operator join-token --role coordinator`, or to the token
 	// `static_tokens.coordinator`. If the cluster uses TLS, a joining coordinator needs the token until the coordinator
