@@ -76,7 +76,7 @@ func formatLabels(m map[string]string) string {
 }
 
 func (p *program) alertShowCommand() *cli.Command {
-	return p.command("show", "ID", "show an incident and the notifications sent for it", clientFlags(), func(c *cli.Context) error {
+	return p.command("show", "ID", "show an incident, its notifications and the receivers' errors", clientFlags(), func(c *cli.Context) error {
 		api, err := p.client(c)
 		if err != nil {
 			return err
@@ -92,7 +92,7 @@ func (p *program) alertShowCommand() *cli.Command {
 			{"id", a.ID},
 			{"rule", a.Rule},
 			{"status", alertStatus(a)},
-			{"labels", valueOrDash(formatLabels(a.Labels))},
+			{"labels", valueOrDash(oneLine(formatLabels(a.Labels)))},
 			{"since", formatUTC(a.Since)},
 			{"over", valueOrDash(formatUTC(a.Ended))},
 			{"count", fmt.Sprint(a.Count)},
@@ -103,8 +103,19 @@ func (p *program) alertShowCommand() *cli.Command {
 		for _, r := range slices.Sorted(maps.Keys(a.Notified)) {
 			rows = append(rows, []string{"told " + r, formatUTC(a.Notified[r])})
 		}
+		for _, r := range slices.Sorted(maps.Keys(a.Refused)) {
+			rows = append(rows, []string{"refused by " + r, formatUTC(a.Refused[r])})
+		}
+		for _, e := range a.ReceiverErrors {
+			rows = append(rows, []string{"last error of " + e.Receiver, formatReceiverError(e)})
+		}
 		return p.printTable("KEY | VALUE", append(rows, []string{"text", oneLine(a.Text)}))
 	})
+}
+
+// formatReceiverError formats an error with its time.
+func formatReceiverError(e wire.ReceiverError) string {
+	return oneLine(e.Error) + " (" + formatUTC(e.At) + ")"
 }
 
 func formatUTC(ms int64) string {

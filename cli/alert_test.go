@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -22,12 +23,16 @@ func alertsOf(t *testing.T, url string) (all []wire.AlertView) {
 	return all
 }
 
-// The alert rule for a cluster without workers fires, a webhook is notified, and a user acknowledges and silences the
-// incident.
+// The alert rule for a cluster without workers fires, one webhook is notified and another refuses, and a user
+// acknowledges and silences the incident.
 func TestAlert_FiresNotifiesWebhookAndIsAcknowledged(t *testing.T) {
 	t.Parallel()
 	told := make(chan string, 10)
-	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/hunter2" {
+			w.WriteHeader(http.StatusBadRequest)
+			return
+		}
 		text, _ := io.ReadAll(r.Body)
 		told <- string(text)
 	}))
@@ -35,7 +40,7 @@ func TestAlert_FiresNotifiesWebhookAndIsAcknowledged(t *testing.T) {
 	dir, http := t.TempDir(), porttest.Address(t)
 	background(t, "coordinator", "--config", write(t, "c.yaml", "id: c\ndata_dir: "+dir+"/c\nhttp: "+http+
 		"\nraft: 127.0.0.1:0\ngossip: "+porttest.Address(t)+"\nstream: "+porttest.Address(t)+"\nalerts:\n  receivers: [{name: hook, kind: webhook, url: '"+hook.URL+
-		"'}]\n  rules: [{name: idle, when: no-workers, for: 1s}]\n"))
+		"'}, {name: picky, kind: webhook, url: '"+hook.URL+"/hunter2'}]\n  rules: [{name: idle, when: no-workers, for: 1s}]\n"))
 	run := func(args ...string) outcome {
 		t.Helper()
 		return cohort(t, "", []string{"USER=ann"}, append(args, "--addr", http)...)
@@ -68,7 +73,14 @@ func TestAlert_FiresNotifiesWebhookAndIsAcknowledged(t *testing.T) {
 	run("alert", "ack", "al-zz").expect(t, 4, `no alert "al-zz"`)
 	run("alert", "show", "al-zz").expect(t, 4, `no alert "al-zz"`)
 	until(t, "the notice is kept", func() bool { return alertsOf(t, http)[0].Notified["hook"] != 0 })
-	for _, part := range []string{"acknowledged", "ann", "on it", "told hook  ", "cohort node undrain NODE"} {
+	until(t, "the refusal is kept", func() bool { return alertsOf(t, http)[0].Refused["picky"] != 0 })
+	const refusal = "the receiver responded with status 400"
+	until(t, "the error is kept", func() bool { return strings.Contains(run("alert", "show", a.ID).out, refusal) })
+	if o := run("doctor", "--data-dir", dir); !regexp.MustCompile(`receivers +warn .*picky: `+refusal).MatchString(o.out) || strings.Contains(o.out, "hunter2") {
+		t.Errorf("got %+v, want a warning without the URL", o)
+	}
+	scrape(t, "http://"+http+"/metrics", `cohort_alert_receiver_failing{error="`+refusal+`",receiver="picky",recipient=""} 1`)
+	for _, part := range []string{"acknowledged", "ann", "on it", "told hook  ", "refused by picky  ", "last error of picky  ", "cohort node undrain NODE"} {
 		if o := run("alert", "show", a.ID); !strings.Contains(o.out, part) {
 			t.Errorf("show does not say %q: %s", part, o.out)
 		}

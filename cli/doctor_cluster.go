@@ -45,6 +45,7 @@ func (p *program) checkCluster(c *cli.Context) ([]finding, error) {
 		return []finding{{"cluster", "bad", fmt.Sprintf("%s: %v", addr, err)}}, nil
 	}
 	list := []finding{{"cluster", "ok", fmt.Sprintf("%s: leader %s, %d workers, version %s", addr, valueOrDash(s.Leader), len(nodes), s.Version)}}
+	receivers := checkReceivers(api.ReceiverErrors(ctx))
 	checkups, err := p.checkUpCoordinators(c)
 	if err != nil {
 		list = append(list, finding{"coordinators", "warn", fmt.Sprintf("not checked, because they cannot be listed: %v", err)})
@@ -53,7 +54,23 @@ func (p *program) checkCluster(c *cli.Context) ([]finding, error) {
 	if err != nil {
 		return nil, err
 	}
-	return slices.Concat(list, checkCoordinators(checkups), checkWorkers(nodes), checkCertificates(c.Context, token, addr)), nil
+	return slices.Concat(list, checkCoordinators(checkups), checkWorkers(nodes), receivers, checkCertificates(c.Context, token, addr)), nil
+}
+
+// checkReceivers returns a warning for each error of an alert receiver. err is the error of the request that listed
+// them. Coordinators of older releases lack the route.
+func checkReceivers(failures []wire.ReceiverError, err error) []finding {
+	if reply, ok := errors.AsType[*wire.Error](err); ok && reply.Code == wire.CodeNotFound {
+		return nil
+	}
+	if err != nil {
+		return []finding{{"receivers", "warn", fmt.Sprintf("not checked, because their errors cannot be listed: %v", err)}}
+	}
+	var list []finding
+	for _, e := range failures {
+		list = append(list, finding{"receivers", "warn", "an alert was not delivered to " + e.Receiver + ": " + formatReceiverError(e)})
+	}
+	return list
 }
 
 // checkup is one coordinator's response to a checkup request.

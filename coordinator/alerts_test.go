@@ -2,15 +2,18 @@ package coordinator_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
+	"cohort/coordinator"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/ops/alert"
 	"cohort/coordinator/ops/alert/notify"
@@ -104,5 +107,55 @@ func TestSimulatedAlerts_NotifyOnceAcrossLeaderChange(t *testing.T) {
 		if d := cmp.Diff(want, box.all()); d != "" {
 			t.Errorf("a worker that left: %s", d)
 		}
+	})
+}
+
+// switchedReceiver fails until it is repaired.
+type switchedReceiver struct {
+	recordingReceiver
+	repaired atomic.Bool
+}
+
+func (r *switchedReceiver) Send(ctx context.Context, n alert.Notice) error {
+	if !r.repaired.Load() {
+		return errors.New("down")
+	}
+	return r.recordingReceiver.Send(ctx, n)
+}
+
+func TestSimulatedAlerts_KeepReceiverErrorsAcrossLeaderChange(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		box := &switchedReceiver{}
+		rules := []jobfile.AlertRule{{Name: "idle", When: jobfile.WhenNoWorkers}}
+		receivers := []notify.Named{{Receiver: box, Name: "box"}, {Receiver: &switchedReceiver{}, Name: "gone"}}
+		w := newSimClusterWith(t, seed(t), rules, receivers)
+		defer w.close()
+		w.leader()
+		api := w.client("user")
+		expectFailing := func(when string, want ...string) {
+			t.Helper()
+			failures, err := api.ReceiverErrors(t.Context())
+			var got []string
+			for _, e := range failures {
+				got = append(got, e.Receiver)
+			}
+			if err != nil || !slices.Equal(got, want) {
+				t.Fatalf("%s: got %v, %v, want errors of %v", when, failures, err, want)
+			}
+		}
+		sleep(20 * time.Second)
+		expectFailing("at first", "box", "gone")
+		w.stopCoordinator(w.leader(), false)
+		box.repaired.Store(true)
+		expectFailing("under the next leader", "box", "gone")
+		sleep(15 * time.Second)
+		expectFailing("after a success", "gone")
+		if d := cmp.Diff([]string{"idle firing 1"}, box.all()); d != "" {
+			t.Error(d)
+		}
+		w.coordinators[w.leader()].Reload(coordinator.Reloadable{Rules: rules, Receivers: receivers[:1]})
+		sleep(3 * time.Second)
+		expectFailing("after the removal")
 	})
 }

@@ -21,6 +21,12 @@ func (c *Client) Alert(ctx context.Context, id string) (r wire.AlertView, err er
 	return r, err
 }
 
+// ReceiverErrors lists the last error of each failing alert receiver.
+func (c *Client) ReceiverErrors(ctx context.Context) (r []wire.ReceiverError, err error) {
+	_, err = c.do(ctx, http.MethodGet, "/v1/alerts/receiver-errors", nil, &r)
+	return r, err
+}
+
 // AckAlert acknowledges an incident in the caller's name.
 func (c *Client) AckAlert(ctx context.Context, id string, q wire.AckRequest) (r wire.SubmitReply, err error) {
 	_, err = c.do(ctx, http.MethodPost, "/v1/alerts/"+escapePath(id)+"/ack", q, &r)

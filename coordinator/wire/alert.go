@@ -22,7 +22,8 @@ type Alert struct {
 	Since    int64             `json:"since_ms"`
 	Ended    int64             `json:"ended_ms,omitempty"`
 	Grown    int64             `json:"grown_ms,omitempty"` // when count last increased
-	Notified map[string]int64  `json:"notified,omitempty"` // time of the last notification, by receiver
+	Notified map[string]int64  `json:"notified,omitempty"` // time of the last notification, by receiver, or by "RECEIVER ADDRESS" if the recipients of an email differ
+	Refused  map[string]int64  `json:"refused,omitempty"`  // time of the last permanently refused notification, with keys as in notified
 	By       string            `json:"by,omitempty"`       // who acknowledged it
 	Note     string            `json:"note,omitempty"`
 	Meta
@@ -43,6 +44,8 @@ type Silence struct {
 type PutAlerts struct {
 	Alerts []Alert           `json:"alerts,omitempty"`
 	Told   []DeliveredNotice `json:"told,omitempty"`
+	// ReceiverErrors replaces the errors of the listed receivers and recipients. An empty Error deletes the record.
+	ReceiverErrors []ReceiverError `json:"receiver_errors,omitempty"`
 }
 
 // DeliveredNotice records that a receiver was told the status that an incident had at the time At.
@@ -50,6 +53,16 @@ type DeliveredNotice struct {
 	ID       string `json:"id"`
 	Receiver string `json:"receiver"`
 	At       int64  `json:"at_ms"`
+	Refused  bool   `json:"refused,omitempty"` // the receiver refused the notification permanently
+}
+
+// ReceiverError is the failure of the last attempt to notify a receiver, or one recipient of an email receiver.
+type ReceiverError struct {
+	Receiver  string `json:"receiver"`
+	Recipient string `json:"recipient,omitempty"` // the email address, if the error does not concern the whole receiver
+	Error     string `json:"error"`               // contains no URL and no password
+	At        int64  `json:"at_ms"`
+	RetryAt   int64  `json:"retry_at_ms,omitempty"` // end of the pause that the receiver requested with Retry-After
 }
 
 // AckAlert acknowledges an incident: a user is taking care of it.

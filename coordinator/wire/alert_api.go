@@ -3,6 +3,7 @@ package wire
 // HTTP routes for incidents and silences:
 //
 //	GET  /v1/alerts?ended=N           []AlertView: open incidents, oldest first, then the last N that ended
+//	GET  /v1/alerts/receiver-errors   []ReceiverError
 //	GET  /v1/alerts/{id}              AlertView
 //	POST /v1/alerts/{id}/ack          AckRequest      SubmitReply
 //	GET  /v1/silences                 []Silence, including expired silences
@@ -13,6 +14,8 @@ package wire
 type AlertView struct {
 	Alert
 	Silence string `json:"silence,omitempty"` // the silence that currently suppresses notifications
+	// ReceiverErrors lists the current errors of all receivers. Lists of alerts omit it.
+	ReceiverErrors []ReceiverError `json:"receiver_errors,omitempty"`
 }
 
 // AckRequest acknowledges an alert on behalf of the caller.

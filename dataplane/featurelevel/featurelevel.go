@@ -297,6 +297,8 @@ const (
 	NEONKernels = 24
 	// QuietRuns lets a run skip its training if it has no new answers, or too few.
 	QuietRuns = 24
+	// ReceiverErrors stores the last error of each alert receiver, and the notifications that a receiver has refused.
+	ReceiverErrors = 24
 	// RefusedResults makes a result that is refused under a valid token end its task.
 	RefusedResults = 24
 	// SafeRetraining makes the retraining after an erasure replace only the version that it was made for. Rollbacks skip

@@ -23,6 +23,13 @@ groups:
         annotations:
           summary: "cohort: {{ $labels.rule }}"
           description: "Run \"cohort alert list\" to see the incident and \"cohort alert show\" to see what to do. Acknowledging it in cohort resolves this alert."
+      - alert: CohortReceiverFails
+        expr: max by (receiver) (cohort_alert_receiver_failing) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "cohort cannot notify the receiver {{ $labels.receiver }}"
+          description: "Run \"cohort doctor\" to see the receiver's last error."
       - alert: CohortAuditFails
         expr: increase(cohort_audit_failures_total[10m]) > 0
         labels: {severity: critical}

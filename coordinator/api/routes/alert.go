@@ -20,6 +20,8 @@ func (a *api) alertRoutes() []route.Route {
 	return []route.Route{
 		route.OnLeader("GET /v1/alerts", route.Readers, watchHandler(a, a.listAlerts),
 			"List open alerts, followed by the most recently resolved alerts", route.Param("ended", 0, "Number of resolved alerts to include.")),
+		route.OnLeader("GET /v1/alerts/receiver-errors", route.Readers, watchHandler(a, a.listReceiverErrors),
+			"List the last error of each failing alert receiver"),
 		route.OnLeader("GET /v1/alerts/{id}", route.Readers, watchHandler(a, a.getAlert), "Get an alert"),
 		route.OnLeader("POST /v1/alerts/{id}/ack", route.Operators, route.JSON(a.ackAlert), "Acknowledge an alert"),
 		route.OnLeader("GET /v1/silences", route.Readers, watchHandler(a, a.listSilences), "List silences"),
@@ -55,7 +57,13 @@ func (a *api) getAlert(r *http.Request, v *state.View, on *state.Watch) (wire.Al
 	if err != nil {
 		return wire.AlertView{}, err
 	}
-	return alertView(k, v.Silences(on)), nil
+	view := alertView(k, v.Silences(on))
+	view.ReceiverErrors = v.ReceiverErrors(on)
+	return view, nil
+}
+
+func (a *api) listReceiverErrors(_ *http.Request, v *state.View, on *state.Watch) ([]wire.ReceiverError, error) {
+	return v.ReceiverErrors(on), nil
 }
 
 // findAlert returns the alert with the given ID or ID prefix.

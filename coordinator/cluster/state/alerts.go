@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // keepAlerts is the maximum number of resolved incidents that are kept. The same limit applies to expired silences.
@@ -15,7 +16,7 @@ func (t *tx) alert(id string) *wire.Alert {
 	return firstRecord[wire.Alert](t.Txn, tableAlerts, "id", id)
 }
 
-// putAlerts stores the incidents that the leader detected, and the times at which receivers were notified.
+// putAlerts stores the incidents that the leader detected, and the results of notifying the receivers.
 func (t *tx) putAlerts(c wire.PutAlerts) (string, *wire.Error) {
 	for _, a := range c.Alerts {
 		if a.ID == "" || a.Rule == "" || a.Since == 0 {
@@ -24,10 +25,9 @@ func (t *tx) putAlerts(c wire.PutAlerts) (string, *wire.Error) {
 		t.putAlert(a)
 	}
 	for _, notification := range c.Told {
-		if old := t.alert(notification.ID); old != nil {
-			t.setAlert(*old, func(a *wire.Alert) { markNotified(a, notification.Receiver, notification.At) })
-		}
+		t.markNotified(notification)
 	}
+	t.putReceiverErrors(c.ReceiverErrors)
 	t.dropAlerts()
 	return "", nil
 }
@@ -39,14 +39,28 @@ func (t *tx) setAlert(a wire.Alert, change func(*wire.Alert)) {
 	t.put(tableAlerts, &a)
 }
 
-// markNotified records when a receiver was last notified. The time never decreases, because notifications may be
-// recorded out of order.
-func markNotified(a *wire.Alert, receiver string, at int64) {
-	a.Notified = maps.Clone(a.Notified)
-	if a.Notified == nil {
-		a.Notified = map[string]int64{}
+// markNotified records when a receiver was last notified, or last refused a notification.
+func (t *tx) markNotified(n wire.DeliveredNotice) {
+	old := t.alert(n.ID)
+	if old == nil {
+		return
 	}
-	a.Notified[receiver] = max(a.Notified[receiver], at)
+	t.setAlert(*old, func(a *wire.Alert) {
+		if n.Refused && t.level() >= featurelevel.ReceiverErrors {
+			a.Refused = withLatestTime(a.Refused, n.Receiver, n.At)
+		} else {
+			a.Notified = withLatestTime(a.Notified, n.Receiver, n.At)
+		}
+	})
+}
+
+// withLatestTime returns a copy of times with a receiver's new time. The time never decreases, because notifications may
+// be recorded out of order.
+func withLatestTime(times map[string]int64, receiver string, at int64) map[string]int64 {
+	updated := map[string]int64{}
+	maps.Copy(updated, times)
+	updated[receiver] = max(updated[receiver], at)
+	return updated
 }
 
 // putAlert stores an incident that the leader detected. It preserves the acknowledgement, which a user sets, and the
@@ -56,6 +70,7 @@ func (t *tx) putAlert(a wire.Alert) {
 	if old == nil {
 		a.By = ""
 		a.Note = ""
+		a.Refused = nil
 		a.CreateIndex = t.index
 		t.setAlert(a, noChange)
 		return
@@ -66,6 +81,7 @@ func (t *tx) putAlert(a wire.Alert) {
 	a.By = old.By
 	a.Note = old.Note
 	a.Notified = old.Notified
+	a.Refused = old.Refused
 	a.Since = old.Since
 	a.CreateIndex = old.CreateIndex
 	if a.Status == wire.AlertFiring {
@@ -74,6 +90,9 @@ func (t *tx) putAlert(a wire.Alert) {
 	if a.Status == wire.AlertResolved {
 		// Set the end time after the last notification, so that every notified receiver also gets the resolution.
 		for _, at := range a.Notified {
+			a.Ended = max(a.Ended, at+1)
+		}
+		for _, at := range a.Refused {
 			a.Ended = max(a.Ended, at+1)
 		}
 	}

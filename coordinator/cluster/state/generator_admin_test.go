@@ -40,8 +40,12 @@ func (g *generator) manageAlerts() {
 		a.Status = wire.AlertResolved
 		a.Ended = g.now
 	}
-	notice := wire.DeliveredNotice{ID: a.ID, Receiver: "ops", At: g.now}
-	g.propose(wire.CmdPutAlerts, wire.PutAlerts{Alerts: []wire.Alert{a}, Told: []wire.DeliveredNotice{notice}})
+	notice := wire.DeliveredNotice{ID: a.ID, Receiver: "ops", At: g.now, Refused: g.now%2 == 1}
+	failure := wire.ReceiverError{Receiver: "ops", Error: "status 503", At: g.now}
+	if a.Status == wire.AlertResolved {
+		failure.Error = ""
+	}
+	g.propose(wire.CmdPutAlerts, wire.PutAlerts{Alerts: []wire.Alert{a}, Told: []wire.DeliveredNotice{notice}, ReceiverErrors: []wire.ReceiverError{failure}})
 
 	switch g.random.IntN(3) {
 	case 0:

@@ -62,6 +62,8 @@ const (
 
 	tableResolutions = "item_resolutions"
 
+	tableReceiverErrors = "receiver_errors"
+
 	tableWaits  = "waits"       // derived from the stages, so not in snapshots
 	tablePacked = "packed_jobs" // snapshots store the packed records in their original tables
 )
@@ -143,6 +145,8 @@ func snapshotTables() []table {
 		newTable[exportRecord](tableExports, newIndex("id", true, exportKey)),
 		newTable[wire.CourseResolutions](tableResolutions,
 			newIndex("id", true, func(c *wire.CourseResolutions) []byte { return textKey(c.Course, c.Model) })),
+		newTable[wire.ReceiverError](tableReceiverErrors,
+			newIndex("id", true, func(e *wire.ReceiverError) []byte { return textKey(e.Receiver, e.Recipient) })),
 	}
 }
 

@@ -181,6 +181,9 @@ func afterNotices(now int64, a *wire.Alert) int64 {
 	for _, at := range a.Notified {
 		now = max(now, at+1)
 	}
+	for _, at := range a.Refused {
+		now = max(now, at+1)
+	}
 	return now
 }
 

@@ -21,12 +21,22 @@ const (
 
 // Notice is a message about one incident to one receiver.
 type Notice struct {
-	Receiver string
-	Kind     Kind
-	Alert    wire.Alert
-	At       int64 // Unix milliseconds; stored in Alert.Notified once the notice is delivered
-	After    int64 // when the receiver was last notified of the incident; 0 if never
-	Held     bool  // the notice is silenced: it is recorded as delivered, but not sent
+	Receiver   string
+	Recipients []string // the email addresses that get the notice; empty for other kinds of receiver
+	Kind       Kind
+	Alert      wire.Alert
+	At         int64 // Unix milliseconds; stored in Alert.Notified once the notice is delivered
+	After      int64 // when the receiver was last notified of the incident; 0 if never
+	Held       bool  // the notice is silenced: it is recorded as delivered, but not sent
+}
+
+// Destination returns the key of a receiver's recipient in Alert.Notified and Alert.Refused. An empty recipient stands for
+// the whole receiver. Keys are unambiguous, because a receiver's name contains no spaces.
+func Destination(receiver, recipient string) string {
+	if recipient == "" {
+		return receiver
+	}
+	return receiver + " " + recipient
 }
 
 // Timing of notices.
@@ -46,11 +56,13 @@ type DueInput struct {
 	Silences    []*wire.Silence
 	Rules       []jobfile.AlertRule
 	Receivers   []string
-	Told        map[string]map[string]int64 // receiver → incident → time of the last delivery; may be newer than the state's Alert.Notified
+	Recipients  map[string][]string         // the addresses of each email receiver
+	Told        map[string]map[string]int64 // Destination → incident → time of the last delivery or refusal; may be newer than the state
 	Now         int64
 }
 
-// Due returns the notices to be sent now, at most one for each incident and receiver.
+// Due returns the notices to be sent now, at most one for each incident and Destination. Each recipient of an email
+// receiver gets its own notice, because a mail server may accept some recipients and defer others.
 func Due(m DueInput) []Notice {
 	var due []Notice
 	for _, a := range slices.Concat(m.Open, m.Ended) {
@@ -60,21 +72,42 @@ func Due(m DueInput) []Notice {
 			if ok && len(rule.To) > 0 && !slices.Contains(rule.To, r) {
 				continue
 			}
-			notified := max(a.Notified[r], m.Told[r][a.ID])
-			kind, ok := m.dueKind(a, rule, notified, silent)
-			if !ok {
-				continue
-			}
-			n := Notice{Receiver: r, Kind: kind, Alert: *a, After: notified, At: max(m.Now, a.Grown, a.Ended), Held: silent && kind == Resolved}
-			if kind == Fired && a.Status == wire.AlertResolved { // announce the incident as firing first; the resolved notice follows
-				n.At = a.Ended - 1
-				n.Alert.Status = wire.AlertFiring
-				n.Alert.Ended = 0
-			}
-			due = append(due, n)
+			due = append(due, m.dueAtReceiver(a, rule, r, silent)...)
 		}
 	}
 	return due
+}
+
+// dueAtReceiver returns the notices about an incident that are due for a receiver or its recipients.
+func (m DueInput) dueAtReceiver(a *wire.Alert, rule jobfile.AlertRule, receiver string, silent bool) []Notice {
+	recipients := m.Recipients[receiver]
+	if len(recipients) == 0 {
+		recipients = []string{""}
+	}
+	var due []Notice
+	for _, recipient := range recipients {
+		notified := max(m.lastNotice(a, receiver), m.lastNotice(a, Destination(receiver, recipient)))
+		kind, ok := m.dueKind(a, rule, notified, silent)
+		if !ok {
+			continue
+		}
+		n := Notice{Receiver: receiver, Kind: kind, Alert: *a, After: notified, At: max(m.Now, a.Grown, a.Ended), Held: silent && kind == Resolved}
+		if recipient != "" {
+			n.Recipients = []string{recipient}
+		}
+		if kind == Fired && a.Status == wire.AlertResolved { // announce the incident as firing first; the resolved notice follows
+			n.At = a.Ended - 1
+			n.Alert.Status = wire.AlertFiring
+			n.Alert.Ended = 0
+		}
+		due = append(due, n)
+	}
+	return due
+}
+
+// lastNotice returns the time of the last notice about an incident that a destination accepted or permanently refused.
+func (m DueInput) lastNotice(a *wire.Alert, destination string) int64 {
+	return max(a.Notified[destination], a.Refused[destination], m.Told[destination][a.ID])
 }
 
 func ruleNamed(rules []jobfile.AlertRule, name string) (jobfile.AlertRule, bool) {

@@ -219,8 +219,8 @@ func (s *scrape) collectValidation(j *wire.Job) bool {
 	return true
 }
 
-// collectAlerts counts the open incidents. Rules come from the configuration, so there are few
-// label values.
+// collectAlerts counts the open incidents, and exports the receivers' errors. Rules and receivers come from the
+// configuration, so there are few series.
 func (s *scrape) collectAlerts() {
 	type key struct{ rule, status string }
 	counts := map[key]int{}
@@ -229,5 +229,8 @@ func (s *scrape) collectAlerts() {
 	}
 	for k, n := range counts {
 		s.put("alerts", float64(n), k.rule, k.status)
+	}
+	for _, e := range s.v.ReceiverErrors(nil) {
+		s.put("alert_receiver_failing", 1, e.Receiver, e.Recipient, e.Error)
 	}
 }

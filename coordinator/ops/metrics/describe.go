@@ -58,6 +58,7 @@ func describeMetrics() map[string]desc {
 
 	gauge("backup_last_success_timestamp_seconds", "Unix time of the last successful backup, scheduled or manual.")
 	gauge("alerts", "Number of open incidents, by rule and status.", "rule", "status")
+	gauge("alert_receiver_failing", "1 for each alert receiver whose last notification failed. The 'recipient' label is set if only one email address failed.", "receiver", "recipient", "error")
 	return all
 }
 

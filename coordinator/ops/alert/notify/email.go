@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	netmail "net/mail"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -22,24 +24,45 @@ type email struct{ jobfile.AlertReceiver }
 
 func (e *email) Send(ctx context.Context, n alert.Notice) error {
 	m := mail.NewMsg()
-	if err := errors.Join(m.From(e.From), m.To(e.To...)); err != nil {
+	var to []string
+	for _, address := range e.To {
+		to = append(to, sanitizeText(address))
+	}
+	if err := errors.Join(m.From(sanitizeText(e.From)), m.To(to...)); err != nil {
 		return fmt.Errorf("address: %w", err)
 	}
 	m.Subject("cohort: " + noticeHeadline(n))
 	m.SetDate()
 	m.SetMessageIDWithValue(fmt.Sprintf("%s.%s.%d@cohort", n.Alert.ID, n.Kind, n.At))
 	m.SetBodyString(mail.TypeTextPlain, strings.Join(noticeLines(n), "\r\n")+"\r\n")
-	return e.deliver(m, &connection{ctx: ctx, implicitTLS: strings.HasSuffix(e.Server, ":"+strconv.Itoa(mail.DefaultPortSSL))})
+	return e.deliver(m, n.Recipients, &connection{ctx: ctx, implicitTLS: strings.HasSuffix(e.Server, ":"+strconv.Itoa(mail.DefaultPortSSL))})
 }
 
-// deliver sends a message over a new connection.
-func (e *email) deliver(m *mail.Msg, conn *connection) error {
+// deliver sends a message to the given addresses over a new connection.
+func (e *email) deliver(m *mail.Msg, recipients []string, conn *connection) error {
 	defer conn.close()
 	c, err := e.client(conn)
 	if err != nil {
 		return err
 	}
-	return e.redactPassword(c.DialAndSendWithContext(conn.ctx, m))
+	session, err := c.DialToSMTPClientWithContext(conn.ctx)
+	if err != nil {
+		return errors.New(e.describeError(err))
+	}
+	defer session.Quit() //nolint:errcheck // the server has already accepted or refused the email
+	return e.transmit(session, m, recipients)
+}
+
+// bareAddresses returns the distinct addresses of a validated list, without display names.
+func bareAddresses(list []string) []string {
+	var addresses []string
+	for _, text := range list {
+		parsed, err := netmail.ParseAddress(sanitizeText(text))
+		if err == nil && !slices.Contains(addresses, parsed.Address) {
+			addresses = append(addresses, parsed.Address)
+		}
+	}
+	return addresses
 }
 
 // connection manages the network connection for one email. It works around two problems of the mail library. The
@@ -107,16 +130,4 @@ func (e *email) client(l *connection) (*mail.Client, error) {
 		return nil, fmt.Errorf("mail: %w", err)
 	}
 	return c, nil
-}
-
-// redactPassword removes the password from an error, and puts its text on one line.
-func (e *email) redactPassword(err error) error {
-	if err == nil {
-		return nil
-	}
-	text := err.Error()
-	if password, secretErr := resolveSecret(e.Secret); secretErr == nil && password != "" {
-		text = strings.ReplaceAll(text, password, "***")
-	}
-	return errors.New(strings.Join(strings.Fields(text), " "))
 }

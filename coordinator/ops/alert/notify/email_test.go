@@ -2,11 +2,13 @@ package notify_test
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http/httptest"
 	"strings"
@@ -25,6 +27,10 @@ type mailbox struct {
 	addr   string
 	offers string // authentication mechanisms that the server offers
 	mails  chan string
+
+	mu       sync.Mutex        // guards the fields below
+	refusals map[string]string // replies by recipient, or by "." for the end of an email
+	received map[string]int    // number of emails by recipient
 }
 
 func listen(t *testing.T) net.Listener {
@@ -38,7 +44,7 @@ func listen(t *testing.T) net.Listener {
 
 func newMailbox(t *testing.T, l net.Listener, offers, auth string) *mailbox {
 	t.Helper()
-	m := &mailbox{addr: l.Addr().String(), offers: offers, mails: make(chan string, 10)}
+	m := &mailbox{addr: l.Addr().String(), offers: offers, mails: make(chan string, 10), received: map[string]int{}}
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		for {
@@ -53,9 +59,32 @@ func newMailbox(t *testing.T, l net.Listener, offers, auth string) *mailbox {
 	return m
 }
 
+func (m *mailbox) refuse(replies map[string]string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.refusals = replies
+}
+
+func (m *mailbox) replyTo(recipient string) string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return cmp.Or(m.refusals[recipient], "250 ok")
+}
+
+// store counts an email for each of the recipients, and returns the counts.
+func (m *mailbox) store(recipients ...string) map[string]int {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, recipient := range recipients {
+		m.received[recipient]++
+	}
+	return maps.Clone(m.received)
+}
+
 func (m *mailbox) talk(c net.Conn, auth string) {
 	defer c.Close() //nolint:errcheck // test server
 	r := bufio.NewReader(c)
+	var accepted []string
 	fmt.Fprint(c, "220 test\r\n")
 	for {
 		line, err := r.ReadString('\n')
@@ -67,6 +96,16 @@ func (m *mailbox) talk(c net.Conn, auth string) {
 			fmt.Fprint(c, "250-test\r\n250-AUTH "+m.offers+"\r\n250 8BITMIME\r\n")
 		case "AUTH":
 			fmt.Fprint(c, auth+"\r\n")
+		case "RCPT":
+			recipient := strings.Trim(strings.TrimPrefix(line, "RCPT TO:"), "<>\r\n")
+			reply := m.replyTo(recipient)
+			fmt.Fprint(c, reply+"\r\n")
+			switch reply[:3] {
+			case "250":
+				accepted = append(accepted, recipient)
+			case "421":
+				return
+			}
 		case "DATA":
 			fmt.Fprint(c, "354 go on\r\n")
 			var text strings.Builder
@@ -76,8 +115,12 @@ func (m *mailbox) talk(c net.Conn, auth string) {
 				}
 				text.WriteString(line)
 			}
-			m.mails <- text.String()
-			fmt.Fprint(c, "250 ok\r\n")
+			reply := m.replyTo(".")
+			if reply == "250 ok" {
+				m.store(accepted...)
+				m.mails <- text.String()
+			}
+			fmt.Fprint(c, reply+"\r\n")
 		case "QUIT":
 			fmt.Fprint(c, "221 bye\r\n")
 			return

@@ -7,8 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
+	"strconv"
 	"strings"
+	"time"
 
 	"cohort/coordinator/ops/alert"
 	"cohort/coordinator/wire"
@@ -76,17 +77,14 @@ func postNotice(ctx context.Context, c *http.Client, ref string, body any) error
 // postOnce sends one POST request, and returns the response with its body closed.
 func postOnce(ctx context.Context, c *http.Client, address string, text []byte) (*http.Response, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(text))
-	if err != nil {
+	if err != nil || (r.URL.Scheme != "http" && r.URL.Scheme != "https") {
 		return nil, errors.New("the URL is invalid")
 	}
 	r.Header.Set("Content-Type", "application/json")
 	r.Header.Set("User-Agent", "cohort")
 	reply, err := c.Do(r)
 	if err != nil {
-		if call, ok := errors.AsType[*url.Error](err); ok {
-			err = call.Err
-		}
-		return nil, err
+		return nil, errors.New(describeNetworkError(err))
 	}
 	_ = reply.Body.Close() // only the status and the headers are needed
 	return reply, nil
@@ -99,7 +97,7 @@ func redirectTarget(reply *http.Response) (string, error) {
 	from := reply.Request.URL
 	to, err := reply.Location()
 	if err != nil || reply.StatusCode/100 != 3 {
-		return "", fmt.Errorf("the receiver responded with status %d", reply.StatusCode)
+		return "", statusError(reply)
 	}
 	downgraded := from.Scheme == "https" && to.Scheme != "https"
 	switch reply.StatusCode {
@@ -111,6 +109,57 @@ func redirectTarget(reply *http.Response) (string, error) {
 			return to.String(), nil
 		}
 	}
-	// The error leaves out the path, which may contain the same secret as the receiver's URL.
-	return "", fmt.Errorf("the receiver responded with status %d and a redirect to %s://%s, which was not followed: update the receiver's address", reply.StatusCode, to.Scheme, to.Host)
+	// The error leaves out the path and the receiver's own host name, which may contain the secret.
+	target := to.Scheme + "://" + to.Host
+	if to.Host == from.Host {
+		target = "the same host"
+	}
+	return "", fmt.Errorf("the receiver responded with status %d and a redirect to %s, which was not followed: update the receiver's address", reply.StatusCode, target)
+}
+
+// statusError returns the error for a response that is neither a success nor a redirect.
+func statusError(reply *http.Response) error {
+	err := &sendError{
+		text: fmt.Sprintf("the receiver responded with status %d", reply.StatusCode),
+		kind: classifyStatus(reply.StatusCode), retryAfter: parseRetryAfter(reply.Header, time.Now()),
+	}
+	if err.retryAfter > 0 {
+		err.kind = outage
+	}
+	return err
+}
+
+func classifyStatus(status int) failureKind {
+	switch status {
+	case http.StatusRequestTimeout, http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+		return outage
+	case http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusProxyAuthRequired,
+		http.StatusConflict, http.StatusMisdirectedRequest, http.StatusLocked, http.StatusTooEarly:
+		return deferred // a rotated secret or a restarted proxy may accept the same notice
+	}
+	if status/100 == 4 {
+		return refused
+	}
+	return deferred
+}
+
+// MaxRetryAfter limits the pause that a receiver can request. It is well below alert.MaxNoticeDelay, so that no notice
+// expires during one pause.
+const MaxRetryAfter = 15 * time.Minute
+
+// parseRetryAfter returns the pause that a Retry-After header requests (RFC 9110, section 10.2.3), or 0 if the header is
+// missing or invalid. A date is compared with the response's Date header if possible, because the clocks may differ.
+func parseRetryAfter(header http.Header, now time.Time) time.Duration {
+	text := header.Get("Retry-After")
+	if seconds, err := strconv.ParseUint(text, 10, 32); err == nil || errors.Is(err, strconv.ErrRange) {
+		return min(time.Duration(seconds)*time.Second, MaxRetryAfter)
+	}
+	until, err := http.ParseTime(text)
+	if err != nil {
+		return 0
+	}
+	if sent, err := http.ParseTime(header.Get("Date")); err == nil {
+		now = sent
+	}
+	return min(max(until.Sub(now), 0), MaxRetryAfter)
 }

@@ -15,7 +15,8 @@ import (
 )
 
 // Receiver sends notices. Send is called from a single goroutine, may block until ctx ends, and is retried after an
-// error. Errors are logged, so they must not contain secrets or the body of a server's response.
+// error. Errors are logged, stored and shown to all users, so they must not contain secrets or the body of an HTTP
+// response.
 type Receiver interface {
 	Send(ctx context.Context, n alert.Notice) error
 }
@@ -23,8 +24,9 @@ type Receiver interface {
 // Named is a Receiver together with the name by which alert rules refer to it.
 type Named struct {
 	Receiver
-	Name    string
-	Timeout time.Duration // time limit for one Send; 0 means DefaultTimeout
+	Name       string
+	Recipients []string      // the distinct addresses of an email receiver, without display names
+	Timeout    time.Duration // time limit for one Send; 0 means DefaultTimeout
 }
 
 // DefaultTimeout is the default timeout for one attempt to send a notice.
@@ -53,7 +55,7 @@ func Open(specs []jobfile.AlertReceiver) ([]Named, error) {
 		if err != nil {
 			timeout = DefaultTimeout
 		}
-		all = append(all, Named{Receiver: openReceiver(r, c), Name: r.Name, Timeout: timeout})
+		all = append(all, Named{Receiver: sanitizer{openReceiver(r, c)}, Name: r.Name, Recipients: bareAddresses(r.To), Timeout: timeout})
 	}
 	return all, errors.Join(faults...)
 }
@@ -65,7 +67,7 @@ func openReceiver(r jobfile.AlertReceiver, c *http.Client) Receiver {
 	case "email":
 		return &email{r}
 	default:
-		return &webhook{url: r.URL, receiver: r.Name, http: c}
+		return &webhook{url: r.URL, receiver: sanitizeText(r.Name), http: c}
 	}
 }
 

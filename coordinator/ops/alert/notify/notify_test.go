@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -66,6 +67,7 @@ func send(t *testing.T, r jobfile.AlertReceiver, n alert.Notice) error {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
+	n.Recipients = all[0].Recipients
 	return all[0].Send(ctx, n)
 }
 
@@ -230,7 +232,7 @@ func TestNotifier_RetriesAndIsolatesHangingReceiver(t *testing.T) {
 		c := notify.Start(ctx, []notify.Named{{Receiver: good, Name: "good"}, {Receiver: bad, Name: "bad"}}, slog.New(slog.DiscardHandler))
 		due := func(id string, kind alert.Kind, after int64) []alert.Notice {
 			var all []alert.Notice
-			for _, r := range c.Receivers() {
+			for _, r := range []string{"good", "bad"} {
 				n := notice(kind)
 				n.Receiver, n.Alert.ID, n.After, n.At = r, id, after, time.Now().UnixMilli()
 				all = append(all, n)
@@ -251,11 +253,11 @@ func TestNotifier_RetriesAndIsolatesHangingReceiver(t *testing.T) {
 		if d := cmp.Diff([]string{"one firing"}, good.taken()); d != "" {
 			t.Errorf("decided before it was told, and told again: %s", d)
 		}
-		told := c.Delivered()
-		at := told["good"]["one"]
-		if at == 0 || len(told["bad"]) != 0 {
-			t.Errorf("told %v", told)
+		told := c.Settled()
+		if len(told) != 1 || told[0].Receiver != "good" || told[0].ID != "one" {
+			t.Fatalf("told %v", told)
 		}
+		at := told[0].At
 		c.Sync(due("one", alert.Resolved, at))
 		c.Stored(wire.DeliveredNotice{ID: "one", Receiver: "good", At: at})
 		<-time.After(time.Second)
@@ -270,8 +272,8 @@ func TestNotifier_RetriesAndIsolatesHangingReceiver(t *testing.T) {
 		held := due("two", alert.Resolved, 0)
 		held[0].Held = true
 		c.Sync(held[:1])
-		if got := c.Delivered()["good"]["two"]; got != held[0].At {
-			t.Errorf("what a silence held back is told at %d", got)
+		if got := c.Settled(); !slices.Contains(got, wire.DeliveredNotice{ID: "two", Receiver: "good", At: held[0].At}) {
+			t.Errorf("the silenced notice is missing from %v", got)
 		}
 		cancel()
 		c.Wait()

@@ -67,9 +67,10 @@ type watcher struct {
 	Config
 	settings Settings
 	notifier *notify.Notifier
-	seen     map[string]int64 // the latest alert.Decision.Seen; nil while this coordinator is not the leader
-	term     uint64           // Raft term at the last tick
-	changes  []int64          // times of the term changes within alert.FlapWindow, in Unix milliseconds
+	errors   []wire.ReceiverError // changes to the receivers' errors that the state may not have yet
+	seen     map[string]int64     // the latest alert.Decision.Seen; nil while this coordinator is not the leader
+	term     uint64               // Raft term at the last tick
+	changes  []int64              // times of the term changes within alert.FlapWindow, in Unix milliseconds
 
 	began    time.Time                // when this coordinator became the leader; zero on a follower
 	asked    time.Time                // when the health reports were last fetched
@@ -118,11 +119,14 @@ func (w *watcher) checkRules(ctx context.Context, now time.Time) {
 		w.began = time.Time{}
 		w.asked = time.Time{}
 		w.notifier.Sync(nil)
+		w.notifier.TakeErrors() // another leader may have newer results
+		w.errors = nil
 		return
 	}
 	if w.began.IsZero() {
 		w.began = now
 	}
+	w.recordErrors(ctx, v)
 	w.fetchHealthReports(ctx, now)
 	if now.Sub(w.began) < settleTime {
 		return
@@ -189,32 +193,5 @@ func (w *watcher) addModelFacts(ctx context.Context, v *state.View, f *alert.Fac
 	}
 	if w.WrongKeys != nil {
 		f.WrongKeys = w.WrongKeys(ctx)
-	}
-}
-
-// maxResolved is the number of most recently resolved incidents that are checked for due notices. Older incidents are
-// assumed to need none.
-const maxResolved = 200
-
-// notify gives the notifier the notices that are due, and commits which ones were delivered. If
-// this coordinator fails between the delivery and the commit, the next leader sends the notice again.
-func (w *watcher) notify(ctx context.Context, v *state.View, now int64) {
-	delivered := w.notifier.Delivered()
-	w.notifier.Sync(alert.Due(alert.DueInput{
-		Open: v.OpenAlerts(nil), Ended: v.ResolvedAlerts(nil, maxResolved), Silences: v.Silences(nil),
-		Rules: w.settings.Rules, Receivers: w.notifier.Receivers(), Told: delivered, Now: now,
-	}))
-	var uncommitted []wire.DeliveredNotice
-	for receiver, incidents := range delivered {
-		for id, at := range incidents {
-			if a, ok := v.Alert(nil, id); !ok || a.Notified[receiver] >= at {
-				w.notifier.Stored(wire.DeliveredNotice{ID: id, Receiver: receiver, At: at})
-				continue
-			}
-			uncommitted = append(uncommitted, wire.DeliveredNotice{ID: id, Receiver: receiver, At: at})
-		}
-	}
-	if len(uncommitted) > 0 {
-		w.Try(ctx, wire.CmdPutAlerts, wire.PutAlerts{Told: uncommitted})
 	}
 }
