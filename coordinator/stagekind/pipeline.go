@@ -28,6 +28,7 @@ var (
 		Levels: []int{
 			featurelevel.Initial, featurelevel.FileOrder, featurelevel.DataForms, featurelevel.LocalTimes,
 			featurelevel.PlatformExports, featurelevel.StudentGroups, featurelevel.CheckedExports, featurelevel.CheckedGuesses,
+			featurelevel.TimeColumns,
 		},
 		Inputs: contents{
 			"events": ContentUpload, "folds": ContentUpload, "lookup": ContentGeneral,
@@ -39,7 +40,7 @@ var (
 		Levels: []int{
 			featurelevel.Initial, featurelevel.FileOrder, featurelevel.DataForms, featurelevel.LocalTimes,
 			featurelevel.Courses, featurelevel.PlatformExports, featurelevel.StudentGroups, featurelevel.CheckedExports,
-			featurelevel.JoinedAnswers,
+			featurelevel.JoinedAnswers, featurelevel.TimeColumns,
 		},
 		FailsExternally: true, Reusable: true,
 		Inputs: contents{

@@ -312,6 +312,8 @@ const (
 	StudentProgress = 24
 	// StudentSites records the sites that an import adds to student IDs, so that an erasure can match an account name.
 	StudentSites = 24
+	// TimeColumns reads numeric dates such as 20240331 in the job's time zone, even if some values of their column are invalid.
+	TimeColumns = 24
 	// TrainingWindows lets a job train on recent answers only, while students keep their whole histories.
 	TrainingWindows = 24
 	// VersionLimits lets a job file limit the number of versions that its model keeps.

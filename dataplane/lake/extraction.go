@@ -61,6 +61,9 @@ type Extraction struct {
 	LastNumber *int64 `json:"last_number,omitempty"`
 	// TimeZone is the zone in which dates without a time of day were read. It is empty for UTC, and below feature level 23.
 	TimeZone string `json:"time_zone,omitempty"`
+	// CompactDates is true if the times of a table or topic are dates such as 20240331. The first extraction of a series
+	// decides this, because an increment may have too few rows to tell dates from sequence numbers.
+	CompactDates bool `json:"compact_dates,omitempty"`
 	// Sites has hashes of up to two sites (homePage) of the xAPI accounts that were read, if the student IDs omit the site.
 	Sites []string `json:"sites,omitempty"`
 	// StudentSites has the sites that are part of student IDs. It is nil if the mapping omits the site, and below feature level 24.

@@ -6,6 +6,7 @@ import (
 	"math"
 	"time"
 
+	"cohort/dataplane/table/literal"
 	"cohort/dataplane/table/schema"
 	"cohort/dataplane/table/timeparse"
 	"cohort/dataplane/table/value"
@@ -55,6 +56,15 @@ func (m *Mapper) detectUnit(number string) (name string, at int64) {
 	return "", 0
 }
 
+// isEpochTime reports whether text is a number that is a plausible date in some unit.
+func (m *Mapper) isEpochTime(text string) bool {
+	if !literal.IsNumber(text) {
+		return false
+	}
+	unit, _ := m.detectUnit(text)
+	return unit != ""
+}
+
 // timeIn converts a number in the given unit to Unix microseconds. It returns false if the number is invalid or the
 // result overflows an int64.
 func (m *Mapper) timeIn(number string, unit value.TimeUnit) (int64, bool) {
@@ -67,12 +77,19 @@ func (m *Mapper) timeIn(number string, unit value.TimeUnit) (int64, bool) {
 		return 0, false
 	}
 	at += unit.Epoch
-	// The number counts wall-clock time, so reinterpret its date and time of day in the job's zone.
-	if unit.Local && m.zone != time.UTC {
-		t := time.UnixMicro(at).UTC()
-		at = time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), t.Nanosecond(), m.zone).UnixMicro()
+	if unit.Local {
+		at = m.inZone(at)
 	}
 	return at, true
+}
+
+// inZone converts a wall-clock time in the job's zone to Unix time. Both are in microseconds.
+func (m *Mapper) inZone(wall int64) int64 {
+	if m.zone == time.UTC {
+		return wall
+	}
+	t := time.UnixMicro(wall).UTC()
+	return time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), t.Nanosecond(), m.zone).UnixMicro()
 }
 
 // EpochWarning returns a warning if the numbers that were read as Unix time all give dates before 2000, or all give

@@ -1,7 +1,6 @@
 package table
 
 import (
-	"math"
 	"regexp"
 	"strconv"
 	"strings"
@@ -9,7 +8,6 @@ import (
 
 	"cohort/dataplane/table/schema"
 	"cohort/dataplane/table/timeparse"
-	"cohort/dataplane/table/value"
 )
 
 // Some values are ambiguous on their own, such as 01/02/2024, 1,234 or 45657.5. When the mapper finds such a value, it
@@ -170,124 +168,4 @@ func withDecimalPoint(number string, decimal byte) string {
 		}
 		return r
 	}, number)
-}
-
-// Spreadsheets store a date and time as a serial date, which is a fractional number of days.
-const (
-	serialEpoch = -25569 // serial day 0, in days since the Unix epoch
-	serialFrom  = 32874  // serial date of 1990-01-01, the earliest that is accepted
-	serialTo    = 73051  // serial date of 2100-01-01, the exclusive upper limit
-)
-
-// serialTime converts a serial date to Unix microseconds, rounded to a millisecond. It returns false if text is not a
-// serial date, or if the time column as a whole does not hold serial dates.
-func (m *Mapper) serialTime(text string) (int64, bool) {
-	days, ok := serialDate(text)
-	if !ok || !m.hasSerialDates() {
-		return 0, false
-	}
-	const secondsPerDay = 24 * 60 * 60
-	milliseconds := int64(math.Round((days + serialEpoch) * secondsPerDay * 1000))
-	return milliseconds * 1000, true
-}
-
-// serialDate parses a number of days, and reports whether it is in the accepted range of serial dates.
-func serialDate(text string) (float64, bool) {
-	v, err := strconv.ParseFloat(strings.Replace(text, ",", ".", 1), 64)
-	return v, err == nil && v >= serialFrom && v < serialTo
-}
-
-// hasSerialDates reports whether all times in the file are serial dates, and at least one has a time of day.
-func (m *Mapper) hasSerialDates() bool {
-	if m.serials != nil {
-		return *m.serials
-	}
-	if m.columnScan == nil {
-		return false
-	}
-
-	allSerial := true
-	hasTimeOfDay := false
-	err := m.columnScan(m.names[schema.FieldTime], func(text string) bool {
-		text = strings.TrimSpace(text)
-		if value.Missing(text) {
-			return true
-		}
-		days, ok := serialDate(text)
-		allSerial = ok
-		hasTimeOfDay = hasTimeOfDay || days != math.Trunc(days)
-		return allSerial
-	})
-	found := err == nil && allSerial && hasTimeOfDay
-	m.serials = &found
-	return found
-}
-
-// timeSample summarises the first times in a file. It is used to interpret numbers outside the range of plausible Unix
-// times.
-type timeSample struct {
-	dates   bool // some times are dates
-	compact bool // all times are compact dates such as 20240331
-}
-
-// sampleTimes examines the first times in the file and caches the result.
-func (m *Mapper) sampleTimes() *timeSample {
-	const maxSamples = 1000
-	if m.sample != nil {
-		return m.sample
-	}
-	s := &timeSample{compact: true}
-	seen := 0
-	if m.columnScan != nil {
-		err := m.columnScan(m.names[schema.FieldTime], func(text string) bool {
-			text = strings.TrimSpace(text)
-			if value.Missing(text) {
-				return true
-			}
-			_, fault := timeparse.Read(m.withoutZoneName(text), timeparse.DayFirst, time.UTC, m.Rules)
-			_, compact := compactDate(text)
-			s.dates = s.dates || fault == timeparse.NoFault
-			s.compact = s.compact && compact
-			seen++
-			return seen < maxSamples && !s.dates
-		})
-		s.compact = s.compact && err == nil
-	}
-	s.compact = s.compact && seen > 0
-	m.sample = s
-	return s
-}
-
-// compactDate parses a date such as 20240331, or a date and time such as 20240331130500.
-func compactDate(text string) (int64, bool) {
-	const dateOnly, dateTime = "20060102", "20060102150405"
-	if len(text) != len(dateOnly) && len(text) != len(dateTime) {
-		return 0, false
-	}
-	layout := dateTime[:len(text)]
-	t, err := time.Parse(layout, text)
-	return t.UnixMicro(), err == nil && value.IsPlausibleDate(t.UnixMicro())
-}
-
-// ordinalOrCompactTime interprets a number that is not a plausible Unix time. at is the number as the caller has
-// converted it, and is returned unchanged if the job file names a unit. Otherwise the first times of the file decide.
-// If any of them is an ordinary date, the number is a fault. If all of them look like 20240331, it is read as such a
-// date. In all other cases, it is an ordinal number that only orders the events.
-func (m *Mapper) ordinalOrCompactTime(text string, at int64) (int64, *schema.Fault) {
-	if m.c.TimeUnit != "" || m.Rules.Before(schema.FormRules) {
-		return at, nil
-	}
-	s := m.sampleTimes()
-	if s.dates {
-		return 0, m.fault(schema.FieldTime, "a number that is no date, among dates")
-	}
-	if s.compact {
-		at, ok := compactDate(text)
-		if !ok {
-			return 0, m.fault(schema.FieldTime, "the value is no date such as 20240331, as the others are")
-		}
-		return at, nil
-	}
-	m.ordered = true
-	return at, nil
 }

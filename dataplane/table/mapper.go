@@ -35,6 +35,8 @@ type Mapper struct {
 	// FirstSkillNames gives each skill the display name of its first row instead of its newest answer, as extractions
 	// below feature level 23 do.
 	FirstSkillNames bool
+	// CompactDates means that numbers such as 20240331 are dates in rows that do not come from a file. See Reader.HasCompactDates.
+	CompactDates bool
 
 	names      [schema.NumFields]string // column names; empty for unmapped fields
 	builtIns   [schema.NumFields]string // like the names field, but only for fields that are mapped to $file or $row
@@ -73,6 +75,7 @@ type Mapper struct {
 	sample     *timeSample             // cached result of sampleTimes
 	decimals   [schema.NumFields]*bool // cached results of isBase64Decimal; nil until known
 	columnScan schema.ColumnScan       // nil if the columns cannot be reread
+	scanErr    error                   // the I/O error that ended a scan of the time column; see scanTimes
 	maxScore   *float64                // cached result of largestScore; nil until known
 	inFile     bool                    // the rows come from a file
 	semicolons bool                    // fields are separated by semicolons, which suggests decimal commas
@@ -116,6 +119,7 @@ func (m *Mapper) beginColumns(scan schema.ColumnScan, semicolons bool) {
 	m.decimals = [schema.NumFields]*bool{}
 	m.serials = nil
 	m.sample = nil
+	m.scanErr = nil
 	m.maxScore = nil
 }
 

@@ -201,7 +201,7 @@ func (m *Mapper) maskStudents(e *lake.EventColumns, ids []string) int {
 func (m *Mapper) appendTimes(to []int64, texts []string) []int64 {
 	for _, text := range texts {
 		at, fault := m.parseTime(text)
-		if fault != nil {
+		if fault != nil || m.scanErr != nil {
 			break
 		}
 		to = append(to, at)

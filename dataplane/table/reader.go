@@ -32,7 +32,7 @@ type Reader struct {
 	// then read in their current state instead of causing an error.
 	Again bool
 
-	visit       func(*schema.Values) // if set, receives each row, which is then not converted to events; see earlyReader
+	visit       func(*schema.Values) error // if set, receives each row, which is then not converted to events; see earlyReader
 	survey      survey
 	plain       plainBatch
 	tableFormat string // the table format that the input seems to come from; see TableWarning
@@ -47,11 +47,12 @@ const reportRows = 20_000
 func (r *Reader) Row(at func() string, v *schema.Values) error {
 	r.countRow()
 	if r.visit != nil {
-		r.visit(v)
-		return nil
+		return r.visit(v)
 	}
 	e, dropReason, fault := r.Event(v)
 	switch {
+	case r.scanErr != nil:
+		return r.scanErr
 	case fault != nil:
 		return r.reject(at(), fault, v)
 	case dropReason != "":

@@ -45,13 +45,17 @@ func (r *Reader) earlyReader(c settings.Columns, visit func(early *Mapper, v *sc
 	m.Rules = r.Rules
 	m.Encoding = r.Encoding
 	m.Sequences = r.Sequences
+	m.CompactDates = r.CompactDates
 	return &Reader{
 		Mapper: m,
 		Again:  r.Again,
 		Rows:   r.Rows,
 		Emit:   func(dataplane.Event) error { return nil },
 		Reject: func(lake.Reject) error { return nil },
-		visit:  func(v *schema.Values) { visit(m, v) },
+		visit: func(v *schema.Values) error {
+			visit(m, v)
+			return nil
+		},
 	}
 }
 

@@ -42,6 +42,19 @@ func (r *Reader) takeSequence(at func() string, row int64, v *schema.Values) err
 	return nil
 }
 
+// visitElements adapts visit to a column whose cells are lists.
+func visitElements(visit func(string) bool) func(string) bool {
+	return func(list string) bool {
+		for element := range strings.SplitSeq(list, ",") {
+			element = strings.Trim(element, `[]"' `)
+			if element != schema.Padding && !visit(element) {
+				return false
+			}
+		}
+		return true
+	}
+}
+
 // splitSequence stores the elements of a row's lists in lists, and returns the number of answers. It leaves out the
 // fields that have one value for the whole row. It returns a fault if a list differs in length from the list of
 // answers.

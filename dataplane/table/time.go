@@ -48,12 +48,10 @@ func (m *Mapper) parseTime(s string) (int64, *schema.Fault) {
 	case ok && value.IsPlausibleDate(at):
 		m.numeric.add(at)
 		return at, nil
-	case ok && m.bounds == Bounds{}: // without bounds, the number may be ordinal
-		return m.ordinalOrCompactTime(s, at)
-	case !ok && len(s) == len("20060102150405"): // too large for seconds, but it may be a compact date
-		return m.ordinalOrCompactTime(s, at)
+	case m.Rules.Before(schema.ColumnRules):
+		return m.otherNumberByEarlierRules(s, at, ok)
 	}
-	return 0, m.implausibleTimeFault(s, ok)
+	return m.parseOtherNumber(s, at, ok)
 }
 
 // implausibleTimeFault explains why a number is not accepted as a time. fits is false if the time overflows an int64.

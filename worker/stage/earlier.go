@@ -35,6 +35,7 @@ func (x *extractor) resolveRules(ctx context.Context) error {
 			return err
 		}
 		x.made.Rules = e.Rules
+		x.made.CompactDates = e.CompactDates
 		x.made.JoinsByIdentity = e.JoinsByIdentity || readsCleaned(x.a)
 		if earlier == x.in["recorded"] {
 			x.made.FoldsCorrections = e.FoldsCorrections
@@ -49,7 +50,7 @@ func (x *extractor) resolveRules(ctx context.Context) error {
 // extraction stores this number. It is 0 below featurelevel.FileOrder.
 func newestRules(level int) int {
 	changes := []int{
-		featurelevel.CheckedGuesses, featurelevel.CheckedExports, featurelevel.PlatformExports,
+		featurelevel.TimeColumns, featurelevel.CheckedGuesses, featurelevel.CheckedExports, featurelevel.PlatformExports,
 		featurelevel.LocalTimes, featurelevel.DataForms, featurelevel.FileOrder,
 	}
 	for _, change := range changes {

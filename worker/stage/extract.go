@@ -108,6 +108,7 @@ func runExtract(ctx context.Context, env task.Env, a wire.Assignment, mode readM
 	if err := x.configureReader(ctx, x.read); err != nil {
 		return r, err
 	}
+	x.read.CompactDates = x.made.CompactDates
 	if x.hasHistory() {
 		x.separateHistory(bounds)
 	}
@@ -185,6 +186,9 @@ func (x *extractor) readAll(ctx context.Context) error {
 	if x.keepsAnswers() && x.made.Plan == x.a.Last {
 		return errNothingNew
 	}
+	if err := x.detectCompactDates(ctx, src, plan); err != nil {
+		return err
+	}
 	if plan.Base != "" {
 		if err := x.continueFrom(ctx, src, plan); err != nil {
 			return err
@@ -192,6 +196,18 @@ func (x *extractor) readAll(ctx context.Context) error {
 	}
 	x.env.Progress(wire.Progress{Message: "reading " + x.name()})
 	return x.readPlans(ctx, src, plan)
+}
+
+// detectCompactDates decides whether the times of a table or topic are dates such as 20240331, unless the extraction has
+// inherited that decision. Each file of a lake decides for itself.
+func (x *extractor) detectCompactDates(ctx context.Context, src source.Source, plan *lake.Plan) (err error) {
+	_, hasFiles := src.(source.FileSource)
+	if hasFiles || x.source.Kind == settings.Attempts || x.in["base"] != "" {
+		return nil
+	}
+	x.made.CompactDates, err = x.read.HasCompactDates(func(r *table.Reader) error { return src.Read(ctx, plan.Source, r) })
+	x.read.CompactDates = x.made.CompactDates
+	return err
 }
 
 // readPlans reads the rows that plans select, in their order.

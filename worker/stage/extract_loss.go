@@ -39,7 +39,7 @@ func (e *sourceEdit) checkLoss(ctx context.Context, extraction string) (lost int
 	}
 	c, err := e.newLossCounter(ctx)
 	if err == nil {
-		lost, err = c.countMissing(ctx, made.Dataset)
+		lost, err = e.countLost(ctx, c, made)
 	}
 	isUnreadable := errors.Is(err, lake.ErrNotFound) || errors.Is(err, lake.ErrCorrupt) || errors.Is(err, lake.ErrWrittenOff)
 	if isUnreadable && e.mayDrop() {
@@ -49,6 +49,20 @@ func (e *sourceEdit) checkLoss(ctx context.Context, extraction string) (lost int
 		return lost, err
 	}
 	return lost, e.refuseExpired(ctx, c, made.Dataset, lost)
+}
+
+// countLost counts the stored answers that an extraction lacks. An answer is not lost if corrected rules only gave it another time.
+func (e *sourceEdit) countLost(ctx context.Context, c *lossCounter, made *lake.Extraction) (int64, error) {
+	lost, err := c.countMissing(ctx, made.Dataset)
+	if err != nil || lost == 0 || made.Rules == c.rules || made.Base != "" {
+		return lost, err
+	}
+	check := rulesCheck{env: e.env, a: e.a}
+	uncorrected, err := check.dryRun(ctx, c.rules, new(made.Plan))
+	if err != nil || uncorrected == "" {
+		return lost, err
+	}
+	return c.countMissing(ctx, made.Dataset, uncorrected)
 }
 
 // onlyAdds reports whether an extraction has all stored answers by construction, so that they need not be compared.

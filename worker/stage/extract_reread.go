@@ -59,6 +59,7 @@ func (x *extractor) readUnfiltered(ctx context.Context, src source.Source, plan 
 		return err
 	}
 	r.SetFilters(nil)
+	r.CompactDates = x.made.CompactDates
 	return src.Read(ctx, plan.Source, r)
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/table"
+	"cohort/dataplane/table/decode"
 	"cohort/dataplane/table/schema"
 )
 
@@ -128,7 +129,11 @@ func (s *pgSession) stream(
 		if text, err = c.values(row, text[:0], &v); err != nil {
 			return fmt.Errorf("%s: %w", at(), err)
 		}
-		if err := r.Row(at, &v); err != nil {
+		err = r.Row(at, &v)
+		if errors.Is(err, decode.ErrEnough) && s.p.held != nil {
+			_, _ = rows.Close() // skip the remaining rows, so that the next read can use the plan's transaction; see suspend
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -110,6 +110,7 @@ func (f *File) hasColumns(header []string, names [schema.NumFields]string) bool 
 // sheetRows iterates over the rows of a sheet, starting at the header. A sheet has no fixed width: trailing empty cells
 // are omitted, and there may be notes to the right of the table.
 type sheetRows struct {
+	file         *File
 	sheet        *excel.Rows
 	ignoreMerges bool       // if set, a merged cell's value appears only in its first row
 	ahead        []sheetRow // rows that were read ahead to find the header
@@ -120,7 +121,7 @@ type sheetRows struct {
 
 // newSheetRows returns an iterator over the current sheet of a workbook.
 func (f *File) newSheetRows(book *excel.Rows) *sheetRows {
-	return &sheetRows{sheet: book, ignoreMerges: f.Rules.Before(schema.ExportRules)}
+	return &sheetRows{file: f, sheet: book, ignoreMerges: f.Rules.Before(schema.ExportRules)}
 }
 
 // sheetRow is a row's own cells, and the merged cells that extend into it from above.
@@ -153,10 +154,12 @@ func (r sheetRow) filled(headerRow int64) []string {
 // read returns the next row of the sheet, which is valid until the next call.
 func (r *sheetRows) read() (row sheetRow, err error) {
 	row.cells, err = r.sheet.Next()
-	if err != nil || r.ignoreMerges {
-		return row, err
+	if err == nil && !r.ignoreMerges {
+		row.merged, err = r.sheet.Merged()
 	}
-	row.merged, err = r.sheet.Merged()
+	if err != nil && !errors.Is(err, io.EOF) {
+		return row, r.file.fault("%v", err)
+	}
 	return row, err
 }
 

@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 
 	"cohort/dataplane"
-	"cohort/dataplane/lake"
 	"cohort/dataplane/support/reword"
 	"cohort/dataplane/table/listing"
 	"cohort/dataplane/table/schema"
@@ -40,7 +39,8 @@ type File struct {
 	shape    *jsonShape               // structure of a JSON file, once it is known
 	guess    *encodingGuess           // encoding of the text being read; nil if the file is not text
 
-	sequences bool // each row holds a list of answers; see table.Mapper.Sequences
+	sequences      bool // each row holds a list of answers; see table.Mapper.Sequences
+	skipsMalformed bool // Scan skips invalid rows, so that they do not affect the detected format of the times
 
 	directory      *Directory      // set if the File represents a whole directory
 	member         *member         // set if the file belongs to a directory or archive, where files that are not logs are skipped
@@ -82,10 +82,11 @@ func (f *File) Scan(ctx context.Context, names [schema.NumFields]string, visit f
 	visitRows := func(b *Batch) error {
 		var v schema.Values
 		for k := range b.N {
-			if fault := b.Faults[k]; fault != nil {
+			fault := b.Faults[k]
+			if fault != nil && !f.skipsMalformed {
 				return &dataplane.InputError{File: f.Name, Row: b.number(k), Column: fault.Column, Text: reword.Stored(fault.Text)}
 			}
-			if b.Left[k] != "" {
+			if fault != nil || b.Left[k] != "" {
 				continue
 			}
 			b.Values(k, &v)
@@ -114,7 +115,9 @@ func (f *File) ColumnScanner(ctx context.Context, mapped [schema.NumFields]strin
 		}
 		var names [schema.NumFields]string
 		names[schema.FieldTime] = name // every column is reread as this field, whichever field it is mapped to
-		err := again.Scan(ctx, names, func(_ int64, v *schema.Values) error {
+		scan := again
+		scan.skipsMalformed = name == mapped[schema.FieldTime] && !again.Rules.Before(schema.ColumnRules)
+		err := scan.Scan(ctx, names, func(_ int64, v *schema.Values) error {
 			if !visit(v[schema.FieldTime]) {
 				return ErrEnough
 			}
@@ -143,11 +146,8 @@ func (f *File) decode(s *sender) error {
 		return err
 	}
 	defer rc.Close() //nolint:errcheck // read only
-	in, err := decompressInput(bufio.NewReaderSize(lake.ContextReader(s.ctx, rc), readAhead))
-	if err == nil {
-		err = f.decodeFormat(s, in)
-	}
-	return explainResult(s.ctx, rc, f.readError(err))
+	err = f.readDecompressed(s.ctx, rc, func(in *bufio.Reader) error { return f.decodeFormat(s, in) })
+	return explainResult(s.ctx, rc, err)
 }
 
 // decodeParts opens the file for random access, and sends its rows if it is a Parquet file.
@@ -221,23 +221,4 @@ const (
 // fault returns an *InputError that concerns the whole file.
 func (f *File) fault(format string, args ...any) error {
 	return &dataplane.InputError{File: f.Name, Text: fmt.Sprintf(format, args...)}
-}
-
-// readError converts a read or decompression error into an error for the user.
-func (f *File) readError(err error) error {
-	var input *dataplane.InputError
-	var outage *dataplane.Outage
-	switch {
-	case err == nil, errors.Is(err, ErrEnough), errors.Is(err, errNotLog):
-		return err
-	case errors.As(err, &input), errors.As(err, &outage): // these errors need no more context
-		return err
-	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
-		return err
-	case errors.Is(err, io.ErrUnexpectedEOF):
-		return f.fault("the file ends too early: it is truncated")
-	case errors.Is(err, errCorruptCompression):
-		return f.fault("%v", err)
-	}
-	return fmt.Errorf("read %s: %w", f.Name, err)
 }

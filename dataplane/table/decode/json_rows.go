@@ -15,7 +15,6 @@ import (
 	"cohort/dataplane"
 	"cohort/dataplane/format/jsonrow"
 	"cohort/dataplane/format/jsonscan"
-	"cohort/dataplane/lake"
 	"cohort/dataplane/table/detect"
 	"cohort/dataplane/table/schema"
 )
@@ -195,14 +194,12 @@ func (f *File) readText(ctx context.Context, read func(*bufio.Reader) error) err
 		return err
 	}
 	defer rc.Close() //nolint:errcheck // read only
-	in, err := decompressInput(bufio.NewReaderSize(lake.ContextReader(ctx, rc), readAhead))
-	if err != nil {
-		return err
-	}
-	text, _ := f.toUTF8(in)
-	buffered := bufio.NewReaderSize(text, dataplane.MaxLine)
-	f.skipJSONComments(buffered)
-	return read(buffered)
+	return f.readDecompressed(ctx, rc, func(in *bufio.Reader) error {
+		text, _ := f.toUTF8(in)
+		buffered := bufio.NewReaderSize(text, dataplane.MaxLine)
+		f.skipJSONComments(buffered)
+		return read(buffered)
+	})
 }
 
 // listSurvey describes the lists in the first object of a JSON file.

@@ -2,6 +2,7 @@ package decode
 
 import (
 	"archive/zip"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -21,7 +22,8 @@ func (f *File) decodeSpooled(s *sender, in io.Reader, decode func(*sender, *spoo
 	if err != nil {
 		return err
 	}
-	return decode(s, copied)
+	err = decode(s, copied)
+	return cmp.Or(copied.failure.get(), err)
 }
 
 // maxArchiveDepth permits one archive inside another, because the client uploads a directory as an archive.
@@ -45,7 +47,18 @@ func (f *File) decodeZip(s *sender, c *spooled) error {
 // spooled is a temporary copy of a file that supports random access. It is encrypted, because it contains student data.
 type spooled struct {
 	*atrest.Temp
-	size int64
+	size    int64
+	failure readFailure
+}
+
+// ReadAt implements io.ReaderAt, and records a failure of the disk.
+func (c *spooled) ReadAt(p []byte, offset int64) (int, error) {
+	if offset < 0 || offset >= c.size { // only a corrupt file refers to such an offset
+		return 0, io.EOF
+	}
+	n, err := c.Temp.ReadAt(p, offset)
+	c.failure.record(err)
+	return n, err
 }
 
 func copyToTemp(in io.Reader) (*spooled, error) {
@@ -53,7 +66,7 @@ func copyToTemp(in io.Reader) (*spooled, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &spooled{temp, temp.Size()}, nil
+	return &spooled{Temp: temp, size: temp.Size()}, nil
 }
 
 // decodeArchive sends the rows of the logs in a zip archive. Each entry is a separate file whose name is the value of
@@ -153,6 +166,9 @@ func (f *File) entry(z *zip.File) File {
 	part.OpenParts = nil
 	part.Open = func(context.Context) (io.ReadCloser, error) {
 		rc, err := z.Open()
+		if errors.Is(err, io.EOF) {
+			err = io.ErrUnexpectedEOF
+		}
 		return entryReader{rc, &part}, part.zipError(err)
 	}
 	return part
@@ -169,13 +185,13 @@ func (r entryReader) Read(p []byte) (int, error) {
 	return n, r.file.zipError(err)
 }
 
-// zipError converts the errors of archive/zip into errors for the user. It returns other errors unchanged.
+// zipError converts an error from reading an entry into an input error. If the disk has failed, decodeSpooled replaces it.
 func (f *File) zipError(err error) error {
 	switch {
+	case err == nil, errors.Is(err, io.EOF):
+		return err
 	case errors.Is(err, zip.ErrAlgorithm):
 		return f.fault("the archive is encrypted or uses an unsupported compression method: save it as an ordinary zip file")
-	case errors.Is(err, zip.ErrChecksum), errors.Is(err, zip.ErrFormat):
-		return f.fault("the archive is corrupt (%v)", err)
 	}
-	return err
+	return f.fault("the archive is corrupt (%v)", err)
 }

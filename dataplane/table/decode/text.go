@@ -115,7 +115,7 @@ func (f *File) textError(row int64, err error) error {
 	if errors.Is(err, csv.ErrEncoding) {
 		return f.fault("%v in data.encoding, such as windows-1251", err)
 	}
-	return f.readError(err)
+	return f.decoderError(err)
 }
 
 // decodeTable sends the data rows of a table. The first row is the header, unless lacksHeader says otherwise or a

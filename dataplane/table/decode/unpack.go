@@ -7,8 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
-	"strings"
 
 	"github.com/klauspost/compress/zstd"
 	"github.com/ulikunitz/xz"
@@ -51,10 +49,13 @@ func decompressInput(in *bufio.Reader) (*bufio.Reader, error) {
 			break
 		}
 		r, err := format.open(in)
+		if errors.Is(err, io.EOF) { // the file ends within its header
+			err = io.ErrUnexpectedEOF
+		}
 		if err != nil {
 			return nil, wrapCorruption(err)
 		}
-		in = bufio.NewReaderSize(&decompressor{r}, readAhead)
+		in = bufio.NewReaderSize(&decompressor{from: r}, readAhead)
 	}
 	return in, nil
 }
@@ -69,32 +70,26 @@ func detectCompression(in *bufio.Reader) (format compression, ok bool) {
 	return compression{}, false
 }
 
-// decompressor is a reader that wraps decompression errors in errCorruptCompression.
-type decompressor struct{ io.Reader }
-
-func (u *decompressor) Read(p []byte) (int, error) {
-	n, err := u.Reader.Read(p)
-	return n, wrapCorruption(err)
+// decompressor is a reader that wraps decompression errors in errCorruptCompression. It repeats its first error,
+// because format detection ignores errors.
+type decompressor struct {
+	from io.Reader
+	err  error
 }
 
-// wrapCorruption wraps err in errCorruptCompression if it indicates corrupt compressed data. It returns I/O errors unchanged.
+func (d *decompressor) Read(p []byte) (n int, err error) {
+	if d.err == nil {
+		n, err = d.from.Read(p)
+		d.err = wrapCorruption(err)
+	}
+	return n, d.err
+}
+
+// wrapCorruption wraps a decompressor's error in errCorruptCompression. The libraries have no common error type, so
+// readDecompressed finds out separately whether the cause was a failed read.
 func wrapCorruption(err error) error {
-	var corrupt bzip2.StructuralError
-	switch {
-	case err == nil, errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
+	if err == nil || errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, errCorruptCompression) {
 		return err
-	case errors.Is(err, gzip.ErrHeader), errors.Is(err, gzip.ErrChecksum), errors.As(err, &corrupt),
-		strings.HasPrefix(err.Error(), "xz: "), strings.HasPrefix(err.Error(), "lzma: "), isZstdError(err):
-		return fmt.Errorf("%w (%v)", errCorruptCompression, err) //nolint:errorlint // the cause is only for display
 	}
-	return err
-}
-
-func isZstdError(err error) bool {
-	corruptions := []error{
-		zstd.ErrMagicMismatch, zstd.ErrReservedBlockType, zstd.ErrCompressedSizeTooBig, zstd.ErrBlockTooSmall, zstd.ErrWindowSizeExceeded,
-		zstd.ErrWindowSizeTooSmall, zstd.ErrDecoderSizeExceeded, zstd.ErrUnknownDictionary, zstd.ErrFrameSizeExceeded, zstd.ErrFrameSizeMismatch,
-		zstd.ErrCRCMismatch, zstd.ErrUnexpectedBlockSize,
-	}
-	return slices.ContainsFunc(corruptions, func(known error) bool { return errors.Is(err, known) })
+	return fmt.Errorf("%w (%v)", errCorruptCompression, err) //nolint:errorlint // the cause is only for display
 }

@@ -14,6 +14,7 @@ const (
 	ExportRules   Rules = featurelevel.PlatformExports // corrects the reading of inputs that earlier rules accepted but misread
 	CheckedRules  Rules = featurelevel.CheckedExports  // resolves rows that change the meaning of other rows, and rejects tables with deleted rows
 	IdentityRules Rules = featurelevel.CheckedGuesses  // uses the whole identity of students and answers, and applies settings before punctuation
+	ColumnRules   Rules = featurelevel.TimeColumns     // reads numeric dates in the job's zone, and despite invalid values in their column
 
 	// NewestRules is the zero value, which always selects the newest rules.
 	NewestRules Rules = 0

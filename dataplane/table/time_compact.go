@@ -1,0 +1,109 @@
+package table
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"cohort/dataplane/table/literal"
+	"cohort/dataplane/table/schema"
+	"cohort/dataplane/table/value"
+)
+
+// The layouts of compact dates.
+const compactDay, compactSecond = "20060102", "20060102150405"
+
+func hasCompactLength(text string) bool {
+	return len(text) == len(compactDay) || len(text) == len(compactSecond)
+}
+
+// compactDate parses a date such as 20240331, or a date and time such as 20240331130500, into wall-clock microseconds.
+// From schema.ColumnRules on, the number may be written as a float, such as 20240331.0 or 2.0240331E7.
+func (m *Mapper) compactDate(text string) (wall int64, ok bool) {
+	if strings.ContainsAny(text, ".eE") && !m.Rules.Before(schema.ColumnRules) {
+		const places, scale = 3, 1000
+		if scaled, ok := literal.ParseDecimal(text, places); ok && scaled%scale == 0 {
+			text = strconv.FormatInt(scaled/scale, 10)
+		}
+	}
+	if !hasCompactLength(text) {
+		return 0, false
+	}
+	t, err := time.Parse(compactSecond[:len(text)], text)
+	return t.UnixMicro(), err == nil && value.IsPlausibleDate(t.UnixMicro())
+}
+
+// The texts of faults for a number that does not have the format of its column.
+const (
+	notCompactText = "the value is no date such as 20240331, as the others are"
+	amongDatesText = "a number that is no date, among dates"
+)
+
+// parseOtherNumber interprets a number that is neither a plausible Unix time nor a serial date. It is a compact date, an
+// ordinal number that only orders the events, or a fault. at is the number as the caller has converted it, and fits is
+// false if that overflowed.
+func (m *Mapper) parseOtherNumber(text string, at int64, fits bool) (int64, *schema.Fault) {
+	if m.c.TimeUnit != "" && fits {
+		return m.checkOrdinal(text, at)
+	}
+	s := m.sampleTimes()
+	isCompactColumn := m.CompactDates || s.isCompact()
+	// A date with a time of day is too large for an ordinal number, so it needs no evidence from its column.
+	if isCompactColumn || (!fits && s.compact >= s.dates) {
+		if wall, ok := m.compactDate(text); ok {
+			return m.inZone(wall), nil
+		}
+	}
+	switch {
+	case isCompactColumn:
+		return 0, m.fault(schema.FieldTime, notCompactText)
+	case s.hasEarlyDate:
+		return 0, m.fault(schema.FieldTime, amongDatesText)
+	case s.hasSerial && m.hasSerialDates():
+		return 0, m.fault(schema.FieldTime, "the value is not a spreadsheet date such as 45382.5, as the others are")
+	case !fits && len(text) == len(compactSecond) && s.epochs > s.size()/2:
+		return 0, nil // like any implausible number among Unix times, it is left out later as a clock error
+	case !fits && len(text) == len(compactSecond):
+		return 0, m.fault(schema.FieldTime, "the number is too large for a time, and is not a date such as 20240331130500")
+	case !fits:
+		return 0, m.implausibleTimeFault(text, fits)
+	}
+	if m.bounds == (Bounds{}) {
+		m.ordered = true
+	}
+	return m.checkOrdinal(text, at)
+}
+
+// checkOrdinal returns the ordinal number at, or a fault if the job has time bounds.
+func (m *Mapper) checkOrdinal(text string, at int64) (int64, *schema.Fault) {
+	if m.bounds != (Bounds{}) {
+		return 0, m.implausibleTimeFault(text, true)
+	}
+	return at, nil
+}
+
+// otherNumberByEarlierRules is parseOtherNumber for the rules before schema.ColumnRules. Compact dates are in UTC, and are
+// recognised only if all sampled times are valid. Otherwise a compact date with a time of day gives the time 0.
+func (m *Mapper) otherNumberByEarlierRules(text string, at int64, fits bool) (int64, *schema.Fault) {
+	mayBeOrdinal := fits && m.bounds == Bounds{}
+	mayBeCompact := !fits && len(text) == len(compactSecond)
+	if !mayBeOrdinal && !mayBeCompact {
+		return 0, m.implausibleTimeFault(text, fits)
+	}
+	if m.c.TimeUnit != "" || m.Rules.Before(schema.FormRules) {
+		return at, nil
+	}
+	s := m.sampleTimes()
+	if s.dates > 0 {
+		return 0, m.fault(schema.FieldTime, amongDatesText)
+	}
+	if s.isUnreadable || s.compact == 0 || s.compact < s.size() {
+		m.ordered = true
+		return at, nil
+	}
+	at, ok := m.compactDate(text)
+	if !ok {
+		return 0, m.fault(schema.FieldTime, notCompactText)
+	}
+	return at, nil
+}
