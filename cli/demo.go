@@ -64,7 +64,7 @@ error is not a terminal. A container started with -t but without -i counts as a 
 terminal or the output pipe stops the demo.
 
 On simulated students, the gates require an AUC of 0.75, an accuracy of 0.70, and an AUC 1 %
-above the baseline. With --events, the model only has to beat the per-skill mean by 1 %, and the
+above the per-skill mean. With --events, only the last of these gates applies, and the
 hyperparameter search and cross-validation are skipped. To enable the AUC gate, the search and
 cross-validation, pass --set gates.auc=0.75, --set tune.trials=4 and --set
 cross_validate.folds=3. The column flags default to the columns of the ASSISTments 2009 dataset.
@@ -193,7 +193,8 @@ func (p *program) demoIn(ctx context.Context, c *cli.Context, dir string, spec j
 		return err
 	}
 	p.inform("page     %s is the web UI, which shows the progress", cluster.URL())
-	p.inform("gates    %s", gatesLine(spec.Gates))
+	production, _ := api.Version(ctx, spec.Register.Model, "production") // only a directory of an earlier demo has one
+	p.inform("gates    %s", gatesLine(spec.Gates, production.Version))
 	// The demo shows all workers at work, even if they share a core. The directory of an earlier release has a lower level.
 	if status, err := api.Status(ctx); err == nil && status.Level >= featurelevel.GrowthLimit {
 		spec.Train.Workers.Grow = jobfile.GrowAlways

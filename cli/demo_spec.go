@@ -180,8 +180,13 @@ func toUsageError(err error) error {
 	return usagef("%s", strings.Join(faults, "; "))
 }
 
-// gatesLine describes the gates that a model must pass before it is deployed.
-func gatesLine(g jobfile.GatesSpec) string {
+// gatesLine describes the gates that a model must pass before it is deployed. production is the version in
+// production, or 0 if there is none.
+func gatesLine(g jobfile.GatesSpec, production int) string {
+	baseline := "the per-skill mean"
+	if production > 0 {
+		baseline = fmt.Sprintf("version %d", production)
+	}
 	var parts []string
 	for _, b := range []struct {
 		bound float64
@@ -189,7 +194,7 @@ func gatesLine(g jobfile.GatesSpec) string {
 	}{
 		{g.AUC, "AUC at least %.4g"},
 		{g.Accuracy, "accuracy at least %.4g"},
-		{100 * g.Improvement, "AUC %.4g %% above the baseline"},
+		{100 * g.Improvement, "AUC %.4g %% above " + baseline},
 		{100 * g.FoldSpread, "folds within %.4g %%"},
 	} {
 		if b.bound > 0 {

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 )
 
@@ -27,6 +28,15 @@ func TestBetterHint_NamesTheKnownCauseFirst(t *testing.T) {
 	} {
 		if got := improvementHint(r); !strings.HasPrefix(got, want) {
 			t.Errorf("got %q, want the prefix %q", got, want)
+		}
+	}
+}
+
+func TestGatesLine_NamesTheBaseline(t *testing.T) {
+	t.Parallel()
+	for production, want := range map[int]string{0: "AUC 2 % above the per-skill mean", 3: "AUC 2 % above version 3"} {
+		if got := gatesLine(jobfile.GatesSpec{Improvement: 0.02}, production); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

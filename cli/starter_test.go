@@ -1,6 +1,7 @@
 package cli_test
 
 import (
+	"net/http"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -8,7 +9,8 @@ import (
 
 func TestJobInitCourse_DeploysTheStarterOnAnEmptyCluster(t *testing.T) {
 	t.Parallel()
-	env := []string{"COHORT_ADDR=" + startCluster(t, 1).URL()}
+	url := startCluster(t, 1).URL()
+	env := []string{"COHORT_ADDR=" + url}
 	template := cohort(t, "", nil, "job", "init", "course").out
 	for _, c := range []struct {
 		args []string
@@ -28,6 +30,18 @@ func TestJobInitCourse_DeploysTheStarterOnAnEmptyCluster(t *testing.T) {
 		o := cohort(t, template, env, c.args...)
 		if text := o.out + o.err; o.code != c.code || !strings.Contains(text, c.want) {
 			t.Errorf("%v: got exit code %d and %q, want %d and %q", c.args, o.code, text, c.code, c.want)
+		}
+	}
+
+	client := &http.Client{Transport: &http.Transport{}}
+	defer client.CloseIdleConnections()
+	for path, want := range map[string]string{
+		"?path=models/algebra/1":       `200 {"files":[{"path":"README.txt","is_dir":false}]}`,
+		"/models/algebra/1/README.txt": "200 This version is the starter model",
+		"/models/algebra/1/model.onnx": "404",
+	} {
+		if got := callMLflow(t, client, url, "GET /api/2.0/mlflow-artifacts/artifacts"+path, ""); !strings.HasPrefix(got, want) {
+			t.Errorf("MLflow's artifacts%s: got %s, want %s", path, got, want)
 		}
 	}
 }

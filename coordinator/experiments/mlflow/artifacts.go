@@ -86,7 +86,7 @@ func (s *server) downloadArtifact(w http.ResponseWriter, r *http.Request) error 
 	if err != nil {
 		return err
 	}
-	if version, file := findModelDir(s.State.Read(), at); version != nil && slices.Contains(modelFiles, file) {
+	if version, file := findModelDir(s.State.Read(), at); version != nil && slices.Contains(modelFiles(version), file) {
 		return s.downloadModelFile(w, r, version, file)
 	}
 	f, err := readStore(r.Context(), s, func(store *tracking.Store) (*tracking.File, error) { return store.File(at), nil })

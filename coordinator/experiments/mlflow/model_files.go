@@ -34,8 +34,17 @@ const signature = `signature:
   params: '[{"name": "at", "type": "string", "default": "", "shape": null}, {"name": "zone", "type": "string", "default": "", "shape": null}]'
 `
 
-// modelFiles lists the files in a version's directory, which is an MLflow model of the python_function flavour.
-var modelFiles = []string{"MLmodel", "code/cohort_model.py", "model.onnx", "python_env.yaml", "requirements.txt"} //nolint:gochecknoglobals // read only
+// starterNotice is the only file of a starter version. MLflow's client cannot download an empty directory.
+const starterNotice = "This version is the starter model. It has no weights and no ONNX export, so MLflow cannot load it.\n" +
+	"For predictions, call its deployment.\n"
+
+// modelFiles lists the files in a version's directory. A trained version is an MLflow model of the python_function flavour.
+func modelFiles(version *wire.ModelVersion) []string {
+	if version.Starter {
+		return []string{"README.txt"}
+	}
+	return []string{"MLmodel", "code/cohort_model.py", "model.onnx", "python_env.yaml", "requirements.txt"}
+}
 
 // versionLocation returns the artifact location of a version that a pipeline registered.
 func versionLocation(model string, version int) string {
@@ -75,7 +84,7 @@ func listModelDir(v *state.View, dir string) (found []fileInfo) {
 		}
 		return nil
 	}
-	for _, file := range modelFiles {
+	for _, file := range modelFiles(version) {
 		if below, ok := strings.CutPrefix(file, strings.TrimPrefix(rest+"/", "/")); ok {
 			name, _, isDir := strings.Cut(below, "/")
 			found = append(found, fileInfo{Path: name, IsDir: isDir})
@@ -99,6 +108,8 @@ func (s *server) downloadModelFile(w http.ResponseWriter, r *http.Request, versi
 		content.WriteString("build_dependencies: [pip]\ndependencies: [-r requirements.txt]\n")
 	case "requirements.txt":
 		content.WriteString("numpy\nonnxruntime\npandas\n")
+	case "README.txt":
+		content.WriteString(starterNotice)
 	case "model.onnx":
 		if err := s.export(r.Context(), &content, version); err != nil {
 			return err

@@ -16,7 +16,7 @@ import (
 )
 
 // The library's errors contain the host, the user and the database, and may contain a row. They are therefore never
-// wrapped or quoted. The server's own message is quoted only if it is about the statement.
+// wrapped or quoted. The server's own message is quoted only if it is about the statement, or comes from a pooler.
 
 // connectError returns the error for a failed connection. It is an *InputError only if retrying will not help.
 func (p *Source) connectError(ctx context.Context, err error) error {
@@ -38,6 +38,8 @@ func (p *Source) loginError(e *pgconn.PgError) error {
 		return fmt.Errorf("%s: %s (SQLSTATE %s)", p.urlName(), text, e.Code)
 	}
 	switch {
+	case e.Code == pgProtocolViolation:
+		return p.poolerError(e)
 	case e.Code == "28P01":
 		text = "the password is wrong"
 	case class == "28":
@@ -102,6 +104,8 @@ func (p *Source) statementError(e *pgconn.PgError) error {
 	text := ""
 	class := pgClass(e)
 	switch {
+	case e.Code == pgProtocolViolation:
+		return p.poolerError(e)
 	case e.Code == "42501":
 		return deniedError{&dataplane.InputError{File: p.name(), Text: "the user may not read it (SQLSTATE 42501)"}}
 	case e.Code == "25006":

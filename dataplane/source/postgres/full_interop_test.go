@@ -86,6 +86,26 @@ func fullReadsAreThePlannedOnes(t *testing.T, url string) {
 	}
 }
 
+// samplesCompactDates changes a row after Plan, so the read succeeds only if the sample has kept the plan's transaction.
+func samplesCompactDates(t *testing.T, url string) {
+	c := servers.ConnectPostgres(t, url)
+	servers.Execute(t, c, `CREATE TABLE attempts AS SELECT k AS id, 'u' AS student, 'i' AS item, 's' AS skill, true AS correct,
+20250700 + k % 32 AS at, 5 AS ms FROM generate_series(1, 1600) k`)
+	p := newPuller(t, url, settings.Postgres{Table: "attempts", Mode: settings.PostgresFull})
+	plan, _, err := p.src.Plan(t.Context(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	servers.Execute(t, c, "DELETE FROM attempts WHERE id = 8")
+	r := &table.Reader{Mapper: table.NewMapper(p.columns, mask.New(nil), table.Bounds{})}
+	if ok, err := r.HasCompactDates(func(r *table.Reader) error { return p.src.Read(t.Context(), plan, r) }); !ok || err != nil {
+		t.Errorf("got %t, %v, want compact dates", ok, err)
+	}
+	if events, _, err := p.read(plan); len(events) != 1600 || err != nil {
+		t.Errorf("got %d events, %v, want 1600", len(events), err)
+	}
+}
+
 // grantsOnColumns reads as a role that has only column-level grants.
 func grantsOnColumns(t *testing.T, url string) {
 	c := servers.ConnectPostgres(t, url)

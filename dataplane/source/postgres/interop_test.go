@@ -158,6 +158,7 @@ func TestInteropPostgres_ReadsFromRealServer(t *testing.T) {
 		"AParted_TableOfLateCommits":   partedTable,
 		"FullReads":                    fullReads,
 		"FullReadsAreThePlannedOnes":   fullReadsAreThePlannedOnes,
+		"SamplesCompactDates":          samplesCompactDates,
 		"GrantsOnColumns":              grantsOnColumns,
 		"ThroughAPooler":               throughAPooler(s),
 	} {

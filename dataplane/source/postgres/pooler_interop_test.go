@@ -3,6 +3,7 @@
 package postgres_test
 
 import (
+	"strings"
 	"testing"
 
 	"cohort/dataplane/settings"
@@ -32,6 +33,10 @@ func throughAPooler(s *servers.Postgres) func(*testing.T, string) {
 		} {
 			_, _, err := newPuller(t, pooled+params, settings.Postgres{Table: "attempts"}).src.Plan(t.Context(), nil)
 			mustBeInput(t, err, "source.postgres.url (env:", want)
+		}
+		for wrong, want := range map[string]string{"db_throughapooler": "no such database", servers.PostgresPassword: "authentication failed"} {
+			_, _, err := newPuller(t, strings.Replace(pooled, wrong, "wrong", 1), settings.Postgres{Table: "attempts"}).src.Plan(t.Context(), nil)
+			mustBeInput(t, err, "source.postgres.url (env:", want, "08P01")
 		}
 	}
 }

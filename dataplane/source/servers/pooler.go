@@ -22,8 +22,8 @@ func (s *Postgres) Pooler(t *testing.T, database string) string {
 	config := filepath.Join(s.dir, "pgbouncer.ini")
 	for path, text := range map[string]string{
 		users: fmt.Sprintf("%q %q\n", PostgresUser, PostgresPassword),
-		config: fmt.Sprintf("[databases]\n* = host=127.0.0.1 port=%d\n[pgbouncer]\npool_mode = transaction\nlisten_addr = 127.0.0.1\nlisten_port = %d\n"+
-			"unix_socket_dir =\nauth_type = scram-sha-256\nauth_file = %s\n", s.Port, port, users),
+		config: fmt.Sprintf("[databases]\n%s = host=127.0.0.1 port=%d\n[pgbouncer]\npool_mode = transaction\nlisten_addr = 127.0.0.1\nlisten_port = %d\n"+
+			"unix_socket_dir =\nauth_type = scram-sha-256\nauth_file = %s\n", database, s.Port, port, users),
 	} {
 		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
