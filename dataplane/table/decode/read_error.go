@@ -84,11 +84,13 @@ func (e namedError) Unwrap() error { return e.error }
 
 // nameError adds the file's name to an error that needs it.
 func (f *File) nameError(err error) error {
+	if outage, ok := errors.AsType[*dataplane.Outage](err); ok {
+		return outage
+	}
 	_, isInput := errors.AsType[*dataplane.InputError](err)
-	_, isOutage := errors.AsType[*dataplane.Outage](err)
 	_, isNamed := errors.AsType[namedError](err)
 	isCancelled := errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
-	if err == nil || errors.Is(err, ErrEnough) || errors.Is(err, errNotLog) || isInput || isOutage || isNamed || isCancelled {
+	if err == nil || errors.Is(err, ErrEnough) || errors.Is(err, errNotLog) || isInput || isNamed || isCancelled {
 		return err
 	}
 	return namedError{fmt.Errorf("read %s: %w", f.Name, err)}
