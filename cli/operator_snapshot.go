@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"sync"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"cohort/cli/node"
 	"cohort/coordinator/client"
 	"cohort/coordinator/ops/backup"
 	"cohort/coordinator/wire"
@@ -47,6 +49,9 @@ overwritten, and the snapshot is saved as FILE.incomplete.zip.`
 
 func (p *program) saveSnapshot(c *cli.Context) error {
 	where := c.Args().First()
+	if err := checkBackupOwner(where); err != nil {
+		return err
+	}
 	keys, err := fileKeys(c)
 	if err != nil {
 		return err
@@ -93,6 +98,16 @@ func (p *program) saveSnapshot(c *cli.Context) error {
 		return fmt.Errorf("%w. No coordinator has a good copy: repair the blobs from an earlier backup with \"cohort operator verify --from WHERE\", then save a new snapshot", err)
 	}
 	return nil
+}
+
+// checkBackupOwner refuses a user whose files would lock another user out of the backups in a local directory. The
+// backups count, not the directory, in which root may always have saved.
+func checkBackupOwner(where string) error {
+	blobs := filepath.Join(where, "blobs")
+	if info, _ := os.Stat(blobs); info == nil { // a bucket, a file, or a directory without backups
+		return nil
+	}
+	return node.CheckOwner(blobs)
 }
 
 // lockRetryInterval is the retry interval for saving to a locked backup location.

@@ -32,6 +32,9 @@ func (p *program) pruneSnapshots(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := checkBackupOwner(c.Args().First()); err != nil && !c.Bool("dry-run") {
+		return err
+	}
 	removed, err := backup.Prune(c.Context, c.Args().First(), keys, keep, c.Bool("dry-run"))
 	if err != nil {
 		return err

@@ -43,7 +43,7 @@ func Lock(dir string) (*Directory, error) {
 	if err := makeDataDir(dir); err != nil {
 		return nil, unusableDir(err)
 	}
-	if err := checkOwner(dir); err != nil {
+	if err := CheckOwner(dir); err != nil {
 		return nil, unusableDir(err)
 	}
 	f, err := os.OpenFile(filepath.Join(dir, lockFile), os.O_RDWR|os.O_CREATE, 0o644)

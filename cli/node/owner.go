@@ -61,9 +61,9 @@ func (o ownership) admits(uid int) bool {
 	}
 }
 
-// checkOwner returns an error if this process would leave files in a data directory that its owner cannot open.
+// CheckOwner returns an error if this process would leave files in a data or backup directory that its owner cannot open.
 // Refusing is safer than changing the owner afterwards, which a killed process would never do.
-func checkOwner(dir string) error {
+func CheckOwner(dir string) error {
 	o, err := readOwnership(dir)
 	if err != nil {
 		return err

@@ -10,27 +10,57 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-// The layouts of compact dates.
-const compactDay, compactSecond = "20060102", "20060102150405"
+// The layouts of compact dates, and the length of one with milliseconds.
+const (
+	compactDay, compactMinute, compactSecond = "20060102", "200601021504", "20060102150405"
+	compactMillisecondLength                 = len(compactSecond) + 3
+)
 
 func hasCompactLength(text string) bool {
-	return len(text) == len(compactDay) || len(text) == len(compactSecond)
+	switch len(text) {
+	case len(compactDay), len(compactMinute), len(compactSecond), compactMillisecondLength:
+		return true
+	}
+	return false
 }
 
 // compactDate parses a date such as 20240331, or a date and time such as 20240331130500, into wall-clock microseconds.
-// From schema.ColumnRules on, the number may be written as a float, such as 20240331.0 or 2.0240331E7.
+// From schema.ColumnRules on, the time may end with minutes or milliseconds, and the number may be written as a float,
+// such as 20240331.0 or 2.0240331E7.
 func (m *Mapper) compactDate(text string) (wall int64, ok bool) {
-	if strings.ContainsAny(text, ".eE") && !m.Rules.Before(schema.ColumnRules) {
-		const places, scale = 3, 1000
-		if scaled, ok := literal.ParseDecimal(text, places); ok && scaled%scale == 0 {
-			text = strconv.FormatInt(scaled/scale, 10)
-		}
-	}
-	if !hasCompactLength(text) {
+	if !m.Rules.Before(schema.ColumnRules) {
+		text = compactDigits(text)
+	} else if len(text) != len(compactDay) && len(text) != len(compactSecond) {
 		return 0, false
 	}
-	t, err := time.Parse(compactSecond[:len(text)], text)
+	if !hasCompactLength(text) || !literal.AreDigits(text) {
+		return 0, false
+	}
+	layout := compactSecond[:min(len(text), len(compactSecond))]
+	if len(text) == compactMillisecondLength {
+		text = text[:len(layout)] + "." + text[len(layout):] // time.Parse accepts a fraction after the seconds
+	}
+	t, err := time.Parse(layout, text)
 	return t.UnixMicro(), err == nil && value.IsPlausibleDate(t.UnixMicro())
+}
+
+// compactDigits rewrites a float as the digits of a compact date. A fraction of a second becomes milliseconds.
+func compactDigits(text string) string {
+	const places, scale = 3, 1000
+	if !strings.ContainsAny(text, ".eE") {
+		return text
+	}
+	scaled, ok := literal.ParseDecimal(text, places)
+	if !ok {
+		return text
+	}
+	if scaled%scale == 0 {
+		return strconv.FormatInt(scaled/scale, 10)
+	}
+	if digits := strconv.FormatInt(scaled, 10); len(digits) == compactMillisecondLength {
+		return digits
+	}
+	return text
 }
 
 // The texts of faults for a number that does not have the format of its column.

@@ -66,6 +66,7 @@ func TestScanFile_InvalidTimesDoNotAffectOthers(t *testing.T) {
 	const noon, midnight = "2025-07-14 03:00:00", "2025-07-13 15:00:00"
 	for valid, want := range map[string]string{
 		"20250714120000": noon, "20250714120000.0": noon, "2.025071412e13": noon, "45852.5": noon,
+		"202507141200": noon, "20250714120000250": noon, "20250714120000.25": noon,
 		"20250714": midnight, "20250714.0": midnight,
 	} {
 		for _, invalid := range []string{"00000000000000", "0", "-1", "20250231120000", "20250231", "99999999", "soon", `"a"b`} {

@@ -74,7 +74,7 @@ func Batches(ctx context.Context, files []File, names [schema.NumFields]string, 
 		}
 		return nil
 	})
-	return skipped, err
+	return skipped, explainCorruption(ctx, files, err)
 }
 
 // Scan calls visit with the values of the named columns in each row. An invalid row ends the scan with an *InputError.
