@@ -15,10 +15,14 @@ import (
 // its data, so a flipped bit first appears as an invalid row, and the row's error would send the user to the wrong fix.
 func explainCorruption(ctx context.Context, files []File, err error) error {
 	input, isInput := errors.AsType[*dataplane.InputError](err)
-	if !isInput || input.Row == 0 {
+	if !isInput {
 		return err
 	}
-	if corruption, ok := errors.AsType[*dataplane.InputError](verifyOneOf(ctx, files, input.File)); ok {
+	name, _, hasPlace := strings.Cut(input.File, ", row ") // see Batch.Place
+	if !hasPlace && input.Row == 0 {
+		return err
+	}
+	if corruption, ok := errors.AsType[*dataplane.InputError](verifyOneOf(ctx, files, name)); ok {
 		return corruption
 	}
 	return err

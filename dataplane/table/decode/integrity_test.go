@@ -29,9 +29,9 @@ func storedLogs(t *testing.T, text string) map[string][]byte {
 
 func TestScanFile_BlamesAnInvalidRowOnCorruptionOnlyIfAChecksumFails(t *testing.T) {
 	t.Parallel()
-	const valid, invalid = "ann,q1,sums,1,7\n", "ann;q1,sums,1,7\n"
-	const header = "user,item,skill,correct,at\n"
-	rest := strings.Repeat("bob,q2,sums,0,8\n", 200_000) // the checksum is beyond everything that is read ahead
+	const valid, invalid = "ann,q1,sums,1,7,a,900\n", "ann;q1,sums,1,7,a,900\n"
+	const header = "user,item,skill,correct,at,id,ms\n"
+	rest := strings.Repeat("bob,q2,sums,0,8,b,900\n", 200_000) // the checksum is beyond everything that is read ahead
 	for format, data := range storedLogs(t, header+valid+valid+rest) {
 		second := bytes.LastIndex(data, []byte(valid))
 		copy(data[second:], invalid)
