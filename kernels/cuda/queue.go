@@ -8,12 +8,13 @@ type Queue struct {
 	dev    Device
 	limits Limits
 	err    error
-	word   Buffer  // output of the kernel that Peak runs
-	words  []int64 // result of viewWords, unless the device lends its own memory
+	word   Buffer // output of the kernel that Peak runs
+	// words is the result of viewWords, unless the device lends its own memory. The pointer keeps Queue comparable.
+	words *[]int64
 }
 
 // NewQueue returns a queue for the device d.
-func NewQueue(d Device) *Queue { return &Queue{dev: d, limits: d.Limits()} }
+func NewQueue(d Device) *Queue { return &Queue{dev: d, limits: d.Limits(), words: new([]int64)} }
 
 // Close closes the device.
 func (q *Queue) Close() error { return q.dev.Close() }

@@ -28,12 +28,13 @@ func (q *Queue) viewWords(from Pointer, n int, meanwhile func()) []int64 {
 	}
 	q.Flush()
 	meanwhile()
-	q.words = slices.Grow(q.words[:0], n)[:n]
-	Read(q, q.words, from)
+	words := slices.Grow((*q.words)[:0], n)[:n]
+	*q.words = words
+	Read(q, words, from)
 	if q.err != nil {
 		return nil
 	}
-	return q.words
+	return words
 }
 
 // normState lets the gradient's norm arrive with a read that the step needs anyway. The model expects a step to need the
