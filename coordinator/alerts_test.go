@@ -147,8 +147,12 @@ func TestSimulatedAlerts_KeepReceiverErrorsAcrossLeaderChange(t *testing.T) {
 		sleep(20 * time.Second)
 		expectFailing("at first", "box", "gone")
 		w.stopCoordinator(w.leader(), false)
-		box.repaired.Store(true)
+		w.await("a new leader responds", time.Minute, func() bool {
+			_, err := api.ReceiverErrors(t.Context())
+			return err == nil
+		})
 		expectFailing("under the next leader", "box", "gone")
+		box.repaired.Store(true)
 		sleep(15 * time.Second)
 		expectFailing("after a success", "gone")
 		if d := cmp.Diff([]string{"idle firing 1"}, box.all()); d != "" {
