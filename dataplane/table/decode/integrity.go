@@ -22,10 +22,11 @@ func explainCorruption(ctx context.Context, files []File, err error) error {
 	if !hasPlace && input.Row == 0 {
 		return err
 	}
-	if corruption, ok := errors.AsType[*dataplane.InputError](verifyOneOf(ctx, files, name)); ok {
-		return corruption
+	corruption, isCorrupt := errors.AsType[*dataplane.InputError](verifyOneOf(ctx, files, name))
+	if !isCorrupt || corruption.Text == input.Text { // an error about truncation also tells where the file ends
+		return err
 	}
-	return err
+	return corruption
 }
 
 // verifyChecksums reads the named file to its end, if it has a checksum. The file is f, or lies in the directory or archive f.
