@@ -12,8 +12,10 @@ import (
 
 // The layouts of compact dates, and the length of one with milliseconds.
 const (
-	compactDay, compactMinute, compactSecond = "20060102", "200601021504", "20060102150405"
-	compactMillisecondLength                 = len(compactSecond) + 3
+	compactDay               = "20060102"
+	compactMinute            = "200601021504"
+	compactSecond            = "20060102150405"
+	compactMillisecondLength = len(compactSecond) + 3
 )
 
 func hasCompactLength(text string) bool {

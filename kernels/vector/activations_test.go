@@ -55,7 +55,7 @@ func holdActivations(t *testing.T, first, last, stride uint64) {
 
 func TestActivations_MatchPortablePath(t *testing.T) {
 	if Best() == Portable {
-		t.Skip("this processor has only the portable path")
+		t.Skip("this CPU has only the portable path")
 	}
 	stride := uint64(1021)
 	if testing.Short() {

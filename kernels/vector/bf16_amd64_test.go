@@ -6,7 +6,7 @@ import "testing"
 // hardware can run it.
 func TestPairUp_MatchesPortablePath(t *testing.T) {
 	if !hasAVX512() {
-		t.Skip("this processor has no AVX-512; a simulator runs the kernel in the tests of bf16")
+		t.Skip("this CPU has no AVX-512; a simulator runs the kernel in the tests of bf16")
 	}
 	src := make([]float32, 96)
 	for k := range src {

@@ -69,8 +69,8 @@ func (n *neon) ifNotZero(register string, body func()) {
 	n.label(skip)
 }
 
-// vregs returns consecutive registers.
-func vregs(first vreg, count int) []vreg {
+// consecutiveRegisters returns consecutive registers.
+func consecutiveRegisters(first vreg, count int) []vreg {
 	all := make([]vreg, count)
 	for k := range all {
 		all[k] = first + vreg(k)

@@ -19,7 +19,7 @@ const adamTheta, adamM, adamV, adamGradient = "R1", "R2", "R3", "R4"
 // adam generates the kernel for adamArgs{theta, m, v, grad, n, s}, on 4n parameters.
 func (n *neon) adam() {
 	n.function("adam", "adamArgs", adamTheta, adamM, adamV, adamGradient, "R5")
-	n.broadcastFields(40, vregs(adamBeta1, 8)...)
+	n.broadcastFields(40, consecutiveRegisters(adamBeta1, 8)...)
 	n.pinFloats(leastMoment1, leastMoment2)
 	n.countDown("R5", 1, func() { n.adamStep(false) })
 	n.op("RET")
@@ -28,7 +28,7 @@ func (n *neon) adam() {
 // adamRows generates the kernel for AdamRowsArgs{Rows, Groups, Theta, M, V, Grad, AdamScalars, Pull}.
 func (n *neon) adamRows() {
 	n.function("adamRows", "AdamRowsArgs")
-	n.broadcastFields(batchSets+4*setSize, vregs(adamBeta1, 9)...)
+	n.broadcastFields(batchSets+4*setSize, consecutiveRegisters(adamBeta1, 9)...)
 	n.pinFloats(leastMoment1, leastMoment2)
 	n.eachRow([]string{adamTheta, adamM, adamV, adamGradient}, func() {
 		n.eachGroup(func() {

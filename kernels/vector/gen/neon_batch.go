@@ -55,7 +55,7 @@ func (n *neon) eachGroup(body func()) {
 func (n *neon) sumRows() {
 	const dst, a, b, c = "R1", "R2", "R3", "R4"
 	n.function("sumRows", "SumRowsArgs")
-	sums := vregs(0, neonGroupRegisters)
+	sums := consecutiveRegisters(0, neonGroupRegisters)
 	n.eachRow([]string{dst, a, b, c}, func() {
 		n.eachGroup(func() {
 			n.loadNext(a, sums...)
@@ -71,7 +71,7 @@ func (n *neon) sumRows() {
 func (n *neon) add() {
 	const dst, a, b, units = "R1", "R2", "R3", "R4"
 	n.function("add", "AddArgs", dst, a, b, units)
-	sums := vregs(0, 2)
+	sums := consecutiveRegisters(0, 2)
 	n.forEach(units, 2*neonFloats, func() {
 		n.loadNext(a, sums...)
 		n.addNext("fadd", b, sums, 2)
@@ -84,7 +84,7 @@ func (n *neon) add() {
 func (n *neon) dot() {
 	const a, b, count, pairs = "R1", "R2", "R3", "R4"
 	n.function("dot", "dotArgs", a, b, count)
-	n.clearRegisters(vregs(0, 4)...)
+	n.clearRegisters(consecutiveRegisters(0, 4)...)
 	n.op("LSR $1, %s, %s", count, pairs)
 	n.forEach(pairs, 1, func() { n.addProducts(a, b, 4) })
 	n.op("AND $1, %s", count)
@@ -100,7 +100,7 @@ func (n *neon) dotRows() {
 	n.function("dotRows", "DotRowsArgs")
 	n.op("MOVD %d(R0), %s", batchSets+2*setSize, dst)
 	n.eachRow([]string{a, b}, func() {
-		n.clearRegisters(vregs(0, 4)...)
+		n.clearRegisters(consecutiveRegisters(0, 4)...)
 		n.eachGroup(func() { n.addProducts(a, b, neonGroupRegisters) })
 		n.addLanes()
 		n.op("FMOVS.P F0, 4(%s)", dst)
@@ -110,8 +110,8 @@ func (n *neon) dotRows() {
 
 // addProducts multiplies the given number of registers at a and b, and adds them to the 16 partial sums in V0 to V3.
 func (n *neon) addProducts(a, b string, count int) {
-	n.loadNext(a, vregs(8, count)...)
-	n.loadNext(b, vregs(16, count)...)
+	n.loadNext(a, consecutiveRegisters(8, count)...)
+	n.loadNext(b, consecutiveRegisters(16, count)...)
 	for k := range vreg(count) {
 		n.emit("fmla", k%4, 8+k, 16+k)
 	}

@@ -11,7 +11,7 @@ const (
 
 // loadUnitBits loads constants for the given number of registers of units. The lane of unit u gets 1<<u.
 func (n *neon) loadUnitBits(count int) {
-	for k, r := range vregs(unitBits, count) {
+	for k, r := range consecutiveRegisters(unitBits, count) {
 		first := uint32(1) << (neonFloats * k)
 		n.loadConstant(r, lanesOf(first, first<<1, first<<2, first<<3))
 	}
@@ -38,7 +38,7 @@ func (n *neon) applyDropout(units []vreg) {
 func (n *neon) scale() {
 	const dst, src, count, keep = "R1", "R2", "R3", "R4"
 	n.function("scale", "ScaleArgs", dst, src, count, keep)
-	units := vregs(0, 2)
+	units := consecutiveRegisters(0, 2)
 	n.broadcastFields(32, dropFactor, dropGain)
 	n.loadUnitBits(len(units))
 	n.forEach(count, 2*neonFloats, func() {
@@ -58,7 +58,7 @@ func (n *neon) dropRows(name string, add bool) {
 	const dst, src, keep, factors, old = "R1", "R2", "R3", "R4", "R5"
 	const fields = batchSets + 3*setSize
 	n.function(name, "DropRowsArgs")
-	units := vregs(0, neonGroupRegisters)
+	units := consecutiveRegisters(0, neonGroupRegisters)
 	n.op("MOVD %d(R0), %s", fields, factors)
 	n.broadcastFields(fields+8, dropGain)
 	n.loadConstant(dropFactor, allFloats(1))
@@ -81,7 +81,7 @@ func (n *neon) dropRows(name string, add bool) {
 
 // findNotPositive loads the given number of registers, and sets a bit of R16 for each unit that is 0 or below.
 func (n *neon) findNotPositive(src string, count int) {
-	units := vregs(0, count)
+	units := consecutiveRegisters(0, count)
 	n.loadNext(src, units...)
 	for k, x := range units {
 		n.emit("fcmle #0", x, x)

@@ -60,7 +60,7 @@ func (n *neon) fixRows() {
 	targets := []string{"R2", "R3", "R4"}
 	n.function("fixRows", "FixRowsArgs")
 	c := fixedConversion{worst: 30, one: 31, temp: 24}
-	floats := vregs(16, neonGroupRegisters)
+	floats := consecutiveRegisters(16, neonGroupRegisters)
 	n.loadFixedOne(c)
 	n.clearRegisters(c.worst)
 	n.eachRow([]string{src}, func() {
@@ -95,7 +95,7 @@ func (n *neon) mean() {
 	n.clearRegisters(union)
 	n.countDown(count, 1, func() {
 		n.loadNext(src, 0, 1)
-		for _, q := range vregs(0, 2) {
+		for _, q := range consecutiveRegisters(0, 2) {
 			n.emit("abs.d", temp, q)
 			n.emit("orr", union, union, temp)
 			n.emit("scvtf.d", q, q)
@@ -131,7 +131,7 @@ func (n *neon) addSumRows() {
 
 // addSumRegisters adds the given number of registers of int64 from src to dst, and advances both pointers.
 func (n *neon) addSumRegisters(dst, src string, count int) {
-	sums := vregs(0, count)
+	sums := consecutiveRegisters(0, count)
 	n.loadAt(dst, 0, sums...)
 	n.addNext("add.d", src, sums, vreg(count))
 	n.storeNext(dst, sums...)

@@ -35,7 +35,7 @@ func (n *neon) packTiles() {
 func (n *neon) packPanel() {
 	const rows, count, at, dst, from = "R1", "R2", "R3", "R4", "R5"
 	n.function("packPanel", "packPanelArgs", rows, count, at, dst)
-	row := vregs(0, neonPanelFloats/neonFloats)
+	row := consecutiveRegisters(0, neonPanelFloats/neonFloats)
 	n.op("SUB $8, %s", rows) // count is one more than the index of a row
 	n.countDown(count, 1, func() {
 		n.op("MOVD (%s)(%s<<3), %s", rows, count, from)

@@ -57,7 +57,7 @@ func (n *neon) forward() {
 	n.findRows(gates, stride)
 	n.forEach(units, 2*neonFloats, func() {
 		cells := []vreg{0, tanhRegisters}
-		outputs := vregs(2*tanhRegisters, 2)
+		outputs := consecutiveRegisters(2*tanhRegisters, 2)
 		n.loadNext(c, cells...)
 		n.merge(func() { n.tanh(cells[0]) }, func() { n.tanh(cells[1]) })
 		n.storeNext(tc, cells...)

@@ -38,7 +38,7 @@ func (n *neon) drawKeepMasks() {
 			n.philoxRound(4 * block)
 		}
 	}
-	for _, word := range vregs(0, 4*philoxBlocks) {
+	for _, word := range consecutiveRegisters(0, 4*philoxBlocks) {
 		n.emit("cmhs", word, word, philoxThreshold)
 	}
 }
@@ -79,7 +79,7 @@ func (n *neon) keep() {
 		}
 		n.drawKeepMasks()
 		n.clearRegisters(bits)
-		for k, mask := range vregs(0, 4*philoxBlocks) {
+		for k, mask := range consecutiveRegisters(0, 4*philoxBlocks) {
 			first := uint32(1) << (k/4*16 + k%4)
 			n.loadConstant(bit, lanesOf(first, first<<4, first<<8, first<<12))
 			n.emit("bit", bits, mask, bit)
@@ -95,8 +95,8 @@ func (n *neon) keep() {
 func (n *neon) keepRows() {
 	const rows, sources, dst, stride, counters, first = "R1", "R2", "R3", "R4", "R5", "R6"
 	const c0 = philoxFree
-	words := vregs(c0+1, 2*philoxBlocks) // C2 and C1 of each block
-	results := vregs(c0+1+2*philoxBlocks, philoxBlocks)
+	words := consecutiveRegisters(c0+1, 2*philoxBlocks) // C2 and C1 of each block
+	results := consecutiveRegisters(c0+1+2*philoxBlocks, philoxBlocks)
 	n.function("keepRows", "KeepRowsArgs", rows, sources, dst, stride)
 	n.loadPhiloxConstants()
 	n.broadcastFields(keepRowsKey, philoxKey0, philoxKey0+1, c0)

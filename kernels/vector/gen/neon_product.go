@@ -16,7 +16,7 @@ const (
 func neonAccumulators(t tile) [][]vreg {
 	rows := make([][]vreg, t.rows)
 	for r := range rows {
-		rows[r] = vregs(vreg(2*t.vectors*r), 2*t.vectors)
+		rows[r] = consecutiveRegisters(vreg(2*t.vectors*r), 2*t.vectors)
 	}
 	return rows
 }
@@ -80,8 +80,8 @@ func (n *neon) product(t tile) string {
 // addLinks adds one or four terms to every accumulator. A register holds the terms of one row of A, and B passes through
 // the last two registers.
 func (n *neon) addLinks(t tile, links int) {
-	left := vregs(24, t.rows)
-	right := vregs(30, 2)
+	left := consecutiveRegisters(24, t.rows)
+	right := consecutiveRegisters(30, 2)
 	for r, x := range left {
 		if links == 1 {
 			n.op("FMOVS.P 4(R%d), F%d", 1+r, x)
@@ -137,7 +137,7 @@ func (n *neon) storeChains(t tile, c string) {
 // addNext loads as many registers as there are sums, starting at register temp, and adds them to the sums with the given
 // instruction. It advances the pointer.
 func (n *neon) addNext(instruction, pointer string, sums []vreg, temp vreg) {
-	terms := vregs(temp, len(sums))
+	terms := consecutiveRegisters(temp, len(sums))
 	n.loadNext(pointer, terms...)
 	for k, sum := range sums {
 		n.emit(instruction, sum, sum, terms[k])
@@ -150,7 +150,7 @@ func (n *neon) outer(t tile) string {
 	const a, links, c = "R9", "R10", "R11"
 	name := n.function("outer"+t.String(), "outerArgs", tileA, b, tileC, lengths, chains, tiles, linkBytes, tileBytes)
 	n.op("SUB $8, %s", lengths) // chains is one more than the index of a length
-	all := vregs(0, 2*t.vectors*t.rows)
+	all := consecutiveRegisters(0, 2*t.vectors*t.rows)
 	conversion := fixedConversion{worst: 30, one: 31, temp: 24}
 	n.loadFixedOne(conversion)
 	n.loadAt("R0", outerWorst, conversion.worst)
@@ -181,7 +181,7 @@ func (n *neon) outer(t tile) string {
 // addOuterLink adds the outer product of a column at a and a row at b to a tile, and advances b. It reads no more than the
 // column, which may end its array.
 func (n *neon) addOuterLink(t tile, a, b string) {
-	right := vregs(24, 2*t.vectors)
+	right := consecutiveRegisters(24, 2*t.vectors)
 	n.loadNext(b, right...)
 	sums := neonAccumulators(t)
 	left := vreg(28)
@@ -204,8 +204,8 @@ func (n *neon) sparseProduct(groups int) {
 	const c, a, keep, b, start, rowBytes, bits, unit = "R1", "R2", "R3", "R4", "R5", "R6", "R7", "R8"
 	const factor, gain vreg = 30, 31
 	fields := batchSets + 3*setSize
-	right := vregs(24, 4)
-	sums := vregs(0, groups*neonGroupRegisters)
+	right := consecutiveRegisters(24, 4)
+	sums := consecutiveRegisters(0, groups*neonGroupRegisters)
 	if len(sums) > 24 {
 		sums = sums[:len(sums)/2]
 	}
@@ -243,9 +243,9 @@ func (n *neon) sparseProduct(groups int) {
 // burn generates the kernel for burnArgs{n}. It runs n rounds of 24 independent FMAs, to measure the peak throughput.
 func (n *neon) burn() {
 	n.function("burn", "burnArgs", "R1")
-	n.clearRegisters(vregs(0, 26)...)
+	n.clearRegisters(consecutiveRegisters(0, 26)...)
 	n.countDown("R1", 1, func() {
-		for _, sum := range vregs(0, 24) {
+		for _, sum := range consecutiveRegisters(0, 24) {
 			n.emit("fmla", sum, 24, 25)
 		}
 	})

@@ -1,4 +1,4 @@
-// The matrices and their gradients, the mean gradient, and the update.
+// The transposed matrices, the mean gradient, and the update.
 #pragma once
 
 // transpose sets Wave.transposed, so that the threads of the way back read adjacent entries, too.
