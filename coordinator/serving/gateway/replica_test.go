@@ -27,11 +27,14 @@ import (
 // after 960 answers.
 const testWindow = 60
 
+// knownSkills is the number of skills of the models. Their names are the numbers from 0.
+const knownSkills = 20
+
 // realShapes returns the shape of a model of each kind, with 20 skills.
 func realShapes() map[string]kernels.Shape {
-	clocks := rekt.NewShape(20, 10, 32)
+	clocks := rekt.NewShape(knownSkills, 10, 32)
 	clocks.Clocks = rekt.TwoClocks
-	return map[string]kernels.Shape{"dkt": {Skills: 20, Embed: 3, Hidden: 8, Layers: 1}, "rekt": clocks}
+	return map[string]kernels.Shape{"dkt": {Skills: knownSkills, Embed: 3, Hidden: 8, Layers: 1}, "rekt": clocks}
 }
 
 // must returns v, and panics if err is not nil.

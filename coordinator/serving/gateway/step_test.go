@@ -26,10 +26,10 @@ type learner struct {
 func newLearner(t *testing.T) *learner {
 	t.Helper()
 	seed := rand.Uint64()
-	if text := os.Getenv("SEED"); text != "" {
+	if text := os.Getenv("COHORT_SEED"); text != "" {
 		seed = must(strconv.ParseUint(text, 10, 64))
 	}
-	t.Logf("SEED=%d", seed)
+	t.Logf("COHORT_SEED=%d", seed)
 	return &learner{fakeCluster: newFakeCluster(t, t.TempDir()), draw: rand.New(rand.NewPCG(seed, 1))}
 }
 
@@ -40,8 +40,12 @@ func (l *learner) drawAttempts(n int, hoursLate int64) string {
 	for range n {
 		l.given++
 		at := morning + int64(l.given-l.given%7/6)*60e6 - hoursLate*3600e6
+		skill := l.draw.IntN(knownSkills + 2)
+		if l.given%5 == 0 { // so that every seed gives answers with a prediction
+			skill %= knownSkills
+		}
 		all = append(all, fmt.Sprintf(`{"id":"%d","skill":"%d","item":"q%d","correct":%t,"time_us":%d}`,
-			l.given, l.draw.IntN(22), l.draw.IntN(14), l.draw.IntN(3) > 0, at))
+			l.given, skill, l.draw.IntN(14), l.draw.IntN(3) > 0, at))
 	}
 	return `{"attempts":[` + strings.Join(all, ",") + `]}`
 }
