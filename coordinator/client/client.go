@@ -90,6 +90,9 @@ func New(addrs []string, o Options) *Client {
 // trusts only the system's root CAs.
 func newTransport(authority string) *http.Transport {
 	t := &http.Transport{MaxIdleConnsPerHost: 16, IdleConnTimeout: 30 * time.Second}
+	// With HTTP/2, a guard's probes would share the socket of its request, and their bytes would count as progress.
+	t.Protocols = new(http.Protocols)
+	t.Protocols.SetHTTP1(true)
 	if authority != "" {
 		dialer := &net.Dialer{Timeout: 10 * time.Second}
 		t.DialTLSContext = func(ctx context.Context, network, addr string) (net.Conn, error) {

@@ -86,6 +86,9 @@ func TestClient_KeepsPathPrefixAndLimitsBlockingQueries(t *testing.T) {
 	if err := errors.Join(job, logs, tasks); err != nil {
 		t.Fatal(err)
 	}
+	if len(b.requests) != 3 {
+		t.Errorf("got %d requests, want 3", len(b.requests))
+	}
 	for _, r := range b.requests {
 		if !strings.HasPrefix(r.URL.Path, "/cohort/v1/") || r.URL.Query().Get("wait") != "25s" {
 			t.Errorf("got %s, want the prefix /cohort/v1/ and wait=25s", r.URL)
