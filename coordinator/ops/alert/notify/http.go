@@ -134,8 +134,8 @@ func classifyStatus(status int) failureKind {
 	case http.StatusRequestTimeout, http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
 		return outage
 	case http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusProxyAuthRequired,
-		http.StatusConflict, http.StatusMisdirectedRequest, http.StatusLocked, http.StatusTooEarly:
-		return deferred // a rotated secret or a restarted proxy may accept the same notice
+		http.StatusConflict, http.StatusGone, http.StatusMisdirectedRequest, http.StatusLocked, http.StatusTooEarly:
+		return deferred // a corrected address, a rotated secret or a restarted proxy may accept the same notice
 	}
 	if status/100 == 4 {
 		return refused

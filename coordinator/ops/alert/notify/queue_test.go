@@ -78,7 +78,9 @@ func teamOf(m *mailbox) jobfile.AlertReceiver {
 }
 
 func TestQueue_MailsAcceptedRecipientsOnce(t *testing.T) {
-	for reply, lateMails := range map[string]int{"550 5.1.1 unknown": 0, "452 4.2.2 mailbox full": 2, "421 closing": 2} {
+	for reply, lateMails := range map[string]int{
+		"550 5.1.1 unknown": 0, "452 4.2.2 mailbox full": 2, "421 closing": 2, "554 5.7.1 access denied": 2, "550 relay not permitted": 2,
+	} {
 		t.Run(reply, func(t *testing.T) {
 			m := newMailbox(t, listen(t), "PLAIN", "")
 			m.refuse(map[string]string{joe: reply})
@@ -167,7 +169,7 @@ func refusingHook(t *testing.T, status int, retryAfter string) (r jobfile.AlertR
 }
 
 func TestQueue_RetriesByStatus(t *testing.T) {
-	for status, want := range map[int]string{400: "ab", 410: "ab", 413: "ab", 403: "aba", 404: "aba", 500: "aba", 429: "aab", 503: "aab"} {
+	for status, want := range map[int]string{400: "ab", 410: "aba", 413: "ab", 403: "aba", 404: "aba", 500: "aba", 429: "aab", 503: "aab"} {
 		t.Run(fmt.Sprint(status), func(t *testing.T) {
 			hook, requests := refusingHook(t, status, "")
 			l := newLeader(t, hook, "a", "b")

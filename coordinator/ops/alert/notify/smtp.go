@@ -36,7 +36,7 @@ func (e *email) transmit(session *smtp.Client, m *mail.Msg, recipients []string)
 		if err == nil {
 			continue
 		}
-		failed[address] = e.replyError(address, err)
+		failed[address] = e.recipientError(address, err)
 		if code := replyCode(err); code == 0 || code == smtpClosing {
 			return failed.withRest(recipients, errNotTried)
 		}
@@ -96,8 +96,22 @@ func replyCode(err error) int {
 	return 0
 }
 
+// recipientError returns the error for a recipient that the server did not accept. A refusal by policy (RFC 3463, class
+// 5.7), such as a denied relay, is retried, because it ends when the server or the credentials are corrected.
+func (e *email) recipientError(address string, err error) error {
+	failure := e.replyError(address, err)
+	reply, isReply := errors.AsType[*textproto.Error](err)
+	if isReply && policyRefusal.MatchString(reply.Msg) {
+		failure.kind = deferred
+	}
+	return failure
+}
+
+// policyRefusal matches the text of a refusal by policy. Exim sends no enhanced status code.
+var policyRefusal = regexp.MustCompile(`(?i)^(5\.7\.|relay)`)
+
 // replyError returns the error for a recipient or an email that the server did not accept.
-func (e *email) replyError(subject string, err error) error {
+func (e *email) replyError(subject string, err error) *sendError {
 	kind := deferred
 	if code := replyCode(err); code/100 == 5 && code != smtpAuthRequired {
 		kind = refused
