@@ -90,20 +90,24 @@ func TestScanFile_DecidesFormatOfNumericTimes(t *testing.T) {
 		bounds table.Bounds
 		want   string // of the last row
 	}{
-		"Unix time is not shifted":   {times: "1752494400", want: "2025-07-14 12:00:00"},
-		"after many placeholders":    {times: strings.Repeat("00000000 ", 1500) + "20250714", want: "2025-07-13 15:00:00"},
-		"after one written date":     {times: "2025-07-01 20250713 20250714", want: "2025-07-13 15:00:00"},
-		"among written dates":        {times: "2025-07-01 2025-07-02 20250714120000", want: "rejected"},
-		"among many invalid times":   {times: "1 2 3 20250714120000", want: "2025-07-14 03:00:00"},
-		"with bounds":                {times: "20250714", bounds: table.Bounds{From: 1}, want: "2025-07-13 15:00:00"},
-		"sequence numbers":           {times: "20250698 20250699 20250714", want: ordinal},
-		"seconds since midnight":     {times: "30000.5 36000.5 45852.5", want: "1970-01-01 12:44:12"},
-		"too large for an ordinal":   {times: "71234567890123 71234567890124", want: "rejected"},
-		"clock error in Unix time":   {times: "1752494400 1752494401 71234567890123", want: "1970-01-01 00:00:00"},
-		"earlier rules, zone":        {times: "20250714120000", rules: schema.IdentityRules, want: "2025-07-14 12:00:00"},
-		"earlier rules, serial":      {times: "45852.5", rules: schema.IdentityRules, want: "2025-07-14 12:00:00"},
-		"earlier rules, placeholder": {times: "0 20250714120000", rules: schema.IdentityRules, want: "1970-01-01 00:00:00"},
-		"earlier rules, ordinal":     {times: "0 20250714", rules: schema.IdentityRules, want: ordinal},
+		"Unix time is not shifted":    {times: "1752494400", want: "2025-07-14 12:00:00"},
+		"after many placeholders":     {times: strings.Repeat("00000000 ", 1500) + "20250714", want: "2025-07-13 15:00:00"},
+		"after negative placeholders": {times: strings.Repeat("-1 -999 ", 9) + "20250714", want: "2025-07-13 15:00:00"},
+		"after limits of calendars":   {times: strings.Repeat("17530101 47121231 ", 9) + "20250714", want: "2025-07-13 15:00:00"},
+		"serials of many years":       {times: "0 36000.5 41000.5 45852.5", want: "2025-07-14 03:00:00"},
+		"serials with a reset clock":  {times: "7 36526 45850.5 45851.5 45852.5", want: "2025-07-14 03:00:00"},
+		"after one written date":      {times: "2025-07-01 20250713 20250714", want: "2025-07-13 15:00:00"},
+		"among written dates":         {times: "2025-07-01 2025-07-02 20250714120000", want: "rejected"},
+		"among many invalid times":    {times: "1 2 3 20250714120000", want: "2025-07-14 03:00:00"},
+		"with bounds":                 {times: "20250714", bounds: table.Bounds{From: 1}, want: "2025-07-13 15:00:00"},
+		"sequence numbers":            {times: "20250698 20250699 20250714", want: ordinal},
+		"seconds since midnight":      {times: "30000.5 36000.5 45852.5", want: "1970-01-01 12:44:12"},
+		"too large for an ordinal":    {times: "71234567890123 71234567890124", want: "rejected"},
+		"clock error in Unix time":    {times: "1752494400 1752494401 71234567890123", want: "1970-01-01 00:00:00"},
+		"earlier rules, zone":         {times: "20250714120000", rules: schema.IdentityRules, want: "2025-07-14 12:00:00"},
+		"earlier rules, serial":       {times: "45852.5", rules: schema.IdentityRules, want: "2025-07-14 12:00:00"},
+		"earlier rules, placeholder":  {times: "0 20250714120000", rules: schema.IdentityRules, want: "1970-01-01 00:00:00"},
+		"earlier rules, ordinal":      {times: "0 20250714", rules: schema.IdentityRules, want: ordinal},
 	} {
 		got := newTimeLog(c.rules, c.bounds).scan(t, fileOfTimes(c.times))
 		if last := got[len(got)-1]; last != c.want {

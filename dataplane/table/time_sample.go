@@ -65,21 +65,30 @@ func areOutliers(invalid, valid int) bool {
 	return valid > 0 && invalid <= max(min(valid, few), valid/validPerInvalid)
 }
 
-// isPlaceholderTime reports whether a time is one that exports write instead of a missing date, such as 0, 00000000 or
+// isPlaceholderTime reports whether a time is one that exports write instead of a missing date, such as 0, -1, 00000000 or
 // 99991231. Any number of them can occur in a column of any format.
 func isPlaceholderTime(text string) bool {
 	text = value.WithoutDecimals(text)
 	if strings.Trim(text, "0") == "" {
 		return true
 	}
-	if !hasCompactLength(text) {
+	if digits, isNegative := strings.CutPrefix(text, "-"); isNegative {
+		return digits == "1" || strings.Trim(digits, "9") == ""
+	}
+	return hasCompactLength(text) && literal.AreDigits(text) && isPlaceholderDay(text[:len(compactDay)])
+}
+
+// isPlaceholderDay reports whether a compact date is a limit of some system's calendar. Most limits are the first or last
+// day of a distant year, such as 17530101 in SQL Server.
+func isPlaceholderDay(text string) bool {
+	if text == "18991230" || text == "99999999" { // the former is day 0 of spreadsheets
+		return true
+	}
+	day, err := time.Parse(compactDay, text)
+	if err != nil || value.IsPlausibleDate(day.UnixMicro()) {
 		return false
 	}
-	switch text[:len(compactDay)] {
-	case "00010101", "18991230", "19000101", "19700101", "99991231", "99999999":
-		return literal.AreDigits(text)
-	}
-	return false
+	return strings.HasSuffix(text, "0101") || strings.HasSuffix(text, "1231")
 }
 
 // sampleTimes examines the first times in the file and caches the result.

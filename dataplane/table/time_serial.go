@@ -13,6 +13,7 @@ const (
 	serialEpoch = -25569 // serial day 0, in days since the Unix epoch
 	serialFrom  = 32874  // serial date of 1990-01-01, the earliest that is accepted
 	serialTo    = 73051  // serial date of 2100-01-01, the exclusive upper limit
+	daysPerYear = 365
 )
 
 // serialTime converts a serial date to Unix microseconds, rounded to a millisecond. It returns false if text is not a
@@ -56,7 +57,7 @@ func (m *Mapper) hasSerialDates() bool {
 // serialSurvey summarises a column that may hold serial dates.
 type serialSurvey struct {
 	serials, placeholders, others int
-	days                          numberSpan
+	serialsByYear                 [(serialTo-serialFrom)/daysPerYear + 1]int
 	hasTimeOfDay                  bool
 }
 
@@ -65,7 +66,7 @@ func (s *serialSurvey) add(text string) {
 	switch {
 	case ok:
 		s.serials++
-		s.days.add(int(days))
+		s.serialsByYear[(int(days)-serialFrom)/daysPerYear]++
 		s.hasTimeOfDay = s.hasTimeOfDay || days != math.Trunc(days)
 	case isPlaceholderTime(text):
 		s.placeholders++
@@ -80,6 +81,23 @@ func (s *serialSurvey) isPure() bool { return s.placeholders+s.others == 0 }
 // hasOnlyOutliers reports whether the other values are errors among serial dates. Seconds since midnight also lie mostly in
 // the range of serial dates, but as dates they would span decades.
 func (s *serialSurvey) hasOnlyOutliers() bool {
-	const maxDays = 10 * 365
-	return s.others <= sampledTimes && areOutliers(s.others, s.serials) && s.days.high-s.days.low <= maxDays
+	if s.others == 0 { // placeholders say nothing about the format
+		return true
+	}
+	valid := s.countBusiestDecade()
+	return s.others <= sampledTimes && areOutliers(s.others+s.serials-valid, valid)
+}
+
+// countBusiestDecade returns the maximum number of serial dates in any ten years.
+func (s *serialSurvey) countBusiestDecade() (busiest int) {
+	const years = 11 // a decade can begin in the middle of a year
+	inDecade := 0
+	for year, count := range s.serialsByYear {
+		inDecade += count
+		if year >= years {
+			inDecade -= s.serialsByYear[year-years]
+		}
+		busiest = max(busiest, inDecade)
+	}
+	return busiest
 }
