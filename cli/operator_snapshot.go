@@ -103,7 +103,7 @@ func (p *program) saveSnapshot(c *cli.Context) error {
 // checkBackupOwner refuses a user whose files would lock another user out of the backups in a local directory. The
 // backups count, not the directory, in which root may always have saved.
 func checkBackupOwner(where string) error {
-	blobs := filepath.Join(where, "blobs")
+	blobs := filepath.Join(where, backup.BlobDir)
 	if info, _ := os.Stat(blobs); info == nil { // a bucket, a file, or a directory without backups
 		return nil
 	}

@@ -105,7 +105,10 @@ const (
 	nameTimeLayout = "20060102T150405.000Z"
 )
 
-func blobFile(hash string) string { return "blobs/" + hash[:2] + "/" + hash }
+// BlobDir is the directory of a backup location that holds the blobs of all its snapshots.
+const BlobDir = "blobs/"
+
+func blobFile(hash string) string { return BlobDir + hash[:2] + "/" + hash }
 func partFile(hash string) string { return "parts/" + hash[:2] + "/" + hash }
 
 func hashOf(data []byte) string {

@@ -232,7 +232,7 @@ func readBlobFiles(parts *textReader, hash, dir string) (names []string, err err
 func (s *survey) unneeded() (names []string) {
 	for _, dir := range s.dirs() {
 		for name, f := range s.files {
-			inDir := strings.HasPrefix(name, dir+"blobs/") || strings.HasPrefix(name, dir+"parts/")
+			inDir := strings.HasPrefix(name, dir+BlobDir) || strings.HasPrefix(name, dir+"parts/")
 			if inDir && !s.needed[name] && s.now.Sub(f.Modified) > saveLockExpiry {
 				names = append(names, name)
 			}

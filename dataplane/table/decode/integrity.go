@@ -18,7 +18,7 @@ func explainCorruption(ctx context.Context, files []File, err error) error {
 	if !isInput {
 		return err
 	}
-	name, _, hasPlace := strings.Cut(input.File, ", row ") // see Batch.Place
+	name, _, hasPlace := strings.Cut(input.File, placeSeparator)
 	if !hasPlace && input.Row == 0 {
 		return err
 	}

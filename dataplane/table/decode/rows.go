@@ -183,9 +183,12 @@ func (b *Batch) number(k int) int64 {
 	return b.First + int64(k)
 }
 
+// placeSeparator follows the file's name in the location of a row.
+const placeSeparator = ", row "
+
 // Place returns the location of row k for messages.
 func (b *Batch) Place(k int) string {
-	place := fmt.Sprintf("%s, row %d", b.File, b.number(k))
+	place := fmt.Sprintf("%s%s%d", b.File, placeSeparator, b.number(k))
 	if k < len(b.questions) && b.questions[k].name != "" {
 		place += fmt.Sprintf(", question %q", schema.ClipValue(b.questions[k].name))
 	}
