@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import http.client
 import json
 import socket
 import threading
@@ -127,6 +128,17 @@ class TransportTest(unittest.TestCase):
         for addr in (f"http://{server.addr}/cohort/", f"{server.addr}/a b/c%2Fd"):
             self.transport(addr).request("GET", "/v1/jobs")
         self.assertEqual([path for _, path, _, _ in server.seen], ["/cohort/v1/jobs", "/a%20b/c%2Fd/v1/jobs"])
+
+    def test_the_proof_of_a_static_token_is_requested_below_the_prefix(self) -> None:
+        server = Coordinator(self, (503, {}))
+        without_tls = http.client.HTTPConnection(server.addr)
+        with (
+            mock.patch("http.client.HTTPSConnection", return_value=without_tls),
+            mock.patch("cohort.transport.PATIENCE", -1),
+            self.assertRaises(cohort.Unavailable),
+        ):
+            self.transport(f"https://{server.addr}/cohort", "s" * 48).request("GET", "/v1/jobs")
+        self.assertEqual({path.partition("?")[0] for _, path, _, _ in server.seen}, {"/cohort/v1/ca/proof"})
 
     def test_proxy_variables_are_ignored(self) -> None:
         proxy = Coordinator(self, (200, "proxy"))

@@ -29,19 +29,21 @@ def is_static(token: str) -> bool:
     return len(token) >= _MIN_STATIC_LENGTH and not token.startswith("cohort.")
 
 
-def discover(host: str, port: int, token: str, may_be_plain: bool, timeout: float) -> ssl.SSLContext | None:
+def discover(
+    host: str, port: int, token: str, may_be_plain: bool, timeout: float, prefix: str = ""
+) -> ssl.SSLContext | None:
     """Verify a server before a static token is sent to it, and return the TLS context. This does not send the token.
 
     The server must either sign its CA's ID with the token, or have a certificate that the system trusts. The result is
-    None if may_be_plain is set and the server proves that it runs without TLS.
+    None if may_be_plain is set and the server proves that it runs without TLS. prefix is the path of the address.
     """
     try:
         secure = http.client.HTTPSConnection(host, port, timeout=timeout, context=_unverified_context())
-        authority = _proven_authority(secure, token)
+        authority = _proven_authority(secure, prefix, token)
     except ssl.SSLError as e:
         if not may_be_plain or e.reason not in ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE"):
             raise
-        if _proven_authority(http.client.HTTPConnection(host, port, timeout=timeout), token) == "":
+        if _proven_authority(http.client.HTTPConnection(host, port, timeout=timeout), prefix, token) == "":
             return None
         raise Unavailable(
             f"{host}:{port} does not use TLS and {_NO_PROOF}: "
@@ -60,12 +62,12 @@ def discover(host: str, port: int, token: str, may_be_plain: bool, timeout: floa
     return context
 
 
-def _proven_authority(connection: http.client.HTTPConnection, token: str) -> str | None:
+def _proven_authority(connection: http.client.HTTPConnection, prefix: str, token: str) -> str | None:
     """Return the CA ID that the server proves, "" if it proves to have no TLS, or None. Close the connection."""
     nonce = secrets.token_hex(16)
     try:
         challenge = _sign(token, "cohort discovery challenge", nonce)
-        connection.request("GET", f"/v1/ca/proof?nonce={nonce}&challenge={challenge}")
+        connection.request("GET", f"{prefix}/v1/ca/proof?nonce={nonce}&challenge={challenge}")
         reply = connection.getresponse()
         text = reply.read(1 << 12)
     finally:

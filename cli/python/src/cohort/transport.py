@@ -192,7 +192,7 @@ class Transport:
         context = self._trusted.get(address)
         if context is None:  # a server without TLS is checked on every connection, because it may enable TLS
             if is_static(self._token) and not self._ca:
-                context = discover(host, port, self._token, address in self._without_scheme, timeout)
+                context = discover(host, port, self._token, address in self._without_scheme, timeout, parts.path)
             else:
                 context = trust(host, port, authority_of(self._token), self._ca, timeout)
             if context is None:
