@@ -22,6 +22,7 @@ import (
 	"cohort/coordinator/auth/keyring"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
+	"cohort/dataplane/storage/badblock"
 )
 
 // file is the name of the credentials file in a node's data directory. Only its owner can read it.
@@ -69,7 +70,7 @@ func Open(dir string, disk atrest.Keys, role wire.Role, id string, hosts []strin
 		return c, nil
 	}
 	c.path = filepath.Join(dir, file)
-	if err := disk.EncryptFile(c.path); err != nil {
+	if err := disk.EncryptFile(c.path); err != nil && !badblock.Is(err) { // the read below reports a bad block
 		return nil, fmt.Errorf("encrypt certificate: %w", err)
 	}
 	text, err := disk.ReadFile(c.path)
@@ -80,7 +81,7 @@ func Open(dir string, disk atrest.Keys, role wire.Role, id string, hosts []strin
 	if err == nil {
 		err = json.Unmarshal(text, &s)
 	}
-	if _, isMalformed := errors.AsType[*json.SyntaxError](err); isMalformed || errors.Is(err, atrest.ErrCorrupt) {
+	if _, isMalformed := errors.AsType[*json.SyntaxError](err); isMalformed || errors.Is(err, atrest.ErrCorrupt) || badblock.Is(err) {
 		return nil, fmt.Errorf("the certificate of %s %s is corrupt: %w; delete %s to get a new certificate. A node that joined its "+
 			"cluster also needs a new token (cohort operator join-token)", role, id, err, c.path)
 	}

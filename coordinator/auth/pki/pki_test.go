@@ -15,6 +15,9 @@ import (
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/auth/pki"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/atrest"
+	"cohort/dataplane/atrest/atresttest"
+	"cohort/dataplane/storage/badblock/badblocktest"
 )
 
 func newAuthority(t *testing.T, before *wire.Authority) wire.Authority {
@@ -360,6 +363,21 @@ func TestServerTLS_RequestsClientCertificatesOnlyFromClusterCA(t *testing.T) {
 		err = ask(t, (&tls.Dialer{Config: browser}).DialContext, addr)
 		if err != nil || offered != c.offered {
 			t.Errorf("a certificate of %s authority is offered: %t, %v", name, offered, err)
+		}
+	}
+}
+
+func TestOpen_ExplainsABadBlock(t *testing.T) {
+	dir := t.TempDir()
+	path := filepath.Join(dir, "tls.json")
+	if err := os.WriteFile(path, []byte("{}"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	badblocktest.Break(t, path, 0)
+	for _, disk := range []atrest.Keys{nil, atresttest.NewKeyring(t).Keys()} {
+		_, err := pki.Open(dir, disk, wire.RoleWorker, "w1", nil, slog.New(slog.DiscardHandler))
+		if err == nil || !strings.Contains(err.Error(), "delete "+path) {
+			t.Errorf("with %d keys: got %v, want the advice to delete %s", len(disk), err, path)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"math"
 	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -35,12 +36,25 @@ const tornSuffix = ".torn"
 // bytes after that line are moved to a separate file.
 func (l *Log) repair() error {
 	files, err := l.files()
-	if err != nil || len(files) == 0 {
+	if err != nil {
 		return err
 	}
+	return l.repairFiles(files)
+}
+
+// repairFiles implements repair for the trail's files, oldest first.
+func (l *Log) repairFiles(files []file) error {
 	removed := int64(0)
+	unreadable := ""
 	for k, f := range slices.Backward(files) {
-		last, end, err := findLastReadableLine(f.path)
+		last, end, err := findLastLine(f.path)
+		if badblock.Is(err) {
+			unreadable = filepath.Base(f.path)
+			if err := replaceUnreadable(f.path); err != nil {
+				return err
+			}
+			last, end, err = findLastLine(f.path)
+		}
 		if err != nil {
 			return err
 		}
@@ -68,16 +82,26 @@ func (l *Log) repair() error {
 		}
 		break
 	}
-	if removed == 0 {
-		return nil
-	}
-	l.Logger.Warn("the audit trail ended in a partial line, which was moved to a file ending in "+tornSuffix, "folder", l.Dir, "bytes", removed)
-	// The error is ignored: Append has logged it, and the coordinator can serve writes without a writable trail.
-	_ = l.Append(wire.AuditLine{
-		Kind: wire.AuditRepair, Time: time.Now().UnixMilli(),
-		Text: fmt.Sprintf("a partial line of %d bytes followed the previous line and was moved to a file ending in %s: the process was killed, or the power failed", removed, tornSuffix),
-	})
+	l.reportRepair(removed, unreadable)
 	return nil
+}
+
+// reportRepair logs a repair, and records it in the trail. removed is the number of bytes after the last complete line,
+// and unreadable is the name of a file with a bad block, or "".
+func (l *Log) reportRepair(removed int64, unreadable string) {
+	line := wire.AuditLine{Kind: wire.AuditRepair, Time: time.Now().UnixMilli()}
+	switch {
+	case unreadable != "":
+		l.Logger.Error("the audit trail has a bad disk block", "folder", l.Dir, "file", unreadable)
+		line.Text = fmt.Sprintf("%s has a bad disk block, so lines may be missing: the original file was kept as %s", unreadable, unreadable+unreadableSuffix)
+	case removed > 0:
+		l.Logger.Warn("the audit trail ended in a partial line, which was moved to a file ending in "+tornSuffix, "folder", l.Dir, "bytes", removed)
+		line.Text = fmt.Sprintf("a partial line of %d bytes followed the previous line and was moved to a file ending in %s: the process was killed, or the power failed", removed, tornSuffix)
+	default:
+		return
+	}
+	// The error is ignored: Append has logged it, and the coordinator can serve writes without a writable trail.
+	_ = l.Append(line)
 }
 
 // movePartialLine moves the bytes after offset end to a separate file.

@@ -97,12 +97,22 @@ func (s *Service) removeExpired(ctx context.Context, files []rotatedFile) error 
 		return err
 	}
 	for _, f := range files[:old] {
-		if err := os.Remove(f.path); err != nil {
+		if err := removeFile(f.path); err != nil {
 			return err
 		}
 	}
 	s.c.Log.Info("old audit trail files were removed", "files", old, "through", last.Seq)
 	return durable.SyncDir(s.c.Trail.Dir)
+}
+
+// removeFile removes a file of the trail, and the parts of it that a repair has set aside.
+func removeFile(path string) error {
+	for _, suffix := range []string{unreadableSuffix, tornSuffix} {
+		if err := os.Remove(path + suffix); err != nil && !os.IsNotExist(err) {
+			return err
+		}
+	}
+	return os.Remove(path)
 }
 
 // commitRemoval commits the number and hash of the last line that is about to be removed, so that Verify knows where the

@@ -15,6 +15,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
+	"cohort/dataplane/storage/badblock"
 )
 
 // KeyFile is the file in the data directory that holds the private key for signing models. It is PEM-encoded PKCS 8,
@@ -34,6 +35,9 @@ func LoadSigningKey(dir string, keys atrest.Keys) (ed25519.PrivateKey, error) {
 	}
 	if errors.Is(err, atrest.ErrCorrupt) {
 		return nil, corruptKeyError(path, "cannot be decrypted")
+	}
+	if badblock.Is(err) {
+		return nil, corruptKeyError(path, "has a bad disk block")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read signing key: %w", err)

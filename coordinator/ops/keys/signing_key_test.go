@@ -3,10 +3,12 @@ package keys_test
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"cohort/coordinator/ops/keys"
 	"cohort/dataplane/atrest"
+	"cohort/dataplane/storage/badblock/badblocktest"
 )
 
 func TestLoadSigningKey_AcceptsModesOfFSGroup(t *testing.T) {
@@ -31,5 +33,17 @@ func TestLoadSigningKey_AcceptsModesOfFSGroup(t *testing.T) {
 	}
 	if got := info.Mode().Perm(); got != 0o600 {
 		t.Errorf("got mode %o, want 600", got)
+	}
+}
+
+func TestLoadSigningKey_ExplainsABadBlock(t *testing.T) {
+	dir := t.TempDir()
+	if _, err := keys.LoadSigningKey(dir, nil); err != nil {
+		t.Fatal(err)
+	}
+	path := filepath.Join(dir, keys.KeyFile)
+	badblocktest.Break(t, path, 0)
+	if _, err := keys.LoadSigningKey(dir, nil); err == nil || !strings.Contains(err.Error(), "delete "+path) {
+		t.Errorf("got %v, want the advice to delete %s", err, path)
 	}
 }
