@@ -54,7 +54,7 @@ func (s *replicaServer) release() error {
 		return nil
 	}
 	server := s.server
-	s.server = nil // frees the server's GC ballast
+	s.server = nil // releases the server's GC ballast
 	return server.Close()
 }
 

@@ -19,18 +19,6 @@ func headroomFor(memoryMB int64) int64 {
 	return min(maxHeadroom, (memoryMB<<20)/32)
 }
 
-// ballastPiece is the size of one allocation of the ballast, in bytes.
-const ballastPiece = 1 << 20
-
-// newBallast allocates size bytes in pieces. The runtime clears a whole allocation if any part of it was used before, so a single
-// allocation would take physical memory on a worker that has run other tasks.
-func newBallast(size int64) (pieces [][]byte) {
-	for ; size > 0; size -= ballastPiece {
-		pieces = append(pieces, make([]byte, min(size, ballastPiece)))
-	}
-	return pieces
-}
-
 // usableMemoryMB returns the memory that the process may use. It includes the garbage collector's limit, because the ballast
 // counts against that limit.
 func usableMemoryMB() int64 {

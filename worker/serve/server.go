@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"cohort/coordinator/jobfile"
+	"cohort/dataplane/support/ballast"
 	"cohort/dataplane/support/panics"
 )
 
@@ -33,10 +34,9 @@ type Server struct {
 	beginClose  func()
 	states      *cacheBudget // shared by the replicas that have no cache size of their own
 
-	// headroom is a GC ballast for all replicas. It is never written, so it takes no physical memory, but the garbage
-	// collector counts it and runs less often. With a small heap, collections would otherwise take several percent of
+	// headroom is a GC ballast for all replicas. With a small heap, collections would otherwise take several percent of
 	// the time and delay requests.
-	headroom [][]byte
+	headroom *ballast.Ballast
 
 	mu       sync.Mutex // guards the fields below
 	replicas []*mount   // oldest first
@@ -54,7 +54,7 @@ type mount struct {
 func NewServer(l net.Listener, addr string, log *slog.Logger) *Server {
 	s := &Server{addr: addr, done: make(chan struct{}), unusedConns: unusedConns{conns: map[net.Conn]bool{}}}
 	s.states = &cacheBudget{limit: jobfile.DefaultCacheMB << 20}
-	s.headroom = newBallast(headroomFor(usableMemoryMB()))
+	s.headroom = ballast.Get(headroomFor(usableMemoryMB()))
 	s.closing, s.beginClose = context.WithCancel(context.Background())
 	s.http = &http.Server{
 		Handler: s, ReadHeaderTimeout: headerTimeout, ReadTimeout: defaultTimeout, IdleTimeout: idleTimeout,

@@ -17,6 +17,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
+	"cohort/dataplane/support/ballast"
 
 	"github.com/hashicorp/raft"
 	"github.com/prometheus/client_golang/prometheus"
@@ -113,10 +114,10 @@ type Node struct {
 	onceStop    sync.Once // guards the closing of the stopped channel
 	operations  *operations
 	leaderTerm  *leaderTerm
-	caughtUp    atomic.Bool        // see CaughtUp
-	rejoined    atomic.Uint64      // log index below which this member does not vote; see WithholdVote
-	disk        *diskwatch.Monitor // may be nil
-	ballast     ballast            // a large allocation that makes garbage collection rarer until the node has caught up
+	caughtUp    atomic.Bool                     // see CaughtUp
+	rejoined    atomic.Uint64                   // log index below which this member does not vote; see WithholdVote
+	disk        *diskwatch.Monitor              // may be nil
+	ballast     atomic.Pointer[ballast.Ballast] // makes garbage collection rarer until the node has caught up
 
 	// proposing is read-locked while a command is being committed. Restore locks it for
 	// writing, so that no command is committed while the state is replaced.
@@ -208,7 +209,7 @@ func (n *Node) start(c Config, s stores) error {
 		}
 	}
 	if hasState && c.Dir != "" {
-		n.ballast.take()
+		n.ballast.Store(ballast.Get(ballastSize))
 	}
 	if n.raft, err = raft.NewRaft(conf, n.fsm, s.logs, s.stable, s.snapshots, n.replication); err != nil {
 		return fmt.Errorf("start raft: %w", err)

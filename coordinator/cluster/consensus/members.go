@@ -98,7 +98,7 @@ func (n *Node) CaughtUp() bool {
 		}
 	}
 	n.caughtUp.Store(true)
-	n.ballast.drop()
+	n.ballast.Store(nil)
 	return true
 }
 

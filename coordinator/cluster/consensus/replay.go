@@ -92,14 +92,3 @@ func (n *Node) takeSnapshot() error {
 // ballastSize is how much a starting member can allocate before the garbage collector runs. The heap is small at
 // startup, so the collector would otherwise run many times a second and use 40% of the replay's CPU time.
 const ballastSize = 64 << 20
-
-// ballast is an allocation that raises the garbage collector's heap target. It is never written, so it uses no physical
-// memory. It is released when the member has caught up.
-type ballast struct{ held atomic.Pointer[[]byte] }
-
-func (b *ballast) take() {
-	memory := make([]byte, ballastSize)
-	b.held.Store(&memory)
-}
-
-func (b *ballast) drop() { b.held.Store(nil) }
