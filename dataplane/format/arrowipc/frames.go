@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"sync"
 
 	"github.com/apache/arrow/go/v17/arrow/ipc"
 	"github.com/apache/arrow/go/v17/arrow/memory"
@@ -28,17 +29,31 @@ const (
 // newFrames returns a frame reader for message. It returns an error unless the message begins with the exact bytes of a
 // schema that an Encoder writes.
 func newFrames(message []byte) (*frames, error) {
-	for _, e := range allOptionalColumns() {
-		var want bytes.Buffer
-		if err := ipc.NewWriter(&want, ipc.WithSchema(schemaOf(e))).Close(); err != nil {
-			return nil, fmt.Errorf("encode schema: %w", err)
-		}
-		first := want.Bytes()[:want.Len()-framePrefix] // without the end-of-stream marker
+	known, err := schemaFrames()
+	if err != nil {
+		return nil, err
+	}
+	for _, first := range known {
 		if bytes.HasPrefix(message, first) {
 			return &frames{rest: message}, nil
 		}
 	}
 	return nil, fmt.Errorf("%w: unexpected schema", ErrFormat)
+}
+
+// schemaFrames caches encodeSchemas, which takes much longer than decoding a small message.
+var schemaFrames = sync.OnceValues(encodeSchemas) //nolint:gochecknoglobals // read-only
+
+// encodeSchemas returns the frame of each schema that an Encoder writes.
+func encodeSchemas() (all [][]byte, err error) {
+	for _, e := range allOptionalColumns() {
+		var stream bytes.Buffer
+		if err := ipc.NewWriter(&stream, ipc.WithSchema(schemaOf(e))).Close(); err != nil {
+			return nil, fmt.Errorf("encode schema: %w", err)
+		}
+		all = append(all, stream.Bytes()[:stream.Len()-framePrefix]) // without the end-of-stream marker
+	}
+	return all, nil
 }
 
 // Message returns the next frame, or io.EOF at the end-of-stream marker.
