@@ -126,7 +126,7 @@ func render(t *testing.T, chart string, installed installation, values ...string
 	t.Helper()
 	helm := os.Getenv("COHORT_HELM")
 	if helm == "" {
-		t.Skip("COHORT_HELM is not set: the suite helm builds Helm")
+		t.Skip("COHORT_HELM is not set: the suite helm installs Helm")
 	}
 	args := []string{"install", "learn", chart, "-n", "school", "--dry-run=server", "--take-ownership", "--disable-openapi-validation", "-o", "json"}
 	for _, value := range values {
