@@ -294,7 +294,7 @@ func newTroubled(t *testing.T, seed uint64, when string, to notify.Receiver) *tr
 	}
 	s.certificate.Store(time.Now().AddDate(1, 0, 0).Unix())
 	s.simCluster = &simCluster{
-		t: t, ids: coordinatorIDs, kernels: "portable",
+		t: t, ids: coordinatorIDs,
 		rules: []jobfile.AlertRule{{Name: when, When: when, For: "1m"}}, receivers: []notify.Named{{Receiver: to, Name: "box"}},
 		configure: func(c *coordinator.Config) {
 			c.Live = brokenGateways{s.live, s}
@@ -311,7 +311,6 @@ func newTroubled(t *testing.T, seed uint64, when string, to notify.Receiver) *tr
 		},
 	}
 	if when == jobfile.WhenWrongKey {
-		s.kernels = "" // use the fastest kernels: this test trains a ReKT model, which is too slow with the portable kernels
 	}
 	startSimCluster(s.simCluster, seed)
 	s.leader()

@@ -22,7 +22,7 @@ import (
 // has its own blob store.
 func newGrowingCluster(t *testing.T, change ...func(*coordinator.Config)) *simCluster {
 	t.Helper()
-	w := &simCluster{t: t, ids: []string{"c1"}, kernels: "portable"}
+	w := &simCluster{t: t, ids: []string{"c1"}}
 	w.configure = func(c *coordinator.Config) {
 		c.Peers, c.Join = nil, []string{w.addrs[0]}
 		if c.ID == "c1" {

@@ -36,7 +36,6 @@ func withProgressCourse(t *testing.T, test func(c *progressCourse)) {
 		defer w.close()
 		w.leader()
 		w.blobs = w.client("w1").Blobs(lake.ErrNotFound, lake.ErrCorrupt)
-		w.kernels = ""
 		w.startWorker("w1")
 		transport := &http.Transport{DialContext: w.net.Host("laptop").Dial}
 		defer transport.CloseIdleConnections()

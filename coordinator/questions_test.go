@@ -139,7 +139,6 @@ func newStoringCluster(t *testing.T, change ...func(*coordinator.Config)) *simCl
 	w.addCoordinator("c2")
 	w.addCoordinator("c3")
 	w.blobs = w.client("w1").Blobs(lake.ErrNotFound, lake.ErrCorrupt)
-	w.kernels = "" // the portable kernels are slow, especially with the race detector
 	w.startWorker("w1")
 	return w
 }

@@ -161,7 +161,6 @@ func TestSchoolYear_PredictionsArePlausible(t *testing.T) {
 		defer w.close()
 		w.leader()
 		w.blobs = w.client("w1").Blobs(lake.ErrNotFound, lake.ErrCorrupt)
-		w.kernels = "" // the portable kernels would need minutes
 		w.startWorker("w1")
 		algebra, french := w.openCourse("algebra", 1, 0.85), w.openCourse("french", 2, 0.99)
 		const resumed = firstAfterHoliday + 3

@@ -52,7 +52,7 @@ func newChaosSimulation(t *testing.T, seed uint64) *chaosSimulation {
 	s := &chaosSimulation{
 		seed: seed, machines: newMachines(seed), history: history.New(), submitted: map[string]string{},
 	}
-	s.simCluster = startSimCluster(&simCluster{t: t, ids: coordinatorIDs, kernels: "portable", configure: s.machines.install}, seed)
+	s.simCluster = startSimCluster(&simCluster{t: t, ids: coordinatorIDs, configure: s.machines.install}, seed)
 	s.net.Delay(5*time.Millisecond, 30*time.Millisecond) // so that training takes several seconds
 	return s
 }

@@ -40,7 +40,6 @@ type simCluster struct {
 	rules           []jobfile.AlertRule
 	receivers       []notify.Named
 	ids             []string                    // the coordinators' IDs
-	kernels         string                      // the workers' kernels; defaults to the best for the test machine
 	cores           int                         // cores per worker; defaults to 2
 	configure       func(c *coordinator.Config) // changes the configuration of each coordinator; may be nil
 	configureWorker func(c *worker.Config)      // changes the configuration of each worker; may be nil
@@ -73,7 +72,7 @@ func newSimCluster(t *testing.T, seed uint64) *simCluster {
 // newSimClusterWith starts a cluster with alert rules and notification receivers.
 func newSimClusterWith(t *testing.T, seed uint64, rules []jobfile.AlertRule, receivers []notify.Named) *simCluster {
 	t.Helper()
-	return startSimCluster(&simCluster{t: t, rules: rules, receivers: receivers, ids: coordinatorIDs, kernels: "portable"}, seed)
+	return startSimCluster(&simCluster{t: t, rules: rules, receivers: receivers, ids: coordinatorIDs}, seed)
 }
 
 // startSimCluster starts the coordinators of a cluster.
@@ -159,7 +158,7 @@ func (w *simCluster) startWorker(id string) {
 			l := host.Listen(0)
 			return l, l.Addr().String(), nil
 		},
-		Resources: wire.Resources{Cores: cmp.Or(w.cores, 2), MemoryMB: 1000}, Kernels: w.kernels, Logger: w.log,
+		Resources: wire.Resources{Cores: cmp.Or(w.cores, 2), MemoryMB: 1000}, Logger: w.log,
 	}
 	if w.configureWorker != nil {
 		w.configureWorker(&c)

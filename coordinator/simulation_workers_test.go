@@ -108,7 +108,7 @@ type workerSimulation struct {
 func newWorkerSimulation(t *testing.T, seed uint64, workers ...string) *workerSimulation {
 	t.Helper()
 	s := &workerSimulation{machines: map[string]*workerMachine{}}
-	s.simCluster = startSimCluster(&simCluster{t: t, ids: coordinatorIDs[:1], kernels: "portable"}, seed)
+	s.simCluster = startSimCluster(&simCluster{t: t, ids: coordinatorIDs[:1]}, seed)
 	s.net.Delay(5*time.Millisecond, 30*time.Millisecond) // so that training takes several seconds
 	s.configureWorker = func(c *worker.Config) {
 		s.machines[c.ID] = &workerMachine{}

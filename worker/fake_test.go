@@ -426,7 +426,7 @@ func noDial(context.Context, string) (net.Conn, error) { return nil, errDown }
 func testConfig(t *testing.T, c *cluster) Config {
 	return Config{
 		ID: "w1", DataDir: t.TempDir(), API: c, Blobs: &memoryBlobs{}, Listener: newIdleListener(), Dial: noDial,
-		Resources: wire.Resources{Cores: 2, MemoryMB: 100}, Kernels: "portable", Version: "test",
+		Resources: wire.Resources{Cores: 2, MemoryMB: 100}, Version: "test",
 		Logger: slog.New(slog.DiscardHandler),
 	}
 }

@@ -21,7 +21,12 @@ func inSimulatedTime(t *testing.T, f func(t *testing.T, c *cluster)) {
 
 func TestNode_RunsTaskAndReportsResult(t *testing.T) {
 	inSimulatedTime(t, func(t *testing.T, c *cluster) {
-		n := startNode(t, c)
+		config := testConfig(t, c)
+		config.Kernels = "portable"
+		n, err := Start(context.Background(), config)
+		if err != nil {
+			t.Fatal(err)
+		}
 		defer closeNode(t, c, n)
 		if err := n.Ready(t.Context()); err != nil {
 			t.Fatal(err)

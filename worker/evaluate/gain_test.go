@@ -22,7 +22,6 @@ func TestEvaluate_HasAnalyticIntervalsAndTeamsFromTheirLevelOn(t *testing.T) {
 	r := newRound(t, 1, nil)
 	s := traintest.Settings()
 	s.Train.Epochs = 1
-	s.Train.Kernels = "auto"
 	s.Split.Test = 0.6
 	env := r.env(0)
 	env.Shards = r.store(eventsOf(traintest.NewStudents(220), true, true))

@@ -29,7 +29,7 @@ func TestEvaluate_ComparesOnlyAnswersBothModelsPredict(t *testing.T) {
 	weights := map[string]string{}
 	settings := map[string]wire.TrainSettings{"dkt": traintest.Settings(), "rekt": traintest.ReKT()}
 	for kind, s := range settings {
-		s.Train.Epochs, s.Train.Kernels = 1, "auto"
+		s.Train.Epochs = 1
 		results, errs := r.run(t.Context(), s)
 		if errs[0] != nil {
 			t.Fatal(errs[0])
@@ -39,7 +39,6 @@ func TestEvaluate_ComparesOnlyAnswersBothModelsPredict(t *testing.T) {
 	answers := map[string]int64{}
 	for _, pair := range [][2]string{{"dkt", "dkt"}, {"rekt", "rekt"}, {"rekt", "dkt"}} {
 		s := settings[pair[0]]
-		s.Train.Kernels = "auto"
 		a := r.assignment(0, wire.EvaluateSettings{TestSettings: wire.TestSettings{Window: s.Window, Split: s.Split, Model: s.Model, Train: s.Train}})
 		a.Stage.Inputs["weights"], a.Stage.Inputs["production"] = weights[pair[0]], weights[pair[1]]
 		a.Stage.Code = firsts - 1

@@ -73,7 +73,6 @@ func TestEvaluate_GivesTheSameResultOnAnyNumberOfWorkers(t *testing.T) {
 				data = r.withItems(data)
 			}
 			s.Train.Epochs = 1
-			s.Train.Kernels = "auto"
 			env := r.env(0)
 			env.Shards = data
 			var weights []string

@@ -57,7 +57,7 @@ func TestTestStage_BaselinesIgnoreAdditionalInputs(t *testing.T) {
 func TestTestStage_MeasuresModelAndBaselines(t *testing.T) {
 	t.Parallel()
 	s := traintest.Settings()
-	s.Train.Epochs, s.Train.Kernels = 8, "auto"
+	s.Train.Epochs = 8
 	r, result := trainAlone(t, s)
 	a := r.assignment(0, wire.TestSettings{Window: s.Window, Split: s.Split, Model: s.Model, Train: s.Train, Baselines: true})
 	a.Stage.Kind = stagekind.Test

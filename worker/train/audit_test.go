@@ -96,7 +96,6 @@ func checkVerdict(t *testing.T, errs []error, cause wire.Cause, faulty ...int) {
 // longSettings returns the settings of a job with more steps than auditEvery.
 func longSettings() wire.TrainSettings {
 	s := traintest.Settings()
-	s.Train.Kernels = "auto"
 	s.Train.Epochs = 30
 	return s
 }
@@ -114,11 +113,11 @@ func TestAudit_BlamesTheFaultyMember(t *testing.T) {
 		members, faulty, wrongFrom int
 		steps                      int // completed when the fault is found; negative for all
 	}{
-		"first step":         {fastReKT(), 3, 0, 0, 0},
-		"two members":        {fastReKT(), 2, 1, 0, 0},
+		"first step":         {traintest.ReKT(), 3, 0, 0, 0},
+		"two members":        {traintest.ReKT(), 2, 1, 0, 0},
 		"two members of dkt": {longSettings(), 2, 0, 5, auditEvery},
 		"in the middle":      {longSettings(), 4, 3, 5, auditEvery},
-		"near the end":       {fastReKT(), 3, 1, 5, -1},
+		"near the end":       {traintest.ReKT(), 3, 1, 5, -1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -251,7 +250,6 @@ func TestAudit_AcceptsMixedHardware(t *testing.T) {
 	for _, s := range []wire.TrainSettings{traintest.Settings(), traintest.ReKT()} {
 		t.Run(s.Model.Kind, func(t *testing.T) {
 			t.Parallel()
-			s.Train.Kernels = "auto"
 			s.Train.Epochs = 1
 			alone, errs := newAuditedRound(t, 1).run(t.Context(), s)
 			if errs[0] != nil {
@@ -314,7 +312,7 @@ func TestOpen_ChecksTheKernelsOfTheJob(t *testing.T) {
 	r := newAuditedRound(t, 1)
 	env := r.env(0)
 	env.CheckKernels = func(path string) error { return &task.WrongArithmeticError{Reason: path} }
-	_, err := Train(t.Context(), env, r.assignment(0, traintest.Settings()))
+	_, err := Train(t.Context(), env, r.assignment(0, withPortableKernels(traintest.Settings())))
 	if wrong, ok := errors.AsType[*task.WrongArithmeticError](err); !ok || wrong.Reason != "portable" || DiscardsState(err) {
 		t.Errorf("got %v, want a failed check of the portable kernels that keeps the stage's state", err)
 	}

@@ -74,7 +74,7 @@ func TestWithChosenBatch_ReproducesTheWeights(t *testing.T) {
 	r := newRound(t, 1, traintest.NewStudents(40))
 	r.students.WithItems(t, r.blobs)
 	s := traintest.ReKT()
-	s.Train.Kernels, s.Train.Schedule, s.Train.Batch, s.Train.LR, s.Train.BatchScaling = "auto", jobfile.Falling, 0, 0, jobfile.BatchScalingAuto
+	s.Train.Schedule, s.Train.Batch, s.Train.LR, s.Train.BatchScaling = jobfile.Falling, 0, 0, jobfile.BatchScalingAuto
 	first, errs := r.run(t.Context(), s)
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
@@ -100,7 +100,7 @@ func TestLargeBatch_ResultsDoNotDependOnMemberCount(t *testing.T) {
 	t.Parallel()
 	const wantWeights, wantFile = "48bed4d2911c8864e11924eb39f04f0895f3bd317e4e9a7c1c5f2b36fb2d5119",
 		"5d6d3dba10641207616949b7977c3cd8763b961b104383e8a8fb572a2eb5e894"
-	s := fastReKT()
+	s := traintest.ReKT()
 	s.Train.Schedule, s.Train.Batch, s.Train.BatchScaling = jobfile.Falling, 40, jobfile.BatchScalingLarge
 	var first trainResult
 	for _, members := range []int{1, 2, 5} {

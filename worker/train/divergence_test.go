@@ -26,7 +26,7 @@ func TestTrain_DivergenceNamesTheLearningRate(t *testing.T) {
 	t.Parallel()
 	graph := traintest.Settings()
 	graph.Model.Engine = model.EngineGraph
-	for name, s := range map[string]wire.TrainSettings{"dkt": traintest.Settings(), "graph": graph, "rekt": fastReKT()} {
+	for name, s := range map[string]wire.TrainSettings{"dkt": traintest.Settings(), "graph": graph, "rekt": traintest.ReKT()} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s.Train.LR = 1e30

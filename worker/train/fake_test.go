@@ -70,10 +70,9 @@ func (r *round) env(rank int) task.Env {
 	}
 }
 
-// fastReKT returns traintest.ReKT with the fastest kernels. The portable kernels give the same weights much more slowly.
-func fastReKT() wire.TrainSettings {
-	s := traintest.ReKT()
-	s.Train.Kernels = "auto"
+// withPortableKernels returns s with the portable kernels, which give the same weights much more slowly.
+func withPortableKernels(s wire.TrainSettings) wire.TrainSettings {
+	s.Train.Kernels = "portable"
 	return s
 }
 

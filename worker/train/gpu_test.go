@@ -100,7 +100,7 @@ func TestTrain_ReKTOnGPUProducesSameWeightsAsOnCPU(t *testing.T) {
 	alone := device.launches
 	next := newRound(t, 2, first.students)
 	next.blobs, next.Round.From = first.blobs, first.checkpoints[0].Hash
-	results, errs := trainOnGPUs(t.Context(), next, fastReKT(), withDevice, 1)
+	results, errs := trainOnGPUs(t.Context(), next, traintest.ReKT(), withDevice, 1)
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
 	}

@@ -13,7 +13,6 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dkt"
 	"cohort/dkt/metric"
-	"cohort/kernels/cpu"
 	"cohort/worker/train/traintest"
 )
 
@@ -24,7 +23,7 @@ func autoLengthRound(t *testing.T, members int, slow bool) (*round, wire.TrainSe
 	r, s := newRound(t, members, traintest.NewStudents(40)), traintest.ReKT()
 	r.students.WithItems(t, r.blobs)
 	s.Train.Schedule, s.Train.Epochs, s.Train.Length = jobfile.Falling, 6, jobfile.LengthAuto
-	s.Train.LR, s.Train.Kernels = 0.02, string(cpu.Best())
+	s.Train.LR = 0.02
 	if slow {
 		s.Train.LR = 0.005
 		for _, h := range r.students.List {

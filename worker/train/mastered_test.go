@@ -67,7 +67,7 @@ func TestMasteryFit_ReachesTargetOnHeldOutStudents(t *testing.T) {
 	}
 	s := traintest.ReKT()
 	s.Window, s.Split, s.Mastered.Right = 200, wire.Split{Test: 0.4, Valid: 0.3, Seed: 1}, 0.85
-	s.Train.Schedule, s.Train.Epochs, s.Train.Batch, s.Train.LR, s.Train.Kernels = "falling", 6, 0, 0, "auto"
+	s.Train.Schedule, s.Train.Epochs, s.Train.Batch, s.Train.LR = "falling", 6, 0, 0
 	env, a := r.env(0), r.assignment(0, s)
 	a.Stage.Version = stagekind.VersionAt(stagekind.Train, stagekind.StudentCorrections)
 	result, err := Train(t.Context(), env, a)
@@ -155,7 +155,6 @@ func trainForTarget(t *testing.T, students *traintest.Students, level int, targe
 	s := traintest.ReKT()
 	s.Mastered.Right = target
 	s.Train.Epochs = 2
-	s.Train.Kernels = "auto"
 	a := r.assignment(0, s)
 	a.Stage.Version = stagekind.VersionAt(stagekind.Train, level)
 	result, err := Train(t.Context(), r.env(0), a)

@@ -27,7 +27,7 @@ func TestTrain_ReKTIsDeterministicAcrossKernelsMembersAndRestarts(t *testing.T) 
 	for _, members := range numbers {
 		r := newRound(t, members, traintest.NewStudents(80))
 		r.students.WithItems(t, r.blobs)
-		results, errs := r.run(t.Context(), fastReKT())
+		results, errs := r.run(t.Context(), traintest.ReKT())
 		if err := errors.Join(errs...); err != nil {
 			t.Fatal(err)
 		}
@@ -42,12 +42,12 @@ func TestTrain_ReKTIsDeterministicAcrossKernelsMembersAndRestarts(t *testing.T) 
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	first.onSave = func(wire.Checkpoint) { cancel() }
-	if _, errs := first.run(ctx, traintest.ReKT()); errors.Join(errs...) == nil || len(first.checkpoints) == 0 {
+	if _, errs := first.run(ctx, withPortableKernels(traintest.ReKT())); errors.Join(errs...) == nil || len(first.checkpoints) == 0 {
 		t.Skip("the round ended before it could be broken")
 	}
 	next := newRound(t, 2, first.students)
 	next.blobs, next.Round.From = first.blobs, first.checkpoints[0].Hash
-	results, errs := next.run(t.Context(), fastReKT())
+	results, errs := next.run(t.Context(), traintest.ReKT())
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
 	}

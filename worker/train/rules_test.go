@@ -22,7 +22,7 @@ func trainWithRules(t *testing.T, members int, forgetting, firstAnswers string) 
 			h.Answered = append(h.Answered, 1e12+a*a*a*3600e3)
 		}
 	}
-	s := fastReKT()
+	s := traintest.ReKT()
 	s.Model.Forgetting, s.Train.FirstAnswers = forgetting, firstAnswers
 	results, errs := r.run(t.Context(), s)
 	if err := errors.Join(errs...); err != nil {
@@ -59,7 +59,7 @@ func TestTrain_SparseFramesDoNotAffectTheWeights(t *testing.T) {
 	for _, version := range []int{sparseRules - 1, sparseRules} {
 		r := newRound(t, 3, traintest.NewStudents(40))
 		r.students.WithItems(t, r.blobs)
-		s := fastReKT()
+		s := traintest.ReKT()
 		results, errs := make([]wire.TaskResult, len(r.Hubs)), make([]error, len(r.Hubs))
 		var members sync.WaitGroup
 		for rank := range r.Hubs {

@@ -19,7 +19,7 @@ func trainAtLevel(t *testing.T, students *traintest.Students, level int) (*kerne
 	t.Helper()
 	r := newRound(t, 1, students)
 	r.students.WithItems(t, r.blobs)
-	s := fastReKT()
+	s := traintest.ReKT()
 	s.Model.Forgetting = jobfile.ForgettingBounded
 	a := r.assignment(0, s)
 	a.Stage.Version = stagekind.VersionAt(stagekind.Train, level)

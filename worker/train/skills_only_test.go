@@ -15,7 +15,7 @@ func TestTrain_MarksModelSkillsOnlyIfDataHasNoItems(t *testing.T) {
 	r := newRound(t, 1, traintest.NewStudents(80))
 	r.students.WithItems(t, r.blobs)
 	trainAt := func(level int) (checkpoint.Model, error) {
-		a := r.assignment(0, fastReKT())
+		a := r.assignment(0, traintest.ReKT())
 		a.Stage.Version = stagekind.VersionAt(stagekind.Train, level)
 		r.Round.Number++
 		result, err := Train(t.Context(), r.env(0), a)

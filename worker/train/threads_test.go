@@ -81,7 +81,6 @@ func TestTrain_GivesTheUsualHashWhileItsThreadsChange(t *testing.T) {
 	for name, s := range map[string]wire.TrainSettings{"dkt": traintest.Settings(), "bf16": bf16, "graph": graph, jobfile.ReKT: traintest.ReKT()} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s.Train.Kernels = "auto"
 			want := decode(t, mustRun(t, threadsRound(t), s)[0]).Weights
 			got, threads := trainCrowded(t, s, cpu.Best())
 			if got != want {

@@ -80,8 +80,8 @@ func TestTrain_SmallJobsMatchGoldenHashes(t *testing.T) {
 		for members := range 3 {
 			r := newRound(t, members+1, c.students())
 			s := traintest.Settings()
-			if members > 0 {
-				s.Train.Kernels = "auto"
+			if members == 0 {
+				s = withPortableKernels(s)
 			}
 			results, errs := r.run(t.Context(), s)
 			if err := errors.Join(errs...); err != nil {
@@ -105,7 +105,7 @@ func TestTrain_ResumesFromCheckpoint(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	first.onSave = func(c wire.Checkpoint) { cancel() } // both members die in the middle of training
-	if _, errs := first.run(ctx, traintest.Settings()); errors.Join(errs...) == nil {
+	if _, errs := first.run(ctx, withPortableKernels(traintest.Settings())); errors.Join(errs...) == nil {
 		t.Log("the round ended before it could be broken")
 	}
 	if len(first.checkpoints) == 0 {

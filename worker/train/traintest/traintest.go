@@ -199,7 +199,7 @@ func Settings() wire.TrainSettings {
 		Model: jobfile.ModelSpec{Cell: "lstm", Embed: 8, Hidden: 8, Layers: 1, Dropout: 0.1},
 		Train: jobfile.TrainSpec{
 			Workers: jobfile.UpTo(1), Batch: 16, Accumulate: 1, Epochs: 3, Optimizer: "adam", LR: 0.01, Schedule: "constant",
-			Seed: 42, Precision: "fp32", Kernels: "portable",
+			Seed: 42, Precision: "fp32", Kernels: "auto",
 		},
 	}
 }
