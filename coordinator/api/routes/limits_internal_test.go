@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
@@ -32,23 +33,25 @@ func TestBodyLimit_RejectsOversizedRequestEarly(t *testing.T) {
 
 // An address that sends many invalid tokens is rate-limited. Valid tokens and other addresses are unaffected.
 func TestAuth_RateLimitsInvalidTokens(t *testing.T) {
-	a := newGuardedAPI(t)
-	ask := func(addr, token string) int {
-		status, _ := call(t, a, "GET /v1/jobs", func(r *http.Request) {
-			r.RemoteAddr = addr + ":1"
-			withToken(token)(r)
-		})
-		return status
-	}
-	for k := range allowanceBurst {
-		if status := ask("192.0.2.1", "guess"); status != http.StatusUnauthorized {
-			t.Fatalf("wrong token %d: %d", k, status)
+	synctest.Test(t, func(t *testing.T) {
+		a := newGuardedAPI(t)
+		ask := func(addr, token string) int {
+			status, _ := call(t, a, "GET /v1/jobs", func(r *http.Request) {
+				r.RemoteAddr = addr + ":1"
+				withToken(token)(r)
+			})
+			return status
 		}
-	}
-	if status := ask("192.0.2.1", "guess"); status != wire.CodeTooMany.Status() {
-		t.Errorf("one more: %d", status)
-	}
-	if a, b := ask("192.0.2.1", "viewer"), ask("192.0.2.2", "guess"); a != http.StatusTeapot || b != http.StatusUnauthorized {
-		t.Errorf("a right token %d, another address %d", a, b)
-	}
+		for k := range allowanceBurst {
+			if status := ask("192.0.2.1", "guess"); status != http.StatusUnauthorized {
+				t.Fatalf("wrong token %d: %d", k, status)
+			}
+		}
+		if status := ask("192.0.2.1", "guess"); status != wire.CodeTooMany.Status() {
+			t.Errorf("one more: %d", status)
+		}
+		if a, b := ask("192.0.2.1", "viewer"), ask("192.0.2.2", "guess"); a != http.StatusTeapot || b != http.StatusUnauthorized {
+			t.Errorf("a right token %d, another address %d", a, b)
+		}
+	})
 }

@@ -25,6 +25,7 @@ func TestReadSalvage_LosesOnlyTheEntriesInABadBlock(t *testing.T) {
 		t.Fatal(err)
 	}
 	usedBlocks := len(bytes.TrimRight(content, "\x00"))/badblock.Size + 1
+	lostEntries := 0
 	for block := range usedBlocks {
 		dir := t.TempDir()
 		path := filepath.Join(dir, logFile)
@@ -36,11 +37,15 @@ func TestReadSalvage_LosesOnlyTheEntriesInABadBlock(t *testing.T) {
 		s := mustSalvage(t, dir)
 		for _, lost := range append(s.Gaps, Gap{s.Index + 1, firstAttemptIndex + loggedAttempts}) {
 			for index := lost.First; index <= lost.Last; index++ {
+				lostEntries++
 				if !bytes.Contains(held, fmt.Appendf(nil, `"Index":%d,`, index)) {
 					t.Errorf("block %d: entry %d was lost, but is in another block", block, index)
 				}
 			}
 		}
+	}
+	if lostEntries == 0 {
+		t.Error("no entry was lost, so the blocks were not broken")
 	}
 }
 

@@ -149,7 +149,6 @@ func TestLog_RebuildsCorruptIndex(t *testing.T) {
 	}
 }
 
-// A flipped key must not hide a student from an erasure.
 func TestOpenIndex_DiscardsAFileWithABadBlock(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -166,6 +165,7 @@ func TestOpenIndex_DiscardsAFileWithABadBlock(t *testing.T) {
 	}
 }
 
+// A flipped key must not hide a student from an erasure.
 func TestForgetInIndex_RebuildsCorruptIndex(t *testing.T) {
 	t.Parallel()
 	c, _ := newCorruptCluster(t)
