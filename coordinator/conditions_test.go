@@ -310,8 +310,6 @@ func newTroubled(t *testing.T, seed uint64, when string, to notify.Receiver) *tr
 			c.Blobs, c.Own, c.Backups = nil, own, backup.Schedule{To: s.place() + "/", Every: 10 * time.Minute}
 		},
 	}
-	if when == jobfile.WhenWrongKey {
-	}
 	startSimCluster(s.simCluster, seed)
 	s.leader()
 	s.startWorker("w1")
