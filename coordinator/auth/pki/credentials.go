@@ -70,9 +70,7 @@ func Open(dir string, disk atrest.Keys, role wire.Role, id string, hosts []strin
 		return c, nil
 	}
 	c.path = filepath.Join(dir, file)
-	if err := disk.EncryptFile(c.path); err != nil && !badblock.Is(err) { // the read below reports a bad block
-		return nil, fmt.Errorf("encrypt certificate: %w", err)
-	}
+	encryptErr := disk.EncryptFile(c.path) // checked after the read, which tells a bad block from a failed write
 	text, err := disk.ReadFile(c.path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return c, nil
@@ -84,6 +82,9 @@ func Open(dir string, disk atrest.Keys, role wire.Role, id string, hosts []strin
 	if _, isMalformed := errors.AsType[*json.SyntaxError](err); isMalformed || errors.Is(err, atrest.ErrCorrupt) || badblock.Is(err) {
 		return nil, fmt.Errorf("the certificate of %s %s is corrupt: %w; delete %s to get a new certificate. A node that joined its "+
 			"cluster also needs a new token (cohort operator join-token)", role, id, err, c.path)
+	}
+	if encryptErr != nil {
+		return nil, fmt.Errorf("encrypt certificate: %w", encryptErr)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read certificate: %w", err)

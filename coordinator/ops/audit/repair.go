@@ -92,7 +92,7 @@ func (l *Log) reportRepair(removed int64, unreadable string) {
 	line := wire.AuditLine{Kind: wire.AuditRepair, Time: time.Now().UnixMilli()}
 	switch {
 	case unreadable != "":
-		l.Logger.Error("the audit trail has a bad disk block", "folder", l.Dir, "file", unreadable)
+		l.Logger.Error("the audit trail has a bad disk block", "file", filepath.Join(l.Dir, unreadable))
 		line.Text = fmt.Sprintf("%s has a bad disk block, so lines may be missing: the original file was kept as %s", unreadable, unreadable+unreadableSuffix)
 	case removed > 0:
 		l.Logger.Warn("the audit trail ended in a partial line, which was moved to a file ending in "+tornSuffix, "folder", l.Dir, "bytes", removed)
