@@ -65,6 +65,7 @@ func TestEraser_EqualsDatasetBuiltWithoutTheStudent(t *testing.T) {
 				Skill: skill.Draw(t, "skill"), Item: rapid.SampledFrom([]string{"", "3", "3.0", "i"}).Draw(t, "item"),
 				Correct: rapid.Bool().Draw(t, "correct"), Elapsed: rapid.SampledFrom([]int64{0, 0, 0, 7}).Draw(t, "elapsed"),
 				Options: rapid.SampledFrom([]uint8{0, 0, 4}).Draw(t, "options"), FirstTry: rapid.Bool().Draw(t, "first try"),
+				Together: rapid.SampledFrom([]string{"", "", "quiz"}).Draw(t, "submission"),
 			}
 		}), 1, 30).Draw(t, "events")
 		events = withoutRepeats(events)

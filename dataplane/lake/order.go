@@ -45,7 +45,8 @@ func eachRun(rows []arrivedEvent, alike func(a, b *arrivedEvent) bool, visit fun
 	}
 }
 
-// sortSimultaneous sorts a student's events that have the same time.
+// sortSimultaneous sorts a student's events that have the same time. shuffleTied permutes positions, so the sort before
+// it must compare every stored field in which two answers can differ. Otherwise each rewrite would reorder them.
 func sortSimultaneous(rows []arrivedEvent) {
 	slices.SortFunc(rows, func(a, b arrivedEvent) int {
 		return cmp.Or(cmp.Compare(a.Order, b.Order), dataplane.Shortlex(a.ID, b.ID), cmp.Compare(a.arrival, b.arrival))
@@ -56,6 +57,7 @@ func sortSimultaneous(rows []arrivedEvent) {
 			cmp.Compare(a.Order, b.Order), dataplane.Shortlex(a.ID, b.ID), cmp.Compare(a.Rank, b.Rank),
 			strings.Compare(a.Item, b.Item), strings.Compare(a.Skill, b.Skill),
 			compareBool(a.Correct, b.Correct), cmp.Compare(a.Elapsed, b.Elapsed),
+			cmp.Compare(a.Options, b.Options), compareBool(a.FirstTry, b.FirstTry), compareSubmissions(&a, &b),
 		)
 	})
 	eachRun(rows, isTied, func(tied []arrivedEvent) {
@@ -63,6 +65,15 @@ func sortSimultaneous(rows []arrivedEvent) {
 			shuffleTied(tied)
 		}
 	})
+}
+
+// compareSubmissions orders two otherwise equal events by submission, if they are separate answers. Duplicate records
+// of one answer are not ordered: that would change which record an import keeps, and so the IDs of existing datasets.
+func compareSubmissions(a, b *arrivedEvent) int {
+	if _, identified := a.AnswerKey(); identified {
+		return 0
+	}
+	return strings.Compare(a.Together, b.Together)
 }
 
 // isTied reports whether two events of a student are equal in time, order, id and rank.

@@ -229,3 +229,28 @@ func TestWriteDataset_KeepsNewestRecordOfAnAnswer(t *testing.T) {
 
 // compareEvents is an arbitrary total order, for comparing sets of events.
 func compareEvents(a, b dataplane.Event) int { return strings.Compare(fmt.Sprint(a), fmt.Sprint(b)) }
+
+// Increments and erasures add stored events again, so the order of tied answers may depend only on their fields.
+func TestWriteDataset_OrdersTiedAnswersByEveryStoredField(t *testing.T) {
+	changes := map[string]func(e *dataplane.Event){
+		"Skill":    func(e *dataplane.Event) { e.Skill = "2" },
+		"Correct":  func(e *dataplane.Event) { e.Correct = true },
+		"Elapsed":  func(e *dataplane.Event) { e.Elapsed = 7 },
+		"Options":  func(e *dataplane.Event) { e.Options = 4 },
+		"FirstTry": func(e *dataplane.Event) { e.FirstTry = true },
+		"Together": func(e *dataplane.Event) { e.Together = "quiz" },
+	}
+	for field, change := range changes {
+		t.Run(field, func(t *testing.T) {
+			first := dataplane.Event{Student: "s", Time: 2, Skill: "1"}
+			second := first
+			change(&second)
+			b := lake.NewMemory()
+			want := storeEvents(t.Context(), t, b, []dataplane.Event{first, second})
+			got := storeEvents(t.Context(), t, b, []dataplane.Event{second, first})
+			if got != want {
+				t.Errorf("the reverse order gives dataset %s, want %s", got, want)
+			}
+		})
+	}
+}
