@@ -21,14 +21,14 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/atrest/atresttest"
+	"cohort/dataplane/support/seedtest"
 	"cohort/dkt/simulate"
 )
 
 // newStudents returns random ids of 20 characters.
 func newStudents(t *testing.T, n int) (ids []string) {
 	t.Helper()
-	seed := uint64(time.Now().UnixNano())
-	t.Log("seed", seed)
+	seed := seedtest.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	for range n {
 		id := make([]byte, 20)

@@ -3,10 +3,8 @@ package cli_test
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -19,6 +17,7 @@ import (
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/mask"
+	"cohort/dataplane/support/seedtest"
 )
 
 // joinTrial is a cluster whose model was trained on a random export.
@@ -139,11 +138,7 @@ func (j *joinTrial) checkDataset(where, id string) {
 func TestJoin_ServingScoringAndTrainingAgreeWithTheReference(t *testing.T) {
 	t.Parallel()
 	long(t)
-	seed, err := strconv.ParseUint(os.Getenv("COHORT_SEED"), 10, 64)
-	if err != nil {
-		seed = rand.Uint64()
-	}
-	t.Logf("COHORT_SEED=%d", seed)
+	seed := seedtest.Seed(t)
 	for k, form := range []exportForm{{true, "exact"}, {false, "exact"}, {true, "dates"}, {false, "dates"}, {true, "rows"}, {false, "rows"}} {
 		t.Run(fmt.Sprintf("%s,ids=%t", form.times, form.hasIDs), func(t *testing.T) {
 			t.Parallel()

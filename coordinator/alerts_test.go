@@ -18,6 +18,7 @@ import (
 	"cohort/coordinator/ops/alert"
 	"cohort/coordinator/ops/alert/notify"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/seedtest"
 )
 
 // recordingReceiver records the notifications that it receives from any coordinator.
@@ -53,7 +54,7 @@ func TestSimulatedAlerts_NotifyOnceAcrossLeaderChange(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		box := &recordingReceiver{}
-		w := newSimClusterWith(t, seed(t), []jobfile.AlertRule{{Name: "broken", When: jobfile.WhenJobFailed}, {Name: "lost", When: jobfile.WhenWorkerLost, For: "1m"}},
+		w := newSimClusterWith(t, seedtest.Seed(t), []jobfile.AlertRule{{Name: "broken", When: jobfile.WhenJobFailed}, {Name: "lost", When: jobfile.WhenWorkerLost, For: "1m"}},
 			[]notify.Named{{Receiver: box, Name: "box"}, {Receiver: hangingReceiver{}, Name: "dead"}})
 		defer w.close()
 		w.leader()
@@ -129,7 +130,7 @@ func TestSimulatedAlerts_KeepReceiverErrorsAcrossLeaderChange(t *testing.T) {
 		box := &switchedReceiver{}
 		rules := []jobfile.AlertRule{{Name: "idle", When: jobfile.WhenNoWorkers}}
 		receivers := []notify.Named{{Receiver: box, Name: "box"}, {Receiver: &switchedReceiver{}, Name: "gone"}}
-		w := newSimClusterWith(t, seed(t), rules, receivers)
+		w := newSimClusterWith(t, seedtest.Seed(t), rules, receivers)
 		defer w.close()
 		w.leader()
 		api := w.client("user")

@@ -20,6 +20,7 @@ import (
 	"cohort/coordinator"
 	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/seedtest"
 )
 
 // liveData returns the paths of all files under the subdirectory kind of a coordinator's data directory.
@@ -148,7 +149,7 @@ func frequentSnapshots(c *coordinator.Config) {
 func TestBitFlips_AreRepaired(t *testing.T) {
 	t.Parallel()
 	kinds := []string{"raft/log.db", "gateway", "raft/snapshots", "raft/log.db", "blobs"}
-	first, flips := seed(t), len(kinds)
+	first, flips := seedtest.Seed(t), len(kinds)
 	if n, err := strconv.Atoi(os.Getenv("COHORT_FLIPS")); err == nil {
 		flips = n
 	} else if testing.Short() {

@@ -24,6 +24,7 @@ import (
 	"cohort/coordinator/service/admission"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/seedtest"
 	"cohort/dkt/simulate"
 )
 
@@ -262,7 +263,7 @@ func TestSimulatedAlerts_EachConditionFiresAndResolvesOnce(t *testing.T) {
 			if testing.Short() && when != jobfile.WhenJobFailed && when != jobfile.WhenCoordinatorLost {
 				t.Skip("a short run simulates only two conditions")
 			}
-			s := seed(t)
+			s := seedtest.Seed(t)
 			synctest.Test(t, func(t *testing.T) {
 				box := &recordingReceiver{}
 				s := newTroubled(t, s, when, box)

@@ -17,6 +17,7 @@ import (
 
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/seedtest"
 	"cohort/dkt/simulate"
 )
 
@@ -283,7 +284,7 @@ func elasticCases() map[int][]string {
 // single worker: without network delays, the job would finish in zero simulated time, before any fault.
 func TestSimulatedTraining_GivesSameWeightsForAnyWorkerCount(t *testing.T) {
 	t.Parallel()
-	chance := seed(t)
+	chance := seedtest.Seed(t)
 	lossless := []string{"nothing", "join", "drain", "leader", "silent-within-lease"}
 	bounds := map[string]int64{"kill": 1000, "kills": 1000, "silent-past-lease": 6000, "cut-off": 6000, "cut-from-each-other": 6000}
 	for workers, names := range elasticCases() {
@@ -327,7 +328,7 @@ func (s *trainingSimulation) storedEpochs() int {
 func TestSimulatedTraining_ContinuesWithoutLeader(t *testing.T) {
 	t.Parallel()
 	skipInLightRace(t)
-	chance := seed(t)
+	chance := seedtest.Seed(t)
 	synctest.Test(t, func(t *testing.T) {
 		s := newTrainingSimulation(t, chance, 3, 1)
 		defer s.close()
@@ -354,7 +355,7 @@ func TestSimulatedTraining_ContinuesWithoutLeader(t *testing.T) {
 func TestSimulatedTraining_IsPreemptedByHigherPriorityJob(t *testing.T) {
 	t.Parallel()
 	skipInLightRace(t)
-	chance := seed(t)
+	chance := seedtest.Seed(t)
 	synctest.Test(t, func(t *testing.T) {
 		s := newTrainingSimulation(t, chance, 3, 2)
 		defer s.close()
@@ -393,7 +394,7 @@ func TestSimulatedTraining_IsPreemptedByHigherPriorityJob(t *testing.T) {
 func TestSimulatedTraining_ReleasesWorkersThatSlowItDown(t *testing.T) {
 	t.Parallel()
 	skipInLightRace(t)
-	chance := seed(t)
+	chance := seedtest.Seed(t)
 	synctest.Test(t, func(t *testing.T) {
 		s := newTrainingSimulation(t, chance, 3, 1)
 		defer s.close()

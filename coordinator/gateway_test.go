@@ -14,6 +14,7 @@ import (
 	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/seedtest"
 )
 
 func tries(n int) []wire.Attempt {
@@ -87,7 +88,7 @@ func TestAttempts_SurviveRestart(t *testing.T) {
 // fails.
 func TestAttempts_SurviveLeaderFailure(t *testing.T) {
 	t.Parallel()
-	s := seed(t)
+	s := seedtest.Seed(t)
 	synctest.Test(t, func(t *testing.T) {
 		w := newSimCluster(t, s)
 		defer w.close()

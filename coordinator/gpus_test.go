@@ -14,6 +14,7 @@ import (
 
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/seedtest"
 	"cohort/dkt/simulate"
 	"cohort/kernels/cuda"
 	"cohort/kernels/kerneltest"
@@ -101,7 +102,7 @@ func trainOnMachine(t *testing.T, m *gpuMachine, jobs ...string) (hashes []strin
 			m.allOpen, m.opened = make(chan struct{}), map[int]bool{}
 			w.configureWorker = func(c *worker.Config) { c.GPUs, c.OpenGPU = make([]wire.GPU, len(m.devices)), m.open }
 		}
-		startSimCluster(w, seed(t))
+		startSimCluster(w, seedtest.Seed(t))
 		defer w.close()
 		w.net.Delay(5*time.Millisecond, 20*time.Millisecond) // so that training outlasts the backoff after a fault
 		w.leader()

@@ -16,6 +16,7 @@ import (
 	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/seedtest"
 )
 
 // newGrowingCluster returns a cluster that c1 has bootstrapped and that other coordinators can join. Each coordinator
@@ -37,7 +38,7 @@ func newGrowingCluster(t *testing.T, change ...func(*coordinator.Config)) *simCl
 			f(c)
 		}
 	}
-	return startSimCluster(w, seed(t))
+	return startSimCluster(w, seedtest.Seed(t))
 }
 
 // withGrowingCluster runs a test in simulated time on a cluster from newGrowingCluster, once c1 is the leader.

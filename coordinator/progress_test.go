@@ -15,6 +15,7 @@ import (
 	"cohort/coordinator/student/progress"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/seedtest"
 )
 
 // randomClass sends random histories to a course, and compares each response with progress.Assess.
@@ -49,7 +50,7 @@ func TestProgress_IsEqualOnEveryRouteWithEveryModel(t *testing.T) {
 func TestProgress_CountsAnAnswerOnceIfTrainingRespellsItsSkill(t *testing.T) {
 	t.Parallel()
 	withProgressCourse(t, func(course *progressCourse) {
-		c := newRandomClass(course, seed(t), [][]string{{"Sums."}, {"Long-Division"}, {"X+1"}, {"ratios"}, {"Area"}})
+		c := newRandomClass(course, seedtest.Seed(t), [][]string{{"Sums."}, {"Long-Division"}, {"X+1"}, {"ratios"}, {"Area"}})
 		c.serveStarter()
 		c.practise()
 		c.serveTrained("model: {kind: rekt}, train: {epochs: 1}, data: {columns: {merge_spellings: [skill, item]}}")

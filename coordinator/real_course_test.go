@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/seedtest"
 	"cohort/dataplane/table/logtest"
 )
 
@@ -48,7 +49,7 @@ func TestRealCourse_StudentsFinishEveryLessonAcrossTheHandover(t *testing.T) {
 	t.Parallel()
 	path := logtest.RealLog(t, "oatutor_algebra_course.json.gz")
 	withProgressCourse(t, func(course *progressCourse) {
-		c := &realCourse{progressCourse: course, chance: rand.New(rand.NewPCG(seed(t), 0))}
+		c := &realCourse{progressCourse: course, chance: rand.New(rand.NewPCG(seedtest.Seed(t), 0))}
 		c.read(path)
 		half := len(c.Lessons) / 2
 		flawless := c.newStudent("flawless", 0, len(c.Lessons))

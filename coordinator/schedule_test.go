@@ -19,6 +19,7 @@ import (
 	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/cron"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/seedtest"
 )
 
 // yearSimulation is a cluster whose coordinators run only around the scheduled runs. Nothing happens in between, and
@@ -180,7 +181,7 @@ func TestSimulatedSchedules_RunWeeklyForAYearDespiteFailures(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes minutes with the race detector: make test-all runs it")
 	}
-	s := seed(t)
+	s := seedtest.Seed(t)
 	synctest.Test(t, func(t *testing.T) {
 		a := &yearSimulation{
 			simCluster: newSimCluster(t, s), chance: rand.New(rand.NewPCG(s, 2)), names: []string{"last-skip", "all-queue", "none-stop"},

@@ -8,6 +8,8 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"cohort/dataplane/support/seedtest"
 )
 
 // The test plays consecutive seeds, from a random seed or COHORT_SEED, until COHORT_DURATION has passed.
@@ -17,7 +19,7 @@ func TestSequences_KeepInvariantsWithNewSeeds(t *testing.T) {
 		t.Fatalf("COHORT_DURATION: %v", err)
 	}
 	end := time.Now().Add(duration)
-	for n := seed(t); time.Now().Before(end); n++ {
+	for n := seedtest.Seed(t); time.Now().Before(end); n++ {
 		t.Run(fmt.Sprintf("COHORT_SEED=%d", n), func(t *testing.T) {
 			testSequence(t, generateSequence(n, sequenceLength))
 		})

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+
+	"cohort/dataplane/support/seedtest"
 )
 
 const (
@@ -25,7 +27,7 @@ func TestSequences_KeepInvariants(t *testing.T) {
 	first, last := uint64(1), uint64(sequenceSeeds)
 	length := sequenceLength
 	if os.Getenv("COHORT_SEED") != "" {
-		first = seed(t)
+		first = seedtest.Seed(t)
 		last = first
 	} else if testing.Short() {
 		last = first

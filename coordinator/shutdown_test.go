@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/seedtest"
 )
 
 // requestOnce sends a request to a coordinator without retries. It returns the HTTP status, or 0 if there is no
@@ -47,7 +48,7 @@ func (w *simCluster) followers() []string {
 // withServingCluster runs a test on three coordinators that pass the /serving probe.
 func withServingCluster(t *testing.T, test func(t *testing.T, w *simCluster)) {
 	t.Helper()
-	s := seed(t)
+	s := seedtest.Seed(t)
 	synctest.Test(t, func(t *testing.T) {
 		w := newSimCluster(t, s)
 		defer w.close()

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"cohort/coordinator/serving/attempts"
+	"cohort/dataplane/support/seedtest"
 
 	"cohort/bench/history"
 	"cohort/coordinator/wire"
@@ -158,7 +159,7 @@ func TestSimulatedChaos_CoordinatorFaultsLoseNoAcknowledgedWrite(t *testing.T) {
 // number.
 func forEachSeed(t *testing.T, n uint64, test func(t *testing.T, seed uint64)) {
 	t.Helper()
-	first := seed(t)
+	first := seedtest.Seed(t)
 	if testing.Short() {
 		n = 1
 	}

@@ -24,6 +24,7 @@ import (
 	"cohort/coordinator/ops/alert/notify"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/seedtest"
 	"cohort/worker"
 )
 
@@ -251,19 +252,6 @@ func (w *simCluster) status(api *client.Client, id string) wire.JobView {
 	return j
 }
 
-func seed(t *testing.T) uint64 {
-	t.Helper()
-	s := rand.Uint64()
-	if text := os.Getenv("COHORT_SEED"); text != "" {
-		var err error
-		if s, err = strconv.ParseUint(text, 10, 64); err != nil {
-			t.Fatal(err)
-		}
-	}
-	t.Logf("COHORT_SEED=%d", s)
-	return s
-}
-
 // awaitEqualStates waits until all coordinators have the same state.
 func (w *simCluster) awaitEqualStates() {
 	w.t.Helper()
@@ -278,7 +266,7 @@ func (w *simCluster) awaitEqualStates() {
 
 func TestSimulatedJob_FinishesAfterLeaderFailure(t *testing.T) {
 	t.Parallel()
-	s := seed(t)
+	s := seedtest.Seed(t)
 	synctest.Test(t, func(t *testing.T) {
 		w := newSimCluster(t, s)
 		defer w.close()
@@ -312,7 +300,7 @@ func TestSimulatedJob_FinishesAfterLeaderFailure(t *testing.T) {
 func TestSimulatedCluster_SurvivesAnHourOfRandomFaults(t *testing.T) {
 	t.Parallel()
 	skipInLightRace(t)
-	s, length, enough := seed(t), 8*time.Minute, 20
+	s, length, enough := seedtest.Seed(t), 8*time.Minute, 20
 	if isSoak() {
 		length, enough = time.Hour, 50
 	}

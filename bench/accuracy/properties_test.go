@@ -13,12 +13,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"testing"
 	"time"
 
 	"cohort/bench/chaos"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/seedtest"
 	"cohort/dataplane/table/logtest"
 )
 
@@ -44,14 +44,7 @@ var pauses = []time.Duration{10 * time.Minute, 2 * time.Hour, day, 2 * day, 7 * 
 // The test sends random student histories to models that were trained on the real logs. Set COHORT_SEED to repeat a
 // run.
 func TestPredictions_SatisfyInvariantsOnRandomHistories(t *testing.T) {
-	seed := uint64(time.Now().Unix())
-	if text := os.Getenv("COHORT_SEED"); text != "" {
-		var err error
-		if seed, err = strconv.ParseUint(text, 10, 64); err != nil {
-			t.Fatal(err)
-		}
-	}
-	t.Logf("COHORT_SEED=%d", seed)
+	seed := seedtest.Seed(t)
 	cluster := startCluster(t)
 	for k, log := range servedLogs {
 		t.Run(log.name, func(t *testing.T) {

@@ -12,9 +12,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"pgregory.net/rapid"
+
+	"cohort/dataplane/support/seedtest"
 )
 
 // newLine returns a new random key as a line of a secret.
@@ -62,8 +63,7 @@ func isRefused(err error) bool { return errors.Is(err, ErrCorrupt) || errors.Is(
 func TestEncrypt_RoundTripsAndDetectsTampering(t *testing.T) {
 	t.Parallel()
 	keys := newKeys(t)
-	seed := uint64(time.Now().UnixNano())
-	t.Log("seed", seed)
+	seed := seedtest.Seed(t)
 	random := mathrand.New(mathrand.NewPCG(seed, 0))
 	for _, size := range []int{0, 1, headerSize, 1<<16 - 2, 1<<16 - 1, 1 << 16, 1<<16 + 1, 300_000} {
 		plain := bytes.Repeat([]byte("student"), size/7+1)[:size]

@@ -20,6 +20,7 @@ import (
 	"cohort/dataplane"
 	"cohort/dataplane/format/arrowipc"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/seedtest"
 )
 
 func stores(t *testing.T) map[string]lake.Blobs {
@@ -156,11 +157,7 @@ func agreeing(events []dataplane.Event) []dataplane.Event {
 
 // A dataset reads back the events that were written. It does not depend on their order, unless one corrects another.
 func TestWriteDataset_DoesNotDependOnEventOrder(t *testing.T) {
-	first := int(rand.Uint32N(1 << 20))
-	if s := os.Getenv("COHORT_SEED"); s != "" {
-		_, _ = fmt.Sscan(s, &first) // an invalid value keeps the random seed
-	}
-	t.Logf("COHORT_SEED=%d", first)
+	first := int(seedtest.Seed(t))
 	for k := range 10 { // each round writes up to 16 Parquet files twice
 		ctx, b := context.Background(), lake.NewMemory()
 		events := agreeing(rapid.SliceOfN(rapid.Custom(event), 1, 40).Example(first + k))

@@ -3,7 +3,6 @@ package lake_test
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,18 +13,8 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/seedtest"
 )
-
-// seed returns COHORT_SEED, or a random seed if that is not set. It logs the seed.
-func seed(t *testing.T) int {
-	t.Helper()
-	n := int(rand.Uint32N(1 << 20))
-	if s := os.Getenv("COHORT_SEED"); s != "" {
-		_, _ = fmt.Sscan(s, &n) // an invalid value keeps the random seed
-	}
-	t.Logf("COHORT_SEED=%d", n)
-	return n
-}
 
 // write stores events, file by file, and reads them back.
 func write(t *testing.T, b lake.Blobs, files ...[]dataplane.Event) (id string, back []dataplane.Event, found lake.Found) {
@@ -81,8 +70,9 @@ func TestWriteDataset_KeepsFileOrderForEqualTimes(t *testing.T) {
 
 // An incremental extraction produces the same dataset as a full extraction, however the input is split into increments.
 func TestWriteDataset_IncrementsEqualFullExtraction(t *testing.T) {
+	first := int(seedtest.Seed(t))
 	for k := range 30 {
-		n := seed(t) + k
+		n := first + k
 		files := rapid.SliceOfN(rapid.SliceOfN(rapid.Custom(crowded), 1, 12), 2, 4).Example(n)
 		b := lake.NewMemory()
 		whole, _, _ := write(t, b, files...)
@@ -105,7 +95,7 @@ func TestWriteDataset_IncrementsEqualFullExtraction(t *testing.T) {
 				t.Fatal(err)
 			}
 			if before = readBack(t, b, id); len(before) == all.Len() && &file[0] == &files[len(files)-1][0] && id != whole {
-				t.Fatalf("COHORT_SEED=%d: increments give %s, all files at once %s", n, id, whole)
+				t.Fatalf("round %d: increments give %s, all files at once %s", k, id, whole)
 			}
 		}
 	}
@@ -123,7 +113,7 @@ func crowded(t *rapid.T) dataplane.Event {
 
 // Tied answers are ordered pseudo-randomly. Inverting the correctness of every answer must not change their order.
 func TestWriteDataset_TieOrderDoesNotDependOnCorrectness(t *testing.T) {
-	rng := rand.New(rand.NewPCG(uint64(seed(t)), 0))
+	rng := rand.New(rand.NewPCG(seedtest.Seed(t), 0))
 	for range 50 {
 		rows := make([]dataplane.Event, 12)
 		for k := range rows {
@@ -188,8 +178,7 @@ func TestWriteDataset_DeduplicatesRecordsOfOneAnswer(t *testing.T) {
 // A source can correct a wrongly graded answer by sending its record again. The new record may have the original time
 // or a later time.
 func TestWriteDataset_KeepsNewestRecordOfAnAnswer(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seedtest.Seed(t)
 	draw := rand.New(rand.NewPCG(seed, 1))
 	const answers = 200
 	for _, once := range []bool{true, false} {

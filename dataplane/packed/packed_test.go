@@ -4,10 +4,8 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"os"
 	"reflect"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -15,6 +13,7 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/packed"
+	"cohort/dataplane/support/seedtest"
 )
 
 // drawColumn returns nil, or values whose range has a random number of bits.
@@ -55,11 +54,7 @@ func cut[T any](column []T, from, to int) []T {
 
 func TestHistories_ReadReturnsAnyRangeOfWhatWasAdded(t *testing.T) {
 	t.Parallel()
-	seed, err := strconv.ParseUint(os.Getenv("COHORT_SEED"), 10, 64)
-	if err != nil {
-		seed = rand.Uint64()
-	}
-	t.Logf("COHORT_SEED=%d", seed)
+	seed := seedtest.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	var all []dataplane.Answered
 	var builders [2]packed.Builder

@@ -18,12 +18,13 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/source/kafka/kafkatest"
 	"cohort/dataplane/source/servers"
+	"cohort/dataplane/support/seedtest"
 )
 
 // killedExtractions kills the worker, the coordinator or both at random moments during extractions, while writers keep
 // adding events. It compares the result of the increments with an undisturbed full extraction.
 func killedExtractions(t *testing.T, broker *servers.Kafka) {
-	seed := servers.Seed(t)
+	seed := seedtest.Seed(t)
 	// For each source: the number of kills that must interrupt an extraction, the initial number of events, and the
 	// estimated duration of an extraction.
 	kills, events, span := 10, 150_000, time.Second

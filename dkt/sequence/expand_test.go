@@ -3,15 +3,14 @@ package sequence_test
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/dataplane"
 	"cohort/dataplane/packed"
+	"cohort/dataplane/support/seedtest"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
 )
@@ -61,11 +60,7 @@ func plainCut(histories []dataplane.History, o sequence.Options) (all []kernels.
 
 func TestCutPacked_AllExpansionMethodsGiveSameSequences(t *testing.T) {
 	t.Parallel()
-	seed, err := strconv.ParseUint(os.Getenv("COHORT_SEED"), 10, 64)
-	if err != nil {
-		seed = rand.Uint64()
-	}
-	t.Logf("COHORT_SEED=%d", seed)
+	seed := seedtest.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	histories := drawHistories(random)
 	all, err := packed.Pack(histories)

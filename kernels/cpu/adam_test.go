@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"cohort/dataplane/support/seedtest"
 	"cohort/kernels"
 	"cohort/kernels/cpu"
 )
@@ -24,8 +25,7 @@ func TestAdam_DeferredUpdatesMatchImmediateUpdates(t *testing.T) {
 }
 
 func later(t *testing.T, s kernels.Shape, path cpu.Path) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seedtest.Seed(t)
 	r := rand.New(rand.NewPCG(seed, 1))
 	e, err := cpu.New(s, cpu.Options{Threads: 2, Path: path})
 	ok(t, err)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"cohort/dataplane/support/seedtest"
 	"cohort/kernels"
 	"cohort/kernels/cpu"
 )
@@ -96,8 +97,7 @@ func cuts(r *rand.Rand, l *cpu.Lane, whole *cpu.Run, state int) (*cpu.Run, error
 
 // Predictions do not depend on when a sequence joins the lane, or on whether it resumes from a state.
 func TestPredictor_DoesNotDependOnBatchingOrResuming(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seedtest.Seed(t)
 	r := rand.New(rand.NewPCG(seed, 1))
 	for _, s := range predictable() {
 		predictor, err := cpu.NewPredictor(begun(s, 3), "")

@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"cohort/dataplane/support/seedtest"
 )
 
 // asParent is the argument that makes the test binary start a hanging child and print the child's PID.
@@ -111,8 +113,7 @@ func runs(pid int) bool {
 
 func TestChildProcess_BehavesLikeItsDevice(t *testing.T) {
 	t.Parallel()
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seedtest.Seed(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	o := Options{Ordinal: 3, Share: 0.25}
 	p, want := started(t, t.Context(), o, exitGrace), &memoryDevice{options: o}

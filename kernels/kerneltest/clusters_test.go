@@ -6,6 +6,7 @@ import (
 	"os"
 	"testing"
 
+	"cohort/dataplane/support/seedtest"
 	"cohort/kernels"
 	"cohort/kernels/cuda"
 )
@@ -43,8 +44,8 @@ func TestGPU_MatchesCPUForEveryBlockClusterSize(t *testing.T) {
 			for _, form := range []struct{ hidden, cluster, sequences, slots int }{
 				{12, 1, 16, 16}, {21, 2, 3, 4}, {70, 2, 8, 8}, {69, 4, 16, 16}, {101, 4, 20, 20}, {100, 8, 20, 20}, {256, 8, 3, 4},
 			} {
-				seed := rand.Uint32()
-				t.Logf("seed %d, %+v", seed, form)
+				seed := uint32(seedtest.Seed(t))
+				t.Logf("%+v", form)
 				s := kernels.Shape{Skills: 5, Embed: 3, Hidden: form.hidden, Layers: 2}
 				var seqs []kernels.Sequence
 				for r := rand.New(rand.NewPCG(uint64(seed), 5)); len(seqs) < form.sequences; {

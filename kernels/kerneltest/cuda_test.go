@@ -13,6 +13,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"cohort/dataplane/support/seedtest"
 	"cohort/kernels"
 	"cohort/kernels/cpu"
 	"cohort/kernels/cuda"
@@ -129,12 +130,12 @@ func TestGPU_MatchesCPUAtLargeHiddenSizes(t *testing.T) {
 			steps = min(steps, 2)
 		}
 		for n := range steps {
-			seed := rand.Uint32()
+			seed := uint32(seedtest.Seed(t))
 			r := rand.New(rand.NewPCG(uint64(seed), 3))
 			s := kernels.Shape{
 				Skills: 20 + r.IntN(200), Embed: 8 * r.IntN(9), Hidden: []int{100, 128, 200, 256, 64 + r.IntN(300)}[r.IntN(5)], Layers: 1,
 			}
-			t.Logf("%d: seed %d, %+v", n, seed, s)
+			t.Logf("%d: %+v", n, s)
 			sameOn(t, device, deviceLimits(8+r.IntN(2)*r.IntN(125), 8, 1<<28), s, sequences(r, s, 1+r.IntN(20), 12), kernels.Dropout{Seed: seed, Epoch: 1, Rate: 0.2}, false)
 		}
 	})
@@ -166,7 +167,7 @@ func TestGPU_BF16GradientsApproximateFP32(t *testing.T) {
 			steps = 2
 		}
 		for n := range steps {
-			seed := rand.Uint32()
+			seed := uint32(seedtest.Seed(t))
 			r := rand.New(rand.NewPCG(uint64(seed), 4))
 			s := kernels.Shape{Skills: 10, Embed: 8, Hidden: []int{1 + r.IntN(40), 64, 100, 200, 256}[n%5], Layers: 1 + r.IntN(2)}
 			some := func() cuda.Limits { // different limits select different launch configurations

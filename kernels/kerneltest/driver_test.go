@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"cohort/dataplane/support/seedtest"
 	"cohort/kernels"
 	"cohort/kernels/cuda"
 	"cohort/kernels/cuda/rektcuda"
@@ -52,8 +53,7 @@ func startGPU(t *testing.T, o cuda.Options) cuda.Device {
 // supports them. It closes the device.
 func sameStep(t *testing.T, d cuda.Device) {
 	t.Helper()
-	seed := rand.Uint32()
-	t.Logf("seed %d", seed)
+	seed := uint32(seedtest.Seed(t))
 	s := kernels.Shape{Skills: 7, Embed: 4, Hidden: 130, Layers: 1}
 	sameOn(t, d, d.Limits(), s, sequences(rand.New(rand.NewPCG(uint64(seed), 6)), s, 4, 6), kernels.Dropout{Seed: seed, Rate: 0.1}, false)
 }
@@ -209,8 +209,7 @@ func TestGPU_SharingDoesNotChangeResults(t *testing.T) {
 			}
 			kept := keepOpen(d)
 			for range 5 {
-				seed := rand.Uint32()
-				t.Logf("seed %d", seed)
+				seed := uint32(seedtest.Seed(t))
 				s := kernels.Shape{Skills: 9, Embed: 8, Hidden: []int{128, 64, 33, 8}[k], Layers: 1}
 				seqs := sequences(rand.New(rand.NewPCG(uint64(seed), 7)), s, 16, 12)
 				sameOn(t, kept, d.Limits(), s, seqs, kernels.Dropout{Seed: seed, Rate: 0.2}, true)

@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"cohort/dataplane/support/seedtest"
 	"cohort/dkt"
 	"cohort/kernels"
 	"cohort/kernels/cuda"
@@ -197,14 +198,14 @@ func TestReKTOnGPU_MatchesCPUAtFullSize(t *testing.T) {
 	onEveryGPU(t, func(t *testing.T, device cuda.Device) {
 		t.Helper()
 		for n := range max(2, *wide/4) {
-			seed := rand.Uint32()
+			seed := uint32(seedtest.Seed(t))
 			s, lengths := rekt.NewShape(60, 150, 32), []int{200, 200, 1, 77}
 			if n%2 == 1 {
 				s, lengths = rekt.NewShape(3, 5, []int{64, 96, 128, 256}[n/2%4]), []int{12, 3}
 			}
 			s.Clocks = int(seed % 3)
 			s.Floor = s.Clocks != rekt.NoClock && seed%4 > 0
-			t.Logf("%d: seed %d, %+v", n, seed, s)
+			t.Logf("%d: %+v", n, s)
 			sameReKT(t, device, randomReKT(s, seed, lengths...))
 		}
 	})

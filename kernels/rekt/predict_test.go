@@ -10,6 +10,7 @@ import (
 	"time"
 	"weak"
 
+	"cohort/dataplane/support/seedtest"
 	"cohort/kernels"
 	"cohort/kernels/vector"
 )
@@ -39,8 +40,7 @@ func TestPrediction_NeverRisesWithIdleTime(t *testing.T) {
 	if testing.Short() {
 		histories = 1000
 	}
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := seedtest.Seed(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	const day = int64(24 * 3600 * 1000)
 	var lane *Lane

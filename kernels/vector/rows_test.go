@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"cohort/dataplane/support/seedtest"
 	"cohort/kernels"
 )
 
@@ -13,8 +14,7 @@ func same(a, b float32) bool { return a == b || a != a && b != b }
 
 // Add and Positive match the portable path, including for NaN and both zeros.
 func TestAddAndPositive_MatchPortablePath(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seedtest.Seed(t)
 	r := rand.New(rand.NewPCG(seed, 1))
 	special := []float32{0, float32(math.Copysign(0, -1)), float32(math.NaN()), -float32(math.NaN()), float32(math.Inf(1)), float32(math.Inf(-1))}
 	draw := func(n int) []float32 {

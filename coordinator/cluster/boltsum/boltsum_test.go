@@ -12,6 +12,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	bolt "go.etcd.io/bbolt"
+
+	"cohort/dataplane/support/seedtest"
 )
 
 func must(t testing.TB, err error) {
@@ -23,11 +25,7 @@ func must(t testing.TB, err error) {
 
 func newRandom(t testing.TB) *rand.Rand {
 	t.Helper()
-	seed, err := strconv.ParseUint(os.Getenv("COHORT_SEED"), 10, 64)
-	if err != nil {
-		seed = rand.Uint64()
-	}
-	t.Logf("COHORT_SEED=%d", seed)
+	seed := seedtest.Seed(t)
 	return rand.New(rand.NewPCG(seed, 0))
 }
 

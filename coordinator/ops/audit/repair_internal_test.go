@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/seedtest"
 )
 
 // trail returns the text of a trail of three lines.
@@ -75,8 +76,7 @@ func FuzzLastLine(f *testing.F) {
 // After any corruption of the newest file, a line can still be appended to the trail and read back.
 func TestTrail_AcceptsAppendsAfterCorruption(t *testing.T) {
 	t.Parallel()
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seedtest.Seed(t)
 	r, good := rand.New(rand.NewPCG(seed, 0)), trail(t)
 	for range 100 {
 		text := bytes.Clone(good[:r.IntN(len(good)+1)])

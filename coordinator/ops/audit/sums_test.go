@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"slices"
-	"strconv"
 	"testing"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 
 	"cohort/coordinator/ops/audit"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/seedtest"
 )
 
 const hour = int64(time.Hour / time.Millisecond)
@@ -94,11 +94,7 @@ func written(t *testing.T, l *audit.Log) (all []wire.AuditLine) {
 // After any number of crashes and power failures, the trail contains the same writes as an uninterrupted trail.
 func TestFollow_RecordsSameWritesDespiteCrashes(t *testing.T) {
 	t.Parallel()
-	seed, err := strconv.ParseUint(os.Getenv("COHORT_SEED"), 10, 64)
-	if err != nil {
-		seed = uint64(time.Now().UnixNano())
-	}
-	t.Logf("COHORT_SEED=%d", seed)
+	seed := seedtest.Seed(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	log, now := newRaftLog(1), int64(0)
 	log.addAt(t, now, wire.CmdAssign, wire.Assign{}) // keep attempts out of entry 1, as in a real log; they would need Summed = 0, which means unset

@@ -20,6 +20,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/seedtest"
 )
 
 const (
@@ -340,14 +341,7 @@ func golden(t *testing.T, name, got string) {
 
 func seeds(t *testing.T) []uint64 {
 	t.Helper()
-	s := rand.Uint64()
-	if text := os.Getenv("COHORT_SEED"); text != "" {
-		var err error
-		if s, err = strconv.ParseUint(text, 10, 64); err != nil {
-			t.Fatal(err)
-		}
-	}
-	t.Logf("COHORT_SEED=%d", s)
+	s := seedtest.Seed(t)
 	if os.Getenv("COHORT_SEEDS") == "" { // "make soak" sets it
 		return []uint64{0, s} // with seed 0, no leader fails
 	}

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
-	"strconv"
 	"sync"
 	"testing"
 	"time"
@@ -19,6 +18,7 @@ import (
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/storage/badblock/badblocktest"
+	"cohort/dataplane/support/seedtest"
 	"cohort/dataplane/support/sleep"
 )
 
@@ -60,11 +60,7 @@ func readEverything(x index, log []wire.Attempt) (all []any, err error) {
 // Half of the flips hit the beginning of a page, which has bbolt's header and offsets.
 func TestFileIndex_NeverReturnsCorruptDataAfterBitFlip(t *testing.T) {
 	t.Parallel()
-	seed, err := strconv.ParseUint(os.Getenv("COHORT_SEED"), 10, 64)
-	if err != nil {
-		seed = rand.Uint64()
-	}
-	t.Logf("COHORT_SEED=%d", seed)
+	seed := seedtest.Seed(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	log := randomAttempts(r, 1, 400, 8)
 	for format, x := range openAllFormats(t) {

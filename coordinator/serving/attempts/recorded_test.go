@@ -12,6 +12,7 @@ import (
 	gocmp "github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/seedtest"
 )
 
 // raise sets the cluster to the newest feature level.
@@ -30,8 +31,7 @@ func (c *cluster) send(corrects bool, all ...wire.Attempt) (*Recorded, error) {
 // A history has the final version of each answer in time order, regardless of the arrival order and of which attempts
 // are sealed.
 func TestHistory_SortsAnswersByTime(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seedtest.Seed(t)
 	draw := rand.New(rand.NewPCG(seed, 1))
 	for _, dir := range []string{"", t.TempDir(), t.TempDir(), t.TempDir()} {
 		c := newCluster(t, dir)

@@ -10,6 +10,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/seedtest"
 )
 
 // putKey sets the cluster's audit key, which masks student IDs.
@@ -42,8 +43,7 @@ func (c *cluster) pages(limit int) (all []wire.StudentSummary) {
 // The pages list each student once and count all attempts, including unsealed attempts and attempts from before the
 // cluster had its audit key.
 func TestStudents_ListsEachStudentOnceAcrossPages(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seedtest.Seed(t)
 	draw := rand.New(rand.NewPCG(seed, 1))
 	for _, dir := range []string{"", t.TempDir()} {
 		c := newCluster(t, dir)

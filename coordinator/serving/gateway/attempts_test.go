@@ -17,6 +17,7 @@ import (
 	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/seedtest"
 )
 
 // replay returns the fake model's predictions after a student's attempts.
@@ -39,8 +40,7 @@ func TestRecordAttempts_ResponsesMatchLogReplayDespiteFailures(t *testing.T) {
 			o := newFakeCluster(t, dir)
 			a, b := newFake(t), newFake(t)
 			o.deploy(deployed(trafficRoutes(100), []*fake{a, b}))
-			seed := rand.Uint64()
-			t.Logf("seed %d", seed)
+			seed := seedtest.Seed(t)
 			draw := rand.New(rand.NewPCG(seed, 1))
 			type sent struct {
 				student, id, skill string

@@ -4,9 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -14,6 +12,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/seedtest"
 )
 
 // learner sends one student's attempts and reads that student's knowledge state.
@@ -25,11 +24,7 @@ type learner struct {
 
 func newLearner(t *testing.T) *learner {
 	t.Helper()
-	seed := rand.Uint64()
-	if text := os.Getenv("COHORT_SEED"); text != "" {
-		seed = must(strconv.ParseUint(text, 10, 64))
-	}
-	t.Logf("COHORT_SEED=%d", seed)
+	seed := seedtest.Seed(t)
 	return &learner{fakeCluster: newFakeCluster(t, t.TempDir()), draw: rand.New(rand.NewPCG(seed, 1))}
 }
 

@@ -15,6 +15,7 @@ import (
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/mask"
+	"cohort/dataplane/support/seedtest"
 )
 
 const maskKey = "the key of these tests"
@@ -86,8 +87,7 @@ func (o *fakeCluster) answer(student, attempt string) (r wire.AttemptsReply) {
 // A student from the training data gets the same responses as a new student who has sent the same history as attempts.
 func TestTimeline_IncludesAnswersFromTrainingData(t *testing.T) {
 	o, versions := newFakeCluster(t, ""), map[int]*wire.ModelVersion{}
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seedtest.Seed(t)
 	events := past(rand.New(rand.NewPCG(seed, 1)), "ann", 2*fakeWindow+3)
 	replica := newFake(t)
 	o.deploy(deployed(trafficRoutes(100), []*fake{replica}))
@@ -144,8 +144,7 @@ func TestTimeline_IncludesAnswersFromTrainingData(t *testing.T) {
 // answers, without duplicates.
 func TestTimeline_DeduplicatesAnswersInTrainingDataAndLog(t *testing.T) {
 	o, versions := newFakeCluster(t, ""), map[int]*wire.ModelVersion{}
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seedtest.Seed(t)
 	draw := rand.New(rand.NewPCG(seed, 1))
 	events := past(draw, "ann", 7)
 	o.learnFrom(versions, 1, events)

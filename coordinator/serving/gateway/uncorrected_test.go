@@ -8,14 +8,14 @@ import (
 
 	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/seedtest"
 )
 
 // The prediction for an answer does not depend on later log entries, including late answers and corrections.
 func TestPredictedBefore_IgnoresLaterLogEntries(t *testing.T) {
 	o := newFakeCluster(t, "")
 	o.deploy(deployed(trafficRoutes(50, 50), []*fake{newFake(t)}, []*fake{newFake(t)}))
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seedtest.Seed(t)
 	draw := rand.New(rand.NewPCG(seed, 1))
 	predict := func(through int) []attempts.Prediction {
 		t.Helper()

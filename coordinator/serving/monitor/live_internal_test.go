@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/seedtest"
 )
 
 // live returns the model's live report, starting at the given day.
@@ -95,8 +96,7 @@ func TestLiveCounts_CountCorrectedAnswerOnce(t *testing.T) {
 // The AUC and calibration error of the binned counts are close to the exact values.
 func TestBinCounts_ApproximateExactAUCAndCalibration(t *testing.T) {
 	t.Parallel()
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seedtest.Seed(t)
 	draw := rand.New(rand.NewPCG(seed, 1))
 	var counts binCounts
 	const answers = 20_000

@@ -22,6 +22,7 @@ import (
 	"cohort/dataplane/settings"
 	"cohort/dataplane/source/postgres"
 	"cohort/dataplane/source/servers"
+	"cohort/dataplane/support/seedtest"
 	"cohort/dataplane/table"
 )
 
@@ -277,7 +278,7 @@ func emptyIsNil() gocmp.Option {
 
 // writersSideBySide extracts increments while concurrent writers add rows.
 func writersSideBySide(t *testing.T, url string) {
-	seed := servers.Seed(t)
+	seed := seedtest.Seed(t)
 	c := servers.ConnectPostgres(t, url)
 	servers.Execute(t, c, servers.AttemptsTable)
 	const writers, transactions = 6, 150

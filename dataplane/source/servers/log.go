@@ -42,20 +42,6 @@ func Events(t testing.TB) int {
 	return n
 }
 
-// Seed returns COHORT_SEED, or a new seed if it is not set. It logs the seed.
-func Seed(t testing.TB) uint64 {
-	t.Helper()
-	seed := uint64(time.Now().UnixNano())
-	if text := os.Getenv("COHORT_SEED"); text != "" {
-		var err error
-		if seed, err = strconv.ParseUint(text, 10, 64); err != nil {
-			t.Fatal(err)
-		}
-	}
-	t.Logf("COHORT_SEED=%d", seed)
-	return seed
-}
-
 // Load returns the machine's one-minute load average.
 func Load(t testing.TB) (one float64) {
 	t.Helper()
