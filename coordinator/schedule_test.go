@@ -31,6 +31,7 @@ type yearSimulation struct {
 	names    []string
 	outcomes map[string]map[string]string // schedule → scheduled time → outcome
 	faults   map[string]int
+	undrawn  []int // see drawFault
 }
 
 // weekly returns the job file of a schedule that fires on Sundays at 02:30. The change to summer
@@ -88,7 +89,7 @@ func (a *yearSimulation) passFiring(at time.Time) {
 	moment := at.Add(time.Duration(a.chance.IntN(600)-200) * time.Millisecond)
 	lost := a.leader()
 	a.sleepUntil(moment)
-	switch a.chance.IntN(4) {
+	switch a.drawFault() {
 	case 0:
 		a.faults["cut-off"]++
 		a.net.Isolate(lost)
@@ -100,6 +101,16 @@ func (a *yearSimulation) passFiring(at time.Time) {
 		a.sleepUntil(at.Add(10 * time.Second))
 		a.startCoordinator(lost)
 	}
+}
+
+// drawFault returns a number from 0 to 3. It draws without replacement, so that every seed has each kind of fault.
+func (a *yearSimulation) drawFault() int {
+	if len(a.undrawn) == 0 {
+		a.undrawn = a.chance.Perm(16)
+	}
+	drawn := a.undrawn[0]
+	a.undrawn = a.undrawn[1:]
+	return drawn % 4
 }
 
 // awaitIdle waits until no run is due and, if there is a worker, all runs have finished.

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -33,6 +34,7 @@ func selectFrom(v wire.StudentView, s wire.Selection, student *advice.Student) w
 		maps.DeleteFunc(v.P, func(skill string, _ float64) bool { return !slices.Contains(s.Skills, skill) })
 		maps.DeleteFunc(v.Mastery, func(skill string, _ wire.Mastery) bool { return !slices.Contains(s.Skills, skill) })
 		v.BeyondSkills = slices.DeleteFunc(slices.Clone(s.Skills), func(skill string) bool { return !slices.Contains(v.BeyondSkills, skill) })
+		v.Stuck = slices.DeleteFunc(slices.Clone(s.Skills), func(skill string) bool { return !slices.Contains(v.Stuck, skill) })
 	}
 	known := slices.DeleteFunc(slices.Clone(s.Skills), func(skill string) bool { return v.P[skill] == 0 || skill == "21" })
 	now := int64(0)
@@ -55,11 +57,21 @@ func selectFrom(v wire.StudentView, s wire.Selection, student *advice.Student) w
 	}
 	if !only.has(wire.FieldMastery) {
 		v.Mastery = nil
+		v.Stuck = nil
 	}
 	if !only.has(wire.FieldHistory) {
 		v.History, v.Older = nil, v.Answers
 	}
 	return v
+}
+
+// getStuck records ten wrong answers on a skill.
+func (l *learner) getStuck(skill string) {
+	for range 10 {
+		l.given++
+		at := morning + int64(l.given)*60e6
+		l.want200(http.MethodPost, "/attempts", timed(strconv.Itoa(l.given), skill, false, at))
+	}
 }
 
 func TestSelection_ReturnsPartOfTheFullResponse(t *testing.T) {
@@ -79,7 +91,11 @@ func TestSelection_ReturnsPartOfTheFullResponse(t *testing.T) {
 		for _, kind := range []replicaKind{current, earlier} {
 			l := newLearner(t)
 			l.use(newRealReplica(t, shape, kind))
-			l.give(selectionAnswers - 1)
+			if kind == current { // random answers rarely make a student stuck
+				l.getStuck("12")
+				l.getStuck("14")
+			}
+			l.give(selectionAnswers - 1 - l.given)
 			last := l.drawAttempts(1, 0)
 			after := decodeAs[wire.StudentView](l.want200(http.MethodPost, "/attempts", last))
 			full := decodeAs[wire.StudentView](l.view(""))
