@@ -107,9 +107,8 @@ func (c findingCounts) fraction(findings ...string) float64 {
 }
 
 // plantAndAnalyze changes the keys of 1 % of the items in a size range, once for each of ten seeds. It counts the findings
-// on the items in that range. kind is an index of keyKinds.
-func plantAndAnalyze(data *lake.Answers, size sizeRange, kind int, firstSeed uint64) (changed, unchanged findingCounts) {
-	candidates := size.itemsOf(data)
+// on the items in that range, whose names are in candidates. kind is an index of keyKinds.
+func plantAndAnalyze(data *lake.Answers, size sizeRange, candidates []string, kind int, firstSeed uint64) (changed, unchanged findingCounts) {
 	changed, unchanged = findingCounts{}, findingCounts{}
 	for run := range uint64(10) {
 		random := rand.New(rand.NewPCG(firstSeed+run, uint64(kind)))
@@ -139,8 +138,9 @@ func measureAlerts(t *testing.T, name string, size sizeRange, maxSuspects float6
 	noError(t, err)
 	t.Logf("COHORT_SEED=%d", seed)
 	data := readRealAnswers(t, name)
+	candidates := size.itemsOf(data)
 	for k, kind := range keyKinds {
-		changed, unchanged := plantAndAnalyze(data, size, k, seed)
+		changed, unchanged := plantAndAnalyze(data, size, candidates, k, seed)
 		alerted[k] = changed.fraction(wire.ItemWrongKey)
 		listed[k] = changed.fraction(wire.ItemWrongKey, wire.ItemSuspect)
 		falseAlerts := unchanged.fraction(wire.ItemWrongKey)

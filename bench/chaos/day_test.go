@@ -372,7 +372,7 @@ func (d *day) fillDisks() {
 		_, err := d.app.SendAttempts(ctx, "", "student-0", []wire.Attempt{{ID: fmt.Sprint("attempt-", d.sent.Add(1)), Skill: "0"}})
 		return err != nil
 	})
-	d.poll("the coordinators say why they take no writes", func() bool {
+	d.pollCommand("the coordinators say why they take no writes", func() bool {
 		return strings.Contains(d.shell("cohort doctor || true"), "the disk of c1, c2, c3 is full")
 	})
 	pause(d.ctx, time.Duration(number(d.t, "COHORT_FULL", 0))*time.Second)

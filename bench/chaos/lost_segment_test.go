@@ -98,7 +98,7 @@ func TestLostSegment_IsNoticedAndRestoredFromTheLastGoodBackup(t *testing.T) {
 func (s *site) awaitAlerts(open bool, rules ...string) {
 	s.t.Helper()
 	for _, rule := range rules {
-		s.poll("a change of the alert "+rule, func() bool {
+		s.pollCommand("a change of the alert "+rule, func() bool {
 			return strings.Contains(s.do("alert", "list", "-o", "json"), `"`+rule+`"`) == open
 		})
 	}

@@ -138,7 +138,7 @@ func TestManual_MultiMachineClusterTrainsAndServes(t *testing.T) {
 		return err == nil
 	})
 	enter(commands[1])
-	s.poll("all nodes", func() bool {
+	s.pollCommand("all nodes", func() bool {
 		workers, err := s.Command(ctx, "node", "list", "-q")
 		text, fault := s.Command(ctx, "node", "coordinators", "-o", "json")
 		var all []wire.Coordinator
@@ -147,7 +147,7 @@ func TestManual_MultiMachineClusterTrainsAndServes(t *testing.T) {
 	for _, more := range commands[2:] {
 		enter(more)
 	}
-	s.poll("files that all name the others", func() bool {
+	s.pollCommand("files that all name the others", func() bool {
 		text, _ := s.Command(ctx, "doctor") // ignore the exit status, because doctor fails even if the machine is merely busy
 		return strings.Contains(text, "every coordinator will rejoin this cluster if it loses its disk")
 	})
@@ -159,7 +159,10 @@ func TestManual_MultiMachineClusterTrainsAndServes(t *testing.T) {
 	for version := 1; version <= 2; version++ {
 		s.train(version, gatesOpen, "correct")
 		s.do("deploy", "start", fmt.Sprintf("%s@%d", served, version), "-q", "--p99", "0s", "--calibration", "0")
-		s.await(live(version))
+		s.pollCommand("the rollout", func() bool { // only the CLI can reach this network
+			d, err := s.Deployment(ctx, served)
+			return err == nil && live(version)(d)
+		})
 		for _, addr := range s.Addrs {
 			reply, err := runCommand(ctx, dir, "ip", "netns", "exec", m.Namespace("c1"), "curl", "-sS", "-i", "--cacert", "ca.pem",
 				"-H", "Authorization: Bearer "+token, "-H", "Content-Type: application/json", "-d", invocation(1), "https://"+addr+"/invocations")

@@ -24,12 +24,17 @@ func (c *Cluster) Deployment(ctx context.Context, model string) (d wire.Deployme
 	return d, nil
 }
 
-// AwaitDeployment polls a model's deployment until done returns true or ctx is done.
+// AwaitDeployment polls a model's deployment until done returns true or ctx is done. It polls the API, because
+// starting the CLI at this rate would occupy a core, and then confirms the result with the CLI.
 func (c *Cluster) AwaitDeployment(ctx context.Context, model string, done func(wire.DeploymentView) bool) (d wire.DeploymentView, err error) {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		if d, err = c.Deployment(ctx, model); err == nil && done(d) {
+		d, _, err = c.API.Deployment(ctx, model, 0, 0)
+		if err == nil && done(d) {
+			d, err = c.Deployment(ctx, model)
+		}
+		if err == nil && done(d) {
 			return d, nil
 		}
 		select {
@@ -42,13 +47,9 @@ func (c *Cluster) AwaitDeployment(ctx context.Context, model string, done func(w
 
 // Workers returns the IDs of the workers that run a version's replicas.
 func (c *Cluster) Workers(ctx context.Context, d wire.DeploymentView, version int) (found []string, err error) {
-	out, err := c.Command(ctx, "job", "status", d.Jobs[version], "-o", "json")
+	j, _, err := c.API.Job(ctx, d.Jobs[version], 0, 0)
 	if err != nil {
-		return nil, err
-	}
-	var j wire.JobView
-	if err := json.Unmarshal([]byte(out), &j); err != nil {
-		return nil, fmt.Errorf("decode the serving job of version %d: %w", version, err)
+		return nil, fmt.Errorf("read the serving job of version %d: %w", version, err)
 	}
 	for _, s := range j.Stages {
 		for _, k := range s.TaskList {

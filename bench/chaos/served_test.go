@@ -78,7 +78,7 @@ func newSiteOf(t *testing.T, path string, l Layout) *site {
 	if err := c.Start(c.IDs()...); err != nil {
 		t.Fatal(err)
 	}
-	s.poll("nodes", func() bool {
+	s.pollCommand("nodes", func() bool {
 		out, err := c.Command(ctx, "node", "list", "-q")
 		return err == nil && len(strings.Fields(out)) == l.Workers
 	})
@@ -107,7 +107,18 @@ func (s *site) simulateFew(seed uint32, students int) {
 // poll waits until done returns true.
 func (s *site) poll(what string, done func() bool) {
 	s.t.Helper()
-	tick := time.NewTicker(20 * time.Millisecond)
+	s.pollEvery(20*time.Millisecond, what, done)
+}
+
+// pollCommand is like poll for a condition that starts the CLI, which costs far more CPU time than a request.
+func (s *site) pollCommand(what string, done func() bool) {
+	s.t.Helper()
+	s.pollEvery(500*time.Millisecond, what, done)
+}
+
+func (s *site) pollEvery(interval time.Duration, what string, done func() bool) {
+	s.t.Helper()
+	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	for !done() {
 		select {
