@@ -92,7 +92,10 @@ func TestFMA_RoundsOnce(t *testing.T) {
 				if naiveFMA(x, y, z) != z {
 					naiveWrong++
 				}
-				if want := exactFMA(x, y, z); k%100 == 0 && want != z {
+				if k%100 != 0 {
+					continue
+				}
+				if want := exactFMA(x, y, z); want != z {
 					t.Fatalf("%x·%x + %x is %x: the draw is no tie", x, y, z, want)
 				}
 			}
