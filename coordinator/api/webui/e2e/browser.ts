@@ -13,7 +13,8 @@ export function launch(): Promise<Browser> {
     '--disable-sync',
     '--disable-quic',
   ]
-  return chromium.launch({ executablePath: path, args: quiet })
+  const noGPU = ['--disable-gpu', '--disable-software-rasterizer'] // emulating a GPU is slow
+  return chromium.launch({ executablePath: path, args: [...quiet, ...noGPU] })
 }
 
 // awaitScreen waits until a screen shows its heading and has loaded all its data.
@@ -24,6 +25,9 @@ export async function awaitScreen(page: Page, heading?: string): Promise<void> {
 
 const axe = createRequire(import.meta.url).resolve('axe-core/axe.min.js')
 
+// All rules run, but axe-core describes only the elements that violate them, which is faster.
+const runAxe = "axe.run({ resultTypes: ['violations'] })"
+
 const transitions = 'document.getAnimations().filter((a) => a instanceof CSSTransition)'
 
 // expectAccessible checks that a page passes axe-core and does not scroll sideways. It first waits for CSS
@@ -31,7 +35,7 @@ const transitions = 'document.getAnimations().filter((a) => a instanceof CSSTran
 export async function expectAccessible(page: Page): Promise<void> {
   await expect.poll(() => page.evaluate(`${transitions}.length`)).toBe(0)
   if (!(await page.evaluate('window.axe !== undefined'))) await page.addScriptTag({ path: axe })
-  const found = await page.evaluate('axe.run().then((r) => r.violations.map((v) => [v.id, v.nodes[0].html]))')
+  const found = await page.evaluate(`${runAxe}.then((r) => r.violations.map((v) => [v.id, v.nodes[0].html]))`)
   expect(found, page.url()).toEqual([])
   const wide = await page.evaluate('document.documentElement.scrollWidth > innerWidth')
   expect(wide, `${page.url()} scrolls sideways`).toBe(false)

@@ -4,6 +4,7 @@
 import { randomInt, randomUUID } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { vi } from 'vitest'
 import type { Cluster } from './cluster'
 
 export const model = 'algebra'
@@ -167,8 +168,8 @@ export function keepAnswering(cluster: Cluster): () => Promise<void> {
   }
 }
 
-// fillCluster adds all the showcase data to a cluster. It returns the ID of a job that keeps training.
-export async function fillCluster(cluster: Cluster, runs?: number): Promise<string> {
+// fillCluster adds all the showcase data to a cluster.
+export async function fillCluster(cluster: Cluster, runs?: number): Promise<void> {
   deployCanary(cluster)
   runGrid(cluster, 'rates', runs)
   cluster.run('job', 'star', 'rates')
@@ -179,8 +180,14 @@ export async function fillCluster(cluster: Cluster, runs?: number): Promise<stri
   cluster.runJob(train('nightly', 'epochs: 3').replace('\n', `\n${nightly}\n`))
   const range = ['--from', dayOf(Date.now() - 8 * day), '--to', dayOf(Date.now())]
   cluster.run('schedule', 'backfill', 'nightly', ...range, '--parallel', '2')
-  const running = cluster.submit(train('deep', 'epochs: 5000, patience: 0, lr: 0.0002, workers: 2'))
   await sendWeeks(cluster, 27)
   await countAnswers(cluster)
-  return running
+}
+
+// keepTraining starts a job that keeps the cores busy, and returns its ID when it has a learning curve.
+export async function keepTraining(cluster: Cluster): Promise<string> {
+  const id = cluster.submit(train('deep', 'epochs: 5000, patience: 0, lr: 0.0002, workers: 2'))
+  const epoch = (): number => JSON.parse(cluster.run('job', 'status', id, '-o', 'json')).epoch ?? 0
+  await vi.waitUntil(() => epoch() >= 20, { timeout: 120_000, interval: 1000 })
+  return id
 }

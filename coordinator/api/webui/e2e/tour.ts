@@ -8,7 +8,7 @@ import { awaitScreen } from './browser'
 import { logChurn } from './client'
 import type { Cluster } from './cluster'
 import { classHash, sendClass } from './school'
-import { fillCluster, model, searchJob } from './showcase'
+import { fillCluster, keepTraining, model, searchJob } from './showcase'
 
 // A Tour has the URL fragment of each view, by the name of its screenshot.
 export type Tour = Record<string, string>
@@ -18,11 +18,12 @@ const login = 'login'
 
 // prepareTour fills a cluster with sample data, and returns its views. `runs` is the number of compared runs.
 export async function prepareTour(cluster: Cluster, runs?: number): Promise<Tour> {
-  const training = await fillCluster(cluster, runs)
+  await fillCluster(cluster, runs)
   const tuned = cluster.submit(searchJob)
   const churn = await logChurn(cluster)
   const pupils = await sendClass(cluster)
   cluster.run('job', 'wait', tuned)
+  const training = await keepTraining(cluster)
   return {
     overview: 'overview',
     jobs: 'jobs',
