@@ -13,11 +13,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"cohort/coordinator/serving/attempts"
-	"cohort/dataplane/support/seedtest"
-
 	"cohort/bench/history"
+	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/seedtest"
 	"cohort/dkt/simulate"
 )
 
