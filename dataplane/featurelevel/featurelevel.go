@@ -295,6 +295,8 @@ const (
 	LatestDeploySettings = 24
 	// NEONKernels adds train.kernels: neon.
 	NEONKernels = 24
+	// OrderedSubmissions orders simultaneous answers that differ only in their submission, whichever was read first.
+	OrderedSubmissions = 24
 	// QuietRuns lets a run skip its training if it has no new answers, or too few.
 	QuietRuns = 24
 	// ReceiverErrors stores the last error of each alert receiver, and the notifications that a receiver has refused.

@@ -200,7 +200,7 @@ func (s *bucketSorter) sorted(student string, keys []eventKey) []arrivedEvent {
 		e.arrival = key.at
 		s.readEvent(e, &recordReader{s.records, key.at})
 	}
-	sortEvents(s.rows)
+	sortEvents(s.rows, !s.events.UnorderedSubmissions)
 	return s.rows
 }
 

@@ -25,6 +25,9 @@ type Events struct {
 	FoldsCorrections bool
 	// Unplaced makes WriteDataset omit Event.Order and Event.Rank, which releases below feature level 5 cannot read.
 	Unplaced bool
+	// UnorderedSubmissions makes WriteDataset ignore Event.Together when it orders tied answers, as it did below feature
+	// level 24. The dataset can then depend on the order in which events were added.
+	UnorderedSubmissions bool
 	// Groups has the names of the group columns, whose values are in Event.Groups.
 	Groups []string
 

@@ -24,11 +24,11 @@ type arrivedEvent struct {
 // sortEvents sorts a student's events, which must already be sorted by time, into canonical order. Events with the same
 // time are sorted by Order, ID and Rank, and remaining ties are broken pseudo-randomly. The order in which events were
 // added matters only through Rank (see rankAnswers). The result must not reveal which answers are correct, because a
-// model would learn to exploit that.
-func sortEvents(rows []arrivedEvent) {
+// model would learn to exploit that. For bySubmission, see Events.UnorderedSubmissions.
+func sortEvents(rows []arrivedEvent, bySubmission bool) {
 	eachRun(rows, func(a, b *arrivedEvent) bool { return a.Time == b.Time }, func(moment []arrivedEvent) {
 		if len(moment) > 1 {
-			sortSimultaneous(moment)
+			sortSimultaneous(moment, bySubmission)
 		}
 	})
 }
@@ -47,18 +47,22 @@ func eachRun(rows []arrivedEvent, alike func(a, b *arrivedEvent) bool, visit fun
 
 // sortSimultaneous sorts a student's events that have the same time. shuffleTied permutes positions, so the sort before
 // it must compare every stored field in which two answers can differ. Otherwise each rewrite would reorder them.
-func sortSimultaneous(rows []arrivedEvent) {
+func sortSimultaneous(rows []arrivedEvent, bySubmission bool) {
 	slices.SortFunc(rows, func(a, b arrivedEvent) int {
 		return cmp.Or(cmp.Compare(a.Order, b.Order), dataplane.Shortlex(a.ID, b.ID), cmp.Compare(a.arrival, b.arrival))
 	})
 	rankAnswers(rows)
 	slices.SortFunc(rows, func(a, b arrivedEvent) int {
-		return cmp.Or(
+		order := cmp.Or(
 			cmp.Compare(a.Order, b.Order), dataplane.Shortlex(a.ID, b.ID), cmp.Compare(a.Rank, b.Rank),
 			strings.Compare(a.Item, b.Item), strings.Compare(a.Skill, b.Skill),
 			compareBool(a.Correct, b.Correct), cmp.Compare(a.Elapsed, b.Elapsed),
-			cmp.Compare(a.Options, b.Options), compareBool(a.FirstTry, b.FirstTry), compareSubmissions(&a, &b),
+			cmp.Compare(a.Options, b.Options), compareBool(a.FirstTry, b.FirstTry),
 		)
+		if order == 0 && bySubmission {
+			return compareSubmissions(&a, &b)
+		}
+		return order
 	})
 	eachRun(rows, isTied, func(tied []arrivedEvent) {
 		if !isOneAnswer(tied) {

@@ -243,3 +243,19 @@ func TestWriteDataset_OrdersTiedAnswersByEveryStoredField(t *testing.T) {
 		})
 	}
 }
+
+func TestWriteDataset_KeepsIDIfOnlyDuplicatesDifferInSubmission(t *testing.T) {
+	datasetID := func(unordered bool) string {
+		all := lake.NewEvents()
+		all.UnorderedSubmissions = unordered
+		add(t, all, dataplane.Event{Item: "p", Skill: "1", Together: "b"}, dataplane.Event{Item: "p", Skill: "1", Together: "a"})
+		_, id, err := lake.WriteDataset(t.Context(), lake.NewMemory(), all, "mask")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return id
+	}
+	if got, want := datasetID(false), datasetID(true); got != want {
+		t.Errorf("got dataset %s, want %s as with the earlier order", got, want)
+	}
+}

@@ -17,7 +17,7 @@ import (
 
 // resolveRules selects the version of the rules that convert rows to events. An extraction that continues or reproduces
 // an earlier extraction uses the earlier version. Rows that were already read may be gone from the source, so their
-// events and masked student IDs must stay unchanged. Names and the order of answers always follow the current rules.
+// events and masked student IDs must stay unchanged. Names and the use of the file order always follow the current rules.
 func (x *extractor) resolveRules(ctx context.Context) error {
 	x.made.Rules = newestRules(x.a.Stage.CodeLevel())
 	if x.a.Stage.CodeLevel() >= featurelevel.JoinedAnswers {

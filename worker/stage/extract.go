@@ -83,6 +83,7 @@ func runExtract(ctx context.Context, env task.Env, a wire.Assignment, mode readM
 	}
 	x.mask.Unseen = x.made.MasksUnseen()
 	x.events.Uncorrected = x.isUncorrected()
+	x.events.UnorderedSubmissions = x.rules.Before(featurelevel.OrderedSubmissions)
 	x.events.FoldsCorrections = x.made.FoldsCorrections
 	bounds, err := boundsOf(s.Source)
 	if err != nil {

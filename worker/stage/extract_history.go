@@ -44,6 +44,7 @@ func (x *extractor) readAndJoin(ctx context.Context, readLog func(*table.Reader)
 	exported.SpillTo(x.env.TempDir)
 	defer exported.Close()
 	exported.Uncorrected = x.events.Uncorrected
+	exported.UnorderedSubmissions = x.events.UnorderedSubmissions
 	x.history.BeginFile = exported.BeginFile
 	x.history.Emit = func(e dataplane.Event) error {
 		j.noteExported(&e)

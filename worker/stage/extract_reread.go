@@ -45,6 +45,7 @@ func (x *extractor) newScratchEvents() *lake.Events {
 	events := lake.NewEvents()
 	events.SpillTo(x.env.TempDir)
 	events.Uncorrected = true
+	events.UnorderedSubmissions = x.events.UnorderedSubmissions
 	return events
 }
 

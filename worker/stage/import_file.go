@@ -11,6 +11,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/table"
@@ -61,6 +62,7 @@ func (i *importer) collectEvents(ctx context.Context, keep func(e *dataplane.Eve
 	events.Once = true
 	events.Unplaced = i.ignoresFileOrder
 	events.Uncorrected = i.isUncorrected()
+	events.UnorderedSubmissions = i.rules.Before(featurelevel.OrderedSubmissions)
 	events.Groups = i.s.Columns.Groups
 	i.from, i.to = math.MaxInt64, math.MinInt64
 	missing := map[string]bool{}

@@ -236,6 +236,7 @@ func (v *validator) writeAccepted(ctx context.Context, report *quality.Report) (
 	clean.SpillTo(v.env.TempDir)
 	defer clean.Close()
 	clean.Unplaced = v.ignoresFileOrder
+	clean.UnorderedSubmissions = v.extraction.Rules < extractVersionAt(featurelevel.OrderedSubmissions)
 	clean.Uncorrected = true // the extraction has already resolved contradictory records of an answer
 	err := v.visitEvents(ctx, "separating quarantined events", func(e dataplane.Event) error {
 		if keep, _ := filter.Event(e); keep {
