@@ -248,7 +248,7 @@ func TestWriteDataset_KeepsIDIfOnlyDuplicatesDifferInSubmission(t *testing.T) {
 	datasetID := func(unordered bool) string {
 		all := lake.NewEvents()
 		all.UnorderedSubmissions = unordered
-		add(t, all, dataplane.Event{Item: "p", Skill: "1", Together: "b"}, dataplane.Event{Item: "p", Skill: "1", Together: "a"})
+		add(t, all, dataplane.Event{Time: 1, Item: "p", Skill: "1", Together: "b"}, dataplane.Event{Time: 1, Item: "p", Skill: "1", Together: "a"})
 		_, id, err := lake.WriteDataset(t.Context(), lake.NewMemory(), all, "mask")
 		if err != nil {
 			t.Fatal(err)
