@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
 )
 
@@ -45,8 +46,8 @@ func TestAlert_FiresNotifiesWebhookAndIsAcknowledged(t *testing.T) {
 		t.Helper()
 		return cohort(t, "", []string{"USER=ann"}, append(args, "--addr", http)...)
 	}
-	until(t, "the coordinator", func() bool { return run("alert", "list").code == 0 })
-	until(t, "an incident", func() bool { return len(alertsOf(t, http)) > 0 })
+	poll.Until(t, "the coordinator", func() bool { return run("alert", "list").code == 0 })
+	poll.Until(t, "an incident", func() bool { return len(alertsOf(t, http)) > 0 })
 	a := alertsOf(t, http)[0]
 	var message struct {
 		Kind, Receiver string
@@ -72,10 +73,10 @@ func TestAlert_FiresNotifiesWebhookAndIsAcknowledged(t *testing.T) {
 	run("alert", "ack", a.ID, "--note", "on it").expect(t, 5, "already acknowledged by ann")
 	run("alert", "ack", "al-zz").expect(t, 4, `no alert "al-zz"`)
 	run("alert", "show", "al-zz").expect(t, 4, `no alert "al-zz"`)
-	until(t, "the notice is kept", func() bool { return alertsOf(t, http)[0].Notified["hook"] != 0 })
-	until(t, "the refusal is kept", func() bool { return alertsOf(t, http)[0].Refused["picky"] != 0 })
+	poll.Until(t, "the notice is kept", func() bool { return alertsOf(t, http)[0].Notified["hook"] != 0 })
+	poll.Until(t, "the refusal is kept", func() bool { return alertsOf(t, http)[0].Refused["picky"] != 0 })
 	const refusal = "the receiver responded with status 400"
-	until(t, "the error is kept", func() bool { return strings.Contains(run("alert", "show", a.ID).out, refusal) })
+	poll.Until(t, "the error is kept", func() bool { return strings.Contains(run("alert", "show", a.ID).out, refusal) })
 	if o := run("doctor", "--data-dir", dir); !regexp.MustCompile(`receivers +warn .*picky: `+refusal).MatchString(o.out) || strings.Contains(o.out, "hunter2") {
 		t.Errorf("got %+v, want a warning without the URL", o)
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"cohort/cli/apply"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
 )
 
@@ -126,7 +127,7 @@ func TestApply_ActivatesAlertRules(t *testing.T) {
 	t.Cleanup(hook.Close)
 	address := porttest.Address(t)
 	background(t, "coordinator", "--config", write(t, "c.yaml", "id: c\ndata_dir: "+t.TempDir()+"\nhttp: "+address+"\nraft: 127.0.0.1:0\ngossip: "+porttest.Address(t)+"\nstream: "+porttest.Address(t)+"\n"))
-	until(t, "the coordinator", func() bool { return cohort(t, "", nil, "alert", "list", "--addr", address).code == 0 })
+	poll.Until(t, "the coordinator", func() bool { return cohort(t, "", nil, "alert", "list", "--addr", address).code == 0 })
 	dir := writeDir(t, map[string]string{"alerts.yaml": "alerts:\n  receivers: [{name: hook, kind: webhook, url: '" + hook.URL + "'}]\n  rules: [{name: idle, when: no-workers, for: 1s}]\n"})
 	cohort(t, "", nil, "apply", "-f", dir, "--addr", address).expect(t, 0, "")
 	select {

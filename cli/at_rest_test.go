@@ -21,6 +21,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/atrest/atresttest"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/seedtest"
 	"cohort/dkt/simulate"
 )
@@ -90,7 +91,7 @@ func (r *recorded) use(token string, students []string) {
 	defer api.Close()
 	var first wire.AttemptsReply // the response to the last student's first attempt
 	for _, student := range students {
-		until(t, "an answer", func() (ok bool) {
+		poll.Until(t, "an answer", func() (ok bool) {
 			var err error
 			first, err = api.SendAttempts(t.Context(), "", student, []wire.Attempt{{ID: "first of " + student, Skill: "1"}})
 			return err == nil && first.Model != nil
@@ -134,7 +135,7 @@ func TestEncryption_LeavesNoStudentIDOrSecretInPlaintext(t *testing.T) {
 	plain.readSources()
 	plain.use(given.admin, before)
 	plain.command("", "operator", "snapshot", "save", filepath.Join(plain.records, "backup.zip")).expect(t, 0, "")
-	until(t, "a notification", func() bool { return given.notified.Load() > 0 })
+	poll.Until(t, "a notification", func() bool { return given.notified.Load() > 0 })
 	plain.close()
 	find.Add("private key", privateKeys(t, dir, atrest.Setting{}, "c1")...)
 	want := []string{"c1/blobs: student", "c1/gateway: student", "c1/raft: student", "c1/signing.key: private key"}
@@ -164,7 +165,7 @@ func TestEncryption_LeavesNoStudentIDOrSecretInPlaintext(t *testing.T) {
 	secure.command("", "operator", "snapshot", "save", place, "--key-file", backups).expect(t, 0, "")
 	secure.command("", "operator", "snapshot", "inspect", place, "--key-file", backups).expect(t, 0, "")
 	secure.command("", "operator", "snapshot", "inspect", place).expect(t, 4, "encrypted")
-	until(t, "two voters", func() bool { return strings.Count(secure.command("", "node", "coordinators").out, "votes") == 1 })
+	poll.Until(t, "two voters", func() bool { return strings.Count(secure.command("", "node", "coordinators").out, "votes") == 1 })
 	secure.close()
 
 	for _, text := range append(tokens, secure.savedToken()) {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
 )
 
@@ -22,12 +23,12 @@ func TestAudit_ListsActionsWithTheirCallers(t *testing.T) {
 		t.Helper()
 		return cohort(t, "", []string{"USER=ann"}, append(append([]string{"audit"}, args...), "--addr", url)...)
 	}
-	until(t, "the new cluster accepts an attempt", func() bool {
+	poll.Until(t, "the new cluster accepts an attempt", func() bool {
 		status, _ := post(t, url+"/v1/students/student-bob/attempts", "application/json", `{"id":"1","skill":"1","correct":true}`)
 		return status != http.StatusServiceUnavailable
 	})
 	cohort(t, "", []string{"USER=ann"}, "alert", "silence", "--all", "--for", "1h", "--reason", "x", "--addr", url).expect(t, 0, "")
-	until(t, "both are recorded", func() bool { return strings.Contains(run("tail").out, "put_silence") })
+	poll.Until(t, "both are recorded", func() bool { return strings.Contains(run("tail").out, "put_silence") })
 	o := run("tail", "--since", "1h")
 	if !strings.Contains(o.out, "  ann  127.0.0.1  put_silence  si-") || !strings.Contains(o.out, "append_attempts  1 attempt of 1 student\n") || strings.Contains(o.out, "bob") {
 		t.Errorf("got %+v", o)

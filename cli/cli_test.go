@@ -13,6 +13,7 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
 )
 
@@ -354,9 +355,7 @@ func TestJobRun_LeavesJobRunningOnCtrlC(t *testing.T) {
 	})
 	go func() {
 		defer cancel()
-		for ctx.Err() == nil && !f.asked("GET /v1/jobs/j") {
-			<-time.After(10 * time.Millisecond)
-		}
+		_ = poll.Every(10*time.Millisecond).Wait(ctx, func() bool { return f.asked("GET /v1/jobs/j") }) // fails only if ctx has already ended
 	}()
 	spec := "name: n\ndata: {events: 'dataset:" + strings.Repeat("0", 64) + "'}\n"
 	o := cohortIn(ctx, spec, nil, "job", "run", "-", "--addr", url)

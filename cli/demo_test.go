@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 	"cohort/dkt/simulate"
 )
 
@@ -48,7 +49,7 @@ func TestDemo_TrainsAndServesAModel(t *testing.T) {
 	line := "demo --events " + learners(t) + loose + " --set tune.trials=2 --set cross_validate.folds=2 --data-dir " + dir
 	first := cohort(t, "", nil, strings.Fields(line+" -o json")...)
 	first.expect(t, 0, "gates    AUC at least 0.3, folds within 50 %, data quality checks passed")
-	until(t, "the first demo has ended", func() bool { return free(dir) })
+	poll.Until(t, "the first demo has ended", func() bool { return free(dir) })
 	var d demonstrated
 	if err := json.Unmarshal([]byte(first.out), &d); err != nil || strings.Count(first.out, "\n") != 1 {
 		t.Fatalf("stdout %q: %v", first.out, err)
@@ -65,7 +66,7 @@ func TestDemo_TrainsAndServesAModel(t *testing.T) {
 		t.Errorf("%s: %v", d.Asked[1].Answer, err)
 	}
 	again := cohort(t, "", nil, strings.Fields(line)...)
-	until(t, "the second demo has ended", func() bool { return free(dir) })
+	poll.Until(t, "the second demo has ended", func() bool { return free(dir) })
 	again.expect(t, 0, "train unchanged since "+d.ID+"/train")
 	for _, part := range []string{strings.Replace(string(d.Asked[0].Answer), ":", ": ", 1)[:20], "in production", "@1, whose weights are in production\n"} {
 		if !strings.Contains(again.out, part) {
@@ -95,7 +96,7 @@ func TestDemo_StayServesUntilCtrlC(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	d := background(t, strings.Fields("demo --stay --events "+learners(t)+loose+" --data-dir "+dir)...)
-	until(t, "the demo serves", func() bool { return strings.Contains(d.err.String(), "Press Ctrl-C to stop the demo.") })
+	poll.Until(t, "the demo serves", func() bool { return strings.Contains(d.err.String(), "Press Ctrl-C to stop the demo.") })
 	expectLines(t, d.err.String(), `reading the log, .* about \d+ \w+ on this machine`)
 	expectHeadline(t, d.out.String())
 	curl := regexp.MustCompile(`curl (\S+/invocations) -H '(.*): (.*)' -d '(.*)'\n(.*)\n`).FindStringSubmatch(d.out.String())
@@ -117,7 +118,7 @@ func TestDemo_StayServesUntilCtrlC(t *testing.T) {
 		t.Errorf("printed %s, got %s: %v", curl[5], answer, err)
 	}
 	d.stop(t).expect(t, 0, "")
-	until(t, "what the command left behind has ended", func() bool { return free(dir) })
+	poll.Until(t, "what the command left behind has ended", func() bool { return free(dir) })
 }
 
 // A model that fails a gate is not served. The exit code is 3 if the model misses the AUC threshold, and 0 if it only
@@ -128,7 +129,7 @@ func TestDemo_DoesNotServeModelThatFailsAGate(t *testing.T) {
 	dir := t.TempDir()
 	line := "demo --epochs 1 --events " + learners(t) + " --data-dir " + dir
 	o := cohort(t, "", nil, strings.Fields(line+" --set gates.auc=0.99")...)
-	until(t, "the demo has ended", func() bool { return free(dir) })
+	poll.Until(t, "the demo has ended", func() bool { return free(dir) })
 	o.expect(t, 3, "is below 0.99")
 	if strings.Contains(o.out, "curl") || !strings.Contains(o.out, "skill mean") {
 		t.Errorf("stdout %s", o.out)
@@ -138,7 +139,7 @@ func TestDemo_DoesNotServeModelThatFailsAGate(t *testing.T) {
 	if strings.Contains(o.out, "curl") || !strings.Contains(o.out, "is not promoted: ") {
 		t.Errorf("stdout %s", o.out)
 	}
-	until(t, "the demo has ended", func() bool { return free(dir) })
+	poll.Until(t, "the demo has ended", func() bool { return free(dir) })
 	cohort(t, "", nil, strings.Fields(line+" --once --stay")...).expect(t, 2, "cannot be combined")
 	cohort(t, "", nil, strings.Fields(line+" --set gates.auk=1")...).expect(t, 2, `unknown key "auk" in gates; did you mean "auc"?`)
 	cohort(t, "", nil, strings.Fields(line+" --http 0.0.0.0:0")...).expect(t, 1, "is reachable from other machines")

@@ -24,6 +24,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/envtest"
 	"cohort/dataplane/support/leaktest"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
 	"cohort/dkt/simulate"
 	"cohort/worker/supervise"
@@ -249,11 +250,11 @@ func TestDemo_ExitsOnCtrlC(t *testing.T) {
 		go func() {
 			exited <- cohortIn(ctx, "", nil, "demo", "--events", events, "--epochs", "100000", "--data-dir", dir)
 		}()
-		until(t, "the demo has exited", func() bool { return len(exited) > 0 })
+		poll.Until(t, "the demo has exited", func() bool { return len(exited) > 0 })
 		o := <-exited
 		o.expect(t, 130, "")
 		cancel()
-		until(t, "what the command left behind has ended", func() bool { return free(dir) })
+		poll.Until(t, "what the command left behind has ended", func() bool { return free(dir) })
 	}
 	cohort(t, "", nil, "demo", "--events", events, "--epochs", "1", "--data-dir", dir).expect(t, 0, "")
 }
@@ -304,20 +305,6 @@ func (r *running) stop(t *testing.T) outcome {
 	}
 }
 
-// until polls until f returns true, and fails the test after two minutes.
-func until(t *testing.T, what string, f func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(2 * time.Minute)
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for !f() {
-		if time.Now().After(deadline) {
-			t.Fatal("not in time: " + what)
-		}
-		<-tick.C
-	}
-}
-
 // If a model's replicas cannot start, the job fails and reports why.
 func TestJobRun_ReportsWhyReplicasCannotStart(t *testing.T) {
 	long(t)
@@ -331,7 +318,7 @@ func TestJobRun_ReportsWhyReplicasCannotStart(t *testing.T) {
 	}
 	defer taken.Close() //nolint:errcheck // tests
 	background(t, "worker", "--config", write(t, "w.yaml", fmt.Sprintf("id: w1\ndata_dir: %s/w1\ncoordinators: [%s]\ncores: 1\nserve: %s\n", dir, http, taken.Addr())))
-	until(t, "the worker", func() bool { return cohort(t, "", nil, "node", "list", "-q", "--addr", http).out == "w1\n" })
+	poll.Until(t, "the worker", func() bool { return cohort(t, "", nil, "node", "list", "-q", "--addr", http).out == "w1\n" })
 	events := simulated(t, simulate.Config{Students: 60, Skills: 5, Answers: 12, Seed: 3})
 	job := pipelineOf(fmt.Sprintf("data: {events: %q, window: 6}", events), "register: {model: dkt, promote: true}", openGates, "deploy: {replicas: 1}")
 	o := cohort(t, job, nil, "job", "run", "-", "--addr", http)
@@ -353,7 +340,7 @@ func TestNodes_RunJobsFromSeparateConfigFiles(t *testing.T) {
 	nodes := func() bool {
 		return cohort(t, "", nil, "node", "list", "-q", "--addr", http).out == "w1\nw2\n"
 	}
-	until(t, "two workers", nodes)
+	poll.Until(t, "two workers", nodes)
 	events := simulated(t, simulate.Config{Students: 60, Skills: 5, Answers: 12, Seed: 3})
 	o := cohort(t, jobOf(events), nil, "job", "run", "-", "-o", "json", "--addr", http, "--set", "train.workers=2")
 	o.expect(t, 0, "")
@@ -362,7 +349,7 @@ func TestNodes_RunJobsFromSeparateConfigFiles(t *testing.T) {
 		t.Errorf("got %+v", o)
 	}
 	background(t, "coordinator", "--config", c)
-	until(t, "the coordinator again", func() bool {
+	poll.Until(t, "the coordinator again", func() bool {
 		return cohort(t, "", nil, "job", "status", final(t, o).ID, "--addr", http).code == 0
 	})
 	o = cohort(t, jobOf(events), nil, "job", "run", "-", "-o", "json", "--addr", http)
@@ -376,7 +363,7 @@ func TestDev_ServesUntilStopped(t *testing.T) {
 	t.Parallel()
 	http := porttest.Address(t)
 	dev := background(t, "dev", "--workers", "1", "--data-dir", t.TempDir(), "--http", http, "-o", "json")
-	until(t, "dev", func() bool { return strings.Contains(dev.err.String(), "Press Ctrl-C to stop") })
+	poll.Until(t, "dev", func() bool { return strings.Contains(dev.err.String(), "Press Ctrl-C to stop") })
 	if o := cohort(t, "", nil, "node", "list", "-q", "--addr", http); o.out != "w1\n" {
 		t.Errorf("got %+v", o)
 	}
@@ -557,7 +544,7 @@ func TestJobRun_WaitsForMissingWorkers(t *testing.T) {
 	events := simulated(t, simulate.Config{Students: 40, Skills: 3, Answers: 8, Seed: 5})
 	id := strings.TrimSpace(cohort(t, jobOf(events), nil, "job", "run", "-", "--detach", "-q", "--addr", url, "--set", "train.workers={min: 500, max: 500}").out)
 	wait := background(t, "job", "wait", id, "--addr", url)
-	until(t, "the reason", func() bool { return strings.Contains(wait.err.String(), "waiting: train waits for ") })
+	poll.Until(t, "the reason", func() bool { return strings.Contains(wait.err.String(), "waiting: train waits for ") })
 	wait.stop(t).expect(t, 130, "")
 	cohort(t, "", nil, "job", "stop", id, "--addr", url).expect(t, 0, "")
 	cohort(t, "", nil, "job", "wait", id, "--addr", url).expect(t, 8, "stopped")

@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
 )
 
@@ -24,7 +25,7 @@ func devWith(t *testing.T, flags ...string) (addr string) {
 	t.Helper()
 	addr = porttest.Address(t)
 	dev := background(t, append([]string{"dev", "--data-dir", t.TempDir(), "--http", addr}, flags...)...)
-	until(t, "dev", func() bool { return strings.Contains(dev.err.String(), "Press Ctrl-C to stop") })
+	poll.Until(t, "dev", func() bool { return strings.Contains(dev.err.String(), "Press Ctrl-C to stop") })
 	t.Cleanup(func() {
 		if o := dev.stop(t); o.code != 0 {
 			t.Errorf("dev ended with %+v", o)
@@ -75,7 +76,7 @@ func TestExec_RunsGraphOfCommands(t *testing.T) {
 		}
 	}
 	var log outcome
-	until(t, "the log", func() bool {
+	poll.Until(t, "the log", func() bool {
 		log = cohort(t, "", nil, "job", "logs", done.ID, "--addr", addr)
 		return strings.Contains(log.out, "token")
 	})

@@ -16,6 +16,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest/atresttest"
 	"cohort/dataplane/mask"
+	"cohort/dataplane/support/poll"
 	"cohort/dkt/simulate"
 )
 
@@ -134,7 +135,7 @@ func TestErasure_RemovesStudentFromFilesAndModels(t *testing.T) {
 	cohort(t, "", nil, "student", "forget", student, "bob", "--addr", f.url).expect(t, 4, `no data was found for student "bob"`)
 	f.checkGone(student)
 	f.run("operator", "snapshot", "save", backups, "-q") // the backup now also contains the list of erased students
-	until(t, "a certificate", func() bool { return cohort(t, "", nil, "student", "certificate", student, "--addr", f.url).code == 0 })
+	poll.Until(t, "a certificate", func() bool { return cohort(t, "", nil, "student", "certificate", student, "--addr", f.url).code == 0 })
 	after := productionOf(t, f.url, "dkt")
 	// Some manifests still refer to erased blobs. A backup must succeed without those blobs, and "operator verify" must
 	// not restore them.

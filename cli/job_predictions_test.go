@@ -14,6 +14,7 @@ import (
 
 	"cohort/cli/node"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 	"cohort/dkt/metric"
 	"cohort/dkt/simulate"
 )
@@ -69,7 +70,7 @@ func TestJobPredictions_ReproduceReportedAUC(t *testing.T) {
 	}
 	o := run("job", "predictions", "weekly")
 	o.expect(t, 0, "")
-	until(t, "the download in the audit trail", func() bool {
+	poll.Until(t, "the download in the audit trail", func() bool {
 		return strings.Contains(run("audit", "tail", "--since", "1h").out, "record_download")
 	})
 	auc, answers := aucByFold(t, o.out)
@@ -87,7 +88,7 @@ func TestJobPredictions_ReproduceReportedAUC(t *testing.T) {
 	if text, err := os.ReadFile(path); err != nil || !strings.HasPrefix(string(text), "PAR1") {
 		t.Errorf("%.4q, %v", text, err)
 	}
-	until(t, "the audit trail has it", func() bool { return strings.Contains(run("audit", "tail").out, "/v1/jobs/{job}/predictions") })
+	poll.Until(t, "the audit trail has it", func() bool { return strings.Contains(run("audit", "tail").out, "/v1/jobs/{job}/predictions") })
 
 	run("student", "forget", "7", "--wait").expect(t, 0, "")
 	run("job", "predictions", "weekly").expect(t, 5, "students in its data were erased: run the job again")

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"cohort/cli/docs"
+	"cohort/dataplane/support/poll"
 	"cohort/dkt/simulate"
 )
 
@@ -59,7 +60,7 @@ func TestManual_ExamplesRun(t *testing.T) {
 		"deploy: {replicas: 1}", `schedule: {cron: "0 3 * * 1", zone: Europe/Berlin}`), "name: weekly", "name: retrain", 1)
 	cohort(t, "", nil, "job", "run", write(t, "retrain.yaml", retrain), "--addr", url).expect(t, 0, "")
 	u := newUser(t, url)
-	until(t, "the gateway", func() bool { return u.invoke(t.Context()) == nil })
+	poll.Until(t, "the gateway", func() bool { return u.invoke(t.Context()) == nil })
 
 	emptyMLflow := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "{}") }))
 	defer emptyMLflow.Close()

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 // The latest MLflow client and the last 2.x client can read training runs and the registry, and can change version
@@ -24,7 +25,7 @@ func TestInteropMLflowClient_ReadsRunsAndRegistry(t *testing.T) {
 	events := "sha256:" + algebra.Stages[0].Inputs["events"]
 	classic := pipelineOf(fmt.Sprintf("data: {events: %q, window: 50, columns: {student: student, skill: skill, item: item, correct: correct, time: order}}", events))
 	cohort(t, classic+"register: {model: classic, promote: true}\ndeploy: {replicas: 1}\n"+openGates, nil, "job", "run", "-", "-q", "--addr", url).expect(t, 0, "")
-	until(t, "the second model answers", func() bool {
+	poll.Until(t, "the second model answers", func() bool {
 		status, _ := send(t, http.MethodGet, url+"/ping?model=classic", "", "")
 		return status == http.StatusOK
 	})

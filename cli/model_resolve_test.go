@@ -18,6 +18,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/mask"
+	"cohort/dataplane/support/poll"
 )
 
 // The key of brokenItem is wrong until keyCorrected.
@@ -152,7 +153,7 @@ func (c *brokenCourse) states(students ...string) (all []wire.StudentView) {
 	}
 	for _, student := range students {
 		var view wire.StudentView
-		until(c.t, "the item adjustments", func() bool {
+		poll.Until(c.t, "the item adjustments", func() bool {
 			view = wire.StudentView{}
 			status, body := c.get("/v1/students/" + student + "?model=tutor&limit=100&at=" + c.at)
 			return status == http.StatusOK && json.Unmarshal(body, &view) == nil && view.Model != nil &&
@@ -218,7 +219,7 @@ func TestModelResolve_RemovesExcludedAnswersFromStates(t *testing.T) {
 
 	c.start(t.TempDir())
 	c.run("operator", "snapshot", "restore", trained)
-	until(t, "a replica", func() bool {
+	poll.Until(t, "a replica", func() bool {
 		view, err := c.api.Student(t.Context(), "tutor", "e0")
 		return err == nil && view.Model != nil
 	})
@@ -305,7 +306,7 @@ func TestModelResolve_RunsRecordTheirExclusions(t *testing.T) {
 	}
 	c.run("student", "forget", "e0")
 	var certificate outcome
-	until(t, "a certificate", func() bool {
+	poll.Until(t, "a certificate", func() bool {
 		certificate = c.try("student", "certificate", "e0", "-o", "json")
 		return certificate.code == 0
 	})
@@ -320,7 +321,7 @@ func TestModelResolve_RunsRecordTheirExclusions(t *testing.T) {
 	if hashOf(t, broken) == clean {
 		t.Error("the wrong key has not changed the weights, so the test shows nothing")
 	}
-	until(t, "the audit records", func() bool {
+	poll.Until(t, "the audit records", func() bool {
 		trail := c.run("audit", "tail", "--since", "1h", "-o", "json").out
 		return strings.Contains(trail, "resolve_item") && strings.Contains(trail, "undo_resolution")
 	})
@@ -400,7 +401,7 @@ func TestModelResolve_FollowsARenamedCourse(t *testing.T) {
 	expectAnswers := func(student string, want uint64) {
 		t.Helper()
 		var view wire.StudentView
-		until(t, "the second version", func() bool {
+		poll.Until(t, "the second version", func() bool {
 			_, body := c.get("/v1/students/" + student + "?model=tutor")
 			return json.Unmarshal(body, &view) == nil && view.Model != nil && view.Model.Version == 2
 		})

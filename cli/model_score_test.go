@@ -21,6 +21,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/storage/objectstore/objectstoretest"
+	"cohort/dataplane/support/poll"
 )
 
 // scoredStudents is the number of students in scoringLog. Their IDs are s0, s1, and so on.
@@ -274,7 +275,7 @@ func (s *scoringCluster) checkErasure(downloaded string) {
 	api := s.cluster.Client("test")
 	defer api.Close()
 	var c wire.ErasureCertificate
-	until(s.t, "a certificate", func() bool {
+	poll.Until(s.t, "a certificate", func() bool {
 		signed, err := api.Erasure(s.t.Context(), "ada")
 		return err == nil && json.Unmarshal(signed.Certificate, &c) == nil
 	})

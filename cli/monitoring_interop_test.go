@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
 	"cohort/dkt/simulate"
 )
@@ -59,7 +60,7 @@ func TestDashboard_HasDataInEveryPanel(t *testing.T) {
 		for _, target := range p.Targets {
 			queries++
 			promQL := strings.NewReplacer("$__rate_interval", "10s", "$model", ".*").Replace(target.Expr)
-			until(t, p.Title+": "+promQL, func() bool {
+			poll.Until(t, p.Title+": "+promQL, func() bool {
 				answer()
 				return len(query(t, base, promQL)) > 0
 			})
@@ -75,7 +76,7 @@ func TestDashboard_HasDataInEveryPanel(t *testing.T) {
 			}
 		}
 	}
-	until(t, "the rules are evaluated", func() bool {
+	poll.Until(t, "the rules are evaluated", func() bool {
 		r, err := http.Get(base + "/api/v1/rules")
 		if err != nil {
 			return false

@@ -21,6 +21,7 @@ import (
 	"syscall"
 	"testing"
 
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
 )
 
@@ -127,7 +128,7 @@ func startNginx(t *testing.T, coordinators []string, token string) nginxCaller {
 	})
 	transport.DialContext = (&net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(callerAddress)}}).DialContext
 	caller := nginxCaller{client: &http.Client{Transport: transport}, url: "https://" + address, token: token}
-	until(t, "nginx serves the web UI", func() bool {
+	poll.Until(t, "nginx serves the web UI", func() bool {
 		status, _ := caller.send(t, http.MethodGet, "/", nil)
 		return status == http.StatusOK
 	})
@@ -141,7 +142,7 @@ func TestNginx_WorksWithManualsConfiguration(t *testing.T) {
 	settings += fmt.Sprintf("join: [%s]\njoin_token: %s\n", c.http[0], c.joinToken("--role", "coordinator"))
 	c.coordinator("c2", settings)
 	c.coordinator("c3", settings)
-	until(t, "three voters", func() bool { return strings.Count(c.run("node", "coordinators").out, "votes") == 2 })
+	poll.Until(t, "three voters", func() bool { return strings.Count(c.run("node", "coordinators").out, "votes") == 2 })
 	created := c.run("token", "create", "proxied", "--role", "operator")
 	created.expect(t, 0, "")
 	caller := startNginx(t, c.http, strings.TrimSpace(created.out))
@@ -169,7 +170,7 @@ func TestNginx_WorksWithManualsConfiguration(t *testing.T) {
 	t.Run("audit trail has the caller's address", func(t *testing.T) {
 		for _, student := range students {
 			var trail string
-			until(t, "an audit record for "+student, func() bool {
+			poll.Until(t, "an audit record for "+student, func() bool {
 				trail = c.run("audit", "tail", "--student", student).out
 				return strings.Contains(trail, "proxied")
 			})

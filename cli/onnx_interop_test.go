@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 // practised is an answer in the format of the attempts API.
@@ -68,7 +69,7 @@ deploy: {replicas: 1}
 	cohort(t, job, nil, "job", "run", "-", "-q", "--addr", url).expect(t, 0, "")
 	cohort(t, "", nil, "model", "export", "algebra", "--format", "onnx", "--file", file, "--addr", url).expect(t, 0, "")
 	t.Cleanup(http.DefaultClient.CloseIdleConnections)
-	until(t, "the gateway", func() bool {
+	poll.Until(t, "the gateway", func() bool {
 		status, _ := send(t, http.MethodGet, url+"/ping", "", "")
 		return status == http.StatusOK
 	})

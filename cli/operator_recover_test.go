@@ -20,6 +20,7 @@ import (
 	"cohort/dataplane/atrest/atresttest"
 	"cohort/dataplane/storage/badblock"
 	"cohort/dataplane/storage/badblock/badblocktest"
+	"cohort/dataplane/support/poll"
 )
 
 // singleCoordinator is a coordinator with encryption at rest that a test starts several times.
@@ -175,7 +176,7 @@ func TestRecover_RepeatsLostErasures(t *testing.T) {
 			c.recover("--yes", "--forgotten", write(t, "invalid.json", `{"students": [{}]}`)).expect(t, 2, "--forgotten")
 			c.recover("--yes", "--forgotten", write(t, "forgotten.json", string(list))).expect(t, 0, "")
 			c.run(func(api *client.Client, _ []string) {
-				until(t, "the erasure", func() bool {
+				poll.Until(t, "the erasure", func() bool {
 					r, err := api.Forgotten(t.Context())
 					if err == nil && len(r.Students) != 1 {
 						t.Fatalf("got %d erasure records, want 1", len(r.Students))

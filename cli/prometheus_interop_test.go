@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"testing"
 
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
 	"cohort/dkt/simulate"
 )
@@ -86,7 +87,7 @@ func TestPrometheus_ScrapesCoordinatorAndWorker(t *testing.T) {
 	background(t, "worker", "--config", write(t, "w.yaml", fmt.Sprintf(
 		"id: w\ndata_dir: %s/w\ncoordinators: [%s]\ncores: 1\nmetrics: %s\n", dir, api, metrics)))
 	base := prometheus(t, map[string]string{"coordinator": api, "worker": metrics})
-	until(t, "both are up", func() bool {
+	poll.Until(t, "both are up", func() bool {
 		up := query(t, base, "up")
 		return up["coordinator "] == 1 && up["worker "] == 1
 	})
@@ -98,15 +99,15 @@ func TestPrometheus_ScrapesCoordinatorAndWorker(t *testing.T) {
 		t.Fatalf("the job has no AUC: %+v", j)
 	}
 	var got map[string]float64
-	until(t, "the job's AUC", func() bool {
+	poll.Until(t, "the job's AUC", func() bool {
 		got = query(t, base, fmt.Sprintf(`cohort_training_valid_auc{job_id=%q,stage="train"}`, j.ID))
 		return len(got) > 0 && len(query(t, base, fmt.Sprintf("cohort_pipeline_last_success_timestamp_seconds{job_name=%q}", j.Name))) > 0
 	})
 	if v := got["coordinator "+j.ID]; v != j.ValidAUC {
 		t.Errorf("PromQL says %v, the job %v", got, j.ValidAUC)
 	}
-	until(t, "the worker's numbers", func() bool { return query(t, base, "cohort_worker_registered")["worker "] == 1 })
-	until(t, "the CPU of both, which two scrapes tell", func() bool {
+	poll.Until(t, "the worker's numbers", func() bool { return query(t, base, "cohort_worker_registered")["worker "] == 1 })
+	poll.Until(t, "the CPU of both, which two scrapes tell", func() bool {
 		return len(query(t, base, `rate(cohort_machine_cpu_seconds_total{mode="idle"}[10s])`)) == 2
 	})
 	if !strings.HasPrefix(j.ID, j.Name) {

@@ -16,6 +16,7 @@ import (
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/jobfile"
 	"cohort/dataplane/atrest"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
 )
 
@@ -162,13 +163,13 @@ func (r *recorded) login() string {
 	r.env = []string{"XDG_CONFIG_HOME=" + r.t.TempDir()}
 	path := filepath.Join(r.dir, "c1", "admin.token")
 	var text []byte
-	until(r.t, "the first admin's token", func() (ok bool) {
+	poll.Until(r.t, "the first admin's token", func() (ok bool) {
 		var err error
 		text, err = os.ReadFile(path)
 		return err == nil
 	})
 	r.command("", "login", "--token-file", path, r.addr).expect(r.t, 0, "role admin")
-	until(r.t, "the first admin's token is in no file", func() bool {
+	poll.Until(r.t, "the first admin's token is in no file", func() bool {
 		_, err := os.Stat(path)
 		return errors.Is(err, fs.ErrNotExist)
 	})

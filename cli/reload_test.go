@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"cohort/dataplane/support/poll"
 )
 
 // A running coordinator applies the reloadable settings, logs which changes need a restart, and changes nothing if the
@@ -17,7 +19,7 @@ func TestCoordinator_ReloadsConfigOnSIGHUP(t *testing.T) {
 	head := "id: c\ndata_dir: " + filepath.Join(t.TempDir(), "c") + "\nhttp: 127.0.0.1:0\nraft: 127.0.0.1:0\ngossip: 127.0.0.1:0\nstream: 127.0.0.1:0\nlog_format: json\n"
 	path := write(t, "c.yaml", head)
 	node := background(t, "coordinator", "--config", path)
-	until(t, "the coordinator runs", func() bool { return strings.Contains(node.err.String(), "data in") })
+	poll.Until(t, "the coordinator runs", func() bool { return strings.Contains(node.err.String(), "data in") })
 	reload := func(more, want string) {
 		t.Helper()
 		if err := os.WriteFile(path, []byte(head+more), 0o600); err != nil {
@@ -26,7 +28,7 @@ func TestCoordinator_ReloadsConfigOnSIGHUP(t *testing.T) {
 		if err := syscall.Kill(os.Getpid(), syscall.SIGHUP); err != nil {
 			t.Fatal(err)
 		}
-		until(t, want, func() bool { return strings.Contains(node.err.String(), want) })
+		poll.Until(t, want, func() bool { return strings.Contains(node.err.String(), want) })
 	}
 	reload("log: loud\n", "c.yaml:8: log")
 	if strings.Contains(node.err.String(), `"level":"DEBUG"`) {

@@ -10,6 +10,7 @@ import (
 
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 func TestSchedule_ContinuesAfterItsExportIsErased(t *testing.T) {
@@ -61,7 +62,7 @@ func checkRunsAfterErasures(t *testing.T, job string) {
 	trigger()
 	for k, student := range []string{"pupil-21", "pupil-22"} {
 		run("student", "forget", student, "--yes").expect(t, 0, "")
-		until(t, "the certificate", func() bool { return run("student", "certificate", student).code == 0 })
+		poll.Until(t, "the certificate", func() bool { return run("student", "certificate", student).code == 0 })
 		want -= 10
 		answer(fmt.Sprint("later-", k))
 		first := trigger()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 func scheduled(name, when string) string {
@@ -69,18 +70,9 @@ func TestSchedule_CanBeCreatedPausedTriggeredAndBackfilled(t *testing.T) {
 	if o.out != "nightly-b1\n" {
 		t.Errorf("got %q", o.out)
 	}
-	for deadline := time.Now().Add(time.Minute); ; {
-		b := show(t, url, "nightly").Backfills[0]
-		if b.Status.Final() {
-			if b.Status != wire.Done || b.Done != 7 || b.Left != 0 || b.Priority != -50 {
-				t.Errorf("the backfill: %+v", b)
-			}
-			break
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("the backfill does not end: %+v", b)
-		}
-		<-time.After(20 * time.Millisecond)
+	poll.Until(t, "the backfill ends", func() bool { return show(t, url, "nightly").Backfills[0].Status.Final() })
+	if b := show(t, url, "nightly").Backfills[0]; b.Status != wire.Done || b.Done != 7 || b.Left != 0 || b.Priority != -50 {
+		t.Errorf("the backfill: %+v", b)
 	}
 	o = run("", "schedule", "show", "nightly")
 	for _, part := range []string{"nightly  0 4 * * *  UTC\n", "catchup last, overlap skip\n", "trigger  nightly-t2", "nightly-b1  done", "2026-01-01 00:00 UTC to 2026-01-08 00:00 UTC  7     0"} {
@@ -159,12 +151,7 @@ func TestScheduleTrigger_RejectsOrQueuesOverlappingRun(t *testing.T) {
 		t.Errorf("got %+v", s)
 	}
 	run("", "job", "stop", first).expect(t, 0, "")
-	for deadline := time.Now().Add(time.Minute); show(t, url, "queue").Run != r.ID; {
-		if time.Now().After(deadline) {
-			t.Fatal("the run that waits does not start")
-		}
-		<-time.After(20 * time.Millisecond)
-	}
+	poll.Until(t, "the queued run starts", func() bool { return show(t, url, "queue").Run == r.ID })
 }
 
 func TestScheduleCommands_RejectInvalidArguments(t *testing.T) {
@@ -210,17 +197,9 @@ func TestBackfill_CanBeStopped(t *testing.T) {
 	idle := "name: s\nkind: graph\nschedule: '@daily'\nstages: [{name: a, kind: idle}]\n"
 	cohort(t, idle, nil, "job", "run", "-", "-d", "-q", "--addr", url).expect(t, 0, "")
 	cohort(t, "", nil, "schedule", "backfill", "s", "--from", "2026-01-01", "--to", "2026-02-01", "--priority", "7", "--stop-on-failure", "--addr", url).expect(t, 0, "")
-	for deadline := time.Now().Add(time.Minute); ; {
-		if b := show(t, url, "s").Backfills[0]; b.Running == 1 {
-			if b.Priority != 7 || !b.StopOnFailure || b.Total != 31 || b.Left != 30 {
-				t.Errorf("got %+v", b)
-			}
-			break
-		}
-		if time.Now().After(deadline) {
-			t.Fatal("the backfill does not begin")
-		}
-		<-time.After(20 * time.Millisecond)
+	poll.Until(t, "the backfill starts", func() bool { return show(t, url, "s").Backfills[0].Running == 1 })
+	if b := show(t, url, "s").Backfills[0]; b.Priority != 7 || !b.StopOnFailure || b.Total != 31 || b.Left != 30 {
+		t.Errorf("got %+v", b)
 	}
 	o := cohort(t, "", []string{"USER=ann"}, "schedule", "backfill", "s", "--stop", "s-b1", "--addr", url)
 	if o.out != "s-b1 stopped\n" {

@@ -16,6 +16,7 @@ import (
 
 	"cohort/cli/node"
 	"cohort/coordinator/auth/access"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
 	"cohort/dkt/simulate"
 )
@@ -43,7 +44,7 @@ func newSecureClusterWith(t *testing.T, settings string) *secureCluster {
 	c.env = []string{"XDG_CONFIG_HOME=" + filepath.Join(c.dir, "home")}
 	c.coordinator("c1", settings)
 	path := filepath.Join(c.dir, "c1", "admin.token")
-	until(t, "the first admin's token", func() bool {
+	poll.Until(t, "the first admin's token", func() bool {
 		text, err := os.ReadFile(path)
 		c.first = strings.TrimSpace(string(text))
 		return err == nil
@@ -100,8 +101,8 @@ func TestTLSCluster_TrainsSameWeightsAndSurvivesCARotation(t *testing.T) {
 	any := c.joinToken()
 	c.worker("w1", any)
 	c.worker("w2", c.joinToken("--name", "w2"))
-	until(t, "two workers", func() bool { return c.run("node", "list", "-q").out == "w1\nw2\n" })
-	until(t, "three voters", func() bool { return strings.Count(c.run("node", "coordinators").out, "votes") == 2 })
+	poll.Until(t, "two workers", func() bool { return c.run("node", "list", "-q").out == "w1\nw2\n" })
+	poll.Until(t, "three voters", func() bool { return strings.Count(c.run("node", "coordinators").out, "votes") == 2 })
 
 	doctorSays := func(want string) {
 		t.Helper()
@@ -132,14 +133,14 @@ func TestTLSCluster_TrainsSameWeightsAndSurvivesCARotation(t *testing.T) {
 		t.Errorf("%d authorities are trusted after a rotation", n)
 	}
 	c.worker("w3", any) // the token was issued before the CA rotation, and must still work
-	until(t, "a third worker", func() bool { return c.run("node", "list", "-q").out == "w1\nw2\nw3\n" })
+	poll.Until(t, "a third worker", func() bool { return c.run("node", "list", "-q").out == "w1\nw2\nw3\n" })
 	c.run("job", "run", job, "-o", "json", "--set", "train.workers=3", "--set", "train.seed=7").expect(t, 0, "")
 }
 
 func TestRoles_RestrictCommands(t *testing.T) {
 	t.Parallel()
 	c := newSecureCluster(t)
-	until(t, "no file has the first admin's token", func() bool {
+	poll.Until(t, "no file has the first admin's token", func() bool {
 		_, err := os.Stat(filepath.Join(c.dir, "c1", "admin.token"))
 		return errors.Is(err, fs.ErrNotExist)
 	})
@@ -191,7 +192,7 @@ func TestWorkerMetrics_RequireAuthorization(t *testing.T) {
 	t.Parallel()
 	c, at := newSecureCluster(t), porttest.Address(t)
 	c.worker("w1", c.joinToken(), "metrics: "+at)
-	until(t, "a worker", func() bool { return c.run("node", "list", "-q").out == "w1\n" })
+	poll.Until(t, "a worker", func() bool { return c.run("node", "list", "-q").out == "w1\n" })
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM([]byte(c.run("operator", "ca", "show").out)) {
 		t.Fatal("no certificate")

@@ -15,6 +15,7 @@ import (
 	"cohort/bench"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 	"cohort/dkt/simulate"
 )
 
@@ -81,7 +82,7 @@ func (u *user) invoke(ctx context.Context) (err error) {
 func more(t *testing.T, traffic *bench.Traffic, n int) {
 	t.Helper()
 	from, _ := traffic.Answered()
-	until(t, "traffic", func() bool {
+	poll.Until(t, "traffic", func() bool {
 		answered, _ := traffic.Answered()
 		return answered >= from+n
 	})
@@ -105,7 +106,7 @@ func TestServing_FailsNoRequestDuringRolloutAndRollback(t *testing.T) {
 	run("job", "run", job)
 	run("deploy", "start", "dkt@1", "--p99", "0s", "--calibration", "0")
 	u := newUser(t, url)
-	until(t, "the gateway", func() bool { return u.invoke(t.Context()) == nil })
+	poll.Until(t, "the gateway", func() bool { return u.invoke(t.Context()) == nil })
 	traffic := bench.StartTraffic(t.Context(), 60, 0, u.ask)
 	defer traffic.Stop()
 	run("job", "run", job, "--set", "train.seed=7")
@@ -139,7 +140,7 @@ func TestServing_KeepsDefaultModelWhenAnotherIsDeployed(t *testing.T) {
 	u := newUser(t, url)
 	answeredBy := func(model string) {
 		t.Helper()
-		until(t, "requests go to "+model, func() bool { // the gateway lags the cluster state by a few milliseconds
+		poll.Until(t, "requests go to "+model, func() bool { // the gateway lags the cluster state by a few milliseconds
 			r, err := u.attempt(t.Context(), 1)
 			return err == nil && r.Model.Name == model && u.health(t) == model
 		})

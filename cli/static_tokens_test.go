@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"cohort/dataplane/support/poll"
 )
 
 func TestLogin_StaticAdminTokenYieldsPersonalToken(t *testing.T) {
@@ -18,7 +20,7 @@ func TestLogin_StaticAdminTokenYieldsPersonalToken(t *testing.T) {
 	listTokens := func() outcome {
 		return cohort(t, "", []string{"COHORT_TOKEN=" + token}, "token", "list", "--addr", forwarded)
 	}
-	until(t, "the static token works", func() bool { return listTokens().code == 0 })
+	poll.Until(t, "the static token works", func() bool { return listTokens().code == 0 })
 
 	for range 2 {
 		c.run("login", "--token-file", file, forwarded).expect(t, 0, "role admin")

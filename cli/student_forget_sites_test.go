@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 // siteCluster is a cluster with xAPI accounts. Its coordinator does not have their mask key.
@@ -53,7 +54,7 @@ func (c *siteCluster) forget(code int, text string, args ...string) {
 // expectStudents waits for a student's certificate, and checks the sorted student counts of the datasets.
 func (c *siteCluster) expectStudents(erased string, want ...int64) {
 	c.t.Helper()
-	until(c.t, "the certificate", func() bool { return c.student("certificate", erased).code == 0 })
+	poll.Until(c.t, "the certificate", func() bool { return c.student("certificate", erased).code == 0 })
 	datasets, err := c.api.Datasets(c.t.Context())
 	var got []int64
 	for _, d := range datasets {

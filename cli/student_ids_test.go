@@ -18,6 +18,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest/atresttest"
+	"cohort/dataplane/support/poll"
 )
 
 // markedCluster is a test cluster with TLS. Tests search its API responses and files for the ID of one student, the
@@ -141,7 +142,7 @@ func (c *markedCluster) checkRoutes(who, token string) {
 func (c *markedCluster) forget() {
 	c.t.Helper()
 	c.run("student", "forget", c.student).expect(c.t, 0, "")
-	until(c.t, "the erasure", func() bool {
+	poll.Until(c.t, "the erasure", func() bool {
 		var r wire.ForgottenReply
 		if err := json.Unmarshal(c.get(c.admin, "/v1/forgotten"), &r); err != nil || len(r.Students) == 0 || r.Students[0].Erased == 0 {
 			return false
@@ -197,7 +198,7 @@ func TestStudentID_IsHiddenFromViewersAndErased(t *testing.T) {
 	}
 	says(c.run("job", "run", job(lake)), false, file+", row 2")
 
-	until(t, "an alert for the failed job", func() bool { return strings.Contains(string(c.get(c.admin, "/v1/alerts")), "broken") })
+	poll.Until(t, "an alert for the failed job", func() bool { return strings.Contains(string(c.get(c.admin, "/v1/alerts")), "broken") })
 	c.checkRoutes("viewer", c.run("token", "create", "v", "--role", "viewer").out)
 	c.forget()
 	c.checkErased("after the erasure")

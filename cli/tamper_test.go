@@ -24,6 +24,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/poll"
 	"cohort/dkt/simulate"
 	"cohort/worker/serve"
 )
@@ -87,7 +88,7 @@ func deploymentOf(t *testing.T, url string) (d wire.DeploymentView) {
 func refused(t *testing.T, url, want string) {
 	t.Helper()
 	var d wire.DeploymentView
-	until(t, want, func() bool {
+	poll.Until(t, want, func() bool {
 		d = deploymentOf(t, url)
 		return len(d.Versions) == 1 && strings.Contains(d.Versions[0].Reason, want)
 	})
@@ -134,7 +135,7 @@ func TestServing_RejectsAlteredWeightsOrManifest(t *testing.T) {
 		if blob.name == "manifest" {
 			start().expect(t, 0, "")
 		}
-		until(t, "a replica of the right bytes", func() bool {
+		poll.Until(t, "a replica of the right bytes", func() bool {
 			d := deploymentOf(t, url)
 			return len(d.Versions) == 1 && d.Versions[0].Ready == 1
 		})

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +13,7 @@ import (
 
 	"cohort/cli/node"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 	"cohort/dkt/simulate"
 )
 
@@ -225,17 +227,20 @@ func extraWorker(t *testing.T, url string) *node.WorkerNode {
 func runStudy(t *testing.T, url, job string, leave func(job string)) wire.StudyView {
 	t.Helper()
 	id := strings.TrimSpace(cohort(t, "", nil, "job", "run", "-d", "-q", job, "--addr", url).out)
-	for deadline := time.Now().Add(2 * time.Minute); leave != nil; <-time.After(20 * time.Millisecond) {
-		study := studyAt(t, url, id)
-		for _, trial := range study.Table {
-			if leave != nil && trial.Status == wire.Running && len(trial.Nodes) == 1 && trial.Nodes[0] == "extra" {
-				leave(id)
-				leave = nil
+	if leave != nil {
+		poll.Every(20*time.Millisecond).Until(t, "the other worker runs a trial", func() bool {
+			study := studyAt(t, url, id)
+			if study.Status.Final() {
+				t.Fatal("the other worker gets no trial")
 			}
-		}
-		if leave != nil && (study.Status.Final() || time.Now().After(deadline)) {
-			t.Fatal("the other worker gets no trial")
-		}
+			for _, trial := range study.Table {
+				if trial.Status == wire.Running && slices.Equal(trial.Nodes, []string{"extra"}) {
+					return true
+				}
+			}
+			return false
+		})
+		leave(id)
 	}
 	cohort(t, "", nil, "job", "wait", id, "--addr", url).expect(t, 0, "")
 	return studyAt(t, url, id)

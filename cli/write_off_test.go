@@ -21,6 +21,7 @@ import (
 	"cohort/dataplane/atrest/atresttest"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/mask"
+	"cohort/dataplane/support/poll"
 )
 
 // lossy is a test cluster from which tests delete blobs.
@@ -96,7 +97,7 @@ func (l *lossy) writeOff(hash string) {
 
 func (l *lossy) certificate(student string) (c wire.ErasureCertificate) {
 	l.t.Helper()
-	until(l.t, "a certificate", func() bool {
+	poll.Until(l.t, "a certificate", func() bool {
 		signed, err := l.api.Erasure(l.t.Context(), student)
 		return err == nil && json.Unmarshal(signed.Certificate, &c) == nil
 	})
@@ -172,7 +173,7 @@ func TestWriteOff_HandlesLostSealedSegment(t *testing.T) {
 	l.try("operator", "write-off", lost, "--reason", "x").expect(t, 2, "Attempts 121 to 240")
 	l.run("operator", "write-off", lost, "--dry-run")
 	l.writeOff(lost)
-	until(t, "the audit trail has the write-off", func() bool {
+	poll.Until(t, "the audit trail has the write-off", func() bool {
 		return strings.Contains(l.run("audit", "tail", "-o", "json").out, lost+", because: the disk failed")
 	})
 
@@ -216,7 +217,7 @@ func TestWriteOff_HandlesLostDatasetFile(t *testing.T) {
 			l.run("operator", "snapshot", "save", backups)
 			l.restart(lost)
 			l.run("student", "forget", student)
-			until(t, "the erasure names the lost blob", func() bool {
+			poll.Until(t, "the erasure names the lost blob", func() bool {
 				r, err := l.api.Forgotten(t.Context())
 				return err == nil && r.Students[0].Erased == 0 && strings.Contains(r.Blocked, lost)
 			})
@@ -251,12 +252,12 @@ func TestWriteOff_EndsWhenTheBlobIsProducedAgain(t *testing.T) {
 		l.check(os.WriteFile(path, []byte("corrupt"), 0o600))
 	}
 	l.writeOff(lost)
-	until(t, "the corrupt copy is removed", func() bool {
+	poll.Until(t, "the corrupt copy is removed", func() bool {
 		has, err := l.api.Blobs().Has(t.Context(), lost)
 		return err == nil && !has
 	})
 	l.train(data)
-	until(t, "the write-off ends", func() bool { return l.try("operator", "write-off", lost, "--dry-run").code == 5 })
+	poll.Until(t, "the write-off ends", func() bool { return l.try("operator", "write-off", lost, "--dry-run").code == 5 })
 }
 
 func TestWriteOff_HandlesLostProductionWeights(t *testing.T) {
@@ -295,7 +296,7 @@ func TestWriteOff_HandlesLostJournalSegment(t *testing.T) {
 	}
 
 	l.run("operator", "verify", "--from", backups)
-	until(t, "MLflow serves again", func() bool {
+	poll.Until(t, "MLflow serves again", func() bool {
 		got := l.callMLflow("GET runs/get?run_id="+erased, "")
 		if strings.HasPrefix(got, "200") {
 			t.Fatalf("the run of the erased student is back: %s", got)

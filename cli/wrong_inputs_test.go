@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
 )
 
@@ -104,7 +105,7 @@ func runOutage(t *testing.T, url string, c wrongInput) {
 	o.expect(t, 0, "")
 	id := strings.TrimSpace(o.out)
 	reason := ""
-	until(t, "the outage", func() bool {
+	poll.Until(t, "the outage", func() bool {
 		var j wire.JobView
 		o := cohort(t, "", nil, "job", "status", id, "-o", "json", "--addr", url)
 		if err := json.Unmarshal([]byte(o.out), &j); err != nil {

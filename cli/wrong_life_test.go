@@ -9,6 +9,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"cohort/dataplane/support/poll"
 )
 
 // life returns jobs with invalid or failing gates, registrations and deployments.
@@ -60,7 +62,7 @@ func TestInvalidRequests_GetOneLineErrorsAndDoNotAffectServing(t *testing.T) {
 	}
 	cohort(t, "", nil, "deploy", "start", "dkt", "--replicas", "1", "-q", "--addr", url).expect(t, 0, "")
 	var before string
-	until(t, "the gateway", func() bool {
+	poll.Until(t, "the gateway", func() bool {
 		status, before = post(t, url+"/invocations", "application/json", right)
 		return status == http.StatusOK
 	})

@@ -23,6 +23,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/stream"
+	"cohort/dataplane/support/poll"
 )
 
 func listen(t *testing.T) net.Listener {
@@ -103,18 +104,22 @@ func (h *fakeWorker) register(session string) wire.RegisterReply {
 // awaitAssignments waits until the worker has n assignments.
 func (h *fakeWorker) awaitAssignments(session string, n int) []wire.Assignment {
 	h.t.Helper()
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); {
-		r, err := h.api.Tasks(h.t.Context(), h.id, session, h.index, time.Second)
+	return h.watchAssignments(session, fmt.Sprint(n, " assignments"), func(all []wire.Assignment) bool { return len(all) == n })
+}
+
+// watchAssignments waits until ok returns true for the worker's assignments, and returns them.
+func (h *fakeWorker) watchAssignments(session, what string, ok func([]wire.Assignment) bool) (all []wire.Assignment) {
+	h.t.Helper()
+	poll.Every(0).Within(time.Minute).Until(h.t, what, func() bool {
+		r, err := h.api.Tasks(h.t.Context(), h.id, session, h.index, 500*time.Millisecond)
 		if err != nil {
 			h.t.Fatal(err)
 		}
 		h.index = r.Index
-		if len(r.Assignments) == n {
-			return r.Assignments
-		}
-	}
-	h.t.Fatalf("never had %d assignments", n)
-	return nil
+		all = r.Assignments
+		return ok(all)
+	})
+	return all
 }
 
 func TestAPI_RunsJobFromSubmissionToCompletion(t *testing.T) {
@@ -192,42 +197,31 @@ func TestAPI_RunsJobFromSubmissionToCompletion(t *testing.T) {
 	}
 }
 
-// awaitAnyAssignment waits until the worker has an assignment. It returns nil once the job has
-// ended.
+// awaitAnyAssignment waits until the worker has an assignment. It returns none once the job has ended.
 func (h *fakeWorker) awaitAnyAssignment(session string) []wire.Assignment {
 	h.t.Helper()
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); {
-		r, err := h.api.Tasks(h.t.Context(), h.id, session, h.index, 500*time.Millisecond)
-		if err != nil {
-			h.t.Fatal(err)
+	return h.watchAssignments(session, "an assignment", func(all []wire.Assignment) bool {
+		if len(all) > 0 {
+			return true
 		}
-		h.index = r.Index
-		if len(r.Assignments) > 0 {
-			return r.Assignments
-		}
-		if jobs, err := h.api.Jobs(h.t.Context()); err == nil && len(jobs) > 0 && jobs[0].Status.Final() {
-			return nil
-		}
-	}
-	h.t.Fatal("no assignment")
-	return nil
+		jobs, err := h.api.Jobs(h.t.Context())
+		return err == nil && len(jobs) > 0 && jobs[0].Status.Final()
+	})
 }
 
 func waitJob(t *testing.T, api *client.Client, id string, ok func(wire.JobView) bool) wire.JobView {
 	t.Helper()
+	var j wire.JobView
 	var index uint64
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); {
-		j, next, err := api.Job(t.Context(), id, index, time.Second)
+	poll.Every(0).Within(2*time.Minute).Until(t, "job "+id, func() bool {
+		var err error
+		j, index, err = api.Job(t.Context(), id, index, time.Second)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if ok(j) {
-			return j
-		}
-		index = next
-	}
-	t.Fatalf("job %s never got there", id)
-	return wire.JobView{}
+		return ok(j)
+	})
+	return j
 }
 
 func TestWorker_LosesTasksWhenLeaseExpires(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/ops/backup"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/poll"
 )
 
 // Expired backups are removed soon after a reload sets a retention period.
@@ -45,7 +46,7 @@ func TestBackupRetention_RemovesExpiredBackups(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.Reload(coordinator.Reloadable{Backups: backup.Schedule{To: place, Every: time.Hour, Keep: backup.MinKeep}})
-	until(t, "the older one is removed", func() bool {
+	poll.Until(t, "the older one is removed", func() bool {
 		from, err := backup.Open(t.Context(), place, nil)
 		if err != nil {
 			t.Fatal(err)

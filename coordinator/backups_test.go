@@ -17,6 +17,7 @@ import (
 	"cohort/coordinator/ops/backup"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/poll"
 )
 
 // fakeBucket is an S3 server with one bucket.
@@ -91,7 +92,7 @@ func TestScheduledBackup_SupportsURLWithQueryParameters(t *testing.T) {
 		api := client.New([]string{n.Addr()}, client.Options{Actor: "tester", Patience: time.Minute})
 		attemptsOf(t, api, "ann", "a1")
 		var saved *wire.Backup
-		until(t, "a backup to "+to, func() bool { saved = n.State().Read().Backup(); return saved != nil })
+		poll.Until(t, "a backup to "+to, func() bool { saved = n.State().Read().Backup(); return saved != nil })
 		if strings.Contains(saved.To, "?") {
 			t.Errorf("the record says %s", saved.To)
 		}

@@ -18,17 +18,8 @@ import (
 	"cohort/dataplane/atrest/atresttest"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/stream"
+	"cohort/dataplane/support/poll"
 )
-
-// until waits up to three minutes for ok to return true.
-func until(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(3 * time.Minute); !ok(); <-time.After(50 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("never: %s", what)
-		}
-	}
-}
 
 // eraseStudent commits a student's erasure and removes the student from the attempt log.
 func eraseStudent(t *testing.T, leader *coordinator.Node, api *client.Client, student string) {
@@ -98,7 +89,7 @@ func TestErasure_RemovesStudentIDFromEveryDisk(t *testing.T) {
 	api := client.New(addrs, client.Options{Actor: "tester", Patience: time.Minute})
 	defer api.Close()
 	leader := func() (found *coordinator.Node) {
-		until(t, "a leader", func() bool {
+		poll.Until(t, "a leader", func() bool {
 			for _, n := range nodes {
 				if n.IsLeader() && n.State().Read().Level() == wire.FeatureLevel {
 					found = n
@@ -126,7 +117,7 @@ func TestErasure_RemovesStudentIDFromEveryDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	until(t, "a shard in the stream", func() bool {
+	poll.Until(t, "a shard in the stream", func() bool {
 		return streams["c1"].Ready() && conn.PublishShard(t.Context(), strings.Repeat("ab", 32), 0, [][]byte{[]byte(student)}) == nil
 	})
 	where := func() (parts []string) {
@@ -147,7 +138,7 @@ func TestErasure_RemovesStudentIDFromEveryDisk(t *testing.T) {
 			all = append(all, fmt.Sprintf("%s/%s: student", id, part))
 		}
 	}
-	until(t, "the student is on all disks", func() bool { return slices.Equal(where(), all) })
+	poll.Until(t, "the student is on all disks", func() bool { return slices.Equal(where(), all) })
 	old := leader().State().Read().AttemptSegments(0)[0].Hash
 	text, err := lake.Read(t.Context(), api.Blobs(lake.ErrNotFound), old)
 	if err != nil {
@@ -156,7 +147,7 @@ func TestErasure_RemovesStudentIDFromEveryDisk(t *testing.T) {
 
 	eraseStudent(t, leader(), api, student)
 	began := time.Now()
-	until(t, "three clean disks", func() bool {
+	poll.Until(t, "three clean disks", func() bool {
 		v := leader().State().Read()
 		clean := v.CleanedDisks()
 		return len(clean) == 3 && !slices.ContainsFunc(clean, func(d *wire.CleanedDisk) bool { return d.Through != v.ErasedThrough() })

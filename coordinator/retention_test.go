@@ -12,6 +12,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/poll"
 )
 
 // keeper starts a single coordinator with its own blob store in dir.
@@ -88,11 +89,7 @@ func TestRetention_RemovesUnreferencedFilesAfterRestart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for deadline := time.Now().Add(time.Minute); isThere(old); <-time.After(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("the file is still there after a restart")
-		}
-	}
+	poll.Until(t, "the file is deleted after a restart", func() bool { return !isThere(old) })
 	snapshot, err := api.Snapshot(t.Context())
 	if err != nil {
 		t.Fatal(err)

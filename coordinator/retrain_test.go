@@ -14,6 +14,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/poll"
 	"cohort/dkt/simulate"
 	"cohort/worker"
 	"cohort/worker/collective"
@@ -77,21 +78,11 @@ gates: {auc: 0.1, accuracy: 0.1, improvement: 0}
 // await waits until a job has succeeded.
 func (h *trainer) await(id string) wire.JobView {
 	h.t.Helper()
-	var index uint64
-	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); {
-		j, next, err := h.api.Job(h.t.Context(), id, index, time.Second)
-		if err != nil {
-			h.t.Fatal(err)
-		}
-		if index = next; j.Status == wire.Done {
-			return j
-		}
-		if j.Status.Final() {
-			h.t.Fatalf("job %s %s: %s", id, j.Status, j.Reason)
-		}
+	j := waitJob(h.t, h.api, id, func(j wire.JobView) bool { return j.Status.Final() })
+	if j.Status != wire.Done {
+		h.t.Fatalf("job %s %s: %s", id, j.Status, j.Reason)
 	}
-	h.t.Fatalf("job %s does not end", id)
-	return wire.JobView{}
+	return j
 }
 
 // without removes a student's rows from a CSV text. The second column holds the student's ID.
@@ -155,15 +146,13 @@ func TestErasure_RetrainsModelWithoutStudent(t *testing.T) {
 func (h *trainer) checkCertificate(student, old, current string) {
 	h.t.Helper()
 	var signed wire.SignedErasure
-	var err error
-	for deadline := time.Now().Add(2 * time.Minute); ; <-time.After(20 * time.Millisecond) {
-		if signed, err = h.api.Erasure(h.t.Context(), student); err == nil {
-			break
-		}
-		if code(err) != wire.CodeConflict || time.Now().After(deadline) {
+	poll.UntilNoError(h.t, "the certificate", func() (err error) {
+		signed, err = h.api.Erasure(h.t.Context(), student)
+		if err != nil && code(err) != wire.CodeConflict {
 			h.t.Fatal(err)
 		}
-	}
+		return err
+	})
 	keys, err := h.api.Keys(h.t.Context())
 	if err != nil {
 		h.t.Fatal(err)

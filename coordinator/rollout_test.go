@@ -3,6 +3,8 @@ package coordinator_test
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -13,6 +15,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/poll"
 )
 
 // fakeGateways returns the live statistics that a test has set.
@@ -71,39 +74,28 @@ func registerVersion(t *testing.T, n *coordinator.Node, w *fakeWorker, job strin
 // awaitTask waits until the worker is assigned a task.
 func (h *fakeWorker) awaitTask(task string) wire.Assignment {
 	h.t.Helper()
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); {
-		r, err := h.api.Tasks(h.t.Context(), h.id, "s1", h.index, time.Second)
-		if err != nil {
-			h.t.Fatal(err)
-		}
-		for _, a := range r.Assignments {
-			if a.Task.ID == task {
-				return a
-			}
-		}
-		h.index = r.Index
-	}
-	h.t.Fatalf("never had task %s", task)
-	return wire.Assignment{}
+	isWanted := func(a wire.Assignment) bool { return a.Task.ID == task }
+	h.index = 0 // an earlier response may already have listed the task
+	all := h.watchAssignments("s1", "task "+task, func(all []wire.Assignment) bool { return slices.ContainsFunc(all, isWanted) })
+	return all[slices.IndexFunc(all, isWanted)]
 }
 
 // awaitDeployment waits until ok returns true for the deployment.
 func (h *fakeWorker) awaitDeployment(what string, ok func(wire.DeploymentView) bool) wire.DeploymentView {
 	h.t.Helper()
+	var d wire.DeploymentView
 	var index uint64
-	var last wire.DeploymentView
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); {
-		d, next, err := h.api.Deployment(h.t.Context(), "rasch", index, time.Second)
+	poll.Every(0).Within(time.Minute).UntilNoError(h.t, what, func() (err error) {
+		d, index, err = h.api.Deployment(h.t.Context(), "rasch", index, time.Second)
 		if err != nil {
 			h.t.Fatal(err)
 		}
-		if ok(d) {
-			return d
+		if !ok(d) {
+			return fmt.Errorf("the deployment is %+v", d)
 		}
-		last, index = d, next
-	}
-	h.t.Fatalf("%s: never; the deployment is %+v", what, last)
-	return last
+		return nil
+	})
+	return d
 }
 
 // deployVersion starts an automatic deployment of a version and reports its replica as ready.

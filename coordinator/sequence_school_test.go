@@ -1,6 +1,7 @@
 package coordinator_test
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"cohort/coordinator/ops/erasure"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 // school performs operations on a simulated cluster, and remembers what the cluster has acknowledged.
@@ -106,14 +108,7 @@ func (s *school) eventually(invariant string, check func() error) {
 
 // pollFor calls check until it succeeds or the time is over, and returns its last result.
 func pollFor(limit time.Duration, check func() error) error {
-	start := time.Now()
-	for {
-		err := check()
-		if err == nil || time.Since(start) > limit {
-			return err
-		}
-		sleep(100*time.Millisecond + time.Since(start)/10)
-	}
+	return poll.Backoff(100*time.Millisecond, limit).Within(limit).Retry(context.Background(), check)
 }
 
 // view returns the leader's state.

@@ -24,6 +24,7 @@ import (
 	"cohort/coordinator/ops/alert/notify"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/seedtest"
 	"cohort/worker"
 )
@@ -235,12 +236,7 @@ stages:
 // await waits until ok returns true, and fails the test after d of simulated time.
 func (w *simCluster) await(what string, d time.Duration, ok func() bool) {
 	w.t.Helper()
-	for deadline := time.Now().Add(d); !ok(); {
-		if time.Now().After(deadline) {
-			w.t.Fatalf("%s: not within %v", what, d)
-		}
-		sleep(100 * time.Millisecond)
-	}
+	poll.Every(100*time.Millisecond).Within(d).Until(w.t, what, ok)
 }
 
 // status returns a job, or a zero JobView if it cannot be read.

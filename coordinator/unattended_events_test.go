@@ -15,6 +15,7 @@ import (
 	"cohort/coordinator/jobfile/templates"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/poll"
 )
 
 // lakeDays is the number of days for which the lake keeps an export.
@@ -165,11 +166,8 @@ func (y *unattendedYear) erasePupil() {
 // loseLeader stops the leader during a nightly run, and restarts it once another coordinator has taken over.
 func (y *unattendedYear) loseLeader() {
 	isPipeline := func(j *wire.Job) bool { return j.Kind == "pipeline" }
-	for deadline := time.Now().Add(time.Minute); !slices.ContainsFunc(y.view().OpenJobs(), isPipeline); sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			y.t.Fatalf("day %d: no run has started", y.day)
-		}
-	}
+	hasStarted := func() bool { return slices.ContainsFunc(y.view().OpenJobs(), isPipeline) }
+	poll.Every(time.Millisecond).Within(time.Minute).Until(y.t, fmt.Sprint("the run of day ", y.day), hasStarted)
 	nodes := yearSimulation{simCluster: y.simCluster}
 	lost := y.leader()
 	nodes.stopIfRunning(lost)

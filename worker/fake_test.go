@@ -22,6 +22,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/poll"
 	"cohort/worker/supervise"
 )
 
@@ -335,16 +336,13 @@ func (c *cluster) Drain(ctx context.Context, _ string) error {
 // await waits until ok returns true, in simulated or real time.
 func (c *cluster) await(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(100 * time.Second); ; delay(5 * time.Millisecond) {
+	err := poll.Every(5*time.Millisecond).Within(100*time.Second).Wait(t.Context(), func() bool {
 		c.mu.Lock()
-		yes := ok()
-		c.mu.Unlock()
-		if yes {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("not in time: %s; %+v", what, c)
-		}
+		defer c.mu.Unlock()
+		return ok()
+	})
+	if err != nil {
+		t.Fatalf("%s: %v; %+v", what, err, c)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"syscall"
 
 	"cohort/bench/proxy"
+	"cohort/dataplane/support/poll"
 )
 
 // applyEvent injects the fault of an event, or reverts it if undo is set.
@@ -43,7 +44,7 @@ func (t *Trial) applyEvent(ctx context.Context, e Event, undo bool) error {
 
 // leader returns the ID of the leader, or c1 if no leader is reported in time.
 func (t *Trial) leader(ctx context.Context) (id string) {
-	err := poll(ctx, func() error {
+	err := poll.Every(pollInterval).Retry(ctx, func() error {
 		s, err := t.API.Status(ctx)
 		id = s.Leader
 		if err == nil && id == "" {

@@ -19,6 +19,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/sleep"
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/infer"
 	"cohort/kernels/cpu"
@@ -52,7 +53,7 @@ func (s *site) send(name string, acks *acknowledged, stubborn bool) func(ctx con
 			var reply wire.AttemptsReply
 			_, err := s.client.Post(ctx, path, body, &reply)
 			if err != nil && stubborn && ctx.Err() == nil {
-				pause(ctx, 50*time.Millisecond)
+				sleep.For(ctx, 50*time.Millisecond)
 				continue
 			}
 			if err != nil {
@@ -66,15 +67,6 @@ func (s *site) send(name string, acks *acknowledged, stubborn bool) func(ctx con
 				return nil
 			}
 		}
-	}
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-	case <-timer.C:
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"cohort/coordinator/auth/pki"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 // newSecuredRefounding starts three coordinators with TLS. c1 creates the CA.
@@ -40,18 +41,12 @@ func newSecuredRefounding(t *testing.T) *refounding {
 // firstToken waits for the initial admin token of the cluster that c1 has bootstrapped, and returns it.
 func (s *refounding) firstToken() string {
 	s.t.Helper()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		if text, err := os.ReadFile(filepath.Join(s.Dir, "c1", "admin.token")); err == nil {
-			return strings.TrimSpace(string(text))
-		}
-		select {
-		case <-s.ctx.Done():
-			s.t.Fatal("c1 makes no token for the first admin")
-		case <-tick.C:
-		}
-	}
+	var text []byte
+	poll.UntilNoError(s.t, "the first admin's token", func() (err error) {
+		text, err = os.ReadFile(filepath.Join(s.Dir, "c1", "admin.token"))
+		return err
+	})
+	return strings.TrimSpace(string(text))
 }
 
 // joinToken writes a new join token for a role to a file, and returns "file:PATH".

@@ -21,6 +21,8 @@ import (
 	"cohort/coordinator/membership/rejoin"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/poll"
+	"cohort/dataplane/support/sleep"
 )
 
 // refounding is a three-coordinator cluster in which c1 repeatedly loses its data directory. c1 has no join list, so it
@@ -74,7 +76,7 @@ func (s *refounding) write(round string) {
 				if k == 0 && n%20 == 0 {
 					s.submit(ctx, api, fmt.Sprintf("%s-%d", round, n))
 				}
-				pause(ctx, 5*time.Millisecond)
+				sleep.For(ctx, 5*time.Millisecond)
 			}
 		})
 	}
@@ -106,15 +108,8 @@ func (s *refounding) byFirst(more int) {
 		defer s.mu.Unlock()
 		return s.atFirst
 	}
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for want := count() + more; count() < want; {
-		select {
-		case <-s.ctx.Done():
-			s.t.Fatal("c1 acknowledges nothing")
-		case <-tick.C:
-		}
-	}
+	want := count() + more
+	poll.Every(5*time.Millisecond).Until(s.t, "c1 acknowledges writes", func() bool { return count() >= want })
 }
 
 func (s *refounding) kill(ids ...string) {

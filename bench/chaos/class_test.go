@@ -12,6 +12,7 @@ import (
 
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/sleep"
 )
 
 // classSize is how many students learn at the same time.
@@ -33,7 +34,7 @@ type pupil struct {
 func (p *pupil) learn(ctx, until context.Context) {
 	for ctx.Err() == nil && until.Err() == nil {
 		p.answerNext(ctx)
-		pause(until, time.Duration(20+p.draw.IntN(60))*time.Millisecond)
+		sleep.For(until, time.Duration(20+p.draw.IntN(60))*time.Millisecond)
 	}
 	p.sync(ctx)
 }
@@ -96,7 +97,7 @@ func TestPractice_KeepsKnowledgeStatesAcrossDeployAndRestart(t *testing.T) {
 		class[k] = p
 		learning.Go(func() { p.learn(s.ctx, until) })
 	}
-	pause(s.ctx, 2*time.Second)
+	sleep.For(s.ctx, 2*time.Second)
 	s.do("deploy", "start", served+"@2", "-q", "--p99", "0s", "--calibration", "0")
 	s.await(live(2))
 	if err := s.Terminate("c2"); err != nil {
@@ -106,7 +107,7 @@ func TestPractice_KeepsKnowledgeStatesAcrossDeployAndRestart(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.awaitVoters()
-	pause(s.ctx, 2*time.Second)
+	sleep.For(s.ctx, 2*time.Second)
 	end()
 	learning.Wait()
 	s.matchesReplay(api, class)

@@ -20,6 +20,7 @@ import (
 	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/poll"
 	"cohort/dkt/simulate"
 )
 
@@ -63,19 +64,13 @@ func (s *trio) must(err error) {
 // until polls the list of coordinators until ok returns true for it.
 func (s *trio) until(what string, ok func(all []wire.Coordinator) bool) {
 	s.t.Helper()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for {
+	poll.Every(20*time.Millisecond).UntilNoError(s.t, what, func() error {
 		all, err := s.api.Coordinators(s.ctx)
-		if err == nil && ok(all) {
-			return
+		if err == nil && !ok(all) {
+			return fmt.Errorf("the coordinators are %+v", all)
 		}
-		select {
-		case <-s.ctx.Done():
-			s.t.Fatalf("%s: waited in vain: %+v, %v", what, all, err)
-		case <-tick.C:
-		}
-	}
+		return err
+	})
 }
 
 func voters(n int) func(all []wire.Coordinator) bool {
@@ -253,20 +248,11 @@ func (s *trio) replaceFirst() {
 // writes.
 func (s *trio) rejoined() {
 	s.t.Helper()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for {
+	poll.Until(s.t, "c1 rejoins its cluster", func() bool {
 		found, err := filepath.Glob(filepath.Join(s.Dir, "c1", rejoin.Dir, "*", "rejoin.json"))
 		s.must(err)
-		if len(found) == 1 {
-			return
-		}
-		select {
-		case <-s.ctx.Done():
-			s.t.Fatal("c1 does not find back to its cluster")
-		case <-tick.C:
-		}
-	}
+		return len(found) == 1
+	})
 }
 
 // loseLeaders kills the leader n times and logs how long it took until the next write was acknowledged. It returns the

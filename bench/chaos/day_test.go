@@ -19,6 +19,7 @@ import (
 	"cohort/bench"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/sleep"
 )
 
 // day is a TLS cluster that an operator manages with the commands from the manual, while students send attempts.
@@ -375,7 +376,7 @@ func (d *day) fillDisks() {
 	d.pollCommand("the coordinators say why they take no writes", func() bool {
 		return strings.Contains(d.shell("cohort doctor || true"), "the disk of c1, c2, c3 is full")
 	})
-	pause(d.ctx, time.Duration(number(d.t, "COHORT_FULL", 0))*time.Second)
+	sleep.For(d.ctx, time.Duration(number(d.t, "COHORT_FULL", 0))*time.Second)
 	start := time.Now()
 	for _, id := range d.IDs() {
 		if err := resize(id, ownDisk); err != nil {

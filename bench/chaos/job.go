@@ -8,9 +8,9 @@ import (
 	"fmt"
 	"os/exec"
 	"strings"
-	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 // Job holds the fields of a job's status that the scenarios use.
@@ -74,17 +74,13 @@ func (c *Cluster) Status(ctx context.Context, id string) (Job, error) {
 // Await polls a job until done returns true, the job ends or ctx is done. Faults make single polls fail, so Await
 // ignores their errors. If ctx is done, it reports the last poll's error.
 func (c *Cluster) Await(ctx context.Context, id string, done func(Job) bool) (Job, error) {
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		job, err := c.Status(ctx, id)
+	var job Job
+	err := poll.Every(pollInterval).Retry(ctx, func() (err error) {
+		job, err = c.Status(ctx, id)
 		if err == nil && (job.Status.Final() || done(job)) {
-			return job, nil
+			return nil
 		}
-		select {
-		case <-ctx.Done():
-			return job, fmt.Errorf("stopped waiting for job %s, whose status is still %s (%s): %w", id, job.Status, job.Reason, errors.Join(ctx.Err(), err))
-		case <-tick.C:
-		}
-	}
+		return errors.Join(fmt.Errorf("the status of job %s is still %s (%s)", id, job.Status, job.Reason), err)
+	})
+	return job, err
 }

@@ -6,6 +6,7 @@ import (
 
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 // writePause is the interval between a ledger's writes.
@@ -44,7 +45,7 @@ func (l *ledger) write(ctx context.Context) {
 func (l *ledger) missing(ctx context.Context) (lost []string, err error) {
 	<-l.done
 	there := map[string]bool{}
-	err = poll(ctx, func() error {
+	err = poll.Every(pollInterval).Retry(ctx, func() error {
 		all, err := l.api.Silences(ctx)
 		for _, s := range all {
 			there[s.ID] = true

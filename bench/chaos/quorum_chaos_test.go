@@ -10,6 +10,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"cohort/dataplane/support/sleep"
 )
 
 // drawFaults returns a random schedule of coordinator faults that lasts about as long as length. No coordinator has two
@@ -50,19 +52,10 @@ func (q *quorum) play(s Schedule) {
 	q.t.Helper()
 	begin := time.Now()
 	for _, next := range s.moments() {
-		waitFor(q.ctx, time.Until(begin.Add(next.at)))
+		sleep.For(q.ctx, time.Until(begin.Add(next.at)))
 		started := time.Now()
 		q.act(next.Event, next.undo)
 		begin = begin.Add(time.Since(started))
-	}
-}
-
-func waitFor(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
 	}
 }
 

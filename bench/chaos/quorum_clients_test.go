@@ -16,6 +16,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/sleep"
 )
 
 // quorumClients runs clients that submit jobs, promote a model version, write and read that version's notes, and send
@@ -55,7 +56,7 @@ func startQuorumClients(q *quorum, seed uint64) *quorumClients {
 			defer c.Close()
 			for k := 0; ctx.Err() == nil; k++ {
 				do(c, k)
-				waitFor(ctx, pause/2+time.Duration(r.Int64N(int64(pause))))
+				sleep.For(ctx, pause/2+time.Duration(r.Int64N(int64(pause))))
 			}
 		})
 	}

@@ -15,6 +15,7 @@ import (
 	"cohort/bench/proxy"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
 )
 
@@ -131,7 +132,7 @@ func (q *quorum) must(err error) {
 func (q *quorum) until(what string, ok func(all []wire.Coordinator) bool) {
 	q.t.Helper()
 	var all []wire.Coordinator
-	err := poll(q.ctx, func() (err error) {
+	err := poll.Every(pollInterval).Retry(q.ctx, func() (err error) {
 		if all, err = q.api.Coordinators(q.ctx); err == nil && !ok(all) {
 			err = errors.New("not yet")
 		}
@@ -151,7 +152,7 @@ func (q *quorum) awaitHealth() {
 	for _, addr := range q.Addrs {
 		one := client.New([]string{addr}, client.Options{Patience: time.Second})
 		defer one.Close()
-		err := poll(q.ctx, func() error {
+		err := poll.Every(pollInterval).Retry(q.ctx, func() error {
 			s, err := one.Status(q.ctx)
 			if err == nil && (s.Index < target.Index || len(s.Peers) < coordinators) {
 				err = fmt.Errorf("%s has entry %d of %d, and knows that %v vote", addr, s.Index, target.Index, s.Peers)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"cohort/coordinator/auth/access"
+	"cohort/dataplane/support/sleep"
 )
 
 // reach is the HTTP transport of a test's clients. It uses plain HTTP until it is given a token, and TLS after that.
@@ -73,6 +74,6 @@ func (b *balancer) RoundTrip(q *http.Request) (*http.Response, error) {
 		if !again || q.Context().Err() != nil || time.Since(begin) > balancerPatience {
 			return r, err
 		}
-		pause(q.Context(), balancerPause)
+		sleep.For(q.Context(), balancerPause)
 	}
 }

@@ -16,6 +16,8 @@ import (
 
 	"cohort/bench"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
+	"cohort/dataplane/support/sleep"
 )
 
 // attemptsASecond is the rate at which students answer while coordinators are restarted.
@@ -49,7 +51,7 @@ func TestRollingRestart_LosesNoAttempt(t *testing.T) {
 		traffic := bench.StartTraffic(s.ctx, attemptsASecond, 0, func(ctx context.Context, k int) error {
 			return s.answer(ctx, fmt.Sprintf("round%d-%d", round, k), k)
 		})
-		pause(s.ctx, time.Second)
+		sleep.For(s.ctx, time.Second)
 		start := time.Now()
 		leader := fmt.Sprint("c", s.leader())
 		order := slices.DeleteFunc([]string{"c1", "c2", "c3"}, func(id string) bool { return id == leader })
@@ -57,7 +59,7 @@ func TestRollingRestart_LosesNoAttempt(t *testing.T) {
 			s.restart(id)
 		}
 		took := time.Since(start)
-		pause(s.ctx, time.Second)
+		sleep.For(s.ctx, time.Second)
 		flow := traffic.Stop()
 		if flow.Failed > 0 {
 			t.Errorf("%d attempts failed: %v", flow.Failed, flow.Faults)
@@ -81,18 +83,18 @@ func (s *trio) restart(id string) {
 	s.must(s.Start(id))
 	k, err := strconv.Atoi(id[1:])
 	s.must(err)
-	for one := (&http.Client{Timeout: 5 * time.Second}); ; pause(s.ctx, 10*time.Millisecond) {
-		r, err := one.Get("http://" + s.addrs[k-1] + "/ready")
-		if err == nil {
-			_ = r.Body.Close() // only the status is needed
+	web := &http.Client{Timeout: 5 * time.Second}
+	poll.Every(10*time.Millisecond).Until(s.t, id+" is ready", func() bool {
+		if !s.Runs(id) {
+			s.t.Fatalf("%s has exited", id)
 		}
-		if err == nil && r.StatusCode == http.StatusOK {
-			return
+		r, err := web.Get("http://" + s.addrs[k-1] + "/ready")
+		if err != nil {
+			return false
 		}
-		if s.ctx.Err() != nil || !s.Runs(id) {
-			s.t.Fatalf("%s does not get ready: %v", id, err)
-		}
-	}
+		_ = r.Body.Close() // only the status is needed
+		return r.StatusCode == http.StatusOK
+	})
 }
 
 // answer sends the kth attempt. k determines its student, skill and correctness.
@@ -120,14 +122,11 @@ func (s *trio) lengthenLog(entries uint64) uint64 {
 			return nil
 		})
 	}
-	for {
+	s.must(poll.Every(pollInterval).Wait(s.ctx, func() bool {
 		got, err := s.api.Status(s.ctx)
 		s.must(err)
-		if got.Index >= entries {
-			break
-		}
-		pause(s.ctx, 50*time.Millisecond)
-	}
+		return got.Index >= entries
+	}))
 	stop()
 	s.must(senders.Wait())
 	return sent.Load()

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 // Deployment reads a model's deployment.
@@ -27,22 +28,17 @@ func (c *Cluster) Deployment(ctx context.Context, model string) (d wire.Deployme
 // AwaitDeployment polls a model's deployment until done returns true or ctx is done. It polls the API, because
 // starting the CLI at this rate would occupy a core, and then confirms the result with the CLI.
 func (c *Cluster) AwaitDeployment(ctx context.Context, model string, done func(wire.DeploymentView) bool) (d wire.DeploymentView, err error) {
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for {
+	err = poll.Every(pollInterval).Retry(ctx, func() (err error) {
 		d, _, err = c.API.Deployment(ctx, model, 0, 0)
 		if err == nil && done(d) {
 			d, err = c.Deployment(ctx, model)
 		}
-		if err == nil && done(d) {
-			return d, nil
+		if err == nil && !done(d) {
+			return fmt.Errorf("the deployment of %s is still %s (%s)", model, d.Status, d.Reason)
 		}
-		select {
-		case <-ctx.Done():
-			return d, fmt.Errorf("stopped waiting for the deployment of %s, whose status is still %s (%s): %w", model, d.Status, d.Reason, ctx.Err())
-		case <-tick.C:
-		}
-	}
+		return err
+	})
+	return d, err
 }
 
 // Workers returns the IDs of the workers that run a version's replicas.

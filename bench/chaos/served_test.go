@@ -14,6 +14,7 @@ import (
 
 	"cohort/bench"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 	"cohort/dkt/simulate"
 )
 
@@ -118,14 +119,8 @@ func (s *site) pollCommand(what string, done func() bool) {
 
 func (s *site) pollEvery(interval time.Duration, what string, done func() bool) {
 	s.t.Helper()
-	tick := time.NewTicker(interval)
-	defer tick.Stop()
-	for !done() {
-		select {
-		case <-s.ctx.Done():
-			s.t.Fatalf("%s: waited in vain", what)
-		case <-tick.C:
-		}
+	if err := poll.Every(interval).Wait(s.ctx, done); err != nil {
+		s.t.Fatalf("%s: %v", what, err)
 	}
 }
 

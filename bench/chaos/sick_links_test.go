@@ -14,6 +14,7 @@ import (
 
 	"cohort/bench/proxy"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/sleep"
 )
 
 // forEachSeed runs a subtest for each of the COHORT_SCHEDULES seeds that start at COHORT_SEED.
@@ -128,9 +129,9 @@ func (s *site) starve(id string) {
 	starving.Go(func() {
 		for ctx.Err() == nil {
 			_ = s.Signal(id, syscall.SIGSTOP) // fails only if the node has exited
-			pause(ctx, 570*time.Millisecond)
+			sleep.For(ctx, 570*time.Millisecond)
 			_ = s.Signal(id, syscall.SIGCONT)
-			pause(ctx, 30*time.Millisecond)
+			sleep.For(ctx, 30*time.Millisecond)
 		}
 	})
 	s.t.Cleanup(func() {

@@ -10,6 +10,7 @@ import (
 
 	"cohort/bench/proxy"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 // Trial is a cluster that runs the same training job repeatedly, each time under a different fault schedule.
@@ -170,7 +171,7 @@ func (t *Trial) setWorkers(ctx context.Context, workers int) error {
 			return err
 		}
 	}
-	return poll(ctx, func() error {
+	return poll.Every(pollInterval).Retry(ctx, func() error {
 		nodes, err := t.API.Nodes(ctx)
 		if err != nil {
 			return err
@@ -189,21 +190,4 @@ func (t *Trial) setWorkers(ctx context.Context, workers int) error {
 		}
 		return nil
 	})
-}
-
-// poll calls f until it returns nil or ctx is done.
-func poll(ctx context.Context, f func() error) error {
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		err := f()
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return errors.Join(ctx.Err(), err)
-		case <-tick.C:
-		}
-	}
 }

@@ -10,6 +10,7 @@ import (
 	"cohort/bench"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/sleep"
 )
 
 // longestCall is the timeout of a user's call, including retries.
@@ -82,7 +83,7 @@ func (u *users) predict(ctx context.Context, k int) error {
 			return err
 		}
 		u.repeated.Add(1)
-		pause(ctx, 20*time.Millisecond)
+		sleep.For(ctx, 20*time.Millisecond)
 	}
 }
 

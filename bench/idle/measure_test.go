@@ -13,7 +13,7 @@ import (
 
 	"cohort/bench/chaos"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/support/sleep"
+	"cohort/dataplane/support/poll"
 )
 
 // The size of the measured cluster.
@@ -44,10 +44,8 @@ func Start(ctx context.Context, binary, dir string) (*Cluster, error) {
 			return nil, errors.Join(err, c.Close())
 		}
 	}
-	for !c.complete(ctx) {
-		if !sleep.For(ctx, time.Second) {
-			return nil, errors.Join(fmt.Errorf("start %s: %w", binary, ctx.Err()), c.Close())
-		}
+	if err := poll.Every(time.Second).Wait(ctx, func() bool { return c.complete(ctx) }); err != nil {
+		return nil, errors.Join(fmt.Errorf("start %s: %w", binary, err), c.Close())
 	}
 	return c, nil
 }

@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
-	"cohort/dataplane/support/sleep"
 )
 
 // TestTutorials_RunAsWritten types each tutorial's commands into one bash session, and compares their output with the
@@ -116,15 +116,13 @@ func replacePorts(t *testing.T, page string) (toFree, fromFree *strings.Replacer
 // settled, so runStep retries them too.
 func (sh *shell) runStep(s step) (output []string, status string) {
 	sh.t.Helper()
-	ctx, cancel := context.WithTimeout(sh.t.Context(), 45*time.Second)
-	defer cancel()
-	for {
+	// After a timeout, the caller reports the last output.
+	_ = poll.Every(200*time.Millisecond).Within(45*time.Second).Wait(sh.t.Context(), func() bool {
 		output, status = sh.runCommand(s.command)
 		settled := status == "0" && matches(s.output, output)
-		if settled || !strings.HasPrefix(s.command, "cohort node ") || !sleep.For(ctx, 200*time.Millisecond) {
-			return output, status
-		}
-	}
+		return settled || !strings.HasPrefix(s.command, "cohort node ")
+	})
+	return output, status
 }
 
 // runCommand returns a command's combined output and its exit status. It leaves the status in $? for the tutorial's

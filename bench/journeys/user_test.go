@@ -5,6 +5,7 @@ package journeys
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -14,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"cohort/dataplane/support/sleep"
+	"cohort/dataplane/support/poll"
 )
 
 // nobody is the user and group id that runs the programs when the test runs as root.
@@ -91,17 +92,13 @@ func (u *user) do(args ...string) string {
 // await repeats a cohort command until it succeeds and accept returns true for its output.
 func (u *user) await(accept func(out string) bool, args ...string) {
 	u.t.Helper()
-	ctx, cancel := context.WithTimeout(u.t.Context(), 2*time.Minute)
-	defer cancel()
-	for {
+	poll.Every(200*time.Millisecond).UntilNoError(u.t, "cohort "+strings.Join(args, " "), func() error {
 		out, err := u.try(u.cohort, args...)
 		if err == nil && accept(out) {
-			return
+			return nil
 		}
-		if !sleep.For(ctx, 200*time.Millisecond) {
-			u.t.Fatalf("cohort %s: still got %q, %v", strings.Join(args, " "), out, err)
-		}
-	}
+		return errors.Join(fmt.Errorf("got %q", out), err)
+	})
 }
 
 func (u *user) writeFile(name, text string) {

@@ -12,13 +12,12 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"cohort/bench/chaos"
 	"cohort/coordinator/serving/scoring"
 	"cohort/coordinator/serving/scoring/scoringtest"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/support/sleep"
+	"cohort/dataplane/support/poll"
 )
 
 // memoryCap is the memory limit of the measured process, in KiB (512 MB). It is applied as RLIMIT_DATA, which needs no
@@ -113,7 +112,7 @@ func startCapped(b *testing.B) process {
 		check(b, log.Close())
 	})
 	p := process{pid: dev.Process.Pid}
-	await(b, "the address", func() bool {
+	poll.Until(b, "the address", func() bool {
 		text, _ := os.ReadFile(log.Name()) // after a read error, the next poll tries again
 		p.url = string(regexp.MustCompile(`http://127[0-9.]+:[0-9]+`).Find(text))
 		return p.url != ""
@@ -126,7 +125,7 @@ func startCapped(b *testing.B) process {
 			b.Fatalf("cohort %s: %v\n%s", args, err, out)
 		}
 	}
-	await(b, "a replica", func() bool {
+	poll.Until(b, "a replica", func() bool {
 		status, _ := p.post(b, "/invocations", "application/json", `{"inputs":[[1]]}`)
 		return status == http.StatusOK
 	})
@@ -165,15 +164,6 @@ func (p process) cpuMS(b *testing.B) float64 {
 	_, err = fmt.Sscan(strings.Join(strings.Fields(afterName)[11:], " "), &user, &system)
 	check(b, err)
 	return 10 * (user + system)
-}
-
-func await(b *testing.B, what string, done func() bool) {
-	b.Helper()
-	for deadline := time.Now().Add(time.Minute); !done(); sleep.For(b.Context(), 50*time.Millisecond) {
-		if time.Now().After(deadline) {
-			b.Fatalf("timed out waiting for %s", what)
-		}
-	}
 }
 
 func check(b *testing.B, err error) {

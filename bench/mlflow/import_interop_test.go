@@ -17,6 +17,7 @@ import (
 
 	"cohort/bench/chaos"
 	"cohort/coordinator/experiments/mlflow/importer"
+	"cohort/dataplane/support/poll"
 )
 
 // importMatchesTheSource imports MLflow's server into two clusters. One import runs without interruption. The other is
@@ -86,7 +87,7 @@ func startCoordinator(t *testing.T, binary string) *chaos.Cluster {
 		c.API.Close()
 	})
 	must(t, c.Start("c1"))
-	await(t, "the feature level", func() bool {
+	poll.Until(t, "the feature level", func() bool {
 		r, err := http.Get("http://" + c.HTTP + "/api/2.0/mlflow/cohort-import/stamps")
 		return err == nil && r.Body.Close() == nil && r.StatusCode == http.StatusOK
 	})

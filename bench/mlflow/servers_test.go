@@ -1,7 +1,6 @@
 package mlflow
 
 import (
-	"context"
 	"fmt"
 	"net"
 	"net/http"
@@ -17,8 +16,8 @@ import (
 	"cohort/bench/chaos"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
-	"cohort/dataplane/support/sleep"
 )
 
 const (
@@ -30,18 +29,6 @@ func must(tb testing.TB, err error) {
 	tb.Helper()
 	if err != nil {
 		tb.Fatal(err)
-	}
-}
-
-// await polls until done reports true.
-func await(tb testing.TB, what string, done func() bool) {
-	tb.Helper()
-	ctx, cancel := context.WithTimeout(tb.Context(), patience)
-	defer cancel()
-	for !done() {
-		if !sleep.For(ctx, 50*time.Millisecond) {
-			tb.Fatalf("waited in vain for %s", what)
-		}
 	}
 }
 
@@ -111,7 +98,7 @@ func startReference(tb testing.TB, python string, workers int) *reference {
 // awaitWorkers waits until all the server's workers have started.
 func (r *reference) awaitWorkers(tb testing.TB) {
 	tb.Helper()
-	await(tb, "mlflow server", func() bool {
+	poll.Until(tb, "mlflow server", func() bool {
 		log, err := os.ReadFile(r.log)
 		must(tb, err)
 		select {
@@ -171,7 +158,7 @@ func (c *cluster) foundWithTLS(tb testing.TB) {
 	must(tb, c.Start("c1"))
 	file := filepath.Join(c.Dir, "c1", "admin.token")
 	var admin []byte
-	await(tb, "the first admin's token", func() bool {
+	poll.Until(tb, "the first admin's token", func() bool {
 		admin, _ = os.ReadFile(file) // the file may not exist yet
 		return len(admin) > 0
 	})
@@ -203,7 +190,7 @@ func (c *cluster) addSetting(tb testing.TB, id, line string) {
 // awaitVoters waits until all coordinators are live voters, and returns the leader and a follower.
 func (c *cluster) awaitVoters(tb testing.TB) (leader, follower wire.Coordinator) {
 	tb.Helper()
-	await(tb, "three voters and a leader", func() bool {
+	poll.Until(tb, "three voters and a leader", func() bool {
 		all, _ := c.API.Coordinators(tb.Context()) // an error means that there is no leader
 		leader, follower = wire.Coordinator{}, wire.Coordinator{}
 		for _, m := range all {

@@ -18,6 +18,8 @@ import (
 	"time"
 
 	gocmp "github.com/google/go-cmp/cmp"
+
+	"cohort/dataplane/support/poll"
 )
 
 const (
@@ -263,7 +265,7 @@ func (s servers) upload(tb testing.TB, ours *cluster, size sizes) []figure {
 func (c *cluster) awaitCopies(tb testing.TB, minBytes int64) {
 	tb.Helper()
 	for _, id := range c.IDs() {
-		await(tb, "the copy on "+id, func() bool {
+		poll.Until(tb, "the copy on "+id, func() bool {
 			var sum int64
 			_ = filepath.WalkDir(filepath.Join(c.Dir, id, "blobs"), func(_ string, entry fs.DirEntry, err error) error {
 				if err == nil && !entry.IsDir() { // files may disappear during the walk

@@ -21,6 +21,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/sleep"
 	"cohort/dkt/simulate"
 )
@@ -99,11 +100,7 @@ func (c *cluster) await(what string, done func(context.Context) bool) {
 	c.b.Helper()
 	ctx, cancel := context.WithTimeout(c.b.Context(), 3*time.Minute)
 	defer cancel()
-	for !done(ctx) {
-		if !sleep.For(ctx, 200*time.Millisecond) {
-			c.b.Fatalf("timed out waiting for %s", what)
-		}
-	}
+	poll.Every(200*time.Millisecond).Until(c.b, what, func() bool { return done(ctx) })
 }
 
 // deploy trains a model of the default size for one epoch. The cost of serving does not depend on the weights.

@@ -19,6 +19,7 @@ import (
 
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 // fakeDNS returns an in-memory resolver. A name resolves to 127.0.0.1 while exists returns true for it.
@@ -68,15 +69,7 @@ func pollUntil(t *testing.T, what string, check func(ctx context.Context) error)
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	ticker := time.NewTicker(20 * time.Millisecond)
-	defer ticker.Stop()
-	for err := check(ctx); err != nil; err = check(ctx) {
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			t.Fatalf("%s: %v", what, err)
-		}
-	}
+	poll.UntilNoError(t, what, func() error { return check(ctx) })
 }
 
 func mustStartCoordinator(t *testing.T, c Coordinator) *CoordinatorNode {

@@ -20,7 +20,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/ops/backup"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/support/sleep"
+	"cohort/dataplane/support/poll"
 )
 
 func gunzip(t *testing.T, data []byte) []byte {
@@ -74,11 +74,10 @@ func TestBundle_OmitsSecretsAndNotesUnreachableCoordinator(t *testing.T) {
 	}
 	api := client.New(s.addrs[:1], client.Options{Token: adminToken})
 	defer api.Close()
-	for all, _ := api.Coordinators(s.ctx); len(all) < 3 || !all[1].Voter || !all[2].Voter; all, _ = api.Coordinators(s.ctx) {
-		if !sleep.For(s.ctx, 20*time.Millisecond) {
-			t.Fatalf("got the coordinators %v, want three voters", all)
-		}
-	}
+	poll.Until(t, "three voters", func() bool {
+		all, err := api.Coordinators(s.ctx)
+		return err == nil && len(all) >= 3 && all[1].Voter && all[2].Voter
+	})
 	// The call may fail, because no model is deployed. Either way, the student ID has passed through the API.
 	_, _ = api.SendAttempts(s.ctx, "", student, []wire.Attempt{{ID: "1", Student: student, Skill: "s"}})
 	s.stop(2)

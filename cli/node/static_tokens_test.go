@@ -23,6 +23,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
 )
 
@@ -161,19 +162,6 @@ func (s *staticCluster) api(token string, addrs ...string) *client.Client {
 	return api
 }
 
-func (s *staticCluster) await(what string, holds func() bool) {
-	s.t.Helper()
-	ticker := time.NewTicker(50 * time.Millisecond)
-	defer ticker.Stop()
-	for !holds() {
-		select {
-		case <-s.ctx.Done():
-			s.t.Fatalf("timed out waiting until %s", what)
-		case <-ticker.C:
-		}
-	}
-}
-
 // awaitVoters waits until coordinator k is ready and belongs to a cluster of three voters.
 func (s *staticCluster) awaitVoters(mode string, k int) {
 	s.t.Helper()
@@ -181,7 +169,7 @@ func (s *staticCluster) awaitVoters(mode string, k int) {
 	if mode == node.TLSOn {
 		api = s.api(adminToken, s.addrs[k])
 	}
-	s.await("three coordinators vote", func() bool {
+	poll.Until(s.t, "three coordinators vote", func() bool {
 		all, _ := api.Coordinators(s.ctx) // empty after an error
 		voters := 0
 		for _, c := range all {
@@ -282,7 +270,7 @@ func TestStaticTokens_StartClusterAtOnce(t *testing.T) {
 		if _, err := os.Stat(filepath.Join(s.configs[0].DataDir, node.TokenFile)); !errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("%s: got %v, want no such file", node.TokenFile, err)
 		}
-		s.await("the audit trail names the static admin", func() bool {
+		poll.Until(s.t, "the audit trail names the static admin", func() bool {
 			files, _ := filepath.Glob(filepath.Join(s.configs[1].DataDir, "audit", "*.jsonl")) // the pattern is valid
 			for _, file := range files {
 				if text, _ := os.ReadFile(file); bytes.Contains(text, []byte(access.StaticAdmin)) {
@@ -297,7 +285,7 @@ func TestStaticTokens_StartClusterAtOnce(t *testing.T) {
 		s.must(err)
 		_, err = admin.RotateAuthority(s.ctx, time.Hour)
 		s.must(err)
-		s.await("the new CA is proved", func() bool {
+		poll.Until(s.t, "the new CA is proved", func() bool {
 			after, err := access.Discover(s.ctx, s.addrs[0], workerToken)
 			return err == nil && after != before
 		})
@@ -356,9 +344,9 @@ func TestStaticTokens_MigratePlainCluster(t *testing.T) {
 			s.must(s.start(k, step.mode))
 			s.awaitVoters(step.mode, k)
 		}
-		s.await("the worker has a certificate", func() bool { return pki.Exists(s.workerDir) })
+		poll.Until(s.t, "the worker has a certificate", func() bool { return pki.Exists(s.workerDir) })
 		for _, addr := range s.addrs {
-			s.await("the token works over TLS", func() bool {
+			poll.Until(s.t, "the token works over TLS", func() bool {
 				return s.status("https://"+addr+"/v1/jobs", "Authorization", "Bearer "+viewer) == http.StatusOK
 			})
 			if got := s.status("http://" + addr + "/v1/whoami"); got != step.withoutToken {

@@ -2,6 +2,7 @@ package progress
 
 import (
 	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -10,6 +11,7 @@ import (
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 // searching returns a job with a study of 100 trials, of which the given numbers are done, failed and running.
@@ -53,12 +55,12 @@ func TestBars_ShowStudyAsSingleBar(t *testing.T) {
 	b := NewBars(&s, false)
 	b.Show(searching(wire.Running, 40, 2, 3))
 	want := "42/100 trials, 3 running, 2 failed, best 0.7512"
-	for deadline := time.Now().Add(time.Minute); !strings.Contains(s.String(), want); {
-		if time.Now().After(deadline) {
-			t.Fatalf("the screen lacks %q: %s", want, s.String())
+	poll.UntilNoError(t, want, func() error {
+		if text := s.String(); !strings.Contains(text, want) {
+			return fmt.Errorf("the screen shows %s", text)
 		}
-		<-time.After(5 * time.Millisecond)
-	}
+		return nil
+	})
 	b.End()
 	if got := partsDone(searching(wire.Running, 40, 2, 3).Stages[0]); got != 0.42 {
 		t.Errorf("%g of the bar is full", got)

@@ -3,7 +3,8 @@ package signin_test
 import (
 	"os"
 	"testing"
-	"time"
+
+	"cohort/dataplane/support/poll"
 )
 
 func script(t *testing.T, path, text string) {
@@ -16,15 +17,10 @@ func script(t *testing.T, path, text string) {
 // await waits for a file to exist and returns its contents.
 func await(t *testing.T, path string) string {
 	t.Helper()
-	limit := time.After(time.Minute)
-	for next := time.NewTicker(5 * time.Millisecond); ; {
-		if text, err := os.ReadFile(path); err == nil {
-			return string(text)
-		}
-		select {
-		case <-next.C:
-		case <-limit:
-			t.Fatalf("%s does not come", path)
-		}
-	}
+	var text []byte
+	poll.UntilNoError(t, path, func() (err error) {
+		text, err = os.ReadFile(path)
+		return err
+	})
+	return string(text)
 }

@@ -16,11 +16,11 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"cohort/cli/signin"
 	"cohort/coordinator/auth/oidc"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
 )
 
@@ -50,17 +50,14 @@ func startProvider(t *testing.T) (issuer string) {
 			t.Logf("provider: %v\n%s", err, log.String())
 		}
 	})
-	limit := time.Now().Add(time.Minute)
-	for next := time.NewTicker(20 * time.Millisecond); ; <-next.C {
+	poll.UntilNoError(t, "the provider listens", func() error {
 		c, err := net.Dial("tcp", at)
-		if err == nil {
-			_ = c.Close() // nothing was sent
-			return "http://" + at
+		if err != nil {
+			return err
 		}
-		if time.Now().After(limit) {
-			t.Fatalf("the provider does not listen: %v", err)
-		}
-	}
+		return c.Close()
+	})
+	return "http://" + at
 }
 
 var (

@@ -3,7 +3,6 @@
 package source_test
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -17,6 +16,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/source/servers"
 	"cohort/dataplane/support/envtest"
+	"cohort/dataplane/support/poll"
 )
 
 // product runs the real binary as two processes: a coordinator c1 and a worker w1.
@@ -108,16 +108,8 @@ func (p *product) view(job string) (j wire.JobView) {
 // poll waits up to four minutes for the given condition to become true. On timeout, it fails the test and prints *why.
 func (p *product) poll(what string, so func() bool, why *error) {
 	p.t.Helper()
-	ctx, cancel := context.WithTimeout(p.t.Context(), 4*time.Minute)
-	defer cancel()
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for !so() {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			p.t.Fatalf("not within four minutes: %s (%v)", what, *why)
-		}
+	if err := poll.Every(50*time.Millisecond).Within(4*time.Minute).Wait(p.t.Context(), so); err != nil {
+		p.t.Fatalf("%s: %v (%v)", what, err, *why)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"cohort/dataplane/stream"
+	"cohort/dataplane/support/poll"
 )
 
 // bound is how long a cluster may take to converge to an expected state.
@@ -87,12 +88,7 @@ func (c *trio) settle() {
 func await(t *testing.T, what string, try func() error) {
 	t.Helper()
 	start := time.Now()
-	for err := try(); err != nil; err = try() {
-		if time.Since(start) > bound {
-			t.Fatalf("%s: %v", what, err)
-		}
-		<-time.After(20 * time.Millisecond)
-	}
+	poll.Every(20*time.Millisecond).Within(bound).UntilNoError(t, what, try)
 	t.Logf("%s after %v", what, time.Since(start).Round(time.Millisecond))
 }
 

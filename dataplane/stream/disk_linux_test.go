@@ -13,6 +13,7 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/stream"
+	"cohort/dataplane/support/poll"
 )
 
 // smallDisk mounts a tmpfs of size MiB and returns its path.
@@ -86,15 +87,9 @@ func TestStream_RecoversFromFullDisk(t *testing.T) {
 // mustPublish publishes a shard. It retries for 30 seconds, because the server may respond late on a busy machine.
 func mustPublish(t *testing.T, c *stream.Conn, shard int, messages [][]byte) {
 	t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); ; <-time.After(10 * time.Millisecond) {
-		err := c.PublishShard(t.Context(), "set", shard, messages)
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("there is room, and shard %d can't be published: %v", shard, err)
-		}
-	}
+	poll.Every(10*time.Millisecond).Within(30*time.Second).UntilNoError(t, fmt.Sprint("room for shard ", shard), func() error {
+		return c.PublishShard(t.Context(), "set", shard, messages)
+	})
 }
 
 func TestStream_LeavesFreeDiskSpace(t *testing.T) {

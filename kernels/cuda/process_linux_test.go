@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/seedtest"
 )
 
@@ -240,13 +241,9 @@ func TestChildProcess_ExitsWithItsParent(t *testing.T) {
 		t.Fatalf("child %d: %v", pid, err)
 	}
 	_, _ = parent.Process.Kill(), parent.Wait()
-	for deadline := time.After(time.Minute); runs(pid); {
-		select {
-		case <-deadline:
-			_ = syscall.Kill(pid, syscall.SIGKILL)
-			t.Fatal("the child runs on")
-		case <-time.After(5 * time.Millisecond):
-		}
+	if err := poll.Every(5*time.Millisecond).Within(time.Minute).Wait(t.Context(), func() bool { return !runs(pid) }); err != nil {
+		_ = syscall.Kill(pid, syscall.SIGKILL)
+		t.Fatalf("the child is still running: %v", err)
 	}
 }
 

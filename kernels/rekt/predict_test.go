@@ -7,9 +7,9 @@ import (
 	"runtime"
 	"slices"
 	"testing"
-	"time"
 	"weak"
 
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/seedtest"
 	"cohort/kernels"
 	"cohort/kernels/vector"
@@ -222,11 +222,10 @@ func TestMemory_CloneDoesNotRetainParent(t *testing.T) {
 	earlier := weak.Make(m)
 	m = m.Clone()
 	lane.Add(m, Answer{Skill: 2})
-	for deadline := time.Now().Add(time.Minute); earlier.Value() != nil; runtime.GC() {
-		if time.Now().After(deadline) {
-			t.Fatal("the earlier memory is still there")
-		}
-	}
+	poll.Until(t, "the earlier memory is collected", func() bool {
+		runtime.GC()
+		return earlier.Value() == nil
+	})
 	runtime.KeepAlive(m)
 }
 

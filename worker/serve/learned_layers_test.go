@@ -6,12 +6,12 @@ import (
 	"io"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/poll"
 	"cohort/dkt/checkpoint"
 	"cohort/worker/serve"
 )
@@ -34,17 +34,17 @@ func TestLearnedLayers_MatchMergedSumsAndAreReadOnce(t *testing.T) {
 	following, flat := startReplica(t, config), startReplica(t, k.config(t))
 	ask := func(r *serve.Replica, learned string) wire.StepReply {
 		t.Helper()
-		for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); {
-			_, reply, err := sendStep(r, wire.StepRequest{
+		var reply wire.StepReply
+		poll.Until(t, "the replica loads "+learned, func() bool {
+			var err error
+			_, reply, err = sendStep(r, wire.StepRequest{
 				Student: "s", Attempts: randomLog(30, 9), Learned: learned,
 				Ask: []wire.Question{{Skill: "7", Item: "1"}, {Skill: "7", Item: "2"}, {Skill: "7", Item: "3"}, {Skill: "7", Item: "new 5"}},
 			})
-			if noError(t, err); reply.Learned > 0 {
-				return reply
-			}
-		}
-		t.Fatalf("the replica has not loaded %s", learned)
-		return wire.StepReply{}
+			noError(t, err)
+			return reply.Learned > 0
+		})
+		return reply
 	}
 	catalogue := []string{"1", "2", "2.0"}
 	for n := range 40 {

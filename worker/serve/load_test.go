@@ -1,6 +1,7 @@
 package serve_test
 
 import (
+	"errors"
 	"net/http"
 	"regexp"
 	"runtime"
@@ -8,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"cohort/dataplane/support/poll"
 	"cohort/worker/serve"
 )
 
@@ -59,14 +61,11 @@ func TestClose_FinishesAcceptedRequests(t *testing.T) {
 	}
 	rush()
 	queued := regexp.MustCompile(`(?m)^cohort_replica_queue_sequences (\d{4,}|1.*e.*)$`)
-	for deadline := time.Now().Add(time.Minute); ; {
+	poll.Every(0).UntilNoError(t, "a full queue", func() error {
 		a, err := sendRequest(http.MethodGet, "http://"+r.Addr()+"/metrics", "", "")
 		noError(t, err)
 		if queued.MatchString(a.body) {
-			break
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("nothing waits: %s", a.body)
+			return nil
 		}
 		if len(got) == n { // all requests ended before the queue was seen to be full
 			for range n {
@@ -76,7 +75,8 @@ func TestClose_FinishesAcceptedRequests(t *testing.T) {
 			}
 			rush()
 		}
-	}
+		return errors.New(a.body)
+	})
 	http.DefaultClient.CloseIdleConnections()
 	noError(t, r.Close())
 	notTaken := regexp.MustCompile("EOF|reset by peer|broken pipe") // a broken pipe means that the request was still being written

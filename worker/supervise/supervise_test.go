@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"cohort/dataplane/support/poll"
 )
 
 // asWorker is the first argument that makes the test binary act as a worker that runs a command, so that a test can
@@ -127,10 +129,11 @@ func awaitGone(t *testing.T, dir string, within time.Duration, count int) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for deadline := time.Now().Add(within); isRunning(pid); <-time.After(5 * time.Millisecond) {
-			if time.Now().After(deadline) {
-				t.Fatalf("%s: process %d still runs", filepath.Base(name), pid)
-			}
+		// The context sets the timeout, because it may be zero.
+		ctx, cancel := context.WithTimeout(t.Context(), within)
+		defer cancel()
+		if err := poll.Every(5*time.Millisecond).Wait(ctx, func() bool { return !isRunning(pid) }); err != nil {
+			t.Fatalf("%s: process %d still runs", filepath.Base(name), pid)
 		}
 	}
 }

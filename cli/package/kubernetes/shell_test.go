@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"cohort/dataplane/support/poll"
 )
 
 // Paths and addresses on the node; see cluster/run.
@@ -76,15 +78,7 @@ func (s *shell) run(format string, args ...any) string {
 // waitUntil polls until check returns nil. After waitTimeout, it fails the test with check's last error.
 func waitUntil(t *testing.T, what string, check func() error) {
 	t.Helper()
-	for deadline := time.Now().Add(waitTimeout); ; <-time.After(time.Second) {
-		err := check()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("waited %v until %s: %v", waitTimeout, what, err)
-		}
-	}
+	poll.Every(time.Second).Within(waitTimeout).UntilNoError(t, what, check)
 }
 
 func secondsSince(start time.Time) string {

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"cohort/dataplane/support/poll"
 )
 
 // bootWait is the timeout for booting or shutting down a machine, and for the Until function.
@@ -62,11 +64,7 @@ func Boot(t testing.TB, debian string) *Machine {
 // Until polls until done returns true. It fails the test after bootWait.
 func Until(t testing.TB, what string, done func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(bootWait); !done(); <-time.After(100 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within %v: %s", bootWait, what)
-		}
-	}
+	poll.Every(100*time.Millisecond).Within(bootWait).Until(t, what, done)
 }
 
 // Try runs a program on the machine, as root in /root, and returns its combined output.

@@ -6,10 +6,10 @@ import (
 	"net"
 	"net/http/httptest"
 	"testing"
-	"time"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 // overTCP starts a member that listens on loopback. If bootstrap is true, the member bootstraps its own cluster, and
@@ -42,20 +42,9 @@ func overTCP(t testing.TB, id, dir string, bootstrap bool, options ...func(*Conf
 		}
 	})
 	if bootstrap {
-		poll(t, id+" leads", n.IsLeader)
+		poll.Until(t, id+" leads", n.IsLeader)
 	}
 	return n, addr
-}
-
-func poll(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for deadline := time.Now().Add(time.Minute); !ok(); <-tick.C {
-		if time.Now().After(deadline) {
-			t.Fatalf("never: %s", what)
-		}
-	}
 }
 
 func level(t testing.TB, n *Node, to int) {
@@ -82,14 +71,14 @@ func TestTransport_RejectsMembersOfOtherClusters(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	poll(t, "c1 calls c3", strange.Claimed)
+	poll.Until(t, "c1 calls c3", strange.Claimed)
 	if last, _ := fresh.LogIndexes(); last != 0 {
 		t.Errorf("c2 has taken %d entries before it entered", last)
 	}
 	if err := fresh.Enter(lead.Cluster()); err != nil {
 		t.Fatal(err)
 	}
-	poll(t, "c2 has the state of c1", func() bool { return fresh.state.Read().Level() == 2 })
+	poll.Until(t, "c2 has the state of c1", func() bool { return fresh.state.Read().Level() == 2 })
 	if !strange.IsLeader() || strange.state.Read().Level() != 3 {
 		t.Error("c3 has left its own cluster")
 	}
@@ -115,7 +104,7 @@ func TestTransport_FailedTLSHandshakeDoesNotChangeCluster(t *testing.T) {
 	if conn, err := new(tls.Dialer).DialContext(t.Context(), "tcp", l.Addr().String()); err == nil {
 		t.Fatal("the certificate is trusted", conn.Close())
 	}
-	poll(t, "the call is noted", n.Claimed)
+	poll.Until(t, "the call is noted", n.Claimed)
 	if !n.IsLeader() || !n.Provisional() {
 		t.Error("c1 has left its own cluster")
 	}

@@ -13,6 +13,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/atrest/atresttest"
+	"cohort/dataplane/support/poll"
 )
 
 // mention commits a command that contains text but does not change the state.
@@ -122,7 +123,7 @@ func TestCompact_LetsFollowersCatchUp(t *testing.T) {
 	}
 	has := func(n *Node, count int) {
 		t.Helper()
-		poll(t, fmt.Sprint("the follower has ", count), func() bool { return len(n.state.Read().Silences(nil)) == count })
+		poll.Until(t, fmt.Sprint("the follower has ", count), func() bool { return len(n.state.Read().Silences(nil)) == count })
 	}
 	follower := join()
 	silence(t, lead, "1")

@@ -12,6 +12,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
 
+	"cohort/dataplane/support/poll"
 	"github.com/hashicorp/raft"
 )
 
@@ -80,7 +81,7 @@ func TestPropose_RefusesACommandThatPanics(t *testing.T) {
 
 		level(t, leader, 2)
 		for id, n := range g.nodes {
-			poll(t, id+" applies the next command", func() bool { return n.state.Read().Level() == 2 })
+			poll.Until(t, id+" applies the next command", func() bool { return n.state.Read().Level() == 2 })
 		}
 	})
 }

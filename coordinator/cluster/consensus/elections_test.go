@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/dataplane/support/poll"
 )
 
 // lines is a log buffer that a test can read while members write to it.
@@ -54,7 +55,7 @@ func pair(t *testing.T) (c1, c2 *Node, log *lines) {
 	if err := errors.Join(c2.Enter(c1.Cluster()), c1.Admit(t.Context(), Member{Peer{"c2", at}, true})); err != nil {
 		t.Fatal(err)
 	}
-	poll(t, "c2 follows", func() bool {
+	poll.Until(t, "c2 follows", func() bool {
 		id, _ := c2.Leader()
 		voters, err := c2.Voters()
 		return id == "c1" && err == nil && len(voters) == 2
@@ -68,7 +69,7 @@ func TestElections_LeaderLogsUnresponsiveMembersOnStepDown(t *testing.T) {
 	if err := c2.Close(); err != nil {
 		t.Fatal(err)
 	}
-	poll(t, "c1 says why", func() bool { return log.has("level=WARN", "stepping down as leader", `silent="c2 for `) })
+	poll.Until(t, "c1 says why", func() bool { return log.has("level=WARN", "stepping down as leader", `silent="c2 for `) })
 	if c1.IsLeader() {
 		t.Error("c1 still leads")
 	}
@@ -80,7 +81,7 @@ func TestElections_FollowerLogsReasonForElection(t *testing.T) {
 	if err := c1.Close(); err != nil {
 		t.Fatal(err)
 	}
-	poll(t, "c2 says why", func() bool {
+	poll.Until(t, "c2 says why", func() bool {
 		return log.has("level=INFO", "starting an election", "leader=c1", "silent=", "own_pause=")
 	})
 }

@@ -17,6 +17,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/atrest/atresttest"
+	"cohort/dataplane/support/poll"
 )
 
 // member starts the only member of a cluster.
@@ -30,7 +31,7 @@ func member(t *testing.T, dir string, keys *atrest.Keyring) *Node {
 	if err != nil {
 		t.Fatal(err)
 	}
-	poll(t, "it leads", n.IsLeader)
+	poll.Until(t, "it leads", n.IsLeader)
 	return n
 }
 
@@ -172,7 +173,7 @@ func TestInstallSnapshot_WorksBetweenMembersWithDifferentKeys(t *testing.T) {
 	if err := errors.Join(fresh.Enter(lead.Cluster()), lead.Admit(t.Context(), Member{Peer{"c2", at}, true})); err != nil {
 		t.Fatal(err)
 	}
-	poll(t, "c2 has the state of c1", func() bool { return len(fresh.state.Read().Silences(nil)) == 5 })
+	poll.Until(t, "c2 has the state of c1", func() bool { return len(fresh.state.Read().Silences(nil)) == 5 })
 	if got, _ := filepath.Glob(filepath.Join(dir, "snapshots", "*", "state.bin")); len(got) != 1 {
 		t.Errorf("c2 got %v, not a snapshot", got)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"cohort/coordinator/cluster/simnet"
 	"cohort/coordinator/cluster/state"
+	"cohort/dataplane/support/poll"
 )
 
 // hookedTransport lets a test observe and delay a member's messages.
@@ -84,7 +85,7 @@ func (g *group) start(id string, voters []Peer) {
 // leader waits until one of the given members is the leader, and returns it.
 func (g *group) leader(ids ...string) (leader *Node) {
 	g.t.Helper()
-	poll(g.t, "a leader", func() bool {
+	poll.Until(g.t, "a leader", func() bool {
 		for _, id := range ids {
 			if leader = g.nodes[id]; leader.Barrier(g.t.Context()) == nil {
 				return true
@@ -97,7 +98,7 @@ func (g *group) leader(ids ...string) (leader *Node) {
 
 func (g *group) elect(id string) {
 	g.t.Helper()
-	poll(g.t, id+" leads", func() bool {
+	poll.Until(g.t, id+" leads", func() bool {
 		leader := g.leader("c1", "c2", "c3")
 		if leader.id != id {
 			_ = leader.TransferLeadership(g.t.Context(), id) // the next poll tries again
@@ -187,7 +188,7 @@ func TestInstallSnapshot_IsNotRepeatedForALongerLog(t *testing.T) {
 		}
 		level(t, leader, 9)
 		g.net.Heal("c1")
-		poll(t, "the former leader catches up", func() bool { return old.state.Read().Level() == 9 })
+		poll.Until(t, "the former leader catches up", func() bool { return old.state.Read().Level() == 9 })
 		if got := g.snapshots.Load(); got != 1 {
 			t.Errorf("got %d snapshots, want 1", got)
 		}

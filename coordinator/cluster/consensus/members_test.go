@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 // Propose may return before Raft has advanced its AppliedIndex. LogIndexes must count the command as applied anyway.
@@ -29,7 +30,7 @@ func TestAppliedIndex_ExcludesCommandStillBeingApplied(t *testing.T) {
 	if err := n.raft.Barrier(0).Error(); err != nil {
 		t.Fatal(err)
 	}
-	poll(t, "Raft's own entry is applied", func() bool { last, applied := n.LogIndexes(); return applied == last })
+	poll.Until(t, "Raft's own entry is applied", func() bool { last, applied := n.LogIndexes(); return applied == last })
 	n.fsm.applied.Store(before) // simulate that the state machine is still applying the command
 	if _, applied := n.LogIndexes(); applied != before {
 		t.Errorf("entry %d counts as applied, but the state ends at %d", applied, before)

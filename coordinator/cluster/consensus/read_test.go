@@ -7,6 +7,7 @@ import (
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 // propose commits a command that changes nothing.
@@ -24,7 +25,7 @@ func propose(t *testing.T, n *Node) {
 // readAll returns all applied entries.
 func readAll(t *testing.T, n *Node) (all []Entry) {
 	t.Helper()
-	poll(t, "Raft counts what it has answered", func() bool { return n.raft.AppliedIndex() >= n.fsm.applied.Load() })
+	poll.Until(t, "Raft counts what it has answered", func() bool { return n.raft.AppliedIndex() >= n.fsm.applied.Load() })
 	for at := uint64(0); ; {
 		e, ok, err := n.ReadApplied(at)
 		if err != nil {
@@ -73,7 +74,7 @@ func TestCaughtUp_IsFalseAfterRestartUntilLeaderIsContacted(t *testing.T) {
 		t.Fatal(err)
 	}
 	level(t, lead, 3)
-	poll(t, "c2 has the state", func() bool { return first.state.Read().Level() == 3 })
+	poll.Until(t, "c2 has the state", func() bool { return first.state.Read().Level() == 3 })
 	if err := first.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +85,7 @@ func TestCaughtUp_IsFalseAfterRestartUntilLeaderIsContacted(t *testing.T) {
 	if err := lead.Admit(t.Context(), Member{Peer{"c2", at}, false}); err != nil {
 		t.Fatal(err)
 	}
-	poll(t, "c2 has caught up", again.CaughtUp)
+	poll.Until(t, "c2 has caught up", again.CaughtUp)
 	if got := again.state.Read().Level(); got != 3 || !lead.CaughtUp() {
 		t.Errorf("c2 has caught up to level %d; the leader: %t", got, lead.CaughtUp())
 	}
@@ -119,8 +120,8 @@ func TestReadApplied_ReportsEntriesReplacedBySnapshotAsMissing(t *testing.T) {
 	}
 	propose(t, lead)
 	_, want := lead.LogIndexes()
-	poll(t, "c2 has all entries", func() bool { _, applied := fresh.LogIndexes(); return applied >= want })
-	poll(t, "the last entry is read", func() bool { all := readAll(t, fresh); return all[len(all)-1].Index >= want })
+	poll.Until(t, "c2 has all entries", func() bool { _, applied := fresh.LogIndexes(); return applied >= want })
+	poll.Until(t, "the last entry is read", func() bool { all := readAll(t, fresh); return all[len(all)-1].Index >= want })
 	all := readAll(t, fresh)
 	if !all[0].Missing || all[0].Index < 10 || all[len(all)-1].Command == nil {
 		t.Errorf("the follower has %+v", all)

@@ -14,6 +14,7 @@ import (
 	"cohort/coordinator/cluster/simnet"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 // snapshotCorruptions lists ways to corrupt the snapshot in a directory.
@@ -69,7 +70,7 @@ func (c diskCluster) start(id string) (*Node, Peer) {
 func (c diskCluster) startLeader() *Node {
 	c.t.Helper()
 	n, _ := c.start("c1")
-	poll(c.t, "c1 leads", n.IsLeader)
+	poll.Until(c.t, "c1 leads", n.IsLeader)
 	level(c.t, n, wire.FeatureLevel)
 	return n
 }
@@ -96,8 +97,8 @@ func (c diskCluster) compact(n *Node) string {
 // awaitReplacement waits until the follower has the silences of compact and the leader has removed the snapshot.
 func (c diskCluster) awaitReplacement(leader, follower *Node, snapshot string) {
 	c.t.Helper()
-	poll(c.t, "the follower catches up", func() bool { return len(follower.state.Read().Silences(nil)) == 3 })
-	poll(c.t, "the corrupt snapshot is removed", func() bool {
+	poll.Until(c.t, "the follower catches up", func() bool { return len(follower.state.Read().Silences(nil)) == 3 })
+	poll.Until(c.t, "the corrupt snapshot is removed", func() bool {
 		_, err := os.Stat(snapshot)
 		return errors.Is(err, fs.ErrNotExist)
 	})
@@ -146,7 +147,7 @@ func TestReplaceSnapshot_NeedsNoQuorum(t *testing.T) {
 				c.must(c.join(leader, "c3", true).Close())
 				snapshot := c.compact(leader)
 				c.must(lost.Close())
-				poll(t, "c1 steps down", func() bool { return !leader.IsLeader() })
+				poll.Until(t, "c1 steps down", func() bool { return !leader.IsLeader() })
 				if restart {
 					c.must(leader.Close())
 					leader, _ = c.start("c1")
@@ -172,7 +173,7 @@ func TestReplaceSnapshot_KeepsAnIntactSnapshot(t *testing.T) {
 		leader := c.startLeader()
 		c.compact(leader)
 		follower := c.join(leader, "c2", false)
-		poll(t, "the follower catches up", func() bool { return len(follower.state.Read().Silences(nil)) == 3 })
+		poll.Until(t, "the follower catches up", func() bool { return len(follower.state.Read().Silences(nil)) == 3 })
 		if got := leader.LastCorruptSnapshot(); !got.IsZero() {
 			t.Errorf("got a corrupt snapshot at %v, want none", got)
 		}

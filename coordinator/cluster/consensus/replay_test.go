@@ -7,6 +7,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 // These settings turn automatic snapshots off.
@@ -57,7 +58,7 @@ func BenchmarkReplay(b *testing.B) {
 func openAlone(t testing.TB, dir string, snapshots Snapshots) *Node {
 	t.Helper()
 	n, _ := overTCP(t, "c1", dir, true, func(c *Config) { c.Snapshots = snapshots })
-	poll(t, "c1 has caught up", n.CaughtUp)
+	poll.Until(t, "c1 has caught up", n.CaughtUp)
 	return n
 }
 
@@ -97,5 +98,5 @@ func TestSnapshot_IsTakenWhenReplayTimeExceedsLimit(t *testing.T) {
 	n := openAlone(t, t.TempDir(), Snapshots{Every: time.Hour, After: 1 << 40, Replay: time.Minute})
 	level(t, n, wire.FeatureLevel)
 	n.fsm.replay.applying.Store(int64(2 * time.Minute))
-	poll(t, "a snapshot", func() bool { return n.snapshotIndex() > 0 })
+	poll.Until(t, "a snapshot", func() bool { return n.snapshotIndex() > 0 })
 }

@@ -14,6 +14,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 // Raft's pipeline can deadlock; see rpcsInFlight.
@@ -43,7 +44,7 @@ func BenchmarkCommit(b *testing.B) {
 		if err := errors.Join(n.Enter(lead.Cluster()), lead.Admit(b.Context(), Member{Peer{id, at}, true})); err != nil {
 			b.Fatal(err)
 		}
-		poll(b, id+" follows", func() bool { return n.CaughtUp() })
+		poll.Until(b, id+" follows", func() bool { return n.CaughtUp() })
 	}
 	var sent atomic.Int64
 	for _, clients := range []int{1, 64, 512} {

@@ -2,6 +2,7 @@ package gossip_test
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"cohort/coordinator/cluster/gossip"
 	"cohort/coordinator/cluster/simnet"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 // node starts a member on h that keeps trying to join addrs.
@@ -59,16 +61,13 @@ func names(g *gossip.Gossip) []string {
 func await(t *testing.T, g *gossip.Gossip, within time.Duration, want ...string) {
 	t.Helper()
 	start := time.Now()
-	for deadline := start.Add(within); ; <-time.After(50 * time.Millisecond) {
-		d := cmp.Diff(want, names(g))
-		if d == "" {
-			t.Logf("%v after %v", want, time.Since(start))
-			return
+	poll.Every(50*time.Millisecond).Within(within).UntilNoError(t, "the members", func() error {
+		if d := cmp.Diff(want, names(g)); d != "" {
+			return errors.New(d)
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("not within %v: %s", within, d)
-		}
-	}
+		return nil
+	})
+	t.Logf("%v after %v", want, time.Since(start))
 }
 
 // changes returns the pending events as "+NAME" for a live member and "-NAME" for a lost member.

@@ -2,9 +2,11 @@ package gossip
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"testing"
-	"time"
+
+	"cohort/dataplane/support/poll"
 )
 
 func TestHosts_ResolvesHostNamesOfLiveMembers(t *testing.T) {
@@ -56,11 +58,13 @@ func TestFollowAddress_ReplacesStaleAddress(t *testing.T) {
 		Resolve: func(context.Context, string) string { return "127.0.0.1" },
 	})
 	moved.followAddress(t.Context())
-	for deadline := time.Now().Add(time.Minute); hosts.Locate("c1.test:7070") != "127.0.0.1:7070"; moved.Join(other.Addr()) {
-		if time.Now().After(deadline) {
-			t.Fatalf("got %s, want 127.0.0.1:7070", hosts.Locate("c1.test:7070"))
+	poll.UntilNoError(t, "the new address", func() error {
+		if got := hosts.Locate("c1.test:7070"); got != "127.0.0.1:7070" {
+			moved.Join(other.Addr())
+			return fmt.Errorf("got %s, want 127.0.0.1:7070", got)
 		}
-	}
+		return nil
+	})
 	if m, _ := other.Find("coordinator", "c1"); m.HTTP != "c1.test:7070" || m.Raft != "127.0.0.1:7071" || m.Route != "127.0.0.1:7074" {
 		t.Errorf("got %+v, want the name in HTTP and the new address in Raft and Route", m)
 	}

@@ -22,6 +22,7 @@ import (
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/poll"
 )
 
 // note is a record that references a blob named after its text.
@@ -228,17 +229,6 @@ func TestJournal_KeepsRecordsAcrossSealsMergesAndFailures(t *testing.T) {
 	})
 }
 
-func poll(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	ticker, deadline := time.NewTicker(5*time.Millisecond), time.Now().Add(time.Minute)
-	defer ticker.Stop()
-	for ; !holds(); <-ticker.C {
-		if time.Now().After(deadline) {
-			t.Fatal("not in time: ", what)
-		}
-	}
-}
-
 func TestAppend_ReturnsEachWritersResultDuringSealAndMerge(t *testing.T) {
 	t.Parallel()
 	l := newLeader(t.Context(), t)
@@ -261,7 +251,7 @@ func TestAppend_ReturnsEachWritersResultDuringSealAndMerge(t *testing.T) {
 		})
 	}
 	writing.Wait()
-	poll(t, "the tail is short and the segments few", func() bool {
+	poll.Until(t, "the tail is short and the segments few", func() bool {
 		j := l.state.Read().Journal("notes")
 		return j.Last-j.Sealed < tailLength && len(j.Segments) <= 3
 	})

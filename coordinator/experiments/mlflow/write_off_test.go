@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"io"
 	"testing"
-	"time"
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/poll"
 )
 
 // withoutBlob is a store that has lost a blob.
@@ -78,12 +78,8 @@ func TestJournal_RewritesWrittenOffList(t *testing.T) {
 	c.core.Blobs = rest
 	c.apply(wire.CmdWriteOffBlob, wire.WriteOffBlob{Hash: s.Named, Reason: "test"})
 	c.restart()
-	for deadline := time.Now().Add(time.Minute); ; <-time.After(10 * time.Millisecond) {
-		if has, _ := rest.Has(t.Context(), s.Named); has {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("the list %s was not written again", s.Named)
-		}
-	}
+	poll.Until(t, "the list is written again", func() bool {
+		has, _ := rest.Has(t.Context(), s.Named)
+		return has
+	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"cohort/coordinator/ops/audit"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 func BenchmarkRequest(b *testing.B) {
@@ -43,7 +44,7 @@ func BenchmarkAttempts(b *testing.B) {
 				}
 				log.addAt(b, hour, wire.CmdStopJob, wire.StopJob{Job: "last"})
 				stop := follow(b, l, log)
-				poll(b, "all is recorded", func() bool {
+				poll.Until(b, "all is recorded", func() bool {
 					lines := readAll(b, l, audit.Query{From: l.Head().Seq})
 					return len(lines) > 0 && lines[len(lines)-1].On == "last"
 				})

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
@@ -21,6 +20,7 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/ops/audit"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 // raftLog is a fake Raft log. A first index above 1 simulates a compacted log.
@@ -78,21 +78,10 @@ func follow(t testing.TB, l *audit.Log, log audit.RaftLog) (stop func()) {
 	return stop
 }
 
-func poll(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for deadline := time.Now().Add(time.Minute); !ok(); <-tick.C {
-		if time.Now().After(deadline) {
-			t.Fatalf("never: %s", what)
-		}
-	}
-}
-
 // awaitLines waits until the trail has n lines, and returns them.
 func awaitLines(t testing.TB, l *audit.Log, n int) []wire.AuditLine {
 	t.Helper()
-	poll(t, fmt.Sprint(n, " lines"), func() bool { return l.Head().Seq >= uint64(n) })
+	poll.Until(t, fmt.Sprint(n, " lines"), func() bool { return l.Head().Seq >= uint64(n) })
 	return readAll(t, l, audit.Query{})
 }
 
@@ -218,7 +207,7 @@ func TestFullDisk_RejectsStudentReadsAndRecordsWritesLater(t *testing.T) {
 	log.add(t, wire.CmdStopJob, wire.StopJob{Job: "j"})
 	follow(t, l, log)
 	failures, ok := l.Metrics()[0].(prometheus.Counter)
-	poll(t, "the failed write is counted", func() bool { return ok && testutil.ToFloat64(failures) >= 2 })
+	poll.Until(t, "the failed write is counted", func() bool { return ok && testutil.ToFloat64(failures) >= 2 })
 	if err := os.Remove(obstacle); err != nil {
 		t.Fatal(err)
 	}

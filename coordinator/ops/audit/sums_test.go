@@ -12,6 +12,7 @@ import (
 
 	"cohort/coordinator/ops/audit"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/seedtest"
 )
 
@@ -122,7 +123,7 @@ func TestFollow_RecordsSameWritesDespiteCrashes(t *testing.T) {
 		l := open(t, dir, 50_000)
 		stop := follow(t, l, log)
 		enough := l.Head().Seq + 1 + r.Uint64N(8)
-		poll(t, "some lines", func() bool { return l.Head().Seq >= enough })
+		poll.Until(t, "some lines", func() bool { return l.Head().Seq >= enough })
 		stop()
 		if err := l.Close(); err != nil {
 			t.Fatal(err)
@@ -142,7 +143,7 @@ func TestFollow_RecordsSameWritesDespiteCrashes(t *testing.T) {
 	finish := func(dir string) []wire.AuditLine {
 		l := open(t, dir, 50_000)
 		follow(t, l, log)
-		poll(t, "the last entry is recorded", func() bool {
+		poll.Until(t, "the last entry is recorded", func() bool {
 			lines := written(t, l)
 			return len(lines) > 0 && lines[len(lines)-1].On == "last"
 		})

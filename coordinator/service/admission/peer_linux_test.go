@@ -6,7 +6,8 @@ import (
 	"errors"
 	"net"
 	"testing"
-	"time"
+
+	"cohort/dataplane/support/poll"
 )
 
 // A queued request is dropped if its client disconnects. The request's body is unread, so net/http would not cancel the
@@ -17,14 +18,6 @@ func TestAdmit_DropsQueuedRequestOfClosedConnection(t *testing.T) {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
-		}
-	}
-	await := func(what string, done func() bool) {
-		t.Helper()
-		for deadline := time.Now().Add(time.Minute); !done(); elapse(time.Millisecond) {
-			if time.Now().After(deadline) {
-				t.Fatal("timed out waiting for " + what)
-			}
 		}
 	}
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
@@ -43,7 +36,7 @@ func TestAdmit_DropsQueuedRequestOfClosedConnection(t *testing.T) {
 		t.Fatal("an open connection counts as closed")
 	}
 	must(client.Close())
-	await("the close", func() bool { return hasClientGone(ctx) })
+	poll.Until(t, "the close", func() bool { return hasClientGone(ctx) })
 
 	running, l := fill(t, c), c.limiters[Students]
 	result := make(chan error, 1)
@@ -51,7 +44,7 @@ func TestAdmit_DropsQueuedRequestOfClosedConnection(t *testing.T) {
 		_, _, err := c.Admit(ctx, Students, false)
 		result <- err
 	}()
-	await("the request to queue", func() bool {
+	poll.Until(t, "the request to queue", func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		return l.queue.Len() == 1

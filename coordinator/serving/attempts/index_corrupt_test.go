@@ -18,8 +18,8 @@ import (
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/storage/badblock/badblocktest"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/seedtest"
-	"cohort/dataplane/support/sleep"
 )
 
 func flipBit(t *testing.T, path string, offset, bit int) {
@@ -131,9 +131,10 @@ func TestLog_RebuildsCorruptIndex(t *testing.T) {
 	defer rebuilder.Wait()
 	defer cancel()
 	rebuilder.Go(func() { c.rebuildWhenOutdated(ctx) })
-	for err != nil && sleep.For(ctx, 10*time.Millisecond) {
-		_, err = c.HistoryOf(ctx, nil, "ann-ann")
-	}
+	err = poll.Every(10*time.Millisecond).Retry(ctx, func() error {
+		_, err := c.HistoryOf(ctx, nil, "ann-ann")
+		return err
+	})
 	check(t, err)
 	c.record("ann-ann", "1", true) // a retry must be recognized
 	check(t, c.Seal(ctx))

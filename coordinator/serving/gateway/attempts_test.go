@@ -17,6 +17,7 @@ import (
 	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/seedtest"
 )
 
@@ -159,7 +160,7 @@ func TestRecordAttempts_FailsIfLeadershipIsLostAfterCommit(t *testing.T) {
 	r.SetPathValue("student", "ann")
 	answered := make(chan error, 1)
 	go func() { answered <- o.recordAttempts(httptest.NewRecorder(), r) }()
-	until(t, "the attempt is in the log", func() bool { return o.State.Read().AttemptLog().Last == 1 })
+	poll.Until(t, "the attempt is in the log", func() bool { return o.State.Read().AttemptLog().Last == 1 })
 	lose(consensus.ErrNotLeader)
 	if err := <-answered; !errors.Is(err, consensus.ErrNotLeader) {
 		t.Errorf("answered: %v", err)

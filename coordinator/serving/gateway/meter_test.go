@@ -17,6 +17,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 func TestLatencyBucket_UpperBoundIsSlightlyAboveLatency(t *testing.T) {
@@ -124,7 +125,7 @@ func TestLiveStats_CountErrorsForFailedVersionAfterFailover(t *testing.T) {
 	good, dead := newFake(t), newFake(t)
 	o.deploy(deployed(trafficRoutes(50, 50), []*fake{good}, []*fake{dead}))
 	dead.kill()
-	until(t, "a fault of version 2", func() bool {
+	poll.Until(t, "a fault of version 2", func() bool {
 		if status, text, _ := o.send("/invocations", ``); status != http.StatusOK {
 			t.Fatalf("%d %s", status, text)
 		}

@@ -16,6 +16,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 func (o *fakeCluster) get(path string) (int, string, http.Header) {
@@ -161,21 +162,6 @@ func (o *fakeCluster) load(clients int) (sent *atomic.Int64, stop func() []strin
 	}
 }
 
-// until polls ok until it returns true, and fails the test after a minute.
-func until(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	tick := time.NewTicker(time.Millisecond)
-	defer tick.Stop()
-	deadline := time.After(time.Minute)
-	for !ok() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			t.Fatalf("%s: not within a minute", what)
-		}
-	}
-}
-
 // No request fails while replicas are killed and added, or while traffic moves to a new version and back.
 func TestProxy_NoRequestFailsWhenReplicasDieOrTrafficMoves(t *testing.T) {
 	o := newFakeCluster(t, "")
@@ -184,7 +170,7 @@ func TestProxy_NoRequestFailsWhenReplicasDieOrTrafficMoves(t *testing.T) {
 	sent, stop := o.load(6)
 	more := func(asked ...*fake) { // waits until each given replica has received both kinds of request
 		begun := sent.Load()
-		until(t, "100 more requests, and some to each replica", func() bool {
+		poll.Until(t, "100 more requests, and some to each replica", func() bool {
 			return sent.Load() >= begun+100 && !slices.ContainsFunc(asked, func(f *fake) bool { return f.calls.Load() == 0 || f.steps.Load() == 0 })
 		})
 	}
@@ -313,7 +299,7 @@ func TestGateway_MarksResponsesDegradedWithoutLeader(t *testing.T) {
 		t.Errorf("%d %v", status, header)
 	}
 	o.quiet.Store(false)
-	until(t, "no longer degraded", func() bool { _, _, header := o.get("/health"); return header.Get(wire.HeaderDegraded) == "" })
+	poll.Until(t, "no longer degraded", func() bool { _, _, header := o.get("/health"); return header.Get(wire.HeaderDegraded) == "" })
 }
 
 // A request that names no model keeps the model that it was first resolved to, even if another model is deployed during
@@ -348,10 +334,10 @@ func TestProxy_WaitsForReplacementReplica(t *testing.T) {
 	for _, replicas := range [][]*fake{{first}, nil, {second}} {
 		before := sent.Load()
 		if o.deploy(deployed(trafficRoutes(100), replicas)); replicas != nil {
-			until(t, "requests are answered", func() bool { return sent.Load() > before+20 })
+			poll.Until(t, "requests are answered", func() bool { return sent.Load() > before+20 })
 			continue
 		}
-		until(t, "requests wait", func() bool {
+		poll.Until(t, "requests wait", func() bool {
 			before := sent.Load()
 			<-time.After(10 * time.Millisecond)
 			return sent.Load() == before

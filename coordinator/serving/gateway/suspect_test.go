@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"cohort/dataplane/support/poll"
 )
 
 // The leader probes the reported replicas. It marks only the dead replica as unreachable, until that replica is no
@@ -42,7 +44,7 @@ func TestProbe_MarksOnlyDeadReplicaUnreachable(t *testing.T) {
 		t.Error("the leader connected to an address at which no replica is deployed")
 	}
 	o.deploy(deployed(trafficRoutes(100), []*fake{good}))
-	until(t, "the replica that is no longer deployed is forgotten", func() bool { return len(o.Unreachable()) == 0 })
+	poll.Until(t, "the replica that is no longer deployed is forgotten", func() bool { return len(o.Unreachable()) == 0 })
 }
 
 // If one replica hangs, the request is hedged to the other replica.
@@ -70,7 +72,7 @@ func TestHedging_CountsHangingCanaryAsFailed(t *testing.T) {
 	d := deployed(trafficRoutes(50, 50), []*fake{newFake(t)})
 	d.Replicas[2] = []string{hangs.Listener.Addr().String()}
 	o.deploy(d)
-	until(t, "requests for version 2", func() bool {
+	poll.Until(t, "requests for version 2", func() bool {
 		if status, text, header := o.send("/invocations", `{}`); status != http.StatusOK || header.Get(headerVersion) != "1" {
 			t.Fatalf("%d %s of version %s", status, text, header.Get(headerVersion))
 		}

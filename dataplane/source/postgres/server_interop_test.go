@@ -16,6 +16,7 @@ import (
 	"cohort/dataplane/mask"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/source/servers"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/table"
 )
 
@@ -130,13 +131,13 @@ func TestInteropPostgres_ReadsFromLaggingStandby(t *testing.T) {
 	open := servers.ConnectPostgres(t, primary.URL("postgres"))
 	servers.Execute(t, open, "BEGIN; INSERT INTO attempts VALUES (101, 'u', 'i', 's', true, '2024-01-01', 5); SAVEPOINT a; INSERT INTO attempts VALUES (102, 'u', 'i', 's', true, '2024-01-01', 5)")
 	servers.LoadAttempts(t, c, "attempts", 103, 1)
-	servers.Eventually(t, "the standby has the row", rows(101))
+	poll.Until(t, "the standby has the row", rows(101))
 	t.Run("goesOnFromThePrimary", func(t *testing.T) {
 		q := newPuller(t, standby.URL("postgres"), spec)
 		q.last = p.last
 		q.pull(1)
 		servers.Execute(t, open, "COMMIT")
-		servers.Eventually(t, "the standby has all", rows(103))
+		poll.Until(t, "the standby has all", rows(103))
 		q.pull(2)
 		q.pull(0)
 	})
@@ -157,7 +158,7 @@ func TestInteropPostgres_ReadsFromLaggingStandby(t *testing.T) {
 		}
 		saysOnly(t, err, "it may only be lagging behind")
 		servers.Execute(t, copied, "SELECT pg_wal_replay_resume()")
-		servers.Eventually(t, "the standby has caught up", rows(108))
+		poll.Until(t, "the standby has caught up", rows(108))
 		if events, _, err := q.read(p.last); err != nil || len(events) != 5 {
 			t.Errorf("%d events, %v", len(events), err)
 		}

@@ -18,6 +18,7 @@ import (
 	"cohort/dataplane/mask"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/source/servers"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/table"
 )
 
@@ -296,7 +297,7 @@ func readingStops(t *testing.T, url string) {
 	if _, _, err := p.src.Plan(ctx, nil); !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
-	servers.Eventually(t, "no session is left", func() bool {
+	poll.Until(t, "no session is left", func() bool {
 		r, err := c.Exec(context.Background(), "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'cohort' AND datname = current_database()").ReadAll()
 		return err == nil && string(r[0].Rows[0][0]) == "0"
 	})

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"cohort/dataplane/storage/objectstore"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
 )
 
@@ -82,16 +83,16 @@ func awaitListener(t *testing.T, address, log string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	for next := time.NewTicker(20 * time.Millisecond); ; <-next.C {
+	err := poll.Every(20*time.Millisecond).Retry(ctx, func() error {
 		c, err := new(net.Dialer).DialContext(ctx, "tcp", address)
-		if err == nil {
-			_ = c.Close() // nothing was sent
-			return
+		if err != nil {
+			return err
 		}
-		if ctx.Err() != nil {
-			text, _ := os.ReadFile(log)
-			t.Fatalf("the server does not listen: %v\n%s", err, text)
-		}
+		return c.Close()
+	})
+	if err != nil {
+		text, _ := os.ReadFile(log)
+		t.Fatalf("the server does not listen: %v\n%s", err, text)
 	}
 }
 

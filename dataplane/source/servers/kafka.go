@@ -16,6 +16,7 @@ import (
 	"cohort/dataplane/source/kafka/kafkatest"
 	"cohort/dataplane/support/porttest"
 
+	"cohort/dataplane/support/poll"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -131,13 +132,9 @@ func (s *Kafka) await(t testing.TB, log string) {
 	defer client.Close()
 	ctx, stop := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer stop()
-	for tick := time.NewTicker(100 * time.Millisecond); client.Ping(ctx) != nil; {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			out, err := os.ReadFile(log)
-			t.Fatalf("no broker in two minutes: %v\n%s", err, out)
-		}
+	if err := poll.Every(100*time.Millisecond).Retry(ctx, func() error { return client.Ping(ctx) }); err != nil {
+		out, _ := os.ReadFile(log)
+		t.Fatalf("the broker does not respond: %v\n%s", err, out)
 	}
 }
 

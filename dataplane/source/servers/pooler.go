@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"cohort/dataplane/support/poll"
 )
 
 // Pooler starts pgbouncer in transaction pooling mode in front of the server. It returns the URL of the database
@@ -39,7 +41,7 @@ func (s *Postgres) Pooler(t *testing.T, database string) string {
 		_ = cmd.Wait() // the error only reports the signal
 	})
 	url := strings.Replace(s.URL(database), fmt.Sprintf(":%d/", s.Port), fmt.Sprintf(":%d/", port), 1)
-	Eventually(t, "the pooler answers", func() bool {
+	poll.Until(t, "the pooler answers", func() bool {
 		c, err := pgconn.Connect(t.Context(), url)
 		return err == nil && c.Close(t.Context()) == nil
 	})

@@ -19,6 +19,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
 )
 
@@ -116,7 +117,7 @@ func (s *Postgres) Start(options ...string) {
 		s.t.Fatal(err)
 	}
 	s.t.Cleanup(func() { s.Stop(syscall.SIGINT) })
-	Eventually(s.t, "the server answers", func() bool {
+	poll.Until(s.t, "the server answers", func() bool {
 		c, err := pgconn.Connect(s.t.Context(), s.URL("postgres"))
 		if err != nil {
 			return false
@@ -176,21 +177,6 @@ func Execute(t Fatal, c *pgconn.PgConn, sql string) {
 func FreePort(t testing.TB) int {
 	t.Helper()
 	return int(netip.MustParseAddrPort(porttest.Address(t)).Port())
-}
-
-// Eventually polls done, and fails the test after a minute.
-func Eventually(t testing.TB, what string, done func() bool) {
-	t.Helper()
-	deadline := time.After(time.Minute)
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for !done() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			t.Fatalf("not within a minute: %s", what)
-		}
-	}
 }
 
 // AttemptsTable is the SQL that creates a typical table of attempts.

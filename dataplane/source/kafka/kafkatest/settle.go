@@ -4,16 +4,17 @@ package kafkatest
 
 import (
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"cohort/dataplane/support/poll"
 )
 
 // Settle waits until a topic has no open transaction. Brokers write a transaction's end markers after they acknowledge
 // the end to the producer.
 func (b *Broker) Settle(t testing.TB, topic string) {
 	t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); time.Now().Before(deadline); {
+	poll.Until(t, "all transactions have ended", func() bool {
 		stable, err := b.Admin.ListCommittedOffsets(t.Context(), topic)
 		if err != nil {
 			t.Fatal(err)
@@ -27,9 +28,6 @@ func (b *Broker) Settle(t testing.TB, topic string) {
 			o, _ := stable.Lookup(topic, end.Partition)
 			same = same && o.Offset == end.Offset
 		})
-		if same {
-			return
-		}
-	}
-	t.Fatal("a transaction stays open")
+		return same
+	})
 }
