@@ -44,7 +44,9 @@ linters:
     forbidigo:
       forbid:
         - pattern: ^time\.Sleep$
-          msg: wait for what you need, with a deadline
+          msg: wait for a condition with the package poll
+        - pattern: ^(syscall|unix)\.Getrusage$
+          msg: use host.CPUTime or host.PeakMemory
         - pattern: ^(fmt\.Print.*|print|println)$
           msg: write to the io.Writer or slog.Logger that was handed in
     funlen:

@@ -2,9 +2,6 @@ package bench
 
 import (
 	"errors"
-	"fmt"
-	"os"
-	"strings"
 	"sync"
 	"time"
 
@@ -35,32 +32,16 @@ type cpuSample struct {
 	seconds float64
 }
 
-// sampleCPUTime samples a process's CPU time until stop is called. There are no samples on systems without /proc.
+// sampleCPUTime samples a process's CPU time until stop is called. Only Linux provides samples.
 func sampleCPUTime(pid int) (stop func() []cpuSample) {
 	return sampleUntilStopped(func() (cpuSample, error) {
 		at := time.Now().UnixMilli()
-		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-		if err != nil {
-			return cpuSample{}, err
+		used := host.CPUTimeOf(pid)
+		if used == 0 {
+			return cpuSample{}, errors.New("the CPU time is unknown")
 		}
-		seconds, err := parseCPUSeconds(string(stat))
-		return cpuSample{at, seconds}, err
+		return cpuSample{at, used.Seconds()}, nil
 	})
-}
-
-// parseCPUSeconds returns the sum of the user and system time in a /proc/PID/stat file; see proc_pid_stat(5).
-func parseCPUSeconds(stat string) (float64, error) {
-	const (
-		ticksPerSecond = 100 // USER_HZ
-		userField      = 11  // counted from the field after the program's name, which may contain spaces and parentheses
-	)
-	fields := strings.Fields(stat[strings.LastIndexByte(stat, ')')+1:])
-	if len(fields) < userField+2 {
-		return 0, fmt.Errorf("the process status %q has too few fields", stat)
-	}
-	var user, system float64
-	_, err := fmt.Sscan(fields[userField]+" "+fields[userField+1], &user, &system)
-	return (user + system) / ticksPerSecond, err
 }
 
 // sampleUntilStopped calls read at once, then every 20 ms, and once more when stop is called. It skips failed readings.

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"runtime"
 	"sync"
-	"syscall"
 	"time"
 
 	"cohort/dataplane/support/host"
@@ -38,15 +37,6 @@ func Describe() Machine {
 func (m Machine) header() string {
 	return fmt.Sprintf("goos: %s\ngoarch: %s\ncpu: %s\ncores: %d\nmemory: %s\ngo: %s\nkernels: %s\n",
 		m.OS, m.Arch, m.CPU, m.Cores, m.Memory, m.Go, m.Kernels)
-}
-
-// processCPUTime returns the CPU time that this process has used.
-func processCPUTime() time.Duration {
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		return 0
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
 // bandwidth measures memory bandwidth with one copy per thread. It counts both the bytes read and the bytes written.

@@ -56,16 +56,6 @@ func TestJobReport_PairsTheRounds(t *testing.T) {
 	}
 }
 
-func TestParseCPUSeconds_SkipsTheProgramName(t *testing.T) {
-	got, err := parseCPUSeconds("7 (a) b 1) S 1 7 7 0 -1 4194304 90 0 0 0 250 50 9 9 20 0\n")
-	if got != 3 || err != nil {
-		t.Errorf("got %v and error %v, want 3", got, err)
-	}
-	if _, err := parseCPUSeconds("7 (a) S 1"); err == nil {
-		t.Error("got no error for a truncated status")
-	}
-}
-
 func TestRequestPrediction_FailsIfNoModelIsServing(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, "no deployment", http.StatusNotFound)

@@ -24,6 +24,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/host"
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/infer"
 	"cohort/kernels"
@@ -245,7 +246,7 @@ func (s *Serving) do(ctx context.Context, method, url string, body []byte) error
 func (s *Serving) closedLoop(ask func(ctx context.Context, k int) error) func(ctx context.Context) ([]Metric, error) {
 	return func(ctx context.Context) ([]Metric, error) {
 		t := Traffic{start: time.Now()}
-		used := processCPUTime()
+		used := host.CPUTime()
 		var asked atomic.Int64
 		var wg sync.WaitGroup
 		for range s.asked.Clients {
@@ -266,7 +267,7 @@ func (s *Serving) closedLoop(ask func(ctx context.Context, k int) error) func(ct
 func (s *Serving) openLoop(ask func(ctx context.Context, k int) error) func(ctx context.Context) ([]Metric, error) {
 	return func(ctx context.Context) ([]Metric, error) {
 		defer s.client.CloseIdle(0) // close this scenario's connections, or they could add up to more than the open-file limit
-		used := processCPUTime()
+		used := host.CPUTime()
 		return metricsSince(used, StartTraffic(ctx, s.asked.Rate, max(1, int(s.asked.Rate*s.asked.Time.Seconds())), ask).Wait())
 	}
 }
@@ -275,5 +276,5 @@ func (s *Serving) openLoop(ask func(ctx context.Context, k int) error) func(ctx 
 // requests. The CPU time includes the clients, and is barely affected by other load on the machine.
 func metricsSince(used time.Duration, f TrafficSummary) ([]Metric, error) {
 	found, err := f.metrics()
-	return append(found, Metric{"cpu_us", float64((processCPUTime() - used).Microseconds()) / float64(f.Requests)}), err
+	return append(found, Metric{"cpu_us", float64((host.CPUTime() - used).Microseconds()) / float64(f.Requests)}), err
 }

@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -19,6 +18,7 @@ import (
 	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/jobfile/templates"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/host"
 )
 
 // datedLog has the answers of a real course by UTC day.
@@ -73,17 +73,11 @@ type nightlyReplay struct {
 
 func (r *nightlyReplay) liveAUC() float64 { return r.weightedAUC / float64(r.answers) }
 
-func processCPU() time.Duration {
-	var usage syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage) // fails only for invalid arguments
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
-}
-
 // replayYear runs a job file for the 365 nights that follow the log's first day.
 func replayYear(t *testing.T, log datedLog, job string) *nightlyReplay {
 	first := slices.MinFunc(slices.Collect(maps.Keys(log)), time.Time.Compare)
 	sleep(time.Until(first.Add(4 * time.Hour)))
-	before := processCPU()
+	before := host.CPUTime()
 	r := startNightlyReplay(t, job)
 	defer r.close()
 	for k := range 365 {
@@ -93,7 +87,7 @@ func replayYear(t *testing.T, log datedLog, job string) *nightlyReplay {
 			r.logDiskUse(k + 1)
 		}
 	}
-	r.totalCPU = processCPU() - before
+	r.totalCPU = host.CPUTime() - before
 	t.Logf("%d training runs, at most %d versions; live AUC %.4f on %d answers; CPU: %.0f s in runs, %.0f s in all",
 		r.trainings, r.maxVersions, r.liveAUC(), r.answers, r.runsCPU.Seconds(), r.totalCPU.Seconds())
 	return r
@@ -132,9 +126,9 @@ func (r *nightlyReplay) passDay(day time.Time, answers answerBook) {
 	}
 
 	sleep(time.Until(night) - time.Millisecond)
-	before := processCPU()
+	before := host.CPUTime()
 	job := r.awaitRun(night)
-	cost := processCPU() - before
+	cost := host.CPUTime() - before
 	r.runsCPU += cost
 	r.logf("%s: %d ms of CPU; promoted: %s; skipped: %s", job.ID, cost.Milliseconds(), job.Result["promoted"], job.Result["skipped"])
 	if job.Result["skipped"] == nil {

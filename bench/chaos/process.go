@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"cohort/dataplane/support/host"
 )
 
 // A process holds a node's command-line arguments and its current child process.
@@ -123,13 +123,7 @@ func (c *Cluster) CPU(id string) time.Duration {
 	if !c.Runs(id) {
 		return 0
 	}
-	// This is the clock that clock_getcpuclockid(3) returns. /proc has a resolution of only 10 ms.
-	clock := ^int32(c.node(id).cmd.Process.Pid)<<3 | 2
-	var used unix.Timespec
-	if err := unix.ClockGettime(clock, &used); err != nil {
-		return 0
-	}
-	return time.Duration(used.Nano())
+	return host.CPUTimeOf(c.node(id).cmd.Process.Pid)
 }
 
 // PeakMemory returns the maximum resident size of a running node so far, in bytes.

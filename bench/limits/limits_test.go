@@ -17,6 +17,7 @@ import (
 	"cohort/coordinator/serving/scoring"
 	"cohort/coordinator/serving/scoring/scoringtest"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/host"
 	"cohort/dataplane/support/poll"
 )
 
@@ -157,13 +158,11 @@ func (p process) peakMB(b *testing.B) float64 {
 // cpuMS returns the CPU time that the process has used.
 func (p process) cpuMS(b *testing.B) float64 {
 	b.Helper()
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.pid))
-	check(b, err)
-	_, afterName, _ := strings.Cut(string(stat), ") ")
-	var user, system float64 // in ticks of 10 ms, see proc(5)
-	_, err = fmt.Sscan(strings.Join(strings.Fields(afterName)[11:], " "), &user, &system)
-	check(b, err)
-	return 10 * (user + system)
+	used := host.CPUTimeOf(p.pid)
+	if used == 0 {
+		b.Fatalf("process %d has exited", p.pid)
+	}
+	return 1000 * used.Seconds()
 }
 
 func check(b *testing.B, err error) {

@@ -16,6 +16,7 @@ import (
 	"cohort/dataplane/source"
 	"cohort/dataplane/source/kafka/kafkatest"
 	"cohort/dataplane/source/servers"
+	"cohort/dataplane/support/host"
 	"cohort/dataplane/table"
 )
 
@@ -128,7 +129,7 @@ func readRate(t *testing.T, name string, spec settings.Source, n int) {
 		t.Fatal(err)
 	}
 	defer src.Close() //nolint:errcheck // nothing is written to it
-	events, used, start := lake.NewEvents(), servers.ProcessorTime(t), time.Now()
+	events, used, start := lake.NewEvents(), host.CPUTime(), time.Now()
 	plan, _, err := src.Plan(t.Context(), nil)
 	if err != nil {
 		t.Fatal(err)
@@ -139,7 +140,7 @@ func readRate(t *testing.T, name string, spec settings.Source, n int) {
 		t.Fatal(err)
 	}
 	took := time.Since(start)
-	used = servers.ProcessorTime(t) - used
+	used = host.CPUTime() - used
 	t.Logf("%-8s read: %d events in %v (%v of it the plan), %.0f events/s; this process %.2f cores, %.2f µs an event (load %.1f)",
 		name, n, took.Round(time.Millisecond), planned.Round(time.Millisecond), float64(n)/took.Seconds(),
 		used.Seconds()/took.Seconds(), float64(used.Microseconds())/float64(n), servers.Load(t))

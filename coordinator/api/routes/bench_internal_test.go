@@ -7,14 +7,13 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
-	"syscall"
 	"testing"
-	"time"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/host"
 )
 
 // benchState is a state that a benchmark fills with jobs.
@@ -96,16 +95,6 @@ func (l *benchState) finish(name string, number, epochs int) {
 	}
 }
 
-// cpuTime returns this process's CPU time. Unlike wall time, it is barely affected by other load on the machine.
-func cpuTime(b *testing.B) time.Duration {
-	b.Helper()
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		b.Fatal(err)
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
-}
-
 const loopback, elsewhere = "127.0.0.1:1", "192.0.2.1:1"
 
 // measure benchmarks requests from the given client address, and reports the response size.
@@ -114,7 +103,7 @@ func (l *benchState) measure(name, from, path string) {
 		State: l.s, Consensus: leading{}, Progress: NewProgress(), Workers: FakeNode{}, Logger: slog.New(slog.DiscardHandler),
 	})
 	l.b.Run(name, func(b *testing.B) {
-		size, began := 0, cpuTime(b)
+		size, began := 0, host.CPUTime()
 		for b.Loop() {
 			w := httptest.NewRecorder()
 			r := httptest.NewRequestWithContext(b.Context(), http.MethodGet, path, nil)
@@ -126,7 +115,7 @@ func (l *benchState) measure(name, from, path string) {
 			}
 			size = w.Body.Len()
 		}
-		b.ReportMetric((cpuTime(b)-began).Seconds()*1000/float64(b.N), "cpu-ms/op")
+		b.ReportMetric((host.CPUTime()-began).Seconds()*1000/float64(b.N), "cpu-ms/op")
 		b.ReportMetric(float64(size)/1000, "kB/answer")
 	})
 }

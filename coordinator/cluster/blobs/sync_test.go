@@ -6,11 +6,11 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/host"
 )
 
 // fill writes n blobs to each site's disk, and makes the directories look an hour old.
@@ -106,13 +106,6 @@ func TestSync_DoesNotReadUnchangedDirectories(t *testing.T) {
 
 // BenchmarkSync_Idle measures the CPU time of both coordinators, without HTTP, for comparing two equal stores.
 func BenchmarkSync_Idle(b *testing.B) {
-	cpuTime := func() int64 {
-		var u syscall.Rusage
-		if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-			b.Fatal(err)
-		}
-		return u.Utime.Nano() + u.Stime.Nano()
-	}
 	for _, n := range []int{2000, 20_000} {
 		all := cluster(b, 2)
 		fill(b, all, n)
@@ -120,11 +113,11 @@ func BenchmarkSync_Idle(b *testing.B) {
 		for _, old := range []bool{true, false} {
 			all[1].old, all[1].page = old, 1000
 			b.Run(fmt.Sprintf("blobs=%d/listing=%t", n, old), func(b *testing.B) {
-				began := cpuTime()
+				began := host.CPUTime()
 				for b.Loop() {
 					all[0].syncFrom(b, all[1])
 				}
-				b.ReportMetric(float64(cpuTime()-began)/1e6/float64(b.N), "cpu-ms/op")
+				b.ReportMetric(float64(host.CPUTime()-began)/1e6/float64(b.N), "cpu-ms/op")
 			})
 		}
 	}

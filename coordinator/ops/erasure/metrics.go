@@ -1,10 +1,11 @@
 package erasure
 
 import (
-	"syscall"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"cohort/dataplane/support/host"
 )
 
 // Values of the phase label.
@@ -48,16 +49,9 @@ func (m *metrics) collectors() []prometheus.Collector {
 // begin starts measuring a phase, and returns the function that ends the measurement.
 func (m *metrics) begin(phase string) (end func()) {
 	began := time.Now()
-	used := processCPU()
+	used := host.CPUTime()
 	return func() {
 		m.seconds.WithLabelValues(phase).Add(time.Since(began).Seconds())
-		m.cpu.WithLabelValues(phase).Add(max(processCPU()-used, 0).Seconds())
+		m.cpu.WithLabelValues(phase).Add(max(host.CPUTime()-used, 0).Seconds())
 	}
-}
-
-// processCPU returns the CPU time that this process has used.
-func processCPU() time.Duration {
-	var u syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u) // fails only for invalid arguments
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }

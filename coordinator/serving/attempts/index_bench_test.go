@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"syscall"
 	"testing"
 	"time"
 
@@ -15,15 +14,14 @@ import (
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/atrest/atresttest"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/host"
 )
 
 // cpuTime returns the CPU time that the process spends during f.
 func cpuTime(f func()) time.Duration {
-	var before, after syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &before) // fails only for invalid arguments
+	before := host.CPUTime()
 	f()
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &after)
-	return time.Duration(after.Utime.Nano() + after.Stime.Nano() - before.Utime.Nano() - before.Stime.Nano())
+	return host.CPUTime() - before
 }
 
 // BenchmarkIndex produces the figures in DESIGN.md. Run it with -benchtime 1x.

@@ -14,10 +14,8 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -25,6 +23,7 @@ import (
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/mask"
+	"cohort/dataplane/support/host"
 	"cohort/dataplane/support/lru"
 )
 
@@ -216,13 +215,6 @@ func TestFind_ScansIfIndexCannotBeWritten(t *testing.T) {
 	f.wantAnswers("7", 20)
 }
 
-func cpuTime(tb testing.TB) time.Duration {
-	tb.Helper()
-	var u syscall.Rusage
-	check(tb, syscall.Getrusage(syscall.RUSAGE_SELF, &u))
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
-}
-
 // BenchmarkColdRead measures the lookup of an uncached student in datasets of 1 million and 10 million answers.
 func BenchmarkColdRead(b *testing.B) {
 	for _, students := range []int{50_000, 500_000} {
@@ -232,16 +224,16 @@ func BenchmarkColdRead(b *testing.B) {
 			read := func(b *testing.B) {
 				f.students = lru.New(0, func(studentKey, *Past) int64 { return 1 })
 				runtime.GC()
-				began, n := cpuTime(b), 0
+				began, n := host.CPUTime(), 0
 				for ; b.Loop(); n++ {
 					f.wantAnswers(fmt.Sprint(n*7919%students), 20)
 				}
-				b.ReportMetric(float64((cpuTime(b)-began).Microseconds())/float64(n), "cpu-µs/op")
+				b.ReportMetric(float64((host.CPUTime()-began).Microseconds())/float64(n), "cpu-µs/op")
 			}
 			b.Run("scan", read)
-			began := cpuTime(b)
+			began := host.CPUTime()
 			f.indexAll()
-			building, size := cpuTime(b)-began, int64(0)
+			building, size := host.CPUTime()-began, int64(0)
 			for _, x := range f.indexes.byPart {
 				last := x.blocks[len(x.blocks)-1]
 				size += last.offset + last.size

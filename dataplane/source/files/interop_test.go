@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -22,6 +21,7 @@ import (
 	"cohort/dataplane/source/servers"
 	"cohort/dataplane/table"
 
+	"cohort/dataplane/support/host"
 	"github.com/google/go-cmp/cmp"
 )
 
@@ -221,21 +221,12 @@ func TestInteropS3_MeasuresReadRate(t *testing.T) {
 	const n = 1_000_000
 	days := s.Load(t, "log", n, lakeAnswer)
 	l := openDays(t, s.URL("lake", "log"))
-	events, start, used := lake.NewEvents(), time.Now(), processorTime(t)
+	events, start, used := lake.NewEvents(), time.Now(), host.CPUTime()
 	readLake(t, l, nil, events)
 	took := time.Since(start)
-	used = processorTime(t) - used
+	used = host.CPUTime() - used
 	if events.Len() != n {
 		t.Errorf("%d events", events.Len())
 	}
 	t.Logf("%d events of %d days: %.0f events/s, %.0f events a second of one core", n, days, n/took.Seconds(), n/used.Seconds())
-}
-
-func processorTime(t testing.TB) time.Duration {
-	t.Helper()
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		t.Fatal(err)
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }

@@ -23,6 +23,7 @@ import (
 	"cohort/dataplane/source/kafka"
 	"cohort/dataplane/source/kafka/kafkatest"
 	"cohort/dataplane/source/servers"
+	"cohort/dataplane/support/host"
 	"cohort/dataplane/table/logtest"
 )
 
@@ -306,7 +307,7 @@ func TestInteropKafka_MeasuresReadRate(t *testing.T) {
 	var k kafkatest.Taken
 	r := k.Reader(kafkatest.Columns())
 	r.Emit = func(dataplane.Event) error { return nil }
-	before := servers.ProcessorTime(t)
+	before := host.CPUTime()
 	start = time.Now()
 	if err := s.Read(t.Context(), p, r); err != nil {
 		t.Fatal(err)
@@ -315,7 +316,7 @@ func TestInteropKafka_MeasuresReadRate(t *testing.T) {
 	if r.Stats.Kept != int64(n) {
 		t.Errorf("%+v", r.Stats)
 	}
-	used := servers.ProcessorTime(t) - before
+	used := host.CPUTime() - before
 	t.Logf("read %d events at %.0f a second; the reader used %.2f cores, %.2f µs an event", n, float64(n)/took.Seconds(),
 		used.Seconds()/took.Seconds(), used.Seconds()/float64(n)*1e6)
 }

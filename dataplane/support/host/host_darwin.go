@@ -1,6 +1,10 @@
 package host
 
-import "golang.org/x/sys/unix"
+import (
+	"time"
+
+	"golang.org/x/sys/unix"
+)
 
 func totalMemory() int64 {
 	bytes, _ := unix.SysctlUint64("hw.memsize") // 0 after an error
@@ -9,6 +13,9 @@ func totalMemory() int64 {
 
 // peakMemory returns 0, because macOS reports the memory of other processes only through libproc, which needs cgo.
 func peakMemory(int) int64 { return 0 }
+
+// cpuTimeOf returns 0 for the same reason as peakMemory.
+func cpuTimeOf(int) time.Duration { return 0 }
 
 func cpuModel() string {
 	name, _ := unix.Sysctl("machdep.cpu.brand_string") // empty after an error

@@ -4,11 +4,15 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"time"
 )
 
 func totalMemory() int64 { return procSize("/proc/meminfo", "MemTotal") }
 
 func peakMemory(pid int) int64 { return procSize("/proc/"+strconv.Itoa(pid)+"/status", "VmHWM") }
+
+// cpuTimeOf reads the clock that clock_getcpuclockid(3) returns. /proc has a resolution of only 10 ms.
+func cpuTimeOf(pid int) time.Duration { return readCPUClock(^int32(pid)<<3 | 2) }
 
 func cpuModel() string { return procField("/proc/cpuinfo", "model name") }
 

@@ -56,3 +56,21 @@ func memTotalOf(t *testing.T, text string) int64 {
 	}
 	return procSize(file, "MemTotal")
 }
+
+func TestCPUTimeOf_AgreesWithTheProcessItself(t *testing.T) {
+	t.Parallel()
+	before := CPUTime()
+	got := CPUTimeOf(os.Getpid())
+	after := CPUTime()
+	if before <= 0 || got < before || got > after {
+		t.Errorf("got %v, want a positive time between %v and %v", got, before, after)
+	}
+}
+
+func TestCPUTimeOf_IsZeroForMissingProcess(t *testing.T) {
+	t.Parallel()
+	const beyondMaxPID = 1 << 23
+	if got := CPUTimeOf(beyondMaxPID); got != 0 {
+		t.Errorf("got %v, want 0", got)
+	}
+}
