@@ -34,9 +34,10 @@ LINK     := -s -w -X cohort/cli.linkedVersion=$(VERSION) -X cohort/cli.linkedRev
 
 # Many tests wait for processes and timers, so more tests run at once than there are cores. Their live heap is small, so
 # GOGC=400 trades memory for less garbage collection. It also saves a fifth of the compiler's CPU time.
+# RAPID_SEED fixes the inputs of the property tests.
 CORES    := $(shell getconf _NPROCESSORS_ONLN)
 PARALLEL := -parallel $(shell echo $$((2 * $(CORES))))
-TEST     := GOGC=400 $(GO) test -p $(shell echo $$(($(CORES) + ($(CORES) + 1) / 2))) $(PARALLEL)
+TEST     := GOGC=400 RAPID_SEED=$${RAPID_SEED:-1} $(GO) test -p $(shell echo $$(($(CORES) + ($(CORES) + 1) / 2))) $(PARALLEL)
 
 # The pattern ./... does not match hidden directories.
 CI_PACKAGES := ./.ci/runner ./.ci/statements ./.ci/typecheck

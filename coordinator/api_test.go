@@ -170,7 +170,7 @@ func TestAPI_RunsJobFromSubmissionToCompletion(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Stage "left" has two tasks and stage "right" has one. The two cores run two tasks at a time.
-	for due := w.awaitAnyAssignment("s1"); due != nil; due = w.awaitAnyAssignment("s1") {
+	for due := w.awaitAnyAssignment("s1"); len(due) > 0; due = w.awaitAnyAssignment("s1") {
 		for _, a := range due {
 			if _, err := api.Result(ctx, wire.TaskResult{Task: a.Task.ID, Token: a.Task.Token}); err != nil {
 				t.Fatal(err)

@@ -120,7 +120,6 @@ func meanGap(t *testing.T, split string) (gap float64) {
 
 func TestReturningStudents_TimeSplitAUCMatchesLiveAUC(t *testing.T) {
 	t.Parallel()
-	t.Logf("COHORT_SEED=%d", firstQuarter(t))
 	t.Run("time", func(t *testing.T) {
 		t.Parallel()
 		if gap := meanGap(t, "{by: time, test: 7d}"); math.Abs(gap) > reportedError {

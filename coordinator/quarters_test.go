@@ -3,7 +3,6 @@
 package coordinator_test
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"os"
@@ -11,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+
+	"cohort/dataplane/support/seedtest"
 )
 
 // Over many quarters with different students, retraining beats keeping the first model on average, and is never much
@@ -22,7 +23,6 @@ func TestQuarters_RetrainingBeatsKeepingFirstModel(t *testing.T) {
 	if err != nil || count < 1 {
 		t.Fatalf("COHORT_QUARTERS must be a positive number: %v", err)
 	}
-	t.Logf("COHORT_SEED=%d", firstQuarter(t))
 	var all scores
 	worst := 1.0
 	out := t.Output()
@@ -71,9 +71,5 @@ const worstWeek = -0.005
 // firstQuarter returns the seed of the first quarter. Later quarters use consecutive seeds.
 func firstQuarter(t *testing.T) uint32 {
 	t.Helper()
-	s, err := strconv.ParseUint(cmp.Or(os.Getenv("COHORT_SEED"), "1"), 10, 31)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return uint32(s)
+	return uint32(seedtest.Fixed(t))
 }

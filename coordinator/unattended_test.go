@@ -134,7 +134,6 @@ func (y *unattendedYear) passDay(calendar schoolCalendar) {
 // COHORT_WHOLE_YEAR=1 selects the long calendar.
 func TestSchoolYear_TemplatesRetrainUnattended(t *testing.T) {
 	t.Setenv("MASK_KEY", mask.DefaultKey)
-	t.Logf("COHORT_SEED=%d", firstQuarter(t))
 	calendar := shortCalendar()
 	if os.Getenv("COHORT_WHOLE_YEAR") != "" {
 		calendar = wholeCalendar()

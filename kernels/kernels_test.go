@@ -11,7 +11,7 @@ import (
 	"cohort/dataplane/support/seedtest"
 )
 
-// source returns a randomly seeded generator. Set COHORT_SEED to replay a run.
+// source returns a generator with the seed of the test.
 func source(t *testing.T) *rand.Rand {
 	t.Helper()
 	seed := seedtest.Seed(t)

@@ -6,7 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
+
+	"cohort/dataplane/support/seedtest"
 )
 
 // TestBitFlip_KeepsWeightsHashAndSuspendsWorker makes a worker compute wrongly in every step, after its self-test has
@@ -14,7 +15,7 @@ import (
 func TestBitFlip_KeepsWeightsHashAndSuspendsWorker(t *testing.T) {
 	t.Parallel()
 	joinGroup(t, "chaos")
-	first := number(t, "COHORT_SEED", uint64(time.Now().Unix()))
+	first := seedtest.Seed(t)
 	count := number(t, "COHORT_SCHEDULES", 1)
 	l := newLab(t)
 	for seed := first; seed < first+count; seed++ {

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"cohort/dataplane/support/seedtest"
 )
 
 // trialWait is the timeout of one job, including all of its faults.
@@ -153,7 +155,8 @@ func TestMatrix_DetectsNondeterministicFloatSums(t *testing.T) {
 func TestRandomFaults_DoNotChangeWeights(t *testing.T) {
 	t.Parallel()
 	joinGroup(t, "chaos")
-	first, n := number(t, "COHORT_SEED", uint64(time.Now().Unix())), number(t, "COHORT_SCHEDULES", 1)
+	first := seedtest.Seed(t)
+	n := number(t, "COHORT_SCHEDULES", 1)
 	l := newLab(t)
 	for seed := first; seed < first+n; seed++ {
 		t.Run(fmt.Sprintf("COHORT_SEED=%d", seed), func(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"cohort/dataplane/support/seedtest"
 	"cohort/dataplane/support/sleep"
 )
 
@@ -83,7 +84,9 @@ func (q *quorum) train(m Model) string {
 func TestCoordinators_SurviveRandomFaults(t *testing.T) {
 	t.Parallel()
 	joinGroup(t, "chaos-coordinators")
-	first, n, length := number(t, "COHORT_SEED", uint64(time.Now().Unix())), number(t, "COHORT_SCHEDULES", 0), time.Minute
+	first := seedtest.Seed(t)
+	n := number(t, "COHORT_SCHEDULES", 0)
+	length := time.Minute
 	if n == 0 {
 		n, length = 2, 12*time.Second
 	}

@@ -14,13 +14,14 @@ import (
 
 	"cohort/bench/proxy"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/seedtest"
 	"cohort/dataplane/support/sleep"
 )
 
 // forEachSeed runs a subtest for each of the COHORT_SCHEDULES seeds that start at COHORT_SEED.
 func forEachSeed(t *testing.T, run func(t *testing.T, random *rand.Rand)) {
 	t.Helper()
-	first := number(t, "COHORT_SEED", uint64(time.Now().Unix()))
+	first := seedtest.Seed(t)
 	for k := range number(t, "COHORT_SCHEDULES", 1) {
 		t.Run(fmt.Sprintf("COHORT_SEED=%d", first+k), func(t *testing.T) { run(t, rand.New(rand.NewPCG(first+k, 0))) })
 	}

@@ -129,8 +129,9 @@ func TestGPU_MatchesCPUAtLargeHiddenSizes(t *testing.T) {
 		if testing.Short() {
 			steps = min(steps, 2)
 		}
+		first := uint32(seedtest.Seed(t))
 		for n := range steps {
-			seed := uint32(seedtest.Seed(t))
+			seed := first + uint32(n)
 			r := rand.New(rand.NewPCG(uint64(seed), 3))
 			s := kernels.Shape{
 				Skills: 20 + r.IntN(200), Embed: 8 * r.IntN(9), Hidden: []int{100, 128, 200, 256, 64 + r.IntN(300)}[r.IntN(5)], Layers: 1,
@@ -166,8 +167,9 @@ func TestGPU_BF16GradientsApproximateFP32(t *testing.T) {
 		if testing.Short() {
 			steps = 2
 		}
+		first := uint32(seedtest.Seed(t))
 		for n := range steps {
-			seed := uint32(seedtest.Seed(t))
+			seed := first + uint32(n)
 			r := rand.New(rand.NewPCG(uint64(seed), 4))
 			s := kernels.Shape{Skills: 10, Embed: 8, Hidden: []int{1 + r.IntN(40), 64, 100, 200, 256}[n%5], Layers: 1 + r.IntN(2)}
 			some := func() cuda.Limits { // different limits select different launch configurations

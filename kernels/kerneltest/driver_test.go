@@ -208,8 +208,9 @@ func TestGPU_SharingDoesNotChangeResults(t *testing.T) {
 				t.Errorf("it may take %d bytes of %v: %v", d.Limits().Memory, gpus, err)
 			}
 			kept := keepOpen(d)
-			for range 5 {
-				seed := uint32(seedtest.Seed(t))
+			first := uint32(seedtest.Seed(t))
+			for n := range 5 {
+				seed := first + uint32(n)
 				s := kernels.Shape{Skills: 9, Embed: 8, Hidden: []int{128, 64, 33, 8}[k], Layers: 1}
 				seqs := sequences(rand.New(rand.NewPCG(uint64(seed), 7)), s, 16, 12)
 				sameOn(t, kept, d.Limits(), s, seqs, kernels.Dropout{Seed: seed, Rate: 0.2}, true)

@@ -197,8 +197,9 @@ func TestReKTOnGPU_MatchesCPUExactly(t *testing.T) {
 func TestReKTOnGPU_MatchesCPUAtFullSize(t *testing.T) {
 	onEveryGPU(t, func(t *testing.T, device cuda.Device) {
 		t.Helper()
+		first := uint32(seedtest.Seed(t))
 		for n := range max(2, *wide/4) {
-			seed := uint32(seedtest.Seed(t))
+			seed := first + uint32(n)
 			s, lengths := rekt.NewShape(60, 150, 32), []int{200, 200, 1, 77}
 			if n%2 == 1 {
 				s, lengths = rekt.NewShape(3, 5, []int{64, 96, 128, 256}[n/2%4]), []int{12, 3}

@@ -1,14 +1,12 @@
 package shadow
 
 import (
-	"cmp"
 	"math"
 	"math/rand/v2"
-	"os"
-	"strconv"
 	"testing"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/seedtest"
 )
 
 // class describes simulated students, and the two models that predict their answers.
@@ -44,11 +42,7 @@ func (c class) isRolledBack(random *rand.Rand) (rolledBack bool, last *wire.Live
 
 func TestWorse_DistinguishesBadModelsFromUnusualStudents(t *testing.T) {
 	t.Parallel()
-	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("COHORT_SEED"), "1"), 10, 64)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Logf("COHORT_SEED=%d", seed)
+	seed := seedtest.Fixed(t)
 	for name, c := range map[string]struct {
 		class
 		min, max int // accepted range for the number of rollbacks in 50 deployments

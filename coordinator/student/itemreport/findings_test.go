@@ -1,11 +1,9 @@
 package itemreport
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strconv"
 	"testing"
@@ -13,6 +11,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/seedtest"
 )
 
 const (
@@ -28,13 +27,7 @@ type catalogue struct {
 
 func newCatalogue(t *testing.T, run uint64) *catalogue {
 	t.Helper()
-	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("COHORT_SEED"), "1"), 10, 64)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if run == 0 {
-		t.Logf("COHORT_SEED=%d", seed)
-	}
+	seed := seedtest.Fixed(t)
 	c := &catalogue{random: rand.New(rand.NewPCG(seed, run))}
 	for k := range simulatedItems {
 		c.difficulty[k], c.slope[k] = 1.2*c.random.NormFloat64()-0.5, math.Exp(0.35*c.random.NormFloat64())

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"cohort/dataplane/support/seedtest"
+	"cohort/dataplane/support/tiertest"
 )
 
 // recorder keeps the last log line and the last failure.
@@ -17,7 +18,24 @@ type recorder struct {
 func (r *recorder) Logf(format string, args ...any)   { r.log = fmt.Sprintf(format, args...) }
 func (r *recorder) Fatalf(format string, args ...any) { r.failure = fmt.Sprintf(format, args...) }
 
-func TestSeed_IsNewUnlessTheLoggedSettingIsApplied(t *testing.T) {
+func TestSeed_IsFixedForACommit(t *testing.T) {
+	t.Setenv("COHORT_SEED", "")
+	t.Setenv(tiertest.Variable, "")
+	if got := seedtest.Seed(t); got != 1 {
+		t.Errorf("got seed %d, want 1", got)
+	}
+}
+
+func TestFixed_IsFixedForARelease(t *testing.T) {
+	t.Setenv("COHORT_SEED", "")
+	t.Setenv(tiertest.Variable, "release")
+	if got := seedtest.Fixed(t); got != 1 {
+		t.Errorf("got seed %d, want 1", got)
+	}
+}
+
+func TestSeed_IsNewForAReleaseUnlessTheLoggedSettingIsApplied(t *testing.T) {
+	t.Setenv(tiertest.Variable, "release")
 	t.Setenv("COHORT_SEED", "")
 	r := &recorder{TB: t}
 	first := seedtest.Seed(r)

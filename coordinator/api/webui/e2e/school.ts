@@ -24,7 +24,7 @@ const hour = 3_600_000
 const weeks = 6
 
 // randomOf returns a seeded generator of pseudo-random numbers in [0, 1).
-function randomOf(seed: number): () => number {
+export function randomOf(seed: number): () => number {
   let state = Math.imul(seed + 1, 2_654_435_761)
   return () => {
     state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0

@@ -1,11 +1,12 @@
 // Helpers that fill a cluster with data for the screens: training runs, schedules, a canary, students and an
 // alert.
 
-import { randomInt, randomUUID } from 'node:crypto'
+import { randomUUID } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { vi } from 'vitest'
 import type { Cluster } from './cluster'
+import { randomOf } from './school'
 
 export const model = 'algebra'
 
@@ -94,14 +95,16 @@ export function deployCanary(cluster: Cluster): void {
 // chances holds the probability of a correct answer for each skill.
 const chances = [0.95, 0.85, 0.7, 0.5, 0.35]
 
+const random = randomOf(1)
+
 // sendAnswers sends each student's answers one at a time, as an application does.
 export async function sendAnswers(cluster: Cluster, students: string[], answers: number): Promise<void> {
   for (let k = 0; k < answers; k++) {
     await Promise.all(
       students.map(async (who) => {
         const id = randomUUID()
-        const skill = randomInt(chances.length)
-        const attempt = { id, skill: String(1 + skill), correct: Math.random() < (chances[skill] ?? 1) }
+        const skill = Math.floor(random() * chances.length)
+        const attempt = { id, skill: String(1 + skill), correct: random() < (chances[skill] ?? 1) }
         const reply = await fetch(`${cluster.url}/v1/students/${encodeURIComponent(who)}/attempts`, {
           method: 'POST',
           headers: { 'Content-Type': 'application/json' },
