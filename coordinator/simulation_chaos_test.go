@@ -135,13 +135,20 @@ func simulateChaos(t *testing.T, seed uint64) {
 	defer stop()
 	s.injectFaults(rand.New(rand.NewPCG(seed, 4)))
 	s.machines.healDisks() // the clocks are not reset, because correctness must not depend on them
+	s.await("the clients have done enough", 2*time.Minute, s.hasDoneEnough)
 	stop()
 	s.check(training)
 	known, unknown := s.history.Len()
 	t.Logf("%d jobs, %d operations and %d of unknown outcome; %s", len(s.submitted), known, unknown, strings.Join(s.faults, "; "))
-	if len(s.submitted) == 0 || known < 20 {
-		t.Error("the clients have done too little")
-	}
+}
+
+// hasDoneEnough reports whether the history is long enough to check. Some seeds leave the cluster without a leader until
+// the faults end.
+func (s *chaosSimulation) hasDoneEnough() bool {
+	known, _ := s.history.Len()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.submitted) > 0 && known >= 20
 }
 
 // The test injects faults into the coordinators' clocks, disks, network links and processes. No acknowledged write may

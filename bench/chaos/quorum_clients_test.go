@@ -16,6 +16,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/sleep"
 )
 
@@ -128,6 +129,7 @@ func (u *quorumClients) read(c *client.Client) {
 func (u *quorumClients) check() {
 	t := u.q.t
 	t.Helper()
+	poll.Until(t, "the clients have done enough", u.hasDoneEnough)
 	u.stop()
 	u.running.Wait()
 	for _, text := range slices.Sorted(maps.Keys(u.refused)) {
@@ -140,9 +142,15 @@ func (u *quorumClients) check() {
 	known, unknown := u.history.Len()
 	t.Logf("%d jobs; %d operations, and %d of unknown outcome; workers written off: %d",
 		len(u.submitted), known, unknown, u.q.countLines("worker lost"))
-	if len(u.submitted) < 3 || known < 200 {
-		t.Error("the clients have done too little")
-	}
+}
+
+// hasDoneEnough reports whether the history is long enough to check. Some schedules leave the cluster without a quorum for
+// most of their time, so the clients may have to continue after the last fault.
+func (u *quorumClients) hasDoneEnough() bool {
+	known, _ := u.history.Len()
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return len(u.submitted) >= 3 && known >= 200
 }
 
 // checkJobs waits for the jobs and checks that each exists exactly once. A task may be retried only if a worker was
