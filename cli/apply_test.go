@@ -40,10 +40,10 @@ func TestApply_IsIdempotentAndChangesNothingOnInvalidFile(t *testing.T) {
 	url := startCluster(t, 1).URL()
 	files := map[string]string{
 		"alerts.yaml": webhook, "serving.yml": "deployment: {model: algebra}", "notes.txt": "no settings", ".git/config.yaml": "x: 1",
-		"upload.yaml": "name: weekly\ndata: {events: events.csv}\nschedule: {cron: '0 4 * * 1'}\n", "events.csv": "user_id,skill_id,correct\n",
+		"upload.yaml": "name: weekly\ndata: {events: events.csv}\nschedule: {cron: " + dailyAt(4) + "}\n", "events.csv": "user_id,skill_id,correct\n",
 	}
 	for k := range 10 {
-		files[fmt.Sprint("jobs/", k, ".yaml")] = scheduled(fmt.Sprint("job-", k), "'0 4 * * *'")
+		files[fmt.Sprint("jobs/", k, ".yaml")] = scheduled(fmt.Sprint("job-", k), dailyAt(4))
 	}
 	dir := writeDir(t, files)
 	run := func(code int, flags ...string) (changes map[string]string, o outcome) {
@@ -77,10 +77,10 @@ func TestApply_IsIdempotentAndChangesNothingOnInvalidFile(t *testing.T) {
 		t.Errorf("the second time there are changes: %v", changes)
 	}
 	for k := range 10 {
-		rewrite(fmt.Sprint("jobs/", k, ".yaml"), "0 4", "0 5")
+		rewrite(fmt.Sprint("jobs/", k, ".yaml"), dailyAt(4), dailyAt(5))
 	}
 	rewrite("jobs/7.yaml", "schedule", "shedule")
-	if _, o := run(1); !strings.Contains(o.err, `unknown key "shedule"`) || show(t, url, "job-1").When.Cron != "0 4 * * *" {
+	if _, o := run(1); !strings.Contains(o.err, `unknown key "shedule"`) || show(t, url, "job-1").When.Cron != dailyAt(4) {
 		t.Errorf("with a typo: %s", o.err)
 	}
 	run(255, "--dry-run")
@@ -92,7 +92,7 @@ func TestApply_IsIdempotentAndChangesNothingOnInvalidFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	changes, _ := run(0, "--prune")
-	if len(changes) != 11 || changes["schedule job-7"] != apply.Delete || changes["schedule job-6"] != apply.Update || show(t, url, "job-1").When.Cron != "0 5 * * *" {
+	if len(changes) != 11 || changes["schedule job-7"] != apply.Delete || changes["schedule job-6"] != apply.Update || show(t, url, "job-1").When.Cron != dailyAt(5) {
 		t.Error(changes)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-const yearlySchedule = "schedule: '@yearly'\n"
+var dailySchedule = "schedule: " + dailyAt(0) + "\n"
 
 // choirFile returns the job file of a course without a schedule.
 func choirFile(model string, replicas int) string {
@@ -40,7 +40,7 @@ func wantedReplicas(t *testing.T, env []string) (count int) {
 func TestCourse_FollowsTheLatestDecision(t *testing.T) {
 	t.Parallel()
 	env := []string{"COHORT_ADDR=" + startCluster(t, 1).URL()}
-	scheduled := func(replicas int) string { return choirFile("voice", replicas) + yearlySchedule }
+	scheduled := func(replicas int) string { return choirFile("voice", replicas) + dailySchedule }
 	edited := writeDir(t, map[string]string{"job.yaml": scheduled(4)})
 	declared := writeDir(t, map[string]string{
 		"job.yaml": scheduled(5), "serving.yaml": "deployment: {model: voice, version: production}\ndeploy: {replicas: 2}\n",
@@ -65,7 +65,7 @@ func TestCourse_FollowsTheLatestDecision(t *testing.T) {
 		{"apply " + edited, "", 1, "unchanged"},
 		{"apply " + declared, "", 2, ""},
 		{"apply --dry-run " + declared, "", 2, ""},
-		{"job run -", choirFile("piano", 1) + yearlySchedule, 2, "no longer retrains model voice"},
+		{"job run -", choirFile("piano", 1) + dailySchedule, 2, "no longer retrains model voice"},
 	} {
 		o := cohort(t, step.file, env, strings.Fields(step.command)...)
 		if text := o.out + o.err; o.code != 0 || !strings.Contains(text, step.output) {
@@ -81,7 +81,7 @@ func TestCourse_CanBeRetiredAndStartedAgain(t *testing.T) {
 	t.Parallel()
 	env := []string{"COHORT_ADDR=" + startCluster(t, 1).URL()}
 	run := func(command string) outcome {
-		return cohort(t, choirFile("voice", 1)+yearlySchedule, env, strings.Fields(command)...)
+		return cohort(t, choirFile("voice", 1)+dailySchedule, env, strings.Fields(command)...)
 	}
 	for range 2 {
 		run("job run -").expect(t, 0, "")

@@ -16,7 +16,7 @@ func TestJobWarnings_AreShownOnceByEveryCommand(t *testing.T) {
 	)
 	env := []string{"COHORT_ADDR=" + startCluster(t, 1).URL()}
 	once := write(t, "once.yaml", job)
-	scheduled := write(t, "scheduled.yaml", job+"schedule: '@daily'\n")
+	scheduled := write(t, "scheduled.yaml", job+"schedule: "+dailyAt(0)+"\n")
 	for _, args := range [][]string{
 		{"job", "validate", once},
 		{"job", "plan", once},

@@ -57,7 +57,7 @@ func TestManual_ExamplesRun(t *testing.T) {
 	url := startCluster(t, 2).URL()
 	events := simulated(t, simulate.Config{Students: 60, Skills: 5, Answers: 12, Seed: 3})
 	retrain := strings.Replace(pipelineOf(fmt.Sprintf("data: {events: %q, window: 6}", events), "register: {model: dkt, promote: true}", openGates,
-		"deploy: {replicas: 1}", `schedule: {cron: "0 3 * * 1", zone: Europe/Berlin}`), "name: weekly", "name: retrain", 1)
+		"deploy: {replicas: 1}", fmt.Sprintf("schedule: {cron: 0 %d * * 1, zone: Europe/Berlin}", distantHour)), "name: weekly", "name: retrain", 1)
 	cohort(t, "", nil, "job", "run", write(t, "retrain.yaml", retrain), "--addr", url).expect(t, 0, "")
 	u := newUser(t, url)
 	poll.Until(t, "the gateway", func() bool { return u.invoke(t.Context()) == nil })

@@ -30,7 +30,7 @@ func TestSchedule_ContinuesAfterItsExportIsErased(t *testing.T) {
 		"Attempts":         joined,
 		"NumberedAttempts": strings.Replace(joined, "time: at", "time: $row", 1),
 	} {
-		t.Run(name, func(t *testing.T) { checkRunsAfterErasures(t, job+"\nschedule: {cron: '0 3 29 2 *'}\n") })
+		t.Run(name, func(t *testing.T) { checkRunsAfterErasures(t, job+"\nschedule: {cron: "+dailyAt(3)+"}\n") })
 	}
 }
 
@@ -77,7 +77,7 @@ func checkRunsAfterErasures(t *testing.T, job string) {
 // checkEditAfterErasure edits a job file whose uploads were erased, and submits it by following the error's advice.
 func checkEditAfterErasure(t *testing.T, run func(...string) outcome, job string) {
 	submit := func(text string) outcome { return run("job", "run", write(t, "job.yaml", text), "-q") }
-	job = strings.Replace(job, "0 3 29", "0 4 29", 1)
+	job = strings.Replace(job, dailyAt(3), dailyAt(4), 1)
 	const advice = `data.events: "sha256:forgotten", data.events_name: "export.csv"`
 	submit(job).expect(t, 5, advice)
 	submit(strings.Replace(job, "export.csv", "deleted.csv", 1)).expect(t, 4, advice)
@@ -91,7 +91,7 @@ func checkEditAfterErasure(t *testing.T, run func(...string) outcome, job string
 		submit(strings.Replace(job, `events: "sha256:forgotten"`, newExport, 1)).expect(t, 1, refusal)
 	}
 	submit(job).expect(t, 0, "")
-	if got := run("schedule", "list").out; !strings.Contains(got, "0 4 29") {
+	if got := run("schedule", "list").out; !strings.Contains(got, dailyAt(4)) {
 		t.Errorf("got %q, want the edited cron expression", got)
 	}
 }

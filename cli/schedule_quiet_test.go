@@ -22,7 +22,7 @@ func TestLists_ShowSkippedTrainingAndRemainingVersions(t *testing.T) {
 		}
 	}
 	export := fmt.Sprintf("data: {events: %q, %s}", write(t, "export.csv", lessonLog(1)), lessonColumns)
-	job := pipelineOf(export, "register: {model: latin}", "schedule: {cron: '0 3 29 2 *', min_new: 0.05}")
+	job := pipelineOf(export, "register: {model: latin}", "schedule: {cron: "+dailyAt(3)+", min_new: 0.05}")
 	run("job", "run", write(t, "job.yaml", job), "-q")
 	run("schedule", "trigger", "weekly", "-q")
 

@@ -8,8 +8,15 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/crontest"
 	"cohort/dataplane/support/poll"
 )
+
+// These tests use the real clock, so their schedules fire in an hour that is far away.
+var distantHour = crontest.DistantHour()
+
+// dailyAt returns a cron expression for a minute of distantHour.
+func dailyAt(minute int) string { return fmt.Sprintf("%d %d * * *", minute, distantHour) }
 
 func scheduled(name, when string) string {
 	return fmt.Sprintf("name: %s\nkind: graph\nschedule: %s\nstages: [{name: a, kind: noop}]\n", name, when)
@@ -32,7 +39,7 @@ func TestSchedule_CanBeCreatedPausedTriggeredAndBackfilled(t *testing.T) {
 		t.Helper()
 		return cohort(t, stdin, []string{"USER=ann"}, append(args, "--addr", url)...)
 	}
-	o := run(scheduled("nightly", "{cron: '30 2 * * *', zone: Europe/Berlin, finish_by: 6h}"), "job", "run", "-", "-o", "json")
+	o := run(scheduled("nightly", "{cron: "+dailyAt(2)+", zone: Europe/Berlin, finish_by: 6h}"), "job", "run", "-", "-o", "json")
 	o.expect(t, 0, "schedule nightly is stored; next: ")
 	j := final(t, o)
 	if j.Status != wire.Done || j.Schedule != "nightly" || !strings.HasPrefix(j.ID, "nightly-t2") || j.At == 0 {
@@ -43,9 +50,9 @@ func TestSchedule_CanBeCreatedPausedTriggeredAndBackfilled(t *testing.T) {
 		t.Errorf("got %+v", s)
 	}
 
-	run(scheduled("nightly", "'0 4 * * *'"), "job", "run", "-", "--check-index", "1").expect(t, 5, "schedule nightly has changed")
-	run(scheduled("nightly", "'0 4 * * *'"), "job", "run", "-", "-q", "--check-index", fmt.Sprint(s.ModifyIndex)).expect(t, 0, "")
-	if again := show(t, url, "nightly"); again.When.Cron != "0 4 * * *" || again.Next == s.Next || len(again.History) != 2 || again.CreateIndex != s.CreateIndex {
+	run(scheduled("nightly", dailyAt(4)), "job", "run", "-", "--check-index", "1").expect(t, 5, "schedule nightly has changed")
+	run(scheduled("nightly", dailyAt(4)), "job", "run", "-", "-q", "--check-index", fmt.Sprint(s.ModifyIndex)).expect(t, 0, "")
+	if again := show(t, url, "nightly"); again.When.Cron != dailyAt(4) || again.Next == s.Next || len(again.History) != 2 || again.CreateIndex != s.CreateIndex {
 		t.Errorf("the second file: %+v", again)
 	}
 
@@ -53,7 +60,7 @@ func TestSchedule_CanBeCreatedPausedTriggeredAndBackfilled(t *testing.T) {
 		t.Errorf("got %+v", o)
 	}
 	run("", "schedule", "pause", "nightly").expect(t, 5, "already paused")
-	if o := run("", "schedule", "list"); !strings.Contains(o.out, "nightly  0 4 * * *  UTC   paused  ") || !strings.Contains(o.out, "done") {
+	if o := run("", "schedule", "list"); !strings.Contains(o.out, "nightly  "+dailyAt(4)+"  UTC   paused  ") || !strings.Contains(o.out, "done") {
 		t.Errorf("got %s", o.out)
 	}
 	if o := run("", "schedule", "list", "-q"); o.out != "nightly\n" {
@@ -75,12 +82,12 @@ func TestSchedule_CanBeCreatedPausedTriggeredAndBackfilled(t *testing.T) {
 		t.Errorf("the backfill: %+v", b)
 	}
 	o = run("", "schedule", "show", "nightly")
-	for _, part := range []string{"nightly  0 4 * * *  UTC\n", "catchup last, overlap skip\n", "trigger  nightly-t2", "nightly-b1  done", "2026-01-01 00:00 UTC to 2026-01-08 00:00 UTC  7     0"} {
+	for _, part := range []string{"nightly  " + dailyAt(4) + "  UTC\n", "catchup last, overlap skip\n", "trigger  nightly-t2", "nightly-b1  done", "2026-01-01 00:00 UTC to 2026-01-08 00:00 UTC  7     0"} {
 		if !strings.Contains(o.out, part) {
 			t.Errorf("show does not say %q:\n%s", part, o.out)
 		}
 	}
-	if o := run("", "job", "status", "nightly-b1-20260103T0400Z"); o.code != 0 {
+	if o := run("", "job", "status", fmt.Sprintf("nightly-b1-20260103T%02d04Z", distantHour)); o.code != 0 {
 		t.Errorf("got %+v", o)
 	}
 	run("", "schedule", "delete", "nightly", "--check-index", "1").expect(t, 5, "has changed")
@@ -100,7 +107,7 @@ func TestSchedule_DoesNotStoreSetOverrides(t *testing.T) {
 		}
 		return cohort(t, file, nil, args...)
 	}
-	file := scheduled("nightly", "'30 2 * * *'")
+	file := scheduled("nightly", dailyAt(2))
 	o := run(file, "priority=7")
 	o.expect(t, 0, "schedule nightly is stored")
 	if j := final(t, o); j.Priority != 7 || j.Status != wire.Done {
@@ -110,7 +117,7 @@ func TestSchedule_DoesNotStoreSetOverrides(t *testing.T) {
 	if before.Priority != 0 {
 		t.Errorf("stored with the settings of a run: %+v", before)
 	}
-	o = run(scheduled("nightly", "'0 5 * * *'"), "priority=8")
+	o = run(scheduled("nightly", dailyAt(5)), "priority=8")
 	o.expect(t, 0, "schedule nightly keeps its settings")
 	if j := final(t, o); j.Priority != 8 {
 		t.Errorf("the run: %+v", j)
@@ -119,8 +126,8 @@ func TestSchedule_DoesNotStoreSetOverrides(t *testing.T) {
 		t.Errorf("%+v has become %+v", before, after)
 	}
 	cohort(t, file, nil, "job", "run", "-", "--set", "priority=8", "--check-index", "1", "--addr", url).expect(t, 5, "schedule nightly has changed")
-	run(file, "schedule.cron=0 6 * * *", "priority=9").expect(t, 0, "schedule nightly is stored")
-	if s := show(t, url, "nightly"); s.When.Cron != "0 6 * * *" || s.Priority != 0 {
+	run(file, "schedule.cron="+dailyAt(6), "priority=9").expect(t, 0, "schedule nightly is stored")
+	if s := show(t, url, "nightly"); s.When.Cron != dailyAt(6) || s.Priority != 0 {
 		t.Errorf("another time: %+v", s)
 	}
 	whole := strings.Replace(file, "nightly", "other", 1)
@@ -135,7 +142,7 @@ func TestScheduleTrigger_RejectsOrQueuesOverlappingRun(t *testing.T) {
 		return cohort(t, stdin, nil, append(args, "--addr", url)...)
 	}
 	idle := func(name, overlap string) string {
-		return fmt.Sprintf("name: %s\nkind: graph\nschedule: {cron: '@yearly', overlap: %s}\nstages: [{name: a, kind: idle}]\n", name, overlap)
+		return fmt.Sprintf("name: %s\nkind: graph\nschedule: {cron: %s, overlap: %s}\nstages: [{name: a, kind: idle}]\n", name, dailyAt(0), overlap)
 	}
 	first := strings.TrimSpace(run(idle("skip", "skip"), "job", "run", "-", "-d", "-q").out)
 	run("", "schedule", "trigger", "skip").expect(t, 5, first+" is still running (overlap: skip)")
@@ -157,7 +164,7 @@ func TestScheduleTrigger_RejectsOrQueuesOverlappingRun(t *testing.T) {
 func TestScheduleCommands_RejectInvalidArguments(t *testing.T) {
 	t.Parallel()
 	url := startCluster(t, 1).URL()
-	cohort(t, scheduled("s", "'0 0 1 1 *'"), nil, "job", "run", "-", "-q", "--addr", url).expect(t, 0, "")
+	cohort(t, scheduled("s", fmt.Sprintf("0 %d 1 1 *", distantHour)), nil, "job", "run", "-", "-q", "--addr", url).expect(t, 0, "")
 	for _, c := range []struct {
 		line string
 		code int
@@ -194,7 +201,7 @@ func TestScheduleCommands_RejectInvalidArguments(t *testing.T) {
 func TestBackfill_CanBeStopped(t *testing.T) {
 	t.Parallel()
 	url := startCluster(t, 1).URL()
-	idle := "name: s\nkind: graph\nschedule: '@daily'\nstages: [{name: a, kind: idle}]\n"
+	idle := "name: s\nkind: graph\nschedule: " + dailyAt(0) + "\nstages: [{name: a, kind: idle}]\n"
 	cohort(t, idle, nil, "job", "run", "-", "-d", "-q", "--addr", url).expect(t, 0, "")
 	cohort(t, "", nil, "schedule", "backfill", "s", "--from", "2026-01-01", "--to", "2026-02-01", "--priority", "7", "--stop-on-failure", "--addr", url).expect(t, 0, "")
 	poll.Until(t, "the backfill starts", func() bool { return show(t, url, "s").Backfills[0].Running == 1 })

@@ -12,6 +12,7 @@ func TestJobInitCourse_DeploysTheStarterOnAnEmptyCluster(t *testing.T) {
 	url := startCluster(t, 1).URL()
 	env := []string{"COHORT_ADDR=" + url}
 	template := cohort(t, "", nil, "job", "init", "course").out
+	template = strings.Replace(template, "0 3 * * *", dailyAt(0), 1)
 	for _, c := range []struct {
 		args []string
 		code int

@@ -17,6 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/crontest"
 )
 
 // binaryBefore returns the binary of the previous release.
@@ -80,7 +81,7 @@ func (s *site) fill() {
 	s.train(1, gatesOpen, "correct")
 	s.do("deploy", "start", served+"@1", "-q", "--p99", "0s", "--calibration", "0")
 	path := filepath.Join(s.t.TempDir(), "nightly.yaml")
-	text := "name: nightly\nkind: graph\nschedule: {cron: '0 3 1 1 *'}\nstages: [{name: one, kind: noop}]\n"
+	text := "name: nightly\nkind: graph\nschedule: " + crontest.Daily() + "\nstages: [{name: one, kind: noop}]\n"
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		s.t.Fatal(err)
 	}

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"time"
 
 	"cohort/bench/chaos"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/crontest"
 )
 
 const (
@@ -77,7 +77,7 @@ func (c *cluster) startNodes(ctx context.Context) error {
 
 // deployCourses submits the job file of each course, and waits for the jobs.
 func (c *cluster) deployCourses(ctx context.Context) error {
-	hour := time.Now().UTC().Add(12 * time.Hour).Hour() // no scheduled run starts during the measurement
+	hour := crontest.DistantHour() // no scheduled run starts during the measurement
 	var jobs []string
 	for k := range c.courses {
 		reply, err := c.API.Submit(ctx, fmt.Sprintf(courseFile, courseName(k), hour))

@@ -16,12 +16,14 @@ import (
 	"testing"
 	"time"
 
+	"cohort/dataplane/support/crontest"
 	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
 )
 
 // TestTutorials_RunAsWritten types each tutorial's commands into one bash session, and compares their output with the
-// page (see wildcard). Only the ports differ from the page. COHORT_UPDATE=1 rewrites the output that is out of date.
+// page (see wildcard). Only the ports and the hours of schedules differ from the page. COHORT_UPDATE=1 rewrites the
+// output that is out of date.
 func TestTutorials_RunAsWritten(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"quickstart", "own-data", "new-course", "cluster"} {
@@ -112,13 +114,20 @@ func replacePorts(t *testing.T, page string) (toFree, fromFree *strings.Replacer
 	return strings.NewReplacer(to...), strings.NewReplacer(from...)
 }
 
+// postponeSchedule edits a command that prints the course template, so that no scheduled run starts during the tutorial.
+func postponeSchedule(command string) string {
+	const printTemplate = "cohort job init course"
+	edit := fmt.Sprintf(` | sed 's/cron: "[^"]*"/cron: "%s"/'`, crontest.Daily())
+	return strings.Replace(command, printTemplate, printTemplate+edit, 1)
+}
+
 // runStep runs a step's command. The tutorials tell the reader to repeat "cohort node" commands until the cluster has
 // settled, so runStep retries them too.
 func (sh *shell) runStep(s step) (output []string, status string) {
 	sh.t.Helper()
 	// After a timeout, the caller reports the last output.
 	_ = poll.Every(200*time.Millisecond).Within(45*time.Second).Wait(sh.t.Context(), func() bool {
-		output, status = sh.runCommand(s.command)
+		output, status = sh.runCommand(postponeSchedule(s.command))
 		settled := status == "0" && matches(s.output, output)
 		return settled || !strings.HasPrefix(s.command, "cohort node ")
 	})

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { awaitScreen, launch } from './browser'
 import { Cluster } from './cluster'
 import { Provider } from './provider'
+import { daily } from './schedule'
 
 const provider = new Provider()
 let cluster: Cluster
@@ -13,7 +14,7 @@ let job: string
 beforeAll(async () => {
   await provider.start()
   ;[cluster, browser] = await Promise.all([Cluster.guarded(provider.url), launch()])
-  cluster.submit('name: nightly\nkind: graph\nschedule: "@daily"\nstages: [{name: a, kind: noop}]\n')
+  cluster.submit(`name: nightly\nkind: graph\nschedule: ${daily}\nstages: [{name: a, kind: noop}]\n`)
   job = cluster.submit('name: waits\nkind: graph\nstages: [{name: a, kind: noop}]\n') // stays pending
 }, 60_000)
 

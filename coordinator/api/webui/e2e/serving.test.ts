@@ -3,6 +3,7 @@ import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { awaitScreen, expectAccessible, launch } from './browser'
 import { Cluster } from './cluster'
+import { daily, distantHour } from './schedule'
 import { countAnswers, deployCanary, model, sendAnswers } from './showcase'
 
 const markup = '<img src=x onerror=document.body.remove()>'
@@ -85,9 +86,7 @@ test('names of students and skills stay text', async () => {
 })
 
 test('a backfill says what it runs, and then runs it', async () => {
-  cluster.submit(
-    'name: nightly\nkind: graph\nschedule: {cron: "0 3 * * *"}\nstages: [{name: a, kind: noop}]\n',
-  )
+  cluster.submit(`name: nightly\nkind: graph\nschedule: ${daily}\nstages: [{name: a, kind: noop}]\n`)
   await show('schedules', 'Schedules')
   await expect
     .poll(() => page.getByRole('list', { name: 'Next runs of nightly' }).getByRole('listitem').count())
@@ -97,16 +96,15 @@ test('a backfill says what it runs, and then runs it', async () => {
   await dialog.getByLabel('First day').fill('2026-03-01')
   await dialog.getByLabel('Last day').fill('2026-03-03')
   await dialog.getByRole('button', { name: 'Preview' }).click()
-  await dialog.getByText('The backfill starts 3 runs, from Sun 1 Mar, 03:00 to Tue 3 Mar, 03:00').waitFor()
+  const at = `${String(distantHour).padStart(2, '0')}:00`
+  await dialog.getByText(`The backfill starts 3 runs, from Sun 1 Mar, ${at} to Tue 3 Mar, ${at}`).waitFor()
   await dialog.getByRole('button', { name: 'Backfill' }).click()
   await page.getByText('3 of 3 runs done').waitFor()
   await expectAccessible(page)
 })
 
 test('what is refused says why', async () => {
-  cluster.submit(
-    'name: endless\nkind: graph\nschedule: {cron: "0 3 * * *"}\nstages: [{name: a, kind: idle, tasks: 1}]\n',
-  )
+  cluster.submit(`name: endless\nkind: graph\nschedule: ${daily}\nstages: [{name: a, kind: idle, tasks: 1}]\n`)
   await confirm('Run now endless', 'Run now')
   await page.getByRole('alert').filter({ hasText: 'endless' }).waitFor()
 })

@@ -6,6 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { vi } from 'vitest'
 import type { Cluster } from './cluster'
+import { daily, distantHour } from './schedule'
 import { randomOf } from './school'
 
 export const model = 'algebra'
@@ -65,7 +66,7 @@ export function runGrid(cluster: Cluster, name: string, runs = 20): string[] {
 
 // weekly returns a scheduled pipeline that promotes and deploys its model if it beats production.
 export function weekly(epochs: number, deploy = 'deploy: {replicas: 1}'): string {
-  const more = `register: {model: ${model}, promote: true}\n${deploy}\nschedule: {cron: "0 3 * * 1"}`
+  const more = `register: {model: ${model}, promote: true}\n${deploy}\nschedule: {cron: "0 ${distantHour} * * 1"}`
   return version('weekly', epochs, more)
 }
 
@@ -179,7 +180,7 @@ export async function fillCluster(cluster: Cluster, runs?: number): Promise<void
   cluster.run('job', 'note', 'rates', 'for the spring term')
   refuseWeekly(cluster)
   failJob(cluster)
-  const nightly = `kind: pipeline\nschedule: {cron: "0 3 * * *", zone: Europe/Berlin}\nvalidate: {min_events: 7000}`
+  const nightly = `kind: pipeline\nschedule: {cron: "${daily}", zone: Europe/Berlin}\nvalidate: {min_events: 7000}`
   cluster.runJob(train('nightly', 'epochs: 3').replace('\n', `\n${nightly}\n`))
   const range = ['--from', dayOf(Date.now() - 8 * day), '--to', dayOf(Date.now())]
   cluster.run('schedule', 'backfill', 'nightly', ...range, '--parallel', '2')
