@@ -93,7 +93,7 @@ func systemSuites() []suite {
 	suites := []suite{
 		{
 			name: "processes", about: "real processes that are killed, paused, partitioned and upgraded", coverage: true,
-			command: ".ci/gotest ./bench/chaos",
+			command: "((EUID != 0)) || .ci/apt-install ip=iproute2 curl=curl; .ci/gotest ./bench/chaos",
 		},
 		{
 			name: "journeys", about: "the installed binary as an unprivileged user in an unusual environment",
