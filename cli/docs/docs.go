@@ -24,9 +24,9 @@ func contents() (parts []string, topics [][]string) {
 	return []string{"Tutorials", "How-to guides", "Reference", "Concepts"}, [][]string{
 		{"quickstart", "own-data", "new-course", "cluster"},
 		{
-			"data", "datasets", "tuning", "distributed-training", "gpu", "checkpoints", "schedules", "gitops", "deployment", "serving",
-			"students", "items", "web-ui", "mlflow", "python", "onnx", "systemd", "docker", "kubernetes", "tls", "authentication", "operations",
-			"capacity", "backup", "upgrades", "monitoring", "erasure", "troubleshooting",
+			"data", "columns", "datasets", "tuning", "distributed-training", "gpu", "checkpoints", "schedules", "gitops", "deployment",
+			"serving", "students", "items", "web-ui", "mlflow", "python", "onnx", "systemd", "docker", "kubernetes", "tls", "authentication",
+			"operations", "capacity", "backup", "upgrades", "monitoring", "erasure", "troubleshooting",
 		},
 		{"jobs", "configuration", "commands", "cli", "rest-api", "student-api", "metrics", "alerts", "limits", "glossary", "benchmarks"},
 		{"progress", "rekt", "architecture", "reproducibility", "high-availability", "evaluation", "security", "compatibility"},

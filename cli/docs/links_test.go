@@ -81,16 +81,13 @@ func checkMentions(t *testing.T, path string) {
 	}
 }
 
-func TestPages_StayWithinTheWordLimit(t *testing.T) {
-	const limit = 35_000
-	words := 0
+func TestGuides_StayWithinTheWordLimit(t *testing.T) {
+	const limit = 1500
 	for _, p := range docs.Pages() {
-		if !strings.HasPrefix(p.Text, "<!-- Generated ") {
-			words += len(strings.Fields(p.Text))
+		words := len(strings.Fields(p.Text))
+		if p.Part != "Reference" && words > limit {
+			t.Errorf("%s.md has %d words, want at most %d; split the page instead of compressing its sentences", p.Name, words, limit)
 		}
-	}
-	if words > limit {
-		t.Errorf("the pages that are not generated have %d words, want at most %d", words, limit)
 	}
 }
 
