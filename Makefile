@@ -2,7 +2,6 @@
 # The help, run, build and install targets must also work on macOS, which has GNU make 3.81, bash 3.2 and BSD's tools.
 SHELL := /bin/bash
 GO    ?= go
-TOOL  := GOGC=400 GOMEMLIMIT=4GiB $(GO) tool -modfile=.ci/tools.mod
 
 # The data directory, event log, split and fold for `make run`. Without EVENTS, it simulates students.
 DATA    ?=
@@ -113,11 +112,11 @@ check: lint test ## run lint and test; do this before a commit
 
 lint: ## check the style of statements, run golangci-lint, and check that go.mod is tidy
 	$(GO) run ./.ci/statements
-	$(TOOL) golangci-lint run ./... $(CI_PACKAGES)
+	.ci/golangci-lint run ./... $(CI_PACKAGES)
 	$(GO) mod tidy -diff
 
 fmt: ## format with gofumpt and goimports
-	$(TOOL) golangci-lint fmt
+	.ci/golangci-lint fmt
 
 # The file in which `make bench` saves its results.
 RESULT ?= bin/bench-$(shell date +%F-%H%M%S).txt

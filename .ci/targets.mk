@@ -21,7 +21,7 @@ screens: build # save screenshots of the web UI with a sample cluster in bin/scr
 
 SBOM = bin/cohort.cdx.json
 sbom: $(BUILD) # write a CycloneDX SBOM of the binary's modules and licences to bin/cohort.cdx.json
-	$(TOOL) cyclonedx-gomod bin -json -licenses -std -notimestamp -noserial -version $(VERSION) -output $(SBOM) bin/cohort
+	"$$(.ci/tool cyclonedx-gomod)" bin -json -licenses -std -notimestamp -noserial -version $(VERSION) -output $(SBOM) bin/cohort
 
 ## Benchmarks
 
@@ -49,7 +49,7 @@ bench-instructions: # count the instructions of the products and of a step, with
 OLD ?=
 NEW ?=
 benchcmp: # compare two results: make benchcmp OLD=bin/a.txt NEW=bin/b.txt
-	@$(TOOL) benchstat $(OLD) $(NEW)
+	@"$$(.ci/tool benchstat)" $(OLD) $(NEW)
 
 # The libraries to compare with: Debian's oneDNN, and the newest PyTorch from PyPI unless TORCH=torch==2.16.0 pins it.
 TORCH ?= torch

@@ -26,7 +26,7 @@ type suite struct {
 func allSuites() []suite {
 	build := suite{
 		name: "build", about: "the binary and the test tools, so that the lanes do not both compile them",
-		command: "make build; GOGC=400 go tool -modfile=.ci/tools.mod -n gotestsum > /dev/null",
+		command: "make build; .ci/tool gotestsum > /dev/null",
 	}
 	kubernetes := suite{ // runs alone, because coordinators in pods lose their leader if no core is idle
 		name: "kubernetes", about: "the Helm chart on a real single-node Kubernetes",
