@@ -42,10 +42,10 @@ TEST     := GOGC=400 RAPID_SEED=$${RAPID_SEED:-1} $(GO) test -p $(shell echo $$(
 CI_PACKAGES := ./.ci/runner ./.ci/statements ./.ci/typecheck
 
 .DEFAULT_GOAL := help
-.PHONY: help run test test-all soak kubernetes suites lint build build-gpu image install dist packages check fmt bench clean
+.PHONY: help run test test-all test-release soak kubernetes suites lint build build-gpu image install dist packages check fmt bench clean
 
 help: ## list these targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-12s%s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "%-14s%s\n", $$1, $$2 }' Makefile
 
 run: build ## run the whole pipeline in one process, from an event log to a serving model
 	@exec bin/cohort demo --workers $(WORKERS) --fold $(FOLD) \
@@ -59,8 +59,11 @@ SUITES ?=
 test-all: bin/runner ## lint, type checks and every suite in its short form, as in CI; 30 to 45 minutes
 	@exec bin/runner $(SUITES)
 
+test-release: bin/runner ## the same suites with their repetitions and new seeds; required before a release; about an hour
+	@exec bin/runner -tier release $(SUITES)
+
 soak: bin/runner ## the same suites with long counts, plus exhaustive sweeps and measurements; hours
-	@exec bin/runner -soak $(SUITES)
+	@exec bin/runner -tier soak $(SUITES)
 
 # A regular expression that selects scenarios, such as RUN=Quorum. The default is all scenarios.
 RUN ?=
@@ -70,7 +73,7 @@ kubernetes: ## test the Helm chart on a real single-node Kubernetes; needs root;
 suites: bin/runner ## list the suites
 	@bin/runner -list
 
-bin/runner: $(wildcard .ci/runner/*.go dataplane/support/envtest/*.go)
+bin/runner: $(wildcard .ci/runner/*.go dataplane/support/envtest/*.go dataplane/support/tiertest/*.go)
 	@$(GO) build -o $@ ./.ci/runner
 
 build: bin/rootfs.tar ## build the static binary, bin/cohort

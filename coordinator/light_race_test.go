@@ -9,9 +9,8 @@ import (
 // suite.
 func isSoak() bool { return os.Getenv("COHORT_SEEDS") != "" }
 
-// isLightRace reports whether the tests are running in the race detector pass of "make test-all". That pass skips a
-// slow simulation if cheaper tests exercise the same goroutines. "make test-all" still runs the skipped simulations
-// without the race detector, and "make soak" runs them with it.
+// isLightRace reports whether the tests are running in the suite "race", outside "make soak". That suite skips a slow
+// simulation if cheaper tests exercise the same goroutines.
 func isLightRace() bool { return os.Getenv("COHORT_LIGHT_RACE") != "" }
 
 func skipInLightRace(t *testing.T) {

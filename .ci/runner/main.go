@@ -1,7 +1,7 @@
-// Command runner runs the test suites of "make test-all" and "make soak", each with a deadline, and prints their
-// results, coverage and timings. suites.go lists the suites, and schedule.go decides which of them run concurrently.
+// Command runner runs the test suites of a tier, each with a deadline, and prints their results, coverage and timings.
+// suites.go lists the suites, and schedule.go decides which of them run concurrently.
 //
-//	runner [-soak] [-list] [SUITE...]
+//	runner [-tier commit|release|soak] [-list] [SUITE...]
 package main
 
 import (
@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"cohort/dataplane/support/envtest"
+	"cohort/dataplane/support/tiertest"
 )
 
 const (
@@ -27,14 +28,15 @@ const (
 	// suiteDeadline is meant to stop only a suite that hangs. It allows for an empty build cache on two slow, shared
 	// cores.
 	suiteDeadline = 40 * time.Minute
-	soakDeadline  = 8 * time.Hour
+	// longDeadline replaces suiteDeadline in the longer tiers.
+	longDeadline = 8 * time.Hour
 )
 
 // minCoverage is the minimum statement coverage, in percent.
 const minCoverage = 90
 
 func main() {
-	soak := flag.Bool("soak", false, "use the long counts, and add the suites that run only in make soak")
+	tier := flag.String("tier", "commit", "the length of the suites: commit, release or soak")
 	list := flag.Bool("list", false, "list the suites")
 	flag.Parse()
 	if *list {
@@ -42,7 +44,7 @@ func main() {
 		return
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-	err := runTier(ctx, *soak, flag.Args())
+	err := runTier(ctx, *tier, flag.Args())
 	stop()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "error:", err)
@@ -50,15 +52,19 @@ func main() {
 	}
 }
 
-func runTier(ctx context.Context, soak bool, names []string) error {
+func runTier(ctx context.Context, tierName string, names []string) error {
 	defer envtest.Isolate()()
-	suites, err := selectSuites(allSuites(), soak, names)
+	tier, err := tiertest.Parse(tierName)
 	if err != nil {
 		return err
 	}
-	r := runner{out: os.Stdout, reports: "bin/reports", deadline: suiteDeadline, limit: timeLimit, minCoverage: minCoverage}
-	if soak {
-		r.deadline = soakDeadline
+	suites, err := selectSuites(allSuites(), tier, names)
+	if err != nil {
+		return err
+	}
+	r := runner{tier: tier, out: os.Stdout, reports: "bin/reports", deadline: suiteDeadline, limit: timeLimit, minCoverage: minCoverage}
+	if tier != tiertest.Commit {
+		r.deadline = longDeadline
 		r.limit = 0
 	}
 	for _, s := range allSuites() {

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"cohort/dataplane/support/tiertest"
 )
 
 type outcome string
@@ -38,6 +40,7 @@ const killDelay = 10 * time.Second
 
 // A runner runs suites in the current directory.
 type runner struct {
+	tier          tiertest.Tier
 	out           io.Writer
 	reports       string        // absolute path of the directory for logs, coverage profiles and test timings
 	deadline      time.Duration // timeout of each suite
@@ -122,6 +125,7 @@ func (r runner) runCommand(ctx context.Context, s suite, out io.Writer) result {
 	report := filepath.Join(r.reports, s.name)
 	cmd.Env = slices.Concat(s.env, os.Environ(), []string{
 		"TEST_TIMEOUT=" + (deadline.Sub(start) * 9 / 10).String(), "TEST_TIMINGS=" + report,
+		tiertest.Variable + "=" + string(r.tier),
 	})
 	if s.coverage {
 		cmd.Env = append(cmd.Env, "COVER_PROFILE="+report)

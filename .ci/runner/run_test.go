@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"cohort/dataplane/support/tiertest"
 )
 
 // runSuites returns the rows of the result table as "suite result", all output, and the runner's error.
@@ -38,6 +40,14 @@ func TestRun_ContinuesAfterAFailure(t *testing.T) {
 	}
 	if got, _ := os.ReadFile(calls); string(got) != "x" {
 		t.Errorf("the failing suite ran %d times, want once", len(got))
+	}
+}
+
+func TestRun_OverridesAnInheritedTier(t *testing.T) {
+	t.Setenv(tiertest.Variable, "soak")
+	_, output, err := runSuites(t, runner{tier: tiertest.Release}, suite{name: "prints", command: "echo tier=$COHORT_TIER"})
+	if err != nil || !strings.Contains(output, "tier=release") {
+		t.Errorf("got error %v, want the tier release in:\n%s", err, output)
 	}
 }
 
@@ -154,14 +164,17 @@ func TestRun_ChecksCoverageOnlyIfItIsComplete(t *testing.T) {
 
 func TestSelectSuites_SelectsByTier(t *testing.T) {
 	all := []suite{{name: "both", soakEnv: "N=9", lane: busy}, {name: "sweep", soakOnly: true}}
-	if got, _ := selectSuites(all, false, nil); len(got) != 1 || got[0].env != nil {
-		t.Errorf("test-all: got %+v, want one suite without long counts", got)
+	if got, _ := selectSuites(all, tiertest.Commit, nil); len(got) != 1 || !slices.Equal(got[0].env, []string{"RAPID_SEED=1"}) {
+		t.Errorf("test-all: got %+v, want one suite with a fixed seed and without long counts", got)
 	}
-	if got, _ := selectSuites(all, true, nil); len(got) != 2 || !slices.Equal(got[0].env, []string{"N=9"}) || got[0].lane != alone {
+	if got, _ := selectSuites(all, tiertest.Release, nil); len(got) != 1 || got[0].env != nil || got[0].lane != busy {
+		t.Errorf("test-release: got %+v, want one suite in its lane, without a fixed seed", got)
+	}
+	if got, _ := selectSuites(all, tiertest.Soak, nil); len(got) != 2 || !slices.Equal(got[0].env, []string{"N=9"}) || got[0].lane != alone {
 		t.Errorf("soak: got %+v, want both suites alone, with long counts", got)
 	}
 	for _, name := range []string{"sweep", "misspelt"} {
-		if got, err := selectSuites(all, false, []string{name}); err == nil {
+		if got, err := selectSuites(all, tiertest.Commit, []string{name}); err == nil {
 			t.Errorf("test-all with %s: got %+v, want an error", name, got)
 		}
 	}

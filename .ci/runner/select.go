@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"cohort/dataplane/support/tiertest"
 )
 
-// selectSuites returns the named suites or, without names, all suites of "make test-all" or "make soak". If soak is
-// set, the suites get their soak settings.
-func selectSuites(all []suite, soak bool, names []string) ([]suite, error) {
+// selectSuites returns the named suites or, without names, all suites of the tier. The suites get the tier's settings.
+func selectSuites(all []suite, tier tiertest.Tier, names []string) ([]suite, error) {
+	soak := tier == tiertest.Soak
 	var selected []suite
 	if len(names) == 0 {
 		selected = slices.DeleteFunc(slices.Clone(all), func(s suite) bool { return s.soakOnly && !soak })
@@ -23,9 +25,14 @@ func selectSuites(all []suite, soak bool, names []string) ([]suite, error) {
 		}
 		selected = append(selected, all[k])
 	}
-	if soak {
-		for k := range selected {
-			s := &selected[k]
+	for k := range selected {
+		s := &selected[k]
+		switch tier {
+		case tiertest.Commit:
+			s.env = []string{"RAPID_SEED=1"} // fixes the inputs of property tests, as seedtest does for the others
+		case tiertest.Release:
+		// The tests themselves add their repetitions.
+		case tiertest.Soak:
 			s.env = strings.Fields(s.soakEnv)
 			s.lane = alone // measurements need a quiet machine
 		}

@@ -77,10 +77,7 @@ func clusterSuites() []suite {
 		directorySuite("coordinator", "RAPID_CHECKS=${RAPID_CHECKS:-30} .ci/gotest ./coordinator/...", "COHORT_SEEDS=1000 RAPID_CHECKS=100"),
 		directorySuite("cli", ".ci/gotest ./cli/...", ""),
 		directorySuite("bench", ".ci/gotest $(go list ./bench/... | grep -v /chaos$) ./.ci/runner ./.ci/statements ./.ci/typecheck", ""),
-		{
-			name: "race", about: "the race detector on concurrent packages", soakEnv: "LIGHT=",
-			command: "COHORT_LIGHT_RACE=${LIGHT-1} .ci/race",
-		},
+		{name: "race", about: "the race detector on concurrent packages and whole clusters", command: ".ci/race"},
 	}
 	for k := range suites {
 		suites[k].lane = busy

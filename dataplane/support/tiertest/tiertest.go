@@ -59,3 +59,12 @@ func SkipRepetition(t testing.TB, original string) {
 		t.Skipf(`repeats %s; "make test-release" runs it`, original)
 	}
 }
+
+// SkipSlow omits a slow test from "make test". CI still runs it. The longer tiers run it even with -short, so that it
+// meets the race detector.
+func SkipSlow(t testing.TB) {
+	t.Helper()
+	if testing.Short() && !Repeats() {
+		t.Skipf(`%s is slow; "make test-all" runs it`, t.Name())
+	}
+}

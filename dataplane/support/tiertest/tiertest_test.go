@@ -28,6 +28,17 @@ func TestRepetitions_RunOnlyInTheLongerTiers(t *testing.T) {
 	}
 }
 
+func TestSkipSlow_SkipsOnlyInAShortRunForACommit(t *testing.T) {
+	for tier, want := range map[string]bool{"commit": testing.Short(), "release": false} {
+		t.Setenv(tiertest.Variable, tier)
+		r := &recorder{TB: t}
+		tiertest.SkipSlow(r)
+		if r.skipped != want {
+			t.Errorf("tier %q: got skipped %t, want %t", tier, r.skipped, want)
+		}
+	}
+}
+
 func TestCurrent_PanicsForUnknownTier(t *testing.T) {
 	t.Setenv(tiertest.Variable, "nightly")
 	defer func() {
