@@ -16,6 +16,7 @@ import (
 	"cohort/coordinator"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/mask"
+	"cohort/dataplane/support/tiertest"
 	"cohort/dkt/simulate"
 )
 
@@ -99,8 +100,8 @@ func (q *quarterSimulation) runReturningWeek(n int) (reported, live float64) {
 	return e.Of.AUC, live
 }
 
-// meanGap simulates a quarter with the given split. It returns the mean difference between the reported AUC and the
-// next week's live AUC.
+// meanGap simulates a quarter, or its first weeks, with the given split. It returns the mean difference between the
+// reported AUC and the next week's live AUC.
 func meanGap(t *testing.T, split string) (gap float64) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -108,10 +109,11 @@ func meanGap(t *testing.T, split string) (gap float64) {
 		job := func(dir string) string { return returningJob(dir, split) }
 		q := startQuarter(t, firstQuarter(t), withKey, job, (*quarterSimulation).writeReturningWeek)
 		defer q.close()
-		for k := range quarterWeeks {
+		weeks := tiertest.Pick(5, quarterWeeks)
+		for k := range weeks {
 			reported, live := q.runReturningWeek(historyWeeks + k)
 			t.Logf("week %2d: reported %.4f, live %.4f", k+1, reported, live)
-			gap += (reported - live) / quarterWeeks
+			gap += (reported - live) / float64(weeks)
 		}
 	})
 	t.Logf("split %s: the reported AUC differs from the live AUC by %+.4f on average", split, gap)

@@ -12,11 +12,12 @@ import (
 	"testing/synctest"
 
 	"cohort/dataplane/support/seedtest"
+	"cohort/dataplane/support/tiertest"
 )
 
 const (
 	sequenceLength = 40 // steps that are generated for each seed
-	sequenceSeeds  = 4  // seeds that run by default
+	sequenceSeeds  = 4  // seeds that run for a release
 )
 
 // The default seeds are fixed, so that a commit does not fail for a fault that it did not introduce. "make soak" tries
@@ -24,7 +25,7 @@ const (
 func TestSequences_KeepInvariants(t *testing.T) {
 	t.Parallel()
 	skipInLightRace(t)
-	first, last := uint64(1), uint64(sequenceSeeds)
+	first, last := uint64(1), tiertest.Pick[uint64](1, sequenceSeeds)
 	length := sequenceLength
 	if os.Getenv("COHORT_SEED") != "" {
 		first = seedtest.Seed(t)

@@ -15,6 +15,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/tiertest"
 	"cohort/worker/supervise"
 )
 
@@ -31,6 +32,9 @@ func TestTask_FailsAfterTimeout(t *testing.T) {
 			time.Minute + 10*time.Second:    "1m10s",
 			10*time.Minute + 20*time.Second: "10m20s",
 		} {
+			if limit > time.Hour && !tiertest.Repeats() {
+				continue // each simulated hour takes seconds
+			}
 			before := len(c.results)
 			began := time.Now()
 			c.update(func() {

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"cohort/bench/chaos"
+	"cohort/dataplane/support/tiertest"
 	"cohort/dataplane/table/logtest"
 )
 
@@ -33,7 +34,7 @@ var logs = []struct{ name, columns, folds string }{
 		"correct: {column: Outcome, right: CORRECT, wrong: INCORRECT, drop: [STUDY]}}", ""},
 }
 
-// smallestLog names the only log on which DKT is trained with -short. ReKT, the default model, is trained on every log.
+// smallestLog names the only log on which DKT is trained with -short.
 const smallestLog = "mofacts_stats"
 
 const assistColumns = "{student: user_id, item: problem_id, skill: skill_id, correct: correct, time: order_id}"
@@ -47,6 +48,9 @@ func TestDefaults_KeepTheirAccuracy(t *testing.T) {
 		for _, kind := range []string{"rekt", "dkt"} {
 			name := log.name + "/" + kind
 			t.Run(name, func(t *testing.T) {
+				if log.name == "assist2017" {
+					tiertest.SkipRepetition(t, "the smaller logs")
+				}
 				if testing.Short() && kind == "dkt" && log.name != smallestLog {
 					t.Skip("trains for minutes: make soak runs it")
 				}

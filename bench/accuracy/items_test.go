@@ -19,6 +19,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/tiertest"
 	"cohort/dataplane/table/logtest"
 )
 
@@ -158,8 +159,15 @@ func measureAlerts(t *testing.T, name string, size sizeRange, maxSuspects float6
 // meanOfKinds pools the kinds, which have equally many planted keys.
 func meanOfKinds(f [3]float64) float64 { return (f[0] + f[1] + f[2]) / 3 }
 
+// itemLogs returns the names of the logs in which wrong keys are planted.
+func itemLogs() []string {
+	return tiertest.Pick([]string{"assist2009"}, []string{"assist2009", "assist2017", "algebra2005"})
+}
+
 func TestItemReport_FindsPlantedWrongAnswerKeys(t *testing.T) {
-	for name, minListed := range map[string][3]float64{"assist2009": {0.9, 0.65, 0.9}, "assist2017": {0.9, 0.9, 0.9}, "algebra2005": {0.9, 0.65, 0.9}} {
+	thresholds := map[string][3]float64{"assist2009": {0.9, 0.65, 0.9}, "assist2017": {0.9, 0.9, 0.9}, "algebra2005": {0.9, 0.65, 0.9}}
+	for _, name := range itemLogs() {
+		minListed := thresholds[name]
 		alerted, listed := measureAlerts(t, name, sizeRange{50, math.MaxInt64}, 0.02)
 		if got := meanOfKinds(alerted); got < 0.5 {
 			t.Errorf("%s: %.3f of the planted keys raise the alert, want at least half", name, got)
@@ -174,7 +182,7 @@ func TestItemReport_FindsPlantedWrongAnswerKeys(t *testing.T) {
 
 // Few students give little evidence, so this test limits the false alerts and only reports the rest.
 func TestItemReport_RarelyFlagsItemsWithFewStudents(t *testing.T) {
-	for _, name := range []string{"assist2009", "assist2017", "algebra2005"} {
+	for _, name := range itemLogs() {
 		measureAlerts(t, name, sizeRange{itemreport.MinStudents, 49}, 0.05)
 	}
 }

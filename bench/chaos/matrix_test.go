@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"cohort/dataplane/support/seedtest"
+	"cohort/dataplane/support/tiertest"
 )
 
 // trialWait is the timeout of one job, including all of its faults.
@@ -155,6 +156,7 @@ func TestMatrix_DetectsNondeterministicFloatSums(t *testing.T) {
 func TestRandomFaults_DoNotChangeWeights(t *testing.T) {
 	t.Parallel()
 	joinGroup(t, "chaos")
+	tiertest.SkipRepetition(t, "the faults of TestMatrix_WeightsDoNotDependOnWorkersOrFaults in random combinations")
 	first := seedtest.Seed(t)
 	n := number(t, "COHORT_SCHEDULES", 1)
 	l := newLab(t)

@@ -22,6 +22,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/mask"
+	"cohort/dataplane/support/tiertest"
 )
 
 // predictedAnswer is an answer to a hidden item (see isHidden), with the predictions of three models.
@@ -148,6 +149,7 @@ func (q *newQuestions) history(ctx context.Context, student string) (v wire.Stud
 func TestOnlineUpdates_LearnUnseenQuestions(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
+	tiertest.SkipRepetition(t, "the tests of online updates in worker/serve and coordinator, on a real log")
 	q := &newQuestions{answers: readAssist2009(t), folds: map[string]string{}}
 	q.site = newSite(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 12*time.Minute) // on a busy machine, streaming can exceed the default timeout

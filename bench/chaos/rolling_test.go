@@ -8,6 +8,7 @@ import (
 
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/tiertest"
 )
 
 // The nodes are upgraded one at a time, then downgraded, then upgraded permanently. Training runs and user requests
@@ -15,6 +16,7 @@ import (
 func TestRollingUpgrade_LosesNoWriteUnderLoad(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
+	tiertest.SkipRepetition(t, "the rolling upgrades of TestMaintenance and TestUpgrade_EnablesTLS, under another load")
 	before, current := binaryBefore(t), binary(t)
 	s := newSiteOf(t, before, Layout{Coordinators: 3, Workers: 2})
 	s.awaitVoters()

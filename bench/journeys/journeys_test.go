@@ -12,6 +12,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/porttest"
+	"cohort/dataplane/support/tiertest"
 )
 
 func TestDemo_RunsAndLeavesNoFiles(t *testing.T) {
@@ -112,6 +113,7 @@ const systemPython = "/usr/bin/python3"
 
 func TestPythonClient_RunsTheExamplesOfTheManual(t *testing.T) {
 	t.Parallel()
+	tiertest.SkipRepetition(t, "the examples of the suite python, as an unprivileged user")
 	u := newUser(t)
 	venv := filepath.Join(u.root, "venv")
 	python := filepath.Join(venv, "bin", "python")

@@ -8,6 +8,7 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/settings"
+	"cohort/dataplane/support/tiertest"
 )
 
 // timeRange returns the last midnight before a log's answers, and the time of its last answer.
@@ -45,6 +46,9 @@ func TestDrift_ReplaysRealLogs(t *testing.T) {
 		"mofacts nightly":        {term, 1, everything, 0.75, 0}, // its skill IDs differ between students
 	} {
 		t.Run(name, func(t *testing.T) {
+			if c.step == 1 {
+				tiertest.SkipRepetition(t, "the weekly replay")
+			}
 			if c.window == everything && os.Getenv("COHORT_DRAWS") == "" {
 				t.Skip("rereads the whole log for each run: make soak includes it")
 			}

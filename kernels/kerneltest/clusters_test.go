@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"cohort/dataplane/support/seedtest"
+	"cohort/dataplane/support/tiertest"
 	"cohort/kernels"
 	"cohort/kernels/cuda"
 )
@@ -39,6 +40,9 @@ func TestGPU_MatchesCPUForEveryBlockClusterSize(t *testing.T) {
 			continue
 		}
 		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
+			if c.down != c.async {
+				tiertest.SkipRepetition(t, "a PTX variant with the other thread order")
+			}
 			t.Parallel()
 			device := launches{Interpreted{Profile: "H100", Down: c.down, NoAsync: !c.async}.Start(t), map[string]bool{}}
 			for _, form := range []struct{ hidden, cluster, sequences, slots int }{

@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"cohort/dataplane/support/seedtest"
+	"cohort/dataplane/support/tiertest"
 	"cohort/kernels"
 	"cohort/kernels/cpu"
 	"cohort/kernels/cuda"
@@ -48,6 +49,9 @@ func onEveryGPU(t *testing.T, test func(t *testing.T, device cuda.Device)) {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
+			if name == "T4" || name == "L4" || name == "H100 down" {
+				tiertest.SkipRepetition(t, "a PTX variant with the other thread order")
+			}
 			t.Parallel()
 			test(t, gpu.Start(t))
 		})

@@ -10,6 +10,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/support/tiertest"
 )
 
 // crashWard is a cluster of workers with four cores. Each stage whose name begins with "large" crashes its workers.
@@ -110,6 +111,9 @@ func TestCrashLimit_FailsOnlyTheLargeJob(t *testing.T) {
 			for soundShape, sound := range stageShapes("sound") {
 				for _, isSlow := range []bool{false, true} {
 					t.Run(fmt.Sprintf("%s/%s beside %s/slow=%t", layout, largeShape, soundShape, isSlow), func(t *testing.T) {
+						if strings.Contains(layout, "e") {
+							tiertest.SkipRepetition(t, "the layouts with fewer workers")
+						}
 						w := newCrashWard(t, layout)
 						w.isSlow = isSlow
 						checkOnlyLargeJobFails(t, w, large, sound)
