@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"cohort/dataplane/support/tiertest"
 	"cohort/dkt/simulate"
 	"cohort/kernels/cuda"
 	"cohort/kernels/kerneltest"
@@ -243,6 +244,7 @@ func TestRace_RequiresPeersToMatchLoss(t *testing.T) {
 // The benchmark reports the throughput of each part of a ReKT step, and of a whole epoch, as a percentage of the
 // machine's peak FLOP/s.
 func TestReKT_MeasuresEachPartOfAStep(t *testing.T) {
+	tiertest.SkipSlow(t)
 	l := small(true)
 	l.Shape.Hidden = 32
 	l = l.ReKT(20)

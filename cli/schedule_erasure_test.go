@@ -11,10 +11,12 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/poll"
+	"cohort/dataplane/support/tiertest"
 )
 
 func TestSchedule_ContinuesAfterItsExportIsErased(t *testing.T) {
 	t.Parallel()
+	tiertest.SkipSlow(t)
 	export := fmt.Sprintf("data: {events: %q, %s}", write(t, "export.csv", lessonLog(1)+strings.SplitN(lessonLog(2), "\n", 2)[1]), lessonColumns)
 	var folds strings.Builder
 	folds.WriteString("pupil,fold\n")

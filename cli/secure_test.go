@@ -18,6 +18,7 @@ import (
 	"cohort/coordinator/auth/access"
 	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
+	"cohort/dataplane/support/tiertest"
 	"cohort/dkt/simulate"
 )
 
@@ -94,6 +95,7 @@ func (c *secureCluster) joinToken(args ...string) string {
 // its CA is rotated.
 func TestTLSCluster_TrainsSameWeightsAndSurvivesCARotation(t *testing.T) {
 	t.Parallel()
+	tiertest.SkipSlow(t)
 	c := newSecureCluster(t)
 	join := fmt.Sprintf("join: [%s]\njoin_token: %s\n", c.http[0], c.joinToken("--role", "coordinator"))
 	c.coordinator("c2", join)

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/tiertest"
 )
 
 const lessonColumns = "columns: {student: pupil, item: task, skill: topic, correct: right, time: at}"
@@ -98,6 +99,7 @@ func (l *lessonLake) fail(reason string, set ...string) {
 
 func TestSourceEdit_KeepsOrCountsStoredAnswers(t *testing.T) {
 	t.Parallel()
+	tiertest.SkipSlow(t)
 	url := startCluster(t, 1).URL()
 	const (
 		wider    = "source.lake.pattern=d*.csv"
@@ -176,6 +178,7 @@ func TestSourceEdit_KeepsOrCountsStoredAnswers(t *testing.T) {
 
 func TestLakeSource_RecoversFromCorrectedFile(t *testing.T) {
 	t.Parallel()
+	tiertest.SkipSlow(t)
 	url := startCluster(t, 1).URL()
 	inverted := strings.NewReplacer("true", "false", "false", "true").Replace(lessonLog(3))
 	for name, c := range map[string]struct {

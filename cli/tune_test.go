@@ -14,6 +14,7 @@ import (
 	"cohort/cli/node"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/poll"
+	"cohort/dataplane/support/tiertest"
 	"cohort/dkt/simulate"
 )
 
@@ -164,6 +165,7 @@ func tuneTables(t *testing.T, url, job string, s wire.StudyView) {
 // gracefully during a trial.
 func TestStudy_DoesNotDependOnWorkerCountOrFailures(t *testing.T) {
 	t.Parallel()
+	tiertest.SkipSlow(t)
 	events := simulated(t, simulate.Config{Students: 100, Skills: 5, Answers: 30, Seed: 3})
 	job := write(t, "search.yaml", studyOf(events, 8, 8))
 	want := make(chan string, 1)

@@ -9,6 +9,7 @@ import (
 	"cohort/coordinator"
 	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/tiertest"
 )
 
 const clockJump = 365 * 24 * time.Hour
@@ -135,6 +136,7 @@ func TestClockJump_DeletesNothing(t *testing.T) {
 
 func TestClockJump_KeepsJobThatRanWhileClockWasBehind(t *testing.T) {
 	t.Parallel()
+	tiertest.SkipSlow(t)
 	const period = 10 * time.Minute
 	for _, size := range []int{1, 3} {
 		t.Run(fmt.Sprint(size, " coordinators"), func(t *testing.T) {

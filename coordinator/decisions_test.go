@@ -18,6 +18,7 @@ import (
 	"cohort/coordinator/student/advice"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/tiertest"
 )
 
 // tutorLog returns a CSV log of 300 simulated students, who each answer 30 items on three skills. Item q0 has a wrong
@@ -134,6 +135,7 @@ func TestAttempts_ResolveModelAliasesAndRecommendNextSkill(t *testing.T) {
 
 func TestRollback_RequiresBetterVersionAndCanBeRepeated(t *testing.T) {
 	t.Parallel()
+	tiertest.SkipSlow(t)
 	inTutorCluster(t, func(t *testing.T, w *simCluster, api *client.Client) {
 		w.runTutor(api, tutorLog(false), "mastered: {right: 0.7}\ngates: {auc: 0, accuracy: 0}") // trains the same weights as version 1
 		w.awaitTutor(api, 2)

@@ -16,6 +16,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/support/seedtest"
+	"cohort/dataplane/support/tiertest"
 )
 
 // randomClass sends random histories to a course, and compares each response with progress.Assess.
@@ -35,6 +36,7 @@ type randomClass struct {
 
 func TestProgress_IsEqualOnEveryRouteWithEveryModel(t *testing.T) {
 	t.Parallel()
+	tiertest.SkipSlow(t)
 	for name, skills := range map[string][][]string{
 		"words":   {{"x+1"}, {"c++"}, {"7", "7.0"}, {"x"}, {"sums"}},
 		"numbers": {{"9", "9.0"}, {"10", "10.0"}, {"7", "7.00"}, {"3", "3.0"}, {"45"}},

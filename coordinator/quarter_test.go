@@ -20,6 +20,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/support/tiertest"
 	"cohort/dkt"
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/metric"
@@ -352,6 +353,7 @@ func promotions(lines []string) (n int) {
 // gain is rejected.
 func TestSimulatedQuarter_RetrainingMatchesGoldenLog(t *testing.T) {
 	t.Parallel()
+	tiertest.SkipSlow(t)
 	skipInLightRace(t)
 	weeks := 3
 	if testing.Short() {

@@ -17,6 +17,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/tiertest"
 	"cohort/dkt/simulate"
 )
 
@@ -78,6 +79,7 @@ const (
 // restore from a backup.
 func TestItemStatistics_AreIdenticalAfterFailoverOrRestore(t *testing.T) {
 	t.Parallel()
+	tiertest.SkipSlow(t)
 	skipInLightRace(t)
 	learn := func(t *testing.T, fault string) (learned wire.QuestionSums) {
 		t.Helper()

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/tiertest"
 )
 
 // The beginnings of the reasons why a run skips its training.
@@ -71,6 +72,7 @@ func waitingJob(more string) string {
 }
 
 func TestQuietRun_RegistersNothingWhileOnlyAnotherCourseGetsAnswers(t *testing.T) {
+	tiertest.SkipSlow(t)
 	withNewCourse(t, func(t *testing.T, c *newCourse) {
 		c.store(strings.ReplaceAll(fmt.Sprintf(physicsJob, ""), "physics", "music"))
 		c.store(fmt.Sprintf(physicsJob, "score: {format: csv}"))
@@ -105,6 +107,7 @@ func TestQuietRun_RegistersNothingWhileOnlyAnotherCourseGetsAnswers(t *testing.T
 }
 
 func TestQuietRun_TrainsOnceAfterEachChange(t *testing.T) {
+	tiertest.SkipSlow(t)
 	withNewCourse(t, func(t *testing.T, c *newCourse) {
 		c.handOver()
 		trainsOnce := func(what string) {
@@ -128,6 +131,7 @@ func TestQuietRun_TrainsOnceAfterEachChange(t *testing.T) {
 }
 
 func TestScheduledRun_WaitsForEnoughAnswersUpToTheMaximumAge(t *testing.T) {
+	tiertest.SkipSlow(t)
 	withNewCourse(t, func(_ *testing.T, c *newCourse) {
 		c.handOver()
 		c.store(waitingJob("train: {epochs: 1}"))
@@ -148,6 +152,7 @@ func TestScheduledRun_WaitsForEnoughAnswersUpToTheMaximumAge(t *testing.T) {
 }
 
 func TestScheduledRun_TrainsOnItsOwnDataWhenRetried(t *testing.T) {
+	tiertest.SkipSlow(t)
 	withNewCourse(t, func(t *testing.T, c *newCourse) {
 		c.handOver()
 		c.store(waitingJob("train: {epochs: 1}\ncross_validate: {folds: 2}\ngates: {fold_spread: 0}\ntune: {trials: 2, space: {train.lr: {low: 0.01, high: 0.02}}}"))

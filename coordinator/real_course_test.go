@@ -13,6 +13,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/seedtest"
+	"cohort/dataplane/support/tiertest"
 	"cohort/dataplane/table/logtest"
 )
 
@@ -47,6 +48,7 @@ type courseStudent struct {
 
 func TestRealCourse_StudentsFinishEveryLessonAcrossTheHandover(t *testing.T) {
 	t.Parallel()
+	tiertest.SkipSlow(t)
 	path := logtest.RealLog(t, "oatutor_algebra_course.json.gz")
 	withProgressCourse(t, func(course *progressCourse) {
 		c := &realCourse{progressCourse: course, chance: rand.New(rand.NewPCG(seedtest.Seed(t), 0))}

@@ -12,6 +12,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/tiertest"
 )
 
 // simCourse is a deployed model and a class of 20 students. The student "new" has no answers.
@@ -154,6 +155,7 @@ func countVerdicts(s wire.StudentStanding) map[string]int {
 }
 
 func TestSchoolYear_PredictionsArePlausible(t *testing.T) {
+	tiertest.SkipSlow(t)
 	skipInLightRace(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -24,6 +24,7 @@ const (
 // new seeds. COHORT_SEED selects a single seed.
 func TestSequences_KeepInvariants(t *testing.T) {
 	t.Parallel()
+	tiertest.SkipSlow(t)
 	skipInLightRace(t)
 	first, last := uint64(1), tiertest.Pick[uint64](1, sequenceSeeds)
 	length := sequenceLength

@@ -26,6 +26,7 @@ import (
 	"cohort/dataplane/lake"
 	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/seedtest"
+	"cohort/dataplane/support/tiertest"
 	"cohort/worker"
 )
 
@@ -295,6 +296,7 @@ func TestSimulatedJob_FinishesAfterLeaderFailure(t *testing.T) {
 // occurred yet.
 func TestSimulatedCluster_SurvivesAnHourOfRandomFaults(t *testing.T) {
 	t.Parallel()
+	tiertest.SkipSlow(t)
 	skipInLightRace(t)
 	s, length, enough := seedtest.Seed(t), 8*time.Minute, 20
 	if isSoak() {

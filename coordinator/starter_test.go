@@ -13,6 +13,7 @@ import (
 	"cohort/coordinator"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/tiertest"
 )
 
 // physicsJob is a job file like the template "course". The placeholder takes further keys.
@@ -259,6 +260,7 @@ func TestStarter_KeepsGatesSetInJobFile(t *testing.T) {
 }
 
 func TestStarter_IsRedeployedOnlyByRollback(t *testing.T) {
+	tiertest.SkipSlow(t)
 	withNewCourse(t, func(t *testing.T, c *newCourse) {
 		c.handOver()
 		if run := c.run(); run.Starter != nil {
@@ -284,6 +286,7 @@ func TestStarter_IsRedeployedOnlyByRollback(t *testing.T) {
 }
 
 func TestStarter_AppliesGatesToRetrainingAfterErasure(t *testing.T) {
+	tiertest.SkipSlow(t)
 	withNewCourse(t, func(t *testing.T, c *newCourse) {
 		c.handOver()
 		c.requestErasure(physicsStudent(3))
@@ -304,6 +307,7 @@ func TestStarter_AppliesGatesToRetrainingAfterErasure(t *testing.T) {
 }
 
 func TestStarter_TakesOverIfTheRetrainingFailsItsGates(t *testing.T) {
+	tiertest.SkipSlow(t)
 	withNewCourse(t, func(t *testing.T, c *newCourse) {
 		c.store(fmt.Sprintf(physicsJob, "gates: {auc: 0.99}"))
 		c.run()

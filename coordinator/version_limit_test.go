@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/tiertest"
 )
 
 // limitedCourse drives a course whose pipeline sets register.keep.
@@ -80,6 +81,7 @@ func (s limitedCourse) footprintAfter(days int) footprint {
 }
 
 func TestVersionLimit_BoundsRecordsAndBlobs(t *testing.T) {
+	tiertest.SkipSlow(t)
 	withLimitedCourse(t, func(t *testing.T, s limitedCourse) {
 		days := 5
 		if isSoak() {
@@ -134,6 +136,7 @@ func (s limitedCourse) wantDeleted(when string, want ...int) {
 }
 
 func TestVersionLimit_FollowsOnlyTheCurrentJobFile(t *testing.T) {
+	tiertest.SkipSlow(t)
 	withLimitedCourse(t, func(t *testing.T, s limitedCourse) {
 		const scheduled = `schedule: "0 3 1 7 *"`
 		seed := 0

@@ -10,10 +10,12 @@ import (
 	"testing"
 
 	"cohort/bench"
+	"cohort/dataplane/support/tiertest"
 )
 
 func TestBenchPipeline_ComparesPrograms(t *testing.T) {
 	t.Parallel()
+	tiertest.SkipSlow(t)
 	out, err := benchCommand(t, "pipeline", "--students", "100", "--compare", os.Args[0]).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
@@ -36,6 +38,7 @@ func TestBenchPipeline_ComparesPrograms(t *testing.T) {
 
 func TestBenchPipeline_TrainsForTheGivenEpochsOnOneWorker(t *testing.T) {
 	t.Parallel()
+	tiertest.SkipSlow(t)
 	out, err := benchCommand(t, "pipeline", "--students", "100", "--epochs", "2", "--workers", "1", "-o", "json", "--quiet").Output()
 	var r bench.JobReport
 	if err != nil || json.Unmarshal(out, &r) != nil {
@@ -56,6 +59,7 @@ func TestBenchPipeline_TrainsForTheGivenEpochsOnOneWorker(t *testing.T) {
 
 func TestBenchPipeline_CleansUpAfterAnInterrupt(t *testing.T) {
 	t.Parallel()
+	tiertest.SkipSlow(t)
 	checkInterruptCleansUp(t, "pipeline")
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"cohort/bench"
 	"cohort/cli"
+	"cohort/dataplane/support/tiertest"
 )
 
 // writeScript returns the path of a new shell script. A child process writes the script. If this process wrote it, a
@@ -55,6 +56,7 @@ const fakeDuckDB = `if [ $# = 2 ]; then echo '{"version": "9.9"}'; else test -s 
 
 func TestBenchJob_ComparesPrograms(t *testing.T) {
 	t.Parallel()
+	tiertest.SkipSlow(t)
 	cmd := benchJob(t, "--students", "60", "--compare", os.Args[0], "--duckdb-python", writeScript(t, fakeDuckDB))
 	out, err := cmd.CombinedOutput()
 	if err != nil {
@@ -89,6 +91,7 @@ func TestBenchJob_TimesOnlyTheImportOfAnInterleavedLog(t *testing.T) {
 
 func TestBenchJob_RepeatsOnAGivenFile(t *testing.T) {
 	t.Parallel()
+	tiertest.SkipSlow(t)
 	if testing.Short() {
 		t.Skip("it starts two more clusters")
 	}

@@ -81,7 +81,8 @@ var upwardImports = map[string]string{
 	"dkt/checkpoint → coordinator/wire": "the public field checkpoint.Model.Mastered has the type *wire.MasteryPromise",
 	"bench → cli/node": "benchmarks measure nodes that are wired exactly as the commands wire them, and only cli/node " +
 		"imports both coordinator and worker",
-	"bench/learning → cli/node": "the benchmark trains its models with a real pipeline, on a cluster in its own process",
+	"kernels/kerneltest → dataplane/support/tiertest": "both are test helpers, and make test omits the interpreted GPUs",
+	"bench/learning → cli/node":                       "the benchmark trains its models with a real pipeline, on a cluster in its own process",
 }
 
 type goPackage struct {

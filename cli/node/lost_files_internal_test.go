@@ -22,6 +22,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/atrest/atresttest"
+	"cohort/dataplane/support/tiertest"
 )
 
 // usedDirectory is the data directory of a stopped single coordinator that has acknowledged writes.
@@ -150,6 +151,7 @@ func truncateFile(path string) error {
 
 func TestStartCoordinator_NeverLosesDataSilentlyOnCorruptFile(t *testing.T) {
 	t.Parallel()
+	tiertest.SkipSlow(t)
 	damages := map[string]func(path string) error{
 		"deleted":   os.Remove,
 		"emptied":   func(path string) error { return os.Truncate(path, 0) },

@@ -122,6 +122,7 @@ func maxAlarms(draws int) int {
 
 // If nothing has changed, at most 1 comparison in 100 raises an alarm.
 func TestDrift_FalseAlarmRateIsAtMostOnePercent(t *testing.T) {
+	tiertest.SkipSlow(t)
 	for name, c := range map[string]struct {
 		accepted, candidate, skills, answers, replays int
 		few                                           bool // if true, a twelfth of the students take a different course

@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"cohort/dataplane/support/tiertest"
 	"cohort/dkt/checkpoint"
 	"cohort/dkt/onnx"
 )
@@ -67,6 +68,7 @@ func TestExport_MatchesNativeReKT(t *testing.T) {
 
 func TestReKTExport_StatefulStepsMatchWholeHistory(t *testing.T) {
 	t.Parallel()
+	tiertest.SkipSlow(t)
 	for _, model := range []string{"two clocks", "corrected with floor", lasting} {
 		m := rektModels()[model]
 		file := m.export(t)

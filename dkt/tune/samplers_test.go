@@ -11,12 +11,14 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"cohort/dataplane/support/tiertest"
 	"cohort/dkt/tune"
 )
 
 // TPE has a lower median regret than random search.
 func TestTPE_BeatsRandomSearch(t *testing.T) {
 	t.Parallel()
+	tiertest.SkipSlow(t)
 	const seeds = 21
 	for _, p := range problems() {
 		t.Run(p.name, func(t *testing.T) {

@@ -12,6 +12,8 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+
+	"cohort/dataplane/support/tiertest"
 )
 
 // kernelsDir returns the path of the kernels directory in the checkout in which the test runs.
@@ -51,6 +53,7 @@ func (c Interpreted) modules(t testing.TB) (paths []string) {
 // interpreterPath returns the path of the compiled interpreter.
 func interpreterPath(t testing.TB) string {
 	t.Helper()
+	tiertest.SkipSlow(t) // compiling the interpreter takes longer than most packages' tests
 	if _, err := exec.LookPath("g++"); err != nil {
 		t.Skip("the PTX interpreter needs g++")
 	}

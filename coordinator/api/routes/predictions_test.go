@@ -12,6 +12,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/format/predictions"
+	"cohort/dataplane/support/tiertest"
 )
 
 // submit submits a job with one stage per kind. Each stage is named after its kind and position.
@@ -35,6 +36,7 @@ func (b *bench) end(stage, predictions string) {
 }
 
 func TestPredictions_CombineAllTestStagesOfJob(t *testing.T) {
+	tiertest.SkipSlow(t)
 	b := newTrainingBench(t)
 	read := func(job string) (string, error) {
 		r, err := b.api.Predictions(t.Context(), job)

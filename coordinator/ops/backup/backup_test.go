@@ -27,6 +27,7 @@ import (
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/storage/archive"
+	"cohort/dataplane/support/tiertest"
 )
 
 // cluster is an in-memory Cluster and Target, with a state and blobs.
@@ -385,6 +386,7 @@ func (f *full) Put(ctx context.Context, name string, r io.Reader) error {
 // succeeds once there is enough room.
 func TestSave_KeepsPreviousSnapshotOnFullDisk(t *testing.T) {
 	t.Parallel()
+	tiertest.SkipSlow(t)
 	c, where := large(t), t.TempDir()
 	if _, err := backup.SaveTo(t.Context(), c, where, nil, nil); err != nil {
 		t.Fatal(err)

@@ -22,6 +22,7 @@ import (
 	"cohort/dataplane/lake"
 	"cohort/dataplane/storage/archive"
 	"cohort/dataplane/storage/objectstore/objectstoretest"
+	"cohort/dataplane/support/tiertest"
 )
 
 // agingPlace is a backup location in which a test can simulate the passage of time.
@@ -360,6 +361,7 @@ func (p *process) Remove(ctx context.Context, names ...string) error {
 // complete afterwards, regardless of where the prune interrupts the save and where the save interrupts the prune.
 func TestPrune_IsSafeAtAnyPointOfConcurrentSave(t *testing.T) {
 	t.Parallel()
+	tiertest.SkipSlow(t)
 	stride := 1
 	if testing.Short() {
 		stride = 4
