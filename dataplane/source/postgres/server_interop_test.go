@@ -28,7 +28,8 @@ func TestInteropPostgres_ShutdownDuringReadIsRetryable(t *testing.T) {
 	servers.Execute(t, c, servers.AttemptsTable)
 	const rows = 20_000
 	servers.LoadAttempts(t, c, "attempts", 1, rows)
-	p := newPuller(t, url, settings.Postgres{Table: "attempts", Batch: rows / 10})
+	// Over TCP, the server can send all rows before the reader has seen the hundredth.
+	p := newPuller(t, s.SocketURL("stops"), settings.Postgres{Table: "attempts", Batch: rows / 10})
 	plan, _, err := p.src.Plan(t.Context(), nil)
 	if err != nil {
 		t.Fatal(err)

@@ -141,6 +141,11 @@ func (s *Postgres) URL(database string) string {
 	return fmt.Sprintf("postgres://%s:%s@127.0.0.1:%d/%s?sslmode=disable", PostgresUser, PostgresPassword, s.Port, database)
 }
 
+// SocketURL is like URL, but connects through the Unix socket. Its buffer is small and, unlike TCP's, never grows.
+func (s *Postgres) SocketURL(database string) string {
+	return fmt.Sprintf("postgres://%s:%s@/%s?host=%s&port=%d", PostgresUser, PostgresPassword, database, s.dir, s.Port)
+}
+
 // Database creates an empty database and returns its URL.
 func (s *Postgres) Database(t testing.TB, name string) string {
 	t.Helper()
