@@ -43,7 +43,10 @@ test('the tour has every route', () => {
   expect(missingRoutes({ ...tour, questions: 'overview' })).toEqual(['items'])
 })
 
-for (const width of widths) {
+// A commit checks only the phone's width, at which text is most likely to collide.
+const isCommit = process.env.COHORT_TIER === 'commit'
+
+for (const width of isCommit ? widths.slice(0, 1) : widths) {
   test(`every view is readable at ${width} px`, async () => {
     const page = await browser.newPage({ viewport: { width, height: 900 }, reducedMotion: 'reduce' })
     for (const [name, hash] of Object.entries(tour)) {

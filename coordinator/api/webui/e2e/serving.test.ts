@@ -104,7 +104,9 @@ test('a backfill says what it runs, and then runs it', async () => {
 })
 
 test('what is refused says why', async () => {
-  cluster.submit(`name: endless\nkind: graph\nschedule: ${daily}\nstages: [{name: a, kind: idle, tasks: 1}]\n`)
+  cluster.submit(
+    `name: endless\nkind: graph\nschedule: ${daily}\nstages: [{name: a, kind: idle, tasks: 1}]\n`,
+  )
   await confirm('Run now endless', 'Run now')
   await page.getByRole('alert').filter({ hasText: 'endless' }).waitFor()
 })
