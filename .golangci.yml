@@ -79,6 +79,9 @@ linters:
       - path: _test\.go
         text: fmt.Fprint
         linters: [errcheck]
+      - path: _test\.go # later versions of this check skip tests by themselves
+        text: "^stringsbuilder:"
+        linters: [modernize]
       - path: deprecated\.go # one comment for many names
         text: "exported: comment on"
         linters: [revive]

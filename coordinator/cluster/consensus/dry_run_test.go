@@ -9,11 +9,11 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/hashicorp/raft"
+
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
-
 	"cohort/dataplane/support/poll"
-	"github.com/hashicorp/raft"
 )
 
 // orphanedTask is a snapshot with a running task whose stage is missing. Once worker w1 is registered, the command that marks

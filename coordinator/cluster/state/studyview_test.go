@@ -21,11 +21,11 @@ func TestStudyView_TakesBestTrialFromStudyResult(t *testing.T) {
 	l.submit("j", whole)
 	rung := func(number, rung int, value float64, fault string) {
 		part := partOf(jobfile.StudyStage, fmt.Sprint(jobfile.StudyStage, ".", number, ".", rung))
-		part.Kind, part.Settings = stagekind.Trial, []byte(fmt.Sprintf(`{"number": %d, "rung": %d}`, number, rung))
+		part.Kind, part.Settings = stagekind.Trial, fmt.Appendf(nil, `{"number": %d, "rung": %d}`, number, rung)
 		l.add(part)
 		task := "j/" + part.Name + "/0"
 		r := wire.TaskResult{Task: task, Token: l.place(false, on(task, "a")), Outputs: map[string]string{}}
-		if r.Result = []byte(fmt.Sprintf(`{"value": %g}`, value)); fault != "" {
+		if r.Result = fmt.Appendf(nil, `{"value": %g}`, value); fault != "" {
 			r.Error, r.Cause, r.Result = fault, wire.CauseFatal, nil
 		}
 		l.must(wire.CmdTaskResult, r)

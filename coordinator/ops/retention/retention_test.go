@@ -211,7 +211,7 @@ func TestSweep_KeepsPlansOfEarlierExtractions(t *testing.T) {
 	c.run("j", "j", map[string]string{"extraction": extractions[2]})
 	c.sweep()
 	for k := range 3 {
-		segment := lake.Hash([]byte(fmt.Sprint("segment ", k)))
+		segment := lake.Hash(fmt.Append(nil, "segment ", k))
 		if c.missing(extractions[k])+c.missing(plans[k])+c.missing(segment) > 0 {
 			t.Errorf("extraction %d can't be read again", k)
 		}

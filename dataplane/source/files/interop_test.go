@@ -13,16 +13,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/source/files"
 	"cohort/dataplane/source/servers"
-	"cohort/dataplane/table"
-
 	"cohort/dataplane/support/host"
-	"github.com/google/go-cmp/cmp"
+	"cohort/dataplane/table"
 )
 
 func lakeAnswer(k int) servers.LakeRow {

@@ -159,7 +159,7 @@ func kafkaCompaction(t *testing.T, server *servers.Kafka) {
 		t.Fatal(err)
 	}
 	for n := range 20 {
-		b.Produce(t, &kgo.Record{Topic: "compact", Key: []byte(fmt.Sprint("k", n%2)), Value: []byte(kafkatest.Attempt(n))})
+		b.Produce(t, &kgo.Record{Topic: "compact", Key: fmt.Append(nil, "k", n%2), Value: []byte(kafkatest.Attempt(n))})
 	}
 	b.Produce(t, &kgo.Record{Topic: "compact", Key: []byte("k1")})
 	s := b.Open(t, "compact")

@@ -13,11 +13,11 @@ import (
 	"testing"
 	"time"
 
-	"cohort/dataplane/source/kafka/kafkatest"
-	"cohort/dataplane/support/porttest"
-
-	"cohort/dataplane/support/poll"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"cohort/dataplane/source/kafka/kafkatest"
+	"cohort/dataplane/support/poll"
+	"cohort/dataplane/support/porttest"
 )
 
 // Kafka is a real broker that runs for the duration of a test.
