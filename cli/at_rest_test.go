@@ -98,7 +98,7 @@ func (r *recorded) use(token string, students []string) {
 		})
 	}
 	history := append(answersIn(t, events, students[len(students)-1]), wire.Attempt{ID: "first", Skill: "1"})
-	if fresh, err := api.SendAttempts(t.Context(), "", newStudents(t, 1)[0], history); err != nil || len(history) < 2 || len(first.P) == 0 || !maps.Equal(first.P, fresh.P) {
+	if fresh, err := api.SendAttempts(t.Context(), "", "copy-of-"+students[0], history); err != nil || len(history) < 2 || len(first.P) == 0 || !maps.Equal(first.P, fresh.P) {
 		t.Errorf("a student whom the model has learned from gets %v, a new one with the same %d answers %v: %v", first.P, len(history), fresh.P, err)
 	}
 	// Run a job that reads the attempt log, because that seals the log. The job has too few attempts to train a model.
@@ -123,7 +123,8 @@ func TestEncryption_LeavesNoStudentIDOrSecretInPlaintext(t *testing.T) {
 	t.Parallel()
 	dir, given, find := t.TempDir(), newOutside(t), atresttest.NewSearch(t)
 	at := newPlaces(t, "c1", "c2")
-	before, after := newStudents(t, 40), newStudents(t, 40)
+	students := newStudents(t, 80)
+	before, after := students[:40], students[40:]
 	find.Add("student", append(before, after...)...)
 	find.Add("admin token", given.admin)
 	find.Add("password", given.hidden...)

@@ -12,7 +12,6 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/poll"
-	"cohort/dataplane/support/tiertest"
 )
 
 // The latest MLflow client and the last 2.x client can read training runs and the registry, and can change version
@@ -44,9 +43,6 @@ func TestInteropMLflowClient_ReadsRunsAndRegistry(t *testing.T) {
 		}
 	}
 	for major, library := range map[string]string{"3.": "", "2.": filepath.Join(filepath.Dir(python(t)), "..", "mlflow2")} {
-		if major == "2." && !tiertest.Repeats() {
-			continue
-		}
 		var version string
 		peer(t, "mlflow_client.py", map[string]any{"url": url, "library": library, "compared": json.RawMessage(compared.out), "answers": answers}, &version)
 		if !strings.HasPrefix(version, major) {

@@ -30,8 +30,7 @@ func selectSuites(all []suite, tier tiertest.Tier, names []string) ([]suite, err
 		switch tier {
 		case tiertest.Commit:
 			s.env = []string{"RAPID_SEED=1"} // fixes the inputs of property tests, as seedtest does for the others
-		case tiertest.Release:
-		// The tests themselves add their repetitions.
+		case tiertest.Release: // the tests themselves add their repetitions
 		case tiertest.Soak:
 			s.env = strings.Fields(s.soakEnv)
 			s.lane = alone // measurements need a quiet machine

@@ -37,6 +37,7 @@ jobs:
           key: ci-${{ hashFiles('**/go.sum', '.ci/tools.sum') }}
           restore-keys: ci-
       - run: git config --global --add safe.directory '*'
+      - run: .ci/apt-install pip3=python3-pip # the suite gpu downloads CUDA's headers with pip
       - run: bash .ci/run
 
   macos:

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"cohort/bench/chaos"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/tiertest"
 	"cohort/dataplane/table/logtest"
 )
@@ -87,12 +88,14 @@ func startCluster(t *testing.T) *chaos.Cluster {
 	if err := c.Start(c.IDs()...); err != nil {
 		t.Fatal(err)
 	}
-	for _, err := c.API.Jobs(t.Context()); err != nil; _, err = c.API.Jobs(t.Context()) { // no sleep is needed, because Jobs retries before it fails
+	poll.UntilNoError(t, "the coordinator responds", func() error {
 		if !c.Runs("c1") {
 			c.Logs(t.Output())
 			t.Fatal("the coordinator has exited")
 		}
-	}
+		_, err := c.API.Jobs(t.Context())
+		return err
+	})
 	return c
 }
 

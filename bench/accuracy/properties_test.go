@@ -19,7 +19,6 @@ import (
 	"cohort/bench/chaos"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/seedtest"
-	"cohort/dataplane/support/tiertest"
 	"cohort/dataplane/table/logtest"
 )
 
@@ -49,9 +48,6 @@ func TestPredictions_SatisfyInvariantsOnRandomHistories(t *testing.T) {
 	cluster := startCluster(t)
 	for k, log := range servedLogs {
 		t.Run(log.name, func(t *testing.T) {
-			if log.name == "algebra2005" {
-				tiertest.SkipRepetition(t, "mofacts_stats, which also has timestamps")
-			}
 			path, model := logtest.RealLog(t, log.name+"_events.csv.gz"), fmt.Sprint("properties-", k)
 			deploy(t, cluster, model, fmt.Sprintf("data: {events: %q, columns: {item: %s, skill: %s, %s}}", path, log.item, log.skill, log.columns))
 			pool, seen := readQuestions(t, path, log.item, log.skill), map[string]int{}

@@ -207,7 +207,7 @@ func TestCoordinators_GrowFromOneToThreeWithoutDataLoss(t *testing.T) {
 	s := newTrio(t)
 	s.must(s.Start("c1", "w1", "w2"))
 	job := s.train()
-	_, err := s.api.PutSchedule(s.ctx, wire.ScheduleRequest{Spec: "name: weekly\nkind: graph\nstages: [{name: one, kind: noop}]\nschedule: " + crontest.Daily() + "\n"})
+	_, err := s.api.PutSchedule(s.ctx, wire.ScheduleRequest{Spec: "name: daily\nkind: graph\nstages: [{name: one, kind: noop}]\nschedule: " + crontest.Daily() + "\n"})
 	s.must(err)
 	s.attempt(s.addrs[0])
 	s.await(job, func(j wire.JobView) bool { return j.Epoch >= 2 })

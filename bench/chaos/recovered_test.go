@@ -24,7 +24,7 @@ func TestRecover_RebuildsClusterFromAnyOneDataDirectory(t *testing.T) {
 	s := newTrio(t)
 	s.must(s.Start(s.IDs()...))
 	s.until("three voters", voters(3))
-	_, err := s.api.PutSchedule(s.ctx, wire.ScheduleRequest{Spec: "name: weekly\nkind: graph\nstages: [{name: one, kind: noop}]\nschedule: " + crontest.Daily() + "\n"})
+	_, err := s.api.PutSchedule(s.ctx, wire.ScheduleRequest{Spec: "name: daily\nkind: graph\nstages: [{name: one, kind: noop}]\nschedule: " + crontest.Daily() + "\n"})
 	s.must(err)
 	done := s.await(s.train(), func(j wire.JobView) bool { return j.Status == wire.Done })
 	for k, left := range []string{"c3", "c2", "c1"} {

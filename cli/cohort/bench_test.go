@@ -91,7 +91,6 @@ func TestBenchJob_TimesOnlyTheImportOfAnInterleavedLog(t *testing.T) {
 
 func TestBenchJob_RepeatsOnAGivenFile(t *testing.T) {
 	t.Parallel()
-	tiertest.SkipSlow(t)
 	if testing.Short() {
 		t.Skip("it starts two more clusters")
 	}

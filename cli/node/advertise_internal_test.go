@@ -69,7 +69,7 @@ func pollUntil(t *testing.T, what string, check func(ctx context.Context) error)
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	poll.UntilNoError(t, what, func() error { return check(ctx) })
+	poll.Every(20*time.Millisecond).Within(time.Minute).UntilNoError(t, what, func() error { return check(ctx) })
 }
 
 func mustStartCoordinator(t *testing.T, c Coordinator) *CoordinatorNode {

@@ -2,12 +2,14 @@ package progress
 
 import (
 	"bytes"
+	"fmt"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/poll"
 )
 
 // screen is a buffer that the bars' goroutine and the test can use concurrently.
@@ -48,14 +50,14 @@ func TestBars_ShowStagesMetricsAndReasons(t *testing.T) {
 	b.Show(j)
 	b.Report("a word in between")
 	want := []string{"import", "done in 1m03s", "epoch 2/4 loss 0.5000 valid AUC 0.7500 1,234 answers/s", "a word in between", "\x1b[32m"}
-	deadline := time.Now().Add(time.Minute)
 	for _, part := range want {
-		for !strings.Contains(s.String(), part) {
-			if time.Now().After(deadline) {
-				t.Fatalf("no %q in %q", part, s.String())
+		poll.UntilNoError(t, part, func() error {
+			if text := s.String(); !strings.Contains(text, part) {
+				b.Show(j)
+				return fmt.Errorf("the screen shows %q", text)
 			}
-			b.Show(j)
-		}
+			return nil
+		})
 	}
 	b.End()
 }

@@ -97,8 +97,8 @@ func alarms(d *quality.Drift) bool {
 	return false
 }
 
-// drawn scales down a test's number of random draws. It returns n/20 for a commit or with -short, n/5 for a release,
-// and n with COHORT_DRAWS=all, which "make soak" sets.
+// drawn scales down a test's number of random draws. It returns n/5 by default, n/20 with -short, and n with
+// COHORT_DRAWS=all, which "make soak" sets.
 func drawn(n int) int {
 	switch {
 	case testing.Short():
@@ -106,7 +106,7 @@ func drawn(n int) int {
 	case os.Getenv("COHORT_DRAWS") == "all":
 		return n
 	}
-	return max(1, n/tiertest.Pick(20, 5))
+	return max(1, n/5)
 }
 
 // maxAlarms returns the number of false alarms that a test tolerates in the given number of draws (at most 1,000). With

@@ -33,8 +33,8 @@ func upAndDown(t *testing.T, test func(t *testing.T, device cuda.Device)) {
 }
 
 // onEveryGPU runs a test on the GPU in COHORT_GPU if that is set. Otherwise it runs the test in parallel on an
-// interpreted GPU of each profile, so that each PTX variant runs with ascending and with descending thread order. With
-// -short, it uses only the oldest and the newest profile.
+// interpreted GPU of each profile, so that each PTX variant runs with ascending and with descending thread order. For a
+// commit, each variant runs in one order. With -short, it uses only the oldest and the newest profile.
 func onEveryGPU(t *testing.T, test func(t *testing.T, device cuda.Device)) {
 	t.Helper()
 	if os.Getenv("COHORT_GPU") != "" {

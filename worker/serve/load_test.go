@@ -29,15 +29,11 @@ func TestReplica_EnforcesQueueLimitAndTimeout(t *testing.T) {
 	}
 	c = k.config(t)
 	c.Timeout = time.Millisecond
-	late := false
 	r := startReplica(t, c)
-	for deadline := time.Now().Add(30 * time.Second); !late && time.Now().Before(deadline); {
+	poll.Until(t, "a request takes too long", func() bool {
 		a, err := sendRequest(http.MethodPost, "http://"+r.Addr()+"/invocations", "application/json", heavyRequest(9000))
-		late = err == nil && a.status == http.StatusGatewayTimeout && strings.Contains(a.body, "Request processing time exceeded limit")
-	}
-	if !late {
-		t.Error("no request took too long")
-	}
+		return err == nil && a.status == http.StatusGatewayTimeout && strings.Contains(a.body, "Request processing time exceeded limit")
+	})
 }
 
 // Accepted requests get a response, even if the replica closes meanwhile.

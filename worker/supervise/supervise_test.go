@@ -129,10 +129,7 @@ func awaitGone(t *testing.T, dir string, within time.Duration, count int) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// The context sets the timeout, because it may be zero.
-		ctx, cancel := context.WithTimeout(t.Context(), within)
-		defer cancel()
-		if err := poll.Every(5*time.Millisecond).Wait(ctx, func() bool { return !isRunning(pid) }); err != nil {
+		if err := poll.Every(5*time.Millisecond).Within(within).Wait(t.Context(), func() bool { return !isRunning(pid) }); err != nil {
 			t.Fatalf("%s: process %d still runs", filepath.Base(name), pid)
 		}
 	}

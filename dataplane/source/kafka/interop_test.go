@@ -24,6 +24,7 @@ import (
 	"cohort/dataplane/source/kafka/kafkatest"
 	"cohort/dataplane/source/servers"
 	"cohort/dataplane/support/host"
+	"cohort/dataplane/support/poll"
 	"cohort/dataplane/table/logtest"
 )
 
@@ -165,19 +166,15 @@ func kafkaCompaction(t *testing.T, server *servers.Kafka) {
 	s := b.Open(t, "compact")
 	p := kafkatest.Plan(t, s, nil)
 	// The log cleaner first removes superseded records, and then the tombstone at the end of the plan.
-	deadline := time.Now().Add(time.Minute)
-	for n := 100; ; n++ {
+	n := 100
+	poll.Until(t, "the tombstone is removed", func() bool {
 		b.Produce(t, &kgo.Record{Topic: "compact", Key: []byte("other"), Value: []byte(kafkatest.Attempt(n))})
-		got := kafkatest.Read(t, s, p)
-		if len(got.Stats.Dropped) == 0 {
-			if want := kafkatest.Answered(18); !slices.Contains(got.Events, want) || slices.Contains(got.Events, kafkatest.Answered(19)) {
-				t.Errorf("the last of a key is gone, or a deleted one is there: %+v", got.Events)
-			}
-			break
-		}
-		if time.Now().After(deadline) {
-			t.Fatal("the mark is there after a minute")
-		}
+		n++
+		return len(kafkatest.Read(t, s, p).Stats.Dropped) == 0
+	})
+	got := kafkatest.Read(t, s, p)
+	if want := kafkatest.Answered(18); !slices.Contains(got.Events, want) || slices.Contains(got.Events, kafkatest.Answered(19)) {
+		t.Errorf("the last of a key is gone, or a deleted one is there: %+v", got.Events)
 	}
 }
 

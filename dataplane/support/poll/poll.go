@@ -2,7 +2,6 @@
 package poll
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,6 +25,7 @@ type T interface {
 type Poller struct {
 	minPause, maxPause time.Duration
 	timeout            time.Duration
+	hasTimeout         bool
 }
 
 // Every returns a Poller with a constant pause between checks. A check that blocks by itself needs no pause.
@@ -36,9 +36,10 @@ func Backoff(minPause, maxPause time.Duration) Poller {
 	return Poller{minPause: minPause, maxPause: maxPause}
 }
 
-// Within returns a Poller that gives up after timeout.
+// Within returns a Poller that gives up after timeout. With a timeout of 0, it checks only once.
 func (p Poller) Within(timeout time.Duration) Poller {
 	p.timeout = timeout
+	p.hasTimeout = true
 	return p
 }
 
@@ -52,7 +53,7 @@ func (p Poller) Retry(ctx context.Context, check func() error) error {
 			return nil
 		}
 		waited := time.Since(start)
-		if p.timeout > 0 && waited > p.timeout {
+		if p.hasTimeout && waited >= p.timeout {
 			return fmt.Errorf("timed out after %v: %w", p.timeout, err)
 		}
 		if !sleep.For(ctx, min(p.minPause+waited/10, p.maxPause)) {
@@ -70,7 +71,9 @@ func (p Poller) Wait(ctx context.Context, done func() bool) error {
 // the test's context, so it also works during cleanup.
 func (p Poller) UntilNoError(t T, what string, check func() error) {
 	t.Helper()
-	p.timeout = cmp.Or(p.timeout, testTimeout)
+	if !p.hasTimeout {
+		p = p.Within(testTimeout)
+	}
 	if err := p.Retry(context.Background(), check); err != nil {
 		t.Fatalf("waiting for %q: %v", what, err)
 	}

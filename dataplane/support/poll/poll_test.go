@@ -38,6 +38,20 @@ func TestRetry_ReturnsTheLastErrorAfterTheTimeout(t *testing.T) {
 	})
 }
 
+func TestWithin_ChecksOnceWithZeroTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var r recorder
+		checks := 0
+		poll.Every(time.Second).Within(0).Until(&r, "a second check", func() bool {
+			checks++
+			return checks == 2
+		})
+		if checks != 1 || r.failure == "" {
+			t.Errorf("got %d checks and failure %q, want one check and a failure", checks, r.failure)
+		}
+	})
+}
+
 func TestRetry_StopsWithItsContext(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
