@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"cohort/bench"
+	"cohort/dataplane/support/tiertest"
 )
 
 func TestBench_PrintsTextOrJSON(t *testing.T) {
@@ -15,7 +16,7 @@ func TestBench_PrintsTextOrJSON(t *testing.T) {
 	if r := cohort(t, "", nil, "data", "simulate", events, "--students", "60", "--answers", "12"); r.code != 0 {
 		t.Fatal(r)
 	}
-	for _, args := range [][]string{
+	for k, args := range [][]string{
 		{"bench", "kernels", "--hidden", "4"},
 		{"bench", "train", "--hidden", "4", "--sequences", "10", "--events", events},
 		{"bench", "train", "--hidden", "4,8", "--sequences", "10", "--direct", "--lazy", "--skills", "9"},
@@ -27,14 +28,17 @@ func TestBench_PrintsTextOrJSON(t *testing.T) {
 		{"bench", "secure", "--students", "30"},
 	} {
 		args = append(args, "--count", "1", "--threads", "2")
-		lines := cohort(t, "", nil, args...)
-		if lines.code != 0 || !strings.Contains(lines.out, "\ncpu: ") || !strings.Contains(lines.out, " ns/op ") {
-			t.Errorf("%v: %+v", args, lines)
-		}
 		object := cohort(t, "", nil, append(args, "-o", "json")...)
 		var r bench.Report
 		if err := json.Unmarshal([]byte(object.out), &r); err != nil || len(r.Results) < 1 || r.Machine.Cores < 1 {
 			t.Errorf("%v: %v\n%s", args, err, object.out)
+		}
+		if k > 0 && !tiertest.Repeats() {
+			continue // all benchmarks share the code that prints text
+		}
+		lines := cohort(t, "", nil, args...)
+		if lines.code != 0 || !strings.Contains(lines.out, "\ncpu: ") || !strings.Contains(lines.out, " ns/op ") {
+			t.Errorf("%v: %+v", args, lines)
 		}
 		if got := strings.Count(lines.out, "\nBenchmark"); got != len(r.Results) {
 			t.Errorf("%v: %d lines, %d results", args, got, len(r.Results))

@@ -13,7 +13,6 @@ import (
 
 	"cohort/dataplane/support/seedtest"
 	"cohort/dataplane/support/sleep"
-	"cohort/dataplane/support/tiertest"
 )
 
 // drawFaults returns a random schedule of coordinator faults that lasts about as long as length. No coordinator has two
@@ -81,7 +80,7 @@ func (q *quorum) train(m Model) string {
 }
 
 // TestCoordinators_SurviveRandomFaults injects random coordinator faults while clients and a training job run. It runs
-// COHORT_SCHEDULES schedules with consecutive seeds from COHORT_SEED, or by default one or two short schedules.
+// COHORT_SCHEDULES schedules with consecutive seeds from COHORT_SEED, or two short schedules by default.
 func TestCoordinators_SurviveRandomFaults(t *testing.T) {
 	t.Parallel()
 	joinGroup(t, "chaos-coordinators")
@@ -89,7 +88,7 @@ func TestCoordinators_SurviveRandomFaults(t *testing.T) {
 	n := number(t, "COHORT_SCHEDULES", 0)
 	length := time.Minute
 	if n == 0 {
-		n = tiertest.Pick[uint64](1, 2)
+		n = 2
 		length = 12 * time.Second
 	}
 	path := binary(t)

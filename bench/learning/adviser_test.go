@@ -9,6 +9,7 @@ import (
 
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/tiertest"
 )
 
 // The API has only the real clock, so the students start in the past, and every question follows a pause. The first
@@ -18,7 +19,7 @@ import (
 func TestAdviser_ChoosesSameQuestionsAsAPI(t *testing.T) {
 	t.Parallel()
 	tested := []*world{forgettingWorld(), guessingWorld()}
-	answers := 150
+	answers := tiertest.Pick(40, 150)
 	if testing.Short() {
 		tested = tested[:1]
 		answers = 40

@@ -134,6 +134,9 @@ func TestDrift_FalseAlarmRateIsAtMostOnePercent(t *testing.T) {
 		"60-and-60-of-two-courses":  {accepted: 60, candidate: 60, skills: 30, answers: 20, replays: 300, few: true},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if c.accepted+c.candidate > 120 {
+				tiertest.SkipRepetition(t, "the smaller groups")
+			}
 			t.Parallel()
 			by := map[string]int{}
 			n := 0
