@@ -11,8 +11,10 @@ import (
 	"testing"
 	"time"
 
+	"cohort/coordinator/wire"
 	"cohort/dataplane/support/seedtest"
 	"cohort/dataplane/support/sleep"
+	"cohort/dataplane/support/tiertest"
 )
 
 // drawFaults returns a random schedule of coordinator faults that lasts about as long as length. No coordinator has two
@@ -60,6 +62,22 @@ func (q *quorum) play(s Schedule) {
 	}
 }
 
+// pauseLeader pauses the leader for long enough to be replaced. That provokes stale reads, and a short schedule may lack it.
+func (q *quorum) pauseLeader() {
+	q.t.Helper()
+	var leader string
+	q.until("a leader", func(all []wire.Coordinator) bool {
+		for _, c := range all {
+			if c.Leader {
+				leader = c.ID
+			}
+		}
+		return leader != ""
+	})
+	q.play(Schedule{{Kind: Pause, Nodes: []string{leader}, For: 4 * time.Second}})
+	q.until("three voters after the pause", voters(coordinators))
+}
+
 // register trains a small model and registers its version 1.
 func (q *quorum) register() {
 	q.t.Helper()
@@ -80,7 +98,7 @@ func (q *quorum) train(m Model) string {
 }
 
 // TestCoordinators_SurviveRandomFaults injects random coordinator faults while clients and a training job run. It runs
-// COHORT_SCHEDULES schedules with consecutive seeds from COHORT_SEED, or two short schedules by default.
+// COHORT_SCHEDULES schedules with consecutive seeds from COHORT_SEED, or by default one or two short schedules.
 func TestCoordinators_SurviveRandomFaults(t *testing.T) {
 	t.Parallel()
 	joinGroup(t, "chaos-coordinators")
@@ -88,7 +106,7 @@ func TestCoordinators_SurviveRandomFaults(t *testing.T) {
 	n := number(t, "COHORT_SCHEDULES", 0)
 	length := time.Minute
 	if n == 0 {
-		n = 2
+		n = tiertest.Pick[uint64](1, 2)
 		length = 12 * time.Second
 	}
 	path := binary(t)
@@ -105,6 +123,7 @@ func TestCoordinators_SurviveRandomFaults(t *testing.T) {
 			t.Log(faults)
 			q.play(faults)
 			q.until("three voters again", voters(coordinators))
+			q.pauseLeader()
 			u.check()
 			if j, err := q.Await(ctx, job, func(Job) bool { return false }); err != nil || j.Hash != m.Golden {
 				t.Errorf("the training ended %s (%s) with %q, want %q; %v", j.Status, j.Reason, j.Hash, m.Golden, err)
