@@ -16,6 +16,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"cohort/dataplane/support/tiertest"
 )
 
 // exact returns the packages that must give bit-identical results on every machine, with their Go files. These are all
@@ -167,6 +169,7 @@ func TestCompiler_EmitsFMAOnlyInFMAFunctions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			listed, packages := listed, packages
 			if name == "amd64-v3" { // the compiler fuses no more on amd64 than on arm64, so check only kernels/..., which has amd64-only files
+				tiertest.SkipRepetition(t, "arm64, with another build of the standard library")
 				other := func(p string) bool { return !strings.Contains(p, "cohort/kernels") }
 				listed, packages = slices.DeleteFunc(slices.Clone(listed), other), slices.DeleteFunc(slices.Clone(packages), other)
 			}

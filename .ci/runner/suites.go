@@ -46,7 +46,7 @@ func lowPrioritySuites() []suite {
 	suites := []suite{
 		{name: "lint", about: "formatting, linters, a tidy go.mod and known vulnerabilities", command: "make lint; GOGC=400 .ci/vuln"},
 		{name: "compat", about: "the Go API, the HTTP API and the CLI, compared with the latest release", command: "GOGC=400 .ci/compat/check"},
-		{name: "darwin", about: "the types of all packages for macOS, and the compilation of its own packages", command: "GOGC=400 .ci/darwin"},
+		{name: "darwin", about: "the types of all packages for macOS and, for a release, the compilation of its own packages", command: "GOGC=400 .ci/darwin"},
 		directorySuite("dkt", ".ci/gotest ./dkt/...", ""),
 		directorySuite("kernels", ".ci/gotest $(go list ./kernels/... | grep -v /kerneltest$); .ci/gotest --only floatsums ./kernels/cpu", "COHORT_DRAWS=all"),
 		{

@@ -18,6 +18,7 @@ import (
 
 	"cohort/bench/chaos"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/tiertest"
 	"cohort/dataplane/table/logtest"
 )
 
@@ -58,7 +59,8 @@ func (p *pooledChecks) String() string {
 	return fmt.Sprintf("%.3f ± %.3f", p.correct/p.answers, 1.96*math.Sqrt(p.variance)/p.answers)
 }
 
-// With -short, the test runs only the cases that split the log by time, and only their first fold.
+// With -short, the test runs only the cases that split the log by time, and only their first fold. For a
+// commit, it omits MoFaCTS.
 func TestMastery_MeetsTargetAccuracyAndIsReachableLate(t *testing.T) {
 	cluster, mofacts, algebra := startCluster(t), clusterLog(t), logtest.RealLog(t, "algebra2005_events.csv.gz")
 	for _, c := range []struct {
@@ -71,6 +73,9 @@ func TestMastery_MeetsTargetAccuracyAndIsReachableLate(t *testing.T) {
 		{"algebra-time", algebra, "time: time, order: row", true},
 		{"assist2009", logtest.RealLog(t, "assist2009_events.csv.gz"), "time: order_id", false},
 	} {
+		if c.path == mofacts && !tiertest.Repeats() {
+			continue
+		}
 		var early, late pooledChecks
 		var practised, earned, unchecked float64
 		for fold, period := range []string{"0.2", "14d", "7d"} {

@@ -11,6 +11,7 @@ import (
 
 	"cohort/cli/docs"
 	"cohort/cli/package/machine"
+	"cohort/dataplane/support/tiertest"
 )
 
 // prepared returns the path of a file in the directory that the ./test script has prepared.
@@ -165,7 +166,9 @@ func trainAllTheTime(t *testing.T, h host) (stop func() int) {
 func TestPackages_UnprivilegedUserCanRunDemo(t *testing.T) {
 	h := host{machine.Boot(t, prepared(t, "debian")), 4}
 	h.install(t, "one")
-	out := h.Run("setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups", "env", "-C", "/tmp", "HOME=/tmp", "cohort", "demo")
+	// The suite "journeys" runs the full demo for every commit.
+	flags := tiertest.Pick("--epochs 1 --set tune.trials=2 --set cross_validate.folds=2", "")
+	out := h.Shell("setpriv --reuid=nobody --regid=nogroup --clear-groups env -C /tmp HOME=/tmp cohort demo " + flags)
 	if !strings.Contains(out, "sha256:") {
 		t.Errorf("cohort demo says %s", out)
 	}
