@@ -15,7 +15,7 @@ func (p *program) deployCommand() *cli.Command {
 	return &cli.Command{
 		Name: "deploy", Usage: "deploy models and manage their traffic", HideHelp: true,
 		Subcommands: []*cli.Command{
-			p.deployListCommand(), p.deployStatusCommand(), p.deployStartCommand(),
+			p.deployListCommand(), p.deployStatusCommand(), p.deployStartCommand(), p.deployScaleCommand(),
 			p.deployPromoteCommand(), p.deployRollbackCommand(), p.deployStopCommand(),
 		},
 	}

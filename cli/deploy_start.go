@@ -18,8 +18,7 @@ import (
 
 func (p *program) deployStartCommand() *cli.Command {
 	flags := clientFlags(
-		&cli.UintFlag{Name: "replicas", Usage: "run `N` replicas"},
-		&cli.UintFlag{Name: "cache-mb", Usage: "size of each replica's cache of knowledge states in `MIB`; 0 selects the default of 256"},
+		replicasFlag(), cacheSizeFlag(),
 		&cli.StringFlag{Name: "strategy", Usage: "rollout `STRATEGY`: blue-green or canary"},
 		&cli.StringFlag{Name: "canary", Usage: "comma-separated traffic `PERCENTAGES` for the canary steps, such as 10,50"},
 		&cli.DurationFlag{Name: "hold", Usage: "monitor each canary step for this `DURATION`"},
@@ -36,7 +35,7 @@ func (p *program) deployStartCommand() *cli.Command {
 	c := p.command("start", "MODEL", "deploy a model version and shift traffic to it", flags, p.deployStart)
 	c.Description = `MODEL is NAME@VERSION or NAME. NAME alone selects the first of these that exists: the staging
 version, the production version, or the latest version. A version must pass its gates before it
-receives traffic.
+receives traffic. To change only the replicas of the serving version, use "cohort deploy scale".
 
 Omitted flags keep the deployment's current settings. A new deployment has two replicas and uses
 the blue-green strategy. It rolls back if one of these conditions lasts for 30 seconds: more than
@@ -67,6 +66,9 @@ func (p *program) deployStart(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if !strings.Contains(c.Args().First(), "@") {
+		p.inform("deploying %s, the %s version", refOf(&v.ModelVersion), selectorOf(v.Stage))
+	}
 	asFlags := strings.NewReplacer("deploy.error_rate", "--error-rate", "deploy.p99_ms", "--p99", "deploy.", "--")
 	for _, w := range spec.Warnings(c.IsSet) {
 		p.inform("warning: %s", asFlags.Replace(w))
@@ -95,6 +97,14 @@ func (p *program) deployStart(c *cli.Context) error {
 		return err
 	}
 	return errors.Join(p.printDeployment(d), rolloutError(d, v.Version))
+}
+
+// selectorOf returns the selector by which deployStart has found a version in the given stage.
+func selectorOf(stage wire.ModelStage) string {
+	if stage == wire.Staging || stage == wire.Production {
+		return string(stage)
+	}
+	return wire.Latest
 }
 
 // warnOfLostHistory warns if a version has shorter histories than the version that is serving. e is the version's
@@ -129,6 +139,11 @@ func deploySpec(c *cli.Context, api *client.Client, model string) (jobfile.Deplo
 	if err == nil && d.Spec.Replicas > 0 {
 		spec = d.Spec
 	}
+	return applyDeployFlags(c, spec)
+}
+
+// applyDeployFlags overrides the settings whose flags are set, and validates the result.
+func applyDeployFlags(c *cli.Context, spec jobfile.DeploySpec) (_ jobfile.DeploySpec, err error) {
 	if c.IsSet("replicas") {
 		spec.Replicas = int(c.Uint("replicas"))
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,13 +15,16 @@ import (
 )
 
 func (p *program) jobRunCommand() *cli.Command {
-	flags := clientFlags(detachFlag(), setFlag(), scheduleCheckFlag())
+	flags := clientFlags(detachFlag(), setFlag(), scheduleCheckFlag(), &cli.BoolFlag{Name: "yes", Usage: "do not ask for confirmation"})
 	c := p.command("run", "FILE", "submit a job and show its progress", flags, p.jobRun)
 	c.Description = jobFileHelp + scheduleHelp + `
 
 The deploy section applies immediately, even if the run promotes nothing, and restarts a stopped
 model. A run with --set leaves the settings of a deployment unchanged, unless it overrides a
 deploy key and deploys its version.
+
+A run with fresh=true discards the stored answers that its source no longer has, also for later
+runs. On a terminal, the command asks for confirmation first.
 
 Ctrl-C stops waiting, but the job keeps running.
 Exit codes: 0 the job succeeded, 8 the job failed, 130 interrupted.`
@@ -34,6 +38,9 @@ func (p *program) jobRun(c *cli.Context) error {
 	}
 	spec, err := p.parseJob(c.Context, f)
 	if err != nil {
+		return err
+	}
+	if err := p.confirmFreshRun(c, spec); err != nil {
 		return err
 	}
 	api, err := p.client(c)
@@ -55,6 +62,18 @@ func (p *program) jobRun(c *cli.Context) error {
 		p.inform("\njob %s continues in the background; to follow it again, run\n  cohort job wait%s %s", id, p.addrFlag(c), id)
 	}
 	return err
+}
+
+// confirmFreshRun asks a user at a terminal before a run discards stored answers. Scripts get only the job file's warning.
+func (p *program) confirmFreshRun(c *cli.Context, spec jobfile.Spec) error {
+	isInteractive := onTerminal(p.in) && onTerminal(p.err.w) && !c.Bool("yes")
+	if !isInteractive || !spec.DiscardsStoredAnswers() {
+		return nil
+	}
+	if p.confirm(c.Context, "Discard any stored answers that the source no longer has?") {
+		return nil
+	}
+	return cmp.Or[error](c.Err(), &exitError{code: exitFailed, text: "nothing was changed"})
 }
 
 // submit uploads a job's files and submits the job. overrides lists the keys that were changed for this run only.

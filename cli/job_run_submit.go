@@ -149,7 +149,7 @@ func (p *program) saveWithoutRunOverrides(c *cli.Context, api *client.Client, f 
 		if want := checkRequest(c).CheckIndex; want != 0 && want != s.ModifyIndex {
 			return &exitError{code: exitConflict, text: fmt.Sprintf("schedule %s has changed: its index is %d, not %d", name, s.ModifyIndex, want)}
 		}
-		p.inform("schedule %s keeps its settings: --set applies only to this run", name)
+		p.inform("schedule %s keeps its settings: the --set overrides are not saved", name)
 		return nil
 	}
 	spec, _, err := f.parse(c.Context, kept)

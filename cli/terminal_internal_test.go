@@ -4,21 +4,28 @@ import (
 	"bytes"
 	"flag"
 	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sys/unix"
 )
 
-// openTerminal opens a pseudo-terminal of the given width, and returns the end that a command would use.
-func openTerminal(t *testing.T, columns uint16) *os.File {
+// openTerminal opens a pseudo-terminal of the given width, and returns the end that a command would use. typed is
+// the user's input.
+func openTerminal(t *testing.T, columns uint16, typed string) *os.File {
 	t.Helper()
 	control, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { control.Close() }) //nolint:errcheck // nothing was written
+	t.Cleanup(func() { control.Close() }) //nolint:errcheck // the test is over
 	fd := int(control.Fd())
 	number, err := unix.IoctlGetInt(fd, unix.TIOCGPTN)
 	if err != nil {
@@ -34,13 +41,16 @@ func openTerminal(t *testing.T, columns uint16) *os.File {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { terminal.Close() }) //nolint:errcheck // nothing was written
+	t.Cleanup(func() { terminal.Close() }) //nolint:errcheck // the test is over
+	if _, err := control.WriteString(typed); err != nil {
+		t.Fatal(err)
+	}
 	return terminal
 }
 
 func TestDemo_KeepsServingByDefaultOnlyOnATerminal(t *testing.T) {
 	t.Parallel()
-	terminal := openTerminal(t, 80)
+	terminal := openTerminal(t, 80, "")
 	for _, c := range []struct {
 		name       string
 		onTerminal bool
@@ -70,6 +80,43 @@ func TestDemo_KeepsServingByDefaultOnlyOnATerminal(t *testing.T) {
 			set.Bool("once", c.flag == "once", "")
 			if got := p.keepsRunning(cli.NewContext(nil, set, nil)); got != c.want {
 				t.Errorf("stays: %t", got)
+			}
+		})
+	}
+}
+
+func TestJobRun_AsksOnATerminalBeforeDiscardingAnswers(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "job.yaml")
+	if err := os.WriteFile(file, []byte("name: a\nkind: pipeline\nsource: {kind: lake, lake: {url: /logs}}\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct {
+		flags, typed           string
+		isRedirected, proceeds bool
+	}{
+		"Declined":   {flags: "--set fresh=true", typed: "\n"},
+		"Confirmed":  {flags: "--set fresh=true", typed: "y\n", proceeds: true},
+		"Flag":       {flags: "--set fresh=true --yes", typed: "n\n", proceeds: true},
+		"NotFresh":   {typed: "n\n", proceeds: true},
+		"Redirected": {flags: "--set fresh=true", typed: "n\n", isRedirected: true, proceeds: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var contacted atomic.Bool
+			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+				contacted.Store(true)
+				w.WriteHeader(http.StatusBadRequest)
+			}))
+			defer server.Close()
+			terminal := openTerminal(t, 80, c.typed)
+			var stderr io.Writer = terminal
+			if c.isRedirected {
+				stderr = io.Discard
+			}
+			args := append([]string{"cohort", "job", "run", file, "--addr", server.URL}, strings.Fields(c.flags)...)
+			Main(t.Context(), args, terminal, io.Discard, stderr, nil)
+			if got := contacted.Load(); got != c.proceeds {
+				t.Errorf("the command contacted the cluster: got %t, want %t", got, c.proceeds)
 			}
 		})
 	}

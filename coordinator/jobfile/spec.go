@@ -23,7 +23,7 @@ type Spec struct {
 	// Priority is the scheduling priority. A higher-priority job preempts only lower-priority training and large evaluations.
 	Priority int `yaml:"priority" json:"priority,omitempty"`
 	// Fresh disables caching in a pipeline: all stages run and all events are extracted again, even if nothing has
-	// changed.
+	// changed. It discards the stored answers that the source no longer has, also for later runs.
 	Fresh bool `yaml:"fresh,omitempty" json:"fresh,omitempty"`
 	// Course is the course of a pipeline's model. The attempts (student answers) sent to this model are kept separate from
 	// the attempts of other courses. Without a course, the model uses the shared attempt log. See `cohort docs students`.

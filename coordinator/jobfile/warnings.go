@@ -7,8 +7,8 @@ import (
 )
 
 // Warnings returns the warnings for a valid job file, after applying the --set overrides. It warns about keys that have
-// no effect, and about schedules that may not read the intended events. Each warning begins with its key. now is the
-// current time; only later scheduled runs are checked.
+// no effect, about schedules that may not read the intended events, and about settings that lose answers. Each warning
+// begins with its key. now is the current time; only later scheduled runs are checked.
 //
 // Unlike Spec.Warnings, it also finds a key that the file sets to its default value.
 func Warnings(text []byte, now time.Time, set ...string) []string {
@@ -22,12 +22,12 @@ func Warnings(text []byte, now time.Time, set ...string) []string {
 	if d.isGenerated() {
 		written = nil
 	}
-	return slices.Concat(s.ignoredKeys(written), s.scheduleWarnings(now), s.historyWarnings())
+	return slices.Concat(s.ignoredKeys(written), s.scheduleWarnings(now), s.historyWarnings(), s.freshWarnings())
 }
 
 // Warnings is like the function Warnings, but considers a key set only if its value differs from the default.
 func (s Spec) Warnings(now time.Time) []string {
-	return slices.Concat(s.ignoredKeys(nil), s.scheduleWarnings(now), s.historyWarnings())
+	return slices.Concat(s.ignoredKeys(nil), s.scheduleWarnings(now), s.historyWarnings(), s.freshWarnings())
 }
 
 // isGenerated reports whether the file has every key that Spec.Text always writes. In such a file, the presence of a key

@@ -26,6 +26,12 @@ type Source struct {
 	AcceptGap bool `yaml:"accept_gap,omitempty" json:"accept_gap,omitempty"`
 }
 
+// IsReadInFull reports whether every run reads the whole source, instead of only its new records.
+func (s Source) IsReadInFull() bool { return s.Kind == "postgres" && s.Postgres.Mode == PostgresFull }
+
+// KeepsExpiredAnswers reports whether the datasets of a source keep answers that the source has deleted.
+func (s Source) KeepsExpiredAnswers() bool { return s.Kind != Attempts && !s.IsReadInFull() }
+
 // Attempts is the kind of source for the cluster's own attempt log.
 const Attempts = "attempts"
 

@@ -44,7 +44,7 @@ type sourceEdit struct {
 
 func (e *sourceEdit) run(ctx context.Context) (r wire.TaskResult, err error) {
 	a := e.a
-	if canExpire(e.current.Source) && !a.Stored.Discard {
+	if e.current.Source.KeepsExpiredAnswers() && !a.Stored.Discard {
 		if err := e.chooseBase(ctx); err != nil {
 			return r, err
 		}
@@ -73,7 +73,7 @@ func (e *sourceEdit) chooseBase(ctx context.Context) error {
 	if e.a.Stage.Fresh { // a retry from this stage
 		e.mode = readAgain
 	}
-	if e.base == e.a.Stored.Hash || !canExpire(e.old.Source) || !hasSameMapping(e.old, e.current) || !canFilterStored(e.old, e.current) {
+	if e.base == e.a.Stored.Hash || !e.old.Source.KeepsExpiredAnswers() || !hasSameMapping(e.old, e.current) || !canFilterStored(e.old, e.current) {
 		return nil
 	}
 	if ok, err := e.supersedesBase(ctx); err != nil || !ok {

@@ -79,7 +79,7 @@ func (e *sourceEdit) onlyAdds(ctx context.Context, made *lake.Extraction) (bool,
 
 // mayDrop reports whether the run drops stored answers only on purpose.
 func (e *sourceEdit) mayDrop() bool {
-	if e.a.Stored.Discard || e.base == e.a.Stored.Hash || isReadInFull(e.current.Source) || !canExpire(e.old.Source) {
+	if e.a.Stored.Discard || e.base == e.a.Stored.Hash || e.current.Source.IsReadInFull() || !e.old.Source.KeepsExpiredAnswers() {
 		return true
 	}
 	// With a base, the job has returned to earlier settings, for example after a trial with another source.

@@ -8,7 +8,6 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/settings"
 	"cohort/dataplane/source"
 )
 
@@ -79,14 +78,7 @@ func (x *extractor) makePlan(ctx context.Context, src source.Source) (hash strin
 
 // keepsAnswers reports whether the extraction builds on answers that its source may no longer have.
 func (x *extractor) keepsAnswers() bool {
-	return x.a.Stored != nil && x.in["base"] != "" && canExpire(x.source)
-}
-
-// canExpire reports whether the datasets of a source keep answers that the source has deleted.
-func canExpire(s settings.Source) bool { return s.Kind != settings.Attempts && !isReadInFull(s) }
-
-func isReadInFull(s settings.Source) bool {
-	return s.Kind == "postgres" && s.Postgres.Mode == settings.PostgresFull
+	return x.a.Stored != nil && x.in["base"] != "" && x.source.KeepsExpiredAnswers()
 }
 
 // planAfterBase completes the plan of an extraction that has a base, and reports whether there is anything to read.

@@ -1,0 +1,15 @@
+package jobfile
+
+// DiscardsStoredAnswers reports whether a run replaces the answers that earlier runs have stored with those that the source
+// still has.
+func (s Spec) DiscardsStoredAnswers() bool {
+	return s.Fresh && s.Source.Kind != "" && s.Source.KeepsExpiredAnswers()
+}
+
+func (s Spec) freshWarnings() []string {
+	if !s.DiscardsStoredAnswers() {
+		return nil
+	}
+	return []string{`fresh: the run discards any stored answers that the source no longer has, also for later runs; ` +
+		`to repeat the stages and keep those answers, use "cohort job retry JOB --from extract"`}
+}
