@@ -48,7 +48,7 @@ type courseStudent struct {
 
 func TestRealCourse_StudentsFinishEveryLessonAcrossTheHandover(t *testing.T) {
 	t.Parallel()
-	tiertest.SkipSlow(t)
+	tiertest.SkipRepetition(t, "TestProgress_IsEqualOnEveryRouteWithEveryModel and the tests of prerequisites, on a real course")
 	path := logtest.RealLog(t, "oatutor_algebra_course.json.gz")
 	withProgressCourse(t, func(course *progressCourse) {
 		c := &realCourse{progressCourse: course, chance: rand.New(rand.NewPCG(seedtest.Seed(t), 0))}

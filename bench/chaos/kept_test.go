@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/tiertest"
 )
 
 // keptSnapshots is the directory that holds one small snapshot for each feature level since level 5. Each snapshot has
@@ -21,6 +22,8 @@ func TestRestore_AcceptsSnapshotsOfEveryRelease(t *testing.T) {
 	t.Parallel()
 	needProcesses(t)
 	newest := filepath.Join(keptSnapshots, fmt.Sprintf("level-%d.zip", wire.FeatureLevel))
+	previous := filepath.Join(keptSnapshots, fmt.Sprintf("level-%d.zip", wire.FeatureLevel-1))
+	oldest := filepath.Join(keptSnapshots, "level-5.zip")
 	if _, err := os.Stat(newest); err != nil && os.Getenv("COHORT_UPDATE") != "" {
 		keepSnapshot(t, newest)
 	}
@@ -30,6 +33,9 @@ func TestRestore_AcceptsSnapshotsOfEveryRelease(t *testing.T) {
 	}
 	for _, path := range all {
 		t.Run(filepath.Base(path), func(t *testing.T) {
+			if path != newest && path != previous && path != oldest {
+				tiertest.SkipRepetition(t, "the oldest and the newest snapshots")
+			}
 			had := map[string]string{}
 			text, err := os.ReadFile(heldBy(path))
 			if err == nil {

@@ -108,7 +108,7 @@ func (l *lab) prove(t *testing.T, m Model, workers int, s Schedule) {
 func TestMatrix_WeightsDoNotDependOnWorkersOrFaults(t *testing.T) {
 	t.Parallel()
 	joinGroup(t, "chaos-matrix")
-	some := map[int][]string{1: {"all-killed", "join"}, 2: {"leader-killed", "pause-past-lease"}, 3: {"network-cut"}, 4: {"drain"}}
+	some := map[int][]string{1: {"all-killed", "join"}, 2: {"leader-killed"}, 3: {"network-cut", "pause-past-lease"}, 4: {"drain"}}
 	matrix := os.Getenv("COHORT_MATRIX")
 	if matrix == "some" {
 		some = map[int][]string{

@@ -362,7 +362,7 @@ func (p *process) Remove(ctx context.Context, names ...string) error {
 func TestPrune_IsSafeAtAnyPointOfConcurrentSave(t *testing.T) {
 	t.Parallel()
 	tiertest.SkipSlow(t)
-	stride := 1
+	stride := tiertest.Pick(2, 1)
 	if testing.Short() {
 		stride = 4
 	}
