@@ -92,10 +92,10 @@ linters:
         linters: [forbidigo]
 formatters:
   enable:
+    - gci
     - gofumpt
-    - goimports
   settings:
     gofumpt:
       module-path: cohort
-    goimports:
-      local-prefixes: [cohort]
+    gci:
+      sections: [standard, default, prefix(cohort)]

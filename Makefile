@@ -118,7 +118,7 @@ lint: ## check the style of statements, run golangci-lint, and check that go.mod
 	.ci/golangci-lint run ./... $(CI_PACKAGES)
 	$(GO) mod tidy -diff
 
-fmt: ## format with gofumpt and goimports
+fmt: ## format with gofumpt and gci
 	.ci/golangci-lint fmt
 
 # The file in which `make bench` saves its results.

@@ -7,10 +7,10 @@ import (
 	"time"
 	"unicode"
 
-	"cohort/coordinator/jobfile"
-
 	"github.com/urfave/cli/v2"
 	"golang.org/x/text/unicode/norm"
+
+	"cohort/coordinator/jobfile"
 )
 
 func (p *program) dataImportCommand() *cli.Command {

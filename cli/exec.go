@@ -3,9 +3,9 @@ package cli
 import (
 	"fmt"
 
-	"cohort/coordinator/jobfile"
-
 	"github.com/urfave/cli/v2"
+
+	"cohort/coordinator/jobfile"
 )
 
 // execFiles returns the inputs of exec stages that refer to files on the client's machine.

@@ -8,9 +8,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"cohort/coordinator/jobfile"
-
 	"github.com/urfave/cli/v2"
+
+	"cohort/coordinator/jobfile"
 )
 
 func (p *program) jobCommand() *cli.Command {

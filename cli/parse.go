@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"cohort/coordinator/jobfile"
-
 	"github.com/urfave/cli/v2"
+
+	"cohort/coordinator/jobfile"
 )
 
 // A call is a parsed command line. This package parses the line itself, because urfave/cli stops reading flags at the

@@ -14,9 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"cohort/coordinator/serving/attempts"
-
 	"cohort/coordinator/client"
+	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/support/sleep"

@@ -12,12 +12,11 @@ import (
 	"testing"
 	"time"
 
-	"cohort/coordinator/serving/attempts"
-
 	"cohort/coordinator/client"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/ops/backup"
+	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"

@@ -15,10 +15,9 @@ import (
 	"testing"
 	"time"
 
-	"cohort/coordinator/serving/attempts"
-
 	"cohort/coordinator/client"
 	"cohort/coordinator/membership/rejoin"
+	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/support/poll"

@@ -10,10 +10,9 @@ import (
 	"sync"
 	"time"
 
-	"cohort/coordinator/serving/attempts"
-
 	"cohort/bench/history"
 	"cohort/coordinator/client"
+	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/support/poll"

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"cohort/dataplane/settings"
-
 	"github.com/google/go-cmp/cmp"
+
+	"cohort/dataplane/settings"
 )
 
 func TestParseSpec_AttemptsSourceHasFixedColumns(t *testing.T) {

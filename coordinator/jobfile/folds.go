@@ -3,9 +3,9 @@ package jobfile
 import (
 	"strconv"
 
-	"cohort/dataplane/table/value"
-
 	"go.yaml.in/yaml/v3"
+
+	"cohort/dataplane/table/value"
 )
 
 // maxFold is an upper bound on fold numbers.

@@ -3,9 +3,9 @@ package jobfile_test
 import (
 	"testing"
 
-	"cohort/dataplane/table/value"
-
 	"github.com/google/go-cmp/cmp"
+
+	"cohort/dataplane/table/value"
 )
 
 func TestParseSpec_AcceptsNumericAndTextFolds(t *testing.T) {

@@ -5,9 +5,8 @@ import (
 	"strings"
 	"unicode"
 
-	"cohort/dataplane/table/schema"
-
 	"cohort/dataplane/settings"
+	"cohort/dataplane/table/schema"
 )
 
 const groupsKey = "data.columns.groups"

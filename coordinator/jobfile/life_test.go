@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"cohort/coordinator/jobfile"
-
 	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/jobfile"
 )
 
 const pipeline = "name: a\nkind: pipeline\ndata: {events: e.csv}\n"

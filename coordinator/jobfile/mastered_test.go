@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"cohort/coordinator/jobfile"
-
 	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/jobfile"
 )
 
 func TestParseSpec_ChecksMasteryTarget(t *testing.T) {

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
-	"cohort/dataplane/settings"
-
 	"go.yaml.in/yaml/v3"
+
+	"cohort/dataplane/settings"
 )
 
 // MaxSpecBytes is the maximum size of a job file.

@@ -7,12 +7,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+	"pgregory.net/rapid"
+
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/dataplane/settings"
-
-	"github.com/google/go-cmp/cmp"
-	"pgregory.net/rapid"
 )
 
 const small = `name: a

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"cohort/coordinator/jobfile"
-
 	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/jobfile"
 )
 
 // Every preset must be valid in a job file, and must survive a round trip through Text.

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"cohort/dataplane"
-
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	"cohort/dataplane"
 )
 
 // Added events are read back unchanged, for strings of any length.

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"testing"
 
-	"cohort/dataplane"
-
 	"github.com/apache/arrow/go/v17/parquet"
 	"github.com/apache/arrow/go/v17/parquet/file"
+
+	"cohort/dataplane"
 )
 
 // Each column must use a single encoding, however many values it has. With several encodings, the Arrow library would

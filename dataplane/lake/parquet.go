@@ -6,13 +6,13 @@ import (
 	"math"
 	"slices"
 
-	"cohort/dataplane"
-
 	"github.com/apache/arrow/go/v17/parquet"
 	"github.com/apache/arrow/go/v17/parquet/compress"
 	"github.com/apache/arrow/go/v17/parquet/file"
 	"github.com/apache/arrow/go/v17/parquet/metadata"
 	"github.com/apache/arrow/go/v17/parquet/schema"
+
+	"cohort/dataplane"
 )
 
 // The Arrow library's pqarrow package could convert whole Arrow records. It is not used because it imports Arrow's

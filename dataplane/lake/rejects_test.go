@@ -14,9 +14,9 @@ import (
 	"strings"
 	"testing"
 
-	"cohort/dataplane/lake"
-
 	"github.com/google/go-cmp/cmp"
+
+	"cohort/dataplane/lake"
 )
 
 func readRejects(b lake.Blobs, hash string) (all []lake.Reject, err error) {

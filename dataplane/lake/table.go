@@ -4,9 +4,9 @@ import (
 	"context"
 	"strings"
 
-	"cohort/dataplane"
-
 	"github.com/apache/arrow/go/v17/parquet"
+
+	"cohort/dataplane"
 )
 
 // TableColumn describes a column of a stored table.

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"cohort/dataplane/quality"
 	"cohort/dkt/simulate"
-
-	"github.com/google/go-cmp/cmp"
 )
 
 func TestProfile_RoundTrips(t *testing.T) {

@@ -9,13 +9,13 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/google/go-cmp/cmp"
+
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/quality"
 	"cohort/dataplane/settings"
 	"cohort/dkt/simulate"
-
-	"github.com/google/go-cmp/cmp"
 )
 
 func gate(t *testing.T, r *quality.Report, name string) quality.Gate {

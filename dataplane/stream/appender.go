@@ -9,11 +9,11 @@ import (
 	"sync"
 	"time"
 
-	"cohort/dataplane"
-	"cohort/dataplane/support/sleep"
-
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+
+	"cohort/dataplane"
+	"cohort/dataplane/support/sleep"
 )
 
 // Appender writes lines to task logs in the background, so that callers never block while the stream is unavailable. It

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"strings"
 
-	"cohort/dataplane"
-
 	"github.com/nats-io/nats.go/jetstream"
+
+	"cohort/dataplane"
 )
 
 // HasShard reports whether the stream holds exactly count messages for a shard. A shard set is named by its content

@@ -7,10 +7,10 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"cohort/dataplane"
-
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go/jetstream"
+
+	"cohort/dataplane"
 )
 
 // keyErased is the metadata key under which the shard stream records the number of its last erasure.

@@ -5,10 +5,10 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"cohort/dataplane"
-
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
+
+	"cohort/dataplane"
 )
 
 // Copied returns an error until every replica of every stream is up to date. Until then, a stream could lose its quorum

@@ -8,10 +8,10 @@ import (
 	"strconv"
 	"time"
 
-	"cohort/dataplane"
-
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+
+	"cohort/dataplane"
 )
 
 // LogEntry is one line of a task's log.

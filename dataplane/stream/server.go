@@ -16,10 +16,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cohort/dataplane"
-
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
+
+	"cohort/dataplane"
 )
 
 // ServerConfig describes an embedded server.

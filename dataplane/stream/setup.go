@@ -9,10 +9,10 @@ import (
 	"strconv"
 	"sync/atomic"
 
-	"cohort/dataplane"
-
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+
+	"cohort/dataplane"
 )
 
 var errNoLeader = errors.New("stream server: the cluster has no leader yet")

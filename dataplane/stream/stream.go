@@ -11,10 +11,10 @@ import (
 	"log/slog"
 	"time"
 
-	"cohort/dataplane"
-
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+
+	"cohort/dataplane"
 )
 
 // ErrMissing means that the stream does not hold the whole shard.

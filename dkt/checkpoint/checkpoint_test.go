@@ -10,13 +10,13 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"github.com/google/go-cmp/cmp"
+
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
 	"cohort/dkt"
 	"cohort/dkt/metric"
 	"cohort/kernels"
-
-	"github.com/google/go-cmp/cmp"
 )
 
 func state() *dkt.State {

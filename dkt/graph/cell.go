@@ -3,9 +3,9 @@ package graph
 import (
 	"fmt"
 
-	"cohort/kernels"
-
 	"gorgonia.org/gorgonia"
+
+	"cohort/kernels"
 )
 
 // Cell is a kind of recurrent unit. All kinds use the parameter layout of an LSTM. A cell with fewer gates leaves the

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"sync"
 
-	"cohort/kernels"
-
 	"gorgonia.org/gorgonia"
+
+	"cohort/kernels"
 )
 
 // build adds operations to a graph. It records the first error, and later operations do nothing.

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"slices"
 
-	"cohort/kernels"
-	"cohort/kernels/cpu"
-
 	lru "github.com/hashicorp/golang-lru/v2"
 	"golang.org/x/sync/errgroup"
+
+	"cohort/kernels"
+	"cohort/kernels/cpu"
 )
 
 // Engine is a dkt.Backend for cells that have no fused kernel. It computes each sequence's gradients with a float64

@@ -5,10 +5,10 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"cohort/kernels"
 	"cohort/kernels/cpu"
-
-	"pgregory.net/rapid"
 )
 
 // The gradients of the fused kernels match automatic differentiation on small random models. The tolerance is 1e-5 of

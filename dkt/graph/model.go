@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 
-	"cohort/kernels"
-
 	"gorgonia.org/gorgonia"
 	"gorgonia.org/tensor"
+
+	"cohort/kernels"
 )
 
 // weight is a leaf of the graph: a matrix whose entries are in Params.Data.

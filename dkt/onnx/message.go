@@ -1,9 +1,9 @@
 package onnx
 
 import (
-	"cohort/kernels"
-
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"cohort/kernels"
 )
 
 // message is a protobuf message under construction. Field numbers are those of onnx.proto3.

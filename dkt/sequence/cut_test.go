@@ -5,10 +5,10 @@ import (
 	"slices"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"cohort/dataplane"
 	"cohort/kernels"
-
-	"pgregory.net/rapid"
 )
 
 // Multi-window sequences predict the same answers, at the same places, as single-window sequences.

@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/hashicorp/raft"
+
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/panics"
-
-	"github.com/hashicorp/raft"
 )
 
 // needsDryRun reports whether a command is tried on a copy of the state before it is proposed. A committed command that

@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"cohort/coordinator/cluster/state"
-
 	"github.com/hashicorp/raft"
+
+	"cohort/coordinator/cluster/state"
 )
 
 // fsm applies committed log entries to the state. Raft calls Apply, Snapshot and Restore from one goroutine, so a slow

@@ -8,10 +8,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
-
-	"github.com/hashicorp/raft"
 )
 
 // answer is a Raft future whose Error method blocks until the channel is closed.

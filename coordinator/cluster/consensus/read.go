@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/hashicorp/raft"
+
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
-
-	"github.com/hashicorp/raft"
 )
 
 // Entry is an applied entry of the log.

@@ -8,11 +8,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
-
-	"github.com/hashicorp/raft"
 )
 
 // Replayed is the result of replaying a member's log outside a cluster.

@@ -3,10 +3,10 @@ package state
 import (
 	"encoding/hex"
 
+	"github.com/hashicorp/go-memdb"
+
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
-
-	"github.com/hashicorp/go-memdb"
 )
 
 // erasedFile is a file that contained data of erased students. No coordinator may keep it or accept it again.

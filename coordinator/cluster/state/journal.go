@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strconv"
 
-	"cohort/coordinator/wire"
-
 	"github.com/hashicorp/go-memdb"
+
+	"cohort/coordinator/wire"
 )
 
 // tailEntry is an entry of a journal's tail.

@@ -3,9 +3,9 @@ package state
 import (
 	"strings"
 
-	"cohort/coordinator/wire"
-
 	"github.com/hashicorp/go-memdb"
+
+	"cohort/coordinator/wire"
 )
 
 // The model registry holds models, versions, evaluations, signing keys, and an append-only history of each model's

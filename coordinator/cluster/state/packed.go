@@ -9,10 +9,10 @@ import (
 	"sync"
 	"weak"
 
+	"github.com/hashicorp/go-memdb"
+
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/zstdframe"
-
-	"github.com/hashicorp/go-memdb"
 )
 
 // packedJob holds a finished job's records in compressed form, except for the job record itself. See "Finished jobs" in

@@ -3,9 +3,9 @@ package state
 import (
 	"encoding/binary"
 
-	"cohort/coordinator/wire"
-
 	"github.com/hashicorp/go-memdb"
+
+	"cohort/coordinator/wire"
 )
 
 // waits counts a stage's unfinished dependencies. It is separate from the stage record for speed: each update of the

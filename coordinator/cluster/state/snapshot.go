@@ -10,9 +10,9 @@ import (
 	"fmt"
 	"io"
 
-	"cohort/coordinator/wire"
-
 	"github.com/hashicorp/go-memdb"
+
+	"cohort/coordinator/wire"
 )
 
 var (

@@ -9,9 +9,9 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"cohort/coordinator/wire"
-
 	"github.com/hashicorp/go-memdb"
+
+	"cohort/coordinator/wire"
 )
 
 // Store holds the state. Raft calls Apply and Restore from one goroutine; all other methods may

@@ -3,10 +3,10 @@ package state
 import (
 	"encoding/hex"
 
+	"github.com/hashicorp/go-memdb"
+
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-
-	"github.com/hashicorp/go-memdb"
 )
 
 // Names of tables. Snapshots contain them, so they never change.

@@ -4,9 +4,9 @@ import (
 	"maps"
 	"slices"
 
-	"cohort/coordinator/wire"
-
 	"github.com/hashicorp/go-memdb"
+
+	"cohort/coordinator/wire"
 )
 
 // deferredRuns marks a dataset whose MLflow runs must still be erased. The dataset contained erased students, but the

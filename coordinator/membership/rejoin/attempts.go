@@ -7,9 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"cohort/coordinator/serving/attempts"
-
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 )

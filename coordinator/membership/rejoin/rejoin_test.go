@@ -8,15 +8,14 @@ import (
 	"path/filepath"
 	"testing"
 
-	"cohort/coordinator/serving/attempts"
+	"github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/atrest/atresttest"
 	"cohort/dataplane/lake"
-
-	"github.com/google/go-cmp/cmp"
 )
 
 // founded returns the state of a provisional cluster with one alert silence and n attempts by two students. The first

@@ -11,9 +11,9 @@ import (
 	"errors"
 	"slices"
 
-	"cohort/dataplane"
-
 	"github.com/apache/arrow/go/v17/arrow"
+
+	"cohort/dataplane"
 )
 
 // ErrFormat means that a message was not written by an Encoder.

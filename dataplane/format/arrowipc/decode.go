@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"cohort/dataplane"
-
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/ipc"
 	"github.com/apache/arrow/go/v17/arrow/memory"
+
+	"cohort/dataplane"
 )
 
 // DecodeHistories decodes one message. It returns ErrFormat if the bytes were not written by an Encoder. It never

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"cohort/dataplane"
-
 	"github.com/apache/arrow/go/v17/parquet/metadata"
+
+	"cohort/dataplane"
 )
 
 // maxPageBytes is the maximum size of an uncompressed page. Writers usually aim for one megabyte.

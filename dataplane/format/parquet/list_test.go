@@ -6,9 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"cohort/dataplane/table/logtest"
-	"cohort/dataplane/table/value"
-
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/memory"
@@ -17,6 +14,9 @@ import (
 	"github.com/apache/arrow/go/v17/parquet/schema"
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	"cohort/dataplane/table/logtest"
+	"cohort/dataplane/table/value"
 )
 
 func TestRead_JoinsSkillListIntoOneString(t *testing.T) {

@@ -14,10 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"cohort/dataplane"
-	"cohort/dataplane/table/logtest"
-	"cohort/dataplane/table/value"
-
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/memory"
@@ -25,6 +21,10 @@ import (
 	"github.com/apache/arrow/go/v17/parquet/compress"
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	"cohort/dataplane"
+	"cohort/dataplane/table/logtest"
+	"cohort/dataplane/table/value"
 )
 
 // column returns the values of the named column of a Parquet file as strings.

@@ -13,11 +13,11 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"cohort/dataplane/table/value"
-
 	"github.com/apache/arrow/go/v17/arrow/float16"
 	"github.com/apache/arrow/go/v17/parquet"
 	"github.com/apache/arrow/go/v17/parquet/schema"
+
+	"cohort/dataplane/table/value"
 )
 
 // valueText converts the values of a column to the text form that schema.Values requires.

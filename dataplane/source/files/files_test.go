@@ -12,6 +12,9 @@ import (
 	"testing"
 	"time"
 
+	gocmp "github.com/google/go-cmp/cmp"
+	"pgregory.net/rapid"
+
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/mask"
@@ -19,9 +22,6 @@ import (
 	"cohort/dataplane/table"
 	"cohort/dataplane/table/logtest"
 	"cohort/dataplane/table/tabletest"
-
-	gocmp "github.com/google/go-cmp/cmp"
-	"pgregory.net/rapid"
 )
 
 // extract makes a plan and reads it, appending the events to *to. more is false if nothing was new.

@@ -4,12 +4,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/apache/arrow/go/v17/parquet"
+	"github.com/apache/arrow/go/v17/parquet/compress"
+
 	"cohort/dataplane"
 	"cohort/dataplane/storage/objectstore/objectstoretest"
 	"cohort/dataplane/table/logtest"
-
-	"github.com/apache/arrow/go/v17/parquet"
-	"github.com/apache/arrow/go/v17/parquet/compress"
 )
 
 func TestParquet_ReadsAcrossPagesRowGroupsAndBatches(t *testing.T) {

@@ -6,12 +6,12 @@ import (
 	"path/filepath"
 	"testing"
 
+	gocmp "github.com/google/go-cmp/cmp"
+
 	"cohort/dataplane"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/table/logtest"
 	"cohort/dataplane/table/tabletest"
-
-	gocmp "github.com/google/go-cmp/cmp"
 )
 
 func TestRedactPlan_RedactedFileIsStillRecognised(t *testing.T) {

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	gocmp "github.com/google/go-cmp/cmp"
+
 	"cohort/dataplane"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/settings"
@@ -17,8 +19,6 @@ import (
 	"cohort/dataplane/table/listing"
 	"cohort/dataplane/table/logtest"
 	"cohort/dataplane/table/tabletest"
-
-	gocmp "github.com/google/go-cmp/cmp"
 )
 
 const logHeader = "user,item,skill,correct,at\n"

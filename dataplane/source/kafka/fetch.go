@@ -8,12 +8,12 @@ import (
 	"fmt"
 	"time"
 
-	"cohort/dataplane"
-	"cohort/dataplane/support/sleep"
-
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"cohort/dataplane"
+	"cohort/dataplane/support/sleep"
 )
 
 const (

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"time"
 
-	"cohort/dataplane/support/sleep"
-
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"cohort/dataplane/support/sleep"
 )
 
 // newTopicTimeout is how long a topic may be unknown before it counts as missing. A new topic's metadata takes time to

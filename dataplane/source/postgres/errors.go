@@ -10,9 +10,9 @@ import (
 	"slices"
 	"syscall"
 
-	"cohort/dataplane"
-
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"cohort/dataplane"
 )
 
 // The library's errors contain the host, the user and the database, and may contain a row. They are therefore never

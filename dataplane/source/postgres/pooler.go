@@ -5,10 +5,10 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/jackc/pgx/v5/pgconn"
+
 	"cohort/dataplane"
 	"cohort/dataplane/table/value"
-
-	"github.com/jackc/pgx/v5/pgconn"
 )
 
 // pgProtocolViolation is the SQLSTATE that PgBouncer gives all of its own errors, so only the message tells them apart.

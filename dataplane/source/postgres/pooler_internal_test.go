@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"cohort/dataplane"
-
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"cohort/dataplane"
 )
 
 func TestPoolerError_QuotesMessageWithoutURL(t *testing.T) {

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"cohort/dataplane"
-
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"cohort/dataplane"
 )
 
 const pgBegin = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"cohort/dataplane"
-
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"cohort/dataplane"
 )
 
 // pgSetting is a setting of the server and its value.

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"cohort/dataplane/settings"
-
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"cohort/dataplane/settings"
 )
 
 // SkipMeasurement skips a test that only measures a rate, if -short is set.

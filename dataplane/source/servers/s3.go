@@ -14,15 +14,15 @@ import (
 	"testing"
 	"time"
 
-	"cohort/dataplane/storage/objectstore"
-	"cohort/dataplane/support/porttest"
-
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/memory"
 	"github.com/apache/arrow/go/v17/parquet"
 	"github.com/apache/arrow/go/v17/parquet/compress"
 	"github.com/apache/arrow/go/v17/parquet/pqarrow"
+
+	"cohort/dataplane/storage/objectstore"
+	"cohort/dataplane/support/porttest"
 )
 
 // S3 is a real S3 server that runs for the duration of a test. Its buckets are directories in Dir, and its credentials

@@ -15,9 +15,9 @@ import (
 	"testing/iotest"
 	"time"
 
-	"cohort/dataplane/storage/objectstore/objectstoretest"
-
 	"github.com/google/go-cmp/cmp"
+
+	"cohort/dataplane/storage/objectstore/objectstoretest"
 )
 
 func stores(t *testing.T) map[string]Store {

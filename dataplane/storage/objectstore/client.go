@@ -11,10 +11,10 @@ import (
 	"reflect"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/aws/ratelimit"
+
 	"cohort/dataplane/support/sleep"
 	"cohort/dataplane/table/value"
-
-	"github.com/aws/aws-sdk-go-v2/aws/ratelimit"
 )
 
 // client sends requests to one service, and retries them after transient errors.

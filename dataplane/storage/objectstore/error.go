@@ -14,9 +14,9 @@ import (
 	"strings"
 	"time"
 
-	"cohort/dataplane/table/value"
-
 	awsretry "github.com/aws/aws-sdk-go-v2/aws/retry"
+
+	"cohort/dataplane/table/value"
 )
 
 // Error describes a failed request.

@@ -7,9 +7,9 @@ import (
 	"net/http"
 	"strings"
 
-	"cohort/dataplane/table/value"
-
 	"github.com/aws/smithy-go"
+
+	"cohort/dataplane/table/value"
 )
 
 // A client gets its credentials before its first request. They come from the environment, or from a service such as AWS

@@ -14,10 +14,10 @@ import (
 	"strings"
 	"time"
 
-	"cohort/dataplane/table/value"
-
 	"github.com/aws/aws-sdk-go-v2/aws"
 	signer "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+
+	"cohort/dataplane/table/value"
 )
 
 // s3Bucket implements service with the Amazon S3 REST API.

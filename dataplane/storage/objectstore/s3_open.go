@@ -12,14 +12,14 @@ import (
 	"strconv"
 	"strings"
 
-	"cohort/dataplane/table/value"
-
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/aws/ratelimit"
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	awsconfig "github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
+
+	"cohort/dataplane/table/value"
 )
 
 // s3Options holds the query parameters of an s3:// URL.

@@ -13,14 +13,14 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"cohort/dataplane"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/format/arrowipc"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/packed"
 	"cohort/dataplane/stream"
-
-	"golang.org/x/sync/errgroup"
 )
 
 // Fetcher fetches shards. It is safe for concurrent use.

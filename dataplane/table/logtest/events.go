@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	gocmp "github.com/google/go-cmp/cmp"
+
 	"cohort/dataplane"
 	"cohort/dataplane/mask"
-
-	gocmp "github.com/google/go-cmp/cmp"
 )
 
 // ByID returns events in order of their ids.

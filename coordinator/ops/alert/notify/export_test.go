@@ -8,9 +8,9 @@ import (
 	"net/http"
 	"time"
 
-	"cohort/coordinator/jobfile"
-
 	"github.com/wneessen/go-mail"
+
+	"cohort/coordinator/jobfile"
 )
 
 // SendEncrypted sends an email with implicit TLS. Production code does that only on port 465, where tests cannot
