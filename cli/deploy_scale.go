@@ -29,10 +29,10 @@ rollout is in progress.`
 
 func (p *program) deployScale(c *cli.Context) error {
 	if !c.IsSet("replicas") && !c.IsSet("cache-mb") {
-		return usagef("deploy scale needs --replicas or --cache-mb")
+		return usagef("needs --replicas or --cache-mb")
 	}
 	if name, _, hasVersion := strings.Cut(c.Args().First(), "@"); hasVersion {
-		return usagef("deploy scale changes the version that is serving, so name the model without a version: %s", name)
+		return usagef("only the serving version can be scaled, so name the model without a version: %s", name)
 	}
 	api, d, err := p.deployment(c)
 	if err != nil {
@@ -49,6 +49,9 @@ func (p *program) deployScale(c *cli.Context) error {
 	out, err := api.StartDeployment(c.Context, d.Model, wire.DeployRequest{Version: d.Base(), Spec: spec, CheckIndex: expectedIndex(c, d)})
 	if err != nil {
 		return err
+	}
+	if spec.CacheMB != d.Spec.CacheMB {
+		p.inform("the new cache size applies to each replica when it next starts")
 	}
 	return p.modelChanged(out, "%s@%d is scaled to %s", d.Model, d.Base(), plural(spec.Replicas, "replica"))
 }

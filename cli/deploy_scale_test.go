@@ -35,7 +35,7 @@ func TestDeployScale_NeverChangesTheServingVersion(t *testing.T) {
 
 	run("deploy scale tutor --replicas 2").expect(t, 0, "")
 	wantFirstVersion(2, 0)
-	run("deploy scale tutor --cache-mb 64").expect(t, 0, "")
+	run("deploy scale tutor --cache-mb 64").expect(t, 0, "cache size")
 	wantFirstVersion(2, 64)
 
 	run("deploy scale tutor").expect(t, 2, "--replicas")
