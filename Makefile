@@ -56,10 +56,10 @@ test: ## test every package, in minutes; unchanged packages use Go's test cache
 
 # The suites to run, such as SUITES="web python". The default is all suites.
 SUITES ?=
-test-all: bin/runner ## lint, type checks and every suite in its short form, as in CI; about 35 minutes
+test-all: bin/runner ## lint, type checks and every suite in its short form, as in CI; about 30 minutes
 	@exec bin/runner $(SUITES)
 
-test-release: bin/runner ## the same suites with their repetitions and new seeds; required before a release; about an hour
+test-release: bin/runner ## the same suites with their repetitions and new seeds; required before a release; under an hour
 	@exec bin/runner -tier release $(SUITES)
 
 soak: bin/runner ## the same suites with long counts, plus exhaustive sweeps and measurements; hours
