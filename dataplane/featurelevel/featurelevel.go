@@ -7,7 +7,7 @@
 package featurelevel
 
 // Newest is the highest level that this binary supports.
-const Newest = 24
+const Newest = 25
 
 // Levels 1 to 4.
 const (
@@ -322,4 +322,19 @@ const (
 	TrainingWindows = 24
 	// VersionLimits lets a job file limit the number of versions that its model keeps.
 	VersionLimits = 24
+)
+
+// Level 25.
+const (
+	// ChangingTables rereads a PostgreSQL table whose extracted rows have changed, and lets backfills use the stored answers.
+	ChangingTables = 25
+	// CheckedFreshness checks validate.freshness as of each run, even if the source has nothing new.
+	CheckedFreshness = 25
+	// CurrentDatasets records each model's current dataset, from which all its versions read students' histories.
+	CurrentDatasets = 25
+	// NewerModels promotes a model with newer data or rules unless it is worse, and requires evidence to leave the starter.
+	NewerModels = 25
+	// SparedVersions protects a version that a running job is about to deploy. Keys that cannot change a model, such as
+	// schedule, no longer make a new version.
+	SparedVersions = 25
 )
