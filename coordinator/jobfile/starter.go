@@ -20,7 +20,7 @@ func starterStages(s *Spec) []string {
 }
 
 // setStarterDefaults sets the defaults of a file with register.starter. The comparison with the starter replaces the
-// fixed thresholds, which some courses never reach. The drift check is off.
+// fixed thresholds, which some courses never reach.
 func setStarterDefaults(root *yaml.Node, s *Spec) {
 	node := fieldAt(root, "register", "starter")
 	var wanted bool
@@ -30,7 +30,6 @@ func setStarterDefaults(root *yaml.Node, s *Spec) {
 	s.Gates.AUC = 0
 	s.Gates.Accuracy = 0
 	s.Gates.Starter = true
-	s.Validate.Drift = false
 }
 
 // checkStarter checks the key register.starter.

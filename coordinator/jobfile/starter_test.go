@@ -26,8 +26,8 @@ func TestStarter_ReplacesOnlyDefaultGates(t *testing.T) {
 	want.AUC = 0
 	want.Accuracy = 0.6
 	want.Starter = true
-	if d := cmp.Diff(want, spec.Gates); d != "" || spec.Validate.Drift {
-		t.Errorf("validate.drift is %t, want false; gates (-want +got):\n%s", spec.Validate.Drift, d)
+	if d := cmp.Diff(want, spec.Gates); d != "" || !spec.Validate.Drift {
+		t.Errorf("validate.drift is %t, want true; gates (-want +got):\n%s", spec.Validate.Drift, d)
 	}
 	text, err := spec.Text()
 	if err != nil {
