@@ -56,7 +56,12 @@ func (p *program) submitOnce(ctx context.Context, api *client.Client, f jobText,
 // submitRequest returns the request that submits a job file. overrides lists the keys that were changed for this run only.
 func submitRequest(text string, overrides []string) wire.SubmitRequest {
 	isDeployKey := func(key string) bool { return key == "deploy" || strings.HasPrefix(key, "deploy.") }
-	return wire.SubmitRequest{Spec: text, KeepDeployment: len(overrides) > 0, DeployAtPromotion: slices.ContainsFunc(overrides, isDeployKey)}
+	return wire.SubmitRequest{
+		Spec:              text,
+		Overrides:         overrides,
+		KeepDeployment:    len(overrides) > 0,
+		DeployAtPromotion: slices.ContainsFunc(overrides, isDeployKey),
+	}
 }
 
 // storeAndTrigger saves a job as a schedule, and starts a run of it.

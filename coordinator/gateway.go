@@ -5,6 +5,7 @@ import (
 	"cohort/coordinator/serving/gateway"
 	"cohort/coordinator/serving/history"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/mask"
 )
 
 // openGateway opens the attempt log and the gateway, which read this node's replica of the state.
@@ -34,7 +35,7 @@ func (n *Node) openGateway() error {
 			Extraction: func(v *wire.ModelVersion, recorded string) string {
 				return n.core.State.Read().ExtractionOf(v, recorded)
 			},
-			Dir: n.subdir("history"), Deployed: n.deployedVersions,
+			Dir: n.subdir("history"), Fed: n.fedDatasets, Deployed: n.deployedVersions,
 			IsWithdrawn: func(hash string) bool {
 				v := n.core.State.Read()
 				return v.IsErased(hash) || v.IsWrittenOff(hash)
@@ -43,6 +44,23 @@ func (n *Node) openGateway() error {
 	}
 	n.gateway = gateway.New(config)
 	return nil
+}
+
+// fedDatasets implements history.Config.Fed.
+func (n *Node) fedDatasets(v *wire.ModelVersion) []wire.FedDataset {
+	feed, ok := n.core.State.Read().Feed(nil, v.Model)
+	if !ok {
+		return nil
+	}
+	return feed.DatasetsOf(v)
+}
+
+// maskFingerprint returns the fingerprint of the key with which the gateway finds students in datasets, or "".
+func (n *Node) maskFingerprint() string {
+	if len(n.cfg.MaskKey) == 0 {
+		return ""
+	}
+	return mask.New(n.cfg.MaskKey).Fingerprint()
 }
 
 // deployedVersions returns the model versions that have a route or are being rolled out.

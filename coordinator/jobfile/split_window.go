@@ -28,7 +28,7 @@ func (d *decoder) checkTrainWindow(s *SplitSpec) {
 	}
 }
 
-// historyWarnings warns if each version that a job promotes will shorten the students' histories. Recorded attempts stay
+// historyWarnings warns if each run of a job will shorten the students' histories. Recorded attempts stay
 // in the histories, whatever a job reads.
 func (s Spec) historyWarnings() []string {
 	_, moves := ParseWindow(s.Source.From)

@@ -29,6 +29,10 @@ type SubmitRequest struct {
 	// Extends is the ID of a job whose study the new job extends. The new study proposes its trials by the same rules, even
 	// if an earlier release started that study.
 	Extends string `json:"extends,omitempty"`
+	// Overrides lists the keys of the job file that were changed for this run only. Any key except fresh and
+	// source.accept_gap makes the job an experiment. Without this list, a job is an experiment if it keeps the
+	// deployment, or if its file has a schedule and differs from the stored schedule's file.
+	Overrides []string `json:"overrides,omitempty"`
 }
 
 // SubmitReply is the response to a write.
@@ -273,6 +277,8 @@ type Assignment struct {
 	Previous string `json:"previous,omitempty"`
 	// Stored is set only for an extract stage that reads a source, from feature level 24.
 	Stored *StoredExtraction `json:"stored,omitempty"`
+	// LossCheck is set only for a validate stage, from feature level 25.
+	LossCheck *LossCheck `json:"loss_check,omitempty"`
 	// Production identifies the training data of the production version, with which an evaluate stage compares its
 	// model.
 	Production *Lineage `json:"production,omitempty"`

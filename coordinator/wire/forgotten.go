@@ -140,6 +140,8 @@ type Erase struct {
 	// ErasedRuns lists previously deferred datasets whose runs have now been erased.
 	DeferredRuns []string `json:"deferred_runs,omitempty"`
 	ErasedRuns   []string `json:"erased_runs,omitempty"`
+	// OthersChanged lists the datasets in feeds whose successors also differ for the remaining students.
+	OthersChanged []string `json:"others_changed,omitempty"`
 
 	// The remaining fields are set only at feature level LevelScale and above.
 

@@ -68,6 +68,9 @@ type ModelVersion struct {
 	External *External `json:"external,omitempty"`
 	// Starter is true for a version of the starter model. It holds only settings, and has no dataset and no evaluation.
 	Starter bool `json:"starter,omitempty"`
+	// IDColumns names the columns from which the training data took its student, item and skill IDs. It is empty for the
+	// starter, for a version that was trained only on attempts, and below feature level 25.
+	IDColumns string `json:"id_columns,omitempty"`
 	CourseSettings
 	Meta
 }
@@ -103,7 +106,7 @@ type ModelManifest struct {
 	Shards        string            `json:"shards"`
 	Features      string            `json:"features,omitempty"`
 	Folds         string            `json:"folds,omitempty"`
-	JobSpec       string            `json:"job_spec"` // content hash of the job file, with its defaults filled in
+	JobSpec       string            `json:"job_spec"` // hash of the job file with its defaults; from feature level 25, without the keys that only operate the job
 	Binary        string            `json:"binary"`   // version of the binary that registered it
 	Mastered      *MasteryPromise   `json:"mastered,omitempty"`
 	Curriculum    *Curriculum       `json:"curriculum,omitempty"` // absent below feature level 23
@@ -306,6 +309,9 @@ type PromoteSettings struct {
 	// Starter means that the version is a starter version. The stage then has no evaluation, does nothing without a
 	// manifest, and has the result {"starter":StarterStatus}.
 	Starter bool `json:"starter,omitempty"`
+	// IDColumns names the columns from which the training data took its student, item and skill IDs. It is empty for the
+	// starter, for a version that was trained only on attempts, and below feature level 25.
+	IDColumns string `json:"id_columns,omitempty"`
 	// AfterErasure means that the version must replace a version that was trained on erased students. A failed starter
 	// gate then fails the stage.
 	AfterErasure bool `json:"after_erasure,omitempty"`

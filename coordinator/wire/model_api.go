@@ -30,6 +30,8 @@ type ModelView struct {
 type VersionView struct {
 	ModelVersion
 	Found *Evaluation `json:"found,omitempty"` // the evaluation; null if the version was not evaluated
+	// Histories is absent until a version of the model has had all traffic, and below feature level 25.
+	Histories *HistoryStatus `json:"histories,omitempty"`
 }
 
 // VersionAdvice has recommendations for the owner of a version.

@@ -33,11 +33,24 @@ type Job struct {
 	// DeployIndex is the Raft index at which a user submitted the job's deploy settings. It is 0 if the job follows the
 	// settings of the deployment, as a scheduled run does.
 	DeployIndex uint64 `json:"deploy_index,omitempty"`
+	// Role is empty for a job that a schedule or the cluster has started, and below feature level 25.
+	Role RunRole `json:"role,omitempty"`
+	// Reading orders the datasets of a pipeline's runs. It is absent below feature level 25.
+	Reading Reading `json:"reading,omitzero"`
 	// Submitted and Ended are Unix milliseconds on the leader's clock. Ended is 0 until the job ends.
 	Submitted int64 `json:"submitted_ms"`
 	Ended     int64 `json:"ended_ms"`
 	Meta
 }
+
+// RunRole says why a job was submitted.
+type RunRole string
+
+// The roles of a submitted job.
+const (
+	RegularRun RunRole = "regular"    // the job file as it is written
+	Experiment RunRole = "experiment" // the job file with overrides
+)
 
 // Stage is a node of a job's graph.
 type Stage struct {

@@ -6,7 +6,7 @@ import "time"
 type Retention struct {
 	Jobs   time.Duration // a job is deleted this long after it has ended; 0 means never
 	Newest int           // maximum number of ended jobs that are kept per name; 0 means no limit
-	// Grace is the grace period. No job is deleted within this time after it has ended, and no file within this time
+	// Grace is the grace period. No job or version is deleted within this time after it was finished, and no file within this time
 	// after it was last uploaded or looked up.
 	Grace time.Duration
 }

@@ -124,6 +124,9 @@ type ValidateSettings struct {
 	Columns jobfile.Columns      `json:"columns"`        // tells the checks which optional fields the source has
 	From    int64                `json:"from,omitempty"` // earlier events are excluded; in microseconds, 0 for no limit
 	To      int64                `json:"to,omitempty"`   // events at or after this time are excluded; in microseconds, 0 for no limit
+	// FreshAt is the time as of which validate.freshness is checked, in Unix milliseconds. It makes each run's cache key
+	// unique. It is 0 without that gate, and below feature level 25.
+	FreshAt int64 `json:"fresh_at_ms,omitempty"`
 	// Exclude maps item IDs to a time in microseconds. Earlier answers to these items are excluded.
 	Exclude map[string]int64 `json:"exclude,omitempty"`
 }

@@ -19,6 +19,7 @@ import (
 type Input struct {
 	Name      string // the pipeline's name
 	At        int64  // the run's time, in Unix milliseconds
+	FreshAt   int64  // replaces At in the freshness gate, if it is later
 	Spec      settings.Validate
 	Columns   settings.Columns // names of the columns that the extraction has mapped
 	Counts    Counts           // the extraction's row counts

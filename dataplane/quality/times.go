@@ -13,7 +13,8 @@ func (g *gates) freshness() Gate {
 	case g.counts.events == 0:
 		return gateNotApplicable(name, "there are no events")
 	}
-	age := max(g.limits.at-g.counts.last, 0)
+	now := max(g.limits.at, g.in.FreshAt*millisecond)
+	age := max(now-g.counts.last, 0)
 	value := hoursOf(age)
 	bound := hoursOf(g.limits.maxAge)
 	summary := fmt.Sprintf("the newest event, of %s, is %s old", formatTimestamp(g.counts.last), formatDuration(age))
@@ -25,7 +26,7 @@ func (g *gates) freshness() Gate {
 		gate.Text = fmt.Sprintf("%s: %s (no bound is set)", name, summary)
 	case age > g.limits.maxAge:
 		gate.Status = Failed
-		gate.Text = fmt.Sprintf("%s %s is above %s: %s at %s", name, formatDuration(age), formatDuration(g.limits.maxAge), summary, formatTimestamp(g.limits.at))
+		gate.Text = fmt.Sprintf("%s %s is above %s: %s at %s", name, formatDuration(age), formatDuration(g.limits.maxAge), summary, formatTimestamp(now))
 	default:
 		gate.Text = fmt.Sprintf("%s %s, at most %s: %s", name, formatDuration(age), formatDuration(g.limits.maxAge), summary)
 	}

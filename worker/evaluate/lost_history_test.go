@@ -1,6 +1,7 @@
 package evaluate
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"testing"
@@ -8,6 +9,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/worker/loss"
 )
 
 // erasedID is the masked ID of the only erased student.
@@ -48,10 +50,11 @@ func TestLossCounter_CountsOnlyMissingAnswers(t *testing.T) {
 		}, wire.LostHistory{}},
 	} {
 		r := newRound(t, 1, nil)
-		counter := lossCounter{blobs: r.blobs, erased: erasedID(fmt.Sprintf("%032x", 0))}
-		err := counter.compareDatasets(t.Context(), storeLog(r, timedLog(3, byAbility)), storeLog(r, c.change(timedLog(3, byAbility))))
-		if err != nil || counter.lost != c.want {
-			t.Errorf("%s: got %+v, %v; want %+v", name, counter.lost, err, c.want)
+		erased := func(context.Context) (dataplane.Forgotten, error) { return erasedID(fmt.Sprintf("%032x", 0)), nil }
+		counter := loss.Counter{Blobs: r.blobs, Erased: erased}
+		lost, err := counter.Count(t.Context(), storeLog(r, timedLog(3, byAbility)), storeLog(r, c.change(timedLog(3, byAbility))))
+		if err != nil || lost != c.want {
+			t.Errorf("%s: got %+v, %v; want %+v", name, lost, err, c.want)
 		}
 	}
 }

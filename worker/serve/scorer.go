@@ -90,8 +90,8 @@ func (s *Scorer) Score(ctx context.Context, events []dataplane.Event, at int64) 
 	return skills, nil
 }
 
-// multiSkill returns how the model reads an answer with several skills. A gateway never repeats a live answer, and the
-// starter has no other answers.
+// multiSkill returns how the model reads an answer with several skills. A gateway never repeats an answer for the
+// starter.
 func (s *Scorer) multiSkill() string {
 	if s.withProgress && s.model.acceptsAnySkill() && s.Manifest.MultiSkill == lake.Repeat {
 		return lake.First

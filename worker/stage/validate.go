@@ -9,7 +9,6 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
-	"cohort/dataplane/exclusion"
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/quality"
@@ -31,6 +30,8 @@ type validateResult struct {
 	Rejected    int64  `json:"rejected"`
 	Excluded    int64  `json:"excluded,omitempty"` // events on questions that had a wrong answer key
 	Dataset     string `json:"dataset,omitempty"`
+
+	Lost *wire.CountedLoss `json:"lost,omitempty"` // see wire.Assignment.LossCheck
 }
 
 // validator checks the events of an extraction, and quarantines the events that must not be used for training.
@@ -91,6 +92,9 @@ func runValidate(ctx context.Context, env task.Env, a wire.Assignment) (r wire.T
 			r.Dataset.Sites = cmp.Or(v.extraction.StudentSites, &dataplane.StudentSites{})
 		}
 		found.Dataset = v.out["dataset"]
+		if found.Lost, err = v.countLoss(ctx, a.LossCheck); err != nil {
+			return r, err
+		}
 	}
 	if r.Result, err = encodeResult("validation", found); err != nil {
 		return r, err
@@ -118,6 +122,7 @@ func (v *validator) startCheck(ctx context.Context) (err error) {
 	for _, d := range v.extraction.Dropped {
 		in.Counts.Dropped = append(in.Counts.Dropped, quality.Drop{Reason: d.Reason, Rows: d.Rows})
 	}
+	in.FreshAt = v.s.FreshAt
 	in.LikeWithLike = v.likeWithLike
 	if in.Reference, err = v.readReference(ctx); err != nil {
 		return fmt.Errorf("cannot read the profile of the last accepted dataset: %w", err)
@@ -164,7 +169,7 @@ func (v *validator) visitEvents(ctx context.Context, message string, visit func(
 			v.check.OutOfBounds(e.Time)
 			return nil
 		}
-		if exclusion.Set(v.s.Exclude).Covers(e.Item, v.extraction.AnswerTime(e.Time)) {
+		if v.isExcluded(&e) {
 			v.excluded++
 			return nil
 		}

@@ -29,6 +29,9 @@ type Deps struct {
 	Now         func() time.Time // this machine's clock; nil selects time.Now
 	Routes      []route.Route    // routes that the services declare
 
+	// MaskFingerprint identifies the key with which this coordinator reads histories. It is empty without a key.
+	MaskFingerprint string
+
 	// The cluster.
 	State     *state.Store
 	Consensus Consensus

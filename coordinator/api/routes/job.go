@@ -160,7 +160,7 @@ func (a *api) submitJob(r *http.Request, q wire.SubmitRequest) (wire.SubmitReply
 	return a.proposeForID(r, wire.CmdSubmitJob, wire.SubmitJob{
 		Job: wire.Job{
 			ID: a.newJobID(spec.Name), Name: spec.Name, Kind: spec.Kind, Priority: spec.Priority, At: run.At,
-			Spec: s.Text, SpecHash: s.Hash(),
+			Spec: s.Text, SpecHash: s.Hash(), Role: run.State.RoleOf(&q, &spec),
 		},
 		Stages: s.Stages,
 		Deploy: a.deploySettings(r.Context(), spec, q),

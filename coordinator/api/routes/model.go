@@ -65,7 +65,12 @@ func (a *api) getModel(r *http.Request, v *state.View, on *state.Watch) (wire.Mo
 }
 
 func (a *api) getVersion(r *http.Request, v *state.View, on *state.Watch) (wire.VersionView, error) {
-	return findVersion(v, on, r.PathValue("model"), r.PathValue("version"))
+	view, err := findVersion(v, on, r.PathValue("model"), r.PathValue("version"))
+	if err != nil {
+		return view, err
+	}
+	view.Histories = v.HistoryStatus(on, &view.ModelVersion, a.MaskFingerprint)
+	return view, nil
 }
 
 // findVersion returns a version with its evaluation. name is a number, a stage or an alias.

@@ -17,7 +17,7 @@ type Reference struct {
 	Hash    string
 	Content stagekind.Content // the kind of content; determines which other blobs this blob refers to, and how an erasure treats it
 	What    string            // human-readable description
-	// Standalone is set for datasets and cached results, which outlive the jobs that created them.
+	// Standalone is set for datasets, feeds and cached results, which outlive the jobs that created them.
 	Standalone bool
 }
 
@@ -29,6 +29,7 @@ func (v *View) References() []Reference {
 	r := &references{View: v}
 	r.addLogs()
 	r.addModels()
+	r.addFeeds()
 	r.all = append(r.all, v.Checkpoints()...)
 	for _, d := range v.Datasets(nil) {
 		r.addStandalone(d.ID, stagekind.ContentDataset, "dataset %s (%s)", d.ID, d.Name)
@@ -139,6 +140,17 @@ func (r *references) addModels() {
 			r.add(hash, stagekind.ContentDerived, "online item statistics of model %s@%d", sums.Model, sums.Version)
 		}
 		r.add(sums.Counts, stagekind.ContentDerived, "live answers of model %s@%d", sums.Model, sums.Version)
+	}
+}
+
+// addFeeds adds the datasets from which models read students' histories.
+func (r *references) addFeeds() {
+	const what = "the students' histories of model %s"
+	for _, f := range r.Feeds() {
+		for _, d := range f.Datasets {
+			r.addStandalone(d.Dataset, stagekind.ContentDataset, what, f.Model)
+			r.addStandalone(d.Extraction, stagekind.ContentExtraction, what, f.Model)
+		}
 	}
 }
 

@@ -32,7 +32,11 @@ func (t *tx) moveTraffic(c wire.MoveTraffic) (string, *wire.Error) {
 		t.storeRoutes(m, c)
 		t.refreshRollbackTarget(c.Model)
 	}
-	switch version := versionWithAllTraffic(m.routes); version {
+	version := versionWithAllTraffic(m.routes)
+	if !c.Rollback && version != m.from.Base() {
+		t.feedAfterRelease(c.Model, version)
+	}
+	switch version {
 	case 0, m.from.Next: // the version got its replicas when its rollout began
 	case m.from.Base():
 		t.restoreReplicaCount(c.Model)

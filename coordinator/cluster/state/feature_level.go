@@ -76,6 +76,9 @@ func (t *tx) raiseFeatureLevel(c wire.SetFeatureLevel) (string, *wire.Error) {
 	if before < featurelevel.SafeRetraining && c.Level >= featurelevel.SafeRetraining {
 		t.refreshRollbackTargets()
 	}
+	if before < featurelevel.CurrentDatasets && c.Level >= featurelevel.CurrentDatasets {
+		t.startFeeds()
+	}
 	return "", nil
 }
 

@@ -168,6 +168,7 @@ func (t *tx) completeReused(s wire.Stage) {
 // unblockSuccessors decrements the wait counts of a finished stage's dependents, and makes each dependent ready when
 // its count reaches zero.
 func (t *tx) unblockSuccessors(job, name string) {
+	t.feedAfterStage(t.stage(job, name))
 	t.decideTraining(t.stage(job, name))
 	for _, dependent := range listRecords[wire.Stage](nil, t.Txn, tableStages, "after", job, name) {
 		if !dependent.Status.Final() {

@@ -35,6 +35,9 @@ func (t *tx) newJob(j wire.Job, stages []wire.Stage) (string, *wire.Error) {
 	}
 	j.CreateIndex = t.index
 	j.ModifyIndex = t.index
+	if j.Kind == "pipeline" && t.hasFeeds() {
+		j.Reading = wire.Reading{SubmitIndex: t.index}
+	}
 	t.shareSpec(&j)
 	t.put(tableJobs, &j)
 	if err := t.putStages(j.ID, stages); err != nil {

@@ -122,6 +122,11 @@ func (t *tx) claimDataset(id string, jobs map[string]*wire.Job, needed map[strin
 	if t.dataset(id) == nil {
 		return refuseWith(wire.CodeNotFound, "no data set %s", id)
 	}
+	t.releaseFromFeeds(id)
+	if model := t.view().modelFedWith(id); model != "" {
+		return refuseWith(wire.CodeConflict, "dataset %s has the students' histories of model %s: run its pipeline on other data, or delete all its versions", id, model)
+	}
+
 	blockingJobs := map[string]bool{}
 	for _, s := range listRecords[wire.Stage](nil, t.Txn, tableStages, "id") {
 		if jobs[s.Job] != nil || !stageRefersTo(s, id) {
@@ -153,8 +158,11 @@ func formatJobList(ids []string) string {
 	return fmt.Sprintf("%s and %d more", strings.Join(ids[:maxListedJobs], ", "), len(ids)-maxListedJobs)
 }
 
-// reasonToKeepDataset describes a schedule or backfill that needs a dataset, or returns "" if there is none.
+// reasonToKeepDataset describes a model, schedule or backfill that needs a dataset, or returns "" if there is none.
 func (t *tx) reasonToKeepDataset(id string) string {
+	if model := t.view().modelFedWith(id); model != "" {
+		return "has the students' histories of model " + model
+	}
 	for _, s := range listRecords[wire.Schedule](nil, t.Txn, tableSchedules, "id") {
 		if strings.Contains(s.Spec, id) {
 			return "is read by schedule " + s.Name

@@ -63,9 +63,3 @@ func (v *View) newestReadingJobs(name string) (ids []string) {
 	}
 	return ids
 }
-
-// IsBackfillRun reports whether a job is a pipeline's run for a backfill, or a retry of one. Such a run is in no series.
-func (v *View) IsBackfillRun(j *wire.Job) bool {
-	validate, ok := v.Stage(nil, j.ID, validateStage)
-	return ok && validate.Line == "" && j.Schedule != ""
-}

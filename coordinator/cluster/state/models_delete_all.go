@@ -32,6 +32,7 @@ func (t *tx) deleteAllVersions(c wire.DeleteVersion) (string, *wire.Error) {
 	for _, counts := range t.view().ModelItemSums(m.Name) { // left by keepOnlyCounts
 		t.remove(tableItemSums, counts)
 	}
+	t.deleteFeed(m.Name)
 	return m.Name, nil
 }
 

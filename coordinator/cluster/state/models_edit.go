@@ -6,7 +6,9 @@ import (
 	"maps"
 	"slices"
 
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // putKey stores a coordinator's public signing key. Keys are never replaced, so that existing signatures remain
@@ -135,9 +137,27 @@ func (t *tx) reasonToKeep(m *wire.Model, v *wire.ModelVersion) string {
 			return "has the alias " + alias
 		}
 	}
+	if job := t.jobAboutToPromote(v); job != "" {
+		return "is about to be promoted by job " + job
+	}
 	copied := firstRecord[wire.ModelVersion](t.Txn, tableVersions, "original", m.Name, uint64(v.Version))
 	if copied != nil {
 		return fmt.Sprintf("has the files of its copy %s@%d: delete that first", copied.Model, copied.Version)
+	}
+	return ""
+}
+
+// jobAboutToPromote returns the ID of a job that has yet to promote or deploy a version, or "".
+func (t *tx) jobAboutToPromote(v *wire.ModelVersion) string {
+	if t.level() < featurelevel.SparedVersions {
+		return ""
+	}
+	for _, j := range t.view().OpenJobs() {
+		for _, s := range listRecords[wire.Stage](nil, t.Txn, tableStages, "open", j.ID) {
+			if s.Kind == stagekind.Promote && t.resolver(j.ID).resolveUnmarked(s)["manifest"] == v.Manifest {
+				return j.ID
+			}
+		}
 	}
 	return ""
 }

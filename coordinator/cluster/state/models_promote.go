@@ -37,6 +37,7 @@ func (t *tx) moveModel(p wire.Promote) *wire.Error {
 		t.moveExternal(v, change)
 	} else {
 		t.moveVersion(v, change)
+		t.feedAfterRelease(v.Model, v.Version)
 	}
 	return nil
 }

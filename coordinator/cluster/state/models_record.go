@@ -133,6 +133,7 @@ func (t *tx) registerVersion(s *wire.Stage, c *wire.TaskResult) (version int, re
 	existing := firstRecord[wire.ModelVersion](t.Txn, tableVersions, "manifest", v.Model, v.Manifest)
 	if existing == nil {
 		v.CourseSettings = settings.CourseSettings
+		v.IDColumns = t.idColumnsOf(&v)
 		return t.addTrainedVersion(v), nil
 	}
 	t.noteReevaluation(existing, &v)

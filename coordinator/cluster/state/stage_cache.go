@@ -164,7 +164,11 @@ func (t *tx) cachedResult(s *wire.Stage) *wire.CachedResult {
 	if s.Key == "" || s.Fresh {
 		return nil
 	}
-	return firstRecord[wire.CachedResult](t.Txn, tableCachedResults, "id", s.Key)
+	cached := firstRecord[wire.CachedResult](t.Txn, tableCachedResults, "id", s.Key)
+	if cached == nil || t.view().lacksLossCount(s, cached) {
+		return nil
+	}
+	return cached
 }
 
 // cacheResult stores a completed stage's result in the cache, and as the latest result of its series.

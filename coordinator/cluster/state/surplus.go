@@ -29,7 +29,7 @@ func (v *View) CurrentJobFile(pipeline string) JobFile {
 	return JobFile{Text: runs[0].Spec, Hash: runs[0].SpecHash}
 }
 
-// deleteSurplus deletes the listed versions and jobs that nothing needs. The leader selects them only by their age.
+// deleteSurplus deletes the listed versions and jobs that nothing needs. The leader selects them without that check.
 func (t *tx) deleteSurplus(c *wire.Surplus) {
 	if t.level() < featurelevel.VersionLimits {
 		return

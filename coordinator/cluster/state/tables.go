@@ -63,6 +63,7 @@ const (
 	tableResolutions = "item_resolutions"
 
 	tableReceiverErrors = "receiver_errors"
+	tableFeeds          = "feeds"
 
 	tableWaits  = "waits"       // derived from the stages, so not in snapshots
 	tablePacked = "packed_jobs" // snapshots store the packed records in their original tables
@@ -147,6 +148,7 @@ func snapshotTables() []table {
 			newIndex("id", true, func(c *wire.CourseResolutions) []byte { return textKey(c.Course, c.Model) })),
 		newTable[wire.ReceiverError](tableReceiverErrors,
 			newIndex("id", true, func(e *wire.ReceiverError) []byte { return textKey(e.Receiver, e.Recipient) })),
+		newTable[wire.Feed](tableFeeds, newIndex("id", true, func(f *wire.Feed) []byte { return textKey(f.Model) })),
 	}
 }
 

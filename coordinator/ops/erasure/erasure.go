@@ -93,6 +93,7 @@ func (s *search) find(ctx context.Context, v *state.View, now time.Time) (Found,
 			return Found{}, err
 		}
 	}
+	f.findChangedHistories()
 	if err := f.collect(ctx, jobs); err != nil {
 		return Found{}, err
 	}

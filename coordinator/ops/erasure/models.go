@@ -63,6 +63,17 @@ func (f *finder) searchRemainingData(ctx context.Context, r *wire.RemainingData)
 	return f.studentsIn(ctx, r.Dataset)
 }
 
+// findChangedHistories sets Erase.OthersChanged.
+func (f *finder) findChangedHistories() {
+	for _, feed := range f.view.Feeds() {
+		for _, d := range feed.Datasets {
+			if lake.ValidHash(d.Dataset) && f.changesOthers(d.Dataset) {
+				f.found.OthersChanged = append(f.found.OthersChanged, d.Dataset)
+			}
+		}
+	}
+}
+
 // changesOthers reports whether rewriting a dataset also changed the answers of the remaining students.
 func (f *finder) changesOthers(dataset string) bool {
 	return f.view.Level() >= featurelevel.Scale && f.isTainted(dataset) && (f.eraser.IsRenamed(dataset) || f.incomplete[dataset])

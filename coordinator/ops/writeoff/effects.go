@@ -35,6 +35,12 @@ func describeEffects(v *state.View, hash string, unusable []string) (effects []s
 				"lost from it, and treats models that were trained on it as having learned from that student.", d.ID, d.Name)
 		}
 	}
+	for _, f := range v.Feeds() {
+		isUnusable := func(d wire.FedDataset) bool { return slices.Contains(unusable, d.Dataset) || d.Extraction == hash }
+		if slices.ContainsFunc(f.Datasets, isUnusable) {
+			add("The students of model %s may have shorter histories until pipeline %s has run again.", f.Model, f.Pipeline)
+		}
+	}
 	for _, m := range v.AllVersions() {
 		if effect := describeVersionEffect(m, hash, unusable); effect != "" {
 			add("Model %s@%d %s.", m.Model, m.Version, effect)

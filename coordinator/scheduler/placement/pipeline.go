@@ -91,6 +91,9 @@ func validateStage(b *builder, spec jobfile.Spec, run Run) wire.Stage {
 		set.Columns.ID = "" // events from the history file need no IDs, so the column is not validated
 	}
 	setRelativeBounds(&set, spec, run)
+	if spec.Validate.Freshness != "" && run.Level >= featurelevel.CheckedFreshness {
+		set.FreshAt = run.At
+	}
 	set.Exclude = jobfile.ExclusionSet(spec.Data.Exclude)
 
 	s := wire.Stage{

@@ -40,15 +40,9 @@ func hasFailedGate(v *state.View, job string) bool {
 	return slices.ContainsFunc(v.Stages(nil, job), func(s *wire.Stage) bool { return s.Cause == wire.CauseGate })
 }
 
-// findFallback returns a former production starter that reads the same histories as a trained version, or nil. A starter
-// reads only the attempt log, so it cannot stand in for a version whose training data has other answers.
+// findFallback returns a former production starter that reads the same histories as a trained version, or nil.
 func findFallback(v *state.View, old *wire.ModelVersion) *wire.ModelVersion {
-	j, ok := v.Job(nil, old.Job)
-	if !ok {
-		return nil
-	}
-	spec, _, err := ParseStored(j)
-	if err != nil || spec.Source.Kind != settings.Attempts || spec.HasHistory() {
+	if !sharesHistoriesWithStarter(v, old) {
 		return nil
 	}
 	past := wire.Replay(v.History(nil, old.Model)).Past
@@ -59,6 +53,20 @@ func findFallback(v *state.View, old *wire.ModelVersion) *wire.ModelVersion {
 		}
 	}
 	return nil
+}
+
+// sharesHistoriesWithStarter reports whether a starter would read all answers that a version reads. Without a current
+// dataset, a starter reads only the attempt log.
+func sharesHistoriesWithStarter(v *state.View, old *wire.ModelVersion) bool {
+	if feed, ok := v.Feed(nil, old.Model); ok && len(feed.Datasets) > 0 {
+		return feed.Datasets[0].Fits(old)
+	}
+	j, ok := v.Job(nil, old.Job)
+	if !ok {
+		return false
+	}
+	spec, _, err := ParseStored(j)
+	return err == nil && spec.Source.Kind == settings.Attempts && !spec.HasHistory()
 }
 
 // fallbackJobID returns the ID of the job whose replicas take over from a version.

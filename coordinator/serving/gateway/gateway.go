@@ -36,7 +36,7 @@ type Config struct {
 	State       *state.Store
 	Deployments func() []Deployed // returns the current deployments in State; the first is the default model
 	Attempts    *attempts.Log
-	// TrainingData looks up students' answers in the training data of a version. If it is nil, a history has only
+	// TrainingData looks up students' answers in the dataset that a version reads. If it is nil, a history has only
 	// attempts.
 	TrainingData *history.Store
 	// Serving reports whether this node is the leader. The context is cancelled when the node loses the leadership.

@@ -12,8 +12,8 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-// timeline is a student's history as one model version sees it: the attempts, joined with the answers from the version's
-// training data, without the excluded answers. The position of an answer is its zero-based index in the timeline. The
+// timeline is a student's history as one model version sees it: the attempts, joined with the answers from the model's
+// dataset, without the excluded answers. The position of an answer is its zero-based index in the timeline. The
 // place of an attempt is its index among the attempts alone.
 type timeline struct {
 	*attempts.Recorded

@@ -12,8 +12,9 @@ import (
 	"cohort/dataplane/mask"
 )
 
-// dataset describes the training data of a version.
+// dataset describes the data from which a version reads histories.
 type dataset struct {
+	key        datasetKey
 	id         string
 	multiSkill string         // how answers with several skills are read
 	asWritten  bool           // value for mask.Masker.AsWritten
@@ -27,41 +28,73 @@ type dataset struct {
 // retryMissing is the delay before missing data is checked again. A job may have recreated the data in the meantime.
 const retryMissing = 10 * time.Minute
 
-// datasetKey returns the cache key of a version's training data. The key changes when a student is erased from the
-// data.
-func datasetKey(v *wire.ModelVersion) string {
-	if v.Remaining != nil {
-		return v.Manifest + "/" + v.Remaining.Dataset
-	}
-	return v.Manifest
+// datasetKey identifies a dataset as one version reads it. It changes when a student is erased from the data.
+type datasetKey struct {
+	manifest string // of the version
+	// dataset and extraction replace those in the manifest, unless dataset is empty.
+	dataset, extraction string
 }
 
-// datasetOf returns the training data of a version, from the cache if possible. If the data was deleted, it returns a
-// placeholder without parts, and checks again after retryMissing.
-func (s *Store) datasetOf(ctx context.Context, v *wire.ModelVersion) (*dataset, error) {
-	d := s.datasets.Get(datasetKey(v))
+// choicesOf returns the datasets that a version may read, in order of preference. Its training data comes last.
+func (s *Store) choicesOf(v *wire.ModelVersion) (keys []datasetKey) {
+	var fed []wire.FedDataset
+	if s.Fed != nil {
+		fed = s.Fed(v)
+	}
+	for _, d := range fed {
+		if d.HasOnlyAttempts() || d.Dataset == wire.ErasedFile {
+			return keys
+		}
+		keys = append(keys, datasetKey{v.Manifest, d.Dataset, d.Extraction})
+	}
+	if r := v.Remaining; r != nil {
+		return append(keys, datasetKey{v.Manifest, r.Dataset, r.Extraction})
+	}
+	return append(keys, datasetKey{manifest: v.Manifest})
+}
+
+// datasetOf returns the first of a version's choices that exists and has the store's mask key, or a dataset without parts.
+// hasSkipped reports whether a better choice was missing.
+func (s *Store) datasetOf(ctx context.Context, v *wire.ModelVersion) (d *dataset, hasSkipped bool, err error) {
+	for _, key := range s.choicesOf(v) {
+		d, err = s.cachedDataset(ctx, v, key)
+		if err != nil || d.parts != nil {
+			return d, hasSkipped, err
+		}
+		hasSkipped = hasSkipped || !d.recheckAt.IsZero()
+	}
+	return &dataset{}, hasSkipped, nil
+}
+
+// cachedDataset returns a dataset, from the cache if possible. If the data was deleted, it returns a placeholder without
+// parts, and checks again after retryMissing.
+func (s *Store) cachedDataset(ctx context.Context, v *wire.ModelVersion, key datasetKey) (*dataset, error) {
+	d := s.datasets.Get(key)
 	isCurrent := d != nil && (d.recheckAt.IsZero() || time.Now().Before(d.recheckAt))
 	if isCurrent {
 		return d, nil
 	}
-	d, err := s.openDataset(ctx, v)
+	d, err := s.openDataset(ctx, v, key)
 	if isDeleted(err) {
 		d = s.missingDataset(v, err)
 	} else if err != nil {
-		return nil, fmt.Errorf("read the training data of %s@%d: %w", v.Model, v.Version, err)
+		return nil, fmt.Errorf("read the dataset of %s@%d: %w", v.Model, v.Version, err)
 	}
-	s.datasets.Put(datasetKey(v), d)
+	s.datasets.Put(key, d)
 	return d, nil
 }
 
-// openDataset reads the manifests that describe a version's training data. The result has no parts if the version has
-// no dataset, or if the dataset is masked with another key.
-func (s *Store) openDataset(ctx context.Context, v *wire.ModelVersion) (*dataset, error) {
-	m, err := s.readManifest(ctx, v)
+// openDataset reads the manifests that describe a dataset. The result has no parts if there is no dataset, or if the
+// dataset is masked with another key.
+func (s *Store) openDataset(ctx context.Context, v *wire.ModelVersion, key datasetKey) (*dataset, error) {
+	m, err := s.readManifest(ctx, v, key)
 	if err != nil {
 		return nil, err
 	}
-	d := &dataset{id: m.Dataset, multiSkill: m.MultiSkill, zone: time.UTC}
+	d := &dataset{key: key, id: m.Dataset, multiSkill: m.MultiSkill, zone: time.UTC}
+	if v.Starter && m.MultiSkill == lake.Repeat {
+		d.multiSkill = lake.First // as for its attempts and its bulk scores
+	}
 	if d.id == "" {
 		return d, nil
 	}
@@ -71,12 +104,12 @@ func (s *Store) openDataset(ctx context.Context, v *wire.ModelVersion) (*dataset
 		return nil, err
 	}
 	if parts.Mask != s.fingerprint {
-		s.Logger.Warn("student histories start at the first live attempt: the model's training data is masked with a key other than mask.key",
+		s.Logger.Warn("student histories lack the answers of a dataset, because it is masked with a key other than mask.key",
 			"model", v.Model, "version", v.Version, "masked_with", parts.Mask, "fingerprint", s.fingerprint)
 		return d, nil
 	}
 
-	if m.Extraction != "" {
+	if lake.ValidHash(m.Extraction) {
 		extraction, err := lake.ReadExtraction(ctx, s.Blobs, m.Extraction)
 		if err != nil {
 			return nil, err
@@ -93,8 +126,8 @@ func (s *Store) openDataset(ctx context.Context, v *wire.ModelVersion) (*dataset
 	return d, nil
 }
 
-// readManifest reads a version's manifest, and updates the hashes of the data that erasures have rewritten since.
-func (s *Store) readManifest(ctx context.Context, v *wire.ModelVersion) (*wire.ModelManifest, error) {
+// readManifest reads a version's manifest, and replaces the hashes of its data with those that key selects.
+func (s *Store) readManifest(ctx context.Context, v *wire.ModelVersion, key datasetKey) (*wire.ModelManifest, error) {
 	text, err := lake.Read(ctx, s.Blobs, v.Manifest)
 	if err != nil {
 		return nil, err
@@ -103,9 +136,9 @@ func (s *Store) readManifest(ctx context.Context, v *wire.ModelVersion) (*wire.M
 	if err := json.Unmarshal(text, &m); err != nil {
 		return nil, fmt.Errorf("%w: manifest: %w", lake.ErrCorrupt, err)
 	}
-	if v.Remaining != nil {
-		m.Dataset = v.Remaining.Dataset
-		m.Extraction = v.Remaining.Extraction
+	if key.dataset != "" {
+		m.Dataset = key.dataset
+		m.Extraction = key.extraction
 	} else if s.Extraction != nil {
 		m.Extraction = s.Extraction(v, m.Extraction)
 	}
@@ -115,9 +148,9 @@ func (s *Store) readManifest(ctx context.Context, v *wire.ModelVersion) (*wire.M
 // isDeleted reports whether an error means that the data was deleted.
 func isDeleted(err error) bool { return errors.Is(err, lake.ErrNotFound) }
 
-// missingDataset logs that a version's training data is missing, and returns an empty placeholder.
+// missingDataset logs that a version's dataset is missing, and returns an empty placeholder.
 func (s *Store) missingDataset(v *wire.ModelVersion, err error) *dataset {
-	s.Logger.Warn("student histories start at the first live attempt: the model's training data no longer exists",
+	s.Logger.Warn("student histories lack the answers of a dataset, because it no longer exists",
 		"model", v.Model, "version", v.Version, "error", err)
 	return &dataset{recheckAt: time.Now().Add(retryMissing)}
 }

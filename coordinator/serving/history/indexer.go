@@ -85,7 +85,7 @@ func (s *indexSet) withSemaphore(ctx context.Context, f func()) error {
 	}
 }
 
-// MaintainIndexes keeps an index of the training data of each deployed version until ctx ends, and then drops all
+// MaintainIndexes keeps an index of the dataset of each deployed version until ctx ends, and then drops all
 // indexes. Until a part of the data has its index, Find scans that part.
 func (s *Store) MaintainIndexes(ctx context.Context) {
 	if s.Dir == "" {
@@ -145,25 +145,22 @@ func (s *Store) DropUnusedIndexes(ctx context.Context) error {
 	})
 }
 
-// deployedParts returns the parts of the deployed versions' training data, by hash. It omits empty and withdrawn parts.
+// deployedParts returns the parts of the deployed versions' datasets, by hash. It omits empty and withdrawn parts.
 //
 // It skips a dataset that cannot be opened, and leaves reporting the error to Find. It records the failure in failed,
 // and does not try to open the datasets that are listed there.
 func (s *Store) deployedParts(ctx context.Context, failed failures) map[string]datasetPart {
 	parts := map[string]datasetPart{}
 	for _, v := range s.Deployed() {
-		key := datasetKey(v)
-		d := s.datasets.Get(key)
-		if d == nil && failed[key].IsZero() {
-			var err error
-			d, err = s.openDataset(ctx, v)
-			if err != nil {
-				failed[key] = time.Now()
-				continue
-			}
-			s.datasets.Put(key, d)
+		if !failed[v.Manifest].IsZero() {
+			continue
 		}
-		if d == nil || d.parts == nil {
+		d, _, err := s.datasetOf(ctx, v)
+		if err != nil {
+			failed[v.Manifest] = time.Now()
+			continue
+		}
+		if d.parts == nil {
 			continue
 		}
 		for k, p := range d.parts.Parts {

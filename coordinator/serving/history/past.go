@@ -22,6 +22,7 @@ import (
 type Past struct {
 	export  join.Export       // immutable
 	answers []attempts.Answer // one for each row of export; immutable
+	digest  string            // identifies the answers, which differ between the datasets that a version reads over time
 	bytes   int64             // approximate memory usage
 
 	mu          sync.Mutex // guards the maps
@@ -56,6 +57,7 @@ func newPast(events []dataplane.Event, multiSkill string, zone *time.Location) *
 	for e, skills := range lake.MergedAnswers(events) {
 		p.addAnswer(e, skills, multiSkill)
 	}
+	p.digest = digestOfAnswers(p.answers)
 	return p
 }
 
@@ -186,7 +188,7 @@ func (p *Past) joinAll(log *attempts.Recorded) (*Joined, error) {
 	}
 	head := p.headSteps(&result, logged)
 
-	joined := &Joined{Key: digestOf(head, result.Replaced)}
+	joined := &Joined{Key: p.digestOf(head, result.Replaced)}
 	if isPrefixOfExport(head) { // share p.answers instead of copying it
 		joined.Head = p.answers[:len(head):len(head)]
 		return joined, nil
@@ -248,11 +250,11 @@ func (p *Past) answerAt(step join.Step, result *join.Result, logged []attempts.A
 
 // digestOf returns the value of Joined.Key for the steps of the head. Every coordinator computes the same value, so the
 // replicas' caches outlive a leader.
-func digestOf(steps []join.Step, replaced []int) string {
+func (p *Past) digestOf(steps []join.Step, replaced []int) string {
 	if len(steps) == 0 {
 		return ""
 	}
-	var numbers []byte
+	numbers := []byte(p.digest)
 	for _, step := range steps {
 		numbers = binary.AppendVarint(numbers, int64(step.Row))
 		numbers = binary.AppendVarint(numbers, int64(step.Attempt))

@@ -28,7 +28,7 @@ func (p *Past) joinByTime(log *attempts.Recorded) (*Joined, error) {
 	if len(before) == 0 {
 		return joined, nil
 	}
-	joined.Key = strconv.Itoa(len(before)) // the length identifies the list, because new attempts can only shrink it
+	joined.Key = p.digest + "/" + strconv.Itoa(len(before)) // the length identifies the list, because new attempts can only shrink it
 	if log.Disorder == 0 {
 		joined.Head = before
 		return joined, nil

@@ -1,4 +1,4 @@
-// Package history looks up a student's answers in the training data of a model version. With them, the model can
+// Package history looks up a student's answers in the current dataset of a model. With them, the model can
 // predict for a known student before the student's first live attempt arrives.
 //
 // The result depends only on the version, the data and the attempt log, so it is identical on every
@@ -21,6 +21,8 @@ type Config struct {
 	MaskKey []byte // key with which extractions mask student IDs
 	// Version returns a version of a model, if there is one.
 	Version func(model string, version int) (*wire.ModelVersion, bool)
+	// Fed returns the datasets of a model's feed that fit a version, newest first. It may be nil.
+	Fed func(v *wire.ModelVersion) []wire.FedDataset
 	// Extraction returns the current hash of a version's extraction, given the hash that the version's manifest
 	// records. The two differ if an erasure has rewritten the extraction. Extraction may be nil if there are no
 	// erasures.
@@ -28,10 +30,10 @@ type Config struct {
 	Blobs      lake.Blobs
 	Logger     *slog.Logger
 
-	// Dir is the directory for the indexes of the training data. If it is empty, every lookup scans a part of the data, and the
+	// Dir is the directory for the indexes of the datasets. If it is empty, every lookup scans a part of the data, and the
 	// fields below are not used.
 	Dir string
-	// Deployed returns the versions whose training data is indexed.
+	// Deployed returns the versions whose datasets are indexed.
 	Deployed func() []*wire.ModelVersion
 	// IsWithdrawn reports whether a blob is erased or written off, so that no copy of it may be kept.
 	IsWithdrawn func(hash string) bool
@@ -40,14 +42,14 @@ type Config struct {
 // Cache capacities of a Store.
 const (
 	cacheBytes  = 128 << 20 // capacity of the cache of students' answers
-	maxDatasets = 64
+	maxDatasets = 1024      // more than the deployed versions read, because the indexer visits all of them
 )
 
 // Store looks up students in datasets, and caches the most recently used students. It is safe for concurrent use.
 type Store struct {
 	Config
-	fingerprint string                       // fingerprint of the mask key
-	datasets    *lru.Cache[string, *dataset] // keyed by the result of datasetKey
+	fingerprint string // fingerprint of the mask key
+	datasets    *lru.Cache[datasetKey, *dataset]
 	students    *lru.Cache[studentKey, *Past]
 	queue       queue
 	indexes     indexSet
@@ -63,26 +65,25 @@ func New(c Config) *Store {
 	return &Store{
 		Config:      c,
 		fingerprint: mask.New(c.MaskKey).Fingerprint(),
-		datasets:    lru.New(maxDatasets, func(string, *dataset) int64 { return 1 }),
+		datasets:    lru.New(maxDatasets, func(datasetKey, *dataset) int64 { return 1 }),
 		students:    lru.New(cacheBytes, func(_ studentKey, p *Past) int64 { return p.bytes }),
 		queue:       newQueue(),
 		indexes:     indexSet{semaphore: make(chan struct{}, 1), byPart: map[string]*partIndex{}},
 	}
 }
 
-// Find returns a student's answers in the training data of a model version. The result is empty if the student is not
+// Find returns a student's answers in the dataset that a model version reads. The result is empty if the student is not
 // in the data, if the data is missing, or if the data is masked with another key.
 func (s *Store) Find(ctx context.Context, model string, version int, student string) (*Past, error) {
 	v, ok := s.Version(model, version)
 	if !ok {
 		return &Past{}, nil
 	}
-	d, err := s.datasetOf(ctx, v)
+	d, hasSkipped, err := s.datasetOf(ctx, v)
 	if err != nil {
 		return &Past{}, err
 	}
-	isMissing := !d.recheckAt.IsZero()
-	if isMissing {
+	if hasSkipped {
 		s.misses.Add(1)
 	}
 	if d.parts == nil {
@@ -95,14 +96,13 @@ func (s *Store) Find(ctx context.Context, model string, version int, student str
 	}
 	p, err := s.read(ctx, d, key)
 	if isDeleted(err) {
-		s.datasets.Put(datasetKey(v), s.missingDataset(v, err))
-		s.misses.Add(1)
-		return &Past{}, nil
+		s.datasets.Put(d.key, s.missingDataset(v, err))
+		return s.Find(ctx, model, version, student) // with the next choice
 	}
 	return p, err
 }
 
-// Misses returns how often Find has returned no answers because the data was gone. A nil Store has no misses.
+// Misses returns how often Find has skipped a dataset because it was gone. A nil Store has no misses.
 func (s *Store) Misses() uint64 {
 	if s == nil {
 		return 0

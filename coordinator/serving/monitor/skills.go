@@ -12,8 +12,8 @@ import (
 	"cohort/dataplane/lake"
 )
 
-// serveSkills returns the display names of a model's skills. They come from the newest trained version, so that new
-// names appear without a promotion. The response always lists the deployed models. It has no names if the requested
+// serveSkills returns the display names of a model's skills. They come from the newest version and the current
+// dataset, so that new names appear without a promotion. The response always lists the deployed models. It has no names if the requested
 // model has no traffic, or if its extraction is gone.
 func (s *Service) serveSkills(r *http.Request) (wire.SkillsReply, error) {
 	v := s.State.Read()
@@ -38,20 +38,46 @@ func (s *Service) serveSkills(r *http.Request) (wire.SkillsReply, error) {
 	if err != nil {
 		return reply, err
 	}
-	hash := v.ExtractionOf(newest, manifest.Extraction)
-	if hash == "" || v.IsErased(hash) || v.IsWrittenOff(hash) {
-		return reply, nil
-	}
-	extraction, err := lake.ReadExtraction(r.Context(), s.Blobs, hash)
-	if err != nil {
+	if err := s.addSkillNames(r.Context(), reply.Names, v.ExtractionOf(newest, manifest.Extraction), manifest.Skills); err != nil {
 		return reply, err
 	}
-	for _, skill := range manifest.Skills {
+	return reply, s.addCurrentSkillNames(r.Context(), reply.Names, served.Name)
+}
+
+// addCurrentSkillNames adds the names of the skills in a model's current dataset, which no version may know yet.
+func (s *Service) addCurrentSkillNames(ctx context.Context, names map[string]string, model string) error {
+	feed, ok := s.State.Read().Feed(nil, model)
+	if !ok || len(feed.Datasets) == 0 || !s.isStored(feed.Datasets[0].Dataset) {
+		return nil
+	}
+	current := feed.Datasets[0]
+	manifest, err := lake.ReadManifest(ctx, s.Blobs, current.Dataset)
+	if err != nil {
+		return err
+	}
+	return s.addSkillNames(ctx, names, current.Extraction, manifest.Skills)
+}
+
+// addSkillNames adds the names that an extraction has for skills.
+func (s *Service) addSkillNames(ctx context.Context, names map[string]string, hash string, skills []string) error {
+	if !s.isStored(hash) {
+		return nil
+	}
+	extraction, err := lake.ReadExtraction(ctx, s.Blobs, hash)
+	if err != nil {
+		return err
+	}
+	for _, skill := range skills {
 		if name := extraction.SkillName(skill); name != "" {
-			reply.Names[skill] = name
+			names[skill] = name
 		}
 	}
-	return reply, nil
+	return nil
+}
+
+func (s *Service) isStored(hash string) bool {
+	v := s.State.Read()
+	return lake.ValidHash(hash) && !v.IsErased(hash) && !v.IsWrittenOff(hash)
 }
 
 // requestedModel returns the model that a request names, without an alias; empty means the default model.

@@ -18,7 +18,7 @@ import (
 // Reasons why a student's contribution to the item sums cannot be recomputed.
 var (
 	errNoReplica      = errors.New("the version has no replica")
-	errInputsChanged  = errors.New("the item statistics were computed before the upgrade, or mask.key or the available training data has changed")
+	errInputsChanged  = errors.New("the item statistics were computed before the upgrade, or mask.key or the model's dataset has changed")
 	errHistoryErased  = errors.New("the student's earlier history is already erased from the version's training data")
 	errHistoryMissing = errors.New("the version's training data is missing")
 	errPartNotInTotal = errors.New("the student's recomputed contribution does not match the stored item statistics")
@@ -103,10 +103,27 @@ func (s *Service) checkRecomputable(v *state.View, stored *wire.QuestionSums, sc
 		return errNoReplica
 	case stored.Inputs != s.inputsDigest(v, scope):
 		return errInputsChanged
-	case version.Remaining != nil && isErasedFrom(v, version.Remaining, counted):
+	case version.Remaining != nil && isErasedFrom(v, version.Remaining, counted), mayLackStudents(v, version, counted):
 		return errHistoryErased
 	}
 	return nil
+}
+
+// mayLackStudents reports whether a dataset that a version reads was rewritten after the erasure of a student with an
+// attempt in counted was requested.
+func mayLackStudents(v *state.View, version *wire.ModelVersion, counted []wire.Attempt) bool {
+	feed, ok := v.Feed(nil, version.Model)
+	if !ok {
+		return false
+	}
+	var rewritten uint64
+	for _, d := range feed.DatasetsOf(version) {
+		rewritten = max(rewritten, d.ErasedIndex)
+	}
+	return rewritten > 0 && slices.ContainsFunc(counted, func(a wire.Attempt) bool {
+		erasure, ok := v.ForgottenStudent(a.Student)
+		return !ok || erasure.CreateIndex < rewritten
+	})
 }
 
 // isErasedFrom reports whether any student with an attempt in counted may already have been erased from a version's

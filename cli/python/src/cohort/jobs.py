@@ -25,6 +25,17 @@ _ABSENT = 300.0  # seconds to keep following a job while no coordinator responds
 _GROUP_METRICS = ("auc", "auc_low", "auc_high", "calibration", "calibration_low", "calibration_high")
 
 
+def _key_paths(settings: Mapping[str, object]) -> list[str]:
+    """Return the keys that nested settings override, such as ``train.epochs``."""
+    paths: list[str] = []
+    for key, value in settings.items():
+        if isinstance(value, Mapping) and value:
+            paths.extend(f"{key}.{path}" for path in _key_paths(value))
+        else:
+            paths.append(key)
+    return paths
+
+
 class Jobs:
     """The client's job methods. A job argument is a job ID, or a job name, which selects the newest run."""
 
@@ -41,7 +52,8 @@ class Jobs:
             if not settings and has_schedule(text):
                 name = self._transport.request("POST", "/v1/schedules", {"spec": text}).json()["id"]
                 return str(self._transport.request("POST", f"/v1/schedules/{escape(name)}/trigger").json()["id"])
-            return str(self._transport.request("POST", "/v1/jobs", {"spec": text}).json()["id"])
+            request = {"spec": text, "overrides": _key_paths(settings or {})}
+            return str(self._transport.request("POST", "/v1/jobs", request).json()["id"])
         except InvalidRequest as e:
             raise self._locate_faults(job, e) from None
 

@@ -1,0 +1,177 @@
+package state
+
+import (
+	"slices"
+
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
+)
+
+// This file has the rules of "The current dataset" in coordinator/serving/DESIGN.md.
+
+// Feed finds a model's feed. A model has none until one of its versions has had all traffic.
+func (v *View) Feed(w *Watch, model string) (*wire.Feed, bool) {
+	return getRecord[wire.Feed](v, w, tableFeeds, model)
+}
+
+// Feeds lists the feeds by model.
+func (v *View) Feeds() []*wire.Feed { return allRecords[wire.Feed](v, nil, tableFeeds, "id") }
+
+func (t *tx) hasFeeds() bool { return t.level() >= featurelevel.CurrentDatasets }
+
+// setFeed stores a changed copy of a model's feed. It creates the feed if necessary.
+func (t *tx) setFeed(model string, change func(*wire.Feed)) {
+	f := wire.Feed{Model: model, Meta: wire.Meta{CreateIndex: t.index}}
+	if old, ok := t.view().Feed(nil, model); ok {
+		f = *old
+		f.Datasets = slices.Clone(old.Datasets)
+	}
+	change(&f)
+	f.ModifyIndex = t.index
+	t.put(tableFeeds, &f)
+}
+
+// feedAfterStage is called for each stage that has succeeded.
+func (t *tx) feedAfterStage(s *wire.Stage) {
+	if !t.hasFeeds() {
+		return
+	}
+	if s.Kind == stagekind.Extract {
+		t.setJob(*t.job(s.Job), func(j *wire.Job) {
+			j.Reading.ExtractIndex = t.index
+			j.Reading.Until = s.Started
+		})
+	}
+	if s.Kind == stagekind.Validate || s.Kind == stagekind.Register { // the version may already have all traffic
+		t.offerDataset(t.job(s.Job))
+	}
+}
+
+// feedAfterRelease is called when a version has been promoted or has got traffic, except by a rollback.
+func (t *tx) feedAfterRelease(model string, number int) {
+	version := t.view().versionInCharge(model)
+	if !t.hasFeeds() || version == nil || version.Version != number {
+		return
+	}
+	if t.countPromotions(version) <= 1 {
+		t.claimFeed(version)
+	}
+	producer := t.job(version.Job)
+	if producer == nil {
+		return
+	}
+	t.offerDataset(producer)
+	for _, j := range slices.Backward(t.view().JobsNamed(nil, producer.Name, maxSearchedJobs)) {
+		if j.CreateIndex > producer.CreateIndex { // the pipeline has run again while the version waited
+			t.offerDataset(j)
+		}
+	}
+}
+
+// versionInCharge returns the version that has all of a model's traffic, or nil. If no version has traffic, it returns the
+// production version.
+func (v *View) versionInCharge(model string) *wire.ModelVersion {
+	number := v.productionOf(model)
+	if d, ok := v.Deployment(nil, model); ok && len(d.Routes) > 0 {
+		number = versionWithAllTraffic(d.Routes)
+	}
+	return versionOf(v.txn, model, number)
+}
+
+// countPromotions returns how often a version has entered production.
+func (t *tx) countPromotions(version *wire.ModelVersion) (n int) {
+	for _, c := range t.history(version.Model) {
+		if c.Version == version.Version && c.To == wire.Production {
+			n++
+		}
+	}
+	return n
+}
+
+// claimFeed lets a version's pipeline feed the model, unless a one-off job would displace a schedule. A retraining
+// displaces no pipeline.
+func (t *tx) claimFeed(version *wire.ModelVersion) {
+	v := t.view()
+	j := t.job(version.Job)
+	if j == nil {
+		return
+	}
+	if f, ok := v.Feed(nil, version.Model); ok {
+		isScheduled := v.IsRegularRun(j) && t.schedule(j.Name) != nil
+		mayDisplace := isScheduled || !v.hasScheduledFeed(f)
+		if !mayDisplace || v.feedingRunOf(j) == nil {
+			return
+		}
+	}
+	t.setFeed(version.Model, func(f *wire.Feed) { f.Pipeline = v.originOfJob(j).Pipeline })
+}
+
+// hasScheduledFeed reports whether the feeding pipeline has a schedule that has not moved on to another model.
+func (v *View) hasScheduledFeed(f *wire.Feed) bool {
+	s, ok := v.Schedule(nil, f.Pipeline)
+	if !ok {
+		return false
+	}
+	register, ok := v.Stage(nil, s.Run, registerStage)
+	return s.Run == "" || (ok && decodeSettings[wire.RegisterSettings](register).Name == f.Model)
+}
+
+// offerDataset makes a job's validated dataset the current dataset of its model, if the rules allow that.
+func (t *tx) offerDataset(j *wire.Job) {
+	r := t.view().feedingRunOf(j)
+	if r == nil || r.validate.Status != wire.Done || !r.isNewer() || r.endsEarlier(t.now) {
+		return
+	}
+	version := t.view().versionInCharge(r.feed.Model)
+	hasTraffic := version != nil && r.register.Status == wire.Done && r.register.Outputs["manifest"] == version.Manifest
+
+	isAllowed := hasTraffic || r.keepsAnswers()
+	if r.data.Guest {
+		isAllowed = hasTraffic && r.keepsAnswers() && !r.isServed()
+	}
+	if isAllowed {
+		t.moveFeed(r.feed.Model, r.data)
+	}
+}
+
+// moveFeed makes a dataset the current dataset of a model.
+func (t *tx) moveFeed(model string, d wire.FedDataset) {
+	if d.HasOnlyAttempts() {
+		d.Dataset = ""
+		d.Extraction = ""
+		d.Mask = ""
+	}
+	changesHistories := true
+	var before []wire.FedDataset
+	t.setFeed(model, func(f *wire.Feed) {
+		before = slices.Clone(f.Datasets)
+		if len(f.Datasets) > 0 && f.Datasets[0].Dataset == d.Dataset && supersedes(&d, &f.Datasets[0]) {
+			changesHistories = false
+			d.Revision = f.Datasets[0].Revision
+			d.ErasedIndex = f.Datasets[0].ErasedIndex
+		}
+		others := slices.DeleteFunc(f.Datasets, func(old wire.FedDataset) bool { return supersedes(&d, &old) })
+		f.Datasets = slices.Insert(others, 0, d)
+	})
+	if changesHistories {
+		t.forbidSubtraction(model)
+		t.dropOrphans(before)
+	}
+}
+
+// supersedes reports whether everyone who can read the dataset old can also read d.
+func supersedes(d, old *wire.FedDataset) bool {
+	return d.Course == old.Course && d.IDColumns == old.IDColumns && (d.Mask == old.Mask || old.Mask == "")
+}
+
+// forbidSubtraction records that the predictions in a model's item sums can no longer be repeated. It also rejects the
+// updates that the leader is computing, which may have read both the old and the new histories.
+func (t *tx) forbidSubtraction(model string) {
+	for _, sums := range t.view().ModelItemSums(model) {
+		next := *sums
+		next.Inputs = ""
+		next.ModifyIndex = t.index
+		t.put(tableItemSums, &next)
+	}
+}

@@ -1,0 +1,96 @@
+package state
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"cohort/coordinator/wire"
+)
+
+// HistoryStatus describes the histories that a version reads on a coordinator, or returns nil if the model has no feed. mask
+// is the fingerprint of the coordinator's mask key, or "" if it has none.
+func (v *View) HistoryStatus(w *Watch, version *wire.ModelVersion, mask string) *wire.HistoryStatus {
+	f, ok := v.Feed(w, version.Model)
+	if !ok || !version.HasWeights() {
+		return nil
+	}
+	isReadable := func(d wire.FedDataset) bool {
+		return d.HasOnlyAttempts() || (mask != "" && cmp.Or(d.Mask, mask) == mask)
+	}
+	choices := f.DatasetsOf(version)
+	if own, ok := v.ownDatasetOf(version); ok {
+		choices = append(choices, own)
+	}
+
+	status := &wire.HistoryStatus{Pipeline: f.Pipeline}
+	if k := slices.IndexFunc(choices, isReadable); k >= 0 && !choices[k].HasOnlyAttempts() {
+		status.Dataset = choices[k].Dataset
+		status.Job = choices[k].Job
+		status.Until = choices[k].Reading.Until
+	}
+	switch {
+	case len(f.Datasets) > 0 && !isReadable(f.Datasets[0]):
+		status.Waiting = fmt.Sprintf("the coordinators lack the mask key of job %s: set mask.key in their configuration", f.Datasets[0].Job)
+	case len(f.Datasets) > 0 && !f.Datasets[0].Fits(version):
+		status.Waiting = fmt.Sprintf("job %s has another course or other ID columns than this version: deploy a version with those settings", f.Datasets[0].Job)
+	default:
+		status.Waiting = cmp.Or(v.explainFeedingPipeline(w, f), v.explainOtherPipeline(f))
+	}
+	return status
+}
+
+// explainFeedingPipeline returns why the newest regular run of the feeding pipeline has not moved the feed, or "". It quotes
+// no error, because viewers must not see the cell values that an error may have.
+func (v *View) explainFeedingPipeline(w *Watch, f *wire.Feed) string {
+	for _, j := range v.JobsNamed(w, f.Pipeline, maxSearchedJobs) {
+		r := v.feedingRunOf(j)
+		if r == nil || r.feed.Model != f.Model || r.data.Guest || !r.validate.Status.Final() {
+			continue
+		}
+		switch {
+		case !r.isNewer():
+		case r.validate.Status == wire.Done:
+			return r.explainValidated()
+		case r.data.HasOnlyAttempts():
+		case r.validate.Status == wire.Failed:
+			return fmt.Sprintf("the data of job %s failed validation", j.ID)
+		case j.Status == wire.Done:
+			return fmt.Sprintf("job %s found too few answers to validate them", j.ID)
+		default:
+			return fmt.Sprintf("job %s ended before its data was validated", j.ID)
+		}
+		break
+	}
+	return ""
+}
+
+// explainValidated returns why the validated dataset of a regular run is not the current dataset.
+func (r *feedingRun) explainValidated() string {
+	if loss := countedLoss(r.validate.Result); loss.Answers > 0 {
+		return fmt.Sprintf("the data of job %s lacks answers that are served (answers: %d, students: %d): correct the file, or deploy that job's version",
+			r.data.Job, loss.Answers, loss.Students)
+	}
+	if r.isServed() || r.data.HasOnlyAttempts() {
+		return ""
+	}
+	return fmt.Sprintf("the data of job %s has not replaced the current dataset: run pipeline %s again", r.data.Job, r.feed.Pipeline)
+}
+
+// explainOtherPipeline returns why the dataset of the newest version is not served, if the feeding pipeline did not make it
+// in a regular run. Otherwise it returns "".
+func (v *View) explainOtherPipeline(f *wire.Feed) string {
+	newest, ok := v.VersionNamed(nil, f.Model, wire.Latest)
+	if !ok {
+		return ""
+	}
+	j, ok := v.Job(nil, newest.Job)
+	if !ok {
+		return ""
+	}
+	r := v.feedingRunOf(j)
+	if r == nil || !r.data.Guest || !r.isNewer() || r.isServed() || r.data.HasOnlyAttempts() {
+		return ""
+	}
+	return fmt.Sprintf("job %s is not a regular run of pipeline %s: its version must have all traffic, and lose no answer", j.ID, f.Pipeline)
+}
