@@ -35,7 +35,7 @@ func (b *builder) addModelStages(spec jobfile.Spec, run Run, split wire.Split, i
 		after = append(after, jobfile.CrossStage)
 	}
 	b.addAfter(evaluateStage(b, spec, split, inputs), after...)
-	b.addAfter(registerStage(b, spec, split, inputs), evaluate, features)
+	b.addAfter(registerStage(b, withoutOperatingKeys(spec, run.Level), split, inputs), evaluate, features)
 	if spec.Register.Promote && !run.Backfill {
 		b.addPromotion(spec, wire.PromoteSettings{})
 	}

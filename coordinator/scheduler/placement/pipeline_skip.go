@@ -18,7 +18,7 @@ func allowTrainingSkip(stages []wire.Stage, spec jobfile.Spec, run Run) error {
 	if spec.Kind != "pipeline" || run.Backfill || run.Level < featurelevel.QuietRuns {
 		return nil
 	}
-	text, err := spec.Text()
+	text, err := withoutOperatingKeys(spec, run.Level).Text()
 	if err != nil {
 		return err
 	}
@@ -35,6 +35,21 @@ func allowTrainingSkip(stages []wire.Stage, spec jobfile.Spec, run Run) error {
 	validate := slices.IndexFunc(stages, func(s wire.Stage) bool { return s.Kind == stagekind.Validate })
 	stages[validate].TrainingSkip = rule
 	return nil
+}
+
+// withoutOperatingKeys removes the keys that say when a job runs and what happens to its version. Editing them neither
+// trains a model nor registers a version.
+func withoutOperatingKeys(spec jobfile.Spec, level int) jobfile.Spec {
+	if level < featurelevel.SparedVersions {
+		return spec
+	}
+	spec.Priority = 0
+	spec.Fresh = false
+	spec.Source.AcceptGap = false
+	spec.Schedule = jobfile.ScheduleSpec{}
+	spec.Deploy = jobfile.DeploySpec{}
+	spec.Register.Keep = 0
+	return spec
 }
 
 // servesTraining reports whether a pipeline needs stages of a kind only to make a new version. A search is not listed,
