@@ -46,3 +46,6 @@ func (n *Node) Diverge() error {
 	}
 	return service.Refusal(n.core.State.Apply(n.core.State.Read().Index(), env))
 }
+
+// CurrentThrough returns the log position up to which a version's item sums are complete.
+func (n *Node) CurrentThrough(sums *wire.QuestionSums) uint64 { return n.monitor.CurrentThrough(sums) }

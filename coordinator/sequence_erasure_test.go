@@ -33,6 +33,9 @@ func (s *school) erase(c *courseLedger, choice int) error {
 	for _, course := range s.courses {
 		delete(course.answers, student)
 		delete(course.exported, student)
+		for _, edition := range course.added.editions {
+			delete(edition, student)
+		}
 	}
 	for _, id := range s.ids {
 		s.checkStudentIsGone(id, erased)

@@ -39,6 +39,13 @@ var userOperations = map[string]userOperation{
 	"accept-drift": {(*school).acceptDrift, 1, 1},
 	"delete-model": {(*school).deleteAllVersions, 1, 2},
 
+	"export":      {(*school).extendExport, 6, 3},
+	"experiment":  {(*school).runExperiment, 3, 2},
+	"fresh":       {(*school).runFresh, 2, 1},
+	"backfill":    {(*school).backfill, 2, 1},
+	"count":       {(*school).countAnswers, 2, 0},
+	"erase-guest": {(*school).eraseGuest, 2, 0},
+
 	"promote":        {(*school).promote, 2, 3},
 	"rollback-model": {(*school).rollBackModel, 2, 4},
 	"alias":          {(*school).setAlias, 1, 1},

@@ -42,7 +42,14 @@ func (s *school) uploadAnswers(answers answerBook) string {
 
 // runPipeline stores the course's schedule and starts a run. High choices keep only the newest version.
 func (s *school) runPipeline(c *courseLedger, choice int) error {
-	spec := fmt.Sprintf(coursePipeline, c.name, 1+choice%3, c.name == liveCourse, s.uploadAnswers(c.exported), c.checksDrift, choice/50)
+	return s.runFile(c, c.jobFile(choice, s.uploadEdition(c)))
+}
+
+func (c *courseLedger) jobFile(choice int, data string) string {
+	return fmt.Sprintf(coursePipeline, c.name, 1+choice%3, c.name == liveCourse, data, c.checksDrift, choice/50)
+}
+
+func (s *school) runFile(c *courseLedger, spec string) error {
 	if _, err := s.api.PutSchedule(s.t.Context(), wire.ScheduleRequest{Spec: spec}); err != nil {
 		s.violate("a valid job file is accepted", "%v", err)
 		return err
@@ -125,7 +132,8 @@ func (s *school) reproduce(c *courseLedger, _ int) error {
 		return errNothingToChoose
 	}
 	_, err := s.api.Reproduce(s.t.Context(), c.name, v.Version)
-	lostUpload := c.name == exportedCourse && len(s.erased) > 0
+	hasUpload := c.name == exportedCourse || len(c.added.editions) > 0
+	lostUpload := hasUpload && len(s.erased) > 0
 	if err != nil && !v.Starter && v.External == nil && v.Remaining == nil && !lostUpload {
 		s.violate("the production version can be reproduced", "%v", err)
 	}

@@ -50,7 +50,8 @@ type courseLedger struct {
 	name      string
 	enrolled  int // number of student IDs that were used
 	answers   answerBook
-	exported  answerBook            // the contents of the exported file, which corrections do not change
+	exported  answerBook // the contents of the exported file, which corrections do not change
+	added     exportLedger
 	wrongKeys []wire.ItemResolution // the resolutions in force
 	undone    map[string]bool       // items whose resolution was undone
 	settings  jobfile.DeploySpec    // zero while the model is not deployed

@@ -86,6 +86,7 @@ func (s *school) deleteAllVersions(c *courseLedger, choice int) error {
 	if _, err := s.api.DeleteVersion(s.t.Context(), wire.DeleteVersion{Model: c.name, All: true}); err != nil {
 		return err
 	}
+	c.added.forgetValidated()
 	_, isScheduled := s.view().Schedule(nil, c.name)
 	if left := s.view().Versions(nil, c.name); len(left) > 0 || isScheduled {
 		s.violate("a retired model has no versions and no schedule", "%s has %d versions; scheduled: %t", c.name, len(left), isScheduled)

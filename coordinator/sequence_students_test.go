@@ -102,6 +102,7 @@ func (s *school) undoResolution(c *courseLedger, choice int) error {
 
 // checkHistories compares the histories that a deployed model serves with the ledger. The coordinators take turns.
 func (s *school) checkHistories(c *courseLedger) {
+	s.noteValidatedEditions(c)
 	if d, ok := s.view().Deployment(nil, c.name); !ok || len(d.Routes) == 0 {
 		return
 	}
@@ -116,7 +117,7 @@ func (s *school) checkHistories(c *courseLedger) {
 			return err
 		})
 		if diff := c.diffHistory(student, view.History); diff != "" {
-			s.violate("a history has the acknowledged answers", "%s in %s (-want +got):\n%s", student, c.name, diff)
+			s.violate("a history has the validated answers and the recorded attempts", "%s in %s (-want +got):\n%s", student, c.name, diff)
 		}
 	}
 }
@@ -132,9 +133,15 @@ func (c *courseLedger) diffHistory(student string, history []wire.StudentAnswer)
 	for _, a := range slices.Backward(history) {
 		got = append(got, fmt.Sprintf(format, a.Time, a.Item, a.Correct))
 	}
+	for _, a := range c.added.answersOf(student, c.added.validated) {
+		line := fmt.Sprintf(format, a.Time, a.Item, a.Correct)
+		if c.added.validated >= c.added.exactFrom || slices.Contains(got, line) {
+			want = append(want, line)
+		}
+	}
 	for _, a := range c.countedAnswers(student) {
 		line := fmt.Sprintf(format, a.Time, a.Item, a.Correct)
-		// A version that was trained during a resolution lacks the question's exported answers, even after an undo.
+		// A dataset that was validated during a resolution lacks the question's exported answers, even after an undo.
 		isOptional := c.undone[a.Item] && slices.ContainsFunc(c.exported[student], func(e wire.Attempt) bool { return e.ID == a.ID })
 		if !isOptional || slices.Contains(got, line) {
 			want = append(want, line)

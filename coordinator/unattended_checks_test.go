@@ -75,6 +75,7 @@ func (y *unattendedYear) checkNight() {
 	for _, c := range y.allCourses() {
 		outcomes = append(outcomes, y.recordOutcome(c))
 		y.checkHistoryLengths(c)
+		y.checkErasedPupils(c)
 		y.checkFirstUnit(c)
 		if got := len(y.view().Versions(nil, c.name)); got > maxKeptVersions {
 			y.errorf("%s has %d versions, want at most %d", c.name, got, maxKeptVersions)
@@ -145,8 +146,8 @@ func (y *unattendedYear) recordOutcome(c *yearCourse) string {
 	return fmt.Sprintf("%s@%d %s", c.name, d.Base(), outcome)
 }
 
-// checkHistoryLengths checks that no history has shrunk. Recorded attempts are served at once, but the lake's answers only
-// from the next deployment on.
+// checkHistoryLengths checks that every pupil has all answers, whichever version serves. While an export is broken, the lake's
+// pupils have the answers of the last validated run.
 func (y *unattendedYear) checkHistoryLengths(c *yearCourse) {
 	var ids []string
 	for _, p := range c.pupils {
@@ -155,14 +156,22 @@ func (y *unattendedYear) checkHistoryLengths(c *yearCourse) {
 	class, err := y.api.Standings(y.t.Context(), c.name, ids...)
 	y.must(err)
 	for k, p := range c.pupils {
-		minimum := p.given
-		if c == y.fromLake {
-			minimum = p.served
+		want := p.given
+		if c == y.fromLake && y.broken != 0 {
+			want = p.served
 		}
 		got := class.Students[k]
 		p.served = int(got.Answers)
-		if p.served < minimum || p.served > p.given || got.Model == nil {
-			y.t.Fatalf("day %d: %s serves %d answers of %s, want %d to %d; %s", y.day, c.name, p.served, p.id, minimum, p.given, got.Why)
+		if p.served != want || got.Model == nil {
+			y.t.Fatalf("day %d: %s serves %d answers of %s, want %d; %s", y.day, c.name, p.served, p.id, want, got.Why)
+		}
+	}
+}
+
+func (y *unattendedYear) checkErasedPupils(c *yearCourse) {
+	for _, student := range y.erased {
+		if view, _ := y.readStudent(y.api, c.name, student.id); view.Answers > 0 {
+			y.errorf("%s serves %d answers of the erased %s", c.name, view.Answers, student.id)
 		}
 	}
 }
@@ -179,7 +188,7 @@ func (y *unattendedYear) checkFirstUnit(c *yearCourse) {
 	}
 }
 
-// checkEndOfYear checks that the erasures are certified, and that the year had every outcome of a run.
+// checkEndOfYear checks that the erasures are certified and exact, and that the year had every outcome of a run.
 func (y *unattendedYear) checkEndOfYear() {
 	for _, student := range y.erased {
 		if _, err := y.api.Erasure(y.t.Context(), student.id); err != nil {
@@ -191,9 +200,12 @@ func (y *unattendedYear) checkEndOfYear() {
 		if len(c.versions) < 2 || c.declined == 0 || c.skipped == 0 {
 			y.errorf("%s: want a promotion, a declined version and a skipped training", c.name)
 		}
-		if p := c.pupils[0]; 4*p.served < 3*p.given {
-			y.errorf("%s serves %d of the %d answers of %s, want at least three quarters", c.name, p.served, p.given, p.id)
-		}
+	}
+	c := y.fromExport
+	guest := &pupil{id: "guest", practice: map[int]int{}}
+	y.must(y.checkSumsAfterErasure(c.name, guest.id, c.teach([]*pupil{guest}, lessonStart(y.day))[guest.id]))
+	if y.violation != nil {
+		y.errorf("%s", y.violation)
 	}
 	if line := y.errors.first.Load(); line != nil {
 		y.errorf("a node logged an error: %s", *line)

@@ -134,7 +134,7 @@ func (y *unattendedYear) editJobFile() {
 	y.runFile(y.fromLake, strings.Replace(y.lakePipeline("*.csv"), "train_window: 365d", window, 1))
 }
 
-// scale adds a replica to a deployment, as "cohort deploy start --replicas" does.
+// scale adds a replica to a deployment, as "cohort deploy scale" does.
 func (y *unattendedYear) scale() {
 	c := y.fromStarter
 	c.replicas++
@@ -143,6 +143,37 @@ func (y *unattendedYear) scale() {
 	spec.Replicas = c.replicas
 	_, err := y.api.StartDeployment(y.t.Context(), c.name, wire.DeployRequest{Version: d.Base(), Spec: spec, Auto: true})
 	y.must(err)
+}
+
+// tryExperiment deploys a version with another seed, and rolls it back.
+func (y *unattendedYear) tryExperiment() {
+	c := y.fromLake
+	schedule, _ := y.view().Schedule(nil, c.name)
+	spec, err := jobfile.ParseStored(c.name, schedule.Spec)
+	y.must(err)
+	spec.Train.Seed++
+	spec.Gates = jobfile.GatesSpec{Quality: true}
+	y.runOnce(spec, "train.seed", "gates")
+	_, err = y.api.RollBackDeployment(y.t.Context(), c.name, wire.TrafficRequest{})
+	y.must(err)
+	y.checkHistoryLengths(c)
+}
+
+// acceptGap reads the lake with source.accept_gap, which is a regular run.
+func (y *unattendedYear) acceptGap() {
+	schedule, _ := y.view().Schedule(nil, y.fromLake.name)
+	spec, err := jobfile.ParseStored(schedule.Name, schedule.Spec)
+	y.must(err)
+	spec.Source.AcceptGap = true
+	y.runOnce(spec, "source.accept_gap")
+	y.checkHistoryLengths(y.fromLake)
+}
+
+func (y *unattendedYear) runOnce(spec jobfile.Spec, overrides ...string) {
+	text, err := spec.Text()
+	y.must(err)
+	y.must(y.submitWith(text, overrides...))
+	y.within(5*time.Minute, y.unfinishedWork)
 }
 
 func (y *unattendedYear) enrolClass() {

@@ -33,8 +33,10 @@ func shortCalendar() schoolCalendar {
 		events: map[int]func(*unattendedYear){
 			1:  (*unattendedYear).scale,
 			2:  (*unattendedYear).erasePupil,
+			3:  (*unattendedYear).acceptGap,
 			4:  (*unattendedYear).editJobFile,
 			7:  (*unattendedYear).erasePupil,
+			10: (*unattendedYear).tryExperiment,
 			11: (*unattendedYear).breakExport,
 			12: (*unattendedYear).replaceExport,
 			13: (*unattendedYear).enrolClass,
@@ -54,6 +56,8 @@ func wholeCalendar() schoolCalendar {
 			29:  (*unattendedYear).erasePupil,
 			42:  (*unattendedYear).editJobFile,
 			63:  (*unattendedYear).enrolClass,
+			71:  (*unattendedYear).acceptGap,
+			78:  (*unattendedYear).tryExperiment,
 			92:  (*unattendedYear).breakExport,
 			96:  (*unattendedYear).replaceExport,
 			116: (*unattendedYear).erasePupil,
@@ -130,7 +134,7 @@ func (y *unattendedYear) passDay(calendar schoolCalendar) {
 	}
 }
 
-// The job files are the templates. Only the runs on a broken export may fail or alert, and no history may shrink.
+// The job files are the templates. Only the runs on a broken export may fail or alert, and every history is complete.
 // COHORT_WHOLE_YEAR=1 selects the long calendar.
 func TestSchoolYear_TemplatesRetrainUnattended(t *testing.T) {
 	t.Setenv("MASK_KEY", mask.DefaultKey)

@@ -19,6 +19,8 @@ import (
 
 const algebraMask = "mask: {key: 'env:MASK_KEY'}\n"
 
+const algebraMaskKey = "the-mask-key-of-the-upgrade-benchmark"
+
 const algebraJob = algebraMask + `name: algebra
 kind: pipeline
 data:
@@ -83,7 +85,7 @@ func shiftToYesterday(b *testing.B, rows [][]string) {
 }
 
 // writeAlgebraJob writes the log and its job file, and returns the job file's path.
-func writeAlgebraJob(b *testing.B, rows [][]string) string {
+func writeAlgebraJob(b testing.TB, rows [][]string) string {
 	b.Helper()
 	var text bytes.Buffer
 	if err := csv.NewWriter(&text).WriteAll(rows); err != nil {
@@ -104,13 +106,13 @@ func writeAlgebraJob(b *testing.B, rows [][]string) string {
 // algebraCourse is a cluster that serves the students of Algebra 2005.
 type algebraCourse struct {
 	*Cluster
-	b         *testing.B
+	b         testing.TB
 	practised map[string][]string // each student's skills
 }
 
 type studentSkill struct{ student, skill string }
 
-func startAlgebraCourse(b *testing.B, path string, rows [][]string) *algebraCourse {
+func startAlgebraCourse(b testing.TB, path string, rows [][]string) *algebraCourse {
 	b.Helper()
 	cluster, err := Layout{Coordinators: 1, Workers: 2}.Configure(path, b.TempDir())
 	if err != nil {
@@ -143,7 +145,7 @@ func practisedSkills(rows [][]string) map[string][]string {
 // configureMaskKey gives the coordinator the job's mask key, so that students start with their exported answers.
 func (c *algebraCourse) configureMaskKey() {
 	c.b.Helper()
-	c.Env = append(os.Environ(), "MASK_KEY=the-mask-key-of-the-upgrade-benchmark")
+	c.Env = append(os.Environ(), "MASK_KEY="+algebraMaskKey)
 	path := filepath.Join(c.Dir, "c1.yaml")
 	text, err := os.ReadFile(path)
 	c.check(err)
