@@ -119,9 +119,10 @@ func TestVersionLimit_BoundsRecordsAndBlobs(t *testing.T) {
 	})
 }
 
-// wantDeleted collects the garbage, and checks that a dry run predicts the deleted versions.
+// wantDeleted checks which versions retention deletes once the grace period has passed, and that a dry run predicts them.
 func (s limitedCourse) wantDeleted(when string, want ...int) {
 	s.t.Helper()
+	s.shutDownFor(24 * time.Hour)
 	for _, dryRun := range []bool{true, false} {
 		reply, err := s.api.Clean(s.t.Context(), wire.CleanRequest{DryRun: dryRun})
 		s.must(err)
@@ -129,8 +130,8 @@ func (s limitedCourse) wantDeleted(when string, want ...int) {
 		for _, v := range reply.Versions {
 			got = append(got, v.Version)
 		}
-		if !slices.Equal(got, want) || len(reply.Jobs) > 0 {
-			s.t.Fatalf("%s, dry run %t: got the versions %v and the jobs %v, want only the versions %v", when, dryRun, got, reply.Jobs, want)
+		if !slices.Equal(got, want) {
+			s.t.Fatalf("%s, dry run %t: got the versions %v, want %v", when, dryRun, got, want)
 		}
 	}
 }
@@ -179,5 +180,19 @@ func TestVersionLimit_FollowsOnlyTheCurrentJobFile(t *testing.T) {
 		s.wantDeleted("after deleting the schedule")
 		submit(file(liveCourse, 2, "")) // 9
 		s.wantDeleted("without a schedule", 4, 5, 6, 7)
+	})
+}
+
+func TestVersionLimit_PrefersVersionsThatServed(t *testing.T) {
+	testFedCourse(t, func(t *testing.T, c fedCourse) {
+		for k, gates := range []string{alwaysPromoted, alwaysPromoted, alwaysPromoted, alwaysPromoted, failingGate, failingGate, failingGate} {
+			c.run(strings.Replace(fedPipeline("p", monthly, gates, c.upload(20+k)), "promote: true", "promote: true, keep: 3", 1))
+		}
+		c.must(c.stopIdleVersions(newCourseLedger(exportedCourse), 0))
+		c.shutDownFor(23 * time.Hour)
+		if reply, err := c.api.Clean(t.Context(), wire.CleanRequest{}); err != nil || len(reply.Versions)+len(reply.Jobs) > 0 {
+			t.Errorf("within a day: got %+v, %v; want no deletion", reply, err)
+		}
+		limitedCourse{school: c.school}.wantDeleted("after a day", 1, 5, 6)
 	})
 }

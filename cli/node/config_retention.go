@@ -15,7 +15,7 @@ type RetentionSection struct {
 	// Newest is the number of finished jobs that are kept per job name. Starred jobs and jobs that are in use are kept
 	// too. 0 means no limit. Default: `1000`.
 	Newest *int `yaml:"newest"`
-	// Grace is how long new jobs and files are safe from deletion, except after a student's erasure. The minimum is `1h`.
+	// Grace is how long new jobs, model versions and files are safe from deletion, except after a student's erasure. The minimum is `1h`.
 	// Default: `24h`.
 	Grace string `yaml:"grace"`
 }

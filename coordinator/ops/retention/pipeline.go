@@ -63,30 +63,53 @@ func (p limitedPipeline) owns(j *wire.Job) bool {
 	return spec.Name == p.name && spec.Register.Model == p.model
 }
 
-// counts reports whether a job of the pipeline counts towards the limit. Backfills and runs beside the schedule do not, so
+// counts reports whether a job of the pipeline counts towards the limit. A schedule's backfills and experiments do not, so
 // that a series of experiments cannot displace the regular versions.
 func (p limitedPipeline) counts(j *wire.Job) bool {
 	if !p.file.Scheduled || j.Name == wire.RetrainingName(p.model) {
 		return true
 	}
-	return j.Schedule != "" && !p.view.IsBackfillRun(j)
+	return p.view.IsRegularRun(j)
 }
 
-// oldVersions returns the pipeline's versions that precede the newest p.keep versions that count, oldest first.
+// oldVersions returns the pipeline's surplus versions, oldest first. The p.keep places go to the newest versions that a
+// rollback can return to, and then to the newest other versions that count. A version that does not count stays until
+// p.keep newer versions do.
 func (p limitedPipeline) oldVersions() (old []*wire.ModelVersion) {
-	newer := 0
-	for _, version := range slices.Backward(p.view.Versions(nil, p.model)) {
+	owned := slices.DeleteFunc(p.view.Versions(nil, p.model), func(version *wire.ModelVersion) bool {
 		j, ok := p.view.Job(nil, version.Job)
-		switch {
-		case !ok || version.Starter || !p.owns(j):
-		case newer == p.keep:
-			old = append(old, version)
-		case p.counts(j):
+		return !ok || version.Starter || !p.owns(j)
+	})
+	kept := p.lastInProduction(owned)
+	newer := 0
+	for _, version := range slices.Backward(owned) {
+		j, _ := p.view.Job(nil, version.Job)
+		isRecentExtra := !p.counts(j) && newer < p.keep
+		if p.counts(j) {
 			newer++
+			if len(kept) < p.keep {
+				kept[version.Version] = true
+			}
+		}
+		if !kept[version.Version] && !isRecentExtra {
+			old = append(old, version)
 		}
 	}
 	slices.Reverse(old)
 	return old
+}
+
+// lastInProduction selects up to p.keep of the versions that were last in production, and neither rolled back nor retired.
+func (p limitedPipeline) lastInProduction(versions []*wire.ModelVersion) map[int]bool {
+	selected := map[int]bool{}
+	past := wire.Replay(p.view.History(nil, p.model)).Past
+	for _, n := range slices.Backward(past) {
+		isUsable := func(v *wire.ModelVersion) bool { return v.Version == n && !v.IsRetired() }
+		if len(selected) < p.keep && slices.ContainsFunc(versions, isUsable) {
+			selected[n] = true
+		}
+	}
+	return selected
 }
 
 // oldRuns returns the pipeline's jobs that precede the newest p.keep finished jobs that count.

@@ -27,7 +27,8 @@ func findSurplus(v *state.View, grace time.Duration, now time.Time) surplus {
 		why := fmt.Sprintf("pipeline %s has register.keep: %d", p.name, p.keep)
 		for _, version := range p.oldVersions() {
 			ref := wire.VersionRef{Model: version.Model, Version: version.Version}
-			if !scored[ref] {
+			producer, _ := v.Job(nil, version.Job)
+			if !scored[ref] && ageOf(v, producer, now) >= grace {
 				found.versions = append(found.versions, wire.DeletedVersion{VersionRef: ref, Created: version.Created, Why: why})
 			}
 		}
