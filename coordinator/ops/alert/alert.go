@@ -246,6 +246,7 @@ type View interface {
 	Job(w *state.Watch, id string) (*wire.Job, bool)
 	JobsNamed(w *state.Watch, name string, limit int) []*wire.Job
 	OpenJobs() []*wire.Job
+	IsRegularRun(j *wire.Job) bool
 	Schedules(w *state.Watch) []*wire.Schedule
 	Stages(w *state.Watch, job string) []*wire.Stage
 	Waiting(job string) []*wire.Stage

@@ -56,14 +56,18 @@ func findProblems(in Input) map[string][]problem {
 }
 
 // findFailedJobs adds a problem for each job that has failed since the last successful job with the same name. Stopped
-// jobs, jobs that are being retried, and unscheduled jobs that failed more than failureAge ago are ignored.
+// jobs, jobs that are being retried, and unscheduled jobs that failed more than failureAge ago are ignored. Only a regular
+// run makes up for a failed regular run.
 func findFailedJobs(in Input, add func(string, problem)) {
 	succeeded := map[string]bool{}
+	succeededRegularly := map[string]bool{}
 	for _, j := range recentJobs(in.View) {
 		switch {
-		case succeeded[j.Name]:
+		case succeededRegularly[j.Name]:
 		case j.Status == wire.Done:
 			succeeded[j.Name] = true
+			succeededRegularly[j.Name] = in.View.IsRegularRun(j)
+		case succeeded[j.Name] && !in.View.IsRegularRun(j):
 		case j.Status == wire.Failed && (j.Schedule != "" || in.Now-j.Ended < failureAge):
 			addFailedJob(in, j, add)
 		}
