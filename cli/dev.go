@@ -21,7 +21,7 @@ func (p *program) devCommand() *cli.Command {
 		&cli.BoolFlag{Name: "temporary", Usage: "store the data in a temporary directory that is removed on exit"},
 		&cli.StringFlag{
 			Name: "mask-key",
-			Usage: "`REFERENCE` to the job files' mask.key, so that students start with their history from the training data " +
+			Usage: "`REFERENCE` to the job files' mask.key, so that students start with their history from the model's dataset " +
 				"(default: env:MASK_KEY if that variable is set, otherwise the public key)",
 		},
 		execFlag(),

@@ -20,7 +20,8 @@ func (p *program) modelDeleteCommand() *cli.Command {
 	)
 	c := p.command("delete", "MODEL", "delete a model version, or all old versions", flags, p.deleteModel)
 	c.Description = `MODEL is NAME@VERSION, or NAME with --keep. A version is not deleted if it is in production or
-staging, has an alias, or is the rollback target. However, if you name an external version (one
+staging, has an alias, is the rollback target, or a running job is about to promote it.
+However, if you name an external version (one
 that an MLflow client registered), it is deleted regardless of its stage, together with its
 aliases. A deleted version remains in the model's history, and its number is not reused.
 

@@ -42,7 +42,7 @@ done, known and stuck. The values equal those of the students' API for the same 
 The last three do not depend on the model. A dkt model provides neither mastery nor status,
 and mastered is empty unless the training job set mastered.right. A file is read with the column
 mapping of the training job, unless that does not fit or you pass column flags.
-With --events attempts, answers that are only in the model's training data are not included.
+With --events attempts, answers that are only in the model's dataset are not included.
 To score an exported file together with the attempts, pass --events FILE --set source.kind=attempts.
 
 Erased students are never scored. The cluster cannot erase a student from an exported file, so

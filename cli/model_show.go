@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -99,7 +100,7 @@ func manifestOf(ctx context.Context, api *client.Client, v *wire.ModelVersion) (
 }
 
 func (p *program) printModel(s modelShowOutput) error {
-	err := p.printTable("KEY | VALUE", append(versionRows(s.ModelVersion, s.Lineage), tagRows(s.Tags)...))
+	err := p.printTable("KEY | VALUE", slices.Concat(versionRows(s.ModelVersion, s.Lineage), historyStatusRows(s.Histories), tagRows(s.Tags)))
 	if err == nil && s.Advice.Retrain != "" {
 		p.printf("\n%s\n", s.Advice.Retrain)
 	}
@@ -177,6 +178,23 @@ func versionRows(v wire.ModelVersion, m wire.ModelManifest) [][]string {
 	}
 	if forgotten != "" {
 		rows = append(rows, []string{"forgotten", forgotten})
+	}
+	return rows
+}
+
+// historyStatusRows returns the table rows that say how current the students' histories are. h may be nil.
+func historyStatusRows(h *wire.HistoryStatus) [][]string {
+	if h == nil {
+		return nil
+	}
+	read := "recorded attempts only"
+	if h.Dataset != "" {
+		until := time.UnixMilli(h.Until).UTC().Format(time.RFC3339)
+		read = fmt.Sprintf("answers read up to %s by job %s, and recorded attempts", until, h.Job)
+	}
+	rows := [][]string{{"histories", read}, {"fed by", "pipeline " + h.Pipeline}}
+	if h.Waiting != "" {
+		rows = append(rows, []string{"newer data", h.Waiting})
 	}
 	return rows
 }

@@ -29,7 +29,7 @@ func contents() (parts []string, topics [][]string) {
 			"operations", "capacity", "backup", "upgrades", "monitoring", "erasure", "troubleshooting",
 		},
 		{"jobs", "configuration", "commands", "cli", "rest-api", "student-api", "metrics", "alerts", "limits", "glossary", "benchmarks"},
-		{"progress", "rekt", "architecture", "reproducibility", "high-availability", "evaluation", "security", "compatibility"},
+		{"histories", "progress", "rekt", "architecture", "reproducibility", "high-availability", "evaluation", "security", "compatibility"},
 	}
 }
 

@@ -10,6 +10,7 @@ import { Hint, Loaded } from '../ui/hint'
 import { State } from '../ui/state'
 import { Table } from '../ui/table'
 import { Deploy, DeployActions } from './deploy-actions'
+import { ServedHistories } from './histories'
 import { VersionLink } from './models'
 
 // Serving shows the versions that are serving, and whether they are the production versions.
@@ -72,6 +73,7 @@ function One({ deployment: d, of }: { deployment: Deployment; of: Model | undefi
   const now = useNow()
   const operator = useMay('operator')
   const versions = d.versions ?? []
+  const base = versions.find((v) => v.percent > 0 && v.version !== d.next)
   return (
     <section>
       <div class="title">
@@ -90,6 +92,7 @@ function One({ deployment: d, of }: { deployment: Deployment; of: Model | undefi
           ? `; each step is watched for ${duration(parseDuration(d.spec.hold))}`
           : ''}
       </p>
+      {base && <ServedHistories model={d.model} version={base.version} />}
       <Table
         caption={`Versions of ${d.model} that have replicas`}
         cards

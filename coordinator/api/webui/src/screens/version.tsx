@@ -8,6 +8,7 @@ import { Loaded } from '../ui/hint'
 import { State } from '../ui/state'
 import { AnswerGroupTables } from './answer-groups'
 import { Calibration } from './calibration'
+import { Histories } from './histories'
 import { Warnings } from './job-warnings'
 import { Lineage } from './lineage'
 import { LiveAnswers } from './live-answers'
@@ -53,6 +54,7 @@ export function VersionScreen({ model, version }: { model: string; version: stri
               from live answers.
             </p>
           )}
+          <Histories of={v.histories} />
           <RetrainAdvice model={v.model} version={v.version} />
           {v.notes && <p class="note">{v.notes}</p>}
           {v.found && <Found of={v.found} version={v} />}
