@@ -38,6 +38,9 @@ type Source interface {
 	Close() error
 }
 
+// ErrRowsChanged is the error of Source.Plan for a table that must be reread. See Cluster.RowsMayChange.
+var ErrRowsChanged = postgres.ErrRowsChanged
+
 // A PauseChecker is a Source that can lose changes if it is not read often enough.
 type PauseChecker interface {
 	// WarnOfPause returns warnings about what the source may have lost in the given time since the previous read.
@@ -77,6 +80,8 @@ type Cluster struct {
 	// WatchValues makes a PostgreSQL source detect changes to the mapped columns of rows that it has already extracted
 	// from a query or a view. It needs feature level 22.
 	WatchValues bool
+	// RowsMayChange sets postgres.Source.RowsMayChange. It needs feature level 25.
+	RowsMayChange bool
 	// Redactor keeps the IDs of erased students out of plans. It may be nil.
 	Redactor *mask.Redactor
 	// Mapper is the mapper that will read the rows. A lake source uses it to tell event logs from other files. It may
@@ -98,11 +103,15 @@ func Open(ctx context.Context, s settings.Source, c Cluster) (Source, error) {
 		return opened(k, err)
 	case "postgres":
 		p, err := postgres.Open(ctx, s.Postgres)
-		if err == nil && c.WatchValues {
+		if err != nil {
+			return nil, err
+		}
+		p.RowsMayChange = c.RowsMayChange
+		if c.WatchValues {
 			names := c.Mapper.Names()
 			p.Watched = names[:]
 		}
-		return opened(p, err)
+		return p, nil
 	case "lake":
 		l, err := files.Open(ctx, s.Lake)
 		if err == nil {

@@ -65,7 +65,11 @@ func (p *Source) describeChanges(ctx context.Context, plan *pgPlan) error {
 	if more := len(short) - pgNamedRanges; more > 0 {
 		text = append(text, fmt.Sprintf("and more rows in %d other ranges", more))
 	}
-	err = s.changedError(t.name, fmt.Sprintf("%d planned rows were changed or deleted after the extraction was planned: %s. Run the extraction again; if rows are meant to change, %s", missing, strings.Join(text, "; "), pgFullHint))
+	changes := fmt.Sprintf("%d planned rows were changed or deleted after the extraction was planned: %s", missing, strings.Join(text, "; "))
+	if s.acceptsChangesSince(plan) {
+		return &dataplane.InputError{File: t.name, Text: changes + ". The next run reads the current rows", Expired: true}
+	}
+	err = s.changedError(t.name, changes+". Run the extraction again; if rows are meant to change, "+pgFullHint)
 	if fault, ok := errors.AsType[*dataplane.InputError](err); ok {
 		fault.Expired = slices.ContainsFunc(short, pgIncompleteRange.hasDeletedRows)
 	}

@@ -50,7 +50,7 @@ const pgFullHint = "set source.postgres.mode to full, which reads everything in 
 // pgHeldTransaction is the open transaction in which a plan was made.
 type pgHeldTransaction struct {
 	session *pgSession
-	plan    pgFullPlan
+	plan    pgFullPlan // zero unless the source is in full mode
 }
 
 // ReadsAll reports whether each plan covers the entire content of the source.
@@ -178,7 +178,7 @@ func (p *Source) resume(ctx context.Context, plan pgFullPlan) (*pgSession, error
 	return p.connect(ctx)
 }
 
-// suspend ends a read. The session in which the plan was made stays open, because table.Reader.Resolve may read the rows
+// suspend ends a plan or a read. The session in which the plan was made stays open, because table.Reader.Resolve may read the rows
 // several times. It is closed only if its transaction has failed, or if its last query was abandoned.
 func (p *Source) suspend(ctx context.Context, s *pgSession) {
 	const inTransaction = 'T'

@@ -4,6 +4,7 @@ package postgres
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net"
 	"time"
@@ -17,17 +18,23 @@ import (
 
 // Source implements source.Source for a table or a query on PostgreSQL 14 or newer. Rows are selected by the
 // transaction that wrote them (see xidSet), so an increment also includes the rows of transactions that committed late.
-// The table must be append-only, unless it is read in full mode (see pgFullPlan). Plan and Read each run in a single
-// read-only transaction, so each sees a consistent snapshot.
+// An increment requires that the extracted rows are unchanged. Plan and Read each run in a single read-only transaction,
+// so each sees a consistent snapshot. For full mode, see pgFullPlan.
 type Source struct {
 	// Watched names the columns whose values must not change after a row has been extracted; see contentSQL. Releases
 	// below feature level 22 cannot read plans that were made with Watched set.
 	Watched []string
+	// RowsMayChange makes Plan return ErrRowsChanged instead of an *InputError, and keep its snapshot for Read. Without that
+	// snapshot, Read reports updated rows as expired.
+	RowsMayChange bool
 
 	spec   settings.Postgres
 	config *pgconn.Config
-	held   *pgHeldTransaction // transaction that Plan left open for Read; only used in full mode
+	held   *pgHeldTransaction // transaction that Plan left open for Read
 }
+
+// ErrRowsChanged means that the table is that of the last plan, but extracted rows were updated or deleted.
+var ErrRowsChanged = errors.New("previously extracted rows were updated or deleted")
 
 const (
 	pgConnectTime = 10 * time.Second // connection timeout for each address of the server
@@ -104,11 +111,12 @@ func (p *Source) planNew(ctx context.Context, last json.RawMessage) (json.RawMes
 	if err != nil {
 		return nil, false, &dataplane.InputError{File: p.name(), Text: err.Error()}
 	}
+	p.release(ctx)
 	s, err := p.connect(ctx)
 	if err != nil {
 		return nil, false, err
 	}
-	defer s.close(ctx)
+	defer p.suspend(ctx, s)
 	t, err := s.findTarget(ctx)
 	if err != nil {
 		return nil, false, err
@@ -126,6 +134,9 @@ func (p *Source) planNew(ctx context.Context, last json.RawMessage) (json.RawMes
 	plan := s.plan(t, sum, before)
 	if err := s.ranges(ctx, t, sum, plan); err != nil {
 		return nil, false, err
+	}
+	if p.RowsMayChange {
+		p.held = &pgHeldTransaction{session: s}
 	}
 	raw, err := json.Marshal(plan)
 	return raw, err == nil, err

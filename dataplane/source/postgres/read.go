@@ -44,13 +44,13 @@ func (p *Source) readNew(ctx context.Context, raw json.RawMessage, r *table.Read
 	return err
 }
 
-// read reads the rows of a plan in a new session. It returns errNotPlanned if the rows do not match the plan.
+// read reads the rows of a plan. It returns errNotPlanned if the rows do not match the plan.
 func (p *Source) read(ctx context.Context, plan *pgPlan, check *pgRowCheck, r *table.Reader) error {
-	s, err := p.connect(ctx)
+	s, err := p.resume(ctx, pgFullPlan{})
 	if err != nil {
 		return err
 	}
-	defer s.close(ctx)
+	defer p.suspend(ctx, s)
 	t, err := s.findTarget(ctx)
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -70,10 +71,18 @@ func (s *pgSession) summary(ctx context.Context, t *pgTarget, before *pgPlan) (*
 	if sum.ids, err = parsePgIDs(row[6]); err != nil {
 		return nil, fmt.Errorf("%s: %w", t.name, err)
 	}
-	if err := s.checkUnchanged(t, sum, before); err != nil {
-		return nil, err
+	err = cmp.Or(s.checkUnchanged(t, sum, before), s.checkContent(t, sum, before))
+	if err != nil && s.acceptsChangesSince(before) {
+		return nil, ErrRowsChanged
 	}
-	return sum, s.checkContent(t, sum, before)
+	return sum, err
+}
+
+// acceptsChangesSince reports whether rows may differ from a plan. A standby must have replayed all transactions that the
+// plan could see, because rows that it has yet to receive would look deleted.
+func (s *pgSession) acceptsChangesSince(plan *pgPlan) bool {
+	mayLag := s.snap.standby && s.snap.xmin < plan.Xmax
+	return s.p.RowsMayChange && !mayLag
 }
 
 // summarySQL returns the statement that computes a pgSummary. OFFSET 0 keeps the server from merging the inner SELECT

@@ -15,6 +15,7 @@ import (
 	"cohort/dataplane"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/settings"
+	"cohort/dataplane/source/postgres"
 	"cohort/dataplane/source/servers"
 	"cohort/dataplane/support/poll"
 	"cohort/dataplane/table"
@@ -164,6 +165,45 @@ func TestInteropPostgres_ReadsFromLaggingStandby(t *testing.T) {
 			t.Errorf("%d events, %v", len(events), err)
 		}
 	})
+	t.Run("tellsLagFromDeletedRows", func(t *testing.T) {
+		q := newPuller(t, standby.URL("postgres"), spec)
+		q.src.RowsMayChange = true
+		servers.Execute(t, open, "BEGIN; INSERT INTO attempts VALUES (109, 'u', 'i', 's', true, '2024-01-01', 5)")
+		servers.LoadAttempts(t, c, "attempts", 110, 1)
+		poll.Until(t, "the standby has the later transaction", rows(109))
+		servers.Execute(t, copied, "SELECT pg_wal_replay_pause()")
+		servers.Execute(t, open, "COMMIT")
+		p.pull(2)
+		if _, _, err := q.src.Plan(t.Context(), p.last); err == nil || errors.Is(err, postgres.ErrRowsChanged) {
+			t.Errorf("got %v, want an error about the lag", err)
+		}
+
+		servers.Execute(t, copied, "SELECT pg_wal_replay_resume()")
+		servers.Execute(t, c, "DELETE FROM attempts WHERE id <= 10")
+		poll.Until(t, "the standby has deleted the rows", rows(100))
+		if _, _, err := q.src.Plan(t.Context(), p.last); !errors.Is(err, postgres.ErrRowsChanged) {
+			t.Errorf("got %v, want %v", err, postgres.ErrRowsChanged)
+		}
+	})
+}
+
+func TestInteropPostgres_ReadsChangingRowsAsPlanned(t *testing.T) {
+	url := servers.StartPostgres(t).URL("postgres")
+	c := servers.ConnectPostgres(t, url)
+	servers.Execute(t, c, servers.AttemptsTable)
+	servers.LoadAttempts(t, c, "attempts", 1, 100)
+	p := newPuller(t, url, settings.Postgres{Table: "attempts"})
+	p.src.RowsMayChange = true
+	plan, _, err := p.src.Plan(t.Context(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for range 2 { // a reread has two passes
+		servers.Execute(t, c, "UPDATE attempts SET ms = ms + 1")
+		if events, _, err := p.read(plan); err != nil || len(events) != 100 {
+			t.Fatalf("got %d events and error %v, want 100 events", len(events), err)
+		}
+	}
 }
 
 // TestInteropPostgres_HandlesTransactionIDWraparound advances the transaction ids past 2³², where the 32-bit xmin wraps around.

@@ -23,8 +23,8 @@ import (
 //
 // xmin has only 32 bits. It is extended to 64 bits by counting backwards from the newest id, which is correct for the
 // last 2³² transactions. An older row keeps its xmin, so it looks new once that number is reused. The next plan detects
-// this, because the count of previously extracted rows has dropped. The result is an error that asks for a full
-// extraction, never a lost or repeated row.
+// this, because the count of previously extracted rows has dropped. The result is the same as for an updated
+// row, never a lost or repeated row.
 
 // pgMaxSpans is the maximum number of transaction id spans in a plan.
 const pgMaxSpans = 100_000
