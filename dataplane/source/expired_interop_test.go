@@ -28,13 +28,18 @@ func (p *product) runToEnd(file string, overrides ...string) wire.JobView {
 	return p.view(job)
 }
 
-func (p *product) expectCounts(want answerCounts, file string, overrides ...string) {
+func (p *product) expectCounts(want answerCounts, file string, overrides ...string) wire.JobView {
 	p.t.Helper()
-	j := p.runToEnd(file, overrides...)
+	return p.checkCounts(want, p.runToEnd(file, overrides...))
+}
+
+func (p *product) checkCounts(want answerCounts, j wire.JobView) wire.JobView {
+	p.t.Helper()
 	var got answerCounts
 	if err := json.Unmarshal(j.Result["dataset"], &got); err != nil || got != want || j.Status != wire.Done {
-		p.t.Fatalf("with %q: got %+v and status %s (%s), want %+v", overrides, got, j.Status, j.Reason, want)
+		p.t.Fatalf("job %s: got %+v and status %s (%s), want %+v", j.ID, got, j.Status, j.Reason, want)
 	}
+	return j
 }
 
 func (p *product) expectFailure(reason, file string, overrides ...string) {
@@ -90,6 +95,7 @@ func TestInteropSources_KeepAnswersOfPrunedTable(t *testing.T) {
 	db := servers.ConnectPostgres(t, server.URL("postgres"))
 	servers.Execute(t, db, servers.LogTable)
 	t.Setenv(logURL, server.URL("postgres"))
+	t.Setenv("OTHER_URL", server.URL("postgres"))
 	log := servers.AttemptLog{Users: 53}
 	p := startProduct(t)
 	file := p.pipeline("pruned", "register: {model: tutor}\n"+postgresSource("env:"+logURL))
@@ -98,10 +104,13 @@ func TestInteropSources_KeepAnswersOfPrunedTable(t *testing.T) {
 
 	servers.Execute(t, db, "DELETE FROM log WHERE id IN (SELECT id FROM log ORDER BY id LIMIT 300)")
 	p.expectReproduction("tutor@1", true)
-	p.expectFailure("source.accept_gap=true", file)
-	p.expectFailure("would lose 300 earlier answers", file, "source.postgres.batch=50")
-	p.expectCounts(answerCounts{Events: 800, Read: 500}, file, "source.accept_gap=true")
+	p.expectFailure("would lose 300 earlier answers", file, "source.postgres.url=env:OTHER_URL")
+	p.expectCounts(answerCounts{Events: 800, Read: 500}, file, "source.postgres.batch=50")
 	log.Copy(t, db, 800, 900)
-	p.expectCounts(answerCounts{Events: 900, Read: 100}, file, "source.postgres.batch=50")
+	p.expectCounts(answerCounts{Events: 900, Read: 100}, file)
+
+	servers.Execute(t, db, "ALTER TABLE log RENAME TO old; CREATE TABLE log AS TABLE old")
+	p.expectFailure("source.accept_gap=true", file)
+	p.expectCounts(answerCounts{Events: 900, Read: 600}, file, "source.accept_gap=true")
 	p.expectCounts(answerCounts{Events: 600, Read: 600, Lost: 300}, file, "source.postgres.mode=full")
 }

@@ -171,6 +171,7 @@ func (x *extractor) readAll(ctx context.Context) error {
 	src, err := source.Open(ctx, x.source, source.Cluster{
 		Blobs: x.env.Blobs, Attempts: x.env.Attempts, Course: x.course, Earlier: x.ignoresFileOrder, Redactor: x.redactor, Mapper: x.read.Mapper,
 		WatchValues: x.a.Stage.CodeLevel() >= featurelevel.CheckedExports, BeforeAttempt: x.joiner.noteAttempt,
+		RowsMayChange: rowsMayChange(x.source, x.a.Level),
 	})
 	if err != nil {
 		return err

@@ -140,7 +140,7 @@ func (e *sourceEdit) isSameSource(ctx context.Context, stored *lake.Extraction) 
 	if err != nil {
 		return false, err
 	}
-	src, err := source.Open(ctx, e.current.Source, source.Cluster{})
+	src, err := source.Open(ctx, e.current.Source, source.Cluster{RowsMayChange: rowsMayChange(e.current.Source, e.a.Level)})
 	if err != nil {
 		return false, err
 	}

@@ -65,7 +65,8 @@ func (e *sourceEdit) countLost(ctx context.Context, c *lossCounter, made *lake.E
 	return c.countMissing(ctx, made.Dataset, uncorrected)
 }
 
-// onlyAdds reports whether an extraction has all stored answers by construction, so that they need not be compared.
+// onlyAdds reports whether an extraction has all stored answers or their replacements by construction, so that they need not
+// be compared.
 func (e *sourceEdit) onlyAdds(ctx context.Context, made *lake.Extraction) (bool, error) {
 	if e.current.Source.Kind == settings.Attempts && reflect.DeepEqual(e.old, e.current) {
 		return true, nil
@@ -74,7 +75,9 @@ func (e *sourceEdit) onlyAdds(ctx context.Context, made *lake.Extraction) (bool,
 	if err != nil {
 		return false, err
 	}
-	return plan.Base == e.a.Stored.Hash && !plan.Rereads, nil
+	selectsSameRows := hasSameSelection(e.old, e.current) && e.a.Stage.Inputs["lookup"] == e.a.Stored.Lookup
+	onlyReplaces := selectsSameRows && rowsMayChange(e.current.Source, e.a.Level)
+	return plan.Base == e.a.Stored.Hash && (!plan.Rereads || onlyReplaces), nil
 }
 
 // mayDrop reports whether the run drops stored answers only on purpose.

@@ -91,6 +91,9 @@ func (x *extractor) planAfterBase(ctx context.Context, src source.Source, p *lak
 		return false, err
 	}
 	p.Source, hasNew, err = src.Plan(ctx, last.Source)
+	if errors.Is(err, source.ErrRowsChanged) {
+		return true, planReread(ctx, src, p, nil)
+	}
 	if refusal, ok := errors.AsType[*dataplane.InputError](err); ok && x.keepsAnswers() {
 		return true, x.planAfterRefusal(ctx, src, p, last.Source, *refusal)
 	}

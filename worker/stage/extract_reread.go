@@ -3,6 +3,7 @@ package stage
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
@@ -23,7 +24,8 @@ func (x *extractor) retainMissing(ctx context.Context, src source.Source, plan *
 	if err := x.readUnfiltered(ctx, src, plan, current); err != nil {
 		return err
 	}
-	if err := lake.EachStudentOf(ctx, stored, current, x.retainStudent); err != nil {
+	vanished, err := x.retainAnswers(ctx, stored, current)
+	if err != nil {
 		return err
 	}
 
@@ -36,6 +38,9 @@ func (x *extractor) retainMissing(ctx context.Context, src source.Source, plan *
 	x.made.Kept = n
 	if n > 0 {
 		x.warnings = append(x.warnings, fmt.Sprintf("the whole source was read again. The dataset keeps %d stored answers that the source no longer has", n))
+	}
+	if vanished > 0 && rowsMayChange(x.source, x.a.Level) {
+		x.warnings = append(x.warnings, fmt.Sprintf(deletedRowsWarning, vanished))
 	}
 	return nil
 }
@@ -55,6 +60,9 @@ func (x *extractor) readUnfiltered(ctx context.Context, src source.Source, plan 
 	if err != nil {
 		return err
 	}
+	if rowsMayChange(x.source, x.a.Level) {
+		bounds = table.Bounds{} // an update may have moved a row out of the time range
+	}
 	r := &table.Reader{Mapper: table.NewMapper(x.s.Columns, x.mask, bounds), Emit: to.Add, Reject: func(lake.Reject) error { return nil }}
 	if err := x.configureReader(ctx, r); err != nil {
 		return err
@@ -64,26 +72,45 @@ func (x *extractor) readUnfiltered(ctx context.Context, src source.Source, plan 
 	return src.Read(ctx, plan.Source, r)
 }
 
-// retainStudent adds a student's stored answers that are not among the current answers, if the job still selects them.
-func (x *extractor) retainStudent(stored, current []dataplane.Event) error {
-	unmatched := map[dataplane.AnswerKey]int{}
-	for _, answer := range groupAnswers(current) {
-		unmatched[matchKey(answer[0])]++
+// retainAnswers adds the stored answers that no current answer replaces, if the job still selects them. It returns the number
+// of students who have only such answers.
+func (x *extractor) retainAnswers(ctx context.Context, stored, current *lake.Events) (vanished int, err error) {
+	isReassigned, err := x.findReassignedRows(ctx, stored, current)
+	if err != nil {
+		return 0, err
 	}
-	for _, answer := range groupAnswers(stored) {
-		key := matchKey(answer[0])
-		unmatched[key]--
-		if unmatched[key] >= 0 || !x.read.SelectsStored(answer) {
-			continue
+	err = lake.EachStudentOf(ctx, stored, current, func(before, now []dataplane.Event) error {
+		retained := slices.DeleteFunc(unmatchedAnswers(before, now), func(answer []dataplane.Event) bool {
+			return isReassigned[rowKeyOf(answer)] || !x.read.SelectsStored(answer)
+		})
+		if len(retained) > 0 && len(now) == 0 {
+			vanished++
 		}
-		x.made.Retained++
-		for _, e := range answer {
+		x.made.Retained += int64(len(retained))
+		for _, e := range slices.Concat(retained...) {
 			if err := x.events.Add(e); err != nil {
 				return err
 			}
 		}
+		return nil
+	})
+	return vanished, err
+}
+
+// unmatchedAnswers returns the answers among a student's events that are not among the student's events in another read.
+func unmatchedAnswers(events, others []dataplane.Event) (unmatched [][]dataplane.Event) {
+	available := map[dataplane.AnswerKey]int{}
+	for _, answer := range groupAnswers(others) {
+		available[matchKey(answer[0])]++
 	}
-	return nil
+	for _, answer := range groupAnswers(events) {
+		key := matchKey(answer[0])
+		available[key]--
+		if available[key] < 0 {
+			unmatched = append(unmatched, answer)
+		}
+	}
+	return unmatched
 }
 
 // matchKey identifies an event's answer in two reads of a source, which may write an item as 12 or 12.0.
