@@ -11,5 +11,5 @@ func (s Spec) freshWarnings() []string {
 		return nil
 	}
 	return []string{`fresh: the run discards any stored answers that the source no longer has, also for later runs; ` +
-		`to reread the source and keep those answers, use "cohort job retry JOB --from extract" on a job that ran without fresh`}
+		`to reread the source and keep those answers, use "cohort job retry JOB --from extract"`}
 }

@@ -104,6 +104,7 @@ func (t *tx) restartStages(job, from string, stages []*wire.Stage) {
 		}
 		reopenFan(&s)
 		forbidTrainingSkip(&s)
+		t.keepStoredAnswers(&s)
 		s.Fresh = s.Fresh || s.Name == from
 		checkpoint := s.Checkpoint
 		if s.Waits > 0 || s.Name == from {

@@ -21,7 +21,7 @@ import (
 // Run holds everything other than the job file that a job's stages depend on.
 type Run struct {
 	At       int64 // the logical time of the run, in Unix milliseconds
-	Backfill bool  // the run is for a past time, so it neither reuses earlier runs' results nor provides results to later runs
+	Backfill bool  // the run is for a past time, so later runs do not build on its results
 	MayWait  bool  // no user has asked for the run, so schedule.min_new applies
 	Level    int   // the cluster's feature level, which determines the versions of stages; 0 means 1
 	// State has the resolved wrong keys, which Submit adds to the job file. It may be nil.

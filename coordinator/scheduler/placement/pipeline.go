@@ -50,7 +50,7 @@ func setCaching(s *wire.Stage, spec jobfile.Spec, run Run) {
 	if s.Kind != stagekind.Exec && stagekind.Of(s.Kind).Reusable {
 		s.Version = run.version(s.Kind)
 	}
-	// Without a Line, a backfill neither builds on other runs nor becomes their base.
+	// Without a Line, a backfill never becomes the base of other runs.
 	if run.Backfill {
 		s.Line = ""
 	}

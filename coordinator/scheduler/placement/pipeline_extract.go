@@ -1,13 +1,13 @@
 package placement
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 
+	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/settings"
 )
 
@@ -40,11 +40,11 @@ func extractStage(b *builder, spec jobfile.Spec, run Run) wire.Stage {
 	// because a new series would start from scratch, and the source may no longer have the events that earlier runs
 	// extracted.
 	spec.Source.AcceptGap = false // accepting a gap continues the series
-	sum := sha256.Sum256(append([]byte{1}, b.settings(extractSettings(spec, importSettings))...))
-	s.Line = "extract/" + spec.Name + "/" + hex.EncodeToString(sum[:8])
+	s.Line = state.ExtractionSeries(spec.Name, b.settings(extractSettings(spec, importSettings)))
+	usesStored := !run.Backfill || (run.Level >= featurelevel.ChangingTables && spec.Source.KeepsExpiredAnswers())
 	// A pipeline that combines a history file with live attempts always extracts from scratch, because a new attempt
 	// can replace answers from that file.
-	if !spec.Fresh && !run.Backfill && !spec.HasHistory() {
+	if !spec.Fresh && usesStored && !spec.HasHistory() {
 		s.Inputs["base"] = "~extraction" // the previous run's output; see wire.Stage.Inputs
 	}
 	return s

@@ -29,3 +29,17 @@ func TestAcceptGap_ContinuesTheSeriesOfThePreviousRelease(t *testing.T) {
 		t.Errorf("got series %q, want %q", got, want)
 	}
 }
+
+func TestBackfill_UsesStoredAnswersAfterTheUpgrade(t *testing.T) {
+	t.Parallel()
+	const job = "{name: nightly, kind: pipeline, source: {kind: lake, lake: {url: /logs}}}"
+	for level, want := range map[int]string{featurelevel.ChangingTables - 1: "", featurelevel.ChangingTables: "~extraction"} {
+		run, err := placement.Submit(job, placement.Run{Level: level, Backfill: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if s := run.Stages[0]; s.Inputs["base"] != want || s.Line != "" {
+			t.Errorf("level %d: got base %q and series %q, want base %q and no series", level, s.Inputs["base"], s.Line, want)
+		}
+	}
+}

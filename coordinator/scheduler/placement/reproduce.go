@@ -16,8 +16,8 @@ import (
 // spec and run describe the job that trained the model. m is the model's manifest, and hash is the manifest's hash.
 func Reproduce(spec jobfile.Spec, run Run, m wire.ModelManifest, hash string) ([]wire.Stage, error) {
 	b := builder{}
-	// Backfill keeps the extraction from building on the result of an earlier run.
-	extract := extractStage(&b, spec, Run{At: run.At, Backfill: true, Level: run.Level})
+	extract := extractStage(&b, spec, run)
+	delete(extract.Inputs, "base")
 	extract.Inputs["recorded"] = m.Extraction
 	extract.Line = ""
 	b.addAfter(extract)
