@@ -21,7 +21,7 @@ type Source struct {
 	Postgres Postgres `yaml:"postgres" json:"postgres"`
 	Lake     Lake     `yaml:"lake" json:"lake"`
 	// AcceptGap lets a run continue with the stored answers and whatever the source has now, if it cannot resume where the last
-	// run ended. Examples are Kafka records that expired unread, a recreated topic, a pruned table and a moved source. The job's
+	// run ended. Examples are Kafka records that expired unread, a recreated topic or table, and a moved source. The job's
 	// result counts the skipped Kafka offsets as `dataset.gap`. Pass the key once with `--set`, so that later gaps are noticed.
 	AcceptGap bool `yaml:"accept_gap,omitempty" json:"accept_gap,omitempty"`
 }
@@ -98,7 +98,7 @@ type Postgres struct {
 	// Batch is the number of rows in each range that is checked for changes. Default: `20000`.
 	Batch int `yaml:"batch" json:"batch,omitempty"`
 	// Mode selects incremental or full extraction. By default, each run reads only the new rows. With `full`, each run
-	// reads all rows, which suits views, foreign tables and rows that change. `full` needs neither `xmin` nor a unique
+	// reads all rows, which drops deleted rows and suits views and foreign tables. `full` needs neither `xmin` nor a unique
 	// key.
 	Mode string `yaml:"mode" json:"mode,omitempty"`
 }
