@@ -24,7 +24,8 @@ type AlertsSpec struct {
 // Conditions that a rule may watch. The manual's page "cohort docs alerts" is generated from these comments. The first
 // paragraph says what a condition means, and the second says what to do.
 const (
-	// WhenJobFailed fires when a job has failed and no newer run with the same name has succeeded. For a job without a
+	// WhenJobFailed fires when a job has failed and no newer run with the same name has succeeded. A backfill or
+	// an experiment does not make up for a failed regular run. For a job without a
 	// schedule, the alert lasts at most 24 hours. It does not fire if the data failed validation, or if the model only
 	// failed to improve on the production model.
 	//

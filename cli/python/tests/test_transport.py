@@ -58,6 +58,12 @@ class TransportTest(unittest.TestCase):
         self.addCleanup(t.close)
         return t
 
+    def test_a_submission_lists_its_overrides(self) -> None:
+        server = Coordinator(self, (200, {"id": "x"}))
+        with cohort.Client(server.addr) as client:
+            client.submit({"name": "x", "kind": "graph"}, {"fresh": True, "source": {"accept_gap": True}})
+        self.assertEqual(json.loads(server.seen[-1][3])["overrides"], ["fresh", "source.accept_gap"])
+
     def test_a_shed_request_is_retried_with_jitter(self) -> None:
         shed = (429, {"code": "too_many", "error": "overloaded"})
         busy = Coordinator(self, shed, shed, (200, {"id": "x"}))

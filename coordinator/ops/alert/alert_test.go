@@ -177,6 +177,20 @@ func TestJobFailed_IgnoresStoppedRetriedAndUnimprovedJobs(t *testing.T) {
 	w.expect()
 }
 
+func TestJobFailed_EndsOnlyWithRegularRun(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.node("w1")
+	w.run(wire.Job{ID: "a-1", Name: "a", Schedule: "a"}, stagekind.Noop, wire.CauseFatal, "broken")
+	w.run(wire.Job{ID: "a-2", Name: "a", Role: wire.Experiment}, stagekind.Noop, wire.CauseFatal, "broken")
+	w.run(wire.Job{ID: "a-3", Name: "a", Role: wire.Experiment}, stagekind.Noop, wire.CauseNone, "")
+	w.look()
+	w.expect("job-failed map[job:a run:a-1 schedule:a] 1")
+	w.run(wire.Job{ID: "a-4", Name: "a", Role: wire.RegularRun}, stagekind.Noop, wire.CauseNone, "")
+	w.after(time.Second)
+	w.expect()
+}
+
 func TestJobFailed_ExpiresOnlyForUnscheduledJobs(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

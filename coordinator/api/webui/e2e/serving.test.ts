@@ -39,6 +39,7 @@ async function confirm(name: string, label: string, fields: Record<string, strin
 test('a canary gets its next step, and is rolled back', async () => {
   await show('serving', 'Serving')
   await page.getByText('Version 1 serves 90 % of students').waitFor()
+  await page.getByText(/histories have the answers that .* read up to/).waitFor()
   await expectAccessible(page)
   await confirm('Route 50 % to @2', 'Route 50 % to @2')
   await page.getByText('version 2 serves 50 %').waitFor()
