@@ -24,8 +24,16 @@ import (
 // datedLog has the answers of a real course by UTC day.
 type datedLog map[time.Time]answerBook
 
-// readDatedLog reads a log with the columns student, item, skill, correct, time and ID.
-func readDatedLog(t *testing.T, path string) datedLog {
+func (l datedLog) add(student string, answer wire.Attempt) {
+	day := time.UnixMicro(answer.Time).UTC().Truncate(24 * time.Hour)
+	if l[day] == nil {
+		l[day] = answerBook{}
+	}
+	l[day][student] = append(l[day][student], answer)
+}
+
+// readLogRows returns the rows of a gzipped CSV file, without the header.
+func readLogRows(t *testing.T, path string) [][]string {
 	t.Helper()
 	file, err := os.Open(path)
 	if err != nil {
@@ -40,19 +48,19 @@ func readDatedLog(t *testing.T, path string) datedLog {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return rows[1:]
+}
 
+// readDatedLog reads a log with the columns student, item, skill, correct, time and ID.
+func readDatedLog(t *testing.T, path string) datedLog {
+	t.Helper()
 	log := datedLog{}
-	for _, row := range rows[1:] {
+	for _, row := range readLogRows(t, path) {
 		at, err := time.Parse(time.DateTime, row[4])
 		if err != nil {
 			t.Fatal(err)
 		}
-		day := at.Truncate(24 * time.Hour)
-		if log[day] == nil {
-			log[day] = answerBook{}
-		}
-		answer := wire.Attempt{ID: row[5], Item: row[1], Skill: row[2], Correct: row[3] == "1", Time: at.UnixMicro()}
-		log[day][row[0]] = append(log[day][row[0]], answer)
+		log.add(row[0], wire.Attempt{ID: row[5], Item: row[1], Skill: row[2], Correct: row[3] == "1", Time: at.UnixMicro()})
 	}
 	return log
 }
@@ -73,14 +81,14 @@ type nightlyReplay struct {
 
 func (r *nightlyReplay) liveAUC() float64 { return r.weightedAUC / float64(r.answers) }
 
-// replayYear runs a job file for the 365 nights that follow the log's first day.
-func replayYear(t *testing.T, log datedLog, job string) *nightlyReplay {
+// replayNights runs a job file for the nights that follow the log's first day.
+func replayNights(t *testing.T, log datedLog, job string, nights int) *nightlyReplay {
 	first := slices.MinFunc(slices.Collect(maps.Keys(log)), time.Time.Compare)
 	sleep(time.Until(first.Add(4 * time.Hour)))
 	before := host.CPUTime()
 	r := startNightlyReplay(t, job)
 	defer r.close()
-	for k := range 365 {
+	for k := range nights {
 		day := first.AddDate(0, 0, k)
 		r.passDay(day, log[day])
 		if k == 182 || k == 364 {
@@ -130,7 +138,8 @@ func (r *nightlyReplay) passDay(day time.Time, answers answerBook) {
 	job := r.awaitRun(night)
 	cost := host.CPUTime() - before
 	r.runsCPU += cost
-	r.logf("%s: %d ms of CPU; promoted: %s; skipped: %s", job.ID, cost.Milliseconds(), job.Result["promoted"], job.Result["skipped"])
+	r.logf("%s: %d ms of CPU; promoted: %s; why: %s; skipped: %s",
+		job.ID, cost.Milliseconds(), job.Result["promoted"], job.Result["why"], job.Result["skipped"])
 	if job.Result["skipped"] == nil {
 		r.trainings++
 	}
@@ -210,7 +219,7 @@ func TestNightlyReplay_WaitingKeepsTheLiveAUC(t *testing.T) {
 	log := readDatedLog(t, filepath.Join(data, "algebra2005_events.csv.gz"))
 	replay := func(name, job string) (r *nightlyReplay) {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { r = replayYear(t, log, job) })
+			synctest.Test(t, func(t *testing.T) { r = replayNights(t, log, job, 365) })
 		})
 		return r
 	}

@@ -66,7 +66,7 @@ func (d *decoder) checkServable(s *Spec) {
 }
 
 func (d *decoder) checkGates(g GatesSpec) {
-	if g == (GatesSpec{}) {
+	if g == (GatesSpec{AcceptNewer: g.AcceptNewer}) { // that key only relaxes a gate
 		d.errorAt("gates", "are all disabled, so any model would be promoted to production: enable at least one gate")
 	}
 	for _, f := range []struct {

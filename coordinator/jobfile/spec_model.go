@@ -10,6 +10,9 @@ type GatesSpec struct {
 	// Improvement is the minimum relative gain in AUC over the production model. The gain must also be statistically
 	// significant: the lower bound of its confidence interval must be above 0.
 	Improvement float64 `yaml:"improvement" json:"improvement"`
+	// AcceptNewer lets a model with new data and the production version's training settings pass `gates.improvement` unless it
+	// is worse. Use it for regular retraining.
+	AcceptNewer bool `yaml:"accept_newer,omitempty" json:"accept_newer,omitempty"`
 	// FoldSpread is the maximum coefficient of variation of the folds' AUC. It requires `cross_validate.folds`.
 	FoldSpread float64 `yaml:"fold_spread" json:"fold_spread"`
 	// Quality requires that the data passed validation.
@@ -48,7 +51,7 @@ type RegisterSpec struct {
 	// Promote promotes the new version to production if it passes the gates.
 	Promote bool `yaml:"promote" json:"promote"`
 	// Starter keeps the starter model in production until a trained version beats it. Too little data is then no failure,
-	// and `gates.auc`, `gates.accuracy` and `validate.drift` are off by default. See `cohort docs new-course`.
+	// and `gates.auc` and `gates.accuracy` are off by default. See `cohort docs new-course`.
 	Starter bool `yaml:"starter,omitempty" json:"starter,omitempty"`
 	// Keep is the number of newest versions, and of newest runs, that the pipeline keeps. Retention deletes older versions
 	// and runs unless they are in use. 0 keeps all. If the file has a schedule, the stored schedule's value applies, and

@@ -122,7 +122,7 @@ var (
 		Levels: []int{
 			featurelevel.Initial, featurelevel.ModelKinds, featurelevel.EvaluationCurves, featurelevel.FirstAnswers,
 			featurelevel.Clocks, featurelevel.GuardedPromotions, featurelevel.ReliablePredictions, featurelevel.StudentGroups,
-			featurelevel.MasteryEvidence, featurelevel.AnalyticIntervals,
+			featurelevel.MasteryEvidence, featurelevel.AnalyticIntervals, featurelevel.NewerModels,
 		},
 		AllCores: true,
 		Inputs: contents{

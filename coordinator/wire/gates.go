@@ -1,7 +1,9 @@
 package wire
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -13,23 +15,26 @@ const QualityPassed = "passed"
 
 // CheckGates returns the result of each enabled gate for an evaluation. The improvement is measured against the
 // baseline on the same students. The lower bound of its confidence interval must be above 0, so that no model is
-// promoted by chance.
+// promoted by chance. For the exception, see Update.
 func CheckGates(g jobfile.GatesSpec, e Evaluation) []GateResult {
 	results := []GateResult{}
 	if g.AUC != 0 {
-		results = append(results, minimumGate("auc", "AUC", e.Of.AUC, g.AUC))
+		results = append(results, minimumGate("auc", "AUC", g.AUC, e, func(m Measures) float64 { return m.AUC }))
 		results = append(results, firstAnswersGate(e)...)
 	}
 	if g.Accuracy != 0 {
-		results = append(results, minimumGate("accuracy", "accuracy", e.Of.Accuracy, g.Accuracy))
+		results = append(results, minimumGate("accuracy", "accuracy", g.Accuracy, e, func(m Measures) float64 { return m.Accuracy }))
 	}
 	if g.Starter {
 		results = append(results, starterGate(e))
 	}
+	if e.Starter != nil && acceptsUpdate(g, e) {
+		relaxStarterGate(results, noiseMargin(ForgettingMargin, e.Of))
+	}
 	// Against the starter, the starter gate replaces the default improvement gate.
 	replaced := g.Starter && e.AgainstStarter && g.Improvement == jobfile.DefaultGates().Improvement
 	if g.Improvement != 0 && !replaced {
-		results = append(results, explainOverlap(improvementGate(g.Improvement, e), e))
+		results = append(results, explainOverlap(productionGate(g, e), e))
 	}
 	if g.Logistic {
 		results = append(results, logisticGate(e))
@@ -46,13 +51,28 @@ func CheckGates(g jobfile.GatesSpec, e Evaluation) []GateResult {
 	return results
 }
 
-func minimumGate(name, what string, value, bound float64) GateResult {
+func minimumGate(name, what string, bound float64, e Evaluation, metric func(Measures) float64) GateResult {
+	value := metric(e.Of)
 	r := GateResult{Name: name, Value: value, Bound: bound, Pass: value >= bound}
 	r.Text = fmt.Sprintf("%s %.4f is below %.4g", what, value, bound)
 	if r.Pass {
 		r.Text = fmt.Sprintf("%s %.4f is at least %.4g", what, value, bound)
+	} else if len(e.Baselines) > 0 {
+		r.Text += fmt.Sprintf(" (gates.%s), %s", name, compareWithBaselines(e, metric))
 	}
 	return r
+}
+
+// compareWithBaselines says whether the candidate beats the best of e.Baselines. That tells a hard course from a bad model.
+func compareWithBaselines(e Evaluation, metric func(Measures) float64) string {
+	best := slices.MaxFunc(slices.Sorted(maps.Keys(e.Baselines)), func(a, b string) int {
+		return cmp.Compare(metric(e.Baselines[a]), metric(e.Baselines[b]))
+	})
+	value := metric(e.Baselines[best])
+	if metric(e.Of) > value {
+		return fmt.Sprintf("but the model beats the best baseline (%s, %.4f): consider a lower threshold", best, value)
+	}
+	return fmt.Sprintf("and the model does not beat the best baseline (%s, %.4f): check the data and the training settings", best, value)
 }
 
 // firstAnswersGate rejects a model whose AUC is good only on questions that the student has answered before. On new

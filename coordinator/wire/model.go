@@ -243,6 +243,13 @@ type Evaluation struct {
 	Cut *TimeCut `json:"cut,omitempty"`
 	// LostHistory is set if the candidate serves shorter histories than the baseline. It requires feature level 24.
 	LostHistory *LostHistory `json:"lost_history,omitempty"`
+	// Level is the feature level of the evaluate stage's code, which selects the rules of the gates. This and the next two fields
+	// are absent below feature level 25.
+	Level int `json:"level,omitempty"`
+	// Update is "data" or "rules" if the candidate has the baseline's training settings, and a new dataset or new rules.
+	Update Update `json:"update,omitempty"`
+	// Baselines has the metrics of the simple predictors (logistic, skill_mean and starter) on all test answers.
+	Baselines map[string]Measures `json:"baselines,omitempty"`
 
 	// Gates has the result of each gate. The cluster sets this and the following fields.
 	Gates   []GateResult `json:"gates"`

@@ -7,7 +7,7 @@ import (
 )
 
 // ForgettingMargin is the loss of AUC that is always accepted when a model is retrained without erased students. Such
-// a retrained version need not be an improvement.
+// a retrained version need not be an improvement. An Update has the same margin.
 const ForgettingMargin = 0.005
 
 // RetrainingName returns the name of the jobs that retrain a model without erased students.
@@ -26,26 +26,31 @@ type RetrainModel struct {
 // maxMargin limits the margin of a small test set.
 const maxMargin = 0.04
 
-// marginFor returns the accepted loss of AUC on a test set. Erasing one student changes every batch, so the retrained model
+// noiseMargin returns the accepted loss of AUC on a test set. Adding or erasing one student changes every batch, so the new model
 // differs as if it had another seed, and the confidence interval over test students does not include that noise. Between
 // seeds, the AUC on n answers has a standard deviation of about 0.17/√n, and more in a very young course. The production version
-// is also the luckiest of several. With s.AllowsChance, the margin is therefore 1/√n, if that is more than s.Margin.
-func (s *EvaluateSettings) marginFor(tested Measures) float64 {
-	if !s.AllowsChance || tested.Answers == 0 {
-		return s.Margin
+// may also be the luckiest of several. The margin is therefore 1/√n, if that is more than minimum.
+func noiseMargin(minimum float64, tested Measures) float64 {
+	if tested.Answers == 0 {
+		return minimum
 	}
 	seedNoise := 1 / math.Sqrt(float64(tested.Answers))
-	return max(s.Margin, min(seedNoise, maxMargin))
+	return max(minimum, min(seedNoise, maxMargin))
+}
+
+// marginFor returns the loss of AUC that a retraining may have on a test set.
+func (s *EvaluateSettings) marginFor(tested Measures) float64 {
+	if !s.AllowsChance {
+		return s.Margin
+	}
+	return noiseMargin(s.Margin, tested)
 }
 
 // marginGate passes if the candidate's AUC is at most the margin below the baseline's. With s.AllowsChance, it also passes
 // if the confidence interval of the gain reaches 0: on a small course, two equally good models differ by more than the margin.
 func (s *EvaluateSettings) marginGate(e Evaluation) GateResult {
 	e.Of = e.Paired()
-	margin := s.marginFor(e.Of)
-	r := GateResult{Name: "margin", Value: e.Of.AUC - e.Against.AUC, Bound: -margin}
-	r.Pass = e.Of.AUC >= e.Against.AUC-margin
-	r.Text = fmt.Sprintf("AUC %.4f is at most %.4g below the %.4f of %s", e.Of.AUC, margin, e.Against.AUC, baselineOf(e))
+	r := notWorseGate("margin", s.marginFor(e.Of), e)
 	if !r.Pass && s.AllowsChance && e.GainHigh >= 0 {
 		r.Pass = true
 		r.Text = fmt.Sprintf("AUC %.4f is below the %.4f of %s, but the difference may be chance", e.Of.AUC, e.Against.AUC, baselineOf(e))
@@ -54,8 +59,8 @@ func (s *EvaluateSettings) marginGate(e Evaluation) GateResult {
 		}
 	}
 	if !r.Pass {
-		r.Text = fmt.Sprintf("AUC %.4f is more than %.4g below the %.4f of %s, which learned from students who are forgotten: "+
-			"train the model on other data or settings, or have an admin promote this version with --force", e.Of.AUC, margin, e.Against.AUC, baselineOf(e))
+		r.Text += ", which learned from students who are forgotten: " +
+			"train the model on other data or settings, or have an admin promote this version with --force"
 	}
 	return r
 }
@@ -63,7 +68,7 @@ func (s *EvaluateSettings) marginGate(e Evaluation) GateResult {
 // CheckGates checks the gates of an evaluate stage, including the margin gate if Margin is set.
 func (s *EvaluateSettings) CheckGates(e Evaluation) []GateResult {
 	results := CheckGates(s.Gates, e)
-	if s.AllowsChance && e.Starter != nil {
+	if s.AllowsChance && e.Starter != nil && !e.needsEvidence() {
 		relaxStarterGate(results, s.marginFor(e.Of))
 	}
 	if s.Margin != 0 {

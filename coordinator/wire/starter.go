@@ -1,6 +1,10 @@
 package wire
 
-import "fmt"
+import (
+	"fmt"
+
+	"cohort/dataplane/featurelevel"
+)
 
 // GateStarter is the name of the gate that compares a candidate with the starter model.
 const GateStarter = "starter"
@@ -14,8 +18,8 @@ type StarterStatus struct {
 	Promoted bool `json:"promoted"`
 }
 
-// starterGate passes if the candidate has a higher AUC than the starter on the same test answers. The gain need not be
-// significant: a small course has too few test students to show that, and would keep the worse model.
+// starterGate passes if the candidate has a higher AUC than the starter on the same test answers. To replace the starter,
+// the gain must also be significant: a small course is tested after every training run, and would sooner or later win by chance.
 func starterGate(e Evaluation) GateResult {
 	r := GateResult{Name: GateStarter, Value: e.Of.AUC}
 	if e.Starter == nil {
@@ -29,7 +33,16 @@ func starterGate(e Evaluation) GateResult {
 		relation = "is above"
 	}
 	r.Text = fmt.Sprintf("AUC %.4f %s the starter's %.4f", r.Value, relation, r.Bound)
+	if r.Pass && e.needsEvidence() && e.GainLow <= 0 {
+		r.Pass = false
+		r.Text += fmt.Sprintf(", but the gain may be chance (95 %%: %+.2f to %+.2f %%)", 100*e.GainLow, 100*e.GainHigh)
+	}
 	return r
+}
+
+// needsEvidence reports whether the candidate would replace the starter, and must be significantly better for that.
+func (e *Evaluation) needsEvidence() bool {
+	return e.AgainstStarter && e.Level >= featurelevel.NewerModels
 }
 
 // KeepsStarter reports whether the starter is in production and stays there, because the candidate does not beat it.

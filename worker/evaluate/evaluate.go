@@ -126,6 +126,9 @@ func (c *comparison) evaluate(ctx context.Context, written wire.TestSettings) (r
 		}
 		env.Logger.Warn("production is not compared on all test students", "reason", e.Overlap.String())
 	}
+	if err := out.addGateInputs(ctx, c); err != nil {
+		return r, err
+	}
 	if err := c.storeReport(ctx, e, out.StudentGroups); err != nil {
 		return r, err
 	}
@@ -243,6 +246,8 @@ type comparison struct {
 	newMasteryRule    bool        // see wire.Evaluation
 	sameWeights       bool        // the candidate has the production model's weights
 	sameMetadata      bool        // it also has their metadata, which holds the rules for serving
+
+	rules servingRules // of the candidate
 }
 
 // predict computes both models' logits.
@@ -251,6 +256,7 @@ func (c *comparison) predict(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	c.rules = servingRulesOf(m)
 	if err := c.loadProduction(ctx); err != nil {
 		return err
 	}

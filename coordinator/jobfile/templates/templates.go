@@ -82,6 +82,7 @@ gates:                                 # default thresholds on the test answers;
   auc: 0.75
   accuracy: 0.70
   improvement: 0.0001                  # minimum AUC gain over production; the default accepts any significant gain
+  accept_newer: true                   # the same job on newer data needs no gain, and is promoted unless it is worse
   # logistic: true                     # reject a model that is worse than a logistic regression
   # fold_spread: 0.05                  # maximum AUC spread between folds; requires cross_validate
   quality: true                        # require the data quality checks to pass
@@ -111,6 +112,6 @@ source: {kind: attempts}               # the answers recorded through /v1/studen
 split: {train_window: 365d}            # train on the last year of answers; students keep their whole histories
 model: {kind: rekt}
 register: {model: algebra, promote: true, starter: true, keep: 5}   # keep the 5 newest versions, and those in use
-# gates: {auc: 0.75}                   # further gates that a trained model must pass
+gates: {accept_newer: true}            # a model with newer data replaces a trained model unless it is worse
 deploy: {replicas: 1}                  # use 2 or more in production
 `

@@ -68,6 +68,7 @@ func gatedFeatures(spec jobfile.Spec) []gatedFeature {
 		{len(spec.Data.Filter) > 0, featurelevel.CheckedExports, "data.filter requires"},
 		{spec.HasHistory(), featurelevel.CheckedExports, "data.events together with source.kind attempts requires"},
 		{spec.Register.Starter, featurelevel.Starters, "register.starter requires"},
+		{spec.Gates.AcceptNewer, featurelevel.NewerModels, "gates.accept_newer requires"},
 		{spec.Register.Keep > 0, featurelevel.VersionLimits, "register.keep requires"},
 		{len(spec.Data.Exclude) > 0, featurelevel.Resolutions, "data.exclude requires"},
 		{spec.Data.HasAlternatives(), featurelevel.CheckedGuesses, `"||" in a column name requires`},

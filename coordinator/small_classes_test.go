@@ -1,0 +1,108 @@
+//go:build quarter
+
+package coordinator_test
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"cohort/coordinator/jobfile/templates"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/table/logtest"
+)
+
+// readUndatedLog reads an ASSISTments log, which has no times. It spreads each student's answers over a term, and omits
+// students with fewer than two answers per day. An answer with several skills keeps the first.
+func readUndatedLog(t *testing.T, path string) datedLog {
+	const days = 30
+	book := answerBook{}
+	seen := map[string]bool{}
+	for _, row := range readLogRows(t, path) {
+		if !seen[row[0]] {
+			seen[row[0]] = true
+			book[row[1]] = append(book[row[1]], wire.Attempt{ID: row[0], Item: row[2], Skill: row[3], Correct: row[len(row)-1] == "1"})
+		}
+	}
+	log := datedLog{}
+	for student, answers := range book {
+		if len(answers) < 2*days {
+			continue
+		}
+		for k, answer := range answers {
+			answer.Time = time.Date(2009, time.September, 1+k*days/len(answers), 8, 0, 10*k, 0, time.UTC).UnixMicro()
+			log.add(student, answer)
+		}
+	}
+	return log
+}
+
+// drawClasses returns the logs of disjoint random classes with the given numbers of students.
+func (l datedLog) drawClasses(sizes ...int) (classes []datedLog) {
+	book := answerBook{}
+	for _, answers := range l {
+		for student := range answers {
+			book[student] = append(book[student], answers[student]...)
+		}
+	}
+	students := slices.Sorted(maps.Keys(book))
+	order := rand.New(rand.NewPCG(1, 1)).Perm(len(students))
+	for _, size := range sizes {
+		class := datedLog{}
+		for _, k := range order[:size] {
+			for _, answer := range book[students[k]] {
+				class.add(students[k], answer)
+			}
+		}
+		order = order[size:]
+		classes = append(classes, class)
+	}
+	return classes
+}
+
+// measureLiveAUC replays a whole log with a job file. It returns 0 if the subtest is not selected, or does not finish.
+func measureLiveAUC(t *testing.T, name string, log datedLog, job string) (auc float64) {
+	days := slices.SortedFunc(maps.Keys(log), time.Time.Compare)
+	nights := 1 + int(days[len(days)-1].Sub(days[0]).Hours()/24)
+	t.Run(name, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) { auc = replayNights(t, log, job, nights).liveAUC() })
+	})
+	return auc
+}
+
+func TestSmallClasses_TemplateKeepsUpWithTheStarter(t *testing.T) {
+	if os.Getenv("COHORT_WHOLE_YEAR") == "" {
+		t.Skip("a measurement: set COHORT_TEST_DATA and COHORT_WHOLE_YEAR to run it")
+	}
+	logs := map[string]datedLog{
+		"algebra2005": readDatedLog(t, logtest.RealLog(t, "algebra2005_events.csv.gz")),
+		"assist2009":  readUndatedLog(t, logtest.RealLog(t, "assist2009_events.csv.gz")),
+		"assist2017":  readUndatedLog(t, logtest.RealLog(t, "assist2017_events.csv.gz")),
+	}
+	// Without test students, every run skips its training.
+	starterOnly := strings.Replace(templates.Course, "split: {", "split: {test: 0.0001, ", 1)
+
+	var gains, classes float64
+	for _, source := range slices.Sorted(maps.Keys(logs)) {
+		for k, class := range logs[source].drawClasses(30, 32, 35) {
+			name := fmt.Sprint(source, "-", k)
+			template := measureLiveAUC(t, name+"-template", class, templates.Course)
+			starter := measureLiveAUC(t, name+"-starter", class, starterOnly)
+			if template != 0 && starter != 0 {
+				t.Logf("%s: live AUC %.4f with the template, %.4f with the starter alone", name, template, starter)
+				gains += template - starter
+				classes++
+			}
+		}
+	}
+	t.Logf("mean gain over the starter in %.0f classes: %+.4f", classes, gains/classes)
+	if gains < -0.005*classes {
+		t.Errorf("the template loses %.4f of live AUC, want at most 0.005", -gains/classes)
+	}
+}

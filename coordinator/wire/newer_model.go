@@ -1,0 +1,53 @@
+package wire
+
+import (
+	"fmt"
+
+	"cohort/coordinator/jobfile"
+)
+
+// Update says how a candidate differs from a production version that has the same training settings.
+type Update string
+
+// The kinds of updates.
+const (
+	UpdateData  Update = "data"  // only the dataset has changed
+	UpdateRules Update = "rules" // a serving rule, the mastery target or the mask key has changed, and possibly the dataset
+)
+
+// acceptsUpdate reports whether the candidate may replace production without being better.
+func acceptsUpdate(g jobfile.GatesSpec, e Evaluation) bool {
+	return e.Update == UpdateRules || (e.Update == UpdateData && g.AcceptNewer)
+}
+
+// productionGate returns the result of the gate "improvement", which compares the candidate with production.
+func productionGate(g jobfile.GatesSpec, e Evaluation) GateResult {
+	better := improvementGate(g.Improvement, e)
+	if better.Pass {
+		return better
+	}
+	notWorse := notWorseGate(better.Name, noiseMargin(ForgettingMargin, e.Paired()), e)
+	if acceptsUpdate(g, e) {
+		notWorse.Text += fmt.Sprintf(" (new %s must not make the model worse)", e.Update)
+		return notWorse
+	}
+	if e.Update == UpdateData && notWorse.Pass {
+		better.Text += "; set gates.accept_newer: true to promote a model with newer data unless it is worse"
+	}
+	if g.AcceptNewer && e.Baseline != 0 {
+		better.Text += "; gates.accept_newer applies only to new data with the training settings of the production version"
+	}
+	return better
+}
+
+// notWorseGate passes if the candidate's AUC is at most margin below the baseline's.
+func notWorseGate(name string, margin float64, e Evaluation) GateResult {
+	auc := e.Paired().AUC
+	r := GateResult{Name: name, Value: auc - e.Against.AUC, Bound: -margin, Pass: auc >= e.Against.AUC-margin}
+	relation := "more than"
+	if r.Pass {
+		relation = "at most"
+	}
+	r.Text = fmt.Sprintf("AUC %.4f is %s %.4g below the %.4f of %s", auc, relation, margin, e.Against.AUC, baselineOf(e))
+	return r
+}

@@ -1,0 +1,108 @@
+package evaluate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/lake"
+	"cohort/dkt/checkpoint"
+	"cohort/worker/train"
+)
+
+// servingRules holds the declared settings and the rule versions that affect serving. It has no fitted values.
+type servingRules struct {
+	masteryTarget    float64
+	correctsStudents bool
+	carriesStates    bool
+}
+
+func servingRulesOf(m checkpoint.Model) servingRules {
+	rules := servingRules{correctsStudents: m.CorrectsStudents, carriesStates: m.CarriesStates}
+	if m.Mastered != nil {
+		rules.masteryTarget = m.Mastered.Right
+	}
+	return rules
+}
+
+// findUpdate returns the value of wire.Evaluation.Update.
+func (c *comparison) findUpdate(ctx context.Context) (wire.Update, error) {
+	if c.production == nil {
+		return "", nil
+	}
+	old, err := readLineage(ctx, c.env.Blobs, c.a.Production)
+	if err != nil {
+		return "", fmt.Errorf("read the manifest of the model in production: %w", err)
+	}
+	isSame, err := c.hasTrainingSettingsOf(ctx, old)
+	if err != nil || !isSame {
+		return "", err
+	}
+	hasNewKey, err := c.hasOtherMaskKey(ctx, old.Dataset)
+	switch {
+	case err != nil:
+		return "", err
+	case hasNewKey, !old.ConfirmsProgress, c.rules != servingRulesOf(c.production.Model):
+		return wire.UpdateRules, nil
+	case old.Dataset != c.data.Set.Dataset && !c.sameWeights:
+		return wire.UpdateData, nil
+	}
+	return "", nil
+}
+
+// hasTrainingSettingsOf reports whether the candidate's job file could have produced the settings in a manifest. It ignores the
+// values that the file leaves to the hyperparameter search, or to the size of the dataset.
+func (c *comparison) hasTrainingSettingsOf(ctx context.Context, m wire.ModelManifest) (bool, error) {
+	in := c.a.Stage.Inputs
+	own := wire.TrainSettings{Window: c.s.Window, Split: c.s.Split, Model: c.s.Model, Train: c.s.Train}
+	old, err := train.TunedSettings(ctx, c.env, in, wire.TrainSettings{Window: m.Window, Split: m.Split, Model: m.Spec, Train: m.Train})
+	if err != nil {
+		return false, err
+	}
+	if in["best"] != "" { // these two depend on which trial has won
+		old.Train.BatchScaling = own.Train.BatchScaling
+		old.Train.Length = own.Train.Length
+	}
+	if own.Train.Batch == 0 {
+		old.Train.Batch = 0
+	}
+	if own.Train.LR == 0 {
+		old.Train.LR = 0
+	}
+	old.Train.Kernels = own.Train.Kernels // does not affect the weights
+	return reflect.DeepEqual(own, old) && m.MultiSkill == c.data.Set.MultiSkill, nil
+}
+
+// hasOtherMaskKey reports whether a dataset is known to have another mask key than the candidate's data.
+func (c *comparison) hasOtherMaskKey(ctx context.Context, dataset string) (bool, error) {
+	if dataset == wire.ErasedFile {
+		return false, nil
+	}
+	set, err := lake.ReadManifest(ctx, c.env.Blobs, dataset)
+	if errors.Is(err, lake.ErrNotFound) { // a split by time compares the models without this dataset
+		return false, nil
+	}
+	if err != nil {
+		return false, fmt.Errorf("read the dataset of the model in production: %w", err)
+	}
+	return set.Mask != c.data.Set.Mask, nil
+}
+
+// addGateInputs sets the fields of the evaluation that the gates read from featurelevel.NewerModels on.
+func (out *evaluateResult) addGateInputs(ctx context.Context, c *comparison) (err error) {
+	level := c.a.Stage.CodeLevel()
+	if level < featurelevel.NewerModels {
+		return nil
+	}
+	e := out.Evaluation
+	e.Level = level
+	e.Baselines = map[string]wire.Measures{}
+	for name, m := range out.Baselines {
+		e.Baselines[name] = wire.Measures(m)
+	}
+	e.Update, err = c.findUpdate(ctx)
+	return err
+}

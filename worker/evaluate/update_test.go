@@ -1,0 +1,70 @@
+package evaluate
+
+import (
+	"testing"
+
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/lake"
+	"cohort/worker/train/traintest"
+)
+
+func TestEvaluate_FindsTheKindOfUpdate(t *testing.T) {
+	t.Parallel()
+	r := newRound(t, 1, traintest.NewStudents(80))
+	production := r.trial(1)
+	candidate := r.withOtherMetadata(r.trial(2)) // a fitted value is not a rule
+	whole := func(n int) (int, int) { return 0, n }
+	log := newMaskedLog(r, "key", allStudents, whole)
+	earlier := newMaskedLog(r, "key", oldStudents, whole).dataset
+	remasked := newMaskedLog(r, "other", oldStudents, whole).dataset
+	env := r.env(0)
+	env.Shards = log
+
+	type setup struct {
+		old    wire.ModelManifest
+		inputs map[string]string
+		level  int
+	}
+	for name, c := range map[string]struct {
+		change func(*setup)
+		want   wire.Update
+	}{
+		"new data":          {func(*setup) {}, wire.UpdateData},
+		"same data":         {func(s *setup) { s.old.Dataset = log.dataset }, ""},
+		"same weights":      {func(s *setup) { s.inputs["weights"] = production }, ""},
+		"other mask key":    {func(s *setup) { s.old.Dataset = remasked }, wire.UpdateRules},
+		"earlier rules":     {func(s *setup) { s.old.ConfirmsProgress = false }, wire.UpdateRules},
+		"other kernels":     {func(s *setup) { s.old.Train.Kernels = "neon" }, wire.UpdateData},
+		"other rate":        {func(s *setup) { s.old.Train.LR *= 2 }, ""},
+		"other window":      {func(s *setup) { s.old.Split.TrainWindow = 1 }, ""},
+		"other multi_skill": {func(s *setup) { s.old.MultiSkill = lake.First }, ""},
+		"previous level":    {func(s *setup) { s.level-- }, ""},
+		"tuned rate":        {func(s *setup) { s.inputs["best"] = r.put(map[string]float64{"train.lr": 0.123}) }, wire.UpdateData},
+		"earlier rules and other dropout": {func(s *setup) {
+			s.old.ConfirmsProgress = false
+			s.old.Spec.Dropout += 0.1
+		}, ""},
+	} {
+		set := traintest.Settings()
+		s := setup{
+			old: wire.ModelManifest{
+				Dataset: earlier, Window: set.Window, Split: set.Split, Spec: set.Model, Train: set.Train,
+				MultiSkill: lake.Combine, ConfirmsProgress: true,
+			},
+			inputs: map[string]string{"weights": candidate, "production": production},
+			level:  featurelevel.NewerModels,
+		}
+		c.change(&s)
+		a := r.evaluation(s.inputs)
+		a.Production = &wire.Lineage{Manifest: r.put(s.old)}
+		e := r.runAt(env, stagekind.Evaluate, s.level, a).Evaluation
+		if e.Update != c.want {
+			t.Errorf("%s: got the update %q, want %q", name, e.Update, c.want)
+		}
+		if want := s.level == featurelevel.NewerModels; (e.Level != 0) != want || (len(e.Baselines) > 0) != want {
+			t.Errorf("%s: got the level %d and the baselines %v; want them set: %t", name, e.Level, e.Baselines, want)
+		}
+	}
+}
