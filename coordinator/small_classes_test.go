@@ -18,40 +18,47 @@ import (
 	"cohort/dataplane/table/logtest"
 )
 
-// readUndatedLog reads an ASSISTments log, which has no times. It spreads each student's answers over a term, and omits
+// readAssistments reads an ASSISTments log, which has no times. It spreads each student's answers over a month, and omits
 // students with fewer than two answers per day. An answer with several skills keeps the first.
-func readUndatedLog(t *testing.T, path string) datedLog {
+func readAssistments(t *testing.T, name string) answerBook {
 	const days = 30
 	book := answerBook{}
 	seen := map[string]bool{}
-	for _, row := range readLogRows(t, path) {
+	for _, row := range readLogRows(t, logtest.RealLog(t, name)) {
 		if !seen[row[0]] {
 			seen[row[0]] = true
-			book[row[1]] = append(book[row[1]], wire.Attempt{ID: row[0], Item: row[2], Skill: row[3], Correct: row[len(row)-1] == "1"})
+			book[row[1]] = append(book[row[1]], wire.Attempt{ID: row[0], Item: row[2], Skill: row[3], Correct: row[5] == "1"})
 		}
 	}
-	log := datedLog{}
-	for student, answers := range book {
-		if len(answers) < 2*days {
-			continue
-		}
-		for k, answer := range answers {
-			answer.Time = time.Date(2009, time.September, 1+k*days/len(answers), 8, 0, 10*k, 0, time.UTC).UnixMicro()
-			log.add(student, answer)
+	maps.DeleteFunc(book, func(_ string, answers []wire.Attempt) bool { return len(answers) < 2*days })
+	for _, answers := range book {
+		for k := range answers {
+			answers[k].Time = time.Date(2009, time.September, 1+k*days/len(answers), 8, 0, 10*k, 0, time.UTC).UnixMicro()
 		}
 	}
-	return log
+	return book
+}
+
+// readAlgebra reads Algebra 2005. It shrinks each week to a day, because the cost of a replay depends on the number of nights.
+func readAlgebra(t *testing.T) answerBook {
+	log := readDatedLog(t, logtest.RealLog(t, "algebra2005_events.csv.gz"))
+	days := slices.SortedFunc(maps.Keys(log), time.Time.Compare)
+	start := days[0].UnixMicro()
+	book := answerBook{}
+	for _, day := range days {
+		for student, answers := range log[day] {
+			for _, answer := range answers {
+				answer.Time = start + (answer.Time-start)/7
+				book[student] = append(book[student], answer)
+			}
+		}
+	}
+	return book
 }
 
 // drawClasses returns the logs of disjoint random classes with the given numbers of students.
-func (l datedLog) drawClasses(sizes ...int) (classes []datedLog) {
-	book := answerBook{}
-	for _, answers := range l {
-		for student := range answers {
-			book[student] = append(book[student], answers[student]...)
-		}
-	}
-	students := slices.Sorted(maps.Keys(book))
+func drawClasses(book answerBook, sizes ...int) (classes []datedLog) {
+	students := book.students()
 	order := rand.New(rand.NewPCG(1, 1)).Perm(len(students))
 	for _, size := range sizes {
 		class := datedLog{}
@@ -80,17 +87,17 @@ func TestSmallClasses_TemplateKeepsUpWithTheStarter(t *testing.T) {
 	if os.Getenv("COHORT_WHOLE_YEAR") == "" {
 		t.Skip("a measurement: set COHORT_TEST_DATA and COHORT_WHOLE_YEAR to run it")
 	}
-	logs := map[string]datedLog{
-		"algebra2005": readDatedLog(t, logtest.RealLog(t, "algebra2005_events.csv.gz")),
-		"assist2009":  readUndatedLog(t, logtest.RealLog(t, "assist2009_events.csv.gz")),
-		"assist2017":  readUndatedLog(t, logtest.RealLog(t, "assist2017_events.csv.gz")),
+	logs := map[string]answerBook{
+		"algebra2005": readAlgebra(t),
+		"assist2009":  readAssistments(t, "assist2009_events.csv.gz"),
+		"assist2017":  readAssistments(t, "assist2017_events.csv.gz"),
 	}
 	// Without test students, every run skips its training.
 	starterOnly := strings.Replace(templates.Course, "split: {", "split: {test: 0.0001, ", 1)
 
 	var gains, classes float64
 	for _, source := range slices.Sorted(maps.Keys(logs)) {
-		for k, class := range logs[source].drawClasses(30, 32, 35) {
+		for k, class := range drawClasses(logs[source], 30, 32, 35) {
 			name := fmt.Sprint(source, "-", k)
 			template := measureLiveAUC(t, name+"-template", class, templates.Course)
 			starter := measureLiveAUC(t, name+"-starter", class, starterOnly)
