@@ -58,7 +58,9 @@ func TestJobInit_PrintsValidTemplates(t *testing.T) {
 	}
 	text := cohort(t, "", nil, "job", "init", "pipeline").out
 	s, err := jobfile.ParseSpec("retrain.yaml", []byte(text))
-	if d := cmp.Diff(jobfile.DefaultGates(), s.Gates) + cmp.Diff(jobfile.DefaultDeploy(), s.Deploy); d != "" || err != nil {
+	gates := jobfile.DefaultGates()
+	gates.AcceptNewer = true
+	if d := cmp.Diff(gates, s.Gates) + cmp.Diff(jobfile.DefaultDeploy(), s.Deploy); d != "" || err != nil {
 		t.Errorf("%v: what it calls the defaults differs: %s", err, d)
 	}
 	from, to := strings.Index(text, "# tune:"), strings.Index(text, "register:")

@@ -61,8 +61,8 @@ func TestJobInit_PipelinesAreSetUpForUnattendedRuns(t *testing.T) {
 	for _, args := range [][]string{{"course"}, {"pipeline"}, {"pipeline", "--from", log}} {
 		text := cohort(t, "", unreachable, append([]string{"job", "init"}, args...)...).out
 		s, err := jobfile.ParseSpec("job.yaml", []byte(strings.Replace(text, "# schedule:", "schedule:", 1)))
-		if err != nil || s.Register.Keep == 0 || s.Schedule.MinNew == 0 || s.Validate.Freshness != "" || s.Split.TestSpan() != 0 {
-			t.Errorf("%q: got %+v, %v; want keep and min_new, and no setting that a holiday breaks", args, s, err)
+		if err != nil || s.Register.Keep == 0 || s.Schedule.MinNew == 0 || !s.Gates.AcceptNewer || s.Validate.Freshness != "" || s.Split.TestSpan() != 0 {
+			t.Errorf("%q: got %+v, %v; want keep, min_new and accept_newer, and no setting that a holiday breaks", args, s, err)
 		}
 		if hasDates := len(args) == 1; (s.Split.TrainSpan() > 0) != hasDates {
 			t.Errorf("%q: got the training window %q, want a window: %t", args, s.Split.TrainWindow, hasDates)
