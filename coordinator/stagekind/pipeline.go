@@ -54,7 +54,7 @@ var (
 	})
 	_ = defineKind(Validate, Definition{
 		Levels: []int{
-			featurelevel.Initial, featurelevel.FileOrder, featurelevel.StudentGroups, featurelevel.ChangingCourses,
+			featurelevel.Initial, featurelevel.FileOrder, featurelevel.StudentGroups, featurelevel.ChangingCourses, featurelevel.SharedItems,
 		},
 		Reusable: true,
 		Inputs:   contents{"extraction": ContentExtraction, "accepted": ContentDataset, "reference": ContentProfile},

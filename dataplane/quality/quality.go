@@ -27,7 +27,9 @@ type Input struct {
 	// LikeWithLike selects the drift gates of featurelevel.ChangingCourses. They compare the dataset with Baseline, and
 	// use Reference to describe the population. Otherwise any significant difference from Reference fails.
 	LikeWithLike bool
-	Baseline     *Baseline // the last accepted dataset, or nil
+	// SharedItems tolerates more items with another skill if the baseline already has items under several skills.
+	SharedItems bool
+	Baseline    *Baseline // the last accepted dataset, or nil
 }
 
 // Counts has the row counts of an extraction.
@@ -76,6 +78,9 @@ func New(in Input) (*Check, error) {
 	c := &Check{in: in, limits: l, rejects: newRejectCounts(), quarantine: newQuarantine(l), units: newTimeUnits(l, in)}
 	if in.Spec.Drift && in.Baseline != nil {
 		c.comparison = newComparison(in.Baseline)
+		if in.SharedItems {
+			in.Baseline.expectedRetags = in.Baseline.varyingFraction()
+		}
 	}
 	for as := range c.counts {
 		c.counts[as] = newEventCounts(l, as == asClock)

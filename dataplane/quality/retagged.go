@@ -6,10 +6,25 @@ import (
 	"strconv"
 )
 
+// minWitnesses is the number of students who must have answered an item before its skill counts as known.
+const minWitnesses = 3
+
+// varyingFraction returns the fraction of the known items that occur under several skills, up to one half. In such a log, about
+// as many of the other items may turn out to have a second skill.
+func (b *Baseline) varyingFraction() float64 {
+	var known, varying int64
+	for _, item := range b.items {
+		if item.students >= minWitnesses {
+			known++
+			varying += int64(oneIf(item.varies))
+		}
+	}
+	return min(ratioOf(varying, max(known, 1)), 0.5)
+}
+
 // testItemSkills counts the known items that have lost their skill in a period. An item may gain further skills.
 func (b *Baseline) testItemSkills(all []*newAnswer) finding {
 	const toleratedItems, toleratedFraction = 3, 0.2
-	const minWitnesses = 3          // students who have answered an item under the same skill
 	if 2*b.varying > len(b.items) { // in this log, an item does not determine a skill
 		return finding{}
 	}
@@ -36,7 +51,7 @@ func (b *Baseline) testItemSkills(all []*newAnswer) finding {
 		gate:    gateSkills,
 		name:    "known items with another skill ID",
 		value:   ratioOf(retagged, known),
-		bound:   max(toleratedFraction, ratioOf(toleratedItems, known)),
+		bound:   max(toleratedFraction+b.expectedRetags, ratioOf(toleratedItems, known)),
 		notable: retagged > 0,
 		text:    fmt.Sprintf("the skill ID has changed for %s of %s%s", groupDigits(retagged), plural(known, "known item"), example),
 	}

@@ -42,6 +42,7 @@ type validator struct {
 	// featurelevel.FileOrder.
 	ignoresFileOrder bool
 	likeWithLike     bool // see quality.Input
+	sharedItems      bool // see quality.Input
 	in               map[string]string
 	extraction       *lake.Extraction // the extraction to check
 	check            *quality.Check
@@ -61,6 +62,7 @@ func runValidate(ctx context.Context, env task.Env, a wire.Assignment) (r wire.T
 		env: env, s: s, ignoresFileOrder: a.Stage.CodeLevel() < featurelevel.FileOrder, in: a.Stage.Inputs,
 		bounds: quality.Bounds{From: s.From, To: s.To}, out: map[string]string{},
 		likeWithLike: a.Stage.CodeLevel() >= featurelevel.ChangingCourses,
+		sharedItems:  a.Stage.CodeLevel() >= featurelevel.SharedItems,
 	}
 	r.Outputs = v.out
 	if v.extraction, err = lake.ReadExtraction(ctx, env.Blobs, v.in["extraction"]); err != nil {
@@ -122,6 +124,7 @@ func (v *validator) startCheck(ctx context.Context) (err error) {
 	for _, d := range v.extraction.Dropped {
 		in.Counts.Dropped = append(in.Counts.Dropped, quality.Drop{Reason: d.Reason, Rows: d.Rows})
 	}
+	in.SharedItems = v.sharedItems
 	in.FreshAt = v.s.FreshAt
 	in.LikeWithLike = v.likeWithLike
 	if in.Reference, err = v.readReference(ctx); err != nil {
