@@ -3,6 +3,8 @@ package coordinator_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -94,5 +96,29 @@ func TestNewerModels_RefusesShuffledOutcomes(t *testing.T) {
 		if v, err := c.api.Version(t.Context(), "physics", "3"); err != nil || v.Found.Update != wire.UpdateData {
 			t.Errorf("got %+v, %v; want an update of the data", v.Found, err)
 		}
+	})
+}
+
+func TestNewerModels_IncludeNewMaskKeysButNotSubsets(t *testing.T) {
+	testFedCourse(t, func(t *testing.T, c fedCourse) {
+		const gates = "gates: {auc: 0, accuracy: 0, improvement: 0.9, accept_newer: true}"
+		expectUpdate := func(job string, want wire.Update) {
+			t.Helper()
+			if e, err := c.api.Evaluation(t.Context(), job, "evaluate"); err != nil || e.Update != want {
+				t.Errorf("got the update %q with the gates %+v, %v; want %q", e.Update, e.Gates, err, want)
+			}
+		}
+		first := c.run(fedPipeline("p", alwaysPromoted, c.upload(100)))
+		expectUpdate(c.run(fedPipeline("p", gates, c.upload(90)), "data.events"), "")
+		expectUpdate(c.run(fedPipeline("p", gates, c.upload(90))), wire.UpdateData)
+		expectUpdate(c.run(fedPipeline("p", alwaysPromoted, c.upload(110)), "data.events"), wire.UpdateData)
+
+		key := filepath.Join(t.TempDir(), "key")
+		c.must(os.WriteFile(key, []byte("the second mask key of the school"), 0o600))
+		expectUpdate(c.run(fedPipeline("p", gates, c.upload(110), "mask: {key: 'file:"+key+"'}")), wire.UpdateRules)
+		c.force(3)
+		retry, err := c.api.Retry(t.Context(), first, wire.RetryRequest{From: "evaluate"})
+		c.done(retry, err)
+		expectUpdate(retry.ID, "")
 	})
 }

@@ -197,9 +197,12 @@ func (y *unattendedYear) checkEndOfYear() {
 	}
 	for _, c := range y.allCourses() {
 		y.logf("%s: %d versions served, %d were declined, %d runs skipped the training", c.name, len(c.versions), c.declined, c.skipped)
-		if len(c.versions) < 2 || c.declined == 0 || c.skipped == 0 {
-			y.errorf("%s: want a promotion, a declined version and a skipped training", c.name)
+		if len(c.versions) < 2 || c.skipped == 0 {
+			y.errorf("%s: want a promotion and a skipped training", c.name)
 		}
+	}
+	if y.fromLake.declined == 0 || y.fromExport.declined >= len(y.fromExport.versions) {
+		y.errorf("want declined versions without gates.accept_newer, and mostly promoted versions with it")
 	}
 	c := y.fromExport
 	guest := &pupil{id: "guest", practice: map[int]int{}}

@@ -30,8 +30,10 @@ func pipelineFor(c *yearCourse, source string) string {
 	return regexp.MustCompile(`(?m)^source:.*\n( .*\n)*`).ReplaceAllLiteralString(text, "source: "+source+"\n")
 }
 
+// lakePipeline promotes only better models, so that most of its answers must reach the pupils without a new version.
 func (y *unattendedYear) lakePipeline(pattern string) string {
-	return pipelineFor(y.fromLake, fmt.Sprintf("{kind: lake, lake: {url: %q, pattern: %q}}", y.lakeDir, pattern))
+	text := pipelineFor(y.fromLake, fmt.Sprintf("{kind: lake, lake: {url: %q, pattern: %q}}", y.lakeDir, pattern))
+	return strings.Replace(text, "accept_newer: true", "accept_newer: false", 1)
 }
 
 // openCourses runs the three job files. The courses without a starter have had a week of lessons.

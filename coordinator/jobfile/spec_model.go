@@ -53,8 +53,9 @@ type RegisterSpec struct {
 	// Starter keeps the starter model in production until a trained version beats it. Too little data is then no failure,
 	// and `gates.auc` and `gates.accuracy` are off by default. See `cohort docs new-course`.
 	Starter bool `yaml:"starter,omitempty" json:"starter,omitempty"`
-	// Keep is the number of newest versions, and of newest runs, that the pipeline keeps. Retention deletes older versions
-	// and runs unless they are in use. 0 keeps all. If the file has a schedule, the stored schedule's value applies, and
-	// backfills and runs with `--set` do not count. Otherwise the newest run's value applies. See `cohort docs operations`.
+	// Keep is the number of versions, and of newest runs, that the pipeline keeps. Former production versions come first, and then
+	// the newest candidates. Retention deletes the other versions and runs after `retention.grace`, unless they are in use. 0 keeps
+	// all. If the file has a schedule, the stored schedule's value applies, and backfills and experiments do not count. Otherwise
+	// the newest run's value applies. See `cohort docs operations`.
 	Keep int `yaml:"keep,omitempty" json:"keep,omitempty"`
 }

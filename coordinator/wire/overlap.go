@@ -9,6 +9,9 @@ type Lineage struct {
 	// the manifest.
 	Remaining *RemainingData `json:"remaining,omitempty"`
 	Starter   bool           `json:"starter,omitempty"` // true for a starter version, which was trained on no students
+	// IsContinued is true if the evaluating job is a regular run that is no older than the version's job. It requires feature
+	// level 25.
+	IsContinued bool `json:"is_continued,omitempty"`
 }
 
 // OverlapCause says why the model in production may have been trained on a candidate's test students.

@@ -138,8 +138,12 @@ func (c *comparison) comparedData(unseen map[string]bool) (*train.Corpus, error)
 func (c *comparison) compareUnseen(
 	ctx context.Context, unseen map[string]bool, answers *lake.PackedAnswers, e *wire.Evaluation,
 ) (*comparison, error) {
+	needed, err := c.neededStudents(ctx, e.Overlap)
+	if err != nil {
+		return c, err
+	}
 	data, err := c.comparedData(unseen)
-	if err != nil || data.Tested.Len() < minCompared || !enoughForAUC(data.Parts[sequence.Test].WithoutSimultaneous().Right()) {
+	if err != nil || data.Tested.Len() < needed || !enoughForAUC(data.Parts[sequence.Test].WithoutSimultaneous().Right()) {
 		return c, err
 	}
 	part := &comparison{env: c.env, a: c.a, s: c.s, team: c.team, data: data, test: data.Parts[sequence.Test], productionWeights: e.BaselineWeights}

@@ -10,6 +10,7 @@ import (
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dkt/checkpoint"
+	"cohort/worker/loss"
 	"cohort/worker/train"
 )
 
@@ -48,9 +49,42 @@ func (c *comparison) findUpdate(ctx context.Context) (wire.Update, error) {
 	case hasNewKey, !old.ConfirmsProgress, c.rules != servingRulesOf(c.production.Model):
 		return wire.UpdateRules, nil
 	case old.Dataset != c.data.Set.Dataset && !c.sameWeights:
-		return wire.UpdateData, nil
+		return c.findDataUpdate(ctx, old.Dataset)
 	}
 	return "", nil
+}
+
+// findDataUpdate decides whether a dataset that differs from production's is newer. That of a later regular run always is.
+// Any other dataset must have all of production's answers.
+func (c *comparison) findDataUpdate(ctx context.Context, old string) (wire.Update, error) {
+	if c.a.Production.IsContinued || old == wire.ErasedFile {
+		return wire.UpdateData, nil
+	}
+	counter := loss.Counter{Blobs: c.env.Blobs, Erased: c.env.Forgotten}
+	lost, err := counter.Count(ctx, old, c.data.Set.Dataset)
+	if lost.Answers > 0 || errors.Is(err, lake.ErrNotFound) {
+		return "", nil
+	}
+	if err != nil {
+		return "", fmt.Errorf("compare with the dataset of the model in production: %w", err)
+	}
+	return wire.UpdateData, nil
+}
+
+// neededStudents returns the minimum number of students for a comparison on a subset. If only the mask key has changed, the
+// candidate is an update, whose test needs no confidence interval.
+func (c *comparison) neededStudents(ctx context.Context, o *wire.Overlap) (int, error) {
+	if o.Cause != wire.OverlapMaskKey || c.a.Stage.CodeLevel() < featurelevel.NewerModels {
+		return minCompared, nil
+	}
+	old, err := readLineage(ctx, c.env.Blobs, c.a.Production)
+	if err != nil {
+		return 0, fmt.Errorf("read the manifest of the model in production: %w", err)
+	}
+	if isSame, err := c.hasTrainingSettingsOf(ctx, old); err != nil || !isSame {
+		return minCompared, err
+	}
+	return 1, nil
 }
 
 // hasTrainingSettingsOf reports whether the candidate's job file could have produced the settings in a manifest. It ignores the

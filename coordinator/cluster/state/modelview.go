@@ -82,7 +82,7 @@ func (v *View) productionLineage(s *wire.Stage) *wire.Lineage {
 	if version == nil {
 		return nil
 	}
-	l := &wire.Lineage{Manifest: version.Manifest, Starter: version.Starter}
+	l := &wire.Lineage{Manifest: version.Manifest, Starter: version.Starter, IsContinued: v.continuesVersion(s.Job, version)}
 	if r := version.Remaining; r != nil {
 		l.Remaining = &wire.RemainingData{Dataset: r.Dataset, Folds: r.Folds}
 	}

@@ -29,7 +29,7 @@ func (t *tx) decideTraining(s *wire.Stage) {
 	current := wire.TrainingRun{Job: j.ID, At: j.At, Answers: t.answersOf(s), Extracted: t.answersOf(t.stage(j.ID, extractStage))}
 	reason := ""
 	last := v.findRepeatedRun(j.Name, s.TrainingSkip, t.stages(j.ID))
-	if last != nil {
+	if last != nil && mayAdopt(j, t.job(last.Job)) {
 		reason = cmp.Or(v.explainSameData(last, s.Outputs["dataset"]), explainWaiting(s.TrainingSkip, last.TrainingSkip.Trained, current))
 	}
 	if reason == "" {
@@ -44,6 +44,12 @@ func (t *tx) decideTraining(s *wire.Stage) {
 	for _, name := range s.TrainingSkip.Stages {
 		t.adoptResult(t.stage(j.ID, name), t.stage(last.Job, name))
 	}
+}
+
+// mayAdopt reports whether a run may take an earlier run's results. An experiment's evaluation is stricter than that of a
+// regular run; see wire.Lineage.
+func mayAdopt(j, earlier *wire.Job) bool {
+	return earlier.Role != wire.Experiment || j.Role == wire.Experiment
 }
 
 // answersOf returns the number of answers in the dataset that a stage has produced.

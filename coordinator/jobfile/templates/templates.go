@@ -77,7 +77,7 @@ train: {workers: 2, seed: 42}
 #     model.hidden: {values: [32, 64]}
 #     model.dropout: {values: [0.1, 0.3, 0.5]}
 # cross_validate: {folds: 5}           # cross-validation by student, in addition to the training
-register: {model: algebra, promote: true, keep: 5}   # promote a version that passes the gates; keep the 5 newest, and those in use
+register: {model: algebra, promote: true, keep: 5}   # promote a version that passes the gates; keep 5 versions, and those in use
 gates:                                 # default thresholds on the test answers; 0 disables a gate
   auc: 0.75
   accuracy: 0.70
@@ -111,7 +111,7 @@ source: {kind: attempts}               # the answers recorded through /v1/studen
 # mask: {key: "env:MASK_KEY"}          # secret that the workers use to mask student IDs; without it, IDs can be guessed
 split: {train_window: 365d}            # train on the last year of answers; students keep their whole histories
 model: {kind: rekt}
-register: {model: algebra, promote: true, starter: true, keep: 5}   # keep the 5 newest versions, and those in use
+register: {model: algebra, promote: true, starter: true, keep: 5}   # keep 5 versions, and those in use
 gates: {accept_newer: true}            # a model with newer data replaces a trained model unless it is worse
 deploy: {replicas: 1}                  # use 2 or more in production
 `
