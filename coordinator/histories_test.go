@@ -188,6 +188,22 @@ func TestHistories_ComeFromOnePipeline(t *testing.T) {
 		c.done(c.api.RollBackDeployment(t.Context(), "latin", wire.TrafficRequest{}))
 		c.run(fedPipeline("old", monthly, failingGate, c.upload(26)))
 		c.expect(2, 24, "of pipeline new")
+
+		c.force(1)
+		c.done(c.api.DeleteSchedule(t.Context(), "new", wire.CheckRequest{}))
+		c.done(c.api.TriggerSchedule(t.Context(), "old"))
+		c.expect(1, 26, "")
+	})
+}
+
+func TestHistories_IgnoreTheOutdatedUploadOfASchedule(t *testing.T) {
+	testFedCourse(t, func(_ *testing.T, c fedCourse) {
+		c.run(fedPipeline("p", monthly, alwaysPromoted, c.upload(20)))
+		c.run(fedPipeline("p", monthly, failingGate, c.upload(22), "fresh: true"), "fresh")
+		schedule, _ := c.view().Schedule(nil, "p")
+		c.shutDownFor(time.Until(time.UnixMilli(schedule.Next)))
+		c.done(nil, nil)
+		c.expect(1, 22, "lacks answers")
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"encoding/csv"
 	"fmt"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"net/http"
 	"os"
@@ -125,7 +126,7 @@ func (r *weeklyReplay) passWeek(k int, start time.Time, rows [][]string) {
 	}
 	compared := 0
 	if r.servedWeights("algebra") != "" {
-		compared = r.compareProgress(job.ID, start.AddDate(0, 0, 7))
+		compared = r.compareProgress(job.ID, time.Now().Add(time.Hour))
 	}
 	r.b.Logf("week %d: %d answers; %d skills equal their scores; %s %s; promoted: %s", k, len(r.loaded), compared, job.Status, job.Reason, job.Result["promoted"])
 }
@@ -247,23 +248,18 @@ func (r *weeklyReplay) compareProgress(job string, at time.Time) (compared int) 
 	scores := r.readScores(job, at)
 	masker := mask.New([]byte(algebraMaskKey))
 	counts := r.countAnswers(time.Time{})
-	for students := range slices.Chunk(slices.Sorted(maps.Keys(r.practised)), 100) {
-		class, err := r.API.StandingsAt(r.b.Context(), "algebra", wire.StandingsRequest{Students: students, At: at.Format(time.RFC3339)})
-		r.check(err)
-		for _, s := range class.Students {
-			if int(s.Answers) != counts[s.Student] {
-				r.b.Fatalf("student %s has %d answers, want %d", s.Student, s.Answers, counts[s.Student])
+	for student := range r.practised {
+		var view wire.StudentView
+		r.get(fmt.Sprintf("/v1/students/%s?model=algebra&progress=true&limit=1&at=%s", student, at.UTC().Format(time.RFC3339)), &view)
+		if int(view.Answers) != counts[student] {
+			r.b.Fatalf("student %s has %d answers, want %d", student, view.Answers, counts[student])
+		}
+		for skill, got := range view.Progress.Skills {
+			want := scores[studentSkill{masker.Mask(student), skill}]
+			if got.Done != want.Done || got.Answers != want.Answers || math.Abs(got.Known-want.Known) > 1e-6 {
+				r.b.Fatalf("student %s, skill %s: got %+v, want the scores %+v", student, skill, got, want)
 			}
-			if s.Answers == 0 {
-				continue
-			}
-			for skill, got := range s.Progress.Skills {
-				want := scores[studentSkill{masker.Mask(s.Student), skill}]
-				if got.Done != want.Done || got.Answers != want.Answers || max(got.Known-want.Known, want.Known-got.Known) > 1e-6 {
-					r.b.Fatalf("student %s, skill %s: got %+v, want the scores %+v", s.Student, skill, got, want)
-				}
-				compared++
-			}
+			compared++
 		}
 	}
 	if compared != len(scores) {

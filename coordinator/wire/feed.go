@@ -31,7 +31,7 @@ type FedDataset struct {
 
 	// Revision identifies the answers. Unlike Dataset, it survives an erasure.
 	Revision string `json:"revision"`
-	// Upload is a fingerprint of the uploaded file that the run has read, if any.
+	// Upload is a fingerprint of the uploaded events and their lookup file. It is empty if the run has read only a source.
 	Upload string `json:"upload,omitempty"`
 	// Job is the run that validated the dataset. It may have been deleted.
 	Job     string  `json:"job"`

@@ -316,9 +316,6 @@ type PromoteSettings struct {
 	// Starter means that the version is a starter version. The stage then has no evaluation, does nothing without a
 	// manifest, and has the result {"starter":StarterStatus}.
 	Starter bool `json:"starter,omitempty"`
-	// IDColumns names the columns from which the training data took its student, item and skill IDs. It is empty for the
-	// starter, for a version that was trained only on attempts, and below feature level 25.
-	IDColumns string `json:"id_columns,omitempty"`
 	// AfterErasure means that the version must replace a version that was trained on erased students. A failed starter
 	// gate then fails the stage.
 	AfterErasure bool `json:"after_erasure,omitempty"`

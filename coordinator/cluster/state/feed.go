@@ -2,6 +2,7 @@ package state
 
 import (
 	"slices"
+	"strings"
 
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -37,15 +38,25 @@ func (t *tx) feedAfterStage(s *wire.Stage) {
 	if !t.hasFeeds() {
 		return
 	}
-	if s.Kind == stagekind.Extract {
-		t.setJob(*t.job(s.Job), func(j *wire.Job) {
+	j := t.job(s.Job)
+	switch {
+	case s.Kind == stagekind.Extract:
+		t.setJob(*j, func(j *wire.Job) {
 			j.Reading.ExtractIndex = t.index
 			j.Reading.Until = s.Started
 		})
+		t.reclaimFeed(j)
+	case s.Kind == stagekind.Validate:
+		t.offerDataset(j)
+	case s.Kind == stagekind.Register && isStartedByUser(j):
+		// The run may have reproduced the version that has all traffic. That undoes a bad export, which only a user may ask for.
+		t.offerDataset(j)
 	}
-	if s.Kind == stagekind.Validate || s.Kind == stagekind.Register { // the version may already have all traffic
-		t.offerDataset(t.job(s.Job))
-	}
+}
+
+// isStartedByUser reports whether a job was submitted or triggered. See placement.RunOf for the IDs of triggered runs.
+func isStartedByUser(j *wire.Job) bool {
+	return j.Schedule == "" || strings.HasPrefix(j.ID, j.Name+"-t")
 }
 
 // feedAfterRelease is called when a version has been promoted or has got traffic, except by a rollback.
@@ -89,8 +100,8 @@ func (t *tx) countPromotions(version *wire.ModelVersion) (n int) {
 	return n
 }
 
-// claimFeed lets a version's pipeline feed the model, unless a one-off job would displace a schedule. A retraining
-// displaces no pipeline.
+// claimFeed lets a version's pipeline feed the model, unless a one-off job would displace a schedule. An experiment or a
+// retraining displaces no pipeline.
 func (t *tx) claimFeed(version *wire.ModelVersion) {
 	v := t.view()
 	j := t.job(version.Job)
@@ -98,13 +109,29 @@ func (t *tx) claimFeed(version *wire.ModelVersion) {
 		return
 	}
 	if f, ok := v.Feed(nil, version.Model); ok {
-		isScheduled := v.IsRegularRun(j) && t.schedule(j.Name) != nil
-		mayDisplace := isScheduled || !v.hasScheduledFeed(f)
-		if !mayDisplace || v.feedingRunOf(j) == nil {
+		mayDisplace := t.schedule(j.Name) != nil || !v.hasScheduledFeed(f)
+		if !mayDisplace || !v.IsRegularRun(j) || v.feedingRunOf(j) == nil {
 			return
 		}
 	}
 	t.setFeed(version.Model, func(f *wire.Feed) { f.Pipeline = v.originOfJob(j).Pipeline })
+}
+
+// reclaimFeed lets a regular run's pipeline feed the model, if it made the version that has all traffic and no schedule feeds
+// the model. Otherwise a pipeline that was rolled back or abandoned would stop the histories.
+func (t *tx) reclaimFeed(j *wire.Job) {
+	v := t.view()
+	r := v.feedingRunOf(j)
+	if r == nil || !r.data.Guest || !v.IsRegularRun(j) || v.hasScheduledFeed(r.feed) {
+		return
+	}
+	version := v.versionInCharge(r.feed.Model)
+	if version == nil {
+		return
+	}
+	if producer := t.job(version.Job); producer != nil && v.originOfJob(producer).Pipeline == j.Name {
+		t.setFeed(r.feed.Model, func(f *wire.Feed) { f.Pipeline = j.Name })
+	}
 }
 
 // hasScheduledFeed reports whether the feeding pipeline has a schedule that has not moved on to another model.

@@ -54,7 +54,9 @@ func (v *View) describeDataset(j *wire.Job, dataset, extraction string) wire.Fed
 	d.Reading.Until = cmp.Or(d.Reading.Until, j.At)
 	if extract, ok := v.Stage(nil, j.ID, extractStage); ok {
 		dataset = cmp.Or(dataset, extract.Outputs["dataset"])
-		d.Upload = fingerprint(uploadOf(extract))
+		if upload := uploadOf(extract); upload != "" {
+			d.Upload = fingerprint(upload + extract.Inputs["lookup"])
+		}
 	} else if v.originOfJob(j).HasUpload {
 		d.Upload = d.Revision
 	}

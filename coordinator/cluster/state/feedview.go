@@ -68,7 +68,7 @@ func (v *View) explainFeedingPipeline(w *Watch, f *wire.Feed) string {
 // explainValidated returns why the validated dataset of a regular run is not the current dataset.
 func (r *feedingRun) explainValidated() string {
 	if loss := countedLoss(r.validate.Result); loss.Answers > 0 {
-		return fmt.Sprintf("the data of job %s lacks answers that are served (answers: %d, students: %d): correct the file, or deploy that job's version",
+		return fmt.Sprintf("the data of job %s lacks answers that are served (answers: %d, students: %d): run the job with the right file, or deploy that job's version",
 			r.data.Job, loss.Answers, loss.Students)
 	}
 	if r.isServed() || r.data.HasOnlyAttempts() {

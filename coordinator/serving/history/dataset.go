@@ -42,10 +42,12 @@ func (s *Store) choicesOf(v *wire.ModelVersion) (keys []datasetKey) {
 		fed = s.Fed(v)
 	}
 	for _, d := range fed {
-		if d.HasOnlyAttempts() || d.Dataset == wire.ErasedFile {
+		if d.HasOnlyAttempts() {
 			return keys
 		}
-		keys = append(keys, datasetKey{v.Manifest, d.Dataset, d.Extraction})
+		if d.Dataset != wire.ErasedFile {
+			keys = append(keys, datasetKey{v.Manifest, d.Dataset, d.Extraction})
+		}
 	}
 	if r := v.Remaining; r != nil {
 		return append(keys, datasetKey{v.Manifest, r.Dataset, r.Extraction})
