@@ -27,6 +27,10 @@ func productionGate(g jobfile.GatesSpec, e Evaluation) GateResult {
 		return better
 	}
 	notWorse := notWorseGate(better.Name, noiseMargin(ForgettingMargin, e.Paired()), e)
+	if notWorse.Pass && isNearChance(e.Of) { // on meaningless outcomes, production is equally bad
+		notWorse.Pass = false
+		notWorse.Text += ", but it is close to chance, so the comparison shows nothing: check the data"
+	}
 	if acceptsUpdate(g, e) {
 		notWorse.Text += fmt.Sprintf(" (new %s must not make the model worse)", e.Update)
 		return notWorse
@@ -38,6 +42,13 @@ func productionGate(g jobfile.GatesSpec, e Evaluation) GateResult {
 		better.Text += "; gates.accept_newer applies only to new data with the training settings of the production version"
 	}
 	return better
+}
+
+// isNearChance reports whether guessing might give an AUC. On n answers, the AUC of guessing has a standard deviation of 0.6/√n
+// to 1/√n, depending on the fraction of correct answers.
+func isNearChance(m Measures) bool {
+	const chance, margins = 0.5, 3
+	return m.AUC < chance+margins*noiseMargin(ForgettingMargin, m)
 }
 
 // notWorseGate passes if the candidate's AUC is at most margin below the baseline's.

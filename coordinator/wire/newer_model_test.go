@@ -36,6 +36,17 @@ func TestCheckGates_AcceptsAnUpdateUnlessItIsWorse(t *testing.T) {
 	}
 }
 
+func TestCheckGates_RefusesAnUpdateThatOnlyGuesses(t *testing.T) {
+	g := jobfile.GatesSpec{Improvement: 0.0001, AcceptNewer: true}
+	for auc, want := range map[float64]string{0.52: "improvement", 0.54: ""} {
+		both := wire.Measures{AUC: auc, Answers: 10_000}
+		e := wire.Evaluation{Baseline: 1, Update: wire.UpdateData, Of: both, Against: both}
+		if got, text := wire.FailedGates(wire.CheckGates(g, e)); got != want {
+			t.Errorf("AUC %g: got the failed gates %q (%s), want %q", auc, got, text, want)
+		}
+	}
+}
+
 func TestCheckGates_NeedsEvidenceToLeaveTheStarter(t *testing.T) {
 	for _, c := range []struct {
 		level        int
