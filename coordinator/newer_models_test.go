@@ -102,6 +102,7 @@ func TestNewerModels_RefusesShuffledOutcomes(t *testing.T) {
 func TestNewerModels_IncludeNewMaskKeysButNotSubsets(t *testing.T) {
 	testFedCourse(t, func(t *testing.T, c fedCourse) {
 		const gates = "gates: {auc: 0, accuracy: 0, improvement: 0.9, accept_newer: true}"
+		filtered := strings.Replace(c.upload(100), "data: {", "data: {filter: [{column: question, drop: [question0]}], ", 1)
 		expectUpdate := func(job string, want wire.Update) {
 			t.Helper()
 			if e, err := c.api.Evaluation(t.Context(), job, "evaluate"); err != nil || e.Update != want {
@@ -110,13 +111,16 @@ func TestNewerModels_IncludeNewMaskKeysButNotSubsets(t *testing.T) {
 		}
 		first := c.run(fedPipeline("p", alwaysPromoted, c.upload(100)))
 		expectUpdate(c.run(fedPipeline("p", gates, c.upload(90)), "data.events"), "")
-		expectUpdate(c.run(fedPipeline("p", gates, c.upload(90))), wire.UpdateData)
+		expectUpdate(c.run(fedPipeline("p", gates, c.upload(90))), "")
+		expectUpdate(c.run(fedPipeline("renamed", gates, filtered)), "")
+		expectUpdate(c.run(fedPipeline("p", failingGate, filtered), "data.filter"), "")
+		expectUpdate(c.run(fedPipeline("p", failingGate, filtered)), wire.UpdateData)
 		expectUpdate(c.run(fedPipeline("p", alwaysPromoted, c.upload(110)), "data.events"), wire.UpdateData)
 
 		key := filepath.Join(t.TempDir(), "key")
 		c.must(os.WriteFile(key, []byte("the second mask key of the school"), 0o600))
 		expectUpdate(c.run(fedPipeline("p", gates, c.upload(110), "mask: {key: 'file:"+key+"'}")), wire.UpdateRules)
-		c.force(3)
+		c.force(5)
 		retry, err := c.api.Retry(t.Context(), first, wire.RetryRequest{From: "evaluate"})
 		c.done(retry, err)
 		expectUpdate(retry.ID, "")

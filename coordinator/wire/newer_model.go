@@ -39,7 +39,7 @@ func productionGate(g jobfile.GatesSpec, e Evaluation) GateResult {
 		better.Text += "; set gates.accept_newer: true to promote a model with newer data unless it is worse"
 	}
 	if g.AcceptNewer && e.Baseline != 0 {
-		better.Text += "; gates.accept_newer applies only to new data with the training settings of the production version"
+		better.Text += "; gates.accept_newer applies only to new data that lacks none of production's answers, with production's training settings"
 	}
 	return better
 }

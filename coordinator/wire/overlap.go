@@ -9,8 +9,7 @@ type Lineage struct {
 	// the manifest.
 	Remaining *RemainingData `json:"remaining,omitempty"`
 	Starter   bool           `json:"starter,omitempty"` // true for a starter version, which was trained on no students
-	// IsContinued is true if the evaluating job is a regular run that is no older than the version's job. It requires feature
-	// level 25.
+	// IsContinued is true if the candidate was trained on the model's current dataset; see Feed.
 	IsContinued bool `json:"is_continued,omitempty"`
 }
 

@@ -54,7 +54,7 @@ func (c *comparison) findUpdate(ctx context.Context) (wire.Update, error) {
 	return "", nil
 }
 
-// findDataUpdate decides whether a dataset that differs from production's is newer. That of a later regular run always is.
+// findDataUpdate decides whether a dataset that differs from production's is newer. The model's current dataset always is.
 // Any other dataset must have all of production's answers.
 func (c *comparison) findDataUpdate(ctx context.Context, old string) (wire.Update, error) {
 	if c.a.Production.IsContinued || old == wire.ErasedFile {

@@ -111,7 +111,7 @@ func (v *validator) gateError(report *quality.Report, job string) error {
 	}
 	text := reword.Stored(report.Err().Error())
 	if v.likeWithLike && report.FailedDrift() {
-		text += fmt.Sprintf(`. Fix the source, or accept this data as the new baseline with "cohort job retry %s --accept-drift"`, job)
+		text += fmt.Sprintf(`. Fix the source or correct the attempts (see "cohort docs monitoring"), or accept this data as the new baseline with "cohort job retry %s --accept-drift"`, job)
 	}
 	return &GateError{text}
 }

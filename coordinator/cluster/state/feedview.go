@@ -92,5 +92,15 @@ func (v *View) explainOtherPipeline(f *wire.Feed) string {
 	if r == nil || !r.data.Guest || !r.isNewer() || r.isServed() || r.data.HasOnlyAttempts() {
 		return ""
 	}
-	return fmt.Sprintf("job %s is not a regular run of pipeline %s: its version must have all traffic, and lose no answer", j.ID, f.Pipeline)
+	return fmt.Sprintf("job %s is not a regular run of pipeline %s, and %s", j.ID, f.Pipeline, r.explainGuest())
+}
+
+func (r *feedingRun) explainGuest() string {
+	if r.keepsAnswers() {
+		return "its version has not taken all traffic"
+	}
+	if loss := countedLoss(r.validate.Result); loss.Answers > 0 {
+		return fmt.Sprintf("lacks answers that are served (answers: %d, students: %d)", loss.Answers, loss.Students)
+	}
+	return "its answers could not be compared with the current dataset, which may have another mask key"
 }

@@ -82,7 +82,10 @@ func (v *View) productionLineage(s *wire.Stage) *wire.Lineage {
 	if version == nil {
 		return nil
 	}
-	l := &wire.Lineage{Manifest: version.Manifest, Starter: version.Starter, IsContinued: v.continuesVersion(s.Job, version)}
+	l := &wire.Lineage{Manifest: version.Manifest, Starter: version.Starter}
+	if f, ok := v.Feed(nil, model); ok && len(f.Datasets) > 0 {
+		l.IsContinued = f.Datasets[0].Job == s.Job || f.Datasets[0].Dataset == s.Resolved["dataset"]
+	}
 	if r := version.Remaining; r != nil {
 		l.Remaining = &wire.RemainingData{Dataset: r.Dataset, Folds: r.Folds}
 	}

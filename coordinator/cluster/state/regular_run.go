@@ -44,15 +44,3 @@ func (v *View) IsBackfillRun(j *wire.Job) bool {
 	validate, ok := v.Stage(nil, j.ID, validateStage)
 	return ok && validate.Line == "" && j.Schedule != ""
 }
-
-// continuesVersion returns the value of wire.Lineage.IsContinued. A run is older only by both measures, because the clock may
-// have been wrong, and a retraining is submitted long after its data was read.
-func (v *View) continuesVersion(job string, version *wire.ModelVersion) bool {
-	j, _ := v.Job(nil, job)
-	producer, ok := v.Job(nil, version.Job)
-	if !ok || v.Level() < featurelevel.NewerModels {
-		return false
-	}
-	isOlder := j.At < producer.At && j.Reading.SubmitIndex <= producer.Reading.SubmitIndex
-	return v.IsRegularRun(j) && !isOlder
-}
