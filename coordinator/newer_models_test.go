@@ -106,7 +106,7 @@ func TestNewerModels_IncludeNewMaskKeysButNotSubsets(t *testing.T) {
 		expectUpdate := func(job string, want wire.Update) {
 			t.Helper()
 			if e, err := c.api.Evaluation(t.Context(), job, "evaluate"); err != nil || e.Update != want {
-				t.Errorf("got the update %q with the gates %+v, %v; want %q", e.Update, e.Gates, err, want)
+				t.Errorf("got the update %q, %v (%s); want %q", e.Update, err, c.status(c.api, job).Reason, want)
 			}
 		}
 		first := c.run(fedPipeline("p", alwaysPromoted, c.upload(100)))
@@ -115,7 +115,8 @@ func TestNewerModels_IncludeNewMaskKeysButNotSubsets(t *testing.T) {
 		expectUpdate(c.run(fedPipeline("renamed", gates, filtered)), "")
 		expectUpdate(c.run(fedPipeline("p", failingGate, filtered), "data.filter"), "")
 		expectUpdate(c.run(fedPipeline("p", failingGate, filtered)), wire.UpdateData)
-		expectUpdate(c.run(fedPipeline("p", alwaysPromoted, c.upload(110)), "data.events"), wire.UpdateData)
+		// The outcomes alternate, so the answers that the filter has dropped would look inverted.
+		expectUpdate(c.run(fedPipeline("p", alwaysPromoted, c.upload(110), "validate: {drift: false}"), "data.events"), wire.UpdateData)
 
 		key := filepath.Join(t.TempDir(), "key")
 		c.must(os.WriteFile(key, []byte("the second mask key of the school"), 0o600))

@@ -9,21 +9,21 @@ import (
 // A Baseline summarizes the last accepted dataset, so that a Check can compare like with like. It is built from the
 // dataset's events, is never stored, and serves a single Check.
 type Baseline struct {
-	limits         limits
-	clock          clockCount
-	last           int64 // time of the newest event
-	skills         names
-	students       map[uint64]*knownStudent // by studentHash
-	items          map[uint64]knownItem     // by hashText of the item
-	varying        int                      // number of items whose skill varies
-	expectedRetags float64                  // see Input.SharedItems
-	bySkill        map[skillLevel]outcomeCount
-	reachedBy      map[skillLevel]int // number of students
-	byItem         map[itemLevel]outcomeCount
-	total          outcomeCount
-	unpractised    outcomeCount // each student's first answer on each skill
-	durations      durations
-	repeated       repeatedAnswers
+	limits      limits
+	clock       clockCount
+	last        int64 // time of the newest event
+	skills      names
+	students    map[uint64]*knownStudent // by studentHash
+	items       map[uint64]knownItem     // by hashText of the item
+	varying     int                      // number of items whose skill varies
+	sharesItems bool                     // see Input.SharedItems
+	bySkill     map[skillLevel]outcomeCount
+	reachedBy   map[skillLevel]int // number of students
+	byItem      map[itemLevel]outcomeCount
+	total       outcomeCount
+	unpractised outcomeCount // each student's first answer on each skill
+	durations   durations
+	repeated    repeatedAnswers
 
 	previous dataplane.Event
 	student  *knownStudent  // the student of previous

@@ -88,7 +88,7 @@ func against(accepted []history, at time.Time) quality.Input {
 			b.Add(e)
 		}
 	}
-	return quality.Input{At: at.UnixMilli(), Spec: driftOnly, LikeWithLike: true, Baseline: b}
+	return quality.Input{At: at.UnixMilli(), Spec: driftOnly, LikeWithLike: true, SharedItems: true, Baseline: b}
 }
 
 func compare(t *testing.T, accepted, now []history, at time.Time) *quality.Report {

@@ -27,7 +27,8 @@ type Input struct {
 	// LikeWithLike selects the drift gates of featurelevel.ChangingCourses. They compare the dataset with Baseline, and
 	// use Reference to describe the population. Otherwise any significant difference from Reference fails.
 	LikeWithLike bool
-	// SharedItems tolerates more items with another skill if the baseline already has items under several skills.
+	// SharedItems lets a minority of the students have other skills for known items, if
+	// the baseline already has items under several skills.
 	SharedItems bool
 	Baseline    *Baseline // the last accepted dataset, or nil
 }
@@ -78,9 +79,7 @@ func New(in Input) (*Check, error) {
 	c := &Check{in: in, limits: l, rejects: newRejectCounts(), quarantine: newQuarantine(l), units: newTimeUnits(l, in)}
 	if in.Spec.Drift && in.Baseline != nil {
 		c.comparison = newComparison(in.Baseline)
-		if in.SharedItems {
-			in.Baseline.expectedRetags = in.Baseline.varyingFraction()
-		}
+		in.Baseline.sharesItems = in.SharedItems && in.Baseline.varying > 0
 	}
 	for as := range c.counts {
 		c.counts[as] = newEventCounts(l, as == asClock)

@@ -2,6 +2,7 @@ package quality_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"cohort/dataplane"
@@ -18,13 +19,21 @@ func TestDrift_AllowsForItemsUnderSeveralSkills(t *testing.T) {
 		return all
 	}
 	for _, c := range []struct {
-		shared, retagged int
+		shared, affected int // items of the baseline, and students of six
 		allows, fails    bool
-	}{{6, 5, true, false}, {6, 5, false, true}, {0, 5, true, true}, {6, 14, true, true}} {
+	}{{2, 3, true, false}, {2, 3, false, true}, {0, 3, true, true}, {2, 4, true, true}} {
 		accepted := []history{answers("a", 0, 0), answers("b", 0, 0), answers("c", 0, c.shared)}
 		in := against(accepted, night(21))
 		in.SharedItems = c.allows
-		r, _ := check(t, in, append(accepted, answers("d", 20-c.retagged, 20)))
+		all := slices.Clone(accepted)
+		for k := range 6 {
+			added := answers(fmt.Sprint("new", k), 10, 20)
+			if k >= c.affected {
+				added = added[:10]
+			}
+			all = append(all, added)
+		}
+		r, _ := check(t, in, all)
 		if g := gate(t, r, "drift.skills"); (g.Status == quality.Failed) != c.fails {
 			t.Errorf("%+v: got %s", c, g.Text)
 		}
