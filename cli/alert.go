@@ -14,9 +14,9 @@ import (
 
 func (p *program) alertCommand() *cli.Command {
 	return &cli.Command{
-		Name: "alert", Usage: "list, acknowledge and silence alerts", HideHelp: true,
+		Name: "alert", Usage: "list, acknowledge, silence and test alerts", HideHelp: true,
 		Subcommands: []*cli.Command{
-			p.alertListCommand(), p.alertShowCommand(), p.alertAckCommand(), p.alertSilenceCommand(), p.alertSilencesCommand(),
+			p.alertListCommand(), p.alertShowCommand(), p.alertAckCommand(), p.alertSilenceCommand(), p.alertSilencesCommand(), p.alertTestCommand(),
 		},
 	}
 }
@@ -45,7 +45,7 @@ func (p *program) alertListCommand() *cli.Command {
 				return []string{a.ID, a.Rule, alertStatus(a), fmt.Sprint(a.Count), timeAgo(a.Since, now), valueOrDash(formatLabels(a.Labels)), clipText(oneLine(a.Text))}
 			})
 	})
-	c.Description = "The default alert rules are active unless the configuration file defines its own rules. To get notifications, add receivers (notification destinations). Receivers do not affect which rules are active."
+	c.Description = "The default alert rules are active unless the configuration file defines its own rules without keep_defaults. To get notifications, add receivers (notification destinations). Receivers do not affect which rules are active."
 	return c
 }
 

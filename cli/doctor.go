@@ -28,7 +28,8 @@ func (p *program) doctorCommand() *cli.Command {
 	flags := clientFlags(&cli.StringFlag{Name: "data-dir", Value: os.TempDir(), Usage: "check that the data directory `DIR` is writable and has enough free space"})
 	c := p.command("doctor", "", "check this machine and its connection to the cluster", flags, p.doctor)
 	c.Description = "On a machine with GPUs, doctor trains a few steps on each GPU and compares the weights with the CPU's.\n\n" +
-		"The exit code is 0 if no check failed, 1 if this machine failed a check, and 7 if the cluster at --addr is unreachable."
+		"Each alert condition that holds is a warning, regardless of rules, delays and acknowledgements.\n\n" +
+		"The exit code is 0 if no check failed, 1 if a check failed, for example because all workers are down, and 7 if the cluster at --addr is unreachable."
 	return c
 }
 

@@ -46,6 +46,7 @@ func (p *program) checkCluster(c *cli.Context) ([]finding, error) {
 	}
 	list := []finding{{"cluster", "ok", fmt.Sprintf("%s: leader %s, %d workers, version %s", addr, valueOrDash(s.Leader), len(nodes), s.Version)}}
 	receivers := checkReceivers(api.ReceiverErrors(ctx))
+	conditions := checkConditions(api.AlertConditions(ctx))
 	checkups, err := p.checkUpCoordinators(c)
 	if err != nil {
 		list = append(list, finding{"coordinators", "warn", fmt.Sprintf("not checked, because they cannot be listed: %v", err)})
@@ -54,7 +55,7 @@ func (p *program) checkCluster(c *cli.Context) ([]finding, error) {
 	if err != nil {
 		return nil, err
 	}
-	return slices.Concat(list, checkCoordinators(checkups), checkWorkers(nodes), receivers, checkCertificates(c.Context, token, addr)), nil
+	return slices.Concat(list, checkCoordinators(checkups), checkWorkers(nodes), receivers, checkCertificates(c.Context, token, addr), conditions), nil
 }
 
 // checkReceivers returns a warning for each error of an alert receiver. err is the error of the request that listed

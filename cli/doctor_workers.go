@@ -1,11 +1,18 @@
 package cli
 
-import "cohort/coordinator/wire"
+import (
+	"cohort/coordinator/wire"
+	"slices"
+)
 
 // checkWorkers reports the addresses of workers to which the leader cannot connect, and the suspended workers and GPUs.
+// It fails if all workers are down.
 func checkWorkers(nodes []wire.NodeView) []finding {
 	if len(nodes) == 0 {
 		return nil
+	}
+	if !slices.ContainsFunc(nodes, func(n wire.NodeView) bool { return n.Status != wire.NodeDown }) {
+		return []finding{{"workers", "bad", `all workers are down, so nothing trains or serves: start a worker, and see "cohort node list"`}}
 	}
 	var faults []string
 	for _, n := range nodes {

@@ -42,6 +42,7 @@ routes: 127.0.0.1:7074   # connects the coordinators' stream servers; default: a
 #     - {name: hook, kind: webhook, url: "https://ops.example.org/cohort"}
 #     - {name: mail, kind: email, server: "smtp.example.org:587", from: cohort@example.org,
 #        to: [ops@example.org], user: cohort, password: "file:/run/secrets/smtp"}
+#   keep_defaults: true  # the conditions that your rules do not watch keep their default rules
 #   rules:               # if omitted, every condition has a default rule
 #     - {name: broken, when: job-failed, group: [job], to: [chat]}
 #     - {name: stuck, when: stage-waiting, for: 30m, again: 4h}

@@ -42,7 +42,8 @@ func (p *program) modelLiveCommand() *cli.Command {
 
 func (p *program) printLive(r wire.LiveReport) error {
 	if len(r.Days) == 0 {
-		p.printf("There are no answers for these days yet. Answers are counted when the attempt log is sealed, after an hour or 10,000 answers.\n")
+		p.printf("There are no answers for these days yet. Live quality needs attempts that the application records through /v1/students;\n" +
+			"answers in a pipeline's source are not counted. Attempts are counted when the attempt log is sealed, after an hour or 10,000 answers.\n")
 		return nil
 	}
 	rows := make([][]string, len(r.Days))

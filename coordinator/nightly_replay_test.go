@@ -177,6 +177,8 @@ func (r *nightlyReplay) teach(answers answerBook) {
 		}
 	}
 	if newest.AUC != nil {
+		r.logf("%s: version %d predicted %d answers of %d students (%d correct) with AUC %.3f and calibration error %.3f",
+			newest.Day, newest.Version, newest.Answers, len(answers), newest.Right, *newest.AUC, *newest.Calibration)
 		r.answers += newest.Answers
 		r.weightedAUC += *newest.AUC * float64(newest.Answers)
 	}

@@ -27,6 +27,18 @@ func (c *Client) ReceiverErrors(ctx context.Context) (r []wire.ReceiverError, er
 	return r, err
 }
 
+// AlertConditions checks all alert conditions now.
+func (c *Client) AlertConditions(ctx context.Context) (r []wire.AlertCondition, err error) {
+	_, err = c.do(ctx, http.MethodGet, "/v1/alert-conditions", nil, &r)
+	return r, err
+}
+
+// TestReceivers sends a test message to every alert receiver.
+func (c *Client) TestReceivers(ctx context.Context) (r []wire.ReceiverTest, err error) {
+	_, err = c.do(ctx, http.MethodPost, "/v1/alert-receivers/test", nil, &r)
+	return r, err
+}
+
 // AckAlert acknowledges an incident in the caller's name.
 func (c *Client) AckAlert(ctx context.Context, id string, q wire.AckRequest) (r wire.SubmitReply, err error) {
 	_, err = c.do(ctx, http.MethodPost, "/v1/alerts/"+escapePath(id)+"/ack", q, &r)

@@ -1,5 +1,7 @@
 package wire
 
+import "slices"
+
 // AlertStatus is the status of an incident.
 type AlertStatus string
 
@@ -8,7 +10,12 @@ const (
 	AlertFiring       AlertStatus = "firing"
 	AlertAcknowledged AlertStatus = "acknowledged"
 	AlertResolved     AlertStatus = "resolved"
+	// AlertEvent occurs only in the notice of an event, which opens no incident.
+	AlertEvent AlertStatus = "event"
 )
+
+// EventPrefix begins the ID of an event.
+const EventPrefix = "ev-"
 
 // Alert is an incident. It covers all problems that match one rule and agree on the labels by which that rule groups,
 // until they are resolved.
@@ -21,12 +28,20 @@ type Alert struct {
 	Count    int               `json:"count"` // maximum number of problems that the incident has had at the same time
 	Since    int64             `json:"since_ms"`
 	Ended    int64             `json:"ended_ms,omitempty"`
-	Grown    int64             `json:"grown_ms,omitempty"` // when count last increased
+	Grown    int64             `json:"grown_ms,omitempty"` // when count last increased, or a subject was added
 	Notified map[string]int64  `json:"notified,omitempty"` // time of the last notification, by receiver, or by "RECEIVER ADDRESS" if the recipients of an email differ
 	Refused  map[string]int64  `json:"refused,omitempty"`  // time of the last permanently refused notification, with keys as in notified
 	By       string            `json:"by,omitempty"`       // who acknowledged it
 	Note     string            `json:"note,omitempty"`
+	// Subjects has a fingerprint of each job, node or model that the incident is about. A new subject ends the acknowledgement.
+	// It is absent below feature level 25.
+	Subjects []string `json:"subjects,omitempty"`
 	Meta
+}
+
+// Covers reports whether the incident already has all of the subjects.
+func (a *Alert) Covers(subjects []string) bool {
+	return !slices.ContainsFunc(subjects, func(s string) bool { return !slices.Contains(a.Subjects, s) })
 }
 
 // Silence suppresses the notifications of matching alerts. The alerts themselves are still raised.

@@ -31,3 +31,17 @@ type SilenceRequest struct {
 	ForMS  int64             `json:"for_ms"`
 	Reason string            `json:"reason"`
 }
+
+// AlertCondition is the current state of a condition that alert rules can watch.
+type AlertCondition struct {
+	Name    string `json:"name"`
+	Count   int    `json:"count"`          // number of problems; 0 if the condition does not hold
+	Text    string `json:"text,omitempty"` // what is wrong, and what to do
+	Watched bool   `json:"watched"`        // true if a rule watches the condition
+}
+
+// ReceiverTest is the result of sending a test message to a receiver.
+type ReceiverTest struct {
+	Receiver string `json:"receiver"`
+	Error    string `json:"error,omitempty"` // absent if the receiver has accepted the message
+}

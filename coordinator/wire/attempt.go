@@ -64,6 +64,8 @@ type AttemptsReply struct {
 	Stuck []string `json:"stuck,omitempty"`
 	// Progress is present if the request has the parameter progress=true.
 	Progress *StudentProgress `json:"progress,omitempty"`
+
+	Warning string `json:"warning,omitempty"` // why the student's history may be incomplete
 }
 
 // ServedModel identifies the model version that served a request.

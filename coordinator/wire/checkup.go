@@ -35,6 +35,8 @@ type Checkup struct {
 	LastCorruptSnapshot int64 `json:"last_corrupt_snapshot_ms,omitempty"`
 	// UnreadableAuditFiles lists the full files of the audit trail that cannot be read. They are neither archived nor removed.
 	UnreadableAuditFiles []string `json:"unreadable_audit_files,omitempty"`
+	// Mask is the fingerprint of the coordinator's mask key, or empty if it has none. Older releases omit it.
+	Mask *string `json:"mask,omitempty"`
 	// StateHash is the hash of the replicated state after the log entry StateIndex. All coordinators hash the same entry, once an hour.
 	StateHash  string `json:"state_hash,omitempty"`
 	StateIndex uint64 `json:"state_index,omitempty"`

@@ -48,6 +48,8 @@ type StudentView struct {
 	Progress *StudentProgress `json:"progress,omitempty"`
 	// Reviews lists the done skills that the student may have forgotten, the most urgent first. It needs progress=true.
 	Reviews []string `json:"reviews,omitempty"`
+
+	Warning string `json:"warning,omitempty"` // why the student's history may be incomplete
 }
 
 // StudentAnswer is an answer that a student has given.
@@ -102,6 +104,8 @@ type StudentStanding struct {
 
 	Progress *StudentProgress `json:"progress,omitempty"` // see StudentView
 	Reviews  []string         `json:"reviews,omitempty"`  // see StudentView
+
+	Warning string `json:"warning,omitempty"` // why the student's history may be incomplete
 }
 
 // NextRequest asks for a student's next question. Exactly one of Skills and Items is required. If Target, At or
@@ -150,6 +154,8 @@ type NextReply struct {
 	Finished bool `json:"finished"`
 	// Cycle lists skills that block each other: each needs the following skill, and the last needs the first.
 	Cycle []string `json:"cycle,omitempty"`
+
+	Warning string `json:"warning,omitempty"` // why the student's history may be incomplete
 }
 
 // AskedQuestion is a question with the model's prediction for it.

@@ -326,6 +326,10 @@ const (
 
 // Level 25.
 const (
+	// AlertEvents lets alert rules ask for notices of events, keep the default rules, and watch tokens and mask keys.
+	AlertEvents = 25
+	// AlertSubjects records what an incident is about, so that an acknowledgement does not cover later problems.
+	AlertSubjects = 25
 	// ChangingTables rereads a PostgreSQL table whose extracted rows have changed, and lets backfills use the stored answers.
 	ChangingTables = 25
 	// CheckedFreshness checks validate.freshness as of each run, even if the source has nothing new.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
@@ -41,6 +42,10 @@ func (t *tx) setAlert(a wire.Alert, change func(*wire.Alert)) {
 
 // markNotified records when a receiver was last notified, or last refused a notification.
 func (t *tx) markNotified(n wire.DeliveredNotice) {
+	if strings.HasPrefix(n.ID, wire.EventPrefix) && t.level() >= featurelevel.AlertEvents {
+		t.markEventNotified(n)
+		return
+	}
 	old := t.alert(n.ID)
 	if old == nil {
 		return
@@ -64,7 +69,7 @@ func withLatestTime(times map[string]int64, receiver string, at int64) map[strin
 }
 
 // putAlert stores an incident that the leader detected. It preserves the acknowledgement, which a user sets, and the
-// notification times, which markNotified sets. A resolved incident is never reopened.
+// notification times, which markNotified sets. A new subject ends the acknowledgement. A resolved incident is never reopened.
 func (t *tx) putAlert(a wire.Alert) {
 	old := t.alert(a.ID)
 	if old == nil {
@@ -78,13 +83,18 @@ func (t *tx) putAlert(a wire.Alert) {
 	if old.Status == wire.AlertResolved {
 		return
 	}
-	a.By = old.By
-	a.Note = old.Note
 	a.Notified = old.Notified
 	a.Refused = old.Refused
 	a.Since = old.Since
 	a.CreateIndex = old.CreateIndex
-	if a.Status == wire.AlertFiring {
+	a.By = old.By
+	a.Note = old.Note
+	switch {
+	case !old.Covers(a.Subjects):
+		a.Status = wire.AlertFiring
+		a.By = ""
+		a.Note = ""
+	case a.Status == wire.AlertFiring:
 		a.Status = old.Status // an acknowledged incident stays acknowledged
 	}
 	if a.Status == wire.AlertResolved {

@@ -6,17 +6,27 @@ import (
 	"slices"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/mask"
 )
 
-// HistoryStatus describes the histories that a version reads on a coordinator, or returns nil if the model has no feed. mask
+var publicMask = mask.New([]byte(mask.DefaultKey)).Fingerprint() //nolint:gochecknoglobals // only read
+
+// LacksMaskKey reports whether a model's current dataset has another mask key than the key with the given fingerprint. If
+// neither the job nor the coordinator sets a key, nobody has asked for exported histories, so no key is lacking.
+func (v *View) LacksMaskKey(model, key string) bool {
+	f, ok := v.Feed(nil, model)
+	return ok && len(f.Datasets) > 0 && f.Datasets[0].Mask != "" && f.Datasets[0].Mask != cmp.Or(key, publicMask)
+}
+
+// HistoryStatus describes the histories that a version reads on a coordinator, or returns nil if the model has no feed. key
 // is the fingerprint of the coordinator's mask key, or "" if it has none.
-func (v *View) HistoryStatus(w *Watch, version *wire.ModelVersion, mask string) *wire.HistoryStatus {
+func (v *View) HistoryStatus(w *Watch, version *wire.ModelVersion, key string) *wire.HistoryStatus {
 	f, ok := v.Feed(w, version.Model)
 	if !ok || !version.HasWeights() {
 		return nil
 	}
 	isReadable := func(d wire.FedDataset) bool {
-		return d.HasOnlyAttempts() || (mask != "" && cmp.Or(d.Mask, mask) == mask)
+		return d.HasOnlyAttempts() || (key != "" && cmp.Or(d.Mask, key) == key)
 	}
 	choices := f.DatasetsOf(version)
 	if own, ok := v.ownDatasetOf(version); ok {

@@ -62,8 +62,9 @@ const (
 
 	tableResolutions = "item_resolutions"
 
-	tableReceiverErrors = "receiver_errors"
-	tableFeeds          = "feeds"
+	tableReceiverErrors  = "receiver_errors"
+	tableFeeds           = "feeds"
+	tableEventDeliveries = "event_deliveries"
 
 	tableWaits  = "waits"       // derived from the stages, so not in snapshots
 	tablePacked = "packed_jobs" // snapshots store the packed records in their original tables
@@ -149,6 +150,7 @@ func snapshotTables() []table {
 		newTable[wire.ReceiverError](tableReceiverErrors,
 			newIndex("id", true, func(e *wire.ReceiverError) []byte { return textKey(e.Receiver, e.Recipient) })),
 		newTable[wire.Feed](tableFeeds, newIndex("id", true, func(f *wire.Feed) []byte { return textKey(f.Model) })),
+		newTable[eventDelivery](tableEventDeliveries, newIndex("id", true, func(d *eventDelivery) []byte { return textKey(d.ID) })),
 	}
 }
 

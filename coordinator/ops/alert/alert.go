@@ -57,9 +57,10 @@ type problem struct {
 	key    string // unique among the problems of one alert condition
 	labels map[string]string
 	text   string
-	todo   string // what the operator should do
-	item   string // the item with a wrong answer key, if any; summarizeWrongKeys then supplies text and todo
-	since  int64  // start time in Unix milliseconds; if 0, the time at which the problem was first seen is used
+	todo   string   // what the operator should do
+	item   string   // the item with a wrong answer key, if any; summarizeWrongKeys then supplies text and todo
+	parts  []string // the things that the problem is about, if there are several; see subjectsOf
+	since  int64    // start time in Unix milliseconds; if 0, the time at which the problem was first seen is used
 }
 
 // Evaluate compares the problems that exist now with the open incidents, and returns the
@@ -100,8 +101,10 @@ type evaluator struct {
 // has seen that problem for less than For.
 func (d *evaluator) applyRule(r jobfile.AlertRule, open map[string]*wire.Alert) {
 	groups := map[string][]problem{} // by group key: the problems that have lasted for r.For; a group with none has an empty entry
+	present := map[string][]problem{}
 	for _, f := range d.problemsOf(r, len(open) > 0) {
 		key := groupOf(r, f.labels)
+		present[key] = append(present[key], f)
 		lasting := groups[key]
 		if d.since(r.When, f)+r.ForMS() <= d.Now {
 			lasting = append(lasting, f)
@@ -110,7 +113,7 @@ func (d *evaluator) applyRule(r jobfile.AlertRule, open map[string]*wire.Alert) 
 	}
 	for _, key := range slices.Sorted(maps.Keys(groups)) {
 		if lasting := groups[key]; len(lasting) > 0 {
-			d.openOrUpdate(r, key, lasting, open[key])
+			d.openOrUpdate(r, key, lasting, d.subjectsFor(open[key], lasting, present[key]), open[key])
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(open)) {
@@ -144,24 +147,25 @@ func (d *evaluator) since(when string, f problem) int64 {
 }
 
 // openOrUpdate opens an incident, or updates the open one if its problems have changed.
-func (d *evaluator) openOrUpdate(r jobfile.AlertRule, key string, problems []problem, open *wire.Alert) {
+func (d *evaluator) openOrUpdate(r jobfile.AlertRule, key string, problems []problem, subjects []string, open *wire.Alert) {
 	text := describeProblems(problems)
 	labels := sharedLabels(problems)
 	if open == nil {
 		d.out.Changes = append(d.out.Changes, wire.Alert{
 			ID: incidentID(r.Name, key, d.Now), Rule: r.Name, Labels: labels, Status: wire.AlertFiring, Text: text,
-			Count: len(problems), Since: d.Now,
+			Count: len(problems), Since: d.Now, Subjects: subjects,
 		})
 		return
 	}
-	if open.Text == text && open.Count >= len(problems) && maps.Equal(open.Labels, labels) {
+	if open.Text == text && open.Count >= len(problems) && maps.Equal(open.Labels, labels) && slices.Equal(open.Subjects, subjects) {
 		return
 	}
 	a := *open
 	a.Text = text
 	a.Labels = labels
-	if len(problems) > a.Count {
-		a.Count = len(problems)
+	a.Subjects = subjects
+	if len(problems) > a.Count || !open.Covers(subjects) {
+		a.Count = max(a.Count, len(problems))
 		a.Grown = afterNotices(d.Now, open)
 	}
 	d.out.Changes = append(d.out.Changes, a)
@@ -242,6 +246,9 @@ func joinFirst(texts []string) string {
 
 // View is the subset of state.View that is needed to find problems.
 type View interface {
+	Level() int
+	Tokens(w *state.Watch) []*wire.Token
+	LacksMaskKey(model, key string) bool
 	Jobs(w *state.Watch, limit int) []*wire.Job
 	Job(w *state.Watch, id string) (*wire.Job, bool)
 	JobsNamed(w *state.Watch, name string, limit int) []*wire.Job

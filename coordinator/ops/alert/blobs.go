@@ -11,7 +11,7 @@ import (
 func findLostBlobs(in Input, add func(string, problem)) {
 	if lost := in.View.LostBlobs(); lost.Count > 0 {
 		add(jobfile.WhenBlobLost, problem{
-			key: "blobs", text: "no coordinator has a good copy of " + lost.Describe(),
+			key: "blobs", parts: []string{lost.Describe()}, text: "no coordinator has a good copy of " + lost.Describe(),
 			todo: "Repair from a backup with \"cohort operator verify --from WHERE\". If no backup has the blob, see \"cohort operator write-off --help\"",
 		})
 	}

@@ -23,7 +23,7 @@ func findOverdueErasures(in Input, delay int64, isOpen bool) []problem {
 		return nil
 	}
 	return []problem{{
-		key: "erasure", since: deadline, text: "an erasure is overdue: " + joinFirst(blockers),
+		key: "erasure", parts: blockers, since: deadline, text: "an erasure is overdue: " + joinFirst(blockers),
 		todo: "See the remaining work with \"cohort student forgotten\"",
 	}}
 }

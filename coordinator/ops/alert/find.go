@@ -2,6 +2,7 @@ package alert
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -40,6 +41,8 @@ func findProblems(in Input) map[string][]problem {
 	findLostCoordinators(in, add)
 	findFullDisks(in, add)
 	findExpiringCertificates(in, add)
+	findExpiringTokens(in, add)
+	findMissingMaskKeys(in, add)
 	findPanics(in, add)
 	findOverload(in, add)
 	findDiskFaults(in, add)
@@ -77,7 +80,6 @@ func findFailedJobs(in Input, add func(string, problem)) {
 // recentJobs returns the cluster's newest jobs, and the newest jobs of each schedule, which other jobs may have displaced. Jobs
 // with the same name are listed newest first.
 func recentJobs(v View) []*wire.Job {
-	const perSchedule = 2 // the newest run may be in progress
 	jobs := v.Jobs(nil, maxJobs)
 	if len(jobs) < maxJobs {
 		return jobs
@@ -87,13 +89,25 @@ func recentJobs(v View) []*wire.Job {
 		listed[j.ID] = true
 	}
 	for _, s := range v.Schedules(nil) {
-		for _, j := range v.JobsNamed(nil, s.Name, perSchedule) {
+		for _, j := range sinceLastRegularRun(v, s.Name) {
 			if !listed[j.ID] {
 				jobs = append(jobs, j)
 			}
 		}
 	}
 	return jobs
+}
+
+// sinceLastRegularRun returns the newest jobs with a name, back to the last regular run that has succeeded or failed.
+func sinceLastRegularRun(v View, name string) []*wire.Job {
+	const usual = 2 // the newest run may be in progress
+	isDecisive := func(j *wire.Job) bool { return (j.Status == wire.Done || j.Status == wire.Failed) && v.IsRegularRun(j) }
+	jobs := v.JobsNamed(nil, name, usual)
+	if slices.ContainsFunc(jobs, isDecisive) {
+		return jobs
+	}
+	jobs = v.JobsNamed(nil, name, 0)
+	return jobs[:slices.IndexFunc(jobs, isDecisive)+1]
 }
 
 // addFailedJob adds a problem for a failed job. The cause of the failure determines the alert condition. It adds

@@ -14,9 +14,10 @@ type Kind string
 // The kinds of notice.
 const (
 	Fired    Kind = "firing"   // the incident has opened
-	Grew     Kind = "grown"    // the incident has more problems than at the last notice
+	Grew     Kind = "grown"    // the incident has new problems since the last notice
 	Reminded Kind = "reminder" // the incident is still open
 	Resolved Kind = "resolved" // the incident has ended
+	Happened Kind = "event"    // an event has happened; there is no incident
 )
 
 // Notice is a message about one incident to one receiver.
@@ -53,6 +54,7 @@ const (
 // DueInput holds the arguments of Due.
 type DueInput struct {
 	Open, Ended []*wire.Alert
+	Events      []*wire.Alert
 	Silences    []*wire.Silence
 	Rules       []jobfile.AlertRule
 	Receivers   []string
@@ -65,7 +67,7 @@ type DueInput struct {
 // receiver gets its own notice, because a mail server may accept some recipients and defer others.
 func Due(m DueInput) []Notice {
 	var due []Notice
-	for _, a := range slices.Concat(m.Open, m.Ended) {
+	for _, a := range slices.Concat(m.Open, m.Ended, m.Events) {
 		rule, ok := ruleNamed(m.Rules, a.Rule)
 		silent := slices.ContainsFunc(m.Silences, func(s *wire.Silence) bool { return s.Holds(a, m.Now) })
 		for _, r := range m.Receivers {
@@ -91,7 +93,7 @@ func (m DueInput) dueAtReceiver(a *wire.Alert, rule jobfile.AlertRule, receiver 
 		if !ok {
 			continue
 		}
-		n := Notice{Receiver: receiver, Kind: kind, Alert: *a, After: notified, At: max(m.Now, a.Grown, a.Ended), Held: silent && kind == Resolved}
+		n := Notice{Receiver: receiver, Kind: kind, Alert: *a, After: notified, At: max(m.Now, a.Grown, a.Ended), Held: silent}
 		if recipient != "" {
 			n.Recipients = []string{recipient}
 		}
@@ -122,6 +124,9 @@ func ruleNamed(rules []jobfile.AlertRule, name string) (jobfile.AlertRule, bool)
 // dueKind returns the kind of notice that is due for an incident, if any. notified is when the receiver was last
 // notified of the incident, or 0 if never.
 func (m DueInput) dueKind(a *wire.Alert, rule jobfile.AlertRule, notified int64, silent bool) (Kind, bool) {
+	if a.Status == wire.AlertEvent {
+		return Happened, notified == 0
+	}
 	if a.Status == wire.AlertResolved {
 		// An incident that was never announced needs no notice if it ended within Gather or was acknowledged.
 		brief := notified == 0 && (a.Ended-a.Since < GroupWait.Milliseconds() || a.By != "")

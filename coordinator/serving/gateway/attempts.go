@@ -92,6 +92,9 @@ func (g *Gateway) respondToAttempts(
 			response = &modelResponse{}
 		}
 	}
+	if response.timeline != nil {
+		reply.Warning = response.timeline.warning
+	}
 	reply.Stuck = selected.stuckSkills(response)
 	if withProgress && response.student != nil {
 		reply.Progress, err = response.progress()

@@ -87,6 +87,7 @@ func (g *Gateway) encodeStanding(
 	}
 
 	standing.Answers = response.timeline.end()
+	standing.Warning = response.timeline.warning
 	standing.Next = response.next
 	standing.Beyond = response.Beyond
 	standing.BeyondSkills = response.BeyondSkills

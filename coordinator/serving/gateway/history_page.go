@@ -24,6 +24,7 @@ func (g *Gateway) writeView(w http.ResponseWriter, view *wire.StudentView, respo
 	view.Answers = seen.end()
 	view.FromData = seen.joined.FromData()
 	view.Older = begin
+	view.Warning = seen.warning
 
 	g.markDegraded(w)
 	type viewWithHistory struct {

@@ -56,6 +56,7 @@ func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 
 	reply := query.Choose(student, response.student, predictions, at)
 	reply.Model = response.model
+	reply.Warning = response.timeline.warning
 	reply.Beyond = response.isBeyond(reply.Next)
 	if response.model.Version != 0 {
 		setVersionHeaders(w, response.model.Name, response.model.Version)

@@ -17,7 +17,8 @@ import (
 // place of an attempt is its index among the attempts alone.
 type timeline struct {
 	*attempts.Recorded
-	joined history.Joined
+	joined  history.Joined
+	warning string // why answers may be missing
 }
 
 // timelineOf returns a student's answers as a version of a model sees them.
@@ -28,6 +29,9 @@ func (g *Gateway) timelineOf(ctx context.Context, model string, version int, rec
 	}
 	t := &timeline{Recorded: recorded}
 	v := g.State.Read()
+	if v.LacksMaskKey(model, g.TrainingData.Fingerprint()) {
+		t.warning = "the coordinator lacks the mask key of the model's dataset, so exported answers are missing or outdated"
+	}
 	if g.TrainingData != nil && !hidesTrainingData(v, recorded) {
 		past, err := g.TrainingData.Find(ctx, model, version, recorded.Student)
 		if err != nil {

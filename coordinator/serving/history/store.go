@@ -109,3 +109,11 @@ func (s *Store) Misses() uint64 {
 	}
 	return s.misses.Load()
 }
+
+// Fingerprint returns the fingerprint of the mask key. It is empty for a nil Store.
+func (s *Store) Fingerprint() string {
+	if s == nil {
+		return ""
+	}
+	return s.fingerprint
+}

@@ -62,6 +62,7 @@ type Service struct {
 	stacks    stackCache
 	reports   reportCache
 	wrongKeys wrongKeyCache
+	days      dayCache
 }
 
 // trainedQuestions holds the item sums that training stored with a model's weights.

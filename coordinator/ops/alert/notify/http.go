@@ -19,7 +19,7 @@ import (
 // or a lost response, a webhook may receive the same message twice.
 type Message struct {
 	Version  int        `json:"version"` // version of the message format; always 1
-	Kind     alert.Kind `json:"kind"`    // firing, grown, reminder, resolved
+	Kind     alert.Kind `json:"kind"`    // firing, grown, reminder, resolved, event
 	Receiver string     `json:"receiver"`
 	Alert    wire.Alert `json:"alert"`
 }

@@ -91,6 +91,9 @@ func noticeHeadline(n alert.Notice) string {
 // noticeLines returns the body of a notice: what is wrong, since when, and what to do.
 func noticeLines(n alert.Notice) []string {
 	a := n.Alert
+	if n.Kind == alert.Happened {
+		return []string{a.Text, "", "at " + formatTime(a.Since)}
+	}
 	lines := []string{a.Text, "", "since " + formatTime(a.Since)}
 	if n.Kind == alert.Resolved {
 		lines = append(lines, "resolved at "+formatTime(a.Ended))

@@ -3,6 +3,8 @@ package watch
 import (
 	"context"
 	"slices"
+	"strings"
+	"time"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/ops/alert"
@@ -23,6 +25,10 @@ func (w *watcher) notify(ctx context.Context, v *state.View, now int64) {
 	var uncommitted []wire.DeliveredNotice
 	for _, n := range settled {
 		a, ok := v.Alert(nil, n.ID)
+		if strings.HasPrefix(n.ID, wire.EventPrefix) {
+			a = &wire.Alert{Notified: v.EventDeliveries(n.ID)}
+			ok = true
+		}
 		switch {
 		case !ok || max(a.Notified[n.Receiver], a.Refused[n.Receiver]) >= n.At:
 			w.notifier.Stored(n)
@@ -39,7 +45,7 @@ func (w *watcher) notify(ctx context.Context, v *state.View, now int64) {
 func (w *watcher) dueNotices(v *state.View, settled []wire.DeliveredNotice, now int64) []alert.Notice {
 	in := alert.DueInput{
 		Open: v.OpenAlerts(nil), Ended: v.ResolvedAlerts(nil, maxResolved), Silences: v.Silences(nil), Rules: w.settings.Rules,
-		Recipients: map[string][]string{}, Told: map[string]map[string]int64{}, Now: now,
+		Recipients: map[string][]string{}, Told: map[string]map[string]int64{}, Now: now, Events: w.recentEvents(v, now),
 	}
 	for _, r := range w.settings.Receivers {
 		in.Receivers = append(in.Receivers, r.Name)
@@ -53,6 +59,22 @@ func (w *watcher) dueNotices(v *state.View, settled []wire.DeliveredNotice, now 
 	}
 	paused := pausedReceivers(v.ReceiverErrors(nil), now)
 	return slices.DeleteFunc(alert.Due(in), func(n alert.Notice) bool { return paused[n.Receiver] && !n.Held })
+}
+
+// eventInterval is how often the leader looks for events, which reads every model's history.
+const eventInterval = 5 * time.Second
+
+// recentEvents returns the recent events with their deliveries.
+func (w *watcher) recentEvents(v *state.View, now int64) (events []*wire.Alert) {
+	if time.Since(w.eventsAt) >= eventInterval {
+		w.events = alert.Events(v, w.settings.Rules, now)
+		w.eventsAt = time.Now()
+	}
+	for _, e := range w.events {
+		e.Notified = v.EventDeliveries(e.ID)
+		events = append(events, &e)
+	}
+	return events
 }
 
 // pausedReceivers returns the receivers whose Retry-After has not passed, so that a new leader honours it too. It ignores

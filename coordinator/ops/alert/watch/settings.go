@@ -35,6 +35,13 @@ func checkSettings(text string, level int) error {
 		jobfile.WhenWorkerSuspended: featurelevel.WorkerHealth,
 		jobfile.WhenErasureOverdue:  featurelevel.SafeRetraining,
 		jobfile.WhenSkipped:         featurelevel.SkipAlerts,
+		jobfile.WhenTokenExpiring:   featurelevel.AlertEvents,
+		jobfile.WhenMaskKey:         featurelevel.AlertEvents,
+		jobfile.WhenRunFinished:     featurelevel.AlertEvents,
+		jobfile.WhenPromoted:        featurelevel.AlertEvents,
+	}
+	if written.KeepDefaults && level < featurelevel.AlertEvents {
+		return service.Conflict("keep_defaults cannot be set until the cluster upgrade is finished: see \"cohort operator upgrade status\"")
 	}
 	for _, r := range written.Rules {
 		if level < levels[r.When] {

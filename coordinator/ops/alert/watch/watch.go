@@ -41,19 +41,27 @@ type Config struct {
 	// Settings calls f with the current settings, and again after each change, until ctx ends. The context of f is
 	// cancelled when ctx ends or the settings change.
 	Settings func(ctx context.Context, f func(ctx context.Context, settings Settings))
+
+	shared *shared // set by New
 }
 
 // New returns the alerting service with its routes and its background task.
 func New(c Config) service.Service {
+	c.shared = &shared{}
+	c.shared.file.Store(&Settings{})
 	return service.Service{
 		Run: []func(context.Context){func(ctx context.Context) {
 			c.Settings(ctx, func(ctx context.Context, settings Settings) {
+				c.shared.file.Store(&settings)
 				for ctx.Err() == nil {
 					runWatcher(ctx, c, settings)
 				}
 			})
 		}},
 		Routes: []route.Route{
+			route.OnLeader("GET /v1/alert-conditions", route.Readers, route.NoBody(c.listConditions),
+				"Check all alert conditions now, regardless of rules, delays and acknowledgements"),
+			route.OnLeader("POST /v1/alert-receivers/test", route.Operators, route.NoBody(c.testReceivers), "Send a test message to every alert receiver"),
 			route.OnLeader("GET /v1/alert-settings", route.Admin, route.NoBody(c.getSettings),
 				"Get the alert settings that override the coordinators' configuration files"),
 			route.OnLeader("PUT /v1/alert-settings", route.Admin, route.JSON(c.putSettings), "Set the alert settings (rules and receivers)"),
@@ -76,6 +84,9 @@ type watcher struct {
 	asked    time.Time                // when the health reports were last fetched
 	checkups map[string]wire.Checkup  // latest health reports, by coordinator ID
 	offsets  map[string]time.Duration // see alert.Facts.ClockOffsets
+
+	events   []wire.Alert // see recentEvents
+	eventsAt time.Time
 
 	pausedUntil time.Time // addModelFacts is not called until then, because it has panicked
 	backoff     panics.Backoff
@@ -144,6 +155,7 @@ func (w *watcher) countLeaderChanges(now time.Time) {
 	for len(w.changes) > 0 && now.UnixMilli()-w.changes[0] > alert.FlapWindow.Milliseconds() {
 		w.changes = w.changes[1:]
 	}
+	w.shared.leaderChanges.Store(int64(len(w.changes)))
 }
 
 // evaluate evaluates the rules, and proposes the resulting changes to incidents. now is in Unix milliseconds.
@@ -165,7 +177,7 @@ func (w *watcher) evaluate(ctx context.Context, v *state.View, now int64) {
 // counts as late, if the cluster is empty or its feature level is too low to record backups.
 func (w *watcher) facts(ctx context.Context, v *state.View) alert.Facts {
 	f := alert.Facts{
-		LeaderChanges: len(w.changes), Coordinators: w.Coordinators(), Checkups: w.checkups, ClockOffsets: w.offsets, Machines: map[string]*wire.MachineUse{},
+		LeaderChanges: int(w.shared.leaderChanges.Load()), Coordinators: w.Coordinators(), Checkups: w.checkups, ClockOffsets: w.offsets, Machines: map[string]*wire.MachineUse{},
 		Live: map[string]wire.LiveStats{}, BlockingVersions: placement.BlockingVersions(v),
 	}
 	for _, n := range v.Nodes(nil) {

@@ -1,0 +1,43 @@
+package alert
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
+)
+
+// subjectsOf returns sorted fingerprints of what the problems are about. The runs of a schedule are one subject, so that an
+// acknowledgement also covers its next failure.
+func subjectsOf(problems []problem) (subjects []string) {
+	for _, f := range problems {
+		names := []string{f.key}
+		switch {
+		case f.parts != nil:
+			names = f.parts
+		case f.labels["run"] != "":
+			names[0] = f.labels["job"] + "/" + f.labels["schedule"]
+		}
+		for _, name := range names {
+			sum := sha256.Sum256([]byte(name))
+			subjects = append(subjects, hex.EncodeToString(sum[:6]))
+		}
+	}
+	slices.Sort(subjects)
+	return slices.Compact(subjects)
+}
+
+// subjectsFor returns the value of an incident's Subjects. A known subject stays while it is present, although a new leader
+// restarts its delay. open may be nil.
+func (d *evaluator) subjectsFor(open *wire.Alert, lasting, present []problem) []string {
+	if d.View.Level() < featurelevel.AlertSubjects {
+		return nil
+	}
+	counted := subjectsOf(lasting)
+	if open != nil {
+		counted = slices.Concat(counted, open.Subjects)
+	}
+	return slices.DeleteFunc(subjectsOf(present), func(s string) bool { return !slices.Contains(counted, s) })
+}
