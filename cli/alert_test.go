@@ -80,6 +80,14 @@ func TestAlert_FiresNotifiesWebhookAndIsAcknowledged(t *testing.T) {
 	if o := run("doctor", "--data-dir", dir); !regexp.MustCompile(`receivers +warn .*picky: `+refusal).MatchString(o.out) || strings.Contains(o.out, "hunter2") {
 		t.Errorf("got %+v, want a warning without the URL", o)
 	}
+	if o := run("doctor", "--data-dir", dir); !regexp.MustCompile(`(?s)no-workers +warn.*rules +warn .*job-failed`).MatchString(o.out) || o.code != 0 {
+		t.Errorf("got %+v, want warnings of the acknowledged condition and of the missing rules", o)
+	}
+	if o := run("alert", "test"); o.code != 1 || !regexp.MustCompile(`hook +delivered\s+picky +`+refusal).MatchString(o.out) {
+		t.Errorf("got %+v, want one delivery and one refusal", o)
+	} else if text := <-told; !strings.Contains(text, "test message") {
+		t.Errorf("got %s, want a test message", text)
+	}
 	scrape(t, "http://"+http+"/metrics", `cohort_alert_receiver_failing{error="`+refusal+`",receiver="picky",recipient=""} 1`)
 	for _, part := range []string{"acknowledged", "ann", "on it", "told hook  ", "refused by picky  ", "last error of picky  ", "cohort node undrain NODE"} {
 		if o := run("alert", "show", a.ID); !strings.Contains(o.out, part) {

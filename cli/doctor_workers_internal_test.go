@@ -26,3 +26,13 @@ func TestCheckWorkers_WarnsOfSuspensions(t *testing.T) {
 		t.Errorf("got the status %q, want suspended", got)
 	}
 }
+
+func TestCheckWorkers_FailsOnlyIfAllAreDown(t *testing.T) {
+	t.Parallel()
+	for status, want := range map[wire.NodeStatus]string{wire.NodeDown: "bad", wire.NodeReady: "ok"} {
+		nodes := []wire.NodeView{{Node: wire.Node{Status: wire.NodeDown}}, {Node: wire.Node{Status: status}}}
+		if got := checkWorkers(nodes)[0].Status; got != want {
+			t.Errorf("the second worker is %s: got %s, want %s", status, got, want)
+		}
+	}
+}

@@ -242,6 +242,31 @@ var conditions = map[string]func(s *troubled) (end func()){
 			s.must(s.api.Undrain(s.t.Context(), "w1"))
 		}
 	},
+	jobfile.WhenTokenExpiring: func(s *troubled) func() {
+		now := time.Now()
+		token := wire.Token{ID: "quiz", Role: wire.AccessApp, Hash: strings.Repeat("a", 64), Created: now.AddDate(0, 0, -80).UnixMilli(), Expires: now.AddDate(0, 0, 10).UnixMilli()}
+		_, err := s.coordinators[s.leader()].Propose(s.t.Context(), wire.CmdPutToken, wire.PutToken{Token: token})
+		s.must(err)
+		return func() {
+			_, err := s.coordinators[s.leader()].Propose(s.t.Context(), wire.CmdDeleteToken, wire.DeleteToken{ID: token.ID})
+			s.must(err)
+		}
+	},
+	jobfile.WhenMaskKey: func(s *troubled) func() {
+		const deployed = "register: {model: latin, promote: true}\ngates: {auc: 0.1, accuracy: 0.1, improvement: 0}\ndeploy: {replicas: 1}"
+		s.submit(s.pipeline(simulate.Config{Students: 60, Skills: 4, Answers: 10, Seed: 5}, deployed))
+		configure := s.configure
+		restartWith := func(key string) {
+			s.configure = func(c *coordinator.Config) {
+				configure(c)
+				c.MaskKey = []byte(key)
+			}
+			s.stopCoordinator("c3", false)
+			s.startCoordinator("c3")
+		}
+		restartWith("another key than that of the job")
+		return func() { restartWith("") }
+	},
 	jobfile.WhenCertificateEnds: func(s *troubled) func() {
 		s.certificate.Store(time.Now().Add(wire.CertificateNotice / 2).Unix())
 		return func() { s.certificate.Store(time.Now().Add(2 * wire.CertificateNotice).Unix()) }

@@ -140,7 +140,10 @@ func TestRollback_RequiresBetterVersionAndCanBeRepeated(t *testing.T) {
 		w.runTutor(api, tutorLog(false), "mastered: {right: 0.7}\ngates: {auc: 0, accuracy: 0}") // trains the same weights as version 1
 		w.awaitTutor(api, 2)
 		for student := range 25 {
-			w.sendAnswers(api, fmt.Sprint("strong ", student), 6, true)
+			w.sendAnswers(api, fmt.Sprint("strong ", student), 9, true)
+		}
+		if _, err := api.SealAttempts(t.Context(), 0); err != nil {
+			t.Fatal(err)
 		}
 		w.await("a drift alert", time.Minute, func() bool { return len(w.openAlerts(jobfile.WhenDrift)) == 1 })
 		waited := time.Now().Add(2 * time.Minute)

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"cohort/coordinator/cluster/consensus"
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/jobfile/templates"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/host"
@@ -71,6 +72,7 @@ type nightlyReplay struct {
 	*school
 	nodes yearSimulation
 
+	isBroken    bool // the application sends wrong outcomes, so runs may fail and alerts may fire
 	trainings   int
 	maxVersions int
 	answers     int64         // that count for the live AUC
@@ -106,7 +108,8 @@ func startNightlyReplay(t *testing.T, job string) *nightlyReplay {
 	r.hold.stages = map[string]string{}
 	r.simCluster = &simCluster{
 		t: t, ids: []string{"c1"}, cores: 1, configure: r.setUpCoordinator, configureWorker: r.setUpWorker,
-		cut: consensus.Snapshots{Every: 5 * time.Second, After: 200, Keep: 50},
+		cut:   consensus.Snapshots{Every: 5 * time.Second, After: 200, Keep: 50},
+		rules: []jobfile.AlertRule{{Name: jobfile.WhenDrift, When: jobfile.WhenDrift, Group: []string{"model"}}},
 	}
 	r.nodes.simCluster = startSimCluster(r.simCluster, 1)
 	r.api = r.adminClient(r.addrs...)
@@ -134,6 +137,9 @@ func (r *nightlyReplay) passDay(day time.Time, answers answerBook) {
 	}
 
 	sleep(time.Until(night) - time.Millisecond)
+	if text := r.liveAlert(); text != "" && !r.isBroken {
+		r.t.Errorf("%s: got the alert %q", day.Format(time.DateOnly), text)
+	}
 	before := host.CPUTime()
 	job := r.awaitRun(night)
 	cost := host.CPUTime() - before
@@ -146,6 +152,16 @@ func (r *nightlyReplay) passDay(day time.Time, answers answerBook) {
 	r.maxVersions = max(r.maxVersions, len(r.view().Versions(nil, "algebra")))
 	_, err := r.api.Clean(r.t.Context(), wire.CleanRequest{}) // the nodes are stopped during most hourly passes
 	r.must(err)
+}
+
+// liveAlert returns the text of the open alert on live quality, or "".
+func (r *nightlyReplay) liveAlert() string {
+	for _, a := range r.view().OpenAlerts(nil) {
+		if a.Labels["model"] != "" {
+			return a.Text
+		}
+	}
+	return ""
 }
 
 // teach records answers, and adds the live AUC of the version that serves them.
@@ -192,7 +208,7 @@ func (r *nightlyReplay) awaitRun(at time.Time) wire.JobView {
 		job, _ = r.view().Job(nil, s.Run)
 		return job != nil && job.At >= at.UnixMilli() && job.Status.Final()
 	})
-	if job.Status != wire.Done {
+	if job.Status != wire.Done && !r.isBroken {
 		r.t.Errorf("%s is %s (%s), want done", job.ID, job.Status, job.Reason)
 	}
 	return r.status(r.api, job.ID)

@@ -80,7 +80,7 @@ func (n *Node) openServices() {
 		questions.Declare().Named("questions"),
 		watch.New(watch.Config{
 			Core: core, Term: n.consensus.Term, Leads: n.leader.Leads, Coordinators: n.members.List, Machine: n.leader.Machine,
-			Live: n.live().Live, WrongKeys: questions.WrongKeys,
+			Live: questions.RecentDays, WrongKeys: questions.WrongKeys,
 			CheckUp:  n.checkUpAt,
 			Settings: n.runWithAlertSettings,
 		}).Named("alerts"),

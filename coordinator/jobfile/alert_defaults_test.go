@@ -29,3 +29,16 @@ func TestParseAlerts_CustomRulesNeedNoReceiver(t *testing.T) {
 		t.Errorf("rules (-want +got):\n%s", d)
 	}
 }
+
+func TestKeepDefaults_ReplacesOnlyWatchedConditions(t *testing.T) {
+	t.Parallel()
+	spec, err := jobfile.ParseAlerts("alerts", []byte("alerts: {keep_defaults: true, rules: [{name: own, when: job-failed}]}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := jobfile.DefaultAlertRules()
+	want[0].Name = "own"
+	if d := cmp.Diff(want, spec.Filled().Rules); d != "" {
+		t.Errorf("rules (-want +got):\n%s", d)
+	}
+}

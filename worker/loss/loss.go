@@ -37,9 +37,9 @@ func (c Counter) Count(ctx context.Context, oldID, newID string) (none wire.Lost
 		return none, ErrOtherMask
 	}
 
-	l := tally{Counter: c}
+	run := comparison{Counter: c}
 	if c.Erased != nil {
-		if l.erased, err = c.Erased(ctx); err != nil {
+		if run.erased, err = c.Erased(ctx); err != nil {
 			return none, err
 		}
 	}
@@ -47,37 +47,37 @@ func (c Counter) Count(ctx context.Context, oldID, newID string) (none wire.Lost
 		if old.Parts[part].Hash == updated.Parts[part].Hash {
 			continue
 		}
-		if err := l.comparePart(ctx, old, updated, part); err != nil {
+		if err := run.comparePart(ctx, old, updated, part); err != nil {
 			return none, err
 		}
 	}
-	return l.lost, nil
+	return run.lost, nil
 }
 
-// tally is a comparison in progress.
-type tally struct {
+// comparison holds the count so far.
+type comparison struct {
 	Counter
 	erased dataplane.Forgotten // may be nil
 	lost   wire.LostHistory
 }
 
 // comparePart compares one part of two datasets. A student is in the same part of both.
-func (l *tally) comparePart(ctx context.Context, old, updated *lake.Manifest, part int) error {
-	before, err := l.readPart(ctx, old, part)
+func (c *comparison) comparePart(ctx context.Context, old, updated *lake.Manifest, part int) error {
+	before, err := c.readPart(ctx, old, part)
 	if err != nil {
 		return err
 	}
-	after, err := l.readPart(ctx, updated, part)
+	after, err := c.readPart(ctx, updated, part)
 	if err != nil {
 		return err
 	}
 	for student, history := range before {
 		lost := countLost(history, after[student])
-		if lost == 0 || (l.erased != nil && l.erased.FindMasked(old.Mask, student) != "") {
+		if lost == 0 || (c.erased != nil && c.erased.FindMasked(old.Mask, student) != "") {
 			continue
 		}
-		l.lost.Students++
-		l.lost.Answers += int64(lost)
+		c.lost.Students++
+		c.lost.Answers += int64(lost)
 	}
 	return nil
 }
@@ -90,11 +90,11 @@ type pastAnswer struct {
 }
 
 // readPart returns each student's answers, oldest first. An answer with several skills counts once.
-func (l *tally) readPart(ctx context.Context, m *lake.Manifest, part int) (map[string][]pastAnswer, error) {
+func (c *comparison) readPart(ctx context.Context, m *lake.Manifest, part int) (map[string][]pastAnswer, error) {
 	histories := map[string][]pastAnswer{}
 	var counted lake.Timeline
-	err := m.ReadPart(ctx, l.Blobs, part, func(e dataplane.Event) error {
-		if l.Ignores != nil && l.Ignores(&e) {
+	err := m.ReadPart(ctx, c.Blobs, part, func(e dataplane.Event) error {
+		if c.Ignores != nil && c.Ignores(&e) {
 			return nil
 		}
 		earlier := counted.Answers

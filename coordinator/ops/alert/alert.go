@@ -28,7 +28,7 @@ type Facts struct {
 	ClockOffsets map[string]time.Duration    // how far each coordinator's clock is ahead of this coordinator's, by ID
 	Machines     map[string]*wire.MachineUse // resource usage of each worker, by ID
 	WrongKeys    map[string][]string         // items that probably have a wrong answer key, by model
-	Live         map[string]wire.LiveStats   // by model: live statistics of the candidate version (see wire.Deployment.Trial)
+	Live         map[string][]wire.LiveDay   // the last week's daily figures, by model
 
 	BlockingVersions []wire.BlockingVersion // model versions that block an erasure
 }

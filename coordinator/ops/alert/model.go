@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"cohort/coordinator/jobfile"
-	"cohort/coordinator/scheduler/shadow"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -24,12 +23,11 @@ func findDeploymentProblems(in Input, add func(string, problem)) {
 				todo: fmt.Sprintf("The previous version is serving. See which threshold was exceeded with \"cohort deploy status %s\"", d.Model),
 			})
 		}
-		if s := in.Facts.Live[d.Model]; hasDrifted(d, s) {
+		if day := findBadDay(in.Facts.Live[d.Model]); day != "" {
 			add(jobfile.WhenDrift, problem{
 				key: "model/" + d.Model, labels: labels,
-				text: fmt.Sprintf("the live answers of model %s differ from the predictions of version %d by more than %.3g on average; "+
-					"the previous version is not clearly better, so nothing was rolled back", d.Model, s.Version, d.Spec.Calibration),
-				todo: fmt.Sprintf("Check how the app grades answers. Watch \"cohort model live %s\", and retrain if it lasts", d.Model),
+				text: fmt.Sprintf("model %s has predicted the recorded attempts of %s hardly better than chance, or worse", d.Model, day),
+				todo: fmt.Sprintf("Check whether the application sends wrong outcomes, and see \"cohort model live %s\"", d.Model),
 			})
 		}
 		for _, item := range in.Facts.WrongKeys[d.Model] {
@@ -71,17 +69,4 @@ func lacksImprovement(v View, job string) bool {
 		return len(failed) > 0 && !slices.ContainsFunc(failed, func(g wire.GateResult) bool { return g.Name != "improvement" })
 	}
 	return false
-}
-
-// hasDrifted reports whether the live data has drifted: a new version's calibration error exceeds the deployment's
-// threshold, but the previous version is not clearly better. Harder questions and a new class also bias the predictions,
-// but the version then still ranks the answers better than chance.
-func hasDrifted(d *wire.Deployment, s wire.LiveStats) bool {
-	const minAnswers = 100
-	const chanceAUC = 0.5
-	if s.AUC != nil && *s.AUC > chanceAUC {
-		return false
-	}
-	threshold := d.Spec.Calibration
-	return threshold > 0 && s.Answers >= minAnswers && s.Calibration() > threshold && shadow.Worse(s.Comparison, threshold) == ""
 }

@@ -88,7 +88,7 @@ func TestNotices_SkipRemindersForAcknowledgedIncident(t *testing.T) {
 	w.told("chat firing", "mail firing")
 	id := w.s.Read().OpenAlerts(nil)[0].ID
 	w.must(wire.CmdAckAlert, wire.AckAlert{ID: id, By: "ann"})
-	w.fail("b")
+	w.run(wire.Job{ID: "a-again", Name: "a"}, stagekind.Noop, wire.CauseFatal, "broken")
 	w.after(2 * time.Hour)
 	w.told()
 	a, _ := w.s.Read().Alert(nil, id)

@@ -36,7 +36,7 @@ type Config struct {
 	Coordinators func() []wire.Coordinator
 	CheckUp      func(ctx context.Context, addr string) (wire.Checkup, error) // fetches the health report of the coordinator at an HTTP address
 	Machine      func(worker string) *wire.MachineUse                         // returns a worker's resource usage, or nil if it is unknown
-	Live         func(model string) map[int]wire.LiveStats                    // returns a model's live statistics by version; may be nil
+	Live         func(context.Context, *state.View) map[string][]wire.LiveDay // returns alert.Facts.Live
 	WrongKeys    func(context.Context) map[string][]string                    // returns the items whose answer key is probably wrong, by model; may be nil
 	// Settings calls f with the current settings, and again after each change, until ctx ends. The context of f is
 	// cancelled when ctx ends or the settings change.
@@ -178,7 +178,7 @@ func (w *watcher) evaluate(ctx context.Context, v *state.View, now int64) {
 func (w *watcher) facts(ctx context.Context, v *state.View) alert.Facts {
 	f := alert.Facts{
 		LeaderChanges: int(w.shared.leaderChanges.Load()), Coordinators: w.Coordinators(), Checkups: w.checkups, ClockOffsets: w.offsets, Machines: map[string]*wire.MachineUse{},
-		Live: map[string]wire.LiveStats{}, BlockingVersions: placement.BlockingVersions(v),
+		BlockingVersions: placement.BlockingVersions(v),
 	}
 	for _, n := range v.Nodes(nil) {
 		if n.Status != wire.NodeDown {
@@ -198,11 +198,7 @@ func (w *watcher) facts(ctx context.Context, v *state.View) alert.Facts {
 
 // addModelFacts adds the live statistics and the wrong answer keys of the deployed models.
 func (w *watcher) addModelFacts(ctx context.Context, v *state.View, f *alert.Facts) {
-	for _, d := range v.Deployments(nil) {
-		if candidate, _ := d.Trial(); candidate != 0 && w.Live != nil {
-			f.Live[d.Model] = w.Live(d.Model)[candidate]
-		}
-	}
+	f.Live = w.Live(ctx, v)
 	if w.WrongKeys != nil {
 		f.WrongKeys = w.WrongKeys(ctx)
 	}

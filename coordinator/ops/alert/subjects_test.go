@@ -1,0 +1,87 @@
+package alert_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"cohort/coordinator/ops/alert"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+// acknowledge marks the only open incident as notified and acknowledged.
+func (w *world) acknowledge() {
+	id := w.s.Read().OpenAlerts(nil)[0].ID
+	w.must(wire.CmdPutAlerts, wire.PutAlerts{Told: []wire.DeliveredNotice{{ID: id, Receiver: "chat", At: w.now}}})
+	w.must(wire.CmdAckAlert, wire.AckAlert{ID: id, By: "operator"})
+}
+
+func (w *world) expectNotices(what string, want int) {
+	w.t.Helper()
+	w.look()
+	w.after(alert.GroupInterval)
+	due := alert.Due(alert.DueInput{Open: w.s.Read().OpenAlerts(nil), Rules: w.rules, Receivers: []string{"chat"}, Now: w.now})
+	if len(due) != want {
+		w.t.Errorf("%s: got the notices %+v, want %d", what, due, want)
+	}
+}
+
+func TestAcknowledgement_CoversOnlyKnownJobs(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.node("w1")
+	w.run(wire.Job{ID: "a-1", Name: "a", Role: wire.Experiment}, stagekind.Noop, wire.CauseFatal, "broken")
+	w.look()
+	w.acknowledge()
+	w.run(wire.Job{ID: "a-2", Name: "a", Schedule: "a"}, stagekind.Noop, wire.CauseFatal, "broken")
+	w.expectNotices("the schedule fails after an experiment", 1)
+	w.acknowledge()
+	w.run(wire.Job{ID: "a-3", Name: "a", Schedule: "a"}, stagekind.Noop, wire.CauseFatal, "broken")
+	w.expectNotices("the schedule fails again", 0)
+}
+
+func TestAcknowledgement_CoversOnlyKnownNodes(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	for _, id := range []string{"w1", "w2", "w3"} {
+		w.node(id)
+	}
+	w.down("w2", "its lease expired")
+	w.look()
+	w.after(time.Minute)
+	w.acknowledge()
+	w.seen = nil
+	w.expectNotices("a new leader", 0)
+	w.down("w3", "its lease expired")
+	w.must(wire.CmdRegisterNode, wire.RegisterNode{Node: wire.Node{ID: "w2", Session: "next", Role: wire.RoleWorker}})
+	w.expectNotices("another worker takes the place of the first", 1)
+}
+
+func TestTokenExpiring_IgnoresTokensThatAreMeantToExpire(t *testing.T) {
+	t.Parallel()
+	const day = 24 * time.Hour
+	w := newWorld(t)
+	w.node("w1")
+	end := w.now + (90 * day).Milliseconds()
+	for k, token := range []wire.Token{
+		{Role: wire.AccessApp, Created: w.now, Expires: end},
+		{Role: wire.AccessApp, Created: w.now},
+		{Role: wire.AccessAdmin, Created: w.now, Expires: end, By: "login"},
+		{Role: wire.AccessNode, Created: w.now, Expires: end},
+		{Role: wire.AccessAdmin, Created: end - day.Milliseconds(), Expires: end},
+	} {
+		token.ID = fmt.Sprint(k)
+		token.Hash = fmt.Sprintf("%064d", k)
+		w.must(wire.CmdPutToken, wire.PutToken{Token: token})
+	}
+	w.after(75 * day)
+	w.expect()
+	w.after(day)
+	w.acknowledge()
+	w.after(14 * day)
+	w.expect("token-expiring map[] 1")
+	w.expectNotices("the expiry", 1)
+	w.after(7 * day)
+	w.expect()
+}
