@@ -84,6 +84,11 @@ func (p *program) signIn(c *cli.Context, addrs []string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if authority != "" { // the previous login may name a CA that has been rotated since
+		if authority, err = newestAuthority(c, api); err != nil {
+			return "", err
+		}
+	}
 	q := signin.Request{
 		Issuer: info.Issuer, ClientID: info.ClientID, Scopes: info.Scopes, CA: info.CA, Device: c.Bool("device"),
 		Browser: signin.FindBrowser(func(name string) string { return p.env[name] }), Out: p.err.w,

@@ -4,17 +4,15 @@ import (
 	"fmt"
 	"strings"
 
-	"cohort/coordinator/auth/access"
 	"cohort/coordinator/auth/pki"
 	"cohort/dataplane/storage/secret"
 )
 
 // initialJoinToken resolves a node's join token. If the node already has a certificate, a missing token is not an
-// error, because operators may remove the secret after the node has joined. Such a node gets "", unless the token is a
-// static token, with which it could join again.
+// error, because operators may remove the secret after the node has joined.
 func (p *program) initialJoinToken(path, reference, dir string) (string, error) {
 	token, err := p.nodeSecret(path, "join_token", reference)
-	if pki.Exists(dir) && (err != nil || !access.IsStatic(token)) {
+	if err != nil && pki.Exists(dir) {
 		return "", nil //nolint:nilerr // the node has joined, so the secret may be missing
 	}
 	return token, err

@@ -75,12 +75,12 @@ func (p *program) caRotateCommand() *cli.Command {
 		if p.format == "json" {
 			return p.printJSON(r)
 		}
-		p.inform("nodes will have new certificates within a minute; replace tokens that were issued under the previous CA by %s",
+		p.inform("nodes will have new certificates within a minute; they trust the previous CA until %s, and tokens stay valid",
 			formatMinute(time.Now().Add(grace).UnixMilli()))
 		return nil
 	})
 	c.Description = `The cluster stays available during the rotation. A node that is offline for longer than --grace
-needs a new join token. Users and applications need new tokens from "cohort token create" before
-the grace period ends. If a key was stolen, use --grace 10m.`
+needs a new join token. Tokens and logins stay valid. If a key was stolen, use --grace 10m, and
+replace all tokens, because a client trusts the CA that its token names.`
 	return c
 }

@@ -100,18 +100,23 @@ func (p *program) createToken(c *cli.Context, t wire.Token) error {
 }
 
 func newToken(c *cli.Context, api *client.Client, t wire.Token) (text, id string, err error) {
-	ca, err := api.Authorities(c.Context)
+	authority, err := newestAuthority(c, api)
 	if err != nil {
 		return "", "", err
-	}
-	authority := ""
-	if len(ca.Authorities) > 0 {
-		authority = ca.Authorities[0].ID
 	}
 	secret := access.NewSecret()
 	t.Hash = access.HashSecret(secret)
 	r, err := api.CreateToken(c.Context, t)
 	return access.FormatToken(secret, authority), r.ID, err
+}
+
+// newestAuthority returns the ID of the CA that new tokens name, or "" if the cluster has no CA.
+func newestAuthority(c *cli.Context, api *client.Client) (string, error) {
+	ca, err := api.Authorities(c.Context)
+	if err != nil || len(ca.Authorities) == 0 {
+		return "", err
+	}
+	return ca.Authorities[0].ID, nil
 }
 
 // parseLifetime parses a duration, and also accepts a number of days, such as 90d. 0 means no expiry.

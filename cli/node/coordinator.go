@@ -26,6 +26,7 @@ import (
 	"cohort/coordinator/ops/alert/notify"
 	"cohort/coordinator/ops/audit"
 	"cohort/coordinator/ops/backup"
+	"cohort/coordinator/ops/keys"
 	"cohort/coordinator/service/admission"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
@@ -280,11 +281,22 @@ func (w *wiring) serveAPIOverTLS(config *coordinator.Config) {
 }
 
 // joinByTLS opens the coordinator's credentials. A joining coordinator gets its certificate before it starts anything
-// else. A bootstrapping coordinator creates the certificate authority later, once it is the leader.
+// else. A bootstrapping coordinator creates the certificate authority later, once it is the leader. An expired
+// certificate is renewed from the data directory, or else with the join token.
 func (w *wiring) joinByTLS(ctx context.Context) (protection, error) {
 	p, err := openProtection(w.TLS, w.DataDir, w.keys, wire.RoleCoordinator, w.ID, hostsOf(w.HTTP, w.Advertise, w.TLS.Names), w.Logger)
-	if err != nil || len(w.Join) == 0 || (p.plain && w.TLS.JoinToken == "") {
+	if err != nil {
 		return p, err
+	}
+	if err := keys.RenewFromDisk(p.credentials, w.DataDir, w.keys, w.Logger); err != nil {
+		if len(w.Join) == 0 && p.credentials.Expired(time.Now()) {
+			return p, fmt.Errorf("the certificate has expired and cannot be renewed: %w; set join and join_token, "+
+				"or run \"cohort operator recover\" if there is no other coordinator", err)
+		}
+		w.Logger.Warn("the certificate could not be renewed from the data directory", "error", err)
+	}
+	if len(w.Join) == 0 || p.needsNoCertificate(w.TLS) {
+		return p, nil
 	}
 	return p, p.obtainCertificate(ctx, w.TLS, w.Join, w.Logger)
 }

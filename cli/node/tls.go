@@ -39,7 +39,7 @@ type TLS struct {
 
 	PlainAPI bool // a coordinator's API also accepts connections without TLS, and requires tokens on them
 
-	JoinToken string // used to obtain a joining node's first certificate
+	JoinToken string // used to obtain a joining node's first certificate, and to replace an expired certificate
 }
 
 // Validate returns all errors in the settings.
@@ -102,20 +102,38 @@ func (p protection) gossip(c *gossip.Config) *gossip.Config {
 	return c
 }
 
-// obtainCertificate gets a joining node's first certificate. It retries indefinitely, because the coordinators may
+// needsNoCertificate reports whether a node may start without asking for a certificate, as during a migration to TLS.
+func (p protection) needsNoCertificate(t TLS) bool {
+	return p.plain && t.JoinToken == "" && !p.credentials.Expired(time.Now())
+}
+
+// obtainCertificate gets a certificate with the join token, unless the node has a certificate that has not expired.
+func (p protection) obtainCertificate(ctx context.Context, t TLS, coordinators []string, log *slog.Logger) error {
+	problem := "this node has no certificate yet"
+	if p.credentials.Expired(time.Now()) {
+		problem = "the certificate of this node expired on " + p.credentials.Expiry().Format(time.DateOnly)
+	} else if p.credentials.AuthorityID() != "" {
+		return nil
+	}
+	const advice = `create a token with "cohort operator join-token" and set join_token in the configuration file`
+	if t.JoinToken == "" {
+		return fmt.Errorf("%s: %s", problem, advice)
+	}
+	err := p.keepJoining(ctx, t, coordinators, log)
+	if reply, ok := errors.AsType[*wire.Error](err); ok && reply.Code == wire.CodeUnauthenticated {
+		return fmt.Errorf("%s, and %w: %s", problem, err, advice)
+	}
+	return err
+}
+
+// keepJoining requests a certificate with the join token. It retries indefinitely, because the coordinators may
 // start later. It does not retry if they reject the request.
 //
 // With tls.mode set to "both", a node with a static token tries only once, and starts without a certificate if that
 // fails. Waiting could block a migration to TLS, because the cluster may create its certificate authority (CA) only
 // after this node has restarted. Once there is a CA, a coordinator signs its own certificate, and a worker gets one in
 // keepCertificateRenewed.
-func (p protection) obtainCertificate(ctx context.Context, t TLS, coordinators []string, log *slog.Logger) error {
-	if p.credentials.AuthorityID() != "" {
-		return nil
-	}
-	if t.JoinToken == "" {
-		return errors.New("this node has no certificate yet: create a token with \"cohort operator join-token\" and set join_token in the configuration file")
-	}
+func (p protection) keepJoining(ctx context.Context, t TLS, coordinators []string, log *slog.Logger) error {
 	if !access.IsStatic(t.JoinToken) && !access.IsIssued(t.JoinToken) {
 		return fmt.Errorf("join_token is neither a token from \"cohort operator join-token\" nor a static token of at least %d characters", access.MinStaticTokenLength)
 	}
@@ -168,8 +186,8 @@ func (p protection) keepCertificateRenewed(ctx context.Context, api *client.Clie
 		if err == nil && len(ca.Authorities) > 0 && p.credentials.Due(ca.Authorities, time.Now()) {
 			err = p.credentials.Renew(ctx, api.Certificate)
 		}
-		if err != nil && isStatic && p.hasOutdatedCA(ctx, t.JoinToken, coordinators) {
-			log.Warn("the coordinators have another certificate authority; joining again with the static token")
+		if err != nil && isStatic && (p.credentials.Expired(time.Now()) || p.hasOutdatedCA(ctx, t.JoinToken, coordinators)) {
+			log.Warn("the certificate has expired, or the coordinators have another certificate authority; joining again with the static token")
 			err = p.join(ctx, t.JoinToken, coordinators)
 		}
 		if err != nil && ctx.Err() == nil {

@@ -173,7 +173,7 @@ func (c *Worker) joinByTLS(ctx context.Context, disk *atrest.Keyring) (err error
 	if c.protection, err = openProtection(c.TLS, c.DataDir, disk, wire.RoleWorker, c.ID, hostsOf(c.Listen, "", c.TLS.Names), c.Logger); err != nil {
 		return err
 	}
-	if c.protection.plain && c.TLS.JoinToken == "" {
+	if c.protection.needsNoCertificate(c.TLS) {
 		return nil
 	}
 	err = c.protection.obtainCertificate(ctx, c.TLS, c.Coordinators, c.Logger)

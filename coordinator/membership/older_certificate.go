@@ -56,7 +56,7 @@ func (n *Node) useOlderCertificate(ctx context.Context, addrs []string, token, a
 	if err != nil {
 		return err
 	}
-	if !older.Trusts(authority) {
+	if !older.Trusts(authority) || older.Expired(time.Now()) {
 		api := client.New(addrs, client.Options{Token: token, Authority: authority})
 		defer api.Close()
 		if err := older.Renew(ctx, api.Certificate); err != nil {

@@ -334,6 +334,8 @@ const (
 	CurrentDatasets = 25
 	// NewerModels promotes a model with newer data or rules unless it is worse, and requires evidence to leave the starter.
 	NewerModels = 25
+	// RetiredAuthorities keeps the certificates of CAs whose grace period has ended, so that tokens outlive any number of rotations.
+	RetiredAuthorities = 25
 	// SharedItems makes the drift check allow for items that occur under several skills.
 	SharedItems = 25
 	// SparedVersions protects a version that a running job is about to deploy. Keys that cannot change a model, such as

@@ -29,7 +29,7 @@ func VerifyChain(certs []*x509.Certificate, roots *x509.CertPool, host string, n
 // ErrOtherAuthority means that a server's certificate is signed neither by the CA in the token nor by a CA that this
 // machine trusts.
 var ErrOtherAuthority = errors.New("the server's certificate is not signed by the certificate authority (CA) in the token: " +
-	"either this is a different cluster, or its CA was rotated; log in with a new token. If a proxy terminates TLS, this machine must trust its certificate")
+	"either this is a different cluster, or its CA was replaced; log in with a new token. If a proxy terminates TLS, this machine must trust its certificate")
 
 // Dial connects to a cluster over TLS. The server's certificate must be valid for the host of addr. It must be signed
 // by the CA whose ID is authority, or by a CA that this machine trusts.
@@ -38,12 +38,17 @@ func Dial(ctx context.Context, dialer *net.Dialer, network, addr, authority stri
 	if err != nil {
 		return nil, err
 	}
-	d := tls.Dialer{NetDialer: dialer, Config: &tls.Config{
+	d := tls.Dialer{NetDialer: dialer, Config: ClientConfig(host, authority)}
+	return d.DialContext(ctx, network, addr)
+}
+
+// ClientConfig returns the TLS configuration with which Dial connects to a host.
+func ClientConfig(host, authority string) *tls.Config {
+	return &tls.Config{
 		MinVersion: tls.VersionTLS12, ServerName: host, NextProtos: []string{"http/1.1"},
 		InsecureSkipVerify: true, //nolint:gosec // VerifyConnection checks the chain against the pinned CA hash
 		VerifyConnection:   func(s tls.ConnectionState) error { return verifyServer(s.PeerCertificates, host, authority) },
-	}}
-	return d.DialContext(ctx, network, addr)
+	}
 }
 
 func verifyServer(certs []*x509.Certificate, host, authority string) error {

@@ -63,7 +63,7 @@ type identity struct {
 
 // Open reads the credentials in the data directory dir, where they need not exist yet. If dir is empty, the credentials
 // are kept in memory. The disk argument holds the keys that encrypt the file, and hosts lists the names and addresses
-// at which users reach the node.
+// at which users reach the node. The certificate may have expired; see Expired.
 func Open(dir string, disk atrest.Keys, role wire.Role, id string, hosts []string, log *slog.Logger) (*Credentials, error) {
 	c := &Credentials{disk: disk, role: role, id: id, hosts: hosts, keys: keyring.New(), log: log, ready: make(chan struct{})}
 	if dir == "" {
@@ -91,10 +91,6 @@ func Open(dir string, disk atrest.Keys, role wire.Role, id string, hosts []strin
 	}
 	if err := c.use(s); err != nil {
 		return nil, fmt.Errorf("%s: %w", c.path, err)
-	}
-	if now := time.Now(); now.After(c.current.leaf.NotAfter) {
-		return nil, fmt.Errorf("the certificate of %s %s expired on %s: delete %s and join again with a new token (cohort operator join-token)",
-			role, id, c.current.leaf.NotAfter.Format(time.DateOnly), c.path)
 	}
 	return c, nil
 }
@@ -145,7 +141,13 @@ func (c *Credentials) Expiry() time.Time {
 	return time.Time{}
 }
 
-// Trusts reports whether the credentials include the CA with the given ID.
+// Expired reports whether the node has a certificate that has expired. Every peer rejects such a certificate.
+func (c *Credentials) Expired(now time.Time) bool {
+	i := c.currentIdentity()
+	return i != nil && now.After(i.leaf.NotAfter)
+}
+
+// Trusts reports whether the credentials include the CA with the given ID, even if its grace period has ended.
 func (c *Credentials) Trusts(authority string) bool {
 	i := c.currentIdentity()
 	return i != nil && slices.ContainsFunc(i.Authorities, func(a wire.Authority) bool { return a.ID == authority })
@@ -167,6 +169,29 @@ func (c *Credentials) Renew(ctx context.Context, issue func(context.Context, wir
 		return err
 	}
 	return c.Accept(key, reply)
+}
+
+// SignOwn renews a coordinator's certificate if that is due. The argument lists all CAs in the state, newest first.
+//
+// The chain includes the CAs whose grace period has ended, so that a client whose token names such a CA can follow the
+// cross-certificates to the newest CA. The node itself does not trust those CAs.
+func (c *Credentials) SignOwn(all []wire.Authority, now time.Time) error {
+	if !c.Due(all, now) {
+		return nil
+	}
+	q, key, err := c.Request()
+	if err != nil {
+		return err
+	}
+	cert, err := Issue(all[0], q, now)
+	if err != nil {
+		return err
+	}
+	chain := slices.Clone(all)
+	for k := range chain {
+		chain[k].Key = nil
+	}
+	return c.Accept(key, wire.CertificateReply{Cert: cert, Authorities: chain})
 }
 
 // Request generates a new key. It returns a certificate request and the private key.
@@ -252,8 +277,9 @@ const (
 )
 
 // setGossipKeys installs the gossip keys of the given CAs, which are ordered newest first. Messages are encrypted with
-// the newest key that every node should have by now; see keyHandover.
+// the newest key that every node should have by now; see keyHandover. A key is dropped when its CA's grace period ends.
 func (c *Credentials) setGossipKeys(authorities []wire.Authority, now time.Time) error {
+	authorities = Public(authorities, now)
 	var all [][]byte
 	var primary wire.Authority
 	for k, a := range authorities {

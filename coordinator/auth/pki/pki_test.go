@@ -252,6 +252,34 @@ func TestCARotation_KeepsNodesConnected(t *testing.T) {
 	}
 }
 
+func TestSignOwn_PresentsRetiredCAsWithoutTrustingThem(t *testing.T) {
+	oldest := newAuthority(t, nil)
+	stale := node(t, wire.RoleWorker, "w1", oldest)
+	all := []wire.Authority{oldest}
+	for range 20 {
+		all[0].Until = time.Now().Add(-time.Second).UnixMilli()
+		all = append([]wire.Authority{newAuthority(t, &all[0])}, all...)
+	}
+	c := open(t, wire.RoleCoordinator, "c1")
+	if err := c.SignOwn(all, time.Now()); err != nil {
+		t.Fatal(err)
+	}
+	addr := echo(t, c.PublicServer(nil), false)
+	user := &tls.Dialer{Config: access.ClientConfig("127.0.0.1", oldest.ID)}
+	if err := ask(t, user.DialContext, addr); err != nil {
+		t.Errorf("a client whose token names the oldest CA: %v", err)
+	}
+	if err := ask(t, dialer(node(t, wire.RoleWorker, "w2", all...), false, wire.RoleCoordinator), addr); err != nil {
+		t.Errorf("a worker of the newest CA: %v", err)
+	}
+	if ask(t, dialer(stale, false, wire.RoleCoordinator), addr) == nil {
+		t.Error("a certificate from a retired CA was accepted")
+	}
+	if got := len(c.GossipKeys().All()); got != 1 {
+		t.Errorf("got %d gossip keys, want only the newest", got)
+	}
+}
+
 // The primary gossip key changes only once every node has the new key. The old key is dropped together with its CA.
 func TestGossipKeys_FollowCARotation(t *testing.T) {
 	first := newAuthority(t, nil)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // expiredTokenLife is how long an expired token stays listed, in milliseconds. Every login creates a token, so expired
@@ -48,7 +49,7 @@ func (t *tx) deleteToken(c wire.DeleteToken) (string, *wire.Error) {
 // putAuthority adds a certificate authority (CA). It rejects the command unless c.After names the newest stored CA and
 // the new CA starts later. For the first CA, c.After must be empty.
 //
-// Earlier CAs are deleted if they expired before the new CA starts. The others expire at c.Until at the latest. An
+// Earlier CAs are retired if they expired before the new CA starts. The others expire at c.Until at the latest. An
 // Until of 0 in a stored CA means that it has no expiry time.
 func (t *tx) putAuthority(c wire.PutAuthority) (string, *wire.Error) {
 	added := c.Authority
@@ -66,7 +67,7 @@ func (t *tx) putAuthority(c wire.PutAuthority) (string, *wire.Error) {
 		hasExpired := old.Until != 0 && old.Until < added.Since
 		expiresTooLate := old.Until == 0 || old.Until > c.Until
 		if hasExpired {
-			t.remove(tableAuthorities, old)
+			t.retireAuthority(old)
 		} else if expiresTooLate {
 			shortened := *old
 			shortened.Until = c.Until
@@ -75,6 +76,18 @@ func (t *tx) putAuthority(c wire.PutAuthority) (string, *wire.Error) {
 	}
 	t.put(tableAuthorities, &added)
 	return added.ID, nil
+}
+
+// retireAuthority deletes the keys of a CA. Its certificates stay, because they link older tokens to the newest CA.
+func (t *tx) retireAuthority(a *wire.Authority) {
+	if t.level() < featurelevel.RetiredAuthorities {
+		t.remove(tableAuthorities, a)
+		return
+	}
+	retired := *a
+	retired.Key = nil
+	retired.Gossip = nil
+	t.put(tableAuthorities, &retired)
 }
 
 // Tokens lists the tokens.

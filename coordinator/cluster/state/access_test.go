@@ -4,9 +4,12 @@ import (
 	"bytes"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // applyAt applies a command at a time in milliseconds, and returns its outcome.
@@ -90,5 +93,24 @@ func TestWriteRestored_KeepsCurrentTokensInsteadOfBackedUpTokens(t *testing.T) {
 	}
 	if all := restored.Read().Tokens(nil); len(all) != 1 || all[0].Name != "admin" {
 		t.Errorf("%+v", all)
+	}
+}
+
+func TestPutAuthority_KeepsRetiredCertificatesFromFeatureLevel(t *testing.T) {
+	for level, want := range map[int][]wire.Authority{
+		featurelevel.RetiredAuthorities - 1: {},
+		featurelevel.RetiredAuthorities:     {{ID: "a", Cert: []byte("cert"), Cross: []byte("cross"), Since: 10, Until: 21}},
+	} {
+		s := newLogAt(t, level).s
+		previous := ""
+		for k, id := range []string{"a", "b", "c"} {
+			now := int64(10 * (k + 1))
+			a := wire.Authority{ID: id, Cert: []byte("cert"), Cross: []byte("cross"), Key: []byte("key"), Gossip: []byte("key"), Since: now}
+			applyAt(t, s, now, wire.CmdPutAuthority, wire.PutAuthority{Authority: a, After: previous, Until: now + 1})
+			previous = id
+		}
+		if diff := cmp.Diff(want, s.Read().Authorities(nil)[2:]); diff != "" {
+			t.Errorf("retired CAs at level %d (-want +got):\n%s", level, diff)
+		}
 	}
 }

@@ -2,11 +2,17 @@ package keys
 
 import (
 	"context"
+	"errors"
+	"log/slog"
+	"path/filepath"
+	"slices"
 	"time"
 
 	"cohort/coordinator/auth/pki"
+	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/atrest"
 	"cohort/dataplane/support/sleep"
 )
 
@@ -24,7 +30,7 @@ func (s *Service) maintainCertificate(ctx context.Context) {
 		}
 		on := &state.Watch{}
 		if all := s.State.Read().Authorities(on); len(all) > 0 {
-			if err := s.renewCertificate(all, time.Now()); err != nil {
+			if err := s.Credentials.SignOwn(all, time.Now()); err != nil {
 				s.Log.Warn("the certificate could not be renewed", "error", err)
 			}
 		}
@@ -34,21 +40,25 @@ func (s *Service) maintainCertificate(ctx context.Context) {
 	}
 }
 
-// renewCertificate issues a new certificate for this node if renewal is due.
-func (s *Service) renewCertificate(all []wire.Authority, now time.Time) error {
-	trusted := pki.Public(all, now)
-	if !s.Credentials.Due(trusted, now) {
+// RenewFromDisk renews the certificate of a coordinator that has not started yet, if the certificate has expired or is
+// about to. Raft applies the log only once there is a quorum, which needs valid certificates. RenewFromDisk therefore
+// reads the CA from the Raft files in the data directory.
+func RenewFromDisk(c *pki.Credentials, dataDir string, disk *atrest.Keyring, log *slog.Logger) error {
+	if !c.Expired(time.Now().Add(wire.CertificateNotice)) {
 		return nil
 	}
-	q, key, err := s.Credentials.Request()
+	stored, err := consensus.OpenSurvivor(filepath.Join(dataDir, "raft"), false, disk, log)
 	if err != nil {
 		return err
 	}
-	cert, err := pki.Issue(all[0], q, now)
-	if err != nil {
+	all := stored.State.Read().Authorities(nil)
+	if err := stored.Close(); err != nil {
 		return err
 	}
-	return s.Credentials.Accept(key, wire.CertificateReply{Cert: cert, Authorities: trusted})
+	if !slices.ContainsFunc(all, func(a wire.Authority) bool { return a.ID == c.AuthorityID() }) {
+		return errors.New("the Raft log does not contain the certificate authority (CA) that signed the certificate")
+	}
+	return c.SignOwn(all, time.Now())
 }
 
 // publishAuthority creates the cluster's first CA and the first admin's token, unless they exist. Only the leader of a
