@@ -150,6 +150,7 @@ func (n *Node) renewOnce(ctx context.Context, session string) (gone bool, err er
 			t.lease.extend(sent.Add(length))
 		}
 	}
+	n.followMembership(reply)
 	n.followErasure(ctx, reply.Erased, revoked)
 	if n.mustRegisterAgain(reply.Level) {
 		n.register(ctx, session)

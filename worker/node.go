@@ -247,13 +247,7 @@ func (n *Node) applyRegistration(reply wire.RegisterReply) {
 	n.viewIndex = max(n.viewIndex, reply.Index)
 	n.featureLevel = reply.Level
 	n.gossipClient.setCoordinators(reply.Gossip)
-	if n.streamURL != reply.Stream && n.cfg.Stream == nil {
-		n.streamURL = reply.Stream
-		if n.ownStream != nil {
-			n.ownStream.Close()
-			n.ownStream = nil
-		}
-	}
+	n.setStreamURL(reply.Stream)
 	if reply.LeaseMS > 0 {
 		n.leaseTerm = time.Duration(reply.LeaseMS) * time.Millisecond
 	}
@@ -261,6 +255,30 @@ func (n *Node) applyRegistration(reply wire.RegisterReply) {
 	case <-n.ready:
 	default:
 		close(n.ready)
+	}
+}
+
+// followMembership applies the coordinators' addresses from a lease renewal.
+func (n *Node) followMembership(reply wire.RenewReply) {
+	if len(reply.Coordinators) == 0 { // the leader runs an older release
+		return
+	}
+	if n.cfg.SetCoordinators != nil {
+		n.cfg.SetCoordinators(reply.Coordinators)
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.setStreamURL(reply.Stream)
+}
+
+// setStreamURL closes the stream connection if the URL has changed, so that the next task dials again. The caller holds mu.
+func (n *Node) setStreamURL(url string) {
+	if n.streamURL != url && n.cfg.Stream == nil {
+		n.streamURL = url
+		if n.ownStream != nil {
+			n.ownStream.Close()
+			n.ownStream = nil
+		}
 	}
 }
 

@@ -92,6 +92,8 @@ type Config struct {
 	// ListCoordinators returns the current coordinators. The worker calls it while no coordinator is in its gossip
 	// pool. If it is nil, the worker knows only the addresses from its last registration.
 	ListCoordinators func(ctx context.Context) ([]wire.Coordinator, error)
+	// SetCoordinators receives the coordinators' API addresses after each lease renewal. It may be nil.
+	SetCoordinators func(addrs []string)
 }
 
 // Listen opens a listener, and returns it with the address at which other nodes reach it.

@@ -5,7 +5,6 @@ package chaos
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"net"
 	"os"
@@ -104,11 +103,11 @@ func (l Layout) worker(id string, k int, coordinators []string) (string, error) 
 
 // proxy starts a proxy in front of a node and returns the proxy's address.
 func (l Layout) proxy(node, target string, caller proxy.Caller) (string, error) {
-	at, err := (&net.ListenConfig{}).Listen(context.Background(), "tcp", "127.0.0.1:0")
+	at, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
 		return "", fmt.Errorf("start the proxy for %s: %w", node, err)
 	}
-	l.Net.Serve(at, node, target, caller)
+	l.Net.Serve(memberHider{at}, node, target, caller)
 	return at.Addr().String(), nil
 }
 

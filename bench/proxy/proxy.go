@@ -141,7 +141,7 @@ func (n *Network) forward(from net.Conn, caller, node, target string) {
 
 // resetConnection closes a connection with a TCP reset, so that the other end notices immediately.
 func resetConnection(c net.Conn) {
-	if t, ok := c.(*net.TCPConn); ok {
+	if t, ok := c.(interface{ SetLinger(sec int) error }); ok {
 		_ = t.SetLinger(0) // fails only if the connection is already closed
 	}
 	_ = c.Close()

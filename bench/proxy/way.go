@@ -71,7 +71,7 @@ func (w *forwarder) write(ctx context.Context) error {
 	if err := w.link.awaitDelivery(ctx, time.Now()); err != nil { // like data, the EOF must wait while the link is cut
 		return err
 	}
-	if t, ok := w.to.(*net.TCPConn); ok {
+	if t, ok := w.to.(interface{ CloseWrite() error }); ok {
 		return t.CloseWrite()
 	}
 	return nil

@@ -257,7 +257,7 @@ func TestFillAddresses_WaitsForCoordinatorNames(t *testing.T) {
 		Coordinators: []string{"c1.cohort.test:7070"}, Listen: "0.0.0.0:7075", Serve: "0.0.0.0:7076", Gossip: "0.0.0.0:7072",
 		Logger: slog.New(slog.DiscardHandler), resolver: lateDNS("c1.cohort.test"),
 	}
-	if err := w.fillAddresses(t.Context(), true); err != nil {
+	if err := w.fillAddresses(t.Context(), w.Coordinators, true); err != nil {
 		t.Fatal(err)
 	}
 	for advertise, want := range map[string]string{"": "127.0.0.1:7075", "w1": "w1:7075", "fd00::5": "[fd00::5]:7075", "proxy:1": "proxy:1"} {

@@ -14,7 +14,8 @@ type WorkerFile struct {
 	ID string `yaml:"id"`
 	// DataDir is the directory in which the worker stores its data. It is required.
 	DataDir string `yaml:"data_dir"`
-	// Coordinators lists the `http` addresses of the coordinators, as `HOST:PORT` or URL. It is required.
+	// Coordinators lists the `http` addresses of the coordinators, as `HOST:PORT` or URL. It is required. The addresses are
+	// seeds: the worker learns the other coordinators from the cluster, and remembers them across restarts.
 	Coordinators []string `yaml:"coordinators"`
 	// Listen is the listen address and port for other workers during distributed training. The value `own` selects a free
 	// port on the address at which other nodes reach this machine.

@@ -22,7 +22,7 @@ func serveMetrics(l net.Listener, node *worker.Node, c Worker) *http.Server {
 	var profiles http.Handler = http.HandlerFunc(serveProfile)
 	if p := c.protection; p.credentials != nil {
 		l = pki.Listen(l, p.credentials.PublicServer(nil), p.plain)
-		guard := &scrapeGuard{coordinators: c.Coordinators, credentials: p.credentials}
+		guard := &scrapeGuard{coordinators: c.known, credentials: p.credentials}
 		handler = guard.wrap(handler)
 		profiles = guard.requireAdmin(profiles)
 	}

@@ -85,11 +85,11 @@ func (c *Worker) needsRoute() bool {
 
 // fillAddresses replaces each OwnAddress with a real address. It waits for a route to the coordinators if the worker
 // needs one.
-func (c *Worker) fillAddresses(ctx context.Context, open bool) (err error) {
+func (c *Worker) fillAddresses(ctx context.Context, coordinators []string, open bool) (err error) {
 	if c.needsRoute() {
-		c.route, err = awaitRoute(ctx, c.resolver, c.Coordinators, c.Logger)
+		c.route, err = awaitRoute(ctx, c.resolver, coordinators, c.Logger)
 	} else {
-		c.route, _ = findRoute(ctx, c.resolver, c.Coordinators) // the route is only needed for a warning
+		c.route, _ = findRoute(ctx, c.resolver, coordinators) // the route is only needed for a warning
 	}
 	if err == nil {
 		c.useRoute(open)

@@ -15,7 +15,7 @@ import (
 // scrapeGuard restricts a worker's metrics to callers who may read the cluster's metrics: nodes with a certificate, and
 // holders of an admin, operator or viewer token.
 type scrapeGuard struct {
-	coordinators []string
+	coordinators *knownCoordinators
 	credentials  *pki.Credentials
 
 	mu    sync.Mutex
@@ -61,7 +61,7 @@ func (g *scrapeGuard) allows(ctx context.Context, token string) bool {
 // roleOf asks the coordinators for the role of a token. It returns "" if they reject the token or do not respond.
 func (g *scrapeGuard) roleOf(ctx context.Context, token string) wire.Access {
 	// Do not present the worker's certificate, so that the coordinators identify the caller by the token alone.
-	api := client.New(g.coordinators, client.Options{Token: token, Authority: g.credentials.AuthorityID()})
+	api := client.New(nodeAddresses(g.coordinators.all()), client.Options{Token: token, Authority: g.credentials.AuthorityID()})
 	defer api.Close()
 	who, err := api.WhoAmI(ctx)
 	if err != nil {

@@ -31,7 +31,7 @@ const (
 // Worker configures a worker.
 type Worker struct {
 	ID, DataDir  string
-	Coordinators []string // HOST:PORT or URL
+	Coordinators []string // seeds, as HOST:PORT or URL
 	Listen       string   // HOST:PORT for other workers in distributed training, or OwnAddress
 	Advertise    string   // HOST to advertise for all listeners, or HOST:PORT for Listen; detected if empty
 	Serve        string   // HOST:PORT for model replicas, or OwnAddress; empty: 127.0.0.1:0
@@ -51,6 +51,7 @@ type Worker struct {
 	sharedCores  *cores.Pool    // set together with group
 	protection   protection
 	route        route
+	known        *knownCoordinators
 	resolver     *net.Resolver // nil selects the system's resolver
 }
 
@@ -78,7 +79,8 @@ func StartWorker(ctx context.Context, c Worker) (*WorkerNode, error) {
 	if err := errors.Join(c.checkAddresses(secure), c.TLS.Validate(), checkSecret("at_rest.key", c.AtRest, "worker")); err != nil {
 		return nil, err
 	}
-	if err := c.fillAddresses(ctx, c.Insecure || secure); err != nil { // may wait for the machine's network
+	c.known = loadCoordinators(c.DataDir, c.Coordinators, c.Logger)
+	if err := c.fillAddresses(ctx, c.known.all(), c.Insecure || secure); err != nil { // may wait for the machine's network
 		return nil, err
 	}
 	lock, err := Lock(c.DataDir)
@@ -104,6 +106,7 @@ func StartWorker(ctx context.Context, c Worker) (*WorkerNode, error) {
 		return nil, errors.Join(err, l.Close(), lock.Close())
 	}
 	api := client.New(c.Coordinators, client.Options{Actor: "worker " + c.ID, HTTP: c.coordinatorClient(hosts)})
+	api.SetMembers(c.known.members)
 	dialer := &net.Dialer{Timeout: dialTimeout, LocalAddr: ownAddress(l.Addr()), Resolver: c.resolver}
 	dial := hosts.Dialer(c.protection.dialer(dialer.DialContext, wire.RoleWorker))
 	// Canceling ctx must not stop the node: Close or Stop does that.
@@ -121,6 +124,10 @@ func StartWorker(ctx context.Context, c Worker) (*WorkerNode, error) {
 		Group:            c.group,
 		Cores:            c.sharedCores,
 		MemoryLimitMB:    c.processLimitMB(),
+		SetCoordinators: func(addrs []string) {
+			api.SetMembers(addrs)
+			c.known.save(addrs)
+		},
 	})
 	if err != nil {
 		return nil, errors.Join(err, l.Close(), lock.Close())
@@ -176,7 +183,7 @@ func (c *Worker) joinByTLS(ctx context.Context, disk *atrest.Keyring) (err error
 	if c.protection.plain && c.TLS.JoinToken == "" {
 		return nil
 	}
-	err = c.protection.obtainCertificate(ctx, c.TLS, c.Coordinators, c.Logger)
+	err = c.protection.obtainCertificate(ctx, c.TLS, c.known.all(), c.Logger)
 	c.Coordinators = nodeAddresses(c.Coordinators)
 	return err
 }

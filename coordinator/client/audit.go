@@ -50,6 +50,19 @@ func (c *Client) AuditCheck(ctx context.Context) (r wire.AuditCheck, err error) 
 	return r, err
 }
 
+// ArchiveAudit makes the responding coordinator copy its entire audit trail to its archive. The client must have a single
+// address or come from ForCoordinator.
+func (c *Client) ArchiveAudit(ctx context.Context) (r wire.AuditArchive, err error) {
+	_, err = c.do(ctx, http.MethodPost, c.localPath("/v1/audit/archive"), nil, &r)
+	return r, err
+}
+
+// RemovedAuditChecks reports for each removed coordinator whether its audit trail is archived or missing.
+func (c *Client) RemovedAuditChecks(ctx context.Context) (r []wire.AuditCheck, err error) {
+	_, err = c.do(ctx, http.MethodGet, "/v1/audit/removed", nil, &r)
+	return r, err
+}
+
 // PutAuditHead records the number and hash of the last line of a coordinator's audit trail in the replicated state.
 func (c *Client) PutAuditHead(ctx context.Context, head wire.PutAudit) error {
 	_, err := c.do(ctx, http.MethodPost, "/v1/audit/head", head, nil)

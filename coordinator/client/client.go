@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptrace"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -32,14 +31,13 @@ type Options struct {
 // Client sends requests to any of several coordinators. It is safe for concurrent use. Error responses from a
 // coordinator are returned as *wire.Error.
 type Client struct {
-	addrs    []string
+	addrs    *addressBook
 	http     *http.Client
 	actor    string
 	token    string
 	patience time.Duration
 	onSilent func(addr string)
-	target   string        // ID of the coordinator that ForCoordinator selected; empty means any
-	at       atomic.Uint32 // index of the address to try first, modulo len(addrs)
+	target   string // ID of the coordinator that ForCoordinator selected; empty means any
 
 	hasConnected *atomic.Bool          // shared with the clients that ForCoordinator returns
 	socketBytes  func(net.Conn) uint64 // tests replace it, because simulated connections have no socket
@@ -71,12 +69,7 @@ func New(addrs []string, o Options) *Client {
 	if authority != "" {
 		scheme = "https://"
 	}
-	for _, a := range addrs {
-		if !strings.Contains(a, "://") {
-			a = scheme + a
-		}
-		c.addrs = append(c.addrs, strings.TrimRight(a, "/"))
-	}
+	c.addrs = newAddressBook(scheme, addrs)
 	if c.http == nil {
 		c.http = &http.Client{Transport: newTransport(authority)}
 	}

@@ -34,7 +34,7 @@ type guard struct {
 // guarded sends a request and cancels it if the coordinator shows no sign of life. With a single address there is no
 // alternative coordinator, so guarded probes only if OnSilent is set.
 func (c *Client) guarded(req *http.Request, addr string, probeTimeout time.Duration) (*http.Response, error) {
-	if len(c.addrs) < 2 && c.onSilent == nil {
+	if len(c.addrs.list()) < 2 && c.onSilent == nil {
 		return c.http.Do(req)
 	}
 	g := &guard{client: c, addr: addr, probeTimeout: probeTimeout, transfer: &transfer{socketBytes: c.socketBytes}}
@@ -92,7 +92,7 @@ func (g *guard) probe(ctx context.Context, before uint64) bool {
 	if g.transfer.progress() != before {
 		return false
 	}
-	isLineClear := slices.ContainsFunc(g.client.addrs, func(other string) bool {
+	isLineClear := slices.ContainsFunc(g.client.addrs.list(), func(other string) bool {
 		return other != g.addr && g.client.responds(ctx, other, firstProbeTimeout)
 	})
 	if isLineClear {

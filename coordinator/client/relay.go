@@ -2,15 +2,16 @@ package client
 
 import "strings"
 
-// ForCoordinator returns a client whose Audit, AuditCheck, Checkup, MachineCheckup and Debug calls are relayed to
+// ForCoordinator returns a client whose ArchiveAudit, Audit, AuditCheck, Checkup, MachineCheckup and Debug calls are relayed to
 // the coordinator with the given id, so that one load-balanced address is enough. It shares c's connections.
 // Coordinators of a release that cannot relay respond with wire.CodeNotFound.
 func (c *Client) ForCoordinator(id string) *Client {
 	relayed := &Client{
-		addrs: c.addrs, http: c.http, actor: c.actor, token: c.token, patience: c.patience, onSilent: c.onSilent, target: id,
+		addrs: newAddressBook(c.addrs.scheme, c.addrs.list()),
+		http:  c.http, actor: c.actor, token: c.token, patience: c.patience, onSilent: c.onSilent, target: id,
 		hasConnected: c.hasConnected, socketBytes: c.socketBytes,
 	}
-	relayed.at.Store(c.at.Load())
+	relayed.addrs.current = c.addrs.first()
 	return relayed
 }
 

@@ -38,7 +38,7 @@ const (
 // upload or a gateway timeout can take much longer. Each pass waits longer for a silent coordinator. A request that an
 // overloaded coordinator has shed is retried with backoff.
 func (c *Client) send(ctx context.Context, k call) (*http.Response, error) {
-	if len(c.addrs) == 0 {
+	if c.addrs.first() == "" {
 		return nil, &wire.Error{Code: wire.CodeInvalid, Message: "no coordinator address is known: set --addr or COHORT_ADDR"}
 	}
 	began := time.Now()
@@ -46,8 +46,8 @@ func (c *Client) send(ctx context.Context, k call) (*http.Response, error) {
 	giveUp := began.Add(c.patience)
 	probeTimeout := firstProbeTimeout
 	for tries := 1; ; tries++ {
-		at := c.at.Load()
-		addr := c.addrs[int(at)%len(c.addrs)]
+		addrs := c.addrs.list()
+		addr := c.addrs.first()
 		r, err := c.sendOnce(ctx, addr, k, probeTimeout)
 		if err == nil {
 			return r, nil
@@ -62,7 +62,7 @@ func (c *Client) send(ctx context.Context, k call) (*http.Response, error) {
 		if reply := finalReply(err); reply != nil {
 			return nil, reply
 		}
-		c.at.CompareAndSwap(at, at+1) // has no effect if a concurrent call has already advanced c.at
+		c.addrs.advance(addr)
 		if ctx.Err() != nil {
 			return nil, err
 		}
@@ -70,16 +70,16 @@ func (c *Client) send(ctx context.Context, k call) (*http.Response, error) {
 			c.onSilent(addr)
 		}
 		failed[addr] = err
-		if tries < len(c.addrs) {
+		if tries < len(addrs) {
 			continue
 		}
-		if tries == len(c.addrs) {
+		if tries == len(addrs) {
 			giveUp = time.Now().Add(c.patience)
 		}
 		if time.Until(giveUp) < retryPause {
-			return nil, failed.unavailable(c.addrs)
+			return nil, failed.unavailable(addrs)
 		}
-		if tries%len(c.addrs) > 0 {
+		if tries%len(addrs) > 0 {
 			continue
 		}
 		if failed.hasUnresponsive() {

@@ -263,6 +263,10 @@ type RenewReply struct {
 	// Erased identifies the latest erasure of students. When the value changes, the node removes the data of earlier
 	// jobs from its cache.
 	Erased uint64 `json:"erased,omitempty"`
+	// Coordinators lists the API addresses of the cluster's coordinators.
+	Coordinators []string `json:"coordinators,omitempty"`
+	// Stream has the current NATS URLs, separated by commas.
+	Stream string `json:"stream,omitempty"`
 }
 
 // Assignment has everything that a worker needs to run a task.

@@ -100,6 +100,12 @@ type AuditCheck struct {
 	Head        *AuditHead   `json:"head,omitempty"`    // the newest head that the cluster has recorded
 	Removed     *AuditHead   `json:"removed,omitempty"` // the last line that a retention rule removed
 	Faults      []AuditFault `json:"faults,omitempty"`  // empty if the trail is intact
+	Archive     string       `json:"archive,omitempty"` // the destination that has the trail of a removed coordinator
+}
+
+// AuditArchive is the result of archiving a coordinator's whole audit trail.
+type AuditArchive struct {
+	To string `json:"to"` // the destination; empty if the coordinator has none, and archived nothing
 }
 
 // AuditFault describes an integrity error in an audit trail.

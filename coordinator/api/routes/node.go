@@ -70,7 +70,17 @@ func (a *api) registerNode(r *http.Request, n wire.Node) (wire.RegisterReply, er
 }
 
 func (a *api) renewLease(r *http.Request, q wire.RenewRequest) (wire.RenewReply, error) {
-	return a.Leases.Renew(r.Context(), r.PathValue("node"), q)
+	reply, err := a.Leases.Renew(r.Context(), r.PathValue("node"), q)
+	if err != nil || reply.Gone {
+		return reply, err
+	}
+	reply.Stream = a.Workers.StreamURLs()
+	for _, c := range a.Members.List() {
+		if c.Raft != "" && c.HTTP != "" { // gossip alone does not make a coordinator a member
+			reply.Coordinators = append(reply.Coordinators, c.HTTP)
+		}
+	}
+	return reply, nil
 }
 
 // setNodeStatus returns a handler that drains a node or returns it to service.

@@ -1,0 +1,32 @@
+package client
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestSetMembers_KeepsSeedsAsFallback(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := New([]string{"seed"}, Options{})
+		expect := func(want string) {
+			t.Helper()
+			var tried []string
+			for range strings.Fields(want) {
+				addr := c.addrs.first()
+				tried = append(tried, strings.TrimPrefix(addr, "http://"))
+				c.addrs.advance(addr)
+			}
+			if got := strings.Join(tried, " "); got != want {
+				t.Errorf("tried %q, want %q", got, want)
+			}
+		}
+		c.SetMembers([]string{"a", "b"})
+		expect("seed a b a b")
+		c.SetMembers([]string{"b", "c"})
+		expect("a b c b c")
+		<-time.After(membersTTL)
+		expect("b c seed b")
+	})
+}
