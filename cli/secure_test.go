@@ -30,7 +30,8 @@ type secureCluster struct {
 	files []string // coordinators' configuration files
 	env   []string // environment of the first admin
 
-	first string // the bootstrap token
+	first     string     // the bootstrap token
+	processes []*running // the coordinators
 }
 
 func newSecureCluster(t *testing.T) *secureCluster {
@@ -69,7 +70,7 @@ func (c *secureCluster) coordinator(id, more string) {
 		}
 	}
 	c.files = append(c.files, write(c.t, id+".yaml", text))
-	background(c.t, "coordinator", "--config", c.files[len(c.files)-1])
+	c.processes = append(c.processes, background(c.t, "coordinator", "--config", c.files[len(c.files)-1]))
 }
 
 func (c *secureCluster) worker(id, token string, more ...string) *running {

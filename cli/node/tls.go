@@ -172,11 +172,11 @@ func (p protection) join(ctx context.Context, token string, coordinators []strin
 }
 
 // keepCertificateRenewed renews a worker's certificate until ctx ends. With a static token, it also gets the first
-// certificate of a worker that started without one.
-func (p protection) keepCertificateRenewed(ctx context.Context, api *client.Client, t TLS, coordinators []string, log *slog.Logger) {
+// certificate of a worker that started without one, and replaces an expired certificate.
+func (p protection) keepCertificateRenewed(ctx context.Context, api *client.Client, t TLS, known *knownCoordinators, log *slog.Logger) {
 	isStatic := access.IsStatic(t.JoinToken)
 	for isStatic && p.credentials.AuthorityID() == "" && sleep.For(ctx, time.Second) {
-		if p.join(ctx, t.JoinToken, coordinators) == nil { // errors are not logged, because obtainCertificate has already logged the cause
+		if p.join(ctx, t.JoinToken, known.all()) == nil { // errors are not logged, because obtainCertificate has already logged the cause
 			log.Info("the worker has received its certificate")
 			api.Close() // drop the idle connections, which do not use TLS
 		}
@@ -186,9 +186,12 @@ func (p protection) keepCertificateRenewed(ctx context.Context, api *client.Clie
 		if err == nil && len(ca.Authorities) > 0 && p.credentials.Due(ca.Authorities, time.Now()) {
 			err = p.credentials.Renew(ctx, api.Certificate)
 		}
-		if err != nil && isStatic && (p.credentials.Expired(time.Now()) || p.hasOutdatedCA(ctx, t.JoinToken, coordinators)) {
-			log.Warn("the certificate has expired, or the coordinators have another certificate authority; joining again with the static token")
-			err = p.join(ctx, t.JoinToken, coordinators)
+		if isStatic && p.credentials.Expired(time.Now()) {
+			err = p.join(ctx, t.JoinToken, known.all())
+		}
+		if err != nil && isStatic && p.hasOutdatedCA(ctx, t.JoinToken, known.seeds) {
+			log.Warn("the coordinators have another certificate authority; joining again with the static token")
+			err = p.join(ctx, t.JoinToken, known.seeds)
 		}
 		if err != nil && ctx.Err() == nil {
 			log.Warn("the certificate could not be renewed", "error", err)

@@ -136,7 +136,7 @@ func StartWorker(ctx context.Context, c Worker) (*WorkerNode, error) {
 	if c.protection.credentials != nil {
 		renewing, stop := context.WithCancel(context.WithoutCancel(ctx))
 		n.stopRenewing = stop
-		n.renewing.Go(func() { c.protection.keepCertificateRenewed(renewing, api, c.TLS, c.Coordinators, c.Logger) })
+		n.renewing.Go(func() { c.protection.keepCertificateRenewed(renewing, api, c.TLS, c.known, c.Logger) })
 	}
 	if c.Metrics == "" {
 		return n, nil
