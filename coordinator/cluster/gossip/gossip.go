@@ -91,9 +91,9 @@ type Gossip struct {
 	log    *slog.Logger
 	lines  *debugWriter
 
-	change     sync.Mutex // held while the member changes or closes; guards the fields below
-	current    Meta       // as last published
-	encrypts   bool       // whether outgoing messages are encrypted once there are keys
+	change     channelMutex // held while the member changes or closes; guards the fields below
+	current    Meta         // as last published
+	encrypts   bool         // whether outgoing messages are encrypted once there are keys
 	closed     bool
 	advertised string // the current value of Config.Advertise
 
@@ -103,6 +103,13 @@ type Gossip struct {
 	alive map[string]Member // keyed by fullName
 	seen  map[string]bool   // members that the current memberlist instance has reported as alive
 }
+
+// channelMutex is a mutex that may be held while waiting for a timer. A goroutine that waits for a sync.Mutex would stop the
+// simulated clock of testing/synctest. The capacity must be 1.
+type channelMutex chan struct{}
+
+func (m channelMutex) Lock()   { m <- struct{}{} }
+func (m channelMutex) Unlock() { <-m }
 
 const (
 	leaveTimeout  = 500 * time.Millisecond // for announcing that this member is leaving
@@ -115,6 +122,7 @@ func New(c Config) (*Gossip, error) {
 		conf: c, meta: &metaDelegate{}, events: make(chan Event, 256), log: c.Logger, encrypts: !c.Plain,
 		alive: map[string]Member{}, seen: map[string]bool{}, advertised: c.Advertise, lines: &debugWriter{log: c.Logger},
 	}
+	g.change = make(channelMutex, 1)
 	if err := g.setMeta(c.Meta); err != nil {
 		return nil, err
 	}
