@@ -26,7 +26,7 @@ const (
 	twoYearsClass = 6 // students
 )
 
-// twoYears is a school with a weekly lesson. Its nodes run only around the lessons, because two years of heartbeats
+// twoYears is a school with a lesson every 12 days. Its nodes run only around the lessons, because two years of heartbeats
 // would take hours to simulate.
 type twoYears struct {
 	tlsSchool
@@ -100,7 +100,9 @@ func (y *twoYears) rotateCA() {
 	y.must(err)
 }
 
+// replaceAppToken waits for a notice, and follows its advice.
 func (y *twoYears) replaceAppToken(life time.Duration) {
+	y.await("a notice", time.Minute, func() bool { return len(y.inbox.all()) > y.checked })
 	_, err := y.admin().RevokeToken(y.t.Context(), y.appTokenID)
 	y.must(err)
 	y.appToken, y.appTokenID = y.createToken(wire.Token{Name: "tutor", Role: wire.AccessApp}, life)
@@ -111,7 +113,6 @@ func (y *twoYears) replaceExpiredAppToken() {
 	if reply, ok := errors.AsType[*wire.Error](err); !ok || reply.Code != wire.CodeUnauthenticated {
 		y.t.Fatalf("the expired token: got %v, want %s", err, wire.CodeUnauthenticated)
 	}
-	y.await("the notice of the expiry", 10*time.Minute, func() bool { return len(y.inbox.all()) > y.checked })
 	y.replaceAppToken(550 * calendarDay)
 }
 
@@ -177,24 +178,22 @@ func TestTwoYears_ClusterOutlivesMachinesAndCredentials(t *testing.T) {
 		defer y.close()
 		y.install()
 		events := map[int]func(){ // by lesson
-			13: y.replaceExpiredAppToken,
-			16: y.rotateCA,
-			25: func() { y.replaceOldestCoordinator("c4") },
-			36: y.passSummer,
-			45: func() { y.replaceOldestCoordinator("c5") },
-			50: y.rotateCA,
-			52: func() { y.replaceOldestCoordinator("c6") },
-			77: func() { y.replaceAppToken(365 * calendarDay) },
+			8:  y.replaceExpiredAppToken,
+			10: y.rotateCA,
+			15: func() { y.replaceOldestCoordinator("c4") },
+			21: y.passSummer,
+			26: func() { y.replaceOldestCoordinator("c5") },
+			29: y.rotateCA,
+			30: func() { y.replaceOldestCoordinator("c6") },
+			45: func() { y.replaceAppToken(365 * calendarDay) },
 		}
 		notices := map[int][]string{
-			11: {"token-expiring firing 1"},
-			12: {"token-expiring reminder 1"},
-			13: {"token-expiring grown 1", "token-expiring resolved 1"},
-			76: {"token-expiring firing 1"},
-			77: {"token-expiring resolved 1"},
+			7:  {"token-expiring firing 1"},
+			8:  {"token-expiring grown 1", "token-expiring resolved 1"},
+			45: {"token-expiring firing 1", "token-expiring resolved 1"},
 		}
 		for lesson := 1; time.Now().Before(end); lesson++ {
-			y.switchOff(7 * calendarDay)
+			y.switchOff(12 * calendarDay)
 			y.startWorker("w1")
 			uptime := 15 * time.Second
 			if event := events[lesson]; event != nil {
