@@ -2,6 +2,7 @@ package stream
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -12,6 +13,8 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
+
+	"cohort/dataplane"
 )
 
 // maxReplicas is the maximum replication factor of a stream.
@@ -72,11 +75,12 @@ func (s *Server) joinCluster(members map[string]string) error {
 		}
 		if addr != "" {
 			routes[name] = addr
-		} else if !s.joined { // with incomplete routes, the servers could form two separate clusters
-			return fmt.Errorf("stream server: the address of %s is not known yet", name)
 		}
 	}
 	routes[s.c.Name] = s.Route()
+	if !s.joined && 2*len(routes) <= len(members) { // any two majorities share a server, so they cannot form separate clusters
+		return fmt.Errorf("stream server: only %d of %d members have a known address", len(routes), len(members))
+	}
 	running := s.running()
 	if s.joined && running != nil {
 		if maps.Equal(routes, s.routes) {
@@ -128,9 +132,46 @@ const systemUser = "system"
 // RemoveServers removes the servers that are not in members from the NATS cluster. A permanently lost server would
 // otherwise still count towards the quorum. The caller must be certain that members is current.
 func (s *Server) RemoveServers(ctx context.Context, members []string) error {
-	for _, id := range findRemovedMembers(s.clusterInfo(), s.c.Name, members) {
-		if err := s.request(ctx, server.JSApiRemoveServer, server.JSApiMetaServerRemoveRequest{Peer: id}); err != nil {
+	meta := s.clusterInfo()
+	removed := findRemovedMembers(meta, members)
+	if len(removed) == 0 {
+		return nil
+	}
+	system := nats.UserInfo(systemUser, s.secret)
+	quorum := (meta.Size-len(removed))/2 + 1
+	if meta.Leader == "" && quorum < meta.QuorumNeeded {
+		// A removal needs a leader, but the removed servers may be the reason that none is elected.
+		if err := s.request(ctx, server.JSApiMetaRescue, server.JSApiMetaRescueRequest{QuorumNeeded: quorum}, system); err != nil {
+			return fmt.Errorf("stream server: exclude removed members from the quorum: %w", err)
+		}
+	}
+	if err := s.moveOfflineReplicas(ctx, meta, removed); err != nil {
+		return err
+	}
+	for _, id := range removed {
+		if err := s.request(ctx, server.JSApiRemoveServer, server.JSApiMetaServerRemoveRequest{Peer: id}, system); err != nil {
 			return fmt.Errorf("stream server: remove a member: %w", err)
+		}
+	}
+	return nil
+}
+
+// moveOfflineReplicas moves the replicas of a member that is down to a running server. A removal could otherwise leave a stream
+// with one of its three replicas, which is no quorum. If several members are down, they may have the only copies, so nothing moves.
+func (s *Server) moveOfflineReplicas(ctx context.Context, meta server.MetaClusterInfo, removed []string) error {
+	var offline []string
+	for _, p := range meta.Replicas {
+		if p.Offline && !slices.Contains(removed, p.Peer) {
+			offline = append(offline, p.Peer)
+		}
+	}
+	if len(offline) != 1 {
+		return nil
+	}
+	for _, name := range []string{dataplane.StreamShards, dataplane.StreamLogs} {
+		err := s.request(ctx, fmt.Sprintf(server.JSApiStreamRemovePeerT, name), server.JSApiStreamRemovePeerRequest{Peer: offline[0]})
+		if err != nil && !server.IsNatsErr(err, server.JSClusterPeerNotMemberErr, server.JSStreamNotFoundErr) {
+			return fmt.Errorf("stream server: move a replica of %s: %w", name, err)
 		}
 	}
 	return nil
@@ -146,37 +187,37 @@ func (s *Server) clusterInfo() server.MetaClusterInfo {
 	return server.MetaClusterInfo{}
 }
 
-// findRemovedMembers returns the peer IDs of the cluster's servers that are not in members. It returns nil unless it
-// finds every member by name. The cluster may not know the name of an offline member, which would then be removed by
-// mistake.
-func findRemovedMembers(meta server.MetaClusterInfo, self string, members []string) (ids []string) {
-	missing := map[string]bool{}
-	for _, m := range members {
-		missing[m] = true
-	}
-	delete(missing, self)
+// findRemovedMembers returns the peer IDs of the cluster's servers that are not in members. It compares IDs, because the
+// cluster may not know the name of an offline server.
+func findRemovedMembers(meta server.MetaClusterInfo, members []string) (ids []string) {
 	for _, p := range meta.Replicas {
-		if slices.Contains(members, p.Name) {
-			delete(missing, p.Name)
-		} else {
+		if !slices.ContainsFunc(members, func(name string) bool { return peerID(name) == p.Peer }) {
 			ids = append(ids, p.Peer)
 		}
-	}
-	if len(missing) > 0 {
-		return nil
 	}
 	return ids
 }
 
-// request sends an API request to the cluster's leader, as the system account.
-func (s *Server) request(ctx context.Context, subject string, body any) error {
+// peerID returns the ID that NATS derives from a server's name, and stores in its Raft logs. NATS does not export the function.
+func peerID(name string) string {
+	const digits = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+	sum := sha256.Sum256([]byte(name))
+	id := make([]byte, 8)
+	for k := range id {
+		id[k] = digits[int(sum[k])%len(digits)]
+	}
+	return string(id)
+}
+
+// request sends an API request to the cluster.
+func (s *Server) request(ctx context.Context, subject string, body any, options ...nats.Option) error {
 	ctx, cancel := context.WithTimeout(ctx, forgetTimeout)
 	defer cancel()
 	text, err := json.Marshal(body)
 	if err != nil {
 		return err
 	}
-	c, err := connectNATS("", s.c.Logger, nats.InProcessServer(s), nats.UserInfo(systemUser, s.secret))
+	c, err := connectNATS("", s.c.Logger, append(options, nats.InProcessServer(s))...)
 	if err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package stream_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -59,11 +60,14 @@ func (c *trio) stop(name string) {
 	delete(c.servers, name)
 }
 
-// settle makes the running servers the only members, and waits until all streams are ready. Like a coordinator, it
-// repeats RemoveServers, which does nothing until the cluster knows every new member.
-func (c *trio) settle() {
+// settle makes the running servers and the servers in down the only members, and waits until all streams are ready. Like a
+// coordinator, it repeats Follow and RemoveServers.
+func (c *trio) settle(down ...string) {
 	c.t.Helper()
 	members := map[string]string{}
+	for _, name := range down {
+		members[name] = ""
+	}
 	for name, s := range c.servers {
 		members[name] = s.Route()
 	}
@@ -71,10 +75,9 @@ func (c *trio) settle() {
 		var all errgroup.Group
 		for _, s := range c.servers {
 			all.Go(func() error {
-				if err := s.Follow(c.t.Context(), members); err != nil {
-					return err
-				}
-				if err := s.RemoveServers(c.t.Context(), slices.Collect(maps.Keys(members))); err != nil {
+				err := s.Follow(c.t.Context(), members)
+				err = errors.Join(err, s.RemoveServers(c.t.Context(), slices.Collect(maps.Keys(members))))
+				if err != nil || len(down) > 0 {
 					return err
 				}
 				return s.Copied(c.t.Context())
@@ -222,6 +225,33 @@ func TestCluster_ExcludesReplacedServerFromQuorum(t *testing.T) {
 	c.stop("c2") // if c3 were still a member, only two of four servers would be running, which is not a majority
 	log.Append("j", "j/train/0", []string{"of three again"})
 	holds(t, conn, "j", []string{"of three", "of three again"})
+}
+
+func TestCluster_ReplacesServerWhileAnotherIsDown(t *testing.T) {
+	t.Parallel()
+	c := settledTrio(t)
+	appendLine := func(at string, want ...string) {
+		conn := connect(t, c.servers[at])
+		defer conn.Close()
+		log := stream.StartAppender(t.Context(), c.servers[at], conn, discard())
+		defer log.Close()
+		log.Append("j", "j/train/0", want[len(want)-1:])
+		holds(t, conn, "j", want)
+	}
+	c.stop("c2")
+	appendLine("c1", "before")
+	c.open("c4")
+	c.settle("c2")
+	poll.Until(t, "c4 is a peer", func() bool { return c.servers["c1"].ClusterSize() == 4 })
+
+	c.stop("c3") // two of four servers remain, which cannot elect a leader
+	c.stop("c1")
+	c.open("c1") // no running server knows the name of c2 now
+	c.settle("c2")
+	appendLine("c4", "before", "after")
+
+	c.open("c2")
+	c.settle() // every stream has three replicas again
 }
 
 func TestCluster_LastMemberBecomesStandalone(t *testing.T) {

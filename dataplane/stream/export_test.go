@@ -66,3 +66,6 @@ func (s *Server) AwaitReservation(ctx context.Context, member string) error {
 		}
 	}
 }
+
+// ClusterSize returns the number of peers in the NATS cluster.
+func (s *Server) ClusterSize() int { return s.clusterInfo().Size }

@@ -4,6 +4,7 @@ package joblogs
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"slices"
 	"strings"
@@ -107,13 +108,11 @@ func (n *Node) syncMembers(ctx context.Context) error {
 			members[m.Name] = m.Route
 		}
 	}
-	if err := n.Server.Follow(ctx, members); err != nil {
-		return err
-	}
+	err = n.Server.Follow(ctx, members)
 	if n.Leads() { // only the leader's list of members is certain to be current
-		return n.removeMembers(ctx)
+		return errors.Join(err, n.removeMembers(ctx)) // Follow may fail until a member is removed
 	}
-	return nil
+	return err
 }
 
 // removeMembers removes from the stream cluster the coordinators that are no longer in the Raft configuration. A
