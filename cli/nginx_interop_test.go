@@ -18,8 +18,10 @@ import (
 	"os/exec"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
@@ -127,7 +129,7 @@ func startNginx(t *testing.T, coordinators []string, token string) nginxCaller {
 		}
 	})
 	transport.DialContext = (&net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(callerAddress)}}).DialContext
-	caller := nginxCaller{client: &http.Client{Transport: transport}, url: "https://" + address, token: token}
+	caller := nginxCaller{client: &http.Client{Transport: transport, Timeout: time.Minute}, url: "https://" + address, token: token}
 	poll.Until(t, "nginx serves the web UI", func() bool {
 		status, _ := caller.send(t, http.MethodGet, "/", nil)
 		return status == http.StatusOK
@@ -179,6 +181,70 @@ func TestNginx_WorksWithManualsConfiguration(t *testing.T) {
 					t.Errorf("%s: got the record %q, want the address %s", student, line, callerAddress)
 				}
 			}
+		}
+	})
+}
+
+func TestNginx_RepeatsOnlySafeRequests(t *testing.T) {
+	const attempts = "/v1/students/ada/attempts"
+	// start runs nginx before three fake coordinators. They call fail for each POST request, and then echo its body.
+	start := func(t *testing.T, fail func(coordinator int, w http.ResponseWriter, r *http.Request)) func(path string, want int) {
+		var addrs []string
+		for k := range 3 {
+			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				body, _ := io.ReadAll(r.Body)
+				if r.Method == http.MethodPost {
+					fail(k, w, r)
+				}
+				_, _ = w.Write(body)
+			}))
+			t.Cleanup(server.Close)
+			addrs = append(addrs, server.Listener.Addr().String())
+		}
+		caller := startNginx(t, addrs, "")
+		return func(path string, want int) {
+			t.Helper()
+			for range addrs {
+				status, body := caller.send(t, http.MethodPost, path, []byte("sent"))
+				if status != want || (status == http.StatusOK && body != "sent") {
+					t.Errorf("%s: got status %d (%s), want %d", path, status, body, want)
+				}
+			}
+		}
+	}
+	t.Run("one coordinator hangs and one is not ready", func(t *testing.T) {
+		expect := start(t, func(coordinator int, w http.ResponseWriter, r *http.Request) {
+			switch coordinator {
+			case 0:
+				<-r.Context().Done()
+			case 1:
+				w.WriteHeader(http.StatusServiceUnavailable)
+			}
+		})
+		expect(attempts, http.StatusOK)
+		expect("/invocations", http.StatusOK)
+	})
+	t.Run("no quorum", func(t *testing.T) {
+		var hasQuorum atomic.Bool
+		expect := start(t, func(_ int, w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == attempts && !hasQuorum.Load() {
+				w.WriteHeader(http.StatusServiceUnavailable)
+			}
+		})
+		expect(attempts, http.StatusServiceUnavailable)
+		expect("/invocations", http.StatusOK)
+		hasQuorum.Store(true)
+		expect(attempts, http.StatusOK)
+	})
+	t.Run("a job is submitted once", func(t *testing.T) {
+		var received atomic.Int32
+		expect := start(t, func(int, http.ResponseWriter, *http.Request) {
+			received.Add(1)
+			panic(http.ErrAbortHandler)
+		})
+		expect("/v1/jobs", http.StatusBadGateway)
+		if got := received.Load(); got != 3 {
+			t.Errorf("the coordinators received %d submissions, want 3", got)
 		}
 	})
 }
