@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -83,6 +84,13 @@ func (p *program) auditVerifyCommand() *cli.Command {
 			if checks[k], err = t.api.AuditCheck(c.Context); err != nil {
 				checks[k] = wire.AuditCheck{Coordinator: t.id, Faults: []wire.AuditFault{{Text: "the trail cannot be checked: " + err.Error()}}}
 			}
+		}
+		removed, err := p.checkRemovedTrails(c)
+		if err != nil {
+			return err
+		}
+		checks = slices.Concat(checks, removed)
+		for k := range checks {
 			checks[k].Faults = slices.DeleteFunc(checks[k].Faults, func(f wire.AuditFault) bool {
 				return f.Time > 0 && f.Time < after.UnixMilli()
 			})
@@ -91,10 +99,24 @@ func (p *program) auditVerifyCommand() *cli.Command {
 	})
 	c.Description = `Each audit record contains the hash of the previous record. To detect a truncated trail, the
 cluster also stores each coordinator's latest record, with a delay of about a minute. Use --since
-if you archived old audit files or a coordinator lost its disk.
+if you archived old audit files or a coordinator lost its disk. The trail of a removed coordinator
+counts as missing unless it is archived.
 
 Exit code 1 means that an audit trail failed verification.`
 	return c
+}
+
+// checkRemovedTrails checks the trails of removed coordinators.
+func (p *program) checkRemovedTrails(c *cli.Context) ([]wire.AuditCheck, error) {
+	api, err := p.client(c)
+	if err != nil {
+		return nil, err
+	}
+	checks, err := api.RemovedAuditChecks(c.Context)
+	if reply, ok := errors.AsType[*wire.Error](err); ok && reply.Code == wire.CodeNotFound { // an older release
+		return nil, nil
+	}
+	return checks, err
 }
 
 // sinceFlag returns the current time minus --since, or the zero time if the flag is not set.
@@ -121,6 +143,12 @@ func (p *program) printChecks(checks []wire.AuditCheck) error {
 			}
 			if c.Head != nil {
 				known = fmt.Sprintf("up to %d", c.Head.Seq)
+			}
+			if c.Last == 0 && c.Head != nil {
+				result = "missing, but older than --since"
+			}
+			if c.Archive != "" {
+				result = "removed; archived in " + c.Archive
 			}
 			if len(c.Faults) > 0 {
 				result = auditFaultText(c.Faults[0])

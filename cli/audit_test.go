@@ -114,3 +114,31 @@ func TestAudit_MergesRecordsOfAllCoordinators(t *testing.T) {
 	cohort(t, "", nil, "audit", "verify", "--since", "1h", "--addr", moved).expect(t, 0, "")
 	cohort(t, "", nil, "audit", "export", "--to", filepath.Join(t.TempDir(), "x"), "--addr", first).expect(t, 7, "coordinator c3: no coordinator responds")
 }
+
+func TestNodeRemove_WarnsUnlessAuditTrailIsArchived(t *testing.T) {
+	for want, response := range map[string]any{
+		"is archived in /mnt/audit":             wire.AuditArchive{To: "/mnt/audit"},
+		"was not archived: audit.to is not set": wire.AuditArchive{},
+		"was not archived: disk full":           &wire.Error{Code: wire.CodeInternal, Message: "disk full"},
+	} {
+		_, url := newFake(t, map[string][]any{
+			"POST /v1/coordinators/c2/audit/archive": {response},
+			"POST /v1/coordinators/c2/remove":        {struct{}{}},
+		})
+		cohort(t, "", nil, "node", "remove", "c2", "--addr", url).expect(t, 0, want)
+	}
+}
+
+func TestAuditVerify_NamesMissingTrailOfRemovedCoordinator(t *testing.T) {
+	missing := []wire.AuditFault{{Time: time.Now().Add(-2 * time.Hour).UnixMilli(), Text: "missing"}}
+	_, url := newFake(t, map[string][]any{
+		"GET /v1/coordinators":  {[]wire.Coordinator{{ID: "c1"}}},
+		"GET /v1/audit/verify":  {wire.AuditCheck{Coordinator: "c1"}},
+		"GET /v1/audit/removed": {[]wire.AuditCheck{{Coordinator: "c2", Archive: "/mnt/audit"}, {Coordinator: "c3", Head: &wire.AuditHead{Seq: 9}, Faults: missing}}},
+	})
+	cohort(t, "", nil, "audit", "verify", "--addr", url).expect(t, 1, "the audit trail of c3")
+	o := cohort(t, "", nil, "audit", "verify", "--since", "1h", "--addr", url)
+	if o.code != 0 || !strings.Contains(o.out, "archived in /mnt/audit") || strings.Count(o.out, "whole") != 1 {
+		t.Errorf("with --since: got %+v, want success, the archive of c2, and only c1 whole", o)
+	}
+}

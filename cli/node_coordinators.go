@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/urfave/cli/v2"
@@ -72,11 +73,21 @@ func (p *program) nodeRemoveCommand() *cli.Command {
 			return err
 		}
 		id := c.Args().First()
+		archive, archiveErr := api.ForCoordinator(id).ArchiveAudit(c.Context)
+		if archiveErr == nil && archive.To == "" {
+			archiveErr = errors.New("audit.to is not set")
+		}
 		if err := api.RemoveCoordinator(c.Context, id); err != nil {
 			return err
 		}
+		if archiveErr != nil {
+			p.inform("warning: the audit trail of %s was not archived: %v. Keep audit/ from its data directory, "+
+				"because no other coordinator records the requests for student data that it served", id, archiveErr)
+		} else {
+			p.inform("the audit trail of %s is archived in %s", id, archive.To)
+		}
 		if p.format == "json" {
-			return p.printJSON(map[string]any{"id": id, "removed": true})
+			return p.printJSON(map[string]any{"id": id, "removed": true, "audit_archive": archive.To})
 		}
 		if !p.quiet {
 			p.printf("%s: removed\n", id)
@@ -84,6 +95,9 @@ func (p *program) nodeRemoveCommand() *cli.Command {
 		return nil
 	})
 	c.Description = `A failed coordinator counts toward the quorum size until you remove it. To rejoin, a removed
-coordinator needs a new data_dir.`
+coordinator needs a new data_dir.
+
+A running coordinator first archives its audit trail to audit.to. If that is not possible, the
+command prints a warning and still removes the coordinator.`
 	return c
 }

@@ -175,3 +175,43 @@ func TestAuditRetention_CopiesThenRemovesOldLines(t *testing.T) {
 		}
 	}, func(c *coordinator.Config) { c.Audit = audit.Rules{To: place, Keep: 7 * 24 * time.Hour} })
 }
+
+func TestRemovedCoordinator_HasArchivedOrMissingAuditTrail(t *testing.T) {
+	t.Parallel()
+	place := t.TempDir()
+	withGrowingCluster(t, func(t *testing.T, w *simCluster) {
+		w.addCoordinator("c2")
+		w.addCoordinator("c3")
+		api := w.clientOf("person", w.addrs[0])
+		for _, id := range []string{"c2", "c3"} {
+			w.await(id+" has a trail", time.Minute, func() bool {
+				check, err := api.ForCoordinator(id).AuditCheck(t.Context())
+				return err == nil && check.Last > 0
+			})
+			if _, err := api.ForCoordinator(id).ArchiveAudit(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			if err := api.RemoveCoordinator(t.Context(), id); err != nil {
+				t.Fatal(err)
+			}
+		}
+		late := wire.PutAudit{Coordinator: "c2", Head: &wire.AuditHead{Seq: 99, Hash: "late"}}
+		if err := api.PutAuditHead(t.Context(), late); code(err) != wire.CodeConflict {
+			t.Errorf("a head after the removal: got %v, want a conflict", err)
+		}
+		checks, err := api.RemovedAuditChecks(t.Context())
+		if err != nil || len(checks) != 2 {
+			t.Fatalf("got %+v and %v, want c2 and c3", checks, err)
+		}
+		if c := checks[0]; c.Archive != place || len(c.Faults) != 0 {
+			t.Errorf("got %+v, want an archived trail", c)
+		}
+		if c := checks[1]; c.Archive != "" || len(c.Faults) != 1 {
+			t.Errorf("got %+v, want a missing trail", c)
+		}
+	}, func(c *coordinator.Config) {
+		if c.ID != "c3" {
+			c.Audit.To = place
+		}
+	})
+}

@@ -194,7 +194,7 @@ func (n *Node) Remove(ctx context.Context, id string) error {
 	case !found:
 		return &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("no coordinator %q", id)}
 	case id == n.ID:
-		return service.Conflict("coordinator %s is the leader: stop it first, then remove it", id)
+		return service.Conflict("coordinator %s is the leader: run \"cohort operator leader transfer\" first, then remove it", id)
 	case alive <= voters/2:
 		return service.Conflict("removing coordinator %s would leave only %d of %d voters alive, "+
 			"which is not a quorum: first restart or add a coordinator", id, alive, voters)

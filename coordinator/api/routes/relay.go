@@ -16,16 +16,17 @@ import (
 // has no timeout, because verifying a long audit trail can take minutes.
 const relayProbe = 1500 * time.Millisecond
 
-// relayOf returns a copy of the GET route rt under /v1/coordinators/{id}. The copy relays each request to coordinator
+// relayOf returns a copy of the GET or POST route rt under /v1/coordinators/{id}. The copy relays each request to coordinator
 // id. Clients behind a load balancer have no other way to reach a specific coordinator.
 func (a *api) relayOf(rt route.Route) route.Route {
-	path := strings.TrimPrefix(rt.Pattern, "GET ")
+	_, path, _ := strings.Cut(rt.Pattern, " ")
+	prefixes := strings.NewReplacer("GET /v1", "GET /v1/coordinators/{id}", "POST /v1", "POST /v1/coordinators/{id}")
 	h := rt.Handler
 	h.Serve = func(w http.ResponseWriter, r *http.Request) error { return a.relay(w, r, r.PathValue("id"), path) }
-	return route.Anywhere("GET /v1/coordinators/{id}"+strings.TrimPrefix(path, "/v1"), rt.Callers, h, "Relay "+path+" to the specified coordinator")
+	return route.Anywhere(prefixes.Replace(rt.Pattern), rt.Callers, h, "Relay "+path+" to the specified coordinator")
 }
 
-// relay sends a GET request to a path of a coordinator, with the caller's identity, and copies the response.
+// relay sends a request without its body to a path of a coordinator, with the caller's identity, and copies the response.
 func (a *api) relay(w http.ResponseWriter, r *http.Request, id, path string) error {
 	if id == a.ID {
 		local := r.Clone(r.Context())
@@ -57,9 +58,9 @@ func (a *api) relay(w http.ResponseWriter, r *http.Request, id, path string) err
 	return nil
 }
 
-// copyFrom gets a URL on behalf of the sender of r, and writes the response to w.
+// copyFrom requests a URL on behalf of the sender of r, and writes the response to w.
 func (a *api) copyFrom(ctx context.Context, w http.ResponseWriter, r *http.Request, url string) error {
-	out, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	out, err := http.NewRequestWithContext(ctx, r.Method, url, nil)
 	if err != nil {
 		return err
 	}

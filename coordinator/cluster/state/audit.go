@@ -75,3 +75,8 @@ func (v *View) AuditKey() []byte {
 func (v *View) AuditTrail(coordinator string) (*wire.AuditTrail, bool) {
 	return getRecord[wire.AuditTrail](v, nil, tableAudit, coordinator)
 }
+
+// AuditTrails returns the records of all audit trails, including those of removed coordinators.
+func (v *View) AuditTrails() []*wire.AuditTrail {
+	return allRecords[wire.AuditTrail](v, nil, tableAudit, "id")
+}

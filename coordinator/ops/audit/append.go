@@ -106,6 +106,21 @@ func (l *Log) prepareFile() error {
 			return err
 		}
 	}
+	return l.startFile()
+}
+
+// rotate ends the newest file, and returns the trail's head at that moment.
+func (l *Log) rotate() (wire.AuditHead, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if err := l.removePartialLine(); err != nil || l.size == 0 {
+		return l.head, err
+	}
+	return l.head, l.startFile()
+}
+
+// startFile syncs and closes the newest file, and starts the next file. The caller holds mu.
+func (l *Log) startFile() error {
 	path := filepath.Join(l.Dir, fileName(l.head.Seq+1))
 	next, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {

@@ -24,8 +24,10 @@ type Rules struct {
 // copyName returns the name of a file's archived copy. The name includes a hash because a coordinator that loses its
 // disk starts a new trail with the same line numbers.
 func (f *rotatedFile) copyName(node string) string {
-	return fmt.Sprintf("%s/%020d-%s.jsonl.gz", node, f.first, f.last.hash[:16])
+	return fmt.Sprintf("%s/%020d%s", node, f.first, copySuffix(f.last.hash))
 }
+
+func copySuffix(lastHash string) string { return fmt.Sprintf("-%.16s.jsonl.gz", lastHash) }
 
 // copyTo stores a compressed copy of a file. If the file cannot be read, it sets f.err and stores nothing. It returns
 // only the errors of the store.
@@ -62,6 +64,15 @@ func (f *rotatedFile) compress(w io.Writer) error {
 
 // retire archives rotated files and removes expired files according to the rules. It reports and skips unreadable files.
 func (s *Service) retire(ctx context.Context) error {
+	if err := s.archiveRotated(ctx); err != nil {
+		return err
+	}
+	readable := slices.DeleteFunc(slices.Clone(s.rotated), func(f rotatedFile) bool { return f.err != nil })
+	return s.removeExpired(ctx, readable)
+}
+
+// archiveRotated updates s.rotated, and archives those files.
+func (s *Service) archiveRotated(ctx context.Context) error {
 	files, err := s.c.Trail.rotatedFiles(s.rotated)
 	if err != nil {
 		return err
@@ -69,11 +80,7 @@ func (s *Service) retire(ctx context.Context) error {
 	s.rotated = files
 	err = s.copyFiles(ctx, files)
 	s.c.Trail.reportUnreadable(files)
-	if err != nil {
-		return err
-	}
-	readable := slices.DeleteFunc(slices.Clone(files), func(f rotatedFile) bool { return f.err != nil })
-	return s.removeExpired(ctx, readable)
+	return err
 }
 
 // removeExpired removes the oldest files if they have expired.

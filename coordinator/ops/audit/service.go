@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
@@ -47,6 +48,7 @@ type ServiceConfig struct {
 	Consensus interface {
 		RaftLog
 		Cluster() string
+		Members() ([]consensus.Member, error)
 	}
 	// PutHead asks the leader to commit the head of this coordinator's trail.
 	PutHead func(ctx context.Context, c wire.PutAudit) error
@@ -56,17 +58,20 @@ type ServiceConfig struct {
 // Service records writes in the trail and serves the audit API.
 type Service struct {
 	c       ServiceConfig
-	copied  map[string]bool // names of the archived copies; used only by copyFiles
-	rotated []rotatedFile   // the trail's rotated files; used only by retire
+	turn    chan struct{}   // semaphore that orders commits of the head, and guards the fields below
+	copied  map[string]bool // names of the archived copies
+	rotated []rotatedFile   // the trail's rotated files
 }
 
 // NewService returns the audit service. Each coordinator serves its own trail.
 func NewService(c ServiceConfig) service.Service {
-	s := &Service{c: c}
+	s := &Service{c: c, turn: make(chan struct{}, 1)}
 	return service.Service{
 		Routes: []route.Route{
 			route.Anywhere("GET /v1/audit", route.Admin, route.NoBody(s.serveTrail), "Read this coordinator's audit trail", trailParameters()...).With(route.Relayed),
 			route.Anywhere("GET /v1/audit/verify", route.Admin, route.NoBody(s.serveCheck), "Verify the integrity of this coordinator's audit trail").With(route.Relayed),
+			route.Anywhere("POST /v1/audit/archive", route.Admin, route.NoBody(s.serveArchive), "Archive this coordinator's whole audit trail before its removal").With(route.Relayed),
+			route.Anywhere("GET /v1/audit/removed", route.Admin, route.NoBody(s.serveRemoved), "Check whether the audit trails of removed coordinators are archived"),
 			route.OnLeader("POST /v1/audit/head", route.Coordinator, route.JSON(s.serveHead), "Commit the head of a coordinator's audit trail"),
 		},
 		Run: []func(context.Context){
@@ -80,28 +85,34 @@ func NewService(c ServiceConfig) service.Service {
 	}
 }
 
-// commitHeads calls commitHead and then retire once per headInterval, until ctx ends.
+// commitHeads calls commitAndRetire once per headInterval, until ctx ends.
 func (s *Service) commitHeads(ctx context.Context) {
 	for sleep.For(ctx, headInterval) {
-		if err := s.commitHead(ctx); err != nil && ctx.Err() == nil {
-			s.c.Log.Warn("the head of the audit trail was not committed; retrying", "error", err)
-			continue
-		}
-		if err := s.retire(ctx); err != nil && ctx.Err() == nil {
-			s.c.Log.Warn("old audit trail files were not copied or removed; retrying", "to", s.c.Rules.To, "error", err)
-		}
+		s.commitAndRetire(ctx)
+	}
+}
+
+func (s *Service) commitAndRetire(ctx context.Context) {
+	s.turn <- struct{}{}
+	defer func() { <-s.turn }()
+	head, err := s.c.Trail.DurableHead()
+	if err == nil {
+		err = s.commitHead(ctx, head)
+	}
+	if err != nil && ctx.Err() == nil {
+		s.c.Log.Warn("the head of the audit trail was not committed; retrying", "error", err)
+		return
+	}
+	if err := s.retire(ctx); err != nil && ctx.Err() == nil {
+		s.c.Log.Warn("old audit trail files were not copied or removed; retrying", "to", s.c.Rules.To, "error", err)
 	}
 }
 
 // commitHead commits the head of this coordinator's trail if it has changed. If the previously committed head is not in
 // the trail, the trail was truncated or rewritten, and the command marks that head as lost.
-func (s *Service) commitHead(ctx context.Context) error {
-	if s.c.State.Read().Level() < wire.CmdPutAudit.Level() {
+func (s *Service) commitHead(ctx context.Context, head wire.AuditHead) error {
+	if head.Seq == 0 || s.c.State.Read().Level() < wire.CmdPutAudit.Level() {
 		return nil
-	}
-	head, err := s.c.Trail.DurableHead()
-	if err != nil || head.Seq == 0 {
-		return err
 	}
 	head.Time = time.Now().UnixMilli()
 	c := wire.PutAudit{Coordinator: s.c.ID, Cluster: s.c.Consensus.Cluster(), Head: &head}
@@ -186,6 +197,9 @@ func (s *Service) serveCheck(_ *http.Request) (wire.AuditCheck, error) {
 
 // serveHead commits the head of a coordinator's trail.
 func (s *Service) serveHead(r *http.Request, c wire.PutAudit) (wire.SubmitReply, error) {
+	if s.isRemoved(c.Coordinator) { // its archive must keep ending with the last committed line
+		return wire.SubmitReply{}, service.Conflict("coordinator %s was removed from the cluster", c.Coordinator)
+	}
 	c.Key = nil // ignore the caller's HMAC key, because only the leader chooses that key
 	out, err := s.c.Commit(r.Context(), wire.CmdPutAudit, c)
 	if err != nil {
