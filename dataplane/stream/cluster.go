@@ -130,11 +130,14 @@ func (s *Server) memberOptions() *server.Options {
 const systemUser = "system"
 
 // RemoveServers removes the servers that are not in members from the NATS cluster. A permanently lost server would
-// otherwise still count towards the quorum. The caller must be certain that members is current.
-func (s *Server) RemoveServers(ctx context.Context, members []string) error {
+// otherwise still count towards the quorum. members is as for Follow, and the caller must be certain that it is current.
+func (s *Server) RemoveServers(ctx context.Context, members map[string]string) error {
+	s.configMu.Lock()
+	defer s.configMu.Unlock()
 	meta := s.clusterInfo()
-	removed := findRemovedMembers(meta, members)
+	removed := findRemovedMembers(meta, slices.Collect(maps.Keys(members)))
 	if len(removed) == 0 {
+		s.movingSince = time.Time{}
 		return nil
 	}
 	system := nats.UserInfo(systemUser, s.secret)
@@ -145,7 +148,7 @@ func (s *Server) RemoveServers(ctx context.Context, members []string) error {
 			return fmt.Errorf("stream server: exclude removed members from the quorum: %w", err)
 		}
 	}
-	if err := s.moveOfflineReplicas(ctx, meta, removed); err != nil {
+	if err := s.moveOfflineReplicas(ctx, members); err != nil {
 		return err
 	}
 	for _, id := range removed {
@@ -156,13 +159,18 @@ func (s *Server) RemoveServers(ctx context.Context, members []string) error {
 	return nil
 }
 
+// moveTime is how long a removal waits after replicas began to move. A stream without a quorum needs up to 20 s to drop a replica,
+// and reports no progress. An earlier removal would assign the replica back.
+const moveTime = 30 * time.Second
+
 // moveOfflineReplicas moves the replicas of a member that is down to a running server. A removal could otherwise leave a stream
 // with one of its three replicas, which is no quorum. If several members are down, they may have the only copies, so nothing moves.
-func (s *Server) moveOfflineReplicas(ctx context.Context, meta server.MetaClusterInfo, removed []string) error {
+// The caller holds configMu.
+func (s *Server) moveOfflineReplicas(ctx context.Context, members map[string]string) error {
 	var offline []string
-	for _, p := range meta.Replicas {
-		if p.Offline && !slices.Contains(removed, p.Peer) {
-			offline = append(offline, p.Peer)
+	for name, addr := range members {
+		if addr == "" { // NATS takes much longer than gossip to notice a killed server
+			offline = append(offline, name)
 		}
 	}
 	if len(offline) != 1 {
@@ -173,6 +181,12 @@ func (s *Server) moveOfflineReplicas(ctx context.Context, meta server.MetaCluste
 		if err != nil && !server.IsNatsErr(err, server.JSClusterPeerNotMemberErr, server.JSStreamNotFoundErr) {
 			return fmt.Errorf("stream server: move a replica of %s: %w", name, err)
 		}
+	}
+	if s.movingSince.IsZero() {
+		s.movingSince = time.Now()
+	}
+	if time.Since(s.movingSince) < s.moveTime {
+		return fmt.Errorf("stream server: replicas are moving off %s", offline[0])
 	}
 	return nil
 }

@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"net"
 	"path/filepath"
-	"slices"
 	"testing"
 	"time"
 
@@ -51,6 +49,7 @@ func (c *trio) open(name string) *stream.Server {
 	if err != nil {
 		c.t.Fatal(err)
 	}
+	s.SetMoveTime(3 * time.Second)
 	c.servers[name] = s
 	return s
 }
@@ -76,7 +75,7 @@ func (c *trio) settle(down ...string) {
 		for _, s := range c.servers {
 			all.Go(func() error {
 				err := s.Follow(c.t.Context(), members)
-				err = errors.Join(err, s.RemoveServers(c.t.Context(), slices.Collect(maps.Keys(members))))
+				err = errors.Join(err, s.RemoveServers(c.t.Context(), members))
 				if err != nil || len(down) > 0 {
 					return err
 				}

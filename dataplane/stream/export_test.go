@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
@@ -69,3 +70,6 @@ func (s *Server) AwaitReservation(ctx context.Context, member string) error {
 
 // ClusterSize returns the number of peers in the NATS cluster.
 func (s *Server) ClusterSize() int { return s.clusterInfo().Size }
+
+// SetMoveTime replaces moveTime.
+func (s *Server) SetMoveTime(d time.Duration) { s.moveTime = d }

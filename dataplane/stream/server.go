@@ -42,13 +42,15 @@ type ServerConfig struct {
 // reconnect automatically when it switches between these modes. It is safe for concurrent use.
 type Server struct {
 	c        ServerConfig
-	route    *net.TCPAddr // address of c.Routes, or nil
-	secret   string       // password of the system account, which is needed to remove members
-	diskFull atomic.Bool  // the running server has found its disk full
+	route    *net.TCPAddr  // address of c.Routes, or nil
+	secret   string        // password of the system account, which is needed to remove members
+	moveTime time.Duration // tests shorten it
+	diskFull atomic.Bool   // the running server has found its disk full
 
-	configMu sync.Mutex        // held while the server is reconfigured; guards joined and routes; taken before mu
-	joined   bool              // the server is a member of a cluster, or was one when it stopped
-	routes   map[string]string // last known address of each member
+	configMu    sync.Mutex        // held while the server is reconfigured; guards the next three fields; taken before mu
+	joined      bool              // the server is a member of a cluster, or was one when it stopped
+	routes      map[string]string // last known address of each member
+	movingSince time.Time         // see moveTime; zero unless a removal is waiting
 
 	mu       sync.Mutex     // guards the fields below; no other lock is taken while it is held
 	server   *server.Server // nil if no server is running
@@ -69,7 +71,7 @@ func NewServer(c ServerConfig) (*Server, error) {
 	if err := os.MkdirAll(c.Dir, 0o755); err != nil { // NATS would only log this error
 		return nil, fmt.Errorf("make stream directory: %w", err)
 	}
-	s := &Server{c: c, secret: rand.Text(), port: c.Port, routes: map[string]string{}}
+	s := &Server{moveTime: moveTime, c: c, secret: rand.Text(), port: c.Port, routes: map[string]string{}}
 	if c.Routes != nil {
 		s.route, _ = c.Routes.Addr().(*net.TCPAddr)
 	}

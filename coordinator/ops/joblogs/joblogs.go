@@ -99,20 +99,25 @@ func (n *Node) syncMembers(ctx context.Context) error {
 	if err != nil || !slices.Contains(voters, n.ID) {
 		return nil //nolint:nilerr // raft is stopping
 	}
-	members := map[string]string{}
-	for _, id := range voters {
-		members[id] = ""
-	}
-	for _, m := range n.Gossip() {
-		if _, votes := members[m.Name]; votes && m.Role == string(wire.RoleCoordinator) {
-			members[m.Name] = m.Route
-		}
-	}
-	err = n.Server.Follow(ctx, members)
+	err = n.Server.Follow(ctx, n.routesOf(voters))
 	if n.Leads() { // only the leader's list of members is certain to be current
 		return errors.Join(err, n.removeMembers(ctx)) // Follow may fail until a member is removed
 	}
 	return err
+}
+
+// routesOf maps each coordinator to its route address, or to "" if it is not in gossip.
+func (n *Node) routesOf(ids []string) map[string]string {
+	members := map[string]string{}
+	for _, id := range ids {
+		members[id] = ""
+	}
+	for _, m := range n.Gossip() {
+		if _, ok := members[m.Name]; ok && m.Role == string(wire.RoleCoordinator) {
+			members[m.Name] = m.Route
+		}
+	}
+	return members
 }
 
 // removeMembers removes from the stream cluster the coordinators that are no longer in the Raft configuration. A
@@ -126,7 +131,7 @@ func (n *Node) removeMembers(ctx context.Context) error {
 	for _, m := range members {
 		ids = append(ids, m.ID)
 	}
-	return n.Server.RemoveServers(ctx, ids)
+	return n.Server.RemoveServers(ctx, n.routesOf(ids))
 }
 
 // URLs returns the comma-separated URLs of all coordinators' stream servers. Workers connect to these URLs.
