@@ -141,14 +141,19 @@ func (s *Server) RemoveServers(ctx context.Context, members map[string]string) e
 		return nil
 	}
 	system := nats.UserInfo(systemUser, s.secret)
-	quorum := (meta.Size-len(removed))/2 + 1
+	offline := onlyOfflineMember(members)
+	remaining := meta.Size - len(removed)
+	quorum := remaining/2 + 1
+	if offline != "" && remaining == 2 { // the new server cannot become a peer until there is a leader
+		quorum = 1
+	}
 	if meta.Leader == "" && quorum < meta.QuorumNeeded {
 		// A removal needs a leader, but the removed servers may be the reason that none is elected.
 		if err := s.request(ctx, server.JSApiMetaRescue, server.JSApiMetaRescueRequest{QuorumNeeded: quorum}, system); err != nil {
 			return fmt.Errorf("stream server: exclude removed members from the quorum: %w", err)
 		}
 	}
-	if err := s.moveOfflineReplicas(ctx, members); err != nil {
+	if err := s.moveOfflineReplicas(ctx, offline); err != nil {
 		return err
 	}
 	for _, id := range removed {
@@ -159,25 +164,28 @@ func (s *Server) RemoveServers(ctx context.Context, members map[string]string) e
 	return nil
 }
 
+// onlyOfflineMember returns the member without an address, or "". It also returns "" if there are several, because they may have
+// the only copies of a stream. NATS itself takes much longer to notice a killed server.
+func onlyOfflineMember(members map[string]string) string {
+	offline := slices.DeleteFunc(slices.Collect(maps.Keys(members)), func(name string) bool { return members[name] != "" })
+	if len(offline) != 1 {
+		return ""
+	}
+	return offline[0]
+}
+
 // moveTime is how long a removal waits after replicas began to move. A stream without a quorum needs up to 20 s to drop a replica,
 // and reports no progress. An earlier removal would assign the replica back.
 const moveTime = 30 * time.Second
 
 // moveOfflineReplicas moves the replicas of a member that is down to a running server. A removal could otherwise leave a stream
-// with one of its three replicas, which is no quorum. If several members are down, they may have the only copies, so nothing moves.
-// The caller holds configMu.
-func (s *Server) moveOfflineReplicas(ctx context.Context, members map[string]string) error {
-	var offline []string
-	for name, addr := range members {
-		if addr == "" { // NATS takes much longer than gossip to notice a killed server
-			offline = append(offline, name)
-		}
-	}
-	if len(offline) != 1 {
+// with one of its three replicas, which is no quorum. The caller holds configMu.
+func (s *Server) moveOfflineReplicas(ctx context.Context, offline string) error {
+	if offline == "" {
 		return nil
 	}
 	for _, name := range []string{dataplane.StreamShards, dataplane.StreamLogs} {
-		err := s.request(ctx, fmt.Sprintf(server.JSApiStreamRemovePeerT, name), server.JSApiStreamRemovePeerRequest{Peer: offline[0]})
+		err := s.request(ctx, fmt.Sprintf(server.JSApiStreamRemovePeerT, name), server.JSApiStreamRemovePeerRequest{Peer: offline})
 		if err != nil && !server.IsNatsErr(err, server.JSClusterPeerNotMemberErr, server.JSStreamNotFoundErr) {
 			return fmt.Errorf("stream server: move a replica of %s: %w", name, err)
 		}
@@ -186,7 +194,7 @@ func (s *Server) moveOfflineReplicas(ctx context.Context, members map[string]str
 		s.movingSince = time.Now()
 	}
 	if time.Since(s.movingSince) < s.moveTime {
-		return fmt.Errorf("stream server: replicas are moving off %s", offline[0])
+		return fmt.Errorf("stream server: replicas are moving off %s", offline)
 	}
 	return nil
 }

@@ -228,6 +228,13 @@ func TestCluster_ExcludesReplacedServerFromQuorum(t *testing.T) {
 
 func TestCluster_ReplacesServerWhileAnotherIsDown(t *testing.T) {
 	t.Parallel()
+	t.Run("after the new server joined", func(t *testing.T) { testReplacement(t, true) })
+	t.Run("before the new server joined", func(t *testing.T) { testReplacement(t, false) })
+}
+
+func testReplacement(t *testing.T, hasJoined bool) {
+	t.Helper()
+	t.Parallel()
 	c := settledTrio(t)
 	appendLine := func(at string, want ...string) {
 		conn := connect(t, c.servers[at])
@@ -240,10 +247,12 @@ func TestCluster_ReplacesServerWhileAnotherIsDown(t *testing.T) {
 	c.stop("c2")
 	appendLine("c1", "before")
 	c.open("c4")
-	c.settle("c2")
-	poll.Until(t, "c4 is a peer", func() bool { return c.servers["c1"].ClusterSize() == 4 })
+	if hasJoined {
+		c.settle("c2")
+		poll.Until(t, "c4 is a peer", func() bool { return c.servers["c1"].ClusterSize() == 4 })
+	}
 
-	c.stop("c3") // two of four servers remain, which cannot elect a leader
+	c.stop("c3") // too few servers remain to elect a leader
 	c.stop("c1")
 	c.open("c1") // no running server knows the name of c2 now
 	c.settle("c2")
