@@ -191,6 +191,7 @@ func TestRemovedCoordinator_HasArchivedOrMissingAuditTrail(t *testing.T) {
 			if _, err := api.ForCoordinator(id).ArchiveAudit(t.Context()); err != nil {
 				t.Fatal(err)
 			}
+			w.recordInTrails(api, id)
 			if err := api.RemoveCoordinator(t.Context(), id); err != nil {
 				t.Fatal(err)
 			}
@@ -209,9 +210,22 @@ func TestRemovedCoordinator_HasArchivedOrMissingAuditTrail(t *testing.T) {
 		if c := checks[1]; c.Archive != "" || len(c.Faults) != 1 {
 			t.Errorf("got %+v, want a missing trail", c)
 		}
+		w.stopCoordinator("c2", false)
+		if files, err := filepath.Glob(filepath.Join(place, "c2", "*.gz")); len(files) != 2 {
+			t.Errorf("got %v and %v, want a second file with the records after the first", files, err)
+		}
 	}, func(c *coordinator.Config) {
 		if c.ID != "c3" {
 			c.Audit.To = place
 		}
 	})
+}
+
+// recordInTrails makes an audited change, and lets most of the interval between two commits of a trail's head pass.
+func (w *simCluster) recordInTrails(api *client.Client, name string) {
+	w.t.Helper()
+	if _, err := api.Silence(w.t.Context(), wire.SilenceRequest{Reason: name, All: true, ForMS: 1000}); err != nil {
+		w.t.Fatal(err)
+	}
+	<-time.After(59 * time.Second)
 }

@@ -7,10 +7,16 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/storage/archive"
+)
+
+const (
+	removalTime  = time.Minute      // how long the committed head stays at the end of the archive, waiting for the removal
+	lastCopyTime = 10 * time.Second // how long archiveRest may delay a shutdown
 )
 
 // serveArchive prepares this coordinator's removal: it rotates the newest file, and archives all files. It commits the head
@@ -22,13 +28,34 @@ func (s *Service) serveArchive(r *http.Request) (wire.AuditArchive, error) {
 	if err != nil {
 		return wire.AuditArchive{}, err
 	}
-	if err := errors.Join(s.commitHead(r.Context(), head), s.archiveRotated(r.Context())); err != nil {
+	commitErr := s.commitHead(r.Context(), head)
+	archiveErr := s.archiveRotated(r.Context())
+	s.leavingSince = time.Now()
+	if err := errors.Join(commitErr, archiveErr); err != nil {
 		return wire.AuditArchive{}, err
 	}
 	if names := s.c.Trail.UnreadableFiles(); len(names) > 0 {
 		return wire.AuditArchive{}, fmt.Errorf("cannot read %s", strings.Join(names, ", "))
 	}
 	return wire.AuditArchive{To: s.c.Rules.To}, nil
+}
+
+// archiveRest archives the requests that a leaving coordinator has served since serveArchive. It runs at shutdown.
+func (s *Service) archiveRest(ctx context.Context) {
+	s.turn <- struct{}{}
+	defer func() { <-s.turn }()
+	if s.leavingSince.IsZero() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastCopyTime)
+	defer cancel()
+	_, err := s.c.Trail.rotate()
+	if err == nil {
+		err = s.archiveRotated(ctx)
+	}
+	if err != nil {
+		s.c.Log.Error("the end of the audit trail was not archived: keep audit/ from the data directory", "error", err)
+	}
 }
 
 // serveRemoved checks the trails that the cluster knows, but whose coordinators are no longer members.

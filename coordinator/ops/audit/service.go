@@ -57,10 +57,11 @@ type ServiceConfig struct {
 
 // Service records writes in the trail and serves the audit API.
 type Service struct {
-	c       ServiceConfig
-	turn    chan struct{}   // semaphore that orders commits of the head, and guards the fields below
-	copied  map[string]bool // names of the archived copies
-	rotated []rotatedFile   // the trail's rotated files
+	c            ServiceConfig
+	turn         chan struct{}   // semaphore that orders commits of the head, and guards the fields below
+	copied       map[string]bool // names of the archived copies
+	rotated      []rotatedFile   // the trail's rotated files
+	leavingSince time.Time       // when serveArchive last ended, or zero
 }
 
 // NewService returns the audit service. Each coordinator serves its own trail.
@@ -90,11 +91,15 @@ func (s *Service) commitHeads(ctx context.Context) {
 	for sleep.For(ctx, headInterval) {
 		s.commitAndRetire(ctx)
 	}
+	s.archiveRest(ctx)
 }
 
 func (s *Service) commitAndRetire(ctx context.Context) {
 	s.turn <- struct{}{}
 	defer func() { <-s.turn }()
+	if time.Since(s.leavingSince) < removalTime {
+		return
+	}
 	head, err := s.c.Trail.DurableHead()
 	if err == nil {
 		err = s.commitHead(ctx, head)
