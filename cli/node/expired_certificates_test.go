@@ -27,10 +27,15 @@ func (s *staticCluster) storedAuthority(k int) wire.Authority {
 // expire gives a stopped node a certificate that expired an hour ago.
 func (s *staticCluster) expire(ca wire.Authority, dir string, role wire.Role, id string) *pki.Credentials {
 	s.t.Helper()
+	return s.issueAt(time.Now().Add(-pki.CertificateLife-time.Hour), ca, dir, role, id)
+}
+
+func (s *staticCluster) issueAt(at time.Time, ca wire.Authority, dir string, role wire.Role, id string) *pki.Credentials {
+	s.t.Helper()
 	credentials, err := pki.Open(dir, nil, role, id, nil, quiet())
 	s.must(err)
 	s.must(credentials.Renew(s.ctx, func(_ context.Context, q wire.CertificateRequest) (wire.CertificateReply, error) {
-		cert, err := pki.Issue(ca, q, time.Now().Add(-pki.CertificateLife-time.Hour))
+		cert, err := pki.Issue(ca, q, at)
 		return wire.CertificateReply{Cert: cert, Authorities: pki.Public([]wire.Authority{ca}, time.Now())}, err
 	}))
 	return credentials
@@ -48,6 +53,7 @@ func TestExpiredCertificates_AreReplacedAtStartup(t *testing.T) {
 	for _, c := range s.configs {
 		s.expire(ca, c.DataDir, wire.RoleCoordinator, c.ID)
 	}
+	s.issueAt(time.Now().AddDate(1, 0, 0), ca, s.configs[1].DataDir, wire.RoleCoordinator, s.configs[1].ID) // by a wrong clock
 	s.expire(ca, s.workerDir, wire.RoleWorker, "w")
 	s.must(os.RemoveAll(filepath.Join(s.configs[2].DataDir, "raft"))) // so c2 needs its join token
 	s.startAll(node.TLSOn)

@@ -130,7 +130,7 @@ func (c *Credentials) Due(trusted []wire.Authority, now time.Time) bool {
 	}
 	same := slices.EqualFunc(i.Authorities, trusted, func(a, b wire.Authority) bool { return a.ID == b.ID && a.Until == b.Until })
 	named := !slices.ContainsFunc(c.hosts, func(h string) bool { return i.leaf.VerifyHostname(h) != nil })
-	return !same || !named || now.After(i.leaf.NotBefore.Add(CertificateLife/3))
+	return !same || !named || c.NotYetValid(now) || now.After(i.leaf.NotBefore.Add(CertificateLife/3))
 }
 
 // Expiry returns the certificate's expiry time, or zero if there is no certificate yet.
@@ -145,6 +145,12 @@ func (c *Credentials) Expiry() time.Time {
 func (c *Credentials) Expired(now time.Time) bool {
 	i := c.currentIdentity()
 	return i != nil && now.After(i.leaf.NotAfter)
+}
+
+// NotYetValid reports whether the node has a certificate from the future, which a wrong clock causes.
+func (c *Credentials) NotYetValid(now time.Time) bool {
+	i := c.currentIdentity()
+	return i != nil && now.Before(i.leaf.NotBefore)
 }
 
 // Trusts reports whether the credentials include the CA with the given ID, even if its grace period has ended.

@@ -40,11 +40,11 @@ func (s *Service) maintainCertificate(ctx context.Context) {
 	}
 }
 
-// RenewFromDisk renews the certificate of a coordinator that has not started yet, if the certificate has expired or is
-// about to. Raft applies the log only once there is a quorum, which needs valid certificates. RenewFromDisk therefore
+// RenewFromDisk renews the certificate of a coordinator that has not started yet, if the certificate is invalid or
+// expires soon. Raft applies the log only once there is a quorum, which needs valid certificates. RenewFromDisk therefore
 // reads the CA from the Raft files in the data directory.
 func RenewFromDisk(c *pki.Credentials, dataDir string, disk *atrest.Keyring, log *slog.Logger) error {
-	if !c.Expired(time.Now().Add(wire.CertificateNotice)) {
+	if now := time.Now(); !c.Expired(now.Add(wire.CertificateNotice)) && !c.NotYetValid(now) {
 		return nil
 	}
 	stored, err := consensus.OpenSurvivor(filepath.Join(dataDir, "raft"), false, disk, log)
