@@ -276,7 +276,7 @@ func (n *Node) setStreamURL(url string) {
 	if n.streamURL != url && n.cfg.Stream == nil {
 		n.streamURL = url
 		if n.ownStream != nil {
-			n.ownStream.Close()
+			go n.ownStream.Close() // a write to a hung coordinator blocks Close for longer than a lease lasts
 			n.ownStream = nil
 		}
 	}
