@@ -30,8 +30,13 @@ func (s AlertsSpec) Filled() AlertsSpec {
 		return s
 	}
 	kept := slices.DeleteFunc(DefaultAlertRules(), func(d AlertRule) bool {
-		return slices.ContainsFunc(s.Rules, func(own AlertRule) bool { return own.When == d.When || own.Name == d.Name })
+		return slices.ContainsFunc(s.Rules, func(own AlertRule) bool { return own.When == d.When })
 	})
+	for k := range kept {
+		for slices.ContainsFunc(s.Rules, func(own AlertRule) bool { return own.Name == kept[k].Name }) {
+			kept[k].Name = "default-" + kept[k].Name
+		}
+	}
 	s.Rules = slices.Concat(s.Rules, kept)
 	return s
 }

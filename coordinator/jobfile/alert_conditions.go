@@ -125,7 +125,8 @@ const (
 	// Run `cohort student forgotten`, which lists the jobs, models and disks that block the erasure. See `cohort docs erasure`.
 	WhenErasureOverdue = "erasure-overdue"
 	// WhenTokenExpiring fires two weeks before an API token expires, or in the last quarter of a shorter lifetime. It lasts until
-	// the token is revoked, or for up to a week after the expiry. It ignores logins, join tokens, and tokens that are valid for
+	// the token is revoked, or, without the `app` role, for a week after the expiry.
+	// It ignores logins, join tokens, and tokens that are valid for
 	// at most a week and lack the `app` role.
 	//
 	// Create a new token with `cohort token create`, give it to the application, and run `cohort token revoke ID`.
@@ -133,7 +134,8 @@ const (
 	// WhenMaskKey fires when a coordinator has no mask key, or another key than a deployed model's current dataset. Students'
 	// exported answers are then missing or outdated. It does not fire if neither the job nor the coordinator sets a key.
 	//
-	// Set `mask.key` in the coordinator's configuration file, and restart the coordinator. See `cohort docs histories`.
+	// Use the same `mask.key` in all job files and coordinator configurations. Run each changed job, and restart each changed
+	// coordinator. See `cohort docs histories`.
 	WhenMaskKey = "mask-key"
 )
 

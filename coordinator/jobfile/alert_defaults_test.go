@@ -42,3 +42,12 @@ func TestKeepDefaults_ReplacesOnlyWatchedConditions(t *testing.T) {
 		t.Errorf("rules (-want +got):\n%s", d)
 	}
 }
+
+func TestKeepDefaults_RenamesDefaultRuleWhoseNameIsTaken(t *testing.T) {
+	t.Parallel()
+	own := jobfile.AlertRule{Name: "job-failed", When: jobfile.WhenDrift}
+	spec := jobfile.AlertsSpec{KeepDefaults: true, Rules: []jobfile.AlertRule{own}}
+	if got := spec.Filled().Rules[1]; got.Name != "default-job-failed" || got.When != jobfile.WhenJobFailed {
+		t.Errorf("got %+v, want the default rule of job-failed under another name", got)
+	}
+}

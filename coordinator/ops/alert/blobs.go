@@ -10,8 +10,12 @@ import (
 // findLostBlobs adds a problem if any needed blob has no intact copy.
 func findLostBlobs(in Input, add func(string, problem)) {
 	if lost := in.View.LostBlobs(); lost.Count > 0 {
+		var hashes []string
+		for _, b := range lost.Blobs {
+			hashes = append(hashes, b.Hash)
+		}
 		add(jobfile.WhenBlobLost, problem{
-			key: "blobs", parts: []string{lost.Describe()}, text: "no coordinator has a good copy of " + lost.Describe(),
+			key: "blobs", parts: hashes, text: "no coordinator has a good copy of " + lost.Describe(),
 			todo: "Repair from a backup with \"cohort operator verify --from WHERE\". If no backup has the blob, see \"cohort operator write-off --help\"",
 		})
 	}

@@ -35,13 +35,12 @@ func findBadDay(all []wire.LiveDay) string {
 
 // beginsBadly judges the first days that together have enough answers.
 func beginsBadly(days []wire.LiveDay) bool {
-	const chance = 0.5 // stands in for the AUC of a day on which nearly all outcomes are equal
 	var answers, right, auc, calibration float64
 	for _, d := range days {
 		weight := float64(d.Answers)
 		answers += weight
 		right += float64(d.Right)
-		auc += float64(weight * *cmp.Or(d.AUC, new(chance)))
+		auc += float64(weight * aucOf(d))
 		calibration += float64(weight * *d.Calibration)
 		if answers >= minLiveAnswers {
 			isBiased := calibration/answers > maxCalibration
@@ -50,4 +49,14 @@ func beginsBadly(days []wire.LiveDay) bool {
 		}
 	}
 	return false
+}
+
+// aucOf returns a day's AUC. A day with too few correct or wrong answers has none. It then counts as no better than chance
+// if most answers are wrong, and otherwise with its share of correct answers, because easy days are normal.
+func aucOf(d wire.LiveDay) float64 {
+	const chance = 0.5
+	if d.AUC != nil {
+		return *d.AUC
+	}
+	return max(chance, float64(d.Right)/float64(d.Answers))
 }

@@ -14,10 +14,19 @@ func TestFindBadDay_NeedsEnoughAnswersThatAreRankedBadly(t *testing.T) {
 		d.Calibration = &calibration
 		return d
 	}
+	withoutAUC := func(right int64) []wire.LiveDay {
+		d := day("1", 200, 0, 0.22)
+		d.AUC = nil
+		d.Right = right
+		return []wire.LiveDay{d}
+	}
 	for name, c := range map[string]struct {
 		days []wire.LiveDay
 		want string
 	}{
+		"an easy day":      {withoutAUC(192), ""},
+		"all correct":      {withoutAUC(200), "1"},
+		"nearly all wrong": {withoutAUC(3), "1"},
 		"a hard unit":      {[]wire.LiveDay{day("1", 400, 0.68, 0.35)}, ""},
 		"a weak model":     {[]wire.LiveDay{day("1", 400, 0.52, 0.1)}, ""},
 		"one odd student":  {[]wire.LiveDay{day("1", 30, 0.3, 0.4), day("2", 300, 0.75, 0.05)}, ""},

@@ -82,6 +82,6 @@ func TestTokenExpiring_IgnoresTokensThatAreMeantToExpire(t *testing.T) {
 	w.after(14 * day)
 	w.expect("token-expiring map[] 1")
 	w.expectNotices("the expiry", 1)
-	w.after(7 * day)
-	w.expect()
+	w.after(100 * day)
+	w.expect("token-expiring map[] 1")
 }

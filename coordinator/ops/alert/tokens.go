@@ -10,13 +10,15 @@ import (
 
 const week = 7 * 24 * time.Hour
 
-// findExpiringTokens adds the tokens that expire soon or have just expired. Both periods are shorter for a short-lived token.
+// findExpiringTokens adds the tokens that expire soon or have just expired. The notice is shorter for a short-lived token.
+// An application's token counts until it is revoked, because it may have expired while the cluster was switched off.
 func findExpiringTokens(in Input, add func(string, problem)) {
 	for _, t := range in.View.Tokens(nil) {
 		lifetime := time.Duration(t.Expires-t.Created) * time.Millisecond
 		left := time.Duration(t.Expires-in.Now) * time.Millisecond
-		isNear := left <= min(2*week, lifetime/4) && -left < min(week, lifetime)
-		if t.Expires == 0 || !isNear || isMeantToExpire(t, lifetime) {
+		isNear := left <= min(2*week, lifetime/4)
+		isPast := t.Role != wire.AccessApp && -left >= week
+		if t.Expires == 0 || !isNear || isPast || isMeantToExpire(t, lifetime) {
 			continue
 		}
 		verb := "expires"
