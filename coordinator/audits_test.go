@@ -183,6 +183,7 @@ func TestRemovedCoordinator_HasArchivedOrMissingAuditTrail(t *testing.T) {
 		w.addCoordinator("c2")
 		w.addCoordinator("c3")
 		api := w.clientOf("person", w.addrs[0])
+		<-time.After(30 * time.Second) // so that a regular commit is due between the archive and the removal
 		for _, id := range []string{"c2", "c3"} {
 			w.await(id+" has a trail", time.Minute, func() bool {
 				check, err := api.ForCoordinator(id).AuditCheck(t.Context())
@@ -221,11 +222,13 @@ func TestRemovedCoordinator_HasArchivedOrMissingAuditTrail(t *testing.T) {
 	})
 }
 
-// recordInTrails makes an audited change, and lets most of the interval between two commits of a trail's head pass.
+// recordInTrails makes audited changes during most of the interval between two commits of a trail's head.
 func (w *simCluster) recordInTrails(api *client.Client, name string) {
 	w.t.Helper()
-	if _, err := api.Silence(w.t.Context(), wire.SilenceRequest{Reason: name, All: true, ForMS: 1000}); err != nil {
-		w.t.Fatal(err)
+	for range 59 {
+		if _, err := api.Silence(w.t.Context(), wire.SilenceRequest{Reason: name, All: true, ForMS: 1000}); err != nil {
+			w.t.Fatal(err)
+		}
+		<-time.After(time.Second)
 	}
-	<-time.After(59 * time.Second)
 }
