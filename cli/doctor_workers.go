@@ -1,8 +1,9 @@
 package cli
 
 import (
-	"cohort/coordinator/wire"
 	"slices"
+
+	"cohort/coordinator/wire"
 )
 
 // checkWorkers reports the addresses of workers to which the leader cannot connect, and the suspended workers and GPUs.

@@ -58,7 +58,7 @@ func submitRequest(text string, overrides []string) wire.SubmitRequest {
 	isDeployKey := func(key string) bool { return key == "deploy" || strings.HasPrefix(key, "deploy.") }
 	return wire.SubmitRequest{
 		Spec:              text,
-		Overrides:         overrides,
+		Overrides:         strings.Join(overrides, ","),
 		KeepDeployment:    len(overrides) > 0,
 		DeployAtPromotion: slices.ContainsFunc(overrides, isDeployKey),
 	}

@@ -81,7 +81,7 @@ func (c fedCourse) run(spec string, overrides ...string) string {
 		c.done(run, err)
 		return run.ID
 	}
-	reply, err := c.api.SubmitJob(c.t.Context(), wire.SubmitRequest{Spec: spec, Overrides: overrides})
+	reply, err := c.api.SubmitJob(c.t.Context(), wire.SubmitRequest{Spec: spec, Overrides: strings.Join(overrides, ",")})
 	c.done(reply, err)
 	return reply.ID
 }

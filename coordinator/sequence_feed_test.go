@@ -90,7 +90,7 @@ func (s *school) runFresh(c *courseLedger, choice int) error {
 }
 
 func (s *school) submitWith(spec string, overrides ...string) error {
-	_, err := s.api.SubmitJob(s.t.Context(), wire.SubmitRequest{Spec: spec, Overrides: overrides, KeepDeployment: true})
+	_, err := s.api.SubmitJob(s.t.Context(), wire.SubmitRequest{Spec: spec, Overrides: strings.Join(overrides, ","), KeepDeployment: true})
 	if err != nil {
 		s.violate("a valid job file is accepted", "%v", err)
 	}

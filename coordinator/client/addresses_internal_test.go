@@ -13,7 +13,7 @@ func TestSetMembers_KeepsSeedsAsFallback(t *testing.T) {
 		expect := func(want string) {
 			t.Helper()
 			var tried []string
-			for range strings.Fields(want) {
+			for range strings.FieldsSeq(want) {
 				addr := c.addrs.first()
 				tried = append(tried, strings.TrimPrefix(addr, "http://"))
 				c.addrs.advance(addr)

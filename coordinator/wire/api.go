@@ -29,10 +29,10 @@ type SubmitRequest struct {
 	// Extends is the ID of a job whose study the new job extends. The new study proposes its trials by the same rules, even
 	// if an earlier release started that study.
 	Extends string `json:"extends,omitempty"`
-	// Overrides lists the keys of the job file that were changed for this run only. Any key except fresh and
+	// Overrides lists, separated by commas, the job file keys that were changed for this run only. Any key except fresh and
 	// source.accept_gap makes the job an experiment. Without this list, a job is an experiment if it keeps the
 	// deployment, or if its file has a schedule and differs from the stored schedule's file.
-	Overrides []string `json:"overrides,omitempty"`
+	Overrides string `json:"overrides,omitempty"`
 }
 
 // SubmitReply is the response to a write.

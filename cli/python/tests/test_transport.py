@@ -62,7 +62,7 @@ class TransportTest(unittest.TestCase):
         server = Coordinator(self, (200, {"id": "x"}))
         with cohort.Client(server.addr) as client:
             client.submit({"name": "x", "kind": "graph"}, {"fresh": True, "source": {"accept_gap": True}})
-        self.assertEqual(json.loads(server.seen[-1][3])["overrides"], ["fresh", "source.accept_gap"])
+        self.assertEqual(json.loads(server.seen[-1][3])["overrides"], "fresh,source.accept_gap")
 
     def test_a_shed_request_is_retried_with_jitter(self) -> None:
         shed = (429, {"code": "too_many", "error": "overloaded"})

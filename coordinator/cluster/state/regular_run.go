@@ -2,6 +2,7 @@ package state
 
 import (
 	"slices"
+	"strings"
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
@@ -13,8 +14,9 @@ func (v *View) RoleOf(q *wire.SubmitRequest, spec *jobfile.Spec) wire.RunRole {
 	if v.Level() < featurelevel.CurrentDatasets {
 		return ""
 	}
-	isExperiment := slices.ContainsFunc(q.Overrides, func(key string) bool { return key != "fresh" && key != "source.accept_gap" })
-	if len(q.Overrides) == 0 { // older clients do not list their overrides
+	keys := strings.Split(q.Overrides, ",")
+	isExperiment := slices.ContainsFunc(keys, func(key string) bool { return key != "fresh" && key != "source.accept_gap" })
+	if q.Overrides == "" { // older clients do not list their overrides
 		stored, isScheduled := v.Schedule(nil, spec.Name)
 		variesSchedule := isScheduled && spec.Schedule.Cron != "" && stored.Spec != q.Spec
 		isExperiment = q.KeepDeployment || q.Extends != "" || variesSchedule

@@ -19,8 +19,8 @@ func TestRoleOf_RecognisesOverridesOfAllClients(t *testing.T) {
 		want    wire.RunRole
 	}{
 		{wire.SubmitRequest{Spec: "stored"}, wire.RegularRun},
-		{wire.SubmitRequest{Overrides: []string{"fresh", "source.accept_gap"}, KeepDeployment: true}, wire.RegularRun},
-		{wire.SubmitRequest{Overrides: []string{"fresh", "train.seed"}}, wire.Experiment},
+		{wire.SubmitRequest{Overrides: "fresh,source.accept_gap", KeepDeployment: true}, wire.RegularRun},
+		{wire.SubmitRequest{Overrides: "fresh,train.seed"}, wire.Experiment},
 		{wire.SubmitRequest{Spec: "stored", KeepDeployment: true}, wire.Experiment},
 		{wire.SubmitRequest{Spec: "stored", Extends: "study"}, wire.Experiment},
 		{wire.SubmitRequest{Spec: "edited"}, wire.Experiment},

@@ -52,7 +52,7 @@ class Jobs:
             if not settings and has_schedule(text):
                 name = self._transport.request("POST", "/v1/schedules", {"spec": text}).json()["id"]
                 return str(self._transport.request("POST", f"/v1/schedules/{escape(name)}/trigger").json()["id"])
-            request = {"spec": text, "overrides": _key_paths(settings or {})}
+            request = {"spec": text, "overrides": ",".join(_key_paths(settings or {}))}
             return str(self._transport.request("POST", "/v1/jobs", request).json()["id"])
         except InvalidRequest as e:
             raise self._locate_faults(job, e) from None
