@@ -312,7 +312,7 @@ func (d *day) isHealthy() {
 }
 
 // findFaults returns the problems that cohort doctor reports about the cluster. It ignores the checks of the local
-// machine.
+// machine, and the frequent leader changes that the test itself has caused.
 func (d *day) findFaults() (faults string) {
 	d.t.Helper()
 	var found []struct{ Check, Status, Detail string }
@@ -320,7 +320,7 @@ func (d *day) findFaults() (faults string) {
 		d.t.Fatal(err)
 	}
 	for _, f := range found {
-		if f.Status != "ok" && !slices.Contains([]string{"cpu", "memory", "data folder", "loopback"}, f.Check) {
+		if f.Status != "ok" && !slices.Contains([]string{"cpu", "memory", "data folder", "loopback", "leader-changes"}, f.Check) {
 			faults += f.Check + ": " + f.Detail + "\n"
 		}
 	}
