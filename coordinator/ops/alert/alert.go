@@ -222,11 +222,11 @@ func sharedLabels(problems []problem) map[string]string {
 // maxDescribed is the maximum number of problems that an incident's text describes.
 const maxDescribed = 5
 
-// describeProblems returns an incident's text, which says what is wrong and what to do. It sorts the problems by key,
-// so that the same problems always give the same text.
+// describeProblems returns an incident's text, which says what is wrong and what to do. The newest problem comes first,
+// because the others may be known. Keys break ties, so that the same problems always give the same text.
 func describeProblems(problems []problem) string {
 	sorted := slices.Clone(problems)
-	slices.SortFunc(sorted, func(a, b problem) int { return cmp.Compare(a.key, b.key) })
+	slices.SortFunc(sorted, func(a, b problem) int { return cmp.Or(cmp.Compare(b.since, a.since), cmp.Compare(a.key, b.key)) })
 	sorted = summarizeWrongKeys(sorted)
 	var texts []string
 	for _, f := range sorted {

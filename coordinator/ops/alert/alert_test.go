@@ -136,7 +136,7 @@ func TestJobFailed_GroupsManyFailuresIntoOneIncident(t *testing.T) {
 	}
 	w.expect("job-failed map[] 30")
 	a := w.s.Read().OpenAlerts(nil)[0]
-	if !strings.Contains(a.Text, "job j00-x failed: ") || !strings.Contains(a.Text, "; and 25 more. Find the cause with \"cohort job logs j00-x\"") {
+	if !strings.Contains(a.Text, "job j00-x failed: ") || !strings.Contains(a.Text, "; and 25 more. Find the cause with \"cohort job status j00-x\"") {
 		t.Errorf("text %q", a.Text)
 	}
 	if n := w.after(time.Second); n != 0 {

@@ -2,6 +2,7 @@ package alert_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -39,6 +40,9 @@ func TestAcknowledgement_CoversOnlyKnownJobs(t *testing.T) {
 	w.acknowledge()
 	w.run(wire.Job{ID: "a-3", Name: "a", Schedule: "a"}, stagekind.Noop, wire.CauseFatal, "broken")
 	w.expectNotices("the schedule fails again", 0)
+	if text := w.s.Read().OpenAlerts(nil)[0].Text; !strings.HasPrefix(text, "job a-3") {
+		t.Errorf("got %q, want the newest failure first", text)
+	}
 }
 
 func TestAcknowledgement_CoversOnlyKnownNodes(t *testing.T) {
