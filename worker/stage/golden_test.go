@@ -70,8 +70,10 @@ func TestStages_MatchGoldenHashesOfTheirVersion(t *testing.T) {
 	}
 	extracted := run(stagekind.Extract, extraction, events)
 	spec := settings.DefaultValidate()
-	runVersion(stagekind.Validate, stagekind.VersionAt(stagekind.Validate, featurelevel.ChangingCourses-1),
-		wire.ValidateSettings{Name: "g", Spec: spec, Columns: columns}, extracted)
+	for _, level := range []int{featurelevel.ChangingCourses - 1, featurelevel.ChangingCourses} {
+		runVersion(stagekind.Validate, stagekind.VersionAt(stagekind.Validate, level),
+			wire.ValidateSettings{Name: "g", Spec: spec, Columns: columns}, extracted)
+	}
 	checked := run(stagekind.Validate, wire.ValidateSettings{Name: "g", Spec: spec, Columns: columns}, extracted)
 	if checked["dataset"] == extracted["dataset"] || checked["quarantine"] == "" {
 		t.Errorf("nothing is quarantined: %v", checked)
