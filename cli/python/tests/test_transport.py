@@ -60,8 +60,8 @@ class TransportTest(unittest.TestCase):
 
     def test_a_submission_lists_its_overrides(self) -> None:
         server = Coordinator(self, (200, {"id": "x"}))
-        with cohort.Client(server.addr) as client:
-            client.submit({"name": "x", "kind": "graph"}, {"fresh": True, "source": {"accept_gap": True}})
+        client = cohort.Client(server.addr)
+        client.submit({"name": "x", "kind": "graph"}, {"fresh": True, "source": {"accept_gap": True}})
         self.assertEqual(json.loads(server.seen[-1][3])["overrides"], "fresh,source.accept_gap")
 
     def test_a_shed_request_is_retried_with_jitter(self) -> None:
