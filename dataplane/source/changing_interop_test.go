@@ -3,6 +3,7 @@
 package source_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -36,6 +37,17 @@ func startChangingTable(t *testing.T, settings string) *changingTable {
 func (c *changingTable) execute(sql string) {
 	c.t.Helper()
 	servers.Execute(c.t, c.db, sql)
+}
+
+// erase waits until a student's data is replaced, because an erasure in progress may also affect the next run's version.
+func (c *changingTable) erase(student string) {
+	c.t.Helper()
+	c.command("student", "forget", student, "--yes")
+	c.poll(student+" is erased", func() bool {
+		reply, err := c.api.Forgotten(c.t.Context())
+		isPending := slices.ContainsFunc(reply.Students, func(f *wire.ForgottenStudent) bool { return f.Erased == 0 })
+		return err == nil && !isPending && len(reply.Models) == 0
+	}, new(error))
 }
 
 func (c *changingTable) insert(from, to int) {
@@ -74,7 +86,7 @@ UPDATE log SET "user" = 'u8' WHERE "user" = 'u7'`)
 
 func TestInteropChangingTable_DeletedRowsStayUntilErased(t *testing.T) {
 	c := startChangingTable(t, "")
-	c.command("student", "forget", "u1", "--yes")
+	c.erase("u1")
 	c.execute(`DELETE FROM log WHERE "user" IN ('u1', 'u2', 'u3') OR id = 1`)
 	j := c.expectCounts(answerCounts{Events: 784, Read: 751}, c.file)
 	for _, want := range []string{"keeps 33 stored answers", " 2 of the dataset's students", "student forget", "mode: full"} {
@@ -84,7 +96,7 @@ func TestInteropChangingTable_DeletedRowsStayUntilErased(t *testing.T) {
 	}
 	c.expectReproduction("tutor@latest", true)
 
-	c.command("student", "forget", "u2", "--yes")
+	c.erase("u2")
 	c.insert(800, 850)
 	c.expectCounts(answerCounts{Events: 816, Read: 50}, c.file)
 
