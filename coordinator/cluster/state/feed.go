@@ -173,12 +173,12 @@ func (t *tx) moveFeed(model string, d wire.FedDataset) {
 	var before []wire.FedDataset
 	t.setFeed(model, func(f *wire.Feed) {
 		before = slices.Clone(f.Datasets)
-		if len(f.Datasets) > 0 && f.Datasets[0].Dataset == d.Dataset && supersedes(&d, &f.Datasets[0]) {
+		if len(f.Datasets) > 0 && f.Datasets[0].Dataset == d.Dataset && hasAllReadersOf(&d, &f.Datasets[0]) {
 			changesHistories = false
 			d.Revision = f.Datasets[0].Revision
 			d.ErasedIndex = f.Datasets[0].ErasedIndex
 		}
-		others := slices.DeleteFunc(f.Datasets, func(old wire.FedDataset) bool { return supersedes(&d, &old) })
+		others := slices.DeleteFunc(f.Datasets, func(old wire.FedDataset) bool { return hasAllReadersOf(&d, &old) })
 		f.Datasets = slices.Insert(others, 0, d)
 	})
 	if changesHistories {
@@ -187,8 +187,8 @@ func (t *tx) moveFeed(model string, d wire.FedDataset) {
 	}
 }
 
-// supersedes reports whether everyone who can read the dataset old can also read d.
-func supersedes(d, old *wire.FedDataset) bool {
+// hasAllReadersOf reports whether everyone who can read the dataset old can also read d.
+func hasAllReadersOf(d, old *wire.FedDataset) bool {
 	return d.Course == old.Course && d.IDColumns == old.IDColumns && (d.Mask == old.Mask || old.Mask == "")
 }
 

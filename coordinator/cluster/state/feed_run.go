@@ -46,7 +46,7 @@ func (v *View) describeDataset(j *wire.Job, dataset, extraction string) wire.Fed
 		Dataset:    dataset,
 		Extraction: extraction,
 		IDColumns:  v.originOfJob(j).IDColumns(),
-		Revision:   fingerprint(dataset),
+		Revision:   blobFingerprint(dataset),
 		Job:        j.ID,
 		JobAt:      j.At,
 		Reading:    j.Reading,
@@ -55,7 +55,7 @@ func (v *View) describeDataset(j *wire.Job, dataset, extraction string) wire.Fed
 	if extract, ok := v.Stage(nil, j.ID, extractStage); ok {
 		dataset = cmp.Or(dataset, extract.Outputs["dataset"])
 		if upload := uploadOf(extract); upload != "" {
-			d.Upload = fingerprint(upload + extract.Inputs["lookup"])
+			d.Upload = blobFingerprint(upload + extract.Inputs["lookup"])
 		}
 	} else if v.originOfJob(j).HasUpload {
 		d.Upload = d.Revision
@@ -94,8 +94,8 @@ func uploadOf(extract *wire.Stage) string {
 	return cmp.Or(extract.Inputs["events"], extract.Inputs[stagekind.Cleaned+"dataset"])
 }
 
-// fingerprint identifies a blob without referring to it, so that retention and erasures ignore the value.
-func fingerprint(hash string) string {
+// blobFingerprint identifies a blob without referring to it, so that retention and erasures ignore the value.
+func blobFingerprint(hash string) string {
 	if hash == "" {
 		return ""
 	}
@@ -141,7 +141,7 @@ func (r *feedingRun) endsEarlier(now int64) bool {
 
 // predecessor returns the dataset that the run's dataset would supersede, or else the newest of its course, or nil.
 func (r *feedingRun) predecessor() *wire.FedDataset {
-	k := slices.IndexFunc(r.feed.Datasets, func(old wire.FedDataset) bool { return supersedes(&r.data, &old) })
+	k := slices.IndexFunc(r.feed.Datasets, func(old wire.FedDataset) bool { return hasAllReadersOf(&r.data, &old) })
 	if k < 0 {
 		k = slices.IndexFunc(r.feed.Datasets, func(old wire.FedDataset) bool { return old.Course == r.data.Course })
 	}
