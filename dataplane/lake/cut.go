@@ -83,6 +83,11 @@ func cutSorted(times []int64, at int64) (*Cut, error) {
 
 // answerTimes returns the time of each answer of a dataset. An answer with several skills counts once.
 func answerTimes(ctx context.Context, b Blobs, dataset string) (times []int64, err error) {
+	m, err := ReadManifest(ctx, b, dataset)
+	if err != nil {
+		return nil, err
+	}
+	times = make([]int64, 0, m.Events)
 	var counted Timeline
 	err = ReadEvents(ctx, b, dataset, func(e dataplane.Event) error {
 		counted.Add(&e)

@@ -112,6 +112,16 @@ func (t *FeatureTable) Read(ctx context.Context, b Blobs, k int) (*dataplane.Tab
 	return all, err
 }
 
+// Scan calls visit with all rows of the table, a few thousand at a time.
+func (t *FeatureTable) Scan(ctx context.Context, b Blobs, visit func(*dataplane.Table) error) error {
+	for k := range t.Parts {
+		if err := t.visit(ctx, b, k, visit); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func (t *FeatureTable) visit(ctx context.Context, b Blobs, k int, visit func(*dataplane.Table) error) error {
 	if err := readTable(ctx, b, t.Columns, t.Parts[k], visit); err != nil {
 		return fmt.Errorf("table %s, part %d: %w", t.Name, k, err)

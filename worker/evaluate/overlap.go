@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"cohort/coordinator/experiments/datasplit"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
@@ -67,7 +68,7 @@ func loadTrainingData(ctx context.Context, b lake.Blobs, l *wire.Lineage) (*trai
 	if err != nil {
 		return nil, err
 	}
-	partOf, err := train.PartByStudent(ctx, b, m.Folds, m.Split)
+	partOf, err := datasplit.PartByStudent(ctx, b, m.Folds, m.Split)
 	return &trainingData{dataset: m.Dataset, mask: set.Mask, partOf: partOf}, err
 }
 

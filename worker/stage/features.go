@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"cohort/coordinator/experiments/datasplit"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
@@ -161,23 +162,17 @@ func (f *featureBuilder) detectClock(ctx context.Context) (bool, error) {
 // trainingStudents returns a function that reports whether a student is in the training part, on which item
 // difficulties are fitted.
 func (f *featureBuilder) trainingStudents(ctx context.Context, folds string) (func(student string) bool, error) {
-	split := f.s.Split
-	if folds == "" {
-		return func(student string) bool {
-			return sequence.PartByHash(student, split.Seed, split.Test, split.Valid) == sequence.Train
-		}, nil
-	}
-	table, err := lake.ReadFolds(ctx, f.env.Blobs, folds)
+	partOf, err := datasplit.PartByStudent(ctx, f.env.Blobs, folds, f.s.Split)
 	if err != nil {
 		return nil, err
 	}
 	return func(student string) bool {
-		fold, ok := table.Fold(student)
+		part, ok := partOf(student)
 		if !ok {
 			f.unknown++
 			f.example = student
 		}
-		return ok && sequence.PartByFold(fold, int(split.Test), int(split.Valid)) == sequence.Train
+		return ok && part == sequence.Train
 	}, nil
 }
 

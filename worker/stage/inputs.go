@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"cohort/coordinator/experiments/datasplit"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
@@ -55,24 +56,15 @@ func addInputs(
 func trainingStudents(
 	ctx context.Context, b lake.Blobs, folds string, s wire.Split,
 ) (func(student string) bool, error) {
-	partOf := func(student string) sequence.Part { return sequence.PartByHash(student, s.Seed, s.Test, s.Valid) }
-	if folds != "" {
-		table, err := lake.ReadFolds(ctx, b, folds)
-		if err != nil {
-			return nil, fmt.Errorf("load folds: %w", err)
-		}
-		partOf = func(student string) sequence.Part {
-			if fold, ok := table.Fold(student); ok {
-				return sequence.PartByFold(fold, int(s.Test), int(s.Valid))
-			}
-			return sequence.Out
-		}
+	partOf, err := datasplit.PartByStudent(ctx, b, folds, s)
+	if err != nil {
+		return nil, err
 	}
 	return func(student string) bool {
-		p := partOf(student)
+		p, ok := partOf(student)
 		if s.Folds > 0 {
 			p = sequence.PartOfFold(student, s.Seed, s.Folds, s.Fold, p)
 		}
-		return p == sequence.Train
+		return ok && p == sequence.Train
 	}, nil
 }

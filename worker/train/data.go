@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"cohort/coordinator/experiments/datasplit"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
@@ -117,11 +118,11 @@ func LoadCorpus(
 }
 
 // splitStudents returns the histories of each part of the split, or of the split's cross-validation fold. folds is as for
-// PartByStudent.
+// datasplit.PartByStudent.
 func splitStudents(
 	ctx context.Context, b lake.Blobs, histories *packed.Histories, folds string, split wire.Split,
 ) ([3]*packed.Histories, error) {
-	partOf, err := PartByStudent(ctx, b, folds, split)
+	partOf, err := datasplit.PartByStudent(ctx, b, folds, split)
 	if err != nil {
 		return [3]*packed.Histories{}, err
 	}
@@ -235,29 +236,7 @@ func describePart(p sequence.Part, byFold bool, s wire.Split) string {
 	return fmt.Sprintf("%s: a fraction of %v of the students", name, value)
 }
 
-// PartByStudent returns a function that maps a student to a part of the split. folds is the content hash of a fold
-// table. If it is empty, students are assigned by a hash of their ID instead. The function returns false for a student
-// who is not in the table.
-func PartByStudent(
-	ctx context.Context, b lake.Blobs, folds string, s wire.Split,
-) (func(student string) (sequence.Part, bool), error) {
-	if folds == "" {
-		return func(student string) (sequence.Part, bool) {
-			return sequence.PartByHash(student, s.Seed, s.Test, s.Valid), true
-		}, nil
-	}
-	table, err := lake.ReadFolds(ctx, b, folds)
-	if err != nil {
-		return nil, fmt.Errorf("load folds: %w", err)
-	}
-	return func(student string) (sequence.Part, bool) {
-		fold, ok := table.Fold(student)
-		// With a fold table, s.Test and s.Valid are fold numbers instead of fractions.
-		return sequence.PartByFold(fold, int(s.Test), int(s.Valid)), ok
-	}, nil
-}
-
-// partInFold wraps a function from PartByStudent so that it returns the student's part in one cross-validation fold.
+// partInFold wraps a function from datasplit.PartByStudent so that it returns the student's part in one cross-validation fold.
 func partInFold(
 	partOf func(student string) (sequence.Part, bool), s wire.Split,
 ) func(student string) (sequence.Part, bool) {

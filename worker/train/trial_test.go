@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"cohort/coordinator/experiments/datasplit"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dkt/sequence"
@@ -159,7 +160,7 @@ func TestCrossValidation_TestsEachStudentInExactlyOneFold(t *testing.T) {
 	t.Parallel()
 	const folds = 4
 	main, tests := traintest.Settings().Split, map[string]int{}
-	of, err := PartByStudent(t.Context(), nil, "", main)
+	of, err := datasplit.PartByStudent(t.Context(), nil, "", main)
 	if err != nil {
 		t.Fatal(err)
 	}

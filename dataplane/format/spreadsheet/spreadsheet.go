@@ -48,10 +48,38 @@ func WriteAll(out io.Writer, rows [][]string) error {
 	return w.Flush()
 }
 
+// AppendField appends a text to a line of CSV. It escapes formulas as Writer does, and quotes the text if necessary.
+func AppendField(line []byte, field string) []byte {
+	field = escape(field)
+	if !needsQuotes(field) {
+		return append(line, field...)
+	}
+	line = append(line, '"')
+	for _, c := range []byte(field) {
+		if c == '"' {
+			line = append(line, '"')
+		}
+		line = append(line, c)
+	}
+	return append(line, '"')
+}
+
+func needsQuotes(field string) bool {
+	for _, c := range []byte(field) {
+		if c <= ',' && (c == ',' || c == '"' || c == '\n' || c == '\r') {
+			return true
+		}
+	}
+	return strings.HasPrefix(field, " ") // some readers skip unquoted spaces
+}
+
 var signedNumber = regexp.MustCompile(`^[+-](\d+\.?\d*|\.\d+)([eE][+-]?\d+)?$`)
 
 func escape(field string) string {
-	rest := strings.TrimLeft(field, "' ")
+	rest := field
+	for rest != "" && (rest[0] == '\'' || rest[0] == ' ') {
+		rest = rest[1:]
+	}
 	if rest == "" || strings.IndexByte("=+-@\t\r\n", rest[0]) < 0 || signedNumber.MatchString(field) {
 		return field
 	}
