@@ -10,8 +10,8 @@ import (
 
 func (p *program) dataCommand() *cli.Command {
 	return &cli.Command{
-		Name: "data", Usage: "import, inspect and simulate datasets", HideHelp: true,
-		Subcommands: []*cli.Command{p.dataImportCommand(), p.dataListCommand(), p.dataShowCommand(), p.dataDeleteCommand(), p.dataSimulateCommand()},
+		Name: "data", Usage: "import, inspect, export and simulate datasets", HideHelp: true,
+		Subcommands: []*cli.Command{p.dataImportCommand(), p.dataListCommand(), p.dataShowCommand(), p.dataExportCommand(), p.dataDeleteCommand(), p.dataSimulateCommand()},
 	}
 }
 

@@ -10,8 +10,8 @@ import (
 
 func (p *program) featureCommand() *cli.Command {
 	return &cli.Command{
-		Name: "feature", Usage: "inspect the student and item features that pipelines computed", HideHelp: true,
-		Subcommands: []*cli.Command{p.featureListCommand(), p.featureShowCommand(), p.featureDiffCommand(), p.featureGetCommand()},
+		Name: "feature", Usage: "inspect and export the student and item features that pipelines computed", HideHelp: true,
+		Subcommands: []*cli.Command{p.featureListCommand(), p.featureShowCommand(), p.featureDiffCommand(), p.featureGetCommand(), p.featureExportCommand()},
 	}
 }
 

@@ -26,6 +26,9 @@ func (p *program) jobValidate(c *cli.Context) error {
 	if err := spec.DeclaredSize().Check(); err != nil {
 		return err
 	}
+	if err := spec.CheckBuiltinOutputs(); err != nil {
+		return err
+	}
 	if err := checkFiles(c.Context, &spec, dir); err != nil {
 		return err
 	}

@@ -126,6 +126,11 @@ func (d erasureDisk) eraseJobLogLines(ctx context.Context, v *state.View, _ uint
 	if d.node.streams == nil {
 		return nil
 	}
+	if d.node.streams.Leads() {
+		if err := d.retention.DeleteOrphanedLogs(ctx); err != nil {
+			return err
+		}
+	}
 	return d.node.streams.EraseLogLines(ctx, v)
 }
 

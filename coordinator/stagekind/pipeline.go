@@ -23,6 +23,9 @@ const (
 	Serve    Kind = "serve"
 )
 
+// Answers is the name of the table with the rows of a dataset; see Definition.Tables.
+const Answers = "answers"
+
 var (
 	_ = defineKind(Import, Definition{
 		Levels: []int{
@@ -51,6 +54,7 @@ var (
 			"extraction": ContentExtraction, "dataset": ContentDataset, "folds": ContentFolds,
 			"difference": ContentDerived, // says how a reproduced dataset differs from the original, and may name a masked student
 		},
+		Tables: map[string]string{Answers: "dataset"},
 	})
 	_ = defineKind(Validate, Definition{
 		Levels: []int{
@@ -62,6 +66,7 @@ var (
 			"dataset": ContentDataset, "report": ContentGeneral, "profile": ContentProfile,
 			"quarantine": ContentDerived, // contains the times of individual answers
 		},
+		Tables: map[string]string{Answers: "dataset"},
 		Memory: Memory{First: 70, Event: 10, Skill: 1000},
 	})
 	_ = defineKind(Features, Definition{
@@ -71,6 +76,7 @@ var (
 		Reusable: true,
 		Inputs:   contents{"dataset": ContentDataset, "folds": ContentFolds, "base": ContentFeatures},
 		Outputs:  contents{"features": ContentFeatures},
+		Tables:   map[string]string{"users": "features", "skills": "features", "items": "features"},
 		Memory:   Memory{First: 250, Event: 10, Skill: 2500},
 	})
 	_ = defineKind(Shard, Definition{

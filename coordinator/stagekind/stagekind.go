@@ -33,6 +33,9 @@ type Definition struct {
 	// Inputs and Outputs classify, by name, the files that tasks read and write. An unlisted input is classified by the
 	// stage that produced it. An unlisted output is ContentDerived.
 	Inputs, Outputs map[string]Content
+	// Tables lists the tables whose rows an exec stage can read as if they were outputs. They are not stored. Each maps to
+	// the output from which it is exported.
+	Tables map[string]string
 	// Memory estimates the memory that a task needs. It is zero if the need is small or cannot be known in advance.
 	Memory Memory
 

@@ -34,7 +34,7 @@ type ErasureCertificate struct {
 	Lost []LostFile `json:"lost,omitempty"`
 	// MLflowUnsearched reports that the records and artifacts of MLflow's clients could not be searched.
 	MLflowUnsearched bool `json:"mlflow_unsearched,omitempty"`
-	// Exports are the files of scores and predictions that left the cluster and may contain the student.
+	// Exports are the files of scores, predictions, answers and features that left the cluster and may contain the student.
 	Exports []Export `json:"exports,omitempty"`
 }
 
@@ -177,7 +177,7 @@ func (c *ErasureCertificate) Describe() string {
 	}
 	b.WriteString(describeUnsearched(c.Unsearched))
 	if len(c.Exports) > 0 {
-		fmt.Fprintf(&b, " Exported scores and predictions that may contain the student, and that the cluster cannot erase (listed as exports): %d.", len(c.Exports))
+		fmt.Fprintf(&b, " Exported files that may contain the student, and that the cluster cannot erase (listed as exports): %d.", len(c.Exports))
 	}
 	if len(c.Lost) > 0 {
 		fmt.Fprintf(&b, " Lost files that could not be searched (listed as lost): %d.", len(c.Lost))

@@ -200,7 +200,7 @@ var commands = map[Number]command{ //nolint:gochecknoglobals // read-only
 
 	CmdDropErasureLookups: {featurelevel.Scale, "drop_erasure_lookups", ""},
 
-	CmdRecordDownload: {featurelevel.BatchScores, "record_download", "$job"},
+	CmdRecordDownload: {featurelevel.BatchScores, "record_download", "$job $content"},
 
 	CmdLimitStage: {featurelevel.GrowthLimit, "limit_stage", ""},
 

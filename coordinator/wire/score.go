@@ -68,16 +68,21 @@ type ScoreSummary struct {
 // Download is the Location of an export that a client downloaded.
 const Download = "download"
 
-// Export is a file of scores or predictions that has left the cluster, or may have. The cluster cannot erase a student from it.
+// Export is a file of scores, predictions, answers or features that has left the cluster, or may have. The cluster cannot
+// erase a student from it.
 type Export struct {
 	Job      string `json:"job"`
-	Location string `json:"location"`        // a bucket URL, or "download"
+	Location string `json:"location"`        // a bucket URL, "download", or "stage NAME" for the input of a command
 	Actor    string `json:"actor,omitempty"` // who downloaded the file
 	Time     int64  `json:"time_ms"`         // when the export began; for repeated exports, when the first began
+	// Content names exported answers or features. It is empty for scores and predictions.
+	Content string `json:"content,omitempty"`
 }
 
-// RecordDownload records that the sender of the command is about to download a job's scores or predictions.
+// RecordDownload records that the sender of the command is about to download a job's scores or predictions, or a table.
 type RecordDownload struct {
 	Job     string `json:"job"`
-	Dataset string `json:"dataset"` // the dataset that was scored
+	Dataset string `json:"dataset"` // the dataset from which the file is computed
+	// Content is set for a table, whose job may be empty or deleted; see Export. It requires feature level 25.
+	Content string `json:"content,omitempty"`
 }

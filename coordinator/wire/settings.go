@@ -149,4 +149,9 @@ type ExecSettings struct {
 	Outputs  []string `json:"outputs"`
 	Env      []string `json:"env,omitempty"`
 	MemoryMB int      `json:"memory_mb,omitempty"`
+	// Tables lists the inputs that the worker converts to rows, in the order of the job file. It requires feature level 25.
+	Tables []TableInput `json:"tables,omitempty"`
+	// Private is set if the command reads a table, or an output of a private stage. Its console output may then contain
+	// students' data.
+	Private bool `json:"private,omitempty"`
 }

@@ -6,8 +6,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"path"
-	"strings"
 
 	"cohort/dataplane"
 	"cohort/dataplane/format/parquet"
@@ -18,14 +16,6 @@ const (
 	CSV     = "csv"
 	Parquet = "parquet"
 )
-
-// FormatOf returns CSV for a file name that ends in .csv, and otherwise Parquet.
-func FormatOf(file string) string {
-	if strings.EqualFold(path.Ext(file), "."+CSV) {
-		return CSV
-	}
-	return Parquet
-}
 
 // Table is a stored table that can be exported: *Answers or *Features.
 type Table interface {

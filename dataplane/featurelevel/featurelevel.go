@@ -345,4 +345,6 @@ const (
 	// SparedVersions protects a version that a running job is about to deploy. Keys that cannot change a model, such as
 	// schedule, no longer make a new version.
 	SparedVersions = 25
+	// TableExports gives answers and feature tables to clients and exec stages, and records that for erasure certificates.
+	TableExports = 25
 )

@@ -35,8 +35,9 @@ func (c *Conn) countMessages(ctx context.Context, stream, pattern string) (map[s
 }
 
 // DeleteLogs deletes the logs of every job that is not in the list returned by the jobs callback. It calls the callback
-// after listing the logs, so that a job that starts in between keeps its logs.
-func (c *Conn) DeleteLogs(ctx context.Context, jobs func() []string) error {
+// after listing the logs, so that a job that starts in between keeps its logs. Deleted lines can remain in the stream's
+// files, so those for which isPrivate returns true are overwritten first.
+func (c *Conn) DeleteLogs(ctx context.Context, jobs func() []string, isPrivate func(text string) bool) error {
 	held, err := c.countMessages(ctx, dataplane.StreamLogs, dataplane.LogSubjects())
 	if err != nil {
 		return err
@@ -51,7 +52,22 @@ func (c *Conn) DeleteLogs(ctx context.Context, jobs func() []string) error {
 			continue
 		}
 		known[ofJob] = true
+		if err := c.erasePrivateLines(ctx, ofJob, isPrivate); err != nil {
+			return err
+		}
 		if err := c.purge(ctx, dataplane.StreamLogs, jetstream.WithPurgeSubject(ofJob)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *Conn) erasePrivateLines(ctx context.Context, subject string, isPrivate func(text string) bool) error {
+	for m, err := range c.messages(ctx, dataplane.StreamLogs, subject, 1) {
+		if err == nil && isPrivate(string(m.Data)) {
+			err = c.EraseLogLine(ctx, m.Sequence)
+		}
+		if err != nil {
 			return err
 		}
 	}

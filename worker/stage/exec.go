@@ -39,7 +39,10 @@ func runExec(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskR
 		return r, err
 	}
 	defer dir.remove(env.Logger)
-	if err := dir.fetch(ctx, env, a.Stage.Inputs); err != nil {
+	if err := dir.fetch(ctx, env, withoutTables(a.Stage.Inputs, s.Tables)); err != nil {
+		return r, err
+	}
+	if err := dir.exportTables(ctx, env, a.Stage.Inputs, s.Tables); err != nil {
 		return r, err
 	}
 	c := newConsole(secrets, func(lines []string) {
@@ -105,6 +108,9 @@ func commandError(o supervise.Outcome, s wire.ExecSettings, c *console) error {
 		text = fmt.Sprintf("exit code %d", o.Exit)
 	default:
 		return nil
+	}
+	if s.Private { // errors reach viewers and alerts, and outlive an erasure
+		return errors.New(text + `; "cohort job logs" shows the command's output`)
 	}
 	if last := c.err.lastOutput(); last != "" {
 		text += ": " + last

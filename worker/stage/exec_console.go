@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 	"unicode"
+
+	"cohort/coordinator/wire"
 )
 
 // Limits on the logging of a command's output. A command may print endlessly, so excess output is dropped instead of
@@ -44,8 +46,8 @@ func newConsole(secrets [][]byte, emit func(lines []string)) *console {
 	if len(secrets) > 0 {
 		longest = len(secrets[0])
 	}
-	c.out = &outputStream{console: c, prefix: "out | ", maxLine: maxLine + longest}
-	c.err = &outputStream{console: c, prefix: "err | ", maxLine: maxLine + longest}
+	c.out = &outputStream{console: c, prefix: wire.StdoutPrefix, maxLine: maxLine + longest}
+	c.err = &outputStream{console: c, prefix: wire.StderrPrefix, maxLine: maxLine + longest}
 	return c
 }
 

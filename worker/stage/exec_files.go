@@ -24,8 +24,9 @@ import (
 // workDir is the directory in which one attempt of an exec stage runs. File access goes through an os.Root, so that
 // names cannot escape the directory.
 type workDir struct {
-	dir  string
-	root *os.Root
+	dir     string
+	root    *os.Root
+	dataset string // the ID of the dataset behind the first table that was exported, if any
 }
 
 // newWorkDir creates a work directory for a stage inside the given parent directory. The caller must call remove.
@@ -69,6 +70,9 @@ func (w *workDir) environment(declared []string) []string {
 			vars = append(vars, v)
 		}
 	}
+	if w.dataset != "" {
+		vars = append(vars, "COHORT_DATASET="+w.dataset)
+	}
 	return append(vars, declared...)
 }
 
@@ -76,11 +80,8 @@ func (w *workDir) environment(declared []string) []string {
 func (w *workDir) fetch(ctx context.Context, env task.Env, inputs map[string]string) error {
 	for k, name := range slices.Sorted(maps.Keys(inputs)) {
 		env.Progress(wire.Progress{Message: "fetching " + name, Done: int64(k), Total: int64(len(inputs))})
-		if err := checkFile(name); err != nil {
+		if err := checkInput(name, inputs[name]); err != nil {
 			return err
-		}
-		if !lake.ValidHash(inputs[name]) {
-			return inputf("exec: input %s refers to an output that the upstream stage did not produce", name)
 		}
 		if err := w.fetchOne(ctx, env.Blobs, name, inputs[name]); err != nil {
 			return fmt.Errorf("exec: input %s: %w", name, err)
@@ -89,7 +90,20 @@ func (w *workDir) fetch(ctx context.Context, env task.Env, inputs map[string]str
 	return nil
 }
 
-func (w *workDir) fetchOne(ctx context.Context, blobs lake.Blobs, name, hash string) (err error) {
+func (w *workDir) fetchOne(ctx context.Context, blobs lake.Blobs, name, hash string) error {
+	rc, err := blobs.Get(ctx, hash) // the reader verifies the hash
+	if err != nil {
+		return err
+	}
+	defer rc.Close() //nolint:errcheck // read only
+	return w.writeFile(name, func(file io.Writer) error {
+		_, err := io.Copy(file, rc)
+		return err
+	})
+}
+
+// writeFile creates a new file with the content that write produces.
+func (w *workDir) writeFile(name string, write func(io.Writer) error) (err error) {
 	if err := w.root.MkdirAll(path.Dir(name), 0o700); err != nil {
 		return err
 	}
@@ -98,13 +112,15 @@ func (w *workDir) fetchOne(ctx context.Context, blobs lake.Blobs, name, hash str
 		return err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	rc, err := blobs.Get(ctx, hash) // the reader verifies the hash
-	if err != nil {
-		return err
+	return write(f)
+}
+
+// checkInput returns an error unless an input has a valid name and content.
+func checkInput(name, hash string) error {
+	if !lake.ValidHash(hash) {
+		return inputf("exec: input %s refers to an output that the upstream stage did not produce", name)
 	}
-	defer rc.Close() //nolint:errcheck // read only
-	_, err = io.Copy(f, rc)
-	return err
+	return checkFile(name)
 }
 
 // checkFile returns an error unless name is a relative path inside the stage's directory.

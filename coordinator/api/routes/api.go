@@ -51,7 +51,7 @@ func New(d Deps) API {
 func newAPI(d Deps) *api {
 	a := &api{Deps: d.withDefaults(), mux: http.NewServeMux(), routes: map[string]route.Route{}, counter: datasets.NewCounter(d.Blobs)}
 	for _, rt := range slices.Concat(
-		d.Routes, a.accessRoutes(), a.alertRoutes(), a.blobRoutes(), a.coordinatorRoutes(), a.datasetRoutes(), a.debugRoutes(),
+		d.Routes, a.accessRoutes(), a.alertRoutes(), a.blobRoutes(), a.coordinatorRoutes(), a.datasetRoutes(), a.exportRoutes(), a.debugRoutes(),
 		a.deploymentRoutes(), a.erasureRoutes(), a.featureRoutes(), a.jobRoutes(), a.loginRoutes(), a.modelRoutes(),
 		a.nodeRoutes(), a.webUIRoutes(), a.probeRoutes(), a.scheduleRoutes(), a.studyRoutes(), a.taskRoutes(),
 	) {

@@ -345,6 +345,7 @@ func (a *api) readLogs(r *http.Request, v *state.View) (wire.LogsReply, error) {
 	}
 	if !seesStudents(r) {
 		page.Lines, _ = privacy.SplitLog(page.Lines)
+		page.Lines = privacy.FindPrivateStages(v.Stages(nil, j.ID)).Hide(page.Lines)
 	}
 	return page, nil
 }

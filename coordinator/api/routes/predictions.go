@@ -45,7 +45,7 @@ func (a *api) getPredictions(w http.ResponseWriter, r *http.Request) error {
 		all = append(all, b)
 	}
 	w.Header().Set("Content-Type", mediaType)
-	erased := erasedStudentFilter(a.State.Read()) // read after the download was recorded, as in getScores
+	erased := erasedStudentFilter(a.State.Read()) // read after the download was recorded, as in recordDownload
 	if err := writePredictions(w, all, erased, format, r.URL.Query().Get("ids") == "true"); err != nil {
 		a.Logger.Warn("sending predictions was interrupted", "job", j.ID, "error", err)
 		panic(http.ErrAbortHandler) // so that the client notices that the response is incomplete

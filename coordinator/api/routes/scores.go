@@ -54,12 +54,11 @@ func (a *api) getScores(w http.ResponseWriter, r *http.Request) error {
 	if err := json.Unmarshal(stage.Settings, &set); err != nil {
 		return fmt.Errorf("decode the settings of stage %s: %w", stage.Name, err)
 	}
-	// Record the download before reading the list of erased students. With this order, a student who is erased
-	// concurrently is either omitted from the download, or gets an erasure certificate that lists it.
-	if _, err := a.propose(r, wire.CmdRecordDownload, wire.RecordDownload{Job: j.ID, Dataset: stage.Resolved["dataset"]}); err != nil {
+	erased, err := a.recordDownload(r, wire.RecordDownload{Job: j.ID, Dataset: stage.Resolved["dataset"]})
+	if err != nil {
 		return err
 	}
-	parts := scores.Parts{Blobs: a.Blobs, Hashes: hashes, Erased: wire.NewForgottenSet(a.State.Read().ForgottenStudents(nil))}
+	parts := scores.Parts{Blobs: a.Blobs, Hashes: hashes, Erased: erased}
 	format = cmp.Or(format, set.Format)
 	w.Header().Set("Content-Type", predictionFormats[format])
 	if _, err := parts.Export(r.Context(), w, format); err != nil {

@@ -132,7 +132,9 @@ func (t *tx) makeReady(job, name string) {
 	t.setStage(s, func(s *wire.Stage) { s.Reason = "waits for " + describeWorker(s) })
 	if cached := t.cachedResult(&s); cached != nil {
 		t.reuseResult(job, name, cached)
+		return
 	}
+	t.recordTableInputs(&s)
 }
 
 // reuseResult completes a stage with a cached result.

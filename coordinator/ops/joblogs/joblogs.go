@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"cohort/coordinator/auth/privacy"
 	"cohort/coordinator/cluster/consensus"
 	"cohort/coordinator/cluster/gossip"
 	"cohort/coordinator/service"
@@ -66,9 +67,10 @@ func (n *Node) Declare() service.Service {
 	return service.Service{Run: []func(context.Context){n.follow}}
 }
 
-// DeleteLogs deletes the logs of all jobs whose IDs are not returned by the jobs function.
+// DeleteLogs deletes the logs of all jobs whose IDs are not returned by the jobs function. It overwrites the output of
+// commands, which a later erasure could not find.
 func (n *Node) DeleteLogs(ctx context.Context, jobs func() []string) error {
-	return n.conn.DeleteLogs(ctx, jobs)
+	return n.conn.DeleteLogs(ctx, jobs, privacy.IsConsoleOutput)
 }
 
 // follow calls syncMembers every second until ctx ends.

@@ -143,14 +143,20 @@ func (s *Service) applyRules(ctx context.Context) {
 	}
 }
 
-// deleteLogs deletes the logs of jobs that no longer exist.
-func (s *Service) deleteLogs(ctx context.Context) {
-	err := s.DeleteLogs(ctx, func() (jobs []string) {
+// DeleteOrphanedLogs deletes the logs of jobs that no longer exist. Only the leader may call it, because a follower may not
+// know the newest jobs.
+func (s *Service) DeleteOrphanedLogs(ctx context.Context) error {
+	return s.DeleteLogs(ctx, func() (jobs []string) {
 		for _, j := range s.State.Read().Jobs(nil, 0) {
 			jobs = append(jobs, j.ID)
 		}
 		return jobs
 	})
+}
+
+// deleteLogs calls DeleteOrphanedLogs, and logs its error.
+func (s *Service) deleteLogs(ctx context.Context) {
+	err := s.DeleteOrphanedLogs(ctx)
 	if err != nil && ctx.Err() == nil {
 		s.Log.Debug("logs of deleted jobs could not be removed; they will expire by age", "error", err)
 	}

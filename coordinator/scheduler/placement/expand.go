@@ -37,6 +37,9 @@ func Expand(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := connectTables(stages, spec); err != nil {
+		return nil, err
+	}
 	divideEvaluations(stages, spec, run.Level)
 	size := spec.SearchSize()
 	for _, s := range stages {

@@ -1,0 +1,20 @@
+package cli
+
+import (
+	"github.com/urfave/cli/v2"
+
+	"cohort/coordinator/client"
+)
+
+func (p *program) dataExportCommand() *cli.Command {
+	groups := &cli.BoolFlag{Name: "groups", Usage: "include the columns of data.columns.groups, such as the school"}
+	request := func(c *cli.Context, api *client.Client, format string) (client.Table, error) {
+		return api.ExportAnswers(c.Context, c.Args().First(), format, c.Bool("groups"))
+	}
+	c := p.exportCommand("JOB|DATASET", "write the answers of a job or dataset as Parquet or CSV", groups, request)
+	c.Description = `JOB is a job's ID, or a name for its newest run. DATASET is an ID from "cohort data list", or an ID prefix.
+
+Writes one row per answer. A job's answers are the cleaned ones, and have the column "split",
+so that you can compare another model on the same students. "cohort docs exports" defines the columns.` + exportHelp
+	return c
+}

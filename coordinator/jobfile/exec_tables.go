@@ -1,0 +1,98 @@
+package jobfile
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"cohort/coordinator/stagekind"
+)
+
+// TableFormatOf returns the format of a file with the rows of a table: "csv" or "parquet". A name without an extension
+// means Parquet. For any other extension, it returns "".
+func TableFormatOf(file string) string {
+	if path.Ext(file) == "" {
+		return "parquet"
+	}
+	return ScoreFormatOf(file)
+}
+
+// builtinOutput is like Output, but accepts only a built-in stage. A built-in stage with outputs is named after its kind.
+func (n StageNames) builtinOutput(from string) (kind stagekind.Kind, output string, ok bool) {
+	stage, output, ok := n.Output(from)
+	return stagekind.Kind(stage), output, ok && n[stage] < 0
+}
+
+// Table interprets an input's From value as a table, such as "validate/answers". source is the STAGE/OUTPUT from which
+// the table is exported. ok is false if the value names anything else.
+func (n StageNames) Table(from string) (table, source string, ok bool) {
+	kind, table, isBuiltin := n.builtinOutput(from)
+	output, isTable := stagekind.Of(kind).Tables[table]
+	if !isBuiltin || !isTable {
+		return "", "", false
+	}
+	return table, string(kind) + "/" + output, true
+}
+
+// ReadsTables reports whether a command of the job reads a table.
+func (s *Spec) ReadsTables() bool {
+	names := s.StageNames()
+	for _, stage := range s.Stages {
+		for _, in := range stage.Exec.Inputs {
+			if _, _, ok := names.Table(in.From); ok {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// CheckBuiltinOutputs checks the inputs that commands take from built-in stages. ParseSpec does not, because it must
+// accept the stored job files of earlier releases.
+func (s *Spec) CheckBuiltinOutputs() error {
+	names := s.StageNames()
+	for k, stage := range s.Stages {
+		for j, in := range stage.Exec.Inputs {
+			if err := cmp.Or(names.checkOutputName(in.From), s.checkTableInput(names, in)); err != nil {
+				return fmt.Errorf("stages[%d].exec.inputs[%d].%w", k, j, err)
+			}
+		}
+	}
+	return nil
+}
+
+// checkOutputName returns an error, which begins with the input's key, if a built-in stage lacks the named output.
+func (n StageNames) checkOutputName(from string) error {
+	kind, output, ok := n.builtinOutput(from)
+	if !ok {
+		return nil
+	}
+	definition := stagekind.Of(kind)
+	known := slices.Sorted(maps.Keys(definition.Tables))
+	known = append(known, slices.Sorted(maps.Keys(definition.Outputs))...)
+	switch {
+	case len(known) == 0:
+		return fmt.Errorf("from %q: stage %s has no outputs (for a local file, write ./%s)", from, kind, from)
+	case !slices.Contains(known, output):
+		return fmt.Errorf("from %q: stage %s has no such output; it has %s", from, kind, strings.Join(known, ", "))
+	}
+	return nil
+}
+
+// checkTableInput returns an error, which begins with the input's key, if a table cannot be written as the input asks.
+func (s *Spec) checkTableInput(names StageNames, in ExecInput) error {
+	table, _, isTable := names.Table(in.From)
+	switch {
+	case in.Groups && table != stagekind.Answers:
+		return errors.New("groups applies only to extract/answers and validate/answers")
+	case in.Groups && len(s.Data.Columns.Groups) == 0:
+		return errors.New("groups requires data.columns.groups")
+	case isTable && TableFormatOf(in.Name) == "":
+		return fmt.Errorf("name %q must end in .parquet or .csv, which selects the format of %s", in.Name, in.From)
+	}
+	return nil
+}
