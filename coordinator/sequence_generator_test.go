@@ -30,6 +30,7 @@ var userOperations = map[string]userOperation{
 	"schedule":    {(*school).changeSchedule, 3, 2},
 	"import":      {(*school).importExport, 2, 1},
 	"score":       {(*school).score, 2, 1},
+	"download":    {(*school).downloadAnswers, 2, 2},
 	"reproduce":   {(*school).reproduce, 3, 1},
 	"delete-job":  {(*school).deleteJob, 2, 2},
 	"delete-data": {(*school).deleteDataset, 2, 2},

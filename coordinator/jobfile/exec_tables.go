@@ -57,7 +57,7 @@ func (s *Spec) CheckBuiltinOutputs() error {
 	names := s.StageNames()
 	for k, stage := range s.Stages {
 		for j, in := range stage.Exec.Inputs {
-			if err := cmp.Or(names.checkOutputName(in.From), s.checkTableInput(names, in)); err != nil {
+			if err := cmp.Or(names.checkOutputName(in.From), s.checkInputKeys(names, in)); err != nil {
 				return fmt.Errorf("stages[%d].exec.inputs[%d].%w", k, j, err)
 			}
 		}
@@ -83,10 +83,12 @@ func (n StageNames) checkOutputName(from string) error {
 	return nil
 }
 
-// checkTableInput returns an error, which begins with the input's key, if a table cannot be written as the input asks.
-func (s *Spec) checkTableInput(names StageNames, in ExecInput) error {
+// checkInputKeys returns an error, which begins with the input's key, if the job cannot provide the input as requested.
+func (s *Spec) checkInputKeys(names StageNames, in ExecInput) error {
 	table, _, isTable := names.Table(in.From)
 	switch {
+	case in.From == "evaluate/report" && s.Kind == "pipeline" && s.Register.Model == "":
+		return fmt.Errorf("from %q requires register.model", in.From)
 	case in.Groups && table != stagekind.Answers:
 		return errors.New("groups applies only to extract/answers and validate/answers")
 	case in.Groups && len(s.Data.Columns.Groups) == 0:

@@ -23,7 +23,8 @@ type JobData struct {
 // OfJob reads the stages of a job, which must be in their order.
 func OfJob(stages []*wire.Stage) (d JobData, err error) {
 	for _, s := range stages {
-		if s.Name != string(s.Kind) {
+		isMainStage := s.Name == string(s.Kind) || s.Name == string(stagekind.Evaluate) // which is a test if no model is registered
+		if !isMainStage {
 			continue // a fold, a trial or a user's stage
 		}
 		if err := d.addStage(s); err != nil {

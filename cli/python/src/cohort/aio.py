@@ -87,3 +87,6 @@ class AsyncClient:
     score = _awaitable(Client.score)
     export_scores = _awaitable(Client.export_scores)
     scores = _awaitable(Client.scores)
+
+    dataset = _awaitable(Client.dataset)
+    features = _awaitable(Client.features)

@@ -8,6 +8,7 @@ from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from cohort.errors import JobFailed, Unavailable
+from cohort.exports import Exports
 from cohort.frames import check_frame, pack_frame
 from cohort.jobfile import merge_keys, section_of
 from cohort.model import Model
@@ -22,7 +23,7 @@ if TYPE_CHECKING:
 _STARTS_WITHIN = 120.0  # seconds to wait for a trained model to start serving
 
 
-class Client(Scores, Students):
+class Client(Scores, Students, Exports):
     """A client for the coordinators of a cluster. It is thread-safe."""
 
     def __init__(

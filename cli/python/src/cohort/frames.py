@@ -51,11 +51,27 @@ def read_scores(text: bytes) -> DataFrame:
     return _read_export(text, names, {"p": float, "mastery": float}, ["last_time", "at"])
 
 
+def read_table(text: bytes) -> DataFrame:
+    """Parse the CSV of exported answers or features. IDs and groups remain strings even if they look like numbers."""
+    pandas = import_pandas()
+    columns = list(pandas.read_csv(io.BytesIO(text), nrows=0).columns)
+    names = {"student", "id", "item", "skill", "split", "history"} | {c for c in columns if c.startswith("group_")}
+    frame = _read_export(text, names, {}, [])
+    for column in {"time", "first_time", "last_time"} & set(columns):
+        frame[column] = pandas.to_datetime(frame[column], utc=True)
+    return frame
+
+
 def _read_export(text: bytes, names: set[str], types: Mapping[str, object], times: list[str]) -> DataFrame:
     """Parse a CSV export. The columns in names are read as strings, with the formula escaping removed."""
     dtype = {**dict.fromkeys(names, str), **types}
     frame: DataFrame = import_pandas().read_csv(
-        io.BytesIO(text), dtype=dtype, keep_default_na=False, na_values=[""], parse_dates=times
+        io.BytesIO(text),
+        dtype=dtype,
+        keep_default_na=False,
+        na_values=[""],
+        parse_dates=times,
+        float_precision="round_trip",
     )
     for name in names & set(frame.columns):  # a cluster of an earlier release sends fewer columns
         frame[name] = frame[name].replace(_ESCAPED_FORMULA, r"\1", regex=True)
