@@ -180,9 +180,9 @@ func TestExport_IsHiddenFromViewersAndHonoursErasure(t *testing.T) {
 	if !strings.Contains(c.run("data", "export", "kept").out, masked) || !strings.Contains(c.run("feature", "export", "kept").out, masked) {
 		t.Fatal("the exports lack the student before the erasure")
 	}
-	if trail := c.run("audit", "tail", "--since", "1h").out; !strings.Contains(trail, "feature table users of dataset") {
-		t.Errorf("the audit trail lacks the download: %s", trail)
-	}
+	poll.Until(t, "the download in the audit trail", func() bool {
+		return strings.Contains(c.run("audit", "tail", "--since", "1h").out, "feature table users of dataset")
+	})
 
 	viewer := c.run("token", "create", "v", "--role", "viewer").out
 	c.checkRoutes("viewer", viewer)
