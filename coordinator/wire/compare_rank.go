@@ -20,6 +20,9 @@ func (c *Comparison) Rank() {
 	for k := range c.Settings {
 		c.Settings[k].Values = inOrder(c.Settings[k].Values, order)
 	}
+	for k := range c.Effective {
+		c.Effective[k].Values = inOrder(c.Effective[k].Values, order)
+	}
 }
 
 // finishedRank returns 1 if the run is done or has a tested model, even one that failed a gate. Otherwise it returns 0.

@@ -1,6 +1,6 @@
 package wire
 
-// JobReport has a job's data checks and its test metrics by skill.
+// JobReport has a job's data checks, the confidence interval of its test AUC, and its test metrics by skill.
 type JobReport struct {
 	Job    string      `json:"job"`
 	Checks []DataCheck `json:"checks,omitempty"` // checks of the validate stage; absent if there is none or it has not ended
@@ -10,6 +10,17 @@ type JobReport struct {
 	SkillsLeftOut int           `json:"skills_left_out,omitempty"`
 	// SkillNames has the display names of the listed skills, from the job's data. It omits skills without a display name.
 	SkillNames map[string]string `json:"skill_names,omitempty"`
+	// Interval is the confidence interval of the test AUC.
+	Interval   *TestInterval `json:"auc_interval,omitempty"`
+	NoInterval string        `json:"no_interval,omitempty"` // why there is no interval
+}
+
+// TestInterval is the 95 % confidence interval of a test AUC. It covers the sampling of the test students, not the
+// variation between training seeds.
+type TestInterval struct {
+	Low      float64 `json:"low"`
+	High     float64 `json:"high"`
+	Students int     `json:"students"` // number of students with a predicted answer
 }
 
 // DataCheck is the result of a check of a job's data.

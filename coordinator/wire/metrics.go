@@ -75,6 +75,9 @@ func BestEpoch(epochs []EpochMetrics) *EpochMetrics {
 type Comparison struct {
 	Runs     []ComparedRun     `json:"runs"`
 	Settings []ComparedSetting `json:"settings"` // the settings that differ, sorted by key
+	// Effective is like Settings, but has the values that the runs used: it includes defaults, and the learning rate and batch
+	// size that training chose ("auto" if unknown). A value is null if the setting does not apply to the run.
+	Effective []ComparedSetting `json:"effective_settings,omitzero"`
 }
 
 // ComparedRun is a job with the metrics of its model.

@@ -67,7 +67,7 @@ type ShardSettings struct {
 // Outputs: "weights" (the best weights, as safetensors). If it chooses its length, the final training run also has the
 // output "length", which the cross-validation folds read. With train.batch_scaling, it also has the output "batch",
 // which tells the register stage the batch size and learning rate.
-// Result: {"valid":{…},"weights_sha256":…,"answers_per_second":…,"epochs":…,"best_epoch":…}.
+// Result: {"valid":{…},"weights_sha256":…,"answers_per_second":…,"epochs":…,"best_epoch":…,"batch":…,"learning_rate":…}.
 type TrainSettings struct {
 	Window int               `json:"window"`
 	Split  Split             `json:"split"`

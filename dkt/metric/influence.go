@@ -77,6 +77,19 @@ const minStudents = 10
 // ErrFewStudents means that there are too few students for a confidence interval.
 var ErrFewStudents = errors.New("fewer than 10 students were tested")
 
+// Interval returns the 95% confidence interval of the AUC over students, or ErrFewStudents.
+func (in Influence) Interval() (low, high float64, err error) {
+	if len(in.Students) < minStudents {
+		return 0, 0, ErrFewStudents
+	}
+	squares := 0.0
+	for _, own := range in.Students {
+		squares += float64(own * own)
+	}
+	margin := marginOf(squares, len(in.Students))
+	return max(in.AUC-margin, 0), min(in.AUC+margin, 1), nil
+}
+
 // Difference returns this model's AUC minus that of another model on the same students, and the 95% confidence interval
 // of the difference.
 func (in Influence) Difference(other Influence) (difference, low, high float64, err error) {

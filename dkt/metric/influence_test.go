@@ -76,3 +76,23 @@ func TestInfluence_GivesNoIntervalWithTooFewSharedStudents(t *testing.T) {
 		t.Errorf("right answers alone: %v", err)
 	}
 }
+
+func TestInfluence_AUCIntervalHas95PercentCoverage(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 11))
+	population, _ := influences(t, class(random, 20_000, 20, 0.4, 0.6))
+	const samples = 1000
+	covered := 0
+	for range samples {
+		sample, _ := influences(t, class(random, 40, 20, 0.4, 0.6))
+		low, high, err := sample.Interval()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if low <= population.AUC && population.AUC <= high {
+			covered++
+		}
+	}
+	if covered < 925 || covered > 975 {
+		t.Errorf("%d of %d intervals cover the AUC, want about 95 %%", covered, samples)
+	}
+}

@@ -196,6 +196,8 @@ type trainResult struct {
 	TrainAnswers int64         `json:"train_answers"`
 	ValidAnswers int64         `json:"valid_answers"`
 	Skills       int           `json:"skills"`
+	Batch        int           `json:"batch"`
+	LearningRate float64       `json:"learning_rate"` // before any warm-up or decay
 
 	Mastered *wire.MasteryResult `json:"mastered,omitempty"`
 }
@@ -324,6 +326,8 @@ func (j *Job) summarize(st *dkt.State, mastered *wire.MasteryResult) trainResult
 		Rate:         j.rate,
 		Epochs:       st.Epoch,
 		BestEpoch:    st.BestEpoch,
+		Batch:        j.config.Batch,
+		LearningRate: j.config.Rate.Base,
 		TrainAnswers: j.data.Parts[sequence.Train].Answers(),
 		ValidAnswers: j.data.Parts[sequence.Valid].Answers(),
 		Skills:       len(j.data.Skills),

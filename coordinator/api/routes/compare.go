@@ -30,7 +30,7 @@ func (a *api) compareJobs(r *http.Request, v *state.View, on *state.Watch) (wire
 		}
 	}
 	c := wire.Comparison{Runs: []wire.ComparedRun{}}
-	var settings []map[string]any
+	var settings, effective []map[string]any
 	for _, ref := range refs {
 		j, err := service.FindJob(v, on, ref)
 		if err != nil {
@@ -44,9 +44,12 @@ func (a *api) compareJobs(r *http.Request, v *state.View, on *state.Watch) (wire
 			run.Epochs = nil
 		}
 		c.Runs = append(c.Runs, run)
-		settings = append(settings, runs.Settings(j, result))
+		found := runs.SettingsOf(j, result)
+		settings = append(settings, found.Stored)
+		effective = append(effective, found.Effective)
 	}
 	c.Settings = differentSettings(settings)
+	c.Effective = differentSettings(effective)
 	return c, nil
 }
 

@@ -4,13 +4,14 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/experiments/mlflow/search"
 	"cohort/coordinator/experiments/mlflow/tracking"
 	"cohort/coordinator/experiments/runs"
-	"cohort/coordinator/jobfile"
 	"cohort/coordinator/service"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -139,14 +140,6 @@ func readTraining(v *state.View, j *wire.Job) *tracking.Run {
 	r.Datasets = datasetsOf(v, j)
 	r.Metrics = pointsOf(j, compared, members)
 	slices.SortFunc(r.Metrics, func(a, b tracking.Point) int { return cmp.Compare(a.Key, b.Key) })
-	params := map[string]string{"model.kind": jobfile.DKT} // the default, which a job file may omit
-	for key, value := range runs.Settings(j, members) {
-		if s, ok := value.(string); ok {
-			params[key] = s
-		} else if text, err := json.Marshal(value); err == nil && value != nil {
-			params[key] = string(text)
-		}
-	}
 	tags := map[string]string{
 		tracking.NameTag: compared.Nickname, "mlflow.note.content": j.Marks.Note, "cohort.name": j.Name, "cohort.kind": j.Kind,
 		"cohort.schedule": j.Schedule, "cohort.weights_sha256": result.Weights,
@@ -157,9 +150,31 @@ func readTraining(v *state.View, j *wire.Job) *tracking.Run {
 	if result.Version > 0 {
 		tags["cohort.model"] = fmt.Sprintf("models:/%s/%d", result.Model, result.Version)
 	}
-	r.Params = pairsOf(params)
+	r.Params = pairsOf(paramsOf(runs.SettingsOf(j, members)))
 	r.Tags = pairsOf(tags)
 	return r
+}
+
+// paramsOf returns a job's stored settings as parameters, and the effective values of the omitted hyperparameters. A value
+// that training has yet to choose is left out.
+func paramsOf(settings runs.Settings) map[string]string {
+	values := map[string]any{}
+	for key, value := range settings.Effective {
+		isHyperparameter := strings.HasPrefix(key, "model.") || strings.HasPrefix(key, "train.") || key == "split.by"
+		if isHyperparameter && value != runs.Auto && value != runs.None {
+			values[key] = value
+		}
+	}
+	maps.Copy(values, settings.Stored)
+	params := map[string]string{}
+	for key, value := range values {
+		if s, ok := value.(string); ok {
+			params[key] = s
+		} else if text, err := json.Marshal(value); err == nil && value != nil {
+			params[key] = string(text)
+		}
+	}
+	return params
 }
 
 // pointsOf returns all metric points of a job: the per-epoch metrics, with the epoch as the step, and the model's final

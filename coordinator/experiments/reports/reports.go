@@ -43,7 +43,7 @@ func New(core service.Core) service.Service {
 	}
 	return service.Service{Routes: []route.Route{
 		route.OnLeader("GET /v1/jobs/{job}/report", route.Readers, route.NoBody(s.serveReport),
-			"Get a job's data quality checks and its test metrics by skill"),
+			"Get a job's data quality checks, the confidence interval of its test AUC, and its test metrics by skill"),
 		route.OnLeader("GET /v1/compare/differences", route.Readers, route.NoBody(s.serveDifferences),
 			"Compare the test AUC of runs with that of the first run, with 95 % confidence intervals",
 			route.Param("job", "", "Job id, id prefix, name or nickname. Repeat the parameter for each run.")),
@@ -63,6 +63,9 @@ func (s *reports) serveReport(r *http.Request) (wire.JobReport, error) {
 	found, err := s.summaryOf(r.Context(), v, j)
 	if err != nil {
 		return wire.JobReport{}, err
+	}
+	if report.Interval, err = found.aucInterval(); err != nil {
+		report.NoInterval = err.Error()
 	}
 	report.Skills = found.skills
 	report.SkillsLeftOut = found.skillsLeftOut

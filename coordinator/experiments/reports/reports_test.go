@@ -187,8 +187,32 @@ func TestJobReport_IncludesSkillsAndChecks(t *testing.T) {
 	c.run("checked", stagekind.Validate, "report", checked)
 	got = wire.JobReport{}
 	c.get("/v1/jobs/checked/report", &got)
-	want := wire.JobReport{Job: "checked", Checks: []wire.DataCheck{{Name: "nulls", Status: "failed", Text: "half", Lines: []string{"skill"}}}}
+	want := wire.JobReport{Job: "checked", NoInterval: "no test predictions are stored", Checks: []wire.DataCheck{{Name: "nulls", Status: "failed", Text: "half", Lines: []string{"skill"}}}}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestReport_GivesAUCIntervalOverStudents(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	reportOf := func(id string, answers []predictions.Answer) (r wire.JobReport) {
+		c.tested(id, answers)
+		if failure := c.get("/v1/jobs/"+id+"/report", &r); failure != "" {
+			t.Fatal(failure)
+		}
+		return r
+	}
+	answers := predict(0.3, 1)[:2000]
+	auc := aucOf(answers)
+	once := reportOf("once", answers).Interval
+	if once == nil || once.Students != 40 || once.Low >= auc || once.High <= auc {
+		t.Fatalf("got %+v, want an interval around %g over 40 students", once, auc)
+	}
+	if got := reportOf("thrice", slices.Repeat(answers, 3)).Interval; math.Abs(got.Low-once.Low) > 1e-9 {
+		t.Errorf("with repeated answers, got %+v, want %+v", got, once)
+	}
+	if got := reportOf("few", answers[:450]); got.Interval != nil || got.NoInterval != metric.ErrFewStudents.Error() {
+		t.Errorf("with 9 students, got %+v, want no interval", got)
 	}
 }

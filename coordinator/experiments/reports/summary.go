@@ -36,6 +36,18 @@ type summary struct {
 // size estimates the memory used by a summary, in bytes.
 func (s *summary) size() int64 { return int64(200 + 8*len(s.influence.Students) + 100*len(s.skills)) }
 
+// aucInterval returns the confidence interval of the test AUC. The error explains why there is none.
+func (s *summary) aucInterval() (*wire.TestInterval, error) {
+	if s.fault != nil {
+		return nil, s.fault
+	}
+	low, high, err := s.influence.Interval()
+	if err != nil {
+		return nil, err
+	}
+	return &wire.TestInterval{Low: low, High: high, Students: len(s.influence.Students)}, nil
+}
+
 // predictionColumns holds a test's predictions in columnar form.
 type predictionColumns struct {
 	logit    []float32

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 
 	"cohort/coordinator/cluster/state"
-	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -32,33 +31,4 @@ func Of(v *state.View, on *state.Watch, j *wire.Job) (wire.ComparedRun, map[stri
 		}
 	}
 	return run, result
-}
-
-// Settings returns a job's settings by key, including the values that a hyperparameter search chose. It returns nil if
-// this release cannot parse the job file.
-func Settings(j *wire.Job, result map[string]json.RawMessage) map[string]any {
-	spec, err := jobfile.ParseStored("job file", j.Spec)
-	if err != nil {
-		return nil
-	}
-	var tuned struct {
-		Best map[string]json.RawMessage `json:"best"`
-	}
-	if json.Unmarshal(result["tune"], &tuned) == nil {
-		if m, t, err := jobfile.Overlay(spec.Model, spec.Train, tuned.Best); err == nil {
-			spec.Model = m
-			spec.Train = t
-		}
-	}
-	spec.Name = "" // a run has a separate field for the name
-	all, err := spec.Settings()
-	if err != nil {
-		return nil
-	}
-	for _, key := range []string{"train.lr", "train.batch"} {
-		if all[key] == json.Number("0") { // 0 means that training chooses the value from the size of the data
-			delete(all, key)
-		}
-	}
-	return all
 }

@@ -1,5 +1,15 @@
 import { expect, test } from 'vitest'
-import { arrangeSettings, csvOf, effectsOf, order, pointsOf, quote, textOf } from './compare'
+import {
+  arrangeSettings,
+  csvOf,
+  effectsOf,
+  order,
+  pointsOf,
+  quote,
+  settingLabel,
+  textOf,
+  withEffectiveSettings,
+} from './compare'
 import type { ComparedRun, Epoch } from './types'
 
 function epoch(n: number, auc: number): Epoch {
@@ -82,4 +92,20 @@ test('gates have no effect, and only the two settings with the largest effect pr
   const { leading, trailing } = arrangeSettings({ runs, settings })
   expect(leading.map((s) => s.key)).toEqual(['model.hidden', 'train.lr'])
   expect(trailing.map((s) => s.key)).toEqual(['model.embed', 'gates.auc'])
+})
+
+test('a setting is rounded unless it is an integer', () => {
+  expect([0.0123456, 1234567, false, null].map(settingLabel)).toEqual(['0.01235', '1234567', 'false', 'n/a'])
+})
+
+test('effects use the effective settings that apply to both runs', () => {
+  const c = withEffectiveSettings({
+    runs: [run('a', 0.8), run('b', 0.7)],
+    settings: [{ key: 'model.kind', values: ['rekt', null] }],
+    effective_settings: [
+      { key: 'model.cell', values: [null, 'lstm'] },
+      { key: 'model.kind', values: ['rekt', 'dkt'] },
+    ],
+  })
+  expect(effectsOf(c).map((e) => e.values.map(([value]) => value))).toEqual([['rekt', 'dkt']])
 })

@@ -10,6 +10,17 @@ export function textOf(v: Value | undefined): string {
   return typeof v === 'string' ? v : JSON.stringify(v)
 }
 
+// settingLabel formats a setting's value for display. It rounds fractions, but not integers such as seeds.
+export function settingLabel(v: Value | undefined): string {
+  return typeof v === 'number' && !Number.isInteger(v) ? String(Number(v.toPrecision(4))) : textOf(v) || 'n/a'
+}
+
+// withEffectiveSettings returns the comparison with the settings that the runs used. A leader of an earlier
+// release sends only the settings of the job files.
+export function withEffectiveSettings(c: Comparison): Comparison {
+  return { ...c, settings: c.effective_settings ?? c.settings }
+}
+
 // sortableOf returns the sort key of a setting's value.
 export function sortableOf(v: Value | undefined): Sortable {
   return typeof v === 'number' ? v : textOf(v) || undefined
@@ -77,12 +88,14 @@ export function arrangeSettings(c: Comparison): ArrangedSettings {
 }
 
 // effectsOf returns the settings that differ between finished runs, sorted by descending AUC spread.
+// It ignores the runs to which a setting does not apply.
 export function effectsOf({ runs, settings }: Comparison): Effect[] {
   const ranked = order(runs).filter((k) => isFinished(runs[k]) && runs[k]?.best)
   const effects = settings.map(({ key, values }) => {
     const best = new Map<string, number>()
     for (const k of ranked) {
-      if (!best.has(textOf(values[k]))) best.set(textOf(values[k]), runs[k]?.best?.valid_auc ?? 0)
+      const label = settingLabel(values[k])
+      if (values[k] !== null && !best.has(label)) best.set(label, runs[k]?.best?.valid_auc ?? 0)
     }
     return { key, values: [...best], spread: Math.max(...best.values()) - Math.min(...best.values()) }
   })

@@ -69,7 +69,7 @@ function Effects({ of: effects }: { of: Effect[] }) {
                 .filter((_, k) => k < mostValues - 1 || k === values.length - 1)
                 .flatMap(([value, auc]) => [
                   <dt key={value} class="setting" title={value}>
-                    {value || 'not set'}
+                    {value}
                   </dt>,
                   <dd key={`${value} has`}>
                     <Bar share={0.05 + (0.95 * (auc - lowest)) / (first.spread || 1)} label={decimal(auc)} />

@@ -1,9 +1,16 @@
-import { type ArrangedSettings, isFinished, sortableOf, textOf, verdictOf } from '../lib/compare'
+import {
+  type ArrangedSettings,
+  isFinished,
+  settingLabel,
+  sortableOf,
+  textOf,
+  verdictOf,
+} from '../lib/compare'
 import type { Interval, TestDifference } from '../lib/findings'
 import { decimal, signed } from '../lib/format'
 import { link } from '../lib/route'
 import { useMay } from '../lib/session'
-import type { ComparedRun, Comparison } from '../lib/types'
+import type { ComparedRun, Comparison, Value } from '../lib/types'
 import { Scroll } from '../ui/scroll'
 import { State } from '../ui/state'
 import { type Column, Table } from '../ui/table'
@@ -71,7 +78,7 @@ function settingColumn({ key, values }: Comparison['settings'][number]): Column<
   return {
     head: key,
     num: true,
-    cell: (r) => <Setting text={textOf(values[r.k])} />,
+    cell: (r) => <Setting value={values[r.k]} />,
     sort: (r) => sortableOf(values[r.k]),
   }
 }
@@ -92,10 +99,10 @@ function Name({ row: { run, color }, light }: { row: Row; light: Props['light'] 
   )
 }
 
-function Setting({ text }: { text: string }) {
+function Setting({ value }: { value: Value | undefined }) {
   return (
-    <span class="setting" title={text}>
-      {text || '–'}
+    <span class="setting" title={textOf(value) || 'Does not apply to this run'}>
+      {settingLabel(value)}
     </span>
   )
 }

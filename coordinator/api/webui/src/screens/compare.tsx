@@ -1,6 +1,15 @@
 import { useMemo, useState } from 'preact/hooks'
 import { withBody } from '../lib/api'
-import { arrangeSettings, csvOf, isFinished, type Metric, metrics, order, pointsOf } from '../lib/compare'
+import {
+  arrangeSettings,
+  csvOf,
+  isFinished,
+  type Metric,
+  metrics,
+  order,
+  pointsOf,
+  withEffectiveSettings,
+} from '../lib/compare'
 import { maxComparedRuns } from '../lib/compare-logged'
 import type { TestDifference } from '../lib/findings'
 import { plural } from '../lib/format'
@@ -139,6 +148,7 @@ function Runs({ of, query }: { of: string[][]; query: URLSearchParams }) {
 // versa.
 function Side({ of: c, query }: { of: Comparison; query: URLSearchParams }) {
   const [lit, setLit] = useState<string>()
+  const effective = withEffectiveSettings(c)
   const ranked = useMemo(() => order(c.runs), [c])
   const differences = useDifferences(ranked.flatMap((k) => c.runs[k] ?? []))
   const rows = ranked.flatMap((k, rank): Row[] => {
@@ -149,7 +159,7 @@ function Side({ of: c, query }: { of: Comparison; query: URLSearchParams }) {
   return (
     <>
       <div class="lead">
-        <Best of={c} rows={rows} />
+        <Best of={effective} rows={rows} />
         <Curves
           rows={rows}
           metric={metrics.find((m) => m.key === query.get('metric'))}
@@ -173,7 +183,7 @@ function Side({ of: c, query }: { of: Comparison; query: URLSearchParams }) {
         {differences.error && differences.error.code !== 'not_found' && (
           <p class="fault">{differences.error.message}</p>
         )}
-        <RunTable settings={arrangeSettings(c)} rows={rows} lit={lit} light={setLit} />
+        <RunTable settings={arrangeSettings(effective)} rows={rows} lit={lit} light={setLit} />
         <p class="dim">
           The best run is chosen on the validation set, so the test AUC remains unbiased. The confidence
           intervals (CI) cover the sampling of held-out students, but not the variation between training

@@ -1,6 +1,6 @@
 import { download, path } from '../lib/api'
 import { gainsOf } from '../lib/baselines'
-import { textOf } from '../lib/compare'
+import { settingLabel } from '../lib/compare'
 import type { JobReport, TestedSkill } from '../lib/findings'
 import { count, decimal, percent, plural } from '../lib/format'
 import { useOnce } from '../lib/live'
@@ -64,7 +64,7 @@ function Facts({ of: r }: { of: JobResult }) {
       `trial ${tune.best_trial} is the best, validation AUC ${decimal(tune.value)}: ${Object.entries(
         tune.best,
       )
-        .map(([key, value]) => `${key}=${textOf(value)}`)
+        .map(([key, value]) => `${key}=${settingLabel(value)}`)
         .join(' ')}`,
     'Cross-validation':
       cross?.auc?.length &&

@@ -47,9 +47,11 @@ function padded(value: number | string): string {
 function FieldValue({ run, field }: { run: LoggedRun; field: Field }) {
   const value = fieldValue(run, field)
   if (value === undefined) return <span class="dim">–</span>
+  // Parameters are strings. Only a job's are rounded, because a client's "3.10" may be a version.
+  const isFraction = isJob(run) && field.startsWith('params.') && /^\d+\.\d{5,}$/.test(String(value))
   return (
     <span class="setting" title={String(value)}>
-      {padded(value)}
+      {isFraction ? significant(Number(value)) : padded(value)}
     </span>
   )
 }

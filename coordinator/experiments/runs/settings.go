@@ -1,0 +1,47 @@
+package runs
+
+import (
+	"encoding/json"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/wire"
+)
+
+// Settings holds a job's settings by key, including the values that a hyperparameter search chose.
+type Settings struct {
+	// Stored has the values of the stored job file, which omits some defaults.
+	Stored map[string]any
+	// Effective has the values that the run used. It omits only the keys that do not apply to the job.
+	Effective map[string]any
+}
+
+// chosenByTraining maps each setting that training can choose to the field of the result that has the choice.
+var chosenByTraining = map[string]string{"train.lr": "learning_rate", "train.batch": "batch"}
+
+// SettingsOf returns a job's settings. Both maps are nil if this release cannot parse the job file.
+func SettingsOf(j *wire.Job, result map[string]json.RawMessage) Settings {
+	spec, err := jobfile.ParseStored("job file", j.Spec)
+	if err != nil {
+		return Settings{}
+	}
+	var tuned struct {
+		Best map[string]json.RawMessage `json:"best"`
+	}
+	if json.Unmarshal(result["tune"], &tuned) == nil {
+		if m, t, err := jobfile.Overlay(spec.Model, spec.Train, tuned.Best); err == nil {
+			spec.Model = m
+			spec.Train = t
+		}
+	}
+	spec.Name = "" // a run has a separate field for the name
+	stored, err := spec.Settings()
+	if err != nil {
+		return Settings{}
+	}
+	for key := range chosenByTraining {
+		if stored[key] == json.Number("0") { // 0 means that training chooses the value from the size of the data
+			delete(stored, key)
+		}
+	}
+	return Settings{Stored: stored, Effective: effectiveSettings(spec, stored, result)}
+}

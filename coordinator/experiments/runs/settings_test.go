@@ -1,0 +1,51 @@
+package runs
+
+import (
+	"encoding/json"
+	"fmt"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/wire"
+)
+
+func settingsOfFile(text string, result map[string]json.RawMessage) Settings {
+	return SettingsOf(&wire.Job{Spec: "name: a\ndata: {events: e.csv}\n" + text}, result)
+}
+
+func TestSettingsOf_ReportsEffectiveValues(t *testing.T) {
+	const rekt = "model: {kind: rekt}\n"
+	for _, c := range []struct{ file, key, want string }{
+		{"", "model.kind", "dkt"},
+		{"", "model.inputs", None},
+		{"", "train.lazy", "false"},
+		{"", "cross_validate.folds", "0"},
+		{"", "model.forgetting", "<nil>"},
+		{"", "train.lr", "0.001"},
+		{"model: {embed: direct}", "model.embed", "direct"},
+		{"split: {by: time, test: 7d}", "split.test", "7d"},
+		{rekt, "model.layers", "<nil>"},
+		{rekt, "train.lr", "0.02"},
+		{rekt, "train.batch", Auto},
+		{rekt + "train: {length: adaptive}", "train.epochs", Auto},
+	} {
+		s := settingsOfFile(c.file, map[string]json.RawMessage{"learning_rate": []byte("0.02")})
+		if got := fmt.Sprint(s.Effective[c.key]); got != c.want {
+			t.Errorf("%q: got %s = %s, want %s", c.file, c.key, got, c.want)
+		}
+	}
+}
+
+func TestSettingsOf_EquatesWrittenAndOmittedDefaults(t *testing.T) {
+	written := settingsOfFile("model: {kind: dkt, engine: kernels}\nsplit: {by: student}\nfeatures: {recent: 10, gap: 30m}", nil)
+	omitted := settingsOfFile("", nil)
+	if diff := cmp.Diff(written.Effective, omitted.Effective); diff != "" {
+		t.Error(diff)
+	}
+	for key := range impliedDefaults {
+		if omitted.Effective[key] == nil && settingsOfFile("model: {kind: rekt}", nil).Effective[key] == nil {
+			t.Errorf("impliedDefaults has the unknown key %s", key)
+		}
+	}
+}
