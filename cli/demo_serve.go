@@ -66,7 +66,7 @@ func (d *demonstration) run(ctx context.Context, id string) error {
 	}
 	d.job = id
 	if d.format != "json" {
-		if err := d.printResult(j); err != nil {
+		if err := d.printJobOutcome(ctx, d.api, j); err != nil {
 			return err
 		}
 	}

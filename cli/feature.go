@@ -33,16 +33,19 @@ func formatMicroseconds(us int64) string {
 	return t.Format(time.RFC3339)
 }
 
-// formatValue formats a feature value for display.
-func formatValue(v any) string {
+// isTimeFeature reports whether a feature holds an event's time.
+func isTimeFeature(column string) bool { return column == "first_time" || column == "last_time" }
+
+// formatFeature formats the value of a feature for a table.
+func formatFeature(column string, v any) string {
 	switch v := v.(type) {
 	case nil:
 		return "-"
 	case float64:
-		if v == float64(int64(v)) {
-			return strconv.FormatInt(int64(v), 10)
+		if isTimeFeature(column) {
+			return formatMicroseconds(int64(v))
 		}
-		return strconv.FormatFloat(v, 'g', 5, 64)
+		return roundNumber(v)
 	default:
 		return oneLine(fmt.Sprint(v))
 	}

@@ -170,15 +170,15 @@ func (p *program) printFeatureRows(t wire.FeatureRows) error {
 	if t.Name == "users" && len(t.Rows) == 1 {
 		for k, name := range t.Columns {
 			if k > 0 {
-				rows = append(rows, []string{name, formatValue(t.Rows[0][k])})
+				rows = append(rows, []string{name, formatFeature(name, t.Rows[0][k])})
 			}
 		}
 		return p.printTable("FEATURE | VALUE", rows)
 	}
 	for _, r := range t.Rows {
 		var row []string
-		for _, v := range r[min(1, len(r)):] {
-			row = append(row, formatValue(v))
+		for k := 1; k < len(r); k++ {
+			row = append(row, formatFeature(t.Columns[k], r[k]))
 		}
 		rows = append(rows, row)
 	}

@@ -46,7 +46,7 @@ func TestFeatureCommands_PrintStoredFeatures(t *testing.T) {
 
 FEATURE       VALUE
 answers       1700438400000000
-accuracy      0.66667
+accuracy      0.6667
 spacing_time  -
 
 SKILL  ATTEMPTS

@@ -20,6 +20,10 @@ Only settings that differ are shown. Jobs are sorted by validation AUC, best fir
 jobs come last. Validation metrics are from the best epoch, whose weights become the model. Test
 metrics are measured on held-out answers. JSON output includes every epoch.
 
+The table shows the settings that each job used, including defaults. "auto" is a value that the
+job chooses while it runs, and "n/a" is a setting that does not apply to the job. CSV output has
+the values of the stored job files. JSON output has both: effective_settings and settings.
+
 test_auc_diff is the difference in test AUC from the first job. diff_low and diff_high are the
 limits of its 95 % confidence interval. If the interval contains 0, the difference may be due to
 chance.`
@@ -44,7 +48,7 @@ func (p *program) jobCompare(c *cli.Context) error {
 	case "json":
 		return p.printJSON(compared)
 	case "csv":
-		return p.printCSV(compared.table(formatNumber, ""))
+		return p.printCSV(compared.table(exactSetting, formatNumber, ""))
 	}
 	return p.printComparison(compared)
 }
@@ -74,7 +78,12 @@ func readDifferences(ctx context.Context, api *client.Client, runs []wire.Compar
 
 // printComparison prints the table, followed by the notes and messages that are too long for a cell.
 func (p *program) printComparison(c comparison) error {
-	rows := c.table(fourDigits, "-")
+	setting := func(v any) string { return valueOrDash(exactSetting(v)) }
+	if c.Effective != nil { // coordinators of an earlier release send none
+		c.Settings = c.Effective
+		setting = roundedSetting
+	}
+	rows := c.table(setting, fourDigits, "-")
 	for k, row := range rows { // replace the nickname, star and note columns with one column after the ID
 		nickname := "nickname"
 		last := len(row) - markColumns
@@ -112,9 +121,9 @@ func (c comparison) differenceOf(k int) wire.TestDifference {
 const markColumns = 3
 
 // table returns a header and one row per job. A row has the settings that differ between the jobs, the metrics, and
-// then the nickname, star and note. The arguments are the function that formats a metric, and the placeholder for a
-// missing value.
-func (c comparison) table(number func(float64) string, none string) [][]string {
+// then the nickname, star and note. The arguments are the functions that format a setting and a metric, and the
+// placeholder for a missing metric.
+func (c comparison) table(setting func(any) string, number func(float64) string, none string) [][]string {
 	header := []string{"job", "status"}
 	for _, s := range c.Settings {
 		header = append(header, s.Key)
@@ -124,7 +133,7 @@ func (c comparison) table(number func(float64) string, none string) [][]string {
 	for k, r := range c.Runs {
 		row := []string{r.ID, string(r.Status)}
 		for _, s := range c.Settings {
-			row = append(row, settingText(s.Values[k], none))
+			row = append(row, setting(s.Values[k]))
 		}
 		valid := slices.Repeat([]string{none}, 6)
 		test := []string{none, none, none}
@@ -143,17 +152,28 @@ func (c comparison) table(number func(float64) string, none string) [][]string {
 	return rows
 }
 
-// settingText formats a setting on one line, in job file syntax. If v is nil, it returns the given placeholder.
-func settingText(v any, none string) string {
+// roundedSetting formats an effective setting for a table.
+func roundedSetting(v any) string {
 	switch v := v.(type) {
 	case nil:
-		return none
+		return "n/a"
+	case float64:
+		return roundNumber(v)
+	}
+	return exactSetting(v)
+}
+
+// exactSetting formats a setting on one line, in job file syntax. It returns "" for nil.
+func exactSetting(v any) string {
+	switch v := v.(type) {
+	case nil:
+		return ""
 	case string:
 		return oneLine(v)
 	}
 	text, err := json.Marshal(v)
 	if err != nil {
-		return none // unreachable, because the value was decoded from JSON
+		return "" // unreachable, because the value was decoded from JSON
 	}
 	return string(text)
 }

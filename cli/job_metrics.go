@@ -2,7 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"strconv"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -41,7 +40,7 @@ func (p *program) jobMetrics(c *cli.Context) error {
 			}
 			rows = append(rows, []string{
 				s.Stage, fmt.Sprint(e.Epoch), fourDigits(e.Loss), fourDigits(e.ValidLoss), fourDigits(e.ValidAUC), fourDigits(e.ValidAccuracy),
-				formatNumber(e.Rate), secondsOf(e), best,
+				roundNumber(e.Rate), secondsOf(e), best,
 			})
 		}
 	}
@@ -86,11 +85,6 @@ func (p *program) printCSV(rows [][]string) error {
 	}
 	return nil
 }
-
-func fourDigits(v float64) string { return fmt.Sprintf("%.4f", v) }
-
-// formatNumber formats a number at full precision.
-func formatNumber(v float64) string { return strconv.FormatFloat(v, 'g', -1, 64) }
 
 // secondsOf formats an epoch's duration for display.
 func secondsOf(e wire.EpochMetrics) string {

@@ -14,7 +14,7 @@ func TestJobMetrics_PrintsTableCSVOrJSON(t *testing.T) {
 	trial := 0
 	epochs := []wire.EpochMetrics{
 		{Epoch: 1, Loss: 0.61234, ValidLoss: 0.58, ValidAUC: 0.7125, ValidAccuracy: 0.69, Rate: 0.003, Seconds: 1.925},
-		{Epoch: 2, Loss: 0.6, ValidLoss: 0.57, ValidAUC: 0.71, ValidAccuracy: 0.7, Rate: 0.003},
+		{Epoch: 2, Loss: 0.6, ValidLoss: 0.57, ValidAUC: 0.71, ValidAccuracy: 0.7, Rate: 0.00300004},
 	}
 	f, url := newFake(t, map[string][]any{
 		"GET /v1/jobs/demo/metrics": {wire.JobMetrics{Job: "demo-a1", Name: "demo", Stages: []wire.StageMetrics{
@@ -29,7 +29,8 @@ func TestJobMetrics_PrintsTableCSVOrJSON(t *testing.T) {
 				{ID: "demo-a1", Nickname: "calm-otter", Marks: wire.JobMarks{Starred: true, Note: "keep"}, Status: wire.Done, Best: &epochs[0], Last: &epochs[1], Test: &wire.Measures{AUC: 0.79, Accuracy: 0.7, LogLoss: 0.5}},
 				{ID: "demo-a2", Status: wire.Failed},
 			},
-			Settings: []wire.ComparedSetting{{Key: "model.inputs", Values: []any{[]string{"a"}, nil}}, {Key: "train.lr", Values: []any{0.003, 0.01}}},
+			Settings:  []wire.ComparedSetting{{Key: "model.inputs", Values: []any{[]string{"a"}, nil}}, {Key: "train.lr", Values: []any{0.003, 0.01}}},
+			Effective: []wire.ComparedSetting{{Key: "model.inputs", Values: []any{[]string{"a"}, nil}}, {Key: "train.lr", Values: []any{0.003, 0.0123456}}},
 		}},
 	})
 	for _, c := range []struct{ line, want string }{
@@ -40,14 +41,14 @@ tune.0  1      0.6123  0.5800      0.7125     0.6900    0.003  1.93s  best
 `},
 		{"job metrics demo -o csv", `job,stage,fold,trial,epoch,loss,valid_loss,valid_auc,valid_accuracy,learning_rate,seconds
 demo-a1,train,,,1,0.61234,0.58,0.7125,0.69,0.003,1.925
-demo-a1,train,,,2,0.6,0.57,0.71,0.7,0.003,
+demo-a1,train,,,2,0.6,0.57,0.71,0.7,0.00300004,
 demo-a1,tune.0,,0,1,0.61234,0.58,0.7125,0.69,0.003,1.925
 `},
 		{"job compare demo-a1 demo-a2", `job             demo-a1       demo-a2
 nickname        * calm-otter  -
 status          done          failed
-model.inputs    ["a"]         -
-train.lr        0.003         0.01
+model.inputs    ["a"]         n/a
+train.lr        0.003         0.01235
 epochs          2             -
 best_epoch      1             -
 loss            0.6123        -

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -9,6 +10,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"cohort/coordinator/client"
+	"cohort/coordinator/stagekind"
 	"cohort/dataplane/format/predictions"
 	"cohort/dataplane/storage/durable"
 )
@@ -23,7 +26,10 @@ Writes one row per answer in the test set. The columns are student (masked), ite
 p (the predicted probability of a correct answer), right (1 or 0), fold (for cross-validation),
 and id (the answer's value in data.columns.id). Values that the dataset does not have are left
 empty. To join the rows to your own tables, use id, or mask your student IDs with
-"cohort student mask".`
+"cohort student mask".
+
+With cross-validation, the output also has the predictions of each fold's model. The rows with
+an empty fold are the test set of the job's own model.`
 	return c
 }
 
@@ -45,6 +51,7 @@ func (p *program) jobPredictions(c *cli.Context) error {
 		return err
 	}
 	defer in.Close() //nolint:errcheck // read only
+	p.warnOfFolds(c.Context, api, c.Args().First())
 	if path == "" {
 		_, err := predictions.Convert(p.out, in, format)
 		return err
@@ -58,4 +65,19 @@ func (p *program) jobPredictions(c *cli.Context) error {
 	}
 	p.inform("%s in %s", plural(int(count), "prediction"), path)
 	return nil
+}
+
+// warnOfFolds says if a job's predictions include cross-validation folds, because a metric over all rows would mix several models.
+func (p *program) warnOfFolds(ctx context.Context, api *client.Client, job string) {
+	j, err := api.JobStages(ctx, job, "all")
+	p.warnIfUnreadable("the job's cross-validation folds", err)
+	folds := 0
+	for _, s := range j.Stages {
+		if s.Kind == stagekind.Test && s.Of != "" {
+			folds++
+		}
+	}
+	if folds > 0 {
+		p.inform("the predictions include %s; for the test set alone, keep the rows whose fold is empty", plural(folds, "cross-validation fold"))
+	}
 }

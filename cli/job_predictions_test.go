@@ -69,7 +69,7 @@ func TestJobPredictions_ReproduceReportedAUC(t *testing.T) {
 		t.Fatal(err)
 	}
 	o := run("job", "predictions", "weekly")
-	o.expect(t, 0, "")
+	o.expect(t, 0, "include 2 cross-validation folds")
 	poll.Until(t, "the download in the audit trail", func() bool {
 		return strings.Contains(run("audit", "tail", "--since", "1h").out, "record_download")
 	})

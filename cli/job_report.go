@@ -22,7 +22,8 @@ func (p *program) jobReportCommand() *cli.Command {
 	c := p.command("report", "JOB", "show a job's data quality report and detailed test results", clientFlags(), p.jobReport)
 	c.Description = `If the job has a "validate" stage, the report lists every data quality gate with its measured
 value and its threshold. Otherwise, it lists the rows that were left out, with the reasons. If
-the job tested a model, the report lists the skills with the lowest AUC. If the job has an
+the job tested a model, the report shows its metrics, the confidence interval of its AUC, the
+baselines, the evaluation gates, and the skills with the lowest AUC. If the job has an
 "evaluate" stage, the report also shows metrics for groups of test answers. If the dataset has
 group columns (data.columns.groups), it shows metrics for each group of students.`
 	return c
@@ -37,7 +38,11 @@ func (p *program) jobReport(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	found := testDetails{BySkill: p.readTestedSkills(c.Context, api, j.ID)}
+	r, err := p.readJobResult(c.Context, api, j)
+	if err != nil {
+		return err
+	}
+	found := testDetails{overall: r, BySkill: r.Report.Skills}
 	if found.StudentGroups, err = studentGroupsOf(j); err != nil {
 		return err
 	}
@@ -46,7 +51,7 @@ func (p *program) jobReport(c *cli.Context) error {
 			return p.printReport(c, api, s.Outputs["report"], j.Stages, found)
 		}
 	}
-	if j.Result["dataset"] != nil || found.BySkill != nil || found.StudentGroups != nil {
+	if j.Result["dataset"] != nil || r.Test != nil {
 		return p.printUnvalidated(j, found)
 	}
 	return &exitError{code: exitNotFound, text: fmt.Sprintf("job %s has no report yet because it has not validated any data", j.ID)}
@@ -54,11 +59,15 @@ func (p *program) jobReport(c *cli.Context) error {
 
 // testDetails breaks down the test results of a job.
 type testDetails struct {
+	overall       result
 	BySkill       []wire.TestedSkill  `json:"by_skill,omitempty"`
 	StudentGroups []wire.StudentGroup `json:"student_groups,omitempty"`
 }
 
 func (p *program) printTestDetails(details testDetails) error {
+	if err := p.printTestResult(details.overall); err != nil {
+		return err
+	}
 	if err := p.printTestedSkills(details.BySkill); err != nil {
 		return err
 	}

@@ -113,21 +113,22 @@ func (p *program) followToEnd(ctx context.Context, api *client.Client, id string
 	if err != nil {
 		return err
 	}
-	if err := p.printEnd(j); err != nil {
+	if err := p.printEnd(ctx, api, j); err != nil {
 		return err
 	}
 	if p.format != "json" {
 		p.printDeploymentOf(ctx, api, j)
 	}
+	p.warnOfFailedGates(ctx, api, j)
 	return jobError(j)
 }
 
 // printEnd prints a followed job's final state as JSON, or its results as a table.
-func (p *program) printEnd(j wire.JobView) error {
+func (p *program) printEnd(ctx context.Context, api *client.Client, j wire.JobView) error {
 	if p.format == "json" {
 		return p.printJSON(j)
 	}
-	return p.printResult(j)
+	return p.printJobOutcome(ctx, api, j)
 }
 
 func jobError(j wire.JobView) error {

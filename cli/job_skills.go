@@ -2,24 +2,12 @@ package cli
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"slices"
 
-	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 )
-
-// readTestedSkills fetches the test metrics of a job's model for each skill. It returns nil if the model has not been
-// tested yet. It also returns nil on an error, because the rest of the report is still useful.
-func (p *program) readTestedSkills(ctx context.Context, api *client.Client, job string) []wire.TestedSkill {
-	report, err := api.JobReport(ctx, job)
-	if err != nil && !isNotFound(err) { // coordinators of the previous release lack the route
-		p.inform("warning: cannot read the AUC by skill: %v", err)
-	}
-	return report.Skills
-}
 
 // printTestedSkills lists the skills that a job's model predicts worst.
 func (p *program) printTestedSkills(skills []wire.TestedSkill) error {

@@ -27,7 +27,7 @@ func (p *program) jobStatusCommand() *cli.Command {
 		if p.format == "json" {
 			return p.printJobWithMetrics(c.Context, api, j)
 		}
-		err = p.printJob(j)
+		err = p.printJob(c.Context, api, j)
 		p.printDeploymentOf(c.Context, api, j)
 		return err
 	})
@@ -51,11 +51,8 @@ func (p *program) printJobWithMetrics(ctx context.Context, api *client.Client, j
 	}{j, m.Stages})
 }
 
-// printJob prints a job in the selected output format. JSON output is a single line.
-func (p *program) printJob(j wire.JobView) error {
-	if p.format == "json" {
-		return p.printJSON(j)
-	}
+// printJob prints a job's status, stages and outcome.
+func (p *program) printJob(ctx context.Context, api *client.Client, j wire.JobView) error {
 	p.printf("%s  %s  %s\n", j.ID, j.Name, j.Status)
 	if j.Reason != "" {
 		p.printf("reason: %s\n", oneLine(j.Reason))
@@ -84,7 +81,7 @@ func (p *program) printJob(j wire.JobView) error {
 		p.printf("\n%s; %s are not shown (use --stages all to show them)\n", progress.StageCounts(j), groupDigits(int64(j.LeftOut)))
 	}
 	p.printTraining(j.Training)
-	return p.printResult(j)
+	return p.printJobOutcome(ctx, api, j)
 }
 
 // printTraining prints the workers of the training run, and what it cost to recover from lost workers.

@@ -2,6 +2,8 @@ package cli
 
 import (
 	"fmt"
+	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -51,9 +53,28 @@ func (p *program) printModelDiff(d modelDiff) error {
 	}
 	rows := make([][]string, len(d.Fields))
 	for k, f := range d.Fields {
-		rows[k] = []string{f.Field, valueOrDash(oneLine(f.A)), valueOrDash(oneLine(f.B))}
+		rows[k] = []string{f.Field, formatField(f.Field, f.A), formatField(f.Field, f.B)}
 	}
 	return p.printTable(fmt.Sprintf("FIELD | %s | %s", strings.ToUpper(d.A), strings.ToUpper(d.B)), rows)
+}
+
+// longDecimal matches a number with more than four decimals that is a whole value, or an element of a JSON list or object.
+var longDecimal = regexp.MustCompile(`(^|[\[,:])(-?\d+\.\d{5,}(?:e-\d+)?)`)
+
+// formatField formats a value of versionFields for a table, with dates and rounded numbers.
+func formatField(name, value string) string {
+	if us, err := strconv.ParseInt(value, 10, 64); err == nil && strings.HasSuffix(name, "_us") {
+		return formatMicroseconds(us)
+	}
+	rounded := longDecimal.ReplaceAllStringFunc(value, func(match string) string {
+		parts := longDecimal.FindStringSubmatch(match)
+		number, err := strconv.ParseFloat(parts[2], 64)
+		if err != nil {
+			return match
+		}
+		return parts[1] + roundNumber(number)
+	})
+	return valueOrDash(oneLine(rounded))
 }
 
 // versionFields flattens a version's manifest and metrics into fields. Each skill is a separate field, so that a diff

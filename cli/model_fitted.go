@@ -53,7 +53,7 @@ func (s *fittedSummary) rows() [][]string {
 	}
 	halfLife := "default"
 	if s.HalfLife > 0 {
-		halfLife = fmt.Sprintf("%g days", s.HalfLife)
+		halfLife = roundNumber(s.HalfLife) + " days"
 	}
 	return [][]string{
 		{"skill order", order},

@@ -8,7 +8,7 @@ import (
 	"cohort/coordinator/wire"
 )
 
-func TestPrintResult_WarnsAboutMasteryTarget(t *testing.T) {
+func TestPrintJobOutcome_WarnsAboutMasteryTarget(t *testing.T) {
 	t.Parallel()
 	for mastered, warns := range map[string]bool{
 		`{"right":0.85,"from":[0,0,0,0]}`: true,
@@ -17,7 +17,7 @@ func TestPrintResult_WarnsAboutMasteryTarget(t *testing.T) {
 	} {
 		var out strings.Builder
 		p := &program{out: &sink{w: &out}}
-		if err := p.printResult(wire.JobView{Result: map[string]json.RawMessage{"mastered": json.RawMessage(mastered)}}); err != nil {
+		if err := p.printJobOutcome(t.Context(), nil, wire.JobView{Result: map[string]json.RawMessage{"mastered": json.RawMessage(mastered)}}); err != nil {
 			t.Fatal(err)
 		}
 		if got := strings.Contains(out.String(), "warning: "); got != warns || out.Len() == 0 {

@@ -46,7 +46,7 @@ func (p *program) modelShowCommand() *cli.Command {
 		if p.format == "json" {
 			return p.printJSON(s)
 		}
-		return p.printModel(s)
+		return p.printModel(c.Context, api, s)
 	})
 	c.Description = refHelp
 	return c
@@ -99,7 +99,7 @@ func manifestOf(ctx context.Context, api *client.Client, v *wire.ModelVersion) (
 	return m, nil
 }
 
-func (p *program) printModel(s modelShowOutput) error {
+func (p *program) printModel(ctx context.Context, api *client.Client, s modelShowOutput) error {
 	err := p.printTable("KEY | VALUE", slices.Concat(versionRows(s.ModelVersion, s.Lineage), historyStatusRows(s.Histories), tagRows(s.Tags)))
 	if err == nil && s.Advice.Retrain != "" {
 		p.printf("\n%s\n", s.Advice.Retrain)
@@ -107,8 +107,14 @@ func (p *program) printModel(s modelShowOutput) error {
 	if err != nil || s.Found == nil {
 		return err
 	}
-	p.printf("\n")
-	if err := p.printEvaluation(*s.Found); err != nil || s.Curves == nil {
+	r, err := p.readVersionResult(ctx, api, s)
+	if err != nil {
+		return err
+	}
+	if err := p.printTestResult(r); err != nil {
+		return err
+	}
+	if err := p.printSegments(*s.Found); err != nil || s.Curves == nil {
 		return err
 	}
 	if err := p.printStudentGroups(s.Curves.StudentGroups); err != nil {
@@ -146,7 +152,7 @@ func versionRows(v wire.ModelVersion, m wire.ModelManifest) [][]string {
 		{"made", time.UnixMilli(v.Created).UTC().Format(time.RFC3339)},
 		{"job", valueOrDash(v.Job)},
 		{"network", networkLine(m)},
-		{"training", fmt.Sprintf("%s, rate %g, batch %d, seed %d", m.Train.Optimizer, m.Train.LR, m.Train.Batch, m.Train.Seed)},
+		{"training", fmt.Sprintf("%s, rate %s, batch %s, seed %d", m.Train.Optimizer, numberOrAuto(m.Train.LR), numberOrAuto(float64(m.Train.Batch)), m.Train.Seed)},
 		{"skills", fmt.Sprintf("%s, window %d", groupDigits(len(m.Skills)), m.Window)},
 		{"weights", v.Weights},
 		{"weights_sha256", v.WeightsHash},
@@ -182,6 +188,14 @@ func versionRows(v wire.ModelVersion, m wire.ModelManifest) [][]string {
 	return rows
 }
 
+// numberOrAuto formats a setting whose value 0 leaves the choice to the training.
+func numberOrAuto(v float64) string {
+	if v == 0 {
+		return "auto"
+	}
+	return roundNumber(v)
+}
+
 // historyStatusRows returns the table rows that say how current the students' histories are. h may be nil.
 func historyStatusRows(h *wire.HistoryStatus) [][]string {
 	if h == nil {
@@ -208,20 +222,13 @@ func networkLine(m wire.ModelManifest) string {
 		valueOrDash(m.Engine), valueOrDash(strings.Join(m.Spec.Inputs, ", ")))
 }
 
-// printEvaluation prints a version's metrics next to those of its baseline, and the gate results.
-func (p *program) printEvaluation(e wire.Evaluation) error {
-	if l := e.Logistic; l != nil && l.AUC > 0 {
-		p.printf("AUC %.4f, %+.2f %% against the logistic regression on items, skills and counts of answers (AUC %.4f)\n\n",
-			e.Of.AUC, 100*(e.Of.AUC/l.AUC-1), l.AUC)
+// printSegments prints a version's gain over its baseline, and the metrics of both on subsets of the test answers.
+func (p *program) printSegments(e wire.Evaluation) error {
+	p.printf("\nAUC %+.2f %% (95 %%: %+.2f to %+.2f %%) against %s\n", 100*e.Gain, 100*e.GainLow, 100*e.GainHigh, baselineName(e))
+	if len(e.Segments) == 0 {
+		return nil
 	}
-	name := "all"
-	if e.Overlap != nil {
-		p.printf("AUC %.4f on all test students; %s\n\n", e.Of.AUC, e.Overlap)
-		if !e.Incomparable() {
-			name = "compared"
-		}
-	}
-	rows := measureRows(name, e.Paired(), e.Against)
+	var rows [][]string
 	for _, s := range e.Segments {
 		if s.Note != "" {
 			rows = append(rows, []string{s.Name, oneLine(s.Note), "", ""})
@@ -229,19 +236,8 @@ func (p *program) printEvaluation(e wire.Evaluation) error {
 		}
 		rows = append(rows, measureRows(s.Name, s.Candidate, s.Baseline)...)
 	}
-	if err := p.printTable("ANSWERS | MEASURE | THIS VERSION | "+baselineHeader(e), rows); err != nil {
-		return err
-	}
-	p.printf("\nAUC %+.2f %% (95 %%: %+.2f to %+.2f %%) against %s\n", 100*e.Gain, 100*e.GainLow, 100*e.GainHigh, baselineName(e))
-	if len(e.Gates) == 0 {
-		return nil
-	}
-	gates := make([][]string, len(e.Gates))
-	for k, g := range e.Gates {
-		gates[k] = []string{g.Name, yesOrNo(g.Pass), oneLine(g.Text)}
-	}
 	p.printf("\n")
-	return p.printTable("GATE | PASSES | WHY", gates)
+	return p.printTable("ANSWERS | MEASURE | THIS VERSION | "+baselineHeader(e), rows)
 }
 
 // baselineHeader returns the column header for an evaluation's baseline.

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"cohort/coordinator/client"
-	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 )
 
@@ -30,21 +29,8 @@ type result struct {
 	Changed   []string      // settings that differ from the defaults; set only if the model is no better than a baseline
 	Skipped   string        // why a pipeline trained no model
 	Starter   *wire.StarterStatus
+	Report    wire.JobReport // see readJobResult
 	modelOutcome
-}
-
-// improvementHint suggests what to try when a tested model is no better than a baseline.
-func improvementHint(r result) string {
-	hint := "there may be too few answers to learn from"
-	if r.Test.Answers < wire.MinTestAnswers {
-		hint = "the test set is too small to compare them"
-	} else if r.Kind == "" {
-		hint = "try model: {kind: rekt}"
-	}
-	if len(r.Changed) == 0 {
-		return hint
-	}
-	return fmt.Sprintf("the job file changes %s; try the defaults first; otherwise, %s", strings.Join(r.Changed, ", "), hint)
 }
 
 // modelOutcome describes the registration and promotion of a pipeline's model.
@@ -53,7 +39,7 @@ type modelOutcome struct {
 	Version  int              // registered version number
 	Promoted *bool            // nil if promotion was not requested
 	Why      string           // reason why the model was or was not promoted
-	Found    *wire.Evaluation // comparison with the production model; its Baseline field is not set
+	Found    *wire.Evaluation // comparison with the production model; resultOf leaves its Baseline and Gates empty
 }
 
 func resultOf(j wire.JobView) (result, error) {
@@ -74,49 +60,17 @@ func resultOf(j wire.JobView) (result, error) {
 	return r, nil
 }
 
-// baselineName labels the version with which the model was compared.
-func (r result) baselineName() string {
-	if r.Skipped != "" { // the comparison is from an earlier run
-		return "then in production"
-	}
-	return "in production"
-}
-
-// modelNames maps model kinds to display names.
-func modelNames() map[string]string { return map[string]string{"": "DKT", jobfile.ReKT: "ReKT"} }
-
-// printResult prints the metrics of the model and its baselines, followed by a summary of the training run.
-func (p *program) printResult(j wire.JobView) error {
+// printJobOutcome prints what a job has produced: its dataset, its test result, and a summary of the training run.
+func (p *program) printJobOutcome(ctx context.Context, api *client.Client, j wire.JobView) error {
 	if err := p.printDataset(j); err != nil {
 		return err
 	}
-	r, err := resultOf(j)
+	r, err := p.readJobResult(ctx, api, j)
 	if err != nil {
 		return err
 	}
-	if r.Test != nil {
-		p.printTestAnswers(r)
-		rows := [][]string{measuredRow(cmp.Or(modelNames()[r.Kind], r.Kind), *r.Test)}
-		if r.BySkill != nil {
-			rows = append(rows, measuredRow("  by skill alone", *r.BySkill))
-		}
-		for _, b := range []struct{ key, name string }{{"logistic", "logistic"}, {"starter", "starter"}, {"skill_mean", "skill mean"}} {
-			if m, ok := r.Baselines[b.key]; ok {
-				rows = append(rows, measuredRow(b.name, m))
-			}
-		}
-		if e := r.Found; e != nil && e.BaselineWeights != "" && e.Overlap == nil && !e.AgainstStarter {
-			rows = append(rows, measuredRow(r.baselineName(), e.Against))
-		}
-		if err := p.printTable(measuresHeader, rows); err != nil {
-			return err
-		}
-		if b, ok := r.Baselines["logistic"]; ok && r.Test.AUC <= b.AUC {
-			p.inform("the model is no better than a logistic regression: %s", improvementHint(r))
-		}
-		if err := p.printOverlap(r); err != nil {
-			return err
-		}
+	if err := p.printTestResult(r); err != nil {
+		return err
 	}
 	if r.Weights != "" {
 		p.printf("\nweights  sha256:%s\n", r.Weights)
@@ -126,42 +80,15 @@ func (p *program) printResult(j wire.JobView) error {
 	}
 	p.printMastered(r.Mastered)
 	p.printScores(j)
-	p.printLeftOut(nil, r.Warnings)
+	if r.Test == nil { // otherwise the test result includes the warnings
+		p.printLeftOut(nil, r.Warnings)
+	}
 	if err := p.printSearch(j); err != nil {
 		return err
 	}
 	p.printRegisteredVersion(r.modelOutcome, r.Skipped != "")
 	p.printStarter(r)
 	return nil
-}
-
-// printTestAnswers prints which answers the metrics cover.
-func (p *program) printTestAnswers(r result) {
-	if r.Cut == nil {
-		p.printf("\nheld-out students, %s answers predicted\n", groupDigits(r.Test.Answers))
-		return
-	}
-	p.printf("\nheld-out answers after %s, %s of %s predicted\n", r.Cut, groupDigits(r.Test.Answers), groupDigits(r.Cut.After))
-	if r.NewSkills > 0 {
-		p.printf("%s held-out answers are on skills that do not occur before the cut\n", groupDigits(r.NewSkills))
-	}
-}
-
-// printOverlap prints the comparison with the production model if that comparison covers only some, or none, of the
-// test students.
-func (p *program) printOverlap(r result) error {
-	e := r.Found
-	if e == nil || e.Overlap == nil {
-		return nil
-	}
-	if e.Incomparable() {
-		p.printf("\nnot compared with production: %s\n", e.Overlap)
-		return nil
-	}
-	p.printf("\n%s\n", e.Overlap)
-	return p.printTable(measuresHeader, [][]string{
-		measuredRow(cmp.Or(modelNames()[r.Kind], r.Kind), e.Paired()), measuredRow(r.baselineName(), e.Against),
-	})
 }
 
 // printRegisteredVersion prints the registered version, with its AUC gains or the reason why it was not promoted.
@@ -229,13 +156,4 @@ func (p *program) printDeploymentOf(ctx context.Context, api *client.Client, j w
 		text = fmt.Sprintf("%s: %s", d.Status, oneLine(d.Reason))
 	}
 	p.printf("deploy   %s\n", text)
-}
-
-// measuresHeader is the header of the table of models.
-const measuresHeader = "MODEL | AUC | ACCURACY | F1 | LOG LOSS | CALIBRATION ERROR"
-
-// measuredRow returns a row of the table of models.
-func measuredRow(name string, m wire.Measures) []string {
-	f := func(x float64) string { return fmt.Sprintf("%.4f", x) }
-	return []string{name, f(m.AUC), f(m.Accuracy), f(m.F1), f(m.LogLoss), f(m.Calibration)}
 }

@@ -71,7 +71,7 @@ func plainValue(v json.RawMessage) string {
 		return string(v)
 	}
 	if f, ok := x.(float64); ok {
-		return fmt.Sprintf("%.4g", f)
+		return roundNumber(f)
 	}
 	return fmt.Sprint(x)
 }

@@ -15,7 +15,7 @@ import (
 func (p *program) tuneShowCommand() *cli.Command {
 	c := p.command("show", "JOB", "show a study's best hyperparameter values and hyperparameter importances", clientFlags(), p.tuneShow)
 	c.Description = `IMPORTANCE is the fraction of the variance between trials that a hyperparameter explains. It is
-available after the study ends.`
+available after the study ends. The table rounds the values; -o json has all digits.`
 	return c
 }
 
@@ -42,7 +42,7 @@ func (p *program) tuneShow(c *cli.Context) error {
 		values[name] = "automatic" // the first trial omits the settings that training derives from the data
 	}
 	for name, value := range s.Best.Params {
-		values[name] = string(value)
+		values[name] = plainValue(value)
 	}
 	names := slices.SortedFunc(maps.Keys(values), func(a, b string) int {
 		return cmp.Or(cmp.Compare(s.Importance[b], s.Importance[a]), cmp.Compare(a, b))

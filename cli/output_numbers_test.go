@@ -1,0 +1,24 @@
+package cli
+
+import "testing"
+
+func TestTableCells_HaveRoundedNumbersAndDates(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ got, want string }{
+		{roundNumber(0.016666666), "0.01667"},
+		{roundNumber(-1234567.8), "-1234568"},
+		{plainValue([]byte("123456")), "123456"},
+		{formatFeature("first_time", 1.7e15), "2023-11-14T22:13:20Z"},
+		{formatFeature("last_time", 52.0), "52"},
+		{formatFeature("accuracy", 2.0/3), "0.6667"},
+		{formatDifference(-5e6, true), "-5s"},
+		{formatDifference(5e6, false), "+5000000"},
+		{formatField("cut.at_us", "1700000000000000"), "2023-11-14T22:13:20Z"},
+		{formatField("evaluation.gain", "-0.123456"), "-0.1235"},
+		{formatField("list", `[0.111111,{"id":"1.234567","p":2.222222e-7}]`), `[0.1111,{"id":"1.234567","p":2.222e-07}]`},
+	} {
+		if c.got != c.want {
+			t.Errorf("got %q, want %q", c.got, c.want)
+		}
+	}
+}

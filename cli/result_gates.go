@@ -1,0 +1,47 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"cohort/coordinator/client"
+	"cohort/coordinator/wire"
+)
+
+// printGates prints the gates of an evaluation, which may be nil. It wraps the explanations instead of truncating them,
+// because they end with the advice.
+func (p *program) printGates(e *wire.Evaluation) error {
+	if e == nil || len(e.Gates) == 0 {
+		return nil
+	}
+	rows := [][]string{{"GATE", "PASSES", "WHY"}}
+	for _, g := range e.Gates {
+		rows = append(rows, []string{g.Name, yesOrNo(g.Pass), oneLine(g.Text)})
+	}
+	nameWidth := columnWidths(rows)[0] + columnGap
+	for k, row := range rows { // wrapLastColumn takes two columns
+		rows[k] = []string{fmt.Sprintf("%-*s%s", nameWidth, row[0], row[1]), row[2]}
+	}
+	p.printf("\n")
+	return p.printAligned(wrapLastColumn(rows, terminalWidth(p.out.w)))
+}
+
+// warnOfFailedGates names the failed gates of a job that has succeeded because it does not promote its version. A job that
+// promotes explains them in its result or its error.
+func (p *program) warnOfFailedGates(ctx context.Context, api *client.Client, j wire.JobView) {
+	r, err := resultOf(j)
+	if err != nil || j.Status != wire.Done || r.Found == nil || r.Promoted != nil {
+		return
+	}
+	var failed []string
+	for _, g := range p.readGatedEvaluation(ctx, api, j.ID, r.Found).Gates {
+		if !g.Pass {
+			failed = append(failed, g.Name)
+		}
+	}
+	if len(failed) > 0 {
+		p.inform("warning: %s@%d fails %s (%s); the job succeeded because it does not promote the version",
+			r.Model, r.Version, plural(len(failed), "gate"), strings.Join(failed, ", "))
+	}
+}
