@@ -16,39 +16,41 @@ const (
 	None = "none" // an empty text or list
 )
 
-// impliedDefaults has the meaning of the keys that a stored job file leaves empty, unless empty means false, 0 or none.
-var impliedDefaults = map[string]any{
-	"data.columns.elapsed_unit": "ms",
-	"data.columns.missing":      Auto,
-	"data.columns.time_format":  Auto,
-	"data.columns.time_unit":    Auto,
-	"data.columns.time_zone":    "UTC",
-	"data.encoding":             Auto,
-	"data.layout":               "one answer per row",
-	"features.gap":              "30m",
-	"features.recent":           json.Number("10"),
-	"mask.key":                  "public key",
-	"model.engine":              "kernels",
-	"model.forgetting":          jobfile.ForgettingUnbounded,
-	"model.kind":                jobfile.DKT,
-	"schedule.catchup":          "last",
-	"schedule.max_wait":         "7d",
-	"schedule.overlap":          "skip",
-	"schedule.zone":             "UTC",
-	"source.postgres.batch":     json.Number("20000"),
-	"source.postgres.key":       "id",
-	"split.by":                  "student",
-	"train.batch_scaling":       jobfile.BatchScalingFixed,
-	"train.first_answers":       jobfile.FirstAnswersExcluded,
-	"train.gpu":                 Auto,
-	"train.length":              jobfile.LengthFixed,
+// impliedDefaults returns the meaning of the keys that a stored job file leaves empty, unless empty means false, 0 or none.
+func impliedDefaults() map[string]any {
+	return map[string]any{
+		"data.columns.elapsed_unit": "ms",
+		"data.columns.missing":      Auto,
+		"data.columns.time_format":  Auto,
+		"data.columns.time_unit":    Auto,
+		"data.columns.time_zone":    "UTC",
+		"data.encoding":             Auto,
+		"data.layout":               "one answer per row",
+		"features.gap":              "30m",
+		"features.recent":           json.Number("10"),
+		"mask.key":                  "public key",
+		"model.engine":              "kernels",
+		"model.forgetting":          jobfile.ForgettingUnbounded,
+		"model.kind":                jobfile.DKT,
+		"schedule.catchup":          "last",
+		"schedule.max_wait":         "7d",
+		"schedule.overlap":          "skip",
+		"schedule.zone":             "UTC",
+		"source.postgres.batch":     json.Number("20000"),
+		"source.postgres.key":       "id",
+		"split.by":                  "student",
+		"train.batch_scaling":       jobfile.BatchScalingFixed,
+		"train.first_answers":       jobfile.FirstAnswersExcluded,
+		"train.gpu":                 Auto,
+		"train.length":              jobfile.LengthFixed,
+	}
 }
 
 // effectiveSettings returns Settings.Effective, given Settings.Stored.
 func effectiveSettings(spec jobfile.Spec, stored map[string]any, result map[string]json.RawMessage) map[string]any {
 	all := maps.Clone(stored)
-	fillEmptySettings(all, "", reflect.ValueOf(spec))
-	for key, field := range chosenByTraining {
+	fillEmptySettings(all, impliedDefaults(), "", reflect.ValueOf(spec))
+	for key, field := range chosenByTraining() {
 		var chosen json.Number
 		switch {
 		case stored[key] != nil:
@@ -76,7 +78,7 @@ func effectiveSettings(spec jobfile.Spec, stored map[string]any, result map[stri
 }
 
 // fillEmptySettings gives a value to each empty field of a section. prefix begins the section's keys.
-func fillEmptySettings(all map[string]any, prefix string, section reflect.Value) {
+func fillEmptySettings(all, defaults map[string]any, prefix string, section reflect.Value) {
 	for k := range section.NumField() {
 		name, _, _ := strings.Cut(section.Type().Field(k).Tag.Get("json"), ",")
 		key := prefix + name
@@ -84,9 +86,9 @@ func fillEmptySettings(all map[string]any, prefix string, section reflect.Value)
 		switch {
 		case name == "" || name == "-":
 		case value.Kind() == reflect.Struct:
-			fillEmptySettings(all, key+".", value)
-		case value.IsZero() && impliedDefaults[key] != nil:
-			all[key] = impliedDefaults[key]
+			fillEmptySettings(all, defaults, key+".", value)
+		case value.IsZero() && defaults[key] != nil:
+			all[key] = defaults[key]
 		case value.Kind() == reflect.String || value.Kind() == reflect.Slice:
 			if value.Len() == 0 {
 				all[key] = None

@@ -16,7 +16,9 @@ type Settings struct {
 }
 
 // chosenByTraining maps each setting that training can choose to the field of the result that has the choice.
-var chosenByTraining = map[string]string{"train.lr": "learning_rate", "train.batch": "batch"}
+func chosenByTraining() map[string]string {
+	return map[string]string{"train.lr": "learning_rate", "train.batch": "batch"}
+}
 
 // SettingsOf returns a job's settings. Both maps are nil if this release cannot parse the job file.
 func SettingsOf(j *wire.Job, result map[string]json.RawMessage) Settings {
@@ -38,7 +40,7 @@ func SettingsOf(j *wire.Job, result map[string]json.RawMessage) Settings {
 	if err != nil {
 		return Settings{}
 	}
-	for key := range chosenByTraining {
+	for key := range chosenByTraining() {
 		if stored[key] == json.Number("0") { // 0 means that training chooses the value from the size of the data
 			delete(stored, key)
 		}

@@ -43,7 +43,7 @@ func TestSettingsOf_EquatesWrittenAndOmittedDefaults(t *testing.T) {
 	if diff := cmp.Diff(written.Effective, omitted.Effective); diff != "" {
 		t.Error(diff)
 	}
-	for key := range impliedDefaults {
+	for key := range impliedDefaults() {
 		if omitted.Effective[key] == nil && settingsOfFile("model: {kind: rekt}", nil).Effective[key] == nil {
 			t.Errorf("impliedDefaults has the unknown key %s", key)
 		}
