@@ -31,7 +31,7 @@ func columnFlags() []cli.Flag {
 
 // dataOf returns the job file's data section for an event log. The columns come from --preset, or are detected from the
 // log's header. Column flags override both.
-func dataOf(c *cli.Context, path string) (jobfile.DataSpec, error) {
+func (p *program) dataOf(c *cli.Context, path string) (jobfile.DataSpec, error) {
 	s := jobfile.DefaultSpec().Data
 	if name := c.String("preset"); name != "" {
 		known, ok := jobfile.Preset(name)
@@ -71,10 +71,7 @@ func dataOf(c *cli.Context, path string) (jobfile.DataSpec, error) {
 	if s.Layout == "" && checkDetected(s, found) != nil {
 		guessSequences(c, log, header, &s)
 	}
-	setsCorrect := slices.ContainsFunc(c.StringSlice("set"), func(set string) bool { return strings.HasPrefix(set, "data.columns.correct") })
-	if s.Layout == "" && !setsCorrect {
-		s.Columns.Correct.Column = detect.WithMaximum(s.Columns.Correct.Column, header)
-	}
+	p.detectScores(c, log, header, &s)
 	return s, checkDetected(s, found)
 }
 

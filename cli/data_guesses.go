@@ -67,6 +67,33 @@ func (p *program) reviewGuesses(c *cli.Context, log decode.File, header []string
 	}
 }
 
+// detectScores decides whether the scores are divided by a column with their maximum, and writes the result into s.
+func (p *program) detectScores(c *cli.Context, log decode.File, header []string, s *jobfile.DataSpec) {
+	if setsKey(c, "data.columns.correct.column") {
+		return
+	}
+	effective, err := withDataOverrides(c, *s)
+	if err != nil || effective.Layout != "" {
+		return // the caller reports invalid settings
+	}
+	log.Encoding = effective.Encoding
+	scores := table.DetectScores(c.Context, log, header, effective.Columns)
+	s.Columns.Correct.Column = scores.Column
+	s.Filter = append(s.Filter, scores.Filter...)
+	p.note(scores.Note)
+}
+
+// withDataOverrides returns a data section after the --set flags that concern it.
+func withDataOverrides(c *cli.Context, s jobfile.DataSpec) (jobfile.DataSpec, error) {
+	spec := jobfile.DefaultSpec()
+	spec.Kind = "import"
+	spec.Name = neutralName
+	spec.Data = s
+	overrides := slices.DeleteFunc(slices.Clone(c.StringSlice("set")), func(set string) bool { return !strings.HasPrefix(set, "data.") })
+	spec, err := checkSpec(spec, overrides...)
+	return spec.Data, err
+}
+
 func (p *program) note(text string) {
 	if text != "" {
 		p.inform("note: %s", text)

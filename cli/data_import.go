@@ -34,7 +34,7 @@ func (p *program) importSpec(c *cli.Context, path string) (spec jobfile.Spec, er
 	spec = jobfile.DefaultSpec()
 	spec.Kind = "import"
 	spec.Name = c.String("name")
-	if spec.Data, err = dataOf(c, path); err != nil {
+	if spec.Data, err = p.dataOf(c, path); err != nil {
 		return spec, err
 	}
 	if c.IsSet("groups") {

@@ -86,7 +86,7 @@ func (p *program) demo(c *cli.Context) error {
 	if c.Bool("once") && c.Bool("stay") {
 		return usagef("--once and --stay cannot be combined")
 	}
-	spec, err := demoSpec(c)
+	spec, err := p.demoSpec(c)
 	if err == nil {
 		err = checkGPUAvailable(spec.Train)
 	}

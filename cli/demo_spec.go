@@ -18,12 +18,12 @@ import (
 
 // demoSpec builds the demo's job from the flags. Without --events, the job's data.events names a file that does not
 // exist yet; the caller must write simulated events to it.
-func demoSpec(c *cli.Context) (jobfile.Spec, error) {
+func (p *program) demoSpec(c *cli.Context) (jobfile.Spec, error) {
 	data := jobfile.DefaultSpec().Data
 	setColumns(c, &data.Columns)
 	if log := c.String("events"); log != "" {
 		var err error
-		if data, err = dataOf(c, log); err != nil {
+		if data, err = p.dataOf(c, log); err != nil {
 			return jobfile.Spec{}, err
 		}
 	}

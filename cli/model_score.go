@@ -65,7 +65,7 @@ func (p *program) modelScore(c *cli.Context) error {
 		spec.Course = version.Course
 		spec.KeepHistory = version.KeepHistory
 	}
-	if err := readAsTrained(c, api, &version.ModelVersion, &spec); err != nil {
+	if err := p.readAsTrained(c, api, &version.ModelVersion, &spec); err != nil {
 		return err
 	}
 	if prefix, ok := strings.CutPrefix(spec.Data.Events, "dataset:"); ok {
@@ -132,7 +132,7 @@ func scoreSpecOf(c *cli.Context) (spec jobfile.Spec, err error) {
 // readAsTrained makes a scoring job read its data as the version's training job did. It copies the mask key, so that
 // the scores can be joined to the user's tables. It also copies the column mapping if the log fits it, so that skill
 // names stay the same. Flags override both.
-func readAsTrained(c *cli.Context, api *client.Client, v *wire.ModelVersion, spec *jobfile.Spec) error {
+func (p *program) readAsTrained(c *cli.Context, api *client.Client, v *wire.ModelVersion, spec *jobfile.Spec) error {
 	if strings.HasPrefix(spec.Data.Events, "dataset:") || !v.HasWeights() {
 		return nil // a dataset is already masked; for a version without weights, the cluster reports the error
 	}
@@ -154,7 +154,8 @@ func readAsTrained(c *cli.Context, api *client.Client, v *wire.ModelVersion, spe
 		spec.Data.Encoding = asTrained.Encoding
 		return nil
 	}
-	spec.Data, err = dataOf(c, events)
+	spec.Data, err = p.dataOf(c, events)
+	spec.Data.Columns = spec.Data.Columns.WithConstantsOf(asTrained.Columns)
 	spec.Data.Columns.MergeSpellings = asTrained.Columns.MergeSpellings
 	return err
 }

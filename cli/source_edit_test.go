@@ -159,6 +159,25 @@ func TestSourceEdit_KeepsOrCountsStoredAnswers(t *testing.T) {
 			l.run(extractCounts{600, 400, 0}, moved, "source.accept_gap=true")
 			l.run(extractCounts{600, 0, 0}, moved)
 		},
+		"ConstantsAndBack": func(l *lessonLake) {
+			constants := []string{"data.columns.first_try=true", "data.columns.options=4"}
+			datasetOf := func(read int, set ...string) string {
+				return outputOf(l.run(extractCounts{400, read, 0}, set...), "extract", "dataset")
+			}
+			original := outputOf(l.submit(), "extract", "dataset")
+			want := datasetOf(400, append(constants, "name=reference")...)
+			l.expire(1)
+			if got := datasetOf(200, constants...); got != want || got == original {
+				l.t.Errorf("got dataset %s, want that of a full read, %s", got, want)
+			}
+			if got := datasetOf(200); got != original {
+				l.t.Errorf("got dataset %s, want the original, %s", got, original)
+			}
+			l.expire(2)
+			if got := datasetOf(0, constants...); got != want {
+				l.t.Errorf("without files: got dataset %s, want %s", got, want)
+			}
+		},
 		"Retry": func(l *lessonLake) {
 			l.expire(1)
 			retried := final(l.t, cohort(l.t, "", nil, "job", "retry", l.submit().ID, "--from", "extract", "-q", "-o", "json", "--addr", url))

@@ -6,12 +6,14 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"cohort/dataplane/settings"
+	"cohort/dataplane/table/literal"
+	"cohort/dataplane/table/schema"
 )
 
 // fillColumns sets the default of each column that the job file does not name.
 //
 // The item column is optional. If the file names all required columns but no item column, the log is assumed to have no
-// items, unless another setting uses items.
+// items, unless another setting uses items and the log has a header.
 func fillColumns(root *yaml.Node, s *Spec) {
 	if fieldAt(root, "data", "preset") != nil {
 		return // a preset names every column that its dataset has
@@ -36,9 +38,15 @@ func fillColumns(root *yaml.Node, s *Spec) {
 		fill(&c.Correct.Column, defaults.Correct.Column, correct...),
 		fill(&c.Time, defaults.Time, "time"),
 	}
-	if slices.Contains(filled, true) || s.usesItem() {
+	if slices.Contains(filled, true) || (s.usesItem() && !usesPositions(*c)) {
 		fill(&c.Item, defaults.Item, "item")
 	}
+}
+
+// usesPositions reports whether the required columns are named by position, as in a file without a header.
+func usesPositions(c Columns) bool {
+	names := slices.DeleteFunc(schema.OperandNames(c.Student, c.Skill, c.Correct.Column, c.Time), schema.IsVirtual)
+	return len(names) > 0 && !slices.ContainsFunc(names, func(name string) bool { return !literal.IsWhole(name) })
 }
 
 // usesItem reports whether a setting requires data.columns.item, or the model reads items.

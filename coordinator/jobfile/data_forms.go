@@ -84,6 +84,7 @@ func (d *decoder) checkDataFormat(s *DataSpec) {
 	if s.Layout != "" {
 		d.oneOf("data.layout", s.Layout, Sequences, Wide)
 	}
+	d.checkDetails(c)
 	d.checkGroups(c)
 	d.checkLookup(s)
 	d.checkFilters(s)

@@ -56,7 +56,8 @@ func (f *ignoredFinder) warnIf(ignored bool, why string, paths ...string) {
 // isSet reports whether the user set the key at path or, for a section, any of its keys. A key does not count as set if
 // both its value and its default are zero.
 func (f *ignoredFinder) isSet(path string, value, byDefault reflect.Value) bool {
-	if value.Kind() == reflect.Struct && value.Type() != reflect.TypeFor[Workers]() && value.Type() != reflect.TypeFor[Correct]() {
+	hasShorthand := value.Type() == reflect.TypeFor[Workers]() || value.Type() == reflect.TypeFor[Correct]() || isDetail(value.Type())
+	if value.Kind() == reflect.Struct && !hasShorthand {
 		for k, key := range keysOf(value.Type()) {
 			if f.isSet(path+"."+key, value.Field(k), byDefault.Field(k)) {
 				return true

@@ -153,6 +153,10 @@ func (d *decoder) decodeValue(n *yaml.Node, v reflect.Value, path string) {
 			v.Set(reflect.ValueOf(Correct{Column: n.Value}))
 			return
 		}
+		if isDetail(v.Type()) && n.Kind == yaml.ScalarNode {
+			d.decodeDetail(n, v, path)
+			return
+		}
 		if v.Type() == reflect.TypeFor[Workers]() && n.Kind == yaml.ScalarNode {
 			maxField := v.FieldByName("Max")
 			d.decodeScalar(n, maxField, path)

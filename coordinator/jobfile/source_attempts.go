@@ -14,7 +14,8 @@ func (d *decoder) setAttemptColumns(s *Spec) {
 		return // data.columns describes the exported file
 	}
 	d.checkAttemptFilters(s.Data.Filter)
-	fixed := settings.AttemptColumns()
+	d.checkAttemptDetails(s.Data.Columns)
+	fixed := settings.AttemptColumns().WithConstantsOf(s.Data.Columns)
 	for _, c := range []struct{ path, value, want string }{
 		{"data.columns.student", s.Data.Columns.Student, fixed.Student},
 		{"data.columns.item", s.Data.Columns.Item, fixed.Item},

@@ -64,6 +64,10 @@ type Extraction struct {
 	// CompactDates is true if the times of a table or topic are dates such as 20240331. The first extraction of a series
 	// decides this, because an increment may have too few rows to tell dates from sequence numbers.
 	CompactDates bool `json:"compact_dates,omitempty"`
+	// FirstTry and Options are the constants of data.columns that the events have. A later extraction with other constants
+	// replaces them.
+	FirstTry bool  `json:"first_try,omitempty"`
+	Options  uint8 `json:"options,omitempty"`
 	// Sites has hashes of up to two sites (homePage) of the xAPI accounts that were read, if the student IDs omit the site.
 	Sites []string `json:"sites,omitempty"`
 	// StudentSites has the sites that are part of student IDs. It is nil if the mapping omits the site, and below feature level 24.

@@ -114,3 +114,33 @@ func TestInteropSources_KeepAnswersOfPrunedTable(t *testing.T) {
 	p.expectCounts(answerCounts{Events: 900, Read: 600}, file, "source.accept_gap=true")
 	p.expectCounts(answerCounts{Events: 600, Read: 600, Lost: 300}, file, "source.postgres.mode=full")
 }
+
+func TestInteropSources_MapDetailsOfPrunedTable(t *testing.T) {
+	server := servers.StartPostgres(t)
+	db := servers.ConnectPostgres(t, server.URL("postgres"))
+	servers.Execute(t, db, servers.LogTable)
+	t.Setenv(logURL, server.URL("postgres"))
+	servers.AttemptLog{Users: 53}.Copy(t, db, 0, 800)
+	p := startProduct(t)
+	file := p.pipeline("details", "register: {model: tutor}\n"+postgresSource("env:"+logURL))
+	datasetOf := func(read int, overrides ...string) string {
+		var dataset struct{ ID string }
+		j := p.expectCounts(answerCounts{Events: 800, Read: read}, file, overrides...)
+		if err := json.Unmarshal(j.Result["dataset"], &dataset); err != nil {
+			t.Fatal(err)
+		}
+		return dataset.ID
+	}
+	original := datasetOf(800)
+
+	servers.Execute(t, db, "ALTER TABLE log ADD is_first boolean DEFAULT true, ADD choices smallint DEFAULT 4")
+	columns := []string{"data.columns.first_try=is_first", "data.columns.options=choices"}
+	want := datasetOf(800, append(columns, "name=reference")...)
+	servers.Execute(t, db, "DELETE FROM log WHERE id IN (SELECT id FROM log ORDER BY id LIMIT 300)")
+	if got := datasetOf(500, columns...); got == original || got == want {
+		t.Errorf("got dataset %s, want values only in the remaining rows", got)
+	}
+	if got := datasetOf(500, "data.columns.first_try=true", "data.columns.options=4"); got != want {
+		t.Errorf("got dataset %s, want that of the whole table, %s", got, want)
+	}
+}

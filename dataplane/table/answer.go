@@ -92,6 +92,8 @@ func (m *Mapper) parseAnswer(v *schema.Values) (right bool, dropReason string, f
 	fraction, _ := new(detect.Question).Fraction(text)
 	isScore := fraction != text && fraction != "" // such as "1 / 2"
 	if isScore && m.c.Correct.Right == "" && m.c.Correct.Threshold <= 1 {
+		points, maximum, _ := detect.CutScore(text)
+		m.scores.add(points, maximum)
 		return m.parseGrade(fraction, "")
 	}
 	return false, "", fault
@@ -130,6 +132,7 @@ func (m *Mapper) parseGrade(text, key string) (right bool, dropReason string, fa
 	}
 	if credit, ok := parseCredit(text, c.Threshold); ok && !m.Rules.Before(schema.FormRules) {
 		if c.Threshold != 0 {
+			m.scores.credit = max(m.scores.credit, credit)
 			return credit >= c.Threshold, "", nil
 		}
 		if (credit == 0 || credit == 1) && !m.Rules.Before(schema.CheckedRules) {

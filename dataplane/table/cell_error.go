@@ -55,10 +55,14 @@ func (m *Mapper) advise(f schema.Field, reason, cell string) string {
 		return "for a text file, set data.encoding, such as windows-1252"
 	case f == schema.FieldCorrect && mayBePoints && m.c.Correct.Right == "":
 		return "if the values are points, set data.columns.correct.threshold to the minimum for a correct answer"
+	case f == schema.FieldCorrect && m.c.Correct.Threshold > 1 && m.dividesScores():
+		return "a threshold above 1 counts points, so remove the maximum from data.columns.correct, or set a threshold such as 0.5"
 	case f == schema.FieldCorrect && cell != "":
 		return "to skip such rows, list the value in data.columns.correct.drop"
 	case strings.Contains(reason, "data.columns."):
 		return ""
+	case reason == reword.Stored(notCompactText):
+		return "correct the date, or drop the row with data.filter"
 	case f == schema.FieldTime && literal.IsNumber(cell) && !isShortened(cell):
 		return "check data.columns.time and data.columns.time_unit"
 	case f == schema.FieldElapsed, f == schema.FieldOrder, f == schema.FieldUpdated:

@@ -5,7 +5,7 @@ import (
 	"cohort/dataplane/table/schema"
 )
 
-// Details holds the fields of a logged attempt that no column can express. See dataplane.Attempt.
+// Details holds the fields of a logged attempt that do not come from a mapped column. See dataplane.Attempt.
 type Details struct {
 	Skills   dataplane.SkillList // replaces the row's skill, unless it is empty
 	Options  uint8

@@ -37,6 +37,8 @@ type Mapper struct {
 	FirstSkillNames bool
 	// CompactDates means that numbers such as 20240331 are dates in rows that do not come from a file. See Reader.HasCompactDates.
 	CompactDates bool
+	// OptionalDetails lets a file lack the columns of first_try and options, which a lake's older files may predate.
+	OptionalDetails bool
 
 	names      [schema.NumFields]string // column names; empty for unmapped fields
 	builtIns   [schema.NumFields]string // like the names field, but only for fields that are mapped to $file or $row
@@ -50,7 +52,9 @@ type Mapper struct {
 	markers    schema.Values                       // missing-value markers in the last row
 	digits     bool                                // the current rows contain only digits; see expectDigits
 	groups     groupCells
-	details    Details               // of the current row
+	details    Details                // of the current row
+	hasDetail  [schema.NumFields]bool // the field has had a value; see EmptyDetails
+	scores     scoreRange
 	skillNames map[string]*skillName // keyed by the value.ID of the skill; see SkillNames
 	unskilled  []string              // markers such as NA that were read as a missing skill; see ExplainUnskilled
 
@@ -179,7 +183,7 @@ func (m *Mapper) fault(f schema.Field, format string, args ...any) *schema.Fault
 // the second result is the reason. If the row is not a valid event, the third result is the reason.
 func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, dropReason string, fault *schema.Fault) {
 	e = &m.event
-	m.event = dataplane.Event{Options: m.details.Options, FirstTry: m.details.FirstTry}
+	m.event = dataplane.Event{}
 	if m.filters != nil || m.voided != nil || m.attempts != nil || m.parents {
 		if reason := m.selectRow(v); reason != "" {
 			return e, reason, nil
@@ -211,6 +215,9 @@ func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, dropReason string,
 	}
 	e.Elapsed, fault = m.elapsedOf(v[schema.FieldElapsed])
 	if fault != nil {
+		return e, "", fault
+	}
+	if fault := m.setDetails(e, v); fault != nil {
 		return e, "", fault
 	}
 	var ok bool
@@ -462,5 +469,5 @@ func (m *Mapper) FileNames() [schema.NumFields]string {
 			names[f] = ""
 		}
 	}
-	return withOptionalStatementColumns(names)
+	return withOptionalStatementColumns(m.withOptionalDetails(names))
 }

@@ -39,13 +39,13 @@ func (r *Reader) canUseFastPath() bool {
 	changesValues := r.Sequences || r.Lookup != nil || c.Missing != nil || c.SkillSeparator != "" || len(c.MergeSpellings) > 0
 	hasBasicColumns := names[schema.FieldStudent] != "" && names[schema.FieldSkill] != "" &&
 		names[schema.FieldCorrect] != "" && names[schema.FieldTime] != ""
-	hasUnsupportedColumn := len(c.Groups) > 0 || names[schema.FieldKey] != "" ||
+	hasUnsupportedColumn := len(c.Groups) > 0 || c.HasDetails() || names[schema.FieldKey] != "" ||
 		names[schema.FieldUpdated] != "" || names[schema.FieldTogether] != ""
 	return hasBasicColumns && !hasUnsupportedColumn && !dropsRows && !changesValues
 }
 
 // loadPlain copies a batch into r.plain by column, and parses its answers, order numbers and response times. It marks
-// each row that needs the general path in r.plain.general. It does not change the Mapper's state.
+// each row that needs the general path in r.plain.general. It changes no state that affects events.
 func (r *Reader) loadPlain(b *decode.Batch) {
 	p := &r.plain
 	p.general = resizeBuffer(p.general, b.N)

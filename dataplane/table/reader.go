@@ -53,6 +53,9 @@ func (r *Reader) Row(at func() string, v *schema.Values) error {
 	switch {
 	case r.scanErr != nil:
 		return r.scanErr
+	case fault != nil && fault.IsPlaceholder && r.Reject == nil:
+		r.Stats.countDropped(fault.Column+" is a placeholder for an unknown date", at)
+		return nil
 	case fault != nil:
 		return r.reject(at(), fault, v)
 	case dropReason != "":

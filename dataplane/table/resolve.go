@@ -46,6 +46,7 @@ func (r *Reader) earlyReader(c settings.Columns, visit func(early *Mapper, v *sc
 	m.Encoding = r.Encoding
 	m.Sequences = r.Sequences
 	m.CompactDates = r.CompactDates
+	m.OptionalDetails = r.OptionalDetails
 	return &Reader{
 		Mapper: m,
 		Again:  r.Again,

@@ -118,6 +118,7 @@ func ScanFiles(ctx context.Context, files []decode.File, to *Reader) (last strin
 	to.Stats.Skipped = addSkipped(to.Stats.Skipped, skipped)
 	if err == nil && len(files) > 0 {
 		to.surveyDates(ctx, files[0])
+		to.surveyMaximum(ctx, files[0])
 	}
 	return last, err
 }

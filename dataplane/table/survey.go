@@ -22,6 +22,11 @@ type Findings struct {
 	Shared          schema.Field // the field that holds the shared question numbers: FieldItem or FieldSkill
 	ReusedNumbers   bool         // the same question numbers seem to stand for different questions
 	UnusedDates     string       // an unmapped column of dates, if the times only give an order
+	Durations       bool         // the times seem to be response times
+
+	UndividedPoints  bool   // the scores are points, but the threshold is for fractions
+	UnusedMaximum    string // an unmapped column with the maximum of those points, if a file has such a column
+	DividedFractions bool   // the scores are divided by a maximum, but seem to be fractions already
 }
 
 // survey collects Findings while rows are read. It uses 8 bytes per student plus a bounded amount of memory.
@@ -36,6 +41,8 @@ type survey struct {
 	header        []string // of the first file; nil if its format has no header row
 	searchedDates bool     // surveyDates has examined a file
 	unusedDates   string
+	unusedMaximum string
+	durations     durationSurvey
 }
 
 // fileSurvey describes the first rows of a file.
@@ -63,6 +70,7 @@ func (r *Reader) surveyRow(v *schema.Values) {
 	s := &r.survey
 	s.countAnswers([]uint32{uint32(r.mask.Last())}, r.mask.Len())
 	s.numbers.add(v, r.skills)
+	s.durations.add(&r.event, v[schema.FieldTime])
 	if s.file.remaining > 0 {
 		s.file.remaining--
 		s.file.addStudent(v[schema.FieldStudent])
@@ -215,6 +223,10 @@ func (r *Reader) Findings() Findings {
 	found.Placeholder, found.PlaceholderRows = r.findPlaceholders()
 	found.ReusedNumbers = s.numbers.areReused()
 	found.UnusedDates = s.unusedDates
+	found.Durations = s.durations.areDurations(r.Stats.Rows) && !detect.SuggestsOrder(r.c.Time)
+	found.UndividedPoints = r.mistakesPointsForFractions()
+	found.UnusedMaximum = s.unusedMaximum
+	found.DividedFractions = r.dividesScores() && r.scores.areFractions()
 	if s.counting > 1 {
 		found.CountingFiles = s.counting
 	}

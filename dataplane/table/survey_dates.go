@@ -157,12 +157,16 @@ func (r *Reader) surveyDates(ctx context.Context, f decode.File) {
 	}
 	s.searchedDates = true
 	names := r.FileNames()
-	header := s.header
-	if header == nil {
-		header, _ = decode.Header(ctx, f) // without a header, there is no column to suggest
-	}
-	found := findDateColumns(ctx, &f, names, unmappedColumns(header, names))
+	found := findDateColumns(ctx, &f, names, unmappedColumns(s.headerOf(ctx, f), names))
 	if len(found) > 0 {
 		s.unusedDates = found[0].name
 	}
+}
+
+// headerOf returns the column names of the first file, which is f.
+func (s *survey) headerOf(ctx context.Context, f decode.File) []string {
+	if s.header == nil {
+		s.header, _ = decode.Header(ctx, f) // without a header, there is no column to suggest
+	}
+	return s.header
 }

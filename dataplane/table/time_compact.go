@@ -88,11 +88,11 @@ func (m *Mapper) parseOtherNumber(text string, at int64, fits bool) (int64, *sch
 	}
 	switch {
 	case isCompactColumn:
-		return 0, m.fault(schema.FieldTime, notCompactText)
+		return 0, m.nonDateFault(text, notCompactText)
 	case s.hasEarlyDate:
-		return 0, m.fault(schema.FieldTime, amongDatesText)
+		return 0, m.nonDateFault(text, amongDatesText)
 	case s.hasSerial && m.hasSerialDates():
-		return 0, m.fault(schema.FieldTime, "the value is not a spreadsheet date such as 45382.5, as the others are")
+		return 0, m.nonDateFault(text, "the value is not a spreadsheet date such as 45382.5, as the others are")
 	case !fits && len(text) == len(compactSecond) && s.epochs > s.size()/2:
 		return 0, nil // like any implausible number among Unix times, it is left out later as a clock error
 	case !fits && len(text) == len(compactSecond):
@@ -104,6 +104,13 @@ func (m *Mapper) parseOtherNumber(text string, at int64, fits bool) (int64, *sch
 		m.ordered = true
 	}
 	return m.checkOrdinal(text, at)
+}
+
+// nonDateFault returns the fault of a number that is not a date, in a column of dates.
+func (m *Mapper) nonDateFault(number, reason string) *schema.Fault {
+	fault := m.fault(schema.FieldTime, "%s", reason)
+	fault.IsPlaceholder = isPlaceholderTime(number)
+	return fault
 }
 
 // checkOrdinal returns the ordinal number at, or a fault if the job has time bounds.

@@ -68,8 +68,19 @@ func extractVersionAt(level int) int { return stagekind.VersionAt(stagekind.Extr
 func (x *extractor) readStored(ctx context.Context, from *lake.Extraction, add func(dataplane.Event) error) error {
 	x.env.Progress(wire.Progress{Message: "reusing previously extracted events"})
 	return lake.ReadEvents(ctx, x.env.Blobs, cmp.Or(from.Written, from.Dataset), func(e dataplane.Event) error {
+		x.replaceConstants(&e, from)
 		return x.copyEarlierEvent(e, add)
 	})
+}
+
+// replaceConstants updates an event of an earlier extraction, if the job has since added, changed or removed a constant.
+func (x *extractor) replaceConstants(e *dataplane.Event, from *lake.Extraction) {
+	if from.FirstTry != x.made.FirstTry {
+		e.FirstTry = x.made.FirstTry
+	}
+	if from.Options != x.made.Options {
+		e.Options = x.made.Options
+	}
 }
 
 // copyEarlierEvent copies an event from the previous extraction's dataset, unless its student is erased. It normalizes

@@ -66,9 +66,11 @@ func runExtract(ctx context.Context, env task.Env, a wire.Assignment, mode readM
 	x := &extractor{
 		importer: importer{
 			env: env, s: s.ImportSettings, in: a.Stage.Inputs, ignoresFileOrder: a.Stage.CodeLevel() < featurelevel.FileOrder,
-			fixedColumns: s.Source.Kind == settings.Attempts && a.Stage.Inputs["events"] == "" && !readsCleaned(a),
+			fixedColumns:    s.Source.Kind == settings.Attempts && a.Stage.Inputs["events"] == "" && !readsCleaned(a),
+			optionalDetails: s.Source.Kind == "lake",
 		},
 		a: a, mode: mode, source: s.Source, course: s.Attempts, events: lake.NewEvents(),
+		made: lake.Extraction{FirstTry: s.Columns.FirstTry.Value, Options: uint8(s.Columns.Options.Value)},
 	}
 	x.events.SpillTo(env.TempDir)
 	defer x.events.Close()
@@ -268,6 +270,7 @@ func (x *extractor) continueFrom(ctx context.Context, src source.Source, plan *l
 	if plan.Rereads {
 		return x.retainMissing(ctx, src, plan, b)
 	}
+	x.isIncrement = true
 	x.made.Rows = b.Rows
 	x.made.Kept = b.Kept
 	x.made.Rejected = b.Rejected
@@ -312,6 +315,11 @@ func (x *extractor) finish(ctx context.Context, r *wire.TaskResult) error {
 	if err := x.checkSkillLists(x.name(), m.Skills); err != nil {
 		return err
 	}
+	retries, err := x.warnOfRetries(ctx, x.events, x.source.Kind == settings.Attempts)
+	if err != nil {
+		return err
+	}
+	x.warnings = append(x.warnings, retries...)
 	if len(x.rejects) > 0 {
 		hash, err := lake.WriteRejects(ctx, x.env.Blobs, x.rejects)
 		if err != nil {

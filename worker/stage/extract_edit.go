@@ -92,7 +92,7 @@ func (e *sourceEdit) chooseBase(ctx context.Context) error {
 		return err
 	case !isSame:
 		e.mode = readOther
-	case !hasSameSelection(e.old, e.current):
+	case !hasSameSelection(e.old, e.current), !hasSameDetails(e.old.Columns, e.current.Columns):
 		e.mode = readAgain
 	}
 	e.base = e.a.Stored.Hash
@@ -100,12 +100,12 @@ func (e *sourceEdit) chooseBase(ctx context.Context) error {
 }
 
 // supersedesBase reports whether the stored extraction has all answers of the base, which an earlier run with the current
-// settings has left. A run with other settings in between may have dropped some.
+// settings has left. A run with other settings in between may have dropped some, or overwritten their values with a constant.
 func (e *sourceEdit) supersedesBase(ctx context.Context) (bool, error) {
 	if e.base == "" {
 		return true, nil
 	}
-	if !hasSameSelection(e.old, e.current) {
+	if !hasSameSelection(e.old, e.current) || overwroteColumn(e.old.Columns, e.current.Columns) {
 		return false, nil
 	}
 	ancestor, err := findAncestor(ctx, e.env.Blobs, e.a.Stored.Hash, e.base)

@@ -9,6 +9,7 @@ import (
 )
 
 // hasSameMapping reports whether two settings convert a row to the same events, provided that their mask keys are equal.
+// It ignores first_try and options, which do not affect which answer a row is.
 func hasSameMapping(old, current wire.ExtractSettings) bool {
 	for _, topic := range old.Source.Kafka.Topics {
 		if old.Source.Kafka.Columns[topic] != current.Source.Kafka.Columns[topic] {
@@ -21,8 +22,20 @@ func hasSameMapping(old, current wire.ExtractSettings) bool {
 func mappingOf(s wire.ImportSettings) wire.ImportSettings {
 	s.MaskKey = ""
 	s.Filter = nil
+	s.Columns.FirstTry = settings.FirstTry{}
+	s.Columns.Options = settings.Options{}
 	s.Lookup.FileName = ""
 	return s
+}
+
+// hasSameDetails reports whether two mappings agree on first_try and options.
+func hasSameDetails(old, current settings.Columns) bool {
+	return old.FirstTry == current.FirstTry && old.Options == current.Options
+}
+
+// overwroteColumn reports whether the old mapping has a constant where the current mapping has a column.
+func overwroteColumn(old, current settings.Columns) bool {
+	return (old.FirstTry.Value && current.FirstTry.Column != "") || (old.Options.Value != 0 && current.Options.Column != "")
 }
 
 // hasSameSelection reports whether two settings have the same time range and filters.

@@ -22,7 +22,7 @@ func (x *extractor) hasHistory() bool { return x.source.Kind == settings.Attempt
 // separateHistory sets up two readers for a job that combines the attempt log with a history file of older answers.
 // x.history reads the file, with the job's column mapping. x.read is replaced by a new reader for the attempt log.
 func (x *extractor) separateHistory(bounds table.Bounds) {
-	columns := settings.AttemptColumns()
+	columns := settings.AttemptColumns().WithConstantsOf(x.s.Columns)
 	columns.MergeSpellings = x.s.Columns.MergeSpellings
 	x.history = x.read
 	x.read = &table.Reader{Mapper: table.NewMapper(columns, x.mask, bounds), Emit: x.events.Add, Reject: x.history.Reject, Rows: x.history.Rows}

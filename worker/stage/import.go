@@ -54,6 +54,8 @@ type importer struct {
 	fixedColumns bool // true if the source is the attempt log, whose column mapping is fixed and needs no warnings
 
 	firstSkillNames bool // see table.Mapper.FirstSkillNames
+	optionalDetails bool // see table.Mapper.OptionalDetails
+	isIncrement     bool // true if only the new rows of a source are read
 
 	times            *quality.TimeCheck // detects implausible event times; see readEvents
 	implausibleTimes []wire.LeftOut     // counts of the events that were dropped for implausible times
@@ -115,7 +117,11 @@ func (i *importer) run(ctx context.Context, a wire.Assignment) (r wire.TaskResul
 	if err != nil {
 		return r, err
 	}
-	warnings := datasetWarnings(found)
+	retries, err := i.warnOfRetries(ctx, events, false)
+	if err != nil {
+		return r, err
+	}
+	warnings := append(datasetWarnings(found), retries...)
 	if w := i.times.Warning(); w != "" {
 		warnings = append(warnings, w)
 	}

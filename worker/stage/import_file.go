@@ -160,6 +160,7 @@ func (i *importer) configureReader(ctx context.Context, to *table.Reader) (err e
 	to.Rules = i.rules
 	to.Encoding = i.s.Encoding
 	to.Sequences = i.s.Layout == jobfile.Sequences
+	to.OptionalDetails = i.optionalDetails
 	to.FirstSkillNames = i.firstSkillNames
 	i.resolveFilterColumns(ctx)
 	to.SetFilters(i.s.Filter)

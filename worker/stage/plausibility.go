@@ -28,9 +28,9 @@ func (i *importer) checkPlausibility(read *table.Reader, events *lake.Events, m 
 		[]string{
 			i.warnOfStudentColumn(found, m.Students, events.Found().Answers), i.warnOfStudentCase(found), i.warnOfQuestionNumbers(found),
 			unskilled, read.EpochWarning(time.Now()), i.warnOfSkillLists(m.Skills),
-			read.TableWarning(),
+			read.TableWarning(), i.warnOfScores(found, read.Stats.Rows),
 		},
-		i.warnOfSpellings(m.Skills, events.Items()), warnOfEmptyGroups(read),
+		i.warnOfSpellings(m.Skills, events.Items()), warnOfEmptyGroups(read), i.warnOfEmptyDetails(read),
 		i.checkMapping(found, events, m.Skills),
 	), func(w string) bool { return w == "" })
 }

@@ -1,8 +1,10 @@
 package stage
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
+	"strings"
 
 	"cohort/coordinator/jobfile"
 	"cohort/dataplane/lake"
@@ -19,7 +21,7 @@ func (i *importer) checkMapping(found table.Findings, events *lake.Events, skill
 	if merged == "" {
 		merged = i.warnOfReusedNumbers(found)
 	}
-	return []string{i.warnOfUnusedDates(found), merged, i.warnOfBrackets(skills), jobfile.LookupWarning(i.s.File, i.s.Lookup.FileName)}
+	return []string{cmp.Or(i.warnOfUnusedDates(found), i.warnOfDurations(found)), merged, i.warnOfBrackets(skills), jobfile.LookupWarning(i.s.File, i.s.Lookup.FileName)}
 }
 
 func (i *importer) warnOfUnusedDates(f table.Findings) string {
@@ -28,6 +30,48 @@ func (i *importer) warnOfUnusedDates(f table.Findings) string {
 	}
 	return fmt.Sprintf("the answers are ordered by %q, which does not hold dates, but the unused column %q does. If it says when the answers "+
 		"were given, set --time (data.columns.time) to it. Response times belong in data.columns.elapsed", i.s.Columns.Time, f.UnusedDates)
+}
+
+func (i *importer) warnOfDurations(f table.Findings) string {
+	if !f.Durations || i.isIncrement { // the rows of an increment do not say how far a counter has come
+		return ""
+	}
+	return fmt.Sprintf("the answers are ordered by %q, which looks like a duration: its numbers are not dates, and rise and fall from row to row. "+
+		"Set --time (data.columns.time) to the column that says when the answers were given, or to '$row' for a file that is in order. "+
+		"Response times belong in data.columns.elapsed", i.s.Columns.Time)
+}
+
+// minIncrementScores is the number of new rows from which it is no coincidence that all scores are low.
+const minIncrementScores = 50
+
+// warnOfScores returns a warning if points are read as fractions, or fractions as points. rows is the number of rows that were read.
+func (i *importer) warnOfScores(f table.Findings, rows int64) string {
+	c := i.s.Columns.Correct
+	switch {
+	case f.UndividedPoints:
+		fix := "Set data.columns.correct.threshold in points, or divide the scores by their maximum"
+		if f.UnusedMaximum != "" {
+			fix = fmt.Sprintf("To apply it to the fraction of the maximum, set data.columns.correct.column to '%s + %s'", c.Column, f.UnusedMaximum)
+		}
+		return fmt.Sprintf("column %q has scores above 1, so the threshold counts every answer with at least %g points as correct. %s", c.Column, c.Threshold, fix)
+	case f.DividedFractions && (!i.isIncrement || rows >= minIncrementScores):
+		score, maximum, _ := strings.Cut(c.Column, schema.JoinOperator)
+		return fmt.Sprintf("the scores in %q are divided by %q, although no score exceeds 1. If they are already fractions, "+
+			"set data.columns.correct.column to %[1]q", score, maximum)
+	}
+	return ""
+}
+
+// warnOfEmptyDetails returns a warning if the column of first_try or options has no values. Records may lack these columns, so
+// a misspelled name causes no error.
+func (i *importer) warnOfEmptyDetails(read *table.Reader) (warnings []string) {
+	if read.Stats.Kept == 0 || i.isIncrement {
+		return nil
+	}
+	for _, f := range read.EmptyDetails() {
+		warnings = append(warnings, fmt.Sprintf("column %q has no value in any row that was read: check data.%s", read.Columns()[f], schema.FieldKeys()[f]))
+	}
+	return warnings
 }
 
 // warnOfContradictions returns a warning if rows that count as one answer have different outcomes. With

@@ -109,17 +109,17 @@ func guessByNames(header []string) settings.Columns {
 	}
 }
 
-// WithMaximum returns the expression "score + maximum" if a column holds points and the header also has their maximum. Such a
-// score is read as a fraction, and is skipped if the question is worth 0 points. Any other column is returned as it is.
-func WithMaximum(column string, header []string) string {
+// MaximumColumn returns the column with the maximum points, if the name of the given column says that it holds points.
+// Otherwise it returns "".
+func MaximumColumn(column string, header []string) string {
 	maximum := firstColumn(header, []string{
 		"max_score", "maximum score", "score_max", "max_points", "maximum points", "points possible", "possible points", "max_mark", "max_grade", "out of",
 	})
 	holdsPoints := containsAny(LooseName(column), "score", "points", "mark", "grade")
-	if maximum == "" || !holdsPoints || MatchColumn(column, header) < 0 {
-		return column
+	if !holdsPoints || MatchColumn(column, header) < 0 {
+		return ""
 	}
-	return column + schema.JoinOperator + maximum
+	return maximum
 }
 
 // joinClock returns an expression such as "date + time" if the guessed time column is one of two columns that hold the

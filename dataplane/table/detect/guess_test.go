@@ -73,14 +73,14 @@ func TestAreNames_AllowsDigitsInNames(t *testing.T) {
 	}
 }
 
-func TestWithMaximum_SkipsQuestionsWithoutPoints(t *testing.T) {
+func TestMaximumColumn_SkipsQuestionsWithoutPoints(t *testing.T) {
 	t.Parallel()
 	header := []string{"u", "k", "t", "ok", "Auto Score", "Possible Points"}
-	if got := detect.WithMaximum("ok", header); got != "ok" {
-		t.Errorf("got %q for a column without points, want ok", got)
+	if got := detect.MaximumColumn("ok", header); got != "" {
+		t.Errorf("got %q for a column without points, want no maximum", got)
 	}
 	log := strings.Join(header, ",") + "\nann,a,2026-03-16 09:00,0,0,0\nann,b,2026-03-16 09:01,1,5,5\n"
-	got, err := tabletest.ScanAnswers(t, tabletest.TextFile("log", log), tabletest.ColumnsOf("u", "", "k", detect.WithMaximum("Auto Score", header), "t"))
+	got, err := tabletest.ScanAnswers(t, tabletest.TextFile("log", log), tabletest.ColumnsOf("u", "", "k", "Auto Score + "+detect.MaximumColumn("Auto Score", header), "t"))
 	if d := cmp.Diff([]string{"ann||b|true|2026-03-16 09:01"}, got); err != nil || d != "" {
 		t.Errorf("error %v, difference (-want +got):\n%s", err, d)
 	}

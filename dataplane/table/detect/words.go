@@ -47,6 +47,15 @@ func SuggestsTime(name string) bool {
 	return slices.Contains(words, "at") || slices.Contains(words, "ts")
 }
 
+// SuggestsOrder reports whether the name of a column says that its numbers order the answers.
+func SuggestsOrder(name string) bool {
+	if containsAny(LooseName(name), "order", "seq", "index", "position", "number", "stamp") {
+		return true
+	}
+	words := wordsOf(name)
+	return slices.Contains(words, "id") || slices.Contains(words, "row")
+}
+
 // containsAny reports whether text contains one of the substrings.
 func containsAny(text string, substrings ...string) bool {
 	return slices.ContainsFunc(substrings, func(s string) bool { return strings.Contains(text, s) })

@@ -31,7 +31,10 @@ const (
 
 	FieldObjectType = FieldStatement + 1  // the objectType of an xAPI statement's object; optional
 	FieldSite       = FieldObjectType + 1 // the homePage of an xAPI account; optional
-	NumFields       = FieldSite + 1
+
+	FieldFirstTry = FieldSite + 1     // optional
+	FieldOptions  = FieldFirstTry + 1 // optional
+	NumFields     = FieldOptions + 1
 )
 
 // Values holds the values of a row as text, indexed by Field. Sources with typed values write whole numbers in decimal,
@@ -48,6 +51,8 @@ type Fault struct {
 	// Stops is true if the fault must stop the reading of the file. Skipping such rows would lose data systematically,
 	// such as all answers of one month.
 	Stops bool
+	// IsPlaceholder is true if the value stands for an unknown date. Such a row never stops the reading of a file.
+	IsPlaceholder bool
 }
 
 // FieldKeys returns the keys of data.columns in a job file, by Field.
@@ -57,7 +62,7 @@ func FieldKeys() [NumFields]string {
 		"columns.correct.equals", "columns.updated", "columns.together",
 		"columns.groups[0]", "columns.groups[1]", "columns.groups[2]", "columns.groups[3]", "columns.skill_name",
 		"filter[0]", "filter[1]", "filter[2]", "filter[3]", "the IDs of voided xAPI statements",
-		"the object types of xAPI statements", "the sites of xAPI accounts",
+		"the object types of xAPI statements", "the sites of xAPI accounts", "columns.first_try", "columns.options",
 	}
 }
 
@@ -92,7 +97,7 @@ const Padding = "-1"
 // IsListed reports whether a field holds a list in the "sequences" layout. The other fields hold one value per row.
 func IsListed(f Field) bool {
 	switch f {
-	case FieldItem, FieldSkill, FieldCorrect, FieldTime, FieldElapsed, FieldKey, FieldTogether:
+	case FieldItem, FieldSkill, FieldCorrect, FieldTime, FieldElapsed, FieldKey, FieldTogether, FieldFirstTry, FieldOptions:
 		return true
 	case FieldStudent, FieldID, FieldOrder, FieldUpdated, FieldGroup, FieldSkillName, FieldFilter, FieldStatement, FieldObjectType, FieldSite, NumFields:
 	}
@@ -107,6 +112,7 @@ func NamesOf(c settings.Columns) [NumFields]string {
 	names := [NumFields]string{
 		FieldStudent: c.Student, FieldItem: c.Item, FieldSkill: c.Skill, FieldCorrect: c.Correct.Column, FieldTime: c.Time,
 		FieldID: c.ID, FieldElapsed: c.Elapsed, FieldOrder: c.Order, FieldKey: c.Correct.Equals, FieldTogether: c.Together,
+		FieldFirstTry: c.FirstTry.Column, FieldOptions: c.Options.Column,
 	}
 	copy(names[FieldGroup:FieldSkillName], c.Groups)
 	names[FieldSkillName] = c.SkillName
