@@ -238,6 +238,16 @@ func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, dropReason string,
 		return e, reason, nil
 	}
 
+	m.setNames(e, v)
+	if len(m.c.Groups) > 0 {
+		e.Groups = m.groupsOf(v)
+	}
+	m.noteSkillNames(v[schema.FieldSkillName], positionOf(e))
+	return e, "", nil
+}
+
+// setNames sets an event's ID, first skill, item and submission, in their normal form.
+func (m *Mapper) setNames(e *dataplane.Event, v *schema.Values) {
 	e.ID = v[schema.FieldID]
 	e.Skill = m.skills[0]
 	e.Item = v[schema.FieldItem]
@@ -248,11 +258,6 @@ func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, dropReason string,
 		e.Item = value.Name(e.Item)
 		e.Together = value.ID(e.Together)
 	}
-	if len(m.c.Groups) > 0 {
-		e.Groups = m.groupsOf(v)
-	}
-	m.noteSkillNames(v[schema.FieldSkillName], positionOf(e))
-	return e, "", nil
 }
 
 // findSkills stores the skills of a row in m.skills. It returns the reason if the row is dropped or invalid, as Event
