@@ -37,6 +37,8 @@ type Mapper struct {
 	FirstSkillNames bool
 	// CompactDates means that numbers such as 20240331 are dates in rows that do not come from a file. See Reader.HasCompactDates.
 	CompactDates bool
+	// OptionalDetails lets a file lack the columns of first_try and options, which a lake's older files may predate.
+	OptionalDetails bool
 
 	names      [schema.NumFields]string // column names; empty for unmapped fields
 	builtIns   [schema.NumFields]string // like the names field, but only for fields that are mapped to $file or $row
@@ -50,7 +52,9 @@ type Mapper struct {
 	markers    schema.Values                       // missing-value markers in the last row
 	digits     bool                                // the current rows contain only digits; see expectDigits
 	groups     groupCells
-	details    Details               // of the current row
+	details    Details                // of the current row
+	hasDetail  [schema.NumFields]bool // the field has had a value; see EmptyDetails
+	scores     scoreRange
 	skillNames map[string]*skillName // keyed by the value.ID of the skill; see SkillNames
 	unskilled  []string              // markers such as NA that were read as a missing skill; see ExplainUnskilled
 
@@ -179,7 +183,7 @@ func (m *Mapper) fault(f schema.Field, format string, args ...any) *schema.Fault
 // the second result is the reason. If the row is not a valid event, the third result is the reason.
 func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, dropReason string, fault *schema.Fault) {
 	e = &m.event
-	m.event = dataplane.Event{Options: m.details.Options, FirstTry: m.details.FirstTry}
+	m.event = dataplane.Event{}
 	if m.filters != nil || m.voided != nil || m.attempts != nil || m.parents {
 		if reason := m.selectRow(v); reason != "" {
 			return e, reason, nil
@@ -213,6 +217,9 @@ func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, dropReason string,
 	if fault != nil {
 		return e, "", fault
 	}
+	if fault := m.setDetails(e, v); fault != nil {
+		return e, "", fault
+	}
 	var ok bool
 	e.Order, ok = parseOrder(v[schema.FieldOrder])
 	if !ok {
@@ -231,6 +238,16 @@ func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, dropReason string,
 		return e, reason, nil
 	}
 
+	m.setNames(e, v)
+	if len(m.c.Groups) > 0 {
+		e.Groups = m.groupsOf(v)
+	}
+	m.noteSkillNames(v[schema.FieldSkillName], positionOf(e))
+	return e, "", nil
+}
+
+// setNames sets an event's ID, first skill, item and submission, in their normal form.
+func (m *Mapper) setNames(e *dataplane.Event, v *schema.Values) {
 	e.ID = v[schema.FieldID]
 	e.Skill = m.skills[0]
 	e.Item = v[schema.FieldItem]
@@ -241,11 +258,6 @@ func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, dropReason string,
 		e.Item = value.Name(e.Item)
 		e.Together = value.ID(e.Together)
 	}
-	if len(m.c.Groups) > 0 {
-		e.Groups = m.groupsOf(v)
-	}
-	m.noteSkillNames(v[schema.FieldSkillName], positionOf(e))
-	return e, "", nil
 }
 
 // findSkills stores the skills of a row in m.skills. It returns the reason if the row is dropped or invalid, as Event
@@ -462,5 +474,5 @@ func (m *Mapper) FileNames() [schema.NumFields]string {
 			names[f] = ""
 		}
 	}
-	return withOptionalStatementColumns(names)
+	return withOptionalStatementColumns(m.withOptionalDetails(names))
 }
