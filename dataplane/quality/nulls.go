@@ -23,12 +23,7 @@ func (n nullCount) fraction() float64 { return ratioOf(n.empty, n.of) }
 func (g *gates) columns() []nullCount {
 	c := g.in.Columns
 	rows := g.in.Counts.Kept + g.in.Counts.Rejected
-	unskilled := int64(0)
-	for _, d := range g.in.Counts.Dropped {
-		if d.Reason == c.Skill+" is empty" {
-			unskilled += d.Rows
-		}
-	}
+	unskilled := g.in.countUnskilled()
 	var all []nullCount
 	for _, n := range []nullCount{
 		{column: c.Student, of: rows},
@@ -84,4 +79,14 @@ func (g *gates) nulls() Gate {
 	gate := gateAtMost(name, worst.fraction(), g.in.Spec.Nulls, "%s", why)
 	gate.Lines = lines
 	return gate
+}
+
+// countUnskilled returns the number of rows that were dropped for having no skill.
+func (in *Input) countUnskilled() (rows int64) {
+	for _, d := range in.Counts.Dropped {
+		if d.Reason == in.Columns.Skill+" is empty" {
+			rows += d.Rows
+		}
+	}
+	return rows
 }

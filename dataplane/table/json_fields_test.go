@@ -88,10 +88,10 @@ func TestJSONFields_ExplainsWhyARecordIsInvalid(t *testing.T) {
 		`{"user":{"id":1},"skill":{}}`:       {Column: "skill", Text: noSkills},
 		`{"user":{"id":1},"skill":[1,[2]]}`:  {Column: "skill", Text: noSkills},
 		`{"user":{"id":1},"skill":[true]}`:   {Column: "skill", Text: noSkills},
-		`{"skill":"k"}`:                      {Column: "user.id", Text: `no field "user.id"`},
-		`{"user":7,"skill":"k"}`:             {Column: "user.id", Text: `no field "user.id"; did you mean "user"?`},
-		`{"usr":{"a":1,"id":1},"skill":"k"}`: {Column: "user.id", Text: `no field "user.id"; did you mean "usr.id"?`},
-		`{"user":{"id":1,"skil":1},"Skill":2,"ski":3}`: {Column: "skill", Text: `no field "skill"; did you mean "Skill"?`},
+		`{"skill":"k"}`:                      {Column: "user.id", Text: `no field "user.id"`, Missing: true},
+		`{"user":7,"skill":"k"}`:             {Column: "user.id", Text: `no field "user.id"; did you mean "user"?`, Missing: true},
+		`{"usr":{"a":1,"id":1},"skill":"k"}`: {Column: "user.id", Text: `no field "user.id"; did you mean "usr.id"?`, Missing: true},
+		`{"user":{"id":1,"skil":1},"Skill":2,"ski":3}`: {Column: "skill", Text: `no field "skill"; did you mean "Skill"?`, Missing: true},
 	} {
 		_, fault := table.Extract(names, value)
 		if d := cmp.Diff(&want, fault); d != "" {

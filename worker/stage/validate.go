@@ -110,6 +110,9 @@ func (v *validator) gateError(report *quality.Report, job string) error {
 		return nil
 	}
 	text := reword.Stored(report.Err().Error())
+	if v.check.SuspectsOtherRecords(report) {
+		text += ". If these rows are other events, such as logins, select the answers with data.filter, as in [{column: type, keep: [answer]}]"
+	}
 	if v.likeWithLike && report.FailedDrift() {
 		text += fmt.Sprintf(`. Fix the source or correct the attempts (see "cohort docs monitoring"), or accept this data as the new baseline with "cohort job retry %s --accept-drift"`, job)
 	}

@@ -137,7 +137,7 @@ func MissingFault(name string, object map[string]any) *schema.Fault {
 	if near := schema.NearestName(name, ObjectKeys(object)); near != "" {
 		text += fmt.Sprintf("; did you mean %q?", near)
 	}
-	return &schema.Fault{Column: name, Text: text}
+	return &schema.Fault{Column: name, Text: text, Missing: true}
 }
 
 // ObjectKeys returns an object's keys, with nested keys as dotted paths. It omits keys of more than 100 bytes, and

@@ -94,20 +94,22 @@ func avroValues(names [schema.NumFields]string, written *avro.Schema, raw []byte
 	if !ok {
 		return &schema.Fault{Text: "the value is not an Avro record"}
 	}
+	var first *schema.Fault
 	for f, name := range names {
 		if name == "" {
 			continue
 		}
 		value, depth := findField(record, name)
-		if depth == 0 && !schema.IsOptional(schema.Field(f)) {
-			return jsonrow.MissingFault(name, record)
-		}
 		v[f], ok = avroField(schema.Field(f), value)
-		if !ok {
-			return jsonrow.CompositeFault(schema.Field(f), name)
+		switch {
+		case first != nil: // the remaining fields are read only for the filters
+		case depth == 0 && !schema.IsOptional(schema.Field(f)):
+			first = jsonrow.MissingFault(name, record)
+		case !ok:
+			first = jsonrow.CompositeFault(schema.Field(f), name)
 		}
 	}
-	return nil
+	return first
 }
 
 // findField returns the field of a record that a column name refers to, and its nesting depth. The depth is 0 if there

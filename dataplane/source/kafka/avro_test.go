@@ -82,8 +82,8 @@ func TestAvro_SelectsColumnsLikeJSON(t *testing.T) {
 		"skills":    {[schema.NumFields]string{schema.FieldSkill: "skills"}, schema.Values{schema.FieldSkill: "12" + value.ListSeparator + "45"}, nil},
 		"list":      {[schema.NumFields]string{schema.FieldStudent: "skills"}, schema.Values{}, &schema.Fault{Column: "skills", Text: "holds an object or a list, not one value"}},
 		"no_skill":  {[schema.NumFields]string{schema.FieldSkill: "user"}, schema.Values{}, &schema.Fault{Column: "user", Text: "holds an object, or a list of other values than texts and numbers"}},
-		"misspelt":  {[schema.NumFields]string{schema.FieldSkill: "skils"}, schema.Values{}, &schema.Fault{Column: "skils", Text: `no field "skils"; did you mean "skills"?`}},
-		"no_nested": {[schema.NumFields]string{schema.FieldTime: "user.a.x"}, schema.Values{}, &schema.Fault{Column: "user.a.x", Text: `no field "user.a.x"; did you mean "user.a.d"?`}},
+		"misspelt":  {[schema.NumFields]string{schema.FieldSkill: "skils"}, schema.Values{}, &schema.Fault{Column: "skils", Text: `no field "skils"; did you mean "skills"?`, Missing: true}},
+		"no_nested": {[schema.NumFields]string{schema.FieldTime: "user.a.x"}, schema.Values{}, &schema.Fault{Column: "user.a.x", Text: `no field "user.a.x"; did you mean "user.a.d"?`, Missing: true}},
 	} {
 		var got schema.Values
 		fault := avroValues(c.names, written, raw, &got)

@@ -16,11 +16,14 @@ const partitionsAhead = 4
 
 // kafkaRow is a record with its values.
 type kafkaRow struct {
-	offset    int64
-	tombstone bool          // the record has no value
-	fault     *schema.Fault // nil if values is valid
-	values    schema.Values
+	offset     int64
+	tombstone  bool          // the record has no value
+	fault      *schema.Fault // nil if values is valid
+	values     schema.Values
+	unreadable [schema.NumFields]bool // the fields whose values are unknown because of a fault
 }
+
+func (r *kafkaRow) isKnown(f schema.Field) bool { return !r.unreadable[f] }
 
 // kafkaChunk holds the records from one fetch response, or the error that ended reading.
 type kafkaChunk struct {
@@ -97,7 +100,7 @@ func passRows(s span, in <-chan kafkaChunk, r *table.Reader) error {
 			case row.tombstone:
 				r.SkipRow(table.Tombstone, at)
 			case row.fault != nil:
-				err = r.RejectMalformed(at(), row.fault)
+				err = r.RejectUnlessFiltered(at, row.fault, &row.values, row.isKnown)
 			default:
 				err = r.Row(at, &row.values)
 			}
@@ -166,7 +169,7 @@ func (k *Source) readSpan(ctx context.Context, s span, values *valueReader, out 
 			if rows[j].tombstone {
 				continue
 			}
-			if rows[j].fault, err = values.read(ctx, record, &rows[j].values); err != nil {
+			if err := values.read(ctx, record, &rows[j]); err != nil {
 				send(kafkaChunk{err: err})
 				return
 			}

@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"fmt"
@@ -70,20 +71,25 @@ func topicNames(names [schema.NumFields]string, c settings.TopicColumns) [schema
 	return names
 }
 
-// read extracts the values of a record. A returned *schema.Fault rejects only this record, whereas an error ends the
-// read.
-func (v *valueReader) read(ctx context.Context, record *kgo.Record, out *schema.Values) (*schema.Fault, error) {
-	if fault, err := v.readRecordValue(ctx, record, out); fault != nil || err != nil {
-		return fault, err
+// read extracts the values of a record into row. A fault concerns only this record, whereas an error ends the read. After a
+// fault, the row still has the values that could be read, because a filter may exclude the record.
+func (v *valueReader) read(ctx context.Context, record *kgo.Record, row *kafkaRow) (err error) {
+	if row.fault, err = v.readRecordValue(ctx, record, &row.values); err != nil {
+		return err
 	}
-	for _, f := range v.parts {
-		var fault *schema.Fault
-		out[f], fault = recordPart(record, v.names[f], schema.IsOptional(f))
-		if fault != nil {
-			return fault, nil
+	if row.fault != nil && !row.fault.Missing {
+		for f, name := range v.inValue {
+			// A fault in a Kafka Connect envelope names its column without the prefix.
+			row.unreadable[f] = row.fault.Column == "" || name == row.fault.Column || name == "payload."+row.fault.Column
 		}
 	}
-	return nil, nil
+	for _, f := range v.parts {
+		text, fault := recordPart(record, v.names[f], schema.IsOptional(f))
+		row.values[f] = text
+		row.unreadable[f] = fault != nil && !fault.Missing
+		row.fault = cmp.Or(row.fault, fault)
+	}
+	return nil
 }
 
 // registryHeader is the length of the prefix of a value that was written with a schema registry. The prefix is a zero
@@ -143,7 +149,7 @@ func recordPart(record *kgo.Record, name string, optional bool) (string, *schema
 		var found bool
 		raw, found = lastHeader(record, strings.TrimPrefix(name, settings.RecordHeader))
 		if !found && !optional {
-			return "", &schema.Fault{Column: name, Text: "the record has no such header"}
+			return "", &schema.Fault{Column: name, Text: "the record has no such header", Missing: true}
 		}
 	}
 	if bytes.IndexByte(raw, 0) >= 0 {

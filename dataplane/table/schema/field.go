@@ -48,6 +48,8 @@ type Fault struct {
 	// Stops is true if the fault must stop the reading of the file. Skipping such rows would lose data systematically,
 	// such as all answers of one month.
 	Stops bool
+	// Missing is true if the record lacks the column, as opposed to having a value there that cannot be read.
+	Missing bool
 }
 
 // FieldKeys returns the keys of data.columns in a job file, by Field.
