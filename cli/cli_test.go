@@ -74,7 +74,7 @@ func TestJobInit_PrintsValidTemplates(t *testing.T) {
 		bad := cohort(t, "", nil, kind, "--config", write(t, "node.yaml", text))
 		bad.expect(t, 1, "insecure: true")
 	}
-	cohort(t, "", nil, "job", "init", "zebra").expect(t, 2, "known: job, pipeline, course, coordinator, worker")
+	cohort(t, "", nil, "job", "init", "zebra").expect(t, 2, "known: job, pipeline, features, course, coordinator, worker")
 }
 
 func TestJobValidate_ChecksJobFileAndDataFiles(t *testing.T) {

@@ -84,13 +84,13 @@ func (p *program) jobInitCommand() *cli.Command {
 	flags := append([]cli.Flag{
 		&cli.StringFlag{Name: "from", Usage: "write the job for the event log `FILE`, with the columns that \"cohort data import\" detects"},
 	}, append(columnFlags(), setFlag())...)
-	c := p.command("init", "[job|pipeline|course|coordinator|worker] [NAME]", "print a template for a job file or a configuration file", flags, func(c *cli.Context) error {
+	c := p.command("init", "[job|pipeline|features|course|coordinator|worker] [NAME]", "print a template for a job file or a configuration file", flags, func(c *cli.Context) error {
 		text, ok := map[string]string{
 			"": templates.Job, "job": templates.Job, "pipeline": templates.Pipeline, "course": templates.Course,
-			"coordinator": sampleCoordinator, "worker": sampleWorker,
+			"features": templates.Features, "coordinator": sampleCoordinator, "worker": sampleWorker,
 		}[c.Args().First()]
 		if !ok {
-			return usagef("template %q is unknown; known: job, pipeline, course, coordinator, worker", c.Args().First())
+			return usagef("template %q is unknown; known: job, pipeline, features, course, coordinator, worker", c.Args().First())
 		}
 		hasName := c.NArg() > 1
 		if hasName && text != templates.Course {
@@ -107,6 +107,7 @@ func (p *program) jobInitCommand() *cli.Command {
 	})
 	c.Description = `Prints a commented template to standard output. The default template is a training job.
 The template course needs no event log. NAME names its job, course and model (default: algebra).
+The template features computes the feature tables every night, and trains no model.
 With --from, the job reads that file, and the other flags correct the detected columns.`
 	return c
 }

@@ -21,7 +21,7 @@ func (p *program) printJobForFile(c *cli.Context, template string) error {
 		return usagef("--preset, --set and the column flags describe an event log: pass --from FILE")
 	case template == templates.Course:
 		return usagef("--from cannot be used with the course template, which starts without a log: use the pipeline template")
-	case template != templates.Job && template != templates.Pipeline:
+	case template != templates.Job && template != templates.Pipeline && template != templates.Features:
 		return usagef("--from writes a job file, but %q is a configuration file: use the job or pipeline template", c.Args().First())
 	}
 	for _, set := range c.StringSlice("set") {
@@ -44,6 +44,10 @@ func (p *program) printJobForFile(c *cli.Context, template string) error {
 		data = strings.Replace(data, "\n    columns: {", "\n    columns: {item: \"\", ", 1)
 	}
 	data = strings.ReplaceAll(data, "\n    ", "\n  ") + "  # to report accuracy for each group of students, add to columns: groups: [school, grade]\n"
+	if template == templates.Features {
+		spec.Name = featurePipelineName(spec.Name)
+		template = strings.Replace(template, "\nschedule:", "\n# schedule:", 1) // an upload gets no new answers
+	}
 	text := replaceSection(template, "name", "name: "+strconv.Quote(spec.Name)+"\n")
 	text = replaceSection(replaceSection(text, "source", ""), "data", data)
 	if template == templates.Pipeline {
@@ -54,6 +58,12 @@ func (p *program) printJobForFile(c *cli.Context, template string) error {
 	}
 	p.printf("%s", text)
 	return nil
+}
+
+// featurePipelineName returns a valid job name that differs from the name of the log's imports and training jobs.
+func featurePipelineName(log string) string {
+	const suffix, maxBytes = "-features", 64
+	return log[:min(len(log), maxBytes-len(suffix))] + suffix
 }
 
 // warnOfImport imports a local log without storing it, and prints the import's messages on stderr. A failed import is only a

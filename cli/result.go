@@ -126,6 +126,7 @@ func (p *program) printResult(j wire.JobView) error {
 	}
 	p.printMastered(r.Mastered)
 	p.printScores(j)
+	p.printFeatureSummary(j)
 	p.printLeftOut(nil, r.Warnings)
 	if err := p.printSearch(j); err != nil {
 		return err

@@ -156,10 +156,7 @@ func (s *school) score(c *courseLedger, _ int) error {
 		return nil
 	}
 	s.settle()
-	want := 0
-	for student := range c.answers {
-		want += len(c.countedAnswers(student))
-	}
+	want := c.countAnswers()
 	if got, err := s.countScoredAnswers(job.ID); err != nil || got != want {
 		s.violate("scores count the acknowledged answers", "got %d, %v; want %d", got, err, want)
 	}

@@ -109,3 +109,11 @@ func (c *courseLedger) hasWrongKey(item string) bool {
 func (c *courseLedger) countedAnswers(student string) []wire.Attempt {
 	return slices.DeleteFunc(slices.Clone(c.answers[student]), func(a wire.Attempt) bool { return c.hasWrongKey(a.Item) })
 }
+
+// countAnswers returns the number of counted answers of all students.
+func (c *courseLedger) countAnswers() (n int) {
+	for student := range c.answers {
+		n += len(c.countedAnswers(student))
+	}
+	return n
+}

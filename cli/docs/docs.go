@@ -24,7 +24,7 @@ func contents() (parts []string, topics [][]string) {
 	return []string{"Tutorials", "How-to guides", "Reference", "Concepts"}, [][]string{
 		{"quickstart", "own-data", "new-course", "cluster"},
 		{
-			"data", "columns", "datasets", "tuning", "distributed-training", "gpu", "checkpoints", "schedules", "gitops", "deployment",
+			"data", "columns", "datasets", "features", "tuning", "distributed-training", "gpu", "checkpoints", "schedules", "gitops", "deployment",
 			"serving", "students", "items", "web-ui", "mlflow", "python", "onnx", "systemd", "docker", "kubernetes", "tls", "authentication",
 			"operations", "capacity", "backup", "upgrades", "monitoring", "erasure", "troubleshooting",
 		},

@@ -16,11 +16,12 @@ func (f *ignoredFinder) checkJob() {
 	needsKind := func(kinds string) string {
 		return fmt.Sprintf("unless kind is %s: this job is of kind %s", kinds, kind)
 	}
-	f.warnIf(kind != "pipeline" && (kind != "score" || f.spec.Source.Kind == ""), needsKind("pipeline"), "fresh")
-	f.warnIf(kind != "pipeline", needsKind("pipeline"), "validate", "features")
+	f.warnIf(!f.spec.IsPipeline() && (kind != "score" || f.spec.Source.Kind == ""), needsKind("pipeline"), "fresh")
+	f.warnIf(!f.spec.IsPipeline(), needsKind("pipeline"), "validate", "features")
+	f.warnIf(kind == "pipeline" && f.spec.Features.Skip, "with features.skip: no features are computed", "features.cut", "features.recent", "features.gap")
 	f.warnIf(kind == "graph", needsKind("train, pipeline or import"), "data", "mask")
 	f.warnIf(kind == "graph" || kind == "import" || kind == "score", needsKind("train or pipeline"), "split", "model", "train", "mastered")
-	f.warnIf(kind == "import" || kind == "score", needsKind("train or pipeline"), "data.multi_skill", "data.window", "data.shards")
+	f.warnIf(kind == "import" || kind == "score" || kind == KindFeatures, needsKind("train or pipeline"), "data.multi_skill", "data.window", "data.shards")
 	f.warnIf(kind == "import", needsKind("graph or pipeline"), "stages")
 	f.warnIf(f.spec.Schedule.MinNew == 0, "without schedule.min_new: no run waits", "schedule.max_wait")
 	if kind != "graph" {
@@ -29,6 +30,10 @@ func (f *ignoredFinder) checkJob() {
 	if kind == "train" || kind == "pipeline" {
 		f.checkSplit()
 		f.checkTrain()
+	}
+	if kind == KindFeatures {
+		f.checkSplit()
+		f.checkSource()
 	}
 	if kind == "pipeline" {
 		f.checkSource()

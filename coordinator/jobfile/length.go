@@ -1,11 +1,5 @@
 package jobfile
 
-import (
-	"slices"
-
-	"go.yaml.in/yaml/v3"
-)
-
 // The values of train.length.
 const (
 	LengthAuto  = "auto"  // after the first train.epochs epochs, training continues while the validation log loss falls
@@ -38,19 +32,6 @@ func (s Spec) omitsEpochs() bool {
 // or omits train.epochs.
 func hasLengthRule(s *Spec) bool {
 	return s.omitsEpochs() || (s.Model.Describe().Rules && s.Train.Length != "")
-}
-
-// withoutEpochs returns the specification as a YAML mapping that lacks train.epochs. Every release can parse such a
-// file, and the coordinator then chooses the default that its feature level supports.
-func (s Spec) withoutEpochs() (*yaml.Node, error) {
-	var root yaml.Node
-	if err := root.Encode(s); err != nil {
-		return nil, err //nolint:wrapcheck // Text wraps it
-	}
-	train := fieldAt(&root, "train")
-	value := slices.Index(train.Content, fieldAt(train, "epochs"))
-	train.Content = slices.Delete(train.Content, value-1, value+1)
-	return &root, nil
 }
 
 // checkLength checks that no other key contradicts train.length.

@@ -83,12 +83,12 @@ func ParseStrict(file string, text []byte, into any) error {
 }
 
 // Text returns the specification as a job file, which ParseSpec parses to the same Spec. Default values are written
-// out, except possibly that of train.epochs (see Spec.DefaultEpochs).
+// out, except possibly that of train.epochs (see Spec.DefaultEpochs). A job of kind features has no sections model and train.
 func (s Spec) Text() (string, error) {
 	var file any = s
-	if s.omitsEpochs() {
+	if omitted := s.omittedKeys(); omitted != nil {
 		var err error
-		if file, err = s.withoutEpochs(); err != nil {
+		if file, err = s.withoutKeys(omitted); err != nil {
 			return "", fmt.Errorf("write job file: %w", err)
 		}
 	}

@@ -26,13 +26,15 @@ var (
 // checkSpec checks a decoded job file and fills in defaults that depend on other fields.
 func (d *decoder) checkSpec(s *Spec) {
 	d.checkName("name", s.Name)
-	d.oneOf("kind", s.Kind, "train", "import", "graph", "pipeline", "score")
+	d.oneOf("kind", s.Kind, "train", "import", "graph", "pipeline", "score", KindFeatures)
 	d.between("priority", float64(s.Priority), -100, 100)
-	if s.Kind != "pipeline" {
+	if s.Kind == KindFeatures {
+		d.refuseModelKeys()
+	} else if s.Kind != "pipeline" {
 		d.refusePipelineSections(s)
 	}
 	if s.Kind == "import" && d.has("schedule") {
-		d.errorAt("schedule", "applies only to kinds pipeline, train, score and graph, but this job is of kind import")
+		d.errorAt("schedule", "applies only to kinds pipeline, features, train, score and graph, but this job is of kind import")
 	}
 	d.checkSchedule(s.Schedule)
 	d.checkWaiting(s)
@@ -40,6 +42,8 @@ func (d *decoder) checkSpec(s *Spec) {
 	switch s.Kind {
 	case "pipeline":
 		d.checkPipeline(s)
+	case KindFeatures:
+		d.checkFeaturePipeline(s)
 	case "train":
 		d.checkData(&s.Data)
 		d.checkMask(s.Mask)

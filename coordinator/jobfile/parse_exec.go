@@ -14,7 +14,7 @@ type StageNames map[string]int
 
 // StageNames returns the stages that the inputs of commands may refer to.
 func (s *Spec) StageNames() StageNames {
-	if s.Kind == "pipeline" {
+	if s.IsPipeline() {
 		return stageNames(s.Stages, s.builtinStages())
 	}
 	return stageNames(s.Stages, nil)

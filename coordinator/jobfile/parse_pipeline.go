@@ -86,7 +86,7 @@ func (d *decoder) checkFeatures(f FeaturesSpec) {
 	d.checkDuration("features.gap", f.Gap)
 }
 
-// PipelineStages returns the names of the built-in stages that every pipeline has, in order.
+// PipelineStages returns the names of the built-in stages that a job of kind pipeline has by default, in order.
 func PipelineStages() []string {
 	return []string{"extract", "validate", "features", "shard", "train", "evaluate"}
 }
@@ -95,6 +95,7 @@ func PipelineStages() []string {
 func (d *decoder) checkStages(s *Spec) {
 	d.checkNodes("pipeline", s.Stages, s.builtinStages())
 	d.checkReserved(s)
+	d.checkOmittedInputs(s)
 }
 
 // checkExec checks the command of an exec stage.

@@ -357,7 +357,7 @@ func TrialStage(study string, number, rung int) string {
 
 // builtinStages returns the names of a pipeline's built-in stages.
 func (s *Spec) builtinStages() []string {
-	names := append(PipelineStages(), starterStages(s)...)
+	names := append(s.coreStages(), starterStages(s)...)
 	if s.Tune.Trials > 0 {
 		names = append(names, StudyStage)
 	}

@@ -62,7 +62,7 @@ func TestParseSpec_ScheduleErrorNamesFieldAndLine(t *testing.T) {
 		}
 	}
 	_, err := jobfile.ParseSpec("job.yaml", []byte("name: i\nkind: import\ndata: {events: e.csv}\nschedule: '@daily'\n"))
-	if err == nil || !strings.Contains(err.Error(), "schedule applies only to kinds pipeline, train, score and graph") {
+	if err == nil || !strings.Contains(err.Error(), "schedule applies only to kinds pipeline, features, train, score and graph") {
 		t.Error(err)
 	}
 }

@@ -17,8 +17,8 @@ type Spec struct {
 	// Name is the name of the job: letters, digits, dots, dashes and underscores. Runs with the same name are compared
 	// with each other.
 	Name string `yaml:"name" json:"name"`
-	// Kind is the kind of job: `train`, `import`, `pipeline` (all steps from extraction to deployment), `score` (batch
-	// scoring) or `graph` (custom stages).
+	// Kind is the kind of job: `train`, `import`, `pipeline` (all steps from extraction to deployment), `features` (a
+	// pipeline that ends with the feature tables), `score` (batch scoring) or `graph` (custom stages).
 	Kind string `yaml:"kind" json:"kind"`
 	// Priority is the scheduling priority. A higher-priority job preempts only lower-priority training and large evaluations.
 	Priority int `yaml:"priority" json:"priority,omitempty"`
@@ -292,7 +292,7 @@ func (t TrainSpec) GPUShare() (percent int, orCPU, ok bool) {
 // BF16OnCPU reports whether training runs in bf16 on CPUs. The results differ both from fp32 and from bf16 on a GPU.
 func (t TrainSpec) BF16OnCPU() bool { return t.Precision == "bf16" && t.GPU == "none" }
 
-// FeaturesSpec configures how a pipeline computes the features of students and items.
+// FeaturesSpec configures how a pipeline computes the features of students and items. See `cohort docs features`.
 type FeaturesSpec struct {
 	// Cut is the cutoff time: features use only earlier events. `run` means the time of the run. Default: all events,
 	// except a time split's test period.
@@ -301,4 +301,6 @@ type FeaturesSpec struct {
 	Recent int `yaml:"recent" json:"recent,omitempty"`
 	// Gap is the length of a pause that ends a session. Default: `30m`.
 	Gap string `yaml:"gap" json:"gap,omitempty"`
+	// Skip omits the feature tables from a job of kind `pipeline`. It does not affect the trained weights.
+	Skip bool `yaml:"skip,omitempty" json:"skip,omitempty"`
 }

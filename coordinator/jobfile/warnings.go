@@ -19,7 +19,7 @@ func Warnings(text []byte, now time.Time, set ...string) []string {
 	}
 	s := d.decodeSpec(root)
 	written := d.has
-	if d.isGenerated() {
+	if d.isGenerated(s.Kind) {
 		written = nil
 	}
 	return slices.Concat(s.ignoredKeys(written), s.scheduleWarnings(now), s.historyWarnings(), s.freshWarnings())
@@ -32,8 +32,8 @@ func (s Spec) Warnings(now time.Time) []string {
 
 // isGenerated reports whether the file has every key that Spec.Text always writes. In such a file, the presence of a key
 // does not mean that a person set it.
-func (d *decoder) isGenerated() bool {
-	text, _ := Spec{}.Text() // encoding the zero Spec cannot fail
+func (d *decoder) isGenerated(kind string) bool {
+	text, _ := Spec{Kind: kind}.Text() // encoding an empty Spec cannot fail
 	generated := newDecoder("", nil)
 	generated.decode(generated.parseDocument([]byte(text)), &Spec{})
 	for path := range generated.lines {

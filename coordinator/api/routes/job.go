@@ -195,6 +195,9 @@ func (a *api) planJob(_ *http.Request, q wire.SubmitRequest) (wire.PlanReply, er
 		return wire.PlanReply{}, err
 	}
 	v := a.State.Read()
+	if err := v.CheckJobName(s.Spec.Name, s.Spec.Kind); err != nil {
+		return wire.PlanReply{}, err
+	}
 	return wire.PlanReply{Stages: state.PlanStages(v, s.Spec.Name, s.Stages), Index: v.Index()}, nil
 }
 

@@ -2,14 +2,17 @@ package state
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strings"
 
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // putFeatures stores a feature set under its pipeline's name. If the set already exists, it becomes the pipeline's
-// newest set again.
+// newest set again; see FeatureSets for the current set.
 func (t *tx) putFeatures(features wire.FeatureSet, job string) {
 	features.Job = job
 	features.CreateIndex = t.index
@@ -22,26 +25,59 @@ func (t *tx) putFeatures(features wire.FeatureSet, job string) {
 	t.put(tableFeatures, &features)
 }
 
-// FeatureSets lists all feature sets, ordered by pipeline name and within a pipeline newest
-// first.
+// makeFeaturesCurrent is called for each stage with a cached result. A cached feature set may come from a backfill or from a run
+// before the last, so it must replace the pipeline's current set.
+func (t *tx) makeFeaturesCurrent(s *wire.Stage) {
+	if s.Kind != stagekind.Features || t.level() < featurelevel.FeaturePipelines {
+		return
+	}
+	if latest := t.latestResult(s.Line); latest == nil || latest.Outputs["features"] != s.Outputs["features"] {
+		t.putLatestResult(s)
+	}
+}
+
+// FeatureSeries returns the Stage.Line of a pipeline's features stages.
+func FeatureSeries(pipeline string) string { return "features/" + pipeline }
+
+// FeatureSets lists all feature sets, ordered by pipeline name. A pipeline's current set comes first, and its other sets follow,
+// newest first. The current set is the result of the last run that was not a backfill, even if that run took it from the cache.
 func (v *View) FeatureSets(w *Watch) []*wire.FeatureSet {
 	sets := allRecords[wire.FeatureSet](v, w, tableFeatures, "id")
+	rank := make(map[*wire.FeatureSet]uint64, len(sets))
+	for _, f := range sets {
+		rank[f] = f.ModifyIndex
+		latest, ok := getRecord[wire.LatestResult](v, w, tableLatestResults, FeatureSeries(f.Name))
+		if ok && latest.Outputs["features"] == f.ID {
+			rank[f] = math.MaxUint64
+		}
+	}
 	slices.SortFunc(sets, func(a, b *wire.FeatureSet) int {
-		return cmp.Or(strings.Compare(a.Name, b.Name), cmp.Compare(b.ModifyIndex, a.ModifyIndex), strings.Compare(a.ID, b.ID))
+		return cmp.Or(strings.Compare(a.Name, b.Name), cmp.Compare(rank[b], rank[a]), strings.Compare(a.ID, b.ID))
 	})
 	return sets
 }
 
 // FeatureSet finds a feature set by ID. If there is none, it treats idOrName as a pipeline name and returns that
-// pipeline's newest set.
+// pipeline's current set. If an erasure has deleted that set, no older set stands in for it.
 func (v *View) FeatureSet(w *Watch, idOrName string) (*wire.FeatureSet, bool) {
 	if found := allRecords[wire.FeatureSet](v, w, tableFeatures, "set", idOrName); len(found) > 0 {
 		return found[0], true
 	}
 	for _, f := range v.FeatureSets(w) {
-		if f.Name == idOrName {
+		if f.Name == idOrName && !v.precedesErasedSet(w, f) {
 			return f, true
 		}
 	}
 	return nil, false
+}
+
+// precedesErasedSet reports whether an erasure has deleted the current set of f's pipeline, and f is older than that set. Such
+// a set has survived because it is from before the student's first answer.
+func (v *View) precedesErasedSet(w *Watch, f *wire.FeatureSet) bool {
+	latest, ok := getRecord[wire.LatestResult](v, w, tableLatestResults, FeatureSeries(f.Name))
+	if !ok || latest.Outputs["features"] != "" || v.Level() < featurelevel.FeaturePipelines {
+		return false
+	}
+	j, ok := v.Job(nil, f.Job)
+	return f.ModifyIndex < latest.ModifyIndex || (ok && v.IsBackfillRun(j))
 }

@@ -141,6 +141,7 @@ func (t *tx) reuseResult(job, name string, cached *wire.CachedResult) {
 	s.Outputs = cached.Outputs
 	s.Result = cached.Result
 	s.Reused = cached.Job + "/" + cached.Stage
+	t.makeFeaturesCurrent(&s)
 	t.completeReused(s)
 }
 

@@ -12,6 +12,11 @@ func (t *tx) submitJob(c wire.SubmitJob) (string, *wire.Error) {
 	if c.Deploy != nil && t.tracksDecisions() {
 		c.Job.DeployIndex = t.index
 	}
+	if c.Job.Role != "" { // a user has chosen the name; a schedule's name was checked when it was stored
+		if err := t.view().CheckJobName(c.Job.Name, c.Job.Kind); err != nil {
+			return "", err
+		}
+	}
 	if err := t.applyDeploySettings(c.Deploy); err != nil {
 		return "", err
 	}

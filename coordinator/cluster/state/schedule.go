@@ -40,6 +40,9 @@ func (t *tx) putSchedule(c wire.PutSchedule) (string, *wire.Error) {
 	if s.Name == "" || s.When.Cron == "" {
 		return "", refuseWith(wire.CodeInvalid, "a schedule needs a name and a cron line")
 	}
+	if err := t.view().CheckJobName(s.Name, s.Kind); err != nil {
+		return "", err
+	}
 	s.Paused = false
 	s.Last = 0
 	s.Run = ""

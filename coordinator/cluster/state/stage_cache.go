@@ -179,6 +179,11 @@ func (t *tx) cacheResult(s *wire.Stage) {
 		cached.ModifyIndex = t.index
 		t.put(tableCachedResults, cached)
 	}
+	t.putLatestResult(s)
+}
+
+// putLatestResult stores a stage's result as the latest result of its series, if it has one.
+func (t *tx) putLatestResult(s *wire.Stage) {
 	if s.Line == "" {
 		return
 	}

@@ -57,7 +57,7 @@ validate:                              # data quality gates; a failed gate stops
   skew: 1h                             # events dated more than this after the run are quarantined
   min_class: 0.01                      # minimum fraction of the rarer outcome (correct or incorrect)
   drift: true                          # check for drift from the last accepted dataset
-features: {recent: 10, gap: 30m}
+features: {recent: 10, gap: 30m}       # tables for your own analyses; the model does not need them, and {skip: true} omits them
 split:
   by: student                          # or time, to test on the newest answers, which the model then does not learn from
   test: 0.2                            # a fraction; a period such as 7d would be almost empty after a holiday
@@ -95,6 +95,34 @@ deploy:                                # serve the model at POST /invocations on
   for: 30s
 # stages:                              # additional stages; a worker runs only the commands that its configuration allows
 #   - {name: notify, kind: exec, after: [deploy], timeout: 1m, exec: {command: [./notify.sh]}}
+`
+
+// Features is the template for a pipeline that computes the feature tables, and trains no model.
+const Features = `# "cohort job run features.yaml" computes the feature tables now, and then on the schedule. See "cohort docs features".
+name: daily-features                   # jobs of other kinds cannot have the same name
+kind: features                         # extract, validate and features; no model is trained or changed
+schedule: {cron: "0 2 * * *"}          # every night at 02:00 UTC
+source:                                # or read a file with data.events, as in a training job
+  kind: postgres                       # postgres | kafka | lake | attempts (answers recorded through /v1/students)
+  postgres: {url: "env:ATTEMPTS_URL", table: public.attempts, key: id}
+  # kafka: {brokers: ["broker:9092"], topics: [user.attempts]}
+  # lake: {url: "s3://bucket/attempts?region=eu-central-1", pattern: "day=*/*.parquet"}
+data:
+  columns: {student: user_id, item: problem_id, skill: skill_id, correct: correct, time: answered_at, id: id}
+  # for the features of response times, add to columns: elapsed: response_ms, elapsed_unit: ms
+  # filter: [{column: type, keep: [answer]}]   # if the source also has other events, such as logins
+mask: {key: "env:MASK_KEY"}            # secret that the workers use to mask student IDs; without it, IDs can be guessed
+validate:                              # data quality gates; after a failed gate, the previous tables stay current
+  completeness: 0.95                   # minimum fraction of rows that are complete events
+  nulls: 0.05                          # maximum fraction of empty values in a column
+  drift: true                          # check for drift from the last accepted dataset
+features:
+  cut: run                             # describe the students as of the run's time
+  recent: 10                           # number of answers that count as recent
+  gap: 30m                             # a longer pause ends a session
+split: {test: 0.2, valid: 0.2, seed: 1}   # the table of items covers only the training students
+# stages:                              # additional stages; a worker runs only the commands that its configuration allows
+#   - {name: notify, kind: exec, after: [features], timeout: 1m, exec: {command: [./notify.sh]}}
 `
 
 // Course is the template for a course that has no log yet.

@@ -81,7 +81,7 @@ func expandKind(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 		return expandScore(spec, run)
 	case "train":
 		return expandTrain(spec)
-	case "pipeline":
+	case "pipeline", jobfile.KindFeatures:
 		return expandPipeline(spec, run)
 	case "import":
 		b := builder{}
@@ -90,7 +90,7 @@ func expandKind(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	case "graph":
 		return expandGraph(graphNodes(spec), run)
 	}
-	return nil, fmt.Errorf("kind %q is unknown: use train, import, graph, pipeline or score", spec.Kind)
+	return nil, fmt.Errorf("kind %q is unknown: use train, import, graph, pipeline, features or score", spec.Kind)
 }
 
 // Names of inputs and outputs of stages.

@@ -67,6 +67,7 @@ func gatedFeatures(spec jobfile.Spec) []gatedFeature {
 		{columns.SkillName != "", featurelevel.CheckedExports, "data.columns.skill_name requires"},
 		{len(spec.Data.Filter) > 0, featurelevel.CheckedExports, "data.filter requires"},
 		{spec.HasHistory(), featurelevel.CheckedExports, "data.events together with source.kind attempts requires"},
+		{spec.Kind == jobfile.KindFeatures || spec.Features.Skip, featurelevel.FeaturePipelines, "kind: features and features.skip require"},
 		{spec.Register.Starter, featurelevel.Starters, "register.starter requires"},
 		{spec.Gates.AcceptNewer, featurelevel.NewerModels, "gates.accept_newer requires"},
 		{spec.Register.Keep > 0, featurelevel.VersionLimits, "register.keep requires"},

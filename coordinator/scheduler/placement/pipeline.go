@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
@@ -10,24 +11,19 @@ import (
 
 // expandPipeline returns the stages of a pipeline: extract → validate → features and shard → train → evaluate, plus any
 // stages that the job file adds. Features are computed in parallel with training. A named model is registered, and is
-// promoted if the job file requests it.
+// promoted if the job file requests it. A job of kind features has no built-in stage after the features.
 func expandPipeline(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	b := builder{}
 	split, inputs := splitSettings(spec, "extract")
-	data := withFolds("validate/"+dataset, inputs)
 
 	b.addAfter(extractStage(&b, spec, run))
 	b.addAfter(validateStage(&b, spec, run), "extract")
-	b.addAfter(featuresStage(&b, spec, run, split), "validate")
-	b.addAfter(shardStage(&b, spec, split, data), "validate")
-	trainAfter := b.addStudy(spec, run, split, inputs)
-	b.addAfter(trainStage(&b, spec, split, inputs), trainAfter)
-
-	b.addModelStages(spec, run, split, inputs)
-	b.addPipelineScoring(spec, run)
-	b.addItemReport(spec, run.Level, "validate/"+dataset)
-	b.addFolds(spec, split, data, inputs, trainAfter)
-	b.addStarter(spec, run, split)
+	if !spec.Features.Skip {
+		b.addAfter(featuresStage(&b, spec, run, split), "validate")
+	}
+	if spec.Kind != jobfile.KindFeatures {
+		b.addTraining(spec, run, split, inputs)
+	}
 	for _, n := range graphNodes(spec) {
 		s, err := graphStage(n, run)
 		b.addError(err)
@@ -41,6 +37,20 @@ func expandPipeline(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 		setCaching(&b.stages[k], spec, run)
 	}
 	return sortStages(b.stages)
+}
+
+// addTraining adds the stages that train a model on the validated dataset, and the stages that use that model.
+func (b *builder) addTraining(spec jobfile.Spec, run Run, split wire.Split, inputs map[string]string) {
+	data := withFolds("validate/"+dataset, inputs)
+	b.addAfter(shardStage(b, spec, split, data), "validate")
+	trainAfter := b.addStudy(spec, run, split, inputs)
+	b.addAfter(trainStage(b, spec, split, inputs), trainAfter)
+
+	b.addModelStages(spec, run, split, inputs)
+	b.addPipelineScoring(spec, run)
+	b.addItemReport(spec, run.Level, "validate/"+dataset)
+	b.addFolds(spec, split, data, inputs, trainAfter)
+	b.addStarter(spec, run, split)
 }
 
 // setCaching sets the fields that determine whether a pipeline's stage uses and provides cached results.
@@ -137,7 +147,7 @@ func featuresStage(b *builder, spec jobfile.Spec, run Run, split wire.Split) wir
 	s := wire.Stage{
 		Name:     "features",
 		Kind:     stagekind.Features,
-		Line:     "features/" + spec.Name,
+		Line:     state.FeatureSeries(spec.Name),
 		Inputs:   map[string]string{dataset: "validate/" + dataset},
 		Settings: b.settings(set),
 	}

@@ -35,7 +35,11 @@ func (b *builder) addModelStages(spec jobfile.Spec, run Run, split wire.Split, i
 		after = append(after, jobfile.CrossStage)
 	}
 	b.addAfter(evaluateStage(b, spec, split, inputs), after...)
-	b.addAfter(registerStage(b, withoutOperatingKeys(spec, run.Level), split, inputs), evaluate, features)
+	registerAfter := []string{evaluate}
+	if !spec.Features.Skip {
+		registerAfter = append(registerAfter, features)
+	}
+	b.addAfter(registerStage(b, withoutOperatingKeys(spec, run.Level), split, inputs), registerAfter...)
 	if spec.Register.Promote && !run.Backfill {
 		b.addPromotion(spec, wire.PromoteSettings{})
 	}
@@ -74,7 +78,9 @@ func registerStage(b *builder, spec jobfile.Spec, split wire.Split, inputs map[s
 		weights:    "train/" + weights,
 		dataset:    "validate/" + dataset,
 		extraction: "extract/" + extraction,
-		features:   features + "/" + features,
+	}
+	if !spec.Features.Skip {
+		registerInputs[features] = features + "/" + features
 	}
 	if spec.Train.BatchScaling != "" { // the manifest records the batch size that the training has chosen
 		registerInputs["batch"] = "train/batch"

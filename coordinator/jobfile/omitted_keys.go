@@ -1,0 +1,33 @@
+package jobfile
+
+import (
+	"slices"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// omittedKeys returns the paths of the keys that Text leaves out although they have values.
+func (s Spec) omittedKeys() [][]string {
+	switch {
+	case s.Kind == KindFeatures:
+		return [][]string{{"model"}, {"train"}}
+	case s.omitsEpochs():
+		// Every release can parse such a file, and the coordinator then chooses the default that its feature level supports.
+		return [][]string{{"train", "epochs"}}
+	}
+	return nil
+}
+
+// withoutKeys returns the specification as a YAML mapping that lacks the keys with the given paths.
+func (s Spec) withoutKeys(paths [][]string) (*yaml.Node, error) {
+	var root yaml.Node
+	if err := root.Encode(s); err != nil {
+		return nil, err //nolint:wrapcheck // Text wraps it
+	}
+	for _, path := range paths {
+		section := fieldAt(&root, path[:len(path)-1]...)
+		value := slices.Index(section.Content, fieldAt(&root, path...))
+		section.Content = slices.Delete(section.Content, value-1, value+1)
+	}
+	return &root, nil
+}
