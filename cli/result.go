@@ -80,6 +80,7 @@ func (p *program) printJobOutcome(ctx context.Context, api *client.Client, j wir
 	}
 	p.printMastered(r.Mastered)
 	p.printScores(j)
+	p.printFeatureSummary(j)
 	if r.Test == nil { // otherwise the test result includes the warnings
 		p.printLeftOut(nil, r.Warnings)
 	}

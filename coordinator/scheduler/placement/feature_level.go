@@ -69,6 +69,7 @@ func gatedFeatures(spec jobfile.Spec) []gatedFeature {
 		{columns.HasDetails(), featurelevel.MappedDetails, "data.columns.first_try and data.columns.options require"},
 		{len(spec.Data.Filter) > 0, featurelevel.CheckedExports, "data.filter requires"},
 		{spec.HasHistory(), featurelevel.CheckedExports, "data.events together with source.kind attempts requires"},
+		{spec.Kind == jobfile.KindFeatures || spec.Features.Skip, featurelevel.FeaturePipelines, "kind: features and features.skip require"},
 		{spec.Register.Starter, featurelevel.Starters, "register.starter requires"},
 		{spec.Gates.AcceptNewer, featurelevel.NewerModels, "gates.accept_newer requires"},
 		{spec.Register.Keep > 0, featurelevel.VersionLimits, "register.keep requires"},

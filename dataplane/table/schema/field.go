@@ -51,6 +51,8 @@ type Fault struct {
 	// Stops is true if the fault must stop the reading of the file. Skipping such rows would lose data systematically,
 	// such as all answers of one month.
 	Stops bool
+	// Missing is true if the record lacks the column, as opposed to having a value there that cannot be read.
+	Missing bool
 	// IsPlaceholder is true if the value stands for an unknown date. Such a row never stops the reading of a file.
 	IsPlaceholder bool
 }
