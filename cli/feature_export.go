@@ -12,7 +12,7 @@ func (p *program) featureExportCommand() *cli.Command {
 		return api.ExportFeatures(c.Context, c.Args().First(), c.String("table"), format)
 	}
 	c := p.exportCommand("SET", "write a feature table as Parquet or CSV", table, request)
-	c.Description = `SET is an ID from "cohort feature list", or the name of a pipeline for its newest feature set.
+	c.Description = `SET is an ID from "cohort feature list", or the name of a pipeline for its current feature set.
 
 The table "users" has one row per student, "skills" one per student and skill, and "items" one
 per item. "cohort docs features" defines the columns.` + exportHelp

@@ -23,5 +23,5 @@ func (p *program) printFeatureSummary(j wire.JobView) {
 	}
 	p.printf("\nfeatures of %s, %s and %s, %s\n",
 		plural(set.Students, "student"), plural(set.Skills, "skill"), plural(set.Items, "item"), formatCutoff(set.Cut))
-	p.printf("         cohort feature show %.12s\n", set.ID)
+	p.printf("         cohort feature export %.12s --table users --to users.parquet\n", set.ID)
 }
