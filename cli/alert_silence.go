@@ -8,6 +8,7 @@ import (
 
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/duration"
 )
 
 func (p *program) alertSilenceCommand() *cli.Command {
@@ -71,7 +72,7 @@ func silenceRequest(c *cli.Context) (q wire.SilenceRequest, err error) {
 	case !q.All && q.Rule == "" && len(q.Labels) == 0:
 		return q, usagef("specify what to silence: a RULE, --label or --all")
 	}
-	d, err := time.ParseDuration(c.String("for"))
+	d, err := duration.Parse(c.String("for"))
 	if err != nil || d < time.Millisecond {
 		return q, usagef("--for %q is not a positive duration, such as 2h", c.String("for"))
 	}

@@ -14,6 +14,7 @@ import (
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/storage/durable"
+	"cohort/dataplane/support/duration"
 )
 
 func (p *program) auditCommand() *cli.Command {
@@ -125,7 +126,7 @@ func sinceFlag(c *cli.Context) (time.Time, error) {
 	if s == "" {
 		return time.Time{}, nil
 	}
-	d, err := time.ParseDuration(s)
+	d, err := duration.Parse(s)
 	if err != nil || d <= 0 {
 		return time.Time{}, usagef("--since %q is not a positive duration, such as 24h", s)
 	}

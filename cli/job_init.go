@@ -52,10 +52,10 @@ routes: 127.0.0.1:7074   # connects the coordinators' stream servers; default: a
 # backup:                # automatic snapshots of the whole cluster, saved to a directory, s3://, gs:// or azblob://
 #   to: /mnt/backup/cohort
 #   every: 24h
-#   keep: 720h           # remove older snapshots; default: keep them forever
+#   keep: 30d            # remove older snapshots; default: keep them forever
 #   key: "file:/run/secrets/backup"   # encrypts the snapshots; same format as at_rest.key
-# retention: {jobs: 8760h, newest: 1000, grace: 24h}   # automatic deletion of old jobs; 0 keeps them forever; see "cohort docs operations"
-# audit: {keep: 8760h, to: "s3://audit/cohort"}   # audit trail retention; completed files are archived to "to" before removal
+# retention: {jobs: 365d, newest: 1000, grace: 24h}   # automatic deletion of old jobs; 0 keeps them forever; see "cohort docs operations"
+# audit: {keep: 365d, to: "s3://audit/cohort"}   # audit trail retention; completed files are archived to "to" before removal
 # at_rest: {key: "file:/run/secrets/disk"}   # encrypts data_dir; one key from "openssl rand -base64 32" per line, the active key first
 `
 

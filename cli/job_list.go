@@ -9,6 +9,7 @@ import (
 
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/duration"
 )
 
 func (p *program) jobListCommand() *cli.Command {
@@ -26,7 +27,7 @@ func (p *program) jobListCommand() *cli.Command {
 		}
 		if s := c.String("since"); s != "" {
 			var err error
-			if q.Since, err = time.ParseDuration(s); err != nil || q.Since <= 0 {
+			if q.Since, err = duration.Parse(s); err != nil || q.Since <= 0 {
 				return usagef("--since %q is not a positive duration, such as 24h", s)
 			}
 		}

@@ -60,7 +60,7 @@ func (p *program) caRotateCommand() *cli.Command {
 		Name: "grace", Value: "90d", Usage: "keep trusting the previous CA for this `DURATION` (minimum 10m)",
 	})
 	c := p.command("rotate", "", "replace the CA and the gossip encryption key", flags, func(c *cli.Context) error {
-		grace, err := parseLifetime(c.String("grace"))
+		grace, err := parseLifetime(c, "grace")
 		if err != nil || grace == 0 {
 			return usagef("--grace %q is not a duration such as 10m or 90d", c.String("grace"))
 		}

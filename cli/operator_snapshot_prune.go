@@ -9,7 +9,7 @@ import (
 
 func (p *program) snapshotPruneCommand() *cli.Command {
 	c := p.command("prune", "WHERE", "remove old snapshots from a directory or bucket", []cli.Flag{
-		&cli.StringFlag{Name: "keep", Usage: "keep snapshots for this `DURATION`, such as 720h (required)"},
+		&cli.StringFlag{Name: "keep", Usage: "keep snapshots for this `DURATION`, such as 30d (required)"},
 		&cli.BoolFlag{Name: "dry-run", Usage: "show what would be removed without removing it"},
 		snapshotKeyFlag(),
 	}, p.pruneSnapshots)
@@ -18,7 +18,7 @@ newest at the start of the --keep period. Files that the remaining snapshots nee
 Nothing is removed while the newest snapshot is incomplete. Snapshots encrypted with a key that
 is not in --key-file are skipped.
 
-For automatic pruning, add "backup: {to: WHERE, every: 24h, keep: 720h}" to the coordinator
+For automatic pruning, add "backup: {to: WHERE, every: 24h, keep: 30d}" to the coordinator
 configuration file.`
 	return c
 }

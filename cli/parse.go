@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"cohort/coordinator/jobfile"
+	"cohort/dataplane/support/duration"
 )
 
 // A call is a parsed command line. This package parses the line itself, because urfave/cli stops reading flags at the
@@ -229,6 +229,10 @@ func (c *call) checkFlag(g *givenFlag) error {
 		}
 		return usagef("--%s %q%s: want %s", g.name, g.value, from, want)
 	}
+	if _, ok := f.(*cli.DurationFlag); ok {
+		d, _ := duration.Parse(g.value) // wantedValue has checked it
+		g.value = d.String()            // urfave/cli does not accept days
+	}
 	return nil
 }
 
@@ -251,7 +255,7 @@ func wantedValue(f cli.Flag, g *givenFlag) string {
 		_, err = strconv.ParseFloat(g.value, 64)
 		return errorText(err, "a number such as 0.02")
 	case *cli.DurationFlag:
-		_, err = time.ParseDuration(g.value)
+		_, err = duration.Parse(g.value)
 		return errorText(err, "a duration such as 30s or 5m")
 	}
 	return ""

@@ -19,7 +19,7 @@ func TestSnapshotPrune_RemovesOldSnapshots(t *testing.T) {
 		return cohort(t, "", nil, append([]string{"operator", "snapshot", "prune", place}, args...)...)
 	}
 	prune("--keep", "720h").expect(t, 4, "there is no snapshot")
-	prune("--keep", "30d").expect(t, 2, `--keep: "30d" is not a duration of at least 24h`)
+	prune("--keep", "4w").expect(t, 2, `--keep: "4w" is not a duration of at least 24h`)
 	var names []string
 	for range 2 {
 		saved := cohort(t, "", nil, "operator", "snapshot", "save", place, "-q", "--addr", url)

@@ -5,7 +5,6 @@ import (
 	"io"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/duration"
 )
 
 // token returns the API token from --token-file, COHORT_TOKEN or a saved login, in that order. It returns "" if there
@@ -76,7 +76,7 @@ login", or send the HTTP header "Authorization: Bearer TOKEN".`
 
 // createToken generates a token, registers its hash with the cluster, and prints the token.
 func (p *program) createToken(c *cli.Context, t wire.Token) error {
-	life, err := parseLifetime(c.String("ttl"))
+	life, err := parseLifetime(c, "ttl")
 	if err != nil {
 		return err
 	}
@@ -119,16 +119,14 @@ func newestAuthority(c *cli.Context, api *client.Client) (string, error) {
 	return ca.Authorities[0].ID, nil
 }
 
-// parseLifetime parses a duration, and also accepts a number of days, such as 90d. 0 means no expiry.
-func parseLifetime(s string) (time.Duration, error) {
-	if days, ok := strings.CutSuffix(s, "d"); ok {
-		if n, err := strconv.Atoi(days); err == nil && n > 0 && n < 100*365 {
-			return time.Duration(n) * 24 * time.Hour, nil
-		}
-	} else if d, err := time.ParseDuration(s); err == nil && d >= 0 {
-		return d, nil
+// parseLifetime parses the duration of a flag for which 0 means no expiry. It rejects "0d", which reads like "expires today".
+func parseLifetime(c *cli.Context, flag string) (time.Duration, error) {
+	text := c.String(flag)
+	d, err := duration.Parse(text)
+	if err != nil || d < 0 || (d == 0 && duration.HasDays(text)) {
+		return 0, usagef("--%s %q is not a duration such as 8h or 90d", flag, text)
 	}
-	return 0, usagef("--ttl %q is not a duration such as 8h or 90d", s)
+	return d, nil
 }
 
 func (p *program) tokenListCommand() *cli.Command {

@@ -20,6 +20,7 @@ const jobsIntroduction = `# Job file reference
 
 This page lists every key of a job file, which is written in YAML. ´cohort job init´ prints a template, and
 ´cohort job validate FILE´ reports every error with its line number. The flag ´--set train.epochs=2´ overrides one key.
+Every [duration](commands.md#durations) accepts days, such as ´7d´.
 
 ´´´yaml
 name: assist2009
@@ -68,7 +69,7 @@ const configurationIntroduction = `# Coordinator and worker configuration
 
 This page lists every key of the YAML files that ´cohort coordinator --config FILE´ and ´cohort worker --config FILE´ read.
 ´cohort job init coordinator´ and ´cohort job init worker´ print templates. A *secret reference* has the form ´env:NAME´,
-´file:PATH´ or ´vault:PATH#FIELD´.
+´file:PATH´ or ´vault:PATH#FIELD´. Every [duration](commands.md#durations) accepts days, such as ´7d´.
 
 SIGHUP reloads the ´log´ key. On a coordinator, it also reloads ´alerts´ and ´backup´. Any other
 change requires a restart.
@@ -76,7 +77,7 @@ change requires a restart.
 
 const coordinatorExample = `id: c1
 data_dir: /var/lib/cohort/coordinator
-backup: {to: /mnt/backup/cohort, every: 24h, keep: 720h}
+backup: {to: /mnt/backup/cohort, every: 24h, keep: 30d}
 at_rest: {key: "file:/run/secrets/disk"}
 `
 

@@ -6,6 +6,7 @@ import (
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/ops/backup"
+	"cohort/dataplane/support/duration"
 )
 
 // BackupSection makes the leader save snapshots of the whole cluster periodically. See `cohort docs backup`.
@@ -14,7 +15,7 @@ type BackupSection struct {
 	To string `yaml:"to"`
 	// Every is the interval between snapshots, such as `24h`. The minimum is `1m`.
 	Every string `yaml:"every"`
-	// Keep is how long snapshots are kept, such as `720h`. The minimum is `24h`. Default: forever.
+	// Keep is how long snapshots are kept, such as `30d`. The minimum is `24h`. Default: forever.
 	Keep string `yaml:"keep"`
 	// Key is a secret reference to the key that encrypts snapshots. It has the same format as `at_rest.key`, and must be
 	// the same on every coordinator.
@@ -31,7 +32,7 @@ func (b BackupSection) check(note jobfile.Noter) {
 	if b.To == "" {
 		note("backup", "requires the key \"to\": a directory or an s3://, gs:// or azblob:// URL")
 	}
-	if d, err := time.ParseDuration(b.Every); err != nil || d < minBackupInterval {
+	if d, err := duration.Parse(b.Every); err != nil || d < minBackupInterval {
 		note("backup.every", "%q is not a duration of at least one minute, such as 24h", b.Every)
 	}
 	if _, err := ParseBackupKeep(b.Keep); b.Keep != "" && err != nil {
@@ -41,16 +42,16 @@ func (b BackupSection) check(note jobfile.Noter) {
 
 // ParseBackupKeep parses how long snapshots are kept.
 func ParseBackupKeep(text string) (time.Duration, error) {
-	d, err := time.ParseDuration(text)
+	d, err := duration.Parse(text)
 	if err != nil || d < backup.MinKeep {
-		return 0, fmt.Errorf("%q is not a duration of at least 24h, such as 720h", text)
+		return 0, fmt.Errorf("%q is not a duration of at least 24h, such as 30d", text)
 	}
 	return d, nil
 }
 
 // schedule converts a validated section to a backup.Schedule.
 func (b BackupSection) schedule() backup.Schedule {
-	every, _ := time.ParseDuration(b.Every) // 0 if the section is absent
-	keep, _ := ParseBackupKeep(b.Keep)      // 0 keeps snapshots forever
+	every, _ := duration.Parse(b.Every) // 0 if the section is absent
+	keep, _ := ParseBackupKeep(b.Keep)  // 0 keeps snapshots forever
 	return backup.Schedule{To: b.To, Every: every, Keep: keep, Key: b.Key}
 }

@@ -17,7 +17,8 @@ func TestBackupSection_ValidatesAndConverts(t *testing.T) {
 		{BackupSection{}, "", backup.Schedule{}},
 		{BackupSection{To: "/b", Every: "24h"}, "", backup.Schedule{To: "/b", Every: 24 * time.Hour}},
 		{BackupSection{To: "/b", Every: "1h", Keep: "720h"}, "", backup.Schedule{To: "/b", Every: time.Hour, Keep: 720 * time.Hour}},
-		{BackupSection{To: "/b", Every: "1h", Keep: "30d"}, "backup.keep", backup.Schedule{}},
+		{BackupSection{To: "/b", Every: "1h", Keep: "4w"}, "backup.keep", backup.Schedule{}},
+		{BackupSection{To: "/b", Every: "1d", Keep: "30d"}, "", backup.Schedule{To: "/b", Every: 24 * time.Hour, Keep: 720 * time.Hour}},
 		{BackupSection{To: "/b", Every: "1h", Keep: "23h"}, "backup.keep", backup.Schedule{}},
 		{BackupSection{Keep: "720h"}, "backupbackup.every", backup.Schedule{}},
 	} {

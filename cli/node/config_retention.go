@@ -1,16 +1,15 @@
 package node
 
 import (
-	"time"
-
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/duration"
 )
 
 // RetentionSection controls when finished jobs and their files are deleted automatically. See
 // `cohort docs operations`.
 type RetentionSection struct {
-	// Jobs is how long a finished job is kept. `0s` means no age limit. Default: `8760h`.
+	// Jobs is how long a finished job is kept. `0s` means no age limit. Default: `365d`.
 	Jobs string `yaml:"jobs"`
 	// Newest is the number of finished jobs that are kept per job name. Starred jobs and jobs that are in use are kept
 	// too. 0 means no limit. Default: `1000`.
@@ -21,13 +20,13 @@ type RetentionSection struct {
 }
 
 func (r RetentionSection) check(note jobfile.Noter) {
-	if d, err := time.ParseDuration(r.Jobs); r.Jobs != "" && (err != nil || d < 0) {
-		note("retention.jobs", "%q is not a duration such as 8760h; use 0s for no age limit", r.Jobs)
+	if d, err := duration.Parse(r.Jobs); r.Jobs != "" && (err != nil || d < 0) {
+		note("retention.jobs", "%q is not a duration such as 365d; use 0s for no age limit", r.Jobs)
 	}
 	if r.Newest != nil && *r.Newest < 0 {
 		note("retention.newest", "%d is not a valid number of jobs; use 0 for no limit on the number", *r.Newest)
 	}
-	if d, err := time.ParseDuration(r.Grace); r.Grace != "" && (err != nil || d < wire.LeastGrace) {
+	if d, err := duration.Parse(r.Grace); r.Grace != "" && (err != nil || d < wire.LeastGrace) {
 		note("retention.grace", "%q is not a duration of at least one hour, such as 24h", r.Grace)
 	}
 }
@@ -35,13 +34,13 @@ func (r RetentionSection) check(note jobfile.Noter) {
 // rules converts a validated section to retention rules, and fills in the defaults.
 func (r RetentionSection) rules() wire.Retention {
 	rules := wire.DefaultRetention()
-	if d, err := time.ParseDuration(r.Jobs); err == nil {
+	if d, err := duration.Parse(r.Jobs); err == nil {
 		rules.Jobs = d
 	}
 	if r.Newest != nil {
 		rules.Newest = *r.Newest
 	}
-	if d, err := time.ParseDuration(r.Grace); err == nil {
+	if d, err := duration.Parse(r.Grace); err == nil {
 		rules.Grace = d
 	}
 	return rules

@@ -17,7 +17,8 @@ func TestRetentionSection_ValidatesAndConverts(t *testing.T) {
 	}{
 		{RetentionSection{}, "", wire.DefaultRetention()},
 		{RetentionSection{Jobs: "0s", Newest: &zero, Grace: "2h"}, "", wire.Retention{Grace: 2 * time.Hour}},
-		{RetentionSection{Jobs: "30d"}, "retention.jobs", wire.Retention{}},
+		{RetentionSection{Jobs: "4w"}, "retention.jobs", wire.Retention{}},
+		{RetentionSection{Jobs: "0d", Newest: &zero, Grace: "2d"}, "", wire.Retention{Grace: 48 * time.Hour}},
 		{RetentionSection{Newest: &less}, "retention.newest", wire.Retention{}},
 		{RetentionSection{Grace: "1m"}, "retention.grace", wire.Retention{}},
 	} {

@@ -7,9 +7,9 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 
 	"cohort/dataplane/storage/secret"
+	"cohort/dataplane/support/duration"
 )
 
 // AlertsSpec configures alert rules and notifications by webhook, Slack or email. See `cohort docs alerts` for the
@@ -136,7 +136,7 @@ func checkDuration(at, text string, note Noter) {
 	if text == "" {
 		return
 	}
-	if d, err := time.ParseDuration(text); err != nil || d <= 0 {
+	if d, err := duration.Parse(text); err != nil || d <= 0 {
 		note(at, "%q is not a positive duration such as 2m", text)
 	}
 }

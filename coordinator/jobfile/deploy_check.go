@@ -4,7 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"time"
+
+	"cohort/dataplane/support/duration"
 )
 
 // maxReplicas is the maximum number of replicas of a deployment.
@@ -52,7 +53,7 @@ func (s DeploySpec) check(at func(key, format string, args ...any)) {
 
 func (s DeploySpec) checkThresholds(at func(key, format string, args ...any)) {
 	for _, d := range []struct{ key, value string }{{"hold", s.Hold}, {"for", s.For}} {
-		if t, err := time.ParseDuration(d.value); d.value != "" && (err != nil || t <= 0) {
+		if t, err := duration.Parse(d.value); d.value != "" && (err != nil || t <= 0) {
 			at(d.key, "%q is not a duration such as 30s or 5m", d.value)
 		}
 	}
@@ -76,8 +77,8 @@ func (s DeploySpec) HoldMS() int64 { return parseMilliseconds(s.Hold) }
 func (s DeploySpec) ForMS() int64 { return parseMilliseconds(s.For) }
 
 // parseMilliseconds returns a duration in milliseconds, 0 if it is not valid.
-func parseMilliseconds(duration string) int64 {
-	d, err := time.ParseDuration(duration)
+func parseMilliseconds(text string) int64 {
+	d, err := duration.Parse(text)
 	if err != nil {
 		return 0
 	}

@@ -5,7 +5,8 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
-	"time"
+
+	"cohort/dataplane/support/duration"
 )
 
 // StageNames maps the name of each stage of a job to its index in the job file's stages list, or to −1 for a built-in
@@ -73,7 +74,7 @@ func (g *GraphNode) LimitMS() (int64, error) {
 	if g.Timeout == "" {
 		return 0, nil
 	}
-	t, err := time.ParseDuration(g.Timeout)
+	t, err := duration.Parse(g.Timeout)
 	if err != nil || t <= 0 {
 		return 0, fmt.Errorf("stage %s: timeout %q is not a duration such as 10m", g.Name, g.Timeout)
 	}

@@ -4,7 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
+
+	"cohort/dataplane/support/duration"
 )
 
 // checkPipeline checks a job of kind pipeline.
@@ -71,7 +72,7 @@ func (d *decoder) checkDuration(path, value string) {
 	if value == "" {
 		return
 	}
-	if t, err := time.ParseDuration(value); err != nil || t <= 0 {
+	if t, err := duration.Parse(value); err != nil || t <= 0 {
 		d.errorAt(path, "%q is not a duration such as 90m or 48h", value)
 	}
 }

@@ -1,11 +1,12 @@
 package jobfile
 
 import (
-	"strconv"
+	"regexp"
 	"strings"
 	"time"
 
 	"cohort/coordinator/cron"
+	"cohort/dataplane/support/duration"
 )
 
 // Window is how far back from its start time a run reads events: either a duration or a number of calendar days.
@@ -19,25 +20,26 @@ const maxWindowDays = 36_525
 
 const day = 24 * time.Hour
 
+// wholeDays matches the durations that a window counts in calendar days.
+var wholeDays = regexp.MustCompile(`^[0-9]+d$`)
+
 // ParseWindow parses a bound that is relative to the run, such as "run-7d" or "run-12h". "7d" is short for "run-7d". ok
 // is false if s is not a relative bound. If s is relative but invalid, ok is true and the Window is zero.
 func ParseWindow(s string) (w Window, ok bool) {
 	text, moves := strings.CutPrefix(s, Run+"-")
-	if number, found := strings.CutSuffix(text, "d"); found {
-		days, err := strconv.ParseUint(number, 10, 32)
-		if err != nil || days > maxWindowDays {
-			return Window{}, moves || err == nil
-		}
-		return Window{Days: int(days)}, true
-	}
-	if !moves {
+	if !moves && !wholeDays.MatchString(text) {
 		return Window{}, false
 	}
-	span, err := time.ParseDuration(text)
-	if err != nil || span < time.Millisecond {
+	span, err := duration.Parse(text)
+	switch {
+	case err != nil || span < time.Millisecond:
+		return Window{}, true
+	case !wholeDays.MatchString(text):
+		return Window{Span: span}, true
+	case span > maxWindowDays*day:
 		return Window{}, true
 	}
-	return Window{Span: span}, true
+	return Window{Days: int(span / day)}, true
 }
 
 // BeforeRun is like ParseWindow, but returns the window as a duration, counting a day as 24 hours. If s is relative but

@@ -2,9 +2,9 @@ package jobfile
 
 import (
 	"cmp"
-	"time"
 
 	"cohort/coordinator/cron"
+	"cohort/dataplane/support/duration"
 )
 
 // Overlap and catch-up policies.
@@ -37,7 +37,7 @@ func (s ScheduleSpec) Line() (cron.Line, error) {
 // Deadline takes a run's scheduled time and returns the time by which the run should end, or 0 if there is no deadline.
 // Both times are in Unix milliseconds.
 func (s ScheduleSpec) Deadline(at int64) int64 {
-	d, err := time.ParseDuration(s.FinishBy)
+	d, err := duration.Parse(s.FinishBy)
 	if err != nil {
 		return 0
 	}

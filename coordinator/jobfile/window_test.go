@@ -12,7 +12,8 @@ func TestWindow_ParsesDurationsAndCalendarDays(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]jobfile.Window{
 		"run-7d": {Days: 7}, "7d": {Days: 7}, "run-168h": {Span: 168 * time.Hour}, "run-90m": {Span: 90 * time.Minute},
-		"run-0d": {}, "0d": {}, "run-7.5d": {}, "run--7d": {}, "run-+7d": {}, "run-d": {}, "run-99999999999d": {}, "run-1w": {}, "run-0h": {}, "run-": {},
+		"run-7.5d": {Span: 180 * time.Hour}, "run-1d12h": {Span: 36 * time.Hour}, "run-+7d": {Span: 168 * time.Hour},
+		"run-0d": {}, "0d": {}, "run--7d": {}, "run-36526d": {}, "run-d": {}, "run-99999999999d": {}, "run-1w": {}, "run-0h": {}, "run-": {},
 	} {
 		if w, ok := jobfile.ParseWindow(text); w != want || !ok {
 			t.Errorf("%q is %+v, %t, want %+v", text, w, ok, want)

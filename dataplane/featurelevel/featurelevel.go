@@ -336,6 +336,8 @@ const (
 	CheckedFreshness = 25
 	// CurrentDatasets records each model's current dataset, from which all its versions read students' histories.
 	CurrentDatasets = 25
+	// DayDurations accepts days in every duration of job files, deployments and stored alert settings.
+	DayDurations = 25
 	// NewerModels promotes a model with newer data or rules unless it is worse, and requires evidence to leave the starter.
 	NewerModels = 25
 	// RetiredAuthorities keeps the certificates of CAs whose grace period has ended, so that tokens outlive any number of rotations.

@@ -8,11 +8,11 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/settings"
+	"cohort/dataplane/support/duration"
 )
 
 // Input has the settings of a check, and information about the dataset that its events do not provide.
@@ -178,7 +178,7 @@ func newLimits(at int64, s settings.Validate) (limits, error) {
 		if d.text == "" {
 			continue
 		}
-		v, err := time.ParseDuration(d.text)
+		v, err := duration.Parse(d.text)
 		if err != nil || v <= 0 {
 			return limits{}, fmt.Errorf("validate.%s: %q is not a duration such as 90m or 48h", d.key, d.text)
 		}

@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/duration"
 	"cohort/dkt/feature"
 	"cohort/dkt/sequence"
 	"cohort/worker/task"
@@ -123,7 +123,7 @@ func settingsFrom(spec jobfile.FeaturesSpec) (feature.Settings, error) {
 		settings.Recent = feature.DefaultRecent
 	}
 	if spec.Gap != "" {
-		gap, err := time.ParseDuration(spec.Gap)
+		gap, err := duration.Parse(spec.Gap)
 		if err != nil {
 			return settings, inputf("features.gap is %q; expected a duration such as 30m", spec.Gap)
 		}

@@ -13,6 +13,7 @@ import (
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/support/duration"
 )
 
 // LiveStats provides the gateways' recent measurements for each version of a model.
@@ -127,10 +128,7 @@ func (a *api) startReplicas(r *http.Request, q wire.DeployRequest, rollback bool
 			q.Spec = d.Spec
 		}
 	}
-	if err := q.Spec.Check("deploy"); err != nil {
-		return wire.Outcome{}, service.Invalid("%v", err)
-	}
-	if err := wire.CheckCacheSize(q.Spec, view.Level()); err != nil {
+	if err := checkDeploySettings(q.Spec, view.Level()); err != nil {
 		return wire.Outcome{}, err
 	}
 	c := wire.StartDeployment{
@@ -144,6 +142,17 @@ func (a *api) startReplicas(r *http.Request, q wire.DeployRequest, rollback bool
 		return wire.Outcome{}, err
 	}
 	return a.propose(r, wire.CmdStartDeployment, c)
+}
+
+// checkDeploySettings returns an error if a deployment's settings are invalid, or cannot be stored at the feature level.
+func checkDeploySettings(spec jobfile.DeploySpec, level int) error {
+	if err := spec.Check("deploy"); err != nil {
+		return service.Invalid("%v", err)
+	}
+	if level < featurelevel.DayDurations && (duration.HasDays(spec.Hold) || duration.HasDays(spec.For)) {
+		return service.Conflict("write deploy.hold and deploy.for in hours until the cluster upgrade is finished: see \"cohort operator upgrade status\"")
+	}
+	return wire.CheckCacheSize(spec, level)
 }
 
 // findDeployable returns a version, and the public key with which its replicas verify its signature. Version 0 selects

@@ -11,6 +11,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 // serve assigns all pending replicas and reports them as ready.
@@ -223,5 +224,24 @@ func TestStartDeployment_CountsCacheInReplicaMemory(t *testing.T) {
 		if got := b.state.Read().MemoryFor(stage); got != want {
 			t.Errorf("cache_mb %d: a replica needs %d MB, want %d", set, got, want)
 		}
+	}
+}
+
+func TestStartDeployment_AcceptsDaysAfterTheUpgrade(t *testing.T) {
+	b := newBench(t)
+	b.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: featurelevel.DayDurations - 1})
+	b.must(wire.CmdPutKey, wire.PutKey{Key: b.key})
+	b.make("j1", "w1", 0.1)
+	q := wire.DeployRequest{Spec: jobfile.DefaultDeploy()}
+	q.Spec.Hold = "1d"
+	if _, err := b.api.StartDeployment(t.Context(), "rasch", q); code(err) != wire.CodeConflict {
+		t.Errorf("before the upgrade: got %v, want a conflict", err)
+	}
+	b.must(wire.CmdFeatureLevel, wire.SetFeatureLevel{Level: featurelevel.DayDurations})
+	if _, err := b.api.StartDeployment(t.Context(), "rasch", q); err != nil {
+		t.Fatal(err)
+	}
+	if got := b.deployed().Spec.HoldMS(); got != 86_400_000 {
+		t.Errorf("got a hold of %d ms, want one day", got)
 	}
 }

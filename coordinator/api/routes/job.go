@@ -24,6 +24,7 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/support/duration"
 )
 
 func (a *api) jobRoutes() []route.Route {
@@ -253,7 +254,7 @@ func (a *api) listJobs(r *http.Request, v *state.View, on *state.Watch) ([]wire.
 	stages = min(stages, maxStages)
 	within := time.Duration(0)
 	if s := q.Get("since"); s != "" {
-		if within, err = time.ParseDuration(s); err != nil || within <= 0 {
+		if within, err = duration.Parse(s); err != nil || within <= 0 {
 			return nil, service.Invalid("parameter \"since\": %q is not a positive duration such as 24h", s)
 		}
 	}

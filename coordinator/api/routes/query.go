@@ -11,6 +11,7 @@ import (
 	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/duration"
 )
 
 // readHandler returns a handler for a GET request. The handler calls f with the current view of the state, and responds with
@@ -78,7 +79,7 @@ func parseQuery(r *http.Request) (q query, err error) {
 		}
 	}
 	if s := r.URL.Query().Get("wait"); s != "" {
-		if q.wait, err = time.ParseDuration(s); err != nil || q.wait < 0 {
+		if q.wait, err = duration.Parse(s); err != nil || q.wait < 0 {
 			return q, &wire.Error{Code: wire.CodeInvalid, Message: fmt.Sprintf("wait %q is not a duration such as 30s", s)}
 		}
 	}

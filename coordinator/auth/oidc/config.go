@@ -12,6 +12,7 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/storage/secret"
+	"cohort/dataplane/support/duration"
 )
 
 // Config configures single sign-on (SSO) through an OpenID Connect (OIDC) provider, and maps the provider's groups to
@@ -82,7 +83,7 @@ func (c Config) Check(path string, note func(path, format string, args ...any)) 
 	}
 	c.checkPage(path+".page", note)
 	if c.Lifetime != "" {
-		if d, err := time.ParseDuration(c.Lifetime); err != nil || d < minLifetime {
+		if d, err := duration.Parse(c.Lifetime); err != nil || d < minLifetime {
 			note(path+".lifetime", "%q is not a duration of at least one minute, such as 12h", c.Lifetime)
 		}
 	}
@@ -121,7 +122,7 @@ func (c Config) Validate() error {
 
 // lifetime returns the session lifetime of a validated section.
 func (c Config) lifetime() time.Duration {
-	if d, err := time.ParseDuration(c.Lifetime); err == nil {
+	if d, err := duration.Parse(c.Lifetime); err == nil {
 		return d
 	}
 	return defaultLifetime

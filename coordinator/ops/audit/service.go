@@ -13,6 +13,7 @@ import (
 	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/duration"
 	"cohort/dataplane/support/sleep"
 )
 
@@ -183,7 +184,7 @@ func (s *Service) serveTrail(r *http.Request) (wire.AuditPage, error) {
 	}
 	if text := query.Get("wait"); text != "" {
 		var err error
-		if q.Wait, err = time.ParseDuration(text); err != nil || q.Wait < 0 {
+		if q.Wait, err = duration.Parse(text); err != nil || q.Wait < 0 {
 			return wire.AuditPage{}, invalidParameter(query, "wait", "not a duration such as 30s")
 		}
 		q.Wait = min(q.Wait, route.MaxWait)

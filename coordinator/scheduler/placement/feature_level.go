@@ -2,11 +2,14 @@ package placement
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
 	"cohort/coordinator/jobfile"
 	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/support/duration"
 )
 
 // checkFeatureLevel rejects a job that uses a key that nodes at the given feature level would ignore or misread.
@@ -28,6 +31,7 @@ type gatedFeature struct {
 
 // gatedFeatures lists the features that require a minimum feature level, and says which of them a job file uses.
 func gatedFeatures(spec jobfile.Spec) []gatedFeature {
+	dayKey := findKeyWithDays(spec)
 	gpuPercent, _ := spec.GPUNeed()
 	columns := spec.Data.Columns
 	rules := spec.NamedRules()
@@ -60,6 +64,7 @@ func gatedFeatures(spec jobfile.Spec) []gatedFeature {
 		{spec.Split.By != "", featurelevel.TimeSplits, "split.by: time requires"},
 		{spec.Split.TestFrom != "", featurelevel.CheckedSplits, "a date in split.test requires"},
 		{spec.Split.TrainWindow != "", featurelevel.TrainingWindows, "split.train_window requires"},
+		{dayKey != "", featurelevel.DayDurations, dayKey + " must be written in hours, because days require"},
 		{spec.Deploy.CacheMB != 0, featurelevel.Scale, "deploy.cache_mb requires"},
 		{spec.Schedule.MinNew > 0 || spec.Schedule.MaxWait != "", featurelevel.QuietRuns, "schedule.min_new and schedule.max_wait require"},
 		{spec.Course != "", featurelevel.Courses, `the key "course" requires`},
@@ -97,4 +102,35 @@ func largestValue(domain jobfile.TuneDomain, configured int) float64 {
 		largest = max(largest, listed)
 	}
 	return largest
+}
+
+// findKeyWithDays returns a key whose duration cannot be parsed below featurelevel.DayDurations, or "".
+func findKeyWithDays(spec jobfile.Spec) string {
+	durations := map[string]string{
+		"validate.freshness": spec.Validate.Freshness,
+		"validate.skew":      spec.Validate.Skew,
+		"features.gap":       spec.Features.Gap,
+		"schedule.finish_by": spec.Schedule.FinishBy,
+		"deploy.hold":        spec.Deploy.Hold,
+		"deploy.for":         spec.Deploy.For,
+	}
+	for k, stage := range spec.Stages {
+		durations[fmt.Sprintf("stages[%d].timeout", k)] = stage.Timeout
+	}
+	for key, text := range map[string]string{
+		"source.from":        strings.TrimPrefix(spec.Source.From, jobfile.Run+"-"),
+		"split.test":         spec.Split.TestDuration,
+		"split.train_window": spec.Split.TrainWindow,
+		"schedule.max_wait":  spec.Schedule.MaxWait,
+	} {
+		if window, _ := jobfile.ParseWindow(text); window.Days == 0 { // these keys accept whole days at every level
+			durations[key] = text
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(durations)) {
+		if duration.HasDays(durations[key]) {
+			return key
+		}
+	}
+	return ""
 }

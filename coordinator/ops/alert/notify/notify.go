@@ -12,6 +12,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/ops/alert"
 	"cohort/dataplane/storage/secret"
+	"cohort/dataplane/support/duration"
 )
 
 // Receiver sends notices. Send is called from a single goroutine, may block until ctx ends, and is retried after an
@@ -51,7 +52,7 @@ func Open(specs []jobfile.AlertReceiver) ([]Named, error) {
 				faults = append(faults, fmt.Errorf("alerts.receivers[%d].%s: %w", k, key, err))
 			}
 		}
-		timeout, err := time.ParseDuration(r.Timeout)
+		timeout, err := duration.Parse(r.Timeout)
 		if err != nil {
 			timeout = DefaultTimeout
 		}

@@ -3,6 +3,7 @@ package watch
 import (
 	"errors"
 	"net/http"
+	"slices"
 
 	"cohort/coordinator/auth/access"
 	"cohort/coordinator/jobfile"
@@ -10,6 +11,7 @@ import (
 	"cohort/coordinator/service"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/support/duration"
 )
 
 // parseSettings parses stored alert settings. If a secret cannot be resolved, it returns the rules and receivers as
@@ -43,12 +45,30 @@ func checkSettings(text string, level int) error {
 	if written.KeepDefaults && level < featurelevel.AlertEvents {
 		return service.Conflict("keep_defaults cannot be set until the cluster upgrade is finished: see \"cohort operator upgrade status\"")
 	}
+	if text := findDurationWithDays(written); text != "" && level < featurelevel.DayDurations {
+		return service.Conflict("write the duration %s in hours until the cluster upgrade is finished: see \"cohort operator upgrade status\"", text)
+	}
 	for _, r := range written.Rules {
 		if level < levels[r.When] {
 			return service.Conflict("a rule cannot watch %q until the cluster upgrade is finished: see \"cohort operator upgrade status\"", r.When)
 		}
 	}
 	return nil
+}
+
+// findDurationWithDays returns the first duration of the settings that is written with days, or "".
+func findDurationWithDays(s jobfile.AlertsSpec) string {
+	var all []string
+	for _, r := range s.Rules {
+		all = append(all, r.For, r.Again)
+	}
+	for _, r := range s.Receivers {
+		all = append(all, r.Timeout)
+	}
+	if k := slices.IndexFunc(all, duration.HasDays); k >= 0 {
+		return all[k]
+	}
+	return ""
 }
 
 // effective returns the settings in force. Stored settings override the rules and receivers of this coordinator's

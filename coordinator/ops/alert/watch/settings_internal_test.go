@@ -24,6 +24,11 @@ func TestCheckSettings_RequiresFeatureLevelForNewCondition(t *testing.T) {
 		{"alerts: {rules: [{name: a, when: erasure-overdue}]}", featurelevel.SafeRetraining - 1, false},
 		{"alerts: {rules: [{name: a, when: erasure-overdue}]}", featurelevel.SafeRetraining, true},
 		{"alerts: {rules: [{name: a, when: schedule-skipped}]}", featurelevel.SkipAlerts - 1, false},
+		{"alerts: {rules: [{name: a, when: drift, for: 2d, again: 7d}]}", featurelevel.DayDurations, true},
+		{"alerts: {rules: [{name: a, when: drift, for: 48h}]}", featurelevel.DayDurations - 1, true},
+		{"alerts: {rules: [{name: a, when: drift, for: 2d}]}", featurelevel.DayDurations - 1, false},
+		{"alerts: {rules: [{name: a, when: drift, again: 7d}]}", featurelevel.DayDurations - 1, false},
+		{"alerts: {receivers: [{name: a, kind: webhook, url: 'env:URL', timeout: 1d}]}", featurelevel.DayDurations - 1, false},
 		{defaultRules, wire.LevelFileAlerts - 1, true},
 	} {
 		if err := checkSettings(c.text, c.level); (err == nil) != c.accepted {

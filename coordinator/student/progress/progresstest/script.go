@@ -9,6 +9,7 @@ import (
 
 	"cohort/coordinator/student/progress"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/duration"
 )
 
 // word matches the answers on one question; see History.Play.
@@ -34,7 +35,7 @@ func New() *History { return &History{Now: time.Date(2026, time.March, 2, 9, 0, 
 //	+960h    a pause
 func (h *History) Play(script string) *History {
 	for text := range strings.FieldsSeq(script) {
-		if pause, err := time.ParseDuration(text); err == nil {
+		if pause, err := duration.Parse(text); err == nil {
 			h.Now = h.Now.Add(pause)
 			continue
 		}

@@ -22,11 +22,11 @@ export function duration(length: number | undefined): string {
   return parts.join(' ')
 }
 
-const lengths: Record<string, number> = { h: 3_600_000, m: 60_000, s: 1_000, ms: 1 }
+const lengths: Record<string, number> = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1_000, ms: 1 }
 
-// parseDuration converts a Go duration from a job file, such as "1h30m0s", to milliseconds.
+// parseDuration converts a duration from a job file, such as "1h30m0s" or "2d", to milliseconds.
 export function parseDuration(text: string): number {
-  const parts = [...text.matchAll(/([\d.]+)(ms|h|m|s)/g)]
+  const parts = [...text.matchAll(/([\d.]+)(ms|d|h|m|s)/g)]
   return parts.reduce((sum, [, n, unit]) => sum + Number(n) * (lengths[unit ?? ''] ?? 0), 0)
 }
 
