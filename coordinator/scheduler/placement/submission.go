@@ -45,10 +45,14 @@ func expandText(text string, run Run) (Submission, error) {
 	}
 
 	completed := withExclusions(spec.WithRulesOf(run.Level), run.State)
+	completed.Mask, err = chooseMask(spec, run.State)
+	if err != nil {
+		return Submission{}, err
+	}
 	hasNewRules := !slices.Equal(completed.NamedRules(), spec.NamedRules())
 	hasNewExclusions := len(completed.Data.Exclude) > len(spec.Data.Exclude)
 	s := Submission{Spec: completed, Text: text}
-	if hasNewRules || hasNewExclusions {
+	if hasNewRules || hasNewExclusions || completed.Mask != spec.Mask {
 		s.Text, err = s.Spec.Text()
 		if err != nil {
 			return Submission{}, err

@@ -43,7 +43,8 @@ class Scores(Jobs, Models):
         model is NAME or NAME@VERSION. data is a pandas, polars or Arrow table of answers, ``"dataset:ID"``, or
         ``"attempts"`` for the answers that the cluster has recorded. at is the date or time of the scores, and later
         answers are ignored; the default is now. zone is the time zone of at; the default is UTC. settings overrides job
-        file keys, such as data.columns and mask.key.
+        file keys, such as data.columns and mask.key. The mask key defaults to that of the model's training job; a
+        dataset keeps its own key.
 
         The columns are student (masked, see ``cohort.mask_ids``), skill, p, mastery, mastered, answers, last_id,
         last_time, at, model, version, status, done, known and stuck. Erasure certificates list the download.
