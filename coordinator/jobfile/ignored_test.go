@@ -19,6 +19,15 @@ const (
 	kafkaTopic  = "brokers: ['b:1'], topics: [t]"
 )
 
+// warningsWithKind returns the warnings of a job file, in which it first names the default kind of model.
+func warningsWithKind(t *testing.T, file string, set ...string) []string {
+	t.Helper()
+	if s := parse(t, file, set...); s.Model.Kind == "" && (s.Kind == "train" || s.Kind == "pipeline") {
+		set = append(set, "model.kind=dkt")
+	}
+	return jobfile.Warnings([]byte(file), time.Time{}, set...)
+}
+
 // warnedKeys returns the key with which each warning begins.
 func warnedKeys(warnings []string) (keys []string) {
 	for _, w := range warnings {
@@ -64,8 +73,7 @@ func TestWarnings_ExplainWhyKeysAreIgnored(t *testing.T) {
 		{sourcedJob + "source: {kind: postgres, postgres: {url: 'env:U', table: t, mode: full, batch: 9}}", "source.postgres.batch", "mode"},
 		{sourcedJob + "source: {kind: attempts}\ndata: {encoding: utf-8, columns: {order: o}}", "data.encoding data.columns.order", "attempts"},
 	} {
-		parse(t, c.file)
-		got := jobfile.Warnings([]byte(c.file), time.Time{})
+		got := warningsWithKind(t, c.file)
 		if !slices.Equal(warnedKeys(got), strings.Fields(c.keys)) || slices.ContainsFunc(got, func(w string) bool { return !strings.Contains(w, c.missing) }) {
 			t.Errorf("%s\ngot %q, want warnings for %s that name %q", c.file, got, c.keys, c.missing)
 		}
@@ -77,7 +85,7 @@ func TestWarnings_AreAbsentWhenEveryKeyHasAnEffect(t *testing.T) {
 	t.Parallel()
 	for _, file := range []string{
 		trainJob, pipelineJob, graphJob, trainJob + "kind: import",
-		trainJob + "model: {kind: rekt}\ntrain: {schedule: constant, min_delta: 0.01}",
+		trainJob + "model: {kind: rekt}\ntrain: {schedule: constant, min_delta: 0.01, lr: 0.01, batch: 32, epochs: 20, patience: 3}",
 		trainJob + "fresh: false\ntrain: {epochs: 2, optimizer: adamw, weight_decay: 0.1, min_lr: 0}",
 		trainJob + "train: {schedule: cosine, cycle: 10, cycle_mult: 2}",
 		"name: a\ndata: {events: 'dataset:" + strings.Repeat("ab", 32) + "', window: 50}",
@@ -95,7 +103,7 @@ func TestWarnings_AreAbsentWhenEveryKeyHasAnEffect(t *testing.T) {
 			t.Fatal(err)
 		}
 		var now time.Time
-		if got := slices.Concat(jobfile.Warnings([]byte(file), now), jobfile.Warnings([]byte(text), now), spec.Warnings(now)); len(got) > 0 {
+		if got := slices.Concat(warningsWithKind(t, file), jobfile.Warnings([]byte(text), now), spec.Warnings(now)); len(got) > 0 {
 			t.Errorf("%s\ngot %q, want no warnings", file, got)
 		}
 	}
@@ -104,7 +112,7 @@ func TestWarnings_AreAbsentWhenEveryKeyHasAnEffect(t *testing.T) {
 func TestWarnings_IncludeOverrides(t *testing.T) {
 	t.Parallel()
 	file := []byte(deployedJob + "deploy: {canary: [5]}\n")
-	got := warnedKeys(jobfile.Warnings(file, time.Time{}, "deploy.strategy=canary", "train.optimizer=adamw"))
+	got := warnedKeys(jobfile.Warnings(file, time.Time{}, "model.kind=rekt", "deploy.strategy=canary", "train.optimizer=adamw"))
 	if want := []string{"train.optimizer"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

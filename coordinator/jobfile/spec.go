@@ -144,8 +144,8 @@ type SplitSpec struct {
 
 // ModelSpec selects the model and its architecture. Some keys apply to only one kind of model.
 type ModelSpec struct {
-	// Kind is the kind of model: `rekt` (recommended, with or without items) or `dkt`. See `cohort docs rekt`. Default:
-	// `dkt`.
+	// Kind is the kind of model: `rekt` (recommended, with or without items) or `dkt`. See `cohort docs rekt`. A job
+	// without this key gets a warning. Default: `dkt`.
 	Kind string `yaml:"kind,omitempty" json:"kind,omitempty"`
 
 	// Cell is the recurrent cell (`dkt` only): `lstm`, `gru` or `rnn`. Both `gru` and `rnn` require `engine: graph`.
@@ -200,7 +200,8 @@ type TrainSpec struct {
 	// WeightDecay is the weight decay (regularization) of the `adamw` optimizer.
 	WeightDecay float64 `yaml:"weight_decay" json:"weight_decay"`
 	// Schedule is the learning rate schedule: `constant`, `cosine` or `falling`. With `falling`, the default for `rekt`,
-	// the rate decays to 0 over all epochs.
+	// the rate decays to 0 over all epochs. With the other two, the defaults of `rekt` become `lr: 0.002`, `batch: 64`,
+	// `epochs: 200` and `patience: 10`; see `cohort docs tuning`.
 	Schedule string `yaml:"schedule,omitempty" json:"schedule"`
 	// MinLR is the learning rate at the end of each cycle of the `cosine` schedule.
 	MinLR float64 `yaml:"min_lr" json:"min_lr"`

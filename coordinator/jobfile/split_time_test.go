@@ -72,7 +72,7 @@ func TestTimeSplit_WarnsOfFixedCutoffInScheduledJob(t *testing.T) {
 	for text, want := range map[string]bool{
 		"{by: time, test: 2026-05-01}" + weekly: true, "{by: time, test: 2026-05-01}": false, "{by: time, test: 7d}" + weekly: false,
 	} {
-		got := strings.Join(jobfile.Warnings([]byte(timeSplitJob+text), time.Unix(0, 0)), "\n")
+		got := strings.Join(jobfile.Warnings([]byte(timeSplitJob+text), time.Unix(0, 0), "model.kind=rekt"), "\n")
 		if strings.Contains(got, "split.test") != want {
 			t.Errorf("%s: got the warnings %q, want a warning about split.test: %v", text, got, want)
 		}

@@ -25,7 +25,7 @@ func TestWarnings_ReportARangeThatShortensHistories(t *testing.T) {
 		"{kind: lake, from: 2020-01-01, lake: {url: /x}}": false,
 		"{kind: attempts, from: run-14d}":                 false,
 	} {
-		got := jobfile.Warnings([]byte("name: a\nkind: pipeline\nregister: {model: m, promote: true}\nsource: "+source), time.Time{})
+		got := jobfile.Warnings([]byte("name: a\nkind: pipeline\nmodel: {kind: rekt}\nregister: {model: m, promote: true}\nsource: "+source), time.Time{})
 		if strings.Contains(strings.Join(got, "\n"), "split.train_window") != want {
 			t.Errorf("%s: got %q, want a warning: %t", source, got, want)
 		}

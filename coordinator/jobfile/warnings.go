@@ -7,10 +7,10 @@ import (
 )
 
 // Warnings returns the warnings for a valid job file, after applying the --set overrides. It warns about keys that have
-// no effect, about schedules that may not read the intended events, and about settings that lose answers. Each warning
+// no effect, about surprising defaults, about schedules that may not read the intended events, and about settings that lose answers. Each warning
 // begins with its key. now is the current time; only later scheduled runs are checked.
 //
-// Unlike Spec.Warnings, it also finds a key that the file sets to its default value.
+// Unlike Spec.Warnings, it also finds a key that the file sets to its default value, and a missing model.kind.
 func Warnings(text []byte, now time.Time, set ...string) []string {
 	d := newDecoder("", set)
 	root := d.parseDocument(text)
@@ -18,16 +18,19 @@ func Warnings(text []byte, now time.Time, set ...string) []string {
 		return nil
 	}
 	s := d.decodeSpec(root)
-	written := d.has
 	if d.isGenerated() {
-		written = nil
+		return s.Warnings(now)
 	}
-	return slices.Concat(s.ignoredKeys(written), s.scheduleWarnings(now), s.historyWarnings(), s.freshWarnings())
+	return slices.Concat(s.modelKindWarnings(), s.collectWarnings(d.has, now))
 }
 
 // Warnings is like the function Warnings, but considers a key set only if its value differs from the default.
 func (s Spec) Warnings(now time.Time) []string {
-	return slices.Concat(s.ignoredKeys(nil), s.scheduleWarnings(now), s.historyWarnings(), s.freshWarnings())
+	return s.collectWarnings(nil, now)
+}
+
+func (s Spec) collectWarnings(written func(path string) bool, now time.Time) []string {
+	return slices.Concat(s.ignoredKeys(written), s.rateScheduleWarnings(written), s.scheduleWarnings(now), s.historyWarnings(), s.freshWarnings())
 }
 
 // isGenerated reports whether the file has every key that Spec.Text always writes. In such a file, the presence of a key
