@@ -89,7 +89,7 @@ func (p *program) dev(c *cli.Context) (err error) {
 	if cluster.URL() != defaultAddr {
 		flag = " --addr " + cluster.URL()
 	}
-	p.inform("  cohort job init > train.yaml\n  cohort job run%s train.yaml\n  cohort node list%s\n\nPress Ctrl-C to stop the cluster. Unfinished jobs resume when you start it again.", flag, flag)
+	p.inform("  cohort job init --from YOUR_LOG.csv > train.yaml\n  cohort job run%s train.yaml\n  cohort node list%s\n\nPress Ctrl-C to stop the cluster. Unfinished jobs resume when you start it again.", flag, flag)
 	ctx := c.Context
 	if c.Bool("until-eof") {
 		ctx = p.untilEOF(ctx)

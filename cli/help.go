@@ -11,9 +11,14 @@ const about = `cohort trains, evaluates and serves knowledge-tracing models.
 To see a complete example, from training to predictions:
   cohort demo
 
-To run your own job, start "cohort dev", and then run in another terminal:
+To train and register a model, start "cohort dev", and then run in another terminal:
+  cohort data simulate events.csv
   cohort job init > train.yaml
   cohort job run train.yaml
+  cohort model export first
+
+train.yaml is a short pipeline. Uncomment one line each to cross-validate, tune, promote and
+deploy. For your own log, use "cohort job init --from FILE".
 `
 
 const footnote = `

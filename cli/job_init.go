@@ -105,7 +105,8 @@ func (p *program) jobInitCommand() *cli.Command {
 		p.printf("%s", text)
 		return nil
 	})
-	c.Description = `Prints a commented template to standard output. The default template is a training job.
+	c.Description = `Prints a commented template to standard output. The default template, job, is a short pipeline
+that trains and registers a model. The template pipeline retrains and deploys from a database.
 The template course needs no event log. NAME names its job, course and model (default: algebra).
 With --from, the job reads that file, and the other flags correct the detected columns.`
 	return c

@@ -24,13 +24,15 @@ Every [duration](commands.md#durations) accepts days, such as ´7d´.
 
 ´´´yaml
 name: assist2009
-kind: train
+kind: pipeline
 data:
   events: assist2009_events.csv.gz
   columns: {student: user_id, item: problem_id, skill: skill_id, correct: correct, time: order_id}
 mask: {key: env:MASK_KEY}
 split: {file: assist2009_split.csv.gz, column: akt_test_fold, test: 1, valid: 2}
+model: {kind: rekt}
 train: {workers: 2}
+register: {model: assist2009}
 ´´´
 
 Some keys take effect only together with another setting. If that setting is missing, cohort

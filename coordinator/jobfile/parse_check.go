@@ -52,7 +52,7 @@ func (d *decoder) checkSpec(s *Spec) {
 		d.checkMastered(s)
 		d.checkRules(s)
 		if len(s.Stages) > 0 {
-			d.errorAt("stages", "apply only to kind graph, but this job is of kind train")
+			d.errorAt("stages", "apply only to kinds graph and pipeline, but this job is of kind train%s", s.pipelineAdvice())
 		}
 	case "import":
 		d.checkData(&s.Data)

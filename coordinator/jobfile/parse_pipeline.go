@@ -39,14 +39,26 @@ func (d *decoder) refusePipelineSections(s *Spec) {
 	if s.Kind != "score" {
 		sections = append(sections, "source", "course", "keep_history")
 		if d.has("score") {
-			d.errorAt("score", "applies only to kinds score and pipeline, but this job is of kind %s", s.Kind)
+			d.errorAt("score", "applies only to kinds score and pipeline, but this job is of kind %s%s", s.Kind, s.pipelineAdvice())
 		}
 	}
 	for _, path := range sections {
 		if d.has(path) {
-			d.errorAt(path, "applies only to kind pipeline, but this job is of kind %s", s.Kind)
+			d.errorAt(path, "applies only to kind pipeline, but this job is of kind %s%s", s.Kind, s.pipelineAdvice())
 		}
 	}
+}
+
+// pipelineAdvice returns the end of an error message, with the lines that turn a job of kind train into a pipeline. It returns ""
+// for other kinds.
+func (s *Spec) pipelineAdvice() string {
+	switch {
+	case s.Kind != "train":
+		return ""
+	case s.readsDataset():
+		return `: set "kind: pipeline", and name the log's file in data.events`
+	}
+	return `: set "kind: pipeline"`
 }
 
 func (d *decoder) checkValidate(v ValidateSpec) {

@@ -27,7 +27,7 @@ func (d *decoder) checkWaiting(spec *Spec) {
 	case !isFraction:
 		d.errorAt("schedule.min_new", "is %v; it must be a fraction from 0 to 1, such as 0.05", s.MinNew)
 	case s.MinNew > 0 && spec.Kind != "pipeline":
-		d.errorAt("schedule.min_new", "applies only to a job of kind pipeline")
+		d.errorAt("schedule.min_new", "applies only to a job of kind pipeline%s", spec.pipelineAdvice())
 	}
 	switch wait := s.maxWait(); {
 	case wait == Window{}:

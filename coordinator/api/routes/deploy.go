@@ -160,7 +160,7 @@ func checkDeploySettings(spec jobfile.DeploySpec, level int) error {
 func findDeployable(v *state.View, model string, n int) (*wire.ModelVersion, []byte, error) {
 	m, ok := v.Model(nil, model)
 	if !ok {
-		return nil, nil, notFound("model", model)
+		return nil, nil, modelNotFound(v, model)
 	}
 	for _, deployed := range []int{m.Staging, m.Production} {
 		if n == 0 {

@@ -55,7 +55,7 @@ func (a *api) getModel(r *http.Request, v *state.View, on *state.Watch) (wire.Mo
 	name := r.PathValue("model")
 	m, ok := v.Model(on, name)
 	if !ok {
-		return wire.ModelView{}, notFound("model", name)
+		return wire.ModelView{}, modelNotFound(v, name)
 	}
 	view := wire.ModelView{Model: *withDeletedVersions(v, on, *m), List: []wire.ModelVersion{}}
 	for _, version := range v.Versions(on, name) {
@@ -76,7 +76,7 @@ func (a *api) getVersion(r *http.Request, v *state.View, on *state.Watch) (wire.
 // findVersion returns a version with its evaluation. name is a number, a stage or an alias.
 func findVersion(v *state.View, on *state.Watch, model, name string) (view wire.VersionView, err error) {
 	if _, ok := v.Model(on, model); !ok {
-		return view, notFound("model", model)
+		return view, modelNotFound(v, model)
 	}
 	version, ok := v.VersionNamed(on, model, name)
 	if !ok {
@@ -122,7 +122,7 @@ func (a *api) getHistory(r *http.Request, v *state.View, on *state.Watch) (wire.
 		at = t.UnixMilli()
 	}
 	if _, ok := v.Model(on, name); !ok {
-		return wire.HistoryReply{}, notFound("model", name)
+		return wire.HistoryReply{}, modelNotFound(v, name)
 	}
 	reply := wire.HistoryReply{Model: name, At: at, Changes: []wire.ModelChange{}}
 	for _, c := range v.History(on, name) {

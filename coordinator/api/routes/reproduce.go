@@ -62,7 +62,7 @@ func erasedVersionError(v *wire.ModelVersion) error {
 // findVersionAndJob returns a version and the job that created it.
 func findVersionAndJob(view *state.View, model string, n int) (*wire.ModelVersion, *wire.Job, error) {
 	if _, ok := view.Model(nil, model); !ok {
-		return nil, nil, notFound("model", model)
+		return nil, nil, modelNotFound(view, model)
 	}
 	v, ok := view.Version(nil, model, n)
 	if !ok {

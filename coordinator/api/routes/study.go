@@ -41,7 +41,8 @@ func (a *api) getStudy(r *http.Request, v *state.View, on *state.Watch) (wire.St
 	}
 	s, ok := v.StudyOf(on, j.ID)
 	if !ok {
-		return wire.StudyView{}, &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("job %s is not a hyperparameter search: its job file has no tune section with trials", j.ID)}
+		advice := pipelineLineAdvice(j, "tune: {trials: 6, space: {train.lr: {low: 0.002, high: 0.03, log: true}}}")
+		return wire.StudyView{}, &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("job %s is not a hyperparameter search%s", j.ID, advice)}
 	}
 	return state.StudyView(v, on, s, true), nil
 }

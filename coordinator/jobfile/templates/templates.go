@@ -1,31 +1,21 @@
 // Package templates holds the job files that "cohort job init" prints.
 package templates
 
-// Job is the template for a training job.
-const Job = `name: assist2009
-kind: train                            # to also tune, register and deploy, see "cohort job init pipeline"
+// Job is the template for a first job: a short pipeline that registers its model.
+const Job = `# Trains, evaluates and registers a model. Uncomment a line to add a step; "cohort docs jobs" lists every key.
+name: first
+kind: pipeline
 data:
-  events: assist2009_events.csv.gz     # a CSV file, optionally gzipped, or dataset:ID from "cohort data list"
+  events: events.csv                   # your log, or a sample from "cohort data simulate events.csv"
   columns: {student: user_id, item: problem_id, skill: skill_id, correct: correct, time: order_id}
-  # if the log has skills but no items, set item: ""
-  # correct: {column: Outcome, right: CORRECT, wrong: INCORRECT, drop: [STUDY]}
-  multi_skill: combine                 # combine | repeat | first
-  window: 200                          # maximum answers per sequence
-  shards: 16                           # number of shards; does not affect the trained weights
 # mask: {key: env:MASK_KEY}            # secret that masks student IDs; the default key is public
-split: {test: 0.2, valid: 0.2, seed: 1}   # fractions of the students; or use a fold file:
-# split: {file: assist2009_split.csv.gz, column: akt_test_fold, test: 1, valid: 2}
-model: {kind: rekt, hidden: 32, dropout: 0.3}   # or the classic model: {kind: dkt, hidden: 200, dropout: 0.1}
-train:
-  workers: 2
-  # epochs: 6                          # default: chosen by validation loss; for dkt, up to 200 with early stopping (patience: 10)
-  optimizer: adam                      # adam | adamw
-  schedule: falling                    # learning rate schedule: falling (decays to 0) | constant | cosine
-  # batch: 32                          # batch size in sequences; if batch and lr are omitted, the dataset size determines both
-  # lr: 0.01
-  clip: 0                              # gradient clipping: the maximum gradient norm; 0 disables it
-  seed: 42
-  precision: fp32
+model: {kind: rekt}
+# cross_validate: {folds: 5}
+# tune: {trials: 6, space: {train.lr: {low: 0.002, high: 0.03, log: true}}}
+register:
+  model: first                         # the name for "cohort model show" and "cohort model export"
+  # promote: true                      # move the model to production if it passes the gates
+# deploy: {replicas: 1}                # serve the promoted model
 `
 
 // Pipeline is the template for a pipeline.
@@ -35,7 +25,7 @@ kind: pipeline
 # course: algebra                      # keeps the answers recorded for this model separate from those of other courses
 # schedule: {cron: "0 3 * * 1", zone: Europe/Berlin, catchup: last, overlap: skip, finish_by: 6h, min_new: 0.05, max_wait: 7d}
 #                                      a scheduled run waits for 5 % new answers before it trains, but at most for 7 days
-source:                                # or read a file with data.events, as in a training job
+source:                                # or read a file with data.events
   kind: postgres                       # postgres | kafka | lake | attempts (answers recorded through /v1/students)
   postgres: {url: "env:ATTEMPTS_URL", table: public.attempts, key: id}
   # kafka: {brokers: ["broker:9092"], topics: [user.attempts], tls: {enabled: true},
