@@ -45,7 +45,7 @@ func (p *program) printJobForFile(c *cli.Context, template string) error {
 	}
 	data = strings.ReplaceAll(data, "\n    ", "\n  ") + "  # to report accuracy for each group of students, add to columns: groups: [school, grade]\n"
 	text := replaceSection(template, "name", "name: "+strconv.Quote(spec.Name)+"\n")
-	text = strings.Replace(text, "  model: first ", "  model: "+strconv.Quote(spec.Name)+" ", 1)
+	text = strings.Replace(text, "\n  model: first", "\n  model: "+strconv.Quote(spec.Name), 1)
 	text = replaceSection(replaceSection(text, "source", ""), "data", data)
 	if template == templates.Pipeline {
 		text = strings.NewReplacer(

@@ -11,7 +11,7 @@ func (s Spec) modelKindWarnings() []string {
 	if !s.trainsModel() || s.Model.Kind != "" {
 		return nil
 	}
-	return []string{`model.kind is not set, so the job trains dkt, which is usually much less accurate than rekt: ` +
+	return []string{`model.kind is not set and defaults to dkt, which is usually much less accurate than rekt: ` +
 		`set "model: {kind: rekt}", or "model: {kind: dkt}" to keep this model`}
 }
 

@@ -41,7 +41,7 @@ func checkDKT(report Report, s *ModelSpec) {
 	case s.Engine == "graph" && len(s.Inputs) > 0:
 		report("model.inputs", "requires engine: kernels; the graph engine uses only skill and correctness")
 	case s.Engine != "graph" && (s.Cell == "gru" || s.Cell == "rnn"):
-		report("model.cell", "%s is not supported by the kernels engine: set engine: graph, which is slower and produces slightly different weights", s.Cell)
+		report("model.cell", "%s is not supported by the kernels engine: set engine: graph, which is much slower and produces slightly different weights", s.Cell)
 	}
 	if s.Embed != Direct {
 		report.between("model.embed", float64(s.Embed), 1, 4096)

@@ -103,6 +103,7 @@ type DataSpec struct {
 // Without a key, cohort uses a fixed key that is not secret, and prints a warning.
 type MaskSpec struct {
 	// Key is a secret reference to the key that masks student IDs: `env:NAME`, `file:PATH` or `vault:PATH#FIELD`.
+	// Without it, a job of kind `score` that reads a file or the attempts uses the key of its model's training job.
 	Key string `yaml:"key" json:"key,omitempty"`
 }
 
@@ -150,8 +151,9 @@ type ModelSpec struct {
 
 	// Cell is the recurrent cell (`dkt` only): `lstm`, `gru` or `rnn`. Both `gru` and `rnn` require `engine: graph`.
 	Cell string `yaml:"cell" json:"cell"`
-	// Engine is the implementation (`dkt` only). `kernels` is fast. `graph` is slower, and its weights have a different
-	// hash. Default: `kernels`.
+	// Engine is the implementation (`dkt` only). `kernels` is fast. `graph` is for experiments with other cells. Its
+	// gradients take about 165 times the CPU time, and its weights have a different hash; see `cohort docs rekt`.
+	// Default: `kernels`.
 	Engine string `yaml:"engine,omitempty" json:"engine,omitempty"`
 	// Embed is the embedding size (`dkt` only). For a very large number of skills, use the value `direct`, which omits the
 	// embedding layer.

@@ -37,6 +37,11 @@ class ScoreTest(unittest.TestCase):
             settings={**QUICK, "mask": {"key": cls.key}}, progress=False,
         )  # fmt: skip
 
+    def test_client_masks_with_the_models_key(self) -> None:
+        table = pd.DataFrame({"student": ["ida"], "skill": [self.answers["what"].iloc[0]], "correct": [1], "time": [1]})
+        scores = self.model.client.score("scored", table, progress=False)
+        self.assertEqual(set(scores["student"]), set(cohort.mask_ids(["ida"], self.key)))
+
     def assert_scores_equal_predictions(self, model: cohort.Model, table: Table, key: str | None) -> pd.DataFrame:
         """Check the parsing rules of predict() against a scoring job, which reads the table with the importer."""
         scores, p = model.score(table, at=AT, progress=False), model.predict(table, at=AT)

@@ -13,7 +13,7 @@ model: {kind: rekt}
 # cross_validate: {folds: 5}
 # tune: {trials: 6, space: {train.lr: {low: 0.002, high: 0.03, log: true}}}
 register:
-  model: first                         # the name for "cohort model show" and "cohort model export"
+  model: first
   # promote: true                      # move the model to production if it passes the gates
 # deploy: {replicas: 1}                # serve the promoted model
 `

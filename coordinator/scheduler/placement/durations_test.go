@@ -34,7 +34,7 @@ func TestExpand_AcceptsDaysInEveryDurationAfterTheUpgrade(t *testing.T) {
 		}
 		return err
 	}
-	overrides := []string{"source.from=run-VALUE", "stages=[{name: a, kind: noop, timeout: VALUE}]"}
+	overrides := []string{"source.from=run-VALUE", "stages=[{name: a, kind: exec, exec: {command: [ls]}, timeout: VALUE}]"}
 	for _, key := range listKeys("", reflect.TypeFor[jobfile.Spec]()) {
 		overrides = append(overrides, key+"=VALUE")
 	}

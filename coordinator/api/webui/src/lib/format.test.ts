@@ -25,6 +25,7 @@ test('a duration has its two largest units', () => {
 
 test('a duration of a job file is read', () => {
   expect(['1h30m0s', '1.5s', '200ms', ''].map(parseDuration)).toEqual([5_400_000, 1_500, 200, 0])
+  expect(parseDuration('1d12h')).toBe(parseDuration('36h'))
 })
 
 test('moments are told from now on', () => {

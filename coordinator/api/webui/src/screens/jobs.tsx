@@ -72,7 +72,10 @@ export function Jobs({ route: { query } }: { route: Route }) {
 
 export function NoJobYet() {
   return (
-    <Hint title="No jobs yet" command="cohort job init > train.yaml && cohort job run train.yaml">
+    <Hint
+      title="No jobs yet"
+      command="cohort job init --from log.csv > train.yaml && cohort job run train.yaml"
+    >
       This command creates a commented job file and runs it.
     </Hint>
   )
