@@ -49,6 +49,7 @@ func (p *program) printJobForFile(c *cli.Context, template string) error {
 		template = strings.Replace(template, "\nschedule:", "\n# schedule:", 1) // an upload gets no new answers
 	}
 	text := replaceSection(template, "name", "name: "+strconv.Quote(spec.Name)+"\n")
+	text = strings.Replace(text, "\n  model: first", "\n  model: "+strconv.Quote(spec.Name), 1)
 	text = replaceSection(replaceSection(text, "source", ""), "data", data)
 	if template == templates.Pipeline {
 		text = strings.NewReplacer(

@@ -103,6 +103,7 @@ type DataSpec struct {
 // Without a key, cohort uses a fixed key that is not secret, and prints a warning.
 type MaskSpec struct {
 	// Key is a secret reference to the key that masks student IDs: `env:NAME`, `file:PATH` or `vault:PATH#FIELD`.
+	// Without it, a job of kind `score` that reads a file or the attempts uses the key of its model's training job.
 	Key string `yaml:"key" json:"key,omitempty"`
 }
 
@@ -144,14 +145,15 @@ type SplitSpec struct {
 
 // ModelSpec selects the model and its architecture. Some keys apply to only one kind of model.
 type ModelSpec struct {
-	// Kind is the kind of model: `rekt` (recommended, with or without items) or `dkt`. See `cohort docs rekt`. Default:
-	// `dkt`.
+	// Kind is the kind of model: `rekt` (recommended, with or without items) or `dkt`. See `cohort docs rekt`. A job
+	// without this key gets a warning. Default: `dkt`.
 	Kind string `yaml:"kind,omitempty" json:"kind,omitempty"`
 
 	// Cell is the recurrent cell (`dkt` only): `lstm`, `gru` or `rnn`. Both `gru` and `rnn` require `engine: graph`.
 	Cell string `yaml:"cell" json:"cell"`
-	// Engine is the implementation (`dkt` only). `kernels` is fast. `graph` is slower, and its weights have a different
-	// hash. Default: `kernels`.
+	// Engine is the implementation (`dkt` only). `kernels` is fast. `graph` is for experiments with other cells. Its
+	// gradients take about 165 times the CPU time, and its weights have a different hash; see `cohort docs rekt`.
+	// Default: `kernels`.
 	Engine string `yaml:"engine,omitempty" json:"engine,omitempty"`
 	// Embed is the embedding size (`dkt` only). For a very large number of skills, use the value `direct`, which omits the
 	// embedding layer.
@@ -200,7 +202,8 @@ type TrainSpec struct {
 	// WeightDecay is the weight decay (regularization) of the `adamw` optimizer.
 	WeightDecay float64 `yaml:"weight_decay" json:"weight_decay"`
 	// Schedule is the learning rate schedule: `constant`, `cosine` or `falling`. With `falling`, the default for `rekt`,
-	// the rate decays to 0 over all epochs.
+	// the rate decays to 0 over all epochs. With the other two, the defaults of `rekt` become `lr: 0.002`, `batch: 64`,
+	// `epochs: 200` and `patience: 10`; see `cohort docs tuning`.
 	Schedule string `yaml:"schedule,omitempty" json:"schedule"`
 	// MinLR is the learning rate at the end of each cycle of the `cosine` schedule.
 	MinLR float64 `yaml:"min_lr" json:"min_lr"`

@@ -336,6 +336,8 @@ const (
 	CheckedFreshness = 25
 	// CurrentDatasets records each model's current dataset, from which all its versions read students' histories.
 	CurrentDatasets = 25
+	// DayDurations accepts days in every duration of job files, deployments and stored alert settings.
+	DayDurations = 25
 	// FeaturePipelines adds pipelines that end with the feature tables, and lets a training pipeline omit these tables.
 	FeaturePipelines = 25
 	// MappedDetails adds data.columns.first_try and data.columns.options.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"cohort/coordinator/experiments/datasplit"
 	"cohort/coordinator/jobfile"
@@ -12,6 +11,7 @@ import (
 	"cohort/dataplane"
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/duration"
 	"cohort/dkt/feature"
 	"cohort/dkt/sequence"
 	"cohort/worker/task"
@@ -124,7 +124,7 @@ func settingsFrom(spec jobfile.FeaturesSpec) (feature.Settings, error) {
 		settings.Recent = feature.DefaultRecent
 	}
 	if spec.Gap != "" {
-		gap, err := time.ParseDuration(spec.Gap)
+		gap, err := duration.Parse(spec.Gap)
 		if err != nil {
 			return settings, inputf("features.gap is %q; expected a duration such as 30m", spec.Gap)
 		}
