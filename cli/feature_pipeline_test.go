@@ -65,5 +65,5 @@ func TestJobInit_WritesFeaturePipelineForLog(t *testing.T) {
 	text += "stages: [{name: train, kind: exec, exec: {command: [cp, a, b], inputs: [{name: a, from: features/features}], outputs: [b]}}]\n"
 	key := "mask.key=file:" + write(t, "key", strings.Repeat("secret", 8))
 	wantOutput(t, cohort(t, "", nil, "job", "run", write(t, "job.yaml", text), "--set", key, "--addr", url), 0, "features of 6 students")
-	wantOutput(t, cohort(t, "", nil, "job", "status", "term-features", "--addr", url), 0, "train", "cohort feature show")
+	wantOutput(t, cohort(t, "", nil, "job", "status", "term-features", "--addr", url), 0, "train", "cohort feature export")
 }

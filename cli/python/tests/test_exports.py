@@ -107,7 +107,7 @@ class ExportTest(unittest.TestCase):
         want = (shown["counts"]["answers"], shown["counts"]["right"], shown["students"], shown["events"])
         for file in ("a.parquet", "a.csv"):
             counts = "count(*), sum(correct), count(DISTINCT student), sum(json_array_length(skills))"
-            self.assertEqual(duckdb.sql(f"SELECT {counts} FROM '{self.directory / file}'").fetchone(), want, file)
+            self.assertEqual(duckdb.sql(f"SELECT {counts} FROM '{self.directory / file}'").fetchall(), [want], file)
 
         for table, recomputed in recompute_features(answers).items():
             self.run_code(f"cohort feature export {job} --table {table} --to f.parquet")
@@ -151,7 +151,9 @@ class ExportTest(unittest.TestCase):
     def read_test_aucs(self) -> dict[str, float]:
         """Return the test AUC of each MLflow run, by its name."""
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        with opener.open(f"http://{self.addr}/api/2.0/mlflow/runs/search?experiment_ids=0") as response:
+        url = f"http://{self.addr}/api/2.0/mlflow/runs/search"
+        search = urllib.request.Request(url, b'{"experiment_ids": ["0"]}', {"Content-Type": "application/json"})
+        with opener.open(search) as response:
             runs = json.load(response)["runs"]
         return {r["info"]["run_name"]: m["value"] for r in runs for m in r["data"]["metrics"] if m["key"] == "test_auc"}
 
