@@ -9,8 +9,8 @@ import (
 // ScanAnswers calls visit with each answer of the dataset, student by student and in canonical order. As in
 // MergedAnswers, an answer consists of its first event and its distinct skills. Both are valid until visit returns.
 func (m *Manifest) ScanAnswers(ctx context.Context, b Blobs, visit func(first *dataplane.Event, skills []string) error) error {
-	s := answerScanner{visit: visit}
 	for k := range m.Parts {
+		s := answerScanner{visit: visit} // a reused buffer's old strings would keep the pages of earlier parts in memory
 		if err := m.readPart(ctx, b, k, s.addBatch); err != nil {
 			return err
 		}

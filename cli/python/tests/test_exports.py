@@ -76,7 +76,7 @@ class ExportTest(unittest.TestCase):
             "HOME": str(self.directory),
             "PYTHONPATH": str(Path(cohort.__file__).parents[1]),
         }
-        command = "exec cohort dev --http 127.0.0.1:0 --output json --temporary --until-eof --exec python3 --quiet"
+        command = "exec cohort dev --http 127.0.0.1:0 -o json --temporary --until-eof --exec python3 --log error -q"
         cluster = self.enterContext(
             subprocess.Popen(["sh", "-c", command], env=self.env, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         )
@@ -107,12 +107,12 @@ class ExportTest(unittest.TestCase):
         want = (shown["counts"]["answers"], shown["counts"]["right"], shown["students"], shown["events"])
         for file in ("a.parquet", "a.csv"):
             counts = "count(*), sum(correct), count(DISTINCT student), sum(json_array_length(skills))"
-            self.assertEqual(duckdb.sql(f"SELECT {counts} FROM '{self.directory / file}'").fetchall(), [want], file)
+            self.assertEqual(duckdb.execute(f"SELECT {counts} FROM '{self.directory / file}'").fetchall(), [want], file)
 
         for table, recomputed in recompute_features(answers).items():
             self.run_code(f"cohort feature export {job} --table {table} --to f.parquet")
             stored = pd.read_parquet(self.directory / "f.parquet")
-            self.assertEqual(len(duckdb.sql(f"FROM '{self.directory}/f.parquet'").df()), len(recomputed))
+            self.assertEqual(len(duckdb.execute(f"FROM '{self.directory}/f.parquet'").df()), len(recomputed))
             downloaded = self.client.features(job, table)
             assert_frame_equal(downloaded.astype(stored.dtypes.to_dict()), stored, check_exact=True)
             stored = stored.set_index(recomputed.index.names).sort_index()

@@ -66,12 +66,7 @@ def _read_export(text: bytes, names: set[str], types: Mapping[str, object], time
     """Parse a CSV export. The columns in names are read as strings, with the formula escaping removed."""
     dtype = {**dict.fromkeys(names, str), **types}
     frame: DataFrame = import_pandas().read_csv(
-        io.BytesIO(text),
-        dtype=dtype,
-        keep_default_na=False,
-        na_values=[""],
-        parse_dates=times,
-        float_precision="round_trip",
+        io.BytesIO(text), dtype=dtype, keep_default_na=False, na_values=[""], parse_dates=times
     )
     for name in names & set(frame.columns):  # a cluster of an earlier release sends fewer columns
         frame[name] = frame[name].replace(_ESCAPED_FORMULA, r"\1", regex=True)
