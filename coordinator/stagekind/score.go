@@ -17,7 +17,7 @@ const (
 
 var (
 	_ = defineKind(Score, Definition{
-		Levels:  []int{featurelevel.BatchScores, featurelevel.MasteryEvidence, featurelevel.UnmetTargets, featurelevel.StudentProgress},
+		Levels:  []int{featurelevel.BatchScores, featurelevel.MasteryEvidence, featurelevel.UnmetTargets, featurelevel.StudentProgress, featurelevel.LastingProgress},
 		Inputs:  contents{"dataset": ContentDataset, "manifest": ContentGeneral, "weights": ContentLearned},
 		Outputs: scoreParts(),
 	})

@@ -8,20 +8,19 @@ type StudentProgress struct {
 	Skills map[string]SkillProgress `json:"skills"` // the skills that the student has practised
 	// Struggle is set if most of the student's latest answers are wrong, on several skills.
 	Struggle *Struggle `json:"struggle,omitempty"`
-	// Timeless is true if the model ignores the times of answers. No skill then becomes due for review, and predictions
-	// do not depend on the date.
+	// Timeless is true if the model ignores the times of answers. Predictions then do not depend on the date.
 	Timeless bool `json:"timeless,omitempty"`
 }
 
 // SkillProgress summarises a student's answers on one skill.
 type SkillProgress struct {
 	// Done is true if the student can move on from the skill. It depends only on the student's answers, never on a model,
-	// and only wrong answers withdraw it.
+	// and no later answer withdraws it.
 	Done bool `json:"done"`
 	// Known is the probability that the student knows the skill. It depends only on the answers and the time.
 	Known float64 `json:"known"`
-	// Status is "stuck", "due for review", "learning" or "learned". If the model reports no mastery, a skill is learned
-	// when its P(correct) is at least 0.8 and the recent answers are unlikely to be guesses.
+	// Status is the first that applies of "stuck", "due for review" (the skill is in reviews), "learned" and "learning". If the model
+	// reports no mastery, a done skill is learned when its P(correct) is at least 0.8 and the recent answers are unlikely to be guesses.
 	Status  string `json:"status"`
 	Answers int    `json:"answers"`
 	Correct int    `json:"correct"`

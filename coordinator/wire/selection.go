@@ -7,7 +7,7 @@ import (
 
 // Selection limits a response about a student to some skills and fields. The zero value selects everything.
 type Selection struct {
-	// Skills limits the response fields p, mastery and beyond_data_skills to these skills, and the recommended next
+	// Skills limits the response fields p, mastery, progress, reviews and beyond_data_skills to these skills, and the recommended next
 	// skill is chosen among them. Empty means all skills. A NextRequest lists its skills in its body instead.
 	Skills []string
 	// Fields lists the optional fields that the response has. Nil means all of them; an empty list means none.
@@ -20,6 +20,7 @@ const (
 	FieldNext    = "next"
 	FieldMastery = "mastery"
 	FieldHistory = "history" // only in a StudentView
+	FieldReviews = "reviews" // only in a StudentView or StudentStanding, and not by default
 
 	FieldBlocked = "blocked" // only in a NextReply
 	FieldUnknown = "unknown" // only in a NextReply

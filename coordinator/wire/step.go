@@ -37,7 +37,7 @@ type StepRequest struct {
 	Uncorrected bool `json:"uncorrected,omitempty"`
 	// AlsoUncorrected requests StepReply.BeforeUncorrected and StepReply.MasteredBefore in addition to the usual fields.
 	AlsoUncorrected bool `json:"also_uncorrected,omitempty"`
-	// Unfinished lists practised skills that are not done, and so must not be reported as learned or due for review. See
+	// Unfinished lists practised skills that are not done or are in doubt after errors, and so must not be reported as learned or due for review. See
 	// ModelManifest.ConfirmsProgress.
 	Unfinished []string `json:"unfinished,omitempty"`
 }

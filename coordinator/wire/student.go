@@ -46,7 +46,7 @@ type StudentView struct {
 	Stuck []string `json:"stuck,omitempty"`
 	// Progress is present if the request has the parameter progress=true.
 	Progress *StudentProgress `json:"progress,omitempty"`
-	// Reviews lists the done skills that the student may have forgotten, the most urgent first. It needs progress=true.
+	// Reviews lists the skills that are due for review, the most urgent first. It needs progress=true or fields=reviews.
 	Reviews []string `json:"reviews,omitempty"`
 
 	Warning string `json:"warning,omitempty"` // why the student's history may be incomplete

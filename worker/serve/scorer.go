@@ -19,6 +19,7 @@ type Scorer struct {
 	model        *servedModel
 	corrections  model.Corrections
 	withProgress bool
+	keepsDone    bool // false while workers of the previous release may score other parts of the job
 	// Manifest describes the model version that the Scorer uses.
 	Manifest wire.ModelManifest
 	// Extraction describes the scored dataset. Progress needs it for the dates of attempts that follow an undated file.
@@ -37,7 +38,11 @@ func OpenScorer(ctx context.Context, c Config, version wire.ServeSettings) (*Sco
 	if err != nil {
 		return nil, err
 	}
-	return &Scorer{model: m, Manifest: manifest, withProgress: c.Stage.CodeLevel() >= featurelevel.StudentProgress}, nil
+	level := c.Stage.CodeLevel()
+	return &Scorer{
+		model: m, Manifest: manifest,
+		withProgress: level >= featurelevel.StudentProgress, keepsDone: level >= featurelevel.LastingProgress,
+	}, nil
 }
 
 // Close stops the scorer's goroutines.

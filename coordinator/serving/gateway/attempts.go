@@ -19,11 +19,7 @@ func (g *Gateway) recordAttempts(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	selected, err := parseSelection(r, stateFields()...)
-	if err != nil {
-		return err
-	}
-	withProgress, err := wantsProgress(r, selected)
+	selected, err := parseStateSelection(r)
 	if err != nil {
 		return err
 	}
@@ -35,7 +31,7 @@ func (g *Gateway) recordAttempts(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return g.respondToAttempts(w, r, recorded, submitted, selected, withProgress)
+	return g.respondToAttempts(w, r, recorded, submitted, selected)
 }
 
 // correctAttempt handles PUT /v1/students/{student}/attempts/{id} on the leader. The attempt replaces the recorded
@@ -45,11 +41,7 @@ func (g *Gateway) correctAttempt(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	selected, err := parseSelection(r, stateFields()...)
-	if err != nil {
-		return err
-	}
-	withProgress, err := wantsProgress(r, selected)
+	selected, err := parseStateSelection(r)
 	if err != nil {
 		return err
 	}
@@ -61,13 +53,13 @@ func (g *Gateway) correctAttempt(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return g.respondToAttempts(w, r, recorded, []wire.Attempt{a}, selected, withProgress)
+	return g.respondToAttempts(w, r, recorded, []wire.Attempt{a}, selected)
 }
 
 // respondToAttempts writes the response to a request whose attempts have been committed. The status is 200 with a
 // prediction, or 202 with the reason why there is none.
 func (g *Gateway) respondToAttempts(
-	w http.ResponseWriter, r *http.Request, recorded *attempts.Recorded, submitted []wire.Attempt, selected selection, withProgress bool,
+	w http.ResponseWriter, r *http.Request, recorded *attempts.Recorded, submitted []wire.Attempt, selected selection,
 ) (err error) {
 	if recorded.NamesSender {
 		service.NoteCommitted(r.Context())
@@ -96,12 +88,10 @@ func (g *Gateway) respondToAttempts(
 		reply.Warning = response.timeline.warning
 	}
 	reply.Stuck = selected.stuckSkills(response)
-	if withProgress && response.student != nil {
-		reply.Progress, err = response.progress()
-		if err != nil {
-			return err
-		}
+	if err := selected.addProgress(response); err != nil {
+		return err
 	}
+	reply.Progress = response.progress
 
 	g.markDegraded(w)
 	if reply.Model != nil {

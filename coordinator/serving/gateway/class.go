@@ -31,11 +31,7 @@ func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	selected, err := parseSelection(r, stateFields()...)
-	if err != nil {
-		return err
-	}
-	withProgress, err := wantsProgress(r, selected)
+	selected, err := parseStateSelection(r, wire.FieldReviews)
 	if err != nil {
 		return err
 	}
@@ -52,7 +48,7 @@ func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
 	group.SetLimit(classRequests)
 	for k, student := range class.Students {
 		group.Go(func() (err error) {
-			reply.Students[k], err = g.encodeStanding(ctx, r, student, at, selected, withProgress)
+			reply.Students[k], err = g.encodeStanding(ctx, r, student, at, selected)
 			return err
 		})
 	}
@@ -65,7 +61,7 @@ func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
 
 // encodeStanding returns one student's wire.StudentStanding as JSON. If no model responds, the standing gives the reason.
 func (g *Gateway) encodeStanding(
-	ctx context.Context, r *http.Request, student string, at time.Time, selected selection, withProgress bool,
+	ctx context.Context, r *http.Request, student string, at time.Time, selected selection,
 ) ([]byte, error) {
 	history, err := g.historyOf(ctx, g.resolveModel(r), student)
 	if err != nil {
@@ -92,13 +88,11 @@ func (g *Gateway) encodeStanding(
 	standing.Beyond = response.Beyond
 	standing.BeyondSkills = response.BeyondSkills
 	standing.Stuck = selected.stuckSkills(response)
-	if withProgress {
-		standing.Reviews = response.student.Reviews(response.now)
-		standing.Progress, err = response.progress()
-		if err != nil {
-			return nil, err
-		}
+	if err := selected.addProgress(response); err != nil {
+		return nil, err
 	}
+	standing.Progress = response.progress
+	standing.Reviews = selected.dueSkills(response)
 	return response.marshalWith(standing)
 }
 

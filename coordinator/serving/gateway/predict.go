@@ -73,9 +73,10 @@ type modelResponse struct {
 	timeline *timeline // the student's answers as the version sees them
 	from     uint64    // timeline position of the first answer that the response covers
 
-	student *advice.Student // nil unless stepQuery.needsStudent was set
-	now     int64           // time of the questions in Unix milliseconds; 0 means just after the last answer
-	next    *wire.Advice    // nil if no skill is recommended
+	student  *advice.Student       // nil unless stepQuery.needsStudent was set
+	now      int64                 // time of the questions in Unix milliseconds; 0 means just after the last answer
+	next     *wire.Advice          // nil if no skill is recommended
+	progress *wire.StudentProgress // see selection.addProgress
 }
 
 // stepQuery specifies what a replica should predict after a student's answers, in addition to P(correct) for each

@@ -2,13 +2,14 @@ package gateway
 
 import (
 	"net/http"
+	"slices"
 	"strconv"
 
 	"cohort/coordinator/wire"
 )
 
 // wantsProgress reads the query parameter progress. Progress is optional, because it doubles the size of a response.
-func wantsProgress(r *http.Request, selected selection) (bool, error) {
+func wantsProgress(r *http.Request) (bool, error) {
 	text := r.URL.Query().Get("progress")
 	if text == "" {
 		return false, nil
@@ -17,23 +18,36 @@ func wantsProgress(r *http.Request, selected selection) (bool, error) {
 	if err != nil {
 		return false, invalidRequest(`parameter "progress" is %.40q, but must be true or false`, text)
 	}
-	if wanted && (selected.Fields != nil || len(selected.Skills) > 0) {
-		return false, invalidRequest(`parameter "progress" needs the whole knowledge state: remove "skill" and "fields"`)
-	}
 	return wanted, nil
 }
 
-// progress summarises the student's practised skills. The request must have selected all skills and fields.
-func (a *modelResponse) progress() (*wire.StudentProgress, error) {
-	predictions, err := a.predictions()
-	if err != nil {
-		return nil, err
+// addProgress sets r.progress, if it is selected and not set yet. r must still have the predictions for all skills.
+func (s selection) addProgress(r *modelResponse) error {
+	if !s.progress || r.student == nil || r.progress != nil {
+		return nil
 	}
-	p, err := decodeBySkill[float64](a.P)
+	predictions, err := r.predictions()
 	if err != nil {
-		return nil, err
+		return err
 	}
-	result := a.student.Summarise(predictions, p, a.now)
-	result.Timeless = a.Timeless
-	return result, nil
+	p, err := decodeBySkill[float64](r.P)
+	if err != nil {
+		return err
+	}
+	r.progress = r.student.Summarise(s.Skills, predictions, p, r.now)
+	r.progress.Timeless = r.Timeless
+	return nil
+}
+
+// hasReviews reports whether the field reviews is selected. Unlike the other fields, it is not selected by default.
+func (s selection) hasReviews() bool {
+	return s.progress || slices.Contains(s.Fields, wire.FieldReviews)
+}
+
+// dueSkills returns the field reviews.
+func (s selection) dueSkills(r *modelResponse) []string {
+	if !s.hasReviews() || r.student == nil {
+		return nil
+	}
+	return r.student.Reviews(s.Skills, r.now)
 }

@@ -40,7 +40,7 @@ func TestProgress_MatchesBetweenStudentAndClassResponses(t *testing.T) {
 	if got := readAs[wire.StudentView](t, o, "/v1/students/ann").Progress; got != nil {
 		t.Errorf("without the parameter: got %+v, want no progress", got)
 	}
-	for _, query := range []string{"progress=maybe", "progress=true&fields=p", "progress=true&skill=s1"} {
+	for _, query := range []string{"progress=maybe", "fields=progress"} {
 		if status, text, _ := o.send("/v1/students/standing?"+query, `{"students":["ann"]}`); status != http.StatusBadRequest {
 			t.Errorf("%s: got %d %s, want 400", query, status, text)
 		}
@@ -59,15 +59,50 @@ func TestProgress_RequiresEvidenceIfModelReportsNoMastery(t *testing.T) {
 		{"1111", 0.7, "", wire.StatusLearning},
 		{"011", 0.9, "", wire.StatusLearning},
 		{"00100", 0.9, "", wire.StatusLearning},
-		{"1111", 0.9, wire.StatusDue, wire.StatusDue},
+		{"1111", 0.9, wire.StatusDue, wire.StatusLearned},
+		{"111100", 0.9, wire.StatusLearned, wire.StatusDue},
 	} {
 		model := advice.Predictions{ConfirmsProgress: true}
 		if c.reported != "" {
 			model.Masteries = map[string]wire.Mastery{"a": {Status: c.reported}}
 		}
-		summary := studentWith("a="+c.outcomes).Summarise(model, map[string]float64{"a": c.p}, 0)
+		summary := studentWith("a="+c.outcomes).Summarise(nil, model, map[string]float64{"a": c.p}, 0)
 		if got := summary.Skills["a"].Status; got != c.want {
 			t.Errorf("%+v: got %q", c, got)
 		}
+	}
+}
+
+func TestProgress_IsTheSameForEverySelection(t *testing.T) {
+	o := newFakeCluster(t, "")
+	o.deploy(deployed(trafficRoutes(100), []*fake{newFake(t)}))
+	for skill, outcomes := range map[string]string{"s0": "111000", "s1": "11100", "s2": "111111"} {
+		for k, outcome := range outcomes {
+			o.attempt("ann", fmt.Sprint(skill, "-", k), skill, outcome == '1')
+		}
+	}
+	read := func(query string) wire.StudentView { return readAs[wire.StudentView](t, o, "/v1/students/ann?"+query) }
+	whole := read("progress=true").Progress.Skills
+	for query, skills := range map[string][]string{
+		"fields=":                    {"s0", "s1", "s2"},
+		"fields=&skill=s1&skill=new": {"s1"},
+		"fields=next&skill=s2":       {"s2"},
+	} {
+		want := map[string]wire.SkillProgress{}
+		var reviews []string
+		for _, skill := range skills {
+			want[skill] = whole[skill]
+			if skill != "s2" {
+				reviews = append(reviews, skill)
+			}
+		}
+		got := read("progress=true&" + query)
+		diff := cmp.Diff(want, got.Progress.Skills, cmpopts.EquateApprox(0, 1e-3)) + cmp.Diff(reviews, got.Reviews)
+		if diff != "" || got.P != nil || got.Mastery != nil {
+			t.Errorf("%s: got %+v (-want +got):\n%s", query, got, diff)
+		}
+	}
+	if got := read("fields=reviews"); len(got.Reviews) != 2 || got.Progress != nil || read("").Reviews != nil {
+		t.Errorf("got %+v, want only two reviews, and only on request", got)
 	}
 }

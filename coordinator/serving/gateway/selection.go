@@ -13,10 +13,20 @@ import (
 
 // selection is a validated wire.Selection: the skills and response fields that a client asked for. Its skills are
 // distinct and normalized.
-type selection wire.Selection
+type selection struct {
+	wire.Selection
+	progress bool // the query parameter progress
+}
 
-// stateFields returns the optional fields of a knowledge state.
-func stateFields() []string { return []string{wire.FieldP, wire.FieldNext, wire.FieldMastery} }
+// parseStateSelection reads the selection of a request for a knowledge state. more lists the route's own optional fields.
+func parseStateSelection(r *http.Request, more ...string) (selection, error) {
+	s, err := parseSelection(r, append([]string{wire.FieldP, wire.FieldNext, wire.FieldMastery}, more...)...)
+	if err != nil {
+		return s, err
+	}
+	s.progress, err = wantsProgress(r)
+	return s, err
+}
 
 // parseSelection reads the query parameters skill and fields. known lists the optional fields of the response.
 func parseSelection(r *http.Request, known ...string) (s selection, err error) {
@@ -66,9 +76,12 @@ func (s selection) stepQuery() stepQuery {
 		omitP:        hasSkills || !s.has(wire.FieldP),
 		needsNext:    !hasSkills && s.has(wire.FieldNext),
 		masteries:    s.Skills,
-		needsStudent: s.has(wire.FieldNext) || s.has(wire.FieldMastery),
+		needsStudent: s.has(wire.FieldNext) || s.has(wire.FieldMastery) || s.hasReviews(),
 	}
-	if !s.has(wire.FieldMastery) {
+	if s.progress { // the statuses come from the whole state, so that they do not depend on the selection
+		q.omitP = false
+		q.masteries = nil
+	} else if !s.has(wire.FieldMastery) {
 		q.brief = q.omitP && !q.needsNext
 		if !hasSkills {
 			q.masteries = []string{} // no skills; nil would mean all skills
@@ -83,6 +96,9 @@ func (s selection) stepQuery() stepQuery {
 // narrow reduces a replica's response to the selected skills and fields. The request must have used s.stepQuery().
 // ordered says whether the order of the selected skills is the curriculum.
 func (s selection) narrow(r *modelResponse, ordered bool) error {
+	if err := s.addProgress(r); err != nil {
+		return err
+	}
 	if len(s.Skills) > 0 {
 		if err := s.narrowSkills(r, ordered); err != nil {
 			return err

@@ -45,7 +45,7 @@ func selectFrom(v wire.StudentView, s wire.Selection, student *advice.Student) w
 		next.P = v.P[next.Skill]
 		v.Next = next
 	}
-	only := selection(s)
+	only := selection{Selection: s}
 	if !only.has(wire.FieldP) {
 		v.P = nil
 	}

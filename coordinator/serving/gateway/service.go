@@ -84,7 +84,7 @@ func (g *Gateway) studentRoutes() []route.Route {
 			route.Param("zone", "", "Time zone of the `at` date, such as Europe/Berlin. The default is UTC."),
 			progressParam(),
 			skillParam(),
-			route.Param("fields", "", "Comma-separated optional fields to return: `p`, `next`, `mastery`, `history`. The default is all."),
+			route.Param("fields", "", "Comma-separated optional fields to return: `p`, `next`, `mastery`, `history`, `reviews`. The default is all but `reviews`."),
 		).With(route.ReadsStudents | route.Shared | route.Idempotent),
 		route.OnLeader("POST /v1/students/{student}/next", route.Operators|route.App,
 			route.Raw(wire.NextRequest{}, wire.NextReply{}, g.instrument("/v1/students/next", g.chooseNext)),
@@ -100,7 +100,7 @@ func (g *Gateway) studentRoutes() []route.Route {
 			route.Param("zone", "", "Alternative to the `zone` field of the request body."),
 			progressParam(),
 			skillParam(),
-			fieldsParam(),
+			route.Param("fields", "", "Comma-separated optional fields to return: `p`, `next`, `mastery`, `reviews`. The default is all but `reviews`."),
 		).With(route.ReadsStudents | route.Shared | route.Idempotent | route.ReadOnly),
 	}
 }
@@ -123,7 +123,7 @@ func fieldsParam() route.Parameter {
 }
 
 func progressParam() route.Parameter {
-	return route.Param("progress", false, "Also return `progress`: whether each practised skill is done, with its status and answer counts. It excludes `skill` and `fields`.")
+	return route.Param("progress", false, "Also return `progress`: whether each practised skill is done, with its status and answer counts. `skill` limits it to those skills.")
 }
 
 // Score returns the handler of /invocations.

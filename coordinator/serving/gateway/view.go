@@ -47,11 +47,7 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	selected, err := parseSelection(r, append(stateFields(), wire.FieldHistory)...)
-	if err != nil {
-		return err
-	}
-	withProgress, err := wantsProgress(r, selected)
+	selected, err := parseStateSelection(r, wire.FieldHistory, wire.FieldReviews)
 	if err != nil {
 		return err
 	}
@@ -82,13 +78,11 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 	view.MasteredRight = response.MasteredRight
 	view.BeyondSkills = response.BeyondSkills
 	view.Stuck = selected.stuckSkills(response)
-	if withProgress {
-		view.Reviews = response.student.Reviews(response.now)
-		view.Progress, err = response.progress()
-		if err != nil {
-			return err
-		}
+	if err := selected.addProgress(response); err != nil {
+		return err
 	}
+	view.Progress = response.progress
+	view.Reviews = selected.dueSkills(response)
 	return g.writeView(w, &view, response, page)
 }
 

@@ -66,7 +66,7 @@ func TestChoose_SelectsSkillFromAnswerHistory(t *testing.T) {
 		{"a11", "a b c", "a", wire.PurposePractice},
 		{"a111", "a b c", "b", wire.PurposeStart},
 		{"a1110", "a b c", "b", wire.PurposeStart},
-		{"a111111111100 b1", "a b c", "a", wire.PurposePractice},
+		{"a111111111100 b1", "a b c", "a", wire.PurposeRefresh},
 		{"a01010", "a b c", "b", wire.PurposeStart},
 		{"a01010 b1", "a b c", "a", wire.PurposePractice},
 		{"a01010", "a", "a", wire.PurposePractice},
@@ -270,7 +270,7 @@ func TestRecommend_ContinuesANewUnitOnlyWhileItIsCurrent(t *testing.T) {
 func TestReviews_ListsFadedSkillsByUrgency(t *testing.T) {
 	t.Parallel()
 	l := newLearner(sceptical(), "c111 +480h b111 d0 +960h a111")
-	if got := l.student().Reviews(l.Now.UnixMilli()); !slices.Equal(got, []string{"c", "b"}) {
+	if got := l.student().Reviews(nil, l.Now.UnixMilli()); !slices.Equal(got, []string{"c", "b"}) {
 		t.Errorf("got %v, want c and b", got)
 	}
 }

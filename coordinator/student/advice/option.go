@@ -52,6 +52,15 @@ func (o option) isDone() bool { return !o.isNew() && o.progress.IsDone() }
 
 func (o option) isStuck() bool { return !o.isNew() && o.progress.IsStuck() }
 
+// hasLapsed reports whether errors have put a done skill in doubt.
+func (o option) hasLapsed() bool { return o.isDone() && !o.progress.IsSecure() }
+
+// isDueAt reports whether a skill is due for review at a time in Unix milliseconds, because of errors or a pause. A stuck skill
+// needs help instead.
+func (o option) isDueAt(now int64) bool {
+	return o.isDone() && !o.isStuck() && (o.hasLapsed() || o.retentionAt(now) < progress.ReviewBelow)
+}
+
 // isProven reports whether the student has enough answers on the skill, and they are unlikely to be guesses.
 func (o option) isProven() bool {
 	return !o.isNew() && o.opinion.evidence.Answers >= mastery.MinAnswers && o.opinion.evidence.Sufficient()
@@ -69,7 +78,7 @@ func (o option) overtakes(earlier option) bool {
 // that the model had right after the last answer is not forgetting, and so is left out.
 func (o option) retentionAt(now int64) float64 {
 	belief := &o.opinion.belief
-	if !belief.IsDone() {
+	if !belief.IsSecure() || o.hasLapsed() {
 		return o.progress.KnownAt(now)
 	}
 	return belief.KnownAt(now)
@@ -90,13 +99,13 @@ func (s *Student) needsPractice(o option) bool {
 	if !o.isDone() {
 		return true
 	}
-	return !o.opinion.belief.IsDone() && o.opinion.extra < maxExtra && s.answersSince(o) < currentSpan
+	return !o.opinion.belief.IsSecure() && o.opinion.extra < maxExtra && s.answersSince(o) < currentSpan
 }
 
 // canWait reports whether the model already believes in a skill that is not done. The remaining questions then teach more after
 // a break.
 func (s *Student) canWait(o option) bool {
-	return !o.isNew() && !o.isDone() && o.opinion.belief.IsDone() && s.answersSince(o) < waitSpan
+	return !o.isNew() && !o.isDone() && o.opinion.belief.IsSecure() && s.answersSince(o) < waitSpan
 }
 
 func stuckAmong(skills []option) (names []string) {

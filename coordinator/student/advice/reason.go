@@ -83,7 +83,7 @@ func explainPurpose(choice skillChoice, known float64) string {
 	case wire.PurposePrerequisite:
 		text = fmt.Sprintf("The student is stuck on skill %s, so its prerequisite %s is checked", choice.stuckOn, choice.name)
 	case wire.PurposeRefresh:
-		text = fmt.Sprintf("Skill %s needs a review after a pause", choice.name)
+		text = fmt.Sprintf("Skill %s is due for review", choice.name)
 	default:
 		text = fmt.Sprintf("No other skill needs practice now, so skill %s, which was practised longest ago, is reviewed", choice.name)
 	}

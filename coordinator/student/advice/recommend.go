@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"cohort/coordinator/student/progress"
 	"cohort/coordinator/wire"
 )
 
@@ -70,9 +69,11 @@ func (s *Student) recommend(skills []option, now int64) *wire.Advice {
 	return &wire.Advice{Skill: choice.name, Purpose: choice.purpose}
 }
 
-// Reviews returns the done skills that the student may have forgotten, the most urgent first.
-func (s *Student) Reviews(now int64) (names []string) {
-	faded := slices.DeleteFunc(s.practised(), func(o option) bool { return !o.isDone() || o.retentionAt(now) >= progress.ReopenBelow })
+// Reviews returns the skills that are due for review, the most urgent first. Unless only is empty, it limits the skills and
+// gives their spelling.
+func (s *Student) Reviews(only []string, now int64) (names []string) {
+	now = cmp.Or(now, s.record.LastDate())
+	faded := slices.DeleteFunc(s.practisedAmong(only), func(o option) bool { return !o.isDueAt(now) })
 	slices.SortStableFunc(faded, func(a, b option) int { return cmp.Compare(a.retentionAt(now), b.retentionAt(now)) })
 	for _, skill := range faded {
 		names = append(names, skill.name)
@@ -86,4 +87,12 @@ func (s *Student) optionsOf(names []string) []option {
 		skills[k] = s.optionOf(nameOf(name))
 	}
 	return skills
+}
+
+// practisedAmong returns those of the named skills that the student has practised. Without names, it returns all of them.
+func (s *Student) practisedAmong(names []string) []option {
+	if len(names) == 0 {
+		return s.practised()
+	}
+	return slices.DeleteFunc(s.optionsOf(names), option.isNew)
 }

@@ -3,7 +3,6 @@ package advice
 import (
 	"slices"
 
-	"cohort/coordinator/student/progress"
 	"cohort/coordinator/wire"
 )
 
@@ -22,7 +21,7 @@ type skillChoice struct {
 type bestOptions struct {
 	open   option // the first skill that needs practice and is not stuck; if possible, one that cannot wait
 	stuck  option // the stuck skill that was asked longest ago
-	faded  option // the done skill that a pause has taken furthest below progress.ReopenBelow
+	faded  option // the skill that is most urgently due for review
 	oldest option // the done skill that was asked longest ago
 	// stuckFirst is true if a stuck skill precedes open in the curriculum.
 	stuckFirst bool
@@ -93,11 +92,11 @@ func findDoubtful(prerequisites []string, available []option, now int64) (weakes
 
 // bestByPurpose returns the best candidate for each purpose. skills must be in the order of the curriculum.
 func (s *Student) bestByPurpose(skills []option, now int64) (best bestOptions) {
-	lowestRetention := progress.ReopenBelow
+	lowestRetention := 1.0
 	for _, skill := range skills {
 		switch {
-		case !s.needsPractice(skill):
-			if retention := skill.retentionAt(now); retention < lowestRetention {
+		case !s.needsPractice(skill) && !skill.isStuck():
+			if retention := skill.retentionAt(now); retention < lowestRetention && skill.isDueAt(now) {
 				best.faded = skill
 				lowestRetention = retention
 			}

@@ -22,33 +22,36 @@ func (s *Student) Stuck() (names []string) {
 func (s *Student) StuckAmong(names []string) []string { return stuckAmong(s.optionsOf(names)) }
 
 // Summarise returns the student's progress, with the statuses that a model confirms. p has the model's P(correct) by skill.
-// now is as for Recommend.
-func (s *Student) Summarise(model Predictions, p map[string]float64, now int64) *wire.StudentProgress {
+// only is as for Reviews, and now is as for Recommend.
+func (s *Student) Summarise(only []string, model Predictions, p map[string]float64, now int64) *wire.StudentProgress {
 	result := &wire.StudentProgress{Skills: map[string]wire.SkillProgress{}, Struggle: s.record.Struggle()}
 	if struggle := result.Struggle; struggle != nil {
 		for k, skill := range struggle.Skills {
 			struggle.Skills[k] = s.course.spelling(skill)
 		}
 	}
+	now = cmp.Or(now, s.record.LastDate())
 	masteries := byKey(model.Masteries)
-	for _, skill := range s.practised() {
-		summary := skill.progress.Summary(cmp.Or(now, s.record.LastDate()))
-		mayBeLearned := !skill.isStuck() && (skill.isDone() || !model.ConfirmsProgress)
+	for _, skill := range s.practisedAmong(only) {
+		summary := skill.progress.Summary(now)
 		switch {
-		case mayBeLearned && len(masteries) == 0:
-			summary.Status = statusByChance(skill, p[skill.name])
-		case mayBeLearned:
-			summary.Status = cmp.Or(masteries[skill.key].Status, wire.StatusLearning)
+		case skill.isStuck():
+		case skill.isDueAt(now):
+			summary.Status = wire.StatusDue
+		case (skill.isDone() || !model.ConfirmsProgress) && isConfirmed(skill, masteries, p[skill.name]):
+			summary.Status = wire.StatusLearned
 		}
 		result.Skills[skill.name] = summary
 	}
 	return result
 }
 
-// statusByChance returns the status of a skill if the model reports only P(correct).
-func statusByChance(skill option, p float64) string {
-	if p >= mastery.DefaultThreshold && skill.isProven() {
-		return wire.StatusLearned
+// isConfirmed reports whether a model has found a skill learned. The model's own expiry of that verdict does not count, because
+// only isDueAt calls for a review. p decides if the model reports no mastery.
+func isConfirmed(skill option, masteries map[string]wire.Mastery, p float64) bool {
+	if len(masteries) == 0 {
+		return p >= mastery.DefaultThreshold && skill.isProven()
 	}
-	return wire.StatusLearning
+	status := masteries[skill.key].Status
+	return status == wire.StatusLearned || status == wire.StatusDue
 }

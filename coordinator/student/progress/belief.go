@@ -11,9 +11,9 @@ const (
 	// MoveOn is the probability at which a skill is done. It is the customary criterion of knowledge tracing (Corbett and
 	// Anderson 1995).
 	MoveOn = 0.95
-	// ReopenBelow is the probability below which an error reopens a skill.
-	ReopenBelow = 0.75
-	// maxKnown caps the probability, so that two errors in a row reopen a skill after any number of correct answers.
+	// ReviewBelow is the probability below which a done skill is due for review.
+	ReviewBelow = 0.75
+	// maxKnown caps the probability, so that two errors in a row call for a review after any number of correct answers.
 	maxKnown = 0.99
 )
 
@@ -48,7 +48,7 @@ type Belief struct {
 	brought  float64 // the fraction of known that stands for knowing the skill before any practice
 	halfLife float64 // in milliseconds
 	answered int64   // time of the last answer in Unix milliseconds; 0 if unknown
-	isDone   bool
+	isSecure bool
 }
 
 // NewBelief returns the belief before the first answer. It starts at prior, and pauses take it towards floor. halfLife is in
@@ -57,9 +57,9 @@ func NewBelief(prior, floor, halfLife float64) Belief {
 	return Belief{known: prior, floor: floor, brought: 1, halfLife: halfLife * day}
 }
 
-// IsDone reports whether a correct answer has taken the probability to MoveOn, and no error has taken it below ReopenBelow
-// since. A pause does not undo that, so that a holiday does not lock the rest of a course.
-func (b *Belief) IsDone() bool { return b.isDone }
+// IsSecure reports whether a correct answer has taken the probability to MoveOn, and no error has taken it below ReviewBelow
+// since. A pause alone does not undo that.
+func (b *Belief) IsSecure() bool { return b.isSecure }
 
 // KnownAt returns the probability of knowing the skill at a time in Unix milliseconds. After the last answer, the part above
 // the floor halves with each half-life. Nothing is forgotten if the time of that answer is unknown.
@@ -95,9 +95,9 @@ func (b *Belief) Add(t wire.Tracing, correct bool, at int64) (likelihood float64
 	b.answered = at
 
 	if correct {
-		b.isDone = b.isDone || b.known >= MoveOn
+		b.isSecure = b.isSecure || b.known >= MoveOn
 	} else {
-		b.isDone = b.isDone && b.known >= ReopenBelow
+		b.isSecure = b.isSecure && b.known >= ReviewBelow
 	}
 	return likelihood
 }

@@ -166,7 +166,7 @@ func (r *Record) Known(skill string, at int64) float64 {
 // Unfinished returns the value of wire.StepRequest.Unfinished.
 func (r *Record) Unfinished() (names []string) {
 	for k := range r.skills {
-		if !r.skills[k].IsDone() {
+		if !r.skills[k].IsSecure() {
 			names = append(names, r.skills[k].Name)
 		}
 	}

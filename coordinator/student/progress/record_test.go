@@ -23,7 +23,7 @@ func TestIsDone_FollowsTheEvidence(t *testing.T) {
 		"a11":                   false,
 		"a111":                  true,
 		"a1110":                 true,
-		"a111111111100":         false,
+		"a111111111100":         true,
 		"a111 +9600h b0":        true,
 		"a111 +9600h a1":        true,
 		"a1111/2":               false,

@@ -36,15 +36,20 @@ type Skill struct {
 	answers, correct, retries, streak int32 // see wire.SkillProgress
 
 	counted int32  // number of answers that were evidence
-	tries   int32  // how many of them came since the skill was last done
+	tries   int32  // how many of them came since the skill was last secure
 	repeats int32  // like streak, for the retries since the last evidence
 	wrong   uint16 // bit k is set if the evidence k places before the last was a wrong answer
 
 	hasOtherItems bool // an answer has named an item other than item
+	isDone        bool
 }
 
-// IsDone reports whether the student can move on from the skill. Only errors undo that.
-func (s *Skill) IsDone() bool { return s.belief.isDone }
+// IsDone reports whether the student can move on from the skill. It becomes true when the skill is first secure, and no later
+// answer undoes that.
+func (s *Skill) IsDone() bool { return s.isDone }
+
+// IsSecure reports whether the skill is done, and no errors have put it in doubt. See Belief.IsSecure.
+func (s *Skill) IsSecure() bool { return s.belief.isSecure }
 
 // CountsRepeats reports whether repeating one item can finish the skill. That ends when the student meets a second item.
 func (s *Skill) CountsRepeats() bool { return !s.hasOtherItems }
@@ -52,7 +57,7 @@ func (s *Skill) CountsRepeats() bool { return !s.hasOtherItems }
 // KnownAt returns the probability that the student knows the skill at a time in Unix milliseconds.
 func (s *Skill) KnownAt(at int64) float64 { return s.belief.KnownAt(at) }
 
-// IsStuck reports whether the student shows no progress. That needs stuckAnswers answers since the skill was last done,
+// IsStuck reports whether the student shows no progress. That needs stuckAnswers answers since the skill was last secure,
 // errors in at least half of the last stuckAnswers answers, and a probability below maxStuck.
 func (s *Skill) IsStuck() bool {
 	const recentMask = 1<<stuckAnswers - 1
@@ -120,14 +125,15 @@ func (s *Skill) addEvidence(a *Answer) {
 	s.belief.Add(WithOptions(Tracing(), a.Options), a.Correct, a.Date())
 	s.counted++
 	if s.counted == 1 && a.Options > 0 && a.Options < minDecisiveOptions {
-		s.belief.isDone = false
+		s.belief.isSecure = false
 	}
 	s.wrong <<= 1
 	if !a.Correct {
 		s.wrong |= 1
 	}
 	s.tries++
-	if s.IsDone() {
+	if s.IsSecure() {
+		s.isDone = true
 		s.tries = 0
 	}
 }

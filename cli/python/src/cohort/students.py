@@ -18,7 +18,8 @@ class Students:
 
     Where a method returns a knowledge state, skills limits the state to these skills. fields lists the optional fields
     to return: "p", "next" and "mastery", and "history" for student(). The default is all skills and fields.
-    progress=True adds the student's progress, even if no model is serving. It cannot be combined with skills or fields.
+    progress=True adds the student's progress, even if no model is serving. With fields=[], the state has
+    nothing else. student() and students() then also return reviews, which fields=["reviews"] selects by itself.
     """
 
     _transport: Transport
