@@ -17,6 +17,7 @@ import (
 	"cohort/coordinator/auth/privacy"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/crontest"
 	"cohort/dataplane/support/poll"
 )
 
@@ -116,6 +117,14 @@ func TestExport_HasTheSplitOfTheEvaluation(t *testing.T) {
 	}
 	run("job", "run", write(t, "train.yaml", "name: plain\nsplit: {by: time, test: 0.1}\ntrain: {epochs: 1}\ndata: {events: dataset:"+dataset+"}"))
 	checkTested("plain")
+
+	daily := write(t, "daily.yaml", fmt.Sprintf("name: daily\nkind: features\nschedule: {cron: %q}\nsplit: {by: time, test: 0.3}\ndata: {events: %q, columns: {id: id}}",
+		crontest.Daily(), write(t, "log.csv", log)))
+	run("job", "run", daily)
+	run("job", "run", daily, "--set", "split.test=0.6")
+	if run("data", "export", "daily").out != run("data", "export", "timed").out {
+		t.Error("the scheduled feature job's answers differ from those of a pipeline with the same split")
+	}
 }
 
 func TestExport_ExplainsWrongRequests(t *testing.T) {
@@ -159,9 +168,10 @@ func TestExport_ExplainsWrongRequests(t *testing.T) {
 // printingStages print a student's first row, directly and from another command's file. The last stage then fails.
 const printingStages = `stages:
 - {name: public, kind: exec, exec: {command: [sh, -c, 'echo harmless']}}
+- {name: third, kind: exec, exec: {command: [sh, -c, 'echo predicted'], inputs: [{name: p, from: evaluate/predictions}]}}
 - name: first
   kind: exec
-  after: [public, evaluate]
+  after: [public, third]
   exec: {command: [sh, -c, 'grep ,a1, a.csv | tee row'], inputs: [{name: a.csv, from: validate/answers}], outputs: [row]}
 - {name: second, kind: exec, retries: -1, exec: {command: [sh, -c, 'cat row >&2; exit 3'], inputs: [{name: row, from: first/row}]}}`
 
@@ -194,10 +204,14 @@ func TestExport_IsHiddenFromViewersAndHonoursErasure(t *testing.T) {
 	}
 
 	c.run("job", "delete", strings.Fields(c.run("job", "list", "-q").out)[0]).expect(t, 0, "")
+	c.run("student", "forget", c.student).expect(t, 0, "")
+	if strings.Contains(c.run("job", "logs", "kept").out+c.run("data", "export", "kept").out, masked) {
+		t.Error("the log or the export shows the student after the erasure request")
+	}
 	c.forget()
 	c.checkErased("after the erasure")
-	if got := c.run("job", "logs", "kept").out; !strings.Contains(got, "out | harmless") {
-		t.Errorf("got the log %s, want the erasure to keep the harmless output", got)
+	if got := c.run("job", "logs", "kept").out; !strings.Contains(got, "out | harmless") || strings.Contains(got, "out | predicted") {
+		t.Errorf("got the log %s, want the erasure to keep only the harmless output", got)
 	}
 	if got := strings.Count(c.run("data", "export", "kept").out, "\n"); got != 1+59*12 {
 		t.Errorf("got %d lines after the erasure, want the answers of 59 students", got)

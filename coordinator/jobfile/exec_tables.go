@@ -38,6 +38,14 @@ func (n StageNames) Table(from string) (table, source string, ok bool) {
 	return table, string(kind) + "/" + output, true
 }
 
+// HasStudentRows reports whether an input's From value names a stored output of a built-in stage that describes
+// individual students, such as the predictions.
+func (n StageNames) HasStudentRows(from string) bool {
+	kind, output, ok := n.builtinOutput(from)
+	personal := []stagekind.Content{stagekind.ContentDerived, stagekind.ContentFolds, stagekind.ContentProfile}
+	return ok && slices.Contains(personal, stagekind.Of(kind).Outputs[output])
+}
+
 // ReadsTables reports whether a command of the job reads a table.
 func (s *Spec) ReadsTables() bool {
 	names := s.StageNames()

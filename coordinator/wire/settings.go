@@ -151,7 +151,7 @@ type ExecSettings struct {
 	MemoryMB int      `json:"memory_mb,omitempty"`
 	// Tables lists the inputs that the worker converts to rows, in the order of the job file. It requires feature level 25.
 	Tables []TableInput `json:"tables,omitempty"`
-	// Private is set if the command reads a table, or an output of a private stage. Its console output may then contain
+	// Private is set if the command reads rows of students, or an output of a private stage. Its console output may then contain
 	// students' data.
 	Private bool `json:"private,omitempty"`
 }

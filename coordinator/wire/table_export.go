@@ -19,9 +19,11 @@ type TableInput struct {
 	Split  *Split `json:"split,omitempty"`
 }
 
-// FoldsInput is the input of an exec stage that has the fold table for TableInput.Split. No job file can use this name, and
-// the command does not receive the file.
-const FoldsInput = jobfile.TemporaryFolder + "/folds"
+// The additional inputs of an exec stage with tables. No job file can use these names, and the command does not receive the files.
+const (
+	DatasetInput = jobfile.TemporaryFolder + "/dataset" // a dataset with the students of all tables
+	FoldsInput   = jobfile.TemporaryFolder + "/folds"   // the fold table for TableInput.Split
+)
 
 // The prefixes of the log lines that a command has written to its console.
 const (

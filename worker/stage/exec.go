@@ -34,6 +34,9 @@ func runExec(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskR
 	if err != nil {
 		return r, err
 	}
+	if dataset := a.Stage.Inputs[wire.DatasetInput]; dataset != "" {
+		vars = append(vars, "COHORT_DATASET="+dataset)
+	}
 	dir, err := newWorkDir(env.Dir, a.Stage.Name)
 	if err != nil {
 		return r, err

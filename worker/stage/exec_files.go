@@ -24,9 +24,8 @@ import (
 // workDir is the directory in which one attempt of an exec stage runs. File access goes through an os.Root, so that
 // names cannot escape the directory.
 type workDir struct {
-	dir     string
-	root    *os.Root
-	dataset string // the ID of the dataset behind the first table that was exported, if any
+	dir  string
+	root *os.Root
 }
 
 // newWorkDir creates a work directory for a stage inside the given parent directory. The caller must call remove.
@@ -69,9 +68,6 @@ func (w *workDir) environment(declared []string) []string {
 		if !slices.ContainsFunc(declared, func(d string) bool { return strings.HasPrefix(d, name) }) {
 			vars = append(vars, v)
 		}
-	}
-	if w.dataset != "" {
-		vars = append(vars, "COHORT_DATASET="+w.dataset)
 	}
 	return append(vars, declared...)
 }

@@ -1,7 +1,6 @@
 package stage
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,6 +20,7 @@ import (
 // withoutTables returns the inputs that a command receives unchanged.
 func withoutTables(inputs map[string]string, tables []wire.TableInput) map[string]string {
 	files := maps.Clone(inputs)
+	delete(files, wire.DatasetInput)
 	delete(files, wire.FoldsInput)
 	for _, in := range tables {
 		delete(files, in.Name)
@@ -43,11 +43,10 @@ func (w *workDir) exportTables(ctx context.Context, env task.Env, inputs map[str
 }
 
 func (w *workDir) exportTable(ctx context.Context, env task.Env, inputs map[string]string, in wire.TableInput) error {
-	table, dataset, err := openTable(ctx, env, inputs, in)
+	table, err := openTable(ctx, env, inputs, in)
 	if err != nil {
 		return err
 	}
-	w.dataset = cmp.Or(w.dataset, dataset)
 	var erased dataplane.Forgotten
 	if env.Forgotten != nil {
 		if erased, err = env.Forgotten(ctx); err != nil {
@@ -59,19 +58,17 @@ func (w *workDir) exportTable(ctx context.Context, env task.Env, inputs map[stri
 	})
 }
 
-// openTable returns the table of an input, and the ID of the dataset that it comes from.
-func openTable(ctx context.Context, env task.Env, inputs map[string]string, in wire.TableInput) (export.Table, string, error) {
+// openTable returns the table of an input.
+func openTable(ctx context.Context, env task.Env, inputs map[string]string, in wire.TableInput) (export.Table, error) {
 	source := inputs[in.Name]
 	if in.Table == stagekind.Answers {
-		answers, err := openAnswers(ctx, env, source, inputs[wire.FoldsInput], in)
-		return answers, source, err
+		return openAnswers(ctx, env, source, inputs[wire.FoldsInput], in)
 	}
 	set, err := lake.ReadFeatureSet(ctx, env.Blobs, source)
 	if err != nil {
-		return nil, "", err
+		return nil, err
 	}
-	features, err := export.FindFeatures(env.Blobs, set, in.Table)
-	return features, set.Dataset, err
+	return export.FindFeatures(env.Blobs, set, in.Table)
 }
 
 func openAnswers(ctx context.Context, env task.Env, dataset, folds string, in wire.TableInput) (*export.Answers, error) {

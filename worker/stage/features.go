@@ -29,6 +29,7 @@ type featuresResult struct {
 	Clock    bool         `json:"clock"` // false if times only order the answers; features that need real dates are then missing
 	Kept     int64        `json:"kept"`  // number of students whose rows were reused from the earlier set
 	Fit      lake.ItemFit `json:"fit"`
+	SplitCut *lake.Cut    `json:"split_cut,omitempty"` // set for a split by time
 }
 
 // featureBuilder builds the feature set of a dataset.
@@ -85,6 +86,7 @@ func runFeatures(ctx context.Context, env task.Env, a wire.Assignment) (r wire.T
 		return r, fmt.Errorf("write features: %w", err)
 	}
 	out := f.result(id)
+	out.SplitCut = cut
 	r.Outputs = map[string]string{"features": id}
 	r.Features = &wire.FeatureSet{ID: id, Name: s.Name, Dataset: f.set.Dataset, Cut: s.Cut, Students: out.Students, Items: out.Items}
 	r.Result, err = encodeResult("features", out)

@@ -57,7 +57,7 @@ func (a *api) exportAnswers(w http.ResponseWriter, r *http.Request) error {
 // findAnswers returns the data of the job that ref names. If ref names a dataset instead, job is empty.
 func findAnswers(v *state.View, ref string) (job string, data datasplit.JobData, err error) {
 	if j, candidates := v.FindJob(nil, ref); j != nil || candidates != nil {
-		return findJobAnswers(v, ref)
+		return findJobAnswers(v, cmp.Or(findCurrentRun(v, ref), ref))
 	}
 	d, candidates := v.FindDataset(nil, strings.TrimPrefix(ref, "dataset:"))
 	if _, err := service.FoundOne(d, "job or dataset", ref, candidates); err != nil {
@@ -66,18 +66,31 @@ func findAnswers(v *state.View, ref string) (job string, data datasplit.JobData,
 	return "", datasplit.JobData{Dataset: d.ID}, nil
 }
 
+// findCurrentRun returns the ID of a schedule's newest regular run that has answers, or "". A program that exports by name
+// then keeps working while a run is in progress, and after a backfill or a failed check.
+func findCurrentRun(v *state.View, name string) string {
+	if _, ok := v.Schedule(nil, name); !ok {
+		return ""
+	}
+	for _, j := range v.JobsNamed(nil, name, 0) {
+		if data, err := datasplit.OfJob(v.Stages(nil, j.ID)); err == nil && data.IsReady() && v.IsRegularRun(j) {
+			return j.ID
+		}
+	}
+	return ""
+}
+
 func findJobAnswers(v *state.View, ref string) (job string, data datasplit.JobData, err error) {
 	j, err := service.FindJob(v, nil, ref)
 	if err != nil {
 		return "", data, err
 	}
 	data, err = datasplit.OfJob(v.Stages(nil, j.ID))
-	hasDataset := lake.ValidHash(data.Dataset)
 	switch {
 	case err != nil:
-	case !j.Status.Final() && (!hasDataset || data.LacksCut()):
+	case !j.Status.Final() && !data.IsReady():
 		err = service.Conflict("job %s has not prepared its answers yet: wait for the job with \"cohort job wait %[1]s\"", j.ID)
-	case !hasDataset:
+	case !lake.ValidHash(data.Dataset):
 		err = service.Conflict("job %s ended without a cleaned dataset: see \"cohort job status %[1]s\", or export a dataset from \"cohort data list\"", j.ID)
 	}
 	return j.ID, data, err
@@ -92,8 +105,8 @@ func (a *api) exportFeatures(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return &wire.Error{Code: wire.CodeNotFound, Message: err.Error()}
 	}
-	content := wire.DescribeTable(r.PathValue("table"), set.Dataset)
-	return a.sendTable(w, r, table, wire.RecordDownload{Job: record.Job, Dataset: set.Dataset, Content: content})
+	content := wire.DescribeTable(r.PathValue("table"), record.Dataset)
+	return a.sendTable(w, r, table, wire.RecordDownload{Job: record.Job, Dataset: record.Dataset, Content: content})
 }
 
 // sendTable records a download, and responds with the table's rows.

@@ -48,7 +48,7 @@ func (a *api) listFeatureSets(r *http.Request, v *state.View, on *state.Watch) (
 func (a *api) findFeatureSet(ctx context.Context, id string) (*wire.FeatureSet, *lake.FeatureSet, error) {
 	record, candidates := a.State.Read().FindFeatureSet(nil, id)
 	if record == nil && candidates == nil {
-		return nil, nil, &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("no feature set has the id or pipeline name %q; after an erasure, run the pipeline again", id)}
+		return nil, nil, &wire.Error{Code: wire.CodeNotFound, Message: fmt.Sprintf("no feature set has the id or pipeline name %q: see \"cohort feature list\". An erasure deletes a pipeline's set until its next run", id)}
 	}
 	if _, err := service.FoundOne(record, "feature set", id, candidates); err != nil {
 		return nil, nil, err

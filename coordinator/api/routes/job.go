@@ -347,9 +347,11 @@ func (a *api) readLogs(r *http.Request, v *state.View) (wire.LogsReply, error) {
 	if err != nil {
 		return wire.LogsReply{}, err
 	}
+	private := privacy.FindPrivateStages(v.Stages(nil, j.ID))
+	page.Lines = private.HideErased(page.Lines, v.ForgottenStudents(nil))
 	if !seesStudents(r) {
 		page.Lines, _ = privacy.SplitLog(page.Lines)
-		page.Lines = privacy.FindPrivateStages(v.Stages(nil, j.ID)).Hide(page.Lines)
+		page.Lines = private.Hide(page.Lines)
 	}
 	return page, nil
 }

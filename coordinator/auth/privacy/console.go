@@ -9,6 +9,9 @@ import (
 // HiddenConsole replaces the console output of a private stage; see wire.ExecSettings.
 const HiddenConsole = "the command's output may contain students' data, so only operators can see it"
 
+// ErasedConsole replaces the console output that an erasure is about to overwrite.
+const ErasedConsole = "the command's output is being deleted, because a student was erased"
+
 // IsConsoleOutput reports whether the text of a log line was printed by the command of an exec stage.
 func IsConsoleOutput(text string) bool {
 	return strings.HasPrefix(text, wire.StdoutPrefix) || strings.HasPrefix(text, wire.StderrPrefix)
@@ -35,16 +38,31 @@ func (p PrivateStages) Printed(line wire.LogLine) bool {
 	return p[stage] && IsConsoleOutput(line.Text)
 }
 
-// Hide replaces each run of lines that the stages printed with one notice. A page of lines never becomes empty, which
-// clients would take for the end of the log.
+// Hide returns the lines for a viewer.
 func (p PrivateStages) Hide(lines []wire.LogLine) []wire.LogLine {
+	return replaceRuns(lines, p.Printed, HiddenConsole)
+}
+
+// HideErased hides what the stages printed before the latest erasure, because overwriting it can take minutes.
+func (p PrivateStages) HideErased(lines []wire.LogLine, students []*wire.ForgottenStudent) []wire.LogLine {
+	latest := int64(0)
+	for _, s := range students {
+		latest = max(latest, s.Requested, s.Erased)
+	}
+	isErased := func(line wire.LogLine) bool { return line.Time <= latest && p.Printed(line) }
+	return replaceRuns(lines, isErased, ErasedConsole)
+}
+
+// replaceRuns replaces each run of hidden lines with one notice. A page of lines never becomes empty, which clients would take
+// for the end of the log.
+func replaceRuns(lines []wire.LogLine, isHidden func(wire.LogLine) bool, notice string) []wire.LogLine {
 	shown := []wire.LogLine{}
 	for k, line := range lines {
 		switch {
-		case !p.Printed(line):
+		case !isHidden(line):
 			shown = append(shown, line)
-		case k == 0 || !p.Printed(lines[k-1]):
-			line.Text = HiddenConsole
+		case k == 0 || !isHidden(lines[k-1]):
+			line.Text = notice
 			shown = append(shown, line)
 		}
 	}

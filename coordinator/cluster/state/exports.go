@@ -33,11 +33,8 @@ func (t *tx) recordExportStage(s *wire.Stage) {
 
 // recordTableInputs records the tables that an exec stage is about to read, because its command can send them anywhere.
 func (t *tx) recordTableInputs(s *wire.Stage) {
+	dataset := s.Resolved[wire.DatasetInput]
 	for _, in := range s.ExecSettings().Tables {
-		dataset := s.Resolved[in.Name]
-		if features := firstRecord[wire.FeatureSet](t.Txn, tableFeatures, "set", dataset); features != nil {
-			dataset = features.Dataset
-		}
 		export := wire.Export{Job: s.Job, Location: "stage " + s.Name, Content: wire.DescribeTable(in.Table, dataset)}
 		t.putExport(export, dataset)
 	}

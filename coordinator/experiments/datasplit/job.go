@@ -1,8 +1,10 @@
 package datasplit
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 
 	"cohort/coordinator/stagekind"
@@ -42,13 +44,15 @@ func (d *JobData) addStage(s *wire.Stage) (err error) {
 	case stagekind.Validate:
 		d.Dataset = s.Outputs["dataset"]
 	case stagekind.Shard, stagekind.Score:
-		if lake.ValidHash(s.Inputs["dataset"]) { // the job file names a stored dataset
-			d.Dataset = s.Inputs["dataset"]
-		}
-	case stagekind.Features, stagekind.Train:
+		d.Dataset = cmp.Or(storedInput(s, "dataset"), d.Dataset)
+	case stagekind.Train:
+		d.folds = cmp.Or(storedInput(s, "folds"), d.folds)
 		d.split, err = splitOf(s)
+	case stagekind.Features:
+		d.split, err = splitOf(s)
+		err = errors.Join(err, d.readCut(s))
 	case stagekind.Test, stagekind.Evaluate:
-		d.cut, err = cutOf(s)
+		err = d.readCut(s)
 	}
 	return err
 }
@@ -61,21 +65,36 @@ func splitOf(s *wire.Stage) (*wire.Split, error) {
 	return settings.Split, err
 }
 
-// cutOf returns the cut on which a stage tested the model. Finding the cut again would take memory for each answer, and
-// would give another cut after an erasure.
-func cutOf(s *wire.Stage) (*lake.Cut, error) {
-	if len(s.Result) == 0 {
-		return nil, nil
+// storedInput returns an input that does not come from another stage, as in a retraining, or "".
+func storedInput(s *wire.Stage, name string) string {
+	if hash := s.Inputs[name]; lake.ValidHash(hash) {
+		return hash
 	}
-	var result struct {
-		Cut *lake.Cut `json:"cut"`
-	}
-	err := json.Unmarshal(s.Result, &result)
-	return result.Cut, err
+	return ""
 }
 
-// LacksCut reports whether the job splits by time, and has not tested a model.
-func (d JobData) LacksCut() bool { return d.split != nil && d.split.ByTime() && d.cut == nil }
+// readCut takes the cut that a stage has reported, if any. Finding the cut again would take memory for each answer, and would
+// give another cut after an erasure.
+func (d *JobData) readCut(s *wire.Stage) error {
+	if len(s.Result) == 0 {
+		return nil
+	}
+	var result struct {
+		Cut      *lake.Cut `json:"cut"`
+		Features struct {
+			Cut *lake.Cut `json:"split_cut"`
+		} `json:"features"`
+	}
+	err := json.Unmarshal(s.Result, &result)
+	d.cut = cmp.Or(result.Cut, d.cut, result.Features.Cut)
+	return err
+}
+
+// IsReady reports whether the job has both its dataset and its split.
+func (d JobData) IsReady() bool {
+	lacksCut := d.split != nil && d.split.ByTime() && d.cut == nil
+	return lake.ValidHash(d.Dataset) && !lacksCut
+}
 
 // ReadSplit returns the split of the job's exported answers, or nil if the job has none.
 func (d JobData) ReadSplit(ctx context.Context, b lake.Blobs) (*export.Split, error) {

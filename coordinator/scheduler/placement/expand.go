@@ -37,7 +37,7 @@ func Expand(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := connectTables(stages, spec); err != nil {
+	if err := connectTables(stages, spec, run.Level); err != nil {
 		return nil, err
 	}
 	divideEvaluations(stages, spec, run.Level)

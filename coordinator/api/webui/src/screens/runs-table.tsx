@@ -164,6 +164,7 @@ function Name({ row: { run, depth }, query, children: state }: NameProps) {
           {name}
         </a>{' '}
         <small>
+          {isJob(run) && <span class="dim">{fieldValue(run, 'tags.cohort.name')} </span>}
           {children && (
             <a href={changedLink(query, { parent: [id], page: [], open: [], filter: [], running: [] })}>
               {plural(children, 'child run')}
