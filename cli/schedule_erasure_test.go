@@ -3,8 +3,13 @@
 package cli_test
 
 import (
+	"bytes"
+	"encoding/csv"
 	"fmt"
+	"os"
+	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -44,7 +49,7 @@ func checkRunsAfterErasures(t *testing.T, job string) {
 	run := func(args ...string) outcome { return cohort(t, "", nil, append(args, "--addr", url)...) }
 	want := 400
 	answer := func(id string) {
-		if _, err := api.SendAttempts(t.Context(), "", "pupil-9", []wire.Attempt{{ID: id, Item: "q1", Skill: "t1", Correct: true}}); err != nil {
+		if _, err := api.SendAttempts(t.Context(), "", "pupil-9", []wire.Attempt{{ID: id, Item: "q1", Skill: "t1", Correct: true, Options: 3}}); err != nil {
 			t.Fatal(err)
 		}
 		if strings.Contains(job, "kind: attempts") {
@@ -59,25 +64,63 @@ func checkRunsAfterErasures(t *testing.T, job string) {
 		return outputOf(j, "shard", "shards")
 	}
 
+	erase := func(student string) {
+		run("student", "forget", student, "--yes").expect(t, 0, "")
+		poll.Until(t, "the certificate", func() bool { return run("student", "certificate", student).code == 0 })
+		want -= 10
+	}
 	answer("first")
 	run("job", "run", write(t, "job.yaml", job), "-q").expect(t, 0, "")
 	trigger()
 	for k, student := range []string{"pupil-21", "pupil-22"} {
-		run("student", "forget", student, "--yes").expect(t, 0, "")
-		poll.Until(t, "the certificate", func() bool { return run("student", "certificate", student).code == 0 })
-		want -= 10
+		erase(student)
 		answer(fmt.Sprint("later-", k))
 		first := trigger()
 		if second := trigger(); second != first {
 			t.Errorf("without new answers: got shards %s, want %s", second, first)
 		}
 	}
-	checkEditAfterErasure(t, run, job)
+	job = checkEditAfterErasure(t, run, job)
 	trigger()
+
+	constants := strings.Replace(job, "skill: topic", "skill: topic, first_try: true, options: 4", 1)
+	run("job", "run", write(t, "job.yaml", constants), "-q").expect(t, 0, "")
+	trigger()
+	checkExportedDetails(t, run, map[string]int{"1 4": 380, "1 3": want - 380})
+	erase("pupil-23")
+	trigger()
+	checkExportedDetails(t, run, map[string]int{"1 4": 370, "1 3": want - 370})
+	run("job", "run", write(t, "job.yaml", job), "-q").expect(t, 0, "")
+	trigger()
+	checkExportedDetails(t, run, map[string]int{"0 ": 370, "0 3": want - 370})
+}
+
+// checkExportedDetails counts the answers of the newest run by "first_try options".
+func checkExportedDetails(t *testing.T, run func(...string) outcome, want map[string]int) {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "answers.csv")
+	run("data", "export", "weekly", "--to", path).expect(t, 0, "")
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	rows, err := csv.NewReader(bytes.NewReader(text)).ReadAll()
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := map[string]int{}
+	for _, row := range rows[1:] {
+		got[row[slices.Index(rows[0], "first_try")]+" "+row[slices.Index(rows[0], "options")]]++
+	}
+	for details, n := range want {
+		if got[details] != n {
+			t.Fatalf("got %v, want %v", got, want)
+		}
+	}
 }
 
 // checkEditAfterErasure edits a job file whose uploads were erased, and submits it by following the error's advice.
-func checkEditAfterErasure(t *testing.T, run func(...string) outcome, job string) {
+func checkEditAfterErasure(t *testing.T, run func(...string) outcome, job string) (edited string) {
 	submit := func(text string) outcome { return run("job", "run", write(t, "job.yaml", text), "-q") }
 	job = strings.Replace(job, dailyAt(3), dailyAt(4), 1)
 	const advice = `data.events: "sha256:forgotten", data.events_name: "export.csv"`
@@ -96,4 +139,5 @@ func checkEditAfterErasure(t *testing.T, run func(...string) outcome, job string
 	if got := run("schedule", "list").out; !strings.Contains(got, dailyAt(4)) {
 		t.Errorf("got %q, want the edited cron expression", got)
 	}
+	return job
 }

@@ -26,7 +26,13 @@ func passOnCleaned(ctx context.Context, env task.Env, a wire.Assignment) (wire.T
 			outputs[name] = hash
 		}
 	}
-	return storedResult(ctx, env.Blobs, outputs, cleanedWarning)
+	rewritten, err := applyConstants(ctx, env, a, outputs)
+	if err != nil {
+		return wire.TaskResult{}, err
+	}
+	r, err := storedResult(ctx, env.Blobs, outputs, cleanedWarning)
+	r.Dataset = rewritten
+	return r, err
 }
 
 // readCleanedExport reads the cleaned dataset in place of the history file. That dataset also has the attempts up to the

@@ -1,9 +1,10 @@
 package placement
 
 import (
-	"bytes"
+	"encoding/json"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/settings"
 )
 
 // expandWithCleanedData expands a job file whose uploads an erasure has deleted. The job reads the cleaned dataset instead.
@@ -52,7 +54,7 @@ func findCleaned(run Run, spec *jobfile.Spec, s *wire.Stage) (map[string]string,
 	}
 	for _, j := range run.State.JobsNamed(nil, spec.Name, 0) {
 		earlier, ok := run.State.Stage(nil, j.ID, s.Name)
-		if !ok || earlier.Status != wire.Done || !bytes.Equal(earlier.Settings, s.Settings) || !hasSameUploads(j, spec) {
+		if !ok || earlier.Status != wire.Done || !readsSameAnswers(earlier, s) || !hasSameUploads(j, spec) {
 			continue
 		}
 		if cleaned := cleanedInputs(earlier); cleaned[stagekind.Cleaned+dataset] != "" {
@@ -61,6 +63,19 @@ func findCleaned(run Run, spec *jobfile.Spec, s *wire.Stage) (map[string]string,
 	}
 	return nil, fmt.Errorf(refusal+". A cleaned dataset can replace the file only if a stored job named %s has read it with "+
 		"the same file names (data.events_name), other files, columns, filters, source, course and mask", s.Name, spec.Name)
+}
+
+// readsSameAnswers reports whether two import or extract stages have the same settings, except for the constants of first_try
+// and options, which the worker applies to the cleaned dataset.
+func readsSameAnswers(a, b *wire.Stage) bool {
+	var sets [2]wire.ExtractSettings
+	for k, s := range []*wire.Stage{a, b} {
+		if json.Unmarshal(s.Settings, &sets[k]) != nil {
+			return false
+		}
+		sets[k].Columns = sets[k].Columns.WithConstantsOf(settings.Columns{})
+	}
+	return reflect.DeepEqual(sets[0], sets[1])
 }
 
 // hasSameUploads reports whether a stored job names the same files as spec. Its dataset would ignore any new file.
