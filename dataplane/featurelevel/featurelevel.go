@@ -340,6 +340,8 @@ const (
 	DayDurations = 25
 	// FeaturePipelines adds pipelines that end with the feature tables, and lets a training pipeline omit these tables.
 	FeaturePipelines = 25
+	// LateFilters lets source.accept_gap keep the stored answers to which a new filter cannot be applied.
+	LateFilters = 25
 	// MappedDetails adds data.columns.first_try and data.columns.options.
 	MappedDetails = 25
 	// NewerModels promotes a model with newer data or rules unless it is worse, and requires evidence to leave the starter.

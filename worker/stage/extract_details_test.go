@@ -62,6 +62,13 @@ func TestExtract_KeepsExpiredRecordsWhenDetailsAreMapped(t *testing.T) {
 	p.broker.Retain(t, "a", 0, 3)
 	run(settings.FirstTry{Value: true}, settings.Options{Value: 4}, "true 4", "true 4", "true 4")
 	run(settings.FirstTry{Column: "new"}, settings.Options{Column: "n"}, "false 0", "true 3", "true 3")
+
+	// This record arrives and expires while the job has constants.
+	p.broker.Send(t, "a", 0, `{"user":"u","problem":"p","skill":"s","correct":1,"time":4,"new":true,"n":3}`)
+	run(settings.FirstTry{Value: true}, settings.Options{Value: 4}, "true 4", "true 4", "true 4", "true 4")
+	p.broker.Retain(t, "a", 0, 4)
+	run(settings.FirstTry{Column: "new"}, settings.Options{Column: "n"}, "false 0", "true 3", "true 3", "false 0")
+	run(settings.FirstTry{Value: true}, settings.Options{Value: 4}, "true 4", "true 4", "true 4", "true 4")
 }
 
 func TestExtract_ReadsLakeFilesThatPredateDetails(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"maps"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/source"
@@ -73,7 +74,11 @@ func (e *sourceEdit) chooseBase(ctx context.Context) error {
 	if e.a.Stage.Fresh { // a retry from this stage
 		e.mode = readAgain
 	}
-	if e.base == e.a.Stored.Hash || !e.old.Source.KeepsExpiredAnswers() || !hasSameMapping(e.old, e.current) || !canFilterStored(e.old, e.current) {
+	if e.base == e.a.Stored.Hash || !e.old.Source.KeepsExpiredAnswers() || !hasSameMapping(e.old, e.current) {
+		return nil
+	}
+	canFilter := canFilterStored(e.old, e.current)
+	if !canFilter && e.a.Level < featurelevel.LateFilters {
 		return nil
 	}
 	if ok, err := e.supersedesBase(ctx); err != nil || !ok {
@@ -87,8 +92,9 @@ func (e *sourceEdit) chooseBase(ctx context.Context) error {
 		return err
 	}
 	isSame, err := e.isSameSource(ctx, stored)
+	needsConsent := !isSame || !canFilter
 	switch {
-	case err != nil, !isSame && !e.current.Source.AcceptGap:
+	case err != nil, needsConsent && !e.current.Source.AcceptGap:
 		return err
 	case !isSame:
 		e.mode = readOther
@@ -100,12 +106,12 @@ func (e *sourceEdit) chooseBase(ctx context.Context) error {
 }
 
 // supersedesBase reports whether the stored extraction has all answers of the base, which an earlier run with the current
-// settings has left. A run with other settings in between may have dropped some, or overwritten their values with a constant.
+// settings has left. A run with other settings in between may have dropped some.
 func (e *sourceEdit) supersedesBase(ctx context.Context) (bool, error) {
 	if e.base == "" {
 		return true, nil
 	}
-	if !hasSameSelection(e.old, e.current) || overwroteColumn(e.old.Columns, e.current.Columns) {
+	if !hasSameSelection(e.old, e.current) {
 		return false, nil
 	}
 	ancestor, err := findAncestor(ctx, e.env.Blobs, e.a.Stored.Hash, e.base)
@@ -166,5 +172,8 @@ func (e *sourceEdit) assignmentWithBase(ctx context.Context) (wire.Assignment, e
 	a.Stage.Inputs = map[string]string{}
 	maps.Copy(a.Stage.Inputs, e.a.Stage.Inputs)
 	a.Stage.Inputs["base"] = e.base
+	if own := e.a.Stage.Inputs["base"]; own != e.base && hasDetailColumn(e.current.Columns) {
+		a.Stage.Inputs[supersededBase] = own
+	}
 	return a, nil
 }

@@ -33,9 +33,9 @@ func hasSameDetails(old, current settings.Columns) bool {
 	return old.FirstTry == current.FirstTry && old.Options == current.Options
 }
 
-// overwroteColumn reports whether the old mapping has a constant where the current mapping has a column.
-func overwroteColumn(old, current settings.Columns) bool {
-	return (old.FirstTry.Value && current.FirstTry.Column != "") || (old.Options.Value != 0 && current.Options.Column != "")
+// hasDetailColumn reports whether first_try or options is read from a column.
+func hasDetailColumn(c settings.Columns) bool {
+	return c.FirstTry.Column != "" || c.Options.Column != ""
 }
 
 // hasSameSelection reports whether two settings have the same time range and filters.

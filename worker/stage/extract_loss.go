@@ -124,6 +124,9 @@ func (e *sourceEdit) adviseOnLoss(total int64, isExact bool) string {
 	switch {
 	case e.canKeep:
 		keep = acceptGapAdvice
+		if !canFilterStored(e.old, e.current) {
+			keep += " (only filters on the student, item and skill apply to the expired answers)"
+		}
 		isExact = isExact && e.base == "" // a fresh run also drops the base's expired answers
 	case e.base != "":
 		drop = "To continue without them, run the job once with --set source.accept_gap=true"

@@ -16,7 +16,7 @@ import (
 func (x *extractor) retainMissing(ctx context.Context, src source.Source, plan *lake.Plan, base *lake.Extraction) error {
 	stored := x.newScratchEvents()
 	defer stored.Close()
-	if err := x.readStored(ctx, base, stored.Add); err != nil {
+	if err := x.readStoredWithDetails(ctx, base, stored.Add); err != nil {
 		return err
 	}
 	current := x.newScratchEvents()
