@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"cohort/coordinator/wire"
 	"cohort/dataplane/source/kafka/kafkatest"
 )
 
@@ -66,4 +67,66 @@ func TestJobInit_WritesFeaturePipelineForLog(t *testing.T) {
 	key := "mask.key=file:" + write(t, "key", strings.Repeat("secret", 8))
 	wantOutput(t, cohort(t, "", nil, "job", "run", write(t, "job.yaml", text), "--set", key, "--addr", url), 0, "features of 6 students")
 	wantOutput(t, cohort(t, "", nil, "job", "status", "term-features", "--addr", url), 0, "train", "cohort feature export")
+}
+
+func TestFeaturePipeline_KeepsExpiredAnswersWhenLoginsAreFiltered(t *testing.T) {
+	t.Parallel()
+	url := startCluster(t, 1).URL()
+	broker := kafkatest.NewBroker(t)
+	const login = `{"type":"login","user_id":"u1"}`
+	records := answersAmongLogins(login)
+	for topic, filter := range map[string]string{"type": "{column: type, keep: [answer]}", "correct": `{column: correct, drop: [""]}`} {
+		job := fmt.Sprintf("kind: features\nname: %s\nsource: {kind: kafka, kafka: {brokers: [%q], topics: [%[1]s]}}\n", topic, broker.Brokers[0])
+		run := func(flags ...string) outcome {
+			return cohort(t, job, nil, append([]string{"job", "run", "-", "-o", "json", "--addr", url}, flags...)...)
+		}
+		wantEvents := func(o outcome, want int) {
+			t.Helper()
+			if got := extractCountsOf(t, final(t, o)); o.code != 0 || got.Events != want || got.Lost != 0 {
+				t.Fatalf("got %+v and the exit code %d, want %d events", got, o.code, want)
+			}
+		}
+		broker.Create(t, topic, 1)
+		broker.Send(t, topic, 0, records[:100]...)
+		wantOutput(t, run(), 3, "data.filter")
+		broker.Retain(t, topic, 0, 40)
+
+		job += "data: {filter: [" + filter + "]}\n"
+		wantOutput(t, run(), 8, "would lose 20 earlier answers", "source.accept_gap=true")
+		wantEvents(run("--set", "source.accept_gap=true"), 50)
+		broker.Send(t, topic, 0, records[100:]...)
+		wantEvents(run(), 60)
+	}
+}
+
+func TestFeaturePipeline_SelectsSetOfNewestRegularRun(t *testing.T) {
+	t.Parallel()
+	cluster := startCluster(t, 1)
+	api := cluster.Client("test")
+	defer api.Close()
+	run := func(args ...string) wire.JobView {
+		return final(t, cohort(t, "", nil, append(args, "-o", "json", "--addr", cluster.URL())...))
+	}
+	submit := func(answers int, flags ...string) wire.JobView {
+		log := write(t, "log.jsonl", strings.Join(answersAmongLogins("")[:2*answers], "\n"))
+		file := write(t, "job.yaml", fmt.Sprintf("kind: features\nname: daily\ndata: {events: %q}", log))
+		return run(append([]string{"job", "run", file}, flags...)...)
+	}
+	experiment := func(answers int) wire.JobView { return submit(answers, "--set", "validate.drift=false") }
+	wantCurrent := func(after string, want wire.JobView) {
+		t.Helper()
+		if got, err := api.Feature(t.Context(), "daily"); err != nil || got.ID != outputOf(want, "features", "features") {
+			t.Errorf("after %s: got the set of job %s (%v), want the set of job %s", after, got.Job, err, want.ID)
+		}
+	}
+	wantCurrent("the first experiment", experiment(30))
+	wantCurrent("the second experiment", experiment(40))
+	old := submit(40)
+	experiment(30)
+	wantCurrent("a cached experiment", old)
+	newest := submit(50)
+	experiment(60)
+	wantCurrent("an experiment", newest)
+	run("job", "retry", old.ID, "--from", "features")
+	wantCurrent("a retry of an older run", newest)
 }

@@ -3,7 +3,6 @@
 package cli_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -25,17 +24,6 @@ func lessonLog(day int) string {
 		fmt.Fprintf(&log, "pupil-%d,q%d,t%d,%t,2024-03-%02dT%02d:%02d:00,r%d\n", k%40, topic+4*(k%3), topic, (k+day)%7 < 5, day, 8+k/60, k%60, k%4)
 	}
 	return log.String()
-}
-
-// extractCounts is a part of the result of an extraction.
-type extractCounts struct{ Events, Read, Lost int }
-
-func extractCountsOf(t *testing.T, j wire.JobView) (c extractCounts) {
-	t.Helper()
-	if err := json.Unmarshal(j.Result["dataset"], &c); err != nil {
-		t.Fatalf("job %s is %s (%s): %v", j.ID, j.Status, j.Reason, err)
-	}
-	return c
 }
 
 // lessonLake is a pipeline that reads one file for each day.

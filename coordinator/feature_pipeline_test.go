@@ -111,6 +111,9 @@ func TestFeaturePipeline_KeepsCurrentSetOverTime(t *testing.T) {
 		s.must(err)
 		delete(s.course.answers, newcomer)
 		s.settle()
+		_, err = s.api.Submit(t.Context(), s.course.featureFile("validate: {drift: false}")) // an experiment
+		s.must(err)
+		s.settle()
 		if set, err := s.api.Feature(t.Context(), s.name); code(err) != wire.CodeNotFound {
 			t.Errorf("after the erasure: got the set of job %q and the error %v, want no current set", set.Job, err)
 		}

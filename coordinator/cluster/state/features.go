@@ -26,21 +26,39 @@ func (t *tx) putFeatures(features wire.FeatureSet, job string) {
 }
 
 // makeFeaturesCurrent is called for each stage with a cached result. A cached feature set may come from a backfill or from a run
-// before the last, so it must replace the pipeline's current set.
+// before the last, so it replaces the pipeline's current set as a computed set would.
 func (t *tx) makeFeaturesCurrent(s *wire.Stage) {
-	if s.Kind != stagekind.Features || t.level() < featurelevel.FeaturePipelines {
-		return
-	}
-	if latest := t.latestResult(s.Line); latest == nil || latest.Outputs["features"] != s.Outputs["features"] {
+	if s.Kind == stagekind.Features && t.level() >= featurelevel.FeaturePipelines {
 		t.putLatestResult(s)
 	}
+}
+
+// keepsCurrentFeatures reports whether a completed stage must leave its pipeline's current set in place. A regular run outranks
+// an experiment. Otherwise the later submission wins, and a retry counts as its original submission.
+func (t *tx) keepsCurrentFeatures(s *wire.Stage) bool {
+	if s.Kind != stagekind.Features || t.level() < featurelevel.FeaturePipelines {
+		return false
+	}
+	latest := t.latestResult(s.Line)
+	if latest == nil {
+		return false
+	}
+	current := t.job(latest.Job)
+	if current == nil {
+		return false
+	}
+	j := t.job(s.Job)
+	if isRegular := t.view().IsRegularRun(j); isRegular != t.view().IsRegularRun(current) {
+		return !isRegular
+	}
+	return cmp.Or(cmp.Compare(j.Reading.SubmitIndex, current.Reading.SubmitIndex), cmp.Compare(j.At, current.At)) < 0
 }
 
 // FeatureSeries returns the Stage.Line of a pipeline's features stages.
 func FeatureSeries(pipeline string) string { return "features/" + pipeline }
 
 // FeatureSets lists all feature sets, ordered by pipeline name. A pipeline's current set comes first, and its other sets follow,
-// newest first. The current set is the result of the last run that was not a backfill, even if that run took it from the cache.
+// newest first. The current set is the latest result of the pipeline's series; see keepsCurrentFeatures.
 func (v *View) FeatureSets(w *Watch) []*wire.FeatureSet {
 	sets := allRecords[wire.FeatureSet](v, w, tableFeatures, "id")
 	rank := make(map[*wire.FeatureSet]uint64, len(sets))
@@ -58,26 +76,21 @@ func (v *View) FeatureSets(w *Watch) []*wire.FeatureSet {
 }
 
 // FeatureSet finds a feature set by ID. If there is none, it treats idOrName as a pipeline name and returns that
-// pipeline's current set. If an erasure has deleted that set, no older set stands in for it.
+// pipeline's current set. If an erasure has deleted that set, no other set stands in for it.
 func (v *View) FeatureSet(w *Watch, idOrName string) (*wire.FeatureSet, bool) {
 	if found := allRecords[wire.FeatureSet](v, w, tableFeatures, "set", idOrName); len(found) > 0 {
 		return found[0], true
 	}
 	for _, f := range v.FeatureSets(w) {
-		if f.Name == idOrName && !v.precedesErasedSet(w, f) {
+		if f.Name == idOrName && !v.isCurrentSetErased(w, f.Name) {
 			return f, true
 		}
 	}
 	return nil, false
 }
 
-// precedesErasedSet reports whether an erasure has deleted the current set of f's pipeline, and f is older than that set. Such
-// a set has survived because it is from before the student's first answer.
-func (v *View) precedesErasedSet(w *Watch, f *wire.FeatureSet) bool {
-	latest, ok := getRecord[wire.LatestResult](v, w, tableLatestResults, FeatureSeries(f.Name))
-	if !ok || latest.Outputs["features"] != "" || v.Level() < featurelevel.FeaturePipelines {
-		return false
-	}
-	j, ok := v.Job(nil, f.Job)
-	return f.ModifyIndex < latest.ModifyIndex || (ok && v.IsBackfillRun(j))
+// isCurrentSetErased reports whether an erasure has deleted a pipeline's current set, and no run has replaced it yet.
+func (v *View) isCurrentSetErased(w *Watch, pipeline string) bool {
+	latest, ok := getRecord[wire.LatestResult](v, w, tableLatestResults, FeatureSeries(pipeline))
+	return ok && latest.Outputs["features"] == "" && v.Level() >= featurelevel.FeaturePipelines
 }

@@ -3,6 +3,7 @@ package state
 import (
 	"fmt"
 
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -40,7 +41,7 @@ func (t *tx) newJob(j wire.Job, stages []wire.Stage) (string, *wire.Error) {
 	}
 	j.CreateIndex = t.index
 	j.ModifyIndex = t.index
-	if j.Kind == "pipeline" && t.hasFeeds() {
+	if (j.Kind == "pipeline" || j.Kind == jobfile.KindFeatures) && t.hasFeeds() {
 		j.Reading = wire.Reading{SubmitIndex: t.index}
 	}
 	t.shareSpec(&j)

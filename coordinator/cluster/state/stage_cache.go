@@ -184,7 +184,7 @@ func (t *tx) cacheResult(s *wire.Stage) {
 
 // putLatestResult stores a stage's result as the latest result of its series, if it has one.
 func (t *tx) putLatestResult(s *wire.Stage) {
-	if s.Line == "" {
+	if s.Line == "" || t.keepsCurrentFeatures(s) {
 		return
 	}
 
