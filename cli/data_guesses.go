@@ -44,6 +44,7 @@ func (p *program) reviewGuesses(c *cli.Context, log decode.File, header []string
 		p.reviewPresetLookup(c, *s)
 		return
 	}
+	dropUngradedOutcomes(c, header, &s.Columns.Correct)
 	isComplete := len(givenColumns(c)) == len(columnFields(&s.Columns))
 	isKnownFormat := detect.ActivityColumn(header) != "" || len(detect.SkillModels(header)) > 0
 	if isComplete || isKnownFormat || s.Layout != "" || s.Lookup.File != "" {
@@ -81,6 +82,36 @@ func (p *program) detectScores(c *cli.Context, log decode.File, header []string,
 	s.Columns.Correct.Column = scores.Column
 	s.Filter = append(s.Filter, scores.Filter...)
 	p.note(scores.Note)
+}
+
+// withOverrides applies the --set flags to a job whose mapping was detected. The filter of questions worth 0 points belongs to the
+// mapping of the scores, so --set data.filter does not remove it.
+func withOverrides(c *cli.Context, spec jobfile.Spec) (jobfile.Spec, error) {
+	detected, isDetected := table.ZeroPointFilter(spec.Data.Filter, spec.Data.Columns.Correct.Column)
+	spec, err := checkSpec(spec, c.StringSlice("set")...)
+	if err != nil || !isDetected || setsKey(c, "data.columns.correct.column") {
+		return spec, err
+	}
+	if _, isKept := table.ZeroPointFilter(spec.Data.Filter, spec.Data.Columns.Correct.Column); isKept {
+		return spec, nil
+	}
+	if len(spec.Data.Filter) == settings.MaxFilters {
+		return spec, usagef("--set data.filter: list at most %d conditions, because another condition drops the rows in which %q is 0",
+			settings.MaxFilters-1, detected.Column)
+	}
+	spec.Data.Filter = append(spec.Data.Filter, detected)
+	return spec, nil
+}
+
+// dropUngradedOutcomes drops the study trials and hint requests of a DataShop export that lacks some of the usual columns, unless
+// the user has said how to read the outcomes.
+func dropUngradedOutcomes(c *cli.Context, header []string, correct *settings.Correct) {
+	known := settings.TransactionColumns().Correct
+	isDataShop := len(detect.SkillModels(header)) > 0 && strings.EqualFold(correct.Column, known.Column)
+	isDeclared := correct.Right != "" || correct.Equals != "" || setsKey(c, "data.columns.correct.drop")
+	if isDataShop && !isDeclared {
+		correct.Drop = known.Drop
+	}
 }
 
 // withDataOverrides returns a data section after the --set flags that concern it.

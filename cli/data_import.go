@@ -49,7 +49,7 @@ func (p *program) importSpec(c *cli.Context, path string) (spec jobfile.Spec, er
 		}
 	}
 	spec.Mask.Key = c.String("mask-key")
-	if spec, err = checkSpec(spec, c.StringSlice("set")...); err != nil {
+	if spec, err = withOverrides(c, spec); err != nil {
 		return spec, err
 	}
 	p.reviewColumns(c, &spec.Data)

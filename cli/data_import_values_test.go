@@ -47,6 +47,7 @@ func TestDataImport_DecidesWhetherToDivideScores(t *testing.T) {
 		"empty maximum":       {scoresLog("1, 0,"), half, "50 % right", divided},
 		"dropped word":        {scoresLog("1,8 3,8 ill,8"), half + set + "drop=[ill]", "'points + max_points'", divided},
 		"fractions":           {fractions, half, "4 answers, 50 % right", "warning"},
+		"further filter":      {fractions, half + "|--set|data.filter=[{column: item, drop: [q0]}]", "3 answers", "warning"},
 		"note on fractions":   {fractions, "--correct|points", "read as fractions", divided},
 
 		"explicit points":    {points, half + set + "column=points", "'points + max_points'", divided},
@@ -111,4 +112,19 @@ func TestDataImport_LeavesOutPlaceholderDates(t *testing.T) {
 		"written dates": {logOf("2025-07-14", "-1"), "", kept, "warning"},
 		"invalid date":  {logOf("20250714", "20250231"), "", "data.filter", "time_unit"},
 	})
+}
+
+func TestJobInit_DropsStudyTrialsOfDataShopExport(t *testing.T) {
+	t.Parallel()
+	url := startCluster(t, 1).URL()
+	var text strings.Builder
+	text.WriteString("Anon.Student.Id,Problem.Name,KC..Default.,Outcome,Time\n")
+	for k := range 300 {
+		fmt.Fprintf(&text, "u%d,q%d,s%d,%s,%d\n", k%50, k%7, k%7/4, []string{"STUDY", "CORRECT", "INCORRECT"}[k%3], k+1)
+	}
+	log := write(t, "cloze.csv", text.String())
+	for _, flags := range []string{"", "--student Anon.Student.Id --item Problem.Name --skill KC..Default. --correct Outcome --time Time"} {
+		job := cohort(t, "", nil, append([]string{"job", "init", "--from", log}, strings.Fields(flags)...)...).out
+		wantOutput(t, cohort(t, job, nil, "job", "run", "-", "--set", "train.epochs=1", "--addr", url), 0, "100 rows, Outcome is STUDY")
+	}
 }

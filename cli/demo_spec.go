@@ -60,7 +60,7 @@ func (p *program) demoSpec(c *cli.Context) (jobfile.Spec, error) {
 	if s.Tune.Epochs <= s.Tune.Rungs[0] {
 		s.Tune.Rungs = nil
 	}
-	checkedSpec, err := checkSpec(s, c.StringSlice("set")...)
+	checkedSpec, err := withOverrides(c, s)
 	if err != nil {
 		return s, toUsageError(err)
 	}

@@ -75,7 +75,7 @@ func (p *program) modelScore(c *cli.Context) error {
 		}
 		spec.Data.Events = "dataset:" + d.ID
 	}
-	if spec, err = checkSpec(spec, c.StringSlice("set")...); err != nil {
+	if spec, err = withOverrides(c, spec); err != nil {
 		return err
 	}
 	p.printWarnings(spec.Warnings(time.Now()))
@@ -148,10 +148,7 @@ func (p *program) readAsTrained(c *cli.Context, api *client.Client, v *wire.Mode
 	asTrained := trained.Data.WithoutSkillNames()
 	namesColumns := slices.ContainsFunc(columnFlags(), func(f cli.Flag) bool { return c.IsSet(f.Names()[0]) })
 	asTrained.Columns.Groups = nil
-	if err == nil && !namesColumns && checkLocalLog(c.Context, events, asTrained) == nil {
-		spec.Data.Columns = asTrained.Columns
-		spec.Data.Layout = asTrained.Layout
-		spec.Data.Encoding = asTrained.Encoding
+	if err == nil && !namesColumns && p.copyTrainedMapping(c.Context, &spec.Data, asTrained) {
 		return nil
 	}
 	spec.Data, err = p.dataOf(c, events)

@@ -56,6 +56,21 @@ func DetectScores(ctx context.Context, f decode.File, header []string, c setting
 	return mapping
 }
 
+// ZeroPointFilter returns the filter that drops the questions worth 0 points, as ScoreMapping.Filter does, if filters has one.
+func ZeroPointFilter(filters []settings.Filter, scoreColumn string) (settings.Filter, bool) {
+	isNotZero := func(text string) bool {
+		points, ok := detect.ParsePoints(text)
+		return !ok || points != 0
+	}
+	for _, f := range filters {
+		isMaximum := detect.MaximumColumn(scoreColumn, []string{scoreColumn, f.Column}) == f.Column
+		if isMaximum && len(f.Drop) > 0 && !slices.ContainsFunc(f.Drop, isNotZero) {
+			return f, true
+		}
+	}
+	return settings.Filter{}, false
+}
+
 // needsRawScores reports whether a setting refers to the scores as the log has them.
 func needsRawScores(c settings.Correct) bool {
 	dropsValues := slices.ContainsFunc(c.Drop, func(text string) bool { return text != "" })
