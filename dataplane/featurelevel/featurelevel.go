@@ -342,6 +342,8 @@ const (
 	FeaturePipelines = 25
 	// LastingProgress keeps a skill done in batch scores, whatever the student answers later.
 	LastingProgress = 25
+	// LateFilters lets source.accept_gap keep the stored answers to which a new filter cannot be applied.
+	LateFilters = 25
 	// MappedDetails adds data.columns.first_try and data.columns.options.
 	MappedDetails = 25
 	// NewerModels promotes a model with newer data or rules unless it is worse, and requires evidence to leave the starter.
