@@ -51,8 +51,20 @@ type PutQuestions struct {
 type ItemsReply struct {
 	Model ServedModel `json:"model"`
 	Items []LiveItem  `json:"items"`
-	Total int         `json:"total"`          // number of items, before the limit was applied
+	Total int         `json:"total"`          // number of matching items, before the limit was applied
 	Note  string      `json:"note,omitempty"` // why the items have no report
+	// Summary is present if the request has summary=true.
+	Summary *ItemsSummary `json:"summary,omitempty"`
+}
+
+// ItemsSummary describes a whole item report, regardless of the request's filters and limit.
+type ItemsSummary struct {
+	Reported    int              `json:"reported"`              // number of items that have a report
+	Checked     int              `json:"checked"`               // number of items that have enough students to get a finding
+	MinStudents int              `json:"min_students"`          // number of students that an item needs to be checked
+	Findings    int              `json:"findings"`              // number of items that have an unresolved finding
+	Skills      []string         `json:"skills,omitempty"`      // sorted IDs of the reported items' skills
+	Resolutions []ItemResolution `json:"resolutions,omitempty"` // each item's newest resolution that is in effect
 }
 
 // LiveItem describes an item. Report covers the training data and the live answers. The other fields cover the answers since

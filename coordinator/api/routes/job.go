@@ -47,6 +47,7 @@ func (a *api) jobRoutes() []route.Route {
 		route.OnLeader("POST /v1/jobs/plan", route.Operators, route.JSON(a.planJob), "Plan a job without running it (dry run)").With(route.ReadOnly),
 		route.OnLeader("GET /v1/jobs/{job}", route.Readers, watchHandler(a, a.getJob),
 			"Get a job with its stages and results",
+			route.Param("omit_defaults", false, "If true, omit empty and default settings from `spec`. `spec_hash` remains the hash of the stored file."),
 			route.Param("stages", "", "Number of stages to include, or `all`. The most relevant stages are chosen first.")),
 		route.OnLeader("GET /v1/jobs/{job}/logs", route.Readers, readHandler(a, a.readLogs),
 			"Read a job's logs",
@@ -307,6 +308,9 @@ func (a *api) getJob(r *http.Request, v *state.View, on *state.Watch) (wire.JobV
 		return wire.JobView{}, err
 	}
 	view := a.jobView(v, on, j, stages)
+	if r.URL.Query().Get("omit_defaults") == "true" {
+		view.Spec = jobfile.Shorten(view.Spec)
+	}
 	view.Warning = a.warnings.of(j)
 	if unreachable := a.unreachableWarning(v, j); unreachable != "" {
 		view.Warning = strings.TrimSuffix(unreachable+"; "+view.Warning, "; ")

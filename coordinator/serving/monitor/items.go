@@ -53,8 +53,16 @@ func (s *Service) serveItems(r *http.Request) (reply wire.ItemsReply, err error)
 	if err != nil {
 		return reply, err
 	}
+	filter, err := s.itemFilterOf(r)
+	if err != nil {
+		return reply, err
+	}
 
 	items := report.annotate(joinItems(report.findings, live))
+	if r.URL.Query().Get("summary") == "true" {
+		reply.Summary = summarizeItems(items)
+	}
+	items = slices.DeleteFunc(items, filter.rejects)
 	reply.Total = len(items)
 	reply.Items = items[:min(limit, len(items))]
 	return reply, nil
