@@ -84,8 +84,10 @@ data: {events: events.csv, columns: {${columns.replace('skill_id', `"${markup}"`
 })
 
 test('a failed job is an alert that a person takes care of, and silences', async () => {
-  await page.goto(`${cluster.url}/#/cluster`)
+  await page.getByRole('group', { name: 'Operators' }).locator('.badge').click()
   const alert = page.getByRole('listitem').filter({ hasText: 'firing' })
+  await alert.getByRole('link', { name: 'View job' }).waitFor()
+  expect(await alert.innerText()).toMatch(/^Job markup-\w+ failed\. View job$/m)
   await alert.getByRole('button', { name: 'Acknowledge' }).click()
   await alert.getByLabel('Note').fill('a wrong column')
   await alert.getByRole('dialog').getByRole('button', { name: 'Acknowledge' }).click()
@@ -96,6 +98,26 @@ test('a failed job is an alert that a person takes care of, and silences', async
   await page.getByRole('dialog').getByRole('button', { name: 'Silence' }).click()
   await page.getByText('being mended').waitFor()
   await page.getByRole('button', { name: /^End silence/ }).waitFor()
+})
+
+test('a job has its stages once, and its file without defaults', async () => {
+  await page.goto(`${cluster.url}/#/jobs/rates`)
+  await page.getByText('validation AUC at the selected epoch').waitFor()
+  expect(await page.getByRole('heading', { name: /^Stage/ }).count()).toBe(1)
+  await page.getByRole('link', { name: 'Job file' }).click()
+  const file = () => page.locator('pre').innerText()
+  expect(await file()).toContain('lr: 0.003')
+  expect(await file()).not.toMatch(/optimizer|""/)
+  await page.getByRole('button', { name: 'Show full file' }).click()
+  await expect.poll(file).toContain('optimizer: adam')
+})
+
+test('a feature job has a command that exports its tables, and no training', async () => {
+  cluster.runJob('name: daily\nkind: features\ndata: {events: events.csv}')
+  await page.goto(`${cluster.url}/#/jobs/daily`)
+  const command = await page.getByText('cohort feature export').innerText()
+  cluster.run(...command.split(' ').slice(1))
+  expect(await page.getByRole('heading', { name: 'Training' }).count()).toBe(0)
 })
 
 test.each([
@@ -117,6 +139,7 @@ test.each([
       models: 'Models',
       serving: 'Serving',
       cluster: 'Cluster',
+      alerts: 'Alerts',
       'students/ada': 'Student',
     }
     for (const [hash, heading] of Object.entries(screens)) {

@@ -70,9 +70,19 @@ test('a finding has its reason', async () => {
 })
 
 test('the alert links to the questions of its model', async () => {
-  await page.goto(`${cluster.url}/#/cluster`)
+  await page.goto(`${cluster.url}/#/alerts`)
   await page.getByRole('link', { name: 'Questions of maths' }).click({ timeout: 50_000 })
   await expect.poll(shownItems).toContain(broken)
+})
+
+test('only the rows that are shown are downloaded', async () => {
+  const { total } = await read('items')
+  const response = page.waitForResponse('**/v1/items?*')
+  await show()
+  expect((await (await response).json()).items).toHaveLength(10)
+  await page.getByText(`of ${total} questions could be checked`).waitFor()
+  await page.getByRole('button', { name: /^Show .* questions$/ }).click()
+  await expect.poll(shownItems).toHaveLength(Math.min(total, 110))
 })
 
 test('the search and the skill filter cover all questions', async () => {
@@ -82,6 +92,7 @@ test('the search and the skill filter cover all questions', async () => {
   await expect.poll(async () => (await shownItems()).sort()).toEqual(ratios)
   await page.getByLabel('Search').pressSequentially('Q57')
   await expect.poll(shownItems).toEqual(['q57'])
+  expect(await page.locator('input:focus').count()).toBe(1)
   await page.reload()
   await expect.poll(shownItems).toEqual(['q57'])
   await page.getByLabel('Search').fill('nothing')

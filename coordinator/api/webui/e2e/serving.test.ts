@@ -36,6 +36,15 @@ async function confirm(name: string, label: string, fields: Record<string, strin
   await dialog.getByRole('button', { name: label }).click()
 }
 
+test('the example request names its model, and the table fits a small laptop', async () => {
+  const laptop = await browser.newPage({ viewport: { width: 1100, height: 800 } })
+  await laptop.goto(`${cluster.url}/#/serving`)
+  await laptop.getByText(`/attempts?model=${model}'`).waitFor()
+  const table = laptop.getByRole('region', { name: `Versions of ${model}` })
+  expect(await table.evaluate((e) => e.scrollWidth - e.clientWidth)).toBe(0)
+  await laptop.close()
+})
+
 test('a canary gets its next step, and is rolled back', async () => {
   await show('serving', 'Serving')
   await page.getByText('Version 1 serves 90 % of students').waitFor()

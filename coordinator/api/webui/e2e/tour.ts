@@ -49,6 +49,8 @@ export async function prepareTour(cluster: Cluster, runs?: number): Promise<Tour
     'version-refused': `models/${model}/3`,
     serving: 'serving',
     cluster: 'cluster',
+    alerts: 'alerts',
+    alert: `alerts/${cluster.run('alert', 'list', '-q').split('\n')[0]}`,
     'class-choice': 'class',
     class: classHash(pupils),
     'student-choice': 'students',

@@ -6,6 +6,7 @@ import { matchRoute, type RoutePattern } from './lib/routes'
 import { may, PersonProvider, useSession } from './lib/session'
 import { forgetToken, hasToken } from './lib/token'
 import type { Alert, Coordinator, Role, WhoAmI } from './lib/types'
+import { AlertsScreen } from './screens/alerts'
 import { ClassScreen } from './screens/class'
 import { Cluster } from './screens/cluster'
 import { Compare } from './screens/compare'
@@ -22,8 +23,11 @@ import { Schedules } from './screens/schedules'
 import { Serving } from './screens/serving'
 import { StudentScreen } from './screens/student'
 
+const groups = ['Teachers', 'Researchers', 'Operators'] as const
+
 interface Screen {
   name: RoutePattern
+  group?: (typeof groups)[number] // who uses the screen; without a group, it is at the top of the menu
   title: string
   needs: Role
   show: FunctionComponent<{ route: Route }>
@@ -33,25 +37,28 @@ const screens: Screen[] = [
   { name: 'overview', title: 'Overview', needs: 'viewer', show: OverviewScreen },
   {
     name: 'jobs',
+    group: 'Researchers',
     title: 'Jobs',
     needs: 'viewer',
     show: ({ route }) => (route.parts[1] ? <JobScreen route={route} /> : <Jobs route={route} />),
   },
-  { name: 'compare', title: 'Compare', needs: 'viewer', show: Compare },
+  { name: 'compare', group: 'Researchers', title: 'Compare', needs: 'viewer', show: Compare },
   {
     name: 'runs',
+    group: 'Researchers',
     title: 'Runs',
     needs: 'viewer',
     show: ({ route }) => (route.parts[1] ? <RunScreen route={route} /> : <Runs route={route} />),
   },
-  { name: 'data', title: 'Data', needs: 'viewer', show: Data },
-  { name: 'schedules', title: 'Schedules', needs: 'viewer', show: Schedules },
-  { name: 'models', title: 'Models', needs: 'viewer', show: Models },
-  { name: 'serving', title: 'Serving', needs: 'viewer', show: Serving },
-  { name: 'cluster', title: 'Cluster', needs: 'viewer', show: Cluster },
-  { name: 'class', title: 'Class', needs: 'teacher', show: ClassScreen },
-  { name: 'students', title: 'Student', needs: 'teacher', show: StudentScreen },
-  { name: 'items', title: 'Questions', needs: 'teacher', show: ItemsScreen },
+  { name: 'data', group: 'Researchers', title: 'Data', needs: 'viewer', show: Data },
+  { name: 'schedules', group: 'Operators', title: 'Schedules', needs: 'viewer', show: Schedules },
+  { name: 'models', group: 'Researchers', title: 'Models', needs: 'viewer', show: Models },
+  { name: 'serving', group: 'Operators', title: 'Serving', needs: 'viewer', show: Serving },
+  { name: 'cluster', group: 'Operators', title: 'Cluster', needs: 'viewer', show: Cluster },
+  { name: 'alerts', group: 'Operators', title: 'Alerts', needs: 'viewer', show: AlertsScreen },
+  { name: 'class', group: 'Teachers', title: 'Class', needs: 'teacher', show: ClassScreen },
+  { name: 'students', group: 'Teachers', title: 'Student', needs: 'teacher', show: StudentScreen },
+  { name: 'items', group: 'Teachers', title: 'Questions', needs: 'teacher', show: ItemsScreen },
 ]
 
 export function App() {
@@ -135,6 +142,25 @@ function Head({ who, screens, current, skip }: HeadProps) {
   const reader = may(who, 'viewer')
   const alerts = useLive<Alert[]>(reader ? '/v1/alerts?ended=5' : undefined)
   const firing = alerts.value?.filter((a) => a.status === 'firing' && !a.silence).length ?? 0
+  const linksOf = (group: Screen['group']) =>
+    screens
+      .filter((s) => s.group === group)
+      .map((s) => (
+        <a
+          key={s.name}
+          href={link([s.name])}
+          aria-current={s.name === current ? 'page' : undefined}
+          onClick={() => setOpen(false)}
+        >
+          {s.title}
+          {s.name === 'alerts' && firing > 0 && (
+            <span class="badge">
+              {firing}
+              <span class="unseen"> firing alerts</span>
+            </span>
+          )}
+        </a>
+      ))
   return (
     <header>
       <button type="button" class="skip" onClick={skip}>
@@ -145,22 +171,15 @@ function Head({ who, screens, current, skip }: HeadProps) {
         Menu
       </button>
       <nav aria-label="Main" class={open ? 'open' : ''}>
-        {screens.map((s) => (
-          <a
-            key={s.name}
-            href={link([s.name])}
-            aria-current={s.name === current ? 'page' : undefined}
-            onClick={() => setOpen(false)}
-          >
-            {s.title}
-            {s.name === 'cluster' && firing > 0 && (
-              <span class="badge">
-                {firing}
-                <span class="unseen"> firing alerts</span>
-              </span>
-            )}
-          </a>
-        ))}
+        {linksOf(undefined)}
+        {groups
+          .filter((group) => screens.some((s) => s.group === group))
+          .map((group) => (
+            <fieldset key={group}>
+              <legend>{group}</legend>
+              {linksOf(group)}
+            </fieldset>
+          ))}
         <span class="who">
           {hasToken()
             ? `${who.name || 'admin'} · ${[who.role, ...(who.also?.split(' ') ?? [])].join(', ')}`

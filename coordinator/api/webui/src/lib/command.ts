@@ -1,5 +1,7 @@
 // Shell commands that the hints display.
 
+import { hasToken } from './token'
+
 // quoteShell quotes any text as a single shell word.
 export function quoteShell(text: string): string {
   return `'${text.replaceAll("'", "'\\''")}'`
@@ -11,5 +13,6 @@ export function attemptCommand(student: string, model = ''): string {
   const query = model && `?${new URLSearchParams({ model })}`
   const url = `${location.origin}/v1/students/${encodeURIComponent(student)}/attempts${query}`
   const body = JSON.stringify({ id: `${student}-1`, skill: '1', correct: true })
-  return `curl ${quoteShell(url)} -H 'Content-Type: application/json' -d ${quoteShell(body)}`
+  const login = hasToken() ? ' -H "Authorization: Bearer $COHORT_TOKEN"' : ''
+  return `curl ${quoteShell(url)}${login} -H 'Content-Type: application/json' -d ${quoteShell(body)}`
 }

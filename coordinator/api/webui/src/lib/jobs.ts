@@ -75,3 +75,8 @@ export function progressOf(j: Job): { text: string; share?: number } {
   const doing = `${stage.name}${report?.message ? `: ${report.message}` : ''}`
   return { text: `${doing}; ${done} of ${counts} stages done`, share: done / Math.max(1, counts) }
 }
+
+// hasTraining reports whether a job trains a model. A job with many stages may not list its training stage.
+export function hasTraining(j: Job): boolean {
+  return j.kind === 'train' || j.kind === 'pipeline' || (j.stages ?? []).some((s) => s.kind === 'train')
+}

@@ -20,6 +20,8 @@ export const routes = [
   'models/:model/:version',
   'serving',
   'cluster',
+  'alerts',
+  'alerts/:alert',
   'class',
   'students',
   'students/:student',

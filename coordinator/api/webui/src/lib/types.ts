@@ -95,6 +95,7 @@ export interface JobResult {
     left_out?: LeftOut[]
     warnings?: string[]
   }
+  features?: { id: string; students: number; skills: number; items: number }
   evaluation?: Evaluation
   mastered?: MasteryResult
   warnings?: string[] // from the test and scoring stages

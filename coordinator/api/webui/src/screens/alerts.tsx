@@ -1,7 +1,8 @@
+import { linkOfAlert, summarizeAlert } from '../lib/alerts'
 import { path, write } from '../lib/api'
 import { fromNow, moment } from '../lib/format'
 import { useLive, useNow } from '../lib/live'
-import { link } from '../lib/route'
+import type { Route } from '../lib/route'
 import { useMay } from '../lib/session'
 import type { Alert, Silence } from '../lib/types'
 import { Ask } from '../ui/ask'
@@ -16,13 +17,42 @@ const lengths: [value: string, label: string][] = [
   [String(7 * 24 * hour), '1 week'],
 ]
 
+export function AlertsScreen({ route }: { route: Route }) {
+  const id = route.parts[1]
+  return (
+    <>
+      <h1>Alerts</h1>
+      {id ? <Notification id={id} /> : <Alerts />}
+    </>
+  )
+}
+
+// Notification shows the text that an alert's receivers get, for problems that no screen shows or repairs.
+function Notification({ id }: { id: string }) {
+  const alert = useLive<Alert>(path('alerts', id))
+  return (
+    <Loaded live={alert}>
+      {(a) => (
+        <section>
+          <div class="title">
+            <h2>{a.rule}</h2>
+            <State of={a.status} />
+            <Actions alert={a} />
+          </div>
+          <p class="note">{a.text}</p>
+        </section>
+      )}
+    </Loaded>
+  )
+}
+
 // Alerts lists the active and recently resolved alerts, and the silences that suppress notifications.
-export function Alerts() {
+function Alerts() {
   const alerts = useLive<Alert[]>('/v1/alerts?ended=5')
   const now = useNow()
   return (
     <section>
-      <h2>Alerts</h2>
+      <h2>Active and recent</h2>
       <Loaded live={alerts}>
         {(all) => (
           <>
@@ -38,14 +68,8 @@ export function Alerts() {
                 <li key={a.id} class={a.status}>
                   <State of={a.status} />
                   <div>
-                    {a.text}
+                    <AlertSummary alert={a} />
                     <small>
-                      {a.labels?.run && (
-                        <>
-                          <a href={link(['jobs', a.labels.run])}>Job {a.labels.run}</a>,{' '}
-                        </>
-                      )}
-                      <QuestionsLink alert={a} />
                       {a.rule}, started {fromNow(a.since_ms, now)}
                       {a.ended_ms ? `, resolved ${fromNow(a.ended_ms, now)}` : ''}
                       {a.by && `, acknowledged by ${a.by}${a.note ? `: ${a.note}` : ''}`}
@@ -64,15 +88,12 @@ export function Alerts() {
   )
 }
 
-// QuestionsLink links an alert about wrong answer keys to the Questions screen. Only the text identifies such
-// an alert, because a rule can have any name.
-function QuestionsLink({ alert: a }: { alert: Alert }) {
-  const teacher = useMay('teacher')
-  const model = a.labels?.model
-  if (!teacher || !model || !a.text.includes('wrong answer key')) return null
+// AlertSummary shows an alert as one sentence and a link.
+export function AlertSummary({ alert }: { alert: Alert }) {
+  const { href, label } = linkOfAlert(alert, useMay('teacher'))
   return (
     <>
-      <a href={link(['items'], { model })}>Questions of {model}</a>,{' '}
+      {summarizeAlert(alert)} <a href={href}>{label}</a>
     </>
   )
 }

@@ -1,3 +1,4 @@
+import { withoutCommands } from '../lib/alerts'
 import { path, write } from '../lib/api'
 import type { Attention, Overview } from '../lib/findings'
 import { fromNow } from '../lib/format'
@@ -6,7 +7,7 @@ import { link } from '../lib/route'
 import { useMay } from '../lib/session'
 import type { Alert } from '../lib/types'
 import { Act } from '../ui/act'
-import { Acknowledge } from './alerts'
+import { Acknowledge, AlertSummary } from './alerts'
 import { Retry } from './job-actions'
 import { Promote } from './promote'
 
@@ -35,7 +36,7 @@ export function NeedsAttention({ overview: o }: { overview: Overview }) {
             <div>
               <a href={placeOf(a)}>{nameOf(a)}</a> {titles[a.kind]}{' '}
               <span class="dim">{fromNow(a.since_ms, now)}</span>
-              <small>{a.reason}</small>
+              <small>{withoutCommands(a.reason)}</small>
             </div>
             {operator && <Actions item={a} alerts={firing.filter((each) => each.labels?.run === a.job)} />}
           </li>
@@ -43,8 +44,8 @@ export function NeedsAttention({ overview: o }: { overview: Overview }) {
         {others.map((a) => (
           <li key={a.id} class="bad">
             <div>
-              <a href="#/cluster">Alert {a.rule}</a> <span class="dim">{fromNow(a.since_ms, now)}</span>
-              <small>{a.text}</small>
+              <AlertSummary alert={a} />
+              <small>{fromNow(a.since_ms, now)}</small>
             </div>
             {operator && <Acknowledge alert={a} />}
           </li>

@@ -9,14 +9,12 @@ import { Bar } from '../ui/bar'
 import { Hint, Loaded } from '../ui/hint'
 import { State } from '../ui/state'
 import { Table } from '../ui/table'
-import { Alerts } from './alerts'
 import { Rounds } from './rounds'
 
 export function Cluster() {
   return (
     <>
       <h1>Cluster</h1>
-      <Alerts />
       <Workers />
       <Rounds />
       <Coordinators />
@@ -35,7 +33,7 @@ function Workers() {
           all.length === 0 ? (
             <Hint
               title="No workers have joined, so jobs cannot run"
-              command="cohort operator join-token worker"
+              command="cohort operator join-token --role worker"
             />
           ) : (
             <Table

@@ -103,7 +103,7 @@ function Choose() {
         for (const j of all) if (j.kind !== 'serve') names.set(j.name, (names.get(j.name) ?? 0) + 1)
         if (names.size === 0) {
           return (
-            <Hint title="No runs to compare yet" command="cohort job run train.yaml --set train.lr=0.01">
+            <Hint title="No runs to compare yet" command="cohort job run train.yaml --set train.lr=0.003">
               Run a job twice with different settings, or select MLflow runs on the <a href="#/runs">Runs</a>{' '}
               page.
             </Hint>

@@ -33,6 +33,7 @@ function Estimate({ of, text }: { of: Schemas['Estimate']; text: (value: number)
 
 interface Props {
   items: Item[]
+  minStudents: number // a question with fewer students was not checked
   chosen: string | undefined
   choose: (item: string) => void
   model: string
@@ -40,7 +41,7 @@ interface Props {
   changed: () => void
 }
 
-export function ItemTable({ items, chosen, choose, model, mayResolve, changed }: Props) {
+export function ItemTable({ items, minStudents, chosen, choose, model, mayResolve, changed }: Props) {
   const question = (i: Item) => (
     <>
       <button type="button" class="quiet" onClick={() => choose(i.item)}>
@@ -51,6 +52,7 @@ export function ItemTable({ items, chosen, choose, model, mayResolve, changed }:
       </small>
     </>
   )
+  const noFinding = (i: Item) => (i.students < minStudents ? 'Not checked: too few students' : 'None')
   const finding = (i: Item) => (
     <div class="finding">
       {i.finding && (
@@ -59,7 +61,7 @@ export function ItemTable({ items, chosen, choose, model, mayResolve, changed }:
           text={findingNames[i.finding] ?? i.finding}
         />
       )}
-      <p>{i.finding ? i.reason || i.text : 'None'}</p>
+      <p>{i.finding ? i.reason || i.text : noFinding(i)}</p>
       {i.resolution && <p class="dim">Resolved: {verdictOf(i.resolution)}</p>}
       {mayResolve && i.finding && <Resolve model={model} item={i.item} hasFinding changed={changed} />}
     </div>

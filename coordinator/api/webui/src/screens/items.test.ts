@@ -1,16 +1,10 @@
 import { expect, test } from 'vitest'
-import { filterItems } from './items'
+import { describeChecks } from './items'
 
-test('the search matches IDs and skill names, within the chosen skill', () => {
-  const items = [
-    { item: 'Q1', skill: '1' },
-    { item: 'q12', skill: '2' },
-    { item: 'q3', skill: '2' },
-  ]
-  const nameOf = (skill: string) => (skill === '2' ? 'Ratios' : skill)
-  const find = (search: string, skill = '') =>
-    filterItems(items, { search, skill }, nameOf).map((i) => i.item)
-  expect(find(' q1')).toEqual(['Q1', 'q12'])
-  expect(find('ratio')).toEqual(['q12', 'q3'])
-  expect(find('q1', '2')).toEqual(['q12'])
+test.each([
+  [30, 0, '30 of 30 questions could be checked, and 0 have a finding.'],
+  [5, 1, '5 of 30 questions could be checked, and 1 has a finding. A check needs answers from 20 students.'],
+  [0, 0, '0 of 30 questions could be checked. A check needs answers from 20 students.'],
+])('the summary of %i checked questions with %i findings', (checked, findings, text) => {
+  expect(describeChecks({ reported: 30, checked, findings, min_students: 20 })).toBe(text)
 })

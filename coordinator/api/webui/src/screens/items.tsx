@@ -1,4 +1,4 @@
-import { useMemo, useRef, useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { count, plural } from '../lib/format'
 import { useOnce } from '../lib/live'
 import { type Route, setQuery } from '../lib/route'
@@ -10,20 +10,20 @@ import { Hint, Loaded } from '../ui/hint'
 import { ItemPlot } from './item-plot'
 import { Resolve, Resolved } from './item-resolution'
 import { type Item, ItemTable } from './item-table'
-import { FirstRows, ModelChoice } from './student-parts'
+import { ModelChoice } from './student-parts'
 
-// maxItems limits the browser's memory usage. The search covers all loaded questions.
-const maxItems = 100_000
+type Reply = Schemas['ItemsReply']
+type Summary = Schemas['ItemsSummary']
+
+const firstRows = 10
+const moreRows = 100
+
+// typingPauseMs delays a search, because every read of the report is recorded in the audit trail.
+const typingPauseMs = 250
 
 // ItemsScreen shows the item report of a model.
 export function ItemsScreen({ route }: { route: Route }) {
   const model = route.query.get('model') ?? ''
-  const [changes, setChanges] = useState(0)
-  const report = useOnce<Schemas['ItemsReply']>(
-    `/v1/items?${new URLSearchParams({ model })}&limit=${maxItems}`,
-    changes,
-  )
-  const changed = () => setChanges((n) => n + 1)
   return (
     <WithSkillNames model={model}>
       <div class="title">
@@ -32,53 +32,85 @@ export function ItemsScreen({ route }: { route: Route }) {
           <ModelChoice model={model} />
         </div>
       </div>
-      {report.error?.code === 'not_found' ? (
-        <Hint title="No model is serving" command="cohort deploy start MODEL">
-          This page shows the difficulty of each question, and finds wrong answer keys.
-        </Hint>
-      ) : (
-        <Loaded live={report}>
-          {(r) => <Report key={model} reply={r} query={route.query} changed={changed} />}
-        </Loaded>
-      )}
+      <Questions key={model} model={model} query={route.query} />
     </WithSkillNames>
   )
 }
 
-function itemsOf(reply: Schemas['ItemsReply']): Item[] {
+// useSettled returns a text once it has stopped changing.
+function useSettled(text: string): string {
+  const [settled, setSettled] = useState(text)
+  useEffect(() => {
+    const timer = setTimeout(() => setSettled(text), typingPauseMs)
+    return () => clearTimeout(timer)
+  }, [text])
+  return settled
+}
+
+// Questions loads only the rows that are shown.
+function Questions({ model, query }: { model: string; query: URLSearchParams }) {
+  const search = useSettled(query.get('search') ?? '')
+  const filter = new URLSearchParams({ model, search, skill: query.get('skill') ?? '' }).toString()
+  const [extended, setExtended] = useState({ filter, limit: firstRows })
+  const limit = extended.filter === filter ? extended.limit : firstRows
+  const [changes, setChanges] = useState(0)
+  const report = useOnce<Reply>(`/v1/items?${filter}&reported=true&summary=true&limit=${limit}`, changes)
+  // The previous rows stay while the next ones load, so that the search field keeps the focus.
+  const shown = useRef(report.value)
+  shown.current = report.value ?? shown.current
+  if (report.error?.code === 'not_found') {
+    return (
+      <Hint title="No model is serving" command="cohort deploy start MODEL">
+        This page shows the difficulty of each question, and finds wrong answer keys.
+      </Hint>
+    )
+  }
+  return (
+    <Loaded live={shown.current ? { ...report, value: shown.current } : report}>
+      {(reply) => (
+        <Report
+          reply={reply}
+          query={query}
+          changed={() => setChanges((n) => n + 1)}
+          showMore={() => setExtended({ filter, limit: limit + moreRows })}
+        />
+      )}
+    </Loaded>
+  )
+}
+
+function itemsOf(reply: Reply): Item[] {
   return (reply.items ?? []).flatMap(({ item, report, resolution }) =>
     report ? [{ ...report, item, resolution }] : [],
   )
 }
 
-// filterItems returns the items of a skill whose ID or skill name contains a text. An empty skill means all skills.
-export function filterItems<T extends Pick<Item, 'item' | 'skill'>>(
-  items: T[],
-  { search, skill }: { search: string; skill: string },
-  nameOf: (skill: string) => string,
-): T[] {
-  const wanted = search.trim().toLowerCase()
-  const contains = (text: string) => text.toLowerCase().includes(wanted)
-  return items
-    .filter((i) => !skill || i.skill === skill)
-    .filter((i) => contains(i.item) || contains(nameOf(i.skill)))
+// describeChecks says how many questions could be checked, because the others have no finding even if they are broken.
+export function describeChecks(s: Summary): string {
+  const checked = `${count(s.checked)} of ${plural(s.reported, 'question')} could be checked`
+  const findings =
+    s.checked > 0 ? `, and ${count(s.findings)} ${s.findings === 1 ? 'has' : 'have'} a finding` : ''
+  const rule = s.checked < s.reported ? ` A check needs answers from ${s.min_students} students.` : ''
+  return `${checked}${findings}.${rule}`
 }
 
 interface ReportProps {
-  reply: Schemas['ItemsReply']
+  reply: Reply
   query: URLSearchParams
   changed: () => void
+  showMore: () => void
 }
 
-function Report({ reply, query, changed }: ReportProps) {
-  const items = useMemo(() => itemsOf(reply), [reply])
+function Report({ reply, query, changed, showMore }: ReportProps) {
+  const items = itemsOf(reply)
   const [clicked, setClicked] = useState('')
   const plot = useRef<HTMLDivElement>(null)
-  const nameOf = useSkillName()
   const operator = useMay('operator')
-  const resolutions = (reply.items ?? []).flatMap((i) => i.resolution ?? [])
-  const resolved = <Resolved all={resolutions} mayUndo={operator} changed={changed} />
-  if (items.length === 0) {
+  const { summary } = reply
+  if (!summary)
+    return <p class="note">The leader runs an older release. Open its web UI, or finish the upgrade.</p>
+  const resolved = <Resolved all={summary.resolutions ?? []} mayUndo={operator} changed={changed} />
+  if (summary.reported === 0) {
     return (
       <>
         <p class="note">No item report: {reply.note}.</p>
@@ -88,43 +120,42 @@ function Report({ reply, query, changed }: ReportProps) {
   }
   const search = query.get('search') ?? ''
   const skill = query.get('skill') ?? ''
-  const found = filterItems(items, { search, skill }, nameOf)
-  const chosen = found.find((i) => i.item === clicked) ?? found[0]
-  const withFinding = items.filter((i) => i.finding).length
+  const chosen = items.find((i) => i.item === clicked) ?? items[0]
+  const left = reply.total - items.length
   const choose = (item: string) => {
     setClicked(item)
     plot.current?.scrollIntoView({ block: 'nearest' })
   }
   return (
     <>
-      <p>
-        {count(withFinding)} of {plural(reply.total, 'question')} {withFinding === 1 ? 'has' : 'have'} a
-        finding.
-        {reply.total > maxItems && ` This page has only the first ${count(maxItems)} questions.`}
-      </p>
+      <p>{describeChecks(summary)} </p>
       {resolved}
       <section class="questions">
         <h2>Questions, findings first</h2>
-        <Filter items={items} search={search} skill={skill} />
+        <Filter skills={summary.skills ?? []} search={search} skill={skill} />
         <p class="dim" role="status">
-          {found.length < items.length && `Matching: ${plural(found.length, 'question')}. `}
+          {reply.total < summary.reported && `Matching: ${plural(reply.total, 'question')}. `}
           Select a question to plot it. The figures count each student's first answer, with 95 % intervals in
           brackets. Half of the average students pass a question of difficulty 0. A typical discrimination is
           1.
         </p>
         {chosen && (
-          <FirstRows key={`${skill} ${search}`} rows={found} first={10} noun="questions">
-            {(shown) => (
-              <ItemTable
-                items={shown}
-                chosen={chosen.item}
-                choose={choose}
-                model={reply.model.name}
-                mayResolve={operator}
-                changed={changed}
-              />
-            )}
-          </FirstRows>
+          <ItemTable
+            items={items}
+            minStudents={summary.min_students}
+            chosen={chosen.item}
+            choose={choose}
+            model={reply.model.name}
+            mayResolve={operator}
+            changed={changed}
+          />
+        )}
+        {left > 0 && (
+          <p>
+            <button type="button" onClick={showMore}>
+              {left > moreRows ? `Show ${moreRows} more of` : 'Show all'} {count(reply.total)} questions
+            </button>
+          </p>
         )}
       </section>
       {chosen && (
@@ -145,9 +176,8 @@ function Report({ reply, query, changed }: ReportProps) {
   )
 }
 
-function Filter({ items, search, skill }: { items: Item[]; search: string; skill: string }) {
+function Filter({ skills, search, skill }: { skills: string[]; search: string; skill: string }) {
   const nameOf = useSkillName()
-  const skills = useMemo(() => [...new Set(items.map((i) => i.skill))], [items])
   return (
     <div class="filter">
       <label>

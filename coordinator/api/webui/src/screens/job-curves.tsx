@@ -67,7 +67,7 @@ function Epochs({ of: s }: { of: StageMetrics }) {
     <>
       <p class="figures">
         <span>
-          <strong data-testid="best">{decimal(best?.valid_auc)}</strong> best validation AUC, epoch{' '}
+          <strong data-testid="best">{decimal(best?.valid_auc)}</strong> validation AUC at the selected epoch,{' '}
           {s.best_epoch}
         </span>
         <span>

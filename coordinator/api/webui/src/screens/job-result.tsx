@@ -71,7 +71,7 @@ function Facts({ of: r }: { of: JobResult }) {
       `${plural(cross.auc.length, 'fold')}, mean AUC ${decimal(cross.mean)}, spread ${percent(cross.spread, 1)}`,
     Training:
       r.answers_per_second &&
-      `${count(Math.round(r.answers_per_second))} answers per second, ${plural(r.epochs ?? 0, 'epoch')}, best epoch ${r.best_epoch}`,
+      `${count(Math.round(r.answers_per_second))} answers per second, ${plural(r.epochs ?? 0, 'epoch')}, selected epoch ${r.best_epoch}`,
     Weights: r.weights_sha256 && <code>sha256:{r.weights_sha256}</code>,
   }
   return (

@@ -10,7 +10,7 @@ export function Stages({ job }: { job: Job }) {
   const now = useNow(1_000)
   return (
     <section>
-      <h2>Stage details</h2>
+      <h2>Stages</h2>
       <Table
         caption="Stages"
         id={(s) => s.name}
@@ -23,6 +23,7 @@ export function Stages({ job }: { job: Job }) {
             cell: (s) => (
               <>
                 {s.name}
+                <small>{describeStage(s)}</small>
                 <small>
                   <Why stage={s} job={job} />
                 </small>
@@ -33,18 +34,6 @@ export function Stages({ job }: { job: Job }) {
             head: 'Duration',
             num: true,
             cell: (s) => (s.started_ms ? duration((s.ended_ms || now) - s.started_ms) : '–'),
-          },
-          {
-            head: 'Workers',
-            wide: true,
-            cell: (s) =>
-              [...new Set((s.task_list ?? []).map((t) => t.node).filter(Boolean))].join(', ') || '–',
-          },
-          {
-            head: 'Attempts',
-            num: true,
-            wide: true,
-            cell: (s) => (s.task_list ?? []).reduce((n, t) => n + t.attempt, 0) || '–',
           },
         ]}
       />
@@ -58,6 +47,21 @@ export function Stages({ job }: { job: Job }) {
   )
 }
 
+// describeStage names a stage's dependencies and workers, and counts its parts and retries.
+function describeStage(s: Stage): string {
+  const tasks = s.task_list ?? []
+  const workers = [...new Set(tasks.map((t) => t.node).filter(Boolean))]
+  const attempts = tasks.reduce((sum, t) => sum + t.attempt, 0)
+  const parts = Object.values(s.parts ?? {}).reduce((sum, n) => sum + n, 0)
+  const facts = [
+    s.after?.length && `after ${s.after.join(', ')}`,
+    workers.length > 0 && `on ${workers.join(', ')}`,
+    parts > 0 && `${s.parts?.done ?? 0} of ${parts} done`,
+    tasks.some((t) => t.attempt > 1) && plural(attempts, 'attempt'),
+  ]
+  return facts.filter(Boolean).join(' · ')
+}
+
 // Why shows a stage's progress, its error, or the reason why it did not run.
 function Why({ stage: s, job }: { stage: Stage; job: Job }) {
   if (s.reused) {
@@ -68,6 +72,7 @@ function Why({ stage: s, job }: { stage: Stage; job: Job }) {
       </>
     )
   }
+  if (s.status === 'stopped' && s.reason === job.reason) return null // the top of the screen has this reason
   const progress = job.progress?.find((p) => p.task.startsWith(`${job.id}/${s.name}/`))
   const error = s.task_list?.find((t) => t.error)?.error
   return <>{s.reason || error || progress?.message}</>

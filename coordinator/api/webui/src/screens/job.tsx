@@ -1,16 +1,18 @@
 import { path } from '../lib/api'
 import type { JobReport } from '../lib/findings'
 import { duration, fromNow, moment } from '../lib/format'
+import { hasTraining } from '../lib/jobs'
 import { useLive, useNow, useOnce } from '../lib/live'
 import { link, type Route } from '../lib/route'
 import { useMay } from '../lib/session'
 import type { Job } from '../lib/types'
-import { Copy, Loaded } from '../ui/hint'
-import { Scroll } from '../ui/scroll'
+import { Loaded } from '../ui/hint'
 import { State } from '../ui/state'
 import { JobActions } from './job-actions'
 import { TrainingCurves } from './job-curves'
 import { JobData } from './job-data'
+import { JobFeatures } from './job-features'
+import { JobFile } from './job-file'
 import { Logs } from './job-logs'
 import { Groups, Result, TestedSkills } from './job-result'
 import { Members, Stages } from './job-stages'
@@ -18,7 +20,6 @@ import { Trials } from './job-trials'
 import { Warnings } from './job-warnings'
 import { EditMarks, Star } from './marks'
 import { MasteryTarget } from './mastery-target'
-import { StageGraph } from './stage-graph'
 import { StudentGroupTables } from './student-groups'
 
 const views: [name: string, title: string][] = [
@@ -51,7 +52,7 @@ export function JobScreen({ route }: { route: Route }) {
           </nav>
           {view === 'trials' && <Trials job={j.id} />}
           {view === 'logs' && <Logs job={j} />}
-          {view === 'file' && <File text={j.spec} />}
+          {view === 'file' && <JobFile job={j} />}
           {view === '' && <Overview job={j} />}
         </>
       )}
@@ -71,7 +72,7 @@ function Head({ job: j }: { job: Job }) {
         <Star run={j} />
         <State of={j.status} />
         <span class="actions">
-          <a href={link(['compare'], { name: j.name })}>Compare runs</a>
+          {hasTraining(j) && <a href={link(['compare'], { name: j.name })}>Compare runs</a>}
           <EditMarks run={j} />
           {operator && <JobActions job={j} />}
         </span>
@@ -119,40 +120,27 @@ function Overview({ job }: { job: Job }) {
     <>
       <Result job={job} />
       <MasteryTarget result={job.result} />
+      {job.kind === 'features' && <JobFeatures result={job.result} />}
       <div class="halves">
         <div class="column">
-          <section>
-            <h2>Stages</h2>
-            <StageGraph stages={job.stages ?? []} />
-          </section>
-          <JobData job={job} checks={report.value?.checks} />
+          <Stages job={job} />
           {job.training && !job.ended_ms && <Members training={job.training} />}
         </div>
-        <section>
-          <h2>Training</h2>
-          <TrainingCurves job={job} />
-        </section>
+        {hasTraining(job) && (
+          <div class="column">
+            <section>
+              <h2>Training</h2>
+              <TrainingCurves job={job} />
+            </section>
+          </div>
+        )}
       </div>
+      <JobData job={job} checks={report.value?.checks} />
       {report.error && report.error.code !== 'not_found' && <p class="fault">{report.error.message}</p>}
       {report.value && <TestedSkills report={report.value} />}
       <StudentGroupTables groups={job.result.student_groups} />
       <Groups result={job.result} />
-      <Stages job={job} />
       {job.training && job.ended_ms > 0 && <Members training={job.training} />}
     </>
-  )
-}
-
-function File({ text }: { text: string }) {
-  return (
-    <section>
-      <div class="title">
-        <h2>Job file</h2>
-        <Copy text={text} />
-      </div>
-      <Scroll label="Job file">
-        <pre class="whole">{text}</pre>
-      </Scroll>
-    </section>
   )
 }

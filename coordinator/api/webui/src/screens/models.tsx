@@ -32,7 +32,7 @@ function ModelList() {
           all.length === 0 ? (
             <Hint
               title="No registered models yet"
-              command="cohort job init pipeline > pipeline.yaml && cohort job run pipeline.yaml"
+              command="cohort job init --from log.csv > train.yaml && cohort job run train.yaml"
             >
               A pipeline with a <code>register</code> section registers each model that it trains.
             </Hint>

@@ -21,7 +21,10 @@ export function Schedules({ route }: { route: Route }) {
           const shown = all.filter((s) => !only || s.name === only).sort((a, b) => order(a) - order(b))
           if (all.length === 0) {
             return (
-              <Hint title="No schedules yet" command="cohort job run retrain.yaml">
+              <Hint
+                title="No schedules yet"
+                command="cohort job run train.yaml --set 'schedule.cron=0 3 * * 1'"
+              >
                 A job file with a line such as <code>{'schedule: {cron: "0 3 * * 1"}'}</code> runs on that
                 schedule.
               </Hint>

@@ -7,6 +7,7 @@ import type { DeployedVersion, Deployment, LiveStats, Model } from '../lib/types
 import { countVersions } from '../lib/versions'
 import { Bar } from '../ui/bar'
 import { Hint, Loaded } from '../ui/hint'
+import { Scroll } from '../ui/scroll'
 import { State } from '../ui/state'
 import { Table } from '../ui/table'
 import { Deploy, DeployActions } from './deploy-actions'
@@ -75,7 +76,7 @@ function One({ deployment: d, of }: { deployment: Deployment; of: Model | undefi
   const versions = d.versions ?? []
   const base = versions.find((v) => v.percent > 0 && v.version !== d.next)
   return (
-    <section>
+    <section class="deployment">
       <div class="title">
         <h2>
           <a href={link(['models', d.model])}>{d.model}</a>
@@ -93,44 +94,53 @@ function One({ deployment: d, of }: { deployment: Deployment; of: Model | undefi
           : ''}
       </p>
       {base && <ServedHistories model={d.model} version={base.version} />}
-      <Table
-        caption={`Versions of ${d.model} that have replicas`}
-        cards
-        id={(v) => v.version}
-        rows={versions}
-        columns={[
-          {
-            head: 'Version',
-            main: true,
-            cell: (v) => (
-              <>
-                <VersionLink model={d.model} version={v.version} />
-                <small>{v.version === of?.production ? 'in production' : v.reason}</small>
-              </>
-            ),
-          },
-          {
-            head: 'Students',
-            cell: (v) => <Bar share={v.percent / 100} label={`${v.percent} %`} tone="good" />,
-          },
-          { head: 'Replicas', num: true, cell: (v) => `${v.ready} of ${v.wanted}` },
-          { head: 'Requests/s', num: true, cell: (v) => rate(v.live, now) },
-          { head: 'Errors', num: true, cell: (v) => errors(v.live) },
-          {
-            head: 'p99 latency',
-            num: true,
-            cell: (v) => (v.live?.p99_ms ? `${v.live.p99_ms.toFixed(1)} ms` : '–'),
-          },
-          ...(versions.some((v) => v.live?.auc !== undefined)
-            ? [{ head: 'AUC (last 5 min)', num: true, cell: (v: DeployedVersion) => decimal(v.live?.auc, 3) }]
-            : []),
-          { head: 'Bias (last 5 min)', num: true, cell: (v) => calibration(v.live) },
-          { head: 'Answers (last 5 min)', num: true, cell: (v) => (v.live ? count(v.live.answers) : '–') },
-        ]}
-      />
+      <Scroll label={`Versions of ${d.model}`}>
+        <Table
+          caption={`Versions of ${d.model} that have replicas`}
+          cards
+          id={(v) => v.version}
+          rows={versions}
+          columns={[
+            {
+              head: 'Version',
+              main: true,
+              cell: (v) => (
+                <>
+                  <VersionLink model={d.model} version={v.version} />
+                  <small>{v.version === of?.production ? 'in production' : v.reason}</small>
+                </>
+              ),
+            },
+            {
+              head: 'Students',
+              cell: (v) => <Bar share={v.percent / 100} label={`${v.percent} %`} tone="good" />,
+            },
+            { head: 'Replicas', num: true, cell: (v) => `${v.ready} of ${v.wanted}` },
+            { head: 'Requests/s', num: true, cell: (v) => rate(v.live, now) },
+            { head: 'Errors', num: true, cell: (v) => errors(v.live) },
+            {
+              head: 'p99 latency',
+              num: true,
+              cell: (v) => (v.live?.p99_ms ? `${v.live.p99_ms.toFixed(1)} ms` : '–'),
+            },
+            ...(versions.some((v) => v.live?.auc !== undefined)
+              ? [
+                  {
+                    head: 'AUC (last 5 min)',
+                    num: true,
+                    cell: (v: DeployedVersion) => decimal(v.live?.auc, 3),
+                  },
+                ]
+              : []),
+            { head: 'Bias (last 5 min)', num: true, cell: (v) => calibration(v.live) },
+            { head: 'Answers (last 5 min)', num: true, cell: (v) => (v.live ? count(v.live.answers) : '–') },
+          ]}
+        />
+      </Scroll>
       {versions.every((v) => !v.live) && (
-        <Hint title="No recent requests" command={attemptCommand('ada')}>
-          Requests, errors and latency cover the last 10 seconds. To send a student's answer, run:
+        <Hint title="No recent requests" command={attemptCommand('ada', d.model)}>
+          Requests, errors and latency cover the last 10 seconds. To record an example answer for this model,
+          run:
         </Hint>
       )}
     </section>

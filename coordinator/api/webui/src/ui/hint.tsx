@@ -19,6 +19,16 @@ export function Copy({ text, label = 'Copy' }: { text: string; label?: string })
   )
 }
 
+// Command shows a terminal command that can be copied.
+export function Command({ text }: { text: string }) {
+  return (
+    <div class="command">
+      <code>{text}</code>
+      <Copy text={text} />
+    </div>
+  )
+}
+
 // Hint is an empty state: it explains why there is nothing to show, and what to do next.
 export function Hint({
   title,
@@ -35,12 +45,7 @@ export function Hint({
         <strong>{title}</strong>
       </p>
       {children && <p>{children}</p>}
-      {command && (
-        <div class="command">
-          <code>{command}</code>
-          <Copy text={command} />
-        </div>
-      )}
+      {command && <Command text={command} />}
     </div>
   )
 }

@@ -1,0 +1,38 @@
+import { expect, test } from 'vitest'
+import { linkOfAlert, summarizeAlert, withoutCommands } from './alerts'
+
+const keys = '4 items of model m probably have a wrong answer key: a, b, c, d. Run "cohort model items m"'
+
+test.each([
+  ['job a failed: see "cohort docs data"; retry. Run "cohort job retry a"', 1, 'Job a failed.'],
+  ['worker a.b is lost: x; worker c is lost: y. Restart it', 2, 'Worker a.b is lost (2 problems in all).'],
+  ['the token "Dr. X: app" expires at 12:00Z. Create one', 1, 'The token "Dr. X: app" expires at 12:00Z.'],
+  [keys, 4, '4 items of model m probably have a wrong answer key.'],
+  [
+    'item No. 1 of model m probably has a wrong answer key. See',
+    1,
+    'Item No. 1 of model m probably has a wrong answer key.',
+  ],
+])('%s becomes one sentence', (text, count, sentence) => {
+  expect(summarizeAlert({ text, count })).toBe(sentence)
+})
+
+test('an alert links to a screen that shows its problem and that the user may see', () => {
+  const hrefOf = (labels: Record<string, string>, text = '', teacher = true) =>
+    linkOfAlert({ id: 'al-1', labels, text }, teacher).href
+  expect(hrefOf({ run: 'a-1', schedule: 'a' })).toBe('#/jobs/a-1')
+  expect(hrefOf({ schedule: 'a' })).toBe('#/schedules/a')
+  expect(hrefOf({}, 'job a failed: x; job b failed: y')).toBe('#/jobs?status=failed')
+  expect(hrefOf({ model: 'm' })).toBe('#/serving')
+  expect(hrefOf({ worker: 'w' })).toBe('#/cluster')
+  expect(hrefOf({ model: 'm' }, keys)).toBe('#/items?model=m')
+  expect(hrefOf({ model: 'm' }, keys, false)).toBe('#/alerts/al-1')
+  expect(hrefOf({ model: 'm', coordinator: 'c' })).toBe('#/alerts/al-1')
+})
+
+test('a reason ends before its commands', () => {
+  expect(withoutCommands('drift: 0.5 is high. Fix it, or run "cohort job retry a"')).toBe(
+    'drift: 0.5 is high',
+  )
+  expect(withoutCommands('no column; check it')).toBe('no column; check it')
+})

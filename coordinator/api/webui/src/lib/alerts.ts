@@ -1,0 +1,47 @@
+// Summaries of alerts. An alert's text is written for notifications, in the form
+// "PROBLEM: REASON; PROBLEM: REASON. ADVICE". Reasons and advice may contain terminal commands.
+
+import { link } from './route'
+import type { Alert } from './types'
+
+// Only the text identifies the kind of a problem, because a rule can have any name.
+const wrongKeys = /^(?:item .+?|\d+ items) of model \S+ probably ha(?:s|ve) a wrong answer key/
+const failedJob = /^job \S+ failed/
+
+// firstClause matches a text up to the first colon, semicolon or full stop outside a quoted name.
+const firstClause = /^(?:"(?:\\.|[^"\\])*"|(?![:;.](?: |$)).)*/
+
+// summarizeAlert states the newest problem of an alert in one sentence.
+export function summarizeAlert(a: Pick<Alert, 'text' | 'count' | 'subjects'>): string {
+  const problem = (wrongKeys.exec(a.text) ?? firstClause.exec(a.text))?.[0] ?? ''
+  const problems = a.subjects?.length ?? a.count
+  const total = problems > 1 && a.text.includes('; ') ? ` (${problems} problems in all)` : ''
+  return `${problem.charAt(0).toUpperCase()}${problem.slice(1)}${total}.`
+}
+
+// linkOfAlert returns the screen that shows the problem. If there is none, it returns the alert's full text.
+export function linkOfAlert(
+  a: Pick<Alert, 'id' | 'text' | 'labels'>,
+  maySeeQuestions: boolean,
+): { href: string; label: string } {
+  const { run, schedule, model, worker, coordinator } = a.labels ?? {}
+  const details = { href: link(['alerts', a.id]), label: 'Details' }
+  if (wrongKeys.test(a.text)) {
+    return model && maySeeQuestions
+      ? { href: link(['items'], { model }), label: `Questions of ${model}` }
+      : details
+  }
+  if (run) return { href: link(['jobs', run]), label: 'View job' }
+  if (schedule) return { href: link(['schedules', schedule]), label: 'View schedule' }
+  if (failedJob.test(a.text)) return { href: link(['jobs'], { status: 'failed' }), label: 'View failed jobs' }
+  if (model && !coordinator) return { href: link(['serving']), label: 'View deployment' }
+  if (worker) return { href: link(['cluster']), label: 'View workers' }
+  return details
+}
+
+// withoutCommands cuts a reason before the first clause that quotes a terminal command.
+export function withoutCommands(reason: string): string {
+  const clauses = reason.split(/(?=[:;.] )/)
+  const first = clauses.findIndex((clause) => clause.includes('"cohort '))
+  return first < 0 ? reason : clauses.slice(0, first).join('')
+}
