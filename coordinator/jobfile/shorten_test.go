@@ -32,7 +32,7 @@ func TestShorten_KeepsOnlyWhatChangesTheJob(t *testing.T) {
 	for _, want := range []string{
 		head,
 		head + "model:\n  dropout: 0\n", // a zero that is not the default
-		head + "model:\n  kind: rekt\n  dropout: 0.1\n",         // the default of another kind
+		head + "model:\n  kind: rekt\n  dropout: 0.1\n",        // the default of another kind
 		head + "model:\n  kind: rekt\ntrain:\n  epochs: 6\n",   // without the key, the run chooses its length
 		head + "model:\n  kind: rekt\n  forgetting: bounded\n", // without the key, a stored job has the earlier rule
 		"name: a\nkind: features\ndata:\n  events: a.csv\n",
