@@ -24,12 +24,14 @@ type request struct {
 type commitResult struct {
 	index uint64
 	err   error
+	// resent has the IDs of the request's attempts that an earlier request in the same command has also sent.
+	resent map[string]bool
 }
 
-// append commits attempts and returns the Raft index of the command that holds them. Requests that arrive while another
+// append commits attempts and returns the result of the command that holds them. Requests that arrive while another
 // command is being committed, or while the pacer waits, share the next command. For the parameter after, see
 // wire.AppendAttempts.After.
-func (l *Log) append(ctx context.Context, attempts []wire.Attempt, after int64) (uint64, error) {
+func (l *Log) append(ctx context.Context, attempts []wire.Attempt, after int64) (commitResult, error) {
 	caller := access.Of(ctx)
 	req := &request{
 		ctx:      ctx,
@@ -41,14 +43,14 @@ func (l *Log) append(ctx context.Context, attempts []wire.Attempt, after int64) 
 	select {
 	case l.requests <- req:
 	case <-ctx.Done():
-		return 0, context.Cause(ctx)
+		return commitResult{}, context.Cause(ctx)
 	}
 
 	select {
 	case result := <-req.done:
-		return result.index, result.err
+		return result, result.err
 	case <-ctx.Done():
-		return 0, context.Cause(ctx) // the attempts may still be committed; a retry deduplicates them
+		return commitResult{}, context.Cause(ctx) // the attempts may still be committed; a retry deduplicates them
 	}
 }
 
@@ -99,10 +101,12 @@ func countAttempts(batch []*request) (n int) {
 func (l *Log) commitBatch(ctx context.Context, batch []*request) {
 	var command wire.AppendAttempts
 	level := l.State.Read().Level()
-	for _, req := range batch {
+	resent := make([]map[string]bool, len(batch))
+	for k, req := range batch {
 		if req.ctx.Err() != nil {
 			continue
 		}
+		resent[k] = findResent(req.attempts, command.Attempts)
 		command.Attempts = append(command.Attempts, req.attempts...)
 		if level >= featurelevel.Corrections {
 			command.Requests = append(command.Requests, len(req.attempts))
@@ -119,7 +123,25 @@ func (l *Log) commitBatch(ctx context.Context, batch []*request) {
 	if len(command.Attempts) > 0 {
 		result.index, result.err = l.commit(ctx, wire.CmdAppendAttempts, command)
 	}
-	for _, req := range batch {
+	for k, req := range batch {
+		result.resent = resent[k]
 		req.done <- result
 	}
+}
+
+// findResent returns the IDs of the attempts that are also among the earlier attempts of a command. Those are fewer than maxBatch.
+func findResent(attempts, earlier []wire.Attempt) (ids map[string]bool) {
+	for k := range attempts {
+		for j := range earlier {
+			a, b := &attempts[k], &earlier[j]
+			if a.Student != b.Student || a.ID != b.ID || a.Course != b.Course {
+				continue
+			}
+			if ids == nil {
+				ids = map[string]bool{}
+			}
+			ids[a.ID] = true
+		}
+	}
+	return ids
 }

@@ -89,13 +89,13 @@ func (l *Log) tryRecord(ctx context.Context, scope *Scope, student string, attem
 		markSimultaneous(chosen)
 	}
 
-	var raftIndex uint64 // stays 0 if there is nothing to commit
+	var committed commitResult // stays zero if there is nothing to commit
 	if len(chosen) > 0 {
 		after, err := h.newestAnswerTime(chosen, l.Now())
 		if err != nil {
 			return nil, err
 		}
-		raftIndex, err = l.append(ctx, chosen, after)
+		committed, err = l.append(ctx, chosen, after)
 		if err != nil {
 			return nil, err
 		}
@@ -105,11 +105,11 @@ func (l *Log) tryRecord(ctx context.Context, scope *Scope, student string, attem
 		}
 	}
 
-	recorded, err := h.locate(l.State.Read(), attempts, raftIndex)
+	recorded, err := h.locate(l.State.Read(), attempts, committed)
 	if err != nil || recorded == nil {
 		return nil, err
 	}
-	recorded.NamesSender = raftIndex != 0 && level >= featurelevel.Senders
+	recorded.NamesSender = committed.index != 0 && level >= featurelevel.Senders
 	return recorded, nil
 }
 
@@ -251,9 +251,9 @@ func conflictError(k int, e *entry) error {
 // locate returns the history up to the last of the given attempts. It returns nil and no error if any of them is
 // missing from the log or was recorded with different content.
 //
-// raftIndex identifies the command that this request committed, or is 0 if there was none. An attempt is marked as
-// fresh only if that command added it, and its newest version is not a correction.
-func (h *history) locate(v *state.View, attempts []wire.Attempt, raftIndex uint64) (*Recorded, error) {
+// committed identifies the command that this request committed, or is zero if there was none. An attempt is marked as
+// fresh only if that command added it for this request, and its newest version is not a correction.
+func (h *history) locate(v *state.View, attempts []wire.Attempt, committed commitResult) (*Recorded, error) {
 	sent := make([]sentAttempt, len(attempts))
 	lastSeq := uint64(0)
 	for k := range attempts {
@@ -265,9 +265,9 @@ func (h *history) locate(v *state.View, attempts []wire.Attempt, raftIndex uint6
 		newest := versions[0]
 		sent[k] = sentAttempt{entry: newest, skill: a.Skill}
 		lastSeq = max(lastSeq, newest.Seq)
-		if raftIndex != 0 && newest.Corrects == 0 {
+		if committed.index != 0 && newest.Corrects == 0 && !committed.resent[a.ID] {
 			stored, ok := v.FindAttempt(h.Student, wire.AttemptKey(a.ID, newest.course))
-			sent[k].fresh = ok && stored.Index == raftIndex
+			sent[k].fresh = ok && stored.Index == committed.index
 		}
 	}
 	return h.withRequest(lastSeq, sent)

@@ -92,6 +92,7 @@ func (g *Gateway) respondToAttempts(
 			response = &modelResponse{}
 		}
 	}
+	g.countLearning(response)
 	if response.timeline != nil {
 		reply.Warning = response.timeline.warning
 	}

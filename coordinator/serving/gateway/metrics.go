@@ -16,6 +16,8 @@ type metrics struct {
 	requests        *prometheus.CounterVec   // by path, model, version and status
 	seconds         *prometheus.HistogramVec // by path and model
 	replicaRequests *prometheus.CounterVec   // requests to replicas, by model, version and outcome
+
+	answers, finished, stuck *prometheus.CounterVec // learningOutcomes, by model and version
 }
 
 func newMetrics() *metrics {
@@ -33,12 +35,33 @@ func newMetrics() *metrics {
 			Name: "cohort_gateway_replica_requests_total",
 			Help: "Requests to replicas, by outcome: answered or failed. A failed request is retried on another replica.",
 		}, []string{"model", "version", "outcome"}),
+		answers: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "cohort_gateway_answers_total",
+			Help: "New answers whose learning outcomes were counted. Resent attempts and corrections are not new.",
+		}, []string{"model", "version"}),
+		finished: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "cohort_gateway_skills_finished_total",
+			Help: "Times that a student finished a skill with a new answer.",
+		}, []string{"model", "version"}),
+		stuck: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "cohort_gateway_skills_stuck_total",
+			Help: "Times that a student became stuck on a skill with a new answer.",
+		}, []string{"model", "version"}),
 	}
+}
+
+// addOutcomes also adds zeros, because Prometheus cannot see the increase with which a series first appears.
+func (m *metrics) addOutcomes(model string, version int, o learningOutcomes) {
+	number := strconv.Itoa(version)
+	m.answers.WithLabelValues(model, number).Add(float64(o.answers))
+	m.finished.WithLabelValues(model, number).Add(float64(o.finished))
+	m.stuck.WithLabelValues(model, number).Add(float64(o.stuck))
 }
 
 // Metrics returns the gateway's metrics, which the coordinator registers.
 func (g *Gateway) Metrics() []prometheus.Collector {
-	return []prometheus.Collector{g.indexLag(), g.metrics.requests, g.metrics.seconds, g.metrics.replicaRequests}
+	m := g.metrics
+	return []prometheus.Collector{g.indexLag(), m.requests, m.seconds, m.replicaRequests, m.answers, m.finished, m.stuck}
 }
 
 func (g *Gateway) indexLag() prometheus.Collector {

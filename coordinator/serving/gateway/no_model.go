@@ -43,11 +43,11 @@ func (g *Gateway) assessWithoutModel(ctx context.Context, name string, recorded 
 			return nil, err
 		}
 	}
-	student, err := g.traceStudent(version, false, seen)
+	student, outcomes, err := g.traceStudent(version, false, seen)
 	if err != nil {
 		return nil, err
 	}
-	return &modelResponse{timeline: seen, student: student, now: stepQuery{at: at}.request().At}, nil
+	return &modelResponse{timeline: seen, student: student, outcomes: outcomes, now: stepQuery{at: at}.request().At}, nil
 }
 
 // versionFor returns the model and the version that a student is routed to, or would be routed to if the model had traffic.

@@ -73,9 +73,10 @@ type modelResponse struct {
 	timeline *timeline // the student's answers as the version sees them
 	from     uint64    // timeline position of the first answer that the response covers
 
-	student *advice.Student // nil unless stepQuery.needsStudent was set
-	now     int64           // time of the questions in Unix milliseconds; 0 means just after the last answer
-	next    *wire.Advice    // nil if no skill is recommended
+	student  *advice.Student  // nil unless stepQuery.needsStudent was set
+	outcomes learningOutcomes // of the request's new attempts; zero if student is nil
+	now      int64            // time of the questions in Unix milliseconds; 0 means just after the last answer
+	next     *wire.Advice     // nil if no skill is recommended
 }
 
 // stepQuery specifies what a replica should predict after a student's answers, in addition to P(correct) for each
@@ -213,8 +214,9 @@ func (g *Gateway) prepareStep(
 		query.brief = false
 	}
 	var student *advice.Student
+	var outcomes learningOutcomes
 	if query.needsStudent {
-		student, err = g.traceStudent(r.version, true, seen)
+		student, outcomes, err = g.traceStudent(r.version, true, seen)
 		if err != nil {
 			return nil, err
 		}
@@ -226,7 +228,11 @@ func (g *Gateway) prepareStep(
 	query.questions = inputQuestions(seen.Scope(), query.questions)
 
 	send := func(ctx context.Context) (*replicaResponse, error) {
-		return g.requestAdvisedStep(ctx, r, seen, from(seen), query, student)
+		response, err := g.requestAdvisedStep(ctx, r, seen, from(seen), query, student)
+		if err == nil && response.decoded != nil {
+			response.decoded.outcomes = outcomes
+		}
+		return response, err
 	}
 	return send, nil
 }

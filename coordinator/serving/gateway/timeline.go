@@ -17,6 +17,8 @@ import (
 // place of an attempt is its index among the attempts alone.
 type timeline struct {
 	*attempts.Recorded
+	model   string
+	version int // 0 if the timeline belongs to no version
 	joined  history.Joined
 	warning string // why answers may be missing
 }
@@ -27,7 +29,7 @@ func (g *Gateway) timelineOf(ctx context.Context, model string, version int, rec
 	if err != nil {
 		return nil, err
 	}
-	t := &timeline{Recorded: recorded}
+	t := &timeline{Recorded: recorded, model: model, version: version}
 	v := g.State.Read()
 	if v.LacksMaskKey(model, g.TrainingData.Fingerprint()) {
 		t.warning = "the coordinator lacks the mask key of the model's dataset, so exported answers are missing or outdated"

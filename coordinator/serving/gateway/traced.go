@@ -28,6 +28,9 @@ type traced struct {
 	student *advice.Student // immutable
 	end     uint64          // number of the timeline's answers that were added
 	last    attempts.Answer
+
+	firstFresh uint64           // see timeline.freshSpan
+	outcomes   learningOutcomes // of the attempts that the timeline's request has added
 }
 
 func newTracedCache() *tracedCache {
@@ -37,37 +40,54 @@ func newTracedCache() *tracedCache {
 	return lru.New(tracedBytes, size)
 }
 
-// traceStudent returns what the policy knows about the student of a version's timeline. It continues from the cached
-// student if possible, and updates the cache. advises says whether the version's opinion counts. The caller must not change
-// the result.
-func (g *Gateway) traceStudent(version int, advises bool, seen *timeline) (*advice.Student, error) {
+// traceStudent returns what the policy knows about the student of a version's timeline, and what the request's new attempts
+// have changed. It continues from the cached student if possible, and updates the cache. advises says whether the version's
+// opinion counts. The caller must not change the student.
+func (g *Gateway) traceStudent(version int, advises bool, seen *timeline) (*advice.Student, learningOutcomes, error) {
 	course := seen.Scope().Policy()
 	if !advises {
 		course = advice.NewCourse(nil, nil)
 	}
 	end := seen.end()
 	if end == 0 {
-		return course.NewStudent(), nil
+		return course.NewStudent(), learningOutcomes{}, nil
 	}
 
 	key := tracedKey{version: version, advises: advises, scope: seen.Scope().Key(), state: seen.stateKey()}
 	cached := g.traced.Get(key)
-	student, answers, err := resumeTrace(course, cached, seen)
-	if err != nil || len(answers) == 0 {
-		return student, err
+	firstFresh, fresh := seen.freshSpan()
+	isFailover := fresh > 0 && cached.end == end && cached.firstFresh == firstFresh
+	start := cached
+	if cached.end > firstFresh && !isFailover { // another request has overtaken this one, which needs the state before its attempts
+		start = traced{}
+	}
+	student, answers, err := resumeTrace(course, start, seen)
+	switch {
+	case err != nil:
+		return nil, learningOutcomes{}, err
+	case len(answers) == 0 && isFailover:
+		return student, cached.outcomes, nil
+	case len(answers) == 0:
+		return student, learningOutcomes{}, nil
 	}
 
 	student = student.Clone() // the cached student is shared
+	earlier := uint64(len(answers)) - (end - firstFresh)
+	addAnswers(student, answers[:earlier])
+	outcomes := addFreshAnswers(student, answers[earlier:], fresh, func(k int) bool { return seen.isFresh(firstFresh + uint64(k)) })
+	if end >= cached.end {
+		g.traced.Put(key, traced{student: student, end: end, last: answers[len(answers)-1], firstFresh: firstFresh, outcomes: outcomes})
+	}
+	return student, outcomes, nil
+}
+
+func addAnswers(student *advice.Student, answers []attempts.Answer) {
 	for k := range answers {
 		if !answers[k].Again {
 			answer := evidenceOf(&answers[k])
 			student.Add(&answer)
 		}
 	}
-	if end >= cached.end {
-		g.traced.Put(key, traced{student: student, end: end, last: answers[len(answers)-1]})
-	}
-	return student, nil
 }
 
 // resumeTrace returns the cached student and the answers since then, if the cached answers are a prefix of the timeline.
