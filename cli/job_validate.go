@@ -59,6 +59,12 @@ func checkFiles(ctx context.Context, spec *jobfile.Spec, dir string) error {
 		}
 		paths[f.key] = path
 	}
+	if lookup := paths["data.lookup.file"]; lookup != "" && spec.HasNamesFile() {
+		file := decode.LocalFile(lookup)
+		file.Encoding = spec.Data.Encoding
+		_, err := table.ReadSkillNames(ctx, file, spec.Data.Lookup, spec.Data.Columns)
+		return err
+	}
 	events := paths["data.events"]
 	if info, err := os.Stat(events); events == "" || err != nil || info.IsDir() {
 		return nil //nolint:nilerr // there is no single local file to read; the job itself checks a directory

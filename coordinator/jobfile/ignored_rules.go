@@ -60,12 +60,16 @@ func (f *ignoredFinder) checkData() {
 			"data.preset", "data.columns", "data.layout", "data.encoding", "data.lookup", "mask.key")
 		return
 	}
-	f.warnIf(source != "" && source != "lake", "unless the events come from files: source.kind is "+source, "data.encoding", "data.layout")
+	readsNoFiles := source != "" && source != "lake"
+	unlessFiles := "unless the events come from files: source.kind is " + source
+	f.warnIf(readsNoFiles && !f.spec.HasNamesFile(), unlessFiles, "data.encoding")
+	f.warnIf(readsNoFiles, unlessFiles, "data.layout")
 	if source == settings.Attempts {
 		const why = "with source.kind attempts: the attempt log has fixed columns"
 		f.warnIf(true, why, "data.preset")
+		f.warnIf(c.SkillName == "", "unless data.lookup takes that column from a file: attempts have no skill names", "data.columns.skill_name")
 		for _, key := range []string{
-			"time_format", "time_zone", "order", "updated", "together", "skill_separator", "skill_name", "missing",
+			"time_format", "time_zone", "order", "updated", "together", "skill_separator", "missing",
 			"correct.right", "correct.wrong", "correct.drop", "correct.equals", "correct.threshold",
 		} {
 			f.warnIf(true, why, "data.columns."+key)

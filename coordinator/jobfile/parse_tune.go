@@ -358,6 +358,9 @@ func TrialStage(study string, number, rung int) string {
 // builtinStages returns the names of a pipeline's built-in stages.
 func (s *Spec) builtinStages() []string {
 	names := append(s.coreStages(), starterStages(s)...)
+	if s.HasNamesFile() {
+		names = append(names, SkillNamesStage)
+	}
 	if s.Tune.Trials > 0 {
 		names = append(names, StudyStage)
 	}

@@ -32,6 +32,7 @@ func (d *decoder) setAttemptColumns(s *Spec) {
 		}
 	}
 	fixed.MergeSpellings = s.Data.Columns.MergeSpellings
+	fixed.SkillName = d.attemptSkillName(&s.Data, fixed.Skill)
 	s.Data.Columns = fixed
 }
 

@@ -342,6 +342,8 @@ const (
 	FeaturePipelines = 25
 	// MappedDetails adds data.columns.first_try and data.columns.options.
 	MappedDetails = 25
+	// NamedSkills lets a pipeline that reads only attempts take its skills' display names from a lookup file.
+	NamedSkills = 25
 	// NewerModels promotes a model with newer data or rules unless it is worse, and requires evidence to leave the starter.
 	NewerModels = 25
 	// RetiredAuthorities keeps the certificates of CAs whose grace period has ended, so that tokens outlive any number of rotations.

@@ -3,10 +3,8 @@ package lake
 import (
 	"context"
 	"encoding/json"
-	"strings"
 
 	"cohort/dataplane"
-	"cohort/dataplane/table/value"
 )
 
 // Plan records what an extraction will read. It is stored before the extraction starts reading.
@@ -88,23 +86,7 @@ func (e *Extraction) AnswerTime(eventTime int64) int64 {
 }
 
 // SkillName returns the display name of a skill or of a combination of skills, or "" if it has none.
-func (e *Extraction) SkillName(skill string) string {
-	if name := e.SkillNames[value.ID(skill)]; name != "" {
-		return name
-	}
-	parts := strings.Split(skill, dataplane.SkillsBetween)
-	named := false
-	for k, part := range parts {
-		if name := e.SkillNames[value.ID(part)]; name != "" {
-			parts[k] = name
-			named = true
-		}
-	}
-	if !named {
-		return ""
-	}
-	return strings.Join(parts, " + ")
-}
+func (e *Extraction) SkillName(skill string) string { return SkillNames(e.SkillNames).Find(skill) }
 
 // MasksAsWritten reports whether student IDs were masked exactly as the source spells them, so that 12 and 12.0 are
 // different students. See source.Masker.

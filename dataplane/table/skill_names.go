@@ -1,11 +1,13 @@
 package table
 
 import (
+	"context"
 	"slices"
 	"strings"
 
 	"cohort/dataplane"
 	"cohort/dataplane/settings"
+	"cohort/dataplane/table/decode"
 	"cohort/dataplane/table/value"
 )
 
@@ -141,4 +143,16 @@ func (m *Mapper) SkillNames() map[string]string {
 		}
 	}
 	return names
+}
+
+// ReadSkillNames reads a lookup file with one row per skill. The result is like that of Mapper.SkillNames.
+func ReadSkillNames(ctx context.Context, f decode.File, s settings.Lookup, c settings.Columns) (map[string]string, error) {
+	lookup, err := ReadLookup(ctx, f, s, c)
+	if err != nil {
+		return nil, err
+	}
+	c.MergeSpellings = nil // without answers, no spelling is preferred
+	m := NewMapper(c, nil, Bounds{})
+	m.Lookup = lookup
+	return m.SkillNames(), nil
 }

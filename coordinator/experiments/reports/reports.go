@@ -6,6 +6,7 @@
 package reports
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -75,14 +76,14 @@ func (s *reports) serveReport(r *http.Request) (wire.JobReport, error) {
 	return report, nil
 }
 
-// readSkillNames returns the display names of the skills. It returns none if the job's extraction is no longer stored.
+// readSkillNames returns the display names of the skills. It returns none if the job's names are no longer stored.
 func (s *reports) readSkillNames(ctx context.Context, v *state.View, j *wire.Job, skills []wire.TestedSkill) (map[string]string, error) {
 	names := map[string]string{}
-	hash := outputOf(v, j, "extraction", stagekind.Extract)
+	hash := cmp.Or(outputOf(v, j, "skill-names", stagekind.SkillNames), outputOf(v, j, "extraction", stagekind.Extract))
 	if len(skills) == 0 || hash == "" || v.IsErased(hash) || v.IsWrittenOff(hash) {
 		return names, nil
 	}
-	extraction, err := lake.ReadExtraction(ctx, s.Blobs, hash)
+	stored, err := lake.ReadSkillNames(ctx, s.Blobs, hash)
 	if errors.Is(err, lake.ErrNotFound) {
 		return names, nil
 	}
@@ -90,7 +91,7 @@ func (s *reports) readSkillNames(ctx context.Context, v *state.View, j *wire.Job
 		return nil, fmt.Errorf("read the skill names of job %s: %w", j.ID, err)
 	}
 	for _, tested := range skills {
-		if name := extraction.SkillName(tested.Skill); name != "" {
+		if name := stored.Find(tested.Skill); name != "" {
 			names[tested.Skill] = name
 		}
 	}

@@ -126,6 +126,7 @@ schedule:
   min_new: 0.05                        # train once there are 5 % more answers,
   max_wait: 7d                         # or after 7 days with any new answer
 source: {kind: attempts}               # the answers recorded through /v1/students
+# data: {lookup: {file: skills.csv, on: skill, take: [name]}, columns: {skill_name: name}}   # skill names for the web UI
 # mask: {key: "env:MASK_KEY"}          # secret that the workers use to mask student IDs; without it, IDs can be guessed
 split: {train_window: 365d}            # train on the last year of answers; students keep their whole histories
 model: {kind: rekt}

@@ -81,7 +81,7 @@ func expandKind(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	}
 	switch spec.Kind {
 	case "score":
-		return expandScore(spec, run)
+		return expandScore(spec.WithoutNamesFile(), run)
 	case "train":
 		return expandTrain(spec)
 	case "pipeline", jobfile.KindFeatures:

@@ -71,6 +71,7 @@ func gatedFeatures(spec jobfile.Spec) []gatedFeature {
 		{spec.Course != "", featurelevel.Courses, `the key "course" requires`},
 		{lacksItems, featurelevel.ReliablePredictions, "model.kind rekt without data.columns.item requires"},
 		{columns.SkillName != "", featurelevel.CheckedExports, "data.columns.skill_name requires"},
+		{spec.HasNamesFile(), featurelevel.NamedSkills, "data.columns.skill_name with source.kind attempts requires"},
 		{columns.HasDetails(), featurelevel.MappedDetails, "data.columns.first_try and data.columns.options require"},
 		{len(spec.Data.Filter) > 0, featurelevel.CheckedExports, "data.filter requires"},
 		{spec.HasHistory(), featurelevel.CheckedExports, "data.events together with source.kind attempts requires"},

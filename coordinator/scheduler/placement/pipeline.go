@@ -12,7 +12,8 @@ import (
 // expandPipeline returns the stages of a pipeline: extract → validate → features and shard → train → evaluate, plus any
 // stages that the job file adds. Features are computed in parallel with training. A named model is registered, and is
 // promoted if the job file requests it. A job of kind features has no built-in stage after the features.
-func expandPipeline(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
+func expandPipeline(file jobfile.Spec, run Run) ([]wire.Stage, error) {
+	spec := file.WithoutNamesFile()
 	b := builder{}
 	split, inputs := splitSettings(spec, "extract")
 
@@ -24,6 +25,7 @@ func expandPipeline(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	if spec.Kind != jobfile.KindFeatures {
 		b.addTraining(spec, run, split, inputs)
 	}
+	b.addSkillNames(file)
 	for _, n := range graphNodes(spec) {
 		s, err := graphStage(n, run)
 		b.addError(err)

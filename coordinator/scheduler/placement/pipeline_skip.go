@@ -18,7 +18,7 @@ func allowTrainingSkip(stages []wire.Stage, spec jobfile.Spec, run Run) error {
 	if spec.Kind != "pipeline" || run.Backfill || run.Level < featurelevel.QuietRuns {
 		return nil
 	}
-	text, err := withoutOperatingKeys(spec, run.Level).Text()
+	text, err := withoutOperatingKeys(spec.WithoutNamesFile(), run.Level).Text()
 	if err != nil {
 		return err
 	}

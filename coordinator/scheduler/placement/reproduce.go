@@ -15,6 +15,7 @@ import (
 //
 // spec and run describe the job that trained the model. m is the model's manifest, and hash is the manifest's hash.
 func Reproduce(spec jobfile.Spec, run Run, m wire.ModelManifest, hash string) ([]wire.Stage, error) {
+	spec = spec.WithoutNamesFile()
 	b := builder{}
 	extract := extractStage(&b, spec, run)
 	delete(extract.Inputs, "base")

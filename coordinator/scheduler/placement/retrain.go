@@ -74,6 +74,7 @@ func retrainingSpec(v *state.View, spec jobfile.Spec, run Run, m wire.ModelManif
 	spec.Train.GPU = original.GPU
 
 	// Remove everything that a single training run does not need.
+	spec = spec.WithoutNamesFile()
 	spec.Tune = jobfile.TuneSpec{}
 	spec.CrossValidate = jobfile.CrossValidateSpec{}
 	spec.Score = jobfile.ScoreSpec{}

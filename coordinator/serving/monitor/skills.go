@@ -4,17 +4,20 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 	"strings"
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 )
 
-// serveSkills returns the display names of a model's skills. They come from the newest version and the current
-// dataset, so that new names appear without a promotion. The response always lists the deployed models. It has no names if the requested
-// model has no traffic, or if its extraction is gone.
+// serveSkills returns the display names of a model's skills. They come from the newest version, the current
+// dataset and the course's file of names, so that new names appear without a promotion. The response always lists the deployed
+// models. It has no names if the requested model has no traffic, or if its extraction is gone.
 func (s *Service) serveSkills(r *http.Request) (wire.SkillsReply, error) {
 	v := s.State.Read()
 	reply := wire.SkillsReply{Models: []string{}, Names: map[string]string{}}
@@ -41,7 +44,35 @@ func (s *Service) serveSkills(r *http.Request) (wire.SkillsReply, error) {
 	if err := s.addSkillNames(r.Context(), reply.Names, v.ExtractionOf(newest, manifest.Extraction), manifest.Skills); err != nil {
 		return reply, err
 	}
-	return reply, s.addCurrentSkillNames(r.Context(), reply.Names, served.Name)
+	if err := s.addCurrentSkillNames(r.Context(), reply.Names, served.Name); err != nil {
+		return reply, err
+	}
+	return reply, s.addListedSkillNames(r.Context(), reply.Names, newest, manifest.Skills)
+}
+
+// addListedSkillNames adds all names from a course's file of names, because the starter accepts any skill. It also names the
+// spellings and combinations among the newest version's skills, and in the dataset of the run that read the file.
+func (s *Service) addListedSkillNames(ctx context.Context, names map[string]string, newest *wire.ModelVersion, skills []string) error {
+	hash, dataset := s.State.Read().NamesFileOf(newest)
+	if !s.isStored(hash) {
+		return nil
+	}
+	listed, err := lake.ReadSkillNames(ctx, s.Blobs, hash)
+	if err != nil {
+		return err
+	}
+	if s.isStored(dataset) {
+		manifest, err := lake.ReadManifest(ctx, s.Blobs, dataset)
+		if err != nil && !errors.Is(err, lake.ErrNotFound) {
+			return err
+		}
+		if err == nil {
+			skills = slices.Concat(skills, manifest.Skills)
+		}
+	}
+	maps.Copy(names, listed)
+	copySkillNames(names, listed, skills)
+	return nil
 }
 
 // addCurrentSkillNames adds the names of the skills in a model's current dataset, which no version may know yet.
@@ -63,16 +94,20 @@ func (s *Service) addSkillNames(ctx context.Context, names map[string]string, ha
 	if !s.isStored(hash) {
 		return nil
 	}
-	extraction, err := lake.ReadExtraction(ctx, s.Blobs, hash)
+	stored, err := lake.ReadSkillNames(ctx, s.Blobs, hash)
 	if err != nil {
 		return err
 	}
+	copySkillNames(names, stored, skills)
+	return nil
+}
+
+func copySkillNames(to map[string]string, from lake.SkillNames, skills []string) {
 	for _, skill := range skills {
-		if name := extraction.SkillName(skill); name != "" {
-			names[skill] = name
+		if name := from.Find(skill); name != "" {
+			to[skill] = name
 		}
 	}
-	return nil
 }
 
 func (s *Service) isStored(hash string) bool {
