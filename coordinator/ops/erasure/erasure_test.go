@@ -180,7 +180,7 @@ func TestErasure_RemovesEveryDerivedOutputByDefault(t *testing.T) {
 	t.Parallel()
 	stays := []string{
 		"cross-validate/cross", "evaluate/report", "item-report/items", "register/manifest", "starter/manifest", "test/test", "train/batch",
-		"train/length", "trial/trial", "tune/best", "validate/report",
+		"train/length", "trial/trial", "tune/best", "validate/report", "skill-names/skill-names",
 	}
 	c := newCluster(t)
 	_, withAda := c.dataset("ada", "ben")
