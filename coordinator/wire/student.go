@@ -49,6 +49,8 @@ type StudentView struct {
 	// Reviews lists the skills that are due for review, the most urgent first. It needs progress=true or fields=reviews.
 	Reviews []string `json:"reviews,omitempty"`
 
+	Work *StudentWork `json:"work,omitempty"` // present if the request has the parameter work
+
 	Warning string `json:"warning,omitempty"` // why the student's history may be incomplete
 }
 
@@ -104,6 +106,8 @@ type StudentStanding struct {
 
 	Progress *StudentProgress `json:"progress,omitempty"` // see StudentView
 	Reviews  []string         `json:"reviews,omitempty"`  // see StudentView
+
+	Work *StudentWork `json:"work,omitempty"` // see StudentView
 
 	Warning string `json:"warning,omitempty"` // why the student's history may be incomplete
 }

@@ -35,6 +35,10 @@ func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	askedWork, err := parseWorkQuery(r, selected.progress)
+	if err != nil {
+		return err
+	}
 	service.NoteStudents(r.Context(), class.Students...)
 
 	var reply struct { // encodes as a wire.StandingsReply
@@ -48,7 +52,7 @@ func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
 	group.SetLimit(classRequests)
 	for k, student := range class.Students {
 		group.Go(func() (err error) {
-			reply.Students[k], err = g.encodeStanding(ctx, r, student, at, selected)
+			reply.Students[k], err = g.encodeStanding(ctx, r, student, at, selected, askedWork)
 			return err
 		})
 	}
@@ -61,7 +65,7 @@ func (g *Gateway) showStandings(w http.ResponseWriter, r *http.Request) error {
 
 // encodeStanding returns one student's wire.StudentStanding as JSON. If no model responds, the standing gives the reason.
 func (g *Gateway) encodeStanding(
-	ctx context.Context, r *http.Request, student string, at time.Time, selected selection,
+	ctx context.Context, r *http.Request, student string, at time.Time, selected selection, askedWork workQuery,
 ) ([]byte, error) {
 	history, err := g.historyOf(ctx, g.resolveModel(r), student)
 	if err != nil {
@@ -93,6 +97,10 @@ func (g *Gateway) encodeStanding(
 	}
 	standing.Progress = response.progress
 	standing.Reviews = selected.dueSkills(response)
+	standing.Work, err = askedWork.summarise(response)
+	if err != nil {
+		return nil, err
+	}
 	return response.marshalWith(standing)
 }
 

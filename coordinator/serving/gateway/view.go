@@ -51,6 +51,11 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	askedWork, err := parseWorkQuery(r, selected.progress)
+	if err != nil {
+		return err
+	}
+	askedWork.withMilestones = true
 	history, err := g.historyOf(r.Context(), g.resolveModel(r), student)
 	if err != nil {
 		return err
@@ -83,6 +88,10 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 	}
 	view.Progress = response.progress
 	view.Reviews = selected.dueSkills(response)
+	view.Work, err = askedWork.summarise(response)
+	if err != nil {
+		return err
+	}
 	return g.writeView(w, &view, response, page)
 }
 

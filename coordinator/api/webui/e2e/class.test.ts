@@ -40,49 +40,44 @@ async function show(hash: string, heading: string): Promise<void> {
 const table = (name: string) => page.getByRole('table', { name, exact: true })
 const rowOf = (name: string, header: string) => table(name).getByRole('row').filter({ hasText: header })
 const studentsIn = (name: string) => table(name).getByRole('rowheader').allInnerTexts()
-const headline = () => page.locator('.takeaway h2').innerText()
+const headline = () => page.locator('.takeaway h2').first().innerText()
 
 test('only the stuck and the guessing student need help, and the returning student needs a review', async () => {
   await show(classHash(ids), 'Class')
-  expect(await headline()).toBe(`2 of 5 students need help: ${five.guessing}, ${five.stuck}`)
+  expect(await headline()).toBe('Help today: 2 of 5 students')
   expect(await studentsIn('Needs help')).toEqual([five.guessing, five.stuck])
-  expect(await rowOf('Needs help', five.stuck).innerText()).toContain(`Stuck on ${stuckOn}: 2 of 15 correct`)
-  expect(await rowOf('Needs help', five.guessing).innerText()).toContain(
-    'of the last 20 first tries are correct',
-  )
+  expect(await rowOf('Needs help', five.stuck).innerText()).toContain(`${stuckOn} (2 of 15 correct)`)
+  expect(await rowOf('Needs help', five.guessing).innerText()).toContain('of 20 correct')
   expect(await studentsIn('Due for review')).toEqual([five.back])
-  expect(await table('Students by skill').locator('td.bad').allInnerTexts()).toEqual(['! 17 %'])
+  expect(await table('Students by skill').locator('td.bad').allInnerTexts()).toEqual(['! 2/15'])
   await expectAccessible(page)
 })
 
 test.each([
-  [five.strong, '4 of 4 practised skills done'],
-  [five.slowStarter, '4 of 4 practised skills done'],
-  [five.stuck, '3 of 4 practised skills done · needs help with 1 skill'],
-  [five.guessing, '0 of 4 practised skills done · needs help with 4 skills'],
-  [five.back, '4 of 4 practised skills done'],
-])('the screen of %s agrees with the class and with the API', async (id, expected) => {
+  [five.strong, 'On track', 4],
+  [five.slowStarter, 'On track', 4],
+  [five.stuck, `Needs help with ${stuckOn}`, 3],
+  [five.guessing, 'Needs help with', 0],
+  [five.back, 'On track', 4],
+])('the screen of %s agrees with the class and with the API', async (id, verdict, done) => {
   const { next } = await (await fetch(`${cluster.url}/v1/students/${id}`)).json()
-  await show(classHash(ids), 'Class')
-  const cells = await rowOf('Students by skill', id).locator('td[title]').all()
-  const inClass = await Promise.all(cells.map((cell) => cell.getAttribute('title')))
-  const suggested = await rowOf('Suggested next', id).getByRole('cell').innerText()
-  expect(suggested).toContain(`${next.skill} (`)
+  await show(`${classHash(ids)}&period=all`, 'Class')
+  const cells = rowOf('Students by skill', id).locator('td[title]')
+  await expect.poll(() => cells.count()).toBe(4)
+  const inClass = await cells.allInnerTexts()
 
-  await show(`students/${id}`, `Student ${id}`)
-  expect(await headline()).toBe(expected)
-  const skillRows = await table('Skills').locator('tbody tr').all()
-  const rows = await Promise.all(skillRows.map((row) => row.locator('th, td').allInnerTexts()))
-  const inTable = rows.map(
-    ([, status, known, right]) => `${status?.replace(/^\S+\s/, '')}: known ${known}, ${right} correct`,
-  )
+  await rowOf('Students by skill', id).getByRole('link').click()
+  await page.getByRole('heading', { name: `${done} of 4 practised skills done` }).waitFor()
+  expect(await headline()).toContain(verdict)
+  const skillRows = await table('Current work: all answers').locator('tbody tr').all()
+  const rows = await Promise.all(skillRows.map((row) => row.locator('td').allInnerTexts()))
+  const inTable = rows.map(([state, right]) => `${state?.[0]} ${right?.replace(' of ', '/')}`)
   expect(inTable.sort()).toEqual(inClass.sort())
 
-  const legend = () => page.locator('.u-legend .u-value').allInnerTexts()
-  const chances = rows.slice(0, 3).map((row) => row[4]?.replace(' uncertain', ''))
-  await expect.poll(legend).toEqual(['now', ...chances])
+  const legend = async () => (await page.locator('.u-legend .u-value').allInnerTexts()).slice(1)
+  await expect.poll(legend).toEqual([String(done), '4'])
 
-  await page.getByText(`Suggested next: ${suggested}`).waitFor()
+  await page.getByText(`Suggested next: ${next.skill} (`).waitFor()
   for (const width of widths) {
     await page.setViewportSize({ width, height: 900 })
     await expect.poll(() => findLayoutErrors(page)).toEqual([])
@@ -122,22 +117,13 @@ test('AUC by skill has the names of a model that is not deployed', async () => {
   }
 })
 
-test('with a model that ignores times, a forecast has progress but no chances', async () => {
+test('without dates, a class shows its latest answers', async () => {
   cluster.run('deploy', 'start', 'ordered@1')
-  const attempts = [0, 1, 2, 3].map((n) => ({
-    id: `ordered-${n}`,
-    skill: 'k0',
-    correct: true,
-    time_us: (Date.now() - 70 * 86_400_000 + n * 60_000) * 1_000,
-  }))
-  await fetch(`${cluster.url}/v1/students/s-60/attempts?model=ordered`, {
-    method: 'POST',
-    headers: { 'Content-Type': 'application/json' },
-    body: JSON.stringify({ attempts }),
-  })
-  const at = new Date(Date.now() + 30 * 86_400_000).toISOString().slice(0, 10)
-  await show(`students/s-60?model=ordered&at=${at}`, 'Student s-60')
-  const heads = (await table('Skills').getByRole('columnheader').allInnerTexts()).join()
-  expect(heads).toMatch(/Known on .*,Chance now$/)
-  expect(await table('Skills').innerText()).toContain('last practised 10 weeks ago')
+  await show(`${classHash(['s0', 's1', 's2'])}&model=ordered`, 'Class')
+  await page.getByText('latest 100 answers: 3 of 3 students practised').waitFor()
+  await page.getByRole('combobox', { name: 'Period' }).selectOption('Latest 20 answers')
+  await page.getByText('latest 20 answers:').waitFor()
+  await table('Students by skill').getByRole('link', { name: 's1' }).click()
+  await page.getByText('of 20 answers correct in this period').waitFor()
+  await page.getByRole('img', { name: /^Skills by answer/ }).waitFor()
 })

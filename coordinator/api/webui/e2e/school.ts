@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Cluster } from './cluster'
 
-const names = `amara ben chloe dmitri elif farid greta hugo ines jonas keiko liam
+export const names = `amara ben chloe dmitri elif farid greta hugo ines jonas keiko liam
   mara noah olga priya quentin rosa samir tess umar vera wen yusuf`.split(/\s+/)
 
 // topics are the skill names. The third skill is by far the hardest.

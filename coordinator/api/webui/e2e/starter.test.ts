@@ -83,7 +83,7 @@ async function expectReadable(): Promise<void> {
 const table = (name: string) => page.getByRole('table', { name, exact: true })
 
 async function expectProgress(): Promise<void> {
-  await show(`${classHash(ids)}&model=units`, 'Class')
+  await show(`${classHash(ids)}&model=units&period=all`, 'Class')
   const grid = table('Students by skill')
   expect((await grid.getByRole('button').allInnerTexts()).sort()).toEqual([area, length, mass])
   expect(await grid.getByRole('row', { name: /^ada/ }).getByRole('img', { name: /^done/ }).count()).toBe(2)
@@ -91,7 +91,8 @@ async function expectProgress(): Promise<void> {
 
   await show('students/ada?model=units', 'Student ada')
   await page.getByRole('heading', { name: '2 of 3 practised skills done' }).waitFor()
-  await page.getByText(`Stuck on ${mass}: 10 of 20 correct · 10 answers were retries`).waitFor()
+  await page.getByRole('heading', { name: 'Needs help with' }).getByText(mass).waitFor()
+  await page.getByRole('row', { name: 'stuck 10 of 20 10 of 20 10' }).getByText(mass).waitFor()
   await expectReadable()
 }
 

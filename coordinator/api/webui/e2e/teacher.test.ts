@@ -44,47 +44,41 @@ const heatmap = () => page.getByRole('table', { name: 'Students by skill' })
 
 test('a teacher finds the hardest skill of a class, and who is weakest in it', async () => {
   const skill = topics[hardest] ?? ''
-  await show('class', 'Class')
+  await show('class?period=all', 'Class')
   const pasted = `\uFEFF${ids.slice(0, 20).join('\r\n')}\n${ids.slice(18).join(';\t')}, Amara\n`
   await page.getByLabel('Student IDs').fill(pasted)
   await page.getByRole('button', { name: 'Show class' }).click()
-  const hardestSkills = page.getByRole('table', { name: 'Hardest skills' }).getByRole('rowheader')
-  expect(await hardestSkills.first().innerText()).toBe(skill)
-  await page.getByText('24 students · 8 skills').waitFor()
+  const toTeach = page.getByRole('list', { name: 'Teach again' }).locator('strong')
+  expect(await toTeach.first().innerText()).toBe(skill)
+  await page.getByText('24 of 24 students practised').waitFor()
   await page.getByText('No answers from 1 ID: Amara.').waitFor()
   await expectAccessible(page)
 
   await heatmap().getByRole('button', { name: skill }).click()
-  await page.getByText(`Sorted by ${skill}`).waitFor()
+  await heatmap().locator('[aria-sort]').getByText(skill).waitFor()
   const first = heatmap().getByRole('link').first()
   const id = await first.innerText()
   expect((await readStudent(id)).stuck).toContain(skill)
   await first.click()
   await awaitScreen(page, `Student ${id}`)
-  await page.getByText(`Stuck on ${skill}`).waitFor()
+  await page.getByRole('row', { name: new RegExp(`^${skill} .*stuck`) }).waitFor()
 })
 
 test('a class has a forecast for the day of a test', async () => {
   const at = new Date(Date.now() + 300 * 86_400_000).toISOString().slice(0, 10)
   const zone = Intl.DateTimeFormat().resolvedOptions().timeZone
-  await show(classHash(['amara']), 'Class')
+  await show(`${classHash(['amara'])}&period=all`, 'Class')
   await page.getByLabel('Forecast date').fill(at)
-  await page.getByText('Uncertain estimates for amara').waitFor()
-  const { p, mastery } = await readStudent('amara', `?${new URLSearchParams({ at, zone })}`)
-  const least = Math.min(...Object.keys(mastery).map((skill) => p[skill]))
-  await page.getByLabel('Show chances').check()
-  await heatmap()
-    .locator('small')
-    .getByText(`${(100 * least).toFixed()} %`)
-    .first()
-    .waitFor()
+  await page.getByText('Reviews are a forecast').waitFor()
+  const { reviews } = await readStudent('amara', `?${new URLSearchParams({ at, zone, progress: 'true' })}`)
+  await expect.poll(() => heatmap().getByRole('img', { name: 'due for review' }).count()).toBe(reviews.length)
   await expectAccessible(page)
 })
 
 test("a class has today's statuses, and its links keep the date", async () => {
   const today = new Date().toLocaleDateString('sv')
   await show(`${classHash(['amara'])}&at=${today}`, 'Class')
-  await page.getByRole('heading', { name: 'Progress by student' }).waitFor()
+  await page.getByRole('heading', { name: 'Correct answers' }).waitFor()
   await expect.poll(() => heatmap().getByRole('link').getAttribute('href')).toContain(`at=${today}`)
 })
 
@@ -98,7 +92,7 @@ test('a link shows a class that is larger than one request, on a phone', async (
   const more = Array.from({ length: 90 }, (_, k) => `pupil-${k}`)
   await sendClass(cluster, { skills: topics, ids: more, answers: 5 })
   await page.setViewportSize({ width: 390, height: 800 })
-  await show(classHash([...ids, 'x'.repeat(300), ...more]), 'Class')
+  await show(`${classHash([...ids, 'x'.repeat(300), ...more])}&period=all`, 'Class')
   await page.getByText('No answers from 1 ID: xxx').waitFor()
   await expectAccessible(page)
   const section = page.locator('section', { has: heatmap() })
@@ -111,19 +105,18 @@ test('a student has the whole history, and a forecast for a date', async () => {
   await sendClass(cluster, { skills: topics, ids: ['zoe'], answers: 2_500 })
   await show('students/zoe', 'Student zoe')
   await page.getByText('Full history: 2,500 answers').waitFor()
-  await page.getByRole('img', { name: /Chance before each answer.*: 2[45]\d\d values/ }).waitFor()
+  await page.getByRole('img', { name: /^Skills by/ }).waitFor()
 
   const date = new Date(Date.now() + 300 * 86_400_000).toISOString().slice(0, 10)
   const zone = Intl.DateTimeFormat().resolvedOptions().timeZone
-  const { p } = await readStudent('zoe', `?${new URLSearchParams({ at: date, zone })}`)
-  const skill = topics.toSorted((a, b) => p[a] - p[b])[0] ?? ''
+  const { reviews } = await readStudent(
+    'zoe',
+    `?${new URLSearchParams({ at: date, zone, progress: 'true' })}`,
+  )
   const keys = date.replace(/(\d+)-(\d+)-(\d+)/, '$2$3$1') // typing the year passes through past dates
   await page.getByLabel('Forecast date').pressSequentially(keys, { delay: 20 })
-  const row = page.getByRole('table', { name: 'Skills' }).getByRole('row').filter({ hasText: skill })
-  await expect
-    .poll(() => row.getByRole('cell').last().innerText())
-    .toBe(`${(100 * p[skill]).toFixed()} % uncertain`)
-  await page.getByText('The chances are uncertain').waitFor()
+  await page.getByText('Reviews are a forecast').waitFor()
+  await page.getByText(`${reviews.length} due for review`).waitFor()
   await expectAccessible(page)
 })
 
@@ -162,10 +155,10 @@ test('where several models answer, a teacher chooses one', async () => {
   await expect.poll(() => page.getByLabel('Model').count()).toBe(0)
   train('dkt', 6, 'register: {model: classic, promote: true}\ndeploy: {replicas: 1}')
   await page.getByLabel('Model').selectOption('classic')
-  await page.getByRole('heading', { name: 'Progress by student' }).waitFor()
+  await page.getByRole('heading', { name: 'Correct answers' }).waitFor()
   await heatmap().getByRole('link', { name: 'amara' }).click()
   await page.getByRole('link', { name: 'classic@1' }).waitFor()
-  await page.getByRole('img', { name: /Chance before each answer/ }).waitFor()
+  await page.getByRole('img', { name: /^Skills by/ }).waitFor()
   await page.getByLabel('Model').selectOption('maths')
   await page.getByRole('link', { name: 'maths@1' }).waitFor()
 })

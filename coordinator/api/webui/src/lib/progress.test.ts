@@ -1,108 +1,94 @@
 import { expect, test } from 'vitest'
-import { gridOf, needingHelp } from './class'
-import {
-  detailsOf,
-  done,
-  due,
-  inProgress,
-  knownOf,
-  learned,
-  progressOf,
-  type Standing,
-  tallyOf,
-} from './progress'
-import type { Schemas } from './types'
+import { gridOf } from './class-grid'
+import { latestAnswerMs, periodOf } from './period'
+import { progressOf, type Standing } from './progress'
 
-type Shown = Partial<Schemas['SkillProgress']>
+const counts = { answers: 10, correct: 5 }
+const practised = { ...counts, status: 'learning', done: false, known: 0.5, streak: 0 }
 
-function standing(student: string, shown: Record<string, Shown>, more = {}): Standing {
-  const usual = {
-    done: false,
-    known: 0.5,
-    status: 'learning',
-    correct: 2,
-    answers: 4,
-    streak: 2,
-    last_time_us: 1e15,
+// studentOf returns a student with one-letter skills, who needs help with those that are stuck.
+function studentOf(student: string, stuckOn: string, others = ''): Standing {
+  const entries = [...stuckOn, ...others].map((name) => [
+    name,
+    { ...practised, status: stuckOn.includes(name) ? 'stuck' : 'learning' },
+  ])
+  const skills = Object.fromEntries(entries)
+  return {
+    student,
+    answers: 10,
+    model: null,
+    progress: { skills },
+    work: { skills, total: counts, latest: counts, needs_help: [...stuckOn] },
   }
-  const skills = Object.fromEntries(Object.entries(shown).map(([name, k]) => [name, { ...usual, ...k }]))
-  return { student, answers: 30, model: null, progress: { skills, ...more } }
 }
 
-const names = (all: { name: string }[]) => all.map((k) => k.name)
+test.each([
+  ['stuck', false, 'stuck'],
+  ['stuck', true, 'stuck'],
+  ['due for review', true, 'due for review'],
+  ['learned', true, 'done'],
+  ['learned', false, 'in progress'],
+  ['learning', true, 'done'],
+  ['learning', false, 'in progress'],
+])('the status %s with done=%s is shown as %s', (status, done, want) => {
+  const progress = { skills: { constructor: { ...practised, status, done } } }
+  const [skill] = progressOf({ ...studentOf('ada', ''), progress }).skills
+  expect(skill).toMatchObject({ state: want, period: { answers: 0 } })
+})
 
-const mixed = {
-  ...standing('a', {
-    add: { done: true, status: 'learned' },
-    count: { done: true },
-    once: { known: 0.6 },
-    carry: { known: 0.2 },
-    double: { done: true, known: 0.4 },
-    halve: { done: true, known: 0.7 },
-    divide: { status: 'stuck' },
-  }),
-  p: { once: 0.1, carry: 0.9 },
-  reviews: ['halve', 'double'],
-}
-
-test('skills are ranked by progress, and reviews keep the order of the API', () => {
-  const { skills } = progressOf(mixed)
-  expect(names(skills)).toEqual(['divide', 'halve', 'double', 'carry', 'once', 'count', 'add'])
-  expect(tallyOf(skills)).toBe('1 stuck, 2 in progress, 4 done (1 learned, 2 due for review)')
+test("a skill on which most students are stuck is only the class's problem", () => {
+  const grid = gridOf([studentOf('ada', 'a'), studentOf('bob', 'ab'), studentOf('eve', '', 'ab')])
+  expect(grid.toTeach.map((k) => k.name)).toEqual(['a'])
+  expect(grid.students.map((s) => [s.student, ...s.helpWith.map((k) => k.name)])).toEqual([
+    ['bob', 'b'],
+    ['ada'],
+    ['eve'],
+  ])
 })
 
 test.each([
-  [{ done: true, status: 'learning' }, [], done],
-  [{ done: true, status: 'learned' }, [], learned],
-  [{ done: false, status: 'learned', known: 0.99 }, [], inProgress],
-  [{ done: true, status: 'due for review' }, [], done],
-  [{ done: true, status: 'learned' }, ['add'], due],
-])('a model only confirms progress: %j with the reviews %j is "%s"', (add, reviews, status) => {
-  expect(progressOf({ ...standing('a', { add }), reviews }).skills).toMatchObject([{ status }])
+  [1, 0, 0],
+  [2, 2, 0],
+  [3, 6, 1],
+  [3, 7, 0],
+])(
+  '%i stuck and %i other students give %i skills to teach again, and keep their lines',
+  (stuck, others, want) => {
+    const all = Array.from({ length: stuck + others }, (_, k) =>
+      studentOf(`s${k}`, k < stuck ? 'a' : '', 'a'),
+    )
+    const grid = gridOf(all)
+    expect(grid.toTeach).toHaveLength(want)
+    expect(grid.students.filter((s) => s.helpWith.length > 0)).toHaveLength(stuck)
+  },
+)
+
+test.each([
+  [false, 1],
+  [true, 0],
+])('mostly wrong answers with done=%s give %i skills to teach again', (done, want) => {
+  const skills = { a: { ...practised, done, answers: 3, correct: 1 } }
+  const standing = {
+    answers: 3,
+    model: null,
+    progress: { skills },
+    work: { skills, total: counts, latest: counts },
+  }
+  expect(gridOf(['ada', 'bob', 'eve'].map((student) => ({ ...standing, student }))).toTeach).toHaveLength(
+    want,
+  )
 })
 
-test('known is not rounded up to the threshold', () => {
-  expect([0.949, 0.95].map((known) => knownOf({ known }))).toEqual(['94 %', '95 %'])
+test('the default period is seven whole days, or the latest answers without dates', () => {
+  const end = new Date(2027, 2, 3, 14).getTime()
+  expect(periodOf(null, end, end)).toMatchObject({ work: new Date(2027, 1, 25).toISOString(), isPast: false })
+  expect(periodOf('unknown', 0, end)).toMatchObject({ work: '100', isPast: false })
 })
 
-test('only stuck and struggling students need help', () => {
-  const struggle = { answers: 20, correct: 5, skills: ['add', 'carry'] }
-  const grid = gridOf([
-    standing('slow', { add: { known: 0.2 } }),
-    { ...standing('back', { add: { done: true } }), reviews: ['add'] },
-    mixed,
-    standing('guess', { add: { known: 0.3 }, carry: { known: 0.2 } }, { struggle }),
-  ])
-  expect(needingHelp(grid).map((s) => [s.student, names(s.helpWith)])).toEqual([
-    ['guess', ['carry', 'add']],
-    ['a', ['divide']],
-  ])
-})
-
-test('the skills on which most students are stuck come first, and rarely practised skills last', () => {
-  const grid = gridOf([
-    standing('a', { add: { correct: 1 }, carry: { status: 'stuck' }, constructor: { correct: 0 } }),
-    ...['b', 'c', 'd'].map((id) => standing(id, { add: { correct: 1 }, carry: { done: true, correct: 4 } })),
-    { student: 'nobody', answers: 0, model: null },
-  ])
-  expect(names(grid.skills)).toEqual(['carry', 'add', 'constructor'])
-  expect(grid.students).toHaveLength(4)
-})
-
-test('the details mention retries, and a break if the answers have times', () => {
-  const describe = (add: Shown) =>
-    progressOf(standing('a', { add })).skills.map((k) => detailsOf(k, 1e12 + 42 * 86_400_000))
-  expect(describe({})).toEqual(['the last 2 correct · last practised 6 weeks ago'])
-  expect(describe({ last_time_us: 0, retries: 2 })).toEqual(['2 answers were retries · the last 2 correct'])
-})
-
-test('a chance after too long a break is uncertain', () => {
-  const { skills } = progressOf({ ...mixed, beyond_data_skills: ['halve'] })
-  expect(names(skills.filter((k) => k.isUncertain))).toEqual(['halve'])
-})
-
-test('a response without progress still gives statuses', () => {
-  const mastery = { add: { p: 0.2, status: 'learning', answers: 12 }, carry: { p: 0.9, status: 'learned' } }
-  const { skills } = progressOf({ student: 'a', answers: 12, model: null, mastery, stuck: ['add'] })
-  expect(skills).toMatchObject([{ status: 'stuck', right: 0, answers: 12 }, { status: learned }])
+test('a period never ends in the future', () => {
+  const student = {
+    ...studentOf('ada', ''),
+    progress: { skills: { a: { ...practised, last_time_us: 9_000 } } },
+  }
+  expect([5, 20].map((now) => latestAnswerMs([student], now))).toEqual([5, 9])
 })

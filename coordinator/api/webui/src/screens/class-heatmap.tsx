@@ -1,35 +1,42 @@
 import { useState } from 'preact/hooks'
-import type { ClassGrid, ClassStudent } from '../lib/class'
-import { percent } from '../lib/format'
-import { byUrgency, knownOf, rightOf, statuses, struggling } from '../lib/progress'
-import { link } from '../lib/route'
-import { SkillName, useSkillName } from '../lib/skill-names'
+import { type ClassGrid, type ClassStudent, matchesFilter } from '../lib/class-grid'
+import { count } from '../lib/format'
+import { byUrgency, states } from '../lib/progress'
+import { setQuery } from '../lib/route'
 import { Scroll } from '../ui/scroll'
 import { look } from '../ui/state'
-import { chanceMeans, FirstRows, guessMeans, longRunMeans } from './student-parts'
+import type { LinkTo } from './class-lists'
+import { FirstRows, SkillLabel, useSkillLabel } from './student-parts'
 
-// StudentLink links to a student, keeping the model and the date of the Class screen.
-export function StudentLink({ id, model, at }: { id: string; model: string; at: string }) {
-  return <a href={link(['students', id], { ...(model && { model }), ...(at && { at }) })}>{id}</a>
+const firstSkills = 10 // number of columns that fit on a desktop screen
+const caption = 'Students by skill'
+
+// SkipToGrid lets keyboard users pass over the controls and the lists.
+export function SkipToGrid() {
+  const focusGrid = () => document.querySelector<HTMLElement>(`[aria-label="${caption}"]`)?.focus()
+  return (
+    <button type="button" class="skip" onClick={focusGrid}>
+      Skip to the grid
+    </button>
+  )
 }
 
 // cell is a plain function rather than a component for speed, because a class has thousands of cells.
-function cell(student: ClassStudent, skill: string, withChance: boolean) {
+function cell(student: ClassStudent, skill: string) {
   const k = student.bySkill.get(skill)
   if (!k) return <td />
-  const [tone, sign] = look(k.status)
+  const [tone, sign] = look(k.state)
   return (
-    <td class={tone} title={`${k.status}: known ${knownOf(k)}, ${rightOf(k)} correct`}>
-      <span role="img" aria-label={k.status}>
+    <td class={tone} title={k.state}>
+      <span role="img" aria-label={k.state}>
         {sign}
-      </span>{' '}
-      {knownOf(k)}
-      {withChance && <small class={k.isUncertain ? 'unsure' : undefined}>{percent(k.p)}</small>}
+      </span>
+      {` ${k.period.correct}/${k.period.answers}`}
     </td>
   )
 }
 
-// sortBySkill puts the students with the most urgent status in a skill first.
+// sortBySkill puts the students with the most urgent state in a skill first.
 function sortBySkill(students: ClassStudent[], skill: string): ClassStudent[] {
   return students.toSorted((a, b) => {
     const first = a.bySkill.get(skill)
@@ -38,83 +45,103 @@ function sortBySkill(students: ClassStudent[], skill: string): ClassStudent[] {
   })
 }
 
-const shortName = 6 // number of characters that fit above the narrowest column
-const fewSkills = 10 // number of skills that fit on a desktop screen without rotated names
-const fewStudents = 30 // up to this many rows need no sticky header
+// focusNeighbour moves between the column headers with the arrow keys, so that they need only one tab stop.
+function focusNeighbour(event: KeyboardEvent) {
+  const header = (event.currentTarget as HTMLElement).parentElement
+  const neighbour = { ArrowLeft: header?.previousElementSibling, ArrowRight: header?.nextElementSibling }[
+    event.key
+  ]
+  if (!neighbour || event.altKey) return
+  event.preventDefault()
+  neighbour.querySelector('button')?.focus()
+}
 
-// Heatmap shows a grid of students by skills, both most urgent first. Clicking a skill sorts the students by it.
-export function Heatmap({ grid, model, at }: { grid: ClassGrid; model: string; at: string }) {
-  const [by, setBy] = useState<string>()
-  const [withChance, setWithChance] = useState(false)
-  const { skills } = grid
-  const nameOf = useSkillName()
-  const students = by ? sortBySkill(grid.students, by) : grid.students
-  const turned = skills.some((s) => nameOf(s.name).length > shortName)
-  const few = skills.length <= fewSkills
-  const hasChances = grid.students.some((s) => s.skills.some((k) => k.p !== undefined))
-  const hasUncertain = grid.students.some((s) => s.skills.some((k) => k.isUncertain))
-  const head = (skill: string) => (
-    <th scope="col" aria-sort={skill === by ? 'ascending' : undefined}>
-      <button type="button" class="sort" onClick={() => setBy(skill === by ? undefined : skill)}>
-        <SkillName of={skill} />
+// Heatmap shows a grid of students by skills, both most urgent first.
+export function Heatmap({ grid, filter, linkTo }: { grid: ClassGrid; filter: string; linkTo: LinkTo }) {
+  const [showsAll, setShowsAll] = useState(false)
+  const labelOf = useSkillLabel()
+  const matching = grid.skills.map((k) => k.name).filter((name) => matchesFilter(labelOf(name), filter))
+  const skills = showsAll ? matching : matching.slice(0, firstSkills)
+  return (
+    <section>
+      <div class="title">
+        <h2>Correct answers in this period</h2>
+        <div class="actions">
+          <label class="inline">
+            Filter skills
+            <input
+              type="search"
+              defaultValue={filter}
+              onInput={(e) => setQuery('skills', e.currentTarget.value)}
+            />
+          </label>
+          {matching.length > firstSkills && (
+            <button type="button" onClick={() => setShowsAll(!showsAll)}>
+              {showsAll ? `Show ${firstSkills} skills` : `Show all ${count(matching.length)} skills`}
+            </button>
+          )}
+        </div>
+      </div>
+      <p class="levels">
+        {states.map((state) => (
+          <span key={state} class={look(state)[0]}>
+            {look(state)[1]} {state}
+          </span>
+        ))}
+        <span class="dim">Colours also reflect earlier answers. Empty: not practised in this period.</span>
+      </p>
+      {skills.length > 0 ? (
+        <Cells students={grid.students} skills={skills} linkTo={linkTo} />
+      ) : (
+        <p>No skill in this period matches “{filter}”.</p>
+      )}
+    </section>
+  )
+}
+
+// Cells is the grid's table. Clicking a skill sorts the students by it.
+function Cells({ students, skills, linkTo }: { students: ClassStudent[]; skills: string[]; linkTo: LinkTo }) {
+  const [by, setBy] = useState('')
+  const head = (skill: string, column: number) => (
+    <th key={skill} scope="col" aria-sort={skill === by ? 'ascending' : undefined}>
+      <button
+        type="button"
+        class="sort"
+        tabIndex={column === 0 ? 0 : -1}
+        onKeyDown={focusNeighbour}
+        onClick={() => setBy(skill === by ? '' : skill)}
+      >
+        <SkillLabel of={skill} />
       </button>
     </th>
   )
   return (
-    <section>
-      <div class="title">
-        <h2>Progress by student and skill</h2>
-        {hasChances && (
-          <label class="actions check">
-            <input type="checkbox" checked={withChance} onChange={() => setWithChance(!withChance)} />
-            Show chances
-          </label>
-        )}
-      </div>
-      <p class="dim">
-        The percentage is the probability that the student knows the skill. A skill is done once it reaches 95
-        %, and stays done when a break lowers the percentage. Select a skill to sort by it.
-        {hasChances && ' Two ticks mean that the model confirms the skill as learned.'}
-        {grid.needsLongRun && ` ${longRunMeans}`}
-        {withChance && ` The second percentage is the chance. ${chanceMeans}`}
-        {withChance && hasUncertain && ` A question mark means uncertain. ${guessMeans}`}
-      </p>
-      <p class="levels">
-        {statuses
-          .filter((status) => status !== struggling || grid.students.some((s) => s.struggle))
-          .map((status) => (
-            <span key={status} class={look(status)[0]}>
-              {look(status)[1]} {status}
-            </span>
-          ))}
-        <span>empty: not practised</span>
-        {by && <strong>Sorted by {nameOf(by)}</strong>}
-      </p>
-      <FirstRows rows={students} first={40} noun="students">
-        {(shown) => (
-          <Scroll label="Students by skill" tall={shown.length > fewStudents}>
-            <table class={`heatmap${turned ? ' turned' : ''}${few ? ' few' : ''}`}>
-              <caption class="unseen">Students by skill</caption>
-              <thead>
-                <tr>
-                  <th scope="col">Student</th>
-                  {skills.map((s) => head(s.name))}
+    <FirstRows rows={skills.includes(by) ? sortBySkill(students, by) : students} first={40} noun="students">
+      {(shown) => (
+        <Scroll label={caption} tall>
+          <table class="heatmap">
+            <caption class="unseen">{caption}</caption>
+            <thead>
+              <tr>
+                <th scope="col">Student</th>
+                <th scope="col">All skills</th>
+                {skills.map(head)}
+              </tr>
+            </thead>
+            <tbody>
+              {shown.map((s) => (
+                <tr key={s.student}>
+                  <th scope="row" title={s.student}>
+                    {linkTo(s.student)}
+                  </th>
+                  <td>{s.total.answers > 0 && `${s.total.correct}/${s.total.answers}`}</td>
+                  {skills.map((skill) => cell(s, skill))}
                 </tr>
-              </thead>
-              <tbody>
-                {shown.map((s) => (
-                  <tr key={s.student}>
-                    <th scope="row" title={s.student}>
-                      <StudentLink id={s.student} model={model} at={at} />
-                    </th>
-                    {skills.map((skill) => cell(s, skill.name, withChance))}
-                  </tr>
-                ))}
-              </tbody>
-            </table>
-          </Scroll>
-        )}
-      </FirstRows>
-    </section>
+              ))}
+            </tbody>
+          </table>
+        </Scroll>
+      )}
+    </FirstRows>
   )
 }

@@ -1,78 +1,106 @@
 // The short lists of the Class screen.
 
-import type { ClassSkill, ClassStudent } from '../lib/class'
-import { due, pauseOf, rightOf, tallyOf, withStatus } from '../lib/progress'
-import { SkillName } from '../lib/skill-names'
+import type { ComponentChildren } from 'preact'
+import type { ClassGrid, ClassSkill } from '../lib/class-grid'
+import { count, plural } from '../lib/format'
+import { due, type Progress, rightOf, withState } from '../lib/progress'
 import { type Column, Table } from '../ui/table'
-import { StudentLink } from './class-heatmap'
-import { FirstRows, HelpReasons, NextSkill, SkillList } from './student-parts'
+import { FirstRows, listOf, SkillLabel, SkillList } from './student-parts'
 
-interface StudentsProps {
-  students: ClassStudent[]
-  model: string
-  at: string
-}
+// LinkTo returns a link to a student's screen.
+export type LinkTo = (student: string) => ComponentChildren
 
-function StudentList(props: StudentsProps & { title: string; reason: Column<ClassStudent> }) {
-  const { title, students, model, at, reason } = props
-  if (students.length === 0) return null
-  const student = (s: ClassStudent) => <StudentLink id={s.student} model={model} at={at} />
-  const columns = [{ head: 'Student', main: true, cell: student }, reason]
+// HelpToday has one line for each student who needs help.
+export function HelpToday({ grid, linkTo }: { grid: ClassGrid; linkTo: LinkTo }) {
+  const needy = grid.students.filter((s) => s.helpWith.length > 0)
+  const beginners = grid.students.filter((s) => s.isTooEarly).map((s) => s.student)
+  const total = plural(grid.students.length + grid.absent.length, 'student')
+  const columns: Column<Progress>[] = [
+    { head: 'Student', main: true, cell: (s) => linkTo(s.student) },
+    { head: 'Help with', cell: (s) => <MainTrouble of={s} /> },
+    { head: 'Latest questions', num: true, wide: true, cell: (s) => `${rightOf(s.latest)} correct` },
+  ]
   return (
-    <section class="reasons">
-      <h2>{title}</h2>
-      <FirstRows rows={students} first={8} noun="students">
-        {(shown) => <Table caption={title} id={(s) => s.student} rows={shown} columns={columns} />}
-      </FirstRows>
+    <section class={needy.length > 0 ? 'takeaway reasons help' : 'takeaway'}>
+      <h2>
+        <strong>Help today:</strong>{' '}
+        {needy.length > 0 ? `${count(needy.length)} of ${total}` : 'no individual student'}
+      </h2>
+      {needy.length > 0 && (
+        <FirstRows rows={needy} first={10} noun="students">
+          {(shown) => <Table caption="Needs help" id={(s) => s.student} rows={shown} columns={columns} />}
+        </FirstRows>
+      )}
+      {beginners.length > 0 && <small class="dim">Too few answers to say: {listOf(beginners)}</small>}
     </section>
   )
 }
 
-export function NeedsHelp(props: StudentsProps) {
-  const reason = { head: 'Skill and reason', cell: (s: ClassStudent) => <HelpReasons of={s} /> }
-  return <StudentList {...props} title="Needs help" reason={reason} />
-}
-
-// DueForReview lists the students who may have forgotten skills that are done.
-export function DueForReview(props: StudentsProps) {
-  const cell = (s: ClassStudent) => {
-    const skills = withStatus(s.skills, due)
-    const pause = pauseOf(Math.max(...skills.map((k) => k.lastUs ?? 0)))
-    return (
-      <>
-        <SkillList of={skills} />
-        {pause && ` (${pause})`}
-      </>
-    )
-  }
+function MainTrouble({ of: { helpWith } }: { of: Progress }) {
+  const [first, ...others] = helpWith
+  if (!first) return null
   return (
-    <StudentList {...props} title="Due for review" reason={{ head: 'Skills, most urgent first', cell }} />
+    <>
+      <strong>
+        <SkillLabel of={first.name} />
+      </strong>{' '}
+      <span class="dim">
+        ({rightOf(first.period)} correct){others.length > 0 && ` and ${count(others.length)} more`}
+      </span>
+    </>
   )
 }
 
-export function SuggestedNext(props: StudentsProps) {
-  const cell = (s: ClassStudent) => s.next && <NextSkill of={s.next} />
-  return <StudentList {...props} title="Suggested next" reason={{ head: 'Skill and purpose', cell }} />
+function describeGroup(k: ClassSkill): string {
+  const ofAll = `of the ${count(k.students)} who practised it`
+  if (k.isClassProblem) return `Most of the class is stuck: ${count(k.stuck)} ${ofAll}`
+  return `Hard for ${count(k.struggling.length)} ${ofAll}: ${listOf(k.struggling)}`
 }
 
-export function HardestSkills({ skills }: { skills: ClassSkill[] }) {
+// TeachAgain lists the skills on which a group of students struggles.
+export function TeachAgain({ skills }: { skills: ClassSkill[] }) {
+  const entry = (k: ClassSkill) => (
+    <li key={k.name}>
+      <strong>
+        <SkillLabel of={k.name} />
+      </strong>{' '}
+      <span class="dim">({rightOf(k.period)} answers correct)</span>
+      <p>{describeGroup(k)}</p>
+    </li>
+  )
   return (
-    <section>
-      <h2>Hardest skills for the class</h2>
-      <FirstRows rows={skills} first={5} noun="skills">
-        {(shown) => (
-          <Table
-            caption="Hardest skills"
-            cards
-            id={(k) => k.name}
-            rows={shown}
-            columns={[
-              { head: 'Skill', main: true, cell: (k) => <SkillName of={k.name} /> },
-              { head: 'Students', cell: (k) => tallyOf(k.students) },
-              { head: 'Correct answers', num: true, cell: rightOf },
-            ]}
-          />
-        )}
+    <section class={skills.length > 0 ? 'takeaway help' : 'takeaway'}>
+      <h2>
+        <strong>Teach again:</strong> {skills.length > 0 ? plural(skills.length, 'skill') : 'nothing'}
+      </h2>
+      {skills.length > 0 ? (
+        <FirstRows rows={skills} first={3} noun="skills">
+          {(shown) => (
+            <ul class="help-reasons" aria-label="Teach again">
+              {shown.map(entry)}
+            </ul>
+          )}
+        </FirstRows>
+      ) : (
+        <p class="dim">No large group struggles with the same skill.</p>
+      )}
+    </section>
+  )
+}
+
+// DueForReview covers all periods, because a skill usually becomes due while it is not practised.
+export function DueForReview({ students, linkTo }: { students: Progress[]; linkTo: LinkTo }) {
+  const rows = students.filter((s) => withState(s.skills, due).length > 0)
+  if (rows.length === 0) return null
+  const columns: Column<Progress>[] = [
+    { head: 'Student', main: true, cell: (s) => linkTo(s.student) },
+    { head: 'Skills', cell: (s) => <SkillList of={withState(s.skills, due)} /> },
+  ]
+  return (
+    <section class="reasons">
+      <h2>Due for review, including earlier work</h2>
+      <FirstRows rows={rows} first={5} noun="students">
+        {(shown) => <Table caption="Due for review" id={(s) => s.student} rows={shown} columns={columns} />}
       </FirstRows>
     </section>
   )

@@ -1,31 +1,24 @@
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect, useMemo, useState } from 'preact/hooks'
 import type { ApiError } from '../lib/api'
-import {
-  type ClassGrid,
-  cleanIds,
-  formatIds,
-  gridOf,
-  needingHelp,
-  parseIds,
-  readStandings,
-} from '../lib/class'
-import { count, plural } from '../lib/format'
+import { type ClassWork, cleanIds, formatIds, parseIds, readClass } from '../lib/class'
+import { gridOf } from '../lib/class-grid'
+import { count, percent, plural } from '../lib/format'
 import type { Live } from '../lib/live'
-import { due, enoughAnswers, type Standing, withStatus } from '../lib/progress'
+import { type Standing, sumOf } from '../lib/progress'
 import { link, type Route } from '../lib/route'
 import { WithSkillNames } from '../lib/skill-names'
 import { Hint, Loaded } from '../ui/hint'
-import { Heatmap } from './class-heatmap'
-import { DueForReview, HardestSkills, NeedsHelp, SuggestedNext } from './class-lists'
+import { Heatmap, SkipToGrid } from './class-heatmap'
+import { DueForReview, HelpToday, TeachAgain } from './class-lists'
 import {
   DateChoice,
-  EstimatedBy,
-  futureDay,
-  listOf,
+  forecastQuery,
   ModelChoice,
   NoModel,
   noAnswersMeans,
-  today,
+  OlderLeader,
+  PeriodChoice,
+  TimeNotes,
 } from './student-parts'
 
 // ClassScreen shows the students that the URL lists. The cluster does not store classes.
@@ -33,10 +26,11 @@ export function ClassScreen({ route }: { route: Route }) {
   const ids = cleanIds(route.query.getAll('student'))
   const model = route.query.get('model') ?? ''
   const date = route.query.get('at') ?? ''
-  const at = futureDay(date) || date === today() ? date : ''
+  const length = route.query.get('period')
   const list = formatIds(ids)
   const [editing, setEditing] = useState(false)
   const [looks, setLooks] = useState(0)
+  const work = useClassWork(ids, length, { model, ...forecastQuery(date) }, looks)
   const submit = (event: SubmitEvent) => {
     event.preventDefault()
     const typed = parseIds(String(new FormData(event.currentTarget as HTMLFormElement).get('ids')))
@@ -50,9 +44,11 @@ export function ClassScreen({ route }: { route: Route }) {
     <WithSkillNames model={model}>
       <div class="title">
         <h1>Class</h1>
+        {work.value && <SkipToGrid />}
         {ids.length > 0 && (
           <div class="actions filter">
             <ModelChoice model={model} />
+            <PeriodChoice id={length} isUndated={work.value?.period.endMs === 0} />
             <DateChoice date={date} />
             <button type="button" aria-expanded={editing} onClick={() => setEditing(!editing)}>
               Edit student list
@@ -75,7 +71,7 @@ export function ClassScreen({ route }: { route: Route }) {
         </form>
       )}
       {ids.length > 0 ? (
-        <Standings key={`${looks} ${model} ${at} ${list}`} ids={ids} model={model} at={at} />
+        <Loaded live={work}>{(value) => <Overview {...value} query={route.query} />}</Loaded>
       ) : (
         <Hint title="Paste a column of student IDs from your spreadsheet">
           This page shows which skills to teach again and which students need help. Bookmark it to save the
@@ -86,91 +82,79 @@ export function ClassScreen({ route }: { route: Route }) {
   )
 }
 
-interface StandingsProps {
-  ids: string[]
-  model: string
-  at: string
-}
-
-// Every lookup is recorded in the audit trail, so Standings reloads only at the user's request.
-function Standings({ ids, model, at }: StandingsProps) {
-  const [read, setRead] = useState<Live<{ all: Standing[]; grid: ClassGrid }>>({})
+// Every lookup is recorded in the audit trail, so useClassWork reloads only when one of its arguments changes.
+function useClassWork(
+  ids: string[],
+  length: string | null,
+  query: Record<string, string>,
+  looks: number,
+): Live<ClassWork> {
+  const key = JSON.stringify([ids, length, query, looks])
+  const [read, setRead] = useState<{ key: string; live: Live<ClassWork> }>()
   useEffect(() => {
-    const show = (all: Standing[]) => setRead({ value: { all, grid: gridOf(all) } })
-    readStandings(ids, model, futureDay(at) && at).then(show, (error: ApiError) => setRead({ error }))
-  }, [])
-  return <Loaded live={read}>{(value) => <Overview {...value} model={model} at={at} />}</Loaded>
+    if (ids.length === 0) return
+    let isWanted = true
+    const show = (live: Live<ClassWork>) => isWanted && setRead({ key, live })
+    readClass(ids, length, query).then(
+      (value) => show({ value }),
+      (error: ApiError) => show({ error }),
+    )
+    return () => {
+      isWanted = false
+    }
+  }, [key])
+  return read?.key === key ? read.live : {}
 }
 
-interface OverviewProps {
-  all: Standing[]
-  grid: ClassGrid
-  model: string
-  at: string
-}
-
-// Overview shows a class today, or on a later date.
-function Overview({ all, grid, model, at }: OverviewProps) {
-  if (grid.students.length === 0) return <Notes all={all} />
-  const day = futureDay(at)
-  const needy = needingHelp(grid)
-  const returning = grid.students.filter((s) => withStatus(s.skills, due).length > 0)
-  const total = plural(grid.students.length, 'student')
+// Overview answers a teacher's two questions, and then shows the details.
+function Overview({ all, period, query }: ClassWork & { query: URLSearchParams }) {
+  const grid = useMemo(() => gridOf(all), [all])
+  const { students, absent } = grid
+  if (students.length === 0) return <Notes all={all} />
+  const total = sumOf(students.map((s) => s.total))
+  const studentQuery = `?${query}&end=${period.endMs}`
+  const linkTo = (id: string) => <a href={link(['students', id]) + studentQuery}>{id}</a>
   return (
     <>
-      <section class={needy.length > 0 ? 'takeaway help' : 'takeaway'}>
-        <h2>
-          {needy.length === 0
-            ? 'No student needs help'
-            : `${count(needy.length)} of ${total} ${needy.length === 1 ? 'needs' : 'need'} help: `}
-          <strong>{listOf(needy.map((s) => s.student))}</strong>
-        </h2>
-        {returning.length > 0 && (
-          <p>
-            {plural(returning.length, 'student')} {returning.length === 1 ? 'has' : 'have'} skills that are
-            due for review.
+      <TimeNotes period={period} date={query.get('at') ?? ''} />
+      {all.some((s) => s.work) ? (
+        <>
+          <p class="period">
+            <strong>{period.text}:</strong> {count(students.length)} of{' '}
+            {plural(students.length + absent.length, 'student')} practised, and{' '}
+            {percent(total.correct / total.answers)} of their answers were correct.
           </p>
-        )}
-        {day && <p>This is a forecast for {day}. It assumes no practice before that date.</p>}
-        <p class="dim">
-          {total} · {plural(grid.skills.length, 'skill')}
-          <EstimatedBy models={all.map((s) => (s.answers > 0 ? s.model : null))} />
-        </p>
-      </section>
+          <div class="verdicts">
+            <HelpToday grid={grid} linkTo={linkTo} />
+            <TeachAgain skills={grid.toTeach} />
+          </div>
+        </>
+      ) : (
+        <OlderLeader />
+      )}
       <Notes all={all} />
-      <NeedsHelp students={needy} model={model} at={at} />
-      <Heatmap grid={grid} model={model} at={at} />
-      <HardestSkills skills={grid.skills} />
-      <DueForReview students={returning} model={model} at={at} />
-      <SuggestedNext students={grid.students.filter((s) => s.next)} model={model} at={at} />
+      <Heatmap grid={grid} filter={query.get('skills') ?? ''} linkTo={linkTo} />
+      {absent.length > 0 && (
+        <p class="note">
+          <strong>No answers in this period:</strong>{' '}
+          {absent.map((s, k) => [k > 0 && ', ', linkTo(s.student)])}
+        </p>
+      )}
+      <DueForReview students={[...students, ...absent]} linkTo={linkTo} />
     </>
   )
 }
 
-// Notes names the students whose state is missing or uncertain.
+// Notes names the students whose answers or predictions are missing.
 function Notes({ all }: { all: Standing[] }) {
-  const beginners = all.filter((s) => s.answers > 0 && s.answers < enoughAnswers).map((s) => s.student)
   const unknown = all.filter((s) => s.answers === 0).map((s) => s.student)
   const failed = all.filter((s) => s.answers > 0 && !s.model)
-  const guessed = all.filter((s) => s.beyond_data).map((s) => s.student)
   return (
     <>
       {unknown.length > 0 && (
         <p class="note wait">
           <strong>No answers from {plural(unknown.length, 'ID')}:</strong> {unknown.join(', ')}.{' '}
           {noAnswersMeans}
-        </p>
-      )}
-      {beginners.length > 0 && (
-        <p class="note wait">
-          <strong>Too early to say who needs help:</strong> fewer than {enoughAnswers} answers from{' '}
-          {listOf(beginners)}.
-        </p>
-      )}
-      {guessed.length > 0 && (
-        <p class="note wait">
-          <strong>Uncertain estimates for {listOf(guessed)}:</strong> the model has seen too few students
-          return after such a long break.
         </p>
       )}
       {failed.length > 0 && <NoModel why={failed[0]?.why} students={failed.map((s) => s.student)} />}

@@ -2,18 +2,14 @@
 
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
-import { count, moment, percent } from '../lib/format'
-import { detailsOf, type Progress, rightOf, type Skill, stuck, withStatus } from '../lib/progress'
+import { count, moment } from '../lib/format'
+import { lengths, type Period } from '../lib/period'
+import type { Skill } from '../lib/progress'
 import { link, setQuery } from '../lib/route'
 import { useMay } from '../lib/session'
-import { SkillName, useServedModels } from '../lib/skill-names'
+import { SkillName, useServedModels, useSkillName } from '../lib/skill-names'
 import type { Student } from '../lib/types'
 
-export const chanceMeans =
-  "The model's estimate that the next answer is correct. It also depends on other skills and on how hard the skill is, so it can be high after few correct answers."
-export const longRunMeans =
-  'A skill is learned only after a long run of correct answers, because the training data does not support the target accuracy.'
-export const guessMeans = 'The training data has too few answers after such a long break.'
 export const noAnswersMeans =
   'The student may be new, or may have answers only in another course. Otherwise, check the spelling: IDs are case-sensitive.'
 
@@ -36,13 +32,57 @@ export function ModelChoice({ model }: { model: string }) {
 }
 
 // today returns the browser's date, such as 2027-06-14.
-export const today = () => moment(Date.now()).slice(0, 10)
+const today = () => moment(Date.now()).slice(0, 10)
 
 // futureDay formats a date such as 2027-06-14 as "14 Jun 2027". It returns an empty string for today or
 // earlier.
 export function futureDay(date: string): string {
   const noon = Date.parse(`${date}T12:00`)
   return date > today() && noon > 0 ? calendarDay(noon) : ''
+}
+
+// forecastQuery returns the API parameters for a forecast, or none unless the date is in the future.
+export function forecastQuery(date: string): Record<string, string> {
+  return futureDay(date) ? { at: date, zone: Intl.DateTimeFormat().resolvedOptions().timeZone } : {}
+}
+
+// PeriodChoice sets the URL parameter "period".
+export function PeriodChoice({ id, isUndated }: { id: string | null; isUndated: boolean }) {
+  return (
+    <label>
+      Period
+      <select
+        value={lengths.find((l) => l.id === id)?.id ?? ''}
+        onChange={(e) => setQuery('period', e.currentTarget.value)}
+      >
+        {lengths.map((l) => (
+          <option key={l.id} value={l.id}>
+            {isUndated && l.days > 0 ? `Latest ${l.answers} answers` : l.label}
+          </option>
+        ))}
+      </select>
+    </label>
+  )
+}
+
+// TimeNotes says if a screen is not about today.
+export function TimeNotes({ period, date }: { period: Period; date: string }) {
+  const day = futureDay(date)
+  return (
+    <>
+      {period.isPast && <p class="note wait">No answers since {calendarDay(period.endMs)}.</p>}
+      {day && <p class="note">Reviews are a forecast for {day}, assuming no practice before then.</p>}
+    </>
+  )
+}
+
+// OlderLeader replaces the verdicts during a rolling upgrade.
+export function OlderLeader() {
+  return (
+    <p class="note wait">
+      Until the cluster's upgrade is complete, this screen counts all answers and cannot say who needs help.
+    </p>
+  )
 }
 
 // DateChoice sets the URL parameter "at".
@@ -61,31 +101,32 @@ export function DateChoice({ date }: { date: string }) {
   )
 }
 
-// EstimatedBy lists the distinct model versions that produced the estimates.
-export function EstimatedBy({ models }: { models: Student['model'][] }) {
-  const byName = new Map(models.flatMap((m) => (m ? [[`${m.name}@${m.version}`, m]] : [])))
-  const linked = useMay('viewer')
-  if (byName.size === 0) return null
+// AdviceBy names the model version that responded.
+export function AdviceBy({ model: m }: { model: NonNullable<Student['model']> }) {
+  const name = `${m.name}@${m.version}`
   return (
-    <>
-      {' · chances and advice by'}
-      {[...byName].map(([name, m], k) => (
-        <>
-          {k > 0 ? ' and ' : ' '}
-          {linked ? <a href={link(['models', m.name, m.version])}>{name}</a> : name}
-        </>
-      ))}
-    </>
+    <> · advice by {useMay('viewer') ? <a href={link(['models', m.name, m.version])}>{name}</a> : name}</>
   )
 }
 
-// Chance shows a skill's chance, and marks it if it is uncertain.
-export function Chance({ of: k }: { of: Skill | undefined }) {
+// prefixOf marks a skill whose name is a number, which could be mistaken for a count or a student's ID.
+function prefixOf(name: string): string {
+  return /^[\d.+]+$/.test(name) ? 'Skill ' : ''
+}
+
+// useSkillLabel returns a function that gives the text of a SkillLabel.
+export function useSkillLabel(): (skill: string) => string {
+  const nameOf = useSkillName()
+  return (skill) => prefixOf(nameOf(skill)) + nameOf(skill)
+}
+
+export function SkillLabel({ of: skill }: { of: string }) {
+  const name = useSkillName()(skill)
   return (
-    <span class="dim" title={k?.isUncertain ? guessMeans : undefined}>
-      {percent(k?.p)}
-      {k?.isUncertain && <em> uncertain</em>}
-    </span>
+    <>
+      {prefixOf(name)}
+      <SkillName of={skill} />
+    </>
   )
 }
 
@@ -108,30 +149,8 @@ export function SkillList({ of: skills }: { of: Skill[] }) {
   const [shown, rest] = shorten(skills)
   return (
     <>
-      {shown.map((k, n) => [n > 0 && '; ', <SkillName key={k.name} of={k.name} />])}
+      {shown.map((k, n) => [n > 0 && '; ', <SkillLabel key={k.name} of={k.name} />])}
       {rest}
-    </>
-  )
-}
-
-const purposes: Record<string, string> = {
-  start: 'a new skill',
-  practice: 'not done yet',
-  extra: 'done, but the model advises more practice',
-  stuck: 'the student is stuck on it',
-  refresh: 'done, but possibly forgotten',
-  review: 'a review',
-}
-
-// NextSkill shows the skill that the coordinator recommends, and the purpose.
-export function NextSkill({ of: next }: { of: NonNullable<Student['next']> }) {
-  const purpose = purposes[next.purpose ?? '']
-  return (
-    <>
-      <strong>
-        <SkillName of={next.skill} />
-      </strong>
-      {purpose && ` (${purpose})`}
     </>
   )
 }
@@ -141,38 +160,8 @@ export function NoModel({ why, students }: { why: string | undefined; students?:
   return (
     <p class="note wait">
       <strong>No model responded{students && ` for ${listOf(students)}`}.</strong> Progress does not need a
-      model, but chances and the confirmation “learned” do.{why && ` Reason: ${why}`}
+      model, but predictions do.{why && ` Reason: ${why}`}
     </p>
-  )
-}
-
-// HelpReasons says with which skills a student needs help, and why.
-export function HelpReasons({ of: { helpWith, struggle } }: { of: Progress }) {
-  const stuckOn = withStatus(helpWith, stuck)
-  const [shown] = shorten(stuckOn)
-  const struggling = helpWith.filter((k) => struggle?.skills?.includes(k.name))
-  return (
-    <ul class="help-reasons">
-      {struggle && (
-        <li>
-          Only {struggle.correct} of the last {struggle.answers} first tries are correct, across{' '}
-          <strong>
-            <SkillList of={struggling} />
-          </strong>
-          . The student may be guessing.
-        </li>
-      )}
-      {shown.map((k) => (
-        <li key={k.name}>
-          Stuck on{' '}
-          <strong>
-            <SkillName of={k.name} />
-          </strong>
-          : {[`${rightOf(k)} correct`, detailsOf(k)].filter(Boolean).join(' · ')}
-        </li>
-      ))}
-      {shown.length < stuckOn.length && <li>Stuck on {count(stuckOn.length - shown.length)} more skills</li>}
-    </ul>
   )
 }
 

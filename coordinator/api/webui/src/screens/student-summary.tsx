@@ -1,49 +1,74 @@
-import { count, plural } from '../lib/format'
-import { doneAmong, due, enoughAnswers, type Progress, stuck, tallyOf, withStatus } from '../lib/progress'
+import { plural } from '../lib/format'
+import type { Period } from '../lib/period'
+import { type Progress, rightOf, stuck, withState } from '../lib/progress'
 import type { Student } from '../lib/types'
-import { EstimatedBy, guessMeans, HelpReasons, NextSkill, SkillList } from './student-parts'
+import { calendarDay, SkillLabel, SkillList } from './student-parts'
 
-interface Props {
-  student: Student
-  progress: Progress
-  day: string // the date of the forecast; empty for today
+const purposes: Record<string, string> = {
+  start: 'a new skill',
+  practice: 'more practice',
+  extra: 'done, but the model advises more practice',
+  stuck: 'the student is stuck on it',
+  refresh: 'done, but possibly forgotten',
+  review: 'a review',
 }
 
-// Summary shows a student's progress, and then the coordinator's advice.
-export function Summary({ student: s, progress, day }: Props) {
-  const { skills, helpWith } = progress
-  const needsHelp = helpWith.length > 0
-  const reviews = withStatus(skills, due)
+function Verdict({ progress, period }: { progress: Progress; period: Period }) {
+  const stuckOn = withState(progress.current, stuck)
+  if (progress.current.length === 0) return <>No answers in this period</>
+  if (progress.isTooEarly) return <>Too few answers in this period to judge</>
+  if (progress.helpWith.length > 0) {
+    const verdict = period.isPast ? `Until ${calendarDay(period.endMs)}, had trouble` : 'Needs help'
+    return (
+      <>
+        {verdict} with{' '}
+        <strong>
+          <SkillList of={progress.helpWith} />
+        </strong>
+      </>
+    )
+  }
+  return stuckOn.length > 0 ? (
+    <>
+      Mostly on track, but stuck on <SkillList of={stuckOn} />
+    </>
+  ) : (
+    <>On track</>
+  )
+}
+
+// Summary says how the student's current work is going.
+export function Summary({ progress, period }: { progress: Progress; period: Period }) {
+  const { helpWith, latest, total, current } = progress
   return (
-    <section class={needsHelp ? 'takeaway help' : 'takeaway'}>
+    <section class={helpWith.length > 0 && !period.isPast ? 'takeaway help' : 'takeaway'}>
       <h2>
-        {count(doneAmong(skills).length)} of {plural(skills.length, 'practised skill')} done
-        {needsHelp && <strong> · needs help with {plural(helpWith.length, 'skill')}</strong>}
+        <Verdict progress={progress} period={period} />
       </h2>
-      {needsHelp && <HelpReasons of={progress} />}
-      <p>
-        {day ? `Skills on ${day}, assuming no practice before then` : 'Skills'}: {tallyOf(skills)}.
-        {s.answers < enoughAnswers &&
-          ` With only ${plural(s.answers, 'answer')}, it is too early to say whether the student is ${stuck}.`}
-        {s.beyond_data && ` The chances are uncertain. ${guessMeans}`}
-      </p>
-      {reviews.length > 0 && (
-        <p>
-          Due for review:{' '}
-          <strong>
-            <SkillList of={reviews} />
-          </strong>
+      {current.length > 0 && (
+        <p class="figures">
+          {latest.answers < total.answers && (
+            <span>
+              <strong>{rightOf(latest)}</strong> latest questions correct at the first try
+            </span>
+          )}
+          <span>
+            <strong>{rightOf(total)}</strong> answers correct in this period, on{' '}
+            {plural(current.length, 'skill')}
+          </span>
         </p>
       )}
-      {s.next && (
-        <p>
-          Suggested next: <NextSkill of={s.next} />
-        </p>
-      )}
-      <p class="dim">
-        {plural(s.answers, 'answer')}
-        <EstimatedBy models={[s.model]} />
-      </p>
     </section>
+  )
+}
+
+// NextSkill shows the skill that the coordinator recommends, and the purpose.
+export function NextSkill({ of: next }: { of: NonNullable<Student['next']> }) {
+  const purpose = purposes[next.purpose ?? '']
+  return (
+    <>
+      Suggested next: <SkillLabel of={next.skill} />
+      {purpose && ` (${purpose})`}
+    </>
   )
 }

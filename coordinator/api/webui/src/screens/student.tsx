@@ -1,34 +1,52 @@
-import { useMemo, useState } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { path } from '../lib/api'
 import { attemptCommand } from '../lib/command'
 import { useOnce } from '../lib/live'
+import { latestAnswerMs, type Period, periodOf } from '../lib/period'
 import { progressOf } from '../lib/progress'
 import { link, type Route } from '../lib/route'
 import { WithSkillNames } from '../lib/skill-names'
 import type { Student } from '../lib/types'
 import { Hint, Loaded } from '../ui/hint'
+import { ProgressChart } from './student-chart'
 import { History } from './student-history'
-import { DateChoice, futureDay, ModelChoice, NoModel, noAnswersMeans } from './student-parts'
-import { Skills } from './student-skills'
-import { Summary } from './student-summary'
+import {
+  AdviceBy,
+  DateChoice,
+  forecastQuery,
+  ModelChoice,
+  NoModel,
+  noAnswersMeans,
+  OlderLeader,
+  PeriodChoice,
+  TimeNotes,
+} from './student-parts'
+import { CurrentWork, EarlierWork } from './student-skills'
+import { NextSkill, Summary } from './student-summary'
 
 // StudentScreen shows one student. The user must type the ID, because lists contain only masked IDs.
+// A link from the Class screen adds the class's URL parameters, and the time of its latest answer as "end".
 export function StudentScreen({ route }: { route: Route }) {
   const id = route.parts[1]
   const model = route.query.get('model') ?? ''
   const [typed, setTyped] = useState(id ?? '')
   const [looks, setLooks] = useState(0)
+  const [isUndated, setUndated] = useState(false)
+  const classQuery = [...route.query].filter(([name]) => name !== 'end')
   const submit = (event: SubmitEvent) => {
     event.preventDefault()
     if (typed.trim() === id) setLooks(looks + 1)
-    else location.hash = link(['students', typed.trim()], [...route.query])
+    else location.hash = link(['students', typed.trim()], classQuery)
   }
   return (
     <WithSkillNames model={model}>
       <div class="title">
         <h1>Student {id}</h1>
-        <form class={id ? 'actions filter' : 'filter alone'} onSubmit={submit}>
+        {route.query.has('student') && <a href={link(['class'], classQuery)}>← Back to class</a>}
+        <form class={id ? 'actions filter' : 'filter alone'} noValidate={Boolean(typed)} onSubmit={submit}>
           <ModelChoice model={model} />
+          {id && <PeriodChoice id={route.query.get('period')} isUndated={isUndated} />}
+          {id && <DateChoice date={route.query.get('at') ?? ''} />}
           <label>
             Student ID
             <input
@@ -42,7 +60,7 @@ export function StudentScreen({ route }: { route: Route }) {
         </form>
       </div>
       {id ? (
-        <One key={`${looks} ${model}`} id={id} model={model} date={route.query.get('at') ?? ''} />
+        <One key={`${looks} ${model}`} id={id} model={model} query={route.query} setUndated={setUndated} />
       ) : (
         <Hint title="Enter the student ID that your application sends" command={attemptCommand('ada', model)}>
           You can look up any student whose answers were sent to the cluster. Each lookup is recorded in the
@@ -58,13 +76,24 @@ export function StudentScreen({ route }: { route: Route }) {
 const recentAnswers = 1_000
 const mostAnswers = 20_000
 
+interface OneProps {
+  id: string
+  model: string
+  query: URLSearchParams
+  setUndated: (isUndated: boolean) => void
+}
+
 // Every lookup is recorded in the audit trail, so One reloads only at the user's request. The server must
 // recompute a long history, so the recent answers are shown until the full history arrives.
-function One({ id, model, date }: { id: string; model: string; date: string }) {
+function One({ id, model, query, setUndated }: OneProps) {
   const pathOf = (limit: number) =>
     `${path('students', id)}?${new URLSearchParams({ model, progress: 'true' })}&limit=${limit}`
   const recent = useOnce<Student>(pathOf(recentAnswers))
   const whole = useOnce<Student>(recent.value?.older ? pathOf(mostAnswers) : undefined).value
+  const classEndMs = Math.min(Number(query.get('end')) || 0, Date.now())
+  const endMs = Math.max(classEndMs, latestAnswerMs(recent.value ? [recent.value] : []))
+  const isUndated = Boolean(recent.value?.answers) && endMs === 0
+  useEffect(() => setUndated(isUndated), [isUndated])
   return (
     <Loaded live={recent}>
       {(s) =>
@@ -76,36 +105,44 @@ function One({ id, model, date }: { id: string; model: string; date: string }) {
             {noAnswersMeans}
           </Hint>
         ) : (
-          <Known student={whole && (whole.model || !s.model) ? whole : s} path={pathOf(1)} date={date} />
+          <>
+            <Work
+              path={pathOf(1)}
+              period={periodOf(query.get('period'), endMs)}
+              date={query.get('at') ?? ''}
+            />
+            <History student={whole && (whole.model || !s.model) ? whole : s} />
+          </>
         )
       }
     </Loaded>
   )
 }
 
-// Known shows a student's state today, or its forecast for a date. `path` is the student's API path, with a query.
-function Known({ student: s, path, date }: { student: Student; path: string; date: string }) {
-  const today = useMemo(() => progressOf(s).skills, [s])
-  const day = futureDay(date)
-  const zone = Intl.DateTimeFormat().resolvedOptions().timeZone
-  const forecast = useOnce<Student>(day ? `${path}&${new URLSearchParams({ at: date, zone })}` : undefined)
-  const show = (then: Student) => {
-    const progress = progressOf(then)
+// Work shows a student's current work, and then the earlier progress. `path` is the student's API path, with a query.
+function Work({ path, period, date }: { path: string; period: Period; date: string }) {
+  const live = useOnce<Student>(
+    `${path}&${new URLSearchParams({ work: period.work, ...forecastQuery(date) })}`,
+  )
+  const show = (s: Student) => {
+    const progress = progressOf(s)
     return (
       <>
-        <Summary student={then} progress={progress} day={day} />
-        {!then.model && <NoModel why={then.why} />}
-        <Skills student={s} today={today} skills={progress.skills} day={day} />
+        <TimeNotes period={period} date={date} />
+        {s.work ? <Summary progress={progress} period={period} /> : <OlderLeader />}
+        <CurrentWork progress={progress} period={s.work ? period.text : 'all answers'} />
+        <ProgressChart milestones={s.work?.milestones ?? []} />
+        <EarlierWork progress={progress} />
+        {s.model ? (
+          <p class="dim">
+            {s.next ? <NextSkill of={s.next} /> : 'No suggested skill'}
+            <AdviceBy model={s.model} />
+          </p>
+        ) : (
+          <NoModel why={s.why} />
+        )}
       </>
     )
   }
-  return (
-    <>
-      <div class="filter">
-        <DateChoice date={date} />
-      </div>
-      <Loaded live={day ? forecast : { value: s }}>{show}</Loaded>
-      <History student={s} skills={today} />
-    </>
-  )
+  return <Loaded live={live}>{show}</Loaded>
 }

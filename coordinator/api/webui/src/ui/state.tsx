@@ -23,10 +23,8 @@ const looks: Record<string, [tone: string, sign: string]> = {
   down: ['bad', '✕'],
   missed: ['bad', '✕'],
   stuck: ['bad', '!'],
-  'in progress, needs help': ['busy struggle', '○'],
   'in progress': ['busy', '○'],
-  'done, learned': ['good', '✓✓'],
-  'done, due for review': ['wait', '✓↻'],
+  'due for review': ['wait', '↻'],
   retry: ['still', '↩'],
   'rolled back': ['bad', '↩'],
 }
