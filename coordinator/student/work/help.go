@@ -47,8 +47,8 @@ func assessNeed(w *wire.StudentWork, tries []firstTry, record *progress.Record) 
 
 func isWeak(t wire.OutcomeCounts) bool { return 100*t.Correct < minPercent*t.Answers }
 
-// mostMissedSkills returns the skill with the most errors, and then the weak skills with at least half as many. It omits
-// the skills that the student has learned since.
+// mostMissedSkills returns the skill with the most errors, and then the missed skills that are stuck, or weak with at least
+// half as many errors. It omits the skills that the student has learned since.
 func mostMissedSkills(tries []firstTry, record *progress.Record) (skills []string) {
 	counts := countBySkill(tries, len(tries))
 	maps.DeleteFunc(counts, func(name string, t wire.OutcomeCounts) bool {
@@ -60,18 +60,22 @@ func mostMissedSkills(tries []firstTry, record *progress.Record) (skills []strin
 		return cmp.Or(errorsOn(b)-errorsOn(a), counts[a].Correct-counts[b].Correct, cmp.Compare(a, b))
 	})
 	for k, skill := range ranked {
-		if k == 0 || (isWeak(counts[skill]) && 2*errorsOn(skill) >= errorsOn(ranked[0])) {
+		if k == 0 || isStuckOn(record, skill) || (isWeak(counts[skill]) && 2*errorsOn(skill) >= errorsOn(ranked[0])) {
 			skills = append(skills, skill)
 		}
 	}
 	return skills
 }
 
+func isStuckOn(record *progress.Record, name string) bool {
+	skill := record.Find(name)
+	return skill != nil && skill.IsStuck()
+}
+
 // failingSkills returns the stuck skills on which almost all of the last first tries are wrong.
 func failingSkills(tries []firstTry, record *progress.Record) (skills []string) {
 	for name, t := range countBySkill(tries, minTries) {
-		skill := record.Find(name)
-		if skill != nil && skill.IsStuck() && t.Answers == minTries && t.Correct <= maxFailing {
+		if isStuckOn(record, name) && t.Answers == minTries && t.Correct <= maxFailing {
 			skills = append(skills, name)
 		}
 	}

@@ -44,7 +44,7 @@ const headline = () => page.locator('.takeaway h2').first().innerText()
 
 test('only the stuck and the guessing student need help, and the returning student needs a review', async () => {
   await show(classHash(ids), 'Class')
-  expect(await headline()).toBe('Help today: 2 of 5 students')
+  expect(await headline()).toBe('2 of 5 students need help today')
   expect(await studentsIn('Needs help')).toEqual([five.guessing, five.stuck])
   expect(await rowOf('Needs help', five.stuck).innerText()).toContain(`${stuckOn} (2 of 15 correct)`)
   expect(await rowOf('Needs help', five.guessing).innerText()).toContain('of 20 correct')

@@ -97,3 +97,13 @@ test('with a leader of an older release, the grid appears without a verdict', as
   await page.getByText('cannot say who needs help').waitFor()
   expect(await columns()).toContain('Angles')
 })
+
+test('a class whose histories may be incomplete gets a warning', async () => {
+  await page.route(/students\/standing/, async (route) => {
+    const json = await (await route.fetch()).json()
+    json.students[0].warning = 'the mask key is missing'
+    await route.fulfill({ json })
+  })
+  await show(hash)
+  await expect.poll(() => page.locator('main').innerText()).toContain('the mask key is missing')
+})

@@ -76,7 +76,7 @@ test.skipIf(!existsSync(log))(
     process.stdout.write(
       `${lines} students are flagged, and the grid's fifth row ends at ${bottom.toFixed()} px\n`,
     )
-    await page.getByRole('heading', { name: `Help today: ${lines} of 31 students` }).waitFor()
+    await page.getByRole('heading', { name: `${lines} of 31 students need` }).waitFor()
     expect(3 * lines).toBeLessThanOrEqual(students.length)
     expect(bottom).toBeLessThan(viewport.height)
 

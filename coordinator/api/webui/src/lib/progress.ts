@@ -4,7 +4,10 @@
 import { count } from './format'
 import type { Schemas, Student } from './types'
 
-export type Standing = Pick<Student, 'student' | 'answers' | 'model' | 'why' | 'progress' | 'work'>
+export type Standing = Pick<
+  Student,
+  'student' | 'answers' | 'model' | 'why' | 'warning' | 'progress' | 'work'
+>
 export type Counts = Schemas['OutcomeCounts']
 
 export const stuck = 'stuck'

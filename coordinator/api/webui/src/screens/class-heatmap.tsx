@@ -88,7 +88,7 @@ export function Heatmap({ grid, filter, linkTo }: { grid: ClassGrid; filter: str
             {look(state)[1]} {state}
           </span>
         ))}
-        <span class="dim">Colours also reflect earlier answers. Empty: not practised in this period.</span>
+        <span class="dim">A colour judges all answers so far. The numbers cover only this period.</span>
       </p>
       {skills.length > 0 ? (
         <Cells students={grid.students} skills={skills} linkTo={linkTo} />

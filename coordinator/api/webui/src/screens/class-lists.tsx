@@ -18,13 +18,13 @@ export function HelpToday({ grid, linkTo }: { grid: ClassGrid; linkTo: LinkTo })
   const columns: Column<Progress>[] = [
     { head: 'Student', main: true, cell: (s) => linkTo(s.student) },
     { head: 'Help with', cell: (s) => <MainTrouble of={s} /> },
-    { head: 'Latest questions', num: true, wide: true, cell: (s) => `${rightOf(s.latest)} correct` },
+    { head: 'Lately, on all skills', num: true, wide: true, cell: (s) => `${rightOf(s.latest)} correct` },
   ]
   return (
     <section class={needy.length > 0 ? 'takeaway reasons help' : 'takeaway'}>
       <h2>
-        <strong>Help today:</strong>{' '}
-        {needy.length > 0 ? `${count(needy.length)} of ${total}` : 'no individual student'}
+        <strong>{needy.length > 0 ? `${count(needy.length)} of ${total}` : 'No individual student'}</strong>{' '}
+        {needy.length > 1 ? 'need' : 'needs'} help today
       </h2>
       {needy.length > 0 && (
         <FirstRows rows={needy} first={10} noun="students">

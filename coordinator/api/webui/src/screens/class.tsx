@@ -13,6 +13,7 @@ import { DueForReview, HelpToday, TeachAgain } from './class-lists'
 import {
   DateChoice,
   forecastQuery,
+  HistoryWarning,
   ModelChoice,
   NoModel,
   noAnswersMeans,
@@ -157,6 +158,7 @@ function Notes({ all }: { all: Standing[] }) {
           {noAnswersMeans}
         </p>
       )}
+      <HistoryWarning of={all.find((s) => s.warning)?.warning} />
       {failed.length > 0 && <NoModel why={failed[0]?.why} students={failed.map((s) => s.student)} />}
     </>
   )

@@ -76,6 +76,16 @@ export function TimeNotes({ period, date }: { period: Period; date: string }) {
   )
 }
 
+// HistoryWarning says that the verdicts may rest on an incomplete history.
+export function HistoryWarning({ of: warning }: { of: string | undefined }) {
+  if (!warning) return null
+  return (
+    <p class="note wait">
+      <strong>Earlier answers may be missing.</strong> Tell your operator: {warning}
+    </p>
+  )
+}
+
 // OlderLeader replaces the verdicts during a rolling upgrade.
 export function OlderLeader() {
   return (

@@ -14,6 +14,7 @@ import {
   AdviceBy,
   DateChoice,
   forecastQuery,
+  HistoryWarning,
   ModelChoice,
   NoModel,
   noAnswersMeans,
@@ -129,6 +130,7 @@ function Work({ path, period, date }: { path: string; period: Period; date: stri
     return (
       <>
         <TimeNotes period={period} date={date} />
+        <HistoryWarning of={s.warning} />
         {s.work ? <Summary progress={progress} period={period} /> : <OlderLeader />}
         <CurrentWork progress={progress} period={s.work ? period.text : 'all answers'} />
         <ProgressChart milestones={s.work?.milestones ?? []} />
