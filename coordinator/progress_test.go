@@ -196,10 +196,9 @@ func (c *randomClass) submit(s *randomStudent) {
 	for part := range slices.Chunk(s.drawSubmission(), drawFrom(c.chance, 2, 6)) {
 		before := c.assess(s)
 		reply := c.send(s, part...)
-		hasError := slices.ContainsFunc(part, func(a wire.Attempt) bool { return !a.Correct })
 		for skill, after := range reply.Progress.Skills {
-			if before.IsDone(skill) && !after.Done && !hasError {
-				c.t.Fatalf("the correct answers %+v have withdrawn done from skill %s", part, skill)
+			if before.IsDone(skill) && !after.Done {
+				c.t.Fatalf("the answers %+v have withdrawn done from skill %s", part, skill)
 			}
 		}
 	}

@@ -10,7 +10,7 @@ type Selection struct {
 	// Skills limits the response fields p, mastery, progress, reviews and beyond_data_skills to these skills, and the recommended next
 	// skill is chosen among them. Empty means all skills. A NextRequest lists its skills in its body instead.
 	Skills []string
-	// Fields lists the optional fields that the response has. Nil means all of them; an empty list means none.
+	// Fields lists the optional fields that the response has. Nil means all but FieldReviews; an empty list means none.
 	Fields []string
 }
 

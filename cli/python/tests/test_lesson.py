@@ -14,6 +14,7 @@ from cohort.transport import Answer, Transport
 
 GUIDE = Path(__file__).parents[2] / "docs" / "students.md"
 MODEL = "lessons"
+SKILL = "solve_linear_equations_of_kind_{}"
 
 
 class LessonTest(unittest.TestCase):
@@ -45,7 +46,12 @@ class LessonTest(unittest.TestCase):
     def finish_skills(self, student: str, count: int) -> None:
         """Record that a student has finished one skill a day, up to yesterday."""
         attempts = [
-            {"id": f"{k}-{n}", "skill": str(k), "correct": True, "time_us": int(time.time() - k * 86400 + n) * 10**6}
+            {
+                "id": f"{k}-{n}",
+                "skill": SKILL.format(k),
+                "correct": True,
+                "time_us": int(time.time() - k * 86400 + n) * 10**6,
+            }
             for k in range(count, 0, -1)
             for n in range(3)
         ]
@@ -65,8 +71,10 @@ class LessonTest(unittest.TestCase):
 
     def test_failed_reviews_do_not_hold_up_a_lesson_and_responses_are_small(self) -> None:
         self.finish_skills("ada", 240)
-        self.assertEqual(self.teach("ada", "abc", {"a": ["240"], "c": ["a"]}, known="abc"), "finished")
-        self.assertIn("240", self.asked)
+        oldest = SKILL.format(240)
+        after = {"a": [oldest], "c": ["a"], oldest: ["skipped"]}
+        self.assertEqual(self.teach("ada", "abc", after, known="abc"), "finished")
+        self.assertIn(oldest, self.asked)
         self.assertLess(max(self.sizes), 2000)
         self.client.student("ada", progress=True)
         print(f"largest response of the loop: {max(self.sizes[:-1])} bytes; the whole state: {self.sizes[-1]} bytes")

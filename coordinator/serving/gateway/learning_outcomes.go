@@ -122,5 +122,5 @@ func stateOfSkill(student *advice.Student, key string) skillState {
 		return skillState{key: key}
 	}
 	skill := &student.Record().Skills()[index]
-	return skillState{key: key, isDone: skill.IsDone(), isStuck: skill.IsStuck()}
+	return skillState{key: key, isDone: skill.IsDone(), isStuck: skill.HasBeenStuck()}
 }

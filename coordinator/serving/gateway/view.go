@@ -88,6 +88,9 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 	}
 	view.Progress = response.progress
 	view.Reviews = selected.dueSkills(response)
+	if query.Has("limit") && !selected.progress { // with progress, the list must agree with the statuses
+		view.Reviews = view.Reviews[:min(len(view.Reviews), limit)]
+	}
 	view.Work, err = askedWork.summarise(response)
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
 package advice_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -96,5 +97,32 @@ func TestChoose_ReviewsASkillThatWasFinishedByLuck(t *testing.T) {
 		if got := reply.Next.Skill + " " + string(reply.Purpose); got != want {
 			t.Errorf("after %s: got %s, want %s", later, got, want)
 		}
+	}
+}
+
+func TestChoose_NeverStarvesANewSkill(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, func(t *rapid.T) {
+		stuck := rapid.SampledFrom([]string{"b1", "b0000000000", "b111 b000000000000"}).Draw(t, "history of b")
+		pattern := rapid.StringMatching(`[01]{1,6}|11010`).Draw(t, "outcomes on a")
+		request := rapid.SampledFrom([]wire.NextRequest{{}, bAfterA()}).Draw(t, "request")
+		l := newLearner(nil, "a111 a000 "+stuck)
+		asked := ""
+		for strings.Count(asked, "c") < 3 {
+			skill := l.choose("a b c", request).Next.Skill
+			outcomes := map[string]byte{"a": pattern[strings.Count(asked, "a")%len(pattern)], "b": '0', "c": '1'}
+			l.Play(fmt.Sprintf("%s%c/2", skill, outcomes[skill]))
+			asked += skill
+			if len(asked) > 80 {
+				t.Fatalf("skill c still waits after %s", asked)
+			}
+		}
+	})
+}
+
+func TestChoose_StaysFinishedAfterErrors(t *testing.T) {
+	t.Parallel()
+	if reply := newLearner(nil, "a111 b111 a00").choose("a b", bAfterA()); !reply.Finished {
+		t.Errorf("got %+v, want the lesson to stay finished", reply)
 	}
 }

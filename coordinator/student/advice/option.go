@@ -99,7 +99,7 @@ func (s *Student) needsPractice(o option) bool {
 	if !o.isDone() {
 		return true
 	}
-	return !o.opinion.belief.IsSecure() && o.opinion.extra < maxExtra && s.answersSince(o) < currentSpan
+	return !o.hasLapsed() && !o.opinion.belief.IsSecure() && o.opinion.extra < maxExtra && s.answersSince(o) < currentSpan
 }
 
 // canWait reports whether the model already believes in a skill that is not done. The remaining questions then teach more after

@@ -36,10 +36,14 @@ type bestOptions struct {
 func (s *Student) chooseSkill(skills []option, after map[string][]string, maxConsecutive int, now int64) (choice skillChoice) {
 	available := skills[:0]
 	var resting []option
+	var prerequisites []string // of the unfinished skill on which the student is stuck
 	for _, skill := range skills {
 		switch {
 		case s.isLast(skill) && skill.isStuck():
 			choice.stuckOn = skill.name
+			if !skill.isDone() {
+				prerequisites = after[skill.name]
+			}
 			resting = append(resting, skill)
 		case s.isOverused(skill, maxConsecutive):
 			choice.overused = skill.name
@@ -54,7 +58,7 @@ func (s *Student) chooseSkill(skills []option, after map[string][]string, maxCon
 		return s.chooseResting(resting, now)
 	}
 
-	if prerequisite := findDoubtful(after[choice.stuckOn], available, now); prerequisite != "" {
+	if prerequisite := findDoubtful(prerequisites, available, now); prerequisite != "" {
 		choice.name = prerequisite
 		choice.purpose = wire.PurposePrerequisite
 		return choice
@@ -74,12 +78,13 @@ func (s *Student) chooseResting(resting []option, now int64) (choice skillChoice
 }
 
 // findDoubtful returns the available prerequisite that the student is least likely to know. It returns "" if the
-// student knows every available prerequisite with a probability of at least maxDoubtful.
+// student knows every available prerequisite with a probability of at least maxDoubtful. It leaves a lapsed prerequisite to
+// the reviews, which cannot crowd out new work.
 func findDoubtful(prerequisites []string, available []option, now int64) (weakest string) {
 	lowest := maxDoubtful
 	for _, prerequisite := range prerequisites {
 		k := slices.IndexFunc(available, func(skill option) bool { return skill.name == prerequisite })
-		if k < 0 || available[k].isNew() {
+		if k < 0 || available[k].isNew() || available[k].hasLapsed() {
 			continue
 		}
 		if known := available[k].opinion.belief.KnownAt(now); known < lowest {
@@ -123,8 +128,11 @@ func (s *Student) chooseAmong(best bestOptions, wasStuck bool) (skill string, pu
 	// A stuck skill that precedes the open skill alternates with it. Without an open skill, the stuck skill need not
 	// wait.
 	isStuckSkillsTurn := !best.open.exists() || (best.stuckFirst && !wasStuck)
+	// Reviews take at most every other question, so that a long holiday does not halt the course. They never take the open
+	// skill's turn after a stuck skill.
+	isReviewsTurn := !s.hasReviewed && (!wasStuck || !best.open.exists())
 	switch {
-	case best.faded.exists() && !s.hasReviewed: // at most every other question, so that a long holiday does not halt the course
+	case best.faded.exists() && isReviewsTurn:
 		return best.faded.name, wire.PurposeRefresh
 	case best.stuck.exists() && isStuckSkillsTurn:
 		return best.stuck.name, wire.PurposeStuck

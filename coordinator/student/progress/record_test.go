@@ -166,3 +166,12 @@ func chanceOfFinishing(start *progress.Record) (chance float64) {
 	}
 	return chance
 }
+
+func TestHasBeenStuck_LastsUntilTheSkillIsSecure(t *testing.T) {
+	t.Parallel()
+	for script, want := range map[string]bool{"a000000000": false, "a000000000011": true, "a0000000000111100": false} {
+		if got := assess(script).Find("a").HasBeenStuck(); got != want {
+			t.Errorf("%s: got %t, want %t", script, got, want)
+		}
+	}
+}

@@ -42,6 +42,7 @@ type Skill struct {
 
 	hasOtherItems bool // an answer has named an item other than item
 	isDone        bool
+	hasBeenStuck  bool
 }
 
 // IsDone reports whether the student can move on from the skill. It becomes true when the skill is first secure, and no later
@@ -64,6 +65,10 @@ func (s *Skill) IsStuck() bool {
 	isOftenWrong := 2*bits.OnesCount16(s.wrong&recentMask) >= stuckAnswers
 	return s.tries >= stuckAnswers && s.belief.known < maxStuck && isOftenWrong
 }
+
+// HasBeenStuck reports whether the student has been stuck since the skill was last secure. Unlike IsStuck, it does not end
+// with two lucky answers.
+func (s *Skill) HasBeenStuck() bool { return s.hasBeenStuck }
 
 // Summary returns the skill's progress at a time in Unix milliseconds. Its status is stuck or learning, because only a model
 // can confirm that a skill is learned.
@@ -136,6 +141,7 @@ func (s *Skill) addEvidence(a *Answer) {
 		s.isDone = true
 		s.tries = 0
 	}
+	s.hasBeenStuck = !s.IsSecure() && (s.hasBeenStuck || s.IsStuck())
 }
 
 // extendStreak adds an answer to a streak, which is positive for correct answers and negative for wrong answers.

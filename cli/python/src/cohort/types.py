@@ -121,7 +121,7 @@ class Standing(TypedDict, total=False):
     beyond_data: bool
     beyond_data_skills: list[str]
     progress: Progress  # needs progress=True
-    reviews: list[str]  # done skills that may be forgotten; from student() and students() with progress=True
+    reviews: list[str]  # the skills that are due for review; needs progress=True or fields=["reviews"]
     history: list[HistoryEntry]
     older: int
 

@@ -11,7 +11,7 @@ import { FirstRows, listOf, SkillLabel, SkillList } from './student-parts'
 export type LinkTo = (student: string) => ComponentChildren
 
 // HelpToday has one line for each student who needs help.
-export function HelpToday({ grid, linkTo }: { grid: ClassGrid; linkTo: LinkTo }) {
+export function HelpToday({ grid, isPast, linkTo }: { grid: ClassGrid; isPast: boolean; linkTo: LinkTo }) {
   const needy = grid.students.filter((s) => s.helpWith.length > 0)
   const beginners = grid.students.filter((s) => s.isTooEarly).map((s) => s.student)
   const total = plural(grid.students.length + grid.absent.length, 'student')
@@ -24,7 +24,7 @@ export function HelpToday({ grid, linkTo }: { grid: ClassGrid; linkTo: LinkTo })
     <section class={needy.length > 0 ? 'takeaway reasons help' : 'takeaway'}>
       <h2>
         <strong>{needy.length > 0 ? `${count(needy.length)} of ${total}` : 'No individual student'}</strong>{' '}
-        {needy.length > 1 ? 'need' : 'needs'} help today
+        {isPast ? 'needed help in this period' : `${needy.length > 1 ? 'need' : 'needs'} help today`}
       </h2>
       {needy.length > 0 && (
         <FirstRows rows={needy} first={10} noun="students">

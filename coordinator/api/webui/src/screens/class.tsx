@@ -126,7 +126,7 @@ function Overview({ all, period, query }: ClassWork & { query: URLSearchParams }
             {percent(total.correct / total.answers)} of their answers were correct.
           </p>
           <div class="verdicts">
-            <HelpToday grid={grid} linkTo={linkTo} />
+            <HelpToday grid={grid} isPast={period.isPast} linkTo={linkTo} />
             <TeachAgain skills={grid.toTeach} />
           </div>
         </>

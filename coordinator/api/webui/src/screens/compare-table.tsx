@@ -56,7 +56,7 @@ export function RunTable({ settings, rows, lit, light }: Props) {
       cell: (r) => <Difference row={r} best={r === rows[0]} range={range} />,
       sort: (r) => (r === rows[0] ? 0 : r.difference?.interval?.difference),
     },
-    measure('Best epoch', (run) => run.best?.epoch, 0),
+    measure('Selected epoch', (run) => run.best?.epoch, 0),
     ...settings.trailing.map(settingColumn),
   ]
   if (useMay('operator')) columns.push({ head: 'Note', cell: (r) => <EditMarks run={r.run} /> })
