@@ -63,13 +63,13 @@ func TestLearningOutcomes_DependOnlyOnTheAnswers(t *testing.T) {
 				outcomes[k] = '1'
 			}
 			wasDone := record.IsDone(skill)
-			wasStuck := record.Find(skill) != nil && record.Find(skill).IsStuck()
+			wasStuck := record.Find(skill) != nil && record.Find(skill).HasBeenStuck()
 			record.Add(&a, nil)
 			want.answers++
 			if !wasDone && record.IsDone(skill) {
 				want.finished++
 			}
-			if !wasStuck && record.Find(skill).IsStuck() {
+			if !wasStuck && record.Find(skill).HasBeenStuck() {
 				want.stuck++
 			}
 		}

@@ -46,7 +46,7 @@ func (q *Query) Choose(id string, s *Student, model Predictions, now time.Time) 
 		Unknown:  c.unknownSkills(),
 		Blocked:  c.blockedSkills(),
 		Stuck:    stuckAmong(offered),
-		Finished: !slices.ContainsFunc(offered, s.needsPractice),
+		Finished: !slices.ContainsFunc(offered, func(o option) bool { return s.needsPractice(o, c.now) }),
 	}
 	slices.Sort(reply.Stuck)
 	if len(reply.Blocked) > 0 {

@@ -126,3 +126,10 @@ func TestChoose_StaysFinishedAfterErrors(t *testing.T) {
 		t.Errorf("got %+v, want the lesson to stay finished", reply)
 	}
 }
+
+func TestChoose_ReviewsAfterAPauseInsteadOfAdvisingExtraPractice(t *testing.T) {
+	t.Parallel()
+	if reply := newLearner(sceptical(), "a111 +200d").choose("a", wire.NextRequest{}); !reply.Finished || reply.Purpose != wire.PurposeRefresh {
+		t.Errorf("got %+v, want a review of a finished lesson", reply)
+	}
+}

@@ -94,12 +94,14 @@ func (s *Student) isOverused(o option, maxConsecutive int) bool {
 	return s.isLast(o) && int(o.opinion.run) >= maxConsecutive
 }
 
-// needsPractice reports whether a skill is not done, or the model advises extra practice on it.
-func (s *Student) needsPractice(o option) bool {
+// needsPractice reports whether a skill is not done, or the model advises extra practice on it. A review replaces extra
+// practice.
+func (s *Student) needsPractice(o option, now int64) bool {
 	if !o.isDone() {
 		return true
 	}
-	return !o.hasLapsed() && !o.opinion.belief.IsSecure() && o.opinion.extra < maxExtra && s.answersSince(o) < currentSpan
+	isDoubted := !o.opinion.belief.IsSecure() && o.opinion.extra < maxExtra && s.answersSince(o) < currentSpan
+	return isDoubted && !o.hasLapsed() && !o.isDueAt(now)
 }
 
 // canWait reports whether the model already believes in a skill that is not done. The remaining questions then teach more after

@@ -100,7 +100,7 @@ func (s *Student) bestByPurpose(skills []option, now int64) (best bestOptions) {
 	lowestRetention := 1.0
 	for _, skill := range skills {
 		switch {
-		case !s.needsPractice(skill) && !skill.isStuck():
+		case !s.needsPractice(skill, now) && !skill.isStuck():
 			if retention := skill.retentionAt(now); retention < lowestRetention && skill.isDueAt(now) {
 				best.faded = skill
 				lowestRetention = retention
