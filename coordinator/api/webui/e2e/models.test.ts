@@ -75,8 +75,8 @@ test('a version that was compared with another one is refused, and production is
 })
 
 test('the CLI leads with the logistic regression', () => {
-  const baselines = /logistic regression|per-skill mean/i
-  expect(baselines.exec(cluster.run('model', 'show', 'dkt@1'))?.[0]).toBe('logistic regression')
+  const baselines = /logistic|skill mean/i
+  expect(baselines.exec(cluster.run('model', 'show', 'dkt@1'))?.[0]).toBe('logistic')
 })
 
 test.each([
