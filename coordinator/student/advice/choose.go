@@ -143,7 +143,7 @@ func (c *chooser) chooseByPolicy(r *wire.NextReply) {
 			isEligible[k] = true
 		}
 		if len(items) > 0 {
-			skill.needsPause = len(without(items, c.ages.wasJustAsked)) == 0
+			skill.needsPause = len(without(items, c.ages.wasJustAsked)) == 0 || c.awaitsRelearning(number)
 			skill.canWait = !c.skills[number].isPrerequisite() && c.student.canWait(skill)
 			skills = append(skills, skill)
 		}

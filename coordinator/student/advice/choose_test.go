@@ -67,6 +67,8 @@ func TestChoose_SelectsSkillFromAnswerHistory(t *testing.T) {
 		{"a111", "a b c", "b", wire.PurposeStart},
 		{"a1110", "a b c", "b", wire.PurposeStart},
 		{"a111111111100 b1", "a b c", "a", wire.PurposeRefresh},
+		{"a111 c1 a00", "b a", "a", wire.PurposeRefresh},
+		{"a111 c1 a00", "b", "b", wire.PurposeStart},
 		{"a01010", "a b c", "b", wire.PurposeStart},
 		{"a01010 b1", "a b c", "a", wire.PurposePractice},
 		{"a01010", "a", "a", wire.PurposePractice},

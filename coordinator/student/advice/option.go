@@ -13,6 +13,8 @@ const (
 	currentSpan = 20
 	// waitSpan is the number of answers for which a model may postpone the last questions on a skill.
 	waitSpan = 60
+	// maxRelearning is the number of answers for which a lapsed skill takes precedence over the skills that follow it.
+	maxRelearning = 20
 )
 
 // option is a skill that may be chosen. Its pointers are nil if the student has not practised it.
@@ -20,7 +22,7 @@ type option struct {
 	skillName
 	progress   *progress.Skill
 	opinion    *opinion
-	needsPause bool // the skill has only items that the student has just answered
+	needsPause bool // the skill has only items that the student has just answered, or its prerequisite is being relearned
 	canWait    bool // see Student.canWait
 }
 
@@ -54,6 +56,9 @@ func (o option) isStuck() bool { return !o.isNew() && o.progress.IsStuck() }
 
 // hasLapsed reports whether errors have put a done skill in doubt.
 func (o option) hasLapsed() bool { return o.isDone() && !o.progress.IsSecure() }
+
+// isRelearning reports whether a lapsed skill is still advised like an unfinished skill.
+func (o option) isRelearning() bool { return o.hasLapsed() && o.progress.Tries() < maxRelearning }
 
 // isDueAt reports whether a skill is due for review at a time in Unix milliseconds, because of errors or a pause. A stuck skill
 // needs help instead.

@@ -48,6 +48,14 @@ func (c *chooser) isBlocked(skill int) bool {
 	return slices.ContainsFunc(c.skills[skill].needs, func(need int) bool { return !c.isMet[need] })
 }
 
+// awaitsRelearning reports whether the student is relearning a prerequisite that can be asked. The skill is not blocked, but
+// other questions come first.
+func (c *chooser) awaitsRelearning(skill int) bool {
+	return slices.ContainsFunc(c.skills[skill].needs, func(need int) bool {
+		return need < c.offered && c.options[need].isRelearning() && !c.isBlocked(need)
+	})
+}
+
 // allowedCandidates reports for each candidate whether it may be asked, which means that none of its skills is blocked. An open
 // prerequisite that has no such candidate keeps all of its candidates, because they would otherwise block themselves.
 func (c *chooser) allowedCandidates() []bool {

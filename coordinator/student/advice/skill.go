@@ -36,12 +36,12 @@ type bestOptions struct {
 func (s *Student) chooseSkill(skills []option, after map[string][]string, maxConsecutive int, now int64) (choice skillChoice) {
 	available := skills[:0]
 	var resting []option
-	var prerequisites []string // of the unfinished skill on which the student is stuck
+	var prerequisites []string // of the skill on which the student is stuck
 	for _, skill := range skills {
 		switch {
 		case s.isLast(skill) && skill.isStuck():
 			choice.stuckOn = skill.name
-			if !skill.isDone() {
+			if !skill.isDone() || skill.isRelearning() {
 				prerequisites = after[skill.name]
 			}
 			resting = append(resting, skill)
@@ -97,14 +97,12 @@ func findDoubtful(prerequisites []string, available []option, now int64) (weakes
 
 // bestByPurpose returns the best candidate for each purpose. skills must be in the order of the curriculum.
 func (s *Student) bestByPurpose(skills []option, now int64) (best bestOptions) {
-	lowestRetention := 1.0
 	for _, skill := range skills {
+		if skill.isDueAt(now) && (!best.faded.exists() || skill.retentionAt(now) < best.faded.retentionAt(now)) {
+			best.faded = skill
+		}
 		switch {
-		case !s.needsPractice(skill, now) && !skill.isStuck():
-			if retention := skill.retentionAt(now); retention < lowestRetention && skill.isDueAt(now) {
-				best.faded = skill
-				lowestRetention = retention
-			}
+		case !s.needsPractice(skill, now) && !skill.isStuck() && !skill.isRelearning():
 			if !best.oldest.exists() || skill.isOlderThan(best.oldest) {
 				best.oldest = skill
 			}
@@ -138,6 +136,8 @@ func (s *Student) chooseAmong(best bestOptions, wasStuck bool) (skill string, pu
 		return best.stuck.name, wire.PurposeStuck
 	case best.open.exists() && best.open.isNew():
 		return best.open.name, wire.PurposeStart
+	case best.open.hasLapsed():
+		return best.open.name, wire.PurposeRefresh
 	case best.open.isDone():
 		return best.open.name, wire.PurposeExtra
 	case best.open.exists():

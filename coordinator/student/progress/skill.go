@@ -66,6 +66,9 @@ func (s *Skill) IsStuck() bool {
 	return s.tries >= stuckAnswers && s.belief.known < maxStuck && isOftenWrong
 }
 
+// Tries returns the number of answers that were evidence since the skill was last secure.
+func (s *Skill) Tries() int { return int(s.tries) }
+
 // HasBeenStuck reports whether the student has been stuck since the skill was last secure. Unlike IsStuck, it does not end
 // with two lucky answers.
 func (s *Skill) HasBeenStuck() bool { return s.hasBeenStuck }
