@@ -70,7 +70,7 @@ func (c *randomClass) checkState(route string, s *randomStudent, r reportedState
 	got := map[string]wire.SkillProgress{}
 	for name, skill := range r.progress.Skills {
 		c.seen[skill.Status]++
-		if skill.Done { // only then may a model change the status
+		if skill.Done && skill.Status != wire.StatusStuck { // only then may a model change the status
 			c.seen["done"]++
 			skill.Status = wire.StatusLearning
 		}

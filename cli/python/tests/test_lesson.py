@@ -11,6 +11,7 @@ from unittest import mock
 
 import cohort
 from cohort.transport import Answer, Transport
+from cohort.types import Attempt
 
 GUIDE = Path(__file__).parents[2] / "docs" / "students.md"
 MODEL = "lessons"
@@ -45,7 +46,7 @@ class LessonTest(unittest.TestCase):
 
     def finish_skills(self, student: str, count: int) -> None:
         """Record that a student has finished one skill a day, up to yesterday."""
-        attempts = [
+        attempts: list[Attempt] = [
             {
                 "id": f"{k}-{n}",
                 "skill": SKILL.format(k),

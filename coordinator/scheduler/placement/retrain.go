@@ -82,7 +82,7 @@ func retrainingSpec(v *state.View, spec jobfile.Spec, run Run, m wire.ModelManif
 	spec.Schedule = jobfile.ScheduleSpec{}
 	spec.Stages = nil
 	spec.Fresh = false
-	if run.Backfill && spec.Source.To == "" {
+	if run.Backfill && spec.Source.Kind != "" && spec.Source.To == "" {
 		spec.Source.To = jobfile.Run // the retraining job is not a backfill, but must exclude later events too
 	}
 

@@ -28,7 +28,10 @@ func chooseMask(spec jobfile.Spec, v *state.View) (jobfile.MaskSpec, error) {
 			version.Model, version.Version, version.Job)
 	}
 	trained, _, err := ParseStored(job)
-	return trained.Mask, err
+	if err != nil {
+		return spec.Mask, fmt.Errorf("the mask key of %s@%d is unknown, so set mask.key: %w", version.Model, version.Version, err)
+	}
+	return trained.Mask, nil
 }
 
 // inheritsMask reports whether a job takes its model's mask key. A dataset is already masked. An external source keeps its
