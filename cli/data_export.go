@@ -7,9 +7,9 @@ import (
 )
 
 func (p *program) dataExportCommand() *cli.Command {
-	groups := &cli.BoolFlag{Name: "groups", Usage: "include the columns of data.columns.groups, such as the school"}
+	groups := &cli.BoolFlag{Name: "with-groups", Usage: "include the columns of data.columns.groups, such as the school"}
 	request := func(c *cli.Context, api *client.Client, format string) (client.Table, error) {
-		return api.ExportAnswers(c.Context, c.Args().First(), format, c.Bool("groups"))
+		return api.ExportAnswers(c.Context, c.Args().First(), format, c.Bool("with-groups"))
 	}
 	c := p.exportCommand("JOB|DATASET", "write the answers of a job or dataset as Parquet or CSV", groups, request)
 	c.Description = `JOB is a job's ID, or a name for its newest run. The name of a schedule selects its newest run

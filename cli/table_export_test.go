@@ -104,7 +104,7 @@ func TestExport_HasTheSplitOfTheEvaluation(t *testing.T) {
 		checkTested(name)
 		dataset = outputOf(job, "validate", "dataset")
 		for output, want := range map[string]string{
-			"answers":   run("data", "export", name, "--groups").out,
+			"answers":   run("data", "export", name, "--with-groups").out,
 			"skills":    run("feature", "export", name, "--table", "skills", "-o", "parquet").out,
 			"extracted": run("data", "export", outputOf(job, "extract", "dataset")[:12]).out,
 			"hidden":    "",
@@ -137,7 +137,7 @@ func TestExport_ExplainsWrongRequests(t *testing.T) {
 	for command, want := range map[string]string{
 		"data export nothing --to DIR/a.csv":        `no job or dataset "nothing"`,
 		"data export g --to DIR/a.csv":              "without a cleaned dataset",
-		"data export log --groups":                  "data.columns.groups",
+		"data export log --with-groups":             "data.columns.groups",
 		"data export log --to DIR":                  "is a directory",
 		"data export log --to DIR/no/a.csv":         "--to",
 		"data export log --to DIR/a.csv.gz":         "neither .parquet nor .csv",
