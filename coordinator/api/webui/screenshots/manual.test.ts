@@ -38,9 +38,10 @@ function simulateTerm(student: number): Attempt[] {
 test('the pictures of Class and Student', async () => {
   const [cluster, browser] = await Promise.all([startCourse(), launch()])
   onTestFinished(() => browser.close().then(() => cluster.close()))
-  for (const [k, id] of names.entries()) await sendHistory(cluster, id, simulateTerm(k))
+  const ids = names.map((_, k) => `s-${k + 11}`)
+  for (const [k, id] of ids.entries()) await sendHistory(cluster, id, simulateTerm(k))
   const page = await browser.newPage({ viewport: { width: 1360, height: 900 }, reducedMotion: 'reduce' })
-  await page.goto(`${cluster.url}/#/${classHash(names)}`)
+  await page.goto(`${cluster.url}/#/${classHash(ids)}`)
   await awaitScreen(page, 'Class')
   await page.screenshot({ path: resolve(manual, 'class.png') })
 
