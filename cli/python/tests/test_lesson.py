@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import re
-import time
 import unittest
+from datetime import datetime, timedelta, timezone
 from pathlib import Path
 from typing import Any
 from unittest import mock
@@ -51,7 +51,7 @@ class LessonTest(unittest.TestCase):
                 "id": f"{k}-{n}",
                 "skill": SKILL.format(k),
                 "correct": True,
-                "time_us": int(time.time() - k * 86400 + n) * 10**6,
+                "time": datetime.now(timezone.utc) + timedelta(days=-k, seconds=n),
             }
             for k in range(count, 0, -1)
             for n in range(3)
