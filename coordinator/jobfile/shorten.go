@@ -7,7 +7,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// maxShorteningBytes limits the text that Shorten parses and writes in total, because each key costs a pass over the file.
+// maxShorteningBytes limits the text that Shorten parses and writes in total, because it parses the file again for each key.
 const maxShorteningBytes = 2 << 20
 
 // Shorten returns a stored job file without its empty and default settings. Defaults depend on other settings, so it removes

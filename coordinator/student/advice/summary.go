@@ -55,3 +55,6 @@ func isConfirmed(skill option, masteries map[string]wire.Mastery, p float64) boo
 	status := masteries[skill.key].Status
 	return status == wire.StatusLearned || status == wire.StatusDue
 }
+
+// Spelling returns the name under which Summarise reports a practised skill.
+func (s *Student) Spelling(skill string) string { return s.course.spelling(skill) }

@@ -11,7 +11,7 @@ import { FirstRows, SkillLabel, useSkillLabel } from './student-parts'
 const firstSkills = 10 // number of columns that fit on a desktop screen
 const caption = 'Students by skill'
 
-// SkipToGrid lets keyboard users pass over the controls and the lists.
+// SkipToGrid lets keyboard users skip the controls and the lists.
 export function SkipToGrid() {
   const focusGrid = () => document.querySelector<HTMLElement>(`[aria-label="${caption}"]`)?.focus()
   return (
