@@ -38,7 +38,7 @@ func (n *Node) openServices() {
 	questions := monitor.New(monitor.Config{
 		Core: core, MaskKey: n.cfg.MaskKey, HistoryMisses: n.gateway.TrainingData.Misses,
 		ScopeOf: n.gateway.Attempts.ScopeOf, HistoryThrough: n.gateway.Attempts.HistoryThrough, PredictedBefore: n.gateway.PredictedBefore,
-		AnswersOf: n.gateway.AnswersOf, Seal: n.gateway.Attempts.Seal, PredictedForNewcomer: n.gateway.PredictedForNewcomer,
+		TimelineOf: n.gateway.TimelineOf, Seal: n.gateway.Attempts.Seal, PredictedForNewcomer: n.gateway.PredictedForNewcomer,
 	})
 	n.monitor = questions
 	n.services = []service.Service{

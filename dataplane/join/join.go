@@ -4,11 +4,9 @@ package join
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"cohort/dataplane"
-	"cohort/dataplane/table/value"
 )
 
 // Export holds one student's exported answers.
@@ -82,32 +80,6 @@ func Replace(exported *dataplane.Event, attempt dataplane.Event, inPlace bool) d
 	e.Elapsed = cmp.Or(attempt.Elapsed, exported.Elapsed)
 	e.Groups = exported.Groups
 	return e
-}
-
-// IsFollowedBy reports whether an attempt is later than every exported answer and can match none of them. If such an
-// attempt is also the student's newest, it only appends a step to the result of Join.
-func (x Export) IsFollowedBy(a *Attempt) bool {
-	if len(x.Rows) == 0 {
-		return true
-	}
-	if !value.IsPlausibleDate(a.Time) || a.Time <= x.latestMatchTime() {
-		return false
-	}
-	ids := spellingsOf(a)
-	return !slices.ContainsFunc(x.Rows, func(row dataplane.Event) bool { return slices.Contains(ids[:], row.ID) })
-}
-
-// latestMatchTime returns the latest time of an attempt that can cancel an exported answer.
-func (x Export) latestMatchTime() int64 {
-	newest := x.Rows[len(x.Rows)-1].Time
-	latest := newest
-	for _, row := range slices.Backward(x.Rows) {
-		if row.Time < newest-longestDay {
-			break
-		}
-		latest = max(latest, x.endOf(row.Time))
-	}
-	return latest + tolerance
 }
 
 // collisionSuffix marks an attempt in a dataset in which another answer of the student has the same ID. Without it,

@@ -112,7 +112,7 @@ func TestIsFollowedBy_RequiresAttemptThatMatchesNoRow(t *testing.T) {
 		{ID: "1", Time: at("25h")}: false,
 		{ID: "3", Time: at("20h")}: false, // the first row has only a date
 	} {
-		if got := x.IsFollowedBy(&a); got != want {
+		if got := x.End().IsFollowedBy(&a); got != want {
 			t.Errorf("%+v: got %t, want %t", a, got, want)
 		}
 	}

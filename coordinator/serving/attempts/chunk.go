@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
-	"encoding/hex"
 	"fmt"
 
 	"cohort/coordinator/cluster/boltsum"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/textblock"
 )
 
 // chunkLength is the number of entries in a full chunk.
@@ -61,9 +61,11 @@ type chunkCursor struct {
 	corrupt bool
 	first   uint64              // position of the chunk's first entry
 	end     uint64              // position after the current entry
-	current entry               // the current entry, without its texts
+	current entry               // the current entry; only the method entry updates its texts
 	texts   [textCount][]byte   // packed texts of the current entry
 	space   [textCount][40]byte // initial storage for texts, which avoids allocations
+	changed uint8               // bit k is set if texts[k] is newer than the field of current
+	strings textblock.Allocator // holds the texts of current
 	packed  []byte              // scratch buffer for appendAttempt
 }
 
@@ -170,6 +172,7 @@ func (c *chunkCursor) readText(field int) {
 
 	c.texts[field] = append(c.texts[field][:prefixLength], c.rest[:suffixLength]...)
 	c.rest = c.rest[suffixLength:]
+	c.changed |= 1 << field
 }
 
 // findLast moves the cursor to the end of the chunk. It returns the Seq of the last entry on the way that has the given
@@ -197,15 +200,24 @@ func (c *chunkCursor) err() error {
 	return nil
 }
 
-// entry returns the current entry with its texts.
-func (c *chunkCursor) entry() entry {
+// entry returns the current entry with its texts. It is valid until the cursor moves.
+func (c *chunkCursor) entry() *entry {
 	e := &c.current
 	skills := e.skillText()
-	for k, text := range [...]*string{&skills, &e.Item, &e.Together, &e.model, &e.course, &e.ID} {
-		*text = unpackText(c.texts[k], *text)
+	for field, text := range [...]*string{&skills, &e.Item, &e.Together, &e.model, &e.course, &e.ID} {
+		if c.changed&(1<<field) != 0 {
+			*text = c.unpack(c.texts[field])
+		}
 	}
+	c.changed = 0
 	e.setSkillText(skills)
-	return *e
+	return e
+}
+
+// unpack returns the text of a packed field.
+func (c *chunkCursor) unpack(packed []byte) string {
+	var space [64]byte
+	return c.strings.FromBytes(appendUnpacked(space[:0], packed))
 }
 
 // skillText returns the value of the field textSkill.
@@ -279,100 +291,4 @@ func appendText(chunk, text, previous []byte) []byte {
 		chunk = binary.AppendUvarint(chunk, uint64(len(rest)))
 	}
 	return append(chunk, rest...)
-}
-
-// The first byte of a packed text gives its form. The empty text is packed into no bytes. Every text has exactly one packed
-// form, so packed texts are equal if and only if the texts are.
-const (
-	formPlain = 0
-	formHex   = 1 // hexadecimal digits, two per byte
-	formUUID  = 2 // with formHex: the text has the dashes of a UUID
-	formUpper = 4 // with formHex: the digits are upper case
-)
-
-const (
-	uuidLength   = 36
-	uuidDigits   = 32 // the length without the dashes
-	minHexLength = 16 // shorter texts gain more from prefix compression
-)
-
-// isUUIDDash reports whether a UUID, whose groups have 8-4-4-4-12 digits, has a dash at the given index.
-func isUUIDDash(at int) bool { return at == 8 || at == 13 || at == 18 || at == 23 }
-
-// packText appends the packed form of a text. A long hexadecimal text or a UUID takes one byte per two digits. Any
-// other text is copied unchanged after the byte formPlain.
-func packText(to []byte, text string) []byte {
-	if text == "" {
-		return to
-	}
-	if len(text) >= minHexLength && len(text)%2 == 0 {
-		if packed, ok := packHex(to, text); ok {
-			return packed
-		}
-	}
-	to = append(to, formPlain)
-	return append(to, text...)
-}
-
-// packHex packs a text of even length. ok is false unless it is a UUID or hexadecimal, with all letters in one case.
-func packHex(to []byte, text string) (packed []byte, ok bool) {
-	start := len(to)
-	form := byte(formHex)
-	hasLower := false
-	digits := 0
-	if len(text) == uuidLength && text[8] == '-' {
-		form |= formUUID
-	}
-	to = append(to, 0) // placeholder for the form
-	for at := range len(text) {
-		digit := text[at]
-		switch {
-		case form&formUUID != 0 && isUUIDDash(at):
-			if digit != '-' {
-				return nil, false
-			}
-			continue
-		case '0' <= digit && digit <= '9':
-			digit -= '0'
-		case 'a' <= digit && digit <= 'f':
-			digit = digit - 'a' + 10
-			hasLower = true
-		case 'A' <= digit && digit <= 'F':
-			digit = digit - 'A' + 10
-			form |= formUpper
-		default:
-			return nil, false
-		}
-		digits++
-		if digits%2 == 1 { // the first digit of a pair takes the high four bits of a new byte
-			to = append(to, digit<<4)
-		} else {
-			to[len(to)-1] |= digit
-		}
-	}
-	to[start] = form
-	isMixedCase := hasLower && form&formUpper != 0
-	return to, !isMixedCase
-}
-
-// unpackText is the inverse of packText. It avoids an allocation if the result equals previous.
-func unpackText(packed []byte, previous string) string {
-	if len(packed) == 0 {
-		return ""
-	}
-	form := packed[0]
-	text := packed[1:]
-	if form != formPlain {
-		text = hex.AppendEncode(make([]byte, 0, 64), text)
-	}
-	if form&formUUID != 0 && len(text) == uuidDigits {
-		text = bytes.Join([][]byte{text[:8], text[8:12], text[12:16], text[16:20], text[20:]}, []byte{'-'})
-	}
-	if form&formUpper != 0 {
-		text = bytes.ToUpper(text)
-	}
-	if string(text) == previous {
-		return previous
-	}
-	return string(text)
 }

@@ -23,7 +23,7 @@ func (h *history) newestAnswerTime(request []wire.Attempt, now time.Time) (int64
 	// h.summary.Newest is in the future, and a correction may have replaced that time. Recompute the value from the
 	// newest version of each answer.
 	times := map[uint64]int64{} // by Seq
-	err := h.visit(0, h.total(), func(e entry) {
+	err := h.visit(0, h.total(), func(e *entry) {
 		delete(times, e.Corrects)
 		times[e.Seq] = e.Time
 	})

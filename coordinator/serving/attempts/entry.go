@@ -118,11 +118,11 @@ func (p progress) after(e *entry) progress {
 	return p
 }
 
-// sortTime returns the time by which an entry is sorted. An implausible time is replaced by the time of the newest
+// sortTime returns the time by which an entry is sorted. An implausible time is replaced by newest, the time of the newest
 // earlier answer, so that the entry keeps its arrival order.
-func (e *entry) sortTime() int64 {
+func (e *entry) sortTime(newest int64) int64 {
 	if value.IsPlausibleDate(e.Time) {
 		return e.Time
 	}
-	return e.Newest
+	return newest
 }

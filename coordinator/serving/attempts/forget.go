@@ -19,7 +19,7 @@ func (l *Log) SeqsOf(ctx context.Context, student string) (seqs []uint64, err er
 	if err != nil {
 		return nil, err
 	}
-	err = h.visit(0, h.total(), func(e entry) { seqs = append(seqs, e.Seq) })
+	err = h.visit(0, h.total(), func(e *entry) { seqs = append(seqs, e.Seq) })
 	return seqs, err
 }
 

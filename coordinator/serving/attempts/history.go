@@ -3,6 +3,8 @@ package attempts
 import (
 	"context"
 	"sort"
+	"strings"
+	"sync"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/wire"
@@ -19,13 +21,15 @@ type history struct {
 	// Lost is the number of attempts that were missing when the index was built, because their segments were written
 	// off as lost. Two histories with different values of Lost may differ at any position.
 	Lost         uint64
-	indexedCount uint64         // number of the student's entries in the index
-	indexed      progress       // summary of those entries
-	newest       []entry        // the last of those entries; see studentEnd
-	through      uint64         // the index has all of the student's entries up to this Seq
-	tail         []entry        // the student's remaining entries, which are not in the index
-	tailIndexOf  map[string]int // index in tail of the last entry with each wire.AttemptKey
-	summary      progress       // summary of all the entries
+	indexedCount uint64          // number of the student's entries in the index
+	indexed      progress        // summary of those entries
+	newest       []entry         // the last of those entries; see studentEnd
+	through      uint64          // the index has all of the student's entries up to this Seq
+	tail         []entry         // the student's remaining entries, which are not in the index
+	tailIndexOf  map[string]int  // index in tail of the last entry with each wire.AttemptKey
+	logEnd       uint64          // Seq of the last attempt of any student when the tail was read
+	decoded      *decodedEntries // see preload
+	summary      progress        // summary of all the entries
 
 	// JoinsByIdentity selects the rule that joins the history with exported answers. If it is false, the rule of the
 	// feature levels below featurelevel.JoinedAnswers applies.
@@ -34,7 +38,8 @@ type history struct {
 	IsReplay bool
 
 	scope      *Scope
-	selected   selection // the entries in the scope
+	selected   selection   // the entries in the scope; it may continue beyond the history
+	selecting  *sync.Mutex // the lock of the cached selection
 	selections *selectionCache
 	// scopeErr is the error that occurred while the entries in the scope were selected, or nil. If it is set, new
 	// attempts are still stored, but nothing is predicted.
@@ -66,6 +71,7 @@ func (l *Log) historyOf(ctx context.Context, v *state.View, scope *Scope, studen
 		indexed:      end.progress,
 		newest:       end.newest,
 		through:      through,
+		decoded:      &decodedEntries{},
 		selections:   l.selections,
 	}
 	return h.withTail(v, scope)
@@ -75,6 +81,7 @@ func (l *Log) historyOf(ctx context.Context, v *state.View, scope *Scope, studen
 // returns h. If the selection fails, its error is stored in h.scopeErr instead of being returned.
 func (h *history) withTail(v *state.View, scope *Scope) (*history, error) {
 	h.summary = h.indexed
+	h.logEnd = v.AttemptLog().Last
 	h.tailIndexOf = map[string]int{}
 	h.JoinsByIdentity = v.Level() >= featurelevel.JoinedAnswers
 
@@ -131,12 +138,12 @@ func countBeforeSeq(entries []entry, seq uint64) uint64 {
 // entries returns the entries at the positions [from, to).
 func (h *history) entries(from, to uint64) ([]entry, error) {
 	found := make([]entry, 0, to-min(from, to))
-	err := h.visit(from, to, func(e entry) { found = append(found, e) })
+	err := h.visit(from, to, func(e *entry) { found = append(found, *e) })
 	return found, err
 }
 
-// visit calls add for each entry at the positions [from, to). add must not use the index.
-func (h *history) visit(from, to uint64, add func(entry)) error {
+// visit calls add for each entry at the positions [from, to). add must not use the index, or keep or change the entry.
+func (h *history) visit(from, to uint64, add func(*entry)) error {
 	if from > to || to > h.total() {
 		return missingAttemptsError(from, to)
 	}
@@ -149,10 +156,10 @@ func (h *history) visit(from, to uint64, add func(entry)) error {
 		}
 	}
 	for position := max(from, first); position < min(to, h.indexedCount); position++ {
-		add(h.newest[position-first])
+		add(&h.newest[position-first])
 	}
 	for position := max(from, h.indexedCount); position < to; position++ {
-		add(h.tail[position-h.indexedCount])
+		add(&h.tail[position-h.indexedCount])
 	}
 	return nil
 }
@@ -174,6 +181,10 @@ func (h *history) entryAt(seq uint64) (e entry, err error) {
 func (h *history) newestOf(key string) (e entry, ok bool, err error) {
 	if k, inTail := h.tailIndexOf[key]; inTail {
 		return h.tail[k], true, nil
+	}
+	id, _, _ := strings.Cut(key, "\xff") // see wire.AttemptKey
+	if h.selected.rulesOut(id, h.indexedCount) {
+		return entry{}, false, nil
 	}
 	seq, ok, err := h.index.seqOf(h.Student, key)
 	if err != nil || !ok {
@@ -197,7 +208,7 @@ func (h *history) correctedInIndex(seq uint64) (corrected uint64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	err = h.index.window(h.Student, position, position+1, func(e entry) { corrected = e.Corrects })
+	err = h.index.window(h.Student, position, position+1, func(e *entry) { corrected = e.Corrects })
 	return corrected, err
 }
 
@@ -265,21 +276,22 @@ func (h *history) NewestSeq() (uint64, error) {
 // plausible time. seq is 0 if there is no such attempt.
 func (h *history) FirstTimedAttempt() (micros int64, seq uint64, err error) {
 	const laterPageSize = 100
+	keepFirst := func(e *entry) {
+		if seq == 0 && value.IsPlausibleDate(e.Time) {
+			micros = e.Time
+			seq = e.Seq
+		}
+	}
+	count := h.selected.countBefore(h.total())
 	pageSize := uint64(1) // the first entry usually suffices
 	from := uint64(0)
-	for from < h.selected.count {
-		to := min(from+pageSize, h.selected.count)
-		page, err := h.selectedEntries(from, to)
-		if err != nil {
+	for from < count && seq == 0 {
+		to := min(from+pageSize, count)
+		if err := h.visitSelected(from, to, keepFirst); err != nil {
 			return 0, 0, err
-		}
-		for _, e := range page {
-			if value.IsPlausibleDate(e.Time) {
-				return e.Time, e.Seq, nil
-			}
 		}
 		from = to
 		pageSize = laterPageSize
 	}
-	return 0, 0, nil
+	return micros, seq, nil
 }

@@ -27,8 +27,9 @@ type index interface {
 	last(student string) (end studentEnd, through uint64, err error)
 	// position returns the number of a student's entries whose Seq is lower than seq.
 	position(student string, seq uint64) (uint64, error)
-	// window calls visit for each of a student's entries at the positions [from, to). visit must not use the index.
-	window(student string, from, to uint64, visit func(entry)) error
+	// window calls visit for each of a student's entries at the positions [from, to). visit must not use the index,
+	// or keep or change the entry.
+	window(student string, from, to uint64, visit func(*entry)) error
 	// maskWith sets the key for masking student IDs in the methods students and seqsOf. See access.MaskStudent.
 	maskWith(key []byte) error
 	// students returns up to limit students whose masked IDs are greater than after, in ascending order. It also

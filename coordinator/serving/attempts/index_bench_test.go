@@ -70,7 +70,7 @@ func measureIndex(b *testing.B, size int, keys *atrest.Keyring, format []byte) {
 	repeat(samples, "µs/read", func(student string) error {
 		end, _, err := x.last(student)
 		check(b, err)
-		return x.window(student, 0, end.count, func(entry) {})
+		return x.window(student, 0, end.count, func(*entry) {})
 	})
 	repeat(samples, "µs/page", func(student string) error {
 		_, _, err := x.students(access.MaskStudent(testKey, student), 100)

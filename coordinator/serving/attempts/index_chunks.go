@@ -106,7 +106,7 @@ func (x *chunkLayout) last(tx *boltsum.Snapshot, student string) (end studentEnd
 	expectedEntries := min(chunkLength, len(c.rest)/typicalEntryBytes+1)
 	newest := make([]entry, 0, expectedEntries)
 	for c.next() {
-		newest = append(newest, c.entry())
+		newest = append(newest, *c.entry())
 	}
 	end = studentEnd{count: c.end, progress: c.current.progress, newest: newest}
 	return end, c.current.Seq, c.err()
@@ -205,7 +205,7 @@ func (x *chunkLayout) seekFullChunk(tx *boltsum.Snapshot, c *chunkCursor, mask [
 	return errs
 }
 
-func (x *chunkLayout) window(tx *boltsum.Snapshot, student string, from, to uint64, visit func(entry)) error {
+func (x *chunkLayout) window(tx *boltsum.Snapshot, student string, from, to uint64, visit func(*entry)) error {
 	mask := access.MaskStudent(x.key, student)
 	return x.scan(tx, mask, from, to, func(c *chunkCursor) { visit(c.entry()) })
 }

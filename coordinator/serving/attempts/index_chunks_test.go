@@ -94,7 +94,7 @@ func TestPackText_RoundTrips(t *testing.T) {
 	)
 	rapid.Check(t, func(r *rapid.T) {
 		text := texts.Draw(r, "text")
-		if got := unpackText(packText(nil, text), ""); got != text {
+		if got := string(appendUnpacked(nil, packText(nil, text))); got != text {
 			r.Fatalf("got %q, want %q", got, text)
 		}
 	})

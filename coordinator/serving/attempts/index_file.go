@@ -52,7 +52,7 @@ type layoutReader interface {
 	// seq if the layout never stores entries beyond the Seq under keyThrough.
 	last(tx *boltsum.Snapshot, student string) (end studentEnd, seq uint64, err error)
 	position(tx *boltsum.Snapshot, student string, seq uint64) (uint64, error)
-	window(tx *boltsum.Snapshot, student string, from, to uint64, visit func(entry)) error
+	window(tx *boltsum.Snapshot, student string, from, to uint64, visit func(*entry)) error
 }
 
 // studentEnd is the number of a student's entries and the progress after the last entry.
@@ -293,7 +293,7 @@ func (f *fileIndex) position(student string, seq uint64) (position uint64, err e
 	return position, err
 }
 
-func (f *fileIndex) window(student string, from, to uint64, visit func(entry)) error {
+func (f *fileIndex) window(student string, from, to uint64, visit func(*entry)) error {
 	return f.view(func(tx *boltsum.Snapshot) error { return f.layout.window(tx, student, from, to, visit) })
 }
 

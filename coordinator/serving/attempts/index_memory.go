@@ -78,15 +78,15 @@ func (m *memoryIndex) position(student string, seq uint64) (uint64, error) {
 	return countBeforeSeq(m.entries[student], seq), nil
 }
 
-func (m *memoryIndex) window(student string, from, to uint64, visit func(entry)) error {
+func (m *memoryIndex) window(student string, from, to uint64, visit func(*entry)) error {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	entries := m.entries[student]
 	if to > uint64(len(entries)) || from > to {
 		return missingAttemptsError(from, to)
 	}
-	for _, e := range entries[from:to] {
-		visit(e)
+	for position := from; position < to; position++ {
+		visit(&entries[position])
 	}
 	return nil
 }

@@ -233,7 +233,7 @@ func (x *rowLayout) position(tx *boltsum.Snapshot, student string, seq uint64) (
 
 // window calls visit for each of a student's entries at the positions [from, to). It fails if any of these positions
 // has no row.
-func (x *rowLayout) window(tx *boltsum.Snapshot, student string, from, to uint64, visit func(entry)) error {
+func (x *rowLayout) window(tx *boltsum.Snapshot, student string, from, to uint64, visit func(*entry)) error {
 	prefix := x.cipher.student(student)
 	wantKey := positionKey(prefix, from) // updated in place for each position
 	position := from
@@ -246,7 +246,7 @@ func (x *rowLayout) window(tx *boltsum.Snapshot, student string, from, to uint64
 		if err != nil {
 			return err
 		}
-		visit(e)
+		visit(&e)
 		position++
 	}
 	if position < to {

@@ -144,6 +144,6 @@ func (x *rowLayout) seqsOf(tx *boltsum.Snapshot, mask []byte) (seqs []uint64, er
 	if err != nil {
 		return nil, err
 	}
-	err = x.window(tx, s.student, 0, end.count, func(e entry) { seqs = append(seqs, e.Seq) })
+	err = x.window(tx, s.student, 0, end.count, func(e *entry) { seqs = append(seqs, e.Seq) })
 	return seqs, err
 }

@@ -272,6 +272,6 @@ func TestGatherRequests_LimitsBatchSize(t *testing.T) {
 
 // readWindow collects the entries that index.window visits.
 func readWindow(x index, student string, from, to uint64) (found []entry, err error) {
-	err = x.window(student, from, to, func(e entry) { found = append(found, e) })
+	err = x.window(student, from, to, func(e *entry) { found = append(found, *e) })
 	return found, err
 }

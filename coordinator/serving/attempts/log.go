@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/serving/cachesize"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
 	"cohort/dataplane/lake"
@@ -45,6 +46,7 @@ type Config struct {
 	// requests wait for the index to catch up. Beyond it, requests fail with an error that says the index is being
 	// rebuilt. 0 selects defaultMaxIndexLag.
 	MaxIndexLag uint64
+	Memory      cachesize.Memory
 	Logger      *slog.Logger
 }
 
@@ -88,7 +90,7 @@ func Open(c Config) (*Log, error) {
 		requests:   make(chan *request),
 		index:      opened,
 		scopes:     newScopeCache(),
-		selections: newSelectionCache(),
+		selections: newSelectionCache(c.Memory),
 	}
 	l.lost.Store(lost)
 	return l, nil

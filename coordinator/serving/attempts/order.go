@@ -5,64 +5,118 @@ import (
 	"slices"
 )
 
-// ordered holds a student's answers in time order. It is needed if the log has late answers or corrections.
-type ordered struct {
-	answers []Answer
-	entries []entry           // the newest entry of each answer
-	places  map[uint64]uint64 // index in answers of each entry's answer, keyed by the entry's Seq
+// timeOrder maps the ranks of a student's entries (see selection) to the places of their answers (see Recorded), and back. It
+// lists only the entries up to the last late answer or correction, because the later entries follow in log order. The
+// zero value describes a history that has neither.
+type timeOrder struct {
+	ranks  []uint32 // by place: the newest entry of the answer
+	places []uint32 // by rank: the answer that the entry records or corrects
 }
 
-// orderEntries sorts a student's entries by time, breaks ties by arrival order, and replaces corrected answers with
+// replaced returns the number of entries that corrections have replaced.
+func (o *timeOrder) replaced() uint64 { return uint64(len(o.places) - len(o.ranks)) }
+
+func (o *timeOrder) rankAt(place uint64) uint64 {
+	if place < uint64(len(o.ranks)) {
+		return uint64(o.ranks[place])
+	}
+	return place + o.replaced()
+}
+
+func (o *timeOrder) placeAt(rank uint64) uint64 {
+	if rank < uint64(len(o.places)) {
+		return uint64(o.places[rank])
+	}
+	return rank - o.replaced()
+}
+
+// orderThrough returns the order of a history with the given Recorded.Disorder. The selection keeps the newest order. Requests
+// for one student sort one after another, which bounds their memory.
+func (h *history) orderThrough(disorder uint64) (order timeOrder, err error) {
+	if disorder == 0 {
+		return order, nil
+	}
+	h.selecting.Lock()
+	defer h.selecting.Unlock()
+	if disorder != h.selected.summary.Disorder {
+		return h.sortThrough(disorder)
+	}
+	if h.selected.order.ranks == nil {
+		*h.selected.order, err = h.sortThrough(disorder)
+	}
+	return *h.selected.order, err
+}
+
+// sortThrough sorts the entries in the scope, up to and including the given Seq.
+func (h *history) sortThrough(seq uint64) (timeOrder, error) {
+	count, err := h.rankOf(seq + 1)
+	if err != nil {
+		return timeOrder{}, err
+	}
+	loaded, err := h.preload(count)
+	if err != nil {
+		return timeOrder{}, err
+	}
+	s := entrySorter{slots: make([]slot, 0, count), seqs: make([]uint64, 0, count), slotOf: make([]uint32, 0, count)}
+	if err := loaded.visitSelected(0, count, s.add); err != nil {
+		return timeOrder{}, err
+	}
+	return s.sort(), nil
+}
+
+// entrySorter sorts a student's entries by time, breaks ties by arrival order, and replaces corrected answers with
 // their corrections. An extraction of the log orders the entries in the same way.
-func orderEntries(entries []entry) *ordered {
-	slots, slotOf := applyCorrections(entries)
-	slotsByTime := make([]int, len(slots))
-	for slot := range slotsByTime {
-		slotsByTime[slot] = slot
-	}
-	slices.SortFunc(slotsByTime, func(a, b int) int {
-		return cmp.Or(
-			cmp.Compare(slots[a].sortTime(), slots[b].sortTime()),
-			cmp.Compare(slots[a].Seq, slots[b].Seq),
-		)
-	})
-
-	o := &ordered{
-		answers: make([]Answer, len(slots)),
-		entries: make([]entry, len(slots)),
-		places:  make(map[uint64]uint64, len(entries)),
-	}
-	placeOfSlot := make([]uint64, len(slots))
-	for place, slot := range slotsByTime {
-		o.answers[place] = slots[slot].Answer
-		o.entries[place] = slots[slot]
-		placeOfSlot[slot] = uint64(place)
-	}
-	for seq, slot := range slotOf {
-		o.places[seq] = placeOfSlot[slot]
-	}
-	return o
+type entrySorter struct {
+	slots  []slot   // one for each answer, in arrival order
+	seqs   []uint64 // by rank
+	slotOf []uint32 // by rank
 }
 
-// applyCorrections returns one slot for each answer, in arrival order. A slot holds the answer's newest version. slotOf
-// maps the Seq of each entry to the index of its slot. A correction whose corrected entry is not in the list gets its
-// own slot.
-func applyCorrections(entries []entry) (slots []entry, slotOf map[uint64]int) {
-	slots = make([]entry, 0, len(entries))
-	slotOf = make(map[uint64]int, len(entries))
-	for _, e := range entries {
-		slot, isCorrection := slotOf[e.Corrects] // false for an original answer, because no entry has Seq 0
-		if !isCorrection {
-			slotOf[e.Seq] = len(slots)
-			slots = append(slots, e)
-			continue
-		}
-		slotOf[e.Seq] = slot
+// slot holds the newest version of an answer. A correction keeps the original entry's tie-breakers.
+type slot struct {
+	time    int64  // see entry.sortTime
+	newest  int64  // progress.Newest of the original entry
+	arrival uint32 // index in entrySorter.slots
+	rank    uint32
+}
 
-		// A correction keeps the original entry's tie-breakers.
-		e.Seq = slots[slot].Seq
-		e.progress = slots[slot].progress
-		slots[slot] = e
+// add adds the next entry. A correction whose corrected entry has not been added gets its own slot.
+func (s *entrySorter) add(e *entry) {
+	arrival, isCorrection := s.findCorrected(e)
+	if !isCorrection {
+		arrival = uint32(len(s.slots))
+		s.slots = append(s.slots, slot{newest: e.Newest, arrival: arrival})
 	}
-	return slots, slotOf
+	answer := &s.slots[arrival]
+	answer.time = e.sortTime(answer.newest)
+	answer.rank = uint32(len(s.seqs))
+	s.seqs = append(s.seqs, e.Seq)
+	s.slotOf = append(s.slotOf, arrival)
+}
+
+// findCorrected returns the slot of the answer that an entry corrects.
+func (s *entrySorter) findCorrected(e *entry) (arrival uint32, found bool) {
+	if e.Corrects == 0 {
+		return 0, false
+	}
+	rank, found := slices.BinarySearch(s.seqs, e.Corrects)
+	if !found {
+		return 0, false
+	}
+	return s.slotOf[rank], true
+}
+
+// sort returns the order. No entry may be added afterwards.
+func (s *entrySorter) sort() timeOrder {
+	slices.SortStableFunc(s.slots, func(a, b slot) int { return cmp.Compare(a.time, b.time) })
+	order := timeOrder{ranks: make([]uint32, len(s.slots)), places: make([]uint32, len(s.slotOf))}
+	placeOfSlot := make([]uint32, len(s.slots))
+	for place, answer := range s.slots {
+		order.ranks[place] = answer.rank
+		placeOfSlot[answer.arrival] = uint32(place)
+	}
+	for rank, arrival := range s.slotOf {
+		order.places[rank] = placeOfSlot[arrival]
+	}
+	return order
 }

@@ -25,7 +25,7 @@ type Recorded struct {
 	Disorder uint64
 	// NamesSender reports whether the command that added the attempts records their sender.
 	NamesSender bool
-	order       *ordered // nil if the log order is already the time order
+	order       timeOrder
 	sent        []sentAttempt
 }
 
@@ -39,33 +39,22 @@ type sentAttempt struct {
 	fresh bool   // this request added the attempt; it is not a retry
 }
 
-// upTo returns the history up to and including the entry with the given Seq. If that part of the history has late
-// answers or corrections, upTo reads all of its entries and sorts them.
+// upTo returns the history up to and including the entry with the given Seq.
 func (h *history) upTo(seq uint64) (*Recorded, error) {
-	end, err := h.position(seq + 1)
+	entries, err := h.rankOf(seq + 1)
 	if err != nil {
 		return nil, err
 	}
-	r := &Recorded{
-		history:  h,
-		Seq:      seq,
-		End:      h.selected.countBefore(end),
-		Fresh:    map[uint64]bool{},
-		Disorder: h.selected.disorderUpTo(seq),
-	}
-	if r.Disorder == 0 { // the log order is already the time order
-		return r, nil
-	}
-	all, err := h.selectedEntries(0, r.End)
+	newest, err := h.NewestSeq()
 	if err != nil {
 		return nil, err
 	}
-	r.order = orderEntries(all)
-	for k, a := range r.order.answers {
-		r.order.answers[k] = h.scope.asInput(a)
+	disorder := h.selected.disorderUpTo(min(seq, newest))
+	order, err := h.orderThrough(disorder)
+	if err != nil {
+		return nil, err
 	}
-	r.End = uint64(len(r.order.answers))
-	return r, nil
+	return &Recorded{history: h, Seq: seq, End: entries - order.replaced(), Fresh: map[uint64]bool{}, Disorder: disorder, order: order}, nil
 }
 
 // withRequest is like upTo, but also sets Skills, From and Fresh from a request's attempts. Attempts outside the scope
@@ -131,22 +120,44 @@ func (h *history) whole() (*Recorded, error) {
 
 // placeOf returns the place of the answer that an entry records or corrects. The entry must be in the scope.
 func (r *Recorded) placeOf(seq uint64) (uint64, error) {
-	if r.order != nil {
-		return r.order.places[seq], nil
-	}
-	at, err := r.position(seq)
-	return r.selected.countBefore(at), err
+	rank, err := r.rankOf(seq)
+	return r.order.placeAt(rank), err
 }
 
 // Answers returns the answers at the places [from, to).
 func (r *Recorded) Answers(from, to uint64) ([]Answer, error) {
+	return collectAnswers(r, from, to, func(e *entry, a *Answer) {
+		*a = e.Answer
+		a.Skill = r.scope.InputSkill(a.Skill, a.Skills)
+	})
+}
+
+// collectAnswers converts the newest entry of each answer at the places [from, to).
+func collectAnswers[T any](r *Recorded, from, to uint64, convert func(e *entry, result *T)) ([]T, error) {
 	if from > to || to > r.End {
 		return nil, missingAttemptsError(from, to)
 	}
-	if r.order != nil {
-		return r.order.answers[from:to:to], nil
+	loaded, err := r.preload(to - from)
+	if err != nil {
+		return nil, err
 	}
-	return collectSelected(r.history, from, to, func(e entry) Answer { return r.scope.asInput(e.Answer) })
+	results := make([]T, to-from)
+	place := from
+	add := func(e *entry) {
+		convert(e, &results[place-from])
+		place++
+	}
+	for place < to { // each iteration reads answers that are also consecutive in the log
+		rank := r.order.rankAt(place)
+		length := uint64(1)
+		for place+length < to && r.order.rankAt(place+length) == rank+length {
+			length++
+		}
+		if err := loaded.visitSelected(rank, rank+length, add); err != nil {
+			return nil, err
+		}
+	}
+	return results, nil
 }
 
 // Logged is a log entry that Find returns.

@@ -92,12 +92,6 @@ func (s *Scope) InputSkill(skill string, skills wire.SkillList) string {
 	return slices.Min(skills.Names()) // a dataset sorts the skills of an answer, so training took this skill as the first
 }
 
-// asInput returns a logged answer with the skill that the version's network reads.
-func (s *Scope) asInput(a Answer) Answer {
-	a.Skill = s.InputSkill(a.Skill, a.Skills)
-	return a
-}
-
 // Reader returns the value that selects the resolutions of the scope's answers.
 func (s *Scope) Reader() state.AnswerReader {
 	if s == nil {

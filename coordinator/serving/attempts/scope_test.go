@@ -142,7 +142,7 @@ type countingIndex struct {
 	read uint64
 }
 
-func (x *countingIndex) window(student string, from, to uint64, visit func(entry)) error {
+func (x *countingIndex) window(student string, from, to uint64, visit func(*entry)) error {
 	x.read += to - from
 	return x.index.window(student, from, to, visit)
 }

@@ -72,19 +72,14 @@ func (g *Gateway) respondToAttempts(
 	}
 
 	status := http.StatusOK
-	response, predictErr := g.predict(r.Context(), g.resolveModel(r), recorded, selected, &reply)
+	response, predictErr := g.assessAttempts(r.Context(), g.resolveModel(r), recorded, selected, &reply)
 	if predictErr != nil {
 		if lost := context.Cause(r.Context()); lost != nil {
 			return lost // leadership was lost; the client retries on the next leader, which deduplicates the attempts
 		}
 		reply.Why = predictErr.Error()
 		status = http.StatusAccepted
-		response, err = g.assessWithoutModel(r.Context(), g.resolveModel(r), recorded, time.Time{})
-		if err != nil { // the attempts are stored, so the request has not failed
-			response = &modelResponse{}
-		}
 	}
-	g.countLearning(response)
 	if response.timeline != nil {
 		reply.Warning = response.timeline.warning
 	}
@@ -104,6 +99,27 @@ func (g *Gateway) respondToAttempts(
 	}
 	writeBody(w, status, text)
 	return nil
+}
+
+// assessAttempts calls predict in the student's turn, and counts the learning outcomes. The attempts are stored, so it always
+// returns a response. The error only explains why the response has no prediction.
+func (g *Gateway) assessAttempts(
+	ctx context.Context, name string, recorded *attempts.Recorded, selected selection, reply *wire.AttemptsReply,
+) (*modelResponse, error) {
+	endTurn, err := g.turns.take(ctx, recorded.Student)
+	if err != nil {
+		return &modelResponse{}, err
+	}
+	defer endTurn()
+	response, predictErr := g.predict(ctx, name, recorded, selected, reply)
+	if predictErr != nil {
+		response, err = g.assessWithoutModel(ctx, name, recorded, time.Time{})
+		if err != nil {
+			response = &modelResponse{}
+		}
+	}
+	g.countLearning(response)
+	return response, predictErr
 }
 
 // sealAttempts handles POST /v1/attempts/seal. It moves the log's newest attempts into segments, and returns the

@@ -8,17 +8,14 @@ import (
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/serving/attempts"
-	"cohort/coordinator/serving/history"
+	"cohort/coordinator/serving/cachesize"
 	"cohort/dataplane/exclusion"
 	"cohort/dataplane/support/lru"
 	"cohort/dataplane/table/value"
 )
 
-// Capacities of the caches of an excluder.
-const (
-	cachedExclusions = 100_000
-	filteredBytes    = 128 << 20
-)
+// cachedExclusions is the capacity of the cache of exclusion sets.
+const cachedExclusions = 100_000
 
 // excluder removes the answers to questions with a wrong key from timelines. It filters after the join with the training data,
 // as a pipeline does, so that an excluded attempt still replaces its exported copy.
@@ -47,23 +44,17 @@ type filtered struct {
 	examined uint64
 	last     attempts.Answer // the last examined answer
 	omitted  []uint64        // positions of the excluded answers
-	joined   *history.Joined // nil if no answer is excluded
 }
 
 // newExcluder returns an excluder with empty caches. The cache of sets is measured in exclusions.
 // The cache of filtered timelines is measured in bytes.
-func newExcluder() excluder {
+func newExcluder(memory cachesize.Memory) excluder {
 	const setOverhead = 20
 	setSize := func(_ state.AnswerReader, set *exclusionSet) int64 { return int64(setOverhead + len(set.Set)) }
 	filteredSize := func(key filteredKey, f filtered) int64 {
-		const bytesPerAnswer = 200
-		size := cacheEntryBytes + len(key.state)
-		if f.joined != nil {
-			size += bytesPerAnswer * len(f.joined.Head)
-		}
-		return int64(size)
+		return int64(cacheEntryBytes + len(key.state) + 8*cap(f.omitted))
 	}
-	return excluder{sets: lru.New(cachedExclusions, setSize), filtered: lru.New(filteredBytes, filteredSize)}
+	return excluder{sets: lru.New(cachedExclusions, setSize), filtered: lru.New(memory.Exclusions(), filteredSize)}
 }
 
 // setOf returns the exclusions of a reader. It caches them, because selecting them reads all versions of the model.
@@ -94,18 +85,17 @@ func (x excluder) apply(v *state.View, version int, t *timeline) error {
 	if result.examined > cached.examined {
 		x.filtered.Put(key, result)
 	}
-	if result.joined != nil {
-		t.joined = *result.joined
-	}
+	t.joined = *t.joined.Without(result.omitted)
 	return nil
 }
 
-// filterTimeline finds the excluded answers of an unfiltered timeline, which must not be empty. If earlier is the
-// result for a prefix of the timeline, only the later answers are examined. Otherwise all answers are examined.
+// filterTimeline finds the excluded answers of an unfiltered timeline, which must not be empty. earlier is the
+// result for a timeline with the same stateKey, or zero. Only the answers that it lacks are examined.
 func filterTimeline(t *timeline, set exclusion.Set, earlier filtered) (filtered, error) {
 	end := t.end()
-	if earlier.examined > end {
-		earlier = filtered{}
+	if earlier.examined > end { // the monitor reads older timelines than requests do
+		count, _ := slices.BinarySearch(earlier.omitted, end)
+		return filtered{examined: end, omitted: earlier.omitted[:count]}, nil
 	}
 
 	// Read the last examined answer again, to verify that the earlier result describes a prefix.
@@ -122,7 +112,6 @@ func filterTimeline(t *timeline, set exclusion.Set, earlier filtered) (filtered,
 		examined: end,
 		last:     answers[len(answers)-1],
 		omitted:  slices.Clip(earlier.omitted), // appending must not modify the cached result
-		joined:   earlier.joined,
 	}
 	for position := earlier.examined; position < end; position++ {
 		isExcluded, err := t.isExcluded(set, position, &answers[position-from])
@@ -133,16 +122,6 @@ func filterTimeline(t *timeline, set exclusion.Set, earlier filtered) (filtered,
 			result.omitted = append(result.omitted, position)
 		}
 	}
-	if len(result.omitted) == len(earlier.omitted) {
-		return result, nil
-	}
-
-	// More answers are excluded than before, so the filtered timeline must be rebuilt.
-	allAnswers, err := t.answers(0, end)
-	if err != nil {
-		return filtered{}, err
-	}
-	result.joined = t.joined.Without(allAnswers, result.omitted)
 	return result, nil
 }
 

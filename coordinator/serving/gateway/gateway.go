@@ -16,6 +16,7 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/serving/attempts"
+	"cohort/coordinator/serving/cachesize"
 	"cohort/coordinator/serving/history"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/panics"
@@ -49,6 +50,7 @@ type Config struct {
 	LeaderURL func() string
 	// Dial connects to replicas and to the leader.
 	Dial   func(ctx context.Context, network, addr string) (net.Conn, error)
+	Memory cachesize.Memory
 	Logger *slog.Logger
 }
 
@@ -93,6 +95,7 @@ type Gateway struct {
 	shadows      shadows
 	served       *servedPredictions
 	traced       *tracedCache
+	turns        studentTurns
 	excluder     excluder
 	scheduled    scheduledModels
 }
@@ -119,8 +122,8 @@ func New(c Config) *Gateway {
 		suspects:    newSuspects(),
 		shadows:     shadows{queue: make(chan shadowRequest, shadowQueue), byModel: map[string]*comparison{}},
 		served:      newServedPredictions(),
-		traced:      newTracedCache(),
-		excluder:    newExcluder(),
+		traced:      newTracedCache(c.Memory),
+		excluder:    newExcluder(c.Memory),
 	}
 	g.lastContact.Store(time.Now().UnixNano())
 	g.updateTable()

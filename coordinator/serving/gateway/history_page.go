@@ -13,14 +13,13 @@ import (
 func (g *Gateway) writeView(w http.ResponseWriter, view *wire.StudentView, response *modelResponse, page historyPage) error {
 	seen := response.timeline
 	begin, end := page.bounds(seen)
-	answers, err := seen.answers(begin, end)
+	answers, err := seen.sincePreviousSubmission(begin, end)
 	if err != nil {
 		return err
 	}
-	history := response.history(begin, answers)
-	if err := seen.forEachRetry(begin, end, func(position uint64) { history[end-1-position].Retry = true }); err != nil {
-		return err
-	}
+	preceding := len(answers) - int(end-begin)
+	history := response.history(begin, answers[preceding:])
+	forEachRetry(answers, preceding, func(k int) { history[len(history)-1-k].Retry = true })
 	view.Answers = seen.end()
 	view.FromData = seen.joined.FromData()
 	view.Older = begin

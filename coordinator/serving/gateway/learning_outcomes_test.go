@@ -82,7 +82,7 @@ func TestLearningOutcomes_DependOnlyOnTheAnswers(t *testing.T) {
 		case 2:
 			readAs[wire.StudentView](t, o, "/v1/students/ann")
 		case 3:
-			o.traced = newTracedCache()
+			o.traced = newTracedCache(0)
 		}
 		query := []string{"", "?fields=p", "?skill=s1"}[draw.IntN(3)]
 		o.send("/v1/students/ann/attempts"+query, sent[len(sent)-1])

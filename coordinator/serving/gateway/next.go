@@ -45,6 +45,11 @@ func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 		brief:        true,
 		needsStudent: true,
 	}
+	endTurn, err := g.turns.takeToRead(w, r, student)
+	if err != nil {
+		return err
+	}
+	defer endTurn()
 	response, err := g.predictCandidates(r.Context(), name, student, step)
 	if err != nil {
 		return err

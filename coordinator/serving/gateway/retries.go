@@ -6,15 +6,8 @@ import (
 	"cohort/dataplane"
 )
 
-// forEachRetry calls do with the position of each retry among the answers at the positions [from, to).
-func (t *timeline) forEachRetry(from, to uint64, do func(position uint64)) error {
-	if from == to {
-		return nil
-	}
-	answers, err := t.sincePreviousSubmission(from, to)
-	if err != nil {
-		return err
-	}
+// forEachRetry calls do with the index of each retry in answers[preceding:]. answers is a result of sincePreviousSubmission.
+func forEachRetry(answers []attempts.Answer, preceding int, do func(index int)) {
 	var retries progress.Retries[progress.Question]
 	var previous dataplane.Moment
 	isRetry := false
@@ -24,16 +17,18 @@ func (t *timeline) forEachRetry(from, to uint64, do func(position uint64)) error
 			isRetry = retries.Add(answer.Try(previous))
 			previous = answer.Moment
 		}
-		if position := to - uint64(len(answers)-k); isRetry && position >= from {
-			do(position)
+		if isRetry && k >= preceding {
+			do(k - preceding)
 		}
 	}
-	return nil
 }
 
 // sincePreviousSubmission returns the answers at the positions [from, to), and enough earlier answers to include the whole
 // submission before that of the first answer.
 func (t *timeline) sincePreviousSubmission(from, to uint64) ([]attempts.Answer, error) {
+	if from == to {
+		return nil, nil
+	}
 	for back := min(from, 2); ; back = min(from, 4*back) {
 		answers, err := t.answers(from-back, to)
 		if err != nil {

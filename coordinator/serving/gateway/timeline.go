@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"context"
-	"slices"
 	"strconv"
 
 	"cohort/coordinator/cluster/state"
@@ -35,11 +34,7 @@ func (g *Gateway) timelineOf(ctx context.Context, model string, version int, rec
 		t.warning = "the coordinator lacks the mask key of the model's dataset, so exported answers are missing or outdated"
 	}
 	if g.TrainingData != nil && !hidesTrainingData(v, recorded) {
-		past, err := g.TrainingData.Find(ctx, model, version, recorded.Student)
-		if err != nil {
-			return t, err
-		}
-		joined, err := past.Join(recorded)
+		joined, err := g.TrainingData.Join(ctx, model, version, recorded)
 		if err != nil {
 			return t, err
 		}
@@ -64,43 +59,28 @@ func (t *timeline) end() uint64 { return t.joined.PositionOf(t.End) }
 
 // answers returns the answers at the positions [from, to).
 func (t *timeline) answers(from, to uint64) ([]attempts.Answer, error) {
-	// The timeline begins with the joined head, which is in memory. The answers after it come from the attempt log.
-	head := t.joined.Head
-	headEnd := uint64(len(head))
-	if to <= headEnd {
-		return head[from:to], nil
-	}
-	firstPlace, _ := t.joined.AttemptAt(max(from, headEnd))
-	endPlace, _ := t.joined.AttemptAt(to)
-	logged, err := t.Answers(firstPlace, endPlace)
-	if err != nil || from >= headEnd {
-		return logged, err
-	}
-	return slices.Concat(head[from:], logged), nil
+	return t.joined.Answers(t.Recorded, from, to)
 }
 
 // steps returns the answers at the positions [from, to), in the format of a step request.
 func (t *timeline) steps(from, to uint64) ([]wire.StepAttempt, error) {
-	if from == to {
-		return []wire.StepAttempt{}, nil
-	}
-	// Also read the preceding answer, because the first step may be simultaneous with it.
-	preceding := min(from, 1) // 0 at the start of the timeline, and 1 otherwise
-	answers, err := t.answers(from-preceding, to)
+	steps := make([]wire.StepAttempt, to-from)
+	// Also read the preceding answers, because the first step may be simultaneous with them, or repeat them.
+	answers, err := t.sincePreviousSubmission(from, to)
 	if err != nil {
 		return nil, err
 	}
-	steps := make([]wire.StepAttempt, len(answers))
-	for k, answer := range answers {
-		steps[k] = answer.StepAttempt
-		steps[k].Answered = answer.Time
-		steps[k].Simultaneous = k > 0 && answer.Is(answers[k-1].Moment)
+	preceding := len(answers) - len(steps)
+	for k := preceding; k < len(answers); k++ {
+		step := &steps[k-preceding]
+		*step = answers[k].StepAttempt
+		step.Answered = answers[k].Time
+		step.Simultaneous = k > 0 && answers[k].Is(answers[k-1].Moment)
 	}
-	steps = steps[preceding:]
 	if t.Scope().ConfirmsProgress() {
-		err = t.forEachRetry(from, to, func(position uint64) { steps[position-from].Retry = true })
+		forEachRetry(answers, preceding, func(k int) { steps[k].Retry = true })
 	}
-	return steps, err
+	return steps, nil
 }
 
 // stateKey returns the key under which replicas cache the student's state. If two timelines have the same key, one is a

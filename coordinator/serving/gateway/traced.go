@@ -2,17 +2,16 @@ package gateway
 
 import (
 	"cohort/coordinator/serving/attempts"
+	"cohort/coordinator/serving/cachesize"
 	"cohort/coordinator/student/advice"
 	"cohort/coordinator/student/progress"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/lru"
 )
 
-// tracedBytes is the capacity of the cache of traced students. A student takes about 200 bytes for each practised skill.
-const tracedBytes = 128 << 20
-
-// cacheEntryBytes is the approximate fixed size of a cache entry for one student.
-const cacheEntryBytes = 400
+// cacheEntryBytes is the approximate fixed size of a cache entry for one student. Most of it is the block that holds the
+// strings of the last answer.
+const cacheEntryBytes = 1500
 
 // tracedCache keeps each student's advice.Student between requests, so that a request adds only the new answers.
 type tracedCache = lru.Cache[tracedKey, traced]
@@ -33,11 +32,11 @@ type traced struct {
 	outcomes   learningOutcomes // of the attempts that the timeline's request has added
 }
 
-func newTracedCache() *tracedCache {
+func newTracedCache(memory cachesize.Memory) *tracedCache {
 	size := func(key tracedKey, t traced) int64 {
 		return int64(cacheEntryBytes + len(key.state) + t.student.Bytes())
 	}
-	return lru.New(tracedBytes, size)
+	return lru.New(memory.Progress(), size)
 }
 
 // traceStudent returns what the policy knows about the student of a version's timeline, and what the request's new attempts

@@ -51,23 +51,10 @@ func (g *Gateway) PredictedBefore(ctx context.Context, name string, version int,
 
 // predictedBefore implements PredictedBefore for attempts that are not excluded.
 func (g *Gateway) predictedBefore(ctx context.Context, name string, version int, seen *timeline, seqs []uint64) ([]attempts.Prediction, error) {
-	positions, err := seen.positionsOf(seqs)
-	if err != nil {
-		return nil, err
+	if before := g.served.find(name, version, seen, seqs); before != nil {
+		return before, nil
 	}
-	before := g.served.find(name, version, seen, seqs)
-	if before == nil {
-		before, err = g.askUncorrected(ctx, name, version, seen, seqs)
-		if err != nil {
-			return nil, err
-		}
-	}
-	answers, err := seen.answers(0, slices.Max(positions)+1)
-	if err != nil {
-		return nil, err
-	}
-	attempts.Describe(before, positions, answers)
-	return before, nil
+	return g.askUncorrected(ctx, name, version, seen, seqs)
 }
 
 // newcomer is the student of PredictedForNewcomer. No student's ID has a zero byte.
@@ -88,7 +75,7 @@ func (g *Gateway) PredictedForNewcomer(ctx context.Context, name string, version
 	return p, nil
 }
 
-// askUncorrected asks a replica for the fields P and Mastered of PredictedBefore's result.
+// askUncorrected asks a replica for the result of predictedBefore.
 func (g *Gateway) askUncorrected(ctx context.Context, name string, version int, seen *timeline, seqs []uint64) ([]attempts.Prediction, error) {
 	seen, err := g.extendTimeline(ctx, name, version, seen)
 	if err != nil {
@@ -183,27 +170,22 @@ func (t *timeline) positionsOf(seqs []uint64) (positions []uint64, err error) {
 	return positions, nil
 }
 
-// AnswersOf returns a student's answers as a version sees them, and the index in that list of each attempt with one of the
-// given Seqs. Excluded attempts have no index.
-func (g *Gateway) AnswersOf(
-	ctx context.Context, name string, version int, history *attempts.Recorded, seqs []uint64,
-) (answers []attempts.Answer, indexes map[uint64]uint64, err error) {
+// TimelineOf returns a student's answers as a version sees them, with the positions of the attempts that have the given Seqs.
+func (g *Gateway) TimelineOf(ctx context.Context, name string, version int, history *attempts.Recorded, seqs []uint64) (*attempts.Timeline, error) {
 	seen, err := g.timelineOf(ctx, name, version, history)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	included, _, err := seen.includedSeqs(seqs)
-	if err != nil {
-		return nil, nil, err
+	positions := make(map[uint64]uint64, len(seqs))
+	for _, seq := range seqs {
+		place, err := seen.PlaceOf(seq)
+		if err != nil {
+			return nil, err
+		}
+		if !seen.joined.IsOmitted(place) {
+			positions[seq] = seen.joined.PositionOf(place)
+		}
 	}
-	positions, err := seen.positionsOf(included)
-	if err != nil {
-		return nil, nil, err
-	}
-	indexes = make(map[uint64]uint64, len(included))
-	for k, seq := range included {
-		indexes[seq] = positions[k]
-	}
-	answers, err = seen.answers(0, seen.end())
-	return answers, indexes, err
+	key := seen.Scope().Key() + "\x00" + seen.stateKey()
+	return &attempts.Timeline{Key: key, End: seen.end(), Positions: positions, Answers: seen.answers}, nil
 }

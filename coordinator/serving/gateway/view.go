@@ -56,6 +56,11 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	askedWork.withMilestones = true
+	endTurn, err := g.turns.takeToRead(w, r, student)
+	if err != nil {
+		return err
+	}
+	defer endTurn()
 	history, err := g.historyOf(r.Context(), g.resolveModel(r), student)
 	if err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"cohort/dataplane"
+	"cohort/dataplane/support/textblock"
 )
 
 // An index block is a sequence of records, one per student. A record consists of the masked ID and the encoded events.
@@ -98,6 +99,7 @@ func findInBlock(block []byte, masked string) ([]dataplane.Event, error) {
 func decodeEvents(data []byte, masked string) (events []dataplane.Event, err error) {
 	r := blockReader{data: data}
 	e := dataplane.Event{Student: masked}
+	var texts textblock.Allocator
 	for len(r.data) > 0 {
 		e.Time += r.number() // a delta from the previous event
 		e.Order = r.number()
@@ -107,10 +109,10 @@ func decodeEvents(data []byte, masked string) (events []dataplane.Event, err err
 		e.Correct = flags&flagCorrect != 0
 		e.FirstTry = flags&flagFirstTry != 0
 		e.Options = uint8(flags >> optionsShift)
-		e.ID = string(r.text())
-		e.Item = string(r.text())
-		e.Skill = string(r.text())
-		e.Together = string(r.text())
+		e.ID = texts.FromBytes(r.text())
+		e.Item = texts.FromBytes(r.text())
+		e.Skill = texts.FromBytes(r.text())
+		e.Together = texts.FromBytes(r.text())
 		events = append(events, e)
 	}
 	return events, r.err

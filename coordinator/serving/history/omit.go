@@ -1,58 +1,48 @@
 package history
 
 import (
-	"encoding/binary"
-	"hash/fnv"
 	"slices"
-	"strconv"
+	"sort"
 
 	"cohort/coordinator/serving/attempts"
 )
 
-// Without returns the history without the answers at the given positions, which must be ascending. answers is the whole
-// history, at least up to the last of these positions.
-func (j *Joined) Without(answers []attempts.Answer, omitted []uint64) *Joined {
+// Without returns the history without the answers at the given positions, which must be ascending. j must not omit answers itself.
+func (j *Joined) Without(omitted []uint64) *Joined {
 	if len(omitted) == 0 {
 		return j
 	}
-	lastOmitted := omitted[len(omitted)-1]
-	end := max(lastOmitted+1, uint64(len(j.Head)))
-	kept := &Joined{Key: j.Key + digestOfPositions(omitted)}
-	for position := range end {
-		place, isAttempt := j.AttemptAt(position)
-		_, isOmitted := slices.BinarySearch(omitted, position)
-		switch {
-		case isOmitted && isAttempt:
-			kept.omitAttempt(place)
-		case isOmitted: // an answer from the dataset needs no record
-		case isAttempt:
-			kept.placeAttempt(int(place), answers[position])
-		default:
-			kept.Head = append(kept.Head, answers[position])
-		}
-	}
-	return kept
-}
-
-// omitAttempt records that the attempt with the given place does not count.
-func (j *Joined) omitAttempt(place uint64) {
-	j.setPosition(int(place))
-	if j.omitted == nil {
-		j.omitted = map[uint64]bool{}
-	}
-	j.omitted[place] = true
+	kept := *j
+	kept.Key += digestOfPositions(omitted)
+	kept.omitted = omitted
+	return &kept
 }
 
 // IsOmitted reports whether the attempt with the given place is left out of the history.
-func (j *Joined) IsOmitted(place uint64) bool { return j.omitted[place] }
+func (j *Joined) IsOmitted(place uint64) bool {
+	_, isOmitted := slices.BinarySearch(j.omitted, j.slotOf(place))
+	return isOmitted
+}
 
-// digestOfPositions returns a short hash of omitted positions, which Without appends to Joined.Key.
-func digestOfPositions(positions []uint64) string {
-	var numbers []byte
-	for _, position := range positions {
-		numbers = binary.AppendUvarint(numbers, position)
+// positionAt returns the position of the answer in a slot. An omitted answer has the position of the next answer.
+func (j *Joined) positionAt(slot uint64) uint64 {
+	omittedBefore, _ := slices.BinarySearch(j.omitted, slot)
+	return slot - uint64(omittedBefore)
+}
+
+// slotAt returns the slot of the answer at a position.
+func (j *Joined) slotAt(position uint64) uint64 {
+	omittedBefore := sort.Search(len(j.omitted), func(k int) bool { return j.omitted[k]-uint64(k) > position })
+	return position + uint64(omittedBefore)
+}
+
+// withoutOmitted returns a copy of the answers in consecutive slots, without the omitted answers.
+func (j *Joined) withoutOmitted(answers []attempts.Answer, firstSlot uint64) []attempts.Answer {
+	kept := make([]attempts.Answer, 0, len(answers))
+	for k := range answers {
+		if _, isOmitted := slices.BinarySearch(j.omitted, firstSlot+uint64(k)); !isOmitted {
+			kept = append(kept, answers[k])
+		}
 	}
-	digest := fnv.New64a()
-	digest.Write(numbers)
-	return "-" + strconv.FormatUint(digest.Sum64(), 36)
+	return kept
 }

@@ -12,7 +12,7 @@ func TestWithout_RecordsEveryOmittedAttempt(t *testing.T) {
 	answers := make([]attempts.Answer, 6)
 	byKey := map[string][]uint64{}
 	for _, omitted := range [][]uint64{nil, {1}, {4}, {1, 4}, {1, 2, 4}, {1, 3, 4}} {
-		joined := new(Joined).Without(answers, omitted)
+		joined := new(Joined).Without(omitted)
 		if other, isTaken := byKey[joined.Key]; isTaken {
 			t.Errorf("omitting %v and %v gives the same key %q", other, omitted, joined.Key)
 		}

@@ -2,9 +2,9 @@ package history
 
 import (
 	"sort"
-	"strconv"
 
 	"cohort/coordinator/serving/attempts"
+	"cohort/dataplane/join"
 	"cohort/dataplane/table/value"
 )
 
@@ -28,25 +28,24 @@ func (p *Past) joinByTime(log *attempts.Recorded) (*Joined, error) {
 	if len(before) == 0 {
 		return joined, nil
 	}
-	joined.Key = p.digest + "/" + strconv.Itoa(len(before)) // the length identifies the list, because new attempts can only shrink it
-	if log.Disorder == 0 {
-		joined.Head = before
-		return joined, nil
-	}
-	logged, err := log.Answers(0, log.End)
-	if err != nil {
-		return nil, err
+	var logged []attempts.Answer
+	if log.Disorder != 0 {
+		logged, err = log.Answers(0, log.End)
+		if err != nil {
+			return nil, err
+		}
 	}
 
 	// Late answers or corrections may belong among the dataset's answers, so merge the two lists by time.
-	for k, a := range logged {
-		for len(before) > 0 && before[0].Time <= a.Time {
-			joined.Head = append(joined.Head, before[0])
-			before = before[1:]
+	place := 0
+	for _, exported := range before {
+		for place < len(logged) && logged[place].Time < exported.Time {
+			joined.add(logged[place], place)
+			place++
 		}
-		joined.placeAttempt(k, a)
+		joined.add(exported, join.None)
 	}
-	joined.Head = append(joined.Head, before...)
+	joined.Key = joined.digestOfHead()
 	return joined, nil
 }
 

@@ -61,7 +61,7 @@ func TestJoin_UsesOldRuleForEntriesRecordedBeforeUpgrade(t *testing.T) {
 	fromData := func(r *attempts.Recorded, err error) uint64 {
 		t.Helper()
 		log.check(err)
-		joined, err := past.Join(r)
+		joined, err := past.join(r)
 		log.check(err)
 		return joined.FromData()
 	}
@@ -103,9 +103,9 @@ func TestJoin_KeepsFieldsOfEachAnswerInEveryMode(t *testing.T) {
 				Skills: wire.NewSkillList("a+b", "c"), Options: 3, FirstTry: true, Again: k > 0,
 			})
 		}
-		joined, err := newPast(events, multiSkill, time.UTC).Join(recorded)
+		joined, err := newPast(events, multiSkill, time.UTC).join(recorded)
 		log.check(err)
-		if d := cmp.Diff(want, joined.Head); d != "" {
+		if d := cmp.Diff(want, joined.head); d != "" {
 			t.Errorf("%s (-want +got):\n%s", multiSkill, d)
 		}
 	}

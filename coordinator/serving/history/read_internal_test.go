@@ -11,6 +11,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
@@ -73,13 +74,13 @@ func TestFind_SharesOneScanAmongConcurrentLookups(t *testing.T) {
 		var finding sync.WaitGroup
 		for k, id := range ids {
 			finding.Go(func() {
-				p, err := s.Find(t.Context(), "m", 1, id)
+				p, err := s.Join(t.Context(), "m", 1, attempts.NoAnswers(id))
 				if err != nil {
 					t.Error(err)
 					return
 				}
-				if want := min((k+1)%4, 1) * 3; len(p.answers) != want || want > 0 && p.answers[2].Skill != id {
-					t.Errorf("%s has %+v, want %d answers", id, p.answers, want)
+				if want := min((k+1)%4, 1) * 3; len(p.head) != want || want > 0 && p.head[2].Skill != id {
+					t.Errorf("%s has %+v, want %d answers", id, p.head, want)
 				}
 			})
 		}

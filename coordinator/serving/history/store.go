@@ -10,6 +10,8 @@ import (
 	"log/slog"
 	"sync/atomic"
 
+	"cohort/coordinator/serving/attempts"
+	"cohort/coordinator/serving/cachesize"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/mask"
@@ -28,6 +30,7 @@ type Config struct {
 	// erasures.
 	Extraction func(v *wire.ModelVersion, recorded string) string
 	Blobs      lake.Blobs
+	Memory     cachesize.Memory
 	Logger     *slog.Logger
 
 	// Dir is the directory for the indexes of the datasets. If it is empty, every lookup scans a part of the data, and the
@@ -39,11 +42,9 @@ type Config struct {
 	IsWithdrawn func(hash string) bool
 }
 
-// Cache capacities of a Store.
-const (
-	cacheBytes  = 128 << 20 // capacity of the cache of students' answers
-	maxDatasets = 1024      // more than the deployed versions read, because the indexer visits all of them
-)
+// maxDatasets is the capacity of the cache of datasets. It is more than the deployed versions read, because the indexer visits
+// all of them.
+const maxDatasets = 1024
 
 // Store looks up students in datasets, and caches the most recently used students. It is safe for concurrent use.
 type Store struct {
@@ -51,6 +52,7 @@ type Store struct {
 	fingerprint string // fingerprint of the mask key
 	datasets    *lru.Cache[datasetKey, *dataset]
 	students    *lru.Cache[studentKey, *Past]
+	joins       *lru.Cache[joinKey, cachedJoin]
 	queue       queue
 	indexes     indexSet
 	misses      atomic.Uint64 // the count that Misses returns
@@ -66,43 +68,50 @@ func New(c Config) *Store {
 		Config:      c,
 		fingerprint: mask.New(c.MaskKey).Fingerprint(),
 		datasets:    lru.New(maxDatasets, func(datasetKey, *dataset) int64 { return 1 }),
-		students:    lru.New(cacheBytes, func(_ studentKey, p *Past) int64 { return p.bytes }),
+		students:    lru.New(c.Memory.Exports(), func(_ studentKey, p *Past) int64 { return p.bytes }),
+		joins:       lru.New(c.Memory.Joins(), func(_ joinKey, j cachedJoin) int64 { return j.bytes }),
 		queue:       newQueue(),
 		indexes:     indexSet{semaphore: make(chan struct{}, 1), byPart: map[string]*partIndex{}},
 	}
 }
 
-// Find returns a student's answers in the dataset that a model version reads. The result is empty if the student is not
-// in the data, if the data is missing, or if the data is masked with another key.
-func (s *Store) Find(ctx context.Context, model string, version int, student string) (*Past, error) {
+// Join returns a student's history with the answers in the dataset that a model version reads. It has only attempts if the
+// student is not in the data, if the data is missing, or if the data is masked with another key.
+//
+// The result does not depend on entries after log.Seq, because an erasure must reproduce earlier predictions exactly.
+func (s *Store) Join(ctx context.Context, model string, version int, log *attempts.Recorded) (*Joined, error) {
 	v, ok := s.Version(model, version)
 	if !ok {
-		return &Past{}, nil
+		return &Joined{}, nil
 	}
 	d, hasSkipped, err := s.datasetOf(ctx, v)
 	if err != nil {
-		return &Past{}, err
+		return nil, err
 	}
 	if hasSkipped {
 		s.misses.Add(1)
 	}
 	if d.parts == nil {
-		return &Past{}, nil
+		return &Joined{}, nil
 	}
 
-	key := studentKey{dataset: d.id, multiSkill: d.multiSkill, student: student}
-	if p := s.students.Get(key); p != nil {
-		return p, nil
-	}
-	p, err := s.read(ctx, d, key)
+	joined, err := s.joinWith(ctx, d, log)
 	if isDeleted(err) {
 		s.datasets.Put(d.key, s.missingDataset(v, err))
-		return s.Find(ctx, model, version, student) // with the next choice
+		return s.Join(ctx, model, version, log) // with the next choice
 	}
-	return p, err
+	return joined, err
 }
 
-// Misses returns how often Find has skipped a dataset because it was gone. A nil Store has no misses.
+// pastOf returns a student's answers in a dataset, from the cache if possible.
+func (s *Store) pastOf(ctx context.Context, d *dataset, student studentKey) (*Past, error) {
+	if p := s.students.Get(student); p != nil {
+		return p, nil
+	}
+	return s.read(ctx, d, student)
+}
+
+// Misses returns how often Join has skipped a dataset because it was gone. A nil Store has no misses.
 func (s *Store) Misses() uint64 {
 	if s == nil {
 		return 0

@@ -61,14 +61,14 @@ func groupsOf(e *entry, known bool) []splitGroup {
 	switch {
 	case e.item == "":
 		question = metric.UnknownQuestion
-	case e.Again:
+	case e.isRepeat:
 		question = metric.SeenBefore
 	case !known:
 		question = metric.QuestionGroup(0) // the group of items without training answers
 	}
 	groups := []splitGroup{
-		{split: byEarlier, group: metric.EarlierGroups()[e.Earlier]},
-		{split: byPause, group: metric.PauseGroups()[e.Pause]},
+		{split: byEarlier, group: metric.EarlierGroups()[e.earlierGroup]},
+		{split: byPause, group: metric.PauseGroups()[e.pauseGroup]},
 		{split: byQuestion, group: metric.QuestionGroups()[question]},
 	}
 	if e.Mastered {

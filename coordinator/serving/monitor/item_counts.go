@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"cohort/coordinator/cluster/state"
-	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/student/itemreport"
 	"cohort/coordinator/student/rating"
@@ -108,46 +107,4 @@ func (l *learner) countItems(segment wire.AttemptSegment, groups map[group][]ent
 	for _, a := range all {
 		l.live.Items.AddLive(l.items, a.Answer, a.at, a.first, a.ability)
 	}
-}
-
-// rateAnswers sets entry.rated for each of a student's entries that names an item and is neither a correction nor
-// excluded. It estimates the student's ability with the items' easiness from the training data.
-func (s *Service) rateAnswers(ctx context.Context, stored *wire.QuestionSums, items *itemreport.Counts, recorded *attempts.Recorded, entries []entry) error {
-	var seqs []uint64
-	var counted []*entry
-	for k := range entries {
-		e := &entries[k]
-		if !e.corrects && e.item != "" {
-			seqs = append(seqs, e.first)
-			counted = append(counted, e)
-		}
-	}
-	if len(seqs) == 0 {
-		return nil
-	}
-
-	answers, places, err := s.AnswersOf(ctx, stored.Model, stored.Version, recorded, seqs)
-	if err != nil {
-		return err
-	}
-	history := make([]itemreport.Answer, len(answers))
-	for k := range answers {
-		history[k] = itemreport.Answer{Item: answers[k].Item, Skill: answers[k].Skill, Correct: answers[k].Correct}
-	}
-	abilities := items.Abilities(history)
-	for k, seq := range seqs {
-		place, ok := places[seq]
-		if !ok { // the answer is excluded
-			continue
-		}
-		ability, isFirst := abilities[int(place)]
-		counted[k].rated = &ratedAnswer{
-			Answer:  history[place],
-			seq:     seq,
-			at:      answers[place].Time / 1000, // from microseconds to milliseconds
-			first:   isFirst,
-			ability: ability,
-		}
-	}
-	return nil
 }

@@ -23,6 +23,7 @@ import (
 	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
 	"cohort/coordinator/serving/attempts"
+	"cohort/coordinator/serving/cachesize"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/support/lru"
@@ -49,9 +50,9 @@ type Config struct {
 	PredictedBefore func(ctx context.Context, model string, version int, history *attempts.Recorded, seqs []uint64) ([]attempts.Prediction, error)
 	// PredictedForNewcomer returns a version's predictions for a student without answers, without per-item corrections.
 	PredictedForNewcomer func(ctx context.Context, model string, version int, questions []wire.Question) ([]float64, error)
-	// AnswersOf returns a student's answers as a version sees them, and the index in that list of each attempt with
-	// one of the given Seqs that is not excluded.
-	AnswersOf func(ctx context.Context, model string, version int, history *attempts.Recorded, seqs []uint64) ([]attempts.Answer, map[uint64]uint64, error)
+	// TimelineOf returns a student's answers as a version sees them, with the positions of the given attempts.
+	TimelineOf func(ctx context.Context, model string, version int, history *attempts.Recorded, seqs []uint64) (*attempts.Timeline, error)
+	Memory     cachesize.Memory
 }
 
 // Service maintains and serves the live statistics and item reports of deployed models.
@@ -59,6 +60,7 @@ type Service struct {
 	Config
 	trained   *lru.Cache[string, *trainedQuestions] // by the hash of the weights
 	idle      *lru.Cache[versionKey, idleMark]
+	students  *experienceCache
 	stacks    stackCache
 	reports   reportCache
 	wrongKeys wrongKeyCache
@@ -95,7 +97,7 @@ const maxTrained = 1_000_000
 // New returns the service.
 func New(c Config) *Service {
 	sizeOf := func(_ string, q *trainedQuestions) int64 { return int64(1 + len(q.sums)) }
-	return &Service{Config: c, reports: newReportCache(), idle: newIdleMarks(), trained: lru.New(maxTrained, sizeOf)}
+	return &Service{Config: c, reports: newReportCache(), idle: newIdleMarks(), trained: lru.New(maxTrained, sizeOf), students: newExperienceCache(c.Memory)}
 }
 
 // Declare returns the service's routes and the tasks that run on the leader.

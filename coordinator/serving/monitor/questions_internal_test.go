@@ -63,7 +63,7 @@ func newClusterAt(t *testing.T, level int) *cluster {
 			return c.State.Apply(c.index, env), nil
 		},
 	}
-	c.Service = New(Config{Core: core, PredictedBefore: predict})
+	c.Service = New(Config{Core: core, PredictedBefore: predict, TimelineOf: timelineOf})
 	c.PredictedForNewcomer = func(_ context.Context, _ string, _ int, questions []wire.Question) ([]float64, error) {
 		return slices.Repeat([]float64{0.625}, len(questions)), nil
 	}
@@ -110,6 +110,20 @@ func (c *cluster) restoreWith(records map[string]any) {
 	c.check(c.State.Restore(strings.NewReader(strings.Join(lines, "\n") + "\n")))
 }
 
+// timelineOf returns the timeline of a student who has only attempts.
+func timelineOf(_ context.Context, _ string, _ int, history *attempts.Recorded, seqs []uint64) (*attempts.Timeline, error) {
+	positions := map[uint64]uint64{}
+	for _, seq := range seqs {
+		place, err := history.PlaceOf(seq)
+		if err != nil {
+			return nil, err
+		}
+		positions[seq] = place
+	}
+	key := fmt.Sprintln(history.Scope().Key(), history.Student, history.Disorder, history.Lost)
+	return &attempts.Timeline{Key: key, End: history.End, Positions: positions, Answers: history.Answers}, nil
+}
+
 // predict is a fake model that predicts from the number of the student's earlier correct answers.
 func predict(_ context.Context, _ string, _ int, history *attempts.Recorded, seqs []uint64) (all []attempts.Prediction, err error) {
 	for _, seq := range seqs {
@@ -122,7 +136,6 @@ func predict(_ context.Context, _ string, _ int, history *attempts.Recorded, seq
 			return nil, err
 		}
 		one, right := []attempts.Prediction{{P: -1, Mastered: place%2 == 1}}, 0
-		attempts.Describe(one, []uint64{place}, through)
 		for _, a := range through[:place] {
 			if a.Correct {
 				right++

@@ -29,6 +29,7 @@ type entry struct {
 	time        int64
 
 	attempts.Prediction // the prediction just before the answer
+	circumstances
 	// opening stands in for the missing Prediction of an answer in a student's first submission. It is the P(correct)
 	// of a student without answers. It is 0 for all other entries.
 	opening float32
@@ -81,13 +82,7 @@ func (s *Service) predictAttempts(
 		if err != nil {
 			return err
 		}
-		if err := s.predictGroup(ctx, stored, history, entries); err != nil {
-			return err
-		}
-		if items == nil {
-			return nil
-		}
-		return s.rateAnswers(ctx, stored, items, history, entries)
+		return s.predictGroup(ctx, stored, items, history, entries)
 	})
 	return groups, err
 }
@@ -213,8 +208,8 @@ func forEachGroup(ctx context.Context, groups map[group][]entry, do func(context
 	return workers.Wait() //nolint:wrapcheck // the errors already have their context
 }
 
-// predictGroup sets the predictions of the entries of a group.
-func (s *Service) predictGroup(ctx context.Context, stored *wire.QuestionSums, history *attempts.Recorded, entries []entry) error {
+// predictGroup sets the predictions of the entries of a group, and describes them. items may be nil.
+func (s *Service) predictGroup(ctx context.Context, stored *wire.QuestionSums, items *itemreport.Counts, history *attempts.Recorded, entries []entry) error {
 	seqs := make([]uint64, len(entries))
 	for k, e := range entries {
 		seqs[k] = e.first
@@ -225,6 +220,13 @@ func (s *Service) predictGroup(ctx context.Context, stored *wire.QuestionSums, h
 	}
 	for k := range entries {
 		entries[k].Prediction = p[k]
+	}
+	timeline, err := s.TimelineOf(ctx, stored.Model, stored.Version, history, seqs)
+	if err != nil {
+		return err
+	}
+	if err := s.describeEntries(stored.Version, items, timeline, entries); err != nil {
+		return err
 	}
 
 	// Below featurelevel.JoinedAnswers, first submissions were not added to the sums. An erasure must recompute the same
@@ -245,7 +247,7 @@ func (s *Service) predictOpening(ctx context.Context, stored *wire.QuestionSums,
 	var questions []wire.Question
 	for k := range entries {
 		e := &entries[k]
-		if e.IsOpening && e.P < 0 && e.item != "" {
+		if e.isOpening && e.P < 0 && e.item != "" {
 			opening = append(opening, e)
 			questions = append(questions, wire.Question{Skill: e.skill, Item: e.item})
 		}

@@ -3,7 +3,10 @@
 // findings. See DESIGN.md.
 package itemreport
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // The prior variances of the Rasch model, in squared logits.
 const (
@@ -23,10 +26,27 @@ type Response struct {
 
 // skillFit holds the estimate for the responses on one skill.
 type skillFit struct {
-	responses []Response
-	offset    float64 // ability on the skill minus the general ability
-	weight    float64 // sum of p(1-p)
-	gradient  float64 // derivative of the log posterior with respect to offset
+	odds     []float64 // for each response, the odds of an error at an ability of 0
+	correct  float64   // number of correct responses
+	offset   float64   // ability on the skill minus the general ability
+	weight   float64   // sum of p(1-p)
+	gradient float64   // derivative of the log posterior with respect to offset
+}
+
+func (s *skillFit) add(easiness float32, correct bool) {
+	s.odds = append(s.odds, math.Exp(-float64(easiness)))
+	s.correct += indicatorOf(correct)
+}
+
+// expectAt returns the expected number of correct responses at an ability, and its variance.
+func (s *skillFit) expectAt(ability float64) (expected, variance float64) {
+	oddsRatio := math.Exp(-ability)
+	for _, odds := range s.odds {
+		p := 1 / (1 + odds*oddsRatio)
+		expected += p
+		variance += p * (1 - p)
+	}
+	return expected, variance
 }
 
 // shrinkage returns the fraction of a change in general ability that carries over to this skill. The offset absorbs the
@@ -37,50 +57,61 @@ func sigmoid(z float64) float64 { return 1 / (1 + math.Exp(-z)) }
 
 // EstimateAbilities sets the Ability of one student's responses. It fits a general ability and an offset for each skill
 // with Newton's method, and then removes each response's own influence from its Ability.
-func EstimateAbilities(responses []Response) { fitSkills(appendSkills(nil, responses)) }
+func EstimateAbilities(responses []Response) { new(abilityEstimator).estimate(responses) }
 
-// fitSkills implements EstimateAbilities for the result of appendSkills.
-func fitSkills(skills []skillFit) {
+// abilityEstimator implements EstimateAbilities, and reuses its memory for the next student.
+type abilityEstimator struct {
+	skills []skillFit
+	odds   []float64 // backs skillFit.odds
+}
+
+func (e *abilityEstimator) estimate(responses []Response) {
+	e.skills = e.skills[:0]
+	e.odds = slices.Grow(e.odds[:0], len(responses))
+	for k, r := range responses {
+		if k == 0 || r.Skill != responses[k-1].Skill {
+			e.skills = append(e.skills, skillFit{odds: e.odds[k:k]})
+		}
+		e.skills[len(e.skills)-1].add(r.Easiness, r.Correct)
+	}
+
+	general := fitSkills(e.skills)
+	for _, skill := range e.skills {
+		for k := range skill.odds {
+			r := &responses[k]
+			r.Ability = skill.abilityWithout(general, r.Easiness, r.Correct)
+		}
+		responses = responses[len(skill.odds):]
+	}
+}
+
+// generalAbility is the estimate of a student's general ability, with its posterior variance.
+type generalAbility struct{ value, variance float64 }
+
+// fitSkills fits the offsets of a student's skills from scratch, and returns the general ability.
+func fitSkills(skills []skillFit) (general generalAbility) {
 	const maxSteps, tolerance = 20, 0.02
-	var general, variance float64
+	for k := range skills {
+		skills[k].offset = 0
+	}
 	largestChange := math.Inf(1)
 	for step := 0; step < maxSteps && largestChange > tolerance; step++ {
-		general, variance, largestChange = newtonStep(general, skills)
+		general.value, general.variance, largestChange = newtonStep(general.value, skills)
 	}
-
-	for _, s := range skills {
-		s.setAbilities(general, variance)
-	}
+	return general
 }
 
-// appendSkills appends one skillFit for each run of responses on the same skill.
-func appendSkills(skills []skillFit, responses []Response) []skillFit {
-	from := 0
-	for from < len(responses) {
-		to := from + 1
-		for to < len(responses) && responses[to].Skill == responses[from].Skill {
-			to++
-		}
-		skills = append(skills, skillFit{responses: responses[from:to]})
-		from = to
-	}
-	return skills
-}
-
-// setAbilities sets the Ability of the skill's responses, given the general ability and its posterior variance. Each
-// Ability is a leave-one-out estimate: one Newton step removes the response's own influence.
-func (s *skillFit) setAbilities(general, generalVariance float64) {
+// abilityWithout returns a leave-one-out estimate of the ability on a fitted skill: one Newton step removes the influence of
+// the given response.
+func (s *skillFit) abilityWithout(general generalAbility, easiness float32, correct bool) float32 {
 	const minDivisor = 0.5 // limits the step for a response with high leverage
 	shrinkage := s.shrinkage()
-	ability := general + s.offset
-	variance := shrinkage*skillVariance + shrinkage*shrinkage*generalVariance // posterior variance of ability
-	for k := range s.responses {
-		r := &s.responses[k]
-		p := sigmoid(ability + float64(r.Easiness))
-		residual := indicatorOf(r.Correct) - p
-		leverage := p * (1 - p) * variance
-		r.Ability = float32(ability - residual*variance/max(1-leverage, minDivisor))
-	}
+	ability := general.value + s.offset
+	variance := shrinkage*skillVariance + shrinkage*shrinkage*general.variance // posterior variance of ability
+	p := sigmoid(ability + float64(easiness))
+	residual := indicatorOf(correct) - p
+	leverage := p * (1 - p) * variance
+	return float32(ability - residual*variance/max(1-leverage, minDivisor))
 }
 
 // newtonStep takes one step of Newton's method on the log posterior of a student's abilities. It updates the skills in
@@ -91,13 +122,9 @@ func newtonStep(general float64, skills []skillFit) (newGeneral, variance, large
 	precision := 1 / studentVariance
 	for k := range skills {
 		s := &skills[k]
-		residual := 0.0
-		s.weight = 0
-		for _, r := range s.responses {
-			p := sigmoid(general + s.offset + float64(r.Easiness))
-			residual += indicatorOf(r.Correct) - p
-			s.weight += p * (1 - p)
-		}
+		expected, weight := s.expectAt(general + s.offset)
+		residual := s.correct - expected
+		s.weight = weight
 		s.gradient = residual - s.offset/skillVariance
 		gradient += residual - (1-s.shrinkage())*s.gradient
 		precision += s.weight * s.shrinkage()

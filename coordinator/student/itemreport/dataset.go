@@ -184,7 +184,7 @@ func (f *firstAnswers) estimateAbilities(items []Item) {
 // estimateStudents implements estimateAbilities for the students [first, last).
 func (f *firstAnswers) estimateStudents(items []Item, first, last int) {
 	var responses []Response
-	var skills []skillFit
+	var estimator abilityEstimator
 	from := 0
 	if first > 0 {
 		from = f.ends[first-1]
@@ -198,8 +198,7 @@ func (f *firstAnswers) estimateStudents(items []Item, first, last int) {
 			}
 			responses = append(responses, Response{Skill: skill, Easiness: items[a.item()].Easiness, Correct: a.isCorrect()})
 		}
-		skills = appendSkills(skills[:0], responses)
-		fitSkills(skills)
+		estimator.estimate(responses)
 		for k := range responses {
 			f.abilities[from+k] = responses[k].Ability
 		}

@@ -77,7 +77,11 @@ func (c *catalogue) live(trained, live *Counts, students, day int, change func(c
 		items := slices.DeleteFunc(c.random.Perm(simulatedItems)[:30], func(k int) bool { return k == 0 })
 		history := c.student(append([]int{0}, items...))
 		history[0].Correct = change(history[0].Correct)
-		live.AddLive(trained, history[0], int64(firstDay+day*24*3600e3), true, trained.Abilities(history)[0])
+		var student Student
+		for _, a := range history {
+			student.Add(trained, a)
+		}
+		live.AddLive(trained, history[0], int64(firstDay+day*24*3600e3), true, student.Abilities(trained, history[:1])[0])
 	}
 }
 

@@ -35,11 +35,37 @@ func (c *Cache[K, V]) Get(key K) V {
 	return v
 }
 
+// Take is like Get, but also removes the entry. The caller may then change the value.
+func (c *Cache[K, V]) Take(key K) V {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	v, _ := c.cache.Peek(key)
+	c.cache.Remove(key)
+	return v
+}
+
 // Put stores a value, and evicts the least recently used entries if necessary. The new value is kept even if it exceeds
 // the capacity.
 func (c *Cache[K, V]) Put(key K, v V) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.put(key, v)
+}
+
+// GetOrPut returns the value for a key. If there is none, it stores and returns the result of create, so concurrent callers
+// get the same value. create must not use the cache.
+func (c *Cache[K, V]) GetOrPut(key K, create func() V) V {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	v, ok := c.cache.Get(key)
+	if !ok {
+		v = create()
+		c.put(key, v)
+	}
+	return v
+}
+
+func (c *Cache[K, V]) put(key K, v V) {
 	c.cache.Remove(key)
 	c.cache.Add(key, v)
 	c.bytes += c.size(key, v)
