@@ -83,6 +83,8 @@ func (p *program) coordinator(c *cli.Context) error {
 	config.JoinToken = func() (string, error) { return p.nodeSecret(c.String("config"), "join_token", f.JoinToken) }
 	bootstraps := len(f.Join) == 0 && !pki.Exists(f.DataDir) && f.StaticTokens.Admin == ""
 	node.RelaxCollector(c.Context)
+	restoreCollector := node.LimitCollector(f.MemoryMB)
+	defer restoreCollector()
 	n, err := node.StartCoordinator(c.Context, config)
 	if err != nil {
 		return err

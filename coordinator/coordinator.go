@@ -54,6 +54,9 @@ type Config struct {
 	Keys    *atrest.Keyring // encrypts the files in DataDir; nil disables encryption
 	Version string          // the binary's version, for display
 
+	// MemoryBytes is the memory that this coordinator may use, from which it sizes its caches. 0 means unknown.
+	MemoryBytes int64
+
 	HTTP     net.Listener // the API's listener
 	HTTPAddr string       // advertised HOST:PORT of the API; defaults to the listener's address
 

@@ -56,6 +56,10 @@ type CoordinatorFile struct {
 	// RaftMultiplier scales the Raft heartbeat and election timeouts by a factor from 1 to 10. With a factor of 2, a leader
 	// that is silent for half a second is replaced. Raise the factor on overloaded machines. Default: `2`.
 	RaftMultiplier int `yaml:"raft_multiplier"`
+	// MemoryMB is the memory that the coordinator may use, in MiB. By default, the coordinator may use all of the machine's
+	// memory, up to any limit set by its cgroup or by `ulimit -d`. The garbage collector treats this value as the limit of
+	// the coordinator's process, and the caches are sized from it.
+	MemoryMB int64 `yaml:"memory_mb"`
 
 	// Log is the log level: `debug`, `info`, `warn` or `error`. Default: `info`.
 	Log string `yaml:"log"`
@@ -88,6 +92,9 @@ func (f *CoordinatorFile) check(note jobfile.Noter) {
 	if f.RaftMultiplier < 0 || f.RaftMultiplier > consensus.MaxMultiplier {
 		note("raft_multiplier", "is %d; want 1 to %d", f.RaftMultiplier, consensus.MaxMultiplier)
 	}
+	if f.MemoryMB < 0 {
+		note("memory_mb", "is %d; want a size in MiB, or 0 for all of the machine's memory", f.MemoryMB)
+	}
 	for k, entry := range f.TrustedProxies {
 		if _, err := access.ParseProxy(entry); err != nil {
 			note(fmt.Sprintf("trusted_proxies[%d]", k), "%v", err)
@@ -109,7 +116,7 @@ func (f *CoordinatorFile) Coordinator() Coordinator {
 		ID: f.ID, DataDir: f.DataDir,
 		HTTP: f.HTTP, Raft: f.Raft, Gossip: f.Gossip, Stream: f.Stream, Routes: f.Routes,
 		Join: f.Join, Advertise: f.Advertise, Insecure: f.Insecure, TLS: f.TLS.settings(), TrustedProxies: f.TrustedProxies,
-		RaftMultiplier: f.RaftMultiplier, Login: f.Login, Origins: f.CORS.Origins, Alerts: f.Alerts,
+		RaftMultiplier: f.RaftMultiplier, MemoryMB: f.MemoryMB, Login: f.Login, Origins: f.CORS.Origins, Alerts: f.Alerts,
 		Backups: f.Backup.schedule(), AtRest: f.AtRest, Retention: f.Retention.rules(), Audit: f.Audit.rules(),
 	}
 }

@@ -55,6 +55,7 @@ type Coordinator struct {
 	StaticTokens               access.StaticTokens
 	MaskKey                    []byte             // key that masks student IDs; see coordinator.Config
 	RaftMultiplier             int                // scales the Raft timeouts; 0 selects the default
+	MemoryMB                   int64              // 0: all of the process's memory
 	Alerts                     jobfile.AlertsSpec // already validated
 	Backups                    backup.Schedule
 	AtRest                     atrest.Setting // encryption of DataDir
@@ -196,8 +197,9 @@ func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error
 	config.PublicSettings = map[string]any{
 		"http": w.HTTP, "raft": w.Raft, "gossip": w.Gossip, "stream": w.Stream, "routes": w.Routes, "join": w.Join,
 		"advertise": w.Advertise, "insecure": w.Insecure, "tls.mode": w.TLS.Mode, "tls.names": w.TLS.Names,
-		"trusted_proxies": w.TrustedProxies,
+		"trusted_proxies": w.TrustedProxies, "memory_mb": w.MemoryMB,
 	}
+	config.MemoryBytes = usableMemory(w.MemoryMB)
 	config.StaticTokens = w.StaticTokens
 	config.PlainAPI = w.TLS.PlainAPI && w.TLS.Mode != TLSBoth
 	if config.TrustedProxies, err = access.ParseProxies(w.TrustedProxies); err != nil {

@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"context"
+	"math"
 	"os"
 	"runtime"
 	"runtime/debug"
@@ -50,11 +51,11 @@ func gcPercent(live, scanned uint64) int {
 	return int(min(max(100*max(heapHeadroom, scanned)/max(live, 1), minGCPercent), maxGCPercent))
 }
 
-// collectorLimitPercent is the part of a worker's memory that the Go runtime may fill. The rest is for memory that the runtime
+// collectorLimitPercent is the part of a node's memory that the Go runtime may fill. The rest is for memory that the runtime
 // does not count, and for allocations during a collection.
 const collectorLimitPercent = 90
 
-// LimitCollector gives a worker's memory limit to the garbage collector, so that garbage does not crash a task that fits.
+// LimitCollector gives a node's memory limit to the garbage collector, so that garbage does not crash a node whose data fits.
 // configuredMB is 0 if only the operating system limits the memory. LimitCollector affects the whole process until restore is
 // called, and does nothing if the environment sets GOMEMLIMIT.
 func LimitCollector(configuredMB int64) (restore func()) {
@@ -68,6 +69,19 @@ func LimitCollector(configuredMB int64) (restore func()) {
 
 // collectorLimit returns the collector's limit in bytes. In the arguments and the result, 0 means no limit.
 func collectorLimit(configuredMB, detectedMB int64) int64 {
-	smallestMB := min(cmp.Or(configuredMB, detectedMB), cmp.Or(detectedMB, configuredMB))
-	return (smallestMB << 20) * collectorLimitPercent / 100
+	return (smallerLimit(configuredMB, detectedMB) << 20) * collectorLimitPercent / 100
 }
+
+// usableMemory returns the bytes from which a node sizes its caches: the smallest of the configured limit, the operating
+// system's limits and GOMEMLIMIT. In the argument and the result, 0 means no limit.
+func usableMemory(configuredMB int64) int64 {
+	bytes := smallerLimit(configuredMB, device.Inventory().MemoryMB) << 20
+	runtimeLimit := debug.SetMemoryLimit(-1) // a negative value only reads the limit
+	if os.Getenv("GOMEMLIMIT") == "" || runtimeLimit == math.MaxInt64 {
+		return bytes
+	}
+	return smallerLimit(bytes, runtimeLimit)
+}
+
+// smallerLimit returns the smaller of two limits, where 0 means no limit.
+func smallerLimit(a, b int64) int64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }

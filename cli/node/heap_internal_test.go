@@ -43,3 +43,14 @@ func TestLimitCollector_RespectsGOMEMLIMIT(t *testing.T) {
 		}
 	}
 }
+
+func TestUsableMemory_IncludesGOMEMLIMITButNotTheNodesOwnCollectorLimit(t *testing.T) {
+	previous := debug.SetMemoryLimit(450 << 20)
+	defer debug.SetMemoryLimit(previous)
+	for variable, want := range map[string]int64{"": 500 << 20, "450MiB": 450 << 20} {
+		t.Setenv("GOMEMLIMIT", variable)
+		if got := usableMemory(500); got != want {
+			t.Errorf("GOMEMLIMIT=%q: got %d bytes, want %d", variable, got, want)
+		}
+	}
+}

@@ -31,6 +31,10 @@ import (
 // closeWait is the maximum time that Cluster.Close waits.
 const closeWait = 1500 * time.Millisecond
 
+// coordinatorMemoryPercent is the part of the process's memory from which the coordinator of a Cluster sizes its caches. It is
+// small, because the workers offer the same memory to their tasks.
+const coordinatorMemoryPercent = 25
+
 // Config describes a cluster in one process.
 type Config struct {
 	Workers  int
@@ -114,6 +118,7 @@ func (c *Cluster) start(ctx context.Context, conf Config) error {
 	c.coordinator, err = StartCoordinator(ctx, Coordinator{
 		ID: "c1", DataDir: filepath.Join(conf.DataDir, "c1"), HTTP: conf.HTTP,
 		Raft:     "127.0.0.1:0", // the port may change on restart, because a cluster with one voter never dials its Raft address
+		MemoryMB: (usableMemory(0) >> 20) * coordinatorMemoryPercent / 100,
 		Insecure: conf.Insecure, TLS: protected, Version: conf.Version, Logger: conf.Logger, AdminToken: token, MaskKey: conf.MaskKey, Alerts: conf.Alerts, AtRest: conf.AtRest, Retention: conf.Retention,
 	})
 	if err != nil {

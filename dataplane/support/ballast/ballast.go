@@ -2,6 +2,7 @@
 package ballast
 
 import (
+	"runtime/debug"
 	"sync"
 	"weak"
 )
@@ -24,7 +25,11 @@ var shared = struct { //nolint:gochecknoglobals // a process has one heap
 
 // Get returns a Ballast of size bytes. Callers that ask for the same size share it, so the garbage of a process does not
 // grow with its number of nodes. The Ballast is freed when no caller refers to it any more.
+//
+// A Ballast counts against the garbage collector's memory limit, so it takes at most 1/32 of that limit.
 func Get(size int64) *Ballast {
+	memoryLimit := debug.SetMemoryLimit(-1) // a negative value only reads the limit
+	size = min(size, memoryLimit/32)
 	shared.Lock()
 	defer shared.Unlock()
 	if b := shared.bySize[size].Value(); b != nil {
