@@ -2,6 +2,7 @@ package coordinator
 
 import (
 	"cohort/coordinator/serving/attempts"
+	"cohort/coordinator/serving/cachesize"
 	"cohort/coordinator/serving/gateway"
 	"cohort/coordinator/serving/history"
 	"cohort/coordinator/wire"
@@ -10,16 +11,17 @@ import (
 
 // openGateway opens the attempt log and the gateway, which read this node's replica of the state.
 func (n *Node) openGateway() error {
+	memory := cachesize.Memory(n.cfg.MemoryBytes)
 	log, err := attempts.Open(attempts.Config{
 		Dir: n.subdir("gateway"), Keys: n.cfg.Keys, State: n.core.State, Blobs: n.core.Blobs, Propose: n.consensus.Propose, Serving: n.leader.Serving,
-		CaughtUp: n.consensus.CaughtUp, IsIndexClean: n.isDiskClean, MaxIndexLag: n.cfg.MaxIndexLag, Now: n.cfg.Now, Logger: n.core.Log,
+		CaughtUp: n.consensus.CaughtUp, IsIndexClean: n.isDiskClean, MaxIndexLag: n.cfg.MaxIndexLag, Now: n.cfg.Now, Memory: memory, Logger: n.core.Log,
 	})
 	if err != nil {
 		return err
 	}
 	config := gateway.Config{
 		ID: n.cfg.ID, State: n.core.State, Deployments: n.deployments, Attempts: log,
-		Serving: n.leader.Serving, LeaderURL: n.members.LeaderURL, Dial: n.cfg.Dial, Logger: n.core.Log,
+		Serving: n.leader.Serving, LeaderURL: n.members.LeaderURL, Dial: n.cfg.Dial, Memory: memory, Logger: n.core.Log,
 		Contact: func() bool {
 			id, _ := n.consensus.Leader()
 			return id != ""
@@ -28,7 +30,7 @@ func (n *Node) openGateway() error {
 	}
 	if len(n.cfg.MaskKey) > 0 {
 		config.TrainingData = history.New(history.Config{
-			MaskKey: n.cfg.MaskKey, Blobs: n.core.Blobs, Logger: n.core.Log,
+			MaskKey: n.cfg.MaskKey, Blobs: n.core.Blobs, Memory: memory, Logger: n.core.Log,
 			Version: func(model string, version int) (*wire.ModelVersion, bool) {
 				return n.core.State.Read().Version(nil, model, version)
 			},

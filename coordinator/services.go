@@ -19,6 +19,7 @@ import (
 	"cohort/coordinator/scheduler/leader"
 	"cohort/coordinator/service"
 	"cohort/coordinator/service/route"
+	"cohort/coordinator/serving/cachesize"
 	"cohort/coordinator/serving/monitor"
 	"cohort/coordinator/wire"
 )
@@ -36,7 +37,7 @@ func (n *Node) openServices() {
 	})
 	tracked := mlflow.New(mlflow.Config{Core: core, VerifyLeader: n.consensus.VerifyLeader, Score: n.gateway.Score()})
 	questions := monitor.New(monitor.Config{
-		Core: core, MaskKey: n.cfg.MaskKey, HistoryMisses: n.gateway.TrainingData.Misses,
+		Core: core, MaskKey: n.cfg.MaskKey, HistoryMisses: n.gateway.TrainingData.Misses, Memory: cachesize.Memory(n.cfg.MemoryBytes),
 		ScopeOf: n.gateway.Attempts.ScopeOf, HistoryThrough: n.gateway.Attempts.HistoryThrough, PredictedBefore: n.gateway.PredictedBefore,
 		TimelineOf: n.gateway.TimelineOf, Seal: n.gateway.Attempts.Seal, PredictedForNewcomer: n.gateway.PredictedForNewcomer,
 	})

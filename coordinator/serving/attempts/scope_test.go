@@ -136,10 +136,10 @@ func TestLog_FindsAttemptRecordedBeforeCourseWasAssigned(t *testing.T) {
 	}
 }
 
-// countingIndex counts the entries that index.window reads.
+// countingIndex counts the entries that index.window reads, and the calls of index.seqOf.
 type countingIndex struct {
 	index
-	read uint64
+	read, searches uint64
 }
 
 func (x *countingIndex) window(student string, from, to uint64, visit func(*entry)) error {

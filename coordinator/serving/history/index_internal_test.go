@@ -19,6 +19,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
@@ -98,10 +99,10 @@ func (f *fixture) partOf(data *lake.Manifest, student string) string {
 
 func (f *fixture) wantAnswers(student string, want int) {
 	f.tb.Helper()
-	p, err := f.Find(f.tb.Context(), "m", 1, student)
+	p, err := f.Join(f.tb.Context(), "m", 1, attempts.NoAnswers(student))
 	check(f.tb, err)
-	if len(p.answers) != want {
-		f.tb.Errorf("student %s has %d answers, want %d", student, len(p.answers), want)
+	if len(p.head) != want {
+		f.tb.Errorf("student %s has %d answers, want %d", student, len(p.head), want)
 	}
 }
 
@@ -132,7 +133,7 @@ func TestIndex_ReturnsSameAnswersAsScan(t *testing.T) {
 	}
 }
 
-func TestFind_DoesNotScanIndexedDataset(t *testing.T) {
+func TestJoin_DoesNotScanIndexedDataset(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t)
@@ -190,7 +191,7 @@ func TestDropUnusedIndexes_DropsOnlyErasedAndWrittenOffParts(t *testing.T) {
 	}
 }
 
-func TestFind_ScansIfIndexIsCorrupt(t *testing.T) {
+func TestJoin_ScansIfIndexIsCorrupt(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	part := f.partOf(f.deploy(50), "7")
@@ -203,7 +204,7 @@ func TestFind_ScansIfIndexIsCorrupt(t *testing.T) {
 	}
 }
 
-func TestFind_ScansIfIndexCannotBeWritten(t *testing.T) {
+func TestJoin_ScansIfIndexCannotBeWritten(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.deploy(50)
@@ -223,6 +224,7 @@ func BenchmarkColdRead(b *testing.B) {
 			f.deploy(students)
 			read := func(b *testing.B) {
 				f.students = lru.New(0, func(studentKey, *Past) int64 { return 1 })
+				f.joins = lru.New(0, func(joinKey, cachedJoin) int64 { return 1 })
 				runtime.GC()
 				began, n := host.CPUTime(), 0
 				for ; b.Loop(); n++ {

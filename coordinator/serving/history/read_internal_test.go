@@ -33,7 +33,7 @@ func (c *counted) Get(ctx context.Context, hash string) (io.ReadCloser, error) {
 }
 
 // Concurrent lookups in one part share a single scan, and each lookup returns the answers of its own student.
-func TestFind_SharesOneScanAmongConcurrentLookups(t *testing.T) {
+func TestJoin_SharesOneScanAmongConcurrentLookups(t *testing.T) {
 	t.Parallel()
 	const key, part, students = "key", 3, 40
 	blobs, m, events := &counted{Blobs: lake.NewMemory()}, mask.New([]byte(key)), lake.NewEvents()

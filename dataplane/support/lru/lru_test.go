@@ -25,3 +25,17 @@ func TestCache_StaysWithinByteLimit(t *testing.T) {
 		t.Errorf("%d values, %d bytes: the last one always stays", n, bytes)
 	}
 }
+
+func TestCache_TakeRemovesWhatGetOrPutHasStored(t *testing.T) {
+	t.Parallel()
+	c := lru.New(10, func(_, value string) int64 { return int64(len(value)) })
+	for _, value := range []string{"first", "second"} {
+		if got := c.GetOrPut("key", func() string { return value }); got != "first" {
+			t.Errorf("offering %q: got %q, want the first value", value, got)
+		}
+	}
+	got := c.Take("key")
+	if values, bytes := c.Size(); got != "first" || values != 0 || bytes != 0 {
+		t.Errorf("took %q and left %d values with %d bytes, want the first value and an empty cache", got, values, bytes)
+	}
+}
