@@ -1,6 +1,7 @@
 package rekt
 
 import (
+	"math/bits"
 	"slices"
 
 	"cohort/kernels"
@@ -30,17 +31,26 @@ var pauses = [...]int64{ //nolint:gochecknoglobals // a constant table
 	1e3, 3e3, 10e3, 30e3, 120e3, 600e3, 3600e3, 6 * 3600e3, 36 * 3600e3, 4 * 86400e3, 10 * 86400e3, 25 * 86400e3, 60 * 86400e3,
 }
 
+// boundsBelow[n] is the number of bounds in pauses that have fewer than n bits, not counting the last bound. Each bound is over twice
+// the previous bound, so a pause of n bits needs only one more comparison.
+var boundsBelow = func() (counts [65]uint8) { //nolint:gochecknoglobals // a constant table
+	for _, bound := range pauses[:len(pauses)-1] {
+		for n := bits.Len64(uint64(bound)) + 1; n < len(counts); n++ {
+			counts[n]++
+		}
+	}
+	return counts
+}()
+
 // pauseLength returns the length (bucket) of the pause between an answer and a later question. The times are in
 // milliseconds since any epoch, with 0 for unknown.
 func pauseLength(clocks int, answered, asked int64) int {
 	if answered == 0 || asked == 0 {
 		return unknownPause
 	}
-	length := 0
-	end := max(asked-answered+1, 0)
-	for _, pause := range &pauses { // a binary search would mispredict most of its branches
-		length -= int((pause - end) >> 63) // adds 1 if asked−answered reaches this bound
-	}
+	pause := max(asked-answered, 0)
+	length := int(boundsBelow[bits.Len64(uint64(pause))])
+	length -= int((pauses[length] - 1 - pause) >> 63) // adds 1 if the pause reaches this bound; a branch would be mispredicted
 	if clocks == OneClock && length+shortPause < longPause {
 		return shortPause
 	}
@@ -64,19 +74,17 @@ func PauseBounds(clocks int) []int64 {
 type pauseBuckets [streams]int
 
 // rhythm returns the index of the row of weights.rhythm for this combination of pauses.
-func (w pauseBuckets) rhythm() (row int) {
-	for _, length := range w {
-		row = row*pauseRows + min(length, longPause)
-	}
-	return row
+func (w *pauseBuckets) rhythm() int {
+	row := min(w[student], longPause)
+	row = row*pauseRows + min(w[skill], longPause)
+	return row*pauseRows + min(w[item], longPause)
 }
 
 // forgotten returns the index of the row of weights.ends for this combination of pauses.
-func (w pauseBuckets) forgotten() (row int) {
-	for _, length := range w {
-		row = row*(forgetRows+1) + max(0, length-longPause)
-	}
-	return row
+func (w *pauseBuckets) forgotten() int {
+	row := max(0, w[student]-longPause)
+	row = row*(forgetRows+1) + max(0, w[skill]-longPause)
+	return row*(forgetRows+1) + max(0, w[item]-longPause)
 }
 
 // packClocks computes the lookup tables w.ends and w.rhythm from the parameters.

@@ -26,8 +26,8 @@ type Predictor struct {
 	e         *Engine
 	join      [streams + 1]matrix // Wo, split into the blocks that multiply each stream's h and the question embedding
 	questions rows                // per skill, Es + Ei[0]: the embedding of a question without an item
-	unknown   []float32           // the mean row of Es, for skills that the model does not know
-	floors    []float32           // only with Shape.Floor: per skill, a new student's logit for a question without an item
+	skills    rows                // Es, followed by its mean row, which is for skills that the model does not know
+	floors    []float32           // only with Shape.Floor: per row of skills, a new student's logit for a question without an item
 }
 
 // NewPredictor returns a predictor for the weights p, which the caller must not modify afterwards. An empty path means
@@ -42,7 +42,9 @@ func NewPredictor(p *kernels.Params, path vector.Path) (*Predictor, error) {
 		return nil, err
 	}
 	h := p.Shape.Hidden
-	r := &Predictor{e: e, questions: rows{width: h}, unknown: make([]float32, h)}
+	r := &Predictor{e: e, questions: rows{width: h}, skills: rows{width: h}}
+	r.skills.grow(p.Shape.Skills + 1)
+	copy(r.skills.data, e.w.params.es)
 	for k := range r.join {
 		r.join[k] = e.w.joinOf(e.tiles, k)
 	}
@@ -51,7 +53,7 @@ func NewPredictor(p *kernels.Params, path vector.Path) (*Predictor, error) {
 		for s := range p.Shape.Skills {
 			sum += float64(e.w.params.es[s*h+u])
 		}
-		r.unknown[u] = float32(sum / float64(p.Shape.Skills))
+		r.skills.at(p.Shape.Skills)[u] = float32(sum / float64(p.Shape.Skills))
 	}
 	r.questions.grow(p.Shape.Skills)
 	t := newThread(e)
@@ -60,7 +62,9 @@ func NewPredictor(p *kernels.Params, path vector.Path) (*Predictor, error) {
 	}
 	if p.Shape.Floor {
 		floors := make([]float32, p.Shape.Skills)
-		NewLane(r).AskAll(&Memory{}, floors)
+		l := NewLane(r)
+		l.AskAll(&Memory{}, floors)
+		floors = append(floors, l.Ask(&Memory{}, Answer{Skill: -1}))
 		r.floors = floors
 	}
 	return r, nil
@@ -72,118 +76,35 @@ func (p *Predictor) Skills() int { return p.e.shape.Skills }
 // Path returns the path in use.
 func (p *Predictor) Path() vector.Path { return p.e.path }
 
-// skillRow returns a skill's row of Es.
-func (p *Predictor) skillRow(skill int64) []float32 {
+// skillIndex returns a skill's index in p.skills and p.floors.
+func (p *Predictor) skillIndex(skill int64) int {
 	if skill < 0 {
-		return p.unknown
+		return p.Skills()
 	}
-	return p.e.w.params.es[int(skill)*p.e.shape.Hidden:]
+	return int(skill)
 }
+
+// skillRow returns a skill's embedding.
+func (p *Predictor) skillRow(skill int64) []float32 { return p.skills.at(p.skillIndex(skill)) }
 
 // itemRow returns an item's row of Ei.
 func (p *Predictor) itemRow(item int64) []float32 {
 	return p.e.w.params.ei[int(max(item, 0))*p.e.shape.Hidden:]
 }
 
-// Memory is a student's knowledge state: a history of answers, and the LSTM states computed from them. The zero value
-// has no answers.
-type Memory struct {
-	Answers    []Answer
-	generation int // a clone's generation is one more than its parent's; see cell
-	student    cell
-	skills     []skillMemory        // in order of first answer
-	items      map[int64]itemMemory // see KeepItems
-	errors     studentErrors        // see Observe
-	// carried has the states, as of the last Lane.Trim, of the items that cannot be recomputed from Answers. Clones share
-	// the map, so it is never modified.
-	carried map[int64]itemMemory
-}
-
-// itemMemory is the state of an item's LSTM.
-type itemMemory struct {
-	last int // index of the last answer on the item
-	cell cell
-	// pending is true if cell does not include the last answer yet. Most items are never asked again, so Add leaves that
-	// step to the next question or answer on the item.
-	pending bool
-}
-
-// KeepItems makes m cache the state of each item that is asked, until ForgetItems is called. Otherwise that state is
-// recomputed from the answers each time, which takes quadratic time for many answers on one item.
-func (m *Memory) KeepItems() { m.items = map[int64]itemMemory{} }
-
-// ForgetItems drops the cache that KeepItems enabled.
-func (m *Memory) ForgetItems() { m.items = nil }
-
-// Clear removes all answers, and keeps the allocated memory and the effect of KeepItems. m must have no clone that is still in use.
-func (m *Memory) Clear() {
-	clear(m.items)
-	*m = Memory{Answers: m.Answers[:0], skills: m.skills[:0], items: m.items}
-}
-
-// cell is the state of an LSTM after an answer. Clones of a Memory share their cells, so a Memory may modify a cell in
-// place only if their generations are equal. Otherwise it must make a copy.
-type cell struct {
-	generation int
-	units      []float32 // h, then c; nil before the first answer
-}
-
-func (s cell) h() []float32 { return s.units[:len(s.units)/2] }
-
-func (s cell) c() []float32 { return s.units[len(s.units)/2:] }
-
-// skillMemory is the state of a skill's LSTM.
-type skillMemory struct {
-	skill    int64
-	last     int   // index of the last answer on the skill; negative if Lane.Trim has removed that answer
-	answered int64 // time of that answer
-	cell     cell
-}
-
-// Clone returns a copy of m. Adding answers to the copy does not change m.
-func (m *Memory) Clone() *Memory {
-	n := len(m.Answers)
-	return &Memory{
-		Answers: m.Answers[:n:n], generation: m.generation + 1, student: m.student, errors: m.errors, carried: m.carried,
-		skills: append(make([]skillMemory, 0, len(m.skills)+1), m.skills...),
-	}
-}
-
-// Frozen returns a read-only snapshot of m, which is unaffected by answers added to m later.
-func (m *Memory) Frozen() *Memory {
-	f := m.Clone()
-	m.generation++ // f shares the cells, so m must copy them before writing
-	return f
-}
-
-// Bytes returns the approximate size of m in bytes.
-func (m *Memory) Bytes() int {
-	n := 128 + int(unsafe.Sizeof(Answer{}))*cap(m.Answers)
-	return n + (1+len(m.skills)+len(m.carried))*(4*len(m.student.units)+int(unsafe.Sizeof(skillMemory{})))
-}
-
-// skillState returns the state of a skill, or nil if m has no answer on it.
-func (m *Memory) skillState(skill int64) *skillMemory {
-	for k := range m.skills {
-		if m.skills[k].skill == skill {
-			return &m.skills[k]
-		}
-	}
-	return nil
-}
-
 // Lane computes predictions. It is not safe for concurrent use.
 type Lane struct {
-	p         *Predictor
-	t         *thread
-	x         rows      // [1][H]
-	joined    rows      // [1][4H]: input of the head
-	a         rows      // [1][H]: hidden units of the head
-	gates, tc []float32 // scratch outputs of an LSTM step
-	c         []float32 // copy of the previous c
-	start     []float32 // initial value of the head's hidden units for one question
-	sigmoids  vector.Sigmoids
-	inputs    *inputCache // nil without CacheInputs
+	p          *Predictor
+	t          *thread
+	x          rows      // [1][H]
+	joined     rows      // [1][4H]: input of the head
+	a          rows      // [1][H]: hidden units of the head
+	gates, tc  []float32 // scratch outputs of an LSTM step
+	start      []float32 // initial value of the head's hidden units for one question
+	sigmoids   vector.Sigmoids
+	inputs     *inputCache // nil without CacheInputs
+	repeats    []int       // scratch space of itemState
+	skillHints [1024]int32 // see findSkill
 
 	defaultForgotten [pauseRows + forgetRows]float32 // see SetDefaultForgetting
 
@@ -194,6 +115,8 @@ type Lane struct {
 	none               []float32      // all zeros: the h of a student without answers
 	asked              []pauseBuckets // per skill, the pauses before its question
 	starts             []unsafe.Pointer
+	ends               []int32 // per skill, its row of weights.ends
+	dots               []float32
 	initKeys           []headInitKey // the distinct keys; several skills may share one
 	metBegun           []int         // for each entry of Memory.skills, its index in initKeys
 }
@@ -210,7 +133,7 @@ func NewLane(p *Predictor) *Lane {
 	h := p.e.shape.Hidden
 	l := &Lane{
 		p: p, t: newThread(p.e), x: rows{width: h}, joined: rows{width: 4 * h}, a: rows{width: h},
-		gates: make([]float32, 4*h), tc: make([]float32, h), c: make([]float32, h),
+		gates: make([]float32, 4*h), tc: make([]float32, h),
 		heads: rows{width: h}, met: rows{width: h}, begins: rows{width: h}, none: make([]float32, h),
 		metStates: rows{width: h}, keep: make([]byte, p.Skills()*h/8), start: make([]float32, h),
 	}
@@ -221,94 +144,62 @@ func NewLane(p *Predictor) *Lane {
 	return l
 }
 
-// step advances the LSTM of stream k by answer a, and returns the new state. If m owns the old state (see cell), it is
-// updated in place.
-func (l *Lane) step(m *Memory, k int, a Answer, before cell) cell {
+// step advances the LSTM of stream k by answer a.
+func (l *Lane) step(m *Memory, k int, a Answer, state *cell) {
+	l.activate(m, l.addRecurrentTerm(k, l.inputTerm(k, a), state, l.gates), state)
+}
+
+// addRecurrentTerm returns the pre-activations of a step of stream k, given its input term. It may store them in room.
+func (l *Lane) addRecurrentTerm(k int, input []float32, state *cell, room []float32) []float32 {
+	if state.units == nil {
+		return input
+	}
 	t := l.t
+	t.starts = append(t.starts[:0], unsafe.Pointer(&input[0]))
+	t.multiply(1, rows{0, state.units}, l.p.e.w.lstm[k].h, t.starts, rows{0, room})
+	return room
+}
+
+// activate completes a step with the pre-activations z. It updates the state's units in place if m owns them (see cell).
+func (l *Lane) activate(m *Memory, z []float32, state *cell) {
 	h := l.p.e.shape.Hidden
-	after := before
-	if before.units == nil || before.generation != m.generation {
-		after = cell{m.generation, make([]float32, 2*h)}
+	p := &l.t.forwards
+	*p = vector.ForwardArgs{}
+	if state.units != nil {
+		p.Before = &state.units[h]
 	}
-	input := l.inputTerm(k, a)
-	t.forwards = vector.ForwardArgs{
-		Z: &input[0], Stride: 4 * h, N: h, Gates: &l.gates[0], C: &after.c()[0], Tc: &l.tc[0], H: &after.h()[0],
+	if state.units == nil || state.generation != m.generation {
+		*state = cell{m.generation, make([]float32, 2*h)}
 	}
-	if before.units != nil {
-		t.starts = append(t.starts[:0], unsafe.Pointer(&input[0]))
-		t.multiply(1, rows{h, before.h()}, l.p.e.w.lstm[k].h, t.starts, rows{4 * h, l.gates})
-		t.forwards.Z = &l.gates[0]
-		copy(l.c, before.c()) // before and after may be the same
-		t.forwards.Before = &l.c[0]
-	}
-	l.p.e.tiles.ops.Forward(&t.forwards)
-	return after
+	p.Z = &z[0]
+	p.Stride = 4 * h
+	p.N = h
+	p.Gates = &l.gates[0]
+	p.Tc = &l.tc[0]
+	p.H = &state.units[0]
+	p.C = &state.units[h]
+	l.p.e.tiles.ops.Forward(p)
 }
 
-// Add adds an answer to m and updates its states.
+// Add adds an answer to m and updates its states. Most items are never asked again, so the step of the item's LSTM is left to
+// the next question on the item.
 func (l *Lane) Add(m *Memory, a Answer) {
-	n := len(m.Answers)
-	m.Answers = append(m.Answers, a)
-	m.student = l.step(m, student, a, m.student)
-	if of := m.skillState(a.Skill); of != nil {
-		of.last = n
-		of.answered = a.Answered
-		of.cell = l.step(m, skill, a, of.cell)
-	} else {
-		m.skills = append(m.skills, skillMemory{a.Skill, n, a.Answered, l.step(m, skill, a, cell{})})
-	}
-	if of, kept := m.items[a.Item]; kept {
-		m.items[a.Item] = itemMemory{last: n, cell: l.caughtUp(m, of).cell, pending: true}
-	}
+	ofSkill := m.record(&a, l.findSkill(m, a.Skill))
+	l.step(m, student, a, &m.student)
+	l.step(m, skill, a, ofSkill)
 }
 
-// caughtUp returns an item's state with its pending answer, if it has one. The result must replace the cached state.
-func (l *Lane) caughtUp(m *Memory, of itemMemory) itemMemory {
-	if !of.pending {
-		return of
+// findSkill is like m.findSkill, but first tries the index at which the lane last found the skill, in any memory.
+func (l *Lane) findSkill(m *Memory, id int64) int {
+	hint := &l.skillHints[uint64(id)%uint64(len(l.skillHints))]
+	if uint(*hint) >= uint(len(m.skills)) || m.skills[*hint].skill != id {
+		*hint = int32(m.findSkill(id))
 	}
-	return itemMemory{last: of.last, cell: l.step(m, item, m.Answers[of.last], of.cell)}
-}
-
-// itemCell returns the state of an item's LSTM and the gap since the last answer on the item. It returns zero values if
-// there is no such answer. Unless m caches items, it recomputes the state from the item's answers, which are usually
-// few.
-func (l *Lane) itemCell(m *Memory, id int64) (c cell, ago int) {
-	of, kept := m.items[id]
-	if of.pending {
-		of = l.caughtUp(m, of)
-		m.items[id] = of
-	}
-	if !kept {
-		of = l.recomputeItem(m, id)
-		if m.items != nil {
-			m.items[id] = of
-		}
-	}
-	if of.cell.units == nil {
-		return cell{}, 0
-	}
-	return of.cell, len(m.Answers) - of.last
-}
-
-// recomputeItem computes the state of an item's LSTM from m.carried and m.Answers.
-func (l *Lane) recomputeItem(m *Memory, id int64) itemMemory {
-	from := 0
-	of, isCarried := m.carried[id]
-	if isCarried {
-		from = of.last + 1
-	}
-	answers := m.Answers[from:]
-	for k := range answers {
-		if answers[k].Item == id {
-			of = itemMemory{last: from + k, cell: l.step(m, item, answers[k], of.cell)}
-		}
-	}
-	return of
+	return int(*hint)
 }
 
 // pause returns the bucket of the pause between the time of an answer and the question q.
-func (l *Lane) pause(answered int64, q Answer) int {
+func (l *Lane) pause(answered int64, q *Answer) int {
 	clocks := l.p.e.shape.Clocks
 	if clocks == NoClock {
 		return noPause
@@ -322,7 +213,7 @@ func (l *Lane) pause(answered int64, q Answer) int {
 
 // begin returns the address of the initial value of the head's hidden units. bySkill and byItem are rows of the gap
 // tables, and w holds the pauses. The first argument is scratch space of H entries, which may hold the result.
-func (l *Lane) begin(room []float32, bySkill, byItem int, w pauseBuckets) unsafe.Pointer {
+func (l *Lane) begin(room []float32, bySkill, byItem int, w *pauseBuckets) unsafe.Pointer {
 	start := l.p.e.w.starts.at(bySkill*itemGaps + byItem)
 	if l.p.e.shape.Clocks == NoClock {
 		return unsafe.Pointer(&start[0])
@@ -343,28 +234,14 @@ func (l *Lane) Predict(m *Memory, q Answer) (logit, uncorrected float32) {
 	h := l.p.e.shape.Hidden
 	in := l.joined.at(0)
 	clear(in)
-	copy(in, m.student.h())
-	bySkill := 0
-	byItem := unknownItem
-	w := pauseBuckets{}
-	if n := len(m.Answers); n > 0 {
-		w[student] = l.pause(m.Answers[n-1].Answered, q)
+	var from headInput
+	l.findHeadInput(m, &q, &from)
+	for k, state := range from.states {
+		copy(in[k*h:], state)
 	}
-	if of := m.skillState(q.Skill); of != nil {
-		copy(in[h:], of.cell.h())
-		bySkill = gapRow(len(m.Answers) - of.last)
-		w[skill] = l.pause(of.answered, q)
-	}
-	if q.Item != 0 {
-		c, ago := l.itemCell(m, q.Item)
-		byItem = gapRow(ago)
-		if c.units != nil {
-			copy(in[2*h:], c.h())
-			w[item] = l.pause(m.Answers[len(m.Answers)-ago].Answered, q)
-		}
-	}
+	w := &from.pauses
 	t.sum(in[3*h:], l.p.skillRow(q.Skill), l.p.itemRow(q.Item))
-	t.starts = append(t.starts[:0], l.begin(l.start, bySkill, byItem, w))
+	t.starts = append(t.starts[:0], l.begin(l.start, from.bySkill, from.byItem, w))
 	t.multiply(1, l.joined, l.p.e.w.join, t.starts, l.a)
 	t.relu(l.a.at(0), l.keep)
 	var terms logitTerms
@@ -375,26 +252,60 @@ func (l *Lane) Predict(m *Memory, q Answer) (logit, uncorrected float32) {
 	return terms.corrected(m.errors.correction)
 }
 
+// headInput is the part of a memory that the head reads for a question.
+type headInput struct {
+	states          [streams][]float32 // h of each LSTM; empty if the LSTM has read no answer
+	bySkill, byItem int                // rows of the gap tables
+	pauses          pauseBuckets
+}
+
+// findHeadInput fills in, which must be zero. Its states are valid until m changes.
+func (l *Lane) findHeadInput(m *Memory, q *Answer, in *headInput) {
+	n := len(m.Answers)
+	if n > 0 {
+		in.states[student] = m.student.h()
+		in.pauses[student] = l.pause(m.Answers[n-1].Answered, q)
+	}
+	if k := l.findSkill(m, q.Skill); k >= 0 {
+		of := m.skills[k]
+		in.states[skill] = of.cell.h()
+		in.bySkill = gapRow(m.end() - of.last)
+		in.pauses[skill] = l.pause(of.answered, q)
+	}
+	if q.Item == 0 {
+		in.byItem = unknownItem
+	} else if of := l.itemState(m, q.Item); of != nil {
+		in.states[item] = of.cell.h()
+		in.byItem = gapRow(m.end() - of.last)
+		in.pauses[item] = l.pause(m.Answers[of.last-m.removed].Answered, q)
+	}
+}
+
 // floor returns the logit of a question for a new student.
 func (l *Lane) floor(q Answer) float32 {
-	if q.Item == 0 && q.Skill >= 0 {
-		return l.p.floors[q.Skill]
+	if q.Item == 0 {
+		return l.p.floors[l.p.skillIndex(q.Skill)]
 	}
 	return l.Ask(&Memory{}, q)
 }
 
 // logit returns the logit for the ReLU output r after the pauses w. With Shape.Floor, the logit does not include
 // forgetting yet, and the caller passes both results to fade. Otherwise the second result is 0.
-func (l *Lane) logit(r []float32, w pauseBuckets) (z, forgotten float32) {
+func (l *Lane) logit(r []float32, w *pauseBuckets) (z, forgotten float32) {
 	e := l.p.e
 	row := w.forgotten()
 	if !e.shape.Floor {
 		return e.tiles.ops.Dot(r, e.w.ends.at(row)) + e.w.params.b[0], 0
 	}
 	if row > 0 {
-		forgotten = l.defaultForgotten[w[skill]] - e.tiles.ops.Dot(r, e.w.ends.at(row))
+		forgotten = l.forgotten(r, row, w[skill])
 	}
 	return e.tiles.ops.Dot(r, e.w.params.w) + e.w.params.b[0], forgotten
+}
+
+// forgotten returns the amount forgotten for the ReLU output r, a row of weights.ends, and the bucket of the pause on the skill.
+func (l *Lane) forgotten(r []float32, row, skillPause int) float32 {
+	return l.defaultForgotten[skillPause] - l.p.e.tiles.ops.Dot(r, l.p.e.w.ends.at(row))
 }
 
 // Sigmoids replaces each logit with its sigmoid, bit-identical to kernels.Sigmoid.
@@ -410,18 +321,19 @@ func (l *Lane) AskAllAt(m *Memory, q Answer, logits []float32) {
 	h := l.p.e.shape.Hidden
 	before := pauseBuckets{} // the pauses for any skill that has no answer in m
 	if n := len(m.Answers); n > 0 {
-		before[student] = l.pause(m.Answers[n-1].Answered, q)
+		before[student] = l.pause(m.Answers[n-1].Answered, &q)
 	}
 	l.initKeys = append(l.initKeys[:0], headInitKey{0, before})
 	l.metBegun = slices.Grow(l.metBegun[:0], len(m.skills))[:len(m.skills)]
+	var keyIndex [skillGaps][pauseRows + forgetRows]uint16 // in l.initKeys; 0 if the key is not listed yet
 	for k := range m.skills {
-		of := headInitKey{gapRow(len(m.Answers) - m.skills[k].last), before}
-		of.pauseBuckets[skill] = l.pause(m.skills[k].answered, q)
-		l.metBegun[k] = slices.Index(l.initKeys, of)
-		if l.metBegun[k] < 0 {
-			l.metBegun[k] = len(l.initKeys)
-			l.initKeys = append(l.initKeys, of)
+		gap := gapRow(m.end() - m.skills[k].last)
+		pause := l.pause(m.skills[k].answered, &q)
+		if keyIndex[gap][pause] == 0 {
+			keyIndex[gap][pause] = uint16(len(l.initKeys))
+			l.initKeys = append(l.initKeys, headInitKey{gap, pauseBuckets{student: before[student], skill: pause}})
 		}
+		l.metBegun[k] = int(keyIndex[gap][pause])
 	}
 	own := l.none
 	if m.student.units != nil {
@@ -430,7 +342,7 @@ func (l *Lane) AskAllAt(m *Memory, q Answer, logits []float32) {
 	l.begins.grow(2 * len(l.initKeys)) // the first half receives the product below, and the second half is scratch space for l.begin
 	t.starts = t.starts[:0]
 	for k, of := range l.initKeys {
-		t.starts = append(t.starts, l.begin(l.begins.at(len(l.initKeys)+k), of.gap, unknownItem, of.pauseBuckets))
+		t.starts = append(t.starts, l.begin(l.begins.at(len(l.initKeys)+k), of.gap, unknownItem, &of.pauseBuckets))
 	}
 	t.multiply(len(l.initKeys), rows{0, own}, p.join[student], t.starts, l.begins)
 
@@ -457,14 +369,34 @@ func (l *Lane) AskAllAt(m *Memory, q Answer, logits []float32) {
 	t.multiply(len(t.starts), l.metStates, p.join[skill], t.starts, l.met)
 	t.multiply(p.Skills(), p.questions, p.join[streams], l.starts, l.heads)
 	t.relu(l.heads.data[:p.Skills()*h], l.keep)
+	l.finishSkills(logits, m.errors.correction)
+}
+
+// finishSkills computes the logit of each skill from l.heads and l.asked. It is the batched form of logit and logitTerms.corrected.
+func (l *Lane) finishSkills(logits []float32, correction float32) {
+	t := l.t
+	w := &t.e.w
+	n := l.p.Skills()
+	t.growOrder(n)
+	l.ends = resize(l.ends, n)
+	for s := range l.ends {
+		l.ends[s] = int32(l.asked[s].forgotten())
+	}
+	l.dots = resize(l.dots, 2*n)
+	byPause := l.dots[:n]
+	t.dotRows(n, l.heads.by(t.order), w.ends.by(l.ends), byPause)
+	z := byPause
+	if t.e.shape.Floor {
+		z = l.dots[n:]
+		t.dotRows(n, l.heads.by(t.order), rows{0, w.params.w}.by(t.order), z)
+	}
 	for s := range logits {
-		z, forgotten := l.logit(l.heads.at(s), l.asked[s])
-		if forgotten == 0 {
-			logits[s] = z + m.errors.correction
-			continue
+		terms := logitTerms{z: z[s] + w.params.b[0]}
+		if t.e.shape.Floor && l.ends[s] > 0 {
+			terms.floor = l.p.floors[s]
+			terms.forgotten = l.defaultForgotten[l.asked[s][skill]] - byPause[s]
 		}
-		faded, _, _ := fade(z, p.floors[s], forgotten)
-		logits[s] = correctFaded(faded, z, p.floors[s], m.errors.correction)
+		logits[s], _ = terms.corrected(correction)
 	}
 }
 

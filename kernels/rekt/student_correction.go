@@ -16,6 +16,9 @@ type studentErrors struct {
 // the answer's P(correct) without that correction. A memory that has observed nothing has no correction.
 func (m *Memory) Observe(p float32, right bool) { m.errors.observe(p, right) }
 
+// Correction returns the student's correction, which Lane.Predict adds to a logit.
+func (m *Memory) Correction() float32 { return m.errors.correction }
+
 func (e *studentErrors) observe(p float32, right bool) {
 	outcome := float32(0)
 	if right {

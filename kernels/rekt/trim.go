@@ -22,44 +22,47 @@ func (l *Lane) Trim(m *Memory, capacity int) bool {
 	if len(m.Answers) < 2*removed {
 		return false
 	}
+	if m.items == nil {
+		m.KeepItems()
+		defer m.ForgetItems()
+	}
+	m.carryFrequentItems()
 	m.carried = l.carryItems(m, removed)
-	clear(m.items)
-	// Clones share the answers, so they cannot be moved in place.
-	m.Answers = slices.Clone(m.Answers[removed:])
-	m.trimSkills(removed)
+	m.items.clear()
+	// Clones share the answers, so they cannot be moved in place. The next answer moves them to a new array.
+	m.Answers = slices.Clip(m.Answers[removed:])
+	m.removed += removed
+	m.trimSkills()
 	return true
 }
 
 // carryItems returns the value of m.carried after the removal of the given number of answers.
-func (l *Lane) carryItems(m *Memory, removed int) map[int64]itemMemory {
-	losesAnswers := make(map[int64]bool, removed)
-	for _, a := range m.Answers[:removed] {
-		losesAnswers[a.Item] = true
-	}
-	carried := map[int64]itemMemory{}
-	remaining := m.Answers[removed:]
-	for _, a := range remaining {
-		if a.Item == 0 || !losesAnswers[a.Item] {
-			continue
+func (l *Lane) carryItems(m *Memory, removed int) map[int64]*itemMemory {
+	carried := map[int64]*itemMemory{}
+	for id, of := range m.carried {
+		if of.last >= m.removed+removed {
+			carried[id] = of
 		}
-		delete(losesAnswers, a.Item)
-		state, ago := l.itemCell(m, a.Item)
-		state.generation = noGeneration
-		carried[a.Item] = itemMemory{last: len(remaining) - ago, cell: state}
+	}
+	for k := range removed {
+		id := m.Answers[k].Item
+		if id != 0 && m.lastAnswerOn(id) >= removed && carried[id] == nil {
+			carried[id] = l.itemState(m, id).share()
+		}
 	}
 	return carried
 }
 
-// trimSkills updates the skills' states after the removal of the given number of answers.
-func (m *Memory) trimSkills(removed int) {
+// trimSkills drops the unknown skills without a remaining answer, if there are too many unknown skills.
+func (m *Memory) trimSkills() {
 	unknown := 0
 	for k := range m.skills {
-		m.skills[k].last -= removed
 		if m.skills[k].skill < 0 {
 			unknown++
 		}
 	}
 	if unknown > maxUnknownSkills {
-		m.skills = slices.DeleteFunc(m.skills, func(s skillMemory) bool { return s.skill < 0 && s.last < 0 })
+		m.unshareSkills()
+		m.skills = slices.DeleteFunc(m.skills, func(s skillEntry) bool { return s.skill < 0 && s.last < m.removed })
 	}
 }

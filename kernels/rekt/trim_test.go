@@ -65,7 +65,7 @@ func TestTrim_BoundsAMemoryOfEverNewSkills(t *testing.T) {
 		lane.Trim(m, capacity)
 		lane.Add(m, Answer{Skill: -k})
 	}
-	if len(m.skills) > maxUnknownSkills+capacity || m.skillState(0) == nil {
+	if len(m.skills) > maxUnknownSkills+capacity || m.findSkill(0) < 0 {
 		t.Errorf("got %d skills, want at most %d, including the known skill", len(m.skills), maxUnknownSkills+capacity)
 	}
 }

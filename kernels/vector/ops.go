@@ -71,7 +71,7 @@ type Ops interface {
 
 // ForwardArgs are the arguments of Forward, for N units. Forward reads the pre-activations Z and writes Gates, C, Tc =
 // tanh C and H. The gates i, f, g, o are Stride bytes apart. Before is the previous step's C, or nil at a sequence's
-// first step.
+// first step. C may be Before.
 //
 // More is the number of additional rows. If it is not 0, N must be a multiple of GroupUnits. The row strides in bytes
 // are GateRow for Z and Gates, StateRow for Before, C and Tc, and HRow for H.

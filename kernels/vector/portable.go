@@ -60,10 +60,11 @@ func (portable) forward(p *ForwardArgs) {
 		g[1][u] = kernels.Sigmoid(z[1][u])
 		g[2][u] = kernels.Tanh(z[2][u])
 		g[3][u] = kernels.Sigmoid(z[3][u])
-		c[u] = float32(g[0][u] * g[2][u])
+		cell := float32(g[0][u] * g[2][u])
 		if p.Before != nil {
-			c[u] = kernels.FMA(g[1][u], *OffsetPointer(p.Before, 4*u), c[u])
+			cell = kernels.FMA(g[1][u], *OffsetPointer(p.Before, 4*u), cell)
 		}
+		c[u] = cell
 		tc[u] = kernels.Tanh(c[u])
 		h[u] = g[3][u] * tc[u]
 	}
