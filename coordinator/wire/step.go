@@ -29,6 +29,9 @@ type StepRequest struct {
 	// StepReply.Before and StepReply.After then start with those answers. If they are no longer cached, the replica
 	// responds with status 409.
 	Recall uint64 `json:"recall,omitempty"`
+	// Skip is the number of first Attempts that are sent only to rebuild the state. StepReply.Before, BeforeUncorrected, After and
+	// MasteredBefore omit them. It cannot be combined with Recall.
+	Skip uint64 `json:"skip,omitempty"`
 	// Learned is the hash of the blob with the online updates of item difficulty since the deployment. See
 	// QuestionSums.
 	Learned string `json:"learned,omitempty"`
@@ -105,6 +108,8 @@ type StepReply struct {
 	Timeless bool `json:"timeless,omitempty"`
 	// Recalled echoes StepRequest.Recall. It is absent if the replica's release does not support Recall.
 	Recalled uint64 `json:"recalled,omitempty"`
+	// Skipped echoes StepRequest.Skip. It is absent if the replica's release does not support Skip, and has omitted nothing.
+	Skipped uint64 `json:"skipped,omitempty"`
 	// Unknown counts the attempts whose skill the model does not know. They advance the position, but have no other
 	// effect.
 	Unknown int `json:"unknown,omitempty"`

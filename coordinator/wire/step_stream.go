@@ -1,10 +1,12 @@
 package wire
 
 import (
+	"bufio"
 	"encoding/binary"
 	"errors"
 	"io"
 	"slices"
+	"strings"
 	"unicode/utf8"
 )
 
@@ -16,7 +18,10 @@ import (
 const (
 	HeaderStepStream = "Cohort-Step-Stream"
 	StepProtocol     = "cohort-step/1"
-	MaxStreamedStep  = 1 << 20 // maximum size of a request's payload in bytes; larger steps use POST
+	MaxStreamedStep  = 1 << 20 // size in bytes up to which replicas of every release accept a request's payload
+	// MaxLongStep is the maximum size of a request's payload in bytes; larger steps use POST. A replica that accepts only
+	// MaxStreamedStep closes the stream, and the gateway then uses POST too.
+	MaxLongStep = 8 << 20
 )
 
 // FrameHeaderSize is the size of a frame's header: the length of the payload (4 bytes) and an HTTP status (2 bytes, 0 in
@@ -32,6 +37,15 @@ func WriteFrame(w io.Writer, status int, frame []byte) error {
 	binary.BigEndian.PutUint16(frame[4:], uint16(status))
 	_, err := w.Write(frame)
 	return err
+}
+
+// PeekFrameSize waits for a frame, and returns the size of its payload without consuming the frame.
+func PeekFrameSize(r *bufio.Reader) (int64, error) {
+	header, err := r.Peek(FrameHeaderSize)
+	if err != nil {
+		return 0, err
+	}
+	return int64(binary.BigEndian.Uint32(header)), nil
 }
 
 // ReadFrame reads a frame whose payload has at most limit bytes.
@@ -56,7 +70,7 @@ func ReadFrame(r io.Reader, limit int64) (status int, payload []byte, err error)
 // AppendStep appends the binary form of a request. Numbers are varints, and texts and lists have a length prefix. A new
 // field goes at the end, where older replicas ignore it. ParseStep must accept its absence, for older gateways.
 func AppendStep(b []byte, q *StepRequest) []byte {
-	b = appendFlags(b, q.Planned, q.Brief, q.OmitP, q.OmitNext, q.Uncorrected, q.AlsoUncorrected, q.Masteries != nil, len(q.Unfinished) > 0)
+	b = appendFlags(b, q.Planned, q.Brief, q.OmitP, q.OmitNext, q.Uncorrected, q.AlsoUncorrected, q.Masteries != nil, len(q.Unfinished) > 0, q.Skip > 0)
 	b = appendNumbers(b, q.From, q.Recall, uint64(q.At))
 	b = appendTexts(b, q.Student, q.Overused, q.Seed, q.Learned)
 	b = appendNumbers(b, uint64(len(q.Attempts)))
@@ -70,24 +84,28 @@ func AppendStep(b []byte, q *StepRequest) []byte {
 		b = appendTexts(b, question.Skill, question.Item)
 	}
 	b = appendTexts(appendNumbers(b, uint64(len(q.Masteries))), q.Masteries...)
-	if len(q.Unfinished) == 0 {
-		return b
+	if len(q.Unfinished) > 0 {
+		b = appendTexts(appendNumbers(b, uint64(len(q.Unfinished))), q.Unfinished...)
 	}
-	return appendTexts(appendNumbers(b, uint64(len(q.Unfinished))), q.Unfinished...)
+	if q.Skip > 0 {
+		b = appendNumbers(b, q.Skip)
+	}
+	return b
 }
 
-// ParseStep is the inverse of AppendStep. The result shares no memory with b.
+// ParseStep is the inverse of AppendStep. The result shares no memory with b. The names of skills and items share one copy
+// of b, so a caller should clone the names that it keeps.
 func ParseStep(b []byte) (q StepRequest, err error) {
-	r := stepReader{rest: b}
-	var hasMasteries, hasUnfinished bool
-	r.flags(&q.Planned, &q.Brief, &q.OmitP, &q.OmitNext, &q.Uncorrected, &q.AlsoUncorrected, &hasMasteries, &hasUnfinished)
+	r := stepReader{rest: b, whole: string(b)}
+	var hasMasteries, hasUnfinished, hasSkip bool
+	r.flags(&q.Planned, &q.Brief, &q.OmitP, &q.OmitNext, &q.Uncorrected, &q.AlsoUncorrected, &hasMasteries, &hasUnfinished, &hasSkip)
 	q.From = r.number()
 	q.Recall = r.number()
 	q.At = int64(r.number())
-	q.Student = r.text()
+	q.Student = strings.Clone(r.text())
 	q.Overused = r.text()
 	q.Seed = r.text()
-	q.Learned = r.text()
+	q.Learned = strings.Clone(r.text())
 	q.Attempts = make([]StepAttempt, r.length(5))
 	for k := range q.Attempts {
 		a := &q.Attempts[k]
@@ -111,6 +129,9 @@ func ParseStep(b []byte) (q StepRequest, err error) {
 		for range r.length(1) {
 			q.Unfinished = append(q.Unfinished, r.text())
 		}
+	}
+	if hasSkip {
+		q.Skip = r.number()
 	}
 	return q, r.err
 }
@@ -146,8 +167,9 @@ var errTruncatedStep = errors.New("it is truncated")
 
 // stepReader decodes a binary StepRequest. After an error, it returns zero values.
 type stepReader struct {
-	rest []byte
-	err  error
+	whole string // a copy of the request, which ends with rest
+	rest  []byte
+	err   error
 }
 
 func (r *stepReader) number() uint64 {
@@ -181,7 +203,7 @@ func (r *stepReader) length(minBytes int) int {
 
 func (r *stepReader) text() (text string) {
 	n := r.length(1)
-	text = string(r.rest[:n])
+	text = r.whole[len(r.whole)-len(r.rest):][:n]
 	r.rest = r.rest[n:]
 	return text
 }

@@ -42,13 +42,15 @@ type Questions struct {
 	At      int64    // when they are asked, in Unix milliseconds; 0: right after the last answer
 	Planned bool     // see wire.StepRequest
 	Recall  uint64   // see wire.StepRequest
+	// Skip is the number of first answers that the outcome's lists Before, BeforeUncorrected, After and WasMastered may omit.
+	Skip uint64
 	// AllSkills requests P(correct) of every skill, for the response or to choose the next skill.
 	AllSkills bool
 	// StateOnly skips the prediction before each answer. The resulting state must not be passed to a later Step.
 	StateOnly bool
 	// Masteries filters the student's skills down to those whose mastery is wanted, and keeps their order. If it is nil,
 	// all are wanted.
-	Masteries func([]mastery.Skill) []mastery.Skill
+	Masteries func([]*mastery.Skill) []*mastery.Skill
 
 	Corrections     Corrections // corrections including live updates; nil selects the corrections from training
 	Uncorrected     bool        // see wire.StepRequest
@@ -61,14 +63,14 @@ type Outcome struct {
 	Need uint64 // if From is "need", the position at which the answers must start
 
 	State   State
-	P       []float32       // P(correct) of each skill of the vocabulary
-	More    []OfSkill       // P(correct) of the student's skills that the model does not know
-	Asked   []float32       // P(correct) of each question; -1 if the model cannot predict it
-	Before  []float64       // P(correct) before each recalled answer (see Questions.Recall) and each new answer; -1 if not predicted
-	After   []float32       // mastery of each answer's skill just after it; nil if the model has no mastery
-	Beyond  bool            // see wire.StepReply
-	Unknown int             // number of answers that changed nothing, because the model does not know their skill
-	Mastery []mastery.Skill // mastery of each practised skill that Questions.Masteries selects; nil if the model has no mastery
+	P       []float32        // P(correct) of each skill of the vocabulary
+	More    []OfSkill        // P(correct) of the student's skills that the model does not know
+	Asked   []float32        // P(correct) of each question; -1 if the model cannot predict it
+	Before  []float64        // P(correct) before each recalled answer (see Questions.Recall) and each new answer; -1 if not predicted
+	After   []float32        // mastery of each answer's skill just after it; nil if the model has no mastery
+	Beyond  bool             // see wire.StepReply
+	Unknown int              // number of answers that changed nothing, because the model does not know their skill
+	Mastery []*mastery.Skill // mastery of each practised skill that Questions.Masteries selects; nil if the model has no mastery
 
 	BeyondSkills []*mastery.Skill // see wire.StepReply
 

@@ -110,8 +110,10 @@ func (s *Scorer) predict(ctx context.Context, answers []model.Answer, at int64) 
 	// them.
 	q := model.Questions{At: at, Planned: true, AllSkills: true, StateOnly: true, Corrections: s.corrections}
 	from := (len(answers) - 1) / s.model.window * s.model.window
+	q.Skip = uint64(len(answers) - from)
 	o, err := s.model.Step(ctx, nil, uint64(from), answers[from:], q)
 	if err == nil && o.State == nil {
+		q.Skip = uint64(len(answers)) - o.Need
 		return s.model.Step(ctx, nil, o.Need, answers[o.Need:], q)
 	}
 	return o, err

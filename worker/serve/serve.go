@@ -12,6 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 )
@@ -60,7 +62,8 @@ type Replica struct {
 	once     sync.Once
 	closed   error // the error that Close returns
 
-	onRequest func() // see Config.OnRequest
+	longSteps *semaphore.Weighted // see admitStep
+	onRequest func()              // see Config.OnRequest
 }
 
 // Start loads the model that the stage names, and serves it until Close. If the error is a *dataplane.InputError, a
@@ -88,6 +91,7 @@ func Start(ctx context.Context, c Config) (*Replica, error) {
 		model: m, metrics: measures, version: c.Version, timeout: c.Timeout, log: c.Logger, server: c.Server,
 		states: newStateCache(budgetFor(c, s)), learned: newLearnedQuestions(c, m.Network), onRequest: c.OnRequest,
 	}
+	r.longSteps = semaphore.NewWeighted(longStepBudget)
 	r.stopping, r.stop = context.WithCancel(c.Server.closing)
 	r.metrics.addGauges(m, r.states)
 	r.mount = c.Server.add(r.handler()) //nolint:contextcheck // it serves until Close

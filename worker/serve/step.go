@@ -25,6 +25,12 @@ func (r *Replica) handleStep(w http.ResponseWriter, req *http.Request) {
 	ctx, cancel := context.WithTimeout(req.Context(), r.timeout)
 	defer cancel()
 	w.Header().Set(wire.HeaderStepStream, wire.StepProtocol)
+	release, err := r.admitStep(ctx, req.ContentLength)
+	if err != nil {
+		r.writeFailure(w, err)
+		return
+	}
+	defer release()
 	q, err := readStep(w, req)
 	if err != nil {
 		r.writeFailure(w, err)
@@ -80,7 +86,7 @@ func (r *Replica) runStep(ctx context.Context, q wire.StepRequest, room []byte) 
 	had := cached.stateFor(q.From, answers)
 	asked := r.model.readQuestions(q.Ask)
 	ask := model.Questions{
-		All: asked, At: q.At, Planned: q.Planned, Recall: q.Recall, Masteries: r.model.selectMasteries(q.Masteries),
+		All: asked, At: q.At, Planned: q.Planned, Recall: q.Recall, Skip: q.Skip, Masteries: r.model.selectMasteries(q.Masteries),
 		Uncorrected: q.Uncorrected, AlsoUncorrected: q.AlsoUncorrected, AllSkills: !q.Brief && (!q.OmitP || !q.OmitNext),
 	}
 	learned := uint64(0)
@@ -107,7 +113,10 @@ func (r *Replica) runStep(ctx context.Context, q wire.StepRequest, room []byte) 
 	r.model.markUnfinished(&o, q.Unfinished)
 	full := reply{
 		Outcome: o, omitP: q.OmitP, omitMoves: q.Brief, recalled: q.Recall, learned: learned, uncorrected: q.Uncorrected,
-		overused: q.Overused, seed: q.Seed, timeless: q.Planned && !r.model.readsPauses,
+		overused: q.Overused, seed: q.Seed, timeless: q.Planned && !r.model.readsPauses, skipped: q.Skip,
+	}
+	if q.Skip > 0 {
+		full.keepLastAnswers(len(answers) - int(q.Skip))
 	}
 	return r.model.appendStepReply(room, q.From+uint64(len(answers)), full, asked), http.StatusOK, nil
 }
@@ -157,6 +166,10 @@ func (m *servedModel) readAttempts(q wire.StepRequest) ([]model.Answer, error) {
 		return nil, badRequest("from: position %d is too large", q.From)
 	case q.Recall > q.From:
 		return nil, badRequest("recall is %d, but it must not exceed the field from, which is %d", q.Recall, q.From)
+	case q.Skip > uint64(len(q.Attempts)):
+		return nil, badRequest("skip is %d, but it must not exceed the number of attempts, which is %d", q.Skip, len(q.Attempts))
+	case q.Skip > 0 && q.Recall > 0:
+		return nil, badRequest("skip and recall are both set: send only one of them")
 	}
 	answers := make([]model.Answer, len(q.Attempts))
 	for k, a := range q.Attempts {
@@ -199,7 +212,7 @@ func (m *servedModel) answerOn(skill, item string) model.Answer {
 // selectMasteries returns a filter, for model.Questions.Masteries, that selects the named skills. If a requested or
 // practised skill has a name such as 12.0, all masteries are selected. The gateway then needs the student's full list
 // of skills to decide whether 12.0 is an alias of 12. See value.Vocabulary.
-func (m *servedModel) selectMasteries(names []string) func([]mastery.Skill) []mastery.Skill {
+func (m *servedModel) selectMasteries(names []string) func([]*mastery.Skill) []*mastery.Skill {
 	hasDecimals := func(name string) bool { return strings.Contains(name, ".0") }
 	if names == nil || slices.ContainsFunc(names, hasDecimals) {
 		return nil
@@ -208,9 +221,9 @@ func (m *servedModel) selectMasteries(names []string) func([]mastery.Skill) []ma
 	for _, name := range names {
 		wanted[name] = true
 	}
-	return func(all []mastery.Skill) (some []mastery.Skill) {
+	return func(all []*mastery.Skill) (some []*mastery.Skill) {
 		for k := 0; k < len(all) && len(wanted) > 0; k++ {
-			name := value.Name(m.nameOf(&all[k]))
+			name := value.Name(m.nameOf(all[k]))
 			if hasDecimals(name) {
 				return all
 			}

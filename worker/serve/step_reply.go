@@ -14,12 +14,23 @@ type reply struct {
 	omitP       bool // omit the per-skill probabilities (the field "p")
 	omitMoves   bool // omit the answers that changed each mastery
 	recalled    uint64
+	skipped     uint64
 	learned     uint64
 	uncorrected bool
 	timeless    bool
 	overused    string
 	seed        string
 }
+
+// keepLastAnswers shortens the lists that have an element for each answer to their last n elements.
+func (o *reply) keepLastAnswers(n int) {
+	o.Before = lastOf(o.Before, n)
+	o.BeforeUncorrected = lastOf(o.BeforeUncorrected, n)
+	o.After = lastOf(o.After, n)
+	o.WasMastered = lastOf(o.WasMastered, n)
+}
+
+func lastOf[T any](all []T, n int) []T { return all[max(0, len(all)-n):] }
 
 // appendStepReply encodes a wire.StepReply. Each long field gets its own line, so that a gateway can forward it without
 // parsing it. The skills are in the order of the vocabulary.
@@ -73,6 +84,9 @@ func (m *servedModel) appendShortFields(b []byte, o reply, questions []model.Ans
 	}
 	if o.recalled > 0 {
 		b = strconv.AppendUint(append(b, `,"recalled":`...), o.recalled, 10)
+	}
+	if o.skipped > 0 {
+		b = strconv.AppendUint(append(b, `,"skipped":`...), o.skipped, 10)
 	}
 	if o.learned > 0 {
 		b = strconv.AppendUint(append(b, `,"learned":`...), o.learned, 10)
@@ -134,8 +148,7 @@ func appendUnknown(b []byte, questions []model.Answer) []byte {
 // it omits the answers that changed each mastery.
 func (m *servedModel) appendMastery(b []byte, o reply) []byte {
 	open := byte('{')
-	for k := range o.Mastery {
-		s := &o.Mastery[k]
+	for k, s := range o.Mastery {
 		b = append(b, open)
 		open = ','
 		if s.Skill >= 0 {

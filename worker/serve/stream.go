@@ -62,7 +62,16 @@ func (s *stream) serveStep(ctx context.Context) error {
 	if s.watching != nil {
 		<-s.watching
 	}
-	_, payload, err := wire.ReadFrame(s.in, wire.MaxStreamedStep)
+	size, err := wire.PeekFrameSize(s.in)
+	if err != nil {
+		return err
+	}
+	release, err := s.admitStep(ctx, size)
+	if err != nil {
+		return err
+	}
+	defer release()
+	_, payload, err := wire.ReadFrame(s.in, wire.MaxLongStep)
 	if err != nil {
 		return err
 	}

@@ -59,6 +59,15 @@ func TestStream_RespondsLikePost(t *testing.T) {
 	}
 }
 
+func TestStream_AcceptsLongSteps(t *testing.T) {
+	conn := openStream(t, startReplica(t, storeModel(t, unchanged).config(t)))
+	payload := make([]byte, wire.MaxLongStep) // a replica ignores the bytes after the last field
+	copy(payload, wire.AppendStep(nil, &wire.StepRequest{Student: "a"}))
+	if status, body := exchange(t, conn, payload); status != http.StatusOK {
+		t.Errorf("got %d %s, want 200", status, body)
+	}
+}
+
 func TestStream_RejectsBadSteps(t *testing.T) {
 	r := startReplica(t, storeModel(t, unchanged).config(t))
 	conn := openStream(t, r)

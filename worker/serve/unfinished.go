@@ -21,7 +21,7 @@ func (m *servedModel) markUnfinished(o *model.Outcome, names []string) {
 		unfinished[m.skillKey(name)] = true
 	}
 	for k, j := range o.Judged {
-		if wasLearned(j) && unfinished[progress.Key(m.nameOf(&o.Mastery[k]))] {
+		if wasLearned(j) && unfinished[progress.Key(m.nameOf(o.Mastery[k]))] {
 			o.Judged[k] = j.Unfinished()
 		}
 	}

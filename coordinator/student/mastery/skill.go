@@ -2,6 +2,7 @@ package mastery
 
 import (
 	"strconv"
+	"strings"
 	"unsafe"
 )
 
@@ -33,8 +34,16 @@ type move struct {
 	by float32 // size of the change; 0 only in an unused move
 }
 
-// Bytes returns the memory usage of the skill in bytes.
-func (m *Skill) Bytes() int { return int(unsafe.Sizeof(*m)) + len(m.Name) + len(m.Text) }
+// NewSkill returns a skill without answers. It copies the name, so that a cached skill does not retain a whole request.
+func NewSkill(skill int64, name string) *Skill {
+	return &Skill{Skill: skill, Name: strings.Clone(name)}
+}
+
+// Bytes returns the memory usage of the skill and of a pointer to it, in bytes.
+func (m *Skill) Bytes() int {
+	allocated := func(size int) int { return (size + 15) &^ 15 }
+	return int(unsafe.Sizeof(m)) + allocated(int(unsafe.Sizeof(*m))) + allocated(len(m.Name)) + allocated(len(m.Text))
+}
 
 // Add adds the answer at the given position in the student's log. p is the skill's P(correct) after that answer. The
 // level moves to p only if a correct answer raises it or a wrong answer lowers it.
@@ -50,10 +59,9 @@ func (m *Skill) Add(at uint64, correct bool, p float32) {
 }
 
 // Encode sets Text for each skill whose Text is empty. It does not write to the other skills.
-func Encode(skills []Skill) {
+func Encode(skills []*Skill) {
 	var buffer [128]byte
-	for k := range skills {
-		skill := &skills[k]
+	for _, skill := range skills {
 		if skill.Text == "" {
 			skill.Text = string(skill.appendJSON(buffer[:0]))
 		}

@@ -2,6 +2,7 @@ package rektmodel
 
 import (
 	"cmp"
+	"slices"
 
 	"cohort/coordinator/student/mastery"
 	"cohort/kernels"
@@ -20,11 +21,10 @@ func (n *network) findUnsupportedPauses(s *state, at int64) (student bool, skill
 	first := s.position - uint64(len(given))
 	at = cmp.Or(at, last)
 	exceeds := func(answered, supported int64) bool { return answered != 0 && max(at-answered, 0) > supported }
-	for k := range s.mastery {
-		m := &s.mastery[k]
+	for k, m := range s.mastery {
 		seesPause := n.carriesStates || m.Last >= first // a reset loses the time of the skill's last answer
 		if seesPause && exceeds(m.Answered, n.pauses.Skill) {
-			skills = append(skills, m)
+			skills = append(slices.Grow(skills, len(s.mastery)-k), m)
 		}
 	}
 	return exceeds(last, n.pauses.Student), skills

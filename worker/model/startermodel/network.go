@@ -82,6 +82,7 @@ func (n *network) Step(_ context.Context, had model.State, from uint64, answers 
 	trace := slices.Clone(s.trace[len(s.trace)-known-int(q.Recall):])
 	if known < len(answers) {
 		s = s.clone()
+		trace = slices.Grow(trace, len(answers)-known)
 		for _, a := range answers[known:] {
 			trace = append(trace, n.add(s, a))
 		}
@@ -89,7 +90,7 @@ func (n *network) Step(_ context.Context, had model.State, from uint64, answers 
 	}
 	s = s.applyEasiness(n.masteryCorrections(q), known == len(answers))
 	o.State = s
-	n.describeAnswers(&o, trace, q)
+	n.describeAnswers(&o, trace[q.Skip:], q)
 	n.predictQuestions(&o, s, q)
 	judgeSkills(&o, s, q)
 	return o, nil

@@ -142,7 +142,7 @@ func TestStep_MasteryFollowsThePrediction(t *testing.T) {
 			reference.Corrections = q.Corrections
 		}
 		o := step(t, n, nil, 0, nil, reference)
-		want := []mastery.Skill{{P: o.Asked[0]}}
+		want := []*mastery.Skill{{P: o.Asked[0]}}
 		for at := range 40 {
 			a := answerOn("s", "", random.IntN(6) > 0)
 			a.Retry = isNew && random.IntN(5) == 0

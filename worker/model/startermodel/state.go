@@ -17,8 +17,8 @@ const maxTracedAnswers = 100
 type state struct {
 	position uint64
 	student  rating.Student
-	mastery  []mastery.Skill // the practised skills, in order of first practice
-	skills   []*skillState   // one for each element of mastery; shared with clones
+	mastery  []*mastery.Skill // the practised skills, in order of first practice; shared with clones
+	skills   []*skillState    // one for each element of mastery; shared with clones
 	clock    mastery.Clock
 	trace    []tracedAnswer // the last answers
 
@@ -47,7 +47,8 @@ type tracedAnswer struct {
 func (s *state) End() uint64 { return s.position }
 
 func (s *state) Bytes() int {
-	n := int(unsafe.Sizeof(*s)) + cap(s.trace)*int(unsafe.Sizeof(tracedAnswer{})) + cap(s.skills)*int(unsafe.Sizeof(skillState{}))
+	const skillBytes = (int(unsafe.Sizeof(skillState{}))+15)&^15 + 8 // with the allocator's rounding and a pointer
+	n := int(unsafe.Sizeof(*s)) + cap(s.trace)*int(unsafe.Sizeof(tracedAnswer{})) + len(s.skills)*skillBytes
 	for k := range s.mastery {
 		n += s.mastery[k].Bytes()
 	}
@@ -98,7 +99,7 @@ func (n *network) add(s *state, a model.Answer) tracedAnswer {
 		k = len(s.mastery)
 		logit := n.settings.Logit(&s.student, &rating.Rating{})
 		s.skills = append(s.skills, &skillState{question: question{skill: t.skill}, track: newTrack(logit)})
-		s.mastery = append(s.mastery, mastery.Skill{Skill: a.Skill, Name: a.Name})
+		s.mastery = append(s.mastery, mastery.NewSkill(a.Skill, a.Name))
 	}
 	skill := s.editSkill(k)
 	t.logit = n.settings.Add(&s.student, &skill.rating, a.Right, a.Simultaneous)
@@ -143,14 +144,17 @@ func (s *state) applyEasiness(c model.Corrections, isShared bool) *state {
 		skill = s.editSkill(k)
 		skill.easiness = easiness
 		skill.isLearned = skill.track.isLearned(easiness)
-		skill.track.setLevel(&s.mastery[k], easiness)
+		skill.track.setLevel(s.mastery[k], easiness)
 	}
 	mastery.Encode(s.mastery)
 	return s
 }
 
-// editSkill replaces a skill's state with a copy, which the caller may change.
+// editSkill returns a skill's state. The caller may change it and the skill's mastery, and must then call mastery.Encode.
 func (s *state) editSkill(k int) *skillState {
-	s.skills[k] = new(*s.skills[k])
+	if s.mastery[k].Text != "" { // only an encoded skill can be shared
+		s.skills[k] = new(*s.skills[k])
+		s.mastery[k] = new(*s.mastery[k])
+	}
 	return s.skills[k]
 }
