@@ -10,7 +10,7 @@ const (
 	// longStep is the size in bytes above which a step needs admission. A year of answers is smaller.
 	longStep = 256 << 10
 	// longStepBudget limits the total size of a replica's admitted steps. A step takes up to ten times its size in memory.
-	longStepBudget = 8 << 20
+	longStepBudget = 6 << 20
 	// admissionTime is how long a step can hold its part of the budget, so that a stalled gateway does not block the other gateways.
 	admissionTime = 5 * time.Second
 )
