@@ -27,7 +27,7 @@ func (g *Gateway) requestStep(
 
 	for range maxStepTries {
 		recall := from - min(from, begin) // the answers from begin onwards that are not sent
-		response, err := g.sendStep(ctx, r, seen, from, recall, query)
+		response, err := g.sendStep(ctx, r, seen, from, begin, query)
 		if err != nil {
 			return response, err
 		}
@@ -54,7 +54,7 @@ func (g *Gateway) requestStep(
 			return nil, err
 		}
 		if reply.Recalled == recall {
-			response.decoded = &modelResponse{stepReply: reply, timeline: seen, from: from - recall}
+			response.decoded = &modelResponse{stepReply: reply, timeline: seen, from: from - recall + reply.Skipped}
 			return response, nil
 		}
 		from = begin // the replica runs an older release that cannot return cached predictions, so send the answers
@@ -91,10 +91,10 @@ func checkStepReply(reply *stepReply, questions int, position uint64) error {
 // errNeedsMore means that a replica rejected a step even though it received the answers that it had asked for.
 var errNeedsMore = errors.New("a replica requested more of the student's history than fits in the model's context window")
 
-// sendStep sends a replica the student's answers from the given position onwards. recall is the number of earlier
-// answers whose cached results the replica should also return.
+// sendStep sends a replica the student's answers from the given position onwards. begin is the position of the
+// first answer whose results the replica should return.
 func (g *Gateway) sendStep(
-	ctx context.Context, r *replica, seen *timeline, from, recall uint64, query stepQuery,
+	ctx context.Context, r *replica, seen *timeline, from, begin uint64, query stepQuery,
 ) (*replicaResponse, error) {
 	steps, err := seen.steps(from, seen.end())
 	if err != nil {
@@ -103,7 +103,10 @@ func (g *Gateway) sendStep(
 	request := query.request()
 	request.Student = seen.stateKey()
 	request.From = from
-	request.Recall = recall
+	request.Recall = from - min(from, begin)
+	firstFresh, _ := seen.freshSpan()
+	firstNeeded := min(begin, firstFresh) // the live statistics use the prediction of every new attempt
+	request.Skip = firstNeeded - min(from, firstNeeded)
 	request.Attempts = steps
 	return g.deliverStep(ctx, r, &request)
 }

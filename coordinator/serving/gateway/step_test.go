@@ -199,3 +199,16 @@ func TestView_SendsAShortHistoryInOneStep(t *testing.T) {
 		t.Errorf("got %v steps and answers, want %v", got, want)
 	}
 }
+
+func TestStep_SkipsPredictionsOfReplayedAnswers(t *testing.T) {
+	for name, shape := range realShapes() {
+		l := newLearner(t)
+		l.use(newRealReplica(t, shape, forgetful))
+		l.give(57)
+		history := must(l.historyOf(t.Context(), "m", "ann"))
+		response := must(l.askModel(t.Context(), "m", history, func(*timeline) uint64 { return 55 }, stepQuery{}))
+		if response.from != 55 || len(response.Before) != 2 {
+			t.Errorf("%s: got %d predictions from position %d, want 2 from 55", name, len(response.Before), response.from)
+		}
+	}
+}

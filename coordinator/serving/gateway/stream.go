@@ -64,7 +64,7 @@ func (r *replica) canStream() bool {
 func (g *Gateway) streamStep(ctx context.Context, r *replica, q *wire.StepRequest) (_ *replicaResponse, err error) {
 	estimatedSize := 256 + 32*(len(q.Attempts)+len(q.Ask)) // only an initial capacity, in bytes
 	frame := wire.AppendStep(make([]byte, wire.FrameHeaderSize, estimatedSize), q)
-	if len(frame) > wire.MaxStreamedStep {
+	if len(frame) > wire.MaxLongStep {
 		return nil, errNoStream
 	}
 	ctx, cancel := context.WithTimeout(ctx, replicaTimeout)
