@@ -127,15 +127,21 @@ func (c *Cluster) CPU(id string) time.Duration {
 }
 
 // PeakMemory returns the maximum resident size of a running node so far, in bytes.
-func (c *Cluster) PeakMemory(id string) (int64, error) {
+func (c *Cluster) PeakMemory(id string) (int64, error) { return c.readMemory(id, "VmHWM:") }
+
+// AnonymousMemory returns the current resident size of a running node without its mapped files, in bytes.
+func (c *Cluster) AnonymousMemory(id string) (int64, error) { return c.readMemory(id, "RssAnon:") }
+
+// readMemory returns a size from proc_pid_status(5), in bytes.
+func (c *Cluster) readMemory(id, label string) (int64, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", c.node(id).cmd.Process.Pid))
 	var kilobytes int64
 	if err == nil {
-		_, rest, _ := strings.Cut(string(text), "VmHWM:")
+		_, rest, _ := strings.Cut(string(text), label)
 		_, err = fmt.Sscan(rest, &kilobytes)
 	}
 	if err != nil {
-		return 0, fmt.Errorf("read the peak memory of %s: %w", id, err)
+		return 0, fmt.Errorf("read the memory use of %s: %w", id, err)
 	}
 	return kilobytes << 10, nil
 }

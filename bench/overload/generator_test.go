@@ -44,9 +44,10 @@ type outcomes struct {
 	mu                              sync.Mutex
 	latencies                       []time.Duration // latencies of the responses with status 200
 	shed, timeouts, failed, dialled int
+	attempts                        int // attempts with status 200
 }
 
-func (t *outcomes) add(due time.Time, status int, err error) {
+func (t *outcomes) add(due time.Time, isAttempt bool, status int, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch {
@@ -54,6 +55,9 @@ func (t *outcomes) add(due time.Time, status int, err error) {
 		t.timeouts++
 	case err == nil && status == http.StatusOK:
 		t.latencies = append(t.latencies, time.Since(due))
+		if isAttempt {
+			t.attempts++
+		}
 	case err == nil && status == http.StatusTooManyRequests:
 		t.shed++
 	default:
@@ -110,7 +114,7 @@ func (g *generator) send(c *connection, due time.Time, t *outcomes) bool {
 		c.request = fmt.Appendf(c.request[:0], "GET /v1/students/s%d HTTP/1.1\r\n%s\r\n", student%knownStudents, header)
 	}
 	status, reusable, err := c.roundTrip(time.Now().Add(requestTimeout))
-	t.add(due, status, err)
+	t.add(due, isAttempt, status, err)
 	switch {
 	case !isAttempt || status == http.StatusTooManyRequests:
 	case status == http.StatusOK || status == http.StatusAccepted:
@@ -145,7 +149,7 @@ func (g *generator) closedLoop(ctx context.Context, clients int, d time.Duration
 		all.Go(func() {
 			c, err := g.dial(ctx, g.addrs[k%len(g.addrs)])
 			if err != nil {
-				t.add(time.Now(), 0, err)
+				t.add(time.Now(), false, 0, err)
 				return
 			}
 			defer c.Close() //nolint:errcheck // all responses are read
@@ -216,7 +220,7 @@ func (g *generator) serve(ctx context.Context, p *pool, t *outcomes) {
 		case !ok:
 			return
 		case time.Since(due) >= requestTimeout:
-			t.add(due, 0, os.ErrDeadlineExceeded)
+			t.add(due, false, 0, os.ErrDeadlineExceeded)
 		case !g.send(c, due, t):
 			return
 		}

@@ -20,6 +20,7 @@ import (
 
 var (
 	binary     = flag.String("binary", "../../bin/cohort", "the cohort binary to measure")
+	oldBinary  = flag.String("before", "", "absolute path of a binary to compare with, at the same offered rate")
 	duration   = flag.Duration("duration", 30*time.Second, "length of each overload phase")
 	runs       = flag.Int("runs", 5, "phases for each load")
 	loads      = flag.String("loads", "2,5", "offered loads, as multiples of the capacity")
@@ -37,18 +38,13 @@ const (
 )
 
 // BenchmarkOverload measures a cluster's capacity in requests per second, and then sends multiples of that rate. It
-// fails if a target is missed.
+// fails if a target is missed. With -before, it compares two binaries instead of checking goodput and latency.
 func BenchmarkOverload(b *testing.B) {
-	path, err := filepath.Abs(*binary)
-	must(b, err)
 	for _, name := range []string{"plain", "tls"} {
 		b.Run(name, func(b *testing.B) {
-			c := startCluster(b, path, name == "tls")
-			g := &generator{addrs: c.Addrs, tls: c.tls, token: c.appToken}
-			if *leaderOnly {
-				s, err := c.API.Status(b.Context())
-				must(b, err)
-				g.addrs = []string{c.Addrs[s.Leader[1]-'1']}
+			sides := []side{startSide(b, *binary, name == "tls")}
+			if *oldBinary != "" {
+				sides = append(sides, startSide(b, *oldBinary, name == "tls"))
 			}
 			for b.Loop() {
 				report("%5s %10s %12s %11s %7s %7s %8s %8s %7s %9s %11s %12s %6s  %-16s %s\n", "load", "capacity/s", "successful/s", "of capacity",
@@ -56,13 +52,33 @@ func BenchmarkOverload(b *testing.B) {
 				for text := range strings.SplitSeq(*loads, ",") {
 					load, err := strconv.ParseFloat(text, 64)
 					must(b, err)
-					runLoad(c, g, load)
+					if *oldBinary != "" {
+						compareLoad([2]side{sides[1], sides[0]}, load)
+					} else {
+						runLoad(sides[0].cluster, sides[0].generator, load)
+					}
 				}
 			}
-			checkStored(c, g)
+			for _, s := range sides {
+				checkStored(s.cluster, s.generator)
+			}
 			b.ReportMetric(0, "ns/op")
 		})
 	}
+}
+
+func startSide(b *testing.B, program string, withTLS bool) side {
+	b.Helper()
+	path, err := filepath.Abs(program)
+	must(b, err)
+	c := startCluster(b, path, withTLS)
+	g := &generator{addrs: c.Addrs, tls: c.tls, token: c.appToken}
+	if *leaderOnly {
+		s, err := c.API.Status(b.Context())
+		must(b, err)
+		g.addrs = []string{c.Addrs[s.Leader[1]-'1']}
+	}
+	return side{c, g}
 }
 
 // report prints to stdout. Unlike b.Log, it shows the text at once, which matters because a run takes minutes.
@@ -94,8 +110,9 @@ func runLoad(c *cluster, g *generator, load float64) {
 		// The capacity is measured again before each phase, because the speed of a virtual machine drifts. That
 		// measurement is long enough to include the background work that attempts cause: sealing, indexing and online
 		// learning.
-		share, p99 := runPhase(c, g, load, measureRate(c.b, g, *duration/2))
-		shares, p99s = append(shares, share), append(p99s, p99)
+		p := runPhase(c, g, load, measureRate(c.b, g, *duration/2))
+		shares = append(shares, p.share)
+		p99s = append(p99s, p.p99)
 	}
 	slices.Sort(shares)
 	slices.Sort(p99s)
@@ -108,9 +125,16 @@ func runLoad(c *cluster, g *generator, load float64) {
 	}
 }
 
-// runPhase sends load*capacity requests per second to a cluster that starts out idle. It returns the goodput as a
-// fraction of the capacity, and the p99 latency of the successful responses.
-func runPhase(c *cluster, g *generator, load, capacity float64) (share float64, p99 time.Duration) {
+// phase is the result of runPhase.
+type phase struct {
+	share         float64       // goodput as a fraction of the capacity
+	p99           time.Duration // of the successful responses
+	attemptRate   float64       // successful attempts per second
+	cpuPerSuccess float64       // CPU seconds of all nodes per successful request, including the cost of shedding
+}
+
+// runPhase sends load*capacity requests per second to a cluster that starts out idle.
+func runPhase(c *cluster, g *generator, load, capacity float64) phase {
 	b := c.b
 	sleep.For(b.Context(), 3*time.Second) // let the cluster become idle, so that the phase includes the onset of the overload
 	term, cpu, stolen := c.term(), c.cpu(), stolenTime(b)
@@ -121,6 +145,7 @@ func runPhase(c *cluster, g *generator, load, capacity float64) (share float64, 
 	t := g.openLoop(b.Context(), load*capacity, *duration)
 	elapsed := time.Since(start)
 	stopProbes()
+	spent := sum(c.cpu()) - sum(cpu)
 	busy := make([]int, len(cpu))
 	for k, used := range c.cpu() {
 		busy[k] = int(100 * (used - cpu[k]) / elapsed)
@@ -133,7 +158,10 @@ func runPhase(c *cluster, g *generator, load, capacity float64) (share float64, 
 	if elections > 0 {
 		b.Errorf("%gx: got %d elections, want none", load, elections)
 	}
-	return goodput / capacity, t.percentile(99)
+	return phase{
+		share: goodput / capacity, p99: t.percentile(99),
+		attemptRate: float64(t.attempts) / elapsed.Seconds(), cpuPerSuccess: spent.Seconds() / float64(len(t.latencies)),
+	}
 }
 
 // stolenTime returns the steal time of the cluster's CPU. A phase with high steal time cannot be compared with the

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"log/slog"
 	"net/http"
 	"os"
@@ -60,16 +61,21 @@ func newCluster(o options, name string, w workload, encrypted bool, log *slog.Lo
 		settings += "at_rest: {key: \"env:DISK_KEY\"}\n"
 	}
 	for _, id := range c.coordinators {
-		path := filepath.Join(dir, id+".yaml")
-		text, err := os.ReadFile(path)
-		if err == nil {
-			err = os.WriteFile(path, append(text, settings...), 0o600)
-		}
-		if err != nil {
+		if err := c.addSettings(id, settings); err != nil {
 			return nil, err
 		}
 	}
 	return c, nil
+}
+
+// addSettings appends lines to a node's configuration file.
+func (c *cluster) addSettings(id, settings string) error {
+	path := filepath.Join(c.Dir, id+".yaml")
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(path, append(text, settings...), 0o600)
 }
 
 func newKey() string {
@@ -78,14 +84,20 @@ func newKey() string {
 	return base64.StdEncoding.EncodeToString(key)
 }
 
-// restore starts the coordinators and gives them the workload's attempt log. It uploads the log's segments, and
+// attemptLog is a generated log.
+type attemptLog interface {
+	attempts() int
+	segments() iter.Seq[[]wire.Attempt]
+}
+
+// restore starts the coordinators and gives them an attempt log. It uploads the log's segments, and
 // restores a snapshot that lists them.
-func (c *cluster) restore(ctx context.Context) error {
+func (c *cluster) restore(ctx context.Context, log attemptLog) error {
 	level, err := c.bootstrap(ctx)
 	if err != nil {
 		return err
 	}
-	if err := c.uploadSegments(ctx); err != nil {
+	if err := c.uploadSegments(ctx, log); err != nil {
 		return err
 	}
 	text, err := stateText(level, c.sealed)
@@ -112,11 +124,11 @@ func (c *cluster) bootstrap(ctx context.Context) (level int, err error) {
 	return level, err
 }
 
-func (c *cluster) uploadSegments(ctx context.Context) error {
+func (c *cluster) uploadSegments(ctx context.Context, log attemptLog) error {
 	uploads, ctx := errgroup.WithContext(ctx)
 	uploads.SetLimit(2 * runtime.NumCPU())
-	c.sealed = make([]wire.AttemptSegment, (c.attempts()+segmentLength-1)/segmentLength)
-	for all := range c.segments() {
+	c.sealed = make([]wire.AttemptSegment, (log.attempts()+segmentLength-1)/segmentLength)
+	for all := range log.segments() {
 		if ctx.Err() != nil {
 			break
 		}
@@ -161,23 +173,30 @@ func (c *cluster) get(ctx context.Context, path string, into any) error {
 
 // fetch returns the response to a GET request. Unlike the client package, it neither retries nor times out.
 func fetch(ctx context.Context, addr, path string) ([]byte, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+addr+path, nil)
-	if err != nil {
-		return nil, err
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return nil, err
-	}
-	defer response.Body.Close() //nolint:errcheck // read only
-	text, err := io.ReadAll(response.Body)
+	status, text, err := exchange(ctx, http.DefaultClient, http.MethodGet, "http://"+addr+path, nil)
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("GET %s: %w", path, err)
-	case response.StatusCode == http.StatusServiceUnavailable:
+	case status == http.StatusServiceUnavailable:
 		return nil, fmt.Errorf("GET %s: %w: %s", path, errUnavailable, text)
-	case response.StatusCode != http.StatusOK:
-		return nil, fmt.Errorf("GET %s: status %d: %s", path, response.StatusCode, text)
+	case status != http.StatusOK:
+		return nil, fmt.Errorf("GET %s: status %d: %s", path, status, text)
 	}
 	return text, nil
+}
+
+// exchange sends one request, and returns the response's status and body.
+func exchange(ctx context.Context, web *http.Client, method, url string, body []byte) (status int, text []byte, err error) {
+	request, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(body))
+	if err != nil {
+		return 0, nil, err
+	}
+	request.Header.Set("Content-Type", "application/json")
+	response, err := web.Do(request)
+	if err != nil {
+		return 0, nil, err
+	}
+	defer response.Body.Close() //nolint:errcheck // read only
+	text, err = io.ReadAll(response.Body)
+	return response.StatusCode, text, err
 }

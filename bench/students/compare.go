@@ -45,7 +45,7 @@ func compare(ctx context.Context, o options, out io.Writer, log *slog.Logger) er
 		}
 		defer c.API.Close()
 		defer c.Close()
-		if err := c.restore(ctx); err != nil {
+		if err := c.restore(ctx, c.workload); err != nil {
 			return err
 		}
 		if err := c.rebuildAndDeploy(ctx, &costs{}); err != nil {

@@ -1,6 +1,6 @@
 // Students measures whether the costs of the student API grow with the attempt log. It runs real
 // processes at two sizes, prints one table, and exits with code 1 if a cost exceeds its limit. With -before, it
-// compares the cost of requests with two binaries instead.
+// compares the cost of requests with two binaries instead. With -year, it measures students with a year of answers.
 // "make bench-students" runs it, and DESIGN.md describes the workload and the method.
 package main
 
@@ -28,19 +28,21 @@ type options struct {
 	coordinators int
 	dir          string
 	timeout      time.Duration
+	year         yearOptions
 }
 
 func main() {
 	var o options
 	flag.StringVar(&o.binary, "binary", "bin/cohort", "the cohort binary to measure")
-	flag.StringVar(&o.before, "before", "", "compare the CPU time of a read, an attempt and a next question with this binary, at the small size only")
-	flag.IntVar(&o.pairs, "pairs", 5, "number of paired measurements for -before")
+	flag.StringVar(&o.before, "before", "", "compare the CPU time of a read, an attempt and a next question with this binary, at the small size only; with -year, compare every row")
+	flag.IntVar(&o.pairs, "pairs", 5, "number of rounds for -before and -year")
 	flag.IntVar(&o.small, "small", 50_000, "number of students at the small size; each has 20 attempts")
 	flag.IntVar(&o.large, "large", 500_000, "number of students at the large size")
 	flag.IntVar(&o.active, "active", 5_000, "number of students who answer in the same stretch of the log; 0 means all")
 	flag.IntVar(&o.coordinators, "coordinators", 1, "number of coordinators")
 	flag.StringVar(&o.dir, "dir", "", "empty directory in which to keep the nodes' data and logs (default: a temporary directory)")
 	flag.DurationVar(&o.timeout, "timeout", time.Hour, "maximum duration of the run")
+	o.year.declareFlags()
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := run(ctx, o, os.Stdout, slog.New(slog.NewTextHandler(os.Stderr, nil)))
@@ -77,6 +79,11 @@ func run(ctx context.Context, o options, out io.Writer, log *slog.Logger) (err e
 		if o.before, err = filepath.Abs(o.before); err != nil {
 			return err
 		}
+	}
+	if o.year.enabled {
+		return runYear(ctx, o, out, log)
+	}
+	if o.before != "" {
 		return compare(ctx, o, out, log)
 	}
 	var small, large costs

@@ -44,7 +44,7 @@ func (c *cluster) runSteps(ctx context.Context, into *costs, steps ...step) erro
 // measureAll measures everything except the encrypted size.
 func (c *cluster) measureAll(ctx context.Context, into *costs) error {
 	return c.runSteps(ctx, into,
-		step{"restore the attempt log", func(ctx context.Context, _ *costs) error { return c.restore(ctx) }},
+		step{"restore the attempt log", func(ctx context.Context, _ *costs) error { return c.restore(ctx, c.workload) }},
 		step{"rebuild the index, train and deploy", c.rebuildAndDeploy},
 		step{"list students", c.measurePages},
 		step{"measure the disk", func(_ context.Context, into *costs) (err error) {
@@ -62,7 +62,7 @@ func (c *cluster) measureAll(ctx context.Context, into *costs) error {
 // measureEncrypted measures the disk usage of a cluster with encryption at rest.
 func (c *cluster) measureEncrypted(ctx context.Context, into *costs) error {
 	return c.runSteps(ctx, into, step{"restore the attempt log and rebuild the index", func(ctx context.Context, into *costs) error {
-		if err := c.restore(ctx); err != nil {
+		if err := c.restore(ctx, c.workload); err != nil {
 			return err
 		}
 		if err := c.awaitIndex(ctx); err != nil {

@@ -38,9 +38,12 @@ func (c *cluster) load(ctx context.Context, interval time.Duration) (byNode map[
 const quietLoad = 0.035
 
 // settle waits until the nodes have finished their background work.
-func (c *cluster) settle(ctx context.Context) error {
+func (c *cluster) settle(ctx context.Context) error { return c.awaitQuiet(ctx, time.Second) }
+
+// awaitQuiet waits until the nodes have been idle for the given interval.
+func (c *cluster) awaitQuiet(ctx context.Context, interval time.Duration) error {
 	return c.PollUntil(ctx, "the nodes to become idle", func() (bool, error) {
-		_, load := c.load(ctx, time.Second)
+		_, load := c.load(ctx, interval)
 		return load < quietLoad*float64(len(c.IDs())), nil
 	})
 }

@@ -1,0 +1,149 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"cohort/dataplane/support/sleep"
+)
+
+// regularSeal is the number of attempts after which a busy cluster seals its log, as in package attempts.
+const regularSeal = 10_000
+
+// A sample is one round of one row. Its arrays have the coordinator's value and then the worker's.
+type sample struct {
+	requests int
+	cpu      [2]float64 // seconds for all requests
+	memory   [2]int64   // peak anonymous resident bytes
+	elapsed  time.Duration
+
+	indexBytes int64           // only for a restart
+	responses  []burstResponse // only for a burst
+}
+
+type burstResponse struct {
+	status    int
+	predicted bool
+}
+
+// nodeCost returns a node's CPU milliseconds per request.
+func (s sample) nodeCost(node int) float64 { return 1e3 * s.cpu[node] / float64(s.requests) }
+
+// cost returns the CPU milliseconds per request.
+func (s sample) cost() float64 { return s.nodeCost(0) + s.nodeCost(1) }
+
+// yearResults holds the rounds of each row.
+type yearResults map[string][]sample
+
+func (c *yearCluster) addSample(row string, s sample) {
+	c.results[row] = append(c.results[row], s)
+	c.log.Info("finished a round", "row", row, "requests", s.requests, "cpu_ms", fmt.Sprintf("%.2f+%.2f", s.nodeCost(0), s.nodeCost(1)),
+		"elapsed", s.elapsed.Round(10*time.Millisecond))
+}
+
+// record adds the cost of work to a row.
+func (c *yearCluster) record(ctx context.Context, row string, work func(*sample) error) error {
+	var profiles errgroup.Group
+	if c.options.year.profiles != "" {
+		profiles.Go(func() error { return c.saveProfiles(ctx, row, "coordinator", c.HTTP) })
+		profiles.Go(func() error { return c.saveProfiles(ctx, row, "worker", c.workerHTTP) })
+	}
+	s, err := c.takeSample(ctx, work)
+	if err := errors.Join(err, profiles.Wait()); err != nil {
+		return fmt.Errorf("row %s: %w", row, err)
+	}
+	c.addSample(row, s)
+	return nil
+}
+
+// recordWrites is like record, but includes sealing and the monitor. A round seals far fewer attempts than a busy
+// cluster does, so it pays only its fraction of the fixed cost. The whole cost would bring all ratios closer to 1.
+func (c *yearCluster) recordWrites(ctx context.Context, row string, send func() (int, error)) error {
+	return c.record(ctx, row, func(s *sample) (err error) {
+		if s.requests, err = send(); err != nil {
+			return err
+		}
+		for node, fixed := range c.sealCost {
+			s.cpu[node] -= fixed * (1 - float64(s.requests%regularSeal)/regularSeal)
+		}
+		return c.sealAndCount(ctx)
+	})
+}
+
+// measureSealCost measures the cost of sealing and counting that does not depend on the number of attempts.
+func (c *yearCluster) measureSealCost(ctx context.Context) error {
+	var rounds []sample
+	for range 3 {
+		s, err := c.takeSample(ctx, func(*sample) error {
+			if err := c.sendLoop(ctx, c.roster.probe, false); err != nil {
+				return err
+			}
+			return c.sealAndCount(ctx)
+		})
+		if err != nil {
+			return err
+		}
+		rounds = append(rounds, s)
+	}
+	for node := range c.sealCost {
+		c.sealCost[node] = median(valuesOf(rounds, func(s sample) float64 { return s.cpu[node] }))
+	}
+	c.log.Info("measured the fixed cost of sealing", "cpu_seconds", fmt.Sprintf("%.4f", c.sealCost))
+	return nil
+}
+
+// takeSample measures work until the nodes are idle again. It subtracts their idle load.
+func (c *yearCluster) takeSample(ctx context.Context, work func(*sample) error) (s sample, err error) {
+	watching, stop := context.WithCancel(ctx)
+	peaks := make(chan [2]int64)
+	go func() { peaks <- c.watchMemory(watching) }()
+	before := [2]float64{c.cpu(coordinator), c.cpu(worker)}
+	began := time.Now()
+	err = work(&s)
+	s.elapsed = time.Since(began)
+	if err == nil {
+		err = c.awaitQuiet(ctx, 100*time.Millisecond)
+	}
+	for node, id := range c.IDs() {
+		s.cpu[node] += c.cpu(id) - before[node] - c.idle[id]*time.Since(began).Seconds()
+	}
+	stop()
+	s.memory = <-peaks
+	return s, err
+}
+
+// watchMemory returns each node's peak anonymous memory until ctx ends. The kernel's own peak includes the mapped index.
+func (c *yearCluster) watchMemory(ctx context.Context) (peaks [2]int64) {
+	for sleep.For(ctx, 20*time.Millisecond) {
+		for node, id := range c.IDs() {
+			size, _ := c.AnonymousMemory(id) // requests fail if the node has exited
+			peaks[node] = max(peaks[node], size)
+		}
+	}
+	return peaks
+}
+
+// saveProfiles records a node's CPU profile for a little longer than a round sends loops, and then its heap profile.
+func (c *yearCluster) saveProfiles(ctx context.Context, row, node, addr string) error {
+	o := c.options.year
+	if err := os.MkdirAll(o.profiles, 0o700); err != nil {
+		return err
+	}
+	for _, kind := range [][2]string{{"cpu", fmt.Sprint("profile?seconds=", int(o.sampling.Seconds())+3)}, {"heap", "heap"}} {
+		profile, err := fetch(ctx, addr, "/v1/debug/pprof/"+kind[1])
+		if err != nil {
+			return err
+		}
+		name := fmt.Sprintf("%s.%s.%s.%d.%s", c.course, row, node, len(c.results[row])+1, kind[0])
+		if err := os.WriteFile(filepath.Join(o.profiles, name), profile, 0o600); err != nil {
+			return err
+		}
+	}
+	return nil
+}
