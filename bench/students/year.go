@@ -24,7 +24,7 @@ const (
 )
 
 // allGroups lists the groups of rows that -rows selects from.
-const allGroups = "first,warm,lean,late,long,data,restart,burst"
+const allGroups = "first,warm,lean,late,long,data,version,restart,burst"
 
 // yearOptions are the flags of -year.
 type yearOptions struct {

@@ -15,6 +15,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/poll"
 	"cohort/dataplane/support/porttest"
+	"cohort/dataplane/support/sleep"
 )
 
 // coordinator is the ID of a yearCluster's only coordinator.
@@ -25,6 +26,7 @@ const (
 	nodeMemory     = 2048
 	externalMemory = 8192 // of a coordinator whose course has an external source
 	burstMemory    = 1024 // of the coordinator during the burst
+	burstCutoff    = 1536 // see measureBurst
 )
 
 func coordinatorMemory(course string) int {
@@ -96,7 +98,7 @@ func (c *yearCluster) setUp(ctx context.Context) error {
 	if err := c.Start(worker); err != nil {
 		return err
 	}
-	if err := c.deployVersion(ctx, 1); err != nil {
+	if err := c.deployVersion(ctx); err != nil {
 		return err
 	}
 	if err := c.checkAnswers(ctx, c.roster.probe.id, attemptsPerStudent); err != nil {
@@ -116,14 +118,18 @@ func (c *yearCluster) jobFile(minAUC float64) string {
 	return edits.Replace(jobFile) + "validate: {drift: false}\n"
 }
 
-// deployVersion runs the pipeline, and waits until its version serves and the nodes are idle. An external source has
-// the given number of files.
-func (c *yearCluster) deployVersion(ctx context.Context, files int) error {
-	job, err := c.API.Submit(ctx, c.jobFile(0))
+func (c *yearCluster) runPipeline(ctx context.Context, minAUC float64) error {
+	job, err := c.API.Submit(ctx, c.jobFile(minAUC))
 	if err != nil {
 		return err
 	}
-	if err := c.awaitJob(ctx, job.ID); err != nil {
+	return c.awaitJob(ctx, job.ID)
+}
+
+// deployVersion runs the pipeline, and waits until its version serves and the nodes are idle. It checks that the version
+// reads all exported files.
+func (c *yearCluster) deployVersion(ctx context.Context) error {
+	if err := c.runPipeline(ctx, 0); err != nil {
 		return err
 	}
 	if err := c.awaitServing(ctx); err != nil {
@@ -132,21 +138,21 @@ func (c *yearCluster) deployVersion(ctx context.Context, files int) error {
 	if c.course != externalCourse {
 		return nil
 	}
-	return c.checkAnswers(ctx, sourceOnlyStudent, files)
-}
-
-// loadNewData runs the pipeline on the live answers too, with a gate that keeps the deployed version.
-func (c *yearCluster) loadNewData(ctx context.Context) error {
-	if err := c.history.export(filepath.Join(c.sourceDir(), "year2.csv"), slices.Chunk(c.live, segmentLength)); err != nil {
-		return err
-	}
-	submitted, err := c.API.Submit(ctx, c.jobFile(0.999))
+	files, err := os.ReadDir(c.sourceDir())
 	if err != nil {
 		return err
 	}
-	err = c.awaitJob(ctx, submitted.ID)
-	c.log.Info("DEBUG", "e", err)
-	if err != nil && !strings.Contains(err.Error(), "gate") {
+	return c.checkAnswers(ctx, sourceOnlyStudent, len(files))
+}
+
+func (c *yearCluster) exportLiveAnswers(context.Context) error {
+	return c.history.export(filepath.Join(c.sourceDir(), "year2.csv"), slices.Chunk(c.live, segmentLength))
+}
+
+// loadNewData runs the pipeline with a gate that keeps the deployed version.
+func (c *yearCluster) loadNewData(ctx context.Context) error {
+	err := c.runPipeline(ctx, 0.999)
+	if err != nil && !strings.Contains(err.Error(), "does not pass its gates") {
 		return err
 	}
 	return c.awaitServing(ctx)
@@ -188,10 +194,16 @@ func (c *yearCluster) sealAndCount(ctx context.Context) error {
 	if _, err := c.API.SealAttempts(ctx, log.Last); err != nil {
 		return err
 	}
-	return c.PollUntil(ctx, "the live item sums", func() (bool, error) {
+	err = c.PollUntil(ctx, "the live item sums", func() (bool, error) {
 		model, err := c.servedModel(ctx)
 		return model != nil && model.Learned == log.Last, err
 	})
+	if err != nil {
+		return err
+	}
+	// The alert rules analyse the new counts within a second. Without this pause, only some rounds would include that.
+	sleep.For(ctx, time.Second)
+	return nil
 }
 
 // restartCoordinator returns the time from the start of the new process until it is ready.

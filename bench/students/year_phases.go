@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -41,12 +42,12 @@ func yearPhases(o options) []phase {
 			phases = append(phases, p)
 		}
 	}
-	promote := func(c *yearCluster, ctx context.Context) error { return c.deployVersion(ctx, 2) }
 	add(phase{rounds: o.pairs, measurements: []measurement{firstRequests(rowFirst)}}, "first")
-	add(phase{name: "activate the students", prepare: (*yearCluster).activateStudents}, "warm", "lean", "late", "data")
+	add(phase{name: "activate the students", prepare: (*yearCluster).activateStudents}, "warm", "lean", "late", "data", "version")
 	add(phase{"measure the fixed cost of sealing", (*yearCluster).measureSealCost, o.pairs, loopMeasurements(&o.year)}, "warm", "lean", "late", "long")
+	add(phase{name: "export the live answers", prepare: (*yearCluster).exportLiveAnswers}, "data", "version")
 	add(phase{"load new data", (*yearCluster).loadNewData, o.pairs, []measurement{firstRequests(rowNewData)}}, "data")
-	add(phase{"deploy a new version", promote, o.pairs, []measurement{firstRequests(rowNewVersion)}}, "data")
+	add(phase{"deploy a new version", (*yearCluster).deployVersion, o.pairs, []measurement{firstRequests(rowNewVersion)}}, "version")
 	add(phase{rounds: o.pairs, measurements: []measurement{(*yearCluster).measureRestart}}, "restart")
 	for range o.year.bursts {
 		add(phase{"restart with less memory", (*yearCluster).prepareBurst, 1, []measurement{(*yearCluster).measureBurst}}, "burst")
@@ -192,25 +193,42 @@ func (c *yearCluster) prepareBurst(ctx context.Context) error {
 	return c.awaitServing(ctx)
 }
 
-// measureBurst sends concurrent attempts for the demo account. Each is a day older than the previous attempt.
+// measureBurst ends the burst early if the coordinator uses far too much memory, because its garbage collector would
+// then run for minutes. It leaves the coordinator stopped.
 func (c *yearCluster) measureBurst(ctx context.Context) error {
-	return c.record(ctx, rowBurst, func(s *sample) error {
-		s.requests = burstAttempts
-		s.responses = make([]burstResponse, burstAttempts)
-		failures := make([]error, burstAttempts)
-		var all sync.WaitGroup
-		for k := range burstAttempts {
-			a := c.newAnswer(c.roster.demo, time.Now().AddDate(0, 0, -k))
-			all.Go(func() {
-				status, text, err := c.request(ctx, http.MethodPost, c.roster.demo, "/attempts", a)
-				s.responses[k] = burstResponse{status, hasPrediction(text)}
-				failures[k] = err
-			})
-		}
-		all.Wait()
-		if err := errors.Join(failures...); err != nil {
-			c.log.Warn("attempts got no response, and count as status 0", "error", err)
-		}
-		return nil
+	s := sample{requests: burstAttempts}
+	before := c.nodeCPU()
+	began := time.Now()
+	profiles := c.startProfiles(ctx, rowBurst)
+	running, stop := context.WithCancel(ctx)
+	var sender sync.WaitGroup
+	sender.Go(func() {
+		defer stop()
+		s.responses = c.sendBurst(running)
 	})
+	s.memory = c.watchMemory(running, burstCutoff<<20)
+	stop()
+	sender.Wait()
+	s.elapsed = time.Since(began)
+	for node, used := range c.nodeCPU() {
+		s.cpu[node] = used - before[node]
+	}
+	c.addSample(rowBurst, s)
+	return errors.Join(ctx.Err(), profiles.Wait(), c.Signal(coordinator, syscall.SIGKILL))
+}
+
+// sendBurst sends concurrent attempts for the demo account. Each is a day older than the previous attempt.
+func (c *yearCluster) sendBurst(ctx context.Context) []burstResponse {
+	responses := make([]burstResponse, burstAttempts)
+	var all sync.WaitGroup
+	for k := range responses {
+		a := c.newAnswer(c.roster.demo, time.Now().AddDate(0, 0, -k))
+		all.Go(func() {
+			if status, text, err := c.request(ctx, http.MethodPost, c.roster.demo, "/attempts", a); err == nil {
+				responses[k] = burstResponse{status, hasPrediction(text)}
+			}
+		})
+	}
+	all.Wait()
+	return responses
 }

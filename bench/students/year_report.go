@@ -113,7 +113,9 @@ func (t *yearTable) checkCosts(r yearRow) (notes []string) {
 		}
 		notes = append(notes, note)
 	}
-	compareWith("before", t.before[r.name], r.maxChange)
+	if r.name != rowBurst { // a burst may have been cut off
+		compareWith("before", t.before[r.name], r.maxChange)
+	}
 	compareWith(r.base, t.after[r.base], maxRequestGrowth)
 	return notes
 }
@@ -159,6 +161,9 @@ func formatStatuses(rounds []sample) string {
 			status := strconv.Itoa(r.status)
 			if r.status/100 == 2 && !r.predicted {
 				status += " without a prediction"
+			}
+			if r.status == 0 {
+				status = "no response"
 			}
 			counts[status]++
 		}

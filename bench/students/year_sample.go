@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"time"
@@ -28,7 +29,7 @@ type sample struct {
 }
 
 type burstResponse struct {
-	status    int
+	status    int // 0 if there was no response
 	predicted bool
 }
 
@@ -49,11 +50,7 @@ func (c *yearCluster) addSample(row string, s sample) {
 
 // record adds the cost of work to a row.
 func (c *yearCluster) record(ctx context.Context, row string, work func(*sample) error) error {
-	var profiles errgroup.Group
-	if c.options.year.profiles != "" {
-		profiles.Go(func() error { return c.saveProfiles(ctx, row, "coordinator", c.HTTP) })
-		profiles.Go(func() error { return c.saveProfiles(ctx, row, "worker", c.workerHTTP) })
-	}
+	profiles := c.startProfiles(ctx, row)
 	s, err := c.takeSample(ctx, work)
 	if err := errors.Join(err, profiles.Wait()); err != nil {
 		return fmt.Errorf("row %s: %w", row, err)
@@ -98,12 +95,14 @@ func (c *yearCluster) measureSealCost(ctx context.Context) error {
 	return nil
 }
 
+func (c *yearCluster) nodeCPU() [2]float64 { return [2]float64{c.cpu(coordinator), c.cpu(worker)} }
+
 // takeSample measures work until the nodes are idle again. It subtracts their idle load.
 func (c *yearCluster) takeSample(ctx context.Context, work func(*sample) error) (s sample, err error) {
 	watching, stop := context.WithCancel(ctx)
 	peaks := make(chan [2]int64)
-	go func() { peaks <- c.watchMemory(watching) }()
-	before := [2]float64{c.cpu(coordinator), c.cpu(worker)}
+	go func() { peaks <- c.watchMemory(watching, math.MaxInt64) }()
+	before := c.nodeCPU()
 	began := time.Now()
 	err = work(&s)
 	s.elapsed = time.Since(began)
@@ -118,9 +117,10 @@ func (c *yearCluster) takeSample(ctx context.Context, work func(*sample) error) 
 	return s, err
 }
 
-// watchMemory returns each node's peak anonymous memory until ctx ends. The kernel's own peak includes the mapped index.
-func (c *yearCluster) watchMemory(ctx context.Context) (peaks [2]int64) {
-	for sleep.For(ctx, 20*time.Millisecond) {
+// watchMemory returns each node's peak anonymous memory until ctx ends or the coordinator has cutoff bytes.
+// The kernel's own peak includes the mapped index.
+func (c *yearCluster) watchMemory(ctx context.Context, cutoff int64) (peaks [2]int64) {
+	for peaks[0] < cutoff && sleep.For(ctx, 20*time.Millisecond) {
 		for node, id := range c.IDs() {
 			size, _ := c.AnonymousMemory(id) // requests fail if the node has exited
 			peaks[node] = max(peaks[node], size)
@@ -129,8 +129,21 @@ func (c *yearCluster) watchMemory(ctx context.Context) (peaks [2]int64) {
 	return peaks
 }
 
+// startProfiles profiles both nodes if -profiles is set.
+func (c *yearCluster) startProfiles(ctx context.Context, row string) *errgroup.Group {
+	profiles := &errgroup.Group{}
+	if c.options.year.profiles == "" {
+		return profiles
+	}
+	for node, addr := range map[string]string{"coordinator": c.HTTP, "worker": c.workerHTTP} {
+		name := fmt.Sprintf("%s.%s.%s.%d", c.course, row, node, len(c.results[row])+1)
+		profiles.Go(func() error { return c.saveProfiles(ctx, name, addr) })
+	}
+	return profiles
+}
+
 // saveProfiles records a node's CPU profile for a little longer than a round sends loops, and then its heap profile.
-func (c *yearCluster) saveProfiles(ctx context.Context, row, node, addr string) error {
+func (c *yearCluster) saveProfiles(ctx context.Context, name, addr string) error {
 	o := c.options.year
 	if err := os.MkdirAll(o.profiles, 0o700); err != nil {
 		return err
@@ -140,8 +153,7 @@ func (c *yearCluster) saveProfiles(ctx context.Context, row, node, addr string) 
 		if err != nil {
 			return err
 		}
-		name := fmt.Sprintf("%s.%s.%s.%d.%s", c.course, row, node, len(c.results[row])+1, kind[0])
-		if err := os.WriteFile(filepath.Join(o.profiles, name), profile, 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(o.profiles, name+"."+kind[0]), profile, 0o600); err != nil {
 			return err
 		}
 	}
