@@ -13,12 +13,13 @@ import (
 
 // These constants limit the number of goroutines, to save memory on machines with many cores. Each goroutine needs tens
 // of megabytes for compressors, plus the dictionaries of its part. There is at most one goroutine per eventsPerWorker
-// events. The parts in progress hold at most about minEventsAtOnce events, or one event per memoryPerEvent bytes of the
-// process's memory limit if that is more. Neither limit reduces the number below two.
+// events, and per memoryPerWorker bytes of the process's memory limit. The parts in progress hold at most about one event
+// per memoryPerEvent bytes of that limit. No limit reduces the number below two.
 const (
 	eventsPerWorker = 1 << 20
-	minEventsAtOnce = 8 << 20
-	memoryPerEvent  = 512 // an event in progress takes up to about 64 bytes, so the parts take up to an eighth of the memory
+	memoryPerWorker = 256 << 20
+	memoryPerEvent  = 512     // an event in progress takes up to about 64 bytes, so the parts take up to an eighth of the memory
+	assumedMemory   = 4 << 30 // replaces an unknown limit
 )
 
 // workersFor returns the number of goroutines for n parts or shards with the given total number of events.
@@ -30,12 +31,12 @@ func workersFor(n int, events int64) int {
 // workersWithin is like workersFor for a number of cores and a memory limit in bytes, which is math.MaxInt64 if it is unknown.
 func workersWithin(cores int, memoryLimit int64, n int, events int64) int {
 	const minWorkers = 2
-	eventsAtOnce := int64(minEventsAtOnce)
-	if memoryLimit != math.MaxInt64 {
-		eventsAtOnce = max(eventsAtOnce, memoryLimit/memoryPerEvent)
+	if memoryLimit == math.MaxInt64 {
+		memoryLimit = assumedMemory
 	}
+	eventsAtOnce := memoryLimit / memoryPerEvent
 	eventsPerPart := max(events/int64(max(n, 1)), 1)
-	workers := max(minWorkers, min(events/eventsPerWorker, eventsAtOnce/eventsPerPart))
+	workers := max(minWorkers, min(events/eventsPerWorker, memoryLimit/memoryPerWorker, eventsAtOnce/eventsPerPart))
 	return int(min(workers, int64(n), int64(cores)))
 }
 

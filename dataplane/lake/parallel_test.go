@@ -64,6 +64,8 @@ func TestWorkersWithin_GrowWithCoresAndMemory(t *testing.T) {
 		{64, 4 * gib, 100e6, 2},
 		{64, math.MaxInt64, 100e6, 2},
 		{64, 256 * gib, 1e6, 2},
+		{64, gib / 2, 8e6, 2},
+		{64, gib, 6e6, 4},
 		{4, 256 * gib, 100e6, 4},
 	} {
 		if got := workersWithin(c.cores, c.memory, 16, c.events); got != c.want {

@@ -1,20 +1,21 @@
 package lake
 
 import (
+	"runtime"
+
 	"github.com/apache/arrow/go/v17/parquet/compress"
-	"github.com/klauspost/compress/zstd"
 )
 
-// sharedEncoder wraps the Parquet library's zstd codec, and uses a single encoder for all pages at zstdLevel. The
+// sharedEncoder wraps the Parquet library's zstd codec, and reuses its encoders for all pages at zstdLevel. The
 // library creates an encoder for each page. That takes 1 to 2 MB of memory, and more time than compressing the small
 // columns of a feature table. The compressed bytes are the same.
 type sharedEncoder struct {
 	compress.Codec
-	small *zstd.Encoder // for pages that fit into zstdWindow
+	small *encoderPool // for pages that fit into zstdWindow
 }
 
 // zstdWindow is the compression window size at zstdLevel. sharedEncoder.small saves memory by buffering one window,
-// where the library's encoder buffers two per core. It is therefore slow for pages larger than a window, because it has
+// where the library's encoder buffers two. It is therefore slow for pages larger than a window, because it has
 // to shift its buffer after each block.
 const zstdWindow = 8 << 20
 
@@ -24,9 +25,9 @@ func (s sharedEncoder) EncodeLevel(dst, src []byte, level int) []byte {
 	case level != zstdLevel:
 		return s.Codec.EncodeLevel(dst, src, level)
 	case len(src) > zstdWindow:
-		return s.Encode(dst, src) // the library's default level is zstdLevel
+		return newEncoder().EncodeAll(src, dst[:0])
 	}
-	return s.small.EncodeAll(src, dst[:0])
+	return s.small.encode(dst, src)
 }
 
 // compressPage compresses a page as the library does.
@@ -43,11 +44,7 @@ func init() { //nolint:gochecknoinits // see above
 	if err != nil {
 		panic(err) // every version of the library has this codec
 	}
-	theirs.Decode(nil, theirs.Encode(nil, []byte{0}))
-	small, err := zstd.NewWriter(nil, zstd.WithZeroFrames(true), zstd.WithLowerEncoderMem(true))
-	if err != nil {
-		panic(err) // the options are valid
-	}
-	small.EncodeAll([]byte{0}, nil)
+	small := newEncoderPool(runtime.GOMAXPROCS(0))
+	theirs.Decode(nil, small.encode(nil, []byte{0}))
 	compress.RegisterCodec(compress.Codecs.Zstd, sharedEncoder{theirs, small})
 }

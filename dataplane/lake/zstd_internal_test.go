@@ -3,6 +3,7 @@ package lake
 import (
 	"bytes"
 	"math/rand/v2"
+	"runtime"
 	"testing"
 
 	"github.com/apache/arrow/go/v17/parquet/compress"
@@ -19,8 +20,8 @@ func TestSharedEncoder_MatchesLibraryOutput(t *testing.T) {
 		t.Fatalf("pages are packed by a %T", codec)
 	}
 	r := rand.New(rand.NewPCG(1, 1))
-	for _, size := range []int{0, 1, 100, 5_000, 300_000, zstdWindow} {
-		if testing.Short() && size == zstdWindow {
+	for _, size := range []int{0, 1, 100, 5_000, 300_000, zstdWindow, zstdWindow + 1} {
+		if testing.Short() && size >= zstdWindow {
 			continue
 		}
 		page := make([]byte, size)
@@ -37,5 +38,19 @@ func TestSharedEncoder_MatchesLibraryOutput(t *testing.T) {
 		if fast := codec.EncodeLevel(nil, page, 1); size == 300_000 && bytes.Equal(fast, got) {
 			t.Error("another level gives the same bytes")
 		}
+	}
+}
+
+func TestEncoderPool_TakesLittleMemoryOnManyCores(t *testing.T) {
+	page := make([]byte, 1<<20)
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	pool := newEncoderPool(256)
+	for range 32 {
+		pool.encode(nil, page)
+	}
+	runtime.ReadMemStats(&after)
+	if got := (after.TotalAlloc - before.TotalAlloc) >> 20; got > 40 {
+		t.Errorf("consecutive pages allocated %d MiB, want at most 40", got)
 	}
 }
