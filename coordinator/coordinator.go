@@ -183,7 +183,7 @@ func Start(ctx context.Context, c Config) (*Node, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	n := &Node{
 		cfg: c, recentLogs: recentLogs, reloadable: newReloadable(Reloadable{c.Rules, c.Receivers, c.Backups}),
-		core: service.Core{ID: c.ID, State: state.New(), Log: c.Logger.With("coordinator", c.ID), Now: c.Now},
+		core: service.Core{ID: c.ID, State: state.New(), Log: c.Logger.With("coordinator", c.ID), Now: c.Now, MemoryBytes: c.MemoryBytes},
 		disk: diskwatch.New(c.Timings.Stall()), corrupt: make(chan struct{}),
 	}
 	n.core.ConfirmTime = func(ctx context.Context) (service.Interval, error) { return n.members.ConfirmTime(ctx) }

@@ -46,11 +46,23 @@ type Core struct {
 	Log   *slog.Logger
 	Now   func() time.Time   // the clock that timestamps commands
 	Sign  ed25519.PrivateKey // this coordinator's signing key, whose public key is registered with the cluster
+	// MemoryBytes is the memory that the coordinator may use. 0 means unknown.
+	MemoryBytes int64
 	// ConfirmTime implements TrueTime. If it is nil, Now is trusted.
 	ConfirmTime func(ctx context.Context) (Interval, error)
 	// Propose commits a command and returns its outcome. Only the leader can do that; other coordinators get
 	// consensus.ErrNotLeader.
 	Propose func(ctx context.Context, env wire.Envelope) (wire.Outcome, error)
+}
+
+// ScaleCache returns the capacity of a cache. It is the full capacity on a coordinator with at least 2 GiB of memory, and
+// proportionally less on a smaller coordinator.
+func (c *Core) ScaleCache(full int64) int64 {
+	const ampleMemory = 2 << 30
+	if c.MemoryBytes == 0 {
+		return full
+	}
+	return full * min(c.MemoryBytes, ampleMemory) / ampleMemory
 }
 
 // Commit commits a command on the leader's own behalf. It also returns an error if the state rejects the command.

@@ -77,7 +77,7 @@ func loadIndex(ctx context.Context, core service.Core, name string, m Machine) (
 	x := &index{
 		Core: core, name: name, replaced: v.Replaced(), queue: make(chan *submission), revision: j.Revision, machine: m,
 		segments: make([]*segment, len(j.Segments)), tail: newChanges(j.Sealed), appended: make(chan struct{}, 1),
-		cache: lru.New(cacheBytes, func(_ string, blob []byte) int64 { return int64(len(blob)) }),
+		cache: lru.New(core.ScaleCache(cacheBytes), func(_ string, blob []byte) int64 { return int64(len(blob)) }),
 	}
 	decoders, failed := errgroup.WithContext(ctx)
 	decoders.SetLimit(runtime.GOMAXPROCS(0))

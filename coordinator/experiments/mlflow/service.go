@@ -44,7 +44,8 @@ type server struct {
 // New returns the service.
 func New(c Config) *Service {
 	return &Service{&server{
-		Config: c, journal: journal.New(c.Core, journalName, tracking.New), exporting: make(chan struct{}, 1), ended: lru.New(cacheBytes, sizeOfTraining),
+		Config: c, journal: journal.New(c.Core, journalName, tracking.New), exporting: make(chan struct{}, 1),
+		ended: lru.New(c.Core.ScaleCache(cacheBytes), sizeOfTraining),
 	}}
 }
 

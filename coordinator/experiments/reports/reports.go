@@ -40,7 +40,7 @@ type reports struct {
 func New(core service.Core) service.Service {
 	s := &reports{
 		Core: core, reading: make(chan struct{}, 1),
-		summaries: lru.New(cacheBytes, func(_ string, s *summary) int64 { return s.size() }),
+		summaries: lru.New(core.ScaleCache(cacheBytes), func(_ string, s *summary) int64 { return s.size() }),
 	}
 	return service.Service{Routes: []route.Route{
 		route.OnLeader("GET /v1/jobs/{job}/report", route.Readers, route.NoBody(s.serveReport),
