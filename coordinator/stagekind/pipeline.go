@@ -120,7 +120,7 @@ var (
 		Reusable: true,
 		Inputs:   contents{"shards": ContentShards, "folds": ContentFolds, "state": ContentLearned},
 		Outputs:  contents{"state": ContentLearned, "trial": ContentGeneral},
-		Memory:   Memory{First: 100, Event: 40, Packed: 12, Detailed: 8, Model: 42, Table: 34, Unit: 1500},
+		Memory:   Memory{First: 100, Event: 40, Packed: 12, Detailed: 8, Model: 42, Table: 34, Unit: 1500, IsNumerous: true},
 	})
 	_ = defineKind(Cross, Definition{Levels: []int{featurelevel.Initial}, Reusable: true, Outputs: contents{"cross": ContentGeneral}})
 

@@ -20,6 +20,7 @@ var (
 		Levels:  []int{featurelevel.BatchScores, featurelevel.MasteryEvidence, featurelevel.UnmetTargets, featurelevel.StudentProgress, featurelevel.LastingProgress},
 		Inputs:  contents{"dataset": ContentDataset, "manifest": ContentGeneral, "weights": ContentLearned},
 		Outputs: scoreParts(),
+		Memory:  Memory{Model: 22, Table: 17, IsNumerous: true}, // a task loads the model as a replica does
 	})
 	_ = defineKind(Export, Definition{Levels: []int{featurelevel.BatchScores, featurelevel.MasteryEvidence, featurelevel.StudentProgress}, FailsExternally: true, Inputs: contents{"dataset": ContentDataset}})
 )

@@ -65,6 +65,9 @@ type Memory struct {
 	// Detailed is added to Packed if the answers have IDs. It was measured with 100 million events that have dates and
 	// UUIDs.
 	Detailed int64
+
+	// IsNumerous means that a job may run a task on every core of a worker, so even a small task must reserve memory.
+	IsNumerous bool
 }
 
 // Settings are the settings of a stage of one kind, decoded from a job file.

@@ -350,6 +350,8 @@ const (
 	NamedSkills = 25
 	// NewerModels promotes a model with newer data or rules unless it is worse, and requires evidence to leave the starter.
 	NewerModels = 25
+	// ParallelTaskMemory makes every score task and trial reserve memory, however small it is.
+	ParallelTaskMemory = 25
 	// RetiredAuthorities keeps the certificates of CAs whose grace period has ended, so that tokens outlive any number of rotations.
 	RetiredAuthorities = 25
 	// SharedItems makes the drift check allow for items that occur under several skills.

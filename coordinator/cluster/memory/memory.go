@@ -18,7 +18,7 @@ type Data struct {
 	Events int64
 	Skills int64
 	HasIDs bool // whether the answers have IDs
-	// Trained holds the settings that the model was trained with. It is set for a stage that serves the model.
+	// Trained holds the settings that the model was trained with. It is set for a stage that serves the model or scores with it.
 	Trained json.RawMessage
 }
 
@@ -32,7 +32,8 @@ const negligible = 64 << 20
 // unknown. level is the cluster's feature level. Estimate calls data only if the stage's memory use depends on the input.
 func Estimate(s *wire.Stage, level int, data func() Data) int64 {
 	n := stagekind.Of(s.Kind).Memory
-	if n == (stagekind.Memory{}) {
+	countsParallelTasks := level >= featurelevel.ParallelTaskMemory
+	if n == (stagekind.Memory{}) || (s.Kind == stagekind.Score && !countsParallelTasks) {
 		return 0
 	}
 	d := data()
@@ -48,14 +49,16 @@ func Estimate(s *wire.Stage, level int, data func() Data) int64 {
 	first := min(d.Events, million)
 	bytes := n.First*first + n.Event*(d.Events-first) + n.Skill*d.Skills
 	if n.Model > 0 && d.Skills > 0 {
-		bytes += modelBytes(n, d, s.Kind != stagekind.Serve)
+		bytes += modelBytes(n, d, s.Kind != stagekind.Serve && s.Kind != stagekind.Score)
+	}
+	if n.IsNumerous && countsParallelTasks {
+		bytes = max(bytes, negligible)
 	}
 	return toMegabytes(bytes + cacheBytes(s))
 }
 
 // cacheBytes returns the size of a replica's cache of knowledge states, or 0 if the stage does not specify a size.
-// The default size is not counted: the four replicas of a rollout would reserve all of a 1 GiB worker for caches that
-// stay nearly empty in a small deployment.
+// The default cache is not counted, because it uses only memory that no task has reserved.
 func cacheBytes(s *wire.Stage) int64 {
 	var set wire.ServeSettings
 	if s.Kind != stagekind.Serve || json.Unmarshal(s.Settings, &set) != nil {

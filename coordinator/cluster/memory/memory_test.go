@@ -8,6 +8,7 @@ import (
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 )
 
 func settings(t *testing.T, model jobfile.ModelSpec, window, batch int) json.RawMessage {
@@ -129,5 +130,30 @@ func TestEstimate_CountsReplicaCache(t *testing.T) {
 	}
 	if without, with := estimate(`{}`), estimate(`{"cache_mb":1024}`); with != without+1024 {
 		t.Errorf("got %d MB with a cache of 1024 MB, want %d", with, without+1024)
+	}
+}
+
+func TestEstimate_CountsSmallTasksThatRunOnEveryCore(t *testing.T) {
+	t.Parallel()
+	small := func() memory.Data { return memory.Data{Events: 1000, Skills: 10} }
+	for _, kind := range []stagekind.Kind{stagekind.Score, stagekind.Trial} {
+		for level, want := range map[int]int64{featurelevel.ParallelTaskMemory - 1: 0, featurelevel.ParallelTaskMemory: 64} {
+			if got := memory.Estimate(&wire.Stage{Kind: kind}, level, small); got != want {
+				t.Errorf("%s at level %d: got %d MB, want %d", kind, level, got, want)
+			}
+		}
+	}
+}
+
+func TestEstimate_CountsTheModelOfAScoreTask(t *testing.T) {
+	t.Parallel()
+	large := func() memory.Data {
+		return memory.Data{Skills: 50_000, Trained: settings(t, jobfile.ModelSpec{Embed: 64, Hidden: 64, Layers: 1}, 200, 64)}
+	}
+	replica := memory.Estimate(&wire.Stage{Kind: stagekind.Serve}, wire.FeatureLevel, large)
+	for level, want := range map[int]int64{featurelevel.ParallelTaskMemory - 1: 0, featurelevel.ParallelTaskMemory: replica} {
+		if got := memory.Estimate(&wire.Stage{Kind: stagekind.Score}, level, large); got != want {
+			t.Errorf("level %d: got %d MB, want %d", level, got, want)
+		}
 	}
 }

@@ -22,9 +22,9 @@ func (v *View) MemoryFor(s *wire.Stage) int64 {
 	return memory.Estimate(s, v.Level(), func() memory.Data { return v.dataOf(s) })
 }
 
-// dataOf returns the size of the data that a stage reads. For a serve stage, it uses the model's training data.
+// dataOf returns the size of the data that a stage reads. For a serve or score stage, it uses the model's training data.
 func (v *View) dataOf(s *wire.Stage) memory.Data {
-	if s.Kind == stagekind.Serve {
+	if s.Kind == stagekind.Serve || s.Kind == stagekind.Score {
 		return v.trainingDataOf(s)
 	}
 	if d := v.datasetOf(s); d != nil {
@@ -46,11 +46,11 @@ func (v *View) readsAnswerIDs(job string) bool {
 	return false
 }
 
-// trainingDataOf returns the data size and the training settings of the version that a serve stage serves. It returns
+// trainingDataOf returns the data size and the training settings of the version that a stage loads. It returns
 // the zero value if they are unknown.
-func (v *View) trainingDataOf(serve *wire.Stage) memory.Data {
-	var served wire.ServeSettings
-	if json.Unmarshal(serve.Settings, &served) != nil {
+func (v *View) trainingDataOf(s *wire.Stage) memory.Data {
+	served := loadedVersion(s)
+	if served == nil {
 		return memory.Data{}
 	}
 	version, ok := v.Version(nil, served.Model, served.Version)
@@ -64,6 +64,19 @@ func (v *View) trainingDataOf(serve *wire.Stage) memory.Data {
 	data := v.dataOf(train)
 	data.Trained = train.Settings
 	return data
+}
+
+// loadedVersion returns the version that a serve or score stage loads, or nil if it is not known yet.
+func loadedVersion(s *wire.Stage) *wire.ServeSettings {
+	var score wire.ScoreSettings
+	if s.Kind == stagekind.Score && json.Unmarshal(s.Settings, &score) == nil {
+		return score.Selected
+	}
+	var served wire.ServeSettings
+	if json.Unmarshal(s.Settings, &served) != nil {
+		return nil
+	}
+	return &served
 }
 
 // datasetOf returns the dataset that a stage reads, directly or through earlier stages. It returns nil if the dataset
