@@ -169,6 +169,8 @@ func (p *program) demoIn(ctx context.Context, c *cli.Context, dir string, spec j
 	workers := c.Int("workers")
 	p.inform("starting a coordinator and %d workers on loopback, data in %s", workers, dir)
 	p.printEstimate(ctx, spec, !c.IsSet("events"))
+	restoreCollector := node.LimitCollector(0)
+	defer restoreCollector()
 	cluster, err := node.Start(ctx, node.Config{
 		Workers: workers, DataDir: dir, HTTP: c.String("http"), Kernels: c.String("kernels"), Version: versionText(), Logger: log,
 	})

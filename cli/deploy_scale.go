@@ -12,7 +12,7 @@ import (
 func replicasFlag() cli.Flag { return &cli.UintFlag{Name: "replicas", Usage: "run `N` replicas"} }
 
 func cacheSizeFlag() cli.Flag {
-	return &cli.UintFlag{Name: "cache-mb", Usage: "size of each replica's cache of knowledge states in `MIB`; 0 selects the default of 256"}
+	return &cli.UintFlag{Name: "cache-mb", Usage: "size of each replica's cache of knowledge states in `MIB`; 0 selects the worker's shared cache"}
 }
 
 func (p *program) deployScaleCommand() *cli.Command {

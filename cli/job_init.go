@@ -26,6 +26,7 @@ routes: 127.0.0.1:7074   # connects the coordinators' stream servers; default: a
 #   key: ./cohort.key
 # insecure: true         # allow connections from other machines without TLS; only for trusted networks
 # trusted_proxies: [10.0.0.0/24]   # proxies whose X-Forwarded-For header gives the caller's address; see "cohort docs tls"
+# memory_mb: 2048        # set it if the coordinator shares its machine; the default is all of the memory
 # raft_multiplier: 2     # scales the Raft heartbeat timeout, from 1 to 10; 2 means half a second
 # log: info              # debug | info | warn | error; SIGHUP reloads log, alerts and backup
 # log_format: text       # text | json

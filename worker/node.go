@@ -18,6 +18,7 @@ import (
 	"cohort/dataplane/packed"
 	"cohort/dataplane/stream"
 	"cohort/dataplane/stream/fetch"
+	"cohort/worker/budget"
 	"cohort/worker/collective"
 	"cohort/worker/device"
 )
@@ -44,6 +45,7 @@ type Node struct {
 	machine      *machine.Meter
 	eraser       *cacheEraser
 
+	memory        *budget.Budget
 	replicaServer replicaServer
 
 	mu            sync.Mutex              // guards the fields below
@@ -84,7 +86,8 @@ func Start(ctx context.Context, c Config) (*Node, error) {
 	log := c.Logger.With("worker", c.ID)
 	ctx, cancel := context.WithCancelCause(ctx)
 	n := &Node{
-		cfg: c, log: log, kernels: string(path), execDir: exec, hub: collective.NewHub(c.Listener, 0, log),
+		memory: budget.New(c.BudgetBytes),
+		cfg:    c, log: log, kernels: string(path), execDir: exec, hub: collective.NewHub(c.Listener, 0, log),
 		reports: newReports(c.API), renewNow: make(chan struct{}, 1), ready: make(chan struct{}),
 		cancel: cancel, leaseTerm: defaultLease, tasks: map[string]*runningTask{}, machine: machine.NewMeter(time.Second),
 		eraser: openCacheEraser(c.cacheDir()), process: newSession(), registering: make(chan struct{}, 1),

@@ -12,6 +12,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/support/sleep"
+	"cohort/worker/budget"
 	"cohort/worker/serve"
 	"cohort/worker/task"
 )
@@ -58,6 +59,13 @@ func (s *replicaServer) release() error {
 	return server.Close()
 }
 
+// resizeCache gives the replicas' shared cache the capacity that the budget allows now, and reports whether it evicted states.
+func (s *replicaServer) resizeCache(memory *budget.Budget) (hasEvicted bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.server != nil && s.server.ResizeCache(memory.CacheBytes())
+}
+
 // serveReplica serves a model until its task is revoked or stopped. If the worker drains, the replica reports that it
 // is no longer ready, and keeps serving briefly so that gateways can notice. If the task is revoked, the replica stops
 // accepting requests immediately. In both cases it finishes the requests in flight.
@@ -71,6 +79,7 @@ func (n *Node) serveReplica(ctx context.Context, env task.Env, a wire.Assignment
 		return res, fmt.Errorf("listen: %w", err)
 	}
 	defer func() { err = errors.Join(err, n.replicaServer.release()) }() //nolint:contextcheck // Close has a time limit of its own
+	n.replicaServer.resizeCache(n.memory)
 	r, err := serve.Start(ctx, serve.Config{
 		Server: server, Blobs: env.Blobs, Stage: a.Stage, Threads: serve.Lanes(env.Cores), Kernels: env.Kernels,
 		Version: env.Version, Logger: env.Logger, OnRequest: n.cfg.Cores.NoteRequest,

@@ -1,11 +1,13 @@
 package worker
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"crypto/ed25519"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -253,5 +255,55 @@ func TestReplica_ReportsWhyItCannotServe(t *testing.T) {
 	c.await(t, "a result", func() bool { return len(c.results) == 1 })
 	if r := c.results[0]; r.Cause != wire.CauseTask || r.Error != "listen: address in use" {
 		t.Errorf("%+v", r)
+	}
+}
+
+// cacheStudents sends an answer of each of n students to a replica.
+func cacheStudents(t *testing.T, addr string, n int) {
+	t.Helper()
+	for k := range n {
+		body, err := json.Marshal(wire.StepRequest{Student: fmt.Sprintf("%0120d", k), Attempts: []wire.StepAttempt{{Skill: "a"}}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		resp, err := http.Post("http://"+addr+"/v1/step", "application/json", bytes.NewReader(body))
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, _ = io.Copy(io.Discard, resp.Body)
+		_ = resp.Body.Close()
+	}
+}
+
+// cachedStudents returns the number of states in a replica's cache.
+func cachedStudents(t *testing.T, addr string) (n int) {
+	t.Helper()
+	defer http.DefaultClient.CloseIdleConnections()
+	resp, err := http.Get("http://" + addr + "/metrics")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close() //nolint:errcheck // read only
+	for lines := bufio.NewScanner(resp.Body); lines.Scan(); {
+		_, _ = fmt.Sscanf(lines.Text(), "cohort_replica_states %d", &n)
+	}
+	return n
+}
+
+func TestReplica_ShrinksItsCacheWhileATaskNeedsTheMemory(t *testing.T) {
+	const students = 7000 // their states take more than 1/32 of the budget
+	c, n := startServing(t, func(cfg *Config, _ *wire.ServeSettings) { cfg.BudgetBytes = 80 << 20 })
+	defer closeNode(t, c, n)
+	c.await(t, "readiness", func() bool { return len(c.readies) == 1 })
+	addr := c.readies[0].Addr
+	for range 2 {
+		cacheStudents(t, addr, students)
+		idle := cachedStudents(t, addr)
+		release := n.reserveMemory(wire.Assignment{})
+		busy := cachedStudents(t, addr)
+		release()
+		if idle != students || busy >= idle {
+			t.Fatalf("got %d states alone and %d beside a task, want %d and fewer", idle, busy, students)
+		}
 	}
 }

@@ -118,6 +118,8 @@ func (n *Node) executeTask(ctx context.Context, t *runningTask, log *slog.Logger
 	}
 	requests := startRoundRequester(ctx, n.cfg.API, t.token())
 	defer requests.stop()
+	releaseMemory := n.reserveMemory(t.a)
+	defer releaseMemory()
 	shards := &taskShards{shared: &n.shards, load: n.fetchShards}
 	defer shards.close()
 	share := n.cfg.Cores.Reserve(t.a.Task.Granted.Cores, t.a.Priority)
@@ -130,7 +132,7 @@ func (n *Node) executeTask(ctx context.Context, t *runningTask, log *slog.Logger
 		Logger:   slog.New(n.reports.handler(t.token(), log.Handler())),
 		Progress: setProgress,
 		Version:  n.cfg.Version, Kernels: n.kernels, Dir: n.execDir, TempDir: n.cfg.DataDir, Exec: n.cfg.Exec, GPU: n.gpuOpener(ctx, t),
-		GPUs: n.cfg.GPUs, CheckKernels: n.checkKernels, Share: share,
+		GPUs: n.cfg.GPUs, CheckKernels: n.checkKernels, Share: share, Memory: n.memory,
 		Blobs: n.cfg.Blobs, Shards: shards, Stream: n.streamConn, Attempts: n.sealAttempts, Forgotten: n.forgottenStudents,
 		Hub: n.hub, Dial: n.cfg.Dial, Timings: n.cfg.Timings, Updates: t.updates,
 		Registry: &registry{n, t}, RequestRound: requests.set,

@@ -81,6 +81,8 @@ type Config struct {
 	// MemoryLimitMB is the configured memory limit of the whole process, or 0. The health check applies it in addition to
 	// the limits of the operating system.
 	MemoryLimitMB int64
+	// BudgetBytes is the memory within which the worker sizes its cache and its tasks' threads. It defaults to Resources.MemoryMB.
+	BudgetBytes int64
 
 	// CheckArithmetic compares the worker's arithmetic with known answers. The worker calls it before it first registers,
 	// and after a task has failed. An error suspends the worker until it is restarted, unless ctx has ended.
@@ -174,6 +176,9 @@ func (c *Config) fillDefaults() {
 	}
 	if c.Resources.MemoryMB <= 0 {
 		c.Resources.MemoryMB = machine.MemoryMB
+	}
+	if c.BudgetBytes <= 0 {
+		c.BudgetBytes = c.Resources.MemoryMB << 20
 	}
 }
 

@@ -26,7 +26,7 @@ func contents() (parts []string, topics [][]string) {
 		{
 			"data", "columns", "datasets", "features", "tuning", "distributed-training", "gpu", "checkpoints", "schedules", "gitops", "deployment",
 			"serving", "students", "items", "web-ui", "exports", "mlflow", "python", "onnx", "systemd", "docker", "kubernetes", "tls", "authentication",
-			"operations", "capacity", "backup", "upgrades", "older-upgrades", "monitoring", "erasure", "troubleshooting",
+			"operations", "capacity", "memory", "backup", "upgrades", "older-upgrades", "monitoring", "erasure", "troubleshooting",
 		},
 		{"jobs", "configuration", "commands", "cli", "rest-api", "student-api", "metrics", "alerts", "limits", "glossary", "benchmarks"},
 		{"histories", "progress", "rekt", "architecture", "reproducibility", "high-availability", "evaluation", "security", "compatibility"},

@@ -38,7 +38,7 @@ type WorkerFile struct {
 	Cores int `yaml:"cores"`
 	// MemoryMB is the memory that the worker offers, in MiB. By default, the worker offers all of the machine's memory, up
 	// to any limit set by its cgroup or by `ulimit -d`. The garbage collector and the health check treat this value as the
-	// limit of the worker's process.
+	// limit of the worker's process. It also limits the cache of knowledge states and the threads of tasks.
 	MemoryMB int64 `yaml:"memory_mb"`
 	// Kernels is the CPU instruction set: `auto`, `avx512`, `avx2`, `neon` or `portable`.
 	Kernels string `yaml:"kernels"`

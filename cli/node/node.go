@@ -31,8 +31,8 @@ import (
 // closeWait is the maximum time that Cluster.Close waits.
 const closeWait = 1500 * time.Millisecond
 
-// coordinatorMemoryPercent is the part of the process's memory from which the coordinator of a Cluster sizes its caches. It is
-// small, because the workers offer the same memory to their tasks.
+// coordinatorMemoryPercent is the part of the process's memory from which the coordinator of a Cluster sizes its caches. The
+// workers size their caches and threads from the rest. They still offer all of the memory, so that a large job can run.
 const coordinatorMemoryPercent = 25
 
 // Config describes a cluster in one process.
@@ -134,6 +134,7 @@ func (c *Cluster) start(ctx context.Context, conf Config) error {
 		}
 	}
 	have := device.Inventory()
+	workersBytes := usableMemory(0) * (100 - coordinatorMemoryPercent) / 100
 	group := rand.Text()
 	sharedCores := cores.NewPool(cmp.Or(conf.Cores*conf.Workers, runtime.GOMAXPROCS(0)))
 	for k := range conf.Workers {
@@ -150,6 +151,7 @@ func (c *Cluster) start(ctx context.Context, conf Config) error {
 			ID: id, DataDir: filepath.Join(conf.DataDir, id), Coordinators: []string{c.URL()}, Listen: "127.0.0.1:0", TLS: protected,
 			Cores: coresOf(conf, k), MemoryMB: max(1, have.MemoryMB/int64(conf.Workers)), Kernels: conf.Kernels,
 			Exec: conf.Exec, Version: conf.Version, Logger: conf.Logger, AtRest: conf.AtRest, stream: conn, group: group, sharedCores: sharedCores,
+			budgetBytes: workersBytes / int64(conf.Workers),
 		})
 		if err != nil {
 			return err

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -49,6 +50,7 @@ type Worker struct {
 	stream       *stream.Conn   // connection to a coordinator in the same process
 	group        string         // set if the worker shares its process; see wire.Node.Group
 	sharedCores  *cores.Pool    // set together with group
+	budgetBytes  int64          // set together with group
 	protection   protection
 	route        route
 	known        *knownCoordinators
@@ -124,6 +126,7 @@ func StartWorker(ctx context.Context, c Worker) (*WorkerNode, error) {
 		Group:            c.group,
 		Cores:            c.sharedCores,
 		MemoryLimitMB:    c.processLimitMB(),
+		BudgetBytes:      cmp.Or(c.budgetBytes, usableMemory(c.MemoryMB)),
 		SetCoordinators: func(addrs []string) {
 			api.SetMembers(addrs)
 			c.known.save(addrs)

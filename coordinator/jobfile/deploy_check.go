@@ -11,10 +11,10 @@ import (
 // maxReplicas is the maximum number of replicas of a deployment.
 const maxReplicas = 100
 
-// The default and the maximum of DeploySpec.CacheMB.
 const (
+	// DefaultCacheMB is the size of the cache that replicas share, until their worker sizes the cache from its memory.
 	DefaultCacheMB = 256
-	maxCacheMB     = 1 << 20
+	maxCacheMB     = 1 << 20 // the maximum of DeploySpec.CacheMB
 )
 
 // Check returns all errors in a deployment's settings. Each message starts with path and the field's key.
@@ -46,7 +46,7 @@ func (s DeploySpec) check(at func(key, format string, args ...any)) {
 		last = percent
 	}
 	if s.CacheMB < 0 || s.CacheMB > maxCacheMB {
-		at("cache_mb", "is %d; it must be from 1 to %d, or 0 for the default of %d", s.CacheMB, maxCacheMB, DefaultCacheMB)
+		at("cache_mb", "is %d; it must be from 1 to %d, or 0 for the cache that a worker's replicas share", s.CacheMB, maxCacheMB)
 	}
 	s.checkThresholds(at)
 }
@@ -110,8 +110,8 @@ type DeploySpec struct {
 	// For is how long a threshold must be exceeded before traffic is rolled back.
 	For string `yaml:"for" json:"for,omitempty"`
 	// CacheMB is the size of each replica's cache of knowledge states, in MiB. It does not affect predictions. If it
-	// is set, the scheduler reserves this memory for each replica. By default, a worker's replicas share 256 MiB without
-	// a reservation.
+	// is set, the scheduler reserves this memory for each replica. By default, a worker's replicas share half of the
+	// worker's spare memory.
 	CacheMB int64 `yaml:"cache_mb,omitempty" json:"cache_mb,omitempty"`
 }
 

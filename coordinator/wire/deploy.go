@@ -105,7 +105,7 @@ type ServeSettings struct {
 	Signature []byte `json:"signature"`
 	Public    []byte `json:"public"` // the public key that must verify Signature
 	// CacheMB is the size of the cache of knowledge states, in MiB. It requires feature level LevelScale. If it is 0,
-	// the replica shares jobfile.DefaultCacheMB with the worker's other replicas, and the scheduler reserves no memory.
+	// the replica shares a cache with the worker's other replicas, and the scheduler reserves no memory.
 	CacheMB int64 `json:"cache_mb,omitempty"`
 }
 

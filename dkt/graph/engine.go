@@ -55,6 +55,22 @@ func (e *Engine) SetThreads(threads int) {
 	}
 }
 
+// FreeIdleThreads frees the graphs of the threads that SetThreads has removed.
+func (e *Engine) FreeIdleThreads() {
+	for _, graphs := range e.graphs[e.threads:] {
+		graphs.Purge()
+	}
+}
+
+// ThreadBytes estimates the memory of a thread's graphs, for sequences of at most the given number of answers.
+func ThreadBytes(s kernels.Shape, answers int) int64 {
+	const bytesPerParameter = 48 // a graph's float64 copies of the weights and their gradients
+	s.Skills = min(s.Skills, answers)
+	s.Embed = 0 // as in a narrowModel
+	graphs := min(1+s.Skills/sizeStep, maxGraphs)
+	return int64(1+graphs) * bytesPerParameter * int64(s.ParamCount())
+}
+
 // Close frees the graphs and ends the engine's goroutines.
 func (e *Engine) Close() error {
 	for _, graphs := range e.graphs {

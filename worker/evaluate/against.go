@@ -106,7 +106,7 @@ func (c *comparison) overwriteLogits(ctx context.Context, z []float32, p *kernel
 	if err := c.checkSharedSkills(value.NewVocabulary(m.Skills)); err != nil {
 		return err
 	}
-	e, err := train.NewEngine(c.env, c.a, p.Shape, spec, c.s.Train)
+	e, err := train.NewEngine(c.env, c.a, p.Shape, spec, c.s.Train, c.data.Window)
 	if err != nil {
 		return err
 	}

@@ -148,7 +148,7 @@ func (c *comparison) threads() int { return max(c.env.Threads(cores.All), c.a.Ta
 
 // run computes a plan with the comparison's team.
 func (c *comparison) run(ctx context.Context, p *plan) error {
-	return c.team.run(ctx, partsAtOnce(c.threads(), int(c.test.Answers())), p)
+	return c.team.run(ctx, partsAtOnce(c.env.Memory, c.threads(), int(c.test.Answers())), p)
 }
 
 // measureAll computes the metrics on all test students and stores the predictions. It skips the steps that the stage's

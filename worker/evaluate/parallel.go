@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"cohort/dataplane/support/panics"
+	"cohort/worker/budget"
 )
 
 // Limits of the memory that the running parts of a plan take together.
@@ -18,9 +19,10 @@ const (
 )
 
 // partsAtOnce returns how many parts of a plan may run at the same time. Every thread gets a part, unless the test set is so large
-// that the parts would exceed their memory budget.
-func partsAtOnce(threads, testAnswers int) int {
-	affordable := int64(threads) * partBytesPerThread / (int64(max(testAnswers, 1)) * partBytesPerAnswer)
+// that the parts would exceed partBytesPerThread or the worker's spare memory.
+func partsAtOnce(memory *budget.Budget, threads, testAnswers int) int {
+	partBytes := int64(max(testAnswers, 1)) * partBytesPerAnswer
+	affordable := min(int64(threads)*partBytesPerThread/partBytes, int64(memory.MaxThreads(partBytes)))
 	return int(min(int64(threads), max(affordable, partsInEstimate)))
 }
 

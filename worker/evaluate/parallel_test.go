@@ -15,6 +15,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/support/panics"
+	"cohort/worker/budget"
 	"cohort/worker/train"
 	"cohort/worker/train/traintest"
 )
@@ -32,7 +33,7 @@ func TestPartsAtOnce_UsesAllThreadsWithinTheMemoryBudget(t *testing.T) {
 	for _, c := range []struct{ threads, answers, want int }{
 		{1, 0, 1}, {2, 200_000_000, 2}, {16, 2_000_000, 16}, {64, 20_000_000, 8}, {64, 200_000_000, 4},
 	} {
-		if got := partsAtOnce(c.threads, c.answers); got != c.want {
+		if got := partsAtOnce(nil, c.threads, c.answers); got != c.want {
 			t.Errorf("%d threads, %d answers: got %d parts, want %d", c.threads, c.answers, got, c.want)
 		}
 	}
@@ -125,6 +126,15 @@ func TestStages_ResultsDoNotDependOnCores(t *testing.T) {
 		}
 		if d := cmp.Diff(results[0], results[1]); d != "" {
 			t.Errorf("%s (-1 core +5 cores): %s", kind, d)
+		}
+	}
+}
+
+func TestPartsAtOnce_FollowsTheWorkersMemory(t *testing.T) {
+	t.Parallel()
+	for limitMB, want := range map[int64]int{384: partsInEstimate, 2048: 14, 1 << 16: 64} {
+		if got := partsAtOnce(budget.New(limitMB<<20), 64, 2_000_000); got != want {
+			t.Errorf("%d MiB: got %d parts, want %d", limitMB, got, want)
 		}
 	}
 }

@@ -36,7 +36,8 @@ func (c *comparison) predictAsReplica(
 	if err != nil {
 		return nil, nil, err
 	}
-	found, err := data.PredictAsReplica(p, m, train.KernelPath(c.env, c.s.Train), c.threads(), c.simultaneous)
+	threads := c.env.ThreadsWithScratch(train.ThreadBytes(p.Shape, spec, data.Window))
+	found, err := data.PredictAsReplica(p, m, train.KernelPath(c.env, c.s.Train), threads, c.simultaneous)
 	if err != nil || m.SkillsOnly {
 		return found.ByItem, nil, err
 	}

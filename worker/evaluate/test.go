@@ -143,7 +143,7 @@ func (c *comparison) predictAlone(ctx context.Context, p *kernels.Params, m chec
 	if c.needsReplica(m) {
 		return c.predictAsReplica(ctx, p, m, c.s.Model)
 	}
-	e, err := train.NewEngine(c.env, c.a, p.Shape, c.s.Model, c.s.Train)
+	e, err := train.NewEngine(c.env, c.a, p.Shape, c.s.Model, c.s.Train, c.data.Window)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -258,7 +258,7 @@ func TestTimeSplit_PredictsWithTheEarlierHistory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e, err := train.NewEngine(env, wire.Assignment{}, p.Shape, s.Model, s.Train)
+	e, err := train.NewEngine(env, wire.Assignment{}, p.Shape, s.Model, s.Train, s.Window)
 	if err != nil {
 		t.Fatal(err)
 	}

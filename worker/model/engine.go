@@ -18,7 +18,9 @@ type Engine interface {
 
 // Resizable is an Engine whose number of threads can change between steps, without affecting its results.
 type Resizable interface {
+	// SetThreads keeps the scratch memory of the threads that it removes, until FreeIdleThreads is called.
 	SetThreads(threads int)
+	FreeIdleThreads()
 }
 
 // PathGPU is the Path of engines on a GPU.

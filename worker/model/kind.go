@@ -38,6 +38,9 @@ type Description struct {
 	// Windows returns the number of consecutive windows, of the given length, across which the model keeps its state in
 	// validation, testing and serving. A nil function means one window.
 	Windows func(window int) int
+	// ThreadBytes estimates the scratch memory of a Reader, or of a thread of an Engine, for sequences of at most the given
+	// number of answers. A nil function means a negligible amount.
+	ThreadBytes func(s kernels.Shape, m jobfile.ModelSpec, answers int) int64
 }
 
 // Data describes the training data of a model.

@@ -20,6 +20,9 @@ import (
 // pathPrefix is the common prefix of all replicas' paths.
 const pathPrefix = "/replicas/"
 
+// headroomBytes is the size of the GC ballast, unless the process has little memory.
+const headroomBytes = 128 << 20
+
 // Server is the listener that a worker's replicas share. Each replica has its own path, which is part of its address,
 // so gateways need not know that replicas share a port.
 //
@@ -54,7 +57,7 @@ type mount struct {
 func NewServer(l net.Listener, addr string, log *slog.Logger) *Server {
 	s := &Server{addr: addr, done: make(chan struct{}), unusedConns: unusedConns{conns: map[net.Conn]bool{}}}
 	s.states = &cacheBudget{limit: jobfile.DefaultCacheMB << 20}
-	s.headroom = ballast.Get(headroomFor(usableMemoryMB()))
+	s.headroom = ballast.Get(headroomBytes)
 	s.closing, s.beginClose = context.WithCancel(context.Background())
 	s.http = &http.Server{
 		Handler: s, ReadHeaderTimeout: headerTimeout, ReadTimeout: defaultTimeout, IdleTimeout: idleTimeout,
@@ -81,6 +84,10 @@ func (s *Server) Close() error {
 	<-s.done
 	return err
 }
+
+// ResizeCache sets the total size in bytes of the state caches of the replicas that have no cache size of their own. It reports
+// whether it evicted states.
+func (s *Server) ResizeCache(bytes int64) (hasEvicted bool) { return s.states.resize(bytes) }
 
 // Done returns a channel that is closed when the server stops accepting connections. Err then returns the reason.
 func (s *Server) Done() <-chan struct{} { return s.done }

@@ -8,9 +8,8 @@ import (
 // cacheBudget limits the total size of the state caches of several replicas. It evicts the least recently used state of
 // any of them, so a busy course can use the memory that idle courses do not need.
 type cacheBudget struct {
-	limit int64 // in bytes
-
 	mu      sync.Mutex // guards the fields below, and the fields of the budget's caches
+	limit   int64      // in bytes
 	entries list.List  // of *cacheEntry, most recently used first
 	bytes   int64
 }
@@ -58,9 +57,7 @@ func (c *stateCache) put(student string, state cachedState) {
 	c.byStudent[student] = b.entries.PushFront(entry)
 	c.bytes += entry.bytes
 	b.bytes += entry.bytes
-	for b.bytes > b.limit && b.entries.Len() > 1 {
-		b.evict(b.entries.Back())
-	}
+	b.evictExcess()
 }
 
 // size returns the number of cached states and their size in bytes.
@@ -76,6 +73,23 @@ func (c *stateCache) clear() {
 	defer c.budget.mu.Unlock()
 	for _, element := range c.byStudent {
 		c.budget.evict(element)
+	}
+}
+
+// resize changes the limit, and reports whether it evicted states.
+func (b *cacheBudget) resize(limit int64) (hasEvicted bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	before := b.bytes
+	b.limit = limit
+	b.evictExcess()
+	return b.bytes < before
+}
+
+// evictExcess evicts the least recently used states until the rest fit, or one remains. The caller must hold b.mu.
+func (b *cacheBudget) evictExcess() {
+	for b.bytes > b.limit && b.entries.Len() > 1 {
+		b.evict(b.entries.Back())
 	}
 }
 

@@ -35,7 +35,7 @@ func fillCache(t *testing.T, r *serve.Replica, students int) float64 {
 func TestStateCache_SharesTheBudgetOfAWorker(t *testing.T) {
 	const budget = 200_000
 	c := storeModel(t, ofReKT).config(t)
-	serve.SetCacheBudget(c.Server, budget)
+	c.Server.ResizeCache(budget)
 	idle := startReplica(t, c)
 	busy := startReplica(t, c)
 	c.States = budget
@@ -56,7 +56,7 @@ func TestStateCache_SharesTheBudgetOfAWorker(t *testing.T) {
 
 func TestStateCache_IsFreedWhenAReplicaStops(t *testing.T) {
 	c := storeModel(t, ofReKT).config(t)
-	serve.SetCacheBudget(c.Server, 200_000)
+	c.Server.ResizeCache(200_000)
 	staying := startReplica(t, c)
 	fillCache(t, staying, 1)
 	for range 20 {
@@ -66,5 +66,18 @@ func TestStateCache_IsFreedWhenAReplicaStops(t *testing.T) {
 	}
 	if students, _ := cacheSize(t, staying); students != 1 {
 		t.Errorf("the remaining replica caches %g students, want 1", students)
+	}
+}
+
+func TestResizeCache_EvictsWithoutWaitingForARequest(t *testing.T) {
+	c := storeModel(t, ofReKT).config(t)
+	r := startReplica(t, c)
+	full := fillCache(t, r, 10)
+	if c.Server.ResizeCache(int64(full)) {
+		t.Error("a size that fits all states reports an eviction")
+	}
+	hasEvicted := c.Server.ResizeCache(int64(full / 2))
+	if _, used := cacheSize(t, r); !hasEvicted || used > full/2 || used < full/4 {
+		t.Errorf("got %g bytes and the result %v, want nearly %g and true", used, hasEvicted, full/2)
 	}
 }

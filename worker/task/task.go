@@ -15,6 +15,7 @@ import (
 	"cohort/dataplane/source"
 	"cohort/dataplane/stream"
 	"cohort/kernels/cuda"
+	"cohort/worker/budget"
 	"cohort/worker/collective"
 	"cohort/worker/cores"
 )
@@ -45,6 +46,11 @@ func (e Env) Threads(demand int) int {
 	return e.Share.Threads(demand)
 }
 
+// ThreadsWithScratch is like Threads for work that can use any number of threads, each of which takes threadBytes of memory.
+func (e Env) ThreadsWithScratch(threadBytes int64) int {
+	return e.Threads(e.Memory.MaxThreads(threadBytes))
+}
+
 // Env holds the resources and services available to a task. Commit, Checkpoint, Epochs and Ready send the task's
 // fencing token, so they have no effect once the task has been revoked.
 type Env struct {
@@ -60,6 +66,8 @@ type Env struct {
 	Exec    []string // allowlist of the programs that exec stages may run
 	// Share lends the task the worker's idle cores; see Threads. It may be nil.
 	Share *cores.Share
+	// Memory limits the threads that take scratch memory; see ThreadsWithScratch. It may be nil.
+	Memory *budget.Budget
 	// CheckKernels returns a *WrongArithmeticError unless the named CPU kernels compute the known answers. It may be nil.
 	CheckKernels func(path string) error
 	// GPUs describes the worker's GPUs, by ordinal.

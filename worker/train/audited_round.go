@@ -33,7 +33,7 @@ func arithmeticOf(env task.Env, a wire.Assignment, c dkt.Config, s wire.TrainSet
 	// The reference engine runs the portable kernels on the CPU.
 	a.Task.Granted.GPUs = wire.GPUs{}
 	s.Train.Kernels = string(vector.Portable)
-	openReference := func() (closingNetwork, error) { return NewEngine(env, a, c.Shape, s.Model, s.Train) }
+	openReference := func() (closingNetwork, error) { return NewEngine(env, a, c.Shape, s.Model, s.Train, s.Window) }
 	return arithmetic{reference: openReference}
 }
 

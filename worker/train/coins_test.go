@@ -125,7 +125,7 @@ func coinAUC(t *testing.T, a *lake.Answers, m jobfile.ModelSpec) (auc float64, a
 		Shape: kind.Shape(m, model.Data{Skills: len(a.Skills)}),
 		Batch: 16, Accumulate: 1, Epochs: 6, Rate: dkt.Rate{Base: 0.01}, Seed: 1,
 	}
-	e, err := NewEngine(task.Env{}, wire.Assignment{}, conf.Shape, m, jobfile.TrainSpec{})
+	e, err := NewEngine(task.Env{}, wire.Assignment{}, conf.Shape, m, jobfile.TrainSpec{}, 200)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,7 @@ import (
 	"go.uber.org/goleak"
 
 	"cohort/coordinator/wire"
+	"cohort/worker/budget"
 	"cohort/worker/cores"
 	"cohort/worker/task"
 	"cohort/worker/train/traintest"
@@ -22,8 +23,9 @@ type round struct {
 	t        *testing.T
 	blobs    *traintest.Blobs
 	students *traintest.Students
-	version  int          // code version of the stage; 0 is an early version
-	share    *cores.Share // may be nil
+	version  int            // code version of the stage; 0 is an early version
+	memory   *budget.Budget // may be nil
+	share    *cores.Share   // may be nil
 
 	mu          sync.Mutex
 	checkpoints []wire.Checkpoint
@@ -45,6 +47,7 @@ func (r *round) env(rank int) task.Env {
 		Blobs: r.blobs, Shards: r.students, Hub: r.Hubs[rank],
 		Dial:         traintest.Dial,
 		Share:        r.share,
+		Memory:       r.memory,
 		RequestRound: func(*wire.RoundRequest) {},
 		Progress: func(p wire.Progress) {
 			r.mu.Lock()

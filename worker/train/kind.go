@@ -9,7 +9,6 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/kernels"
 	"cohort/kernels/cuda"
-	"cohort/worker/cores"
 	"cohort/worker/model"
 	"cohort/worker/model/kinds"
 	"cohort/worker/task"
@@ -49,7 +48,7 @@ func windowsOf(k model.Kind, window int) int {
 }
 
 // NewEngine returns the engine for a task, with the threads that the task may use now. The caller must close it.
-func NewEngine(env task.Env, a wire.Assignment, shape kernels.Shape, m jobfile.ModelSpec, t jobfile.TrainSpec) (model.Engine, error) {
+func NewEngine(env task.Env, a wire.Assignment, shape kernels.Shape, m jobfile.ModelSpec, t jobfile.TrainSpec, window int) (model.Engine, error) {
 	kind, err := kindOf(shape.Architecture)
 	if err != nil {
 		return nil, err
@@ -58,7 +57,7 @@ func NewEngine(env task.Env, a wire.Assignment, shape kernels.Shape, m jobfile.M
 		Shape:   shape,
 		Model:   m,
 		Train:   t,
-		Threads: max(env.Threads(cores.All), a.Task.Granted.Cores),
+		Threads: env.ThreadsWithScratch(ThreadBytes(shape, m, window)),
 		Path:    KernelPath(env, t),
 		OnGPU: func(module string, newEngine func(cuda.Device) (model.Engine, error)) (model.Engine, error) {
 			return openGPUEngine(env, a, module, newEngine)

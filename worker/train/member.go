@@ -148,7 +148,7 @@ func (m *member) awaitRound(ctx context.Context) (wire.Round, error) {
 			m.nextRequest = wire.RoundRequest{Round: r.Number}
 		}
 		m.env.RequestRound(&m.nextRequest)
-		m.env.Threads(1) // returns the borrowed cores
+		m.j.returnThreads()
 		m.env.Progress(m.monitor.waitingProgress(m.st))
 		select {
 		case <-changed:

@@ -20,7 +20,6 @@ import (
 	"cohort/kernels/cuda"
 	"cohort/kernels/vector"
 	"cohort/worker/collective"
-	"cohort/worker/cores"
 	"cohort/worker/model"
 	"cohort/worker/task"
 )
@@ -42,6 +41,9 @@ type Job struct {
 	itemErrors []checkpoint.Question // the result of sumItemErrors, if the members computed it together
 	hasLength  bool                  // true if the stage must output lengthFile
 	hasBatch   bool                  // true if the stage must output batchFile
+
+	threadBytes      int64 // see ThreadBytes
+	allocatedThreads int   // the engine's threads that have scratch memory, including idle threads
 }
 
 // Open loads a training task's data and opens its engine. It applies the settings that a hyperparameter search chose,
@@ -98,7 +100,7 @@ func openJob(ctx context.Context, env task.Env, a wire.Assignment, s wire.TrainS
 		return nil, err
 	}
 
-	engine, err := NewEngine(env, a, config.Shape, s.Model, s.Train)
+	engine, err := NewEngine(env, a, config.Shape, s.Model, s.Train, s.Window)
 	if err != nil {
 		return nil, err
 	}
@@ -121,6 +123,8 @@ func openJob(ctx context.Context, env task.Env, a wire.Assignment, s wire.TrainS
 		mastered:   s.Mastered,
 		path:       cmp.Or(KernelPath(env, s.Train), vector.Best()),
 		arithmetic: arithmeticOf(env, a, config, s, engine.Path()),
+
+		threadBytes: ThreadBytes(config.Shape, s.Model, s.Window),
 	}, nil
 }
 
@@ -211,7 +215,8 @@ func (j *Job) fitMastery(ctx context.Context, p *kernels.Params, m checkpoint.Mo
 			return nil, err
 		}
 	}
-	return fitMastery(p, m, j.path, j.env.Threads(cores.All), j.data, tested, j.mastered.Right, j.level)
+	j.returnThreads() // the readers take the place of the engine's threads
+	return fitMastery(p, m, j.path, j.env.ThreadsWithScratch(j.threadBytes), j.data, tested, j.mastered.Right, j.level)
 }
 
 // putChosenSettings stores the settings that training chose and that later stages need, and adds them to outputs.

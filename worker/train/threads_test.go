@@ -11,6 +11,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/kernels"
 	"cohort/kernels/cpu"
+	"cohort/worker/budget"
 	"cohort/worker/cores"
 	"cohort/worker/model"
 	"cohort/worker/train/traintest"
@@ -33,6 +34,8 @@ func (e *crowdedEngine) SetThreads(threads int) {
 	e.threads = threads
 	e.Engine.(model.Resizable).SetThreads(threads)
 }
+
+func (e *crowdedEngine) FreeIdleThreads() { e.Engine.(model.Resizable).FreeIdleThreads() }
 
 func (e *crowdedEngine) Update(p *kernels.Params, m, v []float32, a kernels.AdamStep, lazy bool) error {
 	e.used[e.threads] = true
@@ -97,5 +100,67 @@ func TestTrain_BorrowsNoCoresOnAGPU(t *testing.T) {
 	t.Parallel()
 	if _, threads := trainCrowded(t, traintest.Settings(), model.PathGPU); !slices.Equal(threads, []int{0}) {
 		t.Errorf("got the threads %v, want the engine never to be resized", threads)
+	}
+}
+
+// squeezedEngine lets another task reserve all memory during the second step, and records how many threads have scratch memory.
+type squeezedEngine struct {
+	model.Engine
+	memory             *budget.Budget
+	release            func()
+	threads, allocated int
+	allocatedByStep    []int
+}
+
+func (e *squeezedEngine) SetThreads(threads int) {
+	e.threads = threads
+	e.allocated = max(e.allocated, threads)
+	e.Engine.(model.Resizable).SetThreads(threads)
+}
+
+func (e *squeezedEngine) FreeIdleThreads() {
+	e.allocated = e.threads
+	e.Engine.(model.Resizable).FreeIdleThreads()
+}
+
+func (e *squeezedEngine) Update(p *kernels.Params, m, v []float32, a kernels.AdamStep, lazy bool) error {
+	e.allocatedByStep = append(e.allocatedByStep, e.allocated)
+	switch len(e.allocatedByStep) {
+	case 1:
+		e.release = e.memory.ReserveTask(1 << 30)
+	case 2:
+		e.release()
+	}
+	return e.Engine.Update(p, m, v, a, lazy)
+}
+
+func TestTrain_FreesItsThreadsWhileAnotherTaskNeedsTheMemory(t *testing.T) {
+	t.Parallel()
+	graph := traintest.Settings()
+	graph.Model.Engine = model.EngineGraph
+	for name, s := range map[string]wire.TrainSettings{"dkt": traintest.Settings(), "graph": graph, jobfile.ReKT: traintest.ReKT()} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := threadsRound(t)
+			r.share = cores.NewPool(4).Reserve(1, 0)
+			r.memory = budget.New(1 << 30)
+			engine := &squeezedEngine{memory: r.memory}
+			var trained *member
+			errs := r.runChanged(s, func(_ int, m *member) {
+				engine.Engine = m.j.engine
+				m.j.engine = engine
+				trained = m
+			})
+			if errs[0] != nil {
+				t.Fatal(errs[0])
+			}
+			if diff := cmp.Diff([]int{4, 1, 4}, engine.allocatedByStep[:3]); diff != "" {
+				t.Errorf("threads with scratch memory in the first steps (-want +got):\n%s", diff)
+			}
+			want := decode(t, mustRun(t, threadsRound(t), s)[0]).Weights
+			if got := trained.st.BestHash; got != want {
+				t.Errorf("got the weights %s, want %s", got, want)
+			}
+		})
 	}
 }

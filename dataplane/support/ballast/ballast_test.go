@@ -3,6 +3,7 @@ package ballast_test
 import (
 	"math"
 	"runtime"
+	"runtime/debug"
 	"testing"
 
 	"cohort/dataplane/support/ballast"
@@ -27,5 +28,14 @@ func TestGet_SharesOneBallastUntilNoCallerHoldsIt(t *testing.T) {
 		expectBallasts("with one caller", 1)
 		runtime.KeepAlive(second)
 		expectBallasts("without callers", 0)
+	}
+}
+
+func TestGet_TakesASmallPartOfTheMemoryLimit(t *testing.T) {
+	previous := debug.SetMemoryLimit(256 << 20)
+	defer debug.SetMemoryLimit(previous)
+	small := ballast.Get(8 << 20)
+	if ballast.Get(128<<20) != small {
+		t.Error("got a larger ballast, want the ballast of 8 MiB")
 	}
 }

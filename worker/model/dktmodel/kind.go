@@ -24,7 +24,14 @@ type Kind struct{}
 
 // Describe implements model.Kind.
 func (Kind) Describe() model.Description {
-	return model.Description{ModelKind: jobfile.ModelSpec{Kind: jobfile.DKT}.Describe()}
+	return model.Description{ModelKind: jobfile.ModelSpec{Kind: jobfile.DKT}.Describe(), ThreadBytes: threadBytes}
+}
+
+func threadBytes(s kernels.Shape, m jobfile.ModelSpec, answers int) int64 {
+	if m.Engine == model.EngineGraph {
+		return graph.ThreadBytes(s, answers)
+	}
+	return cpu.ThreadBytes(s, answers)
 }
 
 // Shape implements model.Kind.
@@ -82,6 +89,13 @@ func (e engine) Path() cpu.Path { return e.path }
 func (e engine) SetThreads(threads int) {
 	if backend, ok := e.backend.(model.Resizable); ok {
 		backend.SetThreads(threads)
+	}
+}
+
+// FreeIdleThreads implements model.Resizable.
+func (e engine) FreeIdleThreads() {
+	if backend, ok := e.backend.(model.Resizable); ok {
+		backend.FreeIdleThreads()
 	}
 }
 

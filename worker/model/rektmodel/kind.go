@@ -26,6 +26,7 @@ func (Kind) Describe() model.Description {
 	return model.Description{
 		ModelKind: jobfile.ModelSpec{Kind: jobfile.ReKT}.Describe(),
 		Times:     true, Simultaneous: true, CorrectsStudents: true, Windows: rekt.Windows,
+		ThreadBytes: func(s kernels.Shape, _ jobfile.ModelSpec, answers int) int64 { return rekt.ThreadBytes(s, answers) },
 	}
 }
 
