@@ -93,8 +93,3 @@ func (a *Attempt) StoredID(collides bool) string {
 	}
 	return a.ID + a.Suffix
 }
-
-// spellingsOf returns the IDs that an attempt may have in an export or a dataset, the most specific first.
-func spellingsOf(a *Attempt) [3]string {
-	return [3]string{a.StoredID(true), a.StoredID(false), a.ID}
-}

@@ -23,6 +23,7 @@ type matcher struct {
 	Export
 	attempts []Attempt
 
+	ids      idIndex
 	answerOf []int  // by row
 	dropped  []bool // by answer: an attempt has replaced or cancelled it
 	replaced []int  // by attempt; see Result.Replaced
@@ -31,10 +32,12 @@ type matcher struct {
 }
 
 func newMatcher(x Export, attempts []Attempt) *matcher {
+	ids := indexIDs(x.Rows)
 	return &matcher{
 		Export:   x,
 		attempts: attempts,
-		answerOf: groupRows(x.Rows),
+		ids:      ids,
+		answerOf: groupRows(x.Rows, &ids),
 		dropped:  make([]bool, len(x.Rows)),
 		replaced: slices.Repeat([]int{None}, len(attempts)),
 		matched:  make([]bool, len(attempts)),
@@ -42,13 +45,13 @@ func newMatcher(x Export, attempts []Attempt) *matcher {
 }
 
 // groupRows returns, for each row, the first row of its answer.
-func groupRows(rows []dataplane.Event) []int {
+func groupRows(rows []dataplane.Event, ids *idIndex) []int {
 	answerOf := make([]int, len(rows))
-	firstRows := make(map[dataplane.AnswerKey]int, len(rows))
+	firstRows := make(map[dataplane.AnswerKey]int, len(rows)-len(ids.first))
 	for k := range rows {
 		answerOf[k] = k
 		key, ok := rows[k].AnswerKey()
-		if !ok {
+		if !ok || ids.isUnique[k] {
 			continue
 		}
 		if first, seen := firstRows[key]; seen {
@@ -74,7 +77,7 @@ func (m *matcher) canMatch(row int, a *Attempt) bool {
 
 // isSameSkill reports whether two skills are equal, or one is a combination that includes the other.
 func isSameSkill(a, b string) bool {
-	if value.ID(a) == value.ID(b) {
+	if isSameID(a, b) {
 		return true
 	}
 	if !strings.Contains(a, dataplane.SkillsBetween) && !strings.Contains(b, dataplane.SkillsBetween) {
@@ -86,7 +89,7 @@ func isSameSkill(a, b string) bool {
 func includesSkills(whole, part string) bool {
 	skills := strings.Split(whole, dataplane.SkillsBetween)
 	for skill := range strings.SplitSeq(part, dataplane.SkillsBetween) {
-		if !slices.ContainsFunc(skills, func(other string) bool { return value.ID(other) == value.ID(skill) }) {
+		if !slices.ContainsFunc(skills, func(other string) bool { return isSameID(other, skill) }) {
 			return false
 		}
 	}
@@ -95,16 +98,10 @@ func includesSkills(whole, part string) bool {
 
 // matchIDs lets each attempt replace the exported answer with its ID.
 func (m *matcher) matchIDs() {
-	rowsByID := map[string][]int{}
-	for row := range m.Rows {
-		if id := m.Rows[row].ID; id != "" {
-			rowsByID[id] = append(rowsByID[id], row)
-		}
-	}
 	for k := range m.attempts {
 		a := &m.attempts[k]
-		for _, id := range spellingsOf(a) {
-			if answer := m.findAnswer(rowsByID[id], a); answer != None {
+		for _, id := range m.ids.spellingsOf(a) {
+			if answer := m.findAnswer(id, a); answer != None {
 				m.replaced[k] = answer
 				m.drop(answer, k)
 				break
@@ -113,15 +110,15 @@ func (m *matcher) matchIDs() {
 	}
 }
 
-// findAnswer returns the answer among the rows that an attempt can replace, or None. If one ID covers several
+// findAnswer returns the answer with an ID that an attempt can replace, or None. If one ID covers several
 // questions, it prefers the answer to the attempt's item.
-func (m *matcher) findAnswer(rows []int, a *Attempt) int {
+func (m *matcher) findAnswer(id string, a *Attempt) int {
 	found := None
-	for _, row := range rows {
+	for row := m.ids.firstRow(id); row != None; row = m.ids.next[row] {
 		if !m.canMatch(row, a) {
 			continue
 		}
-		if value.ID(m.Rows[row].Item) == value.ID(a.Item) {
+		if isSameID(m.Rows[row].Item, a.Item) {
 			return m.answerOf[row]
 		}
 		if found == None {
@@ -189,7 +186,9 @@ func compareTime(e dataplane.Event, at int64) int {
 }
 
 // isSameItem reports whether two items can be the same. Without an item, the skill alone identifies the question.
-func isSameItem(a, b string) bool { return a == "" || b == "" || value.ID(a) == value.ID(b) }
+func isSameItem(a, b string) bool { return a == "" || b == "" || isSameID(a, b) }
+
+func isSameID(a, b string) bool { return a == b || value.ID(a) == value.ID(b) }
 
 // endOf returns the latest time at which an answer with the given exported time was given. Midnight stands for the
 // whole day.

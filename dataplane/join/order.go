@@ -1,11 +1,15 @@
 package join
 
-import "cohort/dataplane/table/value"
+import (
+	"slices"
+
+	"cohort/dataplane/table/value"
+)
 
 // mergeByTime returns the steps of the joined history. An exported answer precedes an attempt with the same time.
 func (m *matcher) mergeByTime() []Step {
-	inPlaceOf := map[int]int{} // the attempt that takes the place of a row
-	var moved []int            // the attempts that are placed by their own time
+	inPlaceOf := slices.Repeat([]int{None}, len(m.Rows)) // by row: the attempt that takes its place
+	var moved []int                                      // the attempts that are placed by their own time
 	for k, row := range m.replaced {
 		if row != None && keepsPlace(&m.attempts[k], m.Rows[row].Time) {
 			inPlaceOf[row] = k
@@ -19,7 +23,7 @@ func (m *matcher) mergeByTime() []Step {
 			steps = append(steps, Step{Row: None, Attempt: moved[0]})
 			moved = moved[1:]
 		}
-		if k, ok := inPlaceOf[row]; ok {
+		if k := inPlaceOf[row]; k != None {
 			steps = append(steps, Step{Row: row, Attempt: k})
 		} else if !m.dropped[m.answerOf[row]] {
 			steps = append(steps, Step{Row: row, Attempt: None})

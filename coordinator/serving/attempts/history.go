@@ -21,15 +21,15 @@ type history struct {
 	// Lost is the number of attempts that were missing when the index was built, because their segments were written
 	// off as lost. Two histories with different values of Lost may differ at any position.
 	Lost         uint64
-	indexedCount uint64          // number of the student's entries in the index
-	indexed      progress        // summary of those entries
-	newest       []entry         // the last of those entries; see studentEnd
-	through      uint64          // the index has all of the student's entries up to this Seq
-	tail         []entry         // the student's remaining entries, which are not in the index
-	tailIndexOf  map[string]int  // index in tail of the last entry with each wire.AttemptKey
-	logEnd       uint64          // Seq of the last attempt of any student when the tail was read
-	decoded      *decodedEntries // see preload
-	summary      progress        // summary of all the entries
+	indexedCount uint64             // number of the student's entries in the index
+	indexed      progress           // summary of those entries
+	newest       []entry            // the last of those entries; see studentEnd
+	through      uint64             // the index has all of the student's entries up to this Seq
+	tail         []entry            // the student's remaining entries, which are not in the index
+	tailIndexOf  map[string]int     // index in tail of the last entry with each wire.AttemptKey
+	logEnd       uint64             // Seq of the last attempt of any student when the tail was read
+	decoded      *sharedList[entry] // see preload
+	summary      progress           // summary of all the entries
 
 	// JoinsByIdentity selects the rule that joins the history with exported answers. If it is false, the rule of the
 	// feature levels below featurelevel.JoinedAnswers applies.
@@ -71,7 +71,7 @@ func (l *Log) historyOf(ctx context.Context, v *state.View, scope *Scope, studen
 		indexed:      end.progress,
 		newest:       end.newest,
 		through:      through,
-		decoded:      &decodedEntries{},
+		decoded:      &sharedList[entry]{},
 		selections:   l.selections,
 	}
 	return h.withTail(v, scope)

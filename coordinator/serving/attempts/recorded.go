@@ -26,6 +26,7 @@ type Recorded struct {
 	// NamesSender reports whether the command that added the attempts records their sender.
 	NamesSender bool
 	order       timeOrder
+	all         sharedList[Answer]
 	sent        []sentAttempt
 }
 
@@ -124,8 +125,20 @@ func (r *Recorded) placeOf(seq uint64) (uint64, error) {
 	return r.order.placeAt(rank), err
 }
 
-// Answers returns the answers at the places [from, to).
+// Answers returns the answers at the places [from, to). The caller must not change them.
 func (r *Recorded) Answers(from, to uint64) ([]Answer, error) {
+	isMostOfLongHistory := from <= to/2 && to == r.End && to > minShared
+	if !isMostOfLongHistory {
+		return r.readAnswers(from, to)
+	}
+	all, err := r.all.get(func() ([]Answer, error) { return r.readAnswers(0, to) })
+	if err != nil {
+		return nil, err
+	}
+	return all[from:], nil
+}
+
+func (r *Recorded) readAnswers(from, to uint64) ([]Answer, error) {
 	return collectAnswers(r, from, to, func(e *entry, a *Answer) {
 		*a = e.Answer
 		a.Skill = r.scope.InputSkill(a.Skill, a.Skills)

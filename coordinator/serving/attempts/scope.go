@@ -26,7 +26,7 @@ type Scope struct {
 	key    string
 
 	multiSkill       string // see wire.ModelManifest
-	predictsUnknown  bool
+	reportsMastery   bool
 	confirmsProgress bool // see wire.ModelManifest
 }
 
@@ -42,7 +42,7 @@ func (s Scope) withManifest(m *wire.ModelManifest, hash string) *Scope {
 	s.skills = NewSkills(m.Skills)
 	s.skills.acceptsAll = m.Spec.Describe().Untrained
 	s.policy = advice.NewCourse(m.Skills, m.Curriculum)
-	s.predictsUnknown = m.Spec.Describe().Mastery // such kinds follow every skill that a student practises
+	s.reportsMastery = m.Spec.Describe().Mastery
 	s.multiSkill = m.MultiSkill
 	s.confirmsProgress = m.ConfirmsProgress
 	s.key += "\x00" + hash
@@ -77,8 +77,8 @@ func (s *Scope) Policy() *advice.Course {
 // ConfirmsProgress returns wire.ModelManifest.ConfirmsProgress, or false if the manifest is not available.
 func (s *Scope) ConfirmsProgress() bool { return s != nil && s.confirmsProgress }
 
-// PredictsUnknown reports whether the version predicts skills outside its vocabulary.
-func (s *Scope) PredictsUnknown() bool { return s != nil && s.predictsUnknown }
+// ReportsMastery reports whether the version has a mastery and a prediction for every practised skill, even outside its vocabulary.
+func (s *Scope) ReportsMastery() bool { return s != nil && s.reportsMastery }
 
 // InputSkill returns the name by which the version's network knows an answer or a question. If the list of skills is not empty,
 // skill must be their combined name.

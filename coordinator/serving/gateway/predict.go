@@ -260,7 +260,7 @@ func (g *Gateway) requestAdvisedStep(
 	now := query.request().At
 	var next *wire.Advice
 	if query.needsNext {
-		next = student.Recommend(seen.Scope().PredictsUnknown(), now)
+		next = student.Recommend(seen.Scope().ReportsMastery(), now)
 	}
 	nextIndex := len(query.questions)
 	if next != nil {

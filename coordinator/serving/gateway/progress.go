@@ -21,7 +21,7 @@ func wantsProgress(r *http.Request) (bool, error) {
 	return wanted, nil
 }
 
-// addProgress sets r.progress, if it is selected and not set yet. r must still have the predictions for all skills.
+// addProgress sets r.progress, if it is selected and not set yet. r must not have been narrowed.
 func (s selection) addProgress(r *modelResponse) error {
 	if !s.progress || r.student == nil || r.progress != nil {
 		return nil
@@ -30,13 +30,28 @@ func (s selection) addProgress(r *modelResponse) error {
 	if err != nil {
 		return err
 	}
-	p, err := decodeBySkill[float64](r.P)
+	p, err := s.confirmingP(r)
 	if err != nil {
 		return err
 	}
 	r.progress = r.student.Summarise(s.Skills, predictions, p, r.now)
 	r.progress.Timeless = r.Timeless
 	return nil
+}
+
+// confirmingP returns P(correct) of the selected skills if the model reports no mastery, because it then decides their statuses.
+func (s selection) confirmingP(r *modelResponse) (map[string]float64, error) {
+	p := map[string]float64{}
+	if r.model.Version == 0 || r.timeline.Scope().ReportsMastery() {
+		return p, nil
+	}
+	if len(s.Skills) == 0 {
+		return decodeBySkill[float64](r.P)
+	}
+	for k, skill := range s.Skills {
+		p[skill] = r.Asked[k]
+	}
+	return p, nil
 }
 
 // hasReviews reports whether the field reviews is selected. Unlike the other fields, it is not selected by default.

@@ -76,7 +76,7 @@ type replicaKind int
 
 const (
 	current replicaKind = iota
-	// earlier simulates a replica of an older release, which lacks the fields "recall", "masteries", "omit_p",
+	// earlier simulates a replica of an older release, which lacks the fields "recall", "skip", "masteries", "omit_p",
 	// "omit_next" and "has", and responds on a single line.
 	earlier
 	// forgetful simulates the same older release without a cache, so it computes every response from the answers that
@@ -130,6 +130,7 @@ func (r *realReplica) passOn(to http.Handler, w http.ResponseWriter, req *http.R
 	}
 	if r.kind != current {
 		q.Recall, q.Masteries, q.OmitP, q.OmitNext = 0, nil, false, false
+		q.Skip = 0
 	}
 	if r.kind == forgetful {
 		q.Student = fmt.Sprint(rand.Uint64())

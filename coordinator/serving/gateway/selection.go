@@ -78,9 +78,8 @@ func (s selection) stepQuery() stepQuery {
 		masteries:    s.Skills,
 		needsStudent: s.has(wire.FieldNext) || s.has(wire.FieldMastery) || s.hasReviews(),
 	}
-	if s.progress { // the statuses come from the whole state, so that they do not depend on the selection
+	if s.progress && !hasSkills { // the statuses need the whole state
 		q.omitP = false
-		q.masteries = nil
 	} else if !s.has(wire.FieldMastery) {
 		q.brief = q.omitP && !q.needsNext
 		if !hasSkills {

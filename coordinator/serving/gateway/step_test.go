@@ -203,8 +203,9 @@ func TestView_SendsAShortHistoryInOneStep(t *testing.T) {
 func TestStep_SkipsPredictionsOfReplayedAnswers(t *testing.T) {
 	for name, shape := range realShapes() {
 		l := newLearner(t)
-		l.use(newRealReplica(t, shape, forgetful))
+		l.use(newRealReplica(t, shape, current))
 		l.give(57)
+		l.use(newRealReplica(t, shape, current))
 		history := must(l.historyOf(t.Context(), "m", "ann"))
 		response := must(l.askModel(t.Context(), "m", history, func(*timeline) uint64 { return 55 }, stepQuery{}))
 		if response.from != 55 || len(response.Before) != 2 {

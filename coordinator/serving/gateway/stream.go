@@ -62,7 +62,10 @@ func (r *replica) canStream() bool {
 // streamStep sends a step on an idle stream, or on a new stream if none is idle. It returns errNoStream if the caller
 // should use HTTP instead: the step is too large, the upgrade was refused, or the stream broke.
 func (g *Gateway) streamStep(ctx context.Context, r *replica, q *wire.StepRequest) (_ *replicaResponse, err error) {
-	estimatedSize := 256 + 32*(len(q.Attempts)+len(q.Ask)) // only an initial capacity, in bytes
+	estimatedSize := 256 + 32*(len(q.Ask)+len(q.Unfinished)) // only an initial capacity, in bytes
+	for k := range q.Attempts {
+		estimatedSize += 16 + len(q.Attempts[k].Skill) + len(q.Attempts[k].Item)
+	}
 	frame := wire.AppendStep(make([]byte, wire.FrameHeaderSize, estimatedSize), q)
 	if len(frame) > wire.MaxLongStep {
 		return nil, errNoStream

@@ -17,7 +17,7 @@ func (p *Past) joinAsSent(joinable []join.Attempt, logged []attempts.Answer) joi
 		case step.Attempt == join.None:
 		case step.Row == join.None:
 			p.restoreArrivalOrder(result.Steps[:k+1], logged)
-		case joinable[step.Attempt].Correction && changesSubmission(&logged[step.Attempt], &p.answers[step.Row]):
+		case joinable[step.Attempt].Correction && changesSubmission(&logged[step.Attempt], &p.export.Rows[step.Row]):
 			result.Steps[k].Row = join.None // the attempt keeps the place, but not the row's submission
 		}
 	}
@@ -38,7 +38,7 @@ func (p *Past) restoreArrivalOrder(steps []join.Step, logged []attempts.Answer) 
 	}
 }
 
-func changesSubmission(correction, stored *attempts.Answer) bool {
+func changesSubmission(correction *attempts.Answer, stored *dataplane.Event) bool {
 	return correction.Time == stored.Time && correction.Together != "" && correction.Together != stored.Together
 }
 
@@ -46,8 +46,9 @@ func changesSubmission(correction, stored *attempts.Answer) bool {
 // skills their merged spelling if the dataset has only that spelling.
 func (p *Past) respell(joinable []join.Attempt, logged []attempts.Answer) {
 	isStored := map[string]bool{}
-	for k := range p.answers {
-		for _, skill := range skillsOf(&p.answers[k]) {
+	for row := range p.export.Rows {
+		stored := p.answer(row)
+		for _, skill := range skillsOf(&stored) {
 			isStored[skill] = true
 		}
 	}

@@ -8,8 +8,8 @@ import (
 	"cohort/dataplane/support/textblock"
 )
 
-// An index block is a sequence of records, one per student. A record consists of the masked ID and the encoded events.
-// Both have a length prefix, so that a reader can skip students without decoding their events. The format may change
+// An index block is a sequence of records, one per student. A record consists of the masked ID, the number of events and the encoded events.
+// The ID and the events have a length prefix, so that a reader can skip students without decoding their events. The format may change
 // freely, because indexes do not outlive the process.
 
 var errBadBlock = errors.New("a block in the index of the training data cannot be decoded")
@@ -87,19 +87,21 @@ func findInBlock(block []byte, masked string) ([]dataplane.Event, error) {
 	r := blockReader{data: block}
 	for len(r.data) > 0 {
 		student := r.text()
+		count := r.number()
 		events := r.text()
 		if r.err == nil && string(student) == masked {
-			return decodeEvents(events, masked)
+			return decodeEvents(events, count, masked)
 		}
 	}
 	return nil, r.err
 }
 
 // decodeEvents decodes the events that appendEvent has written for the student with the given masked ID.
-func decodeEvents(data []byte, masked string) (events []dataplane.Event, err error) {
+func decodeEvents(data []byte, count int64, masked string) (events []dataplane.Event, err error) {
 	r := blockReader{data: data}
 	e := dataplane.Event{Student: masked}
 	var texts textblock.Allocator
+	events = make([]dataplane.Event, 0, min(uint64(count), uint64(len(data))))
 	for len(r.data) > 0 {
 		e.Time += r.number() // a delta from the previous event
 		e.Order = r.number()

@@ -101,6 +101,7 @@ func (x *partIndex) writePart(ctx context.Context, b lake.Blobs, p datasetPart) 
 			w.student = e.Student
 		}
 		w.events = appendEvent(w.events, &e, w.time)
+		w.count++
 		w.time = e.Time
 		return nil
 	})
@@ -120,6 +121,7 @@ type indexWriter struct {
 
 	student string // the current student
 	events  []byte // encoded events of the current student
+	count   int64  // number of those events
 	time    int64  // time of the current student's last event
 
 	block []byte   // the current block
@@ -136,8 +138,10 @@ func (w *indexWriter) endStudent(minBlockBytes int) error {
 		w.ref.first = strings.Clone(w.student) // the original string would keep a whole batch of events in memory
 	}
 	w.block = appendText(w.block, w.student)
+	w.block = binary.AppendVarint(w.block, w.count)
 	w.block = appendText(w.block, w.events)
 	w.events = w.events[:0]
+	w.count = 0
 	w.time = 0
 	if len(w.block) < minBlockBytes {
 		return nil

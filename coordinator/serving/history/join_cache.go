@@ -40,6 +40,9 @@ func (s *Store) joinWith(ctx context.Context, d *dataset, log *attempts.Recorded
 		if err != nil {
 			return nil, err
 		}
+		if cached.Joined != nil || result.bytes == 0 { // most students are joined only once, but this student is not
+			s.students.Put(student, past)
+		}
 	}
 	if result.bytes != 0 && cached.isOlderThan(log) {
 		s.joins.Put(key, result)

@@ -6,6 +6,7 @@ import (
 
 	"cohort/coordinator/serving/attempts"
 	"cohort/dataplane/join"
+	"cohort/dataplane/support/textblock"
 )
 
 // Joined describes a student's whole history: a head, followed by the attempts that are not in the head, in their own order.
@@ -32,6 +33,17 @@ func (j *Joined) add(a attempts.Answer, place int) {
 	}
 	j.head = append(j.head, a)
 	j.places = append(j.places, int32(place))
+}
+
+// copyTexts gives the head its own strings, so that it does not keep the student's whole history in memory.
+func (j *Joined) copyTexts() {
+	var texts textblock.Allocator
+	for k := range j.head {
+		a := &j.head[k]
+		for _, text := range [...]*string{&a.ID, &a.Item, &a.Skill, (*string)(&a.Skills), &a.Together} {
+			*text = texts.Clone(*text)
+		}
+	}
 }
 
 // bytes returns the approximate memory usage.

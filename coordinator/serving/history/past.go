@@ -10,17 +10,14 @@ import (
 	"cohort/dataplane"
 	"cohort/dataplane/join"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/support/textblock"
 )
 
 // Past holds a student's answers in a dataset. Some of them may also be in the attempt log, because datasets are
 // extracted from that log or from a database that the same application writes.
 type Past struct {
-	export  join.Export       // immutable
-	answers []attempts.Answer // one for each row of export; immutable
-	// ids and names hold the strings. They are separate, because a Joined may keep the answers without the rows.
-	ids, names textblock.Allocator
-	bytes      int64 // approximate memory usage
+	export  join.Export  // immutable
+	details []rowDetails // one for each row of export; immutable
+	bytes   int64        // approximate memory usage
 
 	mu          sync.Mutex // guards comparisons
 	comparisons map[cacheKey]*comparison
@@ -35,61 +32,60 @@ func cacheKeyOf(log *attempts.Recorded) cacheKey {
 	return cacheKey{scope: log.Scope().Key(), lost: log.Lost}
 }
 
-// newPast returns a Past with the steps that training sees in one student's events, which must be in canonical order.
+// rowDetails has the fields of an attempts.Answer that its row lacks.
+type rowDetails struct {
+	skills wire.SkillList
+	again  bool
+}
+
+// newPast returns a Past with the steps that training sees in one student's events, which must be in canonical order. It takes
+// ownership of the events.
 func newPast(events []dataplane.Event, multiSkill string, zone *time.Location) *Past {
+	rows := events[:0]
+	if multiSkill == lake.Repeat { // the further steps of an answer could overwrite the next answer
+		rows = make([]dataplane.Event, 0, len(events))
+	}
 	p := &Past{
-		export:      join.Export{Rows: make([]dataplane.Event, 0, len(events)), Zone: zone},
-		answers:     make([]attempts.Answer, 0, len(events)),
-		bytes:       bytesPerPast + bytesPerAnswer*int64(len(events)),
+		export:      join.Export{Rows: rows, Zone: zone},
+		details:     make([]rowDetails, 0, len(events)),
+		bytes:       bytesPerPast + bytesPerAnswer*int64(cap(rows)),
 		comparisons: map[cacheKey]*comparison{},
 	}
 	for e, skills := range lake.MergedAnswers(events) {
-		p.addAnswer(e, skills, multiSkill)
+		p.addAnswer(*e, skills, multiSkill)
 	}
 	return p
 }
 
 // addAnswer adds the steps of an answer, given its first event and its skills.
-func (p *Past) addAnswer(e *dataplane.Event, skills []string, multiSkill string) {
-	// Clone the strings, because they would otherwise keep a whole batch of events in memory.
-	row := dataplane.Event{
-		Time:     e.Time,
-		Order:    e.Order,
-		Correct:  e.Correct,
-		Options:  e.Options,
-		FirstTry: e.FirstTry,
-		Elapsed:  e.Elapsed,
-		ID:       p.ids.Clone(e.ID),
-		Item:     p.names.Clone(e.Item),
-		Together: p.names.Clone(e.Together),
-	}
-	answer := answerOf(&row)
+func (p *Past) addAnswer(row dataplane.Event, skills []string, multiSkill string) {
+	var list wire.SkillList
 	if len(skills) > 1 {
-		answer.Skills = wire.NewSkillList(skills...)
+		list = wire.NewSkillList(skills...)
 	}
-	p.bytes += int64(len(e.Item) + len(e.ID) + len(answer.Skills))
-
+	p.bytes += int64(len(skills)*(len(row.Item)+len(row.ID)+len(row.Skill)+len(row.Together)) + len(list))
 	for k, skill := range lake.StepSkills(skills, multiSkill) {
-		row.Skill = p.names.Clone(skill)
-		answer.Skill = row.Skill
-		answer.Again = k > 0
+		row.Skill = skill
 		p.export.Rows = append(p.export.Rows, row)
-		p.answers = append(p.answers, answer)
-		p.bytes += int64(len(skill))
+		p.details = append(p.details, rowDetails{skills: list, again: k > 0})
 	}
 }
 
 const (
 	bytesPerPast   = 512 // approximate size of a Past without answers
-	bytesPerAnswer = 280 // size of a row and its answer, without their strings
+	bytesPerAnswer = 170 // size of a row and its details, without their strings
 )
 
-func answerOf(e *dataplane.Event) attempts.Answer {
+// answer returns the answer in a row.
+func (p *Past) answer(row int) attempts.Answer {
+	e := &p.export.Rows[row]
 	return attempts.Answer{
 		StepAttempt: wire.StepAttempt{Skill: e.Skill, Item: e.Item, Correct: e.Correct, Elapsed: e.Elapsed},
 		Moment:      e.Moment(),
+		Skills:      p.details[row].skills,
 		Options:     e.Options,
 		FirstTry:    e.FirstTry,
+		Again:       p.details[row].again,
 	}
 }
 
@@ -100,7 +96,7 @@ func eventOf(a *attempts.Answer) dataplane.Event {
 // join joins the dataset's answers with all attempts. It joins by time if log.JoinsByIdentity is false, or if the index does
 // not have the attempts' IDs.
 func (p *Past) join(log *attempts.Recorded) (result cachedJoin, err error) {
-	if len(p.answers) == 0 {
+	if len(p.export.Rows) == 0 {
 		return cachedJoin{Joined: &Joined{}, disorder: log.Disorder, maxEnd: log.End, bytes: bytesPerPast}, nil
 	}
 	if log.JoinsByIdentity {
@@ -149,6 +145,7 @@ func (p *Past) joinedOf(result *join.Result, logged []attempts.Answer) *Joined {
 	for _, step := range steps {
 		joined.add(p.answerAt(step, result, logged), step.Attempt)
 	}
+	joined.copyTexts()
 	joined.Key = joined.digestOfHead()
 	return joined
 }
@@ -172,7 +169,7 @@ func (p *Past) headSteps(result *join.Result, logged []attempts.Answer) []join.S
 // that is merged with the row that it replaces.
 func (p *Past) answerAt(step join.Step, result *join.Result, logged []attempts.Answer) attempts.Answer {
 	if step.Attempt == join.None {
-		return p.answers[step.Row]
+		return p.answer(step.Row)
 	}
 	replacedRow := result.Replaced[step.Attempt]
 	if replacedRow == join.None {

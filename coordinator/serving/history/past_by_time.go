@@ -13,7 +13,7 @@ type comparison struct {
 	compared uint64         // the student's attempts up to this Seq have been compared with the answers
 	first    uint64         // Seq of the first attempt with a valid time; 0 if there is none
 	older    int            // number of answers that are older than the attempt with Seq first; valid if compared > 0
-	logged   map[int]uint64 // for each index in answers, the Seq of the earliest log entry that matches that answer
+	logged   map[int]uint64 // for each row, the Seq of the earliest log entry that matches that answer
 }
 
 // joinByTime joins the dataset's answers with the attempts by the rule of the feature levels below
@@ -56,24 +56,24 @@ func (p *Past) joinByTime(log *attempts.Recorded) (*Joined, error) {
 // The result does not depend on entries after log.Seq, because an erasure must reproduce earlier predictions exactly.
 func (p *Past) answersBefore(log *attempts.Recorded) ([]attempts.Answer, error) {
 	newest, err := log.NewestSeq()
-	if newest == 0 || len(p.answers) == 0 || err != nil {
-		return p.answers, err
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	c, err := p.comparisonFor(log, newest)
 	if err != nil {
 		return nil, err
 	}
-	if len(c.logged) == 0 {
-		return p.answers[:c.older:c.older], nil
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	c := &comparison{older: len(p.export.Rows)}
+	if newest != 0 {
+		c, err = p.comparisonFor(log, newest)
+		if err != nil {
+			return nil, err
+		}
 	}
 	before := make([]attempts.Answer, 0, c.older)
-	for k, a := range p.answers[:c.older] {
-		seq, matches := c.logged[k]
+	for row := range c.older {
+		seq, matches := c.logged[row]
 		isLogged := matches && seq <= log.Seq
 		if !isLogged {
-			before = append(before, a)
+			before = append(before, p.answer(row))
 		}
 	}
 	return before, nil
@@ -95,9 +95,9 @@ func (p *Past) comparisonFor(log *attempts.Recorded, newest uint64) (*comparison
 			return nil, err
 		}
 		c.first = firstSeq
-		c.older = len(p.answers)
+		c.older = len(p.export.Rows)
 		if firstSeq != 0 {
-			c.older = sort.Search(len(p.answers), func(k int) bool { return p.answers[k].Time >= firstTime })
+			c.older = sort.Search(len(p.export.Rows), func(k int) bool { return p.export.Rows[k].Time >= firstTime })
 		}
 		if err := p.compare(c, log); err != nil {
 			return nil, err
@@ -105,7 +105,7 @@ func (p *Past) comparisonFor(log *attempts.Recorded, newest uint64) (*comparison
 		c.compared = newest
 	}
 	if c.first > log.Seq { // no timed attempt exists as of log.Seq, so no answer is excluded by its time
-		uncached := &comparison{older: len(p.answers)}
+		uncached := &comparison{older: len(p.export.Rows)}
 		err := p.compare(uncached, log)
 		return uncached, err
 	}
@@ -126,7 +126,7 @@ func (p *Past) compare(c *comparison, log *attempts.Recorded) error {
 		for _, a := range found[id] {
 			seq, ok := c.logged[k]
 			hasEarlierMatch := ok && seq <= a.Seq
-			if hasEarlierMatch || !isSameEvent(&p.answers[k], &a) {
+			if hasEarlierMatch || !isSameEvent(new(p.answer(k)), &a) {
 				continue
 			}
 			if c.logged == nil {

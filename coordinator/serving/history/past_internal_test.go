@@ -103,7 +103,7 @@ func TestJoin_KeepsFieldsOfEachAnswerInEveryMode(t *testing.T) {
 				Skills: wire.NewSkillList("a+b", "c"), Options: 3, FirstTry: true, Again: k > 0,
 			})
 		}
-		joined, err := newPast(events, multiSkill, time.UTC).join(recorded)
+		joined, err := newPast(slices.Clone(events), multiSkill, time.UTC).join(recorded)
 		log.check(err)
 		if d := cmp.Diff(want, joined.head); d != "" {
 			t.Errorf("%s (-want +got):\n%s", multiSkill, d)

@@ -9,6 +9,7 @@ import (
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/support/textblock"
 )
 
 // queue holds the students who are waiting for a scan of a dataset part. Only one scan runs at a time, and it serves
@@ -49,15 +50,13 @@ func (q *queue) take(part partKey) map[string]studentKey {
 	return all
 }
 
-// read reads a student's answers from the index of the student's part, and caches them. If the part has no index, read
+// read reads a student's answers from the index of the student's part. If the part has no index, read
 // scans the part. One scan reads and caches the answers of all students who are waiting for that part.
 func (s *Store) read(ctx context.Context, d *dataset, student studentKey) (*Past, error) {
 	masked := s.mask(d, student.student)
 	number := dataplane.StudentShard(masked, dataplane.Parts)
 	if events, ok := s.findInIndex(d, number, masked); ok {
-		p := newPast(events, d.multiSkill, d.zone)
-		s.students.Put(student, p)
-		return p, nil
+		return newPast(events, d.multiSkill, d.zone), nil
 	}
 
 	// Join the queue, and wait until no other scan is running.
@@ -92,7 +91,12 @@ func (s *Store) read(ctx context.Context, d *dataset, student studentKey) (*Past
 // part.
 func readStudents(ctx context.Context, b lake.Blobs, d *dataset, masked []string) (map[string]*Past, error) {
 	events := map[string][]dataplane.Event{}
+	var texts textblock.Allocator
 	err := d.parts.ReadStudents(ctx, b, masked, func(e dataplane.Event) error {
+		// The strings would otherwise keep a whole batch of events in memory.
+		for _, text := range [...]*string{&e.Student, &e.ID, &e.Item, &e.Skill, &e.Together, &e.Groups} {
+			*text = texts.Clone(*text)
+		}
 		events[e.Student] = append(events[e.Student], e)
 		return nil
 	})

@@ -70,7 +70,7 @@ func (s *Student) updateOpinion(a *progress.Answer, u progress.Update) {
 	}
 	o := &s.opinions[u.Index]
 	if u.IsEvidence {
-		easiness := s.course.easiness[progress.Key(a.Item)]
+		easiness := s.course.easiness[u.ItemKey]
 		o.belief.Add(ForItem(tracing, easiness, a.Options), a.Correct, a.Date())
 		o.evidence.Add(a.Correct)
 	}

@@ -45,7 +45,11 @@ func AnswersOf(events []dataplane.Event) []Answer {
 // Key returns a name that is the same for all spellings of a skill or an item. That includes a combination of numbers, such
 // as 45+12.0 for 12+45.
 func Key(name string) string {
-	key := value.ID(name)
+	name = value.Name(name)
+	if strings.IndexByte(name, '.') < 0 {
+		return name
+	}
+	key := value.WithoutDecimals(name)
 	if !strings.Contains(key, ".0") {
 		return key
 	}

@@ -12,6 +12,7 @@ import (
 // Record is a student's progress. The zero Record has seen no answer.
 type Record struct {
 	skills     []Skill // sorted by key
+	lastOpened int     // index in skills; most answers are on the skill of the previous answer
 	background background
 	retries    Retries[Question]
 	last       dataplane.Moment
@@ -33,6 +34,7 @@ func Assess(answers []Answer) *Record {
 // Update describes the effect of an answer on one skill.
 type Update struct {
 	Index      int     // of the skill in Record.Skills
+	ItemKey    string  // Key of the answer's item
 	IsNew      bool    // the skill was inserted at Index
 	Prior      float64 // the probability with which a new skill started
 	WasDone    bool    // before the answer
@@ -54,9 +56,10 @@ func (r *Record) Add(a *Answer, observe func(Update)) (isRetry bool) {
 
 	before := r.background // all skills of the answer get the same prior
 	addTo := func(name string, isCombination bool) {
-		u := r.open(Skill{Name: name, Key: Key(name), IsCombination: isCombination}, &before)
+		u := r.open(name, isCombination, &before)
 		skill := &r.skills[u.Index]
 		u.WasDone = skill.IsDone()
+		u.ItemKey = item
 		u.IsRetry = isRetry
 		u.IsEvidence = skill.add(a, item, isRetry)
 		skill.position = r.firstTries
@@ -92,15 +95,20 @@ func (r *Record) countFirstTry(correct bool) {
 }
 
 // open finds a skill in the record, or inserts it with the prior that a background gives.
-func (r *Record) open(s Skill, b *background) Update {
-	index, found := r.Search(s.Key)
+func (r *Record) open(name string, isCombination bool, b *background) Update {
+	index := r.lastOpened
+	found := index < len(r.skills) && r.skills[index].Name == name
+	if !found {
+		index, found = r.Search(Key(name))
+		r.lastOpened = index
+	}
 	if found {
-		r.skills[index].IsCombination = r.skills[index].IsCombination && s.IsCombination
+		r.skills[index].IsCombination = r.skills[index].IsCombination && isCombination
 		return Update{Index: index}
 	}
 
 	// The answer's strings may be parts of a large buffer.
-	s.Name = strings.Clone(s.Name)
+	s := Skill{Name: strings.Clone(name), IsCombination: isCombination}
 	s.Key = Key(s.Name)
 	prior := b.prior()
 	s.belief = NewBelief(prior, Tracing().Prior, HalfLife)

@@ -1,6 +1,7 @@
 package value
 
 import (
+	"encoding/binary"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -22,8 +23,18 @@ func Name(s string) string {
 	return norm.NFC.String(s)
 }
 
+// isGraphicASCII reports whether each of eight bytes is ASCII and above the space. The subtraction sets the high bit of a
+// lower byte.
+func isGraphicASCII(bytes uint64) bool {
+	const eachByte = 0x0101010101010101
+	return (bytes|(bytes-'!'*eachByte))&(0x80*eachByte) == 0
+}
+
 // isPlainName reports whether a trimmed string is ASCII with only single spaces. Such a name is already in normal form.
 func isPlainName(s string) bool {
+	for len(s) >= 8 && isGraphicASCII(binary.LittleEndian.Uint64([]byte(s[:8]))) {
+		s = s[8:]
+	}
 	for k := range len(s) {
 		// s is trimmed, so s[k+1] exists after a space.
 		c := s[k]
