@@ -106,11 +106,15 @@ func TestJoin_MatchesByTime(t *testing.T) {
 
 func TestIsFollowedBy_RequiresAttemptThatMatchesNoRow(t *testing.T) {
 	t.Parallel()
-	x := join.Export{Zone: time.UTC, Rows: []dataplane.Event{{ID: "1", Skill: "s", Time: at("0h")}, {ID: "2", Skill: "s", Time: at("1h")}}}
+	x := join.Export{Zone: time.UTC, Rows: []dataplane.Event{{ID: "1", Item: "q", Skill: "s", Time: at("0h")}, {ID: "2", Skill: "s", Time: at("1h")}}}
 	for a, want := range map[join.Attempt]bool{
 		{ID: "3", Time: at("25h")}: true,
 		{ID: "1", Time: at("25h")}: false,
 		{ID: "3", Time: at("20h")}: false, // the first row has only a date
+
+		{ID: "3", Item: "q", Time: at("20h")}:  false,
+		{ID: "3", Item: "r", Time: at("20h")}:  true,
+		{ID: "3", Item: "r", Time: at("1h5m")}: false,
 	} {
 		if got := x.End().IsFollowedBy(&a); got != want {
 			t.Errorf("%+v: got %t, want %t", a, got, want)

@@ -98,13 +98,18 @@ func (c *Controller) Admit(ctx context.Context, class Class, forwarded bool) (_ 
 }
 
 // Park releases the slot of the request that ctx belongs to, so that the next request can run. A handler calls it
-// before it waits for a failover, because that wait causes no load. Park does nothing if the request has no slot. It
-// also does nothing during overload, because parked requests would then pile up and overwhelm the new leader or
-// replica.
-func Park(ctx context.Context) {
-	if s, ok := ctx.Value(slotKey{}).(*slot); ok && !s.limiter.isOverloaded() {
-		s.park()
+// before a wait that causes no load, such as for a failover. During overload, the request keeps its slot, because parked requests
+// would then pile up and overwhelm the new leader or replica. Park reports whether the request is now without a slot.
+func Park(ctx context.Context) bool {
+	s, ok := ctx.Value(slotKey{}).(*slot)
+	if !ok {
+		return true
 	}
+	if s.limiter.isOverloaded() {
+		return false
+	}
+	s.park()
+	return true
 }
 
 type (

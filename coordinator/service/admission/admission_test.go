@@ -188,7 +188,9 @@ func TestAdmit_StalledRequestsDoNotBlockOthers(t *testing.T) {
 		if got := timeToAdmit(t, c, Students); got != slotLifetime {
 			t.Errorf("waited %v behind stalled requests, want %v", got, slotLifetime)
 		}
-		Park(fill(t, c))
+		if !Park(fill(t, c)) {
+			t.Error("Park reported that the request kept its slot")
+		}
 		if got := timeToAdmit(t, c, Students); got != 0 {
 			t.Errorf("waited %v behind a parked request", got)
 		}
@@ -201,7 +203,9 @@ func TestPark_KeepsSlotDuringOverload(t *testing.T) {
 		c := newController(1)
 		ctx := fill(t, c)
 		c.limiters[Students].beginOverload(time.Now())
-		Park(ctx)
+		if Park(ctx) {
+			t.Error("Park reported a released slot during overload")
+		}
 		if got := timeToAdmit(t, c, Students); got != slotLifetime {
 			t.Errorf("waited %v, want %v", got, slotLifetime)
 		}

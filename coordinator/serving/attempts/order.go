@@ -57,7 +57,7 @@ func (h *history) sortThrough(seq uint64) (timeOrder, error) {
 	if err != nil {
 		return timeOrder{}, err
 	}
-	s := entrySorter{slots: make([]slot, 0, count), seqs: make([]uint64, 0, count), slotOf: make([]uint32, 0, count)}
+	s := entrySorter{answers: make([]sortedAnswer, 0, count), seqs: make([]uint64, 0, count), arrivals: make([]uint32, 0, count)}
 	if err := loaded.visitSelected(0, count, s.add); err != nil {
 		return timeOrder{}, err
 	}
@@ -67,34 +67,34 @@ func (h *history) sortThrough(seq uint64) (timeOrder, error) {
 // entrySorter sorts a student's entries by time, breaks ties by arrival order, and replaces corrected answers with
 // their corrections. An extraction of the log orders the entries in the same way.
 type entrySorter struct {
-	slots  []slot   // one for each answer, in arrival order
-	seqs   []uint64 // by rank
-	slotOf []uint32 // by rank
+	answers  []sortedAnswer // in arrival order
+	seqs     []uint64       // by rank
+	arrivals []uint32       // by rank
 }
 
-// slot holds the newest version of an answer. A correction keeps the original entry's tie-breakers.
-type slot struct {
+// sortedAnswer holds the newest version of an answer. A correction keeps the original entry's tie-breakers.
+type sortedAnswer struct {
 	time    int64  // see entry.sortTime
 	newest  int64  // progress.Newest of the original entry
-	arrival uint32 // index in entrySorter.slots
+	arrival uint32 // index in entrySorter.answers
 	rank    uint32
 }
 
-// add adds the next entry. A correction whose corrected entry has not been added gets its own slot.
+// add adds the next entry. A correction whose corrected entry has not been added counts as an answer.
 func (s *entrySorter) add(e *entry) {
 	arrival, isCorrection := s.findCorrected(e)
 	if !isCorrection {
-		arrival = uint32(len(s.slots))
-		s.slots = append(s.slots, slot{newest: e.Newest, arrival: arrival})
+		arrival = uint32(len(s.answers))
+		s.answers = append(s.answers, sortedAnswer{newest: e.Newest, arrival: arrival})
 	}
-	answer := &s.slots[arrival]
+	answer := &s.answers[arrival]
 	answer.time = e.sortTime(answer.newest)
 	answer.rank = uint32(len(s.seqs))
 	s.seqs = append(s.seqs, e.Seq)
-	s.slotOf = append(s.slotOf, arrival)
+	s.arrivals = append(s.arrivals, arrival)
 }
 
-// findCorrected returns the slot of the answer that an entry corrects.
+// findCorrected returns the index of the answer that an entry corrects.
 func (s *entrySorter) findCorrected(e *entry) (arrival uint32, found bool) {
 	if e.Corrects == 0 {
 		return 0, false
@@ -103,20 +103,20 @@ func (s *entrySorter) findCorrected(e *entry) (arrival uint32, found bool) {
 	if !found {
 		return 0, false
 	}
-	return s.slotOf[rank], true
+	return s.arrivals[rank], true
 }
 
 // sort returns the order. No entry may be added afterwards.
 func (s *entrySorter) sort() timeOrder {
-	slices.SortStableFunc(s.slots, func(a, b slot) int { return cmp.Compare(a.time, b.time) })
-	order := timeOrder{ranks: make([]uint32, len(s.slots)), places: make([]uint32, len(s.slotOf))}
-	placeOfSlot := make([]uint32, len(s.slots))
-	for place, answer := range s.slots {
+	slices.SortStableFunc(s.answers, func(a, b sortedAnswer) int { return cmp.Compare(a.time, b.time) })
+	order := timeOrder{ranks: make([]uint32, len(s.answers)), places: make([]uint32, len(s.arrivals))}
+	placeOfArrival := make([]uint32, len(s.answers))
+	for place, answer := range s.answers {
 		order.ranks[place] = answer.rank
-		placeOfSlot[answer.arrival] = uint32(place)
+		placeOfArrival[answer.arrival] = uint32(place)
 	}
-	for rank, arrival := range s.slotOf {
-		order.places[rank] = placeOfSlot[arrival]
+	for rank, arrival := range s.arrivals {
+		order.places[rank] = placeOfArrival[arrival]
 	}
 	return order
 }

@@ -32,7 +32,7 @@ func hashID(id string) uint32 { return uint32(maphash.String(idSeed, id)) }
 // scanned returns the number of examined entries.
 func (s *selection) scanned() uint64 { return uint64(len(s.ids)) }
 
-// rulesOut reports whether it is certain that none of the student's first count entries has an attempt ID.
+// rulesOut reports whether it is certain that none of the student's first count entries has the given ID.
 func (s *selection) rulesOut(id string, count uint64) bool {
 	return !s.lacksIDs && count <= s.scanned() && !slices.Contains(s.ids[:count], hashID(id))
 }

@@ -82,7 +82,7 @@ func (h *history) agreesWith(s *selection) (agrees bool, err error) {
 	err = h.visit(common-1, common, func(e *entry) {
 		hasSameID := e.ID != "" && hashID(e.ID) == s.ids[common-1]
 		if common < s.scanned() {
-			agrees = hasSameID && s.lastSeq > h.logEnd
+			agrees = hasSameID && s.lastSeq > h.logEnd // the further entries are newer than the history, not erased or lost
 		} else {
 			agrees = e.Seq == s.lastSeq && (hasSameID || e.ID == "")
 		}

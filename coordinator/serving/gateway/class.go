@@ -68,8 +68,8 @@ func (g *Gateway) encodeStanding(
 	ctx context.Context, r *http.Request, student string, at time.Time, selected selection, askedWork workQuery,
 ) ([]byte, error) {
 	endTurn, err := g.turns.take(ctx, student)
-	if err != nil { // the rest of the class is still shown
-		return json.Marshal(wire.StudentStanding{Student: student, Why: err.Error()})
+	if err != nil {
+		return nil, err
 	}
 	defer endTurn()
 	history, err := g.historyOf(ctx, g.resolveModel(r), student)

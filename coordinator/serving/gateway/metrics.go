@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"errors"
 	"net/http"
 	"strconv"
 	"time"
@@ -92,6 +93,9 @@ func (g *Gateway) instrument(path string, serve func(http.ResponseWriter, *http.
 		err := serve(rec, r)
 		if err != nil {
 			rec.status = service.APIError(err).Code.Status()
+		}
+		if errors.Is(err, errBusyStudent) {
+			w.Header().Set("Retry-After", "1")
 		}
 		model := w.Header().Get(wire.HeaderModel)
 		version := w.Header().Get(headerVersion)

@@ -45,7 +45,7 @@ func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 		brief:        true,
 		needsStudent: true,
 	}
-	endTurn, err := g.turns.takeToRead(w, r, student)
+	endTurn, err := g.turns.take(r.Context(), student)
 	if err != nil {
 		return err
 	}
@@ -68,6 +68,7 @@ func (g *Gateway) chooseNext(w http.ResponseWriter, r *http.Request) error {
 	}
 	selected.narrowNext(&reply)
 	g.markDegraded(w)
+	endTurn() // a slow client must not hold the turn
 	return writeJSON(w, reply)
 }
 

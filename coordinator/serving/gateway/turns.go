@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"context"
-	"net/http"
 	"sync"
 	"time"
 
@@ -31,25 +30,25 @@ type turnQueue struct {
 
 var errBusyStudent = apiError(wire.CodeTooMany, "too many requests for this student are in progress: retry later, and give each person their own student id")
 
-// take waits for a turn. It returns errBusyStudent if the wait is too long. Unless it fails, the caller must call end.
+// take waits for a turn. It returns errBusyStudent if the wait is too long. Unless it fails, the caller must call end at least once.
 func (t *studentTurns) take(ctx context.Context, student string) (end func(), err error) {
-	queue, requests := t.count(student, 1)
+	queue, requests := t.addRequests(student, 1)
 	err = errBusyStudent
 	if requests <= maxTurns+maxWaiting {
 		err = queue.await(ctx)
 	}
 	if err != nil {
-		t.count(student, -1)
+		t.addRequests(student, -1)
 		return nil, err
 	}
-	return func() {
+	return sync.OnceFunc(func() {
 		<-queue.semaphore
-		t.count(student, -1)
-	}, nil
+		t.addRequests(student, -1)
+	}), nil
 }
 
-// count changes the number of a student's requests, and returns the student's queue and the new number.
-func (t *studentTurns) count(student string, change int) (*turnQueue, int) {
+// addRequests changes the number of a student's requests, and returns the student's queue and the new number.
+func (t *studentTurns) addRequests(student string, change int) (*turnQueue, int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.byStudent == nil {
@@ -73,7 +72,9 @@ func (q *turnQueue) await(ctx context.Context) error {
 		return nil
 	default:
 	}
-	admission.Park(ctx) // other students must not queue behind this student
+	if !admission.Park(ctx) { // other students would queue behind this student
+		return errBusyStudent
+	}
 	select {
 	case q.semaphore <- struct{}{}:
 		return nil
@@ -82,13 +83,4 @@ func (q *turnQueue) await(ctx context.Context) error {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-}
-
-// takeToRead is like take, but also tells a rejected client when to retry.
-func (t *studentTurns) takeToRead(w http.ResponseWriter, r *http.Request, student string) (end func(), err error) {
-	end, err = t.take(r.Context(), student)
-	if err != nil {
-		w.Header().Set("Retry-After", "1")
-	}
-	return end, err
 }

@@ -42,7 +42,7 @@ func TestTake_LimitsConcurrentRequestsOfOneStudent(t *testing.T) {
 func TestBusyStudent_StoresAttemptsAndRejectsReads(t *testing.T) {
 	o := newFakeCluster(t, "")
 	o.deploy(deployed(trafficRoutes(100), []*fake{newFake(t)}))
-	o.turns.count("demo", maxTurns+maxWaiting)
+	o.turns.addRequests("demo", maxTurns+maxWaiting)
 	if status, reply := o.attempt("demo", "1", "s1", true); status != http.StatusAccepted || reply.Why == "" {
 		t.Errorf("an attempt: got status %d and %+v, want 202 with a reason", status, reply)
 	}
@@ -52,10 +52,10 @@ func TestBusyStudent_StoresAttemptsAndRejectsReads(t *testing.T) {
 			t.Errorf("%s %s: got status %d and %v, want 429 with Retry-After", method, path, status, header)
 		}
 	}
-	if status, text, _ := o.send("/v1/students/standing", `{"students":["ann","demo"]}`); status != http.StatusOK {
-		t.Errorf("a class: got status %d and %s, want 200", status, text)
+	if status, text, _ := o.send("/v1/students/standing", `{"students":["ann","demo"]}`); status != http.StatusTooManyRequests {
+		t.Errorf("a class: got status %d and %s, want 429", status, text)
 	}
-	o.turns.count("demo", -maxTurns-maxWaiting)
+	o.turns.addRequests("demo", -maxTurns-maxWaiting)
 	if view := readAs[wire.StudentView](t, o, "/v1/students/demo"); view.Answers != 1 {
 		t.Errorf("got %d answers afterwards, want 1", view.Answers)
 	}

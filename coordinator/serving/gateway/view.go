@@ -56,7 +56,7 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	askedWork.withMilestones = true
-	endTurn, err := g.turns.takeToRead(w, r, student)
+	endTurn, err := g.turns.take(r.Context(), student)
 	if err != nil {
 		return err
 	}
@@ -100,6 +100,7 @@ func (g *Gateway) viewStudent(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	endTurn() // a slow client must not hold the turn
 	return g.writeView(w, &view, response, page)
 }
 

@@ -25,6 +25,16 @@ type dataset struct {
 	recheckAt time.Time // when to check again for missing data; zero if the data is not missing
 }
 
+// readingKey is the same for all versions that read the same answers for each student.
+type readingKey struct {
+	dataset, multiSkill, zone string
+	asWritten, unseen         bool
+}
+
+func (d *dataset) readingKey() readingKey {
+	return readingKey{dataset: d.id, multiSkill: d.multiSkill, zone: d.zone.String(), asWritten: d.asWritten, unseen: d.unseen}
+}
+
 // retryMissing is the delay before missing data is checked again. A job may have recreated the data in the meantime.
 const retryMissing = 10 * time.Minute
 

@@ -26,7 +26,7 @@ type cachedJoin struct {
 // joinWith joins a student's attempts with a dataset. It reuses the cached join if that is still valid, so most requests
 // examine only the attempts since the previous request. The join of an older history does not replace that of a newer history.
 func (s *Store) joinWith(ctx context.Context, d *dataset, log *attempts.Recorded) (*Joined, error) {
-	student := studentKey{dataset: d.id, multiSkill: d.multiSkill, student: log.Student}
+	student := studentKey{readingKey: d.readingKey(), student: log.Student}
 	key := joinKey{student, cacheKeyOf(log)}
 	cached := s.joins.Get(key)
 	result := cached

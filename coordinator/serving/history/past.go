@@ -42,7 +42,7 @@ type rowDetails struct {
 // ownership of the events.
 func newPast(events []dataplane.Event, multiSkill string, zone *time.Location) *Past {
 	rows := events[:0]
-	if multiSkill == lake.Repeat { // the further steps of an answer could overwrite the next answer
+	if multiSkill != lake.First && multiSkill != lake.Combine { // the further steps of an answer could overwrite the next answer
 		rows = make([]dataplane.Event, 0, len(events))
 	}
 	p := &Past{

@@ -23,8 +23,8 @@ type queue struct {
 
 // partKey identifies a part of a dataset.
 type partKey struct {
-	dataset, multiSkill string
-	part                int
+	readingKey
+	part int
 }
 
 func newQueue() queue {
@@ -60,7 +60,7 @@ func (s *Store) read(ctx context.Context, d *dataset, student studentKey) (*Past
 	}
 
 	// Join the queue, and wait until no other scan is running.
-	part := partKey{dataset: d.id, multiSkill: d.multiSkill, part: number}
+	part := partKey{readingKey: d.readingKey(), part: number}
 	s.queue.add(part, masked, student)
 	select {
 	case s.queue.semaphore <- struct{}{}:

@@ -85,7 +85,7 @@ func TestJoin_SharesOneScanAmongConcurrentLookups(t *testing.T) {
 			})
 		}
 		synctest.Wait()
-		if n := len(s.queue.waiting[partKey{id, lake.Combine, part}]); n != students {
+		if n := len(s.queue.waiting[partKey{readingKey{dataset: id, multiSkill: lake.Combine, zone: "UTC"}, part}]); n != students {
 			t.Errorf("%d of %d students wait", n, students)
 		}
 		<-s.queue.semaphore

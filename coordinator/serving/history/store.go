@@ -60,7 +60,10 @@ type Store struct {
 
 // studentKey identifies a student in a dataset. It uses the unmasked ID, so that a cache hit does not need to compute
 // the mask.
-type studentKey struct{ dataset, multiSkill, student string }
+type studentKey struct {
+	readingKey
+	student string
+}
 
 // New returns an empty Store.
 func New(c Config) *Store {

@@ -1,8 +1,6 @@
 package monitor
 
 import (
-	"weak"
-
 	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/serving/cachesize"
 	"cohort/coordinator/student/itemreport"
@@ -14,17 +12,17 @@ type experienceCache = lru.Cache[experienceKey, *experience]
 
 type experienceKey struct {
 	version  int
-	timeline string                          // attempts.Timeline.Key
-	trained  weak.Pointer[itemreport.Counts] // weak, so that the cache does not keep the counts of old versions
+	timeline string // attempts.Timeline.Key
+	trained  string // trainedCounts.hash
 }
 
 func newExperienceCache(memory cachesize.Memory) *experienceCache {
 	return lru.New(memory.Experience(), func(key experienceKey, x *experience) int64 { return int64(len(key.timeline) + x.bytes()) })
 }
 
-// describeEntries sets the circumstances of a student's entries that are not excluded. If trained is not nil, it also rates
+// describeEntries sets the circumstances of a student's entries that are not excluded. If trained is not zero, it also rates
 // those that name an item and are not corrections. The abilities rest on the whole timeline, and on the easiness in trained.
-func (s *Service) describeEntries(version int, trained *itemreport.Counts, timeline *attempts.Timeline, entries []entry) error {
+func (s *Service) describeEntries(version int, trained trainedCounts, timeline *attempts.Timeline, entries []entry) error {
 	entriesAt := map[uint64][]*entry{}
 	first := timeline.End
 	for k := range entries {
@@ -33,7 +31,7 @@ func (s *Service) describeEntries(version int, trained *itemreport.Counts, timel
 			first = min(first, position)
 		}
 	}
-	key := experienceKey{version: version, timeline: timeline.Key, trained: weak.Make(trained)}
+	key := experienceKey{version: version, timeline: timeline.Key, trained: trained.hash}
 	student, answers, err := resumeExperience(s.students.Take(key), timeline, first)
 	if err != nil {
 		return err
@@ -42,15 +40,15 @@ func (s *Service) describeEntries(version int, trained *itemreport.Counts, timel
 	for k := range answers {
 		a := &answers[k]
 		position := student.end
-		isFirst := student.add(a, trained)
+		isFirst := student.add(a, trained.Counts)
 		for _, e := range entriesAt[position] {
 			e.circumstances = student.describeLast()
-			if trained != nil && !e.corrects && e.item != "" {
+			if trained.Counts != nil && !e.corrects && e.item != "" {
 				e.rated = &ratedAnswer{Answer: reportedAnswer(a), seq: e.first, at: a.Time / 1000, first: isFirst}
 			}
 		}
 	}
-	setAbilities(&student.firsts, trained, entries)
+	setAbilities(&student.firsts, trained.Counts, entries)
 	s.students.Put(key, student)
 	return nil
 }

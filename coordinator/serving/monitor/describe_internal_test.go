@@ -41,7 +41,7 @@ func abilitiesOf(answers []attempts.Answer, trained *itemreport.Counts) map[uint
 		a := answers[position]
 		responses[k] = itemreport.Response{Skill: int32(a.Skill[0]), Easiness: trained.Items[a.Item].Easiness, Correct: a.Correct}
 	}
-	itemreport.EstimateAbilities(responses)
+	new(itemreport.AbilityEstimator).Estimate(responses)
 	abilities := map[uint64]float32{}
 	for k, position := range firsts {
 		abilities[position] = responses[k].Ability
@@ -78,7 +78,8 @@ func TestDescribeEntries_ReadsOnlyNewAnswersForSameResult(t *testing.T) {
 			timeline.Positions[position] = position
 			entries = append(entries, entry{first: position, item: answers[position].Item})
 		}
-		if err := s.describeEntries(1, trained, timeline, entries); err != nil {
+		reloaded := trainedCounts{Counts: new(*trained), hash: "counts"}
+		if err := s.describeEntries(1, reloaded, timeline, entries); err != nil {
 			t.Fatal(err)
 		}
 		abilities := abilitiesOf(answers[:end], trained)

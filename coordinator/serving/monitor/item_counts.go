@@ -56,25 +56,31 @@ func isStarter(v *state.View, model string, version int) bool {
 	return ok && m.Starter
 }
 
-// trainedItems returns the item counts of a version's training data, or nil if it has none. The caller must not change them.
+// trainedCounts holds the item counts of a version's training data. It is zero if the version has none.
+type trainedCounts struct {
+	*itemreport.Counts
+	hash string // identifies Counts
+}
+
+// trainedItems returns the item counts of a version's training data. The caller must not change them.
 // The starter's counts are empty, so its report has live answers only.
-func (s *Service) trainedItems(ctx context.Context, v *state.View, model string, version int) (*itemreport.Counts, error) {
+func (s *Service) trainedItems(ctx context.Context, v *state.View, model string, version int) (trainedCounts, error) {
 	if isStarter(v, model, version) {
-		return &itemreport.Counts{Easiness: rating.DefaultSettings().Start}, nil
+		return trainedCounts{&itemreport.Counts{Easiness: rating.DefaultSettings().Start}, "starter"}, nil
 	}
 	hash, err := itemCountsOf(v, model, version)
 	if err != nil || hash == "" {
-		return nil, err
+		return trainedCounts{}, err
 	}
 	if c := s.reports.trained.Get(hash); c != nil {
-		return c, nil
+		return trainedCounts{c, hash}, nil
 	}
 	c, err := itemreport.Read(ctx, s.Blobs, hash)
 	if err != nil {
-		return nil, err
+		return trainedCounts{}, err
 	}
 	s.reports.trained.Put(hash, c)
-	return c, nil
+	return trainedCounts{c, hash}, nil
 }
 
 // ratedAnswer is a live answer with the ability of its student.
@@ -89,7 +95,7 @@ type ratedAnswer struct {
 // countItems adds the answers of a segment to the version's item report. It ignores corrections, which reach the report
 // with the next training run. It does nothing if the version has no report, or if the segment is already counted.
 func (l *learner) countItems(segment wire.AttemptSegment, groups map[group][]entry) {
-	if l.items == nil || segment.Last <= l.stored.Counted {
+	if l.items.Counts == nil || segment.Last <= l.stored.Counted {
 		return
 	}
 	var all []*ratedAnswer
@@ -105,6 +111,6 @@ func (l *learner) countItems(segment wire.AttemptSegment, groups map[group][]ent
 		l.live.Items = &itemreport.Counts{Items: map[string]*itemreport.Item{}}
 	}
 	for _, a := range all {
-		l.live.Items.AddLive(l.items, a.Answer, a.at, a.first, a.ability)
+		l.live.Items.AddLive(l.items.Counts, a.Answer, a.at, a.first, a.ability)
 	}
 }

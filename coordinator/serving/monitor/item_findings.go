@@ -54,7 +54,7 @@ func (s *Service) findingsOf(ctx context.Context, v *state.View, m wire.ServedMo
 	if err != nil {
 		return nil, err
 	}
-	findings := itemreport.Analyze(trained, live.Items)
+	findings := itemreport.Analyze(trained.Counts, live.Items)
 	s.reports.analyzed.Put(key, &analysis{trained: trainedHash, live: liveHash, findings: findings})
 	return findings, nil
 }

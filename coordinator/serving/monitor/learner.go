@@ -7,7 +7,6 @@ import (
 	"strings"
 	"sync"
 
-	"cohort/coordinator/student/itemreport"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/lake"
 	"cohort/dkt/checkpoint"
@@ -19,10 +18,10 @@ type learner struct {
 	round          *round
 	stored         *wire.QuestionSums
 	trained        *trainedQuestions
-	items          *itemreport.Counts // item counts of the training data; nil if the version has no item report
-	supportsCounts bool               // the cluster's feature level supports live counts
-	supportsLayers bool               // the cluster's feature level supports layered sums
-	position       uint64             // Seq of the last attempt that was added; 0 if none
+	items          trainedCounts
+	supportsCounts bool   // the cluster's feature level supports live counts
+	supportsLayers bool   // the cluster's feature level supports layered sums
+	position       uint64 // Seq of the last attempt that was added; 0 if none
 
 	pending     []wire.AttemptSegment // see pendingSegments
 	sums        *checkpoint.LearnedStack

@@ -9,7 +9,6 @@ import (
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/serving/attempts"
-	"cohort/coordinator/student/itemreport"
 	"cohort/coordinator/student/rating"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/panics"
@@ -55,7 +54,7 @@ func (s *Service) predictSegment(ctx context.Context, v *state.View, l *learner,
 	stored := l.stored
 	items := l.items
 	if segment.Last <= stored.Counted {
-		items = nil // the item report has these answers already
+		items = trainedCounts{} // the item report has these answers already
 	}
 	scope, err := s.ScopeOf(ctx, stored.Model, stored.Version)
 	if err != nil {
@@ -69,9 +68,9 @@ func (s *Service) predictSegment(ctx context.Context, v *state.View, l *learner,
 }
 
 // predictAttempts is like predictSegment, but takes any list of sealed attempts. A student's entries do not depend on
-// the attempts of other students. If items is not nil, it also rates the answers for the item report.
+// the attempts of other students. If items is not zero, it also rates the answers for the item report.
 func (s *Service) predictAttempts(
-	ctx context.Context, v *state.View, stored *wire.QuestionSums, scope *attempts.Scope, all []wire.Attempt, items *itemreport.Counts,
+	ctx context.Context, v *state.View, stored *wire.QuestionSums, scope *attempts.Scope, all []wire.Attempt, items trainedCounts,
 ) (map[group][]entry, error) {
 	groups, err := s.groupAttempts(ctx, v, scope, all, stored.Began)
 	if err != nil {
@@ -208,8 +207,8 @@ func forEachGroup(ctx context.Context, groups map[group][]entry, do func(context
 	return workers.Wait() //nolint:wrapcheck // the errors already have their context
 }
 
-// predictGroup sets the predictions of the entries of a group, and describes them. items may be nil.
-func (s *Service) predictGroup(ctx context.Context, stored *wire.QuestionSums, items *itemreport.Counts, history *attempts.Recorded, entries []entry) error {
+// predictGroup sets the predictions of the entries of a group, and describes them. items may be zero.
+func (s *Service) predictGroup(ctx context.Context, stored *wire.QuestionSums, items trainedCounts, history *attempts.Recorded, entries []entry) error {
 	seqs := make([]uint64, len(entries))
 	for k, e := range entries {
 		seqs[k] = e.first

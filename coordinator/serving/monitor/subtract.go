@@ -68,7 +68,7 @@ func (s *Service) subtractFrom(ctx context.Context, v *state.View, stored *wire.
 
 	// Repeat the predictions that went into the sums.
 	missesBefore := s.historyMisses()
-	answers, err := s.predictAttempts(ctx, v, stored, scope, counted, nil)
+	answers, err := s.predictAttempts(ctx, v, stored, scope, counted, trainedCounts{})
 	if err != nil {
 		return "", err
 	}

@@ -20,7 +20,7 @@ type Response struct {
 	Skill    int32   // any number that identifies the skill; responses on one skill must be adjacent
 	Easiness float32 // the item's logit for an average student
 	Correct  bool
-	// Ability is the student's ability on the skill, estimated from all other responses. EstimateAbilities sets it.
+	// Ability is the student's ability on the skill, estimated from all other responses. AbilityEstimator sets it.
 	Ability float32
 }
 
@@ -55,17 +55,15 @@ func (s *skillFit) shrinkage() float64 { return 1 / (1 + s.weight*skillVariance)
 
 func sigmoid(z float64) float64 { return 1 / (1 + math.Exp(-z)) }
 
-// EstimateAbilities sets the Ability of one student's responses. It fits a general ability and an offset for each skill
-// with Newton's method, and then removes each response's own influence from its Ability.
-func EstimateAbilities(responses []Response) { new(abilityEstimator).estimate(responses) }
-
-// abilityEstimator implements EstimateAbilities, and reuses its memory for the next student.
-type abilityEstimator struct {
+// AbilityEstimator estimates abilities, and reuses its memory for the next student.
+type AbilityEstimator struct {
 	skills []skillFit
 	odds   []float64 // backs skillFit.odds
 }
 
-func (e *abilityEstimator) estimate(responses []Response) {
+// Estimate sets the Ability of one student's responses. It fits a general ability and an offset for each skill
+// with Newton's method, and then removes each response's own influence from its Ability.
+func (e *AbilityEstimator) Estimate(responses []Response) {
 	e.skills = e.skills[:0]
 	e.odds = slices.Grow(e.odds[:0], len(responses))
 	for k, r := range responses {

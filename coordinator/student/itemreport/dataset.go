@@ -184,7 +184,7 @@ func (f *firstAnswers) estimateAbilities(items []Item) {
 // estimateStudents implements estimateAbilities for the students [first, last).
 func (f *firstAnswers) estimateStudents(items []Item, first, last int) {
 	var responses []Response
-	var estimator abilityEstimator
+	var estimator AbilityEstimator
 	from := 0
 	if first > 0 {
 		from = f.ends[first-1]
@@ -198,7 +198,7 @@ func (f *firstAnswers) estimateStudents(items []Item, first, last int) {
 			}
 			responses = append(responses, Response{Skill: skill, Easiness: items[a.item()].Easiness, Correct: a.isCorrect()})
 		}
-		estimator.estimate(responses)
+		estimator.Estimate(responses)
 		for k := range responses {
 			f.abilities[from+k] = responses[k].Ability
 		}

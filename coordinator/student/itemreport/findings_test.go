@@ -199,7 +199,7 @@ func TestAddLive_CountsTrainedItemsBeyondItemLimit(t *testing.T) {
 	}
 }
 
-func TestEstimateAbilities_ComputesLeaveOneOutEstimate(t *testing.T) {
+func TestAbilityEstimator_ComputesLeaveOneOutEstimate(t *testing.T) {
 	t.Parallel()
 	for _, others := range []int{0, 3, 30} {
 		var abilities [2]float32
@@ -208,7 +208,7 @@ func TestEstimateAbilities_ComputesLeaveOneOutEstimate(t *testing.T) {
 			for n := range others {
 				responses = append(responses, Response{Correct: n%3 > 0})
 			}
-			EstimateAbilities(responses)
+			new(AbilityEstimator).Estimate(responses)
 			abilities[k] = responses[0].Ability
 		}
 		if d := abilities[1] - abilities[0]; max(d, -d) > 0.03 {

@@ -69,7 +69,8 @@ func (l *lane) updateMasteries(r *run, from, end int, correction float32) {
 		if !r.given[k].Retry {
 			m.Add(s.position, r.answers[k].Right, p)
 		}
-		one := predictionsAround{r.answers[k].Item, added.logit, m.P, l.updateVerdict(r, k, added), r.given[k].Retry}
+		wasMastered := l.updateVerdict(r, k, added)
+		one := predictionsAround{item: r.answers[k].Item, logit: added.logit, mastery: m.P, mastered: wasMastered, retry: r.given[k].Retry}
 		s.trace = append(s.trace, one)
 		if s.position >= r.reportFrom {
 			r.trace = append(slices.Grow(r.trace, len(r.answers)-k), one)
