@@ -52,9 +52,9 @@ func TestCoordinator_ReloadsConfigOnSIGHUP(t *testing.T) {
 
 func TestCoordinator_RejectsInvalidLogSettings(t *testing.T) {
 	t.Parallel()
-	path := write(t, "c.yaml", "id: c\ndata_dir: "+t.TempDir()+"\nlog: loud\nlog_format: xml\nraft_multiplier: 11\nmemory_mb: -1\n")
+	path := write(t, "c.yaml", "id: c\ndata_dir: "+t.TempDir()+"\nlog: loud\nlog_format: xml\nraft_multiplier: 11\nmemory_mb: 2\n")
 	o := cohort(t, "", nil, "coordinator", "--config", path)
-	for _, part := range []string{`c.yaml:3: log "loud" is unknown`, `c.yaml:4: log_format "xml" is unknown`, `c.yaml:6: memory_mb is -1`, `c.yaml:5: raft_multiplier is 11; want 1 to 10`} {
+	for _, part := range []string{`c.yaml:3: log "loud" is unknown`, `c.yaml:4: log_format "xml" is unknown`, `c.yaml:6: memory_mb is 2; want a size of at least 128`, `c.yaml:5: raft_multiplier is 11; want 1 to 10`} {
 		o.expect(t, 1, part)
 	}
 	cohort(t, "", []string{"COHORT_LOG_FORMAT=xml"}, "dev", "--data-dir", t.TempDir()).expect(t, 2, "known: text, json")

@@ -22,7 +22,7 @@ const (
 	yearItemsPerSkill = 100
 	yearAnswers       = 1800
 	longAnswers       = 30_000
-	longStudents      = 8
+	longStudents      = 20
 	demoAnswers       = 79_000
 	lessonAnswers     = 10 // consecutive answers on one skill
 	schoolDays        = 180

@@ -15,8 +15,8 @@ import (
 const (
 	coldSample    = 60  // students per round of a first request
 	lateStudents  = 100 // active students who send late answers and corrections
-	lateLoops     = 15  // per round, for each of the lateStudents
-	longLoops     = 200 // per round, for each of the longStudents
+	lateLoops     = 10  // per round, for each of the lateStudents
+	longLoops     = 40  // per round, for each of the longStudents
 	burstAttempts = 30
 )
 

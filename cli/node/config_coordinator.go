@@ -92,8 +92,9 @@ func (f *CoordinatorFile) check(note jobfile.Noter) {
 	if f.RaftMultiplier < 0 || f.RaftMultiplier > consensus.MaxMultiplier {
 		note("raft_multiplier", "is %d; want 1 to %d", f.RaftMultiplier, consensus.MaxMultiplier)
 	}
-	if f.MemoryMB < 0 {
-		note("memory_mb", "is %d; want a size in MiB, or 0 for all of the machine's memory", f.MemoryMB)
+	const minMemoryMB = 128
+	if f.MemoryMB != 0 && f.MemoryMB < minMemoryMB {
+		note("memory_mb", "is %d; want a size of at least %d MiB, or 0 for all of the machine's memory", f.MemoryMB, minMemoryMB)
 	}
 	for k, entry := range f.TrustedProxies {
 		if _, err := access.ParseProxy(entry); err != nil {

@@ -75,6 +75,7 @@ func (g *Gateway) traceStudent(version int, advises bool, seen *timeline) (*advi
 	addAnswers(student, answers[:earlier])
 	outcomes := addFreshAnswers(student, answers[earlier:], fresh, func(k int) bool { return seen.isFresh(firstFresh + uint64(k)) })
 	if end >= cached.end {
+		student.Trim()
 		g.traced.Put(key, traced{student: student, end: end, last: answers[len(answers)-1], firstFresh: firstFresh, outcomes: outcomes})
 	}
 	return student, outcomes, nil

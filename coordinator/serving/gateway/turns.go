@@ -13,7 +13,7 @@ import (
 // share could otherwise take all memory.
 const (
 	maxTurns   = 3   // requests that are predicted at once
-	maxWaiting = 100 // further requests
+	maxWaiting = 500 // further requests
 	maxWait    = 10 * time.Second
 )
 
@@ -28,7 +28,7 @@ type turnQueue struct {
 	requests  int // running and waiting
 }
 
-var errBusyStudent = apiError(wire.CodeTooMany, "too many requests for this student are in progress: retry later, and give each person their own student id")
+var errBusyStudent = apiError(wire.CodeTooMany, "too many requests for this student are in progress: send fewer at once, or give each person their own student id")
 
 // take waits for a turn. It returns errBusyStudent if the wait is too long. Unless it fails, the caller must call end at least once.
 func (t *studentTurns) take(ctx context.Context, student string) (end func(), err error) {

@@ -49,6 +49,7 @@ func (s *Service) describeEntries(version int, trained trainedCounts, timeline *
 		}
 	}
 	setAbilities(&student.firsts, trained.Counts, entries)
+	student.trim()
 	s.students.Put(key, student)
 	return nil
 }

@@ -100,3 +100,19 @@ func TestDescribeEntries_ReadsOnlyNewAnswersForSameResult(t *testing.T) {
 	describe(40, 50) // as for a correction or an erasure
 	describe(200, 300)
 }
+
+func TestExperienceCache_HoldsYearOf3000StudentsIn2GiB(t *testing.T) {
+	t.Parallel()
+	answers := make([]attempts.Answer, 1800)
+	for k := range answers {
+		answers[k].Time = int64(k)
+		answers[k].Skill = fmt.Sprint("skill-", k/9)
+		answers[k].Item = fmt.Sprint(k)
+	}
+	s := New(Config{Memory: 2 << 30})
+	timeline := &attempts.Timeline{End: 1800, Answers: func(from, to uint64) ([]attempts.Answer, error) { return answers[from:to], nil }}
+	err := s.describeEntries(1, trainedCounts{Counts: &itemreport.Counts{}}, timeline, nil)
+	if _, bytes := s.students.Size(); err != nil || 3500*bytes > s.Memory.Experience() {
+		t.Errorf("got %d bytes for one student and the error %v, want room for 500 more than 3,000", bytes, err)
+	}
+}

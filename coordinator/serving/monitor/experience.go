@@ -6,6 +6,7 @@ import (
 
 	"cohort/coordinator/serving/attempts"
 	"cohort/coordinator/student/itemreport"
+	"cohort/dataplane/support/capacity"
 	"cohort/dataplane/table/value"
 	"cohort/dkt/metric"
 )
@@ -96,6 +97,14 @@ func (x *experience) describeLast() circumstances {
 		c.pauseGroup = metric.PauseGroup(previous, askedAt)
 	}
 	return c
+}
+
+// trim frees unused memory.
+func (x *experience) trim() {
+	x.firsts.Trim()
+	for k := range x.items {
+		x.items[k] = capacity.Trim(x.items[k])
+	}
 }
 
 // bytes returns the approximate memory usage.

@@ -7,6 +7,7 @@ import (
 	"cohort/coordinator/student/mastery"
 	"cohort/coordinator/student/progress"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/capacity"
 )
 
 // Student is a student's progress, with the opinion of a model version on each skill. It depends only on the course and
@@ -41,6 +42,12 @@ func (s *Student) Clone() *Student {
 	clone.record = s.record.Clone()
 	clone.opinions = slices.Clone(s.opinions)
 	return &clone
+}
+
+// Trim frees unused memory.
+func (s *Student) Trim() {
+	s.record.Trim()
+	s.opinions = capacity.Trim(s.opinions)
 }
 
 // Bytes returns the approximate memory usage.

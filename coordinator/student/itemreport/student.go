@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unsafe"
 
+	"cohort/dataplane/support/capacity"
 	"cohort/dataplane/table/value"
 )
 
@@ -38,6 +39,15 @@ func (s *Student) Abilities(trained *Counts, answers []Answer) []float32 {
 		abilities[k] = skill.abilityWithout(general, trained.easinessOf(a.Item), a.Correct)
 	}
 	return abilities
+}
+
+// Trim frees unused memory.
+func (s *Student) Trim() {
+	s.names = capacity.Trim(s.names)
+	s.skills = capacity.Trim(s.skills)
+	for k := range s.skills {
+		s.skills[k].odds = capacity.Trim(s.skills[k].odds)
+	}
 }
 
 // Bytes returns the approximate memory usage.

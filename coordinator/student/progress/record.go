@@ -7,6 +7,7 @@ import (
 	"unsafe"
 
 	"cohort/dataplane"
+	"cohort/dataplane/support/capacity"
 )
 
 // Record is a student's progress. The zero Record has seen no answer.
@@ -129,10 +130,17 @@ func (r *Record) Clone() Record {
 	return clone
 }
 
+// Trim frees unused memory.
+func (r *Record) Trim() { r.skills = capacity.Trim(r.skills) }
+
 // Bytes returns the approximate memory usage.
 func (r *Record) Bytes() int {
 	tries := cap(r.retries.previous) + cap(r.retries.current)
-	return int(unsafe.Sizeof(*r)) + cap(r.skills)*int(unsafe.Sizeof(Skill{})) + tries*int(unsafe.Sizeof(Try[Question]{}))
+	texts := 0
+	for k := range r.skills {
+		texts += len(r.skills[k].Name) + len(r.skills[k].item)
+	}
+	return int(unsafe.Sizeof(*r)) + texts + cap(r.skills)*int(unsafe.Sizeof(Skill{})) + tries*int(unsafe.Sizeof(Try[Question]{}))
 }
 
 // Skills returns the practised skills and their combinations, sorted by key. The caller must not change them.
