@@ -26,10 +26,10 @@ func contents() (parts []string, topics [][]string) {
 		{
 			"data", "columns", "datasets", "features", "tuning", "distributed-training", "gpu", "checkpoints", "schedules", "gitops", "deployment",
 			"serving", "students", "items", "web-ui", "exports", "mlflow", "python", "onnx", "systemd", "docker", "kubernetes", "tls", "authentication",
-			"operations", "capacity", "memory", "backup", "upgrades", "older-upgrades", "monitoring", "erasure", "troubleshooting",
+			"operations", "retention", "capacity", "memory", "backup", "upgrades", "older-upgrades", "monitoring", "erasure", "bad-export", "troubleshooting",
 		},
 		{"jobs", "configuration", "commands", "cli", "rest-api", "student-api", "metrics", "alerts", "limits", "glossary", "benchmarks"},
-		{"histories", "progress", "rekt", "architecture", "reproducibility", "high-availability", "evaluation", "security", "compatibility"},
+		{"histories", "stored-answers", "progress", "rekt", "architecture", "reproducibility", "high-availability", "evaluation", "groups", "security", "compatibility"},
 	}
 }
 

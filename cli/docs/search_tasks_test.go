@@ -1,0 +1,29 @@
+package docs_test
+
+import (
+	"strings"
+	"testing"
+
+	"cohort/cli/docs"
+)
+
+func TestSearch_FindsTheGuideOfATaskFirst(t *testing.T) {
+	pages := docs.Pages()
+	for query, want := range map[string]string{
+		"retrain from PostgreSQL":    "schedules#retrain-from-postgresql-on-a-schedule",
+		"undo a bad export":          "bad-export",
+		"bad rows":                   "bad-export",
+		"staging":                    "deployment",
+		"release through staging":    "deployment#release-through-staging",
+		"change the mask key":        "histories#change-the-mask-key",
+		"rotate mask key":            "histories#change-the-mask-key",
+		"replace a coordinator":      "high-availability#replace-a-coordinator",
+		"replace failed coordinator": "high-availability#replace-a-failed-coordinator",
+		"delete a course":            "retention#retire-a-course-and-delete-its-data",
+	} {
+		matches := docs.Search(pages, query)
+		if len(matches) == 0 || !strings.HasPrefix(matches[0].Topic, want) {
+			t.Errorf("%s: got %v, want %s first", query, matches[:min(len(matches), 3)], want)
+		}
+	}
+}
