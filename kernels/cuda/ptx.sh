@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # ptx.sh [MODULE…]: compiles the given modules, or all of them, to ptx/MODULE.VARIANT.ptx.
+# NVCC names the compiler. PTXAS names the assembler that checks for spills, such as that of a newer driver's CUDA release.
 set -euo pipefail
 export LC_ALL=C
 cd "$(dirname "$0")"
@@ -8,19 +9,22 @@ nvcc=${NVCC:-$(command -v nvcc || echo /usr/local/cuda/bin/nvcc)}
   echo "make kernels needs nvcc of CUDA 12.1 to 12.9" >&2
   exit 1
 }
+ptxas=${PTXAS:-$(dirname "$nvcc")/ptxas}
+ptxas_help=$("$ptxas" --help) # lists the supported GPUs; CUDA 13 lacks sm_70
 wanted=" $* "
 release=$("$nvcc" --version | sed -n 's/.*release \(.*\)/\1/p')
 made=$(mktemp -d)
 trap 'rm -rf "$made"' EXIT
 
-# assemble NAME GPU compiles the PTX as a driver would, and fails if a kernel spills registers or uses a stack.
+# assemble NAME GPU [FLAG] compiles the PTX as a driver would, and fails if a kernel spills registers or uses a stack.
 assemble() {
-  "$(dirname "$nvcc")/ptxas" -v "-arch=sm_$2" -o /dev/null "$made/$1.ptx" 2> "$made/report" || {
+  "$ptxas" "${@:3}" -v "-arch=sm_$2" -o /dev/null "$made/$1.ptx" 2> "$made/report" || {
     cat "$made/report" >&2
     return 1
   }
-  awk -v what="$1 on sm_$2" '
-    /Function properties for/ { kernel = $NF; kernels++ }
+  awk -v what="$1 on sm_$2${3:+ with $3}" '
+    /Function properties for/ { kernel = $NF }
+    /Compiling entry function/ { kernels++ }
     /bytes stack frame/ && $1 + $5 + $9 > 0 { print what ", " kernel ":" $0; bad++ }
     /Used [0-9]+ registers/ && $5 > most { most = $5 }
     END { print what ": " kernels " kernels, " bad + 0 " with spills or a stack, up to " most " registers"; exit bad || !kernels }
@@ -40,8 +44,11 @@ compile() {
     echo "// nvcc $release ${flags[*]}"
     grep -vE '^\s*//|^$' "$made/raw.ptx" | sed "s/^\.version .*/.version $version/"
   } > "$made/$name.ptx"
-  for gpu in 70 80 90; do
-    if [ $gpu -ge "$arch" ]; then
+  for gpu in 70 75 80 89 90; do
+    if [[ $gpu -ge $arch && $ptxas_help == *"'sm_$gpu'"* ]]; then
+      # Workers compile with the driver's linker, which needs relocatable code (-c). Without a cache, they load the PTX
+      # as a whole program. See loadModule in driver_module.go.
+      assemble "$name" $gpu -c
       assemble "$name" $gpu
     fi
   done

@@ -1,5 +1,8 @@
 // The gradients of the matrices. A block has a patch of SLAB × SLAB entries of one matrix, and a group of sequences. Each
 // of its warps computes the chains of one sequence at a time. The block then converts them and adds them as integers.
+//
+// In relocatable code, which workers compile, a warp's vote or barrier is a function call, and only some registers survive
+// a call. The kernel therefore keeps few values in registers while it stages operands.
 #pragma once
 
 // The warps and the shared memory of a block. launch.go has the same numbers.
@@ -9,12 +12,13 @@ static const int PATCH_WARPS = 8, PATCH_BYTES = 42 << 10;
 static const int CHUNK = 16;
 
 // A Patch is a part of the gradient of a matrix: for each sequence, the sum of a[answer]ᵀ·b[answer].
+// It has offsets, because the compiler would not know that a pointer from shared memory points to global memory.
 struct Patch {
-    const float *a, *b; // the patch's columns of answer 0
+    i64 a, b; // the patch's columns of answer 0
     int aWidth, bWidth;
     int stream; // of the LSTM; STREAMS for Wo
-    i64* sums; // the patch's first entry, in rows that are as wide as b
-    bool hasBias; // the patch also computes its columns of B, which lie 2H rows below its first row
+    i64 sums; // the patch's first entry, in rows that are as wide as b
+    int hasBias; // the patch also computes its columns of B, which lie 2H rows below its first row
 };
 
 // patchOf numbers the patches of Wx and U of each stream, and then those of Wo.
@@ -30,9 +34,9 @@ DEVICE Patch patchOf(const Wave& w, int number)
     const int row = inMatrix / (bWidth / SLAB) * SLAB;
     const int column = inMatrix % (bWidth / SLAB) * SLAB;
     const i64 first = isLSTM ? rowOf(w, stream, 0) : 0;
-    const float* a = (isLSTM ? w.inputs : w.joined) + first * aWidth + row;
-    const float* b = (isLSTM ? w.gates : w.da) + first * bWidth + column;
-    i64* sums = &w.sums.lstm[lstmOffset(stream, H) + row * bWidth + column]; // Wo follows the last LSTM
+    const i64 a = first * aWidth + row;
+    const i64 b = first * bWidth + column;
+    const i64 sums = lstmOffset(stream, H) + row * bWidth + column; // Wo follows the last LSTM
     return { a, b, aWidth, bWidth, stream, sums, isLSTM && row == 0 };
 }
 
@@ -46,9 +50,19 @@ struct alignas(16) WarpMemory {
     };
     int terms; // the number of answers in the chains
 };
-static_assert(PATCH_WARPS * sizeof(WarpMemory) <= PATCH_BYTES);
+static_assert(PATCH_WARPS * sizeof(WarpMemory) + sizeof(Patch) <= PATCH_BYTES);
 
 DEVICE WarpMemory& warpMemory(int warp) { return ((WarpMemory*)shared())[warp]; }
+
+// sharePatch stores the block's patch in shared memory, after the warps' parts.
+DEVICE const Patch& sharePatch(const Wave& w)
+{
+    Patch& p = *(Patch*)&warpMemory(PATCH_WARPS);
+    if (thread() == 0)
+        p = patchOf(w, block() / w.groups);
+    barrier();
+    return p;
+}
 
 // contributes reports whether an answer has a step in the patch's stream or, for Wo, whether it is asked.
 DEVICE bool contributes(const Wave& w, const Patch& p, int answer)
@@ -64,13 +78,15 @@ DEVICE int stageChunk(const Wave& w, const Patch& p, WarpMemory& memory, int fir
     const u32 present = lanesWhere(isInChunk && contributes(w, p, candidate));
     if (!present)
         return 0;
+    warpBarrier(); // before the loads, whose registers would otherwise spill
+    const float* aRows = (p.stream < STREAMS ? w.inputs : w.joined) + p.a;
+    const float* bRows = (p.stream < STREAMS ? w.gates : w.da) + p.b;
     Quad a[4], b[4];
     OWN(i) { // without a branch, so that the loads overlap
         const i64 answer = max(last - ownAnswer(i), first);
-        a[i] = quadAt(&p.a[answer * p.aWidth + ownUnit()]);
-        b[i] = quadAt(&p.b[answer * p.bWidth + ownUnit()]);
+        a[i] = quadAt(&aRows[answer * p.aWidth + ownUnit()]);
+        b[i] = quadAt(&bRows[answer * p.bWidth + ownUnit()]);
     }
-    warpBarrier();
     OWN(i) {
         const int k = ownAnswer(i);
         if (!(present >> k & 1))
@@ -145,19 +161,19 @@ DEVICE void addChains(const Wave& w, const Patch& p, i64 (&totals)[N], int row, 
 
 // addTotals adds the thread's totals to a row of the patch's sums.
 template <int N>
-DEVICE void addTotals(const Patch& p, const i64 (&totals)[N], int row)
+DEVICE void addTotals(const Wave& w, const Patch& p, const i64 (&totals)[N], int row)
 {
     for (int u = 0; u < N; u++)
         if (totals[u] != 0)
-            atomicSum(&p.sums[row * p.bWidth + totalColumn<N>(u)], totals[u]);
+            atomicSum(&w.sums.lstm[p.sums + row * p.bWidth + totalColumn<N>(u)], totals[u]);
 }
 
 // addMatrices adds the gradients of the three LSTMs and of Wo. When the block converts chains, eight threads share a row
 // of the patch, and the first warp also takes the row of B.
 DEVICE void addMatrices(const Wave& w)
 {
-    const Patch p = patchOf(w, block() / w.groups);
-    const int warp = thread() / WARP;
+    const Patch& p = sharePatch(w);
+    const int warp = broadcast(thread() / WARP, 0); // tells the compiler that all lanes have the same value
     const int row = thread() / 8;
     const bool hasBias = p.hasBias && warp == 0;
     i64 totals[4] = {}, biasTotal[1] = {};
@@ -171,9 +187,9 @@ DEVICE void addMatrices(const Wave& w)
         if (hasBias)
             addChains(w, p, biasTotal, SLAB, first, count);
     }
-    addTotals(p, totals, row);
+    addTotals(w, p, totals, row);
     if (hasBias)
-        addTotals(p, biasTotal, 2 * w.hidden);
+        addTotals(w, p, biasTotal, 2 * w.hidden);
 }
 // The limit of twice the threads leaves registers for a second block on each multiprocessor.
 KERNEL(rekt_add_matrices, 1, 2 * WARP * PATCH_WARPS, Wave, addMatrices)
