@@ -1,5 +1,5 @@
 # Everyday targets. .ci/targets.mk has the targets for generated files, special builds and benchmarks.
-# The help, run, build and install targets must also work on macOS, which has GNU make 3.81, bash 3.2 and BSD's tools.
+# The help, run, build, image and install targets must also work on macOS, which has GNU make 3.81, bash 3.2 and BSD's tools.
 SHELL := /bin/bash
 GO    ?= go
 
@@ -76,8 +76,14 @@ suites: bin/runner ## list the suites
 bin/runner: $(wildcard .ci/runner/*.go dataplane/support/envtest/*.go dataplane/support/tiertest/*.go)
 	@$(GO) build -o $@ ./.ci/runner
 
+STATIC_BUILD = CGO_ENABLED=0 GOGC=400 $(GO) build -ldflags "$(LINK)"
+
+# The Dockerfile copies this binary. `make image` builds it on any system. On Linux, `make build` also updates it.
+IMAGE_BINARY = bin/cohort-linux
+
 build: bin/rootfs.tar ## build the static binary, bin/cohort
-	CGO_ENABLED=0 GOGC=400 $(GO) build -ldflags "$(LINK)" -o bin/cohort ./cli/cohort
+	$(STATIC_BUILD) -o bin/cohort ./cli/cohort
+	@$(if $(filter linux,$(or $(GOOS),$(shell $(GO) env GOOS))),install -m 755 bin/cohort $(IMAGE_BINARY))
 
 build-gpu: ## build bin/cohort with GPU support; needs a C compiler; also runs without a GPU
 	kernels/cuda/libcuda/with $(GO) build -ldflags "$(LINK)" -tags gpu -o bin/cohort ./cli/cohort
@@ -85,8 +91,9 @@ build-gpu: ## build bin/cohort with GPU support; needs a C compiler; also runs w
 # The image builder runs on this machine, even when the binary is cross-compiled.
 IMAGE_BUILDER = GOOS= GOARCH= $(GO) run ./cli/package/image
 IMAGE ?= cohort:latest
-image: build ## build the container image bin/cohort-image.tar for `docker load`; needs no Docker
-	$(IMAGE_BUILDER) -binary bin/cohort -tag $(IMAGE) -o bin/cohort-image.tar
+image: bin/rootfs.tar ## build the Linux container image bin/cohort-image.tar for `docker load`; needs no Docker
+	GOOS=linux $(STATIC_BUILD) -o $(IMAGE_BINARY) ./cli/cohort
+	$(IMAGE_BUILDER) -binary $(IMAGE_BINARY) -tag $(IMAGE) -o bin/cohort-image.tar
 
 # The Dockerfile adds this archive.
 bin/rootfs.tar: go.mod $(wildcard cli/package/container/*.go cli/package/image/*.go)

@@ -15,7 +15,7 @@ var portableFlags = map[string][]string{"awk": {"-F"}, "install": {"-m"}, "mkdir
 
 func TestMakefile_UserTargetsRunOnlyPortableCommands(t *testing.T) {
 	t.Parallel()
-	commands := dryRun(t, "help", "run", "install")
+	commands := dryRun(t, "help", "run", "image", "install")
 	if len(commands) == 0 {
 		t.Fatal("make printed no commands")
 	}
@@ -36,15 +36,39 @@ func TestMakefile_UserTargetsRunOnlyPortableCommands(t *testing.T) {
 	}
 }
 
-// dryRun returns the words of each command that make would run for the targets, beginning with the program.
-func dryRun(t *testing.T, targets ...string) (commands [][]string) {
+func TestMakefile_BuildsTheDockerfilesBinaryForLinux(t *testing.T) {
+	t.Parallel()
+	dockerfile, err := os.ReadFile(filepath.Join(root, "cli/package/container/Dockerfile"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, copied, _ := strings.Cut(string(dockerfile), "\nCOPY ")
+	binary, _, _ := strings.Cut(copied, " ")
+	for _, c := range []struct {
+		arguments, pattern string
+		want               bool
+	}{
+		{"image GOOS=darwin", `GOOS=linux .* -o ` + binary + ` .*\n.* -binary ` + binary + " ", true},
+		{"image GOOS=darwin", `bin/cohort\s`, false}, // the CLI of the Mac stays
+		{"build GOOS=darwin", binary, false},
+		{"build GOOS=linux", "bin/cohort " + binary, true},
+	} {
+		script := scriptOf(t, strings.Fields(c.arguments)...)
+		if got := regexp.MustCompile(c.pattern).MatchString(script); got != c.want {
+			t.Errorf("make %s matches %q: got %t, want %t\n%s", c.arguments, c.pattern, got, c.want, script)
+		}
+	}
+}
+
+// scriptOf returns the commands that make would run with the arguments.
+func scriptOf(t *testing.T, arguments ...string) string {
 	t.Helper()
 	makefile, err := os.Open(filepath.Join(root, "Makefile")) // opened here, so that a change invalidates Go's test cache
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer makefile.Close() //nolint:errcheck // read only
-	cmd := exec.CommandContext(t.Context(), "make", append([]string{"--dry-run", "--always-make", "--file=-", "BUILD=build"}, targets...)...)
+	cmd := exec.CommandContext(t.Context(), "make", append([]string{"--dry-run", "--always-make", "--file=-", "BUILD=build"}, arguments...)...)
 	cmd.Dir = root
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "GOFLAGS=-trimpath"}
 	cmd.Stdin = makefile
@@ -52,9 +76,15 @@ func dryRun(t *testing.T, targets ...string) (commands [][]string) {
 	if err != nil {
 		t.Fatalf("make: %v\n%s", err, out)
 	}
+	return string(out)
+}
+
+// dryRun returns the words of each command that make would run for the targets, beginning with the program.
+func dryRun(t *testing.T, targets ...string) (commands [][]string) {
+	t.Helper()
 	separator := regexp.MustCompile(`[\n;|&]`)
 	prefix := regexp.MustCompile(`^\s*(exec |[A-Z_]+=\S* )*`)
-	for _, command := range separator.Split(strings.ReplaceAll(string(out), "\\\n", " "), -1) {
+	for _, command := range separator.Split(strings.ReplaceAll(scriptOf(t, targets...), "\\\n", " "), -1) {
 		if words := strings.Fields(prefix.ReplaceAllString(command, "")); len(words) > 0 {
 			commands = append(commands, words)
 		}

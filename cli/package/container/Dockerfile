@@ -1,10 +1,10 @@
 # The CPU image has no base image and no shell, and runs as a non-root user. In the repository root, run:
-#   make build && docker build -t cohort -f cli/package/container/Dockerfile .
-# `make image` builds the same image from this file without Docker. It supports only the instructions that are used here.
+#   make image && docker build -t cohort -f cli/package/container/Dockerfile .
+# `make image` also builds the same image from this file without Docker. It supports only the instructions that are used here.
 FROM scratch
-# `make build` writes this archive from rootfs.go: CA roots, users and directories. The binary contains the time zones.
+# `make image` writes this archive from rootfs.go: CA roots, users and directories. The binary contains the time zones.
 ADD bin/rootfs.tar /
-COPY bin/cohort /usr/bin/cohort
+COPY bin/cohort-linux /usr/bin/cohort
 ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 USER 65532:65532
 WORKDIR /home/nonroot

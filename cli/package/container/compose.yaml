@@ -1,5 +1,5 @@
 # Three coordinators and two workers on one machine. In the repository root, run:
-#   make build && docker compose -f cli/package/container/compose.yaml up --build
+#   make image && docker compose -f cli/package/container/compose.yaml up --build
 # The web UI is at http://localhost:7070. The configuration files are in the "nodes" directory.
 # Each node sizes its caches from the whole machine's memory, unless its service has a mem_limit; see "cohort docs memory".
 name: cohort

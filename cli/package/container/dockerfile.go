@@ -21,7 +21,7 @@ type runConfig struct {
 
 // A build is the state of an image after some instructions of a Dockerfile.
 type build struct {
-	binary []byte   // the contents of bin/cohort
+	binary []byte   // the contents of bin/cohort-linux
 	layers [][]byte // tar archives, lowest first
 	config runConfig
 }
@@ -50,7 +50,7 @@ func (b *build) apply(line string) error {
 		b.config = runConfig{}
 	case line == "ADD bin/rootfs.tar /":
 		return b.addLayer(RootFS())
-	case line == "COPY bin/cohort /usr/bin/cohort":
+	case line == "COPY bin/cohort-linux /usr/bin/cohort":
 		return b.addLayer(archive(
 			entry{name: "usr/", mode: 0o755},
 			entry{name: "usr/bin/", mode: 0o755},

@@ -62,7 +62,7 @@ func architecture(binary []byte) (string, error) {
 	}
 	for _, segment := range f.Progs {
 		if segment.Type == elf.PT_INTERP {
-			return "", errors.New("the binary is dynamically linked, but the image has no C library: use make build, or Dockerfile.gpu for the GPU binary")
+			return "", errors.New("the binary is dynamically linked, but the image has no C library: use make image, or Dockerfile.gpu for the GPU binary")
 		}
 	}
 	arch, ok := map[elf.Machine]string{elf.EM_X86_64: "amd64", elf.EM_AARCH64: "arm64"}[f.Machine]

@@ -1,6 +1,6 @@
 // Command image writes the container image, or the root file system that its Dockerfile adds.
 //
-//	go run ./cli/package/image -binary bin/cohort -tag cohort:latest -o bin/cohort-image.tar
+//	go run ./cli/package/image -binary bin/cohort-linux -tag cohort:latest -o bin/cohort-image.tar
 //	go run ./cli/package/image -rootfs -o bin/rootfs.tar
 package main
 
@@ -22,7 +22,7 @@ func main() {
 }
 
 func run() error {
-	binary := flag.String("binary", "bin/cohort", "the static cohort binary")
+	binary := flag.String("binary", "bin/cohort-linux", "the static cohort binary for Linux")
 	tag := flag.String("tag", "cohort:latest", "the image's NAME:TAG")
 	rootFS := flag.Bool("rootfs", false, "write only the root file system, without the binary")
 	output := flag.String("o", "", "the archive to write (required)")
