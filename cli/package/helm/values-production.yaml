@@ -10,4 +10,12 @@ coordinators:
     alerts:
       receivers: [{name: chat, kind: slack, url: "env:SLACK_URL"}]
 workers: {replicas: 4, cores: 8, memory: 32Gi, storage: 100Gi}
-ingress: {enabled: true, className: nginx, host: cohort.example.org, tlsSecret: cohort-tls}
+# Any ingress controller must allow request bodies of any size, unbuffered requests and responses that last up to an hour,
+# and %2F in paths. It must keep the Host and Authorization headers, and set X-Forwarded-For and X-Forwarded-Proto.
+# See "cohort docs kubernetes#ingress".
+ingress:
+  enabled: true
+  className: nginx           # replace it with your controller's class; ingress-nginx is retired
+  annotations: {}            # your controller's settings for the requirements above
+  host: cohort.example.org
+  tlsSecret: cohort-tls

@@ -89,11 +89,12 @@ service:
   type: ClusterIP            # type of the Service for the API and the web UI (port 7070)
   annotations: {}
 
+# "cohort docs kubernetes#ingress" lists what the ingress controller must allow.
 ingress:
   enabled: false
-  className: ""
+  className: ""              # empty selects the cluster's default IngressClass
   host: cohort.example.org
-  annotations: {}            # override the chart's annotations, which remove nginx's limit on the size of uploads
+  annotations: {}            # your controller's settings; they override the chart's annotations for ingress-nginx
   tlsSecret: ""              # name of the Secret with the TLS certificate for the host
 
 # This NetworkPolicy allows only cohort pods to reach the internal ports.
