@@ -22,12 +22,28 @@ func hasAnchor(markdown, anchor string) bool {
 	return anchor == "" || slices.ContainsFunc(docs.Page{Text: markdown}.Sections(), func(s docs.Section) bool { return s.Anchor == anchor })
 }
 
-func TestLinks_HaveTargets(t *testing.T) {
-	files := []string{"../../README.md"}
-	for _, p := range docs.Pages() {
-		files = append(files, p.Name+".md")
+// findFiles returns the repository's files with the given extensions. It omits build outputs and installed dependencies.
+func findFiles(t *testing.T, extensions ...string) (files []string) {
+	t.Helper()
+	err := filepath.WalkDir("../..", func(path string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir() && slices.Contains([]string{".git", ".cohort", ".venv", "bin", "node_modules"}, entry.Name()):
+			return fs.SkipDir
+		case entry.Type().IsRegular() && slices.Contains(extensions, filepath.Ext(path)):
+			files = append(files, path)
+		}
+		return nil
+	})
+	if err != nil || len(files) == 0 {
+		t.Fatalf("got %d files and the error %v, want some files", len(files), err)
 	}
-	for _, file := range files {
+	return files
+}
+
+func TestLinks_HaveTargets(t *testing.T) {
+	for _, file := range findFiles(t, ".md") {
 		for _, m := range linkTarget.FindAllStringSubmatch(codeBlock.ReplaceAllString(read(t, file), ""), -1) {
 			if strings.Contains(m[1], "://") {
 				continue
@@ -48,20 +64,10 @@ func TestLinks_HaveTargets(t *testing.T) {
 
 // Every manual topic that the source mentions, as a command, a file path or a man page, must exist.
 func TestTopicReferences_PointToExistingPages(t *testing.T) {
-	text := []string{".go", ".md", ".ts", ".tsx", ".py", ".yaml", ".yml", ".json", ".txt", ".tpl", ".toml", ".service"}
-	err := filepath.WalkDir("../..", func(path string, entry fs.DirEntry, err error) error {
-		switch {
-		case err != nil:
-			return err
-		case entry.IsDir() && slices.Contains([]string{".git", ".venv", "bin", "node_modules", "testdata"}, entry.Name()):
-			return fs.SkipDir
-		case entry.Type().IsRegular() && slices.Contains(text, filepath.Ext(path)):
-			checkMentions(t, path)
+	for _, file := range findFiles(t, ".go", ".md", ".ts", ".tsx", ".py", ".yaml", ".yml", ".json", ".txt", ".tpl", ".toml", ".service") {
+		if !strings.Contains(file, "/testdata/") {
+			checkMentions(t, file)
 		}
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
 }
 
