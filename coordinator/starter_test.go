@@ -249,6 +249,36 @@ func TestStarter_StaysWhileTheTrainedModelIsWorse(t *testing.T) {
 	})
 }
 
+func TestStarter_StopsBeforeTrainingOnInvertedOutcomes(t *testing.T) {
+	withNewCourse(t, func(t *testing.T, c *newCourse) {
+		chance := rand.New(rand.NewPCG(5, 1))
+		practise := func(lesson int, isInverted bool) {
+			for student := range 50 {
+				attempts := make([]wire.Attempt, 12)
+				for k := range attempts {
+					isCorrect := chance.Float64() < 0.98-0.06*float64(k) // later questions are harder
+					attempts[k] = wire.Attempt{
+						ID: fmt.Sprint(lesson, "-", k), Skill: "force", Item: fmt.Sprint("q", k), Correct: isCorrect != isInverted,
+						Time: time.Date(1999, time.December, lesson, 9, k, 0, 0, time.UTC).UnixMicro(),
+					}
+				}
+				if _, err := c.api.SendAttempts(t.Context(), "physics", physicsStudent(student), attempts); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		c.store(fmt.Sprintf(physicsJob, "train: {epochs: 1}"))
+		practise(1, false)
+		c.run()
+		practise(2, true)
+		job := c.trigger()
+		c.awaitRun(job, wire.Failed)
+		if got := c.status(c.api, job).Reason; !strings.Contains(got, "--accept-drift") {
+			t.Errorf("got the reason %q, want a failed drift check", got)
+		}
+	})
+}
+
 func TestStarter_KeepsGatesSetInJobFile(t *testing.T) {
 	withNewCourse(t, func(t *testing.T, c *newCourse) {
 		c.store(fmt.Sprintf(physicsJob, "gates: {auc: 0.99}"))

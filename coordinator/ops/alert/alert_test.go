@@ -120,8 +120,16 @@ func (w *world) down(id, reason string) {
 // run submits and completes a single-stage job. The job fails unless cause is wire.CauseNone.
 func (w *world) run(j wire.Job, kind stagekind.Kind, cause wire.Cause, reason string) {
 	w.t.Helper()
-	w.must(wire.CmdSubmitJob, wire.SubmitJob{Job: j, Stages: []wire.Stage{{Name: "one", Kind: kind, Run: jobfile.Batch, Tasks: 1}}})
-	task := j.ID + "/one/0"
+	w.runStage(j, wire.Stage{Name: "one", Kind: kind}, cause, reason)
+}
+
+// runStage is like run, for a job that consists of the given stage.
+func (w *world) runStage(j wire.Job, stage wire.Stage, cause wire.Cause, reason string) {
+	w.t.Helper()
+	stage.Run = jobfile.Batch
+	stage.Tasks = 1
+	w.must(wire.CmdSubmitJob, wire.SubmitJob{Job: j, Stages: []wire.Stage{stage}})
+	task := j.ID + "/" + stage.Name + "/0"
 	w.must(wire.CmdAssign, wire.Assign{Placements: []wire.Placement{{Task: task, Node: "w1", Session: "s"}}})
 	w.must(wire.CmdTaskResult, wire.TaskResult{Task: task, Token: w.index, Cause: cause, Error: reason})
 }
@@ -174,6 +182,22 @@ func TestJobFailed_IgnoresStoppedRetriedAndUnimprovedJobs(t *testing.T) {
 	// A retried job no longer counts as failed.
 	w.must(wire.CmdRetryJob, wire.RetryJob{Job: "level"})
 	w.look()
+	w.expect()
+}
+
+func TestJobFailed_OutlastsSuccessfulBackfill(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.node("w1")
+	regular := wire.Stage{Name: "validate", Kind: stagekind.Noop, Line: "a"}
+	backfill := wire.Stage{Name: "validate", Kind: stagekind.Noop} // a backfill is in no series
+	w.runStage(wire.Job{ID: "a-1", Name: "a", Schedule: "a"}, regular, wire.CauseFatal, "broken")
+	w.look()
+	w.runStage(wire.Job{ID: "a-2", Name: "a", Schedule: "a"}, backfill, wire.CauseNone, "")
+	w.after(time.Second)
+	w.expect("job-failed map[job:a run:a-1 schedule:a] 1")
+	w.runStage(wire.Job{ID: "a-3", Name: "a", Schedule: "a"}, regular, wire.CauseNone, "")
+	w.after(time.Second)
 	w.expect()
 }
 

@@ -22,6 +22,17 @@ func drawCurriculum(t *rapid.T) *wire.Curriculum {
 	return rapid.SampledFrom([]*wire.Curriculum{nil, sceptical(), {HalfLife: 30}, {HalfLife: 120}}).Draw(t, "curriculum")
 }
 
+func TestDone_SurvivesASlipAfterAPause(t *testing.T) {
+	t.Parallel()
+	l := newLearner(nil, "a"+strings.Repeat("1", 24)+" +9d a0")
+	if got := l.student().Summarise(nil, l.model, nil, l.Now.UnixMilli()).Skills["a"]; !got.Done {
+		t.Errorf("got %+v, want a done skill", got)
+	}
+	if got := l.choose("b", bAfterA()); got.Next == nil {
+		t.Errorf("got %+v, want a question of the next skill", got)
+	}
+}
+
 func TestDone_IsWithdrawnByNoAnswer(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
