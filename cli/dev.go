@@ -12,9 +12,11 @@ import (
 	"cohort/cli/node"
 )
 
+const defaultDevDir = "cohort-data"
+
 func (p *program) devCommand() *cli.Command {
 	flags := append(clusterFlags(),
-		&cli.StringFlag{Name: "data-dir", Value: "cohort-data", Usage: "store the cluster's data in `DIR`"},
+		&cli.StringFlag{Name: "data-dir", Value: defaultDevDir, Usage: "store the cluster's data in `DIR`"},
 		&cli.StringFlag{Name: "http", Value: "127.0.0.1:7070", Usage: "`HOST:PORT` for the API"},
 		&cli.BoolFlag{Name: "insecure", Usage: "allow --http to listen on an address that other machines can reach"},
 		&cli.BoolFlag{Name: "until-eof", Usage: "exit when standard input closes, for example when the parent process exits"},

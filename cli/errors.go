@@ -148,6 +148,8 @@ func (p *program) adviceFor(err error) string {
 		return "; start a cluster with \"cohort dev\", or set --addr or COHORT_ADDR to the address of your cluster"
 	case reply.Code == wire.CodeConflict && strings.Contains(reply.Message, "has changed"):
 		return "; check the current state and try again"
+	case reply.Code == wire.CodeDenied && strings.Contains(reply.Message, "only an admin may override gates"):
+		return "; with \"cohort dev\", the token is in its data directory, by default: --token-file " + defaultDevDir + "/" + node.TokenFile
 	default:
 		return ""
 	}

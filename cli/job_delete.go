@@ -20,7 +20,8 @@ func (p *program) jobDeleteCommand() *cli.Command {
 	})
 	c.Description = `Also deletes the job's logs, metrics and files, unless they are still in use elsewhere. You
 cannot delete a job if it produced a registered model, or if a schedule's next run will continue
-from it.`
+from it. Deleting a job does not clear a course: its schedule, models and recorded attempts
+remain. To retire a course, see "cohort docs search retire".`
 	return c
 }
 

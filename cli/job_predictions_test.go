@@ -90,6 +90,6 @@ func TestJobPredictions_ReproduceReportedAUC(t *testing.T) {
 	}
 	poll.Until(t, "the audit trail has it", func() bool { return strings.Contains(run("audit", "tail").out, "/v1/jobs/{job}/predictions") })
 
-	run("student", "forget", "7", "--wait").expect(t, 0, "")
+	run("student", "forget", "7", "--wait").expect(t, 0, "Ctrl-C only stops the waiting")
 	run("job", "predictions", "weekly").expect(t, 5, "students in its data were erased: run the job again")
 }

@@ -24,7 +24,10 @@ To enter production, a version must pass its gates (otherwise the exit code is 3
 have been evaluated against the current production version (otherwise the exit code is 5). The
 previous production version is archived, and "cohort model rollback" restores it. Promoting an
 external version (one that an MLflow client registered) does not replace other versions. Gates
-apply to an external version only if it is a copy of a pipeline's version.`
+apply to an external version only if it is a copy of a pipeline's version.
+
+--force needs an admin token. "cohort dev" writes that token to its data directory, so add
+--token-file cohort-data/admin.token.`
 	return c
 }
 

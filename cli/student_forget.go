@@ -24,7 +24,7 @@ func (p *program) studentForgetCommand() *cli.Command {
 		&cli.BoolFlag{Name: "yes", Usage: "do not ask for confirmation"},
 		&cli.BoolFlag{Name: "unseen", Usage: "also accept students who have no data yet, and discard any data that arrives for them later"},
 		&cli.BoolFlag{Name: "exact", Usage: "treat each STUDENT as a full ID, and do not match the names of xAPI accounts"},
-		&cli.BoolFlag{Name: "wait", Usage: "wait until the data is erased from every coordinator"})
+		&cli.BoolFlag{Name: "wait", Usage: "wait until the data is erased from every coordinator, which can take an hour after running jobs end"})
 	c := p.command("forget", "STUDENT...", "permanently erase all data of one or more students", flags, p.forgetStudents)
 	c.Description = `STUDENT is the ID that your application uses. The student's answers and features are erased, as
 are the files that contain them. Later extractions exclude the student, and models that were
@@ -156,6 +156,8 @@ func (p *program) confirmErasure(c *cli.Context, api *client.Client, q wire.Forg
 
 // awaitErasure waits until the students' data is gone from every disk.
 func (p *program) awaitErasure(ctx context.Context, api *client.Client, students []*wire.ForgottenStudent) (r wire.ForgottenReply, err error) {
+	p.inform("the erasure is recorded; waiting until the data has left every disk, which can take an hour after running jobs end")
+	p.inform("Ctrl-C only stops the waiting; \"cohort student forgotten\" shows the progress")
 	said := ""
 	for {
 		if r, err = api.Forgotten(ctx); err != nil {
@@ -186,7 +188,8 @@ func remainsText(r wire.ForgottenReply) string {
 	case len(r.Waiting) > 0:
 		return "waiting for " + strings.Join(r.Waiting, ", ") + ", which started before the erasure, to end"
 	case len(r.Disks) > 0:
-		return "waiting for the data to be removed from the disks of " + strings.Join(r.Disks, ", ")
+		return "waiting for the data to be removed from the disks of " + strings.Join(r.Disks, ", ") +
+			"; coordinators keep recently used files for up to an hour, because a new job may need them"
 	case r.MLflowUnsearched:
 		return "MLflow runs will be erased after their journal is restored; MLflow tracking is unavailable until then"
 	}

@@ -134,7 +134,8 @@ type SplitSpec struct {
 	// TrainWindow limits training and validation to the answers of this period, such as `90d`, which ends with the newest
 	// training answer. Older answers remain inputs, and stay in the dataset, the test set and the students' histories. The
 	// window also includes each skill's newest 1,000 training answers. After a holiday, it extends until it has half the
-	// answers of an average period of its length. The minimum is `1d`. Default: all answers.
+	// answers of an average period of its length. It does not lower the memory estimate. The minimum is `1d`.
+	// Default: all answers.
 	TrainWindow string `yaml:"train_window,omitempty" json:"train_window,omitempty"`
 
 	// TestDuration is the value of split.test if that is a duration. Test is then 0.

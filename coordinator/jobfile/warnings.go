@@ -54,7 +54,7 @@ func (s Spec) scheduleWarnings(now time.Time) []string {
 	}
 	var all []string
 	if s.Data.Events != "" && !Stored(s.Data.Events) && !s.HasHistory() {
-		all = append(all, fmt.Sprintf("data.events: %s is uploaded only once, so every scheduled run reads its current content; to read "+
+		all = append(all, fmt.Sprintf("data.events: %s is uploaded only once, so scheduled runs never see later changes to it; to read "+
 			"new data, configure a source (cohort docs data)", s.Data.Events))
 	}
 	if s.Split.TestFrom != "" {
