@@ -40,13 +40,18 @@ func (p *program) connect(addrs ...string) *client.Client { return p.connectAs("
 
 // connectAs returns a client that authenticates with the token. Main closes the client.
 func (p *program) connectAs(token string, addrs ...string) *client.Client {
-	c := client.New(addrs, client.Options{Actor: p.actor(), Token: token, OnSilent: func(addr string) {
+	c := client.New(addrs, client.Options{Actor: p.actor(), Token: token, OnTooOld: p.warnTooOld, OnSilent: func(addr string) {
 		if _, said := p.unresponsive.LoadOrStore(addr, true); !said {
 			p.inform("%s accepts connections but does not respond", addr)
 		}
 	}})
 	p.clients = append(p.clients, c)
 	return c
+}
+
+// warnTooOld says once that the cluster is newer than this binary, which may therefore omit or misread its data.
+func (p *program) warnTooOld(reason error) {
+	p.tooOld.Do(func() { p.inform("warning: %v", reason) })
 }
 
 // actor returns the user name that the cluster records with each write.

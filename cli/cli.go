@@ -74,6 +74,7 @@ type program struct {
 
 	clients      []*client.Client // closed when Main returns
 	unresponsive sync.Map         // addresses that were already reported as unresponsive
+	tooOld       sync.Once        // prints the warning about a newer cluster
 }
 
 func environmentMap(env []string) map[string]string {

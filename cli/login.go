@@ -78,7 +78,7 @@ func (p *program) signIn(c *cli.Context, addrs []string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	api := client.New(addrs, client.Options{Actor: p.actor(), Authority: authority})
+	api := client.New(addrs, client.Options{Actor: p.actor(), Authority: authority, OnTooOld: p.warnTooOld})
 	p.clients = append(p.clients, api)
 	info, err := api.LoginInfo(c.Context)
 	if err != nil {

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -11,6 +12,7 @@ import (
 
 	"cohort/coordinator/client"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dkt/checkpoint"
 )
 
@@ -42,7 +44,7 @@ func (p *program) modelVerifyCommand() *cli.Command {
 		}
 		return p.printVerified(r)
 	})
-	c.Description = refHelp + "\n\nExit code 1 means that the version's files differ from what was registered."
+	c.Description = refHelp + "\n\nExit code 1 means that the version's files differ from what was registered, or that this\nbinary is too old to read them."
 	return c
 }
 
@@ -92,6 +94,9 @@ func verifyVersion(ctx context.Context, api *client.Client, v *wire.ModelVersion
 	}
 	add("signature", fault, "the manifest is signed by key "+v.Key)
 	r.window, fault, err = checkManifest(ctx, api, v)
+	if errors.Is(err, featurelevel.ErrTooOld) {
+		return r, cmp.Or(r.firstError(), err) // a forged file may claim any format
+	}
 	if err != nil {
 		return r, err
 	}
@@ -102,7 +107,11 @@ func verifyVersion(ctx context.Context, api *client.Client, v *wire.ModelVersion
 	}
 	add("weights", err, fmt.Sprintf("the file (%s) matches its hash", formatBytes(int64(len(r.weights)))))
 	if err == nil {
-		add("weights_sha256", checkTensorHash(r.weights, v), "the weight values match their hash")
+		fault = checkTensorHash(r.weights, v)
+		if errors.Is(fault, featurelevel.ErrTooOld) {
+			return r, cmp.Or(r.firstError(), fault)
+		}
+		add("weights_sha256", fault, "the weight values match their hash")
 	}
 	return r, nil
 }
@@ -144,6 +153,9 @@ func checkManifest(ctx context.Context, api *client.Client, v *wire.ModelVersion
 	var m wire.ModelManifest
 	if fault := json.Unmarshal(text, &m); fault != nil {
 		return 0, fmt.Errorf("manifest %s: %w", v.Manifest, fault), nil
+	}
+	if err := featurelevel.CheckVersion("the manifest's format version", m.FormatVersion, wire.ModelManifestFormat); err != nil {
+		return 0, nil, err
 	}
 	if differs := v.Differs(m); differs != "" {
 		return 0, fmt.Errorf("manifest %s: %s", v.Manifest, differs), nil

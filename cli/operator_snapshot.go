@@ -19,6 +19,7 @@ import (
 	"cohort/coordinator/ops/backup"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/atrest"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/support/sleep"
 )
 
@@ -232,6 +233,9 @@ func (p *program) snapshotInspectCommand() *cli.Command {
 		}
 		defer from.Close() //nolint:errcheck // read only
 		corruption := backup.Check(c.Context, from, m, p.progress("read"))
+		if errors.Is(corruption, featurelevel.ErrTooOld) {
+			return corruption
+		}
 		var tokens []snapshotToken
 		if corruption == nil || errors.Is(corruption, backup.ErrIncomplete) {
 			if tokens, err = tokensOf(c.Context, from, m); err != nil {
@@ -246,7 +250,8 @@ func (p *program) snapshotInspectCommand() *cli.Command {
 	c.Description = locationHelp + `
 
 The command reads the entire snapshot.
-Exit codes: 0 the snapshot is intact, 1 it is corrupt or incomplete, 4 it was not found.`
+Exit codes: 0 the snapshot is intact, 1 it is corrupt, incomplete or too new for this binary,
+4 it was not found.`
 	return c
 }
 

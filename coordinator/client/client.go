@@ -26,6 +26,9 @@ type Options struct {
 	// OnSilent is called when an address accepts connections but does not respond, as with a frozen process. The client
 	// then tries the next address. If OnSilent is nil and there is only one address, the client keeps waiting instead.
 	OnSilent func(addr string)
+	// OnTooOld is called for each response of a cluster whose feature level is above wire.FeatureLevel. The call continues,
+	// because most routes still work. It is optional, and may be called concurrently.
+	OnTooOld func(reason error)
 }
 
 // Client sends requests to any of several coordinators. It is safe for concurrent use. Error responses from a
@@ -37,6 +40,7 @@ type Client struct {
 	token    string
 	patience time.Duration
 	onSilent func(addr string)
+	onTooOld func(reason error)
 	target   string // ID of the coordinator that ForCoordinator selected; empty means any
 
 	hasConnected *atomic.Bool          // shared with the clients that ForCoordinator returns
@@ -54,7 +58,7 @@ type Client struct {
 // start with http://. It is also skipped if Options.HTTP is set, because its transport decides whom to trust.
 func New(addrs []string, o Options) *Client {
 	c := &Client{
-		http: o.HTTP, actor: o.Actor, token: o.Token, patience: o.Patience, onSilent: o.OnSilent,
+		http: o.HTTP, actor: o.Actor, token: o.Token, patience: o.Patience, onSilent: o.OnSilent, onTooOld: o.OnTooOld,
 		hasConnected: &atomic.Bool{}, socketBytes: socketBytes,
 	}
 	scheme := "http://"

@@ -8,7 +8,7 @@ import "strings"
 func (c *Client) ForCoordinator(id string) *Client {
 	relayed := &Client{
 		addrs: newAddressBook(c.addrs.scheme, c.addrs.list()),
-		http:  c.http, actor: c.actor, token: c.token, patience: c.patience, onSilent: c.onSilent, target: id,
+		http:  c.http, actor: c.actor, token: c.token, patience: c.patience, onSilent: c.onSilent, onTooOld: c.onTooOld, target: id,
 		hasConnected: c.hasConnected, socketBytes: c.socketBytes,
 	}
 	relayed.addrs.current = c.addrs.first()

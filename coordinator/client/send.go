@@ -8,10 +8,12 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strconv"
 	"strings"
 	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/support/sleep"
 )
 
@@ -125,10 +127,14 @@ func (c *Client) sendOnce(ctx context.Context, addr string, k call, probeTimeout
 	if c.token != "" {
 		req.Header.Set("Authorization", "Bearer "+c.token)
 	}
+	if c.onTooOld != nil {
+		req.Header.Set(wire.HeaderFeatureLevel, strconv.Itoa(wire.FeatureLevel))
+	}
 	r, err := c.guarded(req, addr, probeTimeout)
 	if err != nil {
 		return nil, err
 	}
+	c.reportIfTooOld(r.Header)
 	if r.StatusCode < 300 && !k.isShort {
 		return r, nil
 	}
@@ -151,6 +157,17 @@ func (c *Client) sendOnce(ctx context.Context, addr string, k call, probeTimeout
 		return nil, &unknownOutcomeError{reply}
 	}
 	return nil, markShed(r, reply)
+}
+
+// reportIfTooOld calls c.onTooOld if a response's header names a feature level that this binary does not support.
+func (c *Client) reportIfTooOld(h http.Header) {
+	if c.onTooOld == nil {
+		return
+	}
+	level, _ := strconv.Atoi(h.Get(wire.HeaderFeatureLevel)) // 0 from a proxy or an earlier release
+	if err := featurelevel.CheckVersion("the cluster's feature level", level, wire.FeatureLevel); err != nil {
+		c.onTooOld(err)
+	}
 }
 
 // statusError builds an error from a response whose body is not a wire.Error, such as a response to HEAD.

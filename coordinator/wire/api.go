@@ -15,6 +15,9 @@ const (
 	HeaderIndex   = "Cohort-Index"
 	HeaderActor   = "Cohort-Actor"
 	HeaderError   = "Cohort-Error" // the error message of a response without a body, such as one to HEAD
+
+	// HeaderFeatureLevel has the client's feature level in a request, and the cluster's level in the response to that request.
+	HeaderFeatureLevel = "Cohort-Feature-Level"
 )
 
 // SubmitRequest carries a job file in which the client has replaced local paths with the "sha256:HASH" of uploaded

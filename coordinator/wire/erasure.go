@@ -10,6 +10,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"cohort/dataplane/featurelevel"
 )
 
 // ErasureFormat is the format version of erasure certificates.
@@ -134,8 +136,11 @@ func (s *SignedErasure) Open(public []byte) (c ErasureCertificate, err error) {
 	if err := json.Unmarshal(s.Certificate, &c); err != nil {
 		return c, fmt.Errorf("invalid erasure certificate: %w", err)
 	}
+	if err := featurelevel.CheckVersion("the certificate's format version", c.FormatVersion, ErasureFormat); err != nil {
+		return c, err
+	}
 	if c.FormatVersion != ErasureFormat {
-		return c, fmt.Errorf("the certificate has format version %d, but this binary supports version %d: use a newer release", c.FormatVersion, ErasureFormat)
+		return c, fmt.Errorf("the certificate has the invalid format version %d", c.FormatVersion)
 	}
 	return c, nil
 }

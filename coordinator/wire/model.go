@@ -85,6 +85,9 @@ func (v *ModelVersion) NewestEvaluation() string { return cmp.Or(v.Reevaluation,
 // SignedText returns the bytes that a version's signature covers, given the hash of its manifest.
 func SignedText(manifest string) []byte { return []byte("cohort model v1\n" + manifest + "\n") }
 
+// ModelManifestFormat is the newest version of ModelManifest that this binary reads.
+const ModelManifestFormat = 1
+
 // ModelManifest describes a version's contents and the inputs from which it was made. It does not identify the run, so
 // a run that reproduces the model yields the same manifest and the same version. ModelVersion records the job and the
 // evaluation.

@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dkt"
 	"cohort/kernels"
@@ -36,8 +38,17 @@ func weightsVersionOf(m Model) string {
 	return versionOf(m.Shape)
 }
 
-func isKnownVersion(version string) bool {
-	return slices.Contains([]string{"1", "2", "3", "4"}, version)
+// newestVersion is the highest format version that this binary reads. A new architecture needs a new version too, or
+// older releases would call its files corrupt.
+const newestVersion = 4
+
+// checkFormat checks that a file's metadata names the wanted format, in a version that this binary reads.
+func checkFormat(meta map[string]string, want string) error {
+	version, err := strconv.Atoi(meta["version"])
+	if err != nil || version < 1 || meta["format"] != want {
+		return fmt.Errorf("%w: format %q, version %q is not supported", ErrCorrupt, meta["format"], meta["version"])
+	}
+	return featurelevel.CheckVersion("the file's format version", version, newestVersion)
 }
 
 // splitTensors splits a flat parameter vector into named tensors, and prepends prefix to each name.
@@ -115,16 +126,12 @@ func State(st *dkt.State, of string) (*File, error) {
 
 // ReadState reads a file written by State. The error wraps ErrCorrupt if the file is invalid.
 func ReadState(r io.Reader) (*dkt.State, error) {
-	c, err := readContents(r)
+	c, err := readContents(r, "cohort-state")
 	if err != nil {
 		return nil, err
 	}
-	meta := c.meta
 	var rest scalars
-	if meta["format"] != "cohort-state" || !isKnownVersion(meta["version"]) {
-		return nil, fmt.Errorf("%w: format %q, version %q is not supported", ErrCorrupt, meta["format"], meta["version"])
-	}
-	if err := json.Unmarshal([]byte(meta["state"]), &rest); err != nil {
+	if err := json.Unmarshal([]byte(c.meta["state"]), &rest); err != nil {
 		return nil, fmt.Errorf("%w: cannot decode the training state: %w", ErrCorrupt, err)
 	}
 	if err := checkShape(rest.Shape); err != nil {
@@ -225,16 +232,12 @@ func LoadWeights(ctx context.Context, b lake.Blobs, hash string) (*kernels.Param
 
 // ReadWeights reads a weights file and checks the hash of the weights.
 func ReadWeights(r io.Reader) (*kernels.Params, Model, error) {
-	c, err := readContents(r)
+	c, err := readContents(r, "cohort-weights")
 	if err != nil {
 		return nil, Model{}, err
 	}
-	meta := c.meta
 	var m Model
-	if meta["format"] != "cohort-weights" || !isKnownVersion(meta["version"]) {
-		return nil, m, fmt.Errorf("%w: format %q, version %q is not supported", ErrCorrupt, meta["format"], meta["version"])
-	}
-	if err := json.Unmarshal([]byte(meta["model"]), &m); err != nil {
+	if err := json.Unmarshal([]byte(c.meta["model"]), &m); err != nil {
 		return nil, m, fmt.Errorf("%w: cannot decode the model description: %w", ErrCorrupt, err)
 	}
 	if err := checkShape(m.Shape); err != nil {

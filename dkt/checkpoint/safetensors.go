@@ -81,8 +81,9 @@ type contents struct {
 	meta    map[string]string
 }
 
-// readContents parses the bytes of a File. It returns an error that wraps ErrCorrupt if they are invalid.
-func readContents(from io.Reader) (*contents, error) {
+// readContents parses the bytes of a File in the given format. The error wraps ErrCorrupt if they are invalid, and
+// featurelevel.ErrTooOld if they need a later release.
+func readContents(from io.Reader, format string) (*contents, error) {
 	r := bufio.NewReaderSize(from, bufferSize)
 	header, err := readHeader(r)
 	if err != nil {
@@ -91,6 +92,13 @@ func readContents(from io.Reader) (*contents, error) {
 	c := &contents{entries: map[string]entry{}}
 	if err := json.Unmarshal(header[metaKey], &c.meta); err != nil {
 		return nil, fmt.Errorf("%w: cannot decode the metadata: %w", ErrCorrupt, err)
+	}
+	if err := checkFormat(c.meta, format); err != nil {
+		// A reader that verifies a hash reports a corrupt version number only at the end.
+		if _, readErr := io.Copy(io.Discard, r); readErr != nil {
+			return nil, fmt.Errorf("%w: %w", ErrCorrupt, readErr)
+		}
+		return nil, err
 	}
 	delete(header, metaKey)
 	for name, text := range header {

@@ -38,7 +38,7 @@ func TestReadWeights_RejectsInvalidUntrainedSkills(t *testing.T) {
 // The previous release would ignore the correction, so it must not be able to read the file.
 func TestWeightsOf_RaisesTheVersionForStudentCorrections(t *testing.T) {
 	p := kernels.InitParams(rekt.NewShape(1, 0, 32), 1)
-	c, err := readContents(file(t)(WeightsOf(p, Model{Skills: []string{"a"}, CorrectsStudents: true})))
+	c, err := readContents(file(t)(WeightsOf(p, Model{Skills: []string{"a"}, CorrectsStudents: true})), "cohort-weights")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +50,7 @@ func TestWeightsOf_RaisesTheVersionForStudentCorrections(t *testing.T) {
 func TestWeightsOf_RaisesTheVersionForLastingMemory(t *testing.T) {
 	p := kernels.InitParams(rekt.NewShape(1, 0, 32), 1)
 	for _, m := range []Model{{CarriesStates: true}, {DefaultForgetting: &kernels.DefaultForgetting{}}} {
-		c, err := readContents(file(t)(WeightsOf(p, m)))
+		c, err := readContents(file(t)(WeightsOf(p, m)), "cohort-weights")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -17,9 +17,6 @@ import (
 	"cohort/worker/model/kinds"
 )
 
-// manifestV1 is the only format version of manifests that this program reads.
-const manifestV1 = 1
-
 // servedModel is the model that a replica serves.
 type servedModel struct {
 	model.Network
@@ -62,8 +59,8 @@ func loadModel(ctx context.Context, c Config, s wire.ServeSettings, observe func
 		return nil, err
 	}
 	switch {
-	case m.FormatVersion != manifestV1:
-		return nil, refuse("its manifest has format %d, but this worker reads format %d", m.FormatVersion, manifestV1)
+	case m.FormatVersion != wire.ModelManifestFormat:
+		return nil, refuse("its manifest has format %d, but this worker reads format %d", m.FormatVersion, wire.ModelManifestFormat)
 	case m.Model != s.Model:
 		return nil, refuse("its manifest belongs to model %s", m.Model)
 	case m.Engine != "" && m.Engine != "kernels":

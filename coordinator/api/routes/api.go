@@ -45,7 +45,7 @@ type API struct {
 func New(d Deps) API {
 	a := newAPI(d)
 	all := slices.SortedFunc(maps.Values(a.routes), func(x, y route.Route) int { return strings.Compare(x.Pattern, y.Pattern) })
-	return API{Handler: a.withCORS(a.mux), Routes: all}
+	return API{Handler: a.withCORS(a.withFeatureLevel(a.mux)), Routes: all}
 }
 
 func newAPI(d Deps) *api {

@@ -49,6 +49,7 @@ import (
 	"time"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 )
 
@@ -130,6 +131,12 @@ func (m *Manifest) encode() ([]byte, error) {
 	return text, nil
 }
 
+// checkLevel returns an error if this binary is too old to read the snapshot's state. Listing and pruning do not read
+// the state, so they still work after a downgrade.
+func (m *Manifest) checkLevel() error {
+	return featurelevel.CheckVersion("the snapshot's feature level", m.Level, wire.FeatureLevel)
+}
+
 // List returns the names of the snapshots in a backup location, oldest first.
 func List(ctx context.Context, from Reader) (names []string, err error) {
 	err = from.List(ctx, manifestDir, func(name string, _ int64) {
@@ -176,11 +183,8 @@ func Read(ctx context.Context, from Reader, name string) (*Manifest, error) {
 	if err := json.Unmarshal(text, m); err != nil {
 		return nil, fmt.Errorf("%w: read the manifest of %s: %w", ErrCorrupt, name, err)
 	}
-	if m.Format > Format {
-		return nil, &wire.Error{
-			Code:    wire.CodeConflict,
-			Message: fmt.Sprintf("snapshot %s has format %d, but this binary supports format %d: use a newer release", name, m.Format, Format),
-		}
+	if err := featurelevel.CheckVersion("the format of snapshot "+name, m.Format, Format); err != nil {
+		return nil, &wire.Error{Code: wire.CodeConflict, Message: err.Error()}
 	}
 	for _, hash := range slices.Concat(m.State.Parts, m.BlobList.Parts) {
 		if !lake.ValidHash(hash) {

@@ -87,6 +87,9 @@ func Check(ctx context.Context, from Reader, m *Manifest, report Report) error {
 
 // loadState reads the state in the same way as a coordinator that restores it.
 func loadState(ctx context.Context, from Reader, m *Manifest) (*state.View, error) {
+	if err := m.checkLevel(); err != nil {
+		return nil, err
+	}
 	r, err := newTextReader(ctx, from, m.State)
 	if err != nil {
 		return nil, err

@@ -112,6 +112,9 @@ func (s *saver) storeFiles(ctx context.Context) (*Manifest, error) {
 	}
 	defer snapshot.Close() //nolint:errcheck // read only
 	m := &Manifest{Format: Format, SnapshotPoint: snapshot.SnapshotPoint}
+	if err := m.checkLevel(); err != nil {
+		return nil, err
+	}
 	s.corrupt = map[string]bool{}
 	v, err := s.saveAndLoadState(ctx, m, snapshot.State)
 	if err != nil {

@@ -14,6 +14,8 @@ import (
 	"fmt"
 	"io"
 	"math"
+
+	"cohort/dataplane/featurelevel"
 )
 
 // The versions of the format of parts.
@@ -152,12 +154,10 @@ func readHeader(in *bufio.Reader) (h Header, err error) {
 	switch {
 	case err != nil:
 		return h, fmt.Errorf("read scores: %w", err)
-	case json.Unmarshal(line, &h) != nil:
+	case json.Unmarshal(line, &h) != nil, h.Format < FormatWithoutStatus:
 		return h, errCorrupt
-	case h.Format < FormatWithoutStatus || h.Format > formatVersion:
-		return h, fmt.Errorf("the scores have format %d, but this binary reads format %d: use a newer release", h.Format, formatVersion)
 	}
-	return h, nil
+	return h, featurelevel.CheckVersion("the format of the scores", h.Format, formatVersion)
 }
 
 // decoder reads the values of a record. After an invalid value, corrupt is set and rest is empty.
