@@ -25,7 +25,7 @@ func contents() (parts []string, topics [][]string) {
 		{"quickstart", "own-data", "new-course", "cluster"},
 		{
 			"data", "columns", "datasets", "features", "tuning", "distributed-training", "gpu", "checkpoints", "schedules", "gitops", "deployment",
-			"serving", "students", "items", "web-ui", "exports", "mlflow", "python", "onnx", "systemd", "docker", "kubernetes", "tls", "authentication",
+			"serving", "students", "items", "web-ui", "exports", "migrating", "mlflow", "python", "onnx", "systemd", "docker", "kubernetes", "tls", "authentication",
 			"operations", "capacity", "memory", "backup", "upgrades", "older-upgrades", "monitoring", "erasure", "troubleshooting",
 		},
 		{"jobs", "configuration", "commands", "cli", "rest-api", "student-api", "metrics", "alerts", "limits", "glossary", "benchmarks"},

@@ -205,6 +205,9 @@ func termsOf(text string) (terms []string) {
 
 // stem reduces the regular forms of an English word to a common prefix: "stopping", "stopped" and "stops" to "stop".
 func stem(word string) string {
+	if word == "staging" { // a term of the model registry, which must not match the stages of a job
+		return word
+	}
 	const shortest = 3
 	cut := func(suffixes ...string) {
 		for _, suffix := range suffixes {

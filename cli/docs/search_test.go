@@ -2,6 +2,7 @@ package docs_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -66,6 +67,23 @@ func TestSearch_FindsGeneratedPages(t *testing.T) {
 		matches := docs.Search(pages, query)
 		if k := slices.IndexFunc(matches, func(m docs.Match) bool { return m.Topic == want }); k < 0 || k >= 8 {
 			t.Errorf("%s: %s has the index %d, want it among the 8 matches that the command lists", query, want, k)
+		}
+	}
+}
+
+func TestSearch_ListsTheRightGuideFirst(t *testing.T) {
+	pages := docs.Pages()
+	for query, want := range map[string]string{
+		"Airflow": "migrating", "Optuna": "migrating", "SLA": "migrating", "MLflow": "mlflow", "feature store": "features",
+		"pandas": "exports", "staging": "deployment", "too old": "compatibility",
+	} {
+		matches := docs.Search(pages, query)
+		if len(matches) == 0 {
+			t.Errorf("%s: got no match, want the page %s", query, want)
+			continue
+		}
+		if page, _, _ := strings.Cut(matches[0].Topic, "#"); page != want {
+			t.Errorf("%s: got %s first, want the page %s", query, matches[0].Topic, want)
 		}
 	}
 }

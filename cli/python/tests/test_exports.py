@@ -11,7 +11,6 @@ import tempfile
 import time
 import unittest
 import urllib.request
-from datetime import datetime, timezone
 from pathlib import Path
 from typing import Any
 
@@ -137,8 +136,7 @@ class ExportTest(unittest.TestCase):
 
     def follow_guide(self) -> str:
         """Save or run each example of the guide, and return what the examples print."""
-        hour = (datetime.now(timezone.utc).hour + 12) % 24  # no scheduled run starts during the test
-        page = GUIDE.read_text().replace("127.0.0.1:7070", self.addr).replace("0 2 * * *", f"0 {hour} * * *")
+        page = GUIDE.read_text().replace("127.0.0.1:7070", self.addr)
         page = page.replace("env: [", "env: [MLFLOW_DISABLE_TELEMETRY=true, OMP_NUM_THREADS=1, ")
         printed = ""
         for introduction, language, code in re.findall(r"(?ms)(.*?)^```(\w+)\n(.*?)^```", page):
@@ -159,6 +157,7 @@ class ExportTest(unittest.TestCase):
 
     def test_guide_compares_a_model_on_the_same_answers(self) -> None:
         printed = self.follow_guide()
+        self.assertIn("500 students", printed.splitlines())
         aucs = self.read_test_aucs()
         tested = len(self.client.predictions("compare"))
         self.assertIn(f"test AUC {aucs['boosting']:.4f} on {tested} answers", printed)
