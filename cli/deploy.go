@@ -89,7 +89,9 @@ func (p *program) printDeployment(d wire.DeploymentView) error {
 		return nil
 	}
 	p.printf("%s  %s", d.Model, d.Status)
-	if d.Reason != "" {
+	if d.Status == wire.Starting && !d.Auto && readyAll(d, d.Next) {
+		p.printf("  version %d is ready; to move the traffic, run \"cohort deploy promote %s\"", d.Next, d.Model)
+	} else if d.Reason != "" {
 		p.printf("  %s", oneLine(d.Reason))
 	}
 	p.printf("\n")

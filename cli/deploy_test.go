@@ -154,6 +154,9 @@ func TestDeployStart_ManualRolloutReturnsWhenReplicasAreReady(t *testing.T) {
 	run("deploy", "start", "rasch@2", "-d").expect(t, 3, "does not pass its gates")
 	run("deploy", "start", "rasch@2", "-d").expect(t, 5, "version 3 is on its way")
 	run("deploy", "start", "rasch@2", "--manual").expect(t, 0, "2 of 2 replicas ready")
+	if o := run("deploy", "status", "rasch"); !strings.Contains(o.out, "cohort deploy promote rasch") {
+		t.Errorf("a ready manual rollout: got %+v, want the next command", o)
+	}
 	if o := run("deploy", "start", "rasch@2", "-d"); o.out != "rasch@2 starts\n" {
 		t.Errorf("got %+v", o)
 	}

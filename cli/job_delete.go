@@ -37,7 +37,7 @@ func (p *program) dataDeleteCommand() *cli.Command {
 		if err != nil {
 			return err
 		}
-		return p.printDeleted("data set", r)
+		return p.printDeleted("dataset", r)
 	})
 	c.Description = `Also deletes the job that imported the dataset. If the dataset is still in use, the command
 reports what uses it and exits with code 5.`

@@ -55,7 +55,7 @@ routes: 127.0.0.1:7074   # connects the coordinators' stream servers; default: a
 #   every: 24h
 #   keep: 30d            # remove older snapshots; default: keep them forever
 #   key: "file:/run/secrets/backup"   # encrypts the snapshots; same format as at_rest.key
-# retention: {jobs: 365d, newest: 1000, grace: 24h}   # automatic deletion of old jobs; 0 keeps them forever; see "cohort docs operations"
+# retention: {jobs: 365d, newest: 1000, grace: 24h}   # automatic deletion of old jobs; 0 keeps them forever; see "cohort docs retention"
 # audit: {keep: 365d, to: "s3://audit/cohort"}   # audit trail retention; completed files are archived to "to" before removal
 # at_rest: {key: "file:/run/secrets/disk"}   # encrypts data_dir; one key from "openssl rand -base64 32" per line, the active key first
 `

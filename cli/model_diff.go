@@ -51,11 +51,27 @@ func (p *program) printModelDiff(d modelDiff) error {
 		p.printf("%s and %s do not differ\n", d.A, d.B)
 		return nil
 	}
-	rows := make([][]string, len(d.Fields))
-	for k, f := range d.Fields {
-		rows[k] = []string{f.Field, formatField(f.Field, f.A), formatField(f.Field, f.B)}
+	return p.printTable(fmt.Sprintf("FIELD | %s | %s", strings.ToUpper(d.A), strings.ToUpper(d.B)), diffRows(d.Fields))
+}
+
+// diffRows returns the table's rows. It shortens long values, and only counts the items whose easiness differs.
+func diffRows(all []fields.Difference) (rows [][]string) {
+	const easiness = "curriculum.easiness"
+	const maxWidth = 72 // a hash fits
+	items := 0
+	for _, f := range all {
+		if strings.HasPrefix(f.Field, easiness+".") {
+			items++
+			continue
+		}
+		a := shortenText(formatField(f.Field, f.A), maxWidth)
+		b := shortenText(formatField(f.Field, f.B), maxWidth)
+		rows = append(rows, []string{f.Field, a, b})
 	}
-	return p.printTable(fmt.Sprintf("FIELD | %s | %s", strings.ToUpper(d.A), strings.ToUpper(d.B)), rows)
+	if items > 0 {
+		rows = append(rows, []string{easiness, "differs for " + plural(items, "item"), "see -o json"})
+	}
+	return rows
 }
 
 // longDecimal matches a number with more than four decimals that is a whole value, or an element of a JSON list or object.

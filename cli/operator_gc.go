@@ -14,7 +14,7 @@ func (p *program) gcCommand() *cli.Command {
 	c := p.command("gc", "", "run garbage collection now, according to the retention rules", flags, p.collectGarbage)
 	c.Description = `The leader also runs garbage collection every hour. The rules are in the retention section of
 the coordinator configuration file, and in register.keep of job files.
-See "cohort docs operations".`
+See "cohort docs retention".`
 	return c
 }
 
@@ -40,7 +40,7 @@ func (p *program) collectGarbage(c *cli.Context) error {
 		rows = append(rows, []string{"job", j.ID, timeAgo(j.Ended, now), j.Why})
 	}
 	for _, d := range r.Datasets {
-		rows = append(rows, []string{"data set", d.ID, timeAgo(d.Created, now), "used only by these jobs"})
+		rows = append(rows, []string{"dataset", d.ID, timeAgo(d.Created, now), "used only by these jobs"})
 	}
 	if p.quiet {
 		for _, row := range rows {
@@ -58,7 +58,7 @@ func (p *program) collectGarbage(c *cli.Context) error {
 		p.printf("%s, ", plural(len(r.Versions), "model version"))
 	}
 	p.printf("%s, %s and %s (%s) %s on each coordinator\n",
-		plural(len(r.Jobs), "job"), plural(len(r.Datasets), "data set"), plural(r.Files, "file"), formatBytes(r.Bytes), verb)
+		plural(len(r.Jobs), "job"), plural(len(r.Datasets), "dataset"), plural(r.Files, "file"), formatBytes(r.Bytes), verb)
 	if r.Fresh > 0 {
 		p.printf("%s (%s) no longer needed; removal follows after %v without access\n",
 			plural(r.Fresh, "more file"), formatBytes(r.FreshBytes), time.Duration(r.Grace)*time.Millisecond)

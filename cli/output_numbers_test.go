@@ -1,6 +1,11 @@
 package cli
 
-import "testing"
+import (
+	"strings"
+	"testing"
+
+	"cohort/cli/fields"
+)
 
 func TestTableCells_HaveRoundedNumbersAndDates(t *testing.T) {
 	t.Parallel()
@@ -20,5 +25,15 @@ func TestTableCells_HaveRoundedNumbersAndDates(t *testing.T) {
 		if c.got != c.want {
 			t.Errorf("got %q, want %q", c.got, c.want)
 		}
+	}
+}
+
+func TestDiffRows_SummarizesItemsAndShortensValues(t *testing.T) {
+	t.Parallel()
+	rows := diffRows([]fields.Difference{
+		{Field: "curriculum.easiness.q1"}, {Field: "curriculum.easiness.q2"}, {Field: "curriculum.skills", A: strings.Repeat("x", 999)},
+	})
+	if len(rows) != 2 || len(rows[0][1]) > 80 || !strings.Contains(rows[1][1], "2 items") {
+		t.Errorf("got %q, want a short row and a count of 2 items", rows)
 	}
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // RetentionSection controls when finished jobs and their files are deleted automatically. See
-// `cohort docs operations`.
+// `cohort docs retention`.
 type RetentionSection struct {
 	// Jobs is how long a finished job is kept. `0s` means no age limit. Default: `365d`.
 	Jobs string `yaml:"jobs"`

@@ -12,10 +12,10 @@ func (m Memory) percent(n int64) int64 { return cmp.Or(int64(m), 2<<30) / 100 * 
 // Selections returns the capacity for the descriptions of students' attempts, which take 4 to 12 bytes per attempt.
 func (m Memory) Selections() int64 { return m.percent(4) }
 
-// Progress returns the capacity for students' progress, which takes about 350 bytes per practised skill.
+// Progress returns the capacity for students' progress, which takes about 300 bytes per practised skill.
 func (m Memory) Progress() int64 { return m.percent(12) }
 
-// Experience returns the capacity for the monitor's summaries of students, which take about 30 bytes per answered item.
+// Experience returns the capacity for the monitor's summaries of students, which take about 25 bytes per answered item.
 func (m Memory) Experience() int64 { return m.percent(10) }
 
 // Joins returns the capacity for joined histories, which take up to about 220 bytes per exported answer.

@@ -3,6 +3,7 @@ package monitor
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -27,7 +28,8 @@ func circumstancesOf(answers []attempts.Answer) circumstances {
 	return c
 }
 
-// abilitiesOf returns the ability at each first answer to an item, by position, as training estimates it.
+// abilitiesOf returns the ability at each first answer to an item, by position, as training estimates it. Training sums
+// the skills in another order.
 func abilitiesOf(answers []attempts.Answer, trained *itemreport.Counts) map[uint64]float32 {
 	var firsts []uint64
 	for k, a := range answers {
@@ -86,7 +88,7 @@ func TestDescribeEntries_ReadsOnlyNewAnswersForSameResult(t *testing.T) {
 		for _, e := range entries {
 			want := circumstancesOf(answers[:e.first+1])
 			ability, isFirst := abilities[e.first]
-			if e.circumstances != want || e.rated.first != isFirst || e.rated.ability != ability {
+			if e.circumstances != want || e.rated.first != isFirst || math.Abs(float64(e.rated.ability-ability)) > 1e-6 {
 				t.Fatalf("answer %d: got %+v and %+v, want %+v and the ability %v", e.first, e.circumstances, e.rated, want, ability)
 			}
 		}

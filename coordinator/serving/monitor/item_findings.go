@@ -3,6 +3,7 @@ package monitor
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"cohort/coordinator/cluster/state"
 	"cohort/coordinator/student/itemreport"
@@ -23,6 +24,7 @@ type reportCache struct {
 type analysis struct {
 	trained, live string
 	findings      []*itemreport.Finding
+	sufficesUntil time.Time // see countsForAlert
 }
 
 func newReportCache() reportCache {
@@ -32,15 +34,14 @@ func newReportCache() reportCache {
 	}
 }
 
-// findingsOf returns the item report of a version, or nil if it has none. The caller must not change it.
-func (s *Service) findingsOf(ctx context.Context, v *state.View, m wire.ServedModel) ([]*itemreport.Finding, error) {
+// findingsOf returns the item report of a version with the given live counts, or nil if it has none. The caller must not change it.
+func (s *Service) findingsOf(ctx context.Context, v *state.View, m wire.ServedModel, liveHash string) ([]*itemreport.Finding, error) {
 	trainedHash, err := itemCountsOf(v, m.Name, m.Version)
 	hasReport := trainedHash != "" || isStarter(v, m.Name, m.Version)
 	if err != nil || !hasReport {
 		return nil, err
 	}
-	liveHash := liveCountsOf(v, m)
-	key := fmt.Sprint(m.Name, "@", m.Version)
+	key := analysisKey(m)
 	cached := s.reports.analyzed.Get(key)
 	if cached != nil && cached.trained == trainedHash && cached.live == liveHash {
 		return cached.findings, nil
@@ -54,9 +55,28 @@ func (s *Service) findingsOf(ctx context.Context, v *state.View, m wire.ServedMo
 	if err != nil {
 		return nil, err
 	}
+	began := time.Now()
 	findings := itemreport.Analyze(trained.Counts, live.Items)
-	s.reports.analyzed.Put(key, &analysis{trained: trainedHash, live: liveHash, findings: findings})
+	pause := min(analysisPauseFactor*time.Since(began), maxAnalysisPause)
+	s.reports.analyzed.Put(key, &analysis{trained: trainedHash, live: liveHash, findings: findings, sufficesUntil: time.Now().Add(pause)})
 	return findings, nil
+}
+
+func analysisKey(m wire.ServedModel) string { return fmt.Sprint(m.Name, "@", m.Version) }
+
+// After an analysis, the alert ignores newer live counts for analysisPauseFactor times its duration.
+const (
+	analysisPauseFactor = 50
+	maxAnalysisPause    = 5 * time.Minute
+)
+
+// countsForAlert is like liveCountsOf, but prefers the counts of a recent analysis. Analysing a year of answers on many items
+// takes seconds, and a busy cluster updates the counts about as often.
+func (s *Service) countsForAlert(v *state.View, m wire.ServedModel) string {
+	if recent := s.reports.analyzed.Get(analysisKey(m)); recent != nil && time.Now().Before(recent.sufficesUntil) {
+		return recent.live
+	}
+	return liveCountsOf(v, m)
 }
 
 // liveCountsOf returns the hash of a version's live counts, or "" if it has none.

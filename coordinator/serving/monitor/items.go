@@ -40,7 +40,7 @@ func (s *Service) serveItems(r *http.Request) (reply wire.ItemsReply, err error)
 		return reply, err
 	}
 
-	report, err := s.resolvedReportOf(r.Context(), v, reply.Model)
+	report, err := s.resolvedReportOf(r.Context(), v, reply.Model, liveCountsOf(v, reply.Model))
 	switch {
 	case errors.Is(err, errReportPending):
 		reply.Note = err.Error()

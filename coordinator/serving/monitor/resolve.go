@@ -173,7 +173,7 @@ func findExclusion(v *state.View, reader state.AnswerReader, proposed wire.ItemR
 // no report but may exist. That is the case if the version has no report on training data, or if an unsealed attempt
 // or a resolution names the item. For any other item, it returns an error with wire.CodeNotFound.
 func (s *Service) findItem(ctx context.Context, v *state.View, m wire.ServedModel, item string) (*wire.ItemReport, error) {
-	findings, err := s.findingsOf(ctx, v, m)
+	findings, err := s.findingsOf(ctx, v, m, liveCountsOf(v, m))
 	if err != nil && !errors.Is(err, errReportPending) {
 		return nil, err
 	}

@@ -24,8 +24,8 @@ type resolvedReport struct {
 
 // resolvedReportOf returns the item report of a version without the findings that are resolved. If it returns an error, the
 // result still has the exclusions.
-func (s *Service) resolvedReportOf(ctx context.Context, v *state.View, m wire.ServedModel) (resolvedReport, error) {
-	findings, err := s.findingsOf(ctx, v, m)
+func (s *Service) resolvedReportOf(ctx context.Context, v *state.View, m wire.ServedModel, liveHash string) (resolvedReport, error) {
+	findings, err := s.findingsOf(ctx, v, m, liveHash)
 	return applyResolutions(findings, resolutionsOf(v, m), runTimeOf(v, m)), err
 }
 

@@ -39,9 +39,9 @@ func (s *Service) WrongKeys(ctx context.Context) map[string][]string {
 			continue
 		}
 		keys := s.wrongKeys.byModel[d.Model]
-		liveCounts := liveCountsOf(v, served)
+		liveCounts := s.countsForAlert(v, served)
 		if keys.changed != changed || keys.liveCounts != liveCounts {
-			if items, err := s.findWrongKeys(ctx, v, served); err == nil {
+			if items, err := s.findWrongKeys(ctx, v, served, liveCounts); err == nil {
 				keys = wrongKeys{items: items, changed: changed, liveCounts: liveCounts}
 			}
 		}
@@ -56,11 +56,11 @@ func (s *Service) WrongKeys(ctx context.Context) map[string][]string {
 
 // findWrongKeys returns the items for which a version's report has an unresolved finding of a wrong key. It returns
 // none for the starter, because the alert's threshold assumes abilities that allow for the easiness of the items.
-func (s *Service) findWrongKeys(ctx context.Context, v *state.View, m wire.ServedModel) (items []string, err error) {
+func (s *Service) findWrongKeys(ctx context.Context, v *state.View, m wire.ServedModel, liveHash string) (items []string, err error) {
 	if isStarter(v, m.Name, m.Version) {
 		return nil, nil
 	}
-	report, err := s.resolvedReportOf(ctx, v, m)
+	report, err := s.resolvedReportOf(ctx, v, m, liveHash)
 	for _, f := range report.findings {
 		if f.Finding == wire.ItemWrongKey {
 			items = append(items, f.Item)

@@ -25,7 +25,10 @@ func (s *Student) Recommend(predictsUnknown bool, now int64) *wire.Advice {
 		})
 	}
 	latestFirst := func(a, b option) int {
-		return cmp.Or(cmp.Compare(b.opinion.position, a.opinion.position), strings.Compare(a.key, b.key))
+		if a.opinion.position == b.opinion.position {
+			return strings.Compare(a.key, b.key)
+		}
+		return cmp.Compare(b.opinion.position, a.opinion.position)
 	}
 	slices.SortFunc(skills, latestFirst)
 	if next := s.nextNewSkill(skills); next.exists() {

@@ -33,8 +33,10 @@ type skillFit struct {
 	gradient float64   // derivative of the log posterior with respect to offset
 }
 
+func oddsOfError(easiness float32) float64 { return math.Exp(-float64(easiness)) }
+
 func (s *skillFit) add(easiness float32, correct bool) {
-	s.odds = append(s.odds, math.Exp(-float64(easiness)))
+	s.odds = append(s.odds, oddsOfError(easiness))
 	s.correct += indicatorOf(correct)
 }
 
@@ -86,12 +88,9 @@ func (e *AbilityEstimator) Estimate(responses []Response) {
 // generalAbility is the estimate of a student's general ability, with its posterior variance.
 type generalAbility struct{ value, variance float64 }
 
-// fitSkills fits the offsets of a student's skills from scratch, and returns the general ability.
+// fitSkills fits the offsets of a student's skills, and returns the general ability.
 func fitSkills(skills []skillFit) (general generalAbility) {
 	const maxSteps, tolerance = 20, 0.02
-	for k := range skills {
-		skills[k].offset = 0
-	}
 	largestChange := math.Inf(1)
 	for step := 0; step < maxSteps && largestChange > tolerance; step++ {
 		general.value, general.variance, largestChange = newtonStep(general.value, skills)

@@ -1,9 +1,8 @@
 package itemreport
 
 import (
+	"hash/maphash"
 	"slices"
-	"sort"
-	"strings"
 	"unsafe"
 
 	"cohort/dataplane/support/capacity"
@@ -12,19 +11,42 @@ import (
 
 // Student holds one student's first answers to items. Its methods take the easiness of the items from the counts of the
 // training data, and other items count as average. The zero value has no answers.
+//
+// The lists have no pointers, because the leader caches thousands of students, which the garbage collector would have to scan.
 type Student struct {
-	names  []string   // of the skills, sorted
-	skills []skillFit // one for each name
+	skills []answeredSkill // in order of first answer
+	odds   []float64       // the skillFit.odds of one skill after another
+}
+
+type answeredSkill struct {
+	hash             uint64 // of the name
+	answers, correct int32
+}
+
+var skillSeed = maphash.MakeSeed()
+
+// openSkill returns a skill's index, and the end of its part of s.odds. It adds the skill if it is new.
+func (s *Student) openSkill(name string) (index, end int) {
+	hash := maphash.String(skillSeed, name)
+	end = len(s.odds)
+	for k, skill := range slices.Backward(s.skills) {
+		if skill.hash == hash {
+			return k, end
+		}
+		end -= int(skill.answers)
+	}
+	s.skills = append(s.skills, answeredSkill{hash: hash})
+	return len(s.skills) - 1, len(s.odds)
 }
 
 // Add adds the student's first answer to an item.
 func (s *Student) Add(trained *Counts, a Answer) {
-	k, found := slices.BinarySearch(s.names, a.Skill)
-	if !found {
-		s.names = slices.Insert(s.names, k, strings.Clone(a.Skill))
-		s.skills = slices.Insert(s.skills, k, skillFit{})
+	k, end := s.openSkill(a.Skill)
+	s.odds = slices.Insert(s.odds, end, oddsOfError(trained.easinessOf(a.Item)))
+	s.skills[k].answers++
+	if a.Correct {
+		s.skills[k].correct++
 	}
-	s.skills[k].add(trained.easinessOf(a.Item), a.Correct)
 }
 
 // Abilities returns the student's ability at each of the given answers, which must have been added. See Response.Ability.
@@ -32,31 +54,30 @@ func (s *Student) Abilities(trained *Counts, answers []Answer) []float32 {
 	if len(answers) == 0 {
 		return nil
 	}
-	general := fitSkills(s.skills)
+	fits := make([]skillFit, len(s.skills))
+	odds := s.odds
+	for k, skill := range s.skills {
+		fits[k] = skillFit{odds: odds[:skill.answers], correct: float64(skill.correct)}
+		odds = odds[skill.answers:]
+	}
+	general := fitSkills(fits)
 	abilities := make([]float32, len(answers))
 	for k, a := range answers {
-		skill := &s.skills[sort.SearchStrings(s.names, a.Skill)]
-		abilities[k] = skill.abilityWithout(general, trained.easinessOf(a.Item), a.Correct)
+		skill, _ := s.openSkill(a.Skill)
+		abilities[k] = fits[skill].abilityWithout(general, trained.easinessOf(a.Item), a.Correct)
 	}
 	return abilities
 }
 
 // Trim frees unused memory.
 func (s *Student) Trim() {
-	s.names = capacity.Trim(s.names)
 	s.skills = capacity.Trim(s.skills)
-	for k := range s.skills {
-		s.skills[k].odds = capacity.Trim(s.skills[k].odds)
-	}
+	s.odds = capacity.Trim(s.odds)
 }
 
 // Bytes returns the approximate memory usage.
 func (s *Student) Bytes() int {
-	size := cap(s.names)*int(unsafe.Sizeof("")) + cap(s.skills)*int(unsafe.Sizeof(skillFit{}))
-	for k := range s.skills {
-		size += len(s.names[k]) + 8*cap(s.skills[k].odds)
-	}
-	return size
+	return cap(s.skills)*int(unsafe.Sizeof(answeredSkill{})) + 8*cap(s.odds)
 }
 
 func (c *Counts) easinessOf(item string) float32 {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sort"
 	"strings"
+	"unique"
 	"unsafe"
 
 	"cohort/dataplane"
@@ -108,8 +109,9 @@ func (r *Record) open(name string, isCombination bool, b *background) Update {
 		return Update{Index: index}
 	}
 
-	// The answer's strings may be parts of a large buffer.
-	s := Skill{Name: strings.Clone(name), IsCombination: isCombination}
+	// The answer's strings may be parts of a large buffer, so use a copy that all students share.
+	shared := unique.Make(name)
+	s := Skill{Name: shared.Value(), sharedName: shared, IsCombination: isCombination}
 	s.Key = Key(s.Name)
 	prior := b.prior()
 	s.belief = NewBelief(prior, Tracing().Prior, HalfLife)
@@ -136,11 +138,7 @@ func (r *Record) Trim() { r.skills = capacity.Trim(r.skills) }
 // Bytes returns the approximate memory usage.
 func (r *Record) Bytes() int {
 	tries := cap(r.retries.previous) + cap(r.retries.current)
-	texts := 0
-	for k := range r.skills {
-		texts += len(r.skills[k].Name) + len(r.skills[k].item)
-	}
-	return int(unsafe.Sizeof(*r)) + texts + cap(r.skills)*int(unsafe.Sizeof(Skill{})) + tries*int(unsafe.Sizeof(Try[Question]{}))
+	return int(unsafe.Sizeof(*r)) + cap(r.skills)*int(unsafe.Sizeof(Skill{})) + tries*int(unsafe.Sizeof(Try[Question]{}))
 }
 
 // Skills returns the practised skills and their combinations, sorted by key. The caller must not change them.

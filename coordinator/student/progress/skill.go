@@ -1,8 +1,10 @@
 package progress
 
 import (
+	"cmp"
+	"hash/fnv"
 	"math/bits"
-	"strings"
+	"unique"
 
 	"cohort/coordinator/wire"
 )
@@ -27,9 +29,11 @@ type Skill struct {
 	// IsCombination is true if Name only stands for the several skills of some answers, as "12+45" does for 12 and 45.
 	IsCombination bool
 
+	sharedName unique.Handle[string] // keeps Name available to other records
+
 	belief   Belief
 	lastTime int64  // see wire.SkillProgress
-	item     string // key of the first item that an answer named
+	item     uint64 // hash of the key of the first item that an answer named, or 0
 	rank     int32  // number of skills that the student had begun earlier; negative for a combination
 	position int32  // number of the student's first tries up to the last answer on the skill
 
@@ -110,12 +114,13 @@ func (s *Skill) add(a *Answer, item string, isRetry bool) (isEvidence bool) {
 
 // noteItem tracks whether the student has met several items of the skill. An answer without an item does not show that.
 func (s *Skill) noteItem(item string) {
-	switch {
-	case s.item == "":
-		s.item = strings.Clone(item) // the answer's strings may be parts of a large buffer
-	case item != "" && item != s.item:
-		s.hasOtherItems = true
+	if item == "" || s.hasOtherItems {
+		return
 	}
+	digest := fnv.New64a()
+	_, _ = digest.Write([]byte(item)) // never fails
+	s.item = cmp.Or(s.item, digest.Sum64())
+	s.hasOtherItems = s.item != digest.Sum64()
 }
 
 func (s *Skill) count(a *Answer) {
