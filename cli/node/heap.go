@@ -22,8 +22,8 @@ const (
 	maxGCPercent     = 800
 )
 
-// RelaxCollector lets a small heap grow by up to 128 MiB between garbage collections, until ctx ends. A large heap grows by as
-// much as a collection must scan. It affects the whole process, and does nothing if the environment sets GOGC.
+// RelaxCollector lets a small heap grow by up to 128 MiB between garbage collections, until ctx ends. A large heap grows in
+// proportion to what a collection must scan. It affects the whole process, and does nothing if the environment sets GOGC.
 func RelaxCollector(ctx context.Context) { tuneCollector(ctx, maxGCPercent) }
 
 // TightenCollector is like RelaxCollector, but a small heap keeps Go's default.
@@ -42,13 +42,18 @@ func tuneCollector(ctx context.Context, maxPercent int) {
 	live := samples[0].Value.Uint64()
 	scanned := min(samples[1].Value.Uint64(), live)
 	stacks := samples[2].Value.Uint64()
-	debug.SetGCPercent(min(gcPercent(live+stacks, scanned+stacks), maxPercent))
+	limit := uint64(debug.SetMemoryLimit(-1)) //nolint:gosec // a negative argument only reads the limit, which is positive
+	debug.SetGCPercent(min(gcPercent(live+stacks, allowedGarbage(scanned+stacks, limit)), maxPercent))
 	runtime.AddCleanup(new([64]byte), func(ctx context.Context) { tuneCollector(ctx, maxPercent) }, ctx) // runs after the next collection
 }
 
-// gcPercent returns the value of GOGC for a live heap, of which the given number of bytes have pointers.
-func gcPercent(live, scanned uint64) int {
-	return int(min(max(100*max(heapHeadroom, scanned)/max(live, 1), minGCPercent), maxGCPercent))
+// allowedGarbage returns the bytes that may accumulate before a collection that must scan the given bytes. The caches of students
+// have many pointers, so a process with room uses up to a quarter of its limit to scan them less often.
+func allowedGarbage(scanned, limit uint64) uint64 { return max(scanned, min(3*scanned, limit/4)) }
+
+// gcPercent returns the value of GOGC for a live heap, given the result of allowedGarbage.
+func gcPercent(live, garbage uint64) int {
+	return int(min(max(100*max(heapHeadroom, garbage)/max(live, 1), minGCPercent), maxGCPercent))
 }
 
 // collectorLimitPercent is the part of a node's memory that the Go runtime may fill. The rest is for memory that the runtime

@@ -54,3 +54,12 @@ func TestUsableMemory_IncludesGOMEMLIMITButNotTheNodesOwnCollectorLimit(t *testi
 		}
 	}
 }
+
+func TestAllowedGarbage_FollowsTheMemoryLimit(t *testing.T) {
+	t.Parallel()
+	for limit, want := range map[uint64]uint64{500: 200, 2000: 500, 8000: 600} {
+		if got := allowedGarbage(200, limit); got != want {
+			t.Errorf("with a limit of %d: got %d, want %d", limit, got, want)
+		}
+	}
+}

@@ -13,7 +13,7 @@ type StepRequest struct {
 	// answers, and never rises merely because time passes.
 	At      int64 `json:"at_ms,omitempty"`
 	Planned bool  `json:"planned,omitempty"`
-	// Brief allows the response to omit P, Next and Mastery.Moved.
+	// Brief allows the response to omit P, Next, Mastery.Moved, and the BeyondSkills that are not in Ask.
 	Brief bool `json:"brief,omitempty"`
 	// OmitP and OmitNext allow the response to omit P and Next, respectively. Unlike Brief, they keep Mastery.Moved.
 	OmitP    bool `json:"omit_p,omitempty"`

@@ -111,6 +111,9 @@ func (r *Replica) runStep(ctx context.Context, q wire.StepRequest, room []byte) 
 		r.states.put(q.Student, cached.after(o, q.From, answers, max(maxRemembered, r.model.window)))
 	}
 	r.model.markUnfinished(&o, q.Unfinished)
+	if q.Brief {
+		o.BeyondSkills = withoutUnasked(o.BeyondSkills, asked)
+	}
 	full := reply{
 		Outcome: o, omitP: q.OmitP, omitMoves: q.Brief, recalled: q.Recall, learned: learned, uncorrected: q.Uncorrected,
 		overused: q.Overused, seed: q.Seed, timeless: q.Planned && !r.model.readsPauses, skipped: q.Skip,
@@ -119,6 +122,18 @@ func (r *Replica) runStep(ctx context.Context, q wire.StepRequest, room []byte) 
 		full.keepLastAnswers(len(answers) - int(q.Skip))
 	}
 	return r.model.appendStepReply(room, q.From+uint64(len(answers)), full, asked), http.StatusOK, nil
+}
+
+// withoutUnasked removes the known skills that no question is about. Unknown skills stay, because the gateway matches their spellings.
+func withoutUnasked(skills []*mastery.Skill, questions []model.Answer) []*mastery.Skill {
+	if len(skills) == 0 {
+		return nil
+	}
+	isAsked := map[int64]bool{}
+	for k := range questions {
+		isAsked[questions[k].Skill] = true
+	}
+	return slices.DeleteFunc(skills, func(s *mastery.Skill) bool { return s.Skill >= 0 && !isAsked[s.Skill] })
 }
 
 // checkStepSize returns an error if a list in the request has too many elements. It does not decode the lists.

@@ -1,6 +1,9 @@
 package state
 
-import "cohort/coordinator/wire"
+import (
+	"cohort/coordinator/wire"
+	"slices"
+)
 
 // AttemptLog returns the attempt log's metadata, such as its last position and its last sealed position.
 func (v *View) AttemptLog() wire.AttemptLog { return attemptLog(v.txn) }
@@ -13,8 +16,9 @@ func (v *View) FindAttempt(student, key string) (wire.AttemptPosition, bool) {
 
 // AttemptsOf returns a student's attempts that are not sealed yet, in order.
 func (v *View) AttemptsOf(student string) []wire.Attempt {
-	var found []wire.Attempt
-	for a := range eachRecord[attempt](v, tableAttempts, "student", student) {
+	records := slices.Collect(eachRecord[attempt](v, tableAttempts, "student", student))
+	found := slices.Grow([]wire.Attempt(nil), len(records))
+	for _, a := range records {
 		found = append(found, a.Attempt)
 	}
 	return found

@@ -82,11 +82,11 @@ func (l *Log) historyOf(ctx context.Context, v *state.View, scope *Scope, studen
 func (h *history) withTail(v *state.View, scope *Scope) (*history, error) {
 	h.summary = h.indexed
 	h.logEnd = v.AttemptLog().Last
-	h.tailIndexOf = map[string]int{}
 	h.JoinsByIdentity = v.Level() >= featurelevel.JoinedAnswers
 
 	tail := v.AttemptsOf(h.Student)
 	h.tail = make([]entry, 0, len(tail))
+	h.tailIndexOf = make(map[string]int, len(tail))
 	for k := range tail {
 		a := &tail[k]
 		if a.Seq <= h.through {

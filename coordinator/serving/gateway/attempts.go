@@ -60,7 +60,7 @@ func (g *Gateway) correctAttempt(w http.ResponseWriter, r *http.Request) error {
 // prediction, or 202 with the reason why there is none.
 func (g *Gateway) respondToAttempts(
 	w http.ResponseWriter, r *http.Request, recorded *attempts.Recorded, submitted []wire.Attempt, selected selection,
-) (err error) {
+) error {
 	if recorded.NamesSender {
 		service.NoteCommitted(r.Context())
 	}
@@ -93,12 +93,7 @@ func (g *Gateway) respondToAttempts(
 	if reply.Model != nil {
 		setVersionHeaders(w, reply.Model.Name, reply.Model.Version)
 	}
-	text, err := response.marshalWith(reply)
-	if err != nil {
-		return err
-	}
-	writeBody(w, status, text)
-	return nil
+	return response.writeWith(w, status, reply)
 }
 
 // assessAttempts calls predict in the student's turn, and counts the learning outcomes. The attempts are stored, so it always

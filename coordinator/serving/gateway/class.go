@@ -106,7 +106,7 @@ func (g *Gateway) encodeStanding(
 	if err != nil {
 		return nil, err
 	}
-	return response.marshalWith(standing)
+	return response.marshalWith(nil, standing)
 }
 
 // classDate returns the time to predict for. The parameters "at" and "zone" may be in the query or in the body.

@@ -30,12 +30,7 @@ func (g *Gateway) writeView(w http.ResponseWriter, view *wire.StudentView, respo
 		*wire.StudentView
 		History []wire.StudentAnswer `json:"history"` // shadows StudentView.History, so that the history follows the short fields
 	}
-	text, err := response.marshalWith(viewWithHistory{StudentView: view, History: history})
-	if err != nil {
-		return err
-	}
-	writeBody(w, http.StatusOK, text)
-	return nil
+	return response.writeWith(w, http.StatusOK, viewWithHistory{StudentView: view, History: history})
 }
 
 // historyPage selects the last limit answers before a position.

@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"slices"
 	"strconv"
+	"sync"
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/table/value"
@@ -132,14 +134,28 @@ func (n numbers) load(k uint64, to *float64) *float64 {
 	return to
 }
 
-// marshalWith encodes reply as JSON, and adds the fields "p" and "mastery" from s, if s has them. reply must
+// responseBuffers holds a *[]byte for each recent response. A knowledge state with 200 skills takes about 35 KB.
+var responseBuffers = sync.Pool{New: func() any { return new([]byte) }} //nolint:gochecknoglobals // holds only scratch memory
+
+// writeWith writes the result of marshalWith as a response.
+func (s *stepReply) writeWith(w http.ResponseWriter, status int, reply any) (err error) {
+	buffer := responseBuffers.Get().(*[]byte)
+	defer responseBuffers.Put(buffer)
+	*buffer, err = s.marshalWith((*buffer)[:0], reply)
+	if err == nil {
+		writeBody(w, status, *buffer)
+	}
+	return err
+}
+
+// marshalWith appends reply as JSON, and adds the fields "p" and "mastery" from s, if s has them. reply must
 // encode as a non-empty object without those fields.
-func (s *stepReply) marshalWith(reply any) ([]byte, error) {
+func (s *stepReply) marshalWith(to []byte, reply any) ([]byte, error) {
 	text, err := json.Marshal(reply)
 	if err != nil {
 		return text, err
 	}
-	unclosed := text[:len(text)-1] // without the closing brace
+	unclosed := append(to, text[:len(text)-1]...) // without the closing brace
 	return s.closeObject(unclosed), nil
 }
 

@@ -32,10 +32,16 @@ func newCurve(p func(ability float64) float64) (c curve) {
 }
 
 // logLikelihoods returns the log likelihood of a table under each curve, as if the table had at most maxStudents students.
+// It is short enough to be inlined, so the result needs no allocation.
 func logLikelihoods(curves []curve, t *table, maxStudents float64) []float64 {
+	var sums [easinessPoints * len(slopePrior)]float64
+	return addLogLikelihoods(sums[:], curves, t, maxStudents)
+}
+
+func addLogLikelihoods(sums []float64, curves []curve, t *table, maxStudents float64) []float64 {
 	students, _ := t.total()
 	scale := min(1, maxStudents/students)
-	sums := make([]float64, len(curves))
+	sums = sums[:len(curves)]
 	for bin, c := range t {
 		if c.students <= 0 {
 			continue
