@@ -159,7 +159,7 @@ func checkCoordinators(all []checkup) []finding {
 		list = append(list, summarizeFaults("files", "", corrupt))
 	}
 	if len(all) > 1 {
-		list = append(list, summarizeFaults("join", "every coordinator will rejoin this cluster if it loses its disk", founders))
+		list = append(list, summarizeFaults("join", "every coordinator has join addresses, in case it loses its disk", founders))
 	}
 	return list
 }

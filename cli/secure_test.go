@@ -118,7 +118,7 @@ func TestTLSCluster_TrainsSameWeightsAndSurvivesCARotation(t *testing.T) {
 	if err := errors.Join(err, os.WriteFile(c.files[0], fmt.Appendf(text, "join: [%s]\n", c.http[1]), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	doctorSays("every coordinator will rejoin this cluster if it loses its disk")
+	doctorSays("every coordinator has join addresses, in case it loses its disk")
 
 	events := simulated(t, simulate.Config{Students: 60, Skills: 5, Answers: 12, Seed: 3})
 	job := write(t, "job.yaml", jobOf(events))

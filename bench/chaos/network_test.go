@@ -149,7 +149,7 @@ func TestManual_MultiMachineClusterTrainsAndServes(t *testing.T) {
 	}
 	s.pollCommand("files that all name the others", func() bool {
 		text, _ := s.Command(ctx, "doctor") // ignore the exit status, because doctor fails even if the machine is merely busy
-		return strings.Contains(text, "every coordinator will rejoin this cluster if it loses its disk")
+		return strings.Contains(text, "every coordinator has join addresses, in case it loses its disk")
 	})
 	s.simulate(5)
 	token := strings.TrimSpace(s.do("token", "create", "tutor", "--role", "app"))
