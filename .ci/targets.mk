@@ -92,7 +92,7 @@ FLAGS ?=
 bench-mlflow: # compare search_runs, log_metric and uploads with "mlflow server" on SQLite, which it installs; needs 13 GB of disk
 	$(GO) test -run '^$$' -bench SideBySide -benchtime 1x -timeout 60m ./bench/mlflow $(FLAGS)
 
-# BINARY measures another binary. FLAGS takes the flags of bench/students, such as "-small 5000 -large 50000".
+# BINARY measures another binary. FLAGS takes the flags of bench/students, such as "-small 5000 -large 50000" or "-year".
 BINARY ?=
 bench-students: $(if $(BINARY),,build) # measure the student API with 50,000 and 500,000 students; fails if its costs grow too much
 	$(GO) run ./bench/students -binary $(or $(BINARY),bin/cohort) $(FLAGS)

@@ -12,7 +12,7 @@ import (
 type End struct {
 	newest int64 // time of the last row
 	recent []recentRow
-	ids    []uint32 // hashID of each row
+	ids    []uint32 // hashID of each row, sorted
 }
 
 type recentRow struct {
@@ -37,6 +37,7 @@ func (x Export) End() End {
 	for k := range x.Rows {
 		end.ids[k] = hashID(x.Rows[k].ID)
 	}
+	slices.Sort(end.ids)
 	return end
 }
 
@@ -52,7 +53,10 @@ func (e End) IsFollowedBy(a *Attempt) bool {
 	if !value.IsPlausibleDate(a.Time) || a.Time <= e.newest || e.mayCancel(a) {
 		return false
 	}
-	hasRow := func(id string) bool { return slices.Contains(e.ids, hashID(id)) }
+	hasRow := func(id string) bool {
+		_, found := slices.BinarySearch(e.ids, hashID(id))
+		return found
+	}
 	return !hasRow(a.ID) && (a.Suffix == "" || !hasRow(a.StoredID(false)))
 }
 

@@ -26,7 +26,6 @@ type history struct {
 	newest       []entry            // the last of those entries; see studentEnd
 	through      uint64             // the index has all of the student's entries up to this Seq
 	tail         []entry            // the student's remaining entries, which are not in the index
-	tailIndexOf  map[string]int     // index in tail of the last entry with each wire.AttemptKey
 	logEnd       uint64             // Seq of the last attempt of any student when the tail was read
 	decoded      *sharedList[entry] // see preload
 	summary      progress           // summary of all the entries
@@ -86,7 +85,6 @@ func (h *history) withTail(v *state.View, scope *Scope) (*history, error) {
 
 	tail := v.AttemptsOf(h.Student)
 	h.tail = make([]entry, 0, len(tail))
-	h.tailIndexOf = make(map[string]int, len(tail))
 	for k := range tail {
 		a := &tail[k]
 		if a.Seq <= h.through {
@@ -102,7 +100,6 @@ func (h *history) withTail(v *state.View, scope *Scope) (*history, error) {
 		}
 		e := entryOf(a, h.summary)
 		h.summary = e.progress
-		h.tailIndexOf[a.Key()] = len(h.tail)
 		h.tail = append(h.tail, e)
 	}
 
@@ -179,10 +176,10 @@ func (h *history) entryAt(seq uint64) (e entry, err error) {
 
 // newestOf returns the newest entry with the given wire.AttemptKey. ok is false if there is none.
 func (h *history) newestOf(key string) (e entry, ok bool, err error) {
-	if k, inTail := h.tailIndexOf[key]; inTail {
-		return h.tail[k], true, nil
+	id, course, _ := strings.Cut(key, "\xff") // see wire.AttemptKey
+	if inTail := h.findInTail(id, course); inTail != nil {
+		return *inTail, true, nil
 	}
-	id, _, _ := strings.Cut(key, "\xff") // see wire.AttemptKey
 	if h.selected.rulesOut(id, h.indexedCount) {
 		return entry{}, false, nil
 	}
@@ -200,6 +197,16 @@ func (h *history) newestOf(key string) (e entry, ok bool, err error) {
 	}
 	e, err = h.entryAt(seq)
 	return e, err == nil, err
+}
+
+// findInTail returns the last entry of h.tail with an ID and a course, or nil.
+func (h *history) findInTail(id, course string) *entry {
+	for k := len(h.tail) - 1; k >= 0; k-- {
+		if e := &h.tail[k]; e.ID == id && e.course == course {
+			return e
+		}
+	}
+	return nil
 }
 
 // correctedInIndex returns the Seq of the entry that an indexed entry corrects, or 0 if it is not a correction.

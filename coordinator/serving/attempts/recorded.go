@@ -200,8 +200,7 @@ func (r *Recorded) Find(ids []string, after uint64) (map[string][]Logged, error)
 				loggedID = strings.TrimSuffix(id, suffix)
 			}
 			key := wire.AttemptKey(loggedID, course)
-			_, inTail := r.tailIndexOf[key]
-			if !inTail && !needsIndex {
+			if !needsIndex && r.findInTail(loggedID, course) == nil {
 				continue
 			}
 

@@ -69,12 +69,9 @@ func (c *cachedJoin) isOlderThan(log *attempts.Recorded) bool {
 	return c.disorder == log.Disorder && c.maxEnd < log.End
 }
 
-// maxFollowing limits the work of countFollowing, which searches the export for each attempt.
-const maxFollowing = 500
-
-// countFollowing returns how many of the last attempts follow an export, up to maxFollowing.
+// countFollowing returns how many of the last attempts follow an export.
 func countFollowing(exported join.End, all []join.Attempt) (count int) {
-	for count < min(len(all), maxFollowing) && exported.IsFollowedBy(&all[len(all)-1-count]) {
+	for count < len(all) && exported.IsFollowedBy(&all[len(all)-1-count]) {
 		count++
 	}
 	return count

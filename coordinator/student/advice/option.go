@@ -36,7 +36,7 @@ func (s *Student) optionOf(skill skillName) option {
 // practised returns the student's skills, sorted by key, in the model's spelling.
 func (s *Student) practised() []option {
 	skills := s.record.Skills()
-	options := make([]option, 0, len(skills)+1) // Recommend adds a new skill
+	options := make([]option, 0, len(skills))
 	for k := range skills {
 		if skill := &skills[k]; !skill.IsCombination {
 			name := skillName{name: s.course.spelling(skill.Name), key: skill.Key}

@@ -2,8 +2,9 @@ package advice
 
 import (
 	"cmp"
+	"iter"
+	"math"
 	"slices"
-	"strings"
 
 	"cohort/coordinator/wire"
 )
@@ -17,24 +18,41 @@ import (
 // course's new skills follow, from the place of the latest skill on. A skill outside the model's vocabulary may be misspelt, so
 // it is recommended only during the student's work on it, and only if predictsUnknown is true.
 func (s *Student) Recommend(predictsUnknown bool, now int64) *wire.Advice {
-	skills := s.practised()
-	if len(s.course.names) > 0 {
-		skills = slices.DeleteFunc(skills, func(o option) bool {
-			isCurrent := predictsUnknown && s.answersSince(o) < currentSpan
-			return !isCurrent && !s.course.knows(o.name)
-		})
-	}
-	latestFirst := func(a, b option) int {
-		if a.opinion.position == b.opinion.position {
-			return strings.Compare(a.key, b.key)
+	practised := s.record.Skills()
+	skills := make([]option, 0, len(practised)+1)
+	for k := range s.latestFirst() {
+		skill := option{progress: &practised[k], opinion: &s.opinions[k]}
+		skill.skillName = skillName{name: skill.progress.Name, key: skill.progress.Key}
+		index, isKnown := s.course.skills.Find(skill.name)
+		if isKnown {
+			skill.name = s.course.names[index]
 		}
-		return cmp.Compare(b.opinion.position, a.opinion.position)
+		isCurrent := predictsUnknown && s.answersSince(skill) < currentSpan
+		if !skill.progress.IsCombination && (isKnown || isCurrent || len(s.course.names) == 0) {
+			skills = append(skills, skill)
+		}
 	}
-	slices.SortFunc(skills, latestFirst)
 	if next := s.nextNewSkill(skills); next.exists() {
 		skills = append(skills, next)
 	}
 	return s.recommend(skills, now)
+}
+
+// latestFirst yields the indexes of the student's skills, from the latest first try backwards. Ties are in order of key.
+func (s *Student) latestFirst() iter.Seq[uint32] {
+	order := make([]uint64, len(s.opinions)) // numbers sort several times as fast as options
+	for k := range s.opinions {
+		age := uint64(math.MaxInt32 - s.opinions[k].position)
+		order[k] = age<<32 | uint64(k)
+	}
+	slices.Sort(order)
+	return func(yield func(uint32) bool) {
+		for _, ageAndIndex := range order {
+			if !yield(uint32(ageAndIndex)) {
+				return
+			}
+		}
+	}
 }
 
 // nextNewSkill returns the course's first new skill after the first of the practised skills.
