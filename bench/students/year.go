@@ -40,7 +40,7 @@ type yearOptions struct {
 func (o *yearOptions) declareFlags() {
 	flag.BoolVar(&o.enabled, "year", false, "measure students with a year of answers")
 	flag.IntVar(&o.students, "students", 3000, "with -year, the number of active students; each has 1,800 answers")
-	flag.IntVar(&o.loops, "loops", 2000, "with -year, the maximum number of loops per row and round")
+	flag.IntVar(&o.loops, "loops", longStudents*longLoops, "with -year, the maximum number of loops per row and round")
 	flag.DurationVar(&o.sampling, "sampling", 4*time.Second, "with -year, the time after which a row's round starts no further loop")
 	flag.IntVar(&o.bursts, "bursts", 1, "with -year, the number of rounds of the burst")
 	flag.StringVar(&o.courses, "course", allCourses, "with -year, the courses to measure")

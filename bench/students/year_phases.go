@@ -15,7 +15,7 @@ import (
 const (
 	coldSample    = 60  // students per round of a first request
 	lateStudents  = 100 // active students who send late answers and corrections
-	lateLoops     = 10  // per round, for each of the lateStudents
+	lateLoops     = 8   // per round, for each of the lateStudents
 	longLoops     = 40  // per round, for each of the longStudents
 	burstAttempts = 30
 )
@@ -44,7 +44,7 @@ func yearPhases(o options) []phase {
 	}
 	add(phase{rounds: o.pairs, measurements: []measurement{firstRequests(rowFirst)}}, "first")
 	add(phase{name: "activate the students", prepare: (*yearCluster).activateStudents}, "warm", "lean", "late", "data", "version")
-	add(phase{"measure the fixed cost of sealing", (*yearCluster).measureSealCost, o.pairs, loopMeasurements(&o.year)}, "warm", "lean", "late", "long")
+	add(phase{rounds: o.pairs, measurements: loopMeasurements(&o.year)}, "warm", "lean", "late", "long")
 	add(phase{name: "export the live answers", prepare: (*yearCluster).exportLiveAnswers}, "data", "version")
 	add(phase{"load new data", (*yearCluster).loadNewData, o.pairs, []measurement{firstRequests(rowNewData)}}, "data")
 	add(phase{"deploy a new version", (*yearCluster).deployVersion, o.pairs, []measurement{firstRequests(rowNewVersion)}}, "version")
@@ -58,6 +58,7 @@ func yearPhases(o options) []phase {
 // loopMeasurements returns the selected loops. They share their rounds, so that a drift of the machine's speed does not
 // affect their ratios.
 func loopMeasurements(o *yearOptions) (all []measurement) {
+	all = append(all, (*yearCluster).measureSealCost) // in each round, because it grows with the live counts
 	if o.selects("warm", "late", "long") {
 		all = append(all, shortLoops(rowShort, false))
 	}
