@@ -1,8 +1,9 @@
 package state
 
 import (
-	"cohort/coordinator/wire"
 	"slices"
+
+	"cohort/coordinator/wire"
 )
 
 // AttemptLog returns the attempt log's metadata, such as its last position and its last sealed position.
