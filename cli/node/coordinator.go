@@ -192,14 +192,14 @@ func (w *wiring) listen(ctx context.Context, name, addr string) (net.Listener, e
 func (w *wiring) wire(ctx context.Context) (config coordinator.Config, err error) {
 	config = coordinator.Config{
 		ID: w.ID, DataDir: w.DataDir, Keys: w.keys, Since: w.since, Version: w.Version, Logger: w.Logger, Origins: w.Origins, AdminToken: w.AdminToken, MaskKey: w.MaskKey, Rules: w.Alerts.Filled().Rules, Backups: w.Backups, Retention: w.Retention, Audit: w.Audit,
-		Timings: consensus.MultipliedTimings(cmp.Or(w.RaftMultiplier, consensus.DefaultMultiplier)),
+		Timings:     consensus.MultipliedTimings(cmp.Or(w.RaftMultiplier, consensus.DefaultMultiplier)),
+		MemoryBytes: usableMemory(w.MemoryMB),
 	}
 	config.PublicSettings = map[string]any{
 		"http": w.HTTP, "raft": w.Raft, "gossip": w.Gossip, "stream": w.Stream, "routes": w.Routes, "join": w.Join,
 		"advertise": w.Advertise, "insecure": w.Insecure, "tls.mode": w.TLS.Mode, "tls.names": w.TLS.Names,
 		"trusted_proxies": w.TrustedProxies, "memory_mb": w.MemoryMB,
 	}
-	config.MemoryBytes = usableMemory(w.MemoryMB)
 	config.StaticTokens = w.StaticTokens
 	config.PlainAPI = w.TLS.PlainAPI && w.TLS.Mode != TLSBoth
 	if config.TrustedProxies, err = access.ParseProxies(w.TrustedProxies); err != nil {

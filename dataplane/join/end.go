@@ -20,7 +20,7 @@ type recentRow struct {
 	matchesUntil int64 // the latest time of an attempt that can cancel the row
 }
 
-var idSeed = maphash.MakeSeed()
+var idSeed = maphash.MakeSeed() //nolint:gochecknoglobals // constant within a process, which the hashes never leave
 
 // hashID returns the same hash for an ID with and without collisionSuffix.
 func hashID(id string) uint32 {

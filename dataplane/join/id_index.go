@@ -1,6 +1,7 @@
 package join
 
 import (
+	"slices"
 	"strings"
 
 	"cohort/dataplane"
@@ -16,7 +17,7 @@ type idIndex struct {
 
 func indexIDs(rows []dataplane.Event) idIndex {
 	x := idIndex{first: make(map[string]int, len(rows)), next: make([]int, len(rows)), isUnique: make([]bool, len(rows))}
-	for row := len(rows) - 1; row >= 0; row-- {
+	for row := range slices.Backward(rows) {
 		id := rows[row].ID
 		if id == "" {
 			continue

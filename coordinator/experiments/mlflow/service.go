@@ -45,7 +45,7 @@ type server struct {
 func New(c Config) *Service {
 	return &Service{&server{
 		Config: c, journal: journal.New(c.Core, journalName, tracking.New), exporting: make(chan struct{}, 1),
-		ended: lru.New(c.Core.ScaleCache(cacheBytes), sizeOfTraining),
+		ended: lru.New(c.ScaleCache(cacheBytes), sizeOfTraining),
 	}}
 }
 

@@ -2,6 +2,7 @@ package attempts
 
 import (
 	"context"
+	"slices"
 	"sort"
 	"strings"
 	"sync"
@@ -201,7 +202,7 @@ func (h *history) newestOf(key string) (e entry, ok bool, err error) {
 
 // findInTail returns the last entry of h.tail with an ID and a course, or nil.
 func (h *history) findInTail(id, course string) *entry {
-	for k := len(h.tail) - 1; k >= 0; k-- {
+	for k := range slices.Backward(h.tail) {
 		if e := &h.tail[k]; e.ID == id && e.course == course {
 			return e
 		}

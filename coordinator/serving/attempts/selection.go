@@ -25,7 +25,7 @@ type selection struct {
 	lastSeq  uint64   // Seq of the last examined entry
 }
 
-var idSeed = maphash.MakeSeed()
+var idSeed = maphash.MakeSeed() //nolint:gochecknoglobals // constant within a process, which the hashes never leave
 
 func hashID(id string) uint32 { return uint32(maphash.String(idSeed, id)) }
 

@@ -2,6 +2,7 @@ package history
 
 import (
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -154,7 +155,7 @@ func (p *Past) joinedOf(result *join.Result, logged []attempts.Answer) *Joined {
 // last attempts of logged, in the same order and unchanged. Those attempts follow the head, and need no copy.
 func (p *Past) headSteps(result *join.Result, logged []attempts.Answer) []join.Step {
 	head := result.Steps
-	for place := len(logged) - 1; place >= 0; place-- {
+	for place := range slices.Backward(logged) {
 		lastStep := head[len(head)-1]
 		isUnchanged := lastStep.Attempt == place && p.answerAt(lastStep, result, logged) == logged[place]
 		if !isUnchanged {

@@ -37,7 +37,7 @@ type submitted struct {
 	isFirst     bool   // it is the student's first answer to the item
 }
 
-var nameSeed = maphash.MakeSeed()
+var nameSeed = maphash.MakeSeed() //nolint:gochecknoglobals // constant within a process, which the hashes never leave
 
 func hashName(name string) uint64 { return maphash.String(nameSeed, name) }
 

@@ -23,7 +23,7 @@ type answeredSkill struct {
 	answers, correct int32
 }
 
-var skillSeed = maphash.MakeSeed()
+var skillSeed = maphash.MakeSeed() //nolint:gochecknoglobals // constant within a process, which the hashes never leave
 
 // openSkill returns a skill's index, and the end of its part of s.odds. It adds the skill if it is new.
 func (s *Student) openSkill(name string) (index, end int) {
