@@ -173,7 +173,7 @@ func (c *cluster) get(ctx context.Context, path string, into any) error {
 
 // fetch returns the response to a GET request. Unlike the client package, it neither retries nor times out.
 func fetch(ctx context.Context, addr, path string) ([]byte, error) {
-	status, text, err := exchange(ctx, http.DefaultClient, http.MethodGet, "http://"+addr+path, nil)
+	status, text, err := sendRequest(ctx, http.DefaultClient, http.MethodGet, "http://"+addr+path, nil)
 	switch {
 	case err != nil:
 		return nil, fmt.Errorf("GET %s: %w", path, err)
@@ -185,8 +185,8 @@ func fetch(ctx context.Context, addr, path string) ([]byte, error) {
 	return text, nil
 }
 
-// exchange sends one request, and returns the response's status and body.
-func exchange(ctx context.Context, web *http.Client, method, url string, body []byte) (status int, text []byte, err error) {
+// sendRequest sends one request, and returns the response's status and body.
+func sendRequest(ctx context.Context, web *http.Client, method, url string, body []byte) (status int, text []byte, err error) {
 	request, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(body))
 	if err != nil {
 		return 0, nil, err

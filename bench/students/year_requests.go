@@ -20,7 +20,7 @@ func (c *yearCluster) request(ctx context.Context, method string, s *learner, pa
 	if err != nil {
 		return 0, nil, err
 	}
-	return exchange(ctx, c.web, method, "http://"+c.HTTP+"/v1/students/"+s.id+path, encoded)
+	return sendRequest(ctx, c.web, method, "http://"+c.HTTP+"/v1/students/"+s.id+path, encoded)
 }
 
 // hasPrediction reports whether a response names a model version. It does not decode the response, because the load
