@@ -46,7 +46,7 @@ func TestWarnings_ReportScheduleProblems(t *testing.T) {
 		"a week by the clock":  {"{cron: '0 3 * * 1', zone: Europe/Berlin}", strings.Replace(lake, "%", "run-7d", 1), ""},
 		"an even clock":        {"{cron: '0 3 * * 1'}", strings.Replace(lake, "%", "run-168h", 1), ""},
 		"weeks that overlap":   {"{cron: '0 3 * * 1', zone: Europe/Berlin}", strings.Replace(lake, "%", "run-672h", 1), ""},
-		"a folder":             {"{cron: '0 3 * * 1'}", "data: {events: answers/}\n", "data.events: answers/ is uploaded only once, so scheduled runs never see later changes"},
+		"a directory":          {"{cron: '0 3 * * 1'}", "data: {events: answers/}\n", "data.events: answers/ is uploaded only once, so scheduled runs never see later changes"},
 		"a file that is there": {"{cron: '0 3 * * 1'}", "data: {events: 'sha256:" + strings.Repeat("ab", 32) + "'}\n", ""},
 		"no schedule":          {"", "data: {events: answers/}\n", ""},
 	} {
