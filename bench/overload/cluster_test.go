@@ -30,6 +30,7 @@ import (
 type cluster struct {
 	*chaos.Cluster
 	b          *testing.B
+	program    string      // path of the measured binary
 	tls        *tls.Config // nil without TLS
 	adminToken string
 	appToken   string
@@ -49,7 +50,7 @@ func startCluster(b *testing.B, binary string, withTLS bool) *cluster {
 	must(b, os.WriteFile(pinned, fmt.Appendf(nil, "#!/bin/sh\nexec taskset -c %d '%s' \"$@\"\n", *clusterCPU, binary), 0o700))
 	nodes, err := chaos.Layout{Coordinators: 3, Workers: 1}.Configure(pinned, dir)
 	must(b, err)
-	c := &cluster{Cluster: nodes, b: b}
+	c := &cluster{Cluster: nodes, b: b, program: binary}
 	if withTLS {
 		c.enableTLS()
 	}
