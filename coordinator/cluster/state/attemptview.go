@@ -1,8 +1,6 @@
 package state
 
 import (
-	"slices"
-
 	"cohort/coordinator/wire"
 )
 
@@ -15,12 +13,11 @@ func (v *View) FindAttempt(student, key string) (wire.AttemptPosition, bool) {
 	return findAttempt(v.txn, student, key)
 }
 
-// AttemptsOf returns a student's attempts that are not sealed yet, in order.
-func (v *View) AttemptsOf(student string) []wire.Attempt {
-	records := slices.Collect(eachRecord[attempt](v, tableAttempts, "student", student))
-	found := slices.Grow([]wire.Attempt(nil), len(records))
-	for _, a := range records {
-		found = append(found, a.Attempt)
+// AttemptsOf returns a student's attempts that are not sealed yet, in order. The caller must not change them.
+func (v *View) AttemptsOf(student string) []*wire.Attempt {
+	var found []*wire.Attempt
+	for a := range eachRecord[attempt](v, tableAttempts, "student", student) {
+		found = append(found, &a.Attempt)
 	}
 	return found
 }

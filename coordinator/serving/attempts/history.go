@@ -86,8 +86,7 @@ func (h *history) withTail(v *state.View, scope *Scope) (*history, error) {
 
 	tail := v.AttemptsOf(h.Student)
 	h.tail = make([]entry, 0, len(tail))
-	for k := range tail {
-		a := &tail[k]
+	for _, a := range tail {
 		if a.Seq <= h.through {
 			continue // already indexed
 		}
@@ -97,7 +96,9 @@ func (h *history) withTail(v *state.View, scope *Scope) (*history, error) {
 			if err != nil {
 				return nil, err
 			}
-			a.Corrects = corrected.Seq
+			relinked := *a
+			relinked.Corrects = corrected.Seq
+			a = &relinked
 		}
 		e := entryOf(a, h.summary)
 		h.summary = e.progress

@@ -1,7 +1,6 @@
 package attempts
 
 import (
-	"hash/maphash"
 	"slices"
 	"sort"
 	"strings"
@@ -20,31 +19,27 @@ type selection struct {
 	// history.selecting.
 	order *timeOrder
 
-	ids      []uint32 // hashID of each examined entry, including the entries outside the scope
+	ids      idHashes // of each examined entry, including the entries outside the scope
 	lacksIDs bool     // the index has not stored the ID of an examined entry; see ErrNoIDs
 	lastSeq  uint64   // Seq of the last examined entry
 }
 
-var idSeed = maphash.MakeSeed() //nolint:gochecknoglobals // constant within a process, which the hashes never leave
-
-func hashID(id string) uint32 { return uint32(maphash.String(idSeed, id)) }
-
 // scanned returns the number of examined entries.
-func (s *selection) scanned() uint64 { return uint64(len(s.ids)) }
+func (s *selection) scanned() uint64 { return s.ids.count() }
 
 // rulesOut reports whether it is certain that none of the student's first count entries has the given ID.
 func (s *selection) rulesOut(id string, count uint64) bool {
-	return !s.lacksIDs && count <= s.scanned() && !slices.Contains(s.ids[:count], hashID(id))
+	return !s.lacksIDs && count <= s.scanned() && !s.ids.mayContain(id, 0, count)
 }
 
 // bytes returns the approximate memory usage.
 func (s *selection) bytes() int {
 	const fixedBytes, runBytes, seqBytes = 320, 16, 8
-	entryBytes := 4
+	entryBytes := idHashBytes
 	if s.order != nil {
 		entryBytes += 8
 	}
-	return fixedBytes + runBytes*cap(s.runs) + seqBytes*cap(s.disorders) + entryBytes*cap(s.ids)
+	return fixedBytes + runBytes*cap(s.runs) + seqBytes*cap(s.disorders) + entryBytes*cap(s.ids)/idHashBytes
 }
 
 // run is a sequence of consecutive included entries, given by the position and the rank of its first entry. Its length
@@ -54,7 +49,7 @@ type run struct{ position, rank uint64 }
 // add examines the student's next entry, and includes it in the selection if it is in the scope.
 func (s *selection) add(scope *Scope, e *entry) {
 	position := s.scanned()
-	s.ids = append(s.ids, hashID(e.ID))
+	s.ids = s.ids.with(e.ID)
 	s.lacksIDs = s.lacksIDs || e.ID == ""
 	s.lastSeq = e.Seq
 	if !scope.includesEntry(e) {

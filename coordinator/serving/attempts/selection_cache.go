@@ -63,7 +63,7 @@ func (h *history) extend(s *selection) error {
 		return err
 	}
 	if !agrees {
-		*s = selection{ids: make([]uint32, 0, h.total()+chunkLength)}
+		*s = selection{ids: make(idHashes, 0, idHashBytes*(h.total()+chunkLength))}
 	}
 	from := min(s.scanned(), h.total())
 	loaded, err := h.preload(h.total() - from)
@@ -80,7 +80,7 @@ func (h *history) agreesWith(s *selection) (agrees bool, err error) {
 		return false, nil
 	}
 	err = h.visit(common-1, common, func(e *entry) {
-		hasSameID := e.ID != "" && hashID(e.ID) == s.ids[common-1]
+		hasSameID := e.ID != "" && s.ids.mayContain(e.ID, common-1, common)
 		if common < s.scanned() {
 			agrees = hasSameID && s.lastSeq > h.logEnd // the further entries are newer than the history, not erased or lost
 		} else {
