@@ -64,6 +64,6 @@ var rewordings = []rewording{ //nolint:gochecknoglobals // never modified
 	newRewording(`^pipelines have registered versions of (model \S+), so it is not `, "pipelines have registered versions of $1, so it cannot be "),
 	newRewording(`only an admin may pass over gates: name the admin token`, "only an admin may override gates: pass the admin token"),
 	newRewording(`passing over gates needs a reason, which is kept$`, "overriding gates requires a reason, which is recorded in the model's history"),
-	newRewording(`, but in production is (.*): evaluate it again$`, ", but production now has $1: evaluate it again"),
+	newRewording(`, but in production is (.*): evaluate it again$`, ", but production now has $1: evaluate it again by running its job file"),
 	newRewording(`; it stays out until a person runs `, "; it is not deployed or promoted again until a user runs "),
 }
