@@ -189,7 +189,7 @@ func (x *chunkLayout) position(tx *boltsum.Snapshot, student string, seq uint64)
 // seekFullChunk moves c from a student's newest chunk to the first entry of the last full chunk that begins at or
 // before seq. If all chunks begin later, it moves c to the student's first entry.
 func (x *chunkLayout) seekFullChunk(tx *boltsum.Snapshot, c *chunkCursor, mask []byte, seq uint64) error {
-	var errs error // sort.Search cannot stop at an error
+	var errs error // the search cannot stop at an error
 	readFirstEntry := func(number int) (ok bool) {
 		err := x.openFull(tx, c, mask, uint64(number))
 		errs = errors.Join(errs, err)
@@ -197,12 +197,24 @@ func (x *chunkLayout) seekFullChunk(tx *boltsum.Snapshot, c *chunkCursor, mask [
 	}
 
 	fullChunks := int(c.first / chunkLength)
-	firstLater := sort.Search(fullChunks, func(number int) bool {
+	firstLater := searchFromEnd(fullChunks, func(number int) bool { // the monitor looks up every recent entry
 		ok := readFirstEntry(number)
 		return !ok || c.current.Seq > seq
 	})
 	readFirstEntry(max(0, firstLater-1))
 	return errs
+}
+
+// searchFromEnd returns the same index as sort.Search. It is an exponential search, whose cost depends on the distance of
+// the result from n.
+func searchFromEnd(n int, holds func(int) bool) int {
+	step := 1
+	for n >= step && holds(n-step) {
+		n -= step
+		step *= 2
+	}
+	low := max(0, n-step+1)
+	return low + sort.Search(n-low, func(k int) bool { return holds(low + k) })
 }
 
 func (x *chunkLayout) window(tx *boltsum.Snapshot, student string, from, to uint64, visit func(*entry)) error {

@@ -144,3 +144,22 @@ func TestAnswers_EqualSortedLogForAnyRangeAndCache(t *testing.T) {
 		}
 	}
 }
+
+func TestSearchFromEnd_FindsEveryIndexAndRecentOnesQuickly(t *testing.T) {
+	t.Parallel()
+	for n := range 70 {
+		for want := range n + 1 {
+			probes := 0
+			got := searchFromEnd(n, func(k int) bool {
+				probes++
+				if k < 0 || k >= n {
+					t.Fatalf("probed %d of %d", k, n)
+				}
+				return k >= want
+			})
+			if got != want || probes > 1+2*(n-want) {
+				t.Errorf("n = %d: got %d after %d probes, want %d", n, got, probes, want)
+			}
+		}
+	}
+}

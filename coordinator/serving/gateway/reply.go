@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 
 	"cohort/coordinator/wire"
@@ -41,6 +42,7 @@ func decodeStep(text []byte) (s stepReply, err error) {
 	s.After = preferSet(long.After, s.After)
 	s.P = preferSet(long.P, s.P)
 	s.Mastery = preferSet(long.Mastery, s.Mastery)
+	s.BeyondSkills = preferSet(long.BeyondSkills, s.BeyondSkills)
 	return s, nil
 }
 
@@ -76,7 +78,26 @@ func (s *stepReply) cutLongFields(text []byte) (short []byte, ok bool) {
 			return nil, false
 		}
 	}
+	short = s.cutBeyondSkills(short)
 	return append(slices.Clip(short), '}'), true // Clip makes append copy, so that text is not overwritten
+}
+
+// cutBeyondSkills sets s.BeyondSkills, and returns the other fields. Late in a course, the list has most skills, and
+// json.Unmarshal would allocate each name. A list whose names have escapes or brackets stays in the fields.
+func (s *stepReply) cutBeyondSkills(fields []byte) []byte {
+	before, rest, _ := bytes.Cut(fields, []byte(`,"beyond_skills":[`))
+	list, after, found := bytes.Cut(rest, []byte("]"))
+	quotes := bytes.Count(list, []byte(`"`))
+	if !found || quotes%2 != 0 || bytes.ContainsRune(list, '\\') {
+		return fields
+	}
+	s.BeyondSkills = make([]string, quotes/2)
+	unread := string(list)
+	for k := range s.BeyondSkills {
+		_, unread, _ = strings.Cut(unread, `"`)
+		s.BeyondSkills[k], unread, _ = strings.Cut(unread, `"`)
+	}
+	return slices.Concat(before, after)
 }
 
 // isBeyond reports whether the prediction for a question assumes a longer pause than the training data covers. q may be

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"encoding/json"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -46,6 +47,27 @@ func FuzzDecodeStep(f *testing.F) {
 		}
 		if string(text) != had {
 			t.Errorf("%q has become %q", had, text)
+		}
+	})
+}
+
+func FuzzDecodeStep_ReadsAnySkillNames(f *testing.F) {
+	for _, name := range []string{"a", "", ",", "]", "x]y", `"`, `\`, `","`, "français", "<", `,"beyond_skills":[`} {
+		f.Add(name, "b")
+		f.Add("b", name)
+	}
+	f.Fuzz(func(t *testing.T, first, second string) {
+		encoded, err := json.Marshal(wire.StepReply{BeyondSkills: []string{first, second}, Next: second, Timeless: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		text := []byte(string(encoded[:len(encoded)-1]) + "\n,\"p\":{}\n}\n")
+		var want stepReply
+		if err := json.Unmarshal(text, &want); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := decodeStep(text); err != nil || !cmp.Equal(want, got) {
+			t.Errorf("%s: got error %v and difference %s, want neither", text, err, cmp.Diff(want, got))
 		}
 	})
 }
