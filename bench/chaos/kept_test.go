@@ -3,10 +3,14 @@ package chaos
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/support/tiertest"
@@ -47,9 +51,21 @@ func TestRestore_AcceptsSnapshotsOfEveryRelease(t *testing.T) {
 			s := newSiteOf(t, binary(t), Layout{Coordinators: 1, Workers: 2})
 			s.do("operator", "snapshot", "restore", path)
 			s.await(func(d wire.DeploymentView) bool { return live(1)(d) && d.Versions[0].Ready == 2 })
-			s.holds(had)
+			got := withoutLaterRuns(s.contents(), had)
+			if d := cmp.Diff(withoutWording(had), withoutWording(got)); d != "" {
+				t.Errorf("the restored contents differ (-want +got):\n%s", d)
+			}
 		})
 	}
+}
+
+// withoutLaterRuns omits the jobs that the restored schedule has started. It catches up on a missed run as soon as the
+// snapshot is older than its interval.
+func withoutLaterRuns(contents, saved map[string]string) map[string]string {
+	scheduledRun := regexp.MustCompile(`^job nightly-\d{8}T\d{4}Z$`)
+	kept := maps.Clone(contents)
+	maps.DeleteFunc(kept, func(key, _ string) bool { return saved[key] == "" && scheduledRun.MatchString(key) })
+	return kept
 }
 
 // heldBy returns the path of the JSON file with a snapshot's expected contents.
