@@ -59,8 +59,8 @@ func TestRestore_AcceptsSnapshotsOfEveryRelease(t *testing.T) {
 	}
 }
 
-// withoutLaterRuns omits the jobs that the restored schedule has started. It catches up on a missed run as soon as the
-// snapshot is older than its interval.
+// withoutLaterRuns omits the jobs that the restored schedule has started. The schedule catches up on a run that became
+// due after the snapshot was saved.
 func withoutLaterRuns(contents, saved map[string]string) map[string]string {
 	scheduledRun := regexp.MustCompile(`^job nightly-\d{8}T\d{4}Z$`)
 	kept := maps.Clone(contents)

@@ -1,3 +1,3 @@
 // Package overload measures how a cluster behaves at a multiple of its capacity. Run it with `make bench-overload`.
-// `FLAGS="-before /path/to/old -loads 3"` compares two binaries in alternation, at the same offered rate.
+// `FLAGS="-before /path/to/old -loads 3"` runs two binaries side by side, at the same offered rate.
 package overload
