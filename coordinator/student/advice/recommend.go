@@ -20,22 +20,17 @@ import (
 func (s *Student) Recommend(predictsUnknown bool, now int64) *wire.Advice {
 	practised := s.record.Skills()
 	skills := make([]option, 0, len(practised)+1)
-	unpractised := len(s.course.names)
 	for k := range s.latestFirst() {
 		skill := option{progress: &practised[k], opinion: &s.opinions[k]}
 		skill.skillName = skillName{name: skill.progress.Name, key: skill.progress.Key}
 		index, isKnown := s.course.skills.Find(skill.name)
 		if isKnown {
 			skill.name = s.course.names[index]
-			unpractised--
 		}
 		isCurrent := predictsUnknown && s.answersSince(skill) < currentSpan
 		if !skill.progress.IsCombination && (isKnown || isCurrent || len(s.course.names) == 0) {
 			skills = append(skills, skill)
 		}
-	}
-	if unpractised == 0 { // nextNewSkill would search the whole course in vain
-		return s.recommend(skills, now)
 	}
 	if next := s.nextNewSkill(skills); next.exists() {
 		skills = append(skills, next)
