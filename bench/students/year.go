@@ -30,7 +30,7 @@ const allGroups = "first,warm,lean,late,long,data,version,restart,burst"
 type yearOptions struct {
 	enabled         bool
 	students        int
-	loops           int
+	turns, loops    int
 	sampling        time.Duration
 	bursts          int
 	courses, groups string // comma-separated
@@ -40,17 +40,18 @@ type yearOptions struct {
 func (o *yearOptions) declareFlags() {
 	flag.BoolVar(&o.enabled, "year", false, "measure students with a year of answers")
 	flag.IntVar(&o.students, "students", 3000, "with -year, the number of active students; each has 1,800 answers")
-	flag.IntVar(&o.loops, "loops", longStudents*longLoops, "with -year, the maximum number of loops per row and round")
-	flag.DurationVar(&o.sampling, "sampling", 4*time.Second, "with -year, the time after which a row's round starts no further loop")
+	flag.IntVar(&o.turns, "turns", 4, "with -year, the number of turns that each row of loops takes in a round")
+	flag.IntVar(&o.loops, "loops", longStudents*longLoops, "with -year, the maximum number of loops in a turn")
+	flag.DurationVar(&o.sampling, "sampling", 4*time.Second, "with -year, the time after which a turn starts no further loop")
 	flag.IntVar(&o.bursts, "bursts", 1, "with -year, the number of rounds of the burst")
 	flag.StringVar(&o.courses, "course", allCourses, "with -year, the courses to measure")
 	flag.StringVar(&o.groups, "rows", allGroups, "with -year, the groups of rows to measure")
-	flag.StringVar(&o.profiles, "profiles", "", "with -year, a directory for CPU and heap profiles of -binary, for each row, node and round")
+	flag.StringVar(&o.profiles, "profiles", "", "with -year, a directory for CPU and heap profiles of -binary, for each row, node and sample")
 }
 
 func (o *yearOptions) validate(rounds int) error {
-	if min(rounds, o.loops, o.bursts) < 1 || o.students < max(50, 3*rounds) {
-		return errors.New("invalid flags: -pairs, -loops and -bursts must be at least 1, and -students at least 50 and three times -pairs")
+	if min(rounds, o.turns, o.loops, o.bursts) < 1 || o.students < max(50, 3*rounds) {
+		return errors.New("invalid flags: -pairs, -turns, -loops and -bursts must be at least 1, and -students at least 50 and three times -pairs")
 	}
 	return errors.Join(checkChoices("-course", o.courses, allCourses), checkChoices("-rows", o.groups, allGroups))
 }
@@ -87,7 +88,7 @@ func runYear(ctx context.Context, o options, out io.Writer, log *slog.Logger) er
 }
 
 func runCourse(ctx context.Context, o options, course string, out io.Writer, log *slog.Logger) error {
-	history := newYearLog(o.year.students, o.year.loops, time.Now())
+	history := newYearLog(o.year.students, o.year.turns*o.year.loops, time.Now())
 	table := yearTable{course: course, students: o.year.students, after: yearResults{}, before: yearResults{}}
 	older := o
 	older.binary = o.before
@@ -115,6 +116,9 @@ func runCourse(ctx context.Context, o options, course string, out io.Writer, log
 		}
 	}
 	err := all.runPhases(ctx, yearPhases(o))
+	for _, c := range all {
+		c.results.sumTurns(o.year.turns)
+	}
 	return errors.Join(err, table.report(out))
 }
 

@@ -47,9 +47,9 @@ type yearCluster struct {
 	workerHTTP string
 	results    yearResults
 
-	leanQuery string
-	sealCost  [2]float64 // CPU seconds of each node for sealing and counting a single attempt
-	turn      int        // number of measured loops of the students who answer in order
+	leanQuery     string
+	sealCost      [2]float64 // CPU seconds of each node for sealing and counting a single attempt
+	punctualLoops int        // number of measured loops of the students who answer in order
 
 	mu   sync.Mutex
 	live []wire.Attempt // the attempts that were sent after the restore
@@ -201,7 +201,7 @@ func (c *yearCluster) sealAndCount(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// The alert rules analyse the new counts within a second. Without this pause, only some rounds would include that.
+	// The alert rules analyse the new counts within a second. Without this pause, only some samples would include that.
 	sleep.For(ctx, time.Second)
 	return nil
 }

@@ -15,12 +15,12 @@ import (
 const (
 	coldSample    = 60  // students per round of a first request
 	lateStudents  = 100 // active students who send late answers and corrections
-	lateLoops     = 8   // per round, for each of the lateStudents
-	longLoops     = 40  // per round, for each of the longStudents
+	lateLoops     = 8   // per turn, for each of the lateStudents
+	longLoops     = 40  // per turn, for each of the longStudents
 	burstAttempts = 30
 )
 
-// A measurement adds one round to a cluster's results.
+// A measurement adds one sample to a cluster's results.
 type measurement func(*yearCluster, context.Context) error
 
 // A phase prepares the clusters, and then repeats its measurements.
@@ -55,31 +55,37 @@ func yearPhases(o options) []phase {
 	return phases
 }
 
-// loopMeasurements returns the selected loops. They share their rounds, so that a drift of the machine's speed does not
-// affect their ratios.
+// loopMeasurements returns one round of the selected loops. The rows take several turns, so that neither a drift of the
+// machine's speed nor a single garbage collection decides their ratios.
 func loopMeasurements(o *yearOptions) (all []measurement) {
+	add := func(m measurement, groups ...string) {
+		if o.selects(groups...) {
+			all = append(all, m)
+		}
+	}
 	all = append(all, (*yearCluster).measureSealCost) // in each round, because it grows with the live counts
-	if o.selects("warm", "late", "long") {
-		all = append(all, shortLoops(rowShort, false))
-	}
-	if o.selects("warm") {
-		all = append(all, yearLoops(rowYear, false))
-	}
-	if o.selects("lean") {
-		all = append(all, shortLoops(rowShortLean, true), yearLoops(rowYearLean, true))
-	}
-	if o.selects("late") {
-		all = append(all, func(c *yearCluster, ctx context.Context) error {
-			_, late := c.splitActive()
-			return c.measureLate(ctx, rowLateChange, rowLate, late, lateLoops)
-		})
-	}
-	if o.selects("long") {
-		all = append(all, func(c *yearCluster, ctx context.Context) error {
-			return c.measureLate(ctx, rowLongChange, rowLong, c.roster.long, longLoops)
-		})
+	for turn := range o.turns {
+		add(shortLoops(rowShort, turn, false), "warm", "late", "long")
+		add(yearLoops(rowYear, false), "warm")
+		add(shortLoops(rowShortLean, turn, true), "lean")
+		add(yearLoops(rowYearLean, true), "lean")
+		if turn == 0 {
+			add(lateAnswers(rowLateChange, (*yearCluster).lateLearners), "late")
+		}
+		add(furtherLoops(rowLate, (*yearCluster).lateLearners, lateLoops), "late")
+		if turn == 0 {
+			add(lateAnswers(rowLongChange, (*yearCluster).longLearners), "long")
+		}
+		add(furtherLoops(rowLong, (*yearCluster).longLearners, longLoops), "long")
 	}
 	return all
+}
+
+func (c *yearCluster) longLearners() []*learner { return c.roster.long }
+
+func (c *yearCluster) lateLearners() []*learner {
+	_, late := c.splitActive()
+	return late
 }
 
 // splitActive divides the active students by whether they send late answers and corrections.
@@ -119,13 +125,16 @@ func (c *yearCluster) activateStudents(ctx context.Context) error {
 	return c.sealAndCount(ctx)
 }
 
-// shortLoops reads its students first, because the long histories may have evicted them from a cache.
-func shortLoops(row string, lean bool) measurement {
+// shortLoops has other students in each turn, so that their histories stay short. It reads them first, because the long
+// histories may have evicted them from a cache.
+func shortLoops(row string, turn int, lean bool) measurement {
 	return func(c *yearCluster, ctx context.Context) error {
-		if _, err := c.askAll(ctx, c.roster.short); err != nil {
+		n := c.options.year.loops
+		students := c.roster.short[turn*n:][:n]
+		if _, err := c.askAll(ctx, students); err != nil {
 			return err
 		}
-		return c.measureLoops(ctx, row, c.roster.short, c.options.year.loops, lean)
+		return c.measureLoops(ctx, row, students, n, lean)
 	}
 }
 
@@ -133,12 +142,12 @@ func shortLoops(row string, lean bool) measurement {
 func yearLoops(row string, lean bool) measurement {
 	return func(c *yearCluster, ctx context.Context) error {
 		students, _ := c.splitActive()
-		first := c.turn % len(students)
+		first := c.punctualLoops % len(students)
 		if err := c.measureLoops(ctx, row, slices.Concat(students[first:], students[:first]), c.options.year.loops, lean); err != nil {
 			return err
 		}
-		rounds := c.results[row]
-		c.turn += rounds[len(rounds)-1].requests
+		turns := c.results[row]
+		c.punctualLoops += turns[len(turns)-1].requests
 		return nil
 	}
 }
@@ -152,21 +161,27 @@ func (c *yearCluster) measureLoops(ctx context.Context, row string, students []*
 	})
 }
 
-// measureLate measures a late answer or correction together with the following loop, and then the further loops.
-func (c *yearCluster) measureLate(ctx context.Context, changeRow, loopRow string, students []*learner, loopsEach int) error {
-	round := len(c.results[changeRow])
-	err := c.recordWrites(ctx, changeRow, func() (int, error) {
-		return forEachStudent(ctx, students, func(ctx context.Context, s *learner) error {
-			if err := c.changePast(ctx, s, round); err != nil {
-				return err
-			}
-			return c.sendLoop(ctx, s, false)
+// lateAnswers measures a late answer or correction together with the following loop.
+func lateAnswers(row string, group func(*yearCluster) []*learner) measurement {
+	return func(c *yearCluster, ctx context.Context) error {
+		round := len(c.results[row])
+		return c.recordWrites(ctx, row, func() (int, error) {
+			return forEachStudent(ctx, group(c), func(ctx context.Context, s *learner) error {
+				if err := c.changePast(ctx, s, round); err != nil {
+					return err
+				}
+				return c.sendLoop(ctx, s, false)
+			})
 		})
-	})
-	if err != nil {
-		return err
 	}
-	return c.measureLoops(ctx, loopRow, students, min(c.options.year.loops, loopsEach*len(students)), false)
+}
+
+// furtherLoops measures the loops that follow lateAnswers.
+func furtherLoops(row string, group func(*yearCluster) []*learner, loopsEach int) measurement {
+	return func(c *yearCluster, ctx context.Context) error {
+		students := group(c)
+		return c.measureLoops(ctx, row, students, min(c.options.year.loops, loopsEach*len(students)), false)
+	}
 }
 
 // measureRestart leaves the coordinator stopped, so that its background work does not delay the other cluster's start.

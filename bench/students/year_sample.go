@@ -7,6 +7,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -17,7 +18,7 @@ import (
 // regularSeal is the number of attempts after which a busy cluster seals its log, as in package attempts.
 const regularSeal = 10_000
 
-// A sample is one round of one row. Its arrays have the coordinator's value and then the worker's.
+// A sample is one round or turn of one row. Its arrays have the coordinator's value and then the worker's.
 type sample struct {
 	requests int
 	cpu      [2]float64 // seconds for all requests
@@ -39,12 +40,35 @@ func (s sample) nodeCost(node int) float64 { return 1e3 * s.cpu[node] / float64(
 // cost returns the CPU milliseconds per request.
 func (s sample) cost() float64 { return s.nodeCost(0) + s.nodeCost(1) }
 
-// yearResults holds the rounds of each row.
+// yearResults holds the samples of each row.
 type yearResults map[string][]sample
+
+// sumTurns replaces the turns of each row of loops with their rounds. A sum includes rare costs, which a median would omit.
+func (r yearResults) sumTurns(perRound int) {
+	for _, row := range []string{rowShort, rowYear, rowShortLean, rowYearLean, rowLate, rowLong} {
+		var rounds []sample
+		for turns := range slices.Chunk(r[row], perRound) {
+			rounds = append(rounds, sumSamples(turns))
+		}
+		r[row] = rounds
+	}
+}
+
+func sumSamples(samples []sample) (sum sample) {
+	for _, s := range samples {
+		sum.requests += s.requests
+		sum.elapsed += s.elapsed
+		for node := range s.cpu {
+			sum.cpu[node] += s.cpu[node]
+			sum.memory[node] = max(sum.memory[node], s.memory[node])
+		}
+	}
+	return sum
+}
 
 func (c *yearCluster) addSample(row string, s sample) {
 	c.results[row] = append(c.results[row], s)
-	c.log.Info("finished a round", "row", row, "requests", s.requests, "cpu_ms", fmt.Sprintf("%.2f+%.2f", s.nodeCost(0), s.nodeCost(1)),
+	c.log.Info("took a sample", "row", row, "requests", s.requests, "cpu_ms", fmt.Sprintf("%.2f+%.2f", s.nodeCost(0), s.nodeCost(1)),
 		"elapsed", s.elapsed.Round(10*time.Millisecond))
 }
 
@@ -59,7 +83,7 @@ func (c *yearCluster) record(ctx context.Context, row string, work func(*sample)
 	return nil
 }
 
-// recordWrites is like record, but includes sealing and the monitor. A round seals far fewer attempts than a busy
+// recordWrites is like record, but includes sealing and the monitor. A sample seals far fewer attempts than a busy
 // cluster does, so it pays only its fraction of the fixed cost. The whole cost would bring all ratios closer to 1.
 func (c *yearCluster) recordWrites(ctx context.Context, row string, send func() (int, error)) error {
 	return c.record(ctx, row, func(s *sample) (err error) {
@@ -142,7 +166,7 @@ func (c *yearCluster) startProfiles(ctx context.Context, row string) *errgroup.G
 	return profiles
 }
 
-// saveProfiles records a node's CPU profile for a little longer than a round sends loops, and then its heap profile.
+// saveProfiles records a node's CPU profile for a little longer than a turn sends loops, and then its heap profile.
 func (c *yearCluster) saveProfiles(ctx context.Context, name, addr string) error {
 	o := c.options.year
 	if err := os.MkdirAll(o.profiles, 0o700); err != nil {

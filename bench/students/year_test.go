@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"io"
+	"reflect"
 	"testing"
 	"time"
 )
@@ -30,6 +31,20 @@ func TestYearLog_GivesEachStudentOrderedAnswers(t *testing.T) {
 		if counts[s.id] != s.restored {
 			t.Errorf("student %d has %d answers, want %d", s.number, counts[s.id], s.restored)
 		}
+	}
+}
+
+func TestSumTurns_ChargesARareCostToItsRound(t *testing.T) {
+	usual := sample{requests: 10, cpu: [2]float64{1, 2}, memory: [2]int64{5, 6}}
+	rare := sample{requests: 5, cpu: [2]float64{7, 2}, memory: [2]int64{9, 1}}
+	results := yearResults{rowYear: {rare, usual, usual, usual}, rowFirst: {usual, rare}}
+	results.sumTurns(2)
+	want := []sample{
+		{requests: 15, cpu: [2]float64{8, 4}, memory: [2]int64{9, 6}},
+		{requests: 20, cpu: [2]float64{2, 4}, memory: [2]int64{5, 6}},
+	}
+	if !reflect.DeepEqual(results[rowYear], want) || len(results[rowFirst]) != 2 {
+		t.Errorf("got %+v, want the loops %+v and two unchanged rounds of first requests", results, want)
 	}
 }
 
