@@ -7,7 +7,7 @@
 package featurelevel
 
 // Newest is the highest level that this binary supports.
-const Newest = 25
+const Newest = 26
 
 // Levels 1 to 4.
 const (
@@ -361,4 +361,11 @@ const (
 	SparedVersions = 25
 	// TableExports gives answers and feature tables to clients and exec stages, and records that for erasure certificates.
 	TableExports = 25
+)
+
+// Level 26.
+const (
+	// DividedStages lets several workers extract and validate a dataset together. An evaluation divides its passes over the
+	// dataset, and takes its logistic baseline from a stage that runs beside the training.
+	DividedStages = 26
 )
