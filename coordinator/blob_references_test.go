@@ -24,7 +24,8 @@ func TestBlobReferences_MatchRetentionScan(t *testing.T) {
 		}
 		h.run(events.String())
 	}
-	blobs, v := h.api.Blobs(lake.ErrNotFound), h.node.View()
+	blobs := h.api.Blobs(lake.ErrNotFound)
+	v := h.node.State().Read()
 	scanned, err := retention.Needed(t.Context(), v, blobs, func(hash string) bool {
 		exists, err := blobs.Has(t.Context(), hash)
 		return exists && err == nil

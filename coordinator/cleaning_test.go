@@ -26,7 +26,7 @@ func eraseStudent(t *testing.T, leader *coordinator.Node, api *client.Client, st
 	t.Helper()
 	propose := func(number wire.Number, body any) {
 		t.Helper()
-		if out, err := leader.Propose(t.Context(), number, body); err != nil || out.Code != wire.OK {
+		if out, err := proposeCommand(t.Context(), leader, number, body); err != nil || out.Code != wire.OK {
 			t.Fatal(out, err)
 		}
 	}

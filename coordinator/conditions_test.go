@@ -214,7 +214,7 @@ var conditions = map[string]func(s *troubled) (end func()){
 		s.stopCoordinator("c3", false)
 		s.startCoordinator("c3") // the restart ensures that c3 is not the leader
 		s.awaitEqualStates()
-		s.must(s.coordinators["c3"].Diverge())
+		s.must(divergeState(s.coordinators["c3"]))
 		sleep(time.Until(time.Now().Truncate(time.Hour).Add(time.Hour)))
 		s.submit(graphJob("hashed"))
 		return func() {
@@ -245,10 +245,10 @@ var conditions = map[string]func(s *troubled) (end func()){
 	jobfile.WhenTokenExpiring: func(s *troubled) func() {
 		now := time.Now()
 		token := wire.Token{ID: "quiz", Role: wire.AccessApp, Hash: strings.Repeat("a", 64), Created: now.AddDate(0, 0, -80).UnixMilli(), Expires: now.AddDate(0, 0, 10).UnixMilli()}
-		_, err := s.coordinators[s.leader()].Propose(s.t.Context(), wire.CmdPutToken, wire.PutToken{Token: token})
+		_, err := proposeCommand(s.t.Context(), s.coordinators[s.leader()], wire.CmdPutToken, wire.PutToken{Token: token})
 		s.must(err)
 		return func() {
-			_, err := s.coordinators[s.leader()].Propose(s.t.Context(), wire.CmdDeleteToken, wire.DeleteToken{ID: token.ID})
+			_, err := proposeCommand(s.t.Context(), s.coordinators[s.leader()], wire.CmdDeleteToken, wire.DeleteToken{ID: token.ID})
 			s.must(err)
 		}
 	},

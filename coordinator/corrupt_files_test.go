@@ -48,7 +48,7 @@ func watchCorruptFiles(c *coordinator.Config) {
 func awaitIncidents(w *simCluster, want int) {
 	w.t.Helper()
 	w.await(fmt.Sprint(want, " open incidents"), wire.CorruptSnapshotNotice+5*time.Minute, func() bool {
-		return len(w.coordinators["c1"].View().OpenAlerts(nil)) == want
+		return len(w.coordinators["c1"].State().Read().OpenAlerts(nil)) == want
 	})
 }
 
@@ -99,7 +99,7 @@ func TestCorruptFile_AlertsIfAuditHeadIsUnreadable(t *testing.T) {
 	t.Parallel()
 	withGrowingCluster(t, func(t *testing.T, w *simCluster) {
 		w.await("a head is committed", 5*time.Minute, func() bool {
-			_, ok := w.coordinators["c1"].View().AuditTrail("c1")
+			_, ok := w.coordinators["c1"].State().Read().AuditTrail("c1")
 			return ok
 		})
 		w.stopCoordinator("c1", false)
@@ -118,7 +118,7 @@ func TestCorruptFile_SnapshotIsReplacedAndAlerts(t *testing.T) {
 	t.Parallel()
 	withGrowingCluster(t, func(t *testing.T, w *simCluster) {
 		attemptsOf(t, w.client("person"), "ann", "a1")
-		if err := w.coordinators["c1"].Compact(t.Context()); err != nil {
+		if err := compactLog(t.Context(), w.coordinators["c1"]); err != nil {
 			t.Fatal(err)
 		}
 		snapshots, _ := filepath.Glob(filepath.Join(w.dir, "c1", "raft", "snapshots", "*", "state.bin"))

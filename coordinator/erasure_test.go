@@ -52,7 +52,8 @@ func TestErasure_SubtractsItemSums(t *testing.T) {
 		if replaced := v.AttemptSegments(0)[0].ModifyIndex; subtracted.ModifyIndex != replaced {
 			t.Errorf("the sums were stored at index %d, want %d, with the segments", subtracted.ModifyIndex, replaced)
 		}
-		if out, err := leader.Propose(t.Context(), wire.CmdErase, wire.Erase{Segments: v.AttemptSegments(0)}); err != nil || out.Code != wire.OK {
+		erase := wire.Erase{Segments: v.AttemptSegments(0)}
+		if out, err := proposeCommand(t.Context(), leader, wire.CmdErase, erase); err != nil || out.Code != wire.OK {
 			t.Fatal(out, err)
 		}
 		read := func(q wire.QuestionSums) *checkpoint.Learned {

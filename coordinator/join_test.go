@@ -68,7 +68,7 @@ func (w *simCluster) awaitVoter(id string) {
 	api := w.client("person")
 	w.await(id+" votes", time.Minute, func() bool {
 		for _, n := range w.coordinators {
-			if !n.Knows(id) {
+			if !knowsVoter(n, id) {
 				return false
 			}
 		}

@@ -41,16 +41,16 @@ func (c *newCourse) stagesThatRan(job string) (names []string) {
 }
 
 func (c *newCourse) registeredVersions() int {
-	m, _ := c.coordinators[c.leader()].View().Model(nil, "physics")
+	m, _ := c.coordinators[c.leader()].State().Read().Model(nil, "physics")
 	return m.Versions
 }
 
 // nextScheduledRun waits until the schedule starts a run by itself.
 func (c *newCourse) nextScheduledRun() (job string) {
 	c.t.Helper()
-	before, _ := c.coordinators[c.leader()].View().Schedule(nil, "physics")
+	before, _ := c.coordinators[c.leader()].State().Read().Schedule(nil, "physics")
 	c.await("a scheduled run", time.Hour, func() bool {
-		s, _ := c.coordinators[c.leader()].View().Schedule(nil, "physics")
+		s, _ := c.coordinators[c.leader()].State().Read().Schedule(nil, "physics")
 		job = s.Run
 		return job != before.Run
 	})

@@ -47,7 +47,7 @@ func registerVersion(t *testing.T, n *coordinator.Node, w *fakeWorker, job strin
 	evaluate, _ := json.Marshal(wire.EvaluateSettings{Name: "rasch", Gates: jobfile.DefaultGates()})
 	register, _ := json.Marshal(wire.RegisterSettings{Name: "rasch", Evaluation: "evaluate"})
 	inputs := map[string]string{"weights": job, "production": "@rasch"}
-	out, err := n.Propose(t.Context(), wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: job, Name: job}, Stages: []wire.Stage{
+	out, err := proposeCommand(t.Context(), n, wire.CmdSubmitJob, wire.SubmitJob{Job: wire.Job{ID: job, Name: job}, Stages: []wire.Stage{
 		{Name: "evaluate", Kind: stagekind.Evaluate, Run: jobfile.Batch, Tasks: 1, Settings: evaluate, Inputs: inputs},
 		{Name: "register", Kind: stagekind.Register, Run: jobfile.Batch, Tasks: 1, Settings: register, Inputs: inputs, After: []string{"evaluate"}},
 	}})

@@ -152,7 +152,7 @@ func (s *school) checkSumsAfterErasure(model, student string, answers []wire.Att
 	got := s.awaitItemSums(model, version)
 
 	// Replacing the segments with themselves resets all sums.
-	_, err := s.coordinators[s.leader()].Propose(s.t.Context(), wire.CmdErase, wire.Erase{Segments: s.view().AttemptSegments(0)})
+	_, err := proposeCommand(s.t.Context(), s.coordinators[s.leader()], wire.CmdErase, wire.Erase{Segments: s.view().AttemptSegments(0)})
 	s.must(err)
 	if diff := gocmp.Diff(s.awaitItemSums(model, version), got); diff != "" {
 		s.violate("the item sums after an erasure equal a replay", "%s@%d (-replay +stored):\n%s", model, version, diff)
@@ -168,7 +168,7 @@ func (s *school) awaitItemSums(model string, version int) checkpoint.LearnedSums
 	s.eventually("the item sums cover the log", func() error {
 		v := s.view()
 		sums, ok := v.ItemSums(model, version)
-		if !ok || s.coordinators[s.leader()].CurrentThrough(sums) < v.AttemptLog().Sealed {
+		if !ok || s.coordinators[s.leader()].Monitor().CurrentThrough(sums) < v.AttemptLog().Sealed {
 			return fmt.Errorf("%s@%d has the sums %+v", model, version, sums)
 		}
 		blob = sums.Blob

@@ -69,7 +69,7 @@ func (s *school) checkStatesAgree() {
 	views := make([]*state.View, len(s.ids))
 	s.eventually("the coordinators reach the same index", func() error {
 		for k, id := range s.ids {
-			views[k] = s.coordinators[id].View()
+			views[k] = s.coordinators[id].State().Read()
 			if views[k].Index() != views[0].Index() {
 				return fmt.Errorf("%s is at %d, and %s at %d", id, views[k].Index(), s.ids[0], views[0].Index())
 			}

@@ -42,7 +42,7 @@ func (s *school) partitionLeader(*courseLedger, int) error {
 // restartFromSnapshot restarts a coordinator, which loads a Raft snapshot instead of replaying its log. Choice 0 is the leader.
 func (s *school) restartFromSnapshot(_ *courseLedger, choice int) error {
 	id := choose(slices.Index(s.ids, s.leader())+choice, s.ids...)
-	err := s.coordinators[id].Compact(s.t.Context())
+	err := compactLog(s.t.Context(), s.coordinators[id])
 	s.stopCoordinator(id, false)
 	s.startCoordinator(id)
 	s.awaitRecovery()

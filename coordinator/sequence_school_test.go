@@ -112,7 +112,7 @@ func pollFor(limit time.Duration, check func() error) error {
 }
 
 // view returns the leader's state.
-func (s *school) view() *state.View { return s.coordinators[s.leader()].View() }
+func (s *school) view() *state.View { return s.coordinators[s.leader()].State().Read() }
 
 // settle waits until the cluster has finished its work. A held job may block other work, which is not a violation.
 func (s *school) settle() {
