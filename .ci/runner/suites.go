@@ -56,7 +56,7 @@ func lowPrioritySuites() []suite {
 		},
 		{
 			name: "quarter", about: "simulated quarters and a school year of scheduled retraining",
-			command: ".ci/gotest -v --only quarter ./coordinator", soakEnv: "COHORT_QUARTERS=20 COHORT_WHOLE_YEAR=1",
+			command: ".ci/gotest -v --only quarter ./coordinator/systemtest", soakEnv: "COHORT_QUARTERS=20 COHORT_WHOLE_YEAR=1",
 		},
 	}
 	for k := range suites {
@@ -75,8 +75,9 @@ func clusterSuites() []suite {
 		},
 		directorySuite("dataplane", ".ci/gotest $(.ci/tested-packages ./dataplane/...)", "COHORT_DRAWS=all"),
 		directorySuite("worker", ".ci/gotest $(.ci/tested-packages ./worker/...)", ""),
-		directorySuite("coordinator",
-			"RAPID_CHECKS=${RAPID_CHECKS:-30} .ci/gotest $(.ci/tested-packages ./coordinator/...)", "COHORT_SEEDS=1000 RAPID_CHECKS=100"),
+		directorySuite("coordinator", // systemtest takes longest, so it starts first
+			"RAPID_CHECKS=${RAPID_CHECKS:-30} .ci/gotest $(.ci/tested-packages ./coordinator/systemtest ./coordinator/...)",
+			"COHORT_SEEDS=1000 RAPID_CHECKS=100"),
 		directorySuite("cli", ".ci/gotest $(.ci/tested-packages ./cli/...)", ""),
 		directorySuite("bench", ".ci/gotest $(.ci/tested-packages ./bench/... | grep -v /chaos$) ./.ci/runner ./.ci/statements ./.ci/typecheck", ""),
 		{name: "race", about: "the race detector on concurrent packages and whole clusters", command: ".ci/race"},
@@ -143,7 +144,7 @@ func soakSuites() []suite {
 		group("memory", "each stage's memory, compared with its estimate", ""),
 		{
 			name: "sequences", about: "random sequences of user operations, with new seeds", soakOnly: true,
-			command: ".ci/gotest -v --only soak ./coordinator", soakEnv: "COHORT_DURATION=15m",
+			command: ".ci/gotest -v --only soak ./coordinator/systemtest", soakEnv: "COHORT_DURATION=15m",
 		},
 		{name: "fuzz", about: "mutation fuzzing of every fuzz target; the other suites run the seed inputs", soakOnly: true, command: ".ci/fuzz ${FUZZTIME:-1m}"},
 		{name: "deep", about: "the activation functions on all 2^32 inputs", soakOnly: true, command: ".ci/gotest -v --only deep ./kernels/vector"},
