@@ -4,8 +4,11 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
+
+	"go.yaml.in/yaml/v3"
 
 	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
@@ -155,10 +158,28 @@ func (r *references) addFeeds() {
 }
 
 // addUploads adds the uploads that each run of a schedule reads.
+//
+// A stored job file may be invalid for this release, for example because a check has become stricter. Its uploads are
+// still needed, because the corrected schedule will read them.
 func (r *references) addUploads(s *wire.Schedule) {
+	what := "an uploaded file of schedule %s"
+	files, err := inputFilesOf(s)
+	if err != nil {
+		what += ", whose job file is invalid"
+		files = guessUploads(s.Spec)
+	}
+	for _, file := range files {
+		if hash, ok := strings.CutPrefix(file, "sha256:"); ok && file != jobfile.ErasedUpload {
+			r.add(hash, stagekind.ContentUpload, what, s.Name)
+		}
+	}
+}
+
+// inputFilesOf returns the values of the keys that may name an upload in a schedule's job file.
+func inputFilesOf(s *wire.Schedule) ([]string, error) {
 	spec, err := jobfile.ParseStored(s.Name, s.Spec)
 	if err != nil {
-		return // the schedule cannot run
+		return nil, err
 	}
 	files := []string{spec.Data.Events, spec.Data.Lookup.File, spec.Split.File}
 	for _, stage := range spec.Stages {
@@ -166,11 +187,33 @@ func (r *references) addUploads(s *wire.Schedule) {
 			files = append(files, in.From)
 		}
 	}
-	for _, file := range files {
-		if hash, ok := strings.CutPrefix(file, "sha256:"); ok && file != jobfile.ErasedUpload {
-			r.add(hash, stagekind.ContentUpload, "an uploaded file of schedule %s", s.Name)
-		}
+	return files, nil
+}
+
+var uploadInText = regexp.MustCompile(`sha256:[0-9a-f]{64}\b`)
+
+// guessUploads returns the values of the form sha256:HASH in an invalid job file, under any key.
+//
+// A hash that is not a stored blob counts as lost, which makes backups incomplete until the schedule is corrected. The
+// search therefore ignores comments and longer values, such as an image digest in a command. Only if the text is not
+// even YAML does it return every match.
+func guessUploads(text string) []string {
+	var root yaml.Node
+	if err := yaml.Unmarshal([]byte(text), &root); err != nil {
+		return uploadInText.FindAllString(text, -1)
 	}
+	return uploadsBelow(&root)
+}
+
+// uploadsBelow returns the values of the form sha256:HASH in a YAML node and its descendants.
+func uploadsBelow(node *yaml.Node) (files []string) {
+	if hash, ok := strings.CutPrefix(node.Value, "sha256:"); ok && isHash(hash) {
+		files = append(files, node.Value)
+	}
+	for _, child := range node.Content {
+		files = append(files, uploadsBelow(child)...)
+	}
+	return files
 }
 
 // addInputs adds a stage's checkpoint, and its inputs if they are known to exist. A job file may refer to a file that
