@@ -1,5 +1,8 @@
 // Command statements reports Go statements that do several things at once. It checks the source files below the current
 // directory, except tests and generated files. With -count, it prints how often each form occurs.
+//
+// With -candidates, it also checks tests and the length of lines, and exits with 0 whatever it finds. These rules apply only to
+// new lines, which .ci/newcode selects from the output.
 package main
 
 import (
@@ -18,8 +21,15 @@ import (
 
 func main() {
 	count := flag.Bool("count", false, "print the occurrences of each form per 10,000 lines")
+	candidates := flag.Bool("candidates", false, "list the violations of the rules for new lines, on all lines")
 	flag.Parse()
-	if err := checkTree(os.Stdout, ".", *count); err != nil {
+	var err error
+	if *candidates {
+		err = listCandidates(os.Stdout, ".")
+	} else {
+		err = checkTree(os.Stdout, ".", *count)
+	}
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "error:", err)
 		os.Exit(1)
 	}
@@ -28,7 +38,7 @@ func main() {
 // checkTree prints the forbidden forms below a directory, and returns an error if there are any.
 func checkTree(out io.Writer, root string, printCounts bool) error {
 	set := token.NewFileSet()
-	files, err := parseSources(set, root)
+	files, err := parseSources(set, root, false)
 	if err != nil {
 		return err
 	}
@@ -60,8 +70,8 @@ func checkTree(out io.Writer, root string, printCounts bool) error {
 	return nil
 }
 
-// parseSources parses the Go files below a directory, except tests and generated files.
-func parseSources(set *token.FileSet, root string) (files []*ast.File, err error) {
+// parseSources parses the Go files below a directory, except generated files.
+func parseSources(set *token.FileSet, root string, withTests bool) (files []*ast.File, err error) {
 	skipped := []string{".git", "bin", "node_modules", "testdata"}
 	err = filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		switch {
@@ -69,7 +79,7 @@ func parseSources(set *token.FileSet, root string) (files []*ast.File, err error
 			return err
 		case entry.IsDir() && slices.Contains(skipped, entry.Name()):
 			return filepath.SkipDir
-		case filepath.Ext(path) != ".go", strings.HasSuffix(path, "_test.go"):
+		case filepath.Ext(path) != ".go", !withTests && strings.HasSuffix(path, "_test.go"):
 			return nil
 		}
 		file, err := parser.ParseFile(set, path, nil, parser.ParseComments|parser.SkipObjectResolution)
