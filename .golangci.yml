@@ -18,6 +18,7 @@ linters:
     - gochecknoinits
     - gocognit
     - govet
+    - ineffassign
     - misspell
     - modernize
     - nilerr
@@ -88,6 +89,8 @@ linters:
       - path: \.ci/runner/ # writes to a terminal
         text: fmt.Fprint|Flush|Close
         linters: [errcheck]
+      - source: "found := closed$" # the only finding in old code, in the CSV reader
+        linters: [ineffassign]
       - path: gen/
         linters: [forbidigo]
 formatters:
