@@ -39,7 +39,7 @@ PARALLEL := -parallel $(shell echo $$((2 * $(CORES))))
 TEST     := GOGC=400 RAPID_SEED=$${RAPID_SEED:-1} $(GO) test -p $(shell echo $$(($(CORES) + ($(CORES) + 1) / 2))) $(PARALLEL)
 
 # The pattern ./... does not match hidden directories.
-CI_PACKAGES := ./.ci/runner ./.ci/statements ./.ci/typecheck
+CI_PACKAGES := ./.ci/newcode ./.ci/runner ./.ci/statements ./.ci/typecheck
 
 .DEFAULT_GOAL := help
 .PHONY: help run test test-all test-release soak kubernetes suites lint build build-gpu image install dist packages check fmt bench clean
@@ -53,6 +53,9 @@ run: build ## run the whole pipeline in one process, from an event log to a serv
 
 test: ## test every package, in minutes; unchanged packages use Go's test cache
 	$(TEST) -short -timeout 20m ./... $(CI_PACKAGES)
+
+# `make lint` alone skips a check of new code that this machine cannot run. In the suites, that is a failure.
+test-all test-release soak: export LINT_NO_SKIP = 1
 
 # The suites to run, such as SUITES="web python". The default is all suites.
 SUITES ?=
@@ -120,9 +123,10 @@ packages: $(BUILD) ## build bin/cohort.deb and bin/cohort.rpm, with systemd unit
 
 check: lint test ## run lint and test; do this before a commit
 
-lint: ## check the style of statements, run golangci-lint, and check that go.mod is tidy
+lint: ## check the style of statements, run golangci-lint and the checks of new code, and check that go.mod is tidy
 	$(GO) run ./.ci/statements
 	.ci/golangci-lint run ./... $(CI_PACKAGES)
+	.ci/lint-new
 	$(GO) mod tidy -diff
 
 fmt: ## format with gofumpt and gci
