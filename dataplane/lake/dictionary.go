@@ -227,6 +227,19 @@ func (c *dictionaryColumn) dictionary() []byte {
 	return c.ints.Bytes()
 }
 
+// dictionarySizeWith returns the number of bytes that a string column's dictionary will have if text is its next row.
+// rows is the length of the current block so far. It looks up the pending rows early, which does not affect the pages.
+func (c *dictionaryColumn) dictionarySizeWith(rows int, text string) int {
+	c.pad(rows)
+	c.indices = c.texts.AddAll(c.indices, c.pending)
+	c.pending = c.pending[:0]
+	size := len(c.texts.Bytes())
+	if !c.texts.Has(text) {
+		size += lengthBytes + len(text)
+	}
+	return size
+}
+
 // isEmpty reports whether all values are 0 or the empty string.
 func (c *dictionaryColumn) isEmpty() bool {
 	return c.entries() <= 1 && !slices.ContainsFunc(c.dictionary(), func(b byte) bool { return b != 0 })

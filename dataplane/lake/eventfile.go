@@ -17,11 +17,16 @@ import (
 
 // eventFile encodes a stream of events into the same Parquet file that writeParquet would produce. To save memory, it
 // keeps each column as its distinct values and compressed pages, except for the outcomes, which take one byte per row.
-// It can be reused after finish.
+// Unlike writeParquet, it also ends a row group before a dictionary overflows. It can be reused after finish.
 type eventFile struct {
-	groupRows int           // maximum number of rows in a row group
-	groups    []*eventGroup // full row groups
-	last      *eventGroup
+	groupRows       int           // maximum number of rows in a row group
+	dictionaryLimit int           // every dictionary must have fewer bytes than this
+	groups          []*eventGroup // full row groups
+	last            *eventGroup
+
+	// dictionaryBound is an upper bound on the bytes of each string dictionary of last, including the rows that have not
+	// been looked up yet. While it is below dictionaryLimit, no row needs an exact check.
+	dictionaryBound int
 }
 
 // eventGroup is a row group of an eventFile.
@@ -33,7 +38,7 @@ type eventGroup struct {
 }
 
 func newEventFile() *eventFile {
-	return &eventFile{groupRows: int(parquet.DefaultMaxRowGroupLen), last: newEventGroup()}
+	return &eventFile{groupRows: int(parquet.DefaultMaxRowGroupLen), dictionaryLimit: dictionaryBytes, last: newEventGroup()}
 }
 
 func newEventGroup() *eventGroup {
@@ -61,6 +66,10 @@ func (g *eventGroup) check(last bool) {
 
 // add adds an event. An item or skill number must stand for the same string in all events.
 func (f *eventFile) add(e *arrivedEvent) {
+	f.dictionaryBound += maxDictionaryGrowth(e)
+	if f.dictionaryBound >= f.dictionaryLimit {
+		f.makeRoom(e)
+	}
 	g := f.openGroup()
 	row := g.unchecked
 	g.student.addRepeated(e.Student, 1)
@@ -82,8 +91,41 @@ func (f *eventFile) add(e *arrivedEvent) {
 	}
 }
 
+// maxDictionaryGrowth returns an upper bound on the bytes that an event adds to any one string dictionary.
+func maxDictionaryGrowth(e *arrivedEvent) int {
+	return lengthBytes + len(e.Student) + len(e.ID) + len(e.Item) + len(e.Skill) + len(e.Together) + len(e.Groups)
+}
+
+// makeRoom starts a new row group if e would make a dictionary reach the limit, and tightens f.dictionaryBound. The check
+// must be exact, because an unnecessary row group would change the dataset's ID.
+func (f *eventFile) makeRoom(e *arrivedEvent) {
+	g := f.last
+	largest := max(
+		g.student.dictionarySizeWith(g.unchecked, e.Student),
+		g.id.dictionarySizeWith(g.unchecked, e.ID),
+		g.item.dictionarySizeWith(g.unchecked, e.Item),
+		g.skill.dictionarySizeWith(g.unchecked, e.Skill),
+		g.together.dictionarySizeWith(g.unchecked, e.Together),
+		g.groups.dictionarySizeWith(g.unchecked, e.Groups),
+	)
+	f.dictionaryBound = largest
+	if largest >= f.dictionaryLimit && len(g.correct) > 0 {
+		f.endGroup()
+		f.dictionaryBound = maxDictionaryGrowth(e)
+	}
+}
+
 // addSimple is like calling add for each of a student's events. items and skills are the names by number.
 func (f *eventFile) addSimple(student string, c *simpleEvents, items, skills []string) {
+	bound := f.dictionaryBound + len(student)
+	for k, item := range c.item {
+		bound += lengthBytes + len(items[item]) + len(skills[c.skill[k]])
+	}
+	if bound >= f.dictionaryLimit {
+		f.addSimpleByRow(student, c, items, skills)
+		return
+	}
+	f.dictionaryBound = bound
 	for from, to := 0, 0; from < len(c.time); from = to {
 		g := f.openGroup()
 		to = from + min(len(c.time)-from, checkRows-g.unchecked, f.groupRows-len(g.correct))
@@ -102,18 +144,40 @@ func (f *eventFile) addSimple(student string, c *simpleEvents, items, skills []s
 	}
 }
 
+// addSimpleByRow is the slow path of addSimple, for events that may fill a dictionary.
+func (f *eventFile) addSimpleByRow(student string, c *simpleEvents, items, skills []string) {
+	for k, time := range c.time {
+		e := arrivedEvent{item: c.item[k], skill: c.skill[k]}
+		e.Event = dataplane.Event{
+			Student: student, Time: time, Item: items[e.item], Skill: skills[e.skill], Correct: c.correct[k], Elapsed: c.elapsed[k],
+		}
+		f.add(&e)
+	}
+}
+
 // openGroup returns the row group that takes the next row.
 func (f *eventFile) openGroup() *eventGroup {
 	if len(f.last.correct) == f.groupRows {
-		f.last.check(true)
-		f.groups = append(f.groups, f.last)
-		f.last = newEventGroup()
+		f.endGroup()
 	}
 	return f.last
 }
 
+// endGroup ends the last row group, and starts an empty group.
+func (f *eventFile) endGroup() {
+	f.last.check(true)
+	f.groups = append(f.groups, f.last)
+	f.last = newEventGroup()
+}
+
 // rows returns how many events were added.
-func (f *eventFile) rows() int { return len(f.groups)*f.groupRows + len(f.last.correct) }
+func (f *eventFile) rows() int {
+	n := len(f.last.correct)
+	for _, g := range f.groups {
+		n += len(g.correct)
+	}
+	return n
+}
 
 // parquetMagic begins and ends a Parquet file.
 const parquetMagic = "PAR1"
@@ -167,6 +231,7 @@ func (f *eventFile) reset() {
 		c.reset()
 	}
 	f.groups = nil
+	f.dictionaryBound = 0
 	f.last.correct = f.last.correct[:0]
 }
 
@@ -204,7 +269,7 @@ func (g *eventGroup) write(out *fileBuffer, meta *metadata.RowGroupMetaDataBuild
 // minimum and maximum statistics. See writeTexts.
 func writeDictionaryColumn(to file.PageWriter, chunk *metadata.ColumnChunkMetaDataBuilder, c *dictionaryColumn, hasValue bool) (int64, error) {
 	if len(c.dictionary()) >= dictionaryBytes {
-		return 0, fmt.Errorf("the column's distinct values take %d bytes in one of the dataset's %d parts, which exceeds the size limit of a Parquet dictionary", len(c.dictionary()), dataplane.Parts)
+		return 0, fmt.Errorf("a value takes %d bytes, which exceeds the size limit of a Parquet dictionary", len(c.dictionary()))
 	}
 	props := writerProperties()
 	total, err := to.WriteDictionaryPage(file.NewDictionaryPage(memory.NewBufferBytes(c.dictionary()), int32(c.entries()), props.DictionaryPageEncoding()))

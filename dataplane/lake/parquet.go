@@ -52,7 +52,7 @@ func parquetSchema(columns []TableColumn) (*schema.GroupNode, error) {
 
 // dictionaryBytes is the size limit for a column's dictionary, set so high that the Arrow library never falls back to
 // plain encoding. After a fallback, the library would list the two encodings in the footer in random map order, so the
-// same rows would produce different files.
+// same rows would produce different files. Parquet stores a page's size as an int32, so the limit cannot be higher.
 const dictionaryBytes = math.MaxInt32
 
 // zstdLevel is the compression level. It must not change, because that would change the files and the dataset IDs.

@@ -131,6 +131,24 @@ func (t *Texts) addLong(text string, hash uint64) (number uint32, isNew bool) {
 	return number, true
 }
 
+// Has reports whether the table contains a text. Like Add, it is not safe for concurrent use.
+func (t *Texts) Has(text string) bool {
+	if len(text) <= shortBytes {
+		_, known := t.short.find(shortKey(text))
+		return known
+	}
+	if len(t.slots) == 0 {
+		return false
+	}
+	mask := t.slots.mask()
+	for at := uint32(maphash.String(seed, text)>>32) & mask; t.slots[at] != 0; at = (at + 1) & mask {
+		if t.Text(t.slots[at]&mask-1) == text {
+			return true
+		}
+	}
+	return false
+}
+
 // append stores a new text, and returns its number.
 func (t *Texts) append(text string) uint32 {
 	t.data = binary.LittleEndian.AppendUint32(t.data, uint32(len(text)))

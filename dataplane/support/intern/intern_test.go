@@ -20,6 +20,9 @@ func TestTexts_AreNumberedByFirstOccurrence(t *testing.T) {
 		var plain []byte
 		for _, text := range rapid.SliceOfN(rapid.StringOfN(rapid.RuneFrom([]rune{0, 1, 'a'}), 0, 10, -1), 0, 300).Draw(t, "texts") {
 			known := slices.Contains(want, text)
+			if got := table.Has(text); got != known {
+				t.Fatalf("Has(%q) among %q = %v, want %v", text, want, got, known)
+			}
 			if !known {
 				want, plain = append(want, text), append(binary.LittleEndian.AppendUint32(plain, uint32(len(text))), text...)
 			}
