@@ -54,7 +54,7 @@ split:
   valid: 0.2
   train_window: 365d                   # train on the last year of answers; students keep their whole histories
 model: {kind: rekt, hidden: 32, dropout: 0.3}   # or the classic model: {kind: dkt, hidden: 200, dropout: 0.1}
-train: {workers: 2, seed: 42}
+train: {workers: 8, seed: 42}          # use up to 8 workers; their number does not affect the model
 # mastered: {right: 0.85}              # report a skill as mastered if students then answer this fraction correctly
 # tune:                                # hyperparameter search; the final training uses the best trial's values
 #   trials: 12
@@ -130,6 +130,7 @@ source: {kind: attempts}               # the answers recorded through /v1/studen
 # mask: {key: "env:MASK_KEY"}          # secret that the workers use to mask student IDs; without it, IDs can be guessed
 split: {train_window: 365d}            # train on the last year of answers; students keep their whole histories
 model: {kind: rekt}
+train: {workers: 8}                    # use up to 8 workers; their number does not affect the model
 register: {model: algebra, promote: true, starter: true, keep: 5}   # keep 5 versions, and those in use
 gates: {accept_newer: true}            # a model with newer data replaces a trained model unless it is worse
 deploy: {replicas: 1}                  # use 2 or more in production
