@@ -81,6 +81,9 @@ func (p *program) printJob(ctx context.Context, api *client.Client, j wire.JobVi
 		p.printf("\n%s; %s are not shown (use --stages all to show them)\n", progress.StageCounts(j), groupDigits(int64(j.LeftOut)))
 	}
 	p.printTraining(j.Training)
+	if j.IdleNote != "" {
+		p.printf("\n%s\n", oneLine(j.IdleNote))
+	}
 	return p.printJobOutcome(ctx, api, j)
 }
 

@@ -20,6 +20,14 @@ func gridSize(domains []domain) int {
 	return size
 }
 
+// TrialCount returns the number of trials that the study runs. It is less than Trials if a grid has fewer points.
+func (s Study) TrialCount() int {
+	if s.Sampler == Grid {
+		return min(s.Trials, gridSize(s.domains()))
+	}
+	return s.Trials
+}
+
 // gridPoints returns every grid point, in trial order. The order is shuffled, so that a study that ends early has still
 // sampled all regions of the space.
 func (s Study) gridPoints(domains []domain) [][]float64 {

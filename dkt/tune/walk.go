@@ -20,14 +20,13 @@ type Walk struct {
 // Walk returns a Walk with no results.
 func (s Study) Walk() *Walk {
 	w := &Walk{
-		Study: s, domains: s.domains(), trials: s.Trials,
+		Study: s, domains: s.domains(), trials: s.TrialCount(),
 		results: map[rungID]Result{}, brackets: map[int]bracketResult{},
 	}
 	w.baseline = s.baselinePoint(w.domains)
 	if s.Sampler == Grid {
 		w.grid = s.gridPoints(w.domains)
 		moveToFront(w.grid, w.baseline)
-		w.trials = min(w.trials, len(w.grid))
 	}
 	w.bracketSize = 1
 	for range s.Rungs {

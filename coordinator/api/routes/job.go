@@ -311,6 +311,7 @@ func (a *api) getJob(r *http.Request, v *state.View, on *state.Watch) (wire.JobV
 	if r.URL.Query().Get("omit_defaults") == "true" {
 		view.Spec = jobfile.Shorten(view.Spec)
 	}
+	view.IdleNote = idleNote(v, j)
 	view.Warning = a.warnings.of(j)
 	if unreachable := a.unreachableWarning(v, j); unreachable != "" {
 		view.Warning = strings.TrimSuffix(unreachable+"; "+view.Warning, "; ")

@@ -1,0 +1,148 @@
+package routes
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/scheduler/placement"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
+)
+
+// maxDividedTasks is the number of tasks that every divided stage can use. Beyond it, a higher train.workers may help only the
+// training.
+const maxDividedTasks = 8
+
+// workerUse describes how a stage uses the cluster's workers.
+type workerUse struct {
+	stage *wire.Stage // a running stage, or an open study
+	idle  int         // number of idle workers that could run a task or trial of the stage
+
+	level      int  // the cluster's feature level
+	isLarge    bool // the stage's dataset has at least wire.MinDividedEvents events
+	maxWorkers int  // the job's train.workers
+	running    int  // number of the stage's running tasks
+
+	// These fields are set only for a study.
+	lag              int  // the job's tune.lag
+	hasFurtherTrials bool // a trial has not been proposed yet
+	hasWaitingTrial  bool // a proposed trial is waiting for a worker
+}
+
+// note returns a sentence that names the key of the job file that keeps workers idle, or "" if no key does.
+func (u workerUse) note() string {
+	if u.idle == 0 {
+		return ""
+	}
+	idle := fmt.Sprintf("%d workers are idle", u.idle)
+	if u.idle == 1 {
+		idle = "1 worker is idle"
+	}
+	switch {
+	case u.hasFurtherTrials && !u.hasWaitingTrial:
+		return fmt.Sprintf("%s because tune.lag is %d; raise it to run more trials at once", idle, u.lag)
+	case u.isLimitedByMaxWorkers():
+		return fmt.Sprintf("%s because train.workers is %d; raise it to run stage %s on more workers", idle, u.maxWorkers, u.stage.Name)
+	}
+	return ""
+}
+
+// isLimitedByMaxWorkers reports whether a higher train.workers would give the stage more workers.
+func (u workerUse) isLimitedByMaxWorkers() bool {
+	s := u.stage
+	gainsNothing := s.Limit > 0 && s.Limit <= u.maxWorkers
+	if !u.isLarge || u.running != u.maxWorkers || gainsNothing {
+		return false
+	}
+	switch s.Kind {
+	case stagekind.Train:
+		return true
+	case stagekind.Test, stagekind.Evaluate:
+		return u.maxWorkers < maxDividedTasks
+	case stagekind.Validate:
+		return u.maxWorkers < maxDividedTasks && u.level >= featurelevel.DividedStages
+	default:
+		return false
+	}
+}
+
+// idleNote returns the value of wire.JobView.IdleNote.
+func idleNote(v *state.View, j *wire.Job) string {
+	train, trains := v.Stage(nil, j.ID, "train")
+	if j.Status.Final() || !trains || train.Kind != stagekind.Train {
+		return ""
+	}
+	idle := idleWorkers(v)
+	if len(idle) == 0 {
+		return ""
+	}
+	for _, study := range v.Fans(j.ID) {
+		if note := studyUse(v, study, idle).note(); note != "" {
+			return note
+		}
+	}
+	for s := range v.Running(j.ID) {
+		if s.Of != "" { // trials and folds always have one task
+			continue
+		}
+		if note := stageUse(v, s, train.Tasks, idle).note(); note != "" {
+			return note
+		}
+	}
+	return ""
+}
+
+// idleWorkers returns the usable workers that run no task, or only services such as replicas.
+func idleWorkers(v *state.View) (idle []*wire.Node) {
+	isWork := func(task *wire.Task) bool {
+		s, ok := v.Stage(nil, task.Job, task.Stage)
+		return ok && s.Run != jobfile.Service
+	}
+	for _, n := range v.Nodes(nil) {
+		if n.Usable() && !slices.ContainsFunc(v.TasksOf(nil, n.ID), isWork) {
+			idle = append(idle, n)
+		}
+	}
+	return idle
+}
+
+// countWithRoom returns how many of the workers have room for a task of the stage.
+func countWithRoom(v *state.View, workers []*wire.Node, s *wire.Stage) (count int) {
+	for _, n := range workers {
+		if v.RoomBesideServices(n, s) > 0 {
+			count++
+		}
+	}
+	return count
+}
+
+func stageUse(v *state.View, s *wire.Stage, maxWorkers int, idle []*wire.Node) workerUse {
+	u := workerUse{stage: s, level: v.Level(), isLarge: v.ReadsLargeDataset(s), maxWorkers: maxWorkers}
+	for range v.RunningTasks(s.Job, s.Name) {
+		u.running++
+	}
+	u.idle = countWithRoom(v, idle, s)
+	return u
+}
+
+// studyUse returns a workerUse without idle workers unless the stage is a study with a running trial.
+func studyUse(v *state.View, study *wire.Stage, idle []*wire.Node) workerUse {
+	u := workerUse{stage: study}
+	trials := v.Parts(nil, study.Job, study.Name)
+	running := slices.IndexFunc(trials, func(s *wire.Stage) bool { return s.Status == wire.Running })
+	var set wire.TuneSettings
+	if study.Kind != stagekind.Tune || running < 0 || json.Unmarshal(study.Settings, &set) != nil {
+		return u
+	}
+	search := placement.Study(set)
+	_, hasLastTrial := v.Stage(nil, study.Job, jobfile.TrialStage(study.Name, search.TrialCount()-1, 0))
+	u.idle = countWithRoom(v, idle, trials[running])
+	u.lag = search.Lag
+	u.hasFurtherTrials = !hasLastTrial
+	u.hasWaitingTrial = slices.ContainsFunc(trials, func(s *wire.Stage) bool { return s.Status == wire.Pending })
+	return u
+}
