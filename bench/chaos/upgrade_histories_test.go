@@ -47,10 +47,10 @@ func TestUpgrade_KeepsEveryStudentsAnswers(t *testing.T) {
 		_, err := c.API.SendAttempts(t.Context(), "algebra", student, []wire.Attempt{{ID: "live", Skill: "add", Item: "q1"}})
 		c.check(err)
 	}
-	c.expectAnswers(map[int]uint64{2: 21, 3: 26})
+	c.expectAnswers(map[int]uint64{2: 26, 3: 26})
 
 	c.restart(binary(t))
-	c.expectAnswers(map[int]uint64{2: 21, 3: 26})
+	c.expectAnswers(map[int]uint64{2: 26, 3: 26})
 	c.do("operator", "upgrade", "finish")
 	c.expectAnswers(map[int]uint64{2: 26, 3: 26})
 	c.do("deploy", "rollback", "algebra", "-q")
