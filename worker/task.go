@@ -13,6 +13,7 @@ import (
 	"cohort/coordinator/auth/privacy"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/support/panics"
 	"cohort/worker/evaluate"
 	"cohort/worker/score"
 	"cohort/worker/stage"
@@ -116,6 +117,9 @@ func (n *Node) executeTask(ctx context.Context, t *runningTask, log *slog.Logger
 	if f := n.fault(); f != nil && f.Evidence == wire.EvidenceProof { // below featurelevel.WorkerHealth, such a worker still gets tasks
 		return r, fmt.Errorf("worker %s runs no tasks until it is restarted: %s", n.cfg.ID, f.Reason)
 	}
+	ctx = panics.WithReporter(ctx, func(p *panics.Error) { // for the task's other goroutines
+		log.Error("task panicked", "panic", p.Value, "stack", string(p.Stack))
+	})
 	requests := startRoundRequester(ctx, n.cfg.API, t.token())
 	defer requests.stop()
 	releaseMemory := n.reserveMemory(t.a)

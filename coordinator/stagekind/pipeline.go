@@ -103,10 +103,12 @@ var (
 	_ = defineKind(Test, Definition{
 		Levels: []int{
 			featurelevel.Initial, featurelevel.ModelKinds, featurelevel.Clocks, featurelevel.ReliablePredictions,
-			featurelevel.StudentGroups, featurelevel.CheckedSplits,
+			featurelevel.StudentGroups, featurelevel.CheckedSplits, featurelevel.DividedStages,
 		},
 		Reusable: true, AllCores: true,
-		Inputs:  contents{"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "weights": ContentLearned},
+		Inputs: contents{
+			"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "weights": ContentLearned, "logistic": ContentLearned,
+		},
 		Outputs: contents{"test": ContentGeneral, "predictions": ContentDerived},
 		Memory:  Memory{First: 150, Event: 120, Packed: 18, Detailed: 26, Model: 16, Unit: 1500},
 	})
@@ -128,12 +130,12 @@ var (
 		Levels: []int{
 			featurelevel.Initial, featurelevel.ModelKinds, featurelevel.EvaluationCurves, featurelevel.FirstAnswers,
 			featurelevel.Clocks, featurelevel.GuardedPromotions, featurelevel.ReliablePredictions, featurelevel.StudentGroups,
-			featurelevel.MasteryEvidence, featurelevel.AnalyticIntervals, featurelevel.NewerModels,
+			featurelevel.MasteryEvidence, featurelevel.AnalyticIntervals, featurelevel.NewerModels, featurelevel.DividedStages,
 		},
 		AllCores: true,
 		Inputs: contents{
 			"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "weights": ContentLearned, "production": ContentLearned,
-			"dataset": ContentDataset, "report": ContentGeneral, "cross": ContentGeneral,
+			"dataset": ContentDataset, "report": ContentGeneral, "cross": ContentGeneral, "logistic": ContentLearned,
 		},
 		Outputs: contents{"report": ContentGeneral, "predictions": ContentDerived},
 		Memory:  Memory{First: 150, Event: 120, Packed: 24, Detailed: 26, Model: 16, Unit: 1500},

@@ -13,7 +13,7 @@ import (
 // introduced it. See "A new feature level" in coordinator/cluster/state/DESIGN.md.
 const FeatureLevel = featurelevel.Newest
 
-// MinDividedEvents is the size of a dataset from which an evaluation takes longer than forming a round of workers.
+// MinDividedEvents is the size of a dataset from which a stage takes longer than forming a round of workers.
 const MinDividedEvents = 1_000_000
 
 // levelOf returns the feature level that a graph of stages needs. Older coordinators would run fan-out and elastic

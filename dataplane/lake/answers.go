@@ -127,10 +127,7 @@ func (a *historyBuilder) addBatch(b *eventBatch) (err error) {
 			err = a.visit(a.buildSeparate(b, from, end))
 			continue
 		}
-		for row := from; row < end; row++ {
-			a.events = append(a.events, dataplane.Event{})
-			b.read(row, &a.events[len(a.events)-1])
-		}
+		a.events = b.appendEvents(a.events, from, end)
 	}
 	return err
 }

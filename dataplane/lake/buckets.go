@@ -191,17 +191,23 @@ func (s *bucketSorter) readSimple(c *simpleEvents, keys []eventKey) bool {
 
 // sorted returns a student's events in canonical order. They are valid until the next call.
 func (s *bucketSorter) sorted(student string, keys []eventKey) []arrivedEvent {
-	s.rows = slices.Grow(s.rows[:0], len(keys))[:len(keys)]
-	clear(s.rows)
+	s.rows = s.rows[:0]
+	s.appendRows(student, keys)
+	sortEvents(s.rows, !s.events.UnorderedSubmissions)
+	return s.rows
+}
+
+// appendRows appends the events with the given keys to s.rows.
+func (s *bucketSorter) appendRows(student string, keys []eventKey) {
+	first := len(s.rows)
+	s.rows = append(s.rows, make([]arrivedEvent, len(keys))...)
 	for k, key := range keys {
-		e := &s.rows[k]
+		e := &s.rows[first+k]
 		e.Student = student
 		e.Time = key.time
 		e.arrival = key.at
 		s.readEvent(e, &recordReader{s.records, key.at})
 	}
-	sortEvents(s.rows, !s.events.UnorderedSubmissions)
-	return s.rows
 }
 
 // sortByTime sorts keys, which must be in arrival order, stably by time. It first checks whether they are already

@@ -1,6 +1,8 @@
 package lake
 
 import (
+	"slices"
+
 	"cohort/dataplane"
 )
 
@@ -115,6 +117,16 @@ func eachEvent(visit func(*dataplane.Event) error) func(*eventBatch) error {
 		}
 		return nil
 	}
+}
+
+// appendEvents appends the events in the rows [from, to).
+func (b *eventBatch) appendEvents(events []dataplane.Event, from, to int) []dataplane.Event {
+	first := len(events)
+	events = slices.Grow(events, to-from)[:first+to-from]
+	for row := from; row < to; row++ {
+		b.read(row, &events[first+row-from])
+	}
+	return events
 }
 
 // read sets e to the event in a row.

@@ -29,17 +29,20 @@ type Part struct {
 	Events int64  `json:"events"`
 }
 
+// Part returns the description of part k. It is zero if the dataset has no such part, and if m is nil.
+func (m *Manifest) Part(k int) Part {
+	if m == nil || k >= len(m.Parts) {
+		return Part{}
+	}
+	return m.Parts[k]
+}
+
 // WriteDataset stores events as Parquet files in canonical order, and returns the dataset's manifest and ID. A
 // student's events are in part StudentShard(student, Parts). The result does not depend on the order in which events
 // were added, except for the row order within a file (see Events.BeginFile).
 func WriteDataset(ctx context.Context, b Blobs, ev *Events, mask string) (m *Manifest, id string, err error) {
 	items, skills := ev.names()
-	sorted := append([]string{}, skills...)
-	slices.SortFunc(sorted, dataplane.Shortlex)
-	m = &Manifest{
-		Version: manifestVersion, Mask: mask, Students: int64(ev.students.Len()), Skills: slices.Compact(sorted),
-		Parts: make([]Part, dataplane.Parts), Groups: ev.Groups,
-	}
+	m = &Manifest{Mask: mask, Students: int64(ev.students.Len()), Skills: skills, Parts: make([]Part, dataplane.Parts), Groups: ev.Groups}
 	found := make([]Found, len(m.Parts))
 	hashes, err := writeInParallel(ctx, b, len(m.Parts), int64(ev.Len()), func() func(int) ([]byte, error) {
 		w := newPartWriter(ev, items, skills)
@@ -50,11 +53,24 @@ func WriteDataset(ctx context.Context, b Blobs, ev *Events, mask string) (m *Man
 	}
 	for k := range found {
 		m.Parts[k].Hash = hashes[k]
-		m.Events += m.Parts[k].Events
 		ev.found.add(found[k])
 	}
-	id, err = writeJSON(ctx, b, m)
+	id, err = WriteManifest(ctx, b, m)
 	return m, id, err
+}
+
+// WriteManifest stores the manifest of parts that are already stored, and returns the dataset's ID. It sets m.Version and m.Events,
+// and replaces m.Skills with a sorted list without repetitions.
+func WriteManifest(ctx context.Context, b Blobs, m *Manifest) (id string, err error) {
+	skills := append([]string{}, m.Skills...)
+	slices.SortFunc(skills, dataplane.Shortlex)
+	m.Skills = slices.Compact(skills)
+	m.Version = manifestVersion
+	m.Events = 0
+	for _, p := range m.Parts {
+		m.Events += p.Events
+	}
+	return writeJSON(ctx, b, m)
 }
 
 // writePart stores part k of ev, without the other parts or a manifest.
@@ -73,6 +89,9 @@ type partWriter struct {
 	simple   simpleEvents
 	file     *eventFile
 	lastSize int // size of the previous file, as an estimate for the next file
+
+	merger  recordMerger // of the current part
+	counted Timeline
 }
 
 // newPartWriter returns a writer for the parts of ev. items and skills are the results of ev.names.
@@ -83,43 +102,60 @@ func newPartWriter(ev *Events, items, skills []string) *partWriter {
 // encode returns the Parquet file of part k, or nil if the part has no events. It sets p.Events and p.Bytes, and
 // records the answer and duplicate counts in found. After an error, w must not be used again.
 func (w *partWriter) encode(k int, p *Part, found *Found) ([]byte, error) {
-	ev := w.events
-	w.file.last.time.repeats = &ev.times[k]
-	merger := recordMerger{Found: found, once: ev.Once, unchanged: ev.Uncorrected}
-	counted := Timeline{}
+	w.file.last.time.repeats = &w.events.times[k]
+	w.begin(found)
 	err := w.eachStudent(k, func(student string, keys []eventKey) {
-		if w.readSimple(&w.simple, keys) {
-			counted.Answers = counted.Answers + int64(len(keys))
-			counted.Right += w.simple.right
-			w.file.addSimple(student, &w.simple, w.items, w.skills)
+		if !w.readSimple(&w.simple, keys) {
+			w.addSorted(w.sorted(student, keys))
 			return
 		}
-		rows := w.sorted(student, keys)
-		if len(ev.Groups) > 0 {
-			unifyGroups(rows, len(ev.Groups))
-		}
-		if ev.FoldsCorrections {
-			rows = merger.foldCorrections(rows)
-		}
-		rows = merger.merge(rows)
-		counted.addStudent(rows)
-		for n := range rows {
-			e := &rows[n]
-			if ev.Unplaced {
-				e.Order = 0
-				e.Rank = 0
-			}
-			w.file.add(e)
-		}
+		w.counted.Answers += int64(len(keys))
+		w.counted.Right += w.simple.right
+		w.file.addSimple(student, &w.simple, w.items, w.skills)
 	})
-	p.Events = int64(w.file.rows())
-	if err != nil || p.Events == 0 {
+	if err != nil {
 		return nil, err
 	}
-	found.Counts = counted.Counts
+	return w.finish(p, w.events.hasElapsed)
+}
+
+// begin starts a part, whose counts go to found.
+func (w *partWriter) begin(found *Found) {
+	w.merger = recordMerger{Found: found, once: w.events.Once, unchanged: w.events.Uncorrected}
+	w.counted = Timeline{}
+}
+
+// addSorted adds a student's events, which must be in canonical order.
+func (w *partWriter) addSorted(rows []arrivedEvent) {
+	ev := w.events
+	if len(ev.Groups) > 0 {
+		unifyGroups(rows, len(ev.Groups))
+	}
+	if ev.FoldsCorrections {
+		rows = w.merger.foldCorrections(rows)
+	}
+	rows = w.merger.merge(rows)
+	w.counted.addStudent(rows)
+	for n := range rows {
+		e := &rows[n]
+		if ev.Unplaced {
+			e.Order = 0
+			e.Rank = 0
+		}
+		w.file.add(e)
+	}
+}
+
+// finish returns the part's file, with a column of response times if hasElapsed is true. See encode.
+func (w *partWriter) finish(p *Part, hasElapsed bool) ([]byte, error) {
+	p.Events = int64(w.file.rows())
+	if p.Events == 0 {
+		return nil, nil
+	}
+	w.merger.Counts = w.counted.Counts
 	var out fileBuffer
 	out.Grow(w.lastSize + w.lastSize/8)
-	if err := w.file.finish(&out, ev.hasElapsed); err != nil {
+	if err := w.file.finish(&out, hasElapsed); err != nil {
 		return nil, err
 	}
 	p.Bytes = int64(out.Len())

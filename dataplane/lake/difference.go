@@ -54,7 +54,7 @@ func FirstDifference(ctx context.Context, b Blobs, was, is string) (*Difference,
 	}
 	d := &Difference{Events: old.Events}
 	for part := range max(len(old.Parts), len(updated.Parts)) {
-		if old.hash(part) == updated.hash(part) {
+		if old.Part(part).Hash == updated.Part(part).Hash {
 			continue
 		}
 		if err := d.findInPart(ctx, b, part, old, updated); err != nil || d.Was != nil || d.Is != nil {
@@ -62,14 +62,6 @@ func FirstDifference(ctx context.Context, b Blobs, was, is string) (*Difference,
 		}
 	}
 	return d, nil
-}
-
-// hash returns the hash of part k, or "" if there is no such part.
-func (m *Manifest) hash(k int) string {
-	if k >= len(m.Parts) {
-		return ""
-	}
-	return m.Parts[k].Hash
 }
 
 // findInPart finds the first event of a part in which the datasets differ. It sets d.Was if the event was removed, d.Is
@@ -113,7 +105,7 @@ func Same(a, b *dataplane.Event) bool {
 
 // partEvents returns the events of part k, or nil if there is no such part.
 func (m *Manifest) partEvents(ctx context.Context, b Blobs, k int) (all []dataplane.Event, err error) {
-	if m.hash(k) == "" {
+	if m.Part(k).Hash == "" {
 		return nil, nil
 	}
 	err = m.ReadPart(ctx, b, k, func(e dataplane.Event) error {
@@ -135,7 +127,7 @@ func Differences(ctx context.Context, b Blobs, was, is string) (removed, added [
 		return nil, nil, err
 	}
 	for k := range max(len(old.Parts), len(updated.Parts)) {
-		if old.hash(k) == updated.hash(k) {
+		if old.Part(k).Hash == updated.Part(k).Hash {
 			continue
 		}
 		x, err := old.partEvents(ctx, b, k)

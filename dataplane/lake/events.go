@@ -75,13 +75,7 @@ type Found struct {
 
 // add adds the counts of the next part.
 func (f *Found) add(o Found) {
-	f.Answers += o.Answers
-	f.Right += o.Right
-	f.Unordered += o.Unordered
-	f.Together += o.Together
-	f.Alike += o.Alike
-	f.Loose += o.Loose
-	f.Contradicting += o.Contradicting
+	f.AddCounts(o.Counts)
 	if f.Repeated == 0 {
 		f.Repeat = o.Repeat
 	}

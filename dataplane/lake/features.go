@@ -85,15 +85,23 @@ func (s *FeatureSet) Table(name string) *FeatureTable {
 
 // Write stores rows as the next part of the table.
 func (t *FeatureTable) Write(ctx context.Context, b Blobs, rows *dataplane.Table) error {
+	p, err := t.WritePart(ctx, b, len(t.Parts), rows)
+	if err == nil {
+		t.Keep(p)
+	}
+	return err
+}
+
+// WritePart stores the rows of part k, without appending the part to the table. It may be called concurrently.
+func (t *FeatureTable) WritePart(ctx context.Context, b Blobs, k int, rows *dataplane.Table) (TablePart, error) {
 	if !rows.SameColumns(emptyTable(t.Columns)) {
-		return fmt.Errorf("table %s: the columns of part %d differ from the table's columns", t.Name, len(t.Parts))
+		return TablePart{}, fmt.Errorf("table %s: the columns of part %d differ from the table's columns", t.Name, k)
 	}
 	p, err := writeTable(ctx, b, rows)
 	if err != nil {
-		return fmt.Errorf("table %s, part %d: %w", t.Name, len(t.Parts), err)
+		return p, fmt.Errorf("table %s, part %d: %w", t.Name, k, err)
 	}
-	t.Keep(p)
-	return nil
+	return p, nil
 }
 
 // Keep appends p to the table's parts. Unlike Write, it stores nothing, because p's blob already exists.

@@ -42,6 +42,9 @@ func Read(ctx context.Context, b Blobs, hash string) ([]byte, error) {
 	return readSized(ctx, b, hash, 0)
 }
 
+// maxPrealloc caps the allocation for a size that comes from a manifest, which may be corrupt.
+const maxPrealloc = 256 << 20
+
 // readSized is like Read, but preallocates the blob's expected size to avoid copies.
 func readSized(ctx context.Context, b Blobs, hash string, size int64) (data []byte, err error) {
 	rc, err := b.Get(ctx, hash)
@@ -49,7 +52,6 @@ func readSized(ctx context.Context, b Blobs, hash string, size int64) (data []by
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, rc.Close()) }()
-	const maxPrealloc = 256 << 20 // caps the allocation, since size comes from a manifest that may be corrupt
 	if size <= 0 {
 		data, err = io.ReadAll(rc)
 	} else {

@@ -26,13 +26,17 @@ func (e *Events) JoinNumbers() *Events {
 
 // Joined returns an event with the names that it has after JoinNumbers.
 func (e *Events) Joined(event dataplane.Event) dataplane.Event {
-	if e.join.items {
-		event.Item = value.WithoutDecimals(event.Item)
-	}
-	if e.join.skills {
-		event.Skill = value.WithoutDecimals(event.Skill)
-	}
+	event.Item = joinedName(event.Item, e.join.items)
+	event.Skill = joinedName(event.Skill, e.join.skills)
 	return event
+}
+
+// joinedName returns a name as it is written in a column that joins numbers, or in a column that does not.
+func joinedName(name string, joins bool) string {
+	if joins {
+		return value.WithoutDecimals(name)
+	}
+	return name
 }
 
 func hasDecimals(name string) bool { return value.WithoutDecimals(name) != name }

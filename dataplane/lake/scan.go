@@ -42,10 +42,7 @@ func (s *answerScanner) addBatch(b *eventBatch) (err error) {
 			err = s.visitSeparate(b, from, to)
 			continue
 		}
-		for row := from; row < to; row++ {
-			s.events = append(s.events, dataplane.Event{})
-			b.read(row, &s.events[len(s.events)-1])
-		}
+		s.events = b.appendEvents(s.events, from, to)
 	}
 	return err
 }

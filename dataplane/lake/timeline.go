@@ -35,6 +35,17 @@ type Counts struct {
 	Contradicting int64
 }
 
+// AddCounts adds the counts of other students.
+func (c *Counts) AddCounts(o Counts) {
+	c.Answers += o.Answers
+	c.Right += o.Right
+	c.Unordered += o.Unordered
+	c.Together += o.Together
+	c.Alike += o.Alike
+	c.Loose += o.Loose
+	c.Contradicting += o.Contradicting
+}
+
 // eventValues has the fields in which two events have to agree to be counted in Alike.
 type eventValues struct {
 	skill   string
@@ -78,6 +89,16 @@ func (t *Timeline) Add(e *dataplane.Event) {
 	}
 	t.last = *e
 	t.hasLast = true
+}
+
+// AddFrom is like Add for event k of a student's events, but is faster if no other event has the same time.
+func (t *Timeline) AddFrom(events []dataplane.Event, k int) {
+	e := &events[k]
+	if (k > 0 && events[k-1].Time == e.Time) || (k+1 < len(events) && events[k+1].Time == e.Time) {
+		t.Add(e)
+	} else {
+		t.countAnswer(e)
+	}
 }
 
 // addStudent is equivalent to calling Add for each of a student's events, but skips the comparisons for an event whose

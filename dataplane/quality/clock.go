@@ -17,6 +17,14 @@ const (
 	asClock        // times are real dates
 )
 
+// wayOf returns asClock or asOrder.
+func wayOf(isClock bool) int {
+	if isClock {
+		return asClock
+	}
+	return asOrder
+}
+
 // clockCount counts the event times that are plausible as real dates. In a typical log, either nearly all times or
 // almost none are plausible, so the majority decides, and a few corrupt times do not change the result.
 type clockCount struct {
@@ -34,6 +42,10 @@ func (c *clockCount) add(l *limits, t int64) {
 	case t > 0 && t <= l.late/1000 && l.isDate(t*1000):
 		c.kilo++
 	}
+}
+
+func (c *clockCount) merge(o clockCount) {
+	*c = clockCount{c.all + o.all, c.within + o.within, c.milli + o.milli, c.kilo + o.kilo}
 }
 
 // isDate reports whether t can be a real date.

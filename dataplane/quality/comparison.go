@@ -3,45 +3,17 @@ package quality
 import (
 	"fmt"
 	"slices"
-
-	"cohort/dataplane"
 )
 
-// comparison compares the events of a dataset with a Baseline.
-type comparison struct {
-	baseline  *Baseline
-	dated     bool // the baseline's times are real dates
-	increment increment
-}
-
-func newComparison(b *Baseline) *comparison {
-	dated := b.clock.decide(b.limits).Is
-	n := increment{baseline: b, dated: dated, seen: map[uint32]uint32{}, continued: map[uint32]uint32{}}
-	return &comparison{baseline: b, dated: dated, increment: n}
-}
-
-// add takes the next event, with the causes of its quarantine under asOrder and asClock.
-func (c *comparison) add(e *dataplane.Event, causes [2]cause) {
-	way := asOrder
-	if c.dated {
-		way = asClock
-	}
-	if causes[way] != causeNone {
-		return
-	}
-	skill := c.baseline.skills.number(e.Skill)
-	c.baseline.repeated.match(e, skill)
-	c.increment.add(e, skill)
-}
-
-// testAnswers tests the repeated answers, and each period of the new answers.
-func (c *comparison) testAnswers(repeated rewrites) (found []finding) {
+// testAnswers tests the repeated answers, and each period of the new answers. dated is Facts.IsDated.
+func (c *Check) testAnswers(repeated rewrites, dated bool) (found []finding) {
 	// If an export without dates is renumbered, a few different answers share a key by chance.
-	if c.dated || repeated.found > repeated.missing {
+	if dated || repeated.found > repeated.missing {
 		found = repeated.findings()
 	}
 	b := c.baseline
-	for _, p := range periodsOf(c.increment.finish(), c.dated) {
+	b.finish(c.skills.texts, c.in.SharedItems)
+	for _, p := range periodsOf(c.increment.finish(b), dated) {
 		for _, f := range append(b.testOutcomes(p.answers), b.testItemSkills(p.answers), b.testResponseTimes(p.answers)) {
 			f.text = p.name + ", " + f.text
 			found = keepWorst(found, f)
@@ -52,12 +24,13 @@ func (c *comparison) testAnswers(repeated rewrites) (found []finding) {
 
 // likeWithLike returns the drift gates, which fail only for signs of a broken export. p is the dataset's profile.
 func (c *Check) likeWithLike(p *Profile) (*Drift, []Gate) {
-	if c.comparison == nil {
+	if !c.in.Spec.Drift || !c.in.HasBaseline {
 		return nil, gatesWithoutBaseline(c.in.Spec.Drift)
 	}
-	repeated := c.in.Baseline.repeated.count(p.First)
-	found := c.comparison.testAnswers(repeated)
-	if c.comparison.dated {
+	dated := c.Facts().IsDated
+	repeated := c.repeated.count(p.First)
+	found := c.testAnswers(repeated, dated)
+	if dated {
 		for _, f := range append(c.units.findings(), testDates(c.clock)) {
 			found = keepWorst(found, f)
 		}

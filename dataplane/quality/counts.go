@@ -26,7 +26,6 @@ type eventCounts struct {
 	answers      lake.Timeline
 	whole        sampler
 	recent       *sampler // nil if times only give an order
-	hasKept      bool     // at least one event of the current student was kept
 }
 
 type skillCount struct{ events, right int64 }
@@ -39,44 +38,44 @@ const (
 	numOptional
 )
 
-func newEventCounts(l limits, clock bool) *eventCounts {
-	t := &eventCounts{limits: l}
+// newEventCounts returns empty counts, whose samples have up to the given number of students.
+func newEventCounts(l limits, clock bool, sampleSize int) *eventCounts {
+	t := &eventCounts{limits: l, whole: sampler{size: sampleSize}}
 	if clock {
-		t.recent = &sampler{}
+		t.recent = &sampler{size: sampleSize}
 	}
 	return t
 }
 
-// add counts an event. first is true for a student's first event. c is the cause of its quarantine, or causeNone.
-func (t *eventCounts) add(first bool, e *dataplane.Event, skill uint32, c cause) {
-	t.causes[c]++
-	if first {
-		t.hasKept = false
-	}
-	if c != causeNone {
+// addStudent counts a student's events, with their causes of quarantine under asOrder or asClock.
+func (t *eventCounts) addStudent(s *checkedStudent, way int) {
+	hasKept := false
+	for k := range s.events {
+		e := &s.events[k]
+		c := s.causes[k][way]
+		t.causes[c]++
 		if c == causeSkew || c == causeLate {
 			t.latestSkewed = max(t.latestSkewed, e.Time)
 		}
-		return
-	}
-	if !t.hasKept {
-		t.hasKept = true
-		t.beginStudent(e.Student)
-	}
-	t.count(e, skill)
-	t.whole.add(wholeDay, skill, e.Correct)
-	if t.recent == nil {
-		return
-	}
-	if d := max(0, (t.limits.at-e.Time)/day); e.Time > t.limits.at-recentDays*day {
-		t.recent.add(int32(d), skill, e.Correct)
+		if c != causeNone {
+			continue
+		}
+		if !hasKept {
+			hasKept = true
+			t.beginStudent(s.hash)
+		}
+		t.count(e, s.skills[k])
+		t.answers.AddFrom(s.events, k)
+		t.whole.add(wholeDay, s.skills[k], e.Correct)
+		if t.recent != nil && e.Time > t.limits.at-recentDays*day {
+			t.recent.add(int32(max(0, (t.limits.at-e.Time)/day)), s.skills[k], e.Correct)
+		}
 	}
 }
 
 // beginStudent counts a new student, and starts that student in both samplers.
-func (t *eventCounts) beginStudent(student string) {
+func (t *eventCounts) beginStudent(h uint64) {
 	t.students++
-	h := studentHash(student)
 	t.whole.beginStudent(h)
 	if t.recent != nil {
 		t.recent.beginStudent(h)
@@ -92,19 +91,45 @@ func (t *eventCounts) count(e *dataplane.Event, skill uint32) {
 		t.last = e.Time
 	}
 	t.events++
-	t.answers.Add(e)
-	for int(skill) >= len(t.skills) {
-		t.skills = append(t.skills, skillCount{})
+	right := oneIf(e.Correct)
+	t.right += right
+	ofSkill := elementOf(&t.skills, skill)
+	ofSkill.events++
+	ofSkill.right += right
+	t.empty[optItem] += oneIf(e.Item == "")
+	t.empty[optID] += oneIf(e.ID == "")
+	t.empty[optElapsed] += oneIf(e.Elapsed == 0)
+}
+
+// merge adds the counts of other students. skills maps their skill numbers to those of t.
+func (t *eventCounts) merge(o *eventCounts, skills []uint32) {
+	for c, n := range o.causes {
+		t.causes[c] += n
 	}
-	t.skills[skill].events++
-	if e.Correct {
-		t.right++
-		t.skills[skill].right++
+	t.latestSkewed = max(t.latestSkewed, o.latestSkewed)
+	if o.events == 0 {
+		return
 	}
-	for k, empty := range [numOptional]bool{e.Item == "", e.ID == "", e.Elapsed == 0} {
-		if empty {
-			t.empty[k]++
-		}
+	if t.events == 0 {
+		t.first, t.last = o.first, o.last
+	}
+	t.first = min(t.first, o.first)
+	t.last = max(t.last, o.last)
+	t.events += o.events
+	t.right += o.right
+	t.students += o.students
+	for k, n := range o.empty {
+		t.empty[k] += n
+	}
+	for skill, n := range o.skills {
+		own := elementOf(&t.skills, skills[skill])
+		own.events += n.events
+		own.right += n.right
+	}
+	t.answers.AddCounts(o.answers.Counts)
+	t.whole.merge(&o.whole, skills)
+	if t.recent != nil {
+		t.recent.merge(o.recent, skills)
 	}
 }
 

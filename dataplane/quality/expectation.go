@@ -27,16 +27,16 @@ func (r residual) effect() float64 { return r.excess / (r.answers + priorAnswers
 // the item at the practice level. With few such answers, it tends to the skill's rate at that level plus the item's
 // effect. ok is false if the answer is not comparable.
 func (b *Baseline) expectedRate(key itemLevel) (rate float64, ok bool) {
-	if b.reachedBy[key.skillLevel] < minSkillStudents {
+	if b.reachedBy[key.skill][key.level] < minSkillStudents {
 		return 0, false
 	}
-	skill := b.bySkill[key.skillLevel]
-	alike := b.byItem[key]
+	skill := b.bySkill[key.skill][key.level]
+	byLevel := b.findOutcomes(key.item, key.skill)
+	alike := byLevel[key.level]
 	var item residual
-	for level := range uint32(practiceLevels) {
-		key.level = level
-		if t, ok := b.byItem[key]; ok {
-			item.add(t, float64(float64(t.n)*b.bySkill[key.skillLevel].rate()))
+	for level, t := range byLevel {
+		if t.n > 0 {
+			item.add(t, float64(float64(t.n)*b.bySkill[key.skill][level].rate()))
 		}
 	}
 	prior := clampRate(skill.rate() + item.effect())
@@ -52,11 +52,11 @@ type ability struct {
 	halves  [2]residual // on alternate skills, to show whether ability carries over from one skill to another
 }
 
-func (b *Baseline) abilityOf(s *knownStudent) (a ability) {
-	for k, own := range s.skills {
+func (b *Baseline) abilityOf(practice []skillOutcomes) (a ability) {
+	for k, own := range practice {
 		expectedRight := 0.0
 		for earlier := range own.n {
-			expectedRight += b.bySkill[skillLevel{own.skill, practiceLevel(earlier)}].rate()
+			expectedRight += b.bySkill[own.skill][practiceLevel(earlier)].rate()
 		}
 		a.overall.add(own.outcomeCount, expectedRight)
 		a.halves[k%2].add(own.outcomeCount, expectedRight)

@@ -3,8 +3,6 @@ package quality
 import (
 	"cmp"
 	"slices"
-
-	"cohort/dataplane"
 )
 
 // The sample of new answers has the students with the smallest hashes, and the oldest new answers of each.
@@ -15,22 +13,17 @@ const (
 
 // increment samples the new answers of a dataset: the answers that the baseline lacks.
 type increment struct {
-	baseline *Baseline
-	dated    bool             // the baseline's times are real dates
+	size     int              // maximum number of students
 	students []*activeStudent // sorted by hash
-
-	id      string // of the current student
-	current *activeStudent
-	// The current student's numbers of answers by skill: in the new dataset so far, and in the baseline and after it.
-	seen, continued map[uint32]uint32
 }
 
 // activeStudent is a student with new answers.
 type activeStudent struct {
-	hash    uint64
-	known   *knownStudent // nil for a new student
-	ability ability
-	answers []newAnswer
+	hash     uint64
+	isKnown  bool            // false for a new student
+	practice []skillOutcomes // the student's answers in the baseline
+	ability  ability
+	answers  []newAnswer
 }
 
 type newAnswer struct {
@@ -45,76 +38,38 @@ type newAnswer struct {
 
 func (a *newAnswer) outcome() float64 { return float64(oneIf(a.correct)) }
 
-// add takes the next event of the new dataset.
-func (n *increment) add(e *dataplane.Event, skill uint32) {
-	if n.current == nil || e.Student != n.id {
-		n.endStudent()
-		n.beginStudent(e)
-	}
-	s := n.current
-	earlier := n.countPractice(e, skill)
-	if len(s.answers) == maxNewAnswers || (s.known != nil && s.known.has(e)) {
-		return
-	}
-	key := itemLevel{hashText(e.Item), skillLevel{skill, practiceLevel(earlier)}}
-	s.answers = append(s.answers, newAnswer{itemLevel: key, student: s, time: e.Time, correct: e.Correct, magnitude: magnitudeOf(e.Elapsed)})
+// wants reports whether a student would be sampled.
+func (n *increment) wants(hash uint64) bool {
+	return len(n.students) < n.size || hash < n.students[n.size-1].hash
 }
 
-// countPractice counts an answer, and returns the student's number of earlier answers on its skill. After the last
-// accepted answer, it continues the baseline's count, because a sliding window may have dropped those answers.
-func (n *increment) countPractice(e *dataplane.Event, skill uint32) uint32 {
-	counts := n.seen
-	if known := n.current.known; known != nil && e.Time > known.last {
-		counts = n.continued
-	}
-	counts[skill]++
-	return counts[skill] - 1
-}
-
-func (n *increment) beginStudent(first *dataplane.Event) {
-	n.id = first.Student
-	n.current = &activeStudent{hash: studentHash(first.Student)}
-	clear(n.seen)
-	clear(n.continued)
-	known := n.baseline.students[n.current.hash]
-	hasGainedDates := !n.dated && n.baseline.limits.isDate(first.Time) // the whole history would seem to follow itself
-	if known == nil || hasGainedDates {
-		return
-	}
-	n.current.known = known
-	slices.Sort(known.answers)
-	for _, s := range known.skills {
-		n.continued[s.skill] = s.n
-	}
-}
-
-// has reports whether the baseline has an answer. beginStudent must have sorted s.answers.
-func (s *knownStudent) has(e *dataplane.Event) bool {
-	_, found := slices.BinarySearch(s.answers, uint32(answerKey(e)))
-	return found
-}
-
-func (n *increment) endStudent() {
-	s := n.current
-	n.current = nil
-	if s == nil || len(s.answers) == 0 {
-		return
-	}
+func (n *increment) add(s *activeStudent) {
 	k, _ := slices.BinarySearchFunc(n.students, s, func(a, b *activeStudent) int { return cmp.Compare(a.hash, b.hash) })
 	n.students = slices.Insert(n.students, k, s)
-	n.students = n.students[:min(len(n.students), maxNewStudents)]
+	n.students = slices.Delete(n.students, min(len(n.students), n.size), len(n.students))
+}
+
+// merge takes over the sample of other students. skills maps their skill numbers to those of n.
+func (n *increment) merge(o *increment, skills []uint32) {
+	for _, s := range o.students {
+		for k := range s.practice {
+			s.practice[k].skill = skills[s.practice[k].skill]
+		}
+		for k := range s.answers {
+			s.answers[k].skill = skills[s.answers[k].skill]
+		}
+		n.add(s)
+	}
 }
 
 // finish returns the sampled answers with their expectations, oldest first.
-func (n *increment) finish() (all []*newAnswer) {
-	n.endStudent()
+func (n *increment) finish(b *Baseline) (all []*newAnswer) {
 	for _, s := range n.students {
-		if s.known != nil {
-			s.ability = n.baseline.abilityOf(s.known)
-		}
+		s.ability = b.abilityOf(s.practice)
 		for k := range s.answers {
 			a := &s.answers[k]
-			a.expected, a.isComparable = n.baseline.expectedRate(a.itemLevel)
+			a.student = s
+			a.expected, a.isComparable = b.expectedRate(a.itemLevel)
 			all = append(all, a)
 		}
 	}

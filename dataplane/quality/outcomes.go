@@ -24,7 +24,7 @@ type rateTest struct {
 // testOutcomes runs all tests of a period's outcomes.
 func (b *Baseline) testOutcomes(all []*newAnswer) []finding {
 	known := selectAnswers(all, func(a *newAnswer) bool { return a.isComparable })
-	returning := selectAnswers(known, func(a *newAnswer) bool { return a.student.known != nil })
+	returning := selectAnswers(known, func(a *newAnswer) bool { return a.student.isKnown })
 	// A lesson can raise the rate a lot, and the ability of a new class is unknown.
 	ofReturning := rateTest{name: "change in the fraction correct of returning students", maxDrop: 0.3, maxRise: 0.5}
 	ofAll := rateTest{name: "change in the fraction correct of all students", maxDrop: 0.4, maxRise: 0.5}
@@ -86,7 +86,7 @@ func (b *Baseline) testConstantOutcome(all []*newAnswer) finding {
 		return finding{}
 	}
 	items := groupBy(all, func(a *newAnswer) uint64 { return a.item })
-	if len(b.items) > 0 && len(items) < minItems {
+	if b.namedItems > 0 && len(items) < minItems {
 		return finding{}
 	}
 	rate := meanOf(all, (*newAnswer).outcome)

@@ -7,9 +7,7 @@ package quality
 import (
 	"errors"
 	"fmt"
-	"strings"
 
-	"cohort/dataplane"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/support/duration"
@@ -24,13 +22,13 @@ type Input struct {
 	Columns   settings.Columns // names of the columns that the extraction has mapped
 	Counts    Counts           // the extraction's row counts
 	Reference *Profile         // profile of the last accepted dataset, or nil
-	// LikeWithLike selects the drift gates of featurelevel.ChangingCourses. They compare the dataset with Baseline, and
+	// LikeWithLike selects the drift gates of featurelevel.ChangingCourses. They compare the dataset with the baseline, and
 	// use Reference to describe the population. Otherwise any significant difference from Reference fails.
 	LikeWithLike bool
 	// SharedItems lets a minority of the students have other skills for known items, if
 	// the baseline already has items under several skills.
 	SharedItems bool
-	Baseline    *Baseline // the last accepted dataset, or nil
+	HasBaseline bool // see PartInput
 }
 
 // Counts has the row counts of an extraction.
@@ -52,22 +50,20 @@ type Drop struct {
 // ErrOrder means that a student's events are not in canonical order.
 var ErrOrder = errors.New("events are not in canonical order")
 
-// A Check checks one dataset. It takes the extraction's rejects in any order, and then the events, grouped by student
-// and in canonical order. It is not safe for concurrent use.
+// A Check checks one dataset. It takes the extraction's rejects in any order, and the summaries of the dataset's parts in their
+// order. It is not safe for concurrent use.
 type Check struct {
-	in         Input
-	limits     limits
-	rejects    rejectCounts
-	skills     names
-	quarantine *quarantine
-	clock      clockCount
-	units      *timeUnits
-	comparison *comparison // nil without a baseline
-	// counts is indexed by asOrder and asClock. Whether event times are real dates is known only after the last event,
-	// so events are counted under both assumptions.
-	counts [2]*eventCounts
-	last   dataplane.Event // the previous event
-	seen   int64           // number of events
+	summary
+	in      Input
+	limits  limits
+	rejects rejectCounts
+	parts   []mergedPart
+}
+
+// mergedPart is what a Check keeps of a part's own summary.
+type mergedPart struct {
+	assumes     assumption
+	quarantines [2]bool // whether it has quarantined events, under asOrder and asClock
 }
 
 // New returns a Check. It returns an error if the settings in the input are invalid.
@@ -76,53 +72,76 @@ func New(in Input) (*Check, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Check{in: in, limits: l, rejects: newRejectCounts(), quarantine: newQuarantine(l), units: newTimeUnits(l, in)}
-	if in.Spec.Drift && in.Baseline != nil {
-		c.comparison = newComparison(in.Baseline)
-		in.Baseline.sharesItems = in.SharedItems && in.Baseline.varying > 0
-	}
-	for as := range c.counts {
-		c.counts[as] = newEventCounts(l, as == asClock)
-	}
-	return c, nil
+	return &Check{summary: newSummary(l, 1), in: in, limits: l, rejects: newRejectCounts()}, nil
 }
 
 // Reject counts a row that the extraction has rejected.
 func (c *Check) Reject(r lake.Reject) { c.rejects.add(r) }
 
-// OutOfBounds notes the time of an event that the run does not use, because a wrong unit may be the reason.
-func (c *Check) OutOfBounds(time int64) { c.units.add(time) }
-
-// Event checks the next event.
-func (c *Check) Event(e dataplane.Event) error {
-	first := c.seen == 0 || e.Student != c.last.Student
-	if !first && e.Time < c.last.Time {
-		return fmt.Errorf("%w: event %d", ErrOrder, c.seen)
+// Merge adds the result of PartCheck.Summary for the next part.
+func (c *Check) Merge(data []byte) error {
+	s, err := decodeSummary(c.limits, data)
+	if err != nil {
+		return err
 	}
-	c.last = e
-	c.seen++
-	c.clock.add(&c.limits, e.Time)
-	skill := c.skills.number(e.Skill)
-	causes := c.quarantine.causes(first, &e)
-	for as, cause := range causes {
-		c.counts[as].add(first, &e, skill, cause)
+	part := mergedPart{assumes: s.assumes}
+	for as := range part.quarantines {
+		part.quarantines[as] = len(s.counts[as].quarantined())+len(s.counts[asEither].quarantined()) > 0
 	}
-	c.units.add(e.Time)
-	if c.comparison != nil {
-		c.comparison.add(&e, causes)
-	}
+	c.parts = append(c.parts, part)
+	c.merge(s)
 	return nil
 }
 
+// Facts returns the facts of the last accepted dataset, once all parts are merged.
+func (c *Check) Facts() *Facts {
+	facts := &Facts{IsDated: c.baseline.clock.decide(c.limits).Is, Since: c.baseline.last}
+	if c.in.Reference != nil {
+		facts.Since = max(facts.Since, c.in.Reference.LastScaled)
+	}
+	return facts
+}
+
+// Misjudged reports whether a part that was checked without the Facts must be checked again with them. The result then needs a new
+// Check. All parts must have been merged.
+func (c *Check) Misjudged(part int) bool {
+	if !c.in.HasBaseline {
+		return false
+	}
+	facts := c.Facts()
+	needsDays := facts.IsDated && c.units.lastScaled > facts.Since // see timeUnits.facts
+	assumes := c.parts[part].assumes
+	return needsDays || (assumes != assumesNothing && assumes != assumptionOf(facts.IsDated))
+}
+
+// HasMisjudged reports whether any part is Misjudged.
+func (c *Check) HasMisjudged() bool {
+	for part := range c.parts {
+		if c.Misjudged(part) {
+			return true
+		}
+	}
+	return false
+}
+
+// IsClock reports whether the events' times are real dates, once all parts are merged.
+func (c *Check) IsClock() bool { return c.clock.decide(c.limits).Is }
+
+// Quarantines reports whether a part has quarantined events, once all parts are merged.
+func (c *Check) Quarantines(part int) bool { return c.parts[part].quarantines[wayOf(c.IsClock())] }
+
+// KeepsElapsed reports whether an event that is not quarantined has a response time, once all parts are merged.
+func (c *Check) KeepsElapsed() bool {
+	own := c.counts[wayOf(c.IsClock())]
+	either := c.counts[asEither]
+	return own.empty[optElapsed]+either.empty[optElapsed] < own.events+either.events
+}
+
 // Finish returns the report and the dataset's profile. If the dataset is accepted, later datasets are compared with
-// that profile.
+// that profile. Finish must be called only once.
 func (c *Check) Finish() (*Report, *Profile) {
 	clock := c.clock.decide(c.limits)
-	as := asOrder
-	if clock.Is {
-		as = asClock
-	}
-	t := c.counts[as]
+	t := c.totalCounts(clock.Is)
 	p := t.profile(c.in.At, clock.Is, c.skills.texts)
 	r := &Report{
 		Version: reportVersion, Name: c.in.Name, At: c.in.At, Rows: c.in.Counts, Clock: clock,
@@ -139,6 +158,18 @@ func (c *Check) Finish() (*Report, *Profile) {
 	r.Gates = append(g.all(), drift...)
 	r.summarize()
 	return r, p
+}
+
+// totalCounts returns the counts of all students, for times that are real dates or for times that are not.
+func (c *Check) totalCounts(isClock bool) *eventCounts {
+	same := make([]uint32, len(c.skills.texts))
+	for k := range same {
+		same[k] = uint32(k)
+	}
+	total := newEventCounts(c.limits, isClock, maxSample)
+	total.merge(c.counts[wayOf(isClock)], same)
+	total.merge(c.counts[asEither], same)
+	return total
 }
 
 // limits has the settings of a check in the unit of event times, microseconds.
@@ -185,24 +216,4 @@ func newLimits(at int64, s settings.Validate) (limits, error) {
 		*d.to = max(v.Microseconds(), 1)
 	}
 	return l, nil
-}
-
-// names assigns numbers to strings in order of first occurrence.
-type names struct {
-	numbers map[string]uint32
-	texts   []string
-}
-
-func (n *names) number(text string) uint32 {
-	if k, ok := n.numbers[text]; ok {
-		return k
-	}
-	if n.numbers == nil {
-		n.numbers = map[string]uint32{}
-	}
-	text = strings.Clone(text) // clone, because text may be a substring of a much larger string
-	k := uint32(len(n.texts))
-	n.numbers[text] = k
-	n.texts = append(n.texts, text)
-	return k
 }

@@ -2,9 +2,13 @@ package quality
 
 import (
 	"fmt"
+	"hash/maphash"
+	"math/bits"
+	"slices"
 
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/dataplane/settings"
 )
 
 // cause is the reason why an event is quarantined.
@@ -31,19 +35,63 @@ func (c cause) String() string {
 // quarantine decides which events are quarantined. It decides twice for each event: under asOrder and under asClock.
 type quarantine struct {
 	limits limits
-	kept   map[lake.Record]uint8 // the current student's records; bit asOrder or asClock is set if the record was kept under that assumption
+	seed   maphash.Seed
+
+	// These fields describe the current student.
+	causes [][2]cause
+	kept   map[lake.Record]uint8 // bit asOrder or asClock is set if the record was kept under that assumption
+	hashes []uint64              // a hash table of the records' hashes
 }
 
-func newQuarantine(l limits) *quarantine {
-	return &quarantine{limits: l, kept: map[lake.Record]uint8{}}
-}
+func newQuarantine(l limits) *quarantine { return &quarantine{limits: l, seed: maphash.MakeSeed()} }
 
-// causes returns why an event is quarantined, under each assumption. first is true for the first
-// event of a student.
-func (j *quarantine) causes(first bool, e *dataplane.Event) (out [2]cause) {
-	if first {
+// causesOf returns why each of a student's events is quarantined, under each assumption. The result is valid until the next call.
+func (j *quarantine) causesOf(events []dataplane.Event) [][2]cause {
+	j.causes = j.causes[:0]
+	if j.mayRepeat(events) {
 		j.kept = dataplane.Emptied(j.kept)
+		for k := range events {
+			j.causes = append(j.causes, j.causesOfNext(&events[k]))
+		}
+		return j.causes
 	}
+	for k := range events {
+		j.causes = append(j.causes, [2]cause{j.limits.causeOf(asOrder, &events[k]), j.limits.causeOf(asClock, &events[k])})
+	}
+	return j.causes
+}
+
+// mayRepeat returns false only if no two events have the same lake.Record. It compares hashes, which is several times faster than
+// the map in causesOfNext.
+func (j *quarantine) mayRepeat(events []dataplane.Event) bool {
+	size := 2 << bits.Len(uint(len(events)))
+	j.hashes = slices.Grow(j.hashes[:0], size)[:size]
+	clear(j.hashes)
+	for k := range events {
+		hash := j.hashRecord(&events[k])
+		slot := int(hash>>1) & (size - 1)
+		for ; j.hashes[slot] != 0; slot = (slot + 1) & (size - 1) {
+			if j.hashes[slot] == hash {
+				return true
+			}
+		}
+		j.hashes[slot] = hash
+	}
+	return false
+}
+
+// hashRecord returns a hash of an event's lake.Record, which is never 0.
+func (j *quarantine) hashRecord(e *dataplane.Event) uint64 {
+	answer := maphash.String(j.seed, e.ID)
+	if e.ID == "" {
+		answer = maphash.Comparable(j.seed, [2]int64{e.Time, e.Order})
+	}
+	names := 3*maphash.String(j.seed, e.Item) + 5*maphash.String(j.seed, e.Skill)
+	return (answer + names) | 1
+}
+
+// causesOfNext returns the causes of the current student's next event.
+func (j *quarantine) causesOfNext(e *dataplane.Event) (out [2]cause) {
 	record, known := lake.RecordOf(e)
 	repeats := causeSameTime
 	if e.ID != "" {
@@ -100,29 +148,26 @@ func (l *limits) causeOfDate(t int64) cause {
 type Filter struct {
 	quarantine *quarantine
 	way        int
-	last       string
 }
 
-// Filter returns a filter for the events that the check has seen. Call it after the last event. The filter is needed
-// only if the report lists quarantined events.
-func (c *Check) Filter() *Filter {
-	f := &Filter{quarantine: newQuarantine(c.limits), way: asOrder}
-	if c.clock.decide(c.limits).Is {
-		f.way = asClock
-	}
-	return f
+// NewFilter returns a filter for a check with the given time and settings. isClock is the result of Check.IsClock.
+func NewFilter(at int64, spec settings.Validate, isClock bool) (*Filter, error) {
+	l, err := newLimits(at, spec)
+	return &Filter{quarantine: newQuarantine(l), way: wayOf(isClock)}, err
 }
 
-// Event reports whether an event is kept and, if not, why. Events must come in the same order as
-// for the check.
-func (f *Filter) Event(e dataplane.Event) (keep bool, why lake.Reject) {
-	first := f.last == "" || e.Student != f.last
-	f.last = e.Student
-	cause := f.quarantine.causes(first, &e)[f.way]
-	if cause == causeNone {
-		return true, lake.Reject{}
+// Separate removes the quarantined events from a student's events, in place. It returns the remaining events, and a reject for each
+// removed event.
+func (f *Filter) Separate(events []dataplane.Event) (kept []dataplane.Event, rejects []lake.Reject) {
+	kept = events[:0]
+	for k, causes := range f.quarantine.causesOf(events) {
+		if c := causes[f.way]; c != causeNone {
+			rejects = append(rejects, f.reject(&events[k], c))
+		} else {
+			kept = append(kept, events[k])
+		}
 	}
-	return false, f.reject(&e, cause)
+	return kept, rejects
 }
 
 // reject returns the reject for a quarantined event. It names the event by its id or time, never by

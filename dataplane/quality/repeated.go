@@ -2,7 +2,6 @@ package quality
 
 import (
 	"fmt"
-	"hash/fnv"
 
 	"cohort/dataplane"
 )
@@ -21,10 +20,10 @@ const (
 	maxMissing = 0.1
 )
 
-// repeatedAnswers looks for a sample of the accepted answers in the new dataset. An export should repeat them unchanged.
+// repeatedAnswers counts what the new dataset did to a sample of the accepted answers. An export should repeat them unchanged.
 type repeatedAnswers struct {
-	stride  uint64                    // one in this many answers is sampled
-	answers map[uint64]repeatedAnswer // by answerKey
+	found, regraded, retagged, retimed int64
+	missingTimes                       []int64 // of the answers that were not found, in any order
 }
 
 // repeatedAnswer is an accepted answer. Several events can share its key, and a field is kept if any of them agrees.
@@ -37,58 +36,62 @@ type repeatedAnswer struct {
 	found, keptSkill, keptOutcome, keptUnit bool
 }
 
-func newRepeatedAnswers(events int64) repeatedAnswers {
-	return repeatedAnswers{stride: uint64(events/maxRepeated + 1), answers: map[uint64]repeatedAnswer{}}
-}
-
-// answerKey identifies an answer by its student, time and item. It omits the ID, which some exports renumber.
-func answerKey(e *dataplane.Event) uint64 {
+// answerKey identifies an answer by the hashText of its student and of its item, and by its time. It omits the ID, which some
+// exports renumber.
+func answerKey(student uint64, time int64, item uint64) uint64 {
 	const multiplier = 0x9e3779b97f4a7c15 // Fibonacci hashing
-	key := (hashText(e.Student) ^ uint64(e.Time)) * multiplier
-	key = (key ^ hashText(e.Item)) * multiplier
+	key := (student ^ uint64(time)) * multiplier
+	key = (key ^ item) * multiplier
 	return key ^ (key >> 32)
 }
 
+// hashText returns the 64-bit FNV-1a hash of a text. Package hash/fnv would first copy the text.
 func hashText(text string) uint64 {
-	h := fnv.New64a()
-	_, _ = h.Write([]byte(text)) // a hash never fails
-	return h.Sum64()
+	const offsetBasis, prime = 14695981039346656037, 1099511628211
+	hash := uint64(offsetBasis)
+	for k := range len(text) {
+		hash = (hash ^ uint64(text[k])) * prime
+	}
+	return hash
 }
 
-func (r *repeatedAnswers) addAccepted(key uint64, e *dataplane.Event, skill uint32) {
-	if key%r.stride == 0 {
-		r.answers[key] = repeatedAnswer{time: e.Time, skill: skill, correct: e.Correct, magnitude: magnitudeOf(e.Elapsed)}
-	}
-}
-
-// match compares an event of the new dataset with its accepted copy, if the sample has a copy.
-func (r *repeatedAnswers) match(e *dataplane.Event, skill uint32) {
-	key := answerKey(e)
-	a, ok := r.answers[key]
-	if !ok {
-		return
-	}
+// matchedWith returns the accepted answer after its comparison with an event of the new dataset that has the same key.
+func (a repeatedAnswer) matchedWith(e *dataplane.Event, skill uint32) repeatedAnswer {
 	a.found = true
 	a.keptSkill = a.keptSkill || a.skill == skill
 	a.keptOutcome = a.keptOutcome || a.correct == e.Correct
 	a.keptUnit = a.keptUnit || magnitudeGap(float64(a.magnitude), float64(magnitudeOf(e.Elapsed))) <= maxMagnitudeGap
-	r.answers[key] = a
+	return a
+}
+
+// add counts a sampled answer, after all comparisons.
+func (r *repeatedAnswers) add(a repeatedAnswer) {
+	if !a.found {
+		r.missingTimes = append(r.missingTimes, a.time)
+		return
+	}
+	r.found++
+	r.regraded += oneIf(!a.keptOutcome)
+	r.retagged += oneIf(!a.keptSkill)
+	r.retimed += oneIf(!a.keptUnit)
+}
+
+func (r *repeatedAnswers) merge(o *repeatedAnswers) {
+	r.found += o.found
+	r.regraded += o.regraded
+	r.retagged += o.retagged
+	r.retimed += o.retimed
+	r.missingTimes = append(r.missingTimes, o.missingTimes...)
 }
 
 // rewrites counts the sampled answers by what the new dataset did to them.
 type rewrites struct{ missing, found, regraded, retagged, retimed int64 }
 
 // count ignores the answers before the time from, which have left a sliding window.
-func (r *repeatedAnswers) count(from int64) (c rewrites) {
-	for _, a := range r.answers {
-		if !a.found {
-			c.missing += oneIf(a.time >= from)
-			continue
-		}
-		c.found++
-		c.regraded += oneIf(!a.keptOutcome)
-		c.retagged += oneIf(!a.keptSkill)
-		c.retimed += oneIf(!a.keptUnit)
+func (r *repeatedAnswers) count(from int64) rewrites {
+	c := rewrites{found: r.found, regraded: r.regraded, retagged: r.retagged, retimed: r.retimed}
+	for _, time := range r.missingTimes {
+		c.missing += oneIf(time >= from)
 	}
 	return c
 }

@@ -12,14 +12,14 @@ const minWitnesses = 3
 // testItemSkills counts the known items that have lost their skill in a period. An item may gain further skills.
 func (b *Baseline) testItemSkills(all []*newAnswer) finding {
 	const toleratedItems, toleratedFraction = 3, 0.2
-	if 2*b.varying > len(b.items) { // in this log, an item does not determine a skill
+	if 2*b.varying > b.namedItems { // in this log, an item does not determine a skill
 		return finding{}
 	}
 	var known, retagged int64
 	example := ""
 	var onKnown, onRetagged []*newAnswer
 	for _, answers := range groupBy(all, func(a *newAnswer) uint64 { return a.item }) {
-		item := b.items[answers[0].item]
+		item := b.findItem(answers[0].item)
 		if item.students < minWitnesses || item.varies {
 			continue
 		}
@@ -58,5 +58,5 @@ func affectsMostStudents(affected, all []*newAnswer) bool {
 }
 
 func (b *Baseline) quoteSkill(skill uint32) string {
-	return strconv.Quote(shortenName(b.skills.texts[skill]))
+	return strconv.Quote(shortenName(b.skills[skill]))
 }

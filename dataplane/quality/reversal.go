@@ -32,7 +32,7 @@ func (b *Baseline) testStudentOrder(all []*newAnswer) finding {
 	var overTime, overSkills correlation
 	for _, own := range groupByStudent(all) {
 		s := own[0].student
-		if s.known == nil {
+		if !s.isKnown {
 			continue
 		}
 		var now residual

@@ -37,16 +37,17 @@ type cell struct {
 
 // sampler draws a sample from a stream of students. It holds at most twice the sample size.
 type sampler struct {
+	size  int
 	of    int64     // number of students so far
-	kept  []student // candidates for the sample; trim reduces them to maxSample
+	kept  []student // candidates for the sample; trim reduces them to size
 	limit uint64    // if full is true, students whose hash is at least limit are not sampled
 	full  bool
 
 	hasAnswers  bool   // the current student has at least one event
 	hash        uint64 // the current student's hash; the fields below also describe that student
 	cells       []cell
-	day         int32          // day of the last answer
-	cellOfSkill map[uint32]int // for the current day: index in cells, by skill
+	day         int32      // day of the last answer
+	cellOfSkill skillTable // for the current day: index in cells, plus one
 }
 
 // beginStudent ends the current student and starts the next one.
@@ -62,28 +63,23 @@ func (s *sampler) add(day int32, skill uint32, right bool) {
 		s.of++
 		s.cells = s.cells[:0]
 		s.day = day
-		clear(s.cellOfSkill)
+		s.cellOfSkill.reset()
 	}
 	if s.full && s.hash >= s.limit {
 		return
 	}
-	if s.cellOfSkill == nil {
-		s.cellOfSkill = map[uint32]int{}
-	}
 	if day != s.day {
 		s.day = day
-		clear(s.cellOfSkill)
+		s.cellOfSkill.reset()
 	}
-	k, ok := s.cellOfSkill[skill]
-	if !ok {
-		k = len(s.cells)
-		s.cellOfSkill[skill] = k
+	position := s.cellOfSkill.at(skill)
+	if *position == 0 {
 		s.cells = append(s.cells, cell{day: day, skill: skill})
+		*position = uint32(len(s.cells))
 	}
-	s.cells[k].n++
-	if right {
-		s.cells[k].right++
-	}
+	c := &s.cells[*position-1]
+	c.n++
+	c.right += uint32(oneIf(right))
 }
 
 // endStudent adds the current student to the sample.
@@ -96,19 +92,31 @@ func (s *sampler) endStudent() {
 		return
 	}
 	s.kept = append(s.kept, student{s.hash, slices.Clone(s.cells)})
-	if len(s.kept) == 2*maxSample {
+	if len(s.kept) == 2*s.size {
 		s.trim()
 	}
+}
+
+// merge takes over the sample of other students. skills maps their skill numbers to those of s.
+func (s *sampler) merge(o *sampler, skills []uint32) {
+	s.of += o.of
+	for _, v := range o.kept {
+		for k := range v.cells {
+			v.cells[k].skill = skills[v.cells[k].skill]
+		}
+	}
+	s.kept = append(s.kept, o.kept...)
+	s.trim()
 }
 
 // trim sorts the students and keeps those with the smallest hashes.
 func (s *sampler) trim() {
 	slices.SortFunc(s.kept, func(a, b student) int { return cmp.Compare(a.hash, b.hash) })
-	if len(s.kept) > maxSample {
-		s.limit = s.kept[maxSample].hash
+	if len(s.kept) > s.size {
+		s.limit = s.kept[s.size].hash
 		s.full = true
-		clear(s.kept[maxSample:])
-		s.kept = s.kept[:maxSample]
+		clear(s.kept[s.size:])
+		s.kept = s.kept[:s.size]
 	}
 }
 

@@ -57,21 +57,15 @@ func (b *Baseline) testResponseTimes(all []*newAnswer) finding {
 // timeUnits finds the days whose timestamps have the wrong unit. The other gates miss such a day in a large dataset,
 // because its few events are quarantined or lie outside the run's bounds.
 type timeUnits struct {
-	limits        limits
-	since         int64           // earlier events have been accepted
+	limits limits
+	// facts is nil if they are not known yet. The days are then not counted, which matters only if a later time had a wrong unit.
+	facts         *Facts
 	dated, scaled map[int64]int64 // by day: the later events with the right unit, and with a wrong unit
 	lastScaled    int64           // the newest time that had a wrong unit, after its correction
 }
 
-func newTimeUnits(l limits, in Input) *timeUnits {
-	u := &timeUnits{limits: l, dated: map[int64]int64{}, scaled: map[int64]int64{}}
-	if in.Baseline != nil {
-		u.since = in.Baseline.last
-	}
-	if in.Reference != nil {
-		u.since = max(u.since, in.Reference.LastScaled)
-	}
-	return u
+func newTimeUnits(l limits) *timeUnits {
+	return &timeUnits{limits: l, dated: map[int64]int64{}, scaled: map[int64]int64{}}
 }
 
 func (u *timeUnits) add(t int64) {
@@ -81,9 +75,19 @@ func (u *timeUnits) add(t int64) {
 		t = u.rescale(t)
 		u.lastScaled = max(u.lastScaled, t)
 	}
-	if t > u.since {
+	if u.facts != nil && t > u.facts.Since {
 		counts[t/day]++
 	}
+}
+
+func (u *timeUnits) merge(o *timeUnits) {
+	for d, n := range o.dated {
+		u.dated[d] += n
+	}
+	for d, n := range o.scaled {
+		u.scaled[d] += n
+	}
+	u.lastScaled = max(u.lastScaled, o.lastScaled)
 }
 
 // rescale returns the date before the run that t means in another unit, or 0 if there is no such date.

@@ -38,10 +38,10 @@ func ReadFolds(ctx context.Context, f decode.File, o FoldOptions) (*lake.Folds, 
 		switch {
 		case !utf8.ValidString(student):
 			return fault(o.Student, "the text is not UTF-8")
-		case isMissing(o.Missing, student):
+		case IsMissing(o.Missing, student):
 			return fault(o.Student, "the student is empty")
 		}
-		if isMissing(o.Missing, strings.TrimSpace(v[schema.FieldOrder])) {
+		if IsMissing(o.Missing, strings.TrimSpace(v[schema.FieldOrder])) {
 			return fault(o.Column, "the fold is empty")
 		}
 		masked := o.Mask.Mask(student)

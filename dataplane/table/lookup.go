@@ -128,7 +128,7 @@ func ReadLookup(ctx context.Context, f decode.File, s settings.Lookup, c setting
 		}
 		_, isRepeated := l.rows[item]
 		switch {
-		case isMissing(c.Missing, item), isRepeated && f.Rules.Before(schema.CheckedRules): // ignore the row
+		case IsMissing(c.Missing, item), isRepeated && f.Rules.Before(schema.CheckedRules): // ignore the row
 		case isRepeated:
 			if merged := l.addRow(item, row); !merged {
 				return &dataplane.InputError{
@@ -149,7 +149,7 @@ func ReadLookup(ctx context.Context, f decode.File, s settings.Lookup, c setting
 // presentText returns a trimmed copy of text, or "" if text marks a missing value.
 func presentText(missing []string, text string) string {
 	text = strings.TrimSpace(text)
-	if isMissing(missing, text) {
+	if IsMissing(missing, text) {
 		return ""
 	}
 	return strings.Clone(text)

@@ -242,7 +242,7 @@ func (m *Mapper) Event(v *schema.Values) (e *dataplane.Event, dropReason string,
 	if len(m.c.Groups) > 0 {
 		e.Groups = m.groupsOf(v)
 	}
-	m.noteSkillNames(v[schema.FieldSkillName], positionOf(e))
+	m.noteSkillNames(v[schema.FieldSkillName], PositionOf(e))
 	return e, "", nil
 }
 

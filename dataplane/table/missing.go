@@ -11,11 +11,11 @@ import (
 
 // IsMissing reports whether text marks a missing value. The markers are those in data.columns.missing or, by default,
 // those of value.Missing.
-func (m *Mapper) IsMissing(text string) bool { return isMissing(m.c.Missing, text) }
+func (m *Mapper) IsMissing(text string) bool { return IsMissing(m.c.Missing, text) }
 
-// isMissing reports whether text is empty or one of the listed markers. If listed is nil, the markers are those of
+// IsMissing reports whether text is empty or one of the listed markers. If listed is nil, the markers are those of
 // value.Missing.
-func isMissing(listed []string, text string) bool {
+func IsMissing(listed []string, text string) bool {
 	if listed == nil {
 		return value.Missing(text)
 	}

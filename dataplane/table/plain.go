@@ -158,9 +158,9 @@ func (r *Reader) takePlain(from int) (int, error) {
 	e.Order = rowsOf(p.order, from, n)
 	for k, name := range rowsOf(p.cells[schema.FieldSkillName], from, n) {
 		r.skills = append(r.skills[:0], e.Skill[k])
-		at := position{time: e.Time[k]}
+		at := Position{Time: e.Time[k]}
 		if e.Order != nil {
-			at.order = e.Order[k]
+			at.Order = e.Order[k]
 		}
 		r.noteSkillNames(name, at)
 	}

@@ -14,24 +14,26 @@ import (
 // maxSkillName is the maximum length of a display name in bytes. Longer names are truncated.
 const maxSkillName = 200
 
-// position is the place of an answer in time. order separates answers that have the same time.
-type position struct{ time, order int64 }
+// Position is the place of an answer in time. Order separates answers that have the same time.
+type Position struct{ Time, Order int64 }
 
-func positionOf(e *dataplane.Event) position { return position{e.Time, e.Order} }
+// PositionOf returns the position of an event's answer.
+func PositionOf(e *dataplane.Event) Position { return Position{e.Time, e.Order} }
 
-func (p position) before(o position) bool {
-	return p.time < o.time || (p.time == o.time && p.order < o.order)
+// Before reports whether p is earlier than o.
+func (p Position) Before(o Position) bool {
+	return p.Time < o.Time || (p.Time == o.Time && p.Order < o.Order)
 }
 
 // skillName is the display name in a skill's newest answer.
 type skillName struct {
 	name string // empty if the answer belongs to an earlier extraction; see NoteEarlierAnswer
-	at   position
+	at   Position
 }
 
 // noteSkillNames records the display names in the row that Event converted last. A row with several skills is ignored
 // unless it has one name per skill.
-func (m *Mapper) noteSkillNames(text string, at position) {
+func (m *Mapper) noteSkillNames(text string, at Position) {
 	if text == "" {
 		return
 	}
@@ -62,9 +64,9 @@ func (m *Mapper) splitNames(text string) []string {
 // nameSkill records the name that an answer gives to a skill, unless a newer answer has named the skill. Among answers
 // at the same position, the name that sorts last wins, so that the order of the rows does not matter. If
 // m.FirstSkillNames is set, the first recorded name is kept instead.
-func (m *Mapper) nameSkill(skill, text string, at position) {
+func (m *Mapper) nameSkill(skill, text string, at Position) {
 	known := m.nameOf(skill)
-	if known != nil && (m.FirstSkillNames || at.before(known.at)) {
+	if known != nil && (m.FirstSkillNames || at.Before(known.at)) {
 		return
 	}
 	if known != nil && text == known.name { // fast path: the name is unchanged
@@ -109,18 +111,17 @@ func (m *Mapper) cleanSkillName(text string) string {
 }
 
 // NoteEarlierAnswer records an answer of an earlier extraction that has already named the answer's skill. Older answers
-// that arrive late then do not rename the skill. Call it before the first row.
-func (m *Mapper) NoteEarlierAnswer(e *dataplane.Event) {
+// that arrive late then do not rename the skill. It may be called before or after the rows are read.
+func (m *Mapper) NoteEarlierAnswer(skill string, at Position) {
 	if m.FirstSkillNames {
 		return
 	}
-	at := positionOf(e)
-	known := m.nameOf(e.Skill)
+	known := m.nameOf(skill)
 	switch {
 	case known == nil:
-		m.addSkillName(e.Skill, &skillName{at: at})
-	case known.at.before(at):
-		known.at = at
+		m.addSkillName(skill, &skillName{at: at})
+	case known.at.Before(at):
+		*known = skillName{at: at}
 	}
 }
 

@@ -67,10 +67,7 @@ func Logistic(train, test *sequence.Set, skills int, seed uint32) (metric.Binary
 // It makes 12 passes over a small set. On a large set it stops after a budget of updates that depends only on the
 // numbers of skills and items, but it always completes the first pass.
 func Regression(train, test *sequence.Set, o Options) (metric.Binary, error) {
-	m := make(regression, o.weights())
-	w := newWalk(o)
-	m.fit(train, w, o.budget())
-	return m.score(test, w)
+	return Fit(train, o).Score(test)
 }
 
 // score returns the regression's metrics on test.

@@ -1,16 +1,15 @@
 package evaluate
 
 import (
-	"fmt"
+	"context"
 	"sync"
 
-	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
-	"cohort/dkt/baseline"
 	"cohort/dkt/metric"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
+	"cohort/worker/team"
 )
 
 // Names of the baselines in results.
@@ -33,17 +32,21 @@ func (b *baselines) byName(c *comparison) map[string]metric.Binary {
 }
 
 // addBaselines adds the parts that measure the baselines, if the settings enable them. answers is passed to plainSets.
-func (c *comparison) addBaselines(p *plan, answers *lake.PackedAnswers) *baselines {
+func (c *comparison) addBaselines(ctx context.Context, p *team.Plan, answers *lake.PackedAnswers) *baselines {
 	b := &baselines{}
 	if !c.s.Baselines {
 		return b
 	}
 	sets := sync.OnceValue(func() plainSets { return c.plainSets(answers) })
-	addPart(p, costOfLogistic, &b.logistic, func() (metric.Binary, error) { return c.measureLogistic(sets()) })
-	addPart(p, costOfStarter, &b.starter, func() (metric.Binary, error) {
+	cost := costOfLogistic
+	if c.a.Stage.Inputs[logistic] != "" {
+		cost = costOfScoring
+	}
+	team.AddPart(p, cost, &b.logistic, func() (metric.Binary, error) { return c.measureLogistic(ctx, sets()) })
+	team.AddPart(p, costOfStarter, &b.starter, func() (metric.Binary, error) {
 		return measureLogits("starter model", starterLogits(sets().training, sets().test, len(c.data.Skills)), c.test.Right())
 	})
-	addPart(p, costOfMetrics, &b.skillMean, c.measureSkillMean)
+	team.AddPart(p, costOfMetrics, &b.skillMean, c.measureSkillMean)
 	return b
 }
 
@@ -55,16 +58,6 @@ func (c *comparison) measureSkillMean() (m metric.Binary, err error) {
 		}
 	}
 	return measureLogits("skill mean", z, c.test.Right())
-}
-
-func (c *comparison) measureLogistic(sets plainSets) (metric.Binary, error) {
-	c.env.Progress(wire.Progress{Message: "fitting the baselines"})
-	o := baseline.Options{Skills: len(c.data.Skills), Items: sets.items, Seed: c.s.Train.Seed}
-	m, err := baseline.Regression(sets.training, sets.test, o)
-	if err != nil {
-		return m, fmt.Errorf("logistic regression: %w", err)
-	}
-	return m, nil
 }
 
 // plainSets holds the training and test sequences as the logistic regression and the starter model read them.

@@ -7,6 +7,7 @@ import (
 	"cohort/dkt/metric"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
+	"cohort/worker/team"
 )
 
 // itemHider is an engine that can predict from a question's skill alone, without its item.
@@ -83,10 +84,10 @@ func newLogits(set *sequence.Set) (all []float32, rows [][]float32) {
 
 // addBySkill adds a part that sets out.BySkill to the metrics of the candidate's predictions from skills alone, if there are such
 // predictions.
-func (out *testResult) addBySkill(p *plan, c *comparison) {
+func (out *testResult) addBySkill(p *team.Plan, c *comparison) {
 	if c.bySkill == nil {
 		return
 	}
 	out.BySkill = &metric.Binary{}
-	addPart(p, costOfMetrics, out.BySkill, func() (metric.Binary, error) { return measureLogits("test by skill", c.bySkill, c.test.Right()) })
+	team.AddPart(p, costOfMetrics, out.BySkill, func() (metric.Binary, error) { return measureLogits("test by skill", c.bySkill, c.test.Right()) })
 }

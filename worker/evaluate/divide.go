@@ -3,16 +3,21 @@ package evaluate
 import (
 	"context"
 
+	"cohort/dataplane/featurelevel"
 	"cohort/dkt/sequence"
+	"cohort/worker/loss"
+	"cohort/worker/team"
 )
 
-// Costs of the parts of a plan; see part.cost. The members of a team must agree on them, so a change needs a feature level.
+// Costs of the parts of a plan, roughly in nanoseconds per test answer. The members of a team must agree on them, so a
+// change needs a feature level.
 const (
 	costOfMetrics     = 150 // of one model, which sorts its logits
 	costOfGain        = 200
 	costOfPredictions = 500 // to store them
 	costOfStarter     = 700
 	costOfLogistic    = 2400
+	costOfScoring     = 300 // of a logistic regression that is already fitted
 	costOfGroups      = 400
 )
 
@@ -22,11 +27,11 @@ func (c *comparison) predictInParts(ctx context.Context, predict func(part *comp
 	if c.team == nil {
 		return predict(c)
 	}
-	var p plan
-	found := make([]logits, c.team.maxSize)
+	var p team.Plan
+	found := make([]logits, c.team.MaxSize())
 	students := c.data.Tested.Len()
 	for k := range found {
-		addPart(&p, 1, &found[k], func() (logits, error) {
+		team.AddPart(&p, 1, &found[k], func() (logits, error) {
 			part, err := c.ofStudents(k*students/len(found), (k+1)*students/len(found))
 			if err != nil || part.test.Len() == 0 {
 				return logits{}, err
@@ -34,7 +39,7 @@ func (c *comparison) predictInParts(ctx context.Context, predict func(part *comp
 			return predict(part)
 		})
 	}
-	if err := c.team.run(ctx, 1, &p); err != nil { // a prediction uses all cores
+	if err := c.team.Run(ctx, 1, &p); err != nil { // a prediction uses all cores
 		return logits{}, err
 	}
 	return joinLogits(found), nil
@@ -75,4 +80,20 @@ func joinLogits(parts []logits) (all logits) {
 		}
 	}
 	return all
+}
+
+// runByPart computes a pass over the parts of a dataset. costs has the number of events that each part reads, and add is called for
+// each part that reads any.
+func (c *comparison) runByPart(ctx context.Context, costs []int64, add func(p *team.Plan, part int)) error {
+	var p team.Plan
+	for k, cost := range costs {
+		if cost > 0 {
+			add(&p, k)
+		}
+	}
+	members := c.team
+	if c.a.Stage.CodeLevel() < featurelevel.DividedStages {
+		members = nil // workers of earlier releases do not have this plan
+	}
+	return members.Run(ctx, team.PartsAtOnce(c.env, costs, loss.BytesPerEvent), &p)
 }

@@ -17,14 +17,17 @@ import (
 	"cohort/dkt/metric"
 	"cohort/dkt/sequence"
 	"cohort/worker/cores"
+	"cohort/worker/loss"
 	"cohort/worker/model"
 	"cohort/worker/task"
+	"cohort/worker/team"
 	"cohort/worker/train"
 )
 
 // Tasks returns the task functions for the kinds of stages that this package implements.
 func Tasks() task.Table {
 	return task.Table{
+		stagekind.Baseline:  FitBaseline,
 		stagekind.Evaluate:  train.ExplainingOverflow(Evaluate),
 		stagekind.Register:  train.ExplainingOverflow(Register),
 		stagekind.SizeCheck: CheckSize,
@@ -60,11 +63,11 @@ func Evaluate(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 	if err != nil {
 		return r, err
 	}
-	run := runInTeam
+	run := team.Together
 	if a.Stage.CodeLevel() < featurelevel.AnalyticIntervals {
-		run = runAlone // workers of earlier releases have other plans; see DESIGN.md
+		run = team.Alone // workers of earlier releases have other plans; see DESIGN.md
 	}
-	return run(ctx, env, a, func(ctx context.Context, t *team) (wire.TaskResult, error) {
+	return run(ctx, env, a, func(ctx context.Context, t *team.Team) (wire.TaskResult, error) {
 		c := &comparison{env: env, a: a, s: s, team: t, data: data, test: data.Parts[sequence.Test], productionWeights: in["production"]}
 		return c.evaluate(ctx, written)
 	})
@@ -147,8 +150,8 @@ func (c *comparison) evaluate(ctx context.Context, written wire.TestSettings) (r
 func (c *comparison) threads() int { return max(c.env.Threads(cores.All), c.a.Task.Granted.Cores) }
 
 // run computes a plan with the comparison's team.
-func (c *comparison) run(ctx context.Context, p *plan) error {
-	return c.team.run(ctx, partsAtOnce(c.env.Memory, c.threads(), int(c.test.Answers())), p)
+func (c *comparison) run(ctx context.Context, p *team.Plan) error {
+	return c.team.Run(ctx, partsAtOnce(c.env.Memory, c.threads(), int(c.test.Answers())), p)
 }
 
 // measureAll computes the metrics on all test students and stores the predictions. It skips the steps that the stage's
@@ -157,9 +160,9 @@ func (out *evaluateResult) measureAll(ctx context.Context, c *comparison, answer
 	e := out.Evaluation
 	z := c.paired.Candidate
 	level := c.a.Stage.CodeLevel()
-	var p plan
+	var p team.Plan
 	c.addMetrics(&p, e, &out.Test)
-	b := c.addBaselines(&p, answers)
+	b := c.addBaselines(ctx, &p, answers)
 	if level >= featurelevel.Predictions {
 		made := prediction{data: c.data, test: c.test, logits: z, answers: answers, withIDs: storesIDs(c.a.Stage)}
 		made.addTo(ctx, &p, c.env.Blobs, outputs)
@@ -225,7 +228,7 @@ type comparison struct {
 	env  task.Env
 	a    wire.Assignment
 	s    wire.EvaluateSettings
-	team *team // nil if this task works alone
+	team *team.Team // nil if this task works alone
 	data *train.Corpus
 	test *sequence.Set // the test split of c.data
 	// later holds the test answers that are newer than the production model's training data. See findTimeOverlap.
@@ -248,6 +251,7 @@ type comparison struct {
 	sameMetadata      bool        // it also has their metadata, which holds the rules for serving
 
 	rules servingRules // of the candidate
+	lost  *loss.Count  // see countLost; nil before
 }
 
 // predict computes both models' logits.

@@ -6,11 +6,12 @@ import (
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dkt/metric"
+	"cohort/worker/team"
 )
 
 // addFirstAnswers adds the parts that measure both models on only each student's first answer to each question, and append the
 // result to e.Segments. It adds nothing if no test student repeats a question.
-func (c *comparison) addFirstAnswers(p *plan, answers *lake.PackedAnswers, e *wire.Evaluation) {
+func (c *comparison) addFirstAnswers(p *team.Plan, answers *lake.PackedAnswers, e *wire.Evaluation) {
 	if answers == nil {
 		return
 	}
@@ -23,11 +24,11 @@ func (c *comparison) addFirstAnswers(p *plan, answers *lake.PackedAnswers, e *wi
 		return
 	}
 	var s wire.Segment
-	addPart(p, 2*costOfMetrics, &s, func() (wire.Segment, error) { return c.measureFirstAnswers(in), nil })
+	team.AddPart(p, 2*costOfMetrics, &s, func() (wire.Segment, error) { return c.measureFirstAnswers(in), nil })
 	if hasGroups {
 		c.addMeanComparison(p, in, &s)
 	}
-	p.then(func() error {
+	p.Then(func() error {
 		e.Segments = append(e.Segments, s)
 		return nil
 	})
@@ -67,20 +68,20 @@ func (c *comparison) compareWithMean(in []bool) (*wire.MeanComparison, error) {
 
 // addMeanComparison adds a part that sets s.SkillMean to the result of compareWithMean. The field stays nil if the comparison fails,
 // for example because there are too few such answers.
-func (c *comparison) addMeanComparison(p *plan, in []bool, s *wire.Segment) {
+func (c *comparison) addMeanComparison(p *team.Plan, in []bool, s *wire.Segment) {
 	type outcome struct {
 		Comparison *wire.MeanComparison
 		Failure    string // why there is no comparison
 	}
 	var found outcome
-	addPart(p, costOfGain+costOfMetrics, &found, func() (o outcome, _ error) {
+	team.AddPart(p, costOfGain+costOfMetrics, &found, func() (o outcome, _ error) {
 		var err error
 		if o.Comparison, err = c.compareWithMean(in); err != nil {
 			o.Failure = err.Error()
 		}
 		return o, nil
 	})
-	p.then(func() error {
+	p.Then(func() error {
 		switch {
 		case s.Note != "":
 		case found.Failure != "":

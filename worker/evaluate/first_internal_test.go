@@ -9,6 +9,7 @@ import (
 	"cohort/dataplane"
 	"cohort/dkt/sequence"
 	"cohort/worker/task"
+	"cohort/worker/team"
 )
 
 func TestFirstOnItems_MarksFirstAnswerPerItem(t *testing.T) {
@@ -59,7 +60,7 @@ func TestCompareWithMean_UsesSkillMeanForFirstAnswers(t *testing.T) {
 
 func compareWithMean(t *testing.T, c *comparison, in []bool) *wire.MeanComparison {
 	t.Helper()
-	var p plan
+	var p team.Plan
 	var s wire.Segment
 	c.addMeanComparison(&p, in, &s)
 	if err := c.run(t.Context(), &p); err != nil {

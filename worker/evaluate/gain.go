@@ -7,6 +7,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 	"cohort/dkt/metric"
+	"cohort/worker/team"
 )
 
 // resamples is the number of bootstrap samples for the confidence interval of a gain.
@@ -21,9 +22,9 @@ func (c *comparison) measureGain(pair metric.Paired) (metric.Gain, error) {
 }
 
 // addGain adds a part that sets the candidate's gain over the baseline in e.
-func (c *comparison) addGain(p *plan, e *wire.Evaluation) {
+func (c *comparison) addGain(p *team.Plan, e *wire.Evaluation) {
 	var gain metric.Gain
-	addPart(p, costOfGain, &gain, func() (metric.Gain, error) {
+	team.AddPart(p, costOfGain, &gain, func() (metric.Gain, error) {
 		found, err := c.measureGain(c.paired)
 		switch {
 		case errors.Is(err, metric.ErrFewResamples):
@@ -33,7 +34,7 @@ func (c *comparison) addGain(p *plan, e *wire.Evaluation) {
 		}
 		return found, nil
 	})
-	p.then(func() error {
+	p.Then(func() error {
 		e.Gain = gain.Gain
 		e.GainLow = gain.Low
 		e.GainHigh = gain.High

@@ -13,6 +13,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 	"cohort/worker/task"
+	"cohort/worker/team"
 	"cohort/worker/train"
 	"cohort/worker/train/traintest"
 )
@@ -71,7 +72,7 @@ func TestRunAlone_StopsWhenRecalled(t *testing.T) {
 	t.Parallel()
 	a := wire.Assignment{Stage: wire.Stage{Run: jobfile.Elastic}}
 	env := task.Env{Updates: task.NewUpdates(a)}
-	_, err := runAlone(t.Context(), env, a, func(ctx context.Context, _ *team) (wire.TaskResult, error) {
+	_, err := team.Alone(t.Context(), env, a, func(ctx context.Context, _ *team.Team) (wire.TaskResult, error) {
 		env.Updates.Receive(wire.Assignment{Task: wire.Task{Recalled: "preempted"}})
 		<-ctx.Done()
 		return wire.TaskResult{}, ctx.Err()

@@ -9,24 +9,25 @@ import (
 	"cohort/dkt/metric"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
+	"cohort/worker/team"
 )
 
 // addGroups adds the parts that measure both models on groups of the predicted answers.
-func (c *comparison) addGroups(p *plan) *wire.AnswerGroups {
+func (c *comparison) addGroups(p *team.Plan) *wire.AnswerGroups {
 	g := &wire.AnswerGroups{}
 	byHistory := sync.OnceValues(c.groupByHistory)
-	addPart(p, costOfGroups, &g.EarlierAnswers, func() ([]wire.GroupMeasures, error) {
+	team.AddPart(p, costOfGroups, &g.EarlierAnswers, func() ([]wire.GroupMeasures, error) {
 		earlier, _ := byHistory()
 		return c.measureEach(metric.EarlierGroups(), earlier), nil
 	})
 	if c.data.Clocks != kernels.NoClock {
-		addPart(p, costOfGroups, &g.Pause, func() ([]wire.GroupMeasures, error) {
+		team.AddPart(p, costOfGroups, &g.Pause, func() ([]wire.GroupMeasures, error) {
 			_, pauses := byHistory()
 			return c.measureEach(metric.PauseGroups(), pauses), nil
 		})
 	}
 	if c.questions != nil {
-		addPart(p, costOfGroups, &g.Question, func() (list []wire.GroupMeasures, _ error) {
+		team.AddPart(p, costOfGroups, &g.Question, func() (list []wire.GroupMeasures, _ error) {
 			if questions := c.questions(); questions != nil {
 				list = c.measureEach(metric.QuestionGroups(), questions)
 			}

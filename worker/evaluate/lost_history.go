@@ -10,6 +10,7 @@ import (
 	"cohort/dataplane/lake"
 	"cohort/dataplane/source"
 	"cohort/worker/loss"
+	"cohort/worker/team"
 )
 
 // addLostHistory adds a warning if the candidate would serve shorter histories than the version in production.
@@ -41,8 +42,37 @@ func (c *comparison) findLostHistory(ctx context.Context) (none wire.LostHistory
 	if hasOnlyAttempts(ctx, c.env.Blobs, m.Extraction) {
 		return none, nil
 	}
+	return c.countLost(ctx, m.Dataset)
+}
+
+// countLost returns the answers of production's dataset that the candidate's dataset lacks. It counts them only once. The error is
+// lake.ErrNotFound if a file is missing.
+func (c *comparison) countLost(ctx context.Context, dataset string) (wire.LostHistory, error) {
+	if c.lost == nil {
+		count, err := c.countLostByPart(ctx, dataset)
+		if err != nil {
+			return wire.LostHistory{}, err
+		}
+		c.lost = &count
+	}
+	if c.lost.IsGone {
+		return wire.LostHistory{}, lake.ErrNotFound
+	}
+	return c.lost.Lost, nil
+}
+
+func (c *comparison) countLostByPart(ctx context.Context, dataset string) (loss.Count, error) {
+	datasets, err := loss.Open(ctx, c.env.Blobs, dataset, c.data.Set.Dataset)
+	if err != nil {
+		return loss.Count{}, err
+	}
 	counter := loss.Counter{Blobs: c.env.Blobs, Erased: c.env.Forgotten}
-	return counter.Count(ctx, m.Dataset, c.data.Set.Dataset)
+	costs := datasets.Costs()
+	counts := make([]loss.Count, len(costs))
+	err = c.runByPart(ctx, costs, func(p *team.Plan, k int) {
+		team.AddPart(p, int(costs[k]), &counts[k], func() (loss.Count, error) { return counter.CountPart(ctx, datasets, k) })
+	})
+	return loss.Sum(counts), err
 }
 
 // hasOnlyAttempts reports whether an extraction is known to have read only the attempt log, whose answers stay in the

@@ -13,6 +13,7 @@ import (
 	"cohort/dataplane/lake"
 	"cohort/dkt/metric"
 	"cohort/dkt/sequence"
+	"cohort/worker/team"
 	"cohort/worker/train"
 )
 
@@ -152,7 +153,7 @@ func (c *comparison) compareUnseen(
 		return nil, err
 	}
 	var found wire.Evaluation
-	var p plan
+	var p team.Plan
 	part.addMetrics(&p, &found, &metric.Binary{})
 	part.addGain(&p, &found)
 	part.addFirstAnswers(&p, answers, &found)

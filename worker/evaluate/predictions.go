@@ -13,6 +13,7 @@ import (
 	"cohort/dkt/sequence"
 	"cohort/kernels"
 	"cohort/worker/task"
+	"cohort/worker/team"
 	"cohort/worker/train"
 )
 
@@ -43,10 +44,10 @@ func readAnswers(ctx context.Context, env task.Env, data *train.Corpus) (*lake.P
 }
 
 // addTo adds a part that stores the predictions, and names them in outputs.
-func (p *prediction) addTo(ctx context.Context, to *plan, b lake.Blobs, outputs map[string]string) {
+func (p *prediction) addTo(ctx context.Context, to *team.Plan, b lake.Blobs, outputs map[string]string) {
 	var hash string
-	addPart(to, costOfPredictions, &hash, func() (string, error) { return p.store(ctx, b) })
-	to.then(func() error {
+	team.AddPart(to, costOfPredictions, &hash, func() (string, error) { return p.store(ctx, b) })
+	to.Then(func() error {
 		outputs[outputPredictions] = hash
 		return nil
 	})

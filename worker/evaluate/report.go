@@ -9,13 +9,14 @@ import (
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dkt/metric"
+	"cohort/worker/team"
 )
 
 // storeReport stores the evaluation together with both models' curves.
 func (c *comparison) storeReport(ctx context.Context, e *wire.Evaluation, studentGroups []wire.StudentGroup) error {
 	out := wire.EvaluationReport{Evaluation: e}
 	out.StudentGroups = studentGroups
-	var p plan
+	var p team.Plan
 	if c.a.Stage.CodeLevel() >= featurelevel.AnswerGroups {
 		out.Groups = c.addGroups(&p)
 	}
@@ -38,24 +39,24 @@ func (c *comparison) storeReport(ctx context.Context, e *wire.Evaluation, studen
 }
 
 // addCurves adds the parts that compute the ROC curves and the metrics of each skill.
-func (c *comparison) addCurves(p *plan, out *wire.EvaluationReport) {
+func (c *comparison) addCurves(p *team.Plan, out *wire.EvaluationReport) {
 	var bySkill wire.EvaluationReport
-	addPart(p, costOfGroups, &bySkill, func() (r wire.EvaluationReport, _ error) {
+	team.AddPart(p, costOfGroups, &bySkill, func() (r wire.EvaluationReport, _ error) {
 		r.Skills, r.SkillsLeftOut = c.measureSkills()
 		return r, nil
 	})
-	p.then(func() error {
+	p.Then(func() error {
 		out.Skills = bySkill.Skills
 		out.SkillsLeftOut = bySkill.SkillsLeftOut
 		return nil
 	})
 	out.ROC = &wire.ROCCurves{}
-	addPart(p, costOfMetrics, &out.ROC.Candidate, func() ([]wire.ROCPoint, error) { return rocCurve(c.paired.Candidate, c.paired.Right), nil })
-	addPart(p, costOfMetrics, &out.ROC.Baseline, func() ([]wire.ROCPoint, error) { return rocCurve(c.paired.Baseline, c.paired.Right), nil })
+	team.AddPart(p, costOfMetrics, &out.ROC.Candidate, func() ([]wire.ROCPoint, error) { return rocCurve(c.paired.Candidate, c.paired.Right), nil })
+	team.AddPart(p, costOfMetrics, &out.ROC.Baseline, func() ([]wire.ROCPoint, error) { return rocCurve(c.paired.Baseline, c.paired.Right), nil })
 }
 
-func (c *comparison) addCalibration(p *plan, table *[]wire.CalibrationBin, z []float32) {
-	addPart(p, costOfMetrics/3, table, func() ([]wire.CalibrationBin, error) { return calibrationTable(z, c.paired.Right), nil })
+func (c *comparison) addCalibration(p *team.Plan, table *[]wire.CalibrationBin, z []float32) {
+	team.AddPart(p, costOfMetrics/3, table, func() ([]wire.CalibrationBin, error) { return calibrationTable(z, c.paired.Right), nil })
 }
 
 func calibrationTable(z []float32, right []uint8) []wire.CalibrationBin {

@@ -10,6 +10,7 @@ import (
 	"cohort/dkt/metric"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
+	"cohort/worker/team"
 )
 
 const (
@@ -18,20 +19,20 @@ const (
 )
 
 // addMetrics adds the parts that measure both models, overall and by segment. They fill e and candidate.
-func (c *comparison) addMetrics(p *plan, e *wire.Evaluation, candidate *metric.Binary) {
+func (c *comparison) addMetrics(p *team.Plan, e *wire.Evaluation, candidate *metric.Binary) {
 	var baseline metric.Binary
 	var newStudents, rareSkills wire.Segment
-	addPart(p, costOfMetrics, candidate, func() (metric.Binary, error) { return measureLogits("test", c.paired.Candidate, c.paired.Right) })
-	addPart(p, costOfMetrics, &baseline, func() (metric.Binary, error) {
+	team.AddPart(p, costOfMetrics, candidate, func() (metric.Binary, error) { return measureLogits("test", c.paired.Candidate, c.paired.Right) })
+	team.AddPart(p, costOfMetrics, &baseline, func() (metric.Binary, error) {
 		return measureLogits("cannot compute the baseline's test metrics", c.paired.Baseline, c.paired.Right)
 	})
-	addPart(p, costOfMetrics, &newStudents, func() (wire.Segment, error) {
+	team.AddPart(p, costOfMetrics, &newStudents, func() (wire.Segment, error) {
 		return c.measureSegment("new students", c.ofNewStudents(), fmt.Sprintf("no answer is among a student's first %d", newAnswers)), nil
 	})
-	addPart(p, costOfMetrics, &rareSkills, func() (wire.Segment, error) {
+	team.AddPart(p, costOfMetrics, &rareSkills, func() (wire.Segment, error) {
 		return c.measureSegment("rare skills", c.ofRareSkills(), fmt.Sprintf("no skill has less than %g %% of the test answers", 100*rareShare)), nil
 	})
-	p.then(func() error {
+	p.Then(func() error {
 		e.Of = wire.Measures(*candidate)
 		e.Against = wire.Measures(baseline)
 		e.Segments = append(e.Segments, newStudents, rareSkills)

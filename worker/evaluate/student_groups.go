@@ -13,6 +13,7 @@ import (
 	"cohort/dkt/metric"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
+	"cohort/worker/team"
 )
 
 // groupResamples is the number of bootstrap samples for the intervals of each student group.
@@ -162,11 +163,11 @@ func (m groupMeter) measure(g *wire.StudentGroup, students []string) error {
 
 // addStudentGroups adds a part that measures the candidate's logits z on each group of test students. It does nothing in a
 // cross-validation fold.
-func (out *testResult) addStudentGroups(ctx context.Context, p *plan, c *comparison, z []float32) {
+func (out *testResult) addStudentGroups(ctx context.Context, p *team.Plan, c *comparison, z []float32) {
 	if c.s.Split.Folds > 0 {
 		return
 	}
-	addPart(p, costOfGroups, &out.StudentGroups, func() ([]wire.StudentGroup, error) {
+	team.AddPart(p, costOfGroups, &out.StudentGroups, func() ([]wire.StudentGroup, error) {
 		return measureStudentGroups(ctx, c.env.Blobs, c.data.Set.Dataset, c.test, z, c.s.Train.Seed)
 	})
 }

@@ -16,6 +16,7 @@ import (
 	"cohort/dkt/sequence"
 	"cohort/kernels"
 	"cohort/worker/task"
+	"cohort/worker/team"
 	"cohort/worker/train"
 )
 
@@ -62,7 +63,7 @@ func Test(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskResu
 	if err != nil {
 		return r, err
 	}
-	return runInTeam(ctx, env, a, func(ctx context.Context, t *team) (wire.TaskResult, error) {
+	return team.Together(ctx, env, a, func(ctx context.Context, t *team.Team) (wire.TaskResult, error) {
 		c := &comparison{
 			env: env, a: a, s: wire.EvaluateSettings{TestSettings: s}, team: t, data: data, test: data.Parts[sequence.Test],
 			simultaneous: train.PredictsSimultaneous(p.Shape),
@@ -88,9 +89,9 @@ func (c *comparison) runTest(ctx context.Context, weights *kernels.Params, m che
 	}
 	out := newTestResult(c.data)
 	r.Outputs = map[string]string{}
-	var p plan
+	var p team.Plan
 	out.addTest(&p, c, z)
-	b := c.addBaselines(&p, made.answers)
+	b := c.addBaselines(ctx, &p, made.answers)
 	if storesPredictions {
 		made.addTo(ctx, &p, c.env.Blobs, r.Outputs)
 	}
@@ -110,9 +111,9 @@ func (c *comparison) runTest(ctx context.Context, weights *kernels.Params, m che
 }
 
 // addTest adds the measurement of the candidate's logits for the test answers.
-func (out *testResult) addTest(p *plan, c *comparison, z []float32) {
-	addPart(p, costOfMetrics, &out.Test, func() (metric.Binary, error) { return measureLogits("test", z, c.test.Right()) })
-	p.then(func() error {
+func (out *testResult) addTest(p *team.Plan, c *comparison, z []float32) {
+	team.AddPart(p, costOfMetrics, &out.Test, func() (metric.Binary, error) { return measureLogits("test", z, c.test.Right()) })
+	p.Then(func() error {
 		c.env.Logger.Info("tested", "auc", out.Test.AUC, "accuracy", out.Test.Accuracy, "f1", out.Test.F1,
 			"log_loss", out.Test.LogLoss, "answers", out.Test.Answers)
 		return nil

@@ -10,7 +10,6 @@ import (
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dkt/checkpoint"
-	"cohort/worker/loss"
 	"cohort/worker/train"
 )
 
@@ -60,8 +59,7 @@ func (c *comparison) findDataUpdate(ctx context.Context, old string) (wire.Updat
 	if c.a.Production.IsContinued || old == wire.ErasedFile {
 		return wire.UpdateData, nil
 	}
-	counter := loss.Counter{Blobs: c.env.Blobs, Erased: c.env.Forgotten}
-	lost, err := counter.Count(ctx, old, c.data.Set.Dataset)
+	lost, err := c.countLost(ctx, old)
 	if lost.Answers > 0 || errors.Is(err, lake.ErrNotFound) {
 		return "", nil
 	}

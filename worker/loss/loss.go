@@ -1,4 +1,5 @@
-// Package loss counts the answers that students would lose if one dataset replaced another.
+// Package loss counts the answers that students would lose if one dataset replaced another. A student is in the same part of both
+// datasets, so each part is counted by itself.
 package loss
 
 import (
@@ -14,6 +15,58 @@ import (
 // ErrOtherMask means that the students of two datasets cannot be matched.
 var ErrOtherMask = errors.New("the datasets have different mask keys")
 
+// BytesPerEvent is the memory that Counter.CountPart takes, per event of both datasets' parts.
+const BytesPerEvent = 100
+
+// Datasets is a dataset and its replacement.
+type Datasets struct{ Old, New *lake.Manifest }
+
+// Open reads the manifests of two datasets. It returns ErrOtherMask if they cannot be compared.
+func Open(ctx context.Context, b lake.Blobs, oldID, newID string) (d Datasets, err error) {
+	if d.Old, err = lake.ReadManifest(ctx, b, oldID); err != nil {
+		return d, err
+	}
+	if d.New, err = lake.ReadManifest(ctx, b, newID); err != nil {
+		return d, err
+	}
+	if d.Old.Mask != d.New.Mask {
+		return d, ErrOtherMask
+	}
+	return d, nil
+}
+
+// Costs returns the number of events that each part must read. It is 0 if the part cannot have lost an answer.
+func (d Datasets) Costs() []int64 {
+	costs := make([]int64, min(len(d.Old.Parts), len(d.New.Parts)))
+	for k := range costs {
+		if old, updated := d.Old.Parts[k], d.New.Parts[k]; old.Events > 0 && old.Hash != updated.Hash {
+			costs[k] = old.Events + updated.Events
+		}
+	}
+	return costs
+}
+
+// Count is the loss in some parts.
+type Count struct {
+	Lost   wire.LostHistory
+	IsGone bool // a part's file is missing, so Lost is incomplete
+}
+
+// Sum adds the counts of all parts.
+func Sum(parts []Count) (total Count) {
+	for _, p := range parts {
+		total.Lost.Students += p.Lost.Students
+		total.Lost.Answers += p.Lost.Answers
+		total.IsGone = total.IsGone || p.IsGone
+	}
+	return total
+}
+
+// IsGone reports whether an error means that a file no longer exists.
+func IsGone(err error) bool {
+	return errors.Is(err, lake.ErrNotFound) || errors.Is(err, lake.ErrWrittenOff)
+}
+
 // Counter compares datasets.
 type Counter struct {
 	Blobs lake.Blobs
@@ -23,105 +76,84 @@ type Counter struct {
 	Ignores func(*dataplane.Event) bool
 }
 
-// Count returns the answers of the dataset oldID that the dataset newID lacks.
-func (c Counter) Count(ctx context.Context, oldID, newID string) (none wire.LostHistory, err error) {
-	old, err := lake.ReadManifest(ctx, c.Blobs, oldID)
-	if err != nil {
-		return none, err
+// CountPart returns the answers in part k of the old dataset that the new dataset lacks.
+func (c Counter) CountPart(ctx context.Context, d Datasets, k int) (Count, error) {
+	old := d.Old.OpenPart(ctx, c.Blobs, k)
+	defer old.Close()
+	updated := d.New.OpenPart(ctx, c.Blobs, k)
+	defer updated.Close()
+	tally := c.NewTally(d.Old.Mask)
+	err := lake.PairStudents(old, updated, func(before, after []dataplane.Event) error { return tally.AddStudent(ctx, before, after) })
+	if IsGone(err) {
+		return Count{IsGone: true}, nil
 	}
-	updated, err := lake.ReadManifest(ctx, c.Blobs, newID)
-	if err != nil {
-		return none, err
-	}
-	if old.Mask != updated.Mask {
-		return none, ErrOtherMask
-	}
-
-	run := comparison{Counter: c}
-	if c.Erased != nil {
-		if run.erased, err = c.Erased(ctx); err != nil {
-			return none, err
-		}
-	}
-	for part := range min(len(old.Parts), len(updated.Parts)) {
-		if old.Parts[part].Hash == updated.Parts[part].Hash {
-			continue
-		}
-		if err := run.comparePart(ctx, old, updated, part); err != nil {
-			return none, err
-		}
-	}
-	return run.lost, nil
+	return tally.Count, err
 }
 
-// comparison holds the count so far.
-type comparison struct {
-	Counter
-	erased dataplane.Forgotten // may be nil
-	lost   wire.LostHistory
+// Tally counts the loss student by student. It is not safe for concurrent use.
+type Tally struct {
+	Count
+
+	counter       Counter
+	mask          string
+	erased        dataplane.Forgotten // nil until a student has lost an answer
+	before, after []*dataplane.Event  // the current student's answers
 }
 
-// comparePart compares one part of two datasets. A student is in the same part of both.
-func (c *comparison) comparePart(ctx context.Context, old, updated *lake.Manifest, part int) error {
-	before, err := c.readPart(ctx, old, part)
-	if err != nil {
-		return err
+// NewTally returns an empty tally for datasets whose mask key has the given fingerprint.
+func (c Counter) NewTally(mask string) *Tally { return &Tally{counter: c, mask: mask} }
+
+// AddStudent compares a student's events in the old and in the new dataset.
+func (t *Tally) AddStudent(ctx context.Context, before, after []dataplane.Event) (err error) {
+	t.before = t.appendAnswers(t.before[:0], before)
+	t.after = t.appendAnswers(t.after[:0], after)
+	lost := countLost(t.before, t.after)
+	if lost == 0 {
+		return nil
 	}
-	after, err := c.readPart(ctx, updated, part)
-	if err != nil {
-		return err
-	}
-	for student, history := range before {
-		lost := countLost(history, after[student])
-		if lost == 0 || (c.erased != nil && c.erased.FindMasked(old.Mask, student) != "") {
-			continue
+	if t.erased == nil && t.counter.Erased != nil {
+		if t.erased, err = t.counter.Erased(ctx); err != nil {
+			return err
 		}
-		c.lost.Students++
-		c.lost.Answers += int64(lost)
+	}
+	if t.erased == nil || t.erased.FindMasked(t.mask, before[0].Student) == "" {
+		t.Lost.Students++
+		t.Lost.Answers += int64(lost)
 	}
 	return nil
 }
 
-// pastAnswer has the fields by which an answer is recognised in another dataset.
-type pastAnswer struct {
-	time        int64
-	item, skill string
-	correct     bool
-}
-
-// readPart returns each student's answers, oldest first. An answer with several skills counts once.
-func (c *comparison) readPart(ctx context.Context, m *lake.Manifest, part int) (map[string][]pastAnswer, error) {
-	histories := map[string][]pastAnswer{}
+// appendAnswers appends the first event of each of a student's answers.
+func (t *Tally) appendAnswers(answers []*dataplane.Event, events []dataplane.Event) []*dataplane.Event {
 	var counted lake.Timeline
-	err := m.ReadPart(ctx, c.Blobs, part, func(e dataplane.Event) error {
-		if c.Ignores != nil && c.Ignores(&e) {
-			return nil
+	for k := range events {
+		if t.counter.Ignores != nil && t.counter.Ignores(&events[k]) {
+			continue
 		}
 		earlier := counted.Answers
-		counted.Add(&e)
+		counted.AddFrom(events, k)
 		if counted.Answers > earlier {
-			histories[e.Student] = append(histories[e.Student], pastAnswer{e.Time, e.Item, e.Skill, e.Correct})
+			answers = append(answers, &events[k])
 		}
-		return nil
-	})
-	return histories, err
+	}
+	return answers
 }
 
 // countLost returns by how many answers a history has shrunk, up to the time of its last answer. Later answers do not
 // make up for lost answers. Nothing is lost if only the times differ, as in an export whose rows were renumbered.
-func countLost(before, after []pastAnswer) int {
+func countLost(before, after []*dataplane.Event) int {
 	if len(after) >= len(before) && slices.EqualFunc(before, after[:len(before)], equalExceptTime) {
 		return 0
 	}
-	end := before[len(before)-1].time
+	end := before[len(before)-1].Time
 	kept := 0
-	for kept < len(after) && after[kept].time <= end {
+	for kept < len(after) && after[kept].Time <= end {
 		kept++
 	}
 	return max(len(before)-kept, 0)
 }
 
-func equalExceptTime(a, b pastAnswer) bool {
-	a.time = b.time
-	return a == b
+// equalExceptTime compares the fields by which an answer is recognised in another dataset.
+func equalExceptTime(a, b *dataplane.Event) bool {
+	return a.Item == b.Item && a.Skill == b.Skill && a.Correct == b.Correct
 }

@@ -1,18 +1,12 @@
 package stage
 
 import (
-	"cmp"
 	"context"
-	"strings"
 
 	"cohort/coordinator/stagekind"
-	"cohort/coordinator/wire"
-	"cohort/dataplane"
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
-	"cohort/dataplane/table"
 	"cohort/dataplane/table/schema"
-	"cohort/dataplane/table/value"
 )
 
 // resolveRules selects the version of the rules that convert rows to events. An extraction that continues or reproduces
@@ -63,49 +57,3 @@ func newestRules(level int) int {
 
 // extractVersionAt returns the version of the extract stage at a feature level.
 func extractVersionAt(level int) int { return stagekind.VersionAt(stagekind.Extract, level) }
-
-// readStored passes the events of an earlier extraction to add; see copyEarlierEvent.
-func (x *extractor) readStored(ctx context.Context, from *lake.Extraction, add func(dataplane.Event) error) error {
-	x.env.Progress(wire.Progress{Message: "reusing previously extracted events"})
-	return lake.ReadEvents(ctx, x.env.Blobs, cmp.Or(from.Written, from.Dataset), func(e dataplane.Event) error {
-		x.replaceConstants(&e, from)
-		return x.copyEarlierEvent(e, add)
-	})
-}
-
-// replaceConstants updates an event of an earlier extraction, if the job has since added, changed or removed a constant.
-func (x *extractor) replaceConstants(e *dataplane.Event, from *lake.Extraction) {
-	if from.FirstTry != x.made.FirstTry {
-		e.FirstTry = x.made.FirstTry
-	}
-	if from.Options != x.made.Options {
-		e.Options = x.made.Options
-	}
-}
-
-// copyEarlierEvent copies an event from the previous extraction's dataset, unless its student is erased. It normalizes
-// the event's names with the current rules, and drops the event if its skill now counts as missing.
-func (x *extractor) copyEarlierEvent(e dataplane.Event, add func(dataplane.Event) error) error {
-	if e.Student != x.earlier.student {
-		x.earlier.student = strings.Clone(e.Student)
-		x.earlier.forgotten = x.mask.HasForgotten(e.Student)
-	}
-	if x.earlier.forgotten {
-		return nil
-	}
-	read := cmp.Or(x.history, x.read)
-	if read.IsMissing(e.Skill) {
-		x.made.Kept--
-		x.made.Dropped = addCounts(x.made.Dropped, []table.Drop{{Reason: read.Columns()[schema.FieldSkill] + " is empty", Rows: 1}})
-		return nil
-	}
-	e.Skill = value.Name(e.Skill)
-	if read.IsMissing(e.Item) {
-		e.Item = ""
-	}
-	e.Item = value.Name(e.Item)
-	if len(x.made.SkillNames) > 0 && x.made.SkillNames[value.ID(e.Skill)] != "" {
-		read.NoteEarlierAnswer(&e)
-	}
-	return add(e)
-}

@@ -19,6 +19,7 @@ import (
 	"cohort/dataplane/table"
 	"cohort/dataplane/table/schema"
 	"cohort/worker/task"
+	"cohort/worker/team"
 )
 
 // extractResult is the result of an extraction, as JSON.
@@ -35,21 +36,19 @@ type extractResult struct {
 // attempts of a task read the same rows.
 type extractor struct {
 	importer
-	a        wire.Assignment
-	mode     readMode
-	source   jobfile.SourceSpec
-	course   dataplane.CourseFilter
-	events   *lake.Events
-	rejects  []lake.Reject
-	read     *table.Reader
-	history  *table.Reader // reads the history file, which holds answers from before the attempt log; nil if there is none
-	joiner   historyJoiner
-	made     lake.Extraction
-	warnings []string // from the source
-	earlier  struct { // the last student that copyEarlierEvent saw, and whether that student is erased
-		student   string
-		forgotten bool
-	}
+	a            wire.Assignment
+	mode         readMode
+	source       jobfile.SourceSpec
+	course       dataplane.CourseFilter
+	events       *lake.Events
+	rejects      []lake.Reject
+	read         *table.Reader
+	history      *table.Reader // reads the history file, which holds answers from before the attempt log; nil if there is none
+	joiner       historyJoiner
+	made         lake.Extraction
+	warnings     []string // from the source
+	leader       *team.Leader
+	update       *datasetUpdate         // nil unless the extraction is an increment; x.events then has only the new events
 	earlierSites dataplane.StudentSites // of the extraction that this extraction continues
 	// The following fields are set only when reproducing an earlier ("recorded") extraction.
 	recordedDataset string   // ID of the recorded extraction's dataset
@@ -58,7 +57,7 @@ type extractor struct {
 
 // runExtract reads the new events of a source. It stores them in one dataset with the events of the previous
 // extraction, if it continues one.
-func runExtract(ctx context.Context, env task.Env, a wire.Assignment, mode readMode) (r wire.TaskResult, err error) {
+func runExtract(ctx context.Context, env task.Env, a wire.Assignment, mode readMode, l *team.Leader) (r wire.TaskResult, err error) {
 	s, err := settingsOf[wire.ExtractSettings](a.Stage)
 	if err != nil {
 		return r, err
@@ -69,7 +68,7 @@ func runExtract(ctx context.Context, env task.Env, a wire.Assignment, mode readM
 			fixedColumns:    s.Source.Kind == settings.Attempts && a.Stage.Inputs["events"] == "" && !readsCleaned(a),
 			optionalDetails: s.Source.Kind == "lake",
 		},
-		a: a, mode: mode, source: s.Source, course: s.Attempts, events: lake.NewEvents(),
+		a: a, mode: mode, leader: l, source: s.Source, course: s.Attempts, events: lake.NewEvents(),
 		made: lake.Extraction{FirstTry: s.Columns.FirstTry.Value, Options: uint8(s.Columns.Options.Value)},
 	}
 	x.events.SpillTo(env.TempDir)
@@ -118,6 +117,9 @@ func runExtract(ctx context.Context, env task.Env, a wire.Assignment, mode readM
 	if err := x.readAll(ctx); err != nil {
 		return x.fallBackToStored(ctx, err)
 	}
+	if err := x.updateStored(ctx); err != nil {
+		return r, err
+	}
 	if a.Stage.Skippable && x.isEmpty() {
 		return wire.TaskResult{Skip: "too little data: " + x.describeEmpty()}, nil
 	}
@@ -160,8 +162,7 @@ func (x *extractor) name() string {
 	return x.source.String()
 }
 
-// readAll reads the uploaded file or, for other sources, the rows that the plan selects. If the plan continues a
-// dataset, that dataset's events are added first.
+// readAll reads the uploaded file or, for other sources, the rows that the plan selects.
 func (x *extractor) readAll(ctx context.Context) error {
 	recorded, err := x.recordedPlans(ctx)
 	if err != nil {
@@ -254,7 +255,7 @@ func (x *extractor) readFile(ctx context.Context) error {
 	return nil
 }
 
-// continueFrom adds the events and counts of the extraction that a plan continues.
+// continueFrom takes over the counts of the extraction that a plan continues, and prepares to keep its events.
 func (x *extractor) continueFrom(ctx context.Context, src source.Source, plan *lake.Plan) error {
 	b, err := x.inherit(ctx, plan.Base)
 	if err != nil {
@@ -276,7 +277,8 @@ func (x *extractor) continueFrom(ctx context.Context, src source.Source, plan *l
 	x.made.Rejected = b.Rejected
 	x.made.Dropped = b.Dropped
 	x.made.Rejects = b.Rejects
-	return x.readStored(ctx, b, x.events.Add)
+	x.update, err = x.newDatasetUpdate(ctx, b)
+	return err
 }
 
 // inherit reads an earlier extraction whose events will be reused, and takes over its skill names and sites.
@@ -304,18 +306,19 @@ func (x *extractor) finish(ctx context.Context, r *wire.TaskResult) error {
 	x.countHistory()
 	read := x.read.Stats
 	surveyed := cmp.Or(x.history, x.read)
-	if x.events.Len() == 0 {
+	if !x.hasEvents() {
 		return &dataplane.InputError{File: x.name(), Text: explainNoEvents(surveyed)}
 	}
 	x.env.Progress(wire.Progress{Message: "writing the dataset", Done: read.Rows, Total: read.Rows})
-	m, id, err := x.writeDataset(ctx)
+	written, err := x.writeDataset(ctx)
 	if err != nil {
 		return fmt.Errorf("write dataset: %w", err)
 	}
+	m, id := written.manifest, written.id
 	if err := x.checkSkillLists(x.name(), m.Skills); err != nil {
 		return err
 	}
-	retries, err := x.warnOfRetries(ctx, x.events, x.source.Kind == settings.Attempts)
+	retries, err := x.warnOfRetries(ctx, written.students, x.source.Kind == settings.Attempts)
 	if err != nil {
 		return err
 	}
@@ -351,8 +354,10 @@ func (x *extractor) finish(ctx context.Context, r *wire.TaskResult) error {
 	r.Result, err = encodeResult("dataset", extractResult{
 		importResult: importResult{
 			ID: id, Events: m.Events, Students: m.Students, Skills: len(m.Skills), Rows: e.Rows, Dropped: read.Dropped, ReadAs: surveyed.Forms(),
-			LeftOut:  append(omittedFiles(e.Skipped), omittedRows(e.Dropped, e.Rejected, x.firstReject())...),
-			Warnings: slices.Concat(x.checkPlausibility(surveyed, x.events, m), x.warnOfRowSelection(), warnOfTombstones(e.Dropped), x.warnOfOverlap(), x.warnings),
+			LeftOut: append(omittedFiles(e.Skipped), omittedRows(e.Dropped, e.Rejected, x.firstReject())...),
+			Warnings: slices.Concat(
+				x.checkPlausibility(surveyed, written), x.warnOfRowSelection(), warnOfTombstones(e.Dropped), x.warnOfOverlap(), x.warnings,
+			),
 		},
 		Read: read.Rows, Rejected: e.Rejected, Gap: e.Gap,
 	})
@@ -372,15 +377,19 @@ func (x *extractor) firstReject() *lake.Reject {
 // writeDataset stores the events, after JoinNumbers has merged names such as 31.0 and 31. If that changes any name and
 // the source is not an uploaded file, it also stores a dataset with the original names, from which a later extraction
 // continues.
-func (x *extractor) writeDataset(ctx context.Context) (m *lake.Manifest, id string, err error) {
+func (x *extractor) writeDataset(ctx context.Context) (d writtenDataset, err error) {
+	if x.update != nil {
+		return x.writeUpdated(ctx)
+	}
 	written := x.events
 	x.events = written.JoinNumbers()
 	if x.events != written && x.source.Kind != "" {
 		if _, x.made.Written, err = lake.WriteDataset(ctx, x.env.Blobs, written, x.mask.Fingerprint()); err != nil {
-			return nil, "", err
+			return d, err
 		}
 	}
-	return lake.WriteDataset(ctx, x.env.Blobs, x.events, x.mask.Fingerprint())
+	m, id, err := lake.WriteDataset(ctx, x.env.Blobs, x.events, x.mask.Fingerprint())
+	return describeWritten(x.events, m, id), err
 }
 
 // columnNames returns the column names by field, without trailing unmapped fields. It always includes the fields before

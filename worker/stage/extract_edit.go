@@ -10,10 +10,19 @@ import (
 	"cohort/dataplane/mask"
 	"cohort/dataplane/source"
 	"cohort/worker/task"
+	"cohort/worker/team"
 )
 
-// runExtractStage runs an extract stage without losing the answers that earlier runs have stored. See dataplane/source/DESIGN.md.
+// runExtractStage runs a task of an extract stage. One task reads the source, and the others help it to write the dataset.
 func runExtractStage(ctx context.Context, env task.Env, a wire.Assignment) (wire.TaskResult, error) {
+	lead := func(ctx context.Context, l *team.Leader) (wire.TaskResult, error) {
+		return leadExtraction(ctx, env, a, l)
+	}
+	return team.Lead(ctx, env, a, lead, newUpdatePass(env))
+}
+
+// leadExtraction extracts without losing the answers that earlier runs have stored. See dataplane/source/DESIGN.md.
+func leadExtraction(ctx context.Context, env task.Env, a wire.Assignment, l *team.Leader) (wire.TaskResult, error) {
 	s, err := settingsOf[wire.ExtractSettings](a.Stage)
 	switch {
 	case err != nil:
@@ -21,15 +30,15 @@ func runExtractStage(ctx context.Context, env task.Env, a wire.Assignment) (wire
 	case readsCleaned(a) && s.Source.Kind == "":
 		return passOnCleaned(ctx, env, a)
 	case readsCleaned(a):
-		return runExtract(ctx, env, a, readNew)
+		return runExtract(ctx, env, a, readNew, l)
 	case a.Stored == nil:
-		return runExtractAndCompareRules(ctx, env, a, readNew)
+		return runExtractAndCompareRules(ctx, env, a, readNew, l)
 	}
 	old, err := settingsOf[wire.ExtractSettings](wire.Stage{Name: a.Stage.Name, Settings: a.Stored.Settings})
 	if err != nil {
 		return wire.TaskResult{}, err
 	}
-	e := &sourceEdit{env: env, a: a, old: old, current: s, base: a.Stage.Inputs["base"]}
+	e := &sourceEdit{env: env, a: a, leader: l, old: old, current: s, base: a.Stage.Inputs["base"]}
 	return e.run(ctx)
 }
 
@@ -37,6 +46,7 @@ func runExtractStage(ctx context.Context, env task.Env, a wire.Assignment) (wire
 type sourceEdit struct {
 	env          task.Env
 	a            wire.Assignment
+	leader       *team.Leader
 	old, current wire.ExtractSettings // old is zero if the stored extraction's settings are unknown
 	base         string               // the extraction that the run builds on, or ""
 	mode         readMode
@@ -62,7 +72,7 @@ func (e *sourceEdit) run(ctx context.Context) (r wire.TaskResult, err error) {
 		}
 		return e.env.Commit(ctx, plan)
 	}
-	r, err = runExtractAndCompareRules(ctx, env, a, e.mode)
+	r, err = runExtractAndCompareRules(ctx, env, a, e.mode, e.leader)
 	if err != nil || r.Skip != "" {
 		return r, err
 	}

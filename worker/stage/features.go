@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 
 	"cohort/coordinator/experiments/datasplit"
 	"cohort/coordinator/jobfile"
@@ -34,20 +35,18 @@ type featuresResult struct {
 
 // featureBuilder builds the feature set of a dataset.
 type featureBuilder struct {
-	env        task.Env
-	s          wire.FeaturesSettings
-	settings   feature.Settings
-	manifest   *lake.Manifest // the dataset's manifest
-	set        *lake.FeatureSet
-	base       *lake.FeatureSet          // an earlier set with the same settings, or nil
-	isTraining func(student string) bool // reports whether a student's answers are used to fit item difficulties
-	items      *feature.Collector
-	skills     map[string]bool
-	read       int64 // events read so far, for progress
-	kept       int64 // students whose rows come from base
+	env      task.Env
+	s        wire.FeaturesSettings
+	settings feature.Settings
+	manifest *lake.Manifest // the dataset's manifest
+	set      *lake.FeatureSet
+	base     *lake.FeatureSet                           // an earlier set with the same settings, or nil
+	partOf   func(student string) (sequence.Part, bool) // of the split; item difficulties are fitted on the training part
+	skills   map[string]bool
+	kept     int64 // students whose rows come from base
 
-	unknown int    // students without a fold
-	example string // the masked ID of one such student
+	mu    sync.Mutex // guards items while the parts are built
+	items *feature.Collector
 }
 
 // runFeatures computes the features of a dataset's students, skills and items, from the events before the cutoff time.
@@ -100,7 +99,7 @@ func (f *featureBuilder) open(ctx context.Context, in map[string]string) (err er
 	if f.manifest, err = lake.ReadManifest(ctx, f.env.Blobs, in["dataset"]); err != nil {
 		return err
 	}
-	if f.isTraining, err = f.trainingStudents(ctx, in["folds"]); err != nil {
+	if f.partOf, err = datasplit.PartByStudent(ctx, f.env.Blobs, in["folds"], f.s.Split); err != nil {
 		return err
 	}
 	if f.settings.Clock, err = f.detectClock(ctx); err != nil {
@@ -161,23 +160,6 @@ func (f *featureBuilder) detectClock(ctx context.Context) (bool, error) {
 	return c.IsClock(), nil
 }
 
-// trainingStudents returns a function that reports whether a student is in the training part, on which item
-// difficulties are fitted.
-func (f *featureBuilder) trainingStudents(ctx context.Context, folds string) (func(student string) bool, error) {
-	partOf, err := datasplit.PartByStudent(ctx, f.env.Blobs, folds, f.s.Split)
-	if err != nil {
-		return nil, err
-	}
-	return func(student string) bool {
-		part, ok := partOf(student)
-		if !ok {
-			f.unknown++
-			f.example = student
-		}
-		return ok && part == sequence.Train
-	}, nil
-}
-
 // openBase opens the earlier feature set if it was built with the same settings. If that set is missing or corrupt, all
 // students are recomputed.
 func (f *featureBuilder) openBase(ctx context.Context, id string) error {
@@ -205,7 +187,8 @@ func (f *featureBuilder) openBase(ctx context.Context, id string) error {
 // change the last bits of the results.
 func (f *featureBuilder) fitItems(ctx context.Context) error {
 	rows, fit, err := f.items.Fit(ctx, func(iteration int) {
-		f.env.Progress(wire.Progress{Message: fmt.Sprintf("fitting items, iteration %d", iteration), Done: f.read, Total: f.manifest.Events})
+		events := f.manifest.Events
+		f.env.Progress(wire.Progress{Message: fmt.Sprintf("fitting items, iteration %d", iteration), Done: events, Total: events})
 	})
 	if err != nil {
 		return err

@@ -1,61 +1,102 @@
 package stage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 
-	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
 	"cohort/dkt/feature"
+	"cohort/dkt/sequence"
+	"cohort/worker/team"
 )
+
+// featurePart is one part of the tables of students and of their skills.
+type featurePart struct {
+	users, skills    lake.TablePart
+	events, students int64
+	kept             int64 // students whose rows come from the earlier set
+	skillNames       map[string]bool
+
+	unknown int    // students without a fold
+	example string // the masked ID of one such student
+}
+
+// featureBytesPerEvent is the memory that a part's events and tables take, if the events have dates and UUIDs.
+const featureBytesPerEvent = 200
 
 // buildStudentTables builds the tables of students and of their skills, part by part.
 func (f *featureBuilder) buildStudentTables(ctx context.Context) error {
 	f.set.NewTable(feature.Users, []string{"student"}, feature.UserTable(nil))
 	f.set.NewTable(feature.Skills, []string{"student", "skill"}, feature.SkillTable(nil))
-	for k := range f.manifest.Parts {
-		if err := f.buildPart(ctx, k); err != nil {
-			return err
-		}
+	parts := make([]featurePart, len(f.manifest.Parts))
+	costs := make([]int64, len(parts))
+	for k, p := range f.manifest.Parts {
+		costs[k] = p.Events
 	}
-	if f.unknown > 0 {
-		return inputf("split: %d of %d students have no fold in the fold file, including the student with the masked ID %s", f.unknown,
-			f.set.Students, f.example)
+	pass := team.Pass[featureBuilder, featurePart]{
+		Env: f.env, Name: "computing features", BytesPerEvent: featureBytesPerEvent,
+		Compute: func(ctx context.Context, f *featureBuilder, k int) (featurePart, error) { return f.buildPart(ctx, k) },
+	}
+	// The stage has no team, because the item difficulties need every first attempt on one worker.
+	if err := pass.Update(ctx, nil, f, costs, parts); err != nil {
+		return err
+	}
+	return f.mergeParts(parts)
+}
+
+func (f *featureBuilder) mergeParts(parts []featurePart) error {
+	unknown := 0
+	example := ""
+	for _, p := range parts {
+		f.set.Table(feature.Users).Keep(p.users)
+		f.set.Table(feature.Skills).Keep(p.skills)
+		f.set.Events += p.events
+		f.set.Students += p.students
+		f.kept += p.kept
+		maps.Copy(f.skills, p.skillNames)
+		unknown += p.unknown
+		example = cmp.Or(p.example, example)
+	}
+	if unknown > 0 {
+		return inputf("split: %d of %d students have no fold in the fold file, including the student with the masked ID %s", unknown,
+			f.set.Students, example)
 	}
 	return nil
 }
 
 // buildPart builds part k of the users and skills tables. If the part's events and the cutoff time are unchanged, it
 // reuses the whole part of the earlier set. Otherwise it reuses the rows of students whose events have not changed.
-func (f *featureBuilder) buildPart(ctx context.Context, k int) error {
-	users := f.set.Table(feature.Users)
-	skills := f.set.Table(feature.Skills)
+func (f *featureBuilder) buildPart(ctx context.Context, k int) (featurePart, error) {
 	whole, err := f.isPartUnchanged(ctx, k)
 	if err != nil {
-		return err
+		return featurePart{}, err
 	}
 	p := &partBuilder{features: f, users: feature.UserTable(nil), skills: feature.SkillTable(nil), whole: whole}
+	p.built.skillNames = map[string]bool{}
 	if f.base != nil && !whole {
 		if err := p.open(ctx, k); err != nil {
-			return err
+			return p.built, err
 		}
 	}
-	if err := f.visitStudents(ctx, k, p.addStudent); err != nil {
-		return err
+	if err := f.manifest.ReadPartStudents(ctx, f.env.Blobs, k, p.addStudent); err != nil {
+		return p.built, fmt.Errorf("dataset %s, %w", f.set.Dataset, err)
 	}
 	if whole {
-		users.Keep(f.base.Table(feature.Users).Parts[k])
-		skills.Keep(f.base.Table(feature.Skills).Parts[k])
-		f.kept += users.Parts[k].Rows
-		return nil
+		p.built.users = f.base.Table(feature.Users).Parts[k]
+		p.built.skills = f.base.Table(feature.Skills).Parts[k]
+		p.built.kept = p.built.users.Rows
+		return p.built, nil
 	}
-	if err := users.Write(ctx, f.env.Blobs, p.users); err != nil {
-		return err
+	if p.built.users, err = f.set.Table(feature.Users).WritePart(ctx, f.env.Blobs, k, p.users); err != nil {
+		return p.built, err
 	}
-	return skills.Write(ctx, f.env.Blobs, p.skills)
+	p.built.skills, err = f.set.Table(feature.Skills).WritePart(ctx, f.env.Blobs, k, p.skills)
+	return p.built, err
 }
 
 // isPartUnchanged reports whether part k of the earlier set can be used as it is, and is still in
@@ -76,43 +117,11 @@ func (f *featureBuilder) isPartUnchanged(ctx context.Context, k int) (bool, erro
 	return true, nil
 }
 
-// visitStudents calls visit for each student of part k, with the events before the cutoff time. visit must not retain
-// the slice.
-func (f *featureBuilder) visitStudents(
-	ctx context.Context, k int, visit func(student string, events []dataplane.Event),
-) error {
-	var events []dataplane.Event
-	end := func() {
-		if len(events) > 0 {
-			visit(events[0].Student, events)
-		}
-		events = events[:0]
-	}
-	err := f.manifest.ReadPart(ctx, f.env.Blobs, k, func(e dataplane.Event) error {
-		if f.read%reportRows == 0 {
-			f.env.Progress(wire.Progress{Message: "computing features", Done: f.read, Total: f.manifest.Events})
-		}
-		f.read++
-		if !f.isBeforeCutoff(&e) {
-			return nil
-		}
-		if len(events) > 0 && events[0].Student != e.Student {
-			end()
-		}
-		events = append(events, e)
-		return nil
-	})
-	if err != nil {
-		return fmt.Errorf("dataset %s, %w", f.set.Dataset, err)
-	}
-	end()
-	return ctx.Err()
-}
-
 // partBuilder builds one part of the users and skills tables. It reuses rows from the same part of the earlier feature
 // set.
 type partBuilder struct {
 	features      *featureBuilder
+	built         featurePart
 	users, skills *dataplane.Table
 	whole         bool // the earlier set's part is reused unchanged, so no rows are built
 
@@ -147,22 +156,47 @@ func (p *partBuilder) skipBase(err error) error {
 	return nil
 }
 
-// addStudent counts a student's events and adds the student's rows to the tables. events must not be empty.
-func (p *partBuilder) addStudent(id string, events []dataplane.Event) {
-	f := p.features
-	f.set.Events += int64(len(events))
-	f.set.Students++
+// addStudent counts a student's events before the cutoff time, and adds the student's rows to the tables.
+func (p *partBuilder) addStudent(events []dataplane.Event) error {
+	for len(events) > 0 && !p.features.isBeforeCutoff(&events[len(events)-1]) {
+		events = events[:len(events)-1]
+	}
+	if len(events) == 0 {
+		return nil
+	}
+	id := events[0].Student
+	p.countStudent(id, events)
+	if !p.whole && !p.reuseRows(id, events) {
+		p.computeRows(id, events)
+	}
+	return nil
+}
+
+func (p *partBuilder) countStudent(id string, events []dataplane.Event) {
+	built := &p.built
+	built.events += int64(len(events))
+	built.students++
 	for k := range events {
-		if skill := events[k].Skill; !f.skills[skill] {
-			f.skills[strings.Clone(skill)] = true
+		skill := events[k].Skill
+		isRepeated := k > 0 && skill == events[k-1].Skill
+		if !isRepeated && !built.skillNames[skill] {
+			built.skillNames[strings.Clone(skill)] = true
 		}
 	}
-	if f.isTraining(id) {
+	f := p.features
+	switch part, ok := f.partOf(id); {
+	case !ok:
+		built.unknown++
+		built.example = strings.Clone(id)
+	case part == sequence.Train:
+		f.mu.Lock()
+		defer f.mu.Unlock()
 		f.items.Add(id, events)
 	}
-	if p.whole || p.reuseRows(id, events) {
-		return
-	}
+}
+
+func (p *partBuilder) computeRows(id string, events []dataplane.Event) {
+	f := p.features
 	s := feature.NewStudent(id, f.settings)
 	for _, e := range events {
 		s.Add(e)
@@ -198,6 +232,6 @@ func (p *partBuilder) reuseRows(id string, events []dataplane.Event) bool {
 		p.nextSkill++
 	}
 	p.skills.Append(p.oldSkills, from, p.nextSkill)
-	p.features.kept++
+	p.built.kept++
 	return true
 }

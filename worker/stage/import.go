@@ -117,7 +117,8 @@ func (i *importer) run(ctx context.Context, a wire.Assignment) (r wire.TaskResul
 	if err != nil {
 		return r, err
 	}
-	retries, err := i.warnOfRetries(ctx, events, false)
+	written := describeWritten(events, m, id)
+	retries, err := i.warnOfRetries(ctx, written.students, false)
 	if err != nil {
 		return r, err
 	}
@@ -128,7 +129,7 @@ func (i *importer) run(ctx context.Context, a wire.Assignment) (r wire.TaskResul
 	for _, w := range warnings {
 		env.Logger.Warn(w) //nolint:sloglint // the result has the same text
 	}
-	warnings = append(warnings, i.checkPlausibility(read, events, m)...)
+	warnings = append(warnings, i.checkPlausibility(read, written)...)
 	warnings = append(warnings, warnOfUnmatchedFilters(read, nil)...)
 	warnings = append(warnings, warnOfSharedAccounts(read)...)
 	r.Outputs["dataset"] = id

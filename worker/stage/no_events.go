@@ -29,7 +29,7 @@ func explainNoEvents(read *table.Reader) string {
 }
 
 // isEmpty reports whether an extraction has no events, although no row was invalid.
-func (x *extractor) isEmpty() bool { return x.events.Len() == 0 && len(x.rejects) == 0 }
+func (x *extractor) isEmpty() bool { return !x.hasEvents() && len(x.rejects) == 0 }
 
 // describeEmpty explains why an extraction is empty.
 func (x *extractor) describeEmpty() string {

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"cohort/dataplane/lake"
 	"cohort/dataplane/settings"
 	"cohort/dataplane/support/reword"
 	"cohort/dataplane/table"
@@ -15,10 +14,10 @@ import (
 	"cohort/dataplane/table/value"
 )
 
-// checkPlausibility returns warnings if the column mapping of an import or extraction probably misreads the log. m is
-// the dataset that was written from events. Users with the viewer role see the warnings, so they contain no student ID
-// and no file name.
-func (i *importer) checkPlausibility(read *table.Reader, events *lake.Events, m *lake.Manifest) []string {
+// checkPlausibility returns warnings if the column mapping of an import or extraction probably misreads the log. Users
+// with the viewer role see the warnings, so they contain no student ID and no file name.
+func (i *importer) checkPlausibility(read *table.Reader, d writtenDataset) []string {
+	m := d.manifest
 	found := read.Findings()
 	unskilled := read.ExplainUnskilled()
 	if unskilled != "" {
@@ -26,12 +25,12 @@ func (i *importer) checkPlausibility(read *table.Reader, events *lake.Events, m 
 	}
 	return slices.DeleteFunc(slices.Concat(
 		[]string{
-			i.warnOfStudentColumn(found, m.Students, events.Found().Answers), i.warnOfStudentCase(found), i.warnOfQuestionNumbers(found),
+			i.warnOfStudentColumn(found, m.Students, d.found.Answers), i.warnOfStudentCase(found), i.warnOfQuestionNumbers(found),
 			unskilled, read.EpochWarning(time.Now()), i.warnOfSkillLists(m.Skills),
 			read.TableWarning(), i.warnOfScores(found, read.Stats.Rows),
 		},
-		i.warnOfSpellings(m.Skills, events.Items()), warnOfEmptyGroups(read), i.warnOfEmptyDetails(read),
-		i.checkMapping(found, events, m.Skills),
+		i.warnOfSpellings(m.Skills, d.items), warnOfEmptyGroups(read), i.warnOfEmptyDetails(read),
+		i.checkMapping(found, d),
 	), func(w string) bool { return w == "" })
 }
 

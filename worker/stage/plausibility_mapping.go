@@ -7,21 +7,23 @@ import (
 	"strings"
 
 	"cohort/coordinator/jobfile"
-	"cohort/dataplane/lake"
 	"cohort/dataplane/table"
 	"cohort/dataplane/table/schema"
 )
 
 // checkMapping returns warnings about a dataset that is valid, but makes no sense. Some of the warnings may be empty.
-func (i *importer) checkMapping(found table.Findings, events *lake.Events, skills []string) []string {
+func (i *importer) checkMapping(found table.Findings, d writtenDataset) []string {
 	if i.fixedColumns {
 		return nil
 	}
-	merged := i.warnOfContradictions(events)
+	merged := i.warnOfContradictions(d)
 	if merged == "" {
 		merged = i.warnOfReusedNumbers(found)
 	}
-	return []string{cmp.Or(i.warnOfUnusedDates(found), i.warnOfDurations(found)), merged, i.warnOfBrackets(skills), jobfile.LookupWarning(i.s.File, i.s.Lookup.FileName)}
+	return []string{
+		cmp.Or(i.warnOfUnusedDates(found), i.warnOfDurations(found)), merged, i.warnOfBrackets(d.manifest.Skills),
+		jobfile.LookupWarning(i.s.File, i.s.Lookup.FileName),
+	}
 }
 
 func (i *importer) warnOfUnusedDates(f table.Findings) string {
@@ -76,11 +78,11 @@ func (i *importer) warnOfEmptyDetails(read *table.Reader) (warnings []string) {
 
 // warnOfContradictions returns a warning if rows that count as one answer have different outcomes. With
 // data.columns.updated, the job expects such rows.
-func (i *importer) warnOfContradictions(events *lake.Events) string {
+func (i *importer) warnOfContradictions(d writtenDataset) string {
 	c := i.s.Columns
-	found := events.Found()
+	found := d.found
 	rows := found.Contradicting
-	if !events.Once && c.ID == "" { // an import reports corrected records in datasetWarnings
+	if !d.isOnce && c.ID == "" { // an import reports corrected records in datasetWarnings
 		rows += found.Corrected
 	}
 	switch {

@@ -7,7 +7,6 @@ import (
 
 	"cohort/coordinator/student/progress"
 	"cohort/dataplane"
-	"cohort/dataplane/lake"
 	"cohort/dataplane/settings"
 )
 
@@ -53,12 +52,12 @@ func (c *retryCounts) suggestsGeneratedProblems() bool {
 }
 
 // warnOfRetries returns a warning if new problems seem to count as retries, unless the job maps first_try.
-func (i *importer) warnOfRetries(ctx context.Context, events *lake.Events, hasAttempts bool) ([]string, error) {
+func (i *importer) warnOfRetries(ctx context.Context, students studentSource, hasAttempts bool) ([]string, error) {
 	if i.s.Columns.FirstTry != (settings.FirstTry{}) {
 		return nil, nil
 	}
 	var c retryCounts
-	err := lake.EachStudentOf(ctx, events, lake.NewEvents(), func(history, _ []dataplane.Event) error {
+	err := students(ctx, func(history []dataplane.Event) error {
 		c.addStudent(history[:min(len(history), retrySample)])
 		if c.answers >= retrySample {
 			return errSampleFull

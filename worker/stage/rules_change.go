@@ -15,6 +15,7 @@ import (
 	"cohort/dataplane/lake"
 	"cohort/dataplane/settings"
 	"cohort/worker/task"
+	"cohort/worker/team"
 )
 
 // Warnings about changes to the rules by which rows are read. They must not refer to "the previous run", because a
@@ -40,8 +41,10 @@ type rulesCheck struct {
 }
 
 // runExtractAndCompareRules is runExtract, with a warning if a correction of the reading rules affects the pipeline's data.
-func runExtractAndCompareRules(ctx context.Context, env task.Env, a wire.Assignment, mode readMode) (wire.TaskResult, error) {
-	r, err := runExtract(ctx, env, a, mode)
+func runExtractAndCompareRules(
+	ctx context.Context, env task.Env, a wire.Assignment, mode readMode, l *team.Leader,
+) (wire.TaskResult, error) {
+	r, err := runExtract(ctx, env, a, mode, l)
 	if err != nil || r.Skip != "" || a.Stage.CodeLevel() < featurelevel.CheckedExports || a.Stage.Inputs["recorded"] != "" {
 		return r, err
 	}
@@ -160,7 +163,7 @@ func (c *rulesCheck) dryRun(ctx context.Context, rules int, plan *string) (datas
 	a.Stage.Plan = *plan
 	a.Stage.Inputs = maps.Clone(a.Stage.Inputs)
 	delete(a.Stage.Inputs, "base")
-	r, err := runExtract(ctx, env, a, readNew)
+	r, err := runExtract(ctx, env, a, readNew, nil)
 	if _, rejected := errors.AsType[*dataplane.InputError](err); rejected {
 		return "", nil
 	}

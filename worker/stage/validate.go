@@ -9,11 +9,14 @@ import (
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/exclusion"
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/quality"
 	"cohort/dataplane/support/reword"
+	"cohort/worker/loss"
 	"cohort/worker/task"
+	"cohort/worker/team"
 )
 
 // GateError means that a dataset or a model failed a quality gate. It is not a malfunction, so a retry does not help.
@@ -34,43 +37,71 @@ type validateResult struct {
 	Lost *wire.CountedLoss `json:"lost,omitempty"` // see wire.Assignment.LossCheck
 }
 
-// validator checks the events of an extraction, and quarantines the events that must not be used for training.
+// validator computes the parts of a validation. Every task of the stage has one.
 type validator struct {
-	env task.Env
-	s   wire.ValidateSettings
-	// ignoresFileOrder is true if answers with the same time do not keep their file order, as in stage versions before
-	// featurelevel.FileOrder.
-	ignoresFileOrder bool
-	likeWithLike     bool // see quality.Input
-	sharedItems      bool // see quality.Input
-	in               map[string]string
-	extraction       *lake.Extraction // the extraction to check
-	check            *quality.Check
-	bounds           quality.Bounds    // the time range of the events that this run may use
-	excluded         int64             // number of events within the bounds that data.exclude covers
-	out              map[string]string // the task's outputs
+	env        task.Env
+	a          wire.Assignment
+	s          wire.ValidateSettings
+	extraction *lake.Extraction // the extraction to check
+	extracted  *lake.Manifest   // its dataset
+	bounds     quality.Bounds   // the time range of the events that this run may use
+
+	checking  *team.Pass[checkRequest, checkedPart]
+	rewriting *team.Pass[rewriteRequest, rewrittenPart]
+	counting  *team.Pass[lossRequest, loss.Count]
+}
+
+// validation is the leader's work. It merges the parts, and applies the gates.
+type validation struct {
+	*validator
+	leader         *team.Leader
+	parts          []checkedPart
+	check          *quality.Check    // of parts
+	hasCountedLoss bool              // parts have counted the served answers that the extracted dataset lacks
+	out            map[string]string // the task's outputs
 }
 
 // runValidate checks the events of an extraction, and stores a report and a profile. If all gates pass, it also stores
 // the dataset without the quarantined events. Otherwise it returns a *GateError.
-func runValidate(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskResult, err error) {
-	s, err := settingsOf[wire.ValidateSettings](a.Stage)
+func runValidate(ctx context.Context, env task.Env, a wire.Assignment) (wire.TaskResult, error) {
+	v, err := newValidator(ctx, env, a)
 	if err != nil {
-		return r, err
+		return wire.TaskResult{}, err
 	}
-	v := &validator{
-		env: env, s: s, ignoresFileOrder: a.Stage.CodeLevel() < featurelevel.FileOrder, in: a.Stage.Inputs,
-		bounds: quality.Bounds{From: s.From, To: s.To}, out: map[string]string{},
-		likeWithLike: a.Stage.CodeLevel() >= featurelevel.ChangingCourses,
-		sharedItems:  a.Stage.CodeLevel() >= featurelevel.SharedItems,
+	lead := func(ctx context.Context, l *team.Leader) (wire.TaskResult, error) {
+		work := &validation{validator: v, leader: l, out: map[string]string{}}
+		return work.run(ctx)
 	}
+	return team.Lead(ctx, env, a, lead, v.checking, v.rewriting, v.counting)
+}
+
+func newValidator(ctx context.Context, env task.Env, a wire.Assignment) (v *validator, err error) {
+	v = &validator{env: env, a: a}
+	if v.s, err = settingsOf[wire.ValidateSettings](a.Stage); err != nil {
+		return nil, err
+	}
+	if v.extraction, err = lake.ReadExtraction(ctx, env.Blobs, a.Stage.Inputs["extraction"]); err != nil {
+		return nil, err
+	}
+	if v.extracted, err = lake.ReadManifest(ctx, env.Blobs, v.extraction.Dataset); err != nil {
+		return nil, err
+	}
+	v.bounds = quality.Bounds{From: v.s.From, To: v.s.To}
+	v.checking = &team.Pass[checkRequest, checkedPart]{
+		Env: env, Name: "checking", BytesPerEvent: loss.BytesPerEvent, Compute: v.checkPart,
+	}
+	v.rewriting = &team.Pass[rewriteRequest, rewrittenPart]{
+		Env: env, Name: "separating quarantined events", BytesPerEvent: writeBytesPerEvent, Compute: v.rewritePart,
+	}
+	v.counting = &team.Pass[lossRequest, loss.Count]{
+		Env: env, Name: "comparing with the answers that are served", BytesPerEvent: loss.BytesPerEvent, Compute: v.countPart,
+	}
+	return v, nil
+}
+
+func (v *validation) run(ctx context.Context) (r wire.TaskResult, err error) {
+	a := v.a
 	r.Outputs = v.out
-	if v.extraction, err = lake.ReadExtraction(ctx, env.Blobs, v.in["extraction"]); err != nil {
-		return r, err
-	}
-	if err := v.startCheck(ctx); err != nil {
-		return r, err
-	}
 	report, profile, err := v.checkEvents(ctx)
 	if err != nil {
 		return r, err
@@ -84,10 +115,10 @@ func runValidate(ctx context.Context, env task.Env, a wire.Assignment) (r wire.T
 	}
 	found := validateResult{
 		OK: report.OK, Failure: report.Failure, Events: report.Events, Quarantined: report.QuarantinedEvents(),
-		Rejected: v.extraction.Rejected, Excluded: v.excluded,
+		Rejected: v.extraction.Rejected, Excluded: v.countExcluded(),
 	}
 	if report.OK {
-		if r.Dataset, err = v.writeAccepted(ctx, report); err != nil {
+		if r.Dataset, err = v.writeAccepted(ctx, report, profile); err != nil {
 			return r, err
 		}
 		if r.Dataset != nil && a.Level >= featurelevel.StudentSites {
@@ -105,7 +136,7 @@ func runValidate(ctx context.Context, env task.Env, a wire.Assignment) (r wire.T
 }
 
 // gateError returns a *GateError, or nil if the dataset has passed.
-func (v *validator) gateError(report *quality.Report, job string) error {
+func (v *validation) gateError(report *quality.Report, job string) error {
 	if report.OK {
 		return nil
 	}
@@ -113,33 +144,10 @@ func (v *validator) gateError(report *quality.Report, job string) error {
 	if v.check.SuspectsOtherRecords(report) {
 		text += ". If these rows are other events, such as logins, select the answers with data.filter, as in [{column: type, keep: [answer]}]"
 	}
-	if v.likeWithLike && report.FailedDrift() {
+	if v.a.Stage.CodeLevel() >= featurelevel.ChangingCourses && report.FailedDrift() {
 		text += fmt.Sprintf(`. Fix the source or correct the attempts (see "cohort docs monitoring"), or accept this data as the new baseline with "cohort job retry %s --accept-drift"`, job)
 	}
 	return &GateError{text}
-}
-
-// startCheck creates the check, and gives it the rows that the extraction has rejected.
-func (v *validator) startCheck(ctx context.Context) (err error) {
-	in := quality.Input{Name: v.s.Name, At: v.runTime(), Spec: v.s.Spec, Columns: v.s.Columns, Counts: quality.Counts{
-		Rows: v.extraction.Rows, Kept: v.extraction.Kept, Rejected: v.extraction.Rejected, Skipped: v.extraction.Skipped,
-	}}
-	for _, d := range v.extraction.Dropped {
-		in.Counts.Dropped = append(in.Counts.Dropped, quality.Drop{Reason: d.Reason, Rows: d.Rows})
-	}
-	in.SharedItems = v.sharedItems
-	in.FreshAt = v.s.FreshAt
-	in.LikeWithLike = v.likeWithLike
-	if in.Reference, err = v.readReference(ctx); err != nil {
-		return fmt.Errorf("cannot read the profile of the last accepted dataset: %w", err)
-	}
-	if in.Baseline, err = v.readBaseline(ctx); err != nil {
-		return fmt.Errorf("cannot read the last accepted dataset: %w", err)
-	}
-	if v.check, err = quality.New(in); err != nil {
-		return inputf("%v", err)
-	}
-	return v.visitRejects(ctx, func(r lake.Reject) error { v.check.Reject(r); return nil })
 }
 
 // runTime returns the time as of which the data is checked, in Unix milliseconds. It prefers the end of the run's time
@@ -153,42 +161,53 @@ func (v *validator) runTime() int64 {
 }
 
 // visitRejects calls visit for each row that the extraction has rejected.
-func (v *validator) visitRejects(ctx context.Context, visit func(lake.Reject) error) error {
+func (v *validator) visitRejects(ctx context.Context, visit func(lake.Reject)) error {
 	for _, hash := range v.extraction.Rejects {
-		if err := lake.ReadRejects(ctx, v.env.Blobs, hash, visit); err != nil {
+		err := lake.ReadRejects(ctx, v.env.Blobs, hash, func(r lake.Reject) error {
+			visit(r)
+			return nil
+		})
+		if err != nil {
 			return fmt.Errorf("read rejected rows: %w", err)
 		}
 	}
 	return nil
 }
 
-// visitEvents calls visit for each event within the bounds of the run that is not excluded.
-func (v *validator) visitEvents(ctx context.Context, message string, visit func(dataplane.Event) error) error {
-	n := int64(0)
-	v.excluded = 0
-	return lake.ReadEvents(ctx, v.env.Blobs, v.extraction.Dataset, func(e dataplane.Event) error {
-		n++
-		if n%reportRows == 0 {
-			v.env.Progress(wire.Progress{Message: message, Done: n, Total: max(n, v.extraction.Kept)})
-		}
-		if v.bounds.Outside(&e) {
-			v.check.OutOfBounds(e.Time)
-			return nil
-		}
-		if v.isExcluded(&e) {
-			v.excluded++
-			return nil
-		}
-		return visit(e)
-	})
+// usesAllEvents reports whether the run has neither a time range nor exclusions.
+func (v *validator) usesAllEvents() bool {
+	return v.bounds == (quality.Bounds{}) && len(v.s.Exclude) == 0
+}
+
+// leavesOut reports whether the run's time range or data.exclude leaves an event out.
+func (v *validator) leavesOut(e *dataplane.Event) bool { return v.bounds.Outside(e) || v.isExcluded(e) }
+
+func (v *validator) isExcluded(e *dataplane.Event) bool {
+	return exclusion.Set(v.s.Exclude).Covers(e.Item, v.extraction.AnswerTime(e.Time))
+}
+
+// countExcluded returns the number of events within the bounds that data.exclude covers.
+func (v *validation) countExcluded() (n int64) {
+	for _, p := range v.parts {
+		n += p.Excluded
+	}
+	return n
 }
 
 // checkEvents checks all events, and logs the report.
-func (v *validator) checkEvents(ctx context.Context) (*quality.Report, *quality.Profile, error) {
-	if err := v.visitEvents(ctx, "checking", v.check.Event); err != nil {
+func (v *validation) checkEvents(ctx context.Context) (*quality.Report, *quality.Profile, error) {
+	if err := v.checkParts(ctx); err != nil {
 		return nil, nil, err
 	}
-	if err := v.bounds.Check(); err != nil {
+	if err := v.visitRejects(ctx, v.check.Reject); err != nil {
+		return nil, nil, err
+	}
+	var events, dated int64
+	for _, p := range v.parts {
+		events += p.Events
+		dated += p.Dated
+	}
+	if err := v.bounds.Check(events, dated); err != nil {
 		return nil, nil, inputf("data.columns.time: column %s: %v", v.s.Columns.Time, err)
 	}
 	report, profile := v.check.Finish()
@@ -202,15 +221,15 @@ func (v *validator) checkEvents(ctx context.Context) (*quality.Report, *quality.
 	for line := range strings.SplitSeq(strings.TrimRight(text.String(), "\n"), "\n") {
 		lines = append(lines, line)
 	}
-	if v.excluded > 0 {
-		lines = append(lines, fmt.Sprintf("data.exclude: left out %d events on questions that had a wrong answer key", v.excluded))
+	if excluded := v.countExcluded(); excluded > 0 {
+		lines = append(lines, fmt.Sprintf("data.exclude: left out %d events on questions that had a wrong answer key", excluded))
 	}
 	v.env.Progress(wire.Progress{Message: "checked", Done: report.Events, Total: report.Events, Lines: lines})
 	return report, profile, nil
 }
 
 // storeReport stores the report and the profile as the outputs "report" and "profile".
-func (v *validator) storeReport(ctx context.Context, report *quality.Report, profile *quality.Profile) error {
+func (v *validation) storeReport(ctx context.Context, report *quality.Report, profile *quality.Profile) error {
 	text, err := report.Encode()
 	if err != nil {
 		return err
@@ -227,69 +246,4 @@ func (v *validator) storeReport(ctx context.Context, report *quality.Report, pro
 		v.out[name] = hash
 	}
 	return nil
-}
-
-// writeAccepted writes the dataset without the quarantined, excluded and out-of-bounds events. If nothing is quarantined or
-// excluded and the run has no bounds, it outputs the extracted dataset and returns nil.
-func (v *validator) writeAccepted(ctx context.Context, report *quality.Report) (*wire.Dataset, error) {
-	quarantined := report.QuarantinedEvents()
-	if quarantined+v.extraction.Rejected > 0 {
-		if err := v.quarantine(ctx); err != nil {
-			return nil, err
-		}
-	}
-	if quarantined == 0 && v.excluded == 0 && v.s.To == 0 && v.s.From == 0 {
-		v.out["dataset"] = v.extraction.Dataset
-		return nil, nil //nolint:nilnil // the coordinator has a record of the dataset already
-	}
-	clean := lake.NewEvents()
-	filter := v.check.Filter()
-	clean.SpillTo(v.env.TempDir)
-	defer clean.Close()
-	clean.Unplaced = v.ignoresFileOrder
-	clean.UnorderedSubmissions = v.extraction.Rules < extractVersionAt(featurelevel.OrderedSubmissions)
-	clean.Uncorrected = true // the extraction has already resolved contradictory records of an answer
-	err := v.visitEvents(ctx, "separating quarantined events", func(e dataplane.Event) error {
-		if keep, _ := filter.Event(e); keep {
-			return clean.Add(e)
-		}
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	if clean.Len() == 0 {
-		return nil, &GateError{"no events are left to train on"}
-	}
-	old, err := lake.ReadManifest(ctx, v.env.Blobs, v.extraction.Dataset)
-	if err != nil {
-		return nil, err
-	}
-	clean.Groups = old.Groups
-	m, id, err := lake.WriteDataset(ctx, v.env.Blobs, clean, old.Mask)
-	if err != nil {
-		return nil, fmt.Errorf("write dataset: %w", err)
-	}
-	v.out["dataset"] = id
-	return &wire.Dataset{ID: id, Name: v.s.Name, Events: m.Events, Students: m.Students, Skills: int64(len(m.Skills)), Mask: m.Mask}, nil
-}
-
-// quarantine stores the rejected rows and the quarantined events, each with its reason.
-func (v *validator) quarantine(ctx context.Context) error {
-	var all []lake.Reject
-	if err := v.visitRejects(ctx, func(r lake.Reject) error { all = append(all, r); return nil }); err != nil {
-		return err
-	}
-	filter := v.check.Filter()
-	err := v.visitEvents(ctx, "separating quarantined events", func(e dataplane.Event) error {
-		if keep, why := filter.Event(e); !keep {
-			all = append(all, why)
-		}
-		return nil
-	})
-	if err != nil {
-		return err
-	}
-	v.out["quarantine"], err = lake.WriteRejects(ctx, v.env.Blobs, all)
-	return err
 }

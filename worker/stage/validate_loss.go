@@ -6,42 +6,64 @@ import (
 	"fmt"
 
 	"cohort/coordinator/wire"
-	"cohort/dataplane"
-	"cohort/dataplane/exclusion"
-	"cohort/dataplane/lake"
 	"cohort/worker/loss"
 )
 
+// lossRequest asks for the served answers that the parts of the validated dataset lack.
+type lossRequest struct {
+	Datasets loss.Datasets
+	Basis    wire.LossBasis
+}
+
+func (v *validator) countPart(ctx context.Context, q *lossRequest, k int) (loss.Count, error) {
+	return v.lossCounter(q.Basis).CountPart(ctx, q.Datasets, k)
+}
+
+func (v *validator) lossCounter(basis wire.LossBasis) loss.Counter {
+	counter := loss.Counter{Blobs: v.env.Blobs, Erased: v.env.Forgotten}
+	if !basis.Strict && !v.usesAllEvents() {
+		counter.Ignores = v.leavesOut
+	}
+	return counter
+}
+
 // countLoss compares the validated dataset with the model's current dataset. It returns nil if check is nil, or if a strict
 // check cannot match the students.
-func (v *validator) countLoss(ctx context.Context, check *wire.LossCheck) (counted *wire.CountedLoss, err error) {
+func (v *validation) countLoss(ctx context.Context, check *wire.LossCheck) (counted *wire.CountedLoss, err error) {
 	if check == nil {
 		return nil, nil
 	}
-	counter := loss.Counter{Blobs: v.env.Blobs, Erased: v.env.Forgotten}
-	if !check.Strict {
-		counter.Ignores = v.leavesOut
-	}
-	v.env.Progress(wire.Progress{Message: "comparing with the answers that are served"})
-	lost, err := counter.Count(ctx, check.Dataset, v.out["dataset"])
+	count, err := v.countByPart(ctx, check)
 	switch {
 	case errors.Is(err, loss.ErrOtherMask) && check.Strict:
 		return nil, nil
 	case errors.Is(err, loss.ErrOtherMask): // the feed keeps the dataset of each mask key
-	case errors.Is(err, lake.ErrNotFound), errors.Is(err, lake.ErrWrittenOff):
+	case count.IsGone, loss.IsGone(err):
 		return &wire.CountedLoss{LossBasis: check.LossBasis, Missing: fmt.Sprintf("%.16s", check.Dataset)}, nil
 	case err != nil:
 		return nil, fmt.Errorf("compare with the answers that are served: %w", err)
 	}
+	lost := count.Lost
 	if lost.Answers > 0 {
 		v.env.Logger.Warn("the dataset lacks answers that are served", "answers", lost.Answers, "students", lost.Students)
 	}
 	return &wire.CountedLoss{LossBasis: check.LossBasis, LostHistory: lost}, nil
 }
 
-// leavesOut reports whether the run's time range or data.exclude leaves an event out.
-func (v *validator) leavesOut(e *dataplane.Event) bool { return v.bounds.Outside(e) || v.isExcluded(e) }
-
-func (v *validator) isExcluded(e *dataplane.Event) bool {
-	return exclusion.Set(v.s.Exclude).Covers(e.Item, v.extraction.AnswerTime(e.Time))
+// countByPart counts the parts that the check of the events has not counted, or that have been rewritten since.
+func (v *validation) countByPart(ctx context.Context, check *wire.LossCheck) (loss.Count, error) {
+	datasets, err := loss.Open(ctx, v.env.Blobs, check.Dataset, v.out["dataset"])
+	if err != nil {
+		return loss.Count{}, err
+	}
+	costs := datasets.Costs()
+	counts := make([]loss.Count, len(costs))
+	for k := range costs {
+		if v.hasCountedLoss && datasets.New.Part(k).Hash == v.extracted.Part(k).Hash {
+			counts[k] = v.parts[k].Loss
+			costs[k] = 0
+		}
+	}
+	err = v.counting.Update(ctx, v.leader, &lossRequest{Datasets: datasets, Basis: check.LossBasis}, costs, counts)
+	return loss.Sum(counts), err
 }

@@ -10,12 +10,7 @@ import (
 	"cohort/coordinator/scheduler/placement"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
-	"cohort/dataplane/featurelevel"
 )
-
-// maxDividedTasks is the number of tasks that every divided stage can use. Beyond it, a higher train.workers may help only the
-// training.
-const maxDividedTasks = 8
 
 // workerUse describes how a stage uses the cluster's workers.
 type workerUse struct {
@@ -58,16 +53,7 @@ func (u workerUse) isLimitedByMaxWorkers() bool {
 	if !u.isLarge || u.running != u.maxWorkers || gainsNothing {
 		return false
 	}
-	switch s.Kind {
-	case stagekind.Train:
-		return true
-	case stagekind.Test, stagekind.Evaluate:
-		return u.maxWorkers < maxDividedTasks
-	case stagekind.Validate:
-		return u.maxWorkers < maxDividedTasks && u.level >= featurelevel.DividedStages
-	default:
-		return false
-	}
+	return s.Kind == stagekind.Train || u.maxWorkers < placement.MaxDividedTasks(s.Kind, u.level)
 }
 
 // idleNote returns the value of wire.JobView.IdleNote.

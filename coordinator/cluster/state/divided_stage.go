@@ -2,23 +2,49 @@ package state
 
 import (
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
 // divideIfLarge turns a stage with MaxTasks into an elastic stage, if its dataset is large enough. The size is not known until the
 // stage is ready.
 func (t *tx) divideIfLarge(s *wire.Stage) {
-	if s.MaxTasks <= s.Tasks {
-		return
-	}
-	d := t.view().datasetOf(s)
-	if d == nil || d.Events < wire.MinDividedEvents {
+	if s.MaxTasks <= s.Tasks || !t.view().ReadsLargeDataset(s) {
 		return
 	}
 	t.putTasks(s, s.Tasks, s.MaxTasks)
 	s.Run = jobfile.Elastic
 	s.Tasks = s.MaxTasks
 	s.Min = 1
+}
+
+// ReadsLargeDataset reports whether a stage that is ready has a dataset that is worth dividing among workers. For an extraction,
+// that is the stored dataset that it continues.
+func (v *View) ReadsLargeDataset(s *wire.Stage) bool {
+	d := v.datasetOf(s)
+	if s.Kind == stagekind.Extract {
+		d = v.continuedDataset(s)
+	}
+	return d != nil && d.Events >= wire.MinDividedEvents
+}
+
+// continuedDataset returns the dataset of the previous run on which an extraction builds, or nil.
+func (v *View) continuedDataset(s *wire.Stage) *wire.Dataset {
+	latest := (&tx{Txn: v.txn}).latestResult(s.Line)
+	if latest == nil || s.Resolved["base"] == "" {
+		return nil
+	}
+	d, _ := v.Dataset(nil, latest.Outputs["dataset"])
+	return d
+}
+
+// sharingFailure returns the tasks that a task's failure returns to pending. If the cause is outside the cluster, another member
+// of a divided stage would only fail in turn, so all members pause, and share their retries.
+func (t *tx) sharingFailure(task *wire.Task, s *wire.Stage) []*wire.Task {
+	if s.Run == jobfile.Elastic && stagekind.Of(s.Kind).FailsExternally {
+		return t.tasks(s.Job, s.Name)
+	}
+	return []*wire.Task{task}
 }
 
 // putTasks stores a stage's pending tasks with the indexes [from, to).

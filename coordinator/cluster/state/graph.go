@@ -1,6 +1,9 @@
 package state
 
-import "cohort/coordinator/wire"
+import (
+	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
+)
 
 // A job's graph is updated incrementally. When a stage finishes, it decrements the wait counts of its dependents.
 // Indexes answer questions about the whole job, such as whether any stage is unfinished. No code in this file visits
@@ -252,11 +255,13 @@ func (t *tx) failStage(j *wire.Job, s *wire.Stage, failed *wire.Task) {
 		s.Cause = failed.Cause
 		s.Ended = t.now
 	})
-	if t.isFanPart(s) {
+	isPart := t.isFanPart(s)
+	if isPart || t.level() >= featurelevel.DividedStages { // endJob skips the stage, because it has ended
 		t.stopTasks(s, "another task of the stage failed")
-		return
 	}
-	t.endJob(j, wire.Failed, "stage "+s.Name+" failed: "+failed.Error)
+	if !isPart {
+		t.endJob(j, wire.Failed, "stage "+s.Name+" failed: "+failed.Error)
+	}
 }
 
 // advanceJob derives the status and the reason of an unfinished job from its stages. The job is done when no stage is

@@ -287,14 +287,15 @@ func (t *tx) failTask(task *wire.Task, s *wire.Stage, c wire.TaskResult) {
 		return
 	}
 
-	t.returnToPending(task, s, c.Cause, c.Error)
-	pending := t.task(task.ID)
-	t.setTask(*pending, func(task *wire.Task) {
-		task.Failures = failures
-		task.Error = c.Error
-		task.Pause = t.now + retryBackoff(max(failures, 1))
-		task.Reason = fmt.Sprintf("failed %d of %d times, tried again after a pause: %s", failures, s.Retries+1, c.Error)
-	})
+	for _, member := range t.sharingFailure(task, s) {
+		t.returnToPending(member, s, c.Cause, c.Error)
+		t.setTask(*t.task(member.ID), func(task *wire.Task) {
+			task.Failures = failures
+			task.Error = c.Error
+			task.Pause = t.now + retryBackoff(max(failures, 1))
+			task.Reason = fmt.Sprintf("failed %d of %d times, tried again after a pause: %s", failures, s.Retries+1, c.Error)
+		})
+	}
 	t.suspendIfFailingAlone(s, failure.Node)
 }
 

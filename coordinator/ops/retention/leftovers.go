@@ -19,12 +19,16 @@ type leftovers struct {
 	jobs    uint64 // result of lastJobChange at the time of the search
 }
 
+// lateUploads is how long after the end of its job a revoked task may still complete an upload. A divided stage ends while some of
+// its members may be repeating a part.
+const lateUploads = time.Minute
+
 // findLeftovers returns the leftovers of an erasure. erased is the time at which the erasure ended, in Unix
 // milliseconds.
 func findLeftovers(found Found, v *state.View, erased int64) leftovers {
 	l := leftovers{jobs: lastJobChange(v)}
 	for hash, used := range found.LastUse {
-		if used.UnixMilli() <= erased && used.After(l.lastUse) {
+		if used.Add(-lateUploads).UnixMilli() <= erased && used.After(l.lastUse) {
 			l.newest = hash
 			l.lastUse = used
 		}

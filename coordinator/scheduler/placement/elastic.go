@@ -3,6 +3,7 @@ package placement
 import (
 	"maps"
 
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
@@ -51,6 +52,9 @@ func (p *planner) placeElastic(s *wire.Stage, pending []*wire.Task) {
 
 	// Leave the other tasks to growElastic.
 	g.pending = pending[g.placed:]
+	if s.Kind == stagekind.Extract && s.Plan == "" {
+		g.pending = nil // the source may be unreachable, or have nothing new
+	}
 	if s.Limit > 0 {
 		room := max(s.Limit-running-g.placed, 0)
 		g.pending = g.pending[:min(len(g.pending), room)]

@@ -40,7 +40,7 @@ func Expand(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	if err := connectTables(stages, spec, run.Level); err != nil {
 		return nil, err
 	}
-	divideEvaluations(stages, spec, run.Level)
+	divideStages(stages, spec, run.Level)
 	size := spec.SearchSize()
 	for _, s := range stages {
 		size.AddStage(max(s.Tasks, s.MaxTasks), len(s.After))
@@ -50,25 +50,6 @@ func Expand(spec jobfile.Spec, run Run) ([]wire.Stage, error) {
 	}
 	return stages, nil
 }
-
-// divideEvaluations lets test and evaluate stages use as many workers as the training. It skips the tests of
-// cross-validation folds, which already run in parallel.
-func divideEvaluations(stages []wire.Stage, spec jobfile.Spec, level int) {
-	if level < featurelevel.DividedEvaluation || spec.Train.Workers.Max < 2 {
-		return
-	}
-	for k := range stages {
-		s := &stages[k]
-		isEvaluation := s.Kind == stagekind.Test || s.Kind == stagekind.Evaluate
-		isFold := s.Of != ""
-		if isEvaluation && !isFold {
-			s.MaxTasks = min(spec.Train.Workers.Max, maxEvaluationTasks)
-		}
-	}
-}
-
-// maxEvaluationTasks limits the workers of an evaluation. More would only wait for the logistic baseline, which is sequential.
-const maxEvaluationTasks = 8
 
 // expandKind returns the stages for the job's kind, if the cluster's feature level supports the job.
 func expandKind(spec jobfile.Spec, run Run) ([]wire.Stage, error) {

@@ -49,6 +49,7 @@ func (b *builder) addTraining(spec jobfile.Spec, run Run, split wire.Split, inpu
 	b.addAfter(trainStage(b, spec, split, inputs), trainAfter)
 
 	b.addModelStages(spec, run, split, inputs)
+	b.addBaseline(spec, run.Level, split, inputs, trainAfter)
 	b.addPipelineScoring(spec, run)
 	b.addItemReport(spec, run.Level, "validate/"+dataset)
 	b.addFolds(spec, split, data, inputs, trainAfter)

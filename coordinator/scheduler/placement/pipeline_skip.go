@@ -60,7 +60,7 @@ func servesTraining(kind stagekind.Kind, spec jobfile.Spec) bool {
 		return !mayHaveOtherReaders
 	}
 	return slices.Contains([]stagekind.Kind{
-		stagekind.Shard, stagekind.SizeCheck, stagekind.Train, stagekind.Test, stagekind.Cross,
+		stagekind.Shard, stagekind.SizeCheck, stagekind.Train, stagekind.Baseline, stagekind.Test, stagekind.Cross,
 		stagekind.Evaluate, stagekind.Register, stagekind.Items,
 	}, kind)
 }

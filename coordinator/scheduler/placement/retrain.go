@@ -138,7 +138,7 @@ func (r *retraining) build(quality string) error {
 	b.addPromotion(spec, r.promoteSettings())
 	b.addItemReport(spec, r.level, r.old.Remaining.Dataset)
 
-	divideEvaluations(b.stages, spec, r.level)
+	divideStages(b.stages, spec, r.level)
 	for k := range b.stages {
 		s := &b.stages[k]
 		if stagekind.Of(s.Kind).Reusable {

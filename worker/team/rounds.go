@@ -1,4 +1,4 @@
-package evaluate
+package team
 
 import (
 	"context"
@@ -15,16 +15,16 @@ import (
 // errRoundReplaced ends a member's work in a round that a newer round has replaced.
 var errRoundReplaced = errors.New("a newer round has replaced this round")
 
-// teamWork is the work of a task after it has loaded its data. It may be called again from the start.
-type teamWork func(ctx context.Context, t *team) (wire.TaskResult, error)
+// Work is the work of a task after it has loaded its data. It may be called again from the start.
+type Work func(ctx context.Context, t *Team) (wire.TaskResult, error)
 
-// runInTeam does the work together with the other tasks of an elastic stage, in successive rounds until it succeeds. A task of
+// Together does the work together with the other tasks of an elastic stage, in successive rounds until it succeeds. A task of
 // any other stage works alone.
-func runInTeam(ctx context.Context, env task.Env, a wire.Assignment, work teamWork) (wire.TaskResult, error) {
+func Together(ctx context.Context, env task.Env, a wire.Assignment, work Work) (wire.TaskResult, error) {
 	if a.Stage.Run != jobfile.Elastic {
 		return work(ctx, nil)
 	}
-	t := &team{maxSize: a.Stage.Tasks}
+	t := &Team{maxSize: a.Stage.Tasks}
 	var request wire.RoundRequest // its Round is the latest round that this task has taken part in
 	for {
 		round, err := awaitRound(ctx, env, a.Task, request)
@@ -41,12 +41,12 @@ func runInTeam(ctx context.Context, env task.Env, a wire.Assignment, work teamWo
 		if !canContinue || ctx.Err() != nil {
 			return result, err
 		}
-		env.Logger.Info("the evaluation continues in another round", "round", round.Number, "reason", err)
+		env.Logger.Info("the stage continues in another round", "round", round.Number, "reason", err)
 	}
 }
 
-// runAlone does the work without joining a round. A task of an elastic stage returns a *train.RecalledError if it is recalled.
-func runAlone(ctx context.Context, env task.Env, a wire.Assignment, work teamWork) (wire.TaskResult, error) {
+// Alone does the work without joining a round. A task of an elastic stage returns a *train.RecalledError if it is recalled.
+func Alone(ctx context.Context, env task.Env, a wire.Assignment, work Work) (wire.TaskResult, error) {
 	if a.Stage.Run != jobfile.Elastic {
 		return work(ctx, nil)
 	}
@@ -106,7 +106,7 @@ func awaitRound(ctx context.Context, env task.Env, own wire.Task, last wire.Roun
 
 // workInRound connects to the members of a round, and does the work until it is done or the round ends.
 func workInRound(
-	ctx context.Context, env task.Env, round wire.Round, rank int, t *team, work teamWork,
+	ctx context.Context, env task.Env, round wire.Round, rank int, t *Team, work Work,
 ) (result wire.TaskResult, hasJoined bool, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
@@ -118,11 +118,13 @@ func workInRound(
 		}
 	})
 	t.plans = 0
-	group, err := collective.Join(ctx, collective.Config{Round: round, Rank: rank, Hub: env.Hub, Dial: env.Dial, Timings: env.Timings, Logger: env.Logger})
+	group, err := collective.Join(ctx, collective.Config{
+		Round: round, Rank: rank, Hub: env.Hub, Dial: env.Dial, Timings: env.Timings, Logger: env.Logger,
+	})
 	hasJoined = err == nil
 	if hasJoined {
 		defer group.Close() //nolint:errcheck // it always returns nil
-		t.beginRound(group, rank, len(round.Members))
+		t.beginRound(group, round.Number, rank)
 		result, err = work(ctx, t)
 	}
 	if err != nil && errors.Is(context.Cause(ctx), errRoundReplaced) {

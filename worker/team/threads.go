@@ -1,4 +1,4 @@
-package evaluate
+package team
 
 import (
 	"cmp"
@@ -8,22 +8,20 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"cohort/dataplane/support/panics"
-	"cohort/worker/budget"
+	"cohort/worker/task"
 )
 
-// Limits of the memory that the running parts of a plan take together.
-const (
-	partBytesPerAnswer = 24       // of a typical part, per test answer
-	partBytesPerThread = 64 << 20 // the parts' budget grows with the task's threads
-	partsInEstimate    = 4        // the stage's memory estimate covers this many parts at any size
-)
+// partBytes is the memory of a part's compressors and buffers.
+const partBytes = 16 << 20
 
-// partsAtOnce returns how many parts of a plan may run at the same time. Every thread gets a part, unless the test set is so large
-// that the parts would exceed partBytesPerThread or the worker's spare memory.
-func partsAtOnce(memory *budget.Budget, threads, testAnswers int) int {
-	partBytes := int64(max(testAnswers, 1)) * partBytesPerAnswer
-	affordable := min(int64(threads)*partBytesPerThread/partBytes, int64(memory.MaxThreads(partBytes)))
-	return int(min(int64(threads), max(affordable, partsInEstimate)))
+// PartsAtOnce returns how many parts of a dataset a task may compute at once now. costs has the number of events that each part reads.
+func PartsAtOnce(env task.Env, costs []int64, bytesPerEvent int64) int {
+	largest := int64(0)
+	for _, cost := range costs {
+		largest = max(largest, cost)
+	}
+	affordable := env.Memory.MaxThreads(partBytes + bytesPerEvent*largest)
+	return env.Threads(min(max(len(costs), 1), affordable))
 }
 
 // runParallel computes independent parts concurrently, using at most the given number of cores, and waits for them. The most costly

@@ -1,0 +1,57 @@
+package placement
+
+import (
+	"maps"
+	"slices"
+
+	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane"
+	"cohort/dataplane/featurelevel"
+)
+
+// divideStages lets the stages that can be divided use as many workers as the training. It skips the tests of cross-validation
+// folds, which already run in parallel.
+func divideStages(stages []wire.Stage, spec jobfile.Spec, level int) {
+	for k := range stages {
+		s := &stages[k]
+		tasks := min(spec.Train.Workers.Max, MaxDividedTasks(s.Kind, level))
+		if isFold := s.Of != ""; tasks > 1 && !isFold {
+			s.MaxTasks = tasks
+		}
+	}
+}
+
+// MaxDividedTasks returns the number of workers among which a stage other than a training can be divided at a feature level.
+func MaxDividedTasks(kind stagekind.Kind, level int) int {
+	const besideBaseline = 8 // more workers would only wait for the one that fits the logistic baseline
+	isEvaluation := kind == stagekind.Test || kind == stagekind.Evaluate
+	readsParts := kind == stagekind.Extract || kind == stagekind.Validate
+	switch {
+	case level >= featurelevel.DividedStages && (isEvaluation || readsParts):
+		return dataplane.Parts
+	case level >= featurelevel.DividedEvaluation && isEvaluation:
+		return besideBaseline
+	}
+	return 1
+}
+
+// logistic is the name of the baseline stage's output, and of the evaluation's input.
+const logistic = "logistic"
+
+// addBaseline adds the stage that fits the logistic baseline beside the training, and gives its result to the evaluation. inputs and
+// after are those of the training. The evaluation fits the baseline itself if the job may use only one worker, or if the job file has a
+// stage of the same name.
+func (b *builder) addBaseline(spec jobfile.Spec, level int, split wire.Split, inputs map[string]string, after string) {
+	const name = string(stagekind.Baseline)
+	isNameTaken := slices.ContainsFunc(spec.Stages, func(s jobfile.GraphNode) bool { return s.Name == name })
+	if level < featurelevel.DividedStages || spec.Train.Workers.Max < 2 || isNameTaken {
+		return
+	}
+	settings := b.settings(testSettings(spec, split))
+	b.addAfter(wire.Stage{Name: name, Kind: stagekind.Baseline, Inputs: maps.Clone(inputs), Settings: settings}, after)
+	evaluation := &b.stages[slices.IndexFunc(b.stages, func(s wire.Stage) bool { return s.Name == evaluate })]
+	evaluation.Inputs[logistic] = name + "/" + logistic
+	evaluation.After = slices.Insert(evaluation.After, 0, name)
+}

@@ -1,0 +1,207 @@
+package stage
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"cohort/coordinator/wire"
+	"cohort/dataplane"
+	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/lake"
+	"cohort/dataplane/quality"
+	"cohort/worker/loss"
+)
+
+// checkRequest asks for the check of the extracted dataset's parts.
+type checkRequest struct {
+	Input    quality.PartInput
+	Accepted *lake.Manifest // the last accepted dataset; nil without a baseline
+	// Served is set if the accepted dataset is also the one that is served. The parts then count their lost answers too.
+	Served *wire.LossBasis
+}
+
+// checkedPart is the result of a part's check.
+type checkedPart struct {
+	Summary []byte // see quality.PartCheck.Summary
+
+	Events, Dated     int64 // see quality.Bounds.Check
+	Outside, Excluded int64 // events out of bounds, and other events that data.exclude covers
+	HasElapsed        bool  // the part's file has a column of response times
+	Loss              loss.Count
+	IsAcceptedGone    bool // the accepted part's file no longer exists, so the result is incomplete
+}
+
+// checkPart reads a part of the extracted and of the accepted dataset side by side.
+func (v *validator) checkPart(ctx context.Context, q *checkRequest, k int) (p checkedPart, err error) {
+	check, err := quality.NewPartCheck(q.Input)
+	if err != nil {
+		return p, inputf("%v", err)
+	}
+	accepted := q.Accepted.OpenPart(ctx, v.env.Blobs, k)
+	defer accepted.Close()
+	extracted := v.extracted.OpenPart(ctx, v.env.Blobs, k)
+	defer extracted.Close()
+	var tally *loss.Tally
+	if q.Served != nil {
+		tally = v.lossCounter(*q.Served).NewTally(v.extracted.Mask)
+	}
+	err = lake.PairStudents(accepted, extracted, func(before, events []dataplane.Event) error {
+		events = v.selectEvents(events, check, &p)
+		if err := check.AddStudent(before, events); err != nil || tally == nil {
+			return err
+		}
+		return tally.AddStudent(ctx, before, events)
+	})
+	switch {
+	case loss.IsGone(accepted.Err()):
+		return checkedPart{IsAcceptedGone: true}, nil
+	case accepted.Err() != nil:
+		return p, fmt.Errorf("cannot read the last accepted dataset: %w", err)
+	case err != nil:
+		return p, fmt.Errorf("dataset %s, %w", v.extraction.Dataset, err)
+	}
+	p.Summary = check.Summary()
+	p.HasElapsed = extracted.HasElapsed()
+	if tally != nil {
+		p.Loss = tally.Count
+	}
+	return p, nil
+}
+
+// selectEvents removes the events that the run leaves out, in place, and counts them.
+func (v *validator) selectEvents(events []dataplane.Event, check *quality.PartCheck, p *checkedPart) []dataplane.Event {
+	if v.usesAllEvents() {
+		return events
+	}
+	p.Events += int64(len(events))
+	p.Dated += quality.CountDated(events)
+	return slices.DeleteFunc(events, func(e dataplane.Event) bool {
+		switch {
+		case v.bounds.Outside(&e):
+			check.OutOfBounds(e.Time)
+			p.Outside++
+		case v.isExcluded(&e):
+			p.Excluded++
+		default:
+			return false
+		}
+		return true
+	})
+}
+
+// checkParts checks all parts, and merges their summaries into a new check.
+func (v *validation) checkParts(ctx context.Context) (err error) {
+	in, err := v.checkInput(ctx)
+	if err != nil {
+		return err
+	}
+	q, err := v.newCheckRequest(ctx)
+	if err != nil {
+		return err
+	}
+	v.parts = make([]checkedPart, len(v.extracted.Parts))
+	all := func(int) bool { return true }
+	if err := v.runChecks(ctx, q, all); err != nil {
+		return err
+	}
+	// Without its files, the baseline is given up, because the pipeline could otherwise never pass again.
+	if slices.ContainsFunc(v.parts, func(p checkedPart) bool { return p.IsAcceptedGone }) {
+		q = &checkRequest{Input: v.partInput()}
+		if err := v.runChecks(ctx, q, all); err != nil {
+			return err
+		}
+	}
+	v.hasCountedLoss = q.Served != nil
+	in.HasBaseline = q.Input.HasBaseline
+	if err := v.mergeChecks(in); err != nil || !v.check.HasMisjudged() {
+		return err
+	}
+	q.Input.Facts = v.check.Facts()
+	if err := v.runChecks(ctx, q, v.check.Misjudged); err != nil {
+		return err
+	}
+	return v.mergeChecks(in)
+}
+
+// runChecks sets the selected elements of v.parts.
+func (v *validation) runChecks(ctx context.Context, q *checkRequest, isSelected func(part int) bool) error {
+	costs := make([]int64, len(v.parts))
+	for k := range costs {
+		if isSelected(k) {
+			costs[k] = max(q.Accepted.Part(k).Events+v.extracted.Part(k).Events, 1) // an empty part has a summary too
+		}
+	}
+	return v.checking.Update(ctx, v.leader, q, costs, v.parts)
+}
+
+func (v *validation) mergeChecks(in quality.Input) (err error) {
+	if v.check, err = quality.New(in); err != nil {
+		return inputf("%v", err)
+	}
+	for k, p := range v.parts {
+		if err := v.check.Merge(p.Summary); err != nil {
+			return fmt.Errorf("part %d: %w", k, err)
+		}
+	}
+	return nil
+}
+
+// checkInput returns the input of the check, except for HasBaseline.
+func (v *validation) checkInput(ctx context.Context) (in quality.Input, err error) {
+	e := v.extraction
+	level := v.a.Stage.CodeLevel()
+	in = quality.Input{
+		Name: v.s.Name, At: v.runTime(), FreshAt: v.s.FreshAt, Spec: v.s.Spec, Columns: v.s.Columns,
+		Counts:       quality.Counts{Rows: e.Rows, Kept: e.Kept, Rejected: e.Rejected, Skipped: e.Skipped},
+		LikeWithLike: level >= featurelevel.ChangingCourses, SharedItems: level >= featurelevel.SharedItems,
+	}
+	for _, d := range e.Dropped {
+		in.Counts.Dropped = append(in.Counts.Dropped, quality.Drop{Reason: d.Reason, Rows: d.Rows})
+	}
+	if in.Reference, err = v.readReference(ctx); err != nil {
+		return in, fmt.Errorf("cannot read the profile of the last accepted dataset: %w", err)
+	}
+	return in, nil
+}
+
+// readReference returns the profile of the last accepted dataset, or nil if there is no profile.
+func (v *validation) readReference(ctx context.Context) (*quality.Profile, error) {
+	hash := v.a.Stage.Inputs["reference"]
+	if hash == "" || hash == wire.ErasedFile {
+		return nil, nil
+	}
+	data, err := lake.Read(ctx, v.env.Blobs, hash)
+	if err != nil {
+		return nil, err
+	}
+	return quality.DecodeProfile(data)
+}
+
+// partInput returns the input of a part's check without a baseline.
+func (v *validator) partInput() quality.PartInput {
+	return quality.PartInput{At: v.runTime(), Spec: v.s.Spec, Parts: len(v.extracted.Parts)}
+}
+
+// newCheckRequest returns a request that compares with the last accepted dataset, if there is one.
+func (v *validation) newCheckRequest(ctx context.Context) (*checkRequest, error) {
+	q := &checkRequest{Input: v.partInput()}
+	id := v.a.Stage.Inputs["accepted"]
+	if id == "" || id == wire.ErasedFile {
+		return q, nil
+	}
+	accepted, err := lake.ReadManifest(ctx, v.env.Blobs, id)
+	if loss.IsGone(err) {
+		return q, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the last accepted dataset: %w", err)
+	}
+	q.Accepted = accepted
+	q.Input.HasBaseline = true
+	q.Input.BaselineEvents = accepted.Events
+	if served := v.a.LossCheck; served != nil && served.Dataset == id && accepted.Mask == v.extracted.Mask {
+		q.Served = &served.LossBasis
+	}
+	return q, nil
+}
