@@ -18,20 +18,32 @@ func ReadEventsWithIDs(ctx context.Context, b Blobs, dataset string, visit func(
 	if err != nil {
 		return err
 	}
-	for k, p := range m.Parts {
-		if p.Hash == "" {
-			continue
-		}
-		data, err := readSized(ctx, b, p.Hash, p.Bytes)
-		if err == nil && !lacksIDs(data, p.Events) {
-			err = eachBatch(data, p.Events, eachEvent(visit))
-		}
-		if err != nil {
-			return fmt.Errorf("dataset %s, part %d: %w", dataset, k, err)
+	for k := range m.Parts {
+		if err := m.readPartWithIDs(ctx, b, k, eachEvent(visit)); err != nil {
+			return fmt.Errorf("dataset %s, %w", dataset, err)
 		}
 	}
 	return nil
 }
+
+// readPartWithIDs is like readPart, but visits nothing if no event of the part has an ID.
+func (m *Manifest) readPartWithIDs(ctx context.Context, b Blobs, k int, visit batchVisitor) error {
+	p := m.Part(k)
+	if p.Hash == "" {
+		return nil
+	}
+	data, err := readSized(ctx, b, p.Hash, p.Bytes)
+	if err == nil && !lacksIDs(data, p.Events) {
+		err = eachBatch(data, p.Events, visit)
+	}
+	if err != nil {
+		return fmt.Errorf("part %d: %w", k, err)
+	}
+	return nil
+}
+
+// maxEmptyDictionary is more than the size of a dictionary page that has only the empty string. A larger page need not be decompressed.
+const maxEmptyDictionary = 1 << 10
 
 // lacksIDs reports whether no event of a part has an ID, without decoding the events. It checks that the ID column's
 // dictionaries contain only the empty string. That is sufficient, because a writer adds every value to the dictionary
@@ -48,6 +60,10 @@ func lacksIDs(data []byte, rows int64) (lacks bool) {
 	}
 	column := f.MetaData().Schema.ColumnIndexByName("id")
 	for k := range f.NumRowGroups() {
+		chunk, err := f.MetaData().RowGroup(k).ColumnChunk(column)
+		if err != nil || chunk.DataPageOffset()-chunk.DictionaryPageOffset() > maxEmptyDictionary {
+			return false
+		}
 		pages, err := f.RowGroup(k).GetColumnPageReader(column)
 		if err != nil || !pages.Next() {
 			return false

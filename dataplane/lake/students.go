@@ -22,18 +22,28 @@ var errStopped = errors.New("the reader was closed")
 
 // OpenPart returns a reader for part k, which the caller must close. A nil Manifest has no events.
 func (m *Manifest) OpenPart(ctx context.Context, b Blobs, k int) *PartReader {
+	if m == nil {
+		m = &Manifest{}
+	}
+	return newPartReader(ctx, func(visit batchVisitor) error { return m.readPart(ctx, b, k, visit) })
+}
+
+// OpenPartWithIDs is like OpenPart, but the reader returns no students if no event of the part has an ID.
+func (m *Manifest) OpenPartWithIDs(ctx context.Context, b Blobs, k int) *PartReader {
+	return newPartReader(ctx, func(visit batchVisitor) error { return m.readPartWithIDs(ctx, b, k, visit) })
+}
+
+type batchVisitor = func(*eventBatch) error
+
+func newPartReader(ctx context.Context, read func(batchVisitor) error) *PartReader {
 	r := &PartReader{}
-	r.next, r.stop = iter.Pull(func(yield func([]dataplane.Event) bool) {
-		if m != nil {
-			r.err = r.readStudents(ctx, b, m, k, yield)
-		}
-	})
+	r.next, r.stop = iter.Pull(func(yield func([]dataplane.Event) bool) { r.err = r.readStudents(ctx, read, yield) })
 	return r
 }
 
-func (r *PartReader) readStudents(ctx context.Context, b Blobs, m *Manifest, k int, yield func([]dataplane.Event) bool) error {
+func (r *PartReader) readStudents(ctx context.Context, read func(batchVisitor) error, yield func([]dataplane.Event) bool) error {
 	var events []dataplane.Event // of the current student, who may have more events in the next batch
-	err := m.readPart(ctx, b, k, func(batch *eventBatch) error {
+	err := read(func(batch *eventBatch) error {
 		r.hasElapsed = batch.elapsed != nil
 		for from, to := 0, 0; from < batch.rows; from = to {
 			to = batch.studentEnd(from)

@@ -8,6 +8,7 @@ import (
 // numbers of cells in the two histograms.
 const (
 	rateCells     = 129 // fraction of correct answers in steps of 1/128; the last cell means all correct
+	maxDeciles    = 10
 	activityCells = 256 // number of answers: exact up to 15, then 8 cells per power of two
 )
 

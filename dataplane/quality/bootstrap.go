@@ -23,6 +23,34 @@ const (
 	exceedances = 4
 )
 
+// Bootstrap is the input of the replicates. They are independent, so a Resampler may divide them among threads and workers.
+type Bootstrap struct {
+	bins       comparisonBins
+	accepted   []binnedStudent
+	candidates int // number of the candidate's students
+}
+
+// Replicate has the normalized statistics of one replicate.
+type Replicate = statisticValues
+
+// A Resampler returns the results of Bootstrap.Run for all parts, one after another.
+type Resampler func(*Bootstrap) ([]Replicate, error)
+
+// resampleAlone is a Resampler for one thread.
+func resampleAlone(b *Bootstrap) ([]Replicate, error) { return b.Run(0, 1), nil }
+
+// Run returns the replicates in one of several parts.
+func (b *Bootstrap) Run(part, parts int) (all []Replicate) {
+	d := resampler{from: b.accepted, rareSkills: make([]rareSkillUse, 1+b.bins.rares)}
+	for r := part * replicates / parts; r < (part+1)*replicates/parts; r++ {
+		d.replicate = uint32(r)
+		d.drawAccepted(len(b.accepted))
+		d.drawCandidate(b.candidates)
+		all = append(all, b.bins.measure(&d.b, &d.a).normalize())
+	}
+	return all
+}
+
 // thresholds returns the alarm threshold of each tested statistic. It estimates how much two samples of these sizes
 // differ by chance: each replicate draws two samples of whole students from the accepted side, and computes the
 // statistics of the pair.
@@ -30,16 +58,9 @@ const (
 // Each statistic is standardized with its mean and standard deviation over the replicates. One threshold is then chosen
 // for the largest standardized statistic of a replicate (the max-T method of Westfall and Young 1993; see exceedances).
 // The false-alarm rate therefore holds for all statistics together.
-func (f *comparisonBins) thresholds(ref []binnedStudent, candidates int, tested [numStatistics]bool) (bound statisticValues) {
-	all := make([]statisticValues, replicates)
-	d := resampler{from: ref, rareSkills: make([]rareSkillUse, 1+f.rares)}
-	for r := range all {
-		d.replicate = uint32(r)
-		d.drawAccepted(len(ref))
-		d.drawCandidate(candidates)
-		all[r] = f.measure(&d.b, &d.a).normalize()
-	}
-	mean, deviation := meanAndDeviation(all, min(len(ref), candidates))
+func (b *Bootstrap) thresholds(all []Replicate, tested [numStatistics]bool) (bound statisticValues) {
+	students := min(len(b.accepted), b.candidates)
+	mean, deviation := meanAndDeviation(all, students)
 	farthest := make([]float64, replicates) // for each replicate, the largest standardized deviation of any tested statistic
 	for r, m := range all {
 		farthest[r] = math.Inf(-1)
@@ -51,7 +72,7 @@ func (f *comparisonBins) thresholds(ref []binnedStudent, candidates int, tested 
 	}
 	slices.Sort(farthest)
 	c := farthest[replicates-1-exceedances]
-	floor := minThresholds(min(len(ref), candidates))
+	floor := minThresholds(students)
 	for k := range bound {
 		bound[k] = undoNormalize(k, max(mean[k]+float64(c*deviation[k]), floor[k]))
 	}

@@ -22,8 +22,9 @@ func (c *Check) testAnswers(repeated rewrites, dated bool) (found []finding) {
 	return found
 }
 
-// likeWithLike returns the drift gates, which fail only for signs of a broken export. p is the dataset's profile.
-func (c *Check) likeWithLike(p *Profile) (*Drift, []Gate) {
+// likeWithLike returns the drift gates, which fail only for signs of a broken export. p is the dataset's profile, and
+// compared is its comparison with the accepted profile, if there is one.
+func (c *Check) likeWithLike(p *Profile, compared *Drift) (*Drift, []Gate) {
 	if !c.in.Spec.Drift || !c.in.HasBaseline {
 		return nil, gatesWithoutBaseline(c.in.Spec.Drift)
 	}
@@ -35,7 +36,7 @@ func (c *Check) likeWithLike(p *Profile) (*Drift, []Gate) {
 			found = keepWorst(found, f)
 		}
 	}
-	d, population := describePopulation(c.in.Reference, p)
+	d, population := describePopulation(c.in.Reference, p, compared)
 	if missing := ratioOf(repeated.missing, repeated.missing+repeated.found); missing > maxMissing {
 		population.Status = Warned
 		population.Text += fmt.Sprintf("; %s of the accepted answers are missing, or have another student, item or time", formatPercent(missing))
@@ -60,12 +61,11 @@ func gatesWithoutBaseline(enabled bool) (all []Gate) {
 
 // describePopulation reports how the mix of skills and the students' activity have changed. Its gate never fails,
 // because both change whenever a course moves on. accepted is nil if an erasure has deleted that profile.
-func describePopulation(accepted, p *Profile) (*Drift, Gate) {
+func describePopulation(accepted, p *Profile, d *Drift) (*Drift, Gate) {
 	const name = driftPrefix + gatePopulation
 	if accepted == nil {
 		return &Drift{}, gateNotApplicable(name, "the accepted dataset has no profile")
 	}
-	d := Compare(accepted, p)
 	d.Compared = "(for the population) " + d.Compared
 	if d.Why != "" { // too few students for the statistics, but the change can still be described
 		d = describeProfiles(accepted, p)

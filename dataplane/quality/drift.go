@@ -70,12 +70,17 @@ func statisticNames() [numStatistics][2]string {
 // Compare compares a dataset with the last accepted one. If nothing has changed, at most 1 of 100
 // comparisons raises an alarm.
 func Compare(accepted, candidate *Profile) *Drift {
+	d, _ := compareWith(accepted, candidate, resampleAlone) // only a Resampler can fail
+	return d
+}
+
+func compareWith(accepted, candidate *Profile, resample Resampler) (*Drift, error) {
 	p := pairProfiles(accepted, candidate)
 	d := &Drift{Compared: p.description, Seed: driftSeed, Replicates: replicates}
 	if len(p.ref) < minStudents || len(p.cand) < minStudents {
 		d.Why = fmt.Sprintf("%s, and %d accepted ones, are too few to compare: it takes %d",
 			plural(len(p.cand), "student"), len(p.ref), minStudents)
-		return d
+		return d, nil
 	}
 	f, ref, cand := p.binSides(accepted.Skills, candidate.Skills)
 	a := sumOf(ref)
@@ -87,7 +92,12 @@ func Compare(accepted, candidate *Profile) *Drift {
 		tested[k] = k != activityKS || !p.mostlySame
 	}
 	value := f.measure(c, a)
-	bound := f.thresholds(ref, len(cand), tested)
+	bootstrap := &Bootstrap{bins: *f, accepted: ref, candidates: len(cand)}
+	all, err := resample(bootstrap)
+	if err != nil {
+		return nil, err
+	}
+	bound := bootstrap.thresholds(all, tested)
 	for k, name := range statisticNames() {
 		s := Statistic{Gate: name[0], Name: name[1], Value: value[k], Bound: bound[k], Alarm: tested[k] && value[k] > bound[k]}
 		if !tested[k] {
@@ -96,7 +106,7 @@ func Compare(accepted, candidate *Profile) *Drift {
 		d.Statistics = append(d.Statistics, s)
 	}
 	d.Moved = movedSkills(p, accepted.Skills, candidate.Skills)
-	return d
+	return d, nil
 }
 
 // binSides returns the bins of the comparison, and the binned students of both sides. accepted and candidate are the

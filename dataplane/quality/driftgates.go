@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// drift compares the dataset with the last accepted dataset. It returns two gates: one for the correctness of answers,
+// drift takes the comparison with the last accepted dataset. It returns two gates: one for the correctness of answers,
 // and one for the population of students and skills. The gates share one false-alarm rate. They apply below
 // featurelevel.ChangingCourses.
-func (g *gates) drift() (*Drift, []Gate) {
+func (g *gates) drift(d *Drift) (*Drift, []Gate) {
 	names := [...]string{gateRate, gatePopulation}
 	whole := func(make func(name string) Gate) (gates []Gate) {
 		for _, n := range names {
@@ -22,7 +22,6 @@ func (g *gates) drift() (*Drift, []Gate) {
 	case g.in.Reference == nil:
 		return nil, whole(func(n string) Gate { return gateNotApplicable(n, "no dataset has been accepted before") })
 	}
-	d := Compare(g.in.Reference, g.profile)
 	if d.Why != "" {
 		return d, whole(func(n string) Gate { return gateNotApplicable(n, "%s", d.Why) })
 	}

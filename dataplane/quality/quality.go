@@ -140,6 +140,12 @@ func (c *Check) KeepsElapsed() bool {
 // Finish returns the report and the dataset's profile. If the dataset is accepted, later datasets are compared with
 // that profile. Finish must be called only once.
 func (c *Check) Finish() (*Report, *Profile) {
+	r, p, _ := c.FinishWith(resampleAlone) // only a Resampler can fail
+	return r, p
+}
+
+// FinishWith is like Finish, but leaves the bootstrap to resample.
+func (c *Check) FinishWith(resample Resampler) (_ *Report, _ *Profile, err error) {
 	clock := c.clock.decide(c.limits)
 	t := c.totalCounts(clock.Is)
 	p := t.profile(c.in.At, clock.Is, c.skills.texts)
@@ -148,16 +154,22 @@ func (c *Check) Finish() (*Report, *Profile) {
 		Events: t.events, Students: t.students, Skills: len(p.Skills), Right: t.right, Quarantined: t.quarantined(),
 	}
 	g := gates{in: c.in, limits: c.limits, clock: clock, seen: c.seen, rejects: &c.rejects, counts: t, profile: p}
+	var compared *Drift
+	if c.in.Spec.Drift && c.in.Reference != nil {
+		if compared, err = compareWith(c.in.Reference, p, resample); err != nil {
+			return nil, nil, err
+		}
+	}
 	var drift []Gate
 	if c.in.LikeWithLike {
 		p.LastScaled = c.units.lastScaled
-		r.Drift, drift = c.likeWithLike(p)
+		r.Drift, drift = c.likeWithLike(p, compared)
 	} else {
-		r.Drift, drift = g.drift()
+		r.Drift, drift = g.drift(compared)
 	}
 	r.Gates = append(g.all(), drift...)
 	r.summarize()
-	return r, p
+	return r, p, nil
 }
 
 // totalCounts returns the counts of all students, for times that are real dates or for times that are not.

@@ -36,7 +36,7 @@ func (f *comparisonBins) measure(a, b *sideTotals) (m statisticValues) {
 	m[activityKS] = ks(a.activity[:], b.activity[:], a.students, b.students)
 	m[skillPSI] = psi(a.n[:f.bins], b.n[:f.bins], a.smoothing(), b.smoothing())
 	m[skillRate] = f.skillRate(a, b)
-	var tenths [2][10]int64
+	var tenths [2][maxDeciles]int64
 	for side, s := range [2]*sideTotals{a, b} {
 		for c, n := range s.rate {
 			tenths[side][f.tenth[c]] += n

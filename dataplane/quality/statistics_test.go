@@ -69,7 +69,8 @@ func TestDrift_AppliesMinimumThresholds(t *testing.T) {
 		}
 		return f.measure(sumOf(cand), sumOf(ref))
 	}
-	bound := f.thresholds(ref, len(ref), [numStatistics]bool{true, true, true, true, true, true})
+	bootstrap := Bootstrap{bins: *f, accepted: ref, candidates: len(ref)}
+	bound := bootstrap.thresholds(bootstrap.Run(0, 1), [numStatistics]bool{true, true, true, true, true, true})
 	for k, few := range map[int]int{rateKS: 12, activityKS: 12, ratePSI: 11, skillPSI: 5} {
 		if v := with(few)[k]; v > bound[k] {
 			t.Errorf("%s: %d of 60 students make %v, above %v", statisticNames()[k][1], few, v, bound[k])

@@ -3,9 +3,7 @@ package evaluate
 import (
 	"context"
 
-	"cohort/dataplane/featurelevel"
 	"cohort/dkt/sequence"
-	"cohort/worker/loss"
 	"cohort/worker/team"
 )
 
@@ -80,20 +78,4 @@ func joinLogits(parts []logits) (all logits) {
 		}
 	}
 	return all
-}
-
-// runByPart computes a pass over the parts of a dataset. costs has the number of events that each part reads, and add is called for
-// each part that reads any.
-func (c *comparison) runByPart(ctx context.Context, costs []int64, add func(p *team.Plan, part int)) error {
-	var p team.Plan
-	for k, cost := range costs {
-		if cost > 0 {
-			add(&p, k)
-		}
-	}
-	members := c.team
-	if c.a.Stage.CodeLevel() < featurelevel.DividedStages {
-		members = nil // workers of earlier releases do not have this plan
-	}
-	return members.Run(ctx, team.PartsAtOnce(c.env, costs, loss.BytesPerEvent), &p)
 }

@@ -160,11 +160,19 @@ func (out *evaluateResult) measureAll(ctx context.Context, c *comparison, answer
 	e := out.Evaluation
 	z := c.paired.Candidate
 	level := c.a.Stage.CodeLevel()
+	old, err := c.findComparable(ctx)
+	if err != nil {
+		return err
+	}
+	ids, err := c.readIDs(ctx, old)
+	if err != nil {
+		return err
+	}
 	var p team.Plan
 	c.addMetrics(&p, e, &out.Test)
 	b := c.addBaselines(ctx, &p, answers)
 	if level >= featurelevel.Predictions {
-		made := prediction{data: c.data, test: c.test, logits: z, answers: answers, withIDs: storesIDs(c.a.Stage)}
+		made := prediction{data: c.data, test: c.test, logits: z, answers: answers, ids: ids}
 		made.addTo(ctx, &p, c.env.Blobs, outputs)
 	}
 	out.addStudentGroups(ctx, &p, c, z)

@@ -10,7 +10,6 @@ import (
 	"cohort/dataplane/lake"
 	"cohort/dataplane/source"
 	"cohort/worker/loss"
-	"cohort/worker/team"
 )
 
 // addLostHistory adds a warning if the candidate would serve shorter histories than the version in production.
@@ -19,7 +18,7 @@ func (out *evaluateResult) addLostHistory(ctx context.Context, c *comparison) er
 		return nil
 	}
 	lost, err := c.findLostHistory(ctx)
-	if errors.Is(err, lake.ErrNotFound) || errors.Is(err, loss.ErrOtherMask) { // there is nothing to compare with
+	if isIncomparable(err) {
 		return nil
 	}
 	if err != nil {
@@ -34,45 +33,61 @@ func (out *evaluateResult) addLostHistory(ctx context.Context, c *comparison) er
 }
 
 // findLostHistory compares the candidate's dataset with that of the version in production.
-func (c *comparison) findLostHistory(ctx context.Context) (none wire.LostHistory, err error) {
-	m, err := readLineage(ctx, c.env.Blobs, c.a.Production)
-	if err != nil || m.Dataset == "" || m.Dataset == wire.ErasedFile {
-		return none, err
+func (c *comparison) findLostHistory(ctx context.Context) (wire.LostHistory, error) {
+	dataset, err := c.historyDataset(ctx)
+	if err != nil || dataset == "" {
+		return wire.LostHistory{}, err
 	}
-	if hasOnlyAttempts(ctx, c.env.Blobs, m.Extraction) {
-		return none, nil
-	}
-	return c.countLost(ctx, m.Dataset)
+	return c.countLost(ctx, dataset)
 }
+
+// historyDataset returns the ID of production's dataset, or "" if the candidate cannot lose any of its answers.
+func (c *comparison) historyDataset(ctx context.Context) (string, error) {
+	m, err := readLineage(ctx, c.env.Blobs, c.a.Production)
+	if err != nil || m.Dataset == wire.ErasedFile || hasOnlyAttempts(ctx, c.env.Blobs, m.Extraction) {
+		return "", err
+	}
+	return m.Dataset, nil
+}
+
+// findComparable returns the dataset whose lost answers addLostHistory will ask for, so that an earlier pass can count them. It
+// returns nil if there is nothing to compare with.
+func (c *comparison) findComparable(ctx context.Context) (*lake.Manifest, error) {
+	var datasets loss.Datasets
+	dataset, err := c.historyDataset(ctx)
+	if err == nil && dataset != "" {
+		datasets, err = loss.Open(ctx, c.env.Blobs, dataset, c.data.Set.Dataset)
+	}
+	if isIncomparable(err) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("compare the students' histories with those in production: %w", err)
+	}
+	return datasets.Old, nil
+}
+
+// isIncomparable reports whether an error means that production's dataset is gone, or that its students cannot be matched.
+func isIncomparable(err error) bool { return loss.IsGone(err) || errors.Is(err, loss.ErrOtherMask) }
 
 // countLost returns the answers of production's dataset that the candidate's dataset lacks. It counts them only once. The error is
 // lake.ErrNotFound if a file is missing.
 func (c *comparison) countLost(ctx context.Context, dataset string) (wire.LostHistory, error) {
 	if c.lost == nil {
-		count, err := c.countLostByPart(ctx, dataset)
+		datasets, err := loss.Open(ctx, c.env.Blobs, dataset, c.data.Set.Dataset)
 		if err != nil {
 			return wire.LostHistory{}, err
 		}
-		c.lost = &count
+		found, err := datasetScan{c: c, datasets: datasets}.run(ctx)
+		if err != nil {
+			return wire.LostHistory{}, err
+		}
+		c.lost = &found.Loss
 	}
 	if c.lost.IsGone {
 		return wire.LostHistory{}, lake.ErrNotFound
 	}
 	return c.lost.Lost, nil
-}
-
-func (c *comparison) countLostByPart(ctx context.Context, dataset string) (loss.Count, error) {
-	datasets, err := loss.Open(ctx, c.env.Blobs, dataset, c.data.Set.Dataset)
-	if err != nil {
-		return loss.Count{}, err
-	}
-	counter := loss.Counter{Blobs: c.env.Blobs, Erased: c.env.Forgotten}
-	costs := datasets.Costs()
-	counts := make([]loss.Count, len(costs))
-	err = c.runByPart(ctx, costs, func(p *team.Plan, k int) {
-		team.AddPart(p, int(costs[k]), &counts[k], func() (loss.Count, error) { return counter.CountPart(ctx, datasets, k) })
-	})
-	return loss.Sum(counts), err
 }
 
 // hasOnlyAttempts reports whether an extraction is known to have read only the attempt log, whose answers stay in the

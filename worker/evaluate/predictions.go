@@ -24,10 +24,10 @@ const outputPredictions = "predictions"
 type prediction struct {
 	data    *train.Corpus
 	test    *sequence.Set
-	logits  []float32           // one for each predicted answer of test, in order
-	answers *lake.PackedAnswers // see readAnswers; not needed if the shards have items
-	fold    int                 // cross-validation fold, or 0
-	withIDs bool                // see storesIDs
+	logits  []float32            // one for each predicted answer of test, in order
+	answers *lake.PackedAnswers  // see readAnswers; not needed if the shards have items
+	fold    int                  // cross-validation fold, or 0
+	ids     map[string]answerIDs // see readIDs
 }
 
 // readAnswers reads the answers from the dataset, because the shards may lack their items and times. It returns nil if
@@ -59,16 +59,12 @@ func (p *prediction) store(ctx context.Context, b lake.Blobs) (hash string, err 
 	if err != nil {
 		return "", err
 	}
-	ids, err := p.readIDs(ctx, b)
-	if err != nil {
-		return "", err
-	}
 	write := predictions.Write
-	if len(ids) > 0 {
+	if len(p.ids) > 0 {
 		write = predictions.WriteWithIDs
 	}
 	var file bytes.Buffer
-	if err := write(&file, p.each(known, items, ids)); err != nil {
+	if err := write(&file, p.each(known, items)); err != nil {
 		return "", err
 	}
 	if hash, err = lake.Write(ctx, b, file.Bytes()); err != nil {
@@ -97,14 +93,14 @@ func (p *prediction) knownAnswers() (known *packed.Histories, items []string, er
 }
 
 // each returns the predicted answers in the order of the test's sequences.
-func (p *prediction) each(known *packed.Histories, items []string, ids map[string]answerIDs) iter.Seq[predictions.Answer] {
+func (p *prediction) each(known *packed.Histories, items []string) iter.Seq[predictions.Answer] {
 	return func(yield func(predictions.Answer) bool) {
 		next := 0
 		var h dataplane.Answered
 		for k, q := range p.test.All() {
 			student := p.test.Student(k)
 			first := p.test.First(k, p.data.Window)
-			id := ids[student]
+			id := p.ids[student]
 			if h.Student != student {
 				known.ReadStudent(student, &h)
 			}

@@ -80,7 +80,10 @@ func (c *comparison) runTest(ctx context.Context, weights *kernels.Params, m che
 	if err != nil {
 		return r, err
 	}
-	made := prediction{data: c.data, test: c.test, logits: z, fold: c.s.Split.Fold, withIDs: storesIDs(c.a.Stage)}
+	made := prediction{data: c.data, test: c.test, logits: z, fold: c.s.Split.Fold}
+	if made.ids, err = c.readIDs(ctx, nil); err != nil {
+		return r, err
+	}
 	storesPredictions := c.a.Stage.CodeLevel() >= featurelevel.Predictions
 	if c.data.ItemNames == nil && (c.s.Baselines || storesPredictions) {
 		if made.answers, err = readAnswers(ctx, c.env, c.data); err != nil {

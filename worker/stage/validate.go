@@ -46,9 +46,10 @@ type validator struct {
 	extracted  *lake.Manifest   // its dataset
 	bounds     quality.Bounds   // the time range of the events that this run may use
 
-	checking  *team.Pass[checkRequest, checkedPart]
-	rewriting *team.Pass[rewriteRequest, rewrittenPart]
-	counting  *team.Pass[lossRequest, loss.Count]
+	checking   *team.Pass[checkRequest, checkedPart]
+	resampling *team.Pass[quality.Bootstrap, []quality.Replicate]
+	rewriting  *team.Pass[rewriteRequest, rewrittenPart]
+	counting   *team.Pass[lossRequest, loss.Count]
 }
 
 // validation is the leader's work. It merges the parts, and applies the gates.
@@ -72,7 +73,7 @@ func runValidate(ctx context.Context, env task.Env, a wire.Assignment) (wire.Tas
 		work := &validation{validator: v, leader: l, out: map[string]string{}}
 		return work.run(ctx)
 	}
-	return team.Lead(ctx, env, a, lead, v.checking, v.rewriting, v.counting)
+	return team.Lead(ctx, env, a, lead, v.checking, v.resampling, v.rewriting, v.counting)
 }
 
 func newValidator(ctx context.Context, env task.Env, a wire.Assignment) (v *validator, err error) {
@@ -90,6 +91,7 @@ func newValidator(ctx context.Context, env task.Env, a wire.Assignment) (v *vali
 	v.checking = &team.Pass[checkRequest, checkedPart]{
 		Env: env, Name: "checking", BytesPerEvent: loss.BytesPerEvent, Compute: v.checkPart,
 	}
+	v.resampling = &team.Pass[quality.Bootstrap, []quality.Replicate]{Env: env, Name: "measuring the drift", Compute: resamplePart}
 	v.rewriting = &team.Pass[rewriteRequest, rewrittenPart]{
 		Env: env, Name: "separating quarantined events", BytesPerEvent: writeBytesPerEvent, Compute: v.rewritePart,
 	}
@@ -210,7 +212,10 @@ func (v *validation) checkEvents(ctx context.Context) (*quality.Report, *quality
 	if err := v.bounds.Check(events, dated); err != nil {
 		return nil, nil, inputf("data.columns.time: column %s: %v", v.s.Columns.Time, err)
 	}
-	report, profile := v.check.Finish()
+	report, profile, err := v.check.FinishWith(func(b *quality.Bootstrap) ([]quality.Replicate, error) { return v.resample(ctx, b) })
+	if err != nil {
+		return nil, nil, err
+	}
 	var text bytes.Buffer
 	logged := *report
 	logged.Rows.Skipped = nil // file names may contain student IDs, and viewers can read logs

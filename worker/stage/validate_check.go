@@ -147,6 +147,17 @@ func (v *validation) mergeChecks(in quality.Input) (err error) {
 	return nil
 }
 
+// resample computes the replicates of the drift's bootstrap in as many parts as a dataset has.
+func (v *validation) resample(ctx context.Context, b *quality.Bootstrap) ([]quality.Replicate, error) {
+	parts := make([][]quality.Replicate, dataplane.Parts)
+	err := v.resampling.Update(ctx, v.leader, b, slices.Repeat([]int64{1}, len(parts)), parts)
+	return slices.Concat(parts...), err
+}
+
+func resamplePart(_ context.Context, b *quality.Bootstrap, k int) ([]quality.Replicate, error) {
+	return b.Run(k, dataplane.Parts), nil
+}
+
 // checkInput returns the input of the check, except for HasBaseline.
 func (v *validation) checkInput(ctx context.Context) (in quality.Input, err error) {
 	e := v.extraction

@@ -40,7 +40,7 @@ func (t *Team) beginRound(group *collective.Group, round uint64, rank int) {
 // Run sets the results of all parts of a plan, and finishes it. This member computes up to the given number of parts at once.
 func (t *Team) Run(ctx context.Context, threads int, p *Plan) error {
 	var err error
-	if t == nil {
+	if t == nil || len(p.parts) == 0 {
 		err = runParallel(ctx, threads, p.parts)
 	} else {
 		err = t.share(ctx, threads, p.parts)
