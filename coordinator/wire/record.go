@@ -73,7 +73,7 @@ type Stage struct {
 	Tasks    int             `json:"tasks"`
 	Min      int             `json:"min,omitempty"` // for an elastic stage: the minimum number of tasks; tasks is the maximum
 	// MaxTasks makes a stage elastic, with up to this many tasks, if its dataset has at least MinDividedEvents events. It
-	// requires feature level 23 for an evaluation, and 26 for an extraction or a validation.
+	// requires feature level 23 for an evaluation, and 26 for other stages.
 	MaxTasks int `json:"max_tasks,omitempty"`
 	// Limit is the number of tasks beyond which an elastic stage does not get faster; 0 if none is known. A stage with
 	// GrowsAlways never gets a limit.

@@ -365,7 +365,7 @@ const (
 
 // Level 26.
 const (
-	// DividedStages lets several workers extract and validate a dataset together. An evaluation divides its passes over the
+	// DividedStages lets several workers extract, validate and shard a dataset together. An evaluation divides its passes over the
 	// dataset, and takes its logistic baseline from a stage that runs beside the training.
 	DividedStages = 26
 )

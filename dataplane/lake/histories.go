@@ -80,7 +80,7 @@ func (r *historyReader) history(columns shardColumns) dataplane.History {
 		item := r.uvarint()
 		h.Skill[k] = r.numbers.skills[skill]
 		h.Correct[k] = flags & isCorrect
-		if columns.item {
+		if columns.Item {
 			h.Item[k] = r.numbers.items[item]
 		}
 		if flags&isAgain != 0 {
@@ -95,7 +95,7 @@ func (r *historyReader) history(columns shardColumns) dataplane.History {
 		if flags&hasTimes != 0 {
 			answered += r.varint()
 			h.Answered[k] = answered
-			if asked := answered - r.varint(); columns.asked {
+			if asked := answered - r.varint(); columns.Asked {
 				h.Asked[k] = asked
 			}
 		}

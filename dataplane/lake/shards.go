@@ -76,7 +76,7 @@ func WriteAnswers(
 		return nil, "", err
 	}
 	s = &ShardSet{Dataset: a.Dataset, Mask: a.Mask, MultiSkill: a.MultiSkill, Skills: a.Skills, Inputs: in, Cut: a.Cut, Shards: make([]ShardInfo, shards)}
-	columns := shardColumns{item: items}
+	columns := shardColumns{Item: items}
 	members := make([][]*dataplane.Answered, shards)
 	steps := int64(0)
 	for k := range a.Students {
@@ -103,35 +103,35 @@ func WriteAnswers(
 }
 
 // shardColumns lists the optional columns of a shard set. If any history needs a column, all shards have it.
-type shardColumns struct{ again, together, firstTry, answered, asked, item bool }
+type shardColumns struct{ Again, Together, FirstTry, Answered, Asked, Item bool }
 
 // enableFor enables the columns that h needs.
 func (c *shardColumns) enableFor(h *dataplane.Answered) {
 	c.add(shardColumns{
-		again: slices.Contains(h.Again, 1), together: slices.Contains(h.Together, 1), answered: h.Answered != nil,
-		asked:    h.Answered != nil && slices.ContainsFunc(h.Elapsed, func(ms int32) bool { return ms > 0 }),
-		firstTry: slices.Contains(h.FirstTry, 1),
+		Again: slices.Contains(h.Again, 1), Together: slices.Contains(h.Together, 1), Answered: h.Answered != nil,
+		Asked:    h.Answered != nil && slices.ContainsFunc(h.Elapsed, func(ms int32) bool { return ms > 0 }),
+		FirstTry: slices.Contains(h.FirstTry, 1),
 	})
 }
 
-// add enables the columns that are enabled in o, except for item.
+// add enables the columns that are enabled in o, except for Item.
 func (c *shardColumns) add(o shardColumns) {
-	c.again = c.again || o.again
-	c.together = c.together || o.together
-	c.firstTry = c.firstTry || o.firstTry
-	c.answered = c.answered || o.answered
-	c.asked = c.asked || o.asked
+	c.Again = c.Again || o.Again
+	c.Together = c.Together || o.Together
+	c.FirstTry = c.FirstTry || o.FirstTry
+	c.Answered = c.Answered || o.Answered
+	c.Asked = c.Asked || o.Asked
 }
 
 // applyTo makes a history's optional columns match c. It removes the disabled columns, and fills missing ones with
 // zeros.
 func (c *shardColumns) applyTo(h *dataplane.History) {
-	setColumn(&h.Again, c.again, len(h.Skill))
-	setColumn(&h.Together, c.together, len(h.Skill))
-	setColumn(&h.FirstTry, c.firstTry, len(h.Skill))
-	setColumn(&h.Answered, c.answered, len(h.Skill))
-	setColumn(&h.Asked, c.asked, len(h.Skill))
-	setColumn(&h.Item, c.item, len(h.Skill))
+	setColumn(&h.Again, c.Again, len(h.Skill))
+	setColumn(&h.Together, c.Together, len(h.Skill))
+	setColumn(&h.FirstTry, c.FirstTry, len(h.Skill))
+	setColumn(&h.Answered, c.Answered, len(h.Skill))
+	setColumn(&h.Asked, c.Asked, len(h.Skill))
+	setColumn(&h.Item, c.Item, len(h.Skill))
 }
 
 // setColumn removes a column if have is false. Otherwise it allocates the column if it is missing.
@@ -148,12 +148,6 @@ func setColumn[V any](column *[]V, have bool, rows int) {
 func (s *ShardSet) write(
 	ctx context.Context, b Blobs, items []string, hasItems bool, events int64, fill func(k int, add func(dataplane.History) error) error,
 ) (id string, err error) {
-	s.Version = manifestVersion
-	if hasItems {
-		if s.Items, err = writeJSON(ctx, b, items); err != nil {
-			return "", fmt.Errorf("store items: %w", err)
-		}
-	}
 	hashes, err := writeInParallel(ctx, b, len(s.Shards), events, func() func(int) ([]byte, error) {
 		var encoder arrowipc.Encoder
 		return func(k int) ([]byte, error) {
@@ -163,9 +157,25 @@ func (s *ShardSet) write(
 	if err != nil {
 		return "", err
 	}
+	for k, hash := range hashes {
+		s.Shards[k].Hash = hash
+	}
+	return s.writeManifest(ctx, b, items, hasItems)
+}
+
+// writeManifest is like write, for shards that are already stored.
+func (s *ShardSet) writeManifest(ctx context.Context, b Blobs, items []string, hasItems bool) (id string, err error) {
+	s.Version = manifestVersion
+	if hasItems {
+		if s.Items, err = writeJSON(ctx, b, items); err != nil {
+			return "", fmt.Errorf("store items: %w", err)
+		}
+	}
 	for k := range s.Shards {
 		info := &s.Shards[k]
-		info.Hash = hashes[k]
+		if info.Messages == nil { // an empty shard has an empty list, but gob decodes it as nil
+			info.Messages = []Message{}
+		}
 		s.Students += info.Students
 		s.Answers += info.Answers
 	}

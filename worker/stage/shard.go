@@ -13,6 +13,7 @@ import (
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/worker/task"
+	"cohort/worker/team"
 )
 
 // publishTimeout is the timeout for publishing the shards on the NATS stream. Workers can also read shards from the
@@ -33,25 +34,30 @@ type shardResult struct {
 
 // runShard writes a dataset as shards, the form in which training tasks read it, and publishes them on the NATS stream.
 // With a split by time, the shards hold only the answers before the cutoff time.
-func runShard(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskResult, err error) {
+func runShard(ctx context.Context, env task.Env, a wire.Assignment) (wire.TaskResult, error) {
 	s, err := settingsOf[wire.ShardSettings](a.Stage)
 	if err != nil {
-		return r, err
+		return wire.TaskResult{}, err
 	}
+	w := newShardWriter(env, a.Stage, s)
+	defer w.close()
+	return team.Lead(ctx, env, a, w.lead, w.reading, w.writing)
+}
+
+// lead does the work of the stage.
+func (w *shardWriter) lead(ctx context.Context, l *team.Leader) (r wire.TaskResult, err error) {
+	env := w.env
+	s := w.s
 	env.Progress(wire.Progress{Message: "writing shards", Total: int64(s.Shards)})
-	cut, err := findCut(ctx, env, a.Stage.Inputs["dataset"], s.Split)
-	if empty, ok := errors.AsType[*emptySplitError](err); ok && a.Stage.Skippable {
+	cut, err := findCut(ctx, env, w.stage.Inputs["dataset"], s.Split)
+	if empty, ok := errors.AsType[*emptySplitError](err); ok && w.stage.Skippable {
 		r.Skip = "too little data: " + empty.text
 		return r, nil
 	}
 	if err != nil {
 		return r, err
 	}
-	write := writeShards
-	if len(s.Inputs) > 0 {
-		write = writeShardsWithInputs
-	}
-	set, id, err := write(ctx, env, a.Stage, s, cut)
+	set, id, err := w.write(ctx, l, cut)
 	if err != nil {
 		return r, err
 	}
@@ -63,23 +69,6 @@ func runShard(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 	env.Logger.Info("sharded", "answers", set.Answers, "students", set.Students, "skills", len(set.Skills),
 		"shards", len(set.Shards))
 	return r, err
-}
-
-// writeShards writes shards without holding the answers in memory.
-func writeShards(ctx context.Context, env task.Env, stage wire.Stage, s wire.ShardSettings, cut *lake.Cut) (*lake.ShardSet, string, error) {
-	level := stage.CodeLevel()
-	sharder, err := lake.NewSharder(ctx, env.Blobs, stage.Inputs["dataset"], lake.ShardOptions{
-		MultiSkill: s.MultiSkill, Shards: s.Shards, TempDir: env.TempDir, Cut: cut, Trim: func(h *dataplane.History) { trimHistory(h, level) },
-	})
-	if err != nil {
-		return nil, "", fmt.Errorf("read answers: %w", err)
-	}
-	defer sharder.Close()
-	set, id, err := sharder.Write(ctx, env.Blobs, s.Items)
-	if err != nil {
-		return nil, "", fmt.Errorf("write shards: %w", err)
-	}
-	return set, id, nil
 }
 
 // writeShardsWithInputs writes shards with the model's additional inputs. It holds all answers in memory to fit their

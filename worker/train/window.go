@@ -43,7 +43,7 @@ func findTrainingWindow(histories *packed.Histories, skills int, length int64) t
 	start := all.windowStart(length)
 	window := make(trainingWindow, skills)
 	for skill := range window {
-		window[skill] = min(start, bySkill[skill].start())
+		window[skill] = bySkill[skill].extend(start)
 	}
 	return window
 }
@@ -122,25 +122,43 @@ func (a *activity) windowStart(length int64) int64 {
 }
 
 // newestTimes holds a superset of the times of a skill's minSkillAnswers newest answers.
-type newestTimes []int64
+type newestTimes struct {
+	times   []int64
+	isFull  bool  // times has been trimmed
+	trimmed int64 // the oldest time that the last trim has kept
+}
 
 func (n *newestTimes) add(at int64) {
-	*n = append(*n, at)
-	if len(*n) == 4*minSkillAnswers { // trim only now and then, because sorting is expensive
+	if n.isFull && at <= n.trimmed {
+		return
+	}
+	n.times = append(n.times, at)
+	if len(n.times) == 4*minSkillAnswers { // trim only now and then, because sorting is expensive
 		n.trim()
 	}
 }
 
 func (n *newestTimes) trim() {
-	slices.Sort(*n)
-	*n = slices.Delete(*n, 0, len(*n)-minSkillAnswers)
+	slices.Sort(n.times)
+	n.times = slices.Delete(n.times, 0, len(n.times)-minSkillAnswers)
+	n.isFull = true
+	n.trimmed = n.times[0]
 }
 
-// start returns the time from which the skill has minSkillAnswers answers, or 0 if it has fewer.
-func (n *newestTimes) start() int64 {
-	if len(*n) < minSkillAnswers {
-		return 0
+// extend moves the start of a window back until the skill has minSkillAnswers answers in it, or to 0 if the skill has fewer.
+func (n *newestTimes) extend(start int64) int64 {
+	if len(n.times) < minSkillAnswers {
+		return min(start, 0)
+	}
+	within := 0
+	for _, at := range n.times {
+		if at >= start {
+			within++
+		}
+	}
+	if within >= minSkillAnswers { // the usual case needs no sorting
+		return start
 	}
 	n.trim()
-	return (*n)[0]
+	return n.trimmed
 }

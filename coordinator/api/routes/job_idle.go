@@ -53,7 +53,8 @@ func (u workerUse) isLimitedByMaxWorkers() bool {
 	if !u.isLarge || u.running != u.maxWorkers || gainsNothing {
 		return false
 	}
-	return s.Kind == stagekind.Train || u.maxWorkers < placement.MaxDividedTasks(s.Kind, u.level)
+	isDivisible := placement.CanDivide(s) && u.maxWorkers < placement.MaxDividedTasks(s.Kind, u.level)
+	return s.Kind == stagekind.Train || isDivisible
 }
 
 // idleNote returns the value of wire.JobView.IdleNote.

@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"encoding/json"
 	"maps"
 	"slices"
 
@@ -17,17 +18,27 @@ func divideStages(stages []wire.Stage, spec jobfile.Spec, level int) {
 	for k := range stages {
 		s := &stages[k]
 		tasks := min(spec.Train.Workers.Max, MaxDividedTasks(s.Kind, level))
-		if isFold := s.Of != ""; tasks > 1 && !isFold {
+		if isFold := s.Of != ""; tasks > 1 && !isFold && CanDivide(s) {
 			s.MaxTasks = tasks
 		}
 	}
+}
+
+// CanDivide reports whether a stage's settings allow its division. A shard stage must have one shard for each part of the dataset,
+// and no model inputs, which are fitted on all answers together.
+func CanDivide(s *wire.Stage) bool {
+	if s.Kind != stagekind.Shard {
+		return true
+	}
+	var set wire.ShardSettings
+	return json.Unmarshal(s.Settings, &set) == nil && set.Shards == dataplane.Parts && len(set.Inputs) == 0
 }
 
 // MaxDividedTasks returns the number of workers among which a stage other than a training can be divided at a feature level.
 func MaxDividedTasks(kind stagekind.Kind, level int) int {
 	const besideBaseline = 8 // more workers would only wait for the one that fits the logistic baseline
 	isEvaluation := kind == stagekind.Test || kind == stagekind.Evaluate
-	readsParts := kind == stagekind.Extract || kind == stagekind.Validate
+	readsParts := kind == stagekind.Extract || kind == stagekind.Validate || kind == stagekind.Shard
 	switch {
 	case level >= featurelevel.DividedStages && (isEvaluation || readsParts):
 		return dataplane.Parts
