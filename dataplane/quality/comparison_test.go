@@ -77,23 +77,14 @@ func corrupt(all []history, from, to time.Time, change func(*dataplane.Event)) (
 func invert(e *dataplane.Event)      { e.Correct = !e.Correct }
 func renameSkill(e *dataplane.Event) { e.Skill = "kc-" + e.Skill }
 
-func against(accepted []history, at time.Time) quality.Input {
-	events := 0
-	for _, h := range accepted {
-		events += len(h)
-	}
-	b := quality.NewBaseline(at.UnixMilli(), int64(events))
-	for _, h := range accepted {
-		for _, e := range h {
-			b.Add(e)
-		}
-	}
-	return quality.Input{At: at.UnixMilli(), Spec: driftOnly, LikeWithLike: true, SharedItems: true, Baseline: b}
+func against(accepted []history, at time.Time) checkInput {
+	in := quality.Input{At: at.UnixMilli(), Spec: driftOnly, LikeWithLike: true, SharedItems: true, HasBaseline: true}
+	return checkInput{Input: in, accepted: accepted}
 }
 
 func compare(t *testing.T, accepted, now []history, at time.Time) *quality.Report {
 	t.Helper()
-	r, _ := check(t, against(accepted, at), now)
+	r, _ := checkAgainst(t, against(accepted, at), now)
 	return r
 }
 
@@ -185,7 +176,7 @@ func TestDrift_ReportsNewUnitAgainstEarlierProfile(t *testing.T) {
 		all := class(students, 0, 0)
 		in := against(until(all, night(14)), night(21))
 		_, in.Reference = weekly(t, all, night(14), nil)
-		r, _ := check(t, in, until(all, night(21)))
+		r, _ := checkAgainst(t, in, until(all, night(21)))
 		isListed := slices.ContainsFunc(r.Drift.Moved, func(m quality.Moved) bool { return m.Skill == "unit2" })
 		if !r.OK || !isListed || alarms(r.Drift) || gate(t, r, "drift.population").Status != quality.Noted {
 			t.Errorf("want a note on unit2, got\n%s", text(t, r))
@@ -197,8 +188,8 @@ func TestDrift_RemembersAcceptedTimesInAnotherUnit(t *testing.T) {
 	all := class(20, 0, 0)
 	toSeconds := func(e *dataplane.Event) { e.Time /= 1000 }
 	in := against(until(all, night(8)), night(10)) // the accepted dataset lacks the quarantined day
-	_, in.Reference = check(t, against(nil, night(9)), corrupt(until(all, night(9)), night(8), night(9), toSeconds))
-	if r, _ := check(t, in, corrupt(until(all, night(10)), night(8), night(9), toSeconds)); !r.OK {
+	_, in.Reference = checkAgainst(t, against(nil, night(9)), corrupt(until(all, night(9)), night(8), night(9), toSeconds))
+	if r, _ := checkAgainst(t, in, corrupt(until(all, night(10)), night(8), night(9), toSeconds)); !r.OK {
 		t.Error(r.Failure)
 	}
 }

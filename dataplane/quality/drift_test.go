@@ -45,23 +45,6 @@ func masked(s string) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// check runs all gates on a dataset with the given histories.
-func check(t testing.TB, in quality.Input, all []history) (*quality.Report, *quality.Profile) {
-	t.Helper()
-	c, err := quality.New(in)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, h := range all {
-		for _, e := range h {
-			if err := c.Event(e); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
-	return c.Finish()
-}
-
 var driftOnly = settings.Validate{Drift: true}
 
 // replay compares two disjoint random samples of n and m learners. If change is not nil, it is applied to the second

@@ -2,10 +2,32 @@ package quality
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"cohort/dataplane"
 )
+
+// summaryOf returns the summary of five students with eight answers each. The given number of each student's answers are accepted.
+func summaryOf(t testing.TB, in PartInput, accepted int) []byte {
+	t.Helper()
+	part, err := NewPartCheck(in)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var events []dataplane.Event
+	for k := range int64(40) {
+		events = append(events, dataplane.Event{
+			Student: fmt.Sprint("s", k/8), Time: in.At*millisecond - day*(50-k), Skill: fmt.Sprint(k % 3), Correct: k%2 == 0,
+		})
+	}
+	for own := range slices.Chunk(events, 8) {
+		if err := part.AddStudent(own[:accepted], own); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return part.Summary()
+}
 
 // FuzzProfile decodes arbitrary bytes, and checks that any accepted profile can be encoded and compared.
 func FuzzProfile(f *testing.F) {
@@ -14,12 +36,8 @@ func FuzzProfile(f *testing.F) {
 		if err != nil {
 			f.Fatal(err)
 		}
-		for k := range int64(40) {
-			if err := c.Event(dataplane.Event{
-				Student: fmt.Sprint("s", k/8), Time: at*millisecond - day*(50-k), Skill: fmt.Sprint(k % 3), Correct: k%2 == 0,
-			}); err != nil {
-				f.Fatal(err)
-			}
+		if err := c.Merge(summaryOf(f, PartInput{At: at, Parts: 1}, 0)); err != nil {
+			f.Fatal(err)
 		}
 		_, p := c.Finish()
 		data, err := p.Encode()

@@ -58,17 +58,9 @@ func log(n int) []dataplane.Event {
 
 func run(t *testing.T, in quality.Input, events []dataplane.Event, rejects ...lake.Reject) (*quality.Report, *quality.Check) {
 	t.Helper()
-	c, err := quality.New(in)
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := checkEvents(t, in, events)
 	for _, r := range rejects {
 		c.Reject(r)
-	}
-	for _, e := range events {
-		if err := c.Event(e); err != nil {
-			t.Fatal(err)
-		}
 	}
 	r, p := c.Finish()
 	if p.Events != r.Events || p.Students != r.Students {
@@ -338,19 +330,19 @@ func TestFilter_RemovesExactlyTheQuarantinedEvents(t *testing.T) {
 	if d := cmp.Diff(want, counted); d != "" {
 		t.Error(d)
 	}
-	f := c.Filter()
+	f := newFilter(t, input(1000), c)
 	var kept []dataplane.Event
 	reasons := map[string]int{}
-	for _, e := range events {
-		keep, why := f.Event(e)
-		if keep {
-			kept = append(kept, e)
-			continue
+	for _, h := range splitByStudent(events) {
+		student := h[0].Student
+		remaining, rejects := f.Separate(h)
+		kept = append(kept, remaining...)
+		for _, why := range rejects {
+			if strings.Contains(fmt.Sprint(why), student) || why.At == "" || why.Reason == "" {
+				t.Errorf("%+v of %s", why, student)
+			}
+			reasons[why.Reason]++
 		}
-		if strings.Contains(fmt.Sprint(why), e.Student) || why.At == "" || why.Reason == "" {
-			t.Errorf("%+v of %s", why, e.Student)
-		}
-		reasons[why.Reason]++
 	}
 	if int64(len(kept)) != r.Events || int64(len(events)-len(kept)) != r.QuarantinedEvents() {
 		t.Errorf("%d kept of %d, the report says %d", len(kept), len(events), r.Events)
@@ -365,14 +357,14 @@ func TestFilter_RemovesExactlyTheQuarantinedEvents(t *testing.T) {
 }
 
 func TestCheck_RejectsUnsortedEvents(t *testing.T) {
-	c, err := quality.New(input(2))
+	c, err := quality.NewPartCheck(quality.PartInput{At: noon.UnixMilli(), Parts: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(c.Event(dataplane.Event{Student: "a", Time: 2}), c.Event(dataplane.Event{Student: "b", Time: 1})); err != nil {
+	if err := errors.Join(c.AddStudent(nil, history{{Student: "a", Time: 2}}), c.AddStudent(nil, history{{Student: "b", Time: 1}})); err != nil {
 		t.Error(err)
 	}
-	if err := c.Event(dataplane.Event{Student: "b", Time: 0}); !errors.Is(err, quality.ErrOrder) {
+	if err := c.AddStudent(nil, history{{Student: "c", Time: 1}, {Student: "c", Time: 0}}); !errors.Is(err, quality.ErrOrder) {
 		t.Error(err)
 	}
 	for _, in := range []quality.Input{
@@ -430,16 +422,7 @@ func BenchmarkCheck(b *testing.B) {
 	events := log(200_000)
 	n := 0
 	for b.Loop() {
-		c, err := quality.New(input(int64(len(events))))
-		if err != nil {
-			b.Fatal(err)
-		}
-		for _, e := range events {
-			if err := c.Event(e); err != nil {
-				b.Fatal(err)
-			}
-		}
-		c.Finish()
+		checkEvents(b, input(int64(len(events))), events).Finish()
 		n += len(events)
 	}
 	b.ReportMetric(float64(n)/b.Elapsed().Seconds(), "events/s")

@@ -33,7 +33,7 @@ func TestDrift_AllowsForItemsUnderSeveralSkills(t *testing.T) {
 			}
 			all = append(all, added)
 		}
-		r, _ := check(t, in, all)
+		r, _ := checkAgainst(t, in, all)
 		if g := gate(t, r, "drift.skills"); (g.Status == quality.Failed) != c.fails {
 			t.Errorf("%+v: got %s", c, g.Text)
 		}

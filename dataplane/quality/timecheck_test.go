@@ -24,21 +24,16 @@ func TestTimeCheck_RejectsSameTimesAsCheck(t *testing.T) {
 		for k := range events {
 			check.Add(events[k].Time)
 		}
-		c, err := quality.New(input(1000))
-		if err != nil {
-			t.Fatal(err)
-		}
 		sorted := sortedByStudent(events)
-		for _, e := range sorted {
-			if err := c.Event(e); err != nil {
-				t.Fatal(err)
-			}
-		}
-		left, f := 0, c.Filter()
+		c := checkEvents(t, input(1000), sorted)
+		f := newFilter(t, input(1000), c)
+		left := 0
 		for _, e := range sorted {
 			reason := check.Wrong(e.Time)
-			if keep, why := f.Event(e); keep != (reason == "") {
-				t.Fatalf("%s: %s is kept by a pipeline: %t (%s), but an import says %q", name, time.UnixMicro(e.Time).UTC(), keep, why.Reason, reason)
+			kept, why := f.Separate([]dataplane.Event{e})
+			keep := len(kept) == 1
+			if keep != (reason == "") {
+				t.Fatalf("%s: %s is kept by a pipeline: %t (%v), but an import says %q", name, time.UnixMicro(e.Time).UTC(), keep, why, reason)
 			}
 			if reason != "" {
 				left++

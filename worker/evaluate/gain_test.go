@@ -2,7 +2,6 @@ package evaluate
 
 import (
 	"context"
-	"errors"
 	"math"
 	"testing"
 
@@ -13,7 +12,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 	"cohort/worker/task"
-	"cohort/worker/team"
+	"cohort/worker/team/teamtest"
 	"cohort/worker/train"
 	"cohort/worker/train/traintest"
 )
@@ -57,27 +56,11 @@ func TestEvaluate_HasAnalyticIntervalsAndTeamsFromTheirLevelOn(t *testing.T) {
 	if e := want.Evaluation; !isSymmetric(e) || e.GainLow >= e.Gain || e.Gain != earlier.Evaluation.Gain {
 		t.Errorf("got the gain %v in [%v, %v], want %v in the middle", e.Gain, e.GainLow, e.GainHigh, earlier.Evaluation.Gain)
 	}
-	results, errs := newElasticStage(r, 3).runAll(a, func(_ int, member task.Env, a wire.Assignment) (wire.TaskResult, error) {
-		member.Shards = env.Shards
-		return Evaluate(t.Context(), member, a)
-	})
-	for rank, got := range results {
-		if diff := cmp.Diff(want, got); errs[rank] != nil || diff != "" {
-			t.Errorf("member %d: error %v (-alone +together):\n%s", rank, errs[rank], diff)
+	members := teamtest.StartTeam(t, 3, env, a, Evaluate)
+	for rank := range 3 {
+		got, err := members.Wait(rank)
+		if diff := cmp.Diff(want, got); err != nil || diff != "" {
+			t.Errorf("member %d: error %v (-alone +together):\n%s", rank, err, diff)
 		}
-	}
-}
-
-func TestRunAlone_StopsWhenRecalled(t *testing.T) {
-	t.Parallel()
-	a := wire.Assignment{Stage: wire.Stage{Run: jobfile.Elastic}}
-	env := task.Env{Updates: task.NewUpdates(a)}
-	_, err := team.Alone(t.Context(), env, a, func(ctx context.Context, _ *team.Team) (wire.TaskResult, error) {
-		env.Updates.Receive(wire.Assignment{Task: wire.Task{Recalled: "preempted"}})
-		<-ctx.Done()
-		return wire.TaskResult{}, ctx.Err()
-	})
-	if recalled, ok := errors.AsType[*train.RecalledError](err); !ok || recalled.Reason != "preempted" {
-		t.Errorf("got %v, want a *train.RecalledError with the reason", err)
 	}
 }
