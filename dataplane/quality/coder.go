@@ -19,9 +19,9 @@ func transfer[T ~uint8 | ~int32 | ~uint32 | ~int64 | ~uint64 | ~int](c *coder, v
 			continue
 		}
 		read, size := binary.Varint(c.data)
-		c.require(size > 0)
-		*v = T(read)
 		c.data = c.data[max(size, 0):]
+		*v = T(read)
+		c.require(size > 0 && int64(*v) == read)
 	}
 }
 

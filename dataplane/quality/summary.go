@@ -139,10 +139,13 @@ func (t *eventCounts) transfer(c *coder) {
 	c.require(len(t.skills) <= c.skills)
 	a := &t.answers
 	transfer(c, &a.Answers, &a.Right, &a.Unordered, &a.Together, &a.Alike, &a.Loose, &a.Contradicting)
+	allSkills := c.skills
+	c.skills = len(t.skills) // the samples have only skills that are counted
 	t.whole.transfer(c)
 	if t.recent != nil {
 		t.recent.transfer(c)
 	}
+	c.skills = allSkills
 }
 
 func (s *sampler) transfer(c *coder) {
