@@ -148,6 +148,7 @@ func (m *member) help(ctx context.Context, t *Team, leader int) error {
 			return err
 		}
 		if c.Pass == "" { // the leader reports its result now; if it fails to, a new round follows
+			_ = t.group.Close() // the leader's Close would otherwise wait for this member, until Timings.Linger has passed
 			<-ctx.Done()
 			return ctx.Err()
 		}
