@@ -361,8 +361,10 @@ func TestCheck_RejectsUnsortedEvents(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(c.AddStudent(nil, history{{Student: "a", Time: 2}}), c.AddStudent(nil, history{{Student: "b", Time: 1}})); err != nil {
-		t.Error(err)
+	for _, h := range []history{{{Student: "a", Time: 2}}, {{Student: "b", Time: 1}}} {
+		if err := c.AddStudent(nil, h); err != nil {
+			t.Error(err)
+		}
 	}
 	if err := c.AddStudent(nil, history{{Student: "c", Time: 1}, {Student: "c", Time: 0}}); !errors.Is(err, quality.ErrOrder) {
 		t.Error(err)

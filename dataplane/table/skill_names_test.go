@@ -70,3 +70,37 @@ func TestSkillNames_ComeFromTheNewestAnswerInAnyRowOrder(t *testing.T) {
 		}
 	}
 }
+
+func TestNoteEarlierAnswer_MayBeCalledBeforeOrAfterTheRows(t *testing.T) {
+	t.Parallel()
+	const log = "user,item,skill,topic,ok,at\nann,a,1,Late,1,10\nann,b,2,Tied,1,20\nann,c,3,Newer,1,30\n"
+	columns := plainColumns()
+	columns.SkillName = "topic"
+	var tied table.Position
+	read := func(r *table.Reader) {
+		r.Emit = func(e dataplane.Event) error {
+			if e.Skill == "2" {
+				tied = table.PositionOf(&e)
+			}
+			return nil
+		}
+		if err := table.ScanFile(t.Context(), tabletest.TextFile("log.csv", log), r); err != nil {
+			t.Fatal(err)
+		}
+	}
+	note := func(r *table.Reader) {
+		for _, skill := range []string{"1", "2", "3"} {
+			r.NoteEarlierAnswer(skill, tied)
+		}
+	}
+	want := map[string]string{"2": "Tied", "3": "Newer"}
+	for k, steps := range [][]func(*table.Reader){{read, note}, {note, read}} {
+		r := &table.Reader{Mapper: table.NewMapper(columns, mask.New(nil), table.Bounds{})}
+		for _, step := range steps {
+			step(r)
+		}
+		if diff := cmp.Diff(want, r.SkillNames()); diff != "" {
+			t.Errorf("noted before the rows: %t (-want +got):\n%s", k == 1, diff)
+		}
+	}
+}

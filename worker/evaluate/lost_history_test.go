@@ -1,10 +1,20 @@
 package evaluate
 
 import (
+	"context"
 	"encoding/json"
+	"io"
+	"sync"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/worker/task"
+	"cohort/worker/team/teamtest"
 )
 
 func TestHasOnlyAttempts_IsFalseForExportsAndOtherSources(t *testing.T) {
@@ -25,6 +35,56 @@ func TestHasOnlyAttempts_IsFalseForExportsAndOtherSources(t *testing.T) {
 		extraction, err := lake.WriteExtraction(t.Context(), blobs, &lake.Extraction{Plan: plan, Dataset: plan, JoinsByIdentity: c.hasExport})
 		if got := hasOnlyAttempts(t.Context(), blobs, extraction); err != nil || got != c.want {
 			t.Errorf("%+v: got %t, %v", c, got, err)
+		}
+	}
+}
+
+// countingBlobs counts the reads of each blob.
+type countingBlobs struct {
+	lake.Blobs
+
+	mu    sync.Mutex
+	reads map[string]int
+}
+
+func (c *countingBlobs) Get(ctx context.Context, hash string) (io.ReadCloser, error) {
+	c.mu.Lock()
+	c.reads[hash]++
+	c.mu.Unlock()
+	return c.Blobs.Get(ctx, hash)
+}
+
+func countReads(env task.Env) (task.Env, *countingBlobs) {
+	blobs := &countingBlobs{Blobs: env.Blobs, reads: map[string]int{}}
+	env.Blobs = blobs
+	return env, blobs
+}
+
+func TestEvaluate_CountsLostAnswersOnceInAnyTeam(t *testing.T) {
+	t.Parallel()
+	r := newRound(t, 1, nil)
+	events := timedLog(30, byAbility)
+	production := runTimed(r, events, dktModel, nil)
+	run := runTimed(r, events[:len(events)-45], dktModel, production)
+	want := run["evaluate"]
+	if diff := cmp.Diff(&wire.LostHistory{Students: 2, Answers: 45}, want.Evaluation.LostHistory); diff != "" {
+		t.Errorf("lost history (-want +got):\n%s", diff)
+	}
+	served, err := lake.ReadManifest(t.Context(), r.blobs, production["validate"].Outputs["dataset"])
+	if err != nil {
+		t.Fatal(err)
+	}
+	changed := served.Parts[dataplane.StudentShard(events[len(events)-1].Student, dataplane.Parts)].Hash
+
+	a := run.assign(r, timedStage(r, dktModel, stagekind.Evaluate), production)
+	for _, members := range []int{1, 3} {
+		env, blobs := countReads(timedEnv(r))
+		got, err := teamtest.StartTeam(t, members, env, a, Evaluate).Finish()
+		if diff := cmp.Diff(want, got); err != nil || diff != "" {
+			t.Errorf("%d members: error %v (-alone +together):\n%s", members, err, diff)
+		}
+		if reads := blobs.reads[changed]; reads != 1 {
+			t.Errorf("%d members read a changed part of production's dataset %d times, want once", members, reads)
 		}
 	}
 }

@@ -69,6 +69,22 @@ type timedRun map[string]wire.TaskResult
 // job file. production is an earlier run whose model is in production, or nil.
 func runTimed(r *round, events []dataplane.Event, lines string, production timedRun) timedRun {
 	r.t.Helper()
+	run := timedRun{"validate": {Outputs: map[string]string{"dataset": storeLog(r, events)}}}
+	for _, s := range timedStages(r, lines) {
+		if s.Kind == stagekind.Extract || s.Kind == stagekind.Validate {
+			continue
+		}
+		var err error
+		if run[s.Name], err = run.runStage(r, s, production); err != nil {
+			r.t.Fatalf("stage %s: %v", s.Name, err)
+		}
+	}
+	return run
+}
+
+// timedStages returns the stages of runTimed's pipeline.
+func timedStages(r *round, lines string) []wire.Stage {
+	r.t.Helper()
 	text := "name: p\nkind: pipeline\nregister: {model: m}\ntrain: {epochs: 2, batch: 16, lr: 0.01}\n" +
 		"data: {window: 20, events: sha256:" + strings.Repeat("a", 64) + ", columns: {student: s, item: i, skill: k, correct: c, time: t, elapsed: e}}\n" + lines
 	if !strings.Contains(lines, "split:") {
@@ -82,16 +98,14 @@ func runTimed(r *round, events []dataplane.Event, lines string, production timed
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	run := timedRun{"validate": {Outputs: map[string]string{"dataset": storeLog(r, events)}}}
-	for _, s := range stages {
-		if s.Kind == stagekind.Extract || s.Kind == stagekind.Validate {
-			continue
-		}
-		if run[s.Name], err = run.runStage(r, s, production); err != nil {
-			r.t.Fatalf("stage %s: %v", s.Name, err)
-		}
-	}
-	return run
+	return stages
+}
+
+// timedStage returns the first stage of a kind in runTimed's pipeline.
+func timedStage(r *round, lines string, kind stagekind.Kind) wire.Stage {
+	r.t.Helper()
+	stages := timedStages(r, lines)
+	return stages[slices.IndexFunc(stages, func(s wire.Stage) bool { return s.Kind == kind })]
 }
 
 func storeLog(r *round, events []dataplane.Event) string {
@@ -115,7 +129,8 @@ func timedEnv(r *round) task.Env {
 	return env
 }
 
-func (run timedRun) runStage(r *round, s wire.Stage, production timedRun) (wire.TaskResult, error) {
+// assign returns the assignment of a stage, with the outputs of the run's earlier stages.
+func (run timedRun) assign(r *round, s wire.Stage, production timedRun) wire.Assignment {
 	r.Round.Number++
 	a := r.assignment(0, s.Settings)
 	a.Level = wire.FeatureLevel
@@ -128,6 +143,11 @@ func (run timedRun) runStage(r *round, s wire.Stage, production timedRun) (wire.
 	if s.Kind == stagekind.Evaluate && production != nil {
 		a.Stage.Inputs["production"], a.Production = production.weights(), &wire.Lineage{Manifest: production["register"].Outputs["manifest"]}
 	}
+	return a
+}
+
+func (run timedRun) runStage(r *round, s wire.Stage, production timedRun) (wire.TaskResult, error) {
+	a := run.assign(r, s, production)
 	if stage.Tasks()[s.Kind] != nil {
 		return stage.Tasks().Run(r.t.Context(), task.Env{Blobs: r.blobs, Progress: func(wire.Progress) {}, Logger: slog.New(slog.DiscardHandler)}, a)
 	}

@@ -122,3 +122,21 @@ func TestCounter_CountsOnlyMissingAnswers(t *testing.T) {
 		}
 	}
 }
+
+func TestCounter_SkipsIgnoredEvents(t *testing.T) {
+	t.Parallel()
+	blobs := lake.NewMemory()
+	counter := loss.Counter{Blobs: blobs, Ignores: func(e *dataplane.Event) bool { return e.Time > logEnd-logDay }}
+	got := countAll(t, counter, openLogs(t, blobs, newLog(), newLog()[:115]))
+	if want := (loss.Count{Lost: wire.LostHistory{Students: 1, Answers: 3}}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestCounter_ReportsAMissingPart(t *testing.T) {
+	t.Parallel()
+	datasets := openLogs(t, lake.NewMemory(), newLog(), newLog()[:115])
+	if got := countAll(t, loss.Counter{Blobs: lake.NewMemory()}, datasets); !got.IsGone {
+		t.Errorf("got %+v, want IsGone", got)
+	}
+}

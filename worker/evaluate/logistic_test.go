@@ -1,0 +1,53 @@
+package evaluate
+
+import (
+	"maps"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/stagekind"
+	"cohort/coordinator/wire"
+)
+
+func TestFitBaseline_GivesTheResultOfTheInlineFit(t *testing.T) {
+	t.Parallel()
+	const byStudent = "split: {test: 0.3, valid: 0.2}\n"
+	for name, lines := range map[string]string{
+		"dkt without items": dktModel + byStudent, "rekt": rektModel + byStudent, "split by time": dktModel,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := newRound(t, 1, nil)
+			run := runTimed(r, timedLog(30, byAbility), lines, nil)
+			evaluation := run.assign(r, timedStage(r, lines, stagekind.Evaluate), nil)
+			env := timedEnv(r)
+			fitting := evaluation
+			fitting.Stage.Inputs = run.assign(r, timedStage(r, lines, stagekind.Train), nil).Stage.Inputs
+			fitted, err := FitBaseline(t.Context(), env, fitting)
+			if err != nil {
+				t.Fatal(err)
+			}
+			hash := fitted.Outputs[logistic]
+			for _, kind := range []stagekind.Kind{stagekind.Evaluate, stagekind.Test} {
+				a := evaluation
+				a.Stage.Kind = kind
+				a.Stage.Code = stagekind.VersionAt(kind, wire.FeatureLevel)
+				a.Stage.Inputs = maps.Clone(a.Stage.Inputs)
+				want, err := Tasks().Run(t.Context(), env, a)
+				if err != nil {
+					t.Fatal(err)
+				}
+				a.Stage.Inputs[logistic] = hash
+				counted, blobs := countReads(env)
+				got, err := Tasks().Run(t.Context(), counted, a)
+				if diff := cmp.Diff(want, got); err != nil || diff != "" {
+					t.Errorf("%s: error %v (-inline +fitted earlier):\n%s", kind, err, diff)
+				}
+				if blobs.reads[hash] != 1 {
+					t.Errorf("%s read the fitted weights %d times, want once", kind, blobs.reads[hash])
+				}
+			}
+		})
+	}
+}
