@@ -3,61 +3,19 @@ package evaluate
 import (
 	"context"
 	"encoding/json"
-	"fmt"
+	"io"
+	"sync"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
-	"cohort/worker/loss"
+	"cohort/worker/task"
+	"cohort/worker/team/teamtest"
 )
-
-// erasedID is the masked ID of the only erased student.
-type erasedID string
-
-func (erasedID) Has(string) bool { return false }
-
-func (id erasedID) FindMasked(_, masked string) string {
-	if masked == string(id) {
-		return "record"
-	}
-	return ""
-}
-
-func TestLossCounter_CountsOnlyMissingAnswers(t *testing.T) {
-	t.Parallel()
-	type events = []dataplane.Event
-	for name, c := range map[string]struct {
-		change func(events) events // of three students with 40 answers each; the first student is erased
-		want   wire.LostHistory
-	}{
-		"an erasure":        {func(all events) events { return all[40:] }, wire.LostHistory{}},
-		"a missing student": {func(all events) events { return all[:80] }, wire.LostHistory{Students: 1, Answers: 40}},
-		"an earlier end":    {func(all events) events { return all[:115] }, wire.LostHistory{Students: 1, Answers: 5}},
-		"a moving range": {func(all events) events {
-			all[40].Time = logEnd + logDay
-			return all
-		}, wire.LostHistory{Students: 1, Answers: 1}},
-		"a correction": {func(all events) events {
-			all[50].Correct = !all[50].Correct
-			return all
-		}, wire.LostHistory{}},
-		"other times": {func(all events) events {
-			for k := range all {
-				all[k].Time += logDay
-			}
-			return all
-		}, wire.LostHistory{}},
-	} {
-		r := newRound(t, 1, nil)
-		erased := func(context.Context) (dataplane.Forgotten, error) { return erasedID(fmt.Sprintf("%032x", 0)), nil }
-		counter := loss.Counter{Blobs: r.blobs, Erased: erased}
-		lost, err := counter.Count(t.Context(), storeLog(r, timedLog(3, byAbility)), storeLog(r, c.change(timedLog(3, byAbility))))
-		if err != nil || lost != c.want {
-			t.Errorf("%s: got %+v, %v; want %+v", name, lost, err, c.want)
-		}
-	}
-}
 
 func TestHasOnlyAttempts_IsFalseForExportsAndOtherSources(t *testing.T) {
 	t.Parallel()
@@ -77,6 +35,56 @@ func TestHasOnlyAttempts_IsFalseForExportsAndOtherSources(t *testing.T) {
 		extraction, err := lake.WriteExtraction(t.Context(), blobs, &lake.Extraction{Plan: plan, Dataset: plan, JoinsByIdentity: c.hasExport})
 		if got := hasOnlyAttempts(t.Context(), blobs, extraction); err != nil || got != c.want {
 			t.Errorf("%+v: got %t, %v", c, got, err)
+		}
+	}
+}
+
+// countingBlobs counts the reads of each blob.
+type countingBlobs struct {
+	lake.Blobs
+
+	mu    sync.Mutex
+	reads map[string]int
+}
+
+func (c *countingBlobs) Get(ctx context.Context, hash string) (io.ReadCloser, error) {
+	c.mu.Lock()
+	c.reads[hash]++
+	c.mu.Unlock()
+	return c.Blobs.Get(ctx, hash)
+}
+
+func countReads(env task.Env) (task.Env, *countingBlobs) {
+	blobs := &countingBlobs{Blobs: env.Blobs, reads: map[string]int{}}
+	env.Blobs = blobs
+	return env, blobs
+}
+
+func TestEvaluate_CountsLostAnswersOnceInAnyTeam(t *testing.T) {
+	t.Parallel()
+	r := newRound(t, 1, nil)
+	events := timedLog(30, byAbility)
+	production := runTimed(r, events, dktModel, nil)
+	run := runTimed(r, events[:len(events)-45], dktModel, production)
+	want := run["evaluate"]
+	if diff := cmp.Diff(&wire.LostHistory{Students: 2, Answers: 45}, want.Evaluation.LostHistory); diff != "" {
+		t.Errorf("lost history (-want +got):\n%s", diff)
+	}
+	served, err := lake.ReadManifest(t.Context(), r.blobs, production["validate"].Outputs["dataset"])
+	if err != nil {
+		t.Fatal(err)
+	}
+	changed := served.Parts[dataplane.StudentShard(events[len(events)-1].Student, dataplane.Parts)].Hash
+
+	a := run.assign(r, timedStage(r, dktModel, stagekind.Evaluate), production)
+	for _, members := range []int{1, 3} {
+		env, blobs := countReads(timedEnv(r))
+		got, err := teamtest.StartTeam(t, members, env, a, Evaluate).Finish()
+		if diff := cmp.Diff(want, got); err != nil || diff != "" {
+			t.Errorf("%d members: error %v (-alone +together):\n%s", members, err, diff)
+		}
+		if reads := blobs.reads[changed]; reads != 1 {
+			t.Errorf("%d members read a changed part of production's dataset %d times, want once", members, reads)
 		}
 	}
 }
