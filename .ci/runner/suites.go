@@ -79,7 +79,8 @@ func clusterSuites() []suite {
 			"RAPID_CHECKS=${RAPID_CHECKS:-30} .ci/gotest $(.ci/tested-packages ./coordinator/systemtest ./coordinator/...)",
 			"COHORT_SEEDS=1000 RAPID_CHECKS=100"),
 		directorySuite("cli", ".ci/gotest $(.ci/tested-packages ./cli/...)", ""),
-		directorySuite("bench", ".ci/gotest $(.ci/tested-packages ./bench/... | grep -v /chaos$) ./.ci/{newcode,runner,statements,typecheck}", ""),
+		directorySuite("bench",
+			".ci/gotest $(.ci/tested-packages ./bench/... | grep -v /chaos$) ./.ci/{newcode,runner,statements,typecheck}", ""),
 		{name: "race", about: "the race detector on concurrent packages and whole clusters", command: ".ci/race"},
 	}
 	for k := range suites {

@@ -89,5 +89,7 @@ func (out *testResult) addBySkill(p *team.Plan, c *comparison) {
 		return
 	}
 	out.BySkill = &metric.Binary{}
-	team.AddPart(p, costOfMetrics, out.BySkill, func() (metric.Binary, error) { return measureLogits("test by skill", c.bySkill, c.test.Right()) })
+	team.AddPart(p, costOfMetrics, out.BySkill, func() (metric.Binary, error) {
+		return measureLogits("test by skill", c.bySkill, c.test.Right())
+	})
 }

@@ -51,8 +51,12 @@ func (c *comparison) addCurves(p *team.Plan, out *wire.EvaluationReport) {
 		return nil
 	})
 	out.ROC = &wire.ROCCurves{}
-	team.AddPart(p, costOfMetrics, &out.ROC.Candidate, func() ([]wire.ROCPoint, error) { return rocCurve(c.paired.Candidate, c.paired.Right), nil })
-	team.AddPart(p, costOfMetrics, &out.ROC.Baseline, func() ([]wire.ROCPoint, error) { return rocCurve(c.paired.Baseline, c.paired.Right), nil })
+	team.AddPart(p, costOfMetrics, &out.ROC.Candidate, func() ([]wire.ROCPoint, error) {
+		return rocCurve(c.paired.Candidate, c.paired.Right), nil
+	})
+	team.AddPart(p, costOfMetrics, &out.ROC.Baseline, func() ([]wire.ROCPoint, error) {
+		return rocCurve(c.paired.Baseline, c.paired.Right), nil
+	})
 }
 
 func (c *comparison) addCalibration(p *team.Plan, table *[]wire.CalibrationBin, z []float32) {

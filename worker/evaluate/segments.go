@@ -22,7 +22,9 @@ const (
 func (c *comparison) addMetrics(p *team.Plan, e *wire.Evaluation, candidate *metric.Binary) {
 	var baseline metric.Binary
 	var newStudents, rareSkills wire.Segment
-	team.AddPart(p, costOfMetrics, candidate, func() (metric.Binary, error) { return measureLogits("test", c.paired.Candidate, c.paired.Right) })
+	team.AddPart(p, costOfMetrics, candidate, func() (metric.Binary, error) {
+		return measureLogits("test", c.paired.Candidate, c.paired.Right)
+	})
 	team.AddPart(p, costOfMetrics, &baseline, func() (metric.Binary, error) {
 		return measureLogits("cannot compute the baseline's test metrics", c.paired.Baseline, c.paired.Right)
 	})

@@ -5,7 +5,9 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"sync"
 
+	"cohort/dataplane"
 	"cohort/dataplane/lake"
 	"cohort/worker/task"
 	"cohort/worker/team"
@@ -49,12 +51,11 @@ const writeBytesPerEvent = 250
 
 // newUpdatePass returns the pass that adds new events to the stored events.
 func newUpdatePass(env task.Env) *team.Pass[updateRequest, updatedPart] {
+	erased := &erasedStudents{load: env.Forgotten}
 	compute := func(ctx context.Context, q *updateRequest, k int) (p updatedPart, err error) {
 		r := &storedReviser{rules: q.Rules, mask: q.Stored.Mask}
-		if env.Forgotten != nil {
-			if r.erased, err = env.Forgotten(ctx); err != nil {
-				return p, err
-			}
+		if r.erased, err = erased.get(ctx); err != nil {
+			return p, err
 		}
 		p.UpdatedPart, err = q.added.UpdatePart(ctx, env.Blobs, k, lake.PartUpdate{Stored: q.Stored, Revise: r.revise, Layout: q.Layout})
 		if err != nil {
@@ -64,6 +65,27 @@ func newUpdatePass(env task.Env) *team.Pass[updateRequest, updatedPart] {
 		return p, nil
 	}
 	return &team.Pass[updateRequest, updatedPart]{Env: env, Name: "writing the dataset", BytesPerEvent: writeBytesPerEvent, Compute: compute}
+}
+
+// erasedStudents loads the list of erased students once for all parts.
+type erasedStudents struct {
+	load func(context.Context) (dataplane.Forgotten, error) // may be nil
+
+	mu  sync.Mutex // guards set
+	set dataplane.Forgotten
+}
+
+func (e *erasedStudents) get(ctx context.Context) (dataplane.Forgotten, error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.set != nil || e.load == nil {
+		return e.set, nil
+	}
+	set, err := e.load(ctx)
+	if err == nil {
+		e.set = set
+	}
+	return set, err
 }
 
 // datasetUpdate adds the events of an increment to the dataset that it continues.
