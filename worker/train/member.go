@@ -17,8 +17,8 @@ import (
 	"cohort/worker/task"
 )
 
-// In a round of an elastic stage, the members wait for each other to connect for joinWait plus the duration of two
-// steps.
+// In a round of an elastic stage, the members of the previous round wait for the others to connect for joinWait plus
+// the duration of two steps.
 const joinWait = 2 * time.Second
 
 // member is a task that trains with other tasks in successive rounds. Its state outlives each round: if another member
@@ -33,6 +33,7 @@ type member struct {
 	monitor     *monitor
 	links       *linkChecker
 	lastRound   uint64            // the latest round that this member took part in
+	lastCount   int               // the Count of lastRound
 	joinFailed  bool              // the members of lastRound could not all connect
 	mustStay    atomic.Bool       // true once peers may have started a step that needs this member; it must then finish that step before it leaves
 	nextRequest wire.RoundRequest // sent to the leader while this member waits for a round
@@ -82,6 +83,7 @@ func (m *member) train(ctx context.Context) (err error) {
 		}
 		err = m.takePartInRound(ctx, r)
 		m.lastRound = r.Number
+		m.lastCount = r.Count
 		if err == nil || ctx.Err() != nil || m.gang {
 			return err
 		}
@@ -211,9 +213,7 @@ func (m *member) takePartInRound(parent context.Context, r wire.Round) (err erro
 // joinGroup connects to the other members of a round.
 func (m *member) joinGroup(ctx context.Context, r wire.Round, rank int) (*collective.Group, error) {
 	timings := m.env.Timings
-	if !m.gang { // a short timeout suffices: all members are already running, and at worst one must first finish a step
-		timings.Join = joinWait + 2*m.monitor.medianStep()
-	}
+	timings.Join = m.joinTimeout(r)
 	return collective.Join(ctx, collective.Config{
 		Round:   r,
 		Rank:    rank,
@@ -223,6 +223,18 @@ func (m *member) joinGroup(ctx context.Context, r wire.Round, rank int) (*collec
 		Logger:  m.env.Logger,
 		Dense:   m.j.level < featurelevel.SparseGradients,
 	})
+}
+
+// joinTimeout returns how long the member waits for the others to connect in round r. In an elastic stage, a short wait
+// suffices: all members are already running, and at worst they must first finish a step. But a member that was not in
+// the previous round cannot know how long that step takes. If it gave up too early, it would break the round again and
+// again, so it leaves the short timeout to the others.
+func (m *member) joinTimeout(r wire.Round) time.Duration {
+	missedPreviousRound := r.Count > m.lastCount+1
+	if m.gang || r.Orderly && missedPreviousRound {
+		return m.env.Timings.Join
+	}
+	return joinWait + 2*m.monitor.medianStep()
 }
 
 // reportLoss requests a new round as soon as a member is lost, even while this member is computing.

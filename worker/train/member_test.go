@@ -220,3 +220,28 @@ func TestMember_FinishesStartedStepBeforeSwitchingRounds(t *testing.T) {
 		t.Errorf("a step was lost:\n%s", l.logs.String())
 	}
 }
+
+// The first step of a round is audited, and can take much longer than joinWait. A newcomer that gave up during that step
+// would break the next round, whose first step is audited again.
+func TestMember_NewcomerWaitsForAStepOfUnknownLength(t *testing.T) {
+	t.Parallel()
+	const full = 30 * time.Second
+	for name, c := range map[string]struct {
+		lastCount int
+		round     wire.Round
+		want      time.Duration
+	}{
+		"the first round":                {0, wire.Round{Count: 1, Orderly: true}, joinWait},
+		"a newcomer":                     {0, wire.Round{Count: 2, Orderly: true}, full},
+		"a member that was left out":     {1, wire.Round{Count: 3, Orderly: true}, full},
+		"a member of the previous round": {2, wire.Round{Count: 3, Orderly: true}, joinWait},
+		"a newcomer after a break":       {0, wire.Round{Count: 2}, joinWait},
+	} {
+		m := &member{lastCount: c.lastCount, monitor: &monitor{}}
+		m.env.Timings.Join = full
+		got := m.joinTimeout(c.round)
+		if got != c.want {
+			t.Errorf("%s waits for %s, want %s", name, got, c.want)
+		}
+	}
+}
