@@ -178,9 +178,9 @@ type ModelSpec struct {
 
 // TrainSpec sets the training hyperparameters and the hardware that training uses.
 type TrainSpec struct {
-	// Workers is the maximum number of workers for distributed training. With a range such as `{min: 2, max: 8}`, training
-	// also waits until `min` workers are available. It gives up workers that do not make it faster, unless the range has
-	// `grow: always`.
+	// Workers is the maximum number of workers for distributed training, and for the other stages of a large job. With a range such as
+	// `{min: 2, max: 8}`, training also waits until `min` workers are available. It gives up workers that do not make it faster, unless
+	// the range has `grow: always`.
 	Workers Workers `yaml:"workers" json:"workers"`
 	// Batch is the batch size, in sequences. For `rekt`, the default is 16 with fewer than 100,000 training answers, and
 	// otherwise 32 to 1,280: see `train.batch_scaling`.

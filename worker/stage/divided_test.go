@@ -225,6 +225,28 @@ func TestDividedStages_GiveTheSameResultsInAnyTeam(t *testing.T) {
 	j.wantDatasetOf(validated, dayRows(1, ""), rows)
 }
 
+func TestShard_GivesTheSameShardsInAnyTeam(t *testing.T) {
+	t.Parallel()
+	j := newWeeklyJob(t, "")
+	extracted := j.extractSecondDay([]string{"u1,rare item,rare skill,1,2026-01-02 10:00:00,900"}) // one part needs further columns
+	dataset := extracted.Outputs["dataset"]
+	answers, err := lake.ReadAnswers(t.Context(), j.blobs, dataset, lake.Combine)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, shards := range []int{dataplane.Parts, 3, 200} {
+		s := wire.ShardSettings{MultiSkill: lake.Combine, Shards: shards, Items: true}
+		sharded := j.runInTeams(j.assignment(stagekind.Shard, s, map[string]string{"dataset": dataset}))
+		_, want, err := lake.WriteAnswers(t.Context(), j.blobs, answers, nil, shards, true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := sharded.Outputs["shards"]; got != want {
+			t.Errorf("%d shards: ID = %s, want %s", shards, got, want)
+		}
+	}
+}
+
 func TestValidate_CountsLostAnswersInAnyTeam(t *testing.T) {
 	t.Parallel()
 	j := newWeeklyJob(t, "900")
@@ -249,6 +271,10 @@ func TestDividedStages_ReadEachPartOnce(t *testing.T) {
 	j.wantCounts("validation: reads of the accepted dataset", j.blobs.reads, j.accepted, forEachPart(1))
 	j.wantCounts("validation: reads of the extracted dataset", j.blobs.reads, extracted, forEachPart(1))
 	j.wantCounts("validation: writes", j.blobs.writes, validated, forEachPart(0))
+
+	s := wire.ShardSettings{MultiSkill: lake.Combine, Shards: dataplane.Parts}
+	j.run(j.assignment(stagekind.Shard, s, map[string]string{"dataset": validated.Outputs["dataset"]}))
+	j.wantCounts("sharding: reads", j.blobs.reads, validated, forEachPart(1))
 }
 
 func TestValidate_RewritesOnlyThePartWithADuplicate(t *testing.T) {

@@ -33,8 +33,8 @@ type member struct {
 	monitor     *monitor
 	links       *linkChecker
 	lastRound   uint64            // the latest round that this member took part in
-	lastCount   int               // the Count of lastRound
 	joinFailed  bool              // the members of lastRound could not all connect
+	joinedCount int               // the Count of the latest round in which they could
 	mustStay    atomic.Bool       // true once peers may have started a step that needs this member; it must then finish that step before it leaves
 	nextRequest wire.RoundRequest // sent to the leader while this member waits for a round
 	closing     sync.WaitGroup    // tracks the goroutines that close the groups of past rounds
@@ -83,7 +83,6 @@ func (m *member) train(ctx context.Context) (err error) {
 		}
 		err = m.takePartInRound(ctx, r)
 		m.lastRound = r.Number
-		m.lastCount = r.Count
 		if err == nil || ctx.Err() != nil || m.gang {
 			return err
 		}
@@ -198,6 +197,7 @@ func (m *member) takePartInRound(parent context.Context, r wire.Round) (err erro
 	if err != nil {
 		return err
 	}
+	m.joinedCount = r.Count
 	// Close the group in the background, so that the next round does not wait for it. Close always returns nil.
 	defer m.closing.Go(func() { _ = g.Close() })
 	if !m.gang {
@@ -230,7 +230,7 @@ func (m *member) joinGroup(ctx context.Context, r wire.Round, rank int) (*collec
 // the previous round cannot know how long that step takes. If it gave up too early, it would break the round again and
 // again, so it leaves the short timeout to the others.
 func (m *member) joinTimeout(r wire.Round) time.Duration {
-	missedPreviousRound := r.Count > m.lastCount+1
+	missedPreviousRound := r.Count > m.joinedCount+1
 	if m.gang || r.Orderly && missedPreviousRound {
 		return m.env.Timings.Join
 	}

@@ -227,9 +227,9 @@ func TestMember_NewcomerWaitsForAStepOfUnknownLength(t *testing.T) {
 	t.Parallel()
 	const full = 30 * time.Second
 	for name, c := range map[string]struct {
-		lastCount int
-		round     wire.Round
-		want      time.Duration
+		joinedCount int
+		round       wire.Round
+		want        time.Duration
 	}{
 		"the first round":                {0, wire.Round{Count: 1, Orderly: true}, joinWait},
 		"a newcomer":                     {0, wire.Round{Count: 2, Orderly: true}, full},
@@ -237,7 +237,7 @@ func TestMember_NewcomerWaitsForAStepOfUnknownLength(t *testing.T) {
 		"a member of the previous round": {2, wire.Round{Count: 3, Orderly: true}, joinWait},
 		"a newcomer after a break":       {0, wire.Round{Count: 2}, joinWait},
 	} {
-		m := &member{lastCount: c.lastCount, monitor: &monitor{}}
+		m := &member{joinedCount: c.joinedCount, monitor: &monitor{}}
 		m.env.Timings.Join = full
 		got := m.joinTimeout(c.round)
 		if got != c.want {
