@@ -41,7 +41,8 @@ func (v *View) continuedDataset(s *wire.Stage) *wire.Dataset {
 // sharingFailure returns the tasks that a task's failure returns to pending. If the cause is outside the cluster, another member
 // of a divided stage would only fail in turn, so all members pause, and share their retries.
 func (t *tx) sharingFailure(task *wire.Task, s *wire.Stage) []*wire.Task {
-	if s.Run == jobfile.Elastic && stagekind.Of(s.Kind).FailsExternally {
+	isDivided := s.Run == jobfile.Elastic && s.MaxTasks > 0
+	if isDivided && stagekind.Of(s.Kind).FailsExternally {
 		return t.tasks(s.Job, s.Name)
 	}
 	return []*wire.Task{task}
