@@ -88,6 +88,9 @@ func (p *planner) growElastic() {
 		}
 		for assigned, k := range g.pending {
 			o, ok := p.bestRetryOffer(g.s, occupied, g.failed)
+			if ok && o.failures > 0 && g.s.Kind == stagekind.Extract {
+				break // the members share their retries, so one faulty worker would fail the stage
+			}
 			if !ok || p.placed >= maxPlacements {
 				p.postponeGrowth(g.s, len(g.pending)-assigned)
 				break
