@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -43,7 +44,11 @@ func TestPipeline_RerunsOnlyChangedStages(t *testing.T) {
 	run := func(set ...string) wire.JobView {
 		t.Helper()
 		o := cohort(t, "", nil, append([]string{"job", "run", job, "-o", "json", "--addr", url}, set...)...)
-		o.expect(t, 0, "extract ─ validate ─┬ features\n                    └ shard ─ train ─ evaluate\n")
+		training := "shard ─ train ─ evaluate\n"
+		if slices.Contains(set, "train.workers=2") {
+			training = "shard ─┬ train ─ evaluate (baseline, train)\n                             └ baseline\n"
+		}
+		o.expect(t, 0, "extract ─ validate ─┬ features\n                    └ "+training)
 		return final(t, o)
 	}
 	plan := func(code int, part string, set ...string) {

@@ -20,6 +20,10 @@ const (
 	markUnkeyed = "~" // the input only saves work: the result has the same bytes without it
 )
 
+// logisticInput is not part of a test's result key. A test without it fits the same baseline itself, so the number of workers
+// does not invalidate a cached result.
+const logisticInput = "logistic"
+
 // readsSource reports whether a stage reads from a data source. Such a stage's result key is not known until it has a
 // read plan.
 func readsSource(s *wire.Stage) bool { return s.Kind == stagekind.Extract && s.Inputs["events"] == "" }
@@ -61,6 +65,9 @@ type resolver struct {
 func (r resolver) resolve(s *wire.Stage) (all, keyed map[string]string) {
 	keyed = r.resolveUnmarked(s)
 	all = maps.Clone(keyed)
+	if s.Kind == stagekind.Test {
+		delete(keyed, logisticInput)
+	}
 	latest := r.latestResult(s.Line)
 	if latest == nil {
 		return all, keyed
