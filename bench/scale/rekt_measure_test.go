@@ -150,6 +150,9 @@ func (t *training) measure(ctx context.Context) (c Cost, err error) {
 			return c, err
 		}
 	}
+	if err := t.awaitBaseline(ctx); err != nil {
+		return c, err
+	}
 	applyNetwork(t.net, t.run.Workers, t.run.Network)
 	for k := 0; k < t.run.Workers && t.run.Throttle != nil; k++ {
 		defer t.run.Throttle.Add(t.PID(chaos.WorkerID(k)))()
@@ -168,6 +171,20 @@ func (t *training) measure(ctx context.Context) (c Cost, err error) {
 	steps, err := t.Steps(t.job)
 	c.Steps = len(slices.DeleteFunc(steps, func(s chaos.Step) bool { return s.Worker != chaos.WorkerID(0) }))
 	return c, err
+}
+
+// awaitBaseline waits for the stage that fits the logistic baseline, if the job has one. It may outlast a short training run.
+func (t *training) awaitBaseline(ctx context.Context) error {
+	job, _, err := t.API.Job(ctx, t.job, 0, 0)
+	if err != nil {
+		return err
+	}
+	for _, s := range job.Stages {
+		if s.Name == "baseline" {
+			_, err = t.awaitStage(ctx, s.Name)
+		}
+	}
+	return err
 }
 
 // awaitStage waits until the named stage is done.

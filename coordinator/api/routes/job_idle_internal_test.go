@@ -1,6 +1,7 @@
 package routes
 
 import (
+	"fmt"
 	"testing"
 
 	"cohort/coordinator/stagekind"
@@ -12,13 +13,21 @@ func TestWorkerUse_NamesOnlyTheKeyThatLimits(t *testing.T) {
 	const (
 		workers = "6 workers are idle because train.workers is 2; raise it to run stage s on more workers"
 		eight   = "6 workers are idle because train.workers is 8; raise it to run stage s on more workers"
+		sixteen = "6 workers are idle because train.workers is 16; raise it to run stage s on more workers"
 		lag     = "6 workers are idle because tune.lag is 3; raise it to run more trials at once"
 		single  = "1 worker is idle because tune.lag is 3; raise it to run more trials at once"
 	)
-	useEight := func(u *workerUse) {
-		u.maxWorkers = 8
-		u.running = 8
+	use := func(workers, level int) func(*workerUse) {
+		return func(u *workerUse) {
+			u.maxWorkers = workers
+			u.running = workers
+			u.level = level
+		}
 	}
+	withShards := func(count int) func(*workerUse) {
+		return func(u *workerUse) { u.stage.Settings = fmt.Appendf(nil, `{"shards":%d}`, count) }
+	}
+	const current = featurelevel.DividedStages
 	for name, c := range map[string]struct {
 		kind   stagekind.Kind
 		change func(*workerUse)
@@ -28,15 +37,22 @@ func TestWorkerUse_NamesOnlyTheKeyThatLimits(t *testing.T) {
 		"test":                         {kind: stagekind.Test, want: workers},
 		"evaluation":                   {kind: stagekind.Evaluate, want: workers},
 		"validation":                   {kind: stagekind.Validate, want: workers},
-		"undivided kind":               {kind: stagekind.Shard},
+		"extraction":                   {kind: stagekind.Extract, want: workers},
+		"baseline":                     {kind: stagekind.Baseline},
+		"undivided kind":               {kind: stagekind.Features},
+		"a shard for each part":        {kind: stagekind.Shard, change: withShards(16), want: workers},
+		"another number of shards":     {kind: stagekind.Shard, change: withShards(4)},
 		"validation during an upgrade": {kind: stagekind.Validate, change: func(u *workerUse) { u.level-- }},
 		"small dataset":                {kind: stagekind.Train, change: func(u *workerUse) { u.isLarge = false }},
 		"no idle worker":               {kind: stagekind.Train, change: func(u *workerUse) { u.idle = 0 }},
 		"below its maximum":            {kind: stagekind.Train, change: func(u *workerUse) { u.running = 1 }},
 		"no faster with more":          {kind: stagekind.Train, change: func(u *workerUse) { u.stage.Limit = 2 }},
-		"training on eight":            {kind: stagekind.Train, change: useEight, want: eight},
-		"evaluation on eight":          {kind: stagekind.Evaluate, change: useEight},
-		"validation on eight":          {kind: stagekind.Validate, change: useEight},
+		"training on sixteen":          {kind: stagekind.Train, change: use(16, current), want: sixteen},
+		"evaluation on eight":          {kind: stagekind.Evaluate, change: use(8, current), want: eight},
+		"evaluation on sixteen":        {kind: stagekind.Evaluate, change: use(16, current)},
+		"old evaluation on eight":      {kind: stagekind.Evaluate, change: use(8, current-1)},
+		"validation on eight":          {kind: stagekind.Validate, change: use(8, current), want: eight},
+		"validation on sixteen":        {kind: stagekind.Validate, change: use(16, current)},
 		"search":                       {kind: stagekind.Tune, want: lag},
 		"search with one idle worker":  {kind: stagekind.Tune, change: func(u *workerUse) { u.idle = 1 }, want: single},
 		"search without idle workers":  {kind: stagekind.Tune, change: func(u *workerUse) { u.idle = 0 }},
