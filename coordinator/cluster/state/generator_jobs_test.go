@@ -15,6 +15,7 @@ func (g *generator) drawJobFile(name string) string {
 	const (
 		pipeline = "kind: pipeline\nmodel: {kind: rekt}\n"
 		search   = "tune: {trials: 2, space: {train.lr: {low: 0.001, high: 0.01}}}\n"
+		workers  = "train: {workers: {min: 1, max: 3}}\n"
 	)
 	attempts := "source: {kind: attempts}\n" + draw(g, "course: algebra\n", "course: algebra\n", "course: renamed\nkeep_history: true\n")
 	upload := fmt.Sprintf("data: {events: 'sha256:%s'}\n", g.drawHash("events"))
@@ -26,10 +27,10 @@ func (g *generator) drawJobFile(name string) string {
 		"kind: train\ntrain: {workers: 2}\n"+upload,
 		"kind: score\nscore: {model: "+model+"}\n"+attempts,
 		pipeline+upload+search,
-		pipeline+upload+promoted+"train: {workers: {min: 1, max: 3}}\n",
-		pipeline+attempts+promoted,
+		pipeline+upload+promoted+workers,
+		pipeline+attempts+promoted+workers,
 		pipeline+attempts+promoted+"fresh: true\n",
-		pipeline+attempts+withStarter,
+		pipeline+attempts+withStarter+workers,
 	)
 }
 

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
@@ -24,7 +25,13 @@ func tokenOf(task wire.Task) wire.TokenOf { return wire.TokenOf{Task: task.ID, T
 // work takes the next step of a task, which may go wrong.
 func (g *generator) work(a wire.Assignment) {
 	kind := a.Stage.Kind
+	isDivided := a.Stage.MaxTasks > 0 && a.Stage.Run == jobfile.Elastic
+	if isDivided && a.Task.Index > 0 {
+		g.dividedSteps[kind]++
+	}
 	switch {
+	case isDivided && g.oneIn(2):
+		g.disturbTeam(a)
 	case g.oneIn(25):
 		g.failTask(a)
 	case g.oneIn(50):
@@ -58,6 +65,19 @@ func (g *generator) failTask(a wire.Assignment) {
 		r.DiscardState = a.Stage.Kind == stagekind.Train && g.oneIn(2)
 	}
 	g.propose(wire.CmdTaskResult, r)
+}
+
+// disturbTeam fails a member of a divided stage, or changes the members.
+func (g *generator) disturbTeam(a wire.Assignment) {
+	s := a.Stage
+	members := []wire.TokenOf{tokenOf(a.Task)}
+	g.runOneOf(
+		func() { g.failTask(a) },
+		func() {
+			g.propose(wire.CmdFormRound, wire.FormRound{Job: s.Job, Stage: s.Name, After: s.Round, Members: members})
+		},
+		func() { g.propose(wire.CmdRecallTasks, wire.RecallTasks{Tasks: members, Reason: "preempted"}) },
+	)
 }
 
 // train reports an epoch, or changes the members of a training run.
@@ -110,7 +130,7 @@ func (g *generator) resultOf(a wire.Assignment) wire.TaskResult {
 	}
 	switch s.Kind {
 	case stagekind.Import, stagekind.Extract, stagekind.Validate:
-		r.Dataset = &wire.Dataset{ID: r.Outputs["dataset"], Events: draw[int64](g, 100, 100, wire.MinDividedEvents)}
+		r.Dataset = &wire.Dataset{ID: r.Outputs["dataset"], Events: draw[int64](g, 100, wire.MinDividedEvents)}
 	case stagekind.Features:
 		r.Features = &wire.FeatureSet{ID: r.Outputs["features"], Name: g.drawJobName()}
 	case stagekind.Evaluate:

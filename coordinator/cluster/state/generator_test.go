@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
@@ -19,10 +20,15 @@ type generator struct {
 	replicas  *replicaSet
 	now       int64 // the leader's clock, Unix milliseconds
 	hasWaited bool  // a scheduled run has waited for more answers
+
+	dividedSteps map[stagekind.Kind]int // steps of the further tasks of divided stages
 }
 
 func newGenerator(t *testing.T, seed uint64) *generator {
-	return &generator{t: t, random: rand.New(rand.NewPCG(seed, 0)), replicas: newReplicaSet(t), now: 50 * yearMillis}
+	return &generator{
+		t: t, random: rand.New(rand.NewPCG(seed, 0)), replicas: newReplicaSet(t), now: 50 * yearMillis,
+		dividedSteps: map[stagekind.Kind]int{},
+	}
 }
 
 // operations returns what can happen between the rounds of the leader and the workers. An operation that is listed

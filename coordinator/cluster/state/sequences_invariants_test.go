@@ -28,6 +28,9 @@ func (c transition) check() {
 	if c.before.Level() >= featurelevel.ImmutableVersions {
 		c.checkEvaluations()
 	}
+	if c.env.Number == wire.CmdTaskResult && c.before.Level() >= featurelevel.DividedStages {
+		c.checkFailedStageHasNoTasks()
+	}
 	for _, j := range c.after.OpenJobs() {
 		if !canProgress(c.after, j) {
 			c.t.Fatalf("job %s is %s, but none of its stages can run", j.ID, j.Status)
@@ -53,6 +56,22 @@ func (c transition) checkResultEndedTask() {
 	task, ok := c.after.Task(nil, result.Task)
 	if ok && task.Status == wire.Running && task.Token == result.Token {
 		c.t.Fatalf("task %s is still running after its result: %s", task.ID, c.outcome.Error)
+	}
+}
+
+// checkFailedStageHasNoTasks fails if a result has failed its stage, but another task of that stage still occupies a worker.
+func (c transition) checkFailedStageHasNoTasks() {
+	result := decodeJSON[wire.TaskResult](c.t, c.env.Body)
+	task, ok := c.after.Task(nil, result.Task)
+	if !ok || !c.wasAccepted() || task.Status != wire.Failed {
+		return
+	}
+	old, _ := c.before.Stage(nil, task.Job, task.Stage)
+	if old.Status.Final() { // the stage has failed earlier, possibly at a lower feature level
+		return
+	}
+	for other := range c.after.RunningTasks(task.Job, task.Stage) {
+		c.t.Fatalf("task %s is still running after task %s has failed their stage", other.ID, task.ID)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"cohort/coordinator/cluster/state"
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 )
@@ -25,11 +26,15 @@ func TestApply_KeepsInvariantsInRandomSequences(t *testing.T) {
 	accepted := map[wire.Number]int{}
 	completed := 0
 	waited := 0
+	divided := map[stagekind.Kind]int{}
 	for seed := first; seed < first+count; seed++ {
 		t.Run(fmt.Sprint("COHORT_SEED=", seed), func(t *testing.T) {
 			g := runSequence(t, seed)
 			if g.hasWaited {
 				waited++
+			}
+			for kind, steps := range g.dividedSteps {
+				divided[kind] += steps
 			}
 			for _, entry := range g.replicas.entries {
 				if entry.wasAccepted() {
@@ -51,6 +56,12 @@ func TestApply_KeepsInvariantsInRandomSequences(t *testing.T) {
 	if waited == 0 {
 		t.Error("no scheduled run waited for more answers")
 	}
+	for _, kind := range []stagekind.Kind{stagekind.Extract, stagekind.Validate, stagekind.Shard, stagekind.Evaluate} {
+		if divided[kind] == 0 {
+			t.Errorf("no stage of kind %s ran on several workers", kind)
+		}
+	}
+	t.Log("steps of tasks in divided stages:", divided)
 	t.Log("sequences with a waiting run:", waited)
 	t.Log("accepted commands by number:", accepted)
 }

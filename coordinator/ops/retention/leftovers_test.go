@@ -32,10 +32,32 @@ func TestLeftovers_DelayNextSearchUntilExpiryOrStateChange(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		l := findLeftovers(found, c.state.Read(), now.Add(-time.Minute).UnixMilli())
+		l := findLeftovers(found, c.state.Read(), now.Add(-time.Minute-lateUploads).UnixMilli())
 		test.change(c, newest)
 		if got := l.areWaiting(c.files, c.state.Read(), test.grace); got != test.want {
 			t.Errorf("%s: areWaiting() = %t, want %t", name, got, test.want)
 		}
+	}
+}
+
+func TestFindLeftovers_IncludesLateUploads(t *testing.T) {
+	t.Parallel()
+	erased := time.UnixMilli(1_000_000_000)
+	for name, test := range map[string]struct {
+		afterErasure time.Duration
+		want         string
+	}{
+		"before the erasure": {afterErasure: -time.Second, want: "blob"},
+		"a second later":     {afterErasure: time.Second, want: "blob"},
+		"a minute later":     {afterErasure: time.Minute, want: "blob"},
+		"later than that":    {afterErasure: time.Minute + time.Millisecond},
+	} {
+		t.Run(name, func(t *testing.T) {
+			found := Found{LastUse: map[string]time.Time{"blob": erased.Add(test.afterErasure)}}
+			got := findLeftovers(found, newCluster(t).state.Read(), erased.UnixMilli()).newest
+			if got != test.want {
+				t.Errorf("newest leftover = %q, want %q", got, test.want)
+			}
+		})
 	}
 }
