@@ -90,7 +90,7 @@ func (s datasetScan) scanPart(ctx context.Context, k int, countsLoss bool) (scan
 	defer after.Close()
 
 	ids := map[string]answerIDs{}
-	tally := loss.Counter{Blobs: env.Blobs, Erased: env.Forgotten}.NewTally(s.datasets.New.Mask)
+	lost := loss.Counter{Blobs: env.Blobs, Erased: env.Forgotten}.NewAccumulator(s.datasets.New.Mask)
 	err := lake.PairStudents(before, after, func(was, is []dataplane.Event) error {
 		if s.readsIDs && s.c.hasTestedIDs(is) {
 			ids[strings.Clone(is[0].Student)] = packIDs(lake.Steps(is, s.c.data.Set.MultiSkill))
@@ -98,7 +98,7 @@ func (s datasetScan) scanPart(ctx context.Context, k int, countsLoss bool) (scan
 		if len(was) == 0 {
 			return nil
 		}
-		return tally.AddStudent(ctx, was, is)
+		return lost.AddStudent(ctx, was, is)
 	})
 	if loss.IsGone(before.Err()) { // the IDs are needed all the same
 		part, err := s.scanPart(ctx, k, false)
@@ -108,5 +108,5 @@ func (s datasetScan) scanPart(ctx context.Context, k int, countsLoss bool) (scan
 	if err != nil {
 		return scanned{}, fmt.Errorf("read the datasets of the candidate and of the model in production: %w", err)
 	}
-	return scanned{Loss: tally.Count, IDs: ids}, nil
+	return scanned{Loss: lost.Count, IDs: ids}, nil
 }

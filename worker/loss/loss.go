@@ -82,16 +82,16 @@ func (c Counter) CountPart(ctx context.Context, d Datasets, k int) (Count, error
 	defer old.Close()
 	updated := d.New.OpenPart(ctx, c.Blobs, k)
 	defer updated.Close()
-	tally := c.NewTally(d.Old.Mask)
-	err := lake.PairStudents(old, updated, func(before, after []dataplane.Event) error { return tally.AddStudent(ctx, before, after) })
+	lost := c.NewAccumulator(d.Old.Mask)
+	err := lake.PairStudents(old, updated, func(before, after []dataplane.Event) error { return lost.AddStudent(ctx, before, after) })
 	if IsGone(err) {
 		return Count{IsGone: true}, nil
 	}
-	return tally.Count, err
+	return lost.Count, err
 }
 
-// Tally counts the loss student by student. It is not safe for concurrent use.
-type Tally struct {
+// Accumulator counts the loss student by student. It is not safe for concurrent use.
+type Accumulator struct {
 	Count
 
 	counter       Counter
@@ -100,34 +100,34 @@ type Tally struct {
 	before, after []*dataplane.Event  // the current student's answers
 }
 
-// NewTally returns an empty tally for datasets whose mask key has the given fingerprint.
-func (c Counter) NewTally(mask string) *Tally { return &Tally{counter: c, mask: mask} }
+// NewAccumulator returns an empty accumulator for datasets whose mask key has the given fingerprint.
+func (c Counter) NewAccumulator(mask string) *Accumulator { return &Accumulator{counter: c, mask: mask} }
 
 // AddStudent compares a student's events in the old and in the new dataset.
-func (t *Tally) AddStudent(ctx context.Context, before, after []dataplane.Event) (err error) {
-	t.before = t.appendAnswers(t.before[:0], before)
-	t.after = t.appendAnswers(t.after[:0], after)
-	lost := countLost(t.before, t.after)
+func (a *Accumulator) AddStudent(ctx context.Context, before, after []dataplane.Event) (err error) {
+	a.before = a.appendAnswers(a.before[:0], before)
+	a.after = a.appendAnswers(a.after[:0], after)
+	lost := countLost(a.before, a.after)
 	if lost == 0 {
 		return nil
 	}
-	if t.erased == nil && t.counter.Erased != nil {
-		if t.erased, err = t.counter.Erased(ctx); err != nil {
+	if a.erased == nil && a.counter.Erased != nil {
+		if a.erased, err = a.counter.Erased(ctx); err != nil {
 			return err
 		}
 	}
-	if t.erased == nil || t.erased.FindMasked(t.mask, before[0].Student) == "" {
-		t.Lost.Students++
-		t.Lost.Answers += int64(lost)
+	if a.erased == nil || a.erased.FindMasked(a.mask, before[0].Student) == "" {
+		a.Lost.Students++
+		a.Lost.Answers += int64(lost)
 	}
 	return nil
 }
 
 // appendAnswers appends the first event of each of a student's answers.
-func (t *Tally) appendAnswers(answers []*dataplane.Event, events []dataplane.Event) []*dataplane.Event {
+func (a *Accumulator) appendAnswers(answers []*dataplane.Event, events []dataplane.Event) []*dataplane.Event {
 	var counted lake.Timeline
 	for k := range events {
-		if t.counter.Ignores != nil && t.counter.Ignores(&events[k]) {
+		if a.counter.Ignores != nil && a.counter.Ignores(&events[k]) {
 			continue
 		}
 		earlier := counted.Answers

@@ -42,16 +42,16 @@ func (v *validator) checkPart(ctx context.Context, q *checkRequest, k int) (p ch
 	defer accepted.Close()
 	extracted := v.extracted.OpenPart(ctx, v.env.Blobs, k)
 	defer extracted.Close()
-	var tally *loss.Tally
+	var lost *loss.Accumulator
 	if q.Served != nil {
-		tally = v.lossCounter(*q.Served).NewTally(v.extracted.Mask)
+		lost = v.lossCounter(*q.Served).NewAccumulator(v.extracted.Mask)
 	}
 	err = lake.PairStudents(accepted, extracted, func(before, events []dataplane.Event) error {
 		events = v.selectEvents(events, check, &p)
-		if err := check.AddStudent(before, events); err != nil || tally == nil {
+		if err := check.AddStudent(before, events); err != nil || lost == nil {
 			return err
 		}
-		return tally.AddStudent(ctx, before, events)
+		return lost.AddStudent(ctx, before, events)
 	})
 	switch {
 	case loss.IsGone(accepted.Err()):
@@ -63,8 +63,8 @@ func (v *validator) checkPart(ctx context.Context, q *checkRequest, k int) (p ch
 	}
 	p.Summary = check.Summary()
 	p.HasElapsed = extracted.HasElapsed()
-	if tally != nil {
-		p.Loss = tally.Count
+	if lost != nil {
+		p.Loss = lost.Count
 	}
 	return p, nil
 }
