@@ -231,7 +231,8 @@ func (m *member) joinGroup(ctx context.Context, r wire.Round, rank int) (*collec
 // again, so it leaves the short timeout to the others.
 func (m *member) joinTimeout(r wire.Round) time.Duration {
 	missedPreviousRound := r.Count > m.joinedCount+1
-	if m.gang || r.Orderly && missedPreviousRound {
+	waitsForUnknownStep := r.Orderly && missedPreviousRound
+	if m.gang || waitsForUnknownStep {
 		return m.env.Timings.Join
 	}
 	return joinWait + 2*m.monitor.medianStep()
