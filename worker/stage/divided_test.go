@@ -237,7 +237,7 @@ func TestShard_GivesTheSameShardsInAnyTeam(t *testing.T) {
 	for _, shards := range []int{dataplane.Parts, 3, 200} {
 		s := wire.ShardSettings{MultiSkill: lake.Combine, Shards: shards, Items: true}
 		sharded := j.runInTeams(j.assignment(stagekind.Shard, s, map[string]string{"dataset": dataset}))
-		_, want, err := lake.WriteAnswers(t.Context(), j.blobs, answers, nil, shards, true)
+		_, want, err := lake.WriteAnswers(t.Context(), j.blobs, answers, shards, nil, true)
 		if err != nil {
 			t.Fatal(err)
 		}
