@@ -148,3 +148,17 @@ func TestFollow_ShowsThatTrainingWasExtended(t *testing.T) {
 		t.Errorf("the extension was announced %d times, want once:\n%s", got, &lines)
 	}
 }
+
+func TestPlain_PrintsEpochsBesideOtherStages(t *testing.T) {
+	t.Parallel()
+	j := view(stageOf("features", wire.Running), stageOf("train", wire.Running))
+	j.Progress = []wire.Progress{
+		{Task: "j/features/0", Done: 5000, Total: 9000},
+		{Task: "j/train/0", Epoch: 2, Epochs: 6, Done: 11, Total: 60},
+	}
+	var lines bytes.Buffer
+	NewPlain(&lines).Show(j)
+	if !strings.Contains(lines.String(), "epoch 1/6") {
+		t.Errorf("output = %q, want a line for epoch 1/6", &lines)
+	}
+}

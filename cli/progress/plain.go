@@ -3,6 +3,7 @@ package progress
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -95,7 +96,9 @@ func (p *Plain) noteLength(j wire.JobView) {
 
 // epochs prints the latest finished epoch, unless it has been printed before.
 func (p *Plain) epochs(j wire.JobView) {
-	r, n := furthestReport(j.Progress)
+	hasNoEpochs := func(r wire.Progress) bool { return r.Epochs == 0 }
+	ofTraining := slices.DeleteFunc(slices.Clone(j.Progress), hasNoEpochs)
+	r, n := furthestReport(ofTraining)
 	if n <= p.epoch {
 		return
 	}
