@@ -101,7 +101,9 @@ type Accumulator struct {
 }
 
 // NewAccumulator returns an empty accumulator for datasets whose mask key has the given fingerprint.
-func (c Counter) NewAccumulator(mask string) *Accumulator { return &Accumulator{counter: c, mask: mask} }
+func (c Counter) NewAccumulator(mask string) *Accumulator {
+	return &Accumulator{counter: c, mask: mask}
+}
 
 // AddStudent compares a student's events in the old and in the new dataset.
 func (a *Accumulator) AddStudent(ctx context.Context, before, after []dataplane.Event) (err error) {
