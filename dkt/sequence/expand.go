@@ -167,11 +167,14 @@ func (r *Reader) expand(k int, q *kernels.Sequence) {
 	key := s.keys[k]
 	first, end := s.rowsOf(key)
 	skipped := first
-	if s.cut.Only != nil { // it takes the index of a row in the whole history
+	if key.isFiltered { // Options.Only takes the index of a row in the whole history
 		skipped = 0
 	}
 	s.histories.Read(int(key.history), skipped, end, &r.rows)
-	r.labels = s.cut.appendAsked(r.labels[:0], &r.rows.History)
+	r.labels = s.cut.appendLabels(r.labels[:0], &r.rows.History)
+	if key.isFiltered {
+		s.cut.filterLabels(r.labels, &r.rows.History, first)
+	}
 	*q = kernels.Sequence{ID: uint32(s.firstID + k)}
 	r.fill(q, first-skipped, key.hasMoments)
 	for _, change := range s.changes {

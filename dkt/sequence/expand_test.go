@@ -94,3 +94,25 @@ func TestCutPacked_AllExpansionMethodsGiveSameSequences(t *testing.T) {
 		}
 	}
 }
+
+func TestCutPacked_FiltersOnlySequencesWithARejectedAnswer(t *testing.T) {
+	t.Parallel()
+	all, err := packed.Pack([]dataplane.History{{Student: "s", Skill: make([]int32, 40), Correct: make([]uint8, 40)}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var filtered []int
+	only := func(_ *dataplane.History, row int) bool {
+		filtered = append(filtered, row)
+		return row > 5
+	}
+	set, err := sequence.CutPacked(all, sequence.Options{Window: 4, Vocabulary: kernels.Vocabulary{Skills: 1}, Only: only})
+	if err != nil {
+		t.Fatal(err)
+	}
+	filtered = nil
+	set.Sequences()
+	if want := []int{5, 6, 7}; !slices.Equal(filtered, want) {
+		t.Errorf("the expansion filtered the rows %v, want %v", filtered, want)
+	}
+}

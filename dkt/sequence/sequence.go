@@ -64,6 +64,7 @@ type key struct {
 	window     uint32 // number of the sequence in the student's history, from 0
 	before     int32  // number of rows before the sequence that have History.Again set
 	hasMoments bool   // the sequence needs kernels.Sequence.Known
+	isFiltered bool   // Options.Only rejects an answer that the sequence would otherwise predict
 }
 
 // Build cuts each history into windows, with the given maximum number of rows. Every row is input to the model. A row
@@ -136,17 +137,18 @@ func (s *Set) addHistories(from, to int) error {
 		if err := s.cut.check(&h.History); err != nil {
 			return err
 		}
-		labels = s.cut.appendAsked(labels[:0], &h.History)
+		labels = s.cut.appendLabels(labels[:0], &h.History)
 		s.addKeys(k, &h.History, labels)
 	}
 	return nil
 }
 
-// addKeys adds the keys of a history's sequences. labels is the result of Options.Asked.
+// addKeys adds the keys of a history's sequences. labels is the result of Options.appendLabels, and is overwritten.
 func (s *Set) addKeys(history int, h *dataplane.History, labels []uint8) {
 	next := key{hash: StudentHash(h.Student), history: int32(history), hasMoments: s.cut.Simultaneous && slices.Contains(h.Together, 1)}
 	for first := 0; first+1 < len(labels); first += s.cut.rows() {
 		end := min(first+s.cut.rows(), len(labels))
+		next.isFiltered = s.cut.filterLabels(labels[:end], h, first)
 		q := kernels.Sequence{Right: labels[first+1 : end]}
 		if answers := q.Answers(); answers > 0 {
 			s.keys = append(s.keys, next)
@@ -213,12 +215,30 @@ func Asked(h dataplane.History, window int) []uint8 { return Options{Window: win
 // predicted. These rows are not predicted: an answer's additional skills, a window's first row and the rows submitted
 // with it, and the rows that o.Only rejects. Unless o.Simultaneous is set, neither is any row that was submitted with
 // an earlier row.
-func (o Options) Asked(h dataplane.History) []uint8 { return o.appendAsked(nil, &h) }
+func (o Options) Asked(h dataplane.History) []uint8 {
+	labels := o.appendLabels(nil, &h)
+	o.filterLabels(labels, &h, 0)
+	return labels
+}
 
-// appendAsked implements Asked, using the memory of an empty slice.
-func (o *Options) appendAsked(empty []uint8, h *dataplane.History) []uint8 {
+// filterLabels removes the labels that o.Only rejects, from the given row on. It reports whether it has removed any.
+func (o *Options) filterLabels(labels []uint8, h *dataplane.History, first int) (hasRemoved bool) {
+	if o.Only == nil {
+		return false
+	}
+	for row := first; row < len(labels); row++ {
+		if labels[row] != kernels.Unasked && !o.Only(h, row) {
+			labels[row] = kernels.Unasked
+			hasRemoved = true
+		}
+	}
+	return hasRemoved
+}
+
+// appendLabels is like Asked, but ignores o.Only. It uses the memory of an empty slice.
+func (o *Options) appendLabels(empty []uint8, h *dataplane.History) []uint8 {
 	labels := append(empty, h.Correct...) //nolint:gocritic // only the memory is reused
-	if o.Only == nil && o.Window > 0 && isAllZero(h.Again) && isAllZero(h.Together) {
+	if o.Window > 0 && isAllZero(h.Again) && isAllZero(h.Together) {
 		for first := 0; first < len(labels); first += o.Window {
 			labels[first] = kernels.Unasked
 		}
@@ -234,7 +254,7 @@ func (o *Options) appendAsked(empty []uint8, h *dataplane.History) []uint8 {
 			moment = k
 		}
 		further := h.Again != nil && h.Again[k] == 1
-		if moment <= window || further || (moment < k && !o.Simultaneous) || (o.Only != nil && !o.Only(h, k)) {
+		if moment <= window || further || (moment < k && !o.Simultaneous) {
 			labels[k] = kernels.Unasked
 		}
 	}

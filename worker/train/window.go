@@ -27,25 +27,30 @@ func findTrainingWindow(histories *packed.Histories, skills int, length int64) t
 		return nil
 	}
 	all := activity{byHour: map[int64]int{}}
-	bySkill := make([]newestTimes, skills)
-	for _, h := range histories.All() {
-		for row, at := range h.Answered {
-			if at != 0 && !isAdditionalSkill(h, row) {
-				all.add(at)
-				bySkill[h.Skill[row]].add(at)
-			}
-		}
-	}
+	visitDatedAnswers(histories, func(_ int32, at int64) { all.add(at) })
 	if all.answers == 0 {
 		return nil
 	}
 
 	start := all.windowStart(length)
+	bySkill := make([]skillTimes, skills)
+	visitDatedAnswers(histories, func(skill int32, at int64) { bySkill[skill].add(at, start) })
 	window := make(trainingWindow, skills)
 	for skill := range window {
 		window[skill] = bySkill[skill].extend(start)
 	}
 	return window
+}
+
+// visitDatedAnswers calls visit with the first skill and the time of each answer that has a time.
+func visitDatedAnswers(histories *packed.Histories, visit func(skill int32, at int64)) {
+	for _, h := range histories.All() {
+		for row, at := range h.Answered {
+			if at != 0 && !isAdditionalSkill(h, row) {
+				visit(h.Skill[row], at)
+			}
+		}
+	}
 }
 
 // isAdditionalSkill reports whether a row repeats the previous answer for another of its skills.
@@ -121,44 +126,39 @@ func (a *activity) windowStart(length int64) int64 {
 	return start
 }
 
-// newestTimes holds a superset of the times of a skill's minSkillAnswers newest answers.
-type newestTimes struct {
-	times   []int64
-	isFull  bool  // times has been trimmed
-	trimmed int64 // the oldest time that the last trim has kept
+// skillTimes finds how far a window must reach back for one skill.
+type skillTimes struct {
+	within int     // number of answers in the window
+	older  []int64 // a superset of the newest earlier times that the window may need
 }
 
-func (n *newestTimes) add(at int64) {
-	if n.isFull && at <= n.trimmed {
-		return
-	}
-	n.times = append(n.times, at)
-	if len(n.times) == 4*minSkillAnswers { // trim only now and then, because sorting is expensive
-		n.trim()
+// add notes an answer's time, for the window with the given start.
+func (s *skillTimes) add(at, start int64) {
+	switch {
+	case at >= start:
+		s.within++
+	case s.within < minSkillAnswers:
+		s.older = append(s.older, at)
+		if len(s.older) == 4*minSkillAnswers { // trim only now and then, because sorting is expensive
+			s.keepNewest(minSkillAnswers)
+		}
 	}
 }
 
-func (n *newestTimes) trim() {
-	slices.Sort(n.times)
-	n.times = slices.Delete(n.times, 0, len(n.times)-minSkillAnswers)
-	n.isFull = true
-	n.trimmed = n.times[0]
+func (s *skillTimes) keepNewest(count int) {
+	slices.Sort(s.older)
+	s.older = slices.Delete(s.older, 0, len(s.older)-count)
 }
 
 // extend moves the start of a window back until the skill has minSkillAnswers answers in it, or to 0 if the skill has fewer.
-func (n *newestTimes) extend(start int64) int64 {
-	if len(n.times) < minSkillAnswers {
+func (s *skillTimes) extend(start int64) int64 {
+	missing := minSkillAnswers - s.within
+	switch {
+	case missing <= 0:
+		return start
+	case missing > len(s.older):
 		return min(start, 0)
 	}
-	within := 0
-	for _, at := range n.times {
-		if at >= start {
-			within++
-		}
-	}
-	if within >= minSkillAnswers { // the usual case needs no sorting
-		return start
-	}
-	n.trim()
-	return n.trimmed
+	s.keepNewest(missing)
+	return s.older[0]
 }

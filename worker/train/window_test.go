@@ -2,10 +2,13 @@ package train
 
 import (
 	"fmt"
+	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"cohort/dataplane"
 	"cohort/dataplane/packed"
+	"cohort/dataplane/support/seedtest"
 	"cohort/dkt/sequence"
 	"cohort/kernels"
 )
@@ -59,5 +62,28 @@ func TestTrainingWindow_IsIgnoredForAPartWithoutRecentAnswers(t *testing.T) {
 	}
 	if got, want := set.Answers(), int64(500*59+1); got != want {
 		t.Errorf("got %d answers, want %d", got, want)
+	}
+}
+
+func TestSkillTimes_ReachesBackToTheOldestNeededAnswer(t *testing.T) {
+	t.Parallel()
+	random := rand.New(rand.NewPCG(seedtest.Seed(t), 0))
+	for _, answers := range []int{minSkillAnswers - 1, minSkillAnswers, 10 * minSkillAnswers} {
+		for _, start := range []int64{1, 5000, 9500, 10_001} {
+			var skill skillTimes
+			times := make([]int64, answers)
+			for k := range times {
+				times[k] = 1 + random.Int64N(10_000)
+				skill.add(times[k], start)
+			}
+			slices.Sort(times)
+			want := int64(0)
+			if answers >= minSkillAnswers {
+				want = min(start, times[answers-minSkillAnswers])
+			}
+			if got := skill.extend(start); got != want {
+				t.Errorf("%d answers and the start %d: got %d, want %d", answers, start, got, want)
+			}
+		}
 	}
 }
