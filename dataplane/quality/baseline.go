@@ -19,7 +19,7 @@ type Baseline struct {
 	items     []knownItem // including the empty item, which has no students
 	itemIndex map[uint64]uint32
 	pairs     []itemOutcomes
-	pairIndex map[itemSkill]uint32
+	pairIndex map[itemSkill]uint32 // except for the first skill of each item; see knownItem.pair
 
 	// finish sets the fields below.
 	skills      []string
@@ -52,8 +52,8 @@ type itemLevel struct {
 	skillLevel
 }
 
-// itemSkill is the hashText of an item, and the number of a skill.
-type itemSkill struct{ item, skill uint64 }
+// itemSkill is the index of an item in Baseline.items, and the number of a skill.
+type itemSkill struct{ item, skill uint32 }
 
 // itemOutcomes counts the answers on an item under one skill.
 type itemOutcomes struct {
@@ -77,6 +77,7 @@ type skillOutcomes struct {
 type knownItem struct {
 	hash        uint64 // see hashText
 	skill       uint32 // its first skill
+	pair        uint32 // the index in Baseline.pairs of its counts under that skill, which is the only skill of most items
 	students    uint32
 	lastStudent uint32 // see acceptedStudent.number
 	// varies is true if the item's answers disagree on the skill, as when each unit numbers its items from 1.
@@ -114,7 +115,7 @@ func (b *Baseline) addStudent(s *acceptedStudent, events []dataplane.Event, skil
 		b.clock.add(&b.limits, e.Time)
 		b.durations.add(magnitudeOf(e.Elapsed))
 
-		pair := b.pairOf(item, skill)
+		pair := b.pairOf(b.indexOfItem(item, skill), skill)
 		b.countOutcome(s, pair, e.Correct)
 		isFurtherSkill := k > 0 && e.Time == events[k-1].Time && e.Item == events[k-1].Item
 		if e.Item != "" && !isFurtherSkill {
@@ -132,14 +133,22 @@ func (s *acceptedStudent) reset(events []dataplane.Event) {
 	s.position.reset()
 }
 
-// pairOf returns the counts of an item under a skill, which it adds if necessary. They are valid until the next call.
-func (b *Baseline) pairOf(item uint64, skill uint32) *itemOutcomes {
-	key := itemSkill{item, uint64(skill)}
-	k, ok := b.pairIndex[key]
+// findPair returns the index in b.pairs of an item's counts under a skill. item is an index in b.items.
+func (b *Baseline) findPair(item, skill uint32) (k uint32, ok bool) {
+	if known := &b.items[item]; known.skill == skill {
+		return known.pair, true
+	}
+	k, ok = b.pairIndex[itemSkill{item, skill}]
+	return k, ok
+}
+
+// pairOf is like findPair, but returns the counts, which it adds if necessary. They are valid until further counts are added.
+func (b *Baseline) pairOf(item, skill uint32) *itemOutcomes {
+	k, ok := b.findPair(item, skill)
 	if !ok {
 		k = uint32(len(b.pairs))
-		b.pairIndex[key] = k
-		b.pairs = append(b.pairs, itemOutcomes{item: b.indexOfItem(item, skill), skill: skill})
+		b.pairIndex[itemSkill{item, skill}] = k
+		b.pairs = append(b.pairs, itemOutcomes{item: item, skill: skill})
 	}
 	return &b.pairs[k]
 }
@@ -150,7 +159,8 @@ func (b *Baseline) indexOfItem(item uint64, skill uint32) uint32 {
 	if !ok {
 		k = uint32(len(b.items))
 		b.itemIndex[item] = k
-		b.items = append(b.items, knownItem{hash: item, skill: skill})
+		b.items = append(b.items, knownItem{hash: item, skill: skill, pair: uint32(len(b.pairs))})
+		b.pairs = append(b.pairs, itemOutcomes{item: k, skill: skill})
 	}
 	return k
 }
@@ -192,8 +202,10 @@ func (b *Baseline) merge(o *Baseline, skills []uint32) {
 			reachedBy[level] += students
 		}
 	}
-	for _, other := range o.items {
+	items := make([]uint32, len(o.items)) // their indices in b.items
+	for n, other := range o.items {
 		k := b.indexOfItem(other.hash, skills[other.skill])
+		items[n] = k
 		item := &b.items[k]
 		item.students += other.students
 		hasOtherSkill := other.students > 0 && item.skill != skills[other.skill]
@@ -201,7 +213,7 @@ func (b *Baseline) merge(o *Baseline, skills []uint32) {
 	}
 	for k := range o.pairs {
 		other := &o.pairs[k]
-		pair := b.pairOf(o.items[other.item].hash, skills[other.skill])
+		pair := b.pairOf(items[other.item], skills[other.skill])
 		for level, outcomes := range other.byLevel {
 			pair.byLevel[level] = pair.byLevel[level].plus(outcomes)
 		}
@@ -237,7 +249,11 @@ func (b *Baseline) findItem(hash uint64) knownItem {
 
 // findOutcomes returns the counts of an item under a skill, by practice level.
 func (b *Baseline) findOutcomes(item uint64, skill uint32) (byLevel [practiceLevels]outcomeCount) {
-	if k, ok := b.pairIndex[itemSkill{item, uint64(skill)}]; ok {
+	index, isKnown := b.itemIndex[item]
+	if !isKnown {
+		return byLevel
+	}
+	if k, ok := b.findPair(index, skill); ok {
 		return b.pairs[k].byLevel
 	}
 	return byLevel

@@ -5,7 +5,7 @@ import (
 	"errors"
 )
 
-// MarshalJSON encodes the bootstrap for another process of the same release. The format is not stable, and must not be stored.
+// MarshalJSON encodes the bootstrap for another worker. The format may change with a feature level, so it must not be stored.
 func (b *Bootstrap) MarshalJSON() ([]byte, error) {
 	var c coder
 	b.transfer(&c)

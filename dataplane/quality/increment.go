@@ -100,19 +100,36 @@ func periodsOf(all []*newAnswer, dated bool) []period {
 }
 
 // groupBy returns the groups in order of first occurrence, so that sums over them are reproducible.
-func groupBy[K comparable](all []*newAnswer, keyOf func(*newAnswer) K) (groups [][]*newAnswer) {
-	position := map[K]int{}
-	for _, a := range all {
-		key := keyOf(a)
-		k, ok := position[key]
-		if !ok {
-			k = len(groups)
-			position[key] = k
-			groups = append(groups, nil)
-		}
-		groups[k] = append(groups[k], a)
+func groupBy[K comparable](all []*newAnswer, keyOf func(*newAnswer) K) [][]*newAnswer {
+	numbers, sizes := numberGroups(all, keyOf)
+	groups := make([][]*newAnswer, len(sizes))
+	free := make([]*newAnswer, len(all)) // one allocation for all groups, most of which are tiny
+	for k, size := range sizes {
+		groups[k] = free[:0:size]
+		free = free[size:]
+	}
+	for n, k := range numbers {
+		groups[k] = append(groups[k], all[n])
 	}
 	return groups
+}
+
+// numberGroups numbers the keys in order of first occurrence. It returns each answer's number, and how many answers have each number.
+func numberGroups[K comparable](all []*newAnswer, keyOf func(*newAnswer) K) (numbers, sizes []int32) {
+	numbers = make([]int32, len(all))
+	byKey := map[K]int32{}
+	for n, a := range all {
+		key := keyOf(a)
+		k, ok := byKey[key]
+		if !ok {
+			k = int32(len(sizes))
+			byKey[key] = k
+			sizes = append(sizes, 0)
+		}
+		numbers[n] = k
+		sizes[k]++
+	}
+	return numbers, sizes
 }
 
 func groupByStudent(all []*newAnswer) [][]*newAnswer {

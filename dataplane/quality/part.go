@@ -96,7 +96,8 @@ func (p *PartCheck) countStudent(s *checkedStudent) {
 	p.counts[asEither].addStudent(s, asClock)
 }
 
-// Summary ends the check, and returns its result for Check.Merge. The format is not stable, and must not be stored.
+// Summary ends the check, and returns its result for Check.Merge. The format may change with a feature level, so it must
+// not be stored.
 func (p *PartCheck) Summary() []byte {
 	var c coder
 	p.transfer(&c)

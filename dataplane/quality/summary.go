@@ -3,6 +3,7 @@ package quality
 import (
 	"errors"
 	"maps"
+	"math/bits"
 	"slices"
 )
 
@@ -182,10 +183,20 @@ func (b *Baseline) transfer(c *coder) {
 		transfer(c, &pair.item)
 		c.require(int(pair.item) < len(b.items))
 		c.transferSkill(&pair.skill)
-		for level := range pair.byLevel {
-			pair.byLevel[level].transfer(c)
-		}
+		pair.transferLevels(c)
 	})
+}
+
+// transferLevels transfers only the practice levels that have answers, which are few for most items of one part.
+func (o *itemOutcomes) transferLevels(c *coder) {
+	var answered uint8 // a bit for each level
+	for level, outcomes := range o.byLevel {
+		answered |= uint8(oneIf(outcomes.n > 0)) << level
+	}
+	transfer(c, &answered)
+	for ; answered != 0; answered &= answered - 1 {
+		o.byLevel[bits.TrailingZeros8(answered)].transfer(c)
+	}
 }
 
 func (s *activeStudent) transfer(c *coder) {
