@@ -17,7 +17,7 @@ type eventsHeader struct {
 	HasElapsed              bool
 }
 
-// Send writes the events for ReceiveEvents in another process of the same release. The format is not stable, and must not be stored.
+// Send writes the events for ReceiveEvents on another worker. The format may change with a feature level, so it must not be stored.
 func (e *Events) Send(w io.Writer) error {
 	h := eventsHeader{
 		Once: e.Once, Uncorrected: e.Uncorrected, FoldsCorrections: e.FoldsCorrections, Unplaced: e.Unplaced,

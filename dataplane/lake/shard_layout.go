@@ -57,7 +57,7 @@ func (l *ShardLayout) numbersOf(p ShardPart) (numbers partNumbers) {
 	return numbers
 }
 
-// MarshalJSON encodes the layout for another process of the same release. It wraps gob, because JSON would alter a name that is not
+// MarshalJSON encodes the layout for another worker. It wraps gob, because JSON would alter a name that is not
 // valid UTF-8. The format must not be stored.
 func (l *ShardLayout) MarshalJSON() ([]byte, error) {
 	var data bytes.Buffer

@@ -209,6 +209,38 @@ func TestLead_RepeatsOnlyThePartsOfALostHelper(t *testing.T) {
 	}
 }
 
+func TestLead_ReportsALostHelperWhileItComputes(t *testing.T) {
+	t.Parallel()
+	var once sync.Once
+	isComputing := make(chan struct{})
+	j := &testJob{beforePart: func(ctx context.Context, member, _ int) (err error) {
+		switch member {
+		case 0:
+			once.Do(func() {
+				close(isComputing)
+				err = await(ctx, nil) // only a new round ends this part
+			})
+		case 1:
+			<-isComputing
+			err = errors.New("crashed")
+		}
+		return err
+	}}
+	s := teamtest.Start(t, 3, newEnv(), wire.Assignment{}, func(member int) teamtest.Func {
+		return func(ctx context.Context, env task.Env, a wire.Assignment) (wire.TaskResult, error) {
+			if member != 0 {
+				env.RequestRound = func(*wire.RoundRequest) {}
+			}
+			ctx, cancel := context.WithTimeout(ctx, time.Minute)
+			defer cancel()
+			return j.funcOf(member)(ctx, env, a)
+		}
+	})
+	s.StartRound(0, 1, 2)
+	j.wantSuccess(t, s, 0)
+	j.wantLeaders(t, 0)
+}
+
 func TestLead_ReplacesALostLeaderAndDiscardsItsResults(t *testing.T) {
 	t.Parallel()
 	helperHasResult := make(chan struct{})

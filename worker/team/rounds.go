@@ -32,7 +32,7 @@ func Together(ctx context.Context, env task.Env, a wire.Assignment, work Work) (
 			return wire.TaskResult{}, err
 		}
 		result, hasJoined, err := workInRound(ctx, env, round, round.Rank(a.Task.ID), t, work)
-		request = wire.RoundRequest{Round: round.Number, Steps: t.plans}
+		request = wire.RoundRequest{Round: round.Number, Steps: int(t.plans.Load())}
 		lost, isLost := errors.AsType[*collective.PeerLostError](err)
 		if isLost && !hasJoined {
 			request.Accused = lost.Task
@@ -117,7 +117,7 @@ func workInRound(
 			cancel(errRoundReplaced)
 		}
 	})
-	t.plans = 0
+	t.plans.Store(0)
 	group, err := collective.Join(ctx, collective.Config{
 		Round: round, Rank: rank, Hub: env.Hub, Dial: env.Dial, Timings: env.Timings, Logger: env.Logger,
 	})
@@ -125,10 +125,25 @@ func workInRound(
 	if hasJoined {
 		defer group.Close() //nolint:errcheck // it always returns nil
 		t.beginRound(group, round.Number, rank)
+		watching.Go(func() { t.reportLoss(ctx, env) })
 		result, err = work(ctx, t)
 	}
 	if err != nil && errors.Is(context.Cause(ctx), errRoundReplaced) {
 		err = errRoundReplaced
 	}
 	return result, hasJoined, err
+}
+
+// reportLoss requests a new round as soon as a member is lost, even while this member computes. The coordinator would otherwise take
+// a busy member for the lost member, and form the next round without it.
+func (t *Team) reportLoss(ctx context.Context, env task.Env) {
+	select {
+	case <-t.group.Failed():
+	case <-ctx.Done():
+		return
+	}
+	_, isLoss := errors.AsType[*collective.PeerLostError](t.group.Err())
+	if isLoss && ctx.Err() == nil {
+		env.RequestRound(&wire.RoundRequest{Round: t.round, Steps: int(t.plans.Load())})
+	}
 }

@@ -8,6 +8,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
+	"sync/atomic"
 
 	"cohort/worker/collective"
 )
@@ -20,9 +21,9 @@ type Team struct {
 	group      *collective.Group
 	round      uint64
 	rank, size int
-	maxSize    int        // the stage's number of tasks
-	results    [][][]byte // by plan and part; nil if this member lacks the result
-	plans      int        // number of plans that the team has completed in this round
+	maxSize    int           // the stage's number of tasks
+	results    [][][]byte    // by plan and part; nil if this member lacks the result
+	plans      atomic.Uint32 // number of plans that the team has completed in this round
 }
 
 // MaxSize returns the maximum number of members. Unlike their actual number, it may determine the parts of a plan.
@@ -34,7 +35,6 @@ func (t *Team) beginRound(group *collective.Group, round uint64, rank int) {
 	t.round = round
 	t.rank = rank
 	t.size = group.Size()
-	t.plans = 0
 }
 
 // Run sets the results of all parts of a plan, and finishes it. This member computes up to the given number of parts at once.
@@ -55,10 +55,11 @@ func (t *Team) Run(ctx context.Context, threads int, p *Plan) error {
 
 // share computes this member's parts, and gives every member all results.
 func (t *Team) share(ctx context.Context, threads int, parts []part) error {
-	if len(t.results) == t.plans {
+	plan := int(t.plans.Load())
+	if len(t.results) == plan {
 		t.results = append(t.results, make([][]byte, len(parts)))
 	}
-	results := t.results[t.plans]
+	results := t.results[plan]
 	holders, senders, err := t.computeOwn(ctx, threads, parts, results)
 	if err != nil {
 		return err
@@ -75,7 +76,7 @@ func (t *Team) share(ctx context.Context, threads int, parts []part) error {
 			return fmt.Errorf("decode the result of another worker: %w", err)
 		}
 	}
-	t.plans++
+	t.plans.Add(1)
 	return nil
 }
 
@@ -101,7 +102,7 @@ func (t *Team) gather(ctx context.Context, threads int, parts []part, results []
 		}
 		results[k] = []byte{} // the receiver never sends a result, so it keeps only the decoded form
 	}
-	t.plans++
+	t.plans.Add(1)
 	return nil
 }
 
@@ -130,7 +131,7 @@ func (t *Team) computeOwn(ctx context.Context, threads int, parts []part, result
 
 // sum adds a vector up across the members.
 func (t *Team) sum(ctx context.Context, v []int64) error {
-	return t.group.Reduce(ctx, 0, uint32(t.plans), v)
+	return t.group.Reduce(ctx, 0, t.plans.Load(), v)
 }
 
 // findHolders returns the ranks of the members that have the result of each part.
