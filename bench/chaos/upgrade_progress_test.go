@@ -31,7 +31,10 @@ register: {model: algebra, promote: true}
 deploy: {replicas: 1}
 `
 
-// BenchmarkUpgradeProgress measures how an upgrade from the previous release changes the prerequisites that the students
+// releaseOfLevel24 is the last release before the current rules for progress.
+const releaseOfLevel24 = "cd5358db4c5f0aa9dd062daff3992ea3401a2abc"
+
+// BenchmarkUpgradeProgress measures how an upgrade from feature level 24 changes the prerequisites that the students
 // of Algebra 2005 meet. It reports the changes at the restart, at the first promotion, and in total. It fails if the
 // restart changes a prediction of the stored version.
 //
@@ -40,7 +43,10 @@ func BenchmarkUpgradeProgress(b *testing.B) {
 	rows := readRealLog(b, "algebra2005_events.csv.gz")
 	shiftToYesterday(b, rows)
 	job := writeAlgebraJob(b, rows)
-	previous := binaryBefore(b)
+	previous, err := BuildRelease(b.Context(), releaseOfLevel24)
+	if err != nil {
+		b.Fatal(err)
+	}
 	current := binary(b)
 	tomorrow := time.Now().UTC().AddDate(0, 0, 1).Format(time.RFC3339)
 	for b.Loop() {

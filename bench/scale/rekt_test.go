@@ -38,7 +38,10 @@ func BenchmarkScaleReKT(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	releases := map[string]Release{"previous release": {before, cmp.Or(*batchFlag, 320), ""}, "this release": thisRelease(b)}
+	current := thisRelease(b)
+	previous := current
+	previous.Binary = before
+	releases := map[string]Release{"previous release": previous, "this release": current}
 	forEachLog(b, func(events string, f figures) {
 		all, alone := map[string]Series{}, time.Duration(1<<62)
 		for _, name := range []string{"previous release", "this release"} {
