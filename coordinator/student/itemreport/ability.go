@@ -3,10 +3,7 @@
 // findings. See DESIGN.md.
 package itemreport
 
-import (
-	"math"
-	"slices"
-)
+import "math"
 
 // The prior variances of the Rasch model, in squared logits.
 const (
@@ -35,8 +32,8 @@ type skillFit struct {
 
 func oddsOfError(easiness float32) float64 { return math.Exp(-float64(easiness)) }
 
-func (s *skillFit) add(easiness float32, correct bool) {
-	s.odds = append(s.odds, oddsOfError(easiness))
+func (s *skillFit) add(odds float64, correct bool) {
+	s.odds = append(s.odds, odds)
 	s.correct += indicatorOf(correct)
 }
 
@@ -66,13 +63,21 @@ type AbilityEstimator struct {
 // Estimate sets the Ability of one student's responses. It fits a general ability and an offset for each skill
 // with Newton's method, and then removes each response's own influence from its Ability.
 func (e *AbilityEstimator) Estimate(responses []Response) {
+	e.odds = e.odds[:0]
+	for _, r := range responses {
+		e.odds = append(e.odds, oddsOfError(r.Easiness))
+	}
+	e.estimateFromOdds(responses)
+}
+
+// estimateFromOdds is like Estimate, for a caller that has set e.odds to the oddsOfError of each response.
+func (e *AbilityEstimator) estimateFromOdds(responses []Response) {
 	e.skills = e.skills[:0]
-	e.odds = slices.Grow(e.odds[:0], len(responses))
 	for k, r := range responses {
 		if k == 0 || r.Skill != responses[k-1].Skill {
 			e.skills = append(e.skills, skillFit{odds: e.odds[k:k]})
 		}
-		e.skills[len(e.skills)-1].add(r.Easiness, r.Correct)
+		e.skills[len(e.skills)-1].add(e.odds[k], r.Correct)
 	}
 
 	general := fitSkills(e.skills)

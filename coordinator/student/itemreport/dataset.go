@@ -76,16 +76,21 @@ func Count(data *lake.PackedAnswers, threads func() int) *Counts {
 func forEachStudent(data *lake.PackedAnswers, visit func(h *dataplane.History, rows []int)) {
 	lastStudent := make([]int, len(data.Items)) // the last student who answered each item, counted from 1
 	var rows []int
+	var keys []uint64 // a skill and a row, which sort much faster as one integer
 	for student, h := range data.Students.All() {
-		rows = rows[:0]
+		keys = keys[:0]
 		for row, item := range h.Item {
 			isFirstAnswer := lastStudent[item] != student+1
 			if isFirstAnswer && data.Items[item] != "" {
 				lastStudent[item] = student + 1
-				rows = append(rows, row)
+				keys = append(keys, uint64(h.Skill[row])<<32|uint64(row))
 			}
 		}
-		slices.SortStableFunc(rows, func(a, b int) int { return cmp.Compare(h.Skill[a], h.Skill[b]) })
+		slices.Sort(keys)
+		rows = rows[:0]
+		for _, key := range keys {
+			rows = append(rows, int(uint32(key)))
+		}
 		visit(h, rows)
 	}
 }
@@ -139,9 +144,10 @@ func (f *firstAnswers) fitItems(items []Item) (average float32) {
 	for range newtonSteps {
 		clear(gradient)
 		clear(weight)
+		easiness := easinessOf(items)
 		for first := 0; first < len(f.answers); first += len(block) {
 			// Only the predictions run in parallel, because the sums depend on their order.
-			for k, p := range f.predict(items, first, block) {
+			for k, p := range f.predict(easiness, first, block) {
 				a := f.answers[first+k]
 				gradient[a.item()] += indicatorOf(a.isCorrect()) - p
 				weight[a.item()] += p * (1 - p)
@@ -165,12 +171,21 @@ const (
 	predictedAtOnce  = 1 << 18
 )
 
+// easinessOf returns the easiness of each item. Unlike the items, the result fits in the CPU's cache.
+func easinessOf(items []Item) []float32 {
+	easiness := make([]float32, len(items))
+	for k := range items {
+		easiness[k] = items[k].Easiness
+	}
+	return easiness
+}
+
 // predict returns P(correct) of the answers from the index first on, as far as they fit in block.
-func (f *firstAnswers) predict(items []Item, first int, block []float64) []float64 {
+func (f *firstAnswers) predict(easiness []float32, first int, block []float64) []float64 {
 	block = block[:min(len(block), len(f.answers)-first)]
 	parallel.Chunks(f.threads(), len(block), answersPerRange, func(from, to int) {
 		for k := from; k < to; k++ {
-			block[k] = sigmoid(float64(items[f.answers[first+k].item()].Easiness + f.abilities[first+k]))
+			block[k] = sigmoid(float64(easiness[f.answers[first+k].item()] + f.abilities[first+k]))
 		}
 	})
 	return block
@@ -178,11 +193,16 @@ func (f *firstAnswers) predict(items []Item, first int, block []float64) []float
 
 // estimateAbilities re-estimates the abilities from the items' current easiness.
 func (f *firstAnswers) estimateAbilities(items []Item) {
-	parallel.Chunks(f.threads(), len(f.ends), studentsPerRange, func(from, to int) { f.estimateStudents(items, from, to) })
+	easiness := easinessOf(items)
+	odds := make([]float64, len(items))
+	for k := range odds {
+		odds[k] = oddsOfError(easiness[k])
+	}
+	parallel.Chunks(f.threads(), len(f.ends), studentsPerRange, func(from, to int) { f.estimateStudents(easiness, odds, from, to) })
 }
 
-// estimateStudents implements estimateAbilities for the students [first, last).
-func (f *firstAnswers) estimateStudents(items []Item, first, last int) {
+// estimateStudents implements estimateAbilities for the students [first, last). easiness and odds are indexed by item.
+func (f *firstAnswers) estimateStudents(easiness []float32, odds []float64, first, last int) {
 	var responses []Response
 	var estimator AbilityEstimator
 	from := 0
@@ -191,14 +211,16 @@ func (f *firstAnswers) estimateStudents(items []Item, first, last int) {
 	}
 	for _, end := range f.ends[first:last] {
 		responses = responses[:0]
+		estimator.odds = estimator.odds[:0]
 		skill := int32(0)
 		for _, a := range f.answers[from:end] {
 			if a.beginsSkill() {
 				skill++
 			}
-			responses = append(responses, Response{Skill: skill, Easiness: items[a.item()].Easiness, Correct: a.isCorrect()})
+			responses = append(responses, Response{Skill: skill, Easiness: easiness[a.item()], Correct: a.isCorrect()})
+			estimator.odds = append(estimator.odds, odds[a.item()])
 		}
-		estimator.Estimate(responses)
+		estimator.estimateFromOdds(responses)
 		for k := range responses {
 			f.abilities[from+k] = responses[k].Ability
 		}
@@ -209,10 +231,11 @@ func (f *firstAnswers) estimateStudents(items []Item, first, last int) {
 // sortedAtOnce is the number of answers whose times are held and sorted at a time. Each such group takes a pass over the dataset.
 const sortedAtOnce = 1 << 24
 
-// timedAnswer is the index of a first answer, with its time.
+// timedAnswer is a first answer with its time.
 type timedAnswer struct {
-	at    int64
-	index int
+	at      int64
+	ability float32
+	rank    uint32 // its position among the item's answers, which breaks ties, above flagCorrect
 }
 
 // addInOrderOfTime adds the first answers to their items, oldest first. To limit memory, it processes the items in
@@ -222,18 +245,21 @@ func (f *firstAnswers) addInOrderOfTime(data *lake.PackedAnswers, items []Item, 
 	for first < len(items) {
 		end := f.endOfGroup(first, groupSize)
 		byItem := f.collectTimes(data, first, end)
-		parallel.Chunks(f.threads(), len(byItem), 1, func(k, _ int) { f.addToItem(&items[first+k], byItem[k]) })
+		parallel.Chunks(f.threads(), len(byItem), 1, func(k, _ int) { addToItem(&items[first+k], byItem[k]) })
 		first = end
 	}
 }
 
 // addToItem sorts an item's first answers by time, and adds them to it.
-func (f *firstAnswers) addToItem(item *Item, answers []timedAnswer) {
+func addToItem(item *Item, answers []timedAnswer) {
 	slices.SortFunc(answers, func(a, b timedAnswer) int {
-		return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.index, b.index))
+		if a.at != b.at {
+			return cmp.Compare(a.at, b.at)
+		}
+		return cmp.Compare(a.rank, b.rank)
 	})
 	for _, a := range answers {
-		item.Add(a.at, f.abilities[a.index], f.answers[a.index].isCorrect())
+		item.Add(a.at, a.ability, a.rank&flagCorrect != 0)
 	}
 }
 
@@ -261,7 +287,8 @@ func (f *firstAnswers) collectTimes(data *lake.PackedAnswers, first, end int) []
 		for _, row := range rows {
 			item := int(h.Item[row])
 			if first <= item && item < end {
-				answer := timedAnswer{at: timeOf(h, row), index: index}
+				rank := uint32(len(byItem[item-first]))<<1 | uint32(f.answers[index]&flagCorrect)
+				answer := timedAnswer{at: timeOf(h, row), ability: f.abilities[index], rank: rank}
 				byItem[item-first] = append(byItem[item-first], answer)
 			}
 			index++
