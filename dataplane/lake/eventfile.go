@@ -13,6 +13,7 @@ import (
 	"github.com/apache/arrow/go/v17/parquet/schema"
 
 	"cohort/dataplane"
+	"cohort/dataplane/support/intern"
 )
 
 // eventFile encodes a stream of events into the same Parquet file that writeParquet would produce. To save memory, it
@@ -39,6 +40,17 @@ type eventGroup struct {
 
 func newEventFile() *eventFile {
 	return &eventFile{groupRows: int(parquet.DefaultMaxRowGroupLen), dictionaryLimit: dictionaryBytes, last: newEventGroup()}
+}
+
+// reserve sizes the dictionaries of an empty file for the given number of events like example, because most events have a time and an
+// ID of their own. It does not affect the file's bytes.
+func (f *eventFile) reserve(events int64, example *dataplane.Event) {
+	const maxEvents, maxIDBytes = 1 << 20, 64 // limit the waste if the example is not typical
+	n := int(min(events, maxEvents))
+	f.last.time.ints = intern.SizedInts(n)
+	if example.ID != "" {
+		f.last.id.texts = intern.SizedTexts(n, min(len(example.ID), maxIDBytes))
+	}
 }
 
 func newEventGroup() *eventGroup {

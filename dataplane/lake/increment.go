@@ -51,7 +51,7 @@ func (e *Events) UpdatePart(ctx context.Context, b Blobs, k int, u PartUpdate) (
 	defer w.stored.Close()
 	w.lastSize = int(min(u.Stored.Part(k).Bytes, maxPrealloc))
 	w.begin(&p.Found)
-	if err := w.addStudents(k); err != nil {
+	if err := w.addStudents(k, u.Stored.Part(k).Events+e.CountByPart()[k]); err != nil {
 		return p, err
 	}
 
@@ -97,8 +97,12 @@ func (n *storedNames) add(name string, joins bool, newNames int) (string, uint32
 	return n.joined[number], number + uint32(newNames)
 }
 
-func (w *partUpdater) addStudents(k int) error {
+// addStudents writes part k, which has at most the given number of events.
+func (w *partUpdater) addStudents(k int, events int64) error {
 	w.next = w.stored.Next()
+	if w.next != nil {
+		w.file.reserve(events, &w.next[0])
+	}
 	err := w.eachStudent(k, func(student string, keys []eventKey) {
 		for w.next != nil && w.next[0].Student < student {
 			w.addStudent(w.next[0].Student, nil)

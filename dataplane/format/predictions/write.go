@@ -113,6 +113,7 @@ type dictionaryBuilder struct {
 	numbers map[string]int32
 	texts   []string // the dictionary: texts[k] is the name with number k
 	rows    *array.Int32Builder
+	last    int32 // the number in the previous row
 }
 
 func newDictionaryBuilder() *dictionaryBuilder {
@@ -120,13 +121,21 @@ func newDictionaryBuilder() *dictionaryBuilder {
 }
 
 func (n *dictionaryBuilder) add(text string) {
+	if len(n.texts) == 0 || text != n.texts[n.last] { // students and skills come in runs
+		n.last = n.numberOf(text)
+	}
+	n.rows.Append(n.last)
+}
+
+// numberOf returns the number of a text, which it adds to the dictionary if necessary.
+func (n *dictionaryBuilder) numberOf(text string) int32 {
 	k, known := n.numbers[text]
 	if !known {
 		k = int32(len(n.texts))
 		n.numbers[text] = k
 		n.texts = append(n.texts, text)
 	}
-	n.rows.Append(k)
+	return k
 }
 
 // column returns the rows that were added since the last call.

@@ -23,10 +23,13 @@ func (s slots) mask() uint32 { return uint32(len(s) - 1) }
 // isFull reports whether a table with n values must grow before the next insertion.
 func (s slots) isFull(n int) bool { return 4*n >= 3*len(s) }
 
+// newSlots returns an empty table with room for n values.
+func newSlots(n int) slots { return make(slots, max(minSlots, 1<<bits.Len(uint(n+n/3)))) }
+
 // grown returns a rehashed table with room for more than n values. hashOf returns the hash of the value with a given
 // number, or false to leave that value out (Texts keeps short strings in a shortTable).
 func (s slots) grown(n int, hashOf func(number uint32) (uint64, bool)) slots {
-	s = make(slots, max(minSlots, 1<<bits.Len(uint(n+n/2))))
+	s = newSlots(n + n/8)
 	mask := s.mask()
 	for number := range uint32(n) {
 		hash, ok := hashOf(number)
@@ -68,6 +71,11 @@ type Texts struct {
 	short  shortTable
 	data   []byte // see Bytes
 	starts []int  // offset of each text in data, after its length prefix
+}
+
+// SizedTexts returns an empty table with room for n texts of the given length.
+func SizedTexts(n, length int) Texts {
+	return Texts{slots: newSlots(n), data: make([]byte, 0, n*(lengthBytes+length)), starts: make([]int, 0, n)}
 }
 
 // Len returns the number of texts.
@@ -192,6 +200,9 @@ type Ints struct {
 }
 
 const intBytes = 8
+
+// SizedInts returns an empty table with room for n integers.
+func SizedInts(n int) Ints { return Ints{slots: newSlots(n), data: make([]byte, 0, n*intBytes)} }
 
 // Len returns the number of integers.
 func (t *Ints) Len() int { return len(t.data) / intBytes }
