@@ -11,8 +11,10 @@ import (
 	"strings"
 
 	"cohort/coordinator/auth/privacy"
+	"cohort/coordinator/jobfile"
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
+	"cohort/dataplane/lake"
 	"cohort/dataplane/support/panics"
 	"cohort/worker/evaluate"
 	"cohort/worker/score"
@@ -160,9 +162,17 @@ func (n *Node) taskTable() task.Table {
 // effect, which may come from an earlier attempt. reused is true if the coordinator already had the result and has
 // completed the stage.
 func (n *Node) commitPlan(ctx context.Context, t *runningTask, plan string) (effective string, reused bool, err error) {
+	request := wire.PutPlan{Task: t.a.Task.ID, Token: t.a.Task.Token, Plan: plan}
+	if t.a.Stage.Run == jobfile.Elastic {
+		stored, err := lake.ReadPlan(ctx, n.cfg.Blobs, plan)
+		if err != nil {
+			return "", false, err
+		}
+		request.ReadsAll = stored.Base == "" || stored.Rereads
+	}
 	var out wire.Outcome
 	err = callUntilAnswered(ctx, t.lease, func(ctx context.Context) (err error) {
-		out, err = n.cfg.API.PutPlan(ctx, wire.PutPlan{Task: t.a.Task.ID, Token: t.a.Task.Token, Plan: plan})
+		out, err = n.cfg.API.PutPlan(ctx, request)
 		return cmp.Or(err, out.Err())
 	})
 	return out.ID, out.Reused, err

@@ -153,6 +153,19 @@ func TestDividedPipeline_GivesSameResultsForAnyTeam(t *testing.T) {
 	}
 }
 
+func TestDividedExtraction_OccupiesOneWorkerIfItReadsAllRows(t *testing.T) {
+	t.Parallel()
+	skipInLightRace(t)
+	withDividedCluster(t, 2, func(t *testing.T, c *dividedCluster) {
+		c.addWeek(0)
+		c.submit(2, true)
+		c.awaitEnd(wire.Done)
+		if s, _ := c.view().Stage(nil, c.job, "extract"); s.Limit != 1 {
+			t.Errorf("limit = %d, want 1", s.Limit)
+		}
+	})
+}
+
 func TestDividedValidation_FailsOnceAndFreesEveryWorker(t *testing.T) {
 	t.Parallel()
 	skipInLightRace(t)

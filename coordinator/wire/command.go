@@ -220,6 +220,8 @@ type PutPlan struct {
 	Task  string `json:"task"`
 	Token uint64 `json:"token"`
 	Plan  string `json:"plan"` // content hash
+	// ReadsAll is set if a divided extraction reads its whole source. It then has no stored parts for other workers.
+	ReadsAll bool `json:"reads_all,omitempty"`
 }
 
 // RetryJob restarts a job that has ended. Stages that are not done run again. If From is set, that stage and all stages

@@ -238,6 +238,9 @@ func (t *tx) putPlan(c wire.PutPlan) (string, *wire.Error) {
 		return s.Plan, nil
 	}
 	s.Plan = c.Plan
+	if c.ReadsAll && t.level() >= featurelevel.DividedStages {
+		s.Limit = 1
+	}
 	if s.Version > 0 {
 		_, keyed := t.resolver(s.Job).resolve(&s)
 		s.Key = resultKey(&s, keyed)

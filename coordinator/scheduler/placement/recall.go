@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"cohort/coordinator/jobfile"
+	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 )
 
@@ -24,7 +25,7 @@ type unplacedTasks struct {
 func (p *planner) drainNode(n *wire.Node) {
 	var tasks []wire.TokenOf
 	for _, k := range p.v.TasksOf(nil, n.ID) {
-		if s, ok := p.v.Stage(nil, k.Job, k.Stage); ok && s.Run == jobfile.Elastic && k.Recalled == "" {
+		if k.Recalled == "" && p.isRecallable(k) {
 			tasks = append(tasks, tokenOf(k))
 		}
 	}
@@ -89,8 +90,25 @@ func (p *planner) findPreemptible(priority int) (available map[string]wire.Resou
 // canRecall reports whether a task may be recalled for a job of the given priority.
 func (p *planner) canRecall(k *wire.Task, priority int) bool {
 	j, hasJob := p.v.Job(nil, k.Job)
-	s, hasStage := p.v.Stage(nil, k.Job, k.Stage)
-	return hasJob && hasStage && j.Priority < priority && s.Run == jobfile.Elastic
+	return hasJob && j.Priority < priority && p.isRecallable(k)
+}
+
+// isRecallable reports whether a running task may be asked to leave its stage. The oldest task of a divided extraction runs to its end,
+// like an undivided extraction, because its successor would have to read the source again.
+func (p *planner) isRecallable(k *wire.Task) bool {
+	s, ok := p.v.Stage(nil, k.Job, k.Stage)
+	if !ok || s.Run != jobfile.Elastic {
+		return false
+	}
+	if s.Kind != stagekind.Extract {
+		return true
+	}
+	for other := range p.v.RunningTasks(s.Job, s.Name) {
+		if compareAge(other, k) < 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // findPlaces finds nodes for unplaced tasks. available has each node's resources that are free or are being freed. The
