@@ -63,7 +63,7 @@ var (
 		Reusable: true,
 		Inputs:   contents{"extraction": ContentExtraction, "accepted": ContentDataset, "reference": ContentProfile},
 		Outputs: contents{
-			"dataset": ContentDataset, "report": ContentGeneral, "profile": ContentProfile,
+			"dataset": ContentDataset, "report": ContentGeneral, "profile": ContentProfile, "lossless": ContentGeneral,
 			"quarantine": ContentDerived, // contains the times of individual answers
 		},
 		Tables: map[string]string{Answers: "dataset"},
@@ -135,7 +135,7 @@ var (
 		AllCores: true,
 		Inputs: contents{
 			"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "weights": ContentLearned, "production": ContentLearned,
-			"dataset": ContentDataset, "report": ContentGeneral, "cross": ContentGeneral, "logistic": ContentLearned,
+			"dataset": ContentDataset, "report": ContentGeneral, "cross": ContentGeneral, "logistic": ContentLearned, "lossless": ContentGeneral,
 		},
 		Outputs: contents{"report": ContentGeneral, "predictions": ContentDerived},
 		Memory:  Memory{First: 150, Event: 120, Packed: 24, Detailed: 26, Model: 16, Unit: 1500},
@@ -148,6 +148,7 @@ var (
 		Inputs: contents{
 			"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "weights": ContentLearned,
 			"extraction": ContentExtraction, "dataset": ContentDataset, "features": ContentFeatures, "batch": ContentGeneral,
+			"curriculum": ContentLearned,
 		},
 		Outputs: contents{"manifest": ContentModel},
 		Memory:  Memory{Model: 10},

@@ -13,6 +13,7 @@ const (
 	costOfMetrics     = 150 // of one model, which sorts its logits
 	costOfGain        = 200
 	costOfPredictions = 500 // to store them
+	costOfIDs         = 900 // to store them with the predictions
 	costOfStarter     = 700
 	costOfLogistic    = 2400
 	costOfScoring     = 300 // of a logistic regression that is already fitted

@@ -173,13 +173,16 @@ func (out *evaluateResult) measureAll(ctx context.Context, c *comparison, answer
 	b := c.addBaselines(ctx, &p, answers)
 	if level >= featurelevel.Predictions {
 		made := prediction{data: c.data, test: c.test, logits: z, answers: answers, ids: ids}
-		made.addTo(ctx, &p, c.env.Blobs, outputs)
+		c.addPredictions(ctx, &p, &made, outputs)
 	}
 	out.addStudentGroups(ctx, &p, c, z)
 	out.addBySkill(&p, c)
 	c.addGain(&p, e)
 	if level >= featurelevel.FirstAnswers {
 		c.addFirstAnswers(&p, answers, e)
+	}
+	if level >= featurelevel.DividedStages && e.Overlap == nil { // after an overlap, the report may describe another comparison
+		c.addReport(&p)
 	}
 	if err := c.run(ctx, &p); err != nil {
 		return err
@@ -260,6 +263,8 @@ type comparison struct {
 
 	rules servingRules // of the candidate
 	lost  *loss.Count  // see countLost; nil before
+
+	report *wire.EvaluationReport // see addReport; nil before
 }
 
 // predict computes both models' logits.

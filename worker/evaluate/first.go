@@ -99,11 +99,12 @@ func (c *comparison) ofFirstAnswers(answers *lake.PackedAnswers) (in []bool, aga
 	in = make([]bool, 0, len(c.positions))
 	var h dataplane.Answered
 	var first []bool // for the current student, by position
+	lastSeen := make([]int, len(answers.Items))
 	for k, q := range c.test.All() {
 		if k == 0 || c.test.Student(k) != c.test.Student(k-1) {
 			first = nil
 			if answers.Students.ReadStudent(c.test.Student(k), &h) {
-				first = firstOnItems(&h, answers.Items)
+				first = firstOnItems(&h, answers.Items, lastSeen, k+1)
 			}
 		}
 		for _, position := range c.positions[len(in):][:q.Answers()] {
@@ -116,15 +117,16 @@ func (c *comparison) ofFirstAnswers(answers *lake.PackedAnswers) (in []bool, aga
 }
 
 // firstOnItems reports, for each of a student's answers, whether it is the student's first answer to its item. An
-// answer without an item always counts as first.
-func firstOnItems(a *dataplane.Answered, items []string) (first []bool) {
-	seen := map[int32]bool{}
+// answer without an item always counts as first. student is a positive number that identifies the student, and lastSeen has the
+// number of the last student on each item.
+func firstOnItems(a *dataplane.Answered, items []string, lastSeen []int, student int) []bool {
+	first := make([]bool, 0, len(a.Item))
 	for k, item := range a.Item {
 		if a.Again != nil && a.Again[k] == 1 {
 			continue // an additional skill of the previous answer
 		}
-		first = append(first, !seen[item])
-		seen[item] = items[item] != ""
+		first = append(first, lastSeen[item] != student || items[item] == "")
+		lastSeen[item] = student
 	}
 	return first
 }

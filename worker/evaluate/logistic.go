@@ -15,7 +15,8 @@ import (
 	"cohort/worker/train"
 )
 
-// FitBaseline fits the logistic baseline for a later test or evaluation, which has the same settings.
+// FitBaseline fits the logistic baseline for a later test or evaluation, which has the same settings. If the stage has a
+// dataset, it also fits the curriculum, which needs no weights either.
 func FitBaseline(ctx context.Context, env task.Env, a wire.Assignment) (r wire.TaskResult, err error) {
 	s, err := train.SettingsOf[wire.TestSettings](a.Stage)
 	if err != nil {
@@ -41,7 +42,10 @@ func FitBaseline(ctx context.Context, env task.Env, a wire.Assignment) (r wire.T
 		return r, fmt.Errorf("store the logistic regression: %w", err)
 	}
 	r.Outputs = map[string]string{logistic: hash}
-	return r, nil
+	if dataset := a.Stage.Inputs["dataset"]; dataset != "" {
+		r.Outputs[curriculumFile], err = storeCurriculum(ctx, env.Blobs, dataset)
+	}
+	return r, err
 }
 
 func (c *comparison) fitLogistic(sets plainSets) *baseline.Fitted {

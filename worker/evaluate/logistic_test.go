@@ -51,3 +51,26 @@ func TestFitBaseline_GivesTheResultOfTheInlineFit(t *testing.T) {
 		})
 	}
 }
+
+func TestFitBaseline_GivesRegisterTheSameCurriculum(t *testing.T) {
+	t.Parallel()
+	r := newRound(t, 1, nil)
+	run := runTimed(r, timedLog(30, byAbility), rektModel, nil)
+	fitted, err := FitBaseline(t.Context(), timedEnv(r), run.assign(r, timedStage(r, rektModel, stagekind.Evaluate), nil))
+	if err != nil {
+		t.Fatal(err)
+	}
+	a := run.assign(r, timedStage(r, rektModel, stagekind.Register), nil)
+	a.Stage.Inputs[curriculumFile] = fitted.Outputs[curriculumFile]
+	env, blobs := countReads(timedEnv(r))
+	registered, err := Register(t.Context(), env, a)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := registered.Outputs["manifest"], run["register"].Outputs["manifest"]; got != want {
+		t.Errorf("manifest = %s, want %s", got, want)
+	}
+	if got := blobs.reads[a.Stage.Inputs["dataset"]]; got != 0 {
+		t.Errorf("the dataset was read %d times, want 0", got)
+	}
+}

@@ -51,11 +51,11 @@ func (c *comparison) historyDataset(ctx context.Context) (string, error) {
 }
 
 // findComparable returns the dataset whose lost answers addLostHistory will ask for, so that an earlier pass can count them. It
-// returns nil if there is nothing to compare with.
+// returns nil if there is nothing to count.
 func (c *comparison) findComparable(ctx context.Context) (*lake.Manifest, error) {
 	var datasets loss.Datasets
 	dataset, err := c.historyDataset(ctx)
-	if err == nil && dataset != "" {
+	if err == nil && dataset != "" && !c.isKnownToContain(dataset) {
 		datasets, err = loss.Open(ctx, c.env.Blobs, dataset, c.data.Set.Dataset)
 	}
 	if isIncomparable(err) {
@@ -67,12 +67,20 @@ func (c *comparison) findComparable(ctx context.Context) (*lake.Manifest, error)
 	return datasets.Old, nil
 }
 
+// isKnownToContain reports whether the validation has found all answers of a dataset in the candidate's dataset.
+func (c *comparison) isKnownToContain(dataset string) bool {
+	return c.a.Stage.Inputs[loss.NoteFile] == lake.Hash(loss.Note(dataset, c.data.Set.Dataset))
+}
+
 // isIncomparable reports whether an error means that production's dataset is gone, or that its students cannot be matched.
 func isIncomparable(err error) bool { return loss.IsGone(err) || errors.Is(err, loss.ErrOtherMask) }
 
 // countLost returns the answers of production's dataset that the candidate's dataset lacks. It counts them only once. The error is
 // lake.ErrNotFound if a file is missing.
 func (c *comparison) countLost(ctx context.Context, dataset string) (wire.LostHistory, error) {
+	if c.isKnownToContain(dataset) {
+		return wire.LostHistory{}, nil
+	}
 	if c.lost == nil {
 		datasets, err := loss.Open(ctx, c.env.Blobs, dataset, c.data.Set.Dataset)
 		if err != nil {

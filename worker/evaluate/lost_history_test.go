@@ -13,6 +13,7 @@ import (
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
 	"cohort/dataplane/lake"
+	"cohort/worker/loss"
 	"cohort/worker/task"
 	"cohort/worker/team/teamtest"
 )
@@ -86,5 +87,34 @@ func TestEvaluate_CountsLostAnswersOnceInAnyTeam(t *testing.T) {
 		if reads := blobs.reads[changed]; reads != 1 {
 			t.Errorf("%d members read a changed part of production's dataset %d times, want once", members, reads)
 		}
+	}
+}
+
+func TestEvaluate_ReusesTheValidationsCountOnlyForTheSameDatasets(t *testing.T) {
+	t.Parallel()
+	r := newRound(t, 1, nil)
+	events := timedLog(30, byAbility)
+	production := runTimed(r, events[:len(events)-45], dktModel, nil)
+	run := runTimed(r, events, dktModel, production)
+	old := production["validate"].Outputs["dataset"]
+	dataset := run["validate"].Outputs["dataset"]
+	served, err := lake.ReadManifest(t.Context(), r.blobs, old)
+	if err != nil {
+		t.Fatal(err)
+	}
+	changed := served.Parts[dataplane.StudentShard(events[len(events)-46].Student, dataplane.Parts)].Hash
+	reads := map[string]int{}
+	for _, noted := range []string{old, "another"} {
+		a := run.assign(r, timedStage(r, dktModel, stagekind.Evaluate), production)
+		a.Stage.Inputs[loss.NoteFile] = lake.Hash(loss.Note(noted, dataset))
+		env, blobs := countReads(timedEnv(r))
+		got, err := Evaluate(t.Context(), env, a)
+		if diff := cmp.Diff(run["evaluate"], got); err != nil || diff != "" {
+			t.Errorf("note on dataset %s: error %v (-without +with):\n%s", noted, err, diff)
+		}
+		reads[noted] = blobs.reads[changed]
+	}
+	if diff := cmp.Diff(map[string]int{old: 0, "another": 1}, reads); diff != "" {
+		t.Errorf("reads of production's part, by noted dataset (-want +got):\n%s", diff)
 	}
 }

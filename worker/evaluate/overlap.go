@@ -148,7 +148,9 @@ func (c *comparison) compareUnseen(
 	if err != nil || data.Tested.Len() < needed || !enoughForAUC(data.Parts[sequence.Test].WithoutSimultaneous().Right()) {
 		return c, err
 	}
-	part := &comparison{env: c.env, a: c.a, s: c.s, team: c.team, data: data, test: data.Parts[sequence.Test], productionWeights: e.BaselineWeights}
+	part := &comparison{
+		env: c.env, a: c.a, s: c.s, team: c.team, data: data, test: data.Parts[sequence.Test], productionWeights: e.BaselineWeights, lost: c.lost,
+	}
 	if err := part.predict(ctx); err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"iter"
 
 	"cohort/dataplane"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/format/predictions"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/packed"
@@ -43,10 +44,14 @@ func readAnswers(ctx context.Context, env task.Env, data *train.Corpus) (*lake.P
 	return answers, nil
 }
 
-// addTo adds a part that stores the predictions, and names them in outputs.
-func (p *prediction) addTo(ctx context.Context, to *team.Plan, b lake.Blobs, outputs map[string]string) {
+// addPredictions adds a part that stores the predictions, and names them in outputs.
+func (c *comparison) addPredictions(ctx context.Context, to *team.Plan, p *prediction, outputs map[string]string) {
+	cost := costOfPredictions
+	if len(p.ids) > 0 && c.a.Stage.CodeLevel() >= featurelevel.DividedStages {
+		cost += costOfIDs
+	}
 	var hash string
-	team.AddPart(to, costOfPredictions, &hash, func() (string, error) { return p.store(ctx, b) })
+	team.AddPart(to, cost, &hash, func() (string, error) { return p.store(ctx, c.env.Blobs) })
 	to.Then(func() error {
 		outputs[outputPredictions] = hash
 		return nil

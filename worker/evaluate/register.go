@@ -6,12 +6,10 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"cohort/coordinator/student/curriculum"
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dkt/checkpoint"
-	"cohort/worker/cores"
 	"cohort/worker/task"
 	"cohort/worker/train"
 )
@@ -50,7 +48,7 @@ func Register(ctx context.Context, env task.Env, a wire.Assignment) (r wire.Task
 	}
 	if made.Dataset != "" && a.Stage.CodeLevel() >= featurelevel.Curricula {
 		withTracing := s.Model.Describe().Mastery || a.Stage.CodeLevel() >= featurelevel.StudentProgress
-		if made.Curriculum, err = curriculum.Fit(ctx, env.Blobs, made.Dataset, withTracing, env.Threads(cores.All)); err != nil {
+		if made.Curriculum, err = loadCurriculum(ctx, env, in, withTracing); err != nil {
 			return r, err
 		}
 	}

@@ -12,22 +12,32 @@ import (
 	"cohort/worker/team"
 )
 
-// storeReport stores the evaluation together with both models' curves.
-func (c *comparison) storeReport(ctx context.Context, e *wire.Evaluation, studentGroups []wire.StudentGroup) error {
-	out := wire.EvaluationReport{Evaluation: e}
-	out.StudentGroups = studentGroups
-	var p team.Plan
+// addReport adds the parts that compute c.report.
+func (c *comparison) addReport(p *team.Plan) {
+	out := &wire.EvaluationReport{}
 	if c.a.Stage.CodeLevel() >= featurelevel.AnswerGroups {
-		out.Groups = c.addGroups(&p)
+		out.Groups = c.addGroups(p)
 	}
 	if c.a.Stage.CodeLevel() >= featurelevel.EvaluationCurves {
-		c.addCurves(&p, &out)
+		c.addCurves(p, out)
 	}
-	c.addCalibration(&p, &out.Calibration.Candidate, c.paired.Candidate)
-	c.addCalibration(&p, &out.Calibration.Baseline, c.paired.Baseline)
-	if err := c.run(ctx, &p); err != nil {
-		return err
+	c.addCalibration(p, &out.Calibration.Candidate, c.paired.Candidate)
+	c.addCalibration(p, &out.Calibration.Baseline, c.paired.Baseline)
+	c.report = out
+}
+
+// storeReport stores the evaluation together with both models' curves. It computes them, unless an earlier plan has done so.
+func (c *comparison) storeReport(ctx context.Context, e *wire.Evaluation, studentGroups []wire.StudentGroup) error {
+	if c.report == nil {
+		var p team.Plan
+		c.addReport(&p)
+		if err := c.run(ctx, &p); err != nil {
+			return err
+		}
 	}
+	out := c.report
+	out.Evaluation = e
+	out.StudentGroups = studentGroups
 	text, err := json.Marshal(out)
 	if err != nil {
 		return fmt.Errorf("encode evaluation: %w", err)

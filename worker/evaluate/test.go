@@ -96,7 +96,7 @@ func (c *comparison) runTest(ctx context.Context, weights *kernels.Params, m che
 	out.addTest(&p, c, z)
 	b := c.addBaselines(ctx, &p, made.answers)
 	if storesPredictions {
-		made.addTo(ctx, &p, c.env.Blobs, r.Outputs)
+		c.addPredictions(ctx, &p, &made, r.Outputs)
 	}
 	out.addStudentGroups(ctx, &p, c, z)
 	out.addBySkill(&p, c)

@@ -18,9 +18,11 @@ import (
 	"cohort/coordinator/stagekind"
 	"cohort/coordinator/wire"
 	"cohort/dataplane"
+	"cohort/dataplane/featurelevel"
 	"cohort/dataplane/lake"
 	"cohort/dataplane/mask"
 	"cohort/dataplane/settings"
+	"cohort/worker/loss"
 	"cohort/worker/task"
 	"cohort/worker/team/teamtest"
 )
@@ -58,6 +60,7 @@ type weeklyJob struct {
 	blobs    *countingBlobs // counts the last stage
 	env      task.Env
 	settings wire.ExtractSettings
+	from     int64 // see wire.ValidateSettings
 
 	first    wire.TaskResult // the extraction of the first day
 	plan     string          // of that extraction
@@ -128,7 +131,7 @@ func (j *weeklyJob) extraction() wire.Assignment {
 }
 
 func (j *weeklyJob) validation(extracted wire.TaskResult) wire.Assignment {
-	s := wire.ValidateSettings{Name: "school", Spec: settings.DefaultValidate(), Columns: j.settings.Columns}
+	s := wire.ValidateSettings{Name: "school", Spec: settings.DefaultValidate(), Columns: j.settings.Columns, From: j.from}
 	s.Spec.Nulls = 0
 	served := j.accepted.Outputs["dataset"]
 	inputs := map[string]string{"extraction": extracted.Outputs["extraction"], "accepted": served, "reference": j.accepted.Outputs["profile"]}
@@ -257,6 +260,38 @@ func TestValidate_CountsLostAnswersInAnyTeam(t *testing.T) {
 	want := &wire.CountedLoss{LostHistory: wire.LostHistory{Students: 3, Answers: 5}}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("loss (-want +got):\n%s", diff)
+	}
+}
+
+func TestValidate_NotesOnlyThatNoAnswerAtAllIsLost(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		droppedRows int
+		from        time.Time
+		level       int
+		wantNote    bool
+	}{
+		"all answers":           {level: featurelevel.DividedStages, wantNote: true},
+		"a lost answer":         {level: featurelevel.DividedStages, droppedRows: 1},
+		"answers out of bounds": {level: featurelevel.DividedStages, from: time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC)},
+		"previous release":      {level: featurelevel.DividedStages - 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			j := newWeeklyJob(t, "900")
+			j.writeDay(1, dayRows(1, "900")[c.droppedRows:])
+			j.writeDay(2, dayRows(2, "900"))
+			j.from = max(c.from.UnixMicro(), 0)
+			a := j.validation(j.run(j.assignment(stagekind.Extract, j.settings, nil)))
+			a.Level = c.level
+			outputs := j.run(a).Outputs
+			want := ""
+			if c.wantNote {
+				want = lake.Hash(loss.Note(j.accepted.Outputs["dataset"], outputs["dataset"]))
+			}
+			if got := outputs[loss.NoteFile]; got != want {
+				t.Errorf("note = %q, want %q", got, want)
+			}
+		})
 	}
 }
 

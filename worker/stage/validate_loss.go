@@ -6,6 +6,8 @@ import (
 	"fmt"
 
 	"cohort/coordinator/wire"
+	"cohort/dataplane/featurelevel"
+	"cohort/dataplane/lake"
 	"cohort/worker/loss"
 )
 
@@ -42,12 +44,29 @@ func (v *validation) countLoss(ctx context.Context, check *wire.LossCheck) (coun
 		return &wire.CountedLoss{LossBasis: check.LossBasis, Missing: fmt.Sprintf("%.16s", check.Dataset)}, nil
 	case err != nil:
 		return nil, fmt.Errorf("compare with the answers that are served: %w", err)
+	case count.Lost.Answers == 0:
+		if err := v.noteNoLoss(ctx, check); err != nil {
+			return nil, err
+		}
 	}
 	lost := count.Lost
 	if lost.Answers > 0 {
 		v.env.Logger.Warn("the dataset lacks answers that are served", "answers", lost.Answers, "students", lost.Students)
 	}
 	return &wire.CountedLoss{LossBasis: check.LossBasis, LostHistory: lost}, nil
+}
+
+// noteNoLoss tells the evaluation that a check has found no lost answer, unless the check has ignored some answers.
+func (v *validation) noteNoLoss(ctx context.Context, check *wire.LossCheck) error {
+	if v.a.Level < featurelevel.DividedStages || v.lossCounter(check.LossBasis).Ignores != nil {
+		return nil
+	}
+	hash, err := lake.Write(ctx, v.env.Blobs, loss.Note(check.Dataset, v.out["dataset"]))
+	if err != nil {
+		return fmt.Errorf("store the count of lost answers: %w", err)
+	}
+	v.out[loss.NoteFile] = hash
+	return nil
 }
 
 // countByPart counts the parts that the check of the events has not counted, or that have been rewritten since.

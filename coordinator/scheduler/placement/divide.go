@@ -48,12 +48,15 @@ func MaxDividedTasks(kind stagekind.Kind, level int) int {
 	return 1
 }
 
-// logistic is the name of the baseline stage's output, and of the evaluation's input.
-const logistic = "logistic"
+// The baseline stage's outputs have these names, as do the inputs that read them.
+const (
+	logistic   = "logistic"
+	curriculum = "curriculum"
+)
 
-// addBaseline adds the stage that fits the logistic baseline beside the training, and gives its result to the evaluation. inputs and
-// after are those of the training. The evaluation fits the baseline itself if the job may use only one worker, or if the job file has a
-// stage of the same name.
+// addBaseline adds the stage that fits the evaluation's logistic baseline and the registered version's curriculum beside the training.
+// inputs and after are those of the training. The later stages do that work themselves if the job may use only one worker, or if the job
+// file has a stage of the same name.
 func (b *builder) addBaseline(spec jobfile.Spec, level int, split wire.Split, inputs map[string]string, after string) {
 	const name = string(stagekind.Baseline)
 	isNameTaken := slices.ContainsFunc(spec.Stages, func(s jobfile.GraphNode) bool { return s.Name == name })
@@ -62,7 +65,17 @@ func (b *builder) addBaseline(spec jobfile.Spec, level int, split wire.Split, in
 	}
 	settings := b.settings(testSettings(spec, split))
 	b.addAfter(wire.Stage{Name: name, Kind: stagekind.Baseline, Inputs: maps.Clone(inputs), Settings: settings}, after)
-	evaluation := &b.stages[slices.IndexFunc(b.stages, func(s wire.Stage) bool { return s.Name == evaluate })]
+	evaluation := b.stageNamed(evaluate)
 	evaluation.Inputs[logistic] = name + "/" + logistic
 	evaluation.After = slices.Insert(evaluation.After, 0, name)
+	if spec.Register.Model != "" {
+		registration := b.stageNamed(register)
+		registration.Inputs[curriculum] = name + "/" + curriculum
+		b.lastStage().Inputs[dataset] = registration.Inputs[dataset]
+	}
+}
+
+// stageNamed returns a stage that has been added.
+func (b *builder) stageNamed(name string) *wire.Stage {
+	return &b.stages[slices.IndexFunc(b.stages, func(s wire.Stage) bool { return s.Name == name })]
 }

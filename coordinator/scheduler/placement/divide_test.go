@@ -81,6 +81,7 @@ func TestSubmit_DoesNotDivideShardsWithModelInputs(t *testing.T) {
 
 func TestSubmit_FitsBaselineBesideTraining(t *testing.T) {
 	shards := map[string]string{"shards": "shard/shards"}
+	withDataset := map[string]string{"shards": "shard/shards", "dataset": "validate/dataset"}
 	for name, c := range map[string]struct {
 		keys                string
 		wantAfter           string
@@ -88,10 +89,10 @@ func TestSubmit_FitsBaselineBesideTraining(t *testing.T) {
 		wantEvaluationAfter []string
 	}{
 		"unnamed model":    {wantAfter: "shard", wantInputs: shards},
-		"registered model": {keys: withRegister, wantAfter: "shard", wantInputs: shards},
+		"registered model": {keys: withRegister, wantAfter: "shard", wantInputs: withDataset},
 		"starter": {
 			keys:      "register: {model: m, promote: true, starter: true}\n",
-			wantAfter: jobfile.SizeCheckStage, wantInputs: shards,
+			wantAfter: jobfile.SizeCheckStage, wantInputs: withDataset,
 		},
 		"search": {
 			keys:      "tune: {trials: 2, space: {train.lr: {low: 0.001, high: 0.01}}}\n",
@@ -99,7 +100,7 @@ func TestSubmit_FitsBaselineBesideTraining(t *testing.T) {
 		},
 		"folds": {
 			keys:      withRegister + withFolds,
-			wantAfter: "shard", wantInputs: shards, wantEvaluationAfter: []string{jobfile.CrossStage},
+			wantAfter: "shard", wantInputs: withDataset, wantEvaluationAfter: []string{jobfile.CrossStage},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -165,6 +166,13 @@ func TestSubmit_LeavesBaselineToEvaluation(t *testing.T) {
 				t.Errorf("the evaluation's dependencies (-want +got):\n%s", diff)
 			}
 		})
+	}
+}
+
+func TestSubmit_GivesRegisterTheFittedCurriculum(t *testing.T) {
+	stages := submitPipeline(t, featurelevel.DividedStages, twoWorkers+withRegister)
+	if got, want := stageNamed(stages, "register").Inputs["curriculum"], "baseline/curriculum"; got != want {
+		t.Errorf("input curriculum = %q, want %q", got, want)
 	}
 }
 
@@ -239,6 +247,44 @@ func TestDecide_GrowsExtractionOnlyOnWorkersWithoutItsFailures(t *testing.T) {
 			_, c.now = placement.Decide(c.s.Read(), c.now)
 			c.decide()
 			c.expect("workers", want, slices.Sorted(maps.Keys(c.granted("j"))))
+		})
+	}
+}
+
+func TestDecide_DoesNotGrowExtractionThatReadsAllRows(t *testing.T) {
+	c := newTeamCluster(t)
+	c.submit("j", 0, dividedStage(stagekind.Extract))
+	c.decide()
+	task := c.running()[0]
+	c.must(wire.CmdPutPlan, wire.PutPlan{Task: task.ID, Token: task.Token, Plan: "plan", ReadsAll: true})
+	c.decide()
+	c.expect("running tasks", 1, len(c.running()))
+}
+
+func TestDecide_NeverRecallsTheReaderOfASource(t *testing.T) {
+	for name, disturb := range map[string]func(c *cluster){
+		"preemption": func(c *cluster) { c.submit("urgent", 9, elastic(1, 3)) },
+		"drain": func(c *cluster) {
+			for _, task := range c.running() {
+				c.must(wire.CmdNodeStatus, wire.SetNodeStatus{Node: task.Node, Status: wire.NodeDraining})
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newTeamCluster(t)
+			c.submit("j", 0, dividedStage(stagekind.Extract))
+			c.decide()
+			c.storePlan()
+			c.decide()
+			disturb(c)
+			c.decide()
+			var recalled []int
+			for _, task := range c.s.Read().Tasks(nil, "j", "extract") {
+				if task.Recalled != "" {
+					recalled = append(recalled, task.Index)
+				}
+			}
+			c.expect("recalled tasks", []int{1, 2}, recalled)
 		})
 	}
 }

@@ -35,6 +35,9 @@ func (b *builder) addModelStages(spec jobfile.Spec, run Run, split wire.Split, i
 		after = append(after, jobfile.CrossStage)
 	}
 	b.addAfter(evaluateStage(b, spec, split, inputs), after...)
+	if run.Level >= featurelevel.DividedStages {
+		b.lastStage().Inputs["lossless"] = "validate/lossless" // spares the evaluation a second count of lost answers
+	}
 	registerAfter := []string{evaluate}
 	if !spec.Features.Skip {
 		registerAfter = append(registerAfter, features)
