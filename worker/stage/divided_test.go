@@ -283,6 +283,7 @@ func TestValidate_NotesOnlyThatNoAnswerAtAllIsLost(t *testing.T) {
 			j.from = max(c.from.UnixMicro(), 0)
 			a := j.validation(j.run(j.assignment(stagekind.Extract, j.settings, nil)))
 			a.Level = c.level
+			a.LossCheck = nil // as in a scheduled run
 			outputs := j.run(a).Outputs
 			want := ""
 			if c.wantNote {

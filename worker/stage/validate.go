@@ -55,11 +55,11 @@ type validator struct {
 // validation is the leader's work. It merges the parts, and applies the gates.
 type validation struct {
 	*validator
-	leader         *team.Leader
-	parts          []checkedPart
-	check          *quality.Check    // of parts
-	hasCountedLoss bool              // parts have counted the served answers that the extracted dataset lacks
-	out            map[string]string // the task's outputs
+	leader   *team.Leader
+	parts    []checkedPart
+	check    *quality.Check    // of parts
+	compared string            // the dataset whose lost answers the parts have counted, or ""
+	out      map[string]string // the task's outputs
 }
 
 // runValidate checks the events of an extraction, and stores a report and a profile. If all gates pass, it also stores
@@ -128,6 +128,9 @@ func (v *validation) run(ctx context.Context) (r wire.TaskResult, err error) {
 		}
 		found.Dataset = v.out["dataset"]
 		if found.Lost, err = v.countLoss(ctx, a.LossCheck); err != nil {
+			return r, err
+		}
+		if err := v.noteNoLoss(ctx); err != nil {
 			return r, err
 		}
 	}

@@ -1,6 +1,7 @@
 package stage
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -17,8 +18,8 @@ import (
 type checkRequest struct {
 	Input    quality.PartInput
 	Accepted *lake.Manifest // the last accepted dataset; nil without a baseline
-	// Served is set if the accepted dataset is also the one that is served. The parts then count their lost answers too.
-	Served *wire.LossBasis
+	// Loss is set if the parts also count the accepted answers that they lack, which costs little beside the check.
+	Loss *wire.LossBasis
 }
 
 // checkedPart is the result of a part's check.
@@ -43,8 +44,8 @@ func (v *validator) checkPart(ctx context.Context, q *checkRequest, k int) (p ch
 	extracted := v.extracted.OpenPart(ctx, v.env.Blobs, k)
 	defer extracted.Close()
 	var lost *loss.Accumulator
-	if q.Served != nil {
-		lost = v.lossCounter(*q.Served).NewAccumulator(v.extracted.Mask)
+	if q.Loss != nil {
+		lost = v.lossCounter(*q.Loss).NewAccumulator(v.extracted.Mask)
 	}
 	err = lake.PairStudents(accepted, extracted, func(before, events []dataplane.Event) error {
 		events = v.selectEvents(events, check, &p)
@@ -112,7 +113,9 @@ func (v *validation) checkParts(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	v.hasCountedLoss = q.Served != nil
+	if q.Loss != nil {
+		v.compared = v.a.Stage.Inputs["accepted"]
+	}
 	in.HasBaseline = q.Input.HasBaseline
 	if err := v.mergeChecks(in); err != nil || !v.check.HasMisjudged() {
 		return err
@@ -211,8 +214,8 @@ func (v *validation) newCheckRequest(ctx context.Context) (*checkRequest, error)
 	q.Accepted = accepted
 	q.Input.HasBaseline = true
 	q.Input.BaselineEvents = accepted.Events
-	if served := v.a.LossCheck; served != nil && served.Dataset == id && accepted.Mask == v.extracted.Mask {
-		q.Served = &served.LossBasis
+	if accepted.Mask == v.extracted.Mask {
+		q.Loss = &cmp.Or(v.a.LossCheck, &wire.LossCheck{}).LossBasis
 	}
 	return q, nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"cohort/coordinator/wire"
 	"cohort/dataplane/featurelevel"
@@ -44,10 +45,6 @@ func (v *validation) countLoss(ctx context.Context, check *wire.LossCheck) (coun
 		return &wire.CountedLoss{LossBasis: check.LossBasis, Missing: fmt.Sprintf("%.16s", check.Dataset)}, nil
 	case err != nil:
 		return nil, fmt.Errorf("compare with the answers that are served: %w", err)
-	case count.Lost.Answers == 0:
-		if err := v.noteNoLoss(ctx, check); err != nil {
-			return nil, err
-		}
 	}
 	lost := count.Lost
 	if lost.Answers > 0 {
@@ -56,12 +53,14 @@ func (v *validation) countLoss(ctx context.Context, check *wire.LossCheck) (coun
 	return &wire.CountedLoss{LossBasis: check.LossBasis, LostHistory: lost}, nil
 }
 
-// noteNoLoss tells the evaluation that a check has found no lost answer, unless the check has ignored some answers.
-func (v *validation) noteNoLoss(ctx context.Context, check *wire.LossCheck) error {
-	if v.a.Level < featurelevel.DividedStages || v.lossCounter(check.LossBasis).Ignores != nil {
+// noteNoLoss tells the evaluation if the check of the events has found every accepted answer in the validated dataset.
+func (v *validation) noteNoLoss(ctx context.Context) error {
+	hasCountedAll := v.compared != "" && v.usesAllEvents() && v.out["dataset"] == v.extraction.Dataset
+	hasLoss := slices.ContainsFunc(v.parts, func(p checkedPart) bool { return p.Loss.Lost.Answers > 0 })
+	if v.a.Level < featurelevel.DividedStages || !hasCountedAll || hasLoss {
 		return nil
 	}
-	hash, err := lake.Write(ctx, v.env.Blobs, loss.Note(check.Dataset, v.out["dataset"]))
+	hash, err := lake.Write(ctx, v.env.Blobs, loss.Note(v.compared, v.out["dataset"]))
 	if err != nil {
 		return fmt.Errorf("store the count of lost answers: %w", err)
 	}
@@ -78,7 +77,7 @@ func (v *validation) countByPart(ctx context.Context, check *wire.LossCheck) (lo
 	costs := datasets.Costs()
 	counts := make([]loss.Count, len(costs))
 	for k := range costs {
-		if v.hasCountedLoss && datasets.New.Part(k).Hash == v.extracted.Part(k).Hash {
+		if v.compared == check.Dataset && datasets.New.Part(k).Hash == v.extracted.Part(k).Hash {
 			counts[k] = v.parts[k].Loss
 			costs[k] = 0
 		}
