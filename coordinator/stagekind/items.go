@@ -13,5 +13,5 @@ var _ = defineKind(Items, Definition{
 	Levels:  []int{featurelevel.ItemReports},
 	Inputs:  contents{"dataset": ContentDataset},
 	Outputs: contents{ItemCounts: ContentGeneral},
-	Memory:  Memory{First: 160, Event: 70, Packed: 20, Detailed: 12},
+	Memory:  Memory{First: 160, Event: 70, Packed: 20, Detailed: 12, HasGarbage: true},
 })

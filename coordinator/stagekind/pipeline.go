@@ -55,6 +55,7 @@ var (
 			"difference": ContentDerived, // says how a reproduced dataset differs from the original, and may name a masked student
 		},
 		Tables: map[string]string{Answers: "dataset"},
+		Memory: Memory{Part: 20, HasGarbage: true}, // for the stored dataset that it continues
 	})
 	_ = defineKind(Validate, Definition{
 		Levels: []int{
@@ -67,7 +68,7 @@ var (
 			"quarantine": ContentDerived, // contains the times of individual answers
 		},
 		Tables: map[string]string{Answers: "dataset"},
-		Memory: Memory{First: 70, Event: 10, Skill: 1000},
+		Memory: Memory{First: 70, Event: 10, Skill: 1000, Part: 10, HasGarbage: true},
 	})
 	_ = defineKind(Features, Definition{
 		Levels: []int{
@@ -98,7 +99,7 @@ var (
 		Reusable: true,
 		Inputs:   contents{"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "length": ContentGeneral},
 		Outputs:  contents{"weights": ContentLearned, "length": ContentGeneral, "batch": ContentGeneral},
-		Memory:   Memory{First: 100, Event: 40, Packed: 12, Detailed: 8, Model: 42, Table: 34, Unit: 1500},
+		Memory:   Memory{First: 100, Event: 40, Packed: 12, Detailed: 8, Model: 42, Table: 34, Unit: 1500, HasGarbage: true},
 	})
 	_ = defineKind(Test, Definition{
 		Levels: []int{
@@ -110,7 +111,7 @@ var (
 			"shards": ContentShards, "folds": ContentFolds, "best": ContentGeneral, "weights": ContentLearned, "logistic": ContentLearned,
 		},
 		Outputs: contents{"test": ContentGeneral, "predictions": ContentDerived},
-		Memory:  Memory{First: 150, Event: 120, Packed: 18, Detailed: 26, Model: 16, Unit: 1500},
+		Memory:  Memory{First: 150, Event: 120, Packed: 18, Detailed: 26, Model: 16, Unit: 1500, HasGarbage: true},
 	})
 
 	_ = defineKind(Tune, Definition{Levels: []int{featurelevel.Initial}, Reusable: true, Outputs: contents{"best": ContentGeneral}})
@@ -138,7 +139,7 @@ var (
 			"dataset": ContentDataset, "report": ContentGeneral, "cross": ContentGeneral, "logistic": ContentLearned, "lossless": ContentGeneral,
 		},
 		Outputs: contents{"report": ContentGeneral, "predictions": ContentDerived},
-		Memory:  Memory{First: 150, Event: 120, Packed: 24, Detailed: 26, Model: 16, Unit: 1500},
+		Memory:  Memory{First: 150, Event: 120, Packed: 24, Detailed: 26, Model: 16, Unit: 1500, HasGarbage: true},
 	})
 	_ = defineKind(Register, Definition{
 		Levels: []int{

@@ -66,6 +66,11 @@ type Memory struct {
 	// UUIDs.
 	Detailed int64
 
+	// Part and HasGarbage apply from the feature level DividedStages on, if the answers have IDs. They were measured in weekly runs
+	// with 0.6 and 6 million events that have dates and UUIDs.
+	Part       int64 // per event of the dataset, for the two versions of a part that a task holds
+	HasGarbage bool  // the other coefficients do not cover the garbage that accumulates between two collections
+
 	// IsNumerous means that a job may run a task on every core of a worker, so even a small task must reserve memory.
 	IsNumerous bool
 }

@@ -48,6 +48,9 @@ func Estimate(s *wire.Stage, level int, data func() Data) int64 {
 	}
 	first := min(d.Events, million)
 	bytes := n.First*first + n.Event*(d.Events-first) + n.Skill*d.Skills
+	if d.HasIDs && level >= featurelevel.DividedStages {
+		bytes += n.Part*d.Events + garbageBytes(n, d)
+	}
 	if n.Model > 0 && d.Skills > 0 {
 		bytes += modelBytes(n, d, s.Kind != stagekind.Serve && s.Kind != stagekind.Score)
 	}
@@ -55,6 +58,16 @@ func Estimate(s *wire.Stage, level int, data func() Data) int64 {
 		bytes = max(bytes, negligible)
 	}
 	return toMegabytes(bytes + cacheBytes(s))
+}
+
+// garbageBytes returns the garbage that a task holds just before a collection. A worker's heap doubles, but by at most 128 MiB
+// until it is so large that the other coefficients cover its growth.
+func garbageBytes(n stagekind.Memory, d Data) int64 {
+	const perEvent, limit = 32, 128 << 20
+	if !n.HasGarbage {
+		return 0
+	}
+	return min(perEvent*d.Events, limit)
 }
 
 // cacheBytes returns the size of a replica's cache of knowledge states, or 0 if the stage does not specify a size.

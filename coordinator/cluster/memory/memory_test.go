@@ -157,3 +157,22 @@ func TestEstimate_CountsTheModelOfAScoreTask(t *testing.T) {
 		}
 	}
 }
+
+// Each peak is that of a fresh worker, in MiB, in a weekly run with dates and UUIDs. It includes the memory of an idle worker.
+func TestEstimate_CoversAWeeklyRunWithIDs(t *testing.T) {
+	t.Parallel()
+	const idle = 90
+	data := func() memory.Data { return memory.Data{Events: 6_120_000, Skills: 300, HasIDs: true} }
+	for kind, peak := range map[stagekind.Kind]int64{
+		stagekind.Extract: 314, stagekind.Validate: 272, stagekind.Features: 242, stagekind.Train: 285,
+		stagekind.Baseline: 267, stagekind.Evaluate: 562, stagekind.Items: 422,
+	} {
+		got := idle + memory.Estimate(&wire.Stage{Kind: kind}, featurelevel.DividedStages, data)
+		if got < peak || got > 2*peak {
+			t.Errorf("%s: estimate = %d MiB, want %d to %d", kind, got, peak, 2*peak)
+		}
+	}
+	if got := memory.Estimate(&wire.Stage{Kind: stagekind.Extract}, featurelevel.DividedStages-1, data); got != 0 {
+		t.Errorf("an extraction at the previous level: estimate = %d MiB, want 0", got)
+	}
+}

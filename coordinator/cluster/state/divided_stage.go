@@ -18,18 +18,17 @@ func (t *tx) divideIfLarge(s *wire.Stage) {
 	s.Min = 1
 }
 
-// ReadsLargeDataset reports whether a stage that is ready has a dataset that is worth dividing among workers. For an extraction,
-// that is the stored dataset that it continues.
+// ReadsLargeDataset reports whether a stage that is ready has a dataset that is worth dividing among workers.
 func (v *View) ReadsLargeDataset(s *wire.Stage) bool {
-	d := v.datasetOf(s)
-	if s.Kind == stagekind.Extract {
-		d = v.continuedDataset(s)
-	}
+	d := v.inputDataset(s)
 	return d != nil && d.Events >= wire.MinDividedEvents
 }
 
-// continuedDataset returns the dataset of the previous run on which an extraction builds, or nil.
-func (v *View) continuedDataset(s *wire.Stage) *wire.Dataset {
+// inputDataset is like datasetOf, but for an extraction it returns the dataset of the previous run on which it builds, or nil.
+func (v *View) inputDataset(s *wire.Stage) *wire.Dataset {
+	if s.Kind != stagekind.Extract {
+		return v.datasetOf(s)
+	}
 	latest := (&tx{Txn: v.txn}).latestResult(s.Line)
 	if latest == nil || s.Resolved["base"] == "" {
 		return nil

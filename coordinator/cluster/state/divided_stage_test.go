@@ -229,3 +229,17 @@ func TestCachedTest_DoesNotDependOnWhoFitsTheBaseline(t *testing.T) {
 		t.Errorf("input logistic = %q, want %q", got.Resolved["logistic"], want)
 	}
 }
+
+func TestMemoryFor_CountsTheDatasetThatAnExtractionContinues(t *testing.T) {
+	l := dividingLog(t, featurelevel.DividedStages, 100_000_000)
+	s := sourced()
+	s.Settings = []byte(`{"source":{"kind":"attempts"}}`)
+	l.submit("second", s)
+	l.extract("second", 100_000_000)
+	l.submit("j", s)
+	v := l.s.Read()
+	stored, _ := v.Stage(nil, "j", "extract")
+	if got := v.MemoryFor(stored); got < 1000 {
+		t.Errorf("estimate = %d MB, want at least 1000", got)
+	}
+}

@@ -27,7 +27,7 @@ func (v *View) dataOf(s *wire.Stage) memory.Data {
 	if s.Kind == stagekind.Serve || s.Kind == stagekind.Score {
 		return v.trainingDataOf(s)
 	}
-	if d := v.datasetOf(s); d != nil {
+	if d := v.inputDataset(s); d != nil {
 		return memory.Data{Events: d.Events, Skills: d.Skills, HasIDs: v.readsAnswerIDs(s.Job)}
 	}
 	return memory.Data{}
