@@ -1,6 +1,5 @@
 version: "2"
 run:
-  timeout: 20m
   build-tags: [accuracy, deep, interop, journeys, kubernetes, quarter, soak]
 linters:
   default: none
