@@ -364,6 +364,21 @@ func TestJobRun_LeavesJobRunningOnCtrlC(t *testing.T) {
 	o.expect(t, 130, "job j continues in the background; to follow it again, run\n  cohort job wait --addr "+url+" j\n")
 }
 
+func TestScheduleTrigger_NamesTheRunOnCtrlC(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	f, url := newFake(t, map[string][]any{
+		"POST /v1/schedules/n/trigger": {wire.SubmitReply{ID: "j"}}, "GET /v1/jobs/j": {job("j", wire.Running)},
+	})
+	go func() {
+		defer cancel()
+		_ = poll.Every(10*time.Millisecond).Wait(ctx, func() bool { return f.asked("GET /v1/jobs/j") }) // fails only if ctx has ended
+	}()
+	o := cohortIn(ctx, "", nil, "schedule", "trigger", "n", "--addr", url)
+	o.expect(t, 130, "job j continues in the background")
+}
+
 func TestJobRun_DetachPrintsJobID(t *testing.T) {
 	t.Parallel()
 	_, url := newFake(t, map[string][]any{"POST /v1/jobs": {wire.SubmitReply{ID: "j"}}})

@@ -58,6 +58,11 @@ func (p *program) jobRun(c *cli.Context) error {
 	if err = p.awaitStart(c.Context, api, spec, id); err == nil {
 		err = p.followToEnd(c.Context, api, id)
 	}
+	return p.noteInterruption(c, id, err)
+}
+
+// noteInterruption tells the user that a job continues, if Ctrl-C has ended the command that followed it. It returns err.
+func (p *program) noteInterruption(c *cli.Context, id string, err error) error {
 	if err != nil && c.Err() != nil {
 		p.inform("\njob %s continues in the background; to follow it again, run\n  cohort job wait%s %s", id, p.addrFlag(c), id)
 	}

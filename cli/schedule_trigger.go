@@ -41,10 +41,10 @@ func (p *program) scheduleTrigger(c *cli.Context) error {
 		p.printf("%s\n", r.ID)
 		return nil
 	}
-	if err := p.awaitRun(c.Context, api, name, r.ID); err != nil {
-		return err
+	if err = p.awaitRun(c.Context, api, name, r.ID); err == nil {
+		err = p.followToEnd(c.Context, api, r.ID)
 	}
-	return p.followToEnd(c.Context, api, r.ID)
+	return p.noteInterruption(c, r.ID, err)
 }
 
 // awaitStart waits until a scheduled job's run has started. It returns immediately if spec has no schedule.

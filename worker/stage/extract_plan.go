@@ -92,6 +92,7 @@ func (x *extractor) planAfterBase(ctx context.Context, src source.Source, p *lak
 	}
 	p.Source, hasNew, err = src.Plan(ctx, last.Source)
 	if errors.Is(err, source.ErrRowsChanged) {
+		x.env.Logger.Info("earlier rows have changed: reading the whole source again, on one worker")
 		return true, planReread(ctx, src, p, nil)
 	}
 	if refusal, ok := errors.AsType[*dataplane.InputError](err); ok && x.keepsAnswers() {

@@ -31,7 +31,11 @@ func Together(ctx context.Context, env task.Env, a wire.Assignment, work Work) (
 		if err != nil {
 			return wire.TaskResult{}, err
 		}
-		result, hasJoined, err := workInRound(ctx, env, round, round.Rank(a.Task.ID), t, work)
+		rank := round.Rank(a.Task.ID)
+		if rank == 0 {
+			env.Logger.Info("round begins", "round", round.Number, "members", len(round.Members), "lost_members", round.Losses)
+		}
+		result, hasJoined, err := workInRound(ctx, env, round, rank, t, work)
 		request = wire.RoundRequest{Round: round.Number, Steps: int(t.plans.Load())}
 		lost, isLost := errors.AsType[*collective.PeerLostError](err)
 		if isLost && !hasJoined {
@@ -41,7 +45,9 @@ func Together(ctx context.Context, env task.Env, a wire.Assignment, work Work) (
 		if !canContinue || ctx.Err() != nil {
 			return result, err
 		}
-		env.Logger.Info("the stage continues in another round", "round", round.Number, "reason", err)
+		if isLost {
+			env.Logger.Info("round is broken", "round", round.Number, "lost", lost.Task, "error", lost.Err)
+		}
 	}
 }
 
