@@ -181,6 +181,7 @@ func TestErasure_RemovesEveryDerivedOutputByDefault(t *testing.T) {
 	stays := []string{
 		"cross-validate/cross", "evaluate/report", "item-report/items", "register/manifest", "starter/manifest", "test/test", "train/batch",
 		"train/length", "trial/trial", "tune/best", "validate/report", "skill-names/skill-names",
+		"validate/lossless", // it has only the IDs of two datasets
 	}
 	c := newCluster(t)
 	_, withAda := c.dataset("ada", "ben")
