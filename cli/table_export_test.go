@@ -155,7 +155,7 @@ func TestExport_ExplainsWrongRequests(t *testing.T) {
 	}
 
 	for input, want := range map[string]string{
-		"{name: a, from: validate/rows}":                "it has answers, dataset, profile, quarantine, report",
+		"{name: a, from: validate/rows}":                "it has answers, dataset, lossless, profile, quarantine, report",
 		"{name: a.json, from: features/users}":          `inputs[0].name "a.json"`,
 		"{name: a, from: features/users, groups: true}": "inputs[0].groups",
 	} {
